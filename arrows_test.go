@@ -62,6 +62,7 @@ var arrows = map[string][]string{
 	"bcm/fsm/placement":             {"bcm/fsm", "bcm/fsm/table"},
 	"bcm/ui":                        {},
 	"bcm/textfile":                  {},
+	"bcm/testenv":                   {},
 	"bcm/dialcheck":                 {},
 	"bcm/cluster/pki":               {},
 	"bcm/cluster/pki/pkitest":       {"bcm/cluster/pki"},
