@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"os/signal"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"bcm/agent"
@@ -92,6 +94,12 @@ const (
 
 // run starts the grid, prints its addresses, and runs until ctx ends.
 func run(ctx context.Context, o options) (err error) {
+	// If the reader of the output ends first, as with "bcm dev | tee" and Ctrl-C, SIGPIPE would end
+	// this process before it has stopped the nodes. Ignoring the signal would pass on to the nodes.
+	brokenPipe := make(chan os.Signal, 1)
+	signal.Notify(brokenPipe, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipe)
+
 	dir, err := filepath.Abs(o.dir)
 	if err != nil {
 		return err
