@@ -129,7 +129,7 @@ var arrows = map[string][]string{
 	"bcm/cmd/bcm":                   {"bcm/..."},
 	"bcm/cmd/bcm/bcmtest":           {"bcm/fsm", "bcm/cluster/pki", "bcm/cmd/bcm/datadir"},
 	"bcm/cmd/bcm/browse":            {"bcm/fsm", "bcm/api/backend", "bcm/agent/backup", "bcm/agent/backup/kopia", "bcm/cluster/pki"},
-	"bcm/cmd/bcm/config":            {"bcm/fsm", "bcm/agent", "bcm/agent/httpscert", "bcm/agent/sesam", "bcm/api/client", "bcm/api/reverseproxy", "bcm/cluster", "bcm/cluster/pki", "bcm/cluster/raftstore", "bcm/cmd/bcm/cli/usage", "bcm/cmd/bcm/datadir", "bcm/textfile"},
+	"bcm/cmd/bcm/config":            {"bcm/fsm", "bcm/agent", "bcm/agent/httpscert", "bcm/agent/sesam", "bcm/api/client", "bcm/api/reverseproxy", "bcm/cluster", "bcm/cluster/pki", "bcm/cluster/raftstore", "bcm/cmd/bcm/cli/usage", "bcm/cmd/bcm/datadir", "bcm/notify", "bcm/textfile"},
 	"bcm/cmd/bcm/datadir":           {"bcm/fsm", "bcm/agent", "bcm/api/agentapi", "bcm/cluster/jsonfile", "bcm/cluster/pki", "bcm/cluster/raftstore"},
 	"bcm/cmd/bcm/dev":               {"bcm/fsm", "bcm/agent", "bcm/agent/sesam", "bcm/api/client", "bcm/cluster/jsonfile", "bcm/cluster/pki", "bcm/cmd/bcm/cli/usage", "bcm/cmd/bcm/datadir", "bcm/cmd/bcm/endpoint"},
 	"bcm/cmd/bcm/e2e":               {},

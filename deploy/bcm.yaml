@@ -4,6 +4,9 @@
 # Lines that begin with a single # and no space show the default, or an example if there is no
 # default. To check the file without starting the manager, run
 #   bcm manager --check --config /etc/bcm/bcm.yaml
+#
+# Environment variables can replace the defaults of node_timeout and of the times in raft and
+# notifications. They are named after the key: BCM_NODE_TIMEOUT, BCM_NOTIFICATIONS_DELAY.
 
 # All data of this manager: identity, log, state. No other user may read it.
 data_dir: /var/lib/bcm
@@ -74,6 +77,13 @@ listen:
 #trusted_proxies: [10.0.0.5, 10.1.0.0/24]
 # The path below which they serve the console, if they don't remove it from requests.
 #path_prefix: /backup
+
+# Pauses of notifications. Use the same values on all managers: those of the leader apply.
+#notifications:
+  #delay: 30s        # how long an alert must exist, or be gone, before a message says so
+  #interval: 5m      # shortest time between two messages about new alerts to one receiver
+  #check_every: 10s  # how often the leader checks the alerts
+  #retry_within: 1h  # longest pause after a failed delivery
 
 # Consensus between managers. Increase the times for networks that are slower than a LAN.
 #raft:

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,19 +18,13 @@ type Alert struct {
 	Since    fsm.Time // 0 if unknown
 }
 
-const (
-	// settle is how long an alert must exist before anybody is told, and how long it must be
-	// gone before its problem counts as solved.
-	settle = 30 * time.Second
-	// quiet is the shortest time between two notifications about new alerts to one receiver.
-	quiet = 5 * time.Minute
-)
-
 // watch remembers since when alerts exist, and since when known ones are gone. A new leader
 // begins with an empty one, which only delays notifications.
-type watch struct{ seen, gone map[string]time.Time }
-
-func newWatch() *watch { return &watch{map[string]time.Time{}, map[string]time.Time{}} }
+type watch struct {
+	timing     Timing
+	seen, gone map[string]time.Time
+	tried      map[string]time.Time // when each queued notification was last due
+}
 
 // update compares the current alerts with the known ones. It returns the alerts that have
 // existed for long enough, and the ids of known ones whose problem is solved.
@@ -41,7 +36,7 @@ func (w *watch) update(v *fsm.View, alerts []Alert, now time.Time) (settled []Al
 			since = now
 		}
 		seen[a.ID] = since
-		if now.Sub(since) >= settle {
+		if now.Sub(since) >= w.timing.Delay {
 			settled = append(settled, a)
 		}
 	}
@@ -55,7 +50,7 @@ func (w *watch) update(v *fsm.View, alerts []Alert, now time.Time) (settled []Al
 			since = now
 		}
 		gone[known.ID] = since
-		if now.Sub(since) >= settle {
+		if now.Sub(since) >= w.timing.Delay {
 			ended = append(ended, known.ID)
 		}
 	}
@@ -63,18 +58,37 @@ func (w *watch) update(v *fsm.View, alerts []Alert, now time.Time) (settled []Al
 	return settled, ended
 }
 
+// due returns the notifications to deliver now, by receiver.
+func (w *watch) due(v *fsm.View, now time.Time) map[string][]*fsm.Notification {
+	due := make(map[string][]*fsm.Notification)
+	tried := make(map[string]time.Time)
+
+	for one := range v.Notifications.By("status", string(fsm.NotificationQueued)) {
+		tried[one.ID] = cmp.Or(w.tried[one.ID], now)
+		overdue := now.Sub(tried[one.ID]) >= w.timing.RetryWithin
+
+		if overdue || one.RetryAt <= fsm.At(now) {
+			due[one.Receiver] = append(due[one.Receiver], one)
+			tried[one.ID] = now
+		}
+	}
+	w.tried = tried
+
+	return due
+}
+
 // maxChange bounds the size of a change of the state, in bytes. The log refuses more than 2 MiB.
 // Thousands of clients can fail at once, so one notification can't always list all alerts.
 const maxChange = 1 << 20
 
-// decide returns the changes that queue notifications and forget alerts that have ended. newID
-// returns a new id for each notification.
-func decide(v *fsm.View, settled []Alert, ended []string, now time.Time, newID func() string) (all []*fsm.QueueNotifications) {
+// decide returns the changes that queue notifications and forget alerts that have ended.
+func (n *Notifier) decide(v *fsm.View, settled []Alert, ended []string, now time.Time) (all []*fsm.QueueNotifications) {
+	newID := n.cfg.NewID
 	if len(ended) > 0 {
 		all = endAlerts(v, ended, newID)
 	}
 	for r := range v.Receivers.All() {
-		if !r.Enabled || !awake(&r.Rule, now) || now.Sub(lastTold(v, r)) < quiet {
+		if !r.Enabled || !awake(&r.Rule, now) || now.Sub(lastTold(v, r)) < n.cfg.Timing.Interval {
 			continue
 		}
 		if untold := untoldFor(v, r, settled, now); len(untold) > 0 {

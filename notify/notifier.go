@@ -29,6 +29,7 @@ type Config struct {
 	Open       func(sealed []byte, place string) (string, error)
 	NewID      func() string
 	Send       func(ctx context.Context, t Target, m Message) error // usually [Send]
+	Timing     Timing
 	Log        hclog.Logger
 }
 
@@ -39,9 +40,6 @@ type Notifier struct{ cfg Config }
 func New(cfg Config) *Notifier { return &Notifier{cfg} }
 
 const (
-	// pause is the time between two looks at the alerts. A new leader waits as long before its
-	// first one, so that the last leader can record what it has just delivered.
-	pause = 10 * time.Second
 	// by is the author of all changes.
 	by = "system:notify"
 	// since is the version of the stored formats that has notifications.
@@ -50,9 +48,9 @@ const (
 
 // Run works until the term of the leader ends.
 func (n *Notifier) Run(term context.Context) error {
-	tick := time.NewTicker(pause)
+	tick := time.NewTicker(n.cfg.Timing.CheckEvery)
 	defer tick.Stop()
-	w := newWatch()
+	w := &watch{timing: n.cfg.Timing}
 	for {
 		select {
 		case <-tick.C:
@@ -80,7 +78,7 @@ func (n *Notifier) look(ctx context.Context, w *watch) error {
 	}
 	now := time.Now()
 	settled, ended := w.update(v, alerts, now)
-	changes := decide(v, settled, ended, now, n.cfg.NewID)
+	changes := n.decide(v, settled, ended, now)
 	text := sync.OnceValues(func() (string, error) {
 		clients, err := n.cfg.Protection(v)
 		return report(v, clients, alerts, now), err
@@ -104,19 +102,13 @@ func (n *Notifier) look(ctx context.Context, w *watch) error {
 			return err
 		}
 	}
-	n.deliver(ctx, v, now)
+	n.deliver(ctx, v, w.due(v, now))
 	return nil
 }
 
 // deliver delivers all notifications that are due. A receiver that doesn't answer delays no
 // others.
-func (n *Notifier) deliver(ctx context.Context, v *fsm.View, now time.Time) {
-	due := make(map[string][]*fsm.Notification)
-	for one := range v.Notifications.By("status", string(fsm.NotificationQueued)) {
-		if one.RetryAt <= fsm.At(now) {
-			due[one.Receiver] = append(due[one.Receiver], one)
-		}
-	}
+func (n *Notifier) deliver(ctx context.Context, v *fsm.View, due map[string][]*fsm.Notification) {
 	var all sync.WaitGroup
 	defer all.Wait()
 	for id, queue := range due {

@@ -27,8 +27,9 @@ import (
 // record what they get.
 type grid struct {
 	*apitest.Cluster
-	t    *testing.T
-	lost atomic.Bool // there is no leader, so all changes fail
+	t      *testing.T
+	timing Timing
+	lost   atomic.Bool // there is no leader, so all changes fail
 
 	mu     sync.Mutex
 	alerts []Alert
@@ -37,7 +38,7 @@ type grid struct {
 }
 
 func newGrid(t *testing.T) *grid {
-	g := &grid{Cluster: apitest.NewCluster(), t: t}
+	g := &grid{Cluster: apitest.NewCluster(), t: t, timing: DefaultTiming()}
 	time.Sleep(time.Until(g.Clock()))
 	g.Init(t, pki.Key{})
 	g.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
@@ -68,7 +69,7 @@ var always = receiver.Rule{Report: -1, Zone: "UTC"}
 
 // lead runs a notifier until the returned function ends its term.
 func (g *grid) lead() (end func()) {
-	n := New(Config{Cluster: g, Log: hclog.NewNullLogger(), NewID: pki.NewID,
+	n := New(Config{Cluster: g, Log: hclog.NewNullLogger(), NewID: pki.NewID, Timing: g.timing,
 		Alerts: func(*fsm.View) ([]Alert, error) { return g.current(), nil },
 		Protection: func(*fsm.View) (Protection, error) {
 			return Protection{Clients: 3, Problems: []string{"web-1: No task backs it up."}}, nil
@@ -162,6 +163,40 @@ func TestNotifications(t *testing.T) {
 		if n := g.State.Now().KnownAlerts.Len(); n != 0 {
 			t.Errorf("%d alerts are still known", n)
 		}
+	})
+}
+
+func TestConfiguredTiming(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGrid(t)
+		g.timing = Timing{
+			Delay:       2 * time.Second,
+			Interval:    10 * time.Second,
+			CheckEvery:  100 * time.Millisecond,
+			RetryWithin: 5 * time.Second,
+		}
+		g.receiver("ops", always)
+		defer g.lead()()
+
+		g.show([]Alert{problem("node_offline", "s1", receiver.Critical)})
+		g.expect(time.Second)
+		g.expect(2*time.Second, "ops@example.org bcm: critical: s1 is offline")
+
+		g.show(append(g.current(), problem("node_offline", "s2", receiver.Critical)))
+		g.expect(8 * time.Second)
+		g.expect(2*time.Second, "ops@example.org bcm: critical: s2 is offline")
+
+		setDown := func(down bool) {
+			g.mu.Lock()
+			defer g.mu.Unlock()
+			g.down = down
+		}
+		setDown(true)
+		g.show(g.current()[1:])
+		g.expect(3 * time.Second)
+		setDown(false)
+		g.expect(3 * time.Second)
+		g.expect(2*time.Second, "ops@example.org bcm: solved: s1 is offline")
 	})
 }
 

@@ -14,6 +14,7 @@ func (m *manager) sendNotifications(cfg *cluster.Config) {
 		Protection: func(v *fsm.View) (notify.Protection, error) { return m.api.Protection(v) },
 		Open:       func(sealed []byte, place string) (string, error) { return m.api.Open(sealed, place) },
 		NewID:      pki.NewID, Send: notify.Send, Log: m.log.Named("notify"),
+		Timing: notify.Timing(m.cfg.Notifications),
 	})
 	cfg.Tasks["notifications"] = n.Run
 }

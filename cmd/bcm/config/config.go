@@ -20,13 +20,14 @@ import (
 	"bcm/cluster"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/notify"
 	"bcm/textfile"
 
 	"go.yaml.in/yaml/v3"
 )
 
 // Config is the configuration file of managers and agents. Flags take precedence over the
-// file, and the file over the defaults.
+// file, the file over the environment, and the environment over the defaults.
 type Config struct {
 	DataDir  string `yaml:"data_dir"`
 	Name     string `yaml:"name"`      // name of the node; by default the host name
@@ -57,6 +58,8 @@ type Config struct {
 
 	TrustedProxies []string `yaml:"trusted_proxies"` // addresses and networks of reverse proxies
 	PathPrefix     string   `yaml:"path_prefix"`     // path below which they serve the console, if they don't remove it from requests
+
+	Notifications Notifications `yaml:"notifications"`
 
 	Raft        Raft          `yaml:"raft"`
 	NodeTimeout time.Duration `yaml:"node_timeout"`
@@ -136,7 +139,8 @@ func Default() Config {
 		Sesam:    Sesam{Reload: []string{"sm_main", "reload", "rmi"}},
 		Raft: Raft{LogStore: c.LogStore, Heartbeat: c.Heartbeat, Election: c.Election,
 			LeaderLease: c.LeaderLease, StableFor: c.StableFor, Reserve: c.Reserve},
-		NodeTimeout: c.NodeTimeout,
+		NodeTimeout:   c.NodeTimeout,
+		Notifications: Notifications(notify.DefaultTiming()),
 	}
 }
 
@@ -217,6 +221,9 @@ func (c *Config) validate() error {
 		errs = append(errs, errors.New("sesam: ini_dir must be an absolute path, and reload a command with its arguments, such as [sm_main, reload, rmi]"))
 	}
 	if err := c.HTTPS.ACME.validate(); err != nil {
+		errs = append(errs, err)
+	}
+	if err := c.Notifications.validate(); err != nil {
 		errs = append(errs, err)
 	}
 	if _, err := c.Proxies(); err != nil {

@@ -92,6 +92,7 @@ func TestExampleDefaults(t *testing.T) {
 	for name, pair := range map[string][2]any{
 		"raft": {c.Raft, d.Raft}, "storage": {c.Storage, d.Storage}, "listen": {c.Listen, d.Listen}, "slots": {c.Slots, d.Slots},
 		"log_level": {c.LogLevel, d.LogLevel}, "node_timeout": {c.NodeTimeout, d.NodeTimeout},
+		"notifications": {c.Notifications, d.Notifications},
 	} {
 		if pair[0] != pair[1] {
 			t.Errorf("%s: the example says %+v, the default is %+v", name, pair[0], pair[1])

@@ -53,10 +53,13 @@ func bindFlags(f *pflag.FlagSet, c *Config, manager bool) {
 	f.StringSliceVar(&c.Gossip.Seeds, "gossip", c.Gossip.Seeds, "addresses (host:7445) to start gossip from")
 }
 
-// Load combines the defaults, the configuration file and the flags. The last one
+// Load combines the defaults, the environment, the configuration file and the flags. The last one
 // wins.
 func Load(cmd *cobra.Command, manager bool) (Config, error) {
 	c := Default()
+	if err := c.readEnvironment(func(string) {}); err != nil {
+		return c, usage.Errorf("%v", err)
+	}
 	path, err := cmd.Flags().GetString("config")
 	if err != nil {
 		return c, err

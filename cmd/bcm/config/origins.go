@@ -28,6 +28,9 @@ func origins(cmd *cobra.Command, c Config) ([]configured, error) {
 	if os.Getenv("BCM_DATA_DIR") != "" {
 		from["data_dir"] = "environment"
 	}
+	if err := new(Config).readEnvironment(func(key string) { from[key] = "environment" }); err != nil {
+		return nil, usage.Errorf("%v", err)
+	}
 	path, err := cmd.Flags().GetString("config")
 	if err != nil {
 		return nil, err

@@ -1,0 +1,44 @@
+package config
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+// readEnvironment applies the variables that replace the defaults of timeouts and pauses, and
+// calls set with the key of each. They also reach managers without a file, as in "bcm dev".
+func (c *Config) readEnvironment(set func(key string)) error {
+	fields := map[string]*time.Duration{
+		"node_timeout":               &c.NodeTimeout,
+		"notifications.check_every":  &c.Notifications.CheckEvery,
+		"notifications.delay":        &c.Notifications.Delay,
+		"notifications.interval":     &c.Notifications.Interval,
+		"notifications.retry_within": &c.Notifications.RetryWithin,
+		"raft.election":              &c.Raft.Election,
+		"raft.heartbeat":             &c.Raft.Heartbeat,
+		"raft.leader_lease":          &c.Raft.LeaderLease,
+		"raft.stable_for":            &c.Raft.StableFor,
+	}
+
+	for _, key := range slices.Sorted(maps.Keys(fields)) {
+		variable := "BCM_" + strings.ToUpper(strings.ReplaceAll(key, ".", "_"))
+		text := strings.TrimSpace(os.Getenv(variable))
+		if text == "" {
+			continue
+		}
+
+		value, err := time.ParseDuration(text)
+		if err != nil {
+			return fmt.Errorf("%s: %q is not a duration, such as 30s or 5m", variable, text)
+		}
+
+		*fields[key] = value
+		set(key)
+	}
+
+	return nil
+}
