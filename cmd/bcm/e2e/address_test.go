@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -22,16 +21,21 @@ func TestAddressChangesWhileRunning(t *testing.T) {
 	out := &lockedBuffer{}
 	cmd := exec.Command(program, "manager", "--data-dir", dir, "--bootstrap-expect", "1")
 	cmd.Stdout, cmd.Stderr = out, out
-	check(t, cmd.Start())
+	endWithTests(cmd)
+	check(t, cmd.Start()) // on this thread, which alone is in the namespace
+
+	m := newMonitor(t)
+	m.watch("the manager", cmd.Process.Pid, out.String)
 	defer func() {
+		m.expectEnd(cmd.Process.Pid)
 		check(t, cmd.Process.Signal(syscall.SIGTERM))
-		if err := cmd.Wait(); err != nil || t.Failed() {
-			t.Errorf("%v; output:\n%s", err, out)
+		if err := cmd.Wait(); err != nil {
+			t.Errorf("%v; output:\n%s", err, excerpt(out.String()))
 		}
 	}()
 	advertises := func(host string) {
 		t.Helper()
-		check(t, poll(t.Context(), timeLimit, func(context.Context) error {
+		check(t, m.poll(func() error {
 			data, err := os.ReadFile(filepath.Join(dir, endpoint.File))
 			if err == nil && !strings.Contains(string(data), `"advertise": "`+host+`:7443"`) {
 				err = fmt.Errorf("its endpoints are %s", data)

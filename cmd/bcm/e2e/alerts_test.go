@@ -1,20 +1,21 @@
 package e2e
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"bcm/testenv"
 )
 
 // hook is a webhook that records its messages.
@@ -88,8 +89,7 @@ func (h *hook) told(kind string) map[string]int {
 type simulation struct {
 	g    *testGrid
 	args []string
-	cmd  *exec.Cmd
-	log  lockedBuffer
+	stop func(syscall.Signal)
 }
 
 // simulate runs simulated nodes until the test ends. A share of their backups fails.
@@ -101,12 +101,11 @@ func (g *testGrid) simulate(name string, nodes int, role string, failures int) *
 		"--join", token.Token + "," + strings.TrimPrefix(g.file.Managers[0].URL, "https://"), "--data-dir", filepath.Join(g.t.TempDir(), name),
 		"--sim-failures", fmt.Sprint(failures), "--sim-size", "1000", "--log-level", "error"}}
 	s.start()
-	g.t.Cleanup(s.kill)
 	g.eventually("the simulated nodes are online", func() error {
 		var list struct{ Total int }
 		g.must(http.MethodGet, "/v1/nodes?status=online&limit=1&role="+role, nil, &list)
 		if list.Total < nodes {
-			return fmt.Errorf("%d nodes are online; the output of the simulation:\n%s", list.Total, s.log.String())
+			return fmt.Errorf("%d nodes are online, want %d", list.Total, nodes)
 		}
 		return nil
 	})
@@ -115,17 +114,38 @@ func (g *testGrid) simulate(name string, nodes int, role string, failures int) *
 
 func (s *simulation) start() {
 	s.g.t.Helper()
-	s.cmd = exec.Command(s.g.bin, s.args...)
-	s.cmd.Stdout, s.cmd.Stderr = &s.log, &s.log
-	check(s.g.t, s.cmd.Start())
+	s.stop = s.g.process(s.args...)
 }
 
-// kill ends the nodes at once, like a power failure.
-func (s *simulation) kill() {
-	if err := s.cmd.Process.Kill(); err != nil {
-		s.g.t.Errorf("the simulation had ended: %v\n%s", err, s.log.String())
+// newNotifyingGrid starts a grid that sends messages about alerts after a short delay.
+func newNotifyingGrid(t *testing.T, delay time.Duration, args ...string) *testGrid {
+	t.Helper()
+
+	g := plannedGrid(t)
+	g.variables = []string{
+		"BCM_NOTIFICATIONS_DELAY=" + delay.String(),
+		"BCM_NOTIFICATIONS_INTERVAL=2s",
+		"BCM_NOTIFICATIONS_CHECK_EVERY=500ms",
+		"BCM_NOTIFICATIONS_RETRY_WITHIN=1s",
 	}
-	_ = s.cmd.Wait() // killed, so the error is expected
+	g.startForTest(args...)
+
+	return g
+}
+
+// awaitTotal waits until a list has a number of items. The path must have a query.
+func (g *testGrid) awaitTotal(path string, want int) {
+	g.t.Helper()
+
+	g.eventually(path, func() error {
+		var list struct{ Total int }
+		g.must(http.MethodGet, path+"&limit=1", nil, &list)
+		if list.Total != want {
+			return fmt.Errorf("got %d items, want %d", list.Total, want)
+		}
+
+		return nil
+	})
 }
 
 // each calls do for the numbers from begin to end-1, several at a time.
@@ -139,16 +159,14 @@ func (g *testGrid) each(begin, end int, do func(i int) error) {
 	check(g.t, group.Wait())
 }
 
-// While three leaders are killed, the backups of 1,000 tasks fail. Each alert arrives in one
+// While three leaders are killed, the backups of many tasks fail. Each alert arrives in one
 // message, and once more when its problem is solved. No message is sent about problems that are
 // solved before their first message.
 func TestAlertsWhileLeadersAreKilled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED: it takes seven minutes, since a receiver gets new alerts every five minutes")
-	}
 	t.Parallel() // mostly waits
-	const tasks, first, brief = 1000, 400, 50
-	g := newTestGrid(t, "--demo=false", "--backup-managers", "0", "--storages", "0")
+	tasks := testenv.Size(40, 1000)
+	first, brief := tasks*2/5, tasks/20
+	g := newNotifyingGrid(t, time.Second, "--demo=false", "--backup-managers", "0", "--storages", "0")
 	g.simulate("storage", 2, "backup-storage", 0)
 	g.simulate("backup", 4, "backup-manager", 1)
 	h := newHook(t)
@@ -167,14 +185,20 @@ func TestAlertsWhileLeadersAreKilled(t *testing.T) {
 
 	fail(0, first)
 	g.failover()
-	h.await(t, "alert", first)
+	h.await(g, "alert", first)
 	g.failover() // perhaps before the delivery is recorded
+
+	// The receiver pauses, so that some problems end before their first message on any machine.
+	g.must(http.MethodPatch, "/v1/receivers/ops", object{"enabled": false}, nil)
 	fail(first, tasks)
-	solve(tasks-brief, tasks) // before the first message about them
+	g.awaitTotal("/v1/backups?status=failed", tasks)
+	solve(tasks-brief, tasks)
+	g.must(http.MethodPatch, "/v1/receivers/ops", object{"enabled": true}, nil)
+
 	g.failover()
-	h.await(t, "alert", tasks-brief)
+	h.await(g, "alert", tasks-brief)
 	solve(0, tasks-brief)
-	h.await(t, "resolved", tasks-brief)
+	h.await(g, "resolved", tasks-brief)
 
 	for _, kind := range []string{"alert", "resolved"} {
 		all, repeated := h.messages(kind)
@@ -199,29 +223,23 @@ func (g *testGrid) backUpNew(name string) error {
 	return err
 }
 
-// The death of a storage with the data of a hundred clients causes one message, and its return
+// The death of a storage with the data of many clients causes one message, and its return
 // another one.
 func TestStorageOfManyClientsDies(t *testing.T) {
 	t.Parallel() // mostly waits
-	const clients = 100
-	g := newTestGrid(t, "--demo=false", "--backup-managers", "0", "--storages", "0")
+	clients := testenv.Size(20, 100)
+	const delay = 8 * time.Second // outlasts the alerts about elections on a busy machine
+	g := newNotifyingGrid(t, delay, "--demo=false", "--backup-managers", "0", "--storages", "0")
 	storage := g.simulate("storage", 1, "backup-storage", 0)
 	g.simulate("backup", 2, "backup-manager", 0)
 	g.each(0, clients, func(i int) error { return g.backUpNew(fmt.Sprintf("web-%03d", i)) })
-	g.eventually("all clients are backed up", func() error {
-		var list struct{ Total int }
-		g.must(http.MethodGet, "/v1/backups?status=succeeded&status=warning&limit=1", nil, &list)
-		if list.Total != clients {
-			return fmt.Errorf("%d of them are", list.Total)
-		}
-		return nil
-	})
+	g.awaitTotal("/v1/backups?status=succeeded&status=warning", clients)
 	h := newHook(t)
 	g.must(http.MethodPost, "/v1/receivers", object{"name": "ops", "type": "webhook", "url": h.URL}, nil)
-	storage.kill()
-	h.await(t, "alert", 1)
+	storage.stop(syscall.SIGKILL)
+	h.await(g, "alert", 1)
 	storage.start()
-	h.await(t, "resolved", 1)
+	h.await(g, "resolved", 1)
 	for _, kind := range []string{"alert", "resolved"} {
 		all, _ := h.messages(kind)
 		if len(all) != 1 || !strings.Contains(all[0].text, "storage-0001") {
@@ -231,15 +249,12 @@ func TestStorageOfManyClientsDies(t *testing.T) {
 }
 
 // await waits until messages of a type have mentioned a number of alerts.
-func (h *hook) await(t *testing.T, kind string, alerts int) {
-	t.Helper()
-	err := poll(t.Context(), 8*time.Minute, func(context.Context) error {
+func (h *hook) await(g *testGrid, kind string, alerts int) {
+	g.t.Helper()
+	g.eventually("messages of type "+kind, func() error {
 		if n := len(h.told(kind)); n != alerts {
 			return fmt.Errorf("%d alerts arrived, want %d", n, alerts)
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatalf("messages of type %s: %v", kind, err)
-	}
 }

@@ -183,7 +183,7 @@ func (e *enrolled) callManager(t *testing.T, id *agent.Identity) {
 	check(t, err)
 	trust := e.http.Transport.(*http.Transport).TLSClientConfig.Clone()
 	trust.Certificates = []tls.Certificate{cert}
-	c := &http.Client{Timeout: 15 * time.Second, Transport: &http.Transport{TLSClientConfig: trust}}
+	c := &http.Client{Timeout: timeLimit, Transport: &http.Transport{TLSClientConfig: trust}}
 	defer c.CloseIdleConnections()
 	calls := 0
 	for path, methods := range doc.Paths {
@@ -217,7 +217,7 @@ func (e *enrolled) callMemberPort(t *testing.T, id *agent.Identity) {
 			if err != nil {
 				continue // refused in the handshake
 			}
-			check(t, conn.SetDeadline(time.Now().Add(20*time.Second)))
+			check(t, conn.SetDeadline(time.Now().Add(timeLimit)))
 			_, _ = io.Copy(conn, bytes.NewReader([]byte("GET /v1/state HTTP/1.1\r\nHost: x\r\n\r\n"))) // may be closed already
 			answer, err := io.ReadAll(conn)
 			if len(answer) > 0 || errors.Is(err, os.ErrDeadlineExceeded) {

@@ -29,14 +29,14 @@ func TestRestoredAndCopiedStorage(t *testing.T) {
 	g.waitFor(g.backup(task), "succeeded")
 	dir, image := g.member("storage-1").DataDir, filepath.Join(t.TempDir(), "image")
 
-	g.end("storage-1")
+	g.end(syscall.SIGTERM, "storage-1")
 	check(t, os.CopyFS(image, os.DirFS(dir)))
 	g.restart("storage-1")
 	g.statusOf("storage-1", "online")
 	bcmtest.WriteFile(t, filepath.Join(source, "second"), "written after the image was taken")
 	lost := g.waitFor(g.backup(task), "succeeded")
 
-	g.end("storage-1")
+	g.end(syscall.SIGTERM, "storage-1")
 	check(t, errors.Join(os.RemoveAll(dir), os.CopyFS(dir, os.DirFS(image))))
 	g.restart("storage-1")
 	if text := g.alert("backups_lost"); !strings.Contains(text, lost.ID) {
@@ -64,19 +64,6 @@ func TestRestoredAndCopiedStorage(t *testing.T) {
 	g.restart("storage-1") // it still serves, although the copy keeps calling the managers
 	g.restoreEqual(g.waitFor(g.backup(task), "succeeded"), source)
 	stop(syscall.SIGTERM)
-}
-
-// end stops a member with SIGTERM, like a service manager.
-func (g *testGrid) end(name string) {
-	g.t.Helper()
-	pid := g.member(name).PID
-	check(g.t, syscall.Kill(pid, syscall.SIGTERM))
-	g.eventually(name+" ends", func() error {
-		if bcmtest.Alive(pid) {
-			return errors.New("it still runs")
-		}
-		return nil
-	})
 }
 
 // alert waits for an alert and returns its text.

@@ -16,7 +16,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 
 	"bcm/api"
@@ -170,7 +169,7 @@ func TestEntrances(t *testing.T) {
 	}
 
 	g.restart(holder)
-	check(t, syscall.Kill(first.PID, syscall.SIGKILL))
+	g.kill(first.Name)
 	if _, err := byPort.clients(ctx); err == nil {
 		t.Error("a killed server responds")
 	}

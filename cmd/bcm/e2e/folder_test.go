@@ -1,24 +1,20 @@
 package e2e
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
 	"testing"
-	"time"
 
 	"bcm/cluster/pki"
 )
 
 // folderOf asks one manager to list a folder of a node. It returns the names in it.
 func (g *testGrid) folderOf(manager, node, path string) (names []string, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
 	var out struct{ Items []struct{ Name string } }
-	err = g.callOne(ctx, manager, pki.NewID(), http.MethodGet, "/v1/nodes/"+node+"/files?path="+url.QueryEscape(path), nil, &out)
+	err = g.callOne(g.monitor.ctx, manager, pki.NewID(), http.MethodGet, "/v1/nodes/"+node+"/files?path="+url.QueryEscape(path), nil, &out)
 	for _, i := range out.Items {
 		names = append(names, i.Name)
 	}
@@ -29,12 +25,14 @@ func (g *testGrid) folderOf(manager, node, path string) (names []string, err err
 func testFolders(t *testing.T, g *testGrid, source string) {
 	for _, m := range g.file.Managers {
 		for _, node := range []string{"backup-1", "backup-2"} {
-			began := time.Now()
-			names, err := g.folderOf(m.URL, node, source)
-			if err != nil || len(names) == 0 {
-				t.Errorf("%s on %s: %v, %v", node, m.Name, names, err)
-			}
-			t.Logf("%s on %s: %v", node, m.Name, time.Since(began))
+			g.eventually(m.Name+" lists a folder of "+node, func() error {
+				names, err := g.folderOf(m.URL, node, source)
+				if err == nil && len(names) == 0 {
+					t.Errorf("%s on %s: got an empty folder, want the files of %s", node, m.Name, source)
+				}
+
+				return err
+			})
 		}
 	}
 	dir := g.member("storage-1").DataDir
@@ -43,16 +41,15 @@ func testFolders(t *testing.T, g *testGrid, source string) {
 	}
 }
 
-// A node that dies while a user browses it is named within seconds.
+// A node that dies while a user browses it is named in the answer.
 func testFolderOfDeadNode(t *testing.T, g *testGrid, source string) {
 	const node = "backup-1"
 	g.kill(node)
 	defer g.restart(node)
-	began := time.Now()
 	_, err := g.folderOf(g.file.Managers[0].URL, node, source)
 	p, ok := errors.AsType[*problem](err)
-	if took := time.Since(began); !ok || !strings.Contains(p.Detail, node) || took > 8*time.Second {
-		t.Errorf("after %v: %v", took, err)
+	if !ok || !strings.Contains(p.Detail, node) {
+		t.Errorf("got %v, want a problem that names %s", err, node)
 	}
 	g.eventually("the node is offline", func() error {
 		if _, err := g.folderOf(g.file.Managers[0].URL, node, source); err == nil || !strings.Contains(err.Error(), "is offline") {

@@ -36,13 +36,17 @@ func TestDiskFillsUp(t *testing.T) {
 	t.Parallel() // mostly waits
 	disk := smallDisk(t, "400m")
 	g := &testGrid{t: t, bin: binary(t), dir: filepath.Join(disk, "grid")}
-	g.startForTest("--demo=false", "--managers", "1", "--backup-managers", "0", "--storages", "0")
+	g.startForTest(smallestGrid...)
 	write := func(name string) error {
 		return g.callOne(t.Context(), g.file.Managers[0].URL, pki.NewID(), http.MethodPost, "/v1/clients", object{"name": name}, nil)
 	}
 	check(t, write("before"))
 
-	filler := bcmtest.WriteFile(t, filepath.Join(disk, "filler"), strings.Repeat("x", 200<<20))
+	filler := bcmtest.WriteFile(t, filepath.Join(disk, "filler"), "")
+	file, err := os.OpenFile(filler, os.O_WRONLY, 0)
+	check(t, err)
+	check(t, errors.Join(syscall.Fallocate(int(file.Fd()), 0, 0, 200<<20), file.Close()))
+
 	g.eventually("writes are refused", func() error {
 		err := write("while-" + pki.NewID())
 		p, refused := errors.AsType[*problem](err)

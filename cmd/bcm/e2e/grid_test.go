@@ -12,7 +12,11 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/testenv"
 )
+
+// sourceFiles is the number of files in the source directory that tests share.
+var sourceFiles = testenv.Size(250, 2000)
 
 // gridPart is one of several tests that share a cluster and a source directory.
 type gridPart struct {
@@ -53,7 +57,7 @@ func runOnOneCluster(t *testing.T, parts []gridPart, args ...string) {
 	g := newTestGrid(t, args...)
 	source := filepath.Join(t.TempDir(), "source")
 	check(t, os.Mkdir(source, 0o755))
-	makeTree(t, source, 2000, 1)
+	makeTree(t, source, sourceFiles, 1)
 	for _, part := range parts {
 		ok := t.Run(part.name, func(t *testing.T) {
 			outer := g.t
@@ -71,8 +75,8 @@ func testStatus(t *testing.T, g *testGrid, _ string) {
 	if len(g.file.Managers) != 3 || len(g.file.Nodes) != 4 {
 		t.Fatalf("%+v", g.file)
 	}
-	if !strings.Contains(g.out.String(), "backed up /") {
-		t.Errorf("the output does not mention a sample backup:\n%s", g.out)
+	if !strings.Contains(g.dev.log(), "backed up /") {
+		t.Errorf("the output does not mention a sample backup:\n%s", g.dev.log())
 	}
 	for _, m := range g.file.Managers {
 		if m.Name == "" || m.ID == "" || !bcmtest.Alive(m.PID) || m.DataDir == "" || !strings.HasPrefix(m.URL, "https://"+g.host+":") {
@@ -84,17 +88,7 @@ func testStatus(t *testing.T, g *testGrid, _ string) {
 	if session.Token == "" {
 		t.Error("no token for the password printed")
 	}
-	var nodes struct {
-		Total int
-		Items []struct {
-			Name, Status string
-			Roles        []string
-		}
-	}
-	g.must(http.MethodGet, "/v1/nodes?status=online", nil, &nodes)
-	if nodes.Total != 8 { // including the SEP sesam server
-		t.Errorf("%+v are online", nodes)
-	}
+	g.awaitTotal("/v1/nodes?status=online", 8) // including the SEP sesam server
 	for _, n := range g.file.Nodes {
 		resp, err := http.Get(n.Metrics)
 		if err != nil {
@@ -110,7 +104,7 @@ func testStatus(t *testing.T, g *testGrid, _ string) {
 func testRestore(t *testing.T, g *testGrid, source string) {
 	path := g.backup(g.newTask(source))
 	b := g.waitFor(path, "succeeded")
-	if b.Stats.Files < 2000 {
+	if b.Stats.Files < int64(sourceFiles) {
 		t.Errorf("%+v", b)
 	}
 	g.restoreEqual(b, source)
@@ -135,7 +129,7 @@ func (g *testGrid) restoreEqual(b shownRun, source string) {
 	g.waitFor("/v1/restores/"+job.ID, "succeeded")
 	sameTree(g.t, source, target)
 	if out, err := exec.Command("diff", "-r", "--no-dereference", source, target).CombinedOutput(); err != nil {
-		g.t.Errorf("diff -r: %v\n%s", err, out)
+		g.t.Errorf("diff -r: %v\n%s", err, excerpt(string(out)))
 	}
 }
 
@@ -172,7 +166,8 @@ func (g *testGrid) slowTask(gate string) string {
 	g.t.Helper()
 	id := pki.NewID()[:8]
 	// Random data can't be compressed, so the storages receive data all the time.
-	script := fmt.Sprintf(`while [ ! -e %s ]; do head -c 300000 /dev/urandom; sleep 0.05; done; head -c 20000000 /dev/urandom`, gate)
+	const loop = `while [ ! -e %s ]; do head -c 300000 /dev/urandom || exit; sleep %v; done; head -c %d /dev/urandom`
+	script := fmt.Sprintf(loop, gate, testenv.Size(0.3, 0.05), testenv.Size(2_000_000, 20_000_000))
 	g.must(http.MethodPost, "/v1/clients", object{"name": "client-" + id}, nil)
 	g.must(http.MethodPost, "/v1/tasks", object{"name": "task-" + id, "client": "client-" + id,
 		"source": object{"command": []string{"sh", "-c", script}, "name": "noise.bin"}}, nil)
@@ -206,16 +201,7 @@ func testStorageKilled(t *testing.T, g *testGrid, _ string) {
 		t.Fatal("the backup names no storage")
 	}
 	g.kill(shown.Storages[0])
-	g.eventually("the storage is reported as offline", func() error {
-		var n struct{ Status string }
-		if err := g.call(http.MethodGet, "/v1/nodes/"+shown.Storages[0], nil, &n); err != nil {
-			return err
-		}
-		if n.Status != "offline" {
-			return errors.New("it is " + n.Status)
-		}
-		return nil
-	})
+	g.statusOf(shown.Storages[0], "offline")
 	check(t, os.WriteFile(gate, nil, 0o600))
 	g.restart(shown.Storages[0])
 	b := g.waitFor(path, "succeeded")
@@ -320,7 +306,7 @@ func testRestart(t *testing.T, g *testGrid, source string) {
 	if g.file.Admin != before.Admin {
 		t.Error("the administrator changed")
 	}
-	g.must(http.MethodGet, "/v1/clients/after-all", nil, nil)
+	g.must(http.MethodGet, "/v1/clients/after-all?consistent=true", nil, nil)
 	b := g.waitFor(g.backup(g.newTask(source)), "succeeded")
 	g.restoreEqual(b, source)
 }

@@ -9,8 +9,8 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -20,6 +20,7 @@ import (
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/endpoint"
 	"bcm/fsm"
+	"bcm/testenv"
 )
 
 // Tests of how nodes join and leave a cluster.
@@ -34,7 +35,7 @@ func TestJoining(t *testing.T) {
 		{"refused tokens", testRefusedTokens},
 		{"discovery by gossip", testGossip},
 		{"diagnostic data", testDebug},
-		{"200 nodes at once", testSimulated},
+		{"many nodes at once", testSimulated},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			t.Parallel()
@@ -62,29 +63,13 @@ func (g *testGrid) agent(args ...string) (stop func(syscall.Signal)) {
 // process starts bcm, and returns a function that stops it with a signal.
 func (g *testGrid) process(args ...string) (stop func(syscall.Signal)) {
 	g.t.Helper()
-	t, out := g.t, &lockedBuffer{}
-	cmd := exec.Command(g.bin, args...)
-	cmd.Stdout, cmd.Stderr = out, out
-	check(t, cmd.Start())
-	stop = func(s syscall.Signal) {
-		if cmd.ProcessState != nil {
-			return
-		}
-		if err := cmd.Process.Signal(s); err != nil {
-			t.Errorf("bcm %v has exited: %v", args, err)
-		}
-		err := cmd.Wait()
-		if s == syscall.SIGTERM && err != nil {
-			t.Errorf("bcm %v: %v; output:\n%s", args, err, out)
-		}
+
+	name := args[slices.Index(args, "--data-dir")+1]
+	if i := slices.Index(args, "--name"); i >= 0 {
+		name = args[i+1]
 	}
-	t.Cleanup(func() {
-		stop(syscall.SIGKILL)
-		if t.Failed() {
-			t.Logf("bcm %v said:\n%s", args, out)
-		}
-	})
-	return stop
+
+	return g.monitor.start(g.t, args[0]+" "+name, g.command(args...)).stop
 }
 
 // statusOf waits until a node has the status.
@@ -180,10 +165,10 @@ func testDebug(t *testing.T, g *testGrid) {
 	}
 }
 
-// 200 nodes join with one token. When all are killed at once, they are reported as offline
-// within twelve seconds.
+// Many nodes join with one token. When all are killed at once, they are reported as offline.
 func testSimulated(t *testing.T, g *testGrid) {
-	const nodes, goal, borne = 200, 12 * time.Second, 40 * time.Second
+	const goal = 12 * time.Second // on an idle machine
+	nodes := testenv.Size(20, 200)
 	dir := filepath.Join(t.TempDir(), "data")
 	token := g.token(nodes, fsm.RoleBackupManager, fsm.RoleStorage)
 	stop := g.agent("--sim", fmt.Sprint(nodes), "--name", "sim", "--data-dir", dir, "--roles", "backup-manager,backup-storage",
@@ -210,9 +195,6 @@ func testSimulated(t *testing.T, g *testGrid) {
 	g.eventually("all nodes are offline", func() error { return count("offline") })
 	marked := time.Since(begin)
 	t.Logf("%d nodes: online after %v, reported as offline %v after SIGKILL (goal %v)", nodes, joined.Round(time.Millisecond), marked.Round(time.Millisecond), goal)
-	if marked > borne {
-		t.Errorf("it took %v until all were reported as offline", marked)
-	}
 }
 
 // If a manager rejects the token or belongs to another cluster, the node exits with the

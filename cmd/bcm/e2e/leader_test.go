@@ -13,32 +13,34 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/testenv"
 )
 
 // Time from the loss of a leader to the next acknowledged write: the goals on an idle
-// machine, and the limit that fails the test, which also holds on a busy one.
+// machine. The test only logs the times; "bcmbench" judges them.
 const (
 	failoverMedian = 700 * time.Millisecond
 	failoverWorst  = time.Second
-	failoverBorne  = 10 * time.Second
 )
 
-// Killing the leader ten times during a backup of 100,000 files does not affect the backup,
-// and writes are soon accepted again.
+// Killing the leader again and again during a backup does not affect the backup,
+// and writes are accepted again.
 func TestLeaderKilledInABackup(t *testing.T) {
 	t.Parallel() // mostly waits
-	files, trials := 100_000, 10
-	if testing.Short() {
-		files, trials = 5_000, 3
-	}
+	files, trials := testenv.Size(1000, 100_000), testenv.Size(3, 10)
 	g := newTestGrid(t, "--demo=false", "--backup-managers", "1", "--storages", "1")
 	source := filepath.Join(t.TempDir(), "source")
 	check(t, os.Mkdir(source, 0o755))
 	makeTree(t, source, files, 2)
 
 	task := g.newTask(source)
-	// A bandwidth limit makes the backup last longer than the test needs.
-	g.must(http.MethodPatch, "/v1/tasks/"+task, object{"bandwidth": []object{{"rate": 600_000}}}, nil)
+	// The bandwidth limit spreads the data over the kills. The command after it keeps the backup
+	// running on a machine where the kills take longer.
+	running := bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "running"), "")
+	g.must(http.MethodPatch, "/v1/tasks/"+task, object{
+		"bandwidth": []object{{"rate": testenv.Size(300_000, 600_000)}},
+		"post":      []string{"sh", "-c", `while [ -e "$0" ]; do sleep 0.2; done`, running},
+	}, nil)
 	path := g.backup(task)
 	g.eventually("the backup is running", func() error {
 		var r shownRun
@@ -60,20 +62,18 @@ func TestLeaderKilledInABackup(t *testing.T) {
 			during++
 		}
 	}
+	check(t, os.Remove(running))
 	b := g.waitFor(path, "succeeded")
 	if b.Attempt != 1 || b.Stats.Files < int64(files) {
 		t.Errorf("%+v", b)
 	}
-	if during == 0 {
-		t.Error("the backup finished before a leader was killed")
+	if during != trials {
+		t.Errorf("the backup was running after %d kills, want %d", during, trials)
 	}
 	slices.Sort(gaps)
 	median, worst := (gaps[(len(gaps)-1)/2]+gaps[len(gaps)/2])/2, gaps[len(gaps)-1]
 	t.Logf("%d files, %d leaders killed, %d of them during the backup; writes accepted again after %v (median, goal %v), %v (worst, goal %v): %v",
 		files, trials, during, median.Round(time.Millisecond), failoverMedian, worst.Round(time.Millisecond), failoverWorst, gaps)
-	if worst > failoverBorne {
-		t.Errorf("writes were refused for %v", worst)
-	}
 	g.sameDigests()
 }
 
@@ -83,12 +83,9 @@ func (g *testGrid) failover() time.Duration {
 	g.t.Helper()
 	leader := g.leader()
 	left := g.others(leader)
-	pid := g.member(leader).PID
-	g.kill(leader)
 	begin := time.Now()
-	ctx, cancel := context.WithTimeout(g.t.Context(), timeLimit)
-	defer cancel()
-	err := poll(ctx, timeLimit, func(ctx context.Context) error {
+	g.kill(leader)
+	err := poll(g.monitor.ctx, timeLimit, func(ctx context.Context) error {
 		var err error
 		for _, m := range left {
 			name := "write-" + pki.NewID()
@@ -102,12 +99,6 @@ func (g *testGrid) failover() time.Duration {
 	if err != nil {
 		g.t.Fatalf("no write after %v: %v", gap, err)
 	}
-	g.eventually("the old leader is gone", func() error {
-		if bcmtest.Alive(pid) {
-			return fmt.Errorf("pid %d is alive", pid)
-		}
-		return nil
-	})
 	g.restart(leader)
 	g.eventually("all managers are healthy", func() error {
 		var c struct {

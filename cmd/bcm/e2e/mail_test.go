@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 // A failed backup causes one e-mail, through a real mail server, and its success another one. The
@@ -15,7 +16,7 @@ import (
 func TestMailAboutFailedBackup(t *testing.T) {
 	t.Parallel() // mostly waits
 	server := newMailServer(t)
-	g := newTestGrid(t, "--demo=false", "--managers", "1", "--backup-managers", "1", "--storages", "1")
+	g := newNotifyingGrid(t, time.Second, "--demo=false", "--managers", "1", "--backup-managers", "1", "--storages", "1")
 	run := func(args ...string) {
 		t.Helper()
 		if out, err := g.run(args...); err != nil {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"bcm/cmd/bcm/bcmtest"
 
@@ -25,6 +26,8 @@ type handbook struct {
 	page string
 	dir  string // the working directory, with fake system commands
 	join string // the last printed token and address, in the format of the configuration file
+
+	group int // the process group of all commands and services
 }
 
 // Fake system commands. The service is a plain process.
@@ -63,7 +66,13 @@ func newHandbook(t *testing.T, page string) *handbook {
 			m.DataDir, m.Name, any, any, any))
 		bcmtest.WriteFile(t, filepath.Join(h.host(m.Name), "service.pid"), strconv.Itoa(m.PID))
 	}
+
+	// Services outlive the shell that starts them. The leader of their process group kills them
+	// when it is stopped, as it is when the test binary is killed.
+	leader := exec.Command("sh", "-c", `trap 'kill -KILL -$$' TERM; sleep infinity & wait`)
+	h.group = g.monitor.start(t, "the process group of the services", leader).cmd.Process.Pid
 	t.Cleanup(h.stopServices)
+
 	return h
 }
 
@@ -81,17 +90,14 @@ func (h *handbook) pid(name string) int {
 func (h *handbook) lose(names ...string) {
 	h.t.Helper()
 	for _, name := range names {
+		h.monitor.expectEnd(h.pid(name))
 		if err := syscall.Kill(h.pid(name), syscall.SIGKILL); err != nil {
 			h.t.Fatalf("killing %s: %v", name, err)
 		}
 	}
 	for _, name := range names {
-		h.eventually(name+" is gone", func() error {
-			if bcmtest.Alive(h.pid(name)) {
-				return errors.New("it runs")
-			}
-			return nil
-		})
+		check(h.t, h.monitor.awaitEnd(name, h.pid(name)))
+		h.monitor.checkLogs()
 		check(h.t, os.RemoveAll(filepath.Join(h.testGrid.dir, name)))
 		check(h.t, os.Mkdir(filepath.Join(h.testGrid.dir, name), 0o700))
 	}
@@ -99,14 +105,14 @@ func (h *handbook) lose(names ...string) {
 
 func (h *handbook) stopServices() {
 	for _, m := range h.file.Managers {
-		if pid := h.pid(m.Name); bcmtest.Alive(pid) {
+		pid := h.pid(m.Name)
+		h.monitor.expectEnd(pid)
+		if bcmtest.Alive(pid) {
 			check(h.t, syscall.Kill(pid, syscall.SIGKILL))
-		}
-		if h.t.Failed() {
-			data, _ := os.ReadFile(filepath.Join(h.host(m.Name), "service.log"))
-			h.t.Logf("the log of the service on %s:\n%s", m.Name, data[max(0, len(data)-4000):])
+			check(h.t, h.monitor.awaitEnd(m.Name, pid))
 		}
 	}
+	h.monitor.checkLogs()
 }
 
 // block is a code block of a page, and the host to run it on.
@@ -149,18 +155,27 @@ func (h *handbook) do(heading string) {
 			"/etc/bcm/bcm.yaml", filepath.Join(h.host(host), "bcm.yaml"),
 			"TOKEN, manager-1.example.org:7443", h.join,
 		).Replace(b.text)
-		cmd := exec.Command("sh", "-euc", text)
+		cmd := exec.CommandContext(h.monitor.ctx, "sh", "-euc", text)
+		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: h.group}
+		cmd.WaitDelay = 5 * time.Second
 		cmd.Dir = h.dir
 		cmd.Env = append(os.Environ(), "PATH="+h.dir+":"+os.Getenv("PATH"), "HOST="+h.host(host), "BCM_ADDR="+h.addresses(),
 			"BCM_CACERT="+h.file.CA, "BCM_TOKEN="+h.file.Admin.Token)
 		terminal, answer := openTerminal(h.t)
 		cmd.Stdin = terminal
+
+		if strings.Contains(text, "systemctl stop") {
+			h.monitor.expectEnd(h.pid(host))
+		}
 		out, err := cmd.CombinedOutput()
 		check(h.t, errors.Join(terminal.Close(), answer.Close()))
-		h.t.Logf("%s: %s\n%s\n%s", heading, b.at, text, out)
 		if err != nil {
-			h.t.Fatalf("%s: %v", heading, err)
+			h.t.Fatalf("%s, %s: %v\n%s\n%s", heading, b.at, err, text, excerpt(string(out)))
 		}
+		if strings.Contains(text, "systemctl start") {
+			h.monitor.watch(host, h.pid(host), logFile(filepath.Join(h.host(host), "service.log")))
+		}
+
 		if words := joinWords.FindSubmatch(out); words != nil {
 			h.join = string(words[1]) + ", " + string(words[2])
 		}
@@ -238,13 +253,7 @@ func TestRecoveryAsInTheManual(t *testing.T) {
 	h.waitFor("/v1/backups/"+backup, "succeeded")
 
 	h.lose("manager-3")
-	h.eventually("manager-3 is offline", func() error {
-		var n struct{ Status string }
-		if err := h.call(http.MethodGet, "/v1/nodes/manager-3", nil, &n); err != nil || n.Status == "offline" {
-			return err
-		}
-		return errors.New("it is " + n.Status)
-	})
+	h.statusOf("manager-3", "offline")
 	h.do("Replace a manager")
 	h.healthy(3)
 

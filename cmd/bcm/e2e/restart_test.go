@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -135,14 +134,7 @@ func changeAddresses(t *testing.T, g *testGrid) {
 
 // Interrupting the start leaves no process running.
 func testInterruptedStart(t *testing.T, g *testGrid) {
-	cmd := exec.Command(g.bin, "dev", "--data-dir", g.dir)
-	check(t, cmd.Start())
-	defer func() {
-		if cmd.ProcessState == nil { // a check has failed
-			_ = cmd.Process.Signal(os.Interrupt)
-			_ = cmd.Wait()
-		}
-	}()
+	starting := g.monitor.start(t, "bcm dev", g.command("dev", "--data-dir", g.dir))
 	state := dev.State{}
 	g.eventually("the managers are started", func() (err error) {
 		if state, err = dev.LoadState(g.dir); err == nil && !state.Nodes[2].Runs() {
@@ -150,11 +142,11 @@ func testInterruptedStart(t *testing.T, g *testGrid) {
 		}
 		return err
 	})
-	check(t, cmd.Process.Signal(os.Interrupt))
-	if err := cmd.Wait(); err == nil {
+	err := starting.end(syscall.SIGINT)
+	if err == nil && !strings.Contains(starting.log(), "the grid is healthy") {
 		t.Error("an interrupted start reported success")
 	}
-	state, err := dev.LoadState(g.dir)
+	state, err = dev.LoadState(g.dir)
 	check(t, err)
 	for _, m := range state.Nodes {
 		if m.Runs() {

@@ -2,10 +2,12 @@ package e2e
 
 import (
 	"bytes"
+	"context"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,22 +20,21 @@ import (
 // A member notifies systemd when it is ready and when it stops. SIGHUP reloads the log
 // level; an invalid configuration changes nothing. Neither stops the member.
 func TestService(t *testing.T) {
+	t.Parallel()
 	dir, _ := member(t, pki.Agent)
 	path := bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "bcm.yaml"), "log_level: error\nlisten:\n  storage: 127.0.0.1:0\n")
 	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(t.TempDir(), "notify"), Net: "unixgram"})
 	check(t, err)
 	defer socket.Close()
-	out := &lockedBuffer{}
 	cmd := exec.Command(binary(t), "agent", "--config", path, "--data-dir", dir)
-	cmd.Stdout, cmd.Stderr = out, out
 	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+socket.LocalAddr().String())
-	check(t, cmd.Start())
-	defer func() { _ = cmd.Process.Kill() }() // in case it did not exit
+	agent := newMonitor(t).start(t, "the agent", cmd)
 
+	context.AfterFunc(agent.monitor.ctx, func() { socket.Close() }) // a lost agent sends nothing
 	hears := func(want string) {
 		t.Helper()
 		b := make([]byte, 100)
-		check(t, socket.SetReadDeadline(time.Now().Add(time.Minute)))
+		check(t, socket.SetReadDeadline(time.Now().Add(timeLimit)))
 		n, err := socket.Read(b)
 		if err != nil || !bytes.Equal(b[:n], []byte(want)) {
 			t.Fatalf("told %q, %v; want %q", b[:n], err, want)
@@ -41,16 +42,10 @@ func TestService(t *testing.T) {
 	}
 	waitsFor := func(text string) {
 		t.Helper()
-		g := &testGrid{t: t}
-		g.eventually("it says "+text, func() error {
-			if !strings.Contains(out.String(), text) {
-				return os.ErrNotExist
-			}
-			return nil
-		})
+		agent.await("(" + regexp.QuoteMeta(text) + ")")
 	}
 	hears("READY=1")
-	if strings.Contains(out.String(), "[INFO]") {
+	if out := agent.log(); strings.Contains(out, "[INFO]") {
 		t.Errorf("at level error it said:\n%s", out)
 	}
 	bcmtest.WriteFile(t, path, "log_level: debug\nlisten:\n  storage: 127.0.0.1:0\n")
@@ -59,9 +54,6 @@ func TestService(t *testing.T) {
 	bcmtest.WriteFile(t, path, "lgo_level: debug\n")
 	check(t, cmd.Process.Signal(syscall.SIGHUP))
 	waitsFor(`unknown key \"lgo_level\"; did you mean \"log_level\"`)
-	check(t, cmd.Process.Signal(syscall.SIGTERM))
+	agent.stop(syscall.SIGTERM)
 	hears("STOPPING=1")
-	if err := cmd.Wait(); err != nil {
-		t.Errorf("it ended with %v and said:\n%s", err, out)
-	}
 }

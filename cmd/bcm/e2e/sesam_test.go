@@ -9,12 +9,12 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"syscall"
 	"testing"
 	"time"
 
 	"bcm/cluster/pki"
 	"bcm/cmd/bcm/dev"
+	"bcm/testenv"
 )
 
 // sesamCall sends a request to a simulated server as its superuser.
@@ -69,7 +69,7 @@ func (g *testGrid) inStep(what string, n int) {
 // exactly once, with the right password.
 func TestServersStayInStep(t *testing.T) {
 	t.Parallel() // mostly waits
-	const servers = 6
+	servers, users := testenv.Size(2, 6), testenv.Size(4, 12)
 	g := newTestGrid(t, "--backup-managers", "0", "--storages", "0", "--demo=false", "--sesam", fmt.Sprint(servers))
 	for _, s := range g.file.Sesam {
 		g.eventually(s.Name+" has been contacted", func() error {
@@ -84,33 +84,34 @@ func TestServersStayInStep(t *testing.T) {
 	t.Logf("a new user was on %d servers after %v", servers, time.Since(begun).Round(time.Millisecond))
 
 	dead := ""
-	for i := range 12 {
+	for i := range users {
 		g.must(http.MethodPost, "/v1/users", object{"name": fmt.Sprint("u", i), "password": password, "groups": []string{"Backup users"}}, nil)
 		switch i {
-		case 3:
+		case users / 4:
 			dead = g.leader()
 			g.kill(dead)
-		case 6:
-			check(t, syscall.Kill(g.file.Sesam[0].PID, syscall.SIGKILL))
+		case users / 2:
+			g.kill(g.file.Sesam[0].Name)
 		}
 	}
 	g.restart(g.file.Sesam[0].Name)
 	g.inStep("all servers are in step again", servers)
 	check(t, g.read())
 	for _, s := range g.file.Sesam {
-		var users []struct{ Name string }
-		sesamCall(t, s, http.MethodGet, "/sep/api/v2/users", nil, &users)
+		var present []struct{ Name string }
+		sesamCall(t, s, http.MethodGet, "/sep/api/v2/users", nil, &present)
 		seen := make(map[string]int)
-		for _, u := range users {
+		for _, u := range present {
 			seen[u.Name]++
 		}
-		for i := range 12 {
+		for i := range users {
 			if name := fmt.Sprint("u", i); seen[name] != 1 {
 				t.Errorf("%s has %s %d times", s.Name, name, seen[name])
 			}
 		}
 		var session any
-		sesamCall(t, s, http.MethodPost, "/sep/api/v2/auth/login", object{"username": "u11", "secret": password, "type": "CLASSIC"}, &session)
+		login := object{"username": fmt.Sprint("u", users-1), "secret": password, "type": "CLASSIC"}
+		sesamCall(t, s, http.MethodPost, "/sep/api/v2/auth/login", login, &session)
 	}
 	g.restart(dead)
 	g.throughNode(g.file.Sesam[1].Name)
@@ -131,11 +132,15 @@ func (g *testGrid) throughNode(server string) {
 	begun := time.Now()
 	check(g.t, ask())
 	g.t.Logf("a request through an open tunnel took %v", time.Since(begun).Round(time.Millisecond))
-	var node struct{ Tunnels []string }
-	g.must(http.MethodGet, "/v1/nodes/"+via, nil, &node)
-	if leader := g.leader(); leader == first && !slices.Equal(node.Tunnels, []string{leader}) {
-		g.t.Errorf("%s holds tunnels to %v, %s leads", via, node.Tunnels, leader)
-	}
+	g.eventually(via+" has one tunnel, to the leader", func() error {
+		var node struct{ Tunnels []string }
+		g.must(http.MethodGet, "/v1/nodes/"+via, nil, &node)
+		if g.leader() == first && !slices.Equal(node.Tunnels, []string{first}) {
+			return fmt.Errorf("got tunnels to %v, want %s", node.Tunnels, first)
+		}
+
+		return nil
+	})
 	g.kill(first)
 	g.eventually("the server responds after the failover", ask)
 	g.restart(first)

@@ -14,7 +14,11 @@ import (
 
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/fsm"
+	"bcm/testenv"
 )
+
+// largeFile is the size of the file that storages copy.
+var largeFile = testenv.Size(25<<20, 100<<20)
 
 // Although storages are killed during copies and nodes are drained, the data ends up on two
 // storages and can be restored.
@@ -24,7 +28,7 @@ func TestStorageFailures(t *testing.T) {
 	source := filepath.Join(t.TempDir(), "source")
 	check(t, os.Mkdir(source, 0o755))
 	makeTree(t, source, 50, 3)
-	noise := make([]byte, 100<<20)
+	noise := make([]byte, largeFile)
 	dice := rand.NewChaCha8([32]byte{3})
 	if _, err := dice.Read(noise); err != nil {
 		t.Fatal(err)
@@ -60,11 +64,10 @@ func TestStorageFailures(t *testing.T) {
 	testDrainBackupManager(t, g)
 }
 
-// slowStorage starts a storage that copies slowly: a hundred megabytes take several
-// seconds.
+// slowStorage starts a storage that copies slowly: the large file takes eight seconds.
 func (g *testGrid) slowStorage(name, dir string) (stop func(syscall.Signal)) {
 	g.t.Helper()
-	config := bcmtest.WriteFile(g.t, dir+".yaml", "storage:\n  copy_rate: 15000000\n")
+	config := bcmtest.WriteFile(g.t, dir+".yaml", fmt.Sprintf("storage:\n  copy_rate: %d\n", largeFile/8))
 	args := []string{"--config", config, "--name", name, "--data-dir", dir, "--roles", fsm.RoleStorage, "--listen-storage", g.host + ":0", "--listen-metrics", g.host + ":0"}
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
 		args = append(args, "--join", g.token(1, fsm.RoleStorage)+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))

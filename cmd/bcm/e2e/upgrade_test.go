@@ -17,54 +17,17 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cmd/bcm/dev"
 	"bcm/fsm"
+	"bcm/testenv"
 )
 
 // releasedCommit is the oldest version that can be upgraded.
 const releasedCommit = "9d6f5da"
 
-// releasedProgram builds the released version from the repository's history, once for all
-// tests.
-func releasedProgram(t *testing.T) string {
-	t.Helper()
-	binary(t) // creates the directory that is removed at the end
-	path, err := releasedBuilt()
-	if errors.Is(err, errNoHistory) {
-		t.Skipf("SKIPPED: %v; TestReleasedData still tests the data of that version", err)
-	}
-	check(t, err)
-	return path
-}
-
-var errNoHistory = errors.New("commit " + releasedCommit + " is not in the git history (a shallow clone, or an archive without history)")
-
-var releasedBuilt = sync.OnceValues(func() (string, error) {
-	if exec.Command("git", "cat-file", "-e", releasedCommit+"^{commit}").Run() != nil {
-		return "", errNoHistory
-	}
-	dir := filepath.Join(buildDir, releasedCommit)
-	source := filepath.Join(dir, "source")
-	if err := os.MkdirAll(source, 0o700); err != nil {
-		return "", err
-	}
-	program := filepath.Join(dir, "bcm")
-	build := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w -X main.version="+releasedCommit, "-o", program, "./cmd/bcm")
-	build.Dir, build.Env = source, append(os.Environ(), "CGO_ENABLED=0")
-	for _, step := range []*exec.Cmd{
-		exec.Command("git", "-C", "../../..", "archive", "-o", filepath.Join(dir, "source.tar"), releasedCommit),
-		exec.Command("tar", "-xf", filepath.Join(dir, "source.tar"), "-C", source),
-		build,
-	} {
-		if out, err := step.CombinedOutput(); err != nil {
-			return "", fmt.Errorf("%v: %w\n%s", step.Args, err, out)
-		}
-	}
-	return program, nil
-})
-
 // Every process of a cluster is upgraded while clients write and backups run.
 func TestUpgrade(t *testing.T) {
+	testenv.Long(t, "it needs the first release, built from the history")
 	t.Parallel() // mostly waits
-	old := releasedProgram(t)
+	old := testenv.ReleasedProgram(t, releasedCommit)
 	managers := []string{"manager-1", "manager-2", "manager-3"}
 	agents := []string{"backup-1", "storage-1", "backup-2", "storage-2"}
 	t.Run("managers first", func(t *testing.T) {
@@ -161,7 +124,7 @@ func (u *upgrade) backUp(task string) func(context.Context, *testGrid) {
 			var b shownRun
 			err := g.call(http.MethodPost, "/v1/backups", object{"task": task}, &b)
 			if err == nil {
-				err = poll(context.Background(), timeLimit, func(context.Context) error {
+				err = g.monitor.poll(func() error {
 					if err := g.call(http.MethodGet, "/v1/backups/"+b.ID, nil, &b); err != nil {
 						return err
 					}
@@ -212,6 +175,7 @@ func (u *upgrade) launch(name, program string) (*dev.Node, <-chan error) {
 	check(u.t, err)
 	m, err := state.Node(name)
 	check(u.t, err)
+	u.monitor.expectEnd(m.PID)
 	check(u.t, m.End(30*time.Second))
 	cmd, err := m.Launch(program, u.dir)
 	check(u.t, err)
@@ -225,20 +189,14 @@ func (u *upgrade) launch(name, program string) (*dev.Node, <-chan error) {
 // replaced.
 func (u *upgrade) replace(name, program string) {
 	u.t.Helper()
-	begin := time.Now()
-	m, ended := u.launch(name, program)
+	m, _ := u.launch(name, program)
+	u.watch(name)
 	u.eventually(name+" is running again", func() error {
-		select {
-		case err := <-ended:
-			u.t.Fatalf("%s exited: %v; its log:\n%s", name, err, dev.LogEnd(m.Dir(u.dir)))
-		default:
-		}
 		if _, err := m.Endpoints(u.dir); err != nil {
 			return err
 		}
 		return u.steady()
 	})
-	u.t.Logf("%s runs %s after %v", name, filepath.Base(filepath.Dir(program)), time.Since(begin).Round(time.Millisecond))
 }
 
 // steady returns an error if the cluster can't tolerate the loss of a process.

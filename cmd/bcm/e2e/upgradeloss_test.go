@@ -99,9 +99,9 @@ func (u *upgrade) manual() {
 		if !shell || !strings.HasPrefix(line, "bcm ") && !strings.HasPrefix(line, "until bcm ") {
 			continue
 		}
-		cmd := exec.Command("sh", "-c", line)
+		cmd := exec.CommandContext(u.monitor.ctx, "sh", "-c", line)
 		cmd.Dir, cmd.Env = u.dir, append(u.env(), "PATH="+filepath.Dir(u.new)+":"+os.Getenv("PATH"))
-		out, err := cmd.CombinedOutput()
+		out, err := output(cmd)
 		exit, ended := errors.AsType[*exec.ExitError](err)
 		if alerts := ended && exit.ExitCode() == 3 && line == "bcm alert list"; err != nil && !alerts {
 			u.t.Errorf("%s: %v\n%s", line, err, out)
