@@ -215,7 +215,7 @@ func TestPackagesThatUseLibraries(t *testing.T) {
 // rooms restricts a library to certain files of a package.
 var rooms = map[string][]string{
 	"bcm/fsm github.com/hashicorp/raft":      {"fsm.go"},
-	"bcm/fsm/table github.com/tidwall/btree": {"table.go", "ordered.go"},
+	"bcm/fsm/table github.com/tidwall/btree": {"store.go", "ordered.go"},
 
 	"bcm/cmd/bcmbench/grid github.com/hashicorp/raft": {"grow.go"}, // writes snapshots of large states
 }

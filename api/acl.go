@@ -24,8 +24,8 @@ type ACLInput struct {
 	Groups []string `json:"groups,omitempty" doc:"Ids or names of groups"`
 }
 
-func aclTable(v *fsm.View) *fsm.Table[fsm.ACL] { return &v.ACLs }
-func aclMeta(a *fsm.ACL) *fsm.Meta             { return &a.Meta }
+func aclTable(v *fsm.View) fsm.Table[fsm.ACL] { return v.ACLs }
+func aclMeta(a *fsm.ACL) *fsm.Meta            { return &a.Meta }
 
 func showACL(_ *API, v *fsm.View, a *fsm.ACL) ACL {
 	out := ACL{Meta: metaOf(&a.Meta), Kind: a.Noun, Object: a.Object, Users: []string{}, Groups: []string{}}
@@ -132,7 +132,7 @@ func (c *call) mustSee(guards []fsm.Object) error {
 
 // seen returns the row that the request path names. It returns an error if an access list hides
 // the row from the user.
-func seen[T any](c *call, t *fsm.Table[T], noun string) (*T, error) {
+func seen[T any](c *call, t fsm.Table[T], noun string) (*T, error) {
 	row, err := find(t, noun, c.param(noun))
 	if err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func seen[T any](c *call, t *fsm.Table[T], noun string) (*T, error) {
 
 // visible returns the rows with the given ids, except those that access lists hide from the
 // user.
-func visible[T any](c *call, t *fsm.Table[T], ids []string) (rows []*T) {
+func visible[T any](c *call, t fsm.Table[T], ids []string) (rows []*T) {
 	for _, id := range ids {
 		if row, ok := t.Get(id); ok && c.sees(row) {
 			rows = append(rows, row)
@@ -193,7 +193,7 @@ func explainAccess(c *call) (Explanation, error) {
 			return Explanation{}, err
 		}
 		var err error
-		if user, err = find(&c.view.Users, "user", ref); err != nil {
+		if user, err = find(c.view.Users, "user", ref); err != nil {
 			return Explanation{}, err
 		}
 	}

@@ -55,15 +55,15 @@ func (c *call) askApproval(cmd fsm.Command) error {
 	if err != nil {
 		return err
 	}
-	row, err := made(&c.view.Approvals, "approval", result.ID)
+	row, err := made(c.view.Approvals, "approval", result.ID)
 	if err != nil {
 		return err
 	}
 	return &waitsFor{showApproval(c.API, c.view, row)}
 }
 
-func approvalTable(v *fsm.View) *fsm.Table[fsm.Approval] { return &v.Approvals }
-func approvalMeta(a *fsm.Approval) *fsm.Meta             { return &a.Meta }
+func approvalTable(v *fsm.View) fsm.Table[fsm.Approval] { return v.Approvals }
+func approvalMeta(a *fsm.Approval) *fsm.Meta            { return &a.Meta }
 
 func showApproval(api *API, _ *fsm.View, a *fsm.Approval) Approval {
 	return Approval{Meta: metaOf(&a.Meta), By: a.By, Action: a.Kind, Object: naming.ObjectOf(a.Object.Noun, a.Object.ID, a.Object.Name),
@@ -105,7 +105,7 @@ func approvalNoun(now func() time.Time) noun[fsm.Approval, Approval] {
 }
 
 func getApproval(c *call) (Approval, error) {
-	a, err := seen(c, &c.view.Approvals, "approval")
+	a, err := seen(c, c.view.Approvals, "approval")
 	if err != nil {
 		return Approval{}, err
 	}
@@ -116,7 +116,7 @@ func getApproval(c *call) (Approval, error) {
 // command.
 func decideApproval(decide func(id string) fsm.Command) func(c *call) (Approval, error) {
 	return func(c *call) (Approval, error) {
-		a, err := seen(c, &c.view.Approvals, "approval")
+		a, err := seen(c, c.view.Approvals, "approval")
 		if err != nil {
 			return Approval{}, err
 		}

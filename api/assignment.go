@@ -78,7 +78,7 @@ func assignedNode(v *fsm.View, id, role string, place int) AssignedNode {
 func assignmentNoun() noun[fsm.Assignment, Assignment] {
 	return noun[fsm.Assignment, Assignment]{
 		name: "assignments", right: fsm.DataRead, id: "listAssignments", says: "List which nodes are responsible for which clients", streams: true,
-		table: func(v *fsm.View) *fsm.Table[fsm.Assignment] { return &v.Assignments },
+		table: func(v *fsm.View) fsm.Table[fsm.Assignment] { return v.Assignments },
 		meta:  assignmentMeta,
 		show:  showAssignment,
 		sort:  "client",
@@ -119,7 +119,7 @@ type ServerAssignment struct {
 // assignServer assigns a client to a SEP sesam server. The client need not have tasks in the
 // cluster.
 func assignServer(c *call, in *ServerAssignment) (Assignment, error) {
-	client, err := seen(c, &c.view.Clients, "client")
+	client, err := seen(c, c.view.Clients, "client")
 	if name := c.param("client"); fsm.CodeOf(err) == fsm.NotFound {
 		for range c.view.RemoteObjectsNamed(fsm.ServerClient, name) {
 			return Assignment{}, fsm.Errorf(fsm.NotFound, "client %q exists only on SEP sesam servers; create a client with this name in the grid first", name)

@@ -105,9 +105,9 @@ type BackupInput struct {
 	CommandInput
 }
 
-func backupTable(v *fsm.View) *fsm.Table[fsm.Backup] { return &v.Backups }
-func backupMeta(b *fsm.Backup) *fsm.Meta             { return &b.Meta }
-func backupID(b *fsm.Backup) string                  { return b.ID }
+func backupTable(v *fsm.View) fsm.Table[fsm.Backup] { return v.Backups }
+func backupMeta(b *fsm.Backup) *fsm.Meta            { return &b.Meta }
+func backupID(b *fsm.Backup) string                 { return b.ID }
 
 func showProgress(p fsm.Progress) *Progress {
 	out := &Progress{Phase: p.Phase, Files: p.Files, Bytes: p.Bytes, TotalFiles: p.TotalFiles, TotalBytes: p.TotalBytes,
@@ -246,7 +246,7 @@ func getBackup(c *call) (Backup, error) {
 	if b := foreign.Backup(c.view, c.param("backup")); b != nil {
 		return showBackup(c.API, c.view, b), c.mustSee(c.view.GuardsOf(b))
 	}
-	b, err := seen(c, &c.view.Backups, "backup")
+	b, err := seen(c, c.view.Backups, "backup")
 	if err != nil {
 		return Backup{}, err
 	}
@@ -280,7 +280,7 @@ func createBackup(c *call, in *BackupInput) (Backup, error) {
 
 // rerunBackup repeats a backup that failed, was cancelled or ended with warnings.
 func rerunBackup(c *call) (Backup, error) {
-	b, err := seen(c, &c.view.Backups, "backup")
+	b, err := seen(c, c.view.Backups, "backup")
 	if err != nil {
 		return Backup{}, err
 	}
@@ -296,7 +296,7 @@ func rerunBackup(c *call) (Backup, error) {
 
 // acceptBackup confirms that a suspicious result is correct.
 func acceptBackup(c *call) (Backup, error) {
-	id, index, err := target(c, &c.view.Backups, "backup", backupID)
+	id, index, err := target(c, c.view.Backups, "backup", backupID)
 	if err != nil {
 		return Backup{}, err
 	}
@@ -304,7 +304,7 @@ func acceptBackup(c *call) (Backup, error) {
 }
 
 func cancelBackup(c *call) (Backup, error) {
-	id, index, err := target(c, &c.view.Backups, "backup", backupID)
+	id, index, err := target(c, c.view.Backups, "backup", backupID)
 	if err != nil {
 		return Backup{}, err
 	}
@@ -313,7 +313,7 @@ func cancelBackup(c *call) (Backup, error) {
 
 // deleteBackup deletes the stored data. The row remains, with the status deleted.
 func deleteBackup(c *call) error {
-	id, index, err := target(c, &c.view.Backups, "backup", backupID)
+	id, index, err := target(c, c.view.Backups, "backup", backupID)
 	if err != nil {
 		return err
 	}
@@ -348,7 +348,7 @@ func showHold(h *fsm.Hold) *Hold {
 }
 
 func protectBackup(c *call, in *BackupChange) (Backup, error) {
-	id, index, err := target(c, &c.view.Backups, "backup", backupID)
+	id, index, err := target(c, c.view.Backups, "backup", backupID)
 	if err != nil {
 		return Backup{}, err
 	}

@@ -214,7 +214,7 @@ func (c *call) ifMatch() (uint64, error) {
 }
 
 // find returns the row with an id or a name.
-func find[T any](t *fsm.Table[T], noun, ref string) (*T, error) {
+func find[T any](t fsm.Table[T], noun, ref string) (*T, error) {
 	row, ok := t.Find(ref)
 	if !ok {
 		return nil, fsm.Errorf(fsm.NotFound, "no %s %q", noun, ref)
@@ -225,7 +225,7 @@ func find[T any](t *fsm.Table[T], noun, ref string) (*T, error) {
 // target returns the id and the expected index of the object that a request changes. A retried request
 // may name an object that its first attempt has removed; then target returns the name, and the cluster
 // returns the remembered result.
-func target[T any](c *call, t *fsm.Table[T], noun string, id func(*T) string) (string, uint64, error) {
+func target[T any](c *call, t fsm.Table[T], noun string, id func(*T) string) (string, uint64, error) {
 	ref := c.param(noun)
 	index, err := c.ifMatch()
 	if err != nil {
@@ -242,7 +242,7 @@ func target[T any](c *call, t *fsm.Table[T], noun string, id func(*T) string) (s
 }
 
 // applied makes a change and returns the object after it.
-func applied[T any](c *call, cmd fsm.Command, noun string, table func(v *fsm.View) *fsm.Table[T]) (*T, error) {
+func applied[T any](c *call, cmd fsm.Command, noun string, table func(v *fsm.View) fsm.Table[T]) (*T, error) {
 	result, err := c.apply(cmd)
 	if err != nil {
 		return nil, err
@@ -251,7 +251,7 @@ func applied[T any](c *call, cmd fsm.Command, noun string, table func(v *fsm.Vie
 }
 
 // made returns an object after it was changed.
-func made[T any](t *fsm.Table[T], noun, id string) (*T, error) {
+func made[T any](t fsm.Table[T], noun, id string) (*T, error) {
 	row, ok := t.Get(id)
 	if !ok {
 		return nil, fsm.Errorf(fsm.NotFound, "%s %s was changed by this request, but has been deleted since", noun, id)

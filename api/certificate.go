@@ -49,8 +49,8 @@ type CA struct {
 	Pin     string `json:"pin" doc:"SHA-256 of the whole CA bundle, as in join tokens"`
 }
 
-func certificateTable(v *fsm.View) *fsm.Table[fsm.Certificate] { return &v.Certificates }
-func certificateMeta(c *fsm.Certificate) *fsm.Meta             { return &c.Meta }
+func certificateTable(v *fsm.View) fsm.Table[fsm.Certificate] { return v.Certificates }
+func certificateMeta(c *fsm.Certificate) *fsm.Meta            { return &c.Meta }
 
 func showCertificate(a *API, v *fsm.View, c *fsm.Certificate) Certificate {
 	out := Certificate{Meta: metaOf(&c.Meta), Kind: certificateKind(c), Node: naming.Node(v, c.Node), Roles: some(c.Roles), NotBefore: c.NotBefore.Time(),
@@ -125,7 +125,7 @@ func certificateNoun() noun[fsm.Certificate, Certificate] {
 }
 
 func getCertificate(c *call) (Certificate, error) {
-	row, err := find(&c.view.Certificates, "certificate", c.param("certificate"))
+	row, err := find(c.view.Certificates, "certificate", c.param("certificate"))
 	if err != nil {
 		return Certificate{}, err
 	}
@@ -133,7 +133,7 @@ func getCertificate(c *call) (Certificate, error) {
 }
 
 func revokeCertificate(c *call) (Certificate, error) {
-	row, err := find(&c.view.Certificates, "certificate", c.param("certificate"))
+	row, err := find(c.view.Certificates, "certificate", c.param("certificate"))
 	if err != nil {
 		return Certificate{}, err
 	}
@@ -172,7 +172,7 @@ func createPair(c *call, in *PairInput) (Certificate, error) {
 // rotateCertificate replaces the certificate of a SEP sesam server or a manager. The cluster's
 // CA issues the new one for the same names.
 func rotateCertificate(c *call) (Certificate, error) {
-	old, err := find(&c.view.Certificates, "certificate", c.param("certificate"))
+	old, err := find(c.view.Certificates, "certificate", c.param("certificate"))
 	switch {
 	case err != nil:
 		return Certificate{}, err

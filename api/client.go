@@ -48,9 +48,9 @@ type ClientChange struct {
 	Node      *string               `json:"node,omitempty" doc:"Only empty: backup managers read the client's data again. Remove its own agent first"`
 }
 
-func clientTable(v *fsm.View) *fsm.Table[fsm.Client] { return &v.Clients }
-func clientMeta(c *fsm.Client) *fsm.Meta             { return &c.Meta }
-func clientID(c *fsm.Client) string                  { return c.ID }
+func clientTable(v *fsm.View) fsm.Table[fsm.Client] { return v.Clients }
+func clientMeta(c *fsm.Client) *fsm.Meta            { return &c.Meta }
+func clientID(c *fsm.Client) string                 { return c.ID }
 
 func showClient(_ *API, v *fsm.View, c *fsm.Client) Client {
 	node := ""
@@ -112,7 +112,7 @@ func getClient(c *call) (Client, error) {
 	if row := seenOnServer(c, "client", fsm.ServerClient, foreign.Client); row != nil {
 		return showClient(c.API, c.view, row), c.mustSee(c.view.GuardsOf(row))
 	}
-	row, err := seen(c, &c.view.Clients, "client")
+	row, err := seen(c, c.view.Clients, "client")
 	if err != nil {
 		return Client{}, err
 	}
@@ -147,7 +147,7 @@ func (c *call) newClient(in *ClientInput) (*fsm.CreateClient, error) {
 }
 
 func updateClient(c *call, in *ClientChange) (Client, error) {
-	id, index, err := target(c, &c.view.Clients, "client", clientID)
+	id, index, err := target(c, c.view.Clients, "client", clientID)
 	if err != nil {
 		return Client{}, err
 	}
@@ -162,7 +162,7 @@ func updateClient(c *call, in *ClientChange) (Client, error) {
 }
 
 func removeClient(c *call) error {
-	id, index, err := target(c, &c.view.Clients, "client", clientID)
+	id, index, err := target(c, c.view.Clients, "client", clientID)
 	if err != nil {
 		return err
 	}

@@ -62,9 +62,9 @@ type CredentialChange struct {
 	Servers  *[]string `json:"servers,omitempty"`
 }
 
-func credentialTable(v *fsm.View) *fsm.Table[fsm.Credential] { return &v.Credentials }
-func credentialMeta(r *fsm.Credential) *fsm.Meta             { return &r.Meta }
-func credentialID(r *fsm.Credential) string                  { return r.ID }
+func credentialTable(v *fsm.View) fsm.Table[fsm.Credential] { return v.Credentials }
+func credentialMeta(r *fsm.Credential) *fsm.Meta            { return &r.Meta }
+func credentialID(r *fsm.Credential) string                 { return r.ID }
 
 func showDirectory(d *fsm.Directory) Directory {
 	return Directory{Type: string(d.Type), URL: d.URL, Domain: d.Domain, UserBase: d.UserBase, Base: d.Base, Manager: d.Manager, Rank: d.Rank}
@@ -127,7 +127,7 @@ func (c *call) credentialMade(cmd fsm.Command) (Credential, error) {
 }
 
 func getCredential(c *call) (Credential, error) {
-	r, err := find(&c.view.Credentials, "credential", c.param("credential"))
+	r, err := find(c.view.Credentials, "credential", c.param("credential"))
 	if err != nil {
 		return Credential{}, err
 	}
@@ -154,7 +154,7 @@ func createCredential(c *call, in *CredentialInput) (Credential, error) {
 }
 
 func updateCredential(c *call, in *CredentialChange) (Credential, error) {
-	id, index, err := target(c, &c.view.Credentials, "credential", credentialID)
+	id, index, err := target(c, c.view.Credentials, "credential", credentialID)
 	if err != nil {
 		return Credential{}, err
 	}
@@ -172,7 +172,7 @@ func updateCredential(c *call, in *CredentialChange) (Credential, error) {
 }
 
 func removeCredential(c *call) error {
-	id, index, err := target(c, &c.view.Credentials, "credential", credentialID)
+	id, index, err := target(c, c.view.Credentials, "credential", credentialID)
 	if err != nil {
 		return err
 	}

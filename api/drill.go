@@ -52,7 +52,7 @@ func drillNoun() noun[fsm.Job, Job] {
 }
 
 func drillBackup(c *call, in *DrillInput) (Job, error) {
-	b, err := seen(c, &c.view.Backups, "backup")
+	b, err := seen(c, c.view.Backups, "backup")
 	if err != nil {
 		return Job{}, err
 	}

@@ -86,7 +86,7 @@ func eventNoun() noun[fsm.Event, Event] {
 	}
 	return noun[fsm.Event, Event]{
 		name: "events", right: fsm.EventsRead, id: "listEvents", says: "List audit events", streams: true,
-		table: func(v *fsm.View) *fsm.Table[fsm.Event] { return &v.Events },
+		table: func(v *fsm.View) fsm.Table[fsm.Event] { return v.Events },
 		meta:  eventMeta,
 		show:  showEvent,
 		sort:  "-created_at",
@@ -133,7 +133,7 @@ func nodeEventNoun() noun[fsm.Event, Event] {
 	n.name, n.id, n.says = "nodes/{node}/events", "listNodeEvents", "List the audit events of a node"
 	n.streams, n.routes = false, nil
 	n.within = func(c *call) ([]listing.Condition[fsm.Event], error) {
-		node, err := find(&c.view.Nodes, "node", c.param("node"))
+		node, err := find(c.view.Nodes, "node", c.param("node"))
 		if err != nil {
 			return nil, err
 		}
@@ -145,7 +145,7 @@ func nodeEventNoun() noun[fsm.Event, Event] {
 }
 
 func getEvent(c *call) (Event, error) {
-	e, err := seen(c, &c.view.Events, "event")
+	e, err := seen(c, c.view.Events, "event")
 	if err != nil {
 		return Event{}, err
 	}

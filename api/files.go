@@ -34,7 +34,7 @@ func backupFileArea() area {
 
 // stored returns the backup in the request path, with the access to its repository.
 func (c *call) stored() (backend.Stored, error) {
-	b, err := seen(c, &c.view.Backups, "backup")
+	b, err := seen(c, c.view.Backups, "backup")
 	if err != nil {
 		return backend.Stored{}, err
 	}

@@ -52,7 +52,7 @@ func fileSearchArea() area {
 // ofClient returns the readable backups of the client in the path, newest first. The query
 // parameters task, from and to restrict them.
 func (c *call) ofClient() ([]*fsm.Backup, error) {
-	client, err := seen(c, &c.view.Clients, "client")
+	client, err := seen(c, c.view.Clients, "client")
 	if err != nil {
 		return nil, err
 	}

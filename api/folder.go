@@ -26,7 +26,7 @@ func folderParam() param { return param{"path", "string", "Absolute path on the 
 // create tasks can back up any path of a backup manager anyway. Other machines can only be listed as
 // clients, whose access lists apply.
 func nodeFolder(c *call) (model.Folder, error) {
-	n, err := find(&c.view.Nodes, "node", c.param("node"))
+	n, err := find(c.view.Nodes, "node", c.param("node"))
 	if err != nil {
 		return model.Folder{}, err
 	}
@@ -38,7 +38,7 @@ func nodeFolder(c *call) (model.Folder, error) {
 
 // clientFolder lists a folder on the backup manager that is the first choice for the client's backups.
 func clientFolder(c *call) (model.Folder, error) {
-	client, err := seen(c, &c.view.Clients, "client")
+	client, err := seen(c, c.view.Clients, "client")
 	if err != nil {
 		return model.Folder{}, err
 	}

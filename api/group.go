@@ -40,9 +40,9 @@ type GroupChange struct {
 	External    *[]string `json:"external,omitempty" doc:"Names of LDAP and AD groups; the only field that can be changed in a built-in group"`
 }
 
-func groupTable(v *fsm.View) *fsm.Table[fsm.Group] { return &v.Groups }
-func groupMeta(g *fsm.Group) *fsm.Meta             { return &g.Meta }
-func groupID(g *fsm.Group) string                  { return g.ID }
+func groupTable(v *fsm.View) fsm.Table[fsm.Group] { return v.Groups }
+func groupMeta(g *fsm.Group) *fsm.Meta            { return &g.Meta }
+func groupID(g *fsm.Group) string                 { return g.ID }
 
 func showGroup(_ *API, v *fsm.View, g *fsm.Group) Group {
 	_, own := v.Groups.Get(g.ID)
@@ -101,7 +101,7 @@ func getGroup(c *call) (Group, error) {
 	if row := seenOnServer(c, "group", fsm.ServerGroup, foreign.Group); row != nil {
 		return showGroup(c.API, c.view, row), nil
 	}
-	g, err := find(&c.view.Groups, "group", c.param("group"))
+	g, err := find(c.view.Groups, "group", c.param("group"))
 	if err != nil {
 		return Group{}, err
 	}
@@ -114,7 +114,7 @@ func createGroup(c *call, in *GroupInput) (Group, error) {
 }
 
 func updateGroup(c *call, in *GroupChange) (Group, error) {
-	id, index, err := target(c, &c.view.Groups, "group", groupID)
+	id, index, err := target(c, c.view.Groups, "group", groupID)
 	if err != nil {
 		return Group{}, err
 	}
@@ -127,7 +127,7 @@ func updateGroup(c *call, in *GroupChange) (Group, error) {
 }
 
 func removeGroup(c *call) error {
-	id, index, err := target(c, &c.view.Groups, "group", groupID)
+	id, index, err := target(c, c.view.Groups, "group", groupID)
 	if err != nil {
 		return err
 	}

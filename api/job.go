@@ -46,8 +46,8 @@ type Job struct {
 	Damaged    []string     `json:"damaged_backups,omitempty" doc:"For verify: ids of the backups that cannot be restored completely"`
 }
 
-func jobTable(v *fsm.View) *fsm.Table[fsm.Job] { return &v.Jobs }
-func jobMeta(j *fsm.Job) *fsm.Meta             { return &j.Meta }
+func jobTable(v *fsm.View) fsm.Table[fsm.Job] { return v.Jobs }
+func jobMeta(j *fsm.Job) *fsm.Meta            { return &j.Meta }
 
 func showJob(a *API, v *fsm.View, j *fsm.Job) Job {
 	out := Job{Meta: metaOf(&j.Meta), Run: showRun(a, v, j.ID, foreign.RunOf(j), j.Stats), Kind: string(j.Kind), Backup: j.Backup,

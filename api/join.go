@@ -144,7 +144,7 @@ func (c *call) knowsToken(token pki.Token) (*fsm.View, error) {
 
 // welcome returns the answer for a node that has joined with the certificate serial.
 func (c *call) welcome(serial string) (Joined, error) {
-	cert, err := made(&c.view.Certificates, "certificate", serial)
+	cert, err := made(c.view.Certificates, "certificate", serial)
 	if err != nil {
 		return Joined{}, err
 	}

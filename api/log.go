@@ -42,7 +42,7 @@ const (
 )
 
 func backupLog(c *call) (Lines, error) {
-	b, err := seen(c, &c.view.Backups, "backup")
+	b, err := seen(c, c.view.Backups, "backup")
 	if err != nil {
 		return Lines{}, err
 	}
@@ -202,7 +202,7 @@ type RunWarnings struct {
 }
 
 func backupWarnings(c *call) (RunWarnings, error) {
-	b, err := seen(c, &c.view.Backups, "backup")
+	b, err := seen(c, c.view.Backups, "backup")
 	if err != nil {
 		return RunWarnings{}, err
 	}

@@ -80,9 +80,9 @@ type NodeChange struct {
 	ServerChange
 }
 
-func nodeTable(v *fsm.View) *fsm.Table[fsm.Node] { return &v.Nodes }
-func nodeMeta(n *fsm.Node) *fsm.Meta             { return &n.Meta }
-func nodeID(n *fsm.Node) string                  { return n.ID }
+func nodeTable(v *fsm.View) fsm.Table[fsm.Node] { return v.Nodes }
+func nodeMeta(n *fsm.Node) *fsm.Meta            { return &n.Meta }
+func nodeID(n *fsm.Node) string                 { return n.ID }
 
 func showNode(a *API, v *fsm.View, n *fsm.Node) Node {
 	mode, server := showServer(v, n.ID)
@@ -152,7 +152,7 @@ func (c *call) nodeMade(cmd fsm.Command) (Node, error) {
 }
 
 func getNode(c *call) (Node, error) {
-	n, err := find(&c.view.Nodes, "node", c.param("node"))
+	n, err := find(c.view.Nodes, "node", c.param("node"))
 	if err != nil {
 		return Node{}, err
 	}
@@ -177,7 +177,7 @@ func drainNode(c *call) (Node, error) {
 }
 
 func (c *call) changeNode(cmd *fsm.UpdateNode) (Node, error) {
-	id, index, err := target(c, &c.view.Nodes, "node", nodeID)
+	id, index, err := target(c, c.view.Nodes, "node", nodeID)
 	if err != nil {
 		return Node{}, err
 	}
@@ -190,7 +190,7 @@ func removeNode(c *call) error {
 	if err != nil {
 		return err
 	}
-	id, index, err := target(c, &c.view.Nodes, "node", nodeID)
+	id, index, err := target(c, c.view.Nodes, "node", nodeID)
 	if err != nil {
 		return err
 	}
@@ -217,13 +217,13 @@ type OnlyCopies struct {
 }
 
 func nodeImpact(c *call) (Impact, error) {
-	n, err := find(&c.view.Nodes, "node", c.param("node"))
+	n, err := find(c.view.Nodes, "node", c.param("node"))
 	if err != nil {
 		return Impact{}, err
 	}
 	names := func(ids []string) []string {
 		names := make([]string, 0, len(ids))
-		for _, client := range visible(c, &c.view.Clients, ids) {
+		for _, client := range visible(c, c.view.Clients, ids) {
 			names = append(names, client.Name)
 		}
 		return names
@@ -231,13 +231,13 @@ func nodeImpact(c *call) (Impact, error) {
 	i := c.view.Impact(n)
 	out := Impact{Node: n.Name, Clients: names(i.Clients), WithoutRunner: names(i.Stranded), Waiting: names(i.Waiting),
 		OnlyCopies: []OnlyCopies{}, Backups: []string{}, Jobs: []string{}, Servers: []string{}}
-	for _, r := range visible(c, &c.view.Repositories, i.Only) {
+	for _, r := range visible(c, c.view.Repositories, i.Only) {
 		out.OnlyCopies = append(out.OnlyCopies, OnlyCopies{Repository: r.Name, Clients: c.showRepository(r).Clients})
 	}
-	for _, b := range visible(c, &c.view.Backups, i.Backups) {
+	for _, b := range visible(c, c.view.Backups, i.Backups) {
 		out.Backups = append(out.Backups, b.ID)
 	}
-	for _, j := range visible(c, &c.view.Jobs, i.Jobs) {
+	for _, j := range visible(c, c.view.Jobs, i.Jobs) {
 		out.Jobs = append(out.Jobs, j.ID)
 	}
 	for _, id := range i.Servers {

@@ -29,7 +29,7 @@ func notificationMeta(n *fsm.Notification) *fsm.Meta { return &n.Meta }
 func notificationNoun() noun[fsm.Notification, Notification] {
 	return noun[fsm.Notification, Notification]{
 		name: "notifications", right: fsm.ClusterRead, id: "listNotifications", says: "List the notifications of the last weeks with their delivery",
-		table: func(v *fsm.View) *fsm.Table[fsm.Notification] { return &v.Notifications },
+		table: func(v *fsm.View) fsm.Table[fsm.Notification] { return v.Notifications },
 		meta:  notificationMeta,
 		show:  showNotification,
 		sort:  "-created_at",

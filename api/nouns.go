@@ -81,7 +81,7 @@ type noun[T, D any] struct {
 	routes  []route   // all routes except the list
 
 	// These fields are those of [listing.Listing].
-	table   func(v *fsm.View) *fsm.Table[T]
+	table   func(v *fsm.View) fsm.Table[T]
 	meta    func(row *T) *fsm.Meta
 	filters []listing.Filter[T]
 	orders  []listing.Order[T]

@@ -70,9 +70,9 @@ type ReceiverChange struct {
 	Zone     *string   `json:"zone,omitempty"`
 }
 
-func receiverTable(v *fsm.View) *fsm.Table[fsm.Receiver] { return &v.Receivers }
-func receiverMeta(r *fsm.Receiver) *fsm.Meta             { return &r.Meta }
-func receiverID(r *fsm.Receiver) string                  { return r.ID }
+func receiverTable(v *fsm.View) fsm.Table[fsm.Receiver] { return v.Receivers }
+func receiverMeta(r *fsm.Receiver) *fsm.Meta            { return &r.Meta }
+func receiverID(r *fsm.Receiver) string                 { return r.ID }
 
 // receiverNoun defines the receivers of notifications.
 func receiverNoun() noun[fsm.Receiver, Receiver] {
@@ -171,7 +171,7 @@ func (r *ReceiverRule) stored() (receiver.Rule, error) {
 }
 
 func getReceiver(c *call) (Receiver, error) {
-	r, err := find(&c.view.Receivers, "receiver", c.param("receiver"))
+	r, err := find(c.view.Receivers, "receiver", c.param("receiver"))
 	if err != nil {
 		return Receiver{}, err
 	}
@@ -197,11 +197,11 @@ func createReceiver(c *call, in *ReceiverInput) (Receiver, error) {
 }
 
 func updateReceiver(c *call, in *ReceiverChange) (Receiver, error) {
-	id, index, err := target(c, &c.view.Receivers, "receiver", receiverID)
+	id, index, err := target(c, c.view.Receivers, "receiver", receiverID)
 	if err != nil {
 		return Receiver{}, err
 	}
-	old, err := find(&c.view.Receivers, "receiver", id)
+	old, err := find(c.view.Receivers, "receiver", id)
 	if err != nil {
 		return Receiver{}, err
 	}
@@ -313,7 +313,7 @@ func (c *call) sendTest(to notify.Target) error {
 }
 
 func testReceiver(c *call) error {
-	r, err := find(&c.view.Receivers, "receiver", c.param("receiver"))
+	r, err := find(c.view.Receivers, "receiver", c.param("receiver"))
 	if err != nil {
 		return err
 	}
@@ -325,7 +325,7 @@ func testReceiver(c *call) error {
 }
 
 func removeReceiver(c *call) error {
-	id, index, err := target(c, &c.view.Receivers, "receiver", receiverID)
+	id, index, err := target(c, c.view.Receivers, "receiver", receiverID)
 	if err != nil {
 		return err
 	}

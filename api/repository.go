@@ -30,9 +30,9 @@ type RepositoryChange struct {
 	Quota *int64  `json:"quota,omitempty"`
 }
 
-func repositoryTable(v *fsm.View) *fsm.Table[fsm.Repository] { return &v.Repositories }
-func repositoryMeta(r *fsm.Repository) *fsm.Meta             { return &r.Meta }
-func repositoryID(r *fsm.Repository) string                  { return r.ID }
+func repositoryTable(v *fsm.View) fsm.Table[fsm.Repository] { return v.Repositories }
+func repositoryMeta(r *fsm.Repository) *fsm.Meta            { return &r.Meta }
+func repositoryID(r *fsm.Repository) string                 { return r.ID }
 
 func showRepository(_ *API, v *fsm.View, r *fsm.Repository) Repository {
 	out := Repository{Meta: metaOf(&r.Meta), Name: r.Name, Quota: r.Quota, Storages: naming.Nodes(v, r.Storages),
@@ -105,7 +105,7 @@ func getRepository(c *call) (Repository, error) {
 	if row := seenOnServer(c, "repository", fsm.ServerDatastore, foreign.Repository); row != nil {
 		return c.showRepository(row), nil
 	}
-	r, err := seen(c, &c.view.Repositories, "repository")
+	r, err := seen(c, c.view.Repositories, "repository")
 	if err != nil {
 		return Repository{}, err
 	}
@@ -113,7 +113,7 @@ func getRepository(c *call) (Repository, error) {
 }
 
 func updateRepository(c *call, in *RepositoryChange) (Repository, error) {
-	id, index, err := target(c, &c.view.Repositories, "repository", repositoryID)
+	id, index, err := target(c, c.view.Repositories, "repository", repositoryID)
 	if err != nil {
 		return Repository{}, err
 	}
@@ -186,7 +186,7 @@ func copyState(v *fsm.View, r *fsm.Repository, storage string) string {
 }
 
 func scrubRepository(c *call, in *ScrubInput) (Job, error) {
-	r, err := seen(c, &c.view.Repositories, "repository")
+	r, err := seen(c, c.view.Repositories, "repository")
 	if err != nil {
 		return Job{}, err
 	}
@@ -198,7 +198,7 @@ func scrubRepository(c *call, in *ScrubInput) (Job, error) {
 }
 
 func copyRepository(c *call, in *CopyInput) (Job, error) {
-	r, err := seen(c, &c.view.Repositories, "repository")
+	r, err := seen(c, c.view.Repositories, "repository")
 	if err != nil {
 		return Job{}, err
 	}

@@ -57,7 +57,7 @@ func restoreNoun() noun[fsm.Job, Job] {
 }
 
 func restoreBackup(c *call, in *RestoreInput) (Job, error) {
-	b, err := find(&c.view.Backups, "backup", c.param("backup"))
+	b, err := find(c.view.Backups, "backup", c.param("backup"))
 	if err != nil {
 		return Job{}, err
 	}

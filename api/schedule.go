@@ -75,9 +75,9 @@ type ScheduleChange struct {
 	PausedUntil *time.Time `json:"paused_until,omitempty" doc:"When a pause ends automatically; if absent, it lasts until paused is set to false"`
 }
 
-func scheduleTable(v *fsm.View) *fsm.Table[fsm.Schedule] { return &v.Schedules }
-func scheduleMeta(s *fsm.Schedule) *fsm.Meta             { return &s.Meta }
-func scheduleID(s *fsm.Schedule) string                  { return s.ID }
+func scheduleTable(v *fsm.View) fsm.Table[fsm.Schedule] { return v.Schedules }
+func scheduleMeta(s *fsm.Schedule) *fsm.Meta            { return &s.Meta }
+func scheduleID(s *fsm.Schedule) string                 { return s.ID }
 
 func showSchedule(a *API, v *fsm.View, s *fsm.Schedule) Schedule {
 	out := Schedule{Meta: metaOf(&s.Meta), Name: s.Name, Cron: s.Cron, Zone: s.Zone, Missed: string(s.Missed),
@@ -157,7 +157,7 @@ func getSchedule(c *call) (Schedule, error) {
 	if row := seenOnServer(c, "schedule", fsm.ServerSchedule, foreign.Schedule); row != nil {
 		return shownTo(c, row, showSchedule, veilSchedule), c.mustSee(c.view.GuardsOf(row))
 	}
-	s, err := seen(c, &c.view.Schedules, "schedule")
+	s, err := seen(c, c.view.Schedules, "schedule")
 	if err != nil {
 		return Schedule{}, err
 	}
@@ -245,14 +245,14 @@ func updateSchedule(c *call, in *ScheduleChange) (Schedule, error) {
 	if err != nil {
 		return Schedule{}, err
 	}
-	if cmd.ID, cmd.IfIndex, err = target(c, &c.view.Schedules, "schedule", scheduleID); err != nil {
+	if cmd.ID, cmd.IfIndex, err = target(c, c.view.Schedules, "schedule", scheduleID); err != nil {
 		return Schedule{}, err
 	}
 	return c.scheduleMade(cmd)
 }
 
 func removeSchedule(c *call) error {
-	id, index, err := target(c, &c.view.Schedules, "schedule", scheduleID)
+	id, index, err := target(c, c.view.Schedules, "schedule", scheduleID)
 	if err != nil {
 		return err
 	}

@@ -147,7 +147,7 @@ func (c *call) untrusted(address string) error {
 }
 
 func updateServer(c *call, in *ServerChange) (Node, error) {
-	id, index, err := target(c, &c.view.Nodes, "node", nodeID)
+	id, index, err := target(c, c.view.Nodes, "node", nodeID)
 	if err != nil {
 		return Node{}, err
 	}

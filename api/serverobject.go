@@ -42,12 +42,12 @@ func stale(v *fsm.View, server string) bool {
 func serverObjectNoun() noun[fsm.RemoteObject, ServerObject] {
 	return noun[fsm.RemoteObject, ServerObject]{
 		name: "nodes/{node}/objects", right: fsm.DataRead, id: "listNodeObjects", says: "List the objects last seen on a SEP sesam server",
-		table: func(v *fsm.View) *fsm.Table[fsm.RemoteObject] { return &v.RemoteObjects },
+		table: func(v *fsm.View) fsm.Table[fsm.RemoteObject] { return v.RemoteObjects },
 		meta:  remoteMeta,
 		show:  showServerObject,
 		sort:  "name",
 		within: func(c *call) ([]listing.Condition[fsm.RemoteObject], error) {
-			n, err := find(&c.view.Nodes, "node", c.param("node"))
+			n, err := find(c.view.Nodes, "node", c.param("node"))
 			if err != nil {
 				return nil, err
 			}

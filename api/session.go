@@ -141,7 +141,7 @@ func (c *call) beginSession(user *fsm.User, address string) (LoggedIn, error) {
 	if err != nil {
 		return LoggedIn{}, err
 	}
-	session, err := made(&c.view.Tokens, "session", result.ID)
+	session, err := made(c.view.Tokens, "session", result.ID)
 	if err != nil {
 		return LoggedIn{}, err
 	}

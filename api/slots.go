@@ -38,7 +38,7 @@ func slotCount() []param {
 
 // nextSlots returns the next slots of a schedule.
 func nextSlots(c *call) (Slots, error) {
-	s, err := seen(c, &c.view.Schedules, "schedule")
+	s, err := seen(c, c.view.Schedules, "schedule")
 	if err != nil {
 		return Slots{}, err
 	}

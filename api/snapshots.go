@@ -39,7 +39,7 @@ func snapshotArea() area {
 
 // repositoryStored returns the access to the repository in the path, now or as of an earlier time.
 func (c *call) repositoryStored() (backend.Stored, error) {
-	r, err := find(&c.view.Repositories, "repository", c.param("repository"))
+	r, err := find(c.view.Repositories, "repository", c.param("repository"))
 	if err != nil {
 		return backend.Stored{}, err
 	}
@@ -106,7 +106,7 @@ func listSnapshotFiles(c *call) (List[backend.File], error) {
 }
 
 func restoreRepository(c *call, in *RepositoryRestoreInput) (Job, error) {
-	r, err := find(&c.view.Repositories, "repository", c.param("repository"))
+	r, err := find(c.view.Repositories, "repository", c.param("repository"))
 	if err != nil {
 		return Job{}, err
 	}

@@ -126,7 +126,7 @@ func showSync(_ *API, v *fsm.View, s *fsm.SesamServer) SyncState {
 func syncNoun() noun[fsm.SesamServer, SyncState] {
 	return noun[fsm.SesamServer, SyncState]{
 		name: "sync", right: fsm.NodesRead, id: "listSync", says: "List the sync status of SEP sesam servers",
-		table: func(v *fsm.View) *fsm.Table[fsm.SesamServer] { return &v.Servers },
+		table: func(v *fsm.View) fsm.Table[fsm.SesamServer] { return v.Servers },
 		meta:  serverMeta,
 		show:  showSync,
 		sort:  "node",
@@ -140,7 +140,7 @@ func syncNoun() noun[fsm.SesamServer, SyncState] {
 			listing.ByChange(serverMeta),
 		},
 		texts: func(v *fsm.View, q string) func(*fsm.SesamServer) bool {
-			names := naming.Matching(&v.Nodes, q, func(n *fsm.Node) string { return n.ID }, func(n *fsm.Node) string { return n.Name })
+			names := naming.Matching(v.Nodes, q, func(n *fsm.Node) string { return n.ID }, func(n *fsm.Node) string { return n.Name })
 			return func(s *fsm.SesamServer) bool { return names[s.ID] }
 		},
 		routes: []route{
@@ -188,7 +188,7 @@ func showFacts(f *fsm.Facts) *SyncFact {
 }
 
 func (c *call) serverOf(ref string) (*fsm.SesamServer, error) {
-	n, err := find(&c.view.Nodes, "node", ref)
+	n, err := find(c.view.Nodes, "node", ref)
 	if err != nil {
 		return nil, err
 	}

@@ -65,9 +65,9 @@ type TaskChange struct {
 	ConductInput
 }
 
-func taskTable(v *fsm.View) *fsm.Table[fsm.Task] { return &v.Tasks }
-func taskMeta(t *fsm.Task) *fsm.Meta             { return &t.Meta }
-func taskID(t *fsm.Task) string                  { return t.ID }
+func taskTable(v *fsm.View) fsm.Table[fsm.Task] { return v.Tasks }
+func taskMeta(t *fsm.Task) *fsm.Meta            { return &t.Meta }
+func taskID(t *fsm.Task) string                 { return t.ID }
 
 func showTask(_ *API, v *fsm.View, t *fsm.Task) Task {
 	task := Task{Meta: metaOf(&t.Meta), Name: t.Name, Client: naming.Client(v, t.Client), Source: Source(t.Source),
@@ -143,7 +143,7 @@ func getTask(c *call) (Task, error) {
 	if row := seenOnServer(c, "task", fsm.ServerTask, foreign.Task); row != nil {
 		return showTask(c.API, c.view, row), c.mustSee(c.view.GuardsOf(row))
 	}
-	t, err := seen(c, &c.view.Tasks, "task")
+	t, err := seen(c, c.view.Tasks, "task")
 	if err != nil {
 		return Task{}, err
 	}
@@ -184,7 +184,7 @@ func updateTask(c *call, in *TaskChange) (Task, error) {
 	if err != nil {
 		return Task{}, err
 	}
-	id, index, err := target(c, &c.view.Tasks, "task", taskID)
+	id, index, err := target(c, c.view.Tasks, "task", taskID)
 	if err != nil {
 		return Task{}, err
 	}
@@ -194,7 +194,7 @@ func updateTask(c *call, in *TaskChange) (Task, error) {
 }
 
 func removeTask(c *call) error {
-	id, index, err := target(c, &c.view.Tasks, "task", taskID)
+	id, index, err := target(c, c.view.Tasks, "task", taskID)
 	if err != nil {
 		return err
 	}
@@ -227,7 +227,7 @@ type KeptBackup struct {
 
 // previewRetention shows the effect of a retention without changing anything.
 func previewRetention(c *call, in *RetentionInput) (RetentionPreview, error) {
-	t, err := seen(c, &c.view.Tasks, "task")
+	t, err := seen(c, c.view.Tasks, "task")
 	if err != nil {
 		return RetentionPreview{}, err
 	}

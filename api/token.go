@@ -99,7 +99,7 @@ func tokenOrders() []listing.Order[fsm.Token] {
 	}
 }
 
-func tokenTable(v *fsm.View) *fsm.Table[fsm.Token] { return &v.Tokens }
+func tokenTable(v *fsm.View) fsm.Table[fsm.Token] { return v.Tokens }
 
 func revokedFilter() listing.Filter[fsm.Token] {
 	return listing.YesNo("revoked", "Only revoked tokens, or only the others", func(t *fsm.Token) bool { return t.Revoked })
@@ -143,7 +143,7 @@ func apiTokenNoun() noun[fsm.Token, APIToken] {
 		orders: append(tokenOrders(), listing.ByText("user", func(v *fsm.View, t *fsm.Token) string { return naming.User(v, t.User) })),
 		within: tokensOf(fsm.APIToken),
 		texts: func(v *fsm.View, q string) func(t *fsm.Token) bool {
-			users := naming.Matching(&v.Users, q, userID, func(u *fsm.User) string { return u.Name })
+			users := naming.Matching(v.Users, q, userID, func(u *fsm.User) string { return u.Name })
 			return func(t *fsm.Token) bool { return users[t.User] }
 		},
 		routes: []route{

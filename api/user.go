@@ -45,9 +45,9 @@ type UserChange struct {
 	Enabled  *bool     `json:"enabled,omitempty"`
 }
 
-func userTable(v *fsm.View) *fsm.Table[fsm.User] { return &v.Users }
-func userMeta(u *fsm.User) *fsm.Meta             { return &u.Meta }
-func userID(u *fsm.User) string                  { return u.ID }
+func userTable(v *fsm.View) fsm.Table[fsm.User] { return v.Users }
+func userMeta(u *fsm.User) *fsm.Meta            { return &u.Meta }
+func userID(u *fsm.User) string                 { return u.ID }
 
 func showUser(_ *API, v *fsm.View, u *fsm.User) User {
 	out := User{Meta: metaOf(&u.Meta), Name: u.Name, FullName: u.FullName, Email: u.Email,
@@ -116,7 +116,7 @@ func userNoun() noun[fsm.User, User] {
 			listing.ByChange(userMeta),
 		},
 		texts: func(v *fsm.View, q string) func(u *fsm.User) bool {
-			groups := naming.Matching(&v.Groups, q, func(g *fsm.Group) string { return g.ID }, func(g *fsm.Group) string { return g.Name })
+			groups := naming.Matching(v.Groups, q, func(g *fsm.Group) string { return g.ID }, func(g *fsm.Group) string { return g.Name })
 			return func(u *fsm.User) bool {
 				for _, g := range u.Groups {
 					if groups[g] {
@@ -164,7 +164,7 @@ func getUser(c *call) (User, error) {
 			return showUser(c.API, c.view, u), nil
 		}
 	}
-	u, err := find(&c.view.Users, "user", c.param("user"))
+	u, err := find(c.view.Users, "user", c.param("user"))
 	if err != nil {
 		return User{}, err
 	}
@@ -182,7 +182,7 @@ func createUser(c *call, in *UserInput) (User, error) {
 }
 
 func updateUser(c *call, in *UserChange) (User, error) {
-	id, index, err := target(c, &c.view.Users, "user", userID)
+	id, index, err := target(c, c.view.Users, "user", userID)
 	if err != nil {
 		return User{}, err
 	}
@@ -198,7 +198,7 @@ func updateUser(c *call, in *UserChange) (User, error) {
 }
 
 func removeUser(c *call) error {
-	id, index, err := target(c, &c.view.Users, "user", userID)
+	id, index, err := target(c, c.view.Users, "user", userID)
 	if err != nil {
 		return err
 	}

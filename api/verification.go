@@ -24,7 +24,7 @@ func verificationNoun() noun[fsm.Job, Job] {
 }
 
 func verifyBackup(c *call, in *VerificationInput) (Job, error) {
-	b, err := seen(c, &c.view.Backups, "backup")
+	b, err := seen(c, c.view.Backups, "backup")
 	if err != nil {
 		return Job{}, err
 	}
@@ -38,7 +38,7 @@ func verifyBackup(c *call, in *VerificationInput) (Job, error) {
 // verifyRepository starts a verification of a whole repository, which finds all damaged
 // backups.
 func verifyRepository(c *call, in *VerificationInput) (Job, error) {
-	r, err := seen(c, &c.view.Repositories, "repository")
+	r, err := seen(c, c.view.Repositories, "repository")
 	if err != nil {
 		return Job{}, err
 	}

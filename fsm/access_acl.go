@@ -27,7 +27,7 @@ var acls = table.Define(table.Schema[ACL]{
 	Meta: func(a *ACL) *Meta { return &a.Meta },
 })
 
-func (*ACL) define() (schema any, commands []kind) {
+func (*ACL) define() (schema table.AnySchema, commands []kind) {
 	return acls, []kind{
 		command[PutACL]("acl.put", 1, GroupsWrite, ""),
 		command[RemoveACL]("acl.remove", 1, GroupsWrite, ""),
@@ -127,7 +127,7 @@ func (c *PutACL) apply(tx *Tx) (string, error) {
 	}
 	a.UserIDs, a.GroupIDs = sorted(a.UserIDs), sorted(a.GroupIDs)
 	tx.object = Object{Noun: acls.Name, ID: a.ID, Name: o.Name}
-	put(tx, &tx.ACLs, a)
+	put(tx, tx.ACLs, a)
 	return a.ID, nil
 }
 
@@ -169,12 +169,12 @@ func (c *RemoveACL) apply(tx *Tx) (string, error) {
 		return "", err
 	}
 	tx.object = Object{Noun: acls.Name, ID: a.ID, Name: o.Name}
-	drop(tx, &tx.ACLs, a.ID)
+	drop(tx, tx.ACLs, a.ID)
 	return a.ID, nil
 }
 
 // dropACL drops the access list of an object that is removed.
-func (tx *Tx) dropACL(o Object) { drop(tx, &tx.ACLs, o.Noun+"/"+o.ID) }
+func (tx *Tx) dropACL(o Object) { drop(tx, tx.ACLs, o.Noun+"/"+o.ID) }
 
 // removeFromACLs takes a removed user or group off all access lists, because a server may
 // bring another one with the same id. A list that becomes empty stays, and lets nobody in.
@@ -184,7 +184,7 @@ func (tx *Tx) removeFromACLs(id string) {
 		if slices.Contains(old.UserIDs, id) || slices.Contains(old.GroupIDs, id) {
 			a := *old
 			a.UserIDs, a.GroupIDs = slices.DeleteFunc(slices.Clone(old.UserIDs), is), slices.DeleteFunc(slices.Clone(old.GroupIDs), is)
-			put(tx, &tx.ACLs, &a)
+			put(tx, tx.ACLs, &a)
 		}
 	}
 }

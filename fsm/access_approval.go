@@ -51,7 +51,7 @@ var approvals = table.Define(table.Schema[Approval]{
 	},
 })
 
-func (*Approval) define() (schema any, commands []kind) {
+func (*Approval) define() (schema table.AnySchema, commands []kind) {
 	return approvals, []kind{
 		command[CreateApproval]("approval.create", 1, Self, ""),
 		command[GrantApproval]("approval.grant", 1, Self, ""),
@@ -110,7 +110,7 @@ func (c *CreateApproval) apply(tx *Tx) (string, error) {
 		tx.about(tx.Approvals.Name(), c.ID, old.Object.Name)
 		return c.ID, nil
 	}
-	if err := checkNewID(&tx.Approvals, "approval", c.ID); err != nil {
+	if err := checkNewID(tx.Approvals, "approval", c.ID); err != nil {
 		return "", err
 	}
 	cmd, err := Entry{Kind: c.Kind, Body: c.Body}.Command()
@@ -132,7 +132,7 @@ func (c *CreateApproval) apply(tx *Tx) (string, error) {
 	}
 	object := tx.object
 	tx.rollback()
-	put(tx, &tx.Approvals, &Approval{Meta: Meta{ID: c.ID}, By: tx.By, Kind: c.Kind, Body: c.Body, Object: object, Reason: why,
+	put(tx, tx.Approvals, &Approval{Meta: Meta{ID: c.ID}, By: tx.By, Kind: c.Kind, Body: c.Body, Object: object, Reason: why,
 		Status: Pending, ExpiresAt: tx.At.Add(approvalLife)})
 	tx.detail = why
 	tx.dropOldApprovals()
@@ -149,7 +149,7 @@ func (tx *Tx) dropOldApprovals() {
 		old = append(old, a.ID)
 	}
 	for _, id := range old {
-		drop(tx, &tx.Approvals, id)
+		drop(tx, tx.Approvals, id)
 	}
 }
 
@@ -237,7 +237,7 @@ func (c *GrantApproval) apply(tx *Tx) (string, error) {
 	tx.granted.Object, tx.granted.Detail = tx.object, fmt.Sprintf("granted by %s as approval %s; %s", granter, a.ID, tx.detail)
 	tx.By, tx.object, tx.detail = granter, Object{}, a.Reason
 	a.Status = Granted
-	put(tx, &tx.Approvals, a)
+	put(tx, tx.Approvals, a)
 	tx.object.Name = a.Object.Name
 	return a.ID, nil
 }
@@ -253,7 +253,7 @@ func (c *DenyApproval) apply(tx *Tx) (string, error) {
 		return "", err
 	}
 	a.Status = Refused
-	put(tx, &tx.Approvals, a)
+	put(tx, tx.Approvals, a)
 	tx.object.Name, tx.detail = a.Object.Name, a.Reason
 	return a.ID, nil
 }

@@ -37,7 +37,7 @@ var groups = table.Define(table.Schema[Group]{
 	},
 })
 
-func (*Group) define() (schema any, commands []kind) {
+func (*Group) define() (schema table.AnySchema, commands []kind) {
 	return groups, []kind{
 		command[CreateGroup]("group.create", 1, GroupsWrite, ""),
 		command[UpdateGroup]("group.update", 1, GroupsWrite, ""),
@@ -61,13 +61,13 @@ func (c *CreateGroup) newName() string { return c.Name }
 func (c *CreateGroup) apply(tx *Tx) (string, error) {
 	g := &Group{Meta: Meta{ID: c.ID}, Name: c.Name, Description: c.Description, Rights: c.Rights, Rank: c.Rank, Origin: OriginCluster,
 		External: sorted(c.External)}
-	if err := checkNewID(&tx.Groups, "group", c.ID); err != nil {
+	if err := checkNewID(tx.Groups, "group", c.ID); err != nil {
 		return "", err
 	}
 	if err := tx.checkGroup(g); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Groups, g)
+	put(tx, tx.Groups, g)
 	return g.ID, nil
 }
 
@@ -77,7 +77,7 @@ func (tx *Tx) checkGroup(g *Group) error {
 	if err := check.Name(g.Name); err != nil {
 		return err
 	}
-	if err := checkNameFree(&tx.Groups, "group", g.ID, g.Name); err != nil {
+	if err := checkNameFree(tx.Groups, "group", g.ID, g.Name); err != nil {
 		return err
 	}
 	for _, r := range g.Rights {
@@ -129,7 +129,7 @@ type UpdateGroup struct {
 func (c *UpdateGroup) newName() string { return valueOf(c.Name) }
 
 func (c *UpdateGroup) apply(tx *Tx) (string, error) {
-	old, err := editable(tx, &tx.Groups, "group", c.ID, c.IfIndex)
+	old, err := editable(tx, tx.Groups, "group", c.ID, c.IfIndex)
 	if err != nil {
 		return "", err
 	}
@@ -150,7 +150,7 @@ func (c *UpdateGroup) apply(tx *Tx) (string, error) {
 	if err := tx.checkGroup(&g); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Groups, &g)
+	put(tx, tx.Groups, &g)
 	return g.ID, nil
 }
 
@@ -161,7 +161,7 @@ type RemoveGroup struct {
 }
 
 func (c *RemoveGroup) apply(tx *Tx) (string, error) {
-	g, err := editable(tx, &tx.Groups, "group", c.ID, c.IfIndex)
+	g, err := editable(tx, tx.Groups, "group", c.ID, c.IfIndex)
 	if err != nil {
 		return "", err
 	}
@@ -171,7 +171,7 @@ func (c *RemoveGroup) apply(tx *Tx) (string, error) {
 	if n := tx.Users.Count("group", g.ID); n > 0 {
 		return "", Errorf(Conflict, "group %s has %d members; remove them from it first", g.Name, n)
 	}
-	drop(tx, &tx.Groups, g.ID)
+	drop(tx, tx.Groups, g.ID)
 	tx.removeFromACLs(g.ID)
 	return g.ID, nil
 }

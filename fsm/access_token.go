@@ -63,7 +63,7 @@ var tokens = table.Define(table.Schema[Token]{
 	},
 })
 
-func (*Token) define() (schema any, commands []kind) {
+func (*Token) define() (schema table.AnySchema, commands []kind) {
 	return tokens, []kind{
 		command[CreateToken]("token.create", 1, TokensWrite, "system"),
 		command[RevokeToken]("token.revoke", 1, TokensWrite, "system"),
@@ -126,7 +126,7 @@ func (c *CreateToken) newName() string {
 }
 
 func (c *CreateToken) apply(tx *Tx) (string, error) {
-	if err := checkNewID(&tx.Tokens, "token", c.ID); err != nil {
+	if err := checkNewID(tx.Tokens, "token", c.ID); err != nil {
 		return "", err
 	}
 	if err := tx.checkHash(c.Hash); err != nil {
@@ -152,7 +152,7 @@ func (c *CreateToken) apply(tx *Tx) (string, error) {
 	default:
 		return "", invalidField("kind", "%q is not one of join, api", c.Kind)
 	}
-	put(tx, &tx.Tokens, t)
+	put(tx, tx.Tokens, t)
 	tx.dropExpiredTokens()
 	return t.ID, nil
 }
@@ -230,7 +230,7 @@ func (c *RevokeToken) apply(tx *Tx) (string, error) {
 	}
 	n := *t
 	n.Revoked = true
-	put(tx, &tx.Tokens, &n)
+	put(tx, tx.Tokens, &n)
 	return n.ID, nil
 }
 
@@ -248,7 +248,7 @@ func (c *CreateSession) apply(tx *Tx) (string, error) {
 	if !ok || !u.Enabled {
 		return "", Errorf(Unauthorized, "user does not exist or is disabled")
 	}
-	if err := checkNewID(&tx.Tokens, "session", c.ID); err != nil {
+	if err := checkNewID(tx.Tokens, "session", c.ID); err != nil {
 		return "", err
 	}
 	if err := tx.checkHash(c.Hash); err != nil {
@@ -257,7 +257,7 @@ func (c *CreateSession) apply(tx *Tx) (string, error) {
 	if c.TTL <= 0 || c.TTL > 24*time.Hour {
 		return "", invalidField("ttl", "must lie between 0 and 24h")
 	}
-	put(tx, &tx.Tokens, &Token{Meta: Meta{ID: c.ID}, Kind: Session, Hash: c.Hash, User: u.ID, ExpiresAt: tx.At.Add(c.TTL)})
+	put(tx, tx.Tokens, &Token{Meta: Meta{ID: c.ID}, Kind: Session, Hash: c.Hash, User: u.ID, ExpiresAt: tx.At.Add(c.TTL)})
 	tx.object = Object{"users", u.ID, u.Name}
 	tx.detail = "from " + c.From
 	tx.dropExpiredTokens()
@@ -279,7 +279,7 @@ func (c *SeeSession) apply(tx *Tx) (string, error) {
 	}
 	n := *t
 	n.SeenAt = tx.At
-	put(tx, &tx.Tokens, &n)
+	put(tx, tx.Tokens, &n)
 	return n.ID, nil
 }
 
@@ -296,7 +296,7 @@ func (c *EndSession) apply(tx *Tx) (string, error) {
 	if by := tx.user(); by != nil && by.ID != t.User {
 		return "", Errorf(Denied, "the session belongs to another user")
 	}
-	drop(tx, &tx.Tokens, t.ID)
+	drop(tx, tx.Tokens, t.ID)
 	return c.ID, nil
 }
 
@@ -313,7 +313,7 @@ func (tx *Tx) dropExpiredTokens() {
 		old = append(old, t.ID)
 	}
 	for _, id := range old {
-		drop(tx, &tx.Tokens, id)
+		drop(tx, tx.Tokens, id)
 	}
 }
 
@@ -326,6 +326,6 @@ func (tx *Tx) endSessions(user, but string) {
 		}
 	}
 	for _, id := range old {
-		drop(tx, &tx.Tokens, id)
+		drop(tx, tx.Tokens, id)
 	}
 }

@@ -46,7 +46,7 @@ var users = table.Define(table.Schema[User]{
 	},
 })
 
-func (*User) define() (schema any, commands []kind) {
+func (*User) define() (schema table.AnySchema, commands []kind) {
 	return users, []kind{
 		command[CreateUser]("user.create", 1, UsersWrite, "system"),
 		command[UpdateUser]("user.update", 1, UsersWrite, "system"),
@@ -73,10 +73,10 @@ func (c *CreateUser) apply(tx *Tx) (string, error) {
 	if err := check.Name(c.Name); err != nil {
 		return "", err
 	}
-	if err := checkNewID(&tx.Users, "user", c.ID); err != nil {
+	if err := checkNewID(tx.Users, "user", c.ID); err != nil {
 		return "", err
 	}
-	if err := checkNameFree(&tx.Users, "user", c.ID, c.Name); err != nil {
+	if err := checkNameFree(tx.Users, "user", c.ID, c.Name); err != nil {
 		return "", err
 	}
 	ids, err := tx.groupIDs(c.Groups)
@@ -91,7 +91,7 @@ func (c *CreateUser) apply(tx *Tx) (string, error) {
 	if err := tx.checkRank(u); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Users, u)
+	put(tx, tx.Users, u)
 	tx.queuePassword(u.ID, c.Secret)
 	return u.ID, nil
 }
@@ -158,7 +158,7 @@ type UpdateUser struct {
 }
 
 func (c *UpdateUser) apply(tx *Tx) (string, error) {
-	old, err := editable(tx, &tx.Users, "user", c.ID, c.IfIndex)
+	old, err := editable(tx, tx.Users, "user", c.ID, c.IfIndex)
 	if err != nil {
 		return "", err
 	}
@@ -189,7 +189,7 @@ func (c *UpdateUser) apply(tx *Tx) (string, error) {
 		}
 	}
 	tx.markHandled(old, &u)
-	put(tx, &tx.Users, &u)
+	put(tx, tx.Users, &u)
 	if c.Password != nil {
 		tx.queuePassword(u.ID, c.Secret)
 	}
@@ -229,7 +229,7 @@ func (c *ChangePassword) apply(tx *Tx) (string, error) {
 	}
 	u := *by
 	u.Password = c.Password
-	put(tx, &tx.Users, &u)
+	put(tx, tx.Users, &u)
 	tx.queuePassword(u.ID, c.Secret)
 	tx.endSessions(u.ID, c.Session)
 	tx.detail = "password"
@@ -243,7 +243,7 @@ type RemoveUser struct {
 }
 
 func (c *RemoveUser) apply(tx *Tx) (string, error) {
-	u, err := editable(tx, &tx.Users, "user", c.ID, c.IfIndex)
+	u, err := editable(tx, tx.Users, "user", c.ID, c.IfIndex)
 	if err != nil {
 		return "", err
 	}
@@ -255,15 +255,15 @@ func (c *RemoveUser) apply(tx *Tx) (string, error) {
 			return "", err
 		}
 	}
-	drop(tx, &tx.Users, u.ID)
+	drop(tx, tx.Users, u.ID)
 	tx.removeFromACLs(u.ID)
-	drop(tx, &tx.Passwords, u.ID)
+	drop(tx, tx.Passwords, u.ID)
 	var held []string
 	for t := range tx.Tokens.By("user", u.ID) {
 		held = append(held, t.ID)
 	}
 	for _, id := range held {
-		drop(tx, &tx.Tokens, id)
+		drop(tx, tx.Tokens, id)
 	}
 	return u.ID, nil
 }

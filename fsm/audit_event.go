@@ -60,7 +60,7 @@ var events = table.Define(table.Schema[Event]{
 	},
 })
 
-func (*Event) define() (schema any, commands []kind) {
+func (*Event) define() (schema table.AnySchema, commands []kind) {
 	return events, []kind{
 		command[TransferLeadership]("cluster.transfer", 1, ClusterWrite, ""),
 		command[RemoveMember]("cluster.remove", 1, ClusterWrite, ""),

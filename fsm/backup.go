@@ -88,7 +88,7 @@ var backups = table.Define(table.Schema[Backup]{
 	},
 })
 
-func (*Backup) define() (schema any, commands []kind) {
+func (*Backup) define() (schema table.AnySchema, commands []kind) {
 	return backups, []kind{
 		command[CreateBackup]("backup.create", 1, BackupsRun, "plan"),
 		command[AssignBackup]("backup.assign", 1, "", "plan"),
@@ -127,7 +127,7 @@ func (c *CreateBackup) auditObject() (noun, ref string) {
 }
 
 func (c *CreateBackup) apply(tx *Tx) (string, error) {
-	if err := checkNewID(&tx.Backups, "backup", c.ID); err != nil {
+	if err := checkNewID(tx.Backups, "backup", c.ID); err != nil {
 		return "", err
 	}
 	b := &Backup{Meta: Meta{ID: c.ID}, Run: Run{Status: Queued}, Level: c.Level, Slot: c.Slot}
@@ -150,7 +150,7 @@ func (c *CreateBackup) apply(tx *Tx) (string, error) {
 		return "", err
 	}
 	tx.object = Object{"backups", b.ID, client.Name}
-	put(tx, &tx.Backups, b)
+	put(tx, tx.Backups, b)
 	tx.dropOldRuns()
 	return b.ID, nil
 }
@@ -178,7 +178,7 @@ func (c *CreateBackup) fromTask(tx *Tx, b *Backup) error {
 		}
 		n := *t
 		n.LastSlot = c.Slot
-		put(tx, &tx.Tasks, &n)
+		put(tx, tx.Tasks, &n)
 	}
 	b.Task, b.Client, b.Priority = t.ID, t.Client, t.Priority
 	if b.Level == "" {
@@ -236,7 +236,7 @@ func (tx *Tx) changeBackup(id string, do func(b *Backup) error) (string, error) 
 	if err := do(&b); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Backups, &b)
+	put(tx, tx.Backups, &b)
 	return id, nil
 }
 

@@ -37,7 +37,7 @@ var assignments = table.Define(table.Schema[Assignment]{
 	},
 })
 
-func (*Assignment) define() (schema any, commands []kind) {
+func (*Assignment) define() (schema table.AnySchema, commands []kind) {
 	return assignments, []kind{
 		command[AssignServer]("assignment.server", 1, DataWrite, ""),
 		command[PutAssignment]("assignment.put", 1, "", "plan"),
@@ -81,11 +81,11 @@ func (c *PutAssignment) apply(tx *Tx) (string, error) {
 	}
 	tx.about("clients", client.ID, client.Name)
 	a.Managers, a.Storages = c.Managers, c.Storages
-	put(tx, &tx.Assignments, &a)
+	put(tx, tx.Assignments, &a)
 	if !slices.Equal(r.Storages, c.Storages) {
 		n := *r
 		n.Storages = c.Storages
-		put(tx, &tx.Repositories, &n)
+		put(tx, tx.Repositories, &n)
 		tx.dropRepositoryCopies(n.ID, n.Storages)
 		if len(r.Storages) > 0 && len(n.Storages) > 0 && r.Storages[0] != n.Storages[0] {
 			tx.resetCopies(&n)
@@ -180,10 +180,10 @@ func (tx *Tx) putServer(old *Assignment, server string) {
 	a := *old
 	a.Server = server
 	if server == "" && len(a.Managers)+len(a.Storages) == 0 {
-		drop(tx, &tx.Assignments, a.ID)
+		drop(tx, tx.Assignments, a.ID)
 		return
 	}
-	put(tx, &tx.Assignments, &a)
+	put(tx, tx.Assignments, &a)
 }
 
 // Responsible returns the SEP sesam servers that are responsible for a client and accept

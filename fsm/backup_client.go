@@ -41,7 +41,7 @@ var clients = table.Define(table.Schema[Client]{
 	},
 })
 
-func (*Client) define() (schema any, commands []kind) {
+func (*Client) define() (schema table.AnySchema, commands []kind) {
 	return clients, []kind{
 		command[CreateClient]("client.create", 1, DataWrite, "system"),
 		command[UpdateClient]("client.update", 1, DataWrite, ""),
@@ -67,7 +67,7 @@ type CreateClient struct {
 func (c *CreateClient) newName() string { return c.Name }
 
 func (c *CreateClient) apply(tx *Tx) (string, error) {
-	if err := checkNewID(&tx.Clients, "client", c.ID); err != nil {
+	if err := checkNewID(tx.Clients, "client", c.ID); err != nil {
 		return "", err
 	}
 	row := &Client{Meta: Meta{ID: c.ID}, Name: c.Name, Address: c.Address, Labels: c.Labels,
@@ -94,7 +94,7 @@ func (c *CreateClient) apply(tx *Tx) (string, error) {
 		}
 		row.Repository = c.Repository.ID
 	}
-	put(tx, &tx.Clients, row)
+	put(tx, tx.Clients, row)
 	return c.ID, nil
 }
 
@@ -117,7 +117,7 @@ func (tx *Tx) checkClient(c *Client) error {
 	if err := checkParallel(c.Parallel); err != nil {
 		return err
 	}
-	return checkNameFree(&tx.Clients, "client", c.ID, c.Name)
+	return checkNameFree(tx.Clients, "client", c.ID, c.Name)
 }
 
 // checkParallel bounds how many backups may run at once.
@@ -145,7 +145,7 @@ type UpdateClient struct {
 func (c *UpdateClient) newName() string { return valueOf(c.Name) }
 
 func (c *UpdateClient) apply(tx *Tx) (string, error) {
-	old, err := editable(tx, &tx.Clients, "client", c.ID, c.IfIndex)
+	old, err := editable(tx, tx.Clients, "client", c.ID, c.IfIndex)
 	if err != nil {
 		return "", err
 	}
@@ -165,7 +165,7 @@ func (c *UpdateClient) apply(tx *Tx) (string, error) {
 	if err := tx.checkClient(&n); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Clients, &n)
+	put(tx, tx.Clients, &n)
 	return n.ID, nil
 }
 
@@ -176,7 +176,7 @@ type RemoveClient struct {
 }
 
 func (c *RemoveClient) apply(tx *Tx) (string, error) {
-	row, err := editable(tx, &tx.Clients, "client", c.ID, c.IfIndex)
+	row, err := editable(tx, tx.Clients, "client", c.ID, c.IfIndex)
 	if err != nil {
 		return "", err
 	}
@@ -191,11 +191,11 @@ func (c *RemoveClient) apply(tx *Tx) (string, error) {
 			return "", Errorf(Conflict, "client %s has backups; delete them first", row.Name)
 		}
 	}
-	drop(tx, &tx.Clients, row.ID)
+	drop(tx, tx.Clients, row.ID)
 	tx.dropACL(Object{Noun: clients.Name, ID: row.ID})
-	drop(tx, &tx.Assignments, row.ID)
+	drop(tx, tx.Assignments, row.ID)
 	if r, ok := tx.Repositories.Get(row.Repository); ok && !r.Filled && tx.Clients.Count("repository", r.ID) == 0 {
-		drop(tx, &tx.Repositories, r.ID) // it never had data
+		drop(tx, tx.Repositories, r.ID) // it never had data
 		tx.dropACL(Object{Noun: repositories.Name, ID: r.ID})
 	}
 	return row.ID, nil

@@ -85,12 +85,12 @@ func (e *Enrolment) apply(tx *Tx, node string) error {
 	}
 	c := *old
 	c.Node = node
-	put(tx, &tx.Clients, &c)
+	put(tx, tx.Clients, &c)
 	for _, pinned := range slices.Collect(tx.Tasks.By("client", id)) {
 		if len(pinned.Nodes) > 0 { // they name backup managers
 			t := *pinned
 			t.Nodes = nil
-			put(tx, &tx.Tasks, &t)
+			put(tx, tx.Tasks, &t)
 		}
 	}
 	return e.createTask(tx)

@@ -42,10 +42,10 @@ func (c *DeleteBackup) apply(tx *Tx) (string, error) {
 		if b.Snapshot == "" {
 			return nil
 		}
-		if err := checkNewID(&tx.Jobs, "job", c.Job); err != nil {
+		if err := checkNewID(tx.Jobs, "job", c.Job); err != nil {
 			return err
 		}
-		put(tx, &tx.Jobs, &Job{Meta: Meta{ID: c.Job}, Run: Run{Status: Queued}, Kind: ForgetJob, Backup: b.ID, Repository: b.Repository})
+		put(tx, tx.Jobs, &Job{Meta: Meta{ID: c.Job}, Run: Run{Status: Queued}, Kind: ForgetJob, Backup: b.ID, Repository: b.Repository})
 		return nil
 	})
 }
@@ -100,7 +100,7 @@ func (*ForgetPayload) record(tx *Tx, j *Job, _ *Outcome) {
 	if old, ok := tx.Backups.Get(j.Backup); ok && old.Status == Deleted {
 		b := *old
 		b.Snapshot = ""
-		put(tx, &tx.Backups, &b)
+		put(tx, tx.Backups, &b)
 	}
 	tx.changeRepository(j.Repository, func(r *Repository) { r.ForgottenAt = tx.At })
 }
@@ -131,13 +131,13 @@ func (tx *Tx) dropOldRuns() {
 		jobs = append(jobs, j.ID)
 	}
 	for _, id := range backups {
-		drop(tx, &tx.Backups, id)
-		drop(tx, &tx.Warnings, id)
-		drop(tx, &tx.WarningLists, id)
+		drop(tx, tx.Backups, id)
+		drop(tx, tx.Warnings, id)
+		drop(tx, tx.WarningLists, id)
 	}
 	for _, id := range jobs {
-		drop(tx, &tx.Jobs, id)
-		drop(tx, &tx.Warnings, id)
-		drop(tx, &tx.WarningLists, id)
+		drop(tx, tx.Jobs, id)
+		drop(tx, tx.Warnings, id)
+		drop(tx, tx.WarningLists, id)
 	}
 }

@@ -80,7 +80,7 @@ func unfinishedJobs() (all []table.Index[Job]) {
 	return all
 }
 
-func (*Job) define() (schema any, commands []kind) {
+func (*Job) define() (schema table.AnySchema, commands []kind) {
 	return jobs, []kind{
 		command[CreateJob]("job.create", 1, Self, "plan"),
 		command[AssignJob]("job.assign", 1, "", "plan"),
@@ -117,7 +117,7 @@ func (c *CreateJob) auditObject() (noun, ref string) {
 }
 
 func (c *CreateJob) apply(tx *Tx) (string, error) {
-	if err := checkNewID(&tx.Jobs, "job", c.ID); err != nil {
+	if err := checkNewID(tx.Jobs, "job", c.ID); err != nil {
 		return "", err
 	}
 	if err := c.checkKind(); err != nil {
@@ -139,7 +139,7 @@ func (c *CreateJob) apply(tx *Tx) (string, error) {
 	if err := j.payload().prepare(tx, c, j); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Jobs, j)
+	put(tx, tx.Jobs, j)
 	return j.ID, nil
 }
 
@@ -262,7 +262,7 @@ func (tx *Tx) changeJob(id string, do func(j *Job) error) (string, error) {
 	if err := do(&j); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Jobs, &j)
+	put(tx, tx.Jobs, &j)
 	return id, nil
 }
 

@@ -27,7 +27,7 @@ var warnings = table.Define(table.Schema[Warnings]{
 	Meta: func(w *Warnings) *Meta { return &w.Meta },
 })
 
-func (*Warnings) define() (schema any, commands []kind) { return warnings, nil }
+func (*Warnings) define() (schema table.AnySchema, commands []kind) { return warnings, nil }
 
 // warn stores the first warnings of a run that has ended, and drops those of an earlier
 // attempt.
@@ -65,12 +65,12 @@ func bounded(texts []string) (kept []string) {
 }
 
 func (tx *Tx) keepWarnings(w *Warnings) {
-	put(tx, &tx.Warnings, w)
+	put(tx, tx.Warnings, w)
 	if tx.Warnings.Len() <= KeepWarnings {
 		return
 	}
 	for oldest := range tx.Warnings.Since(0) {
-		drop(tx, &tx.Warnings, oldest.ID)
+		drop(tx, tx.Warnings, oldest.ID)
 		return
 	}
 }
@@ -95,7 +95,7 @@ var warningLists = table.Define(table.Schema[WarningList]{
 	Since: 3,
 })
 
-func (*WarningList) define() (schema any, commands []kind) { return warningLists, nil }
+func (*WarningList) define() (schema table.AnySchema, commands []kind) { return warningLists, nil }
 
 // size returns how much a list counts towards [maxAllPacked].
 func (w *WarningList) size() int { return max(len(w.Packed), minPacked) }
@@ -104,7 +104,7 @@ func (w *WarningList) size() int { return max(len(w.Packed), minPacked) }
 // attempt.
 func (tx *Tx) listWarnings(run string, all *warninglist.List) {
 	if all == nil {
-		drop(tx, &tx.WarningLists, run)
+		drop(tx, tx.WarningLists, run)
 		return
 	}
 	w := &WarningList{Meta: Meta{ID: run}, List: *all}
@@ -112,7 +112,7 @@ func (tx *Tx) listWarnings(run string, all *warninglist.List) {
 		w.Count, w.More, w.Packed = 0, w.Count+w.More, nil
 	}
 	w.Paths = bounded(w.Paths[:min(len(w.Paths), maxMissing)])
-	put(tx, &tx.WarningLists, w)
+	put(tx, tx.WarningLists, w)
 	size := 0
 	for kept := range tx.WarningLists.All() {
 		size += kept.size()
@@ -126,6 +126,6 @@ func (tx *Tx) listWarnings(run string, all *warninglist.List) {
 		old = append(old, oldest.ID)
 	}
 	for _, id := range old {
-		drop(tx, &tx.WarningLists, id)
+		drop(tx, tx.WarningLists, id)
 	}
 }

@@ -33,7 +33,7 @@ func TestWarningLists(t *testing.T) {
 		l.run(id, "x")
 		end(id, 1, full)
 	}
-	lists := &l.view().WarningLists
+	lists := l.view().WarningLists
 	if lists.Len() != maxAllPacked/warninglist.MaxPacked {
 		t.Errorf("%d lists are kept", lists.Len())
 	}

@@ -42,7 +42,7 @@ var repositories = table.Define(table.Schema[Repository]{
 	},
 })
 
-func (*Repository) define() (schema any, commands []kind) {
+func (*Repository) define() (schema table.AnySchema, commands []kind) {
 	return repositories, []kind{
 		command[UpdateRepository]("repository.update", 1, DataWrite, ""),
 	}
@@ -57,7 +57,7 @@ type NewRepository struct {
 
 // create creates a repository with the name of its client.
 func (n *NewRepository) create(tx *Tx, name string) error {
-	if err := checkNewID(&tx.Repositories, "repository", n.ID); err != nil {
+	if err := checkNewID(tx.Repositories, "repository", n.ID); err != nil {
 		return err
 	}
 	if len(n.Password) == 0 {
@@ -66,10 +66,10 @@ func (n *NewRepository) create(tx *Tx, name string) error {
 	if n.Quota < 0 {
 		return invalidField("quota", "must not be negative")
 	}
-	if err := checkNameFree(&tx.Repositories, "repository", n.ID, name); err != nil {
+	if err := checkNameFree(tx.Repositories, "repository", n.ID, name); err != nil {
 		name = check.Truncate(name, check.MaxName-len(n.ID)-1) + "-" + n.ID // a former client of that name has left its repository
 	}
-	put(tx, &tx.Repositories, &Repository{Meta: Meta{ID: n.ID}, Name: name, Password: n.Password, Quota: n.Quota})
+	put(tx, tx.Repositories, &Repository{Meta: Meta{ID: n.ID}, Name: name, Password: n.Password, Quota: n.Quota})
 	return nil
 }
 
@@ -82,7 +82,7 @@ type UpdateRepository struct {
 }
 
 func (c *UpdateRepository) apply(tx *Tx) (string, error) {
-	old, err := editable(tx, &tx.Repositories, "repository", c.ID, c.IfIndex)
+	old, err := editable(tx, tx.Repositories, "repository", c.ID, c.IfIndex)
 	if err != nil {
 		return "", err
 	}
@@ -95,10 +95,10 @@ func (c *UpdateRepository) apply(tx *Tx) (string, error) {
 	if err := check.Name(n.Name); err != nil {
 		return "", err
 	}
-	if err := checkNameFree(&tx.Repositories, "repository", n.ID, n.Name); err != nil {
+	if err := checkNameFree(tx.Repositories, "repository", n.ID, n.Name); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Repositories, &n)
+	put(tx, tx.Repositories, &n)
 	return n.ID, nil
 }
 
@@ -108,6 +108,6 @@ func (tx *Tx) changeRepository(id string, do func(r *Repository)) {
 	if old, ok := tx.Repositories.Get(id); ok {
 		r := *old
 		do(&r)
-		put(tx, &tx.Repositories, &r)
+		put(tx, tx.Repositories, &r)
 	}
 }

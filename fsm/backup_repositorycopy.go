@@ -53,7 +53,7 @@ var repositoryCopies = table.Define(table.Schema[RepositoryCopy]{
 	Intern: func(c *RepositoryCopy, p *table.Interner) { p.Text(&c.Repository, &c.Storage) },
 })
 
-func (*RepositoryCopy) define() (schema any, commands []kind) {
+func (*RepositoryCopy) define() (schema table.AnySchema, commands []kind) {
 	return repositoryCopies, []kind{
 		command[PromoteCopy]("repository.promote", 1, "", "plan"),
 	}
@@ -67,7 +67,7 @@ func (tx *Tx) changeRepositoryCopy(repository, storage string, do func(c *Reposi
 		c = *old
 	}
 	do(&c)
-	put(tx, &tx.RepositoryCopies, &c)
+	put(tx, tx.RepositoryCopies, &c)
 }
 
 // markChanged records that a run has changed the data of a repository on its primary
@@ -89,7 +89,7 @@ func (tx *Tx) markChanged(repository string, pruned bool) {
 func (tx *Tx) dropRepositoryCopies(repository string, keep []string) {
 	for _, c := range slices.Collect(tx.RepositoryCopies.By("repository", repository)) {
 		if !slices.Contains(keep, c.Storage) {
-			drop(tx, &tx.RepositoryCopies, c.ID)
+			drop(tx, tx.RepositoryCopies, c.ID)
 		}
 	}
 }
@@ -177,13 +177,13 @@ func (tx *Tx) makePrimary(old *Repository, first string) {
 			r.Storages = append(r.Storages, id)
 		}
 	}
-	put(tx, &tx.Repositories, &r)
+	put(tx, tx.Repositories, &r)
 	tx.detail = "written to storage " + tx.nodeName(first) + " from now on"
 	for c := range tx.Clients.By("repository", r.ID) {
 		if a, ok := tx.Assignments.Get(c.ID); ok {
 			n := *a
 			n.Storages = r.Storages
-			put(tx, &tx.Assignments, &n)
+			put(tx, tx.Assignments, &n)
 		}
 	}
 	tx.dropRepositoryCopies(r.ID, r.Storages)

@@ -75,7 +75,7 @@ var schedules = table.Define(table.Schema[Schedule]{
 	},
 })
 
-func (*Schedule) define() (schema any, commands []kind) {
+func (*Schedule) define() (schema table.AnySchema, commands []kind) {
 	return schedules, []kind{
 		command[CreateSchedule]("schedule.create", 1, DataWrite, "system"),
 		command[UpdateSchedule]("schedule.update", 1, DataWrite, ""),
@@ -87,7 +87,7 @@ func (tx *Tx) checkSchedule(s *Schedule) error {
 	if err := s.check(); err != nil {
 		return err
 	}
-	return checkNameFree(&tx.Schedules, "schedule", s.ID, s.Name)
+	return checkNameFree(tx.Schedules, "schedule", s.ID, s.Name)
 }
 
 // check sets the defaults of a schedule and validates it, apart from the cron expression
@@ -161,14 +161,14 @@ func (c *CreateSchedule) Preview(version int) (*Schedule, error) {
 func (c *CreateSchedule) newName() string { return c.Name }
 
 func (c *CreateSchedule) apply(tx *Tx) (string, error) {
-	if err := checkNewID(&tx.Schedules, "schedule", c.ID); err != nil {
+	if err := checkNewID(tx.Schedules, "schedule", c.ID); err != nil {
 		return "", err
 	}
 	s := c.row(tx.Version())
 	if err := tx.checkSchedule(s); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Schedules, s)
+	put(tx, tx.Schedules, s)
 	return s.ID, nil
 }
 
@@ -214,7 +214,7 @@ func (c *UpdateSchedule) apply(tx *Tx) (string, error) {
 	if err := tx.checkSchedule(&s); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Schedules, &s)
+	put(tx, tx.Schedules, &s)
 	moved := s.Cron != old.Cron || s.BothDays != old.BothDays || s.Zone != old.Zone || c.Calendar != nil
 	if moved || s.Enabled && !old.Enabled || old.PausedAt(tx.At) && !s.PausedAt(tx.At) {
 		tx.skipSlots(s.ID)
@@ -252,7 +252,7 @@ func (tx *Tx) skipSlots(schedule string) {
 	for _, t := range bound {
 		n := *t
 		n.LastSlot = max(n.LastSlot, tx.At)
-		put(tx, &tx.Tasks, &n)
+		put(tx, tx.Tasks, &n)
 	}
 }
 
@@ -276,7 +276,7 @@ func (c *RemoveSchedule) apply(tx *Tx) (string, error) {
 	if n := tx.Tasks.Count("schedule", s.ID); n > 0 {
 		return "", Errorf(Conflict, "schedule %s is used by %d tasks", s.Name, n)
 	}
-	drop(tx, &tx.Schedules, s.ID)
+	drop(tx, tx.Schedules, s.ID)
 	tx.dropACL(Object{Noun: schedules.Name, ID: s.ID})
 	return s.ID, nil
 }

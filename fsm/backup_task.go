@@ -43,7 +43,7 @@ var tasks = table.Define(table.Schema[Task]{
 	},
 })
 
-func (*Task) define() (schema any, commands []kind) {
+func (*Task) define() (schema table.AnySchema, commands []kind) {
 	return tasks, []kind{
 		command[CreateTask]("task.create", 1, DataWrite, "system"),
 		command[UpdateTask]("task.update", 1, DataWrite, ""),
@@ -56,7 +56,7 @@ func (tx *Tx) checkTask(t *Task) error {
 	if err := check.Name(t.Name); err != nil {
 		return err
 	}
-	if err := checkNameFree(&tx.Tasks, "task", t.ID, t.Name); err != nil {
+	if err := checkNameFree(tx.Tasks, "task", t.ID, t.Name); err != nil {
 		return err
 	}
 	client, ok := tx.Clients.Find(t.Client)
@@ -119,7 +119,7 @@ type CreateTask struct {
 func (c *CreateTask) newName() string { return c.Name }
 
 func (c *CreateTask) apply(tx *Tx) (string, error) {
-	if err := checkNewID(&tx.Tasks, "task", c.ID); err != nil {
+	if err := checkNewID(tx.Tasks, "task", c.ID); err != nil {
 		return "", err
 	}
 	t := &Task{Meta: Meta{ID: c.ID}, Name: c.Name, Client: c.Client, Source: c.Source, Level: c.Level,
@@ -135,7 +135,7 @@ func (c *CreateTask) apply(tx *Tx) (string, error) {
 	if err := tx.checkAccess(tx.GuardsOf(t)...); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Tasks, t)
+	put(tx, tx.Tasks, t)
 	return t.ID, nil
 }
 
@@ -157,7 +157,7 @@ type UpdateTask struct {
 func (c *UpdateTask) newName() string { return valueOf(c.Name) }
 
 func (c *UpdateTask) apply(tx *Tx) (string, error) {
-	old, err := editable(tx, &tx.Tasks, "task", c.ID, c.IfIndex)
+	old, err := editable(tx, tx.Tasks, "task", c.ID, c.IfIndex)
 	if err != nil {
 		return "", err
 	}
@@ -182,7 +182,7 @@ func (c *UpdateTask) apply(tx *Tx) (string, error) {
 	if t.Schedule != old.Schedule || t.Enabled && !old.Enabled {
 		t.LastSlot = tx.At
 	}
-	put(tx, &tx.Tasks, &t)
+	put(tx, tx.Tasks, &t)
 	return t.ID, nil
 }
 
@@ -201,14 +201,14 @@ type RemoveTask struct {
 }
 
 func (c *RemoveTask) apply(tx *Tx) (string, error) {
-	t, err := editable(tx, &tx.Tasks, "task", c.ID, c.IfIndex)
+	t, err := editable(tx, tx.Tasks, "task", c.ID, c.IfIndex)
 	if err != nil {
 		return "", err
 	}
 	if b := tx.openBackup(t.ID); b != nil {
 		return "", Errorf(Conflict, "task %s is running as backup %s; wait or cancel it first", t.Name, b.ID)
 	}
-	drop(tx, &tx.Tasks, t.ID)
+	drop(tx, tx.Tasks, t.ID)
 	tx.dropACL(Object{Noun: tasks.Name, ID: t.ID})
 	return t.ID, nil
 }

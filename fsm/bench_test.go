@@ -36,12 +36,12 @@ var bench = sync.OnceValue(func() *benchState {
 	tx := &Tx{tables: w.state.work, Index: 1, At: 1}
 	for i := range 20 {
 		name := fmt.Sprintf("node-%02d", i)
-		put(tx, &tx.Nodes, &Node{Meta: Meta{ID: randomID(rnd)}, Name: name, Roles: []string{RoleBackupManager, RoleStorage}})
+		put(tx, tx.Nodes, &Node{Meta: Meta{ID: randomID(rnd)}, Name: name, Roles: []string{RoleBackupManager, RoleStorage}})
 	}
 	for i := range 1000 {
 		c := &Client{Meta: Meta{ID: randomID(rnd)}, Name: fmt.Sprintf("client-%04d", i), Repository: randomID(rnd)}
-		put(tx, &tx.Clients, c)
-		put(tx, &tx.Tasks, &Task{Meta: Meta{ID: randomID(rnd)}, Name: "task-" + c.Name, Client: c.ID, Level: Incremental})
+		put(tx, tx.Clients, c)
+		put(tx, tx.Tasks, &Task{Meta: Meta{ID: randomID(rnd)}, Name: "task-" + c.Name, Client: c.ID, Level: Incremental})
 	}
 	tasks, nodes := slices.Collect(tx.Tasks.All()), slices.Collect(tx.Nodes.All())
 	w.ids = make([]string, million)
@@ -54,7 +54,7 @@ var bench = sync.OnceValue(func() *benchState {
 		tx := &Tx{tables: w.state.work, Index: uint64(i + 2), At: Time(i+2) * Time(time.Second)}
 		t, n := tasks[rnd.IntN(len(tasks))], nodes[rnd.IntN(len(nodes))]
 		c, _ := tx.Clients.Get(t.Client)
-		put(tx, &tx.Backups, &Backup{
+		put(tx, tx.Backups, &Backup{
 			Meta: Meta{ID: strings.Clone(id)}, Task: t.ID, Client: c.ID, Repository: c.Repository, Level: t.Level,
 			Run:      Run{Status: statusOf(rnd), Attempt: 1, Node: n.ID, StartedAt: tx.At, FinishedAt: tx.At.Add(time.Minute)},
 			Storages: n.Roles[:1], Snapshot: strings.Clone(id), Stats: Stats{Files: int64(i), Bytes: 1 << 30},
@@ -146,7 +146,7 @@ func BenchmarkTableUpdate(b *testing.B) {
 		old, _ := tx.Backups.Get(w.ids[rnd.IntN(million)])
 		row := *old
 		row.Attempt++
-		put(tx, &tx.Backups, &row)
+		put(tx, tx.Backups, &row)
 		w.state.publish(index, 0, tx.At)
 	})
 }

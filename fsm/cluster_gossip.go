@@ -10,7 +10,7 @@ func (t *tables) GossipRing() GossipRing {
 }
 
 func (tx *Tx) putRing(r GossipRing) {
-	put(tx, &tx.Settings, &Setting{Meta{ID: GossipSetting}, encode(r)})
+	put(tx, tx.Settings, &Setting{Meta{ID: GossipSetting}, encode(r)})
 }
 
 // RotateGossip begins a change of the key.

@@ -70,7 +70,7 @@ func (tx *Tx) recoverFrom(r Recovery, epoch uint64) error {
 		}
 	}
 	for _, name := range []string{RecoveryEpoch, GenerationSetting} {
-		put(tx, &tx.Settings, &Setting{Meta{ID: name}, strconv.AppendUint(nil, epoch, 10)})
+		put(tx, tx.Settings, &Setting{Meta{ID: name}, strconv.AppendUint(nil, epoch, 10)})
 	}
 	tx.object = Object{}
 	tx.aboutCluster()
@@ -85,14 +85,14 @@ func (tx *Tx) replaceKey(n *Node, c Certificate) {
 		if old.Kind == MemberCertificate && old.RevokedAt == 0 {
 			revoked := *old
 			revoked.RevokedAt = tx.At
-			put(tx, &tx.Certificates, &revoked)
+			put(tx, tx.Certificates, &revoked)
 		}
 	}
 	c.Node = n.ID
-	put(tx, &tx.Certificates, &c)
+	put(tx, tx.Certificates, &c)
 	next := *n
 	next.Certificate, next.NotAfter = c.ID, c.NotAfter
-	put(tx, &tx.Nodes, &next)
+	put(tx, tx.Nodes, &next)
 }
 
 // Generation identifies the cluster since its last recovery. It is the recovery epoch that

@@ -33,7 +33,7 @@ var pieces = table.Define(table.Schema[Piece]{
 	Since: 2,
 })
 
-func (*Piece) define() (schema any, commands []kind) {
+func (*Piece) define() (schema table.AnySchema, commands []kind) {
 	return pieces, []kind{
 		command[StagePiece]("snapshot.stage", 2, "", "system").routine(),
 		command[DropPieces]("snapshot.drop", 2, "", "system plan").routine(),
@@ -68,7 +68,7 @@ func (c *StagePiece) apply(tx *Tx) (string, error) {
 	} else if _, ok := tx.Pieces.Get(pieceID(c.Upload, c.Number-1)); !ok {
 		return "", Errorf(Conflict, "another snapshot is being restored, or the restore of this one was aborted: start again")
 	}
-	put(tx, &tx.Pieces, &Piece{Meta: Meta{ID: id}, Data: c.Data})
+	put(tx, tx.Pieces, &Piece{Meta: Meta{ID: id}, Data: c.Data})
 	if c.Last && tx.ahead != nil {
 		tx.ahead.Store(readAhead(c.Upload, tx.staged(c.Upload)))
 	}
@@ -94,7 +94,7 @@ func (c *DropPieces) apply(tx *Tx) (string, error) {
 func (tx *Tx) dropPieces(but string) {
 	for _, p := range slices.Collect(tx.Pieces.All()) {
 		if p.Upload() != but {
-			drop(tx, &tx.Pieces, p.ID)
+			drop(tx, tx.Pieces, p.ID)
 		}
 	}
 }
@@ -168,12 +168,12 @@ func (tx *Tx) replace(v *View) error {
 	}
 	for _, name := range []string{GossipSetting, GenerationSetting, VersionSetting} {
 		if s, ok := was.Settings.Get(name); ok {
-			put(tx, &tx.Settings, &Setting{Meta{ID: name}, s.Value})
+			put(tx, tx.Settings, &Setting{Meta{ID: name}, s.Value})
 		} else {
-			drop(tx, &tx.Settings, name)
+			drop(tx, tx.Settings, name)
 		}
 	}
-	put(tx, &tx.Settings, &Setting{Meta{ID: RecoveryEpoch}, strconv.AppendUint(nil, epoch, 10)})
+	put(tx, tx.Settings, &Setting{Meta{ID: RecoveryEpoch}, strconv.AppendUint(nil, epoch, 10)})
 	return nil
 }
 
@@ -182,9 +182,9 @@ func (tx *Tx) keepManagers(was *tables) error {
 	stay := make(map[string]bool)
 	for old := range was.Nodes.By("role", RoleManager) {
 		stay[old.ID] = true
-		keepRow(tx, &tx.Nodes, *old)
+		keepRow(tx, tx.Nodes, *old)
 		for cert := range was.Certificates.By("node", old.ID) {
-			keepRow(tx, &tx.Certificates, *cert)
+			keepRow(tx, tx.Certificates, *cert)
 		}
 	}
 	for _, m := range slices.Collect(tx.Nodes.By("role", RoleManager)) {
@@ -199,7 +199,7 @@ func (tx *Tx) keepManagers(was *tables) error {
 }
 
 // keepRow copies a row of the state that is being replaced.
-func keepRow[T any](tx *Tx, t *Table[T], row T) {
+func keepRow[T any](tx *Tx, t Table[T], row T) {
 	t.Meta(&row).Index = tx.Index
 	t.Set(&row)
 }

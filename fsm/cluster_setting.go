@@ -43,7 +43,7 @@ func (t *tables) Setting(name string) []byte {
 	return nil
 }
 
-func (*Setting) define() (schema any, commands []kind) {
+func (*Setting) define() (schema table.AnySchema, commands []kind) {
 	return settings, []kind{
 		command[InitCluster]("cluster.init", 1, "", "system"),
 		command[RaiseVersion]("version.raise", 2, "", "plan"),
@@ -74,11 +74,11 @@ func (c *InitCluster) apply(tx *Tx) (string, error) {
 	if tx.Settings.Len() > 0 {
 		return "", Errorf(Conflict, "this cluster is initialized already")
 	}
-	put(tx, &tx.Settings, &Setting{Meta{ID: ClusterID}, []byte(c.Cluster)})
-	put(tx, &tx.Settings, &Setting{Meta{ID: CACertificate}, c.CACertificate})
-	put(tx, &tx.Settings, &Setting{Meta{ID: CAKey}, c.CAKey})
+	put(tx, tx.Settings, &Setting{Meta{ID: ClusterID}, []byte(c.Cluster)})
+	put(tx, tx.Settings, &Setting{Meta{ID: CACertificate}, c.CACertificate})
+	put(tx, tx.Settings, &Setting{Meta{ID: CAKey}, c.CAKey})
 	for _, g := range predefined() {
-		put(tx, &tx.Groups, &g)
+		put(tx, tx.Groups, &g)
 	}
 	if _, err := c.Admin.apply(tx); err != nil {
 		return "", err
@@ -110,7 +110,7 @@ func (c *PutSetting) apply(tx *Tx) (string, error) {
 	case "":
 		return "", invalidField("name", "must not be empty")
 	}
-	put(tx, &tx.Settings, &Setting{Meta{ID: c.Name}, c.Value})
+	put(tx, tx.Settings, &Setting{Meta{ID: c.Name}, c.Value})
 	return c.Name, nil
 }
 
@@ -172,26 +172,26 @@ func (c *ChangeSettings) apply(tx *Tx) (string, error) {
 		if err := c.Upkeep.Apply(&m); err != nil {
 			return "", err
 		}
-		put(tx, &tx.Settings, &Setting{Meta{ID: UpkeepSetting}, encode(m)})
+		put(tx, tx.Settings, &Setting{Meta{ID: UpkeepSetting}, encode(m)})
 	}
 	if c.Approval != nil {
 		if err := tx.checkApprovers(*c.Approval); err != nil {
 			return "", err
 		}
-		put(tx, &tx.Settings, &Setting{Meta{ID: ApprovalSetting}, encode(ApprovalRule{Required: *c.Approval})})
+		put(tx, tx.Settings, &Setting{Meta{ID: ApprovalSetting}, encode(ApprovalRule{Required: *c.Approval})})
 	}
 	if c.Renew != nil {
 		if *c.Renew < 1 || *c.Renew > 100 {
 			return "", invalidField("renewal.percent", "must lie between 1 and 100")
 		}
-		put(tx, &tx.Settings, &Setting{Meta{ID: RenewalSetting}, encode(RenewalRule{Percent: *c.Renew})})
+		put(tx, tx.Settings, &Setting{Meta{ID: RenewalSetting}, encode(RenewalRule{Percent: *c.Renew})})
 	}
 	if c.Audit != nil {
 		r := setting.AuditRule{Keep: *c.Audit}
 		if err := r.Check(); err != nil {
 			return "", err
 		}
-		put(tx, &tx.Settings, &Setting{Meta{ID: AuditSetting}, encode(r)})
+		put(tx, tx.Settings, &Setting{Meta{ID: AuditSetting}, encode(r)})
 	}
 	if tx.object.ID == "" {
 		return "", invalidField("settings", "nothing to change was given")

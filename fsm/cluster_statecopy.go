@@ -74,7 +74,7 @@ func (c *ChangeStateCopies) apply(tx *Tx) (string, error) {
 }
 
 func (tx *Tx) keepStateCopies(s *StateCopies) {
-	put(tx, &tx.Settings, &Setting{Meta{ID: StateCopiesSetting}, encode(s)})
+	put(tx, tx.Settings, &Setting{Meta{ID: StateCopiesSetting}, encode(s)})
 }
 
 // RecordStateCopy records the result of making a copy of the state. With both a copy and an

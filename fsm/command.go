@@ -63,8 +63,8 @@ func (k kind) routine() kind {
 // kinds is the closed list of commands, from the files of all nouns. Their names never
 // change, and their meaning changes only with the active version.
 var kinds = func() (all []kind) {
-	for _, t := range new(tables).list() {
-		_, commands := t.NewRow().(noun).define()
+	for _, each := range nouns() {
+		_, commands := each.define()
 		all = append(all, commands...)
 	}
 	return all

@@ -159,7 +159,7 @@ func TestTimeIsMonotonic(t *testing.T) {
 type faulty struct{}
 
 func (faulty) apply(tx *Tx) (string, error) {
-	put(tx, &tx.Schedules, &Schedule{Meta: Meta{ID: "half"}, Name: "half"})
+	put(tx, tx.Schedules, &Schedule{Meta: Meta{ID: "half"}, Name: "half"})
 	panic("a fault")
 }
 

@@ -35,7 +35,7 @@ var requests = table.Define(table.Schema[storedAnswer]{
 	},
 })
 
-func (*storedAnswer) define() (schema any, commands []kind) { return requests, nil }
+func (*storedAnswer) define() (schema table.AnySchema, commands []kind) { return requests, nil }
 
 // run applies one entry. It returns the stored answer when the request is a repetition.
 // Otherwise, it checks the author's rights, applies the command completely or not at all,

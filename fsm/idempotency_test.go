@@ -123,20 +123,19 @@ func TestAuditTrail(t *testing.T) {
 		t.Errorf("the trail ends with\n%s", tail)
 	}
 	v := l.view()
-	verify := func(change func(*Table[Event])) string {
-		all := v.Events
-		all.Reopen()
-		change(&all)
+	verify := func(change func(Table[Event])) string {
+		all := v.Events.Fork().(Table[Event])
+		change(all)
 		_, broken := (&View{tables: &tables{Events: all}}).VerifyChain()
 		return broken
 	}
 	for e := range v.Events.After(firstEvent(v).ID) { // the oldest row is trusted
 		forged := *e
 		forged.By = "user:eve"
-		if verify(func(t *Table[Event]) { t.Set(&forged) }) != e.ID {
+		if verify(func(t Table[Event]) { t.Set(&forged) }) != e.ID {
 			t.Errorf("the chain is valid although row %s was changed", e.ID)
 		}
-		if e != v.Events.Last() && verify(func(t *Table[Event]) { t.Delete(e.ID) }) == "" {
+		if e != v.Events.Last() && verify(func(t Table[Event]) { t.Delete(e.ID) }) == "" {
 			t.Errorf("the chain is valid although row %s was removed", e.ID)
 		}
 	}

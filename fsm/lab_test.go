@@ -35,8 +35,8 @@ func newLab(t testing.TB) *lab {
 // fork returns a state that begins like a view and changes independently.
 func fork(v *View) *FSM {
 	f, work := New(hclog.NewNullLogger()), *v.tables
-	for _, t := range work.list() {
-		t.Reopen()
+	for i, t := range work.list() {
+		work.set(i, t.Fork())
 	}
 	f.work = &work
 	f.now.Store(&View{Index: v.Index, Term: v.Term, At: v.At, tables: v.tables, next: make(chan struct{}), diffs: newDiffCache()})

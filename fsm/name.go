@@ -44,32 +44,32 @@ func checkMistakable(name string) error {
 func (v *View) CheckName(cmd Command) error {
 	switch c := cmd.(type) {
 	case *CreateUser:
-		return checkLookalike(&v.Users, "user", c.ID, c.Name)
+		return checkLookalike(v.Users, "user", c.ID, c.Name)
 	case *CreateGroup:
-		return checkLookalike(&v.Groups, "group", c.ID, c.Name)
+		return checkLookalike(v.Groups, "group", c.ID, c.Name)
 	case *UpdateGroup:
-		return checkLookalike(&v.Groups, "group", c.ID, c.newName())
+		return checkLookalike(v.Groups, "group", c.ID, c.newName())
 	case *CreateClient:
-		return checkLookalike(&v.Clients, "client", c.ID, c.Name)
+		return checkLookalike(v.Clients, "client", c.ID, c.Name)
 	case *UpdateClient:
-		return checkLookalike(&v.Clients, "client", c.ID, c.newName())
+		return checkLookalike(v.Clients, "client", c.ID, c.newName())
 	case *CreateToken: // may enrol a new client
-		return checkLookalike(&v.Clients, "client", "", c.newName())
+		return checkLookalike(v.Clients, "client", "", c.newName())
 	case *CreateTask:
-		return checkLookalike(&v.Tasks, "task", c.ID, c.Name)
+		return checkLookalike(v.Tasks, "task", c.ID, c.Name)
 	case *UpdateTask:
-		return checkLookalike(&v.Tasks, "task", c.ID, c.newName())
+		return checkLookalike(v.Tasks, "task", c.ID, c.newName())
 	case *CreateSchedule:
-		return checkLookalike(&v.Schedules, "schedule", c.ID, c.Name)
+		return checkLookalike(v.Schedules, "schedule", c.ID, c.Name)
 	case *UpdateSchedule:
-		return checkLookalike(&v.Schedules, "schedule", c.ID, c.newName())
+		return checkLookalike(v.Schedules, "schedule", c.ID, c.newName())
 	}
 	return nil
 }
 
 // checkLookalike returns an error if a name looks like that of a row with another id. Equal names
 // are left to [checkNameFree], and a row may keep its name.
-func checkLookalike[T any](t *Table[T], noun, id, name string) error {
+func checkLookalike[T any](t Table[T], noun, id, name string) error {
 	if row, ok := t.Get(id); name == "" || ok && t.Label(row) == name {
 		return nil
 	}

@@ -96,7 +96,7 @@ var nodes = table.Define(table.Schema[Node]{
 	},
 })
 
-func (*Node) define() (schema any, commands []kind) {
+func (*Node) define() (schema table.AnySchema, commands []kind) {
 	return nodes, []kind{
 		command[JoinNode]("node.join", 1, "", "system"),
 		command[UpdateNode]("node.update", 1, NodesWrite, "system"),
@@ -167,10 +167,10 @@ func (n *NewNode) admit(tx *Tx, c Certificate) error {
 	if err := n.check(); err != nil {
 		return err
 	}
-	if err := checkNewID(&tx.Nodes, "node", n.ID); err != nil {
+	if err := checkNewID(tx.Nodes, "node", n.ID); err != nil {
 		return err
 	}
-	if err := checkNameFree(&tx.Nodes, "node", n.ID, n.Name); err != nil {
+	if err := checkNameFree(tx.Nodes, "node", n.ID, n.Name); err != nil {
 		return err
 	}
 	roles := sorted(n.Roles)
@@ -178,16 +178,16 @@ func (n *NewNode) admit(tx *Tx, c Certificate) error {
 	if slots == 0 {
 		slots = DefaultSlots
 	}
-	put(tx, &tx.Nodes, &Node{
+	put(tx, tx.Nodes, &Node{
 		Meta: Meta{ID: n.ID}, Name: n.Name, Roles: roles, Allowed: roles, Status: Joining, Mode: Active,
 		Site: n.Site, Labels: n.Labels, Addresses: n.Addresses, Version: n.Version, Understands: n.Understands,
 		Slots: slots, Certificate: c.ID, NotAfter: c.NotAfter,
 	})
 	c.Node = n.ID
-	if err := checkNewID(&tx.Certificates, "certificate", c.ID); err != nil {
+	if err := checkNewID(tx.Certificates, "certificate", c.ID); err != nil {
 		return err
 	}
-	put(tx, &tx.Certificates, &c)
+	put(tx, tx.Certificates, &c)
 	return nil
 }
 
@@ -217,7 +217,7 @@ func (c *MarkNode) apply(tx *Tx) (string, error) {
 	}
 	n := *old
 	n.Status, n.Reason, n.LastSeen = c.To, c.Reason, max(c.LastSeen, old.LastSeen)
-	put(tx, &tx.Nodes, &n)
+	put(tx, tx.Nodes, &n)
 	tx.detail = fmt.Sprintf("%s → %s", c.From, c.To)
 	return n.ID, nil
 }
@@ -235,7 +235,7 @@ type UpdateNode struct {
 }
 
 func (c *UpdateNode) apply(tx *Tx) (string, error) {
-	old, err := editable(tx, &tx.Nodes, "node", c.ID, c.IfIndex)
+	old, err := editable(tx, tx.Nodes, "node", c.ID, c.IfIndex)
 	if err != nil {
 		return "", err
 	}
@@ -269,7 +269,7 @@ func (c *UpdateNode) apply(tx *Tx) (string, error) {
 		n.Drained = false
 		tx.detail = fmt.Sprintf("mode %s → %s", old.Mode, n.Mode)
 	}
-	put(tx, &tx.Nodes, &n)
+	put(tx, tx.Nodes, &n)
 	return n.ID, nil
 }
 
@@ -283,7 +283,7 @@ type RemoveNode struct {
 }
 
 func (c *RemoveNode) apply(tx *Tx) (string, error) {
-	n, err := editable(tx, &tx.Nodes, "node", c.ID, c.IfIndex)
+	n, err := editable(tx, tx.Nodes, "node", c.ID, c.IfIndex)
 	if err != nil {
 		return "", err
 	}
@@ -307,13 +307,13 @@ func (c *RemoveNode) apply(tx *Tx) (string, error) {
 	for _, cert := range slices.Collect(tx.Certificates.By("node", n.ID)) {
 		revoked := *cert
 		revoked.RevokedAt = tx.At
-		put(tx, &tx.Certificates, &revoked)
+		put(tx, tx.Certificates, &revoked)
 	}
 	if n.Has(RoleManager) {
 		tx.markGossipKeyKnown(n.ID)
 	}
 	tx.object = Object{}
-	drop(tx, &tx.Nodes, n.ID)
+	drop(tx, tx.Nodes, n.ID)
 	return n.ID, nil
 }
 

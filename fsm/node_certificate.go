@@ -54,7 +54,7 @@ var certificates = table.Define(table.Schema[Certificate]{
 	Texts: func(c *Certificate, emit func(string)) { emit(c.Node) },
 })
 
-func (*Certificate) define() (schema any, commands []kind) {
+func (*Certificate) define() (schema table.AnySchema, commands []kind) {
 	return certificates, []kind{
 		command[IssueCertificate]("certificate.issue", 1, "", "node system"),
 		command[InstallKeyPair]("certificate.install", 1, CertificatesWrite, "plan"),
@@ -74,14 +74,14 @@ func (c *IssueCertificate) apply(tx *Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := checkNewID(&tx.Certificates, "certificate", c.Certificate.ID); err != nil {
+	if err := checkNewID(tx.Certificates, "certificate", c.Certificate.ID); err != nil {
 		return "", err
 	}
 	cert := c.Certificate
-	put(tx, &tx.Certificates, &cert)
+	put(tx, tx.Certificates, &cert)
 	n := *old
 	n.Certificate, n.NotAfter = cert.ID, cert.NotAfter
-	put(tx, &tx.Nodes, &n)
+	put(tx, tx.Nodes, &n)
 	tx.dropExpiredCertificates(&n)
 	return cert.ID, nil
 }
@@ -109,7 +109,7 @@ func (tx *Tx) dropExpiredCertificates(n *Node) {
 		}
 	}
 	for _, id := range old {
-		drop(tx, &tx.Certificates, id)
+		drop(tx, tx.Certificates, id)
 	}
 }
 
@@ -132,7 +132,7 @@ func (c *RevokeCertificate) apply(tx *Tx) (string, error) {
 	}
 	n := *old
 	n.RevokedAt = tx.At
-	put(tx, &tx.Certificates, &n)
+	put(tx, tx.Certificates, &n)
 	return n.ID, nil
 }
 
@@ -264,6 +264,6 @@ func (c *RecordACME) apply(tx *Tx) (string, error) {
 		a.Error = check.Truncate(c.Error, maxMessage)
 		tx.detail = check.Truncate(c.Error, check.MaxName)
 	}
-	put(tx, &tx.Settings, &Setting{Meta{ID: ACMESetting}, encode(a)})
+	put(tx, tx.Settings, &Setting{Meta{ID: ACMESetting}, encode(a)})
 	return ACMESetting, nil
 }

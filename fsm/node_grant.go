@@ -88,12 +88,12 @@ func (v *View) grants(storage *Node) []Grant {
 // since an older view. It returns false when in doubt.
 func (v *View) sameGrants(old *View, storage *Node) bool {
 	touching := func(view *View, j *Job) bool { return j != nil && j.Status.Live() && view.readsFrom(j, storage.ID) }
-	return unchanged(&old.Backups, &v.Backups, func(was, is *Backup) bool {
+	return unchanged(old.Backups, v.Backups, func(was, is *Backup) bool {
 		writes := func(b *Backup) bool { return b != nil && b.Status.Live() && slices.Contains(b.Storages, storage.ID) }
 		return writes(was) == writes(is) && (was == nil || is == nil || was.Fence == is.Fence)
-	}) && unchanged(&old.Jobs, &v.Jobs, func(was, is *Job) bool {
+	}) && unchanged(old.Jobs, v.Jobs, func(was, is *Job) bool {
 		return touching(old, was) == touching(v, is) && (was == nil || is == nil || was.Fence == is.Fence)
-	}) && unchanged(&old.Repositories, &v.Repositories, func(was, is *Repository) bool {
+	}) && unchanged(old.Repositories, v.Repositories, func(was, is *Repository) bool {
 		has := func(r *Repository) bool { return r != nil && slices.Contains(r.Storages, storage.ID) }
 		switch {
 		case !has(was) && !has(is):
@@ -102,12 +102,12 @@ func (v *View) sameGrants(old *View, storage *Node) bool {
 			return has(was) == has(is) || v.Jobs.Count("open", cmp.Or(is, was).ID) == 0
 		}
 		return was != nil && is != nil && slices.Equal(was.Storages, is.Storages) && was.Quota == is.Quota
-	}) && unchanged(&old.Settings, &v.Settings, func(was, is *Setting) bool { return cmp.Or(is, was).ID != StateCopiesSetting })
+	}) && unchanged(old.Settings, v.Settings, func(was, is *Setting) bool { return cmp.Or(is, was).ID != StateCopiesSetting })
 }
 
 // unchanged reports whether same holds for every row that differs between two tables. It
 // returns false when the differences are not known.
-func unchanged[T any](old, t *Table[T], same func(was, is *T) bool) bool {
+func unchanged[T any](old, t Table[T], same func(was, is *T) bool) bool {
 	changes, ok := t.Changes(old)
 	if !ok {
 		return false

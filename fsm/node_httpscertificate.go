@@ -91,10 +91,10 @@ func (c *InstallKeyPair) apply(tx *Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := checkNewID(&tx.Certificates, "certificate", cert.ID); err != nil {
+	if err := checkNewID(tx.Certificates, "certificate", cert.ID); err != nil {
 		return "", err
 	}
-	if err := checkNewID(&tx.Jobs, "job", c.Job); err != nil {
+	if err := checkNewID(tx.Jobs, "job", c.Job); err != nil {
 		return "", err
 	}
 	is, wave := h.Pair().Certificate, h.InstallerRole()
@@ -116,8 +116,8 @@ func (c *InstallKeyPair) apply(tx *Tx) (string, error) {
 	}
 	tx.dropPairs(cert.Node, is) // those that could not be installed
 	cert.Kind, cert.InstalledAt, cert.Error = HTTPSCertificate, 0, ""
-	put(tx, &tx.Certificates, &cert)
-	put(tx, &tx.Jobs, &Job{Meta: Meta{ID: c.Job}, Run: Run{Status: Queued}, Kind: CertifyJob, By: tx.By, Server: cert.Node, CertifyPayload: CertifyPayload{Certificate: cert.ID}})
+	put(tx, tx.Certificates, &cert)
+	put(tx, tx.Jobs, &Job{Meta: Meta{ID: c.Job}, Run: Run{Status: Queued}, Kind: CertifyJob, By: tx.By, Server: cert.Node, CertifyPayload: CertifyPayload{Certificate: cert.ID}})
 	tx.object = Object{Noun: nodes.Name, ID: h.Node.ID, Name: h.Node.Name}
 	tx.detail = fmt.Sprintf("certificate %s, until %s", cert.ID, cert.NotAfter)
 	return cert.ID, nil
@@ -139,7 +139,7 @@ func (p *CertifyPayload) record(tx *Tx, j *Job, _ *Outcome) {
 		if h.Server != nil {
 			n, s := *h.Node, *h.Server
 			n.NotAfter, s.Fingerprint = cert.NotAfter, cert.Fingerprint
-			put(tx, &tx.Nodes, &n)
+			put(tx, tx.Nodes, &n)
 			h.Server = &s
 		}
 		tx.dropPairs(j.Server, cert.ID)
@@ -148,7 +148,7 @@ func (p *CertifyPayload) record(tx *Tx, j *Job, _ *Outcome) {
 		cert.Error = cmp.Or(j.Error, string(j.Status))
 	}
 	h.setPair(tx, pair)
-	put(tx, &tx.Certificates, &cert)
+	put(tx, tx.Certificates, &cert)
 }
 
 // fail records that the next certificate could not be installed, and when it may be tried
@@ -198,7 +198,7 @@ func (tx *Tx) trust(n *Node, s *SesamServer) error {
 		if is.Kind == HTTPSCertificate && is.Fingerprint == s.Fingerprint {
 			cert := *is
 			cert.InstalledAt, cert.Error = tx.At, ""
-			put(tx, &tx.Certificates, &cert)
+			put(tx, tx.Certificates, &cert)
 			s.Pair.Certificate, n.NotAfter = cert.ID, cert.NotAfter
 		}
 	}
@@ -223,7 +223,7 @@ func (c *Certificate) checkPair() error {
 func (tx *Tx) dropPairs(holder, keep string) {
 	for _, c := range slices.Collect(tx.Certificates.By("node", holder)) {
 		if c.Kind == HTTPSCertificate && c.ID != keep {
-			drop(tx, &tx.Certificates, c.ID)
+			drop(tx, tx.Certificates, c.ID)
 		}
 	}
 }
@@ -314,12 +314,12 @@ func (h CertificateTarget) setPair(tx *Tx, p PairState) {
 	if h.Server == nil {
 		n := *h.Node
 		n.Pair = p
-		put(tx, &tx.Nodes, &n)
+		put(tx, tx.Nodes, &n)
 		return
 	}
 	s := *h.Server
 	s.Pair = p
-	put(tx, &tx.Servers, &s)
+	put(tx, tx.Servers, &s)
 }
 
 // RenewRoom returns how many certificates of a wave may be renewed at the same time.

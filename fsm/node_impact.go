@@ -120,7 +120,7 @@ func (tx *Tx) rerouteServers(n *Node, force bool) error {
 	for _, old := range tx.reachedThrough(n.ID) {
 		s := *old
 		s.Via = ""
-		put(tx, &tx.Servers, &s)
+		put(tx, tx.Servers, &s)
 		named = append(named, tx.nodeName(s.ID))
 	}
 	switch {
@@ -156,7 +156,7 @@ func (c *DrainNode) apply(tx *Tx) (string, error) {
 	}
 	n := *old
 	n.Drained = true
-	put(tx, &tx.Nodes, &n)
+	put(tx, tx.Nodes, &n)
 	tx.detail = "it runs nothing, and nothing lies on it"
 	return n.ID, nil
 }

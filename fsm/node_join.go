@@ -62,7 +62,7 @@ func (c *JoinNode) apply(tx *Tx) (string, error) {
 	}
 	n := *t
 	n.Used++
-	put(tx, &tx.Tokens, &n)
+	put(tx, tx.Tokens, &n)
 	tx.detail = fmt.Sprintf("roles %v by token %s", c.Node.Roles, t.ID)
 	return c.Certificate.ID, nil
 }
@@ -100,13 +100,13 @@ func (c *JoinNode) admit(tx *Tx) error {
 	n := *old
 	n.Addresses, n.Version, n.Understands = c.Node.Addresses, c.Node.Version, c.Node.Understands
 	n.Certificate, n.NotAfter = c.Certificate.ID, c.Certificate.NotAfter
-	put(tx, &tx.Nodes, &n)
+	put(tx, tx.Nodes, &n)
 	cert := c.Certificate
 	cert.Node = n.ID
-	if err := checkNewID(&tx.Certificates, "certificate", cert.ID); err != nil {
+	if err := checkNewID(tx.Certificates, "certificate", cert.ID); err != nil {
 		return err
 	}
-	put(tx, &tx.Certificates, &cert)
+	put(tx, tx.Certificates, &cert)
 	return nil
 }
 
@@ -168,7 +168,7 @@ func (c *ClaimNode) apply(tx *Tx) (string, error) {
 	if refused := n.CopyOf(c.Instance); refused != nil && refused.Refused {
 		tx.detail = fmt.Sprintf("%s runs with a copied directory and is refused", c.Place)
 	}
-	put(tx, &tx.Nodes, &n)
+	put(tx, tx.Nodes, &n)
 	return n.ID, nil
 }
 

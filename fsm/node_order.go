@@ -288,7 +288,7 @@ func (v *View) OrdersChanged(old *View) (nodes map[string]bool, all bool) {
 		}
 	}
 	runs := false // whether the orders of all running backups may differ
-	known := v.Epoch() == old.Epoch() && unchanged(&old.Nodes, &v.Nodes, func(was, is *Node) bool {
+	known := v.Epoch() == old.Epoch() && unchanged(old.Nodes, v.Nodes, func(was, is *Node) bool {
 		if was != nil && is != nil && was.Name == is.Name && was.Addresses == is.Addresses && slices.Equal(was.Roles, is.Roles) && was.Understands == is.Understands {
 			return true
 		}
@@ -300,14 +300,14 @@ func (v *View) OrdersChanged(old *View) (nodes map[string]bool, all bool) {
 		}
 		runs = runs || has(RoleStorage)
 		return !has(RoleManager) // which all nodes know
-	}) && unchanged(&old.Servers, &v.Servers, func(was, is *SesamServer) bool {
+	}) && unchanged(old.Servers, v.Servers, func(was, is *SesamServer) bool {
 		for _, s := range []*SesamServer{was, is} {
 			if s != nil {
 				nodes[s.Carrier] = true
 			}
 		}
 		return true
-	}) && unchanged(&old.Backups, &v.Backups, func(was, is *Backup) bool {
+	}) && unchanged(old.Backups, v.Backups, func(was, is *Backup) bool {
 		for _, b := range []*Backup{was, is} {
 			if b != nil && b.Status.Live() {
 				nodes[b.Node] = true
@@ -318,7 +318,7 @@ func (v *View) OrdersChanged(old *View) (nodes map[string]bool, all bool) {
 	if !known {
 		return nil, true
 	}
-	if runs || !onlyNew(&old.Tasks, &v.Tasks) || !onlyNew(&old.Clients, &v.Clients) || !onlyNew(&old.Repositories, &v.Repositories) {
+	if runs || !onlyNew(old.Tasks, v.Tasks) || !onlyNew(old.Clients, v.Clients) || !onlyNew(old.Repositories, v.Repositories) {
 		for _, b := range v.Backups.Walk("active", false, nil) {
 			nodes[b.Node] = true
 		}
@@ -332,6 +332,6 @@ func (v *View) OrdersChanged(old *View) (nodes map[string]bool, all bool) {
 }
 
 // onlyNew reports whether all rows of an older table are unchanged in the newer one.
-func onlyNew[T any](old, t *Table[T]) bool {
+func onlyNew[T any](old, t Table[T]) bool {
 	return unchanged(old, t, func(was, _ *T) bool { return was == nil })
 }

@@ -25,7 +25,7 @@ func (c *ReportNode) apply(tx *Tx) (string, error) {
 	if c.Slots > 0 && c.Slots <= 1024 {
 		n.Slots = c.Slots
 	}
-	put(tx, &tx.Nodes, &n)
+	put(tx, tx.Nodes, &n)
 	return n.ID, nil
 }
 
@@ -41,7 +41,7 @@ func (c *LeaveNode) apply(tx *Tx) (string, error) {
 	}
 	n := *old
 	n.Status = Left
-	put(tx, &tx.Nodes, &n)
+	put(tx, tx.Nodes, &n)
 	return n.ID, nil
 }
 

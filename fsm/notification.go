@@ -79,7 +79,7 @@ var notifications = table.Define(table.Schema[Notification]{
 	},
 })
 
-func (*Notification) define() (schema any, commands []kind) {
+func (*Notification) define() (schema table.AnySchema, commands []kind) {
 	return notifications, []kind{
 		command[QueueNotifications]("notification.queue", 4, "", "system").routine(),
 		command[RecordNotification]("notification.record", 4, "", "system").routine(),
@@ -117,7 +117,7 @@ var knownAlerts = table.Define(table.Schema[KnownAlert]{
 	Meta:  func(a *KnownAlert) *Meta { return &a.Meta },
 })
 
-func (*KnownAlert) define() (schema any, commands []kind) {
+func (*KnownAlert) define() (schema table.AnySchema, commands []kind) {
 	return knownAlerts, []kind{
 		command[SilenceAlert]("alert.silence", 4, BackupsRun, ""),
 	}
@@ -159,7 +159,7 @@ func (tx *Tx) queueNotification(n *NewNotification) error {
 	if !ok {
 		return notFound("receiver", n.Receiver)
 	}
-	if err := checkNewID(&tx.Notifications, "notification", n.ID); err != nil {
+	if err := checkNewID(tx.Notifications, "notification", n.ID); err != nil {
 		return err
 	}
 	switch n.Type {
@@ -170,14 +170,14 @@ func (tx *Tx) queueNotification(n *NewNotification) error {
 				return Errorf(Conflict, "receiver %s was told about %s already", r.Name, alert.ID)
 			}
 			a.Told = with(a.Told, r.ID)
-			put(tx, &tx.KnownAlerts, &a)
+			put(tx, tx.KnownAlerts, &a)
 		}
 	case ReportNotification:
 		reported := *r
 		reported.ReportedAt = tx.At
-		put(tx, &tx.Receivers, &reported)
+		put(tx, tx.Receivers, &reported)
 	}
-	put(tx, &tx.Notifications, &Notification{Meta: Meta{ID: n.ID}, Receiver: n.Receiver, Type: n.Type, Alerts: n.Alerts, Report: n.Report,
+	put(tx, tx.Notifications, &Notification{Meta: Meta{ID: n.ID}, Receiver: n.Receiver, Type: n.Type, Alerts: n.Alerts, Report: n.Report,
 		Status: NotificationQueued})
 	return nil
 }
@@ -197,13 +197,13 @@ func with(ids []string, id string) []string { return sorted(append(slices.Clone(
 // have ended.
 func (tx *Tx) endAlerts(ids []string) {
 	for _, id := range ids {
-		drop(tx, &tx.KnownAlerts, id)
+		drop(tx, tx.KnownAlerts, id)
 	}
 	for _, old := range slices.Collect(tx.Notifications.By("status", string(NotificationQueued))) {
 		if old.Type == AlertNotification && len(tx.Current(old)) == 0 {
 			n := *old
 			n.Status, n.EndedAt = NotificationWithdrawn, tx.At
-			put(tx, &tx.Notifications, &n)
+			put(tx, tx.Notifications, &n)
 		}
 	}
 }
@@ -222,7 +222,7 @@ func (t *tables) Current(n *Notification) (current []NotifiedAlert) {
 func (tx *Tx) forgetReceiver(old *KnownAlert, receiver string) {
 	a, it := *old, func(id string) bool { return id == receiver }
 	a.Told, a.Got = slices.DeleteFunc(slices.Clone(a.Told), it), slices.DeleteFunc(slices.Clone(a.Got), it)
-	put(tx, &tx.KnownAlerts, &a)
+	put(tx, tx.KnownAlerts, &a)
 }
 
 // trimNotifications removes the oldest notifications that have ended, if there are too many.
@@ -237,7 +237,7 @@ func (tx *Tx) trimNotifications() {
 		}
 	}
 	for _, id := range old {
-		drop(tx, &tx.Notifications, id)
+		drop(tx, tx.Notifications, id)
 	}
 }
 
@@ -265,12 +265,12 @@ func (c *RecordNotification) apply(tx *Tx) (string, error) {
 			n.Status, n.EndedAt = NotificationFailed, tx.At
 		}
 	}
-	put(tx, &tx.Notifications, &n)
+	put(tx, tx.Notifications, &n)
 	if n.Status == NotificationDelivered && n.Type == AlertNotification {
 		for _, alert := range tx.Current(&n) {
 			a := tx.knownAlert(alert.ID)
 			a.Got = with(a.Got, n.Receiver)
-			put(tx, &tx.KnownAlerts, &a)
+			put(tx, tx.KnownAlerts, &a)
 		}
 	}
 	return n.ID, nil
@@ -297,6 +297,6 @@ func (c *SilenceAlert) apply(tx *Tx) (string, error) {
 	if c.End {
 		a.Silence = nil
 	}
-	put(tx, &tx.KnownAlerts, &a)
+	put(tx, tx.KnownAlerts, &a)
 	return a.ID, nil
 }

@@ -37,7 +37,7 @@ var receivers = table.Define(table.Schema[Receiver]{
 	},
 })
 
-func (*Receiver) define() (schema any, commands []kind) {
+func (*Receiver) define() (schema table.AnySchema, commands []kind) {
 	return receivers, []kind{
 		command[PutReceiver]("receiver.put", 4, ClusterWrite, ""),
 		command[RemoveReceiver]("receiver.remove", 4, ClusterWrite, ""),
@@ -80,7 +80,7 @@ type PutReceiver struct {
 func (c *PutReceiver) apply(tx *Tx) (string, error) {
 	row := Receiver{Meta: Meta{ID: c.ID}, Rule: receiver.Rule{Report: -1}}
 	if c.New {
-		if err := checkNewID(&tx.Receivers, "receiver", c.ID); err != nil {
+		if err := checkNewID(tx.Receivers, "receiver", c.ID); err != nil {
 			return "", err
 		}
 	} else {
@@ -100,13 +100,13 @@ func (c *PutReceiver) apply(tx *Tx) (string, error) {
 	if len(c.Key) > 0 {
 		row.Key = c.Key
 	}
-	if err := checkNameFree(&tx.Receivers, "receiver", c.ID, c.Name); err != nil {
+	if err := checkNameFree(tx.Receivers, "receiver", c.ID, c.Name); err != nil {
 		return "", err
 	}
 	if err := row.check(); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Receivers, &row)
+	put(tx, tx.Receivers, &row)
 	return row.ID, nil
 }
 
@@ -128,9 +128,9 @@ func (c *RemoveReceiver) apply(tx *Tx) (string, error) {
 	if _, err := tx.receiver(c.ID, c.IfIndex); err != nil {
 		return "", err
 	}
-	drop(tx, &tx.Receivers, c.ID)
+	drop(tx, tx.Receivers, c.ID)
 	for _, n := range slices.Collect(tx.Notifications.By("receiver", c.ID)) {
-		drop(tx, &tx.Notifications, n.ID)
+		drop(tx, tx.Notifications, n.ID)
 	}
 	for _, a := range slices.Collect(tx.KnownAlerts.All()) {
 		if slices.Contains(a.Told, c.ID) {
@@ -165,6 +165,6 @@ func (c *SetMailServer) apply(tx *Tx) (string, error) {
 	} else if !slices.Contains(receiver.Securities(), c.Server.Security) {
 		return "", errcode.NotOneOf("security", c.Server.Security, receiver.Securities())
 	}
-	put(tx, &tx.Settings, &Setting{Meta{ID: MailServerSetting}, encode(c.Server)})
+	put(tx, tx.Settings, &Setting{Meta{ID: MailServerSetting}, encode(c.Server)})
 	return MailServerSetting, nil
 }

@@ -33,7 +33,7 @@ var credentials = table.Define(table.Schema[Credential]{
 	},
 })
 
-func (*Credential) define() (schema any, commands []kind) {
+func (*Credential) define() (schema table.AnySchema, commands []kind) {
 	return credentials, []kind{
 		command[CreateCredential]("credential.create", 1, UsersWrite, ""),
 		command[UpdateCredential]("credential.update", 1, UsersWrite, ""),
@@ -68,7 +68,7 @@ func (tx *Tx) checkCredential(c *Credential, servers []string) error {
 	if err := check.Name(c.Name); err != nil {
 		return err
 	}
-	if err := checkNameFree(&tx.Credentials, "credential", c.ID, c.Name); err != nil {
+	if err := checkNameFree(tx.Credentials, "credential", c.ID, c.Name); err != nil {
 		return err
 	}
 	if err := c.Directory.Check(); err != nil {
@@ -106,7 +106,7 @@ type CreateCredential struct {
 func (c *CreateCredential) newName() string { return c.Name }
 
 func (c *CreateCredential) apply(tx *Tx) (string, error) {
-	if err := checkNewID(&tx.Credentials, "credential", c.ID); err != nil {
+	if err := checkNewID(tx.Credentials, "credential", c.ID); err != nil {
 		return "", err
 	}
 	if err := tx.checkDirectoryRights(); err != nil {
@@ -116,7 +116,7 @@ func (c *CreateCredential) apply(tx *Tx) (string, error) {
 	if err := tx.checkCredential(row, c.Servers); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Credentials, row)
+	put(tx, tx.Credentials, row)
 	return row.ID, nil
 }
 
@@ -162,7 +162,7 @@ func (c *UpdateCredential) apply(tx *Tx) (string, error) {
 	if err := tx.checkCredential(&row, servers); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Credentials, &row)
+	put(tx, tx.Credentials, &row)
 	return row.ID, nil
 }
 
@@ -177,7 +177,7 @@ func (c *RemoveCredential) apply(tx *Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	drop(tx, &tx.Credentials, row.ID)
+	drop(tx, tx.Credentials, row.ID)
 	return row.ID, nil
 }
 
@@ -199,7 +199,7 @@ func (tx *Tx) removeFromCredentials(server string) {
 		if slices.Contains(old.Servers, server) {
 			c := *old
 			c.Servers = slices.DeleteFunc(slices.Clone(c.Servers), func(id string) bool { return id == server })
-			put(tx, &tx.Credentials, &c)
+			put(tx, tx.Credentials, &c)
 		}
 	}
 }
@@ -232,7 +232,7 @@ var passwords = table.Define(table.Schema[Password]{
 	},
 })
 
-func (*Password) define() (schema any, commands []kind) {
+func (*Password) define() (schema table.AnySchema, commands []kind) {
 	return passwords, []kind{
 		command[ExpirePassword]("password.expire", 1, "", "plan"),
 	}
@@ -250,10 +250,10 @@ func (tx *Tx) queuePassword(user string, sealed []byte) {
 		}
 	}
 	if len(sealed) == 0 || len(p.Waiting) == 0 {
-		drop(tx, &tx.Passwords, user)
+		drop(tx, tx.Passwords, user)
 		return
 	}
-	put(tx, &tx.Passwords, p)
+	put(tx, tx.Passwords, p)
 }
 
 // delivered records that a server has got the password with that ciphertext.
@@ -268,10 +268,10 @@ func (tx *Tx) stopWaiting(old *Password, server string) {
 	p := *old
 	p.Waiting = slices.DeleteFunc(slices.Clone(p.Waiting), func(id string) bool { return id == server })
 	if len(p.Waiting) == 0 {
-		drop(tx, &tx.Passwords, p.ID)
+		drop(tx, tx.Passwords, p.ID)
 		return
 	}
-	put(tx, &tx.Passwords, &p)
+	put(tx, tx.Passwords, &p)
 }
 
 // Outdated returns the ids of the managed servers that lack a user's newest password, and
@@ -308,6 +308,6 @@ func (c *ExpirePassword) apply(tx *Tx) (string, error) {
 	}
 	old := *p
 	old.Sealed = nil
-	put(tx, &tx.Passwords, &old)
+	put(tx, tx.Passwords, &old)
 	return c.ID, nil
 }

@@ -55,7 +55,7 @@ func (tx *Tx) recordDrift(old *SesamServer, drift []Step, owed []uint64) {
 		s.Sync = SyncState{Reached: old.Sync.Reached, Anew: old.Sync.Anew}
 	}
 	s.Sync.At, s.Sync.Drift, s.Sync.Owed = tx.At, remote.Drift(drift), owed
-	put(tx, &tx.Servers, &s)
+	put(tx, tx.Servers, &s)
 	tx.markAllOurs(old)
 }
 
@@ -158,7 +158,7 @@ func (tx *Tx) takeGroup(m *RemoteObject, origin string) *Group {
 	if _, taken := tx.Groups.Get(g.ID); taken { // by a group that had this name before it was renamed
 		g.ID += "." + strconv.FormatUint(tx.Index, 36)
 	}
-	put(tx, &tx.Groups, g)
+	put(tx, tx.Groups, g)
 	return g
 }
 
@@ -168,7 +168,7 @@ func (tx *Tx) takeUser(m *RemoteObject, origin string) error {
 	if err := tx.checkRank(u); err != nil {
 		return err
 	}
-	put(tx, &tx.Users, u)
+	put(tx, tx.Users, u)
 	return nil
 }
 
@@ -269,7 +269,7 @@ func (tx *Tx) copyFromServer(old *User, f *Facts) error {
 		}
 	}
 	tx.markHandled(old, &u)
-	put(tx, &tx.Users, &u)
+	put(tx, tx.Users, &u)
 	if !u.Enabled || !slices.Equal(old.Groups, u.Groups) {
 		tx.endSessions(u.ID, "")
 	}

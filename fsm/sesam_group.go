@@ -117,7 +117,7 @@ func (tx *Tx) setExternalGroup(external string, ids []string) error {
 		changed = append(changed, &g)
 	}
 	for _, g := range changed {
-		put(tx, &tx.Groups, g)
+		put(tx, tx.Groups, g)
 		said := "given to the external group "
 		if !slices.Contains(g.External, external) {
 			said = "taken from the external group "

@@ -47,7 +47,7 @@ type CreateLaunch struct {
 func (c *CreateLaunch) auditObject() (noun, ref string) { return nodes.Name, c.Server }
 
 func (c *CreateLaunch) apply(tx *Tx) (string, error) {
-	if err := checkNewID(&tx.Jobs, "job", c.ID); err != nil {
+	if err := checkNewID(tx.Jobs, "job", c.ID); err != nil {
 		return "", err
 	}
 	n, ok := tx.Nodes.Find(c.Server)
@@ -83,7 +83,7 @@ func (c *CreateLaunch) apply(tx *Tx) (string, error) {
 			return "", Errorf(Conflict, "task %s runs on %s already, as job %s", c.Task, node.Name, j.ID)
 		}
 	}
-	put(tx, &tx.Jobs, &Job{Meta: Meta{ID: c.ID}, Run: Run{Status: Queued}, Kind: LaunchJob, By: tx.By, Server: s.ID, LaunchPayload: LaunchPayload{Launch: &Launch{c.Task, level}}})
+	put(tx, tx.Jobs, &Job{Meta: Meta{ID: c.ID}, Run: Run{Status: Queued}, Kind: LaunchJob, By: tx.By, Server: s.ID, LaunchPayload: LaunchPayload{Launch: &Launch{c.Task, level}}})
 	tx.detail = fmt.Sprintf("task %s, %s", c.Task, level)
 	return c.ID, nil
 }

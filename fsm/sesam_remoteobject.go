@@ -41,7 +41,7 @@ var remoteObjects = table.Define(table.Schema[RemoteObject]{
 	Intern: func(m *RemoteObject, p *table.Interner) { p.Text(&m.Server, (*string)(&m.Kind), &m.State, &m.Parent) },
 })
 
-func (*RemoteObject) define() (schema any, commands []kind) {
+func (*RemoteObject) define() (schema table.AnySchema, commands []kind) {
 	return remoteObjects, []kind{
 		command[ObserveObjects]("server.objects", 1, "", "node").routine(),
 	}
@@ -118,7 +118,7 @@ func (c *ObserveObjects) apply(tx *Tx) (string, error) {
 		here[tx.mirror(s, c.Kind, o)] = true
 	}
 	for _, name := range c.Gone {
-		drop(tx, &tx.RemoteObjects, RemoteObjectID(s.ID, c.Kind, name))
+		drop(tx, tx.RemoteObjects, RemoteObjectID(s.ID, c.Kind, name))
 	}
 	if c.Whole {
 		for _, name := range c.Keep {
@@ -126,7 +126,7 @@ func (c *ObserveObjects) apply(tx *Tx) (string, error) {
 		}
 		for _, m := range tx.RemoteObjectsOf(s.ID, c.Kind) {
 			if !here[m.ID] {
-				drop(tx, &tx.RemoteObjects, m.ID)
+				drop(tx, tx.RemoteObjects, m.ID)
 			}
 		}
 	}
@@ -149,6 +149,6 @@ func (tx *Tx) mirror(s *SesamServer, kind RemoteKind, o *Observed) (id string) {
 	} else if tx.RemoteObjects.Count("server", s.ID) >= maxRemoteObjects {
 		return id
 	}
-	put(tx, &tx.RemoteObjects, &m)
+	put(tx, tx.RemoteObjects, &m)
 	return id
 }

@@ -28,7 +28,7 @@ var resolutions = table.Define(table.Schema[Resolution]{
 	Label: func(d *Resolution) *string { return &d.Name },
 })
 
-func (*Resolution) define() (schema any, commands []kind) {
+func (*Resolution) define() (schema table.AnySchema, commands []kind) {
 	return resolutions, []kind{
 		command[ResolveConflict]("sync.resolve", 1, UsersWrite, ""),
 	}
@@ -116,9 +116,9 @@ func (tx *Tx) recordResolution(c *SyncConflict, take string) {
 		s := *old
 		s.Sync.Drift = slices.DeleteFunc(slices.Clone(s.Sync.Drift), func(d Step) bool { return d.Kind == c.Kind && d.Name == c.Name })
 		s.Sync.Anew, s.Sync.RetryAt, s.Sync.Failures = true, 0, 0 // the server has to be compared again
-		put(tx, &tx.Servers, &s)
+		put(tx, tx.Servers, &s)
 	}
-	put(tx, &tx.Resolutions, &Resolution{Meta: Meta{ID: resolutionID(c.Kind, c.Name)}, Kind: c.Kind, Name: c.Name, Take: take, Sum: c.sum()})
+	put(tx, tx.Resolutions, &Resolution{Meta: Meta{ID: resolutionID(c.Kind, c.Name)}, Kind: c.Kind, Name: c.Name, Take: take, Sum: c.sum()})
 }
 
 // take changes an object of the cluster to what a server has.
@@ -177,13 +177,13 @@ func (tx *Tx) takeGroupFrom(m *RemoteObject, from string) error {
 		if err := tx.checkGroupRank(&g); err != nil {
 			return err
 		}
-		put(tx, &tx.Groups, &g)
+		put(tx, tx.Groups, &g)
 		return nil
 	}
 	if err := check.Name(m.Name); err != nil {
 		return err
 	}
-	if err := checkNameFree(&tx.Groups, "group", "", m.Name); err != nil {
+	if err := checkNameFree(tx.Groups, "group", "", m.Name); err != nil {
 		return err
 	}
 	tx.takeGroup(m, from)
@@ -203,7 +203,7 @@ func (tx *Tx) takeCredentialFrom(m *RemoteObject, from string) error {
 	if err := tx.checkCredential(&c, old.Servers); err != nil {
 		return err
 	}
-	put(tx, &tx.Credentials, &c)
+	put(tx, tx.Credentials, &c)
 	return nil
 }
 
@@ -236,6 +236,6 @@ func (tx *Tx) takeListFrom(m *RemoteObject, from string) error {
 		}
 	}
 	a.UserIDs, a.GroupIDs = sorted(a.UserIDs), sorted(a.GroupIDs)
-	put(tx, &tx.ACLs, a)
+	put(tx, tx.ACLs, a)
 	return nil
 }

@@ -68,7 +68,7 @@ var servers = table.Define(table.Schema[SesamServer]{
 	},
 })
 
-func (*SesamServer) define() (schema any, commands []kind) {
+func (*SesamServer) define() (schema table.AnySchema, commands []kind) {
 	return servers, []kind{
 		command[AddServer]("server.add", 1, NodesWrite, ""),
 		command[UpdateServer]("server.update", 1, NodesWrite, ""),
@@ -120,10 +120,10 @@ func (c *AddServer) apply(tx *Tx) (string, error) {
 	if err := node.check(); err != nil {
 		return "", err
 	}
-	if err := checkNewID(&tx.Nodes, "node", c.ID); err != nil {
+	if err := checkNewID(tx.Nodes, "node", c.ID); err != nil {
 		return "", err
 	}
-	if err := checkNameFree(&tx.Nodes, "node", c.ID, c.Name); err != nil {
+	if err := checkNameFree(tx.Nodes, "node", c.ID, c.Name); err != nil {
 		return "", err
 	}
 	s := &SesamServer{Meta: Meta{ID: c.ID}, Address: c.Address, Account: c.Account, Password: c.Password,
@@ -131,12 +131,12 @@ func (c *AddServer) apply(tx *Tx) (string, error) {
 	if err := tx.checkServer(s, c.Via); err != nil {
 		return "", err
 	}
-	put(tx, &tx.Nodes, &Node{Meta: Meta{ID: c.ID}, Name: c.Name, Roles: node.Roles, Allowed: node.Roles, Status: Joining,
+	put(tx, tx.Nodes, &Node{Meta: Meta{ID: c.ID}, Name: c.Name, Roles: node.Roles, Allowed: node.Roles, Status: Joining,
 		Mode: Active, Site: c.Site, Labels: c.Labels, Addresses: Addresses{API: remote.HostOf(c.Address)}})
 	if tx.Servers.Len() == 0 {
 		tx.newRevision() // the users and groups so far get a revision, which the new server has not reached
 	}
-	put(tx, &tx.Servers, s)
+	put(tx, tx.Servers, s)
 	return c.ID, nil
 }
 
@@ -198,7 +198,7 @@ func (tx *Tx) dropServer(n *Node, force bool) error {
 		return Errorf(Conflict, "server %s is managed by the cluster; make it standalone first, or force its removal", n.Name)
 	}
 	for _, m := range slices.Collect(tx.RemoteObjects.By("server", s.ID)) {
-		drop(tx, &tx.RemoteObjects, m.ID)
+		drop(tx, tx.RemoteObjects, m.ID)
 	}
 	for _, a := range slices.Collect(tx.Assignments.By("server", s.ID)) {
 		tx.putServer(a, "")
@@ -208,7 +208,7 @@ func (tx *Tx) dropServer(n *Node, force bool) error {
 	for _, p := range slices.Collect(tx.Passwords.By("waiting", s.ID)) {
 		tx.stopWaiting(p, s.ID)
 	}
-	drop(tx, &tx.Servers, s.ID)
+	drop(tx, tx.Servers, s.ID)
 	return nil
 }
 
@@ -232,7 +232,7 @@ func (c *CarryServer) apply(tx *Tx) (string, error) {
 		s.Error = "no node that could reach it is online"
 		tx.markServer(node, Offline, s.Error)
 	}
-	put(tx, &tx.Servers, &s)
+	put(tx, tx.Servers, &s)
 	return s.ID, nil
 }
 
@@ -272,7 +272,7 @@ func (c *ObserveServer) apply(tx *Tx) (string, error) {
 		n.Version = check.Truncate(c.Release, check.MaxName)
 	}
 	tx.markServer(&n, status, s.Error)
-	put(tx, &tx.Servers, &s)
+	put(tx, tx.Servers, &s)
 	return s.ID, nil
 }
 
@@ -283,7 +283,7 @@ func (tx *Tx) markServer(old *Node, status NodeStatus, reason string) {
 	if n.Status, n.Reason = status, reason; status == Online || old.Status == Online {
 		n.LastSeen = tx.At
 	}
-	put(tx, &tx.Nodes, &n)
+	put(tx, tx.Nodes, &n)
 }
 
 // monitored finds a server, and returns an error when the command comes from a node that

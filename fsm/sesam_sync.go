@@ -31,7 +31,7 @@ func (tx *Tx) updateRevision(before [4]table.Sum) {
 
 // newRevision begins a new revision.
 func (tx *Tx) newRevision() {
-	put(tx, &tx.Settings, &Setting{Meta{ID: SyncRevision}, strconv.AppendUint(nil, tx.Index, 10)})
+	put(tx, tx.Settings, &Setting{Meta{ID: SyncRevision}, strconv.AppendUint(nil, tx.Index, 10)})
 }
 
 // Jobs of this kind change a SEP sesam server to what the cluster wants.
@@ -73,7 +73,7 @@ type CreateSync struct {
 const MaxSteps = 500
 
 func (c *CreateSync) apply(tx *Tx) (string, error) {
-	if err := checkNewID(&tx.Jobs, "job", c.ID); err != nil {
+	if err := checkNewID(tx.Jobs, "job", c.ID); err != nil {
 		return "", err
 	}
 	node, s, err := tx.server(c.Server)
@@ -90,7 +90,7 @@ func (c *CreateSync) apply(tx *Tx) (string, error) {
 	case len(c.Steps) == 0 || len(c.Steps) > MaxSteps:
 		return "", invalidField("steps", "there must be 1 to %d", MaxSteps)
 	}
-	put(tx, &tx.Jobs, &Job{Meta: Meta{ID: c.ID}, Run: Run{Status: Queued}, Kind: SyncJob, By: tx.By,
+	put(tx, tx.Jobs, &Job{Meta: Meta{ID: c.ID}, Run: Run{Status: Queued}, Kind: SyncJob, By: tx.By,
 		Server: s.ID, SyncPayload: SyncPayload{Revision: c.Revision, Steps: c.Steps}})
 	tx.detail = fmt.Sprintf("to revision %d: %s", c.Revision, remote.Summary(c.Steps))
 	return c.ID, nil
@@ -142,7 +142,7 @@ func (p *SyncPayload) record(tx *Tx, j *Job, o *Outcome) {
 		}
 		s.Sync.End(p.Steps, remote.Rejected(steps, p.Steps), j.Status != Succeeded, o.AllTried || j.Status == Succeeded, j.Error, tx.At)
 	}
-	put(tx, &tx.Servers, &s)
+	put(tx, tx.Servers, &s)
 	p.dropSecrets()
 }
 
@@ -154,7 +154,7 @@ func (tx *Tx) cancelOrders(server string, indexes ...string) {
 			j := *old
 			j.dropSecrets() // stopping needs no secrets
 			_ = j.CancelAt(tx.At)
-			put(tx, &tx.Jobs, &j)
+			put(tx, tx.Jobs, &j)
 		}
 	}
 }
@@ -174,7 +174,7 @@ func (tx *Tx) markDone(m *RemoteObject, do StepKind) {
 	done.ChangedBy = OriginCluster
 	done.Ours = m.Ours || do == CreateStep || do == ChangeStep
 	done.Held = m.Held || do == DisableStep
-	put(tx, &tx.RemoteObjects, &done)
+	put(tx, tx.RemoteObjects, &done)
 }
 
 // markOurs records that the cluster wants an object of a server. When the cluster no longer
@@ -183,7 +183,7 @@ func (tx *Tx) markOurs(m *RemoteObject) {
 	if !m.Ours {
 		ours := *m
 		ours.Ours = true
-		put(tx, &tx.RemoteObjects, &ours)
+		put(tx, tx.RemoteObjects, &ours)
 	}
 }
 
@@ -219,7 +219,7 @@ func (c *SettleServer) apply(tx *Tx) (string, error) {
 	tx.markAllOurs(old)
 	s := *old
 	s.Sync = SyncState{Reached: c.Revision, At: tx.At}
-	put(tx, &tx.Servers, &s)
+	put(tx, tx.Servers, &s)
 	tx.detail = fmt.Sprintf("in step at revision %d", c.Revision)
 	return s.ID, nil
 }
@@ -248,7 +248,7 @@ func (c *RetrySync) apply(tx *Tx) (string, error) {
 		}
 		s := *old
 		s.Sync.RetryAt, s.Sync.Failures, s.Sync.Anew, s.Sync.Drift = 0, 0, true, nil
-		put(tx, &tx.Servers, &s)
+		put(tx, tx.Servers, &s)
 	}
 	return "", nil
 }

@@ -83,9 +83,9 @@ func (c *UpdateServer) apply(tx *Tx) (string, error) {
 	if s.Address != old.Address {
 		s.Secrets = nil // it may be another one
 	}
-	put(tx, &tx.Servers, &s)
+	put(tx, tx.Servers, &s)
 	n.Addresses.API = remote.HostOf(s.Address)
-	put(tx, &tx.Nodes, &n)
+	put(tx, tx.Nodes, &n)
 	return n.ID, nil
 }
 
@@ -287,6 +287,6 @@ func (c *ReportEntrances) apply(tx *Tx) (string, error) {
 	for port, why := range n.Closed {
 		n.Closed[port] = check.Truncate(why, maxMessage)
 	}
-	put(tx, &tx.Nodes, &n)
+	put(tx, tx.Nodes, &n)
 	return n.ID, nil
 }

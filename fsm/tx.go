@@ -34,7 +34,7 @@ type note struct {
 func (tx *Tx) also(o Object, detail string) { tx.notes = append(tx.notes, note{o, detail}) }
 
 // put stores a row, in place of the one with its id if there is one, and sets its Meta.
-func put[T any](tx *Tx, t *Table[T], row *T) {
+func put[T any](tx *Tx, t Table[T], row *T) {
 	m := t.Meta(row)
 	m.Index, m.UpdatedAt = tx.Index, tx.At
 	old, existed := t.Get(m.ID)
@@ -55,7 +55,7 @@ func put[T any](tx *Tx, t *Table[T], row *T) {
 }
 
 // drop removes the row with that id, if there is one.
-func drop[T any](tx *Tx, t *Table[T], id string) {
+func drop[T any](tx *Tx, t Table[T], id string) {
 	old := t.Delete(id)
 	if old == nil {
 		return
@@ -133,7 +133,7 @@ func (tx *Tx) knownNode(class, id string, k kind) error {
 
 // editable finds a row that the author wants to change. It returns an error when an access list
 // hides the row from them, or when the row has changed since they read it; see [checkUnchanged].
-func editable[T any](tx *Tx, t *Table[T], noun, id string, ifIndex uint64) (*T, error) {
+func editable[T any](tx *Tx, t Table[T], noun, id string, ifIndex uint64) (*T, error) {
 	row, ok := t.Get(id)
 	if !ok {
 		return nil, notFound(noun, id)
@@ -154,7 +154,7 @@ func checkUnchanged(m *Meta, want uint64) error {
 }
 
 // checkNameFree returns an error when another row of the table has the name.
-func checkNameFree[T any](t *Table[T], noun, id, name string) error {
+func checkNameFree[T any](t Table[T], noun, id, name string) error {
 	for row := range t.By(table.NameIndex, name) {
 		if t.Meta(row).ID != id {
 			return &Error{Code: Conflict, Message: noun + " " + name + " exists already",
@@ -165,7 +165,7 @@ func checkNameFree[T any](t *Table[T], noun, id, name string) error {
 }
 
 // checkNewID returns an error when an id is missing, in use, or cannot be part of a path.
-func checkNewID[T any](t *Table[T], noun, id string) error {
+func checkNewID[T any](t Table[T], noun, id string) error {
 	odd := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`/\?#%`, r) }
 	if id == "" || len(id) > 128 || strings.ContainsFunc(id, odd) {
 		return invalidField("id", `must have 1 to 128 printable ASCII characters other than / \ ? # %%`)

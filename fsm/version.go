@@ -46,7 +46,7 @@ func (c *RaiseVersion) apply(tx *Tx) (string, error) {
 		return "", Errorf(Conflict, "manager %s understands version %d of the stored formats, not %d; update it first",
 			m.Name, m.Understands, c.To)
 	}
-	put(tx, &tx.Settings, &Setting{Meta{ID: VersionSetting}, strconv.AppendInt(nil, int64(c.To), 10)})
+	put(tx, tx.Settings, &Setting{Meta{ID: VersionSetting}, strconv.AppendInt(nil, int64(c.To), 10)})
 	return VersionSetting, nil
 }
 

@@ -97,8 +97,8 @@ func storedFields(t *testing.T, version int) (all []string) {
 	for _, k := range kinds {
 		add("command "+k.name, k.since, k.make())
 	}
-	for _, t := range newTables().list() {
-		add("table "+t.Name(), t.IntroducedIn(), t.NewRow())
+	for i, t := range newTables().list() {
+		add("table "+t.Name(), t.IntroducedIn(), nouns()[i])
 	}
 	return slices.Compact(slices.Sorted(slices.Values(all)))
 }

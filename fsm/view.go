@@ -48,7 +48,7 @@ type tables struct {
 type noun interface {
 	// define returns the [table.Schema], and the commands that change the noun. The commands
 	// are listed while the program starts, when the schema may not exist yet.
-	define() (schema any, commands []kind)
+	define() (schema table.AnySchema, commands []kind)
 }
 
 // list returns all tables in the order in which snapshots and digests have them.
@@ -56,7 +56,7 @@ func (t *tables) list() []table.Any {
 	fields := reflect.ValueOf(t).Elem()
 	all := make([]table.Any, fields.NumField())
 	for i := range all {
-		all[i] = fields.Field(i).Addr().Interface().(table.Any)
+		all[i] = fields.Field(i).Interface().(table.Any)
 	}
 	return all
 }
@@ -77,24 +77,41 @@ func (t *tables) stored() []table.Any {
 	return slices.DeleteFunc(t.list(), func(t table.Any) bool { return t.IntroducedIn() > active })
 }
 
+// nouns returns an empty row of each table, in the order of [tables.list].
+func nouns() (all []noun) {
+	for field := range reflect.TypeFor[tables]().Fields() {
+		all = append(all, table.NewRow(field.Type).(noun))
+	}
+
+	return all
+}
+
+// set replaces the table at a position of [tables.list].
+func (t *tables) set(position int, to table.Any) {
+	to.AssignTo(reflect.ValueOf(t).Elem().Field(position).Addr().Interface())
+}
+
 func newTables() *tables {
 	t := new(tables)
-	for _, each := range t.list() {
-		schema, _ := each.NewRow().(noun).define()
-		each.Open(schema)
+	for i, each := range nouns() {
+		schema, _ := each.define()
+		t.set(i, schema.NewTable())
 	}
+
 	return t
 }
 
 // snapshot returns the state as it is now. It shares the tables that have not changed
 // since the last snapshot.
 func (t *tables) snapshot(last *tables) *tables {
-	now := new(tables)
-	to, before := now.list(), last.list()
+	now, before := *last, last.list()
 	for i, each := range t.list() {
-		each.SnapshotTo(to[i], before[i])
+		if snapshot := each.SnapshotAfter(before[i]); snapshot != before[i] {
+			now.set(i, snapshot)
+		}
 	}
-	return now
+
+	return &now
 }
 
 // View is the state at one index. It never changes. It may be kept for any time, but keeps
@@ -146,7 +163,7 @@ func ReadSnapshot(r io.Reader) (*View, error) {
 // formats. It keeps hardly anything in memory.
 func InspectSnapshot(r io.Reader) (cluster string, version int, err error) {
 	t := newTables()
-	head, err := table.InspectSnapshot(r, Version, &t.Settings)
+	head, err := table.InspectSnapshot(r, Version, t.Settings)
 	return string(t.Setting(ClusterID)), head.Version, err
 }
 

@@ -20,7 +20,7 @@ const (
 
 // Listing declares the list of one noun.
 type Listing[T any] struct {
-	Table   func(v *fsm.View) *fsm.Table[T]
+	Table   func(v *fsm.View) fsm.Table[T]
 	Meta    func(row *T) *fsm.Meta
 	Filters []Filter[T]
 	Orders  []Order[T]

@@ -28,7 +28,7 @@ func backups() *Listing[fsm.Backup] {
 		return ids
 	}
 	return &Listing[fsm.Backup]{
-		Table: func(v *fsm.View) *fsm.Table[fsm.Backup] { return &v.Backups },
+		Table: func(v *fsm.View) fsm.Table[fsm.Backup] { return v.Backups },
 		Meta:  meta,
 		Sort:  "-created_at",
 		Filters: []Filter[fsm.Backup]{

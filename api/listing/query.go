@@ -16,7 +16,7 @@ const FewRows = 4096
 // Query is one request for a page.
 type Query[T any] struct {
 	view       *fsm.View
-	table      *fsm.Table[T]
+	table      fsm.Table[T]
 	meta       func(*T) *fsm.Meta
 	conditions []Condition[T]
 	text       string // to search for, in lower case

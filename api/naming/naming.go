@@ -13,7 +13,7 @@ type Object struct {
 func ObjectOf(kind, id, name string) Object { return Object{kind, id, name} }
 
 // In returns the name of the row with an id, or the id if the row no longer exists.
-func In[T any](t *fsm.Table[T], id string, name func(*T) string) string {
+func In[T any](t fsm.Table[T], id string, name func(*T) string) string {
 	if row, ok := t.Get(id); ok {
 		return name(row)
 	}
@@ -22,7 +22,7 @@ func In[T any](t *fsm.Table[T], id string, name func(*T) string) string {
 
 // Node returns the name of a node.
 func Node(v *fsm.View, id string) string {
-	return In(&v.Nodes, id, func(n *fsm.Node) string { return n.Name })
+	return In(v.Nodes, id, func(n *fsm.Node) string { return n.Name })
 }
 
 // Nodes returns the names of nodes.
@@ -36,34 +36,34 @@ func Nodes(v *fsm.View, ids []string) []string {
 
 // Client returns the name of a client.
 func Client(v *fsm.View, id string) string {
-	return In(&v.Clients, id, func(c *fsm.Client) string { return c.Name })
+	return In(v.Clients, id, func(c *fsm.Client) string { return c.Name })
 }
 
 // Task returns the name of a task.
 func Task(v *fsm.View, id string) string {
-	return In(&v.Tasks, id, func(t *fsm.Task) string { return t.Name })
+	return In(v.Tasks, id, func(t *fsm.Task) string { return t.Name })
 }
 
 // User returns the name of a user.
 func User(v *fsm.View, id string) string {
-	return In(&v.Users, id, func(u *fsm.User) string { return u.Name })
+	return In(v.Users, id, func(u *fsm.User) string { return u.Name })
 }
 
 // Groups returns the names of groups.
 func Groups(v *fsm.View, ids []string) []string {
 	names := make([]string, 0, len(ids))
 	for _, id := range ids {
-		names = append(names, In(&v.Groups, id, func(g *fsm.Group) string { return g.Name }))
+		names = append(names, In(v.Groups, id, func(g *fsm.Group) string { return g.Name }))
 	}
 	return names
 }
 
 // Repository returns the name of a repository.
 func Repository(v *fsm.View, id string) string {
-	return In(&v.Repositories, id, func(r *fsm.Repository) string { return r.Name })
+	return In(v.Repositories, id, func(r *fsm.Repository) string { return r.Name })
 }
 
 // Schedule returns the name of a schedule.
 func Schedule(v *fsm.View, id string) string {
-	return In(&v.Schedules, id, func(s *fsm.Schedule) string { return s.Name })
+	return In(v.Schedules, id, func(s *fsm.Schedule) string { return s.Name })
 }

@@ -9,7 +9,7 @@ import (
 
 // Matching returns the ids of the rows whose name contains q. With them, a search for a name
 // also finds the objects that refer to it.
-func Matching[T any](t *fsm.Table[T], q string, id, name func(*T) string) map[string]bool {
+func Matching[T any](t fsm.Table[T], q string, id, name func(*T) string) map[string]bool {
 	ids := make(map[string]bool)
 	for row := range t.All() {
 		if strings.Contains(strings.ToLower(name(row)), q) {
@@ -21,17 +21,17 @@ func Matching[T any](t *fsm.Table[T], q string, id, name func(*T) string) map[st
 
 // ClientsLike returns the ids of the clients whose name contains q.
 func ClientsLike(v *fsm.View, q string) map[string]bool {
-	return Matching(&v.Clients, q, func(c *fsm.Client) string { return c.ID }, func(c *fsm.Client) string { return c.Name })
+	return Matching(v.Clients, q, func(c *fsm.Client) string { return c.ID }, func(c *fsm.Client) string { return c.Name })
 }
 
 // TasksLike returns the ids of the tasks whose name contains q.
 func TasksLike(v *fsm.View, q string) map[string]bool {
-	return Matching(&v.Tasks, q, func(t *fsm.Task) string { return t.ID }, func(t *fsm.Task) string { return t.Name })
+	return Matching(v.Tasks, q, func(t *fsm.Task) string { return t.ID }, func(t *fsm.Task) string { return t.Name })
 }
 
 // NodesLike returns the ids of the nodes whose name contains q.
 func NodesLike(v *fsm.View, q string) map[string]bool {
-	return Matching(&v.Nodes, q, func(n *fsm.Node) string { return n.ID }, func(n *fsm.Node) string { return n.Name })
+	return Matching(v.Nodes, q, func(n *fsm.Node) string { return n.ID }, func(n *fsm.Node) string { return n.Name })
 }
 
 // Contains reports whether one of the names contains q. Rows of servers have names instead of

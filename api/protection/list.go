@@ -68,7 +68,7 @@ func Listing(by map[string]*Client) *listing.Listing[fsm.Client] {
 		known = append(known, string(s))
 	}
 	return &listing.Listing[fsm.Client]{
-		Table: func(v *fsm.View) *fsm.Table[fsm.Client] { return &v.Clients }, Meta: func(c *fsm.Client) *fsm.Meta { return &c.Meta }, Sort: "status,backed_up_at",
+		Table: func(v *fsm.View) fsm.Table[fsm.Client] { return v.Clients }, Meta: func(c *fsm.Client) *fsm.Meta { return &c.Meta }, Sort: "status,backed_up_at",
 		Filters: []listing.Filter[fsm.Client]{
 			{Name: "status", Says: "Status of the protection", Known: known,
 				Has: func(c *fsm.Client, key string) bool { return string(by[c.ID].Status) == key }},

@@ -112,9 +112,9 @@ func Of(in Input) GridStats {
 		Nodes:   NodeStats{Total: v.Nodes.Len(), ByStatus: make(map[string]int), ByRole: make(map[string]int), Cells: cells(v)},
 		Backups: BackupStats{ByStatus: in.tally(servers, sees), LastDay: day, Timeline: spans},
 		Storage: StorageStats{Sites: storageBySite(v)},
-		Clients: count(in, &v.Clients, foreign.All(fsm.ServerClient, foreign.Client)),
-		Tasks:   count(in, &v.Tasks, foreign.All(fsm.ServerTask, foreign.Task)),
-		Users:   count(in, &v.Users, foreign.All(fsm.ServerUser, foreign.User)),
+		Clients: count(in, v.Clients, foreign.All(fsm.ServerClient, foreign.Client)),
+		Tasks:   count(in, v.Tasks, foreign.All(fsm.ServerTask, foreign.Task)),
+		Users:   count(in, v.Users, foreign.All(fsm.ServerUser, foreign.User)),
 		Cluster: ClusterStats{Leader: s.LeaderName, Term: s.Term, FailureTolerance: s.FailureTolerance, Managers: len(s.Members)},
 	}
 	for n := range v.Nodes.All() {
@@ -135,7 +135,7 @@ func Of(in Input) GridStats {
 }
 
 // count returns the number of objects that the user may see, including those of servers.
-func count[T any](in Input, table *fsm.Table[T], servers func(*fsm.View) iter.Seq[*T]) int {
+func count[T any](in Input, table fsm.Table[T], servers func(*fsm.View) iter.Seq[*T]) int {
 	if in.Sees == nil {
 		n := table.Len()
 		for range servers(in.View) {

@@ -37,7 +37,7 @@ func incrementalAssign() Func {
 		}
 		all := v.Clients.All()
 		if some && this.grid == last.grid {
-			all = rows(&v.Clients, clients)
+			all = rows(v.Clients, clients)
 		}
 		for c := range all {
 			if cmd := a.assign(c); cmd != nil {
@@ -70,16 +70,16 @@ func (l *assignState) changed(v *fsm.View) (map[string]bool, bool) {
 		return nil, false
 	}
 	ids, shared := l.open, make(map[string]bool)
-	ok := eachChange(&l.view.Clients, &v.Clients, func(was, is *fsm.Client) {
+	ok := eachChange(l.view.Clients, v.Clients, func(was, is *fsm.Client) {
 		for c := range versions(was, is) { // its constraints apply to all clients with the same repository
 			shared[c.Repository] = true
 		}
-	}) && eachChange(&l.view.Repositories, &v.Repositories, func(was, is *fsm.Repository) { shared[cmp.Or(is, was).ID] = true }) &&
-		eachChange(&l.view.RepositoryCopies, &v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) { shared[cmp.Or(is, was).Repository] = true }) &&
-		eachChange(&l.view.Assignments, &v.Assignments, func(was, is *fsm.Assignment) { ids[cmp.Or(is, was).ID] = true }) &&
-		eachChange(&l.view.Tasks, &v.Tasks, func(was, is *fsm.Task) { ids[cmp.Or(is, was).Client] = true }) &&
-		eachChange(&l.view.Backups, &v.Backups, func(was, is *fsm.Backup) { ids[cmp.Or(is, was).Client] = true }) &&
-		eachChange(&l.view.Jobs, &v.Jobs, func(was, is *fsm.Job) { shared[cmp.Or(is, was).Repository] = true })
+	}) && eachChange(l.view.Repositories, v.Repositories, func(was, is *fsm.Repository) { shared[cmp.Or(is, was).ID] = true }) &&
+		eachChange(l.view.RepositoryCopies, v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) { shared[cmp.Or(is, was).Repository] = true }) &&
+		eachChange(l.view.Assignments, v.Assignments, func(was, is *fsm.Assignment) { ids[cmp.Or(is, was).ID] = true }) &&
+		eachChange(l.view.Tasks, v.Tasks, func(was, is *fsm.Task) { ids[cmp.Or(is, was).Client] = true }) &&
+		eachChange(l.view.Backups, v.Backups, func(was, is *fsm.Backup) { ids[cmp.Or(is, was).Client] = true }) &&
+		eachChange(l.view.Jobs, v.Jobs, func(was, is *fsm.Job) { shared[cmp.Or(is, was).Repository] = true })
 	for repository := range shared {
 		for c := range v.Clients.By("repository", repository) {
 			ids[c.ID] = true
@@ -89,7 +89,7 @@ func (l *assignState) changed(v *fsm.View) (map[string]bool, bool) {
 }
 
 // rows returns the existing rows with the given ids, in order.
-func rows[T any](t *fsm.Table[T], ids map[string]bool) iter.Seq[*T] {
+func rows[T any](t fsm.Table[T], ids map[string]bool) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
 		for _, id := range slices.Sorted(maps.Keys(ids)) {
 			if row, ok := t.Get(id); ok && !yield(row) {

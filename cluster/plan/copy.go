@@ -31,11 +31,11 @@ func Copy(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 var copyPlan = objects{
 	all: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filled(v) },
 	touched: func(old, v *fsm.View, touch func(string)) bool {
-		return eachChange(&old.Repositories, &v.Repositories, func(was, is *fsm.Repository) { touch(cmp.Or(is, was).ID) }) &&
-			eachChange(&old.RepositoryCopies, &v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) { touch(cmp.Or(is, was).Repository) }) &&
-			eachChange(&old.Jobs, &v.Jobs, func(was, is *fsm.Job) { touch(cmp.Or(is, was).Repository) }) &&
-			eachChange(&old.Backups, &v.Backups, func(was, is *fsm.Backup) { touch(cmp.Or(is, was).Repository) }) &&
-			eachChange(&old.Nodes, &v.Nodes, func(was, is *fsm.Node) {
+		return eachChange(old.Repositories, v.Repositories, func(was, is *fsm.Repository) { touch(cmp.Or(is, was).ID) }) &&
+			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) { touch(cmp.Or(is, was).Repository) }) &&
+			eachChange(old.Jobs, v.Jobs, func(was, is *fsm.Job) { touch(cmp.Or(is, was).Repository) }) &&
+			eachChange(old.Backups, v.Backups, func(was, is *fsm.Backup) { touch(cmp.Or(is, was).Repository) }) &&
+			eachChange(old.Nodes, v.Nodes, func(was, is *fsm.Node) {
 				if was != nil && is != nil && was.Up() && is.Up() && was.Mode == is.Mode {
 					return // only a regular status report
 				}

@@ -30,9 +30,9 @@ var maintainPlan = objects{
 	all: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filled(v) },
 	touched: func(old, v *fsm.View, touch func(string)) bool {
 		return v.Maintenance() == old.Maintenance() &&
-			eachChange(&old.Repositories, &v.Repositories, func(was, is *fsm.Repository) { touch(cmp.Or(is, was).ID) }) &&
-			eachChange(&old.RepositoryCopies, &v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) { touch(cmp.Or(is, was).Repository) }) &&
-			eachChange(&old.Jobs, &v.Jobs, func(was, is *fsm.Job) { touch(cmp.Or(is, was).Repository) })
+			eachChange(old.Repositories, v.Repositories, func(was, is *fsm.Repository) { touch(cmp.Or(is, was).ID) }) &&
+			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) { touch(cmp.Or(is, was).Repository) }) &&
+			eachChange(old.Jobs, v.Jobs, func(was, is *fsm.Job) { touch(cmp.Or(is, was).Repository) })
 	},
 	decider: func(v *fsm.View, now time.Time) decision {
 		upkeep := v.Maintenance()
@@ -73,9 +73,9 @@ var drillPlan = objects{
 	},
 	touched: func(old, v *fsm.View, touch func(string)) bool {
 		return v.Maintenance() == old.Maintenance() &&
-			eachChange(&old.Tasks, &v.Tasks, func(was, is *fsm.Task) { touch(cmp.Or(is, was).ID) }) &&
-			eachChange(&old.Backups, &v.Backups, func(was, is *fsm.Backup) { touch(cmp.Or(is, was).Task) }) &&
-			eachChange(&old.Jobs, &v.Jobs, func(was, is *fsm.Job) { touch(taskOf(old, v, cmp.Or(is, was))) })
+			eachChange(old.Tasks, v.Tasks, func(was, is *fsm.Task) { touch(cmp.Or(is, was).ID) }) &&
+			eachChange(old.Backups, v.Backups, func(was, is *fsm.Backup) { touch(cmp.Or(is, was).Task) }) &&
+			eachChange(old.Jobs, v.Jobs, func(was, is *fsm.Job) { touch(taskOf(old, v, cmp.Or(is, was))) })
 	},
 	decider: func(v *fsm.View, now time.Time) decision {
 		upkeep := v.Maintenance()

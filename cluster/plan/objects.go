@@ -168,7 +168,7 @@ func (q *dueQueue) Pop() any {
 
 // eachChange calls tell for each row that differs between two tables, with its old and its new
 // version; see [fsm.Table.Changes]. It returns false if the changes are unknown.
-func eachChange[T any](old, t *fsm.Table[T], tell func(was, is *T)) bool {
+func eachChange[T any](old, t fsm.Table[T], tell func(was, is *T)) bool {
 	all, ok := t.Changes(old)
 	if ok {
 		for was, is := range all {

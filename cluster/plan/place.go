@@ -51,9 +51,9 @@ func incrementalPlace() Func {
 	return func(v *fsm.View, now time.Time) (do []fsm.Command, _ time.Time) {
 		mu.Lock()
 		defer mu.Unlock()
-		if last != nil && (next.IsZero() || now.Before(next)) && v.Backups.Same(&last.Backups) && v.Jobs.Same(&last.Jobs) &&
-			v.Nodes.Same(&last.Nodes) && v.Repositories.Same(&last.Repositories) && v.Assignments.Same(&last.Assignments) &&
-			onlyAdded(&last.Clients, &v.Clients) && onlyAdded(&last.Tasks, &v.Tasks) {
+		if last != nil && (next.IsZero() || now.Before(next)) && v.Backups.Same(last.Backups) && v.Jobs.Same(last.Jobs) &&
+			v.Nodes.Same(last.Nodes) && v.Repositories.Same(last.Repositories) && v.Assignments.Same(last.Assignments) &&
+			onlyAdded(last.Clients, v.Clients) && onlyAdded(last.Tasks, v.Tasks) {
 			return nil, next
 		}
 		if do, next = Place(v, now); len(do) == 0 {
@@ -66,7 +66,7 @@ func incrementalPlace() Func {
 }
 
 // onlyAdded reports whether t contains all rows of an older version of the table unchanged.
-func onlyAdded[T any](old, t *fsm.Table[T]) bool {
+func onlyAdded[T any](old, t fsm.Table[T]) bool {
 	same := true
 	return eachChange(old, t, func(was, _ *T) { same = same && was == nil }) && same
 }

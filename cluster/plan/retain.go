@@ -28,10 +28,10 @@ var retainPlan = objects{
 		return slices.Values(changedTasks(v, fsm.At(now.Add(-recently))))
 	},
 	touched: func(old, v *fsm.View, touch func(string)) bool {
-		return eachChange(&old.Tasks, &v.Tasks, func(was, is *fsm.Task) { touch(cmp.Or(is, was).ID) }) &&
-			eachChange(&old.Backups, &v.Backups, func(was, is *fsm.Backup) { touch(cmp.Or(is, was).Task) }) &&
-			eachChange(&old.Jobs, &v.Jobs, func(was, is *fsm.Job) { touch(taskOf(old, v, cmp.Or(is, was))) }) &&
-			eachChange(&old.Schedules, &v.Schedules, func(was, is *fsm.Schedule) { // their time zones matter
+		return eachChange(old.Tasks, v.Tasks, func(was, is *fsm.Task) { touch(cmp.Or(is, was).ID) }) &&
+			eachChange(old.Backups, v.Backups, func(was, is *fsm.Backup) { touch(cmp.Or(is, was).Task) }) &&
+			eachChange(old.Jobs, v.Jobs, func(was, is *fsm.Job) { touch(taskOf(old, v, cmp.Or(is, was))) }) &&
+			eachChange(old.Schedules, v.Schedules, func(was, is *fsm.Schedule) { // their time zones matter
 				for t := range v.Tasks.By("schedule", cmp.Or(is, was).ID) {
 					touch(t.ID)
 				}

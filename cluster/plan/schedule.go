@@ -39,9 +39,9 @@ var schedulePlan = objects{
 	},
 	touched: func(old, v *fsm.View, touch func(string)) bool {
 		return bytes.Equal(old.Setting(fsm.ClusterID), v.Setting(fsm.ClusterID)) &&
-			eachChange(&old.Tasks, &v.Tasks, func(was, is *fsm.Task) { touch(cmp.Or(is, was).ID) }) &&
-			eachChange(&old.Backups, &v.Backups, func(was, is *fsm.Backup) { touch(cmp.Or(is, was).Task) }) &&
-			eachChange(&old.Schedules, &v.Schedules, func(was, is *fsm.Schedule) {
+			eachChange(old.Tasks, v.Tasks, func(was, is *fsm.Task) { touch(cmp.Or(is, was).ID) }) &&
+			eachChange(old.Backups, v.Backups, func(was, is *fsm.Backup) { touch(cmp.Or(is, was).Task) }) &&
+			eachChange(old.Schedules, v.Schedules, func(was, is *fsm.Schedule) {
 				for t := range v.Tasks.By("schedule", cmp.Or(is, was).ID) {
 					touch(t.ID)
 				}

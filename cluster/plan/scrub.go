@@ -70,7 +70,7 @@ func (s *scrubs) decide(v *fsm.View, now time.Time) (do []fsm.Command, next time
 // update applies the changes since the last run. It returns false if they are unknown.
 func (s *scrubs) update(old, v *fsm.View) bool {
 	lost := make(map[string]bool) // storages whose number of lost blobs has changed
-	ok := eachChange(&old.Repositories, &v.Repositories, func(was, is *fsm.Repository) {
+	ok := eachChange(old.Repositories, v.Repositories, func(was, is *fsm.Repository) {
 		for r := range versions(was, is) {
 			for _, storage := range r.Storages {
 				s.set(r.ID, storage, time.Time{})
@@ -79,7 +79,7 @@ func (s *scrubs) update(old, v *fsm.View) bool {
 		if is != nil && is.Filled {
 			s.put(is)
 		}
-	}) && eachChange(&old.RepositoryCopies, &v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) {
+	}) && eachChange(old.RepositoryCopies, v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) {
 		h := cmp.Or(is, was)
 		if was == nil || is == nil || was.Lost != is.Lost {
 			lost[h.Storage] = true
@@ -87,7 +87,7 @@ func (s *scrubs) update(old, v *fsm.View) bool {
 		if r, ok := v.Repositories.Get(h.Repository); ok && r.Filled && slices.Contains(r.Storages, h.Storage) {
 			s.set(r.ID, h.Storage, s.turn(r, h.Storage))
 		}
-	}) && eachChange(&old.Nodes, &v.Nodes, func(was, is *fsm.Node) {
+	}) && eachChange(old.Nodes, v.Nodes, func(was, is *fsm.Node) {
 		if was == nil || is == nil || was.Capacity.Lost != is.Capacity.Lost {
 			lost[cmp.Or(is, was).ID] = true
 		}

@@ -36,27 +36,23 @@ func (r *removals) since(old *removals) ([]string, bool) {
 	return r.ids[seen-r.before:], true
 }
 
-// Changes returns the rows that differ from an older snapshot, each with its old and its
-// new value: was is nil for a new row, is for a removed one. The cost depends only on the
-// number of changes. It returns false when the changes are not known, because a snapshot
-// was restored or too many rows were removed since.
-func (t *Table[T]) Changes(old *Table[T]) (iter.Seq2[*T, *T], bool) {
+func (t *store[T]) Changes(old Table[T]) (iter.Seq2[*T, *T], bool) {
 	if t.Same(old) {
 		return func(func(was, is *T) bool) {}, true
 	}
-	gone, ok := t.gone.since(&old.gone)
+	gone, ok := t.gone.since(&old.(*store[T]).gone)
 	if !ok {
 		return nil, false
 	}
 	return func(yield func(was, is *T) bool) {
 		for is := range t.Since(old.LastIndex()) {
-			was, _ := old.rows.Get(t.def.Meta(is).ID)
+			was, _ := old.Get(t.def.Meta(is).ID)
 			if was != is && !yield(was, is) {
 				return
 			}
 		}
 		for _, id := range gone {
-			was, there := old.rows.Get(id)
+			was, there := old.Get(id)
 			if _, back := t.rows.Get(id); there && !back && !yield(was, nil) {
 				return
 			}

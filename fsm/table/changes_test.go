@@ -29,7 +29,7 @@ func TestChangesAgainstComparison(t *testing.T) {
 		}
 		now := rows.Snapshot()
 		want, got := make(map[string][2]*job), make(map[string][2]*job)
-		for _, t := range []*Table[job]{&old, &now} {
+		for _, t := range []Table[job]{old, now} {
 			for c := range t.All() {
 				was, _ := old.Get(c.ID)
 				is, _ := now.Get(c.ID)
@@ -38,7 +38,7 @@ func TestChangesAgainstComparison(t *testing.T) {
 				}
 			}
 		}
-		changes, ok := now.Changes(&old)
+		changes, ok := now.Changes(old)
 		if !ok {
 			t.Fatalf("step %d: not known", step)
 		}
@@ -66,15 +66,15 @@ func TestChangesAreNotKnown(t *testing.T) {
 		rows.Delete(id)
 	}
 	now := rows.Snapshot()
-	if _, ok := now.Changes(&old); ok {
+	if _, ok := now.Changes(old); ok {
 		t.Error("more rows were removed than are remembered")
 	}
-	if _, ok := now.Changes(&now); !ok {
+	if _, ok := now.Changes(now); !ok {
 		t.Error("a table does not know that it is itself")
 	}
 	other := New(jobs)
 	other.Set(&job{Meta: Meta{ID: "x", Index: 1}})
-	if _, ok := other.Changes(&old); ok {
+	if _, ok := other.Changes(old); ok {
 		t.Error("a table of another state is compared")
 	}
 }

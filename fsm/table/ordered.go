@@ -128,7 +128,7 @@ func (x *ordered[T, I]) load(rows []*T) {
 	}
 	x.loading = nil
 	x.tree = x.tree.Copy()
-	x.tree.ScanMut(func(I) bool { return true }) // see [Table.load]
+	x.tree.ScanMut(func(I) bool { return true }) // see [store.load]
 }
 
 func (x *ordered[T, I]) walk(down bool, from *Position, yield func(string, *T) bool) {

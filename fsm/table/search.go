@@ -6,9 +6,7 @@ import (
 	"strings"
 )
 
-// Matches reports whether the id, the name or another text of a row contains q, regardless
-// of case. q must be in lower case.
-func (t *Table[T]) Matches(row *T, q string) bool {
+func (t *store[T]) Matches(row *T, q string) bool {
 	if contains(t.def.Meta(row).ID, q) || t.def.Label != nil && contains(*t.def.Label(row), q) {
 		return true
 	}
@@ -19,8 +17,7 @@ func (t *Table[T]) Matches(row *T, q string) bool {
 	return found
 }
 
-// Search yields the rows that match q, each once, in no particular order.
-func (t *Table[T]) Search(q string) iter.Seq[*T] {
+func (t *store[T]) Search(q string) iter.Seq[*T] {
 	q = strings.ToLower(q)
 	if !t.def.SearchIndex || q == "" {
 		return func(yield func(*T) bool) {
@@ -149,7 +146,7 @@ func (s *Schema[T]) entryOf(row *T, buf []byte) []byte {
 
 // changedText updates the search texts and rebuilds them once more than half are
 // outdated.
-func (t *Table[T]) changedText(old, row *T) {
+func (t *store[T]) changedText(old, row *T) {
 	var was, is []byte
 	if old != nil {
 		was = t.def.entryOf(old, nil)
@@ -167,7 +164,7 @@ func (t *Table[T]) changedText(old, row *T) {
 }
 
 // writeTexts rebuilds the search texts.
-func (t *Table[T]) writeTexts() {
+func (t *store[T]) writeTexts() {
 	t.texts = searchTexts{}
 	var entry []byte
 	for row := range t.All() {

@@ -22,10 +22,9 @@ func (s *Sum) subtract(o Sum) {
 	}
 }
 
-// Sum identifies the rows of the table.
-func (t *Table[T]) Sum() Sum { return t.sum }
+func (t *store[T]) Sum() Sum { return t.sum }
 
-func (t *Table[T]) rowSum(row *T) Sum {
+func (t *store[T]) rowSum(row *T) Sum {
 	if t.def.Canonical != nil {
 		row = t.def.Canonical(row)
 	}
@@ -33,7 +32,7 @@ func (t *Table[T]) rowSum(row *T) Sum {
 }
 
 // sumOf returns the sum of a row from its encoding.
-func (t *Table[T]) sumOf(encoded []byte) Sum {
+func (t *store[T]) sumOf(encoded []byte) Sum {
 	h := sha256.New()
 	h.Write([]byte(t.def.Name + "\x00"))
 	h.Write(encoded)

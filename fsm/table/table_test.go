@@ -55,7 +55,7 @@ func TestTableAgainstAList(t *testing.T) {
 			plain[id] = row
 		}
 		if step%500 == 499 {
-			compareTable(t, &rows, plain, rnd)
+			compareTable(t, rows, plain, rnd)
 		}
 	}
 	if err := rows.Verify(); err != nil {
@@ -63,7 +63,7 @@ func TestTableAgainstAList(t *testing.T) {
 	}
 }
 
-func compareTable(t *testing.T, rows *Table[job], plain map[string]*job, rnd *rand.Rand) {
+func compareTable(t *testing.T, rows Table[job], plain map[string]*job, rnd *rand.Rand) {
 	t.Helper()
 	keys := map[string]func(*job) string{
 		CreatedIndex: func(b *job) string { return TimeKey(b.CreatedAt) },
@@ -121,7 +121,7 @@ func compareTable(t *testing.T, rows *Table[job], plain map[string]*job, rnd *ra
 	}
 }
 
-func take(from *Table[job], index string, down bool, after *Position) (all []*job) {
+func take(from Table[job], index string, down bool, after *Position) (all []*job) {
 	for _, row := range from.Walk(index, down, after) {
 		all = append(all, row)
 	}
@@ -137,10 +137,10 @@ func TestCursorOutlivesItsRow(t *testing.T) {
 	from := &Position{"succeeded", "b5"}
 	rows.Delete("b5")
 	rows.Set(&job{Meta: Meta{ID: "b4a"}, Status: "succeeded"})
-	if got := take(&rows, "status", false, from); len(got) != 4 || got[0].ID != "b6" {
+	if got := take(rows, "status", false, from); len(got) != 4 || got[0].ID != "b6" {
 		t.Errorf("up: %d", len(got))
 	}
-	if got := take(&rows, "status", true, from); len(got) != 6 || got[0].ID != "b4a" {
+	if got := take(rows, "status", true, from); len(got) != 6 || got[0].ID != "b4a" {
 		t.Errorf("down: %d", len(got))
 	}
 }
@@ -159,8 +159,8 @@ func TestColumnIsCleanedUp(t *testing.T) {
 			rows.Set(&job{Meta: Meta{ID: fmt.Sprint("b", i)}, Error: fmt.Sprint(round, long)})
 		}
 	}
-	size := len(rows.texts.tail)
-	for _, c := range rows.texts.full {
+	size := len(rows.(*store[job]).texts.tail)
+	for _, c := range rows.(*store[job]).texts.full {
 		size += len(c)
 	}
 	if size > 2<<20 {

@@ -5,9 +5,8 @@ import (
 	"strings"
 )
 
-// Verify implements [Any]. It visits each row several times.
-func (t *Table[T]) Verify() error {
-	fresh := New(t.def)
+func (t *store[T]) Verify() error {
+	fresh := newStore(t.def)
 	for row := range t.All() {
 		fresh.Set(row)
 	}
@@ -31,7 +30,7 @@ func (t *Table[T]) Verify() error {
 	return nil
 }
 
-func (t *Table[T]) verifyIndex(name string, want, got []entry[T]) error {
+func (t *store[T]) verifyIndex(name string, want, got []entry[T]) error {
 	if len(want) != len(got) {
 		return fmt.Errorf("%s: index %s has %d rows, not %d", t.Name(), name, len(got), len(want))
 	}

@@ -72,8 +72,8 @@ func describe(v *fsm.View) snapshot {
 		Name() string
 		Len() int
 	}{
-		&v.Settings, &v.Nodes, &v.Groups, &v.Users, &v.Tokens, &v.Certificates, &v.Repositories, &v.Clients,
-		&v.Schedules, &v.Tasks, &v.Assignments, &v.Backups, &v.Jobs, &v.Events,
+		v.Settings, v.Nodes, v.Groups, v.Users, v.Tokens, v.Certificates, v.Repositories, v.Clients,
+		v.Schedules, v.Tasks, v.Assignments, v.Backups, v.Jobs, v.Events,
 	} {
 		s.order = append(s.order, t.Name())
 		s.Rows[t.Name()] = t.Len()

@@ -7,9 +7,13 @@ import (
 
 // Any is a table of any noun, for loops over all tables.
 type Any interface {
+	// Name is the plural of the noun, as in routes and topics.
 	Name() string
+	// IntroducedIn is the version of the stored formats that introduced the table.
 	IntroducedIn() int
+	// Len is the number of rows.
 	Len() int
+	// Sum identifies the rows of the table.
 	Sum() Sum
 	// Each calls do for each row, a pointer, in the order of their ids.
 	Each(do func(row any) error) error
@@ -19,19 +23,15 @@ type Any interface {
 	Same(other Any) bool
 	// Touch makes the next snapshot take a new copy even without a change.
 	Touch()
-	// SnapshotTo stores a snapshot in to, which must be a table of the same noun. Without
-	// a change since the last snapshot it reuses that one.
-	SnapshotTo(to, last Any)
-
-	// NewRow returns a pointer to an empty row. The table may be a zero value.
-	NewRow() any
-	// Open makes it an empty table with that schema, a *[Schema] of its rows.
-	Open(schema any)
+	// SnapshotAfter returns a snapshot. Without a change since the last one, it returns that.
+	SnapshotAfter(last Any) Any
+	// AssignTo stores the table in a variable, given as a pointer to a [Table] of the same noun.
+	AssignTo(variable any)
 
 	// The tests of package fsm need the following, and can't see inside a table.
 
-	// Reopen makes a copy of a snapshot writable. The snapshot stays as it is.
-	Reopen()
+	// Fork returns a writable copy of a snapshot.
+	Fork() Any
 	// Verify compares everything that the table derives from its rows with the rows.
 	Verify() error
 
@@ -39,8 +39,7 @@ type Any interface {
 	unbuilt() []func()
 }
 
-// Each implements [Any].
-func (t *Table[T]) Each(do func(row any) error) error {
+func (t *store[T]) Each(do func(row any) error) error {
 	for row := range t.All() {
 		if err := do(row); err != nil {
 			return err
@@ -49,8 +48,7 @@ func (t *Table[T]) Each(do func(row any) error) error {
 	return nil
 }
 
-// Lookup implements [Any].
-func (t *Table[T]) Lookup(ref string) (id, label string, ok bool) {
+func (t *store[T]) Lookup(ref string) (id, label string, ok bool) {
 	row, ok := t.Find(ref)
 	if !ok {
 		return "", "", false
@@ -58,40 +56,34 @@ func (t *Table[T]) Lookup(ref string) (id, label string, ok bool) {
 	return t.def.Meta(row).ID, t.Label(row), true
 }
 
-// NewRow implements [Any].
-func (t *Table[T]) NewRow() any { return new(T) }
-
-// Open implements [Any].
-func (t *Table[T]) Open(schema any) { *t = New(schema.(*Schema[T])) }
-
-// Same implements [Any].
-func (t *Table[T]) Same(other Any) bool {
-	o, ok := other.(*Table[T])
+func (t *store[T]) Same(other Any) bool {
+	o, ok := other.(*store[T])
 	return ok && t.rows == o.rows
 }
 
-// Reopen implements [Any].
-func (t *Table[T]) Reopen() {
-	*t = t.copy()
-	t.gone = newRemovals()
-	t.texts.full, t.texts.tail = slices.Clip(t.texts.full), slices.Clip(t.texts.tail)
+func (t *store[T]) Fork() Any {
+	fork := t.copy()
+	fork.gone = newRemovals()
+	fork.texts.full = slices.Clip(t.texts.full)
+	fork.texts.tail = slices.Clip(t.texts.tail)
+
+	return fork
 }
 
-// Touch implements [Any].
-func (t *Table[T]) Touch() { t.dirty = true }
+func (t *store[T]) Touch() { t.dirty = true }
 
-// SnapshotTo implements [Any].
-func (t *Table[T]) SnapshotTo(to, last Any) {
-	of := to.(*Table[T])
+func (t *store[T]) SnapshotAfter(last Any) Any {
 	if t.dirty {
-		*of = t.Snapshot()
-	} else {
-		*of = *last.(*Table[T])
+		return t.Snapshot()
 	}
+
+	return last
 }
+
+func (t *store[T]) AssignTo(variable any) { *variable.(*Table[T]) = t }
 
 // unbuilt returns functions that build the missing indexes.
-func (t *Table[T]) unbuilt() (build []func()) {
+func (t *store[T]) unbuilt() (build []func()) {
 	for _, x := range t.idx {
 		if lazy, ok := x.(*lazyIndex[T]); ok {
 			build = append(build, func() { lazy.built() })
@@ -101,7 +93,7 @@ func (t *Table[T]) unbuilt() (build []func()) {
 }
 
 // read fills an empty table with encoded rows, which must come in the order of their ids.
-func (t *Table[T]) read(n int, next func() ([]byte, error)) error {
+func (t *store[T]) read(n int, next func() ([]byte, error)) error {
 	if t.Len() > 0 {
 		return fmt.Errorf("snapshot is damaged: it contains table %q twice", t.Name())
 	}

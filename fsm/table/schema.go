@@ -1,0 +1,53 @@
+package table
+
+// Meta is what every row has. Package fsm sets it when a row is stored; commands set
+// only ID.
+type Meta struct {
+	ID        string `cbor:"id"`
+	CreatedAt Time   `cbor:"created_at"`
+	UpdatedAt Time   `cbor:"updated_at"`
+	Index     uint64 `cbor:"index"` // applied index of the last change
+}
+
+// Schema describes one noun to its table.
+type Schema[T any] struct {
+	Name        string
+	Meta        func(*T) *Meta
+	Label       func(*T) *string       // the name under which people know a row; nil when rows have none
+	Indexes     []Index[T]             // besides ChangedIndex and, with a label, NameIndex
+	Texts       func(*T, func(string)) // texts that a search covers, besides id and label
+	SearchIndex bool                   // keeps the texts in one block of memory; for tables with very many rows
+	Intern      func(*T, *Interner)    // shares strings that many rows have in common
+	Since       int                    // version of the stored formats that introduced the table; zero is the first
+	Canonical   func(*T) *T            // the row without texts that may differ between program versions; nil when it has none
+}
+
+// Names of indexes that every table has.
+const (
+	NameIndex    = "name"    // by label
+	ChangedIndex = "changed" // by the applied index of the last change, oldest first
+	CreatedIndex = "created" // by time of creation, oldest first
+)
+
+// SortedIndex orders rows by label regardless of case. Tables that are shown as long
+// lists have it.
+const SortedIndex = "sorted"
+
+// Define completes a schema with the indexes that all tables have.
+func Define[T any](s Schema[T]) *Schema[T] {
+	common := []Index[T]{ByNumber(ChangedIndex, func(r *T) *uint64 { return &s.Meta(r).Index }, nil)}
+	if s.Label != nil {
+		common = append(common, ByText(NameIndex, s.Label, nil))
+	}
+	s.Indexes = append(common, s.Indexes...)
+	return &s
+}
+
+// AnySchema is the schema of any noun.
+type AnySchema interface {
+	// NewTable returns an empty [Table].
+	NewTable() Any
+}
+
+// NewTable implements [AnySchema].
+func (s *Schema[T]) NewTable() Any { return New(s) }
