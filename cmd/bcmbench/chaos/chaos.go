@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,8 @@ type chaos struct {
 	tasks   []string
 	clients []string
 	killer  *killer
+
+	acknowledged []string // see [chaos.write]
 }
 
 // Shape and limits.
@@ -46,6 +49,10 @@ type Options struct {
 	Bcm   string // path of the program
 	Slots int    // scheduled backups
 	Seed  uint64 // for the random kills
+
+	// Kills ends the kills early, when there were so many and one of each kind of member; 0 for
+	// no limit. On a busy machine, endless kills let hardly any backup finish.
+	Kills int
 }
 
 // Run kills the leader, the backup managers and the storages at random while scheduled backups
@@ -57,6 +64,23 @@ func Run(ctx context.Context, o Options, r *report.Report) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.stop(err == nil)) }()
+
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	lost := make(chan error, 1)
+	go func() {
+		lost <- c.killer.monitor(ctx)
+		cancel()
+	}()
+
+	err = c.run(ctx, r)
+	cancel()
+
+	return cmp.Or(<-lost, c.killer.checkLogs(), err) // a crash explains all other errors
+}
+
+// run kills members, checks the guarantees and fills the report.
+func (c *chaos) run(ctx context.Context, r *report.Report) error {
 	begin := time.Now()
 	if err := c.storm(ctx); err != nil {
 		return err
@@ -77,6 +101,7 @@ func start(ctx context.Context, o Options) (*chaos, error) {
 		return nil, err
 	}
 	c := &chaos{grid: g, slots: o.Slots, killer: newKiller(g, o.Seed)}
+	c.killer.limit = o.Kills
 	if c.dir, err = os.MkdirTemp("", "bcmbench-"); err == nil {
 		err = c.prepare(ctx)
 	}
@@ -142,12 +167,15 @@ func (c *chaos) addTask(ctx context.Context, name, client string) error {
 		"bandwidth": []any{map[string]any{"rate": chaosRate}}}, nil)
 }
 
-// storm kills members until enough slots exist, then disables the schedule.
+// storm kills members until there are enough slots and kills, then disables the schedule.
 func (c *chaos) storm(ctx context.Context) error {
 	killing, peace := context.WithCancel(ctx)
 	defer peace()
 	killed := make(chan error, 1)
 	go func() { killed <- c.killer.run(killing) }()
+	written := make(chan []string, 1)
+	go func() { written <- c.write(killing) }()
+
 	err := process.Until(ctx, chaosLimit, func() error {
 		var list struct{ Total int }
 		if err := c.grid.Call(ctx, http.MethodGet, "/v1/backups?limit=1", nil, &list); err != nil {
@@ -156,14 +184,12 @@ func (c *chaos) storm(ctx context.Context) error {
 		if list.Total < c.slots {
 			return fmt.Errorf("%d of %d slots were created", list.Total, c.slots)
 		}
-		return nil
+		return c.killer.checkKills(c.slots / slotsOfKill)
 	})
 	peace()
+	c.acknowledged = <-written
 	if err := errors.Join(err, <-killed); err != nil {
 		return err
-	}
-	if n := c.killer.total(); n < c.slots/slotsOfKill {
-		return fmt.Errorf("only %d kills while %d slots were created, too few for a meaningful result", n, c.slots)
 	}
 	if _, err := c.grid.Leader(ctx, true); err != nil {
 		return err

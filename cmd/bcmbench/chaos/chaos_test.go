@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -8,28 +9,59 @@ import (
 	"testing"
 	"time"
 
+	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
+	"bcm/testenv"
 )
 
 // TestChaos is a short version of `bcmbench -only chaos`: members are killed at random while
 // backups run, and all guarantees must hold.
 func TestChaos(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED: it kills members of a grid for a minute")
+	o := Options{
+		Bcm:   testenv.Program(t, "bcm"),
+		Slots: testenv.Size(12, 15),
+		Kills: testenv.Size(8, 20),
+		Seed:  2,
 	}
-	bcm := filepath.Join(t.TempDir(), "bcm")
-	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags", "-s -w", "-o", bcm, "bcm/cmd/bcm")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("building the program: %v\n%s", err, out)
+	r := new(report.Report)
+	if err := Run(t.Context(), o, r); err != nil {
+		t.Fatalf("seed %d: %v", o.Seed, err)
 	}
-	o, r := Options{Bcm: bcm, Slots: 15, Seed: 2}, new(report.Report)
-	err := Run(t.Context(), o, r)
+
 	var table strings.Builder
 	r.Print(&table)
 	t.Logf("seed %d\n%s", o.Seed, &table)
-	if err != nil {
+}
+
+func TestLostWriteIsFound(t *testing.T) {
+	v := new(verdict)
+	v.compareWrites([]string{"kept", "missing"}, map[string]bool{"kept": true, "unacknowledged": true})
+
+	if len(v.wrong) != 1 || !strings.Contains(v.wrong[0].Error(), "missing") {
+		t.Errorf("got %v, want one problem about the write missing", v.wrong)
+	}
+}
+
+func TestCrashedMemberIsNamed(t *testing.T) {
+	crash := exec.CommandContext(t.Context(), "sh", "-c", "(seq 100; echo 'panic: boom'; seq 100) >log")
+	crash.Dir = t.TempDir()
+	if err := crash.Run(); err != nil {
 		t.Fatal(err)
+	}
+
+	node := &grid.Node{Name: "storage-1", Process: &process.Process{PID: crash.Process.Pid, Dir: crash.Dir}}
+	k := newKiller(&grid.Grid{Nodes: []*grid.Node{node}}, 1)
+	ctx, cancel := context.WithTimeout(t.Context(), process.StartLimit)
+	defer cancel()
+
+	for want, err := range map[string]error{
+		"storage-1 ended unexpectedly:\npanic: boom":            k.monitor(ctx),
+		"storage-1 logged a panic or a data race:\npanic: boom": k.checkLogs(),
+	} {
+		if err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
 	}
 }
 

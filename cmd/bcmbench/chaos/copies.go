@@ -68,6 +68,8 @@ func (v *verdict) without(ctx context.Context, r kept, client string) (err error
 		return fmt.Errorf("nothing to restore of client %s from %v", client, r.Storages)
 	}
 	s, storage := v.slots[i], v.c.grid.Nodes[n]
+	v.c.killer.setDown(storage.Process, true)
+	defer v.c.killer.setDown(storage.Process, false)
 	if err := storage.Kill(ctx); err != nil {
 		return err
 	}

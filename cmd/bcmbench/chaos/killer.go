@@ -3,7 +3,7 @@ package chaos
 import (
 	"context"
 	"errors"
-	"maps"
+	"fmt"
 	"math/rand/v2"
 	"sync"
 	"time"
@@ -15,8 +15,9 @@ import (
 
 // killer kills members of a grid and restarts them.
 type killer struct {
-	grid *grid.Grid
-	dice *rand.Rand
+	grid  *grid.Grid
+	dice  *rand.Rand
+	limit int // see [Options.Kills]
 
 	mu     sync.Mutex
 	down   map[*process.Process]bool
@@ -46,11 +47,19 @@ const (
 	storageKind = "storage"
 )
 
-// run kills members until ctx ends, then waits until all are running again.
+var kinds = []string{leaderKind, agentKind, storageKind}
+
+// run kills members until ctx ends or the limit is reached, then waits until all are running again.
 func (k *killer) run(ctx context.Context) error {
+	ctx, restartAll := context.WithCancel(ctx)
+
 	var away sync.WaitGroup
 	for process.Pause(ctx, minPause+k.upTo(maxPause-minPause)) == nil {
-		what := []string{leaderKind, agentKind, storageKind}[k.dice.IntN(3)]
+		if k.limit > 0 && k.checkKills(k.limit) == nil {
+			break
+		}
+
+		what := kinds[k.dice.IntN(len(kinds))]
 		least, most := time.Duration(0), shortDowntime
 		if what != leaderKind && k.dice.IntN(5) == 0 {
 			least, most = shortDowntime, longDowntime
@@ -60,6 +69,7 @@ func (k *killer) run(ctx context.Context) error {
 			away.Go(func() { k.killAndRestart(ctx, p, what, absence) })
 		}
 	}
+	restartAll()
 	away.Wait()
 	return errors.Join(k.errs...)
 }
@@ -96,24 +106,40 @@ func (k *killer) killAndRestart(ctx context.Context, p *process.Process, what st
 	pid := p.PID
 	err := p.Kill(context.WithoutCancel(ctx))
 	died := time.Now()
+
+	k.mu.Lock()
+	k.kills[what]++
+	k.mu.Unlock()
+
 	_ = process.Pause(ctx, away) // shorter if ctx ends
 	err = errors.Join(err, p.Start())
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	delete(k.down, p)
 	k.deaths[pid] = died
-	k.kills[what]++
 	if err != nil {
 		k.errs = append(k.errs, err)
 	}
 }
 
-// total returns the number of kills.
-func (k *killer) total() (n int) {
-	for v := range maps.Values(k.kills) {
-		n += v
+// checkKills returns an error until there were enough kills, and one of each kind of member.
+func (k *killer) checkKills(want int) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	total := 0
+	for _, kind := range kinds {
+		if k.kills[kind] == 0 {
+			return fmt.Errorf("no %s was killed", kind)
+		}
+		total += k.kills[kind]
 	}
-	return n
+
+	if total < want {
+		return fmt.Errorf("%d of %d kills were made", total, want)
+	}
+
+	return nil
 }
 
 // with returns the processes of the nodes that have a role.

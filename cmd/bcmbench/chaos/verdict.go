@@ -44,6 +44,7 @@ type verdict struct {
 	twice, overlapping, stuck, lost    int
 	damaged, verified, unequal, equal  int
 	copies, fromCopies, results, tries int
+	lostWrites                         int
 	wrong                              []error
 }
 
@@ -62,7 +63,10 @@ func (c *chaos) judge(ctx context.Context) (*verdict, error) {
 		return nil, err
 	}
 	v.checkSlots()
-	for _, check := range []func(context.Context) error{v.checkResults, v.checkAttempts, v.verifyAll, v.restoreAll, v.checkCopies, v.checkReplicas} {
+	checks := []func(context.Context) error{
+		v.checkWrites, v.checkResults, v.checkAttempts, v.verifyAll, v.restoreAll, v.checkCopies, v.checkReplicas,
+	}
+	for _, check := range checks {
 		if err := check(ctx); err != nil {
 			return nil, errors.Join(append(v.wrong, err)...)
 		}
@@ -293,7 +297,7 @@ func (v *verdict) addTo(r *report.Report, stormed time.Duration) {
 	k := v.c.killer
 	r.Add("scheduled backups during kill -9", "", report.Goal{Least: float64(v.c.slots)}, float64(len(v.slots)))
 	r.Add("  time in which they were created", "s", report.Goal{}, stormed.Seconds())
-	for _, what := range []string{leaderKind, agentKind, storageKind} {
+	for _, what := range kinds {
 		r.Add("  kills of a "+what, "", report.Goal{}, float64(k.kills[what]))
 	}
 	r.Add("  attempts assigned to nodes", "", report.Goal{}, float64(v.tries))
@@ -301,6 +305,8 @@ func (v *verdict) addTo(r *report.Report, stormed time.Duration) {
 	r.Add("slots with two backups or results", "", none, float64(v.twice))
 	r.Add("overlapping attempts", "", none, float64(v.overlapping))
 	r.Add("results lost", "", none, float64(v.lost))
+	r.Add("acknowledged writes", "", report.Goal{}, float64(len(v.c.acknowledged)))
+	r.Add("  lost", "", none, float64(v.lostWrites))
 	r.Add("runs stuck", "", none, float64(v.stuck))
 	r.Add("backups verified", "", report.Goal{}, float64(v.verified))
 	r.Add("  damaged", "", none, float64(v.damaged))

@@ -67,6 +67,7 @@ func Start(ctx context.Context, bcm string, of Shape) (*Grid, error) {
 		"--managers", strconv.Itoa(of.Managers), "--backup-managers", strconv.Itoa(of.BackupManagers),
 		"--storages", strconv.Itoa(of.Storages), "--sesam", strconv.Itoa(of.Servers), "--demo=false")
 	g.cmd.Stdout, g.cmd.Stderr = &g.log, &g.log
+	g.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM} // it then stops its nodes
 	g.cmd.Cancel = func() error { return g.cmd.Process.Signal(syscall.SIGTERM) }
 	g.cmd.WaitDelay = process.StopLimit
 	if err := g.cmd.Start(); err != nil {
