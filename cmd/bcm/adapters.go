@@ -111,7 +111,7 @@ const entranceRetry = 10 * time.Second
 // entrances configures how the proxy opens ports for servers: on the API's address.
 func (m *manager) entrances() proxy.EntranceConfig {
 	host := endpoint.Host(m.at.API.Listen)
-	return proxy.EntranceConfig{ID: m.identity.ID(), Shared: m.named, Retry: entranceRetry,
+	return proxy.EntranceConfig{ID: m.identity.ID(), Shared: m.ports.Sesam, Retry: entranceRetry,
 		Listen: func(ctx context.Context, port int) (net.Listener, error) {
 			var c net.ListenConfig
 			return c.Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))

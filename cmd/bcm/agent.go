@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"net"
 	"path/filepath"
 	"slices"
 	"time"
@@ -75,12 +74,12 @@ type node struct {
 
 // runAgent runs a node until ctx ends.
 func runAgent(ctx context.Context, c config.Config, log hclog.Logger) error {
-	return withNode(ctx, c, log, func(n *node, p ports) error { return n.run(ctx, p) })
+	return withNode(ctx, c, log, func(n *node, p *endpoint.Ports) error { return n.run(ctx, p) })
 }
 
 // withNode calls do with the node of a directory, which it lets join the cluster if necessary. It
 // keeps the directory and the ports of the node until do returns.
-func withNode(ctx context.Context, c config.Config, log hclog.Logger, do func(*node, ports) error) error {
+func withNode(ctx context.Context, c config.Config, log hclog.Logger, do func(*node, *endpoint.Ports) error) error {
 	if err := config.CheckRoles(c.Roles); err != nil {
 		return err
 	}
@@ -92,59 +91,18 @@ func withNode(ctx context.Context, c config.Config, log hclog.Logger, do func(*n
 		return err
 	}
 	defer lock.Unlock()
-	n := &node{cfg: c, log: log}
-	listen := config.Addresses{Storage: c.Listen.Storage, Metrics: c.Listen.Metrics}
-	if !keepsData(c) {
-		listen.Storage = ""
-	}
-	if n.at, err = endpoint.Resolve(c.DataDir, listen, c.Advertise, c.AdvertiseHost); err != nil {
-		return err
-	}
-	ports, err := openPorts(ctx, n.at)
+
+	ports, err := openAgentPorts(ctx, c)
 	if err != nil {
 		return err
 	}
-	defer ports.close()
+	defer ports.Close()
+
+	n := &node{cfg: c, log: log, at: ports.At}
 	if err := n.belong(ctx); err != nil {
 		return err
 	}
 	return do(n, ports)
-}
-
-// keepsData reports whether the node is a storage, by its configuration or, if that has no
-// roles, by its certificate.
-func keepsData(c config.Config) bool {
-	roles := c.Roles
-	if id, err := datadir.Identity(c.DataDir); err == nil && id != nil && len(roles) == 0 {
-		roles = id.Holder.Identity().Roles
-	}
-	return slices.Contains(roles, fsm.RoleStorage)
-}
-
-// ports are the listeners of an agent; unused ones are nil.
-type ports struct{ storage, metrics net.Listener }
-
-func openPorts(ctx context.Context, at endpoint.Set) (p ports, err error) {
-	if at.Storage.Listen != "" {
-		if p.storage, err = endpoint.Listen(ctx, "storage", at.Storage.Listen); err != nil {
-			return p, err
-		}
-	}
-	if at.Metrics.Listen != "" {
-		if p.metrics, err = endpoint.Listen(ctx, "metrics", at.Metrics.Listen); err != nil {
-			p.close()
-			return p, err
-		}
-	}
-	return p, nil
-}
-
-func (p ports) close() {
-	for _, l := range []net.Listener{p.storage, p.metrics} {
-		if l != nil {
-			l.Close()
-		}
-	}
 }
 
 // belong lets the node join the grid, or renews its expired certificate.
@@ -182,7 +140,7 @@ func patience(roles []string) time.Duration {
 }
 
 // run carries out the managers' orders until ctx ends.
-func (n *node) run(ctx context.Context, p ports) (err error) {
+func (n *node) run(ctx context.Context, p *endpoint.Ports) (err error) {
 	n.managers = client.NewDoor(n.identity.Holder, n.identity.Managers(), func(managers []fsm.Peer) {
 		if err := n.identity.SetManagers(managers); err != nil {
 			n.log.Warn("saving the managers' addresses failed", "error", err)
@@ -221,14 +179,14 @@ func (n *node) run(ctx context.Context, p ports) (err error) {
 	group.Go(func() error {
 		return n.identity.KeepFresh(ctx, n.managers, n.managers.Refresh, n.log.Named("identity"))
 	})
-	if p.storage != nil && n.parts.server != nil {
-		group.Go(func() error { return n.parts.server.Serve(serving, p.storage, n.identity.Holder.ServerTLS()) })
+	if p.Storage != nil && n.parts.server != nil {
+		group.Go(func() error { return n.parts.server.Serve(serving, p.Storage, n.identity.Holder.ServerTLS()) })
 	}
 	if n.parts.store != nil {
 		group.Go(func() error { return n.parts.store.Maintain(ctx) })
 	}
-	if p.metrics != nil {
-		group.Go(func() error { return serveMetrics(serving, p.metrics, a, n.parts, n.log) })
+	if p.Metrics != nil {
+		group.Go(func() error { return serveMetrics(serving, p.Metrics, a, n.parts, n.log) })
 	}
 	return group.Wait()
 }

@@ -10,6 +10,7 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/datadir"
+	"bcm/cmd/bcm/endpoint"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
@@ -50,7 +51,7 @@ func joinAsService(cmd *cobra.Command, c config.Config, log hclog.Logger) error 
 		return err
 	}
 	name := ""
-	err = withNode(cmd.Context(), c, log, func(n *node, _ ports) error {
+	err = withNode(cmd.Context(), c, log, func(n *node, _ *endpoint.Ports) error {
 		if name = n.identity.Name(); n.hasNewToken() {
 			return alreadyNode(name, c.DataDir)
 		}

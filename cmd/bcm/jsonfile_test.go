@@ -11,7 +11,6 @@ import (
 	"bcm/cluster/jsonfile"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/bcmtest"
-	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/dev"
 	"bcm/cmd/bcm/endpoint"
@@ -34,11 +33,7 @@ func TestFilesOfNewerVersions(t *testing.T) {
 			return errors.Join(err, s.Save(dir))
 		}},
 		{endpoint.File, `{"format": 1, "api": {"listen": "127.0.0.1:7443", "later": "kept"}, "pid": 1}`, func() error {
-			e, err := endpoint.Resolve(dir, config.Addresses{API: "127.0.0.1:0"}, config.Addresses{}, "")
-			if err == nil && e.API.Listen != "127.0.0.1:7443" {
-				t.Errorf("the previous port is not reused: %+v", e)
-			}
-			return errors.Join(err, e.Save(dir))
+			return endpoint.Set{API: endpoint.Endpoint{Listen: "127.0.0.1:7443"}, PID: 2}.Save(dir)
 		}},
 		{"state.json", `{"format": 1, "members": [{"name": "manager-1", "pid": 1, "later": "kept"}]}`, func() error {
 			s, err := dev.LoadState(dir)

@@ -58,6 +58,7 @@ starts only need the data directory.`,
 type manager struct {
 	cfg      config.Config
 	log      hclog.Logger
+	ports    *endpoint.Ports
 	at       endpoint.Set
 	identity *agent.Identity
 	secrets  datadir.Secrets
@@ -67,8 +68,7 @@ type manager struct {
 	carrier  *sesam.Carrier
 	tunnels  *tunnel.Hub
 	https    httpsPort
-	named    net.Listener // the port on which clients select a SEP sesam server by host name; nil if disabled
-	password string       // of the first administrator, if it was generated
+	password string // of the first administrator, if it was generated
 }
 
 // runManager opens all components, serves until ctx ends, and closes them in reverse order.
@@ -83,40 +83,25 @@ func runManager(ctx context.Context, c config.Config, log hclog.Logger) error {
 		return err
 	}
 	defer lock.Unlock()
-	if m.at, err = endpoint.Resolve(c.DataDir, c.Listen, c.Advertise, c.AdvertiseHost); err != nil {
-		return err
-	}
-	m.at.Storage, m.at.Metrics = endpoint.Endpoint{}, endpoint.Endpoint{}
 
 	// Open the ports first: if one is in use, nothing has changed yet.
-	https, err := endpoint.Listen(ctx, "api", m.at.API.Listen)
-	if err != nil {
+	if m.ports, err = openManagerPorts(ctx, c); err != nil {
 		return err
 	}
-	defer https.Close()
-	if m.at.Sesam.Listen != "" {
-		if m.named, err = endpoint.Listen(ctx, "sesam", m.at.Sesam.Listen); err != nil {
-			return err
-		}
-		defer m.named.Close()
-	}
-	kept, err := endpoint.Reserve(ctx, map[string]string{"member": m.at.Member.Listen, "gossip": m.at.Gossip.Listen})
-	if err != nil {
-		return err
-	}
-	defer kept.Close()
-	if err := m.openFront(ctx, https.Addr().String()); err != nil {
+	defer m.ports.Close()
+	m.at = m.ports.At
+
+	if err := m.openFront(ctx, m.ports.API.Addr().String()); err != nil {
 		return err
 	}
 	defer m.https.close()
 	if err := m.belong(ctx); err != nil {
 		return err
 	}
-	kept.Close()
 	if err := m.open(); err != nil {
 		return err
 	}
-	return m.run(ctx, https)
+	return m.run(ctx)
 }
 
 // belong ensures that the directory is that of a manager: it creates or joins a cluster if
@@ -155,6 +140,7 @@ func (m *manager) open() error {
 	}
 	cfg := cluster.DefaultConfig()
 	cfg.DataDir, cfg.ID, cfg.Name, cfg.Cluster = m.cfg.DataDir, member.ID, member.Name, member.Cluster
+	cfg.Network = m.ports.Network()
 	cfg.API = m.at.API.Advertise
 	cfg.Bind, cfg.Advertise = m.at.Member.Listen, m.at.Member.Advertise
 	cfg.GossipBind, cfg.GossipAdvertise = m.at.Gossip.Listen, m.at.Gossip.Advertise
@@ -206,7 +192,7 @@ func (m *manager) open() error {
 
 // run serves until ctx ends. The raft node stops only after the API is closed, so that no
 // request reaches a manager that is shutting down.
-func (m *manager) run(ctx context.Context, https net.Listener) error {
+func (m *manager) run(ctx context.Context) error {
 	group, serving := errgroup.WithContext(ctx)
 	agreeing, leave := context.WithCancel(context.WithoutCancel(ctx))
 	defer leave()
@@ -219,7 +205,7 @@ func (m *manager) run(ctx context.Context, https net.Listener) error {
 	web.ErrorLog = m.log.Named("https").StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
 	nodes := api.Server(m.api.Agents().Handler())
 	nodes.ErrorLog = web.ErrorLog
-	group.Go(func() error { return ended(web.ServeTLS(https, "", "")) })
+	group.Go(func() error { return ended(web.ServeTLS(m.ports.API, "", "")) })
 	group.Go(func() error {
 		return ended(nodes.Serve(transport.OverTLS(nodes, m.node.Listener(transport.ALPNAgent))))
 	})

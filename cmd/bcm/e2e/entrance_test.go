@@ -14,15 +14,13 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"bcm/api"
 	"bcm/api/proxy"
-	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/dev"
-	"bcm/cmd/bcm/endpoint"
+	"bcm/testenv"
 )
 
 // sesamClient is a client of a SEP sesam server that knows nothing of the cluster. It only
@@ -131,14 +129,9 @@ func TestEntrances(t *testing.T) {
 		t.Error("an unknown host name was accepted")
 	}
 
-	free, err := endpoint.Resolve(t.TempDir(), config.Addresses{API: g.host + ":0"}, config.Addresses{}, "")
-	check(t, err)
-	_, port, err := net.SplitHostPort(free.API.Listen)
-	check(t, err)
-	listen, err := strconv.Atoi(port)
-	check(t, err)
-	g.must(http.MethodPatch, "/v1/nodes/"+first.Name, object{"entrances": []object{{"listen": listen}}}, nil)
-	byPort := g.sesamClient("https://"+g.host+":"+port, fingerprint)
+	entrance := testenv.ReservePort(t, g.host)
+	g.must(http.MethodPatch, "/v1/nodes/"+first.Name, object{"entrances": []object{{"listen": entrance.Port()}}}, nil)
+	byPort := g.sesamClient("https://"+entrance.String(), fingerprint)
 	g.eventually("a port is open", func() error { return byPort.login(ctx, first) })
 	holder := ""
 	g.eventually("one manager has the port, and the others report that", func() error {

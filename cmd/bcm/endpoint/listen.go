@@ -4,23 +4,118 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
+	"strconv"
+	"strings"
 	"syscall"
+
+	"bcm/cmd/bcm/cli/usage"
 )
 
-// Listen opens a TCP port. Its errors name the flag to choose another one.
-func Listen(ctx context.Context, what, addr string) (net.Listener, error) {
+// anyPort in a listen address lets the node choose the port.
+const anyPort = "0"
+
+// Ports are chosen below the range for outgoing connections (from 32768 on Linux, 49152
+// elsewhere), so that none of these takes the port while the node restarts.
+const (
+	firstPicked = 10240
+	lastPicked  = 32767
+	maxPicks    = 100
+)
+
+// port has the configuration of a port, and the fields of [Ports] that opening it sets.
+type port struct {
+	name      string // as in the flag --listen-NAME
+	listen    string
+	advertise string
+	saved     Endpoint // at the last start
+
+	endpoint *Endpoint
+	tcp      *net.Listener
+	udp      *net.PacketConn // nil if the port is only for TCP
+}
+
+// number returns the configured port, or else the saved one, or else anyPort.
+func (p port) number() string {
+	for _, addr := range []string{p.listen, p.saved.Listen} {
+		_, number, err := net.SplitHostPort(addr)
+		if err == nil && strings.Trim(number, "0") != "" { // package net takes "" and "00" for 0
+			return number
+		}
+	}
+
+	return anyPort
+}
+
+// open opens the port and determines its addresses.
+func (p port) open(ctx context.Context, advertiseHost string) error {
+	host, _, err := net.SplitHostPort(p.listen)
+	if err != nil {
+		return usage.Errorf("listen address %q: %v", p.listen, err)
+	}
+
+	number := p.number()
+	if number == anyPort {
+		number, err = p.bindFree(ctx, host)
+	} else {
+		err = p.bind(ctx, net.JoinHostPort(host, number))
+	}
+
+	if err != nil {
+		return p.explain(err)
+	}
+
+	*p.endpoint, err = resolve(host, number, p.advertise, advertiseHost)
+
+	return err
+}
+
+// bindFree tries random ports until one opens, and returns its number.
+func (p port) bindFree(ctx context.Context, host string) (number string, err error) {
+	for range maxPicks {
+		number = strconv.Itoa(firstPicked + rand.IntN(lastPicked-firstPicked+1))
+
+		err = p.bind(ctx, net.JoinHostPort(host, number))
+		if !errors.Is(err, syscall.EADDRINUSE) {
+			break
+		}
+	}
+
+	return number, err
+}
+
+// bind opens all sockets of the port, or none.
+func (p port) bind(ctx context.Context, addr string) error {
 	var c net.ListenConfig
-	l, err := c.Listen(ctx, "tcp", addr)
+
+	tcp, err := c.Listen(ctx, "tcp", addr)
+	if err != nil {
+		return err
+	}
+
+	if p.udp != nil {
+		if *p.udp, err = c.ListenPacket(ctx, "udp", addr); err != nil {
+			return errors.Join(err, tcp.Close())
+		}
+	}
+
+	*p.tcp = tcp
+
+	return nil
+}
+
+// explain adds the remedy to the error of a port that could not be opened.
+func (p port) explain(err error) error {
+	remedy := "choose another address with --listen-" + p.name
+
 	switch {
-	case err == nil:
-		return l, nil
 	case errors.Is(err, syscall.EADDRINUSE):
-		return nil, fmt.Errorf("%s: %w; is another bcm running? choose another address with --listen-%s", what, err, what)
+		return fmt.Errorf("%s: %w; is another bcm running? %s", p.name, err, remedy)
 	case errors.Is(err, syscall.EACCES):
-		return nil, fmt.Errorf("%s: %w%s", what, err, LowPortHint(err))
+		return fmt.Errorf("%s: %w%s", p.name, err, LowPortHint(err))
 	default:
-		return nil, fmt.Errorf("%s: %w; choose another address with --listen-%s", what, err, what)
+		return fmt.Errorf("%s: %w; %s", p.name, err, remedy)
 	}
 }
 
@@ -31,27 +126,4 @@ func LowPortHint(err error) string {
 	}
 	return "; a port below 1024 needs the capability CAP_NET_BIND_SERVICE: under systemd, copy " +
 		"/usr/share/bcm/systemd/bcm-manager.service.d/low-ports.conf to /etc/systemd/system/bcm-manager.service.d; or choose a higher port"
-}
-
-// Reserved has ports that are kept until another component opens them.
-type Reserved []net.Listener
-
-// Reserve opens ports by what they are for.
-func Reserve(ctx context.Context, at map[string]string) (r Reserved, err error) {
-	for what, addr := range at {
-		l, err := Listen(ctx, what, addr)
-		if err != nil {
-			r.Close()
-			return nil, err
-		}
-		r = append(r, l)
-	}
-	return r, nil
-}
-
-// Close releases the ports. It may be called again.
-func (r Reserved) Close() {
-	for _, l := range r {
-		_ = l.Close()
-	}
 }

@@ -1,0 +1,55 @@
+package main
+
+import (
+	"context"
+	"slices"
+
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/datadir"
+	"bcm/cmd/bcm/endpoint"
+	"bcm/fsm"
+)
+
+// openManagerPorts opens the ports that a manager uses, and ignores the other addresses.
+func openManagerPorts(ctx context.Context, c config.Config) (*endpoint.Ports, error) {
+	listen := config.Addresses{
+		API:    c.Listen.API,
+		Member: c.Listen.Member,
+		Gossip: c.Listen.Gossip,
+		Sesam:  c.Listen.Sesam,
+	}
+
+	for _, required := range []struct{ name, address string }{
+		{"api", listen.API},
+		{"member", listen.Member},
+		{"gossip", listen.Gossip},
+	} {
+		if required.address == "" {
+			return nil, usage.Errorf("listen.%s is empty, but a manager needs this port; "+
+				"set an address with --listen-%[1]s, or remove the setting", required.name)
+		}
+	}
+
+	return endpoint.Open(ctx, c.DataDir, listen, c.Advertise, c.AdvertiseHost)
+}
+
+// openAgentPorts opens the ports that the roles of an agent use, and ignores the other addresses.
+func openAgentPorts(ctx context.Context, c config.Config) (*endpoint.Ports, error) {
+	listen := config.Addresses{Metrics: c.Listen.Metrics}
+	if keepsData(c) {
+		listen.Storage = c.Listen.Storage
+	}
+
+	return endpoint.Open(ctx, c.DataDir, listen, c.Advertise, c.AdvertiseHost)
+}
+
+// keepsData reports whether the node is a storage, by its configuration or, if that has no
+// roles, by its certificate.
+func keepsData(c config.Config) bool {
+	roles := c.Roles
+	if id, err := datadir.Identity(c.DataDir); err == nil && id != nil && len(roles) == 0 {
+		roles = id.Holder.Identity().Roles
+	}
+	return slices.Contains(roles, fsm.RoleStorage)
+}
