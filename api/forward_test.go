@@ -4,23 +4,24 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"testing"
 
 	"bcm/api/proxy"
 	"bcm/fsm"
+	"bcm/testenv"
 )
 
 // A follower redirects requests for servers to the leader, and forwards those of the console.
 func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 	w, _ := sesamWorld(t, func(http.ResponseWriter, *http.Request) { t.Error("a follower sent a request to the server") })
 	var got *http.Request
-	leader := httptest.NewTLSServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
+	leader := testenv.UnstartedServer(t, http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		got = r
 		rw.Header().Set(servedHeader, "manager-2")
 		rw.Header().Set("Content-Security-Policy", "sandbox")
 		_, _ = io.WriteString(rw, "from the leader")
 	}))
+	leader.StartTLS()
 	defer leader.Close()
 	w.status.IsLeader, w.status.Leader, w.status.LeaderName, w.status.LeaderAPI = false, "m2", "manager-2", leader.Listener.Addr().String()
 	w.api.Managers = func(id string) http.RoundTripper {

@@ -22,6 +22,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/receiver"
+	"bcm/testenv"
 )
 
 // mailbox is an SMTP server that keeps what it gets.
@@ -214,9 +215,8 @@ func TestWebhook(t *testing.T) {
 
 // Errors of receivers are shown in lists, and their URLs contain secrets.
 func TestErrorsHaveNoSecrets(t *testing.T) {
-	closed := httptest.NewServer(nil)
-	closed.Close()
-	for kind, url := range map[receiver.Type]string{receiver.Webhook: closed.URL + "/secret?token=secret", receiver.Chat: "generic+" + closed.URL + "/secret?token=secret"} {
+	closed := "http://" + testenv.ReserveAddress(t)
+	for kind, url := range map[receiver.Type]string{receiver.Webhook: closed + "/secret?token=secret", receiver.Chat: "generic+" + closed + "/secret?token=secret"} {
 		err := Send(t.Context(), Target{Type: kind, URL: url, Key: NewKey()}, TestMessage("n1", "grid", time.Now()))
 		if err == nil || strings.Contains(err.Error(), "secret") || !strings.Contains(err.Error(), "refused") {
 			t.Errorf("%s: %v", kind, err)

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -52,7 +53,7 @@ func Listen(t testing.TB, address string) net.Listener {
 
 	t.Cleanup(func() { _ = l.Close() })
 
-	return listener{l}
+	return listener{l, sync.OnceValue(func() error { return shutDown(l) })}
 }
 
 // UnstartedServer is [httptest.NewUnstartedServer] on a reserved address, which refuses
@@ -68,17 +69,24 @@ func UnstartedServer(t testing.TB, handler http.Handler) *httptest.Server {
 
 // listener stops listening even if there is a copy of its socket. Each program that a parallel
 // test starts has such a copy between fork and exec.
-type listener struct{ *net.TCPListener }
+type listener struct {
+	*net.TCPListener
 
-// Close shuts the socket down last, so that Accept returns [net.ErrClosed] as usual.
-func (l listener) Close() error {
+	stop func() error
+}
+
+// Close returns when the port refuses connections, also if another goroutine is closing it.
+func (l listener) Close() error { return l.stop() }
+
+// shutDown stops all copies of the socket. It closes l first, so that Accept returns [net.ErrClosed].
+func shutDown(l *net.TCPListener) error {
 	socket, err := l.File()
 	if err != nil {
-		return errors.Join(err, l.TCPListener.Close())
+		return errors.Join(err, l.Close())
 	}
 	defer socket.Close()
 
-	if err := l.TCPListener.Close(); err != nil {
+	if err := l.Close(); err != nil {
 		return err
 	}
 

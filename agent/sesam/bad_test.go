@@ -12,6 +12,7 @@ import (
 
 	"bcm/agent/sesam"
 	"bcm/fsm"
+	"bcm/testenv"
 )
 
 // fakeServer is a server with unusual responses after the login.
@@ -210,13 +211,12 @@ func TestOldServersAndAuthors(t *testing.T) {
 func TestProbeRefuses(t *testing.T) {
 	t.Parallel()
 	plain := httptest.NewServer(http.NotFoundHandler())
-	gone := httptest.NewServer(http.NotFoundHandler())
+	gone := "https://" + testenv.ReserveAddress(t)
 	t.Cleanup(plain.Close)
-	gone.Close()
 	secure := func(s *httptest.Server) string { return "https" + strings.TrimPrefix(s.URL, "http") }
 	for address, says := range map[string]string{"": "form", plain.URL: "form", "https://": "form", "nonsense": "form",
 		"https://s1": "form", "https://s1:": "form", "https://s1:11401/sep": "form", "https://a@s1:11401": "form",
-		secure(plain): "does not use TLS", secure(gone): "cannot be reached: nothing listens on this port"} {
+		secure(plain): "does not use TLS", gone: "cannot be reached: nothing listens on this port"} {
 		if _, err := sesam.Probe(t.Context(), address); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%q: %v", address, err)
 		}

@@ -2,12 +2,12 @@ package sesam_test
 
 import (
 	"errors"
-	"net"
 	"strings"
 	"testing"
 
 	"bcm/agent/sesam"
 	"bcm/fsm"
+	"bcm/testenv"
 )
 
 func TestCheckLogin(t *testing.T) {
@@ -17,14 +17,7 @@ func TestCheckLogin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	nobody := "https://" + free.Addr().String()
-	if err := free.Close(); err != nil {
-		t.Fatal(err)
-	}
+	nobody := "https://" + testenv.ReserveAddress(t)
 	right := fsm.ServerAccess{Address: s.URL, Account: "Administrator", Password: "sesam", Fingerprint: cert.Fingerprint}
 	for name, c := range map[string]struct {
 		change func(to *fsm.ServerAccess)

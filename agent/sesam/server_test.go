@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"bcm/testenv"
 )
 
 // program builds the simulated server once for all tests, with the flags of `make build`, so
@@ -55,7 +57,7 @@ func startServer(t *testing.T, args ...string) *server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &server{t: t, args: append([]string{path, "--listen", "127.0.0.1:0", "--data-dir", t.TempDir(), "--control", "--log-level", "error"}, args...),
+	s := &server{t: t, args: append([]string{path, "--listen", testenv.ReserveAddress(t), "--data-dir", t.TempDir(), "--control", "--log-level", "error"}, args...),
 		http: &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}} //nolint:gosec // the test server is self-signed
 	s.start()
 	return s

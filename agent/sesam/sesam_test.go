@@ -269,7 +269,6 @@ func TestFaultyServerComesInStep(t *testing.T) {
 		c.user(fmt.Sprint("a", i), horse, fsm.BackupUsers)
 	}
 	s.kill()
-	s.args = append(s.args, "--listen", strings.TrimPrefix(s.URL, "https://"))
 	s.start()
 	cert := c.fingerprint(s)
 	c.do("user:chief", &fsm.UpdateServer{ID: "v1", Fingerprint: &cert}) // it generated a new one when it started

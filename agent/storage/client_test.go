@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"bcm/agent/storage/blob"
+	"bcm/testenv"
 )
 
 func TestClientAgainstServer(t *testing.T) {
@@ -81,7 +82,7 @@ func TestClientAgainstServer(t *testing.T) {
 func TestClientWaitsForTheStorage(t *testing.T) {
 	w := newTestCluster(t, Config{}, Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write})
-	stop := w.serve(listen(t, "127.0.0.1:0"))
+	stop := w.serve(testenv.Listen(t, testenv.ReserveAddress(t)))
 	addr := strings.TrimPrefix(w.url, "https://")
 	c := w.client("n1", "ns", blob.Options{Wait: time.Minute})
 	if _, err := c.Put(t.Context(), "p1", bodyOf("one"), false); err != nil {
@@ -101,7 +102,7 @@ func TestClientWaitsForTheStorage(t *testing.T) {
 		t.Fatalf("while the storage is down: %v", err)
 	default:
 	}
-	w.serve(listen(t, addr))
+	w.serve(testenv.Listen(t, addr))
 	if err := <-done; err != nil {
 		t.Errorf("after it came back: %v", err)
 	}
@@ -113,9 +114,8 @@ func TestClientWaitsForTheStorage(t *testing.T) {
 func TestClientTriesEveryAddress(t *testing.T) {
 	w := newTestCluster(t, Config{}, Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read})
-	dead := listen(t, "127.0.0.1:0")
-	_ = dead.Close()
-	c, err := blob.NewClient(w.httpClient("n1"), []string{"https://" + dead.Addr().String(), w.url}, "ns",
+	dead := testenv.ReserveAddress(t)
+	c, err := blob.NewClient(w.httpClient("n1"), []string{"https://" + dead, w.url}, "ns",
 		blob.Options{MinBackoff: time.Millisecond, Wait: time.Minute})
 	if err != nil {
 		t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"bcm/agent/storage/blob"
+	"bcm/testenv"
 )
 
 func sumOf(data string) string {
@@ -274,7 +275,7 @@ func TestServerRefusesUnknownPeers(t *testing.T) {
 func TestServerShutdown(t *testing.T) {
 	w := newTestCluster(t, Config{}, Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write})
-	stop := w.serve(listen(t, "127.0.0.1:0"))
+	stop := w.serve(testenv.Listen(t, testenv.ReserveAddress(t)))
 	data := strings.Repeat("x", 1<<20)
 	body, feed := io.Pipe()
 	req, err := http.NewRequest("PUT", w.url+"/v1/ns/p1", body)

@@ -13,6 +13,7 @@ import (
 	"bcm/agent/storage/blob"
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
+	"bcm/testenv"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -37,7 +38,7 @@ func newTestCluster(t *testing.T, cfg Config, opt Options) *testCluster {
 		return id.ID, err
 	}
 	w.server = NewServer(cfg)
-	w.serve(listen(t, "127.0.0.1:0"))
+	w.serve(testenv.Listen(t, testenv.ReserveAddress(t)))
 	return w
 }
 
@@ -56,15 +57,6 @@ func (w *testCluster) serve(ln net.Listener) (stop func()) {
 	}
 	w.t.Cleanup(func() { cancel() })
 	return stop
-}
-
-func listen(t *testing.T, addr string) net.Listener {
-	t.Helper()
-	ln, err := net.Listen("tcp", addr)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return ln
 }
 
 func newCA(t *testing.T, cluster string) *pki.CA {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/testenv"
 )
 
 // echo sends back what it receives.
@@ -185,12 +186,7 @@ func TestNodeFailure(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	w, _, _ := oneServer(t, echo)
 	host, port := w.origin(echo)
-	closed, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	closed.Close()
-	nobody := uint16(closed.Addr().(*net.TCPAddr).Port)
+	nobody := testenv.ReservePort(t, host).Port()
 	for _, tt := range []struct {
 		server string
 		port   uint16

@@ -14,6 +14,7 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/testenv"
 )
 
 // Fingerprint is the fingerprint with which [Cluster.AddSesam] registers servers.
@@ -61,7 +62,7 @@ func (s inSession) RoundTrip(r *http.Request) (*http.Response, error) {
 // passthrough.
 func (c *Cluster) AddSesam(t testing.TB, key pki.Key, id, name string, handler http.HandlerFunc) *httptest.Server {
 	t.Helper()
-	server := httptest.NewUnstartedServer(handler)
+	server := testenv.UnstartedServer(t, handler)
 	server.Config.ErrorLog = silent()
 	server.StartTLS()
 	t.Cleanup(server.Close)

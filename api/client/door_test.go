@@ -17,6 +17,7 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
+	"bcm/testenv"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -119,10 +120,7 @@ func newGrid(t *testing.T, managers ...string) *grid {
 // start serves the agent API with a certificate for that kind and id.
 func (g *grid) start(t *testing.T, kind pki.Kind, id string) *manager {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := testenv.Listen(t, testenv.ReserveAddress(t))
 	m := &manager{Peer: fsm.Peer{ID: id, Address: l.Addr().String()}, listener: l}
 	m.say(http.StatusOK, fsm.Orders{Version: 7})
 	conf := g.identity(t, kind, id).ServerTLS("bcm-raft/1", nodeProtocol)

@@ -14,6 +14,7 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
+	"bcm/testenv"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -69,7 +70,8 @@ func TestJoin(t *testing.T) {
 	address, asked := g.doorman(t, pki.Manager, busy)
 	key, csr := pkitest.Request(t)
 	var rounds int
-	a, err := Join(t.Context(), pki.NewToken(false, g.ca.Pin()), []string{"127.0.0.1:1", address}, csr, newcomer, func(error) { rounds++ })
+	managers := []string{testenv.ReserveAddress(t), address}
+	a, err := Join(t.Context(), pki.NewToken(false, g.ca.Pin()), managers, csr, newcomer, func(error) { rounds++ })
 	if err != nil {
 		t.Fatal(err)
 	}

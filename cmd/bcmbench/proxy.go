@@ -248,7 +248,7 @@ func (p *proxied) resident() (sum float64, err error) {
 // openPort opens a port for the origin on the managers. As they share a host, only one of them
 // gets it.
 func openPort(ctx context.Context, g *grid.Grid, origin *httptest.Server) (*proxied, error) {
-	host, err := process.FreeAddress(ctx)
+	host, err := process.ReserveAddress(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"bcm/testenv"
 )
 
 // process is the program in a process of its own.
@@ -87,7 +89,8 @@ func TestProcess(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "ready.json")
-	p := spawn(t, "--ready-file="+file, "--data-dir="+dir, "--demo", "--name=s1", "--admin=root", "--password=pass")
+	p := spawn(t, "--listen="+testenv.ReserveAddress(t),
+		"--ready-file="+file, "--data-dir="+dir, "--demo", "--name=s1", "--admin=root", "--password=pass")
 	written, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)

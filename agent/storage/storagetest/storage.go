@@ -15,6 +15,7 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
+	"bcm/testenv"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -40,6 +41,7 @@ type Storage struct {
 	mu      sync.Mutex
 	table   storage.Table
 	running *http.Server
+	port    net.Listener
 	wrap    func(http.Handler) http.Handler
 	front   http.Handler // handles requests: Server, possibly wrapped
 }
@@ -66,7 +68,8 @@ func start(t testing.TB, id string, ca *pki.CA, opt storage.Options) *Storage {
 	s.table.Quotas = map[string]int64{}
 	s.open()
 	s.tls = s.Holder(id).ServerTLS("http/1.1") // as in Server.Serve
-	s.addr = "127.0.0.1:0"
+	s.addr = testenv.ReserveAddress(t)
+	s.URL = "https://" + s.addr
 	s.Resume()
 	t.Cleanup(s.Kill)
 	return s
@@ -97,6 +100,7 @@ func (s *Storage) Kill() {
 	defer s.mu.Unlock()
 	if s.running != nil {
 		_ = s.running.Close()
+		_ = s.port.Close() // the server may not have begun to use it
 		s.running = nil
 	}
 }
@@ -104,15 +108,10 @@ func (s *Storage) Kill() {
 // Resume restarts a killed storage under the same address.
 func (s *Storage) Resume() {
 	s.t.Helper()
-	ln, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", s.addr)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	s.addr = ln.Addr().String()
-	s.URL = "https://" + s.addr
+	ln := testenv.Listen(s.t, s.addr)
 	srv := &http.Server{Handler: s, ErrorLog: hclog.NewNullLogger().StandardLogger(nil)}
 	s.mu.Lock()
-	s.running = srv
+	s.running, s.port = srv, ln
 	s.mu.Unlock()
 	go func() { _ = srv.Serve(tls.NewListener(ln, s.tls)) }()
 }

@@ -18,6 +18,7 @@ import (
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
+	"bcm/testenv"
 )
 
 // says runs the program until it exits, and returns its exit code and output.
@@ -123,7 +124,7 @@ func member(t *testing.T, kind pki.Kind) (dir string, ca *pki.CA) {
 	check(t, err)
 	cert, err := ca.Sign(csr, pki.Identity{Cluster: "c1", Kind: kind, ID: id.ID(), Roles: []string{fsm.RoleBackupManager}}, nil, time.Now(), time.Hour)
 	check(t, err)
-	check(t, id.Accept("c1", cert, ca.CertPEM(), []fsm.Peer{{ID: "m1", Address: "127.0.0.1:1"}}))
+	check(t, id.Accept("c1", cert, ca.CertPEM(), []fsm.Peer{{ID: "m1", Address: testenv.ReserveAddress(t)}}))
 	return dir, ca
 }
 
@@ -150,7 +151,7 @@ func TestForeignDirectories(t *testing.T) {
 		args []string
 		says []string
 	}{
-		"of another cluster": {node, []string{"agent", "--join", foreign + ",127.0.0.1:1"}, []string{"cluster c1", "another cluster", "another directory"}},
+		"of another cluster": {node, []string{"agent", "--join", foreign + "," + testenv.ReserveAddress(t)}, []string{"cluster c1", "another cluster", "another directory"}},
 		"of an agent":        {node, append([]string{"manager", "--bootstrap-expect", "1"}, anyPorts()...), []string{"bcm agent", "another directory"}},
 		"of a manager":       {metadata, []string{"agent", "--roles", "backup-manager"}, []string{"bcm manager", "another directory"}},
 		"newer identity":     {newer, []string{"agent"}, []string{"newer version", "format 99"}},

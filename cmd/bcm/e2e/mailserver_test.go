@@ -17,6 +17,8 @@ import (
 	"testing"
 
 	"github.com/wneessen/go-mail"
+
+	"bcm/testenv"
 )
 
 // mailServer is an Exim server that requires TLS and a login, and delivers all e-mails to one
@@ -89,7 +91,7 @@ func newMailServer(t *testing.T) *mailServer {
 	dir, err := os.MkdirTemp("", "bcm-mail-") // not t.TempDir(), which only its owner may enter
 	check(t, err)
 	t.Cleanup(func() { check(t, os.RemoveAll(dir)) })
-	s := &mailServer{t: t, program: program, dir: dir, address: net.JoinHostPort("127.0.0.1", "0")}
+	s := &mailServer{t: t, program: program, dir: dir, address: testenv.ReserveAddress(t)}
 	user, group := os.Getuid(), os.Getgid()
 	if user == 0 { // Exim refuses to deliver as root
 		const nobody = 65534
@@ -122,9 +124,8 @@ func newMailServer(t *testing.T) *mailServer {
 // start accepts connections, always at the same address.
 func (s *mailServer) start() {
 	s.t.Helper()
-	listener, err := net.Listen("tcp", s.address)
-	check(s.t, err)
-	s.listener, s.address = listener, listener.Addr().String()
+	listener := testenv.Listen(s.t, s.address)
+	s.listener = listener
 	s.sessions.Go(func() {
 		for {
 			conn, err := listener.Accept()

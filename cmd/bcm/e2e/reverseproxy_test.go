@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/testenv"
 )
 
 // The examples for reverse proxies in the manual work: the console, its API, live updates, downloads
@@ -48,7 +49,9 @@ func TestReverseProxiesAsInTheManual(t *testing.T) {
 	}{
 		{"nginx", example("nginx"), "daemon off; pid DIR/pid; error_log stderr; events {}\nhttp { access_log off; client_body_temp_path DIR/a; " +
 			"proxy_temp_path DIR/b; fastcgi_temp_path DIR/c; uwsgi_temp_path DIR/d; scgi_temp_path DIR/e;\nEXAMPLE}", []string{"-p", "DIR", "-e", "stderr", "-c", "DIR/conf"}},
-		{"caddy", example("caddy"), "{\nadmin off\nauto_https off\nskip_install_trust\ndefault_sni example.com\n}\nEXAMPLE", []string{"run", "--adapter", "caddyfile", "--config", "DIR/conf"}},
+		{"caddy", example("caddy"), "{\nadmin off\nauto_https off\nskip_install_trust\ndefault_sni example.com\n" +
+			"servers {\nprotocols h1 h2\n}\n}\nEXAMPLE", // no HTTP/3: the port is reserved only for TCP
+			[]string{"run", "--adapter", "caddyfile", "--config", "DIR/conf"}},
 	} {
 		t.Run(c.program, func(t *testing.T) {
 			program, err := exec.LookPath(c.program)
@@ -118,10 +121,7 @@ const person = "127.8.7.6"
 func (m proxiedManager) behind(t *testing.T, config, program string, args []string) *proxied {
 	t.Helper()
 	dir, host := t.TempDir(), ownHost()
-	probe, err := net.Listen("tcp", host+":0")
-	check(t, err)
-	address := probe.Addr().String()
-	check(t, probe.Close())
+	address := testenv.ReservePort(t, host).String()
 	roots := writePair(t, dir)
 	for _, change := range [][2]string{
 		{"DIR", dir}, {"listen 443", "listen " + address}, {"/etc/nginx/example.org.pem", dir + "/pair.pem"}, {"/etc/nginx/example.org.key", dir + "/pair.pem"},

@@ -4,9 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net"
 	"sync"
 	"time"
+
+	"bcm/testenv/port"
 )
 
 // Timeouts, long enough for a busy machine.
@@ -41,13 +42,17 @@ func Until(ctx context.Context, limit time.Duration, check func() error) error {
 	}
 }
 
-// FreeAddress returns an address on this host with a free port, for programs that need a fixed one.
-func FreeAddress(ctx context.Context) (host string, err error) {
-	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
+// ReserveAddress returns an address on this host for a program that needs a fixed port. The kernel
+// gives the port to no other program until ctx ends.
+func ReserveAddress(ctx context.Context) (string, error) {
+	address, release, err := port.Reserve("127.0.0.1")
 	if err != nil {
 		return "", err
 	}
-	return l.Addr().String(), l.Close()
+
+	context.AfterFunc(ctx, release)
+
+	return address.String(), nil
 }
 
 // Each calls do for 0 to n-1 with some parallelism and returns the first error.

@@ -52,11 +52,11 @@ func StartEtcd(ctx context.Context, binary string) (*Etcd, error) {
 func (e *Etcd) start(ctx context.Context, binary string) error {
 	var peers, cluster []string
 	for i := range 3 {
-		host, err := process.FreeAddress(ctx)
+		host, err := process.ReserveAddress(ctx)
 		if err != nil {
 			return err
 		}
-		peer, err := process.FreeAddress(ctx)
+		peer, err := process.ReserveAddress(ctx)
 		if err != nil {
 			return err
 		}

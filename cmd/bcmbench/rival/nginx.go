@@ -58,7 +58,7 @@ func StartNginx(ctx context.Context, dir, binary string, origin *httptest.Server
 		return nil, err
 	}
 	both := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
-	host, err := process.FreeAddress(ctx)
+	host, err := process.ReserveAddress(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -56,7 +56,7 @@ func (r *Restic) Reset(ctx context.Context, round int) error {
 
 // serve starts a rest-server for the round.
 func (r *Restic) serve(ctx context.Context) error {
-	addr, err := process.FreeAddress(ctx)
+	addr, err := process.ReserveAddress(ctx)
 	if err != nil {
 		return err
 	}

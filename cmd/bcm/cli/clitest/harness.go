@@ -6,7 +6,6 @@ import (
 	"encoding/pem"
 	"io"
 	"log"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -23,6 +22,7 @@ import (
 	"bcm/cmd/bcm/cli"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/testenv"
 )
 
 // Clock is the current time in all tests.
@@ -212,10 +212,6 @@ func Words(line string) []string {
 // UnusedAddress returns an address on which nothing listens.
 func UnusedAddress(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return "https://" + l.Addr().String()
+
+	return "https://" + testenv.ReserveAddress(t)
 }
