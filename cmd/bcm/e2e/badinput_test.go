@@ -29,15 +29,18 @@ func says(t *testing.T, args ...string) (int, string) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Env = append(os.Environ(), "HOME="+t.TempDir())
-	out, err := cmd.CombinedOutput()
+	out, err := output(cmd)
 	if ctx.Err() != nil {
-		t.Fatalf("bcm %v does not exit; output:\n%s", args, out)
+		t.Fatalf("bcm %v does not exit; output:\n%s", args, excerpt(out))
+	}
+	if crashLine.MatchString(out) {
+		t.Fatalf("bcm %v has a panic or a data race:\n%s", args, excerpt(out))
 	}
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		return exit.ExitCode(), string(out)
+		return exit.ExitCode(), out
 	}
 	check(t, err)
-	return 0, string(out)
+	return 0, out
 }
 
 // anyPorts returns manager flags that select free ports.

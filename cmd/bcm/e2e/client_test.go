@@ -52,7 +52,7 @@ func (g *testGrid) enrol(name string) *enrolled {
 // says what it waits for.
 func TestClientBacksItselfUp(t *testing.T) {
 	t.Parallel() // mostly waits
-	g := newTestGrid(t, "--demo=false", "--backup-managers", "1", "--storages", "2")
+	g := newTestGrid(t, fewManagers, "--demo=false", "--backup-managers", "1", "--storages", "2")
 	web, db := g.enrol("web"), g.enrol("db")
 	var clients struct{ Total int }
 	if g.must(http.MethodGet, "/v1/clients", nil, &clients); clients.Total != 0 {

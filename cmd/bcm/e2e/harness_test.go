@@ -37,11 +37,23 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", testenv.Size("10", "6")); err != nil {
 		panic(err)
 	}
+
+	// With longer timeouts, idle managers need less CPU, and busy machines cause fewer elections.
+	// The long run tests the defaults.
+	for _, name := range []string{"BCM_RAFT_HEARTBEAT", "BCM_RAFT_ELECTION", "BCM_RAFT_LEADER_LEASE"} {
+		if err := os.Setenv(name, testenv.Size("800ms", "")); err != nil {
+			panic(err)
+		}
+	}
+
 	m.Run()
 }
 
+// fewManagers is the argument for grids whose test does not depend on the number of managers.
+var fewManagers = testenv.Size("--managers=1", "--managers=3")
+
 // timeLimit is the time limit for any step, generous for busy machines.
-const timeLimit = 90 * time.Second
+const timeLimit = 2 * time.Minute
 
 // testGrid is a cluster of "bcm dev", with a process for each member.
 type testGrid struct {

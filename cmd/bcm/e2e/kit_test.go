@@ -13,12 +13,13 @@ import (
 
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/datadir"
+	"bcm/testenv"
 )
 
 // The commands of the manual recover the cluster from a recovery kit and from a storage.
 func TestRecoveryKitAsInTheManual(t *testing.T) {
 	t.Parallel() // mostly waits
-	h := newHandbook(t, "recovery-kit.md")
+	h := newHandbook(t, "recovery-kit.md", fewManagers)
 	source := t.TempDir()
 	bcmtest.WriteFile(t, filepath.Join(source, "notes"), "what must not be lost\n")
 	backup := strings.TrimPrefix(h.backup(h.newTask(source)), "/v1/backups/")
@@ -38,7 +39,9 @@ func TestRecoveryKitAsInTheManual(t *testing.T) {
 	testCopiesAreReported(t, h.testGrid)
 	testInvalidKits(t, h)
 
-	h.lose("manager-1", "manager-2", "manager-3")
+	for _, m := range h.file.Managers {
+		h.lose(m.Name)
+	}
 	h.do("Recover from a storage")
 	h.healthy(1)
 	h.restored(backup, source)
@@ -84,6 +87,9 @@ func testInvalidKits(t *testing.T, h *handbook) {
 	file := func(name string, data []byte) string {
 		return bcmtest.WriteFile(t, filepath.Join(h.dir, "bad", name), string(data))
 	}
+	// Deriving a key takes seconds of CPU. In the default run, package kit tests these cases.
+	derivesKey := map[string]bool{"the passphrase is wrong": true, "incomplete or damaged": true}
+
 	fresh, used := filepath.Join(h.dir, "fresh"), h.file.Managers[0].DataDir
 	for _, c := range []struct {
 		args string
@@ -102,6 +108,10 @@ func testInvalidKits(t *testing.T, h *handbook) {
 		{"--snapshot " + kit + " --kit " + kit, 2, "give one of"},
 		{"--passphrase-file " + phrase, 2, "--passphrase-file needs"},
 	} {
+		if derivesKey[c.says] && !testenv.All() {
+			continue
+		}
+
 		code, out := says(t, append([]string{"manager", "recover", "--data-dir", fresh}, strings.Fields(c.args)...)...)
 		if code != c.code || !strings.Contains(out, c.says) {
 			t.Errorf("%s: exit code %d; output:\n%s", c.args, code, out)

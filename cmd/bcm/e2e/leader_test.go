@@ -17,7 +17,7 @@ import (
 )
 
 // Time from the loss of a leader to the next acknowledged write: the goals on an idle
-// machine. The test only logs the times; "bcmbench" judges them.
+// machine with the default timeouts. The test only logs the times; "bcmbench" judges them.
 const (
 	failoverMedian = 700 * time.Millisecond
 	failoverWorst  = time.Second

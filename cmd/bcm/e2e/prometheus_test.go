@@ -12,15 +12,17 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/testenv"
 )
 
 // Prometheus with the configuration in deploy/ scrapes every member, and every metric in
 // the alert rules exists.
 func testPrometheus(t *testing.T, g *testGrid, source string) {
+	testenv.Long(t, "it runs Prometheus, and every kind of work that has metrics")
+
 	program, err := exec.LookPath("prometheus")
 	if err != nil {
 		t.Skip("SKIPPED: prometheus was not found; install it to run this test")
@@ -73,30 +75,11 @@ func startPrometheus(t *testing.T, g *testGrid, program string) *scraper {
 	check(t, os.WriteFile(filepath.Join(dir, "bcm-ca.pem"), ca, 0o600))
 	configure(t, g, dir)
 
-	var log lockedBuffer
 	cmd := exec.Command(program, "--config.file", filepath.Join(dir, "prometheus.yml"), "--storage.tsdb.path", filepath.Join(dir, "data"),
 		"--web.listen-address", "127.0.0.1:0")
-	cmd.Stdout, cmd.Stderr = &log, &log
-	check(t, cmd.Start())
-	t.Cleanup(func() {
-		if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
-			t.Error(err)
-		}
-		if err := cmd.Wait(); err != nil || t.Failed() {
-			t.Logf("prometheus ended: %v\n%s", err, log.String())
-		}
-	})
-	p := &scraper{}
-	listening := regexp.MustCompile(`msg="Listening on" address=(127\.0\.0\.1:\d+)`)
-	g.eventually("prometheus listens", func() error {
-		found := listening.FindStringSubmatch(log.String())
-		if found == nil {
-			return errors.New("it has not logged its address yet")
-		}
-		p.base = "http://" + found[1]
-		return nil
-	})
-	return p
+	address := g.monitor.start(t, "prometheus", cmd).await(`msg="Listening on" address=(127\.0\.0\.1:\d+)\s`)
+
+	return &scraper{base: "http://" + address}
 }
 
 // configure writes the files of deploy/ with the addresses of this cluster.

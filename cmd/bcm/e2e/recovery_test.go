@@ -51,9 +51,9 @@ esac
 `
 )
 
-func newHandbook(t *testing.T, page string) *handbook {
+func newHandbook(t *testing.T, page, managers string) *handbook {
 	t.Helper()
-	g := newTestGrid(t, "--backup-managers", "1", "--storages", "1", "--demo=false")
+	g := newTestGrid(t, managers, "--backup-managers", "1", "--storages", "1", "--demo=false")
 	data, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", page))
 	check(t, err)
 	h := &handbook{testGrid: g, page: string(data), dir: t.TempDir()}
@@ -246,7 +246,7 @@ func (h *handbook) restored(backup, source string) {
 // The recovery procedures of the manual work, one after the other, on one cluster.
 func TestRecoveryAsInTheManual(t *testing.T) {
 	t.Parallel() // mostly waits
-	h := newHandbook(t, "recovery.md")
+	h := newHandbook(t, "recovery.md", "--managers=3")
 	source := t.TempDir()
 	bcmtest.WriteFile(t, filepath.Join(source, "notes"), "what must not be lost\n")
 	backup := strings.TrimPrefix(h.backup(h.newTask(source)), "/v1/backups/")

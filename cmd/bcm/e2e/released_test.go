@@ -70,7 +70,7 @@ func lockAddress(t *testing.T, host string) {
 		t.Skipf("SKIPPED: the released data names addresses at %s, and this machine has none there: %v", host, err)
 	}
 	check(t, l.Close())
-	dir, err := os.Open(os.TempDir())
+	dir, err := os.Open("/tmp") // the same for all runs on this machine, unlike TMPDIR
 	check(t, err)
 	t.Cleanup(func() { check(t, dir.Close()) }) // releases the lock
 	check(t, syscall.Flock(int(dir.Fd()), syscall.LOCK_EX))

@@ -7,7 +7,6 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -18,7 +17,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -29,6 +27,7 @@ import (
 // The examples for reverse proxies in the manual work: the console, its API, live updates, downloads
 // and the login, all below a path. The managers see the address of the person.
 func TestReverseProxiesAsInTheManual(t *testing.T) {
+	t.Parallel()
 	page, err := os.ReadFile("../../../docs/install.md")
 	check(t, err)
 	example := func(language string) string {
@@ -64,46 +63,36 @@ func TestReverseProxiesAsInTheManual(t *testing.T) {
 			p.seesPerson()
 			p.calls()
 			p.streams()
-			p.browser()
+			t.Run("browser", func(t *testing.T) {
+				testenv.Long(t, "Chromium needs more CPU than several grids")
+
+				own := *p
+				own.T = t
+				own.browser()
+			})
 		})
 	}
 }
 
 // proxiedManager is a manager that trusts the reverse proxies on this host.
-type proxiedManager struct{ address, ca, password string }
+type proxiedManager struct {
+	address, ca, password string
+	monitor               *monitor
+}
 
 func startProxiedManager(t *testing.T, configuration string) proxiedManager {
 	t.Helper()
 	dir := t.TempDir()
 	config := bcmtest.WriteFile(t, filepath.Join(dir, "bcm.yaml"), configuration)
-	out := &lockedBuffer{}
 	cmd := exec.Command(binary(t), append([]string{"manager", "--config", config, "--data-dir", filepath.Join(dir, "m"), "--bootstrap-expect", "1"}, anyPorts()...)...)
-	cmd.Stdout, cmd.Stderr = out, out
-	run(t, cmd, out)
-	m := proxiedManager{ca: filepath.Join(dir, "m", "identity", "ca.pem")}
-	check(t, poll(t.Context(), timeLimit, func(context.Context) error {
-		found := regexp.MustCompile(`(?s)console +https://(\S+).*password +(\S+) `).FindStringSubmatch(out.String())
-		if found == nil {
-			return fmt.Errorf("the manager has not printed a password; output:\n%s", out)
-		}
-		m.address, m.password = found[1], found[2]
-		return nil
-	}))
-	return m
-}
+	manager := newMonitor(t).start(t, "the manager", cmd)
 
-// run runs a program until the test ends.
-func run(t *testing.T, cmd *exec.Cmd, out *lockedBuffer) {
-	t.Helper()
-	check(t, cmd.Start())
-	t.Cleanup(func() {
-		if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
-			t.Error(err)
-		}
-		if err := cmd.Wait(); err != nil || t.Failed() {
-			t.Logf("%s ended with %v; output:\n%s", cmd.Path, err, out)
-		}
-	})
+	return proxiedManager{
+		address:  manager.await(`console +https://(\S+)\n`),
+		ca:       filepath.Join(dir, "m", "identity", "ca.pem"),
+		password: manager.await(`password +(\S+) `),
+		monitor:  manager.monitor,
+	}
 }
 
 // proxied is a browser that knows only the address of the proxy.
@@ -134,10 +123,9 @@ func (m proxiedManager) behind(t *testing.T, config, program string, args []stri
 		}
 	}
 	bcmtest.WriteFile(t, filepath.Join(dir, "conf"), config)
-	out := &lockedBuffer{}
 	cmd := exec.Command(program, args...)
-	cmd.Stdout, cmd.Stderr, cmd.Env = out, out, append(os.Environ(), "HOME="+dir, "XDG_DATA_HOME="+dir, "XDG_CONFIG_HOME="+dir)
-	run(t, cmd, out)
+	cmd.Env = append(os.Environ(), "HOME="+dir, "XDG_DATA_HOME="+dir, "XDG_CONFIG_HOME="+dir)
+	m.monitor.start(t, filepath.Base(program), cmd)
 	jar, err := cookiejar.New(nil)
 	check(t, err)
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(person)}}
@@ -147,7 +135,7 @@ func (m proxiedManager) behind(t *testing.T, config, program string, args []stri
 		}}
 	t.Cleanup(transport.CloseIdleConnections)
 	p := &proxied{t, m, "https://example.com:" + address[len(host)+1:] + "/backup", &http.Client{Jar: jar, Transport: transport, Timeout: timeLimit}}
-	check(t, poll(t.Context(), timeLimit, func(context.Context) error {
+	check(t, m.monitor.poll(func() error {
 		resp, err := p.client.Get(p.url + "/livez")
 		if err == nil {
 			err = resp.Body.Close()
@@ -265,9 +253,9 @@ func (p *proxied) browser() {
 	address, err := p.client.Transport.(*http.Transport).DialContext(p.Context(), "tcp", "")
 	check(p.T, err)
 	defer address.Close()
-	cmd := exec.CommandContext(p.Context(), "node", "e2e/below.mjs", "https://"+address.RemoteAddr().String()+"/backup")
+	cmd := exec.CommandContext(p.monitor.ctx, "node", "e2e/below.mjs", "https://"+address.RemoteAddr().String()+"/backup")
 	cmd.Dir, cmd.Env = "../../../ui", append(os.Environ(), "BCM_PASSWORD="+p.password)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		p.Errorf("the console in Chromium: %v\n%s", err, out)
+	if out, err := output(cmd); err != nil {
+		p.Errorf("the console in Chromium: %v\n%s", err, excerpt(out))
 	}
 }

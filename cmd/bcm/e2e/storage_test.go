@@ -24,7 +24,7 @@ var largeFile = testenv.Size(25<<20, 100<<20)
 // storages and can be restored.
 func TestStorageFailures(t *testing.T) {
 	t.Parallel() // mostly waits
-	g := newTestGrid(t, "--demo=false", "--backup-managers", "2", "--storages", "1")
+	g := newTestGrid(t, fewManagers, "--demo=false", "--backup-managers", "2", "--storages", "1")
 	source := filepath.Join(t.TempDir(), "source")
 	check(t, os.Mkdir(source, 0o755))
 	makeTree(t, source, 50, 3)
