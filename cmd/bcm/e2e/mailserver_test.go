@@ -88,7 +88,7 @@ func newMailServer(t *testing.T) *mailServer {
 	if err != nil {
 		t.Skip("SKIPPED: exim4 was not found; install exim4-daemon-light to run this test")
 	}
-	dir, err := os.MkdirTemp("", "bcm-mail-") // not t.TempDir(), which only its owner may enter
+	dir, err := os.MkdirTemp("/tmp", "bcm-mail-") // not below TMPDIR, which the user of Exim may be unable to enter
 	check(t, err)
 	t.Cleanup(func() { check(t, os.RemoveAll(dir)) })
 	s := &mailServer{t: t, program: program, dir: dir, address: testenv.ReserveAddress(t)}
