@@ -7,6 +7,9 @@ export default defineConfig({
     environment: 'node', // tests of components ask for jsdom themselves,
     include: ['test/**/*.test.{ts,tsx}'],
     setupFiles: ['test/setup.ts'],
+    pool: 'vmThreads', // keeps the files apart without loading jsdom again for each
     restoreMocks: true,
+    testTimeout: 120_000, // for busy machines
+    hookTimeout: 120_000,
   },
 })

@@ -1,7 +1,8 @@
 // Uses the console below a path of a reverse proxy:
 //   BCM_PASSWORD=… node e2e/below.mjs https://example.org/backup
 // cmd/bcm/e2e runs it with the proxies of the manual.
-import { expect, launch, Report, Window } from './lib.mjs'
+import { expect, launch, Window } from './lib.mjs'
+import { Report } from './report.mjs'
 
 const base = process.argv[2]
 const report = new Report()

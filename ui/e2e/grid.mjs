@@ -1,24 +1,24 @@
 import { readFileSync } from 'node:fs'
 import { request } from 'node:https'
-import { until } from './lib.mjs'
+import { timeout, until } from './lib.mjs'
 
 /** Client for the API of a grid started by bcm dev. */
 export class Grid {
-  constructor(dev) {
+  constructor(dev, dead) {
     this.managers = dev.managers
     this.nodes = dev.nodes
     this.sesam = dev.sesam ?? []
     this.admin = dev.admin
     this.members = [...dev.managers, ...dev.nodes]
     this.ca = readFileSync(dev.ca)
-    this.dead = new Set()
+    this.dead = dead
   }
 
   /** Sends a request to a manager, by default to the first one that is running. */
   ask(method, path, body, manager = this.managers.find((m) => !this.dead.has(m.name))) {
     const headers = { Authorization: `Bearer ${this.admin.token}`, ...(body && { 'Content-Type': 'application/json' }) }
     return new Promise((resolve, reject) => {
-      const call = request(manager.url + path, { method, headers, ca: this.ca, timeout: 15_000 }, (answer) => {
+      const call = request(manager.url + path, { method, headers, ca: this.ca, timeout }, (answer) => {
         let text = ''
         answer.setEncoding('utf8')
         answer.on('data', (chunk) => (text += chunk))

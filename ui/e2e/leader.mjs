@@ -10,7 +10,7 @@ export async function leader(report, browser, grid) {
   await report.check('an idle event stream stays open', async () => {
     await page.locator('header').getByText('Live', { exact: true }).waitFor()
     await page.waitForTimeout(12_000)
-    await page.locator('header').getByText('Live', { exact: true }).waitFor({ timeout: 1000 })
+    expect(await page.locator('header').getByText('Live', { exact: true }).isVisible(), 'the page is not live')
   })
 
   let total = 0
@@ -49,7 +49,7 @@ export async function leader(report, browser, grid) {
     await orphan.context.close()
   })
   await report.check('the lost manager is shown as offline without a reload', async () => {
-    await until('its row shows the state', async () => (await window.row(lost.name).innerText()).includes('Offline'), 40_000)
+    await until('its row shows the state', async () => (await window.row(lost.name).innerText()).includes('Offline'))
     await window.picture('leader-lost')
   })
   await report.check('problems are listed first, also on the overview', async () => {

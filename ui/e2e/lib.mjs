@@ -10,25 +10,8 @@ const shots = process.env.BCM_SHOTS ?? ''
 /** Timeout in ms for everything on a page, long enough for busy test machines. */
 export const timeout = 60_000
 
-/** Runs checks, prints one line for each and counts the results. */
-export class Report {
-  passed = 0
-  failed = 0
-
-  async check(name, act) {
-    const began = Date.now()
-    try {
-      await act()
-      this.passed++
-      console.log(`ok    ${name} (${((Date.now() - began) / 1000).toFixed(1)} s)`)
-      return true
-    } catch (error) {
-      this.failed++
-      console.log(`FAIL  ${name}: ${String(error.message ?? error).split('\n').slice(0, 12).join('\n      ')}`)
-      return false
-    }
-  }
-}
+/** Whether this is `make test-all`. */
+export const thorough = Boolean(process.env.BCM_TEST_ALL)
 
 export function launch() {
   return chromium.launch({
@@ -56,13 +39,22 @@ const phone = { viewport: { width: 390, height: 844 }, deviceScaleFactor: 2, has
 export class Window {
   errors = []
   expected = []
+  loading = new Set() // requests without a response
 
   static async open(browser, base, { small = false, dark = false, zoomed = false } = {}) {
     const self = new Window()
     self.base = base
-    self.context = await browser.newContext({ ...(small ? phone : zoomed ? zoom : desk), colorScheme: dark ? 'dark' : 'light', ignoreHTTPSErrors: true })
+    self.context = await browser.newContext({
+      ...(small ? phone : zoomed ? zoom : desk),
+      colorScheme: dark ? 'dark' : 'light',
+      reducedMotion: thorough ? 'no-preference' : 'reduce', // without a graphics card, animations are costly
+      ignoreHTTPSErrors: true,
+    })
     self.page = await self.context.newPage()
     self.context.setDefaultTimeout(timeout)
+    self.page.on('request', (request) => self.loading.add(request))
+    self.page.on('response', (response) => self.loading.delete(response.request()))
+    self.page.on('requestfailed', (request) => self.loading.delete(request))
     self.page.on('pageerror', (error) => self.record(`exception: ${error.message}`))
     self.page.on('console', (message) => {
       if (message.type() === 'error' || message.type() === 'warning') self.record(`${message.text()} ${message.location().url ?? ''}`)
@@ -84,6 +76,15 @@ export class Window {
 
   go(path) {
     return this.page.goto(this.base + path)
+  }
+
+  /** Opens a page as a link does, without loading the console again, and waits until it has its data. */
+  async visit(path, title) {
+    this.loading.clear()
+    await this.page.evaluate((to) => history.pushState(history.state, '', to), path)
+    await this.page.getByRole('heading', { name: title, exact: true, level: 1 }).waitFor()
+    await until(`${title} has its data`, () => this.loading.size === 0)
+    await this.page.locator('[aria-busy=true]').first().waitFor({ state: 'hidden' })
   }
 
   async login({ name, password }) {
@@ -132,21 +133,31 @@ export class Window {
    */
   async accessible() {
     let violations
-    for (const wait of [400, 1000, 1000]) { // the first wait covers elements that fade in
+    for (const wait of [0, 400, 1000, 3000]) {
       await this.page.waitForTimeout(wait)
+      await this.animationsEnded()
       violations = await this.violations()
       if (violations.length === 0) return
     }
     throw new Error(violations.join('\n'))
   }
 
+  animationsEnded() {
+    return this.page.evaluate(async () => {
+      await new Promise(requestAnimationFrame)
+      const brief = document.getAnimations().filter((a) => a.effect.getComputedTiming().endTime <= 1000)
+      await Promise.allSettled(brief.map((animation) => animation.finished))
+    })
+  }
+
   async violations() {
-    return this.page.evaluate(async (source) => {
-      if (!window.axe) new Function(source)() // eslint-disable-line no-new-func
+    if (await this.page.evaluate(() => !window.axe)) await this.page.evaluate((source) => new Function(source)(), axe)
+
+    return this.page.evaluate(async () => {
       const tags = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice']
-      const found = await window.axe.run(document, { runOnly: tags })
+      const found = await window.axe.run(document, { runOnly: tags, resultTypes: ['violations'] })
       return found.violations.map((v) => `${v.id}: ${v.nodes.map((n) => n.html.slice(0, 120)).slice(0, 3).join(' | ')}`)
-    }, axe)
+    })
   }
 
   /** Fails if the page is wider than the window. */
@@ -167,6 +178,6 @@ export async function until(what, ask, limit = timeout) {
     const answer = await ask()
     if (answer) return answer
     expect(Date.now() < end, `timed out after ${limit / 1000} s: ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 200))
+    await new Promise((resolve) => setTimeout(resolve, 100))
   }
 }

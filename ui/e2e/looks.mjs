@@ -1,4 +1,4 @@
-import { expect, Window } from './lib.mjs'
+import { expect, thorough, Window } from './lib.mjs'
 
 /** Returns the address and title of each page in the navigation, and of those that only other pages link to. */
 async function pagesOf(browser, grid, manager) {
@@ -16,15 +16,14 @@ async function pagesOf(browser, grid, manager) {
 export async function looks(report, browser, grid, manager) {
   const pages = await pagesOf(browser, grid, manager)
   for (const small of [false, true]) {
-    for (const dark of [false, true]) {
+    // The quick run has each size and each mode once.
+    for (const dark of thorough ? [false, true] : [small]) {
       const kind = `${small ? 'phone' : 'desktop'}-${dark ? 'dark' : 'light'}`
       await report.check(`all pages fit and are accessible: ${kind.replace('-', ', ')}`, async () => {
         const window = await Window.open(browser, manager.url, { small, dark })
         await window.login(grid.admin)
         for (const [path, title] of pages) {
-          await window.go(path)
-          await window.page.getByRole('heading', { name: title, exact: true }).waitFor()
-          await window.page.waitForTimeout(500)
+          await window.visit(path, title)
           await window.fits()
           await window.accessible()
           await window.picture(`${path.slice(1) || 'overview'}-${kind}`)
@@ -44,9 +43,7 @@ async function zoom(report, browser, grid, manager, pages) {
     const window = await Window.open(browser, manager.url, { zoomed: true })
     await window.login(grid.admin)
     for (const [path, title] of pages) {
-      await window.go(path)
-      await window.page.getByRole('heading', { name: title, exact: true }).waitFor()
-      await window.page.waitForTimeout(500)
+      await window.visit(path, title)
       await window.fits()
       const list = await window.page.locator('.grid').first().boundingBox({ timeout: 100 }).catch(() => null)
       expect(!list || list.height >= 200, `${title}: the list is ${list?.height} px high`)

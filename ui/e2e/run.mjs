@@ -1,32 +1,35 @@
-// Drives the console in Chromium against a real grid:
-//   node e2e/run.mjs DIR/dev.json
-// Prints one line for each check and exits with 1 if one failed. The tests kill a
-// manager of the grid. BCM_SHOTS sets a folder for screenshots, and BCM_CHROMIUM
-// the browser to use.
-import { readFileSync } from 'node:fs'
+// Starts a grid with the programs of `make build`, and drives its console in Chromium:
+//   node e2e/run.mjs [--json]
+// Prints one line for each check and exits with 1 if one failed. BCM_SHOTS sets a folder for
+// screenshots, and BCM_CHROMIUM the browser to use.
 import { approvals } from './approvals.mjs'
 import { backups } from './backups.mjs'
 import { clients } from './clients.mjs'
+import { startDev } from './dev.mjs'
 import { Grid } from './grid.mjs'
 import { leader } from './leader.mjs'
-import { expect, launch, Report, Window } from './lib.mjs'
+import { expect, launch, Window } from './lib.mjs'
 import { looks } from './looks.mjs'
 import { nodes } from './nodes.mjs'
 import { operate } from './operate.mjs'
 import { protection } from './protection.mjs'
+import { Report } from './report.mjs'
 import { restores } from './restores.mjs'
 import { scroll } from './scroll.mjs'
 import { servers } from './servers.mjs'
 import { firstTask, tasks } from './tasks.mjs'
 import { users } from './users.mjs'
 
-if (process.argv.length !== 3) {
-  console.error('usage: node e2e/run.mjs DIR/dev.json')
-  process.exit(2)
-}
+const report = new Report({ json: process.argv.includes('--json') })
+const killed = new Set() // names of the nodes that the tests have ended
+process.once('SIGTERM', () => process.exit(1))
 
-const report = new Report()
-const grid = new Grid(JSON.parse(readFileSync(process.argv[2], 'utf8')))
+const dev = await startDev((name, log) => {
+  if (killed.has(name)) return
+  report.fail(`the grid has lost ${name}`, log)
+  process.exit(1)
+})
+const grid = new Grid(dev.file, killed)
 const browser = await launch()
 try {
   await grid.withoutServers()
@@ -55,6 +58,7 @@ try {
   await report.check('the tests ran to the end', () => Promise.reject(error))
 } finally {
   await browser.close()
+  await dev.stop()
 }
 
 console.log(`${report.passed} passed, ${report.failed} failed`)

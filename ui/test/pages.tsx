@@ -1,13 +1,10 @@
 import { MantineProvider } from '@mantine/core'
 import { QueryClient, QueryClientProvider } from '@tanstack/react-query'
 import { createMemoryHistory, createRootRoute, createRoute, createRouter, RouterProvider } from '@tanstack/react-router'
-import { configure, render, screen } from '@testing-library/react'
+import { render, screen } from '@testing-library/react'
 import type { ReactNode } from 'react'
 import { vi } from 'vitest'
 import { formatQuery, parseQuery } from '../src/components/search'
-
-configure({ asyncUtilTimeout: 10_000 }) // whole pages take long on busy machines
-vi.setConfig({ testTimeout: 30_000 })
 
 /** Responses of the API by method and path, such as "GET /v1/users". */
 export type Answers = Record<string, unknown>

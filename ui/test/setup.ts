@@ -3,7 +3,8 @@ import { afterEach } from 'vitest'
 
 /** Adds browser features that the component library needs and jsdom lacks. */
 async function addBrowserFeatures() {
-  const { cleanup } = await import('@testing-library/react')
+  const { cleanup, configure } = await import('@testing-library/react')
+  configure({ asyncUtilTimeout: 30_000 }) // whole pages take long on busy machines
   afterEach(cleanup)
   window.matchMedia = (query: string) =>
     ({
@@ -26,7 +27,7 @@ async function addBrowserFeatures() {
   window.scrollTo = () => {}
   // All elements have the size of a small window, so that virtual lists render rows.
   for (const [side, size] of Object.entries({ offsetHeight: 600, clientHeight: 600, offsetWidth: 1200, clientWidth: 1200 })) {
-    Object.defineProperty(HTMLElement.prototype, side, { get: () => size })
+    Object.defineProperty(HTMLElement.prototype, side, { get: () => size, configurable: true })
   }
 }
 
