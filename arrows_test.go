@@ -11,21 +11,30 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
 // goPackage is the output of `go list` for a package.
 type goPackage struct {
-	ImportPath string
-	Dir        string
-	GoFiles    []string
-	Imports    []string
+	ImportPath   string
+	Dir          string
+	GoFiles      []string
+	TestGoFiles  []string
+	XTestGoFiles []string
+	Imports      []string
 }
+
+// goList describes all packages, once for all tests.
+var goList = sync.OnceValues(func() ([]byte, error) {
+	const fields = "ImportPath,Dir,GoFiles,TestGoFiles,XTestGoFiles,Imports"
+
+	return exec.Command("go", "list", "-json="+fields, "./...").Output()
+})
 
 func packages(t *testing.T) []goPackage {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Dir,GoFiles,Imports", "./...")
-	out, err := cmd.Output()
+	out, err := goList()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}
@@ -64,6 +73,7 @@ var arrows = map[string][]string{
 	"bcm/textfile":                  {},
 	"bcm/testenv":                   {"bcm/testenv/port"},
 	"bcm/testenv/port":              {},
+	"bcm/testenv/runner":            {"bcm/testenv"},
 	"bcm/dialcheck":                 {},
 	"bcm/cluster/pki":               {},
 	"bcm/cluster/pki/pkitest":       {"bcm/cluster/pki"},

@@ -5,8 +5,8 @@ import (
 	"go/parser"
 	"go/token"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -50,17 +50,16 @@ func TestPackageSizes(t *testing.T) {
 // sources returns the paths of all hand-written Go files.
 func sources(t *testing.T) []string {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-f",
-		`{{$d := .Dir}}{{range .GoFiles}}{{$d}}/{{.}}{{"\n"}}{{end}}{{range .TestGoFiles}}{{$d}}/{{.}}{{"\n"}}{{end}}{{range .XTestGoFiles}}{{$d}}/{{.}}{{"\n"}}{{end}}`, "./...").Output()
-	if err != nil {
-		t.Fatalf("go list: %v", err)
-	}
+
 	var files []string
-	for _, f := range strings.Fields(string(out)) {
-		if !strings.HasSuffix(f, ".gen.go") {
-			files = append(files, f)
+	for _, p := range packages(t) {
+		for _, name := range slices.Concat(p.GoFiles, p.TestGoFiles, p.XTestGoFiles) {
+			if !strings.HasSuffix(name, ".gen.go") {
+				files = append(files, filepath.Join(p.Dir, name))
+			}
 		}
 	}
+
 	return files
 }
 
@@ -118,7 +117,7 @@ func TestExportedNamesAreDocumented(t *testing.T) {
 func parse(t *testing.T, path string) (*token.FileSet, *ast.File) {
 	t.Helper()
 	fset := token.NewFileSet()
-	file, err := parser.ParseFile(fset, path, nil, parser.ParseComments)
+	file, err := parser.ParseFile(fset, path, nil, parser.ParseComments|parser.SkipObjectResolution)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -66,7 +68,7 @@ func newNetwork(t *testing.T, names ...string) (prefix, addresses string) {
 			t.Skipf("SKIPPED: %s was not found", tool)
 		}
 	}
-	prefix = fmt.Sprintf("bcm-%d-", os.Getpid())
+	prefix = fmt.Sprintf("bcm-%08x-", rand.Uint32())
 	network := fmt.Sprintf("set -e\nip netns add %[1]sswitch\nip -n %[1]sswitch link add br0 type bridge\nip -n %[1]sswitch link set br0 up\n", prefix)
 	addresses = "127.0.0.1 localhost\n"
 	for i, name := range names {
@@ -94,6 +96,7 @@ func newHost(t *testing.T, namespace, name, addresses string) *host {
 	t.Helper()
 	first := exec.Command("ip", "netns", "exec", namespace, "unshare", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child",
 		"sh", "-ec", setUp, "sh", t.TempDir(), name, addresses)
+	first.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	var problems strings.Builder
 	first.Stderr = &problems
 	out, err := first.StdoutPipe()

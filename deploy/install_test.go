@@ -11,29 +11,36 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"bcm/testenv"
 )
 
-// buildPackage builds the Debian package of this machine and returns its path.
+// buildPackage returns the path of the Debian package for this machine.
 func buildPackage(t *testing.T) string {
 	t.Helper()
-	dir := t.TempDir()
-	makes(t, "..", "deb", "DIST="+dir)
-	found, err := filepath.Glob(filepath.Join(dir, "*.deb"))
+
+	if out, err := makePackage(); err != nil {
+		t.Fatalf("make deb: %v\n%s", err, out)
+	}
+
+	found, err := filepath.Glob(filepath.Join("..", packageDir, "*.deb"))
 	if err != nil || len(found) != 1 {
 		t.Fatalf("make deb built %q: %v", found, err)
 	}
+
 	return found[0]
 }
 
-// makes runs make without npm: the console is in the package if it was built before.
-func makes(t *testing.T, dir string, args ...string) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "make", append(args, "HAVE_NPM=")...)
-	cmd.Dir, cmd.Env = dir, buildEnv()
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("make %s: %v\n%s", strings.Join(args, " "), err, out)
-	}
-}
+const packageDir = ".stamps/deb"
+
+// makePackage builds the package once for all tests, without npm: the console is in it if it was
+// built before.
+var makePackage = sync.OnceValues(func() ([]byte, error) {
+	cmd := exec.Command("make", "-C", "..", "deb", "DIST="+packageDir, "HAVE_NPM=")
+	cmd.Env = buildEnv()
+
+	return cmd.CombinedOutput()
+})
 
 // buildEnv returns the environment without the variables by which make talks to a make above it.
 func buildEnv() []string {
@@ -97,6 +104,8 @@ func (m *manual) do(on, commands string) {
 // The manual leads from bare hosts to three managers, two storages and a restored backup. After
 // that, packages are upgraded and removed.
 func TestManual(t *testing.T) {
+	testenv.Long(t, "it builds the package and installs it on 15 hosts")
+
 	page, err := os.ReadFile("../docs/install.md")
 	if err != nil {
 		t.Fatal(err)
@@ -222,6 +231,8 @@ func testRemoval(t *testing.T, h *host) {
 // A clone installs the same as a package. The program works without the clone, with a manager and
 // an agent on one host.
 func TestInstallFromClone(t *testing.T) {
+	testenv.Long(t, "it builds a clone")
+
 	h := newHosts(t, "host-1")["host-1"]
 	source, err := filepath.Abs("..")
 	if err != nil {

@@ -2,7 +2,6 @@ package deploy_test
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -128,10 +127,26 @@ func (s service) process() int {
 		return 0
 	}
 	pid, err := strconv.Atoi(string(data))
-	if err != nil || syscall.Kill(pid, 0) != nil {
+	if err != nil || hasEnded(pid) {
 		return 0
 	}
 	return pid
+}
+
+// hasEnded reports whether a process has ended, even if its parent has not collected it yet.
+func hasEnded(pid int) bool {
+	fd, err := unix.PidfdOpen(pid, 0)
+	if err != nil {
+		return true
+	}
+	defer unix.Close(fd)
+
+	for {
+		ready, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0)
+		if !errors.Is(err, unix.EINTR) {
+			return ready > 0
+		}
+	}
 }
 
 // start starts the service as its user, and returns when it has notified that it is ready.
@@ -163,6 +178,7 @@ func (s service) start() error {
 	cmd := exec.Command(words[0], words[1:]...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = "/", log, log
 	cmd.Env = []string{"NOTIFY_SOCKET=" + s.file("notify"), "HOME=" + who.HomeDir, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"}
+	cmd.Env = append(cmd.Env, "BCM_NOTIFICATIONS_DELAY=1s", "BCM_NOTIFICATIONS_CHECK_EVERY=1s")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
 	if err := errors.Join(os.Chmod(s.file("notify"), 0o666), cmd.Start()); err != nil {
 		return err
@@ -204,25 +220,18 @@ func (s service) stop() error {
 	if pid == 0 {
 		return nil
 	}
-	fd, err := unix.PidfdOpen(pid, 0)
-	if err != nil {
-		return err
-	}
 	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 90*time.Second)
-	defer cancel()
-	for ctx.Err() == nil {
-		n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 1000)
-		if n > 0 {
-			return nil
-		}
-		if err != nil && !errors.Is(err, unix.EINTR) {
-			return err
+
+	deadline := time.Now().Add(90 * time.Second)
+	for tick := time.Tick(20 * time.Millisecond); !hasEnded(pid); <-tick {
+		if time.Now().After(deadline) {
+			return errors.New("the service does not stop")
 		}
 	}
-	return errors.New("the service does not stop")
+
+	return nil
 }
 
 // journalctl prints the log of the service after -u.

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"bcm/testenv"
 )
 
 // boot prepares the file system of a host like setUp, and starts systemd there. Of the services of
@@ -58,7 +60,7 @@ func newBootedHost(t *testing.T) *bootedHost {
 	ctx, stop := context.WithCancel(t.Context())
 	container := exec.CommandContext(ctx, "unshare", "--mount", "sh", "-ec", boot, "sh", t.TempDir(), machine, addresses)
 	container.Env = append(os.Environ(), "NOTIFY_SOCKET="+socket)
-	container.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	container.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	container.Cancel = func() error { return syscall.Kill(-container.Process.Pid, syscall.SIGTERM) }
 	container.WaitDelay = 30 * time.Second
 	var problems strings.Builder
@@ -106,6 +108,8 @@ func (h *bootedHost) booted() error {
 
 // The units work with a real systemd, which the other tests only imitate.
 func TestSystemd(t *testing.T) {
+	testenv.Long(t, "it builds the package and boots a host twice")
+
 	h := newBootedHost(t)
 	built := buildPackage(t)
 	h.copy(built, "/root/"+filepath.Base(built))

@@ -208,7 +208,7 @@ func TestExpiredCertificateIsNotUsed(t *testing.T) {
 	soon := p.issued(2*time.Second, "backup.example.org")
 	check(t, p.install(soon))
 	deadline := time.Now().Add(time.Minute)
-	for p.presentedFor("backup.example.org") != p.own() {
+	for tick := time.Tick(100 * time.Millisecond); p.presentedFor("backup.example.org") != p.own(); <-tick {
 		if time.Now().After(deadline) {
 			t.Fatal("an expired certificate is used")
 		}

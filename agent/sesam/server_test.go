@@ -5,42 +5,15 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"sync"
+	"syscall"
 	"testing"
 
 	"bcm/testenv"
 )
-
-// program builds the simulated server once for all tests, with the flags of `make build`, so
-// that the build cache applies.
-var program = sync.OnceValues(func() (string, error) {
-	dir, err := os.MkdirTemp("", "sesamsim-")
-	if err != nil {
-		return "", err
-	}
-	path := filepath.Join(dir, "sesamsim")
-	cmd := exec.CommandContext(context.Background(), "go", "build", "-trimpath", "-ldflags", "-s -w", "-o", path, "bcm/cmd/sesamsim")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("building the simulated server: %w\n%s", err, out)
-	}
-	return path, nil
-})
-
-func TestMain(m *testing.M) {
-	code := m.Run()
-	if path, err := program(); err == nil {
-		_ = os.RemoveAll(filepath.Dir(path))
-	}
-	os.Exit(code)
-}
 
 // server is a simulated SEP sesam server in its own process.
 type server struct {
@@ -53,10 +26,7 @@ type server struct {
 
 func startServer(t *testing.T, args ...string) *server {
 	t.Helper()
-	path, err := program()
-	if err != nil {
-		t.Fatal(err)
-	}
+	path := testenv.Program(t, "sesamsim")
 	s := &server{t: t, args: append([]string{path, "--listen", testenv.ReserveAddress(t), "--data-dir", t.TempDir(), "--control", "--log-level", "error"}, args...),
 		http: &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}} //nolint:gosec // the test server is self-signed
 	s.start()
@@ -66,6 +36,7 @@ func startServer(t *testing.T, args ...string) *server {
 func (s *server) start() {
 	s.t.Helper()
 	s.cmd = exec.CommandContext(context.Background(), s.args[0], s.args[1:]...)
+	s.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	out, err := s.cmd.StdoutPipe()
 	if err != nil {
 		s.t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/testenv"
 )
 
 // gridOf returns a client of test servers, one for each handler.
@@ -184,9 +185,8 @@ func TestAddresses(t *testing.T) {
 
 // The generated file is up to date with the OpenAPI document.
 func TestGeneratedCodeIsUpToDate(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs the generator")
-	}
+	testenv.Long(t, "it builds and runs the generator")
+
 	config, err := os.ReadFile("oapi-codegen.yaml")
 	if err != nil {
 		t.Fatal(err)

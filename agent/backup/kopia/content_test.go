@@ -12,6 +12,7 @@ import (
 
 	"bcm/agent/storage"
 	"bcm/agent/storage/storagetest"
+	"bcm/testenv"
 
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/compression"
@@ -32,7 +33,7 @@ func TestReadContents(t *testing.T) {
 			w.create(data)
 			err = w.engine.inspect(t.Context(), w.repo, written, func(ctx context.Context, h *handle) error {
 				for _, by := range []compression.Name{"", "zstd-fastest", "zstd-better-compression", "s2-default", "gzip"} {
-					for _, size := range []int{1, 100, largeFile - 1, largeFile, largestPart + 1, 3 * largestPart} {
+					for _, size := range contentSizes(algorithm, by) {
 						text := make([]byte, size)
 						if _, err := random.Read(text[:size/2]); err != nil { // the other half can be compressed
 							return err
@@ -49,6 +50,19 @@ func TestReadContents(t *testing.T) {
 			}
 		})
 	}
+}
+
+// contentSizes returns the sizes to test. The default run has the largest ones only with the cipher
+// and the compression of new repositories.
+func contentSizes(algorithm string, by compression.Name) []int {
+	sizes := []int{1, 100, largeFile - 1, largeFile}
+
+	usual := algorithm == encrypting && by == "zstd-fastest"
+	if usual || testenv.All() {
+		return append(sizes, largestPart+1, 3*largestPart)
+	}
+
+	return sizes
 }
 
 // readBack stores an object and compares what is read in each way.

@@ -186,11 +186,12 @@ func TestExcludedDirectories(t *testing.T) {
 		"f": "kept", "node/identity/key.pem": "secret", "node/endpoints.json": "{}", "node/lock": "",
 		"disk/blobs/ns/aa/p1": "stored", "disk/format": "bcm-storage 1", "disk/lock": "", "other/format": "kept", "mounted/below": "",
 	})
-	mounted := unix.Mount("tmpfs", filepath.Join(dir, "mounted"), "tmpfs", 0, "size=1m") == nil
-	if mounted {
-		t.Cleanup(func() { _ = unix.Unmount(filepath.Join(dir, "mounted"), unix.MNT_DETACH) })
-		writeFiles(t, dir, map[string]string{"mounted/f": "on another file system"})
+	if err := unix.Mount("tmpfs", filepath.Join(dir, "mounted"), "tmpfs", 0, "size=1m"); err != nil {
+		t.Skipf("mounting requires root: %v", err)
 	}
+	t.Cleanup(func() { _ = unix.Unmount(filepath.Join(dir, "mounted"), unix.MNT_DETACH) })
+	writeFiles(t, dir, map[string]string{"mounted/f": "on another file system"})
+
 	for one, files := range map[bool]int64{false: 3, true: 2} {
 		snap, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}, OneFileSystem: one}, backup.BackupOptions{}, nil)
 		if err != nil {
@@ -200,7 +201,7 @@ func TestExcludedDirectories(t *testing.T) {
 		if !strings.Contains(notes, "node: left out because it is the data of a node") || !strings.Contains(notes, "disk: left out") {
 			t.Errorf("notes %q", notes)
 		}
-		if mounted && (snap.Files != files || strings.Contains(notes, "mounted: left out because it is on another file system") != one) {
+		if snap.Files != files || strings.Contains(notes, "mounted: left out because it is on another file system") != one {
 			t.Errorf("one file system %v: %d files, notes %q", one, snap.Files, notes)
 		}
 	}

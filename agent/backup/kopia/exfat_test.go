@@ -42,7 +42,7 @@ func mountExFAT(t *testing.T) string {
 	}
 	run("mkfs.exfat", image)
 	device := run("losetup", "--find", "--show", image)
-	t.Cleanup(func() { run("losetup", "--detach", device) })
+	defer run("losetup", "--detach", device) // takes effect when the mount ends, also if the test is killed
 	run("mount.exfat-fuse", device, dir)
 	t.Cleanup(func() {
 		if err := unix.Unmount(dir, 0); err != nil {
