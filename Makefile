@@ -18,18 +18,25 @@ DIST      ?= dist
 ARCHES    ?= amd64 arm64
 GO_SOURCE  = $(shell find . \( -name node_modules -o -name '.?*' -o -name '*_test.go' \) -prune -o -name '*.go' -print)
 
-.PHONY: all build install dist deb run test check fix ui gen bench bench-proxy clean
+# Programs and tests are compiled with the same options, so that each package is compiled once.
+# The linker would drop the data for debuggers anyway, and bcm doesn't use gin's large msgpack codec.
+export CGO_ENABLED := 0
+export GOFLAGS     += -trimpath -buildvcs=false -gcflags=all=-dwarf=false -tags=nomsgpack
+BUILD = GOGC=400 $(GO) build -ldflags '$(LDFLAGS)'
+
+.PHONY: all build install dist deb run test test-all check fix ui gen bench bench-proxy clean
 
 all: build
 
 ## build: the binaries, the console inside
 build: ui
-	@CGO_ENABLED=0 $(GO) build -trimpath -buildvcs=false -ldflags '$(LDFLAGS)' -o bin/ ./cmd/...
+	@echo "compiling the programs; the first time takes a few minutes"
+	@$(BUILD) -o bin/ ./cmd/...
 
 # A separate rule, so that "sudo make install" after "make build" compiles nothing as root.
 bin/bcm: $(GO_SOURCE) $(UI_SOURCE) go.mod
 	@$(MAKE) --no-print-directory ui
-	@CGO_ENABLED=0 $(GO) build -trimpath -buildvcs=false -ldflags '$(LDFLAGS)' -o bin/ ./cmd/bcm
+	@$(BUILD) -o bin/ ./cmd/bcm
 	@touch $@
 
 ## install: the program, man pages, systemd units and configuration, below PREFIX
@@ -54,16 +61,27 @@ $(TOOLS)/ociimage: PACKAGE = ./ociimage
 $(TOOLS)/ociimage: $(wildcard deploy/dist/ociimage/*.go)
 $(TOOLS)/nfpm $(TOOLS)/cyclonedx-gomod $(TOOLS)/ociimage: deploy/dist/go.mod
 	@mkdir -p $(TOOLS)
-	CGO_ENABLED=0 GOBIN=$(TOOLS) $(GO) -C deploy/dist install $(PACKAGE)
+	GOBIN=$(TOOLS) $(GO) -C deploy/dist install $(PACKAGE)
 	@touch $@
 
 ## run: a grid of three managers, two backup managers and two storages, until Ctrl-C
 run: build
 	@exec bin/bcm dev --data-dir .dev
 
-## test: everything, as CI does it; ends with a line that counts the tests
-test: $(STAMPS)/system build $(TOOLS)/nfpm
-	@.ci/test
+RUN_TESTS = BCM_TEST_PROGRAMS='$(CURDIR)/bin' exec .ci/test $(TOOLS)/runner
+
+## test: the tests for every change, as CI runs them; ends with a line that counts them
+test: $(STAMPS)/system build $(TOOLS)/runner
+	@$(RUN_TESTS)
+
+## test-all: also the long tests, and all packages with the race detector; see docs/testing.md
+test-all: $(STAMPS)/system build $(TOOLS)/runner $(TOOLS)/nfpm
+	@CGO_ENABLED=1 $(BUILD) -race -o $(STAMPS)/race/ ./cmd/bcm ./cmd/sesamsim
+	@BCM_TEST_ALL=1 $(RUN_TESTS)
+
+$(TOOLS)/runner: $(wildcard testenv/*.go testenv/runner/*.go)
+	@$(BUILD) -o $@ ./testenv/runner
+	@touch $@
 
 ## check: what a change must pass before it is looked at
 check: $(LINT)
@@ -102,7 +120,7 @@ $(STAMPS)/ui: $(STAMPS)/npm $(UI_SOURCE)
 	@touch $@
 
 # What the tests use of the system. As root it is installed, else named.
-$(STAMPS)/system:
+$(STAMPS)/system: .ci/system
 	@mkdir -p $(STAMPS)
 	@.ci/system && touch $@
 

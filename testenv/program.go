@@ -109,9 +109,9 @@ func buildLocked(name string, build func(root, dir string) error) (string, error
 	return dir, build(root, dir)
 }
 
-// goBuild compiles with the options of "make build", so that both share compiled packages.
+// goBuild compiles with the options in the environment, as the tests were compiled.
 func goBuild(dir string, args ...string) error {
-	_, err := output(dir, "go", append([]string{"build", "-trimpath", "-buildvcs=false"}, args...)...)
+	_, err := output(dir, "go", append([]string{"build", "-buildvcs=false"}, args...)...)
 
 	return err
 }
@@ -120,7 +120,6 @@ func goBuild(dir string, args ...string) error {
 func output(dir, program string, args ...string) (string, error) {
 	cmd := exec.CommandContext(context.Background(), program, args...)
 	cmd.Dir = dir
-	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0")
 
 	out, err := cmd.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {

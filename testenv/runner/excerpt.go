@@ -1,0 +1,47 @@
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+)
+
+// A failure takes at most 40 lines: its heading, its beginning, a line for the gap, and its end.
+const (
+	headLines = 20
+	tailLines = 18
+	maxWidth  = 300
+)
+
+// framing matches empty lines, and those that "go test" prints around the output of tests.
+var framing = regexp.MustCompile(`^\s*($|=== (RUN|PAUSE|CONT|NAME)|--- (PASS|FAIL|SKIP)|(PASS|FAIL)($|\t))`)
+
+// crash matches the first line of a report by the Go runtime.
+var crash = regexp.MustCompile(`^(panic: |fatal error: |WARNING: DATA RACE)`)
+
+// excerpt returns the lines of a failure that most likely tell its cause.
+func excerpt(lines []string) []string {
+	const shown = headLines + tailLines
+	if len(lines) <= shown+1 {
+		return lines
+	}
+
+	gap := []string{fmt.Sprintf("[%d more lines are in %s]", len(lines)-shown, logFile)}
+
+	if first := slices.IndexFunc(lines, crash.MatchString); first >= 0 {
+		first = min(first, len(lines)-shown)
+
+		return slices.Concat(lines[first:first+shown], gap)
+	}
+
+	return slices.Concat(lines[:headLines], gap, lines[len(lines)-tailLines:])
+}
+
+// shorten cuts a line that would fill the terminal.
+func shorten(line string) string {
+	if letters := []rune(line); len(letters) > maxWidth {
+		return string(letters[:maxWidth]) + "…"
+	}
+
+	return line
+}

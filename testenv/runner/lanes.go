@@ -1,0 +1,86 @@
+package main
+
+import (
+	"slices"
+
+	"bcm/testenv"
+)
+
+// processTests are the packages whose tests drive processes. They mostly wait, so they begin first.
+var processTests = []string{"./cmd/bcm/e2e", "./cmd/bcmbench/chaos", "./deploy"}
+
+// concurrent are the packages that the default run also tests with the race detector. Many
+// goroutines share their data, and they need few libraries, which must be compiled a second time.
+var concurrent = []string{
+	"./agent",
+	"./agent/backup",
+	"./agent/storage/...",
+	"./agent/tunnel",
+	"./api/proxy",
+	"./cluster",
+	"./cluster/gossip",
+	"./cluster/heartbeat",
+	"./cluster/rpc",
+	"./cluster/transport",
+}
+
+// lanes returns all suites. Those of one lane run one after the other.
+func lanes() [][]suite {
+	all := goTest("Go tests", slices.Concat(processTests, []string{"./..."})...)
+
+	if testenv.All() {
+		return [][]suite{{all, withRaceDetector("./...")}, consoleSuites()}
+	}
+
+	return [][]suite{{all, withRaceDetector(concurrent...)}, consoleSuites()}
+}
+
+// goTest returns a suite of Go tests. "make check" runs go vet.
+func goTest(name string, args ...string) suite {
+	command := []string{"go", "test", "-json", "-count=1", "-vet=off", "-timeout=40m", "-p=4"}
+
+	// The compiler is faster if it collects less garbage. The tests get the usual setting.
+	command = append(command, "-exec=env -u GOGC")
+
+	return suite{
+		name:    name,
+		command: append(command, args...),
+		env:     []string{"GOGC=400"},
+	}
+}
+
+// withRaceDetector returns a suite that tests packages with the race detector. It leaves out the
+// long tests, which would take ten times as long.
+func withRaceDetector(packages ...string) suite {
+	s := goTest("Go tests with the race detector", append([]string{"-race"}, packages...)...)
+	s.env = append(s.env, "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=0", testenv.AllVariable+"=")
+	s.needs = []string{"gcc"}
+	s.label = " (race)"
+
+	return s
+}
+
+func consoleSuites() []suite {
+	return []suite{
+		{
+			name:    "console in Chromium",
+			dir:     "ui",
+			command: []string{"node", "e2e/run.mjs", "--json"},
+			needs:   []string{"npm", "chromium"},
+		},
+		{
+			name:    "unit tests of the console",
+			dir:     "ui",
+			command: []string{"npm", "test", "--silent", "--", "--reporter=./test/reporter.ts"},
+			env:     []string{"NO_COLOR=1"},
+			needs:   []string{"npm"},
+		},
+		{
+			name:    "linter of the console",
+			dir:     "ui",
+			command: []string{"npm", "run", "--silent", "lint"},
+			needs:   []string{"npm"},
+			single:  true,
+		},
+	}
+}
