@@ -117,7 +117,7 @@ func TestOldWarningsAreDropped(t *testing.T) {
 		tx := &Tx{tables: l.state.work, Index: uint64(i + 1), At: l.now}
 		tx.warn(fmt.Sprintf("run-%05d", i), []string{"x"})
 	}
-	table := &l.state.work.Warnings
+	table := l.state.work.Warnings
 	if _, ok := table.Get("run-00001"); ok || table.Len() != KeepWarnings {
 		t.Errorf("%d rows are kept", table.Len())
 	}

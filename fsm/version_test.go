@@ -13,8 +13,16 @@ import (
 	"bcm/fsm/table"
 )
 
+// goldenSteps end the golden log, in the order of their names.
+var goldenSteps = map[string]func(*lab){}
+
+// addGoldenStep adds the commands of an area to the golden log. Call it from an init function in
+// the area's test file. The step gets a lab in which the newest version is active, and should
+// create the objects that it changes.
+func addGoldenStep(name string, step func(*lab)) { goldenSteps[name] = step }
+
 // raised returns an eventful lab in which the newest version is active and all commands
-// that it introduced were used. New commands have to be added here.
+// that it introduced were used. Add new commands with addGoldenStep.
 func raised(t testing.TB) *lab {
 	l := eventfulLab(t)
 	l.upgrade()
@@ -30,6 +38,11 @@ func raised(t testing.TB) *lab {
 	l.enrol("mail", "")
 	l.do("user:op", &RemoveNode{ID: "mail", Force: true}, &UpdateClient{ID: "c-mail", Detach: true})
 	l.enrol("mail-2", "c-mail")
+
+	for _, step := range orderly(goldenSteps) {
+		step(l)
+	}
+
 	return l
 }
 
