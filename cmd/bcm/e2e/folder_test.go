@@ -14,7 +14,8 @@ import (
 // folderOf asks one manager to list a folder of a node. It returns the names in it.
 func (g *testGrid) folderOf(manager, node, path string) (names []string, err error) {
 	var out struct{ Items []struct{ Name string } }
-	err = g.callOne(g.monitor.ctx, manager, pki.NewID(), http.MethodGet, "/v1/nodes/"+node+"/files?path="+url.QueryEscape(path), nil, &out)
+	route := "/v1/nodes/" + node + "/files?path=" + url.QueryEscape(path)
+	err = g.callOne(g.monitor.ctx, manager, pki.NewID(), http.MethodGet, route, nil, &out)
 	for _, i := range out.Items {
 		names = append(names, i.Name)
 	}

@@ -6,14 +6,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"runtime"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
-
-	"bcm/cmd/bcm/bcmtest"
 )
 
 // process is a program that a test runs in the background.
@@ -22,7 +21,7 @@ type process struct {
 	monitor *monitor
 	name    string
 	cmd     *exec.Cmd
-	out     lockedBuffer
+	log     func() string // returns the output so far
 	ended   chan struct{}
 	err     error // how it has ended
 }
@@ -31,9 +30,20 @@ type process struct {
 func (m *monitor) start(t *testing.T, name string, cmd *exec.Cmd) *process {
 	t.Helper()
 
-	p := &process{t: t, monitor: m, name: name}
-	p.cmd, p.ended = cmd, make(chan struct{})
-	cmd.Stdout, cmd.Stderr = &p.out, &p.out
+	// Not a pipe: if the test binary is killed, SIGPIPE would end the program before its children.
+	out, err := os.Create(filepath.Join(t.TempDir(), "output"))
+	check(t, err)
+	defer out.Close()
+
+	p := &process{
+		t:       t,
+		monitor: m,
+		name:    name,
+		cmd:     cmd,
+		log:     logFile(out.Name()),
+		ended:   make(chan struct{}),
+	}
+	cmd.Stdout, cmd.Stderr = out, out
 	endWithTests(cmd)
 
 	started := make(chan error)
@@ -53,22 +63,13 @@ func (m *monitor) start(t *testing.T, name string, cmd *exec.Cmd) *process {
 	return p
 }
 
-// log returns the output so far. That of a process that has ended is complete.
-func (p *process) log() string {
-	if !bcmtest.Alive(p.cmd.Process.Pid) {
-		<-p.ended
-	}
-
-	return p.out.String()
-}
-
 // await waits until the output matches a pattern, and returns the first group of the match.
 func (p *process) await(pattern string) string {
 	p.t.Helper()
 
 	var match []string
 	check(p.t, p.monitor.poll(func() error {
-		match = regexp.MustCompile(pattern).FindStringSubmatch(p.out.String())
+		match = regexp.MustCompile(pattern).FindStringSubmatch(p.log())
 		if match == nil {
 			return fmt.Errorf("%s has not printed %q", p.name, pattern)
 		}
@@ -92,10 +93,11 @@ func (p *process) end(signal syscall.Signal) error {
 	select {
 	case <-p.ended:
 	case <-time.After(timeLimit):
-		p.t.Errorf("%s still runs after the signal %q:\n%s", p.name, signal, excerpt(p.out.String()))
+		p.t.Errorf("%s still runs after the signal %q:\n%s", p.name, signal, excerpt(p.log()))
 		check(p.t, p.cmd.Process.Kill())
 		<-p.ended
 	}
+	p.monitor.checkLogs()
 
 	return p.err
 }
@@ -107,7 +109,7 @@ func (p *process) stop(signal syscall.Signal) {
 	err := p.end(signal)
 	reported := p.monitor.ctx.Err() != nil
 	if err != nil && signal != syscall.SIGKILL && !reported {
-		p.t.Errorf("%s ended with %v, want exit code 0:\n%s", p.name, err, excerpt(p.out.String()))
+		p.t.Errorf("%s ended with %v, want exit code 0:\n%s", p.name, err, excerpt(p.log()))
 	}
 }
 
