@@ -74,7 +74,7 @@ RUN_TESTS = BCM_TEST_PROGRAMS='$(CURDIR)/bin' exec .ci/test $(TOOLS)/runner
 test: $(STAMPS)/system build $(TOOLS)/runner
 	@$(RUN_TESTS)
 
-## test-all: also the long tests, and all packages with the race detector; see docs/testing.md
+## test-all: also the long tests, and more with the race detector; see docs/testing.md
 test-all: $(STAMPS)/system build $(TOOLS)/runner $(TOOLS)/nfpm
 	@CGO_ENABLED=1 $(BUILD) -race -o $(STAMPS)/race/ ./cmd/bcm ./cmd/sesamsim
 	@BCM_TEST_ALL=1 $(RUN_TESTS)

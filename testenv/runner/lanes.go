@@ -1,6 +1,8 @@
 package main
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 
 	"bcm/testenv"
@@ -24,12 +26,31 @@ var concurrent = []string{
 	"./cluster/transport",
 }
 
+// withGoroutines are the packages that "make test-all" tests with the race detector. It would
+// find nothing in the others, which only drive processes or read files.
+var withGoroutines = []string{
+	"./agent/...",
+	"./api/...",
+	"./cluster/...",
+	"./cmd/bcm",
+	"./cmd/bcm/browse",
+	"./cmd/bcm/cli/...",
+	"./cmd/bcm/dev",
+	"./cmd/bcm/endpoint",
+	"./cmd/bcm/recovery",
+	"./cmd/bcm/service",
+	"./cmd/sesamsim/...",
+	"./fsm/...",
+	"./notify/...",
+	"./ui",
+}
+
 // lanes returns all suites. Those of one lane run one after the other.
 func lanes() [][]suite {
 	all := goTest("Go tests", slices.Concat(processTests, []string{"./..."})...)
 
 	if testenv.All() {
-		return [][]suite{{all, withRaceDetector("./...")}, consoleSuites()}
+		return [][]suite{{all, withRaceDetector(withGoroutines...), gridWithRaceDetector()}, consoleSuites()}
 	}
 
 	return [][]suite{{all, withRaceDetector(concurrent...)}, consoleSuites()}
@@ -49,13 +70,29 @@ func goTest(name string, args ...string) suite {
 	}
 }
 
-// withRaceDetector returns a suite that tests packages with the race detector. It leaves out the
-// long tests, which would take ten times as long.
+// raceEnv leaves out the long tests, which the race detector makes ten times as long, and the
+// second that it waits at the end of each process.
+var raceEnv = []string{testenv.AllVariable + "=", "GORACE=atexit_sleep_ms=0"}
+
+// withRaceDetector returns a suite that tests packages with the race detector.
 func withRaceDetector(packages ...string) suite {
 	s := goTest("Go tests with the race detector", append([]string{"-race"}, packages...)...)
-	s.env = append(s.env, "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=0", testenv.AllVariable+"=")
+	s.env = slices.Concat(s.env, raceEnv, []string{"CGO_ENABLED=1"})
 	s.needs = []string{"gcc"}
 	s.label = " (race)"
+
+	return s
+}
+
+// gridWithRaceDetector returns a suite whose nodes are built with the race detector. It finds races
+// between components that meet only in the whole program.
+func gridWithRaceDetector() suite {
+	const programs = ".stamps/race" // built by the Makefile
+
+	s := goTest("a grid with the race detector", "-run=^TestGrid", "./cmd/bcm/e2e")
+	s.env = append(s.env, raceEnv...)
+	s.env = append(s.env, testenv.ProgramsVariable+"="+filepath.Join(os.Getenv("PWD"), programs))
+	s.label = " (race in nodes)"
 
 	return s
 }

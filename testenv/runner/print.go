@@ -38,7 +38,12 @@ func (r *report) printProgress() {
 		names = append(names, fmt.Sprintf("%s (%.0fs)", test.id, test.took.Seconds()))
 	}
 
-	r.printLine("...   %d done; running: %s", r.passed+r.failed, cmp.Or(strings.Join(names, ", "), "the compiler"))
+	doing := "preparing the next tests"
+	if len(names) > 0 {
+		doing = "running " + strings.Join(names, ", ")
+	}
+
+	r.printLine("...   %d done; %s", r.passed+r.failed, doing)
 }
 
 // printSummary prints the end of the report. CI reads its last line.
