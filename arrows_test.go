@@ -165,6 +165,7 @@ var arrows = map[string][]string{
 	"bcm/cmd/sesamsim/resource":     {"bcm/cmd/sesamsim/apierror", "bcm/cmd/sesamsim/table", "bcm/cmd/sesamsim/access", "bcm/cmd/sesamsim/api"},
 	"bcm/cmd/sesamsim":              {"bcm/cmd/sesamsim/..."},
 
+	"bcm/agent/backup/exclude":          {},
 	"bcm/agent/backup/kopia/attributes": {},
 	"bcm/agent/backup/kopia/provider":   {"bcm/agent/backup", "bcm/agent/storage/blob"},
 	"bcm/agent/backup/kopia/source":     {"bcm/agent/backup", "bcm/agent/folders", "bcm/agent/backup/kopia/attributes", "bcm/agent/backup/kopia/provider", "bcm/agent/backup/kopia/tree"},

@@ -1,0 +1,93 @@
+package exclude
+
+import (
+	"fmt"
+	"path"
+)
+
+// Root is a path of a source.
+type Root struct {
+	// Path is the clean, absolute path under which the backup shows its files.
+	Path string `json:"path"`
+	// Aliases are its other paths: the snapshot that is read in its place, and the targets of links.
+	Aliases []string `json:"aliases,omitempty"`
+	// Repeats has the first names of these paths that also exist in the root, as "var" does in
+	// /var/chroot. There, "/var/*/cache" is not taken for a whole path.
+	Repeats []string `json:"repeats,omitempty"`
+}
+
+// Names returns the path and its aliases.
+func (r Root) Names() []string { return append([]string{r.Path}, r.Aliases...) }
+
+// List is the excludes of a source. It is safe for concurrent use.
+type List struct {
+	patterns []*pattern
+	roots    []Root
+}
+
+// New reads the patterns of a source with the given roots.
+func New(patterns []string, roots []Root) (*List, error) {
+	l := &List{roots: roots}
+	for _, typed := range patterns {
+		p, err := parse(typed, roots)
+		if err != nil {
+			return nil, fmt.Errorf("exclude %q is not a valid pattern: %w", typed, err)
+		}
+		l.patterns = append(l.patterns, p)
+	}
+
+	return l, nil
+}
+
+// Excludes reports whether an entry is left out. root is the Path of a [Root], and rel is the path
+// in it, such as "ann/.cache". The last matching pattern decides. The folders above the entry are
+// not checked: callers don't enter excluded ones.
+func (l *List) Excludes(root, rel string, dir bool) bool {
+	if len(l.patterns) == 0 {
+		return false
+	}
+
+	rel = normal(rel)
+	whole := path.Join(root, rel)
+
+	var last *pattern
+	for _, p := range l.patterns {
+		if !p.match(root, rel, dir) {
+			continue
+		}
+		if last != nil || !p.exception {
+			p.matched.CompareAndSwap(nil, &whole)
+			last = p
+		}
+	}
+
+	if last == nil {
+		l.noteMisses(whole, dir)
+		return false
+	}
+
+	return !last.exception
+}
+
+// noteMisses records the patterns with which another program would have left out an entry.
+func (l *List) noteMisses(whole string, dir bool) {
+	for _, p := range l.patterns {
+		if p.foreign == nil || p.dirOnly && !dir {
+			continue
+		}
+		if p.missed.Load() == nil && p.foreign.match(whole) {
+			p.missed.Store(&whole)
+		}
+	}
+}
+
+// WholePaths returns the patterns that are read as whole paths.
+func (l *List) WholePaths() (typed []string) {
+	for _, p := range l.patterns {
+		if len(p.whole) > 0 {
+			typed = append(typed, p.typed)
+		}
+	}
+
+	return typed
+}

@@ -1,0 +1,164 @@
+package exclude
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+var slashes = regexp.MustCompile(`//+`)
+
+// pattern is an exclude, and what it has matched so far.
+type pattern struct {
+	typed     string
+	text      string // without the marks for the next two fields
+	exception bool   // it includes files again
+	dirOnly   bool
+
+	name     *glob            // if it has no slash
+	relative *glob            // if it begins in each root
+	whole    map[string][]way // if it is a whole path; by the path of the root
+	foreign  *glob            // the whole paths that other programs may match; nil if they are the same
+
+	matched atomic.Pointer[string] // the first path
+	missed  atomic.Pointer[string] // the first path in the backup that only foreign matches
+}
+
+// way matches the paths below a root, each with a prefix.
+type way struct {
+	prefix string
+	*glob
+}
+
+// parse reads a pattern for a source with the given roots.
+func parse(typed string, roots []Root) (*pattern, error) {
+	p := &pattern{typed: typed, whole: map[string][]way{}}
+	p.text = slashes.ReplaceAllString(normal(trim(typed)), "/")
+	p.text, p.exception = strings.CutPrefix(p.text, "!")
+	p.text, p.dirOnly = strings.CutSuffix(p.text, "/")
+
+	for _, root := range roots {
+		if err := p.addWays(root); err != nil {
+			return nil, err
+		}
+	}
+
+	inRoot, explicit := strings.CutPrefix(p.text, "./")
+
+	var err error
+	switch {
+	case !strings.Contains(p.text, "/"):
+		p.name, err = compile(p.text, strict)
+	case len(p.whole) == 0:
+		p.relative, err = compile(strings.TrimPrefix(inRoot, "/"), strict)
+	}
+
+	if !explicit && !p.exception && strings.ContainsAny(p.text, "/[") {
+		p.foreign = foreignReading(p.text)
+	}
+
+	return p, err
+}
+
+// foreignReading returns the widest meaning that a pattern has in rsync, restic or borg.
+func foreignReading(text string) *glob {
+	if !path.IsAbs(text) {
+		text = "**/" + text
+	}
+
+	g, err := compile(text, loose)
+	if err != nil {
+		return nil
+	}
+
+	return g
+}
+
+// trim removes the white space around a pattern. It stays at the end if it is escaped, and in
+// patterns as short as "* ".
+func trim(text string) string {
+	if len(text) > 2 && text[len(text)-2] != '\\' {
+		return strings.TrimSpace(text)
+	}
+
+	return strings.TrimLeftFunc(text, unicode.IsSpace)
+}
+
+// normal composes letters such as "ü". Macs store them as two characters, and both look the same.
+func normal(text string) string { return norm.NFC.String(text) }
+
+// addWays adds the ways in which the pattern, as a whole path, leads into a root.
+func (p *pattern) addWays(root Root) error {
+	for _, folder := range root.Names() {
+		prefix := strings.TrimSuffix(normal(folder), "/") + "/"
+		text, literal := strings.CutPrefix(p.text, prefix)
+
+		switch {
+		case literal && folder == root.Path:
+			prefix = ""
+		case slices.Contains(root.Repeats, FirstName(p.text)):
+			continue // it also makes sense as a relative pattern
+		case literal:
+			prefix = ""
+		case !leadsInto(p.text, prefix):
+			continue
+		}
+
+		g, err := compile(text, strict)
+		if err != nil {
+			return err
+		}
+		p.whole[root.Path] = append(p.whole[root.Path], way{prefix, g})
+	}
+
+	return nil
+}
+
+// FirstName returns the first element of an absolute path.
+func FirstName(absolute string) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(absolute, "/"), "/")
+
+	return name
+}
+
+// leadsInto reports whether a whole path with wildcards chooses among the files below a folder.
+// Its first name must be spelt out, because "/*/cache" is a common relative pattern.
+func leadsInto(text, folder string) bool {
+	if !path.IsAbs(text) || FirstName(text) != FirstName(folder) {
+		return false
+	}
+
+	parts := strings.Split(text[1:], "/")
+	for i, name := range strings.Split(strings.Trim(folder, "/"), "/") {
+		if i == len(parts)-1 {
+			return false
+		}
+		if parts[i] == "**" {
+			return true
+		}
+		if g, err := compile(parts[i], strict); err != nil || !g.match(name) {
+			return false
+		}
+	}
+
+	return true
+}
+
+// match reports whether the pattern matches a path that is relative to a root.
+func (p *pattern) match(root, rel string, dir bool) bool {
+	switch {
+	case p.dirOnly && !dir:
+		return false
+	case p.name != nil:
+		return p.name.match(path.Base(rel))
+	case p.relative != nil:
+		return p.relative.match(rel)
+	default:
+		return slices.ContainsFunc(p.whole[root], func(w way) bool { return w.match(w.prefix + rel) })
+	}
+}
