@@ -30,7 +30,8 @@ type scene struct {
 func TestAlertTexts(t *testing.T) {
 	var out strings.Builder
 	told := make(map[string]bool)
-	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), serverScenes(), stateCopyScenes()) {
+	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
+		serverScenes(), stateCopyScenes()) {
 		w := newGrownWorld(t)
 		w.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 		w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})

@@ -68,6 +68,7 @@ func gridRequests() []asked {
 		{"listNodes", "GET", "/v1/nodes?role=backup-manager", ""},
 		{"getNode", "GET", "/v1/nodes/backup-1", ""},
 		{"updateNode", "PATCH", "/v1/nodes/storage-1", `{"mode":"maintenance","site":"fra2","labels":{"rack":"8"}}`},
+		{"reclaimNode", "POST", "/v1/nodes/n2/reclaim", `{}`},
 		{"drainNode", "POST", "/v1/nodes/backup-1/drain", ""},
 		{"getNodeImpact", "GET", "/v1/nodes/storage-1/impact", ""},
 		{"listNodeEvents", "GET", "/v1/nodes/backup-1/events?limit=3", ""},

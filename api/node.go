@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"time"
 
+	"bcm/api/copies"
 	"bcm/api/listing"
+	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/api/stats"
 	"bcm/fsm"
@@ -28,13 +30,15 @@ type Node struct {
 	Addresses   Addresses         `json:"addresses"`
 	Version     string            `json:"version" doc:"Program version"`
 	LastSeen    *time.Time        `json:"last_seen" doc:"Time of the last contact, as of the last change of status"`
-	Capacity    Capacity          `json:"capacity"`
+	Capacity    model.Capacity    `json:"capacity"`
 	Slots       int               `json:"slots" doc:"Maximum number of simultaneous runs"`
 	Running     int               `json:"running" doc:"Number of current runs"`
 	Parallel    int               `json:"parallel" doc:"Storages only: maximum number of backups that write at the same time; 0 means no limit"`
 	NotAfter    *time.Time        `json:"certificate_not_after"`
 	Server      *SesamServer      `json:"server,omitempty" doc:"SEP sesam servers only: details of the server"`
 	Tunnels     []string          `json:"tunnels,omitempty" doc:"Managers to which the node has an open tunnel for the servers behind it"`
+
+	OldCopies []copies.OldCopies `json:"old_copies,omitempty" doc:"Storages only: data that has moved away, by state"`
 }
 
 // Addresses has the addresses at which the services of a node listen, as host:port.
@@ -45,27 +49,6 @@ type Addresses struct {
 	Storage string `json:"storage,omitempty"`
 	Metrics string `json:"metrics,omitempty"`
 	Sesam   string `json:"sesam,omitempty" doc:"Managers only: address of the port that SEP sesam servers share; the host name that a client asks for (SNI) selects the server"`
-}
-
-// Capacity is the disk space of a storage node, in bytes.
-type Capacity struct {
-	Total int64 `json:"total"`
-	Used  int64 `json:"used" doc:"Bytes used by blobs"`
-	Free  int64 `json:"free"`
-	Grows int64 `json:"grows,omitempty" doc:"Recent average decrease of free space per day"`
-	Full  int64 `json:"full_in_days,omitempty" doc:"Days until the disk is full at the current growth"`
-	Lost  int64 `json:"lost,omitempty" doc:"Damaged or missing blobs"`
-
-	Files     int64 `json:"files,omitempty" doc:"Total inodes; absent if the file system creates them as needed"`
-	FreeFiles int64 `json:"free_files,omitempty" doc:"Free inodes"`
-}
-
-func showCapacity(c fsm.Capacity) Capacity {
-	out := Capacity{Total: c.Total, Used: c.Used, Free: c.Free, Grows: c.Grows, Lost: c.Lost, Files: c.Files, FreeFiles: c.FreeFiles}
-	if days, ok := c.FullIn(); ok {
-		out.Full = max(1, days)
-	}
-	return out
 }
 
 // NodeChange changes a node. Omitted fields stay the same.
@@ -91,9 +74,10 @@ func showNode(a *API, v *fsm.View, n *fsm.Node) Node {
 		Meta: metaOf(&n.Meta), Name: n.Name, Roles: some(n.Roles), Allowed: some(n.Allowed),
 		Status: string(n.Status), Reason: cmp.Or(n.Reason, placement.Stuck(v, n)), Mode: string(n.Mode), Drained: v.Drained(n), Site: n.Site, Labels: labelsOf(n.Labels),
 		Address: n.Address(), Addresses: Addresses(n.Addresses), Version: n.Version, LastSeen: moment(n.LastSeen),
-		Capacity: showCapacity(n.Capacity), Slots: n.Slots, Parallel: n.Parallel,
-		Running:  v.Backups.Count("active", n.ID) + v.Jobs.Count("active", n.ID),
-		NotAfter: moment(n.NotAfter),
+		Capacity: model.CapacityOf(n.Capacity), Slots: n.Slots, Parallel: n.Parallel,
+		Running:   v.Backups.Count("active", n.ID) + v.Jobs.Count("active", n.ID),
+		NotAfter:  moment(n.NotAfter),
+		OldCopies: copies.OldOn(v, n.ID),
 	}
 }
 
@@ -137,6 +121,8 @@ func nodeNoun() noun[fsm.Node, Node] {
 			patch("/v1/nodes/{node}", fsm.NodesWrite, "updateNode", "Update a node", take(updateNode)),
 			del("/v1/nodes/{node}", fsm.NodesWrite, "removeNode", "Remove a node permanently", do(removeNode), force).approvable(),
 			post("/v1/nodes/{node}/drain", fsm.NodesWrite, "drainNode", "Drain a node", read(drainNode)),
+			post("/v1/nodes/{node}/reclaim", fsm.DataWrite, "reclaimNode", "Delete the old copies that a storage keeps",
+				take(reclaimNode)).approvable(),
 			get("/v1/nodes/{node}/files", fsm.DataWrite, "listNodeFiles", "List a folder on a node, as its agent sees it now", read(nodeFolder), folderParam()),
 			get("/v1/nodes/{node}/impact", fsm.DataRead, "getNodeImpact", "Show what would fail or be lost without a node", read(nodeImpact)),
 		},
@@ -228,7 +214,7 @@ func nodeImpact(c *call) (Impact, error) {
 		}
 		return names
 	}
-	i := c.view.Impact(n)
+	i := placement.ImpactOf(c.view, n)
 	out := Impact{Node: n.Name, Clients: names(i.Clients), WithoutRunner: names(i.Stranded), Waiting: names(i.Waiting),
 		OnlyCopies: []OnlyCopies{}, Backups: []string{}, Jobs: []string{}, Servers: []string{}}
 	for _, r := range visible(c, c.view.Repositories, i.Only) {

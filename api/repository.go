@@ -2,8 +2,8 @@ package api
 
 import (
 	"slices"
-	"time"
 
+	"bcm/api/copies"
 	"bcm/api/foreign"
 	"bcm/api/listing"
 	"bcm/api/naming"
@@ -15,12 +15,16 @@ import (
 // password, and stores identical data only once.
 type Repository struct {
 	Meta
-	Name     string   `json:"name"`
-	Quota    int64    `json:"quota" doc:"Maximum size on each storage in bytes; 0 means no limit"`
-	Storages []string `json:"storages" doc:"Names of the storages; backups are written to the first one"`
-	Clients  []string `json:"clients" doc:"Names of the clients that use the repository"`
-	Filled   bool     `json:"filled" doc:"Whether a backup was ever started in the repository"`
-	Copies   []Copy   `json:"copies" doc:"Copy on each storage, in the order of storages"`
+	Name     string        `json:"name"`
+	Quota    int64         `json:"quota" doc:"Maximum size on each storage in bytes; 0 means no limit"`
+	Storages []string      `json:"storages" doc:"Names of the storages; backups are written to the first one"`
+	Clients  []string      `json:"clients" doc:"Names of the clients that use the repository"`
+	Filled   bool          `json:"filled" doc:"Whether a backup was ever started in the repository"`
+	Copies   []copies.Copy `json:"copies" doc:"Copy on each storage, in the order of storages"`
+
+	Used        int64              `json:"used" doc:"Bytes of the largest copy, with deleted data that is still kept"`
+	QuotaFullIn *int64             `json:"quota_full_in_days,omitempty" doc:"Days until the quota is used up; 0 if it is"`
+	OldCopies   []copies.OldCopies `json:"old_copies,omitempty" doc:"Data on storages that the repository has left"`
 	Origin
 }
 
@@ -36,12 +40,13 @@ func repositoryID(r *fsm.Repository) string                 { return r.ID }
 
 func showRepository(_ *API, v *fsm.View, r *fsm.Repository) Repository {
 	out := Repository{Meta: metaOf(&r.Meta), Name: r.Name, Quota: r.Quota, Storages: naming.Nodes(v, r.Storages),
-		Clients: []string{}, Filled: r.Filled, Copies: []Copy{}, Origin: originOf(v, r.ID)}
+		Clients: []string{}, Filled: r.Filled, Copies: []copies.Copy{}, Origin: originOf(v, r.ID)}
+	out.Used, out.QuotaFullIn, out.OldCopies = copies.Used(v, r), copies.QuotaFullIn(v, r), copies.OldOf(v, r)
 	for c := range v.Clients.By("repository", r.ID) {
 		out.Clients = append(out.Clients, c.Name)
 	}
 	for _, id := range r.Storages {
-		out.Copies = append(out.Copies, showCopy(v, r, id))
+		out.Copies = append(out.Copies, copies.Of(v, r, id))
 	}
 	return out
 }
@@ -63,6 +68,7 @@ func repositoryNoun() noun[fsm.Repository, Repository] {
 		orders: []listing.Order[fsm.Repository]{
 			listing.ByLabel("name", func(r *fsm.Repository) string { return r.Name }),
 			listing.ByNumber("quota", func(r *fsm.Repository) int64 { return r.Quota }),
+			listing.ByFigure("used", copies.Used),
 			listing.ByCreation("", repositoryMeta),
 			listing.ByChange(repositoryMeta),
 		},
@@ -124,20 +130,6 @@ func updateRepository(c *call, in *RepositoryChange) (Repository, error) {
 	return c.showRepository(r), nil
 }
 
-// Copy is the copy of a repository on one storage.
-type Copy struct {
-	Storage    string     `json:"storage" doc:"Name of the storage"`
-	State      string     `json:"state" doc:"written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid"`
-	Blobs      int64      `json:"blobs" doc:"Number of blobs, as of the last job that counted them"`
-	Bytes      int64      `json:"bytes"`
-	AsOf       *time.Time `json:"as_of" doc:"The copy has all data stored up to this time"`
-	ScrubbedAt *time.Time `json:"scrubbed_at" doc:"When the last full scrub finished"`
-	Lost       int64      `json:"lost" doc:"Damaged or missing blobs"`
-	Differ     int64      `json:"differ,omitempty" doc:"Blobs whose content differs from the source; they are kept unchanged"`
-	Extra      int64      `json:"extra,omitempty" doc:"Blobs that the source no longer has"`
-	Error      *string    `json:"error" doc:"Why the last copy or scrub failed"`
-}
-
 // ScrubInput selects what to scrub.
 type ScrubInput struct {
 	Storage string `json:"storage,omitempty" doc:"Id or name of the storage; defaults to the primary copy"`
@@ -149,40 +141,6 @@ type CopyInput struct {
 	To   string `json:"to,omitempty" doc:"Id or name of the target storage; optional if there is only one besides the primary copy"`
 	From string `json:"from,omitempty" doc:"Id or name of the source storage; defaults to the primary copy"`
 	Trim bool   `json:"trim,omitempty" doc:"Delete all blobs that the source no longer has, however many there are"`
-}
-
-func showCopy(v *fsm.View, r *fsm.Repository, storage string) Copy {
-	out := Copy{Storage: naming.Node(v, storage), State: copyState(v, r, storage)}
-	if h, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage)); ok {
-		out.Blobs, out.Bytes, out.AsOf, out.ScrubbedAt = h.Blobs, h.Bytes, moment(h.AsOf), moment(h.ScrubbedAt)
-		out.Lost, out.Differ, out.Extra, out.Error = h.Lost, h.Differ, h.Extra, text(h.Error)
-	}
-	return out
-}
-
-// copyState returns the most important state of a copy.
-func copyState(v *fsm.View, r *fsm.Repository, storage string) string {
-	h, known := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage))
-	if _, there := v.Nodes.Get(storage); !there {
-		return "gone"
-	}
-	switch {
-	case known && h.Lost > 0:
-		return "damaged"
-	case storage == r.Storages[0]:
-		return "written"
-	case v.Complete(r, storage):
-		return "whole"
-	}
-	for j := range v.Jobs.By("active", storage) {
-		if j.Kind == fsm.CopyJob && j.Repository == r.ID {
-			return "copying"
-		}
-	}
-	if known && h.AsOf != 0 {
-		return "behind"
-	}
-	return "empty"
 }
 
 func scrubRepository(c *call, in *ScrubInput) (Job, error) {

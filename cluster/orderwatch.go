@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/orderdiff"
 )
 
 // ordersPause is the minimum pause between two examinations of the state for new orders, however
@@ -50,7 +51,7 @@ func (w *orderWatch) run(ctx context.Context) {
 }
 
 func (w *orderWatch) examine(v *fsm.View) {
-	changed, all := v.OrdersChanged(w.examined) // only this method replaces it
+	changed, all := orderdiff.Changed(w.examined, v) // only this method replaces it
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.examined = v

@@ -86,6 +86,9 @@ func (c *PutAssignment) apply(tx *Tx) (string, error) {
 		n := *r
 		n.Storages = c.Storages
 		put(tx, tx.Repositories, &n)
+		if r.Filled {
+			tx.recordMove(r, n.Storages)
+		}
 		tx.dropRepositoryCopies(n.ID, n.Storages)
 		if len(r.Storages) > 0 && len(n.Storages) > 0 && r.Storages[0] != n.Storages[0] {
 			tx.resetCopies(&n)
@@ -184,27 +187,4 @@ func (tx *Tx) putServer(old *Assignment, server string) {
 		return
 	}
 	put(tx, tx.Assignments, &a)
-}
-
-// Responsible returns the SEP sesam servers that are responsible for a client and accept
-// connections of their own clients. The client is given by its name or id. It is the server
-// that the client is assigned to, or else every server that knows a client of that name.
-func (v *View) Responsible(client string) []*SesamServer {
-	name := client
-	if c, ok := v.Clients.Find(client); ok {
-		name = c.Name
-		if a, ok := v.Assignments.Get(c.ID); ok && a.Server != "" {
-			if s, ok := v.Servers.Get(a.Server); ok && s.PassThrough {
-				return []*SesamServer{s}
-			}
-			return nil
-		}
-	}
-	var known []*SesamServer
-	for m := range v.RemoteObjectsNamed(ServerClient, name) {
-		if s, ok := v.Servers.Get(m.Server); ok && s.PassThrough {
-			known = append(known, s)
-		}
-	}
-	return known
 }

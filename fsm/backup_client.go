@@ -224,9 +224,9 @@ func (c *Client) WantedCopies() int { return max(1, c.Copies) }
 
 // WantedCopies returns on how many storages a repository should be. The greatest number
 // among its clients counts.
-func (v *View) WantedCopies(repository string) int {
+func (t *tables) WantedCopies(repository string) int {
 	most := 1
-	for c := range v.Clients.By("repository", repository) {
+	for c := range t.Clients.By("repository", repository) {
 		most = max(most, c.WantedCopies())
 	}
 	return most

@@ -1,6 +1,10 @@
 package fsm
 
-import "slices"
+import (
+	"slices"
+
+	"bcm/fsm/usage"
+)
 
 // Jobs of this kind copy a repository from one storage to another.
 const (
@@ -41,7 +45,9 @@ func (p *CopyPayload) prepare(tx *Tx, c *CreateJob, j *Job) error {
 	return nil
 }
 
-func (p *CopyPayload) fillOrder(_ *View, _ *Job, o *Order) { o.Trim, o.Repair = p.Trim, p.Repair }
+func (p *CopyPayload) fillOrder(v *View, j *Job, o *Order) {
+	o.Trim, o.Repair, o.Doubted = p.Trim, p.Repair, v.UsageOf(j.Repository, j.Wish).Doubted()
+}
 
 func (p *CopyPayload) record(tx *Tx, j *Job, o *Outcome) {
 	tx.recordCopy(j, o.Copy, func(c *RepositoryCopy) bool {
@@ -49,6 +55,7 @@ func (p *CopyPayload) record(tx *Tx, j *Job, o *Outcome) {
 			return o.Copy.Lost == 0 // otherwise no storage that was asked has them; another one may have them later
 		}
 		c.AsOf, c.Differ, c.Extra = j.AssignedAt, o.Copy.Differ, o.Copy.Extra
+		tx.changeUsage(c.Repository, c.Storage, func(u *usage.Copy) { u.Compared(c.Differ + c.Extra) })
 		if c.Heal == j.Storage {
 			c.Heal = ""
 		}

@@ -171,10 +171,6 @@ func TestClientWithAgent(t *testing.T) {
 			t.Errorf("it is possible to %s", name)
 		}
 	}
-	node, _ := l.view().Nodes.Get("db-1")
-	if i := l.view().Impact(node); !slices.Equal(i.Stranded, []string{"c2"}) {
-		t.Errorf("%+v", i)
-	}
 	l.do("user:op", &RemoveNode{ID: "db-1", Force: true})
 	if _, err := l.try("plan:place", &AssignBackup{ID: "wait", From: Queued, Node: "b2"}); CodeOf(err) != Conflict {
 		t.Errorf("a backup manager reads the paths of another machine: %v", err)

@@ -1,10 +1,10 @@
 package fsm
 
 import (
-	"cmp"
 	"slices"
 
 	"bcm/fsm/table"
+	"bcm/fsm/usage"
 )
 
 // RepositoryCopy is the data that one storage has of a repository, as reported by the jobs that
@@ -153,6 +153,11 @@ func (c *PromoteCopy) apply(tx *Tx) (string, error) {
 		return "", Errorf(Conflict, "storage %s never had a complete copy of repository %s", c.Storage, old.Name)
 	}
 	tx.makePrimary(old, c.Storage)
+	if known && tx.UsageOf(old.ID, old.Storages[0]).Lost == 0 {
+		tx.changeUsage(old.ID, old.Storages[0], func(u *usage.Copy) { u.Compared(0) })
+	} else {
+		tx.recordLoss(old)
+	}
 	return old.ID, nil
 }
 
@@ -240,6 +245,7 @@ func (tx *Tx) recordRollback(n *Node, until Time) {
 					h.LostFrom = has
 				}
 				h.LostTo = h.ChangedAt
+				tx.recordLoss(r)
 			}
 		})
 	}
@@ -265,31 +271,6 @@ func (v *View) Lost(b *Backup) bool {
 	}
 	for h := range v.RepositoryCopies.By("repository", b.Repository) {
 		if b.FinishedAt > h.LostFrom && b.FinishedAt <= h.LostTo {
-			return true
-		}
-	}
-	return false
-}
-
-// LostBackups returns the lost backups of a repository, the oldest first.
-func (v *View) LostBackups(r *Repository) (lost []*Backup) {
-	if !v.hasLost(r) {
-		return nil
-	}
-	for c := range v.Clients.By("repository", r.ID) {
-		for b := range v.Backups.By("client", c.ID) {
-			if b.Repository == r.ID && v.Lost(b) {
-				lost = append(lost, b)
-			}
-		}
-	}
-	slices.SortFunc(lost, func(a, b *Backup) int { return cmp.Compare(a.FinishedAt, b.FinishedAt) })
-	return lost
-}
-
-func (v *View) hasLost(r *Repository) bool {
-	for h := range v.RepositoryCopies.By("repository", r.ID) {
-		if h.LostTo != 0 {
 			return true
 		}
 	}

@@ -3,6 +3,8 @@ package fsm
 import (
 	"testing"
 	"time"
+
+	"bcm/fsm/table"
 )
 
 // storageReport returns the report of a storage with three timestamps: the one that its
@@ -56,11 +58,7 @@ func TestRollbackIsDetected(t *testing.T) {
 			if h.Heal != c.heal {
 				t.Errorf("the missing data comes from %q, not %q", h.Heal, c.heal)
 			}
-			r, _ := l.view().Repositories.Get("r4")
-			var lost []string
-			for _, b := range l.view().LostBackups(r) {
-				lost = append(lost, b.ID)
-			}
+			lost := l.lostBackups()
 			if len(lost) != len(c.lost) || len(lost) > 0 && lost[0] != c.lost[0] {
 				t.Errorf("the lost backups are %q, not %q", lost, c.lost)
 			}
@@ -92,7 +90,7 @@ func TestRolledBackCopyIsRepeated(t *testing.T) {
 	if h := l.holding("s2"); h.AsOf != 0 || h.Heal != "" || l.view().Complete(r, "s2") {
 		t.Errorf("it counts as whole: %+v", h)
 	}
-	if lost := l.view().LostBackups(r); len(lost) > 0 {
+	if lost := l.lostBackups(); len(lost) > 0 {
 		t.Errorf("lost: %v", lost)
 	}
 }
@@ -122,4 +120,15 @@ func TestVerificationListsExpectedSnapshots(t *testing.T) {
 	if got := expected(); got != nil {
 		t.Errorf("an older program gets the list %q", got)
 	}
+}
+
+// lostBackups returns the ids of the lost backups, the oldest first.
+func (l *lab) lostBackups() (ids []string) {
+	for _, b := range l.view().Backups.Walk(table.CreatedIndex, false, nil) {
+		if l.view().Lost(b) {
+			ids = append(ids, b.ID)
+		}
+	}
+
+	return ids
 }

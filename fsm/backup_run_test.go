@@ -138,7 +138,7 @@ func TestOrders(t *testing.T) {
 func TestGrants(t *testing.T) {
 	l := furnished(t)
 	for _, storage := range []string{"s1", "s2"} { // their programs do not understand grants for all namespaces
-		l.do("node:"+storage, &ReportNode{ID: storage, Understands: anyNamespaceSince - 1})
+		l.do("node:"+storage, &ReportNode{ID: storage, Understands: AnyNamespaceSince - 1})
 	}
 	of := func(storage string) (lines []string) {
 		for _, g := range l.view().Orders(storage).Items[0].Grants {
@@ -167,7 +167,7 @@ func TestGrants(t *testing.T) {
 // only while a node works on it, or when the repository has a quota.
 func TestGrantsForAllNamespaces(t *testing.T) {
 	l := furnished(t)
-	l.do("node:s1", &ReportNode{ID: "s1", Understands: anyNamespaceSince})
+	l.do("node:s1", &ReportNode{ID: "s1", Understands: AnyNamespaceSince})
 	grants := func() []Grant { return l.view().Orders("s1").Items[0].Grants }
 	named := func(g Grant) string { return g.Peer + " " + g.Namespace }
 	if got := grants(); len(got) != 3 || named(got[0]) != "m1 *" || named(got[1]) != "b1 r1" || named(got[2]) != "b2 r1" {
@@ -262,41 +262,5 @@ func TestOrdersOfJobs(t *testing.T) {
 	l.do("plan:members", &MarkNode{ID: "s1", From: Online, To: Offline})
 	if got := storages("b2", "r0"); !slices.Equal(got, []string{"s2", "s1"}) {
 		t.Errorf("with s1 offline it reads %v", got)
-	}
-}
-
-// OrdersChanged names all nodes whose orders have changed. It leaves out most of the others.
-func TestOrdersChanged(t *testing.T) {
-	l := furnished(t)
-	old, same := l.view(), 0
-	step := func(by string, cmd Command) {
-		t.Helper()
-		l.do(by, cmd)
-		now := l.view()
-		changed, all := now.OrdersChanged(old)
-		for n := range now.Nodes.All() {
-			if all || changed[n.ID] {
-				continue
-			}
-			same++
-			if now.Orders(n.ID).Version != old.Orders(n.ID).Version {
-				t.Errorf("after %s the orders of %s differ, but OrdersChanged does not name it", KindOf(cmd), n.ID)
-			}
-		}
-		old = now
-	}
-	step("node:b1", &StartBackup{ID: "live", Attempt: 1})
-	step("user:bu", &CancelBackup{ID: "live"})
-	step("node:b1", &FinishBackup{ID: "live", Attempt: 1, Outcome: Outcome{Status: Cancelled}})
-	step("plan:place", &AssignBackup{ID: "wait", From: Queued, Node: "b1", Storages: []string{"s1"}})
-	step("user:adm", &UpdateTask{ID: "t2", Source: &Source{Paths: []string{"/x"}}})
-	step("plan:fail", &InterruptBackup{ID: "wait", Attempt: 1})
-	step("plan:place", &AssignBackup{ID: "wait", From: Interrupted, Attempt: 1, Node: "b2", Storages: []string{"s1"}})
-	step("node:b2", &FinishJob{ID: "restore", Attempt: 1, Outcome: Outcome{Status: Succeeded}})
-	step("plan:place", &AssignJob{ID: "verify", From: Queued, Node: "b1"})
-	step("node:s1", &ReportNode{ID: "s1", Addresses: Addresses{Storage: "elsewhere:1"}})
-	step("user:bu", &CreateBackup{ID: "next", Task: "t1"})
-	if same < 20 {
-		t.Errorf("OrdersChanged left out only %d nodes", same)
 	}
 }

@@ -207,8 +207,8 @@ func keepRow[T any](tx *Tx, t Table[T], row T) {
 // Replaced returns the index at which the state was last replaced as a whole, such as by a
 // restored snapshot; 0 when it never was. Caches that are older than this index may be
 // wrong, even for rows that have not changed since.
-func (v *View) Replaced() uint64 {
-	if s, ok := v.Settings.Get(RecoveryEpoch); ok {
+func (t *tables) Replaced() uint64 {
+	if s, ok := t.Settings.Get(RecoveryEpoch); ok {
 		return s.Index
 	}
 	return 0

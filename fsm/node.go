@@ -314,6 +314,9 @@ func (c *RemoveNode) apply(tx *Tx) (string, error) {
 	}
 	tx.object = Object{}
 	drop(tx, tx.Nodes, n.ID)
+	for _, u := range slices.Collect(tx.Usages.By("storage", n.ID)) {
+		drop(tx, tx.Usages, u.ID)
+	}
 	return n.ID, nil
 }
 

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"slices"
 	"strings"
 	"testing"
 )
@@ -12,12 +11,6 @@ func TestRemovingTheOnlyConnectionNeedsForce(t *testing.T) {
 	l := serverLab(t)
 	l.addAgent()
 	l.do("node:h1", &LeaveNode{ID: "h1"})
-	if i := l.view().Impact(l.node("h1")); !slices.Equal(i.Servers, []string{"v1"}) {
-		t.Errorf("%+v", i)
-	}
-	if i := l.view().Impact(l.node("m1")); len(i.Servers) > 0 {
-		t.Errorf("of one that is not the only way: %+v", i)
-	}
 	if _, err := l.try("user:adm", &RemoveNode{ID: "h1"}); CodeOf(err) != Conflict || !strings.Contains(err.Error(), "sesam-1") || l.server().Via != "h1" {
 		t.Errorf("%v; the server is reached through %q", err, l.server().Via)
 	}
@@ -27,30 +20,6 @@ func TestRemovingTheOnlyConnectionNeedsForce(t *testing.T) {
 	}
 	l.do("plan:sync", &CarryServer{ID: "v1", From: "h1", To: "m1"})
 	sound(l)
-}
-
-func TestImpact(t *testing.T) {
-	l := furnished(t)
-	impact := func(id string) Impact {
-		n, _ := l.view().Nodes.Get(id)
-		return l.view().Impact(n)
-	}
-	i := impact("s1")
-	if !slices.Equal(i.Only, []string{"r1"}) || !slices.Equal(i.Clients, []string{"c1"}) || !slices.Equal(i.Waiting, []string{"c1"}) || len(i.Stranded) != 0 {
-		t.Errorf("of the storage: %+v", i)
-	}
-	if i := impact("b1"); !slices.Equal(i.Backups, []string{"live"}) || len(i.Waiting) != 0 || len(i.Only) != 0 || len(i.Stranded) != 0 {
-		t.Errorf("of a backup manager: %+v", i)
-	}
-	i = impact("b2") // only b2 may run the task of c2
-	if !slices.Equal(i.Stranded, []string{"c2"}) || !slices.Equal(i.Jobs, []string{"restore"}) {
-		t.Errorf("of the only one that may: %+v", i)
-	}
-	l.do("user:op", &UpdateClient{ID: "c1", Placement: PlacementChange{Managers: ConstraintChange{Sites: ptr([]string{"fra"})}}},
-		&UpdateNode{ID: "b1", Site: ptr("fra")})
-	if i := impact("b1"); !slices.Equal(i.Stranded, []string{"c1"}) {
-		t.Errorf("of the only one at its site: %+v", i)
-	}
 }
 
 // When a node cannot be removed, the error names the data that would be lost, and the

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"encoding/binary"
 	"slices"
+
+	"bcm/fsm/usage"
 )
 
 // OrderKind is what an order asks for. The order to carry out a job has the kind of the job.
@@ -40,9 +42,11 @@ type Order struct {
 	Files      int               `cbor:"files,omitempty"`    // of a drill
 	Trim       Trim              `cbor:"trim,omitempty"`
 	Repair     bool              `cbor:"repair,omitempty"`
+	Doubted    bool              `cbor:"doubted,omitempty"` // of a copy: see [usage.Copy.Doubted]
 	GiveUp     bool              `cbor:"give_up,omitempty"` // of a scrub
 	Repository *RepositoryAccess `cbor:"repository,omitempty"`
 	Grants     []Grant           `cbor:"grants,omitempty"`
+	Releases   []usage.Release   `cbor:"releases,omitempty"`
 	Conduct    *TaskOptions      `cbor:"conduct,omitempty"`  // of a backup
 	Commands   *CommandAccess    `cbor:"commands,omitempty"` // of a backup
 	Level      Level             `cbor:"level,omitempty"`    // of a backup that reads all files: full
@@ -136,7 +140,9 @@ func (v *View) Orders(node string) Orders {
 		o.Items[i].Role = n.As(o.Items[i].Role)
 	}
 	if n.Has(RoleStorage) {
-		o.Items = append(o.Items, Order{ID: "store", Kind: StoreOrder, Role: RoleStorage, Grants: v.grants(n)})
+		store := Order{ID: "store", Kind: StoreOrder, Role: RoleStorage}
+		store.Grants, store.Releases = v.grants(n), v.releases(n.ID)
+		o.Items = append(o.Items, store)
 	}
 	if all := v.watched(node); len(all) > 0 {
 		o.Items = append(o.Items, Order{ID: "watch", Kind: WatchOrder, Role: RoleSesam, Servers: all})
@@ -275,63 +281,4 @@ type Progress struct {
 	Rate       int64  `cbor:"rate"` // bytes a second
 	ETA        int64  `cbor:"eta"`  // seconds; 0 while unknown
 	Item       string `cbor:"item,omitempty"`
-}
-
-// OrdersChanged returns the ids of the nodes whose orders may differ from those in an older view.
-// If all is true, the orders of every node may differ. Thousands of nodes wait for orders, so a
-// change must not make all of them work out theirs.
-func (v *View) OrdersChanged(old *View) (nodes map[string]bool, all bool) {
-	nodes = make(map[string]bool)
-	for _, view := range []*View{old, v} {
-		for _, j := range view.Jobs.Walk("active", false, nil) {
-			nodes[j.Node] = true // the orders of jobs depend on many other rows
-		}
-	}
-	runs := false // whether the orders of all running backups may differ
-	known := v.Epoch() == old.Epoch() && unchanged(old.Nodes, v.Nodes, func(was, is *Node) bool {
-		if was != nil && is != nil && was.Name == is.Name && was.Addresses == is.Addresses && slices.Equal(was.Roles, is.Roles) && was.Understands == is.Understands {
-			return true
-		}
-		has := func(role string) bool { return was != nil && was.Has(role) || is != nil && is.Has(role) }
-		id := cmp.Or(is, was).ID
-		nodes[id] = true
-		if s, ok := v.Servers.Get(id); ok {
-			nodes[s.Carrier] = true
-		}
-		runs = runs || has(RoleStorage)
-		return !has(RoleManager) // which all nodes know
-	}) && unchanged(old.Servers, v.Servers, func(was, is *SesamServer) bool {
-		for _, s := range []*SesamServer{was, is} {
-			if s != nil {
-				nodes[s.Carrier] = true
-			}
-		}
-		return true
-	}) && unchanged(old.Backups, v.Backups, func(was, is *Backup) bool {
-		for _, b := range []*Backup{was, is} {
-			if b != nil && b.Status.Live() {
-				nodes[b.Node] = true
-			}
-		}
-		return true
-	})
-	if !known {
-		return nil, true
-	}
-	if runs || !onlyNew(old.Tasks, v.Tasks) || !onlyNew(old.Clients, v.Clients) || !onlyNew(old.Repositories, v.Repositories) {
-		for _, b := range v.Backups.Walk("active", false, nil) {
-			nodes[b.Node] = true
-		}
-	}
-	for n := range v.Nodes.By("role", RoleStorage) {
-		if !nodes[n.ID] && !v.sameGrants(old, n) {
-			nodes[n.ID] = true
-		}
-	}
-	return nodes, false
-}
-
-// onlyNew reports whether all rows of an older table are unchanged in the newer one.
-func onlyNew[T any](old, t Table[T]) bool {
-	return unchanged(old, t, func(was, _ *T) bool { return was == nil })
 }

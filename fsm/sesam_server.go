@@ -87,10 +87,10 @@ func (*SesamServer) define() (schema table.AnySchema, commands []kind) {
 func (s *SesamServer) Reachable() bool { return s.Error == "" && s.Carrier != "" }
 
 // Reaches reports whether a server is reached only through the node.
-func (v *View) Reaches(node string) bool { return len(v.reachedThrough(node)) > 0 }
+func (v *View) Reaches(node string) bool { return len(v.ReachedThrough(node)) > 0 }
 
-// reachedThrough returns the servers that are reached only through the node.
-func (t *tables) reachedThrough(node string) (all []*SesamServer) {
+// ReachedThrough returns the servers that are reached only through the node.
+func (t *tables) ReachedThrough(node string) (all []*SesamServer) {
 	for s := range t.Servers.All() {
 		if s.Via == node {
 			all = append(all, s)

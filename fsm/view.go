@@ -42,6 +42,7 @@ type tables struct {
 	Receivers        Table[Receiver]
 	Notifications    Table[Notification]
 	KnownAlerts      Table[KnownAlert]
+	Usages           Table[Usage]
 }
 
 // noun is the type of a row, which defines its noun in the noun's own file.

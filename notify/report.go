@@ -42,7 +42,8 @@ func report(v *fsm.View, clients Protection, alerts []Alert, now time.Time) stri
 		switch {
 		case a.Severity == receiver.Notice:
 		case slices.Contains([]string{"backup_overdue", "client_without_backup", "client_without_task"}, a.Kind): // they are among the clients
-		case slices.Contains([]string{"storage_fills_up", "storage_nearly_full", "storage_inodes_low", "manager_disk_full", "manager_disk_low"}, a.Kind):
+		case slices.Contains([]string{"storage_fills_up", "storage_nearly_full", "storage_inodes_low",
+			"quota_full", "quota_nearly_full", "manager_disk_full", "manager_disk_low"}, a.Kind):
 			full = append(full, a.Text)
 		default:
 			others = append(others, a.Text)

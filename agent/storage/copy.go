@@ -36,6 +36,7 @@ type copyRun struct {
 	source   *blob.Client
 	ns       string
 	repair   bool
+	doubted  bool // the blobs here may belong to an earlier repository
 	trim     fsm.Trim
 	quota    int64
 	throttle Throttle
@@ -49,6 +50,9 @@ type copyRun struct {
 
 // run copies the namespace. An error means that the copy is incomplete.
 func (c *copyRun) run(ctx context.Context) error {
+	if err := c.checkSameRepository(ctx); err != nil {
+		return err
+	}
 	theirs, err := c.source.ListAll(ctx)
 	if err != nil {
 		return err
@@ -70,6 +74,31 @@ func (c *copyRun) run(ctx context.Context) error {
 		return nil
 	}
 	return c.prune(ctx, theirs)
+}
+
+// keysBlob holds the keys of a repository. It is written once, when the repository is created.
+const keysBlob = "kopia.repository"
+
+var errOtherRepository = errors.New("this storage has an old copy from before the repository was created anew, " +
+	"and mixing the two would damage both; choose another storage")
+
+// checkSameRepository returns an error if a doubted copy has other keys than the source.
+func (c *copyRun) checkSameRepository(ctx context.Context) error {
+	if !c.doubted {
+		return nil
+	}
+
+	mine, errHere := stat(c.store, c.ns, keysBlob)
+	theirs, errThere := c.source.Stat(ctx, keysBlob)
+
+	switch err := errors.Join(errHere, errThere); {
+	case isLost(err):
+		return nil
+	case err == nil && mine.Sum != theirs.Sum:
+		return errOtherRepository
+	default:
+		return err
+	}
 }
 
 // compare returns the blobs to fetch, data before indexes, and existing blobs whose size or

@@ -276,3 +276,16 @@ func reopened(t *testing.T, s *storagetest.Storage, opt storage.Options) *storag
 	t.Cleanup(func() { _ = store.Close() })
 	return store
 }
+
+func TestOldCopyIsNotMixedWithAnotherRepository(t *testing.T) {
+	for keys, want := range map[string]int{"format": 10, "other keys": 1} {
+		a, b := twoStorages(t, storage.Options{})
+		put(t, b, "kopia.repository", []byte(keys))
+
+		_, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Doubted = true })
+
+		if got := b.Store.Stored(ns).Blobs; got != want || (err != nil) != (want == 1) {
+			t.Errorf("%s: got %d blobs and error %v, want %d blobs", keys, got, err, want)
+		}
+	}
+}

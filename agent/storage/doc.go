@@ -16,6 +16,8 @@
 //	{dir}/clock                                 last reading of the host's clock, and its earlier jumps
 //	{dir}/samples                               free space, hour by hour
 //	{dir}/scrub-{namespace}.json                position of an unfinished scrub
+//	{dir}/release-{namespace}.json              since when the cluster no longer needs a namespace
+//	{dir}/purged/…                              a namespace that is being deleted; removed at start
 //
 // The two hex digits are the start of the name's SHA-256. The header holds the storing time,
 // the size and the SHA-256 of the content, so copying or touching the files changes neither a
@@ -61,6 +63,13 @@
 //     each kind of blob (data, directories, indexes) stays, unless a user confirms more.
 //
 // Trimmed blobs can be read "as of" an earlier time for a while, like all deleted ones.
+//
+// # Old copies
+//
+// A whole namespace is deleted only after the cluster has released it by name; see [Housekeeper].
+// It stays unchanged for as long as a deleted blob is kept, and until all its blobs have reached
+// the minimum age. Each new blob ends that countdown, so a compromised cluster can't destroy
+// anything sooner than by deleting single blobs.
 //
 // # Damage
 //

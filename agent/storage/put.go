@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"bcm/agent/storage/blob"
+	"bcm/fsm"
+	"bcm/fsm/usage"
 )
 
 // errChecksum is returned when the content doesn't match the announced checksum.
@@ -91,6 +93,7 @@ func (s *Store) reserve(o Offer) (free func(), err error) {
 	defer s.mu.Unlock()
 	sp := s.spaceLocked(o.Namespace)
 	if would := sp.used + sp.deletedBytes + sp.reserved + o.Size; o.Quota > 0 && would > o.Quota {
+		sp.refusal = usage.Refusal{Quota: o.Quota, At: fsm.At(s.now())}
 		return nil, &noRoom{blob.CodeQuota, fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, would, o.Quota)}
 	}
 	if need := s.reserved + o.Size + headSize; avail-need < s.opt.KeepFree {
@@ -162,6 +165,10 @@ func (s *Store) publish(o Offer, h head, tmp string) (blob.Info, error) {
 	defer lock.Unlock()
 	if info, err := s.absent(o); err != nil {
 		return info, err
+	}
+	// Otherwise an early release would let a cluster delete new data without the waiting time.
+	if err := s.dropRelease(o.Namespace); err != nil {
+		return blob.Info{}, err
 	}
 	dir := s.shard(o.Namespace, o.Name)
 	if err := makeDir(dir); err != nil {

@@ -31,6 +31,8 @@ type RoleConfig struct {
 	Rates  Rates
 	Wait   time.Duration // how long a copy waits for an unreachable source; 0 means 15 minutes
 	Log    hclog.Logger
+
+	Housekeeper *Housekeeper // of Store; without one, old copies stay
 }
 
 // Role implements the role backup-storage. Its standing order sets the grants, by which a
@@ -101,13 +103,19 @@ func (r *Role) doCopy(ctx context.Context, o fsm.Order, out *fsm.Outcome, progre
 		return fsm.CopyReport{}, fmt.Errorf("%w: it names no storage to copy from", errOrder)
 	}
 	ns := o.Repository.Namespace
+	if h := r.cfg.Housekeeper; h != nil {
+		// The repository may have moved back. Blobs that the copy finds here must stay.
+		if err := h.store.retain(ns); err != nil {
+			return fsm.CopyReport{}, err
+		}
+	}
 	source, err := blob.NewClient(r.cfg.Peers.Client(at[0].ID), []string{"https://" + at[0].Address}, ns,
 		blob.Options{Wait: r.cfg.Wait, Log: r.cfg.Log.With("run", o.ID)})
 	if err != nil {
 		return fsm.CopyReport{}, err
 	}
 	c := &copyRun{store: r.cfg.Store, source: source, ns: ns, repair: o.Repair, trim: o.Trim, throttle: r.copy,
-		quota: r.cfg.Grants.quota(ns, Delete), progress: progress}
+		quota: r.cfg.Grants.quota(ns, Delete), progress: progress, doubted: o.Doubted}
 	err = c.run(blob.WithFence(ctx, blob.Fence(o.Fence)))
 	if left := r.cfg.Store.Lost(ns); err == nil && o.Repair && len(left) > 0 {
 		c.tell(ns, fmt.Sprintf("%d blobs are lost here, and the source does not have them either", len(left)))
@@ -117,8 +125,12 @@ func (r *Role) doCopy(ctx context.Context, o fsm.Order, out *fsm.Outcome, progre
 	return c.report, err
 }
 
-// Keep sets or confirms the grants.
+// Keep sets or confirms the grants and the releases.
 func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
+	if h := r.cfg.Housekeeper; h != nil {
+		h.follow(o.Releases, at.Epoch)
+	}
+
 	same := func(a, b fsm.Grant) bool {
 		return a.Peer == b.Peer && a.Namespace == b.Namespace && a.Quota == b.Quota && a.Fence == b.Fence && slices.Equal(a.May, b.May)
 	}

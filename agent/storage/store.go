@@ -13,6 +13,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/storage/blob"
+	"bcm/fsm/usage"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -48,6 +49,7 @@ type Store struct {
 	uploads atomic.Uint64 // blobs stored since the store was opened
 
 	commits [64]sync.Mutex // by name; held while a blob appears or disappears
+	reaping sync.Mutex     // held by Reap
 
 	mu       sync.RWMutex
 	spaces   map[string]*space
@@ -65,6 +67,8 @@ type space struct {
 	deletedBytes int64                    // bytes of the deleted blobs that are still kept
 	reserved     int64                    // bytes of uploads in progress
 	damaged      int                      // files that aren't complete blobs
+	release      *release                 // nil while the cluster needs the namespace
+	refusal      usage.Refusal
 }
 
 // entry is the part of a blob's metadata that is held in memory.
@@ -94,7 +98,10 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 	if s.lock, err = agent.LockDir(dir); err != nil {
 		return nil, fmt.Errorf("storage: %w", err)
 	}
-	for _, step := range []func() error{s.makeDirs, s.load, s.loadTrash, s.loadSamples, s.openClock, s.emptyTmp, s.loadMark} {
+	steps := []func() error{
+		s.makeDirs, s.load, s.loadTrash, s.loadReleases, s.loadSamples, s.openClock, s.emptyTmp, s.loadMark,
+	}
+	for _, step := range steps {
 		if err := step(); err != nil {
 			return nil, errors.Join(err, s.lock.Unlock())
 		}

@@ -120,6 +120,9 @@ func (s *Store) loadTrash() error {
 // never removes them earlier, even on a full disk: otherwise an attacker could destroy old
 // backups by filling the disk.
 func (s *Store) Reap() (n int, err error) {
+	s.reaping.Lock()
+	defer s.reaping.Unlock()
+
 	now, due := s.now(), make(map[blobKey][]deletedBlob)
 	s.mu.RLock()
 	for ns, sp := range s.spaces {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"bcm/agent/storage/blob"
+	"bcm/fsm"
+	"bcm/fsm/usage"
 
 	"golang.org/x/sys/unix"
 )
@@ -70,6 +72,31 @@ func (s *Store) Stored(ns string) NamespaceUsage {
 
 func (sp *space) usage(ns string) NamespaceUsage {
 	return NamespaceUsage{Namespace: ns, Blobs: len(sp.blobs), Used: sp.used + sp.deletedBytes, Deleted: sp.deletedBytes, Lost: len(sp.lost), Reserved: sp.reserved}
+}
+
+// reports returns the figures of the repositories that wanted selects. It must not use the store.
+func (s *Store) reports(wanted func(usage.Report) bool) (all []usage.Report) {
+	now := s.now()
+
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	for ns, sp := range s.spaces {
+		r := usage.Report{
+			Repository: ns,
+			Blobs:      int64(len(sp.blobs)),
+			Bytes:      sp.used,
+			Deleted:    sp.deletedBytes,
+			Lost:       int64(len(sp.lost)),
+			Refusal:    sp.refusal,
+			Countdown:  s.countdown(sp.release, now),
+		}
+		if ns != fsm.StateNamespace && wanted(r) {
+			all = append(all, r)
+		}
+	}
+
+	return all
 }
 
 // Lost returns the sorted names of a namespace's lost blobs.

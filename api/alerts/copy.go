@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/api/copies"
 	"bcm/api/naming"
 	"bcm/api/protection"
 	"bcm/api/stats"
@@ -28,6 +29,7 @@ func (a *collector) ofCopies() {
 		}
 		a.ofMissing(r, repository)
 		a.ofPutBack(r, repository)
+		a.ofQuota(r, repository)
 	}
 }
 
@@ -100,7 +102,7 @@ func (a *collector) ofPutBack(r *fsm.Repository, repository naming.Object) {
 			harm: fmt.Sprintf("%s lacks recent data of %s. It is being fetched from %s", storage, clients, naming.Node(v, h.Heal)),
 			next: "Keep both storages online"})
 	}
-	if lost := v.LostBackups(r); len(lost) > 0 {
+	if lost := copies.LostBackups(v, r); len(lost) > 0 {
 		last := lost[len(lost)-1]
 		a.add(problem{severity: critical, kind: "backups_lost", impact: Lost, object: repository, since: last.FinishedAt,
 			related: object(v.Backups.Name(), last.ID, r.Name),

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/api/copies"
 	"bcm/api/naming"
 	"bcm/fsm"
 )
@@ -15,13 +16,19 @@ const (
 	fillsUpSoon = 3   // days
 )
 
+// makeRoom is the next step for a full storage.
+const makeRoom = "Add disk space. Moving clients to other storages or deleting backups frees space too, " +
+	"but only after storage.keep_deleted, three days by default"
+
 // ofStorage reports a storage that is or will soon be full, or that has lost data.
 func (a *collector) ofStorage(n *fsm.Node, node naming.Object) {
-	c := n.Capacity
+	c, old := n.Capacity, copies.OldOn(a.View, n.ID)
+	a.ofKept(n, node, old)
+
 	p := problem{severity: warning, impact: AtRisk, object: node}
 	if c.Total > 0 && float64(c.Free) < nearlyFull*float64(c.Total) {
 		p.kind, p.harm = "storage_nearly_full", n.Name+" will soon store no more backups"
-		p.cause, p.next = fmt.Sprintf("Only %d%% of its space is free", c.Free*100/c.Total), "Add disk space, or delete backups"
+		p.cause, p.next = fmt.Sprintf("Only %d%% of its space is free", c.Free*100/c.Total)+a.comingBack(old), makeRoom
 		a.add(p)
 	}
 	if days, ok := c.FullIn(); ok && days < fillsUp {
@@ -29,7 +36,7 @@ func (a *collector) ofStorage(n *fsm.Node, node naming.Object) {
 			p.severity = critical
 		}
 		p.kind, p.harm = "storage_fills_up", fmt.Sprintf("%s will store no more backups in %s", n.Name, fsm.Plural(int(days), "day"))
-		p.cause, p.next = "Its disk fills up at the current rate", "Add disk space, or delete backups"
+		p.cause, p.next = "Its disk fills up at the current rate"+a.comingBack(old), makeRoom
 		a.add(p)
 	}
 	if left := c.InodesLeft(); left < nearlyFull {

@@ -93,6 +93,9 @@ func (a *collector) ofBackup(p *protection.Task, b *fsm.Backup, task naming.Obje
 		at.severity, at.kind, at.harm = critical, "backup_failed", a.unsaved(p)
 		at.cause = because("Its last backup failed at "+a.at(b.FinishedAt), b.Error)
 		at.next = "Fix the cause, then run the task again"
+		if r := a.blockingQuota(b); r != nil {
+			a.raiseQuota(&at, r)
+		}
 		a.add(at)
 	case b.Missing > 0 && b.Status == fsm.Warning:
 		at.severity, at.kind, at.harm = warning, "source_missing", fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(b.Missing, "source path"))

@@ -795,9 +795,12 @@ type Copy struct {
 	// AsOf The copy has all data stored up to this time
 	AsOf *time.Time `json:"as_of"`
 
-	// Blobs Number of blobs, as of the last job that counted them
+	// Blobs Number of blobs
 	Blobs int64 `json:"blobs"`
 	Bytes int64 `json:"bytes"`
+
+	// DeletedBytes Deleted data that is kept for storage.keep_deleted
+	DeletedBytes *int64 `json:"deleted_bytes,omitempty"`
 
 	// Differ Blobs whose content differs from the source; they are kept unchanged
 	Differ *int64 `json:"differ,omitempty"`
@@ -2218,6 +2221,9 @@ type Node struct {
 	Mode string `json:"mode"`
 	Name string `json:"name"`
 
+	// OldCopies Storages only: data that has moved away, by state
+	OldCopies *[]OldCopies `json:"old_copies,omitempty"`
+
 	// Parallel Storages only: maximum number of backups that write at the same time; 0 means no limit
 	Parallel int64 `json:"parallel"`
 
@@ -2356,6 +2362,27 @@ type Object struct {
 	// Kind Plural noun as in API paths, such as users
 	Kind string `json:"kind"`
 	Name string `json:"name"`
+}
+
+// OldCopies defines model for OldCopies.
+type OldCopies struct {
+	// Bytes Space that comes back; 0 until the storage has reported it
+	Bytes int64 `json:"bytes"`
+
+	// Count Number of repositories
+	Count int64 `json:"count"`
+
+	// FreedAt When all of the space is back; null unless scheduled
+	FreedAt *time.Time `json:"freed_at"`
+
+	// Reason Why the data is waiting or kept
+	Reason string `json:"reason"`
+
+	// State scheduled: deleted at freed_at; waiting: deleted when the reason is gone; kept: stays until a user reclaims the space
+	State string `json:"state"`
+
+	// Storage Name of the storage
+	Storage string `json:"storage"`
 }
 
 // OnlyCopies defines model for OnlyCopies.
@@ -2606,6 +2633,18 @@ type ReceiverInput struct {
 	Zone *string `json:"zone,omitempty"`
 }
 
+// ReclaimInput defines model for ReclaimInput.
+type ReclaimInput struct {
+	// Repository Id or name; defaults to all whose old copies are kept
+	Repository *string `json:"repository,omitempty"`
+}
+
+// Reclaimed defines model for Reclaimed.
+type Reclaimed struct {
+	// Repositories Names of the repositories whose old copies were released
+	Repositories []string `json:"repositories"`
+}
+
 // RecoveryKitInput defines model for RecoveryKitInput.
 type RecoveryKitInput struct {
 	// Identity Private key as an age file encrypted with the passphrase, in Base64
@@ -2649,11 +2688,17 @@ type Repository struct {
 	Index int64  `json:"index"`
 	Name  string `json:"name"`
 
+	// OldCopies Data on storages that the repository has left
+	OldCopies *[]OldCopies `json:"old_copies,omitempty"`
+
 	// Origin cluster, or the name of the SEP sesam server that has the object
 	Origin string `json:"origin"`
 
 	// Quota Maximum size on each storage in bytes; 0 means no limit
 	Quota int64 `json:"quota"`
+
+	// QuotaFullInDays Days until the quota is used up; 0 if it is
+	QuotaFullInDays *int64 `json:"quota_full_in_days,omitempty"`
 
 	// SeenAt For an object on a server: when this state was first seen
 	SeenAt *time.Time `json:"seen_at,omitempty"`
@@ -2664,6 +2709,9 @@ type Repository struct {
 	// Storages Names of the storages; backups are written to the first one
 	Storages  []string  `json:"storages"`
 	UpdatedAt time.Time `json:"updated_at"`
+
+	// Used Bytes of the largest copy, with deleted data that is still kept
+	Used int64 `json:"used"`
 }
 
 // RepositoryChange defines model for RepositoryChange.
@@ -5627,6 +5675,21 @@ type ListNodeObjectsParams struct {
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 }
 
+// ReclaimNodeParams defines parameters for ReclaimNode.
+type ReclaimNodeParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
 // StartTaskParams defines parameters for StartTask.
 type StartTaskParams struct {
 	// Consistent Return the latest state of the cluster, not only this manager's state
@@ -5812,7 +5875,7 @@ type ListRepositoriesParams struct {
 	// Q Returns only objects whose id, name or other texts contain this, regardless of case
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
-	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, quota, created_at, updated_at. Default: name
+	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, quota, used, created_at, updated_at. Default: name
 	Sort *string `form:"sort,omitempty" json:"sort,omitempty"`
 
 	// Limit Maximum number of objects on a page, up to 1000; default: 100
@@ -6661,6 +6724,9 @@ type ProbeServerJSONRequestBody = ProbeInput
 
 // UpdateNodeJSONRequestBody defines body for UpdateNode for application/json ContentType.
 type UpdateNodeJSONRequestBody = NodeChange
+
+// ReclaimNodeJSONRequestBody defines body for ReclaimNode for application/json ContentType.
+type ReclaimNodeJSONRequestBody = ReclaimInput
 
 // StartTaskJSONRequestBody defines body for StartTask for application/json ContentType.
 type StartTaskJSONRequestBody = LaunchInput
@@ -7893,6 +7959,24 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/nodes/{node}/proxy/{path} (the `ProxyNode` operationId).
 	ProxyNode(ctx context.Context, node string, path string, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ReclaimNodeWithBody Delete the old copies that a storage keeps
+	//
+	// Needs the right data:write.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/nodes/{node}/reclaim (the `ReclaimNode` operationId).
+	ReclaimNodeWithBody(ctx context.Context, node string, params *ReclaimNodeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ReclaimNode Delete the old copies that a storage keeps
+	//
+	// Needs the right data:write.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/nodes/{node}/reclaim (the `ReclaimNode` operationId).
+	ReclaimNode(ctx context.Context, node string, params *ReclaimNodeParams, body ReclaimNodeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// StartTaskWithBody Start a task on a SEP sesam server
 	//
@@ -10996,6 +11080,44 @@ func (c *Raw) ListNodeObjects(ctx context.Context, node string, params *ListNode
 // Corresponds with GET /v1/nodes/{node}/proxy/{path} (the `ProxyNode` operationId).
 func (c *Raw) ProxyNode(ctx context.Context, node string, path string, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewProxyNodeRequest(c.Server, node, path)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ReclaimNodeWithBody Delete the old copies that a storage keeps
+//
+// Needs the right data:write.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/nodes/{node}/reclaim (the `ReclaimNode` operationId).
+func (c *Raw) ReclaimNodeWithBody(ctx context.Context, node string, params *ReclaimNodeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewReclaimNodeRequestWithBody(c.Server, node, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ReclaimNode Delete the old copies that a storage keeps
+//
+// Needs the right data:write.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/nodes/{node}/reclaim (the `ReclaimNode` operationId).
+func (c *Raw) ReclaimNode(ctx context.Context, node string, params *ReclaimNodeParams, body ReclaimNodeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewReclaimNodeRequest(c.Server, node, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -24210,6 +24332,118 @@ func NewProxyNodeRequest(server string, node string, path string) (*http.Request
 	return req, nil
 }
 
+// NewReclaimNodeRequest calls the generic ReclaimNode builder with application/json body
+func NewReclaimNodeRequest(server string, node string, params *ReclaimNodeParams, body ReclaimNodeJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewReclaimNodeRequestWithBody(server, node, params, "application/json", bodyReader)
+}
+
+// NewReclaimNodeRequestWithBody constructs an http.Request for the ReclaimNode method, with any body, and a specified content type
+func NewReclaimNodeRequestWithBody(server string, node string, params *ReclaimNodeParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "node", node, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/nodes/%s/reclaim", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewStartTaskRequest calls the generic StartTask builder with application/json body
 func NewStartTaskRequest(server string, node string, params *StartTaskParams, body StartTaskJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -31414,6 +31648,24 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/nodes/{node}/proxy/{path} (the `ProxyNode` operationId).
 	ProxyNodeWithResponse(ctx context.Context, node string, path string, reqEditors ...RequestEditorFn) (*ProxyNodeResponse, error)
 
+	// ReclaimNodeWithBodyWithResponse Delete the old copies that a storage keeps
+	//
+	// Needs the right data:write.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/nodes/{node}/reclaim (the `ReclaimNode` operationId).
+	ReclaimNodeWithBodyWithResponse(ctx context.Context, node string, params *ReclaimNodeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ReclaimNodeResponse, error)
+
+	// ReclaimNodeWithResponse Delete the old copies that a storage keeps
+	//
+	// Needs the right data:write.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/nodes/{node}/reclaim (the `ReclaimNode` operationId).
+	ReclaimNodeWithResponse(ctx context.Context, node string, params *ReclaimNodeParams, body ReclaimNodeJSONRequestBody, reqEditors ...RequestEditorFn) (*ReclaimNodeResponse, error)
+
 	// StartTaskWithBodyWithResponse Start a task on a SEP sesam server
 	//
 	// Needs the right backups:run.
@@ -37374,6 +37626,61 @@ func (r ProxyNodeResponse) ContentType() string {
 	return ""
 }
 
+type ReclaimNodeResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Reclaimed
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ReclaimNodeResponse) GetJSON200() *Reclaimed {
+	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r ReclaimNodeResponse) GetJSON202() *Approval {
+	return r.JSON202
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ReclaimNodeResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ReclaimNodeResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ReclaimNodeResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ReclaimNodeResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ReclaimNodeResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type StartTaskResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -42015,6 +42322,36 @@ func (c *ClientWithResponses) ProxyNodeWithResponse(ctx context.Context, node st
 		return nil, err
 	}
 	return ParseProxyNodeResponse(rsp)
+}
+
+// ReclaimNodeWithBodyWithResponse Delete the old copies that a storage keeps
+//
+// Needs the right data:write.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/nodes/{node}/reclaim (the `ReclaimNode` operationId).
+func (c *ClientWithResponses) ReclaimNodeWithBodyWithResponse(ctx context.Context, node string, params *ReclaimNodeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ReclaimNodeResponse, error) {
+	rsp, err := c.ReclaimNodeWithBody(ctx, node, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseReclaimNodeResponse(rsp)
+}
+
+// ReclaimNodeWithResponse Delete the old copies that a storage keeps
+//
+// Needs the right data:write.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/nodes/{node}/reclaim (the `ReclaimNode` operationId).
+func (c *ClientWithResponses) ReclaimNodeWithResponse(ctx context.Context, node string, params *ReclaimNodeParams, body ReclaimNodeJSONRequestBody, reqEditors ...RequestEditorFn) (*ReclaimNodeResponse, error) {
+	rsp, err := c.ReclaimNode(ctx, node, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseReclaimNodeResponse(rsp)
 }
 
 // StartTaskWithBodyWithResponse Start a task on a SEP sesam server
@@ -46728,6 +47065,46 @@ func ParseProxyNodeResponse(rsp *http.Response) (*ProxyNodeResponse, error) {
 	}
 
 	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseReclaimNodeResponse parses an HTTP response from a ReclaimNodeWithResponse call
+func ParseReclaimNodeResponse(rsp *http.Response) (*ReclaimNodeResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ReclaimNodeResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Reclaimed
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {

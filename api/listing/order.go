@@ -34,6 +34,11 @@ func ByNumber[T any](field string, n func(*T) int64) Order[T] {
 	return Order[T]{Name: field, Key: func(_ *fsm.View, row *T) string { return table.TimeKey(fsm.Time(n(row))) }}
 }
 
+// ByFigure sorts by a number that depends on other rows.
+func ByFigure[T any](field string, n func(v *fsm.View, row *T) int64) Order[T] {
+	return Order[T]{Name: field, Key: func(v *fsm.View, row *T) string { return table.TimeKey(fsm.Time(n(v, row))) }}
+}
+
 // ByText sorts by a text that depends on other rows, such as the name of another object.
 func ByText[T any](field string, text func(v *fsm.View, row *T) string) Order[T] {
 	return Order[T]{Name: field, Key: func(v *fsm.View, row *T) string { return table.Folded(text(v, row)) }}

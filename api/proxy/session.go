@@ -13,6 +13,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"bcm/fsm"
+	"bcm/fsm/placement"
 )
 
 // A SEP sesam client can be configured with the cluster's address instead of a server's. Its
@@ -81,7 +82,7 @@ func (q *Request) responsible() (*fsm.SesamServer, error) {
 			return s, nil
 		}
 	}
-	all := q.view.Responsible(client)
+	all := placement.Responsible(q.view, client)
 	switch len(all) {
 	case 0:
 		return nil, fsm.Errorf(fsm.NotFound, "no SEP sesam server with pass-through is responsible for client %q", client)

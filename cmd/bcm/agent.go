@@ -184,6 +184,7 @@ func (n *node) run(ctx context.Context, p *endpoint.Ports) (err error) {
 	}
 	if n.parts.store != nil {
 		group.Go(func() error { return n.parts.store.Maintain(ctx) })
+		group.Go(func() error { return n.parts.housekeeper.Run(ctx) })
 	}
 	if p.Metrics != nil {
 		group.Go(func() error { return serveMetrics(serving, p.Metrics, a, n.parts, n.log) })

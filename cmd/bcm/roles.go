@@ -32,7 +32,8 @@ type parts struct {
 	server *storage.Server
 	log    hclog.Logger
 
-	connector *sesam.Role
+	connector   *sesam.Role
+	housekeeper *storage.Housekeeper
 
 	listFolder func(context.Context, string) fsm.FolderListing
 }
@@ -67,9 +68,16 @@ func newParts(roles []string, c config.Config, id *agent.Identity, report func(c
 			}
 			grants := new(storage.Grants)
 			p.store = store
+			p.housekeeper = storage.NewHousekeeper(store, report)
 			p.server = storage.NewServer(storage.Config{Store: store, Grants: grants, Peer: peerID, Log: log.Named("storage")})
-			p.roles = append(p.roles, storage.New(storage.RoleConfig{Store: store, Grants: grants, Peers: agent.NewPeers(id.Holder),
-				Rates: storage.Rates{Scrub: c.Storage.ScrubRate, Copy: c.Storage.CopyRate}, Log: log.Named("storage")}))
+			p.roles = append(p.roles, storage.New(storage.RoleConfig{
+				Store:       store,
+				Grants:      grants,
+				Housekeeper: p.housekeeper,
+				Peers:       agent.NewPeers(id.Holder),
+				Rates:       storage.Rates{Scrub: c.Storage.ScrubRate, Copy: c.Storage.CopyRate},
+				Log:         log.Named("storage"),
+			}))
 		}
 	}
 	return p, nil

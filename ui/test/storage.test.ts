@@ -2,13 +2,14 @@
 import { describe, expect, it } from 'vitest'
 import type { Client, Impact, Node, Verdict } from '../src/api/types'
 import { accessText } from '../src/components/AccessList'
+import { oldText } from '../src/components/OldCopies'
 import { changeOf, draftOf, emptyDraft, inputOf } from '../src/features/clients/draft'
 import { copiesText } from '../src/features/clients/hooks'
 import { sortVerdicts } from '../src/features/clients/Responsible'
 import { grantDisabledReason } from '../src/features/approvals/ApprovalDrawer'
 import { consequences } from '../src/features/nodes/impact'
 import { heldText } from '../src/features/repositories/Copies'
-import { fullIn, fullText, scrubbedAt, sizeOf, stateOf, worst } from '../src/features/repositories/health'
+import { fullIn, fullText, scrubbedAt, stateOf, worst } from '../src/features/repositories/health'
 
 describe('repository', () => {
   it('has the state of its worst copy', () => {
@@ -36,13 +37,19 @@ describe('repository', () => {
     const nodes = [node('a', 40), node('b', 6), node('c', 1), node('d')]
     expect(fullIn({ storages: ['a', 'b'] }, nodes)).toBe(6)
     expect(fullIn({ storages: ['d'] }, nodes)).toBeUndefined()
+    expect([0, 90].map((days) => fullIn({ storages: ['a'], quota_full_in_days: days }, nodes))).toEqual([0, 40])
     expect(fullText(6)).toEqual({ text: 'full in 6 days', soon: true })
     expect(fullText(300).soon).toBe(false)
-    expect([fullText(0).text, fullText(undefined).text]).toEqual(['full today', 'not filling up'])
+    expect([fullText(0).text, fullText(undefined).text]).toEqual(['quota is full', 'not filling up'])
   })
 
-  it('has the size of its largest copy', () => {
-    expect([sizeOf([{ bytes: 1 }, { bytes: 9 }]), sizeOf([])]).toEqual([9, 0])
+  it('says when the space of an old copy comes back', () => {
+    const old = { storage: 's', state: 'waiting', bytes: 3000, freed_at: null, reason: 's is not online' }
+    expect(oldText(old)).toBe('3.0 kB on s can’t be freed yet, because s is not online.')
+    expect(oldText({ ...old, state: 'scheduled', freed_at: '2026-03-04T12:00:00Z' })).toContain('will be freed by')
+  })
+
+  it('describes the size of a copy', () => {
     expect(heldText({ blobs: 0, bytes: 0 })).toContain('not known')
     expect(heldText({ blobs: 2, bytes: 3000, extra: 1 })).toBe('2 blobs, 3.0 kB, 1 blob no longer on the source')
   })

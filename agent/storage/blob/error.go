@@ -18,6 +18,8 @@ var (
 	ErrForbidden = errors.New("storage refused: access denied")
 	// ErrNoRoom means that the namespace's quota or the storage's disk is full. It is final.
 	ErrNoRoom = errors.New("storage refused: no space left")
+	// ErrQuota comes with ErrNoRoom if the limit is the quota.
+	ErrQuota = errors.New("the data does not fit into the quota of the repository; raise the quota")
 	// ErrYoung means that the blob can't be deleted yet.
 	ErrYoung = errors.New("storage refused: blob has not reached the minimum age for deletion")
 	// ErrDamaged means that the content doesn't match the checksum sent by the storage.
@@ -44,11 +46,17 @@ type refusal struct {
 }
 
 func (r *refusal) Error() string {
+	if r.code == CodeQuota {
+		return ErrQuota.Error()
+	}
 	if r.detail != "" {
 		return fmt.Sprintf("%s (%d %s)", r.detail, r.status, r.code)
 	}
 	return fmt.Sprintf("%d %s", r.status, r.code)
 }
+
+// Is tells a full quota from a full disk.
+func (r *refusal) Is(target error) bool { return target == ErrQuota && r.code == CodeQuota }
 
 // Unwrap returns the error for the code or status.
 func (r *refusal) Unwrap() error {

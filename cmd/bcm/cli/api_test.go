@@ -171,6 +171,7 @@ var realVerbs = []struct {
 	{"sync diff manager-1", 1, "not a SEP sesam server"},
 	{"sync run", 0, ""},
 	{"sync run s1", 1, "is standalone"},
+	{"node reclaim s1 -y", 0, "has no old copies"},
 	{"node remove s1 -y", 0, "removed"},
 
 	{"user create ada --group Operators --email a@b --full-name Ada --password-file - --disabled", 0, "created"},

@@ -44,6 +44,8 @@ var verbs = []struct {
 	{"node drain backup-1", "POST /v1/nodes/backup-1/drain", 200, clitest.NodeRow,
 		`POST /v1/nodes/backup-1/drain`, "node backup-1 is draining; to reactivate it: bcm node mode backup-1 active\n"},
 	{"node drain backup-1 -q", "POST /v1/nodes/backup-1/drain", 200, clitest.NodeRow, `POST /v1/nodes/backup-1/drain`, "n1\n"},
+	{"node reclaim s9 --repository r -y", "POST /v1/nodes/s9/reclaim", 200, `{"repositories":["r"]}`,
+		`POST /v1/nodes/s9/reclaim {"repository":"r"}`, "s9 will delete its old copies of r; see when: bcm node show s9\n"},
 	{"node remove backup-1 --yes", "DELETE /v1/nodes/backup-1", 204, "",
 		`DELETE /v1/nodes/backup-1`, "node backup-1 is removed\n"},
 	{"node remove backup-1 -y --json", "DELETE /v1/nodes/backup-1", 204, "", `DELETE /v1/nodes/backup-1`, "{}\n"},

@@ -67,7 +67,14 @@ func TestStorageFailures(t *testing.T) {
 // slowStorage starts a storage that copies slowly: the large file takes eight seconds.
 func (g *testGrid) slowStorage(name, dir string) (stop func(syscall.Signal)) {
 	g.t.Helper()
-	config := bcmtest.WriteFile(g.t, dir+".yaml", fmt.Sprintf("storage:\n  copy_rate: %d\n", largeFile/8))
+
+	return g.storageWith(name, dir, fmt.Sprintf("storage:\n  copy_rate: %d\n", largeFile/8))
+}
+
+// storageWith starts a storage with a configuration of its own.
+func (g *testGrid) storageWith(name, dir, yaml string) (stop func(syscall.Signal)) {
+	g.t.Helper()
+	config := bcmtest.WriteFile(g.t, dir+".yaml", yaml)
 	args := []string{"--config", config, "--name", name, "--data-dir", dir, "--roles", fsm.RoleStorage, "--listen-storage", g.host + ":0", "--listen-metrics", g.host + ":0"}
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
 		args = append(args, "--join", g.token(1, fsm.RoleStorage)+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))

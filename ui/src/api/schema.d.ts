@@ -1863,6 +1863,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/nodes/{node}/reclaim": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Delete the old copies that a storage keeps
+         * @description Needs the right data:write.
+         */
+        post: operations["reclaimNode"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/nodes/{node}/start": {
         parameters: {
             query?: never;
@@ -3427,11 +3447,16 @@ export interface components {
             as_of: string | null;
             /**
              * Format: int64
-             * @description Number of blobs, as of the last job that counted them
+             * @description Number of blobs
              */
             blobs: number;
             /** Format: int64 */
             bytes: number;
+            /**
+             * Format: int64
+             * @description Deleted data that is kept for storage.keep_deleted
+             */
+            deleted_bytes?: number;
             /**
              * Format: int64
              * @description Blobs whose content differs from the source; they are kept unchanged
@@ -4727,6 +4752,8 @@ export interface components {
             /** @description Requested mode: active, draining or maintenance */
             mode: string;
             name: string;
+            /** @description Storages only: data that has moved away, by state */
+            old_copies?: components["schemas"]["OldCopies"][];
             /**
              * Format: int64
              * @description Storages only: maximum number of backups that write at the same time; 0 means no limit
@@ -4858,6 +4885,29 @@ export interface components {
             /** @description Plural noun as in API paths, such as users */
             kind: string;
             name: string;
+        };
+        OldCopies: {
+            /**
+             * Format: int64
+             * @description Space that comes back; 0 until the storage has reported it
+             */
+            bytes: number;
+            /**
+             * Format: int64
+             * @description Number of repositories
+             */
+            count: number;
+            /**
+             * Format: date-time
+             * @description When all of the space is back; null unless scheduled
+             */
+            freed_at: string | null;
+            /** @description Why the data is waiting or kept */
+            reason: string;
+            /** @description scheduled: deleted at freed_at; waiting: deleted when the reason is gone; kept: stays until a user reclaims the space */
+            state: string;
+            /** @description Name of the storage */
+            storage: string;
         };
         OnlyCopies: {
             /** @description Names of the clients whose data it holds */
@@ -5069,6 +5119,14 @@ export interface components {
             /** @description IANA time zone, such as Europe/Berlin; default UTC */
             zone?: string;
         };
+        ReclaimInput: {
+            /** @description Id or name; defaults to all whose old copies are kept */
+            repository?: string;
+        };
+        Reclaimed: {
+            /** @description Names of the repositories whose old copies were released */
+            repositories: string[];
+        };
         RecoveryKitInput: {
             /** @description Private key as an age file encrypted with the passphrase, in Base64 */
             identity: string;
@@ -5108,6 +5166,8 @@ export interface components {
              */
             index: number;
             name: string;
+            /** @description Data on storages that the repository has left */
+            old_copies?: components["schemas"]["OldCopies"][];
             /** @description cluster, or the name of the SEP sesam server that has the object */
             origin: string;
             /**
@@ -5115,6 +5175,11 @@ export interface components {
              * @description Maximum size on each storage in bytes; 0 means no limit
              */
             quota: number;
+            /**
+             * Format: int64
+             * @description Days until the quota is used up; 0 if it is
+             */
+            quota_full_in_days?: number;
             /**
              * Format: date-time
              * @description For an object on a server: when this state was first seen
@@ -5126,6 +5191,11 @@ export interface components {
             storages: string[];
             /** Format: date-time */
             updated_at: string;
+            /**
+             * Format: int64
+             * @description Bytes of the largest copy, with deleted data that is still kept
+             */
+            used: number;
         };
         RepositoryChange: {
             name?: string;
@@ -10929,6 +10999,61 @@ export interface operations {
             };
         };
     };
+    reclaimNode: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                node: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["ReclaimInput"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Reclaimed"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     startTask: {
         parameters: {
             query?: {
@@ -11334,7 +11459,7 @@ export interface operations {
             query?: {
                 /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
                 q?: string;
-                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, quota, created_at, updated_at. Default: name */
+                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, quota, used, created_at, updated_at. Default: name */
                 sort?: string;
                 /** @description Maximum number of objects on a page, up to 1000; default: 100 */
                 limit?: number;

@@ -1,5 +1,6 @@
 import type { ButtonProps } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
+import { useNavigate } from '@tanstack/react-router'
 import { useState, type MouseEvent } from 'react'
 import { api, must, requestId } from '../api/client'
 import { keys } from '../api/queries'
@@ -15,7 +16,13 @@ export function Remedy({ action, about, ...rest }: { action: AlertAction; about:
   const queries = useQueryClient()
   const reason = useDisabledReason(action.right)
   const [busy, setBusy] = useState(false)
+  const navigate = useNavigate()
   const run = async () => {
+    if ('quota' in action.body) {
+      // The request only suggests a size. People choose one in the form.
+      return navigate({ to: '/repositories', search: { repository: action.path.split('/').at(-1), edit: 'quota' } })
+    }
+
     setBusy(true)
     try {
       const send = api.request as unknown as Send // the server names the request

@@ -30,6 +30,9 @@ func Classify(err error) error {
 	if err == nil {
 		return nil
 	}
+	if errors.Is(err, wire.ErrQuota) { // it does not matter which blob was refused
+		return fmt.Errorf("%w: %w", backup.ErrQuota, wire.ErrQuota)
+	}
 	for _, k := range known {
 		if errors.Is(err, k) {
 			return err

@@ -48,7 +48,23 @@ func copiesLine(r client.Repository) string {
 	return strings.Join(all, ", ")
 }
 
-func largest(r client.Repository) (n int64) {
+// quotaLine returns the quota of a repository with its forecast.
+func quotaLine(r client.Repository) string {
+	quota := format.NonZero(r.Quota, format.Size)
+
+	switch days := r.QuotaFullInDays; {
+	case days == nil:
+		return quota
+	case *days == 0:
+		return quota + ", full"
+	default:
+		return quota + ", full in " + format.Plural(*days, "day")
+	}
+}
+
+// largest returns the size of the largest copy. Older managers send only the sizes of the copies.
+func largest(r client.Repository) int64 {
+	n := r.Used
 	for _, c := range r.Copies {
 		n = max(n, c.Bytes)
 	}
@@ -60,12 +76,16 @@ func repositoryFields(a *command.App, r client.Repository) []format.Field {
 		{"Name", r.Name},
 		{"ID", r.Id},
 		{"Clients", strings.Join(r.Clients, ", ")},
-		{"Quota", format.NonZero(r.Quota, format.Size)},
+		{"Used", format.NonZero(largest(r), format.Size)},
+		{"Quota", quotaLine(r)},
 		{"Origin", format.Origin(r.Origin, r.Stale)},
 		{"Changed", a.Time(r.UpdatedAt)},
 	}
 	for _, c := range r.Copies {
 		fields = append(fields, format.Field{"On " + c.Storage, copyLine(a, c)})
+	}
+	for _, o := range format.Value(r.OldCopies) {
+		fields = append(fields, format.Field{"Old copy on " + o.Storage, a.OldCopies(o)})
 	}
 	return fields
 }
@@ -75,6 +95,9 @@ func copyLine(a *command.App, c client.Copy) string {
 	said := []string{c.State}
 	if c.Blobs > 0 {
 		said = append(said, fmt.Sprintf("%s in %s", format.Size(c.Bytes), format.Plural(c.Blobs, "blob")))
+	}
+	if n := format.Value(c.DeletedBytes); n > 0 {
+		said = append(said, format.Size(n)+" deleted but still kept")
 	}
 	if c.AsOf != nil {
 		said = append(said, "as of "+a.Time(*c.AsOf))

@@ -31,7 +31,8 @@ func nodes(a *command.App) *cobra.Command {
 			},
 		}),
 		command.Show(a, command.Object[client.Node]{What: "node", Path: func(ref string) string { return command.Path("nodes", ref) }, Fields: nodeFields}),
-		nodeFiles(a), nodeMode(a), nodeDrain(a), nodeImpact(a), nodeLimit(a), nodeEvents(a), nodeRemove(a),
+		nodeFiles(a), nodeMode(a), nodeDrain(a), nodeImpact(a), nodeLimit(a), nodeReclaim(a),
+		nodeEvents(a), nodeRemove(a),
 	)
 	cmd.AddCommand(sesam.NodeCommands(a)...)
 	return cmd
@@ -93,6 +94,7 @@ func nodeFields(a *command.App, n client.Node) []format.Field {
 		{"Running", runs(n, "%d of %d")},
 		{"Backups written at once", format.AtMost(n.Parallel)},
 		{"Storage", stores(n)},
+		{"Old copies", a.OldCopies(format.Value(n.OldCopies)...)},
 		{"Last seen", seen(a, n)},
 		{"Tunnels to", strings.Join(format.Value(n.Tunnels), ", ")},
 		{"Certificate", until(a, format.Value(n.CertificateNotAfter))},

@@ -13,6 +13,7 @@ import { EventList } from '../../components/EventList'
 import { bytes, dateTime, percent, plural, sentence } from '../../components/format'
 import { roleList } from '../../components/roles'
 import { Meter } from '../../components/Meter'
+import { OldCopies } from '../../components/OldCopies'
 import { LastSeen, NodeBadge } from './columns'
 import { ImpactOf } from './Impact'
 import { Entrances } from './Entrances'
@@ -33,6 +34,7 @@ export function NodeDrawer({ node, onClose, ...does }: Props) {
     queryKey: keys.one('nodes', node),
     queryFn: () => must(api.GET('/v1/nodes/{node}', { params: { path: { node } } })),
     enabled: node !== '',
+    refetchInterval: 10_000, // the stream does not announce changes of old copies
   })
   return (
     <DetailsDrawer name={node} query={query} size={470} onClose={onClose} title={(data) => <>{data?.name ?? node} {data && <NodeBadge node={data} />}</>}>
@@ -72,6 +74,7 @@ function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 
       <Details rows={facts(node)} />
       {node.server && <Entrances server={node.server} />}
       {node.server && <UnsupportedFeatures server={node.server} />}
+      <OldCopies all={node.old_copies} />
       <h2>If this node fails</h2>
       <ImpactOf node={node} />
       <h2>Recent events</h2>

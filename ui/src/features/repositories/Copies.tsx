@@ -69,9 +69,10 @@ export function Copies({ repository }: { repository: Repository }) {
   )
 }
 
-/** Describes the size of a copy when a job last checked it. */
-export function heldText(copy: Pick<Copy, 'blobs' | 'bytes' | 'extra'>): string {
+/** Describes the size of a copy. */
+export function heldText(copy: Pick<Copy, 'blobs' | 'bytes' | 'extra' | 'deleted_bytes'>): string {
   if (copy.blobs === 0) return 'size not known yet'
   const extra = copy.extra ? `, ${plural(copy.extra, 'blob')} no longer on the source` : ''
-  return `${plural(copy.blobs, 'blob')}, ${bytes(copy.bytes)}${extra}`
+  const deleted = copy.deleted_bytes ? `, ${bytes(copy.deleted_bytes)} deleted but still kept` : ''
+  return `${plural(copy.blobs, 'blob')}, ${bytes(copy.bytes)}${deleted}${extra}`
 }

@@ -35,6 +35,7 @@ const listing: Listing<Repository, Params> = {
     anyOf(p.origin, repository.origin) &&
     hasText(p.q, repository.name, repository.id, ...repository.clients),
   moves: (a, b) => a.name !== b.name || a.quota !== b.quota,
+  every: 15_000, // the stream does not announce new sizes
 }
 
 const noSelection: ReadonlySet<string> = new Set()
@@ -73,7 +74,7 @@ export function RepositoriesPage() {
           selected={selected}
           onSelect={setSelected}
           fixed={isRemote}
-          onOpen={(repository) => setSearch({ repository: refOf(repository) }, { push: true })}
+          onOpen={(repository) => setSearch({ repository: refOf(repository), edit: '' }, { push: true })}
           opened={list.rows.find((repository) => refOf(repository) === search.repository || repository.id === search.repository)?.id}
           filtered={filtered}
           onClear={clear}
@@ -85,7 +86,7 @@ export function RepositoriesPage() {
           </BulkAction>
         </BulkBar>
       </div>
-      <RepositoryDrawer repository={search.repository} onClose={() => setSearch({ repository: '' }, { push: true })} />
+      <RepositoryDrawer repository={search.repository} onClose={() => setSearch({ repository: '', edit: '' }, { push: true })} />
     </Page>
   )
 }

@@ -1,6 +1,6 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { useState, type ReactNode } from 'react'
+import type { ReactNode } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -11,11 +11,14 @@ import { Code, Details } from '../../components/Details'
 import { DetailsDrawer } from '../../components/DetailsDrawer'
 import { bytes } from '../../components/format'
 import { notifySuccess, notifyError } from '../../components/notify'
+import { OldCopies } from '../../components/OldCopies'
 import { originFacts, OriginNote } from '../../components/OriginView'
 import { isRemote } from '../../components/origin'
+import { useSearchState } from '../../components/useSearchState'
 import { FullIn, RepositoryBadge, Used } from './columns'
 import { Copies } from './Copies'
 import { QuotaForm } from './QuotaForm'
+import { repositorySearch } from './search'
 import { Work } from './Work'
 
 /** Drawer with the details of one repository. */
@@ -37,7 +40,9 @@ function Body({ repository }: { repository: Repository }) {
   const cannotWrite = useDisabledReason('data:write')
   const cannotRun = useDisabledReason('backups:run')
   const queries = useQueryClient()
-  const [editing, setEditing] = useState(false)
+  const [search, setSearch] = useSearchState(repositorySearch)
+  const editing = search.edit === 'quota'
+  const setEditing = (on: boolean) => setSearch({ edit: on ? 'quota' : '' })
   const verify = async () => {
     try {
       await must(api.POST('/v1/repositories/{repository}/verify', { params: { path: { repository: repository.id } } }))
@@ -51,7 +56,7 @@ function Body({ repository }: { repository: Repository }) {
     <div className="drawer">
       <div className="drawer-actions">
         <Action onClick={() => setEditing(true)} disabledReason={cannotWrite}>
-          Edit quota
+          {repository.quota_full_in_days === 0 ? 'Raise the quota' : 'Edit quota'}
         </Action>
         <Action onClick={() => void verify()} disabledReason={cannotRun ?? (repository.copies.length === 0 ? 'This repository has no data yet.' : undefined)}>
           Verify all data
@@ -61,6 +66,7 @@ function Body({ repository }: { repository: Repository }) {
       <Details rows={facts(repository)} />
       <h2>Copies</h2>
       <Copies repository={repository} />
+      <OldCopies all={repository.old_copies} repository={repository.name} />
       <h2>Jobs</h2>
       <Work repository={repository} />
       <AccessList kind="repositories" object={repository} right="data:read" />

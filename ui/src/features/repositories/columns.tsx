@@ -9,7 +9,7 @@ import { isRemote } from '../../components/origin'
 import { useStorages } from '../../components/names'
 import { StateBadge } from '../../components/StateBadge'
 import { copyStates, lookOf } from '../../components/states'
-import { fullIn, fullText, scrubbedAt, sizeOf, stateOf } from './health'
+import { fullIn, fullText, scrubbedAt, stateOf } from './health'
 
 const none = <span className="cell-muted">–</span>
 
@@ -23,8 +23,8 @@ export function RepositoryBadge({ repository }: { repository: Repository }) {
 /** The used space of a repository, relative to its quota if it has one. */
 export function Used({ repository }: { repository: Repository }) {
   if (isRemote(repository)) return none
-  const size = sizeOf(repository.copies)
-  const { quota } = repository
+  const { quota, used: size } = repository
+  if (!repository.filled) return none
   if (quota <= 0) return <span className={size > 0 ? 'cell-number' : 'cell-muted'}>{size > 0 ? bytes(size) : 'not known yet'}</span>
   return (
     <span className="cell-meter" title={`${bytes(size)} of ${bytes(quota)}`}>
@@ -34,7 +34,7 @@ export function Used({ repository }: { repository: Repository }) {
   )
 }
 
-/** Forecast of when the first storage of a repository will be full. */
+/** Forecast of when the quota or the first storage of a repository will be full. */
 export function FullIn({ repository }: { repository: Repository }) {
   const { text, soon } = fullText(fullIn(repository, useStorages().data?.items ?? []))
   if (isRemote(repository)) return none
@@ -61,7 +61,7 @@ export const repositoryColumns: Column<Repository>[] = [
     ),
   },
   { id: 'state', title: 'State', width: '124px', cell: (repository) => <RepositoryBadge repository={repository} /> },
-  { id: 'used', title: 'Used', width: '112px', cell: (repository) => <Used repository={repository} /> },
+  { id: 'used', title: 'Used', width: '112px', sort: 'used', cell: (repository) => <Used repository={repository} /> },
   {
     id: 'quota',
     title: 'Quota',

@@ -21,26 +21,24 @@ export function stateOf({ filled, copies }: Pick<Repository, 'filled'> & { copie
   return offline > 0 ? 'partly' : 'whole'
 }
 
-/** Returns the size of the largest copy. */
-export function sizeOf(copies: Pick<Copy, 'bytes'>[]): number {
-  return Math.max(0, ...copies.map((copy) => copy.bytes))
-}
-
 /** Returns the oldest of the last scrubs of all copies, or null if a copy was never scrubbed. */
 export function scrubbedAt(copies: Pick<Copy, 'scrubbed_at'>[]): string | null {
   if (copies.length === 0 || copies.some((copy) => !copy.scrubbed_at)) return null
   return copies.map((copy) => copy.scrubbed_at!).sort()[0]!
 }
 
-/** Returns the days until the first storage is full, or undefined if none is filling up. */
-export function fullIn(repository: Pick<Repository, 'storages'>, nodes: Pick<Node, 'name' | 'capacity'>[]): number | undefined {
+/** Returns the days until the quota or the first storage is full, or undefined if none is filling up. */
+export function fullIn(
+  repository: Pick<Repository, 'storages' | 'quota_full_in_days'>,
+  nodes: Pick<Node, 'name' | 'capacity'>[],
+): number | undefined {
   const days = nodes.filter((node) => repository.storages.includes(node.name)).map((node) => node.capacity?.full_in_days)
-  const known = days.filter((n) => n !== undefined)
+  const known = [...days, repository.quota_full_in_days].filter((n) => typeof n === 'number')
   return known.length === 0 ? undefined : Math.min(...known)
 }
 
-/** Describes the forecast: "full in 6 days". */
+/** Describes the forecast: "full in 6 days". Only a quota has 0 days left; a disk has at least one. */
 export function fullText(days: number | undefined): { text: string; soon: boolean } {
   if (days === undefined) return { text: 'not filling up', soon: false }
-  return { text: days === 0 ? 'full today' : `full in ${plural(days, 'day')}`, soon: days <= 30 }
+  return { text: days === 0 ? 'quota is full' : `full in ${plural(days, 'day')}`, soon: days <= 30 }
 }

@@ -5,7 +5,9 @@ export const repositorySearch = new Search({
   q: text(),
   node: open(),
   origin: open(),
-  sort: sorting(['name', 'quota', 'created_at'], 'name'),
+  sort: sorting(['name', 'used', 'quota', 'created_at'], 'name'),
   /** The repository whose drawer is open. */
   repository: text(),
+  /** "quota" while the drawer shows that form. */
+  edit: text(),
 })

@@ -1,0 +1,188 @@
+package storage
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/usage"
+)
+
+const (
+	// tidyEvery is how often a [Housekeeper] looks at the store.
+	tidyEvery = 5 * time.Second
+	// reportEvery is the minimum time between two reports of changed sizes, because each is an entry
+	// in the replicated log. It is also the pause after a failure.
+	reportEvery = 30 * time.Second
+)
+
+// Housekeeper tells the cluster how much space each repository takes in a store, and deletes the
+// old copies that the cluster has released; see package usage.
+type Housekeeper struct {
+	store  *Store
+	send   func(context.Context, fsm.Command) error
+	orders atomic.Pointer[releases]
+	wake   chan struct{}
+
+	// Only Run uses these.
+	epoch      uint64
+	reported   map[string]usage.Report
+	reportedAt time.Time
+	failedAt   map[string]time.Time // of purges, by namespace
+}
+
+// releases are the released copies of a standing order.
+type releases struct {
+	epoch uint64
+	items []usage.Release
+}
+
+// NewHousekeeper returns a housekeeper. send must return nil only if the cluster has applied the
+// command.
+func NewHousekeeper(store *Store, send func(context.Context, fsm.Command) error) *Housekeeper {
+	return &Housekeeper{
+		store:    store,
+		send:     send,
+		wake:     make(chan struct{}, 1),
+		reported: map[string]usage.Report{},
+		failedAt: map[string]time.Time{},
+	}
+}
+
+// follow replaces the releases.
+func (h *Housekeeper) follow(items []usage.Release, epoch uint64) {
+	if before := h.orders.Swap(&releases{epoch, items}); before != nil && slices.Equal(before.items, items) {
+		return
+	}
+
+	select {
+	case h.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Run works until ctx ends. It does nothing before the first standing order.
+func (h *Housekeeper) Run(ctx context.Context) error {
+	timer := time.NewTimer(tidyEvery)
+	defer timer.Stop()
+
+	for {
+		select {
+		case <-timer.C:
+		case <-h.wake:
+		case <-ctx.Done():
+			return nil
+		}
+
+		pause := tidyEvery
+		if orders := h.orders.Load(); orders != nil {
+			h.updateCountdowns(orders.items)
+			h.purgeDue(ctx, orders.items)
+
+			if err := h.report(ctx, orders.epoch); err != nil {
+				h.store.log.Debug("could not report the sizes of repositories", "error", err)
+				pause = reportEvery
+			}
+		}
+		timer.Reset(pause)
+	}
+}
+
+// updateCountdowns starts the countdowns of released copies and stops all others.
+func (h *Housekeeper) updateCountdowns(items []usage.Release) {
+	released := make(map[string]bool, len(items))
+	for _, r := range items {
+		released[r.Repository] = true
+		if err := h.store.startCountdown(r.Repository, r.Fence); err != nil {
+			h.store.log.Warn("could not record a release", "namespace", r.Repository, "error", err)
+		}
+	}
+
+	withdrawn := func(r usage.Report) bool { return r.Countdown != usage.Countdown{} && !released[r.Repository] }
+	for _, r := range h.store.reports(withdrawn) {
+		if err := h.store.retain(r.Repository); err != nil {
+			h.store.log.Error("could not take back a release", "namespace", r.Repository, "error", err)
+		}
+	}
+}
+
+// purgeDue deletes the copies that both the cluster and the store's own clock allow to be deleted.
+func (h *Housekeeper) purgeDue(ctx context.Context, items []usage.Release) {
+	var trash int64
+	for _, r := range items {
+		ns := r.Repository
+		if !r.Delete || time.Since(h.failedAt[ns]) < reportEvery || ctx.Err() != nil {
+			continue
+		}
+
+		stored := h.store.Stored(ns)
+		trash += stored.Deleted
+		if stored.Blobs+stored.Lost == 0 {
+			continue
+		}
+
+		err := h.sendWithin(ctx, &fsm.PurgeCopy{Repository: ns, Release: r.Fence})
+		if err == nil {
+			err = h.store.purge(ns)
+		}
+		if err != nil {
+			h.store.log.Warn("old copy not deleted", "namespace", ns, "error", err)
+			h.failedAt[ns] = time.Now()
+			continue
+		}
+		h.store.log.Info("old copy deleted", "namespace", ns, "bytes", stored.Used)
+	}
+
+	if trash == 0 {
+		return
+	}
+	if _, err := h.store.Reap(); err != nil {
+		h.store.log.Error("could not remove expired deleted blobs", "error", err)
+	}
+}
+
+// report sends what has changed since the last report, and everything in a new epoch.
+func (h *Housekeeper) report(ctx context.Context, epoch uint64) error {
+	if epoch != h.epoch {
+		h.epoch, h.reportedAt = epoch, time.Time{}
+		clear(h.reported)
+	}
+
+	changed := h.store.reports(func(r usage.Report) bool { return r != h.reported[r.Repository] })
+	if time.Since(h.reportedAt) < reportEvery && !slices.ContainsFunc(changed, h.urgent) {
+		return nil
+	}
+
+	for batch := range slices.Chunk(changed, usage.MaxReports) {
+		if err := h.sendWithin(ctx, &fsm.ReportUsage{Reports: batch}); err != nil {
+			return err
+		}
+
+		h.reportedAt = time.Now()
+		for _, r := range batch {
+			h.reported[r.Repository] = r
+		}
+	}
+
+	return nil
+}
+
+// urgent reports whether more than the size of a repository has changed.
+func (h *Housekeeper) urgent(now usage.Report) bool {
+	was := h.reported[now.Repository]
+
+	return was.Empty() != now.Empty() ||
+		was.Lost != now.Lost ||
+		was.Refusal.Quota != now.Refusal.Quota ||
+		was.Countdown.Release != now.Countdown.Release ||
+		was.Countdown.Due != now.Countdown.Due
+}
+
+func (h *Housekeeper) sendWithin(ctx context.Context, cmd fsm.Command) error {
+	ctx, cancel := context.WithTimeout(ctx, reportEvery)
+	defer cancel()
+
+	return h.send(ctx, cmd)
+}

@@ -1,0 +1,166 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/usage"
+)
+
+// keptStore is a store with a running housekeeper, and the cluster that it reports to.
+type keptStore struct {
+	t      *testing.T
+	dir    string
+	opt    Options
+	store  *Store
+	keeper *Housekeeper
+	stop   func()
+
+	mu      sync.Mutex
+	refuse  bool
+	entries int
+	known   map[string]usage.Report
+}
+
+func newKeptStore(t *testing.T, opt Options) *keptStore {
+	opt.Clock = time.Now
+	k := &keptStore{t: t, dir: t.TempDir(), opt: opt, known: map[string]usage.Report{}}
+	k.start()
+
+	return k
+}
+
+func (k *keptStore) start() {
+	k.store = openStore(k.t, k.dir, k.opt)
+	k.keeper = NewHousekeeper(k.store, k.apply)
+
+	ctx, cancel := context.WithCancel(k.t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { _ = k.keeper.Run(ctx) })
+	k.stop = func() { cancel(); running.Wait() }
+	k.t.Cleanup(k.stop)
+}
+
+func (k *keptStore) restart() {
+	k.stop()
+	if err := k.store.Close(); err != nil {
+		k.t.Fatal(err)
+	}
+	k.start()
+}
+
+func (k *keptStore) apply(_ context.Context, cmd fsm.Command) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	if k.refuse {
+		return errors.New("refused")
+	}
+	if c, ok := cmd.(*fsm.ReportUsage); ok {
+		k.entries++
+		for _, r := range c.Reports {
+			k.known[r.Repository] = r
+		}
+	}
+
+	return nil
+}
+
+// order releases the namespace "old" at an index.
+func (k *keptStore) order(index uint64, remove bool) {
+	k.keeper.follow([]usage.Release{{Repository: "old", Fence: fsm.Fence{Index: index}, Delete: remove}}, 0)
+	synctest.Wait()
+}
+
+// The cluster demands the deletion from the start, and something happens after five minutes.
+func TestOldCopyIsKeptForItsTime(t *testing.T) {
+	const never = 30
+
+	for name, c := range map[string]struct {
+		minAge time.Duration
+		event  func(k *keptStore)
+		want   int // minutes
+	}{
+		"nothing":         {1, func(*keptStore) {}, 10},
+		"young blobs":     {20 * time.Minute, func(*keptStore) {}, 20},
+		"restart":         {1, func(k *keptStore) { k.restart(); k.order(1, true) }, 10},
+		"no orders":       {1, (*keptStore).restart, never},
+		"new blob":        {1, func(k *keptStore) { mustPut(k.t, k.store, "old", "p2", []byte("new")) }, 15},
+		"another release": {1, func(k *keptStore) { k.order(2, true) }, 15},
+		"still needed":    {1, func(k *keptStore) { k.order(1, false) }, never},
+		"moved back":      {1, func(k *keptStore) { k.keeper.follow(nil, 0) }, never},
+		"outdated order":  {1, func(k *keptStore) { k.mu.Lock(); k.refuse = true; k.mu.Unlock() }, never},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				k := newKeptStore(t, Options{MinAge: c.minAge, KeepDeleted: 10 * time.Minute})
+				mustPut(t, k.store, "old", "p1", []byte("moved"))
+				mustPut(t, k.store, "unknown", "p1", []byte("stays"))
+				file := k.store.path("old", "p1")
+				k.order(1, true)
+
+				time.Sleep(5 * time.Minute)
+				synctest.Wait()
+				c.event(k)
+				time.Sleep(59 * time.Second)
+
+				got := 5
+				for ; got < never; got++ {
+					if _, err := os.Stat(file); err != nil {
+						break
+					}
+					time.Sleep(time.Minute)
+				}
+				if got != c.want {
+					t.Errorf("kept for %d minutes, want %d", got, c.want)
+				}
+				if _, err := os.Stat(k.store.purgedDir()); err == nil {
+					t.Error("deleted blobs still take space")
+				}
+
+				k.restart()
+				if lost, other := k.store.Lost("old"), k.store.Stored("unknown"); len(lost) > 0 || other.Blobs != 1 {
+					t.Errorf("got lost blobs %v and %d blobs of another namespace, want none and 1", lost, other.Blobs)
+				}
+			})
+		})
+	}
+}
+
+func TestSizesAreReportedSoonButRarely(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newKeptStore(t, Options{})
+		k.keeper.follow(nil, 0)
+
+		expect := func(when string, least, most int) {
+			k.mu.Lock()
+			defer k.mu.Unlock()
+
+			if got := k.known["ns"].Bytes; got != 60 || k.entries < least || k.entries > most {
+				t.Errorf("%s: %d bytes in %d reports, want 60 in %d to %d", when, got, k.entries, least, most)
+			}
+			k.entries = 0
+		}
+
+		for i := range 30 {
+			time.Sleep(4 * time.Second)
+			mustPut(t, k.store, "ns", fmt.Sprint("p", i), []byte("ab"))
+		}
+		time.Sleep(40 * time.Second)
+		expect("after a backup of two minutes", 1, 5)
+
+		time.Sleep(10 * time.Minute)
+		expect("without changes", 0, 0)
+
+		k.keeper.follow(nil, 1)
+		time.Sleep(10 * time.Second)
+		expect("after a restore of the state", 1, 1)
+	})
+}

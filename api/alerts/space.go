@@ -1,0 +1,130 @@
+package alerts
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+
+	"bcm/api/copies"
+	"bcm/api/naming"
+	"bcm/fsm"
+)
+
+// ofKept reports old copies that take space on a storage until a user releases them.
+func (a *collector) ofKept(n *fsm.Node, node naming.Object, old []copies.OldCopies) {
+	var bytes int64
+	var reasons []string
+	for _, o := range old {
+		if o.State == copies.Kept {
+			bytes += o.Bytes
+			reasons = append(reasons, o.Reason)
+		}
+	}
+	if bytes == 0 {
+		return
+	}
+
+	a.add(problem{
+		severity: notice,
+		kind:     "old_copies_kept",
+		impact:   Other,
+		object:   node,
+		harm:     fmt.Sprintf("%s keeps %s of repositories that are now on other storages", n.Name, size(bytes)),
+		cause:    "The data is not deleted automatically, because " + strings.Join(reasons, ", or "),
+		next:     "Verify these repositories, then delete the old copies",
+		command:  "bcm node reclaim " + word(n.Name),
+	})
+}
+
+// comingBack says how much space old copies will free, and when. Each sentence begins with the
+// full stop of the one before.
+func (a *collector) comingBack(old []copies.OldCopies) string {
+	var text strings.Builder
+	for _, o := range old {
+		fmt.Fprintf(&text, ". %s of data that has moved away ", size(o.Bytes))
+
+		switch o.State {
+		case copies.Scheduled:
+			text.WriteString("will be freed by " + a.at(fsm.At(*o.FreedAt)))
+		case copies.Waiting:
+			text.WriteString("can't be freed yet, because " + o.Reason)
+		default:
+			text.WriteString("can be freed with bcm node reclaim " + word(o.Storage))
+		}
+	}
+
+	return text.String()
+}
+
+// ofQuota reports a repository whose quota is or will soon be used up.
+func (a *collector) ofQuota(r *fsm.Repository, repository naming.Object) {
+	if r.Quota == 0 {
+		return
+	}
+
+	used, days := copies.Used(a.View, r), copies.QuotaFullIn(a.View, r)
+	clients := listed(a.clientsOf(r))
+	p := problem{
+		severity: warning,
+		kind:     "quota_nearly_full",
+		impact:   AtRisk,
+		object:   repository,
+		cause:    fmt.Sprintf("Repository %s uses %s, and its quota is %s", r.Name, size(used), size(r.Quota)),
+	}
+
+	switch {
+	case copies.QuotaFull(a.View, r):
+		p.kind, p.harm = "quota_full", "New backups of "+clients+" don't fit into the quota"
+	case days != nil && *days < fillsUp:
+		p.harm = fmt.Sprintf("The backups of %s will reach the quota in %s", clients, fsm.Plural(*days, "day"))
+	case float64(r.Quota-used) < nearlyFull*float64(r.Quota):
+		p.harm = "The backups of " + clients + " will soon reach the quota"
+	default:
+		return
+	}
+
+	a.raiseQuota(&p, r)
+	a.add(p)
+}
+
+// blockingQuota returns the repository of a backup that failed because of a quota that still
+// applies, otherwise nil.
+func (a *collector) blockingQuota(b *fsm.Backup) *fsm.Repository {
+	r, ok := a.View.Repositories.Get(b.Repository)
+	if !ok || r.Quota == 0 || !a.Sees(r) {
+		return nil
+	}
+
+	// Agents of all versions use these words.
+	if !strings.Contains(b.Error, "no room on the storage") || !strings.Contains(b.Error, "quota") {
+		return nil
+	}
+	if r.UpdatedAt > b.FinishedAt && !copies.QuotaFull(a.View, r) {
+		return nil
+	}
+
+	return r
+}
+
+// raiseQuota makes a quota of twice the size the next step of a problem.
+func (a *collector) raiseQuota(p *problem, r *fsm.Repository) {
+	p.next = "Raise the quota"
+	p.command = fmt.Sprintf("bcm repository update %s --quota SIZE", word(r.Name))
+	p.action = &Action{
+		Label:  "Raise the quota",
+		Method: http.MethodPatch,
+		Path:   "/v1/repositories/" + r.ID,
+		Body:   map[string]any{"quota": 2 * max(r.Quota, copies.Used(a.View, r))},
+		Right:  string(fsm.DataWrite),
+	}
+}
+
+// size formats a number of bytes with a decimal unit, as the console does.
+func size(bytes int64) string {
+	n, units := float64(bytes), []string{"B", "kB", "MB", "GB", "TB", "PB", "EB"}
+	for n >= 999.5 {
+		n, units = n/1000, units[1:]
+	}
+
+	return fmt.Sprintf("%.3g %s", n, units[0])
+}

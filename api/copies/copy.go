@@ -1,0 +1,78 @@
+package copies
+
+import (
+	"time"
+
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/fsm"
+	"bcm/fsm/usage"
+)
+
+// Copy is the copy of a repository on one storage.
+type Copy struct {
+	Storage    string     `json:"storage" doc:"Name of the storage"`
+	State      string     `json:"state" doc:"written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid"`
+	Blobs      int64      `json:"blobs" doc:"Number of blobs"`
+	Bytes      int64      `json:"bytes"`
+	Deleted    int64      `json:"deleted_bytes,omitempty" doc:"Deleted data that is kept for storage.keep_deleted"`
+	AsOf       *time.Time `json:"as_of" doc:"The copy has all data stored up to this time"`
+	ScrubbedAt *time.Time `json:"scrubbed_at" doc:"When the last full scrub finished"`
+	Lost       int64      `json:"lost" doc:"Damaged or missing blobs"`
+	Differ     int64      `json:"differ,omitempty" doc:"Blobs whose content differs from the source; they are kept unchanged"`
+	Extra      int64      `json:"extra,omitempty" doc:"Blobs that the source no longer has"`
+	Error      *string    `json:"error" doc:"Why the last copy or scrub failed"`
+}
+
+// Of describes the copy of a repository on a storage.
+func Of(v *fsm.View, r *fsm.Repository, storage string) Copy {
+	out := Copy{Storage: naming.Node(v, storage), State: copyState(v, r, storage)}
+	if h, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage)); ok {
+		out.AsOf, out.ScrubbedAt = model.Moment(h.AsOf), model.Moment(h.ScrubbedAt)
+		out.Lost, out.Differ, out.Extra = h.Lost, h.Differ, h.Extra
+		if h.Error != "" {
+			out.Error = &h.Error
+		}
+	}
+
+	stored := size(v, r.ID, storage)
+	out.Blobs, out.Bytes, out.Deleted = stored.Blobs, stored.Bytes, stored.Deleted
+
+	return out
+}
+
+// copyState returns the most important state of a copy.
+func copyState(v *fsm.View, r *fsm.Repository, storage string) string {
+	h, known := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage))
+	if _, there := v.Nodes.Get(storage); !there {
+		return "gone"
+	}
+	switch {
+	case known && h.Lost > 0:
+		return "damaged"
+	case storage == r.Storages[0]:
+		return "written"
+	case v.Complete(r, storage):
+		return "whole"
+	}
+	for j := range v.Jobs.By("active", storage) {
+		if j.Kind == fsm.CopyJob && j.Repository == r.ID {
+			return "copying"
+		}
+	}
+	if known && h.AsOf != 0 {
+		return "behind"
+	}
+	return "empty"
+}
+
+// size returns the figures of a copy as its storage has reported them. Until it does, which older
+// versions never do, they are those of the last job.
+func size(v *fsm.View, repository, storage string) usage.Report {
+	u := v.UsageOf(repository, storage)
+	if c, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(repository, storage)); ok && u.Reported == 0 {
+		return usage.Report{Blobs: c.Blobs, Bytes: c.Bytes}
+	}
+
+	return u.Report
+}

@@ -1,0 +1,33 @@
+package copies
+
+import (
+	"cmp"
+	"slices"
+
+	"bcm/fsm"
+)
+
+// LostBackups returns the lost backups of a repository, the oldest first.
+func LostBackups(v *fsm.View, r *fsm.Repository) (lost []*fsm.Backup) {
+	if !hasLost(v, r) {
+		return nil
+	}
+	for c := range v.Clients.By("repository", r.ID) {
+		for b := range v.Backups.By("client", c.ID) {
+			if b.Repository == r.ID && v.Lost(b) {
+				lost = append(lost, b)
+			}
+		}
+	}
+	slices.SortFunc(lost, func(a, b *fsm.Backup) int { return cmp.Compare(a.FinishedAt, b.FinishedAt) })
+	return lost
+}
+
+func hasLost(v *fsm.View, r *fsm.Repository) bool {
+	for h := range v.RepositoryCopies.By("repository", r.ID) {
+		if h.LostTo != 0 {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,113 @@
+package copies
+
+import (
+	"slices"
+	"time"
+
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/fsm"
+	"bcm/fsm/usage"
+)
+
+// The states of old copies.
+const (
+	Scheduled = "scheduled"
+	Waiting   = "waiting"
+	Kept      = "kept"
+)
+
+// OldCopies is data that is still on a storage after its repositories have moved away.
+type OldCopies struct {
+	Storage string     `json:"storage" doc:"Name of the storage"`
+	State   string     `json:"state" doc:"scheduled: deleted at freed_at; waiting: deleted when the reason is gone; kept: stays until a user reclaims the space"`
+	Count   int        `json:"count" doc:"Number of repositories"`
+	Bytes   int64      `json:"bytes" doc:"Space that comes back; 0 until the storage has reported it"`
+	FreedAt *time.Time `json:"freed_at" doc:"When all of the space is back; null unless scheduled"`
+	Reason  string     `json:"reason" doc:"Why the data is waiting or kept"`
+}
+
+var whyKept = map[usage.Reason]string{
+	usage.Unrecorded:    "the cluster has no record of the move, as after an upgrade or a restore of its state",
+	usage.Restored:      "the cluster's state was restored after the move",
+	usage.AfterLoss:     "it may have data that another storage has lost",
+	usage.Differs:       "it has data that the primary storage lacks",
+	usage.NeedsApproval: "its deletion needs approval",
+}
+
+// OldOf returns the old copies of a repository, one for each storage.
+func OldOf(v *fsm.View, r *fsm.Repository) (all []OldCopies) {
+	for u := range v.Usages.By("repository", r.ID) {
+		if u.Old {
+			all = append(all, showOld(v, u))
+		}
+	}
+
+	return all
+}
+
+// OldOn returns the old copies on a storage, added up by state and reason.
+func OldOn(v *fsm.View, storage string) (sums []OldCopies) {
+	for u := range v.Usages.By("old", storage) {
+		one := showOld(v, u)
+
+		i := slices.IndexFunc(sums, func(s OldCopies) bool { return s.State == one.State && s.Reason == one.Reason })
+		if i < 0 {
+			sums = append(sums, one)
+			continue
+		}
+
+		sum := &sums[i]
+		sum.Count++
+		sum.Bytes += one.Bytes
+		if one.FreedAt != nil && one.FreedAt.After(*sum.FreedAt) {
+			sum.FreedAt = one.FreedAt
+		}
+	}
+
+	return sums
+}
+
+// KeptOn returns the ids of the repositories whose old copies stay on a storage until a user
+// releases them.
+func KeptOn(v *fsm.View, storage string) (ids []string) {
+	for u := range v.Usages.By("old", storage) {
+		if !u.Released(v.Epoch()) {
+			ids = append(ids, u.Repository)
+		}
+	}
+
+	return ids
+}
+
+func showOld(v *fsm.View, u *fsm.Usage) OldCopies {
+	out := OldCopies{Storage: naming.Node(v, u.Storage), Count: 1, Bytes: u.Used()}
+
+	if !u.Released(v.Epoch()) {
+		out.State, out.Reason = Kept, whyKept[u.WhyKept(v.Epoch())]
+	} else if why := whyWaiting(v, u); why != "" {
+		out.State, out.Reason = Waiting, why
+	} else {
+		out.State, out.FreedAt = Scheduled, model.Moment(u.Countdown.Until)
+	}
+
+	return out
+}
+
+// whyWaiting returns why nobody can say when a released copy is deleted, "" if the time is known.
+func whyWaiting(v *fsm.View, u *fsm.Usage) string {
+	n, ok := v.Nodes.Get(u.Storage)
+
+	switch {
+	case !ok || !n.Up():
+		return naming.Node(v, u.Storage) + " is not online"
+	case n.Understands < usage.Since:
+		return n.Name + " needs an upgrade to delete it"
+	case !n.Has(fsm.RoleStorage):
+		return n.Name + " needs the role " + fsm.RoleStorage + " to delete it"
+	case !u.Counting() || u.Countdown.Until == 0:
+		return n.Name + " has not confirmed the deletion yet"
+	}
+
+	return v.WhyNeeded(u.Repository)
+}

@@ -1,0 +1,61 @@
+package cluster
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"bcm/api/client"
+	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/usage"
+)
+
+func nodeReclaim(a *command.App) *cobra.Command {
+	var r command.Output
+	var repository string
+	var yes bool
+
+	cmd := &cobra.Command{
+		Use:   "reclaim STORAGE",
+		Short: "Delete the old copies that a storage keeps after a move",
+		Long: `Delete the old copies that a storage keeps of repositories that have moved away. Most are
+deleted automatically; "bcm node show" says why others are kept.
+
+The storage waits for its storage.keep_deleted first. It deletes an old copy only while all
+wanted copies of the repository are complete and undamaged.`,
+		Args: usage.Args("STORAGE"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			storage, what := args[0], "all old copies"
+			if repository != "" {
+				what = "the old copy of " + repository
+			} else if cmd.Flags().Changed("repository") {
+				return usage.Errorf("--repository is empty; name one, or leave it out to delete all old copies")
+			}
+			if err := a.Confirm(cmd, yes, "delete %s on %s", what, storage); err != nil {
+				return err
+			}
+
+			body := make(command.Changes)
+			body.AddFlag(cmd, "repository", "repository", repository)
+			path := command.Path("nodes", storage, "reclaim")
+			done, data, err := command.Decode[client.Reclaimed](a.Send(cmd, "POST", path, body))
+			if err != nil {
+				return err
+			}
+
+			if len(done.Repositories) == 0 {
+				return r.Write(cmd, data, "%s has no old copies that need a decision", storage)
+			}
+
+			return r.Write(cmd, data, "%s will delete its old copies of %s; see when: bcm node show %s",
+				storage, strings.Join(done.Repositories, ", "), storage)
+		},
+	}
+
+	cmd.Flags().StringVar(&repository, "repository", "", "delete only the old copy of this repository")
+	command.FlagNames(cmd, "repository", "repository")
+	command.YesFlag(cmd, &yes)
+	r.Flags(cmd)
+
+	return cmd
+}

@@ -1,0 +1,31 @@
+package command
+
+import (
+	"fmt"
+	"strings"
+
+	"bcm/api/client"
+	"bcm/cmd/bcm/cli/format"
+)
+
+// OldCopies says how much space old copies take, and when it comes back.
+func (a *App) OldCopies(all ...client.OldCopies) string {
+	var texts []string
+	for _, o := range all {
+		size := "size not known yet"
+		if o.Bytes > 0 {
+			size = format.Size(o.Bytes)
+		}
+
+		switch {
+		case o.FreedAt != nil:
+			texts = append(texts, size+", freed by "+a.Time(*o.FreedAt))
+		case o.State == "kept":
+			texts = append(texts, fmt.Sprintf("%s, kept because %s (bcm node reclaim %s)", size, o.Reason, o.Storage))
+		default:
+			texts = append(texts, size+", not freed yet because "+o.Reason)
+		}
+	}
+
+	return strings.Join(texts, "; ")
+}

@@ -1,0 +1,3 @@
+// Package orderdiff finds the nodes whose orders may differ between two views, without working out
+// the orders.
+package orderdiff

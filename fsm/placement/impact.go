@@ -1,0 +1,71 @@
+package placement
+
+import (
+	"maps"
+	"slices"
+
+	"bcm/fsm"
+)
+
+// Impact is what depends on one node: what stops or is lost when the node fails.
+type Impact struct {
+	Clients  []string // ids of the clients that it is responsible for
+	Stranded []string // ids of the clients with a task that no other node could run now
+	Waiting  []string // ids of the clients whose backups would wait, because their data is written here
+	Only     []string // ids of the repositories of which it has the only complete copy
+	Backups  []string // ids of the backups that it runs
+	Jobs     []string // ids of the jobs that it runs
+	Servers  []string // ids of the servers that are reached through it alone
+}
+
+// ImpactOf returns what depends on a node.
+func ImpactOf(v *fsm.View, n *fsm.Node) Impact {
+	var i Impact
+	for a := range v.Assignments.By("node", n.ID) {
+		i.Clients = append(i.Clients, a.ID)
+		if len(a.Storages) > 0 && a.Storages[0] == n.ID {
+			i.Waiting = append(i.Waiting, a.ID)
+		}
+	}
+	stranded := make(map[string]bool)
+	if n.Has(n.As(fsm.RoleBackupManager)) {
+		for t := range v.Tasks.All() {
+			if c, ok := v.Clients.Get(t.Client); ok && !runnable(v, t, c, n) {
+				stranded[c.ID] = true
+			}
+		}
+	}
+	i.Stranded = slices.Sorted(maps.Keys(stranded))
+	for _, r := range v.OnlyCopies(n) {
+		i.Only = append(i.Only, r.ID)
+	}
+	for b := range v.Backups.By("active", n.ID) {
+		i.Backups = append(i.Backups, b.ID)
+	}
+	for j := range v.Jobs.By("active", n.ID) {
+		i.Jobs = append(i.Jobs, j.ID)
+	}
+	for _, s := range v.ReachedThrough(n.ID) {
+		i.Servers = append(i.Servers, s.ID)
+	}
+	return i
+}
+
+// runnable reports whether a node other than without could run a task now. It also returns
+// true when without could not run it either, because nothing depends on that node then.
+func runnable(v *fsm.View, t *fsm.Task, c *fsm.Client, without *fsm.Node) bool {
+	if c.Node != "" {
+		return c.Node != without.ID
+	}
+	here := false
+	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
+		if !n.Ready(fsm.RoleBackupManager) || n.WhyUnfit(&c.Placement.Managers) != "" || len(t.Nodes) > 0 && !slices.Contains(t.Nodes, n.ID) {
+			continue
+		}
+		if n.ID != without.ID {
+			return true
+		}
+		here = true
+	}
+	return !here
+}

@@ -1,0 +1,94 @@
+package usage
+
+import (
+	"bcm/fsm/run"
+	"bcm/fsm/table"
+)
+
+// Reason says why the cluster does not release an old copy by itself.
+type Reason string
+
+// The reasons to keep an old copy.
+const (
+	Unrecorded    Reason = "unrecorded" // the state has no record of the move
+	Restored      Reason = "restored"   // the state was restored after the release
+	AfterLoss     Reason = "loss"       // the primary storage has lost data
+	Differs       Reason = "differs"    // the copy has blobs that the primary storage lacks
+	NeedsApproval Reason = "approval"   // approvals were required at the time of the move
+)
+
+// Release tells a storage that an old copy is no longer needed.
+type Release struct {
+	Repository string    `cbor:"repository"`
+	Fence      run.Fence `cbor:"fence"`            // identifies the release
+	Delete     bool      `cbor:"delete,omitempty"` // the copy is due, and the wanted copies are intact
+}
+
+// Countdown says how long a storage still keeps a released copy.
+type Countdown struct {
+	Release run.Fence  `cbor:"release"`
+	Until   table.Time `cbor:"until"`
+	Due     bool       `cbor:"due,omitempty"`
+}
+
+// Released reports whether the copy was released in the given recovery epoch.
+func (c *Copy) Released(epoch uint64) bool {
+	return c.Release.Index != 0 && c.Release.Epoch == epoch
+}
+
+// Counting reports whether the storage has begun the countdown for the current release.
+func (c *Copy) Counting() bool { return c.Release.Index != 0 && c.Countdown.Release == c.Release }
+
+// Due reports whether the storage has kept the released copy for long enough.
+func (c *Copy) Due() bool { return c.Counting() && c.Countdown.Due }
+
+// WhyKept returns why only a user may release the copy, "" if there is no reason.
+func (c *Copy) WhyKept(epoch uint64) Reason {
+	if c.Release.Index != 0 && c.Release.Epoch != epoch {
+		return Restored
+	}
+
+	return c.Keep
+}
+
+// Leave records that the repository has left the storage. It releases the copy, unless there is a
+// reason to keep it.
+func (c *Copy) Leave(now run.Fence, needsApproval bool) {
+	c.Old = true
+
+	switch {
+	case c.Keep != "":
+	case needsApproval:
+		c.Keep = NeedsApproval
+	default:
+		c.Release = now
+	}
+}
+
+// Enter records that the repository is on the storage, perhaps again. A doubt about the copy stays
+// until it is compared with the primary storage.
+func (c *Copy) Enter(epoch uint64) {
+	c.Withhold(c.WhyKept(epoch))
+	c.Old, c.Trend = false, Trend{}
+
+	if c.Keep == NeedsApproval {
+		c.Keep = ""
+	}
+}
+
+// Withhold takes back the release of the copy, if it has one, and records the reason.
+func (c *Copy) Withhold(why Reason) { c.Release, c.Keep = run.Fence{}, why }
+
+// Compared records the number of blobs that the primary storage lacks, or has with other content.
+func (c *Copy) Compared(unique int64) {
+	switch {
+	case c.Old:
+	case unique > 0:
+		c.Keep = Differs
+	default:
+		c.Keep = ""
+	}
+}
+
+// Doubted reports whether the repository may have been created anew since the copy was written.
+func (c *Copy) Doubted() bool { return c.Keep != "" && c.Keep != Differs }
