@@ -20,7 +20,7 @@ import (
 
 var printSurface = flag.String("surface", "", "write the surface of this package to a `file` and do nothing else")
 
-// Other people's programs import this package. Everything that release 9d6f5da exported must
+// Other people's programs import this package. Everything that a release exported must
 // still exist with the same type, including the types of other packages that it exposes.
 func TestReleasedGoAPIIsKept(t *testing.T) {
 	now := goSurface(t, "..", "..")
@@ -30,13 +30,15 @@ func TestReleasedGoAPIIsKept(t *testing.T) {
 		}
 		return
 	}
-	before := strings.Split(strings.TrimSpace(released.GoSurface(t)), "\n")
-	if len(before) < 4000 {
-		t.Fatalf("the released surface has only %d names", len(before))
-	}
-	for _, loss := range lostNames(before, now) {
-		t.Error(loss)
-	}
+	released.Each(t, func(t *testing.T, version released.Version) {
+		before := strings.Split(strings.TrimSpace(version.GoSurface(t)), "\n")
+		if len(before) < 4000 {
+			t.Fatalf("the released surface has only %d names", len(before))
+		}
+		for _, loss := range lostNames(before, now) {
+			t.Error(loss)
+		}
+	})
 }
 
 func TestLostNamesAreReported(t *testing.T) {

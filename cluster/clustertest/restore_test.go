@@ -57,7 +57,11 @@ func TestLeaderFailsDuringRestore(t *testing.T) {
 
 // Snapshots from released versions, saved with bcm operator snapshot save, can be restored.
 func TestRestoreReleasedSnapshot(t *testing.T) {
-	data, err := os.ReadFile(filepath.Join(released.Unpack(t), "saved.snapshot"))
+	released.Each(t, testRestoreReleasedSnapshot)
+}
+
+func testRestoreReleasedSnapshot(t *testing.T, version released.Version) {
+	data, err := os.ReadFile(filepath.Join(version.Unpack(t), "saved.snapshot"))
 	if err != nil {
 		t.Fatal(err)
 	}

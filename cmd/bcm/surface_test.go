@@ -26,12 +26,16 @@ type routeContract struct {
 	Needs []string `json:"needs"` // required fields of the request
 }
 
-// Programs written for the released version keep working: additions are allowed, removals
+// Programs written for released versions keep working: additions are allowed, removals
 // fail the test.
 func TestReleasedSurfaceIsKept(t *testing.T) {
 	t.Parallel()
+	released.Each(t, testSurfaceIsKept)
+}
+
+func testSurfaceIsKept(t *testing.T, version released.Version) {
 	var before surface
-	bcmtest.Check(t, json.Unmarshal(released.Surface, &before))
+	bcmtest.Check(t, json.Unmarshal(version.Surface(t), &before))
 	if len(before.Commands) < 100 || len(before.Routes) < 100 {
 		t.Fatalf("%d commands and %d routes were released", len(before.Commands), len(before.Routes))
 	}

@@ -3,7 +3,7 @@ package released
 import (
 	"archive/tar"
 	"bytes"
-	_ "embed" // tests of any package need no path to the files
+	"embed"
 	"errors"
 	"io"
 	"os"
@@ -13,42 +13,70 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-//go:embed 9d6f5da.tar.zst
-var archive []byte
+//go:embed *.zst *.json
+var files embed.FS // tests of any package need no path to them
 
-// Surface is the JSON that lists the routes and commands of version 9d6f5da.
-//
-//go:embed surface-9d6f5da.json
-var Surface []byte
+// Version is a released version, named by its commit.
+type Version string
 
-//go:embed client-9d6f5da.txt.zst
-var client []byte
+// The released versions.
+const (
+	First  Version = "9d6f5da"
+	Second Version = "f970272c"
+)
 
-// GoSurface lists what the Go package api/client exported in version 9d6f5da, one
-// name with its type a line, and the types of other packages that it mentions.
-func GoSurface(t testing.TB) string {
+// Each runs a subtest for each released version, the oldest first.
+func Each(t *testing.T, test func(t *testing.T, v Version)) {
 	t.Helper()
+
+	for _, v := range []Version{First, Second} {
+		t.Run(string(v), func(t *testing.T) { test(t, v) })
+	}
+}
+
+// Surface returns the JSON that lists the routes and commands of the version.
+func (v Version) Surface(t testing.TB) []byte { return read(t, "surface-"+string(v)+".json") }
+
+// GoSurface lists what the Go package api/client exported in the version, one name with its type a
+// line, and the types of other packages that it mentions.
+func (v Version) GoSurface(t testing.TB) string {
+	t.Helper()
+
 	plain, err := zstd.NewReader(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer plain.Close()
-	text, err := plain.DecodeAll(client, nil)
+
+	text, err := plain.DecodeAll(read(t, "client-"+string(v)+".txt.zst"), nil)
 	if err != nil {
-		t.Fatalf("unpack the Go surface of 9d6f5da: %v", err)
+		t.Fatalf("unpack the Go surface of %s: %v", v, err)
 	}
+
 	return string(text)
 }
 
-// Unpack writes the data of version 9d6f5da into a temporary directory of the
-// test and returns the path of that directory.
-func Unpack(t testing.TB) string {
+// Unpack writes the data of the version into a temporary directory of the test and returns its path.
+func (v Version) Unpack(t testing.TB) string {
 	t.Helper()
+
 	root := t.TempDir()
-	if err := unpack(root, archive); err != nil {
-		t.Fatalf("unpack the data of 9d6f5da: %v", err)
+	if err := unpack(root, read(t, string(v)+".tar.zst")); err != nil {
+		t.Fatalf("unpack the data of %s: %v", v, err)
 	}
+
 	return root
+}
+
+func read(t testing.TB, name string) []byte {
+	t.Helper()
+
+	data, err := files.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return data
 }
 
 func unpack(root string, archive []byte) error {
@@ -66,7 +94,7 @@ func unpack(root string, archive []byte) error {
 		if err != nil {
 			return err
 		}
-		if err := write(filepath.Join(root, h.Name), h, r); err != nil {
+		if err := write(root, h, r); err != nil {
 			return err
 		}
 		if h.Typeflag != tar.TypeSymlink {
@@ -75,10 +103,13 @@ func unpack(root string, archive []byte) error {
 	}
 }
 
-func write(path string, h *tar.Header, content io.Reader) error {
+func write(root string, h *tar.Header, content io.Reader) error {
+	path := filepath.Join(root, h.Name)
 	switch h.Typeflag {
 	case tar.TypeDir:
 		return os.MkdirAll(path, h.FileInfo().Mode().Perm())
+	case tar.TypeLink:
+		return os.Link(filepath.Join(root, h.Linkname), path)
 	case tar.TypeSymlink:
 		return os.Symlink(h.Linkname, path)
 	}

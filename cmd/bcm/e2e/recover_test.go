@@ -92,11 +92,15 @@ func TestRecoverRefuses(t *testing.T) {
 	}
 }
 
-// A manager of the released version can become the only one.
+// A manager of a released version can become the only one.
 func TestRecoverReleasedManager(t *testing.T) {
 	t.Parallel()                 // mostly waits
 	lockAddress(t, releasedHost) // it tries to contact the other managers
-	dir := filepath.Join(released.Unpack(t), "grid", "manager-2")
+	released.Each(t, testRecoverReleasedManager)
+}
+
+func testRecoverReleasedManager(t *testing.T, version released.Version) {
+	dir := filepath.Join(version.Unpack(t), "grid", "manager-2")
 	code, out := says(t, "manager", "recover", "--data-dir", dir, "--yes")
 	if code != 0 || !strings.Contains(out, "manager-2 is the only manager now") || !strings.Contains(out, "bcm manager --join bcm1-m-") {
 		t.Fatalf("exit code %d; output:\n%s", code, out)

@@ -22,12 +22,17 @@ import (
 // releasedHost is the address of the members in the released data.
 const releasedHost = "127.0.0.6"
 
-// This version opens the data directories of the released version without losing anything.
+// This version opens the data directories of released versions without losing anything.
 func TestReleasedData(t *testing.T) {
 	t.Parallel() // mostly waits
 	lockAddress(t, releasedHost)
-	root := released.Unpack(t)
+	released.Each(t, testReleasedData)
+}
+
+func testReleasedData(t *testing.T, version released.Version) {
+	root := version.Unpack(t)
 	g := &testGrid{t: t, bin: binary(t), dir: filepath.Join(root, "grid"), host: releasedHost}
+	g.variables = []string{"BCM_NOTIFICATIONS_CHECK_EVERY=1m", "BCM_NOTIFICATIONS_DELAY=1h"}
 	state := releasedState(t, root)
 	check(t, state.Save(g.dir))
 	for _, m := range state.Nodes { // simulates a long shutdown
@@ -36,6 +41,9 @@ func TestReleasedData(t *testing.T) {
 		}
 	}
 	g.startForTest()
+	if version != released.First {
+		g.removeReceivers(filepath.Join(root, "receivers.json"))
+	}
 
 	g.sameRows(filepath.Join(root, "users.json"), "/v1/users/", "sync")
 	g.sameRows(filepath.Join(root, "backups.json"), "/v1/backups/")
@@ -46,19 +54,69 @@ func TestReleasedData(t *testing.T) {
 		t.Errorf("groups %+v, access lists %+v", groups, acls)
 	}
 
-	newest := g.newestOf("docs")
-	target := filepath.Join(t.TempDir(), "target")
-	var job shownRun
-	g.must(http.MethodPost, "/v1/backups/"+newest+"/restore", object{"path": "/srv/released/data", "node": "backup-1", "target": target}, &job)
-	g.waitFor("/v1/restores/"+job.ID, "succeeded")
-	if out, err := exec.Command("diff", "-r", "--no-dereference", filepath.Join(root, "data"), target).CombinedOutput(); err != nil {
-		t.Errorf("what was restored differs: %v\n%s", err, out)
+	g.restoresReleased("docs", "/srv/released/data", "backup-1", filepath.Join(root, "data"))
+	if version != released.First {
+		g.checkSecondRelease(root)
 	}
+
 	g.waitFor(g.backup(g.newTask(filepath.Join(root, "data"))), "succeeded")
 	if out, err := g.run("operator", "snapshot", "inspect", filepath.Join(root, "saved.snapshot")); err != nil {
 		t.Errorf("the saved snapshot: %v\n%s", err, out)
 	}
 	g.sameDigests()
+}
+
+// removeReceivers checks the receivers, and removes them before the first notification: their
+// addresses don't belong to this test.
+func (g *testGrid) removeReceivers(file string) {
+	g.sameRows(file, "/v1/receivers/")
+
+	for _, r := range readRows(g.t, file) {
+		g.must(http.MethodDelete, fmt.Sprint("/v1/receivers/", r["id"]), nil, nil)
+	}
+}
+
+// checkSecondRelease checks what the data of the first release does not have.
+func (g *testGrid) checkSecondRelease(root string) {
+	for _, noun := range []string{"clients", "groups", "schedules", "tasks", "acls"} {
+		g.sameRows(filepath.Join(root, noun+".json"), "/v1/"+noun+"/", "next_at")
+	}
+
+	laptop := filepath.Join(g.dir, "laptop")
+	endCertificate(g.t, filepath.Join(g.dir, "manager-1"), laptop)
+	g.agent("--data-dir", laptop)
+	g.statusOf("laptop", "online")
+	g.restoresReleased("own", "/srv/released/data/sub", "laptop", filepath.Join(root, "data", "sub"))
+
+	numbers, err := exec.Command("seq", "1000").Output()
+	check(g.t, err)
+	dump := g.t.TempDir()
+	check(g.t, os.WriteFile(filepath.Join(dump, "numbers.txt"), numbers, 0o600))
+	g.restoresReleased("dump", "", "backup-1", dump)
+}
+
+// restoresReleased restores a path of the newest backup of a task, and compares it with a directory.
+func (g *testGrid) restoresReleased(task, path, node, want string) {
+	g.t.Helper()
+
+	target := filepath.Join(g.t.TempDir(), "target")
+	request := object{"path": path, "node": node, "target": target}
+	var job shownRun
+	g.must(http.MethodPost, "/v1/backups/"+g.newestOf(task)+"/restore", request, &job)
+	g.waitFor("/v1/restores/"+job.ID, "succeeded")
+
+	if out, err := exec.Command("diff", "-r", "--no-dereference", want, target).CombinedOutput(); err != nil {
+		g.t.Errorf("what was restored of %s differs: %v\n%s", task, err, out)
+	}
+
+	linked := func(dir string) bool {
+		first, _ := os.Stat(filepath.Join(dir, "f2"))
+		second, _ := os.Stat(filepath.Join(dir, "second-name"))
+		return os.SameFile(first, second)
+	}
+	if linked(target) != linked(want) {
+		g.t.Errorf("f2 and second-name are one file: got %v, want %v", linked(target), linked(want))
+	}
 }
 
 // lockAddress locks an address for the duration of the test, because the released data has
@@ -110,17 +168,31 @@ func readJSON(t *testing.T, path string, out any) {
 	check(t, json.Unmarshal(data, out))
 }
 
+// readRows reads a saved answer of the API: a page of a list, or only its items.
+func readRows(t *testing.T, path string) []map[string]any {
+	t.Helper()
+
+	var saved json.RawMessage
+	readJSON(t, path, &saved)
+
+	var page struct{ Items []map[string]any }
+	if json.Unmarshal(saved, &page) != nil {
+		check(t, json.Unmarshal(saved, &page.Items))
+	}
+
+	return page.Items
+}
+
 // sameRows compares the cluster's objects in a file with those that the API returns now.
 // New fields are allowed, and fields listed in changing are ignored.
 func (g *testGrid) sameRows(file, path string, changing ...string) {
 	g.t.Helper()
-	var before []map[string]any
-	readJSON(g.t, file, &before)
+	before := readRows(g.t, file)
 	if len(before) == 0 {
 		g.t.Fatalf("%s lists nothing", file)
 	}
 	for _, was := range before {
-		if was["origin"] != "cluster" {
+		if origin, ok := was["origin"]; ok && origin != "cluster" {
 			continue // the SEP sesam server may have changed it
 		}
 		for _, field := range append(changing, "seen_at", "stale", "index", "updated_at") {
