@@ -200,6 +200,15 @@ func taskScenes() []scene {
 			w.want(t, 200, "PATCH", "/v1/tasks/files", `{"schedule":""}`)
 			w.Tick(25 * time.Hour)
 		}},
+		{"a service was not started again", []string{"post_command_failed"}, func(t *testing.T, w *world) {
+			const failure = "the command after the backup, systemctl: exit status 1: Job for shop.service failed"
+			w.want(t, 200, "PATCH", "/v1/tasks/files", `{"post":["systemctl","start","shop"]}`)
+			w.Must(t, "node:n1", &fsm.ReportCleanup{ID: "b2", Attempt: 1, Error: failure})
+		}},
+		{"the only node of a task was removed", []string{"task_without_node"}, func(t *testing.T, w *world) {
+			w.want(t, 200, "PATCH", "/v1/tasks/files", `{"nodes":["n1"]}`)
+			w.Must(t, "user:admin", &fsm.RemoveNode{ID: "n1", Force: true})
+		}},
 		{"a restore drill failed", []string{"restore_drill_failed"}, func(t *testing.T, w *world) {
 			w.job(t, "d1", &fsm.CreateJob{Kind: fsm.DrillJob})
 			w.Must(t, "node:n1", &fsm.FinishJob{ID: "d1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "3 of 20 files differ"}})

@@ -5,28 +5,25 @@ import (
 
 	"bcm/api/foreign"
 	"bcm/api/listing"
+	"bcm/api/naming"
 	"bcm/fsm"
 )
 
 // These filters accept the id or name of an object. Rows may still refer to a removed object;
-// its id finds them.
+// its id or name finds them.
 
 func ofNode[T any](index string, has func(row *T, key string) bool) listing.Filter[T] {
 	return listing.Filter[T]{Name: "node", Says: "Id or name of the node", Index: index, Has: has,
-		Key: func(v *fsm.View, value string) (string, error) {
-			if n, ok := v.Nodes.Find(value); ok {
-				return n.ID, nil
-			}
+		IDs: func(v *fsm.View, value string) []string { return naming.IDs(v, v.Nodes, value) },
+		Key: func(_ *fsm.View, value string) (string, error) {
 			return "", invalid("node", "no node %q", value)
 		}}
 }
 
 func ofClient[T any](index string, has func(row *T, key string) bool) listing.Filter[T] {
 	return listing.Filter[T]{Name: "client", Says: "Id or name of the client", Index: index, Named: true, Has: has,
+		IDs: func(v *fsm.View, value string) []string { return naming.IDs(v, v.Clients, value) },
 		Key: func(v *fsm.View, value string) (string, error) {
-			if c, ok := v.Clients.Find(value); ok {
-				return c.ID, nil
-			}
 			if v.Backups.Count("client", value) > 0 || foreign.Has(v, fsm.ServerClient, value) {
 				return value, nil
 			}
@@ -36,10 +33,8 @@ func ofClient[T any](index string, has func(row *T, key string) bool) listing.Fi
 
 func ofTask[T any](index string, has func(row *T, key string) bool) listing.Filter[T] {
 	return listing.Filter[T]{Name: "task", Says: "Id or name of the task", Index: index, Named: true, Has: has,
+		IDs: func(v *fsm.View, value string) []string { return naming.IDs(v, v.Tasks, value) },
 		Key: func(v *fsm.View, value string) (string, error) {
-			if t, ok := v.Tasks.Find(value); ok {
-				return t.ID, nil
-			}
 			if v.Backups.Count("task", value) > 0 || foreign.Has(v, fsm.ServerTask, value) {
 				return value, nil
 			}

@@ -60,19 +60,17 @@ func (c *call) ofClient() ([]*fsm.Backup, error) {
 	if err != nil {
 		return nil, err
 	}
-	task := c.query.Get("task")
-	if t, ok := c.view.Tasks.Find(task); ok {
-		task = t.ID
-	}
-	return c.readable(client, from, to, task), nil
+	return c.readable(client, from, to, c.query.Get("task")), nil
 }
 
 // readable returns the readable backups of a client that began in a time range, newest first. Without a
 // task, it returns those of all tasks.
 func (c *call) readable(client *fsm.Client, from, to fsm.Time, task string) (all []*fsm.Backup) {
+	tasks := append(naming.IDs(c.view, c.view.Tasks, task), task)
 	for b := range c.view.Backups.By("client", client.ID) {
 		if b.Snapshot == "" || b.Status == fsm.Deleted || b.Repository != client.Repository ||
-			!c.sees(b) || b.StartedAt < from || to != 0 && b.StartedAt >= to || task != "" && b.Task != task {
+			!c.sees(b) || b.StartedAt < from || to != 0 && b.StartedAt >= to ||
+			task != "" && !slices.Contains(tasks, b.Task) {
 			continue
 		}
 		all = append(all, b)

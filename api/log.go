@@ -13,6 +13,7 @@ import (
 	"bcm/api/listing"
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/run"
 	"bcm/fsm/warninglist"
 )
 
@@ -110,6 +111,12 @@ func (l *runLog) event(e *fsm.Event) {
 		l.add(e.CreatedAt, levelWarning, "interrupted: %s", e.Detail)
 	case "finish":
 		l.add(e.CreatedAt, levelOf(fsm.Status(e.Detail)), "%s, reported by %s", cmp.Or(e.Detail, "ended"), who)
+	case "cleanup":
+		level := levelError
+		if strings.HasSuffix(e.Detail, run.CleanedUp) {
+			level = levelInfo
+		}
+		l.add(e.CreatedAt, level, "%s", e.Detail)
 	case "cancel":
 		l.add(e.CreatedAt, levelInfo, "asked to end by %s", who)
 	case "stop":

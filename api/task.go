@@ -71,7 +71,7 @@ func taskID(t *fsm.Task) string                 { return t.ID }
 
 func showTask(_ *API, v *fsm.View, t *fsm.Task) Task {
 	task := Task{Meta: metaOf(&t.Meta), Name: t.Name, Client: naming.Client(v, t.Client), Source: Source(t.Source),
-		Level: string(t.Level), Retention: model.Retention(t.Retention), Enabled: t.Enabled, Nodes: naming.Nodes(v, t.Nodes),
+		Level: string(t.Level), Retention: model.Retention(t.Retention), Enabled: t.Enabled, Nodes: naming.NodesOf(v, t),
 		Conduct: model.ShowConduct(&t.TaskOptions), Origin: originOf(v, t.ID)}
 	if t.Schedule != "" {
 		task.Schedule = text(naming.Schedule(v, t.Schedule))

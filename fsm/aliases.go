@@ -36,6 +36,8 @@ type (
 	Status = run.Status
 	// Fence orders the attempts of runs without a clock.
 	Fence = run.Fence
+	// Progress is how far a run is.
+	Progress = run.Progress
 
 	// Outcome is the result of an attempt.
 	Outcome = result.Outcome

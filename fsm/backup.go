@@ -95,6 +95,7 @@ func (*Backup) define() (schema table.AnySchema, commands []kind) {
 		command[StartBackup]("backup.start", 1, "", "node"),
 		command[FinishBackup]("backup.finish", 1, "", "node"),
 		command[InterruptBackup]("backup.interrupt", 1, "", "node plan"),
+		command[ReportCleanup]("backup.cleanup", 6, "", "node"),
 		command[StopBackup]("backup.stop", 1, "", "plan"),
 		command[CancelBackup]("backup.cancel", 1, BackupsRun, ""),
 		command[AcceptBackup]("backup.accept", 2, DataWrite, ""),
@@ -321,7 +322,7 @@ func (c *FinishBackup) apply(tx *Tx) (string, error) {
 		if err := tx.checkSnapshot(b, c.Outcome.Snapshot); err != nil {
 			return err
 		}
-		if again, err := b.Finish(tx.node(), c.Attempt, c.Outcome.Status, c.Outcome.Message(), tx.At); again || err != nil {
+		if again, err := tx.finish(&b.Run, c.Attempt, &c.Outcome); again || err != nil {
 			return err
 		}
 		b.Snapshot, b.Stats, b.Missing = c.Outcome.Snapshot, c.Outcome.Stats, c.Outcome.Missing
@@ -342,24 +343,6 @@ func (c *FinishBackup) apply(tx *Tx) (string, error) {
 		tx.listWarnings(b.ID, c.Outcome.AllWarnings)
 		tx.keepOutput(b.ID, c.Outcome.Log)
 		return nil
-	})
-}
-
-// InterruptBackup gives up an attempt because its node is gone or no longer runs it.
-type InterruptBackup struct {
-	ID      string `cbor:"id"`
-	Attempt int32  `cbor:"attempt"`
-	Reason  string `cbor:"reason"`
-}
-
-func (c *InterruptBackup) apply(tx *Tx) (string, error) {
-	return tx.changeBackup(c.ID, func(b *Backup) error {
-		tx.detail = c.Reason
-		most := int32(MaxAttempts)
-		if t, ok := tx.Tasks.Get(b.Task); ok {
-			most = max(most, t.Retry.Attempts)
-		}
-		return b.Interrupt(tx.node(), c.Attempt, most, c.Reason, tx.At)
 	})
 }
 

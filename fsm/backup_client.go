@@ -192,6 +192,7 @@ func (c *RemoveClient) apply(tx *Tx) (string, error) {
 		}
 	}
 	drop(tx, tx.Clients, row.ID)
+	tx.keepName(Object{clients.Name, row.ID, row.Name})
 	tx.dropACL(Object{Noun: clients.Name, ID: row.ID})
 	drop(tx, tx.Assignments, row.ID)
 	if r, ok := tx.Repositories.Get(row.Repository); ok && !r.Filled && tx.Clients.Count("repository", r.ID) == 0 {

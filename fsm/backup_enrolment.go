@@ -181,4 +181,4 @@ func (tx *Tx) checkSnapshot(b *Backup, snapshot string) error {
 // agentReports are the commands that the own agent of a client may use. They are about the node
 // itself and the runs that it has.
 var agentReports = []string{"node.report", "node.claim", "node.leave", "certificate.issue",
-	"backup.start", "backup.finish", "backup.interrupt", "job.start", "job.finish", "job.interrupt"}
+	"backup.start", "backup.finish", "backup.interrupt", "backup.cleanup", "job.start", "job.finish", "job.interrupt"}

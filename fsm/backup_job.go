@@ -310,7 +310,7 @@ type FinishJob struct {
 
 func (c *FinishJob) apply(tx *Tx) (string, error) {
 	return tx.changeJob(c.ID, func(j *Job) error {
-		if again, err := j.Finish(tx.node(), c.Attempt, c.Outcome.Status, c.Outcome.Message(), tx.At); again || err != nil {
+		if again, err := tx.finish(&j.Run, c.Attempt, &c.Outcome); again || err != nil {
 			return err
 		}
 		j.Stats = c.Outcome.Stats
@@ -336,7 +336,7 @@ func (c *InterruptJob) apply(tx *Tx) (string, error) {
 		if jobRules[j.Kind].once {
 			most = 1
 		}
-		if err := j.Interrupt(tx.node(), c.Attempt, most, c.Reason, tx.At); err != nil {
+		if err := tx.interrupt(&j.Run, c.Attempt, most, c.Reason); err != nil {
 			return err
 		}
 		if j.Status.Ended() {

@@ -113,10 +113,11 @@ func TestOrders(t *testing.T) {
 	o := l.view().Orders("b1")
 	if len(o.Items) != 1 || o.Items[0].ID != "live" || o.Items[0].Task != "web logs" || o.Items[0].Client != "web" ||
 		!slices.Equal(o.Items[0].Source.Paths, []string{"/var/log"}) || o.Items[0].Repository.Namespace != "r1" ||
-		!slices.Equal(o.Items[0].Repository.Storages, []Peer{{"s1", "s1:7446"}}) || o.Items[0].Fence.Index == 0 {
+		!slices.Equal(o.Items[0].Repository.Storages, []Peer{{ID: "s1", Address: "s1:7446"}}) ||
+		o.Items[0].Fence.Index == 0 {
 		t.Errorf("orders of b1: %+v", o)
 	}
-	if !slices.Equal(o.Managers, []Peer{{"m1", "m1:7444"}}) || o.Version == 0 {
+	if !slices.Equal(o.Managers, []Peer{{ID: "m1", Address: "m1:7444"}}) || o.Version == 0 {
 		t.Errorf("managers %v, version %d", o.Managers, o.Version)
 	}
 	l.do("user:op", &CreateSchedule{ID: "x", Name: "x", Cron: "@daily"})

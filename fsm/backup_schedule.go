@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
 	"slices"
 	"time"
 
@@ -39,11 +37,7 @@ func (s *Schedule) PausedAt(now Time) bool {
 // Delay returns how long after a slot a task starts. It is a part of the jitter, and the
 // same on every manager.
 func (s *Schedule) Delay(task string, slot Time) time.Duration {
-	if s.Jitter < time.Second {
-		return 0
-	}
-	sum := sha256.Sum256(binary.BigEndian.AppendUint64([]byte(task), uint64(slot)))
-	return time.Duration(binary.BigEndian.Uint64(sum[:])%uint64(s.Jitter/time.Second)) * time.Second
+	return options.JitterDelay(s.Jitter, task, int64(slot))
 }
 
 // Slots parses the times of the schedule.
@@ -97,24 +91,8 @@ func (s *Schedule) check() error {
 	if err := check.Name(s.Name); err != nil {
 		return err
 	}
-	switch {
-	case s.Cron == "" && len(s.Calendar) == 0:
-		return invalidField("cron", "a schedule needs a cron expression or a calendar")
-	case s.Cron != "" && len(s.Calendar) > 0:
-		return invalidField("cron", "a schedule has a cron expression or a calendar, not both")
-	case len(s.Calendar) > calendar.MaxRules:
-		return invalidField("calendar", "takes at most %d rules", calendar.MaxRules)
-	case s.Window < 0 || s.Window > options.MaxSpan || s.Window > 0 && s.Window < time.Minute:
-		return invalidField("window", "must lie between 1m and %s, or be 0 for no limit", options.MaxSpan)
-	case s.Jitter < 0 || s.Jitter > 24*time.Hour:
-		return invalidField("jitter", "must lie between 0 and 24h")
-	case s.Window > 0 && s.Jitter >= s.Window:
-		return invalidField("jitter", "must be shorter than the window, %s", s.Window)
-	}
-	for i := range s.Calendar {
-		if err := s.Calendar[i].Check(); err != nil {
-			return invalidField("calendar", "%v", err)
-		}
+	if err := options.CheckTimes(s.Cron, s.Calendar, s.Window, s.Jitter); err != nil {
+		return err
 	}
 	if !s.Paused {
 		s.PausedUntil = 0

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"bcm/fsm/check"
+	"bcm/fsm/result"
 	"bcm/fsm/table"
 )
 
@@ -20,6 +21,8 @@ type Task struct {
 	Nodes       []string  `cbor:"nodes,omitempty"` // ids of the backup managers it may run on; empty means any
 	LastSlot    Time      `cbor:"last_slot"`       // last slot of its schedule for which there is a backup
 	TaskOptions `cbor:"conduct,omitzero"`
+
+	CleanupFailure *result.CleanupFailure `cbor:"cleanup_failure,omitempty" since:"6"` // until the next success
 }
 
 var tasks = table.Define(table.Schema[Task]{
@@ -209,6 +212,7 @@ func (c *RemoveTask) apply(tx *Tx) (string, error) {
 		return "", Errorf(Conflict, "task %s is running as backup %s; wait or cancel it first", t.Name, b.ID)
 	}
 	drop(tx, tx.Tasks, t.ID)
+	tx.keepName(Object{tasks.Name, t.ID, t.Name})
 	tx.dropACL(Object{Noun: tasks.Name, ID: t.ID})
 	return t.ID, nil
 }

@@ -317,6 +317,7 @@ func (c *RemoveNode) apply(tx *Tx) (string, error) {
 	for _, u := range slices.Collect(tx.Usages.By("storage", n.ID)) {
 		drop(tx, tx.Usages, u.ID)
 	}
+	tx.keepName(Object{nodes.Name, n.ID, n.Name})
 	return n.ID, nil
 }
 
@@ -333,13 +334,8 @@ func (c *RemoveNode) destroys(tx *Tx) string {
 	return ""
 }
 
-// nodeName returns the name of a node, or the id when the node is gone.
-func (t *tables) nodeName(id string) string {
-	if n, ok := t.Nodes.Get(id); ok {
-		return n.Name
-	}
-	return id
-}
+// nodeName returns the name of a node, also of a removed one.
+func (t *tables) nodeName(id string) string { return NameOf(t.Tombstones, t.Nodes, id) }
 
 // nodeNames returns the names of several nodes, separated by commas.
 func (t *tables) nodeNames(ids []string) string {

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"bcm/fsm/order"
 	"bcm/fsm/usage"
 )
 
@@ -58,42 +59,14 @@ type Order struct {
 	Tunnels    []Peer            `cbor:"tunnels,omitempty"` // of a watch: managers that want a tunnel; added by the manager that sends the order
 }
 
-// KeyPair is a certificate with its private key, for the host that serves it.
-type KeyPair struct {
-	ID          string `cbor:"id"` // of the certificate
-	Fingerprint string `cbor:"fingerprint"`
-	Certificate []byte `cbor:"certificate"`      // PEM
-	Sealed      []byte `cbor:"sealed,omitempty"` // the key, as stored in the state
-	Key         string `cbor:"key,omitempty"`    // PEM; decrypted by the manager that sends the order
-}
-
-// ServerAccess is what a node needs to log in to a SEP sesam server.
-type ServerAccess struct {
-	ID          string `cbor:"id"`
-	Name        string `cbor:"name"`
-	Address     string `cbor:"address"` // https://host:port
-	Account     string `cbor:"account"`
-	Sealed      []byte `cbor:"sealed,omitempty"`   // the password, as stored in the state
-	Password    string `cbor:"password,omitempty"` // decrypted by the manager that sends the order
-	Fingerprint string `cbor:"fingerprint"`
-	Via         string `cbor:"via,omitempty"`  // id of the only node that can connect to it; "" means any manager
-	Said        uint64 `cbor:"said,omitempty"` // index at which the password was last set; a node that was refused tries again when this changes, even with the same password
-}
-
-// RepositoryAccess is what a node needs to open a repository.
-type RepositoryAccess struct {
-	Namespace string `cbor:"namespace"`
-	Sealed    []byte `cbor:"sealed,omitempty"`   // the password, as stored in the state
-	Password  string `cbor:"password,omitempty"` // decrypted by the manager that sends the order; never written to disk
-	Storages  []Peer `cbor:"storages"`           // in the order of preference
-	AsOf      Time   `cbor:"as_of,omitempty"`    // the repository is read as it was then; 0 means as it is now
-}
-
-// Peer is a node to connect to.
-type Peer struct {
-	ID      string `cbor:"id"`
-	Address string `cbor:"address"`
-}
+// Parts of orders; see package order.
+type (
+	KeyPair          = order.KeyPair
+	ServerAccess     = order.ServerAccess
+	RepositoryAccess = order.RepositoryAccess
+	Peer             = order.Peer
+	NodeSettings     = order.NodeSettings
+)
 
 // Orders is the answer to a node that asks for its orders.
 type Orders struct {
@@ -107,14 +80,6 @@ type Orders struct {
 	Settings *NodeSettings `cbor:"settings,omitempty"` // of the node that asks; nil from older managers
 
 	Folders []FolderRequest `cbor:"folders,omitempty"` // folders that managers want to list; added by the manager that sends the orders
-}
-
-// NodeSettings are the settings that a node reports when it joins, and that people can change
-// afterwards.
-type NodeSettings struct {
-	Roles  []string          `cbor:"roles"`
-	Site   string            `cbor:"site,omitempty"`
-	Labels map[string]string `cbor:"labels,omitempty"`
 }
 
 // At identifies the state that the answer was read from. Another epoch than before means
@@ -149,7 +114,7 @@ func (v *View) Orders(node string) Orders {
 	}
 	for m := range v.Nodes.By("role", RoleManager) {
 		if m.Addresses.Member != "" {
-			o.Managers = append(o.Managers, Peer{m.ID, m.Addresses.Member})
+			o.Managers = append(o.Managers, Peer{ID: m.ID, Address: m.Addresses.Member})
 		}
 	}
 	sum := digest(slices.Concat(encode(o.Items), encode(o.Managers), encode(o.Epoch)))
@@ -249,7 +214,7 @@ func (v *View) access(repository string, storages []string) *RepositoryAccess {
 	a := &RepositoryAccess{Namespace: r.ID, Sealed: r.Password}
 	for _, id := range storages {
 		if n, ok := v.Nodes.Get(id); ok && n.Addresses.Storage != "" {
-			a.Storages = append(a.Storages, Peer{n.ID, n.Addresses.Storage})
+			a.Storages = append(a.Storages, Peer{ID: n.ID, Address: n.Addresses.Storage})
 		}
 	}
 	return a
@@ -264,21 +229,4 @@ func (v *View) AccessOf(b *Backup) *RepositoryAccess {
 // when storage is "".
 func (v *View) AccessTo(repository, storage string) *RepositoryAccess {
 	return v.access(repository, v.readable(repository, storage))
-}
-
-// Progress is how far a run is. Managers keep it in memory; it is not part of the state.
-type Progress struct {
-	Run        string `cbor:"run"` // id of the backup or job
-	Node       string `cbor:"node"`
-	Attempt    int32  `cbor:"attempt"`
-	Phase      string `cbor:"phase"`
-	Files      int64  `cbor:"files"`
-	Bytes      int64  `cbor:"bytes"`
-	TotalFiles int64  `cbor:"total_files"` // 0 while unknown
-	TotalBytes int64  `cbor:"total_bytes"`
-	Uploaded   int64  `cbor:"uploaded"`
-	Errors     int64  `cbor:"errors"`
-	Rate       int64  `cbor:"rate"` // bytes a second
-	ETA        int64  `cbor:"eta"`  // seconds; 0 while unknown
-	Item       string `cbor:"item,omitempty"`
 }

@@ -100,6 +100,8 @@ func (v *View) Reported(node string, cmd Command) bool {
 		return has(v.backupRun(c.ID), c.Attempt, Running)
 	case *FinishBackup:
 		return ends(&c.Outcome) && has(v.backupRun(c.ID), c.Attempt, c.Outcome.Status)
+	case *ReportCleanup:
+		return c.routine(v)
 	case *StartJob:
 		return has(v.jobRun(c.ID), c.Attempt, Running)
 	case *FinishJob:

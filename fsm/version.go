@@ -47,6 +47,7 @@ func (c *RaiseVersion) apply(tx *Tx) (string, error) {
 			m.Name, m.Understands, c.To)
 	}
 	put(tx, tx.Settings, &Setting{Meta{ID: VersionSetting}, strconv.AppendInt(nil, int64(c.To), 10)})
+	tx.recoverNames()
 	return VersionSetting, nil
 }
 

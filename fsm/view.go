@@ -43,6 +43,7 @@ type tables struct {
 	Notifications    Table[Notification]
 	KnownAlerts      Table[KnownAlert]
 	Usages           Table[Usage]
+	Tombstones       Table[Tombstone]
 }
 
 // noun is the type of a row, which defines its noun in the noun's own file.

@@ -123,6 +123,7 @@ func Of(in Input) (Alerts, error) {
 			return Alerts{}, err
 		}
 		a.ofClients(last)
+		a.ofTaskNodes()
 		a.ofServerTasks()
 		a.ofDamage(last)
 		a.ofDrills(last)

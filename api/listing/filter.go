@@ -27,6 +27,8 @@ type Filter[T any] struct {
 	Named bool
 	// Key converts a value to the key that Has gets; nil if they are the same.
 	Key func(v *fsm.View, value string) (string, error)
+	// IDs returns the keys for a value that names objects. Key is only used if there are none.
+	IDs func(v *fsm.View, value string) []string
 	// Has reports whether a row has a key.
 	Has func(row *T, key string) bool
 	// HasIn replaces Has if the answer depends on other rows, too.
@@ -41,6 +43,18 @@ type Condition[T any] struct {
 
 // Only returns a condition that does not depend on the query.
 func Only[T any](f Filter[T], keys ...string) []Condition[T] { return []Condition[T]{{f, keys}} }
+
+// keys returns the keys for a value of the query.
+func (f *Filter[T]) keys(v *fsm.View, value string) ([]string, error) {
+	if f.IDs != nil {
+		if ids := f.IDs(v, value); len(ids) > 0 {
+			return ids, nil
+		}
+	}
+
+	key, err := f.read(v, value)
+	return []string{key}, err
+}
 
 // read returns the key for a value of the query.
 func (f *Filter[T]) read(v *fsm.View, value string) (string, error) {

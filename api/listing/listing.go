@@ -126,11 +126,11 @@ func (l *Listing[T]) conditions(v *fsm.View, params url.Values, all []Condition[
 			c.Has = func(row *T, key string) bool { return f.HasIn(v, row, key) }
 		}
 		for _, value := range values {
-			key, err := f.read(v, value)
+			keys, err := f.keys(v, value)
 			if err != nil {
 				return nil, err
 			}
-			c.Keys = append(c.Keys, key)
+			c.Keys = append(c.Keys, keys...)
 			if f.Named && params.Has(OriginFilter) {
 				c.Keys = append(c.Keys, value)
 			}

@@ -20,9 +20,9 @@ func In[T any](t fsm.Table[T], id string, name func(*T) string) string {
 	return id
 }
 
-// Node returns the name of a node.
+// Node returns the name of a node, also of a removed one.
 func Node(v *fsm.View, id string) string {
-	return In(v.Nodes, id, func(n *fsm.Node) string { return n.Name })
+	return fsm.NameOf(v.Tombstones, v.Nodes, id)
 }
 
 // Nodes returns the names of nodes.
@@ -34,14 +34,14 @@ func Nodes(v *fsm.View, ids []string) []string {
 	return names
 }
 
-// Client returns the name of a client.
+// Client returns the name of a client, also of a removed one.
 func Client(v *fsm.View, id string) string {
-	return In(v.Clients, id, func(c *fsm.Client) string { return c.Name })
+	return fsm.NameOf(v.Tombstones, v.Clients, id)
 }
 
-// Task returns the name of a task.
+// Task returns the name of a task, also of a removed one.
 func Task(v *fsm.View, id string) string {
-	return In(v.Tasks, id, func(t *fsm.Task) string { return t.Name })
+	return fsm.NameOf(v.Tombstones, v.Tasks, id)
 }
 
 // User returns the name of a user.

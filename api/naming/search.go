@@ -21,17 +21,17 @@ func Matching[T any](t fsm.Table[T], q string, id, name func(*T) string) map[str
 
 // ClientsLike returns the ids of the clients whose name contains q.
 func ClientsLike(v *fsm.View, q string) map[string]bool {
-	return Matching(v.Clients, q, func(c *fsm.Client) string { return c.ID }, func(c *fsm.Client) string { return c.Name })
+	return like(v, v.Clients, q)
 }
 
 // TasksLike returns the ids of the tasks whose name contains q.
 func TasksLike(v *fsm.View, q string) map[string]bool {
-	return Matching(v.Tasks, q, func(t *fsm.Task) string { return t.ID }, func(t *fsm.Task) string { return t.Name })
+	return like(v, v.Tasks, q)
 }
 
 // NodesLike returns the ids of the nodes whose name contains q.
 func NodesLike(v *fsm.View, q string) map[string]bool {
-	return Matching(v.Nodes, q, func(n *fsm.Node) string { return n.ID }, func(n *fsm.Node) string { return n.Name })
+	return like(v, v.Nodes, q)
 }
 
 // Contains reports whether one of the names contains q. Rows of servers have names instead of

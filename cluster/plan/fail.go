@@ -80,7 +80,7 @@ func nodeUnavailable(v *fsm.View, id, role string) string {
 	n, ok := v.Nodes.Get(id)
 	switch {
 	case !ok:
-		return fmt.Sprintf("node %s was removed from the grid", id)
+		return fmt.Sprintf("node %s was removed from the grid", fsm.NameOf(v.Tombstones, v.Nodes, id))
 	case n.Status == fsm.Offline:
 		return fmt.Sprintf("node %s is offline", n.Name)
 	case n.Status == fsm.Left:
@@ -99,7 +99,7 @@ func nodeUnavailable(v *fsm.View, id, role string) string {
 func storageRemoved(v *fsm.View, storages []string) string {
 	for _, id := range storages {
 		if _, ok := v.Nodes.Get(id); !ok {
-			return fmt.Sprintf("storage %s was removed from the grid", id)
+			return fmt.Sprintf("storage %s was removed from the grid", fsm.NameOf(v.Tombstones, v.Nodes, id))
 		}
 	}
 	return ""

@@ -83,7 +83,7 @@ func (w waiting) retryAt() time.Time {
 	if w.run.Status != fsm.Interrupted || w.run.RetryAt != 0 {
 		return w.run.RetryAt.Time()
 	}
-	wait := firstRetry << min(max(w.run.Attempt-1, 0), 16)
+	wait := firstRetry << min(max(w.run.Counted()-1, 0), 16)
 	return w.meta.UpdatedAt.Add(min(wait, lastRetry)).Time()
 }
 

@@ -16,7 +16,8 @@ const onTime = 5 * time.Minute
 
 // Schedule creates the backups whose slots have come. If several slots have been missed, it creates
 // one backup for the last of them, or none if the schedule skips missed slots or the window has
-// passed. While a task has an unfinished backup, its slots wait. The jitter of a schedule spreads
+// passed. While a task has an unfinished backup, its slots wait; those that came before its last
+// attempt began need no backup of their own. The jitter of a schedule spreads
 // the tasks of a slot over time.
 //
 // The backup's id is derived from the cluster, the task and the slot, so two leaders create the
@@ -63,7 +64,7 @@ var schedulePlan = objects{
 				return nil, c.schedule.PausedUntil.Time()
 			}
 			slot, next := c.due(t)
-			if slot.IsZero() || unfinished(v, t) {
+			if slot.IsZero() || unfinished(v, t) || covered(v, t, c.begin(t, slot), now) {
 				return nil, next
 			}
 			id = idOf(cluster, t.ID, strconv.FormatInt(int64(fsm.At(slot)), 10))
@@ -89,6 +90,19 @@ func unfinished(v *fsm.View, t *fsm.Task) bool {
 	for range v.Backups.By("open", t.ID) {
 		return true
 	}
+	return false
+}
+
+// covered reports whether a good backup of the task has waited beyond the time at which another one
+// was due, as it does while its machine is off. The other one would read the same data again.
+func covered(v *fsm.View, t *fsm.Task, due, now time.Time) bool {
+	from, to := fsm.At(due), fsm.At(now)
+	for b := range v.Backups.By("good", t.ID) {
+		if b.CreatedAt < from && from < b.StartedAt && b.StartedAt <= to {
+			return true
+		}
+	}
+
 	return false
 }
 

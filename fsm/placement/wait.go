@@ -46,6 +46,9 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 	}
 	var only []string
 	if t, ok := v.Tasks.Get(b.Task); ok {
+		if why := RemovedNodes(v, t); why != "" {
+			return waitf("%s; choose another node: bcm task update %q --node NAME", why, t.Name)
+		}
 		only = t.Nodes
 	}
 	w := workerWait(v, func(n *fsm.Node) bool {
@@ -55,6 +58,25 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 		return pause(&b.Run)
 	}
 	return w
+}
+
+// RemovedNodes returns why a task can't run if all nodes that may run it were removed, otherwise "".
+func RemovedNodes(v *fsm.View, t *fsm.Task) string {
+	if len(t.Nodes) == 0 || slices.ContainsFunc(t.Nodes, v.Nodes.Has) {
+		return ""
+	}
+
+	var names []string
+	for _, id := range t.Nodes {
+		names = append(names, fsm.NameOf(v.Tombstones, v.Nodes, id))
+	}
+
+	verb := "were"
+	if len(names) == 1 {
+		verb = "was"
+	}
+
+	return fmt.Sprintf("the task may only run on %s, which %s removed", strings.Join(names, " and "), verb)
 }
 
 // JobWait returns why no node has started a queued or interrupted job yet.

@@ -34,6 +34,8 @@ type Outcome struct {
 	AllTried bool        `cbor:"spoken,omitempty"`   // of a failed sync: the server answered to the end, so all steps were tried
 
 	AllWarnings *warninglist.List `cbor:"all_warnings,omitempty" since:"3"`
+
+	Cleanup *Cleanup `cbor:"-"` // of a backup with a command after it; the agent reports it separately
 }
 
 // Message returns the error or, without one, the first warning.

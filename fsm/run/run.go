@@ -69,7 +69,24 @@ type Run struct {
 	FinishedAt Time   `cbor:"finished_at"`
 	RetryAt    Time   `cbor:"retry_at,omitempty"` // time of the next attempt after a failure
 	Error      string `cbor:"error,omitempty"`
+
+	// Absences is the number of attempts that ended because a client's machine went to sleep, was
+	// switched off or left the network. They don't count towards any limit.
+	Absences int32 `cbor:"absences,omitempty" since:"6"`
 }
+
+// AgentStopped is the reason that an agent reports for the attempts that its shutdown interrupts.
+// Agents of all versions use this text.
+const AgentStopped = "the agent was stopped"
+
+// CleanedUp ends the audit detail of a successful command after a backup.
+const CleanedUp = "the command after the backup succeeded"
+
+// Counted returns the number of attempts that count towards limits and pauses.
+func (r *Run) Counted() int32 { return r.Attempt - r.Absences }
+
+// GivenUp reports whether the last attempt was interrupted before its node reported a result.
+func (r *Run) GivenUp() bool { return r.Status == Interrupted && r.RetryAt == 0 }
 
 // Intern shares the memory of texts that many runs have.
 func (r *Run) Intern(p *table.Interner) { p.Text((*string)(&r.Status), &r.Node) }
@@ -155,8 +172,8 @@ func (r *Run) EndedAs(end Status) bool {
 // Retry schedules another attempt of a run that has just failed, unless it has used up its
 // attempts or would start too late.
 func (r *Run) Retry(how options.Retry, until, now Time) {
-	at := now.Add(how.Delay(r.Attempt))
-	if r.Status == Failed && !r.Cancel && r.Attempt < how.Attempts && (until == 0 || at <= until) {
+	at := now.Add(how.Delay(r.Counted()))
+	if r.Status == Failed && !r.Cancel && r.Counted() < how.Attempts && (until == 0 || at <= until) {
 		r.Status, r.RetryAt, r.FinishedAt = Interrupted, at, 0
 	}
 }
@@ -179,7 +196,7 @@ func (r *Run) Stop(attempt int32, reason string, now Time) error {
 }
 
 // Interrupt gives up an attempt. The run ends when it was cancelled, or when this was its
-// last attempt: the one with number most.
+// last attempt: at most this many count.
 func (r *Run) Interrupt(by string, attempt, most int32, reason string, now Time) error {
 	if err := r.CheckAttempt(by, attempt); err != nil {
 		return err
@@ -195,7 +212,7 @@ func (r *Run) Interrupt(by string, attempt, most int32, reason string, now Time)
 	switch {
 	case r.Cancel:
 		r.Status, r.FinishedAt = Cancelled, now
-	case r.Attempt >= most:
+	case r.Counted() >= most:
 		r.Status, r.FinishedAt = Failed, now
 	}
 	return nil

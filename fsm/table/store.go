@@ -57,6 +57,11 @@ func (t *store[T]) Find(ref string) (*T, bool) {
 	return t.Named(ref)
 }
 
+func (t *store[T]) Has(id string) bool {
+	_, ok := t.Get(id)
+	return ok
+}
+
 func (t *store[T]) Named(name string) (*T, bool) {
 	for row := range t.By(NameIndex, name) {
 		return row, true

@@ -23,6 +23,9 @@ type Table[T any] interface {
 	// Get finds a row by its id.
 	Get(id string) (*T, bool)
 
+	// Has reports whether there is a row with the id.
+	Has(id string) bool
+
 	// Find finds a row by its id or, failing that, by its name.
 	Find(ref string) (*T, bool)
 

@@ -17,7 +17,9 @@ export function targetOf({ kind, object }: Pick<Alert, 'kind' | 'object'>): Targ
   if (kind.startsWith('sync_')) return { page: 'sync', search: { server: object.name } }
   if (kind === 'single_manager' || kind === 'no_failure_tolerance') return { page: 'nodes', search: { add: 'node' } }
   if (kind === 'client_without_task') return { page: 'tasks', search: { edit: '?', of: object.name } }
-  if (kind === 'task_without_schedule' || kind === 'source_missing') return { page: 'tasks', search: { edit: object.name } }
+  if (['task_without_schedule', 'task_without_node', 'source_missing'].includes(kind)) {
+    return { page: 'tasks', search: { edit: object.name } }
+  }
   return pageOf(object)
 }
 
@@ -50,6 +52,7 @@ const steps: Record<string, string> = {
   no_failure_tolerance: 'Add managers',
   client_without_task: 'Create task',
   task_without_schedule: 'Change task',
+  task_without_node: 'Change task',
   source_missing: 'Change task',
   no_state_copies: 'Set passphrase',
 }

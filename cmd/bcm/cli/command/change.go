@@ -84,6 +84,8 @@ type Removal struct {
 	Warn func(cmd *cobra.Command, g *Grid, refs []string) (string, error)
 	// Check is an additional check before each deletion; may be nil.
 	Check func(cmd *cobra.Command, g *Grid, ref string) error
+	// Remains says what stays of an object. It is called before the deletion; may be nil.
+	Remains func(cmd *cobra.Command, g *Grid, ref string) string
 }
 
 // Remove returns a command that asks for confirmation and deletes objects one after the
@@ -147,9 +149,13 @@ func (m Removal) remove(cmd *cobra.Command, g *Grid, ref string, o Output) error
 	if m.Query != nil {
 		query = m.Query()
 	}
+	done := cmp.Or(m.Done, "removed")
+	if m.Remains != nil {
+		done = strings.TrimSuffix(done+"; "+m.Remains(cmd, g, ref), "; ")
+	}
 	data, err := g.Call(cmd.Context(), "DELETE", m.Path(ref), query, nil)
 	if err != nil {
 		return err
 	}
-	return o.Write(cmd, data, "%s %s is %s", m.What, ref, cmp.Or(m.Done, "removed"))
+	return o.Write(cmd, data, "%s %s is %s", m.What, ref, done)
 }

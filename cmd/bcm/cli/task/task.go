@@ -31,8 +31,7 @@ func tasks(a *command.App) *cobra.Command {
 		backup.Run(a, "run TASK", "Run a task now"),
 		command.Set(a, command.Setter{Use: "enable TASK", Short: "Let a task's schedule start it again", Path: taskPath, Body: command.Changes{"enabled": true}, Done: "enabled"}),
 		command.Set(a, command.Setter{Use: "disable TASK", Short: "Stop a task's schedule from starting it", Path: taskPath, Body: command.Changes{"enabled": false}, Done: "disabled"}),
-		command.Remove(a, command.Removal{What: "task", Path: taskPath, Short: "Remove a task; its backups stay",
-			Question: "remove task %s (its backups stay)"}),
+		taskRemove(a),
 	)
 }
 

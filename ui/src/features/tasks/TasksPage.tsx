@@ -151,6 +151,7 @@ export function TasksPage() {
         onDone={keep}
       >
         <p>The task stops running. Its existing backups are kept, and retention no longer deletes them.</p>
+        <p>To restore or delete them, search for the name of the task on the Backups page.</p>
       </RemoveDialog>
     </Page>
   )

@@ -1,0 +1,59 @@
+package alerts
+
+import (
+	"fmt"
+
+	"bcm/api/naming"
+	"bcm/fsm"
+	"bcm/fsm/placement"
+)
+
+// ofTaskNodes reports problems of tasks with the nodes that run them.
+func (a *collector) ofTaskNodes() {
+	for t := range a.View.Tasks.All() {
+		a.ofCleanup(t)
+		a.ofRemovedNodes(t)
+	}
+}
+
+// ofCleanup reports that the command after a backup failed the last time.
+func (a *collector) ofCleanup(t *fsm.Task) {
+	failure := t.CleanupFailure
+	if failure == nil || len(t.Post) == 0 || !a.Sees(t) {
+		return
+	}
+
+	node := naming.Node(a.View, failure.Node)
+	a.add(problem{
+		severity: warning,
+		kind:     "post_command_failed",
+		impact:   Other,
+		object:   naming.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name),
+		since:    failure.At,
+		related:  object(a.View.Backups.Name(), failure.Backup, t.Name),
+		harm:     fmt.Sprintf("Task %s did not clean up on %s, so a service may still be stopped", t.Name, node),
+		cause:    firstUpper(failure.Error),
+		next:     "Check the machine and fix the cause, then run the task again",
+		command:  "bcm task run " + word(t.Name),
+		action:   runTask(t),
+	})
+}
+
+// ofRemovedNodes reports a task that may only run on nodes that were removed.
+func (a *collector) ofRemovedNodes(t *fsm.Task) {
+	why := placement.RemovedNodes(a.View, t)
+	if why == "" || !t.Enabled || !a.Sees(t) {
+		return
+	}
+
+	a.add(problem{
+		severity: critical,
+		kind:     "task_without_node",
+		impact:   AtRisk,
+		object:   naming.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name),
+		harm:     fmt.Sprintf("Task %s can't back up %s any more", t.Name, naming.Client(a.View, t.Client)),
+		cause:    firstUpper(why),
+		next:     "Choose another backup manager for it",
+		command:  fmt.Sprintf("bcm task update %s --node NAME", word(t.Name)),
+	})
+}

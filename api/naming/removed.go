@@ -1,0 +1,49 @@
+package naming
+
+import (
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// IDs returns the ids of all objects that have or had an id or a name: that of the present one,
+// and those of removed ones.
+func IDs[T any](v *fsm.View, t fsm.Table[T], ref string) (ids []string) {
+	if row, ok := t.Find(ref); ok {
+		ids = append(ids, t.Meta(row).ID)
+	} else if fsm.NameOf(v.Tombstones, t, ref) != ref {
+		ids = append(ids, ref)
+	}
+
+	for removed := range v.Tombstones.By(table.NameIndex, ref) {
+		if removed.Object.Noun == t.Name() {
+			ids = append(ids, removed.Object.ID)
+		}
+	}
+
+	return ids
+}
+
+// NodesOf returns the names of the nodes that may run a task. Removed nodes are marked, because a
+// new node with the same name does not take their place.
+func NodesOf(v *fsm.View, t *fsm.Task) []string {
+	names := Nodes(v, t.Nodes)
+	for i, id := range t.Nodes {
+		if !v.Nodes.Has(id) {
+			names[i] += " (removed)"
+		}
+	}
+
+	return names
+}
+
+// like returns the ids of the present and the removed objects whose name contains q.
+func like[T any](v *fsm.View, t fsm.Table[T], q string) map[string]bool {
+	ids := Matching(t, q, func(row *T) string { return t.Meta(row).ID }, t.Label)
+	for removed := range v.Tombstones.All() {
+		if removed.Object.Noun == t.Name() && Contains(q, removed.Object.Name) {
+			ids[removed.Object.ID] = true
+		}
+	}
+
+	return ids
+}

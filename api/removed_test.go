@@ -1,0 +1,41 @@
+package api
+
+import (
+	"encoding/json"
+	"testing"
+
+	"bcm/fsm"
+)
+
+func TestListsKeepNamesOfRemovedObjects(t *testing.T) {
+	w := newGrownWorld(t)
+	w.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Understands: fsm.Version})
+	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	w.Must(t, "node:n1", &fsm.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+
+	type names struct{ Task, Client, Node string }
+	node, _ := w.view().Nodes.Get("n1")
+	want := names{"files", "c1", node.Name}
+	check := func(when string) {
+		t.Helper()
+		for _, query := range []string{"task=files", "client=c1", "node=n1", "node=" + node.Name, "q=files"} {
+			var got struct{ Items []names }
+			err := json.Unmarshal(w.ask(t, "GET", "/v1/backups?"+query, "").Body.Bytes(), &got)
+			if err != nil || len(got.Items) != 2 || got.Items[0] != want {
+				t.Errorf("%s, %s: got %v (%v), want %v twice", when, query, got.Items, err, want)
+			}
+		}
+	}
+
+	w.want(t, 204, "DELETE", "/v1/tasks/files", "")
+	w.Must(t, "user:admin", &fsm.RemoveNode{ID: "n1", Force: true})
+	check("without task and node")
+
+	w.want(t, 201, "POST", "/v1/tasks", `{"name":"files","client":"c1","source":{"paths":["/srv"]}}`)
+	check("with a new task of that name")
+
+	w.want(t, 204, "DELETE", "/v1/tasks/files", "")
+	w.Must(t, "user:admin", &fsm.DeleteBackup{ID: "b1", Job: "f1"}, &fsm.DeleteBackup{ID: "b2", Job: "f2"})
+	w.want(t, 204, "DELETE", "/v1/clients/c1", "")
+	check("without the client")
+}

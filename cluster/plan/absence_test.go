@@ -1,0 +1,122 @@
+package plan_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/cluster/plan"
+	"bcm/fsm"
+	"bcm/fsm/placement"
+	"bcm/fsm/run"
+)
+
+// newLaptopGrid adds the client laptop to a grid, with its own agent lap and the task home.
+func newLaptopGrid(t *testing.T) *grid {
+	g := newGrid(t)
+	g.do("node:m1", &fsm.ReportNode{ID: "m1", Understands: fsm.Version})
+	g.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	g.client("laptop")
+	g.task("home", "laptop")
+	g.enrol("lap", "laptop")
+
+	return g
+}
+
+func TestAbsencesAreNoFailures(t *testing.T) {
+	const times = 3 * fsm.MaxAttempts
+
+	report := func(reason string) func(*grid, *fsm.Backup) {
+		return func(g *grid, b *fsm.Backup) {
+			g.do("node:"+b.Node, &fsm.InterruptBackup{ID: b.ID, Attempt: b.Attempt, Reason: reason})
+		}
+	}
+	sleep := func(g *grid, b *fsm.Backup) {
+		g.mark(b.Node, fsm.Offline)
+		g.apply(plan.Fail)
+		g.mark(b.Node, fsm.Online)
+	}
+	wakeWithError := func(g *grid, b *fsm.Backup) {
+		sleep(g, b)
+		failure := fsm.Outcome{Status: fsm.Failed, Error: "refused by the storage"}
+		_ = g.try("node:"+b.Node, &fsm.FinishBackup{ID: b.ID, Attempt: b.Attempt, Outcome: failure})
+	}
+
+	for _, c := range []struct {
+		name, task string
+		interrupt  func(*grid, *fsm.Backup)
+		pause      time.Duration
+		status     fsm.Status
+		attempts   int32
+	}{
+		{"sleep", "home", sleep, 5 * time.Second, fsm.Interrupted, times},
+		{"error after waking", "home", wakeWithError, 5 * time.Second, fsm.Interrupted, times},
+		{"shutdown", "home", report(run.AgentStopped), 5 * time.Second, fsm.Interrupted, times},
+		{"crash", "home", report("the agent ended during the run"), time.Hour, fsm.Failed, fsm.MaxAttempts},
+		{"backup manager", "t1", sleep, time.Hour, fsm.Failed, fsm.MaxAttempts},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			g := newLaptopGrid(t)
+			g.queue("b", c.task)
+			g.apply(plan.Assign)
+
+			for range times {
+				g.apply(plan.Place)
+				if b, _ := g.view().Backups.Get("b"); b.Status.Live() {
+					c.interrupt(g, b)
+				}
+				g.now = g.now.Add(c.pause)
+			}
+
+			if b, _ := g.view().Backups.Get("b"); b.Status != c.status || b.Attempt != c.attempts {
+				t.Errorf("got %s after %d attempts, want %s after %d", b.Status, b.Attempt, c.status, c.attempts)
+			}
+		})
+	}
+}
+
+func TestOneBackupForAllMissedTimes(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		schedule fsm.CreateSchedule
+		status   fsm.Status
+		further  int
+	}{
+		{"cron", fsm.CreateSchedule{Cron: "0 * * * *"}, fsm.Succeeded, 0},
+		{"interval", fsm.CreateSchedule{Cron: "@every 1h"}, fsm.Warning, 0},
+		{"jitter", fsm.CreateSchedule{Cron: "0 * * * *", Jitter: 20 * time.Minute}, fsm.Succeeded, 0},
+		{"the late backup fails", fsm.CreateSchedule{Cron: "0 * * * *"}, fsm.Failed, 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			g := newGrid(t)
+			createSchedule(g, c.schedule)
+			g.now = g.now.Add(90 * time.Minute)
+			g.apply(plan.Schedule)
+
+			g.now = g.now.Add(7 * 24 * time.Hour)
+			g.run(g.view().Backups.First().ID, c.status)
+			if got, _ := g.plan(plan.Schedule); len(got) != c.further {
+				t.Errorf("after the late backup: got %v, want %d backups", describe(got), c.further)
+			}
+
+			g.now = g.now.Add(time.Hour)
+			if got := g.apply(plan.Schedule); len(got) != 1 {
+				t.Errorf("at the next time: got %v, want one backup", got)
+			}
+		})
+	}
+}
+
+func TestTaskOfRemovedNodeSaysWhatToDo(t *testing.T) {
+	g := newLaptopGrid(t)
+	g.task("bound", "c1", func(c *fsm.CreateTask) { c.Nodes = []string{"b2"} })
+	g.do("user:admin", &fsm.RemoveNode{ID: "b2", Force: true})
+	g.queue("b", "bound")
+	g.apply(plan.Assign)
+
+	b, _ := g.view().Backups.Get("b")
+	const want = "b2, which was removed; choose another node: bcm task update"
+	if got := placement.BackupWait(g.view(), b).Text; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q in it", got, want)
+	}
+}

@@ -1,0 +1,18 @@
+package run
+
+// Progress is how far a run is. Managers keep it in memory; it is not part of the state.
+type Progress struct {
+	Run        string `cbor:"run"` // id of the backup or job
+	Node       string `cbor:"node"`
+	Attempt    int32  `cbor:"attempt"`
+	Phase      string `cbor:"phase"`
+	Files      int64  `cbor:"files"`
+	Bytes      int64  `cbor:"bytes"`
+	TotalFiles int64  `cbor:"total_files"` // 0 while unknown
+	TotalBytes int64  `cbor:"total_bytes"`
+	Uploaded   int64  `cbor:"uploaded"`
+	Errors     int64  `cbor:"errors"`
+	Rate       int64  `cbor:"rate"` // bytes a second
+	ETA        int64  `cbor:"eta"`  // seconds; 0 while unknown
+	Item       string `cbor:"item,omitempty"`
+}
