@@ -8,10 +8,12 @@ import (
 	"io"
 	"math/rand/v2"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/run"
 
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sync/errgroup"
@@ -24,7 +26,7 @@ var (
 	// ErrWithdrawn means that the run is no longer assigned to this node.
 	ErrWithdrawn = errors.New("the order was withdrawn")
 	// ErrStopping means that the agent is shutting down.
-	ErrStopping = errors.New("the agent was stopped")
+	ErrStopping = errors.New(run.AgentStopped)
 )
 
 // Config configures an agent. The fields from Facts on are optional.
@@ -56,6 +58,7 @@ const (
 	repeatAfter   = 15 * time.Second       // when to repeat a result whose order the cluster still sends
 	compactEvery  = 24 * time.Hour
 	stopGrace     = 10 * time.Second // for roles to stop
+	cleanupGrace  = time.Minute      // in addition, for their cleanups
 	farewellGrace = 5 * time.Second  // for the last reports
 )
 
@@ -70,6 +73,8 @@ type Agent struct {
 
 	standing map[string]fsm.Order // standing orders of the last answer, empty ones; used only by the goroutine that asks for orders
 	folders  map[string]bool      // requests for folders in the last answer, by id; used only by that goroutine, too
+
+	following sync.Mutex // held while attempts are started; locked before mu
 
 	mu       sync.Mutex
 	journal  *journal
@@ -101,8 +106,17 @@ func New(cfg Config) (*Agent, error) {
 	}
 	a.journal = j
 	for _, left := range j.all(func(at *attempt) bool { return at.Event == started }) {
+		if a.cleanerOf(left) != nil {
+			continue // Run cleans up first
+		}
 		a.log.Warn("run interrupted by the end of the agent", "run", left.ID, "attempt", left.Number)
-		err := j.write(record{Event: lost, At: fsm.At(time.Now()), ID: left.ID, Attempt: left.Number, Reason: "the agent ended during the run"})
+		err := j.write(record{
+			Event:   lost,
+			At:      fsm.At(time.Now()),
+			ID:      left.ID,
+			Attempt: left.Number,
+			Reason:  errAgentEnded.Error(),
+		})
 		if err != nil {
 			return nil, errors.Join(err, j.close())
 		}
@@ -121,6 +135,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	for _, left := range a.unreported() { // new attempts report themselves
 		a.posts.add(reporting, left)
 	}
+	a.resumeCleanups(work, reporting)
 	var loops errgroup.Group
 	asking, endAsking := context.WithCancel(ctx)
 	defer endAsking()
@@ -136,7 +151,9 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 	endAsking()
 	err = errors.Join(err, loops.Wait())
+	a.following.Lock()
 	stop(ErrStopping)
+	a.following.Unlock()
 	a.awaitJobs()
 	if err == nil {
 		a.farewell(context.WithoutCancel(ctx))
@@ -228,16 +245,16 @@ func (a *Agent) fail(err error) {
 	}
 }
 
-// awaitJobs waits for the roles to return, up to stopGrace. If one hangs, the next process
+// awaitJobs waits for the roles to return, for a limited time. If one hangs, the next process
 // finds its attempt unfinished in the journal.
 func (a *Agent) awaitJobs() {
-	a.mu.Lock()
-	jobs := make([]*job, 0, len(a.jobs))
-	for _, j := range a.jobs {
-		jobs = append(jobs, j)
+	jobs, grace := a.working(), stopGrace
+	if slices.ContainsFunc(jobs, func(j *job) bool { return j.cleans }) {
+		a.log.Info("waiting for the commands after backups")
+		grace += cleanupGrace
 	}
-	a.mu.Unlock()
-	limit := time.NewTimer(stopGrace)
+
+	limit := time.NewTimer(grace)
 	defer limit.Stop()
 	for _, j := range jobs {
 		select {
@@ -254,6 +271,7 @@ func (a *Agent) farewell(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, farewellGrace)
 	defer cancel()
 	a.posts.drain(ctx)
+	a.reportUnfinishedCleanups(ctx)
 	if !a.cfg.Leave {
 		return
 	}

@@ -13,6 +13,8 @@
 //     one has ended.
 //   - If the process dies during an attempt, the next process reports the attempt
 //     as interrupted. The agent never restarts it on its own.
+//   - The cleanup of an attempt runs at least once, if necessary in the next
+//     process, and before the task runs again on this node; see [Cleaner].
 //   - A result is reported, across restarts, until a manager accepts it or refuses
 //     it for good.
 //   - An order with a lower fence than the highest one seen for that run is refused.

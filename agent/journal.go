@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/result"
 )
 
 // keepFor is how long a reported run stays in the journal. If the cluster is restored from a
@@ -28,6 +29,9 @@ type attempt struct {
 	Outcome *fsm.Outcome // if finished
 	Reason  string       // if lost
 	Refused fsm.Code     // if a manager refused the result
+
+	Cleanup *fsm.Order      // while its cleanup is pending
+	Cleaned *result.Cleanup // until the result is acknowledged
 }
 
 // hasResult reports whether the attempt has a result.
@@ -153,6 +157,7 @@ func (j *journal) note(r record) error {
 		a.Outcome = lean(a.Outcome)
 	}
 	a.Event, a.At = r.Event, r.At
+	a.Cleanup, a.Cleaned = r.Cleanup, r.Cleaned
 	return nil
 }
 

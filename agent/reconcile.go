@@ -9,6 +9,9 @@ import (
 
 // reconcile starts and stops work so that it matches the node's orders.
 func (a *Agent) reconcile(work, reporting context.Context, orders fsm.Orders) {
+	a.following.Lock()
+	defer a.following.Unlock()
+
 	if !a.current(orders) {
 		a.log.Debug("ignored the orders of a manager that lags behind", "index", orders.Index)
 		return
@@ -65,6 +68,7 @@ func (a *Agent) follow(work, reporting context.Context, o fsm.Order) {
 	a.mu.Lock()
 	known, top, live := a.journal.get(o.ID, o.Attempt), a.journal.fence(o.ID), a.jobs[o.ID]
 	a.mu.Unlock()
+	cleaning := a.cleaningUp(o.Task)
 	switch {
 	case known == nil && o.Fence.Less(top):
 		a.log.Warn("order refused: its fence is lower than one already seen", "run", o.ID, "attempt", o.Attempt, "fence", o.Fence, "seen", top)
@@ -73,7 +77,10 @@ func (a *Agent) follow(work, reporting context.Context, o fsm.Order) {
 			live.cancel(ErrCancelled)
 		}
 	case live != nil:
-		live.cancel(ErrWithdrawn) // the new attempt starts with a later answer, once this one has ended
+		live.awaited = true
+		live.cancel(ErrWithdrawn)
+	case known == nil && cleaning != nil && !o.Cancel:
+		cleaning.awaited = true
 	case known == nil:
 		a.begin(work, reporting, o, record{Event: accepted, ID: o.ID, Attempt: o.Attempt, Kind: o.Kind, Fence: &o.Fence})
 	case known.Event == accepted:
@@ -98,6 +105,9 @@ func (a *Agent) begin(work, reporting context.Context, o fsm.Order, before ...re
 		mark.Outcome = &fsm.Outcome{Status: fsm.Cancelled}
 	default:
 		mark.Event = started
+		if c, ok := role.(Cleaner); ok {
+			mark.Cleanup = c.CleanupOf(o)
+		}
 	}
 	if err := a.record(append(before, mark)...); err != nil {
 		return // the agent stops
@@ -106,13 +116,43 @@ func (a *Agent) begin(work, reporting context.Context, o fsm.Order, before ...re
 		a.posts.add(reporting, key{o.ID, o.Attempt})
 		return
 	}
-	ctx, cancel := context.WithCancelCause(work)
-	j := &job{order: o, role: role, cancel: cancel, done: make(chan struct{})}
-	a.mu.Lock()
-	a.jobs[o.ID] = j
-	a.mu.Unlock()
+	j := &job{order: o, role: role, cleans: mark.Cleanup != nil}
+	ctx := a.register(work, j)
 	a.posts.addStart(reporting, key{o.ID, o.Attempt})
-	go a.do(ctx, reporting, j)
+	go a.runJob(ctx, work, reporting, j)
+}
+
+// register adds a job to the running ones and returns its context.
+func (a *Agent) register(work context.Context, j *job) context.Context {
+	ctx, cancel := context.WithCancelCause(work)
+	j.cancel, j.done = cancel, make(chan struct{})
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.jobs[j.order.ID] = j
+
+	return ctx
+}
+
+// runJob runs a job, and then starts the orders that have waited for it.
+func (a *Agent) runJob(ctx, work, reporting context.Context, j *job) {
+	a.do(ctx, reporting, j)
+
+	a.following.Lock()
+	defer a.following.Unlock()
+	if !j.awaited || work.Err() != nil {
+		return
+	}
+
+	a.mu.Lock()
+	orders := a.newest.Items
+	a.mu.Unlock()
+
+	for _, o := range orders {
+		if !o.Kind.Standing() {
+			a.follow(work, reporting, o)
+		}
+	}
 }
 
 // working returns the running attempts.

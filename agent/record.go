@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 
 	"bcm/fsm"
+	"bcm/fsm/result"
 )
 
 // event is the kind of a journal record.
@@ -23,8 +24,7 @@ const (
 // events lists the kinds known to this version.
 var events = []event{accepted, started, finished, lost, acknowledged}
 
-// record is one record of the journal. It stores only the order's identification, never its
-// secrets.
+// record is one record of the journal. It never contains the secrets of an order.
 type record struct {
 	Event   event         `cbor:"event"`
 	At      fsm.Time      `cbor:"at"`
@@ -35,6 +35,9 @@ type record struct {
 	Outcome *fsm.Outcome  `cbor:"outcome,omitempty"` // finished only
 	Reason  string        `cbor:"reason,omitempty"`  // lost only
 	Refused fsm.Code      `cbor:"refused,omitempty"` // acknowledged only
+
+	Cleanup *fsm.Order      `cbor:"cleanup,omitempty"` // started only, see [Cleaner]
+	Cleaned *result.Cleanup `cbor:"cleaned,omitempty"` // finished and lost only
 }
 
 // lean returns the record as it is written to disk.

@@ -164,6 +164,9 @@ func (a *Agent) deliver(ctx context.Context, p post) error {
 	}
 	one, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
+	if err := a.reportCleanup(one, p); err != nil {
+		return err
+	}
 	err := a.cfg.Cluster.Report(one, a.cfg.Node, cmd)
 	var refused *fsm.Error
 	if errors.As(err, &refused) && Definitive(refused.Code) {

@@ -3,9 +3,8 @@ package agent
 import (
 	"context"
 	"errors"
-	"fmt"
-	"runtime/debug"
 
+	"bcm/agent/panics"
 	"bcm/fsm"
 )
 
@@ -15,6 +14,9 @@ type job struct {
 	role   Role
 	cancel context.CancelCauseFunc
 	done   chan struct{} // closed once the result is in the journal
+
+	cleans  bool // it ends with a cleanup, see [Cleaner]
+	awaited bool // another order waits for its end; guarded by Agent.following
 }
 
 // do runs the order's role, records the result and reports it.
@@ -25,9 +27,12 @@ func (a *Agent) do(ctx, reporting context.Context, j *job) {
 	log.Info("run started")
 	outcome, err := a.perform(ctx, j)
 	end := ending(context.Cause(ctx), outcome, err)
-	end.ID, end.Attempt = o.ID, o.Attempt
+	end.ID, end.Attempt, end.Cleaned = o.ID, o.Attempt, outcome.Cleanup
 	j.cancel(nil)
 	a.progress.drop(o.ID)
+	if end.Cleaned != nil && end.Cleaned.Error != "" {
+		log.Error("cleanup failed", "error", end.Cleaned.Error)
+	}
 	switch {
 	case end.Event == lost:
 		log.Warn("run interrupted", "reason", end.Reason)
@@ -47,17 +52,19 @@ func (a *Agent) do(ctx, reporting context.Context, j *job) {
 
 // perform calls the role and turns a panic into an error, so that one run can't crash the
 // others.
-func (a *Agent) perform(ctx context.Context, j *job) (out fsm.Outcome, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			a.log.Error("role panicked", "run", j.order.ID, "panic", p, "stack", string(debug.Stack()))
-			err = fmt.Errorf("internal error: %v", p)
-		}
-	}()
-	return j.role.Do(ctx, j.order, func(p fsm.Progress) {
-		p.Run, p.Attempt = j.order.ID, j.order.Attempt
-		a.progress.put(p)
+func (a *Agent) perform(ctx context.Context, j *job) (fsm.Outcome, error) {
+	out, err := panics.Catch(func() (fsm.Outcome, error) {
+		return j.role.Do(ctx, j.order, func(p fsm.Progress) {
+			p.Run, p.Attempt = j.order.ID, j.order.Attempt
+			a.progress.put(p)
+		})
 	})
+
+	if p, ok := errors.AsType[*panics.Error](err); ok {
+		a.log.Error("role panicked", "run", j.order.ID, "panic", p.Value, "stack", p.Stack)
+	}
+
+	return out, err
 }
 
 // ending returns the final record of an attempt from the cause of its cancellation and the
@@ -67,6 +74,8 @@ func ending(cause error, out fsm.Outcome, err error) record {
 		return record{Event: finished, Outcome: &out}
 	}
 	switch {
+	case errors.Is(err, errAgentEnded):
+		return record{Event: lost, Reason: err.Error()}
 	case errors.Is(cause, ErrStopping), errors.Is(cause, ErrWithdrawn):
 		return record{Event: lost, Reason: cause.Error()}
 	case errors.Is(cause, ErrCancelled):

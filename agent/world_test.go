@@ -18,6 +18,7 @@ type fakeCluster struct {
 	epoch     uint64
 	index     uint64
 	version   uint64
+	formats   int
 	items     []fsm.Order
 	reports   []fsm.Command
 	progress  []fsm.Progress
@@ -29,7 +30,7 @@ type fakeCluster struct {
 }
 
 func newFakeCluster() *fakeCluster {
-	return &fakeCluster{changed: make(chan struct{}), index: 10, version: 1}
+	return &fakeCluster{changed: make(chan struct{}), index: 10, version: 1, formats: fsm.Version}
 }
 
 // order sets the node's orders.
@@ -65,7 +66,8 @@ func (w *fakeCluster) Orders(ctx context.Context, _ string, after uint64) (fsm.O
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return fsm.Orders{Version: w.version, Epoch: w.epoch, Index: w.index, Items: w.items, Folders: w.folders}, w.ordersErr
+	return fsm.Orders{Version: w.version, Epoch: w.epoch, Index: w.index, Items: w.items, Folders: w.folders,
+		Formats: w.formats}, w.ordersErr
 }
 
 func (w *fakeCluster) Report(_ context.Context, _ string, cmd fsm.Command) error {

@@ -59,9 +59,17 @@ type Order struct {
 	Tunnels    []Peer            `cbor:"tunnels,omitempty"` // of a watch: managers that want a tunnel; added by the manager that sends the order
 }
 
+// KeyPair is a certificate with its private key, for the host that serves it.
+type KeyPair struct {
+	ID          string `cbor:"id"` // of the certificate
+	Fingerprint string `cbor:"fingerprint"`
+	Certificate []byte `cbor:"certificate"`      // PEM
+	Sealed      []byte `cbor:"sealed,omitempty"` // the key, as stored in the state
+	Key         string `cbor:"key,omitempty"`    // PEM; decrypted by the manager that sends the order
+}
+
 // Parts of orders; see package order.
 type (
-	KeyPair          = order.KeyPair
 	ServerAccess     = order.ServerAccess
 	RepositoryAccess = order.RepositoryAccess
 	Peer             = order.Peer

@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -22,8 +21,9 @@ type Command struct {
 	*exec.Cmd
 	Name string // for messages
 	user string
-	said *os.File      // stderr of a command that runs as another user
-	read chan struct{} // closed when all of stderr was read
+
+	outputs []*output
+	exited  chan struct{}
 }
 
 // newCommand returns a command for a program and its arguments. It is killed when ctx ends.
@@ -47,8 +47,7 @@ func newCommand(ctx context.Context, words []string) (*Command, error) {
 	cmd.Args[0] = words[0]
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = pipeTimeout
-	return &Command{Cmd: cmd, Name: filepath.Base(words[0])}, nil
+	return &Command{Cmd: cmd, Name: filepath.Base(words[0]), exited: make(chan struct{})}, nil
 }
 
 // checkedPipes is put before scripts for shells other than bash. Without pipefail, half a dump
@@ -59,45 +58,42 @@ set -o pipefail
 
 // Start starts the command. Its error says what to do about it.
 func (c *Command) Start() error {
-	if as := c.SysProcAttr.Credential; as != nil {
-		own, err := c.share(int(as.Uid), int(as.Gid))
-		if err != nil {
-			return err
+	shared := c.Stdout == c.Stderr
+	for _, stream := range []*io.Writer{&c.Stdout, &c.Stderr} {
+		if tail, ok := (*stream).(*Tail); ok {
+			out, in, err := newOutput(tail)
+			if err != nil {
+				return err
+			}
+			defer in.Close()
+
+			*stream, c.outputs = in, append(c.outputs, out)
+			if shared { // a tail has one writer
+				c.Stderr = in
+			}
 		}
-		defer own.Close()
+
+		// Scripts that write to /dev/stderr open the pipe again, so their user must own it.
+		as := c.SysProcAttr.Credential
+		if pipe, ok := (*stream).(*os.File); ok && as != nil {
+			_ = pipe.Chown(int(as.Uid), int(as.Gid)) // most commands work without it
+		}
 	}
+
 	if err := c.Cmd.Start(); err != nil {
 		return explain(err, c.Path, c.user)
 	}
 	return nil
 }
 
-// share makes the command's user the owner of its output pipes, because scripts that write to
-// /dev/stderr open it again. The caller closes the returned end of the pipe once the command
-// has started.
-func (c *Command) share(uid, gid int) (*os.File, error) {
-	out, in, err := os.Pipe()
-	if err != nil {
-		return nil, err
+// Exited reports whether [Command.Wait] has seen the command's own process exit.
+func (c *Command) Exited() bool {
+	select {
+	case <-c.exited:
+		return true
+	default:
+		return false
 	}
-	tail := c.Stderr
-	if c.Stdout == tail {
-		c.Stdout = in
-	}
-	c.Stderr, c.said, c.read = in, out, make(chan struct{})
-	for _, w := range []any{c.Stdout, c.Stderr} {
-		if f, ok := w.(*os.File); ok {
-			_ = f.Chown(uid, gid) // most commands work without it
-		}
-	}
-	go func() {
-		defer close(c.read)
-		if tail == nil {
-			tail = io.Discard
-		}
-		_, _ = io.Copy(tail, out) // ends with the command, or at the deadline set by Wait
-	}()
-	return in, nil
 }
 
 // notFound is the exit code of shells and env when they don't find a program.
@@ -107,15 +103,14 @@ const notFound = 127
 // does to keep its connection.
 func (c *Command) Wait() error {
 	err := c.Cmd.Wait()
-	if c.said != nil {
-		_ = c.said.SetReadDeadline(time.Now().Add(pipeTimeout)) // pipes support deadlines
-		<-c.read
-		_ = c.said.Close() // it was only read from
+	close(c.exited)
+
+	deadline := time.Now().Add(pipeTimeout)
+	for _, out := range c.outputs {
+		out.finish(deadline)
 	}
-	switch {
-	case errors.Is(err, exec.ErrWaitDelay):
-		return nil
-	case err != nil && c.ProcessState.ExitCode() == notFound && isCRLF(c.Path):
+
+	if err != nil && c.ProcessState.ExitCode() == notFound && isCRLF(c.Path) {
 		return fmt.Errorf("%w: %w", err, errCRLF(c.Path))
 	}
 	return err
@@ -133,12 +128,12 @@ func (c *Command) Run() error {
 const maxLines = 20
 
 // Lines returns the last lines of the command's output for the log of the run.
-func (c *Command) Lines(wrote *Tail) (log []string) {
-	lines := strings.Split(strings.TrimSpace(wrote.String()), "\n")
-	for _, line := range lines[max(len(lines)-maxLines, 0):] {
-		if line = strings.TrimSpace(line); line != "" {
+func (c *Command) Lines(wrote ...*Tail) (log []string) {
+	for _, tail := range wrote {
+		for _, line := range tail.lines() {
 			log = append(log, bounded(c.Name+": "+line))
 		}
 	}
-	return log
+
+	return log[max(len(log)-maxLines, 0):]
 }

@@ -5,17 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"bcm/agent"
 	"bcm/fsm"
-)
-
-const (
-	// Limits for the command after a backup that was cancelled, or that was interrupted because
-	// the agent stops.
-	postCancelled = time.Minute
-	postStopping  = 5 * time.Second
+	"bcm/fsm/result"
 )
 
 // hooks runs the commands before and after one backup.
@@ -39,27 +34,31 @@ func hooksOf(o fsm.Order) *hooks {
 
 // before runs the command before the backup. If it fails, the backup fails.
 func (h *hooks) before(ctx context.Context) error {
-	return h.run(ctx, "the command before the backup", h.conduct.Pre, h.conduct.HookLimit, "running")
+	return h.run(ctx, "the command before the backup", h.conduct.Pre, "running")
 }
 
 // after runs the command after the backup, also when the backup failed or was cancelled, and
 // adds the log of both commands to the outcome. It returns a warning if the command failed.
 func (h *hooks) after(ctx context.Context, out *fsm.Outcome, failure error) (failed *Warning) {
-	limit := h.conduct.HookLimit
+	if len(h.conduct.Post) == 0 {
+		out.Log = append(out.Log, h.log...)
+		return nil
+	}
+
 	status := fsm.Succeeded
 	switch {
 	case ctx.Err() != nil && errors.Is(context.Cause(ctx), agent.ErrCancelled):
-		limit, status = min(limit, postCancelled), fsm.Cancelled
+		status = fsm.Cancelled
 	case ctx.Err() != nil:
-		limit, status = min(limit, postStopping), fsm.Interrupted
+		status = fsm.Interrupted
 	case failure != nil:
 		status = fsm.Failed
 	case len(out.Warnings) > 0:
 		status = fsm.Warning
 	}
-	err := h.run(context.WithoutCancel(ctx), "the command after the backup", h.conduct.Post, limit, status)
-	if err != nil {
-		failed = &Warning{Path: "after the backup", Reason: err.Error()}
+
+	if out.Cleanup = h.cleanUp(ctx, status); out.Cleanup.Error != "" {
+		failed = &Warning{Path: "after the backup", Reason: out.Cleanup.Error}
 		out.Warnings = append(out.Warnings, warningTexts([]Warning{*failed})...)
 		out.Stats.Warnings++
 	}
@@ -67,12 +66,23 @@ func (h *hooks) after(ctx context.Context, out *fsm.Outcome, failure error) (fai
 	return failed
 }
 
+// cleanUp runs the command after the backup. It gets its full time even if ctx has ended: a service
+// doesn't start faster because its backup was cancelled.
+func (h *hooks) cleanUp(ctx context.Context, status fsm.Status) *result.Cleanup {
+	if err := h.run(context.WithoutCancel(ctx), "the command after the backup", h.conduct.Post, status); err != nil {
+		return &result.Cleanup{Error: strings.ToValidUTF8(err.Error(), "\uFFFD")}
+	}
+
+	return &result.Cleanup{}
+}
+
 // run runs a command and logs its output. The command and its child processes are killed when
 // the limit is reached.
-func (h *hooks) run(ctx context.Context, what string, command []string, limit time.Duration, status fsm.Status) error {
+func (h *hooks) run(ctx context.Context, what string, command []string, status fsm.Status) error {
 	if len(command) == 0 {
 		return nil
 	}
+	limit := h.conduct.HookLimit
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("it took longer than %s and was killed", limit))
 	defer cancel()
 	cmd, err := h.runner.Command(ctx, command)
@@ -81,29 +91,29 @@ func (h *hooks) run(ctx context.Context, what string, command []string, limit ti
 	}
 	cmd.Env = append(cmd.Env, "BCM_BACKUP="+h.order.ID, "BCM_TASK="+h.order.Task, "BCM_CLIENT="+h.order.Client,
 		"BCM_ATTEMPT="+strconv.Itoa(int(h.order.Attempt)), "BCM_STATUS="+string(status))
-	said := h.runner.Tail()
-	cmd.Stdout, cmd.Stderr = said, said
+	stdout, stderr := h.runner.Tail(), h.runner.Tail()
+	cmd.Stdout, cmd.Stderr = stdout, stderr
 	begin := time.Now()
 	err = cmd.Run()
-	h.note(what, cmd, time.Since(begin).Round(time.Millisecond), err, said)
+	h.note(what, cmd, time.Since(begin).Round(time.Millisecond), err, stdout, stderr)
 	switch {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
 	}
-	if last := said.Last(); last != "" {
-		return fmt.Errorf("%s, %s: %w: %s", what, cmd.Name, err, last)
+	if reason := reasonIn(stdout.lines(), stderr.lines()); reason != "" {
+		return fmt.Errorf("%s, %s: %w: %s", what, cmd.Name, err, reason)
 	}
 	return fmt.Errorf("%s, %s: %w", what, cmd.Name, err)
 }
 
 // note adds the result and the output of a command to the log.
-func (h *hooks) note(what string, cmd *Command, took time.Duration, err error, said *Tail) {
+func (h *hooks) note(what string, cmd *Command, took time.Duration, err error, said ...*Tail) {
 	end := "succeeded"
 	if err != nil {
 		end = err.Error()
 	}
 	h.log = append(h.log, fmt.Sprintf("%s, %s, %s after %s", what, cmd.Name, end, took))
-	h.log = append(h.log, cmd.Lines(said)...)
+	h.log = append(h.log, cmd.Lines(said...)...)
 }

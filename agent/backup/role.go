@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"time"
 
 	"bcm/agent"
+	"bcm/agent/panics"
 	"bcm/cluster/pki"
 	"bcm/fsm"
 
@@ -82,18 +84,44 @@ func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress))
 }
 
 // backup runs the task's hooks and makes a backup between them.
-func (r *Role) backup(ctx context.Context, repo Repo, o fsm.Order, ev Events) (out fsm.Outcome, err error) {
+func (r *Role) backup(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
 	h := hooksOf(o)
-	var all []Warning
-	if err = h.before(ctx); err == nil {
-		out, all, err = r.store(ctx, repo, o, ev)
-	}
+	out, all, err := r.prepareAndStore(ctx, repo, h, ev)
 	if failure := h.after(ctx, &out, err); failure != nil {
 		r.warner(o)(*failure)
 		all = append(all, *failure)
 	}
 	r.list(&out, all)
 	return out, err
+}
+
+// overtime is how long a backup may exceed the maximum runtime of its task. The managers stop it
+// earlier, unless the node is cut off from them.
+const overtime = 10 * time.Second
+
+// prepareAndStore runs the command before the backup, and then the backup. A panic becomes an error,
+// so that the command after the backup still runs.
+func (r *Role) prepareAndStore(
+	ctx context.Context, repo Repo, h *hooks, ev Events,
+) (out fsm.Outcome, all []Warning, err error) {
+	defer panics.Recover(func(caught error) { err = caught })
+
+	limit := h.conduct.MaxRuntime
+	tooLong := fmt.Errorf("stopped: it took longer than %s, the most that its task allows", limit)
+	if limit > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, limit+overtime, tooLong)
+		defer cancel()
+	}
+
+	if err = h.before(ctx); err == nil {
+		out, all, err = r.store(ctx, repo, h.order, ev)
+	}
+	if err != nil && errors.Is(context.Cause(ctx), tooLong) {
+		err = tooLong
+	}
+
+	return out, all, err
 }
 
 // store makes a backup. It creates the repository if there is none yet.

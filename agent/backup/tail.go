@@ -63,8 +63,13 @@ func (t *Tail) String() string {
 	return out.String()
 }
 
-// Last returns the last line that isn't empty.
-func (t *Tail) Last() string {
-	text := strings.TrimSpace(t.String())
-	return strings.TrimSpace(text[strings.LastIndexByte(text, '\n')+1:])
+// lines returns the lines that aren't empty.
+func (t *Tail) lines() (all []string) {
+	for line := range strings.Lines(t.String()) {
+		if line = strings.TrimSpace(line); line != "" {
+			all = append(all, line)
+		}
+	}
+
+	return all
 }

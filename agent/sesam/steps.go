@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"bcm/agent/panics"
 	"bcm/fsm"
 )
 
@@ -32,6 +33,7 @@ func (c *client) carryOut(ctx context.Context, n *names, steps []fsm.Step, begin
 		tries.SetLimit(stepsAtOnce)
 		for i := first; i < end; i++ {
 			tries.Go(func() error {
+				defer panics.Recover(func(err error) { errs[i] = err })
 				if unusable.Load() || ctx.Err() != nil {
 					errs[i] = errUntried
 					return errUntried

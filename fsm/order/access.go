@@ -5,15 +5,6 @@ import "bcm/fsm/table"
 // Time is a moment, as in all rows.
 type Time = table.Time
 
-// KeyPair is a certificate with its private key, for the host that serves it.
-type KeyPair struct {
-	ID          string `cbor:"id"` // of the certificate
-	Fingerprint string `cbor:"fingerprint"`
-	Certificate []byte `cbor:"certificate"`      // PEM
-	Sealed      []byte `cbor:"sealed,omitempty"` // the key, as stored in the state
-	Key         string `cbor:"key,omitempty"`    // PEM; decrypted by the manager that sends the order
-}
-
 // ServerAccess is what a node needs to log in to a SEP sesam server.
 type ServerAccess struct {
 	ID          string `cbor:"id"`

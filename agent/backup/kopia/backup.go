@@ -11,6 +11,7 @@ import (
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/panics"
 	wire "bcm/agent/storage/blob"
 
 	"github.com/kopia/kopia/fs"
@@ -92,6 +93,9 @@ func (b *backupRun) make(ctx context.Context, h *handle) (backup.Snapshot, error
 			w, err := b.healing(ctx, direct)
 			if err != nil {
 				return err
+			}
+			if b.opt.Attempt > 1 {
+				w = provider.FlushEarly(w, b.meter.Written)
 			}
 			man, err = b.upload(ctx, w)
 			return err
@@ -187,11 +191,11 @@ func (b *backupRun) read(ctx context.Context, w repo.RepositoryWriter, previous 
 	if u.ParallelUploads == 0 {
 		u.ParallelUploads = runtime.NumCPU()
 	}
-	u.CheckpointInterval = b.engine.opt.Checkpoint
+	u.CheckpointInterval = provider.CheckpointInterval(b.engine.opt.Checkpoint, b.opt.Attempt)
 	u.CheckpointLabels = tagsOf(b.opt)
 	u.EnableActions = false // never run commands found in a source
 	b.op.OnStop(u.Cancel)
-	return u.Upload(ctx, root, b.src.Policies(), b.info)
+	return u.Upload(ctx, provider.Guard(root), b.src.Policies(), b.info)
 }
 
 // estimate sets the expected size of the backup: that of the previous one, or else the result
@@ -209,6 +213,7 @@ func (b *backupRun) estimate(ctx context.Context, previous []*tree.Entry) (end f
 	ctx, cancel := context.WithCancel(ctx)
 	var counting sync.WaitGroup
 	counting.Go(func() {
+		defer panics.Recover(b.op.Fail)
 		if files, bytes, err := source.Size(ctx, b.source); err == nil { // the backup itself reports errors
 			b.meter.Total(files, bytes)
 		}

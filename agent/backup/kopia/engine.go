@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"sync"
 	"time"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/panics"
 	wire "bcm/agent/storage/blob"
 
 	"github.com/hashicorp/go-hclog"
@@ -165,20 +165,14 @@ const abortTime = time.Second
 // abandonable returns.
 func abandonable[T any](ctx context.Context, e *Engine, by string, work func() (T, error)) (T, error) {
 	type result struct {
-		value    T
-		err      error
-		panicked any
+		value T
+		err   error
 	}
 	done := make(chan result, 1)
 	go func() {
 		var r result
-		defer func() {
-			if p := recover(); p != nil { // to be raised again in the calling goroutine
-				r.panicked = fmt.Sprintf("%v\n%s", p, debug.Stack())
-			}
-			done <- r
-		}()
-		r.value, r.err = work()
+		r.value, r.err = panics.Catch(work)
+		done <- r
 	}()
 	var r result
 	select {
@@ -190,9 +184,6 @@ func abandonable[T any](ctx context.Context, e *Engine, by string, work func() (
 			e.opt.Log.Warn("a cancelled run was left behind because its " + by + " doesn't respond")
 			r.err = fmt.Errorf("%w: the %s doesn't respond", backup.ErrCanceled, by)
 		}
-	}
-	if r.panicked != nil {
-		panic(r.panicked)
 	}
 	return r.value, r.err
 }

@@ -15,6 +15,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/panics"
 
 	kblob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/object"
@@ -109,12 +110,18 @@ func (v *verification) do(ctx context.Context, roots map[backup.SnapshotID]*tree
 		files, _, bytes := size(root)
 		v.meter.AddTotal(files, bytes)
 	}
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	check := func(j job) {
+		defer panics.Recover(abort)
+		v.file(ctx, j)
+	}
 	var all sync.WaitGroup
 	for range readers {
 		all.Go(func() {
 			for j := range v.files {
 				if ctx.Err() == nil {
-					v.file(ctx, j)
+					check(j)
 				}
 			}
 		})

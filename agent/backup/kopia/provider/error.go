@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"bcm/agent/backup"
+	"bcm/agent/panics"
 	wire "bcm/agent/storage/blob"
 
 	kblob "github.com/kopia/kopia/repo/blob"
@@ -61,6 +62,9 @@ func Classify(err error) error {
 // ClassifyRead classifies an error from reading a repository. Errors of neither the storage nor the
 // caller mean that the repository is damaged.
 func ClassifyRead(err error) error {
+	if errors.As(err, new(*panics.Error)) {
+		return err
+	}
 	err = Classify(err)
 	if err == nil || errors.Is(err, wire.ErrInvalid) {
 		return err

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/agent"
 	"bcm/agent/backup"
 	wire "bcm/agent/storage/blob"
 )
@@ -43,7 +44,8 @@ func Start(ctx context.Context, r backup.Repo, grace time.Duration) (*Operation,
 			return
 		case <-ctx.Done():
 		}
-		if o.ask() {
+		// After its order was withdrawn, an operation may not save anything.
+		if o.ask() && !errors.Is(context.Cause(ctx), agent.ErrWithdrawn) {
 			timer := time.NewTimer(grace)
 			defer timer.Stop()
 			select {

@@ -1,17 +1,20 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strings"
+	"sync"
 	"time"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/backup/stdout"
 
 	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/snapshot/policy"
@@ -31,7 +34,9 @@ func openCommand(s backup.Source, runner backup.Runner) (*Source, error) {
 	now, r := time.Now(), &reader{}
 	stream := &streamNode{
 		node: node{name: tree.StoredName(s.Name), mode: 0o600, modified: now},
-		open: func(ctx context.Context) (io.ReadCloser, error) { return startCommand(ctx, s, runner, r.tell) },
+		open: func(ctx context.Context) (io.ReadCloser, error) {
+			return startCommand(ctx, s, runner, r.tell, r.Warn)
+		},
 	}
 	return &Source{Key: strings.Join(s.Command, " "), Stream: true, entries: []fs.Entry{stream}, policies: map[string]*policy.Policy{}, reader: r}, nil
 }
@@ -42,7 +47,9 @@ func openCommand(s backup.Source, runner backup.Runner) (*Source, error) {
 type command struct {
 	op     *provider.Operation
 	cmd    *backup.Command
-	out    io.ReadCloser
+	out    *stdout.Reader
+	exit   func() error // waits for the command
+	warn   func(reason string)
 	wrote  *backup.Tail // standard error
 	log    func(lines []string)
 	kill   func()
@@ -52,7 +59,9 @@ type command struct {
 
 // startCommand starts the command of a source. When it has exited, log is called with the lines
 // from its standard error.
-func startCommand(ctx context.Context, s backup.Source, runner backup.Runner, log func(lines []string)) (io.ReadCloser, error) {
+func startCommand(
+	ctx context.Context, s backup.Source, runner backup.Runner, log func([]string), warn func(path, reason string),
+) (io.ReadCloser, error) {
 	op := provider.OperationOf(ctx)
 	ctx, kill := context.WithCancel(ctx)
 	fail := func(err error) error {
@@ -79,8 +88,19 @@ func startCommand(ctx context.Context, s backup.Source, runner backup.Runner, lo
 	if err := in.Close(); err != nil {
 		return nil, fail(err)
 	}
-	c := &command{op: op, cmd: cmd, out: out, wrote: wrote, log: log, kill: kill}
-	op.OnStop(kill) // incomplete output is worthless
+
+	c := &command{
+		op:    op,
+		cmd:   cmd,
+		out:   stdout.NewReader(ctx, out, cmd.Exited),
+		exit:  sync.OnceValue(cmd.Wait),
+		warn:  func(reason string) { warn(s.Name, reason) },
+		wrote: wrote,
+		log:   log,
+		kill:  kill,
+	}
+	go func() { _ = c.exit() }() // wait gets the same result
+	op.OnStop(kill)              // incomplete output is worthless
 	return c, nil
 }
 
@@ -100,6 +120,9 @@ func (c *command) Read(p []byte) (int, error) {
 			return n, failure
 		}
 	}
+	if errors.Is(err, context.Canceled) {
+		return n, cmp.Or(c.wait(), backup.ErrCanceled)
+	}
 	return n, err
 }
 
@@ -109,8 +132,9 @@ func (c *command) wait() error {
 		return c.result
 	}
 	c.ended = true
-	err := c.cmd.Wait()
+	err := c.exit()
 	c.log(c.cmd.Lines(c.wrote))
+	c.tellLeftover()
 	if err != nil && c.op.Stopping() {
 		c.result = fmt.Errorf("%w: command %s: %w", backup.ErrCanceled, c.cmd.Name, err)
 	} else if err != nil {
@@ -124,13 +148,29 @@ func (c *command) wait() error {
 	return c.result
 }
 
+// tellLeftover names the processes that still had the output open when reading it ended.
+func (c *command) tellLeftover() {
+	left := c.out.Leftover()
+	if left == nil {
+		return
+	}
+
+	text := fmt.Sprintf("%s has ended, but its output is still open in %s", c.cmd.Name, left.Processes)
+	if left.Active {
+		c.warn("it may be incomplete: " + text + "; end the script with wait, or add >/dev/null to what it starts")
+		return
+	}
+
+	c.log([]string{text + "; nothing more was written, so the backup did not wait any longer"})
+}
+
 // Close kills the command if it is still running.
 func (c *command) Close() error {
 	c.kill()
 	err := c.out.Close()
 	if !c.ended {
 		c.ended = true
-		_ = c.cmd.Wait() // it was killed, and the reason is known already
+		_ = c.exit() // it was killed, and the reason is known already
 	}
 	return err
 }
