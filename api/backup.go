@@ -8,6 +8,7 @@ import (
 
 	"bcm/api/foreign"
 	"bcm/api/listing"
+	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/api/stats"
 	"bcm/cluster/pki"
@@ -98,10 +99,10 @@ type Progress struct {
 
 // BackupInput starts a backup, either of a task or of a client and a source.
 type BackupInput struct {
-	Task   string  `json:"task,omitempty" doc:"Id or name of the task"`
-	Client string  `json:"client,omitempty" doc:"Id or name of the client; use it with source, instead of task"`
-	Source *Source `json:"source,omitempty"`
-	Level  string  `json:"level,omitempty" doc:"full, incremental, differential or copy; defaults to the level of the task"`
+	Task   string        `json:"task,omitempty" doc:"Id or name of the task"`
+	Client string        `json:"client,omitempty" doc:"Id or name of the client; use it with source, instead of task"`
+	Source *model.Source `json:"source,omitempty"`
+	Level  string        `json:"level,omitempty" doc:"full, incremental, differential or copy; defaults to the level of the task"`
 	CommandInput
 }
 
@@ -256,7 +257,7 @@ func getBackup(c *call) (Backup, error) {
 // createBackup starts a backup of a task, or of a client and a source. If the task belongs to a
 // SEP sesam server, that server runs it.
 func createBackup(c *call, in *BackupInput) (Backup, error) {
-	if err := in.Source.check(); err != nil {
+	if err := in.Source.Check(); err != nil {
 		return Backup{}, err
 	}
 	m, err := foreign.FindTask(c.view, in.Task)

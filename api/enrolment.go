@@ -27,11 +27,9 @@ func enrollClient(c *call, in *model.EnrolmentInput) (MadeJoinToken, error) {
 		return MadeJoinToken{}, err
 	}
 	if in.Task != nil || !in.NoTask && (!exists || c.view.Tasks.Count("client", row.ID) == 0) {
-		task := in.Task
-		if task == nil {
-			task = &model.EnrolmentTask{}
+		if err := in.AddTask(e, name, c.view.Version()); err != nil {
+			return MadeJoinToken{}, err
 		}
-		task.AddTo(e, name)
 	}
 	return c.joinTokenMade(&fsm.CreateToken{Name: "agent of " + name, Roles: []string{fsm.RoleClient}, Uses: 1, TTL: ttl, Enrols: e},
 		c.agentName(in.Node, name))

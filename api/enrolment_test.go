@@ -91,3 +91,20 @@ func TestJoinWithWrongClock(t *testing.T) {
 	n.Node.Clock = &at
 	w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
 }
+
+func TestEnrolmentOfWholeMachine(t *testing.T) {
+	w := newWorld(t)
+	for task, want := range map[string]bool{`{}`: true, `{"exclude_snapshots":false}`: false, `{"paths":["/a"]}`: false} {
+		id := w.enrol(t, "web", `{"zone":"Asia/Tokyo","task":`+task+`}`)["id"].(string)
+		token, _ := w.view().Tokens.Get(id)
+
+		skips, zone := token.Enrols.Task.Source.ExcludeSnapshots, token.Enrols.Schedule.Zone
+		if skips != want || zone != "Asia/Tokyo" {
+			t.Errorf("%s: got %v in %q, want %v in Asia/Tokyo", task, skips, zone, want)
+		}
+	}
+
+	for _, body := range []string{`{"zone":"Mars"}`, `{"zone":"Local"}`, `{"task":{"exclude":["[a"]}}`} {
+		w.want(t, 422, "POST", "/v1/clients/web/enroll", body)
+	}
+}

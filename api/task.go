@@ -1,7 +1,6 @@
 package api
 
 import (
-	"path"
 	"slices"
 	"time"
 
@@ -19,7 +18,7 @@ type Task struct {
 	Meta
 	Name      string          `json:"name"`
 	Client    string          `json:"client" doc:"Name of the client"`
-	Source    Source          `json:"source"`
+	Source    model.Source    `json:"source"`
 	Level     string          `json:"level" doc:"full, incremental, differential or copy. A full backup reads all files, other levels only changed ones. Only new data is stored, and each backup can be restored on its own"`
 	Retention model.Retention `json:"retention"`
 	Schedule  *string         `json:"schedule" doc:"Name of the schedule; null if the task is only started manually"`
@@ -29,22 +28,11 @@ type Task struct {
 	Origin
 }
 
-// Source is the data to back up: paths, or the output of a command.
-type Source struct {
-	Paths   []string `json:"paths,omitempty" doc:"Absolute paths"`
-	Exclude []string `json:"exclude,omitempty" doc:"Exclude patterns, as in .gitignore"`
-	Command []string `json:"command,omitempty" doc:"Program and arguments; the output is backed up"`
-	Name    string   `json:"name,omitempty" doc:"File name for the output of the command"`
-	Shell   bool     `json:"shell,omitempty" doc:"Run the command as a script in bash, or in sh if there is no bash. The backup fails if any part of a pipeline fails"`
-
-	OneFileSystem bool `json:"one_file_system,omitempty" doc:"Exclude other file systems mounted below the paths"`
-}
-
 // TaskInput creates a task. It refers to other objects by id or name.
 type TaskInput struct {
 	Name      string          `json:"name"`
 	Client    string          `json:"client"`
-	Source    Source          `json:"source"`
+	Source    model.Source    `json:"source"`
 	Level     string          `json:"level,omitempty" doc:"full, incremental (default), differential or copy"`
 	Retention model.Retention `json:"retention,omitzero"`
 	Schedule  string          `json:"schedule,omitempty"`
@@ -56,7 +44,7 @@ type TaskInput struct {
 // TaskChange changes a task. Omitted fields stay the same.
 type TaskChange struct {
 	Name      *string          `json:"name,omitempty"`
-	Source    *Source          `json:"source,omitempty"`
+	Source    *model.Source    `json:"source,omitempty"`
 	Level     *string          `json:"level,omitempty"`
 	Retention *model.Retention `json:"retention,omitempty"`
 	Schedule  *string          `json:"schedule,omitempty" doc:"Id or name of the schedule; empty removes the task from its schedule"`
@@ -70,7 +58,7 @@ func taskMeta(t *fsm.Task) *fsm.Meta            { return &t.Meta }
 func taskID(t *fsm.Task) string                 { return t.ID }
 
 func showTask(_ *API, v *fsm.View, t *fsm.Task) Task {
-	task := Task{Meta: metaOf(&t.Meta), Name: t.Name, Client: naming.Client(v, t.Client), Source: Source(t.Source),
+	task := Task{Meta: metaOf(&t.Meta), Name: t.Name, Client: naming.Client(v, t.Client), Source: model.Source(t.Source),
 		Level: string(t.Level), Retention: model.Retention(t.Retention), Enabled: t.Enabled, Nodes: naming.NodesOf(v, t),
 		Conduct: model.ShowConduct(&t.TaskOptions), Origin: originOf(v, t.ID)}
 	if t.Schedule != "" {
@@ -151,7 +139,7 @@ func getTask(c *call) (Task, error) {
 }
 
 func createTask(c *call, in *TaskInput) (Task, error) {
-	if err := in.Source.check(); err != nil {
+	if err := in.Source.Check(); err != nil {
 		return Task{}, err
 	}
 	conduct, err := in.conduct(c)
@@ -163,21 +151,8 @@ func createTask(c *call, in *TaskInput) (Task, error) {
 		Disabled: in.Enabled != nil && !*in.Enabled, Nodes: in.Nodes, TaskOptions: conduct})
 }
 
-// check returns an error if an exclude pattern is invalid, because every backup would fail.
-func (s *Source) check() error {
-	if s == nil {
-		return nil
-	}
-	for _, rule := range s.Exclude {
-		if _, err := path.Match(rule, ""); err != nil {
-			return invalid("source.exclude", "%q is not a valid pattern: close each [ with ], or write \\[ for a literal bracket", rule)
-		}
-	}
-	return nil
-}
-
 func updateTask(c *call, in *TaskChange) (Task, error) {
-	if err := in.Source.check(); err != nil {
+	if err := in.Source.Check(); err != nil {
 		return Task{}, err
 	}
 	change, err := in.change(c)

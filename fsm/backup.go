@@ -196,7 +196,7 @@ func (c *CreateBackup) fromSource(tx *Tx, b *Backup) error {
 	if c.Source == nil {
 		return invalidField("source", "a backup needs a task, or a client and a source")
 	}
-	if err := c.Source.Check(); err != nil {
+	if err := c.Source.Check(tx.Version()); err != nil {
 		return err
 	}
 	if c.Commands != nil {
@@ -316,6 +316,7 @@ type FinishBackup struct {
 
 func (c *FinishBackup) apply(tx *Tx) (string, error) {
 	return tx.changeBackup(c.ID, func(b *Backup) error {
+		tx.warnOfOldAgent(b, &c.Outcome)
 		if b.Anomaly != "" && b.Attempt == c.Attempt && c.Outcome.Status == Succeeded {
 			return b.CheckAttempt(tx.node(), c.Attempt) // a repeated report
 		}

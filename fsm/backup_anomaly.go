@@ -1,61 +1,58 @@
 package fsm
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
 
-// Limits from which on a result counts as an anomaly.
-const (
-	maxFileRatio     = 2   // files of the last backup for each file of this one
-	maxByteRatio     = 4   // the same for bytes
-	maxDumpRatio     = 20  // the same for the output of a command
-	minFilesCompared = 10  // files; smaller sources are not compared
-	minDumpBytes     = 64  // bytes; gzip writes less for an empty input
-	minBytesCompared = 1e6 // smaller sources are not compared
+	"bcm/fsm/result"
 )
 
 // anomaly returns what is suspicious about the result of a backup compared with the last
 // good one of its task, "" when nothing is. Without this check, a share that was not
 // mounted or a truncated dump would look like a success.
 func (tx *Tx) anomaly(b *Backup) string {
-	source := b.Source
-	if t, ok := tx.Tasks.Get(b.Task); ok {
-		source = &t.Source
-	}
 	var last *Backup
 	for old := range tx.Backups.By("good", b.Task) {
 		if old.ID != b.ID && old.Anomaly == "" && (last == nil || old.StartedAt > last.StartedAt) {
 			last = old
 		}
 	}
-	if source != nil && len(source.Command) > 0 {
-		return dumpAnomaly(&b.Stats, last)
+
+	compare := result.FilesAnomaly
+	if len(tx.sourceOf(b).Command) > 0 {
+		compare = result.DumpAnomaly
 	}
-	return filesAnomaly(&b.Stats, last)
+	if last == nil {
+		return compare(&b.Stats, nil)
+	}
+
+	found := compare(&b.Stats, &last.Stats)
+	if t, ok := tx.Tasks.Get(b.Task); ok && found != "" && t.NarrowedAt > last.StartedAt {
+		found += "; the paths, excludes or command of the task were changed in between"
+	}
+
+	return found
 }
 
-func dumpAnomaly(is *Stats, last *Backup) string {
-	switch {
-	case is.Bytes == 0:
-		return "the command wrote nothing"
-	case last != nil && is.Bytes*maxDumpRatio < last.Stats.Bytes:
-		return fmt.Sprintf("the command wrote %d bytes, and %d the last time", is.Bytes, last.Stats.Bytes)
-	case last == nil && is.Bytes < minDumpBytes:
-		return fmt.Sprintf("the command wrote only %d bytes", is.Bytes)
+// sourceOf returns the source of a backup: its own or that of its task.
+func (t *tables) sourceOf(b *Backup) *Source {
+	if task, ok := t.Tasks.Get(b.Task); ok {
+		return &task.Source
 	}
-	return ""
+
+	return cmp.Or(b.Source, &Source{})
 }
 
-func filesAnomaly(is *Stats, last *Backup) string {
-	switch {
-	case is.Files == 0 && (last == nil || last.Stats.Files > 0):
-		return "there was no file to back up"
-	case last == nil:
-		return ""
-	case last.Stats.Files >= minFilesCompared && is.Files*maxFileRatio < last.Stats.Files:
-		return fmt.Sprintf("only %d files were there, and %d the last time", is.Files, last.Stats.Files)
-	case last.Stats.Bytes >= minBytesCompared && is.Bytes*maxByteRatio < last.Stats.Bytes:
-		return fmt.Sprintf("only %d bytes were there, and %d the last time", is.Bytes, last.Stats.Bytes)
+// warnOfOldAgent adds to an outcome that the node ignored options of the source.
+func (tx *Tx) warnOfOldAgent(b *Backup, o *Outcome) {
+	n, ok := tx.Nodes.Get(b.Node)
+	if !ok || o.Snapshot == "" {
+		return
 	}
-	return ""
+
+	if mistake, harmful := tx.sourceOf(b).Misread(n.Understands); mistake != "" {
+		o.Remark(fmt.Sprintf("node %s runs version %s, which %s; update it", n.Name, n.Version, mistake), harmful)
+	}
 }
 
 // AllDeleted returns when the last good backup of a client was deleted, 0 when the client

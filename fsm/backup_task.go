@@ -22,6 +22,7 @@ type Task struct {
 	LastSlot    Time      `cbor:"last_slot"`       // last slot of its schedule for which there is a backup
 	TaskOptions `cbor:"conduct,omitzero"`
 
+	NarrowedAt     Time                   `cbor:"narrowed_at,omitempty" since:"6"`     // last change of the source that may leave out more
 	CleanupFailure *result.CleanupFailure `cbor:"cleanup_failure,omitempty" since:"6"` // until the next success
 }
 
@@ -36,6 +37,9 @@ var tasks = table.Define(table.Schema[Task]{
 	},
 	Texts: func(t *Task, emit func(string)) {
 		for _, p := range t.Source.Paths {
+			emit(p)
+		}
+		for _, p := range t.Source.As {
 			emit(p)
 		}
 		emit(t.Source.Name)
@@ -83,7 +87,7 @@ func (tx *Tx) checkTask(t *Task) error {
 	if err := t.Level.Check(); err != nil {
 		return err
 	}
-	if err := t.Source.Check(); err != nil {
+	if err := t.Source.Check(tx.Version()); err != nil {
 		return err
 	}
 	if err := t.TaskOptions.Check(); err != nil {
@@ -181,6 +185,9 @@ func (c *UpdateTask) apply(tx *Tx) (string, error) {
 	}
 	if err := tx.checkTask(&t); err != nil {
 		return "", err
+	}
+	if tx.Version() >= 6 && t.Source.Narrows(&old.Source) {
+		t.NarrowedAt = tx.At
 	}
 	if t.Schedule != old.Schedule || t.Enabled && !old.Enabled {
 		t.LastSlot = tx.At

@@ -4,6 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"bcm/agent/panics"
 )
 
 // meterPeriod is the interval between progress reports.
@@ -20,6 +22,7 @@ type Meter struct {
 	ev      Events
 	stop    chan struct{}
 	stopped sync.WaitGroup
+	failure error // a panic of ev
 }
 
 // NewMeter returns a meter that reports to ev until [Meter.Stop]. ev may be nil.
@@ -64,9 +67,14 @@ func (m *Meter) Written() int64 { return m.uploaded.Load() }
 func (m *Meter) Stop() {
 	close(m.stop)
 	m.stopped.Wait()
+	if m.failure != nil {
+		panic(m.failure) // on the goroutine of the run, where the agent recovers
+	}
 }
 
 func (m *Meter) tell() {
+	defer panics.Recover(func(err error) { m.failure = err })
+
 	ticker := time.NewTicker(meterPeriod)
 	defer ticker.Stop()
 	for {

@@ -1019,6 +1019,9 @@ type EnrolmentInput struct {
 	//
 	// Examples: 1h
 	Ttl *string `json:"ttl,omitempty"`
+
+	// Zone IANA time zone of the schedule nightly, if it has to be created; default UTC
+	Zone *string `json:"zone,omitempty"`
 }
 
 // EnrolmentTask defines model for EnrolmentTask.
@@ -1026,8 +1029,14 @@ type EnrolmentTask struct {
 	// Exclude Patterns to leave out; default for the whole machine: temporary files and caches
 	Exclude *[]string `json:"exclude,omitempty"`
 
+	// ExcludeSnapshots Exclude snapshots, read-only images and mounts of containers; default true if / is among the paths
+	ExcludeSnapshots *bool `json:"exclude_snapshots,omitempty"`
+
 	// Name Default: the name of the client
 	Name *string `json:"name,omitempty"`
+
+	// OneFileSystem Exclude other file systems mounted below the paths
+	OneFileSystem *bool `json:"one_file_system,omitempty"`
 
 	// Paths Folders and files to back up; default: the whole machine
 	Paths *[]string `json:"paths,omitempty"`
@@ -3170,16 +3179,22 @@ type Snapshot struct {
 
 // Source defines model for Source.
 type Source struct {
+	// As For each path, the original path that it stands for, such as /srv for a snapshot of /srv. Restores, searches and excludes use it
+	As *[]string `json:"as,omitempty"`
+
 	// Command Program and arguments; the output is backed up
 	Command *[]string `json:"command,omitempty"`
 
-	// Exclude Exclude patterns, as in .gitignore
+	// Exclude Exclude patterns, as in .gitignore, or whole paths
 	Exclude *[]string `json:"exclude,omitempty"`
+
+	// ExcludeSnapshots Exclude snapshots, read-only images and mounts of containers below the paths
+	ExcludeSnapshots *bool `json:"exclude_snapshots,omitempty"`
 
 	// Name File name for the output of the command
 	Name *string `json:"name,omitempty"`
 
-	// OneFileSystem Exclude other file systems mounted below the paths
+	// OneFileSystem Exclude other file systems mounted below the paths. Paths may then lie inside others
 	OneFileSystem *bool `json:"one_file_system,omitempty"`
 
 	// Paths Absolute paths

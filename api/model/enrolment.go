@@ -1,10 +1,14 @@
 package model
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
+	"bcm/api/timetable"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/options"
 )
 
 // EnrolmentInput enrols the machine of a client: an agent on it backs it up. The client is created
@@ -18,6 +22,7 @@ type EnrolmentInput struct {
 	Placement PlacementChange   `json:"placement,omitempty" doc:"Of a new client: where the data may be stored"`
 	NoTask    bool              `json:"no_task,omitempty" doc:"Create no task. By default, a client without tasks gets one"`
 	Task      *EnrolmentTask    `json:"task,omitempty" doc:"The task to create; absent fields have the defaults"`
+	Zone      string            `json:"zone,omitempty" doc:"IANA time zone of the schedule nightly, if it has to be created; default UTC"`
 }
 
 // EnrolmentTask is the task that a client gets when its machine joins.
@@ -27,6 +32,9 @@ type EnrolmentTask struct {
 	Exclude   []string   `json:"exclude,omitempty" doc:"Patterns to leave out; default for the whole machine: temporary files and caches"`
 	Schedule  string     `json:"schedule,omitempty" doc:"Id or name of a schedule; default nightly, which is created if there is none"`
 	Retention *Retention `json:"retention,omitempty" doc:"Default: 14 days, 8 weeks and 12 months"`
+
+	OneFileSystem    bool  `json:"one_file_system,omitempty" doc:"Exclude other file systems mounted below the paths"`
+	ExcludeSnapshots *bool `json:"exclude_snapshots,omitempty" doc:"Exclude snapshots, read-only images and mounts of containers; default true if / is among the paths"`
 }
 
 // The schedule that enrolled clients get by default. Its jitter keeps many clients from starting at
@@ -43,27 +51,52 @@ func temporary() []string {
 	return []string{"/run/*", "/tmp/*", "/var/tmp/*", "/var/cache/*", "/swapfile", "/swap.img", "/lost+found"}
 }
 
-// AddTo adds the task to the enrolment of a client, with the defaults for absent fields.
-func (t EnrolmentTask) AddTo(e *fsm.Enrolment, client string) {
-	if t.Name == "" {
-		t.Name = client
+// AddTask adds the task to the enrolment of a client, with the defaults for absent fields. version is
+// the active version of the stored formats.
+func (in *EnrolmentInput) AddTask(e *fsm.Enrolment, client string, version int) error {
+	t := cmp.Or(in.Task, &EnrolmentTask{})
+	source := t.source(version)
+	if err := cmp.Or(source.Check(), timetable.CheckZone(in.Zone)); err != nil {
+		return err
 	}
-	if len(t.Paths) == 0 {
-		t.Paths = []string{"/"}
-		t.Exclude = append(temporary(), t.Exclude...)
-	}
+
 	if t.Schedule == "" {
-		t.Schedule = nightly
-		e.Schedule = &fsm.CreateSchedule{ID: pki.NewID(), Name: nightly, Cron: nightlyCron, Jitter: nightlyJitter}
+		e.Schedule = &fsm.CreateSchedule{
+			ID:     pki.NewID(),
+			Name:   nightly,
+			Cron:   nightlyCron,
+			Zone:   in.Zone,
+			Jitter: nightlyJitter,
+		}
 	}
-	if t.Retention == nil {
-		t.Retention = &Retention{Daily: 14, Weekly: 8, Monthly: 12}
+
+	e.Task = &fsm.CreateTask{
+		ID:        pki.NewID(),
+		Name:      cmp.Or(t.Name, client),
+		Client:    e.Client,
+		Source:    fsm.Source(source),
+		Schedule:  cmp.Or(t.Schedule, nightly),
+		Retention: fsm.Retention(*cmp.Or(t.Retention, &Retention{Daily: 14, Weekly: 8, Monthly: 12})),
 	}
 	if e.New != nil {
-		client = e.New.ID
-	} else {
-		client = e.Client
+		e.Task.Client = e.New.ID
 	}
-	e.Task = &fsm.CreateTask{ID: pki.NewID(), Name: t.Name, Client: client, Source: fsm.Source{Paths: t.Paths, Exclude: t.Exclude},
-		Schedule: t.Schedule, Retention: fsm.Retention(*t.Retention)}
+
+	return nil
+}
+
+// source returns what the task backs up.
+func (t *EnrolmentTask) source(version int) Source {
+	s := Source{Paths: t.Paths, Exclude: t.Exclude, OneFileSystem: t.OneFileSystem}
+	if len(s.Paths) == 0 {
+		s.Paths = []string{"/"}
+		s.Exclude = append(temporary(), s.Exclude...)
+	}
+
+	s.ExcludeSnapshots = slices.Contains(s.Paths, "/") && version >= options.SourceOptionsSince
+	if t.ExcludeSnapshots != nil {
+		s.ExcludeSnapshots = *t.ExcludeSnapshots
+	}
+
+	return s
 }

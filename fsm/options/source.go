@@ -20,7 +20,15 @@ type Source struct {
 	Shell bool `cbor:"shell,omitempty" json:"shell,omitempty" since:"2"`
 	// OneFileSystem leaves out other file systems that are mounted below the paths.
 	OneFileSystem bool `cbor:"one_file_system,omitempty" json:"one_file_system,omitempty" since:"2"`
+	// ExcludeSnapshots leaves out snapshots, read-only images and mounts of containers below the paths.
+	ExcludeSnapshots bool `cbor:"exclude_snapshots,omitempty" json:"exclude_snapshots,omitempty" since:"6"`
+	// As has, for each path, the path that it stands for: /srv for a snapshot of /srv. It may be empty.
+	As []string `cbor:"as,omitempty" json:"as,omitempty" since:"6"`
 }
+
+// SourceOptionsSince is the version of the stored formats that introduced As, ExcludeSnapshots and
+// paths inside other paths.
+const SourceOptionsSince = 6
 
 // Level is how much a backup reads, in the terms of SEP sesam: a full backup reads all
 // files, the others only those that have changed. Every level stores only new data, and
@@ -35,8 +43,8 @@ const (
 	Copy         Level = "copy"
 )
 
-// Check validates a source and cleans its paths.
-func (s *Source) Check() error {
+// Check validates a source by the rules of a version of the stored formats, and cleans its paths.
+func (s *Source) Check(version int) error {
 	switch {
 	case len(s.Paths) == 0 && len(s.Command) == 0:
 		return errcode.InvalidField("source", "needs paths, or a command")
@@ -48,20 +56,81 @@ func (s *Source) Check() error {
 		return errcode.InvalidField("source.shell", "needs one script in command, without arguments")
 	case len(s.Paths) > 1000 || len(s.Exclude) > 1000:
 		return errcode.InvalidField("source", "takes at most 1000 paths and 1000 excludes")
+	case len(s.As) > 0 && len(s.As) != len(s.Paths):
+		return errcode.InvalidField("source.as", "needs one original path for each path, in the same order: %d, not %d",
+			len(s.Paths), len(s.As))
 	}
-	for i, p := range s.Paths {
+
+	mayNest := s.OneFileSystem && len(s.As) == 0 && version >= SourceOptionsSince
+	if err := cleanPaths("source.paths", s.Paths, mayNest); err != nil {
+		return err
+	}
+
+	return cleanPaths("source.as", s.As, false)
+}
+
+// cleanPaths validates and cleans paths. mayNest permits paths inside others.
+func cleanPaths(field string, paths []string, mayNest bool) error {
+	for i, p := range paths {
 		if !strings.HasPrefix(p, "/") || strings.ContainsRune(p, 0) {
-			return errcode.InvalidField("source.paths", "%q is not an absolute path", p)
+			return errcode.InvalidField(field, "%q is not an absolute path", p)
 		}
+
 		p = path.Clean(p)
-		s.Paths[i] = p
-		for _, q := range s.Paths[:i] {
-			if below(p, q) || below(q, p) {
-				return errcode.InvalidField("source.paths", "%q and %q overlap", q, p)
+		paths[i] = p
+		for _, q := range paths[:i] {
+			if p == q || overlap(p, q) && !mayNest {
+				return errcode.InvalidField(field, "%q and %q overlap", q, p)
 			}
 		}
 	}
+
 	return nil
+}
+
+func overlap(p, q string) bool { return below(p, q) || below(q, p) }
+
+// Origins returns the paths under which backups show and restore the files, one for each path.
+func (s *Source) Origins() []string {
+	if len(s.As) == len(s.Paths) {
+		return s.As
+	}
+
+	return s.Paths
+}
+
+// Narrows reports whether the source may lack files that an earlier version of it had.
+func (s *Source) Narrows(old *Source) bool {
+	for _, was := range old.Origins() {
+		covers := func(p string) bool { return p == was || below(was, p) && !s.OneFileSystem }
+		if !slices.ContainsFunc(s.Origins(), covers) {
+			return true
+		}
+	}
+
+	return len(s.Exclude) > 0 && !slices.Equal(s.Exclude, old.Exclude) ||
+		s.OneFileSystem && !old.OneFileSystem ||
+		s.ExcludeSnapshots && !old.ExcludeSnapshots ||
+		!slices.Equal(s.Command, old.Command)
+}
+
+// Misread says what an agent that understands the given version of the stored formats does wrong
+// with the source, "" if nothing. harmful is set if restores are affected.
+func (s *Source) Misread(understands int) (mistake string, harmful bool) {
+	if understands >= SourceOptionsSince {
+		return "", false
+	}
+
+	switch {
+	case !slices.Equal(s.Origins(), s.Paths):
+		return "stored the files under the paths that it read, not under their original paths", true
+	case cleanPaths("", slices.Clone(s.Paths), false) != nil:
+		return "stored overlapping paths side by side, not as one tree", true
+	case s.ExcludeSnapshots:
+		return "did not leave out snapshots, images and mounts of containers", false
+	}
+
+	return "", false
 }
 
 // Check returns an error for a level that does not exist.

@@ -2,6 +2,7 @@
 import { fireEvent, screen, waitFor, within } from '@testing-library/react'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { ClientsPage } from '../src/features/clients/ClientsPage'
+import { zone } from '../src/components/format'
 import { emptyMachine, enrolmentOf } from '../src/features/clients/machine'
 import { drawer, openPage, type Answers } from './pages'
 
@@ -27,7 +28,7 @@ describe('a machine', () => {
     fireEvent.change(dialog.getByLabelText('Name'), { target: { value: ' db-9 ' } })
     fireEvent.click(dialog.getByRole('button', { name: 'Show command' }))
     expect(await dialog.findByText(token.service_command)).toBeInTheDocument()
-    expect(asked.find(({ what }) => what.startsWith('POST'))).toMatchObject({ what: 'POST /v1/clients/db-9/enroll', body: {} })
+    expect(asked.find(({ what }) => what.startsWith('POST'))).toMatchObject({ what: 'POST /v1/clients/db-9/enroll', body: { zone } })
     expect(await dialog.findByText('It has joined.')).toBeInTheDocument()
     fireEvent.click(dialog.getByRole('button', { name: 'Done' }))
     await waitFor(() => expect(search()).toBe('?client=db-9'))

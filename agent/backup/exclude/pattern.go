@@ -54,7 +54,7 @@ func parse(typed string, roots []Root) (*pattern, error) {
 	switch {
 	case !strings.Contains(p.text, "/"):
 		p.name, err = compile(p.text, strict)
-	case len(p.whole) == 0:
+	case len(p.whole) == 0, p.exception: // in doubt, a file stays in the backup
 		p.relative, err = compile(strings.TrimPrefix(inRoot, "/"), strict)
 	}
 
@@ -101,7 +101,7 @@ func (p *pattern) addWays(root Root) error {
 		switch {
 		case literal && folder == root.Path:
 			prefix = ""
-		case slices.Contains(root.Repeats, FirstName(p.text)):
+		case !p.exception && slices.Contains(root.Repeats, FirstName(p.text)):
 			continue // it also makes sense as a relative pattern
 		case literal:
 			prefix = ""
@@ -156,8 +156,8 @@ func (p *pattern) match(root, rel string, dir bool) bool {
 		return false
 	case p.name != nil:
 		return p.name.match(path.Base(rel))
-	case p.relative != nil:
-		return p.relative.match(rel)
+	case p.relative != nil && p.relative.match(rel):
+		return true
 	default:
 		return slices.ContainsFunc(p.whole[root], func(w way) bool { return w.match(w.prefix + rel) })
 	}

@@ -106,12 +106,12 @@ func (b *backupRun) make(ctx context.Context, h *handle) (backup.Snapshot, error
 		if err == nil {
 			err = fmt.Errorf("%w: before anything was stored", backup.ErrCanceled)
 		}
-		return backup.Snapshot{Notes: b.src.Notes()}, err
+		return backup.Snapshot{Notes: b.src.Notes(false)}, err
 	}
 	snap := describe(man)
 	snap.NewBytes = b.meter.Written()
 	snap.Warnings, snap.WarningCount = b.warnings.all()
-	snap.Missing, snap.Notes = len(b.src.Missing), b.src.Notes()
+	snap.Missing, snap.Notes = len(b.src.Missing), b.src.Notes(!snap.Incomplete)
 	if err != nil { // nothing was stored, or only a part
 		snap.ID = ""
 		return snap, err
@@ -186,16 +186,17 @@ func (b *backupRun) read(ctx context.Context, w repo.RepositoryWriter, previous 
 	}
 	defer root.Close()
 	u := upload.NewUploader(into)
-	u.Progress = &progress{meter: b.meter, warnings: &b.warnings, stream: b.src.Stream}
+	u.Progress = &progress{op: b.op, meter: b.meter, warnings: &b.warnings, stream: b.src.Stream}
 	u.ParallelUploads = b.engine.opt.Parallel
 	if u.ParallelUploads == 0 {
 		u.ParallelUploads = runtime.NumCPU()
 	}
 	u.CheckpointInterval = provider.CheckpointInterval(b.engine.opt.Checkpoint, b.opt.Attempt)
 	u.CheckpointLabels = tagsOf(b.opt)
-	u.EnableActions = false // never run commands found in a source
+	u.EnableActions = false     // never run commands found in a source
+	u.DisableIgnoreRules = true // the source applies the excludes
 	b.op.OnStop(u.Cancel)
-	return u.Upload(ctx, provider.Guard(root), b.src.Policies(), b.info)
+	return u.Upload(ctx, provider.Guard(root), source.Policies(), b.info)
 }
 
 // estimate sets the expected size of the backup: that of the previous one, or else the result

@@ -13,6 +13,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/panics"
 
 	kblob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/format"
@@ -131,6 +132,8 @@ func (e *Engine) tidy() {
 		return
 	}
 	e.closing.Go(func() {
+		defer panics.Recover(e.logPanic)
+
 		if err := e.removeUnused(e.opt.Caches, time.Now().Add(-unusedAfter)); err != nil {
 			e.opt.Log.Warn("can't remove unused repository caches", "error", err)
 		}

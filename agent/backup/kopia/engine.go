@@ -187,3 +187,10 @@ func abandonable[T any](ctx context.Context, e *Engine, by string, work func() (
 	}
 	return r.value, r.err
 }
+
+// logPanic logs a panic of work that no run depends on.
+func (e *Engine) logPanic(err error) {
+	if p, ok := errors.AsType[*panics.Error](err); ok {
+		e.opt.Log.Error("background work panicked", "panic", p.Value, "stack", p.Stack)
+	}
+}

@@ -16,6 +16,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/panics"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/kopia/kopia/repo"
@@ -312,6 +313,8 @@ func (e *Engine) sweep() {
 
 // shut closes repositories that were removed from the list.
 func (e *Engine) shut(useless []*handle) {
+	defer panics.Recover(e.logPanic)
+
 	for _, h := range useless {
 		if err := h.close(logged(context.Background(), e.opt.Log)); err != nil {
 			e.opt.Log.Warn("can't close a repository cleanly", "error", err)

@@ -58,6 +58,8 @@ func candidates(m *snapshot.Manifest, at string) []string {
 		}
 		all = append(all, path.Join("/", tree.StoredName(name), rest))
 	}
+	// Where sources overlap, the inner one has the files, and the outer one only a link to them.
+	slices.SortStableFunc(all[1:], func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
 	return all
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/panics"
 
 	"github.com/kopia/kopia/snapshot/upload"
 )
@@ -58,6 +59,7 @@ func (w *warnings) all() ([]backup.Warning, int64) {
 // read files.
 type progress struct {
 	upload.NullUploadProgress
+	op       *provider.Operation
 	meter    *backup.Meter
 	warnings *warnings
 	stream   bool // the source is a command; files count their progress themselves
@@ -81,6 +83,8 @@ func (p *progress) FinishedHashingFile(string, int64) {
 // Error is called for files that can't be backed up. It ignores files that were deleted after
 // their directory was listed.
 func (p *progress) Error(path string, err error, _ bool) {
+	defer panics.Recover(p.op.Fail)
+
 	if errors.Is(err, os.ErrNotExist) {
 		return
 	}

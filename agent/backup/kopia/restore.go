@@ -16,6 +16,7 @@ import (
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/panics"
 	"bcm/fsm"
 
 	"github.com/kopia/kopia/repo/object"
@@ -237,6 +238,8 @@ func (r *restore) hand(ctx context.Context, j job) error {
 // write restores files and links from the queue. It stops the whole restore on an error that
 // would occur for all further files, too.
 func (r *restore) write(ctx context.Context, abort context.CancelCauseFunc) {
+	defer panics.Recover(abort)
+
 	w := target.NewWorker()
 	defer func() {
 		if err := w.Close(); err != nil {

@@ -3663,12 +3663,18 @@ export interface components {
              * @example 1h
              */
             ttl?: string;
+            /** @description IANA time zone of the schedule nightly, if it has to be created; default UTC */
+            zone?: string;
         };
         EnrolmentTask: {
             /** @description Patterns to leave out; default for the whole machine: temporary files and caches */
             exclude?: string[];
+            /** @description Exclude snapshots, read-only images and mounts of containers; default true if / is among the paths */
+            exclude_snapshots?: boolean;
             /** @description Default: the name of the client */
             name?: string;
+            /** @description Exclude other file systems mounted below the paths */
+            one_file_system?: boolean;
             /** @description Folders and files to back up; default: the whole machine */
             paths?: string[];
             /** @description Default: 14 days, 8 weeks and 12 months */
@@ -5606,13 +5612,17 @@ export interface components {
             task: string;
         };
         Source: {
+            /** @description For each path, the original path that it stands for, such as /srv for a snapshot of /srv. Restores, searches and excludes use it */
+            as?: string[];
             /** @description Program and arguments; the output is backed up */
             command?: string[];
-            /** @description Exclude patterns, as in .gitignore */
+            /** @description Exclude patterns, as in .gitignore, or whole paths */
             exclude?: string[];
+            /** @description Exclude snapshots, read-only images and mounts of containers below the paths */
+            exclude_snapshots?: boolean;
             /** @description File name for the output of the command */
             name?: string;
-            /** @description Exclude other file systems mounted below the paths */
+            /** @description Exclude other file systems mounted below the paths. Paths may then lie inside others */
             one_file_system?: boolean;
             /** @description Absolute paths */
             paths?: string[];

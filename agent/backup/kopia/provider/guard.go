@@ -2,6 +2,7 @@ package provider
 
 import (
 	"context"
+	"runtime/debug"
 
 	"bcm/agent/panics"
 
@@ -13,12 +14,18 @@ import (
 // goroutines of its own, where a panic would end the process.
 func Guard(dir fs.Directory) fs.Directory { return guardedDir{dir} }
 
+// Recover turns a panic into the error of a function, and fails the operation of the context.
+// Functions that kopia may call in its own goroutines defer it.
+func Recover(ctx context.Context, err *error) {
+	if p := recover(); p != nil {
+		*err = &panics.Error{Value: p, Stack: string(debug.Stack())}
+		OperationOf(ctx).Fail(*err)
+	}
+}
+
 // guarded returns the result of read. If read panics, the operation fails.
 func guarded[T any](ctx context.Context, read func(context.Context) (T, error)) (value T, err error) {
-	defer panics.Recover(func(caught error) {
-		err = caught
-		OperationOf(ctx).Fail(caught)
-	})
+	defer Recover(ctx, &err)
 
 	return read(ctx)
 }

@@ -70,8 +70,9 @@ type body struct{ kblob.Bytes }
 func (b body) Open() io.ReadCloser { return b.Reader() }
 
 // GetBlob reads a blob or a part of one.
-func (s *Namespace) GetBlob(ctx context.Context, id kblob.ID, offset, length int64, out kblob.OutputBuffer) error {
-	var err error
+func (s *Namespace) GetBlob(ctx context.Context, id kblob.ID, offset, length int64, out kblob.OutputBuffer) (err error) {
+	defer Recover(ctx, &err)
+
 	if s.segments.want(string(id), length) {
 		err = s.segments.get(ctx, string(id), offset, length, out)
 	} else {
@@ -82,7 +83,9 @@ func (s *Namespace) GetBlob(ctx context.Context, id kblob.ID, offset, length int
 }
 
 // GetMetadata returns the size and time of a blob.
-func (s *Namespace) GetMetadata(ctx context.Context, id kblob.ID) (kblob.Metadata, error) {
+func (s *Namespace) GetMetadata(ctx context.Context, id kblob.ID) (_ kblob.Metadata, err error) {
+	defer Recover(ctx, &err)
+
 	info, err := s.client.Stat(ctx, string(id))
 	OperationOf(ctx).note(err)
 	if err != nil {
@@ -92,15 +95,19 @@ func (s *Namespace) GetMetadata(ctx context.Context, id kblob.ID) (kblob.Metadat
 }
 
 // ListBlobs calls cb for each blob with the prefix.
-func (s *Namespace) ListBlobs(ctx context.Context, prefix kblob.ID, cb func(kblob.Metadata) error) error {
-	err := s.client.List(ctx, string(prefix), func(info wire.Info) error { return cb(metadata(info)) })
+func (s *Namespace) ListBlobs(ctx context.Context, prefix kblob.ID, cb func(kblob.Metadata) error) (err error) {
+	defer Recover(ctx, &err)
+
+	err = s.client.List(ctx, string(prefix), func(info wire.Info) error { return cb(metadata(info)) })
 	OperationOf(ctx).note(err)
 	return err
 }
 
 // PutBlob stores a blob. It succeeds if the blob already exists with the same content. Any
 // other failure ends the operation.
-func (s *Namespace) PutBlob(ctx context.Context, id kblob.ID, data kblob.Bytes, opts kblob.PutOptions) error {
+func (s *Namespace) PutBlob(ctx context.Context, id kblob.ID, data kblob.Bytes, opts kblob.PutOptions) (err error) {
+	defer Recover(ctx, &err)
+
 	switch {
 	case opts.HasRetentionOptions():
 		return kblob.ErrUnsupportedPutBlobOption
@@ -120,12 +127,14 @@ func (s *Namespace) PutBlob(ctx context.Context, id kblob.ID, data kblob.Bytes, 
 // DeleteBlob deletes a blob if the current operation may do so. If the storage refuses because
 // the blob is too young, DeleteBlob still succeeds: an error would stop kopia's maintenance, and
 // a later maintenance will find the blob again.
-func (s *Namespace) DeleteBlob(ctx context.Context, id kblob.ID) error {
+func (s *Namespace) DeleteBlob(ctx context.Context, id kblob.ID) (err error) {
+	defer Recover(ctx, &err)
+
 	o := OperationOf(ctx)
 	if err := o.mayDelete(string(id)); err != nil {
 		return err
 	}
-	err := s.client.Delete(ctx, string(id))
+	err = s.client.Delete(ctx, string(id))
 	if errors.Is(err, wire.ErrYoung) {
 		o.kept()
 		return nil

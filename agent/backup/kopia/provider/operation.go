@@ -9,6 +9,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/backup"
+	"bcm/agent/panics"
 	wire "bcm/agent/storage/blob"
 )
 
@@ -39,6 +40,8 @@ func Start(ctx context.Context, r backup.Repo, grace time.Duration) (*Operation,
 	done := make(chan struct{})
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
+		defer panics.Recover(o.cut)
+
 		select {
 		case <-done:
 			return

@@ -17,7 +17,6 @@ import (
 	"bcm/agent/backup/stdout"
 
 	"github.com/kopia/kopia/fs"
-	"github.com/kopia/kopia/snapshot/policy"
 )
 
 // openCommand returns a source with one file: what a command writes to its standard output.
@@ -38,7 +37,7 @@ func openCommand(s backup.Source, runner backup.Runner) (*Source, error) {
 			return startCommand(ctx, s, runner, r.tell, r.Warn)
 		},
 	}
-	return &Source{Key: strings.Join(s.Command, " "), Stream: true, entries: []fs.Entry{stream}, policies: map[string]*policy.Policy{}, reader: r}, nil
+	return &Source{Key: strings.Join(s.Command, " "), Stream: true, entries: []fs.Entry{stream}, reader: r}, nil
 }
 
 // command reads the output of a running command. If the command doesn't exit with 0, the reader

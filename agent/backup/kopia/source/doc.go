@@ -3,5 +3,5 @@
 // unchanged, stores the content of the others, and notices files that change or move meanwhile.
 // The documentation of the engine says why it replaces kopia's own file system access.
 //
-// It may import the kopia library, packages attributes, provider and tree, and package backup.
+// It may import the kopia library, packages attributes, provider, tree, exclude and backup.
 package source

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
 
 	"github.com/kopia/kopia/fs"
@@ -99,6 +100,9 @@ func (s *reader) entryAt(in *dirNode, fd *os.File, disk, name string) (fs.Entry,
 	switch st.Mode & unix.S_IFMT {
 	case unix.S_IFDIR:
 		d := &dirNode{diskNode: n, rel: n.within()}
+		if in != nil {
+			d.top, d.inTop = in.top, path.Join(in.inTop, disk)
+		}
 		d.show()
 		return d, nil
 	case unix.S_IFLNK:
@@ -120,7 +124,14 @@ type dirNode struct {
 	record *tree.Record
 	once   sync.Once
 	shown  atomic.Pointer[node] // properties for kopia, which also reads them while the directory is being opened
+
+	top     *top   // the source path that it belongs to
+	inTop   string // relative to it
+	passage bool   // it is left out, except for the source paths below it
 }
+
+// origin returns the path on this host that the directory stands for.
+func (d *dirNode) origin() string { return path.Join(d.top.origin, d.inTop) }
 
 func (d *dirNode) IsDir() bool           { return true }
 func (d *dirNode) Size() int64           { return d.shown.Load().size }
@@ -206,9 +217,11 @@ func (it *dirIterator) Next(ctx context.Context) (fs.Entry, error) {
 			continue // deleted in the meantime
 		}
 		if err != nil {
-			return newBadNode(name, err), nil
+			e = newBadNode(name, err)
 		}
-		return e, nil
+		if !it.dir.source.excluded(it.dir, name, e) {
+			return e, nil
+		}
 	}
 }
 
@@ -288,7 +301,16 @@ type streamNode struct {
 	open func(ctx context.Context) (io.ReadCloser, error)
 }
 
-func (s *streamNode) GetReader(ctx context.Context) (io.ReadCloser, error) { return s.open(ctx) }
+func (s *streamNode) GetReader(ctx context.Context) (_ io.ReadCloser, err error) {
+	defer provider.Recover(ctx, &err)
+
+	stream, err := s.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	return guardedStream{stream, ctx}, nil
+}
 
 // folder is a directory that doesn't exist on disk.
 type folder struct {

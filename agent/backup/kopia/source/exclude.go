@@ -1,126 +1,124 @@
 package source
 
 import (
-	"math"
-	"os"
-	"path/filepath"
-	"regexp"
+	"fmt"
+	"maps"
+	"path"
 	"slices"
-	"strings"
 
-	"github.com/kopia/kopia/snapshot/policy"
+	"bcm/agent/folders"
+
+	"github.com/kopia/kopia/fs"
 	"golang.org/x/sys/unix"
-	"golang.org/x/text/unicode/norm"
 )
 
-// compression is the fastest algorithm that still saves enough space.
-const compression = "zstd-fastest"
+// reason says why the content of a directory is left out. It completes the sentence "It is ...".
+type reason string
 
-// Policy returns the policy for reading a source without excludes. It keeps all snapshots.
-func Policy() *policy.Policy { return policyFor(nil, "") }
+const (
+	ownData         reason = "the data of a node of this grid"
+	otherFileSystem reason = "on another file system"
+	kernelFiles     reason = "a file system of the kernel"
+	snapshotCopy    reason = "a snapshot"
+	readOnlyImage   reason = "a read-only image"
+	containerMount  reason = "the mount of a container"
+	nestedSubvolume reason = "a subvolume of its own, which the snapshot doesn't contain"
+)
 
-// policyFor returns the policy for reading a source: everything except the excludes is
-// compressed and stored, and unreadable files are skipped. An exclude that begins with the path
-// of the source or with "./" is relative to it. All others work as in a .gitignore file in the
-// source's root.
-func policyFor(exclude []string, path string) *policy.Policy {
-	yes, no := policy.OptionalBool(true), policy.OptionalBool(false)
-	p := *policy.DefaultPolicy
-	p.FilesPolicy = policy.FilesPolicy{IgnoreCacheDirectories: &no}
-	for _, rule := range exclude {
-		if rest, ok := strings.CutPrefix(rule, strings.TrimRight(filepath.Clean(path), "/")+"/"); ok && path != "" {
-			rule = "/" + rest
-		} else if rest, ok := strings.CutPrefix(rule, "./"); ok {
-			rule = "/" + rest
-		}
-		for _, rule := range excludeRules(rule) {
-			p.FilesPolicy.IgnoreRules = append(p.FilesPolicy.IgnoreRules, spellings(rule)...)
-		}
-	}
-	p.CompressionPolicy = policy.CompressionPolicy{CompressorName: compression}
-	p.ErrorHandlingPolicy = policy.ErrorHandlingPolicy{IgnoreFileErrors: &yes, IgnoreDirectoryErrors: &yes, IgnoreUnknownTypes: &no}
-	p.RetentionPolicy = keepAll()
-	p.Actions = policy.ActionsPolicy{}
-	p.LoggingPolicy = policy.LoggingPolicy{}
-	return &p
-}
+// maxNotes is how many directories are logged for each reason.
+const maxNotes = 10
 
-// keepAll returns a retention that keeps all snapshots.
-func keepAll() policy.RetentionPolicy {
-	all, none := policy.OptionalInt(math.MaxInt32), policy.OptionalInt(0)
-	return policy.RetentionPolicy{
-		KeepLatest: &all, KeepHourly: &none, KeepDaily: &none, KeepWeekly: &none, KeepMonthly: &none, KeepAnnual: &none,
-	}
-}
-
-// spellings returns a rule with both ways to encode letters such as "ü". Macs store them as two
-// characters, and both look the same.
-func spellings(rule string) []string {
-	all := []string{rule, norm.NFC.String(rule), norm.NFD.String(rule)}
-	slices.Sort(all)
-	return slices.Compact(all)
-}
-
-// class matches a set of characters in a pattern, such as [a-z].
-var class = regexp.MustCompile(`\[[^\[\]\\]+\]`)
-
-// excludeRules returns the ignore rules for a pattern that a user entered. Names with brackets
-// such as "Draft [2]" are taken literally, because "[2]" as a set of characters would match
-// another directory. Useful sets such as "[Dd]raft" still work.
-func excludeRules(typed string) []string {
-	sets := class.FindAllString(typed, -1)
-	if len(sets) == 0 {
-		return []string{typed}
-	}
-	name := class.ReplaceAllStringFunc(typed, func(set string) string { return `\[` + set[1:] })
-	for _, set := range sets {
-		if isSet(set[1 : len(set)-1]) {
-			return []string{typed, name}
-		}
-	}
-	return []string{name}
-}
-
-// isSet reports whether the characters are a useful set: at least two, without repetition.
-func isSet(chars string) bool {
-	if len(chars) < 2 {
+// excluded reports whether an entry of a directory is left out. name is its name on disk.
+func (s *reader) excluded(in *dirNode, name string, e fs.Entry) bool {
+	rel := path.Join(in.inTop, name)
+	if in.top.includes(rel) {
 		return false
 	}
-	for i, c := range chars {
-		if strings.ContainsRune(chars[:i], c) {
-			return strings.Contains(chars, "-") // characters may repeat in ranges such as a-zA-Z
-		}
+	if !in.passage && !s.source.excludes.Excludes(in.top.origin, rel, e.IsDir()) {
+		return false
 	}
+
+	if d, ok := e.(*dirNode); ok && in.top.includesBelow(rel) {
+		d.passage = true
+		return false
+	}
+
 	return true
 }
 
-// pseudo contains the types of kernel file systems such as /proc. They don't store files, and
-// some of their files are endless. It doesn't contain tmpfs, where users store files, and
-// autofs, below which other file systems are mounted.
-var pseudo = map[uint32]bool{
-	unix.BINFMTFS_MAGIC:        true,
-	unix.BPF_FS_MAGIC:          true,
-	unix.CGROUP2_SUPER_MAGIC:   true,
-	unix.CGROUP_SUPER_MAGIC:    true,
-	unix.DEBUGFS_MAGIC:         true,
-	unix.DEVPTS_SUPER_MAGIC:    true,
-	unix.EFIVARFS_MAGIC:        true,
-	unix.HUGETLBFS_MAGIC:       true,
-	unix.PROC_SUPER_MAGIC:      true,
-	unix.PSTOREFS_MAGIC:        true,
-	unix.RDTGROUP_SUPER_MAGIC:  true,
-	unix.SECURITYFS_MAGIC:      true,
-	unix.SELINUX_MAGIC:         true,
-	unix.SMACK_MAGIC:           true,
-	unix.SYSFS_MAGIC:           true,
-	unix.TRACEFS_MAGIC:         true,
-	0x19800202 /* mqueue */ :   true,
-	0x62656570 /* configfs */ : true,
-	0x65735543 /* fusectl */ :  true,
+// leftOut reports whether the content of an open directory is left out. names are the first names
+// in it.
+func (s *reader) leftOut(d *dirNode, names []string) bool {
+	if d.in == nil || d.top.includes(d.inTop) { // a source path is never left out
+		return false
+	}
+
+	why := s.whyLeftOut(d, names)
+	if why == "" {
+		return false
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.skipped[why] = append(s.skipped[why], d.origin())
+	d.passage = d.top.includesBelow(d.inTop)
+
+	return !d.passage
 }
 
-// isPseudo reports whether a directory is on a kernel file system.
-func isPseudo(dir *os.File) bool {
-	var st unix.Statfs_t
-	return unix.Fstatfs(int(dir.Fd()), &st) == nil && pseudo[uint32(st.Type)]
+// whyLeftOut returns the reason to leave out the content of an open directory, or "".
+func (s *reader) whyLeftOut(d *dirNode, names []string) reason {
+	fd := int(d.opened.Fd())
+
+	switch {
+	case folders.IsOwnData(func(name string) bool { return slices.Contains(names, name) }):
+		return ownData
+	case s.excludeSnapshots && isSnapshotPath(d.origin()):
+		return snapshotCopy
+	case d.stat.Ino == placeholderInode && fileSystemOf(fd) == unix.BTRFS_SUPER_MAGIC:
+		return nestedSubvolume
+	case d.stat.Dev == d.in.stat.Dev:
+		return ""
+	case pseudo[fileSystemOf(fd)]:
+		return kernelFiles
+	case s.oneFileSystem:
+		return otherFileSystem
+	case s.excludeSnapshots:
+		return whyRedundant(d, fd)
+	}
+
+	return ""
+}
+
+// whyRedundant says why a file system only repeats data that is stored elsewhere, or returns "".
+func whyRedundant(d *dirNode, fd int) reason {
+	switch kind := fileSystemOf(fd); {
+	case images[kind], kind == unix.FUSE_SUPER_MAGIC && snapPath.MatchString(d.origin()):
+		return readOnlyImage
+	case kind == unix.OVERLAYFS_SUPER_MAGIC && containerPath.MatchString(d.origin()):
+		return containerMount
+	case kind == unix.BTRFS_SUPER_MAGIC && d.stat.Ino == subvolumeInode && isBtrfsSnapshot(fd):
+		return snapshotCopy
+	}
+
+	return ""
+}
+
+// skippedNotes returns lines for the log about the directories whose content was left out.
+func (s *reader) skippedNotes() (notes []string) {
+	for _, why := range slices.Sorted(maps.Keys(s.skipped)) {
+		if why == kernelFiles {
+			continue // nobody expects them in a backup
+		}
+
+		dirs := slices.Sorted(slices.Values(s.skipped[why]))
+		for _, dir := range dirs[:min(len(dirs), maxNotes)] {
+			notes = append(notes, fmt.Sprintf("%s: left out because it is %s", dir, why))
+		}
+		if more := len(dirs) - maxNotes; more > 0 {
+			notes = append(notes, fmt.Sprintf("%d more: left out because each is %s", more, why))
+		}
+	}
+
+	return notes
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
-	"bcm/agent/folders"
 
 	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/repo"
@@ -25,8 +23,9 @@ import (
 // decides which files are unchanged and stores the others.
 type reader struct {
 	Options
-	source        *Source
-	oneFileSystem bool
+	source           *Source
+	oneFileSystem    bool
+	excludeSnapshots bool
 
 	writer repo.RepositoryWriter
 	stored *tree.Writer              // writes the directories
@@ -44,16 +43,16 @@ type reader struct {
 	notes  []string              // for the log of the run
 	root   attributes.Attributes // of the root directory
 	owners attributes.Owners
-}
 
-// maxNotes is how many excluded directories are logged.
-const maxNotes = 20
+	skipped map[reason][]string // directories whose content was left out
+}
 
 // begin prepares for reading into a repository.
 func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) {
 	s.Options, s.writer = o, w
 	s.stored = tree.NewWriter(w, s.rootAttributes)
 	s.seen, s.listed, s.missed = nil, nil, map[uint64]bool{}
+	clear(s.skipped)
 	if s.began.IsZero() {
 		s.began = time.Now()
 	}
@@ -108,34 +107,6 @@ func (s *reader) leave(d *dirNode) {
 		s.stored.Drop(d.rel)
 	}
 	d.known, d.record = nil, nil
-}
-
-// leftOut reports whether the content of a directory is excluded. names are the first names in
-// it.
-func (s *reader) leftOut(d *dirNode, names []string) bool {
-	if d.in == nil { // a source path is never excluded
-		return false
-	}
-	if folders.IsOwnData(func(name string) bool { return slices.Contains(names, name) }) {
-		s.note(d.rel + ": left out because it is the data of a node of this grid")
-		return true
-	}
-	if d.in.stat.Dev == d.stat.Dev || !s.oneFileSystem && !isPseudo(d.opened) {
-		return false
-	}
-	if s.oneFileSystem {
-		s.note(d.rel + ": left out because it is on another file system")
-	}
-	return true
-}
-
-// note adds a message to the log of the run.
-func (s *reader) note(text string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.writer != nil && !slices.Contains(s.notes, text) && len(s.notes) < maxNotes {
-		s.notes = append(s.notes, text)
-	}
 }
 
 // tell adds lines to the log of the run.

@@ -78,7 +78,12 @@ func (s *reader) storeOnce(ctx context.Context, f *fileNode) (id object.ID, size
 	if a, err = attributes.OfFile(fd, &before); err != nil {
 		s.Warn(f.within(), provider.Reason(err))
 	}
-	if id, size, err = s.content(ctx, fd, &before); err != nil {
+	id, size, err = s.content(ctx, fd, &before)
+	if errors.Is(err, errFalseHole) {
+		a.Inode, a.Changed = 0, 0 // the next backup finds the true holes
+		id, size, err = s.dense(ctx, fd)
+	}
+	if err != nil {
 		return id, 0, a, false, err
 	}
 	if err := unix.Fstat(fd, &after); err != nil {
@@ -115,7 +120,7 @@ func (s *reader) justChanged(st *unix.Stat_t, began time.Time) bool {
 // content stores the content of an open file.
 func (s *reader) content(ctx context.Context, fd int, st *unix.Stat_t) (object.ID, int64, error) {
 	if 512*st.Blocks < st.Size-smallestHole {
-		return s.sparse(ctx, fd)
+		return s.sparse(ctx, fd, trustsHoles(fileSystemOf(fd), time.Since(time.Unix(st.Ctim.Unix()))))
 	}
 	return s.object(ctx, fd, -1)
 }

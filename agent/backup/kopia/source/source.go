@@ -2,36 +2,32 @@ package source
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/exclude"
 	"bcm/agent/backup/kopia/tree"
 
 	"github.com/kopia/kopia/fs"
-	"github.com/kopia/kopia/fs/ignorefs"
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
-	"github.com/kopia/kopia/snapshot/policy"
-	"golang.org/x/sys/unix"
 )
 
 // Source is an opened source with its excludes.
 type Source struct {
 	Key     string           // identifies the source if it has no task
-	Paths   []string         // on this host; none if the source is a command
+	Paths   []string         // where its files belong on this host; none if the source is a command
 	Missing []backup.Warning // about paths that can't be read
 	Stream  bool             // the source is a command, so no unfinished backup can be continued
 
 	tops     []top
-	entries  []fs.Entry                // only for a command
-	whole    bool                      // the only path is a directory, which is the root of the snapshot
-	policies map[string]*policy.Policy // excludes by path in the snapshot
+	entries  []fs.Entry // only for a command
+	whole    bool       // the only path is a directory, which is the root of the snapshot
+	excludes *exclude.List
 	reader   *reader
 }
 
@@ -60,43 +56,6 @@ func Open(s backup.Source, runner backup.Runner) (*Source, error) {
 	return openPaths(s)
 }
 
-// openPaths opens the paths of a source.
-func openPaths(s backup.Source) (*Source, error) {
-	if len(s.Paths) == 0 {
-		return nil, fmt.Errorf("%w: neither paths nor a command", backup.ErrSource)
-	}
-	src := &Source{Key: strings.Join(s.Paths, ":"), Paths: s.Paths, policies: map[string]*policy.Policy{}, reader: &reader{oneFileSystem: s.OneFileSystem}}
-	var errs []error
-	names := Names(s.Paths)
-	for i, path := range s.Paths {
-		e, err := src.open(path, names[i])
-		if err != nil {
-			errs = append(errs, err)
-			src.Missing = append(src.Missing, backup.Warning{Path: path, Reason: provider.Reason(err), Missing: true})
-			continue
-		}
-		if e.IsDir() {
-			src.policies["./"+e.Name()] = policyFor(s.Exclude, path)
-		}
-	}
-	src.reader.source = src
-	if len(src.tops) == 0 {
-		return nil, fmt.Errorf("%w: %w", backup.ErrSource, errors.Join(errs...))
-	}
-	src.whole = len(s.Paths) == 1 && src.policies["./"+tree.StoredName(names[0])] != nil
-	if src.whole {
-		src.policies = map[string]*policy.Policy{".": policyFor(s.Exclude, s.Paths[0])}
-	}
-	return src, src.checkExcludes()
-}
-
-// top is a path of the source. It is kept open so that moving it has no effect.
-type top struct {
-	fd   *os.File // the directory itself, or the parent directory of a file
-	disk string   // name on disk, relative to fd
-	name string   // name in the snapshot
-}
-
 // Begin prepares for reading the source once. It returns the root directory for kopia, and the
 // writer with which kopia has to store it.
 func (s *Source) Begin(ctx context.Context, w repo.RepositoryWriter, o Options) (fs.Directory, repo.RepositoryWriter, error) {
@@ -105,7 +64,7 @@ func (s *Source) Begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 		return nil, nil, err
 	}
 	s.reader.begin(ctx, w, o)
-	return root, s.reader.stored, nil
+	return root, guardedRepository{s.reader.stored}, nil
 }
 
 // Moved returns a directory that now contains something older than the backup that wasn't read.
@@ -118,8 +77,20 @@ func (s *Source) Files() (stored, unchanged int64) {
 }
 
 // Notes returns messages for the log of the run: directories that were left out on purpose, and
-// what the command wrote to its standard error.
-func (s *Source) Notes() []string { return s.reader.notes }
+// what the command wrote to its standard error. If the whole source was read, they also name the
+// excludes without effect.
+func (s *Source) Notes(complete bool) []string {
+	notes := slices.Concat(s.reader.notes, s.reader.skippedNotes())
+	if complete && s.excludes != nil {
+		notes = append(notes, s.excludes.Notes()...)
+	}
+
+	for i, note := range notes {
+		notes[i] = strings.ToValidUTF8(note, "\uFFFD")
+	}
+
+	return notes
+}
 
 // root returns the root of the snapshot, to be read once.
 func (s *Source) root() (fs.Directory, error) {
@@ -131,6 +102,9 @@ func (s *Source) root() (fs.Directory, error) {
 		e, err := s.reader.entryAt(nil, t.fd, t.disk, t.name)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", backup.ErrSource, err)
+		}
+		if dir, ok := e.(*dirNode); ok {
+			dir.top = &t
 		}
 		entries = append(entries, e)
 	}
@@ -148,63 +122,6 @@ func (s *Source) Close() {
 	}
 }
 
-// open opens one path. If the path itself is a link, open follows it.
-func (s *Source) open(path, name string) (fs.Entry, error) {
-	if !filepath.IsAbs(path) || strings.ContainsRune(path, 0) {
-		return nil, fmt.Errorf("%q is not an absolute path", path)
-	}
-	real, err := filepath.EvalSymlinks(path)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, &os.PathError{Op: "open", Path: path, Err: os.ErrNotExist} // the original error may name a folder above
-	}
-	if err != nil {
-		return nil, err
-	}
-	in, disk := real, "."
-	fd, err := os.OpenFile(in, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
-	if errors.Is(err, unix.ENOTDIR) {
-		in, disk = filepath.Split(real)
-		fd, err = os.OpenFile(in, os.O_RDONLY|unix.O_DIRECTORY, 0)
-	}
-	if err != nil {
-		return nil, err
-	}
-	e, err := s.reader.entryAt(nil, fd, disk, name)
-	if special, ok := e.(*specialNode); ok {
-		err = &os.PathError{Op: "back up", Path: path, Err: fmt.Errorf("it is %s: specify a file, a directory or a command", kindOf(special.mode))}
-	}
-	if err != nil {
-		return nil, errors.Join(err, fd.Close())
-	}
-	s.tops = append(s.tops, top{fd, disk, name})
-	return e, nil
-}
-
-// Names returns the name that each path has in the root of a snapshot: its last element, or the
-// whole path if two have the same last element.
-func Names(paths []string) []string {
-	count := map[string]int{}
-	names := make([]string, len(paths))
-	for i, path := range paths {
-		names[i] = filepath.Base(filepath.Clean(path))
-		if names[i] == tree.VirtualRoot {
-			names[i] = "root" // not tree.VirtualRoot
-		}
-		count[names[i]]++
-	}
-	taken := map[string]bool{}
-	for i, path := range paths {
-		if count[names[i]] > 1 {
-			names[i] = strings.ReplaceAll(strings.Trim(filepath.Clean(path), "/"), "/", "_")
-		}
-		for taken[names[i]] {
-			names[i] += "_"
-		}
-		taken[names[i]] = true
-	}
-	return names
-}
-
 // under returns a directory with the given entries. Its time is that of the newest entry, so
 // that it only changes when they do.
 func under(entries []fs.Entry) *folder {
@@ -220,23 +137,6 @@ func under(entries []fs.Entry) *folder {
 	return f
 }
 
-// Policies returns the policies with which kopia has to read the source.
-func (s *Source) Policies() *policy.Tree { return policy.BuildTree(s.policies, Policy()) }
-
-// checkExcludes checks the excludes with kopia's parser. During a backup, kopia would treat an
-// invalid one as an unreadable directory.
-func (s *Source) checkExcludes() error {
-	for _, p := range s.policies {
-		policies := policy.BuildTree(map[string]*policy.Policy{".": p}, Policy())
-		it, err := ignorefs.New(&folder{node: node{mode: os.ModeDir}}, policies).Iterate(context.Background())
-		if err != nil {
-			return fmt.Errorf("%w: exclude: %w", backup.ErrSource, err)
-		}
-		it.Close()
-	}
-	return nil
-}
-
 // Size counts the files of a source without reading them.
 func Size(ctx context.Context, s backup.Source) (files, bytes int64, err error) {
 	src, err := openPaths(s)
@@ -248,7 +148,7 @@ func Size(ctx context.Context, s backup.Source) (files, bytes int64, err error) 
 	if err != nil {
 		return 0, 0, err
 	}
-	files, bytes = count(ctx, ignorefs.New(root, src.Policies()))
+	files, bytes = count(ctx, root)
 	return files, bytes, ctx.Err()
 }
 

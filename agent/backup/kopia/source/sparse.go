@@ -14,8 +14,8 @@ import (
 const smallestHole = 4 << 20
 
 // sparse stores a file with holes. Instead of reading the holes, it refers to objects with
-// zeros that are stored once.
-func (s *reader) sparse(ctx context.Context, fd int) (object.ID, int64, error) {
+// zeros that are stored once. Unless the holes are trusted, it checks that they contain only zeros.
+func (s *reader) sparse(ctx context.Context, fd int, trusted bool) (object.ID, int64, error) {
 	var parts []object.ID
 	var at int64
 	for {
@@ -27,12 +27,14 @@ func (s *reader) sparse(ctx context.Context, fd int) (object.ID, int64, error) {
 			return object.EmptyID, at, err
 		}
 		if hole := (data - at) / smallestHole * smallestHole; hole > 0 {
+			if err := s.skipHole(ctx, fd, at, hole, trusted); err != nil {
+				return object.EmptyID, at, err
+			}
 			ids, err := s.zeros.of(ctx, hole)
 			if err != nil {
 				return object.EmptyID, at, err
 			}
 			parts, at = append(parts, ids...), at+hole
-			s.Meter.Done(0, hole)
 		}
 		id, n, err := s.data(ctx, fd, at, data)
 		if err != nil {

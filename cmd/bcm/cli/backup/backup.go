@@ -239,6 +239,7 @@ func completeFlag(cmd *cobra.Command, complete *bool) {
 
 func runBody(cmd *cobra.Command, args []string, of string, flags *SourceFlags) (command.Changes, error) {
 	source, given, err := flags.Source(cmd)
+	WarnOfExcludes(cmd, fsm.Source{}, source)
 	switch {
 	case err != nil:
 		return nil, err

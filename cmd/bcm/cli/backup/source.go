@@ -1,6 +1,9 @@
 package backup
 
 import (
+	"path"
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"bcm/cmd/bcm/cli/command"
@@ -10,17 +13,20 @@ import (
 
 // SourceFlags are the flags that select what to back up.
 type SourceFlags struct {
-	paths, exclude, command []string
-	shell, file             string
-	oneFileSystem           bool
+	paths, as, exclude, command     []string
+	shell, file                     string
+	oneFileSystem, excludeSnapshots bool
 }
 
 // Flags adds the flags to a command.
 func (s *SourceFlags) Flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringArrayVar(&s.paths, "path", nil, "absolute path to back up, on the backup manager; may be repeated")
+	f.StringArrayVar(&s.as, "as", nil, "original path of a --path that is a snapshot or copy; one for each --path")
 	f.StringArrayVar(&s.exclude, "exclude", nil, "pattern of files to exclude; may be repeated")
 	f.BoolVar(&s.oneFileSystem, "one-file-system", false, "exclude other file systems mounted below the paths")
+	f.BoolVar(&s.excludeSnapshots, "exclude-snapshots", false,
+		"exclude snapshots, read-only images and mounts of containers below the paths")
 	f.StringArrayVar(&s.command, "command", nil, "back up the output of this command; repeat for arguments")
 	f.StringVar(&s.shell, "shell", "", "back up the output of this shell script, such as 'pg_dump shop | gzip'; it fails if any part of a pipe fails")
 	f.StringVar(&s.file, "file", "", "file name for the output of --command or --shell")
@@ -29,33 +35,129 @@ func (s *SourceFlags) Flags(cmd *cobra.Command) {
 // Paths returns the paths to back up.
 func (s *SourceFlags) Paths() []string { return s.paths }
 
+// Given reports whether any of the flags was set.
+func (s *SourceFlags) Given(cmd *cobra.Command) bool {
+	names := []string{"path", "as", "exclude", "one-file-system", "exclude-snapshots", "command", "shell", "file"}
+
+	return slices.ContainsFunc(names, cmd.Flags().Changed)
+}
+
+// Complete reports whether the flags leave nothing of an existing source.
+func (s *SourceFlags) Complete() bool { return s.file != "" && (s.shell != "" || len(s.command) > 0) }
+
 // Source returns the source that the flags describe, and whether any were set.
 func (s *SourceFlags) Source(cmd *cobra.Command) (fsm.Source, bool, error) {
-	given := false
-	for _, name := range []string{"path", "exclude", "one-file-system", "command", "shell", "file"} {
-		given = given || cmd.Flags().Changed(name)
-	}
-	if !given {
+	if !s.Given(cmd) {
 		return fsm.Source{}, false, nil
 	}
+
+	source, err := s.Change(cmd, fsm.Source{})
+
+	return source, err == nil, err
+}
+
+// Change returns a source in which the parts that the flags name are replaced.
+func (s *SourceFlags) Change(cmd *cobra.Command, old fsm.Source) (fsm.Source, error) {
 	if err := usage.ExclusiveFlags(cmd, "path", "command", "shell"); err != nil {
-		return fsm.Source{}, false, err
+		return fsm.Source{}, err
 	}
-	command, with := s.command, "--command"
-	if s.shell != "" {
-		command, with = []string{s.shell}, "--shell"
-	}
+
+	source, changed := old, cmd.Flags().Changed
 	switch {
-	case len(s.paths) == 0 && s.oneFileSystem:
-		return fsm.Source{}, false, usage.Errorf("%s: --one-file-system needs --path", cmd.CommandPath())
-	case len(s.paths) == 0 && len(command) == 0:
-		return fsm.Source{}, false, usage.Errorf("%s: --exclude and --file need --path, --command or --shell", cmd.CommandPath())
-	case len(command) > 0 && s.file == "":
-		return fsm.Source{}, false, usage.Errorf("%s: %s needs --file, the file name for its output", cmd.CommandPath(), with)
-	case len(s.paths) > 0 && s.file != "":
-		return fsm.Source{}, false, usage.Errorf("%s: --file needs --command or --shell", cmd.CommandPath())
+	case changed("path"):
+		source.Paths, source.As = s.paths, keptOrigins(old, s.paths)
+		source.Command, source.Shell, source.Name = nil, false, ""
+	case changed("command"):
+		source = fsm.Source{Command: s.command, Name: old.Name}
+	case changed("shell"):
+		source = fsm.Source{Command: withoutEmpty([]string{s.shell}), Shell: true, Name: old.Name}
 	}
-	return fsm.Source{Paths: s.paths, Exclude: s.exclude, Command: command, Shell: s.shell != "", Name: s.file, OneFileSystem: s.oneFileSystem}, true, nil
+
+	if changed("as") {
+		source.As = withoutEmpty(s.as)
+	} else if lost := lostOrigin(old, source); lost != "" {
+		return fsm.Source{}, usage.Errorf(`%s: a replaced path stood for %s; give --as for each --path, or --as ""`,
+			cmd.CommandPath(), lost)
+	}
+	if changed("exclude") {
+		source.Exclude = withoutEmpty(s.exclude)
+	}
+	if changed("one-file-system") {
+		source.OneFileSystem = s.oneFileSystem
+	}
+	if changed("exclude-snapshots") {
+		source.ExcludeSnapshots = s.excludeSnapshots
+	}
+	if changed("file") {
+		source.Name = s.file
+	}
+
+	if problem := missingFlag(source); problem != "" {
+		return fsm.Source{}, usage.Errorf("%s: %s", cmd.CommandPath(), problem)
+	}
+
+	return source, nil
+}
+
+func withoutEmpty(values []string) []string {
+	return slices.DeleteFunc(slices.Clone(values), func(v string) bool { return v == "" })
+}
+
+// keptOrigins returns the original paths for new paths: those that stay keep theirs.
+func keptOrigins(old fsm.Source, paths []string) []string {
+	origins := slices.Clone(paths)
+	for i, p := range paths {
+		if at := slices.Index(old.Paths, path.Clean(p)); at >= 0 && len(old.As) > 0 {
+			origins[i] = old.Origins()[at]
+		}
+	}
+
+	if slices.Equal(origins, paths) {
+		return nil
+	}
+
+	return origins
+}
+
+// lostOrigin returns an original path that a new path may or may not stand for, or "". A wrong
+// guess would restore files to the wrong place.
+func lostOrigin(old, source fsm.Source) string {
+	isNew := func(p string) bool { return !slices.Contains(old.Paths, path.Clean(p)) }
+	if !slices.ContainsFunc(source.Paths, isNew) {
+		return ""
+	}
+
+	for i, origin := range old.Origins() {
+		if origin != old.Paths[i] && !slices.Contains(source.Origins(), origin) {
+			return origin
+		}
+	}
+
+	return ""
+}
+
+// missingFlag says which flag a source lacks, or returns "".
+func missingFlag(s fsm.Source) string {
+	files := len(s.Paths) > 0
+
+	switch {
+	case !files && s.OneFileSystem:
+		return "--one-file-system needs --path"
+	case !files && s.ExcludeSnapshots:
+		return "--exclude-snapshots needs --path"
+	case len(s.As) > 0 && len(s.As) != len(s.Paths):
+		return "give one --as for each --path, in the same order"
+	case !files && len(s.Command) == 0:
+		return "--exclude and --file need --path, --command or --shell"
+	case s.Shell && s.Name == "":
+		return "--shell needs --file, the file name for its output"
+	case !files && s.Name == "":
+		return "--command needs --file, the file name for its output"
+	case files && s.Name != "":
+		return "--file needs --command or --shell"
+	}
+
+	return ""
 }
 
 // LevelFlag adds the flag for the level of a backup.

@@ -1,15 +1,18 @@
 package task
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
+	"bcm/cmd/bcm/cli/backup"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
 )
 
 // enrollFlags are the flags of "client enroll".
@@ -18,6 +21,9 @@ type enrollFlags struct {
 	labels             []string
 	copies             int
 	paths, exclude     []string
+	zone               string
+	oneFileSystem      bool
+	excludeSnapshots   bool
 	noTask             bool
 	task               taskFlags // its name, schedule and retention
 }
@@ -26,6 +32,10 @@ func (e *enrollFlags) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringArrayVar(&e.paths, "path", nil, "file or folder to back up; may be repeated (default: the whole machine)")
 	f.StringArrayVar(&e.exclude, "exclude", nil, "pattern of files to leave out; may be repeated")
+	f.BoolVar(&e.oneFileSystem, "one-file-system", false, "leave out other file systems mounted below the paths")
+	f.BoolVar(&e.excludeSnapshots, "exclude-snapshots", false,
+		"leave out snapshots, read-only images and mounts of containers (default: true for the whole machine)")
+	f.StringVar(&e.zone, "zone", "", "time zone of the schedule nightly, if it is created (default: yours)")
 	f.StringVar(&e.task.schedule, "schedule", "", "schedule of the task (default: nightly, which is created if there is none)")
 	e.task.keepFlags(cmd)
 	f.StringVar(&e.task.name, "task", "", "name of the task (default: that of the client)")
@@ -37,11 +47,13 @@ func (e *enrollFlags) flags(cmd *cobra.Command) {
 	f.IntVar(&e.copies, "copies", 1, "of a new client: number of storages that should have its data")
 }
 
-func (e *enrollFlags) body(cmd *cobra.Command) (command.Changes, error) {
+func (e *enrollFlags) body(a *command.App, cmd *cobra.Command) (command.Changes, error) {
 	task := make(command.Changes)
 	task.AddFlag(cmd, "task", "name", e.task.name)
 	task.AddFlag(cmd, "path", "paths", e.paths)
 	task.AddFlag(cmd, "exclude", "exclude", e.exclude)
+	task.AddFlag(cmd, "one-file-system", "one_file_system", e.oneFileSystem)
+	task.AddFlag(cmd, "exclude-snapshots", "exclude_snapshots", e.excludeSnapshots)
 	task.AddFlag(cmd, "schedule", "schedule", e.task.schedule)
 	for _, k := range e.task.keeps() {
 		task.AddFlag(cmd, k.flag, "retention", e.task.keep)
@@ -66,6 +78,14 @@ func (e *enrollFlags) body(cmd *cobra.Command) (command.Changes, error) {
 	if len(task) > 0 {
 		body["task"] = task
 	}
+
+	if !e.noTask && e.task.schedule == "" {
+		body["zone"] = cmp.Or(e.zone, localZone(a.Env("TZ"), "/etc"), "UTC")
+	} else if e.zone != "" {
+		return nil, usage.Errorf("%s: --zone can't be combined with --schedule or --no-task", cmd.CommandPath())
+	}
+	backup.WarnOfExcludes(cmd, fsm.Source{}, fsm.Source{Exclude: e.exclude})
+
 	return body, nil
 }
 
@@ -81,12 +101,13 @@ agent can neither read the data of other clients nor delete backups.
 
 The client is created when the machine joins. An existing client keeps its data; from then
 on, the paths of its tasks are paths on that machine. A client without tasks gets one that
-backs up the whole machine every night, and keeps 14 days, 8 weeks and 12 months.`,
+backs up the whole machine every night, and keeps 14 days, 8 weeks and 12 months. It
+leaves out temporary files, snapshots, read-only images and mounts of containers.`,
 		Example: `  bcm client enroll web-1
   bcm client enroll web-1 --path /etc --path /srv --schedule hourly --keep-daily 7`,
 		Args: usage.Args("CLIENT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := e.body(cmd)
+			body, err := e.body(a, cmd)
 			if err != nil {
 				return err
 			}

@@ -56,7 +56,7 @@ func taskFields(a *command.App, t client.Task) []format.Field {
 		{"ID", t.Id},
 		{"Client", t.Client},
 		{"Source", sourceOf(t.Source, "\n")},
-		{"Excluded", strings.Join(format.Value(t.Source.Exclude), "\n")},
+		{"Excluded", excludedBy(t.Source)},
 		{"Level", t.Level},
 		{"Retention", assumed(t.SeenAt, keeps(t.Retention))},
 		{"Schedule", format.Value(t.Schedule)},
@@ -76,14 +76,6 @@ func taskFields(a *command.App, t client.Task) []format.Field {
 		{"Added", a.Time(t.CreatedAt)},
 		{"Changed", a.Time(t.UpdatedAt)},
 	}
-}
-
-// sourceOf formats a source: its paths, or its command and the file name for the output.
-func sourceOf(s client.Source, between string) string {
-	if command := format.Value(s.Command); len(command) > 0 {
-		return strings.Join(command, " ") + " > " + format.Value(s.Name)
-	}
-	return strings.Join(format.Value(s.Paths), between)
 }
 
 // keeps formats a retention, such as "7 daily, 4 weekly".
@@ -145,13 +137,15 @@ func (t *taskFlags) keeps() []keepFlag {
 	}
 }
 
-func (t *taskFlags) body(a *command.App, cmd *cobra.Command) (command.Changes, error) {
+// body returns the request for the flags. old is the source that they change.
+func (t *taskFlags) body(a *command.App, cmd *cobra.Command, old fsm.Source) (command.Changes, error) {
 	body := make(command.Changes)
-	source, given, err := t.source.Source(cmd)
-	if err != nil {
-		return nil, err
-	}
-	if given {
+	if t.source.Given(cmd) {
+		source, err := t.source.Change(cmd, old)
+		if err != nil {
+			return nil, err
+		}
+		backup.WarnOfExcludes(cmd, old, source)
 		body["source"] = source
 	}
 	body.AddFlag(cmd, "level", "level", t.level)
@@ -181,7 +175,7 @@ func taskAdd(a *command.App) *cobra.Command {
 			if err := usage.NeedFlags(cmd, "client"); err != nil {
 				return err
 			}
-			body, err := t.body(a, cmd)
+			body, err := t.body(a, cmd, fsm.Source{})
 			if err != nil {
 				return err
 			}
@@ -237,11 +231,17 @@ func taskUpdate(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "update TASK",
 		Short: "Change a task",
-		Long: `Change a task. A new source replaces the present one. Numbers of backups to keep that are
-not set stay as they are.`,
+		Long: `Change a task. Everything that you don't name stays as it is. --path, --as and --exclude
+each replace their whole list; --as "" and --exclude "" empty it.`,
+		Example: `  bcm task update web-data --path /srv/data --path /etc
+  bcm task update web-data --one-file-system=false --keep-daily 14`,
 		Args: usage.Args("TASK"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := t.body(a, cmd)
+			old, err := t.presentSource(a, cmd, args[0])
+			if err != nil {
+				return err
+			}
+			body, err := t.body(a, cmd, old)
 			if err != nil {
 				return err
 			}

@@ -5,6 +5,7 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { MadeJoinToken } from '../../api/types'
 import { Modal } from '../../components/Dialog'
+import { zone } from '../../components/format'
 import { FormFoot } from '../../components/FormFoot'
 import { JoinCommand } from '../../components/JoinCommand'
 import { lines } from '../../components/lines'
@@ -57,7 +58,8 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
     if (client === '' || noPaths) return
     void send(async (requestKey) => {
       const params = { path: { client } }
-      const made = await must(api.POST('/v1/clients/{client}/enroll', { params, body: exists ? {} : enrolmentOf(draft), headers: { 'Bcm-Request-Id': requestKey } }))
+      const body = { ...(!exists && enrolmentOf(draft)), zone }
+      const made = await must(api.POST('/v1/clients/{client}/enroll', { params, body, headers: { 'Bcm-Request-Id': requestKey } }))
       await queries.invalidateQueries({ queryKey: keys.all('join-tokens') })
       form.forget()
       setToken(made)

@@ -120,6 +120,8 @@ function facts(task: Task): [string, ReactNode][] {
     ['Source', <code key="source">{sourceText(task.source)}</code>],
   ]
   if (task.source.exclude?.length) rows.push(['Exclude', <code key="exclude">{task.source.exclude.join(', ')}</code>])
+  if (task.source.one_file_system) rows.push(['Other file systems', 'excluded'])
+  if (task.source.exclude_snapshots) rows.push(['Snapshots', 'excluded, like images and mounts of containers'])
   rows.push(
     ['Schedule', task.schedule ? <Link key="schedule" to="/schedules" search={{ schedule: task.schedule }} className="plain-link">{task.schedule}</Link> : 'manual runs only'],
     ['Retention', retentionText(task.retention)],

@@ -43,7 +43,7 @@ export function TaskFormDrawer({ task, client, onClose }: Props) {
 
 /** Fields that are always visible, and those among the options. */
 const shown = ['client', 'source'] as const
-const options = ['name', 'schedule', 'nodes', 'priority', 'retry', 'max_runtime', 'max_age', 'bandwidth', 'pre', 'post', 'command_user', 'retention'] as const
+const options = ['name', 'as', 'schedule', 'nodes', 'priority', 'retry', 'max_runtime', 'max_age', 'bandwidth', 'pre', 'post', 'command_user', 'retention'] as const
 
 /** Properties of a section of the form. */
 export interface PartProps {

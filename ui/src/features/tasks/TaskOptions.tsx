@@ -24,12 +24,25 @@ export function TaskOptions(part: PartProps & { defaultName: string }) {
       />
       {draft.kind === 'paths' && (
         <>
-          <Lines label="Exclude" note="Patterns as in .gitignore, one per line." value={draft.exclude} onChange={(exclude) => set({ exclude })} />
+          <Lines label="Exclude" note="Whole paths, or patterns as in .gitignore, one per line." value={draft.exclude} onChange={(exclude) => set({ exclude })} />
           <Checkbox
             label="Stay on one file system"
             description="Excludes other file systems that are mounted below the paths."
             checked={draft.one_file_system}
             onChange={(e) => set({ one_file_system: e.currentTarget.checked })}
+          />
+          <Checkbox
+            label="Skip snapshots"
+            description="Excludes snapshots, read-only images and mounts of containers below the paths."
+            checked={draft.exclude_snapshots}
+            onChange={(e) => set({ exclude_snapshots: e.currentTarget.checked })}
+          />
+          <Lines
+            label="Original location"
+            note="If you back up a snapshot: the folder that it stands for, such as /srv. One line for each path."
+            value={draft.as}
+            onChange={(as) => set({ as })}
+            error={errors.as}
           />
         </>
       )}

@@ -15,6 +15,9 @@ export interface Draft {
   paths: string
   exclude: string
   one_file_system: boolean
+  exclude_snapshots: boolean
+  /** The paths that the paths stand for. */
+  as: string
   command: string
   /** Whether the command is a shell script. */
   shell: boolean
@@ -49,6 +52,8 @@ export const emptyDraft: Draft = {
   paths: '',
   exclude: '',
   one_file_system: false,
+  exclude_snapshots: false,
+  as: '',
   command: '',
   shell: false,
   file: '',
@@ -79,6 +84,8 @@ export function draftOf(task: Task): Draft {
     paths: (source.paths ?? []).join('\n'),
     exclude: (source.exclude ?? []).join('\n'),
     one_file_system: source.one_file_system ?? false,
+    exclude_snapshots: source.exclude_snapshots ?? false,
+    as: (source.as ?? []).join('\n'),
     command: (source.command ?? []).join('\n'),
     shell: source.shell ?? false,
     file: source.name ?? '',
@@ -103,11 +110,24 @@ export function hasTimedLimits(task: Task): boolean {
   return task.bandwidth.some((limit) => limit.from) || task.bandwidth.length > 1
 }
 
+/** Returns the source of a task that backs up files. */
+function filesOf(draft: Draft): Task['source'] {
+  const origins = lines(draft.as)
+
+  return {
+    paths: lines(draft.paths),
+    exclude: lines(draft.exclude),
+    ...(draft.one_file_system && { one_file_system: true }),
+    ...(draft.exclude_snapshots && { exclude_snapshots: true }),
+    ...(origins.length > 0 && { as: origins }),
+  }
+}
+
 /** Converts the form fields to a request. */
 export function inputOf(draft: Draft): TaskInput {
   const source =
     draft.kind === 'paths'
-      ? { paths: lines(draft.paths), exclude: lines(draft.exclude), ...(draft.one_file_system && { one_file_system: true }) }
+      ? filesOf(draft)
       : { ...(draft.shell ? { command: [draft.command.trim()], shell: true } : { command: lines(draft.command) }), ...(draft.file.trim() && { name: draft.file.trim() }) }
   const attempts = Number(draft.attempts) || 0
   const rate = Number(draft.rate) || 0
@@ -157,6 +177,10 @@ export function gaps(draft: Draft): Partial<Record<keyof Draft, string>> {
     const relative = paths.find((path) => !path.startsWith('/'))
     if (paths.length === 0) found.paths = 'Enter at least one path'
     else if (relative !== undefined) found.paths = `Paths must begin with /: ${relative}`
+
+    const origins = lines(draft.as)
+    if (origins.some((path) => !path.startsWith('/'))) found.as = 'Paths must begin with /'
+    else if (origins.length > 0 && origins.length !== paths.length) found.as = 'Enter one line for each path'
   } else if (lines(draft.command).length === 0) {
     found.command = 'Enter a command'
   }
@@ -166,5 +190,11 @@ export function gaps(draft: Draft): Partial<Record<keyof Draft, string>> {
 /** Describes the source of a task in one line. */
 export function sourceText(source: Task['source']): string {
   if ((source.command ?? []).length > 0) return `output of ${source.command!.join(' ')}`
-  return source.paths?.join(', ') || '–'
+
+  const paths = (source.paths ?? []).map((path, i) => {
+    const origin = source.as?.[i] ?? path
+    return origin === path ? path : `${path} as ${origin}`
+  })
+
+  return paths.join(', ') || '–'
 }

@@ -1,0 +1,48 @@
+package source
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"bcm/agent/backup"
+
+	"golang.org/x/sys/unix"
+)
+
+// A range that the file system calls a hole is read where such reports can be wrong.
+func TestFalseHoles(t *testing.T) {
+	file, err := os.Create(filepath.Join(t.TempDir(), "image"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	if _, err := file.WriteAt([]byte{1}, 2*smallestHole-1); err != nil {
+		t.Fatal(err)
+	}
+
+	r := &reader{Options: Options{
+		Meter:    backup.NewMeter("", nil),
+		Stopping: func() bool { return false },
+		Step:     func() {},
+	}}
+	for name, c := range map[string]struct {
+		fileSystem uint32
+		age        time.Duration
+		from       int64
+		want       error
+	}{
+		"ZFS, zeros": {zfsMagic, 0, 0, nil},
+		"ZFS, data":  {zfsMagic, time.Hour, smallestHole, errFalseHole},
+		"NFS, new":   {unix.NFS_SUPER_MAGIC, time.Second, smallestHole, errFalseHole},
+		"NFS, old":   {unix.NFS_SUPER_MAGIC, time.Hour, smallestHole, nil},
+		"ext4":       {unix.EXT4_SUPER_MAGIC, 0, smallestHole, nil},
+	} {
+		got := r.skipHole(t.Context(), int(file.Fd()), c.from, smallestHole, trustsHoles(c.fileSystem, c.age))
+		if !errors.Is(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}

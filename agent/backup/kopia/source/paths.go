@@ -1,0 +1,211 @@
+package source
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/exclude"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/tree"
+
+	"golang.org/x/sys/unix"
+)
+
+// top is a path of the source. It is kept open so that moving it has no effect.
+type top struct {
+	fd     *os.File // the directory itself, or the parent directory of a file
+	disk   string   // name on disk, relative to fd
+	name   string   // name in the snapshot
+	path   string   // that is read
+	origin string   // the path that it stands for
+	nested []string // other paths of the source that are read as part of it, relative to it
+}
+
+// includes reports whether a relative path is a path of the source itself.
+func (t *top) includes(rel string) bool { return slices.Contains(t.nested, rel) }
+
+// includesBelow reports whether a path of the source lies below a relative path.
+func (t *top) includesBelow(rel string) bool {
+	return slices.ContainsFunc(t.nested, func(p string) bool { return strings.HasPrefix(p, rel+"/") })
+}
+
+// openPaths opens the paths of a source.
+func openPaths(s backup.Source) (*Source, error) {
+	if len(s.Paths) == 0 {
+		return nil, fmt.Errorf("%w: neither paths nor a command", backup.ErrSource)
+	}
+
+	src := &Source{Key: strings.Join(s.Paths, ":")}
+	src.reader = &reader{
+		source:           src,
+		oneFileSystem:    s.OneFileSystem,
+		excludeSnapshots: s.ExcludeSnapshots,
+		skipped:          map[reason][]string{},
+	}
+
+	tops := src.plan(s)
+	var errs []error
+	var roots []exclude.Root
+	for i, name := range Names(src.Paths) {
+		t := tops[i]
+		t.name = name
+		roots = append(roots, t.root())
+
+		if err := src.open(t); err != nil {
+			errs = append(errs, err)
+			src.miss(t.path, err)
+		}
+	}
+	if len(src.tops) == 0 {
+		return nil, fmt.Errorf("%w: %w", backup.ErrSource, errors.Join(errs...))
+	}
+	src.whole = len(tops) == 1 && src.tops[0].disk == "."
+
+	var err error
+	if src.excludes, err = exclude.New(s.Exclude, roots); err != nil {
+		src.Close()
+		return nil, fmt.Errorf("%w: %w", backup.ErrSource, err)
+	}
+
+	return src, nil
+}
+
+// miss records a path that can't be read.
+func (s *Source) miss(path string, err error) {
+	s.Missing = append(s.Missing, backup.Warning{Path: path, Reason: provider.Reason(err), Missing: true})
+}
+
+// plan returns the paths that get an entry of their own in the snapshot, and sets s.Paths. A path
+// inside another one is read as part of it, so that "/" and "/home" make one tree.
+func (s *Source) plan(given backup.Source) (tops []top) {
+	for i, path := range given.Paths {
+		if slices.ContainsFunc(given.Paths, func(outer string) bool { return nestedIn(outer, path) != "" }) {
+			if _, err := os.Stat(path); err != nil {
+				s.miss(path, err)
+			}
+			continue
+		}
+
+		t := top{path: path, origin: filepath.Clean(given.Origins()[i])}
+		for _, inner := range given.Paths {
+			if rel := nestedIn(path, inner); rel != "" {
+				t.nested = append(t.nested, rel)
+			}
+		}
+		tops, s.Paths = append(tops, t), append(s.Paths, t.origin)
+	}
+
+	return tops
+}
+
+// nestedIn returns the relative path by which a backup of outer reaches inner. It returns "" if
+// inner lies elsewhere, or behind a link.
+func nestedIn(outer, inner string) string {
+	rel, ok := strings.CutPrefix(inner, strings.TrimSuffix(outer, "/")+"/")
+	if !ok {
+		return ""
+	}
+
+	target, err := filepath.EvalSymlinks(inner)
+	if err == nil && target != filepath.Join(resolved(outer), rel) {
+		return ""
+	}
+
+	return rel
+}
+
+// resolved returns a path without links, or the path itself if it can't be followed.
+func resolved(path string) string {
+	target, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return path
+	}
+
+	return target
+}
+
+// root describes the path for the excludes.
+func (t *top) root() exclude.Root {
+	root := exclude.Root{Path: t.origin}
+	for _, alias := range []string{filepath.Clean(t.path), resolved(t.path), resolved(t.origin)} {
+		if !slices.Contains(root.Names(), alias) {
+			root.Aliases = append(root.Aliases, alias)
+		}
+	}
+
+	for _, path := range root.Names() {
+		name := exclude.FirstName(path)
+		if info, err := os.Lstat(filepath.Join(t.path, name)); err == nil && info.IsDir() && name != "" {
+			root.Repeats = append(root.Repeats, name)
+		}
+	}
+
+	return root
+}
+
+// open opens one path. If the path itself is a link, open follows it.
+func (s *Source) open(t top) error {
+	path := t.path
+	if !filepath.IsAbs(path) || strings.ContainsRune(path, 0) {
+		return fmt.Errorf("%q is not an absolute path", path)
+	}
+	real, err := filepath.EvalSymlinks(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return &os.PathError{Op: "open", Path: path, Err: os.ErrNotExist} // the original error may name a folder above
+	}
+	if err != nil {
+		return err
+	}
+	in, disk := real, "."
+	fd, err := os.OpenFile(in, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
+	if errors.Is(err, unix.ENOTDIR) {
+		in, disk = filepath.Split(real)
+		fd, err = os.OpenFile(in, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	}
+	if err != nil {
+		return err
+	}
+	e, err := s.reader.entryAt(nil, fd, disk, t.name)
+	if special, ok := e.(*specialNode); ok {
+		err = &os.PathError{Op: "back up", Path: path, Err: fmt.Errorf("it is %s: specify a file, a directory or a command", kindOf(special.mode))}
+	}
+	if err != nil {
+		return errors.Join(err, fd.Close())
+	}
+	t.fd, t.disk = fd, disk
+	s.tops = append(s.tops, t)
+	return nil
+}
+
+// Names returns the name that each path has in the root of a snapshot: its last element, or the
+// whole path if two have the same last element.
+func Names(paths []string) []string {
+	count := map[string]int{}
+	names := make([]string, len(paths))
+	for i, path := range paths {
+		names[i] = filepath.Base(filepath.Clean(path))
+		if names[i] == tree.VirtualRoot {
+			names[i] = "root" // not tree.VirtualRoot
+		}
+		if path == "/" && len(paths) > 1 {
+			names[i] = "rootfs" // so that /root still means the folder of that name
+		}
+		count[names[i]]++
+	}
+	taken := map[string]bool{}
+	for i, path := range paths {
+		if count[names[i]] > 1 && path != "/" {
+			names[i] = strings.ReplaceAll(strings.Trim(filepath.Clean(path), "/"), "/", "_")
+		}
+		for taken[names[i]] {
+			names[i] += "_"
+		}
+		taken[names[i]] = true
+	}
+	return names
+}

@@ -1,0 +1,48 @@
+package backup
+
+import (
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"bcm/agent/backup/exclude"
+	"bcm/fsm"
+)
+
+// WarnOfExcludes prints a warning for each exclude that probably doesn't do what was meant. old is
+// the source before a change, or empty.
+func WarnOfExcludes(cmd *cobra.Command, old, source fsm.Source) {
+	before, now := wholePaths(old), wholePaths(source)
+
+	for _, pattern := range source.Exclude {
+		advice := exclude.Advice(pattern)
+
+		switch {
+		case len(source.Command) > 0:
+			advice = "it has no effect on the output of a command"
+		case slices.Contains(before, pattern) && !slices.Contains(now, pattern):
+			advice = "it no longer lies below a path, so it now applies inside each path"
+		}
+
+		if advice != "" {
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: exclude %q: %s\n", pattern, advice)
+		}
+	}
+}
+
+// wholePaths returns the excludes of a source that are whole paths.
+func wholePaths(s fsm.Source) []string {
+	var roots []exclude.Root
+	for _, p := range slices.Concat(s.Paths, s.As) {
+		roots = append(roots, exclude.Root{Path: path.Clean(p)})
+	}
+
+	list, err := exclude.New(s.Exclude, roots)
+	if err != nil {
+		return nil // the managers refuse invalid patterns
+	}
+
+	return list.WholePaths()
+}

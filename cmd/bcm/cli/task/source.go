@@ -1,0 +1,55 @@
+package task
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"bcm/api/client"
+	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
+	"bcm/fsm"
+)
+
+// sourceOf formats a source: its paths, or its command and the file name for the output.
+func sourceOf(s client.Source, between string) string {
+	if command := format.Value(s.Command); len(command) > 0 {
+		return strings.Join(command, " ") + " > " + format.Value(s.Name)
+	}
+
+	paths := slices.Clone(format.Value(s.Paths))
+	for i, origin := range format.Value(s.As) {
+		if i < len(paths) && origin != paths[i] {
+			paths[i] += " as " + origin
+		}
+	}
+
+	return strings.Join(paths, between)
+}
+
+// excludedBy lists what a source leaves out, one item a line.
+func excludedBy(s client.Source) string {
+	lines := slices.Clone(format.Value(s.Exclude))
+	if format.Value(s.OneFileSystem) {
+		lines = append(lines, "other file systems (--one-file-system)")
+	}
+	if format.Value(s.ExcludeSnapshots) {
+		lines = append(lines, "snapshots, read-only images and mounts of containers (--exclude-snapshots)")
+	}
+
+	return strings.Join(lines, "\n")
+}
+
+// presentSource returns the source of a task if the flags change a part of it.
+func (t *taskFlags) presentSource(a *command.App, cmd *cobra.Command, task string) (fsm.Source, error) {
+	if !t.source.Given(cmd) || t.source.Complete() {
+		return fsm.Source{}, nil
+	}
+
+	present, _, err := command.Decode[struct {
+		Source fsm.Source `json:"source"`
+	}](a.Send(cmd, "GET", taskPath(task), nil))
+
+	return present.Source, err
+}

@@ -1,0 +1,42 @@
+package task
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// localZone returns the name of the user's time zone, or "" if it has none. tz is the variable TZ,
+// and etc the folder with the configuration of the system.
+func localZone(tz, etc string) string {
+	if tz != "" {
+		return zoneName(strings.TrimPrefix(tz, ":"))
+	}
+	if name := zoneName(filepath.Join(etc, "localtime")); name != "" {
+		return name
+	}
+
+	text, err := os.ReadFile(filepath.Join(etc, "timezone"))
+	if err != nil {
+		return ""
+	}
+
+	return zoneName(strings.TrimSpace(string(text)))
+}
+
+// zoneName returns the name of a zone that is given by name, by its file or by a link to the file.
+func zoneName(zone string) string {
+	if target, err := os.Readlink(zone); err == nil && filepath.IsAbs(zone) && !strings.Contains(zone, "zoneinfo/") {
+		zone = target
+	}
+	if _, name, ok := strings.Cut(zone, "zoneinfo/"); ok {
+		zone = strings.TrimPrefix(name, "posix/")
+	}
+
+	if _, err := time.LoadLocation(zone); err != nil || zone == "Local" {
+		return ""
+	}
+
+	return zone
+}

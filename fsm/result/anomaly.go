@@ -1,0 +1,60 @@
+package result
+
+import (
+	"fmt"
+
+	"bcm/fsm/run"
+)
+
+// Limits from which on a result counts as an anomaly.
+const (
+	maxFileRatio     = 2   // files of the last backup for each file of this one
+	maxByteRatio     = 4   // the same for bytes
+	maxDumpRatio     = 20  // the same for the output of a command
+	minFilesCompared = 10  // files; smaller sources are not compared
+	minDumpBytes     = 64  // bytes; gzip writes less for an empty input
+	minBytesCompared = 1e6 // smaller sources are not compared
+)
+
+// DumpAnomaly says what is suspicious about the output of a command, "" if nothing. last is nil for
+// the first backup.
+func DumpAnomaly(is, last *Stats) string {
+	switch {
+	case is.Bytes == 0:
+		return "the command wrote nothing"
+	case last != nil && is.Bytes*maxDumpRatio < last.Bytes:
+		return fmt.Sprintf("the command wrote %d bytes, and %d the last time", is.Bytes, last.Bytes)
+	case last == nil && is.Bytes < minDumpBytes:
+		return fmt.Sprintf("the command wrote only %d bytes", is.Bytes)
+	}
+	return ""
+}
+
+// FilesAnomaly says what is suspicious about a backup of files, "" if nothing. last is nil for the
+// first backup.
+func FilesAnomaly(is, last *Stats) string {
+	switch {
+	case is.Files == 0 && (last == nil || last.Files > 0):
+		return "there was no file to back up"
+	case last == nil:
+		return ""
+	case last.Files >= minFilesCompared && is.Files*maxFileRatio < last.Files:
+		return fmt.Sprintf("only %d files were there, and %d the last time", is.Files, last.Files)
+	case last.Bytes >= minBytesCompared && is.Bytes*maxByteRatio < last.Bytes:
+		return fmt.Sprintf("only %d bytes were there, and %d the last time", is.Bytes, last.Bytes)
+	}
+	return ""
+}
+
+// Remark adds a text of the managers to an outcome: as a warning, or as a line of its log.
+func (o *Outcome) Remark(text string, warning bool) {
+	if !warning {
+		o.Log = append([]string{text}, o.Log...)
+		return
+	}
+
+	o.Warnings = append([]string{text}, o.Warnings...)
+	if o.Status == run.Succeeded {
+		o.Status = run.Warning
+	}
+}
