@@ -110,7 +110,7 @@ var arrows = map[string][]string{
 	"bcm/api/backend":               {"bcm/fsm", "bcm/api/proxy"},
 	"bcm/api/archive":               {"bcm/fsm", "bcm/api/backend"},
 	"bcm/api/stats":                 {"bcm/fsm", "bcm/fsm/table", "bcm/api/backend", "bcm/api/foreign", "bcm/api/listing", "bcm/cluster/pki"},
-	"bcm/api/protection":            {"bcm/fsm", "bcm/api/listing", "bcm/api/model", "bcm/api/stats", "bcm/api/timetable"},
+	"bcm/api/protection":            {"bcm/fsm", "bcm/api/copies", "bcm/api/listing", "bcm/api/model", "bcm/api/stats", "bcm/api/timetable"},
 	"bcm/api/metrics":               {"bcm/fsm", "bcm/api/backend", "bcm/api/naming", "bcm/api/protection", "bcm/api/stats"},
 	"bcm/api/alerts":                {"bcm/fsm", "bcm/api/copies", "bcm/fsm/receiver", "bcm/api/backend", "bcm/api/foreign", "bcm/api/naming", "bcm/api/protection", "bcm/api/proxy", "bcm/api/stats", "bcm/fsm/placement"},
 	"bcm/api/httpscert":             {"bcm/fsm", "bcm/api/agentapi", "bcm/api/problem", "bcm/cluster/pki"},

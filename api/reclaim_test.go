@@ -50,6 +50,10 @@ func spaceScenes() []scene {
 	return []scene{
 		{"a full storage keeps an old copy", []string{"old_copies_kept", "storage_nearly_full"}, leaveOldCopy},
 		{"a full storage will delete an old copy", []string{"storage_nearly_full"}, released},
+		{"the state is older than a move", []string{"data_moved"}, func(t *testing.T, w *world) {
+			w.Must(t, "user:admin", &fsm.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+			w.Must(t, "node:n2", &fsm.ReportUsage{Reports: []usage.Report{{Repository: "r1", Purged: fsm.Fence{Index: 900}}}})
+		}},
 		{"a quota is exceeded", full, quota(usage.Report{Bytes: 550e3, Deleted: 100e3})},
 		{"a blob did not fit", full, quota(usage.Report{Bytes: 4e3, Refusal: usage.Refusal{Quota: 600e3}})},
 		{"a quota is nearly used up", nearly, quota(usage.Report{Bytes: 570e3, Refusal: usage.Refusal{Quota: 500e3}})},
@@ -76,6 +80,8 @@ func TestReclaim(t *testing.T) {
 		{"POST", "/v1/nodes/s9/reclaim", `{}`, 200, `"repositories":["`},
 		{"GET", "/v1/repositories/r1", "", 200, "storage-9 has not confirmed the deletion yet"},
 		{"GET", "/v1/repositories?sort=-used&limit=1", "", 200, `"used":62000000`},
+		{"PATCH", "/v1/repositories/r1", `{"quota":1000}`, 200, `"quota_full_in_days":0`},
+		{"GET", "/v1/protection", "", 200, `"over_quota":"r1"`},
 	} {
 		got := w.ask(t, step.method, step.path, step.body)
 		if got.Code != step.status || !strings.Contains(got.Body.String(), step.want) {

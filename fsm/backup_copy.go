@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"bcm/fsm/options"
 	"bcm/fsm/usage"
 )
 
@@ -77,12 +78,7 @@ func (c *CreateJob) repositoryOf(tx *Tx, j *Job) (*Repository, error) {
 }
 
 // Trim is what a copy does with blobs that its source no longer has.
-type Trim string
+type Trim = options.Trim
 
-// The ways to trim. Blobs are never deleted at once, nor while they are younger than the
-// minimum age of the storage; the storage itself enforces that.
-const (
-	TrimNone    Trim = ""        // keep them
-	TrimBounded Trim = "bounded" // delete them, unless there are suspiciously many
-	TrimAll     Trim = "all"     // delete them; a person asked for it
-)
+// The ways to trim.
+const TrimNone, TrimBounded, TrimAll = options.TrimNone, options.TrimBounded, options.TrimAll

@@ -19,7 +19,7 @@ func (tx *Tx) recordMove(r *Repository, to []string) {
 		case !slices.Contains(to, id):
 			tx.changeUsage(r.ID, id, func(u *usage.Copy) { u.Leave(now, tx.ApprovalRule().Required) })
 		case !slices.Contains(r.Storages, id):
-			tx.changeUsage(r.ID, id, func(u *usage.Copy) { u.Enter(now.Epoch) })
+			tx.changeUsage(r.ID, id, func(u *usage.Copy) { u.Enter(now) })
 		}
 	}
 }

@@ -209,3 +209,16 @@ func TestUsageOfStrangersIsNotRecorded(t *testing.T) {
 		t.Errorf("got %d rows and %v, want 1 row and a refusal", rows, err)
 	}
 }
+
+func TestPurgedCopyIsNotCompleteAfterARestore(t *testing.T) {
+	l := moverLab(t)
+	l.addCopy("from", "to", CopyReport{})
+	later := Fence{Index: l.view().Index + 1}
+	l.restoreSnapshot()
+
+	l.reportUsage("to", usage.Report{Purged: later})
+
+	if r, _ := l.view().Repositories.Get("r-mover"); l.view().Complete(r, "to") {
+		t.Error("an empty copy counts as complete")
+	}
+}

@@ -77,12 +77,10 @@ func (c *ReportUsage) apply(tx *Tx) (string, error) {
 			continue
 		}
 
-		tx.changeUsage(r.ID, storage, func(u *usage.Copy) {
-			u.Record(report, tx.Index, tx.At)
-			if old && !u.Old {
-				u.Old, u.Keep = true, usage.Unrecorded
-			}
-		})
+		tx.changeUsage(r.ID, storage, func(u *usage.Copy) { u.Record(report, old, tx.Index, tx.At) })
+		if tx.UsageOf(r.ID, storage).Emptied(tx.Epoch()) {
+			tx.changeRepositoryCopy(r.ID, storage, func(c *RepositoryCopy) { c.AsOf = 0 })
+		}
 	}
 
 	return storage, nil

@@ -53,7 +53,8 @@ func NewHousekeeper(store *Store, send func(context.Context, fsm.Command) error)
 
 // follow replaces the releases.
 func (h *Housekeeper) follow(items []usage.Release, epoch uint64) {
-	if before := h.orders.Swap(&releases{epoch, items}); before != nil && slices.Equal(before.items, items) {
+	before := h.orders.Swap(&releases{epoch, items})
+	if before != nil && before.epoch == epoch && slices.Equal(before.items, items) {
 		return
 	}
 

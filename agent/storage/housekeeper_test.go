@@ -164,3 +164,26 @@ func TestSizesAreReportedSoonButRarely(t *testing.T) {
 		expect("after a restore of the state", 1, 1)
 	})
 }
+
+// A state from before the move must not start an empty repository where the data was.
+func TestPurgedNamespaceRefusesOlderStates(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newKeptStore(t, Options{MinAge: 1})
+		mustPut(t, k.store, "old", "p1", []byte("moved"))
+		k.order(7, true)
+		time.Sleep(time.Minute)
+		k.restart()
+
+		grants := new(Grants)
+		role := New(RoleConfig{Grants: grants, Housekeeper: k.keeper})
+		for since, want := range map[uint64]Rights{0: Read, 6: Read, 8: Read | Write} {
+			grant := fsm.Grant{Peer: "b1", Namespace: "old", May: []fsm.Permission{fsm.MayRead, fsm.MayWrite}}
+			grant.Since.Index = since
+			role.Keep(fsm.Order{Grants: []fsm.Grant{grant}}, fsm.Fence{Epoch: 1})
+
+			if got := grants.rights("b1", "old"); got != want {
+				t.Errorf("on the storage since %d: got rights %b, want %b", since, got, want)
+			}
+		}
+	})
+}

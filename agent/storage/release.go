@@ -155,13 +155,20 @@ func (s *Store) purge(ns string) error {
 	if err := os.RemoveAll(s.purgedDir()); err != nil {
 		return err
 	}
+	r := s.releaseOf(ns)
 	if err := s.detach(ns); err != nil {
 		return err
 	}
 
+	errTombstone := s.writeTombstone(ns, r)
+	errBlobs := os.RemoveAll(s.purgedDir())
+	if errTombstone != nil { // the disk may have been too full
+		errTombstone = s.writeTombstone(ns, r)
+	}
+
 	scrub := &scrubRun{store: s, ns: ns}
 
-	return errors.Join(os.RemoveAll(s.purgedDir()), ignoreMissing(os.Remove(scrub.path())))
+	return errors.Join(errTombstone, errBlobs, ignoreMissing(os.Remove(scrub.path())))
 }
 
 // detach takes all blobs of a namespace out of the store in one step. If a crash left some of them,
@@ -195,7 +202,62 @@ func (s *Store) detach(ns string) error {
 	sp := s.spaces[ns]
 	sp.blobs, sp.lost = map[string]entry{}, map[string]string{}
 	sp.used, sp.damaged = 0, 0
+	sp.tombstone = sp.release.fence()
 	s.mu.Unlock()
 
 	return syncDir(s.blobsDir())
+}
+
+// A tombstone is the release under which a namespace was purged. A cluster that goes back to an
+// older state learns from it that the data has moved. It counts only while the namespace is empty.
+
+func (s *Store) tombstonesDir() string { return filepath.Join(s.dir, "tombstones") }
+
+// loadTombstones reads the tombstones at start.
+func (s *Store) loadTombstones() error {
+	files, err := os.ReadDir(s.tombstonesDir())
+	if ignoreMissing(err) != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	for _, file := range files {
+		var r release
+		data, err := os.ReadFile(filepath.Join(s.tombstonesDir(), file.Name()))
+		if err != nil || json.Unmarshal(data, &r) != nil || blob.CheckNamespace(file.Name()) != nil {
+			s.log.Warn("ignoring a file that is not a tombstone", "file", file.Name())
+			continue
+		}
+		s.space(file.Name()).tombstone = r.fence()
+	}
+
+	return nil
+}
+
+func (s *Store) writeTombstone(ns string, r *release) error {
+	data, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(s.tombstonesDir(), 0o700); err != nil {
+		return err
+	}
+
+	return agent.WriteFile(filepath.Join(s.tombstonesDir(), ns), data, 0o600)
+}
+
+// purged returns the tombstone of an empty namespace. The caller holds the store's lock.
+func (sp *space) purged() fsm.Fence {
+	if sp == nil || len(sp.blobs) > 0 {
+		return fsm.Fence{}
+	}
+
+	return sp.tombstone
+}
+
+// purgedAfter reports whether a namespace is empty because of a release after the given fence.
+func (s *Store) purgedAfter(ns string, fence fsm.Fence) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	return fence.Less(s.spaces[ns].purged())
 }

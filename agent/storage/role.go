@@ -132,7 +132,8 @@ func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 	}
 
 	same := func(a, b fsm.Grant) bool {
-		return a.Peer == b.Peer && a.Namespace == b.Namespace && a.Quota == b.Quota && a.Fence == b.Fence && slices.Equal(a.May, b.May)
+		return a.Peer == b.Peer && a.Namespace == b.Namespace && a.Quota == b.Quota &&
+			a.Fence == b.Fence && a.Since == b.Since && slices.Equal(a.May, b.May)
 	}
 	if r.kept && slices.EqualFunc(r.held, o.Grants, same) {
 		r.cfg.Grants.Confirm(blob.Fence(at), time.Now())
@@ -141,7 +142,11 @@ func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 	r.held, r.kept = o.Grants, true
 	t := Table{Version: blob.Fence(at), Quotas: map[string]int64{}}
 	for _, g := range o.Grants {
-		t.Grants = append(t.Grants, Grant{Peer: g.Peer, Namespace: g.Namespace, Rights: rightsOf(g.May), Fence: blob.Fence(g.Fence)})
+		rights := rightsOf(g.May)
+		if h := r.cfg.Housekeeper; h != nil && h.store.purgedAfter(g.Namespace, g.Since) {
+			rights &= Read
+		}
+		t.Grants = append(t.Grants, Grant{Peer: g.Peer, Namespace: g.Namespace, Rights: rights, Fence: blob.Fence(g.Fence)})
 		if g.Quota > 0 {
 			t.Quotas[g.Namespace] = g.Quota
 		}

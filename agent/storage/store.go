@@ -13,6 +13,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/storage/blob"
+	"bcm/fsm"
 	"bcm/fsm/usage"
 
 	"github.com/hashicorp/go-hclog"
@@ -68,6 +69,7 @@ type space struct {
 	reserved     int64                    // bytes of uploads in progress
 	damaged      int                      // files that aren't complete blobs
 	release      *release                 // nil while the cluster needs the namespace
+	tombstone    fsm.Fence
 	refusal      usage.Refusal
 }
 
@@ -99,7 +101,8 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 		return nil, fmt.Errorf("storage: %w", err)
 	}
 	steps := []func() error{
-		s.makeDirs, s.load, s.loadTrash, s.loadReleases, s.loadSamples, s.openClock, s.emptyTmp, s.loadMark,
+		s.makeDirs, s.load, s.loadTrash, s.loadTombstones, s.loadReleases,
+		s.loadSamples, s.openClock, s.emptyTmp, s.loadMark,
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {

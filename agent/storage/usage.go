@@ -90,6 +90,7 @@ func (s *Store) reports(wanted func(usage.Report) bool) (all []usage.Report) {
 			Lost:       int64(len(sp.lost)),
 			Refusal:    sp.refusal,
 			Countdown:  s.countdown(sp.release, now),
+			Purged:     sp.purged(),
 		}
 		if ns != fsm.StateNamespace && wanted(r) {
 			all = append(all, r)

@@ -29,6 +29,7 @@ func (a *collector) ofCopies() {
 		}
 		a.ofMissing(r, repository)
 		a.ofPutBack(r, repository)
+		a.ofEmptied(r, repository)
 		a.ofQuota(r, repository)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"bcm/api/copies"
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/placement"
 )
 
 // ofKept reports old copies that take space on a storage until a user releases them.
@@ -54,6 +55,29 @@ func (a *collector) comingBack(old []copies.OldCopies) string {
 	}
 
 	return text.String()
+}
+
+// ofEmptied reports a repository whose data is not where a restored state expects it.
+func (a *collector) ofEmptied(r *fsm.Repository, repository naming.Object) {
+	if !placement.Emptied(a.View, r) {
+		return
+	}
+
+	primary := naming.Node(a.View, r.Storages[0])
+	next := "Start the storage that has the data, or let it join again. If it is lost, move the client to another storage"
+	if storage := placement.MovedTo(a.View, r); storage != "" {
+		next = fmt.Sprintf("Keep %s and %s online until the grid has switched over", primary, naming.Node(a.View, storage))
+	}
+
+	a.add(problem{
+		severity: critical,
+		kind:     "data_moved",
+		impact:   AtRisk,
+		object:   repository,
+		harm:     "The data of " + listed(a.clientsOf(r)) + " can't be backed up or restored",
+		cause:    "The cluster's state was restored from before the data moved away from " + primary,
+		next:     next,
+	})
 }
 
 // ofQuota reports a repository whose quota is or will soon be used up.

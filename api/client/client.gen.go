@@ -659,6 +659,9 @@ type ClientProtection struct {
 	// Id Id of the client
 	Id string `json:"id"`
 
+	// OverQuota Id of the client's repository, if its quota is too small
+	OverQuota *string `json:"over_quota,omitempty"`
+
 	// Reason What is wrong, as a sentence; empty if the client is protected
 	Reason string `json:"reason"`
 

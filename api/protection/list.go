@@ -20,6 +20,8 @@ type ClientProtection struct {
 	CopiesWanted int              `json:"copies_wanted" doc:"Number of storages that should hold the data"`
 	DrilledAt    *time.Time       `json:"drilled_at" doc:"End of the last successful restore drill. With several tasks, the oldest counts. Null if a task has none"`
 	Tasks        []TaskProtection `json:"tasks" doc:"The enabled tasks of the client"`
+
+	OverQuota string `json:"over_quota,omitempty" doc:"Id of the client's repository, if its quota is too small"`
 }
 
 // TaskProtection says how well a task protects its client.
@@ -35,6 +37,9 @@ type TaskProtection struct {
 func (p *Client) Show() ClientProtection {
 	out := ClientProtection{ID: p.Client.ID, Client: p.Client.Name, Status: string(p.Status), Reason: p.Reason,
 		BackedUpAt: model.Moment(p.BackedUpAt), Copies: p.Copies, CopiesWanted: p.Wanted, Tasks: []TaskProtection{}}
+	if p.QuotaFull {
+		out.OverQuota = p.Client.Repository
+	}
 	for i := range p.Tasks {
 		t := &p.Tasks[i]
 		one := TaskProtection{Task: t.Task.Name, Status: string(t.Status), BackedUpAt: model.Moment(t.BackedUpAt()), TooOldAt: model.Moment(t.TooOldAt), DrilledAt: model.Moment(t.ProvedAt)}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/api/copies"
 	"bcm/api/stats"
 	"bcm/fsm"
 )
@@ -46,6 +47,7 @@ type Client struct {
 	Tasks      []Task // enabled tasks, by name
 	Copies     int    // storages that are online and have a current copy
 	Wanted     int    // storages that should have one
+	QuotaFull  bool   // new backups don't fit into the quota
 }
 
 // Task is the protection that a task gives.
@@ -104,6 +106,9 @@ func Of(in Input) []Client {
 
 func (j *judge) client(c *fsm.Client) Client {
 	out := Client{Client: c, Status: Protected, Wanted: c.WantedCopies()}
+	if r, ok := j.View.Repositories.Get(c.Repository); ok {
+		out.QuotaFull = copies.QuotaFull(j.View, r)
+	}
 	if j.View.AllDeleted(c.ID) != 0 {
 		out.worsen(Unprotected, "All its backups were deleted.")
 	}

@@ -76,6 +76,7 @@ func (l *assignState) changed(v *fsm.View) (map[string]bool, bool) {
 		}
 	}) && eachChange(l.view.Repositories, v.Repositories, func(was, is *fsm.Repository) { shared[cmp.Or(is, was).ID] = true }) &&
 		eachChange(l.view.RepositoryCopies, v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) { shared[cmp.Or(is, was).Repository] = true }) &&
+		eachChange(l.view.Usages, v.Usages, func(was, is *fsm.Usage) { shared[cmp.Or(is, was).Repository] = true }) &&
 		eachChange(l.view.Assignments, v.Assignments, func(was, is *fsm.Assignment) { ids[cmp.Or(is, was).ID] = true }) &&
 		eachChange(l.view.Tasks, v.Tasks, func(was, is *fsm.Task) { ids[cmp.Or(is, was).Client] = true }) &&
 		eachChange(l.view.Backups, v.Backups, func(was, is *fsm.Backup) { ids[cmp.Or(is, was).Client] = true }) &&

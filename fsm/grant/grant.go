@@ -29,6 +29,10 @@ type Grant struct {
 	May       []Permission `cbor:"may"`
 	Quota     int64        `cbor:"quota,omitempty"` // of the namespace, in bytes; 0 means no limit
 	Fence     Fence        `cbor:"fence"`           // of the oldest order that the node still has in the namespace
+
+	// Since is when the repository came to the storage, as far as the state knows. A storage that
+	// has purged it after that refuses writes, which would start an empty repository.
+	Since Fence `cbor:"since,omitzero"`
 }
 
 // grantee is the node and the namespace of a grant.

@@ -88,6 +88,12 @@ func sameGrants(old, v *fsm.View, storage *fsm.Node) bool {
 			return has(was) == has(is) || v.Jobs.Count("open", cmp.Or(is, was).ID) == 0
 		}
 		return was != nil && is != nil && slices.Equal(was.Storages, is.Storages) && was.Quota == is.Quota
+	}) && unchanged(old.RepositoryCopies, v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) bool {
+		if was != nil && is != nil {
+			return true
+		}
+		r, ok := v.Repositories.Get(cmp.Or(is, was).Repository)
+		return !ok || !slices.Contains(r.Storages, storage.ID)
 	}) && unchanged(old.Settings, v.Settings, func(was, is *fsm.Setting) bool { return cmp.Or(is, was).ID != fsm.StateCopiesSetting })
 }
 

@@ -20,6 +20,12 @@ type replicas struct {
 // that stay are complete. The primary is dropped only after a complete copy has replaced
 // it.
 func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
+	if Emptied(c.v, r) {
+		if storage := MovedTo(c.v, r); storage != "" {
+			return c.followData(r, storage)
+		}
+	}
+
 	s := replicas{leaving: make(map[string]string)}
 	var stay []*fsm.Node
 	var list []string

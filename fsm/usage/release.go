@@ -67,9 +67,9 @@ func (c *Copy) Leave(now run.Fence, needsApproval bool) {
 
 // Enter records that the repository is on the storage, perhaps again. A doubt about the copy stays
 // until it is compared with the primary storage.
-func (c *Copy) Enter(epoch uint64) {
-	c.Withhold(c.WhyKept(epoch))
-	c.Old, c.Trend = false, Trend{}
+func (c *Copy) Enter(now run.Fence) {
+	c.Withhold(c.WhyKept(now.Epoch))
+	c.Entered, c.Old, c.Trend = now, false, Trend{}
 
 	if c.Keep == NeedsApproval {
 		c.Keep = ""
@@ -81,6 +81,8 @@ func (c *Copy) Withhold(why Reason) { c.Release, c.Keep = run.Fence{}, why }
 
 // Compared records the number of blobs that the primary storage lacks, or has with other content.
 func (c *Copy) Compared(unique int64) {
+	c.Purged = run.Fence{} // the copy has data again, even if the storage has not reported it yet
+
 	switch {
 	case c.Old:
 	case unique > 0:
@@ -92,3 +94,8 @@ func (c *Copy) Compared(unique int64) {
 
 // Doubted reports whether the repository may have been created anew since the copy was written.
 func (c *Copy) Doubted() bool { return c.Keep != "" && c.Keep != Differs }
+
+// Emptied reports whether the storage has deleted a copy that a restored state still counts on.
+func (c *Copy) Emptied(epoch uint64) bool {
+	return !c.Old && c.Purged.Epoch < epoch && c.Entered.Less(c.Purged)
+}

@@ -23,6 +23,7 @@ type Report struct {
 
 	Refusal   Refusal   `cbor:"refusal,omitzero"`
 	Countdown Countdown `cbor:"countdown,omitzero"`
+	Purged    run.Fence `cbor:"purged,omitzero"` // the release under which all blobs were deleted
 }
 
 // Refusal is the last upload that did not fit into the quota.
@@ -44,15 +45,21 @@ type Copy struct {
 	Reported uint64 `cbor:"reported,omitempty"` // index of the last report; 0 before the first
 	Trend    Trend  `cbor:"trend,omitzero"`
 
+	Entered run.Fence `cbor:"entered,omitzero"` // when the repository last moved here
 	Old     bool      `cbor:"old,omitempty"`    // the repository is no longer on this storage
 	Release run.Fence `cbor:"release,omitzero"` // when the old copy was released for deletion
 	Keep    Reason    `cbor:"keep,omitempty"`   // why only a user may release it
 }
 
-// Record stores a report that was applied at an index and a time.
-func (c *Copy) Record(r Report, index uint64, at table.Time) {
+// Record stores a report that was applied at an index and a time. old says that the state has the
+// repository on other storages.
+func (c *Copy) Record(r Report, old bool, index uint64, at table.Time) {
 	c.Report, c.Reported = r, index
 	c.Trend.add(Sample{At: at, Used: r.Used()})
+
+	if old && !c.Old {
+		c.Old, c.Keep = true, Unrecorded
+	}
 }
 
 // FullIn returns in how many days the copy reaches a quota at its recent growth. It returns false

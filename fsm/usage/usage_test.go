@@ -23,11 +23,11 @@ func TestFullIn(t *testing.T) {
 	} {
 		var stored Copy
 		now := table.At(time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC))
-		stored.Record(Report{Bytes: 1}, 1, now.Add(23*time.Hour)) // during the first backup
+		stored.Record(Report{Bytes: 1}, false, 1, now.Add(23*time.Hour)) // during the first backup
 
 		for _, bytes := range c.daily {
 			now = now.Add(24 * time.Hour)
-			stored.Record(Report{Bytes: bytes}, 1, now)
+			stored.Record(Report{Bytes: bytes}, false, 1, now)
 		}
 
 		got, ok := stored.FullIn(quota, now)

@@ -40,7 +40,7 @@ describe('repository', () => {
     expect([0, 90].map((days) => fullIn({ storages: ['a'], quota_full_in_days: days }, nodes))).toEqual([0, 40])
     expect(fullText(6)).toEqual({ text: 'full in 6 days', soon: true })
     expect(fullText(300).soon).toBe(false)
-    expect([fullText(0).text, fullText(undefined).text]).toEqual(['quota is full', 'not filling up'])
+    expect([fullText(0).text, fullText(undefined).text]).toEqual(['quota too small', 'not filling up'])
   })
 
   it('says when the space of an old copy comes back', () => {

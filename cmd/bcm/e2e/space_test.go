@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// Data that moves is deleted where it was, also after a move back, and can still be restored.
+// Data that moves is deleted where it was, and can still be restored. A state from before the move
+// finds the data and moves it back.
 func TestMovedDataFreesItsSpace(t *testing.T) {
 	t.Parallel() // mostly waits
 
@@ -37,13 +38,19 @@ func TestMovedDataFreesItsSpace(t *testing.T) {
 	backup := g.waitFor(g.backup("web"), "succeeded")
 	g.prints(`Used:? +\d`, "repository show web")
 
-	for _, move := range []struct{ from, to string }{{"small", "big"}, {"big", "small"}} {
+	snapshot := filepath.Join(disks, "state")
+	g.prints("", "operator snapshot save "+snapshot)
+
+	for _, move := range []struct{ from, command string }{
+		{"small", "client update web --storage-label disk=big"},
+		{"big", "operator snapshot restore --yes " + snapshot},
+	} {
 		blobs := filepath.Join(disks, move.from, "storage", "blobs", "*", "*", "p*")
 		if found, _ := filepath.Glob(blobs); len(found) == 0 {
 			t.Fatalf("%s has no data before the move", move.from)
 		}
 
-		g.prints("", "client update web --storage-label disk="+move.to)
+		g.prints("", move.command)
 		g.eventually(move.from+" is empty", func() error {
 			if left, _ := filepath.Glob(blobs); len(left) > 0 {
 				shown, _ := g.run("repository", "show", "web")
@@ -54,6 +61,7 @@ func TestMovedDataFreesItsSpace(t *testing.T) {
 	}
 
 	g.restoreEqual(backup, source)
+	g.waitFor(g.backup("web"), "succeeded")
 }
 
 // prints repeats a command until it succeeds with output that matches a pattern.

@@ -3315,6 +3315,8 @@ export interface components {
             drilled_at: string | null;
             /** @description Id of the client */
             id: string;
+            /** @description Id of the client's repository, if its quota is too small */
+            over_quota?: string;
             /** @description What is wrong, as a sentence; empty if the client is protected */
             reason: string;
             /** @description unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: copies are missing, or the last restore drill failed. unscheduled: nothing starts the next backup. new: the first backup is not due yet. protected */

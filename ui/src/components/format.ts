@@ -121,6 +121,8 @@ const done: Record<string, string> = {
 const named: Record<string, string> = {
   'login.refuse': 'Login refused',
   'node.mark': 'Node status changed',
+  'node.reclaim': 'Old copies released',
+  'repository.purge': 'Old copy deleted',
   'session.create': 'Logged in',
   'session.end': 'Logged out',
 }

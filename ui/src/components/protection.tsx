@@ -34,7 +34,7 @@ export function isFine(status: string): boolean {
   return status === 'protected' || status === 'new'
 }
 
-/** Runs the first task of a client that needs a new backup, or leads to the form for a task if there is none. */
+/** Runs the first task of a client that needs a new backup, or leads to the form for a missing task or a full quota. */
 export function NextStep({ row }: { row: ClientProtection }) {
   const canCreate = useRight('data:write')
   if (row.tasks.length === 0 && !isFine(row.status)) {
@@ -42,6 +42,15 @@ export function NextStep({ row }: { row: ClientProtection }) {
     return (
       <Link to="/tasks" search={{ edit: '?', of: row.client }} onClick={(event) => event.stopPropagation()}>
         Create task
+      </Link>
+    )
+  }
+  if (row.over_quota) {
+    if (!canCreate) return null
+    const search = { repository: row.over_quota, edit: 'quota' }
+    return (
+      <Link to="/repositories" search={search} onClick={(event) => event.stopPropagation()}>
+        Raise the quota
       </Link>
     )
   }

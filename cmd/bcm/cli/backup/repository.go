@@ -56,7 +56,7 @@ func quotaLine(r client.Repository) string {
 	case days == nil:
 		return quota
 	case *days == 0:
-		return quota + ", full"
+		return quota + ", too small for new backups"
 	default:
 		return quota + ", full in " + format.Plural(*days, "day")
 	}

@@ -40,5 +40,5 @@ export function fullIn(
 /** Describes the forecast: "full in 6 days". Only a quota has 0 days left; a disk has at least one. */
 export function fullText(days: number | undefined): { text: string; soon: boolean } {
   if (days === undefined) return { text: 'not filling up', soon: false }
-  return { text: days === 0 ? 'quota is full' : `full in ${plural(days, 'day')}`, soon: days <= 30 }
+  return { text: days === 0 ? 'quota too small' : `full in ${plural(days, 'day')}`, soon: days <= 30 }
 }

@@ -1,0 +1,46 @@
+package placement
+
+import (
+	"slices"
+
+	"bcm/fsm"
+)
+
+// Emptied reports whether the primary storage of a repository has deleted its copy after a move
+// that the state does not know, because it was restored from before the move.
+func Emptied(v *fsm.View, r *fsm.Repository) bool {
+	epoch := v.Epoch()
+
+	return epoch > 0 && len(r.Storages) > 0 && v.UsageOf(r.ID, r.Storages[0]).Emptied(epoch)
+}
+
+// MovedTo returns the storage with the most data of an [Emptied] repository, "" if none has
+// reported any since the state was restored.
+func MovedTo(v *fsm.View, r *fsm.Repository) (storage string) {
+	var most int64
+	for u := range v.Usages.By("repository", r.ID) {
+		if u.Reported > v.Replaced() && u.Bytes > most {
+			storage, most = u.Storage, u.Bytes
+		}
+	}
+
+	return storage
+}
+
+// followData makes the storage that has the data of an emptied repository its primary, whatever
+// the requirements are. From there, the data moves like any other.
+func (c *Chooser) followData(r *fsm.Repository, storage string) replicas {
+	list := slices.DeleteFunc(slices.Clone(r.Storages), func(id string) bool {
+		_, known := c.v.Nodes.Get(id)
+		return !known
+	})
+
+	switch {
+	case !slices.Contains(list, storage):
+		return replicas{list: append(list, storage)}
+	case c.v.Complete(r, storage):
+		return replicas{list: list, successor: storage}
+	default:
+		return replicas{list: list}
+	}
+}
