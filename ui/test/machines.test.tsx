@@ -40,7 +40,7 @@ describe('a machine', () => {
     expect(screen.queryByLabelText('Name')).toBeNull()
     fireEvent.click(dialog.getByRole('button', { name: 'Show command' }))
     expect(await dialog.findByText('Waiting for it to join…')).toBeInTheDocument()
-    expect(asked.find(({ what }) => what.startsWith('POST'))!.body).toEqual({})
+    expect(asked.find(({ what }) => what.startsWith('POST'))!.body).toEqual({ zone })
   })
 
   it.each([

@@ -119,3 +119,18 @@ describe('plural', () => {
     expect([many('repository'), many('day'), plural(1, 'repository'), plural(2, 'task')]).toEqual(['repositories', 'days', '1 repository', '2 tasks'])
   })
 })
+
+describe('a task that backs up a snapshot', () => {
+  const draft = { ...emptyDraft, client: 'c', paths: '/srv/.bcm\n/etc', as: '/srv\n/etc', exclude_snapshots: true }
+
+  it('sends and shows the original paths', () => {
+    const { source } = inputOf(draft)
+
+    expect(source).toMatchObject({ as: ['/srv', '/etc'], exclude_snapshots: true })
+    expect(sourceText(source)).toBe('/srv/.bcm as /srv, /etc')
+  })
+
+  it.each(['/srv', 'srv\n/etc'])('refuses the original paths %j', (as) => {
+    expect(gaps({ ...draft, as })).toHaveProperty('as')
+  })
+})

@@ -16,6 +16,7 @@ func TestWholeAndRelativePatterns(t *testing.T) {
 		{srv, "/srv/a", "a", "srv/a"},
 		{srv, "/srv/.bcm/a", "a", "b/a"},
 		{srv, "/disk/*/a", "a", "b/a"},
+		{srv, "/srv/*/cache", "a/cache", "cache"},
 		{srv, "/srv", "srv/a", "a"},
 		{srv, "/*/cache", "a/cache", "cache"},
 		{srv, "**/srv/**", "srv/a", "a"},

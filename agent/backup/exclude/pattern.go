@@ -105,6 +105,8 @@ func (p *pattern) addWays(root Root) error {
 			continue // it also makes sense as a relative pattern
 		case literal:
 			prefix = ""
+		case len(p.whole[root.Path]) > 0:
+			continue // in "/srv/*/cache", the star doesn't mean the snapshot /srv/.bcm
 		case !leadsInto(p.text, prefix):
 			continue
 		}

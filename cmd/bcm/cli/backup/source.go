@@ -32,8 +32,15 @@ func (s *SourceFlags) Flags(cmd *cobra.Command) {
 	f.StringVar(&s.file, "file", "", "file name for the output of --command or --shell")
 }
 
-// Paths returns the paths to back up.
-func (s *SourceFlags) Paths() []string { return s.paths }
+// LastingPaths returns the paths that should exist now. A snapshot that --pre creates only exists
+// during a backup, so its original path is returned instead.
+func (s *SourceFlags) LastingPaths(cmd *cobra.Command) []string {
+	if origins := withoutEmpty(s.as); len(origins) > 0 && cmd.Flags().Changed("pre") {
+		return origins
+	}
+
+	return s.paths
+}
 
 // Given reports whether any of the flags was set.
 func (s *SourceFlags) Given(cmd *cobra.Command) bool {

@@ -190,7 +190,7 @@ func taskAdd(a *command.App) *cobra.Command {
 			if err := r.Write(cmd, data, "task %s is added", args[0]); err != nil {
 				return err
 			}
-			warnOfPaths(a, cmd, foldersOf(client, t.nodes), t.source.Paths())
+			warnOfPaths(a, cmd, foldersOf(client, t.nodes), t.source.LastingPaths(cmd))
 			return nil
 		},
 	}

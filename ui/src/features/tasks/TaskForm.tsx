@@ -15,7 +15,7 @@ import { retentionOf, retentionText } from '../../components/retention'
 import { useDraft } from '../../components/useDraft'
 import { useSend } from '../../components/useSend'
 import { createTask } from './create'
-import { changeOf, draftOf, emptyDraft, gaps, hasTimedLimits, nameFor, type Draft } from './draft'
+import { changeOf, draftOf, emptyDraft, gaps, hasTimedLimits, lastingPaths, nameFor, type Draft } from './draft'
 import { FolderPicker } from './FolderPicker'
 import { useHasNoAgent, usePlace } from './folders'
 import { MachineField } from './MachineField'
@@ -150,7 +150,7 @@ function SourceFields({ draft, set, errors, task }: PartProps) {
           )}
           {place && <FolderPicker key={JSON.stringify(place)} place={place} start={task?.source.paths?.[0] ?? '/'} paths={paths} onToggle={toggle} />}
           <Lines label="Paths" note="Choose folders above, or type absolute paths, one per line." value={draft.paths} onChange={(text) => set({ paths: text })} error={errors.paths ?? errors.source} />
-          {place && <PathChecks place={place} paths={draft.paths} />}
+          {place && <PathChecks place={place} paths={lastingPaths(draft)} />}
         </>
       ) : (
         <>

@@ -198,3 +198,8 @@ export function sourceText(source: Task['source']): string {
 
   return paths.join(', ') || '–'
 }
+
+/** Returns the paths that should exist now. A snapshot that a command creates only exists during a backup. */
+export function lastingPaths(draft: Draft): string {
+  return draft.as.trim() && draft.pre.trim() ? draft.as : draft.paths
+}
