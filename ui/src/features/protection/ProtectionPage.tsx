@@ -40,7 +40,7 @@ const columns: Column<ClientProtection>[] = [
   { id: 'copies', title: 'Copies', width: '56px', cell: (row) => <span className={row.copies < row.copies_wanted ? 'cell-warn' : 'cell-number'}>{`${row.copies} of ${row.copies_wanted}`}</span> },
   { id: 'drill', title: 'Restore test', width: '92px', cell: (row) => <span className="cell-muted cell-number"><Ago at={row.drilled_at} /></span> },
   { id: 'reason', title: 'Problem', width: 'minmax(200px, 3fr)', cell: (row) => <span title={row.reason}>{row.reason}</span> },
-  { id: 'remedy', title: 'Next step', width: '90px', cell: (row) => <NextStep row={row} /> },
+  { id: 'remedy', title: 'Next step', width: '136px', cell: (row) => <NextStep row={row} /> },
 ]
 
 function Card({ row }: { row: ClientProtection }) {
