@@ -29,6 +29,7 @@ type Job struct {
 	Origin     bool         `json:"origin,omitempty" doc:"For restore: whether files return to their original location instead of a target"`
 	Overwrite  string       `json:"overwrite,omitempty" doc:"For restore: never, always, if-newer or beside"`
 	Owners     string       `json:"owners,omitempty" doc:"For restore: name if owners are matched by name instead of by id"`
+	Exact      bool         `json:"exact,omitempty" doc:"For restore: also remove what was added after the backup"`
 	DryRun     bool         `json:"dry_run,omitempty" doc:"For restore: only report what would change"`
 	Changes    []Change     `json:"changes,omitempty" doc:"For a finished restore: what changed, or would change"`
 	Note       string       `json:"note,omitempty" doc:"For a dry run: a reminder that nothing is written"`

@@ -78,3 +78,21 @@ func TestBadRestores(t *testing.T) {
 		t.Error("an invalid request created a job")
 	}
 }
+
+func TestExactRestoresAndLongPaths(t *testing.T) {
+	const route = "/v1/backups/b1/restore"
+	w := newGrownWorld(t)
+	w.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+
+	got := w.want(t, 202, "POST", route, `{"origin":true,"exact":true}`)
+	if got["exact"] != true || got["overwrite"] != "always" {
+		t.Errorf("got %v, want an exact restore that overwrites", got)
+	}
+	w.want(t, 422, "POST", route, `{"origin":true,"exact":true,"overwrite":"never"}`)
+	w.want(t, 422, "POST", route, `{"node":"backup-1","target":"/srv/..","exact":true}`)
+	w.want(t, 202, "POST", route, `{"origin":true,"path":"`+strings.Repeat("/long", 1100)+`"}`)
+
+	w.Must(t, "node:n1", &fsm.ReportNode{ID: "n1", Version: "old", Understands: 5})
+	w.want(t, 409, "POST", route, `{"origin":true,"exact":true}`)
+}

@@ -1,6 +1,9 @@
 package fsm
 
-import "bcm/fsm/check"
+import (
+	"bcm/fsm/options"
+	"bcm/fsm/result"
+)
 
 // Jobs of this kind restore files from a backup, or from a snapshot of a repository.
 const (
@@ -15,9 +18,6 @@ type RestorePayload struct {
 	AsOf    Time     `cbor:"as_of,omitempty"` // the repository is read as it was then; 0 means as it is now
 	Changes []Change `cbor:"changes,omitempty"`
 }
-
-// maxAllChanges bounds the stored paths of changes, in bytes.
-const maxAllChanges = 8 << 10
 
 func (*RestorePayload) rule() jobRule {
 	return jobRule{kind: RestoreJob, right: BackupsRestore, role: RoleBackupManager, single: true, whole: true, named: true, urgent: true, agent: true,
@@ -38,9 +38,13 @@ func (p *RestorePayload) request(tx *Tx, c *CreateJob) error {
 	return nil
 }
 
-func (p *RestorePayload) prepare(tx *Tx, _ *CreateJob, _ *Job) error {
-	if err := p.Restore.Check(); err != nil {
+func (p *RestorePayload) prepare(tx *Tx, _ *CreateJob, j *Job) error {
+	if err := p.Restore.CheckFor(tx.Version()); err != nil {
 		return err
+	}
+	if n, ok := tx.Nodes.Get(j.Wish); ok && p.Restore.Exact && n.Understands < options.ExactSince {
+		return Errorf(Conflict, "node %s runs version %s, which has no exact restores; update it first",
+			n.Name, n.Version)
 	}
 	if p.Restore.Overwrite == Beside {
 		p.Restore.At = tx.At
@@ -60,17 +64,5 @@ func (p *RestorePayload) fillOrder(_ *View, j *Job, o *Order) {
 
 // record stores what the restore did, with as many paths as there is room for.
 func (p *RestorePayload) record(_ *Tx, _ *Job, o *Outcome) {
-	p.Changes = nil
-	size := 0
-	for _, c := range o.Changes[:min(len(o.Changes), len(ChangeKinds()))] {
-		kept := Change{Kind: ChangeKind(check.Truncate(string(c.Kind), check.MaxName)), Count: c.Count}
-		for _, path := range c.Paths {
-			path = check.Truncate(path, maxWarning)
-			if size += len(path); size > maxAllChanges {
-				break
-			}
-			kept.Paths = append(kept.Paths, path)
-		}
-		p.Changes = append(p.Changes, kept)
-	}
+	p.Changes = result.LimitChanges(o.Changes, p.Restore.Exact)
 }

@@ -15,7 +15,7 @@ func TestChangesAreKeptWithinBounds(t *testing.T) {
 	l.do("node:b2", &StartJob{ID: "restore", Attempt: 1}, &FinishJob{ID: "restore", Attempt: 1,
 		Outcome: Outcome{Status: Succeeded, Changes: []Change{long, {Kind: SameFile, Count: 2, Paths: []string{"/a"}}}}})
 	j, _ := l.view().Jobs.Get("restore")
-	if len(j.Changes) != 2 || j.Changes[0].Count != 5000 || len(j.Changes[0].Paths) != maxAllChanges/maxWarning || j.Changes[1].Count != 2 {
+	if len(j.Changes) != 2 || j.Changes[0].Count != 5000 || len(j.Changes[0].Paths) != 8<<10/maxWarning || j.Changes[1].Count != 2 {
 		t.Errorf("%+v", j.Changes)
 	}
 	if got := l.view().Orders("b2"); len(got.Items) != 0 {

@@ -188,7 +188,7 @@ descend:
 // try restores one file and compares it. A damaged or different file is added to d.wrong; an
 // error means that the comparison wasn't possible.
 func (d *drill) try(ctx context.Context, name, to string) error {
-	_, err := d.engine.Restore(ctx, d.repo, d.snapshot, name, Target{Dir: to, Overwrite: fsm.Never}, nil)
+	_, err := d.engine.Restore(ctx, d.repo, d.snapshot, name, Target{Dir: to, Overwrite: fsm.Never, Scratch: true}, nil)
 	if errors.Is(err, ErrCorrupt) {
 		d.wrong = append(d.wrong, Warning{Path: name, Reason: err.Error()})
 		return nil

@@ -163,7 +163,7 @@ func (r *Role) restore(ctx context.Context, repo Repo, o fsm.Order, ev Events) (
 	}
 	target := Target{Dir: o.Restore.Target, Origin: o.Restore.Origin, Only: o.Restore.Only, Overwrite: o.Restore.Overwrite,
 		Stamp: o.Restore.At.Time().UTC().Format("20060102T150405Z"), OwnersByName: o.Restore.Owners == fsm.OwnersByName,
-		DryRun: o.Restore.DryRun, Warn: r.warner(o)}
+		Exact: o.Restore.Exact, DryRun: o.Restore.DryRun, Warn: r.warner(o)}
 	stats, err := r.engine.Restore(ctx, repo, SnapshotID(o.Snapshot), o.Restore.Path, target, ev)
 	out := fsm.Outcome{
 		Stats:    fsm.Stats{Files: stats.Files, Bytes: stats.Bytes, Warnings: stats.ProblemCount, Skipped: stats.Skipped},

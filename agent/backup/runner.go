@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 
+	"bcm/agent/backup/account"
 	"bcm/fsm"
 )
 
@@ -59,9 +60,12 @@ func (r Runner) equip(cmd *exec.Cmd) error {
 // become makes a command run with the user's ID, groups and home directory, and with only a few
 // harmless variables of the agent's environment.
 func (r Runner) become(cmd *exec.Cmd) error {
-	u, err := user.Lookup(r.User)
+	u, err := account.User(r.User)
+	if errors.Is(err, account.ErrUnknown) {
+		return fmt.Errorf("there is no user %s on this node; check the name with: getent passwd %[1]s", r.User)
+	}
 	if err != nil {
-		return fmt.Errorf("there is no user %s in /etc/passwd of this node", r.User)
+		return fmt.Errorf("user %s: %w", r.User, err)
 	}
 	id, err := strconv.ParseUint(u.Uid, 10, 32)
 	if err != nil {
@@ -95,7 +99,7 @@ func credentialOf(u *user.User, id uint32) (*syscall.Credential, error) {
 		return nil, err
 	}
 	c := &syscall.Credential{Uid: id, Gid: uint32(gid)}
-	groups, err := u.GroupIds()
+	groups, err := account.GroupIDs(u)
 	if err != nil {
 		return nil, err
 	}

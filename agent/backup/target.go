@@ -21,6 +21,12 @@ type Target struct {
 	// OwnersByName sets the owner and group by their names on the client. Otherwise, and for
 	// names unknown on this node, their numeric IDs are used.
 	OwnersByName bool
+	// Exact also removes what the snapshot doesn't have from the directories that are restored
+	// as a whole, except what the backup left out. It requires the overwrite rule always.
+	Exact bool
+	// Scratch says that the node has chosen Dir for a drill. Only then it may be in the data
+	// directory of a node.
+	Scratch bool
 	// DryRun reports what would change and writes nothing.
 	DryRun bool
 	// Warn is called for each problem as it occurs, from any goroutine. It may be nil.

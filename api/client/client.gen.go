@@ -514,7 +514,7 @@ type Certificate struct {
 type Change struct {
 	Count int64 `json:"count"`
 
-	// Kind new, replaced, beside, skipped or same
+	// Kind new, replaced, beside, skipped or same; for an exact restore also removed, or kept because the backup left it out
 	Kind string `json:"kind"`
 
 	// Paths The first paths, relative to the target
@@ -1486,6 +1486,9 @@ type Job struct {
 	// DryRun For restore: only report what would change
 	DryRun *bool   `json:"dry_run,omitempty"`
 	Error  *string `json:"error"`
+
+	// Exact For restore: also remove what was added after the backup
+	Exact *bool `json:"exact,omitempty"`
 
 	// Files For drill: number of files to restore
 	Files      *int64     `json:"files,omitempty"`
@@ -2764,7 +2767,10 @@ type RestoreInput struct {
 	// DryRun Only report what would change
 	DryRun *bool `json:"dry_run,omitempty"`
 
-	// Node Id or name of the backup manager to restore on; for a restore to the origin, default the node that made the backup
+	// Exact Also remove what was added to the restored folders after the backup, except what the backup left out; implies overwrite always
+	Exact *bool `json:"exact,omitempty"`
+
+	// Node Id or name of the backup manager to restore on; for a restore to the origin, default the node that reads the client now
 	Node *string `json:"node,omitempty"`
 
 	// Origin Restore to the original location instead of a target

@@ -23,7 +23,16 @@ type Restore struct {
 	DryRun    bool      `cbor:"dry_run,omitempty"` // only report what would change
 	At        Time      `cbor:"at,omitempty"`      // when a restore with [Beside] was requested; it is part of the new names
 	Owners    Owners    `cbor:"owners,omitempty" since:"3"`
+
+	// Exact also removes what was added to the restored folders after the backup.
+	Exact bool `cbor:"exact,omitempty" since:"6"`
 }
+
+// Versions of the stored formats that changed restores.
+const (
+	ExactSince     = 6 // older nodes would ignore the option
+	longPathsSince = 6 // a path within a backup may be longer than maxPath
+)
 
 // Overwrite is what happens to existing files that are different.
 type Overwrite string
@@ -95,7 +104,10 @@ func below(p, folder string) bool {
 }
 
 // Check sets the defaults of a restore and validates it.
-func (r *Restore) Check() error {
+func (r *Restore) Check() error { return r.CheckFor(longPathsSince) }
+
+// CheckFor is like Check, with the limits of a version of the stored formats.
+func (r *Restore) CheckFor(version int) error {
 	switch {
 	case r.Origin && r.Target != "":
 		return errcode.InvalidField("target", "a restore to the origin has no other target")
@@ -113,12 +125,16 @@ func (r *Restore) Check() error {
 		if slices.Contains(strings.Split(p, "/"), "..") || strings.ContainsRune(p, 0) {
 			return errcode.InvalidField("path", "must not contain ..")
 		}
-		if size += len(p); len(p) > maxPath || size > maxAllOnly || len(r.Only) > MaxOnly {
+		tooLong := len(p) > maxPath && version < longPathsSince
+		if size += len(p); tooLong || size > maxAllOnly || len(r.Only) > MaxOnly {
 			return errcode.InvalidField("paths", "are too many or too long: at most %d, with %d bytes together; restore their common folder instead", MaxOnly, maxAllOnly)
 		}
 	}
 	if r.Path == "" {
 		r.Path = "/"
+	}
+	if r.Exact {
+		return r.checkExact()
 	}
 	if r.Overwrite == "" {
 		r.Overwrite = Never
@@ -126,5 +142,20 @@ func (r *Restore) Check() error {
 	if !slices.Contains(Overwrites(), r.Overwrite) {
 		return errcode.NotOneOf("overwrite", r.Overwrite, Overwrites())
 	}
+	return nil
+}
+
+// checkExact sets the overwrite rule of an exact restore and validates it.
+func (r *Restore) checkExact() error {
+	if r.Overwrite != "" && r.Overwrite != Always {
+		return errcode.InvalidField("overwrite",
+			"an exact restore replaces all files that differ; leave this out or choose always")
+	}
+	if path.Clean(r.Target) == "/" {
+		return errcode.InvalidField("target",
+			"an exact restore to / would remove all other files of the node; choose a folder, or the origin")
+	}
+
+	r.Overwrite = Always
 	return nil
 }

@@ -57,27 +57,3 @@ type CopyReport struct {
 	Trimmed int64 `cbor:"trimmed,omitempty"` // deleted blobs
 	Refused int64 `cbor:"refused,omitempty"` // blobs that the source sent with other content than it had announced
 }
-
-// Change counts the files and links with which a restore did the same, or would do it.
-type Change struct {
-	Kind  ChangeKind `cbor:"kind"`
-	Count int64      `cbor:"count"`
-	Paths []string   `cbor:"paths,omitempty"` // the first ones
-}
-
-// ChangeKind is what a restore does with a file or a link.
-type ChangeKind string
-
-// The kinds of changes.
-const (
-	NewFile      ChangeKind = "new"
-	ReplacedFile ChangeKind = "replaced"
-	BesideFile   ChangeKind = "beside"  // restored next to a different one, which stays
-	SkippedFile  ChangeKind = "skipped" // there is a different one, which stays
-	SameFile     ChangeKind = "same"    // there is an equal one
-)
-
-// ChangeKinds returns the kinds of changes.
-func ChangeKinds() []ChangeKind {
-	return []ChangeKind{NewFile, ReplacedFile, BesideFile, SkippedFile, SameFile}
-}

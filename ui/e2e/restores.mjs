@@ -79,6 +79,27 @@ export async function restores(report, window, grid) {
       await window.picture('restores')
       await page.keyboard.press('Escape')
     })
+    await report.check('an exact restore removes a later file after a preview', async () => {
+      const later = join(source, 'sub', 'later.txt')
+      writeFileSync(later, 'later\n')
+      const newest = (await grid.ask('GET', `/v1/backups?task=${name}&sort=-created_at&limit=1`)).items[0]
+      await window.go(`/backups/${newest.id}/browse`)
+      await page.getByRole('checkbox', { name: 'Select all' }).check()
+      await page.getByRole('region', { name: 'Selected rows' }).getByRole('button', { name: 'Restore' }).click()
+      await dialog.getByLabel('Original location').check()
+      await dialog.getByLabel('Replace, and remove later files').check()
+      await window.picture('restore-exact')
+
+      await dialog.getByRole('button', { name: 'Preview' }).click()
+      await dialog.getByText(later).waitFor({ timeout: 60_000 })
+      await window.accessible()
+      await window.picture('restore-exact-preview')
+      expect(content(later) === 'later\n', 'the preview has removed the file')
+
+      await dialog.getByRole('button', { name: 'Restore and remove' }).click()
+      await dialog.getByText('Succeeded').waitFor({ timeout: 60_000 })
+      expect(content(later) === undefined, 'the later file is still there')
+    })
     await report.check('a folder is downloaded as an archive', async () => {
       const newest = (await grid.ask('GET', `/v1/backups?task=${name}&sort=-created_at&limit=1`)).items[0]
       await window.go(`/backups/${newest.id}/browse`)

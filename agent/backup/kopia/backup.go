@@ -176,6 +176,7 @@ func (b *backupRun) read(ctx context.Context, w repo.RepositoryWriter, previous 
 	o := source.Options{
 		Previous: previous, Full: b.opt.Full, Recheck: b.opt.Recheck, Tick: b.engine.opt.tick,
 		Meter: b.meter, Warn: b.warnings.add, Stopping: b.op.Stopping, Step: b.engine.opt.step,
+		Warnings: b.warnings.all,
 	}
 	if b.healer != nil {
 		o.Whole = b.healer.whole

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path"
 
 	"bcm/agent/backup"
@@ -137,6 +138,7 @@ func (e *Engine) Walk(ctx context.Context, r backup.Repo, id backup.SnapshotID, 
 
 func walk(ctx context.Context, rep repo.Repository, e *tree.Entry, rel string, visit backup.Visit) error {
 	b := browsed(e)
+	b.Mode = b.Mode&^fs.ModePerm | fs.FileMode(e.Attributes.PlainMode(uint32(b.Mode.Perm()))) // archives have no lists
 	if e.Type == snapshot.EntryTypeSymlink {
 		var err error
 		if b.Link, err = tree.ReadLink(ctx, rep, e); err != nil {

@@ -1,13 +1,17 @@
 package kopia
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
+	"io"
 	"slices"
 	"sync"
 
 	"bcm/agent/backup/kopia/target"
+	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
 )
 
@@ -29,65 +33,98 @@ func (h *hardLinks) add(j job) bool {
 	return true
 }
 
-// linkKey identifies a file in a target.
-type linkKey struct {
-	out  *target.Target
-	file string
-}
-
 // writeHardLinks restores the files with several names.
 func (r *restore) writeHardLinks(ctx context.Context) error {
+	jobs := r.linked.jobs
+	slices.SortFunc(jobs, func(a, b job) int { return cmp.Compare(a.shown(), b.shown()) })
+	entries := make([]*tree.Entry, len(jobs))
+	for i, j := range jobs {
+		entries[i] = j.entry
+	}
+
 	w := target.NewWorker()
-	first := map[linkKey]string{} // the restored path of each file's first name
-	slices.SortFunc(r.linked.jobs, func(a, b job) int { return cmp.Compare(a.shown(), b.shown()) })
-	for _, j := range r.linked.jobs {
-		if ctx.Err() != nil {
-			break
-		}
-		key := linkKey{j.out, j.entry.Attributes.Links}
-		at, err := r.writeHardLink(ctx, j, first[key], w)
-		if err != nil && isFatal(err) {
-			return errors.Join(err, w.Close())
-		}
-		if err != nil {
-			r.fault(j, err, 1)
-		}
-		if first[key] == "" {
-			first[key] = at
+	for _, names := range tree.GroupLinks(entries) {
+		var original target.Name
+		for _, i := range names {
+			jobs[i].first = jobs[names[0]].shown()
+			err := r.writeHardLink(ctx, jobs[i], &original, w)
+			if ctx.Err() != nil || err != nil && isFatal(err) {
+				return errors.Join(cmp.Or(context.Cause(ctx), err), w.Close())
+			}
+			if err != nil {
+				r.fault(jobs[i], err, 1)
+			}
 		}
 	}
+
 	return w.Close()
 }
 
-// writeHardLink restores one name. It returns the path if the file there now has the content
-// from the backup, so that other names can be linked to it.
-func (r *restore) writeHardLink(ctx context.Context, j job, first string, w *target.Worker) (string, error) {
-	if first == "" || r.dry {
-		kind, rel, err := r.writeOne(ctx, j, w)
-		if err != nil || kind == fsm.SkippedFile {
-			return "", err
+// writeHardLink restores one name as a link to the original, which has the content from the backup.
+// If there is no original yet, or the link fails, this name becomes the original.
+func (r *restore) writeHardLink(ctx context.Context, j job, original *target.Name, w *target.Worker) error {
+	if original.In != nil {
+		if done, err := r.link(ctx, j, *original, w); done || err != nil {
+			return err
 		}
-		return rel, nil
+		r.omissions.Add("hard links", j.rel)
 	}
+
+	kind, rel, err := r.writeOne(ctx, j, w)
+	if err != nil || kind == fsm.SkippedFile {
+		return err
+	}
+
+	if name := (target.Name{In: j.out, Path: rel}); kind != fsm.SameFile || r.hasContent(ctx, j, name) {
+		*original = name
+	}
+	return nil
+}
+
+// link links a name to the original, unless an existing file stays. done is false if the target
+// refuses the link.
+func (r *restore) link(ctx context.Context, j job, original target.Name, w *target.Worker) (done bool, err error) {
 	to, err := r.linkTarget(ctx, j)
 	if err != nil {
-		return "", err
+		return false, err
 	}
 	kind, rel, err := j.out.Decide(r.file(j, to))
 	if err != nil {
-		return "", err
+		return false, err
 	}
-	if kind != fsm.SkippedFile && !j.out.SameFile(first, rel) {
-		if err := j.out.Link(first, rel); err != nil {
-			r.omissions.Add("hard links", j.rel)
-			_, _, err := r.writeOne(ctx, j, w)
-			return "", err
-		}
-		if kind == fsm.SameFile { // same content, but not linked yet
-			kind = fsm.ReplacedFile
-		}
+
+	name := target.Name{In: j.out, Path: rel}
+	switch {
+	case kind == fsm.SkippedFile, original.SameFile(name):
+	case kind == fsm.SameFile && !r.hasContent(ctx, j, name):
+		kind = fsm.SkippedFile
+	case original.Link(w, name) != nil:
+		return false, nil
+	case kind == fsm.SameFile: // it had the same content, but wasn't linked
+		kind = fsm.ReplacedFile
 	}
+
 	j.rel = rel
 	r.tally(kind, j)
-	return rel, nil
+	return true, nil
+}
+
+// hasContent reports whether a file with the right size and time also has the right content.
+func (r *restore) hasContent(ctx context.Context, j job, name target.Name) bool {
+	if !j.entry.Mode().IsRegular() || name.Check(r.file(j, "").Same) {
+		return true
+	}
+
+	stored, err := r.content.open(ctx, j.entry.ObjectID) // the ID of a sparse file depends on its holes
+	if err != nil {
+		return false
+	}
+	defer func() { _ = stored.Close() }() // it was only read from
+
+	return name.Check(func(found io.Reader) bool {
+		want, got := sha256.New(), sha256.New()
+		_, errStored := io.Copy(want, stored)
+		_, errFound := io.Copy(got, found)
+		return errStored == nil && errFound == nil && bytes.Equal(got.Sum(nil), want.Sum(nil))
+	})
 }

@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm/options"
@@ -116,7 +115,7 @@ func partsByOrigin(ctx context.Context, rep repo.Repository, m *snapshot.Manifes
 		if err != nil || i < 0 {
 			return nil, fmt.Errorf("%w: %q: %w", backup.ErrTarget, p.entry.Name, errNoOrigin)
 		}
-		to, one := t, restorePart{pick: p}
+		to, one := t, restorePart{pick: p, inside: name}
 		to.Dir = paths[i]
 		if p.entry.Type != snapshot.EntryTypeDirectory {
 			to.Dir, one.name = filepath.Split(filepath.Clean(paths[i]))
@@ -125,21 +124,4 @@ func partsByOrigin(ctx context.Context, rep repo.Repository, m *snapshot.Manifes
 		found = append(found, one)
 	}
 	return found, nil
-}
-
-// ownersOf returns the owners on this host of the files in a snapshot.
-func ownersOf(ctx context.Context, rep repo.Repository, id backup.SnapshotID) (*attributes.LocalOwners, error) {
-	m, err := complete(ctx, rep, id)
-	if err != nil {
-		return nil, err
-	}
-	root := tree.Root(m)
-	if root.Type != snapshot.EntryTypeDirectory {
-		return attributes.NewLocalOwners(attributes.Root{}), nil
-	}
-	dir, err := tree.ReadDirectory(ctx, rep, root)
-	if err != nil {
-		return nil, err
-	}
-	return attributes.NewLocalOwners(dir.Root), nil
 }

@@ -37,7 +37,12 @@ func selectParts(ctx context.Context, h *handle, id backup.SnapshotID, at string
 	if t.Origin {
 		return partsByOrigin(ctx, h.rep, m, p, t)
 	}
-	return []restorePart{{pick: p, to: t}}, nil
+
+	part := restorePart{pick: p, to: t, inside: tree.DiskPath(at)}
+	if p.entry.Type != snapshot.EntryTypeDirectory && !t.Scratch {
+		part.parent, err = tree.Find(ctx, h.rep, root, path.Dir(path.Clean("/"+at)))
+	}
+	return []restorePart{part}, err
 }
 
 // picked selects the entries to restore. For a restore to the origin, the selection starts at
@@ -155,4 +160,7 @@ type restorePart struct {
 	pick *pick
 	to   backup.Target
 	name string // new name of a single file or link; empty for its own name
+
+	inside string      // its path in the snapshot, with the names on disk
+	parent *tree.Entry // of a single file or link that doesn't return to its origin
 }

@@ -2,6 +2,7 @@ package kopia
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -202,7 +203,9 @@ func (f *randomTree) change() {
 		f.decorate(path)
 	case 4:
 		to := filepath.Join(pickOne(f, f.dirs), f.name())
-		f.try(os.Rename(path, to))
+		if err := os.Rename(path, to); !errors.Is(err, unix.EXDEV) {
+			f.try(err)
+		}
 		f.files = append(f.files, to)
 	default:
 		f.grow()

@@ -7,6 +7,8 @@ import (
 	"io"
 	"path"
 	"runtime"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -46,10 +48,8 @@ func (e *Engine) restore(ctx context.Context, r backup.Repo, id backup.SnapshotI
 		if work.identify, err = source.Identify(ctx, h.rep); err != nil {
 			return provider.ClassifyRead(err)
 		}
-		if t.OwnersByName {
-			if work.owners, err = ownersOf(ctx, h.rep, id); err != nil {
-				return err
-			}
+		if err := work.prepare(ctx, id, t); err != nil {
+			return err
 		}
 		err = work.do(ctx, all, max(minWriters, e.opt.Parallel, runtime.NumCPU()))
 		stats = work.stats()
@@ -68,11 +68,15 @@ type restore struct {
 	owners   *attributes.LocalOwners // nil to restore numeric IDs
 	dry      bool
 
+	parents map[string]attributes.Parent // only for a restore to the origin
+	scope   *source.Scope                // only for an exact restore
+	cleanup *target.Cleanup              // of the target that an exact restore is walking
+
 	files, dirs, links, bytes, skipped, same, failed, corrupt, omitted atomic.Int64
-	changes                                                            changes
+	changes                                                            target.Changes
 	problems                                                           warnings
 
-	finish    []job // directories to get their attributes after their content was restored
+	finish    []madeDir // directories to get their attributes after their content was restored
 	linked    hardLinks
 	omissions target.Omissions
 }
@@ -82,7 +86,14 @@ type job struct {
 	entry *tree.Entry
 	out   *target.Target
 	rel   string
-	alone bool // see target.File
+	alone bool   // see target.File
+	first string // see target.File
+}
+
+// madeDir is a directory of the snapshot and its place in the target.
+type madeDir struct {
+	job
+	made target.Dir
 }
 
 // file returns the entry as its target needs it. link is the target of a symbolic link.
@@ -90,7 +101,7 @@ func (r *restore) file(j job, link string) *target.File {
 	e := j.entry
 	return &target.File{
 		Path: j.rel, Mode: e.Mode(), Size: e.FileSize, Modified: e.Modified(), User: e.UserID, Group: e.GroupID, Link: link,
-		Attributes: &e.Attributes, Virtual: e.Name == tree.VirtualRoot, Alone: j.alone,
+		Attributes: &e.Attributes, Virtual: e.Name == tree.VirtualRoot, Alone: j.alone, First: j.first,
 		Same: func(content io.Reader) bool { // compares the IDs, without downloading anything
 			id, err := r.identify(content)
 			return err == nil && id == e.ObjectID
@@ -134,14 +145,17 @@ func (r *restore) do(ctx context.Context, all []restorePart, writers int) error 
 	if text := r.omissions.String(); text != "" {
 		r.problems.add(".", text)
 	}
+	if names := r.owners.Unknown(); len(names) > 0 {
+		r.problems.add(".", "these owners are unknown on this node and keep their numbers: "+strings.Join(names, ", "))
+	}
 	return err
 }
 
 // finishDirs sets the attributes of the directories, the deepest first.
 func (r *restore) finishDirs() {
-	for i := len(r.finish) - 1; i >= 0; i-- {
-		if err := r.finish[i].out.FinishDir(r.file(r.finish[i], "")); err != nil {
-			r.fault(r.finish[i], err, 0)
+	for _, d := range slices.Backward(r.finish) {
+		if err := d.out.FinishDir(d.made, r.file(d.job, "")); err != nil {
+			r.fault(d.job, err, 0)
 		}
 	}
 }
@@ -150,7 +164,7 @@ func (r *restore) finishDirs() {
 // targets.
 func (r *restore) walkAll(ctx context.Context, all []restorePart) (targets []*target.Target, err error) {
 	for _, l := range all {
-		out, err := target.Open(l.to, r.owners, &r.omissions)
+		out, err := r.openTarget(l)
 		if err != nil {
 			return targets, err
 		}
@@ -183,6 +197,10 @@ func (r *restore) handOne(ctx context.Context, l restorePart, out *target.Target
 // returns an error only if the whole restore has to stop.
 func (r *restore) walkDir(ctx context.Context, p *pick, dir job) error {
 	made, err := dir.out.MakeDir(r.file(dir, ""), p.below == nil)
+	if files, others, _ := p.size(); errors.Is(err, target.ErrOwnData) && files+others == 1 {
+		r.dirs.Add(1) // the backup left its content out
+		return nil
+	}
 	if err != nil {
 		r.faultBelow(dir, p, err)
 		return nil
@@ -197,9 +215,8 @@ func (r *restore) walkDir(ctx context.Context, p *pick, dir job) error {
 		return nil
 	}
 	r.dirs.Add(1)
-	if made.Finish {
-		r.finish = append(r.finish, dir)
-	}
+	r.finish = append(r.finish, madeDir{dir, made})
+	vacated := r.cleanUp(ctx, made, p, parts)
 	seen := make(map[string]bool, len(parts))
 	for _, part := range parts {
 		name, err := tree.DiskName(part.entry.Name)
@@ -207,7 +224,7 @@ func (r *restore) walkDir(ctx context.Context, p *pick, dir job) error {
 			err = fmt.Errorf("%w: the name occurs twice in one directory", tree.ErrName)
 		}
 		seen[name] = true
-		child := job{entry: part.entry, out: dir.out, rel: path.Join(dir.rel, name), alone: made.Alone}
+		child := job{entry: part.entry, out: dir.out, rel: path.Join(dir.rel, name), alone: made.Alone || vacated[name]}
 		if err != nil {
 			child.rel = path.Join(dir.rel, fmt.Sprintf("%q", part.entry.Name))
 			r.faultBelow(child, part, fmt.Errorf("%w: %w", backup.ErrCorrupt, err))

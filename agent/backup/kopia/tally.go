@@ -3,9 +3,7 @@ package kopia
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
-	"sync"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
@@ -32,7 +30,7 @@ func (r *restore) tally(kind fsm.ChangeKind, j job) {
 		size = 0 // the meter has counted each block already
 	}
 	r.meter.Done(1, size)
-	r.changes.add(kind, j.shown())
+	r.changes.Add(kind, j.shown(), 1)
 }
 
 // count counts a restored entry.
@@ -80,52 +78,8 @@ func (r *restore) verdict(expected int64) error {
 func (r *restore) stats() backup.RestoreStats {
 	s := backup.RestoreStats{
 		Files: r.files.Load(), Dirs: r.dirs.Load(), Links: r.links.Load(), Bytes: r.bytes.Load(),
-		Skipped: r.skipped.Load(), Same: r.same.Load(), Failed: r.failed.Load(), Changes: r.changes.all(),
+		Skipped: r.skipped.Load(), Same: r.same.Load(), Failed: r.failed.Load(), Changes: r.changes.All(),
 	}
 	s.Problems, s.ProblemCount = r.problems.all()
 	return s
-}
-
-// maxPaths is how many paths are listed for each kind of change.
-const maxPaths = 20
-
-// changes collects what a restore does. It is safe for concurrent use.
-type changes struct {
-	mu    sync.Mutex
-	kinds map[fsm.ChangeKind]*backup.Change
-}
-
-// add records what was or would be done to a path. For each kind, it keeps the first paths in
-// alphabetical order.
-func (c *changes) add(kind fsm.ChangeKind, path string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.kinds == nil {
-		c.kinds = map[fsm.ChangeKind]*backup.Change{}
-	}
-	k := c.kinds[kind]
-	if k == nil {
-		k = &backup.Change{Kind: kind}
-		c.kinds[kind] = k
-	}
-	k.Count++
-	at, _ := slices.BinarySearch(k.Paths, path)
-	if at < maxPaths {
-		k.Paths = slices.Insert(k.Paths[:min(len(k.Paths), maxPaths-1)], at, path)
-	}
-}
-
-// all returns the changes of each kind that occurred.
-func (c *changes) all() []backup.Change {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	var found []backup.Change
-	for _, kind := range fsm.ChangeKinds() {
-		if k := c.kinds[kind]; k != nil {
-			one := *k
-			one.Paths = slices.Clone(k.Paths)
-			found = append(found, one)
-		}
-	}
-	return found
 }

@@ -3159,7 +3159,7 @@ export interface components {
         Change: {
             /** Format: int64 */
             count: number;
-            /** @description new, replaced, beside, skipped or same */
+            /** @description new, replaced, beside, skipped or same; for an exact restore also removed, or kept because the backup left it out */
             kind: string;
             /** @description The first paths, relative to the target */
             paths: string[];
@@ -4074,6 +4074,8 @@ export interface components {
             /** @description For restore: only report what would change */
             dry_run?: boolean;
             error: string | null;
+            /** @description For restore: also remove what was added after the backup */
+            exact?: boolean;
             /**
              * Format: int64
              * @description For drill: number of files to restore
@@ -5234,7 +5236,9 @@ export interface components {
         RestoreInput: {
             /** @description Only report what would change */
             dry_run?: boolean;
-            /** @description Id or name of the backup manager to restore on; for a restore to the origin, default the node that made the backup */
+            /** @description Also remove what was added to the restored folders after the backup, except what the backup left out; implies overwrite always */
+            exact?: boolean;
+            /** @description Id or name of the backup manager to restore on; for a restore to the origin, default the node that reads the client now */
             node?: string;
             /** @description Restore to the original location instead of a target */
             origin?: boolean;

@@ -74,16 +74,17 @@ function Changes({ job }: { job: Job }) {
           <b>
             {count(change.count)} {changeVerb(change.kind)}
           </b>
-          {change.kind !== 'same' && change.paths.length > 0 && (
-            <code>
-              {change.paths.slice(0, 8).join('\n')}
-              {change.count > 8 && '\n…'}
-            </code>
-          )}
+          {change.kind !== 'same' && change.paths.length > 0 && <code tabIndex={0}>{pathsText(change)}</code>}
         </li>
       ))}
     </ul>
   )
+}
+
+/** Lists the first paths of a change, and all known ones of a removal. */
+function pathsText(change: NonNullable<Job['changes']>[number]): string {
+  const shown = change.kind === 'removed' ? change.paths : change.paths.slice(0, 8)
+  return shown.join('\n') + (change.count > shown.length ? '\n…' : '')
 }
 
 /** The signed report of a restore drill. */
@@ -117,7 +118,7 @@ function JobTook({ job }: { job: Job }) {
 export function JobFacts({ job }: { job: Job }) {
   const rows: [string, ReactNode][] = []
   if (job.kind === 'restore') {
-    rows.push(['Files', whatOf(job)], ['Destination', whereTo(job)], ['Existing files', overwriteText(job.overwrite)])
+    rows.push(['Files', whatOf(job)], ['Destination', whereTo(job)], ['Existing files', overwriteText(job)])
   }
   if (job.client) rows.push(['Client', job.client])
   if (job.backup) {
@@ -138,7 +139,8 @@ export function JobFacts({ job }: { job: Job }) {
   return <Details rows={rows} />
 }
 
-function overwriteText(rule: string | undefined): string {
+function overwriteText({ overwrite: rule, exact }: Job): string {
+  if (exact) return 'replace, and remove later files'
   if (rule === 'always') return 'replace'
   if (rule === 'if-newer') return 'replace if older'
   if (rule === 'beside') return 'keep both'

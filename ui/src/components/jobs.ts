@@ -75,10 +75,17 @@ export function outcome(job: Job): string {
   return `${plural(stats.files, 'file')}, ${bytes(stats.bytes)}`
 }
 
-const verbs: Record<string, string> = { new: 'new', replaced: 'replaced', beside: 'restored under a new name', skipped: 'skipped', same: 'unchanged' }
-const order = ['replaced', 'new', 'beside', 'skipped', 'same']
+const verbs: Record<string, string> = {
+  new: 'new',
+  replaced: 'replaced',
+  beside: 'restored under a new name',
+  skipped: 'skipped',
+  kept: 'kept (left out by the backup)',
+  same: 'unchanged',
+}
+const order = ['removed', 'replaced', 'new', 'beside', 'skipped', 'kept', 'same']
 
-/** Returns the changes of a restore, replaced files first. */
+/** Returns the changes of a restore, removed and replaced files first. */
 export function changesOf(job: Pick<Job, 'changes'>) {
   return [...(job.changes ?? [])].filter((c) => c.count > 0).sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind))
 }

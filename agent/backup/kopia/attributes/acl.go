@@ -2,7 +2,9 @@ package attributes
 
 import (
 	"encoding/binary"
+	"maps"
 	"slices"
+	"strings"
 )
 
 // Extended attributes with access control lists: the one of a file, and the one that new files
@@ -48,17 +50,52 @@ func (o *LocalOwners) Mapped(name string, value []byte) []byte {
 
 // WithoutACL returns the permissions for a file whose access control list can't be restored. In
 // the mode of a file with a list, the group bits are those of the mask; they may allow more
-// than the file's group had.
+// than the file's group had. And a list may give somebody fewer rights than all others have.
 func WithoutACL(mode uint32, list []byte) uint32 {
 	group, mask := uint32(0), uint32(7)
+	users, named := uint32(7), []uint32(nil)
 	for at := 4; at+8 <= len(list); at += 8 {
 		perm := uint32(binary.LittleEndian.Uint16(list[at+2:])) & 7
 		switch binary.LittleEndian.Uint16(list[at:]) {
 		case aclGroup:
 			group = perm
+		case aclUser:
+			users &= perm
+			named = append(named, perm)
+		case aclOtherGroup:
+			named = append(named, perm)
 		case aclMask:
 			mask = perm
 		}
 	}
-	return mode&^0o070 | (group&mask)<<3
+
+	others := mode & 0o007
+	for _, perm := range named {
+		others &= perm & mask
+	}
+	return mode&^0o077 | (group&mask&users)<<3 | others
+}
+
+// PlainMode returns permissions that allow nobody more than the mode and the access control lists
+// of the file do together. It is for copies that have no lists.
+func (a *Attributes) PlainMode(mode uint32) uint32 {
+	if list, ok := a.Xattrs[AccessACL]; ok {
+		mode &= WithoutACL(mode, list)
+	}
+	for _, name := range NFS4ACLs {
+		if list, ok := a.Xattrs[name]; ok {
+			mode &= withoutNFS4ACL(mode, name, list)
+		}
+	}
+	return mode
+}
+
+// isRawACL reports whether an extended attribute is an access control list in the format of XFS,
+// which shows root each list twice. Setting it would replace the real list, with unconverted IDs.
+func isRawACL(name string) bool { return strings.HasPrefix(name, "trusted.SGI_ACL_") }
+
+// DropRawACLs removes the second copies of access control lists that older versions stored for
+// files on XFS.
+func (a *Attributes) DropRawACLs() {
+	maps.DeleteFunc(a.Xattrs, func(name string, _ []byte) bool { return isRawACL(name) })
 }

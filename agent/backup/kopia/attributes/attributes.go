@@ -1,7 +1,6 @@
 package attributes
 
 import (
-	"fmt"
 	"io/fs"
 	"time"
 
@@ -22,7 +21,7 @@ type Attributes struct {
 	Special uint32 `json:"special,omitempty"`
 	Device  uint64 `json:"rdev,omitempty"`
 
-	// Links is the same for all names of a file with hard links.
+	// Links is the same for all names of a file with hard links; see [LinkKey].
 	Links string `json:"links,omitempty"`
 
 	// Modified is the modification time if kopia can't represent it.
@@ -46,9 +45,6 @@ func OfPath(path string, st *unix.Stat_t) (Attributes, error) { return of(st, na
 
 func of(st *unix.Stat_t, x xattrs) (Attributes, error) {
 	a := Attributes{Inode: st.Ino, Changed: unix.TimespecToNsec(st.Ctim)}
-	if st.Nlink > 1 {
-		a.Links = fmt.Sprintf("%x.%x", st.Dev, st.Ino)
-	}
 	when := time.Unix(st.Mtim.Unix())
 	if !time.Unix(0, when.UnixNano()).Equal(when) {
 		a.Modified = &Instant{Sec: when.Unix(), Nsec: int64(when.Nanosecond())}

@@ -3,5 +3,5 @@
 // owners. A backup reads them from the source and stores them beside the files in the snapshot;
 // a restore converts the owners to those of its host.
 //
-// It imports neither kopia nor other packages of this program.
+// It doesn't import kopia.
 package attributes

@@ -1,9 +1,11 @@
 package attributes
 
 import (
-	"os/user"
-	"strconv"
+	"maps"
+	"slices"
 	"sync"
+
+	"bcm/agent/backup/account"
 )
 
 // Root contains the attributes that are stored in the root directory of a snapshot: its own and
@@ -12,83 +14,88 @@ type Root struct {
 	Attributes
 	Users  map[uint32]string `json:"users,omitempty"`
 	Groups map[uint32]string `json:"groups,omitempty"`
+
+	// Parents are the directories above the source paths, by their paths on the client.
+	Parents map[string]Parent `json:"parents,omitempty"`
+	// Coverage is nil in snapshots of older versions.
+	Coverage *Coverage `json:"coverage,omitempty"`
 }
 
 // Owners collects the owners of the files of a source. It is safe for concurrent use.
 type Owners struct {
 	mu            sync.Mutex
-	users, groups map[uint32]string
+	users, groups nameCache
 }
 
-// Add looks up the names of a file's user and group, and of those in its access control lists.
-// Unknown IDs get an empty name.
+// Add records a file's user and group, and those in its access control lists.
 func (o *Owners) Add(uid, gid uint32, xattrs map[string][]byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.users == nil {
-		o.users, o.groups = map[uint32]string{}, map[uint32]string{}
-	}
-	o.addUser(uid)
-	o.addGroup(gid)
+	o.users.add(uid)
+	o.groups.add(gid)
 	for _, name := range []string{AccessACL, DefaultACL} {
 		eachACL(xattrs[name], func(group bool, id uint32) uint32 {
 			if group {
-				o.addGroup(id)
+				o.groups.add(id)
 			} else {
-				o.addUser(id)
+				o.users.add(id)
 			}
 			return id
 		})
 	}
 }
 
-func (o *Owners) addUser(id uint32) {
-	if _, ok := o.users[id]; !ok {
-		o.users[id] = ""
-		if u, err := user.LookupId(strconv.FormatUint(uint64(id), 10)); err == nil {
-			o.users[id] = u.Username
-		}
+// nameCache collects IDs and looks up their names together, because a lookup may start a process.
+type nameCache struct {
+	names   map[uint32]string // empty for IDs without a name
+	pending []uint32          // not looked up yet
+}
+
+func (c *nameCache) add(id uint32) {
+	if c.names == nil {
+		c.names = map[uint32]string{}
+	}
+	if _, ok := c.names[id]; !ok {
+		c.names[id] = ""
+		c.pending = append(c.pending, id)
 	}
 }
 
-func (o *Owners) addGroup(id uint32) {
-	if _, ok := o.groups[id]; !ok {
-		o.groups[id] = ""
-		if g, err := user.LookupGroupId(strconv.FormatUint(uint64(id), 10)); err == nil {
-			o.groups[id] = g.Name
-		}
-	}
+// resolve returns the names of all IDs that have one.
+func (c *nameCache) resolve(in account.Database) map[uint32]string {
+	maps.Copy(c.names, in.Names(c.pending))
+	c.pending = nil
+
+	known := maps.Clone(c.names)
+	maps.DeleteFunc(known, func(_ uint32, name string) bool { return name == "" })
+	return known
 }
 
 // Root returns the attributes of a root directory together with the names of all owners.
 func (o *Owners) Root(a Attributes) Root {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	root := Root{Attributes: a, Users: map[uint32]string{}, Groups: map[uint32]string{}}
-	for id, name := range o.users {
-		if name != "" {
-			root.Users[id] = name
-		}
-	}
-	for id, name := range o.groups {
-		if name != "" {
-			root.Groups[id] = name
-		}
-	}
-	return root
+	return Root{Attributes: a, Users: o.users.resolve(account.Users), Groups: o.groups.resolve(account.Groups)}
 }
 
 // LocalOwners converts the user and group IDs of a backup to those with the same names on this
 // host. IDs without a name on either host stay the same, and so do all IDs if it is nil.
 type LocalOwners struct {
-	root Root
-	mu   sync.Mutex
-	here map[string]int // IDs by kind and name
+	root    Root
+	mu      sync.Mutex
+	here    map[ownerID]int
+	unknown []string
+}
+
+// ownerID is a user or a group of a backup.
+type ownerID struct {
+	in account.Database
+	id uint32
 }
 
 // NewLocalOwners returns the owners for a snapshot with the given root attributes.
 func NewLocalOwners(root Root) *LocalOwners {
-	return &LocalOwners{root: root, here: map[string]int{}}
+	return &LocalOwners{root: root, here: map[ownerID]int{}}
 }
 
 // IDs returns the IDs on this host of a user and a group in the backup.
@@ -98,44 +105,45 @@ func (o *LocalOwners) user(id uint32) int {
 	if o == nil {
 		return int(id)
 	}
-	return o.lookUp("u", o.root.Users[id], int(id), func(name string) (string, error) {
-		u, err := user.Lookup(name)
-		if err != nil {
-			return "", err
-		}
-		return u.Uid, nil
-	})
+	return o.lookUp(account.Users, o.root.Users[id], id)
 }
 
 func (o *LocalOwners) group(id uint32) int {
 	if o == nil {
 		return int(id)
 	}
-	return o.lookUp("g", o.root.Groups[id], int(id), func(name string) (string, error) {
-		g, err := user.LookupGroup(name)
-		if err != nil {
-			return "", err
-		}
-		return g.Gid, nil
-	})
+	return o.lookUp(account.Groups, o.root.Groups[id], id)
 }
 
 // lookUp returns the ID of a name on this host, or the original ID if there is none.
-func (o *LocalOwners) lookUp(kind, name string, was int, find func(string) (string, error)) int {
+func (o *LocalOwners) lookUp(in account.Database, name string, was uint32) int {
 	if name == "" {
-		return was
+		return int(was)
 	}
+
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if id, ok := o.here[kind+name]; ok {
+	if id, ok := o.here[ownerID{in, was}]; ok {
 		return id
 	}
-	id := was
-	if text, err := find(name); err == nil {
-		if n, err := strconv.Atoi(text); err == nil {
-			id = n
-		}
+
+	id, err := in.ID(name)
+	if err != nil {
+		id = was
+		o.unknown = append(o.unknown, name)
 	}
-	o.here[kind+name] = id
-	return id
+
+	o.here[ownerID{in, was}] = int(id)
+	return int(id)
+}
+
+// Unknown returns the names that were needed, but not found on this host.
+func (o *LocalOwners) Unknown() []string {
+	if o == nil {
+		return nil
+	}
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.Compact(slices.Sorted(slices.Values(o.unknown)))
 }

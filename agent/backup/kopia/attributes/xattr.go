@@ -45,6 +45,9 @@ func (x xattrs) all() (map[string][]byte, error) {
 	}
 	found := map[string][]byte{}
 	for name := range strings.SplitSeq(strings.TrimSuffix(string(names), "\x00"), "\x00") {
+		if isRawACL(name) {
+			continue
+		}
 		value, err := filled(func(to []byte) (int, error) { return x.get(name, to) })
 		if errors.Is(err, unix.ENODATA) {
 			continue // removed in the meantime

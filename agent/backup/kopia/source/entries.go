@@ -95,7 +95,7 @@ func (s *reader) entryAt(in *dirNode, fd *os.File, disk, name string) (fs.Entry,
 	}
 	n.set(&st)
 	if s.writer != nil {
-		s.list(st.Ino)
+		s.list(inodeOf(&st))
 	}
 	switch st.Mode & unix.S_IFMT {
 	case unix.S_IFDIR:
@@ -156,11 +156,11 @@ func (d *dirNode) Iterate(ctx context.Context) (fs.DirectoryIterator, error) {
 	fd, err := d.openFD(unix.O_DIRECTORY)
 	if err != nil {
 		if d.source.writer != nil {
-			d.source.miss(d.stat.Ino)
+			d.source.miss(inodeOf(&d.stat))
 		}
 		return nil, err
 	}
-	found := d.stat.Ino
+	found := inodeOf(&d.stat)
 	d.opened = os.NewFile(uintptr(fd), d.disk)
 	if err := d.source.enter(ctx, d); err != nil {
 		return nil, err
@@ -173,7 +173,7 @@ func (d *dirNode) Iterate(ctx context.Context) (fs.DirectoryIterator, error) {
 		return fs.StaticIterator(nil, nil), nil
 	}
 	if d.source.writer != nil {
-		d.source.meet(found, d.stat.Ino)
+		d.source.meet(found, inodeOf(&d.stat))
 		d.source.see(d)
 	}
 	return &dirIterator{dir: d, names: names}, nil
@@ -269,7 +269,7 @@ func (l *linkNode) Readlink(context.Context) (string, error) {
 	for {
 		n, err := unix.Readlinkat(int(l.fd.Fd()), l.disk, buf)
 		if err != nil {
-			l.source.miss(l.stat.Ino)
+			l.source.miss(inodeOf(&l.stat))
 			return "", &os.PathError{Op: "readlink", Path: l.within(), Err: err}
 		}
 		if n < len(buf) {

@@ -61,6 +61,7 @@ func (s *reader) leftOut(d *dirNode, names []string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.skipped[why] = append(s.skipped[why], d.origin())
+	s.coverage.Skipped = append(s.coverage.Skipped, d.rel)
 	d.passage = d.top.includesBelow(d.inTop)
 
 	return !d.passage

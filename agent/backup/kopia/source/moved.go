@@ -2,6 +2,7 @@ package source
 
 import (
 	"context"
+	"hash/maphash"
 	"os"
 	"path"
 	"slices"
@@ -16,36 +17,50 @@ import (
 // If a file is moved during a backup from a directory that hasn't been read yet to one that
 // has, the backup contains neither name of it. So at the end, the backup looks for such files.
 
+// inodeID tells apart equal inode numbers on different file systems. It is a hash, because a backup
+// keeps one for each file in memory.
+type inodeID uint64
+
+var inodeSeed = maphash.MakeSeed()
+
+func inodeOf(st *unix.Stat_t) inodeID {
+	return inodeID(maphash.Comparable(inodeSeed, [2]uint64{st.Dev, st.Ino}))
+}
+
+func inodeOfStatx(st *unix.Statx_t) inodeID {
+	return inodeOf(&unix.Stat_t{Dev: unix.Mkdev(st.Dev_major, st.Dev_minor), Ino: st.Ino})
+}
+
 // seenDir is the state of a directory when it was read.
 type seenDir struct {
 	rel     string
 	changed unix.Timespec
-	inode   uint64
+	inode   inodeID
 }
 
 // see records a directory that is about to be read.
 func (s *reader) see(d *dirNode) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.seen = append(s.seen, seenDir{d.rel, d.stat.Ctim, d.stat.Ino})
+	s.seen = append(s.seen, seenDir{d.rel, d.stat.Ctim, inodeOf(&d.stat)})
 }
 
 // list records an entry found in a directory, whether it is excluded or not.
-func (s *reader) list(inode uint64) {
+func (s *reader) list(inode inodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.listed = append(s.listed, inode)
 }
 
 // miss records an entry that was found in a directory but was gone when it was to be read.
-func (s *reader) miss(inode uint64) {
+func (s *reader) miss(inode inodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.missed[inode] = true
 }
 
 // meet records what was read in place of an entry that was found.
-func (s *reader) meet(found, inode uint64) {
+func (s *reader) meet(found, inode inodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if found != inode {
@@ -57,13 +72,13 @@ func (s *reader) meet(found, inode uint64) {
 // moved returns a directory that now contains something older than the backup that the backup
 // hasn't read.
 func (s *reader) moved(ctx context.Context) (folder string, found bool) {
-	entered := map[uint64]bool{}
+	entered := map[inodeID]bool{}
 	var changed []string
 	away := false // a directory was moved or replaced
 	for _, seen := range s.seen {
 		fd, inside := s.onDisk(seen.rel)
 		var st unix.Stat_t
-		if fd < 0 || unix.Fstatat(fd, inside, &st, unix.AT_SYMLINK_NOFOLLOW) != nil || st.Ino != seen.inode {
+		if fd < 0 || unix.Fstatat(fd, inside, &st, unix.AT_SYMLINK_NOFOLLOW) != nil || inodeOf(&st) != seen.inode {
 			away = true
 		} else if st.Ctim != seen.changed {
 			changed = append(changed, seen.rel)
@@ -120,7 +135,7 @@ func (s *reader) onDisk(rel string) (fd int, inside string) {
 
 // hasUnread reports whether a directory, or one of the entered directories below it, contains
 // an unread file.
-func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered map[uint64]bool) bool {
+func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered map[inodeID]bool) bool {
 	fd, err := unix.Openat(in, inside, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return false
@@ -134,7 +149,8 @@ func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered m
 			if unix.Statx(fd, name, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS|unix.STATX_BTIME, &st) != nil {
 				continue
 			}
-			if s.unread(&st) || entered[st.Ino] && st.Mode&unix.S_IFMT == unix.S_IFDIR && s.hasUnread(ctx, fd, name, entered) {
+			wasEntered := entered[inodeOfStatx(&st)] && st.Mode&unix.S_IFMT == unix.S_IFDIR
+			if s.unread(&st) || wasEntered && s.hasUnread(ctx, fd, name, entered) {
 				return true
 			}
 		}
@@ -148,7 +164,8 @@ func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered m
 // unread reports whether a file existed elsewhere when the backup began and wasn't read there.
 // It is always false on file systems without creation times.
 func (s *reader) unread(st *unix.Statx_t) bool {
-	if _, listed := slices.BinarySearch(s.listed, st.Ino); listed && !s.missed[st.Ino] || st.Mask&unix.STATX_BTIME == 0 {
+	id := inodeOfStatx(st)
+	if _, listed := slices.BinarySearch(s.listed, id); listed && !s.missed[id] || st.Mask&unix.STATX_BTIME == 0 {
 		return false
 	}
 	made, changed := time.Unix(st.Btime.Sec, int64(st.Btime.Nsec)), time.Unix(st.Ctime.Sec, int64(st.Ctime.Nsec))

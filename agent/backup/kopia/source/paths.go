@@ -10,6 +10,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/exclude"
+	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
 
@@ -71,6 +72,9 @@ func openPaths(s backup.Source) (*Source, error) {
 		src.Close()
 		return nil, fmt.Errorf("%w: %w", backup.ErrSource, err)
 	}
+
+	src.reader.coverage = src.plannedCoverage(s, roots)
+	src.reader.parents = attributes.ParentsOf(src.Paths)
 
 	return src, nil
 }

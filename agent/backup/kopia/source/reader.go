@@ -37,12 +37,15 @@ type reader struct {
 
 	mu     sync.Mutex
 	seen   []seenDir
-	listed []uint64        // inodes of all entries found in directories
-	missed map[uint64]bool // those that were gone when they were to be read
+	listed []inodeID        // inodes of all entries found in directories
+	missed map[inodeID]bool // those that were gone when they were to be read
 	began  time.Time
 	notes  []string              // for the log of the run
 	root   attributes.Attributes // of the root directory
 	owners attributes.Owners
+
+	coverage attributes.Coverage
+	parents  map[string]attributes.Parent
 
 	skipped map[reason][]string // directories whose content was left out
 }
@@ -51,7 +54,7 @@ type reader struct {
 func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) {
 	s.Options, s.writer = o, w
 	s.stored = tree.NewWriter(w, s.rootAttributes)
-	s.seen, s.listed, s.missed = nil, nil, map[uint64]bool{}
+	s.seen, s.listed, s.missed = nil, nil, map[inodeID]bool{}
 	clear(s.skipped)
 	if s.began.IsZero() {
 		s.began = time.Now()
@@ -78,7 +81,8 @@ func (s *reader) enter(ctx context.Context, d *dirNode) error {
 		s.Warn(d.rel, provider.Reason(err))
 	}
 	s.Step()
-	a.Inode, a.Changed, a.Links = 0, 0, ""
+	s.noteMount(d)
+	a.Inode, a.Changed = 0, 0
 	if d.rel == "." {
 		s.mu.Lock()
 		s.root = a
@@ -91,14 +95,6 @@ func (s *reader) enter(ctx context.Context, d *dirNode) error {
 	}
 	d.record = s.stored.Record(d.rel)
 	return nil
-}
-
-// rootAttributes returns the attributes to store in the root directory.
-func (s *reader) rootAttributes() attributes.Root {
-	s.mu.Lock()
-	a := s.root
-	s.mu.Unlock()
-	return s.owners.Root(a)
 }
 
 // leave drops the data about a directory after it was stored.
@@ -129,7 +125,7 @@ func (s *reader) file(ctx context.Context, f *fileNode) (*snapshot.DirEntry, err
 	s.storedFiles.Add(1)
 	e, a, err := s.store(ctx, f)
 	if err != nil {
-		s.miss(f.stat.Ino)
+		s.miss(inodeOf(&f.stat))
 		return nil, err
 	}
 	s.Meter.Done(1, 0)
@@ -191,6 +187,7 @@ func (s *reader) byName(n *diskNode) attributes.Attributes {
 
 // describe records the attributes of an entry until its directory is stored.
 func (s *reader) describe(n *diskNode, a attributes.Attributes) {
+	a.Links = attributes.LinkKey(int(n.fd.Fd()), n.disk, &n.stat)
 	s.owners.Add(n.owner.UserID, n.owner.GroupID, a.Xattrs)
 	if n.in == nil {
 		s.stored.Record(".").Set(n.name, a)

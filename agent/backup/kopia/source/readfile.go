@@ -73,7 +73,7 @@ func (s *reader) storeOnce(ctx context.Context, f *fileNode) (id object.ID, size
 	if before.Mode&unix.S_IFMT != unix.S_IFREG {
 		return id, 0, a, false, fmt.Errorf("%s: %w", f.within(), errSwap)
 	}
-	s.meet(f.stat.Ino, before.Ino)
+	s.meet(inodeOf(&f.stat), inodeOf(&before))
 	f.set(&before)
 	if a, err = attributes.OfFile(fd, &before); err != nil {
 		s.Warn(f.within(), provider.Reason(err))

@@ -40,8 +40,9 @@ type Options struct {
 
 	Meter    *backup.Meter
 	Warn     func(path, reason string)
-	Stopping func() bool // reports whether to stop soon
-	Step     func()      // called for each file and block, for tests
+	Warnings func() ([]backup.Warning, int64) // returns the first warnings so far, and the number of all
+	Stopping func() bool                      // reports whether to stop soon
+	Step     func()                           // called for each file and block, for tests
 
 	// Whole reports whether the repository has all data of an object. It is nil if the storage
 	// has lost no data.

@@ -81,7 +81,7 @@ func (t *Target) setAttributes(f *File, calls restored, inherits bool) error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.Attributes.Xattrs)) {
-		if name == attributes.AccessACL {
+		if name == attributes.AccessACL || slices.Contains(attributes.NFS4ACLs, name) {
 			continue
 		}
 		if err := calls.set(name, t.owners.Mapped(name, f.Attributes.Xattrs[name])); attributes.Unsupported(err) {
@@ -95,7 +95,7 @@ func (t *Target) setAttributes(f *File, calls restored, inherits bool) error {
 	}
 	mode := safeMode(f, user, group)
 	if !hasList {
-		return t.chmod(f, calls, mode)
+		return t.setModeAndNFS4(f, calls, mode, group)
 	}
 	if err := t.chmod(f, calls, attributes.WithoutACL(mode, list)&mode); err != nil || !group {
 		t.omissions.Add("access lists", f.Path)
@@ -107,6 +107,44 @@ func (t *Target) setAttributes(f *File, calls restored, inherits bool) error {
 		return fmt.Errorf("access list: %w", err)
 	}
 	return nil
+}
+
+// setModeAndNFS4 sets the permissions of a file and then its access control lists of NFS version
+// 4, if it has any. group says whether the file belongs to the same group as before.
+func (t *Target) setModeAndNFS4(f *File, calls restored, mode uint32, group bool) error {
+	var lists []string
+	for _, name := range attributes.NFS4ACLs {
+		if _, ok := f.Attributes.Xattrs[name]; ok {
+			lists = append(lists, name)
+		}
+	}
+	if len(lists) == 0 {
+		return t.chmod(f, calls, mode)
+	}
+
+	// The server derives the permissions from the list, and may refuse to set them directly.
+	mode = f.Attributes.PlainMode(mode)
+	if err := calls.chmod(mode); err != nil && !attributes.Unsupported(err) {
+		return err
+	}
+
+	set := false
+	for _, name := range lists {
+		if !group {
+			break // the rights of the file's group would apply to a different one
+		}
+		err := calls.set(name, f.Attributes.Xattrs[name])
+		if err != nil && !attributes.Unsupported(err) {
+			return fmt.Errorf("access list: %w", err)
+		}
+		set = set || err == nil
+	}
+	if set {
+		return nil
+	}
+
+	t.omissions.Add("access lists", f.Path)
+	return t.chmod(f, calls, mode)
 }
 
 // chmod sets the permissions if the file system has any.
@@ -150,9 +188,7 @@ func safeMode(f *File, user, group bool) uint32 {
 	}
 	if !group { // its permissions would apply to a different group
 		mode = mode&^(unix.S_ISGID|0o070) | mode&(mode&0o007<<3)
-		if list, ok := f.Attributes.Xattrs[attributes.AccessACL]; ok {
-			mode &= attributes.WithoutACL(mode, list)
-		}
+		mode = f.Attributes.PlainMode(mode)
 	}
 	return mode
 }

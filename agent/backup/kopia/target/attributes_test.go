@@ -30,6 +30,7 @@ func TestUnsupportedAttributes(t *testing.T) {
 		"access list kept":        {mode: 0o660, list: accessList(0, 6), want: 0o660},
 		"access list refused":     {mode: 0o660, list: accessList(0, 6), refuse: "set", want: 0o600, complaint: "access lists"},
 		"group of the list":       {mode: 0o660, list: accessList(4, 6), refuse: "set", want: 0o640, complaint: "access lists"},
+		"user with fewer rights":  {mode: 0o677, list: accessList(7, 7), refuse: "set", want: 0o666, complaint: "access lists"},
 		"owner refused":           {mode: 0o664, refuse: "chown", want: 0o644, complaint: "owners"},
 		"owner of a program":      {mode: os.ModeSetuid | os.ModeSetgid | 0o755, refuse: "chown", want: 0o755, complaint: "owners"},
 		"owner and list refused":  {mode: 0o660, list: accessList(6, 6), refuse: "chown", want: 0o600, complaint: "owners"},
@@ -163,4 +164,41 @@ func accessList(group, mask uint16) []byte {
 		list = binary.LittleEndian.AppendUint32(list, e.id)
 	}
 	return list
+}
+
+// A list of NFS version 4 survives servers that discard it on chmod, or refuse chmod. Without the
+// list, a user whom it denies reading can't read the file either.
+func TestNFS4List(t *testing.T) {
+	list := []byte{0, 0, 0, 2}
+	for i, who := range []string{"bob@realm", "EVERYONE@"} {
+		list = append(list, 0, 0, 0, byte(1-i), 0, 0, 0, 0, 0, 0, 0, byte(1+0x20*i), 0, 0, 0, 9)
+		list = append(list, who+"\x00\x00\x00"...)
+	}
+	f := &File{Mode: 0o755, Attributes: &attributes.Attributes{Xattrs: map[string][]byte{"system.nfs4_acl": list}}}
+
+	for server, want := range map[string]string{"discard": "list", "restricted": "list", "no lists": "711"} {
+		got := ""
+		out := &Target{chown: true, omissions: &Omissions{}}
+		err := out.setAttributes(f, restored{
+			chown: func(int, int) error { return nil },
+			chmod: func(mode uint32) error {
+				if server == "restricted" {
+					return unix.EPERM
+				}
+				got = strconv.FormatUint(uint64(mode), 8)
+				return nil
+			},
+			set: func(string, []byte) error {
+				if server == "no lists" {
+					return unix.ENOTSUP
+				}
+				got = "list"
+				return nil
+			},
+		}, false)
+
+		if told := out.omissions.String(); err != nil || got != want || (told == "") != (want == "list") {
+			t.Errorf("%s: got %s, %q, %v; want %s", server, got, told, err, want)
+		}
+	}
 }

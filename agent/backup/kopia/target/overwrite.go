@@ -16,90 +16,6 @@ import (
 	"bcm/fsm"
 )
 
-// Dir is a directory in the target.
-type Dir struct {
-	Path string
-	// Alone says that the directory was just created, or would be in a dry run. So files in it
-	// replace nothing.
-	Alone bool
-	// Finish says that the directory gets the attributes from the backup, with FinishDir.
-	Finish bool
-}
-
-// dirState says whether a restored directory existed before.
-type dirState int
-
-const (
-	dirNew   dirState = iota // created, or would be in a dry run
-	dirKnown                 // existed already
-	dirKeep                  // existed already and always keeps its attributes
-)
-
-// MakeDir creates a directory. With overwrite "beside" it has a new name if the original one is
-// taken. whole says that everything in the directory is restored, not only a selection.
-func (t *Target) MakeDir(f *File, whole bool) (Dir, error) {
-	rel, state, err := t.makeDir(f)
-	if err != nil {
-		return Dir{}, err
-	}
-	made := Dir{Path: rel, Alone: state == dirNew && (t.dry || rel != ".")}
-	if !t.dry {
-		made.Finish = state == dirNew && (whole || rel != ".") || state == dirKnown && whole && t.overwrite == fsm.Always
-	}
-	return made, nil
-}
-
-func (t *Target) makeDir(f *File) (rel string, state dirState, err error) {
-	if t.missing || t.dry && f.Alone {
-		return f.Path, dirNew, nil
-	}
-	if f.Path == "." {
-		if t.empty && !f.Virtual {
-			return f.Path, dirNew, nil
-		}
-		return f.Path, dirKeep, nil
-	}
-	there, err := t.root.Lstat(f.Path)
-	switch {
-	case errors.Is(err, os.ErrNotExist):
-		return f.Path, dirNew, asTarget(t.mkdir(f.Path))
-	case err != nil:
-		return "", 0, asTarget(err)
-	case there.IsDir():
-		return f.Path, dirKnown, nil
-	case t.overwrite == fsm.Beside:
-		return t.makeBeside(f)
-	case !t.mayReplace(f, there):
-		return "", 0, fmt.Errorf("%w: %w: it isn't a directory", backup.ErrTarget, errInTheWay)
-	case t.dry:
-		return f.Path, dirNew, nil
-	}
-	return f.Path, dirNew, asTarget(errors.Join(t.root.Remove(f.Path), t.mkdir(f.Path)))
-}
-
-func (t *Target) mkdir(rel string) error {
-	if t.dry {
-		return nil
-	}
-	return t.root.Mkdir(rel, 0o700)
-}
-
-// makeBeside creates a directory next to an existing file with the same name. An earlier
-// attempt may have created it already.
-func (t *Target) makeBeside(f *File) (rel string, state dirState, err error) {
-	rel = t.beside(f.Path)
-	there, err := t.root.Lstat(rel)
-	switch {
-	case errors.Is(err, os.ErrNotExist):
-		return rel, dirNew, asTarget(t.mkdir(rel))
-	case err != nil:
-		return "", 0, asTarget(err)
-	case !there.IsDir():
-		return "", 0, fmt.Errorf("%w: %w: %s isn't a directory", backup.ErrTarget, errInTheWay, rel)
-	}
-	return rel, dirKnown, nil
-}
-
 // maxName is the maximum length of a file name in bytes.
 const maxName = 255
 
@@ -126,7 +42,7 @@ func (t *Target) Decide(f *File) (kind fsm.ChangeKind, rel string, err error) {
 		return fsm.NewFile, f.Path, nil
 	case err != nil:
 		return "", "", asTarget(err)
-	case t.equal(f, there, f.Path):
+	case t.equal(f, there, f.Path) && t.claim(f, there):
 		return fsm.SameFile, f.Path, nil
 	case t.overwrite == fsm.Beside:
 		return t.decideBeside(f)
@@ -168,7 +84,8 @@ func (t *Target) equal(f *File, there os.FileInfo, rel string) bool {
 	if a.Special != 0 {
 		return ok && st.Rdev == a.Device
 	}
-	untouched := ok && a.Changed != 0 && st.Ino == a.Inode && st.Ctim.Nano() == a.Changed
+	// Anywhere but at the origin, the same inode may be that of another file system.
+	untouched := ok && t.origin && a.Changed != 0 && st.Ino == a.Inode && st.Ctim.Nano() == a.Changed
 	return untouched || t.overwrite != fsm.Always || t.sameContent(f, rel)
 }
 

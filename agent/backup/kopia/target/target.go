@@ -40,6 +40,7 @@ type File struct {
 	Link       string // target of a symbolic link
 	Attributes *attributes.Attributes
 
+	First   string                       // path of the first name of a file with hard links; empty for its own
 	Virtual bool                         // a directory that only groups several source paths
 	Alone   bool                         // nothing else is in its parent directory; see [Dir]
 	Same    func(content io.Reader) bool // whether this is the content of the file; only for regular files
@@ -50,22 +51,24 @@ type File struct {
 type Target struct {
 	root      *os.Root // nil if missing is set
 	dir       string
-	whole     bool // one of several targets: messages contain the full path
+	origin    bool // the original place of the files; messages contain the full path
 	overwrite backup.Overwrite
 	stamp     string
+	exact     bool
 	dry       bool // dry run: nothing is written
 	missing   bool // the directory doesn't exist in a dry run, so everything is new
 	empty     bool // it was created or empty: it gets the attributes of the restored directory
 	chown     bool
-	count     atomic.Int64            // number of temporary files, for their names
 	owners    *attributes.LocalOwners // nil to restore numeric IDs
 	plain     func() bool             // see isPlain
 	omissions *Omissions
+	parents   []parent // to be finished by Close, the highest first
+	claims    sync.Map // see claim
 }
 
 // Open opens the directory to restore into and creates it if necessary. Attributes that it
 // doesn't support are added to the omissions. If owners is nil, numeric IDs are restored.
-func Open(t backup.Target, owners *attributes.LocalOwners, o *Omissions) (*Target, error) {
+func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *Omissions) (*Target, error) {
 	switch t.Overwrite {
 	case "", fsm.Never, fsm.Always, fsm.IfNewer, fsm.Beside:
 	default:
@@ -74,32 +77,57 @@ func Open(t backup.Target, owners *attributes.LocalOwners, o *Omissions) (*Targe
 	if !filepath.IsAbs(t.Dir) || strings.ContainsRune(t.Dir, 0) {
 		return nil, fmt.Errorf("%w: %q is not an absolute path", backup.ErrTarget, t.Dir)
 	}
+	t.Dir = filepath.Clean(t.Dir)
 	out := &Target{
-		dir: t.Dir, whole: t.Origin, overwrite: t.Overwrite, stamp: t.Stamp, dry: t.DryRun,
-		chown: os.Geteuid() == 0, owners: owners, omissions: o,
+		dir:       t.Dir,
+		origin:    t.Origin,
+		overwrite: t.Overwrite,
+		stamp:     t.Stamp,
+		exact:     t.Exact,
+		dry:       t.DryRun,
+		chown:     os.Geteuid() == 0,
+		owners:    owners,
+		omissions: o,
 	}
 	if out.stamp == "" {
 		out.stamp = time.Now().UTC().Format("20060102T150405Z")
 	}
-	if !t.DryRun {
-		if err := os.MkdirAll(t.Dir, 0o755); err != nil {
-			return nil, fmt.Errorf("%w: %w", backup.ErrTarget, err)
+
+	if !t.Scratch {
+		if err := checkNotOwnData(t.Dir); err != nil {
+			return nil, asTarget(err)
 		}
 	}
-	root, err := os.OpenRoot(t.Dir + "/") // the slash prevents waiting for the writer if it is a named pipe
-	if t.DryRun && errors.Is(err, os.ErrNotExist) {
-		out.missing = true
-		return out, nil
+	if err := out.open(folders); err != nil {
+		return nil, asTarget(errors.Join(err, out.finishParents()))
 	}
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", backup.ErrTarget, err)
-	}
-	there, err := os.ReadDir(t.Dir)
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%w: %w", backup.ErrTarget, err), root.Close())
-	}
-	out.root, out.empty, out.plain = root, len(there) == 0, sync.OnceValue(out.isPlain)
 	return out, nil
+}
+
+// open creates and opens the directory.
+func (t *Target) open(folders Folders) error {
+	if !t.dry {
+		if err := t.makePath(t.dir, folders); err != nil {
+			return err
+		}
+	}
+
+	root, err := os.OpenRoot(t.dir + "/") // the slash prevents waiting for the writer if it is a named pipe
+	if t.dry && errors.Is(err, os.ErrNotExist) {
+		t.missing = true
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	there, err := os.ReadDir(t.dir)
+	if err != nil {
+		return errors.Join(err, root.Close())
+	}
+
+	t.root, t.empty, t.plain = root, len(there) == 0, sync.OnceValue(t.isPlain)
+	return nil
 }
 
 // isPlain reports whether the file system stores no permissions. Like exFAT, it then stores no
@@ -120,7 +148,7 @@ func (t *Target) isPlain() bool {
 
 // Shown returns the path for messages. It is absolute if there are several targets.
 func (t *Target) Shown(rel string) string {
-	if t.whole {
+	if t.origin {
 		return path.Join(t.dir, rel)
 	}
 	return rel
@@ -134,6 +162,9 @@ func (t *Target) Close() error {
 		}
 		return t.root.Close()
 	}
+	if err := t.finishParents(); err != nil {
+		return errors.Join(asTarget(err), t.root.Close())
+	}
 	dir, err := t.root.Open(".")
 	if err != nil {
 		return errors.Join(fmt.Errorf("%w: %w", backup.ErrTarget, err), t.root.Close())
@@ -143,26 +174,6 @@ func (t *Target) Close() error {
 		return errors.Join(err, dir.Close(), t.root.Close())
 	}
 	return errors.Join(dir.Close(), t.root.Close())
-}
-
-// FinishDir sets the attributes of a directory. It must be called after all of its content was
-// restored, because writing into a directory changes its time.
-func (t *Target) FinishDir(f *File) error {
-	dir, err := t.root.Open(f.Path)
-	if err != nil {
-		return asTarget(err)
-	}
-	calls := openRestored(int(dir.Fd()))
-	if _, listed := f.Attributes.Xattrs[attributes.DefaultACL]; !listed {
-		err = calls.clear(attributes.DefaultACL)
-	}
-	if err == nil {
-		err = t.setAttributes(f, calls, true)
-	}
-	if err == nil {
-		err = t.setTime(int(dir.Fd()), ".", f)
-	}
-	return asTarget(errors.Join(err, dir.Close()))
 }
 
 // setTime sets the modification time. It passes seconds and nanoseconds separately, because an
@@ -255,31 +266,15 @@ func rename(dir int, from, to string, alone bool) error {
 	return unix.Renameat(dir, from, dir, to)
 }
 
-// SameFile reports whether two paths are names of the same file.
-func (t *Target) SameFile(a, b string) bool {
-	one, err := t.root.Lstat(a)
-	if err != nil {
-		return false
-	}
-	other, err := t.root.Lstat(b)
-	return err == nil && os.SameFile(one, other)
-}
-
-// Link gives a file another name and replaces the file that has this name.
-func (t *Target) Link(from, to string) error {
-	tmp := path.Join(path.Dir(to), t.temporary())
-	if err := t.root.Link(from, tmp); err != nil {
-		return err
-	}
-	if err := t.root.Rename(tmp, to); err != nil {
-		return errors.Join(err, t.root.Remove(tmp))
-	}
-	return nil
-}
+// The names of the temporary files of this process have a common prefix and a number.
+var (
+	temporaryPrefix = fmt.Sprintf(".bcm-restore-%d-", os.Getpid())
+	temporaries     atomic.Int64
+)
 
 // temporary returns an unused file name.
 func (t *Target) temporary() string {
-	return fmt.Sprintf(".bcm-restore-%d-%d", os.Getpid(), t.count.Add(1))
+	return fmt.Sprint(temporaryPrefix, temporaries.Add(1))
 }
 
 // copySparse copies a file and creates holes for blocks of zeros.

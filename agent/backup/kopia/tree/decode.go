@@ -50,6 +50,7 @@ func decode(r io.Reader) (*Directory, error) {
 			err = content.decodeEntries(from)
 		case "bcm":
 			err = from.Decode(&content.Root)
+			content.Root.DropRawACLs()
 		default:
 			err = from.Decode(&json.RawMessage{})
 		}
@@ -71,6 +72,7 @@ func (d *Directory) decodeEntries(from *json.Decoder) error {
 		if err := from.Decode(e); err != nil {
 			return err
 		}
+		e.Attributes.DropRawACLs()
 		d.Entries = append(d.Entries, e)
 	}
 	_, err = from.Token()

@@ -2,6 +2,7 @@ package tree
 
 import (
 	"errors"
+	"path"
 	"strings"
 	"unicode/utf8"
 )
@@ -56,4 +57,15 @@ func DiskName(stored string) (string, error) {
 		return "", ErrName
 	}
 	return name, nil
+}
+
+// DiskPath converts a path in a snapshot to a relative one with the names on disk.
+func DiskPath(stored string) string {
+	disk := "."
+	for part := range strings.SplitSeq(stored, "/") {
+		if name, err := DiskName(part); err == nil {
+			disk = path.Join(disk, name)
+		}
+	}
+	return disk
 }

@@ -102,7 +102,8 @@ func TestDryRun(t *testing.T) {
 		On("GET /v1/restores/j1", 200, `{"id":"j1","status":"succeeded","node":"backup-1","stats":{"files":12,"bytes":2048},
 			"changes":[{"kind":"new","count":11,"paths":["/etc/a","/etc/b"]},{"kind":"same","count":1,"paths":[]}]}`)
 	got := w.Run("backup", "restore", "b9", "--origin", "--path", "/etc/a", "--path", "/etc/b", "--overwrite", "beside", "--dry-run")
-	want := "dry run, nothing was written: a restore to the original location on backup-1 would write 12 files, 2.00 KiB\nnew       11\n          /etc/a\n          /etc/b\n          and 9 more\nsame      1\n"
+	want := "dry run, nothing was written: a restore to the original location on backup-1 would write 12 files, 2.00 KiB\nnew       11\n          /etc/a\n          /etc/b\n          and 9 more\nsame      1\n" +
+		"files added after the backup stay; --exact removes them\n"
 	if got.Code != 0 || got.Out != want {
 		t.Errorf("%+v", got)
 	}

@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -13,14 +14,14 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/progress"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
+	"bcm/fsm/result"
 )
 
 // restoreFlags select what to restore, where to and how.
 type restoreFlags struct {
 	node, target, overwrite, owners string
 	paths                           []string
-	origin, dryRun                  bool
+	origin, dryRun, exact, yes      bool
 }
 
 func backupRestore(a *command.App) *cobra.Command {
@@ -37,10 +38,14 @@ several --path, each keeps its path below their common folder. Paths are those o
 client or within the backup.
 
 Existing files with the same size, time and mode are skipped, so an interrupted restore can
-simply be repeated. One warning lists what the target can't store, such as owners on exFAT.`,
+simply be repeated. One warning lists what the target can't store, such as owners on exFAT.
+
+Files added after the backup stay. --exact removes them from the restored folders, after a
+preview and a question. It keeps what the backup left out or could not read.`,
 		Example: `  bcm backup restore kq3… --node backup-1 --target /srv/restore --path /etc
   bcm backup restore kq3… --origin --overwrite beside --path /etc/hosts --path /etc/ssl
-  bcm backup restore kq3… --origin --overwrite always --dry-run`,
+  bcm backup restore kq3… --origin --overwrite always --dry-run
+  bcm backup restore kq3… --origin --exact --path /srv/wiki`,
 		Args:        usage.Args("BACKUP"),
 		Annotations: command.Names{"BACKUP": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -48,17 +53,25 @@ simply be repeated. One warning lists what the target can't store, such as owner
 			if err != nil {
 				return err
 			}
+			path := command.Path("backups", args[0], "restore")
+			if w.exact && !w.dryRun && !w.yes {
+				if err := w.confirmExact(a, cmd, path, body); err != nil {
+					return err
+				}
+			}
 			what := map[bool]string{false: "restore", true: "dry run"}[w.dryRun]
-			return progress.Start(a, cmd, progress.Job{What: what, Path: command.Path("backups", args[0], "restore"), Collection: "restores"}, body, wait, &r, w.done)
+			return progress.Start(a, cmd, progress.Job{What: what, Path: path, Collection: "restores"}, body, wait, &r, w.done)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&w.node, "node", "", "backup manager to restore on; with --origin, defaults to the one that made the backup")
+	f.StringVar(&w.node, "node", "", "backup manager to restore on; with --origin, defaults to the node that reads the client now")
 	f.StringVar(&w.target, "target", "", "absolute path of the directory to restore to")
 	f.BoolVar(&w.origin, "origin", false, "restore to the original location instead of --target")
 	f.StringArrayVar(&w.paths, "path", nil, "path to restore, on the client or within the backup; may be repeated (default: everything)")
 	f.StringVar(&w.overwrite, "overwrite", "", "how to treat existing files that differ: never, always, if-newer, or beside, which puts the restored file next to the existing one")
 	ownersFlag(cmd, &w.owners)
+	f.BoolVar(&w.exact, "exact", false, "also remove what was added after the backup; implies --overwrite always")
+	command.YesFlag(cmd, &w.yes)
 	f.BoolVar(&w.dryRun, "dry-run", false, "show what would change without restoring anything")
 	progress.WaitFlag(cmd, &wait)
 	command.FlagNames(cmd, "node", "backup manager")
@@ -98,37 +111,86 @@ func (w *restoreFlags) body(cmd *cobra.Command) (command.Changes, error) {
 	body.AddFlag(cmd, "origin", "origin", w.origin)
 	body.AddFlag(cmd, "overwrite", "overwrite", w.overwrite)
 	body.AddFlag(cmd, "owners", "owners", w.owners)
+	body.AddFlag(cmd, "exact", "exact", w.exact)
 	body.AddFlag(cmd, "dry-run", "dry_run", w.dryRun)
 	return body, nil
 }
 
+// confirmExact shows a dry run of an exact restore and asks whether to continue. It sets the node
+// in the body, so that the restore runs where the dry run did.
+func (w *restoreFlags) confirmExact(a *command.App, cmd *cobra.Command, path string, body command.Changes) error {
+	dry := maps.Clone(body)
+	dry["dry_run"] = true
+
+	job := progress.Job{What: "dry run", Path: path, Collection: "restores"}
+	run, err := progress.Preview(a, cmd, job, dry, w.preview)
+	if err != nil {
+		return err
+	}
+
+	body["node"] = run.Node
+	return a.Confirm(cmd, false, "remove %s and replace %s on %s",
+		format.Plural(changed(run, result.RemovedFile), "item"),
+		format.Plural(changed(run, result.ReplacedFile), "file"),
+		run.Node)
+}
+
+// changed returns the number of changes of one kind.
+func changed(j progress.Run, kind result.ChangeKind) int64 {
+	for _, c := range j.Changes {
+		if c.Kind == string(kind) {
+			return c.Count
+		}
+	}
+	return 0
+}
+
+// destination names the folder and the node of a restore.
+func (w *restoreFlags) destination(j progress.Run) string {
+	return cmp.Or(w.target, "the original location") + " on " + cmp.Or(w.node, j.Node)
+}
+
+// preview describes what a restore would do.
+func (w *restoreFlags) preview(j progress.Run) string {
+	text := fmt.Sprintf("dry run, nothing was written: a restore to %s would write %s", w.destination(j), j.Summary())
+	for _, c := range j.Changes {
+		text += fmt.Sprintf("\n%-9s %s", c.Kind, format.Count(c.Count))
+		if w.exact && c.Kind == string(result.SameFile) {
+			continue // they would push the removed files off the screen
+		}
+
+		for _, p := range c.Paths {
+			text += "\n          " + format.Line(p)
+		}
+		if n := c.Count - int64(len(c.Paths)); n > 0 && len(c.Paths) > 0 {
+			text += fmt.Sprintf("\n          and %s more", format.Count(n))
+		}
+	}
+
+	if !w.exact {
+		text += "\nfiles added after the backup stay; --exact removes them"
+	}
+	return text
+}
+
 // done describes what a restore did, or would do.
 func (w *restoreFlags) done(j progress.Run) string {
-	to := w.target
-	if w.origin {
-		to = "the original location"
-	}
 	if w.dryRun {
-		text := fmt.Sprintf("dry run, nothing was written: a restore to %s on %s would write %s", to, cmp.Or(w.node, j.Node), j.Summary())
-		for _, c := range j.Changes {
-			text += fmt.Sprintf("\n%-9s %s", c.Kind, format.Count(c.Count))
-			for _, p := range c.Paths {
-				text += "\n          " + format.Line(p)
-			}
-			if n := c.Count - int64(len(c.Paths)); n > 0 && len(c.Paths) > 0 {
-				text += fmt.Sprintf("\n          and %s more", format.Count(n))
-			}
-		}
-		return text
+		return w.preview(j)
 	}
-	text := fmt.Sprintf("restored to %s on %s: %s", to, cmp.Or(w.node, j.Node), j.Summary())
+
+	text := fmt.Sprintf("restored to %s: %s", w.destination(j), j.Summary())
 	if n := format.Value(j.Stats.Skipped); n > 0 {
 		text += fmt.Sprintf("; %s existed and were not changed (see --overwrite)", format.Count(n))
 	}
-	for _, c := range j.Changes {
-		if c.Kind == string(fsm.SameFile) {
-			text += fmt.Sprintf("; %s existed and were identical", format.Count(c.Count))
-		}
+	if n := changed(j, result.SameFile); n > 0 {
+		text += fmt.Sprintf("; %s existed and were identical", format.Count(n))
+	}
+	if n := changed(j, result.RemovedFile); n > 0 {
+		text += "; removed " + format.Plural(n, "item")
+	}
+	if n := changed(j, result.KeptFile); n > 0 {
+		text += fmt.Sprintf("; kept %s that the backup left out", format.Plural(n, "item"))
 	}
 	return text
 }

@@ -1,7 +1,9 @@
 import { Button, Checkbox, Radio, Select, TextInput } from '@mantine/core'
+import { useMutation, useQuery } from '@tanstack/react-query'
 import { useRef, useState, type FormEvent } from 'react'
 import { api, must, requestId } from '../../api/client'
 import { asProblem, type Problem } from '../../api/problem'
+import { keys } from '../../api/queries'
 import type { Job } from '../../api/types'
 import { Modal } from '../../components/Dialog'
 import { ErrorPanel } from '../../components/ErrorPanel'
@@ -38,7 +40,7 @@ export function RestoreDialog({ backup, paths, onClose }: Props) {
   return (
     <Modal opened={paths.length > 0} onClose={close} title={title} size={520}>
       {paths.length > 0 && job === '' && <Form backup={backup} paths={paths} onClose={close} onStarted={started} />}
-      {job !== '' && <Watch id={job} onBack={() => setJob('')} onClose={close} />}
+      {job !== '' && <Watch id={job} onStarted={started} onBack={() => setJob('')} onClose={close} />}
     </Modal>
   )
 }
@@ -47,11 +49,17 @@ interface FormProps extends Props {
   onStarted: (job: string, dry: boolean) => void
 }
 
-/** Returns the nodes that can write files of a backup. The one that ran it is home to them, and can be the client's own agent. */
+/** Returns the nodes that can write files of a backup. Their home is the client's agent, or else the node that ran it. */
 function useDestinations(backup: string) {
-  const home = useBackup(backup).data?.node
+  const { node, client = '' } = useBackup(backup).data ?? {}
+  const own = useQuery({
+    queryKey: keys.one('clients', client),
+    queryFn: () => must(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
+    enabled: client !== '',
+  }).data?.node
+  const home = own || node
   const managers = (useBackupManagers().data?.items ?? []).map(({ name, status }) => ({ value: name, disabled: status === 'offline' || status === 'left', home: name === home }))
-  const agent = home && !managers.some(({ value }) => value === home) ? [{ value: home, disabled: false, home: true }] : []
+  const agent = own ? [{ value: own, disabled: false, home: true }] : []
   return [...agent, ...managers]
 }
 
@@ -64,6 +72,7 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
   const [problem, setProblem] = useState<Problem>()
   const request = useRef(requestId())
   const ready = isComplete(options)
+  const exact = options.overwrite === 'exact'
 
   const begin = async (dry: boolean) => {
     setBusy(dry ? 'try' : 'do')
@@ -83,7 +92,7 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
   }
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    if (ready) void begin(false)
+    if (ready) void begin(exact)
   }
 
   return (
@@ -91,19 +100,19 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
       <Radio.Group label="Destination" value={options.origin ? 'origin' : 'target'} onChange={(value) => set({ origin: value === 'origin' })}>
         <div className="choices choices-tight">
           <Radio value="target" label="Folder on a node" />
-          <Radio value="origin" label="Original location" description="On the node that ran the backup, unless you choose another one." />
+          <Radio value="origin" label="Original location" description="On the node that reads the client, unless you choose another one." />
         </div>
       </Radio.Group>
       <Select
         label="Node"
         description="It writes the files."
-        placeholder={options.origin ? 'Node that ran the backup' : 'Choose a node'}
+        placeholder={options.origin ? 'Node that reads the client' : 'Choose a node'}
         data={nodes.map(({ value, disabled }) => ({ value, label: value, disabled }))}
         value={options.node || null}
         onChange={(value) => set({ node: value ?? '' })}
         error={problem?.fields.node}
         clearable={options.origin}
-        clearButtonProps={{ 'aria-label': 'Node that ran the backup' }}
+        clearButtonProps={{ 'aria-label': 'Node that reads the client' }}
       />
       {!options.origin && (
         <TextInput
@@ -142,19 +151,35 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
         >
           Cancel
         </Button>
-        <Button variant="default" disabled={!ready} loading={busy === 'try'} onClick={() => void begin(true)}>
-          Dry run
-        </Button>
-        <Button type="submit" disabled={!ready} loading={busy === 'do'}>
-          Restore
+        {!exact && (
+          <Button variant="default" disabled={!ready} loading={busy === 'try'} onClick={() => void begin(true)}>
+            Dry run
+          </Button>
+        )}
+        <Button type="submit" disabled={!ready} loading={busy === (exact ? 'try' : 'do')}>
+          {exact ? 'Preview' : 'Restore'}
         </Button>
       </div>
     </form>
   )
 }
 
-function Watch({ id, onBack, onClose }: { id: string; onBack: () => void; onClose: () => void }) {
+interface WatchProps extends Pick<FormProps, 'onStarted' | 'onClose'> {
+  id: string
+  onBack: () => void
+}
+
+/** Starts the exact restore that a dry run has previewed, on the same node. */
+function confirmExact({ id, backup, path, paths, node, origin, target, owners }: Job) {
+  const body = { ...(paths ? { paths } : { path }), node, origin, target, owners, exact: true }
+  const headers = { 'Bcm-Request-Id': `${id}-do` }
+  return must(api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body, headers }))
+}
+
+function Watch({ id, onStarted, onBack, onClose }: WatchProps) {
   const { data: job, error, refetch } = useJob('restores', id)
+  const confirm = useMutation({ mutationFn: confirmExact, onSuccess: (started) => onStarted(started.id, false) })
+  const previewed = job?.exact && job.dry_run && ['succeeded', 'warning'].includes(job.status)
   return (
     <div className="dialog">
       {error && <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />}
@@ -167,13 +192,20 @@ function Watch({ id, onBack, onClose }: { id: string; onBack: () => void; onClos
           {isLive(job.status) && <p className="cell-muted">You can close this dialog. The Restores page shows the progress.</p>}
         </>
       )}
+      {confirm.error && <ErrorPanel problem={asProblem(confirm.error)} />}
       <div className="dialog-buttons">
         {job?.dry_run && (
           <Button variant="default" onClick={onBack}>
             Back
           </Button>
         )}
-        <Button onClick={onClose}>Close</Button>
+        {previewed ? (
+          <Button color="danger" loading={confirm.isPending} onClick={() => confirm.mutate(job)}>
+            Restore and remove
+          </Button>
+        ) : (
+          <Button onClick={onClose}>Close</Button>
+        )}
       </div>
     </div>
   )

@@ -3,6 +3,7 @@ export interface RestoreOptions {
   origin: boolean
   node: string
   target: string
+  /** An overwrite rule of the API, or "exact". */
   overwrite: string
   /** Match file owners by name instead of numeric id. */
   byName: boolean
@@ -15,6 +16,7 @@ export const overwriteRules = [
   { value: 'beside', label: 'Keep both', note: 'The time is added to the name of the restored file.' },
   { value: 'if-newer', label: 'Replace if the backup is newer', note: '' },
   { value: 'always', label: 'Replace', note: 'The existing files are lost.' },
+  { value: 'exact', label: 'Replace, and remove later files', note: 'An exact restore. You see a preview first.' },
 ]
 
 /** Whether the form is complete. */
@@ -26,5 +28,6 @@ export function isComplete(options: RestoreOptions): boolean {
 export function restoreBody(paths: string[], options: RestoreOptions, dry: boolean) {
   const what = paths.length === 1 ? { path: paths[0] } : { paths }
   const where = options.origin ? { origin: true, ...(options.node && { node: options.node }) } : { node: options.node, target: options.target }
-  return { ...what, ...where, overwrite: options.overwrite, ...(options.byName && { owners: 'name' }), ...(dry && { dry_run: true }) }
+  const how = options.overwrite === 'exact' ? { exact: true } : { overwrite: options.overwrite }
+  return { ...what, ...where, ...how, ...(options.byName && { owners: 'name' }), ...(dry && { dry_run: true }) }
 }

@@ -1,0 +1,37 @@
+package attributes
+
+import (
+	"fmt"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// LinkKey returns the text that all names of a file share within one backup, or "" if the file has
+// only one name. st is the state of the file with the name in the open directory.
+//
+// Device and inode are not enough, because a new file may get the inode of a deleted one. So the
+// key also has the creation time or, if that is unknown, the change time. Keys must not be copied
+// from earlier backups, because device numbers change.
+func LinkKey(dir int, name string, st *unix.Stat_t) string {
+	if st.Nlink < 2 || st.Mode&unix.S_IFMT == unix.S_IFDIR {
+		return ""
+	}
+
+	var now unix.Statx_t
+	err := unix.Statx(dir, name, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_INO|unix.STATX_CTIME|unix.STATX_BTIME, &now)
+
+	stamp := st.Ctim.Nano()
+	sameFile := err == nil && now.Ino == st.Ino && nanoseconds(now.Ctime) == stamp
+	if sameFile && now.Mask&unix.STATX_BTIME != 0 && now.Btime.Sec != 0 {
+		stamp = nanoseconds(now.Btime)
+	}
+
+	return fmt.Sprintf("%x.%x.%x", st.Dev, st.Ino, stamp)
+}
+
+func nanoseconds(t unix.StatxTimestamp) int64 { return t.Sec*1e9 + int64(t.Nsec) }
+
+// HasOldLinkKey reports whether Links consists only of device and inode. Older versions wrote such
+// keys, and copied those of unchanged files from earlier backups.
+func (a *Attributes) HasOldLinkKey() bool { return strings.Count(a.Links, ".") == 1 }

@@ -1,0 +1,151 @@
+package kopia
+
+import (
+	"os"
+	"path/filepath"
+	"reflect"
+	"testing"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
+
+	"golang.org/x/sys/unix"
+)
+
+var exactly = backup.Target{Origin: true, Exact: true, Overwrite: fsm.Always}
+
+// addLater creates files. The returned function checks that only those marked "stays" still exist.
+func addLater(t *testing.T, dir string, files map[string]string) (check func()) {
+	writeFiles(t, dir, files)
+
+	return func() {
+		t.Helper()
+		for name, fate := range files {
+			if _, err := os.Lstat(filepath.Join(dir, name)); (err == nil) != (fate == "stays") {
+				t.Errorf("%q: got %v, want that it %s", name, err, fate)
+			}
+		}
+	}
+}
+
+func TestExactRestore(t *testing.T) {
+	for _, name := range []string{"one source", "two sources", "target"} {
+		t.Run(name, func(t *testing.T) {
+			w, dir, outside := newRepository(t, Options{}), t.TempDir()+"/a", t.TempDir()
+			writeFiles(t, dir, map[string]string{"file": "", "linked/f": "", "caf\xe9/f": "", "db/f": ""})
+			writeFiles(t, dir+"/node", nodeFiles)
+
+			source := backup.Source{Paths: []string{dir}, Exclude: []string{"*.log", "!audit.log", dir + "/db/cache"}}
+			at, to := "/", exactly
+			if name != "one source" {
+				source.Paths = append(source.Paths, t.TempDir())
+			}
+			if name == "target" {
+				at, to.Origin, to.Dir = dir, false, dir
+			}
+			snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
+			noError(t, err, os.Remove(dir+"/file"), os.RemoveAll(dir+"/linked"))
+
+			noError(t, os.Symlink(outside, dir+"/linked"), os.Symlink(outside, dir+"/link"))
+			writeFiles(t, dir+"/new/node", nodeFiles)
+			defer addLater(t, outside, map[string]string{"other": "stays"})()
+			defer addLater(t, dir, map[string]string{
+				"db/wal":         "goes",
+				"db/cache/f":     "stays",
+				"caf\xe9/\xff":   "goes",
+				"file/sub/f":     "goes",
+				"new/audit.log":  "goes",
+				"new/error.log":  "stays",
+				"new/node/state": "stays",
+				"node/state":     "stays",
+			})()
+
+			before, dry := listTree(t, dir), to
+			dry.DryRun = true
+			preview := w.restoreTo(snap.ID, at, dry).Changes
+			differ(t, before, listTree(t, dir))
+
+			got := w.restoreTo(snap.ID, at, to).Changes
+			if !reflect.DeepEqual(got, preview) || got[0].Count != 8 {
+				t.Errorf("got %v, want 8 removed, as in the preview %v", got, preview)
+			}
+		})
+	}
+}
+
+func TestExactRestoreOfOnePath(t *testing.T) {
+	w, dir := newRepository(t, Options{}), t.TempDir()
+	writeFiles(t, dir, map[string]string{"a/f": "", "b/f": ""})
+	id := w.backup(dir).ID
+
+	defer addLater(t, dir, map[string]string{"a/new": "goes", "b/new": "stays", "new": "stays"})()
+	w.restoreTo(id, "/a", exactly)
+	w.restoreTo(id, "/b/f", exactly)
+
+	old := w.rewriteRoot(id, func(root *tree.Directory) { root.Root.Coverage = nil })
+	_, err := w.engine.Restore(t.Context(), w.repo, old, "/", exactly, nil)
+	want(t, "a backup of an older version", err, errNoCoverage)
+}
+
+func TestExactRestoreSeparatesLaterLinks(t *testing.T) {
+	w, dir, to := newRepository(t, Options{}), t.TempDir(), t.TempDir()
+	noError(t, writeLinked(dir+"/f", "same"), os.Remove(dir+"/f2"), writeLinked(dir+"/f2", "same"))
+	noError(t, writeLinked(to+"/f", "same"))
+
+	w.restoreTo(w.backup(dir).ID, "/", backup.Target{Dir: to, Exact: true, Overwrite: fsm.Always})
+	identical(t, dir, to)
+}
+
+func TestExactRestoreKeepsUnreadFolders(t *testing.T) {
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{"sub/f": ""})
+	steps := 0
+	w := newRepository(t, Options{Parallel: 1, step: func() {
+		if steps++; steps == 3 { // the file is about to be opened; even root can't read it then
+			noError(t, os.Remove(dir+"/sub/f"), os.Mkdir(dir+"/sub/f", 0o755))
+		}
+	}})
+	id := w.backup(dir).ID
+
+	defer addLater(t, dir, map[string]string{"sub/f/data": "stays", "sub/new": "goes"})()
+	w.restoreTo(id, "/", exactly)
+}
+
+func TestExactRestoreAndMounts(t *testing.T) {
+	for fate, oneFileSystem := range map[string]bool{"stays": true, "goes": false} {
+		w, dir := newRepository(t, Options{}), t.TempDir()
+		mount := func(from, name string, flags uintptr) {
+			noError(t, os.MkdirAll(dir+name, 0o755))
+			if err := unix.Mount(from, dir+name, "tmpfs", flags, ""); err != nil {
+				t.Skip("SKIPPED: can't mount: ", err)
+			}
+			t.Cleanup(func() { noError(t, unix.Unmount(dir+name, 0)) })
+		}
+		mount("none", "/disk", 0)
+		noError(t, os.Mkdir(dir+"/usb", 0o755))
+
+		source := backup.Source{Paths: []string{dir}, OneFileSystem: oneFileSystem}
+		snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
+		noError(t, err)
+
+		mount("none", "/usb", 0)
+		mount(t.TempDir(), "/new/bound", unix.MS_BIND)
+		check := addLater(t, dir, map[string]string{"disk/f": fate, "usb/f": "stays", "new/bound/f": "stays"})
+		w.restoreTo(snap.ID, "/", exactly)
+		check()
+	}
+}
+
+func TestExactRestoreOfLinkedSource(t *testing.T) {
+	w, dir := newRepository(t, Options{}), t.TempDir()
+	noError(t, os.Mkdir(dir+"/data", 0o755), os.Symlink("data", dir+"/source"))
+	id := w.backup(dir + "/source").ID
+
+	defer addLater(t, dir, map[string]string{"data/f": "goes", "other/f": "stays"})()
+	w.restoreTo(id, "/", exactly)
+
+	noError(t, os.Remove(dir+"/source"), os.Symlink("other", dir+"/source"))
+	_, err := w.engine.Restore(t.Context(), w.repo, id, "/", exactly, nil)
+	want(t, "a link that leads elsewhere now", err, backup.ErrTarget)
+}

@@ -1,0 +1,204 @@
+package kopia
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
+	"bcm/testenv"
+
+	"golang.org/x/sys/unix"
+)
+
+func noError(t *testing.T, errs ...error) {
+	t.Helper()
+	for _, err := range errs {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// loopDisk is a mounted image of a file system.
+type loopDisk struct {
+	t                *testing.T
+	image, dir, kind string
+}
+
+func newLoopDisk(t *testing.T, dir, kind string, options ...string) *loopDisk {
+	t.Helper()
+	if _, err := exec.LookPath("mkfs." + kind); err != nil || unix.Access("/dev/loop-control", unix.W_OK) != nil {
+		t.Skipf("SKIPPED: this needs root, loop devices and mkfs.%s", kind)
+	}
+
+	d := &loopDisk{t, filepath.Join(t.TempDir(), "image"), dir, kind}
+	noError(t, os.MkdirAll(dir, 0o755), os.WriteFile(d.image, nil, 0o600), os.Truncate(d.image, 300<<20))
+	d.run("mkfs."+kind, append(options, "-q", d.image)...)
+	d.mount()
+	t.Cleanup(d.unmount)
+	return d
+}
+
+func (d *loopDisk) run(name string, args ...string) string {
+	d.t.Helper()
+	out, err := exec.CommandContext(d.t.Context(), name, args...).CombinedOutput()
+	if err != nil {
+		d.t.Fatalf("%s: %v: %s", name, err, out)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// mount mounts the image from a new device, in place of its current one.
+func (d *loopDisk) mount() {
+	device := d.run("losetup", "--find", "--show", d.image)
+	defer d.run("losetup", "--detach", device) // takes effect when the mount ends
+
+	if attributes.IsMount(unix.AT_FDCWD, d.dir) {
+		d.unmount()
+	}
+	noError(d.t, unix.Mount(device, d.dir, d.kind, 0, ""))
+}
+
+func (d *loopDisk) unmount() { noError(d.t, unix.Unmount(d.dir, 0)) }
+
+// writeLinked creates a file with a fixed time and two names: path and path+"2".
+func writeLinked(path, content string) error {
+	at := time.Unix(1_700_000_000, 0)
+	return errors.Join(os.WriteFile(path, []byte(content), 0o644), os.Chtimes(path, at, at), os.Link(path, path+"2"))
+}
+
+func (w *fixture) restoreTo(id backup.SnapshotID, at string, to backup.Target) backup.RestoreStats {
+	w.t.Helper()
+	stats, err := w.engine.Restore(w.t.Context(), w.repo, id, at, to, nil)
+	if err != nil || stats.ProblemCount > 0 {
+		w.t.Fatalf("restore of %q: got %v, %v; want no problems", at, err, stats.Problems)
+	}
+	return stats
+}
+
+// identical compares in both directions, because rsync doesn't notice surplus hard links.
+func identical(t *testing.T, want, got string) {
+	t.Helper()
+	sameByRsync(t, want, got)
+	sameByRsync(t, got, want)
+}
+
+// Trees on file systems with equal inode numbers and changing device numbers come back as they
+// were: after partial restores, and by an exact restore over an earlier state.
+func TestRandomTreesOnSeveralDisks(t *testing.T) {
+	for seed := range uint64(testenv.Size(1, 6)) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			f := newRandomTree(t, seed)
+			var disks []*loopDisk
+			for _, name := range []string{"one", "two"} {
+				d := newLoopDisk(t, filepath.Join(f.root, name), "ext4", "-I", "256")
+				for i := range 8 {
+					f.try(writeLinked(fmt.Sprintf("%s/%d-", d.dir, i), pickOne(f, []string{name, "all"})))
+				}
+				disks, f.dirs = append(disks, d), append(f.dirs, d.dir)
+			}
+			for range 40 {
+				f.grow()
+			}
+			f.decorate(f.root)
+
+			w := newRepository(t, Options{tick: 20 * time.Millisecond})
+			exact := backup.Target{Dir: t.TempDir(), Exact: true, Overwrite: fsm.Always}
+			for range 3 {
+				source := backup.Source{Paths: []string{f.root}}
+				snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{Recheck: 50}, nil)
+				f.try(err)
+
+				to := filepath.Join(t.TempDir(), "new", "tree")
+				for range 3 {
+					path := pickOne(f, slices.Concat(f.files, f.dirs[1:]))
+					if _, err := os.Lstat(path); err == nil {
+						only := []string{tree.StoredName(strings.TrimPrefix(path, f.root)), "one/0-2"}
+						w.restoreTo(snap.ID, "/", backup.Target{Dir: to, Only: only})
+					}
+				}
+				w.restoreTo(snap.ID, "/", backup.Target{Dir: to})
+				identical(t, f.root, to)
+
+				w.restoreTo(snap.ID, "/", exact)
+				identical(t, f.root, exact.Dir)
+
+				for _, d := range disks {
+					d.mount()
+				}
+				for range 15 {
+					f.change()
+				}
+			}
+		})
+	}
+}
+
+// A file that gets the inode of a deleted one during the backup stays a file of its own, even if
+// nothing else tells them apart.
+func TestReusedInode(t *testing.T) {
+	for _, content := range []string{"old", "new"} {
+		t.Run(content, func(t *testing.T) {
+			dir, expected := newLoopDisk(t, t.TempDir(), "ext4", "-I", "256").dir, t.TempDir()
+			for _, name := range []string{"/a", "/b", "/c"} {
+				noError(t, os.Mkdir(dir+name, 0o755), os.Mkdir(expected+name, 0o755))
+			}
+			noError(t, writeLinked(dir+"/a/f", "old"))
+			noError(t, writeLinked(expected+"/a/f", "old"), writeLinked(expected+"/c/f", content))
+
+			var was, is unix.Stat_t
+			noError(t, unix.Stat(dir+"/a/f", &was))
+			steps := 0
+			w := newRepository(t, Options{Parallel: 1, tick: 20 * time.Millisecond, step: func() {
+				if steps++; steps != 6 { // after one for a, and two for each name in it
+					return
+				}
+				err := errors.Join(os.Remove(dir+"/a/f"), os.Remove(dir+"/a/f2"), writeLinked(dir+"/a/f", content),
+					os.Rename(dir+"/a/f", dir+"/c/f"), os.Rename(dir+"/a/f2", dir+"/c/f2"), unix.Stat(dir+"/c/f", &is))
+				if err != nil {
+					t.Error(err)
+				}
+			}})
+
+			got := w.restore(w.backup(dir+"/a", dir+"/b", dir+"/c").ID)
+			if is.Ino != was.Ino {
+				t.Fatalf("got inode %d, want %d again", is.Ino, was.Ino)
+			}
+			for _, name := range []string{"", "/a", "/b", "/c"} {
+				info, err := os.Stat(got + name)
+				noError(t, err)
+				noError(t, os.Chtimes(expected+name, info.ModTime(), info.ModTime()))
+			}
+			identical(t, expected, got)
+		})
+	}
+}
+
+// An existing file with the right size and time, but other content, is neither linked nor lost.
+func TestLinksToExistingFiles(t *testing.T) {
+	w, dir := newRepository(t, Options{}), t.TempDir()
+	noError(t, writeLinked(dir+"/f", "old"))
+	id := w.backup(dir).ID
+
+	for existing, missing := range map[string]string{"/f": "/f2", "/f2": "/f"} {
+		to := t.TempDir()
+		noError(t, writeLinked(to+"/f", "new"), os.Remove(to+missing))
+		w.restoreTo(id, "/", backup.Target{Dir: to})
+
+		for name, want := range map[string]string{existing: "new", missing: "old"} {
+			if got, err := os.ReadFile(to + name); string(got) != want {
+				t.Errorf("%s: got %q, %v; want %q", name, got, err, want)
+			}
+		}
+	}
+}

@@ -1,0 +1,149 @@
+package source
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/exclude"
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/tree"
+)
+
+// plannedCoverage returns the part of the coverage that is known before the source is read.
+func (s *Source) plannedCoverage(given backup.Source, roots []exclude.Root) attributes.Coverage {
+	c := attributes.Coverage{
+		Origins:          map[string]string{},
+		Roots:            roots,
+		Excludes:         given.Exclude,
+		ExcludeSnapshots: given.ExcludeSnapshots,
+	}
+
+	for _, t := range s.tops {
+		name := tree.StoredName(t.name)
+		if s.whole {
+			name = "."
+		}
+
+		c.Origins[name] = t.origin
+		for _, rel := range t.nested {
+			c.Nested = append(c.Nested, path.Join(name, tree.StoredName(rel)))
+		}
+	}
+
+	return c
+}
+
+// noteMount records a directory if it is a mount point.
+func (s *reader) noteMount(d *dirNode) {
+	if d.in == nil || !attributes.IsMount(int(d.fd.Fd()), d.disk) {
+		return
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.coverage.Mounts = append(s.coverage.Mounts, d.rel)
+}
+
+// rootAttributes returns the attributes to store in the root directory.
+func (s *reader) rootAttributes() attributes.Root {
+	s.mu.Lock()
+	a, c := s.root, s.coverage
+	s.mu.Unlock()
+
+	c.Skipped = sortedSet(c.Skipped, s.unreadable())
+	c.Mounts = sortedSet(c.Mounts)
+	for _, p := range s.parents {
+		s.owners.Add(p.User, p.Group, p.Xattrs)
+	}
+
+	root := s.owners.Root(a)
+	root.Parents, root.Coverage = s.parents, &c
+	return root
+}
+
+// unreadable returns the paths that couldn't be read, or the root if they are too many to list.
+func (s *reader) unreadable() (paths []string) {
+	warnings, count := s.Warnings()
+	if count > int64(len(warnings)) {
+		return []string{"."}
+	}
+
+	for _, w := range warnings {
+		if w.Missing {
+			paths = append(paths, path.Clean(w.Path))
+		}
+	}
+	return paths
+}
+
+func sortedSet(lists ...[]string) []string {
+	all := slices.Concat(lists...)
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// Scope answers what a stored backup has read. Its paths are relative to the root of the snapshot,
+// with the names as they are on disk.
+type Scope struct {
+	coverage *attributes.Coverage
+	excludes *exclude.List
+}
+
+// NewScope returns the scope of a backup.
+func NewScope(c *attributes.Coverage) (*Scope, error) {
+	excludes, err := exclude.New(c.Excludes, c.Roots)
+	return &Scope{c, excludes}, err
+}
+
+// CheckLinks returns an error if a directory on this host is reached through a link, unless the
+// backup has followed the same link.
+func (s *Scope) CheckLinks(dir string) error {
+	to := resolved(dir)
+	followed := func(root exclude.Root) bool { return root.Path == dir && slices.Contains(root.Aliases, to) }
+	if to == dir || slices.ContainsFunc(s.coverage.Roots, followed) {
+		return nil
+	}
+
+	return fmt.Errorf("%s leads to %s, and an exact restore follows no links; name the real folder as the target",
+		dir, to)
+}
+
+// WasMount reports whether a file system was mounted at a path during the backup.
+func (s *Scope) WasMount(at string) bool { return listed(s.coverage.Mounts, at) }
+
+// LeftOut reports whether the backup left a path out, or would have if it had existed.
+func (s *Scope) LeftOut(at string, dir bool) bool {
+	top, rel := ".", at
+	if _, whole := s.coverage.Origins["."]; !whole {
+		top, rel, _ = strings.Cut(at, "/")
+	}
+
+	root, ok := s.coverage.Origins[tree.StoredName(top)]
+	if !ok || listed(s.coverage.Skipped, ".") || listed(s.coverage.Skipped, top) {
+		return true
+	}
+
+	for rel = path.Clean(rel); rel != "."; rel, dir = path.Dir(rel), true {
+		switch at := path.Join(top, rel); {
+		case listed(s.coverage.Skipped, at):
+			return true
+		case slices.Contains(s.coverage.Nested, tree.StoredName(at)):
+			return false
+		case s.excludes.Excludes(root, rel, dir):
+			return true
+		case s.coverage.ExcludeSnapshots && isSnapshotPath(path.Join(root, rel)):
+			return true
+		}
+	}
+
+	return false
+}
+
+// listed reports whether a path on disk is in a sorted list of stored paths.
+func listed(sorted []string, at string) bool {
+	_, found := slices.BinarySearch(sorted, tree.StoredName(at))
+	return found
+}

@@ -1,0 +1,82 @@
+package target
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"os"
+	"path"
+	"syscall"
+
+	"bcm/fsm"
+
+	"golang.org/x/sys/unix"
+)
+
+// Name is a path in a target.
+type Name struct {
+	In   *Target
+	Path string
+}
+
+// SameFile reports whether two names belong to the same file.
+func (n Name) SameFile(other Name) bool {
+	if n.In.missing || other.In.missing {
+		return false
+	}
+
+	a, errA := n.In.root.Lstat(n.Path)
+	b, errB := other.In.root.Lstat(other.Path)
+	return errA == nil && errB == nil && os.SameFile(a, b)
+}
+
+// Check opens an existing file and reports whether its content passes a test.
+func (n Name) Check(test func(io.Reader) bool) bool {
+	file, err := n.In.root.OpenFile(n.Path, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = file.Close() }() // it was only read from
+
+	return test(file)
+}
+
+// Link gives a file another name and replaces the file that has this name.
+func (n Name) Link(w *Worker, to Name) error {
+	if n.In.dry {
+		return nil
+	}
+
+	from, err := n.In.root.Open(path.Dir(n.Path))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = from.Close() }() // it was only read from
+
+	dir, err := w.open(to.In, path.Dir(to.Path))
+	if err != nil {
+		return err
+	}
+
+	tmp := to.In.temporary()
+	if err := unix.Linkat(int(from.Fd()), path.Base(n.Path), dir, tmp, 0); err != nil {
+		return err
+	}
+	if err := unix.Renameat(dir, tmp, dir, path.Base(to.Path)); err != nil {
+		return errors.Join(err, unix.Unlinkat(dir, tmp, 0))
+	}
+	return nil
+}
+
+// claim reports whether an existing, equal file may stand for one of the backup. With overwrite
+// "always" it stands for only one, so that files that were linked later become separate again.
+func (t *Target) claim(f *File, there os.FileInfo) bool {
+	st, ok := there.Sys().(*syscall.Stat_t)
+	if !ok || st.Nlink < 2 || t.overwrite != fsm.Always {
+		return true
+	}
+
+	file := cmp.Or(f.First, t.Shown(f.Path))
+	holder, _ := t.claims.LoadOrStore([2]uint64{st.Dev, st.Ino}, file)
+	return holder == file
+}

@@ -1,0 +1,51 @@
+package target
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"bcm/agent/folders"
+
+	"golang.org/x/sys/unix"
+)
+
+// ErrOwnData is returned for the data directory of a node or a storage. A restore there could
+// replace keys, the state of the cluster or stored backups.
+var ErrOwnData = errors.New("it is the data of a node of this grid; restore to another folder")
+
+// checkNotOwnData returns an error if a clean, absolute path leads into the data directory of a
+// node. The path need not exist.
+func checkNotOwnData(path string) error {
+	dir, err := filepath.EvalSymlinks(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return checkNotOwnData(filepath.Dir(path))
+	}
+	if err != nil {
+		return err
+	}
+
+	for ; dir != "/"; dir = filepath.Dir(dir) {
+		if isOwnData(unix.AT_FDCWD, dir) {
+			return fmt.Errorf("%s: %w", dir, ErrOwnData)
+		}
+	}
+	return nil
+}
+
+// isOwnData reports whether a path relative to an open directory is the data directory of a node.
+func isOwnData(in int, path string) bool {
+	return folders.IsOwnData(func(name string) bool {
+		var st unix.Stat_t
+		return unix.Fstatat(in, filepath.Join(path, name), &st, unix.AT_SYMLINK_NOFOLLOW) == nil
+	})
+}
+
+// holdsOwnData reports whether a directory in the target is the data directory of a node.
+func (t *Target) holdsOwnData(rel string) bool {
+	return folders.IsOwnData(func(name string) bool {
+		_, err := t.root.Lstat(filepath.Join(rel, name))
+		return err == nil
+	})
+}

@@ -1,0 +1,85 @@
+package target
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"bcm/agent/backup/kopia/attributes"
+
+	"golang.org/x/sys/unix"
+)
+
+// Folders has what a backup knows about a target and the directories above it, by their absolute
+// paths. A directory that is missing gets these attributes.
+type Folders map[string]*File
+
+// FoldersOf returns the folders for a restore to the origin.
+func FoldersOf(parents map[string]attributes.Parent) Folders {
+	folders := Folders{}
+	for path, p := range parents {
+		folders[path] = &File{
+			Path:       path,
+			Mode:       attributes.FileMode(p.Mode),
+			User:       p.User,
+			Group:      p.Group,
+			Attributes: &attributes.Attributes{Xattrs: p.Xattrs},
+		}
+	}
+	return folders
+}
+
+// parent is an open directory that was created for a target.
+type parent struct {
+	dir  *os.File
+	file *File
+}
+
+// makePath creates a directory and those above it, unless they exist.
+func (t *Target) makePath(path string, folders Folders) error {
+	if path == "/" {
+		return nil
+	}
+	if err := t.makePath(filepath.Dir(path), folders); err != nil {
+		return err
+	}
+
+	f := folders[path]
+	there, err := os.Lstat(path)
+	switch {
+	case errors.Is(err, os.ErrNotExist) && f == nil:
+		if t.origin {
+			t.omissions.Add("rights of parent folders, which this backup doesn't have: check them", path)
+		}
+		return os.MkdirAll(path, 0o755)
+	case errors.Is(err, os.ErrNotExist):
+		if err := os.MkdirAll(path, unfinishedMode); err != nil {
+			return err
+		}
+	case err != nil, f == nil, !unfinished(there):
+		return err
+	}
+
+	dir, err := os.OpenFile(path, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
+	if err == nil {
+		t.parents = append(t.parents, parent{dir, f})
+	}
+	return err
+}
+
+// finishParents sets the attributes of the directories that makePath created, unless the restore
+// has done so.
+func (t *Target) finishParents() error {
+	var errs []error
+	for _, p := range slices.Backward(t.parents) {
+		there, err := p.dir.Stat()
+		if err == nil && unfinished(there) {
+			err = t.setDirAttributes(int(p.dir.Fd()), p.file)
+		}
+		errs = append(errs, err, p.dir.Close())
+	}
+
+	t.parents = nil
+	return errors.Join(errs...)
+}

@@ -1,0 +1,178 @@
+package target
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path"
+	"strings"
+
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/fsm/result"
+
+	"golang.org/x/sys/unix"
+)
+
+// Cleanup removes what was added to a target after the backup. It never follows links, and never
+// removes the data of a node or anything on a file system that the backup didn't read. All paths
+// are relative to the target.
+type Cleanup struct {
+	Target  *Target
+	Changes *Changes
+
+	LeftOut  func(rel string, dir bool) bool // whether the backup left an entry out, or would have
+	WasMount func(rel string) bool           // whether the backup read a file system mounted there
+	Fail     func(rel string, err error)     // called for each entry that can't be removed
+}
+
+// Dir cleans up an existing directory. stored has its names in the backup, and whether they are
+// directories. Unless whole is set, they are only a selection, and other names stay. Dir returns the
+// stored names that it removed because they have another type now.
+func (c *Cleanup) Dir(ctx context.Context, rel string, stored map[string]bool, whole bool) map[string]bool {
+	dir, covered, err := c.open(rel)
+	if err != nil {
+		c.Fail(rel, err)
+		return nil
+	}
+	defer func() { _ = dir.Close() }() // it was only read from
+
+	vacated := map[string]bool{}
+	names, _ := c.list(dir, rel)
+	for _, name := range names {
+		var st unix.Stat_t
+		wasDir, known := stored[name]
+		if !known && !whole {
+			continue
+		}
+		if known && (unix.Fstatat(int(dir.Fd()), name, &st, unix.AT_SYMLINK_NOFOLLOW) != nil || isDir(&st) == wasDir) {
+			continue
+		}
+
+		if !covered {
+			c.keep(path.Join(rel, name))
+		} else if gone, ok := c.remove(ctx, int(dir.Fd()), path.Join(rel, name)); ok {
+			c.report(gone)
+			vacated[name] = known
+		}
+	}
+
+	return vacated
+}
+
+// open opens a directory without following links. covered is false if the path leads through a
+// file system that was mounted later.
+func (c *Cleanup) open(rel string) (dir *os.File, covered bool, err error) {
+	dir, err = c.Target.root.Open(".")
+	covered = true
+	if err != nil || rel == "." {
+		return dir, covered, err
+	}
+
+	at := "."
+	for name := range strings.SplitSeq(rel, "/") {
+		at = path.Join(at, name)
+		if attributes.IsMount(int(dir.Fd()), name) && !c.WasMount(at) {
+			covered = false
+		}
+
+		next, err := openDir(int(dir.Fd()), name)
+		_ = dir.Close() // it was only read from
+		if err != nil {
+			return nil, false, err
+		}
+		dir = next
+	}
+
+	return dir, covered, nil
+}
+
+// removal is a file or a whole directory that was removed.
+type removal struct {
+	shown   string
+	entries int64
+}
+
+// remove removes an entry of the open directory in, and reports whether it is gone.
+func (c *Cleanup) remove(ctx context.Context, in int, rel string) (gone removal, ok bool) {
+	name := path.Base(rel)
+	if ctx.Err() != nil || strings.HasPrefix(name, temporaryPrefix) { // a running restore writes it
+		return gone, false
+	}
+
+	var st unix.Stat_t
+	if !c.succeeded(rel, unix.Fstatat(in, name, &st, unix.AT_SYMLINK_NOFOLLOW)) {
+		return gone, false
+	}
+	if c.LeftOut(rel, isDir(&st)) || attributes.IsMount(in, name) || isDir(&st) && isOwnData(in, name) {
+		c.keep(rel)
+		return gone, false
+	}
+	if !isDir(&st) {
+		return removal{c.Target.Shown(rel), 1}, c.unlink(in, rel, 0)
+	}
+
+	content, emptied := c.empty(ctx, in, rel)
+	if !emptied || !c.unlink(in, rel, unix.AT_REMOVEDIR) {
+		c.report(content...)
+		return gone, false
+	}
+
+	gone = removal{c.Target.Shown(rel) + "/", 1}
+	for _, r := range content {
+		gone.entries += r.entries
+	}
+	return gone, true
+}
+
+// empty removes the content of a directory, and reports whether all of it is gone.
+func (c *Cleanup) empty(ctx context.Context, in int, rel string) (content []removal, emptied bool) {
+	dir, err := openDir(in, path.Base(rel))
+	if !c.succeeded(rel, err) {
+		return nil, false
+	}
+	defer func() { _ = dir.Close() }() // it was only read from
+
+	names, listed := c.list(dir, rel)
+	for _, name := range names {
+		if gone, ok := c.remove(ctx, int(dir.Fd()), path.Join(rel, name)); ok {
+			content = append(content, gone)
+		}
+	}
+
+	return content, listed && len(content) == len(names)
+}
+
+func (c *Cleanup) list(dir *os.File, rel string) (names []string, ok bool) {
+	names, err := dir.Readdirnames(0)
+	return names, c.succeeded(rel, err)
+}
+
+func (c *Cleanup) unlink(in int, rel string, flags int) bool {
+	return c.Target.dry || c.succeeded(rel, unix.Unlinkat(in, path.Base(rel), flags))
+}
+
+// succeeded reports whether err is nil. It passes other errors on, unless the entry is gone.
+func (c *Cleanup) succeeded(rel string, err error) bool {
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		c.Fail(rel, err)
+	}
+	return err == nil
+}
+
+func (c *Cleanup) keep(rel string) { c.Changes.Add(result.KeptFile, c.Target.Shown(rel), 1) }
+
+func (c *Cleanup) report(all ...removal) {
+	for _, r := range all {
+		c.Changes.Add(result.RemovedFile, r.shown, r.entries)
+	}
+}
+
+func isDir(st *unix.Stat_t) bool { return st.Mode&unix.S_IFMT == unix.S_IFDIR }
+
+func openDir(in int, name string) (*os.File, error) {
+	fd, err := unix.Openat(in, name, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return nil, err
+	}
+	return os.NewFile(uintptr(fd), name), nil
+}

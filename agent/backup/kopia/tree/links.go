@@ -1,0 +1,62 @@
+package tree
+
+import (
+	"fmt"
+	"slices"
+)
+
+// GroupLinks groups the entries of a snapshot that are names of the same file, and returns their
+// indexes. An equal key is not enough: the file may have changed between two of its names, and in
+// older snapshots different files may share a key. So content and attributes must be equal, too.
+func GroupLinks(entries []*Entry) [][]int {
+	var groups [][]int
+	byFile := map[string]int{}
+	for i, e := range entries {
+		file := e.Attributes.Links + " " + e.fingerprint()
+		at, ok := byFile[file]
+		if !ok {
+			at, byFile[file] = len(groups), len(groups)
+			groups = append(groups, nil)
+		}
+		groups[at] = append(groups[at], i)
+	}
+
+	return joinRenumbered(entries, groups)
+}
+
+// joinRenumbered repairs older snapshots, in which a name that was read again after a change of
+// the device number has another key than the other names of its file. A name that is alone joins
+// those with the same inode, change time, content and attributes. Larger groups stay apart,
+// because they may be in two clones of a file system.
+func joinRenumbered(entries []*Entry, groups [][]int) (joined [][]int) {
+	byInode := map[string]int{}
+	for _, alone := range []bool{false, true} {
+		for _, group := range groups {
+			if alone != (len(group) == 1) {
+				continue
+			}
+
+			e := entries[group[0]]
+			if a := &e.Attributes; a.HasOldLinkKey() && a.Changed != 0 {
+				inode := fmt.Sprintln(a.Inode, a.Changed, e.fingerprint())
+				if at, ok := byInode[inode]; ok && alone {
+					joined[at] = append(joined[at], group...)
+					continue
+				}
+				byInode[inode] = len(joined)
+			}
+			joined = append(joined, group)
+		}
+	}
+
+	slices.SortFunc(joined, slices.Compare)
+	return joined
+}
+
+// fingerprint returns everything that the names of a file have in common after a restore.
+func (e *Entry) fingerprint() string {
+	modified := e.Modified()
+	return fmt.Sprintf("%v %d %o %d:%d %d.%d %d %q",
+		e.ObjectID, e.FileSize, e.Mode(), e.UserID, e.GroupID,
+		modified.Unix(), modified.Nanosecond(), e.Attributes.Device, e.Attributes.Xattrs)
+}

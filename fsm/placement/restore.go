@@ -1,0 +1,81 @@
+package placement
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/errcode"
+)
+
+// RestoreNode returns the node for a restore of a backup: the wanted one or, for a restore to the
+// origin, the one that reads the client now. Its errors say how else to get the files.
+func RestoreNode(v *fsm.View, b *fsm.Backup, wanted string, origin bool) (string, error) {
+	if wanted == "" && origin {
+		return originOf(v, b)
+	}
+
+	n, isNode := v.Nodes.Find(wanted)
+	c, isClient := v.Clients.Get(b.Client)
+	if isNode && isClient && n.Has(fsm.RoleClient) && c.Node != n.ID {
+		return "", errcode.InvalidField("node",
+			"node %s is the own agent of another client, and can only restore backups of that client; "+
+				"enrol the machine as %s (bcm client enroll %[2]s), download the files (bcm backup download), or %s",
+			n.Name, c.Name, suggestManager(v))
+	}
+
+	return wanted, nil
+}
+
+// originOf returns the node that reads the source of a backup now.
+func originOf(v *fsm.View, b *fsm.Backup) (string, error) {
+	if c, ok := v.Clients.Get(b.Client); ok && c.Node != "" {
+		if _, ok := v.Nodes.Get(c.Node); ok {
+			return c.Node, nil
+		}
+		return "", errcode.InvalidField("node",
+			"the agent of client %s was removed; enrol the machine again (bcm client enroll %[1]s), or %s",
+			c.Name, suggestManager(v))
+	}
+
+	for _, id := range readersOf(v, b) {
+		if n, ok := v.Nodes.Get(id); ok && n.Has(fsm.RoleBackupManager) {
+			return id, nil
+		}
+	}
+
+	return "", errcode.InvalidField("node", "no node reads the source of this backup any more; %s", suggestManager(v))
+}
+
+// readersOf returns the backup managers that may read the source of a backup, the best first.
+// The one that made the backup is the best, because the files may be on its own disks.
+func readersOf(v *fsm.View, b *fsm.Backup) []string {
+	ids := []string{b.Node}
+	if a, ok := v.Assignments.Get(b.Client); ok {
+		ids = append(ids, a.Managers...)
+	}
+
+	if t, ok := v.Tasks.Get(b.Task); ok && len(t.Nodes) > 0 {
+		ids = slices.DeleteFunc(ids, func(id string) bool { return !slices.Contains(t.Nodes, id) })
+		ids = append(ids, t.Nodes...)
+	}
+
+	if c, ok := v.Clients.Get(b.Client); ok {
+		ids = slices.DeleteFunc(ids, func(id string) bool {
+			n, ok := v.Nodes.Get(id)
+			return ok && n.WhyUnfit(&c.Placement.Managers) != ""
+		})
+	}
+
+	return ids
+}
+
+// suggestManager returns advice that names a backup manager that can restore now, if there is one.
+func suggestManager(v *fsm.View) string {
+	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
+		if n.Ready(fsm.RoleBackupManager) {
+			return "restore to a folder of a backup manager, such as " + n.Name
+		}
+	}
+
+	return "start a backup manager and restore to a folder there"
+}

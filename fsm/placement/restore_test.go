@@ -1,0 +1,65 @@
+package placement_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/placement"
+)
+
+// enrol lets a machine join as the own agent of a client.
+func (l *lab) enrol(id, client string) {
+	l.t.Helper()
+	roles := []string{fsm.RoleClient}
+	l.do("user:op", &fsm.CreateToken{
+		ID:     id,
+		Kind:   fsm.JoinToken,
+		Hash:   []byte(id),
+		Roles:  roles,
+		Uses:   1,
+		TTL:    time.Hour,
+		Enrols: &fsm.Enrolment{Client: client},
+	})
+	l.do("system:join", &fsm.JoinNode{
+		Token:       id,
+		Secret:      []byte(id),
+		Key:         []byte(id),
+		Node:        fsm.NewNode{ID: id, Name: id, Roles: roles},
+		Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "cert-" + id}},
+	})
+}
+
+func TestRestoreNode(t *testing.T) {
+	l := newLab(t)
+	for _, id := range []string{"m1", "s2"} {
+		l.do("node:"+id, &fsm.ReportNode{ID: id, Understands: fsm.Version})
+	}
+	l.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+
+	remove := func(id string) { l.do("user:op", &fsm.RemoveNode{ID: id, Force: true}) }
+	expect := func(wanted, node, advice string) {
+		t.Helper()
+		b, _ := l.state.Now().Backups.Get("done")
+		got, err := placement.RestoreNode(l.state.Now(), b, wanted, true)
+		if got != node || err != nil && !strings.Contains(err.Error(), advice) {
+			t.Errorf("got %q, %v; want %q, %s", got, err, node, advice)
+		}
+	}
+
+	expect("", "b1", "")
+	remove("b1")
+	expect("", "b2", "")
+	remove("b2")
+	expect("", "", "such as s2")
+
+	l.enrol("old", "c1")
+	remove("old")
+	expect("", "", "bcm client enroll web), or restore to a folder of a backup manager, such as s2")
+	l.enrol("new", "c1")
+	expect("", "new", "")
+
+	l.enrol("other", "c2")
+	expect("other", "", "enroll web), download the files (bcm backup download), or restore")
+}

@@ -1,0 +1,59 @@
+package result
+
+import "bcm/fsm/check"
+
+// Change counts the files and links with which a restore did the same, or would do it.
+type Change struct {
+	Kind  ChangeKind `cbor:"kind"`
+	Count int64      `cbor:"count"`
+	Paths []string   `cbor:"paths,omitempty"` // the first ones
+}
+
+// ChangeKind is what a restore does with a file or a link.
+type ChangeKind string
+
+// The kinds of changes.
+const (
+	NewFile      ChangeKind = "new"
+	ReplacedFile ChangeKind = "replaced"
+	BesideFile   ChangeKind = "beside"  // restored next to a different one, which stays
+	SkippedFile  ChangeKind = "skipped" // there is a different one, which stays
+	SameFile     ChangeKind = "same"    // there is an equal one
+	RemovedFile  ChangeKind = "removed" // by an exact restore, because the backup doesn't have it
+	KeptFile     ChangeKind = "kept"    // by an exact restore, because the backup doesn't cover it
+)
+
+// ChangeKinds returns the kinds of changes.
+func ChangeKinds() []ChangeKind {
+	return []ChangeKind{RemovedFile, NewFile, ReplacedFile, BesideFile, SkippedFile, KeptFile, SameFile}
+}
+
+// Limits on the stored changes of a restore.
+const (
+	maxChanges     = 5       // kinds, unless the restore is exact
+	maxChangePath  = 1 << 9  // bytes
+	maxChangePaths = 8 << 10 // bytes of all paths
+)
+
+// LimitChanges returns the changes with as many paths as the state has room for.
+func LimitChanges(all []Change, exact bool) (limited []Change) {
+	kinds := maxChanges
+	if exact {
+		kinds = len(ChangeKinds())
+	}
+
+	size := 0
+	for _, c := range all[:min(len(all), kinds)] {
+		kept := Change{Kind: ChangeKind(check.Truncate(string(c.Kind), check.MaxName)), Count: c.Count}
+		for _, path := range c.Paths {
+			path = check.Truncate(path, maxChangePath)
+			if size += len(path); size > maxChangePaths {
+				break
+			}
+			kept.Paths = append(kept.Paths, path)
+		}
+		limited = append(limited, kept)
+	}
+
+	return limited
+}
