@@ -94,6 +94,8 @@ func TestJoinWithWrongClock(t *testing.T) {
 
 func TestEnrolmentOfWholeMachine(t *testing.T) {
 	w := newWorld(t)
+	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+
 	for task, want := range map[string]bool{`{}`: true, `{"exclude_snapshots":false}`: false, `{"paths":["/a"]}`: false} {
 		id := w.enrol(t, "web", `{"zone":"Asia/Tokyo","task":`+task+`}`)["id"].(string)
 		token, _ := w.view().Tokens.Get(id)

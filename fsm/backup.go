@@ -196,7 +196,7 @@ func (c *CreateBackup) fromSource(tx *Tx, b *Backup) error {
 	if c.Source == nil {
 		return invalidField("source", "a backup needs a task, or a client and a source")
 	}
-	if err := c.Source.Check(tx.Version()); err != nil {
+	if err := c.Source.CheckFor(tx.Version()); err != nil {
 		return err
 	}
 	if c.Commands != nil {

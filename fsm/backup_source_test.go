@@ -31,7 +31,7 @@ func TestOverlappingAndOriginalPaths(t *testing.T) {
 		{"/a", "srv", false, 6, "absolute"},
 	} {
 		s := Source{Paths: strings.Fields(c.paths), As: strings.Fields(c.as), OneFileSystem: c.oneFileSystem}
-		err := s.Check(c.version)
+		err := s.CheckFor(c.version)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: got %v", c, err)
 		}

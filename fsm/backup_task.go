@@ -87,7 +87,7 @@ func (tx *Tx) checkTask(t *Task) error {
 	if err := t.Level.Check(); err != nil {
 		return err
 	}
-	if err := t.Source.Check(tx.Version()); err != nil {
+	if err := t.Source.CheckFor(tx.Version()); err != nil {
 		return err
 	}
 	if err := t.TaskOptions.Check(); err != nil {

@@ -1,6 +1,7 @@
 package options
 
 import (
+	"math"
 	"path"
 	"slices"
 	"strings"
@@ -43,8 +44,11 @@ const (
 	Copy         Level = "copy"
 )
 
-// Check validates a source by the rules of a version of the stored formats, and cleans its paths.
-func (s *Source) Check(version int) error {
+// Check validates a source by the newest rules, and cleans its paths.
+func (s *Source) Check() error { return s.CheckFor(math.MaxInt) }
+
+// CheckFor validates a source by the rules of a version of the stored formats, and cleans its paths.
+func (s *Source) CheckFor(version int) error {
 	switch {
 	case len(s.Paths) == 0 && len(s.Command) == 0:
 		return errcode.InvalidField("source", "needs paths, or a command")
