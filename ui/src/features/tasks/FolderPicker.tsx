@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'react'
+import { useLayoutEffect, useRef, useState } from 'react'
 import { asProblem } from '../../api/problem'
 import type { FolderEntry } from '../../api/types'
 import { ErrorPanel } from '../../components/ErrorPanel'
@@ -29,7 +29,7 @@ export function FolderPicker({ place, start, paths, onToggle }: Props) {
     opened.current = true
     setAt(path)
   }
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (opened.current) list.current?.focus() // the button that had the focus is gone
     opened.current = false
   }, [folder?.path])
