@@ -125,7 +125,7 @@ var arrows = map[string][]string{
 	"bcm/agent/sim":                 {"bcm/fsm", "bcm/agent"},
 	"bcm/agent/folders":             {"bcm/fsm", "bcm/fsm/folder"},
 	"bcm/agent/storage/blob":        {},
-	"bcm/agent/storage":             {"bcm/fsm", "bcm/fsm/usage", "bcm/agent", "bcm/agent/storage/blob"},
+	"bcm/agent/storage":             {"bcm/fsm", "bcm/fsm/usage", "bcm/agent", "bcm/agent/panics", "bcm/agent/storage/blob"},
 	"bcm/agent/storage/storagetest": {"bcm/fsm", "bcm/cluster/pki", "bcm/cluster/pki/pkitest", "bcm/agent", "bcm/agent/storage", "bcm/agent/storage/blob", "bcm/testenv"},
 	"bcm/agent/statecopy":           {"bcm/fsm", "bcm/agent", "bcm/agent/storage/blob", "bcm/cluster/kit", "bcm/cluster/pki"},
 	"bcm/agent/tunnel":              {"bcm/fsm"},

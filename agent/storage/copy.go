@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/agent/panics"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
 
@@ -147,7 +148,11 @@ func (c *copyRun) fetchAll(ctx context.Context, wanted []blob.Info) error {
 		if inner.Err() != nil {
 			break
 		}
-		group.Go(func() error { return c.fetch(inner, info.Name, false) })
+		group.Go(func() (err error) {
+			defer panics.Recover(func(caught error) { err = caught })
+
+			return c.fetch(inner, info.Name, false)
+		})
 	}
 	return errors.Join(group.Wait(), context.Cause(ctx))
 }
