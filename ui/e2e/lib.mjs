@@ -1,5 +1,5 @@
 import { chromium } from 'playwright-core'
-import { mkdirSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 
@@ -13,10 +13,18 @@ export const timeout = 60_000
 /** Whether this is `make test-all`. */
 export const thorough = Boolean(process.env.BCM_TEST_ALL)
 
+/** Prefers the headless shell, which draws only the page and so needs less CPU time. */
+function findChromium() {
+  const dirs = process.env.PATH.split(':')
+  const names = ['chromium-headless-shell', 'chromium']
+
+  return names.flatMap((name) => dirs.map((dir) => join(dir, name))).find(existsSync)
+}
+
 export function launch() {
   return chromium.launch({
     timeout,
-    executablePath: process.env.BCM_CHROMIUM ?? '/usr/bin/chromium',
+    executablePath: process.env.BCM_CHROMIUM ?? findChromium(),
     args: [
       '--headless',
       '--no-sandbox',

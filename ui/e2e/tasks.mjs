@@ -1,4 +1,4 @@
-import { expect, until, Window } from './lib.mjs'
+import { expect, thorough, until, Window } from './lib.mjs'
 
 /** Tasks and schedules: created, previewed, run, paused and removed. */
 export async function tasks(report, window, grid) {
@@ -133,7 +133,7 @@ export async function firstTask(report, browser, grid, manager) {
     expect((await grid.ask('GET', `/v1/tasks/${machine}-etc`)).schedule === 'nightly', 'the task has no schedule')
     await window.context.close()
   })
-  for (const [small, dark] of [[true, false], [true, true], [false, true]]) {
+  for (const [small, dark] of thorough ? [[true, false], [true, true], [false, true]] : [[true, true]]) {
     const kind = `${small ? 'phone' : 'desktop'}-${dark ? 'dark' : 'light'}`
     await report.check(`the form for tasks fits and is accessible: ${kind.replace('-', ', ')}`, async () => {
       const window = await Window.open(browser, manager.url, { small, dark })

@@ -1,6 +1,7 @@
 package kopia
 
 import (
+	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -44,22 +45,33 @@ func TestSourcesThatOverlap(t *testing.T) {
 	}
 }
 
+func removeMatches(t *testing.T, pattern string) {
+	paths, err := filepath.Glob(pattern)
+	for _, path := range paths {
+		err = errors.Join(err, os.RemoveAll(path))
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}
+
 // Files that disappear during a backup are left out, and the rest is stored. If everything
 // disappears, the backup fails.
 func TestSourceDisappears(t *testing.T) {
 	for name, c := range map[string]struct {
-		gone string // below the source
+		gone string // a pattern below the source
 		all  bool
-	}{"a folder": {gone: "d49"}, "all": {all: true}} {
+	}{
+		"folders": {gone: "d?[05]"}, // file systems list folders in different orders, so some come late
+		"all":     {all: true},
+	} {
 		t.Run(name, func(t *testing.T) {
 			w := newRepository(t, Options{Parallel: 1})
 			dir := filepath.Join(t.TempDir(), "source")
 			writeRandomFiles(t, dir, 500, 5_000) // two packs
 			w.onPut("p", func(n int32) {
 				if n == 1 {
-					if err := os.RemoveAll(filepath.Join(dir, c.gone)); err != nil {
-						t.Error(err)
-					}
+					removeMatches(t, filepath.Join(dir, c.gone))
 				}
 			})
 			snap, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{Client: "c1", Task: "t1"}, nil)

@@ -18,6 +18,7 @@ import (
 
 // The commands of the manual recover the cluster from a recovery kit and from a storage.
 func TestRecoveryKitAsInTheManual(t *testing.T) {
+	testenv.Long(t, "each use of the passphrase takes seconds, on purpose")
 	t.Parallel() // mostly waits
 	h := newHandbook(t, "recovery-kit.md", fewManagers)
 	source := t.TempDir()
@@ -87,8 +88,6 @@ func testInvalidKits(t *testing.T, h *handbook) {
 	file := func(name string, data []byte) string {
 		return bcmtest.WriteFile(t, filepath.Join(h.dir, "bad", name), string(data))
 	}
-	// Deriving a key takes seconds of CPU. In the default run, package kit tests these cases.
-	derivesKey := map[string]bool{"the passphrase is wrong": true, "incomplete or damaged": true}
 
 	fresh, used := filepath.Join(h.dir, "fresh"), h.file.Managers[0].DataDir
 	for _, c := range []struct {
@@ -108,10 +107,6 @@ func testInvalidKits(t *testing.T, h *handbook) {
 		{"--snapshot " + kit + " --kit " + kit, 2, "give one of"},
 		{"--passphrase-file " + phrase, 2, "--passphrase-file needs"},
 	} {
-		if derivesKey[c.says] && !testenv.All() {
-			continue
-		}
-
 		code, out := says(t, append([]string{"manager", "recover", "--data-dir", fresh}, strings.Fields(c.args)...)...)
 		if code != c.code || !strings.Contains(out, c.says) {
 			t.Errorf("%s: exit code %d; output:\n%s", c.args, code, out)
