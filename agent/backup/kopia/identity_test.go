@@ -60,10 +60,15 @@ func (d *loopDisk) run(name string, args ...string) string {
 
 // mount mounts the image from a new device, in place of its current one.
 func (d *loopDisk) mount() {
+	mounted := attributes.IsMount(unix.AT_FDCWD, d.dir)
+	if mounted { // unmounting alone writes nothing back if a new mount namespace has copied the mount
+		noError(d.t, unix.Mount("", d.dir, "", unix.MS_REMOUNT|unix.MS_RDONLY, ""))
+	}
+
 	device := d.run("losetup", "--find", "--show", d.image)
 	defer d.run("losetup", "--detach", device) // takes effect when the mount ends
 
-	if attributes.IsMount(unix.AT_FDCWD, d.dir) {
+	if mounted {
 		d.unmount()
 	}
 	noError(d.t, unix.Mount(device, d.dir, d.kind, 0, ""))
@@ -117,7 +122,9 @@ func TestRandomTreesOnSeveralDisks(t *testing.T) {
 			for range 3 {
 				source := backup.Source{Paths: []string{f.root}}
 				snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{Recheck: 50}, nil)
-				f.try(err)
+				if err != nil || snap.WarningCount > 0 {
+					t.Fatalf("got %v, %v; want a complete backup", err, snap.Warnings)
+				}
 
 				to := filepath.Join(t.TempDir(), "new", "tree")
 				for range 3 {
