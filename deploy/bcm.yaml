@@ -5,7 +5,7 @@
 # default. To check the file without starting the manager, run
 #   bcm manager --check --config /etc/bcm/bcm.yaml
 #
-# Environment variables can replace the defaults of node_timeout and of the times in raft and
+# Environment variables can replace the defaults of node_timeout, retry_within and the times in raft and
 # notifications. They are named after the key: BCM_NODE_TIMEOUT, BCM_NOTIFICATIONS_DELAY.
 
 # All data of this manager: identity, log, state. No other user may read it.
@@ -96,6 +96,10 @@ listen:
 
 # A node without a heartbeat for this long is offline. Agents of clients have at least 30 seconds.
 #node_timeout: 9s
+
+# The pause before an interrupted run or a failed copy is repeated doubles each time, for runs up to
+# five minutes. This limits both pauses: 5s to 6h.
+#retry_within: 6h
 
 # How long after its certificate has expired a node may renew it without a new join token. 0
 # means no limit. Use the same value on all managers: if they differ, the longest applies.

@@ -92,7 +92,7 @@ func pendingInstalls(v *fsm.View, now time.Time, wave string) (wait []pendingIns
 		if err != nil || h.InstallerRole() != wave || !j.Status.Waits() || installer(v, h) == "" {
 			continue
 		}
-		if at := (waiting{&j.Run, &j.Meta, nil, j}).retryAt(); at.After(now) {
+		if at := (waiting{&j.Run, &j.Meta, nil, j}).retryAt(lastRetry); at.After(now) {
 			next = earlier(next, at)
 			continue
 		}

@@ -10,57 +10,55 @@ import (
 	"bcm/fsm"
 )
 
-const (
-	// promoteAfter is how long the primary storage may be offline before a complete copy replaces
-	// it. It is longer than a running backup waits for the storage.
-	promoteAfter = 20 * time.Minute
-	// The pause between a failed job on a storage and the next one doubles with each failure.
-	firstRepeat = time.Minute
-	lastRepeat  = 6 * time.Hour
-)
+// promoteAfter is how long the primary storage may be offline before a complete copy replaces
+// it. It is longer than a running backup waits for the storage.
+const promoteAfter = 20 * time.Minute
 
 // Copy keeps the further copies of a repository up to date with the primary storage: after backups,
 // after prunes, and when a storage is new to the repository. A storage that has lost data gets it
 // back from another one. If the primary storage is removed, draining or offline for long, a
 // complete copy replaces it.
 func Copy(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
-	return copyPlan.decideAll(v, now)
+	return copyPlan(lastRepeat).decideAll(v, now)
 }
 
 // copyPlan considers each repository that is stored on several storages.
-var copyPlan = objects{
-	all: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filled(v) },
-	touched: func(old, v *fsm.View, touch func(string)) bool {
-		return eachChange(old.Repositories, v.Repositories, func(was, is *fsm.Repository) { touch(cmp.Or(is, was).ID) }) &&
-			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) { touch(cmp.Or(is, was).Repository) }) &&
-			eachChange(old.Jobs, v.Jobs, func(was, is *fsm.Job) { touch(cmp.Or(is, was).Repository) }) &&
-			eachChange(old.Backups, v.Backups, func(was, is *fsm.Backup) { touch(cmp.Or(is, was).Repository) }) &&
-			eachChange(old.Nodes, v.Nodes, func(was, is *fsm.Node) {
-				if was != nil && is != nil && was.Up() && is.Up() && was.Mode == is.Mode {
-					return // only a regular status report
+func copyPlan(maxPause time.Duration) objects {
+	return objects{
+		all: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filled(v) },
+		touched: func(old, v *fsm.View, touch func(string)) bool {
+			return eachChange(old.Repositories, v.Repositories, func(was, is *fsm.Repository) { touch(cmp.Or(is, was).ID) }) &&
+				eachChange(old.RepositoryCopies, v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) { touch(cmp.Or(is, was).Repository) }) &&
+				eachChange(old.Jobs, v.Jobs, func(was, is *fsm.Job) { touch(cmp.Or(is, was).Repository) }) &&
+				eachChange(old.Backups, v.Backups, func(was, is *fsm.Backup) { touch(cmp.Or(is, was).Repository) }) &&
+				eachChange(old.Nodes, v.Nodes, func(was, is *fsm.Node) {
+					if was != nil && is != nil && was.Up() && is.Up() && was.Mode == is.Mode {
+						return // only a regular status report
+					}
+					for r := range v.Repositories.By("storage", cmp.Or(is, was).ID) {
+						touch(r.ID)
+					}
+				})
+		},
+		decider: func(v *fsm.View, now time.Time) decision {
+			return func(id string) ([]fsm.Command, time.Time) {
+				c := copyPass{v: v, now: now, maxPause: maxPause}
+				if r, ok := v.Repositories.Get(id); ok && r.Filled && len(r.Storages) > 1 {
+					c.decide(r)
 				}
-				for r := range v.Repositories.By("storage", cmp.Or(is, was).ID) {
-					touch(r.ID)
-				}
-			})
-	},
-	decider: func(v *fsm.View, now time.Time) decision {
-		return func(id string) ([]fsm.Command, time.Time) {
-			c := copyPass{v: v, now: now}
-			if r, ok := v.Repositories.Get(id); ok && r.Filled && len(r.Storages) > 1 {
-				c.decide(r)
+				return c.do, c.next
 			}
-			return c.do, c.next
-		}
-	},
+		},
+	}
 }
 
 // copyPass decides about one repository.
 type copyPass struct {
-	v    *fsm.View
-	now  time.Time
-	do   []fsm.Command
-	next time.Time
+	v        *fsm.View
+	now      time.Time
+	maxPause time.Duration // after a failed job
+	do       []fsm.Command
+	next     time.Time
 }
 
 func (c *copyPass) decide(r *fsm.Repository) {
@@ -106,7 +104,7 @@ func (c *copyPass) create(r *fsm.Repository, have *fsm.RepositoryCopy, job fsm.C
 	if c.busy(r.ID, job.Node) || !usable(c.v, job.Node) {
 		return
 	}
-	if at := repeatAt(have); at.After(c.now) {
+	if at := repeatAt(have, c.maxPause); at.After(c.now) {
 		c.next = earlier(c.next, at)
 		return
 	}
@@ -162,14 +160,6 @@ func (c *copyPass) promote(r *fsm.Repository) fsm.Command {
 func usable(v *fsm.View, id string) bool {
 	n, ok := v.Nodes.Get(id)
 	return ok && n.Up() && n.Mode != fsm.Maintenance
-}
-
-// repeatAt returns when the next job on a storage may be created.
-func repeatAt(h *fsm.RepositoryCopy) time.Time {
-	if h.Failures == 0 {
-		return time.Time{}
-	}
-	return h.TriedAt.Add(min(firstRepeat<<min(h.Failures-1, 16), lastRepeat)).Time()
 }
 
 // busy reports whether there is an unfinished copy job to a storage.

@@ -10,13 +10,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// The pause between an interruption and the next attempt doubles with each attempt. The first one
-// is long enough for storages to learn that the interrupted attempt must not write any more.
-const (
-	firstRetry = 5 * time.Second
-	lastRetry  = 5 * time.Minute
-)
-
 // Place assigns queued and interrupted runs to backup managers with free slots. Restores come
 // first, since people wait for them, then backups by priority, then everything else. Equal runs
 // keep their order of creation. A run waits while its storage is down, while another backup of
@@ -26,9 +19,13 @@ const (
 // If nothing waits, Place reads nothing else. It reads other parts of the state only as far as a
 // waiting run needs them, and keeps the least busy nodes in a heap.
 func Place(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
+	return placeWaiting(v, now, lastRetry)
+}
+
+func placeWaiting(v *fsm.View, now time.Time, maxPause time.Duration) (do []fsm.Command, next time.Time) {
 	p := newPlacePass(v)
 	for w := range p.waiting() {
-		if at := w.retryAt(); at.After(now) {
+		if at := w.retryAt(maxPause); at.After(now) {
 			next = earlier(next, at)
 			continue
 		}
@@ -44,7 +41,7 @@ func Place(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 
 // incrementalPlace returns [Place] as a plan that only runs again if something relevant has
 // changed, or if it had commands the last time.
-func incrementalPlace() Func {
+func incrementalPlace(maxPause time.Duration) Func {
 	var mu sync.Mutex // two terms of one manager may overlap
 	var last *fsm.View
 	var next time.Time
@@ -56,7 +53,7 @@ func incrementalPlace() Func {
 			onlyAdded(last.Clients, v.Clients) && onlyAdded(last.Tasks, v.Tasks) {
 			return nil, next
 		}
-		if do, next = Place(v, now); len(do) == 0 {
+		if do, next = placeWaiting(v, now, maxPause); len(do) == 0 {
 			last = v
 		} else {
 			last = nil
@@ -77,14 +74,6 @@ type waiting struct {
 	meta   *fsm.Meta
 	backup *fsm.Backup
 	job    *fsm.Job
-}
-
-func (w waiting) retryAt() time.Time {
-	if w.run.Status != fsm.Interrupted || w.run.RetryAt != 0 {
-		return w.run.RetryAt.Time()
-	}
-	wait := firstRetry << min(max(w.run.Counted()-1, 0), 16)
-	return w.meta.UpdatedAt.Add(min(wait, lastRetry)).Time()
 }
 
 // late reports whether the window of a backup has passed.

@@ -16,16 +16,20 @@ type Func = func(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time)
 
 // All returns new plans by name. The log names the plan of each command. Call it once per term,
 // since some plans remember what they have seen.
-func All() map[string]Func {
+func All() map[string]Func { return AllRetryingWithin(lastRepeat) }
+
+// AllRetryingWithin is like [All], but repeats interrupted runs and failed copies after at most
+// maxPause.
+func AllRetryingWithin(maxPause time.Duration) map[string]Func {
 	return map[string]Func{
 		"assign":   incrementalAssign(),
 		"certify":  Certify,
-		"copy":     copyPlan.incremental(),
+		"copy":     copyPlan(maxPause).incremental(),
 		"drain":    Drain,
 		"fail":     Fail,
 		"gossip":   Gossip,
 		"maintain": combine(maintainPlan.incremental(), drillPlan.incremental()),
-		"place":    incrementalPlace(),
+		"place":    incrementalPlace(maxPause),
 		"retain":   retainPlan.incremental(),
 		"schedule": schedulePlan.incremental(),
 		"scrub":    incrementalScrub(),

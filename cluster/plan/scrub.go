@@ -132,7 +132,7 @@ func (s *scrubs) turn(r *fsm.Repository, storage string) (at time.Time) {
 			at = soon
 		}
 	}
-	if again := repeatAt(h); !at.IsZero() && again.After(at) {
+	if again := repeatAt(h, lastRepeat); !at.IsZero() && again.After(at) {
 		at = again
 	}
 	return at

@@ -107,7 +107,7 @@ func (s *syncPass) assignFrom(index string, server *fsm.SesamServer) {
 		if !j.Status.Waits() || readyMonitor(s.v, server.Carrier) == "" { // assignMonitor finds another node in the same pass
 			continue
 		}
-		if w := (waiting{&j.Run, &j.Meta, nil, j}); s.due(fsm.At(w.retryAt())) {
+		if w := (waiting{&j.Run, &j.Meta, nil, j}); s.due(fsm.At(w.retryAt(lastRetry))) {
 			s.do = append(s.do, &fsm.AssignJob{ID: j.ID, From: j.Status, Attempt: j.Attempt, Node: server.Carrier})
 		}
 	}

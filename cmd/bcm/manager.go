@@ -159,7 +159,7 @@ func (m *manager) open() error {
 	m.sendNotifications(&cfg)
 	plans := func() map[string]cluster.Plan {
 		all := maps.Clone(signing)
-		for name, p := range plan.All() {
+		for name, p := range plan.AllRetryingWithin(m.cfg.RetryWithin) {
 			if all[name] == nil {
 				all[name] = p
 			}

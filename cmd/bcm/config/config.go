@@ -63,6 +63,7 @@ type Config struct {
 
 	Raft        Raft          `yaml:"raft"`
 	NodeTimeout time.Duration `yaml:"node_timeout"`
+	RetryWithin time.Duration `yaml:"retry_within"` // longest pause after an interrupted run or a failed copy
 	LateRenewal time.Duration `yaml:"late_renewal"` // how long after expiry a node may renew its certificate; 0 for no limit
 }
 
@@ -140,6 +141,7 @@ func Default() Config {
 		Raft: Raft{LogStore: c.LogStore, Heartbeat: c.Heartbeat, Election: c.Election,
 			LeaderLease: c.LeaderLease, StableFor: c.StableFor, Reserve: c.Reserve},
 		NodeTimeout:   c.NodeTimeout,
+		RetryWithin:   6 * time.Hour,
 		Notifications: Notifications(notify.DefaultTiming()),
 	}
 }
@@ -221,6 +223,9 @@ func (c *Config) validate() error {
 		errs = append(errs, errors.New("sesam: ini_dir must be an absolute path, and reload a command with its arguments, such as [sm_main, reload, rmi]"))
 	}
 	if err := c.HTTPS.ACME.validate(); err != nil {
+		errs = append(errs, err)
+	}
+	if err := checkRange("retry_within", c.RetryWithin, 5*time.Second, 6*time.Hour); err != nil {
 		errs = append(errs, err)
 	}
 	if err := c.Notifications.validate(); err != nil {

@@ -22,6 +22,7 @@ func (c *Config) readEnvironment(set func(key string)) error {
 		"raft.heartbeat":             &c.Raft.Heartbeat,
 		"raft.leader_lease":          &c.Raft.LeaderLease,
 		"raft.stable_for":            &c.Raft.StableFor,
+		"retry_within":               &c.RetryWithin,
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(fields)) {

@@ -38,6 +38,10 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 
+	if err := os.Setenv("BCM_RETRY_WITHIN", "10s"); err != nil {
+		panic(err)
+	}
+
 	// With longer timeouts, idle managers need less CPU, and busy machines cause fewer elections.
 	// The long run tests the defaults.
 	for _, name := range []string{"BCM_RAFT_HEARTBEAT", "BCM_RAFT_ELECTION", "BCM_RAFT_LEADER_LEASE"} {

@@ -18,6 +18,8 @@ import (
 // TestChaos is a short version of `bcmbench -only chaos`: members are killed at random while
 // backups run, and all guarantees must hold.
 func TestChaos(t *testing.T) {
+	t.Setenv("BCM_RETRY_WITHIN", "10s")
+
 	o := Options{
 		Bcm:   testenv.Program(t, "bcm"),
 		Slots: testenv.Size(12, 15),

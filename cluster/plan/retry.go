@@ -1,0 +1,42 @@
+package plan
+
+import (
+	"time"
+
+	"bcm/fsm"
+)
+
+// The pause between an interruption and the next attempt doubles with each attempt. The first one
+// is long enough for storages to learn that the interrupted attempt must not write any more.
+const (
+	firstRetry = 5 * time.Second
+	lastRetry  = 5 * time.Minute
+)
+
+// The pause between a failed job on a storage and the next one doubles with each failure.
+const (
+	firstRepeat = time.Minute
+	lastRepeat  = 6 * time.Hour
+)
+
+// retryAt returns when a run may be assigned. The pause after an interruption is at most maxPause.
+func (w waiting) retryAt(maxPause time.Duration) time.Time {
+	if w.run.Status != fsm.Interrupted || w.run.RetryAt != 0 {
+		return w.run.RetryAt.Time()
+	}
+
+	pause := firstRetry << min(max(w.run.Counted()-1, 0), 16)
+
+	return w.meta.UpdatedAt.Add(min(pause, lastRetry, maxPause)).Time()
+}
+
+// repeatAt returns when the next job on a storage may be created.
+func repeatAt(h *fsm.RepositoryCopy, maxPause time.Duration) time.Time {
+	if h.Failures == 0 {
+		return time.Time{}
+	}
+
+	pause := firstRepeat << min(h.Failures-1, 16)
+
+	return h.TriedAt.Add(min(pause, maxPause)).Time()
+}
