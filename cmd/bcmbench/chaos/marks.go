@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"bcm/fsm"
 )
 
 // chaosHook is the script that agents run before and after each backup of the part chaos.
@@ -54,6 +56,9 @@ func readMarks(path string) ([]*attemptLife, error) {
 			continue
 		}
 		i := slices.IndexFunc(attempts, func(o *attemptLife) bool { return o.attemptKey == l.attemptKey && o.agent == l.agent && o.end.IsZero() })
+		if i < 0 && status == string(fsm.Interrupted) {
+			continue // the next process of a killed agent cleans up; the attempt ended with the kill
+		}
 		if i < 0 {
 			return nil, fmt.Errorf("mark %q: this attempt was not started", line)
 		}
