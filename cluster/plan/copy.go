@@ -23,8 +23,8 @@ func Copy(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 }
 
 // copyPlan considers each repository that is stored on several storages.
-func copyPlan(maxPause time.Duration) objects {
-	return objects{
+func copyPlan(maxPause time.Duration) *objects {
+	return &objects{
 		all: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filled(v) },
 		touched: func(old, v *fsm.View, touch func(string)) bool {
 			return eachChange(old.Repositories, v.Repositories, func(was, is *fsm.Repository) { touch(cmp.Or(is, was).ID) }) &&
