@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"bcm/agent/backup/kopia/attributes"
+	"bcm/testenv"
 
 	"golang.org/x/sys/unix"
 )
@@ -87,12 +88,15 @@ func (f *randomTree) bytes() []byte {
 	return data
 }
 
+// sparseUnit scales the sparse files. Comparing them takes most of the time of the tests.
+var sparseUnit = testenv.Size[int64](2<<20, 10<<20)
+
 func (f *randomTree) sparse(path string) {
 	file, err := os.Create(path)
 	f.try(err)
-	f.try(file.Truncate(f.random.Int64N(40 << 20)))
+	f.try(file.Truncate(f.random.Int64N(4 * sparseUnit)))
 	for range f.random.IntN(3) {
-		_, err := file.WriteAt(f.bytes(), f.random.Int64N(30<<20))
+		_, err := file.WriteAt(f.bytes(), f.random.Int64N(3*sparseUnit))
 		f.try(err)
 	}
 	f.try(file.Close())
