@@ -75,6 +75,8 @@ func (a *Agent) follow(work, reporting context.Context, o fsm.Order) {
 	case live != nil && live.order.Attempt == o.Attempt:
 		if o.Cancel {
 			live.cancel(ErrCancelled)
+		} else if storageMoved(live.order, o) {
+			live.cancel(errStorageMoved)
 		}
 	case live != nil:
 		live.awaited = true

@@ -76,7 +76,7 @@ func ending(cause error, out fsm.Outcome, err error) record {
 	switch {
 	case errors.Is(err, errAgentEnded):
 		return record{Event: lost, Reason: err.Error()}
-	case errors.Is(cause, ErrStopping), errors.Is(cause, ErrWithdrawn):
+	case errors.Is(cause, ErrStopping), errors.Is(cause, ErrWithdrawn), errors.Is(cause, errStorageMoved):
 		return record{Event: lost, Reason: cause.Error()}
 	case errors.Is(cause, ErrCancelled):
 		out.Status, out.Error, out.Snapshot = fsm.Cancelled, "", ""
