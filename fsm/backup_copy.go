@@ -81,4 +81,8 @@ func (c *CreateJob) repositoryOf(tx *Tx, j *Job) (*Repository, error) {
 type Trim = options.Trim
 
 // The ways to trim.
-const TrimNone, TrimBounded, TrimAll = options.TrimNone, options.TrimBounded, options.TrimAll
+const (
+	TrimNone    = options.TrimNone
+	TrimBounded = options.TrimBounded
+	TrimAll     = options.TrimAll
+)

@@ -13,7 +13,11 @@ type Grant = grant.Grant
 type Permission = grant.Permission
 
 // The permissions.
-const MayRead, MayWrite, MayDelete = grant.MayRead, grant.MayWrite, grant.MayDelete
+const (
+	MayRead   = grant.MayRead
+	MayWrite  = grant.MayWrite
+	MayDelete = grant.MayDelete
+)
 
 // AnyNamespace in a grant stands for all namespaces of a storage.
 const AnyNamespace = "*"

@@ -68,7 +68,7 @@ type KeyPair struct {
 	Key         string `cbor:"key,omitempty"`    // PEM; decrypted by the manager that sends the order
 }
 
-// Parts of orders; see package order.
+// ServerAccess and the following types are parts of orders; see package order.
 type (
 	ServerAccess     = order.ServerAccess
 	RepositoryAccess = order.RepositoryAccess

@@ -99,7 +99,7 @@ func (r *restore) link(ctx context.Context, j job, original target.Name, w *targ
 	case kind == fsm.SameFile && !r.hasContent(ctx, j, name):
 		kind = fsm.SkippedFile
 	case original.Link(w, name) != nil:
-		return false, nil
+		return false, nil //nolint:nilerr // the caller writes a separate file instead
 	case kind == fsm.SameFile: // it had the same content, but wasn't linked
 		kind = fsm.ReplacedFile
 	}
