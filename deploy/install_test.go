@@ -253,7 +253,8 @@ func TestInstallFromClone(t *testing.T) {
 	if out, err := clone.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	h.must("git clone --quiet file:///srv/bcm.git bcm && make -C bcm install HAVE_NPM= && rm -rf bcm", buildEnv()...)
+	env := append(buildEnv(), "TMPDIR=/tmp") // the host has its own
+	h.must("git clone --quiet file:///srv/bcm.git bcm && make -C bcm install HAVE_NPM= && rm -rf bcm", env...)
 	startNodes(t, h)
 	out := h.must("man -w bcm-backup-run")
 	if !strings.Contains(out, "/man1/bcm-backup-run.1.gz") {
