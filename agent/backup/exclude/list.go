@@ -62,7 +62,7 @@ func (l *List) Excludes(root, rel string, dir bool) bool {
 	}
 
 	if last == nil {
-		l.noteMisses(whole, dir)
+		l.noteMisses(root, rel, whole, dir)
 		return false
 	}
 
@@ -70,15 +70,29 @@ func (l *List) Excludes(root, rel string, dir bool) bool {
 }
 
 // noteMisses records the patterns with which another program would have left out an entry.
-func (l *List) noteMisses(whole string, dir bool) {
+func (l *List) noteMisses(root, rel, whole string, dir bool) {
 	for _, p := range l.patterns {
 		if p.foreign == nil || p.dirOnly && !dir {
 			continue
 		}
-		if p.missed.Load() == nil && p.foreign.match(whole) {
+		if p.missed.Load() != nil || !p.foreign.match(whole) {
+			continue
+		}
+		if !p.matchesParent(root, rel) { // otherwise an exception has kept the folder on purpose
 			p.missed.Store(&whole)
 		}
 	}
+}
+
+// matchesParent reports whether the pattern matches a folder above an entry.
+func (p *pattern) matchesParent(root, rel string) bool {
+	for dir := path.Dir(rel); dir != "." && dir != "/"; dir = path.Dir(dir) {
+		if p.match(root, dir, true) {
+			return true
+		}
+	}
+
+	return false
 }
 
 // WholePaths returns the patterns that are read as whole paths.

@@ -55,3 +55,18 @@ func TestInvalidPatterns(t *testing.T) {
 		}
 	}
 }
+
+func TestFilesBelowAnExceptionGetNoNote(t *testing.T) {
+	list, err := New([]string{"/home/*/Library/*", "!/home/ann/Library/Mail"}, []Root{{Path: "/home"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	list.Excludes("/home", "ann/Library/Caches", true)
+	list.Excludes("/home", "ann/Library/Mail", true)
+	list.Excludes("/home", "ann/Library/Mail/inbox", false)
+
+	if notes := list.Notes(); len(notes) > 0 {
+		t.Errorf("got the notes %q, want none", notes)
+	}
+}
