@@ -99,7 +99,8 @@ func identical(t *testing.T, want, got string) {
 }
 
 // Trees on file systems with equal inode numbers and changing device numbers come back as they
-// were: after partial restores, and by an exact restore over an earlier state.
+// were: after partial restores, by an exact restore over an earlier state, and if an inode is used
+// again during the backup.
 func TestRandomTreesOnSeveralDisks(t *testing.T) {
 	for seed := range uint64(testenv.Size(1, 6)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -147,6 +148,8 @@ func TestRandomTreesOnSeveralDisks(t *testing.T) {
 					f.change()
 				}
 			}
+
+			checkReusedInode(t, pickOne(f, []string{"old", "new"}), f.root)
 		})
 	}
 }
@@ -155,40 +158,53 @@ func TestRandomTreesOnSeveralDisks(t *testing.T) {
 // nothing else tells them apart.
 func TestReusedInode(t *testing.T) {
 	for _, content := range []string{"old", "new"} {
-		t.Run(content, func(t *testing.T) {
-			dir, expected := newLoopDisk(t, t.TempDir(), "ext4", "-I", "256").dir, t.TempDir()
-			for _, name := range []string{"/a", "/b", "/c"} {
-				noError(t, os.Mkdir(dir+name, 0o755), os.Mkdir(expected+name, 0o755))
-			}
-			noError(t, writeLinked(dir+"/a/f", "old"))
-			noError(t, writeLinked(expected+"/a/f", "old"), writeLinked(expected+"/c/f", content))
-
-			var was, is unix.Stat_t
-			noError(t, unix.Stat(dir+"/a/f", &was))
-			steps := 0
-			w := newRepository(t, Options{Parallel: 1, tick: 20 * time.Millisecond, step: func() {
-				if steps++; steps != 6 { // after one for a, and two for each name in it
-					return
-				}
-				err := errors.Join(os.Remove(dir+"/a/f"), os.Remove(dir+"/a/f2"), writeLinked(dir+"/a/f", content),
-					os.Rename(dir+"/a/f", dir+"/c/f"), os.Rename(dir+"/a/f2", dir+"/c/f2"), unix.Stat(dir+"/c/f", &is))
-				if err != nil {
-					t.Error(err)
-				}
-			}})
-
-			got := w.restore(w.backup(dir+"/a", dir+"/b", dir+"/c").ID)
-			if is.Ino != was.Ino {
-				t.Fatalf("got inode %d, want %d again", is.Ino, was.Ino)
-			}
-			for _, name := range []string{"", "/a", "/b", "/c"} {
-				info, err := os.Stat(got + name)
-				noError(t, err)
-				noError(t, os.Chtimes(expected+name, info.ModTime(), info.ModTime()))
-			}
-			identical(t, expected, got)
-		})
+		t.Run(content, func(t *testing.T) { checkReusedInode(t, content, t.TempDir()) })
 	}
+}
+
+// bindMount shows a tree with all its file systems at a second place, until the test ends.
+func bindMount(t *testing.T, from, to string) {
+	noError(t, unix.Mount(from, to, "", unix.MS_BIND|unix.MS_REC, ""))
+	t.Cleanup(func() { noError(t, unix.Unmount(to, unix.MNT_DETACH)) })
+	noError(t, unix.Mount("", to, "", unix.MS_PRIVATE|unix.MS_REC, ""))
+}
+
+// checkReusedInode backs up and restores a linked file, the tree between, and another linked file
+// that gets the inode of the first one meanwhile.
+func checkReusedInode(t *testing.T, content, between string) {
+	dir, expected := newLoopDisk(t, t.TempDir(), "ext4", "-I", "256").dir, t.TempDir()
+	for _, name := range []string{"/a", "/b", "/c"} {
+		noError(t, os.Mkdir(dir+name, 0o755), os.Mkdir(expected+name, 0o755))
+	}
+	bindMount(t, between, dir+"/b")
+	bindMount(t, between, expected+"/b")
+	noError(t, writeLinked(dir+"/a/f", "old"))
+	noError(t, writeLinked(expected+"/a/f", "old"), writeLinked(expected+"/c/f", content))
+
+	var was, is unix.Stat_t
+	noError(t, unix.Stat(dir+"/a/f", &was))
+	steps := 0
+	w := newRepository(t, Options{Parallel: 1, tick: 20 * time.Millisecond, step: func() {
+		if steps++; steps != 6 { // after one for a, and two for each name in it
+			return
+		}
+		err := errors.Join(os.Remove(dir+"/a/f"), os.Remove(dir+"/a/f2"), writeLinked(dir+"/a/f", content),
+			os.Rename(dir+"/a/f", dir+"/c/f"), os.Rename(dir+"/a/f2", dir+"/c/f2"), unix.Stat(dir+"/c/f", &is))
+		if err != nil {
+			t.Error(err)
+		}
+	}})
+
+	got := w.restore(w.backup(dir+"/a", dir+"/b", dir+"/c").ID)
+	if is.Ino != was.Ino {
+		t.Fatalf("got inode %d, want %d again", is.Ino, was.Ino)
+	}
+	for _, name := range []string{"", "/a", "/b", "/c"} {
+		info, err := os.Stat(got + name)
+		noError(t, err)
+		noError(t, os.Chtimes(expected+name, info.ModTime(), info.ModTime()))
+	}
+	identical(t, expected, got)
 }
 
 // An existing file with the right size and time, but other content, is neither linked nor lost.
