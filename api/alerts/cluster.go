@@ -7,6 +7,7 @@ import (
 
 	"bcm/api/backend"
 	"bcm/api/naming"
+	"bcm/api/protection"
 	"bcm/fsm"
 )
 
@@ -62,7 +63,7 @@ func whyNoTolerance(voters, failed []string) string {
 }
 
 // ofManagers reports managers with a damaged state or with a full or nearly full disk. It
-// returns true if these problems explain all unhealthy voters.
+// returns true if these problems, restarts or maintenance explain all unhealthy voters.
 func (a *collector) ofManagers(members []backend.Member) (explained bool) {
 	others := false
 	for _, m := range members {
@@ -85,11 +86,19 @@ func (a *collector) ofManagers(members []backend.Member) (explained bool) {
 			a.add(p)
 		}
 		if m.Voter && !m.Healthy {
-			explained = explained || m.Damaged || m.Full != ""
-			others = others || !m.Damaged && m.Full == ""
+			known := m.Damaged || m.Full != "" || a.plannedAbsence(m.ID)
+			explained = explained || known
+			others = others || !known
 		}
 	}
 	return explained && !others
+}
+
+// plannedAbsence reports whether a node was shut down for maintenance, or may just be restarting.
+func (a *collector) plannedAbsence(id string) bool {
+	n, ok := a.View.Nodes.Get(id)
+
+	return ok && n.Status == fsm.Left && !protection.Missing(a.View, n, a.Now)
 }
 
 func firstUpper(text string) string {

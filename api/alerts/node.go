@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"bcm/api/naming"
+	"bcm/api/protection"
 	"bcm/fsm"
 )
 
@@ -13,10 +14,10 @@ func (a *collector) ofNode(n *fsm.Node) {
 		return
 	}
 	node := naming.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name)
-	switch n.Status {
-	case fsm.Offline:
+	switch {
+	case protection.Missing(a.View, n, a.Now):
 		a.ofOffline(n, node)
-	case fsm.Degraded:
+	case n.Status == fsm.Degraded:
 		if n.Has(fsm.RoleManager) && a.Access.May(fsm.ClusterRead) {
 			break // [collector.ofManagers] reports it
 		}
@@ -47,8 +48,12 @@ func unitOf(n *fsm.Node) string {
 func (a *collector) ofOffline(n *fsm.Node, node naming.Object) {
 	p := problem{severity: critical, kind: "node_offline", impact: AtRisk, object: node, since: n.LastSeen, cause: firstUpper(n.Reason),
 		next: "Start its agent", command: "systemctl start " + unitOf(n)}
-	offline, been := "offline since "+a.at(n.LastSeen), "has been offline since "+a.at(n.LastSeen)
-	if n.LastSeen == 0 {
+	if n.Status == fsm.Left {
+		p.since, p.cause = n.UpdatedAt, "It was shut down, and is not in maintenance"
+	}
+
+	offline, been := "offline since "+a.at(p.since), "has been offline since "+a.at(p.since)
+	if p.since == 0 {
 		offline, been = "offline", "is offline"
 	}
 	only, newest := a.onlyOn(n)
