@@ -100,11 +100,11 @@ func setMailServer(c *call, in *MailServerInput) (MailServer, error) {
 	if in.Address == "" {
 		return MailServer{}, invalid("address", "is required, such as mail.example.org:587")
 	}
-	if _, err := placeOf(receiver.Email, notify.Target{To: []string{in.From}}); err != nil {
+	if _, err := (notify.Target{To: []string{in.From}}).Place(); err != nil {
 		return MailServer{}, invalid("from", "%q is not an e-mail address, such as bcm@example.org", in.From)
 	}
 	if in.Security == "" {
-		in.Security = string(receiver.StartTLS)
+		in.Security = string(notify.DefaultSecurity(in.Address))
 	}
 	server, err := notify.MailServerOf(c.view, c.Open)
 	if err != nil {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/mail"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +15,7 @@ import (
 	"bcm/fsm/calendar"
 	"bcm/fsm/receiver"
 	"bcm/notify"
+	"bcm/notify/alerttype"
 )
 
 // Receiver gets notifications about alerts.
@@ -235,11 +234,19 @@ func assign[T any](to, from *T) {
 // putReceiver checks and saves a receiver. If it is to be tested, it is saved only after a test
 // message has been delivered.
 func (c *call) putReceiver(cmd *fsm.PutReceiver, rule ReceiverRule, to notify.Target, test bool) (Receiver, error) {
-	var err error
+	var stored []string
+	if old, ok := c.view.Receivers.Get(cmd.ID); ok {
+		stored = old.Rule.Alerts
+	}
+	err := alerttype.Check(rule.Alerts, stored)
+	if err != nil {
+		return Receiver{}, invalid("alerts", "%v", err)
+	}
+
 	if cmd.Rule, err = rule.stored(); err != nil {
 		return Receiver{}, err
 	}
-	if cmd.Place, err = placeOf(cmd.Type, to); err != nil {
+	if cmd.Place, err = to.Place(); err != nil {
 		return Receiver{}, err
 	}
 	cmd.Sealed, cmd.Key = c.sealed("receiver/"+cmd.ID, to.URL), c.sealed("receiver/"+cmd.ID, to.Key)
@@ -257,31 +264,6 @@ func (c *call) putReceiver(cmd *fsm.PutReceiver, rule ReceiverRule, to notify.Ta
 		return Receiver{}, err
 	}
 	return showReceiver(c.API, c.view, r), nil
-}
-
-// placeOf checks the addresses of a receiver. It returns its URL without secrets, which can be
-// anywhere except in the scheme and the host.
-func placeOf(kind receiver.Type, to notify.Target) (string, error) {
-	for _, address := range to.To {
-		if a, err := mail.ParseAddress(address); err != nil || a.Address != address {
-			return "", invalid("to", "%q is not an e-mail address, such as ops@example.org", address)
-		}
-	}
-	if to.URL == "" {
-		return "", nil // the state says whether it needs one
-	}
-	u, err := url.Parse(to.URL)
-	switch {
-	case err != nil || u.Scheme == "":
-		return "", invalid("url", "is not a URL, such as https://hooks.example.org/bcm")
-	case kind == receiver.Webhook && (u.Scheme != "https" && u.Scheme != "http" || u.Host == ""):
-		return "", invalid("url", "a webhook needs a URL that begins with https://")
-	case kind == receiver.Email:
-		return "", invalid("url", "a receiver of type email has addresses and no URL")
-	case kind == receiver.Chat:
-		return u.Scheme + "://…", nil
-	}
-	return u.Scheme + "://" + u.Host + "/…", nil
 }
 
 // sendTest sends a test message.

@@ -3,10 +3,12 @@ package notify
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/receiver"
+	"bcm/notify/partial"
 )
 
 // Alert is a current problem.
@@ -88,11 +90,14 @@ func (n *Notifier) decide(v *fsm.View, settled []Alert, ended []string, now time
 		all = endAlerts(v, ended, newID)
 	}
 	for r := range v.Receivers.All() {
-		if !r.Enabled || !awake(&r.Rule, now) || now.Sub(lastTold(v, r)) < n.cfg.Timing.Interval {
+		if !r.Enabled || !awake(&r.Rule, now) {
 			continue
 		}
-		if untold := untoldFor(v, r, settled, now); len(untold) > 0 {
-			all = append(all, queueOne(fsm.NewNotification{ID: newID(), Receiver: r.ID, Type: fsm.AlertNotification, Alerts: untold[:fitting(untold)]}))
+
+		untold := untoldFor(v, r, settled, now)
+		untold = untold[:fitting(untold)]
+		if len(untold) > 0 && now.Sub(lastTold(v, r, hasOutage(untold))) >= n.cfg.Timing.Interval {
+			all = append(all, queueOne(fsm.NewNotification{ID: newID(), Receiver: r.ID, Type: fsm.AlertNotification, Alerts: untold}))
 		}
 	}
 	return all
@@ -159,23 +164,31 @@ func untoldFor(v *fsm.View, r *fsm.Receiver, settled []Alert, now time.Time) (un
 // solvedFor returns the ended alerts that a receiver has got a notification about, as they
 // were told.
 func solvedFor(v *fsm.View, r *fsm.Receiver, ended []string) (solved []fsm.NotifiedAlert) {
-	got := make(map[string]bool)
+	known := make(map[string]*fsm.KnownAlert)
 	for _, id := range ended {
-		if known, ok := v.KnownAlerts.Get(id); ok && slices.Contains(known.Got, r.ID) {
-			got[id] = true
+		if a, ok := v.KnownAlerts.Get(id); ok && slices.Contains(a.Told, r.ID) {
+			known[id] = a
 		}
 	}
-	if len(got) == 0 {
+	if len(known) == 0 {
 		return nil
 	}
+
 	told := make(map[string]fsm.NotifiedAlert)
 	for n := range v.Notifications.By("receiver", r.ID) {
 		for _, a := range n.Alerts {
-			if n.Type == fsm.AlertNotification && got[a.ID] {
+			k := known[a.ID]
+			if k == nil || n.Type != fsm.AlertNotification {
+				continue
+			}
+
+			reachedSome := partial.Is(n.Error) && n.CreatedAt >= k.CreatedAt
+			if reachedSome || slices.Contains(k.Got, r.ID) {
 				told[a.ID] = a
 			}
 		}
 	}
+
 	for _, id := range ended {
 		if a, ok := told[id]; ok {
 			solved = append(solved, a)
@@ -184,9 +197,20 @@ func solvedFor(v *fsm.View, r *fsm.Receiver, ended []string) (solved []fsm.Notif
 	return solved
 }
 
-// lastTold returns when the last notification about alerts was queued for a receiver.
-func lastTold(v *fsm.View, r *fsm.Receiver) (last time.Time) {
+// hasOutage reports whether one of the alerts is about a server that is down.
+func hasOutage(alerts []fsm.NotifiedAlert) bool {
+	return slices.ContainsFunc(alerts, func(a fsm.NotifiedAlert) bool {
+		return a.Severity == receiver.Critical && strings.HasPrefix(a.ID, "node_offline:")
+	})
+}
+
+// lastTold returns when the last notification about alerts was queued for a receiver. An outage
+// waits only for other outages, because its effects are often reported before it.
+func lastTold(v *fsm.View, r *fsm.Receiver, outage bool) (last time.Time) {
 	for n := range v.Notifications.By("receiver", r.ID) {
+		if outage && !hasOutage(n.Alerts) {
+			continue
+		}
 		if n.Type == fsm.AlertNotification && n.CreatedAt.Time().After(last) {
 			last = n.CreatedAt.Time()
 		}

@@ -2,107 +2,167 @@ package notify
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"net"
-	"strconv"
+	"net/textproto"
+	"strings"
+	"time"
 
 	"github.com/wneessen/go-mail"
-
-	"bcm/fsm/receiver"
+	"github.com/wneessen/go-mail/smtp"
 )
 
-// MailServer is an SMTP server with the account that may send e-mails there.
-type MailServer struct {
-	receiver.MailServer
-	Password string
+// confirmLimit is how long a server may take to accept a message that it has received. Giving up
+// earlier causes duplicates (RFC 5321, 4.5.3.2.6).
+const confirmLimit = 10 * time.Minute
+
+// errUnconfirmed means that the server has the whole message, and may or may not deliver it.
+var errUnconfirmed = errors.New("it received the message, but did not confirm it")
+
+// recipientsError names the addresses that did not get an e-mail. All others got it.
+type recipientsError struct {
+	addresses []string
+	reasons   []string
 }
 
-// client returns a client for the server. It has not connected yet.
-func (s *MailServer) client() (*mail.Client, error) {
-	if s.Address == "" {
-		return nil, errors.New("no mail server is set: set one with bcm mail-server set")
+// Error returns the first few reasons.
+func (e *recipientsError) Error() string {
+	return strings.Join(e.reasons[:min(len(e.reasons), 3)], "; ")
+}
+
+func (e *recipientsError) add(reason error, addresses ...string) {
+	e.addresses = append(e.addresses, addresses...)
+	e.reasons = append(e.reasons, reason.Error())
+}
+
+func (e *recipientsError) orNil() error {
+	if len(e.addresses) == 0 {
+		return nil
 	}
-	host, port, err := net.SplitHostPort(s.Address)
-	if err != nil {
-		return nil, fmt.Errorf("the address of the mail server must have the form host:port: %w", err)
+
+	return e
+}
+
+// send sends an e-mail to every address that the server accepts. If anybody got it, the error is
+// nil or a [recipientsError].
+func (s *MailServer) send(ctx context.Context, to []string, m Message) error {
+	began, err := s.transact(ctx, to, m)
+	settled := err == nil || errors.Is(err, errUnconfirmed) || errors.As(err, new(*recipientsError))
+	if settled || !began || len(to) == 1 {
+		return err
 	}
-	number, err := strconv.ParseUint(port, 10, 16)
-	if err != nil {
-		return nil, fmt.Errorf("the port of the mail server must be a number: %q", port)
-	}
-	if s.User != "" && s.Security == receiver.NoTLS {
-		return nil, errors.New("a mail server with a user needs an encrypted connection, because others could read the password: choose starttls or tls")
-	}
-	options := []mail.Option{mail.WithTimeout(sendLimit), mail.WithPort(int(number)), mail.WithTLSPolicy(mail.TLSMandatory)}
-	switch s.Security {
-	case receiver.ImplicitTLS:
-		options = append(options, mail.WithSSL())
-	case receiver.NoTLS:
-		options = append(options, mail.WithTLSPolicy(mail.NoTLS))
-	case receiver.StartTLS:
-	}
-	trust := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}
-	if len(s.CA) > 0 {
-		trust.RootCAs = x509.NewCertPool()
-		if !trust.RootCAs.AppendCertsFromPEM(s.CA) {
-			return nil, errors.New("the mail server's certificate authority is not a PEM certificate")
+
+	// Some servers hang up, or refuse the whole message, because of one address.
+	var failed recipientsError
+	for i, address := range to {
+		began, err := s.transact(ctx, []string{address}, m)
+		if !began {
+			failed.add(err, to[i:]...)
+			break
+		}
+		if err != nil {
+			failed.add(err, address)
 		}
 	}
-	options = append(options, mail.WithTLSConfig(trust))
-	if s.User != "" {
-		options = append(options, mail.WithSMTPAuth(mail.SMTPAuthAutoDiscover), mail.WithUsername(s.User), mail.WithPassword(s.Password))
-	}
-	return mail.NewClient(host, options...)
+
+	return failed.orNil()
 }
 
-// Check connects to the server and logs in.
-func (s *MailServer) Check(ctx context.Context) error {
-	c, err := s.client()
+// transact sends one e-mail over one connection. began reports whether the server accepted the
+// sender, so that an error may be due to a recipient.
+func (s *MailServer) transact(ctx context.Context, to []string, m Message) (began bool, err error) {
+	err = s.session(ctx, func(c *smtp.Client) error {
+		c.SkipSMTPUTF8(isASCII(s.From + strings.Join(to, ""))) // later hops may lack the extension
+		if err := c.Mail("<" + s.From + ">"); err != nil {
+			return fmt.Errorf("sender %s: %w", s.From, err)
+		}
+		began = true
+
+		return s.submit(c, to, m)
+	})
+
+	return began, err
+}
+
+// submit names the recipients, and sends the message to those that the server accepts.
+func (s *MailServer) submit(c *smtp.Client, to []string, m Message) error {
+	var refused recipientsError
+	var accepted []string
+
+	for _, address := range to {
+		if err := c.UpdateDeadline(sendLimit); err != nil {
+			return err
+		}
+
+		err := c.Rcpt("<" + address + ">")
+		if err == nil {
+			accepted = append(accepted, address)
+			continue
+		}
+
+		err = fmt.Errorf("recipient %s: %w", address, err)
+		answer, ok := errors.AsType[*textproto.Error](err)
+		if !ok {
+			return err
+		}
+		refused.add(err, address)
+
+		if answer.Code >= 500 { // the receiver's rule may exclude the alert about it
+			m.Text += "\n\nThe mail server refused to deliver this message to " + address + "."
+		}
+	}
+
+	if len(accepted) == 0 {
+		return refused.orNil()
+	}
+
+	msg, err := s.compose(accepted, m)
 	if err != nil {
 		return err
 	}
-	if err := c.DialWithContext(ctx); err != nil {
-		return s.explain(err)
+	if err := writeData(c, msg); err != nil {
+		return err
 	}
-	return c.Close()
+
+	return refused.orNil()
 }
 
-func (s *MailServer) send(ctx context.Context, to []string, m Message) error {
-	c, err := s.client()
+// writeData sends the content of an e-mail and waits until the server accepts it.
+func writeData(c *smtp.Client, msg *mail.Msg) error {
+	data, err := c.Data()
 	if err != nil {
 		return err
 	}
+	if err := c.UpdateDeadline(confirmLimit); err != nil {
+		return err
+	}
+	if _, err := msg.WriteTo(data); err != nil {
+		return err
+	}
+
+	err = data.Close()
+	if err != nil && !errors.As(err, new(*textproto.Error)) {
+		return errUnconfirmed
+	}
+
+	return err
+}
+
+// compose returns a message as an e-mail in plain text and HTML.
+func (s *MailServer) compose(to []string, m Message) (*mail.Msg, error) {
 	msg := mail.NewMsg()
 	if err := msg.From(s.From); err != nil {
-		return fmt.Errorf("the sender of e-mails, %q: %w", s.From, err)
+		return nil, fmt.Errorf("the sender of e-mails, %q: %w", s.From, err)
 	}
 	if err := msg.To(to...); err != nil {
-		return err
+		return nil, err
 	}
+
 	msg.Subject(m.Subject)
 	msg.SetDateWithValue(m.At)
-	msg.SetMessageIDWithValue(m.ID + "@" + m.Cluster + ".bcm") // mail programs show a message that comes twice only once
+	msg.SetMessageIDWithValue(m.ID + "@" + m.Cluster + ".bcm") // lets mail programs detect duplicates
 	msg.SetGenHeader("Auto-Submitted", "auto-generated")       // no automatic replies
 	msg.SetBodyString(mail.TypeTextPlain, m.Text)
-	if err := msg.AddAlternativeHTMLTemplate(page, letterOf(m)); err != nil {
-		return err
-	}
-	if err := c.DialAndSendWithContext(ctx, msg); err != nil {
-		return s.explain(err)
-	}
-	return nil
-}
 
-// explain says what to do about an error of the mail server.
-func (s *MailServer) explain(err error) error {
-	var certificate *tls.CertificateVerificationError
-	switch {
-	case errors.As(err, &certificate):
-		return fmt.Errorf("the certificate of mail server %s is not trusted. If it is signed by your own authority, set this authority with --ca: %w", s.Address, err)
-	default:
-		return fmt.Errorf("mail server %s: %w", s.Address, err)
-	}
+	return msg, msg.AddAlternativeHTMLTemplate(page, letterOf(m))
 }

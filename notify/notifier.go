@@ -1,7 +1,6 @@
 package notify
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -51,20 +50,24 @@ func (n *Notifier) Run(term context.Context) error {
 	tick := time.NewTicker(n.cfg.Timing.CheckEvery)
 	defer tick.Stop()
 	w := &watch{timing: n.cfg.Timing}
+	d := &dispatcher{cfg: n.cfg, busy: make(map[string]bool), paused: make(map[string]pause)}
+	defer d.running.Wait()
+
 	for {
 		select {
 		case <-tick.C:
 		case <-term.Done():
 			return nil
 		}
-		if err := n.look(term, w); err != nil && term.Err() == nil {
+		if err := n.look(term, w, d); err != nil && term.Err() == nil {
 			return err
 		}
 	}
 }
 
 // look queues notifications about what has changed, and delivers those that are due.
-func (n *Notifier) look(ctx context.Context, w *watch) error {
+func (n *Notifier) look(ctx context.Context, w *watch, d *dispatcher) error {
+	busy := d.busyNow() // before the view, which then has the records of all finished deliveries
 	v, err := n.cfg.Cluster.View(ctx, fsm.Local())
 	if err != nil {
 		return err
@@ -78,6 +81,7 @@ func (n *Notifier) look(ctx context.Context, w *watch) error {
 	}
 	now := time.Now()
 	settled, ended := w.update(v, alerts, now)
+	ended = slices.DeleteFunc(ended, func(id string) bool { return beingTold(v, id, busy) })
 	changes := n.decide(v, settled, ended, now)
 	text := sync.OnceValues(func() (string, error) {
 		clients, err := n.cfg.Protection(v)
@@ -102,55 +106,22 @@ func (n *Notifier) look(ctx context.Context, w *watch) error {
 			return err
 		}
 	}
-	n.deliver(ctx, v, w.due(v, now))
+	for id, queue := range w.due(v, now) {
+		if r, ok := v.Receivers.Get(id); ok && r.Enabled && !busy[id] {
+			d.start(ctx, v, r, queue)
+		}
+	}
 	return nil
 }
 
-// deliver delivers all notifications that are due. A receiver that doesn't answer delays no
-// others.
-func (n *Notifier) deliver(ctx context.Context, v *fsm.View, due map[string][]*fsm.Notification) {
-	var all sync.WaitGroup
-	defer all.Wait()
-	for id, queue := range due {
-		slices.SortFunc(queue, func(a, b *fsm.Notification) int { return cmp.Compare(a.CreatedAt, b.CreatedAt) })
-		if r, ok := v.Receivers.Get(id); ok && r.Enabled {
-			all.Go(func() { n.deliverTo(ctx, v, r, queue) })
-		}
-	}
-}
+// beingTold reports whether an alert may be on its way to a busy receiver. If the alert ended now,
+// that receiver would never hear that the problem is solved.
+func beingTold(v *fsm.View, alert string, busy map[string]bool) bool {
+	known, ok := v.KnownAlerts.Get(alert)
 
-// deliverTo delivers notifications to one receiver, until the first error.
-func (n *Notifier) deliverTo(ctx context.Context, v *fsm.View, r *fsm.Receiver, queue []*fsm.Notification) {
-	for _, one := range queue {
-		if ctx.Err() != nil {
-			return
-		}
-		m, ok := messageOf(v, one)
-		if !ok {
-			continue // the state withdraws it
-		}
-		t, err := TargetOf(v, r, n.cfg.Open)
-		// Neither the delivery nor its record is cancelled when the term ends: the next leader
-		// would deliver the message again.
-		finish := context.WithoutCancel(ctx)
-		if err == nil {
-			err = n.cfg.Send(finish, t, m)
-		}
-		record := &fsm.RecordNotification{ID: one.ID}
-		if err != nil {
-			record.Error = err.Error()
-			n.cfg.Log.Warn("notification not delivered; trying again later", "receiver", r.Name, "notification", one.ID, "error", err)
-		}
-		limited, cancel := context.WithTimeout(finish, sendLimit)
-		_, failed := n.cfg.Cluster.Apply(limited, by, record)
-		cancel()
-		if failed != nil {
-			n.cfg.Log.Warn("delivery of a notification not recorded; it may arrive twice", "receiver", r.Name, "notification", one.ID, "error", failed)
-		}
-		if err != nil || failed != nil {
-			return
-		}
-	}
+	return ok && slices.ContainsFunc(known.Told, func(id string) bool {
+		return busy[id] && !slices.Contains(known.Got, id)
+	})
 }
 
 // TargetOf returns where the messages of a receiver go. open decrypts a secret of the state.

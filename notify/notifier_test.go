@@ -29,7 +29,8 @@ type grid struct {
 	*apitest.Cluster
 	t      *testing.T
 	timing Timing
-	lost   atomic.Bool // there is no leader, so all changes fail
+	send   func(Target, Message) error // replaces the receivers if set
+	lost   atomic.Bool                 // there is no leader, so all changes fail
 
 	mu     sync.Mutex
 	alerts []Alert
@@ -76,6 +77,9 @@ func (g *grid) lead() (end func()) {
 		},
 		Open: func([]byte, string) (string, error) { return "", nil },
 		Send: func(_ context.Context, t Target, m Message) error {
+			if g.send != nil {
+				return g.send(t, m)
+			}
 			g.mu.Lock()
 			defer g.mu.Unlock()
 			if g.down {

@@ -2,13 +2,13 @@ package notify
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/receiver"
 	"bcm/fsm/table"
+	"bcm/notify/alerttype"
 )
 
 // Protection says how well the clients are protected.
@@ -39,11 +39,11 @@ func report(v *fsm.View, clients Protection, alerts []Alert, now time.Time) stri
 	counts, failed := lastDay(v, now)
 	var full, others []string
 	for _, a := range alerts {
+		kind, _ := alerttype.Named(a.Kind)
 		switch {
 		case a.Severity == receiver.Notice:
-		case slices.Contains([]string{"backup_overdue", "client_without_backup", "client_without_task"}, a.Kind): // they are among the clients
-		case slices.Contains([]string{"storage_fills_up", "storage_nearly_full", "storage_inodes_low",
-			"quota_full", "quota_nearly_full", "manager_disk_full", "manager_disk_low"}, a.Kind):
+		case kind.Section == alerttype.Clients: // the protection of the clients covers it
+		case kind.Section == alerttype.Space:
 			full = append(full, a.Text)
 		default:
 			others = append(others, a.Text)

@@ -2,6 +2,8 @@ package notify
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -23,12 +25,12 @@ type Target struct {
 	Key  string     // signs the messages to a webhook
 }
 
-// sendLimit bounds how long the delivery of a message may take.
+// sendLimit bounds a request to a webhook or chat service, and each step before the content of an e-mail.
 const sendLimit = 30 * time.Second
 
 // Send delivers a message.
 func Send(ctx context.Context, t Target, m Message) error {
-	ctx, cancel := context.WithTimeout(ctx, sendLimit)
+	ctx, cancel := context.WithTimeout(ctx, sendLimit+confirmLimit)
 	defer cancel()
 	switch t.Type {
 	case receiver.Email:
@@ -36,7 +38,7 @@ func Send(ctx context.Context, t Target, m Message) error {
 	case receiver.Webhook:
 		return sendWebhook(ctx, t.URL, t.Key, m)
 	case receiver.Chat:
-		return sendChat(t.URL, m)
+		return sendChat(ctx, t.URL, m)
 	}
 	return fmt.Errorf("unknown type of receiver %q", t.Type)
 }
@@ -48,6 +50,10 @@ type client struct{ http.Client }
 // Do sends a request.
 func (c *client) Do(r *http.Request) (*http.Response, error) {
 	answer, err := c.Client.Do(r)
+	if errors.As(err, new(x509.UnknownAuthorityError)) {
+		return nil, fmt.Errorf("%w; add the authority to the system's trust store on every manager", withoutURL(err))
+	}
+
 	return answer, withoutURL(err)
 }
 
@@ -59,13 +65,22 @@ func withoutURL(err error) error {
 	return err
 }
 
-// httpClient returns a client for webhooks and chat services. It follows no redirects: the
-// repeated request would have no body, so the message would be lost.
-func httpClient() *client {
-	dialer := net.Dialer{Timeout: 10 * time.Second, Control: checkAddress}
+// dialer returns a dialer that refuses addresses that no receiver has.
+func dialer() *net.Dialer {
+	return &net.Dialer{Timeout: 10 * time.Second, Control: checkAddress}
+}
+
+// httpClient returns a client for webhooks and chat services; trust may be nil. It follows no
+// redirects: most would lose the message, and the others could send it to any host.
+func httpClient(trust *tls.Config) *client {
 	return &client{http.Client{
-		Timeout:       sendLimit,
-		Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: dialer.DialContext, DisableKeepAlives: true},
+		Timeout: sendLimit,
+		Transport: &http.Transport{
+			Proxy:             http.ProxyFromEnvironment,
+			DialContext:       dialer().DialContext,
+			TLSClientConfig:   trust,
+			DisableKeepAlives: true,
+		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/mail"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -80,7 +82,7 @@ type mailSession struct {
 	logged bool
 }
 
-func (s *mailSession) AuthMechanisms() []string { return []string{sasl.Plain} }
+func (s *mailSession) AuthMechanisms() []string { return []string{"CRAM-MD5", sasl.Plain} } // only PLAIN works
 
 func (s *mailSession) Auth(string) (sasl.Server, error) {
 	return sasl.NewPlainServer(func(_, user, password string) error {
@@ -173,7 +175,8 @@ func TestWrongMailServer(t *testing.T) {
 		"unknown CA":        {func(s *MailServer) { s.CA = nil }, "is not trusted"},
 		"CA is no PEM":      {func(s *MailServer) { s.CA = []byte("x") }, "not a PEM certificate"},
 		"readable password": {func(s *MailServer) { s.Security = receiver.NoTLS }, "choose starttls or tls"},
-		"server lacks TLS":  {func(s *MailServer) { s.Address = closed.address }, "mail server " + closed.address},
+		"server lacks TLS":  {func(s *MailServer) { s.Address = closed.address }, "--security none"},
+		"no implicit TLS":   {func(s *MailServer) { s.Security = receiver.ImplicitTLS }, "--security starttls"},
 	} {
 		bad := good
 		c.change(&bad)
@@ -259,8 +262,46 @@ func TestChat(t *testing.T) {
 // The check runs on the resolved address, so it needs no connection.
 func TestAddressesOfReceivers(t *testing.T) {
 	for to, ok := range map[string]bool{"127.0.0.1:80": true, "10.1.2.3:443": true, "169.254.1.1:80": false} {
-		if err := checkAddress("tcp", to, nil); (err == nil) != ok {
+		if err := dialer().Control("tcp", to, nil); (err == nil) != ok {
 			t.Errorf("%s: %v", to, err)
+		}
+	}
+}
+
+func TestAdviceAboutMailServer(t *testing.T) {
+	otherName := x509.HostnameError{Certificate: new(x509.Certificate), Host: "relay"}
+
+	for want, err := range map[string]error{
+		"--security tls": &net.OpError{Op: "read", Err: os.ErrDeadlineExceeded},
+		"another name":   &tls.CertificateVerificationError{Err: otherName},
+	} {
+		if got := new(MailServer).explain(err); !strings.Contains(got.Error(), want) {
+			t.Errorf("got %v, want %q", got, want)
+		}
+	}
+}
+
+func TestRefusalsOfWebhooks(t *testing.T) {
+	for _, c := range []struct {
+		status int
+		header http.Header
+		pause  time.Duration
+		text   string
+	}{
+		{429, http.Header{"Retry-After": {"120"}}, 2 * time.Minute, ""},
+		{503, http.Header{"Retry-After": {"-1"}}, 0, ""},
+		{410, nil, time.Hour, "remove the receiver"},
+		{308, http.Header{"Location": {"https://other/secret"}}, 0, "https://other/…"},
+		{400, nil, 0, "--chat slack://"},
+	} {
+		got := refusalOf(&http.Response{
+			StatusCode: c.status,
+			Header:     c.header,
+			Body:       http.NoBody,
+			Request:    httptest.NewRequestWithContext(t.Context(), http.MethodPost, "https://hooks.slack.com/x", nil),
+		})
+		if got.retryAfter != c.pause || !strings.Contains(got.text, c.text) {
+			t.Errorf("%d: got %q and %v, want %q and %v", c.status, got.text, got.retryAfter, c.text, c.pause)
 		}
 	}
 }

@@ -6,15 +6,12 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"strings"
+	"strconv"
 	"time"
 
-	"github.com/nicholas-fedor/shoutrrr"
-	"github.com/nicholas-fedor/shoutrrr/pkg/types"
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"bcm/fsm/receiver"
@@ -80,41 +77,60 @@ func sendWebhook(ctx context.Context, url, key string, m Message) error {
 	request.Header.Set(standardwebhooks.HeaderWebhookID, m.ID)
 	request.Header.Set(standardwebhooks.HeaderWebhookTimestamp, fmt.Sprint(now.Unix()))
 	request.Header.Set(standardwebhooks.HeaderWebhookSignature, signature)
-	answer, err := httpClient().Do(request)
+	answer, err := httpClient(nil).Do(request)
 	if err != nil {
 		return err
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode/100 != 2 {
-		said, _ := io.ReadAll(io.LimitReader(answer.Body, 200)) //nolint:errcheck // it only explains the status
-		return fmt.Errorf("the webhook answered %s: %s", answer.Status, bytes.TrimSpace(said))
+		return refusalOf(answer)
 	}
 	return nil
 }
 
-// sendChat sends a message to a chat service, given as a URL of the shoutrrr library.
-func sendChat(url string, m Message) error {
-	sender, err := shoutrrr.CreateSenderWithOptions(types.SenderOptions{HTTPClient: httpClient(), Timeout: sendLimit}, url)
-	if err != nil {
-		return fmt.Errorf("the URL of the chat service: %s", redacted(err, url))
-	}
-	for _, err := range sender.Send(m.Subject+"\n\n"+m.Text, nil) {
-		if err != nil {
-			return errors.New(redacted(err, url))
-		}
-	}
-	return nil
+// webhookError is the answer of a webhook that did not accept a message.
+type webhookError struct {
+	text       string
+	retryAfter time.Duration // the pause that it asks for
 }
 
-// redacted returns the text of an error without the words of a URL, except its scheme: any other
-// word can be a secret.
-func redacted(err error, url string) string {
-	scheme, rest, _ := strings.Cut(url, "://")
-	text := strings.ReplaceAll(err.Error(), url, scheme+"://…")
-	for _, word := range strings.FieldsFunc(rest, func(r rune) bool { return strings.ContainsRune("/:@?&=", r) }) {
-		if len(word) > 3 && word != scheme {
-			text = strings.ReplaceAll(text, word, "…")
-		}
+// Error returns the answer, and what to do about it.
+func (e *webhookError) Error() string { return e.text }
+
+// refusalOf explains an answer that is no success.
+func refusalOf(answer *http.Response) *webhookError {
+	said, _ := io.ReadAll(io.LimitReader(answer.Body, 200)) //nolint:errcheck // it only explains the status
+	e := &webhookError{
+		text:       "the webhook answered " + answer.Status,
+		retryAfter: retryAfter(answer.Header.Get("Retry-After")),
 	}
-	return text
+
+	if to, err := answer.Location(); err == nil && answer.StatusCode/100 == 3 {
+		e.text += fmt.Sprintf("; use the URL that it redirects to, %s://%s/…", to.Scheme, to.Host)
+		return e // the body repeats the URL with its secrets
+	}
+	if said = bytes.TrimSpace(said); len(said) > 0 {
+		e.text += ": " + string(said)
+	}
+
+	if answer.StatusCode == http.StatusGone {
+		e.text += "; it wants no more messages, so change or remove the receiver"
+		e.retryAfter = time.Hour
+	} else if form := chatForm(answer.Request.URL); form != "" {
+		e.text += "; this is a chat service, so use --chat " + form
+	}
+
+	return e
+}
+
+// retryAfter parses the header Retry-After. It returns 0 for an invalid one.
+func retryAfter(header string) time.Duration {
+	if seconds, err := strconv.ParseUint(header, 10, 32); err == nil {
+		return time.Duration(seconds) * time.Second
+	}
+	if at, err := http.ParseTime(header); err == nil {
+		return time.Until(at)
+	}
+
+	return 0
 }

@@ -1,30 +1,96 @@
 package alerts
 
 import (
+	"regexp"
+	"time"
+
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/notify/partial"
 )
 
-// failingDeliveries is how many attempts to deliver a notification fail before it is an alert. That
-// takes about a quarter of an hour.
-const failingDeliveries = 5
+// An undelivered notification causes an alert after this many attempts, or after this time.
+const (
+	failingDeliveries = 5
+	failingFor        = 15 * time.Minute
+)
 
-// ofNotifications reports receivers whose notifications don't arrive.
+// permanentRefusal matches the answer of a mail server that waiting won't change.
+var permanentRefusal = regexp.MustCompile(`: 5\d\d `)
+
+// ofNotifications reports receivers whose notifications don't arrive, or not at all addresses.
 func (a *collector) ofNotifications() {
-	oldest := make(map[string]*fsm.Notification) // by receiver
-	for n := range a.View.Notifications.By("status", string(fsm.NotificationQueued)) {
-		if first := oldest[n.Receiver]; n.Failures >= failingDeliveries && (first == nil || n.CreatedAt < first.CreatedAt) {
-			oldest[n.Receiver] = n
+	for r := range a.View.Receivers.All() {
+		p := problem{
+			severity: warning,
+			kind:     "notifications_failing",
+			impact:   Other,
+			object:   naming.ObjectOf(a.View.Receivers.Name(), r.ID, r.Name),
+		}
+
+		if n := a.oldestUndelivered(r); n != nil {
+			p.since, p.harm = n.CreatedAt, r.Name+" gets no messages about problems"
+			p.cause = because("Notifications have not arrived since "+a.at(n.CreatedAt), n.Error)
+			p.next = "Check the receiver and the mail server, and send a test message"
+			p.command = "bcm receiver test " + word(r.Name)
+			p.action = post("Send test message", fsm.ClusterWrite, "/v1/receivers/"+r.ID+"/test", nil)
+			a.add(p)
+		} else if n := a.newestRefused(r); n != nil {
+			pending, reason := partial.Pending(r.To, n.Error)
+			p.harm, p.cause = "Messages about problems don't reach "+listed(pending), firstUpper(reason)
+			p.next = "Repair the mailbox, or give the receiver only addresses that work"
+			p.command = "bcm receiver update " + word(r.Name) + " --email ADDRESS"
+			a.add(p)
 		}
 	}
-	for id, n := range oldest {
-		r, ok := a.View.Receivers.Get(id)
-		if !ok {
+}
+
+// oldestUndelivered returns the oldest notification that keeps failing and has reached nobody, or nil.
+func (a *collector) oldestUndelivered(r *fsm.Receiver) (oldest *fsm.Notification) {
+	for n := range a.View.Notifications.By("receiver", r.ID) {
+		if n.Status != fsm.NotificationQueued || n.Failures == 0 || partial.Is(n.Error) {
 			continue
 		}
-		a.add(problem{severity: warning, kind: "notifications_failing", impact: Other, object: naming.ObjectOf(a.View.Receivers.Name(), r.ID, r.Name), since: n.CreatedAt,
-			harm: r.Name + " gets no messages about problems", cause: because("Notifications have not arrived since "+a.at(n.CreatedAt), n.Error),
-			next: "Check the receiver and the mail server, and send a test message", command: "bcm receiver test " + word(r.Name),
-			action: post("Send test message", fsm.ClusterWrite, "/v1/receivers/"+r.ID+"/test", nil)})
+
+		late := r.Enabled && n.CreatedAt.Add(failingFor) <= fsm.At(a.Now)
+		if !late && n.Failures < failingDeliveries {
+			continue
+		}
+		if oldest == nil || n.CreatedAt < oldest.CreatedAt {
+			oldest = n
+		}
 	}
+
+	return oldest
+}
+
+// newestRefused returns the newest e-mail that some addresses keep refusing, or nil. An e-mail that
+// is no longer tried counts until another one has reached everybody.
+func (a *collector) newestRefused(r *fsm.Receiver) (newest *fsm.Notification) {
+	var delivered fsm.Time
+	for n := range a.View.Notifications.By("receiver", r.ID) {
+		if n.Status == fsm.NotificationDelivered {
+			delivered = max(delivered, n.EndedAt)
+		}
+		if refused(r, n) && (newest == nil || n.CreatedAt > newest.CreatedAt) {
+			newest = n
+		}
+	}
+
+	if newest != nil && newest.Status != fsm.NotificationQueued && newest.EndedAt <= delivered {
+		return nil
+	}
+
+	return newest
+}
+
+// refused reports whether some current addresses of a receiver keep refusing an e-mail.
+func refused(r *fsm.Receiver, n *fsm.Notification) bool {
+	if !r.Enabled || !partial.Is(n.Error) {
+		return false
+	}
+
+	pending, reason := partial.Pending(r.To, n.Error)
+
+	return len(pending) > 0 && (n.Failures >= failingDeliveries || permanentRefusal.MatchString(reason))
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"bcm/cmd/bcm/cli/usage"
+	"bcm/spelling"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -65,5 +65,7 @@ func decode(key string, value *yaml.Node, to any) error {
 
 // nearest returns the word with the smallest edit distance.
 func nearest(word string, words []string) string {
-	return slices.MinFunc(words, func(a, b string) int { return usage.Distance(word, a) - usage.Distance(word, b) })
+	return slices.MinFunc(words, func(a, b string) int {
+		return spelling.Distance(word, a) - spelling.Distance(word, b)
+	})
 }

@@ -2,6 +2,7 @@ package notification
 
 import (
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -52,6 +53,10 @@ func mailServerSet(a *command.App) *cobra.Command {
 		Example: "  bcm mail-server set mail.example.org:587 --from bcm@example.org --user bcm",
 		Args:    usage.Args("HOST:PORT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if !cmd.Flags().Changed("security") && strings.HasSuffix(args[0], ":465") {
+				security = "tls"
+			}
+
 			body := command.Changes{"address": args[0], "from": from, "security": security, "user": user}
 			if ca != "" {
 				data, err := os.ReadFile(ca)
@@ -76,7 +81,7 @@ func mailServerSet(a *command.App) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&from, "from", "", "sender of the e-mails")
-	f.StringVar(&security, "security", "starttls", "encryption: starttls, tls or none")
+	f.StringVar(&security, "security", "starttls", "encryption: starttls, tls or none; port 465 implies tls")
 	f.StringVar(&user, "user", "", "user to log in as; asks for the password")
 	f.StringVar(&ca, "ca", "", "PEM file with the authority that signed the server's certificate (default: the system's authorities)")
 	command.PasswordFlag(cmd, &passwordFile)

@@ -10,6 +10,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/notify/alerttype"
 )
 
 func receivers(a *command.App) *cobra.Command {
@@ -78,7 +79,17 @@ func (d *receiverFlags) flags(cmd *cobra.Command) {
 	f.StringVar(&d.zone, "zone", "UTC", "time zone of these times, such as Europe/Berlin")
 	f.BoolVar(&d.enabled, "enabled", true, "send notifications")
 	command.FlagValues(cmd, "severity", []string{"critical", "warning", "notice"})
+	command.FlagValues(cmd, "alert", alertTypes())
 	cmd.MarkFlagsMutuallyExclusive("email", "webhook", "chat")
+}
+
+// alertTypes returns the types of alerts with their meanings, for completion.
+func alertTypes() (all []string) {
+	for _, t := range alerttype.All() {
+		all = append(all, cobra.CompletionWithDesc(t.Name, t.Meaning))
+	}
+
+	return all
 }
 
 func (d *receiverFlags) body(cmd *cobra.Command) command.Changes {

@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"bcm/spelling"
 )
 
 // Group returns a command that only has subcommands.
@@ -68,7 +70,7 @@ func flagError(cmd *cobra.Command, err error) error {
 func DidYouMean(given string, known []string, prefix string) string {
 	best, far := "", max(2, len(given)/3)+1
 	for _, k := range known {
-		d := Distance(given, k)
+		d := spelling.Distance(given, k)
 		if strings.HasPrefix(k, given) {
 			d = min(d, 1)
 		}
@@ -80,31 +82,4 @@ func DidYouMean(given string, known []string, prefix string) string {
 		return ""
 	}
 	return "; did you mean " + prefix + best + "?"
-}
-
-// Distance returns the edit distance of two words, ignoring case: letters added, removed,
-// changed, or swapped with their neighbour.
-func Distance(a, b string) int {
-	a, b = strings.ToLower(a), strings.ToLower(b)
-	var before []int
-	last := make([]int, len(b)+1)
-	for j := range last {
-		last[j] = j
-	}
-	for i := range len(a) {
-		row := make([]int, len(b)+1)
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := 1
-			if a[i] == b[j] {
-				cost = 0
-			}
-			row[j+1] = min(last[j+1]+1, row[j]+1, last[j]+cost)
-			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
-				row[j+1] = min(row[j+1], before[j-1]+1)
-			}
-		}
-		before, last = last, row
-	}
-	return last[len(b)]
 }

@@ -1,0 +1,155 @@
+package notify
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"bcm/fsm"
+	"bcm/notify/partial"
+)
+
+// dispatcher delivers notifications in the background, so that a slow receiver delays no others.
+type dispatcher struct {
+	cfg     Config
+	running sync.WaitGroup
+
+	mu     sync.Mutex
+	busy   map[string]bool  // by receiver
+	paused map[string]pause // by receiver
+}
+
+// pause is a time without messages that a webhook has asked for. Changing the receiver ends it.
+type pause struct {
+	until     time.Time
+	updatedAt fsm.Time // of the receiver
+}
+
+// busyNow returns the ids of the receivers with a running delivery.
+func (d *dispatcher) busyNow() map[string]bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	return maps.Clone(d.busy)
+}
+
+// start begins to deliver notifications to a receiver, unless it has asked for a pause.
+func (d *dispatcher) start(term context.Context, v *fsm.View, r *fsm.Receiver, queue []*fsm.Notification) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	if p := d.paused[r.ID]; p.updatedAt == r.UpdatedAt && time.Now().Before(p.until) {
+		return
+	}
+	delete(d.paused, r.ID)
+	d.busy[r.ID] = true
+
+	d.running.Go(func() {
+		err := d.deliver(term, v, r, queue)
+
+		d.mu.Lock()
+		defer d.mu.Unlock()
+
+		delete(d.busy, r.ID)
+		if e, ok := errors.AsType[*webhookError](err); ok {
+			d.paused[r.ID] = pause{time.Now().Add(min(e.retryAfter, d.cfg.Timing.RetryWithin)), r.UpdatedAt}
+		}
+	})
+}
+
+// deliver delivers notifications, oldest first, until an error that concerns the whole receiver.
+func (d *dispatcher) deliver(term context.Context, v *fsm.View, r *fsm.Receiver, queue []*fsm.Notification) error {
+	slices.SortFunc(queue, func(a, b *fsm.Notification) int { return cmp.Compare(a.CreatedAt, b.CreatedAt) })
+
+	// A running delivery outlasts the term, because the next leader would repeat it.
+	ctx, cancel := withGrace(term, sendLimit)
+	defer cancel()
+
+	for _, n := range queue {
+		if err := term.Err(); err != nil {
+			return err
+		}
+		m, ok := messageOf(v, n)
+		if !ok {
+			continue // the state withdraws it
+		}
+
+		pending, _ := partial.Pending(r.To, n.Error)
+		err := d.send(ctx, v, r, pending, m)
+		refused, onlyAddresses := errors.AsType[*recipientsError](err)
+		if onlyAddresses {
+			pending = refused.addresses
+		}
+
+		if err := d.record(ctx, r, n, pending, err); err != nil {
+			return err
+		}
+		if err != nil && !onlyAddresses {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// send sends a message to a receiver. An e-mail goes only to the pending addresses.
+func (d *dispatcher) send(ctx context.Context, v *fsm.View, r *fsm.Receiver, pending []string, m Message) error {
+	if len(r.To) > 0 && len(pending) == 0 {
+		return nil // the refused addresses were removed from the receiver
+	}
+
+	t, err := TargetOf(v, r, d.cfg.Open)
+	if err != nil {
+		return err
+	}
+	t.To = pending
+
+	return d.cfg.Send(ctx, t, m)
+}
+
+// record stores the result of an attempt, with the addresses that still need the message.
+func (d *dispatcher) record(
+	ctx context.Context, r *fsm.Receiver, n *fsm.Notification, pending []string, failure error,
+) error {
+	log := d.cfg.Log.With("receiver", r.Name, "notification", n.ID)
+	record := &fsm.RecordNotification{ID: n.ID}
+	if failure != nil {
+		record.Error = strings.ToValidUTF8(failure.Error(), "?") // it quotes the server
+		if len(pending) < len(r.To) {
+			record.Error = partial.Describe(r.To, pending, record.Error)
+		}
+		log.Warn("notification not delivered; trying again later", "error", record.Error)
+	}
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sendLimit)
+	defer cancel()
+
+	_, err := d.cfg.Cluster.Apply(ctx, by, record)
+	if err != nil {
+		log.Warn("delivery of a notification not recorded; it may arrive twice", "error", err)
+	}
+
+	return err
+}
+
+// withGrace returns a context that ends some time after its parent.
+func withGrace(parent context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(parent))
+	stop := context.AfterFunc(parent, func() {
+		select {
+		case <-time.After(grace):
+			cancel()
+		case <-ctx.Done():
+		}
+	})
+
+	return ctx, func() {
+		stop()
+		cancel()
+	}
+}

@@ -1,0 +1,179 @@
+package notify
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/wneessen/go-mail"
+	"github.com/wneessen/go-mail/smtp"
+
+	"bcm/fsm/receiver"
+)
+
+// MailServer is an SMTP server with the account that may send e-mails there.
+type MailServer struct {
+	receiver.MailServer
+	Password string
+}
+
+// DefaultSecurity returns the usual encryption for the port of a mail server.
+func DefaultSecurity(address string) receiver.Security {
+	if strings.HasSuffix(address, ":465") {
+		return receiver.ImplicitTLS
+	}
+
+	return receiver.StartTLS
+}
+
+// client returns a client for the server that has not connected yet. Its connection is closed when
+// ctx ends.
+func (s *MailServer) client(ctx context.Context) (*mail.Client, error) {
+	if s.Address == "" {
+		return nil, errors.New("no mail server is set: set one with bcm mail-server set")
+	}
+	host, port, err := net.SplitHostPort(s.Address)
+	if err != nil {
+		return nil, fmt.Errorf("the address of the mail server must have the form host:port: %w", err)
+	}
+	number, err := strconv.ParseUint(port, 10, 16)
+	if err != nil {
+		return nil, fmt.Errorf("the port of the mail server must be a number: %q", port)
+	}
+	if s.User != "" && s.Security == receiver.NoTLS {
+		return nil, errors.New("a mail server with a user needs an encrypted connection, " +
+			"because others could read the password: choose starttls or tls")
+	}
+	options := []mail.Option{mail.WithTimeout(sendLimit), mail.WithPort(int(number)), mail.WithTLSPolicy(mail.TLSMandatory)}
+	switch s.Security {
+	case receiver.ImplicitTLS:
+		options = append(options, mail.WithSSL())
+	case receiver.NoTLS:
+		options = append(options, mail.WithTLSPolicy(mail.NoTLS))
+	case receiver.StartTLS:
+	}
+	trust := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}
+	if len(s.CA) > 0 {
+		trust.RootCAs = x509.NewCertPool()
+		if !trust.RootCAs.AppendCertsFromPEM(s.CA) {
+			return nil, errors.New("the mail server's certificate authority is not a PEM certificate")
+		}
+	}
+
+	hostname, err := os.Hostname()
+	if err != nil {
+		return nil, fmt.Errorf("the name of this host: %w", err)
+	}
+	options = append(options,
+		mail.WithTLSConfig(trust),
+		mail.WithHELO(heloName(hostname, s.From)),
+		mail.WithDialContextFunc(s.dialFunc(ctx, trust)),
+	)
+
+	if s.User != "" {
+		// Servers often announce stronger mechanisms that can't work with their accounts. The
+		// connection is encrypted, so the plain ones are safe.
+		mechanisms := mail.WithOpportunisticSMTPAuth(mail.SMTPAuthPlain, mail.SMTPAuthLogin)
+		options = append(options, mechanisms, mail.WithUsername(s.User), mail.WithPassword(s.Password))
+	}
+
+	return mail.NewClient(host, options...)
+}
+
+// dialFunc returns a function that opens connections, which are closed when session ends.
+func (s *MailServer) dialFunc(session context.Context, trust *tls.Config) mail.DialContextFunc {
+	return func(ctx context.Context, _, _ string) (net.Conn, error) {
+		conn, err := dialer().DialContext(ctx, "tcp", s.Address)
+		if err != nil {
+			return nil, err
+		}
+		context.AfterFunc(session, func() { _ = conn.Close() })
+
+		if s.Security == receiver.ImplicitTLS {
+			return tls.Client(conn, trust), nil
+		}
+
+		return conn, nil
+	}
+}
+
+// heloName returns the name for the greeting. Many servers demand a fully qualified one, so a
+// short host name gets the domain of the sender.
+func heloName(hostname, from string) string {
+	_, domain, _ := strings.Cut(from, "@")
+	if strings.Contains(hostname, ".") || domain == "" || domain[0] == '[' || !isASCII(domain) {
+		return hostname
+	}
+
+	return hostname + "." + domain
+}
+
+func isASCII(text string) bool {
+	return !strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII })
+}
+
+// quitLimit bounds the wait for the answer to QUIT.
+const quitLimit = 10 * time.Second
+
+// session connects to the server, logs in, calls use and disconnects.
+func (s *MailServer) session(ctx context.Context, use func(*smtp.Client) error) error {
+	ctx, disconnect := context.WithCancel(ctx)
+	defer disconnect()
+
+	client, err := s.client(ctx)
+	if err != nil {
+		return err
+	}
+	c, err := client.DialToSMTPClientWithContext(ctx)
+	if err != nil {
+		return s.explain(cmp.Or(ctx.Err(), err))
+	}
+
+	err = use(c)
+	if c.UpdateDeadline(quitLimit) == nil {
+		_ = c.Quit() //nolint:errcheck // an accepted message stays accepted
+	}
+	if err != nil {
+		return fmt.Errorf("mail server %s: %w", s.Address, err)
+	}
+
+	return nil
+}
+
+// Check connects to the server and logs in.
+func (s *MailServer) Check(ctx context.Context) error {
+	return s.session(ctx, func(*smtp.Client) error { return nil })
+}
+
+// explain says what to do about a failed connection to the mail server.
+func (s *MailServer) explain(err error) error {
+	network, ok := errors.AsType[*net.OpError](err)
+	silent := ok && network.Op == "read" && network.Timeout()
+
+	var advice string
+	switch {
+	case errors.As(err, new(x509.HostnameError)):
+		advice = " has a certificate for another name. Use that name in its address"
+	case errors.As(err, new(x509.CertificateInvalidError)):
+		advice = " has an invalid or expired certificate. Replace it there"
+	case errors.As(err, new(*tls.CertificateVerificationError)):
+		advice = " has a certificate that is not trusted. If your own authority signed it, set that with --ca"
+	case errors.As(err, new(tls.RecordHeaderError)):
+		advice = " does not begin with TLS on this port. Use --security starttls"
+	case strings.Contains(err.Error(), "does not support STARTTLS"):
+		advice = " offers no encryption on this port. Use another port, or --security none"
+	case silent && s.Security != receiver.ImplicitTLS:
+		advice = " does not answer. If this port begins with TLS, as 465 does, use --security tls"
+	}
+
+	return fmt.Errorf("mail server %s%s: %w", s.Address, advice, err)
+}

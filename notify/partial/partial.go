@@ -1,0 +1,50 @@
+package partial
+
+import (
+	"slices"
+	"strings"
+)
+
+const (
+	allExcept = "delivered to all except "
+	onlyTo    = "delivered only to "
+
+	// maxList keeps a list of addresses well below the 4 KiB that the state stores of an error.
+	maxList = 2000
+)
+
+// Describe returns the error text for an e-mail that has reached all addresses but the pending ones.
+func Describe(all, pending []string, reason string) string {
+	reached := slices.DeleteFunc(slices.Clone(all), func(a string) bool { return slices.Contains(pending, a) })
+	without, with := strings.Join(pending, ", "), strings.Join(reached, ", ")
+
+	if len(without) > max(maxList, len(with)) {
+		return onlyTo + with + ": " + reason
+	}
+
+	return allExcept + without + ": " + reason
+}
+
+// Is reports whether an error text describes a partial delivery.
+func Is(text string) bool {
+	return strings.HasPrefix(text, allExcept) || strings.HasPrefix(text, onlyTo)
+}
+
+// Pending returns the addresses that still need an e-mail with this error text, and the reason.
+func Pending(all []string, text string) (pending []string, reason string) {
+	if !Is(text) {
+		return all, text
+	}
+
+	list, reason, _ := strings.Cut(text, ": ")
+	list, namesPending := strings.CutPrefix(list, allExcept)
+	named := strings.Split(strings.TrimPrefix(list, onlyTo), ", ")
+
+	for _, address := range all {
+		if slices.Contains(named, address) == namesPending {
+			pending = append(pending, address)
+		}
+	}
+
+	return pending, reason
+}

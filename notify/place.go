@@ -1,0 +1,35 @@
+package notify
+
+import (
+	"net/mail"
+	"net/url"
+
+	"bcm/fsm/errcode"
+	"bcm/fsm/receiver"
+)
+
+// Place checks the addresses of a receiver. It returns its URL without secrets, which can be
+// anywhere except in the scheme and the host.
+func (t Target) Place() (string, error) {
+	for _, address := range t.To {
+		if a, err := mail.ParseAddress(address); err != nil || a.Address != address {
+			return "", errcode.InvalidField("to", "%q is not an e-mail address, such as ops@example.org", address)
+		}
+	}
+	if t.URL == "" {
+		return "", nil // the state says whether it needs one
+	}
+	u, err := url.Parse(t.URL)
+	switch {
+	case err != nil || u.Scheme == "":
+		return "", errcode.InvalidField("url", "is not a URL, such as https://hooks.example.org/bcm; "+
+			"in a password or token, write %s", "# as %23, % as %25, / as %2F and ? as %3F")
+	case t.Type == receiver.Webhook && (u.Scheme != "https" && u.Scheme != "http" || u.Host == ""):
+		return "", errcode.InvalidField("url", "a webhook needs a URL that begins with https://")
+	case t.Type == receiver.Email:
+		return "", errcode.InvalidField("url", "a receiver of type email has addresses and no URL")
+	case t.Type == receiver.Chat:
+		return u.Scheme + "://…", nil
+	}
+	return u.Scheme + "://" + u.Host + "/…", nil
+}

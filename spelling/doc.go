@@ -1,0 +1,2 @@
+// Package spelling compares words, to suggest the right one after a typing error.
+package spelling
