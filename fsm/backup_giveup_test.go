@@ -3,6 +3,8 @@ package fsm
 import (
 	"strings"
 	"testing"
+
+	"bcm/fsm/usage"
 )
 
 func TestGiveUpLostData(t *testing.T) {
@@ -37,6 +39,8 @@ func TestGiveUpLostData(t *testing.T) {
 	if _, err := l.try("user:bu", &giveUp); CodeOf(err) != Denied {
 		t.Errorf("without the right: %v", err)
 	}
+	l.upgrade()
+	l.do("node:s2", &ReportUsage{Reports: []usage.Report{{Repository: "r4", Blobs: 3, Bytes: 30}}})
 	l.do("user:op", &giveUp)
 	l.do("plan:place", &AssignJob{ID: "gone", From: Queued, Node: "s1"})
 	orders := l.view().Orders("s1").Items
@@ -46,6 +50,9 @@ func TestGiveUpLostData(t *testing.T) {
 	l.do("node:s1", &FinishJob{ID: "gone", Attempt: 1, Outcome: Outcome{Status: Succeeded, Copy: &CopyReport{Blobs: 2}, Stats: Stats{Deleted: 1}}})
 	if h := l.holding("s1"); h.Lost != 0 || h.ScrubbedAt != read || h.Failures != 0 {
 		t.Errorf("after it: %+v", h)
+	}
+	if got := l.view().UsageOf("r4", "s2").Keep; got != usage.AfterLoss {
+		t.Errorf("the other copy is kept for the reason %q, want %q", got, usage.AfterLoss)
 	}
 	sound(l)
 }

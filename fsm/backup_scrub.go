@@ -42,6 +42,9 @@ func (p *ScrubPayload) prepare(tx *Tx, c *CreateJob, j *Job) error {
 func (p *ScrubPayload) fillOrder(_ *View, _ *Job, o *Order) { o.GiveUp = p.GiveUp }
 
 func (p *ScrubPayload) record(tx *Tx, j *Job, o *Outcome) {
+	if r, ok := tx.Repositories.Get(j.Repository); ok && p.GiveUp {
+		tx.recordLoss(r) // an old copy may still have the lost blobs
+	}
 	tx.recordCopy(j, o.Copy, func(c *RepositoryCopy) bool {
 		if !p.GiveUp {
 			c.ScrubbedAt, c.Suspect = tx.At, false
