@@ -68,12 +68,15 @@ type KeyPair struct {
 	Key         string `cbor:"key,omitempty"`    // PEM; decrypted by the manager that sends the order
 }
 
-// ServerAccess and the following types are parts of orders; see package order.
 type (
-	ServerAccess     = order.ServerAccess
+	// ServerAccess lets a node log in to a SEP sesam server.
+	ServerAccess = order.ServerAccess
+	// RepositoryAccess lets a node open a repository.
 	RepositoryAccess = order.RepositoryAccess
-	Peer             = order.Peer
-	NodeSettings     = order.NodeSettings
+	// Peer is another node with its address.
+	Peer = order.Peer
+	// NodeSettings are the settings that a node gets with its orders.
+	NodeSettings = order.NodeSettings
 )
 
 // Orders is the answer to a node that asks for its orders.
