@@ -131,6 +131,7 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 	}
 	previous := b.previous(stored)
 	defer b.estimate(ctx, previous)()
+	tags := tagsOf(b.opt)
 	man, err := b.read(ctx, w, previous)
 	for pass := 1; err == nil && man.IncompleteReason == ""; pass++ {
 		folder, moved := b.src.Moved(ctx)
@@ -139,6 +140,7 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 		}
 		if pass == maxPasses {
 			b.warnings.add(folder, "files kept being moved here during the backup, so some may be missing from it")
+			tags[tagMoved] = "true"
 			break
 		}
 		b.engine.opt.Log.Info("files were moved during the backup: reading the changed directories again", "run", b.opt.Run)
@@ -159,7 +161,7 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 	case man.IncompleteReason != "" && b.src.Stream:
 		return nil, nil
 	}
-	man.Tags = tagsOf(b.opt)
+	man.Tags = tags
 	b.correct(man)
 	if err := tagPaths(man.Tags, b.src.Paths); err != nil {
 		return nil, err

@@ -1,10 +1,13 @@
 package kopia
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/tree"
@@ -148,4 +151,37 @@ func TestExactRestoreOfLinkedSource(t *testing.T) {
 	noError(t, os.Remove(dir+"/source"), os.Symlink("other", dir+"/source"))
 	_, err := w.engine.Restore(t.Context(), w.repo, id, "/", exactly, nil)
 	want(t, "a link that leads elsewhere now", err, backup.ErrTarget)
+}
+
+func TestExactRestoreKeepsNestedSourceThatWasMissing(t *testing.T) {
+	w, dir := newRepository(t, Options{}), t.TempDir()
+	writeFiles(t, dir, map[string]string{"f": ""})
+
+	source := backup.Source{Paths: []string{dir, dir + "/db"}, OneFileSystem: true}
+	snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
+	noError(t, err)
+
+	defer addLater(t, dir, map[string]string{"db/data": "stays", "new": "goes"})()
+	w.restoreTo(snap.ID, "/", exactly)
+}
+
+func TestExactRestoreRefusesBackupThatMayLackMovedFiles(t *testing.T) {
+	dir, outside := t.TempDir(), t.TempDir()
+	writeFiles(t, dir, map[string]string{"f": ""})
+	for i := range 500 {
+		writeFiles(t, outside, map[string]string{fmt.Sprint(i): ""})
+	}
+	newRepository(t, Options{tick: 20 * time.Millisecond}).backup(outside) // the files are old after that
+
+	var moved atomic.Int32
+	moveOne := func() {
+		name := fmt.Sprint("/", moved.Add(1))
+		if err := os.Rename(outside+name, dir+name); err != nil {
+			t.Error(err)
+		}
+	}
+	w := newRepository(t, Options{Parallel: 1, tick: 20 * time.Millisecond, step: moveOne})
+
+	_, err := w.engine.Restore(t.Context(), w.repo, w.backup(dir).ID, "/", exactly, nil)
+	want(t, "exact restore", err, errFilesMoved)
 }

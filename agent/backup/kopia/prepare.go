@@ -20,6 +20,9 @@ import (
 var errNoCoverage = errors.New("an older version made this backup and didn't record what it left out, " +
 	"so an exact restore can't tell what to remove; move the folder aside and restore it normally")
 
+var errFilesMoved = errors.New("files were moved during this backup and may be missing from it, " +
+	"so an exact restore could remove them; choose another backup, or restore this one normally")
+
 // prepare reads what the snapshot has recorded about its source.
 func (r *restore) prepare(ctx context.Context, id backup.SnapshotID, t backup.Target) error {
 	m, err := complete(ctx, r.h.rep, id)
@@ -45,6 +48,9 @@ func (r *restore) prepare(ctx context.Context, id backup.SnapshotID, t backup.Ta
 	}
 	if dir.Root.Coverage == nil {
 		return errNoCoverage
+	}
+	if m.Tags[tagMoved] != "" {
+		return errFilesMoved
 	}
 
 	r.scope, err = source.NewScope(dir.Root.Coverage)

@@ -24,6 +24,7 @@ const (
 	tagFence   = "bcm-fence"
 	tagTask    = "bcm-task"
 	tagSource  = "bcm-source" // the paths, as JSON
+	tagMoved   = "bcm-moved"  // set if moved files may be missing
 )
 
 func tagsOf(o backup.BackupOptions) map[string]string {

@@ -29,7 +29,13 @@ func (s *Source) plannedCoverage(given backup.Source, roots []exclude.Root) attr
 
 		c.Origins[name] = t.origin
 		for _, rel := range t.nested {
-			c.Nested = append(c.Nested, path.Join(name, tree.StoredName(rel)))
+			stored := path.Join(name, tree.StoredName(rel))
+			c.Nested = append(c.Nested, stored)
+
+			aboutIt := func(w backup.Warning) bool { return path.Clean(w.Path) == path.Join(t.path, rel) }
+			if slices.ContainsFunc(s.Missing, aboutIt) {
+				c.Skipped = append(c.Skipped, stored)
+			}
 		}
 	}
 

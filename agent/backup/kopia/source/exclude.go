@@ -38,6 +38,13 @@ func (s *reader) excluded(in *dirNode, name string, e fs.Entry) bool {
 		return false
 	}
 
+	// An unreadable entry may be a directory that belongs in the backup. Then it must be reported.
+	if _, unreadable := e.(*badNode); unreadable {
+		excludedAsDirectory := in.passage || s.source.excludes.Excludes(in.top.origin, rel, true)
+
+		return excludedAsDirectory && !in.top.includesBelow(rel)
+	}
+
 	if d, ok := e.(*dirNode); ok && in.top.includesBelow(rel) {
 		d.passage = true
 		return false

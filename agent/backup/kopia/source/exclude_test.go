@@ -135,3 +135,22 @@ func TestCountingCanEndAtAnyMoment(t *testing.T) {
 		return
 	}
 }
+
+func TestUnreadableEntryIsExcludedOnlyIfADirectoryWouldBe(t *testing.T) {
+	src, err := openPaths(backup.Source{Paths: []string{t.TempDir()}, Exclude: []string{"/*", "!/data/"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer src.Close()
+
+	root, err := src.root()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for name, want := range map[string]bool{"data": false, "other": true} {
+		if got := src.reader.excluded(root.(*dirNode), name, newBadNode(name, os.ErrPermission)); got != want {
+			t.Errorf("%s is excluded: got %v, want %v", name, got, want)
+		}
+	}
+}
