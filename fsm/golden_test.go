@@ -30,7 +30,7 @@ import (
 var update = flag.Bool("update", false, "write the golden files of the version under development")
 
 // released is the newest version of the stored formats that users may have.
-const released = 5
+const released = 6
 
 const golden = "../testdata"
 
