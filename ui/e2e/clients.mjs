@@ -68,7 +68,7 @@ export async function clients(report, window, grid) {
     await dialog.getByRole('button', { name: 'Scrub now' }).first().click()
     await dialog.getByText('Scrub', { exact: true }).first().waitFor()
     await until('the scrub has finished', async () => (await grid.ask('GET', `/v1/repositories/${used.id}`)).copies[0].scrubbed_at, 60_000)
-    await dialog.getByText(/\d+ blobs?, [\d.]+ .?B; last scrub:/).waitFor({ timeout: 30_000 })
+    await dialog.getByText(/\d+ blobs?, [\d.]+ (.i)?B; last scrub:/).waitFor({ timeout: 30_000 })
     await window.accessible()
     await window.picture('repository')
     await page.keyboard.press('Escape')

@@ -1,18 +1,21 @@
 import { describe, expect, it } from 'vitest'
-import { actionName, ago, bytes, duration, percent, plural, sentence, shortCount, span } from '../src/components/format'
+import { actionName, ago, bytes, duration, gibibyte, limitOf, limitProblem, limitText, percent, plural, sentence, shortCount, span } from '../src/components/format'
 import { fraction, goDuration, progressText, took } from '../src/components/run'
 
 describe('numbers', () => {
   it.each([
     [0, '0 B'],
     [999, '999 B'],
-    [1000, '1.0 kB'],
-    [1536, '1.5 kB'],
-    [99_940, '99.9 kB'],
-    [99_960, '100 kB'],
-    [999_499, '999 kB'],
-    [999_500, '1.0 MB'],
-    [68.1e15, '68.1 PB'],
+    [1023, '1023 B'],
+    [1024, '1.00 KiB'],
+    [1152, '1.12 KiB'], // Go rounds ties to the even digit
+    [10_239, '10.0 KiB'],
+    [102_300, '99.9 KiB'],
+    [102_360, '100 KiB'],
+    [1_023_400, '999 KiB'],
+    [1_023_500, '0.98 MiB'],
+    [125_000_000, '119 MiB'],
+    [68.1e15, '60.5 PiB'],
     [undefined, '–'],
   ])('formats %s bytes as %s', (n, text) => expect(bytes(n)).toBe(text))
 
@@ -31,6 +34,20 @@ describe('numbers', () => {
     [1000, 1000, '100 %'],
     [5, 0, '–'],
   ])('%s of %s is %s', (part, whole, text) => expect(percent(part, whole)).toBe(text))
+
+  it.each([
+    ['', 0],
+    ['2.5', 2_684_354_560],
+    ['0.00000000001', 1], // a tiny limit must not become "no limit"
+  ])('the limit “%s” GiB is %s bytes', (text, limit) => expect(limitOf(text, gibibyte)).toBe(limit))
+
+  it.each([
+    [0, ''],
+    [2_684_354_560, '2.5'],
+    [10_000_000_000, '9.31323'],
+  ])('a limit of %s bytes is edited as “%s” GiB', (limit, text) => expect(limitText(limit, gibibyte)).toBe(text))
+
+  it.each(['1,5', '1.2.3', '-1', '5 GB', '.'])('“%s” is not a limit', (text) => expect(limitProblem(text)).toMatch(/^Enter a number/))
 
   it('formats numbers with nouns', () => {
     expect([plural(1, 'node'), plural(0, 'node'), plural(1234, 'node')]).toEqual(['1 node', '0 nodes', '1,234 nodes'])

@@ -50,10 +50,10 @@ describe('job descriptions', () => {
 
   it('summarise the result of a job', () => {
     const report = { files: 19, mismatches: 0, bytes: 3e6 } as Job['report']
-    expect(outcome(job({ kind: 'drill', report }))).toBe('19 files restored and identical, 3.0 MB')
+    expect(outcome(job({ kind: 'drill', report }))).toBe('19 files restored and identical, 2.86 MiB')
     expect(outcome(job({ kind: 'drill', report: { ...report!, mismatches: 1 } }))).toBe('1 of 20 files differs')
     expect(outcome(job({ error: 'no room' }))).toBe('no room')
-    expect(outcome(job({}))).toBe('3 files, 2.0 kB')
+    expect(outcome(job({}))).toBe('3 files, 1.95 KiB')
   })
 })
 

@@ -45,13 +45,13 @@ describe('repository', () => {
 
   it('says when the space of an old copy comes back', () => {
     const old = { storage: 's', state: 'waiting', bytes: 3000, freed_at: null, reason: 's is not online' }
-    expect(oldText(old)).toBe('3.0 kB on s can’t be freed yet, because s is not online.')
+    expect(oldText(old)).toBe('2.93 KiB on s can’t be freed yet, because s is not online.')
     expect(oldText({ ...old, state: 'scheduled', freed_at: '2026-03-04T12:00:00Z' })).toContain('will be freed by')
   })
 
   it('describes the size of a copy', () => {
     expect(heldText({ blobs: 0, bytes: 0 })).toContain('not known')
-    expect(heldText({ blobs: 2, bytes: 3000, extra: 1 })).toBe('2 blobs, 3.0 kB, 1 blob no longer on the source')
+    expect(heldText({ blobs: 2, bytes: 3000, extra: 1 })).toBe('2 blobs, 2.93 KiB, 1 blob no longer on the source')
   })
 })
 

@@ -86,7 +86,7 @@ describe('retention', () => {
       { backup: 'a', keep: true, bytes: 5, reasons: [], started_at: '' },
       { backup: 'b', keep: false, bytes: 40e9, reasons: [], started_at: '' },
     ]
-    expect(keptText({ kept: 1, gone: 1, items })).toBe('1 backup is kept, 1 backup (40.0 GB) is deleted.')
+    expect(keptText({ kept: 1, gone: 1, items })).toBe('1 backup is kept, 1 backup (37.3 GiB) is deleted.')
     expect(keptText({ kept: 2, gone: 0, items: items.slice(0, 1) })).toBe('2 backups are kept, none deleted.')
     expect(keptText({ kept: 0, gone: 0, items: [] })).toBe('No backups yet.')
   })

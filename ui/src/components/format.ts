@@ -1,9 +1,8 @@
-const whole = new Intl.NumberFormat('en-US')
-const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB']
+const integer = new Intl.NumberFormat('en-US')
 
 /** Formats a number with separators: "8,999". */
 export function count(n: number): string {
-  return whole.format(n)
+  return integer.format(n)
 }
 
 /** Formats a number for narrow places: "1.02 M". */
@@ -23,17 +22,43 @@ export function plural(n: number, noun: string): string {
   return `${count(n)} ${n === 1 ? noun : many(noun)}`
 }
 
-/** Formats a size in decimal units, as for disks: "68.1 PB". */
+export const mebibyte = 1024 ** 2
+export const gibibyte = 1024 ** 3
+
+const units = ['KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB']
+const threeDigits = new Intl.NumberFormat('en-US', {
+  minimumSignificantDigits: 3,
+  maximumSignificantDigits: 3,
+  roundingMode: 'halfEven',
+})
+
+/** Formats a size as the command line does, with a binary unit and three digits: "119 MiB". */
 export function bytes(n: number | undefined | null): string {
   if (n === undefined || n === null) return '–'
+  if (n < 1024) return `${Math.round(n)} B`
+
   let unit = 0
-  let value = n
+  let value = n / 1024
   while (value >= 999.5 && unit < units.length - 1) {
-    value /= 1000
+    value /= 1024
     unit++
   }
-  const digits = unit === 0 || value >= 99.95 ? 0 : 1
-  return `${value.toFixed(digits)} ${units[unit]}`
+  return `${value < 1 ? value.toFixed(2) : threeDigits.format(value)} ${units[unit]}`
+}
+
+/** Converts a limit in bytes to the text of a field in the given unit. No limit is an empty text. */
+export function limitText(limit: number, unit: number): string {
+  return limit > 0 ? String(Number((limit / unit).toPrecision(6))) : ''
+}
+
+/** Converts the text of a field in the given unit to a limit in bytes. An empty text is 0, which means no limit. */
+export function limitOf(text: string, unit: number): number {
+  return Math.ceil(Number(text) * unit)
+}
+
+/** Returns a message if the text of a field is not a limit. */
+export function limitProblem(text: string): string | undefined {
+  return /^\s*(\d+\.?\d*|\.\d+)?\s*$/.test(text) ? undefined : 'Enter a number such as 2.5, or nothing for no limit'
 }
 
 /** Formats a time span with one unit: "2 h", "31 min", "4 s". */

@@ -4,6 +4,7 @@ import { useState, type FormEvent } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Client } from '../../api/types'
+import { limitProblem } from '../../components/format'
 import { FormDrawer } from '../../components/FormDrawer'
 import { FormFoot } from '../../components/FormFoot'
 import { useRepositoryNames } from '../../components/names'
@@ -42,7 +43,7 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
   const submit = (event: FormEvent) => {
     event.preventDefault()
     setTried(true)
-    if (name === '') return
+    if (name === '' || (draft.repository === '' && limitProblem(draft.quota))) return
     void send(async (requestKey) => {
       const headers = { 'Bcm-Request-Id': requestKey }
       await (client
@@ -105,7 +106,7 @@ function Repository({ draft, set, errors }: { draft: Draft; set: (change: Partia
         searchable
       />
       {draft.repository === '' && (
-        <TextInput label="Quota in GB" description="Per storage. Empty for no limit." inputMode="decimal" value={draft.quota} onChange={(e) => set({ quota: e.currentTarget.value.replace(/[^\d.]/g, '') })} error={errors.quota} />
+        <TextInput label="Quota in GiB" description="Per storage. Empty for no limit." inputMode="decimal" value={draft.quota} onChange={(e) => set({ quota: e.currentTarget.value })} error={limitProblem(draft.quota) ?? errors.quota} />
       )}
     </>
   )

@@ -1,4 +1,5 @@
 import type { Client } from '../../api/types'
+import { gibibyte, limitOf } from '../../components/format'
 import { changed, labelLines, labelsOf, lines } from '../../components/lines'
 
 /** Form fields that restrict the nodes for a client. */
@@ -18,12 +19,11 @@ export interface Draft {
   spread: string
   managers: PlaceDraft
   storages: PlaceDraft
-  /** Only for new clients: an existing repository, or the quota in GB of a new one. */
+  /** Only for new clients: an existing repository, or the quota in GiB of a new one. */
   repository: string
   quota: string
 }
 
-const giga = 1_000_000_000
 const anywhere: PlaceDraft = { sites: '', labels: '' }
 
 export const emptyDraft: Draft = {
@@ -73,7 +73,7 @@ function common(draft: Draft) {
 
 /** Converts the form fields to a request for a new client. */
 export function inputOf(draft: Draft) {
-  const quota = Math.round((Number(draft.quota) || 0) * giga)
+  const quota = limitOf(draft.quota, gibibyte)
   const own = draft.repository === ''
   return { ...common(draft), ...(own ? quota > 0 && { quota } : { repository: draft.repository }) }
 }

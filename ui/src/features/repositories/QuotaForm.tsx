@@ -4,25 +4,25 @@ import type { FormEvent } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Repository } from '../../api/types'
+import { gibibyte, limitOf, limitProblem, limitText } from '../../components/format'
 import { FormFoot } from '../../components/FormFoot'
 import { notifySuccess } from '../../components/notify'
 import { useDraft } from '../../components/useDraft'
 import { useEscape } from '../../components/useEscape'
 import { useSend } from '../../components/useSend'
 
-const giga = 1_000_000_000
-
 /** Form for the storage quota of a repository. */
 export function QuotaForm({ repository, onDone }: { repository: Repository; onDone: () => void }) {
   const queries = useQueryClient()
-  const form = useDraft(`repositories/${repository.id}/quota`, { typed: repository.quota > 0 ? String(repository.quota / giga) : '' })
+  const form = useDraft(`repositories/${repository.id}/quota`, { typed: limitText(repository.quota, gibibyte) })
   const { typed } = form.values
+  const invalid = limitProblem(typed)
   useEscape(true, onDone)
   const { busy, problem, send } = useSend()
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const body = { quota: Math.round((Number(typed) || 0) * giga) }
+      const body = { quota: limitOf(typed, gibibyte) }
       await must(api.PATCH('/v1/repositories/{repository}', { params: { path: { repository: repository.id } }, body, headers: { 'Bcm-Request-Id': requestKey } }))
       await queries.invalidateQueries({ queryKey: keys.all('repositories') })
       notifySuccess(`Quota of ${repository.name} updated.`)
@@ -33,15 +33,15 @@ export function QuotaForm({ repository, onDone }: { repository: Repository; onDo
   return (
     <form className="dialog drawer-form" onSubmit={submit}>
       <TextInput
-        label="Quota in GB"
+        label="Quota in GiB"
         description="Per storage. Empty for no limit. Backups fail once the quota is used up."
         inputMode="decimal"
         value={typed}
-        onChange={(e) => form.set({ typed: e.currentTarget.value.replace(/[^\d.]/g, '') })}
-        error={problem?.fields.quota}
+        onChange={(e) => form.set({ typed: e.currentTarget.value })}
+        error={invalid ?? problem?.fields.quota}
         data-autofocus
       />
-      <FormFoot verb="Save" busy={busy} problem={problem} fields={['quota']} draft={form} onCancel={onDone} />
+      <FormFoot verb="Save" busy={busy} disabled={invalid !== undefined} problem={problem} fields={['quota']} draft={form} onCancel={onDone} />
     </form>
   )
 }

@@ -23,7 +23,7 @@ export function KeptList({ task, retention }: { task: string; retention: Retenti
   return <Kept preview={preview.data} />
 }
 
-/** Summarises the preview: "12 backups are kept, 3 backups (40.0 GB) are deleted." */
+/** Summarises the preview: "12 backups are kept, 3 backups (40.0 GiB) are deleted." */
 export function keptText(preview: Pick<RetentionPreview, 'kept' | 'gone' | 'items'>): string {
   if (preview.kept + preview.gone === 0) return 'No backups yet.'
   const size = preview.items.filter((item) => !item.keep).reduce((sum, item) => sum + item.bytes, 0)

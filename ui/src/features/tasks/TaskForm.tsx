@@ -21,7 +21,7 @@ import { useHasNoAgent, usePlace } from './folders'
 import { MachineField } from './MachineField'
 import { PathChecks } from './PathChecks'
 import { useTask } from './TaskDrawer'
-import { Lines, TaskOptions } from './TaskOptions'
+import { advancedFields, Lines, TaskOptions } from './TaskOptions'
 
 interface Props {
   /** Name of the task; "?" for a new one; "" when the drawer is closed. */
@@ -43,7 +43,7 @@ export function TaskFormDrawer({ task, client, onClose }: Props) {
 
 /** Fields that are always visible, and those among the options. */
 const shown = ['client', 'source'] as const
-const options = ['name', 'as', 'schedule', 'nodes', 'priority', 'retry', 'max_runtime', 'max_age', 'bandwidth', 'pre', 'post', 'command_user', 'retention'] as const
+const options = ['name', 'as', 'schedule', 'retention', ...advancedFields]
 
 /** Properties of a section of the form. */
 export interface PartProps {

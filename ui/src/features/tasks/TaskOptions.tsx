@@ -1,5 +1,5 @@
 import { Checkbox, MultiSelect, Select, Textarea, TextInput } from '@mantine/core'
-import type { ReactNode } from 'react'
+import { useState, type ReactNode } from 'react'
 import { sentence } from '../../components/format'
 import { useNodeNames, useScheduleNames } from '../../components/names'
 import { NextRuns, PreviewRuns } from '../../components/NextRuns'
@@ -119,13 +119,18 @@ function RetentionSection({ draft, set, errors, task }: PartProps) {
   )
 }
 
+/** The fields of the section that is folded at first. An error in one of them unfolds it. */
+export const advancedFields = ['nodes', 'priority', 'retry', 'max_runtime', 'max_age', 'rate', 'bandwidth', 'pre', 'post', 'command_user']
+
 function AdvancedSection({ draft, set, errors, task }: PartProps) {
   const nodes = useNodeNames()
+  const [open, setOpen] = useState(false)
+  const hasError = advancedFields.some((field) => errors[field])
   const entry = (key: 'priority' | 'attempts' | 'pause' | 'max_runtime' | 'max_age' | 'rate', label: string, placeholder: string, error?: string) => (
     <TextInput label={label} placeholder={placeholder} value={draft[key]} onChange={(e) => set({ [key]: e.currentTarget.value })} error={error} spellCheck={false} autoComplete="off" />
   )
   return (
-    <details className="form-more">
+    <details className="form-more" open={open || hasError} onToggle={(e) => setOpen(e.currentTarget.open)}>
       <summary>Nodes, limits and commands</summary>
       <div className="dialog">
         <MultiSelect label="Runs on" placeholder={draft.nodes.length === 0 ? 'Any backup manager' : undefined} data={nodes.map((n) => n.value)} value={draft.nodes} onChange={(values) => set({ nodes: values })} error={errors.nodes} searchable hidePickedOptions />
@@ -135,7 +140,7 @@ function AdvancedSection({ draft, set, errors, task }: PartProps) {
           {entry('pause', 'Retry delay', '1m')}
           {entry('max_runtime', 'Maximum runtime', '6h', errors.max_runtime)}
           {entry('max_age', 'Maximum backup age', 'From schedule', errors.max_age)}
-          {task && hasTimedLimits(task) ? null : entry('rate', 'Bandwidth (MB/s)', 'No limit', errors.bandwidth)}
+          {task && hasTimedLimits(task) ? null : entry('rate', 'Bandwidth (MiB/s)', 'No limit', errors.rate ?? errors.bandwidth)}
         </div>
         {task && hasTimedLimits(task) && <p className="cell-muted">This task has bandwidth limits by time of day. Use “bcm task update” to change them.</p>}
         <Lines label="Pre-backup command" note="If it fails, the backup fails. One argument per line." value={draft.pre} onChange={(pre) => set({ pre })} error={errors.pre} />

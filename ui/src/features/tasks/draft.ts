@@ -1,5 +1,5 @@
 import type { ScheduleInput, Task, TaskInput } from '../../api/types'
-import { zone } from '../../components/format'
+import { limitOf, limitProblem, limitText, mebibyte, zone } from '../../components/format'
 import { changed, lines } from '../../components/lines'
 import { retentionOf, retentionTyped, type RuleName } from '../../components/retention'
 
@@ -30,7 +30,7 @@ export interface Draft {
   pause: string
   max_runtime: string
   max_age: string
-  /** MB per second; "" for no limit. */
+  /** MiB per second; "" for no limit. */
   rate: string
   pre: string
   post: string
@@ -38,8 +38,6 @@ export interface Draft {
   /** Whether the first backup starts when the task is created. */
   run: boolean
 }
-
-const mega = 1_000_000
 
 /** The schedule of new tasks. It is created with the first task that uses it. */
 export const nightly = { name: 'nightly', calendar: [{ at: ['02:30'] }], zone } satisfies ScheduleInput
@@ -75,7 +73,7 @@ export const emptyDraft: Draft = {
 /** Converts a task to form fields. */
 export function draftOf(task: Task): Draft {
   const { source, retry, bandwidth } = task
-  const always = bandwidth.length === 1 && !bandwidth[0]!.from ? bandwidth[0]!.rate : undefined
+  const always = bandwidth.length === 1 && !bandwidth[0]!.from ? bandwidth[0]!.rate : 0
   return {
     name: task.name,
     client: task.client,
@@ -97,7 +95,7 @@ export function draftOf(task: Task): Draft {
     pause: retry.pause ?? '',
     max_runtime: task.max_runtime,
     max_age: task.max_age,
-    rate: always === undefined ? '' : String(always / mega),
+    rate: limitText(always, mebibyte),
     pre: task.pre.join('\n'),
     post: task.post.join('\n'),
     command_user: task.command_user ?? '',
@@ -130,7 +128,7 @@ export function inputOf(draft: Draft): TaskInput {
       ? filesOf(draft)
       : { ...(draft.shell ? { command: [draft.command.trim()], shell: true } : { command: lines(draft.command) }), ...(draft.file.trim() && { name: draft.file.trim() }) }
   const attempts = Number(draft.attempts) || 0
-  const rate = Number(draft.rate) || 0
+  const rate = limitOf(draft.rate, mebibyte)
   return {
     name: draft.name.trim(),
     client: draft.client,
@@ -142,7 +140,7 @@ export function inputOf(draft: Draft): TaskInput {
     retry: { attempts, ...(attempts > 1 && draft.pause.trim() && { pause: draft.pause.trim() }) },
     max_runtime: draft.max_runtime.trim(),
     max_age: draft.max_age.trim(),
-    bandwidth: rate > 0 ? [{ rate: Math.round(rate * mega) }] : [],
+    bandwidth: rate > 0 ? [{ rate }] : [],
     pre: lines(draft.pre),
     post: lines(draft.post),
     command_user: draft.command_user.trim(),
@@ -184,6 +182,10 @@ export function gaps(draft: Draft): Partial<Record<keyof Draft, string>> {
   } else if (lines(draft.command).length === 0) {
     found.command = 'Enter a command'
   }
+
+  const rateProblem = limitProblem(draft.rate)
+  if (rateProblem) found.rate = rateProblem
+
   return found
 }
 
