@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
+import { apiDuration, durationText, parseDuration, shortDuration } from '../src/components/durations'
 import { actionName, ago, bytes, duration, gibibyte, limitOf, limitProblem, limitText, percent, plural, sentence, shortCount, span } from '../src/components/format'
-import { fraction, goDuration, progressText, took } from '../src/components/run'
+import { fraction, progressText, took } from '../src/components/run'
 
 describe('numbers', () => {
   it.each([
@@ -75,9 +76,9 @@ describe('times', () => {
 
   it('are relative to now', () => {
     const now = Date.parse('2026-11-23T12:00:00Z')
-    expect(ago('2026-11-23T11:00:00Z', now)).toBe('1 h ago')
-    expect(ago('2026-11-26T12:00:00Z', now)).toBe('in 3 d')
-    expect(ago('2026-11-23T12:00:01Z', now)).toBe('0 s ago') // clocks differ a little
+    expect(ago('2026-11-23T11:00:00Z', now)).toBe('1 hr ago')
+    expect(ago('2026-11-26T12:00:00Z', now)).toBe('in 3 days')
+    expect(ago('2026-11-23T12:00:01Z', now)).toBe('0 sec ago') // clocks differ a little
     expect(ago(null, now)).toBe('–')
     expect(ago('nonsense', now)).toBe('–')
   })
@@ -91,7 +92,29 @@ describe('times', () => {
     ['soon', undefined],
     ['5 s', undefined],
     ['12', undefined],
-  ])('parses the duration %s as %s ms', (text, ms) => expect(goDuration(text)).toBe(ms))
+  ])('parses the duration %s as %s ms', (text, ms) => expect(parseDuration(text)).toBe(ms))
+
+  it.each([
+    ['4h0m0s', '4 hours', '4h'],
+    ['1h30m0s', '1 hour 30 minutes', '1h30m'],
+    ['168h0m0s', '7 days', '7d'],
+    ['36h0m0s', '1 day 12 hours', '1d12h'],
+    ['1m0.5s', '1 minute 0.5 seconds', '1m0.5s'],
+    ['0s', '0 seconds', '0'],
+  ])('%s is shown as “%s”, and edited as “%s”', (text, words, short) => {
+    expect(durationText(text)).toBe(words)
+    expect(shortDuration(text)).toBe(short)
+    expect(parseDuration(apiDuration(words))).toBe(parseDuration(text))
+  })
+
+  it.each([
+    ['7d', '168h'],
+    ['1.5d', '36h'],
+    [' 1d 12h ', '24h12h'],
+    ['90 min', '90m'],
+    ['', ''],
+    ['soon', 'soon'],
+  ])('“%s” is sent as “%s”', (typed, text) => expect(apiDuration(typed)).toBe(text))
 })
 
 describe('action names', () => {

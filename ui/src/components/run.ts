@@ -1,4 +1,5 @@
 import type { Backup, Progress } from '../api/types'
+import { parseDuration } from './durations'
 import { bytes, dateTime, duration, span } from './format'
 
 /** Whether a run is waiting or in progress. */
@@ -25,15 +26,6 @@ export function isStored(status: string): boolean {
 /** Explains a backup whose data is lost. */
 export const lostText = 'The data of this backup is lost on all storages, so it can’t be restored. Run a new backup, then delete this one.'
 
-/** Parses a Go duration such as "1h2m3.5s" to ms. Returns undefined if it is invalid. */
-export function goDuration(text: string | undefined): number | undefined {
-  if (!text) return undefined
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(h|ms|m|s|us|µs|ns)/g)]
-  if (parts.length === 0 || parts.map((p) => p[0]).join('') !== text) return undefined
-  const unit: Record<string, number> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1, us: 1e-3, µs: 1e-3, ns: 1e-6 }
-  return parts.reduce((sum, [, n, u]) => sum + Number(n) * unit[u!]!, 0)
-}
-
 /** Returns the progress of a run between 0 and 1, or undefined while the total is unknown. */
 export function fraction(progress: Progress | null | undefined): number | undefined {
   if (!progress) return undefined
@@ -45,7 +37,7 @@ export function fraction(progress: Progress | null | undefined): number | undefi
 /** Describes the progress as far as it is known: "62 %, 18 min left". */
 export function progressText(progress: Progress | null | undefined): string {
   const done = fraction(progress)
-  const left = goDuration(progress?.eta)
+  const left = parseDuration(progress?.eta)
   const parts = []
   if (done !== undefined) parts.push(`${Math.min(99, Math.floor(done * 100))} %`)
   if (left !== undefined && left > 0) parts.push(`${span(left)} left`)

@@ -8,9 +8,10 @@ import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
 import { Action } from '../../components/Action'
 import { Code, Details } from '../../components/Details'
+import { parseDuration } from '../../components/durations'
 import { ErrorPanel } from '../../components/ErrorPanel'
 import { EventList } from '../../components/EventList'
-import { bytes, count, dateTime, sentence } from '../../components/format'
+import { bytes, count, dateTime, duration, sentence } from '../../components/format'
 import { useDelayed, useNow } from '../../components/hooks'
 import { Progress } from '../../components/Meter'
 import { Missing } from '../../components/Missing'
@@ -26,7 +27,7 @@ import { Anomaly } from './Anomaly'
 import { keptText, ProtectActions } from './Protection'
 import { Checks } from './Checks'
 import { RestoreDialog } from './RestoreDialog'
-import { fraction, goDuration, isLive, isStored, lostText, repeatable, titleOf, took, waitText } from '../../components/run'
+import { fraction, isLive, isStored, lostText, repeatable, titleOf, took, waitText } from '../../components/run'
 import './backups.css'
 
 /** Shows one backup with its progress or result, its details and its log. */
@@ -147,7 +148,7 @@ function Actions({ backup }: { backup: Backup }) {
 function Running({ backup }: { backup: Backup }) {
   const now = useNow()
   const { progress } = backup
-  const left = goDuration(progress?.eta)
+  const left = parseDuration(progress?.eta)
   if (backup.status !== 'running') return <p className="cell-muted">{isRemote(backup) ? 'Waiting for the server to start.' : (waitText(backup) ?? waiting[backup.status] ?? 'Waiting.')}</p>
   return (
     <div className="running">
@@ -157,7 +158,7 @@ function Running({ backup }: { backup: Backup }) {
         <Figure name="Files" value={count(progress?.files ?? 0)} of={progress?.total_files ? count(progress.total_files) : undefined} />
         <Figure name="Speed" value={progress?.rate ? `${bytes(progress.rate)}/s` : '–'} />
         <Figure name="Elapsed" value={took(backup, now)} />
-        <Figure name="Remaining" value={left ? took({ started_at: new Date(0).toISOString(), finished_at: new Date(left).toISOString(), status: '' }, now) : '–'} />
+        <Figure name="Remaining" value={left ? duration(left) : '–'} />
       </dl>
       <p className="cell-muted">{progress?.phase ? `Phase: ${progress.phase}` : 'Starting'}</p>
     </div>

@@ -12,6 +12,7 @@ import { Ago } from '../../components/Ago'
 import { ConfirmTyped } from '../../components/ConfirmTyped'
 import { Code, Details } from '../../components/Details'
 import { DetailsDrawer } from '../../components/DetailsDrawer'
+import { durationText } from '../../components/durations'
 import { ErrorPanel } from '../../components/ErrorPanel'
 import { dateTime, plural } from '../../components/format'
 import { NextRuns } from '../../components/NextRuns'
@@ -169,8 +170,8 @@ function facts(schedule: Schedule): [string, ReactNode][] {
     ['When', whenText(schedule)],
     ...(schedule.cron ? [['Cron expression', <code key="cron">{schedule.cron}</code>] as [string, ReactNode]] : []),
     ['Time zone', schedule.zone],
-    ['Window', schedule.window ? `starts up to ${schedule.window} late` : 'no limit'],
-    ['Spread starts over', schedule.jitter || 'off'],
+    ['Window', schedule.window ? `starts up to ${durationText(schedule.window)} late` : 'no limit'],
+    ['Spread starts over', durationText(schedule.jitter) || 'off'],
     ['Missed runs', missedText(schedule.missed)],
     ['Schedule ID', <Code key="id">{schedule.id}</Code>],
   ]

@@ -1,6 +1,7 @@
 import type { Schedule } from '../../api/types'
 import { Ago } from '../../components/Ago'
 import type { Column } from '../../components/DataGrid'
+import { durationText } from '../../components/durations'
 import { IconSchedules } from '../../components/icons'
 import { OriginMark } from '../../components/OriginView'
 import { isRemote } from '../../components/origin'
@@ -46,7 +47,7 @@ export const scheduleColumns: Column<Schedule>[] = [
   { id: 'next', title: 'Next run', width: '92px', cell: (schedule) => (schedule.next_at ? <Ago at={schedule.next_at} /> : none) },
   { id: 'when', title: 'When', width: 'minmax(150px, 1.6fr)', sort: 'cron', cell: (schedule) => whenText(schedule) || none },
   { id: 'zone', title: 'Time zone', width: 'minmax(90px, 0.9fr)', sort: 'zone', cell: (schedule) => schedule.zone || none },
-  { id: 'window', title: 'Window', width: '86px', cell: (schedule) => schedule.window || none },
+  { id: 'window', title: 'Window', width: 'minmax(86px, 0.9fr)', cell: (schedule) => durationText(schedule.window) || none },
   { id: 'missed', title: 'Missed runs', width: 'minmax(110px, 0.8fr)', cell: (schedule) => (isRemote(schedule) ? none : <span className="cell-muted">{missedText(schedule.missed)}</span>) },
   { id: 'tasks', title: 'Tasks', width: '64px', cell: (schedule) => <span className="cell-number">{schedule.tasks}</span> },
 ]

@@ -1,5 +1,6 @@
 import type { Rule, Schedule, ScheduleInput } from '../../api/types'
 import { dayName, weekdays } from '../../components/days'
+import { apiDuration, shortDuration } from '../../components/durations'
 import { minuteOfCron, ruleOfCron } from './cron'
 import { changed } from '../../components/lines'
 
@@ -60,8 +61,8 @@ export function draftOf(schedule: Schedule): Draft {
     cron: cron || emptyDraft.cron,
     rules: calendar.length > 0 ? calendar.map(ruleDraft) : [newRule],
     zone,
-    window,
-    jitter,
+    window: shortDuration(window),
+    jitter: shortDuration(jitter),
     missed,
   }
 }
@@ -77,7 +78,7 @@ function ruleOf(draft: RuleDraft): Rule {
 export function inputOf(draft: Draft): ScheduleInput {
   const { name, zone, window, jitter, missed } = draft
   const when = draft.kind === 'cron' ? { cron: draft.cron.trim() } : { calendar: draft.rules.map(ruleOf) }
-  return { name: name.trim(), ...when, zone: zone.trim(), window: window.trim(), jitter: jitter.trim(), missed }
+  return { name: name.trim(), ...when, zone: zone.trim(), window: apiDuration(window), jitter: apiDuration(jitter), missed }
 }
 
 /** Returns the changed fields for an update request. */

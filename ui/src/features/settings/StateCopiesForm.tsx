@@ -7,13 +7,13 @@ import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { StateCopies } from '../../api/types'
+import { apiDuration, shortDuration } from '../../components/durations'
 import { ErrorPanel } from '../../components/ErrorPanel'
 import { FormFoot } from '../../components/FormFoot'
 import { notifySuccess } from '../../components/notify'
 import { StateCopiesFacts } from '../../components/StateCopiesFacts'
 import { useDraft } from '../../components/useDraft'
 import { useSend } from '../../components/useSend'
-import { goSpan, shortSpan } from './draft'
 import { makeKey, minPassphrase, passphraseProblem } from './passphrase'
 
 /** Settings for the encrypted copies of the cluster's state. */
@@ -49,8 +49,8 @@ function draftOf(copies: StateCopies) {
   return {
     first: '',
     second: '',
-    every: shortSpan(copies.every),
-    rehearse_every: shortSpan(copies.rehearse_every),
+    every: shortDuration(copies.every),
+    rehearse_every: shortDuration(copies.rehearse_every),
     keep_last: String(copies.keep_last),
     keep_daily: String(copies.keep_daily),
   }
@@ -65,8 +65,8 @@ function Form({ copies }: { copies: StateCopies }) {
   const typed = draft.first !== '' || draft.second !== ''
   const wrong = typed ? passphraseProblem(draft.first, draft.second) : undefined
   const body = {
-    ...(draft.every !== before.every && { every: goSpan(draft.every) }),
-    ...(draft.rehearse_every !== before.rehearse_every && { rehearse_every: goSpan(draft.rehearse_every) }),
+    ...(draft.every !== before.every && { every: apiDuration(draft.every) }),
+    ...(draft.rehearse_every !== before.rehearse_every && { rehearse_every: apiDuration(draft.rehearse_every) }),
     ...(draft.keep_last !== before.keep_last && { keep_last: Number(draft.keep_last) }),
     ...(draft.keep_daily !== before.keep_daily && { keep_daily: Number(draft.keep_daily) }),
   }

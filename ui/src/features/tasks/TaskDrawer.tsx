@@ -9,7 +9,8 @@ import { AccessList } from '../../components/AccessList'
 import { Action } from '../../components/Action'
 import { Code, Details } from '../../components/Details'
 import { DetailsDrawer } from '../../components/DetailsDrawer'
-import { bytes } from '../../components/format'
+import { durationText } from '../../components/durations'
+import { bytes, zoneName } from '../../components/format'
 import { NextRuns } from '../../components/NextRuns'
 import { originFacts, OriginNote } from '../../components/OriginView'
 import { isRemote } from '../../components/origin'
@@ -127,12 +128,12 @@ function facts(task: Task): [string, ReactNode][] {
     ['Retention', retentionText(task.retention)],
     ['Runs on', task.nodes.join(', ') || 'chosen automatically'],
     ['Priority', String(task.priority)],
-    ['Attempts', task.retry.attempts > 1 ? `up to ${task.retry.attempts}, first retry after ${task.retry.pause || '1m'}, then doubling` : '1'],
-    ['Maximum runtime', task.max_runtime || 'no limit'],
-    ['Maximum backup age', task.max_age || 'from the schedule'],
+    ['Attempts', task.retry.attempts > 1 ? `up to ${task.retry.attempts}, first retry after ${durationText(task.retry.pause || '1m')}, then doubling` : '1'],
+    ['Maximum runtime', durationText(task.max_runtime) || 'no limit'],
+    ['Maximum backup age', durationText(task.max_age) || 'from the schedule'],
   )
   if (task.bandwidth.length > 0) {
-    rows.push(['Bandwidth', task.bandwidth.map((b) => `${bytes(b.rate)}/s${b.from ? ` from ${b.from} to ${b.to}` : ''}`).join(', ')])
+    rows.push(['Bandwidth', task.bandwidth.map((b) => `${bytes(b.rate)}/s${b.from ? ` from ${b.from} to ${b.to} in ${zoneName(b.zone || 'UTC')}` : ''}`).join(', ')])
   }
   if (task.pre.length > 0) rows.push(['Pre-backup command', <code key="pre">{task.pre.join(' ')}</code>])
   if (task.post.length > 0) rows.push(['Post-backup command', <code key="post">{task.post.join(' ')}</code>])

@@ -1,4 +1,5 @@
 import type { ScheduleInput, Task, TaskInput } from '../../api/types'
+import { apiDuration, shortDuration } from '../../components/durations'
 import { limitOf, limitProblem, limitText, mebibyte, zone } from '../../components/format'
 import { changed, lines } from '../../components/lines'
 import { retentionOf, retentionTyped, type RuleName } from '../../components/retention'
@@ -92,9 +93,9 @@ export function draftOf(task: Task): Draft {
     nodes: task.nodes,
     priority: String(task.priority),
     attempts: retry.attempts > 1 ? String(retry.attempts) : '',
-    pause: retry.pause ?? '',
-    max_runtime: task.max_runtime,
-    max_age: task.max_age,
+    pause: shortDuration(retry.pause ?? ''),
+    max_runtime: shortDuration(task.max_runtime),
+    max_age: shortDuration(task.max_age),
     rate: limitText(always, mebibyte),
     pre: task.pre.join('\n'),
     post: task.post.join('\n'),
@@ -137,9 +138,9 @@ export function inputOf(draft: Draft): TaskInput {
     retention: retentionOf(draft.retention),
     nodes: draft.nodes,
     priority: Number(draft.priority) || 0,
-    retry: { attempts, ...(attempts > 1 && draft.pause.trim() && { pause: draft.pause.trim() }) },
-    max_runtime: draft.max_runtime.trim(),
-    max_age: draft.max_age.trim(),
+    retry: { attempts, ...(attempts > 1 && draft.pause.trim() && { pause: apiDuration(draft.pause) }) },
+    max_runtime: apiDuration(draft.max_runtime),
+    max_age: apiDuration(draft.max_age),
     bandwidth: rate > 0 ? [{ rate }] : [],
     pre: lines(draft.pre),
     post: lines(draft.post),
