@@ -1,6 +1,8 @@
 import react from '@vitejs/plugin-react'
 import { defineConfig } from 'vitest/config'
 
+process.env.TZ = 'Europe/Berlin' // not UTC, so that tests notice times that are not converted
+
 export default defineConfig({
   plugins: [react()],
   test: {

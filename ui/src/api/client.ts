@@ -1,6 +1,7 @@
 import createClient, { type Middleware } from 'openapi-fetch'
 import { base, publicPath } from './base'
 import { Problem } from './problem'
+import { localise } from './prose'
 import type { paths } from './schema'
 import type { ProblemBody } from './types'
 
@@ -79,6 +80,8 @@ function approvalRequired(data: unknown): Partial<ProblemBody> {
 /** Returns the data of a successful response, and throws a Problem for any other. */
 export async function must<T>(call: Promise<Result<T>>): Promise<T> {
   const { data, error, response } = await call
+  localise(data ?? error, Date.parse(response.headers.get('Date') ?? '') || Date.now())
+
   if (response.status === 202 && response.headers.has('Bcm-Approval')) throw new Problem(202, approvalRequired(data))
   if (response.ok) return data as T
   const wait = Number.parseInt(response.headers.get('Retry-After') ?? '', 10)

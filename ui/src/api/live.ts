@@ -1,5 +1,6 @@
 import { useSyncExternalStore } from 'react'
 import { publicPath } from './base'
+import { localise } from './prose'
 import type { Progress } from './types'
 
 /** Topics of the event stream, with the right that each one requires. */
@@ -129,7 +130,9 @@ export class Live {
     const on = <T>(type: string, act: (data: T) => void) =>
       source.addEventListener(type, ({ data, lastEventId }) => {
         this.lastId = lastEventId || this.lastId
-        act(JSON.parse(data) as T)
+        const event = JSON.parse(data) as T
+        localise(event, Date.now())
+        act(event)
       })
     for (const topic of this.topics) {
       on<StreamObject>(topic, (object) => this.take({ kind: 'changed', topic, id: object.id, object }))
