@@ -1,6 +1,7 @@
 // @vitest-environment jsdom
+import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { actionName } from '../src/components/format'
+import { actionName, actionNames } from '../src/components/actionNames'
 import { resultLook } from '../src/features/audit/columns'
 
 describe('the result of an event', () => {
@@ -12,4 +13,31 @@ describe('the result of an event', () => {
   ])('%s is “%s”', (result, word, tone) => expect(resultLook({ result })).toMatchObject({ word, tone }))
 })
 
-it('refused logins are named', () => expect(actionName('login.refuse')).toBe('Login refused'))
+/** Returns the kinds of all commands, from the lists of stored formats that the tests of the state keep up to date. */
+function commandKinds(): string[] {
+  const versions = readdirSync('../testdata').filter((name) => /^\d+$/.test(name))
+  const lists = versions.map((version) => readFileSync(`../testdata/${version}/fields.txt`, 'utf8'))
+
+  return [...lists.join('\n').matchAll(/^command (\S+)/gm)].map(([, kind]) => kind!)
+}
+
+describe('the names of actions', () => {
+  it('cover exactly the commands of the cluster', () => {
+    const actions = new Set([...commandKinds(), 'cluster.recover']) // a recovery is audited, but is not a command
+
+    expect(Object.keys(actionNames)).toEqual([...actions].sort())
+  })
+
+  it('differ from each other', () => {
+    const names = Object.values(actionNames)
+
+    expect(names.filter((name, i) => names.indexOf(name) !== i)).toEqual([])
+  })
+
+  it.each([
+    ['mail.set', 'Mail server set'],
+    ['cluster.transfer', 'Leadership transferred'],
+    ['future.stop', 'future.stop'],
+    ['constructor', 'constructor'],
+  ])('show %s as “%s”', (action, name) => expect(actionName(action)).toBe(name))
+})

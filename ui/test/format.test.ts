@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { apiDuration, durationText, parseDuration, shortDuration } from '../src/components/durations'
-import { actionName, ago, bytes, duration, gibibyte, limitOf, limitProblem, limitText, percent, plural, sentence, shortCount, span } from '../src/components/format'
+import { ago, bytes, duration, gibibyte, limitOf, limitProblem, limitText, percent, plural, sentence, shortCount, span } from '../src/components/format'
 import { fraction, progressText, took } from '../src/components/run'
 
 describe('numbers', () => {
@@ -115,17 +115,6 @@ describe('times', () => {
     ['', ''],
     ['soon', 'soon'],
   ])('“%s” is sent as “%s”', (typed, text) => expect(apiDuration(typed)).toBe(text))
-})
-
-describe('action names', () => {
-  it.each([
-    ['user.create', 'User created'],
-    ['backup.finish', 'Backup finished'],
-    ['backup.cancel', 'Backup cancelled'],
-    ['node.leave', 'Node left'],
-    ['session.create', 'Logged in'],
-    ['user.password', 'User password changed'],
-  ])('%s is shown as %s', (action, words) => expect(actionName(action)).toBe(words))
 })
 
 describe('progress', () => {

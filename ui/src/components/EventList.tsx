@@ -1,5 +1,6 @@
 import type { Event } from '../api/types'
-import { actionName, exactTime, timeOfDay } from './format'
+import { actionName } from './actionNames'
+import { exactTime, timeOfDay } from './format'
 
 /** Returns the readable name of an actor: "ada" for "user:ada". Whatever people and nodes don't do, the cluster does. */
 export function actor(by: string): string {

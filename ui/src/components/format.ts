@@ -164,32 +164,3 @@ export function percent(part: number, whole: number): string {
 export function sentence(word: string): string {
   return word === '' ? '–' : word[0]!.toUpperCase() + word.slice(1)
 }
-
-/** Past participles that don't follow the rule in actionName. */
-const done: Record<string, string> = {
-  cancel: 'cancelled',
-  end: 'ended',
-  init: 'initialised',
-  kit: 'kit created',
-  leave: 'left',
-  password: 'password changed',
-  put: 'set',
-}
-
-/** Names that are clearer than those of the rule in actionName. */
-const named: Record<string, string> = {
-  'login.refuse': 'Login refused',
-  'node.mark': 'Node status changed',
-  'node.reclaim': 'Old copies released',
-  'repository.purge': 'Old copy deleted',
-  'session.create': 'Logged in',
-  'session.end': 'Logged out',
-}
-
-/** Returns the readable name of an action: "Node updated" for "node.update". */
-export function actionName(action: string): string {
-  if (Object.hasOwn(named, action)) return named[action]!
-  const words = action.split(/[._-]/)
-  const verb = words.pop() ?? ''
-  return sentence([...words, done[verb] ?? `${verb.replace(/([^aeiou])y$/, '$1i').replace(/e$/, '')}ed`].join(' '))
-}

@@ -1,7 +1,8 @@
 import type { Event } from '../../api/types'
+import { actionName } from '../../components/actionNames'
 import type { Column } from '../../components/DataGrid'
 import { actor } from '../../components/EventList'
-import { actionName, dateTime, sentence } from '../../components/format'
+import { dateTime, sentence } from '../../components/format'
 import { StateBadge } from '../../components/StateBadge'
 import { resultStates, type StateLook } from '../../components/states'
 
