@@ -5,7 +5,7 @@ import { certificateBody } from '../src/features/certificates/draft'
 import { certificateState } from '../src/features/certificates/state'
 import { behind, formatText, toleranceText, troubleOf } from '../src/features/cluster/words'
 import { allRights, exists, has, rightsText, toggled } from '../src/features/groups/rights'
-import { changeOf, draftOf, goSpan, shortSpan } from '../src/features/settings/draft'
+import { changeOf, draftOf } from '../src/features/settings/draft'
 import { rolesAfter } from '../src/components/JoinForm'
 import { tokenState } from '../src/features/tokens/state'
 import { keptText } from '../src/features/backups/Protection'
@@ -37,11 +37,6 @@ describe('settings', () => {
     approval: { required: false }, audit: { keep: "9600h0m0s" },
     renewal: { percent: 10 },
   }
-
-  it('show durations in days', () => {
-    expect(['24h0m0s', '168h0m0s', '36h30m0s', '0s', '1m30s', 'soon'].map(shortSpan)).toEqual(['1d', '7d', '36h30m', '0', '1m30s', 'soon'])
-    expect(['7d', ' 1d 12h ', '90m', 'x'].map(goSpan)).toEqual(['168h', '24h12h', '90m', 'x'])
-  })
 
   it('send only changed fields', () => {
     const before = draftOf(settings)

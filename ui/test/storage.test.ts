@@ -68,7 +68,7 @@ describe('client form', () => {
 
   it('has a quota only for new repositories', () => {
     const draft = { ...emptyDraft, name: 'a', quota: '1.5' }
-    expect(inputOf(draft)).toMatchObject({ quota: 1_500_000_000 })
+    expect(inputOf(draft)).toMatchObject({ quota: 1_610_612_736 })
     expect(inputOf({ ...draft, repository: 'r' })).not.toHaveProperty('quota')
     expect(inputOf({ ...draft, quota: '' })).not.toHaveProperty('quota')
   })

@@ -5,10 +5,10 @@ import { dateAndMinute, minuteOfDay, sameDay } from '../components/format'
 const proseFields = new Set([
   'anomaly',
   'cause',
+  'copy_error',
   'detail',
   'error',
   'harm',
-  'last_error',
   'message',
   'next_step',
   'note',
