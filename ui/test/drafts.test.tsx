@@ -42,7 +42,7 @@ describe('typed text', () => {
     await open()
     type('note', 'half a sentence')
     type('password', 'hush-hush')
-    expect(stored()).toBe('{"note":"half a sentence"}')
+    expect(stored()).toBe('{"before":{"note":""},"values":{"note":"half a sentence"}}')
     await open()
     expect(screen.getByLabelText('note')).toHaveValue('half a sentence')
     expect(screen.getByLabelText('password')).toHaveValue('')
@@ -74,7 +74,8 @@ describe('typed text', () => {
   })
 
   it('of another shape is ignored', async () => {
-    for (const text of ['{', '[]', 'null', '{"name":5,"list":[{"at":1}],"other":"x","password":"p"}']) {
+    const values = { name: 5, list: [{ at: 1 }], other: 'x', password: 'p' }
+    for (const text of ['{', '[]', 'null', '{"name":"old format"}', JSON.stringify({ before: first, values })]) {
       sessionStorage.setItem('bcm-draft/admin/things/1', text)
       await open()
       expect(screen.getByLabelText('name')).toHaveValue('web')

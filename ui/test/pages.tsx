@@ -6,7 +6,7 @@ import type { ReactNode } from 'react'
 import { vi } from 'vitest'
 import { formatQuery, parseQuery } from '../src/components/search'
 
-/** Responses of the API by method and path, such as "GET /v1/users". */
+/** Responses of the API by method and path, such as "GET /v1/users". A function returns the next one. */
 export type Answers = Record<string, unknown>
 
 /** One request to the API. */
@@ -14,6 +14,7 @@ interface Asked {
   what: string
   query: URLSearchParams
   body: unknown
+  headers: Headers
 }
 
 const page = (items: unknown[]) => ({ items, total: items.length })
@@ -29,8 +30,11 @@ export async function openPage(path: string, Page: () => ReactNode, url: string,
     const request = new Request(input)
     const { pathname, searchParams } = new URL(request.url)
     const what = `${request.method} ${decodeURIComponent(pathname)}`
-    asked.push({ what, query: searchParams, body: request.body && (await request.json()) })
-    return Response.json(all[what] ?? page([]))
+    asked.push({ what, query: searchParams, body: request.body && (await request.json()), headers: request.headers })
+
+    const given = all[what] ?? page([])
+    const answer: unknown = typeof given === 'function' ? await given() : given
+    return answer instanceof Response ? answer : Response.json(answer)
   })
   const root = createRootRoute()
   const route = createRoute({ getParentRoute: () => root, path, component: Page })

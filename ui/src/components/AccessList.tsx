@@ -27,11 +27,11 @@ interface Props {
 }
 
 /** Number of access lists fetched at once. If there are more, the single list is requested. */
-const most = 1000
+const maxLists = 1000
 
 /** Returns the access list of an object, or null if access is not restricted, as for most objects. */
 async function accessOf(kind: Guarded, object: Props['object']): Promise<ACL | null> {
-  const lists = await must(api.GET('/v1/acls', { params: { query: { kind: [kind], limit: most } } }))
+  const lists = await must(api.GET('/v1/acls', { params: { query: { kind: [kind], limit: maxLists } } }))
   const found = lists.items.find((acl) => acl.object === object.name)
   if (found || lists.total <= lists.items.length) return found ?? null
   try {
@@ -96,9 +96,13 @@ export function accessText(acl: Pick<ACL, 'users' | 'groups'> | null): string {
   return who.length === 0 ? 'Restricted to groups with a rank of 80 or higher.' : `Restricted to ${who.join(', ')}, within the rights of their groups.`
 }
 
+function draftOf(acl: ACL | null) {
+  return { users: acl?.users ?? [], groups: acl?.groups ?? [] }
+}
+
 function Edit({ kind, object, acl, onDone }: Pick<Props, 'kind' | 'object'> & { acl: ACL | null; onDone: () => void }) {
   const queries = useQueryClient()
-  const form = useDraft(`acls/${kind}/${object.id}`, { users: acl?.users ?? [], groups: acl?.groups ?? [] })
+  const form = useDraft(`acls/${kind}/${object.id}`, draftOf(acl))
   const { users, groups } = form.values
   useEscape(true, onDone)
   const mayUsers = useDisabledReason('users:read') === undefined
@@ -109,7 +113,12 @@ function Edit({ kind, object, acl, onDone }: Pick<Props, 'kind' | 'object'> & { 
     event.preventDefault()
     void send(async (requestKey) => {
       const params = { path: { kind, object: object.id } }
-      await must(api.PUT('/v1/acls/{kind}/{object}', { params, body: { users, groups }, headers: { 'Bcm-Request-Id': requestKey } }))
+      await form.save(requestKey, {
+        read: () => accessOf(kind, object),
+        draftOf,
+        write: ({ after, headers }) => must(api.PUT('/v1/acls/{kind}/{object}', { params, body: after, headers })),
+      })
+
       await queries.invalidateQueries({ queryKey: keys.all('acls') })
       notifySuccess(`Access to ${object.name} updated.`)
       form.forget()

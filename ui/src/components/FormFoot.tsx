@@ -1,5 +1,6 @@
 import { Button } from '@mantine/core'
 import type { Problem } from '../api/problem'
+import { ConflictQuestion, type FieldTexts } from './ConflictQuestion'
 import { ErrorPanel } from './ErrorPanel'
 import type { Draft } from './useDraft'
 
@@ -12,18 +13,21 @@ interface Props {
   /** Fields that show their own errors. */
   fields?: readonly string[]
   /** The entries of the form, which the cancel button discards. */
-  draft?: Pick<Draft<object>, 'restored' | 'forget' | 'restart'>
+  draft?: Pick<Draft<object>, 'restored' | 'forget' | 'restart' | 'conflicts' | 'takeTheirs'>
+  /** Describes fields in the question about conflicts. */
+  texts?: FieldTexts
   onCancel: () => void
   /** Label of the cancel button. */
   cancel?: string
 }
 
 /** The foot of a form, with errors that no field shows, and the buttons. */
-export function FormFoot({ verb, busy, disabled, problem, fields = [], draft, onCancel, cancel = 'Cancel' }: Props) {
+export function FormFoot({ verb, busy, disabled, problem, fields = [], draft, texts, onCancel, cancel = 'Cancel' }: Props) {
   const shownByFields = problem !== undefined && Object.keys(problem.fields).length > 0 && Object.keys(problem.fields).every((f) => fields.includes(f))
   return (
     <>
       {problem && !shownByFields && <ErrorPanel problem={problem} />}
+      {draft && draft.conflicts.length > 0 && <ConflictQuestion conflicts={draft.conflicts} texts={texts} onTakeTheirs={draft.takeTheirs} />}
       <div className="dialog-buttons">
         {draft?.restored && (
           <p className="form-restored" role="status">
@@ -42,7 +46,7 @@ export function FormFoot({ verb, busy, disabled, problem, fields = [], draft, on
         >
           {cancel}
         </Button>
-        <Button type="submit" loading={busy} disabled={disabled}>
+        <Button type="submit" loading={busy} disabled={disabled || Boolean(draft?.conflicts.length)}>
           {verb}
         </Button>
       </div>

@@ -1,6 +1,7 @@
 import { useRef, useState } from 'react'
 import { requestId } from '../api/client'
 import { asProblem, type Problem } from '../api/problem'
+import { EditConflict } from './edit'
 
 /**
  * Sends a form and tracks its progress and errors. The callback gets an idempotency
@@ -17,6 +18,8 @@ export function useSend() {
     try {
       await act(requestKey.current)
     } catch (thrown) {
+      if (thrown instanceof EditConflict) return // the form asks the user about it
+
       const failed = asProblem(thrown)
       if (!failed.passing) requestKey.current = requestId()
       setProblem(failed)

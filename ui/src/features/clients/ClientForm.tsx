@@ -4,6 +4,8 @@ import { useState, type FormEvent } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Client } from '../../api/types'
+import type { FieldTexts } from '../../components/ConflictQuestion'
+import type { Edit } from '../../components/edit'
 import { limitProblem } from '../../components/format'
 import { FormDrawer } from '../../components/FormDrawer'
 import { FormFoot } from '../../components/FormFoot'
@@ -32,10 +34,29 @@ export function ClientFormDrawer({ client, onClose }: Props) {
 
 const fields = ['name', 'address', 'labels', 'copies', 'parallel', 'repository', 'quota']
 
+const fieldTexts: FieldTexts = {
+  parallel: { label: 'Parallel backups' },
+  spread: { label: 'Spread copies by' },
+  'managers.sites': { label: 'Sites of backup managers' },
+  'managers.labels': { label: 'Labels of backup managers' },
+  'storages.sites': { label: 'Sites of storages' },
+  'storages.labels': { label: 'Labels of storages' },
+}
+
+function clientEdit(id: string): Edit<Draft, Client, Client> {
+  const params = { path: { client: id } }
+
+  return {
+    read: () => must(api.GET('/v1/clients/{client}', { params })),
+    draftOf,
+    write: ({ before, after, headers }) => must(api.PATCH('/v1/clients/{client}', { params, body: changeOf(before, after), headers })),
+  }
+}
+
 function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] }) {
   const queries = useQueryClient()
   const form = useDraft(`clients/${client?.id ?? 'new'}`, () => (client ? draftOf(client) : emptyDraft))
-  const { values: draft, before, set } = form
+  const { values: draft, set } = form
   const [tried, setTried] = useState(false)
   const { busy, problem, send } = useSend()
   const name = draft.name.trim()
@@ -46,13 +67,13 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
     if (name === '' || (draft.repository === '' && limitProblem(draft.quota))) return
     void send(async (requestKey) => {
       const headers = { 'Bcm-Request-Id': requestKey }
-      await (client
-        ? must(api.PATCH('/v1/clients/{client}', { params: { path: { client: client.id } }, body: changeOf(before, draft), headers }))
+      const saved = await (client
+        ? form.save(requestKey, clientEdit(client.id))
         : must(api.POST('/v1/clients', { body: inputOf(draft), headers })))
       await Promise.all([queries.invalidateQueries({ queryKey: keys.all('clients') }), queries.invalidateQueries({ queryKey: keys.all('assignments') })])
-      notifySuccess(client ? `Client ${name} updated.` : `Client ${name} created.`)
+      notifySuccess(`Client ${saved.name} ${client ? 'updated' : 'created'}.`)
       form.forget()
-      onClose(name)
+      onClose(saved.name)
     })
   }
 
@@ -83,7 +104,7 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
           <TextInput label="Spread copies by" placeholder="site, or label:rack" value={draft.spread} onChange={(e) => set({ spread: e.currentTarget.value })} spellCheck={false} />
         </div>
       </details>
-      <FormFoot verb={client ? 'Save' : 'Create client'} busy={busy} problem={problem} fields={fields} draft={form} onCancel={() => onClose()} />
+      <FormFoot verb={client ? 'Save' : 'Create client'} busy={busy} problem={problem} fields={fields} draft={form} texts={fieldTexts} onCancel={() => onClose()} />
     </form>
   )
 }

@@ -5,11 +5,12 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Group } from '../../api/types'
 import { Modal } from '../../components/Dialog'
+import type { Edit } from '../../components/edit'
 import { FormFoot } from '../../components/FormFoot'
 import { notifySuccess } from '../../components/notify'
 import { useDraft } from '../../components/useDraft'
 import { useSend } from '../../components/useSend'
-import { lines } from '../../components/lines'
+import { changed, lines } from '../../components/lines'
 import { Matrix } from './Matrix'
 
 interface Props {
@@ -36,6 +37,24 @@ function draftOf(group: Group | undefined) {
   return { name, description, rank, rights, external: external.join('\n') }
 }
 
+type Draft = ReturnType<typeof draftOf>
+
+function inputOf({ name, description, rank, rights, external }: Draft) {
+  return { name: name.trim(), description: description.trim(), rank, rights, external: lines(external) }
+}
+
+function groupEdit(id: string): Edit<Draft, Group, Group> {
+  const params = { path: { group: id } }
+
+  return {
+    read: () => must(api.GET('/v1/groups/{group}', { params })),
+    draftOf,
+    write: ({ before, after, headers }) => must(api.PATCH('/v1/groups/{group}', { params, body: changed(inputOf(before), inputOf(after)), headers })),
+  }
+}
+
+const fieldTexts = { external: { label: 'External groups' } }
+
 function Body({ group, onClose }: { group: Group | undefined; onClose: () => void }) {
   const queries = useQueryClient()
   const form = useDraft(`groups/${group?.id ?? 'new'}`, () => draftOf(group))
@@ -45,13 +64,10 @@ function Body({ group, onClose }: { group: Group | undefined; onClose: () => voi
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const whole = { name: name.trim(), description: description.trim(), rank, rights, external: lines(external) }
       const headers = { 'Bcm-Request-Id': requestKey }
-      await (group
-        ? must(api.PATCH('/v1/groups/{group}', { params: { path: { group: group.id } }, body: fixed ? { external: whole.external } : whole, headers }))
-        : must(api.POST('/v1/groups', { body: whole, headers })))
+      const saved = await (group ? form.save(requestKey, groupEdit(group.id)) : must(api.POST('/v1/groups', { body: inputOf(form.values), headers })))
       await queries.invalidateQueries({ queryKey: keys.all('groups') })
-      notifySuccess(`Group ${whole.name} ${group ? 'updated' : 'created'}.`)
+      notifySuccess(`Group ${saved.name} ${group ? 'updated' : 'created'}.`)
       form.forget()
       onClose()
     })
@@ -83,7 +99,7 @@ function Body({ group, onClose }: { group: Group | undefined; onClose: () => voi
         error={problem?.fields.external}
       />
       <p className="cell-muted">You can’t change users of a higher rank than yours, and you can’t grant more rights than you have.</p>
-      <FormFoot verb={group ? 'Save' : 'Create'} busy={busy} disabled={name.trim() === ''} problem={problem} fields={fields} draft={form} onCancel={onClose} />
+      <FormFoot verb={group ? 'Save' : 'Create'} busy={busy} disabled={name.trim() === ''} problem={problem} fields={fields} draft={form} texts={fieldTexts} onCancel={onClose} />
     </form>
   )
 }

@@ -4,6 +4,7 @@ import type { FormEvent } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Entrance, Node, SesamServer } from '../../api/types'
+import type { Edit } from '../../components/edit'
 import { FormFoot } from '../../components/FormFoot'
 import { useSesamAgents } from '../../components/names'
 import { notifySuccess } from '../../components/notify'
@@ -50,6 +51,23 @@ export function changed(before: SettingsDraft, typed: SettingsDraft): Partial<Om
 
 const fields = ['address', 'user', 'password', 'via', 'drift_policy', 'sni', 'entrances'] as const
 
+const fieldTexts = {
+  user: { label: 'Account' },
+  via: { label: 'Connect through' },
+  ports: { label: 'Ports on the managers' },
+  sni: { label: 'Server name (SNI)' },
+}
+
+function serverEdit(id: string): Edit<SettingsDraft, Node, unknown> {
+  const params = { path: { node: id } }
+
+  return {
+    read: () => must(api.GET('/v1/nodes/{node}', { params })),
+    draftOf: ({ server }) => draftOf(server!),
+    write: ({ before, after, headers }) => must(api.PATCH('/v1/nodes/{node}', { params, body: changed(before, after), headers })),
+  }
+}
+
 /** Form for the connection and the drift policy of a server. */
 export function ServerSettings({ node, server, onDone }: { node: Node; server: SesamServer; onDone: () => void }) {
   const queries = useQueryClient()
@@ -62,7 +80,7 @@ export function ServerSettings({ node, server, onDone }: { node: Node; server: S
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      await must(api.PATCH('/v1/nodes/{node}', { params: { path: { node: node.id } }, body, headers: { 'Bcm-Request-Id': requestKey } }))
+      await form.save(requestKey, serverEdit(node.id))
       await queries.invalidateQueries({ queryKey: keys.all('nodes') })
       notifySuccess(`Settings of ${node.name} updated.`)
       form.forget()
@@ -115,7 +133,7 @@ export function ServerSettings({ node, server, onDone }: { node: Node; server: S
           <TextInput label="Server name (SNI)" description="For the port that all servers share" autoComplete="off" {...text('sni')} />
         </div>
       )}
-      <FormFoot verb="Save" busy={busy} disabled={Object.keys(body).length === 0 || invalidPorts} problem={problem} fields={fields} draft={form} onCancel={onDone} />
+      <FormFoot verb="Save" busy={busy} disabled={Object.keys(body).length === 0 || invalidPorts} problem={problem} fields={fields} draft={form} texts={fieldTexts} onCancel={onDone} />
     </form>
   )
 }

@@ -11,19 +11,33 @@ import { useDraft } from '../../components/useDraft'
 import { useEscape } from '../../components/useEscape'
 import { useSend } from '../../components/useSend'
 
+function draftOf({ quota }: Repository) {
+  return { quota: limitText(quota, gibibyte) }
+}
+
+const fieldTexts = { quota: { label: 'Quota in GiB' } }
+
 /** Form for the storage quota of a repository. */
 export function QuotaForm({ repository, onDone }: { repository: Repository; onDone: () => void }) {
   const queries = useQueryClient()
-  const form = useDraft(`repositories/${repository.id}/quota`, { typed: limitText(repository.quota, gibibyte) })
-  const { typed } = form.values
+  const form = useDraft(`repositories/${repository.id}/quota`, draftOf(repository))
+  const { quota: typed } = form.values
   const invalid = limitProblem(typed)
   useEscape(true, onDone)
   const { busy, problem, send } = useSend()
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const body = { quota: limitOf(typed, gibibyte) }
-      await must(api.PATCH('/v1/repositories/{repository}', { params: { path: { repository: repository.id } }, body, headers: { 'Bcm-Request-Id': requestKey } }))
+      const params = { path: { repository: repository.id } }
+      await form.save(requestKey, {
+        read: () => must(api.GET('/v1/repositories/{repository}', { params })),
+        draftOf,
+        write: ({ current, before, after, headers }) => {
+          const quota = after.quota === before.quota ? current.quota : limitOf(after.quota, gibibyte) // the text is rounded
+          return must(api.PATCH('/v1/repositories/{repository}', { params, body: { quota }, headers }))
+        },
+      })
+
       await queries.invalidateQueries({ queryKey: keys.all('repositories') })
       notifySuccess(`Quota of ${repository.name} updated.`)
       form.forget()
@@ -37,11 +51,11 @@ export function QuotaForm({ repository, onDone }: { repository: Repository; onDo
         description="Per storage. Empty for no limit. Backups fail once the quota is used up."
         inputMode="decimal"
         value={typed}
-        onChange={(e) => form.set({ typed: e.currentTarget.value })}
+        onChange={(e) => form.set({ quota: e.currentTarget.value })}
         error={invalid ?? problem?.fields.quota}
         data-autofocus
       />
-      <FormFoot verb="Save" busy={busy} disabled={invalid !== undefined} problem={problem} fields={['quota']} draft={form} onCancel={onDone} />
+      <FormFoot verb="Save" busy={busy} disabled={invalid !== undefined} problem={problem} fields={['quota']} draft={form} texts={fieldTexts} onCancel={onDone} />
     </form>
   )
 }

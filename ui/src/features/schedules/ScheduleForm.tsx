@@ -4,6 +4,8 @@ import { useState, type FormEvent } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Schedule } from '../../api/types'
+import type { FieldTexts } from '../../components/ConflictQuestion'
+import type { Edit } from '../../components/edit'
 import { FormDrawer } from '../../components/FormDrawer'
 import { FormFoot } from '../../components/FormFoot'
 import { zone } from '../../components/format'
@@ -11,7 +13,7 @@ import { PreviewRuns } from '../../components/NextRuns'
 import { notifySuccess } from '../../components/notify'
 import { useDraft } from '../../components/useDraft'
 import { useSend } from '../../components/useSend'
-import { changeOf, draftOf, emptyDraft, inputOf, type Draft } from './draft'
+import { changeOf, draftOf, emptyDraft, inputOf, rulesText, type Draft } from './draft'
 import { Rules } from './Rules'
 import { useSchedule } from './ScheduleDrawer'
 
@@ -33,10 +35,29 @@ export function ScheduleFormDrawer({ schedule, onClose }: Props) {
 
 const fields = ['name', 'cron', 'calendar', 'zone', 'window', 'jitter', 'missed']
 
+const fieldTexts: FieldTexts = {
+  kind: { label: 'Type', show: (kind: string) => (kind === 'cron' ? 'cron expression' : 'days and times') },
+  cron: { label: 'Cron expression' },
+  rules: { label: 'Days and times', show: rulesText },
+  zone: { label: 'Time zone' },
+  jitter: { label: 'Spread starts over' },
+}
+
+function scheduleEdit(id: string): Edit<Draft, Schedule, Schedule> {
+  const params = { path: { schedule: id } }
+
+  return {
+    read: () => must(api.GET('/v1/schedules/{schedule}', { params })),
+    draftOf,
+    selectors: { kind: ['cron', 'rules'] },
+    write: ({ before, after, headers }) => must(api.PATCH('/v1/schedules/{schedule}', { params, body: changeOf(before, after), headers })),
+  }
+}
+
 function Form({ schedule, onClose }: { schedule?: Schedule; onClose: Props['onClose'] }) {
   const queries = useQueryClient()
   const form = useDraft(`schedules/${schedule?.id ?? 'new'}`, () => (schedule ? draftOf(schedule) : { ...emptyDraft, zone }))
-  const { values: draft, before, set } = form
+  const { values: draft, set } = form
   const [tried, setTried] = useState(false)
   const { busy, problem, send } = useSend()
   const nameless = draft.name.trim() === ''
@@ -48,7 +69,7 @@ function Form({ schedule, onClose }: { schedule?: Schedule; onClose: Props['onCl
     void send(async (requestKey) => {
       const headers = { 'Bcm-Request-Id': requestKey }
       const saved = schedule
-        ? await must(api.PATCH('/v1/schedules/{schedule}', { params: { path: { schedule: schedule.id } }, body: changeOf(before, draft), headers }))
+        ? await form.save(requestKey, scheduleEdit(schedule.id))
         : await must(api.POST('/v1/schedules', { body: inputOf(draft), headers }))
       await queries.invalidateQueries({ queryKey: keys.all('schedules') })
       notifySuccess(schedule ? `Schedule ${saved.name} updated.` : `Schedule ${saved.name} created.`)
@@ -95,7 +116,7 @@ function Form({ schedule, onClose }: { schedule?: Schedule; onClose: Props['onCl
       <Limits draft={draft} set={set} errors={errors} />
       <h2>Next runs</h2>
       <PreviewRuns input={{ ...inputOf(draft), name: draft.name.trim() || 'new' }} />
-      <FormFoot verb={schedule ? 'Save' : 'Create schedule'} busy={busy} problem={problem} fields={fields} draft={form} onCancel={() => onClose()} />
+      <FormFoot verb={schedule ? 'Save' : 'Create schedule'} busy={busy} problem={problem} fields={fields} draft={form} texts={fieldTexts} onCancel={() => onClose()} />
     </form>
   )
 }

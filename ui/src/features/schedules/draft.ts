@@ -107,6 +107,11 @@ function ruleText(rule: Rule): string {
   return `${rule.nth ? `${ordinals[String(rule.nth)] ?? rule.nth} ` : ''}${days} at ${at}`
 }
 
+/** Describes the calendar rules of a form. */
+export function rulesText(rules: RuleDraft[]): string {
+  return rules.map((rule) => ruleText(ruleOf(rule))).join('; ')
+}
+
 /** Describes when a schedule runs. Complicated cron expressions are returned as they are. */
 export function whenText({ cron, calendar }: Pick<Schedule, 'cron' | 'calendar'>): string {
   if (calendar.length > 0) return calendar.map(ruleText).join('; ')

@@ -42,6 +42,13 @@ const every = [
   ['prune_every', 'Prune repositories', 'Frees the space of deleted backups.'],
 ] as const
 
+const fieldTexts = {
+  ...Object.fromEntries(every.map(([field, label]) => [field, { label: `${label} every` }])),
+  verify_percent: { label: 'Data read per verification (%)' },
+  drill_files: { label: 'Files per restore drill' },
+  audit_keep: { label: 'Keep entries for' },
+}
+
 function Form({ settings }: { settings: Settings }) {
   const queries = useQueryClient()
   const cannotWrite = useDisabledReason('cluster:write')
@@ -52,9 +59,14 @@ function Form({ settings }: { settings: Settings }) {
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const now = await must(api.PATCH('/v1/settings', { body, headers: { 'Bcm-Request-Id': requestKey } }))
+      const now = await form.save(requestKey, {
+        read: () => must(api.GET('/v1/settings')),
+        draftOf,
+        write: ({ before, after, headers }) => must(api.PATCH('/v1/settings', { body: changeOf(before, after), headers })),
+      })
+
       notifySuccess('Settings saved.')
-      form.forget()
+      form.reset(draftOf(now))
       queries.setQueryData(keys.all('settings'), now)
     })
   }
@@ -98,7 +110,7 @@ function Form({ settings }: { settings: Settings }) {
         />
       </fieldset>
       {cannotWrite && <p className="cell-muted">{cannotWrite}</p>}
-      <FormFoot verb="Save" busy={busy} disabled={cannotWrite !== undefined || Object.keys(body).length === 0} problem={problem} fields={['audit']} draft={form} onCancel={form.restart} cancel="Discard changes" />
+      <FormFoot verb="Save" busy={busy} disabled={cannotWrite !== undefined || Object.keys(body).length === 0} problem={problem} fields={['audit']} draft={form} texts={fieldTexts} onCancel={form.restart} cancel="Discard changes" />
     </form>
   )
 }

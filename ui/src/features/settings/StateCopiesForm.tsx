@@ -56,6 +56,25 @@ function draftOf(copies: StateCopies) {
   }
 }
 
+type Draft = ReturnType<typeof draftOf>
+
+/** Returns only the changed settings, without the passphrase. */
+function changeOf(before: Draft, draft: Draft) {
+  return {
+    ...(draft.every !== before.every && { every: apiDuration(draft.every) }),
+    ...(draft.rehearse_every !== before.rehearse_every && { rehearse_every: apiDuration(draft.rehearse_every) }),
+    ...(draft.keep_last !== before.keep_last && { keep_last: Number(draft.keep_last) }),
+    ...(draft.keep_daily !== before.keep_daily && { keep_daily: Number(draft.keep_daily) }),
+  }
+}
+
+const fieldTexts = {
+  every: { label: 'Copy the state every' },
+  rehearse_every: { label: 'Rehearse a recovery every' },
+  keep_last: { label: 'Latest copies to keep' },
+  keep_daily: { label: 'Daily copies to keep' },
+}
+
 function Form({ copies }: { copies: StateCopies }) {
   const queries = useQueryClient()
   const cannotWrite = useDisabledReason('cluster:write')
@@ -64,20 +83,20 @@ function Form({ copies }: { copies: StateCopies }) {
   const { busy, problem, send } = useSend()
   const typed = draft.first !== '' || draft.second !== ''
   const wrong = typed ? passphraseProblem(draft.first, draft.second) : undefined
-  const body = {
-    ...(draft.every !== before.every && { every: apiDuration(draft.every) }),
-    ...(draft.rehearse_every !== before.rehearse_every && { rehearse_every: apiDuration(draft.rehearse_every) }),
-    ...(draft.keep_last !== before.keep_last && { keep_last: Number(draft.keep_last) }),
-    ...(draft.keep_daily !== before.keep_daily && { keep_daily: Number(draft.keep_daily) }),
-  }
+  const body = changeOf(before, draft)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
       const key = typed ? { key: await makeKey(draft.first) } : {}
-      const now = await must(api.PATCH('/v1/cluster/state-copies', { body: { ...body, ...key }, headers: { 'Bcm-Request-Id': requestKey } }))
+      const now = await form.save(requestKey, {
+        read: () => must(api.GET('/v1/cluster/state-copies')),
+        draftOf,
+        write: ({ before, after, headers }) => must(api.PATCH('/v1/cluster/state-copies', { body: { ...changeOf(before, after), ...key }, headers })),
+      })
+
       notifySuccess(typed ? 'Passphrase set. The first copy is being created.' : 'Settings saved.')
       queries.setQueryData(keys.stateCopies, now)
-      form.restart()
+      form.reset(draftOf(now))
     })
   }
   const digits = (text: string) => text.replace(/\D/g, '')
@@ -102,7 +121,7 @@ function Form({ copies }: { copies: StateCopies }) {
         </div>
       </fieldset>
       {cannotWrite && <p className="cell-muted">{cannotWrite}</p>}
-      <FormFoot verb="Save" busy={busy} disabled={cannotWrite !== undefined || wrong !== undefined || (!typed && Object.keys(body).length === 0)} problem={problem} draft={form} onCancel={form.restart} cancel="Discard changes" />
+      <FormFoot verb="Save" busy={busy} disabled={cannotWrite !== undefined || wrong !== undefined || (!typed && Object.keys(body).length === 0)} problem={problem} draft={form} texts={fieldTexts} onCancel={form.restart} cancel="Discard changes" />
     </form>
   )
 }

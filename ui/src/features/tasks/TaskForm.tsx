@@ -2,7 +2,6 @@ import { Checkbox, SegmentedControl, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useState, type FormEvent } from 'react'
-import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Task } from '../../api/types'
@@ -15,7 +14,8 @@ import { retentionOf, retentionText } from '../../components/retention'
 import { useDraft } from '../../components/useDraft'
 import { useSend } from '../../components/useSend'
 import { createTask } from './create'
-import { changeOf, draftOf, emptyDraft, gaps, hasTimedLimits, lastingPaths, nameFor, type Draft } from './draft'
+import { draftOf, emptyDraft, gaps, lastingPaths, nameFor, type Draft } from './draft'
+import { fieldTexts, taskEdit } from './edit'
 import { FolderPicker } from './FolderPicker'
 import { useHasNoAgent, usePlace } from './folders'
 import { MachineField } from './MachineField'
@@ -56,7 +56,7 @@ export interface PartProps {
 function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' | 'onClose'>) {
   const queries = useQueryClient()
   const form = useDraft(`tasks/${task?.id ?? `new/${client}`}`, () => (task ? draftOf(task) : { ...emptyDraft, client }))
-  const { values: draft, before, set } = form
+  const { values: draft, set } = form
   const [tried, setTried] = useState(false)
   const [open, setOpen] = useState(task !== undefined)
   const { busy, problem, send } = useSend()
@@ -72,14 +72,11 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
     setTried(true)
     if (Object.keys(missing).length > 0) return
     void send(async (requestKey) => {
-      const named = { ...draft, name }
-      await (task
-        ? must(api.PATCH('/v1/tasks/{task}', { params: { path: { task: task.id } }, body: changeToSend(task, before, named), headers: { 'Bcm-Request-Id': requestKey } }))
-        : createTask({ ...named, run: draft.run && !cannotRun }, schedules, requestKey))
+      const saved = await (task ? form.save(requestKey, taskEdit(task.id)) : createTask({ ...draft, name, run: draft.run && !cannotRun }, schedules, requestKey))
       for (const noun of ['tasks', 'clients', 'schedules', 'backups'] as const) void queries.invalidateQueries({ queryKey: keys.all(noun) })
-      notifySuccess(task ? `Task ${name} updated.` : `Task ${name} created.`)
+      notifySuccess(`Task ${saved.name} ${task ? 'updated' : 'created'}.`)
       form.forget()
-      onClose(name)
+      onClose(saved.name)
     })
   }
 
@@ -102,7 +99,7 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
           {!task && <Checkbox label="Start the first backup now" checked={draft.run && !cannotRun} disabled={cannotRun !== undefined} description={cannotRun} onChange={(e) => set({ run: e.currentTarget.checked })} />}
         </>
       )}
-      <FormFoot verb={task ? 'Save' : 'Create task'} busy={busy} problem={problem} fields={[...shown, ...options]} draft={form} onCancel={() => onClose()} />
+      <FormFoot verb={task ? 'Save' : 'Create task'} busy={busy} problem={problem} fields={[...shown, ...options]} draft={form} texts={fieldTexts} onCancel={() => onClose()} />
     </form>
   )
 }
@@ -112,13 +109,6 @@ function planOf(draft: Draft, name: string): string {
   const runs = draft.schedule ? `runs on the schedule ${draft.schedule}` : 'runs only when it is started'
   const kept = retentionText(retentionOf(draft.retention))
   return `${name} ${runs} and keeps ${kept.endsWith('backups') ? kept : `${kept} backups`}.`
-}
-
-/** Returns the changed fields. Bandwidth limits by time of day are left out, since this form can't show them. */
-function changeToSend(task: Task, before: Draft, after: Draft) {
-  const change = changeOf(before, after)
-  if (hasTimedLimits(task)) delete change.bandwidth
-  return change
 }
 
 function SourceFields({ draft, set, errors, task }: PartProps) {

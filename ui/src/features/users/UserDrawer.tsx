@@ -1,8 +1,8 @@
-import { Button, MultiSelect, PasswordInput } from '@mantine/core'
+import { MultiSelect, PasswordInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState, type FormEvent } from 'react'
 import { api, must } from '../../api/client'
-import { asProblem, type Problem } from '../../api/problem'
+import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { User } from '../../api/types'
@@ -12,11 +12,13 @@ import { DetailsDrawer } from '../../components/DetailsDrawer'
 import { ErrorPanel } from '../../components/ErrorPanel'
 import { EventList } from '../../components/EventList'
 import { dateTime } from '../../components/format'
+import { FormFoot } from '../../components/FormFoot'
 import { notifySuccess } from '../../components/notify'
 import { allOrigins, originFacts, OriginNote } from '../../components/OriginView'
 import { isRemote, originName } from '../../components/origin'
 import { useDraft } from '../../components/useDraft'
 import { useEscape } from '../../components/useEscape'
+import { useSend } from '../../components/useSend'
 import { UserBadge, userSyncText, type UserSync } from './columns'
 import { NoGroup } from './CreateUser'
 import { useGroups, useSetEnabled } from './hooks'
@@ -108,54 +110,57 @@ interface EditProps {
   onDone: () => void
 }
 
-type Change = { groups?: string[]; password?: string }
-
-/** Returns the state of an edit form, and a function to send it. */
-function useChange({ user, onDone }: EditProps, done: string) {
+function Groups({ user, onDone }: EditProps) {
   const queries = useQueryClient()
-  const [busy, setBusy] = useState(false)
-  const [problem, setProblem] = useState<Problem>()
-  const send = async (event: FormEvent, body: Change) => {
-    event.preventDefault()
-    setBusy(true)
-    setProblem(undefined)
-    try {
-      await must(api.PATCH('/v1/users/{user}', { params: { path: { user: user.id } }, body }))
-      await queries.invalidateQueries({ queryKey: keys.all('users') })
-      notifySuccess(done)
-      onDone()
-    } catch (thrown) {
-      setProblem(asProblem(thrown))
-      setBusy(false)
-    }
-  }
-  return { busy, problem, send }
-}
-
-function Groups(props: EditProps) {
   const groups = useGroups()
-  const form = useDraft(`users/${props.user.id}/groups`, { groups: props.user.groups })
+  const form = useDraft(`users/${user.id}/groups`, { groups: user.groups })
   const { groups: values } = form.values
-  const close = () => {
-    form.forget()
-    props.onDone()
+  const { busy, problem, send } = useSend()
+
+  const submit = (event: FormEvent) => {
+    event.preventDefault()
+    void send(async (requestKey) => {
+      const params = { path: { user: user.id } }
+      await form.save(requestKey, {
+        read: () => must(api.GET('/v1/users/{user}', { params })),
+        draftOf: ({ groups }) => ({ groups }),
+        write: ({ after, headers }) => must(api.PATCH('/v1/users/{user}', { params, body: after, headers })),
+      })
+
+      await queries.invalidateQueries({ queryKey: keys.all('users') })
+      notifySuccess(`Groups of ${user.name} updated.`)
+      form.forget()
+      onDone()
+    })
   }
-  const { busy, problem, send } = useChange({ ...props, onDone: close }, `Groups of ${props.user.name} updated.`)
+
   return (
-    <form className="dialog drawer-form" onSubmit={(event) => void send(event, { groups: values })}>
+    <form className="dialog drawer-form" onSubmit={submit}>
       <MultiSelect label="Groups" data={groups.map((group) => group.name)} value={values} onChange={(groups) => form.set({ groups })} searchable hidePickedOptions />
-      {values.length === 0 && <NoGroup name={props.user.name} />}
-      {problem && <ErrorPanel problem={problem} />}
-      <Buttons busy={busy} onCancel={close} />
+      {values.length === 0 && <NoGroup name={user.name} />}
+      <FormFoot verb="Save" busy={busy} problem={problem} draft={form} onCancel={onDone} />
     </form>
   )
 }
 
-function Password(props: EditProps) {
+function Password({ user, onDone }: EditProps) {
+  const queries = useQueryClient()
   const [password, setPassword] = useState('')
-  const { busy, problem, send } = useChange(props, `Password of ${props.user.name} set.`)
+  const { busy, problem, send } = useSend()
+
+  const submit = (event: FormEvent) => {
+    event.preventDefault()
+    void send(async () => {
+      await must(api.PATCH('/v1/users/{user}', { params: { path: { user: user.id } }, body: { password } }))
+
+      await queries.invalidateQueries({ queryKey: keys.all('users') })
+      notifySuccess(`Password of ${user.name} set.`)
+      onDone()
+    })
+  }
+
   return (
-    <form className="dialog drawer-form" onSubmit={(event) => void send(event, { password })}>
+    <form className="dialog drawer-form" onSubmit={submit}>
       <PasswordInput
         label="New password"
         description="At least 12 characters. The user’s sessions will end."
@@ -166,22 +171,8 @@ function Password(props: EditProps) {
         visibilityToggleButtonProps={{ 'aria-label': 'Show password' }}
         data-autofocus
       />
-      {problem && !problem.fields.password && <ErrorPanel problem={problem} />}
-      <Buttons busy={busy} disabled={password === ''} onCancel={props.onDone} />
+      <FormFoot verb="Save" busy={busy} disabled={password === ''} problem={problem} fields={['password']} onCancel={onDone} />
     </form>
-  )
-}
-
-function Buttons({ busy, disabled, onCancel }: { busy: boolean; disabled?: boolean; onCancel: () => void }) {
-  return (
-    <div className="dialog-buttons">
-      <Button variant="default" onClick={onCancel}>
-        Cancel
-      </Button>
-      <Button type="submit" loading={busy} disabled={disabled}>
-        Save
-      </Button>
-    </div>
   )
 }
 

@@ -1,0 +1,37 @@
+import { api, must } from '../../api/client'
+import type { Task } from '../../api/types'
+import type { FieldTexts } from '../../components/ConflictQuestion'
+import type { Edit } from '../../components/edit'
+import { changeOf, draftOf, hasTimedLimits, type Draft } from './draft'
+
+/** Returns how the form changes a task. */
+export function taskEdit(id: string): Edit<Draft, Task, Task> {
+  const params = { path: { task: id } }
+
+  return {
+    read: () => must(api.GET('/v1/tasks/{task}', { params })),
+    draftOf,
+    selectors: { kind: ['paths', 'exclude', 'one_file_system', 'exclude_snapshots', 'as', 'command', 'shell', 'file'] },
+    write: ({ current, before, after, headers }) => {
+      const body = changeOf(before, { ...after, name: after.name.trim() || current.name })
+      if (hasTimedLimits(current)) delete body.bandwidth // the form can't show limits by time of day
+
+      return must(api.PATCH('/v1/tasks/{task}', { params, body, headers }))
+    },
+  }
+}
+
+export const fieldTexts: FieldTexts = {
+  kind: { label: 'Source', show: (kind: string) => (kind === 'paths' ? 'files and folders' : 'output of a command') },
+  as: { label: 'Original location' },
+  file: { label: 'File name' },
+  'retention.last': { label: 'Latest' },
+  nodes: { label: 'Runs on' },
+  pause: { label: 'Retry delay' },
+  max_runtime: { label: 'Maximum runtime' },
+  max_age: { label: 'Maximum backup age' },
+  rate: { label: 'Bandwidth (MiB/s)' },
+  pre: { label: 'Pre-backup command' },
+  post: { label: 'Post-backup command' },
+  command_user: { label: 'Run commands as' },
+}

@@ -1,0 +1,129 @@
+// @vitest-environment jsdom
+import { cleanup, fireEvent, screen, waitFor, within } from '@testing-library/react'
+import { beforeEach, describe, expect, it } from 'vitest'
+import { merge } from '../src/components/merge'
+import { GroupForm } from '../src/features/groups/GroupForm'
+import { TaskFormDrawer } from '../src/features/tasks/TaskForm'
+import { openPage, type Answers } from './pages'
+
+describe('merging', () => {
+  const base = { kind: 'paths', paths: '/etc', keep: { daily: 7, weekly: 4 }, nodes: ['a'] }
+  const keep = (daily: number, weekly: number) => ({ keep: { daily, weekly } })
+
+  it.each([
+    ['different fields', { paths: '/srv' }, keep(99, 4), { paths: '/srv', ...keep(99, 4) }, []],
+    ['different parts of a field', keep(5, 4), keep(7, 9), keep(5, 9), []],
+    ['the same change', keep(5, 4), keep(5, 4), keep(5, 4), []],
+    ['the same field', keep(5, 4), keep(99, 9), keep(5, 9), ['keep.daily']],
+    ['the same list', { nodes: [] }, { nodes: ['a', 'b'] }, { nodes: [] }, ['nodes']],
+    ['a field that they turned off', { paths: '/srv' }, { kind: 'command' }, { paths: '/srv' }, ['kind']],
+    ['a field that I turn off', { kind: 'command' }, { paths: '/srv' }, { kind: 'command', paths: '/srv' }, ['kind']],
+  ])('changes of %s', (_, mine, theirs, merged, conflicts) => {
+    const versions = { base, mine: { ...base, ...mine }, theirs: { ...base, ...theirs } }
+
+    expect(merge<typeof base>(versions, { kind: ['paths'] })).toEqual({ merged: { ...base, ...merged }, conflicts })
+  })
+})
+
+const task = {
+  id: 't1',
+  index: 10,
+  name: 'files',
+  client: 'web-1',
+  schedule: null,
+  source: { command: ['dump'], name: 'db.sql' },
+  retention: { daily: 7, weekly: 4 },
+  nodes: [],
+  priority: 0,
+  retry: { attempts: 1 },
+  max_runtime: '',
+  max_age: '',
+  bandwidth: [],
+  pre: [],
+  post: [],
+}
+
+const theirs = { ...task, index: 11, retention: { daily: 99, weekly: 9 } }
+const click = async (name: string) => fireEvent.click(await screen.findByRole('button', { name }))
+const type = async (label: string, value: string) => fireEvent.change(await screen.findByLabelText(label), { target: { value } })
+
+/** Opens the form of a task. By the time it is saved, the server has the version "theirs". */
+async function openTask(shown: object, answers: Answers = {}) {
+  cleanup()
+  const { asked } = await openPage('/', () => <TaskFormDrawer task="files" client="" onClose={() => {}} />, '/', {
+    'GET /v1/tasks/files': shown,
+    'GET /v1/tasks/t1': theirs,
+    'PATCH /v1/tasks/t1': theirs,
+    ...answers,
+  })
+
+  return () => asked.filter(({ what }) => what.startsWith('PATCH')).map(({ body, headers }) => [headers.get('If-Match'), body])
+}
+
+async function question() {
+  const rows = within(await screen.findByRole('alert')).getAllByRole('row').slice(1)
+
+  return rows.map((row) => [...row.children].map((cell) => cell.textContent))
+}
+
+describe('a form that edits an object', () => {
+  beforeEach(() => sessionStorage.clear())
+
+  it('asks before it overwrites a field that somebody else has changed', async () => {
+    const patches = await openTask(task)
+    await type('Daily', '5')
+    await click('Save')
+
+    expect(await question()).toEqual([['Daily', '99', '5']])
+    expect(patches()).toEqual([])
+
+    await click('Save my values')
+    await waitFor(() => expect(patches()).toEqual([['"11"', { retention: { daily: 5, weekly: 9 } }]]))
+  })
+
+  it('can take their value and keep the other entries', async () => {
+    const patches = await openTask(task)
+    await type('Daily', '5')
+    await type('Priority', '3')
+    await click('Save')
+    await click('Use their values')
+
+    expect(screen.getByLabelText('Daily')).toHaveValue('99')
+
+    await click('Save')
+    await waitFor(() => expect(patches()).toEqual([['"11"', { priority: 3 }]]))
+  })
+
+  it('asks about entries that were restored after a reload', async () => {
+    await openTask(task)
+    await type('Daily', '5')
+    await openTask(theirs)
+    await click('Save')
+
+    expect(await question()).toEqual([['Daily', '99', '5']])
+  })
+
+  it('notices a change between reading and writing', async () => {
+    const versions = [task, theirs]
+    const patches = await openTask(task, {
+      'GET /v1/tasks/t1': () => versions.shift(),
+      'PATCH /v1/tasks/t1': () => Response.json({ code: 'precondition' }, { status: 412 }),
+    })
+    await type('Daily', '5')
+    await click('Save')
+
+    expect(await question()).toEqual([['Daily', '99', '5']])
+    expect(patches().map(([version]) => version)).toEqual(['"10"'])
+  })
+
+  it('does not give a group back a right that somebody else has taken', async () => {
+    const group = { id: 'g1', index: 1, name: 'Ops', description: '', rank: 10, rights: ['data:write'], external: [] }
+    const { asked } = await openPage('/', () => <GroupForm group={group as never} onClose={() => {}} />, '/', {
+      'GET /v1/groups/g1': { ...group, index: 2, rights: [] },
+    })
+    await type('Description', 'Night shift')
+    await click('Save')
+
+    await waitFor(() => expect(asked.find(({ what }) => what.startsWith('PATCH'))?.body).toEqual({ description: 'Night shift' }))
+  })
+})
