@@ -27,6 +27,8 @@ export async function leader(report, browser, grid) {
     await orphan.login(grid.admin)
     await orphan.go('/nodes?sort=name')
     await orphan.count(total)
+    await orphan.page.getByRole('button', { name: 'Add node' }).click()
+    await orphan.page.getByRole('dialog').getByLabel('Description').fill('half a sentence')
     await window.expecting(/Failed to load resource/, async () => {
       process.kill(lost.pid, 'SIGKILL')
       grid.dead.add(lost.name)
@@ -37,6 +39,19 @@ export async function leader(report, browser, grid) {
     })
     await page.locator('header').getByText('Live', { exact: true }).waitFor()
     expect(await page.evaluate(() => window.untouched === true), 'the page was reloaded')
+  })
+  await report.check('an open form says that its manager is gone, and keeps its entries', async () => {
+    const form = orphan.page.getByRole('dialog')
+    await form.getByText(/Nothing can be saved until it is back/).waitFor()
+    await form.getByRole('link', { name: /^manager-/ }).first().waitFor()
+    await orphan.accessible()
+    await orphan.picture('manager-lost-form')
+
+    const typed = await form.getByLabel('Description').inputValue()
+    expect(typed === 'half a sentence', `the form has "${typed}", want "half a sentence"`)
+
+    await orphan.page.keyboard.press('Escape')
+    await form.waitFor({ state: 'hidden' })
   })
   await report.check('the page of the killed manager keeps its data and links to the other managers', async () => {
     await orphan.page.getByText(/This manager has not responded since/).waitFor()

@@ -1,9 +1,9 @@
-import { Spotlight, spotlight } from '@mantine/spotlight'
+import { createSpotlight, Spotlight } from '@mantine/spotlight'
 import { useDebouncedValue } from '@mantine/hooks'
 import { Highlight } from '@mantine/core'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
-import { useState } from 'react'
+import { useEffect, useLayoutEffect, useState, type KeyboardEvent } from 'react'
 import type { Icon } from '@tabler/icons-react'
 import { api, must } from '../api/client'
 import { useMe, hasRight } from '../api/session'
@@ -13,7 +13,12 @@ import { backupLook } from '../components/states'
 import { useEscape } from '../components/useEscape'
 import { canOpen } from './access'
 import { commands, matches, pages } from './pages'
-import { IconBackups, IconClients, IconNodes, IconRun, IconSearch, IconTasks, IconUser } from '../components/icons'
+import { IconBackups, IconClients, IconFind, IconNodes, IconRun, IconSearch, IconTasks, IconUser } from '../components/icons'
+
+const [store, palette] = createSpotlight()
+
+/** Opens and closes the search. */
+export { palette }
 
 interface Hit {
   id: string
@@ -48,10 +53,10 @@ function noteOf(row: { origin: string; seen_at?: string }, ...facts: (string | u
 }
 
 /** Returns the pages and commands that the user may use: those that are named like the text, and those that are only related to it. */
-function useOwn(text: string): { named: Group[]; related: Group } {
+function usePagesAndCommands(text: string): { named: Group[]; related: Group } {
   const navigate = useNavigate()
   const { rights } = useMe()
-  const places = pages
+  const pageHits = pages
     .filter(({ to, title, words }) => canOpen(to, rights) && matches(text, title, words))
     .map(({ to, title, note, icon }) => ({ id: to, label: title, note, icon, go: () => void navigate({ to }) }))
   const actions = commands
@@ -60,27 +65,48 @@ function useOwn(text: string): { named: Group[]; related: Group } {
   const isNamed = ({ label }: Hit) => label.toLowerCase().includes(text.toLowerCase())
   return {
     named: [
-      { title: 'Pages', hits: places.filter(isNamed) },
+      { title: 'Pages', hits: pageHits.filter(isNamed) },
       { title: 'Commands', hits: actions.filter(isNamed) },
     ],
-    related: { title: 'Related', hits: [...places, ...actions].filter((hit) => !isNamed(hit)) },
+    related: { title: 'Related', hits: [...pageHits, ...actions].filter((hit) => !isNamed(hit)) },
   }
 }
 
-/** Returns the matching pages and commands, then the matching objects by kind, and last what is related. */
-function useGroups(text: string): Group[] {
+/** Returns the offer to search the backups for a file with that name. */
+function useFileSearch(text: string): Group {
   const navigate = useNavigate()
-  const found = useQuery({
-    queryKey: ['palette', text],
-    queryFn: () => search(text),
-    enabled: text !== '',
+  const { rights } = useMe()
+  const name = text.split(/[/\\]/).findLast(Boolean) // the search takes names, not paths
+  if (!name || !canOpen('/find', rights)) return { title: 'Files', hits: [] }
+
+  const hit = {
+    id: 'files',
+    label: `Search the backups for “${name}”`,
+    note: 'Find a file by its name',
+    icon: IconFind,
+    go: () => void navigate({ to: '/find', search: { name } }),
+  }
+  return { title: 'Files', hits: [hit] }
+}
+
+/** Returns the matching objects by kind, and whether they still belong to an earlier text. */
+function useObjects(text: string): { objects: Group[]; searching: boolean } {
+  const navigate = useNavigate()
+  const [sought] = useDebouncedValue(text, 150)
+  const query = useQuery({
+    queryKey: ['palette', sought],
+    queryFn: () => search(sought),
+    enabled: sought !== '',
     placeholderData: keepPreviousData,
     retry: false,
-  }).data
-  const { named, related } = useOwn(text)
-  if (text === '' || !found) return [...named, related].filter((group) => group.hits.length > 0)
-  const groups: Group[] = [
-    ...named,
+  })
+  if (text === '') return { objects: [], searching: false }
+
+  const found = query.data
+  const searching = sought !== text || query.isPending || query.isPlaceholderData
+  if (!found) return { objects: [], searching }
+
+  const objects: Group[] = [
     {
       title: 'Nodes',
       hits: found.nodes.map((n) => ({
@@ -131,20 +157,64 @@ function useGroups(text: string): Group[] {
         go: () => void navigate({ to: '/users', search: { user: refOf(u) } }),
       })),
     },
-    related,
   ]
-  return groups.filter((group) => group.hits.length > 0)
+  return { objects, searching }
+}
+
+const listId = 'palette-hits'
+
+function hitElements(): HTMLElement[] {
+  return [...document.querySelectorAll<HTMLElement>(`#${listId} [data-action]`)]
+}
+
+/** Selects the first hit whenever the hits change, unless the user has chosen another one. The library does so only while typing. */
+function SelectFirst({ hits }: { hits: string }) {
+  useLayoutEffect(() => {
+    const elements = hitElements()
+    const chosen = store.getState().selected > 0 ? elements.findIndex((hit) => hit.dataset.selected) : -1
+    const selected = Math.max(chosen, 0)
+
+    for (const hit of elements) hit.removeAttribute('data-selected')
+    elements[selected]?.setAttribute('data-selected', 'true')
+    store.updateState((state) => ({ ...state, selected }))
+  }, [hits])
+
+  return null
+}
+
+/** Returns a key handler that postpones Enter while the first hit may still change. */
+function useEarlyEnter(undecided: boolean, opened: boolean) {
+  const [pressed, setPressed] = useState(false)
+
+  useEffect(() => {
+    if (!pressed || (undecided && opened)) return
+
+    setPressed(false)
+    if (opened) hitElements()[0]?.click()
+  }, [pressed, undecided, opened])
+
+  return (event: KeyboardEvent) => {
+    const early = event.key === 'Enter' && undecided && store.getState().selected <= 0
+    setPressed(early)
+    if (early) event.stopPropagation()
+  }
 }
 
 /** The global search, opened with Ctrl K. */
 export function Palette() {
   const [typed, setTyped] = useState('')
   const [opened, setOpened] = useState(false)
-  useEscape(opened, spotlight.close)
-  const [text] = useDebouncedValue(typed.trim(), 150)
-  const groups = useGroups(text)
+  useEscape(opened, palette.close)
+
+  const text = typed.trim()
+  const { named, related } = usePagesAndCommands(text)
+  const { objects, searching } = useObjects(text)
+  const groups = [...named, ...objects, related, useFileSearch(text)].filter(({ hits }) => hits.length > 0)
+  const onKey = useEarlyEnter(searching && named.every(({ hits }) => hits.length === 0), opened)
+
   return (
     <Spotlight.Root
+      store={store}
       query={typed}
       onQueryChange={setTyped}
       shortcut="mod + K"
@@ -159,8 +229,8 @@ export function Palette() {
       attributes={{ content: { 'aria-label': 'Search' } }}
       classNames={{ content: 'palette' }}
     >
-      <Spotlight.Search placeholder="Search or go to…" aria-label="Search" leftSection={<IconSearch size={18} />} />
-      <Spotlight.ActionsList aria-label="Results">
+      <Spotlight.Search placeholder="Search or go to…" aria-label="Search" onKeyDownCapture={onKey} leftSection={<IconSearch size={18} />} />
+      <Spotlight.ActionsList id={listId} aria-label="Results">
         {groups.map((group) => (
           <Spotlight.ActionsGroup key={group.title} label={group.title}>
             {group.hits.map((hit) => (
@@ -180,6 +250,7 @@ export function Palette() {
         ))}
         {groups.length === 0 && <Spotlight.Empty>No results for “{text}”</Spotlight.Empty>}
       </Spotlight.ActionsList>
+      <SelectFirst hits={groups.flatMap(({ hits }) => hits.map(({ id }) => id)).join()} />
     </Spotlight.Root>
   )
 }

@@ -1,19 +1,18 @@
 import { Drawer } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
-import { spotlight } from '@mantine/spotlight'
 import { Outlet, useLocation, useNavigate } from '@tanstack/react-router'
-import { useEffect } from 'react'
+import { useEffect, type ReactNode } from 'react'
 import { live, topicsFor } from '../api/live'
 import { useMe } from '../api/session'
+import { Banner, OutageContext, useOutage } from '../components/Banner'
 import { Modal } from '../components/Dialog'
 import { Missing } from '../components/Missing'
 import { Page } from '../components/Page'
 import { searchFieldId, shortcuts, useShortcuts } from '../components/shortcuts'
 import { useEscape } from '../components/useEscape'
 import { canOpen } from './access'
-import { Banner } from './Banner'
 import { pages } from './pages'
-import { Palette } from './Palette'
+import { Palette, palette } from './Palette'
 import { Rail } from './Rail'
 import { TopBar } from './TopBar'
 import './shell.css'
@@ -31,6 +30,16 @@ function Allowed() {
   )
 }
 
+/** Shows an outage above the page, and in all its dialogs. */
+function OutageNotice({ children }: { children: ReactNode }) {
+  return (
+    <OutageContext value={useOutage()}>
+      <Banner />
+      {children}
+    </OutageContext>
+  )
+}
+
 /** The layout of every page after the login. */
 export function Shell() {
   const [menu, setMenu] = useDisclosure(false)
@@ -43,7 +52,7 @@ export function Shell() {
     return () => live.stop()
   }, [rights])
   useShortcuts({
-    '/': () => (document.getElementById(searchFieldId) ? document.getElementById(searchFieldId)!.focus() : spotlight.open()),
+    '/': () => (document.getElementById(searchFieldId) ? document.getElementById(searchFieldId)!.focus() : palette.open()),
     '?': setHelp.open,
     'g o': () => void navigate({ to: '/' }),
     'g n': () => void navigate({ to: '/nodes' }),
@@ -60,8 +69,9 @@ export function Shell() {
       </aside>
       <TopBar onMenu={setMenu.open} onHelp={setHelp.open} />
       <main id="main" className="shell-main" tabIndex={-1}>
-        <Banner />
-        <Allowed />
+        <OutageNotice>
+          <Allowed />
+        </OutageNotice>
       </main>
       <Drawer.Root opened={menu} onClose={setMenu.close} position="left" size={264} closeOnEscape={false}>
         <Drawer.Overlay />

@@ -1,5 +1,4 @@
 import { ActionIcon, Menu, Tooltip, useComputedColorScheme, useMantineColorScheme } from '@mantine/core'
-import { spotlight } from '@mantine/spotlight'
 import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useLiveState } from '../api/live'
@@ -9,6 +8,7 @@ import { IconKeyboard, IconLogout, IconMenu, IconMoon, IconSearch, IconSun } fro
 import { notifyError } from '../components/notify'
 import { forgetDrafts } from '../components/useDraft'
 import { initials } from './initials'
+import { palette } from './Palette'
 
 interface Props {
   onMenu: () => void
@@ -22,7 +22,7 @@ export function TopBar({ onMenu, onHelp }: Props) {
       <ActionIcon size={32} className="only-phone" aria-label="Menu" onClick={onMenu}>
         <IconMenu size={20} />
       </ActionIcon>
-      <button type="button" className="search-button" onClick={spotlight.open}>
+      <button type="button" className="search-button" onClick={palette.open}>
         <IconSearch size={16} aria-hidden="true" />
         <span>Search or go to…</span>
         <kbd>Ctrl K</kbd>
