@@ -41,6 +41,7 @@ export { default as IconFind } from '@tabler/icons-react/dist/esm/icons/IconFile
 export { default as IconSync } from '@tabler/icons-react/dist/esm/icons/IconRefresh.mjs'
 export { default as IconGroups } from '@tabler/icons-react/dist/esm/icons/IconShieldLock.mjs'
 export { default as IconAlerts } from '@tabler/icons-react/dist/esm/icons/IconBell.mjs'
+export { default as IconSilenced } from '@tabler/icons-react/dist/esm/icons/IconBellOff.mjs'
 export { default as IconCertificates } from '@tabler/icons-react/dist/esm/icons/IconCertificate.mjs'
 export { default as IconAudit } from '@tabler/icons-react/dist/esm/icons/IconHistory.mjs'
 export { default as IconSettings } from '@tabler/icons-react/dist/esm/icons/IconSettings.mjs'

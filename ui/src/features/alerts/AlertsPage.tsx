@@ -9,7 +9,8 @@ import { DataGrid, type Column } from '../../components/DataGrid'
 import { Empty } from '../../components/Empty'
 import { Filter, FilterBar } from '../../components/FilterBar'
 import { fixedList } from '../../components/fixedList'
-import { plural, sentence } from '../../components/format'
+import { count, plural, sentence } from '../../components/format'
+import { IconSilenced } from '../../components/icons'
 import { Page } from '../../components/Page'
 import { Remedy } from '../../components/Remedy'
 import { StateBadge } from '../../components/StateBadge'
@@ -23,15 +24,27 @@ function Severity({ alert }: { alert: Alert }) {
   return <StateBadge look={lookOf(alertStates, alert.severity)} />
 }
 
+function Silenced() {
+  return (
+    <b className="alert-silenced">
+      <IconSilenced size={14} aria-hidden="true" /> Silenced
+    </b>
+  )
+}
+
+function AlertRemedy({ alert }: { alert: Alert }) {
+  return alert.action && <Remedy action={alert.action} about={alert.object.name || 'the cluster'} size="compact-sm" />
+}
+
 const columns: Column<Alert>[] = [
   { id: 'severity', title: 'Severity', width: '104px', cell: (alert) => <Severity alert={alert} /> },
   {
     id: 'harm',
     title: 'Problem',
-    width: 'minmax(300px, 4fr)',
+    width: 'minmax(260px, 4fr)',
     cell: (alert) => (
       <span title={alert.text} className={alert.silence ? 'cell-muted' : undefined}>
-        {alert.harm}
+        {alert.silence && <Silenced />} {alert.harm}
       </span>
     ),
   },
@@ -40,8 +53,9 @@ const columns: Column<Alert>[] = [
   {
     id: 'remedy',
     title: 'Next step',
+    essential: true,
     width: 'minmax(180px, 1.4fr)',
-    cell: (alert) => (alert.action ? <Remedy action={alert.action} about={alert.object.name || 'the cluster'} size="compact-sm" /> : <span className="cell-muted">{alert.next_step}</span>),
+    cell: (alert) => (alert.action ? <AlertRemedy alert={alert} /> : <span className="cell-muted" title={alert.next_step}>{alert.next_step}</span>),
   },
 ]
 
@@ -52,12 +66,17 @@ function Card({ alert }: { alert: Alert }) {
       <span>
         <Severity alert={alert} />
       </span>
-      <span className="card-note">{alert.silence ? 'Silenced' : alert.next_step}</span>
-      <span className="card-side">
-        <Ago at={alert.since} />
-      </span>
+      <span className="card-note">{alert.silence ? <Silenced /> : alert.next_step}</span>
+      <span className="card-side">{alert.action ? <AlertRemedy alert={alert} /> : <Ago at={alert.since} />}</span>
     </>
   )
+}
+
+function summary(alerts: Alert[]): string {
+  if (alerts.length === 0) return 'No alerts'
+
+  const silenced = alerts.filter((alert) => alert.silence).length
+  return `${plural(alerts.length, 'alert')}${silenced > 0 ? ` (${count(silenced)} silenced)` : ''}, the most harmful first`
 }
 
 const clean = { q: '', severity: [], kind: [] }
@@ -78,7 +97,7 @@ export function AlertsPage() {
   const countOf = (of: (alert: Alert) => boolean) => all?.filter(of).length
   const opened = all?.find((alert) => alert.id === search.alert)
   return (
-    <Page title="Alerts" note={all ? `${all.length === 0 ? 'No alerts' : `${plural(all.length, 'alert')}, the most harmful first`}. An alert disappears when its problem is solved.` : ''} fills>
+    <Page title="Alerts" note={all ? `${summary(all)}. An alert disappears when its problem is solved.` : ''} fills>
       <div className="card card-fills">
         <FilterBar hint="Text, object or type" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={() => setSearch(clean)}>
           <Filter

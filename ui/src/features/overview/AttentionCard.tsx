@@ -1,9 +1,10 @@
 import { useQuery } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
 import { useMemo } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useAlerts } from '../../api/session'
-import { span } from '../../components/format'
+import { plural, span } from '../../components/format'
 import { useNow } from '../../components/hooks'
 import { IconAlert, IconCheck, IconError, IconInfo } from '../../components/icons'
 import { TargetLink } from '../../components/TargetLink'
@@ -26,18 +27,27 @@ export function useAttention(): AttentionItem[] {
   return useMemo(() => attention({ alerts, failed }), [alerts, failed])
 }
 
+/** Returns the number of alerts that the overview leaves out because they are silenced. */
+export function useSilencedCount(): number {
+  return useAlerts().data?.items.filter((alert) => alert.silence).length ?? 0
+}
+
 const icons = { bad: IconError, warn: IconAlert, info: IconInfo }
 const tones = { bad: 'red', warn: 'amber', info: 'blue' }
 const names = { bad: 'Critical', warn: 'Warning', info: 'Notice' }
+
+/** Lists the most harmful problems. */
 export function AttentionCard({ items }: { items: AttentionItem[] }) {
+  const silenced = useSilencedCount()
   return (
     <section className="card card-pad">
       <div className="card-head">
         <h2>Needs attention</h2>
+        {silenced > 0 && <Link to="/alerts">{plural(silenced, 'silenced alert')}</Link>}
       </div>
       {items.length === 0 && (
         <p className="attention-none">
-          <IconCheck size={17} aria-hidden="true" /> No problems.
+          <IconCheck size={17} aria-hidden="true" /> {silenced > 0 ? 'No other problems.' : 'No problems.'}
         </p>
       )}
       <ul className="attention">

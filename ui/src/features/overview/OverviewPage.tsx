@@ -7,7 +7,7 @@ import { ErrorPanel } from '../../components/ErrorPanel'
 import { count, plural } from '../../components/format'
 import { IconPlus } from '../../components/icons'
 import { Page } from '../../components/Page'
-import { AttentionCard, useAttention } from './AttentionCard'
+import { AttentionCard, useAttention, useSilencedCount } from './AttentionCard'
 import { CapacityCard } from './CapacityCard'
 import { ProtectionCard } from './ProtectionCard'
 import { ResultsCard } from './ResultsCard'
@@ -21,10 +21,11 @@ export function OverviewPage() {
   const stats = useStats()
   const cluster = useCluster()
   const attention = useAttention()
+  const silenced = useSilencedCount()
   const navigate = useNavigate()
   const single = useMediaQuery('(max-width: 1250px)', undefined, { getInitialValueInEffect: false }) // one column, as in overview.css
   const cannotRun = useDisabledReason('backups:run')
-  const note = stats.data ? `${plural(stats.data.nodes.total, 'node')}. ${problemsText(attention.length)}` : ''
+  const note = stats.data ? `${plural(stats.data.nodes.total, 'node')}. ${problemsText(attention.length, silenced)}` : ''
   return (
     <Page
       title="Overview"
@@ -61,7 +62,7 @@ export function OverviewPage() {
   )
 }
 
-function problemsText(problems: number): string {
-  if (problems === 0) return 'No problems.'
+function problemsText(problems: number, silenced: number): string {
+  if (problems === 0) return silenced > 0 ? `${plural(silenced, 'silenced alert')}.` : 'No problems.'
   return problems === 1 ? '1 problem needs attention.' : `${count(problems)} problems need attention.`
 }

@@ -26,9 +26,9 @@ const severities: Record<string, AttentionItem['severity']> = { critical: 'bad',
 /** Maximum number of entries of one kind before they are combined. */
 const maxSeparate = 4
 
-/** Combines alerts and failed backups. Alerts keep the order of the server, the most harmful first. Hints come last. */
+/** Combines alerts and failed backups. Alerts keep the order of the server, the most harmful first. Hints come last. Silenced alerts are left out. */
 export function attention({ alerts = [], failed }: AttentionInput): AttentionItem[] {
-  const found = [...ofAlerts(alerts), ...ofBackups(failed, new Set(alerts.filter((a) => a.kind === 'backup_failed').map((a) => a.object.name)))]
+  const found = [...ofAlerts(alerts.filter((alert) => !alert.silence)), ...ofBackups(failed, new Set(alerts.filter((a) => a.kind === 'backup_failed').map((a) => a.object.name)))]
   return [...found.filter((item) => item.severity !== 'info'), ...found.filter((item) => item.severity === 'info')]
 }
 
