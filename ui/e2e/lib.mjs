@@ -39,6 +39,7 @@ export function launch() {
 }
 
 const desk = { viewport: { width: 1440, height: 900 } }
+const laptop = { viewport: { width: 1024, height: 768 } }
 /** A desktop window at 200 % zoom. */
 const zoom = { viewport: { width: 720, height: 450 }, deviceScaleFactor: 2 }
 const phone = { viewport: { width: 390, height: 844 }, deviceScaleFactor: 2, hasTouch: true }
@@ -49,11 +50,11 @@ export class Window {
   expected = []
   loading = new Set() // requests without a response
 
-  static async open(browser, base, { small = false, dark = false, zoomed = false } = {}) {
+  static async open(browser, base, { small = false, dark = false, zoomed = false, medium = false } = {}) {
     const self = new Window()
     self.base = base
     self.context = await browser.newContext({
-      ...(small ? phone : zoomed ? zoom : desk),
+      ...(small ? phone : zoomed ? zoom : medium ? laptop : desk),
       colorScheme: dark ? 'dark' : 'light',
       reducedMotion: thorough ? 'no-preference' : 'reduce', // without a graphics card, animations are costly
       ignoreHTTPSErrors: true,
@@ -168,10 +169,13 @@ export class Window {
     })
   }
 
-  /** Fails if the page is wider than the window. */
+  /** Fails if the page is wider than the window, or if it or its list scrolls sideways. */
   async fits() {
     const over = await this.page.evaluate(() => document.documentElement.scrollWidth - window.innerWidth)
     expect(over <= 0, `the page is ${over} px wider than the window`)
+
+    const hidden = await this.page.locator('main, .grid').evaluateAll((all) => Math.max(0, ...all.map((one) => one.scrollWidth - one.clientWidth)))
+    expect(hidden === 0, `${this.page.url()}: ${hidden} px lie beyond the edge, want 0`)
   }
 }
 

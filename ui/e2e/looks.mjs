@@ -35,6 +35,27 @@ export async function looks(report, browser, grid, manager) {
     }
   }
   await zoom(report, browser, grid, manager, pages)
+  await laptop(report, browser, grid, manager, pages)
+}
+
+/** Checks that lists fit into a window of 1024 px, and keep their essential columns. */
+async function laptop(report, browser, grid, manager, pages) {
+  const essential = { '/protection': 'Next step', '/alerts': 'Next step', '/backups': 'Started' }
+
+  await report.check('all pages fit into a window of 1024 px', async () => {
+    const window = await Window.open(browser, manager.url, { medium: true })
+    await window.login(grid.admin)
+
+    for (const [path, title] of pages) {
+      await window.visit(path, title)
+      await window.fits()
+      await window.picture(`${path.slice(1) || 'overview'}-laptop`)
+
+      const titles = await window.page.locator('.grid-head:not(.visually-hidden) .grid-title').allInnerTexts()
+      expect(!essential[path] || titles.includes(essential[path]), `${title} has the columns ${titles}, want ${essential[path]}`)
+    }
+    await window.context.close()
+  })
 }
 
 /** Checks that every page can be used at 200 % zoom: nothing is cut off, and lists show rows. */

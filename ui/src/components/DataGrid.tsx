@@ -1,8 +1,9 @@
 import { useVirtualizer } from '@tanstack/react-virtual'
-import { useEffect, useId, useRef, useState, type ReactNode } from 'react'
+import { useEffect, useId, useMemo, useRef, useState, type ReactNode } from 'react'
 import type { List } from '../api/list'
 import { Empty } from './Empty'
 import { ErrorPanel } from './ErrorPanel'
+import { checkboxWidth, fitColumns, useWidth } from './fitColumns'
 import { count, many, plural } from './format'
 import { GridHead, nextSort } from './GridHead'
 import { GridRow } from './GridRow'
@@ -15,6 +16,8 @@ export interface Column<T> {
   title: string
   /** Track size of the CSS grid. */
   width: string
+  /** Keeps the column in windows that have no room for all. */
+  essential?: boolean
   /** The API's field to sort by. Columns without one can't be sorted. */
   sort?: string
   cell: (row: T) => ReactNode
@@ -55,10 +58,16 @@ const noSelection: ReadonlySet<string> = new Set()
  * during loading, the scroll position would jump.
  */
 export function DataGrid<T extends { id: string }>(props: Props<T>) {
-  const { list, columns, noun, selected = noSelection, onSelect } = props
-  const narrow = useNarrow()
+  const { list, noun, sort, selected = noSelection, onSelect } = props
   const id = useId()
   const scroller = useRef<HTMLDivElement>(null)
+  const selectable = onSelect !== undefined
+
+  const width = useWidth(scroller)
+  const fitting = useMemo(() => fitColumns(props.columns, { width, selectable, sort }), [props.columns, width, selectable, sort])
+  const narrow = useNarrow() || !fitting
+  const columns = fitting ?? props.columns
+
   const [cursor, setCursor] = useState(-1)
   const height = narrow ? 68 : 42
   const rows = Math.min(list.total, maxRows)
@@ -95,7 +104,7 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
     onSelect: (index) => list.rows[index] && toggle(list.rows[index]),
     onHead: (index) => {
       const field = columns[index]?.sort
-      if (field) props.onSort(nextSort(props.sort, field))
+      if (field) props.onSort(nextSort(sort, field))
     },
     onLeave: () => (selected.size > 0 ? onSelect?.(noSelection) : setCursor(-1)),
   })
@@ -104,7 +113,7 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
   const active = keys.head >= 0 ? `${id}-h${keys.head}` : pointed
 
   const slow = useDelayed(list.loading, 150)
-  const template = { '--columns': [...(onSelect ? ['26px'] : []), ...columns.map((c) => c.width)].join(' '), '--least': narrow ? '0' : '1000px' } as React.CSSProperties
+  const template = { '--columns': [...(onSelect ? [`${checkboxWidth}px`] : []), ...columns.map((c) => c.width)].join(' ') } as React.CSSProperties
   return (
     <div className="grid-frame" style={template}>
       <div
@@ -124,7 +133,7 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
         onPointerEnter={() => list.hold(true)}
         onPointerLeave={(e) => list.hold(e.currentTarget.contains(document.activeElement))}
       >
-        <GridHead id={id} columns={columns} sort={props.sort} onSort={props.onSort} head={keys.head} hidden={narrow} selectable={onSelect !== undefined} />
+        <GridHead id={id} columns={columns} sort={sort} onSort={props.onSort} head={keys.head} hidden={narrow} selectable={selectable} />
         <div className="grid-body" role="rowgroup" style={{ height: rows * height }}>
           {items.map((item) => (
             <GridRow
@@ -140,7 +149,7 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
               current={item.index === cursor && keys.head < 0}
               opened={list.rows[item.index]?.id === props.opened}
               gone={list.gone.has(list.rows[item.index]?.id ?? '')}
-              selectable={onSelect !== undefined}
+              selectable={selectable}
               fixed={list.rows[item.index] !== undefined && props.fixed?.(list.rows[item.index]!) === true}
               selected={selected.has(list.rows[item.index]?.id ?? '')}
               onToggle={toggle}
@@ -151,7 +160,7 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
             />
           ))}
         </div>
-        {slow && <Skeletons columns={columns.length} height={height} selectable={onSelect !== undefined} />}
+        {slow && <Skeletons columns={columns.length} height={height} selectable={selectable} />}
       </div>
       {!list.loading && list.total === 0 && !list.problem && (
         <div className="grid-over">
@@ -167,7 +176,7 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
           <ErrorPanel problem={list.problem} onRetry={list.refresh} />
         </div>
       )}
-      <GridFoot noun={noun} list={list} first={virtual.range?.startIndex ?? 0} last={virtual.range?.endIndex ?? 0} selectable={onSelect !== undefined} />
+      <GridFoot noun={noun} list={list} first={virtual.range?.startIndex ?? 0} last={virtual.range?.endIndex ?? 0} selectable={selectable} />
     </div>
   )
 }

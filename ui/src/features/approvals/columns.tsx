@@ -23,7 +23,7 @@ export const approvalColumns: Column<Approval>[] = [
   { id: 'status', title: 'Status', width: '112px', sort: 'status', cell: (approval) => <ApprovalBadge approval={approval} /> },
   { id: 'by', title: 'Requested by', width: 'minmax(100px, 1fr)', sort: 'by', cell: (approval) => person(approval.by) },
   { id: 'object', title: 'Object', width: 'minmax(120px, 1fr)', cell: (approval) => subject(approval) },
-  { id: 'reason', title: 'Reason', width: 'minmax(220px, 3fr)', cell: (approval) => approval.reason },
+  { id: 'reason', title: 'Reason', essential: true, width: 'minmax(220px, 3fr)', cell: (approval) => approval.reason },
   {
     id: 'decided',
     title: 'Decided by',

@@ -54,12 +54,13 @@ export const backupColumns: Column<Backup>[] = [
     ),
   },
   { id: 'status', title: 'Status', width: '116px', sort: 'status', cell: (backup) => <RunBadge backup={backup} /> },
-  { id: 'result', title: 'Result', width: 'minmax(190px, 1.7fr)', sort: 'bytes', cell: (backup) => <Result backup={backup} /> },
+  { id: 'result', title: 'Result', essential: true, width: 'minmax(190px, 1.7fr)', sort: 'bytes', cell: (backup) => <Result backup={backup} /> },
   { id: 'client', title: 'Client', width: 'minmax(90px, 0.9fr)', sort: 'client', cell: (backup) => backup.client || <span className="cell-muted">–</span> },
   { id: 'node', title: 'Node', width: 'minmax(90px, 0.9fr)', sort: 'node', cell: (backup) => backup.node || <span className="cell-muted">–</span> },
   {
     id: 'started',
     title: 'Started',
+    essential: true,
     width: '96px',
     sort: 'created_at',
     cell: (backup) => (

@@ -22,13 +22,14 @@ function Result({ job }: { job: Job }) {
 
 const client: Column<Job> = { id: 'client', title: 'Client', width: 'minmax(90px, 0.8fr)', cell: (job) => <b>{job.client || job.repository}</b> }
 const status: Column<Job> = { id: 'status', title: 'Status', width: '116px', sort: 'status', cell: (job) => <JobBadge job={job} /> }
-const result: Column<Job> = { id: 'result', title: 'Result', width: 'minmax(220px, 2fr)', cell: (job) => <Result job={job} /> }
+const result: Column<Job> = { id: 'result', title: 'Result', essential: true, width: 'minmax(220px, 2fr)', cell: (job) => <Result job={job} /> }
 const tail: Column<Job>[] = [
   { id: 'node', title: 'Node', width: 'minmax(90px, 0.8fr)', sort: 'node', cell: (job) => job.node || job.wanted_node || <span className="cell-muted">any</span> },
   { id: 'by', title: 'Requested by', width: 'minmax(90px, 0.7fr)', cell: (job) => <span className="cell-muted">{job.by.replace(/^user:/, '')}</span> },
   {
     id: 'created',
     title: 'Requested',
+    essential: true,
     width: '92px',
     sort: 'created_at',
     cell: (job) => (

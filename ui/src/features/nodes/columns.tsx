@@ -76,6 +76,7 @@ export const nodeColumns: Column<Node>[] = [
   {
     id: 'last_seen',
     title: 'Last seen',
+    essential: true,
     width: '92px',
     sort: 'last_seen',
     cell: (node) => (

@@ -33,14 +33,14 @@ function Status({ row }: { row: ClientProtection }) {
 }
 
 const columns: Column<ClientProtection>[] = [
-  { id: 'client', title: 'Client', width: 'minmax(130px, 1.1fr)', sort: 'client', cell: (row) => row.client },
+  { id: 'client', title: 'Client', width: 'minmax(110px, 1.1fr)', sort: 'client', cell: (row) => row.client },
   { id: 'status', title: 'Protection', width: '126px', sort: 'status', cell: (row) => <Status row={row} /> },
-  { id: 'backup', title: 'Last backup', width: '98px', sort: 'backed_up_at', cell: (row) => <span className="cell-number"><Ago at={row.backed_up_at} /></span> },
-  { id: 'due', title: 'Next due', width: '76px', cell: (row) => <span className="cell-muted cell-number"><Ago at={row.too_old_at} /></span> },
+  { id: 'backup', title: 'Last backup', essential: true, width: '98px', sort: 'backed_up_at', cell: (row) => <span className="cell-number"><Ago at={row.backed_up_at} /></span> },
+  { id: 'due', title: 'Next due', width: '84px', cell: (row) => <span className="cell-muted cell-number"><Ago at={row.too_old_at} /></span> },
   { id: 'copies', title: 'Copies', width: '56px', cell: (row) => <span className={row.copies < row.copies_wanted ? 'cell-warn' : 'cell-number'}>{`${row.copies} of ${row.copies_wanted}`}</span> },
   { id: 'drill', title: 'Restore test', width: '92px', cell: (row) => <span className="cell-muted cell-number"><Ago at={row.drilled_at} /></span> },
-  { id: 'reason', title: 'Problem', width: 'minmax(200px, 3fr)', cell: (row) => <span title={row.reason}>{row.reason}</span> },
-  { id: 'remedy', title: 'Next step', width: '136px', cell: (row) => <NextStep row={row} /> },
+  { id: 'reason', title: 'Problem', essential: true, width: 'minmax(150px, 3fr)', cell: (row) => <span title={row.reason}>{row.reason}</span> },
+  { id: 'remedy', title: 'Next step', essential: true, width: '136px', cell: (row) => <NextStep row={row} /> },
 ]
 
 function Card({ row }: { row: ClientProtection }) {

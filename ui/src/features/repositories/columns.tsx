@@ -61,7 +61,7 @@ export const repositoryColumns: Column<Repository>[] = [
     ),
   },
   { id: 'state', title: 'State', width: '124px', cell: (repository) => <RepositoryBadge repository={repository} /> },
-  { id: 'used', title: 'Used', width: '112px', sort: 'used', cell: (repository) => <Used repository={repository} /> },
+  { id: 'used', title: 'Used', essential: true, width: '112px', sort: 'used', cell: (repository) => <Used repository={repository} /> },
   {
     id: 'quota',
     title: 'Quota',
@@ -70,7 +70,7 @@ export const repositoryColumns: Column<Repository>[] = [
     cell: (repository) =>
       isRemote(repository) ? none : <span className="cell-muted cell-number">{repository.quota > 0 ? bytes(repository.quota) : 'none'}</span>,
   },
-  { id: 'full', title: 'Forecast', width: '120px', cell: (repository) => <FullIn repository={repository} /> },
+  { id: 'full', title: 'Forecast', essential: true, width: '120px', cell: (repository) => <FullIn repository={repository} /> },
   { id: 'storages', title: 'Stored on', width: 'minmax(130px, 1.3fr)', cell: (repository) => repository.storages.join(', ') || '–' },
   { id: 'clients', title: 'Clients', width: 'minmax(120px, 1.3fr)', cell: (repository) => repository.clients.join(', ') || '–' },
   { id: 'scrubbed', title: 'Last scrub', width: '100px', cell: (repository) => (isRemote(repository) ? none : <Scrubbed at={scrubbedAt(repository.copies)} />) },

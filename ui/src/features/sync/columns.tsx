@@ -50,7 +50,7 @@ export const syncColumns: Column<SyncState>[] = [
     cell: (state) => (state.waiting_passwords > 0 ? <span className="cell-warn">{count(state.waiting_passwords)}</span> : quiet),
   },
   { id: 'at', title: 'Last sync', width: '92px', cell: (state) => <span className="cell-muted cell-number"><Ago at={state.reached_at} /></span> },
-  { id: 'error', title: 'Last error', width: 'minmax(160px, 2fr)', cell: (state) => (state.error ? <span title={state.error}>{state.error}</span> : quiet) },
+  { id: 'error', title: 'Last error', essential: true, width: 'minmax(160px, 2fr)', cell: (state) => (state.error ? <span title={state.error}>{state.error}</span> : quiet) },
 ]
 
 /** Card layout for narrow screens. */
