@@ -24,6 +24,7 @@ import { CancelDialog, DeleteDialog } from './dialogs'
 import { useClientNames, useNodeNames, useTaskNames } from '../../components/names'
 import { RunDialog } from './RunDialog'
 import { isLive, titleOf } from '../../components/run'
+import { toRepeat, useRunAgain } from './runAgain'
 import { backupSearch, statuses } from './search'
 import './backups.css'
 
@@ -76,14 +77,16 @@ export function BackupsPage() {
   const clear = () => setSearch({ q: '', status: [], client: [], task: [], node: [], origin: [], from: '', to: '' })
   const chosen = list.rows.filter((backup) => selected.has(backup.id))
   const live = chosen.filter((backup) => isLive(backup.status))
-  const over = chosen.filter((backup) => !isLive(backup.status) && backup.status !== 'deleted')
+  const finished = chosen.filter((backup) => !isLive(backup.status) && backup.status !== 'deleted')
+  const repeats = toRepeat(chosen)
+  const runAgain = useRunAgain()
   const running = stats?.backups.running ?? 0
-  const word = useLiveText()
+  const liveText = useLiveText()
 
   return (
     <Page
       title="Backups"
-      note={running > 0 ? `${count(running)} running · ${word}` : sentence(word)}
+      note={running > 0 ? `${count(running)} running · ${liveText}` : sentence(liveText)}
       actions={
         <Action
           variant="filled"
@@ -140,7 +143,12 @@ export function BackupsPage() {
               Cancel {plural(live.length, 'run')}
             </BulkAction>
           )}
-          <BulkAction danger onClick={() => setDeleting(over)} disabledReason={over.length === 0 ? 'None of the selected backups has finished.' : cannotDelete}>
+          {repeats.length > 0 && (
+            <BulkAction onClick={() => void runAgain(repeats).then((failed) => setSelected(new Set(failed)))} disabledReason={cannotRun}>
+              Run again
+            </BulkAction>
+          )}
+          <BulkAction danger onClick={() => setDeleting(finished)} disabledReason={finished.length === 0 ? 'None of the selected backups has finished.' : cannotDelete}>
             Delete
           </BulkAction>
         </BulkBar>

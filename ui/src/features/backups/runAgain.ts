@@ -1,0 +1,30 @@
+import { useQueryClient } from '@tanstack/react-query'
+import { api, must } from '../../api/client'
+import { keys } from '../../api/queries'
+import type { Backup } from '../../api/types'
+import { plural } from '../../components/format'
+import { each } from '../../components/notify'
+import { repeatable } from '../../components/run'
+
+/** Returns the backups that can be repeated, but only one of each task: its runs would all do the same. */
+export function toRepeat(backups: Backup[]): Backup[] {
+  const incomplete = backups.filter(({ status }) => repeatable(status))
+
+  return [...new Map(incomplete.map((backup) => [backup.task || backup.id, backup])).values()]
+}
+
+/** Returns a function that repeats backups, and returns the ids of those that did not start. */
+export function useRunAgain() {
+  const queries = useQueryClient()
+
+  return async (backups: Backup[]): Promise<string[]> => {
+    const failed = await each(
+      backups.map(({ id }) => id),
+      (n) => `${plural(n, 'backup')} started.`,
+      (backup) => must(api.POST('/v1/backups/{backup}/rerun', { params: { path: { backup } } })),
+    )
+
+    await queries.invalidateQueries({ queryKey: keys.all('backups') })
+    return failed
+  }
+}
