@@ -19,12 +19,13 @@ const created = {
   ...{ priority: 0, retry: { attempts: 1 }, max_runtime: '', bandwidth: [], pre: [], post: [] },
 }
 
-const open = async (url = '/tasks?edit=%3F') => {
+const open = async (url = '/tasks?edit=%3F', agent = 'web-1') => {
   const page = await openPage('/tasks', TasksPage, url, {
     'GET /v1/nodes': managers,
     'GET /v1/nodes/backup-1/files': root,
     'GET /v1/clients/web-1/folder': root,
     'GET /v1/clients': { items: [{ id: 'c1', name: 'web-1' }], total: 1 },
+    'GET /v1/clients/web-1': { id: 'c1', name: 'web-1', node: agent },
     'POST /v1/tasks': created,
     'GET /v1/tasks/web-1-etc': { ...created, source: { paths: ['/srv/data'] } },
     'GET /v1/tasks/backup-1-etc': created,
@@ -60,6 +61,18 @@ describe('the form for a new task', () => {
     expect(await sent('POST /v1/schedules')).toMatchObject({ name: 'nightly', calendar: [{ at: ['02:30'] }] })
     expect(await sent('POST /v1/backups')).toEqual({ task: 't1' })
     expect(asked.some((one) => one.what === 'POST /v1/clients')).toBe(false)
+  })
+
+  it('shows the folders of a backup manager only on request, and says whose they are', async () => {
+    const { form } = await open('/tasks?edit=%3F&of=web-1', '')
+    const show = await form.findByRole('button', { name: 'Show the folders of backup-1' })
+    expect(form.queryByRole('region', { name: 'Folders' })).toBeNull()
+
+    fireEvent.click(show)
+    expect(await form.findByText('Folders of backup-1')).toBeInTheDocument()
+    expect(form.getByRole('checkbox', { name: 'Back up etc' })).not.toBeChecked()
+    expect(form.queryByRole('checkbox', { name: 'Back up all of /' })).toBeNull()
+    expect(form.getByLabelText('Paths')).toHaveValue('')
   })
 
   it('begins with the client that a link names', async () => {

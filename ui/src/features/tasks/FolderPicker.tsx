@@ -6,21 +6,23 @@ import { bytes, count } from '../../components/format'
 import { useDelayed } from '../../components/hooks'
 import { IconFile, IconFolder, IconLink } from '../../components/icons'
 import { crumbs } from '../../components/paths'
-import { useFolder, type Place } from './folders'
+import { useFolder, type Reader } from './folders'
 
 interface Props {
-  place: Place
+  reader: Reader
   /** A path whose folder is open at first. */
   start: string
   /** The chosen paths. */
   paths: string[]
+  /** Whether the folders belong to another machine than the client. */
+  foreign: boolean
   onToggle: (path: string) => void
 }
 
 /** Browses the folders of a node live, to choose what to back up. */
-export function FolderPicker({ place, start, paths, onToggle }: Props) {
+export function FolderPicker({ reader, start, paths, foreign, onToggle }: Props) {
   const [at, setAt] = useState(crumbs(start).at(-2)?.path ?? '/')
-  const query = useFolder(place, at, true)
+  const query = useFolder(reader, at, true)
   const folder = query.error ? undefined : query.data
   const slow = useDelayed(query.isFetching, 300)
   const list = useRef<HTMLUListElement>(null)
@@ -36,6 +38,7 @@ export function FolderPicker({ place, start, paths, onToggle }: Props) {
   const more = folder ? folder.total - folder.items.length : 0
   return (
     <section className="picker" aria-label="Folders">
+      <p className="picker-title">{query.data ? `Folders of ${query.data.node}` : 'Folders'}</p>
       <nav className="crumbs" aria-label="Path">
         {crumbs(at).map(({ name, path }) => (
           <button key={path} type="button" onClick={() => open(path)} disabled={path === at}>
@@ -43,7 +46,7 @@ export function FolderPicker({ place, start, paths, onToggle }: Props) {
           </button>
         ))}
         <span className="picker-note" role="status">
-          {slow ? 'Loading…' : folder && `on ${folder.node}`}
+          {slow && 'Loading…'}
         </span>
       </nav>
       {query.error && <ErrorPanel problem={asProblem(query.error)} onRetry={() => void query.refetch()} />}
@@ -52,7 +55,7 @@ export function FolderPicker({ place, start, paths, onToggle }: Props) {
       {folder?.readable && folder.type !== 'directory' && <p className="picker-note">This is a file. To back it up, tick it in its folder.</p>}
       {folder?.readable && folder.type === 'directory' && (
         <ul ref={list} tabIndex={-1} aria-label={folder.path}>
-          {folder.items.length > 0 && <Entry entry={{ ...folder, name: `all of ${folder.path}` }} paths={paths} onToggle={onToggle} />}
+          {folder.items.length > 0 && !(foreign && folder.path === '/') && <Entry entry={{ ...folder, name: `all of ${folder.path}` }} paths={paths} onToggle={onToggle} />}
           {folder.items.map((entry) => (
             <Entry key={entry.name} entry={entry} paths={paths} onToggle={onToggle} onOpen={open} />
           ))}

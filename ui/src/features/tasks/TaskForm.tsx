@@ -1,13 +1,11 @@
 import { Checkbox, SegmentedControl, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
-import { Link } from '@tanstack/react-router'
 import { useState, type FormEvent } from 'react'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Task } from '../../api/types'
 import { FormDrawer } from '../../components/FormDrawer'
 import { FormFoot } from '../../components/FormFoot'
-import { lines } from '../../components/lines'
 import { useScheduleNames, useTaskNames } from '../../components/names'
 import { notifySuccess } from '../../components/notify'
 import { retentionOf, retentionText } from '../../components/retention'
@@ -16,8 +14,8 @@ import { useSend } from '../../components/useSend'
 import { createTask } from './create'
 import { draftOf, emptyDraft, gaps, lastingPaths, nameFor, type Draft } from './draft'
 import { fieldTexts, taskEdit } from './edit'
-import { FolderPicker } from './FolderPicker'
-import { useHasNoAgent, usePlace } from './folders'
+import { ClientFolders } from './ClientFolders'
+import { useReader } from './folders'
 import { MachineField } from './MachineField'
 import { PathChecks } from './PathChecks'
 import { useTask } from './TaskDrawer'
@@ -112,10 +110,7 @@ function planOf(draft: Draft, name: string): string {
 }
 
 function SourceFields({ draft, set, errors, task }: PartProps) {
-  const place = usePlace(draft)
-  const noAgent = useHasNoAgent(draft)
-  const paths = lines(draft.paths)
-  const toggle = (path: string) => set({ paths: (paths.includes(path) ? paths.filter((p) => p !== path) : [...paths, path]).join('\n') })
+  const reader = useReader(draft)
   return (
     <>
       <SegmentedControl
@@ -129,18 +124,9 @@ function SourceFields({ draft, set, errors, task }: PartProps) {
       />
       {draft.kind === 'paths' ? (
         <>
-          {place && noAgent && (
-            <p className="cell-muted">
-              {`${draft.client} has no agent, so ${'node' in place ? place.node : 'a backup manager'} reads its files. Choose the folder where they are mounted there, or `}
-              <Link to="/clients" search={{ machine: draft.client }}>
-                install an agent
-              </Link>
-              .
-            </p>
-          )}
-          {place && <FolderPicker key={JSON.stringify(place)} place={place} start={task?.source.paths?.[0] ?? '/'} paths={paths} onToggle={toggle} />}
-          <Lines label="Paths" note="Choose folders above, or type absolute paths, one per line." value={draft.paths} onChange={(text) => set({ paths: text })} error={errors.paths ?? errors.source} />
-          {place && <PathChecks place={place} paths={lastingPaths(draft)} />}
+          {reader && <ClientFolders key={draft.client} reader={reader} draft={draft} set={set} task={task} />}
+          <Lines label="Paths" note="The chosen folders. You can also type absolute paths, one per line." value={draft.paths} onChange={(text) => set({ paths: text })} error={errors.paths ?? errors.source} />
+          {reader && <PathChecks reader={reader} paths={lastingPaths(draft)} />}
         </>
       ) : (
         <>

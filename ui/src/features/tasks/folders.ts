@@ -5,10 +5,10 @@ import { useBackupManagers } from '../../components/names'
 import type { Draft } from './draft'
 
 /** The node whose folders a task can back up, or a client whose node the server chooses. */
-export type Place = { node: string } | { client: string }
+export type Reader = { node: string } | { client: string }
 
 /** Returns whose folders the form shows, or undefined before a client is chosen. */
-export function usePlace(draft: Draft): Place | undefined {
+export function useReader(draft: Draft): Reader | undefined {
   const managers = useBackupManagers().data?.items ?? []
   if (draft.client === '') return undefined
   if (draft.nodes[0]) return { node: draft.nodes[0] }
@@ -17,26 +17,28 @@ export function usePlace(draft: Draft): Place | undefined {
   return node && { node: node.name }
 }
 
-/** Whether backup managers read the files of the client, since its machine has no agent. False while that is unknown. */
-export function useHasNoAgent(draft: Draft): boolean {
+/** Whether backup managers read the files of the client, since its machine has no agent. Undefined while that is unknown. */
+export function useHasNoAgent(draft: Draft): boolean | undefined {
   const { client, new_client: isNew } = draft
-  const { data } = useQuery({
+  const { data, isError } = useQuery({
     queryKey: keys.one('clients', client),
     queryFn: () => must(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
     enabled: client !== '' && !isNew,
   })
-  return !draft.nodes.includes(client) && (isNew || data?.node === '')
+
+  if (draft.nodes.includes(client) || isError) return false
+  return isNew || (data && data.node === '')
 }
 
-/** Returns what is at a path now. Folders of a place stay visible while the next one is loading. */
-export function useFolder(place: Place, path: string, keep = false) {
+/** Returns what is at a path now. Folders of a node stay visible while the next one is loading. */
+export function useFolder(reader: Reader, path: string, keep = false) {
   return useQuery({
-    queryKey: ['folders', place, path],
+    queryKey: ['folders', reader, path],
     queryFn: () => {
       const query = { path }
-      return 'node' in place
-        ? must(api.GET('/v1/nodes/{node}/files', { params: { path: place, query } }))
-        : must(api.GET('/v1/clients/{client}/folder', { params: { path: place, query } }))
+      return 'node' in reader
+        ? must(api.GET('/v1/nodes/{node}/files', { params: { path: reader, query } }))
+        : must(api.GET('/v1/clients/{client}/folder', { params: { path: reader, query } }))
     },
     retry: false, // the server has waited already
     staleTime: 20_000,
