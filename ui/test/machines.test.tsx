@@ -21,16 +21,27 @@ const open = async (url: string, used: number, answers: Answers = {}) => {
 describe('a machine', () => {
   beforeEach(() => sessionStorage.clear())
 
-  it('is added with one command, and its client opens once it has joined', async () => {
-    const { dialog, asked, search } = await open('/clients?machine=%3F', 1, { 'GET /v1/clients/db-9': client })
+  it('is added with one command, and gets its first backup once it has joined', async () => {
+    const backups: object[] = []
+    const { dialog, asked, search } = await open('/clients?machine=%3F', 1, {
+      'GET /v1/clients/db-9': client,
+      'GET /v1/tasks': { items: [{ id: 't1', name: 'db-9', schedule: 'nightly' }], total: 1 },
+      'GET /v1/backups': () => ({ items: backups, total: backups.length }),
+      'POST /v1/backups': () => backups.push({ id: 'b1', task: 'db-9', status: 'succeeded', stats: { files: 3, bytes: 2048 } }),
+    })
     fireEvent.click(await dialog.findByRole('button', { name: 'Show command' }))
     expect(await dialog.findByText('Enter a name')).toBeInTheDocument()
+
     fireEvent.change(dialog.getByLabelText('Name'), { target: { value: ' db-9 ' } })
     fireEvent.click(dialog.getByRole('button', { name: 'Show command' }))
-    expect(await dialog.findByText(token.service_command)).toBeInTheDocument()
-    expect(asked.find(({ what }) => what.startsWith('POST'))).toMatchObject({ what: 'POST /v1/clients/db-9/enroll', body: { zone } })
-    expect(await dialog.findByText('It has joined.')).toBeInTheDocument()
-    fireEvent.click(dialog.getByRole('button', { name: 'Done' }))
+    fireEvent.click(await dialog.findByRole('button', { name: 'Start the first backup' }))
+    expect(await dialog.findByText('3 files, 2.00 KiB')).toBeInTheDocument()
+    expect(asked.filter(({ what }) => what.startsWith('POST'))).toMatchObject([
+      { what: 'POST /v1/clients/db-9/enroll', body: { zone } },
+      { what: 'POST /v1/backups', body: { task: 't1' } },
+    ])
+
+    fireEvent.click(dialog.getByRole('link', { name: 'Show the client db-9' }))
     await waitFor(() => expect(search()).toBe('?client=db-9'))
   })
 
@@ -40,6 +51,8 @@ describe('a machine', () => {
     expect(screen.queryByLabelText('Name')).toBeNull()
     fireEvent.click(dialog.getByRole('button', { name: 'Show command' }))
     expect(await dialog.findByText('Waiting for it to join…')).toBeInTheDocument()
+    expect(dialog.getByText(token.service_command)).toBeInTheDocument()
+    expect(dialog.getByText('apt-get install ./bcm_*.deb')).toBeInTheDocument()
     expect(asked.find(({ what }) => what.startsWith('POST'))!.body).toEqual({ zone })
   })
 

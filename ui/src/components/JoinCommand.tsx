@@ -1,4 +1,6 @@
+import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
+import type { ReactNode } from 'react'
 import { api, must } from '../api/client'
 import { keys } from '../api/queries'
 import { useRight } from '../api/session'
@@ -19,19 +21,59 @@ function useJoined(token: MadeJoinToken): number | undefined {
   return found.data?.items[0]?.used
 }
 
+interface Props {
+  token: MadeJoinToken
+  label: string
+  note: string
+  onClose: (joined: boolean) => void
+  /** What to do next. It replaces the command once all nodes have joined. */
+  children: ReactNode
+}
+
 /** Shows the command that joins nodes, and how many of them have joined. */
-export function JoinCommand({ token, label, note, onClose }: { token: MadeJoinToken; label: string; note: string; onClose: (joined: boolean) => void }) {
+export function JoinCommand({ token, label, note, onClose, children }: Props) {
   const joined = useJoined(token)
-  const complete = joined === token.uses
-  const text = token.uses === 1 ? (complete ? 'It has joined.' : 'Waiting for it to join…') : `${joined} of ${plural(token.uses, 'node')} joined.`
-  return (
-    <SecretOnce label={label} text={token.service_command} note={note} onClose={() => onClose(complete)}>
-      {joined !== undefined && (
-        <p role="status" className={complete ? 'joined is-complete' : 'joined'}>
-          {complete && <IconCheck size={17} aria-hidden="true" />}
-          {text}
+  const single = token.uses === 1
+
+  if (joined === token.uses) {
+    return (
+      <div className="dialog">
+        <p role="status" className="joined is-complete">
+          <IconCheck size={17} aria-hidden="true" />
+          {single ? 'The machine has joined.' : `All ${plural(joined, 'node')} have joined.`}
         </p>
-      )}
-    </SecretOnce>
+        {children}
+        <div className="dialog-buttons">
+          <Button variant="default" onClick={() => onClose(true)}>
+            Done
+          </Button>
+        </div>
+      </div>
+    )
+  }
+
+  return (
+    <div className="dialog">
+      <PackageHint />
+      <SecretOnce label={label} text={token.service_command} note={note} onClose={() => onClose(false)}>
+        {joined !== undefined && (
+          <p role="status" className="joined">
+            {single ? 'Waiting for it to join…' : `${joined} of ${plural(token.uses, 'node')} joined.`}
+          </p>
+        )}
+      </SecretOnce>
+    </div>
+  )
+}
+
+/** Says where to get the program, and how to install it. */
+function PackageHint() {
+  return (
+    <div className="dialog-text">
+      <p className="secret-label">First install bcm on the machine</p>
+      <p>
+        Use the same package as for the managers; <code>make dist</code> builds it in the folder <code>dist</code> of the source code. Copy it to the machine, and run <code>apt-get install ./bcm_*.deb</code> or <code>dnf install ./bcm-*.rpm</code>.
+      </p>
+    </div>
   )
 }

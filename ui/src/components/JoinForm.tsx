@@ -43,7 +43,9 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
   }
   if (token) {
     const note = 'Anyone who has this command can join nodes with these roles until the token is used up, expires or is revoked.'
-    return <JoinCommand token={token} label={token.uses === 1 ? 'Run this command as root on the new node' : 'Run this command as root on each new node'} note={note} onClose={onClose} />
+    return <JoinCommand token={token} label={token.uses === 1 ? 'Then run this command as root on the new node' : 'Then run this command as root on each new node'} note={note} onClose={onClose}>
+<p><Link to="/nodes" search={{ role: token.roles }}>Show the nodes with these roles</Link></p>
+</JoinCommand>
   }
   return (
     <form className="dialog form" onSubmit={submit}>

@@ -13,6 +13,7 @@ import { useScheduleNames } from '../../components/names'
 import { clusterOrigin } from '../../components/origin'
 import { useDraft } from '../../components/useDraft'
 import { useSend } from '../../components/useSend'
+import { FirstBackup } from './FirstBackup'
 import { emptyMachine, enrolmentOf, type MachineDraft } from './machine'
 
 interface Props {
@@ -66,8 +67,10 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
     })
   }
   if (token) {
-    const note = `The command works once, within an hour. bcm must be installed on ${client}.`
-    return <JoinCommand token={token} label={`Run this command as root on ${client}`} note={note} onClose={(joined) => onClose(joined ? client : undefined)} />
+    const note = 'The command works once, within an hour.'
+    return <JoinCommand token={token} label={`Then run this command as root on ${client}`} note={note} onClose={(joined) => onClose(joined ? client : undefined)}>
+<FirstBackup client={client} since={token.created_at} />
+</JoinCommand>
   }
   return (
     <form className="dialog form" onSubmit={submit} noValidate>

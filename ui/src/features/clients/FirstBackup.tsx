@@ -1,0 +1,101 @@
+import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
+import { api, must } from '../../api/client'
+import { keys } from '../../api/queries'
+import { useDisabledReason, useRight } from '../../api/session'
+import type { Backup } from '../../api/types'
+import { Action } from '../../components/Action'
+import { ErrorPanel } from '../../components/ErrorPanel'
+import { bytes, plural } from '../../components/format'
+import { isStored, progressText, titleOf, waitText } from '../../components/run'
+import { StateBadge } from '../../components/StateBadge'
+import { backupLook } from '../../components/states'
+import { useSend } from '../../components/useSend'
+
+/** Offers the first backup of a machine that has just joined, and shows the backups that began since a time. */
+export function FirstBackup({ client, since }: { client: string; since: string }) {
+  const query = { client: [client], from: [since], sort: '-created_at', limit: 5 }
+  const backups = useQuery({
+    queryKey: keys.top('backups', query),
+    queryFn: () => must(api.GET('/v1/backups', { params: { query } })),
+    enabled: useRight('backups:read'),
+  }).data?.items
+
+  return (
+    <>
+      {backups?.length ? (
+        <ul className="rows" aria-label="First backups">
+          {backups.map((backup) => (
+            <li key={backup.id}>
+              <Link to="/backups/$id" params={{ id: backup.id }} className="plain-link">
+                {titleOf(backup)}
+              </Link>
+              <StateBadge look={backupLook(backup)} />
+              <span className="cell-muted">{resultText(backup)}</span>
+            </li>
+          ))}
+        </ul>
+      ) : (
+        <Start client={client} />
+      )}
+      <p>
+        <Link to="/clients" search={{ client }}>
+          Show the client {client}
+        </Link>
+      </p>
+    </>
+  )
+}
+
+function resultText(backup: Backup): string {
+  if (isStored(backup.status)) return `${plural(backup.stats.files, 'file')}, ${bytes(backup.stats.bytes)}`
+
+  return waitText(backup) ?? (backup.error || progressText(backup.progress))
+}
+
+/** Runs the enabled tasks of a client, or leads to the form for its first task. */
+function Start({ client }: { client: string }) {
+  const queries = useQueryClient()
+  const cannotRun = useDisabledReason('backups:run')
+  const { busy, problem, send } = useSend()
+
+  const query = { client: [client], enabled: ['true'], sort: 'name', limit: 50 }
+  const tasks = useQuery({
+    queryKey: keys.top('tasks', query),
+    queryFn: () => must(api.GET('/v1/tasks', { params: { query } })),
+  }).data?.items
+
+  if (!tasks) return null
+  if (tasks.length === 0) {
+    return (
+      <p>
+        No task backs it up yet.{' '}
+        <Link to="/tasks" search={{ edit: '?', of: client }}>
+          Create task
+        </Link>
+      </p>
+    )
+  }
+
+  const run = async (requestKey: string) => {
+    for (const { id } of tasks) {
+      await must(api.POST('/v1/backups', { body: { task: id }, headers: { 'Bcm-Request-Id': `${requestKey}-${id}` } }))
+    }
+    await queries.invalidateQueries({ queryKey: keys.all('backups') })
+  }
+
+  const schedule = tasks.find((task) => task.schedule)?.schedule
+  return (
+    <>
+      <p>
+        Its agent has made no backup yet. {schedule ? `Start the first one now, or wait for the schedule ${schedule}.` : 'No schedule starts one.'}
+      </p>
+      {problem && <ErrorPanel problem={problem} />}
+      <div className="drawer-actions">
+        <Action variant="filled" loading={busy} onClick={() => void send(run)} disabledReason={cannotRun}>
+          Start the first backup
+        </Action>
+      </div>
+    </>
+  )
+}
