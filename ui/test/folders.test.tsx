@@ -85,14 +85,14 @@ describe('the form for a new task', () => {
   it('opens the folder of a task that is edited', async () => {
     const { form, asked } = await open('/tasks?edit=web-1-etc')
     expect(await form.findByLabelText('Paths')).toHaveValue('/srv/data')
-    await waitFor(() => expect(asked.find(({ what }) => what === 'GET /v1/clients/web-1/folder')?.query.get('path')).toBe('/srv'))
+    await waitFor(() => expect(asked.filter(({ what }) => what === 'GET /v1/clients/web-1/folder').map(({ query }) => query.get('path'))).toContain('/srv'))
   })
 
   it('says who reads the files of a new client without an agent', async () => {
     const { form } = await open()
     fireEvent.change(await form.findByPlaceholderText('Choose a client'), { target: { value: 'db-9' } })
     fireEvent.click(await screen.findByRole('option', { name: 'db-9', hidden: true }))
-    expect(await form.findByText(/db-9 has no agent, so backup-1 reads its files/)).toBeInTheDocument()
+    expect(await form.findByText(/reads its paths on backup-1, not on db-9/)).toBeInTheDocument()
   })
 
   it('protects a backup manager as a new client, and only with its own files', async () => {

@@ -80,7 +80,7 @@ function approvalRequired(data: unknown): Partial<ProblemBody> {
 /** Returns the data of a successful response, and throws a Problem for any other. */
 export async function must<T>(call: Promise<Result<T>>): Promise<T> {
   const { data, error, response } = await call
-  localise(data ?? error, Date.parse(response.headers.get('Date') ?? '') || Date.now())
+  localise(data ?? error)
 
   if (response.status === 202 && response.headers.has('Bcm-Approval')) throw new Problem(202, approvalRequired(data))
   if (response.ok) return data as T

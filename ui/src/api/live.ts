@@ -131,7 +131,7 @@ export class Live {
       source.addEventListener(type, ({ data, lastEventId }) => {
         this.lastId = lastEventId || this.lastId
         const event = JSON.parse(data) as T
-        localise(event, Date.now())
+        localise(event)
         act(event)
       })
     for (const topic of this.topics) {

@@ -113,21 +113,10 @@ export function dateTime(at: string | null | undefined): string {
 }
 
 const minuteStamp = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' })
-const minuteClock = new Intl.DateTimeFormat('en-GB', { timeStyle: 'short' })
 
 /** Formats a date and time without seconds: "23 Nov 2026, 00:37". */
 export function dateAndMinute(ms: number): string {
   return minuteStamp.format(ms)
-}
-
-/** Formats the time of day without seconds: "00:37". */
-export function minuteOfDay(ms: number): string {
-  return minuteClock.format(ms)
-}
-
-/** Whether two times are on the same day in the user's time zone. */
-export function sameDay(a: number, b: number): boolean {
-  return new Date(a).toDateString() === new Date(b).toDateString()
 }
 
 /** The reader's time zone, which all times are in: "Europe/Berlin". */
