@@ -18,7 +18,7 @@ interface Asked {
 }
 
 const page = (items: unknown[]) => ({ items, total: items.length })
-const stats = { users: 1, clients: 1, tasks: 1, backups: { running: 0, by_status: {} } }
+const stats = { users: 1, clients: 1, tasks: 1, nodes: { by_role: {} }, backups: { running: 0, by_status: {} } }
 const admin = { 'GET /v1/stats': stats, 'GET /v1/me': { user: { name: 'admin' }, rights: ['*'] }, 'GET /v1/cluster': { leader: 'm1', members: [] } }
 const servers = page([{ id: 'n9', name: 'sesam-1', roles: ['sesam-server'], server: { carrier: 'm1', error: '' } }])
 

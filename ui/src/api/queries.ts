@@ -53,6 +53,7 @@ export function bindLive(client: QueryClient): () => void {
     void client.invalidateQueries({ queryKey: [topic, 'top'] })
     void client.invalidateQueries({ queryKey: keys.stats })
     void client.invalidateQueries({ queryKey: ['alerts'] })
+    if (topic === 'clients') void client.invalidateQueries({ queryKey: ['protection'] }) // it counts them too
   }, refreshEvery)
   const offChanges = live.onChanges((batch) => {
     for (const change of batch) {

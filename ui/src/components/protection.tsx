@@ -1,9 +1,11 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
+import type { ReactNode } from 'react'
 import { api, must } from '../api/client'
 import { keys } from '../api/queries'
-import { useRight } from '../api/session'
+import { useRight, useStats } from '../api/session'
 import type { ClientProtection } from '../api/types'
+import { count } from './format'
 import { Remedy } from './Remedy'
 
 const query = { limit: 5 }
@@ -16,6 +18,19 @@ export function useProtection() {
     refetchInterval: 30_000,
     enabled: useRight('backups:read'),
   })
+}
+
+/**
+ * Says how many clients belong to SEP sesam servers. The list of clients and the navigation
+ * count them, but their protection is not known. Returns "" if there are none.
+ */
+export function useServerClientsText(): string {
+  const judged = useProtection().data?.clients
+  const stats = useStats().data
+  if (judged === undefined || !stats?.nodes.by_role['sesam-server'] || stats.clients <= judged) return ''
+
+  const others = stats.clients - judged
+  return `SEP sesam servers are responsible for ${count(others)} more ${others === 1 ? 'client' : 'clients'}, which makes ${count(stats.clients)} in all.`
 }
 
 /** Returns how well one client is protected. */
@@ -35,10 +50,10 @@ export function isFine(status: string): boolean {
 }
 
 /** Runs the first task of a client that needs a new backup, or leads to the form for a missing task or a full quota. */
-export function NextStep({ row }: { row: ClientProtection }) {
+export function NextStep({ row, otherwise = null }: { row: ClientProtection; otherwise?: ReactNode }) {
   const canCreate = useRight('data:write')
   if (row.tasks.length === 0 && !isFine(row.status)) {
-    if (!canCreate) return null
+    if (!canCreate) return otherwise
     return (
       <Link to="/tasks" search={{ edit: '?', of: row.client }} onClick={(event) => event.stopPropagation()}>
         Create task
@@ -46,7 +61,7 @@ export function NextStep({ row }: { row: ClientProtection }) {
     )
   }
   if (row.over_quota) {
-    if (!canCreate) return null
+    if (!canCreate) return otherwise
     const search = { repository: row.over_quota, edit: 'quota' }
     return (
       <Link to="/repositories" search={search} onClick={(event) => event.stopPropagation()}>
@@ -55,7 +70,7 @@ export function NextStep({ row }: { row: ClientProtection }) {
     )
   }
   const task = row.tasks.find(({ status }) => !isFine(status))
-  if (!task || row.status === 'at_risk') return null
+  if (!task || row.status === 'at_risk') return otherwise
   const action = { label: 'Run task', method: 'POST', path: '/v1/backups', body: { task: task.task }, right: 'backups:run' }
   return <Remedy action={action} about={task.task} size="compact-sm" />
 }

@@ -4,7 +4,7 @@ import type { ClientProtection } from '../../api/types'
 import { ErrorPanel } from '../../components/ErrorPanel'
 import { count } from '../../components/format'
 import { IconCheck } from '../../components/icons'
-import { isFine, NextStep, useProtection } from '../../components/protection'
+import { isFine, NextStep, useProtection, useServerClientsText } from '../../components/protection'
 import { StateBadge, StateMark } from '../../components/StateBadge'
 import { lookOf, protectionStates } from '../../components/states'
 import { headline } from './headline'
@@ -12,6 +12,7 @@ import { headline } from './headline'
 /** Says whether all data is safe, and names the clients that need attention, worst first. */
 export function ProtectionCard() {
   const { data, error, refetch } = useProtection()
+  const serverClients = useServerClientsText()
   const bad = data?.items.filter((row) => !isFine(row.status)) ?? []
   const counts = data?.by_status ?? {}
   const wrong = Object.entries(counts).reduce((sum, [status, n]) => sum + (isFine(status) ? 0 : n), 0)
@@ -41,6 +42,7 @@ export function ProtectionCard() {
             ))}
         </ul>
       )}
+      {serverClients && <p className="cell-muted">{serverClients}</p>}
       {bad.length > 0 && (
         <ul className="protection-list">
           {bad.map((row) => (

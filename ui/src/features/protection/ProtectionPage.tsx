@@ -8,7 +8,7 @@ import { DataGrid, type Column } from '../../components/DataGrid'
 import { Empty } from '../../components/Empty'
 import { Filter, FilterBar } from '../../components/FilterBar'
 import { Page } from '../../components/Page'
-import { NextStep, useProtection } from '../../components/protection'
+import { NextStep, useProtection, useServerClientsText } from '../../components/protection'
 import { StateBadge } from '../../components/StateBadge'
 import { lookOf, protectionStates } from '../../components/states'
 import { useSearchState } from '../../components/useSearchState'
@@ -52,7 +52,7 @@ function Card({ row }: { row: ClientProtection }) {
       </span>
       <span className="card-note">{row.reason || 'Last backup'}</span>
       <span className="card-side">
-        <Ago at={row.backed_up_at} />
+        <NextStep row={row} otherwise={<Ago at={row.backed_up_at} />} />
       </span>
     </>
   )
@@ -65,11 +65,12 @@ export function ProtectionPage() {
   const params = useMemo(() => ({ q: q || undefined, status, sort: `${sort},backed_up_at` }), [q, status, sort])
   const list = useList(listing, params)
   const counts = useProtection().data?.by_status
+  const serverClients = useServerClientsText()
   const navigate = useNavigate()
   const filtered = q !== '' || status.length > 0
   const clear = () => setSearch({ q: '', status: [] })
   return (
-    <Page title="Protection" note="Last backup, copies and last restore test of each client, worst first" fills>
+    <Page title="Protection" note={`Last backup, copies and last restore test of each client, worst first. ${serverClients}`} fills>
       <div className="card card-fills">
         <FilterBar hint="Name of a client" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
           <Filter
