@@ -137,7 +137,7 @@ describe('problem', () => {
   it('has errors by field, and tells whether a retry may succeed', () => {
     const problem = new Problem(422, { detail: 'x', errors: [{ field: 'groups[0]', message: 'no such group' }, { field: 'groups[1]', message: 'later' }] })
     expect(problem.fields).toEqual({ groups: 'No such group' })
-    expect([422, 409, 0, 429, 503, 504].map((status) => new Problem(status, {}).passing)).toEqual([false, false, true, true, true, true])
+    expect([422, 409, 0, 429, 503, 504].map((status) => new Problem(status, {}).retryable)).toEqual([false, false, true, true, true, true])
   })
 
   it('shows its cause and the request id', () => {

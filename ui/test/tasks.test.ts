@@ -4,7 +4,7 @@ import type { Backup, Task } from '../src/api/types'
 import { many, plural } from '../src/components/format'
 import { changed, labelLines, labelsOf, lines } from '../src/components/lines'
 import { retentionOf, retentionTyped, retentionText } from '../src/components/retention'
-import { changeOf, draftOf, emptyDraft, gaps, hasTimedLimits, inputOf, nameFor, sourceText } from '../src/features/tasks/draft'
+import { changeOf, draftOf, emptyDraft, fieldProblems, hasTimedLimits, inputOf, nameFor, sourceText } from '../src/features/tasks/draft'
 import { newer } from '../src/features/tasks/hooks'
 import { keptText } from '../src/features/tasks/RetentionPreview'
 
@@ -43,10 +43,10 @@ describe('task form', () => {
   })
 
   it('reports missing fields and relative paths', () => {
-    expect(gaps(emptyDraft)).toEqual({ client: expect.any(String), paths: expect.any(String) })
-    expect(gaps({ ...draftOf(task), paths: '/srv\nhome' })).toEqual({ paths: expect.stringContaining('home') })
-    expect(gaps({ ...draftOf(task), kind: 'command' })).toEqual({ command: expect.any(String) })
-    expect(gaps(draftOf(task))).toEqual({})
+    expect(fieldProblems(emptyDraft)).toEqual({ client: expect.any(String), paths: expect.any(String) })
+    expect(fieldProblems({ ...draftOf(task), paths: '/srv\nhome' })).toEqual({ paths: expect.stringContaining('home') })
+    expect(fieldProblems({ ...draftOf(task), kind: 'command' })).toEqual({ command: expect.any(String) })
+    expect(fieldProblems(draftOf(task))).toEqual({})
   })
 
   it('names new tasks after the client and the source', () => {
@@ -131,6 +131,6 @@ describe('a task that backs up a snapshot', () => {
   })
 
   it.each(['/srv', 'srv\n/etc'])('refuses the original paths %j', (as) => {
-    expect(gaps({ ...draft, as })).toHaveProperty('as')
+    expect(fieldProblems({ ...draft, as })).toHaveProperty('as')
   })
 })

@@ -39,13 +39,13 @@ export interface List<T> {
 }
 
 const pageSize = 100
-const largest = 1000
+const maxPageSize = 1000
 
 /** Delay in ms before a list is refetched after a change that moves rows. */
-const settleAfter = 600
+const refetchDelay = 600
 
 /** Minimum time in ms between two fetches of the same list. */
-const restFor = 2000
+const minRefetchInterval = 2000
 
 const nothing: ReadonlySet<string> = new Set()
 
@@ -75,7 +75,7 @@ export function useList<T extends StreamObject, P extends object>(listing: Listi
     initialPageParam: undefined as string | undefined,
     queryFn: ({ pageParam }) => {
       const behind = pageParam === undefined ? 0 : wanted.current - loadedNow.current
-      const limit = Math.min(largest, Math.max(pageSize, Math.ceil(behind / pageSize) * pageSize))
+      const limit = Math.min(maxPageSize, Math.max(pageSize, Math.ceil(behind / pageSize) * pageSize))
       return listing.fetch({ ...params, limit, next: pageParam })
     },
     getNextPageParam: (last) => last.next || undefined,
@@ -155,7 +155,7 @@ function useChanges(listing: unknown, key: unknown, loadedAt: number, fetching: 
   const many = waiting.ids.size
   useEffect(() => {
     if (many === 0 || held || fetching) return
-    const timer = setTimeout(() => again.current(), Math.max(settleAfter, loadedAt + restFor - Date.now()))
+    const timer = setTimeout(() => again.current(), Math.max(refetchDelay, loadedAt + minRefetchInterval - Date.now()))
     return () => clearTimeout(timer)
   }, [many, held, fetching, loadedAt])
   return { moved: many, gone: waiting.gone, hold, add }

@@ -50,8 +50,8 @@ export interface LiveState {
 /** Interval in ms at which changes are passed to listeners. */
 export const flushEvery = 250
 
-const retryFirst = 1000
-const retryMost = 15_000
+const firstRetryDelay = 1000
+const maxRetryDelay = 15_000
 
 type Listener<T> = (value: T) => void
 
@@ -85,7 +85,7 @@ export class Live {
   private waiting = new Map<string, Change>()
   private flushTimer: ReturnType<typeof setTimeout> | undefined
   private retryTimer: ReturnType<typeof setTimeout> | undefined
-  private retryIn = retryFirst
+  private retryIn = firstRetryDelay
   private state: LiveState = { phase: 'off', since: Date.now() }
   private readonly changes = new Set<Listener<Change[]>>()
   private readonly states = new Set<() => void>()
@@ -147,7 +147,7 @@ export class Live {
 
   private opened() {
     const gap = this.state.phase === 'reconnecting'
-    this.retryIn = retryFirst
+    this.retryIn = firstRetryDelay
     this.enter('live')
     if (gap) this.resync('whole')
   }
@@ -158,7 +158,7 @@ export class Live {
     if (source.readyState !== 2) return // the browser reconnects automatically
     source.close()
     this.retryTimer = setTimeout(() => this.connect(), this.retryIn)
-    this.retryIn = Math.min(this.retryIn * 2, retryMost)
+    this.retryIn = Math.min(this.retryIn * 2, maxRetryDelay)
   }
 
   private take(change: Change) {

@@ -34,7 +34,7 @@ export function newQueryClient(): QueryClient {
       queries: {
         staleTime: 5000,
         refetchOnWindowFocus: false,
-        retry: (count, error) => count < 2 && asProblem(error).passing,
+        retry: (count, error) => count < 2 && asProblem(error).retryable,
         retryDelay: (count) => 400 * 2 ** count,
         networkMode: 'always',
       },

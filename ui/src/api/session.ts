@@ -76,14 +76,14 @@ export function useManagers() {
 }
 
 /** Up to this many nodes are shown by name in the topology. */
-const few = 24
+const maxNamedNodes = 24
 
 /** Returns all nodes if there are few enough to show each by name. */
 export function useFewNodes(total: number | undefined) {
-  const query = { sort: 'name', limit: few }
+  const query = { sort: 'name', limit: maxNamedNodes }
   return useQuery({
     queryKey: keys.top('nodes', query),
     queryFn: () => must(api.GET('/v1/nodes', { params: { query } })),
-    enabled: total !== undefined && total <= few,
+    enabled: total !== undefined && total <= maxNamedNodes,
   })
 }

@@ -8,7 +8,7 @@ import { ErrorPanel } from './ErrorPanel'
 import { IconCheck, IconX } from './icons'
 import { useUserNames } from './names'
 
-const ofData = ['data:read', 'data:write', 'backups:read', 'backups:run', 'backups:restore', 'backups:delete']
+const dataRights = ['data:read', 'data:write', 'backups:read', 'backups:run', 'backups:restore', 'backups:delete']
 
 interface Props {
   /** The object to check; "" checks rights in general. */
@@ -20,7 +20,7 @@ interface Props {
 }
 
 /** Checks whether a user has a right on an object, and explains the answer. */
-export function AccessCheck({ object, right: first, rights = ofData }: Props) {
+export function AccessCheck({ object, right: first, rights = dataRights }: Props) {
   const me = useMe().user.name
   const mayUsers = useDisabledReason('users:read') === undefined
   const others = useUserNames(mayUsers)

@@ -8,7 +8,7 @@ export interface Origin {
   stale?: boolean
 }
 
-/** The origin of users and groups, of which lists show one row for all places. */
+/** The origins of a user or group. Lists show one row for each name. */
 export interface Origins extends Origin {
   origins: string[]
 }

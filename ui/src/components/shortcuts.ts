@@ -27,8 +27,7 @@ export const shortcuts: Shortcut[] = [
 /** Maximum time in ms between the two keys of a shortcut such as "g n". */
 const maxKeyInterval = 1200
 
-/** Whether the target is a text field. */
-export function writes(target: EventTarget | null): boolean {
+function isTextField(target: EventTarget | null): boolean {
   return target instanceof HTMLElement && (target.isContentEditable || /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName))
 }
 
@@ -41,8 +40,8 @@ export function useShortcuts(actions: Record<string, () => void>) {
     let at = 0
     const onKey = (event: KeyboardEvent) => {
       if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented) return
-      const box = event.target instanceof HTMLInputElement && event.target.type === 'checkbox'
-      if (writes(event.target) && !box) return
+      const isCheckbox = event.target instanceof HTMLInputElement && event.target.type === 'checkbox'
+      if (isTextField(event.target) && !isCheckbox) return
       const pair = Date.now() - at < maxKeyInterval ? `${first} ${event.key}` : ''
       const action = latest.current[pair] ?? latest.current[event.key]
       first = event.key

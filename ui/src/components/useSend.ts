@@ -21,7 +21,7 @@ export function useSend() {
       if (thrown instanceof EditConflict) return // the form asks the user about it
 
       const failed = asProblem(thrown)
-      if (!failed.passing) requestKey.current = requestId()
+      if (!failed.retryable) requestKey.current = requestId()
       setProblem(failed)
     } finally {
       setBusy(false)

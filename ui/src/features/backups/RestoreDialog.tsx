@@ -85,7 +85,7 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
       onStarted(job.id, dry)
     } catch (thrown) {
       const failed = asProblem(thrown)
-      if (!failed.passing) request.current = requestId()
+      if (!failed.retryable) request.current = requestId()
       setProblem(failed)
       setBusy(undefined)
     }

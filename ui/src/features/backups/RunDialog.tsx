@@ -57,7 +57,7 @@ function Body({ task, onClose }: Props) {
     } catch (thrown) {
       const failed = asProblem(thrown)
       // Without a response, the backup may have started: a retry must use the same idempotency key.
-      if (!failed.passing) requestKey.current = requestId()
+      if (!failed.retryable) requestKey.current = requestId()
       setProblem(failed)
       setBusy(false)
     }

@@ -20,7 +20,7 @@ import { Page } from '../../components/Page'
 import { useSearchState } from '../../components/useSearchState'
 import { useSend } from '../../components/useSend'
 import { ErrorPanel } from '../../components/ErrorPanel'
-import { DeliveryBadge, notificationColumns, placeOf, ReceiverBadge, receiverColumns } from './columns'
+import { DeliveryBadge, notificationColumns, destinationOf, ReceiverBadge, receiverColumns } from './columns'
 import { MailServerDialog, useMailServer } from './MailServerForm'
 import { ReceiverForm } from './ReceiverForm'
 import { notificationSearch } from './search'
@@ -94,7 +94,7 @@ function Receivers({ onEdit }: { onEdit: (receiver: Receiver | 'new') => void })
           <>
             <span className="card-name">{r.name}</span>
             <ReceiverBadge receiver={r} />
-            <span className="card-note">{placeOf(r)}</span>
+            <span className="card-note">{destinationOf(r)}</span>
           </>
         )}
         nameOf={(r) => r.name}
@@ -153,7 +153,7 @@ function ReceiverDrawer({ receiver, onClose, onEdit }: { receiver: Receiver | un
             {problem && <ErrorPanel problem={problem} />}
             <Details
               rows={[
-                ['Sent to', placeOf(receiver)],
+                ['Sent to', destinationOf(receiver)],
                 ['Types of alerts', receiver.alerts.join(', ') || 'all'],
                 ['Days', receiver.weekdays.join(', ') || 'every day'],
                 ['Hours', receiver.hours || 'whole day'],

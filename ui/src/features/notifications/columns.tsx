@@ -4,8 +4,8 @@ import type { Column } from '../../components/DataGrid'
 import { StateBadge } from '../../components/StateBadge'
 import { deliveryStates, lookOf, switchStates } from '../../components/states'
 
-/** Where the notifications of a receiver go. */
-export const placeOf = (receiver: Receiver) => receiver.to.join(', ') || receiver.url
+/** Returns where the notifications of a receiver go. */
+export const destinationOf = (receiver: Receiver) => receiver.to.join(', ') || receiver.url
 
 export function ReceiverBadge({ receiver }: { receiver: Receiver }) {
   return <StateBadge look={receiver.enabled ? switchStates.enabled : switchStates.disabled} />
@@ -15,13 +15,13 @@ export function DeliveryBadge({ notification }: { notification: Notification }) 
   return <StateBadge look={lookOf(deliveryStates, notification.status)} />
 }
 
-const least: Record<string, string> = { critical: 'Critical', warning: 'Critical and warnings', notice: 'All' }
+const severityLabels: Record<string, string> = { critical: 'Critical', warning: 'Critical and warnings', notice: 'All' }
 
 export const receiverColumns: Column<Receiver>[] = [
   { id: 'name', title: 'Name', width: 'minmax(140px, 1fr)', sort: 'name', cell: (r) => <b>{r.name}</b> },
   { id: 'state', title: 'State', width: '108px', cell: (r) => <ReceiverBadge receiver={r} /> },
-  { id: 'to', title: 'Sent to', width: 'minmax(200px, 2fr)', cell: (r) => <span title={placeOf(r)}>{placeOf(r)}</span> },
-  { id: 'alerts', title: 'Alerts', width: 'minmax(150px, 1fr)', cell: (r) => least[r.severity] ?? r.severity },
+  { id: 'to', title: 'Sent to', width: 'minmax(200px, 2fr)', cell: (r) => <span title={destinationOf(r)}>{destinationOf(r)}</span> },
+  { id: 'alerts', title: 'Alerts', width: 'minmax(150px, 1fr)', cell: (r) => severityLabels[r.severity] ?? r.severity },
   { id: 'hours', title: 'Hours', width: '120px', cell: (r) => r.hours || 'Whole day' },
   { id: 'report', title: 'Daily report', width: '110px', cell: (r) => r.report_at || 'None' },
 ]

@@ -188,20 +188,20 @@ function Cell({ place, role, title, site, named }: CellProps) {
   )
 }
 
-const deep = 4
-const wide = 25
+const dotRows = 4
+const dotColumns = 25
 
 /** One dot for each node, or for several if there are many. Every state that occurs gets at least one. */
 function Dots({ place }: { place: Place }) {
   const shares = marks(
     order.map((key) => ({ key, count: place.by[key] })),
-    deep * wide,
+    dotRows * dotColumns,
   )
   const tones = shares.flatMap(({ key, marks }) => Array.from({ length: marks }, () => nodeStates[key].tone))
   return (
-    <svg className="dots" viewBox={`0 0 ${wide * 5} ${deep * 5}`} aria-hidden="true">
+    <svg className="dots" viewBox={`0 0 ${dotColumns * 5} ${dotRows * 5}`} aria-hidden="true">
       {tones.map((tone, i) => (
-        <rect key={i} className={`dot tone-${tone}`} x={Math.floor(i / deep) * 5} y={(i % deep) * 5} width={4} height={4} rx={0.8} />
+        <rect key={i} className={`dot tone-${tone}`} x={Math.floor(i / dotRows) * 5} y={(i % dotRows) * 5} width={4} height={4} rx={0.8} />
       ))}
     </svg>
   )

@@ -28,11 +28,11 @@ const maxSeparate = 4
 
 /** Combines alerts and failed backups. Alerts keep the order of the server, the most harmful first. Hints come last. Silenced alerts are left out. */
 export function attention({ alerts = [], failed }: AttentionInput): AttentionItem[] {
-  const found = [...ofAlerts(alerts.filter((alert) => !alert.silence)), ...ofBackups(failed, new Set(alerts.filter((a) => a.kind === 'backup_failed').map((a) => a.object.name)))]
+  const found = [...alertItems(alerts.filter((alert) => !alert.silence)), ...failedBackupItems(failed, new Set(alerts.filter((a) => a.kind === 'backup_failed').map((a) => a.object.name)))]
   return [...found.filter((item) => item.severity !== 'info'), ...found.filter((item) => item.severity === 'info')]
 }
 
-function ofAlerts(alerts: Alert[]): AttentionItem[] {
+function alertItems(alerts: Alert[]): AttentionItem[] {
   const kinds = new Map<string, Alert[]>()
   for (const alert of alerts) kinds.set(alert.kind, [...(kinds.get(alert.kind) ?? []), alert])
   return [...kinds.values()].flatMap((group) => {
@@ -50,7 +50,7 @@ function ofAlerts(alerts: Alert[]): AttentionItem[] {
   })
 }
 
-function ofBackups(failed: AttentionInput['failed'], reported: ReadonlySet<string>): AttentionItem[] {
+function failedBackupItems(failed: AttentionInput['failed'], reported: ReadonlySet<string>): AttentionItem[] {
   const items = failed?.items.filter((backup) => !reported.has(backup.task)) ?? []
   if (!failed || items.length === 0) return []
   if (items.length > maxSeparate) {

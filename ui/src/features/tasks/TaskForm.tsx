@@ -12,7 +12,7 @@ import { retentionOf, retentionText } from '../../components/retention'
 import { useDraft } from '../../components/useDraft'
 import { useSend } from '../../components/useSend'
 import { createTask } from './create'
-import { draftOf, emptyDraft, gaps, lastingPaths, nameFor, type Draft } from './draft'
+import { draftOf, emptyDraft, fieldProblems, lastingPaths, nameFor, type Draft } from './draft'
 import { fieldTexts, taskEdit } from './edit'
 import { ClientFolders } from './ClientFolders'
 import { useReader } from './folders'
@@ -62,7 +62,7 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
   const schedules = useScheduleNames().map((s) => s.value)
   const defaultName = nameFor(draft, useTaskNames().map((t) => t.value))
   const name = draft.name.trim() || (task?.name ?? defaultName)
-  const missing = gaps(draft)
+  const missing = fieldProblems(draft)
   const errors: PartProps['errors'] = { ...problem?.fields, ...(tried && missing) }
 
   const submit = (event: FormEvent) => {

@@ -168,7 +168,7 @@ export function nameFor(draft: Draft, taken: readonly string[]): string {
 const maxName = 60
 
 /** Returns messages for missing and invalid fields. */
-export function gaps(draft: Draft): Partial<Record<keyof Draft, string>> {
+export function fieldProblems(draft: Draft): Partial<Record<keyof Draft, string>> {
   const found: Partial<Record<keyof Draft, string>> = {}
   if (draft.client === '') found.client = 'Choose a client'
   if (draft.kind === 'paths') {
