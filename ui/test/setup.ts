@@ -22,6 +22,7 @@ async function addBrowserFeatures() {
     unobserve() {}
     disconnect() {}
   }
+  Object.defineProperty(document, 'fonts', { value: new EventTarget(), configurable: true })
   Element.prototype.scrollIntoView = () => {}
   Element.prototype.scrollTo = () => {}
   window.scrollTo = () => {}

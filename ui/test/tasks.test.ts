@@ -19,7 +19,7 @@ const task = {
   retry: { attempts: 3, pause: '5m0s' },
   max_runtime: '6h0m0s',
   max_age: '',
-  bandwidth: [{ rate: 2_500_000 }],
+  bandwidth: [{ rate: 2_621_440 }],
   pre: ['/bin/sh', '-c', 'sync'],
   post: [],
 } as unknown as Task

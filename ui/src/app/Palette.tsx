@@ -1,4 +1,4 @@
-import { createSpotlight, Spotlight } from '@mantine/spotlight'
+import { createSpotlight, Spotlight, useSpotlight } from '@mantine/spotlight'
 import { useDebouncedValue } from '@mantine/hooks'
 import { Highlight } from '@mantine/core'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
@@ -203,7 +203,7 @@ function useEarlyEnter(undecided: boolean, opened: boolean) {
 /** The global search, opened with Ctrl K. */
 export function Palette() {
   const [typed, setTyped] = useState('')
-  const [opened, setOpened] = useState(false)
+  const { opened } = useSpotlight(store)
   useEscape(opened, palette.close)
 
   const text = typed.trim()
@@ -218,8 +218,6 @@ export function Palette() {
       query={typed}
       onQueryChange={setTyped}
       shortcut="mod + K"
-      onSpotlightOpen={() => setOpened(true)}
-      onSpotlightClose={() => setOpened(false)}
       closeOnEscape={false}
       scrollable
       maxHeight={560}

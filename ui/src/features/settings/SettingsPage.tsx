@@ -62,7 +62,7 @@ function Form({ settings }: { settings: Settings }) {
       const now = await form.save(requestKey, {
         read: () => must(api.GET('/v1/settings')),
         draftOf,
-        write: ({ before, after, headers }) => must(api.PATCH('/v1/settings', { body: changeOf(before, after), headers })),
+        write: ({ before, after, headers }) => must(api.PATCH('/v1/settings', { body: changeOf(before, after), headers })) as Promise<Settings>,
       })
 
       notifySuccess('Settings saved.')

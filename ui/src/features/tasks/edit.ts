@@ -16,7 +16,7 @@ export function taskEdit(id: string): Edit<Draft, Task, Task> {
       const body = changeOf(before, { ...after, name: after.name.trim() || current.name })
       if (hasTimedLimits(current)) delete body.bandwidth // the form can't show limits by time of day
 
-      return must(api.PATCH('/v1/tasks/{task}', { params, body, headers }))
+      return must(api.PATCH('/v1/tasks/{task}', { params, body, headers })) as Promise<Task> // must throws if it needs an approval
     },
   }
 }
