@@ -28,7 +28,7 @@ const open = async (url = '/tasks?edit=%3F', agent = 'web-1') => {
     'GET /v1/clients/web-1': { id: 'c1', name: 'web-1', node: agent },
     'POST /v1/tasks': created,
     'GET /v1/tasks/web-1-etc': { ...created, source: { paths: ['/srv/data'] } },
-    'GET /v1/tasks/backup-1-etc': created,
+    'GET /v1/tasks/new': created,
   })
   const form = within(await drawer())
   const choose = async (option: RegExp | string) => {
