@@ -27,7 +27,7 @@ const task = {
 describe('task form', () => {
   it('sends no changes if nothing was edited', () => {
     expect(changeOf(draftOf(task), draftOf(task))).toEqual({})
-    expect(inputOf(draftOf(task))).toMatchObject({ source: task.source, bandwidth: task.bandwidth, retry: task.retry, pre: task.pre })
+    expect(inputOf(draftOf(task))).toMatchObject({ source: task.source, bandwidth: task.bandwidth, retry: { attempts: 3, pause: '5m' }, pre: task.pre })
   })
 
   it('sends only changed fields, and never the client', () => {
