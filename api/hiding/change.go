@@ -1,0 +1,184 @@
+package hiding
+
+import (
+	"slices"
+
+	"bcm/fsm"
+)
+
+// CheckChange returns an error if a command would change or use a hidden object by way of another one,
+// or would give the user the access of somebody who is on a list. Direct changes of hidden objects
+// are refused by the state.
+func (f *Filter) CheckChange(cmd fsm.Command) error {
+	if !f.HidesAnything() {
+		return nil
+	}
+
+	v := f.view
+	switch c := cmd.(type) {
+	case *fsm.UpdateNode:
+		return f.Check(find(v.Nodes, c.ID))
+	case *fsm.RemoveNode:
+		return f.checkRemoval(c.ID)
+	case *fsm.RevokeCertificate:
+		return f.Check(find(v.Certificates, c.ID))
+	case *fsm.RevokeToken:
+		return f.Check(find(v.Tokens, c.ID))
+	case *fsm.PutACL:
+		return f.checkList(c.Noun, c.Object)
+	case *fsm.RemoveACL:
+		return f.checkList(c.Noun, c.Object)
+	case *fsm.SilenceAlert:
+		return f.checkAlert(c.Alert)
+	case *fsm.GrantApproval:
+		return f.checkGrant(c.ID)
+	case *fsm.ResolveConflict:
+		return f.Check(&fsm.RemoteObject{Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}})
+	case *fsm.CreateTask:
+		return f.checkSchedule("", &c.Schedule)
+	case *fsm.UpdateTask:
+		return f.checkSchedule(c.ID, c.Schedule)
+	case *fsm.CreateJob:
+		return f.checkJob(c)
+	case *fsm.CreateToken:
+		return f.checkToken(c)
+	case *fsm.CreateUser:
+		return f.checkNewGroups(c.Groups, nil)
+	case *fsm.UpdateUser:
+		return f.checkUser(c)
+	}
+
+	return nil
+}
+
+// checkRemoval refuses to remove the agent of a hidden client, or a storage with hidden data.
+func (f *Filter) checkRemoval(node string) error {
+	n, ok := f.view.Nodes.Get(node)
+	if !ok {
+		return nil
+	}
+
+	for r := range f.view.Repositories.By("storage", n.ID) {
+		if r.Filled && !f.Sees(AllData(f.view, r.ID)) {
+			return fsm.Errorf(fsm.Denied, "storage %s has data that an access list hides from user %s; "+
+				"drain it first, or ask an administrator to remove it", n.Name, f.user.Name)
+		}
+	}
+
+	return f.Check(n)
+}
+
+// checkList refuses to change the access list of an object that is hidden by the list of another one.
+func (f *Filter) checkList(noun, ref string) error {
+	o, err := f.view.NamedObject(noun, ref)
+	if err == nil && f.Sees(Guards{o}) {
+		return f.Check(Guards(f.view.Guards(o)))
+	}
+
+	return nil // the state refuses the command, and records that
+}
+
+func (f *Filter) checkAlert(id string) error {
+	noun, object := objectOfAlert(id)
+
+	return f.Check(Find(f.view, noun, object))
+}
+
+// checkGrant refuses to grant a change that the user could not make.
+func (f *Filter) checkGrant(id string) error {
+	a, ok := f.view.Approvals.Get(id)
+	if !ok {
+		return nil
+	}
+
+	held, err := fsm.Entry{Kind: a.Kind, Body: a.Body}.Command()
+	if err != nil {
+		return err
+	}
+
+	return f.CheckChange(held)
+}
+
+// checkSchedule refuses to give a task a hidden schedule. A task may keep the one that it has.
+func (f *Filter) checkSchedule(task string, schedule *string) error {
+	if schedule == nil {
+		return nil
+	}
+	s, ok := f.view.Schedules.Find(*schedule)
+	if !ok {
+		return nil
+	}
+	if t, ok := f.view.Tasks.Get(task); ok && t.Schedule == s.ID {
+		return nil
+	}
+
+	return f.Check(s)
+}
+
+func (f *Filter) checkJob(c *fsm.CreateJob) error {
+	r, ok := f.view.Repositories.Find(c.Repository)
+	if !ok || c.Snapshot == "" || !f.Sees(Guards(f.view.GuardsWithin(r.ID))) {
+		return nil // the state checks the lists of the repository and its clients
+	}
+
+	return f.CheckSnapshot(r.ID, c.Snapshot)
+}
+
+func (f *Filter) checkToken(c *fsm.CreateToken) error {
+	if u, ok := f.view.Users.Get(c.User); ok {
+		return f.checkActingAs(u, "create a token for")
+	}
+	if c.Enrols != nil && c.Enrols.Task != nil {
+		return f.checkSchedule("", &c.Enrols.Task.Schedule)
+	}
+
+	return nil
+}
+
+func (f *Filter) checkUser(c *fsm.UpdateUser) error {
+	u, ok := f.view.Users.Get(c.ID)
+	if !ok {
+		return nil
+	}
+
+	if c.Groups != nil {
+		if err := f.checkNewGroups(*c.Groups, u.Groups); err != nil {
+			return err
+		}
+	}
+	if c.Password != nil {
+		return f.checkActingAs(u, "set the password of")
+	}
+
+	return nil
+}
+
+// checkActingAs refuses to get the credentials of a user who is on more access lists.
+func (f *Filter) checkActingAs(u *fsm.User, action string) error {
+	for _, list := range f.hidden().lists {
+		if f.view.BlockingACL(u, fsm.Object{Noun: list.Noun, ID: list.Object}) == nil {
+			return fsm.Errorf(fsm.Denied, "user %s may not %s user %s, who has access to objects that an access "+
+				"list hides from %[1]s; ask an administrator", f.user.Name, action, u.Name)
+		}
+	}
+
+	return nil
+}
+
+// checkNewGroups refuses to add anybody to a group that is on more access lists than the user.
+func (f *Filter) checkNewGroups(refs, oldIDs []string) error {
+	for _, ref := range refs {
+		g, ok := f.view.Groups.Find(ref)
+		if !ok || slices.Contains(oldIDs, g.ID) {
+			continue
+		}
+
+		listed := func(list *fsm.ACL) bool { return slices.Contains(list.GroupIDs, g.ID) }
+		if slices.ContainsFunc(f.hidden().lists, listed) {
+			return fsm.Errorf(fsm.Denied, "user %s may not add members to group %s, which has access to objects that "+
+				"an access list hides from %[1]s; ask an administrator", f.user.Name, g.Name)
+		}
+	}
+
+	return nil
+}

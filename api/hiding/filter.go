@@ -1,0 +1,214 @@
+package hiding
+
+import (
+	"slices"
+	"strings"
+
+	"bcm/fsm"
+)
+
+// Filter applies the access lists of one state to one user. It is not safe for concurrent use.
+type Filter struct {
+	view   *fsm.View
+	user   *fsm.User
+	exempt bool // no access list applies to the user
+
+	index *index // built when it is first needed
+}
+
+// For returns the filter for a user.
+func For(v *fsm.View, u *fsm.User) *Filter {
+	return &Filter{view: v, user: u, exempt: v.ACLs.Len() == 0 || v.Access(u).Rank >= fsm.Unbarred}
+}
+
+// Is reports whether the filter is the one for this state and user.
+func (f *Filter) Is(v *fsm.View, u *fsm.User) bool { return f != nil && f.view == v && f.user == u }
+
+// HidesAnything reports whether there is an access list that doesn't include the user.
+func (f *Filter) HidesAnything() bool { return !f.exempt && len(f.hidden().lists) > 0 }
+
+// Guards stands for data to which the access lists of all these objects apply.
+type Guards []fsm.Object
+
+// Sees reports whether the user may see a row of any table, or the data behind [Guards].
+func (f *Filter) Sees(row any) bool {
+	if f.exempt {
+		return true
+	}
+	if f.blockingList(row) != nil {
+		return false
+	}
+
+	switch r := row.(type) {
+	case *fsm.Node:
+		return f.seesNode(r.ID)
+	case *fsm.Certificate:
+		return f.seesNode(r.Node)
+	case *fsm.Token:
+		return f.seesToken(r)
+	case *fsm.Approval:
+		return f.seesApproval(r)
+	case *fsm.Notification:
+		return f.seesNotification(r)
+	case *fsm.Event:
+		return f.seesEvent(r)
+	}
+
+	return true
+}
+
+// Check returns an error if the user may not see a row. The error may name a hidden object; see
+// [Filter.Redact].
+func (f *Filter) Check(row any) error {
+	if f.Sees(row) {
+		return nil
+	}
+	if list := f.blockingList(row); list != nil {
+		return f.view.DeniedBy(f.user, list)
+	}
+
+	return fsm.Errorf(fsm.Denied, "user %s is not on the access list of an object that this one belongs to", f.user.Name)
+}
+
+func (f *Filter) blockingList(row any) *fsm.ACL {
+	guards, ok := row.(Guards)
+	if !ok {
+		guards = f.view.GuardsOf(row)
+	}
+	if len(guards) == 0 {
+		return nil
+	}
+
+	return f.view.BlockingACL(f.user, guards...)
+}
+
+// SeesObject reports whether the user may see an object that a row refers to. If the object is gone,
+// its access list is unknown, and so all lists apply.
+func (f *Filter) SeesObject(noun, id string) bool {
+	if !f.HidesAnything() {
+		return true
+	}
+
+	v := f.view
+	switch noun {
+	case v.Nodes.Name():
+		return f.seesNode(id)
+	case v.KnownAlerts.Name():
+		return f.SeesAlert(id)
+	}
+
+	if row := Find(v, noun, id); row != nil {
+		return f.Sees(row)
+	}
+
+	others := []string{v.ACLs.Name(), v.Assignments.Name(), v.Backups.Name(), v.Jobs.Name(), v.Approvals.Name()}
+
+	return !slices.Contains(fsm.Listable(), noun) && !slices.Contains(others, noun)
+}
+
+// SeesAlert reports whether the user may see the object of the alert with an id; see [fsm.AlertID].
+func (f *Filter) SeesAlert(id string) bool { return f.SeesObject(objectOfAlert(id)) }
+
+func objectOfAlert(alert string) (noun, id string) {
+	_, object, _ := strings.Cut(alert, ":")
+	noun, id, _ = strings.Cut(object, ":")
+
+	return noun, id
+}
+
+// seesNode reports whether the user may see a node. The agent of a client is hidden with the client.
+func (f *Filter) seesNode(id string) bool {
+	if !f.HidesAnything() {
+		return true
+	}
+	if f.view.Nodes.Has(id) {
+		return !f.hidden().agents[id]
+	}
+
+	// The state doesn't remember the client of a removed agent.
+	removed := f.hidden().removedAgents
+	if _, known := removed[id]; !known {
+		removed[id] = wasAgent(f.view, id)
+	}
+
+	return !removed[id]
+}
+
+// wasAgent reports whether a removed node was the agent of a client.
+func wasAgent(v *fsm.View, node string) bool {
+	for c := range v.Certificates.By("node", node) {
+		if slices.Contains(c.Roles, fsm.RoleClient) {
+			return true
+		}
+	}
+
+	join := fsm.KindOf(&fsm.JoinNode{})
+	for e := range v.Events.By("object", node) { // the audit trail outlasts the certificates
+		if e.Action == join && strings.Contains(e.Detail, fsm.RoleClient) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// seesToken reports whether the user may see a token. An enrolment is hidden with its client.
+func (f *Filter) seesToken(t *fsm.Token) bool {
+	clients := f.view.Clients
+	switch e := t.Enrols; {
+	case e == nil:
+		return true
+	case e.New == nil:
+		return f.SeesObject(clients.Name(), e.Client)
+	case t.Used > 0:
+		return f.SeesObject(clients.Name(), e.New.ID)
+	default:
+		other, exists := clients.Named(e.New.Name)
+		return !exists || f.Sees(other)
+	}
+}
+
+// Find returns the row of a table with an id or a name. It returns nil if there is none, or if access
+// lists never hide rows of this table.
+func Find(v *fsm.View, noun, ref string) any {
+	if row, ok := v.RemoteObjects.Get(ref); ok {
+		return row
+	}
+
+	switch noun {
+	case v.Clients.Name(), v.Assignments.Name():
+		return find(v.Clients, ref)
+	case v.Tasks.Name():
+		return find(v.Tasks, ref)
+	case v.Schedules.Name():
+		return find(v.Schedules, ref)
+	case v.Repositories.Name():
+		return find(v.Repositories, ref)
+	case v.Backups.Name():
+		return find(v.Backups, ref)
+	case v.Jobs.Name():
+		return find(v.Jobs, ref)
+	case v.Approvals.Name():
+		return find(v.Approvals, ref)
+	case v.Nodes.Name():
+		return find(v.Nodes, ref)
+	case v.Certificates.Name():
+		return find(v.Certificates, ref)
+	case v.Tokens.Name():
+		return find(v.Tokens, ref)
+	case v.ACLs.Name():
+		if o, err := v.Listed(ref); err == nil {
+			return Find(v, o.Noun, o.ID)
+		}
+	}
+
+	return nil
+}
+
+func find[T any](t fsm.Table[T], ref string) any {
+	if row, ok := t.Find(ref); ok {
+		return row
+	}
+
+	return nil
+}

@@ -1,0 +1,72 @@
+package hiding
+
+import "bcm/fsm"
+
+// index has the objects that are hidden from a user.
+type index struct {
+	lists         []*fsm.ACL      // that don't include the user
+	agents        map[string]bool // ids of the nodes of hidden clients
+	removedAgents map[string]bool // whether a removed node was an agent, as far as it has been looked up
+	names         map[name]bool
+	longest       int // bytes of the longest name
+}
+
+// name is the name of an object in the table noun. With an empty noun, it stands for any table.
+type name struct{ noun, text string }
+
+// hidden returns the index. Its cost depends on the number of access lists, not on that of objects.
+func (f *Filter) hidden() *index {
+	if f.index != nil {
+		return f.index
+	}
+
+	f.index = &index{agents: map[string]bool{}, removedAgents: map[string]bool{}, names: map[name]bool{}}
+	for list := range f.view.ACLs.All() {
+		if f.view.BlockingACL(f.user, fsm.Object{Noun: list.Noun, ID: list.Object}) != nil {
+			f.index.lists = append(f.index.lists, list)
+			f.addObject(list.Noun, list.Object)
+		}
+	}
+
+	return f.index
+}
+
+// addObject adds an object with an access list, and all that is hidden with it.
+func (f *Filter) addObject(noun, id string) {
+	v := f.view
+	switch row := Find(v, noun, id).(type) {
+	case *fsm.Client:
+		f.addClient(row)
+	case *fsm.Task:
+		f.index.add(noun, row.Name)
+	case *fsm.Schedule:
+		f.index.add(noun, row.Name)
+	case *fsm.Repository:
+		f.index.add(noun, row.Name)
+		for c := range v.Clients.By("repository", id) {
+			f.addClient(c)
+		}
+	}
+}
+
+func (f *Filter) addClient(c *fsm.Client) {
+	v := f.view
+	f.index.add(v.Clients.Name(), c.Name)
+
+	for t := range v.Tasks.By("client", c.ID) {
+		f.index.add(v.Tasks.Name(), t.Name)
+	}
+	if r, ok := v.Repositories.Get(c.Repository); ok && f.blockingList(r) != nil {
+		f.index.add(v.Repositories.Name(), r.Name)
+	}
+	if c.Node != "" {
+		f.index.agents[c.Node] = true
+		f.index.add(v.Nodes.Name(), fsm.NameOf(v.Tombstones, v.Nodes, c.Node))
+	}
+}
+
+func (x *index) add(noun, text string) {
+	x.names[name{noun, text}] = true
+	x.names[name{"", text}] = true
+	x.longest = max(x.longest, len(text))
+}

@@ -1,0 +1,115 @@
+package hiding
+
+import (
+	"errors"
+	"regexp"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"bcm/fsm"
+)
+
+// reference matches the words with which messages introduce a name: "client " or "clients/".
+var reference = regexp.MustCompile(`\b(client|task|schedule|repositor|node)(?:y | |s/|ies/)`)
+
+// Redact replaces "client NAME" by "a hidden client" in a message, and likewise for the other nouns. Names
+// that the user has sent in the request stay. Words without such a noun before them stay, too,
+// because a task may be called "backup" or "files".
+func (f *Filter) Redact(message, request string) string {
+	if !f.HidesAnything() {
+		return message
+	}
+
+	var out strings.Builder
+	done := 0
+	for _, at := range reference.FindAllStringSubmatchIndex(message, -1) {
+		singular, plural := nounOf(message[at[2]:at[3]])
+		found := f.hidden().nameAt(plural, message, at[1])
+		if at[0] < done || found == "" || hasWord(strings.ToLower(request), strings.ToLower(found)) {
+			continue
+		}
+
+		out.WriteString(message[done:at[0]] + "a hidden " + singular)
+		done = at[1] + len(found)
+	}
+
+	return out.String() + message[done:]
+}
+
+func nounOf(stem string) (singular, plural string) {
+	if stem == "repositor" {
+		return "repository", "repositories"
+	}
+
+	return stem, stem + "s"
+}
+
+// RedactError applies [Filter.Redact] to the messages of an error.
+func (f *Filter) RedactError(err error, request string) error {
+	e, ok := errors.AsType[*fsm.Error](err)
+	if !ok || !f.HidesAnything() {
+		return err
+	}
+
+	redacted := *e // the state may own the original
+	redacted.Message, redacted.Fields = f.Redact(e.Message, request), nil
+	for _, field := range e.Fields {
+		field.Message = f.Redact(field.Message, request)
+		redacted.Fields = append(redacted.Fields, field)
+	}
+
+	return &redacted
+}
+
+// mentions reports whether a text contains the name of a hidden object as a whole word.
+func (f *Filter) mentions(text string) bool {
+	if !f.HidesAnything() {
+		return false
+	}
+
+	for start := range text {
+		if beginsWord(text, start) && f.hidden().nameAt("", text, start) != "" {
+			return true
+		}
+	}
+
+	return false
+}
+
+// nameAt returns the longest hidden name that begins at a position of a text, or "".
+func (x *index) nameAt(noun, text string, start int) string {
+	for end := min(len(text), start+x.longest); end > start; end-- {
+		if endsWord(text, end) && x.names[name{noun, text[start:end]}] {
+			return text[start:end]
+		}
+	}
+
+	return ""
+}
+
+func hasWord(text, word string) bool {
+	for start := range text {
+		if strings.HasPrefix(text[start:], word) && beginsWord(text, start) && endsWord(text, start+len(word)) {
+			return true
+		}
+	}
+
+	return false
+}
+
+func beginsWord(text string, at int) bool {
+	before, _ := utf8.DecodeLastRuneInString(text[:at])
+
+	return !inWord(before) && before != '.'
+}
+
+// endsWord reports whether a word ends at a position. A dot only ends it at the end of a sentence, so
+// that web is not found in web.example.org.
+func endsWord(text string, at int) bool {
+	next, _ := utf8.DecodeRuneInString(strings.TrimPrefix(text[at:], "."))
+
+	return !inWord(next)
+}
+
+func inWord(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || r == '-' || r == '_' }
