@@ -116,49 +116,6 @@ func removeACL(c *call) error {
 	return err
 }
 
-// sees reports whether the access lists let the user see a row.
-func (c *call) sees(row any) bool { return c.view.BlockingACL(c.user, c.view.GuardsOf(row)...) == nil }
-
-// barrable reports whether an access list could hide anything from the user.
-func (c *call) barrable() bool { return c.view.ACLs.Len() > 0 && c.access.Rank < fsm.Unbarred }
-
-// mustSee returns an error if an access list hides one of the objects from the user.
-func (c *call) mustSee(guards []fsm.Object) error {
-	if a := c.view.BlockingACL(c.user, guards...); a != nil {
-		return c.view.DeniedBy(c.user, a)
-	}
-	return nil
-}
-
-// seen returns the row that the request path names. It returns an error if an access list hides
-// the row from the user.
-func seen[T any](c *call, t fsm.Table[T], noun string) (*T, error) {
-	row, err := find(t, noun, c.param(noun))
-	if err != nil {
-		return nil, err
-	}
-	return row, c.mustSee(c.view.GuardsOf(row))
-}
-
-// visible returns the rows with the given ids, except those that access lists hide from the
-// user.
-func visible[T any](c *call, t fsm.Table[T], ids []string) (rows []*T) {
-	for _, id := range ids {
-		if row, ok := t.Get(id); ok && c.sees(row) {
-			rows = append(rows, row)
-		}
-	}
-	return rows
-}
-
-// unhidden returns a filter that removes the rows that access lists hide from the user.
-func unhidden[T any](c *call) []listing.Condition[T] {
-	if !c.barrable() {
-		return nil
-	}
-	return listing.Only(listing.Filter[T]{Has: func(row *T, _ string) bool { return c.sees(row) }}, "")
-}
-
 // Explanation says whether a user has a right, and which groups grant it.
 type Explanation struct {
 	User    string   `json:"user"`
@@ -204,7 +161,11 @@ func explainAccess(c *call) (Explanation, error) {
 	if len(object) > maxObject {
 		return Explanation{}, invalid("object", "must have at most %d bytes", maxObject)
 	}
-	return explain(c.view, user, right, object).listed(c.view, user), nil
+
+	x := explain(c.view, user, right, object).listed(c.view, user)
+	x.Text = c.filter().Redact(x.Text, c.requestText())
+
+	return x, nil
 }
 
 // listed applies the access lists of the object to the explanation.

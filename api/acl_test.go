@@ -19,8 +19,14 @@ func TestAccessListsHideObjects(t *testing.T) {
 		"/v1/backups/b1/files/content?path=/a.txt", "/v1/backups/b1/files/archive?path=/d", "/v1/clients/c1/files?name=a",
 		"/v1/clients/c1/history?path=/a.txt", "/v1/restores/j1"}
 	for _, path := range reads {
-		if p := problemIn(t, w.ask(t, "GET", path, "", "Authorization", re)); p.Code != fsm.Denied || !strings.Contains(p.Detail, "access list of clients/c1") {
-			t.Errorf("%s: %+v", path, p)
+		want := "access list of a hidden client"
+		if strings.Contains(path, "c1") {
+			want = "access list of clients/c1"
+		}
+
+		p := problemIn(t, w.ask(t, "GET", path, "", "Authorization", re))
+		if p.Code != fsm.Denied || !strings.Contains(p.Detail, want) {
+			t.Errorf("%s: got %+v, want a denial with %q", path, p, want)
 		}
 		if rec := w.ask(t, "GET", path, "", "Authorization", ada); rec.Code != 200 {
 			t.Errorf("%s for a user on the list: %d %s", path, rec.Code, rec.Body)

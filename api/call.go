@@ -11,6 +11,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"bcm/api/hiding"
 	"bcm/fsm"
 )
 
@@ -26,6 +27,9 @@ type call struct {
 	access fsm.Access
 	view   *fsm.View // the state that the handler reads
 	floor  uint64    // index of the state that authorised the user; reads must not use an older one
+
+	hides  *hiding.Filter // see [call.filter]
+	opened *openRequest   // nil if the call is not watched
 }
 
 type callKey struct{}
@@ -62,8 +66,14 @@ func (c *call) look() error {
 	if c.view, err = c.Cluster.View(ctx, freshness); err != nil {
 		return err
 	}
+	if err := c.admit(); err != nil {
+		return err
+	}
 	if wait > 0 {
 		if err := c.await(index, wait); err != nil {
+			return err
+		}
+		if err := c.admit(); err != nil {
 			return err
 		}
 	}
@@ -143,6 +153,10 @@ func (c *call) redirected() bool {
 // apply makes a change as the user, with the request's id, and updates the view to show it. If the
 // change needs the approval of a second user, apply returns an error that says so.
 func (c *call) apply(cmd fsm.Command) (fsm.Result, error) {
+	if err := c.filter().CheckChange(cmd); err != nil {
+		return fsm.Result{}, err
+	}
+
 	ctx := c.ctx()
 	if c.chosen() {
 		ctx = fsm.WithRequest(ctx, c.requestID(), c.fingerprint())

@@ -43,6 +43,7 @@ func (c *call) stored() (backend.Stored, error) {
 
 // open returns a backup with the access to its repository, including the decrypted password.
 func (c *call) open(b *fsm.Backup) (backend.Stored, error) {
+	c.whileSeen(b)
 	if b.Snapshot == "" || b.Status == fsm.Deleted {
 		return backend.Stored{}, fsm.Errorf(fsm.Conflict, "backup %s is %s and has no stored files", b.ID, b.Status)
 	}

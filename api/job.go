@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"bcm/api/foreign"
+	"bcm/api/hiding"
 	"bcm/api/listing"
 	"bcm/api/naming"
 	"bcm/api/stats"
@@ -81,8 +82,13 @@ func showJob(a *API, v *fsm.View, j *fsm.Job) Job {
 	return out
 }
 
-// veilJob removes the damaged backups that access lists hide from the user.
+// veilJob removes the damaged backups that access lists hide from the user, and an error that may
+// be about them.
 func veilJob(c *call, j *fsm.Job, shown *Job) {
+	if shown.Error != nil && !c.sees(hiding.ReportOf(c.view, j)) {
+		shown.Error = text("the details are hidden, because an access list restricts some data in this repository")
+	}
+
 	shown.Damaged = nil
 	for _, b := range stats.Damaged(c.view, j) {
 		if c.sees(b) {

@@ -51,7 +51,7 @@ func backupLog(c *call) (Lines, error) {
 }
 
 func jobLog(c *call) (Lines, error) {
-	j, err := jobOf(c, "")
+	j, err := reportOf(c)
 	if err != nil {
 		return Lines{}, err
 	}
@@ -217,7 +217,7 @@ func backupWarnings(c *call) (RunWarnings, error) {
 }
 
 func jobWarnings(c *call) (RunWarnings, error) {
-	j, err := jobOf(c, "")
+	j, err := reportOf(c)
 	if err != nil {
 		return RunWarnings{}, err
 	}

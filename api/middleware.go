@@ -135,6 +135,9 @@ func (a *API) authorize(r route) gin.HandlerFunc {
 			h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
 		}
 		c := &call{API: a, gin: g, route: r, query: g.Request.URL.Query()}
+		g.Request = g.Request.WithContext(withCall(g.Request.Context(), c))
+		defer c.endWatch()
+
 		if err := c.check(known); err != nil {
 			a.refuse(g, err)
 			return
@@ -142,7 +145,6 @@ func (a *API) authorize(r route) gin.HandlerFunc {
 		if r.Method != openapi.AnyMethod && c.redirected() {
 			return
 		}
-		g.Request = g.Request.WithContext(withCall(g.Request.Context(), c))
 		g.Next()
 	}
 }
@@ -241,11 +243,16 @@ func (c *call) authenticate() error {
 	}
 	c.markUsed(token)
 	c.token, c.user, c.access = token, user, view.Access(user)
-	return c.access.Need(c.route.Right, "")
+	if err := c.access.Need(c.route.Right, ""); err != nil {
+		return err
+	}
+	c.startWatch()
+
+	return nil
 }
 
-// recheck authenticates the client again in a newer state, and checks the right to the route. Streams
-// and upgraded connections can outlast the session or the right.
+// recheck authenticates the client again in a newer state, and checks the right to the route. A request
+// can outlast the session or the right.
 func (c *call) recheck(v *fsm.View) (*fsm.User, fsm.Access, error) {
 	_, user, err := c.bearer(v, c.token.Hash)
 	if err != nil {

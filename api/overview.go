@@ -1,7 +1,10 @@
 package api
 
 import (
+	"slices"
+
 	"bcm/api/alerts"
+	"bcm/api/hiding"
 	"bcm/api/stats"
 	"bcm/fsm"
 )
@@ -25,6 +28,21 @@ func getStats(c *call) (stats.GridStats, error) {
 
 // listAlerts returns the current problems that the user may see.
 func listAlerts(c *call) (alerts.Alerts, error) {
-	return alerts.Of(alerts.Input{View: c.view, Now: c.Now(), Manager: c.Name, ACME: c.ACME, Status: c.Cluster.Status,
-		Results: c.metrics.Results.Read, Access: c.access, Sees: c.sees})
+	all, err := alerts.Of(alerts.Input{
+		View:    c.view,
+		Now:     c.Now(),
+		Manager: c.Name,
+		ACME:    c.ACME,
+		Status:  c.Cluster.Status,
+		Results: c.metrics.Results.Read,
+		Access:  c.access,
+		Sees:    c.sees,
+	})
+
+	all.Items = slices.DeleteFunc(all.Items, func(a alerts.Alert) bool {
+		return !c.sees(hiding.Find(c.view, a.Object.Kind, a.Object.ID))
+	})
+	all.Total = len(all.Items)
+
+	return all, err
 }

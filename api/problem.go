@@ -14,7 +14,7 @@ import (
 
 // refuse answers a request that huma does not handle with a problem.
 func (a *API) refuse(g *gin.Context, err error) {
-	problem.Write(a.log, g.Writer, err)
+	problem.Write(a.log, g.Writer, callOf(g.Request.Context()).redacted(err))
 	g.Abort()
 }
 

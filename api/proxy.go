@@ -42,6 +42,8 @@ func proxyToServer(c *call) error {
 	if err != nil {
 		return err
 	}
+	c.while(r.Check)
+
 	return c.lead(func() error {
 		if proxy.Changes(c.gin.Request) {
 			if _, err := c.applyBy(c.ctx(), "user:"+c.user.Name, r.Event()); err != nil {

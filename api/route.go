@@ -23,6 +23,7 @@ import (
 type route struct {
 	openapi.Route
 	approval bool // the change may need the approval of a second user
+	download bool // the answer to a JSON request is a file
 	bind     func(a *API, r route)
 }
 
@@ -287,7 +288,7 @@ func (c *call) refusal(err error) error {
 		c.gin.Header("Location", "/v1/approvals/"+w.ID)
 		return w
 	}
-	p := problem.Of(c.log, c.requestID(), err)
+	p := problem.Of(c.log, c.requestID(), c.redacted(err))
 	p.SetHeaders(c.gin.Writer.Header())
 	return p
 }

@@ -88,6 +88,7 @@ func listSnapshots(c *call) (List[backend.Snapshot], error) {
 	if err != nil {
 		return List[backend.Snapshot]{}, err
 	}
+	all = slices.DeleteFunc(all, func(s backend.Snapshot) bool { return !c.filter().SeesSnapshot(s.Backup, s.Task) })
 	for i := range all {
 		b, ok := c.view.Backups.Get(all[i].Backup)
 		all[i].Known = ok && b.Status != fsm.Deleted && b.Snapshot == all[i].ID
@@ -100,8 +101,12 @@ func listSnapshots(c *call) (List[backend.Snapshot], error) {
 func listSnapshotFiles(c *call) (List[backend.File], error) {
 	return c.directory(func() (backend.Stored, error) {
 		s, err := c.repositoryStored()
+		if err != nil {
+			return s, err
+		}
 		s.Snapshot = c.param("snapshot")
-		return s, err
+
+		return s, c.filter().CheckSnapshot(c.param("repository"), s.Snapshot)
 	})
 }
 

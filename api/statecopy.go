@@ -196,6 +196,7 @@ func saveRecoveryKit(c *call, in *RecoveryKitInput) (func(io.Writer) error, erro
 // given binds a handler that takes a body and answers with a file.
 func given[I any](name string, h func(c *call, in *I) (func(io.Writer) error, error)) func(*API, route) {
 	return func(a *API, r route) {
+		r.download = true
 		op := a.operation(r, http.StatusOK)
 		op.Responses["200"] = &huma.Response{Description: r.Says, Content: openapi.Content(binaryType)}
 		huma.Register(a.huma, op, func(ctx context.Context, in *body[I]) (*huma.StreamResponse, error) {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/api/hiding"
 	"bcm/fsm"
 )
 
@@ -21,6 +22,8 @@ const (
 	clusterLook  = time.Second            // how often the group of managers is checked
 	writeTimeout = 10 * time.Second
 )
+
+const streamPath = "/v1/stream"
 
 // feed is one open stream of server-sent events.
 type feed struct {
@@ -55,7 +58,8 @@ type Position struct {
 // streamArea defines the event stream.
 func streamArea() area {
 	return area{
-		get("/v1/stream", fsm.Self, "stream", "Stream changes as server-sent events; Last-Event-ID resumes the stream", bindStream).streaming(),
+		get(streamPath, fsm.Self, "stream", "Stream changes as server-sent events; Last-Event-ID resumes the stream",
+			bindStream).streaming(),
 	}
 }
 
@@ -82,6 +86,10 @@ func stream(c *call) error {
 	default:
 		return fsm.Errorf(fsm.Exhausted, "this manager already has %d open streams; use another manager", maxStreams)
 	}
+	for _, t := range chosen {
+		c.whileAllowed(t.right)
+	}
+
 	f := &feed{call: c, topics: chosen, told: make(map[string]fsm.Progress)}
 	h := c.gin.Writer.Header()
 	h.Set("Content-Type", "text/event-stream; charset=utf-8")
@@ -111,7 +119,7 @@ func (c *call) position() (index uint64, resumes bool, err error) {
 // may be missing from the audit trail, or that a restored snapshot does not have.
 func (f *feed) begin(since uint64, resumes bool) {
 	f.out.WriteString("retry: 1000\n\n")
-	if resumes && since <= f.view.Index && f.remembers(since) {
+	if resumes && since <= f.view.Index && f.remembers(since) && !f.mayRevealRemovals(since) {
 		f.at = since
 		return
 	}
@@ -130,6 +138,12 @@ func (f *feed) remembers(index uint64) bool {
 	}
 	people, grid := f.view.Reach()
 	return people.Index <= index && grid.Index <= index
+}
+
+// mayRevealRemovals reports whether objects were removed after index that may have been hidden from the
+// user. Their access lists are gone, so the client has to read all objects again.
+func (f *feed) mayRevealRemovals(index uint64) bool {
+	return f.filter().HidesAnything() && len(f.removedSince(index)) > 0
 }
 
 // run sends changes until the client disconnects or loses its right.
@@ -184,6 +198,7 @@ func (f *feed) tell() bool {
 	if err != nil {
 		return false
 	}
+	before := f.view
 	f.view = v
 	if v.Index < f.at || f.at < v.Replaced() { // a snapshot was restored
 		f.at = v.Index
@@ -192,7 +207,7 @@ func (f *feed) tell() bool {
 	if !f.allowed() {
 		return false
 	}
-	f.tellChanges()
+	f.tellChanges(before)
 	f.tellProgress()
 	f.tellCluster()
 	return f.flush()
@@ -210,7 +225,7 @@ func (f *feed) allowed() bool {
 
 // tellChanges sends the changes of the state. Of several changes at one index only the last has the id, so
 // that a resumed stream repeats all of them or none.
-func (f *feed) tellChanges() {
+func (f *feed) tellChanges(before *fsm.View) {
 	if f.view.Index == f.at {
 		return
 	}
@@ -220,7 +235,7 @@ func (f *feed) tellChanges() {
 			all = append(all, t.changes(f.call, f.at)...)
 		}
 	}
-	all = append(all, f.removals()...)
+	all = append(all, f.removals(before)...)
 	slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(a.index, b.index) })
 	for i, c := range all {
 		id := c.index
@@ -233,17 +248,36 @@ func (f *feed) tellChanges() {
 	fmt.Fprintf(&f.out, "id: %d\n\n", f.at)
 }
 
-// removals returns the removed objects, which the audit trail lists.
-func (f *feed) removals() []change {
+// removals returns the removed objects that the user could see in an earlier state. Without a row in
+// that state, an object is left out if any access list could have hidden it.
+func (f *feed) removals(before *fsm.View) []change {
+	filter := hiding.For(before, f.user)
+
 	var all []change
-	for e := range f.view.Events.Since(f.at) {
+	for _, e := range f.removedSince(f.at) {
+		seen := f.sees(e)
+		if row := hiding.Find(before, e.Object.Noun, e.Object.ID); row != nil {
+			seen = filter.Sees(row)
+		}
+		if seen {
+			all = append(all, change{e.Index, "removed", Removed{e.Object.Noun, e.Object.ID}})
+		}
+	}
+
+	return all
+}
+
+// removedSince returns the events of the audit trail about objects that were removed after index.
+func (f *feed) removedSince(index uint64) (all []*fsm.Event) {
+	for e := range f.view.Events.Since(index) {
 		if e.Result != "" || !strings.HasSuffix(e.Action, ".remove") {
 			continue
 		}
 		if slices.ContainsFunc(f.topics, func(t topic) bool { return t.name == e.Object.Noun }) {
-			all = append(all, change{e.Index, "removed", Removed{e.Object.Noun, e.Object.ID}})
+			all = append(all, e)
 		}
 	}
+
 	return all
 }
 

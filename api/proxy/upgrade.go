@@ -10,7 +10,7 @@ import (
 
 // recheckInterval is how often the right to an upgraded connection is checked. Watching the
 // state would not be enough, since sessions also end by time.
-const recheckInterval = time.Second
+const recheckInterval = 250 * time.Millisecond
 
 // endWithRight closes a connection that was upgraded to another protocol, such as WebSocket,
 // as soon as the same request would be refused, or when the manager shuts down. Nothing else
@@ -33,23 +33,36 @@ func (q *Request) endWithRight(resp *http.Response) {
 	}()
 }
 
-// stillAllowed reports whether the same request would still be allowed, under the same account.
+// stillAllowed reports whether [Request.Check] passes in the newest state.
 func (q *Request) stillAllowed(ctx context.Context) bool {
 	v, err := q.Cluster.View(ctx, fsm.Local())
-	if err != nil {
-		return false
-	}
+
+	return err == nil && q.Check(v) == nil
+}
+
+// Check returns an error if a newer state would not allow the same request under the same account.
+func (q *Request) Check(v *fsm.View) error {
 	s, ok := v.Servers.Get(q.node.ID)
-	if !ok {
-		return false
+	switch {
+	case !ok:
+		return fsm.Errorf(fsm.NotFound, "server %s has been removed", q.node.Name)
+	case q.user == nil && !s.PassThrough:
+		return fsm.Errorf(fsm.Denied, "server %s no longer accepts its clients through the cluster", q.node.Name)
+	case q.user == nil:
+		return nil
 	}
-	if q.user == nil {
-		return s.PassThrough
-	}
+
 	access, err := q.user.Recheck(v)
 	if err != nil {
-		return false
+		return err
 	}
 	now, err := v.AccountOf(s, access)
-	return err == nil && now.Group == q.account.Group && now.Account == q.account.Account
+	if err != nil {
+		return err
+	}
+	if now.Group != q.account.Group || now.Account != q.account.Account {
+		return fsm.Errorf(fsm.Denied, "your account on server %s has changed; send the request again", q.node.Name)
+	}
+
+	return nil
 }

@@ -109,7 +109,7 @@ func Of(in Input) GridStats {
 	sees, servers := in.seesBackups(), slices.Collect(foreign.Backups(v))
 	spans, day := timeline(v, servers, in.Now, sees)
 	out := GridStats{
-		Nodes:   NodeStats{Total: v.Nodes.Len(), ByStatus: make(map[string]int), ByRole: make(map[string]int), Cells: cells(v)},
+		Nodes:   NodeStats{ByStatus: make(map[string]int), ByRole: make(map[string]int), Cells: cells(in.nodes())},
 		Backups: BackupStats{ByStatus: in.tally(servers, sees), LastDay: day, Timeline: spans},
 		Storage: StorageStats{Sites: storageBySite(v)},
 		Clients: count(in, v.Clients, foreign.All(fsm.ServerClient, foreign.Client)),
@@ -117,7 +117,8 @@ func Of(in Input) GridStats {
 		Users:   count(in, v.Users, foreign.All(fsm.ServerUser, foreign.User)),
 		Cluster: ClusterStats{Leader: s.LeaderName, Term: s.Term, FailureTolerance: s.FailureTolerance, Managers: len(s.Members)},
 	}
-	for n := range v.Nodes.All() {
+	for n := range in.nodes() {
+		out.Nodes.Total++
 		out.Nodes.ByStatus[string(n.Status)]++
 		for _, r := range n.Roles {
 			out.Nodes.ByRole[r]++
@@ -132,6 +133,20 @@ func Of(in Input) GridStats {
 	out.Backups.Running = out.Backups.ByStatus[string(fsm.Running)] + out.Backups.ByStatus[string(fsm.Assigned)]
 	out.Backups.Queued = out.Backups.ByStatus[string(fsm.Queued)] + out.Backups.ByStatus[string(fsm.Interrupted)]
 	return out
+}
+
+// nodes returns the nodes that the user may see.
+func (in Input) nodes() iter.Seq[*fsm.Node] {
+	return func(yield func(*fsm.Node) bool) {
+		for n := range in.View.Nodes.All() {
+			if in.Sees != nil && !in.Sees(n) {
+				continue
+			}
+			if !yield(n) {
+				return
+			}
+		}
+	}
 }
 
 // count returns the number of objects that the user may see, including those of servers.
@@ -194,9 +209,9 @@ func (in Input) seesBackups() func(*fsm.Backup) bool {
 }
 
 // cells counts nodes by site, role and status, and sorts them in that order.
-func cells(v *fsm.View) []NodeCell {
+func cells(nodes iter.Seq[*fsm.Node]) []NodeCell {
 	counts := make(map[NodeCell]int)
-	for n := range v.Nodes.All() {
+	for n := range nodes {
 		status := string(n.Status)
 		if n.Status == fsm.Online && n.Mode == fsm.Draining {
 			status = string(fsm.Draining)
