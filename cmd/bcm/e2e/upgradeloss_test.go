@@ -96,7 +96,7 @@ func (u *upgrade) manual() {
 		if strings.HasPrefix(line, "```") {
 			shell = line == "```sh"
 		}
-		if !shell || !strings.HasPrefix(line, "bcm ") && !strings.HasPrefix(line, "until bcm ") {
+		if !shell || !strings.HasPrefix(line, "bcm ") {
 			continue
 		}
 		cmd := exec.CommandContext(u.monitor.ctx, "sh", "-c", line)

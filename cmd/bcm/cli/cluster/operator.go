@@ -17,7 +17,8 @@ import (
 
 func operator(a *command.App) *cobra.Command {
 	return usage.Group("operator", "Operate the cluster of managers",
-		usage.Group("raft", "Manage the raft group of managers", raftPeers(a), raftRemove(a), raftTransfer(a)),
+		usage.Group("raft", "Manage the raft group of managers",
+			raftPeers(a), raftWait(a), raftRemove(a), raftTransfer(a)),
 		usage.Group("snapshot", "Save, inspect and restore the cluster's state", snapshotSave(a), snapshotInspect(a), snapshotRestore(a)),
 		recoveryKit(a),
 		usage.Group("state-copies", "Manage the copies of the cluster's state on its storages",

@@ -118,7 +118,7 @@ func (r *resumed) resume(why error) error {
 		res, err := r.grid.managers.Continue(r.ctx, r.path, r.query, r.at, r.etag)
 		if err != nil {
 			why = r.grid.networkError(r.ctx, err)
-			if !temporary(why) {
+			if !Temporary(why) {
 				return why
 			}
 			continue

@@ -84,9 +84,9 @@ func hintOf(err error) string {
 	return ""
 }
 
-// temporary reports whether a call may succeed a little later: no manager answers at the
+// Temporary reports whether a call may succeed a little later: no manager answers at the
 // moment, or there is no leader.
-func temporary(err error) bool {
+func Temporary(err error) bool {
 	return Unreachable(err) && hintOf(err) == "" || fsm.CodeOf(err) == fsm.Unavailable
 }
 
@@ -109,7 +109,7 @@ func (a *App) Poll(ctx context.Context, errs io.Writer, look func() (done bool, 
 			silent = time.Time{}
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case !temporary(err):
+		case !Temporary(err):
 			return err
 		case silent.IsZero():
 			silent = a.Now()

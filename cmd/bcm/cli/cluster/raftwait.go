@@ -1,0 +1,157 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"bcm/api/client"
+	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/usage"
+)
+
+// stableChecks is how many checks in a row must find all managers healthy, which takes three
+// seconds. One check is not enough: a manager that has just stopped counts as healthy until its
+// last heartbeat is 1.5 seconds old.
+const stableChecks = 7
+
+func raftWait(a *command.App) *cobra.Command {
+	var asJSON bool
+	var timeout time.Duration
+
+	cmd := &cobra.Command{
+		Use:   "wait",
+		Short: "Wait until all managers are healthy, so that the next one can be restarted",
+		Long: `Wait until the cluster has a leader, and all managers have been healthy voters for three
+seconds. Use it between the restarts or upgrades of managers.
+
+If the time runs out, it names the managers that are not ready, and exits with 3.`,
+		Example: "  ssh manager-1 systemctl restart bcm-manager && bcm operator raft wait",
+		Args:    usage.Args(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if timeout <= 0 {
+				return usage.Errorf("--timeout %v: give a time such as 90s or 10m", timeout)
+			}
+
+			g, err := a.Grid()
+			if err != nil {
+				return err
+			}
+
+			w := &healthWatch{grid: g, progress: cmd.ErrOrStderr()}
+			if err := w.wait(cmd.Context(), a, timeout); err != nil {
+				return err
+			}
+
+			if asJSON {
+				return format.JSON(cmd.OutOrStdout(), w.raw)
+			}
+
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "all managers are healthy; %s may be lost now\n",
+				format.Plural(int(w.state.FailureTolerance), "manager"))
+
+			return err
+		},
+	}
+
+	cmd.Flags().DurationVar(&timeout, "timeout", 10*time.Minute, "how long to wait at most")
+	command.JSONFlag(cmd, &asJSON)
+
+	return cmd
+}
+
+// healthWatch checks the managers until they are healthy.
+type healthWatch struct {
+	grid     *command.Grid
+	progress io.Writer
+
+	state    client.ClusterState // the last answer
+	raw      json.RawMessage
+	healthy  int    // checks in a row that found no obstacle
+	obstacle string // what the last check found
+}
+
+func (w *healthWatch) wait(ctx context.Context, a *command.App, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+
+	err := a.Poll(ctx, w.progress, func() (bool, error) { return w.check(ctx) })
+
+	switch {
+	case !errors.Is(err, context.DeadlineExceeded):
+		return err
+	case w.obstacle != "":
+		return usage.Unmetf("the managers are not ready after %v: %s", timeout, w.obstacle)
+	}
+
+	return usage.Unmetf("%v was too short to confirm that the managers are healthy; use a longer --timeout", timeout)
+}
+
+// check asks for the state once, and reports whether the wait is over.
+func (w *healthWatch) check(ctx context.Context) (done bool, err error) {
+	data, err := w.grid.Call(ctx, "GET", command.Path("cluster"), nil, nil)
+	if command.Temporary(err) { // the only known manager may be the one that restarts
+		w.report(format.Line(err.Error()))
+		return false, nil
+	}
+
+	state, _, err := command.Decode[client.ClusterState](data, err)
+	if err != nil {
+		return false, err
+	}
+
+	if state.Term != w.state.Term {
+		w.healthy = 0
+	}
+
+	w.state, w.raw = state, data
+	w.report(format.Line(obstacles(state)))
+
+	return w.healthy >= stableChecks, nil
+}
+
+// report counts the result of a check, and prints an obstacle if it is new.
+func (w *healthWatch) report(obstacle string) {
+	if obstacle == "" {
+		w.healthy++
+	} else {
+		w.healthy = 0
+	}
+
+	if obstacle != "" && obstacle != w.obstacle {
+		fmt.Fprintln(w.progress, "waiting:", obstacle)
+	}
+
+	w.obstacle = obstacle
+}
+
+// obstacles returns why no manager should be stopped now, or "" if all are ready.
+func obstacles(c client.ClusterState) string {
+	var all []string
+
+	if c.Leader == "" {
+		all = append(all, "there is no leader")
+	}
+
+	for _, m := range c.Members {
+		switch {
+		case format.Value(m.Damaged):
+			all = append(all, m.Name+" has a damaged state")
+		case format.Value(m.Full) != "":
+			all = append(all, "the disk of "+m.Name+" is full")
+		case !m.Healthy:
+			all = append(all, m.Name+" is down or catching up")
+		case !m.Voter:
+			all = append(all, m.Name+" is not a voter yet")
+		}
+	}
+
+	return strings.Join(all, ", ")
+}

@@ -1,0 +1,73 @@
+package cluster_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"bcm/cmd/bcm/cli/clitest"
+	"bcm/cmd/bcm/cli/usage"
+)
+
+// healthyManagers returns the state of a cluster with a number of healthy managers.
+func healthyManagers(count int) string {
+	var members []string
+	for i := range count {
+		members = append(members, fmt.Sprintf(`{"name":"manager-%d","voter":true,"healthy":true}`, i+1))
+	}
+
+	return fmt.Sprintf(`{"leader":"manager-1","term":3,"failure_tolerance":%d,"members":[%s]}`,
+		(count-1)/2, strings.Join(members, ","))
+}
+
+func TestRaftWait(t *testing.T) {
+	five := healthyManagers(5)
+	changed := func(old, to string) string { return strings.Replace(five, old, to, 1) }
+	down := changed(`"healthy":true`, `"healthy":false`)
+
+	for name, c := range map[string]struct {
+		answers  []string // the last one repeats
+		requests int
+		want     string
+	}{
+		"one manager":      {[]string{healthyManagers(1)}, 7, "0 managers may be lost"},
+		"three managers":   {[]string{healthyManagers(3)}, 7, "1 manager may be lost"},
+		"five managers":    {[]string{five}, 7, "2 managers may be lost"},
+		"one of five":      {[]string{down, down, five}, 9, "waiting: manager-1 is down or catching up\nall"},
+		"stopped just now": {slices.Concat(slices.Repeat([]string{five}, 4), []string{down, five}), 12, "is down"},
+		"a non-voter":      {[]string{changed(`"voter":true`, `"voter":false`), five}, 8, "not a voter yet"},
+		"no leader":        {[]string{changed(`"leader":"manager-1"`, `"leader":""`), five}, 8, "no leader"},
+		"an election":      {[]string{five, five, changed(`"term":3`, `"term":4`)}, 9, "2 managers"},
+	} {
+		w := clitest.New(t)
+		for _, answer := range c.answers {
+			w.On("GET /v1/cluster", 200, answer)
+		}
+
+		got := w.Run("operator", "raft", "wait")
+		if got.Code != 0 || len(w.Requests) != c.requests || !strings.Contains(got.Err+got.Out, c.want) {
+			t.Errorf("%s: got %+v after %d requests, want %q after %d", name, got, len(w.Requests), c.want, c.requests)
+		}
+	}
+}
+
+func TestRaftWaitGivesUp(t *testing.T) {
+	down := strings.Replace(healthyManagers(5), `"healthy":true`, `"healthy":false`, 1)
+
+	for name, c := range map[string]struct {
+		status          int
+		answer, timeout string
+		want            int
+	}{
+		"a manager stays down": {200, down, "100ms", usage.ExitUnmet},
+		"no right":             {403, `{"status":403,"code":"denied","detail":"no"}`, "1m", usage.ExitFailed},
+		"no time":              {200, down, "0s", usage.ExitUsage},
+	} {
+		w := clitest.New(t).On("GET /v1/cluster", c.status, c.answer)
+
+		if got := w.Run("operator", "raft", "wait", "--timeout", c.timeout); got.Code != c.want || got.Out != "" {
+			t.Errorf("%s: got %+v, want exit code %d and no output", name, got, c.want)
+		}
+	}
+}
