@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"strconv"
 	"sync"
 	"time"
 
@@ -28,6 +27,7 @@ type transport struct {
 	udp     net.PacketConn
 	ip      net.IP
 	port    int
+	peers   *peerAddresses
 	log     hclog.Logger
 
 	packets chan *memberlist.Packet
@@ -42,8 +42,16 @@ func newTransport(cfg Config, log hclog.Logger) (*transport, error) {
 	if err != nil {
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
-	g := &transport{network: cfg.Network, ln: ln, udp: udp, log: log,
-		packets: make(chan *memberlist.Packet), streams: make(chan net.Conn), done: make(chan struct{})}
+	g := &transport{
+		network: cfg.Network,
+		ln:      ln,
+		udp:     udp,
+		peers:   newPeerAddresses(cfg.Now),
+		log:     log,
+		packets: make(chan *memberlist.Packet),
+		streams: make(chan net.Conn),
+		done:    make(chan struct{}),
+	}
 	if g.ip, g.port, err = resolveAdvertised(cfg.Advertise, ln.Addr()); err != nil {
 		return nil, errors.Join(fmt.Errorf("gossip: %w", err), ln.Close(), udp.Close())
 	}
@@ -83,29 +91,6 @@ func listenBoth(n network.Network, addr string) (net.Listener, net.PacketConn, e
 			return nil, nil, err
 		}
 	}
-}
-
-func resolveAdvertised(want string, listening net.Addr) (net.IP, int, error) {
-	addr, err := network.Advertised(want, listening)
-	if err != nil {
-		return nil, 0, err
-	}
-	host, portText, err := net.SplitHostPort(addr)
-	if err != nil {
-		return nil, 0, err
-	}
-	port, err := strconv.Atoi(portText)
-	if err != nil {
-		return nil, 0, fmt.Errorf("port %q: %w", portText, err)
-	}
-	if ip := net.ParseIP(host); ip != nil {
-		return ip, port, nil
-	}
-	ips, err := net.DefaultResolver.LookupIP(context.Background(), "ip", host)
-	if err != nil {
-		return nil, 0, err
-	}
-	return ips[0], port, nil
 }
 
 func (g *transport) readPackets() {
@@ -176,7 +161,7 @@ func (g *transport) WriteTo(b []byte, addr string) (time.Time, error) {
 
 // WriteToAddress implements [memberlist.NodeAwareTransport].
 func (g *transport) WriteToAddress(b []byte, addr memberlist.Address) (time.Time, error) {
-	return g.WriteTo(b, addr.Addr)
+	return g.WriteTo(b, g.peers.of(addr))
 }
 
 // PacketCh implements [memberlist.Transport].
@@ -191,7 +176,7 @@ func (g *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, e
 
 // DialAddressTimeout implements [memberlist.NodeAwareTransport].
 func (g *transport) DialAddressTimeout(addr memberlist.Address, timeout time.Duration) (net.Conn, error) {
-	return g.DialTimeout(addr.Addr, timeout)
+	return g.DialTimeout(g.peers.of(addr), timeout)
 }
 
 // StreamCh implements [memberlist.Transport].

@@ -1,0 +1,127 @@
+package gossip
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+
+	"bcm/cluster/network"
+	"bcm/fsm"
+)
+
+// Gossip announces IP addresses, not names. Debian and Ubuntu map the name of a host to 127.0.1.1 on
+// that host, so a manager may not know the address that its name has for the others. It then
+// announces the loopback address, and the others look up its name themselves.
+
+const (
+	lookupTimeout = time.Second // memberlist waits meanwhile
+	lookupEvery   = 30 * time.Second
+)
+
+// resolveAdvertised returns the address that this member announces.
+func resolveAdvertised(want string, listening net.Addr) (net.IP, int, error) {
+	addr, err := network.Advertised(want, listening)
+	if err != nil {
+		return nil, 0, err
+	}
+
+	host, portText, err := net.SplitHostPort(addr)
+	if err != nil {
+		return nil, 0, err
+	}
+
+	port, err := strconv.Atoi(portText)
+	if err != nil {
+		return nil, 0, fmt.Errorf("port %q: %w", portText, err)
+	}
+
+	if ip := net.ParseIP(host); ip != nil {
+		return ip, port, nil
+	}
+
+	ips, err := net.DefaultResolver.LookupIP(context.Background(), "ip", host)
+	if err != nil {
+		return nil, 0, err
+	}
+
+	return preferRoutable(ips), port, nil
+}
+
+// preferRoutable returns the first address that other hosts can reach, or else the first one.
+func preferRoutable(ips []net.IP) net.IP {
+	return ips[max(0, slices.IndexFunc(ips, net.IP.IsGlobalUnicast))]
+}
+
+// peerAddresses finds the addresses of managers that announce a loopback address.
+type peerAddresses struct {
+	now    func() *fsm.View
+	lookup func(ctx context.Context, network, host string) ([]net.IP, error)
+
+	mu    sync.Mutex
+	cache map[string]resolved // by host name
+}
+
+// resolved is the result of looking up a host name.
+type resolved struct {
+	ip net.IP // nil if no lookup has succeeded yet
+	at time.Time
+}
+
+func newPeerAddresses(now func() *fsm.View) *peerAddresses {
+	return &peerAddresses{now: now, lookup: net.DefaultResolver.LookupIP, cache: make(map[string]resolved)}
+}
+
+// of returns the address at which this member reaches another one.
+func (p *peerAddresses) of(peer memberlist.Address) string {
+	announced, err := netip.ParseAddrPort(peer.Addr)
+	if err != nil || !announced.Addr().IsLoopback() || p.now == nil {
+		return peer.Addr
+	}
+
+	node, ok := p.now().Nodes.Get(peer.Name)
+	if !ok {
+		return peer.Addr
+	}
+
+	host, port, err := net.SplitHostPort(node.Addresses.Gossip)
+	if err != nil || net.ParseIP(host) != nil {
+		return peer.Addr
+	}
+
+	ip := p.resolve(host)
+	if ip == nil {
+		return peer.Addr
+	}
+
+	return net.JoinHostPort(ip.String(), port)
+}
+
+// resolve returns the address of a host. After a failed lookup it returns the previous one, or nil.
+func (p *peerAddresses) resolve(host string) net.IP {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	last := p.cache[host]
+	if time.Since(last.at) < lookupEvery {
+		return last.ip
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+	defer cancel()
+
+	if ips, err := p.lookup(ctx, "ip", host); err == nil {
+		last.ip = preferRoutable(ips)
+	}
+
+	last.at = time.Now()
+	p.cache[host] = last
+
+	return last.ip
+}
