@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http/httptrace"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"bcm/cmd/bcm/endpoint"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
+	"bcm/textfile"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -56,12 +58,30 @@ func joinGrid(ctx context.Context, words []string, id *agent.Identity, self fsm.
 		log.Warn("joining failed; retrying", "error", err)
 	})
 	if err != nil {
-		return a, joinError(ctx, err)
+		return a, joinError(ctx, explainTakenName(err, self.Name))
 	}
 	if err := id.Accept(a.Cluster, a.Certificate, a.CA, a.Peers()); err != nil {
 		return a, err
 	}
 	return a, id.SetToken(token.ID)
+}
+
+// explainTakenName adds the next step to the refusal of a name that another node has, as happens to
+// machines made from one template. It returns other errors unchanged.
+func explainTakenName(err error, name string) error {
+	refused, ok := errors.AsType[*fsm.Error](err)
+	if !ok || refused.Code != fsm.Conflict {
+		return err
+	}
+
+	if !slices.ContainsFunc(refused.Fields, func(f fsm.FieldError) bool { return f.Field == "name" }) {
+		return err
+	}
+
+	return fsm.Errorf(fsm.Conflict, "%s; join with another --name, or set name in the configuration "+
+		"(the default is the host name). "+
+		"If this machine replaces a lost node, remove that one first: bcm node remove %s",
+		refused.Message, textfile.ShellWord(name))
 }
 
 // joinError returns the error for a node that did not join, because ctx has ended or the managers
