@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"strings"
 )
 
@@ -47,16 +48,32 @@ func ReadPEMFrom(r io.Reader, name string) ([]byte, error) {
 	return Unindent(data), nil
 }
 
-// Unindent removes blanks around lines and byte-order marks, which would hide PEM blocks from
-// the parser.
+// pemMarker matches the first or the last line of a PEM block.
+var pemMarker = regexp.MustCompile(`-----(BEGIN|END) [A-Z0-9 .#]+-----`)
+
+// escapedLineEnds restores the line ends of text that was copied from JSON or from a variable.
+var escapedLineEnds = strings.NewReplacer(`\r`, "", `\n`, "\n")
+
+// Unindent removes what would hide PEM blocks from the parser: blanks around lines, byte-order
+// marks, and missing line ends around the markers, as in files that were joined with cat.
 func Unindent(text []byte) []byte {
 	if !bytes.Contains(text, []byte("-----BEGIN ")) {
 		return text
 	}
+
 	var out []byte
-	for row := range bytes.Lines(text) {
-		out = append(append(out, bytes.Trim(row, " \t\r\n"+byteOrderMark)...), '\n')
+
+	for line := range strings.Lines(escapedLineEnds.Replace(string(text))) {
+		parts := strings.Split(pemMarker.ReplaceAllString(strings.TrimSuffix(line, "\n"), "\n$0\n"), "\n")
+
+		for _, part := range parts {
+			part = strings.Trim(part, " \t\r\u00a0"+byteOrderMark)
+			if part != "" || len(parts) == 1 { // an empty line ends the headers of an encrypted key
+				out = append(append(out, part...), '\n')
+			}
+		}
 	}
+
 	return out
 }
 

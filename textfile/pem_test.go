@@ -49,6 +49,34 @@ func TestReadPEM(t *testing.T) {
 	}
 }
 
+// PEM blocks are found although line ends are missing.
+func TestPEMWithoutLineEnds(t *testing.T) {
+	cert, key := certificate(t)
+	first := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}))
+	second := string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))
+	cut := strings.TrimSpace(first)
+
+	for name, saved := range map[string]string{
+		"joined with cat":        cut + second,
+		"with a byte-order mark": cut + "\uFEFF" + second,
+		"with attributes":        cut + "Bag Attributes\n    localKeyID: 01\n" + second,
+		"spaces for line ends":   strings.ReplaceAll(first+second, "\n", " "),
+		"no line ends":           strings.ReplaceAll(first+second, "\n", ""),
+		"from JSON":              `"` + strings.ReplaceAll(first+second, "\n", `\r\n`) + `"`,
+	} {
+		text, err := ReadPEMFrom(strings.NewReader(saved), "f")
+
+		var got string
+		for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+			got += string(pem.EncodeToMemory(block))
+		}
+
+		if err != nil || got != first+second {
+			t.Errorf("%s: got %q and %v, want %q", name, got, err, first+second)
+		}
+	}
+}
+
 // The error for another format contains a conversion command that works.
 func TestOtherFormats(t *testing.T) {
 	openssl, err := exec.LookPath("openssl")

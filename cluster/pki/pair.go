@@ -1,7 +1,6 @@
 package pki
 
 import (
-	"bytes"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -115,10 +114,10 @@ func (ca *CA) NewPair(hosts []string, now time.Time, life time.Duration) (Pair, 
 }
 
 // ParsePair reads an imported pair for a server that is reached under host. If host is empty,
-// the certificate may be for any name. ParsePair refuses unreadable input, a chain in the wrong
-// order, a certificate that is not valid now, not for the host or not for servers, and a key
-// that does not match. Any authority may have signed the chain. The error wraps [ErrChain] or
-// [ErrPairKey] and never contains the key.
+// the certificate may be for any name. ParsePair sorts the chain. It refuses unreadable input, a
+// chain with a gap, a certificate that is not valid now, not for the host or not for servers, and
+// a key that does not match. Any authority may have signed the chain. The error wraps [ErrChain]
+// or [ErrPairKey] and never contains the key.
 func ParsePair(certPEM, keyPEM []byte, host string, now time.Time) (Pair, error) {
 	chain, err := parseChain(certPEM)
 	if err != nil {
@@ -150,53 +149,12 @@ func NamesHost(certPEM []byte) bool {
 	return err == nil && len(chain[0].DNSNames) > 0
 }
 
-// parseChain reads a chain in which each certificate is signed by the next one.
-func parseChain(certPEM []byte) ([]*x509.Certificate, error) {
-	blocks, err := allPEM(withoutKeys(certPEM), pemCert)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrChain, err)
-	}
-	var chain []*x509.Certificate
-	for i, der := range blocks {
-		cert, err := x509.ParseCertificate(der)
-		if err != nil {
-			return nil, fmt.Errorf("%w: certificate %d of %d cannot be read: %w", ErrChain, i+1, len(blocks), err)
-		}
-		chain = append(chain, cert)
-	}
-	for i, cert := range chain[:len(chain)-1] {
-		if err := cert.CheckSignatureFrom(chain[i+1]); err != nil {
-			return nil, fmt.Errorf("%w: the chain is out of order: certificate %d (%s) was not signed by number %d (%s); put the server's own first, then each signer after what it signed",
-				ErrChain, i+1, cert.Subject, i+2, chain[i+1].Subject)
-		}
-	}
-	return chain, nil
-}
-
-// withoutKeys removes private keys and parameters, which many programs store in the same file
-// as the certificates. It returns text without certificates unchanged.
-func withoutKeys(text []byte) []byte {
-	if !bytes.Contains(text, []byte("-----BEGIN "+pemCert)) {
-		return text
-	}
-	var out []byte
-	for {
-		block, rest := pem.Decode(text)
-		if block == nil {
-			return append(out, text...)
-		}
-		if !strings.HasSuffix(block.Type, pemKey) && !strings.HasSuffix(block.Type, " PARAMETERS") {
-			out = append(out, text[:len(text)-len(rest)]...)
-		}
-		text = rest
-	}
-}
-
 // checkLeaf returns an error if a server cannot use the chain for the host now.
 func checkLeaf(chain []*x509.Certificate, host string, now time.Time) error {
 	leaf := chain[0]
 	if leaf.IsCA && len(chain) > 1 {
-		return fmt.Errorf("%w: the first certificate (%s) belongs to an authority; put the server's own first", ErrChain, leaf.Subject)
+		return fmt.Errorf("%w: it contains only certificates of authorities, such as %s; add the server's own",
+			ErrChain, leaf.Subject)
 	}
 	for i, cert := range chain {
 		if now.After(cert.NotAfter) {
