@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"time"
 
 	"bcm/api/naming"
@@ -13,6 +14,10 @@ const (
 	// httpsEndsSoon is longer, because an external authority may have to issue a server's
 	// certificate.
 	httpsEndsSoon = 14 * 24 * time.Hour
+
+	// lastPart limits the warning time of a short-lived HTTPS certificate to the last quarter of
+	// its lifetime. Renewals are due earlier, when a third is left.
+	lastPart = 4
 )
 
 // ofMemberCertificate reports a member's certificate that has expired or was not renewed.
@@ -23,11 +28,53 @@ func (a *collector) ofMemberCertificate(n *fsm.Node, node naming.Object) {
 
 // ofHTTPSCertificate reports an HTTPS certificate that has expired or was not renewed.
 func (a *collector) ofHTTPSCertificate(node naming.Object, ends fsm.Time) {
-	p := problem{object: node, impact: Other, next: "Replace the certificate", command: "bcm cert issue " + word(node.Name), action: a.renew(node.ID)}
-	a.ofCertificate(p, ends, httpsEndsSoon, "Browsers and programs refuse to connect to "+node.Name, "Its HTTPS certificate")
+	installed := a.installedCertificate(node.ID)
+
+	soon := httpsEndsSoon
+	if installed != nil {
+		soon = min(soon, installed.NotAfter.Sub(installed.NotBefore)/lastPart)
+	}
+
+	p := problem{object: node, impact: Other}
+	a.adviseReplacement(&p, installed)
+	a.ofCertificate(p, ends, soon, "Browsers and programs refuse to connect to "+node.Name, "Its HTTPS certificate")
 }
 
-// ofCertificate reports that a certificate has expired, or will soon. harm is what its end causes.
+// installedCertificate returns the HTTPS certificate that the cluster has installed on a node, or nil.
+func (a *collector) installedCertificate(node string) *fsm.Certificate {
+	target, err := a.View.CertificateTarget(node)
+	if err != nil {
+		return nil
+	}
+
+	installed, _ := a.View.Certificates.Get(target.Pair().Certificate)
+
+	return installed
+}
+
+// adviseReplacement sets the next step of a problem: getting a certificate from the same source as c,
+// which may be nil. Clients would not trust one from another source.
+func (a *collector) adviseReplacement(p *problem, c *fsm.Certificate) {
+	name := word(p.object.Name)
+
+	switch {
+	case c != nil && c.Directory != "" && a.ACME:
+		p.next = "Check https.acme in the configuration of the managers, and the alert acme_failing"
+	case c != nil && (c.Imported || c.Directory != ""):
+		p.next = "Get a new certificate from its authority, and import it"
+		p.command = "bcm cert import " + name + " --cert FILE --key FILE"
+	case c != nil:
+		p.next = "Replace the certificate"
+		p.command = "bcm cert rotate " + word(c.ID) // keeps its host names
+		p.action = post("Replace certificate", fsm.CertificatesWrite, "/v1/certificates/"+c.ID+"/rotate", nil)
+	default:
+		p.next = "Issue a new certificate"
+		p.command = "bcm cert issue " + name
+	}
+}
+
+// ofCertificate reports that a certificate has expired, or will soon. harm says what happens
+// when it expires.
 func (a *collector) ofCertificate(p problem, ends fsm.Time, soon time.Duration, harm, what string) {
 	left := ends.Time().Sub(a.Now)
 	switch {
@@ -47,33 +94,40 @@ func (a *collector) ofCertificate(p problem, ends fsm.Time, soon time.Duration, 
 // manager's HTTPS certificate that expires soon. [collector.ofNode] checks the certificates of
 // servers.
 func (a *collector) ofPair(n *fsm.Node, node naming.Object) {
-	h, err := a.View.CertificateTarget(n.ID)
+	target, err := a.View.CertificateTarget(n.ID)
 	if err != nil {
 		return // the node gets no HTTPS certificates
 	}
-	is := h.Pair()
-	if is.Error != "" {
-		a.add(problem{severity: warning, kind: "certificate_not_installed", impact: Other, object: node,
-			harm:  n.Name + " still uses its old HTTPS certificate",
-			cause: "The new one could not be installed: " + is.Error,
-			next:  "Fix the cause before the old certificate expires, then issue a new one", command: "bcm cert issue " + word(n.Name),
-			action: a.renew(n.ID)})
+
+	installed := a.installedCertificate(n.ID)
+
+	if failure := target.Pair().Error; failure != "" {
+		p := problem{
+			severity: warning,
+			kind:     "certificate_not_installed",
+			impact:   Other,
+			object:   node,
+			harm:     n.Name + " still uses its old HTTPS certificate",
+			cause:    "The new one could not be installed: " + failure,
+		}
+
+		a.adviseReplacement(&p, cmp.Or(a.failedImport(n.ID), installed))
+		p.next = "Fix the cause before the old certificate expires. " + p.next
+		a.add(p)
 	}
-	if c, ok := a.View.Certificates.Get(is.Certificate); ok && h.Server == nil {
-		a.ofHTTPSCertificate(node, c.NotAfter)
+
+	if installed != nil && target.Server == nil {
+		a.ofHTTPSCertificate(node, installed.NotAfter)
 	}
 }
 
-// renew returns the action that replaces a node's HTTPS certificate, or nil if the cluster has not
-// issued it.
-func (a *collector) renew(node string) *Action {
-	h, err := a.View.CertificateTarget(node)
-	if err != nil {
-		return nil
+// failedImport returns the imported certificate that could not be installed on a node, or nil.
+func (a *collector) failedImport(node string) *fsm.Certificate {
+	for c := range a.View.Certificates.By("node", node) {
+		if c.Imported && c.Error != "" {
+			return c
+		}
 	}
-	c, ok := a.View.Certificates.Get(h.Pair().Certificate)
-	if !ok || c.Imported || c.Directory != "" {
-		return nil
-	}
-	return post("Replace certificate", fsm.CertificatesWrite, "/v1/certificates/"+c.ID+"/rotate", nil)
+
+	return nil
 }

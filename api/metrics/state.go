@@ -114,7 +114,12 @@ func (s *stateCollector) nodes(put putter, v *fsm.View) {
 		if h, err := v.CertificateTarget(n.ID); err == nil {
 			put("bcm_certificate_install_failures", "Consecutive failures to install the next HTTPS certificate of a SEP sesam server or a manager.",
 				float64(h.Pair().Failures), "node", n.Name)
-			if c, ok := v.Certificates.Get(h.Pair().Certificate); ok && h.Server == nil {
+			c, ok := v.Certificates.Get(h.Pair().Certificate)
+			if ok {
+				put("bcm_certificate_not_before_timestamp_seconds", "When the HTTPS certificate of a node became valid.",
+					seconds(c.NotBefore), "node", n.Name, "kind", string(fsm.HTTPSCertificate))
+			}
+			if ok && h.Server == nil {
 				put("bcm_certificate_not_after_timestamp_seconds", "When a certificate of a node expires.", seconds(c.NotAfter), "node", n.Name, "kind", string(fsm.HTTPSCertificate))
 			}
 		}

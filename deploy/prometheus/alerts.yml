@@ -111,7 +111,13 @@ groups:
           description: "It expires in {{ $value | humanizeDuration }}. A node should renew its certificate long before. Check its log and its clock."
 
       - alert: BcmServerCertificateEnds
-        expr: max without (instance, job, kind) (bcm_certificate_not_after_timestamp_seconds{kind="https"}) - time() < 14 * 86400
+        # 14 days before the end, but only in the last quarter of the lifetime.
+        expr: >
+          max without (instance, job, kind) (bcm_certificate_not_after_timestamp_seconds{kind="https"}) - time() < 14 * 86400
+          unless max without (instance, job, kind) (
+            bcm_certificate_not_after_timestamp_seconds - time()
+            >= (bcm_certificate_not_after_timestamp_seconds - bcm_certificate_not_before_timestamp_seconds) / 4
+          )
         for: 10m
         labels: {severity: warning}
         annotations:

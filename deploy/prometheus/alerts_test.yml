@@ -166,6 +166,9 @@ tests:
       - {series: 'bcm_certificate_not_after_timestamp_seconds{instance="m1",job="bcm-manager",node="b3",kind="member"}', values: "90000x30"}
       - {series: 'bcm_certificate_not_after_timestamp_seconds{instance="m1",job="bcm-manager",node="v1",kind="https"}', values: "864900x30"}
       - {series: 'bcm_certificate_not_after_timestamp_seconds{instance="m1",job="bcm-manager",node="v2",kind="https"}', values: "2592000x30"}
+      - {series: 'bcm_certificate_not_before_timestamp_seconds{instance="m1",job="bcm-manager",node="v1",kind="https"}', values: "-6911100x30"}
+      - {series: 'bcm_certificate_not_after_timestamp_seconds{instance="m1",job="bcm-manager",node="six-days",kind="https"}', values: "518400x30"}
+      - {series: 'bcm_certificate_not_before_timestamp_seconds{instance="m1",job="bcm-manager",node="six-days",kind="https"}', values: "0x30"}
       - {series: 'bcm_certificate_install_failures{instance="m1",job="bcm-manager",node="v1"}', values: "2x30"}
       - {series: 'bcm_certificate_install_failures{instance="m1",job="bcm-manager",node="v2"}', values: "0x30"}
       - {series: 'bcm_acme_failures{instance="m1",job="bcm-manager"}', values: "3x30"}

@@ -92,7 +92,7 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
       )}
       <p className="drawer-note">
         A manager uses this certificate for the host names that it contains, and its own certificate for all others.{' '}
-        {isImport ? 'Imported certificates are not renewed. An alert reminds you 14 days before they expire.' : 'It is renewed automatically.'}
+        {isImport ? 'Imported certificates are not renewed. An alert reminds you before they expire.' : 'It is renewed automatically.'}
       </p>
       <FormFoot verb={isImport ? 'Import' : 'Issue'} busy={busy} disabled={!complete} problem={problem} fields={fields} draft={form} onCancel={onClose} />
     </form>
