@@ -40,6 +40,7 @@ func Command(use, short, long string, manager bool, run func(cmd *cobra.Command,
 				return usage.Errorf("--json needs --check; for a log in JSON, use --log-json")
 			}
 			log := NewLog(c, os.Stderr)
+			excludeMemoryFromDumps(log)
 			return runService(cmd, manager, log, func() error { return explain(c, run(cmd, c, log)) })
 		},
 	}
@@ -47,6 +48,14 @@ func Command(use, short, long string, manager bool, run func(cmd *cobra.Command,
 	cmd.Flags().BoolVar(&asJSON, "json", false, "with --check: print JSON")
 	config.AddFlags(cmd.Flags(), manager)
 	return cmd
+}
+
+// excludeMemoryFromDumps keeps keys out of core dumps. The units do the same with CoredumpFilter,
+// which containers and systemd before version 246 don't have.
+func excludeMemoryFromDumps(log hclog.Logger) {
+	if err := os.WriteFile("/proc/self/coredump_filter", []byte("0"), 0); err != nil {
+		log.Debug("cannot exclude the memory from core dumps", "error", err)
+	}
 }
 
 // onHangup reloads the configuration on SIGHUP and applies the log level, the only setting
