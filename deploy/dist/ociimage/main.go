@@ -95,7 +95,10 @@ func newImage(arch, path, version string, created time.Time) (v1.Image, error) {
 	image, err = mutate.ConfigFile(image, &v1.ConfigFile{
 		Architecture: arch, OS: "linux", Created: v1.Time{Time: created}, RootFS: v1.RootFS{Type: "layers"},
 		Config: v1.Config{
-			User: "bcm", Entrypoint: []string{"/usr/bin/bcm"}, Cmd: []string{"--help"}, WorkingDir: "/var/lib/bcm",
+			User:         fmt.Sprintf("%d:%d", userID, userID), // with runAsNonRoot, Kubernetes refuses a name
+			Entrypoint:   []string{"/usr/bin/bcm"},
+			Cmd:          []string{"--help"},
+			WorkingDir:   "/var/lib/bcm",
 			Env:          []string{"PATH=/usr/bin", "HOME=/var/lib/bcm"},
 			Volumes:      map[string]struct{}{"/var/lib/bcm": {}},
 			ExposedPorts: map[string]struct{}{"7443/tcp": {}, "7444/tcp": {}, "7445/tcp": {}, "7445/udp": {}, "7446/tcp": {}},

@@ -50,6 +50,13 @@ func TestImage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		config, err := image.ConfigFile()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, want := config.Config.User, "65532:65532"; got != want {
+			t.Errorf("got the user %q, want %q", got, want)
+		}
 		layers, err := image.Layers()
 		if err != nil || len(layers) != 1 {
 			t.Fatalf("%d layers: %v", len(layers), err)
