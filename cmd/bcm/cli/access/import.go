@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"iter"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -41,8 +42,8 @@ created. If the cluster rejects a user, the others are still created.
 
 The file has JSON objects with name, password, groups, full_name, email and enabled, in an
 array or one after the other. Or it is a table saved by a spreadsheet (CSV or Unicode
-text) with these names as column headings, and semicolons between groups. Passwords are
-never printed or stored in plain text.`,
+text) with these names as column headings, and semicolons or commas between groups.
+Passwords are never printed or stored in plain text.`,
 		Example: "  bcm user import users.csv\n  bcm user import - < users.jsonl",
 		Args:    usage.Args("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -62,6 +63,7 @@ func importUsers(a *command.App, cmd *cobra.Command, file string, all []imported
 	if err != nil {
 		return err
 	}
+	splitGroups(cmd.Context(), g, all)
 	made := []json.RawMessage{}
 	var broken error // the error that stopped the import
 	for i, r := range createUsers(cmd.Context(), g, all) {
@@ -92,6 +94,35 @@ func importUsers(a *command.App, cmd *cobra.Command, file string, all []imported
 		return fmt.Errorf("%d of %d users of %s are not created", refused, len(all), file)
 	}
 	return nil
+}
+
+// splitGroups splits the groups of users at commas, as directories export them. The name of a group
+// may contain a comma, so it only splits names that the cluster doesn't know.
+func splitGroups(ctx context.Context, g *command.Grid, all []importedUser) {
+	unknown := make(map[string]bool)
+
+	isList := func(name string) bool {
+		if _, asked := unknown[name]; !asked && strings.Contains(name, ",") {
+			_, err := g.Call(ctx, "GET", command.Path("groups", name), nil, nil)
+			unknown[name] = fsm.CodeOf(err) == fsm.NotFound
+		}
+
+		return unknown[name]
+	}
+
+	for i, user := range all {
+		groups := []string{}
+
+		for _, name := range user.Groups {
+			if isList(name) {
+				groups = append(groups, splitList(name, ",")...)
+			} else {
+				groups = append(groups, name)
+			}
+		}
+
+		all[i].Groups = groups
+	}
 }
 
 // importsAtOnce is how many users are created at the same time. The managers limit how many

@@ -110,11 +110,7 @@ func (n *importedUser) set(column, cell string) error {
 	case "email":
 		n.Email = strings.TrimSpace(cell)
 	case "groups":
-		for group := range strings.SplitSeq(cell, ";") {
-			if group = strings.TrimSpace(group); group != "" {
-				n.Groups = append(n.Groups, group)
-			}
-		}
+		n.Groups = append(n.Groups, splitList(cell, ";\n")...)
 	case "enabled":
 		word := strings.ToLower(strings.TrimSpace(cell))
 		yes := slices.Contains(yesWords, word)
@@ -126,6 +122,17 @@ func (n *importedUser) set(column, cell string) error {
 		}
 	}
 	return nil
+}
+
+// splitList splits a text at each of the separators, and leaves out blanks and empty items.
+func splitList(text, separators string) (items []string) {
+	for item := range strings.FieldsFuncSeq(text, func(r rune) bool { return strings.ContainsRune(separators, r) }) {
+		if item = strings.TrimSpace(item); item != "" {
+			items = append(items, item)
+		}
+	}
+
+	return items
 }
 
 // Spreadsheets write TRUE and FALSE in the user's language.

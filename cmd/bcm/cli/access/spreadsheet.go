@@ -1,13 +1,14 @@
 package access
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+	"unicode"
 
 	"bcm/cmd/bcm/cli/usage"
 )
@@ -19,15 +20,19 @@ type sheetRow struct {
 }
 
 // readSheet parses a table saved by a spreadsheet. The separator is a comma, semicolon or
-// tab, depending on the language. A title above the table and empty rows and columns are
-// ignored. Column names are case-insensitive, and may have spaces instead of underscores.
+// tab, depending on the language. A title above the table, comments, and empty rows and columns
+// are ignored. See [columnName] for the headings.
 func readSheet(text []byte, known ...string) (rows []sheetRow, err error) {
-	r := csv.NewReader(bytes.NewReader(text))
-	r.Comma = separator(string(text))
+	table, comma := findTable(string(text), known)
+	r := csv.NewReader(strings.NewReader(table))
+	r.Comma = comma
 	r.FieldsPerRecord = -1 // checked below, with a clearer message
 	head, err := readHead(r, known)
 	if err != nil {
 		return nil, err
+	}
+	if len(head) > 0 && head[0] == "name" {
+		r.Comment = '#' // a name can't contain it, but a password can
 	}
 	for {
 		cells, err := r.Read()
@@ -54,6 +59,74 @@ func readSheet(text []byte, known ...string) (rows []sheetRow, err error) {
 		}
 		rows = append(rows, row)
 	}
+}
+
+// findTable returns the text with empty lines in place of the titles and comments above the
+// headings, so that line numbers stay the same. It also returns the separator.
+func findTable(text string, known []string) (table string, comma rune) {
+	lines := strings.SplitAfter(text, "\n")
+
+	for i, line := range lines[:min(len(lines), maxTitleLines)] {
+		for _, comma := range ",;\t|" {
+			isData := func(above string) bool {
+				return !strings.HasPrefix(above, "#") && len(filledCells(above, comma)) > 1
+			}
+
+			headings := strings.TrimPrefix(line, "#")
+			if isHeadings(filledCells(headings, comma), known) && !slices.ContainsFunc(lines[:i], isData) {
+				return strings.Repeat("\n", i) + headings + strings.Join(lines[i+1:], ""), comma
+			}
+		}
+	}
+
+	return text, separator(text) // readHead says what is wrong
+}
+
+// maxTitleLines is how far down in a file the headings may be.
+const maxTitleLines = 100
+
+// filledCells returns the cells of a line that are not empty.
+func filledCells(line string, comma rune) []string {
+	r := csv.NewReader(strings.NewReader(line))
+	r.Comma, r.LazyQuotes = comma, true
+	cells, _ := r.Read() // a line that can't be read has none
+
+	return slices.DeleteFunc(cells, func(cell string) bool { return strings.TrimSpace(cell) == "" })
+}
+
+// isHeadings reports whether at least two cells name known columns.
+func isHeadings(cells, known []string) bool {
+	unknown := func(cell string) bool { return !slices.Contains(known, columnName(cell)) }
+
+	return len(slices.DeleteFunc(cells, unknown)) > 1
+}
+
+// columnAliases has the headings that directories and people use, without spaces and punctuation.
+var columnAliases = map[string]string{
+	"user":           "name",
+	"username":       "name",
+	"login":          "name",
+	"samaccountname": "name",
+	"fullname":       "full_name",
+	"displayname":    "full_name",
+	"mail":           "email",
+	"emailaddress":   "email",
+	"group":          "groups",
+	"active":         "enabled",
+}
+
+// columnName returns the column that a heading stands for. Letter case, spaces, hyphens and
+// underscores don't matter.
+func columnName(heading string) string {
+	bare := strings.Map(func(r rune) rune {
+		if unicode.IsSpace(r) || r == '-' || r == '_' {
+			return -1
+		}
+
+		return unicode.ToLower(r)
+	}, heading)
+
+	return cmp.Or(columnAliases[bare], bare)
 }
 
 // separator detects the separator: usually the most frequent one in the first line that has
@@ -96,12 +169,13 @@ func readHead(r *csv.Reader, known []string) ([]string, error) {
 	}
 	line, _ := r.FieldPos(0)
 	for i, column := range head {
-		name := strings.ReplaceAll(strings.ToLower(strings.TrimSpace(column)), " ", "_")
+		name := columnName(column)
 		switch {
 		case name != "" && !slices.Contains(known, name):
 			return nil, fmt.Errorf("line %d: unknown column %q%s; the columns are %s", line, column, usage.DidYouMean(column, known, ""), strings.Join(known, ", "))
 		case name != "" && slices.Contains(head[:i], name):
-			return nil, fmt.Errorf("line %d: column %s appears twice", line, name)
+			return nil, fmt.Errorf("line %d: column %s appears twice, the second time as %q; remove or rename one",
+				line, name, column)
 		}
 		head[i] = name
 	}
