@@ -32,13 +32,34 @@ func ReadCron(text string) (string, error) {
 	}
 	slots, err := cron.ParseStandard(expression)
 	if err != nil {
-		return "", problem.Invalid("cron", "%q cannot be read: %v; an example is 30 2 * * *", text, err)
+		return "", problem.Invalid("cron", "%q cannot be read: %s; an example is 30 2 * * *",
+			text, explainCron(expression, err))
 	}
 	leapYear := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 	if slots.Next(leapYear).IsZero() {
 		return "", problem.Invalid("cron", "%q never runs: none of its months has such a day", text)
 	}
 	return expression, nil
+}
+
+// explainCron returns why an expression is invalid, with advice for the syntax of other schedulers.
+func explainCron(expression string, err error) string {
+	fields := strings.Fields(expression)
+
+	switch {
+	case strings.HasPrefix(expression, "@"):
+		return "write one of @hourly, @daily, @weekly, @monthly, @yearly and @every 6h, without a user or a command"
+	case len(fields) < 5 && strings.Contains(expression, ":"):
+		return "cron has five fields, and the minute comes first; for days and a time of day, use a calendar (--on)"
+	case len(fields) != 5:
+		return "write five fields (minute, hour, day, month, weekday), without seconds, a year, a user or a command"
+	case strings.ContainsAny(fields[2], "LW") || strings.ContainsAny(fields[4], "L#"):
+		return "L, W and # are not supported; for 'last day' or 'first fri', use a calendar (--on)"
+	case strings.Contains(err.Error(), "beyond end of range"):
+		return "a range must ascend; split one that wraps around, as in 22-23,0-4"
+	}
+
+	return err.Error()
 }
 
 // sundayIs0 rewrites a field of weekdays so that Sunday is 0. Cron also permits 7, and Sunday at

@@ -25,3 +25,20 @@ func TestReadCron(t *testing.T) {
 		}
 	}
 }
+
+// The syntax of other schedulers is refused with advice.
+func TestCronOfOtherSchedulers(t *testing.T) {
+	for text, want := range map[string]string{
+		"0 30 2 * * *":                    "without seconds",
+		"30 2 * * * root /usr/bin/backup": "a user or a command",
+		"@daily root backup":              "without a user",
+		"0 23 L * *":                      "'last day'",
+		"0 2 * * 5#1":                     "'first fri'",
+		"0 22-4/2 * * *":                  "22-23,0-4",
+		"*-*-* 02:30:00":                  "use a calendar",
+	} {
+		if _, err := ReadCron(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", text, err, want)
+		}
+	}
+}

@@ -2,14 +2,17 @@ package task
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
+	"bcm/fsm/calendar"
 )
 
 // ordinals maps words to the API's numbers for the n-th weekday of a month.
@@ -22,10 +25,20 @@ var ordinals = []struct {
 func rulesOf(texts []string) ([]fsm.Rule, error) {
 	rules := make([]fsm.Rule, 0, len(texts))
 	for _, text := range texts {
-		r, ok := ruleOf(strings.Fields(strings.ToLower(text)))
+		r, ok := ruleOf(strings.Fields(closeUp(strings.ToLower(text))))
 		if !ok {
-			return nil, usage.Errorf("--on %q: write it as 'daily 02:30', 'mon,fri 18:00 22:00', 'day 15 02:30', 'last day 23:00' or 'first sun 02:30'", text)
+			return nil, usage.Errorf("--on %q: write it as 'daily 02:30', 'mon-fri 18:00', 'mon,fri 18:00 22:00', "+
+				"'day 15 02:30', 'last day 23:00' or 'first sun 02:30'", text)
 		}
+
+		if i := slices.Index(r.At, endOfDay); i >= 0 {
+			if r.Day != 0 || len(r.Weekdays) > 0 {
+				return nil, usage.Errorf("--on %q: instead of 24:00, write 00:00 of the next day, or 23:59", text)
+			}
+
+			r.At[i] = startOfDay
+		}
+
 		rules = append(rules, r)
 	}
 	return rules, nil
@@ -38,7 +51,9 @@ func ruleOf(words []string) (r fsm.Rule, ok bool) {
 		return r, false
 	}
 	days := words[:split]
-	r.At = words[split:]
+	for _, at := range strings.Split(strings.Join(words[split:], ","), ",") {
+		r.At = append(r.At, timeOfDay(at))
+	}
 	for _, o := range ordinals {
 		if days[0] == o.word {
 			r.Nth, days = o.nth, days[1:]
@@ -54,11 +69,75 @@ func ruleOf(words []string) (r fsm.Rule, ok bool) {
 		r.Day = n
 		return r, err == nil && n != 0
 	case len(days) == 1 && days[0] != "daily":
-		r.Weekdays = strings.Split(days[0], ",")
+		r.Weekdays = weekdaysOf(days[0])
 	default:
 		return r, false
 	}
 	return r, true
+}
+
+// Midnight has two names. The API only knows the first.
+const (
+	startOfDay = "00:00"
+	endOfDay   = "24:00"
+)
+
+var (
+	listComma = regexp.MustCompile(`\s*,\s*`)
+	rangeDash = regexp.MustCompile(`\s*–\s*|\s+-\s+|\.\.`)
+	clockTime = regexp.MustCompile(`^(\d\d?)(:\d\d)(:00)?$`)
+)
+
+// closeUp removes the spaces inside lists and ranges, and writes all ranges with a hyphen.
+func closeUp(text string) string {
+	return rangeDash.ReplaceAllString(listComma.ReplaceAllString(text, ","), "-")
+}
+
+// timeOfDay writes 2:30 and 02:30:00 as 02:30. It leaves other texts for the API to check.
+func timeOfDay(text string) string {
+	parts := clockTime.FindStringSubmatch(text)
+	if parts == nil {
+		return text
+	}
+
+	return strings.Repeat("0", 2-len(parts[1])) + parts[1] + parts[2]
+}
+
+// weekdaysOf expands a list of weekdays and ranges, such as monday,fri-sun. It leaves unknown words
+// for the API to refuse.
+func weekdaysOf(list string) (days []string) {
+	names := calendar.Weekdays()
+
+	for item := range strings.SplitSeq(list, ",") {
+		from, to, isRange := strings.Cut(item, "-")
+		if !isRange {
+			to = from
+		}
+
+		first, last := weekdayNumber(from), weekdayNumber(to)
+		if first < 0 || last < 0 {
+			days = append(days, item)
+			continue
+		}
+
+		for i := range (last-first+7)%7 + 1 {
+			days = append(days, names[(first+i)%7])
+		}
+	}
+
+	return days
+}
+
+// weekdayNumber returns the number of the weekday that begins with word, or -1. The word needs at
+// least three letters.
+func weekdayNumber(word string) int {
+	for day := time.Sunday; day <= time.Saturday; day++ {
+		if len(word) >= 3 && strings.HasPrefix(strings.ToLower(day.String())+"s", word) {
+			return int(day)
+		}
+	}
+
+	return -1
 }
 
 // ruleText formats a rule so that ruleOf can parse it.

@@ -3,6 +3,7 @@ package task
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -88,7 +89,7 @@ func wordsOf(words []string) []string {
 func limitsOf(texts []string) ([]fsm.Bandwidth, error) {
 	limits := []fsm.Bandwidth{}
 	for _, text := range texts {
-		words := strings.Fields(text)
+		words := strings.Fields(spacedUnit.ReplaceAllString(closeUp(text), "$1$2"))
 		if len(words) == 0 {
 			continue
 		}
@@ -106,9 +107,23 @@ func limitsOf(texts []string) ([]fsm.Bandwidth, error) {
 		if len(words) == 3 {
 			limit.Zone = words[2]
 		}
+		limit.From, limit.To = hoursOf(limit.From, limit.To)
 		limits = append(limits, limit)
 	}
 	return limits, nil
+}
+
+// spacedUnit matches a number at the start of a text, a space, and the first letter of a unit.
+var spacedUnit = regexp.MustCompile(`^\s*([\d.]+)\s+([A-Za-z])`)
+
+// hoursOf returns the hours of a limit as the API expects them. They are empty for the whole day.
+func hoursOf(from, to string) (string, string) {
+	from, to = timeOfDay(from), timeOfDay(to)
+	if from == startOfDay && to == endOfDay {
+		return "", ""
+	}
+
+	return strings.Replace(from, endOfDay, startOfDay, 1), strings.Replace(to, endOfDay, startOfDay, 1)
 }
 
 // bandwidthText formats limits so that limitsOf can parse them.
