@@ -181,7 +181,7 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 		"no certificate":             {body("sesam-1", nil, good.KeyPEM()), "key", "private key"},
 		"garbage":                    {body("sesam-1", []byte("garbage"), good.KeyPEM()), "certificate", "PEM"},
 		"a garbled key":              {body("sesam-1", good.CertPEM, []byte("garbage")), "key", "PEM"},
-		"out of order":               {body("sesam-1", append(own.CertPEM(), good.CertPEM...), good.KeyPEM()), "certificate", "out of order"},
+		"two servers":                {body("sesam-1", append(far.CertPEM, good.CertPEM...), good.KeyPEM()), "certificate", "not part of"},
 		"another name":               {body("sesam-1", far.CertPEM, far.KeyPEM()), "certificate", "sesam-2"},
 		"no such node":               {body("nobody", good.CertPEM, good.KeyPEM()), "node", "nobody"},
 		"another node":               {body("backup-1", good.CertPEM, good.KeyPEM()), "node", "neither a SEP sesam server"},
@@ -256,7 +256,7 @@ func TestImportManagerCertificate(t *testing.T) {
 	if text := w.ask(t, "GET", "/metrics", "").Body.String(); !strings.Contains(text, ends) || !strings.Contains(text, `bcm_certificate_install_failures{node="`+manager.Name+`"} 0`) {
 		t.Errorf("the metrics lack the imported certificate:\n%s", text)
 	}
-	w.Tick(7 * 24 * time.Hour)
+	w.Tick(16 * 24 * time.Hour)
 	if got := w.alarms(t); !slices.Contains(got, "warning certificate_ends "+manager.Name) {
 		t.Errorf("alerts shortly before it expires: %q", got)
 	}
