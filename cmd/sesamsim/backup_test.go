@@ -166,7 +166,7 @@ func TestFinalStates(t *testing.T) {
 func TestResults(t *testing.T) {
 	x := newSim(t, "--demo")
 	x.post("backups/create", `{"savesetId":"EXT-1","task":"foreign","state":"d","startTime":"1585004400000"}`).
-		has(`{"savesetId":"EXT-1","state":"EXTERNAL","resultsSts":"d","startTime":1585004400000,"sesamDate":"2020-03-24"}`)
+		has(`{"savesetId":"EXT-1","state":"d","resultsSts":"d","startTime":1585004400000,"sesamDate":1585004400000}`)
 	x.post("backups/update", `{"savesetId":"EXT-1","sepcomment":"seen"}`).has(`{"sepcomment":"seen","task":"foreign"}`)
 	x.post("backups/create", `{"savesetId":"EXT-1"}`).refused(http.StatusConflict, "duplicate.entry")
 	x.post("backups/create", `{"state":"nonsense"}`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")

@@ -14,6 +14,7 @@ import (
 	"bcm/cmd/sesamsim/access"
 	"bcm/cmd/sesamsim/fault"
 	"bcm/cmd/sesamsim/resource"
+	"bcm/cmd/sesamsim/resource/backup"
 )
 
 // options are the command-line options.
@@ -45,7 +46,7 @@ type options struct {
 	profile     resource.Profile
 	seed        uint64
 	faults      fault.Config
-	runs        resource.Runs
+	runs        backup.Runs
 }
 
 // flags defines the flags. -z, -k and their long forms are those of the real REST server.

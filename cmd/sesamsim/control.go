@@ -56,9 +56,9 @@ func (s *server) control(what string, body []byte) (any, error) {
 		s.dice.Set(f)
 		return f, nil
 	case "GET runs":
-		return s.sim.Runs(), nil
+		return s.sim.Results.Runs(), nil
 	case "PUT runs":
-		r := s.sim.Runs()
+		r := s.sim.Results.Runs()
 		r.Next = nil
 		r.Ends = nil
 		if err := strict(body, &r); err != nil {
@@ -67,7 +67,7 @@ func (s *server) control(what string, body []byte) (any, error) {
 		if err := r.Valid(); err != nil {
 			return nil, apierror.BadRequest("%v", err)
 		}
-		s.sim.SetRuns(r)
+		s.sim.Results.SetRuns(r)
 		return r, nil
 	case "POST reload":
 		if err := s.cert.Reload(); err != nil {

@@ -108,7 +108,7 @@ func TestControl(t *testing.T) {
 		`{"latency":7}`, `{"latency":"-1s"}`, `{"error_status":200}`, `{} {}`, `[]`} {
 		x.do("PUT", controlPath+"faults", bad).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
-	for _, bad := range []string{`{"ends":{"x":1}}`, `{"ends":{"ERROR":-1}}`, `{"next":["ACTIVE"]}`, `{"run_time":"-1s"}`} {
+	for _, bad := range []string{`{"ends":{"BROKEN":1}}`, `{"ends":{"ERROR":-1}}`, `{"next":["ACTIVE"]}`, `{"run_time":"-1s"}`} {
 		x.do("PUT", controlPath+"runs", bad).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
 	x.faults(`{"latency":"1ms"}`)

@@ -178,7 +178,7 @@ func TestBadCommandLines(t *testing.T) {
 	signal.Notify(hup, syscall.SIGHUP)
 	defer signal.Stop(hup)
 	for _, args := range [][]string{
-		{"--release=4.4"}, {"--timezone=Nowhere"}, {"-z=x"}, {"--password-policy=x"}, {"--log-level=loud"}, {"--fault-errors=2"}, {"--backup-ends=X=1"}, {"--password="},
+		{"--release=4.4"}, {"--timezone=Nowhere"}, {"-z=x"}, {"--password-policy=x"}, {"--log-level=loud"}, {"--fault-errors=2"}, {"--backup-ends=BROKEN=1"}, {"--password="},
 		{"--session-ttl=0s"}, {"--profile=/nowhere"}, {"--profile=" + unreadable}, {"--nonsense"}, {"nonsense"}, {"--listen=nowhere:x"}, {"reload"},
 		{"reload", "--data-dir=" + t.TempDir()}, {"reload", "--data-dir=" + killed}, {"--data-dir=/dev/null/x"},
 	} {

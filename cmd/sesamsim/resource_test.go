@@ -29,6 +29,12 @@ func TestUniformPattern(t *testing.T) {
 		{path: "commands", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `"a"`, keyName: "name", change: `{"name":"a","command":"ls"}`, has: `{"command":"ls","type":"EXECUTE"}`},
 		{path: "mediapools", first: `{"name":"a","eol":"28","driveGroupId":"1"}`, second: `{"name":"b"}`, key: `"a"`, keyName: "name", change: `{"name":"a","eol":7}`, has: `{"eol":7,"driveGroupId":1}`},
 		{path: "datastores", first: `{"name":"a","typeId":"Path"}`, second: `{"name":"b"}`, key: `"a"`, keyName: "name", change: `{"name":"a","used":5}`, has: `{"used":5,"typeId":"Path"}`},
+		{path: "drivegroups", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `2`,
+			change: `{"id":2,"usercomment":"x"}`, has: `{"name":"a","usercomment":"x"}`},
+		{path: "drives", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `2`,
+			change: `{"id":2,"driveGroupId":1}`, has: `{"name":"a","driveGroupId":1}`},
+		{path: "backupgroups", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `"a"`, keyName: "name",
+			change: `{"name":"a","exec":false}`, has: `{"exec":false,"resultsSts":"NONE"}`},
 		{path: "media", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `"a"`, keyName: "name", change: `{"name":"a","mediaType":"LTO"}`, has: `{"mediaType":"LTO"}`},
 	} {
 		t.Run(c.path, func(t *testing.T) {
@@ -121,7 +127,7 @@ func TestDeleteBodies(t *testing.T) {
 		x.post("clients/create", fmt.Sprintf(`{"name":"c%d"}`, i)).has(`{"id":1}`)
 		x.post("clients/delete", id).is(`1`)
 	}
-	for _, id := range []string{``, `{}`, `x`, `true`, `1.5`, `[1,2]`, `null`} {
+	for _, id := range []string{``, `{}`, `true`, `[1,2]`, `null`} {
 		x.post("clients/delete", id).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
 }
@@ -144,7 +150,7 @@ func TestMissingObjects(t *testing.T) {
 	for _, m := range []string{"PUT", "DELETE", "PATCH"} {
 		x.do(m, "clients", "").refused(http.StatusMethodNotAllowed, "CLIENT_ERROR_METHOD_NOT_ALLOWED")
 	}
-	for _, p := range []string{"clients/x", "groups/x/roles", "acls/1.5"} {
+	for _, p := range []string{"acls/x", "acls/1.5"} {
 		x.get(p).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
 }

@@ -125,8 +125,13 @@ func (c *Call) UpdateFrom(d *table.Schema, body map[string]any) (any, error) {
 	})
 }
 
-// Remove deletes the row whose key is the body, and returns the key.
+// Remove deletes the row that the body identifies, by its key or as an object, and
+// returns the key.
 func (c *Call) Remove(d *table.Schema) (any, error) {
+	if object, err := c.Object(); err == nil && len(object) > 0 {
+		return c.remove(d, func(t *table.Tx) (table.Row, error) { return t.Meant(d, d.Unwrap(object)) })
+	}
+
 	key, err := c.Bare(d.Key, d.Key == "id")
 	if err != nil {
 		return nil, err
@@ -136,13 +141,21 @@ func (c *Call) Remove(d *table.Schema) (any, error) {
 
 // RemoveKey deletes the row with a key, and returns the key.
 func (c *Call) RemoveKey(d *table.Schema, key string) (any, error) {
-	return c.Change(func(t *table.Tx) (any, error) {
+	return c.remove(d, func(t *table.Tx) (table.Row, error) {
 		r, err := t.ByKey(d, key)
+		if err == nil && r == nil {
+			err = apierror.NotFound(d.Name, key)
+		}
+		return r, err
+	})
+}
+
+// remove deletes the row that find returns if the user may see it, and returns its key.
+func (c *Call) remove(d *table.Schema, find func(*table.Tx) (table.Row, error)) (any, error) {
+	return c.Change(func(t *table.Tx) (any, error) {
+		r, err := find(t)
 		if err != nil {
 			return nil, err
-		}
-		if r == nil {
-			return nil, apierror.NotFound(d.Name, key)
 		}
 		if !c.Who.Sees(t, d, r) {
 			return nil, apierror.Forbidden("an access list forbids this")

@@ -155,5 +155,6 @@ func Uniform(d *table.Schema, see, edit access.Right) []Route {
 		Post(base+"/create", edit, func(c *Call) (any, error) { return c.Create(d) }),
 		Post(base+"/update", edit, func(c *Call) (any, error) { return c.Update(d) }),
 		Post(base+"/delete", edit, func(c *Call) (any, error) { return c.Remove(d) }),
+		Post(base+"/deleteByEntity", edit, func(c *Call) (any, error) { return c.Remove(d) }),
 	}
 }

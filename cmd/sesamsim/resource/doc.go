@@ -1,7 +1,8 @@
-// Package resource has the resources of a SEP sesam server: clients, tasks, media, users, backups
-// and so on, one file for each noun. A noun has a [table.Schema], from which its filters, its
-// references and its part of the data file are derived, and the routes of its calls.
+// Package resource is a simulated SEP sesam server without its port. [Server] has the login, the
+// facts about the server and the data of a new one, and connects the areas: packages account,
+// storage and backup.
 //
-// [Server] connects them and lets backups run to completion. Comments with "Assumption" mark
-// behaviour that isn't documented; clients must not rely on it.
+// In an area, each noun has a file with its [table.Schema] and its routes. The filters, the
+// references and the noun's part of the data file are derived from the schema. Comments with
+// "Assumption" mark behaviour that isn't documented; clients must not rely on it.
 package resource

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"bcm/cmd/sesamsim/access"
+	"bcm/cmd/sesamsim/resource/backup"
 	"bcm/cmd/sesamsim/table"
 )
 
@@ -106,15 +107,24 @@ func (s *Server) history(t *table.Tx) error {
 				state = "INFO"
 			}
 			size := int64(day*7+i*3+5) << 30
-			client := t.Reference("clients", t.Get("tasks", task).Num("client"))
 			length := time.Duration(10+i) * time.Minute
-			_, err := t.Create(d, map[string]any{"name": task, "task": task, "client": client, "state": state, "backupLevel": "FULL",
-				"startTime": at.UnixMilli(), "stopTime": at.Add(length).UnixMilli(), "dataSize": size, "blocks": size / 1024,
-				"throughput": size / 1024 / int64(length.Seconds()), "mediaPool": "DISK", "msg": messageOf(state)})
+
+			_, err := t.Create(d, map[string]any{
+				"name":        task,
+				"task":        task,
+				"state":       state,
+				"backupLevel": "FULL",
+				"startTime":   at.UnixMilli(),
+				"stopTime":    at.Add(length).UnixMilli(),
+				"dataSize":    size,
+				"blocks":      size / 1024,
+				"throughput":  size / 1024 / int64(length.Seconds()),
+				"mediaPool":   "DISK",
+				"msg":         backup.MessageOf(state),
+			})
 			if err != nil {
 				return err
 			}
-			setTaskState(t, task, state)
 		}
 		if _, err := t.Create(m, map[string]any{"task": map[string]any{"name": "copy-to-tape"}, "state": "SUCCESSFUL",
 			"sesamDate": at.In(s.Zone).Format(time.DateOnly), "sepcomment": fmt.Sprintf("%d savesets", day%4+1)}); err != nil {
@@ -122,4 +132,15 @@ func (s *Server) history(t *table.Tx) error {
 		}
 	}
 	return nil
+}
+
+// fillRoles fills the table with the profile's roles, at each start.
+func (s *Server) fillRoles(t *table.Tx) {
+	d := t.Schema("roles")
+	for _, r := range t.All("roles") {
+		t.Drop(d, r)
+	}
+	for _, r := range s.Profile.Roles {
+		t.Put(d, table.Row{"id": r.ID, "name": r.Name, "mtime": t.Now.UnixMilli()})
+	}
 }

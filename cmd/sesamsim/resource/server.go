@@ -2,12 +2,16 @@ package resource
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/cmd/sesamsim/access"
 	"bcm/cmd/sesamsim/api"
+	"bcm/cmd/sesamsim/resource/account"
+	"bcm/cmd/sesamsim/resource/backup"
+	"bcm/cmd/sesamsim/resource/storage"
 	"bcm/cmd/sesamsim/table"
 )
 
@@ -23,7 +27,7 @@ type Config struct {
 	Demo             bool   // fill a new server with demo data
 	Users            bool   // provide the endpoint of users
 	ClusterMode      bool   // provide the endpoint of the cluster mode
-	Runs             Runs
+	Runs             backup.Runs
 	Random           func(n int) int // returns a random number below n
 }
 
@@ -32,12 +36,17 @@ type Server struct {
 	Config
 	DB       *table.DB
 	Accounts *access.Accounts
-	runner   *runner
+	Results  *backup.Results
+	users    account.Users
 }
 
 // New returns a server without data; call Load next.
 func New(c Config, log hclog.Logger) *Server {
-	s := &Server{Config: c, runner: &runner{random: c.Random, opts: c.Runs}}
+	s := &Server{
+		Config:  c,
+		Results: backup.NewResults(c.Zone, c.Profile.ResultFields, c.Runs, c.Random),
+		users:   account.Users{Admin: c.Access.Admin, ComplexPasswords: c.ComplexPasswords, Endpoint: c.Users},
+	}
 	s.DB = table.New(s.Tables(), log)
 	s.Accounts = access.NewAccounts(c.Access, s.DB)
 	return s
@@ -65,58 +74,32 @@ func (s *Server) Load(dir string) error {
 			}
 		}
 		s.fillRoles(t)
-		s.runner.restart(t)
-		return nil
+		return backup.Resume(t)
 	})
 }
 
 // Advance carries out the steps of backups that are due. Call it before each request.
-func (s *Server) Advance(now time.Time) error { return s.runner.advance(s.DB, now) }
-
-// Runs returns how backups run.
-func (s *Server) Runs() Runs { return s.runner.get() }
-
-// SetRuns changes how backups run from now on.
-func (s *Server) SetRuns(r Runs) { s.runner.set(r) }
+func (s *Server) Advance(now time.Time) error { return s.Results.Advance(s.DB, now) }
 
 // Tables returns all tables in the order of the data file: tables come before those that
 // refer to them.
 func (s *Server) Tables() []*table.Schema {
-	return []*table.Schema{
-		settings(), roles(), groups(), roleRelations(), s.users(), externalGroups(), externalGroupRelations(),
-		acls(), credentials(), locations(), clients(), driveGroups(), drives(), dataStores(), mediaPools(), media(),
-		schedules(), commands(), tasks(), backupEvents(), commandEvents(), s.results(), migrationResults(),
-	}
+	return slices.Concat(
+		[]*table.Schema{settings()},
+		account.Tables(s.users),
+		storage.Tables(),
+		backup.Tables(s.Results),
+	)
 }
 
 // Routes returns all endpoints.
 func (s *Server) Routes() []api.Route {
-	d := s.DB.Schema
-	var all []api.Route
-	for _, some := range [][]api.Route{
-		s.loginRoutes(), s.infoRoutes(), s.modeRoutes(),
-		api.Uniform(d("clients"), access.Visit, access.Edit),
-		locationRoutes(d("locations")),
-		api.Uniform(d("acls"), access.Watch, access.Rule),
-		s.userRoutes(d("users")),
-		groupRoutes(d("groups")),
-		roleRoutes(d("roles"), d("roleRelations")),
-		externalGroupRoutes(d("externalgroups"), d("externalGroupRelations")),
-		api.Uniform(d("credentials"), access.Watch, access.Rule),
-		taskRoutes(d("tasks")),
-		taskGroupRoutes(),
-		api.Uniform(d("backupevents"), access.Watch, access.Edit),
-		api.Uniform(d("schedules"), access.Visit, access.Edit),
-		api.Uniform(d("commands"), access.Watch, access.Edit),
-		commandEventRoutes(d("commandevents")),
-		mediaPoolRoutes(d("mediapools")),
-		driveRoutes(d("drivegroups"), d("drives")),
-		dataStoreRoutes(d("datastores")),
-		mediumRoutes(d("media")),
-		s.resultRoutes(d("backups")),
-		migrationRoutes(d("migrationResults")),
-	} {
-		all = append(all, some...)
-	}
-	return all
+	return slices.Concat(
+		s.loginRoutes(),
+		s.infoRoutes(),
+		s.modeRoutes(),
+		account.Routes(s.DB, s.users, s.Accounts),
+		storage.Routes(s.DB),
+		backup.Routes(s.DB, s.Results),
+	)
 }

@@ -67,3 +67,45 @@ func (p DatePattern) parse(v any, zone *time.Location) (int64, bool) {
 	at, err := time.ParseInLocation(layout.String(), s, zone)
 	return at.UnixMilli(), err == nil
 }
+
+// parseDay returns the value of a [Day] field: milliseconds, or a date as in 2026-03-01.
+func parseDay(t *Tx, v any) (any, bool) {
+	if ms, ok := AsInt(v); ok {
+		return ms, true
+	}
+
+	if t != nil {
+		if ms, ok := t.Dates.parse(v, t.Zone); ok {
+			return ms, true
+		}
+	}
+
+	date, _ := v.(string)
+	_, err := time.Parse(time.DateOnly, date)
+	return date, err == nil
+}
+
+// moment returns the value of a [Moment] or [Day] field.
+func (t *Tx) moment(v any) time.Time {
+	if date, ok := v.(string); ok {
+		at, _ := time.ParseInLocation(time.DateOnly, date, t.Zone) //nolint:errcheck // parseDay has checked it
+		return at
+	}
+
+	ms, _ := v.(int64)
+	return time.UnixMilli(ms).In(t.Zone)
+}
+
+// showMoment returns the value of a [Moment] or [Day] field in the client's date format.
+func (t *Tx) showMoment(v any) any {
+	ms := t.moment(v).UnixMilli()
+	if t.Dates == "" {
+		return ms
+	}
+	return t.Dates.format(ms, t.Zone)
+}
+
+// sameDay reports whether two values of a [Day] field are on the same day.
+func (t *Tx) sameDay(a, b any) bool {
+	return t.moment(a).Format(time.DateOnly) == t.moment(b).Format(time.DateOnly)
+}

@@ -149,16 +149,19 @@ func keyOf(d *Schema, r Row) string {
 func (t *Tx) Get(table, key string) Row { return t.db.tables[table].rows[key].row }
 
 // ByKey returns the row with a key that a client has sent, nil if there is none. A number may
-// have leading zeros and blanks.
+// have leading zeros and blanks, and a name may stand for an id.
 func (t *Tx) ByKey(d *Schema, key string) (Row, error) {
 	if d.Key != "id" {
-		return t.Get(d.Name, key), nil
+		return t.byName(d.Name, key)
 	}
 	id, ok := AsInt(key)
-	if !ok {
+	switch {
+	case ok:
+		return t.ByID(d.Name, id), nil
+	case d.Label == "":
 		return nil, apierror.BadRequest("%s: %q is not an id", d.Name, key)
 	}
-	return t.ByID(d.Name, id), nil
+	return t.byName(d.Name, key)
 }
 
 // ByID returns the row with an id, nil if there is none.
@@ -210,7 +213,7 @@ func (t *Tx) Rows(table string) iter.Seq[Row] {
 	}
 }
 
-// All returns the rows of a table sorted by key.
+// All returns the rows of a table sorted by key, or by id if the table is [Schema.Ordered].
 func (t *Tx) All(table string) []Row {
 	tab := t.db.tables[table]
 	out := make([]Row, 0, len(tab.rows))
@@ -219,7 +222,7 @@ func (t *Tx) All(table string) []Row {
 	}
 	key := tab.def.Key
 	slices.SortFunc(out, func(a, b Row) int {
-		if key == "id" {
+		if key == "id" || tab.def.Ordered {
 			return cmp.Compare(a.Num("id"), b.Num("id"))
 		}
 		return cmp.Compare(a.Text(key), b.Text(key))

@@ -10,13 +10,14 @@ import (
 // matches if any of its elements does. Null and unknown members are ignored.
 func (t *Tx) Find(d *Schema, filter map[string]any) ([]Row, error) {
 	out := []Row{}
+	filter = UnwrapFilter(filter)
 	for name := range filter {
 		if d.field(name) == nil && (d.Match == nil) {
 			t.logUnknown(d.Name, name)
 		}
 	}
 	for _, r := range t.All(d.Name) {
-		ok, err := t.Passes(d, r, filter)
+		ok, err := t.passes(d, r, filter)
 		if err != nil {
 			return nil, err
 		}
@@ -27,8 +28,8 @@ func (t *Tx) Find(d *Schema, filter map[string]any) ([]Row, error) {
 	return out, nil
 }
 
-// Passes reports whether a row matches a filter. The row need not be in a table.
-func (t *Tx) Passes(d *Schema, r Row, filter map[string]any) (bool, error) {
+// passes reports whether a row matches a filter.
+func (t *Tx) passes(d *Schema, r Row, filter map[string]any) (bool, error) {
 	all := true
 	for name, want := range filter {
 		if want == nil || d.ignores(name) {
@@ -91,14 +92,14 @@ func (f *Field) equals(t *Tx, v, want any) (bool, error) {
 	}
 	switch f.Kind {
 	case Text:
-		s, ok := AsText(want)
-		if !ok {
-			return false, apierror.BadRequest("%s: %s has the wrong type", f.Name, Brief(want))
+		return f.equalsText(t, v, want)
+	case Day:
+		day, err := f.canonical(t, want)
+		return err == nil && v != nil && t.sameDay(v, day), err
+	case Ref, Integer:
+		if f.To != "" {
+			return f.refers(t, v, want)
 		}
-		have, _ := v.(string)
-		return glob(s, have), nil
-	case Ref:
-		return f.refers(t, v, want)
 	case IDs:
 		l, _ := v.([]int64)
 		for _, id := range l {
@@ -112,6 +113,20 @@ func (f *Field) equals(t *Tx, v, want any) (bool, error) {
 	}
 	w, err := f.canonical(t, want)
 	return w == v, err
+}
+
+func (f *Field) equalsText(t *Tx, v, want any) (bool, error) {
+	have, _ := v.(string)
+
+	if _, isName := want.(string); f.To != "" && !isName {
+		return f.refers(t, t.Named(f.To, have)["id"], want)
+	}
+
+	pattern, err := f.text(t, want)
+	if err != nil {
+		return false, err
+	}
+	return glob(pattern.(string), have), nil
 }
 
 // refers reports whether a reference matches an id, a name, or an object with members of the
@@ -131,7 +146,7 @@ func (f *Field) refers(t *Tx, v, want any) (bool, error) {
 		}
 		return set, nil
 	case string:
-		if set && r != nil && glob(want, r.Text("name")) {
+		if set && r != nil && glob(want, r.Text(t.Schema(f.To).Label)) {
 			return true, nil
 		}
 	}

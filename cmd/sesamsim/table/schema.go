@@ -1,7 +1,6 @@
 package table
 
 import (
-	"strings"
 	"unicode/utf8"
 
 	"bcm/cmd/sesamsim/apierror"
@@ -21,11 +20,12 @@ const (
 // Field describes a member of the objects in a table.
 type Field struct {
 	Name       string
+	Aliases    []string // other names in bodies and filters
 	Kind       Kind
 	Required   bool   // at creation
 	Max        int    // maximum length in characters; 0: no limit
 	First      any    // default at creation
-	Short      string // a string stands for an object with this member
+	Short      string // a string and an object with this member stand for each other
 	To         string // table that the value refers to
 	OnRemove   OnRemove
 	Fixed      bool // set by the server; values of clients are ignored
@@ -43,6 +43,9 @@ type Schema struct {
 	Unique  []string // fields whose combined values must be unique
 	Origin  string   // in access lists; empty if they don't apply
 	Ignored []string // filters that Find ignores
+
+	Wrappers []string // further members in which clients wrap an object; see [Schema.Unwrap]
+	Ordered  bool     // rows are listed in the order of their creation instead of by key
 
 	// Check completes and validates a row before it is stored; before is nil at creation.
 	Check func(t *Tx, before, r Row) error
@@ -67,41 +70,6 @@ func (d *Schema) complete() {
 	if d.Key != "id" {
 		d.Unique = append(d.Unique, d.Key)
 	}
-}
-
-// field returns the field with a name, ignoring case, because clients differ in it (accessmode,
-// usercomment).
-func (d *Schema) field(name string) *Field {
-	for i := range d.Fields {
-		if strings.EqualFold(d.Fields[i].Name, name) {
-			return &d.Fields[i]
-		}
-	}
-	return nil
-}
-
-// read returns the members of a body that may be set. Unknown members are ignored and logged.
-func (d *Schema) read(t *Tx, body map[string]any) (Row, error) {
-	in := Row{}
-	for name, v := range body {
-		f := d.field(name)
-		if f == nil {
-			t.logUnknown(d.Name, name)
-			continue
-		}
-		if f.Fixed {
-			continue
-		}
-		if _, twice := in[f.Name]; twice && f.Name != name {
-			continue // the exact spelling takes precedence
-		}
-		v, err := f.canonical(t, v)
-		if err != nil {
-			return nil, err
-		}
-		in[f.Name] = v
-	}
-	return in, nil
 }
 
 // fits checks lengths, required values, references and uniqueness.
@@ -133,7 +101,7 @@ func (d *Schema) fits(t *Tx, before, r Row) error {
 
 // Create stores a new row from a request's body.
 func (t *Tx) Create(d *Schema, body map[string]any) (Row, error) {
-	in, err := d.read(t, body)
+	in, err := d.read(t, nil, d.Unwrap(body))
 	if err != nil {
 		return nil, err
 	}
@@ -169,14 +137,17 @@ func (t *Tx) Create(d *Schema, body map[string]any) (Row, error) {
 
 // Update changes the row identified by a request's body. Missing members stay.
 func (t *Tx) Update(d *Schema, body map[string]any) (Row, error) {
-	in, err := d.read(t, body)
+	body = d.Unwrap(body)
+	before, err := t.Meant(d, body)
 	if err != nil {
 		return nil, err
 	}
-	before, err := t.meant(d, body, in)
+
+	in, err := d.read(t, before, body)
 	if err != nil {
 		return nil, err
 	}
+
 	r := before.Clone()
 	for k, v := range in {
 		f := d.field(k)
@@ -196,21 +167,29 @@ func (t *Tx) Update(d *Schema, body map[string]any) (Row, error) {
 	return t.Get(d.Name, keyOf(d, r)), nil
 }
 
-// meant returns the row to update, found by its key or else by its label.
-func (t *Tx) meant(d *Schema, body map[string]any, in Row) (Row, error) {
-	for _, name := range []string{d.Key, d.Label} {
-		v := in[name]
-		if v == nil || name == "" {
+// Meant returns the row that a body identifies by its key, or else by its label or its id.
+func (t *Tx) Meant(d *Schema, body map[string]any) (Row, error) {
+	for _, name := range []string{d.Key, d.Label, "id"} {
+		v := d.Member(body, name)
+		if v == nil {
 			continue
 		}
-		var r Row
-		if name == "id" {
-			r = t.ByID(d.Name, v.(int64))
-		} else {
-			r = t.lookup(d.Name, v)
+
+		f := d.field(name)
+		key, err := f.canonical(t, v)
+		if err != nil {
+			return nil, err
 		}
+
+		var r Row
+		if id, isID := key.(int64); isID {
+			r = t.ByID(d.Name, id)
+		} else if r, err = t.byName(d.Name, key.(string)); err != nil {
+			return nil, err
+		}
+
 		if r == nil {
-			return nil, apierror.NotFound(d.Name, v)
+			return nil, apierror.NotFound(d.Name, key)
 		}
 		return r, nil
 	}

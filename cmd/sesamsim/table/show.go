@@ -15,8 +15,8 @@ func (t *Tx) Show(d *Schema, r Row) map[string]any {
 			v = t.Reference(f.To, r.Num(f.Name))
 		case f.Kind == IDs:
 			v = t.references(f.To, r.IDs(f.Name))
-		case f.Kind == Moment && t.Dates != "":
-			v = t.Dates.format(r.Num(f.Name), t.Zone)
+		case f.Kind == Day, f.Kind == Moment && t.Dates != "":
+			v = t.showMoment(v)
 		}
 		out[f.Name] = v
 	}

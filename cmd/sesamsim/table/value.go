@@ -20,6 +20,7 @@ const (
 	Integer              // int64
 	Boolean              // bool
 	Moment               // int64, milliseconds since 1970; a string if the client requests a date format
+	Day                  // like Moment, but filters compare only the day; also a string such as 2026-03-01
 	Ref                  // int64, id of a row in Field.To; returned as {id, name}
 	IDs                  // []int64, ids of rows in Field.To; returned as [{id, name}]
 	Object               // map[string]any
@@ -114,11 +115,18 @@ func (f *Field) canonical(t *Tx, v any) (any, error) {
 	ok := true
 	switch f.Kind {
 	case Text:
-		out, ok = AsText(v)
-	case Integer, Moment:
-		if out, ok = AsInt(v); !ok && f.Kind == Moment && t != nil {
+		return f.text(t, v)
+	case Integer:
+		if f.To != "" && t != nil {
+			return f.reference(t, v)
+		}
+		out, ok = AsInt(v)
+	case Moment:
+		if out, ok = AsInt(v); !ok && t != nil {
 			out, ok = t.Dates.parse(v, t.Zone)
 		}
+	case Day:
+		out, ok = parseDay(t, v)
 	case Boolean:
 		out, ok = AsBool(v)
 	case Ref:
@@ -130,6 +138,9 @@ func (f *Field) canonical(t *Tx, v any) (any, error) {
 		if s, short := v.(string); short && f.Short != "" {
 			m, is = map[string]any{f.Short: s}, true
 		}
+		if id, short := v.(json.Number); short && f.Short == "name" {
+			m, is = map[string]any{"id": id}, true
+		}
 		out, ok = m, is
 	case List:
 		out, ok = v.([]any)
@@ -138,57 +149,6 @@ func (f *Field) canonical(t *Tx, v any) (any, error) {
 	}
 	if !ok {
 		return nil, apierror.BadRequest("%s: %s has the wrong type", f.Name, Brief(v))
-	}
-	return out, nil
-}
-
-// reference returns the id of the row that v refers to: by id, by name, or by an object with
-// one of them. A string is tried as a name before it is tried as a number.
-func (f *Field) reference(t *Tx, v any) (any, error) {
-	if m, ok := v.(map[string]any); ok {
-		if id := m["id"]; id != nil {
-			v = id
-		} else if name, ok := m["name"].(string); ok {
-			v = name
-		} else {
-			return nil, apierror.BadRequest("%s: the object must have an id or a name", f.Name)
-		}
-	}
-	if name, ok := v.(string); ok {
-		if r := t.Named(f.To, name); r != nil {
-			return r.Num("id"), nil
-		}
-	}
-	id, ok := AsInt(v)
-	if !ok {
-		if _, name := v.(string); name {
-			return nil, apierror.NotFound(f.To, v)
-		}
-		return nil, apierror.BadRequest("%s: %s has the wrong type", f.Name, Brief(v))
-	}
-	if t.ByID(f.To, id) == nil {
-		return nil, apierror.NotFound(f.To, id)
-	}
-	return id, nil
-}
-
-// References returns the ids of the rows that the elements of a list refer to.
-func (f *Field) References(t *Tx, v any) ([]int64, error) {
-	in, ok := v.([]any)
-	if !ok {
-		return nil, apierror.BadRequest("%s: the value must be a list", f.Name)
-	}
-	out := []int64{}
-	seen := map[int64]bool{}
-	for _, v := range in {
-		id, err := f.reference(t, v)
-		if err != nil {
-			return nil, err
-		}
-		if n := id.(int64); !seen[n] {
-			seen[n] = true
-			out = append(out, n)
-		}
 	}
 	return out, nil
 }

@@ -1,4 +1,4 @@
-package resource
+package account
 
 import (
 	"bcm/cmd/sesamsim/access"
@@ -43,26 +43,21 @@ func groups() *table.Schema {
 	}
 }
 
-// giveRole assigns a role, by name, to a group unless the group has it.
+// giveRole assigns a role to a group unless the group has it.
 func giveRole(t *table.Tx, group int64, v any) error {
-	if m, ok := v.(map[string]any); ok {
-		v = m["name"]
+	list := table.Field{Name: "rolesList", To: "roles"}
+	role, err := list.Resolve(t, v)
+	if err != nil {
+		return err
 	}
-	name, ok := table.AsText(v)
-	if !ok {
-		return apierror.BadRequest("groups: rolesList must have names of roles, not %s", table.Brief(v))
-	}
-	role := t.Named("roles", name)
-	if role == nil {
-		return apierror.NotFound("roles", name)
-	}
+
 	for _, has := range access.RolesOf(t, group) {
 		if has["id"] == role["id"] {
 			return nil
 		}
 	}
 	d := t.Schema("roleRelations")
-	_, err := t.Create(d, map[string]any{"groupId": group, "roleId": role["id"]})
+	_, err = t.Create(d, map[string]any{"groupId": group, "roleId": role["id"]})
 	return err
 }
 

@@ -1,4 +1,4 @@
-package resource
+package backup
 
 import (
 	"errors"
@@ -29,8 +29,8 @@ type Runs struct {
 func (r *Runs) Valid() error {
 	ends := slices.Concat(slices.Collect(maps.Keys(r.Ends)), r.Next)
 	for _, e := range ends {
-		if l := stateLetters()[e]; l == "" || l > "9" {
-			return fmt.Errorf("the final state of a backup must be SUCCESSFUL, INFO, ERROR or CANCELLED, not %q", e)
+		if state, known := longState(e); !known || !isFinal(state) {
+			return fmt.Errorf("%q is not a final state; use SUCCESSFUL, INFO, ERROR, CANCELLED or a letter", e)
 		}
 	}
 	for _, weight := range r.Ends {
@@ -94,7 +94,7 @@ func (n *runner) end() string {
 }
 
 // startBackups starts a backup for each element of the body and returns the started backups.
-func (s *Server) startBackups(c *api.Call, d *table.Schema) (any, error) {
+func (s *Results) startBackups(c *api.Call, d *table.Schema) (any, error) {
 	l, err := c.Elements()
 	if err != nil {
 		return nil, err
@@ -119,29 +119,39 @@ func (s *Server) startBackups(c *api.Call, d *table.Schema) (any, error) {
 	})
 }
 
-func (s *Server) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body map[string]any) (table.Row, error) {
-	name, _ := table.AsText(body["taskName"])
-	task := t.Get("tasks", name)
-	if task == nil {
-		return nil, apierror.NotFound("tasks", name)
+func (s *Results) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body map[string]any) (table.Row, error) {
+	wanted := d.Member(body, "task")
+	if wanted == nil {
+		return nil, apierror.BadRequest("backups: taskName is required")
 	}
+
+	field := table.Field{Name: "taskName", To: "tasks"}
+	task, err := field.Resolve(t, wanted)
+	if err != nil {
+		return nil, err
+	}
+
+	name := task.Text("name")
 	if !c.Who.Sees(t, t.Schema("tasks"), task) {
 		return nil, apierror.Forbidden("an access list forbids starting " + name)
 	}
-	pool, err := poolFor(t, name, body["mediaPoolName"])
+	pool, err := poolFor(t, name, d.Member(body, "mediaPool"))
 	if err != nil {
 		return nil, err
 	}
 	level := "FULL"
 	if v := body["backupLevel"]; v != nil {
 		level, _ = table.AsText(v)
+		if both, ok := v.(map[string]any); ok {
+			level, _ = table.AsText(both["cfdi"])
+		}
 	}
 	now, opts := t.Now.UnixMilli(), s.runner.get()
 	active := now + time.Duration(opts.QueueTime).Milliseconds()
 	r := table.Row{"id": t.NextID(d.Name), "name": name, "task": name, "mediaPool": pool, "state": "IN_QUEUE",
 		"backupLevel": level, "client": t.Reference("clients", task.Num("client")),
 		"activeAt": active, "endAt": active + time.Duration(opts.RunTime).Milliseconds(),
-		"volume": int64(1+s.Random(50_000)) << 20}
+		"volume": int64(1+s.runner.random(50_000)) << 20}
 	for i := range d.Fields {
 		if f := &d.Fields[i]; r[f.Name] == nil {
 			r[f.Name] = nil // every row has all members
@@ -151,7 +161,7 @@ func (s *Server) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body map
 		return nil, err
 	}
 	r = r.Clone() // chosen last, so that a refused start doesn't use up a final state
-	r["endState"] = s.runner.end()
+	r["endState"], _ = longState(s.runner.end())
 	t.Put(d, r)
 	setTaskState(t, name, "IN_QUEUE")
 	s.runner.wake(active)
@@ -160,11 +170,10 @@ func (s *Server) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body map
 
 // poolFor returns the requested media pool, or that of the task's event, or the first one.
 func poolFor(t *table.Tx, task string, wanted any) (any, error) {
-	if name, ok := table.AsText(wanted); ok && name != "" {
-		if t.Get("mediapools", name) == nil {
-			return nil, apierror.NotFound("mediapools", name)
-		}
-		return name, nil
+	if wanted != nil && wanted != "" {
+		field := table.Field{Name: "mediaPoolName", To: "mediapools"}
+		pool, err := field.Resolve(t, wanted)
+		return pool["name"], err
 	}
 	for _, e := range t.All("backupevents") {
 		if e.Text("object") == task && e["mediaPool"] != nil {
@@ -224,7 +233,7 @@ func (n *runner) step(t *table.Tx, d *table.Schema, r table.Row) {
 	now, state := t.Now.UnixMilli(), r.Text("state")
 	switch {
 	case now >= r.Num("endAt"):
-		n.finish(t, d, r, r.Text("endState"), r.Num("endAt"), messageOf(r.Text("endState")))
+		finish(t, d, r, r.Text("endState"), r.Num("endAt"), MessageOf(r.Text("endState")))
 	case now >= r.Num("activeAt"):
 		if state != "ACTIVE" {
 			r = r.Clone()
@@ -239,7 +248,7 @@ func (n *runner) step(t *table.Tx, d *table.Schema, r table.Row) {
 }
 
 // finish ends a backup. A failed or cancelled one has half of its data.
-func (n *runner) finish(t *table.Tx, d *table.Schema, r table.Row, state string, at int64, message string) {
+func finish(t *table.Tx, d *table.Schema, r table.Row, state string, at int64, message string) {
 	r = r.Clone()
 	size := r.Num("volume")
 	if state == "ERROR" || state == "CANCELLED" {
@@ -249,24 +258,32 @@ func (n *runner) finish(t *table.Tx, d *table.Schema, r table.Row, state string,
 	r["state"], r["resultsSts"], r["msg"] = state, shortState(state), message
 	r["stopTime"], r["mtime"], r["dataSize"] = at, t.Now.UnixMilli(), size
 	r["blocks"], r["throughput"] = size/1024, size/1024/seconds
-	r["endAt"], r["activeAt"], r["endState"] = nil, nil, nil
+	endRun(r)
 	t.Put(d, r)
 	setTaskState(t, r.Text("task"), state)
 }
 
-func messageOf(state string) string {
+// endRun removes the plan from the row of a running backup.
+func endRun(r table.Row) {
+	for _, name := range []string{"activeAt", "endAt", "endState"} {
+		r[name] = nil
+	}
+}
+
+// MessageOf returns the message of a backup that ends in a state.
+func MessageOf(state string) string {
 	return map[string]string{
 		"SUCCESSFUL": "backup successful", "INFO": "backup successful with warnings: 3 files were skipped",
 		"ERROR": "backup failed: the client closed the connection", "CANCELLED": "backup cancelled by a user",
 	}[state]
 }
 
-// restart cancels the backups that were running when the server stopped.
-func (n *runner) restart(t *table.Tx) {
+// cancelRunning cancels the backups that were running when the server stopped.
+func cancelRunning(t *table.Tx) {
 	d := t.Schema("backups")
 	for _, r := range t.All("backups") {
 		if r["endAt"] != nil {
-			n.finish(t, d, r, "CANCELLED", t.Now.UnixMilli(), "cancelled: the server was restarted")
+			finish(t, d, r, "CANCELLED", t.Now.UnixMilli(), "cancelled: the server was restarted")
 		}
 	}
 }

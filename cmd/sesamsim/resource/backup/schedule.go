@@ -1,4 +1,4 @@
-package resource
+package backup
 
 import (
 	"bcm/cmd/sesamsim/table"
@@ -22,6 +22,8 @@ func schedules() *table.Schema {
 			{Name: "cycFlag", Kind: table.Boolean, First: false},
 			{Name: "startDate", Kind: table.Moment},
 			{Name: "startTime", Kind: table.Integer, First: int64(0)},
+			{Name: "endDate", Kind: table.Moment},
+			{Name: "endTime", Kind: table.Integer},
 			{Name: "duration", Kind: table.Integer},
 			{Name: "lifeTime", Kind: table.Integer, First: int64(0)},
 			{Name: "exec", Kind: table.Boolean, First: true},
@@ -37,7 +39,7 @@ func commands() *table.Schema {
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 255},
 			{Name: "owner"},
-			{Name: "type", First: "EXECUTE"},
+			{Name: "type", Short: "name", First: "EXECUTE"},
 			{Name: "command"},
 			{Name: "usercomment"},
 		},

@@ -1,4 +1,4 @@
-package resource
+package account
 
 import (
 	"bcm/cmd/sesamsim/access"
@@ -41,16 +41,5 @@ func relationRoutes(d *table.Schema) []api.Route {
 		api.Get(base+"/{id}", access.Watch, func(c *api.Call) (any, error) { return c.One(d, c.Params[0]) }),
 		api.Post(base, access.Rule, func(c *api.Call) (any, error) { return c.Create(d) }),
 		api.Get(base+"/{id}/delete", access.Rule, func(c *api.Call) (any, error) { return c.RemoveKey(d, c.Params[0]) }),
-	}
-}
-
-// fillRoles fills the table with the profile's roles, at each start.
-func (s *Server) fillRoles(t *table.Tx) {
-	d := t.Schema("roles")
-	for _, r := range t.All("roles") {
-		t.Drop(d, r)
-	}
-	for _, r := range s.Profile.Roles {
-		t.Put(d, table.Row{"id": r.ID, "name": r.Name, "mtime": t.Now.UnixMilli()})
 	}
 }

@@ -1,4 +1,4 @@
-package resource
+package backup
 
 import (
 	"bcm/cmd/sesamsim/access"
@@ -11,39 +11,72 @@ import (
 // object, and is returned as an object.
 func tasks() *table.Schema {
 	return &table.Schema{
-		Name: "tasks", Key: "name", Origin: "Tasks",
+		Name:     "tasks",
+		Key:      "name",
+		Origin:   "Tasks",
+		Wrappers: []string{"backupTask"},
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 128},
-			{Name: "client", Kind: table.Ref, Required: true, To: "clients"},
+			{
+				Name:     "client",
+				Aliases:  []string{"clientId", "clientName"},
+				Kind:     table.Ref,
+				Required: true,
+				To:       "clients",
+			},
 			{Name: "source"},
 			{Name: "exclude"},
-			{Name: "groupName", Max: 128},
+			{Name: "backupOptions"},
+			{Name: "restoreOptions"},
+			{Name: "groupName", Aliases: []string{"taskGroup", "taskGroupName"}, Short: "name", Max: 128},
 			{Name: "type", Kind: table.Object, Short: "name", First: map[string]any{"name": "Path"}},
 			{Name: "exec", Kind: table.Boolean, First: true},
 			{Name: "comment"},
 			{Name: "usercomment"},
 			{Name: "resultsSts", Fixed: true, First: "NONE"},
 		},
-		Dropped: func(t *table.Tx, r table.Row) error { return dropEventsOf(t, r) },
+		Check: checkTask,
+		Dropped: func(t *table.Tx, r table.Row) error {
+			if err := leaveGroup(t, r); err != nil {
+				return err
+			}
+			return dropEventsOf(t, r.Text("name"))
+		},
 	}
 }
 
-// dropEventsOf removes the events of a task, and those of its group if it was the group's last
-// task.
-func dropEventsOf(t *table.Tx, r table.Row) error {
-	names := map[string]bool{r.Text("name"): true}
-	if group := r.Text("groupName"); group != "" && len(members(t, group)) == 0 {
-		names[group] = true
+// checkTask keeps the implied task groups up to date.
+func checkTask(t *table.Tx, before, r table.Row) error {
+	if before != nil && before["groupName"] != r["groupName"] {
+		if err := leaveGroup(t, before); err != nil {
+			return err
+		}
 	}
+	return implyGroup(t, r.Text("groupName"))
+}
+
+// dropEventsOf removes the events of a removed task or task group. They stay if the other kind
+// has an object of the same name.
+func dropEventsOf(t *table.Tx, name string) error {
+	if canRun(t, name) {
+		return nil
+	}
+
 	d := t.Schema("backupevents")
 	for _, e := range t.All(d.Name) {
-		if names[e.Text("object")] {
-			if err := t.Remove(d, e); err != nil {
-				return err
-			}
+		if e.Text("object") != name {
+			continue
+		}
+		if err := t.Remove(d, e); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// canRun reports whether there is a task or a task group with a name.
+func canRun(t *table.Tx, name string) bool {
+	return t.Get("tasks", name) != nil || t.Get("backupgroups", name) != nil
 }
 
 func taskRoutes(d *table.Schema) []api.Route {

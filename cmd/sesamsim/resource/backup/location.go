@@ -1,4 +1,4 @@
-package resource
+package backup
 
 import (
 	"strings"
@@ -15,7 +15,9 @@ func locations() *table.Schema {
 		Name: "locations", Key: "id", Label: "name", Origin: "Locations", Unique: []string{"name", "parentId"},
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 255},
-			{Name: "parentId", Kind: table.Integer, To: "locations"},
+			{Name: "parentId", Aliases: []string{"parent"}, Kind: table.Integer, To: "locations"},
+			{Name: "contact"},
+			{Name: "describe"},
 			{Name: "usercomment"},
 		},
 		Fixed: func(before, after table.Row) error {
@@ -34,14 +36,6 @@ func locations() *table.Schema {
 				}
 			}
 			return nil
-		},
-		Match: func(_ *table.Tx, r table.Row, name string, want any) (known, ok bool, err error) {
-			if !strings.EqualFold(name, "parent") {
-				return false, false, nil
-			}
-			parent := table.Field{Name: "parent", Kind: table.Integer}
-			ok, err = parent.Matches(nil, r["parentId"], want)
-			return true, ok, err
 		},
 	}
 }

@@ -1,4 +1,4 @@
-package resource
+package storage
 
 import (
 	"slices"
@@ -16,11 +16,14 @@ func dataStores() *table.Schema {
 		Name: "datastores", Key: "name", Origin: "Datastores",
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 32},
-			{Name: "typeId", First: "Path"},
+			{Name: "typeId", Aliases: []string{"type"}, Short: "name", First: "Path"},
 			{Name: "path"},
 			{Name: "total", Kind: table.Integer, First: int64(1) << 40},
 			{Name: "used", Kind: table.Integer, First: int64(0)},
 			{Name: "free", Kind: table.Integer, Fixed: true},
+			{Name: "capacity", Kind: table.Integer},
+			{Name: "highWaterMark", Kind: table.Integer},
+			{Name: "lowWaterMark", Kind: table.Integer},
 			{Name: "status", Fixed: true, First: "OK"},
 			{Name: "usercomment"},
 		},

@@ -1,4 +1,4 @@
-package resource
+package account
 
 import (
 	"slices"
@@ -16,7 +16,7 @@ func externalGroups() *table.Schema {
 		Fields: []table.Field{
 			{Name: "externalId", Required: true, Max: 1024},
 			{Name: "enabled", Kind: table.Boolean, First: true},
-			{Name: "type", First: "NONE"},
+			{Name: "type", Short: "name", First: "NONE"},
 			{Name: "usercomment"},
 		},
 		Check: func(_ *table.Tx, _, r table.Row) error {

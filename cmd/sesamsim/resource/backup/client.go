@@ -1,4 +1,4 @@
-package resource
+package backup
 
 import (
 	"strings"
@@ -13,13 +13,15 @@ func clients() *table.Schema {
 		Name: "clients", Key: "id", Label: "name", Origin: "Clients", Unique: []string{"name"},
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 255},
-			{Name: "location", Kind: table.Ref, To: "locations", First: int64(0)},
+			{Name: "location", Aliases: []string{"locationId"}, Kind: table.Ref, To: "locations", First: int64(0)},
 			{Name: "accessMode", First: "SMSSH"},
 			{Name: "accessState", Kind: table.Integer, First: int64(0)},
 			{Name: "permit", Kind: table.Boolean, First: true},
 			{Name: "operSystem", Kind: table.Object, Short: "name"},
 			{Name: "vmServerType"},
 			{Name: "vmName"},
+			{Name: "accessOptions"},
+			{Name: "macAddress"},
 			{Name: "usercomment"},
 		},
 		Ignored: []string{"queryMode"},

@@ -1,4 +1,4 @@
-package resource
+package account
 
 import (
 	"net/http"
@@ -9,9 +9,9 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// users are the accounts in the server's own database. Their calls aren't documented: these
+// schema describes the accounts in the server's own database. Their calls aren't documented: these
 // follow the uniform pattern, and --users=false removes them. Passwords are never returned.
-func (s *Server) users() *table.Schema {
+func (u Users) schema() *table.Schema {
 	return &table.Schema{
 		Name: "users", Key: "id", Label: "name", Unique: []string{"name"},
 		Fields: []table.Field{
@@ -25,17 +25,18 @@ func (s *Server) users() *table.Schema {
 			{Name: "made", Kind: table.Integer, Hidden: true, Fixed: true},
 		},
 		Fixed: func(before, after table.Row) error {
-			if before.Text("name") == s.Access.Admin && (after == nil || after["name"] != before["name"] || !after.Yes("enabled")) {
+			usable := after["name"] == before["name"] && after.Yes("enabled")
+			if before.Text("name") == u.Admin && !usable {
 				return apierror.NotEditable("users", before.Text("name"))
 			}
 			return nil
 		},
-		Check: s.checkUser,
+		Check: u.check,
 	}
 }
 
-// checkUser replaces the password by its hash.
-func (s *Server) checkUser(t *table.Tx, before, r table.Row) error {
+// check replaces the password by its hash.
+func (u Users) check(t *table.Tx, before, r table.Row) error {
 	if before == nil {
 		r["made"] = t.Now.UnixNano()
 	}
@@ -50,7 +51,7 @@ func (s *Server) checkUser(t *table.Tx, before, r table.Row) error {
 	if password == "" {
 		return nil
 	}
-	if s.ComplexPasswords && !access.IsComplex(password) {
+	if u.ComplexPasswords && !access.IsComplex(password) {
 		return &apierror.Error{Status: http.StatusBadRequest, Key: "password.policy", Kind: "PASSWORD_POLICY",
 			Message: "the password needs at least 8 characters with lower case, upper case and a digit"}
 	}
@@ -62,17 +63,22 @@ func (s *Server) checkUser(t *table.Tx, before, r table.Row) error {
 	return nil
 }
 
-func (s *Server) userRoutes(d *table.Schema) []api.Route {
-	if !s.Users {
+func (u Users) routes(d *table.Schema, accounts *access.Accounts) []api.Route {
+	if !u.Endpoint {
 		return nil
 	}
-	return append(api.Uniform(d, access.Watch, access.Rule),
-		api.Post(api.V2+"users/{id}/resetPassword", access.Rule, func(c *api.Call) (any, error) { return s.resetPassword(c, d) }))
+
+	reset := func(c *api.Call) (any, error) { return resetPassword(c, d, accounts) }
+
+	return append(
+		api.Uniform(d, access.Watch, access.Rule),
+		api.Post(api.V2+"users/{id}/resetPassword", access.Rule, reset),
+	)
 }
 
 // resetPassword sets a random password for a user, given by id or name, returns it, and unlocks
 // the account.
-func (s *Server) resetPassword(c *api.Call, d *table.Schema) (any, error) {
+func resetPassword(c *api.Call, d *table.Schema, accounts *access.Accounts) (any, error) {
 	password := access.RandomPassword()
 	return c.Change(func(t *table.Tx) (any, error) {
 		var r table.Row
@@ -87,7 +93,7 @@ func (s *Server) resetPassword(c *api.Call, d *table.Schema) (any, error) {
 		}
 		after := r.Clone()
 		after["password"], after["locked"] = password, nil
-		s.Accounts.ResetFailures(r.Text("name"))
+		accounts.ResetFailures(r.Text("name"))
 		return password, t.Store(d, r, after)
 	})
 }

@@ -1,4 +1,4 @@
-package resource
+package backup
 
 import (
 	"bcm/cmd/sesamsim/access"
@@ -7,16 +7,32 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
+// scheduleField is the reference of an event to its schedule.
+func scheduleField() table.Field {
+	return table.Field{
+		Name:     "scheduleName",
+		Aliases:  []string{"schedule"},
+		To:       "schedules",
+		OnRemove: table.Unset,
+	}
+}
+
 // backupEvents assign a schedule to a task or a group of tasks.
 func backupEvents() *table.Schema {
 	return &table.Schema{
 		Name: "backupevents", Key: "id",
 		Fields: []table.Field{
 			{Name: "name", Max: 255},
-			{Name: "object", Required: true, Max: 128},
-			{Name: "scheduleName", To: "schedules", OnRemove: table.Unset},
+			{
+				Name:     "object",
+				Aliases:  []string{"task", "taskName", "taskGroup", "taskGroupName"},
+				Short:    "name",
+				Required: true,
+				Max:      128,
+			},
+			scheduleField(),
 			{Name: "fdiType", Kind: table.Object, Short: "value", First: map[string]any{"value": "F", "cfdi": "FULL"}},
-			{Name: "mediaPool", To: "mediapools", OnRemove: table.Unset},
+			{Name: "mediaPool", Aliases: []string{"mediaPoolName", "poolName"}, To: "mediapools", OnRemove: table.Unset},
 			{Name: "priority", Kind: table.Integer, First: int64(1)},
 			{Name: "exec", Kind: table.Boolean, First: true},
 			{Name: "usercomment"},
@@ -26,7 +42,7 @@ func backupEvents() *table.Schema {
 			if p := r.Num("priority"); p < 0 || p > 99 {
 				return apierror.BadRequest("backupevents: priority must be between 0 (always runs) and 99")
 			}
-			if o := r.Text("object"); t.Get("tasks", o) == nil && len(members(t, o)) == 0 {
+			if o := r.Text("object"); !canRun(t, o) {
 				return apierror.NotFound("backupevents", o)
 			}
 			return checkLevel(r)
@@ -52,20 +68,34 @@ func checkLevel(r table.Row) error {
 	return apierror.BadRequest("backupevents: fdiType has no value")
 }
 
-// commandEvents assign a schedule to a command. Clients send the command as commandName and
-// receive it as object.
+// commandEvents assign a schedule to a command. Answers have the command both as commandName and
+// as object.
 func commandEvents() *table.Schema {
 	return &table.Schema{
 		Name: "commandevents", Key: "id",
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 255},
-			{Name: "scheduleName", To: "schedules", OnRemove: table.Unset},
-			{Name: "object", Required: true, To: "commands", OnRemove: table.Cascade},
-			{Name: "clientId", Kind: table.Integer, To: "clients", OnRemove: table.Cascade, First: int64(0)},
+			scheduleField(),
+			{
+				Name:     "object",
+				Aliases:  []string{"command", "commandName"},
+				Required: true,
+				To:       "commands",
+				OnRemove: table.Cascade,
+			},
+			{
+				Name:     "clientId",
+				Aliases:  []string{"client", "clientName"},
+				Kind:     table.Integer,
+				To:       "clients",
+				OnRemove: table.Cascade,
+				First:    int64(0),
+			},
 			{Name: "priority", Kind: table.Integer, First: int64(1)},
 			{Name: "exec", Kind: table.Boolean, First: true},
 			{Name: "usercomment"},
 		},
+		Show: func(_ *table.Tx, r table.Row, out map[string]any) { out["commandName"] = r["object"] },
 		Match: func(_ *table.Tx, r table.Row, name string, want any) (known, ok bool, err error) {
 			if name != "commandName" {
 				return false, false, nil
@@ -80,36 +110,24 @@ func commandEvents() *table.Schema {
 func commandEventRoutes(d *table.Schema) []api.Route {
 	routes := api.Uniform(d, access.Watch, access.Edit)
 	for i := range routes {
-		switch routes[i].Path {
-		case api.V2 + "commandevents/create":
-			routes[i].Do = func(c *api.Call) (any, error) { return saveCommandEvent(c, d, false) }
-		case api.V2 + "commandevents/update":
-			routes[i].Do = func(c *api.Call) (any, error) { return saveCommandEvent(c, d, true) }
+		if routes[i].Path == api.V2+"commandevents/update" {
+			routes[i].Do = func(c *api.Call) (any, error) { return updateCommandEvent(c, d) }
 		}
 	}
 	return routes
 }
 
-// saveCommandEvent converts commandName to object. An update requires the id, the name and the
-// client, even if they don't change.
-func saveCommandEvent(c *api.Call, d *table.Schema, update bool) (any, error) {
+// updateCommandEvent requires the id, the name and the client, even if they don't change.
+func updateCommandEvent(c *api.Call, d *table.Schema) (any, error) {
 	body, err := c.Object()
 	if err != nil {
 		return nil, err
 	}
-	if name, ok := body["commandName"]; ok {
-		delete(body, "commandName")
-		body["object"] = name
-	}
-	if update {
-		for _, name := range []string{"id", "name", "clientId"} {
-			if body[name] == nil {
-				return nil, apierror.BadRequest("commandevents: %s is required", name)
-			}
+
+	for _, name := range []string{"id", "name", "clientId"} {
+		if d.Member(d.Unwrap(body), name) == nil {
+			return nil, apierror.BadRequest("commandevents: %s is required", name)
 		}
 	}
-	if update {
-		return c.UpdateFrom(d, body)
-	}
-	return c.CreateFrom(d, body)
+	return c.UpdateFrom(d, body)
 }

@@ -1,0 +1,193 @@
+package main
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+	"time"
+)
+
+// TestRequestForms sends requests in the forms that programs for real servers use.
+func TestRequestForms(t *testing.T) {
+	x := newSim(t, "--demo")
+	x.post("commands/create", `{"name":"c","command":"ls"}`)
+	x.post("commands/create", `{"command":{"name":"other","command":"df"}}`).has(`{"name":"other","command":"df"}`)
+
+	for _, c := range []struct{ path, body, want string }{
+		// wrapped bodies
+		{"backups/createTask", `{"backupTask":{"name":"t1","client":"web-1"},"option":true}`, `{"name":"t1"}`},
+		{
+			"backups/updateTask", `{"backupTask":{"name":"t1","client":{"id":0,"name":"sesam"},"source":"/"}}`,
+			`{"client":{"id":0,"name":"sesam"},"source":"/"}`,
+		},
+		{"clients/update", `{"client":{"id":1,"usercomment":"x"}}`, `{"name":"web-1","usercomment":"x"}`},
+		{"backups/create", `{"result":{"savesetId":"x","task":{"name":"t1"}}}`, `{"task":"t1"}`},
+
+		// fields that are kept
+		{"mediapools/create", `{"name":"P","descript":"d"}`, `{"descript":"d"}`},
+		{"locations/create", `{"name":"L1","contact":"c"}`, `{"contact":"c"}`},
+		{
+			"media/create", `{"name":"M","label":"L","sesamDate":1503698400000,"locked":"LOCKED","idNum":"4","slot":2}`,
+			`{"name":"M","label":"L","sesamDate":1503698400000,"locked":"LOCKED","idNum":4,"slot":2}`,
+		},
+		{"media/create", `{"label":"N","sesamDate":"2017-08-26"}`, `{"name":"N","sesamDate":1503698400000}`},
+		{"media/update", `{"label":"L","loaderNum":1}`, `{"name":"M","loaderNum":1}`},
+
+		// names and objects as references
+		{"mediapools/update", `{"name":"P","driveGroupId":"Test-Drives"}`, `{"driveGroupId":1}`},
+		{"mediapools/update", `{"id":3,"driveGroup":{"name":"ds-STORE-1"}}`, `{"name":"P","driveGroupId":2}`},
+		{"locations/update", `{"name":"L1","parent":{"name":"FRANCE"}}`, `{"parentId":2}`},
+		{"media/update", `{"name":"M","poolName":{"id":1},"mediaType":{"name":"LTO"}}`, `{"poolName":"DISK"}`},
+		{"groups/create", `{"name":"g","rolesList":[2]}`, `{"rolesList":["All"]}`},
+		{v1 + "roleRelations", `{"groupId":"g","roleId":"ReadOnly"}`, `{"groupId":5,"roleId":1}`},
+		{
+			"backupevents/create", `{"task":{"name":"t1"},"schedule":{"name":"DAILY-INCR"},"mediaPool":{"name":"P"}}`,
+			`{"object":"t1","scheduleName":"DAILY-INCR","mediaPool":"P"}`,
+		},
+		{
+			"commandevents/create", `{"name":"e","commandName":"c","clientId":"db-1"}`,
+			`{"object":"c","commandName":"c","clientId":2}`,
+		},
+
+		// an answer is sent back with a change in one of two spellings
+		{"commandevents/update", `{"id":1,"name":"e","clientId":2,"object":"c","commandName":"other"}`, `{"object":"other"}`},
+		{"commandevents/update", `{"id":1,"name":"e","clientId":2,"object":"c","commandName":"other"}`, `{"object":"c"}`},
+		{"mediapools/update", `{"name":"P","driveGroupId":1,"driveGroupName":"ds-STORE-1"}`, `{"driveGroupId":1}`},
+	} {
+		x.post(c.path, c.body).has(c.want)
+	}
+
+	x.get("commandevents").lists("commandName", `["c"]`)
+	x.post("media/create", `{"label":"N"}`).refused(http.StatusConflict, "duplicate.entry")
+	x.post("media/create", `{"slot":1}`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	x.post("media/create", `{"name":"O","sesamDate":"soon"}`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	x.post("backups/start", `[{"task":{"name":"t1"},"mediaPool":{"name":"P"}}]`).lists("taskName", `["t1"]`)
+}
+
+func TestFilterForms(t *testing.T) {
+	x := newSim(t, "--demo")
+
+	for _, c := range []struct{ path, filter, want string }{
+		{"clients/find", `{"filter":{"name":"db-1"}}`, `["db-1"]`},
+		{"clients/find", `{"locationId":2}`, `["mail-1"]`},
+		{"locations/find", `{"parent":"GERMANY"}`, `["MUC"]`},
+		{"locations/find", `{"parent":"nowhere"}`, `[]`},
+		{"mediapools/find", `{"driveGroupName":"Test-*"}`, `["TAPE"]`},
+		{"media/find", `{"poolName":{"name":"TAPE"}}`, `[]`},
+		{"media/find", `{"pool":{"name":"DISK"},"label":"DISK00001"}`, `["DISK00001"]`},
+		{"backups/findTasks", `{"clientId":2}`, `["db-dump"]`},
+		{"backups/find", `{"taskName":"mail","sesamDate":["2026-02-28"]}`, `["mail"]`},
+		{"backups/find", `{"clientId":2,"sesamDate":1772280000000}`, `["db-dump"]`},
+		{"backupevents/find", `{"taskName":"mail"}`, `["weekly-mail"]`},
+		{"backupgroups/find", `{"resultsSts":"ERROR"}`, `[]`},
+	} {
+		x.post(c.path, c.filter).lists("name", c.want)
+	}
+}
+
+func TestNamesInsteadOfIDs(t *testing.T) {
+	x := newSim(t, "--demo")
+
+	x.get("clients/web-1").has(`{"id":1}`)
+	x.get("clients/nobody").is("null")
+	x.get("groups/ADMIN/roles").is("[]")
+	x.post("users/delete", `"rosa"`).is("4")
+	x.post("users/deleteByEntity", `{"user":{"name":"otto"}}`).is("3")
+	x.post("users/delete", `nobody`).refused(http.StatusNotFound, "object.not.found.id")
+
+	x.post("locations/create", `{"name":"MUC","parentId":2}`)
+	x.post("locations/delete", `"MUC"`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+}
+
+func TestDriveGroups(t *testing.T) {
+	x := newSim(t)
+
+	x.post("drivegroups/create", `{"name":"dg","usercomment":"x"}`).has(`{"id":2,"name":"dg","usercomment":"x"}`)
+	x.post("drivegroups/delete", `1`).is("1")
+	x.get("drives").is("[]")
+
+	x.post("mediapools/create", `{"name":"P","driveGroupId":2}`)
+	x.post("drivegroups/delete", `2`).refused(http.StatusConflict, "object.in.use")
+
+	x.post("datastores/create", `{"name":"X"}`)
+	x.post("drivegroups/delete", `"ds-X"`).refused(http.StatusConflict, "object.in.use")
+	x.post("drivegroups/update", `{"id":3,"name":"y"}`).refused(http.StatusConflict, "object.in.use")
+	x.get("datastores/X/drives").lists("name", `["ds-X"]`)
+}
+
+func TestTaskGroups(t *testing.T) {
+	x := newSim(t)
+
+	x.post("backupgroups/create", `{"name":"kept"}`)
+	x.post("backupevents/create", `{"object":"kept"}`)
+	x.post("backups/createTask", `{"name":"t","client":0,"groupName":"implied"}`)
+	x.get("backupgroups").lists("name", `["implied","kept"]`)
+
+	x.post("backups/updateTask", `{"name":"t","groupName":"kept"}`)
+	x.get("backupgroups").lists("name", `["kept"]`)
+	x.get("backupgroups/kept/tasks").lists("name", `["t"]`)
+
+	x.post("backupgroups/delete", `"kept"`).is(`"kept"`)
+	x.get("backups/tasks/t").has(`{"groupName":null}`)
+	x.get("backupevents").is("[]")
+}
+
+func TestSavesets(t *testing.T) {
+	x := newSim(t, "--demo")
+
+	ids := x.post("backups/start", `[{"taskName":"mail","backupLevel":"COPY"},{"taskName":"mail","backupLevel":"C"}]`).
+		column("savesetId")
+	form := regexp.MustCompile(`^SC20260301130000000@[0-9A-Za-z]{11}$`)
+	for _, id := range ids {
+		if !form.MatchString(id.(string)) || ids[0] == ids[1] {
+			t.Fatalf("got the ids %v, want different ones of the form %s", ids, form)
+		}
+	}
+
+	id := ids[1].(string)
+	if all := x.get("backups").column("savesetId"); all[len(all)-1] != id {
+		t.Errorf("got %v as the last result, want the newest, %s", all[len(all)-1], id)
+	}
+
+	x.get("backups/" + escape(id)).has(`{"backupLevel":"COPY"}`)
+	x.post("backups/delete", id).is(`"` + id + `"`)
+	x.get("backups/" + id).is("null")
+}
+
+func TestUndocumentedStates(t *testing.T) {
+	x := newSim(t, "--demo", "--backup-ends=z=1")
+
+	x.post("backups/create", `{"task":"db-dump","state":"d"}`).has(`{"state":"d","client":{"id":2,"name":"db-1"}}`)
+	x.post("backups/create", `{"task":"db-dump","state":"0","startTime":5}`) // older, so it doesn't count
+	x.get("backups/tasks/db-dump").has(`{"resultsSts":"d"}`)
+	x.get("backupgroups/DAILY").has(`{"resultsSts":"d"}`)
+
+	ids := x.post("backups/start", `[{"taskName":"mail"},{"taskName":"web-files"}]`).column("savesetId")
+	x.post("backups/update", `{"savesetId":"`+ids[1].(string)+`","state":"X"}`).has(`{"stopTime":1772366400000}`)
+	x.clock.move(time.Minute)
+
+	x.get("backups/" + ids[0].(string)).has(`{"state":"z"}`)
+	x.get("backups/" + ids[1].(string)).has(`{"state":"ERROR"}`)
+}
+
+// Earlier versions stored no task groups, and backup days as text.
+func TestDataOfEarlierVersions(t *testing.T) {
+	const data = `{"format":2,"tables":{
+		"clients":[{"id":0,"name":"sesam"}],
+		"groups":[{"id":0,"name":"SUPERUSER","enabled":true}],
+		"tasks":[{"id":1,"name":"t","client":0,"groupName":"G","resultsSts":"NONE"}],
+		"backups":[{"id":1,"savesetId":"S1","task":"t","state":"EXTERNAL","sesamDate":"2020-03-24"}]}}`
+
+	dir := t.TempDir()
+	for name, content := range map[string]string{"sesam.json": data, "sm.ini": "[UI]\nlocalFullAccess=true\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	x := newSim(t, "--data-dir="+dir, "--ini-dir="+dir).as(nil)
+	x.get("backupgroups/G/tasks").lists("name", `["t"]`)
+	x.get("backups/S1").has(`{"sesamDate":1585004400000}`)
+}

@@ -1,0 +1,36 @@
+package account
+
+import (
+	"slices"
+
+	"bcm/cmd/sesamsim/access"
+	"bcm/cmd/sesamsim/api"
+	"bcm/cmd/sesamsim/table"
+)
+
+// Users configures the accounts in the server's own database.
+type Users struct {
+	Admin            string // name of the superuser, who can't be removed
+	ComplexPasswords bool   // refuse simple passwords
+	Endpoint         bool   // provide the calls for users
+}
+
+// Tables returns the tables of the area. Each comes before those that refer to it.
+func Tables(u Users) []*table.Schema {
+	return []*table.Schema{
+		roles(), groups(), roleRelations(), u.schema(),
+		externalGroups(), externalGroupRelations(), acls(), credentials(),
+	}
+}
+
+// Routes returns the endpoints of the area.
+func Routes(db *table.DB, u Users, accounts *access.Accounts) []api.Route {
+	return slices.Concat(
+		api.Uniform(db.Schema("acls"), access.Watch, access.Rule),
+		u.routes(db.Schema("users"), accounts),
+		groupRoutes(db.Schema("groups")),
+		roleRoutes(db.Schema("roles"), db.Schema("roleRelations")),
+		externalGroupRoutes(db.Schema("externalgroups"), db.Schema("externalGroupRelations")),
+		api.Uniform(db.Schema("credentials"), access.Watch, access.Rule),
+	)
+}

@@ -1,0 +1,46 @@
+package backup
+
+import (
+	"slices"
+
+	"bcm/cmd/sesamsim/access"
+	"bcm/cmd/sesamsim/api"
+	"bcm/cmd/sesamsim/table"
+)
+
+// Tables returns the tables of the area. Each comes before those that refer to it.
+func Tables(results *Results) []*table.Schema {
+	return []*table.Schema{
+		locations(), clients(), schedules(), commands(), taskGroups(), tasks(),
+		backupEvents(), commandEvents(), results.schema(), migrationResults(),
+	}
+}
+
+// Routes returns the endpoints of the area.
+func Routes(db *table.DB, results *Results) []api.Route {
+	return slices.Concat(
+		api.Uniform(db.Schema("clients"), access.Visit, access.Edit),
+		locationRoutes(db.Schema("locations")),
+		taskRoutes(db.Schema("tasks")),
+		taskGroupRoutes(db.Schema("backupgroups")),
+		api.Uniform(db.Schema("backupevents"), access.Watch, access.Edit),
+		api.Uniform(db.Schema("schedules"), access.Visit, access.Edit),
+		api.Uniform(db.Schema("commands"), access.Watch, access.Edit),
+		commandEventRoutes(db.Schema("commandevents")),
+		results.routes(db.Schema("backups")),
+		migrationRoutes(db.Schema("migrationResults")),
+	)
+}
+
+// Resume prepares the data at a start of the server. It cancels the backups that were running,
+// and adds the task groups that the data files of earlier versions don't list.
+func Resume(t *table.Tx) error {
+	cancelRunning(t)
+
+	for _, task := range t.All("tasks") {
+		if err := implyGroup(t, task.Text("groupName")); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,293 @@
+package backup
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"strings"
+	"time"
+
+	"bcm/cmd/sesamsim/access"
+	"bcm/cmd/sesamsim/api"
+	"bcm/cmd/sesamsim/apierror"
+	"bcm/cmd/sesamsim/table"
+)
+
+// Results are the running and finished backups of a server.
+type Results struct {
+	zone    *time.Location
+	renamed map[string]string // members of results, by their assumed names
+	runner  *runner
+}
+
+// NewResults returns the results of a server in a time zone. renamed has other names for their
+// members, and random returns a random number below n.
+func NewResults(zone *time.Location, renamed map[string]string, runs Runs, random func(n int) int) *Results {
+	return &Results{zone: zone, renamed: renamed, runner: &runner{random: random, opts: runs}}
+}
+
+// Advance carries out the steps of backups that are due.
+func (s *Results) Advance(db *table.DB, now time.Time) error { return s.runner.advance(db, now) }
+
+// Runs returns how backups run.
+func (s *Results) Runs() Runs { return s.runner.get() }
+
+// SetRuns changes how backups run from now on.
+func (s *Results) SetRuns(r Runs) { s.runner.set(r) }
+
+// schema describes results. The names of their members are assumptions, except savesetId.
+func (s *Results) schema() *table.Schema {
+	return &table.Schema{
+		Name:     "backups",
+		Key:      "savesetId",
+		Wrappers: []string{"result"},
+		Ordered:  true,
+		Fields: []table.Field{
+			{Name: "savesetId", Max: 128},
+			{Name: "name"},
+			{Name: "task", Aliases: []string{"taskName"}, Short: "name"},
+			{Name: "client", Aliases: []string{"clientId", "clientName"}, Kind: table.Object, Short: "name"},
+			{Name: "state"},
+			{Name: "resultsSts", Fixed: true},
+			{Name: "backupLevel", Short: "cfdi", First: "FULL"},
+			{Name: "fdiType", Kind: table.Object, Short: "value", Fixed: true},
+			{Name: "startTime", Kind: table.Moment},
+			{Name: "stopTime", Kind: table.Moment},
+			{Name: "sesamDate", Kind: table.Day},
+			{Name: "blocks", Kind: table.Integer},
+			{Name: "dataSize", Kind: table.Integer},
+			{Name: "throughput", Kind: table.Integer},
+			{Name: "mediaPool", Aliases: []string{"mediaPoolName"}, Short: "name"},
+			{Name: "eol", Kind: table.Day},
+			{Name: "locked"},
+			{Name: "usercomment"},
+			{Name: "msg"},
+			{Name: "sepcomment"},
+			{Name: "activeAt", Kind: table.Integer, Hidden: true, Fixed: true},
+			{Name: "endAt", Kind: table.Integer, Hidden: true, Fixed: true},
+			{Name: "endState", Hidden: true, Fixed: true},
+			{Name: "volume", Kind: table.Integer, Hidden: true, Fixed: true},
+		},
+		Check: s.check,
+		Show: func(t *table.Tx, r table.Row, out map[string]any) {
+			if r.Text("state") == "ACTIVE" && r["endAt"] != nil {
+				done := max(0, t.Now.UnixMilli()-r.Num("activeAt"))
+				length := max(1, r.Num("endAt")-r.Num("activeAt"))
+				size := int64(float64(r.Num("volume")) * min(1, float64(done)/float64(length)))
+				out["dataSize"], out["blocks"] = size, size/1024
+			}
+			for ours, theirs := range s.renamed {
+				if v, ok := out[ours]; ok {
+					delete(out, ours)
+					out[theirs] = v
+				}
+			}
+		},
+	}
+}
+
+// check completes a result, and stores its state in the task if it is the newest one.
+func (s *Results) check(t *table.Tx, before, r table.Row) error {
+	letter, word, ok := levelOf(r.Text("backupLevel"))
+	if !ok {
+		return apierror.BadRequest("backups: %q is not a level", r.Text("backupLevel"))
+	}
+	r["backupLevel"], r["fdiType"] = word, map[string]any{"value": letter, "cfdi": word}
+
+	if r["state"] == nil {
+		r["state"] = "SUCCESSFUL"
+	}
+	state, ok := longState(r.Text("state"))
+	if !ok {
+		return apierror.BadRequest("backups: %q is not a state", state)
+	}
+	r["state"], r["resultsSts"] = state, shortState(state)
+
+	if before == nil {
+		s.completeNew(t, r, letter)
+	}
+	completeClient(t, r)
+
+	if r["endAt"] != nil && isFinal(state) { // a client has ended a running backup
+		r["stopTime"] = cmp.Or(r.Num("stopTime"), t.Now.UnixMilli())
+		endRun(r)
+	}
+
+	if isNewest(t, r) {
+		setTaskState(t, r.Text("task"), state)
+	}
+	return nil
+}
+
+// completeNew adds the start, the backup day and the id to a new result that lacks them.
+func (s *Results) completeNew(t *table.Tx, r table.Row, level string) {
+	if r["startTime"] == nil {
+		r["startTime"] = t.Now.UnixMilli()
+	}
+
+	start := time.UnixMilli(r.Num("startTime")).In(s.zone)
+	if r["sesamDate"] == nil {
+		r["sesamDate"] = start.Format(time.DateOnly)
+	}
+	if r.Text("savesetId") == "" {
+		r["savesetId"] = savesetID(level, start, r.Num("id"))
+	}
+}
+
+// savesetID returns an id in the form of real ones, such as SC20130809061320239@9DdOQVSaem6: the
+// level, the start to the millisecond, and eleven characters that make it unique.
+func savesetID(level string, start time.Time, serial int64) string {
+	const alphabet = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+
+	stamp := strings.Replace(start.Format("20060102150405.000"), ".", "", 1)
+	sum := sha256.Sum256(fmt.Append(nil, stamp, "/", serial))
+
+	suffix := sum[:11]
+	for i, b := range suffix {
+		suffix[i] = alphabet[int(b)%len(alphabet)]
+	}
+	return "S" + level + stamp + "@" + string(suffix)
+}
+
+// completeClient gives a result both the id and the name of its client, by default the task's. A
+// result may name a client that the server doesn't have.
+func completeClient(t *table.Tx, r table.Row) {
+	client := r["client"]
+	if client == nil {
+		client = t.Get("tasks", r.Text("task"))["client"]
+	}
+
+	field := table.Field{Name: "client", To: "clients"}
+	if known, err := field.Resolve(t, client); err == nil {
+		r["client"] = t.Reference("clients", known.Num("id"))
+	}
+}
+
+// isNewest reports whether no other result of the same task has started later.
+func isNewest(t *table.Tx, r table.Row) bool {
+	for other := range t.Rows("backups") {
+		sibling := other["task"] == r["task"] && other["id"] != r["id"]
+		if sibling && other.Num("startTime") > r.Num("startTime") {
+			return false
+		}
+	}
+	return true
+}
+
+func (s *Results) routes(d *table.Schema) []api.Route {
+	base := api.V2 + "backups"
+	inward := func(do func(*api.Call, *table.Schema) (any, error)) func(*api.Call) (any, error) {
+		return func(c *api.Call) (any, error) { return do(c, d) }
+	}
+	keep := func(c *api.Call) func(*table.Tx, table.Row) bool {
+		return func(t *table.Tx, r table.Row) bool { return seesResult(c, t, r) }
+	}
+	return []api.Route{
+		api.Get(base, access.Visit, func(c *api.Call) (any, error) { return c.List(d, keep(c)) }),
+		api.Get(base+"/{savesetId}", access.Visit, inward(oneResult)),
+		api.Post(base+"/find", access.Visit, inward(s.findResults)),
+		api.Post(base+"/create", access.Edit, inward(s.createResult)),
+		api.Post(base+"/update", access.Edit, inward(s.updateResult)),
+		api.Post(base+"/delete", access.Edit, inward((*api.Call).Remove)),
+		api.Post(base+"/start", access.Start, inward(s.startBackups)),
+		api.Post(api.V1+"results/filter", access.Visit, inward(s.oldResults)),
+	}
+}
+
+// seesResult reports whether a user may see a result, which depends on its task.
+func seesResult(c *api.Call, t *table.Tx, r table.Row) bool {
+	task := t.Get("tasks", r.Text("task"))
+	if task == nil {
+		return c.Who.May(access.Watch)
+	}
+	return c.Who.Sees(t, t.Schema("tasks"), task)
+}
+
+// ours renames the members of a request's body according to the profile.
+func (s *Results) ours(body map[string]any) map[string]any {
+	for ours, theirs := range s.renamed {
+		if v, ok := body[theirs]; ok {
+			delete(body, theirs)
+			body[ours] = v
+		}
+	}
+	return body
+}
+
+func oneResult(c *api.Call, d *table.Schema) (any, error) {
+	return c.View(func(t *table.Tx) (any, error) {
+		if r := t.Get(d.Name, c.Params[0]); r != nil && seesResult(c, t, r) {
+			return t.Show(d, r), nil
+		}
+		return nil, nil
+	})
+}
+
+func (s *Results) foundResults(c *api.Call, t *table.Tx, d *table.Schema) ([]any, error) {
+	filter, err := c.Object()
+	if err != nil {
+		return nil, err
+	}
+	rows, err := t.Find(d, s.ours(table.UnwrapFilter(filter)))
+	if err != nil {
+		return nil, err
+	}
+	out := []any{}
+	for _, r := range rows {
+		if seesResult(c, t, r) {
+			out = append(out, t.Show(d, r))
+		}
+	}
+	return out, nil
+}
+
+func (s *Results) findResults(c *api.Call, d *table.Schema) (any, error) {
+	return c.View(func(t *table.Tx) (any, error) { return s.foundResults(c, t, d) })
+}
+
+// oldResults returns results like API version 1, with the task as an object. Assumption: the
+// call works like migrationResults/filter.
+func (s *Results) oldResults(c *api.Call, d *table.Schema) (any, error) {
+	return c.View(func(t *table.Tx) (any, error) {
+		out, err := s.foundResults(c, t, d)
+		for _, o := range out {
+			m := o.(map[string]any)
+			m["task"] = map[string]any{"name": m["task"]}
+		}
+		return out, err
+	})
+}
+
+func (s *Results) createResult(c *api.Call, d *table.Schema) (any, error) {
+	body, err := c.Object()
+	if err != nil {
+		return nil, err
+	}
+	return c.CreateFrom(d, s.ours(d.Unwrap(body)))
+}
+
+func (s *Results) updateResult(c *api.Call, d *table.Schema) (any, error) {
+	body, err := c.Object()
+	if err != nil {
+		return nil, err
+	}
+	return c.UpdateFrom(d, s.ours(d.Unwrap(body)))
+}
+
+// migrationResults exist only in API version 1.
+func migrationResults() *table.Schema {
+	return &table.Schema{
+		Name: "migrationResults", Key: "id",
+		Fields: []table.Field{
+			{Name: "task", Kind: table.Object, Short: "name"},
+			{Name: "state"},
+			{Name: "sesamDate", Kind: table.Day},
+			{Name: "sepcomment"},
+		},
+	}
+}
+
+func migrationRoutes(d *table.Schema) []api.Route {
+	find := func(c *api.Call) (any, error) { return c.Find(d) }
+	return []api.Route{api.Post(api.V1+"migrationResults/filter", access.Watch, find)}
+}

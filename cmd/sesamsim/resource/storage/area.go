@@ -1,0 +1,25 @@
+package storage
+
+import (
+	"slices"
+
+	"bcm/cmd/sesamsim/access"
+	"bcm/cmd/sesamsim/api"
+	"bcm/cmd/sesamsim/table"
+)
+
+// Tables returns the tables of the area. Each comes before those that refer to it.
+func Tables() []*table.Schema {
+	return []*table.Schema{driveGroups(), drives(), dataStores(), mediaPools(), media()}
+}
+
+// Routes returns the endpoints of the area.
+func Routes(db *table.DB) []api.Route {
+	return slices.Concat(
+		api.Uniform(db.Schema("mediapools"), access.Visit, access.Edit),
+		driveGroupRoutes(db.Schema("drivegroups")),
+		driveRoutes(db.Schema("drives")),
+		dataStoreRoutes(db.Schema("datastores")),
+		mediumRoutes(db.Schema("media")),
+	)
+}

@@ -1,0 +1,88 @@
+package storage
+
+import (
+	"cmp"
+
+	"bcm/cmd/sesamsim/access"
+	"bcm/cmd/sesamsim/api"
+	"bcm/cmd/sesamsim/apierror"
+	"bcm/cmd/sesamsim/table"
+)
+
+// mediaPools are sets of media that keep data for eol days.
+func mediaPools() *table.Schema {
+	return &table.Schema{
+		Name: "mediapools", Key: "name", Origin: "MediaPools",
+		Fields: []table.Field{
+			{Name: "name", Required: true, Max: 255},
+			{Name: "eol", Kind: table.Integer, First: int64(0)},
+			driveGroupField(table.Refuse),
+			{Name: "descript"},
+			{Name: "usercomment"},
+		},
+		Show: func(t *table.Tx, r table.Row, out map[string]any) {
+			id, ok := r["driveGroupId"].(int64)
+			out["driveGroupName"] = nil
+			if ok {
+				out["driveGroupName"] = t.ByID("drivegroups", id)["name"]
+			}
+		},
+	}
+}
+
+// media are tapes, or their equivalent in a data store.
+func media() *table.Schema {
+	return &table.Schema{
+		Name:     "media",
+		Key:      "name",
+		Label:    "label",
+		Wrappers: []string{"medium"},
+		Fields: []table.Field{
+			{Name: "name", Max: 255},
+			{Name: "label", Max: 255},
+			{Name: "poolName", Aliases: []string{"pool", "mediaPool", "mediaPoolName"}, To: "mediapools"},
+			{Name: "mediaType", Short: "name"},
+			{Name: "sesamDate", Kind: table.Day},
+			{Name: "eol", Kind: table.Day},
+			{Name: "locked", First: "UNLOCKED"},
+			{Name: "barcode"},
+			{Name: "location"},
+			{Name: "idNum", Kind: table.Integer},
+			{Name: "loaderNum", Kind: table.Integer},
+			{Name: "slot", Kind: table.Integer},
+			{Name: "usercomment"},
+		},
+		Check: checkMedium,
+	}
+}
+
+// checkMedium completes the name from the label, or the label from the name. Clients identify a
+// medium by either.
+func checkMedium(t *table.Tx, before, r table.Row) error {
+	name := cmp.Or(r.Text("name"), r.Text("label"))
+	if name == "" {
+		return apierror.BadRequest("media: name or label is required")
+	}
+	if before == nil && t.Get("media", name) != nil {
+		return apierror.Duplicate("media", name)
+	}
+
+	r["name"], r["label"] = name, cmp.Or(r.Text("label"), name)
+	return nil
+}
+
+func mediumRoutes(d *table.Schema) []api.Route {
+	return append(api.Uniform(d, access.Watch, access.Edit),
+		api.Post(api.V2+"media/{name}/deleteForced", access.Edit, func(c *api.Call) (any, error) {
+			body, err := c.Object()
+			if err != nil {
+				return nil, err
+			}
+			for _, name := range []string{"forceRemoveData", "initialize"} {
+				if _, ok := table.AsBool(body[name]); body[name] != nil && !ok {
+					return nil, apierror.BadRequest("media: %s must be true or false", name)
+				}
+			}
+			return c.RemoveKey(d, c.Params[0])
+		}))
+}
