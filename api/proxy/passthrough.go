@@ -73,10 +73,12 @@ func (p *Proxy) passThrough(w http.ResponseWriter, r *http.Request) error {
 	if err := q.split(route); err != nil {
 		return err
 	}
-	if redirected, err := p.Redirect(w, r); redirected || err != nil {
-		return err
+	if !q.staysHere() {
+		if redirected, err := p.Redirect(w, r); redirected || err != nil {
+			return err
+		}
 	}
-	if err := q.find(); err != nil {
+	if err := q.findFresh(); err != nil {
 		return err
 	}
 	return q.send(q.plain, ratelimit.Network(from))

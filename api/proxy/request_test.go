@@ -79,10 +79,6 @@ func TestPassThroughRefuses(t *testing.T) {
 	if p := refusal(t, rec); p.Status != 405 || !strings.Contains(rec.Header().Get("Allow"), "GET") {
 		t.Errorf("%+v %v", p, rec.Header())
 	}
-	w.leader = "leader:7443"
-	if rec := w.ask(t, "GET", "/sesam/sesam-1/x", ""); rec.Code != 307 || rec.Header().Get("Location") != "https://leader:7443/sesam/sesam-1/x" {
-		t.Errorf("at a follower: %d %v", rec.Code, rec.Header())
-	}
 	w.counted(t, `requests_total{code="404",node="",way="passthrough"} 2`, `requests_total{code="405",node="",way="passthrough"} 1`)
 }
 

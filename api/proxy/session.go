@@ -108,10 +108,15 @@ func (q *Request) rememberSession(resp *http.Response) {
 	q.sessions.remember(q.name, q.openedSession(resp), q.node.ID)
 }
 
+// isLogin reports whether the request opens a session.
+func (q *Request) isLogin() bool {
+	return strings.HasSuffix(strings.TrimSuffix(q.path, "/"), "/login")
+}
+
 // openedSession returns the session id in the answer to a login, or "" if there is none. The
 // body of the answer can still be read from its beginning.
 func (q *Request) openedSession(resp *http.Response) string {
-	if !strings.HasSuffix(strings.TrimSuffix(q.path, "/"), "/login") || resp.Header.Get("Content-Encoding") != "" {
+	if !q.isLogin() || resp.Header.Get("Content-Encoding") != "" {
 		return ""
 	}
 	head, err := io.ReadAll(io.LimitReader(resp.Body, maxLogin))

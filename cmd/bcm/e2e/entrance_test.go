@@ -178,7 +178,7 @@ func TestAssignedServers(t *testing.T) {
 		for _, s := range g.file.Sesam {
 			g.must(http.MethodPut, "/v1/assignments/told", object{"server": s.Name}, nil)
 			sesamCall(t, s, http.MethodPost, "/sep/api/v2/clients/create", object{"name": "only-" + s.Name + "-" + m.Name}, nil)
-			c := &sesamClient{base: m.URL + "/sesam/-/told", http: g.http} // followers forward this to the leader
+			c := &sesamClient{base: m.URL + "/sesam/-/told", http: g.http} // followers redirect this to the leader
 			g.eventually("the assignment takes effect", func() error {
 				if err := c.login(ctx, s); err != nil {
 					return err
@@ -191,4 +191,45 @@ func TestAssignedServers(t *testing.T) {
 			})
 		}
 	}
+
+	g.basicLoginSurvivesFailover(g.file.Sesam[1], "/sesam/-/told", "/sesam/"+g.file.Sesam[1].Name)
+}
+
+// basicLoginSurvivesFailover checks that every manager serves Basic logins without a redirect,
+// also while there is no leader.
+func (g *testGrid) basicLoginSurvivesFailover(server dev.FileServer, bases ...string) {
+	g.t.Helper()
+
+	askAll := func(managers []dev.FileNode) (errs error) {
+		for _, m := range managers {
+			for _, base := range bases {
+				errs = errors.Join(errs, g.askWithBasic(server, m.URL+base+"/sep/api/v2/backupgroups"))
+			}
+		}
+		return errs
+	}
+	check(g.t, askAll(g.file.Managers))
+
+	leader := g.leader()
+	g.kill(leader)
+	check(g.t, askAll(g.others(leader)))
+}
+
+func (g *testGrid) askWithBasic(server dev.FileServer, address string) error {
+	req, err := http.NewRequestWithContext(g.t.Context(), http.MethodGet, address, http.NoBody)
+	if err != nil {
+		return err
+	}
+	req.SetBasicAuth(server.Admin, server.Password)
+
+	resp, err := g.http.Transport.RoundTrip(req) // follows no redirects
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s: got status %d, want 200", address, resp.StatusCode)
+	}
+	return nil
 }

@@ -119,7 +119,11 @@ func wayTitle(w client.Way, ports []client.Entrance) string {
 // is closed.
 func wayText(w client.Way) string {
 	lines := slices.Clone(w.At)
-	if w.Way == "sni" && len(lines) > 0 {
+	switch {
+	case len(lines) == 0:
+	case w.Way == "passthrough":
+		lines = append(lines, "programs with Basic login can use any of these, whichever manager leads")
+	case w.Way == "sni":
 		lines = append(lines, "the name must resolve to the managers")
 	}
 	for _, manager := range slices.Sorted(maps.Keys(w.Closed)) {

@@ -19,6 +19,7 @@ func TestShowEntrances(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/nodes/backup-1", 200, strings.TrimSuffix(strings.TrimSpace(clitest.NodeRow), "}")+server)
 	got := w.Run("node", "show", "backup-1")
 	for _, want := range []string{"Base address      https://m1:7443/sesam/sesam-1\n", "By name           https://sesam-1.example.org:7447\n", "the name must resolve to the managers\n",
+		"programs with Basic login can use any of these",
 		"Port 18401        https://m1:18401\n", "not at manager-2: another program listens at it\n", "Data 11000        m1:11000\n", "Data 18000:11001  m1:18000\n"} {
 		if got.Code != 0 || !strings.Contains(got.Out, want) {
 			t.Errorf("no %q in\n%s%s", want, got.Out, got.Err)
