@@ -40,7 +40,7 @@ type Backup struct {
 
 // Run has the fields that backups, restores and verifications share.
 type Run struct {
-	Status     string     `json:"status" doc:"queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted"`
+	Status     string     `json:"status" doc:"queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted; unknown for some backups of SEP sesam servers"`
 	Attempt    int32      `json:"attempt"`
 	Cancelling bool       `json:"cancelling" doc:"Whether cancellation was requested"`
 	Node       string     `json:"node" doc:"Name of the node that runs it or ran it last"`
@@ -184,7 +184,7 @@ func backupNoun() noun[fsm.Backup, Backup] {
 		sort:    "-created_at",
 		foreign: foreign.Backups,
 		filters: []listing.Filter[fsm.Backup]{
-			{Name: "status", Says: "Status of the backup", Known: runStatuses(), Index: "status",
+			{Name: "status", Says: "Status of the backup", Known: append(runStatuses(), string(foreign.Unknown)), Index: "status",
 				Has: func(b *fsm.Backup, key string) bool { return string(b.Status) == key }},
 			ofClient("client", func(b *fsm.Backup, key string) bool { return b.Client == key }),
 			ofTask("task", func(b *fsm.Backup, key string) bool { return b.Task == key }),

@@ -1,6 +1,7 @@
 package sesam
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,54 +17,110 @@ var levels = map[fsm.Level]string{fsm.Full: "FULL", fsm.Incremental: "INCR", fsm
 // Intervals for following a backup.
 const (
 	followInterval = time.Second
-	appearTimeout  = 2 * time.Minute // a started backup must be among the results by then
-	followTimeout  = 10 * time.Minute
+	appearTimeout  = 2 * time.Minute  // a started backup must be among the results by then
+	followTimeout  = 10 * time.Minute // without an answer, or without a change in an unknown state
 )
 
-// launch starts a task on a server and follows the backup to its end. If the response to the
-// start is lost, the start isn't repeated, because the server may have received it.
+// launch starts a task on a server and follows the backup to its end.
 func (r *Role) launch(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
 	r.mu.Lock()
 	w := r.watchOf(o.Servers[0])
 	r.mu.Unlock()
-	before, err := w.resultsOf(ctx, o.Launch.Task)
+
+	started, err := w.start(ctx, o.Launch)
 	if err != nil {
 		return fsm.Outcome{}, err
 	}
-	_, err = w.post(ctx, v2+"backups/start", []any{map[string]any{"taskName": o.Launch.Task, "backupLevel": levels[o.Launch.Level]}})
+
+	result, err := w.follow(ctx, started, r.cfg.Pace, progress)
+	if err != nil {
+		return fsm.Outcome{}, err
+	}
+
+	w.readAgain(ctx)
+	return launchOutcome(result), nil
+}
+
+// startedBackup has what is needed to find a started backup among the results of its task.
+type startedBackup struct {
+	task   string
+	before map[string]object // results before the start, by id
+	named  string            // id in the answer to the start; "" if it had none
+	id     string            // id of the result, once it has appeared
+}
+
+// start starts a task. If the response is lost, the start isn't repeated, because the server
+// may have received it.
+func (c *client) start(ctx context.Context, l *fsm.Launch) (*startedBackup, error) {
+	before, err := c.resultsOf(ctx, l.Task)
+	if err != nil {
+		return nil, err
+	}
+
+	request := map[string]any{"taskName": l.Task, "backupLevel": levels[l.Level]}
+	answer, err := c.post(ctx, v2+"backups/start", []any{request})
 	if err != nil && !errors.Is(err, ErrUnreachable) {
-		return fsm.Outcome{}, err
+		return nil, err
 	}
-	result, err := w.follow(ctx, o.Launch.Task, before, r.cfg.Pace, progress)
-	if err != nil {
-		return fsm.Outcome{}, err
+
+	if list, _ := answer.any.([]any); len(list) == 1 {
+		answer = value{list[0]}
 	}
-	out := fsm.Outcome{Status: fsm.Status(stateOf(result.text("state"))), Snapshot: result.text("savesetId"), Stats: fsm.Stats{Bytes: result.number("dataSize")},
-		Warnings: []string{"saveset " + result.text("savesetId") + ": " + result.text("msg")}}
-	if out.Status == fsm.Failed || out.Status == fsm.Cancelled {
-		out.Error = fmt.Sprintf("saveset %s: %s", result.text("savesetId"), result.text("msg"))
+	return &startedBackup{task: l.Task, before: before, named: answer.object().text("savesetId")}, nil
+}
+
+// find returns the result of the backup, or nil if it isn't among the results. A schedule may
+// start the same task at the same time, so the id that the server named has priority. Without
+// one, it is the new result that started first.
+func (s *startedBackup) find(results map[string]object) object {
+	if s.id != "" {
+		return results[s.id]
 	}
-	return out, nil
+
+	var added []string
+	for id := range results {
+		if s.before[id] == nil {
+			added = append(added, id)
+		}
+	}
+
+	switch {
+	case len(added) == 0:
+		return nil
+	case slices.Contains(added, s.named):
+		s.id = s.named
+	default:
+		s.id = slices.MinFunc(added, func(a, b string) int { // ids begin with the level, not with the time
+			byStart := cmp.Compare(results[a].number("startTime"), results[b].number("startTime"))
+			return cmp.Or(byStart, cmp.Compare(a, b))
+		})
+	}
+	return results[s.id]
 }
 
 // resultsOf returns the results of a task by id.
 func (c *client) resultsOf(ctx context.Context, task string) (map[string]object, error) {
 	found := make(map[string]object)
 	err := c.each(ctx, v2+"backups/find", map[string]string{"task": task}, func(o object) {
-		if id := o.text("savesetId"); id != "" && o.text("task") == task {
+		if id := o.text("savesetId"); id != "" && o.name("task") == task {
 			found[id] = o
 		}
 	})
 	return found, err
 }
 
-// follow waits for the end of the backup that isn't in before. Slow servers are asked less
-// often.
-func (w *watch) follow(ctx context.Context, task string, before map[string]object, pace time.Duration, progress func(fsm.Progress)) (object, error) {
-	begun, heard, id := time.Now(), time.Now(), ""
+// follow waits for the end of a backup and returns its result. Slow servers are asked less often.
+func (c *client) follow(
+	ctx context.Context, backup *startedBackup, pace time.Duration, progress func(fsm.Progress),
+) (object, error) {
+	begun, heard := time.Now(), time.Now()
+	changed := begun
+	var last fsm.Progress
+
 	for {
 		asked, pause := time.Now(), min(pace, followInterval)
-		now, err := w.resultsOf(ctx, task)
+		results, err := c.resultsOf(ctx, backup.task)
+
 		switch {
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
@@ -71,39 +128,63 @@ func (w *watch) follow(ctx context.Context, task string, before map[string]objec
 			return nil, fmt.Errorf("lost track of the backup: %w", err)
 		case err == nil:
 			heard, pause = time.Now(), max(pause, pauseAfter(asked))
-			if id == "" {
-				id = newResult(before, now)
+
+			result := backup.find(results)
+			if result == nil && time.Since(begun) > appearTimeout {
+				return nil, fmt.Errorf("no backup of task %s appeared on the server within %v",
+					backup.task, appearTimeout)
 			}
-			if result, ok := now[id]; ok {
-				progress(fsm.Progress{Phase: result.text("state"), Bytes: result.number("dataSize"), Item: id})
-				if fsm.Status(stateOf(result.text("state"))).Ended() {
-					w.readAgain(ctx)
-					return result, nil
-				}
-			} else if time.Since(begun) > appearTimeout {
-				return nil, fmt.Errorf("no backup of task %s appeared on the server within %v", task, appearTimeout)
+			if result == nil {
+				break
+			}
+
+			now := fsm.Progress{Phase: reportedState(result), Bytes: result.number("dataSize"), Item: backup.id}
+			if now != last {
+				last, changed = now, time.Now()
+			}
+			progress(now)
+
+			if hasEnded(result, time.Since(changed)) {
+				return result, nil
 			}
 		}
-		readAgain := time.NewTimer(pause)
+
 		select {
-		case <-readAgain.C:
+		case <-time.After(pause):
 		case <-ctx.Done():
-			readAgain.Stop()
 			return nil, context.Cause(ctx)
 		}
 	}
 }
 
-// newResult returns the lowest id that isn't in before, "" if there is none.
-func newResult(before, now map[string]object) string {
-	var ids []string
-	for id := range now {
-		if before[id] == nil {
-			ids = append(ids, id)
-		}
+// hasEnded reports whether a backup is over. An unknown state may be a phase of a running backup,
+// so it counts as the end only with a stop time, or if the result hasn't changed for long.
+func hasEnded(result object, unchanged time.Duration) bool {
+	if status := statusOf(result); status != unknownState {
+		return status.Ended()
 	}
-	if len(ids) == 0 {
-		return ""
+	return result.number("stopTime") > 0 || unchanged > followTimeout
+}
+
+// launchOutcome converts the result of an ended backup. A job can't end as unknown or deleted,
+// so it fails in these cases.
+func launchOutcome(result object) fsm.Outcome {
+	id, message := result.text("savesetId"), result.text("msg")
+
+	status := statusOf(result)
+	if status == unknownState || status == fsm.Deleted {
+		status = fsm.Failed
+		message = unconfirmed(result)
 	}
-	return slices.Min(ids)
+
+	out := fsm.Outcome{
+		Status:   status,
+		Snapshot: id,
+		Stats:    fsm.Stats{Bytes: result.number("dataSize")},
+		Warnings: []string{"saveset " + id + ": " + message},
+	}
+	if status == fsm.Failed || status == fsm.Cancelled {
+		out.Error = out.Warnings[0]
+	}
+	return out
 }

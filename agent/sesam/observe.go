@@ -83,7 +83,7 @@ var readers = map[fsm.RemoteKind]reader{
 			Facts: fsm.Facts{Enabled: o.boolean("enabled", true), Comment: o.text("usercomment"), Groups: o.names("groups")}}
 	}),
 	fsm.ServerClient: listed("clients", func(o object) fsm.Observed {
-		return fsm.Observed{Name: o.text("name"), Remote: o.text("id"), Parent: o.inner("location").text("name"),
+		return fsm.Observed{Name: o.text("name"), Remote: o.text("id"), Parent: o.name("location"),
 			Facts: fsm.Facts{Enabled: o.boolean("permit", true), Comment: o.text("usercomment")}}
 	}),
 	fsm.ServerTask:     tasks,

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -35,8 +36,7 @@ func results(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, er
 	var all []fsm.Observed
 	var idleSince fsm.Time // older results can't be among the newest
 	err := c.each(ctx, v2+"backups", nil, func(o object) {
-		r := fsm.Observed{Name: o.text("savesetId"), Remote: o.text("savesetId"), Parent: o.text("task"), At: fsm.Time(o.number("startTime")) * 1_000_000, // milliseconds
-			State: stateOf(o.text("state")), Facts: fsm.Facts{Enabled: true, Comment: o.text("msg")}}
+		r := observedResult(o)
 		if r.Name == "" || r.At < idleSince {
 			return
 		}
@@ -52,6 +52,31 @@ func results(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, er
 		c.readResultsAfter = time.Now().Add(rest)
 	}
 	return newest(all), nil
+}
+
+// observedResult converts a result of a server.
+func observedResult(o object) fsm.Observed {
+	r := fsm.Observed{
+		Name:   o.text("savesetId"),
+		Remote: o.text("savesetId"),
+		Parent: o.name("task"),
+		At:     fsm.Time(o.number("startTime")) * 1_000_000, // milliseconds
+		State:  string(statusOf(o)),
+		Facts:  fsm.Facts{Enabled: true, Comment: o.text("msg")},
+	}
+	if statusOf(o) == unknownState {
+		r.Facts.Comment = unconfirmed(o)
+	}
+	return r
+}
+
+// unconfirmed explains why a result that hasn't failed is no success either.
+func unconfirmed(result object) string {
+	text := fmt.Sprintf("the server reports the state %q, which does not count as success", reportedState(result))
+	if message := result.text("msg"); message != "" {
+		text += ": " + message
+	}
+	return text
 }
 
 func newest(all []fsm.Observed) []fsm.Observed {

@@ -27,8 +27,15 @@ func tasks(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, erro
 	return c.observe(ctx, "backups/findTasks", struct{}{}, func(o object) fsm.Observed {
 		by := slices.Concat(starts[o.text("name")], starts[o.text("groupName")])
 		slices.Sort(by)
-		return fsm.Observed{Name: o.text("name"), Remote: o.text("name"), Parent: o.inner("client").text("name"), State: stateOf(o.text("resultsSts")),
-			Schedules: slices.Compact(by), Facts: fsm.Facts{Enabled: o.boolean("exec", true), Comment: o.text("usercomment")}}
+
+		return fsm.Observed{
+			Name:      o.text("name"),
+			Remote:    o.text("name"),
+			Parent:    o.name("client"),
+			State:     string(stateOf(o.name("resultsSts"))),
+			Schedules: slices.Compact(by),
+			Facts:     fsm.Facts{Enabled: o.boolean("exec", true), Comment: o.text("usercomment")},
+		}
 	})
 }
 
@@ -37,7 +44,7 @@ func tasks(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, erro
 func (c *client) starts(ctx context.Context) (map[string][]string, error) {
 	starts := make(map[string][]string)
 	err := c.each(ctx, v2+"backupevents", nil, func(o object) {
-		what, schedule := o.text("object"), o.text("scheduleName")
+		what, schedule := o.name("object"), o.name("scheduleName")
 		if what != "" && schedule != "" && o.boolean("exec", true) {
 			starts[what] = append(starts[what], schedule)
 		}

@@ -1,28 +1,48 @@
 package sesam
 
-import "bcm/fsm"
+import (
+	"cmp"
 
-// states maps the states of tasks and results, by letter and by word, to the cluster's terms.
-// Servers use both spellings in the same field.
-var states = map[string]fsm.Status{
-	"0": fsm.Succeeded, "o": fsm.Succeeded, "O": fsm.Succeeded, "SUCCESSFUL": fsm.Succeeded,
-	"1": fsm.Warning, "i": fsm.Warning, "I": fsm.Warning, "W": fsm.Warning, "INFO": fsm.Warning, "WARNING": fsm.Warning,
-	"2": fsm.Failed, "X": fsm.Failed, "x": fsm.Failed, "E": fsm.Failed, "e": fsm.Failed, "ERROR": fsm.Failed,
-	"3": fsm.Cancelled, "C": fsm.Cancelled, "c": fsm.Cancelled, "CANCELLED": fsm.Cancelled,
-	"a": fsm.Running, "A": fsm.Running, "ACTIVE": fsm.Running, "INITIALISATION": fsm.Running,
-	"q": fsm.Queued, "IN_QUEUE": fsm.Queued, "WAITING": fsm.Queued, "TIMING": fsm.Queued,
-	"d": fsm.Succeeded, "EXTERNAL": fsm.Succeeded,
-	"DELETED": fsm.Deleted, "PARTIALLY_DELETED": fsm.Deleted,
-	"NONE": "", "UNUSED": "", "SUPPRESSED": "", "": "",
+	"bcm/fsm"
+)
+
+// unknownState stands for all states that [stateOf] doesn't list. It never counts as success.
+const unknownState fsm.Status = "unknown"
+
+// stateOf converts the state of a task or result to the cluster's terms; "" means that nothing
+// has run. Servers use letters and words in the same field.
+//
+// The letter d is left unknown on purpose: it is described both as "external backup" and as
+// "media incomplete".
+func stateOf(state string) fsm.Status {
+	switch state {
+	case "0", "o", "O", "SUCCESSFUL":
+		return fsm.Succeeded
+	case "1", "i", "I", "W", "INFO", "WARNING":
+		return fsm.Warning
+	case "2", "X", "x", "E", "e", "ERROR":
+		return fsm.Failed
+	case "3", "C", "c", "CANCELLED":
+		return fsm.Cancelled
+	case "a", "A", "ACTIVE", "INITIALISATION":
+		return fsm.Running
+	case "q", "IN_QUEUE", "WAITING", "TIMING":
+		return fsm.Queued
+	case "DELETED", "PARTIALLY_DELETED":
+		return fsm.Deleted
+	case "", "NONE", "UNUSED", "SUPPRESSED":
+		return ""
+	default:
+		return unknownState
+	}
 }
 
-// unknownState stands for all other states. It never counts as success.
-const unknownState = "unknown"
+// reportedState returns the state of a result as the server spells it.
+func reportedState(result object) string {
+	return cmp.Or(result.name("state"), result.name("resultsSts"))
+}
 
-// stateOf converts a state in any spelling; "" means that nothing has run.
-func stateOf(s string) string {
-	if state, ok := states[s]; ok {
-		return string(state)
-	}
-	return unknownState
+// statusOf returns the status of a result. Unlike a task, a result always has one.
+func statusOf(result object) fsm.Status {
+	return cmp.Or(stateOf(reportedState(result)), unknownState)
 }

@@ -58,6 +58,15 @@ func (o object) number(name string) int64 {
 	return int64(n)
 }
 
+// name returns a member that is a name, or an object with a name. Servers use both forms for
+// references and for values from a fixed list.
+func (o object) name(member string) string {
+	if in := o.inner(member); in != nil {
+		return in.text("name")
+	}
+	return o.text(member)
+}
+
 // names returns the sorted names in a list of names or of objects with a name.
 func (o object) names(member string) []string {
 	list, _ := o[member].([]any)

@@ -95,16 +95,37 @@ func (a *collector) ofEntrances(s *fsm.SesamServer, node naming.Object) {
 	}
 }
 
-// ofServerTasks reports tasks of SEP sesam servers whose last backup failed.
+// ofServerTasks reports tasks of SEP sesam servers whose last backup failed, or ended in a state
+// that isn't known as a success.
 func (a *collector) ofServerTasks() {
 	v := a.View
 	for m := range v.RemoteObjects.By("kind", string(fsm.ServerTask)) {
-		if m.State == string(fsm.Failed) && m.Facts.Enabled && a.Sees(foreign.Task(v, m)) {
-			server := naming.Node(v, m.Server)
-			a.add(problem{severity: critical, kind: "backup_failed", impact: AtRisk, object: naming.ObjectOf(v.Tasks.Name(), m.ID, m.Name),
-				harm: fmt.Sprintf("The newest data of task %s on %s is not backed up", m.Name, server), cause: "Its last backup failed",
-				next: "Look for the cause on the SEP sesam server, then start the task again", command: fmt.Sprintf("bcm node start %s %s", word(server), word(m.Name)),
-				action: post("Run task", fsm.BackupsRun, "/v1/nodes/"+m.Server+"/start", map[string]any{"task": m.Name})})
+		status := fsm.Status(m.State)
+		if status != fsm.Failed && status != foreign.Unknown {
+			continue
 		}
+		if !m.Facts.Enabled || !a.Sees(foreign.Task(v, m)) {
+			continue
+		}
+
+		server := naming.Node(v, m.Server)
+		p := problem{
+			severity: critical,
+			kind:     "backup_failed",
+			impact:   AtRisk,
+			object:   naming.ObjectOf(v.Tasks.Name(), m.ID, m.Name),
+			harm:     fmt.Sprintf("The newest data of task %s on %s is not backed up", m.Name, server),
+			cause:    "Its last backup failed",
+			next:     "Look for the cause on the SEP sesam server, then start the task again",
+			command:  fmt.Sprintf("bcm node start %s %s", word(server), word(m.Name)),
+			action:   post("Run task", fsm.BackupsRun, "/v1/nodes/"+m.Server+"/start", map[string]any{"task": m.Name}),
+		}
+
+		if status == foreign.Unknown {
+			p.severity = warning
+			p.harm = fmt.Sprintf("The newest data of task %s on %s may not be backed up", m.Name, server)
+			p.cause = "The server reports an unknown state for its last backup"
+		}
+		a.add(p)
 	}
 }

@@ -350,7 +350,7 @@ type Backup struct {
 	StartedAt *time.Time `json:"started_at"`
 	Stats     Stats      `json:"stats"`
 
-	// Status queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted
+	// Status queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted; unknown for some backups of SEP sesam servers
 	Status string `json:"status"`
 
 	// Storages Names of the storages
@@ -1553,7 +1553,7 @@ type Job struct {
 	StartedAt *time.Time `json:"started_at"`
 	Stats     Stats      `json:"stats"`
 
-	// Status queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted
+	// Status queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted; unknown for some backups of SEP sesam servers
 	Status string `json:"status"`
 
 	// Storage Name of the storage whose copy is read
@@ -4153,7 +4153,7 @@ type ListBackupsParams struct {
 	// Next Continues a list: the value of next in the previous page
 	Next *string `form:"next,omitempty" json:"next,omitempty"`
 
-	// Status Status of the backup: queued, assigned, running, succeeded, warning, failed, cancelled, interrupted, deleted
+	// Status Status of the backup: queued, assigned, running, succeeded, warning, failed, cancelled, interrupted, deleted, unknown
 	Status *[]string `form:"status,omitempty" json:"status,omitempty"`
 
 	// Client Id or name of the client

@@ -6,6 +6,10 @@ import (
 	"bcm/fsm"
 )
 
+// Unknown is the status of a server's result or task whose state has no known meaning. It never
+// counts as success.
+const Unknown fsm.Status = "unknown"
+
 // Backups returns the backups that SEP sesam servers made, one row per result. If the cluster
 // started the backup by a launch job, the row of that job replaces the result for as long as
 // the job exists.
@@ -23,7 +27,9 @@ func Backups(v *fsm.View) iter.Seq[*fsm.Backup] {
 			}
 		}
 		for m := range v.RemoteObjects.By("kind", string(fsm.ServerResult)) {
-			running := !fsm.Status(m.State).Ended() && launched[fsm.RemoteObjectID(m.Server, fsm.ServerTask, m.Parent)]
+			status := fsm.Status(m.State)
+			unfinished := status.Live() || status.Waits()
+			running := unfinished && launched[fsm.RemoteObjectID(m.Server, fsm.ServerTask, m.Parent)]
 			if !running && !launched[m.ID] && !yield(resultBackup(v, m)) {
 				return
 			}
@@ -38,7 +44,7 @@ func resultBackup(v *fsm.View, m *fsm.RemoteObject) *fsm.Backup {
 	if m.At != 0 {
 		b.CreatedAt = m.At
 	}
-	if b.Status == fsm.Failed || b.Status == fsm.Cancelled {
+	if b.Status == fsm.Failed || b.Status == fsm.Cancelled || b.Status == Unknown {
 		b.Error = m.Facts.Comment
 	}
 	return b

@@ -2992,7 +2992,7 @@ export interface components {
             /** Format: date-time */
             started_at: string | null;
             stats: components["schemas"]["Stats"];
-            /** @description queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted */
+            /** @description queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted; unknown for some backups of SEP sesam servers */
             status: string;
             /** @description Names of the storages */
             storages: string[];
@@ -4133,7 +4133,7 @@ export interface components {
             /** Format: date-time */
             started_at: string | null;
             stats: components["schemas"]["Stats"];
-            /** @description queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted */
+            /** @description queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted; unknown for some backups of SEP sesam servers */
             status: string;
             /** @description Name of the storage whose copy is read */
             storage?: string;
@@ -7199,7 +7199,7 @@ export interface operations {
                 limit?: number;
                 /** @description Continues a list: the value of next in the previous page */
                 next?: string;
-                /** @description Status of the backup: queued, assigned, running, succeeded, warning, failed, cancelled, interrupted, deleted */
+                /** @description Status of the backup: queued, assigned, running, succeeded, warning, failed, cancelled, interrupted, deleted, unknown */
                 status?: string[];
                 /** @description Id or name of the client */
                 client?: string[];

@@ -1,0 +1,47 @@
+package api
+
+import (
+	"strings"
+	"testing"
+
+	"bcm/fsm"
+)
+
+// A result in an unknown state is listed, raises an alert, and is no success in the statistics.
+func TestUnknownResultsOfServers(t *testing.T) {
+	w := newGrownWorld(t)
+	w.serve(t, "v1", "sesam-1")
+
+	succeeded := func() any {
+		backups, _ := w.want(t, 200, "GET", "/v1/stats", "")["backups"].(map[string]any)
+		byStatus, _ := backups["by_status"].(map[string]any)
+		return byStatus["succeeded"]
+	}
+	before := succeeded()
+
+	task := fsm.Observed{Name: "far", State: "unknown", Facts: fsm.Facts{Enabled: true}}
+	result := fsm.Observed{
+		Name:   "SF1",
+		Parent: "far",
+		State:  "unknown",
+		Facts:  fsm.Facts{Comment: "state d"},
+	}
+	w.Must(t, "node:"+carrierOf(t, w, "v1"),
+		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{task}},
+		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{result}})
+
+	w.want(t, 201, "POST", "/v1/backups", `{"task":"far"}`) // a new run must not hide the result
+
+	for path, want := range map[string]string{
+		"/v1/backups?status=unknown": `"error":"state d"`,
+		"/v1/alerts":                 "task far on sesam-1 may not be backed up",
+	} {
+		if got := w.ask(t, "GET", path, "").Body.String(); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s in it", path, got, want)
+		}
+	}
+
+	if got := succeeded(); got != before {
+		t.Errorf("got %v successes, want %v", got, before)
+	}
+}
