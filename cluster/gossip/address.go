@@ -62,6 +62,7 @@ func preferRoutable(ips []net.IP) net.IP {
 // peerAddresses finds the addresses of managers that announce a loopback address.
 type peerAddresses struct {
 	now    func() *fsm.View
+	member func(id string) string // returns the address of the members' port in a manager's metadata
 	lookup func(ctx context.Context, network, host string) ([]net.IP, error)
 
 	mu    sync.Mutex
@@ -75,7 +76,12 @@ type resolved struct {
 }
 
 func newPeerAddresses(now func() *fsm.View) *peerAddresses {
-	return &peerAddresses{now: now, lookup: net.DefaultResolver.LookupIP, cache: make(map[string]resolved)}
+	return &peerAddresses{
+		now:    now,
+		member: func(string) string { return "" },
+		lookup: net.DefaultResolver.LookupIP,
+		cache:  make(map[string]resolved),
+	}
 }
 
 // of returns the address at which this member reaches another one.
@@ -85,12 +91,7 @@ func (p *peerAddresses) of(peer memberlist.Address) string {
 		return peer.Addr
 	}
 
-	node, ok := p.now().Nodes.Get(peer.Name)
-	if !ok {
-		return peer.Addr
-	}
-
-	host, port, err := net.SplitHostPort(node.Addresses.Gossip)
+	host, _, err := net.SplitHostPort(p.advertisedBy(peer.Name))
 	if err != nil || net.ParseIP(host) != nil {
 		return peer.Addr
 	}
@@ -100,7 +101,17 @@ func (p *peerAddresses) of(peer memberlist.Address) string {
 		return peer.Addr
 	}
 
-	return net.JoinHostPort(ip.String(), port)
+	return net.JoinHostPort(ip.String(), strconv.Itoa(int(announced.Port())))
+}
+
+// advertisedBy returns an address that a manager advertises, or "". A member that is still joining
+// has no state, and only knows the metadata of the others.
+func (p *peerAddresses) advertisedBy(id string) string {
+	if node, ok := p.now().Nodes.Get(id); ok {
+		return node.Addresses.Gossip
+	}
+
+	return p.member(id)
 }
 
 // resolve returns the address of a host. After a failed lookup it returns the previous one, or nil.

@@ -46,6 +46,7 @@ func TestPeerWithLoopbackAddress(t *testing.T) {
 		var answer string
 
 		peers := newPeerAddresses(c.State.Now)
+		peers.member = func(id string) string { return map[string]string{"new": "m1.example.org:7444"}[id] }
 		peers.lookup = func(_ context.Context, _, host string) ([]net.IP, error) {
 			if host != "m1.example.org" || answer == "" {
 				return nil, errors.New("no such host")
@@ -60,6 +61,7 @@ func TestPeerWithLoopbackAddress(t *testing.T) {
 		}{
 			{0, "10.0.0.1", "m1", "127.0.1.1:7445", "10.0.0.1:7445"},
 			{0, "10.0.0.1", "m1", "10.0.0.9:7445", "10.0.0.9:7445"},
+			{0, "10.0.0.1", "new", "127.0.1.1:7445", "10.0.0.1:7445"},
 			{0, "10.0.0.1", "unknown", "127.0.1.1:7445", "127.0.1.1:7445"},
 			{0, "10.0.0.2", "m1", "[::1]:7445", "10.0.0.1:7445"},
 			{lookupEvery, "", "m1", "127.0.1.1:7445", "10.0.0.1:7445"},

@@ -67,6 +67,7 @@ func New(cfg Config, m Metadata, log hclog.Logger) (*Ring, error) {
 	}
 	own := &delegate{id: cfg.ID, now: cfg.Now, meta: data, log: log}
 	g := &Ring{own: own, keys: keys, metas: newNodeMetas(cfg.Changed), seeds: cfg.Seeds, log: log}
+	net.peers.member = g.Member
 	c := memberlist.DefaultLANConfig()
 	c.Name = cfg.ID
 	c.Label = cfg.Cluster // otherwise, two clusters with the same key would merge
