@@ -5,6 +5,7 @@ import { exactTime, timeOfDay } from './format'
 /** Returns the readable name of an actor: "ada" for "user:ada". Whatever people and nodes don't do, the cluster does. */
 export function actor(by: string): string {
   const [kind = '', name = ''] = by.split(':')
+  if (kind === 'system' && name.startsWith('reset-password@')) return name.replace('reset-password@', 'root on ')
   if (kind === 'plan' || kind === 'system') return 'cluster'
   return kind === 'user' ? name : [kind, name].filter(Boolean).join(' ')
 }
