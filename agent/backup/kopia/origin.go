@@ -94,7 +94,7 @@ func locateAll(ctx context.Context, rep repo.Repository, m *snapshot.Manifest, a
 
 // partsByOrigin returns the parts of a snapshot with their original directories, for a restore
 // to the origin. Each source path is one part.
-func partsByOrigin(ctx context.Context, rep repo.Repository, m *snapshot.Manifest, all *pick, t backup.Target) ([]restorePart, error) {
+func partsByOrigin(ctx context.Context, rep repo.Repository, m *snapshot.Manifest, all *tree.Selection, t backup.Target) ([]restorePart, error) {
 	paths := sources(m)
 	if len(paths) == 0 {
 		return nil, fmt.Errorf("%w: %w", backup.ErrTarget, errNoOrigin)
@@ -104,20 +104,20 @@ func partsByOrigin(ctx context.Context, rep repo.Repository, m *snapshot.Manifes
 		return []restorePart{{pick: all, to: t}}, nil
 	}
 	names := source.Names(paths)
-	parts, err := all.parts(ctx, rep)
+	parts, err := all.Parts(ctx, rep)
 	if err != nil {
 		return nil, err
 	}
 	var found []restorePart
 	for _, p := range parts {
-		name, err := tree.DiskName(p.entry.Name)
+		name, err := tree.DiskName(p.Entry.Name)
 		i := slices.Index(names, name)
 		if err != nil || i < 0 {
-			return nil, fmt.Errorf("%w: %q: %w", backup.ErrTarget, p.entry.Name, errNoOrigin)
+			return nil, fmt.Errorf("%w: %q: %w", backup.ErrTarget, p.Entry.Name, errNoOrigin)
 		}
 		to, one := t, restorePart{pick: p, inside: name}
 		to.Dir = paths[i]
-		if p.entry.Type != snapshot.EntryTypeDirectory {
+		if p.Entry.Type != snapshot.EntryTypeDirectory {
 			to.Dir, one.name = filepath.Split(filepath.Clean(paths[i]))
 		}
 		one.to = to

@@ -60,12 +60,12 @@ func (r *restore) prepare(ctx context.Context, id backup.SnapshotID, t backup.Ta
 // openTarget opens the directory that a part is restored into.
 func (r *restore) openTarget(part restorePart) (*target.Target, error) {
 	folders := target.FoldersOf(r.parents)
-	top := r.file(job{entry: cmp.Or(part.parent, part.pick.entry), rel: "."}, "")
+	top := r.file(job{entry: cmp.Or(part.parent, part.pick.Entry), rel: "."}, "")
 	if top.Mode.IsDir() && !top.Virtual {
 		folders[path.Clean(part.to.Dir)] = top
 	}
 
-	if r.scope != nil && part.pick.entry.Mode().IsDir() {
+	if r.scope != nil && part.pick.Entry.Mode().IsDir() {
 		if err := r.scope.CheckLinks(path.Clean(part.to.Dir)); err != nil {
 			return nil, fmt.Errorf("%w: %w", backup.ErrTarget, err)
 		}
@@ -90,14 +90,14 @@ func (r *restore) openTarget(part restorePart) (*target.Target, error) {
 
 // cleanUp removes what was added to a directory after the backup, if the restore is exact. It
 // returns the selected names that are free now.
-func (r *restore) cleanUp(ctx context.Context, dir target.Dir, p *pick, parts []*pick) map[string]bool {
+func (r *restore) cleanUp(ctx context.Context, dir target.Dir, p *tree.Selection, parts []*tree.Selection) map[string]bool {
 	if r.cleanup == nil || dir.Alone {
 		return nil
 	}
 
 	stored := make(map[string]bool, len(parts))
 	for _, part := range parts {
-		stored[tree.DiskPath(part.entry.Name)] = part.entry.Mode().IsDir()
+		stored[tree.DiskPath(part.Entry.Name)] = part.Entry.Mode().IsDir()
 	}
-	return r.cleanup.Dir(ctx, dir.Path, stored, p.below == nil)
+	return r.cleanup.Dir(ctx, dir.Path, stored, p.Whole())
 }

@@ -113,7 +113,7 @@ func (r *restore) file(j job, link string) *target.File {
 func (r *restore) do(ctx context.Context, all []restorePart, writers int) error {
 	var expected int64
 	for _, l := range all {
-		files, others, bytes := l.pick.size()
+		files, others, bytes := l.pick.Size()
 		r.meter.AddTotal(files, bytes)
 		expected += files + others
 	}
@@ -169,8 +169,8 @@ func (r *restore) walkAll(ctx context.Context, all []restorePart) (targets []*ta
 			return targets, err
 		}
 		targets = append(targets, out)
-		if l.pick.entry.Type == snapshot.EntryTypeDirectory {
-			err = r.walkDir(ctx, l.pick, job{entry: l.pick.entry, out: out, rel: "."})
+		if l.pick.Entry.Type == snapshot.EntryTypeDirectory {
+			err = r.walkDir(ctx, l.pick, job{entry: l.pick.Entry, out: out, rel: "."})
 		} else {
 			err = r.handOne(ctx, l, out)
 		}
@@ -186,18 +186,18 @@ func (r *restore) handOne(ctx context.Context, l restorePart, out *target.Target
 	name := l.name
 	if name == "" {
 		var err error
-		if name, err = tree.DiskName(l.pick.entry.Name); err != nil {
+		if name, err = tree.DiskName(l.pick.Entry.Name); err != nil {
 			return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
 		}
 	}
-	return r.hand(ctx, job{entry: l.pick.entry, out: out, rel: name})
+	return r.hand(ctx, job{entry: l.pick.Entry, out: out, rel: name})
 }
 
 // walkDir creates a directory and the selected ones below it, and queues their content. It
 // returns an error only if the whole restore has to stop.
-func (r *restore) walkDir(ctx context.Context, p *pick, dir job) error {
-	made, err := dir.out.MakeDir(r.file(dir, ""), p.below == nil)
-	if files, others, _ := p.size(); errors.Is(err, target.ErrOwnData) && files+others == 1 {
+func (r *restore) walkDir(ctx context.Context, p *tree.Selection, dir job) error {
+	made, err := dir.out.MakeDir(r.file(dir, ""), p.Whole())
+	if files, others, _ := p.Size(); errors.Is(err, target.ErrOwnData) && files+others == 1 {
 		r.dirs.Add(1) // the backup left its content out
 		return nil
 	}
@@ -206,7 +206,7 @@ func (r *restore) walkDir(ctx context.Context, p *pick, dir job) error {
 		return nil
 	}
 	dir.rel = made.Path
-	parts, err := p.parts(ctx, r.h.rep)
+	parts, err := p.Parts(ctx, r.h.rep)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -219,18 +219,18 @@ func (r *restore) walkDir(ctx context.Context, p *pick, dir job) error {
 	vacated := r.cleanUp(ctx, made, p, parts)
 	seen := make(map[string]bool, len(parts))
 	for _, part := range parts {
-		name, err := tree.DiskName(part.entry.Name)
+		name, err := tree.DiskName(part.Entry.Name)
 		if err == nil && seen[name] {
 			err = fmt.Errorf("%w: the name occurs twice in one directory", tree.ErrName)
 		}
 		seen[name] = true
-		child := job{entry: part.entry, out: dir.out, rel: path.Join(dir.rel, name), alone: made.Alone || vacated[name]}
+		child := job{entry: part.Entry, out: dir.out, rel: path.Join(dir.rel, name), alone: made.Alone || vacated[name]}
 		if err != nil {
-			child.rel = path.Join(dir.rel, fmt.Sprintf("%q", part.entry.Name))
+			child.rel = path.Join(dir.rel, fmt.Sprintf("%q", part.Entry.Name))
 			r.faultBelow(child, part, fmt.Errorf("%w: %w", backup.ErrCorrupt, err))
 			continue
 		}
-		if part.entry.Type == snapshot.EntryTypeDirectory {
+		if part.Entry.Type == snapshot.EntryTypeDirectory {
 			err = r.walkDir(ctx, part, child)
 		} else {
 			err = r.hand(ctx, child)

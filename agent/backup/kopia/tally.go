@@ -7,6 +7,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
 
 	"github.com/kopia/kopia/snapshot"
@@ -54,8 +55,8 @@ func (r *restore) fault(j job, err error, n int64) {
 }
 
 // faultBelow records that none of the selected entries in a directory could be restored.
-func (r *restore) faultBelow(j job, p *pick, err error) {
-	files, others, _ := p.size()
+func (r *restore) faultBelow(j job, p *tree.Selection, err error) {
+	files, others, _ := p.Size()
 	r.fault(j, err, files+others)
 }
 

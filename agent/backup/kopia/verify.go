@@ -107,7 +107,7 @@ type verification struct {
 
 func (v *verification) do(ctx context.Context, roots map[backup.SnapshotID]*tree.Entry, readers int) error {
 	for _, root := range roots {
-		files, _, bytes := size(root)
+		files, _, bytes := root.TreeSize()
 		v.meter.AddTotal(files, bytes)
 	}
 	ctx, abort := context.WithCancelCause(ctx)
@@ -147,7 +147,7 @@ func (v *verification) walk(ctx context.Context, j job) {
 		return
 	}
 	if v.seen[j.entry.ObjectID] {
-		files, _, bytes := size(j.entry)
+		files, _, bytes := j.entry.TreeSize()
 		v.meter.Done(files, bytes)
 		return
 	}
@@ -184,7 +184,7 @@ func (v *verification) file(ctx context.Context, j job) {
 	if err != nil {
 		v.problem(ctx, j, err)
 	}
-	files, _, bytes := size(j.entry)
+	files, _, bytes := j.entry.TreeSize()
 	v.meter.Done(files, bytes)
 }
 

@@ -1,0 +1,105 @@
+package tree
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/snapshot"
+)
+
+// Selection is the selected part of an entry: all of it, or only some paths below it.
+type Selection struct {
+	Entry *Entry
+	below map[string]*Selection // by name; nil selects everything
+}
+
+// Select selects the entry at a path, or only some paths below it. All of them must exist.
+func Select(ctx context.Context, rep repo.Repository, root *Entry, path string, only []string) (*Selection, error) {
+	entry, err := Find(ctx, rep, root, path)
+	if err != nil || len(only) == 0 {
+		return &Selection{Entry: entry}, err
+	}
+	some := &Selection{Entry: entry, below: map[string]*Selection{}}
+	for _, sub := range only {
+		if err := some.add(ctx, rep, sub); err != nil {
+			return nil, err
+		}
+	}
+	return some, nil
+}
+
+// Whole reports whether everything in the entry is selected.
+func (s *Selection) Whole() bool { return s.below == nil }
+
+// add selects another path below.
+func (s *Selection) add(ctx context.Context, rep repo.Repository, path string) error {
+	at := s
+	for part := range strings.SplitSeq(path, "/") {
+		if part == "" {
+			continue
+		}
+		next, ok := at.below[part]
+		if ok && next.below == nil {
+			return nil // everything in it is selected already
+		}
+		if !ok {
+			entry, err := Find(ctx, rep, at.Entry, part)
+			if err != nil {
+				return err
+			}
+			next = &Selection{Entry: entry, below: map[string]*Selection{}}
+			at.below[part] = next
+		}
+		at = next
+	}
+	at.below = nil
+	return nil
+}
+
+// Parts returns the selected entries directly below, sorted by name.
+func (s *Selection) Parts(ctx context.Context, rep repo.Repository) ([]*Selection, error) {
+	if s.below != nil {
+		var some []*Selection
+		for _, name := range slices.Sorted(maps.Keys(s.below)) {
+			some = append(some, s.below[name])
+		}
+		return some, nil
+	}
+	entries, err := ReadDir(ctx, rep, s.Entry)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]*Selection, len(entries))
+	for i, e := range entries {
+		all[i] = &Selection{Entry: e}
+	}
+	return all, nil
+}
+
+// Size returns the number of selected files and of other entries, and the total size.
+func (s *Selection) Size() (files, others, bytes int64) {
+	if s.below == nil {
+		return s.Entry.TreeSize()
+	}
+	others = 1 // the directory
+	for _, b := range s.below {
+		f, o, n := b.Size()
+		files, others, bytes = files+f, others+o, bytes+n
+	}
+	return files, others, bytes
+}
+
+// TreeSize returns the number of files and of other entries in an entry, including itself, and
+// their total size.
+func (e *Entry) TreeSize() (files, others, bytes int64) {
+	if sum := e.DirSummary; sum != nil {
+		return sum.TotalFileCount, sum.TotalSymlinkCount + sum.TotalDirCount, sum.TotalFileSize
+	}
+	if e.Type == snapshot.EntryTypeFile {
+		return 1, 0, e.FileSize
+	}
+	return 0, 1, 0
+}
