@@ -24,7 +24,7 @@ var errFilesMoved = errors.New("files were moved during this backup and may be m
 	"so an exact restore could remove them; choose another backup, or restore this one normally")
 
 // prepare reads what the snapshot has recorded about its source.
-func (r *restore) prepare(ctx context.Context, id backup.SnapshotID, t backup.Target) error {
+func (r *restore) prepare(ctx context.Context, id backup.SnapshotID, at string, t backup.Target) error {
 	m, err := complete(ctx, r.h.rep, id)
 	if err != nil {
 		return err
@@ -43,18 +43,57 @@ func (r *restore) prepare(ctx context.Context, id backup.SnapshotID, t backup.Ta
 	if t.OwnersByName {
 		r.owners = attributes.NewLocalOwners(dir.Root)
 	}
-	if !t.Exact {
-		return nil
+	if !t.Scratch {
+		r.warnOfAmbiguity(ctx, m, at, t.Only)
 	}
-	if dir.Root.Coverage == nil {
+
+	switch {
+	case t.Exact && dir.Root.Coverage == nil:
 		return errNoCoverage
-	}
-	if m.Tags[tagMoved] != "" {
+	case t.Exact && m.Tags[tagMoved] != "":
 		return errFilesMoved
 	}
 
-	r.scope, err = source.NewScope(dir.Root.Coverage)
+	r.scope, err = source.NewScope(cmp.Or(dir.Root.Coverage, &attributes.Coverage{}))
 	return err
+}
+
+// warnOfAmbiguity adds a warning for each path that means one file within the snapshot and another
+// one on the client, as /data does if the source /data has a directory named data.
+func (r *restore) warnOfAmbiguity(ctx context.Context, m *snapshot.Manifest, at string, only []string) {
+	exists := func(inside string) bool {
+		_, err := tree.Find(ctx, r.h.rep, tree.Root(m), inside)
+		return err == nil
+	}
+	if len(only) == 0 {
+		only = []string{"."}
+	}
+
+	for _, sub := range only {
+		given := path.Join("/", at, sub)
+		meanings := candidates(m, given)
+		if given == "/" || len(meanings) < 2 || meanings[1] == given {
+			continue
+		}
+
+		if exists(given) && exists(meanings[1]) {
+			r.problems.add(given, "this was taken as a path within the backup; "+
+				"for the path of the same name on the client, restore "+meanings[1])
+		}
+	}
+}
+
+// behindLink returns a part that goes to the file that the backup has read, if its source path is a
+// link to a file. Otherwise the restore would replace the link and leave the file as it is.
+func (r *restore) behindLink(part restorePart) restorePart {
+	if !part.to.Origin || part.name == "" {
+		return part
+	}
+
+	if file, ok := r.scope.LinkedFile(path.Join(part.to.Dir, part.name)); ok {
+		part.to.Dir, part.name = path.Split(file)
+	}
+	return part
 }
 
 // openTarget opens the directory that a part is restored into.
@@ -65,15 +104,20 @@ func (r *restore) openTarget(part restorePart) (*target.Target, error) {
 		folders[path.Clean(part.to.Dir)] = top
 	}
 
-	if r.scope != nil && part.pick.Entry.Mode().IsDir() {
+	if part.to.Exact && part.pick.Entry.Mode().IsDir() {
 		if err := r.scope.CheckLinks(path.Clean(part.to.Dir)); err != nil {
 			return nil, fmt.Errorf("%w: %w", backup.ErrTarget, err)
 		}
 	}
 
 	out, err := target.Open(part.to, folders, r.owners, &r.omissions)
-	if err != nil || r.scope == nil {
-		return out, err
+	if err != nil {
+		return nil, err
+	}
+
+	out.ReadMount = func(rel string) bool { return r.scope.ReadMount(path.Join(part.inside, rel)) }
+	if !part.to.Exact {
+		return out, nil
 	}
 
 	r.cleanup = &target.Cleanup{
@@ -97,7 +141,9 @@ func (r *restore) cleanUp(ctx context.Context, dir target.Dir, p *tree.Selection
 
 	stored := make(map[string]bool, len(parts))
 	for _, part := range parts {
-		stored[tree.DiskPath(part.Entry.Name)] = part.Entry.Mode().IsDir()
+		if part.Whole() { // the directories above the selected paths aren't cleaned up
+			stored[tree.DiskPath(part.Entry.Name)] = part.Entry.Mode().IsDir()
+		}
 	}
 	return r.cleanup.Dir(ctx, dir.Path, stored, p.Whole())
 }

@@ -48,7 +48,7 @@ func (e *Engine) restore(ctx context.Context, r backup.Repo, id backup.SnapshotI
 		if work.identify, err = source.Identify(ctx, h.rep); err != nil {
 			return provider.ClassifyRead(err)
 		}
-		if err := work.prepare(ctx, id, t); err != nil {
+		if err := work.prepare(ctx, id, at, t); err != nil {
 			return err
 		}
 		err = work.do(ctx, all, max(minWriters, e.opt.Parallel, runtime.NumCPU()))
@@ -69,7 +69,7 @@ type restore struct {
 	dry      bool
 
 	parents map[string]attributes.Parent // only for a restore to the origin
-	scope   *source.Scope                // only for an exact restore
+	scope   *source.Scope                // empty for backups of older versions
 	cleanup *target.Cleanup              // of the target that an exact restore is walking
 
 	files, dirs, links, bytes, skipped, same, failed, corrupt, omitted atomic.Int64
@@ -99,9 +99,21 @@ type madeDir struct {
 // file returns the entry as its target needs it. link is the target of a symbolic link.
 func (r *restore) file(j job, link string) *target.File {
 	e := j.entry
+	files, others, _ := e.TreeSize()
+
 	return &target.File{
-		Path: j.rel, Mode: e.Mode(), Size: e.FileSize, Modified: e.Modified(), User: e.UserID, Group: e.GroupID, Link: link,
-		Attributes: &e.Attributes, Virtual: e.Name == tree.VirtualRoot, Alone: j.alone, First: j.first,
+		Path:       j.rel,
+		Mode:       e.Mode(),
+		Size:       e.FileSize,
+		Modified:   e.Modified(),
+		User:       e.UserID,
+		Group:      e.GroupID,
+		Link:       link,
+		Attributes: &e.Attributes,
+		Virtual:    e.Name == tree.VirtualRoot,
+		Empty:      e.Mode().IsDir() && files+others == 1,
+		Alone:      j.alone,
+		First:      j.first,
 		Same: func(content io.Reader) bool { // compares the IDs, without downloading anything
 			id, err := r.identify(content)
 			return err == nil && id == e.ObjectID
@@ -164,6 +176,7 @@ func (r *restore) finishDirs() {
 // targets.
 func (r *restore) walkAll(ctx context.Context, all []restorePart) (targets []*target.Target, err error) {
 	for _, l := range all {
+		l = r.behindLink(l)
 		out, err := r.openTarget(l)
 		if err != nil {
 			return targets, err
@@ -206,6 +219,9 @@ func (r *restore) walkDir(ctx context.Context, p *tree.Selection, dir job) error
 		return nil
 	}
 	dir.rel = made.Path
+	if made.Replaced {
+		r.changes.Add(fsm.ReplacedFile, dir.shown(), 1)
+	}
 	parts, err := p.Parts(ctx, r.h.rep)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

@@ -11,6 +11,20 @@ import (
 	"bcm/agent/backup"
 )
 
+const nobody = 65534
+
+// giveToNobody changes the owner of a tree.
+func giveToNobody(t *testing.T, dir string) {
+	t.Helper()
+
+	noError(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		return os.Lchown(path, nobody, nobody)
+	}))
+}
+
 // An agent that may not change owners restores the content of all files and reports the owners
 // in one warning. No user gets more rights than before.
 func TestRestoreWithoutChown(t *testing.T) {
@@ -31,16 +45,7 @@ func TestRestoreWithoutChown(t *testing.T) {
 	}
 	snap := w.backup(dir)
 
-	const nobody = 65534
-	tests := filepath.Dir(target)
-	if err := filepath.WalkDir(tests, func(path string, _ fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		return os.Lchown(path, nobody, nobody)
-	}); err != nil {
-		t.Fatal(err)
-	}
+	giveToNobody(t, filepath.Dir(target))
 	if err := syscall.Setresuid(-1, nobody, -1); err != nil {
 		t.Fatal(err)
 	}

@@ -2,6 +2,7 @@ package source
 
 import (
 	"fmt"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -11,6 +12,9 @@ import (
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/tree"
 )
+
+// maxLinks is how many links in a row the kernel follows.
+const maxLinks = 40
 
 // plannedCoverage returns the part of the coverage that is known before the source is read.
 func (s *Source) plannedCoverage(given backup.Source, roots []exclude.Root) attributes.Coverage {
@@ -117,8 +121,31 @@ func (s *Scope) CheckLinks(dir string) error {
 		dir, to)
 }
 
+// LinkedFile returns the file that a source path leads to, if the path is a link and the backup has
+// followed it to the same place. The file need not exist any more.
+func (s *Scope) LinkedFile(link string) (file string, ok bool) {
+	file = link
+	for range maxLinks {
+		to, err := os.Readlink(file)
+		if err != nil {
+			break
+		}
+		if !path.IsAbs(to) {
+			to = path.Join(resolved(path.Dir(file)), to)
+		}
+		file = path.Join(resolved(path.Dir(to)), path.Base(to))
+	}
+
+	followed := func(root exclude.Root) bool { return root.Path == link && slices.Equal(root.Aliases, []string{file}) }
+	return file, slices.ContainsFunc(s.coverage.Roots, followed)
+}
+
 // WasMount reports whether a file system was mounted at a path during the backup.
 func (s *Scope) WasMount(at string) bool { return listed(s.coverage.Mounts, at) }
+
+// ReadMount reports whether the backup has read a file system that was mounted at a path. It hasn't
+// read the empty directory that a snapshot has in place of a subvolume.
+func (s *Scope) ReadMount(at string) bool { return s.WasMount(at) && !listed(s.coverage.Skipped, at) }
 
 // LeftOut reports whether the backup left a path out, or would have if it had existed.
 func (s *Scope) LeftOut(at string, dir bool) bool {

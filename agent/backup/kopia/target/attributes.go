@@ -160,7 +160,11 @@ func (t *Target) chmod(f *File, calls restored, mode uint32) error {
 // own sets the owner of a file and reports whether its user and group are now correct.
 func (t *Target) own(f *File, chown func(uid, gid int) error) (user, group bool, err error) {
 	if !t.chown {
-		if user, group = t.mine(f); !user || !group {
+		user, group = t.mine(f)
+		if group { // in a directory with the setgid bit, the new file has another group
+			group = chown(-1, os.Getegid()) == nil
+		}
+		if !user || !group {
 			t.omissions.Add("owners", f.Path)
 		}
 		return user, group, nil

@@ -80,7 +80,7 @@ func TestGroupNeedsRoot(t *testing.T) {
 		lost     bool
 	}{"both kept": {uid, gid, false}, "group lost": {uid, gid + 1, true}, "user lost": {uid + 1, gid, true}} {
 		out := &Target{omissions: &Omissions{}}
-		_, _, err := out.own(&File{Path: "f", User: c.uid, Group: c.gid}, nil)
+		_, _, err := out.own(&File{Path: "f", User: c.uid, Group: c.gid}, func(int, int) error { return nil })
 		if told := out.omissions.String(); err != nil || strings.Contains(told, "owners") != c.lost {
 			t.Errorf("%s: %q, %v", name, told, err)
 		}

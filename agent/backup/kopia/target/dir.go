@@ -14,6 +14,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// errLinkedDir is returned instead of replacing a link with a part of the directory that it stands
+// for. All other files behind the link would vanish from their paths.
+var errLinkedDir = errors.New("it is a link to another folder now, and restores follow no links; " +
+	"name the real folder as the target, or restore this whole folder")
+
 // unfinishedMode is the mode of a new directory until it gets its attributes. It keeps others out.
 // The sticky bit, which is useless in a private directory, tells the next restore that an
 // interrupted one left the directory.
@@ -27,6 +32,8 @@ type Dir struct {
 	// Alone says that the directory was just created, or would be in a dry run. So files in it
 	// replace nothing.
 	Alone bool
+	// Replaced says that a file or link had to make way for the directory.
+	Replaced bool
 
 	finish finish
 }
@@ -62,9 +69,11 @@ func (t *Target) MakeDir(f *File, whole bool) (Dir, error) {
 	case there.IsDir() && t.holdsOwnData(rel):
 		return Dir{}, asTarget(ErrOwnData)
 	case there.IsDir():
-		return Dir{Path: rel, finish: t.finishOf(f, there, whole)}, nil
+		return Dir{Path: rel, finish: t.reuse(f, there, whole)}, nil
 	case rel != f.Path:
 		return Dir{}, fmt.Errorf("%w: %w: %s isn't a directory", backup.ErrTarget, errInTheWay, rel)
+	case !whole && t.leadsToDir(rel):
+		return Dir{}, asTarget(errLinkedDir)
 	case !t.mayReplace(f, there):
 		return Dir{}, fmt.Errorf("%w: %w: it isn't a directory", backup.ErrTarget, errInTheWay)
 	}
@@ -74,27 +83,10 @@ func (t *Target) MakeDir(f *File, whole bool) (Dir, error) {
 			return Dir{}, asTarget(err)
 		}
 	}
-	return t.mkdir(rel)
-}
 
-// finishOf returns what an existing directory gets from the backup.
-func (t *Target) finishOf(f *File, there os.FileInfo, whole bool) finish {
-	top := f.Path == "."
-	unrelated := top && !t.origin && !t.exact // a folder such as /tmp, which only receives the files
-
-	switch {
-	case f.Virtual:
-		return finishNothing
-	case unfinished(there):
-		return finishAll
-	case top && t.empty && (whole || t.origin):
-		return finishAll
-	case whole && t.overwrite == fsm.Always && !unrelated:
-		return finishAll
-	case there.ModTime().Equal(f.Modified) && t.overwrite != fsm.Beside: // as a partial restore leaves it
-		return finishTime
-	}
-	return finishNothing
+	made, err := t.mkdir(rel)
+	made.Replaced = true
+	return made, err
 }
 
 func (t *Target) mkdir(rel string) (Dir, error) {

@@ -57,8 +57,12 @@ func (t *Target) makePath(path string, folders Folders) error {
 		if err := os.MkdirAll(path, unfinishedMode); err != nil {
 			return err
 		}
-	case err != nil, f == nil, !unfinished(there):
+	case err != nil, f == nil:
 		return err
+	case t.origin && isNewDisk(path):
+		_ = os.Chmod(path, unfinishedMode) // a file system without permissions stays as it is
+	case !unfinished(there):
+		return nil
 	}
 
 	dir, err := os.OpenFile(path, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)

@@ -42,6 +42,7 @@ type File struct {
 
 	First   string                       // path of the first name of a file with hard links; empty for its own
 	Virtual bool                         // a directory that only groups several source paths
+	Empty   bool                         // a directory that has no entries in the backup
 	Alone   bool                         // nothing else is in its parent directory; see [Dir]
 	Same    func(content io.Reader) bool // whether this is the content of the file; only for regular files
 }
@@ -49,6 +50,9 @@ type File struct {
 // Target is the directory that is restored into. All access goes through an os.Root, so nothing
 // outside of the directory is read or written, whatever links it contains.
 type Target struct {
+	// ReadMount reports whether the backup has read a file system that was mounted at a path.
+	ReadMount func(rel string) bool
+
 	root      *os.Root // nil if missing is set
 	dir       string
 	origin    bool // the original place of the files; messages contain the full path
@@ -79,6 +83,7 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 	}
 	t.Dir = filepath.Clean(t.Dir)
 	out := &Target{
+		ReadMount: func(string) bool { return false },
 		dir:       t.Dir,
 		origin:    t.Origin,
 		overwrite: t.Overwrite,
@@ -121,12 +126,9 @@ func (t *Target) open(folders Folders) error {
 		return err
 	}
 
-	there, err := os.ReadDir(t.dir)
-	if err != nil {
-		return errors.Join(err, root.Close())
-	}
-
-	t.root, t.empty, t.plain = root, len(there) == 0, sync.OnceValue(t.isPlain)
+	t.root = root
+	t.empty = isEmpty(root, ".")
+	t.plain = sync.OnceValue(t.isPlain)
 	return nil
 }
 

@@ -1,0 +1,99 @@
+package target
+
+import (
+	"errors"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/fsm"
+
+	"golang.org/x/sys/unix"
+)
+
+// lostAndFound is the directory that a new file system may already have.
+const lostAndFound = "lost+found"
+
+// reuse prepares an existing directory for its content, and returns what it gets from the backup.
+func (t *Target) reuse(f *File, there os.FileInfo, whole bool) finish {
+	top := f.Path == "."
+	unrelated := top && !t.origin && !t.exact // a folder such as /tmp, which only receives the files
+
+	switch {
+	case f.Virtual:
+		return finishNothing
+	case unfinished(there):
+		return finishAll
+	case !top && f.Empty && isMount(t.root, f.Path) && !t.ReadMount(f.Path):
+		return finishNothing // the backup only has the mount point, whose rights protect nothing
+	case t.awaitsContent(f, whole):
+		t.markUnfinished(f.Path)
+		return finishAll
+	case whole && t.overwrite == fsm.Always && !unrelated:
+		return finishAll
+	case there.ModTime().Equal(f.Modified) && t.overwrite != fsm.Beside: // as a partial restore leaves it
+		return finishTime
+	}
+	return finishNothing
+}
+
+// awaitsContent reports whether an existing directory counts as new: an empty target, or an empty
+// file system in it, such as the replacement of a lost disk.
+func (t *Target) awaitsContent(f *File, whole bool) bool {
+	if f.Path == "." {
+		return (whole || t.origin) && t.empty
+	}
+
+	return !f.Empty && isMount(t.root, f.Path) && isEmpty(t.root, f.Path)
+}
+
+// markUnfinished keeps others out of a directory until it gets its attributes, as if this restore
+// had created it.
+func (t *Target) markUnfinished(rel string) {
+	if !t.dry {
+		_ = t.root.Chmod(rel, unfinishedMode) // FinishDir reports it if permissions can't be set
+	}
+}
+
+// isNewDisk reports whether an empty file system is mounted at an absolute path.
+func isNewDisk(dir string) bool {
+	in, err := os.OpenRoot(filepath.Dir(dir))
+	if err != nil {
+		return false
+	}
+	defer func() { _ = in.Close() }() // it was only read from
+
+	name := filepath.Base(dir)
+	return isMount(in, name) && isEmpty(in, name)
+}
+
+// isEmpty reports whether a directory contains no more than a new file system does.
+func isEmpty(root *os.Root, rel string) bool {
+	dir, err := root.OpenFile(rel, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = dir.Close() }() // it was only read from
+
+	names, err := dir.Readdirnames(2)
+	return errors.Is(err, io.EOF) || len(names) == 1 && names[0] == lostAndFound
+}
+
+// isMount reports whether a directory is a mount point or a subvolume.
+func isMount(root *os.Root, rel string) bool {
+	in, err := root.Open(path.Dir(rel))
+	if err != nil {
+		return false
+	}
+	defer func() { _ = in.Close() }() // it was only read from
+
+	return attributes.IsMount(int(in.Fd()), path.Base(rel))
+}
+
+// leadsToDir reports whether a link in the target leads to a directory, wherever that is.
+func (t *Target) leadsToDir(rel string) bool {
+	to, err := os.Stat(filepath.Join(t.dir, rel))
+	return err == nil && to.IsDir()
+}
