@@ -121,7 +121,10 @@ func took(b client.Backup, now time.Time) string {
 		return ""
 	}
 	if b.FinishedAt != nil {
-		now = *b.FinishedAt
+		return format.Took(b.FinishedAt.Sub(*b.StartedAt))
+	}
+	if b.Status != "running" {
+		return "" // SEP sesam servers don't always report the end
 	}
 	return format.Took(now.Sub(*b.StartedAt))
 }
