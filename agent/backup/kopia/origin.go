@@ -94,7 +94,9 @@ func locateAll(ctx context.Context, rep repo.Repository, m *snapshot.Manifest, a
 
 // partsByOrigin returns the parts of a snapshot with their original directories, for a restore
 // to the origin. Each source path is one part.
-func partsByOrigin(ctx context.Context, rep repo.Repository, m *snapshot.Manifest, all *tree.Selection, t backup.Target) ([]restorePart, error) {
+func partsByOrigin(
+	ctx context.Context, rep repo.Repository, m *snapshot.Manifest, all *tree.Selection, t backup.Target,
+) ([]restorePart, error) {
 	paths := sources(m)
 	if len(paths) == 0 {
 		return nil, fmt.Errorf("%w: %w", backup.ErrTarget, errNoOrigin)

@@ -134,7 +134,9 @@ func (r *restore) openTarget(part restorePart) (*target.Target, error) {
 
 // cleanUp removes what was added to a directory after the backup, if the restore is exact. It
 // returns the selected names that are free now.
-func (r *restore) cleanUp(ctx context.Context, dir target.Dir, p *tree.Selection, parts []*tree.Selection) map[string]bool {
+func (r *restore) cleanUp(
+	ctx context.Context, dir target.Dir, p *tree.Selection, parts []*tree.Selection,
+) map[string]bool {
 	if r.cleanup == nil || dir.Alone {
 		return nil
 	}
