@@ -137,7 +137,11 @@ func revokeCertificate(c *call) (Certificate, error) {
 	if err != nil {
 		return Certificate{}, err
 	}
-	if row, err = applied(c, &fsm.RevokeCertificate{ID: row.ID}, "certificate", certificateTable); err != nil {
+	cmd := &fsm.RevokeCertificate{ID: row.ID}
+	if err := c.checkMajority(cmd); err != nil {
+		return Certificate{}, err
+	}
+	if row, err = applied(c, cmd, "certificate", certificateTable); err != nil {
 		return Certificate{}, err
 	}
 	return showCertificate(c.API, c.view, row), nil

@@ -180,7 +180,11 @@ func removeNode(c *call) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.apply(&fsm.RemoveNode{ID: id, IfIndex: index, Force: force})
+	cmd := &fsm.RemoveNode{ID: id, IfIndex: index, Force: force}
+	if err := c.checkMajority(cmd); err != nil {
+		return err
+	}
+	_, err = c.apply(cmd)
 	return err
 }
 

@@ -74,9 +74,13 @@ type destructive interface {
 	destroys(tx *Tx) string
 }
 
-// perform applies a command. While approvals are required, it refuses a user's destructive
-// command after checking that the command would succeed.
+// perform checks the effects of a command and applies it. While approvals are required, it refuses
+// a user's destructive command after checking that the command would succeed.
 func (tx *Tx) perform(cmd Command) (string, error) {
+	if err := tx.checkEffects(cmd); err != nil {
+		return "", err
+	}
+
 	why := ""
 	if d, ok := cmd.(destructive); ok && tx.granted == nil && tx.user() != nil && tx.ApprovalRule().Required {
 		why = d.destroys(tx)
@@ -118,6 +122,9 @@ func (c *CreateApproval) apply(tx *Tx) (string, error) {
 		return "", invalidField("kind", "%v", err)
 	}
 	if err := tx.authorize(kindNamed[c.Kind]); err != nil {
+		return "", err
+	}
+	if err := tx.checkEffects(cmd); err != nil {
 		return "", err
 	}
 	why := ""
@@ -183,9 +190,14 @@ func (tx *Tx) changesOther(u *User) bool {
 // markHandled records that somebody else set a user's password, enabled them or changed
 // their groups. They may be able to log in as that user, or have given them rights.
 func (tx *Tx) markHandled(old, u *User) {
-	if (u.Password != old.Password || u.Enabled != old.Enabled || !slices.Equal(u.Groups, old.Groups)) && tx.changesOther(old) {
+	if u.Password == old.Password && u.Enabled == old.Enabled && slices.Equal(u.Groups, old.Groups) {
+		return
+	}
+
+	if tx.changesOther(old) {
 		u.HandledAt = tx.At
 	}
+	u.Controls = tx.addControls(old.Controls, u.Name)
 }
 
 // handledSince reports whether somebody else has changed a user like that since a moment,
@@ -222,16 +234,22 @@ func (c *GrantApproval) apply(tx *Tx) (string, error) {
 		return "", Errorf(Denied, "since approval %s was requested, somebody else has set the password of user %s, created a token for them, "+
 			"or changed their rights; another user has to grant it", a.ID, u.Name)
 	}
+	if err := tx.checkIndependent(a, u); err != nil {
+		return "", err
+	}
 	cmd, err := Entry{Kind: a.Kind, Body: a.Body}.Command()
 	if err != nil {
 		return "", Errorf(Internal, "approval %s: %v", a.ID, err)
+	}
+	if err := tx.checkEffects(cmd); err != nil { // for the user who grants it
+		return "", err
 	}
 	granter := tx.By
 	tx.By, tx.granted = a.By, &Event{By: a.By, Action: a.Kind}
 	if err := tx.authorize(kindNamed[a.Kind]); err != nil {
 		return "", err
 	}
-	if _, err := cmd.apply(tx); err != nil {
+	if _, err := tx.perform(cmd); err != nil {
 		return "", err
 	}
 	tx.granted.Object, tx.granted.Detail = tx.object, fmt.Sprintf("granted by %s as approval %s; %s", granter, a.ID, tx.detail)

@@ -22,6 +22,8 @@ type Group struct {
 	// External names the groups of LDAP and AD directories whose members get this group
 	// when they log in to a SEP sesam server; sorted.
 	External []string `cbor:"external,omitempty"`
+
+	Controls []Control `cbor:"controls,omitempty" since:"7"` // who has given its members more rights
 }
 
 var groups = table.Define(table.Schema[Group]{
@@ -150,6 +152,7 @@ func (c *UpdateGroup) apply(tx *Tx) (string, error) {
 	if err := tx.checkGroup(&g); err != nil {
 		return "", err
 	}
+	tx.markRaised(old, &g)
 	put(tx, tx.Groups, &g)
 	return g.ID, nil
 }

@@ -35,6 +35,8 @@ type Token struct {
 	SeenAt    Time      `cbor:"seen_at,omitempty"` // last use of a session, to within [SeeEvery]
 
 	Enrols *Enrolment `cbor:"enrols,omitempty" since:"5"` // the client whose own agent joins with it
+
+	Holders []string `cbor:"holders,omitempty" since:"7"` // names of other users who may have its secret; see [Control]
 }
 
 // Bounds on tokens.
@@ -209,7 +211,7 @@ func (c *CreateToken) bindUser(tx *Tx, t *Token) error {
 	if !ok {
 		return notFound("user", t.User)
 	}
-	t.Lent = tx.changesOther(u)
+	t.Lent, t.Holders = tx.changesOther(u), tx.actors(u.Name)
 	return tx.checkRank(u)
 }
 

@@ -26,6 +26,8 @@ type User struct {
 	// HandledAt is when somebody else last set the password, enabled the user or changed
 	// the groups, while approvals were required.
 	HandledAt Time `cbor:"handled_at,omitempty"`
+
+	Controls []Control `cbor:"controls,omitempty" since:"7"` // who else may be able to use the account
 }
 
 var users = table.Define(table.Schema[User]{
@@ -91,6 +93,7 @@ func (c *CreateUser) apply(tx *Tx) (string, error) {
 	if err := tx.checkRank(u); err != nil {
 		return "", err
 	}
+	u.Controls = tx.addControls(nil, u.Name)
 	put(tx, tx.Users, u)
 	tx.queuePassword(u.ID, c.Secret)
 	return u.ID, nil

@@ -40,8 +40,12 @@ func (p *CopyPayload) prepare(tx *Tx, c *CreateJob, j *Job) error {
 	if !slices.Contains(r.Storages, j.Storage) {
 		return invalidField("storage", "storage %s has no data of repository %s", c.Storage, r.Name)
 	}
-	if !slices.Contains([]Trim{TrimNone, TrimBounded, TrimAll}, p.Trim) || p.Trim != TrimNone && p.Repair {
+	if !slices.Contains([]Trim{TrimNone, TrimBounded, TrimAll}, p.Trim) {
 		return invalidField("trim", "%q is not a way to trim a copy", p.Trim)
+	}
+	if p.Trim != TrimNone && p.Repair {
+		return invalidField("trim", "%s is the first storage, to which backups are written; it only gets back "+
+			"what it has lost, and is never trimmed, so leave out trim", tx.nodeName(j.Wish))
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ func copyLab(t *testing.T) *lab {
 func (l *lab) backupOf(id string) {
 	l.t.Helper()
 	r, _ := l.view().Repositories.Get("r4")
-	l.do("user:bu", &CreateBackup{ID: id, Client: "c4", Source: &Source{Paths: []string{"/x"}}})
+	l.do("user:op", &CreateBackup{ID: id, Client: "c4", Source: &Source{Paths: []string{"/x"}}})
 	l.do("plan:place", &AssignBackup{ID: id, From: Queued, Node: "b1", Storages: r.Storages[:1]})
 	l.do("node:b1", &FinishBackup{ID: id, Attempt: 1, Outcome: Outcome{Status: Succeeded, Snapshot: "snap-" + id}})
 }

@@ -270,7 +270,7 @@ func TestAgentReportsItsOwnSnapshot(t *testing.T) {
 	l.do("plan:assign", &PutAssignment{Client: "c2", Managers: []string{"db-1"}, Storages: []string{"s1"}})
 	for i, snapshot := range []string{"one", "one", "two"} {
 		id := "run-" + string(rune('a'+i))
-		l.do("user:bu", &CreateBackup{ID: id, Client: "db", Source: &Source{Paths: []string{"/srv"}}})
+		l.do("user:op", &CreateBackup{ID: id, Client: "db", Source: &Source{Paths: []string{"/srv"}}})
 		l.do("plan:place", &AssignBackup{ID: id, From: Queued, Node: "db-1", Storages: []string{"s1"}})
 		_, err := l.try("node:db-1", &FinishBackup{ID: id, Attempt: 1, Outcome: Outcome{Status: Succeeded, Snapshot: snapshot}})
 		if want := map[int]Code{1: Denied}[i]; CodeOf(err) != want {

@@ -50,8 +50,8 @@ func (c *DeleteBackup) apply(tx *Tx) (string, error) {
 	})
 }
 
-// soloDeletionInterval is how long a person has to wait after deleting a backup until they
-// may delete another one without approval.
+// soloDeletionInterval is how long after a user has deleted a backup the next deletion needs
+// approval. It applies to all users together, because one person can have many accounts.
 const soloDeletionInterval = 10 * time.Minute
 
 // destroys lets a person delete a single backup without approval, but not several within a
@@ -68,11 +68,18 @@ func (c *DeleteBackup) destroys(tx *Tx) string {
 		if tx.At.Sub(e.CreatedAt) >= soloDeletionInterval {
 			break
 		}
-		if e.Action == "backup.delete" && e.By == tx.By && e.Result == "" {
+		if e.Action == "backup.delete" && e.Result == "" && tx.countsAsAuthor(e.By) {
 			return fmt.Sprintf("it deletes backup %s within %v of another", b.ID, soloDeletionInterval)
 		}
 	}
 	return ""
+}
+
+// countsAsAuthor reports whether the deletions of an author count towards the limit of the current one.
+func (tx *Tx) countsAsAuthor(by string) bool {
+	class, _ := splitBy(by)
+
+	return by == tx.By || class == "user" && tx.Version() >= effectsSince
 }
 
 // Jobs of this kind remove the snapshot of a deleted backup from its repository.

@@ -49,6 +49,7 @@ func (p *RestorePayload) prepare(tx *Tx, _ *CreateJob, j *Job) error {
 	if p.Restore.Overwrite == Beside {
 		p.Restore.At = tx.At
 	}
+	p.Restore.Confined = tx.confinesRestores()
 	return nil
 }
 

@@ -198,9 +198,18 @@ func (c *UpdateTask) apply(tx *Tx) (string, error) {
 
 func (c *UpdateTask) destroys(tx *Tx) string {
 	t, ok := tx.Tasks.Get(c.ID)
-	if !ok || c.Retention == nil || !c.Retention.KeepsLess(t.Retention) {
+	if !ok || c.Retention == nil {
 		return ""
 	}
+
+	before, after := t.Retention, *c.Retention
+	if tx.Version() >= effectsSince {
+		before, after = before.WithDefaults(), after.WithDefaults()
+	}
+	if !after.KeepsLess(before) {
+		return ""
+	}
+
 	return fmt.Sprintf("it shortens the retention of task %s from %s to %s", t.Name, t.Retention, *c.Retention)
 }
 

@@ -26,6 +26,10 @@ type Restore struct {
 
 	// Exact also removes what was added to the restored folders after the backup.
 	Exact bool `cbor:"exact,omitempty" since:"6"`
+
+	// Confined keeps the restore out of the [SystemFolders], and within the folders that its node
+	// permits. The cluster sets it for users without the right data:write.
+	Confined bool `cbor:"confined,omitempty" since:"7"`
 }
 
 // Versions of the stored formats that changed restores.

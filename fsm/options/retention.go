@@ -75,6 +75,15 @@ func (r Retention) KeepsLess(before Retention) bool {
 	return false
 }
 
+// WithDefaults returns the retention with the number of newest backups that it really keeps.
+func (r Retention) WithDefaults() Retention {
+	if !r.all() && r.Last == 0 {
+		r.Last = defaultLast
+	}
+
+	return r
+}
+
 // String returns a text such as "7 daily, 4 weekly".
 func (r Retention) String() string {
 	var parts []string
@@ -111,10 +120,7 @@ type Candidate struct {
 // other.
 func (r Retention) Keep(newestFirst []Candidate, zone *time.Location, now time.Time) [][]string {
 	keepsAll := r.all()
-	if !keepsAll && r.Last == 0 {
-		r.Last = defaultLast
-	}
-	rules := r.rules()
+	rules := r.WithDefaults().rules()
 	seen := make([]string, len(rules)) // the last period that each rule has counted
 	taken := make([]int, len(rules))
 	kept := make([][]string, len(newestFirst))

@@ -45,7 +45,9 @@ export function NodeDrawer({ node, onClose, ...does }: Props) {
 
 function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 'onMode' | 'onDrain' | 'onRemove'>) {
   const draining = node.mode === 'draining' ? 'Already draining.' : undefined
-  const disabledReason = useDisabledReason('nodes:write')
+  const cannotWrite = useDisabledReason('nodes:write')
+  const cannotChangeManagers = useDisabledReason('cluster:write')
+  const disabledReason = cannotWrite ?? (node.roles.includes('cluster-manager') ? cannotChangeManagers : undefined)
   const canReadEvents = useDisabledReason('events:read') === undefined
   return (
     <div className="drawer">

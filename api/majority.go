@@ -1,0 +1,20 @@
+package api
+
+import "bcm/fsm"
+
+// checkMajority returns an error if a command would cost the cluster its majority. The command checks
+// the same, but the state learns of a failed manager later than the raft group does.
+func (c *call) checkMajority(cmd fsm.Command) error {
+	if !c.access.May(fsm.ClusterWrite) {
+		return nil // the command is refused with the missing right
+	}
+
+	voters := make(fsm.Voters)
+	for _, m := range c.Cluster.Status().Members {
+		if m.Voter {
+			voters[m.ID] = m.Healthy
+		}
+	}
+
+	return c.view.CheckMajority(cmd, voters)
+}
