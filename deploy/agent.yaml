@@ -68,6 +68,7 @@ listen:
 # For nodes that read files: backup managers and clients.
 #backup:
   #recheck: 1 # percentage of unchanged files that each backup reads again anyway
+  #restore_folders: [/srv/restore] # the only targets for users without the right data:write
 
 # For an agent on the host of a SEP sesam server: it can install HTTPS certificates for that
 # server. Add the server with this node as its via.

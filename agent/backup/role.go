@@ -32,6 +32,8 @@ type Config struct {
 	Scratch  string  // directory for the samples of restore drills, used only by this role; empty disables drills
 	Recheck  float64 // percentage of the unchanged files that each backup reads again
 	Log      hclog.Logger
+
+	RestoreFolders []string // see [Confinement]; may be empty
 }
 
 // Role implements the roles backup-manager and backup-client of an agent.
@@ -44,6 +46,8 @@ type Role struct {
 	scratch  string
 	recheck  float64
 	log      hclog.Logger
+
+	confinement Confinement
 }
 
 var _ agent.Role = (*Role)(nil)
@@ -51,6 +55,7 @@ var _ agent.Role = (*Role)(nil)
 // New returns the role and removes what an earlier process left in the scratch directory.
 func New(cfg Config) *Role {
 	r := &Role{name: cmp.Or(cfg.Role, fsm.RoleBackupManager), node: cfg.Node, engine: cfg.Engine, identity: cfg.Identity, reach: NewReach(cfg.Identity, cfg.CacheDir), scratch: cfg.Scratch, recheck: cfg.Recheck, log: cfg.Log}
+	r.confinement.Folders = cfg.RestoreFolders
 	if r.scratch != "" {
 		if err := os.RemoveAll(r.scratch); err != nil { // left by a process that was killed
 			r.log.Warn("can't remove the samples of earlier restore drills", "error", err)
@@ -164,6 +169,9 @@ func (r *Role) restore(ctx context.Context, repo Repo, o fsm.Order, ev Events) (
 	target := Target{Dir: o.Restore.Target, Origin: o.Restore.Origin, Only: o.Restore.Only, Overwrite: o.Restore.Overwrite,
 		Stamp: o.Restore.At.Time().UTC().Format("20060102T150405Z"), OwnersByName: o.Restore.Owners == fsm.OwnersByName,
 		Exact: o.Restore.Exact, DryRun: o.Restore.DryRun, Warn: r.warner(o)}
+	if o.Restore.Confined {
+		target.Confinement = &r.confinement
+	}
 	stats, err := r.engine.Restore(ctx, repo, SnapshotID(o.Snapshot), o.Restore.Path, target, ev)
 	out := fsm.Outcome{
 		Stats:    fsm.Stats{Files: stats.Files, Bytes: stats.Bytes, Warnings: stats.ProblemCount, Skipped: stats.Skipped},

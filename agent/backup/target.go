@@ -27,6 +27,8 @@ type Target struct {
 	// Scratch says that the node has chosen Dir for a drill. Only then it may be in the data
 	// directory of a node.
 	Scratch bool
+	// Confinement limits where the restore may write; nil for no limit.
+	Confinement *Confinement
 	// DryRun reports what would change and writes nothing.
 	DryRun bool
 	// Warn is called for each problem as it occurs, from any goroutine. It may be nil.

@@ -51,6 +51,7 @@ func newParts(roles []string, c config.Config, id *agent.Identity, report func(c
 			p.roles = append(p.roles, backup.New(backup.Config{
 				Role: r, Node: id.Name(), Engine: p.engine, Identity: id.Holder, CacheDir: cache,
 				Scratch: filepath.Join(c.DataDir, "scratch"), Recheck: c.Backup.Recheck, Log: log.Named("backup"),
+				RestoreFolders: c.Backup.RestoreFolders,
 			}))
 		case fsm.RoleSesam:
 			p.connector = sesam.New(sesam.Config{Report: report, Host: c.Sesam.Host(), Log: log.Named("sesam"),

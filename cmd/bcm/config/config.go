@@ -20,6 +20,7 @@ import (
 	"bcm/cluster"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/options"
 	"bcm/notify"
 	"bcm/textfile"
 
@@ -99,6 +100,9 @@ type Backup struct {
 	// Recheck is the percentage of unchanged files that each backup reads anyway and
 	// compares with the stored data.
 	Recheck float64 `yaml:"recheck"`
+	// RestoreFolders are the only folders into which users without the right data:write may
+	// restore, apart from the origin. If it is empty, only the system folders are excluded.
+	RestoreFolders []string `yaml:"restore_folders"`
 }
 
 // Sesam describes the SEP sesam server on the same host, whose HTTPS certificates
@@ -218,6 +222,12 @@ func (c *Config) validate() error {
 	}
 	if c.Storage.MinAge <= 0 || c.Storage.MinAge >= 24*time.Hour {
 		errs = append(errs, fmt.Errorf("storage.min_age: %v must be more than 0 and less than 24h", c.Storage.MinAge))
+	}
+	for _, dir := range c.Backup.RestoreFolders {
+		if !filepath.IsAbs(dir) || options.SystemFolder(dir) != "" {
+			errs = append(errs, fmt.Errorf("backup.restore_folders: %q must be an absolute path "+
+				"outside of the system folders, such as /srv/restore", dir))
+		}
 	}
 	if c.Sesam.IniDir != "" && (!filepath.IsAbs(c.Sesam.IniDir) || len(c.Sesam.Reload) == 0) {
 		errs = append(errs, errors.New("sesam: ini_dir must be an absolute path, and reload a command with its arguments, such as [sm_main, reload, rmi]"))
