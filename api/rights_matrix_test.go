@@ -1,0 +1,279 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"bcm/api/apitest"
+	"bcm/fsm"
+	"bcm/notify"
+)
+
+// identity is a caller in the matrix of rights.
+type identity struct {
+	name   string
+	header string // Authorization; "" for an anonymous caller
+	access fsm.Access
+}
+
+// matrix sends each request in the name of many identities, always to the same state.
+type matrix struct {
+	*world
+	everybody []identity             // anonymous, without groups, each predefined group and each single right
+	allBut    map[fsm.Right]identity // they have all other rights
+	exact     map[string]identity    // by the only rights that they have
+	users     int                    // that it has created
+	calls     int                    // to receivers of notifications and SEP sesam servers
+}
+
+func newMatrix(t *testing.T) *matrix {
+	t.Helper()
+
+	m := &matrix{world: newGoldenWorld(t), allBut: make(map[fsm.Right]identity), exact: make(map[string]identity)}
+	m.api.Notify = func(context.Context, notify.Target, notify.Message) error {
+		m.calls++
+		return nil
+	}
+
+	m.everybody = []identity{{name: "anonymous"}, m.member(t, "no group")}
+	for _, g := range slices.Collect(m.view().Groups.All()) {
+		if g.Predefined {
+			m.everybody = append(m.everybody, m.member(t, g.Name, g.ID))
+		}
+	}
+
+	for _, right := range fsm.Rights() {
+		others := slices.DeleteFunc(fsm.Rights(), func(r fsm.Right) bool { return r == right })
+		m.allBut[right] = m.holder(t, "all but "+string(right), others)
+		m.everybody = append(m.everybody, m.holder(t, "only "+string(right), []fsm.Right{right}))
+	}
+
+	return m
+}
+
+// member creates a user in groups.
+func (m *matrix) member(t *testing.T, name string, groups ...string) identity {
+	t.Helper()
+
+	m.users++
+	id := fmt.Sprint("caller-", m.users)
+	m.Must(t, "system:test", &fsm.CreateUser{ID: id, Name: id, Groups: groups, Password: apitest.AdminHash()})
+	u, _ := m.view().Users.Get(id)
+
+	return identity{name: name, header: "Bearer " + m.speaksFor(t, id), access: m.view().Access(u)}
+}
+
+// holder creates a user with rights. The user has the highest rank, so that only the rights decide.
+func (m *matrix) holder(t *testing.T, name string, rights []fsm.Right) identity {
+	t.Helper()
+
+	id := fmt.Sprint("rights-", m.users)
+	m.Must(t, "user:admin", &fsm.CreateGroup{ID: id, Name: id, Rights: rights, Rank: 100})
+
+	return m.member(t, name, id)
+}
+
+// exactly returns a user who has these rights and no others.
+func (m *matrix) exactly(t *testing.T, rights []fsm.Right) identity {
+	t.Helper()
+
+	name := fmt.Sprint("exactly ", rights)
+	if _, ok := m.exact[name]; !ok {
+		m.exact[name] = m.holder(t, name, rights)
+	}
+
+	return m.exact[name]
+}
+
+// send sends a request, and returns the answer and the effects that it had.
+func (m *matrix) send(t *testing.T, who identity, q asked) (rec *httptest.ResponseRecorder, effects []string) {
+	t.Helper()
+
+	before := m.view()
+	m.calls = 0
+	m.removed, m.restored = "", nil
+	rec = m.ask(t, q.method, q.path, q.body, "Authorization", who.header)
+
+	for e := range m.view().Events.Since(before.Index) {
+		if e.Result == "" {
+			effects = append(effects, e.Action)
+		}
+	}
+	if rowsOf(m.view()) != rowsOf(before) {
+		effects = append(effects, "changed rows")
+	}
+	if m.calls > 0 || m.removed != "" || m.restored != nil {
+		effects = append(effects, "an action outside of the state")
+	}
+
+	return rec, effects
+}
+
+// checkRefused checks that a request is refused with one of the missing rights, and has no effect.
+func (m *matrix) checkRefused(t *testing.T, who identity, q asked, missing []fsm.Right) {
+	t.Helper()
+
+	rec, effects := m.send(t, who, q)
+	if len(effects) > 0 {
+		t.Errorf("%s: got the effects %q, want none without %v", who.name, effects, missing)
+	}
+
+	named := slices.ContainsFunc(missing, func(r fsm.Right) bool {
+		return strings.Contains(rec.Body.String(), "the right "+string(r))
+	})
+
+	onlyReads := !slices.ContainsFunc(missing, func(r fsm.Right) bool { return !strings.HasSuffix(string(r), ":read") })
+
+	switch {
+	case rec.Code == http.StatusNotFound && onlyReads && q.id == "silenceAlert": // the caller can't see the alert
+	case who.header == "" && rec.Code != http.StatusUnauthorized:
+		t.Errorf("%s: got %d %s, want 401", who.name, rec.Code, rec.Body)
+	case who.header != "" && (rec.Code != http.StatusForbidden || !named):
+		t.Errorf("%s: got %d %s, want 403 with one of the rights %v", who.name, rec.Code, rec.Body, missing)
+	}
+}
+
+// check shows that a request needs each of the rights and no other, and returns the status that
+// callers with these rights get. It leaves the state as it was.
+func (m *matrix) check(t *testing.T, q asked, needs []fsm.Right) (status int) {
+	t.Helper()
+
+	callers := append(slices.Clone(m.everybody), m.exactly(t, needs))
+	for _, right := range needs {
+		callers = append(callers, m.allBut[right])
+	}
+
+	var saved bytes.Buffer
+	if err := m.view().WriteSnapshot(&saved); err != nil {
+		t.Fatal(err)
+	}
+
+	allowed := func(who identity) *httptest.ResponseRecorder {
+		rec, _ := m.send(t, who, q)
+		if err := m.State.Restore(io.NopCloser(bytes.NewReader(saved.Bytes()))); err != nil {
+			t.Fatal(err)
+		}
+
+		return rec
+	}
+
+	want := allowed(identity{header: "Bearer " + m.token})
+	if want.Code >= 400 {
+		t.Logf("the superuser got %d %s", want.Code, want.Body)
+	}
+
+	for _, who := range callers {
+		if missing := slices.DeleteFunc(slices.Clone(needs), who.access.May); len(missing) > 0 {
+			m.checkRefused(t, who, q, missing)
+		} else if got := allowed(who); got.Code != want.Code {
+			t.Errorf("%s: got %d %s, want %d like a superuser", who.name, got.Code, got.Body, want.Code)
+		}
+	}
+
+	return want.Code
+}
+
+// The ordinary request of each route needs the rights that the table of rights lists for it.
+func TestRightsOfOrdinaryRequests(t *testing.T) {
+	m := newMatrix(t)
+	listed, more := rightsOfOperations(), furtherRights(m.view())
+
+	for _, q := range goldenRequests() {
+		if right, ok := listed[q.id]; ok && right != fsm.Self {
+			t.Run(q.id, func(t *testing.T) {
+				got := m.check(t, q, append([]fsm.Right{right}, more[q.id]...))
+				if got >= 300 && !slices.ContainsFunc(backupWays(), func(w way) bool { return w.id == q.id }) {
+					t.Errorf("got status %d, want a success here or in a way", got)
+				}
+			})
+		}
+
+		if q.method == http.MethodGet {
+			t.Run(q.id, func(t *testing.T) { m.checkHarmless(t, q) })
+		} else {
+			m.ask(t, q.method, q.path, q.body) // the following requests need its result
+		}
+	}
+}
+
+// checkHarmless checks that a request changes nothing, whoever sends it.
+func (m *matrix) checkHarmless(t *testing.T, q asked) {
+	t.Helper()
+
+	for _, who := range m.everybody {
+		if _, effects := m.send(t, who, q); len(effects) > 0 {
+			t.Errorf("%s: got the effects %q, want none", who.name, effects)
+		}
+	}
+}
+
+// A request needs the rights for its effects, whichever route it takes.
+func TestRightsFollowEffects(t *testing.T) {
+	m := newMatrix(t)
+	ways := allWays(t, m.view())
+	for _, w := range ways {
+		m.exactly(t, w.needs) // only accounts that are older than a request can grant it
+	}
+	m.furnish(t)
+
+	for _, w := range ways {
+		t.Run(w.id+"/"+w.name, func(t *testing.T) {
+			if got := m.check(t, w.asked, w.needs); got >= 300 {
+				t.Errorf("got status %d with the rights %v, want a success", got, w.needs)
+			}
+		})
+	}
+}
+
+// Each route refuses each identity that lacks the route's own right.
+func TestRightsOfAllRoutes(t *testing.T) {
+	m := newMatrix(t)
+
+	for _, r := range m.api.table {
+		q := asked{r.ID, r.tried(), strings.NewReplacer("{", "", "}", "").Replace(r.Path), ""}
+		t.Run(r.ID, func(t *testing.T) {
+			for _, who := range m.everybody {
+				if r.Right != Anyone && !who.access.May(r.Right) {
+					m.checkRefused(t, who, q, []fsm.Right{r.Right})
+				}
+			}
+		})
+	}
+}
+
+// A new route that may change something must be added to the matrix.
+func TestRightsCoverAllRoutes(t *testing.T) {
+	w := newWorld(t)
+	listed := rightsOfOperations()
+
+	tried := make(map[string]bool)
+	for _, q := range goldenRequests() {
+		tried[q.id] = listed[q.id] != fsm.Self
+	}
+	for _, way := range allWays(t, w.view()) {
+		tried[way.id] = true
+	}
+
+	for _, r := range w.api.table {
+		right, ok := listed[r.ID]
+
+		switch {
+		case r.Method == http.MethodGet:
+		case slices.Contains(operationsWithoutRights(), r.ID):
+			if r.Right != Anyone && r.Right != fsm.Self {
+				t.Errorf("%s: got the right %s, want none; move it to rightsOfOperations", r.ID, r.Right)
+			}
+		case !ok || right != r.Right:
+			t.Errorf("%s: got the right %q in the route, want %q as in rightsOfOperations", r.ID, r.Right, right)
+		case !tried[r.ID]:
+			t.Errorf("%s: got no request in the matrix, want a golden request or a way", r.ID)
+		}
+	}
+}

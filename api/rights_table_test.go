@@ -1,0 +1,135 @@
+package api
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/options"
+)
+
+// rightsOfOperations returns the right of each route with another method than GET. It repeats the
+// routes on purpose. Before you add one, consider what else its requests can cause, and add such
+// requests to the ways in rights_ways_test.go.
+func rightsOfOperations() map[string]fsm.Right {
+	all := make(map[string]fsm.Right)
+	for right, operations := range map[fsm.Right]string{
+		fsm.Self:        "grantApproval denyApproval",
+		fsm.NodesRead:   "proxyNode",
+		fsm.NodesWrite:  "addNode probeServer updateNode drainNode removeNode",
+		fsm.GroupsWrite: "createGroup updateGroup removeGroup putACL removeACL",
+		fsm.TokensWrite: "createJoinToken revokeJoinToken createAPIToken revokeAPIToken enrollClient",
+		fsm.UsersWrite: `createUser updateUser removeUser createCredential updateCredential removeCredential
+			runSync resolveConflict`,
+
+		fsm.CertificatesWrite: "createCertificate rotateCertificate revokeCertificate",
+
+		fsm.DataRead: "explainAssignment previewSchedule previewRetention",
+		fsm.DataWrite: `createClient updateClient removeClient createTask updateTask removeTask createSchedule
+			updateSchedule removeSchedule updateRepository scrubRepository copyRepository reclaimNode
+			assignServer protectBackup acceptBackup`,
+
+		fsm.BackupsRead:    "cancelJob",
+		fsm.BackupsDelete:  "deleteBackup",
+		fsm.BackupsRestore: "restoreBackup restoreRepository cancelRestore",
+		fsm.BackupsRun: `createBackup cancelBackup rerunBackup startTask verifyBackup verifyRepository
+			cancelVerification drillBackup cancelDrill silenceAlert endSilence`,
+
+		fsm.ClusterWrite: `transferLeadership removeMember restoreSnapshot rotateGossip changeSettings
+			saveRecoveryKit changeStateCopies setMailServer removeMailServer createReceiver updateReceiver
+			removeReceiver testReceiver`,
+	} {
+		for id := range strings.FieldsSeq(operations) {
+			all[id] = right
+		}
+	}
+
+	return all
+}
+
+// operationsWithoutRights returns the routes that check a secret instead of a right, or change only
+// the caller's own account.
+func operationsWithoutRights() []string {
+	return []string{"login", "logout", "changePassword", "join", "passThrough", "passClient"}
+}
+
+// furtherRights returns what golden requests need in addition to the right of their route.
+func furtherRights(v *fsm.View) map[string][]fsm.Right {
+	helpdesk := []fsm.Right{fsm.BackupsRead, fsm.BackupsRestore}
+	nightShift := []fsm.Right{fsm.BackupsRead, fsm.BackupsRun}
+
+	return map[string][]fsm.Right{
+		"createUser":        helpdesk,
+		"removeUser":        helpdesk,
+		"updateUser":        append(rightsOfGroup(v, fsm.Operators), fsm.TokensRead),
+		"createGroup":       nightShift,
+		"updateGroup":       nightShift,
+		"removeGroup":       nightShift,
+		"createAPIToken":    rightsOfGroup(v, fsm.Operators),
+		"revokeAPIToken":    rightsOfGroup(v, fsm.Operators),
+		"enrollClient":      {fsm.DataWrite},
+		"createBackup":      {fsm.DataWrite},
+		"rerunBackup":       {fsm.DataWrite},
+		"restoreRepository": {fsm.DataWrite},
+		"cancelJob":         {fsm.BackupsRun},
+		"silenceAlert":      {fsm.ClusterRead}, // to see the alert
+	}
+}
+
+func rightsOfGroup(v *fsm.View, name string) []fsm.Right {
+	g, _ := v.Groups.Named(name)
+
+	return slices.Clone(g.Rights)
+}
+
+// The manual lists the predefined groups with their ranks and rights, and the system folders.
+func TestRightsInManual(t *testing.T) {
+	page, err := os.ReadFile("../docs/security.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	groups := slices.SortedFunc(newWorld(t).view().Groups.All(), func(a, b *fsm.Group) int {
+		return cmp.Compare(b.Rank, a.Rank)
+	})
+
+	table := "| group | rank | rights |\n| --- | --- | --- |\n"
+	for _, g := range groups {
+		table += fmt.Sprintf("| %s | %d | %s |\n", g.Name, g.Rank, describeRights(g.Rights))
+	}
+
+	for _, want := range []string{table + "\n", quoted(options.SystemFolders())} {
+		if !bytes.Contains(page, []byte(want)) {
+			t.Errorf("got a manual without this text, want it there:\n%s", want)
+		}
+	}
+}
+
+// describeRights returns rights as the manual writes them.
+func describeRights(rights []fsm.Right) string {
+	missing := slices.DeleteFunc(fsm.Rights(), fsm.Access{Rights: rights}.May)
+
+	switch len(missing) {
+	case 0:
+		return "all"
+	case 1:
+		return "all except " + quoted(missing)
+	}
+
+	return quoted(slices.Sorted(slices.Values(rights)))
+}
+
+// quoted returns words as a list in Markdown.
+func quoted[T ~string](words []T) string {
+	all := make([]string, len(words))
+	for i, w := range words {
+		all[i] = "`" + string(w) + "`"
+	}
+
+	return strings.Join(all, ", ")
+}

@@ -1,0 +1,204 @@
+package api
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"bcm/api/apitest"
+	"bcm/api/backend"
+	"bcm/cluster/kit"
+	"bcm/fsm"
+)
+
+// way is a request with the rights that its effects need.
+type way struct {
+	asked
+	name  string
+	needs []fsm.Right
+}
+
+// newWay returns a way. request is the method, the path and the body, separated by spaces.
+func newWay(operation, name, request string, needs ...fsm.Right) way {
+	method, rest, _ := strings.Cut(request, " ")
+	path, body, _ := strings.Cut(rest, " ")
+
+	return way{asked{operation, method, path, body}, name, needs}
+}
+
+// addManagers gives the cluster three managers that are online.
+func (w *world) addManagers(t *testing.T) {
+	t.Helper()
+
+	if m, _ := w.view().Nodes.Get("m1"); m.Status != fsm.Online {
+		w.Must(t, "plan:members", &fsm.MarkNode{ID: m.ID, From: m.Status, To: fsm.Online})
+	}
+
+	for _, n := range []string{"2", "3"} {
+		member := backend.Member{ID: "m" + n, Name: "manager-" + n, Voter: true, Healthy: true}
+		w.Admit(t, member.ID, member.Name, fsm.RoleManager)
+		w.status.Members = append(w.status.Members, member)
+	}
+}
+
+// furnish adds the objects that the ways need.
+func (m *matrix) furnish(t *testing.T) {
+	t.Helper()
+
+	m.setServers(t, sesamServers{Servers: new(apitest.Servers)})
+	m.AddSesam(t, m.key, "v9", "sesam-9", func(http.ResponseWriter, *http.Request) {})
+	m.api.Contents = func(*fsm.View) (kit.Contents, error) { return kit.Contents{}, nil }
+
+	m.addManagers(t)
+	m.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Understands: fsm.Version, Addresses: fsm.Addresses{API: "m1:7443"}})
+	m.Admit(t, "n4", "backup-2", fsm.RoleBackupManager)
+	a, _ := m.view().Assignments.Get("cl1")
+	m.Must(t, "plan:assign", &fsm.PutAssignment{
+		Client:   a.ID,
+		From:     a.Index,
+		Managers: a.Managers,
+		Storages: []string{"n2", "n3"},
+	})
+
+	stats := fsm.Stats{Files: 1, Bytes: 1} // suspicious
+	m.Must(t, "node:n1", &fsm.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{
+		Status:   fsm.Succeeded,
+		Snapshot: "snap-2",
+		Stats:    stats,
+	}})
+
+	m.Must(t, "user:admin",
+		&fsm.ProtectBackup{ID: "b1", Pinned: new(true)},
+		&fsm.CreateBackup{ID: "b4", Task: "files"},
+		&fsm.CancelBackup{ID: "b4"})
+
+	for id, cmd := range map[string]fsm.Command{
+		"storage": &fsm.RemoveNode{ID: "n2", Force: true},
+		"off":     &fsm.ChangeSettings{Approval: new(false)},
+	} {
+		ask, err := fsm.NewApproval(id, cmd)
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.Must(t, "user:root", ask)
+	}
+}
+
+func allWays(t *testing.T, v *fsm.View) []way {
+	t.Helper()
+
+	return slices.Concat(backupWays(), restoreWays(), nodeWays(), accessWays(t, v))
+}
+
+func backupWays() []way {
+	const (
+		run    = "POST /v1/backups "
+		source = run + `{"client":"c1","source":`
+	)
+	write := []fsm.Right{fsm.BackupsRun, fsm.DataWrite}
+
+	return []way{
+		newWay("createBackup", "task", run+`{"task":"files","level":"full"}`, fsm.BackupsRun),
+		newWay("createBackup", "paths", source+`{"paths":["/etc"]}}`, write...),
+		newWay("createBackup", "command", source+`{"command":["id"],"name":"x"}}`, write...),
+		newWay("createBackup", "script", source+`{"command":["id"],"name":"x","shell":true}}`, write...),
+		newWay("rerunBackup", "task", "POST /v1/backups/b4/rerun", fsm.BackupsRun),
+		newWay("rerunBackup", "source", "POST /v1/backups/b3/rerun", write...),
+		newWay("acceptBackup", "suspicious", "POST /v1/backups/b2/accept", fsm.DataWrite),
+		newWay("protectBackup", "unpin", `PATCH /v1/backups/b1 {"pinned":false}`, fsm.DataWrite, fsm.BackupsDelete),
+		newWay("copyRepository", "trim", `POST /v1/repositories/c1/copy {"trim":true}`, fsm.DataWrite),
+		newWay("cancelJob", "restore", "POST /v1/jobs/j1/cancel", fsm.BackupsRead, fsm.BackupsRestore),
+	}
+}
+
+func restoreWays() []way {
+	restore := func(name, body string, more ...fsm.Right) way {
+		return newWay("restoreBackup", name, "POST /v1/backups/b1/restore "+body, append(more, fsm.BackupsRestore)...)
+	}
+
+	return []way{
+		restore("folder", `{"node":"backup-2","target":"/srv/restore","overwrite":"always"}`),
+		restore("origin", `{"origin":true,"overwrite":"always"}`),
+		restore("exact origin", `{"origin":true,"node":"backup-1","exact":true}`),
+		restore("origin on another node", `{"origin":true,"node":"backup-2"}`, fsm.DataWrite),
+		restore("exact folder", `{"node":"backup-1","target":"/home","exact":true}`, fsm.DataWrite),
+		restore("system folder", `{"node":"backup-1","target":"/etc/cron.d"}`, fsm.DataWrite),
+		restore("system folder with dots", `{"node":"backup-1","target":"/srv/..//usr/bin/"}`, fsm.DataWrite),
+		restore("above system folders", `{"node":"backup-1","target":"/"}`, fsm.DataWrite),
+		restore("data of a node", `{"node":"backup-1","target":"/var/lib/bcm-agent/identity"}`, fsm.DataWrite),
+	}
+}
+
+func nodeWays() []way {
+	const manager = "/v1/nodes/manager-3"
+	nodes := []fsm.Right{fsm.NodesWrite, fsm.ClusterWrite}
+	certificates := []fsm.Right{fsm.CertificatesWrite, fsm.ClusterWrite}
+	account := []fsm.Right{fsm.NodesWrite, fsm.UsersWrite}
+
+	return []way{
+		newWay("updateNode", "mode of a manager", "PATCH "+manager+` {"mode":"maintenance"}`, nodes...),
+		newWay("updateNode", "labels of a manager", "PATCH "+manager+` {"labels":{"a":"b"},"site":"x"}`, nodes...),
+		newWay("updateNode", "roles of a manager", "PATCH "+manager+` {"roles":["cluster-manager"]}`, nodes...),
+		newWay("drainNode", "manager", "POST "+manager+"/drain", nodes...),
+		newWay("removeNode", "manager", "DELETE "+manager+"?force", nodes...),
+		newWay("removeNode", "only copy", "DELETE /v1/nodes/storage-1?force", fsm.NodesWrite, fsm.BackupsDelete),
+		newWay("revokeCertificate", "manager", "POST /v1/certificates/cert-m3/revoke", certificates...),
+		newWay("createCertificate", "manager", `POST /v1/certificates {"node":"manager-1"}`, certificates...),
+		newWay("createJoinToken", "manager", `POST /v1/join-tokens {"roles":["cluster-manager"]}`,
+			fsm.TokensWrite, fsm.ClusterWrite),
+		newWay("revokeJoinToken", "manager", "DELETE /v1/join-tokens/join-m3", fsm.TokensWrite, fsm.ClusterWrite),
+		newWay("updateNode", "account of a server", `PATCH /v1/nodes/sesam-1 {"user":"other"}`, account...),
+		newWay("updateNode", "managed server", `PATCH /v1/nodes/sesam-1 {"cluster_mode":"managed"}`, account...),
+		newWay("proxyNode", "change", "POST /v1/nodes/sesam-9/proxy/sep/api/v2/users/create {}",
+			append(account, fsm.NodesRead)...),
+	}
+}
+
+func accessWays(t *testing.T, v *fsm.View) []way {
+	t.Helper()
+
+	key, err := kitKey()
+	if err != nil {
+		t.Fatal(err)
+	}
+	lock := jsonOf(t, RecoveryKitInput{Recipient: key.Recipient, Identity: key.Identity, Proof: key.Proof()})
+	operator := rightsOfGroup(v, fsm.Operators)
+
+	return []way{
+		newWay("grantApproval", "only copy", "POST /v1/approvals/storage/grant", fsm.NodesWrite, fsm.BackupsDelete),
+		newWay("grantApproval", "setting", "POST /v1/approvals/off/grant", fsm.ClusterWrite),
+		newWay("denyApproval", "setting", "POST /v1/approvals/off/deny", fsm.ClusterWrite),
+		newWay("updateUser", "disable", `PATCH /v1/users/ada {"enabled":false}`, append(operator, fsm.UsersWrite)...),
+		newWay("updateGroup", "more rights", `PATCH /v1/groups/Helpdesk {"rights":["data:write"]}`,
+			fsm.GroupsWrite, fsm.DataWrite, fsm.BackupsRead, fsm.BackupsRestore),
+		newWay("saveRecoveryKit", "kit", "POST /v1/cluster/recovery-kit "+lock, fsm.ClusterWrite),
+		newWay("changeStateCopies", "number", `PATCH /v1/cluster/state-copies {"keep_last":2}`, fsm.ClusterWrite),
+	}
+}
+
+// kitKey returns a key for recovery kits, which takes long to make.
+var kitKey = sync.OnceValues(func() (*kit.Key, error) { return kit.NewKey(kitPhrase) })
+
+// The API refuses to give up the majority as soon as the raft group misses a manager, even if the
+// state still says that it is online.
+func TestMajorityOfLiveManagers(t *testing.T) {
+	w := upgraded(t)
+	w.addManagers(t)
+	w.status.Members[2].Healthy = false
+
+	for _, q := range []way{
+		newWay("", "", "POST /v1/certificates/cert-m2/revoke"),
+		newWay("", "", "DELETE /v1/nodes/manager-2?force"),
+	} {
+		const want = "first bring back or remove manager-3"
+		got := problemIn(t, w.ask(t, q.method, q.path, ""))
+		if got.Status != http.StatusConflict || !strings.Contains(got.Detail, want) {
+			t.Errorf("%s: got %d %q, want 409 with %q", q.path, got.Status, got.Detail, want)
+		}
+	}
+
+	w.want(t, http.StatusNoContent, "DELETE", "/v1/nodes/manager-3?force", "")
+	w.want(t, http.StatusNoContent, "DELETE", "/v1/nodes/manager-2?force", "")
+}
