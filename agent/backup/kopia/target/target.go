@@ -103,6 +103,9 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 			return nil, asTarget(err)
 		}
 	}
+	if err := t.Confinement.Check(t.Dir, t.Origin); err != nil {
+		return nil, asTarget(err)
+	}
 	if err := out.open(folders); err != nil {
 		return nil, asTarget(errors.Join(err, out.finishParents()))
 	}

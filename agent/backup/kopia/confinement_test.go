@@ -1,0 +1,31 @@
+package kopia
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"bcm/agent/backup"
+)
+
+// A restored link doesn't lead a later restore out of the permitted folders.
+func TestConfinedRestore(t *testing.T) {
+	w := newRepository(t, Options{})
+	dir, permitted := t.TempDir(), t.TempDir()
+	outside := t.TempDir()
+
+	writeFiles(t, dir, map[string]string{"f": "content"})
+	noError(t, os.Symlink(outside, dir+"/link"))
+	id, before := w.backup(dir).ID, listTree(t, outside)
+
+	to := backup.Target{Dir: permitted, Confinement: &backup.Confinement{Folders: []string{permitted}}}
+	_, err := w.engine.Restore(t.Context(), w.repo, id, "/", to, nil)
+	noError(t, err)
+
+	to.Dir += "/link/new"
+	_, err = w.engine.Restore(t.Context(), w.repo, id, "/", to, nil)
+	if err == nil || !strings.Contains(err.Error(), "data:write") {
+		t.Errorf("got %v, want an error that names the right data:write", err)
+	}
+	differ(t, before, listTree(t, outside))
+}
