@@ -32,6 +32,7 @@ type Certificate struct {
 	RenewAt     *time.Time `json:"renew_at,omitempty" doc:"HTTPS only: time of the automatic renewal"`
 	InstalledAt *time.Time `json:"installed_at,omitempty" doc:"HTTPS only: when the server was first seen to use it"`
 	Error       string     `json:"error,omitempty" doc:"HTTPS only: why the installation failed"`
+	Warning     string     `json:"warning,omitempty" doc:"Imported only: why clients may refuse it, such as a missing intermediate certificate"`
 }
 
 // PairInput installs an HTTPS certificate on a SEP sesam server or a manager.
@@ -56,6 +57,8 @@ func showCertificate(a *API, v *fsm.View, c *fsm.Certificate) Certificate {
 	out := Certificate{Meta: metaOf(&c.Meta), Kind: certificateKind(c), Node: naming.Node(v, c.Node), Roles: some(c.Roles), NotBefore: c.NotBefore.Time(),
 		NotAfter: c.NotAfter.Time(), RevokedAt: moment(c.RevokedAt), Current: isCurrent(v, c), PEM: string(c.PEM),
 		Fingerprint: c.Fingerprint, Imported: c.Imported, Directory: c.Directory, RenewAt: moment(c.RenewAt()), InstalledAt: moment(c.InstalledAt), Error: c.Error}
+	out.Warning = httpscert.Warning(v, c)
+
 	switch {
 	case c.RevokedAt != 0:
 		out.Status = "revoked"

@@ -508,6 +508,9 @@ type Certificate struct {
 	// Status active, installing, failed, replaced, revoked or expired
 	Status    string    `json:"status"`
 	UpdatedAt time.Time `json:"updated_at"`
+
+	// Warning Imported only: why clients may refuse it, such as a missing intermediate certificate
+	Warning *string `json:"warning,omitempty"`
 }
 
 // Change defines model for Change.

@@ -1,6 +1,7 @@
 package httpscert
 
 import (
+	"crypto/x509"
 	"errors"
 	"net"
 	"strings"
@@ -122,4 +123,20 @@ func (i Issuer) seal(row *fsm.Certificate, p pki.Pair) {
 	row.Kind, row.PEM, row.Fingerprint, row.Key = fsm.HTTPSCertificate, p.CertPEM, p.Fingerprint(), pki.KeyDigest(p.Leaf.RawSubjectPublicKeyInfo)
 	row.NotBefore, row.NotAfter = fsm.At(p.Leaf.NotBefore), fsm.At(p.Leaf.NotAfter)
 	row.Sealed = pki.Seal(i.Key, "pair/"+row.ID, p.KeyPEM())
+}
+
+// Warning returns why clients may refuse an imported certificate, or "" if no reason is known.
+func Warning(v *fsm.View, c *fsm.Certificate) string {
+	if !c.Imported {
+		return ""
+	}
+
+	roots, err := x509.SystemCertPool()
+	if err != nil {
+		roots = x509.NewCertPool()
+	}
+
+	roots.AppendCertsFromPEM(v.Setting(fsm.CACertificate))
+
+	return pki.ChainWarning(c.PEM, roots)
 }

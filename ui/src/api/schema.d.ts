@@ -3155,6 +3155,8 @@ export interface components {
             status: string;
             /** Format: date-time */
             updated_at: string;
+            /** @description Imported only: why clients may refuse it, such as a missing intermediate certificate */
+            warning?: string;
         };
         Change: {
             /** Format: int64 */

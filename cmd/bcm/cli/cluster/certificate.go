@@ -74,6 +74,7 @@ func certFields(a *command.App, c client.Certificate) []format.Field {
 		{"Roles", strings.Join(c.Roles, ", ")},
 		{"Status", c.Status},
 		{"Error", format.Value(c.Error)},
+		{"Warning", format.Value(c.Warning)},
 		{"Fingerprint", format.Value(c.Fingerprint)},
 		{"Valid from", a.Time(c.NotBefore)},
 		{"Valid until", a.Time(c.NotAfter)},
@@ -115,9 +116,11 @@ func certImport(a *command.App) *cobra.Command {
 	var cert, key string
 	var wait bool
 	cmd := &cobra.Command{
-		Use:     "import NODE --cert FILE --key FILE",
-		Short:   "Install your own HTTPS certificate on a SEP sesam server or a manager",
-		Long:    "Install your own HTTPS certificate on a SEP sesam server or a manager. The PEM file has the\ncertificate first, then its chain. It is not renewed automatically: import a new one in time.",
+		Use:   "import NODE --cert FILE --key FILE",
+		Short: "Install your own HTTPS certificate on a SEP sesam server or a manager",
+		Long: `Install your own HTTPS certificate on a SEP sesam server or a manager. The PEM file has the
+certificate and its intermediate certificates, in any order. It is not renewed
+automatically: import a new one in time.`,
 		Example: "  bcm cert import sesam-1 --cert sesam-1.crt --key sesam-1.key\n  bcm cert import manager-1 --cert chain.pem --key key.pem",
 		Args:    usage.Args("NODE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -186,6 +189,9 @@ func install(a *command.App, cmd *cobra.Command, path string, body command.Chang
 	c, data, err := command.Decode[client.Certificate](g.Call(cmd.Context(), "POST", path, nil, in))
 	if err != nil {
 		return err
+	}
+	if c.Warning != nil {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", format.Line(*c.Warning))
 	}
 	if !wait {
 		return r.Write(cmd, data, "certificate %s is being installed on %s", c.Id, c.Node)

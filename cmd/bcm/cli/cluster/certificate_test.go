@@ -67,3 +67,14 @@ func TestCertificateImport(t *testing.T) {
 		}
 	}
 }
+
+// The manager's warning about a chain is printed, and the import succeeds.
+func TestCertificateImportWarns(t *testing.T) {
+	row := strings.Replace(clitest.HTTPSCertRow, `"fingerprint"`, `"warning":"one is missing","fingerprint"`, 1)
+	w := clitest.New(t).On("POST /v1/certificates", 201, row)
+
+	got := w.Run("cert", "import", "sesam-1", "--cert", os.DevNull, "--key", os.DevNull, "--wait=false")
+	if want := "warning: one is missing\n"; got.Code != 0 || got.Err != want {
+		t.Errorf("got %+v, want exit code 0 and %q", got, want)
+	}
+}

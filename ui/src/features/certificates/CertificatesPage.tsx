@@ -182,6 +182,7 @@ function facts(data: Certificate): [string, ReactNode][] {
     ['Purpose', use(data)],
     ...(data.directory ? [['Issued by', data.directory] as [string, ReactNode]] : []),
     ...(data.error ? [['Installation failed', <span key="error" className="drawer-reason">{data.error}</span>] as [string, ReactNode]] : []),
+    ...(data.warning ? [['Warning', <span key="warning" className="drawer-reason">{data.warning}</span>] as [string, ReactNode]] : []),
     ['Valid from', dateTime(data.not_before)],
     ['Valid until', dateTime(data.not_after)],
     ['In use', inUse(data)],
