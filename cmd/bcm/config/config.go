@@ -189,7 +189,7 @@ func (c *Config) readKeys(path string, set func(key string)) error {
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("configuration %s is not YAML: %w", path, err)
+			return fmt.Errorf("configuration %s is not YAML: %w%s", path, err, syntaxHint(data))
 		}
 		if err := setFields("", &doc, reflect.ValueOf(c).Elem(), set); err != nil {
 			return fmt.Errorf("configuration %s: %w", path, err)
@@ -199,7 +199,7 @@ func (c *Config) readKeys(path string, set func(key string)) error {
 
 // validate reports all errors at once.
 func (c *Config) validate() error {
-	var errs []error
+	errs := []error{c.validatePaths()}
 	if c.DataDir == "" {
 		errs = append(errs, errors.New("data_dir: must not be empty"))
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"bcm/cmd/bcm/cli/usage"
 )
 
 // readEnvironment applies the variables that replace the defaults of timeouts and pauses, and
@@ -32,7 +34,7 @@ func (c *Config) readEnvironment(set func(key string)) error {
 			continue
 		}
 
-		value, err := time.ParseDuration(text)
+		value, err := usage.Duration(text)
 		if err != nil {
 			return fmt.Errorf("%s: %q is not a duration, such as 30s or 5m", variable, text)
 		}

@@ -21,7 +21,7 @@ type section map[string]yaml.Node
 // commented out. An unknown key leads to an error with the nearest known one.
 func setFields(path string, from *yaml.Node, to reflect.Value, set func(key string)) error {
 	var values section
-	if err := decode(strings.TrimSuffix(path, "."), from, &values); err != nil {
+	if err := decodeSection(strings.TrimSuffix(path, "."), from, &values, to.Type()); err != nil {
 		return err
 	}
 	fields := make(map[string]reflect.Value)
@@ -40,10 +40,8 @@ func setFields(path string, from *yaml.Node, to reflect.Value, set func(key stri
 				return err
 			}
 			continue
-		case field.Kind() != reflect.String && value.Kind == yaml.ScalarNode:
-			value.Tag, value.Style = "", 0 // templates put numbers in quotes
 		}
-		if err := decode(path+key, &value, field.Addr().Interface()); err != nil {
+		if err := decodeValue(path+key, value, field.Addr().Interface()); err != nil {
 			return err
 		}
 		set(path + key)
@@ -51,16 +49,37 @@ func setFields(path string, from *yaml.Node, to reflect.Value, set func(key stri
 	return nil
 }
 
-// decode decodes the value of a key. Its errors have one line, for the log.
-func decode(key string, value *yaml.Node, to any) error {
-	err := value.Decode(to)
-	if wrong, ok := errors.AsType[*yaml.TypeError](err); ok {
+// decodeSection decodes the keys of a section, or of the whole file if name is empty. Its errors
+// have one line, for the log.
+func decodeSection(name string, from *yaml.Node, to *section, structure reflect.Type) error {
+	err := from.Decode(to)
+	if err == nil {
+		return nil
+	}
+
+	if from.Kind == yaml.DocumentNode {
+		from = from.Content[0]
+	}
+
+	first := structure.Field(0).Tag.Get("yaml")
+	wrong, _ := errors.AsType[*yaml.TypeError](err)
+
+	switch {
+	case from.Kind == yaml.MappingNode && wrong != nil: // a key appears twice
 		err = errors.New(strings.Join(wrong.Errors, "; "))
+	case from.Kind == yaml.MappingNode:
+	case name == "":
+		err = fmt.Errorf("line %d: write each setting as key: value, with a space after the colon", from.Line)
+	default:
+		err = fmt.Errorf("line %d: this is a section; write its keys indented below it, or as in %s: {%s: ...}",
+			from.Line, name[strings.LastIndex(name, ".")+1:], first)
 	}
-	if err != nil && key != "" {
-		return fmt.Errorf("%s: %w", key, err)
+
+	if name == "" {
+		return err
 	}
-	return err
+
+	return fmt.Errorf("%s: %w", name, err)
 }
 
 // nearest returns the word with the smallest edit distance.
