@@ -25,7 +25,8 @@ import (
 )
 
 // The examples for reverse proxies in the manual work: the console, its API, live updates, downloads
-// and the login, all below a path. The managers see the address of the person.
+// and the login, all below a path. The managers see the address of the person. One of the three
+// managers is down.
 func TestReverseProxiesAsInTheManual(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../../docs/install.md")
@@ -58,8 +59,10 @@ func TestReverseProxiesAsInTheManual(t *testing.T) {
 				t.Skipf("SKIPPED: %s was not found; install it to run this test", c.program)
 			}
 			p := m.behind(t, strings.Replace(c.around, "EXAMPLE", c.example, 1), program, c.args)
-			p.page()
 			p.login()
+			p.avoidsLostManager()
+			p.page()
+			p.redirectsWithoutSlash()
 			p.seesPerson()
 			p.calls()
 			p.streams()
@@ -111,11 +114,13 @@ func (m proxiedManager) behind(t *testing.T, config, program string, args []stri
 	t.Helper()
 	dir, host := t.TempDir(), ownHost()
 	address := testenv.ReservePort(t, host).String()
+	lost := testenv.ReservePort(t, host).String() // refuses connections
 	roots := writePair(t, dir)
 	for _, change := range [][2]string{
 		{"DIR", dir}, {"listen 443", "listen " + address}, {"/etc/nginx/example.org.pem", dir + "/pair.pem"}, {"/etc/nginx/example.org.key", dir + "/pair.pem"},
 		{"/etc/nginx/bcm-ca.pem", m.ca}, {"/etc/caddy/bcm-ca.pem", m.ca}, {"\nexample.org {", "\nhttps://example.com:" + address[len(host)+1:] + ", https://" + address + " {\ntls " + dir + "/pair.pem " + dir + "/pair.pem\nbind " + host},
-		{"manager-1:7443", m.address}, {"manager-2:7443", m.address}, {"manager-3:7443", m.address}, {"example.org", "example.com"},
+		{"manager-1:7443", m.address}, {"manager-2:7443", lost}, {"manager-3:7443", m.address},
+		{"example.org", "example.com"},
 	} {
 		config = strings.ReplaceAll(config, change[0], change[1])
 		for i := range args {
@@ -193,6 +198,25 @@ func (p *proxied) page() {
 			continue
 		}
 		p.send(http.MethodGet, strings.TrimSuffix(p.url, "/backup")+link[1], "", 200)
+	}
+}
+
+// redirectsWithoutSlash loads the console under its path without the final slash.
+func (p *proxied) redirectsWithoutSlash() {
+	p.Helper()
+
+	if resp, _ := p.send(http.MethodGet, p.url, "", 200); resp.Request.URL.Path != "/backup/" {
+		p.Errorf("got the page %s, want /backup/", resp.Request.URL.Path)
+	}
+}
+
+// avoidsLostManager sends so many requests that a careless proxy would choose the lost manager for
+// some. They have a body, because Caddy only repeats requests without one.
+func (p *proxied) avoidsLostManager() {
+	p.Helper()
+
+	for range 30 {
+		p.send(http.MethodPost, p.url+"/v1/schedules/preview", `{"name":"preview","cron":"@daily"}`, 200)
 	}
 }
 
