@@ -97,6 +97,7 @@ func withNode(ctx context.Context, c config.Config, log hclog.Logger, do func(*n
 		return err
 	}
 	defer ports.Close()
+	ports.WarnLoopback(log)
 
 	n := &node{cfg: c, log: log, at: ports.At}
 	if err := n.belong(ctx); err != nil {
