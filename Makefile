@@ -3,7 +3,8 @@
 
 SHELL     := /bin/bash
 GO        ?= go
-VERSION   ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
+COMMIT    := $(shell git describe --always --exclude='*' --dirty=.dirty 2>/dev/null)
+VERSION   ?= $(shell cat VERSION)$(if $(COMMIT),+$(COMMIT))
 LDFLAGS   := -s -w -X main.version=$(VERSION)
 STAMPS    := .stamps
 TOOLS     := $(CURDIR)/$(STAMPS)/tools
@@ -34,7 +35,7 @@ build: ui
 	@$(BUILD) -o bin/ ./cmd/...
 
 # A separate rule, so that "sudo make install" after "make build" compiles nothing as root.
-bin/bcm: $(GO_SOURCE) $(UI_SOURCE) go.mod
+bin/bcm: $(GO_SOURCE) $(UI_SOURCE) go.mod VERSION
 	@$(MAKE) --no-print-directory ui
 	@$(BUILD) -o bin/ ./cmd/bcm
 	@touch $@

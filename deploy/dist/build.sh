@@ -16,9 +16,7 @@ trap 'rm -rf "$work"' EXIT
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}
 export SOURCE_DATE_EPOCH
 
-# Versions of packages begin with a digit and contain no hyphen; ~ sorts before a release.
-version=$(sed -E 's/^v//; s/-(alpha|beta|rc)/~\1/; s/-/+/; s/-/./g' <<<"$VERSION")
-[[ $VERSION =~ ^v?[0-9]+\. ]] || version="0~$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M).$version"
+version=$(deploy/dist/version.sh "$VERSION" "$SOURCE_DATE_EPOCH")
 
 rm -f "$OUT"/bcm[-_]* "$OUT"/SHA256SUMS
 
@@ -33,7 +31,7 @@ archive() { # archive ARCH PROGRAM: the program with the documentation, units an
 	mkdir "$work/$name"
 	cp "$2" "$work/$name/"
 	cp -r README.md CHANGELOG.md LICENSE docs deploy "$work/$name/"
-	rm -rf "$work/$name"/deploy/dist/{go.mod,go.sum,nfpm.yaml,build.sh,ociimage} "$work/$name"/deploy/{,prometheus/}*_test.*
+	rm -rf "$work/$name"/deploy/dist/{go.mod,go.sum,nfpm.yaml,build.sh,version.sh,ociimage} "$work/$name"/deploy/{,prometheus/}*_test.*
 	tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c "$name" | gzip -n >"$OUT/$name.tar.gz"
 	rm -rf "${work:?}/$name"
 }
