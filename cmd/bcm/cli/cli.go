@@ -22,6 +22,19 @@ func Commands(a *command.App) []*cobra.Command {
 	for _, cmd := range all {
 		a.AddCompletion(cmd)
 		a.AddFlags(cmd)
+		addSynonyms(cmd)
 	}
 	return all
+}
+
+// synonyms are verbs that mean the same, so that nobody has to remember which one a noun has.
+var synonyms = map[string]string{"add": "create", "create": "add"}
+
+// addSynonyms lets the subcommands of a noun also run under the synonyms of their names.
+func addSynonyms(noun *cobra.Command) {
+	for _, verb := range noun.Commands() {
+		if synonym, ok := synonyms[verb.Name()]; ok {
+			verb.Aliases = append(verb.Aliases, synonym)
+		}
+	}
 }

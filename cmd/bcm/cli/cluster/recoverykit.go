@@ -47,7 +47,7 @@ func recoveryKit(a *command.App) *cobra.Command {
 certificate authority, the secrets that managers share, and the addresses of all nodes.
 The file is encrypted with a passphrase, which the command asks for twice and which never
 leaves this machine. Anyone with the file and the passphrase can read every backup: store
-them separately, and outside the cluster.
+them separately, and outside the grid.
 
 Later, recover from the file:
 

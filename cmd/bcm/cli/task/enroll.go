@@ -96,7 +96,7 @@ func clientEnroll(a *command.App) *cobra.Command {
 		Use:   "enroll CLIENT",
 		Short: "Let a machine back itself up with an agent of its own",
 		Long: `Print the command that lets a machine back itself up. Run it there as root: the machine
-joins the cluster, and its agent reads its files and runs the commands of its tasks. The
+joins the grid, and its agent reads its files and runs the commands of its tasks. The
 agent can neither read the data of other clients nor delete backups.
 
 The client is created when the machine joins. An existing client keeps its data; from then
