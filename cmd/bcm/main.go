@@ -19,13 +19,14 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/dev"
 	"bcm/cmd/bcm/manpage"
+	"bcm/cmd/bcm/recovery"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
 
 	"github.com/spf13/cobra"
 )
 
-// version is set by the linker.
+// version is set by the linker: the number in the file VERSION and the commit, as in 0.4.0+328a9bce.
 var version = "unknown"
 
 func main() {
@@ -44,7 +45,11 @@ func newRoot() *cobra.Command {
 		Version: version,
 	}
 	usage.RequireSubcommand(root)
-	root.AddCommand(newManager(), newAgent(), dev.NewCommand(), newOpenAPI(), newVersion(), manpage.New())
+
+	manager := newManager()
+	manager.AddCommand(recovery.NewPasswordsCommand())
+
+	root.AddCommand(manager, newAgent(), dev.NewCommand(), newOpenAPI(), newVersion(), manpage.New())
 	root.AddCommand(cli.Commands(command.New())...)
 	root.SetHelpCommand(newHelp())
 	root.InitDefaultCompletionCmd()

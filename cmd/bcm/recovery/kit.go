@@ -34,6 +34,16 @@ func (f *kitFlags) add(cmd *cobra.Command) {
 
 func (f *kitFlags) given() bool { return f.file != "" || f.storage != "" || f.passphrase != "" }
 
+// open decrypts the recovery kit, or the newest copy of the state, that the flags name.
+func (f *kitFlags) open(cmd *cobra.Command) (*openedKit, error) {
+	unlock := passphraseUnlocker(cmd, f.passphrase)
+	if f.file != "" {
+		return openWhole(f.file, unlock)
+	}
+
+	return newestCopy(f.storage, unlock, cmd.ErrOrStderr())
+}
+
 // recoverFromKit rebuilds a manager from a recovery kit or a copy of the state.
 func recoverFromKit(cmd *cobra.Command, c config.Config, f recoverFlags, name string) error {
 	switch {
@@ -45,14 +55,7 @@ func recoverFromKit(cmd *cobra.Command, c config.Config, f recoverFlags, name st
 	if err := checkUnused(c.DataDir); err != nil { // fails before asking for the passphrase
 		return err
 	}
-	unlock := passphraseUnlocker(cmd, f.kit.passphrase)
-	var k *openedKit
-	var err error
-	if f.kit.file != "" {
-		k, err = openWhole(f.kit.file, unlock)
-	} else {
-		k, err = newestCopy(f.kit.storage, unlock, cmd.ErrOrStderr())
-	}
+	k, err := f.kit.open(cmd)
 	if err != nil {
 		return err
 	}

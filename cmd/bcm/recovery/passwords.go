@@ -1,0 +1,84 @@
+package recovery
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"bcm/cluster/pki"
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
+
+	"github.com/spf13/cobra"
+)
+
+// NewPasswordsCommand returns the command "bcm manager repository-passwords".
+func NewPasswordsCommand() *cobra.Command {
+	var flags kitFlags
+
+	cmd := &cobra.Command{
+		Use:   "repository-passwords",
+		Short: "Print the passwords with which kopia's own program reads the repositories",
+		Long: `Print the name, the ID and the password of each repository, from a recovery kit or from
+the newest copy of the state on a storage. This contacts no manager and changes nothing.
+
+With a password and the files of a storage, kopia's own program restores backups without
+bcm. So can anyone else who gets both: store the output like the passphrase.`,
+		Example: "  (umask 077; bcm manager repository-passwords --kit bcm.kit > passwords)",
+		Args:    usage.Args(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if (flags.file == "") == (flags.storage == "") {
+				return usage.Errorf("%s needs either --kit FILE or --storage-dir DIR", cmd.CommandPath())
+			}
+
+			k, err := flags.open(cmd)
+			if err != nil {
+				return err
+			}
+			defer k.close()
+
+			from, err := k.source()
+			if err != nil {
+				return err
+			}
+
+			return from.printPasswords(cmd.OutOrStdout())
+		},
+	}
+	flags.add(cmd)
+
+	return cmd
+}
+
+// printPasswords prints a table of all repositories, sorted by name, with their decrypted passwords.
+func (s source) printPasswords(w io.Writer) error {
+	key, err := s.Secrets.Key()
+	if err != nil {
+		return err
+	}
+
+	state, err := fsm.ReadSnapshot(s.Snapshot)
+	if err != nil {
+		return fmt.Errorf("the state in the recovery kit: %w", err)
+	}
+
+	repositories := slices.SortedFunc(state.Repositories.All(), func(a, b *fsm.Repository) int {
+		return strings.Compare(a.Name, b.Name)
+	})
+
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "NAME\tID\tPASSWORD")
+
+	for _, r := range repositories {
+		password, err := pki.Open(key, "repository/"+r.ID, r.Password)
+		if err != nil {
+			return fmt.Errorf("the password of repository %s: %w", r.Name, err)
+		}
+
+		fmt.Fprintf(table, "%s\t%s\t%s\n", r.Name, r.ID, password)
+	}
+
+	return table.Flush()
+}
