@@ -29,7 +29,7 @@ import (
 // managers is down.
 func TestReverseProxiesAsInTheManual(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/install.md")
+	page, err := os.ReadFile("../../../docs/network.md")
 	check(t, err)
 	example := func(language string) string {
 		found := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindSubmatch(page)
