@@ -12,37 +12,61 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/nicholas-fedor/shoutrrr"
 	"github.com/nicholas-fedor/shoutrrr/pkg/format"
-	"github.com/nicholas-fedor/shoutrrr/pkg/types"
+	"github.com/nicholas-fedor/shoutrrr/pkg/router"
 )
 
-// sendChat sends a message to a chat service, given as a URL of the shoutrrr library.
-func sendChat(ctx context.Context, address string, m Message) error {
-	u, err := url.Parse(address)
+// sendChat sends a message to a chat service, given as a URL of the shoutrrr library. If the URL names
+// several chats, each gets the message by itself; only limits them unless it is empty.
+func sendChat(ctx context.Context, address string, only []string, m Message) error {
+	u, err := parseChatURL(address)
 	if err != nil {
-		return errors.New("the URL of the chat service: failed to parse URL")
-	}
-	if u.Scheme == "http" || u.Scheme == "https" {
-		form := cmp.Or(chatForm(u), "ntfy://HOST/TOPIC")
-		return fmt.Errorf("the URL of a chat service must begin with the name of the service, as in %s", form)
+		return err
 	}
 	if err := checkChatHost(ctx, u, net.DefaultResolver.LookupNetIP); err != nil {
 		return err
 	}
 
-	options := types.SenderOptions{HTTPClient: httpClient(chatTrust(u)), Timeout: sendLimit}
-	sender, err := shoutrrr.CreateSenderWithOptions(options, address)
+	m.Text = shorten(m.Subject+"\n\n"+m.Text, chatLimit(serviceOf(u)))
+	chats := chatsOf(u)
+	if len(chats) == 0 {
+		return postChat(ctx, u, m)
+	}
+	if len(chats) == 1 {
+		return postChat(ctx, toChat(u, chats[0]), m)
+	}
+
+	var failed recipientsError
+	for _, chat := range chats {
+		if len(only) > 0 && !slices.Contains(only, chat) {
+			continue
+		}
+		if err := postChat(ctx, toChat(u, chat), m); err != nil {
+			failed.add(fmt.Errorf("chat %s: %w", chat, err), chat)
+		}
+	}
+
+	return failed.orNil()
+}
+
+// parseChatURL parses the URL of a chat service. Its errors contain no secrets.
+func parseChatURL(address string) (*url.URL, error) {
+	u, err := url.Parse(address)
 	if err != nil {
-		return fmt.Errorf("the URL of the chat service: %s", redacted(err, address, publicHost(u)))
+		return nil, errors.New("the URL of the chat service: failed to parse URL")
+	}
+	if u.Scheme == "http" || u.Scheme == "https" {
+		form := cmp.Or(chatForm(u), "ntfy://HOST/TOPIC")
+		return nil, fmt.Errorf("the URL of a chat service must begin with the name of the service, as in %s", form)
 	}
 
-	text := shorten(m.Subject+"\n\n"+m.Text, chatLimit(serviceOf(u)))
-	if err := errors.Join(sender.Send(text, nil)...); err != nil {
-		return errors.New(redacted(err, address, publicHost(u)))
+	services := new(router.ServiceRouter).ListServices()
+	if !slices.Contains(services, serviceOf(u)) {
+		slices.Sort(services)
+		return nil, fmt.Errorf("unknown service %.32q; use one of %s", serviceOf(u), strings.Join(services, ", "))
 	}
 
-	return nil
+	return u, nil
 }
 
 // serviceOf returns the name of a chat service, such as generic for generic+https://host.
@@ -125,6 +149,10 @@ func publicHost(u *url.URL) string {
 func redacted(err error, address, host string) string {
 	scheme, rest, _ := strings.Cut(address, "://")
 	text := strings.ReplaceAll(err.Error(), address, scheme+"://…")
+
+	if decoded, err := url.QueryUnescape(rest); err == nil {
+		rest += "/" + decoded
+	}
 
 	for _, word := range strings.FieldsFunc(rest, func(r rune) bool { return strings.ContainsRune("/:@?&=", r) }) {
 		if len(word) > 3 && word != scheme && word != host {

@@ -11,7 +11,9 @@ import (
 	"net/netip"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"bcm/fsm/receiver"
@@ -74,5 +76,53 @@ func TestCheckChatHost(t *testing.T) {
 		if err := checkChatHost(t.Context(), &url.URL{Scheme: "mqtt", Host: "broker"}, lookup); (err == nil) != want {
 			t.Errorf("%s: got %v, want allowed: %v", ip, err, want)
 		}
+	}
+}
+
+func TestEachChatGetsItsOwnURL(t *testing.T) {
+	for address, want := range map[string]string{
+		"telegram://1:a@telegram?Chats=@b,7,@b&ParseMode=HTML&title=x": "[chats=7&title=x chats=%40b&title=x]",
+		"matrix://:token@host?room=ops":                                "[rooms=ops]",
+		"ntfy://host/topic?chats=a,b":                                  "[]",
+	} {
+		u, err := parseChatURL(address)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		var got []string
+		for _, chat := range chatsOf(u) {
+			got = append(got, toChat(u, chat).RawQuery)
+		}
+		if fmt.Sprint(got) != want {
+			t.Errorf("%s: got %v, want %s", address, got, want)
+		}
+	}
+}
+
+func TestLimitsOfUnknownChatService(t *testing.T) {
+	var requests atomic.Int32
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.URL.Path == "/closed":
+			w.Header().Set("Retry-After", "600")
+			w.WriteHeader(http.StatusTooManyRequests)
+		case requests.Add(1) == 1:
+			w.Header().Set("Retry-After", "1")
+			w.WriteHeader(http.StatusTooManyRequests)
+		case r.ContentLength > 2000:
+			w.WriteHeader(http.StatusRequestEntityTooLarge)
+		}
+	}))
+	defer service.Close()
+
+	m := Message{Subject: "500 failures", Text: strings.Repeat("- critical: a backup failed\n", 500)}
+	if err := Send(t.Context(), Target{Type: receiver.Chat, URL: "generic+" + service.URL}, m); err != nil {
+		t.Errorf("got %v, want a delivery after a pause", err)
+	}
+
+	err := Send(t.Context(), Target{Type: receiver.Chat, URL: "generic+" + service.URL + "/closed"}, m)
+	if got, ok := errors.AsType[*webhookError](err); !ok || got.retryAfter != 10*time.Minute {
+		t.Errorf("got %#v, want a pause of ten minutes", err)
 	}
 }

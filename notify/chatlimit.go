@@ -22,6 +22,18 @@ func chatLimit(service string) int {
 	return 3500 // many take 4096, including a title
 }
 
+// shorter returns the message with half of its text, for a server that has refused its size. It
+// returns false if the text is too short to be the cause.
+func (m Message) shorter() (Message, bool) {
+	const least = 400
+	if len(m.Text) < 2*least {
+		return m, false
+	}
+	m.Text = shorten(m.Text, len(m.Text)/2)
+
+	return m, true
+}
+
 // shorten cuts a text to limit bytes, and says how many items of its lists are left out.
 func shorten(text string, limit int) string {
 	if len(text) <= limit {

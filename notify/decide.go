@@ -18,12 +18,14 @@ type Alert struct {
 	Severity receiver.Severity
 	Text     string
 	Since    fsm.Time // 0 if unknown
+	Outage   bool     // a node has been away since then, and may just be rebooting
 }
 
 // watch remembers since when alerts exist, and since when known ones are gone. A new leader
 // begins with an empty one, which only delays notifications.
 type watch struct {
 	timing     Timing
+	began      time.Time // of the first update
 	seen, gone map[string]time.Time
 	tried      map[string]time.Time // when each queued notification was last due
 }
@@ -31,14 +33,18 @@ type watch struct {
 // update compares the current alerts with the known ones. It returns the alerts that have
 // existed for long enough, and the ids of known ones whose problem is solved.
 func (w *watch) update(v *fsm.View, alerts []Alert, now time.Time) (settled []Alert, ended []string) {
+	if w.began.IsZero() {
+		w.began = now
+	}
+
 	seen := make(map[string]time.Time, len(alerts))
-	for _, a := range alerts {
+	for _, a := range merged(alerts) {
 		since, ok := w.seen[a.ID]
 		if !ok {
 			since = now
 		}
 		seen[a.ID] = since
-		if now.Sub(since) >= w.timing.Delay {
+		if w.settled(&a, since, now) {
 			settled = append(settled, a)
 		}
 	}
@@ -58,6 +64,33 @@ func (w *watch) update(v *fsm.View, alerts []Alert, now time.Time) (settled []Al
 	}
 	w.seen, w.gone = seen, gone
 	return settled, ended
+}
+
+// settled reports whether an alert that was first seen at some time has existed for long enough.
+func (w *watch) settled(a *Alert, seen, now time.Time) bool {
+	if !a.Outage || a.Since == 0 || !w.timing.allowsReboots() {
+		return now.Sub(seen) >= w.timing.Delay
+	}
+
+	// Nodes need a moment to find a new leader.
+	return now.Sub(a.Since.Time()) >= w.timing.outageDelay() && now.Sub(w.began) >= w.timing.Delay
+}
+
+// merged joins alerts with the same id, such as those about two copies of one repository. The state
+// refuses a notification that names an id twice.
+func merged(alerts []Alert) (all []Alert) {
+	position := make(map[string]int, len(alerts))
+	for _, a := range alerts {
+		if i, ok := position[a.ID]; ok {
+			all[i].Text += "\n  " + a.Text
+			continue
+		}
+
+		position[a.ID] = len(all)
+		all = append(all, a)
+	}
+
+	return all
 }
 
 // due returns the notifications to deliver now, by receiver.
@@ -96,7 +129,7 @@ func (n *Notifier) decide(v *fsm.View, settled []Alert, ended []string, now time
 
 		untold := untoldFor(v, r, settled, now)
 		untold = untold[:fitting(untold)]
-		if len(untold) > 0 && now.Sub(lastTold(v, r, hasOutage(untold))) >= n.cfg.Timing.Interval {
+		if len(untold) > 0 && n.mayTell(v, r, untold, now) {
 			all = append(all, queueOne(fsm.NewNotification{ID: newID(), Receiver: r.ID, Type: fsm.AlertNotification, Alerts: untold}))
 		}
 	}
@@ -197,23 +230,34 @@ func solvedFor(v *fsm.View, r *fsm.Receiver, ended []string) (solved []fsm.Notif
 	return solved
 }
 
-// hasOutage reports whether one of the alerts is about a server that is down.
-func hasOutage(alerts []fsm.NotifiedAlert) bool {
-	return slices.ContainsFunc(alerts, func(a fsm.NotifiedAlert) bool {
-		return a.Severity == receiver.Critical && strings.HasPrefix(a.ID, "node_offline:")
-	})
+// massFailure is the number of alerts from which a message does not wait for the whole interval.
+const massFailure = 10
+
+// mayTell reports whether enough time has passed since a receiver's last message about new alerts.
+func (n *Notifier) mayTell(v *fsm.View, r *fsm.Receiver, untold []fsm.NotifiedAlert, now time.Time) bool {
+	last := lastTold(v, r)
+	if last == nil || slices.ContainsFunc(untold, isNodeOffline) {
+		return true // an outage has waited for a reboot already
+	}
+
+	// A mass failure takes a while, so the message after it may have its last few alerts.
+	pause := n.cfg.Timing.Interval
+	if len(untold) >= massFailure || len(last.Alerts) >= massFailure {
+		pause /= 10
+	}
+
+	return now.Sub(last.CreatedAt.Time()) >= pause
 }
 
-// lastTold returns when the last notification about alerts was queued for a receiver. An outage
-// waits only for other outages, because its effects are often reported before it.
-func lastTold(v *fsm.View, r *fsm.Receiver, outage bool) (last time.Time) {
+func isNodeOffline(a fsm.NotifiedAlert) bool { return strings.HasPrefix(a.ID, "node_offline:") }
+
+// lastTold returns the newest notification about alerts for a receiver, or nil.
+func lastTold(v *fsm.View, r *fsm.Receiver) (last *fsm.Notification) {
 	for n := range v.Notifications.By("receiver", r.ID) {
-		if outage && !hasOutage(n.Alerts) {
-			continue
-		}
-		if n.Type == fsm.AlertNotification && n.CreatedAt.Time().After(last) {
-			last = n.CreatedAt.Time()
+		if n.Type == fsm.AlertNotification && (last == nil || n.CreatedAt > last.CreatedAt) {
+			last = n
 		}
 	}
+
 	return last
 }

@@ -24,7 +24,7 @@ type dispatcher struct {
 	paused map[string]pause // by receiver
 }
 
-// pause is a time without messages that a webhook has asked for. Changing the receiver ends it.
+// pause is a time without messages that a webhook or chat service has asked for. Changing the receiver ends it.
 type pause struct {
 	until     time.Time
 	updatedAt fsm.Time // of the receiver
@@ -70,23 +70,30 @@ func (d *dispatcher) deliver(term context.Context, v *fsm.View, r *fsm.Receiver,
 	ctx, cancel := withGrace(term, sendLimit)
 	defer cancel()
 
+	t, unreadable := TargetOf(v, r, d.cfg.Open)
+	all := t.recipients()
+
 	for _, n := range queue {
 		if err := term.Err(); err != nil {
 			return err
 		}
-		m, ok := messageOf(v, n)
+		m, ok := messageOf(v, r, n)
 		if !ok {
 			continue // the state withdraws it
 		}
 
-		pending, _ := partial.Pending(r.To, n.Error)
-		err := d.send(ctx, v, r, pending, m)
+		pending, _ := partial.Pending(all, n.Error)
+		err := unreadable
+		if err == nil {
+			err = d.send(ctx, t, pending, m)
+		}
+
 		refused, onlyAddresses := errors.AsType[*recipientsError](err)
 		if onlyAddresses {
 			pending = refused.addresses
 		}
 
-		if err := d.record(ctx, r, n, pending, err); err != nil {
+		if err := d.record(ctx, r, n, failureOf(all, pending, err)); err != nil {
 			return err
 		}
 		if err != nil && !onlyAddresses {
@@ -97,33 +104,37 @@ func (d *dispatcher) deliver(term context.Context, v *fsm.View, r *fsm.Receiver,
 	return nil
 }
 
-// send sends a message to a receiver. An e-mail goes only to the pending addresses.
-func (d *dispatcher) send(ctx context.Context, v *fsm.View, r *fsm.Receiver, pending []string, m Message) error {
-	if len(r.To) > 0 && len(pending) == 0 {
-		return nil // the refused addresses were removed from the receiver
-	}
-
-	t, err := TargetOf(v, r, d.cfg.Open)
-	if err != nil {
-		return err
+// send sends a message. If the target has several recipients, only the pending ones get it.
+func (d *dispatcher) send(ctx context.Context, t Target, pending []string, m Message) error {
+	if len(t.recipients()) > 0 && len(pending) == 0 {
+		return nil // the refused ones were removed from the receiver
 	}
 	t.To = pending
 
 	return d.cfg.Send(ctx, t, m)
 }
 
-// record stores the result of an attempt, with the addresses that still need the message.
-func (d *dispatcher) record(
-	ctx context.Context, r *fsm.Receiver, n *fsm.Notification, pending []string, failure error,
-) error {
+// failureOf describes a failed attempt, with the recipients that still need the message. It returns
+// "" after a success.
+func failureOf(all, pending []string, err error) string {
+	if err == nil {
+		return ""
+	}
+
+	text := strings.ToValidUTF8(err.Error(), "?") // it quotes the server
+	if len(pending) < len(all) {
+		return partial.Describe(all, pending, text)
+	}
+
+	return text
+}
+
+// record stores the result of an attempt.
+func (d *dispatcher) record(ctx context.Context, r *fsm.Receiver, n *fsm.Notification, failure string) error {
 	log := d.cfg.Log.With("receiver", r.Name, "notification", n.ID)
-	record := &fsm.RecordNotification{ID: n.ID}
-	if failure != nil {
-		record.Error = strings.ToValidUTF8(failure.Error(), "?") // it quotes the server
-		if len(pending) < len(r.To) {
-			record.Error = partial.Describe(r.To, pending, record.Error)
-		}
-		log.Warn("notification not delivered; trying again later", "error", record.Error)
+	record := &fsm.RecordNotification{ID: n.ID, Error: failure}
+	if failure != "" {
+		log.Warn("notification not delivered; trying again later", "error", failure)
 	}
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sendLimit)

@@ -9,4 +9,6 @@
 // An alert that lasts only a few seconds is not told. All alerts of the same moment, and those
 // of the minutes after a notification, share one notification: a storage that fails causes one
 // message and not one for each client.
+//
+// Without a leader, one of the remaining managers reports that by itself, see [Notifier.WatchLeader].
 package notify

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/textproto"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,20 +20,31 @@ const confirmLimit = 10 * time.Minute
 // errUnconfirmed means that the server has the whole message, and may or may not deliver it.
 var errUnconfirmed = errors.New("it received the message, but did not confirm it")
 
-// recipientsError names the addresses that did not get an e-mail. All others got it.
+// Answers of mail servers with a special meaning (RFC 5321, 4.5.3.1.9 and 4.5.3.1.10).
+const (
+	tooManyRecipients = 452
+	tooMuchData       = 552
+)
+
+// recipientsError names the addresses or chats that did not get a message. All others got it.
 type recipientsError struct {
 	addresses []string
-	reasons   []string
+	reasons   []string // one for each address
+	postponed []string // addresses that the server may accept in another transaction
 }
 
 // Error returns the first few reasons.
 func (e *recipientsError) Error() string {
-	return strings.Join(e.reasons[:min(len(e.reasons), 3)], "; ")
+	reasons := slices.Compact(slices.Clone(e.reasons))
+
+	return strings.Join(reasons[:min(len(reasons), 3)], "; ")
 }
 
 func (e *recipientsError) add(reason error, addresses ...string) {
-	e.addresses = append(e.addresses, addresses...)
-	e.reasons = append(e.reasons, reason.Error())
+	for _, address := range addresses {
+		e.addresses = append(e.addresses, address)
+		e.reasons = append(e.reasons, reason.Error())
+	}
 }
 
 func (e *recipientsError) orNil() error {
@@ -46,6 +58,33 @@ func (e *recipientsError) orNil() error {
 // send sends an e-mail to every address that the server accepts. If anybody got it, the error is
 // nil or a [recipientsError].
 func (s *MailServer) send(ctx context.Context, to []string, m Message) error {
+	err := s.sendTogether(ctx, to, m)
+	refused, ok := errors.AsType[*recipientsError](err)
+	if !ok || len(refused.postponed) == 0 || len(refused.addresses) == len(to) {
+		return err
+	}
+
+	// The server takes only some recipients at a time.
+	var failed recipientsError
+	for i, address := range refused.addresses {
+		if !slices.Contains(refused.postponed, address) {
+			failed.add(errors.New(refused.reasons[i]), address)
+		}
+	}
+
+	err = s.send(ctx, refused.postponed, m)
+	if rest, ok := errors.AsType[*recipientsError](err); ok {
+		failed.addresses = append(failed.addresses, rest.addresses...)
+		failed.reasons = append(failed.reasons, rest.reasons...)
+	} else if err != nil {
+		failed.add(err, refused.postponed...)
+	}
+
+	return failed.orNil()
+}
+
+// sendTogether sends one e-mail to all addresses, or else one to each.
+func (s *MailServer) sendTogether(ctx context.Context, to []string, m Message) error {
 	began, err := s.transact(ctx, to, m)
 	settled := err == nil || errors.Is(err, errUnconfirmed) || errors.As(err, new(*recipientsError))
 	if settled || !began || len(to) == 1 {
@@ -68,20 +107,39 @@ func (s *MailServer) send(ctx context.Context, to []string, m Message) error {
 	return failed.orNil()
 }
 
-// transact sends one e-mail over one connection. began reports whether the server accepted the
-// sender, so that an error may be due to a recipient.
+// transact sends one e-mail, and shortens it until the server accepts its size. began reports whether
+// the server accepted the sender, so that an error may be due to a recipient.
 func (s *MailServer) transact(ctx context.Context, to []string, m Message) (began bool, err error) {
 	err = s.session(ctx, func(c *smtp.Client) error {
-		c.SkipSMTPUTF8(isASCII(s.From + strings.Join(to, ""))) // later hops may lack the extension
-		if err := c.Mail("<" + s.From + ">"); err != nil {
-			return fmt.Errorf("sender %s: %w", s.From, err)
+		if err := s.begin(c, to); err != nil {
+			return err
 		}
 		began = true
 
 		return s.submit(c, to, m)
 	})
 
+	answer, ok := errors.AsType[*textproto.Error](err)
+	if !ok || answer.Code != tooMuchData {
+		return began, err
+	}
+	if short, ok := m.shorter(); ok {
+		return s.transact(ctx, to, short)
+	}
+
 	return began, err
+}
+
+// begin starts a transaction by naming the sender.
+func (s *MailServer) begin(c *smtp.Client, to []string) error {
+	from := s.senderAddress()
+	c.SkipSMTPUTF8(isASCII(from + strings.Join(to, ""))) // later hops may lack the extension
+
+	if err := c.Mail("<" + from + ">"); err != nil {
+		return fmt.Errorf("sender %s: %w", from, err)
+	}
+
+	return nil
 }
 
 // submit names the recipients, and sends the message to those that the server accepts.
@@ -107,6 +165,9 @@ func (s *MailServer) submit(c *smtp.Client, to []string, m Message) error {
 		}
 		refused.add(err, address)
 
+		if answer.Code == tooManyRecipients {
+			refused.postponed = append(refused.postponed, address)
+		}
 		if answer.Code >= 500 { // the receiver's rule may exclude the alert about it
 			m.Text += "\n\nThe mail server refused to deliver this message to " + address + "."
 		}

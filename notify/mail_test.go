@@ -24,6 +24,8 @@ type oddServer struct {
 	hangUpAfter string            // a command
 	poison      string            // a recipient for which the whole message is refused
 	scan        time.Duration     // only in a bubble
+	maxTo       int               // recipients of one message; 0 for any number
+	maxSize     int               // bytes of one message; 0 for any size
 
 	mu   sync.Mutex
 	got  []string // recipients
@@ -54,6 +56,8 @@ func (s *oddServer) serve(conn net.Conn) {
 			answer = "250-hello\r\n250 SMTPUTF8"
 		case verb == "EHLO", verb == "HELO", strings.HasSuffix(line, "SMTPUTF8"):
 			answer = "504 refused"
+		case verb == "RCPT" && s.maxTo > 0 && len(to) == s.maxTo:
+			answer = "452 too many recipients"
 		case verb == "RCPT" && answer[0] == '2':
 			to = append(to, strings.Trim(rest, "TO:<>"))
 		}
@@ -64,6 +68,9 @@ func (s *oddServer) receive(c *textproto.Conn, to []string) (answer string) {
 	text, err := c.ReadDotBytes()
 	if err != nil || slices.Contains(to, s.poison) {
 		return "554 refused"
+	}
+	if s.maxSize > 0 && len(text) > s.maxSize {
+		return "552 too large"
 	}
 	time.Sleep(s.scan)
 
@@ -111,12 +118,16 @@ func TestReachableAddressesGetMailOnce(t *testing.T) {
 		"hangs up early":   {&oddServer{answers: gone, hangUpAfter: second}, "[a@x c@x] [b@x]", ""},
 		"refuses the data": {&oddServer{poison: "b@x"}, "[a@x c@x] [b@x]", ""},
 		"hangs up late":    {&oddServer{hangUpAfter: "."}, "[a@x b@x c@x] []", ""},
+		"one at a time":    {&oddServer{maxTo: 1, answers: gone}, "[a@x c@x] [b@x]", ""},
+		"small messages":   {&oddServer{maxSize: 10_000}, "[a@x b@x c@x] []", "more; see the console"},
 		"knows no RSET":    {&oddServer{answers: map[string]string{"RSET": "502 no"}}, "[a@x b@x c@x] []", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			target := Target{Type: receiver.Email, To: []string{"a@x", "b@x", "c@x"}, Mail: c.server.start(t)}
 			refused := new(recipientsError)
-			err := Send(t.Context(), target, TestMessage("n1", "grid", time.Now()))
+			m := TestMessage("n1", "grid", time.Now())
+			m.Text = strings.Repeat("- critical: a backup failed\n", 100)
+			err := Send(t.Context(), target, m)
 			if err != nil && !errors.As(err, &refused) {
 				t.Fatal(err)
 			}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	netmail "net/mail"
 	"os"
 	"strconv"
 	"strings"
@@ -24,6 +25,16 @@ import (
 type MailServer struct {
 	receiver.MailServer
 	Password string
+}
+
+// senderAddress returns the address of the sender without its name.
+func (s *MailServer) senderAddress() string {
+	sender, err := netmail.ParseAddress(s.From)
+	if err != nil {
+		return s.From
+	}
+
+	return sender.Address
 }
 
 // DefaultSecurity returns the usual encryption for the port of a mail server.
@@ -75,7 +86,7 @@ func (s *MailServer) client(ctx context.Context) (*mail.Client, error) {
 	}
 	options = append(options,
 		mail.WithTLSConfig(trust),
-		mail.WithHELO(heloName(hostname, s.From)),
+		mail.WithHELO(heloName(hostname, s.senderAddress())),
 		mail.WithDialContextFunc(s.dialFunc(ctx, trust)),
 	)
 
@@ -109,6 +120,7 @@ func (s *MailServer) dialFunc(session context.Context, trust *tls.Config) mail.D
 // heloName returns the name for the greeting. Many servers demand a fully qualified one, so a
 // short host name gets the domain of the sender.
 func heloName(hostname, from string) string {
+	hostname = strings.ReplaceAll(hostname, "_", "-") // not allowed in a greeting
 	_, domain, _ := strings.Cut(from, "@")
 	if strings.Contains(hostname, ".") || domain == "" || domain[0] == '[' || !isASCII(domain) {
 		return hostname
@@ -149,9 +161,22 @@ func (s *MailServer) session(ctx context.Context, use func(*smtp.Client) error) 
 	return nil
 }
 
-// Check connects to the server and logs in.
-func (s *MailServer) Check(ctx context.Context) error {
-	return s.session(ctx, func(*smtp.Client) error { return nil })
+// Check connects to the server, logs in, and asks whether it takes e-mails from the sender to some
+// addresses. It sends nothing.
+func (s *MailServer) Check(ctx context.Context, to ...string) error {
+	return s.session(ctx, func(c *smtp.Client) error {
+		if err := s.begin(c, to); err != nil {
+			return err
+		}
+
+		for _, address := range to {
+			if err := c.Rcpt("<" + address + ">"); err != nil {
+				return fmt.Errorf("recipient %s: %w", address, err)
+			}
+		}
+
+		return nil
+	})
 }
 
 // explain says what to do about a failed connection to the mail server.

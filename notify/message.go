@@ -3,6 +3,7 @@ package notify
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -29,23 +30,69 @@ func TestMessage(id, cluster string, now time.Time) Message {
 
 // messageOf returns the message of a notification; false if all its alerts have ended before
 // anybody was told.
-func messageOf(v *fsm.View, n *fsm.Notification) (Message, bool) {
+func messageOf(v *fsm.View, r *fsm.Receiver, n *fsm.Notification) (Message, bool) {
 	current := *n
 	if n.Type == fsm.AlertNotification {
 		if current.Alerts = v.Current(n); len(current.Alerts) == 0 {
 			return Message{}, false
 		}
 	}
-	m := Message{ID: n.ID, Cluster: string(v.Setting(fsm.ClusterID)), Type: string(n.Type), At: n.CreatedAt.Time(), Alerts: current.Alerts,
-		Subject: Subject(&current), Text: listed(current.Alerts)}
-	switch n.Type {
-	case fsm.ReportNotification:
-		_, m.Text, _ = strings.Cut(n.Report, "\n\n")
-	case fsm.ResolvedNotification:
-		m.Text = "These problems are solved:\n\n" + m.Text
-	case fsm.AlertNotification:
+
+	return render(v, current, zoneOf(&r.Rule)), true
+}
+
+// render returns a notification as a message, with its times in a time zone.
+func render(v *fsm.View, n fsm.Notification, zone *time.Location) Message {
+	m := Message{
+		ID:      n.ID,
+		Cluster: string(v.Setting(fsm.ClusterID)),
+		Type:    string(n.Type),
+		At:      n.CreatedAt.Time().In(zone),
 	}
-	return m, true
+
+	if n.Type == fsm.ReportNotification {
+		m.Subject = Subject(&n)
+		_, m.Text, _ = strings.Cut(inZone(n.Report, zone), "\n\n")
+
+		return m
+	}
+
+	alerts := slices.Clone(n.Alerts)
+	for i := range alerts {
+		alerts[i].Text = inZone(alerts[i].Text, zone)
+	}
+
+	return m.about(alerts)
+}
+
+// about returns the message with the subject and the text for some alerts.
+func (m Message) about(alerts []fsm.NotifiedAlert) Message {
+	n := &fsm.Notification{Type: fsm.NotificationType(m.Type), Alerts: alerts}
+	m.Alerts = alerts
+	m.Subject, m.Text = Subject(n), listed(alerts)
+
+	if n.Type == fsm.ResolvedNotification {
+		m.Text = "These problems are solved:\n\n" + m.Text
+	}
+
+	return m
+}
+
+// timeLayout is the form of times in the texts of alerts and reports, and utcTime matches them.
+const timeLayout = "2006-01-02 15:04 MST"
+
+var utcTime = regexp.MustCompile(`\b\d{4}-\d\d-\d\d \d\d:\d\d UTC\b`)
+
+// inZone converts the times in a text to a time zone.
+func inZone(text string, zone *time.Location) string {
+	return utcTime.ReplaceAllStringFunc(text, func(found string) string {
+		at, err := time.Parse(timeLayout, found)
+		if err != nil {
+			return found
+		}
+
+		return at.In(zone).Format(timeLayout)
+	})
 }
 
 // Subject returns the subject line of a notification.
@@ -69,6 +116,7 @@ const maxSummary = 120
 // there are.
 func summary(alerts []fsm.NotifiedAlert) string {
 	first, _, _ := strings.Cut(alerts[0].Text, ". ")
+	first, _, _ = strings.Cut(first, "\n")
 	if runes := []rune(first); len(runes) > maxSummary {
 		first = string(runes[:maxSummary-1]) + "…"
 	}

@@ -68,9 +68,9 @@ func (g *grid) receiver(id string, rule receiver.Rule) {
 // always is the rule of a receiver without a daily report.
 var always = receiver.Rule{Report: -1, Zone: "UTC"}
 
-// lead runs a notifier until the returned function ends its term.
-func (g *grid) lead() (end func()) {
-	n := New(Config{Cluster: g, Log: hclog.NewNullLogger(), NewID: pki.NewID, Timing: g.timing,
+// notifier returns a notifier for the grid.
+func (g *grid) notifier() *Notifier {
+	return New(Config{Cluster: g, Log: hclog.NewNullLogger(), NewID: pki.NewID, Timing: g.timing,
 		Alerts: func(*fsm.View) ([]Alert, error) { return g.current(), nil },
 		Protection: func(*fsm.View) (Protection, error) {
 			return Protection{Clients: 3, Problems: []string{"web-1: No task backs it up."}}, nil
@@ -89,6 +89,11 @@ func (g *grid) lead() (end func()) {
 			g.got = append(g.got, m)
 			return nil
 		}})
+}
+
+// lead runs a notifier until the returned function ends its term.
+func (g *grid) lead() (end func()) {
+	n := g.notifier()
 	term, cancel := context.WithCancel(g.t.Context())
 	ended := make(chan error, 1)
 	go func() {
@@ -151,11 +156,12 @@ func TestNotifications(t *testing.T) {
 		g.show(nil)
 		g.expect(time.Minute) // it was too short
 
-		for i := range 100 {
+		for i := range 9 {
 			g.show(append(g.current(), problem("node_offline", fmt.Sprint("s", i), receiver.Critical)))
 		}
-		g.expect(time.Minute, "ops@example.org bcm: critical: s0 is offline (and 99 more)")
-		g.show(append(g.current(), problem("node_offline", "late", receiver.Critical), problem("hint", "h", receiver.Notice)))
+		g.expect(time.Minute, "ops@example.org bcm: critical: s0 is offline (and 8 more)")
+		late := problem("backup_failed", "late", receiver.Critical)
+		g.show(append(g.current(), late, problem("hint", "h", receiver.Notice)))
 		g.expect(time.Minute) // soon after the last one
 		g.expect(5*time.Minute, "ops@example.org bcm: critical: late is offline")
 		g.expect(24 * time.Hour)
@@ -163,7 +169,7 @@ func TestNotifications(t *testing.T) {
 		g.show(g.current()[1:])
 		g.expect(time.Minute, "ops@example.org bcm: solved: s0 is offline")
 		g.show(nil)
-		g.expect(time.Minute, "ops@example.org bcm: solved: late is offline (and 99 more)")
+		g.expect(time.Minute, "ops@example.org bcm: solved: late is offline (and 8 more)")
 		if n := g.State.Now().KnownAlerts.Len(); n != 0 {
 			t.Errorf("%d alerts are still known", n)
 		}
@@ -186,7 +192,7 @@ func TestConfiguredTiming(t *testing.T) {
 		g.expect(time.Second)
 		g.expect(2*time.Second, "ops@example.org bcm: critical: s1 is offline")
 
-		g.show(append(g.current(), problem("node_offline", "s2", receiver.Critical)))
+		g.show(append(g.current(), problem("backup_failed", "s2", receiver.Critical)))
 		g.expect(8 * time.Second)
 		g.expect(2*time.Second, "ops@example.org bcm: critical: s2 is offline")
 

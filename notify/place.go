@@ -3,10 +3,42 @@ package notify
 import (
 	"net/mail"
 	"net/url"
+	"slices"
+	"strings"
 
 	"bcm/fsm/errcode"
 	"bcm/fsm/receiver"
 )
+
+// Addresses returns the plain addresses in entries as people write them: with names, with spaces, or
+// several in one. It keeps an entry that it can't read, which [Target.Place] then refuses.
+func Addresses(entries []string) (all []string) {
+	for _, entry := range entries {
+		list, err := mail.ParseAddressList(entry)
+		if err != nil {
+			list, err = mail.ParseAddressList(strings.ReplaceAll(entry, ";", ",")) // as Outlook writes lists
+		}
+		if err != nil {
+			all = append(all, entry)
+		}
+
+		for _, one := range list {
+			all = append(all, one.Address)
+		}
+	}
+	slices.Sort(all)
+
+	return slices.Compact(all)
+}
+
+// CheckChatURL returns an error that says how to write a URL if it names no chat service.
+func CheckChatURL(address string) error {
+	if _, err := parseChatURL(address); err != nil {
+		return errcode.InvalidField("url", "%v", err)
+	}
+
+	return nil
+}
 
 // Place checks the addresses of a receiver. It returns its URL without secrets, which can be
 // anywhere except in the scheme and the host.
@@ -21,7 +53,7 @@ func (t Target) Place() (string, error) {
 	}
 	u, err := url.Parse(t.URL)
 	switch {
-	case err != nil || u.Scheme == "":
+	case err != nil || u.Scheme == "" || u.User == nil && strings.Contains(u.Fragment, "@"):
 		return "", errcode.InvalidField("url", "is not a URL, such as https://hooks.example.org/bcm; "+
 			"in a password or token, write %s", "# as %23, % as %25, / as %2F and ? as %3F")
 	case t.Type == receiver.Webhook && (u.Scheme != "https" && u.Scheme != "http" || u.Host == ""):

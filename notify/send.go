@@ -19,10 +19,24 @@ import (
 // Target is where a message goes, with all secrets.
 type Target struct {
 	Type receiver.Type
-	To   []string   // e-mail addresses
+	To   []string   // e-mail addresses, or some of the chats in the URL
 	Mail MailServer // sends the e-mails
 	URL  string     // of a webhook or chat service
 	Key  string     // signs the messages to a webhook
+}
+
+// recipients returns the e-mail addresses or the chats that get a message independently of each other.
+func (t Target) recipients() []string {
+	if t.Type != receiver.Chat {
+		return t.To
+	}
+
+	u, err := url.Parse(t.URL)
+	if err != nil {
+		return nil
+	}
+
+	return chatsOf(u)
 }
 
 // sendLimit bounds a request to a webhook or chat service, and each step before the content of an e-mail.
@@ -38,7 +52,7 @@ func Send(ctx context.Context, t Target, m Message) error {
 	case receiver.Webhook:
 		return sendWebhook(ctx, t.URL, t.Key, m)
 	case receiver.Chat:
-		return sendChat(ctx, t.URL, m)
+		return sendChat(ctx, t.URL, t.To, m)
 	}
 	return fmt.Errorf("unknown type of receiver %q", t.Type)
 }
@@ -51,7 +65,9 @@ type client struct{ http.Client }
 func (c *client) Do(r *http.Request) (*http.Response, error) {
 	answer, err := c.Client.Do(r)
 	if errors.As(err, new(x509.UnknownAuthorityError)) {
-		return nil, fmt.Errorf("%w; add the authority to the system's trust store on every manager", withoutURL(err))
+		const advice = "add the authority to the system's trust store on every manager, and restart them"
+
+		return nil, fmt.Errorf("%w; %s", withoutURL(err), advice)
 	}
 
 	return answer, withoutURL(err)

@@ -14,6 +14,7 @@ import (
 	"net/http/httptest"
 	"net/mail"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -302,6 +303,38 @@ func TestRefusalsOfWebhooks(t *testing.T) {
 		})
 		if got.retryAfter != c.pause || !strings.Contains(got.text, c.text) {
 			t.Errorf("%d: got %q and %v, want %q and %v", c.status, got.text, got.retryAfter, c.text, c.pause)
+		}
+	}
+}
+
+func TestWebhookWithLimitGetsEachAlertOnce(t *testing.T) {
+	ids := make(chan string, 1000)
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var body webhookBody
+		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 20_000)).Decode(&body); err != nil {
+			w.WriteHeader(http.StatusRequestEntityTooLarge)
+		}
+		for _, a := range body.Data.Alerts {
+			ids <- a.ID
+		}
+	}))
+	defer hook.Close()
+
+	alerts := make([]fsm.NotifiedAlert, 500)
+	for i := range alerts {
+		alerts[i] = fsm.NotifiedAlert{ID: strconv.Itoa(i), Severity: receiver.Critical, Text: "a backup failed"}
+	}
+	m := Message{ID: "n1", Type: "alert"}.about(alerts)
+	if err := Send(t.Context(), Target{Type: receiver.Webhook, URL: hook.URL, Key: NewKey()}, m); err != nil {
+		t.Fatal(err)
+	}
+
+	if len(ids) != len(alerts) {
+		t.Fatalf("got %d alerts, want %d", len(ids), len(alerts))
+	}
+	for _, want := range alerts {
+		if got := <-ids; got != want.ID {
+			t.Fatalf("got the alert %s, want %s", got, want.ID)
 		}
 	}
 }

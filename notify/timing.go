@@ -8,6 +8,7 @@ type Timing struct {
 	// gone before its problem counts as solved.
 	Delay time.Duration
 	// Interval is the shortest time between two notifications about new alerts to one receiver.
+	// Outages of nodes and mass failures are sent sooner.
 	Interval time.Duration
 	// CheckEvery is the time between two checks of the alerts; it must be positive. A new leader
 	// waits as long before its first one, so that the last leader can record what it has delivered.
@@ -25,4 +26,21 @@ func DefaultTiming() Timing {
 		CheckEvery:  10 * time.Second,
 		RetryWithin: time.Hour,
 	}
+}
+
+// rebootTime is how long a node may be away before anybody is told. The leader gives a node that was
+// shut down the same time.
+const rebootTime = 150 * time.Second
+
+// allowsReboots reports whether outages wait for a reboot. They don't if the operator has asked for
+// quicker messages than usual.
+func (t Timing) allowsReboots() bool { return t.Delay >= DefaultTiming().Delay }
+
+// outageDelay returns how long a node must be away before anybody is told.
+func (t Timing) outageDelay() time.Duration {
+	if !t.allowsReboots() {
+		return t.Delay
+	}
+
+	return max(t.Delay, rebootTime)
 }

@@ -14,6 +14,7 @@ import (
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
+	"bcm/fsm"
 	"bcm/fsm/receiver"
 )
 
@@ -82,13 +83,41 @@ func sendWebhook(ctx context.Context, url, key string, m Message) error {
 		return err
 	}
 	defer answer.Body.Close()
+	if answer.StatusCode == http.StatusRequestEntityTooLarge {
+		return sendSmaller(ctx, url, key, m, refusalOf(answer))
+	}
 	if answer.StatusCode/100 != 2 {
 		return refusalOf(answer)
 	}
 	return nil
 }
 
-// webhookError is the answer of a webhook that did not accept a message.
+// sendSmaller divides a message that is too large for a webhook, or shortens it if it has no list of
+// alerts. The parts have the same ids at each attempt, so that the webhook can detect repetitions.
+func sendSmaller(ctx context.Context, url, key string, m Message, refusal error) error {
+	if len(m.Alerts) < 2 {
+		short, ok := m.shorter()
+		if !ok {
+			return refusal
+		}
+
+		return sendWebhook(ctx, url, key, short)
+	}
+
+	half := len(m.Alerts) / 2
+	for i, alerts := range [][]fsm.NotifiedAlert{m.Alerts[:half], m.Alerts[half:]} {
+		part := m.about(alerts)
+		part.ID = fmt.Sprintf("%s-%d", m.ID, i+1)
+
+		if err := sendWebhook(ctx, url, key, part); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// webhookError is the answer of a webhook or chat service that did not accept a message.
 type webhookError struct {
 	text       string
 	retryAfter time.Duration // the pause that it asks for

@@ -28,6 +28,15 @@ const (
 // All returns all types, sorted by name.
 func All() []Type { return slices.Clone(all) }
 
+// Completions returns the name and the meaning of each type, separated by a tab, for shells.
+func Completions() (lines []string) {
+	for _, t := range all {
+		lines = append(lines, t.Name+"\t"+t.Meaning)
+	}
+
+	return lines
+}
+
 // Named returns the type with a name.
 func Named(name string) (Type, bool) {
 	i := slices.IndexFunc(all, func(t Type) bool { return t.Name == name })

@@ -1,3 +1,3 @@
 // Package alerttype lists the types of alerts, for the check of receivers, completion, the daily
-// report and the manual.
+// report, the API and the manual.
 package alerttype
