@@ -23,6 +23,10 @@ const (
 	byMembers     = "plan:members"
 )
 
+// restartGrace is how long a node that was shut down may stay away before it is offline. It allows
+// for a reboot, and leaves time to notify people within three minutes.
+const restartGrace = 150 * time.Second
+
 // reconciler runs on the leader. It updates raft's configuration and the status of nodes to
 // match the state and the last contacts. It keeps nothing that the next leader could not
 // find out as well.
@@ -73,6 +77,9 @@ func (k *reconciler) statusChanges(v *fsm.View, now time.Time) []fsm.Command {
 		}
 		to := observed(n, seen, k.began, now, silence(n, k.cfg.NodeTimeout))
 		to, reason := k.diskStatus(n, to, now)
+		if n.Status == fsm.Left && to == fsm.Offline {
+			seen, reason = leftAt(n, seen), "it was shut down, and is not in maintenance"
+		}
 		if to != n.Status {
 			cmds = append(cmds, &fsm.MarkNode{ID: n.ID, From: n.Status, To: to, Reason: reason, LastSeen: fsm.At(seen)})
 		}
@@ -101,12 +108,27 @@ func observed(n *fsm.Node, seen, began, now time.Time, timeout time.Duration) fs
 		if heard && seen.Sub(n.UpdatedAt.Time()) > settleFor {
 			return fsm.Online
 		}
+
+		overdue := n.Mode != fsm.Maintenance && now.Sub(leftAt(n, seen)) >= restartGrace
+		if overdue && now.Sub(began) >= timeout {
+			return fsm.Offline
+		}
 	case fsm.Online, fsm.Degraded:
 		if !heard && now.Sub(began) >= timeout {
 			return fsm.Offline
 		}
 	}
 	return n.Status
+}
+
+// leftAt returns when a node has signed off. Editing the node moves its time of change, so the last
+// contact counts if it is known.
+func leftAt(n *fsm.Node, seen time.Time) time.Time {
+	if seen.IsZero() {
+		return n.UpdatedAt.Time()
+	}
+
+	return seen
 }
 
 // changeGroup makes at most one change to raft's configuration. Removed managers leave

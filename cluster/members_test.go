@@ -39,12 +39,26 @@ func TestObserved(t *testing.T) {
 		{"left, delayed contact", fsm.Left, ago(1), long, ago(2), fsm.Left},
 		{"left, back again", fsm.Left, ago(1), long, ago(60), fsm.Online},
 		{"left, silent", fsm.Left, ago(30), long, ago(60), fsm.Left},
+		{"left, slow reboot", fsm.Left, ago(149), long, ago(149), fsm.Left},
+		{"left for too long", fsm.Left, ago(150), long, ago(150), fsm.Offline},
+		{"left for too long, edited since", fsm.Left, ago(150), long, ago(5), fsm.Offline},
+		{"left for too long, no contact in this term", fsm.Left, time.Time{}, ago(9), ago(150), fsm.Offline},
+		{"left for too long, but the term has just begun", fsm.Left, time.Time{}, ago(8), long, fsm.Left},
 	}
 	for _, tt := range tests {
 		n := &fsm.Node{Meta: fsm.Meta{UpdatedAt: fsm.At(tt.changed)}, Status: tt.status}
 		if got := observed(n, tt.seen, tt.began, now, 9*time.Second); got != tt.want {
 			t.Errorf("%s: %s, want %s", tt.name, got, tt.want)
 		}
+	}
+}
+
+func TestNodeInMaintenanceStaysLeft(t *testing.T) {
+	then := time.Unix(1_000_000, 0)
+	n := &fsm.Node{Meta: fsm.Meta{UpdatedAt: fsm.At(then)}, Status: fsm.Left, Mode: fsm.Maintenance}
+
+	if got := observed(n, then, then, then.Add(time.Hour), 9*time.Second); got != fsm.Left {
+		t.Errorf("got %s, want %s", got, fsm.Left)
 	}
 }
 

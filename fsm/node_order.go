@@ -203,9 +203,17 @@ func (v *View) readable(repository, wanted string) []string {
 	if !ok {
 		return nil
 	}
-	ids := slices.Clone(r.Storages)
+	ids := v.StoragesWithData(r)
 	slices.SortStableFunc(ids, func(a, b string) int { return cmp.Compare(v.down(a), v.down(b)) })
 	return ids
+}
+
+// StoragesWithData returns the storages from which a repository can be read, the primary one first.
+// It leaves out those that still wait for their first copy.
+func (v *View) StoragesWithData(r *Repository) []string {
+	return slices.DeleteFunc(slices.Clone(r.Storages), func(id string) bool {
+		return id != r.Storages[0] && !v.Complete(r, id) && !v.hasCopy(r, id)
+	})
 }
 
 // down returns 0 for an online node and 1 for any other, to sort by.

@@ -283,7 +283,7 @@ func (p *placePass) reachable(j *fsm.Job) bool {
 	case changes(j.Kind):
 		return usable(p.v, r.Storages[0])
 	}
-	return slices.ContainsFunc(r.Storages, func(id string) bool { return usable(p.v, id) })
+	return slices.ContainsFunc(p.v.StoragesWithData(r), func(id string) bool { return usable(p.v, id) })
 }
 
 // changes reports whether jobs of a kind change the primary copy of a repository.

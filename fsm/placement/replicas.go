@@ -120,13 +120,11 @@ func (c *Chooser) whyLeaving(n *fsm.Node, w *requirements, stay []*fsm.Node) str
 }
 
 // longGone reports whether a storage has been gone for so long that its copies count as
-// lost.
+// lost. A storage that was shut down may just be rebooting; otherwise it soon becomes offline.
 func (c *Chooser) longGone(n *fsm.Node) bool {
-	switch n.Status {
-	case fsm.Left:
-		return true
-	case fsm.Offline:
-		return n.Mode != fsm.Maintenance && max(n.LastSeen, n.CreatedAt).Add(copyOfflineGrace) <= c.now
+	if n.Status != fsm.Offline || n.Mode == fsm.Maintenance {
+		return false
 	}
-	return false
+
+	return max(n.LastSeen, n.CreatedAt).Add(copyOfflineGrace) <= c.now
 }

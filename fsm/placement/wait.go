@@ -88,12 +88,12 @@ func JobWait(v *fsm.View, j *fsm.Job) Wait {
 	if j.Kind.Maintains() && v.Jobs.Count("lease", r.ID) > 0 {
 		return waitf("another maintenance job of this repository is running")
 	}
-	from := r.Storages
+	from := v.StoragesWithData(r)
 	switch {
 	case j.Storage != "":
 		from = []string{j.Storage}
-	case (j.Kind == fsm.ForgetJob || j.Kind == fsm.PruneJob) && len(from) > 0:
-		from = from[:1]
+	case (j.Kind == fsm.ForgetJob || j.Kind == fsm.PruneJob) && len(r.Storages) > 0:
+		from = r.Storages[:1]
 	}
 	what := "repository " + r.Name
 	if b, ok := v.Backups.Get(j.Backup); ok {
@@ -161,6 +161,8 @@ func absence(v *fsm.View, id, has string) Wait {
 		name += ", which has " + has + ","
 	}
 	switch {
+	case n.Status == fsm.Left:
+		return Wait{Text: name + " was shut down", Node: id, Since: n.UpdatedAt}
 	case !n.Up():
 		return Wait{Text: fmt.Sprintf("%s is %s", name, n.Status), Node: id, Since: max(n.LastSeen, n.CreatedAt)}
 	case n.Mode == fsm.Maintenance:
