@@ -71,6 +71,10 @@ func newVeiledWorld(t *testing.T) (w *world, eve string) {
 func TestResponsesOmitHiddenObjects(t *testing.T) {
 	w, eve := newVeiledWorld(t)
 	asks := slices.DeleteFunc(goldenRequests(), func(q asked) bool {
+		if q.id == "listAlertTypes" {
+			return true // its fixed texts contain "files", which is also the name of a hidden task
+		}
+
 		return q.method != "GET" && !strings.Contains(q.path, "preview") && !strings.Contains(q.path, "explain")
 	})
 	asks = append(asks, asked{"listEvents", "GET", "/v1/events?limit=1000", ""}, asked{"listRepositories", "GET", "/v1/repositories?q=c1", ""},

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"bcm/fsm"
 	"bcm/notify/alerttype"
@@ -27,12 +26,10 @@ func TestStorageThatLeftIsMissed(t *testing.T) {
 	}
 
 	w.Must(t, "node:n2", &fsm.LeaveNode{ID: "n2"})
-	w.Tick(110 * time.Second)
 	missed(false)
-	w.Tick(10 * time.Second)
+	w.Must(t, "plan:members", &fsm.MarkNode{ID: "n2", From: fsm.Left, To: fsm.Offline})
 	missed(true)
 
-	w.want(t, 200, "PUT", "/v1/alerts/node_offline:nodes:n2/silence", `{}`)
 	w.want(t, 200, "PATCH", "/v1/nodes/n2", `{"site":"cellar"}`)
 	missed(true)
 	w.want(t, 200, "PATCH", "/v1/nodes/n2", `{"mode":"maintenance"}`)
@@ -45,10 +42,73 @@ func TestRestartOfManagerRaisesNoAlert(t *testing.T) {
 	w.status.Members[1].Healthy, w.status.Members[2].Healthy = true, true
 	w.Must(t, "node:m1", &fsm.LeaveNode{ID: "m1"})
 
-	for _, want := range []bool{false, true} {
+	missed := func(want bool) {
+		t.Helper()
 		w.mentions(t, "/v1/alerts", "no_failure_tolerance", want)
 		w.mentions(t, "/v1/alerts", "node_offline", want)
-		w.Tick(2 * time.Minute)
+	}
+
+	missed(false)
+	w.Must(t, "plan:members", &fsm.MarkNode{ID: "m1", From: fsm.Left, To: fsm.Offline})
+	missed(true)
+	w.want(t, 200, "PATCH", "/v1/nodes/m1", `{"mode":"maintenance"}`)
+	missed(false)
+}
+
+// A storage that waits for its first copy can't stand in for the one with the data.
+func TestEmptyStorageIsNotRead(t *testing.T) {
+	w, _ := newNotifyWorld(t)
+	twoStorages(t, w)
+	w.Must(t, "node:n2", &fsm.LeaveNode{ID: "n2"})
+
+	w.mentions(t, "/v1/files?name=a.txt", `"unavailable":["storage-1"]`, true)
+	if got := w.view().AccessTo("r1", "").Storages; len(got) != 1 || got[0].ID != "n2" {
+		t.Errorf("got the storages %v to read from, want only n2", got)
+	}
+}
+
+func TestHarmOfOfflineNodes(t *testing.T) {
+	w, _ := newNotifyWorld(t)
+	w.Admit(t, "b8", "backup-8", fsm.RoleBackupManager)
+	w.Admit(t, "s8", "storage-8", fsm.RoleStorage)
+	for _, id := range []string{"b8", "s8"} {
+		w.Must(t, "plan:members", &fsm.MarkNode{ID: id, From: fsm.Online, To: fsm.Offline})
+	}
+
+	w.mentions(t, "/v1/alerts", "Other storages take the backups instead of storage-8", true)
+	w.mentions(t, "/v1/alerts", "Other nodes run the backups of backup-8", true)
+
+	w.want(t, 200, "PATCH", "/v1/tasks/t1", `{"nodes":["backup-8"]}`)
+	w.mentions(t, "/v1/alerts", "No other node may run the backups of files: backup-8", true)
+}
+
+func TestAddressesWithNames(t *testing.T) {
+	w, sent := newNotifyWorld(t)
+	const from = "Datensicherung München <bcm@example.org>"
+	server := w.want(t, 200, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:587","from":"`+from+`"}`)
+	if server["from"] != from {
+		t.Errorf("got the sender %q, want %q", server["from"], from)
+	}
+	w.want(t, 422, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:587","from":"a@x, b@x"}`)
+
+	w.want(t, 201, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["Ada Ü <a@x>; c@x"," b@x, a@x"]}`)
+	w.want(t, 200, "PATCH", "/v1/receivers/ops", `{"to":["c@x, Bob <b@x>, a@x"]}`) // the same, so no test
+	if got, want := sent(), []string{"test a@x b@x c@x"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestWrongChatURLsAreRefusedUntested(t *testing.T) {
+	w, _ := newNotifyWorld(t)
+	for url, want := range map[string]string{
+		"https://hooks.slack.com/services/A/B/C": "slack://hook:A-B-C@webhook",
+		"telegramm://token@telegram":             "telegram, twilio",
+		"ntfy://user:12#34@ntfy/topic":           "%23",
+	} {
+		answer := w.ask(t, "POST", "/v1/receivers?untested=true", `{"name":"c","type":"chat","url":"`+url+`"}`)
+		if answer.Code != 422 || !strings.Contains(answer.Body.String(), want) {
+			t.Errorf("%s: got %d %s, want 422 with %q", url, answer.Code, answer.Body, want)
+		}
 	}
 }
 

@@ -68,8 +68,9 @@ func TestFindAnywhereNamesMissedClients(t *testing.T) {
 	w.Must(t, "plan:members", &fsm.MarkNode{ID: "n3", From: fsm.Online, To: fsm.Offline, LastSeen: fsm.At(w.Clock())})
 	part := w.want(t, 200, "GET", "/v1/files?name=a.txt", "")
 	missed := fmt.Sprint(part["missed"])
-	if items := part["items"].([]any); len(items) != 1 || missed != "[map[client:web-1 reason:storage-2, which has the data of web-1, is offline]]" || part["searched"] != 2.0 {
-		t.Errorf("%v", part)
+	want := "[map[client:web-1 reason:storage-2, which has the data of web-1, is offline unavailable:[storage-2]]]"
+	if items := part["items"].([]any); len(items) != 1 || missed != want || part["searched"] != 2.0 {
+		t.Errorf("got %v, want one item, two searched clients and %s", part, want)
 	}
 	w.Must(t, "user:admin", &fsm.CreateBackup{ID: "waits", Client: "web-1", Source: &fsm.Source{Paths: []string{"/"}}})
 	wait, _ := w.want(t, 200, "GET", "/v1/backups/waits", "")["waits_for"].(map[string]any)

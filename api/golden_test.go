@@ -188,6 +188,7 @@ func watchRequests() []asked {
 		{"getPeers", "GET", "/v1/status/peers", ""},
 		{"listEvents", "GET", "/v1/events?action=user.create", ""},
 		{"listAlerts", "GET", "/v1/alerts", ""},
+		{"listAlertTypes", "GET", "/v1/alert-types", ""},
 		{"listProtection", "GET", "/v1/protection", ""},
 		{"getBackupLog", "GET", "/v1/backups/b1/log", ""},
 		{"explainAccess", "GET", "/v1/access/explain?user=ada&right=users:write", ""},

@@ -1,6 +1,8 @@
 package api
 
 import (
+	"net/mail"
+	"strings"
 	"time"
 
 	"bcm/api/alerts"
@@ -8,6 +10,8 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/receiver"
 	"bcm/notify"
+	"bcm/notify/alerttype"
+	"bcm/notify/probe"
 )
 
 // Notification is a message to a receiver.
@@ -67,10 +71,12 @@ func showNotification(_ *API, v *fsm.View, n *fsm.Notification) Notification {
 // MailServer is the SMTP server that sends the e-mails of the cluster.
 type MailServer struct {
 	Address  string `json:"address" doc:"host:port; empty if no mail server is set" example:"mail.example.org:587"`
-	Security string `json:"security,omitempty" doc:"starttls (default), tls, or none"`
+	Security string `json:"security,omitempty" doc:"starttls, tls or none; default tls for port 465, otherwise starttls"`
 	User     string `json:"user,omitempty"`
-	From     string `json:"from" doc:"Sender of the e-mails" example:"bcm@example.org"`
+	From     string `json:"from" doc:"Sender of the e-mails, with or without a name" example:"bcm@example.org"`
 	CA       string `json:"ca,omitempty" doc:"PEM certificate of the authority that signed the server's certificate; empty for the authorities of the system"`
+
+	Warnings []string `json:"warnings,omitempty" readOnly:"true" doc:"Problems that the test has found, after a change"`
 }
 
 // MailServerInput sets the mail server.
@@ -86,6 +92,7 @@ func mailServerArea() area {
 		get("/v1/mail-server", fsm.ClusterRead, "getMailServer", "Get the mail server", read(getMailServer)),
 		put("/v1/mail-server", fsm.ClusterWrite, "setMailServer", "Set the mail server, after connecting to it", take(setMailServer)).with(untested),
 		del("/v1/mail-server", fsm.ClusterWrite, "removeMailServer", "Remove the mail server", do(removeMailServer)),
+		get("/v1/alert-types", fsm.Self, "listAlertTypes", "List the types of alerts", read(listAlertTypes)),
 		put("/v1/alerts/{alert}/silence", fsm.BackupsRun, "silenceAlert", "Stop notifications about an alert", take(silenceAlert)),
 		del("/v1/alerts/{alert}/silence", fsm.BackupsRun, "endSilence", "Start notifications about an alert again", do(endSilence)),
 	}
@@ -100,9 +107,11 @@ func setMailServer(c *call, in *MailServerInput) (MailServer, error) {
 	if in.Address == "" {
 		return MailServer{}, invalid("address", "is required, such as mail.example.org:587")
 	}
-	if _, err := (notify.Target{To: []string{in.From}}).Place(); err != nil {
-		return MailServer{}, invalid("from", "%q is not an e-mail address, such as bcm@example.org", in.From)
+	from, err := senderOf(c.view, in.From)
+	if err != nil {
+		return MailServer{}, err
 	}
+	in.From = from
 	if in.Security == "" {
 		in.Security = string(notify.DefaultSecurity(in.Address))
 	}
@@ -116,8 +125,10 @@ func setMailServer(c *call, in *MailServerInput) (MailServer, error) {
 	if err != nil {
 		return MailServer{}, err
 	}
+
+	var warnings []string
 	if !untested {
-		if err := server.Check(c.ctx()); err != nil {
+		if warnings, err = c.prober().MailServer(c.ctx(), server); err != nil {
 			return MailServer{}, invalid("address", "%v", err)
 		}
 	}
@@ -125,7 +136,70 @@ func setMailServer(c *call, in *MailServerInput) (MailServer, error) {
 	if _, err := c.apply(&fsm.SetMailServer{Server: server.MailServer}); err != nil {
 		return MailServer{}, err
 	}
-	return getMailServer(c)
+
+	out, err := getMailServer(c)
+	out.Warnings = warnings
+
+	return out, err
+}
+
+// senderNamesSince is the version of the stored formats from which the sender may have a name.
+const senderNamesSince = 7
+
+// senderOf checks the sender of e-mails, and returns it as it is stored.
+func senderOf(v *fsm.View, text string) (string, error) {
+	sender, err := mail.ParseAddress(text)
+	if err == nil {
+		_, err = notify.Target{To: []string{sender.Address}}.Place()
+	}
+
+	switch {
+	case err != nil:
+		const forms = "bcm@example.org or Backups <bcm@example.org>"
+
+		return "", invalid("from", "%q is not an e-mail address, such as %s", text, forms)
+	case sender.Name == "":
+		return sender.Address, nil
+	case v.Version() < senderNamesSince:
+		return "", invalid("from", "can have a name only after all managers are upgraded; use %s", sender.Address)
+	}
+
+	return strings.TrimSpace(text), nil
+}
+
+// prober returns what tests receivers and the mail server on the managers.
+func (c *call) prober() probe.Prober {
+	remote, _ := c.Cluster.(probe.Remote)
+
+	return probe.Prober{
+		View:   c.view,
+		Self:   c.Name,
+		Leader: c.Cluster.Leadership().LeaderName,
+		Send:   probe.Send(c.Notify),
+		Remote: remote,
+	}
+}
+
+// AlertTypes lists all types of alerts.
+type AlertTypes struct {
+	Items []AlertType `json:"items"`
+	Total int         `json:"total"`
+}
+
+// AlertType is a type of alert.
+type AlertType struct {
+	Name    string `json:"name" doc:"As in the kind of an alert and in the alerts of a receiver" example:"node_offline"`
+	Meaning string `json:"meaning"`
+	Remedy  string `json:"remedy"`
+}
+
+func listAlertTypes(*call) (AlertTypes, error) {
+	var items []AlertType
+	for _, t := range alerttype.All() {
+		items = append(items, AlertType{Name: t.Name, Meaning: t.Meaning, Remedy: t.Remedy})
+	}
+
+	return AlertTypes{Items: items, Total: len(items)}, nil
 }
 
 func removeMailServer(c *call) error {
@@ -186,6 +260,7 @@ func (a *API) CurrentAlerts(v *fsm.View) ([]notify.Alert, error) {
 	out := make([]notify.Alert, 0, len(all.Items))
 	for _, one := range all.Items {
 		alert := notify.Alert{ID: one.ID, Kind: one.Kind, Severity: receiver.Severity(one.Severity), Text: one.Text}
+		alert.Outage = one.Outage()
 		if one.Since != nil {
 			alert.Since = fsm.At(*one.Since)
 		}

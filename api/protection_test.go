@@ -32,15 +32,16 @@ func TestProtection(t *testing.T) {
 		then time.Duration
 		want string
 	}{
-		"a good backup":                  {nil, 0, "protected:"},
-		"one missed slot":                {nil, 30 * time.Hour, "protected:"},
-		"two missed slots":               {nil, 40 * time.Hour, "overdue: The newest good backup of files is from 2026-03-01 12:00 UTC. A newer one was due by 01:30 UTC."},
-		"younger than the maximum age":   {[]fsm.Command{age(50 * time.Hour)}, 40 * time.Hour, "protected:"},
-		"older than the maximum age":     {[]fsm.Command{age(time.Hour)}, 2 * time.Hour, "overdue: The newest good backup of files is from 12:00 UTC. A newer one was due by 13:00 UTC."},
+		"a good backup":                {nil, 0, "protected:"},
+		"one missed slot":              {nil, 30 * time.Hour, "protected:"},
+		"two missed slots":             {nil, 40 * time.Hour, "overdue: The newest good backup of files is from 2026-03-01 12:00 UTC. A newer one was due by 2026-03-03 01:30 UTC."},
+		"younger than the maximum age": {[]fsm.Command{age(50 * time.Hour)}, 40 * time.Hour, "protected:"},
+		"older than the maximum age": {[]fsm.Command{age(time.Hour)}, 2 * time.Hour, "overdue: The newest good backup of files is from " +
+			"2026-03-01 12:00 UTC. A newer one was due by 2026-03-01 13:00 UTC."},
 		"no schedule":                    {[]fsm.Command{&fsm.UpdateTask{ID: "t1", Schedule: &none}}, 0, "unscheduled: No schedule starts files."},
 		"no schedule, but a maximum age": {[]fsm.Command{age(time.Hour), &fsm.UpdateTask{ID: "t1", Schedule: &none}}, 0, "protected:"},
 		"a paused schedule":              {[]fsm.Command{&fsm.UpdateSchedule{ID: "s1", Paused: new(true)}}, 0, "unscheduled: No schedule starts files."},
-		"a disabled task":                {[]fsm.Command{&fsm.UpdateTask{ID: "t1", Enabled: new(bool)}}, 0, "unscheduled: No task backs it up, because files is disabled. Its newest backup is from 12:00 UTC."},
+		"a disabled task":                {[]fsm.Command{&fsm.UpdateTask{ID: "t1", Enabled: new(bool)}}, 0, "unscheduled: No task backs it up, because files is disabled. Its newest backup is from 2026-03-01 12:00 UTC."},
 		"the only backup was deleted":    {[]fsm.Command{&fsm.DeleteBackup{ID: "b1", Job: "forget"}}, 0, "unprotected: All its backups were deleted."},
 		"no second copy":                 {[]fsm.Command{&fsm.UpdateClient{ID: "cl1", Copies: new(2)}}, 0, "at_risk: Only 1 of 2 copies can be used."},
 	} {
@@ -107,7 +108,7 @@ func TestProtectionOfNewTasks(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	w.Tick(40 * time.Hour)
-	if got, _ := w.protected(t, "?q=db-1"); len(got) != 1 || got[0] != "db-1 unprotected: dump has no backup that can be restored. One was due by 01:30 UTC." {
+	if got, _ := w.protected(t, "?q=db-1"); len(got) != 1 || got[0] != "db-1 unprotected: dump has no backup that can be restored. One was due by 2026-03-03 01:30 UTC." {
 		t.Errorf("%q", got)
 	}
 }

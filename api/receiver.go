@@ -1,8 +1,6 @@
 package api
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,6 +26,8 @@ type Receiver struct {
 	URL     string   `json:"url" doc:"URL of the webhook or chat service without its secrets; empty for e-mail"`
 	Key     string   `json:"key,omitempty" doc:"Key that signs the messages to a webhook (standardwebhooks.com); only shown when the receiver is created"`
 	ReceiverRule
+
+	Warnings []string `json:"warnings,omitempty" doc:"Problems that the test has found; only shown after a change"`
 }
 
 // ReceiverRule says which alerts a receiver gets, and when.
@@ -37,7 +37,7 @@ type ReceiverRule struct {
 	Weekdays []string `json:"weekdays" doc:"mon, tue, wed, thu, fri, sat or sun; empty for every day"`
 	Hours    string   `json:"hours" doc:"Time of day for notifications, such as 08:00-18:00; empty for the whole day. Alerts outside these hours are sent when the hours begin, if they still exist"`
 	ReportAt string   `json:"report_at" doc:"Time of the daily report, such as 07:00; empty for none"`
-	Zone     string   `json:"zone" doc:"Time zone of these times"`
+	Zone     string   `json:"zone" doc:"Time zone of these times, and of those in messages"`
 }
 
 // ReceiverInput creates a receiver.
@@ -185,6 +185,7 @@ func createReceiver(c *call, in *ReceiverInput) (Receiver, error) {
 	if rule.Zone == "" {
 		rule.Zone = "UTC"
 	}
+	in.To = notify.Addresses(in.To)
 	cmd := &fsm.PutReceiver{ID: pki.NewID(), New: true, Name: in.Name, Enabled: in.Enabled == nil || *in.Enabled, Type: receiver.Type(in.Type), To: in.To}
 	target := notify.Target{Type: cmd.Type, To: in.To, URL: in.URL}
 	if cmd.Type == receiver.Webhook {
@@ -220,8 +221,9 @@ func updateReceiver(c *call, in *ReceiverChange) (Receiver, error) {
 	assign(&rule.Hours, in.Hours)
 	assign(&rule.ReportAt, in.ReportAt)
 	assign(&rule.Zone, in.Zone)
+	to.To = notify.Addresses(to.To)
 	cmd.To = to.To
-	return c.putReceiver(cmd, rule, to, in.URL != nil || !slices.Equal(slices.Sorted(slices.Values(to.To)), old.To))
+	return c.putReceiver(cmd, rule, to, in.URL != nil || !slices.Equal(to.To, old.To))
 }
 
 // assign sets a field if a change has a value for it.
@@ -249,13 +251,20 @@ func (c *call) putReceiver(cmd *fsm.PutReceiver, rule ReceiverRule, to notify.Ta
 	if cmd.Place, err = to.Place(); err != nil {
 		return Receiver{}, err
 	}
+	if test && to.Type == receiver.Chat && to.URL != "" {
+		if err := notify.CheckChatURL(to.URL); err != nil {
+			return Receiver{}, err
+		}
+	}
 	cmd.Sealed, cmd.Key = c.sealed("receiver/"+cmd.ID, to.URL), c.sealed("receiver/"+cmd.ID, to.Key)
 	untested, err := c.yes("untested")
 	if err != nil {
 		return Receiver{}, err
 	}
+
+	var warnings []string
 	if test && !untested {
-		if err := c.sendTest(to); err != nil {
+		if warnings, err = c.sendTest(to); err != nil {
 			return Receiver{}, err
 		}
 	}
@@ -263,35 +272,38 @@ func (c *call) putReceiver(cmd *fsm.PutReceiver, rule ReceiverRule, to notify.Ta
 	if err != nil {
 		return Receiver{}, err
 	}
-	return showReceiver(c.API, c.view, r), nil
+
+	out := showReceiver(c.API, c.view, r)
+	out.Warnings = warnings
+
+	return out, nil
 }
 
-// sendTest sends a test message.
-func (c *call) sendTest(to notify.Target) error {
+// sendTest sends a test message from the leader.
+func (c *call) sendTest(to notify.Target) (warnings []string, err error) {
 	if to.Type == receiver.Email && to.Mail.Address == "" {
 		server, err := notify.MailServerOf(c.view, c.Open)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if server.Address == "" {
-			return fsm.Errorf(fsm.Conflict, "no mail server is set; set one first (bcm mail-server set)")
+			return nil, fsm.Errorf(fsm.Conflict, "no mail server is set; set one first (bcm mail-server set)")
 		}
 		to.Mail = server
 	}
-	ctx, cancel := context.WithTimeout(c.ctx(), 30*time.Second)
-	defer cancel()
-	err := c.Notify(ctx, to, notify.TestMessage(pki.NewID(), string(c.view.Setting(fsm.ClusterID)), c.Now()))
+
+	message := notify.TestMessage(pki.NewID(), string(c.view.Setting(fsm.ClusterID)), c.Now())
+	warnings, err = c.prober().Receiver(c.ctx(), to, message)
 	if err == nil {
-		return nil
+		return warnings, nil
 	}
+
 	field := "url"
 	if to.Type == receiver.Email {
 		field = "to"
 	}
-	if errors.Is(err, context.DeadlineExceeded) {
-		err = errors.New("it did not answer within 30 seconds")
-	}
-	return invalid(field, "the test message was not delivered: %v", err)
+
+	return nil, invalid(field, "the test message was not delivered: %v", err)
 }
 
 func testReceiver(c *call) error {
@@ -303,7 +315,9 @@ func testReceiver(c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.sendTest(to)
+	_, err = c.sendTest(to)
+
+	return err
 }
 
 func removeReceiver(c *call) error {

@@ -27,6 +27,7 @@ const (
 	pathRemove      = "/v1/remove"   // target -> nothing
 	pathRestore     = "/v1/restore"  // a snapshot -> nothing
 	pathFolder      = "/v1/folder"   // nodeAnswer -> nothing
+	pathProbe       = "/v1/probe"    // probeRequest -> nothing
 )
 
 const (
@@ -52,14 +53,20 @@ type calls struct {
 	changes    *rpc.Client // and reads
 	heartbeats *rpc.Client
 	short      *rpc.Client // calls that are answered without using the log
+	probes     *rpc.Client // calls that wait for servers outside the grid
 }
 
 func newCalls(p *transport.Port) *calls {
-	return &calls{rpc.NewClient(p, callConns), rpc.NewClient(p, sideConns), rpc.NewClient(p, sideConns)}
+	return &calls{
+		changes:    rpc.NewClient(p, callConns),
+		heartbeats: rpc.NewClient(p, sideConns),
+		short:      rpc.NewClient(p, sideConns),
+		probes:     rpc.NewClient(p, callConns),
+	}
 }
 
 func (c *calls) close() {
-	for _, one := range []*rpc.Client{c.changes, c.heartbeats, c.short} {
+	for _, one := range []*rpc.Client{c.changes, c.heartbeats, c.short, c.probes} {
 		one.Close()
 	}
 }
@@ -100,6 +107,7 @@ func (n *Node) handler() http.Handler {
 	mux.HandleFunc("POST "+pathRemove, rpc.Handle(n.log, n.handleRemove))
 	mux.HandleFunc("POST "+pathRestore, n.handleRestore)
 	mux.HandleFunc("POST "+pathFolder, rpc.Handle(n.log, n.handleFolder))
+	mux.HandleFunc("POST "+pathProbe, rpc.Handle(n.log, n.handleProbe))
 	return mux
 }
 

@@ -54,6 +54,11 @@ type Config struct {
 
 	Tasks map[string]Task // run while this member leads, by name
 
+	Background []func(ctx context.Context) // run while this member runs, whoever leads
+
+	// Probe tests a server outside the grid for another manager, see [Node.Probe]. It may be nil.
+	Probe func(ctx context.Context, body []byte) error
+
 	Network network.Network // zero value: the network of the operating system
 
 	// Free measures the file system of a directory. Tests replace it.

@@ -129,6 +129,9 @@ func (n *Node) Run(ctx context.Context) error {
 	for _, part := range []func(context.Context){n.batches.run, n.forwards.run, n.leader.follow(n.raft), n.lead, n.gossip.Run, n.soft.Run, n.orders.run, n.exchangeAddresses, n.auditRefusedLogins, n.compactLog} {
 		group.Go(func() error { part(work); return nil })
 	}
+	for _, run := range n.cfg.Background {
+		group.Go(func() error { run(work); return nil })
+	}
 	group.Go(func() error { return n.watch(work) })
 	group.Go(func() error { return n.serveMembership(work) })
 	group.Go(func() error { return n.watchMembership(work) })

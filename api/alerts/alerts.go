@@ -38,7 +38,12 @@ type Alert struct {
 	Action   *Action        `json:"action" doc:"Request that carries out the next step; null if no single request can"`
 
 	Silence *Silence `json:"silence" doc:"Set while the alert is silenced, so that no notifications are sent about it"`
+
+	outage bool
 }
+
+// Outage reports whether the cause of the alert is a node that is away, and may just be rebooting.
+func (a *Alert) Outage() bool { return a.outage }
 
 // Impact says what a problem means for backed up data.
 type Impact string

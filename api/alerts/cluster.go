@@ -7,7 +7,6 @@ import (
 
 	"bcm/api/backend"
 	"bcm/api/naming"
-	"bcm/api/protection"
 	"bcm/fsm"
 )
 
@@ -43,16 +42,40 @@ func (a *collector) ofCluster() {
 			cause: "The managers have no leader, because most of them are down or can't reach each other",
 			next:  "Start the missing managers", command: "systemctl start bcm-manager"})
 	case len(voters) > 1 && s.FailureTolerance == 0 && !explained:
-		a.add(problem{severity: critical, kind: "no_failure_tolerance", impact: AtRisk, object: cluster,
-			harm:  "If one more manager fails, no new backups start and nothing can be changed",
-			cause: whyNoTolerance(voters, failed),
-			next:  "Start failed managers, or add managers until at least three are running", command: "systemctl start bcm-manager"})
+		since := a.firstOutage(s.Members)
+		a.add(problem{
+			severity: critical,
+			kind:     "no_failure_tolerance",
+			impact:   AtRisk,
+			object:   cluster,
+			since:    since,
+			outage:   since != 0,
+			harm:     "If one more manager fails, no new backups start and nothing can be changed",
+			cause:    whyNoTolerance(voters, failed),
+			next:     "Start failed managers, or add managers until at least three are running",
+			command:  "systemctl start bcm-manager",
+		})
 	case len(voters) == 1:
 		a.add(problem{severity: warning, kind: "single_manager", impact: AtRisk, object: cluster,
 			harm:  "If " + voters[0] + " fails, no new backups start and nothing can be changed",
 			cause: "It is the only manager",
 			next:  "Add two managers, so that one may fail", command: "bcm token create --roles cluster-manager --uses 2"})
 	}
+}
+
+// firstOutage returns since when a voter has been offline, or 0 if none is.
+func (a *collector) firstOutage(members []backend.Member) (first fsm.Time) {
+	for _, m := range members {
+		n, ok := a.View.Nodes.Get(m.ID)
+		if !ok || !m.Voter || n.Status != fsm.Offline {
+			continue
+		}
+		if first == 0 || n.LastSeen < first {
+			first = n.LastSeen
+		}
+	}
+
+	return first
 }
 
 func whyNoTolerance(voters, failed []string) string {
@@ -94,11 +117,11 @@ func (a *collector) ofManagers(members []backend.Member) (explained bool) {
 	return explained && !others
 }
 
-// plannedAbsence reports whether a node was shut down for maintenance, or may just be restarting.
+// plannedAbsence reports whether a node is in maintenance, or was shut down and may just be restarting.
 func (a *collector) plannedAbsence(id string) bool {
 	n, ok := a.View.Nodes.Get(id)
 
-	return ok && n.Status == fsm.Left && !protection.Missing(a.View, n, a.Now)
+	return ok && (n.Status == fsm.Left || n.Mode == fsm.Maintenance)
 }
 
 func firstUpper(text string) string {

@@ -15,7 +15,7 @@ func (a *collector) ofNode(n *fsm.Node) {
 	}
 	node := naming.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name)
 	switch {
-	case protection.Missing(a.View, n, a.Now):
+	case protection.Missing(n):
 		a.ofOffline(n, node)
 	case n.Status == fsm.Degraded:
 		if n.Has(fsm.RoleManager) && a.Access.May(fsm.ClusterRead) {
@@ -46,10 +46,16 @@ func unitOf(n *fsm.Node) string {
 
 // ofOffline reports an offline node, and which data or work depends on it.
 func (a *collector) ofOffline(n *fsm.Node, node naming.Object) {
-	p := problem{severity: critical, kind: "node_offline", impact: AtRisk, object: node, since: n.LastSeen, cause: firstUpper(n.Reason),
-		next: "Start its agent", command: "systemctl start " + unitOf(n)}
-	if n.Status == fsm.Left {
-		p.since, p.cause = n.UpdatedAt, "It was shut down, and is not in maintenance"
+	p := problem{
+		severity: critical,
+		kind:     "node_offline",
+		impact:   AtRisk,
+		object:   node,
+		since:    n.LastSeen,
+		outage:   true,
+		cause:    firstUpper(n.Reason),
+		next:     "Start its agent",
+		command:  "systemctl start " + unitOf(n),
 	}
 
 	offline, been := "offline since "+a.at(p.since), "has been offline since "+a.at(p.since)
@@ -57,6 +63,7 @@ func (a *collector) ofOffline(n *fsm.Node, node naming.Object) {
 		offline, been = "offline", "is offline"
 	}
 	only, newest := a.onlyOn(n)
+	stranded := a.strandedTasks(n)
 	switch {
 	case n.Has(fsm.RoleSesam):
 		p.impact, p.harm = Other, fmt.Sprintf("%s can't be managed here, because it %s", n.Name, been)
@@ -68,10 +75,16 @@ func (a *collector) ofOffline(n *fsm.Node, node naming.Object) {
 	case n.Has(fsm.RoleManager):
 		p.harm = fmt.Sprintf("One manager fewer may fail: %s %s", n.Name, been)
 		p.next = "Start the manager"
-	case n.Has(fsm.RoleStorage):
+	case a.View.Repositories.Count("storage", n.ID) > 0:
 		p.harm = fmt.Sprintf("Backups have one copy fewer: %s %s", n.Name, been)
+	case n.Has(fsm.RoleStorage) && !a.anyReady(fsm.RoleStorage):
+		p.harm = fmt.Sprintf("No backups run, because no storage is available: %s %s", n.Name, been)
 	case n.Has(fsm.RoleBackupManager) && !a.anyReady(fsm.RoleBackupManager):
 		p.harm = fmt.Sprintf("No backups run, because no backup manager is available: %s %s", n.Name, been)
+	case len(stranded) > 0:
+		p.harm = fmt.Sprintf("No other node may run the backups of %s: %s %s", listed(stranded), n.Name, been)
+	case n.Has(fsm.RoleStorage):
+		p.impact, p.harm = Other, fmt.Sprintf("Other storages take the backups instead of %s, %s", n.Name, offline)
 	case n.Has(fsm.RoleBackupManager):
 		p.impact, p.harm = Other, fmt.Sprintf("Other nodes run the backups of %s, %s", n.Name, offline)
 	case n.Has(fsm.RoleClient): // a machine may be switched off at night; an alert tells when its backup is too old
@@ -90,6 +103,46 @@ func (a *collector) anyReady(role string) bool {
 		}
 	}
 	return false
+}
+
+// strandedTasks returns the names of the enabled tasks that a backup manager may run, and no
+// available one. Tasks that the user may not see appear once, as "a task".
+func (a *collector) strandedTasks(n *fsm.Node) (names []string) {
+	if !n.Has(fsm.RoleBackupManager) {
+		return nil
+	}
+
+	var available []*fsm.Node
+	for other := range a.View.Nodes.By("role", fsm.RoleBackupManager) {
+		if other.Ready(fsm.RoleBackupManager) {
+			available = append(available, other)
+		}
+	}
+
+	for t := range a.View.Tasks.All() {
+		client, ok := a.View.Clients.Get(t.Client)
+		if !ok || !t.Enabled || client.Node != "" {
+			continue
+		}
+
+		mayRun := func(m *fsm.Node) bool {
+			chosen := len(t.Nodes) == 0 || slices.Contains(t.Nodes, m.ID)
+
+			return chosen && m.WhyUnfit(&client.Placement.Managers) == ""
+		}
+		if !mayRun(n) || slices.ContainsFunc(available, mayRun) {
+			continue
+		}
+
+		if a.Access.May(fsm.BackupsRead) && a.Sees(t) {
+			names = append(names, t.Name)
+		} else {
+			names = append(names, "a task")
+		}
+	}
+	slices.Sort(names)
+
+	return slices.Compact(names)
 }
 
 // onlyOn returns the clients whose only copy is on a storage, and those of which other storages

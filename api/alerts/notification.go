@@ -30,6 +30,9 @@ func (a *collector) ofNotifications() {
 
 		if n := a.oldestUndelivered(r); n != nil {
 			p.since, p.harm = n.CreatedAt, r.Name+" gets no messages about problems"
+			if partial.Is(n.Error) {
+				p.harm = "Some chats of " + p.object.Name + " get no messages about problems"
+			}
 			p.cause = because("Notifications have not arrived since "+a.at(n.CreatedAt), n.Error)
 			p.next = "Check the receiver and the mail server, and send a test message"
 			p.command = "bcm receiver test " + word(r.Name)
@@ -45,10 +48,12 @@ func (a *collector) ofNotifications() {
 	}
 }
 
-// oldestUndelivered returns the oldest notification that keeps failing and has reached nobody, or nil.
+// oldestUndelivered returns the oldest notification that keeps failing, or nil. It skips e-mails that
+// have reached somebody.
 func (a *collector) oldestUndelivered(r *fsm.Receiver) (oldest *fsm.Notification) {
 	for n := range a.View.Notifications.By("receiver", r.ID) {
-		if n.Status != fsm.NotificationQueued || n.Failures == 0 || partial.Is(n.Error) {
+		partlyMailed := len(r.To) > 0 && partial.Is(n.Error)
+		if n.Status != fsm.NotificationQueued || n.Failures == 0 || partlyMailed {
 			continue
 		}
 

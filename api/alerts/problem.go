@@ -22,6 +22,7 @@ type problem struct {
 	command        string // for the next step
 	related        *naming.Object
 	action         *Action
+	outage         bool // a node is away, since the start of the problem
 }
 
 // collector collects the current problems that the user may see.
@@ -33,6 +34,7 @@ type collector struct {
 func (a *collector) add(p problem) {
 	alert := Alert{ID: fsm.AlertID(p.kind, p.object.Kind, p.object.ID), Severity: p.severity, Kind: p.kind, Object: p.object,
 		Impact: p.impact, Harm: sentence(p.harm), Cause: sentence(p.cause), NextStep: sentence(p.next), Command: p.command, Related: p.related, Action: p.action}
+	alert.outage = p.outage
 	if p.since != 0 {
 		at := p.since.Time()
 		alert.Since = &at
@@ -55,7 +57,7 @@ func sentence(text string) string {
 }
 
 // at formats a time for the text of an alert.
-func (a *collector) at(t fsm.Time) string { return protection.Moment(t, a.Now) }
+func (a *collector) at(t fsm.Time) string { return protection.Moment(t) }
 
 // maxNamed is the number of objects that a text names.
 const maxNamed = 3

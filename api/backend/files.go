@@ -82,6 +82,8 @@ type ClientFile struct {
 type MissedClient struct {
 	Client string `json:"client" doc:"Name of the client"`
 	Reason string `json:"reason"`
+
+	Unavailable []string `json:"unavailable,omitempty" doc:"Storages with its data, if none of them is running"`
 }
 
 // FileVersion is a version of a file in backups.

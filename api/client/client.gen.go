@@ -154,6 +154,23 @@ type Alert struct {
 	Text string `json:"text"`
 }
 
+// AlertType defines model for AlertType.
+type AlertType struct {
+	Meaning string `json:"meaning"`
+
+	// Name As in the kind of an alert and in the alerts of a receiver
+	//
+	// Examples: node_offline
+	Name   string `json:"name"`
+	Remedy string `json:"remedy"`
+}
+
+// AlertTypes defines model for AlertTypes.
+type AlertTypes struct {
+	Items []AlertType `json:"items"`
+	Total int64       `json:"total"`
+}
+
 // Alerts defines model for Alerts.
 type Alerts struct {
 	// Items Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among these, the most severe come first
@@ -2070,14 +2087,17 @@ type MailServer struct {
 	// Ca PEM certificate of the authority that signed the server's certificate; empty for the authorities of the system
 	Ca *string `json:"ca,omitempty"`
 
-	// From Sender of the e-mails
+	// From Sender of the e-mails, with or without a name
 	//
 	// Examples: bcm@example.org
 	From string `json:"from"`
 
-	// Security starttls (default), tls, or none
+	// Security starttls, tls or none; default tls for port 465, otherwise starttls
 	Security *string `json:"security,omitempty"`
 	User     *string `json:"user,omitempty"`
+
+	// Warnings Problems that the test has found, after a change
+	Warnings *[]string `json:"warnings,omitempty"`
 }
 
 // MailServerInput defines model for MailServerInput.
@@ -2090,7 +2110,7 @@ type MailServerInput struct {
 	// Ca PEM certificate of the authority that signed the server's certificate; empty for the authorities of the system
 	Ca *string `json:"ca,omitempty"`
 
-	// From Sender of the e-mails
+	// From Sender of the e-mails, with or without a name
 	//
 	// Examples: bcm@example.org
 	From string `json:"from"`
@@ -2098,9 +2118,12 @@ type MailServerInput struct {
 	// Password Absent to keep the current password
 	Password *string `json:"password,omitempty"`
 
-	// Security starttls (default), tls, or none
+	// Security starttls, tls or none; default tls for port 465, otherwise starttls
 	Security *string `json:"security,omitempty"`
 	User     *string `json:"user,omitempty"`
+
+	// Warnings Problems that the test has found, after a change
+	Warnings *[]string `json:"warnings,omitempty"`
 }
 
 // MaintenanceChange defines model for MaintenanceChange.
@@ -2205,6 +2228,9 @@ type MissedClient struct {
 	// Client Name of the client
 	Client string `json:"client"`
 	Reason string `json:"reason"`
+
+	// Unavailable Storages with its data, if none of them is running
+	Unavailable *[]string `json:"unavailable,omitempty"`
 }
 
 // Node defines model for Node.
@@ -2583,10 +2609,13 @@ type Receiver struct {
 	// Url URL of the webhook or chat service without its secrets; empty for e-mail
 	Url string `json:"url"`
 
+	// Warnings Problems that the test has found; only shown after a change
+	Warnings *[]string `json:"warnings,omitempty"`
+
 	// Weekdays mon, tue, wed, thu, fri, sat or sun; empty for every day
 	Weekdays []string `json:"weekdays"`
 
-	// Zone Time zone of these times
+	// Zone Time zone of these times, and of those in messages
 	Zone string `json:"zone"`
 }
 
@@ -3906,6 +3935,18 @@ type PutACLParams struct {
 
 	// IfMatch Refuse the request if the object no longer has this ETag
 	IfMatch *string `json:"If-Match,omitempty"`
+}
+
+// ListAlertTypesParams defines parameters for ListAlertTypes.
+type ListAlertTypesParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 }
 
 // ListAlertsParams defines parameters for ListAlerts.
@@ -6973,6 +7014,13 @@ type ClientInterface interface {
 	// Corresponds with PUT /v1/acls/{kind}/{object} (the `PutACL` operationId).
 	PutACL(ctx context.Context, kind string, object string, params *PutACLParams, body PutACLJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListAlertTypes List the types of alerts
+	//
+	// Needs the right self.
+	//
+	// Corresponds with GET /v1/alert-types (the `ListAlertTypes` operationId).
+	ListAlertTypes(ctx context.Context, params *ListAlertTypesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListAlerts List current alerts
 	//
 	// Needs the right self.
@@ -8793,6 +8841,23 @@ func (c *Raw) PutACLWithBody(ctx context.Context, kind string, object string, pa
 // Corresponds with PUT /v1/acls/{kind}/{object} (the `PutACL` operationId).
 func (c *Raw) PutACL(ctx context.Context, kind string, object string, params *PutACLParams, body PutACLJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPutACLRequest(c.Server, kind, object, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListAlertTypes List the types of alerts
+//
+// Needs the right self.
+//
+// Corresponds with GET /v1/alert-types (the `ListAlertTypes` operationId).
+func (c *Raw) ListAlertTypes(ctx context.Context, params *ListAlertTypesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListAlertTypesRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -13310,6 +13375,84 @@ func NewPutACLRequestWithBody(server string, kind string, object string, params 
 			req.Header.Set("If-Match", headerParam1)
 		}
 
+	}
+
+	return req, nil
+}
+
+// NewListAlertTypesRequest constructs an http.Request for the ListAlertTypes method
+func NewListAlertTypesRequest(server string, params *ListAlertTypesParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/alert-types")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil
@@ -30515,6 +30658,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /v1/acls/{kind}/{object} (the `PutACL` operationId).
 	PutACLWithResponse(ctx context.Context, kind string, object string, params *PutACLParams, body PutACLJSONRequestBody, reqEditors ...RequestEditorFn) (*PutACLResponse, error)
 
+	// ListAlertTypesWithResponse List the types of alerts
+	//
+	// Needs the right self.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/alert-types (the `ListAlertTypes` operationId).
+	ListAlertTypesWithResponse(ctx context.Context, params *ListAlertTypesParams, reqEditors ...RequestEditorFn) (*ListAlertTypesResponse, error)
+
 	// ListAlertsWithResponse List current alerts
 	//
 	// Needs the right self.
@@ -32863,6 +33015,54 @@ func (r PutACLResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r PutACLResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListAlertTypesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *AlertTypes
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListAlertTypesResponse) GetJSON200() *AlertTypes {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListAlertTypesResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListAlertTypesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListAlertTypesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListAlertTypesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListAlertTypesResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -40411,6 +40611,21 @@ func (c *ClientWithResponses) PutACLWithResponse(ctx context.Context, kind strin
 	return ParsePutACLResponse(rsp)
 }
 
+// ListAlertTypesWithResponse List the types of alerts
+//
+// Needs the right self.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/alert-types (the `ListAlertTypes` operationId).
+func (c *ClientWithResponses) ListAlertTypesWithResponse(ctx context.Context, params *ListAlertTypesParams, reqEditors ...RequestEditorFn) (*ListAlertTypesResponse, error) {
+	rsp, err := c.ListAlertTypes(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListAlertTypesResponse(rsp)
+}
+
 // ListAlertsWithResponse List current alerts
 //
 // Needs the right self.
@@ -43794,6 +44009,39 @@ func ParsePutACLResponse(rsp *http.Response) (*PutACLResponse, error) {
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest ACL
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseListAlertTypesResponse parses an HTTP response from a ListAlertTypesWithResponse call
+func ParseListAlertTypesResponse(rsp *http.Response) (*ListAlertTypesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListAlertTypesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest AlertTypes
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

@@ -45,7 +45,7 @@ func (j *judge) copies(c *Client, r *fsm.Repository) {
 		h, began := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage))
 		switch {
 		case !ok || since != 0 && since.Add(Lag) < fsm.At(j.Now):
-		case Missing(v, n, j.Now):
+		case Missing(n):
 			offline = append(offline, n.Name)
 		case since != 0 && (!began || h.AsOf == 0):
 			pending++

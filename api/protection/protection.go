@@ -160,7 +160,7 @@ func (j *judge) withoutTask(c *Client, disabled string) {
 		c.worsen(Unprotected, reason+".")
 		return
 	}
-	c.worsen(Unscheduled, reason+". Its newest backup is from "+Moment(c.BackedUpAt, j.Now)+".")
+	c.worsen(Unscheduled, reason+". Its newest backup is from "+Moment(c.BackedUpAt)+".")
 }
 
 // task judges an enabled task.
@@ -179,13 +179,13 @@ func (j *judge) task(t *fsm.Task) Task {
 	case out.Newest == nil && out.TooOldAt == 0:
 		out.Status, out.Reason = Unprotected, t.Name+" has no backup yet, and no schedule starts it."
 	case out.Newest == nil && late:
-		out.Status, out.Reason = Unprotected, fmt.Sprintf("%s has no backup that can be restored. One was due by %s.", t.Name, Moment(out.TooOldAt, j.Now))
+		out.Status, out.Reason = Unprotected, fmt.Sprintf("%s has no backup that can be restored. One was due by %s.", t.Name, Moment(out.TooOldAt))
 	case out.Newest == nil && j.Last.Backups[t.ID] != nil && j.Last.Backups[t.ID].Status == fsm.Failed:
-		out.Status, out.Reason = Unprotected, fmt.Sprintf("%s has no backup yet: the last attempt failed at %s.", t.Name, Moment(j.Last.Backups[t.ID].FinishedAt, j.Now))
+		out.Status, out.Reason = Unprotected, fmt.Sprintf("%s has no backup yet: the last attempt failed at %s.", t.Name, Moment(j.Last.Backups[t.ID].FinishedAt))
 	case out.Newest == nil:
-		out.Status, out.Reason = New, fmt.Sprintf("The first backup of %s is due by %s.", t.Name, Moment(out.TooOldAt, j.Now))
+		out.Status, out.Reason = New, fmt.Sprintf("The first backup of %s is due by %s.", t.Name, Moment(out.TooOldAt))
 	case late:
-		out.Status, out.Reason = Overdue, fmt.Sprintf("The newest good backup of %s is from %s. A newer one was due by %s.", t.Name, Moment(from, j.Now), Moment(out.TooOldAt, j.Now))
+		out.Status, out.Reason = Overdue, fmt.Sprintf("The newest good backup of %s is from %s. A newer one was due by %s.", t.Name, Moment(from), Moment(out.TooOldAt))
 	case drill != nil && drill.Status == fsm.Failed:
 		out.Status, out.Reason = AtRisk, "The last restore drill of "+t.Name+" failed."
 	case out.TooOldAt == 0:
@@ -208,12 +208,6 @@ func (j *judge) newest(t *fsm.Task) *fsm.Backup {
 	return nil
 }
 
-// Moment formats a time for people who read it soon: the time of day, with the date unless it is
-// today.
-func Moment(t fsm.Time, now time.Time) string {
-	at := t.Time().UTC()
-	if at.Format(time.DateOnly) == now.UTC().Format(time.DateOnly) {
-		return at.Format("15:04 UTC")
-	}
-	return at.Format("2006-01-02 15:04 UTC")
-}
+// Moment formats a time for a text. The console and notifications recognise this form and convert it
+// to the reader's time zone, which needs the date.
+func Moment(t fsm.Time) string { return t.Time().UTC().Format("2006-01-02 15:04 UTC") }

@@ -44,7 +44,7 @@ func (s *Search) Part(ctx context.Context, clients []Client, q backend.FileQuery
 	var all []backend.FileQuery
 	var at []int // the index of the client of each query
 	for i, c := range clients {
-		if s.offline(c) != "" {
+		if s.offline(c) != nil {
 			continue // it is reported below
 		}
 		one := q
@@ -66,19 +66,36 @@ func (s *Search) Part(ctx context.Context, clients []Client, q backend.FileQuery
 			n++
 			continue
 		}
-		s.Missed = append(s.Missed, backend.MissedClient{Client: c.Name, Reason: s.offline(c)})
+		s.Missed = append(s.Missed, *s.offline(c))
 	}
 	slices.SortStableFunc(s.Found, func(a, b backend.ClientFile) int { return b.StartedAt.Compare(a.StartedAt) })
 	return done, ctx.Err()
 }
 
-// offline returns why the backups of a client can't be read, or "" if one of their storages is online.
-func (s *Search) offline(c Client) string {
+// offline returns why the backups of a client can't be read, or nil if a storage with its data is online.
+func (s *Search) offline(c Client) *backend.MissedClient {
 	r, ok := s.View.Repositories.Get(c.Repository)
-	if !ok || slices.ContainsFunc(r.Storages, func(id string) bool { n, ok := s.View.Nodes.Get(id); return ok && n.Up() }) {
-		return ""
+	if !ok {
+		return nil
 	}
-	return placement.Unreadable(s.View, placement.DataOf(s.View, c.Backups[0]), r.Storages).Text
+
+	storages := s.View.StoragesWithData(r)
+	missed := &backend.MissedClient{Client: c.Name}
+	for _, id := range storages {
+		n, ok := s.View.Nodes.Get(id)
+		if !ok {
+			continue
+		}
+		if n.Up() {
+			return nil
+		}
+		missed.Unavailable = append(missed.Unavailable, n.Name)
+	}
+
+	slices.Sort(missed.Unavailable)
+	missed.Reason = placement.Unreadable(s.View, placement.DataOf(s.View, c.Backups[0]), storages).Text
+
+	return missed
 }
 
 // add adds the result for one client.

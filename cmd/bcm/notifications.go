@@ -1,20 +1,73 @@
 package main
 
 import (
+	"context"
+	"errors"
+	"slices"
+
 	"bcm/cluster"
 	"bcm/cluster/pki"
+	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/notify"
+	"bcm/notify/probe"
 )
 
 // sendNotifications makes the leader tell people about alerts.
 func (m *manager) sendNotifications(cfg *cluster.Config) {
-	n := notify.New(notify.Config{
-		Cluster: lateCluster{m}, Alerts: func(v *fsm.View) ([]notify.Alert, error) { return m.api.CurrentAlerts(v) },
+	cfg.Tasks["notifications"] = m.newNotifier().Run
+	cfg.Background = append(cfg.Background, m.watchLeader)
+	cfg.Probe = probe.Handle
+}
+
+// newNotifier returns a notifier. It may be created before the API is open.
+func (m *manager) newNotifier() *notify.Notifier {
+	return notify.New(notify.Config{
+		Cluster:    lateCluster{m},
+		Alerts:     func(v *fsm.View) ([]notify.Alert, error) { return m.api.CurrentAlerts(v) },
 		Protection: func(v *fsm.View) (notify.Protection, error) { return m.api.Protection(v) },
 		Open:       func(sealed []byte, place string) (string, error) { return m.api.Open(sealed, place) },
-		NewID:      pki.NewID, Send: notify.Send, Log: m.log.Named("notify"),
-		Timing: notify.Timing(m.cfg.Notifications),
+		NewID:      pki.NewID,
+		Send:       notify.Send,
+		Log:        m.log.Named("notify"),
+		Timing:     notify.Timing(m.cfg.Notifications),
 	})
-	cfg.Tasks["notifications"] = n.Run
+}
+
+// Probe implements [probe.Remote].
+func (c apiCluster) Probe(ctx context.Context, id string, request []byte) error {
+	err := c.Node.Probe(ctx, id, request)
+	if lost, ok := errors.AsType[*rpc.LeaderError](err); ok && errors.Is(lost.Cause, rpc.ErrUnknownCall) {
+		return probe.ErrUnsupported
+	}
+
+	return err
+}
+
+// watchLeader tells people if the managers have no leader, until ctx ends.
+func (m *manager) watchLeader(ctx context.Context) {
+	m.newNotifier().WatchLeader(ctx, func() notify.Quorum {
+		q := notify.Quorum{Manager: m.api.Name, HasLeader: m.node.Leadership().Leader != ""}
+		if q.HasLeader {
+			return q
+		}
+
+		v, err := m.node.View(ctx, fsm.Local())
+		if err != nil {
+			return q
+		}
+
+		// Of the managers that reach each other, the first by name reports.
+		var candidates []string
+		for _, member := range m.node.Status().Members {
+			n, ok := v.Nodes.Get(member.ID)
+			running := member.Healthy || member.Name == q.Manager
+			if ok && running && n.Mode != fsm.Maintenance {
+				candidates = append(candidates, member.Name)
+			}
+		}
+		q.Reporter = len(candidates) > 0 && slices.Min(candidates) == q.Manager
+
+		return q
+	})
 }

@@ -200,6 +200,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/alert-types": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the types of alerts
+         * @description Needs the right self.
+         */
+        get: operations["listAlertTypes"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/alerts": {
         parameters: {
             query?: never;
@@ -2818,6 +2838,20 @@ export interface components {
             /** @description Harm, cause and next step in one text */
             text: string;
         };
+        AlertType: {
+            meaning: string;
+            /**
+             * @description As in the kind of an alert and in the alerts of a receiver
+             * @example node_offline
+             */
+            name: string;
+            remedy: string;
+        };
+        AlertTypes: {
+            items: components["schemas"]["AlertType"][];
+            /** Format: int64 */
+            total: number;
+        };
         Alerts: {
             /** @description Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among these, the most severe come first */
             items: components["schemas"]["Alert"][];
@@ -4607,13 +4641,15 @@ export interface components {
             /** @description PEM certificate of the authority that signed the server's certificate; empty for the authorities of the system */
             ca?: string;
             /**
-             * @description Sender of the e-mails
+             * @description Sender of the e-mails, with or without a name
              * @example bcm@example.org
              */
             from: string;
-            /** @description starttls (default), tls, or none */
+            /** @description starttls, tls or none; default tls for port 465, otherwise starttls */
             security?: string;
             user?: string;
+            /** @description Problems that the test has found, after a change */
+            readonly warnings?: string[];
         };
         MailServerInput: {
             /**
@@ -4624,15 +4660,17 @@ export interface components {
             /** @description PEM certificate of the authority that signed the server's certificate; empty for the authorities of the system */
             ca?: string;
             /**
-             * @description Sender of the e-mails
+             * @description Sender of the e-mails, with or without a name
              * @example bcm@example.org
              */
             from: string;
             /** @description Absent to keep the current password */
             password?: string;
-            /** @description starttls (default), tls, or none */
+            /** @description starttls, tls or none; default tls for port 465, otherwise starttls */
             security?: string;
             user?: string;
+            /** @description Problems that the test has found, after a change */
+            readonly warnings?: string[];
         };
         MaintenanceChange: {
             drill_every?: string;
@@ -4730,6 +4768,8 @@ export interface components {
             /** @description Name of the client */
             client: string;
             reason: string;
+            /** @description Storages with its data, if none of them is running */
+            unavailable?: string[];
         };
         Node: {
             /** @description Address at which users can reach the node */
@@ -5078,9 +5118,11 @@ export interface components {
             updated_at: string;
             /** @description URL of the webhook or chat service without its secrets; empty for e-mail */
             url: string;
+            /** @description Problems that the test has found; only shown after a change */
+            warnings?: string[];
             /** @description mon, tue, wed, thu, fri, sat or sun; empty for every day */
             weekdays: string[];
-            /** @description Time zone of these times */
+            /** @description Time zone of these times, and of those in messages */
             zone: string;
         };
         ReceiverChange: {
@@ -6617,6 +6659,42 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listAlertTypes: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AlertTypes"];
+                };
             };
             /** @description Error */
             default: {

@@ -145,3 +145,17 @@ func TestInterruptedDownloadLeavesNoFile(t *testing.T) {
 		t.Errorf("%+v, left %v, %v", got, left, err)
 	}
 }
+
+func TestFindAnywhereNamesEachStorageOnce(t *testing.T) {
+	w := clitest.New(t).On("GET /v1/files", 200, `{"items":[],"missed":[
+		{"client":"a","unavailable":["s2"]},
+		{"client":"b","unavailable":["s1","s2"]},
+		{"client":"c","unavailable":["s2"]}]}`)
+
+	const want = "no files of that name\n" +
+		"1 client can't be searched, because s1 and s2 are not running\n" +
+		"2 clients can't be searched, because s2 is not running\n"
+	if got := w.Run("backup", "find", "hosts").Err; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

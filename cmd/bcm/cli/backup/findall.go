@@ -2,9 +2,12 @@ package backup
 
 import (
 	"fmt"
+	"io"
+	"maps"
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -66,10 +69,30 @@ func (s *searchFlags) printAnywhere(a *command.App, cmd *cobra.Command, all clie
 		fmt.Fprintf(errs, "showing %s; %d of %s searched; use --limit or --client to see more\n",
 			format.Plural(int64(len(found)), "file"), all.Searched, format.Plural(all.Clients, "client"))
 	}
-	for _, m := range all.Missed {
-		fmt.Fprintf(errs, "client %s was not searched completely: %s\n", format.Line(m.Client), format.Line(m.Reason))
-	}
+	printMissed(errs, all.Missed)
 	return nil
+}
+
+// printMissed says which clients were not searched. Clients that wait for the same storages share a line.
+func printMissed(out io.Writer, missed []client.MissedClient) {
+	waiting := make(map[string]int64)
+	for _, m := range missed {
+		storages := format.Value(m.Unavailable)
+		switch len(storages) {
+		case 0:
+			name := format.Line(m.Client)
+			fmt.Fprintf(out, "client %s was not searched completely: %s\n", name, format.Line(m.Reason))
+		case 1:
+			waiting[storages[0]+" is"]++
+		default:
+			waiting[strings.Join(storages, " and ")+" are"]++
+		}
+	}
+
+	for _, storages := range slices.Sorted(maps.Keys(waiting)) {
+		clients := format.Plural(waiting[storages], "client")
+		fmt.Fprintf(out, "%s can't be searched, because %s not running\n", clients, format.Line(storages))
+	}
 }
 
 // anywhereColumns returns the columns for the files of one client, after one with the client.

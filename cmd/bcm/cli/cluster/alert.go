@@ -12,6 +12,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/notify/alerttype"
 )
 
 func alerts(a *command.App) *cobra.Command {
@@ -75,7 +76,19 @@ func alertID(a *command.App, cmd *cobra.Command, kind, object string) (string, e
 			return w.Id, nil
 		}
 	}
+	if err := alerttype.Check([]string{kind}, nil); err != nil {
+		return "", err
+	}
 	return "", fmt.Errorf("there is no alert %s of %s; bcm alert list shows the current ones", format.Line(kind), format.Line(object))
+}
+
+// completeAlertType completes the first argument of a command with the types of alerts.
+func completeAlertType(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+	if len(args) > 0 {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+
+	return alerttype.Completions(), cobra.ShellCompDirectiveNoFileComp
 }
 
 func alertSilence(a *command.App) *cobra.Command {
@@ -85,6 +98,8 @@ func alertSilence(a *command.App) *cobra.Command {
 		Short:   "Send no notifications about an alert",
 		Example: "  bcm alert silence node_offline storage-2 --for 8h --reason 'new disk arrives at noon'",
 		Args:    usage.Args("TYPE", "OBJECT"),
+
+		ValidArgsFunction: completeAlertType,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := command.Changes{"reason": reason}
 			until := "its problem is solved"
@@ -117,6 +132,8 @@ func alertUnsilence(a *command.App) *cobra.Command {
 		Use:   "unsilence TYPE OBJECT",
 		Short: "Send notifications about an alert again",
 		Args:  usage.Args("TYPE", "OBJECT"),
+
+		ValidArgsFunction: completeAlertType,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			id, err := alertID(a, cmd, args[0], args[1])
 			if err != nil {

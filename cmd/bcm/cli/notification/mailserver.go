@@ -1,6 +1,8 @@
 package notification
 
 import (
+	"fmt"
+	"net/url"
 	"os"
 	"strings"
 
@@ -46,6 +48,7 @@ func mailServerFields(_ *command.App, s client.MailServer) []format.Field {
 
 func mailServerSet(a *command.App) *cobra.Command {
 	var security, user, from, ca, passwordFile string
+	var untested bool
 	var o command.Output
 	cmd := &cobra.Command{
 		Use:     "set HOST:PORT --from ADDRESS",
@@ -72,7 +75,7 @@ func mailServerSet(a *command.App) *cobra.Command {
 				}
 				body["password"] = password
 			}
-			data, err := a.Send(cmd, "PUT", command.Path("mail-server"), body)
+			data, err := sendTested(a, cmd, "PUT", command.Path("mail-server"), body, untested)
 			if err != nil {
 				return err
 			}
@@ -80,7 +83,8 @@ func mailServerSet(a *command.App) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&from, "from", "", "sender of the e-mails")
+	f.StringVar(&from, "from", "", `sender of the e-mails, such as "Backups <bcm@example.org>"`)
+	f.BoolVar(&untested, "untested", false, "save the mail server without connecting to it first")
 	f.StringVar(&security, "security", "starttls", "encryption: starttls, tls or none; port 465 implies tls")
 	f.StringVar(&user, "user", "", "user to log in as; asks for the password")
 	f.StringVar(&ca, "ca", "", "PEM file with the authority that signed the server's certificate (default: the system's authorities)")
@@ -88,6 +92,26 @@ func mailServerSet(a *command.App) *cobra.Command {
 	command.FlagValues(cmd, "security", []string{"starttls", "tls", "none"})
 	o.Flags(cmd)
 	return cmd
+}
+
+// sendTested sends a change that the managers test first, and prints the warnings of the test.
+func sendTested(a *command.App, cmd *cobra.Command, method, path string, body any, untested bool) ([]byte, error) {
+	g, err := a.Grid()
+	if err != nil {
+		return nil, err
+	}
+
+	query := make(url.Values)
+	if untested {
+		query.Set("untested", "true")
+	}
+
+	result, data, err := command.Decode[struct{ Warnings []string }](g.Call(cmd.Context(), method, path, query, body))
+	for _, warning := range result.Warnings {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: "+format.Line(warning))
+	}
+
+	return data, err
 }
 
 func mailServerRemove(a *command.App) *cobra.Command {

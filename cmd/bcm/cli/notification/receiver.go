@@ -1,7 +1,6 @@
 package notification
 
 import (
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -63,7 +62,7 @@ func receiverFields(a *command.App, r client.Receiver) []format.Field {
 type receiverFlags struct {
 	email, alerts, weekdays                      []string
 	webhook, chat, severity, hours, report, zone string
-	enabled                                      bool
+	enabled, untested                            bool
 }
 
 func (d *receiverFlags) flags(cmd *cobra.Command) {
@@ -76,20 +75,12 @@ func (d *receiverFlags) flags(cmd *cobra.Command) {
 	f.StringSliceVar(&d.weekdays, "weekday", nil, "day on which to send, such as mon; may be repeated (default every day)")
 	f.StringVar(&d.hours, "hours", "", "time of day for notifications, such as 08:00-18:00 (default the whole day)")
 	f.StringVar(&d.report, "report-at", "", "time of the daily report, such as 07:00 (default none)")
-	f.StringVar(&d.zone, "zone", "UTC", "time zone of these times, such as Europe/Berlin")
+	f.StringVar(&d.zone, "zone", "UTC", "time zone of these times and of those in messages, such as Europe/Berlin")
 	f.BoolVar(&d.enabled, "enabled", true, "send notifications")
+	f.BoolVar(&d.untested, "untested", false, "save the receiver without sending a test message first")
 	command.FlagValues(cmd, "severity", []string{"critical", "warning", "notice"})
-	command.FlagValues(cmd, "alert", alertTypes())
+	command.FlagValues(cmd, "alert", alerttype.Completions())
 	cmd.MarkFlagsMutuallyExclusive("email", "webhook", "chat")
-}
-
-// alertTypes returns the types of alerts with their meanings, for completion.
-func alertTypes() (all []string) {
-	for _, t := range alerttype.All() {
-		all = append(all, cobra.CompletionWithDesc(t.Name, t.Meaning))
-	}
-
-	return all
 }
 
 func (d *receiverFlags) body(cmd *cobra.Command) command.Changes {
@@ -110,7 +101,6 @@ func (d *receiverFlags) body(cmd *cobra.Command) command.Changes {
 func receiverCreate(a *command.App) *cobra.Command {
 	var d receiverFlags
 	var o command.Output
-	var untested bool
 	cmd := &cobra.Command{
 		Use:   "create NAME",
 		Short: "Create a receiver, after sending it a test message",
@@ -128,15 +118,8 @@ func receiverCreate(a *command.App) *cobra.Command {
 			if body["type"] == nil {
 				return usage.Errorf("say where to send notifications: --email, --webhook or --chat")
 			}
-			g, err := a.Grid()
-			if err != nil {
-				return err
-			}
-			query := make(url.Values)
-			if untested {
-				query.Set("untested", "true")
-			}
-			r, data, err := command.Decode[client.Receiver](g.Call(cmd.Context(), "POST", command.Path("receivers"), query, body))
+			path := command.Path("receivers")
+			r, data, err := command.Decode[client.Receiver](sendTested(a, cmd, "POST", path, body, d.untested))
 			if err != nil {
 				return err
 			}
@@ -147,7 +130,6 @@ func receiverCreate(a *command.App) *cobra.Command {
 		},
 	}
 	d.flags(cmd)
-	cmd.Flags().BoolVar(&untested, "untested", false, "save the receiver without sending a test message first")
 	o.Flags(cmd)
 	return cmd
 }
@@ -163,7 +145,16 @@ func receiverUpdate(a *command.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := d.body(cmd)
 			body.AddFlag(cmd, "name", "name", name)
-			return a.Update(cmd, receiverPath(args[0]), body, &o, "receiver "+args[0])
+			if err := body.Check(cmd); err != nil {
+				return err
+			}
+
+			data, err := sendTested(a, cmd, "PATCH", receiverPath(args[0]), body, d.untested)
+			if err != nil {
+				return err
+			}
+
+			return o.Write(cmd, data, "receiver %s is changed", args[0])
 		},
 	}
 	d.flags(cmd)
