@@ -12,6 +12,21 @@ import { Found, type Asked, type RowActions } from './Found'
 /** The search pauses after this many files, until the user wants more. */
 const pauseEvery = 200
 
+/** Returns one sentence for all clients that can't be searched because of the same storages. */
+export function outagesOf(missed: { unavailable?: string[] }[]): string[] {
+  const clients = new Map<string, number>()
+  for (const { unavailable = [] } of missed) {
+    if (unavailable.length === 0) continue
+
+    const storages = `${unavailable.join(' and ')} ${unavailable.length === 1 ? 'is' : 'are'}`
+    clients.set(storages, (clients.get(storages) ?? 0) + 1)
+  }
+
+  return [...clients].map(
+    ([storages, n]) => `${plural(n, 'client')} can't be searched, because ${storages} not running.`,
+  )
+}
+
 /** The files of all clients. The server searches a part of the clients at a time. */
 export function FoundAnywhere({ name, from, to, onHistory, onRestore }: Asked & RowActions) {
   const found = useInfiniteQuery({
@@ -35,7 +50,8 @@ export function FoundAnywhere({ name, from, to, onHistory, onRestore }: Asked & 
   }, [goesOn, isFetching, fetchNextPage])
 
   const last = parts?.at(-1)
-  const missed = (parts ?? []).flatMap((part) => part.missed)
+  const allMissed = (parts ?? []).flatMap((part) => part.missed)
+  const missed = allMissed.filter((one) => !one.unavailable?.length)
   const over = last !== undefined && !hasNextPage
   return (
     <>
@@ -50,6 +66,11 @@ export function FoundAnywhere({ name, from, to, onHistory, onRestore }: Asked & 
           </Button>
         )}
       </p>
+      {outagesOf(allMissed).map((text) => (
+        <p key={text} className="files-foot">
+          {text}
+        </p>
+      ))}
       {missed.length > 0 && (
         <details className="files-foot">
           <summary>{plural(missed.length, 'client')} could not be searched completely</summary>

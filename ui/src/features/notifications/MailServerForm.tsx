@@ -9,6 +9,7 @@ import { FormFoot } from '../../components/FormFoot'
 import { notifySuccess } from '../../components/notify'
 import { useDraft } from '../../components/useDraft'
 import { useSend } from '../../components/useSend'
+import { showWarnings } from './warnings'
 
 /** Returns the mail server of the cluster. */
 export function useMailServer() {
@@ -38,25 +39,27 @@ function Form({ server, onClose }: { server: MailServer; onClose: () => void }) 
   const [password, setPassword] = useState('')
   const { busy, problem, send } = useSend()
   const errors = problem?.fields ?? {}
+  const setAddress = (address: string) => set({ address, ...(address.endsWith(':465') && { security: 'tls' }) })
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
       const saved = await must(api.PUT('/v1/mail-server', { body: { ...draft, ...(password && { password }) }, headers: { 'Bcm-Request-Id': requestKey } }))
       queries.setQueryData(keys.all('mail-server'), saved)
       notifySuccess('Mail server saved.')
+      showWarnings(saved.warnings)
       form.forget()
       onClose()
     })
   }
   return (
     <form onSubmit={submit} className="dialog" noValidate>
-      <TextInput label="Address" placeholder="mail.example.org:587" value={draft.address} onChange={(e) => set({ address: e.currentTarget.value })} error={errors.address} spellCheck={false} data-autofocus />
+      <TextInput label="Address" placeholder="mail.example.org:587" value={draft.address} onChange={(e) => setAddress(e.currentTarget.value)} error={errors.address} spellCheck={false} data-autofocus />
       <Select label="Encryption" data={securities} value={draft.security} onChange={(security) => set({ security: security ?? 'starttls' })} error={errors.security} />
       <div className="form-row">
         <TextInput label="User" placeholder="No login" value={draft.user} onChange={(e) => set({ user: e.currentTarget.value })} autoComplete="off" />
         <PasswordInput label="Password" placeholder={server.user ? 'Unchanged' : ''} value={password} onChange={(e) => setPassword(e.currentTarget.value)} autoComplete="new-password" />
       </div>
-      <TextInput label="Sender" placeholder="bcm@example.org" value={draft.from} onChange={(e) => set({ from: e.currentTarget.value })} error={errors.from} />
+      <TextInput label="Sender" placeholder="Backups <bcm@example.org>" value={draft.from} onChange={(e) => set({ from: e.currentTarget.value })} error={errors.from} />
       <Textarea label="Certificate authority" description="PEM, only if the system does not trust the server's certificate." value={draft.ca} onChange={(e) => set({ ca: e.currentTarget.value })} rows={3} spellCheck={false} />
       <FormFoot verb="Connect and save" busy={busy} problem={problem} fields={['address', 'security', 'from']} draft={form} onCancel={onClose} />
     </form>

@@ -11,7 +11,9 @@ import { SecretOnce } from '../../components/Secret'
 import { useDraft } from '../../components/useDraft'
 import { useSend } from '../../components/useSend'
 import { Weekdays } from '../../components/Weekdays'
+import { AlertTypes } from './AlertTypes'
 import { draftOf, emptyDraft, inputOf, type Draft } from './draft'
+import { showWarnings } from './warnings'
 
 interface Props {
   /** The receiver to edit; "new" to create one. The form is open while this is set. */
@@ -28,7 +30,7 @@ export function ReceiverForm({ receiver, onClose }: Props) {
   )
 }
 
-const fields = ['name', 'to', 'url', 'hours', 'report_at', 'zone']
+const fields = ['name', 'to', 'url', 'alerts', 'hours', 'report_at', 'zone']
 const severities = [
   { value: 'critical', label: 'Critical only' },
   { value: 'warning', label: 'Critical and warnings' },
@@ -52,6 +54,7 @@ function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: 
         : await must(api.POST('/v1/receivers', { body: { type, ...change }, headers }))
       await queries.invalidateQueries({ queryKey: keys.all('receivers') })
       notifySuccess(`Receiver ${saved.name} saved.`)
+      showWarnings(saved.warnings)
       form.forget()
       if (saved.key) setKey(saved.key)
       else onClose()
@@ -76,6 +79,7 @@ function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: 
       )}
       <Address draft={draft} set={set} errors={errors} kept={receiver?.url ?? ''} />
       <Select label="Alerts" data={severities} value={draft.severity} onChange={(severity) => set({ severity: severity ?? 'warning' })} />
+      <AlertTypes value={draft.alerts} onChange={(alerts) => set({ alerts })} error={errors.alerts} />
       <div className="form-row">
         <TextInput label="Hours" placeholder="Whole day" value={draft.hours} onChange={(e) => set({ hours: e.currentTarget.value })} error={errors.hours} />
         <TextInput label="Daily report at" placeholder="None" value={draft.report_at} onChange={(e) => set({ report_at: e.currentTarget.value })} error={errors.report_at} />

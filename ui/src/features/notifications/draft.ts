@@ -7,6 +7,7 @@ export interface Draft {
   to: string
   url: string
   severity: string
+  alerts: string[]
   hours: string
   weekdays: string[]
   report_at: string
@@ -20,6 +21,7 @@ export const emptyDraft: Draft = {
   to: '',
   url: '',
   severity: 'warning',
+  alerts: [],
   hours: '',
   weekdays: [],
   report_at: '',
@@ -28,12 +30,18 @@ export const emptyDraft: Draft = {
 }
 
 export function draftOf(r: Receiver): Draft {
-  const { name, severity, hours, weekdays, report_at, zone, enabled } = r
-  return { name, severity, hours, weekdays, report_at, zone, enabled, type: r.type as Draft['type'], to: r.to.join(', '), url: '' }
+  const { name, severity, alerts, hours, weekdays, report_at, zone, enabled } = r
+  const place = { type: r.type as Draft['type'], to: r.to.join(', '), url: '' }
+
+  return { name, severity, alerts, hours, weekdays, report_at, zone, enabled, ...place }
 }
 
-/** Returns the e-mail addresses in a text, which commas, spaces or lines separate. */
-export const addressesOf = (text: string) => text.split(/[\s,;]+/).filter((address) => address !== '')
+/** Returns the e-mail addresses in a text, which commas, spaces or lines separate. The server reads names. */
+export function addressesOf(text: string): string[] {
+  if (text.includes('<')) return [text]
+
+  return text.split(/[\s,;]+/).filter((address) => address !== '')
+}
 
 /** Returns the input of the API. An empty URL keeps the current one. */
 export function inputOf({ to, url, type, name, ...rest }: Draft): ReceiverInput {
