@@ -223,8 +223,8 @@ func TestLease(t *testing.T) {
 	l.do("plan:place", &AssignJob{ID: "p1", From: Interrupted, Attempt: 1, Node: "b2"})
 }
 
-// Jobs read from the storage that they name, otherwise from any storage, those that are
-// online first.
+// Jobs read from the storage that they name, otherwise from any storage with the data, those that
+// are online first.
 func TestOrdersOfJobs(t *testing.T) {
 	l := maintenanceLab(t)
 	storages := func(node, id string) (names []string) {
@@ -245,7 +245,10 @@ func TestOrdersOfJobs(t *testing.T) {
 		node, id string
 		want     []string
 	}{
-		{"b2", "r0", []string{"s1", "s2"}}, {"s2", "c1", []string{"s1"}}, {"s1", "s1", []string{"s1", "s2"}}, {"b1", "v2", []string{"s2"}},
+		{"b2", "r0", []string{"s1"}},
+		{"s2", "c1", []string{"s1"}},
+		{"s1", "s1", []string{"s1"}},
+		{"b1", "v2", []string{"s2"}},
 	} {
 		if got := storages(c.node, c.id); !slices.Equal(got, c.want) {
 			t.Errorf("%s on %s reads %v, not %v", c.id, c.node, got, c.want)
@@ -260,6 +263,9 @@ func TestOrdersOfJobs(t *testing.T) {
 	if grants := l.view().grants(s1); !slices.ContainsFunc(grants, func(g Grant) bool { return g.Peer == "s2" && slices.Equal(g.May, []Permission{MayRead}) }) {
 		t.Errorf("s2 has no right to read the source of its copy: %v", grants)
 	}
+
+	copied := Outcome{Status: Succeeded, Copy: &CopyReport{Blobs: 1}}
+	l.do("node:s2", &StartJob{ID: "c1", Attempt: 1}, &FinishJob{ID: "c1", Attempt: 1, Outcome: copied})
 	l.do("plan:members", &MarkNode{ID: "s1", From: Online, To: Offline})
 	if got := storages("b2", "r0"); !slices.Equal(got, []string{"s2", "s1"}) {
 		t.Errorf("with s1 offline it reads %v", got)
