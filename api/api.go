@@ -180,6 +180,10 @@ func (a *API) Agents() *agentapi.API { return a.agents }
 // Register it with [http.Server.RegisterOnShutdown].
 func (a *API) Close() { a.close() }
 
+// idleTimeout is how long an unused connection stays open. Reverse proxies must close theirs first
+// (nginx does after one minute, Caddy after two), or a request may meet a closing connection and fail.
+const idleTimeout = 3 * time.Minute
+
 // Server returns an HTTP server for h with timeouts against slow clients. The caller provides the TLS
 // listener.
 func Server(h http.Handler) *http.Server {
@@ -187,7 +191,7 @@ func Server(h http.Handler) *http.Server {
 		Handler:           h,
 		ReadHeaderTimeout: 5 * time.Second,
 		ReadTimeout:       30 * time.Second, // readBody removes it
-		IdleTimeout:       60 * time.Second,
+		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    32 << 10,
 	}
 }
