@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"bcm/cluster/passwordreset"
 	"bcm/cluster/rpc"
 	"bcm/cluster/transport"
 )
@@ -27,6 +28,7 @@ const (
 	pathRemove      = "/v1/remove"   // target -> nothing
 	pathRestore     = "/v1/restore"  // a snapshot -> nothing
 	pathFolder      = "/v1/folder"   // nodeAnswer -> nothing
+	pathUnlock      = "/v1/unlock"   // loginlimit.Login, without a network -> nothing
 	pathProbe       = "/v1/probe"    // probeRequest -> nothing
 )
 
@@ -108,6 +110,8 @@ func (n *Node) handler() http.Handler {
 	mux.HandleFunc("POST "+pathRestore, n.handleRestore)
 	mux.HandleFunc("POST "+pathFolder, rpc.Handle(n.log, n.handleFolder))
 	mux.HandleFunc("POST "+pathProbe, rpc.Handle(n.log, n.handleProbe))
+	mux.HandleFunc("POST "+pathUnlock, rpc.Handle(n.log, n.handleUnlock))
+	mux.HandleFunc("POST "+passwordreset.Path, rpc.Handle(n.log, n.handlePassword))
 	return mux
 }
 

@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"bcm/cluster/loginlimit"
+	"bcm/cluster/passwordreset"
 	"bcm/cluster/rpc"
+	"bcm/fsm"
 )
 
 // The leader counts logins in memory for all managers, so that nobody gets more attempts by
@@ -98,4 +100,42 @@ func (n *Node) recordRefused(ctx context.Context) {
 	if _, err := n.Apply(ctx, "system:login", cmd); err != nil {
 		n.log.Warn("refused logins are missing from the audit trail", "rows", len(cmd.Tries), "error", err)
 	}
+}
+
+// handlePassword serves [passwordreset.Call].
+func (n *Node) handlePassword(
+	ctx context.Context, from rpc.Peer, in passwordreset.Request,
+) (done passwordreset.Result, err error) {
+	if from.ID != n.cfg.ID {
+		return done, fsm.Errorf(fsm.Denied, "resetting a password needs the key of manager %s", n.cfg.Name)
+	}
+
+	if done, err = passwordreset.Apply(ctx, n, n.cfg.Key, n.cfg.Name, in); err != nil {
+		return done, err
+	}
+
+	n.log.Warn("password reset on this host", "user", done.User)
+	n.unlock(ctx, done.User)
+
+	return done, nil
+}
+
+// unlock ends the delays that wrong passwords have caused for an account. If the leader can't be
+// reached, they end by themselves within a minute.
+func (n *Node) unlock(ctx context.Context, account string) {
+	here := func() { n.logins.Unlock(account) }
+
+	if err := n.atLoginCounter(ctx, pathUnlock, loginlimit.Login{Account: account}, &nothing{}, here); err != nil {
+		here()
+	}
+}
+
+func (n *Node) handleUnlock(_ context.Context, from rpc.Peer, who loginlimit.Login) (nothing, error) {
+	if err := n.leadsFor(from); err != nil {
+		return nothing{}, err
+	}
+
+	n.logins.Unlock(who.Account)
+
+	return nothing{}, nil
 }

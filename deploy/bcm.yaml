@@ -22,7 +22,8 @@ data_dir: /var/lib/bcm
 # It has no effect once the data directory is that of a manager.
 #bootstrap_expect: 3
 # File with the password of the first administrator. Without it, a password is generated and
-# written to the log.
+# written to the log. It only counts when the cluster is created; replace a forgotten password
+# with bcm manager reset-password.
 #admin_password_file: /etc/bcm/admin-password
 
 # Site and labels of the manager. After it has joined, change them with

@@ -104,6 +104,20 @@ func (l *Limiter) Record(who Login, ok bool, now time.Time) {
 	}
 }
 
+// Unlock forgets the failed logins to an account, from all networks.
+func (l *Limiter) Unlock(account string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	delete(l.accounts, account)
+
+	for who, t := range l.tries {
+		if who.Account == account {
+			t.failures, t.until = 0, time.Time{}
+		}
+	}
+}
+
 // tally returns the counter for refused logins of who. It returns nil if there is no room for
 // another one, and then counts the login in unlisted.
 func (l *Limiter) tally(who Login) *refused {

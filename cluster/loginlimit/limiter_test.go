@@ -72,3 +72,27 @@ func TestLoginLimiterIsBounded(t *testing.T) {
 		t.Error("reported twice")
 	}
 }
+
+// Unlock ends the delays of one account in all networks, and those of no other account.
+func TestUnlock(t *testing.T) {
+	l, now := New(), time.Unix(0, 0)
+	delays := map[Login]time.Duration{
+		{"ada", "10.0.0.1"}: 0,
+		{"ada", "10.0.0.2"}: 0,
+		{"bob", "10.0.0.1"}: longestWait,
+	}
+
+	for who := range delays {
+		for range 20 {
+			l.Record(who, false, now)
+		}
+	}
+
+	l.Unlock("ada")
+
+	for who, want := range delays {
+		if got := l.Try(who, now); got != want {
+			t.Errorf("%v: got a delay of %v, want %v", who, got, want)
+		}
+	}
+}

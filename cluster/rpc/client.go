@@ -3,6 +3,7 @@ package rpc
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"net/http"
 	"time"
 
+	"bcm/cluster/pki"
 	"bcm/cluster/transport"
 	"bcm/fsm"
 )
@@ -48,6 +50,23 @@ func NewClient(p *transport.Port, conns int) *Client {
 		MaxIdleConnsPerHost: conns,
 		IdleConnTimeout:     time.Minute,
 		DisableCompression:  true,
+	}}}
+}
+
+// NewLocalClient returns a client with which a program on a manager's host calls that manager, at
+// the address of its members' port. self is the manager's own identity.
+func NewLocalClient(self *pki.Holder, address string) *Client {
+	dialer := tls.Dialer{Config: self.ClientTLS(transport.ALPNRPC, self.Identity().ID)}
+
+	return &Client{&http.Client{Transport: &http.Transport{
+		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			conn, err := dialer.DialContext(ctx, "tcp", address)
+			if err != nil {
+				return nil, &dialError{err}
+			}
+
+			return conn, nil
+		},
 	}}}
 }
 

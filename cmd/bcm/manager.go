@@ -50,7 +50,7 @@ starts only need the data directory.`,
 				}
 			}
 		})
-	cmd.AddCommand(recovery.NewCommand(), recovery.NewRehearseCommand())
+	cmd.AddCommand(recovery.NewCommand(), recovery.NewRehearseCommand(), recovery.NewResetPasswordCommand())
 	return cmd
 }
 
@@ -89,6 +89,7 @@ func runManager(ctx context.Context, c config.Config, log hclog.Logger) error {
 		return err
 	}
 	defer m.ports.Close()
+	m.ports.WarnLoopback(log)
 	m.at = m.ports.At
 
 	if err := m.openFront(ctx, m.ports.API.Addr().String()); err != nil {
@@ -318,6 +319,7 @@ func (m *manager) work(ctx context.Context) error {
 		return err
 	}
 	go m.cfg.WarnUnused(ctx, local, m.identity, m.log)
+	go m.cfg.WarnUnusedPassword(ctx, local, m.log)
 	return a.Run(ctx)
 }
 

@@ -3,34 +3,11 @@ package config
 import (
 	"encoding/base64"
 	"fmt"
-	"os"
 	"strings"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/cmd/bcm/datadir"
 	"bcm/textfile"
 )
-
-// FirstPassword reads the first administrator's password from a file, or generates one.
-func FirstPassword(file string) (password string, generated bool, err error) {
-	if file == "" {
-		return pki.NewBearer(""), true, nil
-	}
-	f, err := os.Open(file)
-	if err != nil {
-		return "", false, fmt.Errorf("the first administrator's password: %w", err)
-	}
-	defer f.Close()
-	if password, err = textfile.FirstLine(f, file); err != nil {
-		return "", false, usage.Errorf("the first administrator's password: %v", err)
-	}
-	password = strings.TrimSpace(password)
-	if err := pki.CheckPolicy(password, datadir.Admin); err != nil {
-		return "", false, usage.Errorf("the first administrator's password in %s: %v", file, err)
-	}
-	return password, false, nil
-}
 
 // ReadGossipKey reads a file from "bcm operator gossip keys": the cluster ID, a space, and
 // the key in base64.

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -27,7 +28,8 @@ type handbook struct {
 	dir  string // the working directory, with fake system commands
 	join string // the last printed token and address, in the format of the configuration file
 
-	group int // the process group of all commands and services
+	typed string // the answers to prompts; y by default
+	group int    // the process group of all commands and services
 }
 
 // Fake system commands. The service is a plain process.
@@ -139,7 +141,7 @@ func (h *handbook) section(heading string) (all []block) {
 
 var joinWords = regexp.MustCompile(`--join (bcm1-[^,\s]+),([^,\s]+)`)
 
-// do runs all blocks of a section, and answers prompts with y.
+// do runs all blocks of a section, and answers its prompts.
 func (h *handbook) do(heading string) {
 	h.t.Helper()
 	for _, b := range h.section(heading) {
@@ -161,7 +163,7 @@ func (h *handbook) do(heading string) {
 		cmd.Dir = h.dir
 		cmd.Env = append(os.Environ(), "PATH="+h.dir+":"+os.Getenv("PATH"), "HOST="+h.host(host), "BCM_ADDR="+h.addresses(),
 			"BCM_CACERT="+h.file.CA, "BCM_TOKEN="+h.file.Admin.Token)
-		terminal, answer := openTerminal(h.t)
+		terminal, answer := openTerminal(h.t, cmp.Or(h.typed, "y\n"))
 		cmd.Stdin = terminal
 
 		if strings.Contains(text, "systemctl stop") {
@@ -190,8 +192,8 @@ func (h *handbook) addresses() string {
 	return strings.Join(urls, ",")
 }
 
-// openTerminal returns a terminal whose input is y.
-func openTerminal(t *testing.T) (terminal, keyboard *os.File) {
+// openTerminal returns a terminal with a text as its input.
+func openTerminal(t *testing.T, typed string) (terminal, keyboard *os.File) {
 	t.Helper()
 	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
 	check(t, err)
@@ -200,7 +202,7 @@ func openTerminal(t *testing.T) (terminal, keyboard *os.File) {
 	check(t, err)
 	terminal, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|syscall.O_NOCTTY, 0)
 	check(t, err)
-	_, err = keyboard.WriteString("y\n")
+	_, err = keyboard.WriteString(typed)
 	check(t, err)
 	return terminal, keyboard
 }
@@ -252,8 +254,11 @@ func TestRecoveryAsInTheManual(t *testing.T) {
 	backup := strings.TrimPrefix(h.backup(h.newTask(source)), "/v1/backups/")
 	h.waitFor("/v1/backups/"+backup, "succeeded")
 
+	testResetPassword(t, h)
+
 	h.lose("manager-3")
 	h.statusOf("manager-3", "offline")
+	testResetAtLostManager(t, h, "manager-3")
 	h.do("Replace a manager")
 	h.healthy(3)
 

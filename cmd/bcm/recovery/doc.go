@@ -3,4 +3,6 @@
 // a storage. Managers rehearse that with it.
 //
 // It changes the files of a manager that is not running, and needs no other member.
+//
+// The package also implements "bcm manager reset-password", which calls a running manager.
 package recovery
