@@ -4,5 +4,6 @@
 //
 // It changes the files of a manager that is not running, and needs no other member.
 //
-// The package also implements "bcm manager reset-password", which calls a running manager.
+// The package also implements "bcm manager reset-password", which calls a running manager, and
+// "bcm manager repository-passwords", which reads a recovery kit or a copy of the state.
 package recovery
