@@ -7,6 +7,7 @@ import (
 
 	"bcm/api/copies"
 	"bcm/api/naming"
+	"bcm/bytesize"
 	"bcm/fsm"
 	"bcm/fsm/placement"
 )
@@ -30,7 +31,7 @@ func (a *collector) ofKept(n *fsm.Node, node naming.Object, old []copies.OldCopi
 		kind:     "old_copies_kept",
 		impact:   Other,
 		object:   node,
-		harm:     fmt.Sprintf("%s keeps %s of repositories that are now on other storages", n.Name, size(bytes)),
+		harm:     fmt.Sprintf("%s keeps %s of repositories that are now on other storages", n.Name, bytesize.Format(bytes)),
 		cause:    "The data is not deleted automatically, because " + strings.Join(reasons, ", or "),
 		next:     "Verify these repositories, then delete the old copies",
 		command:  "bcm node reclaim " + word(n.Name),
@@ -42,7 +43,7 @@ func (a *collector) ofKept(n *fsm.Node, node naming.Object, old []copies.OldCopi
 func (a *collector) comingBack(old []copies.OldCopies) string {
 	var text strings.Builder
 	for _, o := range old {
-		fmt.Fprintf(&text, ". %s of data that has moved away ", size(o.Bytes))
+		fmt.Fprintf(&text, ". %s of data that has moved away ", bytesize.Format(o.Bytes))
 
 		switch o.State {
 		case copies.Scheduled:
@@ -93,7 +94,8 @@ func (a *collector) ofQuota(r *fsm.Repository, repository naming.Object) {
 		kind:     "quota_nearly_full",
 		impact:   AtRisk,
 		object:   repository,
-		cause:    fmt.Sprintf("Repository %s uses %s, and its quota is %s", r.Name, size(used), size(r.Quota)),
+		cause: fmt.Sprintf("Repository %s uses %s, and its quota is %s",
+			r.Name, bytesize.Format(used), bytesize.Format(r.Quota)),
 	}
 
 	switch {
@@ -141,14 +143,4 @@ func (a *collector) raiseQuota(p *problem, r *fsm.Repository) {
 		Body:   map[string]any{"quota": 2 * max(r.Quota, copies.Used(a.View, r))},
 		Right:  string(fsm.DataWrite),
 	}
-}
-
-// size formats a number of bytes with a decimal unit, as the console does.
-func size(bytes int64) string {
-	n, units := float64(bytes), []string{"B", "kB", "MB", "GB", "TB", "PB", "EB"}
-	for n >= 999.5 {
-		n, units = n/1000, units[1:]
-	}
-
-	return fmt.Sprintf("%.3g %s", n, units[0])
 }

@@ -1,37 +1,15 @@
 package format
 
 import (
-	"fmt"
 	"strconv"
 	"time"
 
+	"bcm/bytesize"
 	"bcm/fsm"
 )
 
 // Size formats a number of bytes with a binary unit and three digits.
-func Size(n int64) string {
-	const unit = 1024
-	if n < 0 {
-		return "-" + Size(-n)
-	}
-	if n < unit {
-		return strconv.FormatInt(n, 10) + " B"
-	}
-	v, prefixes := float64(n), "KMGTPE"
-	i := -1
-	for v >= 999.5 && i < len(prefixes)-1 {
-		v /= unit
-		i++
-	}
-	digits := 0
-	switch {
-	case v < 9.995:
-		digits = 2
-	case v < 99.95:
-		digits = 1
-	}
-	return fmt.Sprintf("%.*f %ciB", digits, v, prefixes[max(i, 0)])
-}
+func Size(n int64) string { return bytesize.Format(n) }
 
 // Ago formats t relative to now in the largest unit, such as "12s ago" or "in 3d". It
 // returns "never" for the zero time.
