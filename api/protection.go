@@ -15,7 +15,7 @@ type ProtectionList struct {
 
 // listProtection is the list of the protection of all clients, worst first.
 func listProtection(a *API, r route) {
-	for _, p := range protection.Listing(nil).Params() {
+	for _, p := range protection.Listing(protection.Input{}, nil).Params() {
 		r = r.with(param(p))
 	}
 	read(func(c *call) (ProtectionList, error) {
@@ -31,7 +31,7 @@ func listProtection(a *API, r route) {
 		for i := range all {
 			by[all[i].Client.ID] = &all[i]
 		}
-		q, err := protection.Listing(by).Read(c.view, c.query, unhidden[fsm.Client](c))
+		q, err := protection.Listing(in, by).Read(c.view, c.query, unhidden[fsm.Client](c))
 		if err != nil {
 			return ProtectionList{}, err
 		}
@@ -41,7 +41,7 @@ func listProtection(a *API, r route) {
 			out.ByStatus[string(status)] = n
 		}
 		for _, row := range rows {
-			out.Items = append(out.Items, by[row.ID].Show())
+			out.Items = append(out.Items, by[row.ID].Show(in))
 		}
 		return out, nil
 	})(a, r)

@@ -22,6 +22,9 @@ type ClientProtection struct {
 	Tasks        []TaskProtection `json:"tasks" doc:"The enabled tasks of the client"`
 
 	OverQuota string `json:"over_quota,omitempty" doc:"Id of the client's repository, if its quota is too small"`
+
+	NewestBackupAt *time.Time     `json:"newest_backup_at,omitempty" doc:"End of the newest good backup of any task"`
+	Failure        *BackupFailure `json:"failure,omitempty" doc:"Set if the last backup of a task failed; the newest one"`
 }
 
 // TaskProtection says how well a task protects its client.
@@ -34,9 +37,11 @@ type TaskProtection struct {
 }
 
 // Show returns the protection of a client as the API shows it.
-func (p *Client) Show() ClientProtection {
+func (p *Client) Show(in Input) ClientProtection {
 	out := ClientProtection{ID: p.Client.ID, Client: p.Client.Name, Status: string(p.Status), Reason: p.Reason,
 		BackedUpAt: model.Moment(p.BackedUpAt), Copies: p.Copies, CopiesWanted: p.Wanted, Tasks: []TaskProtection{}}
+	out.NewestBackupAt = model.Moment(p.newestBackupAt(in))
+	out.Failure = p.lastFailure(in.Last)
 	if p.QuotaFull {
 		out.OverQuota = p.Client.Repository
 	}
@@ -67,7 +72,7 @@ func earlier(a, b *time.Time) *time.Time {
 }
 
 // Listing lists clients by their protection. by has the protection of each client by id.
-func Listing(by map[string]*Client) *listing.Listing[fsm.Client] {
+func Listing(in Input, by map[string]*Client) *listing.Listing[fsm.Client] {
 	var known []string
 	for _, s := range Statuses() {
 		known = append(known, string(s))
@@ -82,6 +87,7 @@ func Listing(by map[string]*Client) *listing.Listing[fsm.Client] {
 			listing.ByNumber("status", func(c *fsm.Client) int64 { return int64(by[c.ID].Status.Rank()) }),
 			listing.ByName("client", func(c *fsm.Client) string { return c.Name }),
 			listing.ByTime("backed_up_at", "", func(c *fsm.Client) fsm.Time { return by[c.ID].BackedUpAt }),
+			listing.ByTime("newest_backup_at", "", func(c *fsm.Client) fsm.Time { return by[c.ID].newestBackupAt(in) }),
 		},
 	}
 }

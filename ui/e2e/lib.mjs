@@ -55,6 +55,7 @@ export class Window {
     self.base = base
     self.context = await browser.newContext({
       ...(small ? phone : zoomed ? zoom : medium ? laptop : desk),
+      timezoneId: 'Europe/Berlin', // not UTC, so that tests notice times that are not converted
       colorScheme: dark ? 'dark' : 'light',
       reducedMotion: thorough ? 'no-preference' : 'reduce', // without a graphics card, animations are costly
       ignoreHTTPSErrors: true,

@@ -30,9 +30,17 @@ export async function protection(report, window, grid) {
     await grid.ask('POST', '/v1/backups', { task: name })
     const alert = await until('the backup failed', async () => (await grid.ask('GET', '/v1/alerts')).items.find((a) => a.object.name === name && a.action))
     await grid.ask('PATCH', `/v1/tasks/${name}`, { source: { paths: ['/usr/share/zoneinfo'] } })
+
+    await window.go(`/protection?q=${name}`)
+    await window.row(name).getByRole('link', { name: /^failed \d+ \w+ ago$/ }).waitFor()
+    await window.picture('protection-failed')
+
     await window.go(`/alerts?q=${name}`)
     await page.locator('.grid-row[data-id]').first().click()
-    await dialog.getByText(alert.harm).waitFor()
+    await dialog.getByText(alert.next_step).waitFor()
+
+    const text = await dialog.innerText()
+    expect(/\d{4}, \d\d:\d\d/.test(text) && !text.includes('UTC'), `the alert reads "${text}", want only local times`)
     await window.accessible()
     await window.picture('alert-remedy')
     await dialog.getByRole('button', { name: 'Silence…' }).click()

@@ -5,6 +5,7 @@ import { api, must } from '../api/client'
 import { keys } from '../api/queries'
 import { useRight, useStats } from '../api/session'
 import type { ClientProtection } from '../api/types'
+import { Ago } from './Ago'
 import { count } from './format'
 import { Remedy } from './Remedy'
 
@@ -44,6 +45,25 @@ export function useProtectionOf(client: string): ClientProtection | undefined {
   return found.data?.items.find((row) => row.client === client)
 }
 
+/** Says what is wrong with a client. A failed backup is named even while older ones still protect it. */
+export function problemText({ reason, failure }: ClientProtection): string {
+  return reason || (failure ? `The last backup of ${failure.task} failed: ${failure.error}` : '')
+}
+
+/** The newest good backup of a client, and a link to the last one if that has failed. */
+export function LastBackup({ row: { newest_backup_at: newest, failure } }: { row: ClientProtection }) {
+  return (
+    <span className="last-backup">
+      <Ago at={newest} />
+      {failure && (
+        <Link to="/backups/$id" params={{ id: failure.backup }} title={`${failure.task}: ${failure.error}`} onClick={(event) => event.stopPropagation()}>
+          failed <Ago at={failure.at} />
+        </Link>
+      )}
+    </span>
+  )
+}
+
 /** Whether nobody has to do anything for a client. */
 export function isFine(status: string): boolean {
   return status === 'protected' || status === 'new'
@@ -69,7 +89,7 @@ export function NextStep({ row, otherwise = null }: { row: ClientProtection; oth
       </Link>
     )
   }
-  const task = row.tasks.find(({ status }) => !isFine(status))
+  const task = row.failure ?? row.tasks.find(({ status }) => !isFine(status))
   if (!task || row.status === 'at_risk') return otherwise
   const action = { label: 'Run task', method: 'POST', path: '/v1/backups', body: { task: task.task }, right: 'backups:run' }
   return <Remedy action={action} about={task.task} size="compact-sm" />

@@ -14,7 +14,7 @@ import { DetailsDrawer } from '../../components/DetailsDrawer'
 import { ErrorPanel } from '../../components/ErrorPanel'
 import { originFacts, OriginNote } from '../../components/OriginView'
 import { isRemote, refOf } from '../../components/origin'
-import { NextStep, useProtectionOf } from '../../components/protection'
+import { NextStep, problemText, useProtectionOf } from '../../components/protection'
 import { StateBadge } from '../../components/StateBadge'
 import { lookOf, protectionStates } from '../../components/states'
 import { Responsible } from './Responsible'
@@ -91,12 +91,20 @@ function Protection({ client }: { client: string }) {
     <div className="client-protection">
       <StateBadge look={lookOf(protectionStates, row.status)} />
       <span>
-        {row.reason}
-        {row.backed_up_at && (
+        {problemText(row)}
+        {row.newest_backup_at && (
           <span className="cell-muted">
             {' '}
-            Last backup <Ago at={row.backed_up_at} />.
+            Last good backup <Ago at={row.newest_backup_at} />.
           </span>
+        )}
+        {row.failure && (
+          <>
+            {' '}
+            <Link to="/backups/$id" params={{ id: row.failure.backup }}>
+              Show the failed backup
+            </Link>
+          </>
         )}
       </span>
       <NextStep row={row} />

@@ -8,7 +8,7 @@ import { DataGrid, type Column } from '../../components/DataGrid'
 import { Empty } from '../../components/Empty'
 import { Filter, FilterBar } from '../../components/FilterBar'
 import { Page } from '../../components/Page'
-import { NextStep, useProtection, useServerClientsText } from '../../components/protection'
+import { LastBackup, NextStep, problemText, useProtection, useServerClientsText } from '../../components/protection'
 import { StateBadge } from '../../components/StateBadge'
 import { lookOf, protectionStates } from '../../components/states'
 import { useSearchState } from '../../components/useSearchState'
@@ -35,11 +35,11 @@ function Status({ row }: { row: ClientProtection }) {
 const columns: Column<ClientProtection>[] = [
   { id: 'client', title: 'Client', width: 'minmax(110px, 1.1fr)', sort: 'client', cell: (row) => row.client },
   { id: 'status', title: 'Protection', width: '126px', sort: 'status', cell: (row) => <Status row={row} /> },
-  { id: 'backup', title: 'Last backup', essential: true, width: '98px', sort: 'backed_up_at', cell: (row) => <span className="cell-number"><Ago at={row.backed_up_at} /></span> },
+  { id: 'backup', title: 'Last backup', essential: true, width: '112px', sort: 'newest_backup_at', cell: (row) => <LastBackup row={row} /> },
   { id: 'due', title: 'Next due', width: '84px', cell: (row) => <span className="cell-muted cell-number"><Ago at={row.too_old_at} /></span> },
   { id: 'copies', title: 'Copies', width: '56px', cell: (row) => <span className={row.copies < row.copies_wanted ? 'cell-warn' : 'cell-number'}>{`${row.copies} of ${row.copies_wanted}`}</span> },
   { id: 'drill', title: 'Restore test', width: '92px', cell: (row) => <span className="cell-muted cell-number"><Ago at={row.drilled_at} /></span> },
-  { id: 'reason', title: 'Problem', essential: true, width: 'minmax(150px, 3fr)', cell: (row) => <span title={row.reason}>{row.reason}</span> },
+  { id: 'reason', title: 'Problem', essential: true, width: 'minmax(130px, 3fr)', cell: (row) => <span title={problemText(row)}>{problemText(row)}</span> },
   { id: 'remedy', title: 'Next step', essential: true, width: '136px', cell: (row) => <NextStep row={row} /> },
 ]
 
@@ -50,9 +50,9 @@ function Card({ row }: { row: ClientProtection }) {
       <span>
         <Status row={row} />
       </span>
-      <span className="card-note">{row.reason || 'Last backup'}</span>
+      <span className="card-note">{problemText(row) || 'Last backup'}</span>
       <span className="card-side">
-        <NextStep row={row} otherwise={<Ago at={row.backed_up_at} />} />
+        <NextStep row={row} otherwise={<Ago at={row.newest_backup_at} />} />
       </span>
     </>
   )

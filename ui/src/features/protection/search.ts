@@ -6,5 +6,5 @@ export const statuses = ['unprotected', 'overdue', 'at_risk', 'unscheduled', 'ne
 export const protectionSearch = new Search({
   q: text(),
   status: many(statuses),
-  sort: sorting(['status', 'client', 'backed_up_at'], 'status'),
+  sort: sorting(['status', 'client', 'backed_up_at', 'newest_backup_at'], 'status'),
 })
