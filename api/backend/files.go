@@ -46,6 +46,9 @@ type File struct {
 	ModifiedAt time.Time `json:"modified_at"`
 	Owner      string    `json:"owner,omitempty" doc:"User id and group id"`
 	Target     string    `json:"target,omitempty" doc:"Target of a symlink"`
+
+	OriginalPath string `json:"original_path,omitempty" doc:"Path on the client; absent for the output of a command"`
+	SourcePath   string `json:"source_path,omitempty" doc:"The backed-up path that contains it on the client"`
 }
 
 // FileQuery searches backups for files, in the order of In.

@@ -393,6 +393,19 @@ type BackupChange struct {
 	Pinned *bool `json:"pinned,omitempty"`
 }
 
+// BackupFailure defines model for BackupFailure.
+type BackupFailure struct {
+	// At End of the backup
+	At time.Time `json:"at"`
+
+	// Backup Id of the backup
+	Backup string `json:"backup"`
+	Error  string `json:"error"`
+
+	// Task Name of the task
+	Task string `json:"task"`
+}
+
 // BackupInput defines model for BackupInput.
 type BackupInput struct {
 	// Client Id or name of the client; use it with source, instead of task
@@ -612,6 +625,9 @@ type ClientFile struct {
 	ModifiedAt time.Time `json:"modified_at"`
 	Name       string    `json:"name"`
 
+	// OriginalPath Path on the client; absent for the output of a command
+	OriginalPath *string `json:"original_path,omitempty"`
+
 	// Owner User id and group id
 	Owner *string `json:"owner,omitempty"`
 
@@ -620,6 +636,9 @@ type ClientFile struct {
 
 	// Size Size in bytes
 	Size int64 `json:"size"`
+
+	// SourcePath The backed-up path that contains it on the client
+	SourcePath *string `json:"source_path,omitempty"`
 
 	// StartedAt Start time of that backup
 	StartedAt time.Time `json:"started_at"`
@@ -676,8 +695,14 @@ type ClientProtection struct {
 	// DrilledAt End of the last successful restore drill. With several tasks, the oldest counts. Null if a task has none
 	DrilledAt *time.Time `json:"drilled_at"`
 
+	// Failure Set if the last backup of a task failed; the newest one
+	Failure *BackupFailure `json:"failure,omitempty"`
+
 	// Id Id of the client
 	Id string `json:"id"`
+
+	// NewestBackupAt End of the newest good backup of any task
+	NewestBackupAt *time.Time `json:"newest_backup_at,omitempty"`
 
 	// OverQuota Id of the client's repository, if its quota is too small
 	OverQuota *string `json:"over_quota,omitempty"`
@@ -1150,6 +1175,9 @@ type File struct {
 	ModifiedAt time.Time `json:"modified_at"`
 	Name       string    `json:"name"`
 
+	// OriginalPath Path on the client; absent for the output of a command
+	OriginalPath *string `json:"original_path,omitempty"`
+
 	// Owner User id and group id
 	Owner *string `json:"owner,omitempty"`
 
@@ -1158,6 +1186,9 @@ type File struct {
 
 	// Size Size in bytes
 	Size int64 `json:"size"`
+
+	// SourcePath The backed-up path that contains it on the client
+	SourcePath *string `json:"source_path,omitempty"`
 
 	// Target Target of a symlink
 	Target *string `json:"target,omitempty"`
@@ -1181,6 +1212,9 @@ type FileVersion struct {
 	// Object Id of the content; equal for equal content
 	Object string `json:"object"`
 
+	// OriginalPath Path on the client; absent for the output of a command
+	OriginalPath *string `json:"original_path,omitempty"`
+
 	// Owner User id and group id
 	Owner *string `json:"owner,omitempty"`
 
@@ -1189,6 +1223,9 @@ type FileVersion struct {
 
 	// Size Size in bytes
 	Size int64 `json:"size"`
+
+	// SourcePath The backed-up path that contains it on the client
+	SourcePath *string `json:"source_path,omitempty"`
 
 	// Target Target of a symlink
 	Target *string `json:"target,omitempty"`
@@ -1283,6 +1320,9 @@ type FoundFile struct {
 	ModifiedAt time.Time `json:"modified_at"`
 	Name       string    `json:"name"`
 
+	// OriginalPath Path on the client; absent for the output of a command
+	OriginalPath *string `json:"original_path,omitempty"`
+
 	// Owner User id and group id
 	Owner *string `json:"owner,omitempty"`
 
@@ -1291,6 +1331,9 @@ type FoundFile struct {
 
 	// Size Size in bytes
 	Size int64 `json:"size"`
+
+	// SourcePath The backed-up path that contains it on the client
+	SourcePath *string `json:"source_path,omitempty"`
 
 	// StartedAt Start time of that backup
 	StartedAt time.Time `json:"started_at"`
@@ -5808,7 +5851,7 @@ type ListProtectionParams struct {
 	// Q Returns only objects whose id, name or other texts contain this, regardless of case
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
-	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: status, client, backed_up_at. Default: status,backed_up_at
+	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: status, client, backed_up_at, newest_backup_at. Default: status,backed_up_at
 	Sort *string `form:"sort,omitempty" json:"sort,omitempty"`
 
 	// Limit Maximum number of objects on a page, up to 1000; default: 100

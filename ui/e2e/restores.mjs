@@ -33,10 +33,15 @@ export async function restores(report, window, grid) {
 
   async function steps(client) {
     await report.check('a file is found by part of its name', async () => {
+      await page.keyboard.press('Control+K')
+      await page.getByRole('textbox', { name: 'Search' }).fill(file)
+      await page.keyboard.press('Enter')
+      await page.getByText(/^2 files found/).waitFor()
+
       await window.go(`/find?client=${client}`)
       await page.getByLabel('Name').fill(name)
       await page.getByRole('button', { name: 'Search', exact: true }).click()
-      await page.getByRole('link', { name: `/${file}` }).first().waitFor({ timeout: 60_000 })
+      await page.getByRole('link', { name: join(source, file), exact: true }).first().waitFor({ timeout: 60_000 })
       await page.getByText('2 of 2 backups searched.').waitFor()
       await window.accessible()
       await window.fits()
@@ -88,6 +93,7 @@ export async function restores(report, window, grid) {
       await page.getByRole('region', { name: 'Selected rows' }).getByRole('button', { name: 'Restore' }).click()
       await dialog.getByLabel('Original location').check()
       await dialog.getByLabel('Replace, and remove later files').check()
+      await dialog.getByText(join(source, 'sub'), { exact: true }).waitFor()
       await window.picture('restore-exact')
 
       await dialog.getByRole('button', { name: 'Preview' }).click()

@@ -10,6 +10,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
 
 	"github.com/kopia/kopia/repo"
@@ -45,6 +46,51 @@ func (e *Engine) Browse(ctx context.Context, r backup.Repo, id backup.SnapshotID
 		return nil
 	})
 	return found, err
+}
+
+// Origins returns the original paths of a path in a snapshot and of everything below it. The output
+// of a command has none.
+func (e *Engine) Origins(ctx context.Context, r backup.Repo, id backup.SnapshotID, at string) (backup.Origins, error) {
+	var found backup.Origins
+
+	err := e.inspect(ctx, r, cached, func(ctx context.Context, h *handle) error {
+		m, err := complete(ctx, h.rep, id)
+		if err != nil {
+			return err
+		}
+
+		_, inside, err := locate(ctx, h.rep, m, at)
+		if err != nil {
+			return err
+		}
+
+		found = sourceOrigins(m)
+		if origin := found.Of(inside); origin.Original != "" {
+			origin.Path = at // it may be the path on the client
+			found = backup.Origins{origin}
+		}
+
+		return nil
+	})
+
+	return found, err
+}
+
+// sourceOrigins returns the path that each path of the source has in a snapshot.
+func sourceOrigins(m *snapshot.Manifest) backup.Origins {
+	var all backup.Origins
+
+	paths := sources(m)
+	for i, name := range source.Names(paths) {
+		if m.RootEntry.Name != tree.VirtualRoot {
+			name = "" // the source is the root itself
+		}
+
+		original := path.Clean(paths[i])
+		all = append(all, backup.Origin{Path: "/" + tree.StoredName(name), Original: original, Source: original})
+	}
+
+	return all
 }
 
 func browsed(e *tree.Entry) backup.Entry {

@@ -24,14 +24,28 @@ type Files struct {
 	node   string // the manager's name
 	engine backup.Engine
 	reach  backup.Reach
+
+	origins func(context.Context, backup.Repo, backup.SnapshotID, string) (backup.Origins, error)
 }
 
 // New limits open repositories and caches: a manager may be asked to read any
 // repository, and needs its memory for other work.
 func New(node string, holder *pki.Holder, cache string, log hclog.Logger) Files {
-	return Files{node: node, reach: backup.NewReach(holder, cache), engine: kopia.New(kopia.Options{
-		Log: log, MaxOpen: 4, Idle: 2 * time.Minute, Pieces: 8, CacheBytes: 16 << 20, Caches: cache,
-	})}
+	engine := kopia.New(kopia.Options{
+		Log:        log,
+		MaxOpen:    4,
+		Idle:       2 * time.Minute,
+		Pieces:     8,
+		CacheBytes: 16 << 20,
+		Caches:     cache,
+	})
+
+	return Files{
+		node:    node,
+		engine:  engine,
+		reach:   backup.NewReach(holder, cache),
+		origins: engine.Origins,
+	}
 }
 
 // List returns the entries of a directory.
@@ -44,9 +58,15 @@ func (f Files) List(ctx context.Context, s backend.Stored, dir string) ([]backen
 	if err != nil {
 		return nil, f.problem(err, "folder "+dir)
 	}
+
+	origins, err := f.origins(ctx, repo, backup.SnapshotID(s.Snapshot), dir)
+	if err != nil {
+		return nil, f.problem(err, "folder "+dir)
+	}
+
 	out := make([]backend.File, 0, len(entries))
 	for _, e := range entries {
-		out = append(out, fileOf(e, path.Join(dir, e.Name)))
+		out = append(out, withOrigin(fileOf(e, path.Join(dir, e.Name)), origins))
 	}
 	return out, nil
 }
@@ -126,8 +146,16 @@ func (f Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindi
 		return backend.FileFindings{}, f.problem(err, q.Name)
 	}
 	out := backend.FileFindings{Searched: got.Searched, Partial: got.Partial}
+	origins := make(map[backup.SnapshotID]backup.Origins)
 	for _, found := range got.Found {
-		out.Found = append(out.Found, backend.FoundFile{File: fileOf(found.Entry, found.Path), Backup: runs[found.In], Unchanged: found.Same})
+		if _, known := origins[found.In]; !known {
+			if origins[found.In], err = f.origins(ctx, repo, found.In, "/"); err != nil {
+				return backend.FileFindings{}, f.problem(err, q.Name)
+			}
+		}
+
+		file := withOrigin(fileOf(found.Entry, found.Path), origins[found.In])
+		out.Found = append(out.Found, backend.FoundFile{File: file, Backup: runs[found.In], Unchanged: found.Same})
 	}
 	return out, nil
 }
@@ -144,7 +172,12 @@ func (f Files) History(ctx context.Context, in []backend.Stored, name string) ([
 	}
 	var out []backend.FileVersion
 	for _, v := range versions {
-		row := backend.FileVersion{File: fileOf(v.Entry, name), Object: v.Object}
+		origins, err := f.origins(ctx, repo, v.Snapshots[0], name)
+		if err != nil {
+			return nil, f.problem(err, name)
+		}
+
+		row := backend.FileVersion{File: withOrigin(fileOf(v.Entry, name), origins), Object: v.Object}
 		for _, id := range v.Snapshots {
 			row.Backups = append(row.Backups, runs[id])
 		}
@@ -173,6 +206,14 @@ func fileOf(e backup.Entry, at string) backend.File {
 	return backend.File{Name: path.Base(at), Path: at, Type: typeOf(e), Size: e.Size,
 		Mode: octal(e.Mode), ModifiedAt: e.Modified.UTC(),
 		Owner: fmt.Sprintf("%d:%d", e.UID, e.GID), Target: e.Link}
+}
+
+// withOrigin adds where a file was on the client.
+func withOrigin(file backend.File, origins backup.Origins) backend.File {
+	origin := origins.Of(file.Path)
+	file.OriginalPath, file.SourcePath = origin.Original, origin.Source
+
+	return file
 }
 
 // octal formats a mode as chmod takes it.

@@ -3048,6 +3048,18 @@ export interface components {
             /** @description A pinned backup never expires and cannot be deleted */
             pinned?: boolean;
         };
+        BackupFailure: {
+            /**
+             * Format: date-time
+             * @description End of the backup
+             */
+            at: string;
+            /** @description Id of the backup */
+            backup: string;
+            error: string;
+            /** @description Name of the task */
+            task: string;
+        };
         BackupInput: {
             /** @description Id or name of the client; use it with source, instead of task */
             client?: string;
@@ -3274,6 +3286,8 @@ export interface components {
             /** Format: date-time */
             modified_at: string;
             name: string;
+            /** @description Path on the client; absent for the output of a command */
+            original_path?: string;
             /** @description User id and group id */
             owner?: string;
             /** @description Path in the backup, or on the client if requested */
@@ -3283,6 +3297,8 @@ export interface components {
              * @description Size in bytes
              */
             size: number;
+            /** @description The backed-up path that contains it on the client */
+            source_path?: string;
             /**
              * Format: date-time
              * @description Start time of that backup
@@ -3349,8 +3365,15 @@ export interface components {
              * @description End of the last successful restore drill. With several tasks, the oldest counts. Null if a task has none
              */
             drilled_at: string | null;
+            /** @description Set if the last backup of a task failed; the newest one */
+            failure?: components["schemas"]["BackupFailure"];
             /** @description Id of the client */
             id: string;
+            /**
+             * Format: date-time
+             * @description End of the newest good backup of any task
+             */
+            newest_backup_at?: string;
             /** @description Id of the client's repository, if its quota is too small */
             over_quota?: string;
             /** @description What is wrong, as a sentence; empty if the client is protected */
@@ -3788,6 +3811,8 @@ export interface components {
             /** Format: date-time */
             modified_at: string;
             name: string;
+            /** @description Path on the client; absent for the output of a command */
+            original_path?: string;
             /** @description User id and group id */
             owner?: string;
             /** @description Path in the backup, or on the client if requested */
@@ -3797,6 +3822,8 @@ export interface components {
              * @description Size in bytes
              */
             size: number;
+            /** @description The backed-up path that contains it on the client */
+            source_path?: string;
             /** @description Target of a symlink */
             target?: string;
             /** @description file, directory, symlink or other */
@@ -3815,6 +3842,8 @@ export interface components {
             name: string;
             /** @description Id of the content; equal for equal content */
             object: string;
+            /** @description Path on the client; absent for the output of a command */
+            original_path?: string;
             /** @description User id and group id */
             owner?: string;
             /** @description Path in the backup, or on the client if requested */
@@ -3824,6 +3853,8 @@ export interface components {
              * @description Size in bytes
              */
             size: number;
+            /** @description The backed-up path that contains it on the client */
+            source_path?: string;
             /** @description Target of a symlink */
             target?: string;
             /** @description file, directory, symlink or other */
@@ -3907,6 +3938,8 @@ export interface components {
             /** Format: date-time */
             modified_at: string;
             name: string;
+            /** @description Path on the client; absent for the output of a command */
+            original_path?: string;
             /** @description User id and group id */
             owner?: string;
             /** @description Path in the backup, or on the client if requested */
@@ -3916,6 +3949,8 @@ export interface components {
              * @description Size in bytes
              */
             size: number;
+            /** @description The backed-up path that contains it on the client */
+            source_path?: string;
             /**
              * Format: date-time
              * @description Start time of that backup
@@ -11249,7 +11284,7 @@ export interface operations {
             query?: {
                 /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
                 q?: string;
-                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: status, client, backed_up_at. Default: status,backed_up_at */
+                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: status, client, backed_up_at, newest_backup_at. Default: status,backed_up_at */
                 sort?: string;
                 /** @description Maximum number of objects on a page, up to 1000; default: 100 */
                 limit?: number;

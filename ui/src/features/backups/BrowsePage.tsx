@@ -21,6 +21,7 @@ import { useBackup } from './hooks'
 import { archiveOf, contentOf } from './paths'
 import { RestoreDialog } from './RestoreDialog'
 import { titleOf } from '../../components/run'
+import { useOriginalPaths } from './originalPaths'
 import { browseSearch } from './search'
 import './backups.css'
 
@@ -37,7 +38,7 @@ async function open(backup: string, path: string): Promise<Folder> {
   const list = (at: string) => must(api.GET('/v1/backups/{backup}/files', { params: { path: { backup }, query: { path: at } } }))
   let at = path || '/'
   let { items } = await list(at)
-  for (let deep = 0; path === '' && items.length === 1 && items[0]!.type === 'directory' && deep < 32; deep++) {
+  for (let depth = 0; path === '' && items.length === 1 && items[0]!.type === 'directory' && depth < 32; depth++) {
     at = below(at, items[0]!.name)
     items = (await list(at)).items
   }
@@ -55,6 +56,7 @@ export function BrowsePage() {
     staleTime: Infinity, // a stored backup never changes
   })
   const at = folder.data?.at ?? (path || '/')
+  const original = useOriginalPaths(id, [at]) ?? []
   const navigate = useNavigate()
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set())
   const [restoring, setRestoring] = useState<string[]>([])
@@ -98,6 +100,11 @@ export function BrowsePage() {
             </button>
           ))}
         </nav>
+        {original.length > 0 && (
+          <p className="files-origin">
+            On the client: <code>{original.join(', ')}</code>
+          </p>
+        )}
         {folder.error && <ErrorPanel problem={asProblem(folder.error)} onRetry={() => void folder.refetch()} />}
         {slow && <p className="files-note">Reading the backup…</p>}
         {folder.data?.items.length === 0 && <Empty title="This folder is empty" />}

@@ -51,7 +51,7 @@ export function Found({ rows, onHistory, onRestore }: RowActions & { rows: Found
                 <span className="cell-name">
                   <Icon size={16} stroke={1.6} aria-hidden="true" />
                   <Link to="/backups/$id/browse" params={{ id: row.backup }} search={{ path: row.type === 'directory' ? row.path : folderOf(row.path) }}>
-                    {row.path}
+                    {row.original_path ?? row.path}
                   </Link>
                 </span>
               </td>

@@ -31,16 +31,17 @@ export function HistoryDrawer({ client, task, path, onClose }: Props) {
     enabled: open,
     retry: false,
   })
+  const originals = [...new Set(history.data?.items.map((version) => version.original_path ?? path))]
   return (
     <Drawer opened={open} onClose={onClose} size={520} title={<span className="drawer-title">History of {path.split('/').at(-1)}</span>}>
       <div className="drawer">
-        <code className="history-path">{path}</code>
+        {originals.length <= 1 && <code className="history-path">{originals[0] ?? path}</code>}
         {history.error && <ErrorPanel problem={asProblem(history.error)} onRetry={() => void history.refetch()} />}
         {history.isPending && open && <p className="cell-muted">Reading the backups…</p>}
         {history.data?.items.length === 0 && <p className="cell-muted">No backup contains this file.</p>}
         <ol className="versions">
           {history.data?.items.map((version) => (
-            <Version key={version.object + version.modified_at} version={version} onRestore={setRestoring} />
+            <Version key={version.object + version.modified_at} version={version} showPath={originals.length > 1} onRestore={setRestoring} />
           ))}
         </ol>
       </div>
@@ -49,13 +50,21 @@ export function HistoryDrawer({ client, task, path, onClose }: Props) {
   )
 }
 
-function Version({ version, onRestore }: { version: FileVersion; onRestore: (backup: string) => void }) {
+interface VersionProps {
+  version: FileVersion
+  /** Set if the versions come from different folders, which tasks with different sources can cause. */
+  showPath: boolean
+  onRestore: (backup: string) => void
+}
+
+function Version({ version, showPath, onRestore }: VersionProps) {
   const cannotRestore = useDisabledReason('backups:restore')
   const newest = version.backups[0] ?? ''
   return (
     <li>
       <div>
         <b>{dateTime(version.modified_at)}</b>
+        {showPath && <code className="history-path">{version.original_path ?? version.path}</code>}
         <span className="cell-muted">
           {bytes(version.size)}, in {plural(version.backups.length, 'backup')}, latest{' '}
           <Link to="/backups/$id" params={{ id: newest }} className="plain-link">

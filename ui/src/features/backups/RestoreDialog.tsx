@@ -14,6 +14,7 @@ import { useBackupManagers } from '../../components/names'
 import { isLive } from '../../components/run'
 import { useDraft } from '../../components/useDraft'
 import { useBackup } from './hooks'
+import { useOriginalPaths } from './originalPaths'
 import { defaultOptions, overwriteRules, isComplete, restoreBody } from './restoreOptions'
 
 interface Props {
@@ -31,7 +32,9 @@ export function RestoreDialog({ backup, paths, onClose }: Props) {
     setJob('')
     onClose()
   }
-  const what = paths.length === 1 ? (paths[0] === '/' ? 'all files' : paths[0]) : plural(paths.length, 'item')
+  const original = useOriginalPaths(backup, paths)
+  const single = paths[0] === '/' ? 'all files' : (original?.[0] ?? paths[0])
+  const what = paths.length === 1 ? single : plural(paths.length, 'item')
   const started = (id: string, isDry: boolean) => {
     setJob(id)
     setDry(isDry)
@@ -61,6 +64,25 @@ function useDestinations(backup: string) {
   const managers = (useBackupManagers().data?.items ?? []).map(({ name, status }) => ({ value: name, disabled: status === 'offline' || status === 'left', home: name === home }))
   const agent = own ? [{ value: own, disabled: false, home: true }] : []
   return [...agent, ...managers]
+}
+
+const maxListedPaths = 8
+
+/** Lists the paths that a restore to the original location writes. */
+function OriginalLocation({ backup, paths }: Omit<Props, 'onClose'>) {
+  const original = useOriginalPaths(backup, paths) ?? []
+
+  return (
+    <>
+      {original.slice(0, maxListedPaths).map((path) => (
+        <code key={path} className="original-path">
+          {path}
+        </code>
+      ))}
+      {original.length > maxListedPaths && `and ${plural(original.length - maxListedPaths, 'other path')}. `}
+      On the node that reads the client, unless you choose another one.
+    </>
+  )
 }
 
 function Form({ backup, paths, onClose, onStarted }: FormProps) {
@@ -100,7 +122,7 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
       <Radio.Group label="Destination" value={options.origin ? 'origin' : 'target'} onChange={(value) => set({ origin: value === 'origin' })}>
         <div className="choices choices-tight">
           <Radio value="target" label="Folder on a node" />
-          <Radio value="origin" label="Original location" description="On the node that reads the client, unless you choose another one." />
+          <Radio value="origin" label="Original location" description={<OriginalLocation backup={backup} paths={paths} />} />
         </div>
       </Radio.Group>
       <Select
