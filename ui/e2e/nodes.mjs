@@ -88,7 +88,6 @@ export async function nodes(report, window, grid) {
     await page.locator('.palette').getByText(storages[0].name).first().waitFor()
     await window.accessible()
     await window.picture('palette')
-    await page.keyboard.press('ArrowDown')
     await page.keyboard.press('Enter')
     await page.getByRole('dialog').getByText(storages[0].id).waitFor()
     await openDialogs(1) // the upper dialog has closed
