@@ -6,7 +6,7 @@ export async function tasks(report, window, grid) {
   const name = `e2e-task-${Date.now().toString(36)}`
   const when = `e2e-when-${Date.now().toString(36)}`
   const drawer = page.getByRole('dialog')
-  const client = (await grid.ask('GET', '/v1/clients?limit=1')).items[0]?.name ?? (await grid.ask('POST', '/v1/clients', { name: 'e2e' })).name
+  const client = (await grid.ask('POST', '/v1/clients', { name: 'e2e-without-agent' })).name
 
   await report.check('a schedule is created after a preview of its next ten runs', async () => {
     await page.getByRole('link', { name: 'Schedules' }).first().click()
