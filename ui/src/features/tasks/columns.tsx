@@ -60,7 +60,7 @@ export const taskColumns: Column<Task>[] = [
     ),
   },
   { id: 'enabled', title: 'State', width: '96px', sort: 'enabled', cell: (task) => <SwitchBadge task={task} /> },
-  { id: 'last', title: 'Last result', essential: true, width: '188px', cell: (task) => <LastResult task={task} /> },
+  { id: 'last', title: 'Last result', essential: true, width: '200px', cell: (task) => <LastResult task={task} /> },
   { id: 'next', title: 'Next run', essential: true, width: '92px', cell: (task) => <NextRun task={task} /> },
   { id: 'client', title: 'Client', width: 'minmax(90px, 0.8fr)', sort: 'client', cell: (task) => task.client },
   { id: 'source', title: 'Source', width: 'minmax(130px, 1.2fr)', cell: (task) => <span className="cell-mono">{sourceText(task.source)}</span> },
