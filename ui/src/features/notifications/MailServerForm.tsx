@@ -32,9 +32,19 @@ const securities = [
   { value: 'none', label: 'None' },
 ]
 
+const fieldTexts = {
+  security: { label: 'Encryption' },
+  from: { label: 'Sender' },
+  ca: { label: 'Certificate authority' },
+}
+
+function draftOf({ address, security, user = '', from, ca = '' }: MailServer) {
+  return { address, security: security || 'starttls', user, from, ca }
+}
+
 function Form({ server, onClose }: { server: MailServer; onClose: () => void }) {
   const queries = useQueryClient()
-  const form = useDraft('mail-server', { address: server.address, security: server.security || 'starttls', user: server.user ?? '', from: server.from, ca: server.ca ?? '' })
+  const form = useDraft('mail-server', draftOf(server))
   const { values: draft, set } = form
   const [password, setPassword] = useState('')
   const { busy, problem, send } = useSend()
@@ -43,7 +53,12 @@ function Form({ server, onClose }: { server: MailServer; onClose: () => void }) 
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const saved = await must(api.PUT('/v1/mail-server', { body: { ...draft, ...(password && { password }) }, headers: { 'Bcm-Request-Id': requestKey } }))
+      const saved = await form.save(requestKey, {
+        read: () => must(api.GET('/v1/mail-server')),
+        draftOf,
+        write: ({ after, headers }) => must(api.PUT('/v1/mail-server', { body: { ...after, ...(password && { password }) }, headers })),
+      })
+
       queries.setQueryData(keys.all('mail-server'), saved)
       notifySuccess('Mail server saved.')
       showWarnings(saved.warnings)
@@ -61,7 +76,7 @@ function Form({ server, onClose }: { server: MailServer; onClose: () => void }) 
       </div>
       <TextInput label="Sender" placeholder="Backups <bcm@example.org>" value={draft.from} onChange={(e) => set({ from: e.currentTarget.value })} error={errors.from} />
       <Textarea label="Certificate authority" description="PEM, only if the system does not trust the server's certificate." value={draft.ca} onChange={(e) => set({ ca: e.currentTarget.value })} rows={3} spellCheck={false} />
-      <FormFoot verb="Connect and save" busy={busy} problem={problem} fields={['address', 'security', 'from']} draft={form} onCancel={onClose} />
+      <FormFoot verb="Connect and save" busy={busy} problem={problem} fields={['address', 'security', 'from']} draft={form} texts={fieldTexts} onCancel={onClose} />
     </form>
   )
 }

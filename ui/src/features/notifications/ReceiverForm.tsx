@@ -5,6 +5,7 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Receiver } from '../../api/types'
 import { Drawer } from '../../components/Dialog'
+import type { Edit } from '../../components/edit'
 import { FormFoot } from '../../components/FormFoot'
 import { notifySuccess } from '../../components/notify'
 import { SecretOnce } from '../../components/Secret'
@@ -37,6 +38,28 @@ const severities = [
   { value: 'notice', label: 'All, including notices' },
 ]
 
+const fieldTexts = {
+  to: { label: 'E-mail addresses' },
+  severity: { label: 'Alerts' },
+  alerts: { label: 'Only these types' },
+  weekdays: { label: 'Days' },
+  report_at: { label: 'Daily report at' },
+  zone: { label: 'Time zone' },
+}
+
+function receiverEdit(id: string): Edit<Draft, Receiver, Receiver> {
+  const params = { path: { receiver: id } }
+
+  return {
+    read: () => must(api.GET('/v1/receivers/{receiver}', { params })),
+    draftOf,
+    write: ({ after, headers }) => {
+      const { type: _, ...body } = inputOf(after) // the type of a receiver can't be changed
+      return must(api.PATCH('/v1/receivers/{receiver}', { params, body, headers }))
+    },
+  }
+}
+
 function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: () => void }) {
   const queries = useQueryClient()
   const form = useDraft(`receivers/${receiver?.id ?? 'new'}`, () => (receiver ? draftOf(receiver) : emptyDraft), ['url'])
@@ -48,10 +71,9 @@ function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: 
     event.preventDefault()
     void send(async (requestKey) => {
       const headers = { 'Bcm-Request-Id': requestKey }
-      const { type, ...change } = inputOf(draft)
       const saved = receiver
-        ? await must(api.PATCH('/v1/receivers/{receiver}', { params: { path: { receiver: receiver.id } }, body: change, headers }))
-        : await must(api.POST('/v1/receivers', { body: { type, ...change }, headers }))
+        ? await form.save(requestKey, receiverEdit(receiver.id))
+        : await must(api.POST('/v1/receivers', { body: inputOf(draft), headers }))
       await queries.invalidateQueries({ queryKey: keys.all('receivers') })
       notifySuccess(`Receiver ${saved.name} saved.`)
       showWarnings(saved.warnings)
@@ -88,7 +110,7 @@ function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: 
       <p className="cell-muted">Hours such as 08:00-18:00. Alerts outside these hours are sent when the hours begin, if they still exist.</p>
       <Weekdays label="Days" description="Every day if none is selected." values={draft.weekdays} onChange={(weekdays) => set({ weekdays })} />
       <Checkbox label="Enabled" checked={draft.enabled} onChange={(e) => set({ enabled: e.currentTarget.checked })} />
-      <FormFoot verb={receiver ? 'Save' : 'Send test and save'} busy={busy} problem={problem} fields={fields} draft={form} onCancel={onClose} />
+      <FormFoot verb={receiver ? 'Save' : 'Send test and save'} busy={busy} problem={problem} fields={fields} draft={form} texts={fieldTexts} onCancel={onClose} />
     </form>
   )
 }
