@@ -2,8 +2,8 @@
 import { fireEvent, screen, within } from '@testing-library/react'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import type { List } from '../src/api/list'
-import { DataGrid, type Column } from '../src/components/DataGrid'
-import { target } from '../src/components/gridKeys'
+import { DataGrid, type Column } from '../src/components/list/DataGrid'
+import { target } from '../src/components/list/gridKeys'
 import { show } from './render'
 
 interface Row {

@@ -1,7 +1,7 @@
 // @vitest-environment jsdom
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { actionName, actionNames } from '../src/components/actionNames'
+import { actionName, actionNames } from '../src/components/access/actionNames'
 import { resultLook } from '../src/features/audit/columns'
 
 describe('the result of an event', () => {

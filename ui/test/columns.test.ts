@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { fitColumns } from '../src/components/fitColumns'
+import { fitColumns } from '../src/components/list/fitColumns'
 
 const columns = [
   { id: 'name', width: 'minmax(88px, 1.5fr)' },

@@ -3,9 +3,9 @@ import { TextInput } from '@mantine/core'
 import { cleanup, fireEvent, screen, waitFor } from '@testing-library/react'
 import { useState } from 'react'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { Drawer, Modal } from '../src/components/Dialog'
-import { FormFoot } from '../src/components/FormFoot'
-import { forgetDrafts, useDraft } from '../src/components/useDraft'
+import { Drawer, Modal } from '../src/components/dialog/Dialog'
+import { FormFoot } from '../src/components/form/FormFoot'
+import { forgetDrafts, useDraft } from '../src/components/form/useDraft'
 import { openPage } from './pages'
 
 const first = { name: 'web', note: '', list: [{ at: '02:30' }], password: '' }

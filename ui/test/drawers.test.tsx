@@ -2,8 +2,8 @@
 import { fireEvent, screen } from '@testing-library/react'
 import { describe, expect, it, vi } from 'vitest'
 import { Problem } from '../src/api/problem'
-import type { ObjectQuery } from '../src/components/DetailsDrawer'
-import { FormDrawer } from '../src/components/FormDrawer'
+import type { ObjectQuery } from '../src/components/dialog/DetailsDrawer'
+import { FormDrawer } from '../src/components/form/FormDrawer'
 import { show } from './render'
 
 const loaded: ObjectQuery<{ name: string }> = { data: { name: 'web-1' }, error: null, refetch: vi.fn() }

@@ -1,7 +1,7 @@
 // @vitest-environment jsdom
 import { cleanup, fireEvent, screen, waitFor, within } from '@testing-library/react'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { merge } from '../src/components/merge'
+import { merge } from '../src/components/form/merge'
 import { GroupForm } from '../src/features/groups/GroupForm'
 import { TaskFormDrawer } from '../src/features/tasks/TaskForm'
 import { openPage, type Answers } from './pages'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { apiDuration, durationText, parseDuration, shortDuration } from '../src/components/durations'
-import { ago, bytes, duration, gibibyte, limitOf, limitProblem, limitText, percent, plural, sentence, shortCount, span } from '../src/components/format'
-import { fraction, progressText, took } from '../src/components/run'
+import { apiDuration, durationText, parseDuration, shortDuration } from '../src/text/durations'
+import { ago, bytes, duration, gibibyte, limitOf, limitProblem, limitText, percent, plural, sentence, shortCount, span } from '../src/text/format'
+import { fraction, progressText, took } from '../src/components/runs/run'
 
 describe('numbers', () => {
   it.each([

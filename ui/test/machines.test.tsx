@@ -2,7 +2,7 @@
 import { fireEvent, screen, waitFor, within } from '@testing-library/react'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { ClientsPage } from '../src/features/clients/ClientsPage'
-import { zone } from '../src/components/format'
+import { zone } from '../src/text/format'
 import { emptyMachine, enrolmentOf } from '../src/features/clients/machine'
 import { drawer, openPage, type Answers } from './pages'
 

@@ -3,7 +3,7 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { Link } from '@tanstack/react-router'
-import { Missing } from '../src/components/Missing'
+import { Missing } from '../src/components/page/Missing'
 import { openPage } from './pages'
 
 function Page() {

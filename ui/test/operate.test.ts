@@ -6,10 +6,10 @@ import { certificateState } from '../src/features/certificates/state'
 import { behind, formatText, toleranceText, troubleOf } from '../src/features/cluster/words'
 import { allRights, exists, has, rightsText, toggled } from '../src/features/groups/rights'
 import { changeOf, draftOf } from '../src/features/settings/draft'
-import { rolesAfter } from '../src/components/JoinForm'
+import { rolesAfter } from '../src/components/nodes/JoinForm'
 import { tokenState } from '../src/features/tokens/state'
 import { keptText } from '../src/features/backups/Protection'
-import { repeatable } from '../src/components/run'
+import { repeatable } from '../src/components/runs/run'
 
 const now = Date.parse('2026-11-27T12:00:00Z')
 const at = (hours: number) => new Date(now + hours * 3_600_000).toISOString()

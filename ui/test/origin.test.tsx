@@ -2,7 +2,7 @@
 import { fireEvent, screen, waitFor, within } from '@testing-library/react'
 import type { ReactNode } from 'react'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { isRemote, ownedByCluster, refOf, type Origin } from '../src/components/origin'
+import { isRemote, ownedByCluster, refOf, type Origin } from '../src/components/sesam/origin'
 import { BackupPage } from '../src/features/backups/BackupPage'
 import { BackupsPage } from '../src/features/backups/BackupsPage'
 import { ClientsPage } from '../src/features/clients/ClientsPage'

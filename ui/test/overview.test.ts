@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Alert, Backup, Node } from '../src/api/types'
-import { targetOf } from '../src/components/alerts'
+import { targetOf } from '../src/components/alerts/alerts'
 import { attention, type AttentionInput } from '../src/features/overview/attention'
 import { headline } from '../src/features/overview/headline'
 import { ceiling, hours } from '../src/features/overview/results'

@@ -4,7 +4,7 @@ import { createMemoryHistory, createRootRoute, createRoute, createRouter, Router
 import { render, screen } from '@testing-library/react'
 import type { ReactNode } from 'react'
 import { vi } from 'vitest'
-import { formatQuery, parseQuery } from '../src/components/search'
+import { formatQuery, parseQuery } from '../src/components/page/search'
 
 /** Responses of the API by method and path, such as "GET /v1/users". A function returns the next one. */
 export type Answers = Record<string, unknown>

@@ -1,7 +1,7 @@
 // @vitest-environment jsdom
 import { describe, expect, it } from 'vitest'
 import type { Job } from '../src/api/types'
-import { changesOf, changeText, kindText, nounOf, outcome, whatOf, whereTo } from '../src/components/jobs'
+import { changesOf, changeText, kindText, nounOf, outcome, whatOf, whereTo } from '../src/components/runs/jobs'
 import { archiveOf, contentOf, folderOf } from '../src/features/backups/paths'
 import { searchedText } from '../src/features/backups/FindPage'
 import { defaultOptions, isComplete, restoreBody } from '../src/features/backups/restoreOptions'

@@ -1,7 +1,7 @@
 // @vitest-environment jsdom
 import { describe, expect, it } from 'vitest'
 import type { Schedule } from '../src/api/types'
-import { runTimes, slotTime } from '../src/components/NextRuns'
+import { runTimes, slotTime } from '../src/components/runs/NextRuns'
 import { shownState } from '../src/features/schedules/columns'
 import { changeOf, draftOf, emptyDraft, inputOf, newRule, whenText } from '../src/features/schedules/draft'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { day, formatQuery, many, open, parseQuery, Search, sorting, text, word } from '../src/components/search'
+import { day, formatQuery, many, open, parseQuery, Search, sorting, text, word } from '../src/components/page/search'
 import { backupSearch } from '../src/features/backups/search'
 import { nodeSearch } from '../src/features/nodes/search'
 

@@ -1,7 +1,7 @@
 // @vitest-environment jsdom
 import { describe, expect, it } from 'vitest'
 import type { SesamServer, SyncStep } from '../src/api/types'
-import { groupSteps, compared, diffText } from '../src/components/sync'
+import { groupSteps, compared, diffText } from '../src/components/sesam/sync'
 import { addressOf, bodyOf, spaced } from '../src/features/nodes/certificate'
 import { portsOf, portsText } from '../src/features/nodes/entrances'
 import { fullness } from '../src/features/nodes/objectColumns'

@@ -1,8 +1,8 @@
 // @vitest-environment jsdom
 import { describe, expect, it } from 'vitest'
 import type { Client, Impact, Node, Verdict } from '../src/api/types'
-import { accessText } from '../src/components/AccessList'
-import { oldText } from '../src/components/OldCopies'
+import { accessText } from '../src/components/access/AccessList'
+import { oldText } from '../src/components/nodes/OldCopies'
 import { changeOf, draftOf, emptyDraft, inputOf } from '../src/features/clients/draft'
 import { copiesText } from '../src/features/clients/hooks'
 import { sortVerdicts } from '../src/features/clients/Responsible'

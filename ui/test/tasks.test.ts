@@ -1,9 +1,9 @@
 // @vitest-environment jsdom
 import { describe, expect, it } from 'vitest'
 import type { Backup, Task } from '../src/api/types'
-import { many, plural } from '../src/components/format'
-import { changed, labelLines, labelsOf, lines } from '../src/components/lines'
-import { retentionOf, retentionTyped, retentionText } from '../src/components/retention'
+import { many, plural } from '../src/text/format'
+import { changed, labelLines, labelsOf, lines } from '../src/text/lines'
+import { retentionOf, retentionTyped, retentionText } from '../src/features/tasks/retention'
 import { changeOf, draftOf, emptyDraft, fieldProblems, hasTimedLimits, inputOf, nameFor, sourceText } from '../src/features/tasks/draft'
 import { newer } from '../src/features/tasks/hooks'
 import { keptText } from '../src/features/tasks/RetentionPreview'

@@ -1,7 +1,7 @@
 // @vitest-environment jsdom
 import { fireEvent, screen, waitFor } from '@testing-library/react'
 import { afterEach, expect, it, vi } from 'vitest'
-import { AllWarnings } from '../src/components/AllWarnings'
+import { AllWarnings } from '../src/components/runs/AllWarnings'
 import { openPage } from './pages'
 
 afterEach(() => vi.restoreAllMocks())

@@ -1,5 +1,5 @@
-import { durationText } from '../components/durations'
-import { dateAndMinute } from '../components/format'
+import { durationText } from '../text/durations'
+import { dateAndMinute } from '../text/format'
 
 /** The fields in which the API has sentences for people. Forms never send them back. */
 const proseFields = new Set([

@@ -1,7 +1,7 @@
 import { Link } from '@tanstack/react-router'
 import { useAlerts, useMe, useStats } from '../api/session'
 import type { Stats } from '../api/types'
-import { shortCount } from '../components/format'
+import { shortCount } from '../text/format'
 import { Logo } from './Logo'
 import { canOpen } from './access'
 import { pages } from './pages'

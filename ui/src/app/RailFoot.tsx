@@ -1,5 +1,5 @@
 import { useResponder, useStats } from '../api/session'
-import { zone, zoneName } from '../components/format'
+import { zone, zoneName } from '../text/format'
 
 /** Names the manager that serves the page, and the time zone of all times in the console. */
 export function RailFoot() {

@@ -4,12 +4,12 @@ import type { FormEvent } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Alert } from '../../api/types'
-import { Modal } from '../../components/Dialog'
-import { FormFoot } from '../../components/FormFoot'
-import { zone, zoneName } from '../../components/format'
-import { notifySuccess } from '../../components/notify'
-import { useDraft } from '../../components/useDraft'
-import { useSend } from '../../components/useSend'
+import { Modal } from '../../components/dialog/Dialog'
+import { FormFoot } from '../../components/form/FormFoot'
+import { zone, zoneName } from '../../text/format'
+import { notifySuccess } from '../../components/page/notify'
+import { useDraft } from '../../components/form/useDraft'
+import { useSend } from '../../components/form/useSend'
 
 interface Props {
   alert: Alert

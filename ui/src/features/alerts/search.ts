@@ -1,4 +1,4 @@
-import { many, open, Search, text } from '../../components/search'
+import { many, open, Search, text } from '../../components/page/search'
 
 export const severities = ['critical', 'warning', 'notice'] as const
 

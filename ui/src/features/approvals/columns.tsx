@@ -1,8 +1,8 @@
 import type { Approval } from '../../api/types'
-import { Ago } from '../../components/Ago'
-import type { Column } from '../../components/DataGrid'
-import { StateBadge } from '../../components/StateBadge'
-import { approvalStates, lookOf } from '../../components/states'
+import { Ago } from '../../components/page/Ago'
+import type { Column } from '../../components/list/DataGrid'
+import { StateBadge } from '../../components/status/StateBadge'
+import { approvalStates, lookOf } from '../../components/status/states'
 
 export function ApprovalBadge({ approval }: { approval: Approval }) {
   return <StateBadge look={lookOf(approvalStates, approval.status)} />

@@ -1,10 +1,10 @@
 import type { Event } from '../../api/types'
-import { actionName } from '../../components/actionNames'
-import type { Column } from '../../components/DataGrid'
-import { actor } from '../../components/EventList'
-import { dateTime, sentence } from '../../components/format'
-import { StateBadge } from '../../components/StateBadge'
-import { resultStates, type StateLook } from '../../components/states'
+import { actionName } from '../../components/access/actionNames'
+import type { Column } from '../../components/list/DataGrid'
+import { actor } from '../../components/access/EventList'
+import { dateTime, sentence } from '../../text/format'
+import { StateBadge } from '../../components/status/StateBadge'
+import { resultStates, type StateLook } from '../../components/status/states'
 
 export function ResultBadge({ event }: { event: Event }) {
   return <StateBadge look={resultLook(event)} />

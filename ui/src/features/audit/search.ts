@@ -1,4 +1,4 @@
-import { day, open, Search, sorting, text } from '../../components/search'
+import { day, open, Search, sorting, text } from '../../components/page/search'
 
 /** Types of objects in the audit trail. */
 export const kinds = [

@@ -3,8 +3,8 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
-import { Action } from '../../components/Action'
-import { notifySuccess, notifyError } from '../../components/notify'
+import { Action } from '../../components/page/Action'
+import { notifySuccess, notifyError } from '../../components/page/notify'
 
 /** Warns about a backup that is much smaller than expected, and lets the user accept it. */
 export function Anomaly({ backup }: { backup: Backup }) {

@@ -4,12 +4,12 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
-import { Action } from '../../components/Action'
-import { Ago } from '../../components/Ago'
-import { JobBadge } from '../../components/JobView'
-import { outcome } from '../../components/jobs'
-import { notifySuccess, notifyError } from '../../components/notify'
-import { isLive, isStored } from '../../components/run'
+import { Action } from '../../components/page/Action'
+import { Ago } from '../../components/page/Ago'
+import { JobBadge } from '../../components/runs/JobView'
+import { outcome } from '../../components/runs/jobs'
+import { notifySuccess, notifyError } from '../../components/page/notify'
+import { isLive, isStored } from '../../components/runs/run'
 
 /** Lists the restore drills and verifications of a backup, and starts new ones. */
 export function Checks({ backup }: { backup: Backup }) {

@@ -2,7 +2,7 @@ import { Button } from '@mantine/core'
 import { Link } from '@tanstack/react-router'
 import { useDisabledReason } from '../../api/session'
 import type { FoundFile } from '../../api/types'
-import { bytes, dateTime } from '../../components/format'
+import { bytes, dateTime } from '../../text/format'
 import { IconFile, IconFolder } from '../../components/icons'
 import { folderOf } from './paths'
 

@@ -3,11 +3,11 @@ import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Backup, Line } from '../../api/types'
-import { AllWarnings } from '../../components/AllWarnings'
-import { ErrorPanel } from '../../components/ErrorPanel'
-import { dateTime, plural, timeOfDay } from '../../components/format'
-import { isRemote } from '../../components/origin'
-import { isLive } from '../../components/run'
+import { AllWarnings } from '../../components/runs/AllWarnings'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { dateTime, plural, timeOfDay } from '../../text/format'
+import { isRemote } from '../../components/sesam/origin'
+import { isLive } from '../../components/runs/run'
 
 const tones: Record<string, string> = { error: 'red', warning: 'amber' }
 

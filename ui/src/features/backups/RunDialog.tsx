@@ -6,11 +6,11 @@ import { api, must, requestId } from '../../api/client'
 import { asProblem, type Problem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Task } from '../../api/types'
-import { Modal } from '../../components/Dialog'
-import { Empty } from '../../components/Empty'
-import { ErrorPanel } from '../../components/ErrorPanel'
-import { useTasks } from '../../components/names'
-import { isRemote, refOf } from '../../components/origin'
+import { Modal } from '../../components/dialog/Dialog'
+import { Empty } from '../../components/page/Empty'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { useTasks } from '../../components/form/names'
+import { isRemote, refOf } from '../../components/sesam/origin'
 
 interface Props {
   /** The task to select at first; "?" for none; "" while the dialog is closed. */

@@ -1,14 +1,14 @@
 import type { Backup } from '../../api/types'
-import { Ago } from '../../components/Ago'
-import type { Column } from '../../components/DataGrid'
-import { bytes, count } from '../../components/format'
+import { Ago } from '../../components/page/Ago'
+import type { Column } from '../../components/list/DataGrid'
+import { bytes, count } from '../../text/format'
 import { useNow } from '../../components/hooks'
-import { Progress } from '../../components/Meter'
-import { OriginMark } from '../../components/OriginView'
-import { isRemote } from '../../components/origin'
-import { StateBadge } from '../../components/StateBadge'
-import { backupLook } from '../../components/states'
-import { fraction, isLive, lostText, progressText, titleOf, took, waitText } from '../../components/run'
+import { Progress } from '../../components/status/Meter'
+import { OriginMark } from '../../components/sesam/OriginView'
+import { isRemote } from '../../components/sesam/origin'
+import { StateBadge } from '../../components/status/StateBadge'
+import { backupLook } from '../../components/status/states'
+import { fraction, isLive, lostText, progressText, titleOf, took, waitText } from '../../components/runs/run'
 
 export function RunBadge({ backup }: { backup: Backup }) {
   return <StateBadge look={backupLook(backup)} title={backup.lost ? lostText : (waitText(backup) ?? (backup.error || undefined))} />

@@ -2,10 +2,10 @@ import { useQueryClient } from '@tanstack/react-query'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Backup } from '../../api/types'
-import { ConfirmTyped } from '../../components/ConfirmTyped'
-import { bytes, plural } from '../../components/format'
-import { each } from '../../components/notify'
-import { isStored, titleOf } from '../../components/run'
+import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
+import { bytes, plural } from '../../text/format'
+import { each } from '../../components/page/notify'
+import { isStored, titleOf } from '../../components/runs/run'
 
 interface Props {
   /** The selected backups. The dialog is open while there are any. */

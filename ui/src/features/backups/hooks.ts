@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
-import { isLive } from '../../components/run'
+import { isLive } from '../../components/runs/run'
 
 /** Returns a backup. It is also polled while it runs. */
 export function useBackup(id: string) {

@@ -1,4 +1,4 @@
-import { day, many, open, Search, sorting, text } from '../../components/search'
+import { day, many, open, Search, sorting, text } from '../../components/page/search'
 
 export const statuses = [
   'failed',

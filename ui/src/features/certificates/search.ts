@@ -1,4 +1,4 @@
-import { open, Search, sorting, text, word } from '../../components/search'
+import { open, Search, sorting, text, word } from '../../components/page/search'
 
 /** URL parameters of the list of certificates. */
 export const certificateSearch = new Search({

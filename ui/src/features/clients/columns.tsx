@@ -1,9 +1,9 @@
 import type { Assignment, Client } from '../../api/types'
-import { Ago } from '../../components/Ago'
-import type { Column } from '../../components/DataGrid'
+import { Ago } from '../../components/page/Ago'
+import type { Column } from '../../components/list/DataGrid'
 import { IconClients } from '../../components/icons'
-import { OriginMark } from '../../components/OriginView'
-import { isRemote } from '../../components/origin'
+import { OriginMark } from '../../components/sesam/OriginView'
+import { isRemote } from '../../components/sesam/origin'
 import { useAssignments, copiesText } from './hooks'
 
 const none = <span className="cell-muted">–</span>

@@ -1,6 +1,6 @@
 import type { Client } from '../../api/types'
-import { gibibyte, limitOf } from '../../components/format'
-import { changed, labelLines, labelsOf, lines } from '../../components/lines'
+import { gibibyte, limitOf } from '../../text/format'
+import { changed, labelLines, labelsOf, lines } from '../../text/lines'
 
 /** Form fields that restrict the nodes for a client. */
 export interface PlaceDraft {

@@ -1,5 +1,5 @@
 import type { EnrolmentInput } from '../../api/types'
-import { lines } from '../../components/lines'
+import { lines } from '../../text/lines'
 
 /** The form fields of a machine that is added. */
 export interface MachineDraft {

@@ -1,5 +1,5 @@
 import type { Cluster, Member } from '../../api/types'
-import { count, plural } from '../../components/format'
+import { count, plural } from '../../text/format'
 
 /** Describes how many log entries a manager is missing. */
 export function behind(cluster: Pick<Cluster, 'commit_index'>, member: Pick<Member, 'last_index' | 'healthy'>): string {

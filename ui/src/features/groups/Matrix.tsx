@@ -1,4 +1,4 @@
-import { sentence } from '../../components/format'
+import { sentence } from '../../text/format'
 import { IconCheck } from '../../components/icons'
 import { areas, exists, has, toggled, verbs } from './rights'
 

@@ -1,4 +1,4 @@
-import { open, Search, sorting, text } from '../../components/search'
+import { open, Search, sorting, text } from '../../components/page/search'
 
 /** URL parameters of the list of groups. */
 export const groupSearch = new Search({

@@ -1,9 +1,9 @@
 import { useNavigate } from '@tanstack/react-router'
 import { useLiveText } from '../../api/live'
-import { Action } from '../../components/Action'
-import { Empty } from '../../components/Empty'
+import { Action } from '../../components/page/Action'
+import { Empty } from '../../components/page/Empty'
 import { IconFind } from '../../components/icons'
-import { Page } from '../../components/Page'
+import { Page } from '../../components/page/Page'
 import { restoreColumns } from './columns'
 import { JobList } from './JobList'
 

@@ -1,10 +1,10 @@
 import type { Job } from '../../api/types'
-import { Ago } from '../../components/Ago'
-import type { Column } from '../../components/DataGrid'
-import { JobBadge } from '../../components/JobView'
-import { kindText, outcome, whatOf, whereTo } from '../../components/jobs'
-import { Progress } from '../../components/Meter'
-import { fraction, isLive, progressText } from '../../components/run'
+import { Ago } from '../../components/page/Ago'
+import type { Column } from '../../components/list/DataGrid'
+import { JobBadge } from '../../components/runs/JobView'
+import { kindText, outcome, whatOf, whereTo } from '../../components/runs/jobs'
+import { Progress } from '../../components/status/Meter'
+import { fraction, isLive, progressText } from '../../components/runs/run'
 
 /** The progress of a running job, or the result of a completed one. */
 function Result({ job }: { job: Job }) {

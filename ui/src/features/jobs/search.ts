@@ -1,4 +1,4 @@
-import { many, open, Search, sorting, text } from '../../components/search'
+import { many, open, Search, sorting, text } from '../../components/page/search'
 
 export const statuses = ['failed', 'interrupted', 'warning', 'running', 'assigned', 'queued', 'succeeded', 'cancelled'] as const
 

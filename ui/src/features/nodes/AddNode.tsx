@@ -1,5 +1,5 @@
-import { Modal } from '../../components/Dialog'
-import { JoinForm } from '../../components/JoinForm'
+import { Modal } from '../../components/dialog/Dialog'
+import { JoinForm } from '../../components/nodes/JoinForm'
 
 /** Shows the command that adds a machine to the grid as a node. */
 export function AddNode({ opened, onClose }: { opened: boolean; onClose: () => void }) {

@@ -1,5 +1,5 @@
 import type { SesamServer } from '../../api/types'
-import { Code } from '../../components/Details'
+import { Code } from '../../components/page/Details'
 import { wayText } from './entrances'
 import './servers.css'
 

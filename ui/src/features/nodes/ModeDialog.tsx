@@ -4,9 +4,9 @@ import { useEffect, useState, type FormEvent } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Node } from '../../api/types'
-import { Modal } from '../../components/Dialog'
-import { plural, sentence } from '../../components/format'
-import { each } from '../../components/notify'
+import { Modal } from '../../components/dialog/Dialog'
+import { plural, sentence } from '../../text/format'
+import { each } from '../../components/page/notify'
 import { modes } from './search'
 
 const meanings: Record<(typeof modes)[number], string> = {

@@ -1,5 +1,5 @@
-import { Code, Details } from '../../components/Details'
-import { dateTime } from '../../components/format'
+import { Code, Details } from '../../components/page/Details'
+import { dateTime } from '../../text/format'
 import { spaced, type Shown } from './certificate'
 
 /** Shows a certificate that the user is asked to trust. */

@@ -1,11 +1,11 @@
 import type { Node } from '../../api/types'
-import { Ago } from '../../components/Ago'
-import type { Column } from '../../components/DataGrid'
-import { bytes, percent, sentence } from '../../components/format'
-import { roleIcon, roleList } from '../../components/roles'
-import { Meter } from '../../components/Meter'
-import { StateBadge } from '../../components/StateBadge'
-import { lookOf, nodeStates } from '../../components/states'
+import { Ago } from '../../components/page/Ago'
+import type { Column } from '../../components/list/DataGrid'
+import { bytes, percent, sentence } from '../../text/format'
+import { roleIcon, roleList } from '../../components/nodes/roles'
+import { Meter } from '../../components/status/Meter'
+import { StateBadge } from '../../components/status/StateBadge'
+import { lookOf, nodeStates } from '../../components/status/states'
 
 /** Share of used storage from which it is highlighted. */
 const nearlyFull = 0.9

@@ -4,9 +4,9 @@ import { useState } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Node } from '../../api/types'
-import { ConfirmTyped } from '../../components/ConfirmTyped'
-import { plural } from '../../components/format'
-import { each, notifySuccess } from '../../components/notify'
+import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
+import { plural } from '../../text/format'
+import { each, notifySuccess } from '../../components/page/notify'
 import { ImpactOf } from './Impact'
 
 interface DrainProps {

@@ -1,5 +1,5 @@
 import type { Impact } from '../../api/types'
-import { plural } from '../../components/format'
+import { plural } from '../../text/format'
 
 /** One consequence of a node failure. */
 export interface Consequence {

@@ -1,9 +1,9 @@
 import type { ServerObject } from '../../api/types'
-import { Ago } from '../../components/Ago'
-import type { Column } from '../../components/DataGrid'
-import { bytes, percent } from '../../components/format'
-import { StateBadge } from '../../components/StateBadge'
-import { lookOf, runStates, switchStates } from '../../components/states'
+import { Ago } from '../../components/page/Ago'
+import type { Column } from '../../components/list/DataGrid'
+import { bytes, percent } from '../../text/format'
+import { StateBadge } from '../../components/status/StateBadge'
+import { lookOf, runStates, switchStates } from '../../components/status/states'
 import type { ObjectKind } from './search'
 
 type Col = Column<ServerObject>

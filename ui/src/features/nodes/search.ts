@@ -1,5 +1,5 @@
-import { roles } from '../../components/roles'
-import { many, open, Search, sorting, text, word } from '../../components/search'
+import { roles } from '../../components/nodes/roles'
+import { many, open, Search, sorting, text, word } from '../../components/page/search'
 
 export const statuses = ['offline', 'degraded', 'joining', 'left', 'online'] as const
 export const modes = ['active', 'draining', 'maintenance'] as const

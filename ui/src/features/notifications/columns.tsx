@@ -1,8 +1,8 @@
 import type { Notification, Receiver } from '../../api/types'
-import { Ago } from '../../components/Ago'
-import type { Column } from '../../components/DataGrid'
-import { StateBadge } from '../../components/StateBadge'
-import { deliveryStates, lookOf, switchStates } from '../../components/states'
+import { Ago } from '../../components/page/Ago'
+import type { Column } from '../../components/list/DataGrid'
+import { StateBadge } from '../../components/status/StateBadge'
+import { deliveryStates, lookOf, switchStates } from '../../components/status/states'
 
 /** Returns where the notifications of a receiver go. */
 export const destinationOf = (receiver: Receiver) => receiver.to.join(', ') || receiver.url

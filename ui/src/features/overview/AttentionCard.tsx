@@ -4,10 +4,10 @@ import { useMemo } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useAlerts } from '../../api/session'
-import { plural, span } from '../../components/format'
+import { plural, span } from '../../text/format'
 import { useNow } from '../../components/hooks'
 import { IconAlert, IconCheck, IconError, IconInfo } from '../../components/icons'
-import { TargetLink } from '../../components/TargetLink'
+import { TargetLink } from '../../components/alerts/TargetLink'
 import { attention, type AttentionItem } from './attention'
 
 const failedQuery = { status: ['failed'], sort: '-created_at', limit: 20 }

@@ -1,12 +1,12 @@
 import { Link } from '@tanstack/react-router'
 import { asProblem } from '../../api/problem'
 import type { ClientProtection } from '../../api/types'
-import { ErrorPanel } from '../../components/ErrorPanel'
-import { count } from '../../components/format'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { count } from '../../text/format'
 import { IconCheck } from '../../components/icons'
-import { isFine, NextStep, useProtection, useServerClientsText } from '../../components/protection'
-import { StateBadge, StateMark } from '../../components/StateBadge'
-import { lookOf, protectionStates } from '../../components/states'
+import { isFine, NextStep, useProtection, useServerClientsText } from '../../components/alerts/protection'
+import { StateBadge, StateMark } from '../../components/status/StateBadge'
+import { lookOf, protectionStates } from '../../components/status/states'
 import { headline } from './headline'
 
 /** Says whether all data is safe, and names the clients that need attention, worst first. */

@@ -1,7 +1,7 @@
 import type { Stats } from '../../api/types'
-import { count, dateTime } from '../../components/format'
-import { StateMark } from '../../components/StateBadge'
-import { runStates } from '../../components/states'
+import { count, dateTime } from '../../text/format'
+import { StateMark } from '../../components/status/StateBadge'
+import { runStates } from '../../components/status/states'
 import { ceiling, hours, type Bucket } from './results'
 
 const legend = ['succeeded', 'warning', 'failed'] as const

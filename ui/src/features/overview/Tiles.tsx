@@ -1,8 +1,8 @@
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import type { Cluster, Stats } from '../../api/types'
-import { bytes, count, percent, plural } from '../../components/format'
-import { Meter, type Part } from '../../components/Meter'
+import { bytes, count, percent, plural } from '../../text/format'
+import { Meter, type Part } from '../../components/status/Meter'
 
 interface Props {
   stats: Stats | undefined

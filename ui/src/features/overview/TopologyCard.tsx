@@ -1,12 +1,12 @@
 import { Link } from '@tanstack/react-router'
 import { useFewNodes, useManagers } from '../../api/session'
 import type { Cluster, Node, Stats } from '../../api/types'
-import { count } from '../../components/format'
+import { count } from '../../text/format'
 import { useNarrow } from '../../components/hooks'
 import { IconCrown } from '../../components/icons'
-import { marks } from '../../components/marks'
-import { StateMark } from '../../components/StateBadge'
-import { lookOf, nodeStates } from '../../components/states'
+import { marks } from '../../components/status/marks'
+import { StateMark } from '../../components/status/StateBadge'
+import { lookOf, nodeStates } from '../../components/status/states'
 import { arrange, hasSites, order, type Place, type Table } from './topology'
 
 const legend = ['offline', 'degraded', 'draining', 'joining', 'online'] as const

@@ -1,6 +1,6 @@
 import type { Alert, Backup } from '../../api/types'
-import { alertKind, type Target } from '../../components/alerts'
-import { plural } from '../../components/format'
+import { alertKind, type Target } from '../../components/alerts/alerts'
+import { plural } from '../../text/format'
 
 /** One entry of the "Needs attention" list. */
 export interface AttentionItem {

@@ -1,4 +1,4 @@
-import { count, plural } from '../../components/format'
+import { count, plural } from '../../text/format'
 
 /** Returns the answer to the question whether all data is safe. */
 export function headline(clients: number, wrong: number): string {

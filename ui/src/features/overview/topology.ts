@@ -1,5 +1,5 @@
 import type { Node, Stats } from '../../api/types'
-import { tiers } from '../../components/roles'
+import { tiers } from '../../components/nodes/roles'
 
 type Cell = Stats['nodes']['cells'][number]
 

@@ -4,12 +4,12 @@ import type { FormEvent } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Repository } from '../../api/types'
-import { gibibyte, limitOf, limitProblem, limitText } from '../../components/format'
-import { FormFoot } from '../../components/FormFoot'
-import { notifySuccess } from '../../components/notify'
-import { useDraft } from '../../components/useDraft'
-import { useEscape } from '../../components/useEscape'
-import { useSend } from '../../components/useSend'
+import { gibibyte, limitOf, limitProblem, limitText } from '../../text/format'
+import { FormFoot } from '../../components/form/FormFoot'
+import { notifySuccess } from '../../components/page/notify'
+import { useDraft } from '../../components/form/useDraft'
+import { useEscape } from '../../components/dialog/useEscape'
+import { useSend } from '../../components/form/useSend'
 
 function draftOf({ quota }: Repository) {
   return { quota: limitText(quota, gibibyte) }

@@ -4,11 +4,11 @@ import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Repository } from '../../api/types'
-import { Ago } from '../../components/Ago'
-import { ErrorPanel } from '../../components/ErrorPanel'
-import { JobBadge } from '../../components/JobView'
-import { kindText, outcome } from '../../components/jobs'
-import { isLive, progressText } from '../../components/run'
+import { Ago } from '../../components/page/Ago'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { JobBadge } from '../../components/runs/JobView'
+import { kindText, outcome } from '../../components/runs/jobs'
+import { isLive, progressText } from '../../components/runs/run'
 
 /** The latest jobs of a repository. */
 export function Work({ repository }: { repository: Repository }) {

@@ -1,5 +1,5 @@
 import type { Copy, Node, Repository } from '../../api/types'
-import { plural } from '../../components/format'
+import { plural } from '../../text/format'
 
 /** The states of a copy, the most severe first. */
 const order = ['damaged', 'gone', 'behind', 'empty', 'copying', 'written', 'whole']

@@ -1,5 +1,5 @@
 import { Button, Select, TextInput } from '@mantine/core'
-import { Weekdays } from '../../components/Weekdays'
+import { Weekdays } from '../../components/form/Weekdays'
 import { newRule, type RuleDraft } from './draft'
 
 interface Props {

@@ -1,5 +1,5 @@
 import type { Rule } from '../../api/types'
-import { weekdays } from '../../components/days'
+import { weekdays } from '../../text/days'
 
 const numbers = ['sun', ...weekdays] // 0 and 7 are both Sunday
 

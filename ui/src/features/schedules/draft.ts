@@ -1,8 +1,8 @@
 import type { Rule, Schedule, ScheduleInput } from '../../api/types'
-import { dayName, weekdays } from '../../components/days'
-import { apiDuration, shortDuration } from '../../components/durations'
+import { dayName, weekdays } from '../../text/days'
+import { apiDuration, shortDuration } from '../../text/durations'
 import { minuteOfCron, ruleOfCron } from './cron'
-import { changed } from '../../components/lines'
+import { changed } from '../../text/lines'
 
 /** The form fields of one calendar rule. */
 export interface RuleDraft {

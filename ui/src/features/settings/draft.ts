@@ -1,5 +1,5 @@
 import type { Settings } from '../../api/types'
-import { apiDuration, shortDuration } from '../../components/durations'
+import { apiDuration, shortDuration } from '../../text/durations'
 
 const spans = ['prune_every', 'verify_every', 'drill_every', 'scrub_every'] as const
 

@@ -5,12 +5,12 @@ import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Conflict } from '../../api/types'
-import { Action } from '../../components/Action'
-import { ErrorPanel } from '../../components/ErrorPanel'
-import { plural, sentence } from '../../components/format'
-import { notifySuccess } from '../../components/notify'
-import { changedText, kindOf, sideOf } from '../../components/sync'
-import { useSend } from '../../components/useSend'
+import { Action } from '../../components/page/Action'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { plural, sentence } from '../../text/format'
+import { notifySuccess } from '../../components/page/notify'
+import { changedText, kindOf, sideOf } from '../../components/sesam/sync'
+import { useSend } from '../../components/form/useSend'
 
 /** Time in ms after the list has moved during which clicks are ignored, because they were meant for the previous entry. */
 const ignoreClicks = 600

@@ -1,11 +1,11 @@
 import type { SyncState } from '../../api/types'
-import { Ago } from '../../components/Ago'
-import type { Column } from '../../components/DataGrid'
-import { count, sentence } from '../../components/format'
+import { Ago } from '../../components/page/Ago'
+import type { Column } from '../../components/list/DataGrid'
+import { count, sentence } from '../../text/format'
 import { IconSesam } from '../../components/icons'
-import { StateBadge } from '../../components/StateBadge'
-import { lookOf, syncStates } from '../../components/states'
-import { driftText } from '../../components/sync'
+import { StateBadge } from '../../components/status/StateBadge'
+import { lookOf, syncStates } from '../../components/status/states'
+import { driftText } from '../../components/sesam/sync'
 
 export function SyncBadge({ state }: { state: SyncState }) {
   return <StateBadge look={lookOf(syncStates, state.status)} title={state.error || undefined} />

@@ -1,4 +1,4 @@
-import { many, Search, sorting, text } from '../../components/search'
+import { many, Search, sorting, text } from '../../components/page/search'
 
 export const clusterModes = ['managed', 'standalone'] as const
 

@@ -1,7 +1,7 @@
 import { Button } from '@mantine/core'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
-import { lines } from '../../components/lines'
+import { lines } from '../../text/lines'
 import { FolderPicker } from './FolderPicker'
 import { useFolder, useHasNoAgent, type Reader } from './folders'
 import type { PartProps } from './TaskForm'

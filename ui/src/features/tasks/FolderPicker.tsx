@@ -1,11 +1,11 @@
 import { useLayoutEffect, useRef, useState } from 'react'
 import { asProblem } from '../../api/problem'
 import type { FolderEntry } from '../../api/types'
-import { ErrorPanel } from '../../components/ErrorPanel'
-import { bytes, count } from '../../components/format'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { bytes, count } from '../../text/format'
 import { useDelayed } from '../../components/hooks'
 import { IconFile, IconFolder, IconLink } from '../../components/icons'
-import { crumbs } from '../../components/paths'
+import { crumbs } from '../../text/paths'
 import { useFolder, type Reader } from './folders'
 
 interface Props {

@@ -4,8 +4,8 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
-import { useBackupManagers } from '../../components/names'
-import { clusterOrigin } from '../../components/origin'
+import { useBackupManagers } from '../../components/form/names'
+import { clusterOrigin } from '../../components/sesam/origin'
 import type { PartProps } from './TaskForm'
 
 /** Returns the names of the first clients that match a text. */

@@ -1,7 +1,7 @@
 import { useDebouncedValue } from '@mantine/hooks'
 import { asProblem } from '../../api/problem'
-import { bytes, count } from '../../components/format'
-import { lines } from '../../components/lines'
+import { bytes, count } from '../../text/format'
+import { lines } from '../../text/lines'
 import { useFolder, type Reader } from './folders'
 
 /** How many paths are checked. */

@@ -4,8 +4,8 @@ import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Retention, RetentionPreview } from '../../api/types'
-import { ErrorPanel } from '../../components/ErrorPanel'
-import { bytes, dateTime, plural } from '../../components/format'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { bytes, dateTime, plural } from '../../text/format'
 
 const shown = 30
 

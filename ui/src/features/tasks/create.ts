@@ -1,7 +1,7 @@
 import { api, must } from '../../api/client'
 import { asProblem, Problem } from '../../api/problem'
 import type { Task } from '../../api/types'
-import { notifyError } from '../../components/notify'
+import { notifyError } from '../../components/page/notify'
 import { inputOf, nightly, type Draft } from './draft'
 
 /**

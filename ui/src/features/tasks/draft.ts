@@ -1,8 +1,8 @@
 import type { ScheduleInput, Task, TaskInput } from '../../api/types'
-import { apiDuration, shortDuration } from '../../components/durations'
-import { limitOf, limitProblem, limitText, mebibyte, zone } from '../../components/format'
-import { changed, lines } from '../../components/lines'
-import { retentionOf, retentionTyped, type RuleName } from '../../components/retention'
+import { apiDuration, shortDuration } from '../../text/durations'
+import { limitOf, limitProblem, limitText, mebibyte, zone } from '../../text/format'
+import { changed, lines } from '../../text/lines'
+import { retentionOf, retentionTyped, type RuleName } from './retention'
 
 /** The form fields of a task. */
 export interface Draft {

@@ -1,7 +1,7 @@
 import { api, must } from '../../api/client'
 import type { Task } from '../../api/types'
-import type { FieldTexts } from '../../components/ConflictQuestion'
-import type { Edit } from '../../components/edit'
+import type { FieldTexts } from '../../components/form/ConflictQuestion'
+import type { Edit } from '../../components/form/edit'
 import { changeOf, draftOf, hasTimedLimits, type Draft } from './draft'
 
 /** Returns how the form changes a task. */

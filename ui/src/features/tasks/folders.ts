@@ -1,7 +1,7 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
-import { useBackupManagers } from '../../components/names'
+import { useBackupManagers } from '../../components/form/names'
 import type { Draft } from './draft'
 
 /** The node whose folders a task can back up, or a client whose node the server chooses. */

@@ -4,11 +4,11 @@ import { api, must } from '../../api/client'
 import { live } from '../../api/live'
 import { keys } from '../../api/queries'
 import type { Backup, Task } from '../../api/types'
-import { useSchedules } from '../../components/names'
-import { plural } from '../../components/format'
-import { each } from '../../components/notify'
-import { isRemote } from '../../components/origin'
-import { isLive } from '../../components/run'
+import { useSchedules } from '../../components/form/names'
+import { plural } from '../../text/format'
+import { each } from '../../components/page/notify'
+import { isRemote } from '../../components/sesam/origin'
+import { isLive } from '../../components/runs/run'
 
 const lastKey = ({ task, origin }: Pick<Backup, 'task' | 'origin'>) => ['backups', 'last', origin, task] as const
 

@@ -1,4 +1,4 @@
-import { many, open, Search, sorting, text } from '../../components/search'
+import { many, open, Search, sorting, text } from '../../components/page/search'
 
 export const switches = ['true', 'false'] as const
 

@@ -1,10 +1,10 @@
 import type { APIToken, JoinToken } from '../../api/types'
-import { Ago } from '../../components/Ago'
-import type { Column } from '../../components/DataGrid'
-import { roleList } from '../../components/roles'
+import { Ago } from '../../components/page/Ago'
+import type { Column } from '../../components/list/DataGrid'
+import { roleList } from '../../components/nodes/roles'
 import { useNow } from '../../components/hooks'
-import { StateBadge } from '../../components/StateBadge'
-import { lookOf, tokenStates } from '../../components/states'
+import { StateBadge } from '../../components/status/StateBadge'
+import { lookOf, tokenStates } from '../../components/status/states'
 import { tokenState } from './state'
 
 export function TokenBadge({ token }: { token: APIToken | JoinToken }) {

@@ -1,4 +1,4 @@
-import { Search, sorting, text, word } from '../../components/search'
+import { Search, sorting, text, word } from '../../components/page/search'
 
 /** URL parameters of the page of tokens. */
 export const tokenSearch = new Search({

@@ -2,9 +2,9 @@ import { useQueryClient } from '@tanstack/react-query'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { User } from '../../api/types'
-import { ConfirmTyped } from '../../components/ConfirmTyped'
-import { plural } from '../../components/format'
-import { each } from '../../components/notify'
+import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
+import { plural } from '../../text/format'
+import { each } from '../../components/page/notify'
 
 interface Props {
   users: User[]

@@ -1,11 +1,11 @@
 import type { User } from '../../api/types'
-import { Ago } from '../../components/Ago'
-import type { Column } from '../../components/DataGrid'
+import { Ago } from '../../components/page/Ago'
+import type { Column } from '../../components/list/DataGrid'
 import { IconUser } from '../../components/icons'
-import { OriginMark, OtherOrigins } from '../../components/OriginView'
-import { isRemote, originName } from '../../components/origin'
-import { StateBadge } from '../../components/StateBadge'
-import { switchStates } from '../../components/states'
+import { OriginMark, OtherOrigins } from '../../components/sesam/OriginView'
+import { isRemote, originName } from '../../components/sesam/origin'
+import { StateBadge } from '../../components/status/StateBadge'
+import { switchStates } from '../../components/status/states'
 
 export function UserBadge({ user }: { user: Pick<User, 'enabled'> }) {
   return <StateBadge look={user.enabled ? switchStates.enabled : switchStates.disabled} />

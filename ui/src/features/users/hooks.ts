@@ -2,9 +2,9 @@ import { useQuery, useQueryClient, type InfiniteData } from '@tanstack/react-que
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Group, Page, User } from '../../api/types'
-import { plural } from '../../components/format'
-import { each } from '../../components/notify'
-import { clusterOrigin } from '../../components/origin'
+import { plural } from '../../text/format'
+import { each } from '../../components/page/notify'
+import { clusterOrigin } from '../../components/sesam/origin'
 
 const query = { sort: 'name', limit: 200, origin: [clusterOrigin] }
 const none: Group[] = []

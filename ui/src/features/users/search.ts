@@ -1,4 +1,4 @@
-import { many, open, Search, sorting, text } from '../../components/search'
+import { many, open, Search, sorting, text } from '../../components/page/search'
 
 /** URL parameters of the list of users. */
 export const userSearch = new Search({

@@ -1,0 +1,150 @@
+import { MultiSelect } from '@mantine/core'
+import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useState, type FormEvent } from 'react'
+import { api, must } from '../../api/client'
+import { asProblem } from '../../api/problem'
+import { keys } from '../../api/queries'
+import { useDisabledReason } from '../../api/session'
+import type { ACL } from '../../api/types'
+import { Action } from '../page/Action'
+import { ConfirmTyped } from '../dialog/ConfirmTyped'
+import { ErrorPanel } from '../page/ErrorPanel'
+import { FormFoot } from '../form/FormFoot'
+import { AccessCheck } from './AccessCheck'
+import { useGroupNames, useUserNames } from '../form/names'
+import { notifySuccess } from '../page/notify'
+import { useDraft } from '../form/useDraft'
+import { useEscape } from '../dialog/useEscape'
+import { useSend } from '../form/useSend'
+
+export type Guarded = 'clients' | 'tasks' | 'schedules' | 'repositories'
+
+interface Props {
+  kind: Guarded
+  object: { id: string; name: string }
+  /** The right that the access check selects at first. */
+  right: string
+}
+
+/** Number of access lists fetched at once. If there are more, the single list is requested. */
+const maxLists = 1000
+
+/** Returns the access list of an object, or null if access is not restricted, as for most objects. */
+async function accessOf(kind: Guarded, object: Props['object']): Promise<ACL | null> {
+  const lists = await must(api.GET('/v1/acls', { params: { query: { kind: [kind], limit: maxLists } } }))
+  const found = lists.items.find((acl) => acl.object === object.name)
+  if (found || lists.total <= lists.items.length) return found ?? null
+  try {
+    return await must(api.GET('/v1/acls/{kind}/{object}', { params: { path: { kind, object: object.id } } }))
+  } catch (thrown) {
+    if (asProblem(thrown).status === 404) return null
+    throw thrown
+  }
+}
+
+/** Shows and edits the access list of an object, and checks what a user can do with it. */
+export function AccessList({ kind, object, right }: Props) {
+  const cannotRead = useDisabledReason('groups:read')
+  const cannotWrite = useDisabledReason('groups:write')
+  const [open, setOpen] = useState<'edit' | 'remove'>()
+  const acl = useQuery({
+    queryKey: keys.one('acls', `${kind}/${object.id}`),
+    queryFn: () => accessOf(kind, object),
+    enabled: cannotRead === undefined,
+  })
+  if (cannotRead !== undefined) return <Frame>{<p className="cell-muted">{cannotRead}</p>}</Frame>
+  if (acl.error) return <Frame>{<ErrorPanel problem={asProblem(acl.error)} onRetry={() => void acl.refetch()} />}</Frame>
+  if (acl.data === undefined) return <Frame>{<p className="cell-muted">Loading…</p>}</Frame>
+  const list = acl.data
+  const close = () => setOpen(undefined)
+  return (
+    <Frame>
+      <p>{accessText(list)}</p>
+      {open === 'edit' ? (
+        <Edit kind={kind} object={object} acl={list} onDone={close} />
+      ) : (
+        <div className="drawer-actions">
+          <Action onClick={() => setOpen('edit')} disabledReason={cannotWrite}>
+            {list ? 'Edit access' : 'Restrict access'}
+          </Action>
+          {list && (
+            <Action variant="subtle" color="danger" onClick={() => setOpen('remove')} disabledReason={cannotWrite}>
+              Remove restriction…
+            </Action>
+          )}
+        </div>
+      )}
+      <AccessCheck object={`${kind}/${object.name}`} right={right} />
+      <OpenDialog kind={kind} object={object} opened={open === 'remove'} onClose={close} />
+    </Frame>
+  )
+}
+
+function Frame({ children }: { children: React.ReactNode }) {
+  return (
+    <section className="access" aria-label="Access">
+      <h2>Access</h2>
+      {children}
+    </section>
+  )
+}
+
+/** Describes an access list in a sentence. */
+export function accessText(acl: Pick<ACL, 'users' | 'groups'> | null): string {
+  if (!acl) return 'Not restricted: group rights apply to this object as usual.'
+  const who = [...acl.groups.map((group) => `group ${group}`), ...acl.users]
+  return who.length === 0 ? 'Restricted to groups with a rank of 80 or higher.' : `Restricted to ${who.join(', ')}, within the rights of their groups.`
+}
+
+function draftOf(acl: ACL | null) {
+  return { users: acl?.users ?? [], groups: acl?.groups ?? [] }
+}
+
+function Edit({ kind, object, acl, onDone }: Pick<Props, 'kind' | 'object'> & { acl: ACL | null; onDone: () => void }) {
+  const queries = useQueryClient()
+  const form = useDraft(`acls/${kind}/${object.id}`, draftOf(acl))
+  const { users, groups } = form.values
+  useEscape(true, onDone)
+  const mayUsers = useDisabledReason('users:read') === undefined
+  const userNames = useUserNames(mayUsers)
+  const groupNames = useGroupNames(true)
+  const { busy, problem, send } = useSend()
+  const submit = (event: FormEvent) => {
+    event.preventDefault()
+    void send(async (requestKey) => {
+      const params = { path: { kind, object: object.id } }
+      await form.save(requestKey, {
+        read: () => accessOf(kind, object),
+        draftOf,
+        write: ({ after, headers }) => must(api.PUT('/v1/acls/{kind}/{object}', { params, body: after, headers })),
+      })
+
+      await queries.invalidateQueries({ queryKey: keys.all('acls') })
+      notifySuccess(`Access to ${object.name} updated.`)
+      form.forget()
+      onDone()
+    })
+  }
+  return (
+    <form className="dialog drawer-form" onSubmit={submit}>
+      <MultiSelect label="Groups" data={groupNames.map((g) => g.value)} value={groups} onChange={(groups) => form.set({ groups })} error={problem?.fields.groups} searchable hidePickedOptions />
+      <MultiSelect label="Users" data={[...new Set([...userNames.map((u) => u.value), ...users])]} value={users} onChange={(users) => form.set({ users })} error={problem?.fields.users} searchable hidePickedOptions />
+      <p className="cell-muted">Everyone else loses access, except groups with a rank of 80 or higher. The list does not grant additional rights.</p>
+      <FormFoot verb="Save" busy={busy} disabled={users.length + groups.length === 0} problem={problem} fields={['groups', 'users']} draft={form} onCancel={onDone} />
+    </form>
+  )
+}
+
+function OpenDialog({ kind, object, opened, onClose }: Pick<Props, 'kind' | 'object'> & { opened: boolean; onClose: () => void }) {
+  const queries = useQueryClient()
+  const confirm = async () => {
+    await must(api.DELETE('/v1/acls/{kind}/{object}', { params: { path: { kind, object: object.id } } }))
+    await queries.invalidateQueries({ queryKey: keys.all('acls') })
+    notifySuccess(`Access to ${object.name} is no longer restricted.`)
+  }
+  return (
+    <ConfirmTyped opened={opened} onClose={onClose} title={`Remove the access restriction of ${object.name}?`} verb="Remove restriction" onConfirm={confirm}>
+      <p>Everyone can then use this object within the rights of their groups.</p>
+    </ConfirmTyped>
+  )
+}

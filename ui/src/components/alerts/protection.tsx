@@ -1,0 +1,96 @@
+import { useQuery } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
+import type { ReactNode } from 'react'
+import { api, must } from '../../api/client'
+import { keys } from '../../api/queries'
+import { useRight, useStats } from '../../api/session'
+import type { ClientProtection } from '../../api/types'
+import { Ago } from '../page/Ago'
+import { count } from '../../text/format'
+import { Remedy } from './Remedy'
+
+const query = { limit: 5 }
+
+/** The worst protected clients, and the numbers of all clients by status. */
+export function useProtection() {
+  return useQuery({
+    queryKey: keys.top('protection', query),
+    queryFn: () => must(api.GET('/v1/protection', { params: { query } })),
+    refetchInterval: 30_000,
+    enabled: useRight('backups:read'),
+  })
+}
+
+/**
+ * Says how many clients belong to SEP sesam servers. The list of clients and the navigation
+ * count them, but their protection is not known. Returns "" if there are none.
+ */
+export function useServerClientsText(): string {
+  const judged = useProtection().data?.clients
+  const stats = useStats().data
+  if (judged === undefined || !stats?.nodes.by_role['sesam-server'] || stats.clients <= judged) return ''
+
+  const others = stats.clients - judged
+  return `SEP sesam servers are responsible for ${count(others)} more ${others === 1 ? 'client' : 'clients'}, which makes ${count(stats.clients)} in all.`
+}
+
+/** Returns how well one client is protected. */
+export function useProtectionOf(client: string): ClientProtection | undefined {
+  const query = { q: client, limit: 50 }
+  const found = useQuery({
+    queryKey: keys.top('protection', query),
+    queryFn: () => must(api.GET('/v1/protection', { params: { query } })),
+    enabled: useRight('backups:read'),
+  })
+  return found.data?.items.find((row) => row.client === client)
+}
+
+/** Says what is wrong with a client. A failed backup is named even while older ones still protect it. */
+export function problemText({ reason, failure }: ClientProtection): string {
+  return reason || (failure ? `The last backup of ${failure.task} failed: ${failure.error}` : '')
+}
+
+/** The newest good backup of a client, and a link to the last one if that has failed. */
+export function LastBackup({ row: { newest_backup_at: newest, failure } }: { row: ClientProtection }) {
+  return (
+    <span className="last-backup">
+      <Ago at={newest} />
+      {failure && (
+        <Link to="/backups/$id" params={{ id: failure.backup }} title={`${failure.task}: ${failure.error}`} onClick={(event) => event.stopPropagation()}>
+          failed <Ago at={failure.at} />
+        </Link>
+      )}
+    </span>
+  )
+}
+
+/** Whether nobody has to do anything for a client. */
+export function isFine(status: string): boolean {
+  return status === 'protected' || status === 'new'
+}
+
+/** Runs the first task of a client that needs a new backup, or leads to the form for a missing task or a full quota. */
+export function NextStep({ row, otherwise = null }: { row: ClientProtection; otherwise?: ReactNode }) {
+  const canCreate = useRight('data:write')
+  if (row.tasks.length === 0 && !isFine(row.status)) {
+    if (!canCreate) return otherwise
+    return (
+      <Link to="/tasks" search={{ edit: '?', of: row.client }} onClick={(event) => event.stopPropagation()}>
+        Create task
+      </Link>
+    )
+  }
+  if (row.over_quota) {
+    if (!canCreate) return otherwise
+    const search = { repository: row.over_quota, edit: 'quota' }
+    return (
+      <Link to="/repositories" search={search} onClick={(event) => event.stopPropagation()}>
+        Raise the quota
+      </Link>
+    )
+  }
+  const task = row.failure ?? row.tasks.find(({ status }) => !isFine(status))
+  if (!task || row.status === 'at_risk') return otherwise
+  const action = { label: 'Run task', method: 'POST', path: '/v1/backups', body: { task: task.task }, right: 'backups:run' }
+  return <Remedy action={action} about={task.task} size="compact-sm" />
+}

@@ -1,0 +1,81 @@
+import { Button, TextInput } from '@mantine/core'
+import { useEffect, useId, useState, type FormEvent, type ReactNode } from 'react'
+import { asProblem, type Problem } from '../../api/problem'
+import { Modal } from './Dialog'
+import { ErrorPanel } from '../page/ErrorPanel'
+
+interface Props {
+  opened: boolean
+  onClose: () => void
+  title: string
+  /** Explains the consequences. */
+  children: ReactNode
+  /** Text that must be typed to confirm. Without it, a click is enough. */
+  phrase?: string
+  /** Label of the confirm button. */
+  verb: string
+  /** Label of the cancel button. */
+  keep?: string
+  onConfirm: () => Promise<void>
+}
+
+/** Confirmation dialog for actions that can't be undone. */
+export function ConfirmTyped(props: Props) {
+  return (
+    <Modal opened={props.opened} onClose={props.onClose} title={props.title} size={440}>
+      {props.opened && <Body {...props} />}
+    </Modal>
+  )
+}
+
+function Body({ onClose, children, phrase, verb, keep = 'Cancel', onConfirm }: Props) {
+  const [typed, setTyped] = useState('')
+  const [busy, setBusy] = useState(false)
+  const [problem, setProblem] = useState<Problem>()
+  const label = useId()
+  useEffect(() => setProblem(undefined), [typed])
+  const ready = phrase === undefined || typed.trim() === phrase
+
+  const submit = async (event: FormEvent) => {
+    event.preventDefault()
+    if (!ready || busy) return
+    setBusy(true)
+    try {
+      await onConfirm()
+      onClose()
+    } catch (thrown) {
+      setProblem(asProblem(thrown))
+      setBusy(false)
+    }
+  }
+
+  return (
+    <form onSubmit={submit} className="dialog">
+      <div className="dialog-text">{children}</div>
+      {phrase !== undefined && (
+        <TextInput
+          id={label}
+          label={
+            <>
+              Type <code>{phrase}</code> to confirm
+            </>
+          }
+          value={typed}
+          onChange={(e) => setTyped(e.currentTarget.value)}
+          autoComplete="off"
+          spellCheck={false}
+          data-autofocus
+        />
+      )}
+      {problem && <ErrorPanel problem={problem} />}
+      <div className="dialog-buttons">
+        <Button variant="default" onClick={onClose}>
+          {keep}
+        </Button>
+        <Button type="submit" color="danger" disabled={!ready} loading={busy}>
+          {verb}
+        </Button>
+      </div>
+    </form>
+  )
+}

@@ -1,0 +1,25 @@
+import { Drawer as PlainDrawer, Modal as PlainModal, type DrawerProps, type ModalProps } from '@mantine/core'
+import { Banner } from '../page/Banner'
+import { useEscape } from './useEscape'
+
+/** A dialog. Esc closes it, but nothing below it. */
+export function Modal(props: ModalProps) {
+  useEscape(props.opened, props.onClose)
+  return (
+    <PlainModal {...props} closeOnEscape={false}>
+      <Banner inDialog />
+      {props.children}
+    </PlainModal>
+  )
+}
+
+/** A drawer. Esc closes it, but nothing below it. */
+export function Drawer(props: DrawerProps) {
+  useEscape(props.opened, props.onClose)
+  return (
+    <PlainDrawer {...props} closeOnEscape={false}>
+      <Banner inDialog />
+      {props.children}
+    </PlainDrawer>
+  )
+}

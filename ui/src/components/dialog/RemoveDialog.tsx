@@ -1,0 +1,44 @@
+import { useQueryClient } from '@tanstack/react-query'
+import type { ReactNode } from 'react'
+import { keys, type Noun } from '../../api/queries'
+import { ConfirmTyped } from './ConfirmTyped'
+import { plural } from '../../text/format'
+import { each } from '../page/notify'
+
+interface Props {
+  noun: Noun
+  /** What one object is called in messages. */
+  one: string
+  /** The objects to remove. The dialog is open while there are any. */
+  objects: { id: string; name: string }[]
+  remove: (id: string) => Promise<unknown>
+  onClose: () => void
+  /** Called with the ids that could not be removed. */
+  onDone: (failed: string[]) => void
+  /** Explains the consequences. */
+  children: ReactNode
+}
+
+/** Removes objects permanently, after their name or number was typed. */
+export function RemoveDialog({ noun, one, objects, remove, onClose, onDone, children }: Props) {
+  const queries = useQueryClient()
+  const only = objects.length === 1 ? objects[0] : undefined
+  const confirm = async () => {
+    const failed = await each(objects.map((object) => object.id), (n) => `${plural(n, one)} removed.`, remove)
+    onDone(failed)
+    await queries.invalidateQueries({ queryKey: keys.all(noun) })
+    void queries.invalidateQueries({ queryKey: keys.stats })
+  }
+  return (
+    <ConfirmTyped
+      opened={objects.length > 0}
+      onClose={onClose}
+      title={only ? `Remove ${only.name}?` : `Remove ${plural(objects.length, one)}?`}
+      phrase={only ? only.name : `remove ${objects.length}`}
+      verb="Remove"
+      onConfirm={confirm}
+    >
+      {children}
+    </ConfirmTyped>
+  )
+}

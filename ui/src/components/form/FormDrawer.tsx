@@ -1,0 +1,28 @@
+import type { ReactNode } from 'react'
+import type { ObjectQuery } from '../dialog/DetailsDrawer'
+import { Drawer } from '../dialog/Dialog'
+import { ObjectError } from '../page/ErrorPanel'
+
+interface Props<T> {
+  noun: string
+  /** Name of the object; "?" for a new one; "" when the drawer is closed. */
+  name: string
+  query: ObjectQuery<T>
+  size: number
+  onClose: () => void
+  /** Returns the form for an object, or for a new one. */
+  children: (data?: T) => ReactNode
+}
+
+/** Drawer with a form to create or edit an object. */
+export function FormDrawer<T>({ noun, name, query, size, onClose, children }: Props<T>) {
+  const isNew = name === '?'
+  const data = name === '' || isNew ? undefined : query.data
+  return (
+    <Drawer opened={name !== ''} onClose={onClose} size={size} title={isNew ? `Create ${noun}` : `Edit ${name}`}>
+      {!isNew && query.error && <ObjectError error={query.error} onRetry={() => void query.refetch()} />}
+      {isNew && children()}
+      {data && children(data)}
+    </Drawer>
+  )
+}

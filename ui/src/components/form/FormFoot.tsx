@@ -1,0 +1,55 @@
+import { Button } from '@mantine/core'
+import type { Problem } from '../../api/problem'
+import { ConflictQuestion, type FieldTexts } from './ConflictQuestion'
+import { ErrorPanel } from '../page/ErrorPanel'
+import type { Draft } from './useDraft'
+
+interface Props {
+  /** Label of the submit button. */
+  verb: string
+  busy: boolean
+  disabled?: boolean
+  problem: Problem | undefined
+  /** Fields that show their own errors. */
+  fields?: readonly string[]
+  /** The entries of the form, which the cancel button discards. */
+  draft?: Pick<Draft<object>, 'restored' | 'forget' | 'restart' | 'conflicts' | 'takeTheirs'>
+  /** Describes fields in the question about conflicts. */
+  texts?: FieldTexts
+  onCancel: () => void
+  /** Label of the cancel button. */
+  cancel?: string
+}
+
+/** The foot of a form, with errors that no field shows, and the buttons. */
+export function FormFoot({ verb, busy, disabled, problem, fields = [], draft, texts, onCancel, cancel = 'Cancel' }: Props) {
+  const shownByFields = problem !== undefined && Object.keys(problem.fields).length > 0 && Object.keys(problem.fields).every((f) => fields.includes(f))
+  return (
+    <>
+      {problem && !shownByFields && <ErrorPanel problem={problem} />}
+      {draft && draft.conflicts.length > 0 && <ConflictQuestion conflicts={draft.conflicts} texts={texts} onTakeTheirs={draft.takeTheirs} />}
+      <div className="dialog-buttons">
+        {draft?.restored && (
+          <p className="form-restored" role="status">
+            Unsaved entries restored.
+            <Button variant="subtle" onClick={draft.restart}>
+              Start over
+            </Button>
+          </p>
+        )}
+        <Button
+          variant="default"
+          onClick={() => {
+            draft?.forget()
+            onCancel()
+          }}
+        >
+          {cancel}
+        </Button>
+        <Button type="submit" loading={busy} disabled={disabled || Boolean(draft?.conflicts.length)}>
+          {verb}
+        </Button>
+      </div>
+    </>
+  )
+}

@@ -1,0 +1,68 @@
+import { requestId } from '../../api/client'
+import { asProblem } from '../../api/problem'
+import { merge, type Selectors } from './merge'
+
+/** What a form needs to send its change. */
+export interface Change<T, O> {
+  /** The object as the server has it now. */
+  current: O
+  /** Its values in the form. */
+  before: T
+  /** These values with the user's changes. */
+  after: T
+  /** They make the server refuse the request if the object has changed again. */
+  headers: Record<string, string>
+}
+
+/** How a form reads and changes an existing object. */
+export interface Edit<T, O, R> {
+  read: () => Promise<O>
+  draftOf: (object: O) => T
+  write: (change: Change<T, O>) => Promise<R>
+  selectors?: Selectors<T>
+}
+
+/** Says that nothing was saved, because somebody else has changed the same fields. */
+export class EditConflict<T> extends Error {
+  readonly theirs: T
+  readonly merged: T
+  readonly paths: string[]
+
+  constructor(theirs: T, merged: T, paths: string[]) {
+    super('Somebody else has changed the same fields.')
+    this.theirs = theirs
+    this.merged = merged
+    this.paths = paths
+  }
+}
+
+/** How often a change is sent if the object keeps changing between reading and writing. */
+const maxAttempts = 3
+
+/**
+ * Saves the changes from base to mine without losing those of others. It throws an
+ * EditConflict if both have changed the same field.
+ */
+export async function saveEdit<T extends object, O, R>(base: T, mine: T, edit: Edit<T, O, R>, requestKey: string): Promise<R> {
+  for (let attempt = 1; ; attempt++) {
+    const current = await edit.read()
+    const theirs = edit.draftOf(current)
+
+    const { merged, conflicts } = merge({ base, mine, theirs }, edit.selectors)
+    if (conflicts.length > 0) throw new EditConflict(theirs, merged, conflicts)
+
+    try {
+      return await edit.write({ current, before: theirs, after: merged, headers: headersFor(current, requestKey) })
+    } catch (thrown) {
+      if (asProblem(thrown).status !== 412 || attempt === maxAttempts) throw thrown
+    }
+  }
+}
+
+/** Each version of an object gets an idempotency key of its own, since the request for it differs. */
+function headersFor(object: unknown, requestKey: string): Record<string, string> {
+  const index = (object as { index?: number } | null)?.index
+  if (!index) return { 'Bcm-Request-Id': requestId() } // settings have no version
+
+  return { 'Bcm-Request-Id': `${requestKey}-${index}`, 'If-Match': `"${index}"` }
+}

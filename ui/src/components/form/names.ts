@@ -1,0 +1,128 @@
+import { useQuery } from '@tanstack/react-query'
+import { api, must } from '../../api/client'
+import { keys } from '../../api/queries'
+import type { Choice } from '../list/FilterBar'
+import { clusterOrigin } from '../sesam/origin'
+
+/** Maximum number of options to load. Users find the others with the search field. */
+const maxOptions = 200
+
+const query = { sort: 'name', limit: maxOptions }
+
+/** Forms offer only objects of the cluster, since it can't use those of SEP sesam servers. */
+const owned = { ...query, origin: [clusterOrigin] }
+
+/** Names of the cluster's own objects, or also of those on SEP sesam servers, for filters. */
+type Scope = 'cluster' | 'all'
+
+/** Returns each name once, since several servers may use the same one. */
+function choices(items: { name: string }[] | undefined): Choice[] {
+  return [...new Set(items?.map(({ name }) => name))].map((name) => ({ value: name, label: name }))
+}
+
+/** Returns the tasks. */
+export function useTasks(scope: Scope = 'all') {
+  const filter = scope === 'all' ? query : owned
+  return useQuery({
+    queryKey: keys.top('tasks', filter),
+    queryFn: () => must(api.GET('/v1/tasks', { params: { query: filter } })),
+    staleTime: 30_000,
+  })
+}
+
+export function useTaskNames(scope: Scope = 'cluster'): Choice[] {
+  return choices(useTasks(scope).data?.items)
+}
+
+export function useClientNames(scope: Scope = 'cluster'): Choice[] {
+  const filter = scope === 'all' ? query : owned
+  const found = useQuery({
+    queryKey: keys.top('clients', filter),
+    queryFn: () => must(api.GET('/v1/clients', { params: { query: filter } })),
+    staleTime: 30_000,
+  })
+  return choices(found.data?.items)
+}
+
+/** Returns the schedules of the cluster or of a SEP sesam server. They are polled because their next runs change over time. */
+export function useSchedules(origin = clusterOrigin) {
+  const filter = { ...query, origin: [origin] }
+  return useQuery({
+    queryKey: keys.top('schedules', filter),
+    queryFn: () => must(api.GET('/v1/schedules', { params: { query: filter } })),
+    refetchInterval: 60_000,
+  })
+}
+
+export function useScheduleNames(): Choice[] {
+  return choices(useSchedules().data?.items)
+}
+
+/** Returns the names of the cluster's repositories. */
+export function useRepositoryNames(): Choice[] {
+  const found = useQuery({
+    queryKey: keys.top('repositories', owned),
+    queryFn: () => must(api.GET('/v1/repositories', { params: { query: owned } })),
+    staleTime: 30_000,
+  })
+  return choices(found.data?.items)
+}
+
+function useNodesOf(role: string) {
+  const filter = { ...query, role: [role] }
+  return useQuery({
+    queryKey: keys.top('nodes', filter),
+    queryFn: () => must(api.GET('/v1/nodes', { params: { query: filter } })),
+    staleTime: 30_000,
+  })
+}
+
+/** Returns the nodes that run backups and restores. */
+export function useBackupManagers() {
+  return useNodesOf('backup-manager')
+}
+
+/** Returns the nodes that store data. */
+export function useStorages() {
+  return useNodesOf('backup-storage')
+}
+
+/** Returns the agents that can connect to SEP sesam servers. The servers have the same role and are excluded. */
+export function useSesamAgents(): Choice[] {
+  return choices(useNodesOf('sesam-server').data?.items.filter((node) => !node.server))
+}
+
+/** Returns the names of the SEP sesam servers. */
+export function useServerNames(): Choice[] {
+  return choices(useNodesOf('sesam-server').data?.items.filter((node) => node.server))
+}
+
+export function useNodeNames(): Choice[] {
+  return choices(useBackupManagers().data?.items)
+}
+
+export function useStorageNames(): Choice[] {
+  return choices(useStorages().data?.items)
+}
+
+/** Returns the names of the cluster's users. Set enabled only if the user may read them. */
+export function useUserNames(enabled: boolean): Choice[] {
+  const users = useQuery({
+    queryKey: keys.top('users', owned),
+    queryFn: () => must(api.GET('/v1/users', { params: { query: owned } })),
+    staleTime: 60_000,
+    enabled,
+  })
+  return choices(users.data?.items)
+}
+
+/** Returns the names of the cluster's groups. Set enabled only if the user may read them. */
+export function useGroupNames(enabled: boolean): Choice[] {
+  const groups = useQuery({
+    queryKey: keys.top('groups', owned),
+    queryFn: () => must(api.GET('/v1/groups', { params: { query: owned } })),
+    staleTime: 60_000,
+    enabled,
+  })
+  return choices(groups.data?.items)
+}

@@ -1,0 +1,157 @@
+import { useEffect, useState } from 'react'
+import { useMe } from '../../api/session'
+import { EditConflict, saveEdit, type Edit } from './edit'
+import { equal, valueAt, withValue } from './merge'
+
+const prefix = 'bcm-draft/'
+
+/** A field that the user and somebody else have changed in different ways. */
+export interface FieldConflict {
+  /** Such as "retention.daily". */
+  path: string
+  mine: unknown
+  theirs: unknown
+}
+
+/** The typed values of a form. They survive closing, reloading and a new login until they are saved or discarded. */
+export interface Draft<T extends object> {
+  values: T
+  /** The values that the form began with. */
+  before: T
+  set: (change: Partial<T>) => void
+  /** Whether entries from an earlier visit were restored. */
+  restored: boolean
+  /** Removes the stored entries after they were saved or discarded. */
+  forget: () => void
+  /** Also shows the first values again. */
+  restart: () => void
+  /** Begins again with other values, for forms that stay open after they were saved. */
+  reset: (values: T) => void
+  /** Saves the changes to an existing object. If it finds conflicts, it throws, and the next call overwrites them. */
+  save: <O, R>(requestKey: string, edit: Edit<T, O, R>) => Promise<R>
+  conflicts: FieldConflict[]
+  /** Resolves the conflicts with the values of the others. */
+  takeTheirs: () => void
+}
+
+/**
+ * Keeps what the user types into a form in the session storage of the tab. The form
+ * is named by what it changes, such as "tasks/new". Only changed fields are stored, so
+ * changes that others make to the rest in the meantime are not reverted. Their old values
+ * are stored too, to notice conflicts. Secrets are never stored.
+ */
+export function useDraft<T extends object>(form: string, first: T | (() => T), secrets: readonly (keyof T)[] = []): Draft<T> {
+  const key = `${prefix}${useMe().user.name}/${form}`
+  const [latest, setLatest] = useState<T>(first)
+  const [found] = useState(() => read(key, latest, secrets))
+  const [before, setBefore] = useState<T>({ ...latest, ...found.before })
+  const [values, setValues] = useState<T>({ ...latest, ...found.values })
+  const [restored, setRestored] = useState(Object.keys(found.values).length > 0)
+  const [conflictPaths, setConflictPaths] = useState<string[]>([])
+
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the secrets of a form never change
+  useEffect(() => write(key, changes(before, values, secrets)), [key, before, values])
+
+  const forget = () => write(key, nothing)
+
+  const rebase = (stored: T, typed: T, paths: string[]) => {
+    setLatest(stored)
+    setBefore(stored)
+    setValues(typed)
+    setConflictPaths(paths)
+    setRestored(false)
+  }
+
+  const reset = (stored: T) => {
+    forget()
+    rebase(stored, stored, [])
+  }
+
+  const save: Draft<T>['save'] = async (requestKey, edit) => {
+    try {
+      return await saveEdit(before, values, edit, requestKey)
+    } catch (thrown) {
+      if (thrown instanceof EditConflict) rebase(thrown.theirs, thrown.merged, thrown.paths)
+      throw thrown
+    }
+  }
+
+  const conflicts = conflictPaths
+    .map((path) => ({ path, mine: valueAt(values, path), theirs: valueAt(before, path) }))
+    .filter(({ mine, theirs }) => !equal(mine, theirs))
+
+  const takeTheirs = () => {
+    setValues(conflicts.reduce((all, { path, theirs }) => withValue(all, path, theirs), values))
+    setConflictPaths([])
+  }
+
+  return {
+    values,
+    before,
+    set: (change) => setValues((was) => ({ ...was, ...change })),
+    restored,
+    forget,
+    restart: () => reset(latest),
+    reset,
+    save,
+    conflicts,
+    takeTheirs,
+  }
+}
+
+/** Removes the entries of all forms, since others may use this browser after a logout. */
+export function forgetDrafts() {
+  for (const key of Object.keys(sessionStorage)) if (key.startsWith(prefix)) sessionStorage.removeItem(key)
+}
+
+/** The changed fields of a form, with their old and new values. */
+interface Stored<T> {
+  before: Partial<T>
+  values: Partial<T>
+}
+
+const nothing = { before: {}, values: {} }
+
+function pick<T>({ before, values }: Stored<T>, names: (keyof T)[]): Stored<T> {
+  const only = (all: Partial<T>) => Object.fromEntries(names.map((name) => [name, all[name]])) as Partial<T>
+
+  return { before: only(before), values: only(values) }
+}
+
+function storedNames<T extends object>(values: T, secrets: readonly (keyof T)[]): (keyof T)[] {
+  return (Object.keys(values) as (keyof T)[]).filter((name) => !secrets.includes(name))
+}
+
+function changes<T extends object>(before: T, values: T, secrets: readonly (keyof T)[]): Stored<T> {
+  const names = storedNames(values, secrets).filter((name) => !equal(values[name], before[name]))
+
+  return pick<T>({ before, values }, names)
+}
+
+function write(key: string, stored: Stored<object>) {
+  try {
+    if (Object.keys(stored.values).length === 0) sessionStorage.removeItem(key)
+    else sessionStorage.setItem(key, JSON.stringify(stored))
+  } catch {
+    // The storage is full or turned off. The form works without it.
+  }
+}
+
+function read<T extends object>(key: string, first: T, secrets: readonly (keyof T)[]): Stored<T> {
+  try {
+    const stored = JSON.parse(sessionStorage.getItem(key) ?? '') as Stored<T>
+    const usable = (name: keyof T) => fits(stored.values[name], first[name]) && fits(stored.before[name], first[name])
+
+    return pick(stored, storedNames(first, secrets).filter(usable))
+  } catch {
+    return nothing
+  }
+}
+
+/** Whether a stored value has the shape that the form expects. Another version of the console may have stored it. */
+function fits(value: unknown, like: unknown): boolean {
+  if (Array.isArray(like)) return Array.isArray(value) && (like.length === 0 || value.every((one) => fits(one, like[0])))
+  if (typeof like !== 'object' || like === null) return typeof value === typeof like
+  if (typeof value !== 'object' || value === null) return false
+  return Object.entries(like).every(([name, part]) => fits((value as Record<string, unknown>)[name], part))
+}

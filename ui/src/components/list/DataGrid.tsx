@@ -1,0 +1,227 @@
+import { useVirtualizer } from '@tanstack/react-virtual'
+import { useEffect, useId, useMemo, useRef, useState, type ReactNode } from 'react'
+import type { List } from '../../api/list'
+import { Empty } from '../page/Empty'
+import { ErrorPanel } from '../page/ErrorPanel'
+import { checkboxWidth, fitColumns, useWidth } from './fitColumns'
+import { count, many, plural } from '../../text/format'
+import { GridHead, nextSort } from './GridHead'
+import { GridRow } from './GridRow'
+import { useGridKeys } from './gridKeys'
+import { useDelayed, useNarrow } from '../hooks'
+import './grid.css'
+
+export interface Column<T> {
+  id: string
+  title: string
+  /** Track size of the CSS grid. */
+  width: string
+  /** Keeps the column in windows that have no room for all. */
+  essential?: boolean
+  /** The API's field to sort by. Columns without one can't be sorted. */
+  sort?: string
+  cell: (row: T) => ReactNode
+}
+
+interface Props<T extends { id: string }> {
+  /** What a row is called, in the singular. */
+  noun: string
+  list: List<T>
+  columns: Column<T>[]
+  /** Renders a row on narrow screens. */
+  card: (row: T) => ReactNode
+  nameOf: (row: T) => string
+  sort: string
+  onSort: (sort: string) => void
+  /** Ids of the selected rows, for lists with bulk actions. */
+  selected?: ReadonlySet<string>
+  onSelect?: (selected: ReadonlySet<string>) => void
+  /** Whether a row is read-only and therefore can't be selected. */
+  fixed?: (row: T) => boolean
+  onOpen: (row: T) => void
+  /** Id of the row whose details are open. */
+  opened?: string
+  filtered: boolean
+  onClear: () => void
+  /** Shown when the list is empty without any filter. */
+  empty: ReactNode
+}
+
+/** Browsers limit the height of an element. Users reach further rows by filtering. */
+const maxRows = 250_000
+
+const noSelection: ReadonlySet<string> = new Set()
+
+/**
+ * A table of any length. Only visible rows are in the document, and further rows
+ * are loaded while scrolling. The height always covers all rows: if it changed
+ * during loading, the scroll position would jump.
+ */
+export function DataGrid<T extends { id: string }>(props: Props<T>) {
+  const { list, noun, sort, selected = noSelection, onSelect } = props
+  const id = useId()
+  const scroller = useRef<HTMLDivElement>(null)
+  const selectable = onSelect !== undefined
+
+  const width = useWidth(scroller)
+  const fitting = useMemo(() => fitColumns(props.columns, { width, selectable, sort }), [props.columns, width, selectable, sort])
+  const narrow = useNarrow() || !fitting
+  const columns = fitting ?? props.columns
+
+  const [cursor, setCursor] = useState(-1)
+  const height = narrow ? 68 : 42
+  const rows = Math.min(list.total, maxRows)
+  const virtual = useVirtualizer({
+    count: rows,
+    getScrollElement: () => scroller.current,
+    estimateSize: () => height,
+    overscan: 8,
+    scrollPaddingStart: narrow ? 0 : 36,
+  })
+  useEffect(() => virtual.measure(), [virtual, height])
+
+  const items = virtual.getVirtualItems()
+  const last = items.at(-1)?.index ?? 0
+  const { reach } = list
+  useEffect(() => reach(last), [reach, last])
+
+  const toggle = (row: T) => {
+    if (props.fixed?.(row)) return
+    const next = new Set(selected)
+    if (!next.delete(row.id)) next.add(row.id)
+    onSelect?.(next)
+  }
+  const keys = useGridKeys({
+    rows,
+    columns: narrow ? 0 : columns.length,
+    page: Math.max(1, Math.floor((scroller.current?.clientHeight ?? 420) / height) - 2),
+    cursor,
+    onMove: (index) => {
+      setCursor(index)
+      if (index >= 0) virtual.scrollToIndex(index)
+    },
+    onOpen: (index) => list.rows[index] && props.onOpen(list.rows[index]),
+    onSelect: (index) => list.rows[index] && toggle(list.rows[index]),
+    onHead: (index) => {
+      const field = columns[index]?.sort
+      if (field) props.onSort(nextSort(sort, field))
+    },
+    onLeave: () => (selected.size > 0 ? onSelect?.(noSelection) : setCursor(-1)),
+  })
+  // aria-activedescendant must name an element that exists, and a filter may have removed the row.
+  const pointed = items.some((item) => item.index === cursor) ? `${id}-r${cursor}` : undefined
+  const active = keys.head >= 0 ? `${id}-h${keys.head}` : pointed
+
+  const slow = useDelayed(list.loading, 150)
+  const template = { '--columns': [...(onSelect ? [`${checkboxWidth}px`] : []), ...columns.map((c) => c.width)].join(' ') } as React.CSSProperties
+  return (
+    <div className="grid-frame" style={template}>
+      <div
+        ref={scroller}
+        className={list.stale ? 'grid grid-stale' : 'grid'}
+        role="grid"
+        tabIndex={0}
+        aria-label={many(noun)}
+        aria-rowcount={list.total + 1}
+        aria-colcount={columns.length + (onSelect ? 1 : 0)}
+        aria-multiselectable={onSelect ? 'true' : undefined}
+        aria-activedescendant={active}
+        aria-busy={list.loading || list.stale}
+        onKeyDown={keys.onKeyDown}
+        onFocus={() => list.hold(true)}
+        onBlur={() => list.hold(false)}
+        onPointerEnter={() => list.hold(true)}
+        onPointerLeave={(e) => list.hold(e.currentTarget.contains(document.activeElement))}
+      >
+        <GridHead id={id} columns={columns} sort={sort} onSort={props.onSort} head={keys.head} hidden={narrow} selectable={selectable} />
+        <div className="grid-body" role="rowgroup" style={{ height: rows * height }}>
+          {items.map((item) => (
+            <GridRow
+              key={item.key}
+              id={`${id}-r${item.index}`}
+              row={list.rows[item.index]}
+              index={item.index}
+              top={item.start}
+              height={height}
+              columns={columns}
+              card={narrow ? props.card : undefined}
+              nameOf={props.nameOf}
+              current={item.index === cursor && keys.head < 0}
+              opened={list.rows[item.index]?.id === props.opened}
+              gone={list.gone.has(list.rows[item.index]?.id ?? '')}
+              selectable={selectable}
+              fixed={list.rows[item.index] !== undefined && props.fixed?.(list.rows[item.index]!) === true}
+              selected={selected.has(list.rows[item.index]?.id ?? '')}
+              onToggle={toggle}
+              onOpen={(row) => {
+                setCursor(item.index)
+                props.onOpen(row)
+              }}
+            />
+          ))}
+        </div>
+        {slow && <Skeletons columns={columns.length} height={height} selectable={selectable} />}
+      </div>
+      {!list.loading && list.total === 0 && !list.problem && (
+        <div className="grid-over">
+          {props.filtered ? (
+            <Empty title={`No ${many(noun)} match these filters`} action="Clear filters" onAction={props.onClear} />
+          ) : (
+            props.empty
+          )}
+        </div>
+      )}
+      {list.problem && (
+        <div className={list.rows.length === 0 ? 'grid-over' : 'grid-problem'}>
+          <ErrorPanel problem={list.problem} onRetry={list.refresh} />
+        </div>
+      )}
+      <GridFoot noun={noun} list={list} first={virtual.range?.startIndex ?? 0} last={virtual.range?.endIndex ?? 0} selectable={selectable} />
+    </div>
+  )
+}
+
+function Skeletons({ columns, height, selectable }: { columns: number; height: number; selectable: boolean }) {
+  return (
+    <div className="grid-skeletons" aria-hidden="true">
+      {Array.from({ length: 12 }, (_, row) => (
+        <div key={row} className="grid-row" style={{ height }}>
+          {selectable && <span />}
+          {Array.from({ length: columns }, (_, column) => (
+            <span key={column} className="skeleton" />
+          ))}
+        </div>
+      ))}
+    </div>
+  )
+}
+
+interface FootProps {
+  noun: string
+  list: List<unknown>
+  first: number
+  last: number
+  selectable: boolean
+}
+
+function GridFoot({ noun, list, first, last, selectable }: FootProps) {
+  const shown = Math.min(last + 1, list.total)
+  const all = plural(list.total, noun)
+  return (
+    <div className="grid-foot">
+      <span role="status">
+        {list.total > 0 && (first === 0 && shown === list.total ? all : `${count(first + 1)}–${count(shown)} of ${all}`)}
+        {list.total > maxRows && `. Filter the list to see rows after the first ${count(maxRows)}.`}
+      </span>
+      {list.moved > 0 && (
+        <button type="button" className="grid-moved" onClick={list.refresh}>
+          Show {plural(list.moved, 'change')}
+        </button>
+      )}
+      <span className="grid-hints" aria-hidden="true">
+        <kbd>↑</kbd> <kbd>↓</kbd> move <kbd>Enter</kbd> open {selectable && <><kbd>Space</kbd> select </>}
+        <kbd>/</kbd> search
+      </span>
+    </div>
+  )
+}

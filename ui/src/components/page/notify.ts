@@ -1,0 +1,38 @@
+import { notifications } from '@mantine/notifications'
+import { asProblem } from '../../api/problem'
+
+/** Shows a success message. */
+export function notifySuccess(message: string) {
+  notifications.show({ message, color: 'accent', withBorder: true })
+}
+
+/** Shows an error message with its cause. */
+export function notifyError(title: string, thrown: unknown) {
+  const problem = asProblem(thrown)
+  const id = problem.requestId ? ` (request ${problem.requestId})` : ''
+  notifications.show({ title, message: problem.message + id, color: 'danger', withBorder: true, autoClose: 10_000 })
+}
+
+/**
+ * Runs an action for each id, four at a time, and shows the result. Returns the
+ * ids that failed, so that they can stay selected.
+ */
+export async function each(ids: string[], done: (n: number) => string, act: (id: string) => Promise<unknown>): Promise<string[]> {
+  const failed: string[] = []
+  let reason: unknown
+  const waiting = [...ids]
+  const work = async () => {
+    for (let id = waiting.shift(); id !== undefined; id = waiting.shift()) {
+      try {
+        await act(id)
+      } catch (thrown) {
+        failed.push(id)
+        reason ??= thrown
+      }
+    }
+  }
+  await Promise.all([work(), work(), work(), work()])
+  if (failed.length < ids.length) notifySuccess(done(ids.length - failed.length))
+  if (failed.length > 0) notifyError(`${failed.length} of ${ids.length} failed`, reason)
+  return failed
+}

@@ -1,0 +1,148 @@
+import { Link } from '@tanstack/react-router'
+import { useState, type ReactNode } from 'react'
+import { useDisabledReason } from '../../api/session'
+import type { DrillReport, Job } from '../../api/types'
+import { Action } from '../page/Action'
+import { Ago } from '../page/Ago'
+import { AllWarnings } from './AllWarnings'
+import { Code, Details } from '../page/Details'
+import { bytes, count, dateTime } from '../../text/format'
+import { useNow } from '../hooks'
+import { changesOf, changeVerb, kindText, outcome, useCancelJob, whatOf, whereTo } from './jobs'
+import { Progress } from '../status/Meter'
+import { notifySuccess, notifyError } from '../page/notify'
+import { fraction, isLive, progressText, took, waitText } from './run'
+import { StateBadge } from '../status/StateBadge'
+import { lookOf, runStates } from '../status/states'
+import './job.css'
+
+const rights: Record<string, string> = { restore: 'backups:restore', verify: 'backups:run', drill: 'backups:run' }
+
+export function JobBadge({ job }: { job: Job }) {
+  if (job.dry_run && job.status === 'succeeded') return <StateBadge look={{ ...runStates.succeeded, word: 'Dry run', tone: 'grey' }} title="Nothing was written." />
+  return <StateBadge look={lookOf(runStates, job.status)} title={job.error || undefined} />
+}
+
+/** Shows the progress of a job with a cancel button, or its result. */
+export function JobState({ job }: { job: Job }) {
+  const cancel = useCancelJob()
+  const [asked, setAsked] = useState(false)
+  const disabledReason = useDisabledReason(rights[job.kind] ?? 'data:write')
+  if (!isLive(job.status)) {
+    return (
+      <div className="job">
+        {(job.error || !job.dry_run) && <p className={job.error ? 'backup-error' : undefined}>{outcome(job)}</p>}
+        {job.dry_run && !job.error && changesOf(job).length === 0 && <p>No changes.</p>}
+        {job.note && <p className="drawer-reason">{job.note}</p>}
+        {(job.stats.warnings ?? 0) > 0 && <AllWarnings noun="jobs" id={job.id} warnings={job.stats.warnings!} />}
+        <Changes job={job} />
+        {job.report && <Report report={job.report} />}
+      </div>
+    )
+  }
+  const stop = () => {
+    setAsked(true)
+    cancel(job).then(
+      () => notifySuccess(`Cancelling: ${kindText(job)}.`),
+      (thrown: unknown) => {
+        setAsked(false)
+        notifyError('Could not cancel the job', thrown)
+      },
+    )
+  }
+  return (
+    <div className="job">
+      <Progress label={`Progress of this ${kindText(job).toLowerCase()}`} value={fraction(job.progress)} />
+      <div className="job-line">
+        <span className="cell-muted">{progressText(job.progress) || (job.status === 'running' ? 'Starting' : (waitText(job) ?? 'Waiting for a node'))}</span>
+        <Action onClick={stop} disabledReason={job.cancelling || asked ? 'Already being cancelled.' : disabledReason}>
+          Cancel
+        </Action>
+      </div>
+    </div>
+  )
+}
+
+/** Lists the files that a restore changed, or that a dry run found. */
+function Changes({ job }: { job: Job }) {
+  const changes = changesOf(job)
+  if (changes.length === 0) return null
+  return (
+    <ul className="changes" aria-label={job.dry_run ? 'Files that would change' : 'Changed files'}>
+      {changes.map((change) => (
+        <li key={change.kind}>
+          <b>
+            {count(change.count)} {changeVerb(change.kind)}
+          </b>
+          {change.kind !== 'same' && change.paths.length > 0 && <code tabIndex={0}>{pathsText(change)}</code>}
+        </li>
+      ))}
+    </ul>
+  )
+}
+
+/** Lists the first paths of a change, and all known ones of a removal. */
+function pathsText(change: NonNullable<Job['changes']>[number]): string {
+  const shown = change.kind === 'removed' ? change.paths : change.paths.slice(0, 8)
+  return shown.join('\n') + (change.count > shown.length ? '\n…' : '')
+}
+
+/** The signed report of a restore drill. */
+function Report({ report }: { report: DrillReport }) {
+  return (
+    <section className="report" aria-label="Signed report">
+      <p className={`may-answer tone-${report.signature_valid && report.mismatches === 0 ? 'green' : 'red'}`}>
+        {report.signature_valid
+          ? `Signed by ${report.node} with a certificate of this cluster.`
+          : 'Invalid signature: the author of this report can’t be verified.'}
+      </p>
+      <Details
+        rows={[
+          ['Restored', `${count(report.files)} files, ${bytes(report.bytes)}, in ${report.seconds.toFixed(1)} s`],
+          ['Mismatches', count(report.mismatches)],
+          ['Completed', dateTime(report.at)],
+          ['Backup', <Code key="backup">{report.backup}</Code>],
+          ['Snapshot', <Code key="snapshot">{report.snapshot}</Code>],
+          ['Signature', <Code key="signature">{report.signature}</Code>],
+        ]}
+      />
+    </section>
+  )
+}
+
+function JobTook({ job }: { job: Job }) {
+  return <>{took(job, useNow())}</>
+}
+
+/** The details of a job. */
+export function JobFacts({ job }: { job: Job }) {
+  const rows: [string, ReactNode][] = []
+  if (job.kind === 'restore') {
+    rows.push(['Files', whatOf(job)], ['Destination', whereTo(job)], ['Existing files', overwriteText(job)])
+  }
+  if (job.client) rows.push(['Client', job.client])
+  if (job.backup) {
+    rows.push(['Backup', <Link key="backup" to="/backups/$id" params={{ id: job.backup }} className="plain-link">{job.backup}</Link>])
+  }
+  rows.push(['Repository', job.repository])
+  if (job.storage) rows.push(['Storage', job.storage])
+  if (job.percent !== undefined) rows.push(['Data read', `${job.percent} %`])
+  rows.push(
+    ['Node', job.node || job.wanted_node || 'any'],
+    ['Requested by', job.by.replace(/^user:/, '')],
+    ['Requested', dateTime(job.created_at)],
+    ['Started', job.started_at ? dateTime(job.started_at) : '–'],
+    ['Duration', <JobTook key="took" job={job} />],
+  )
+  if (job.retry_at) rows.push(['Next attempt', <Ago key="again" at={job.retry_at} />])
+  rows.push(['Job ID', <Code key="id">{job.id}</Code>])
+  return <Details rows={rows} />
+}
+
+function overwriteText({ overwrite: rule, exact }: Job): string {
+  if (exact) return 'replace, and remove later files'
+  if (rule === 'always') return 'replace'
+  if (rule === 'if-newer') return 'replace if older'
+  if (rule === 'beside') return 'keep both'
+  return 'keep'
+}

@@ -1,0 +1,100 @@
+import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { api, must } from '../../api/client'
+import { keys } from '../../api/queries'
+import type { Job } from '../../api/types'
+import { bytes, count, plural } from '../../text/format'
+import { isLive } from './run'
+
+/** The API's lists of jobs. Kinds without a list of their own are only in "jobs". */
+export type JobNoun = 'restores' | 'verifications' | 'drills' | 'jobs'
+
+const nouns: Record<string, JobNoun> = { restore: 'restores', verify: 'verifications', drill: 'drills' }
+
+export function nounOf(kind: string): JobNoun {
+  return nouns[kind] ?? 'jobs'
+}
+
+/** Returns a job. It is polled while it runs, since the event stream does not report all kinds. */
+export function useJob(noun: JobNoun, id: string) {
+  return useQuery({
+    queryKey: keys.one(noun, id),
+    queryFn: () => must(api.GET('/v1/jobs/{job}', { params: { path: { job: id } } })),
+    enabled: id !== '',
+    refetchInterval: ({ state }) => (!state.data || isLive(state.data.status) ? 1500 : false),
+  })
+}
+
+/** Returns a function that cancels a job. */
+export function useCancelJob() {
+  const queries = useQueryClient()
+  return async (job: Job) => {
+    await must(api.POST('/v1/jobs/{job}/cancel', { params: { path: { job: job.id } } }))
+    await queries.invalidateQueries({ queryKey: keys.all(nounOf(job.kind)) })
+  }
+}
+
+const kinds: Record<string, string> = {
+  restore: 'Restore',
+  verify: 'Verification',
+  drill: 'Restore drill',
+  copy: 'Copy',
+  scrub: 'Scrub',
+  prune: 'Prune',
+  forget: 'Backup deletion',
+}
+
+export function kindText(job: Pick<Job, 'kind' | 'dry_run'>): string {
+  return job.kind === 'restore' && job.dry_run ? 'Dry run of a restore' : (kinds[job.kind] ?? job.kind)
+}
+
+/** Describes which files a restore includes. */
+export function whatOf(job: Pick<Job, 'path' | 'paths'>): string {
+  if (job.paths && job.paths.length > 1) return `${job.paths[0]} and ${job.paths.length - 1} more`
+  const path = job.paths?.[0] ?? job.path ?? '/'
+  return path === '/' ? 'all files' : path
+}
+
+/** Describes the destination of a restore. */
+export function whereTo(job: Pick<Job, 'origin' | 'target'>): string {
+  return job.origin ? 'original location' : (job.target ?? '–')
+}
+
+/** Summarises the result of a job. */
+export function outcome(job: Job): string {
+  if (job.error) return job.error
+  const { stats, report } = job
+  if (report) {
+    const passed = `${plural(report.files, 'file')} restored and identical, ${bytes(report.bytes)}`
+    return report.mismatches > 0 ? `${count(report.mismatches)} of ${plural(report.files + report.mismatches, 'file')} ${report.mismatches === 1 ? 'differs' : 'differ'}` : passed
+  }
+  if (job.kind === 'verify') return `${plural(stats.files, 'file')}, ${bytes(stats.bytes)} read`
+  if (job.kind === 'restore' && job.dry_run) return `Nothing was written. A restore would change: ${changeText(job)}`
+  if (job.kind === 'forget') return 'deleted'
+  if (job.kind === 'prune') return `${plural(stats.deleted ?? 0, 'blob')} deleted`
+  if (job.kind === 'copy' || job.kind === 'scrub') return `${plural(stats.files, 'blob')}, ${bytes(stats.bytes)}`
+  return `${plural(stats.files, 'file')}, ${bytes(stats.bytes)}`
+}
+
+const verbs: Record<string, string> = {
+  new: 'new',
+  replaced: 'replaced',
+  beside: 'restored under a new name',
+  skipped: 'skipped',
+  kept: 'kept (left out by the backup)',
+  same: 'unchanged',
+}
+const order = ['removed', 'replaced', 'new', 'beside', 'skipped', 'kept', 'same']
+
+/** Returns the changes of a restore, removed and replaced files first. */
+export function changesOf(job: Pick<Job, 'changes'>) {
+  return [...(job.changes ?? [])].filter((c) => c.count > 0).sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind))
+}
+
+/** Summarises the changes of a restore: "1 replaced, 3 new". */
+export function changeText(job: Pick<Job, 'changes'>): string {
+  return changesOf(job).map((c) => `${count(c.count)} ${verbs[c.kind] ?? c.kind}`).join(', ') || 'nothing'
+}
+
+export function changeVerb(kind: string): string {
+  return verbs[kind] ?? kind
+}

@@ -1,0 +1,78 @@
+import { Link } from '@tanstack/react-router'
+import type { ReactNode } from 'react'
+import { Ago } from '../page/Ago'
+import { Code } from '../page/Details'
+import { Filter } from '../list/FilterBar'
+import { useServerNames } from '../form/names'
+import { isRemote, originName, clusterOrigin, type Origin, type Origins } from './origin'
+
+/** Links to the objects of the SEP sesam server that an object belongs to. */
+function OriginLink({ origin, prefix = '' }: { origin: string; prefix?: string }) {
+  return (
+    <Link to="/nodes/$name/objects" params={{ name: origin }} search={{}} className="plain-link" onClick={(event) => event.stopPropagation()}>
+      {prefix}
+      {origin}
+    </Link>
+  )
+}
+
+/** Shows which SEP sesam server a row belongs to, and whether the data is stale. Renders nothing for the cluster's own rows. */
+export function OriginMark({ row, prefix = 'on ' }: { row: Origin; prefix?: string }) {
+  if (!isRemote(row)) return null
+  return (
+    <>
+      <OriginLink origin={row.origin} prefix={prefix} />
+      {row.stale && <Stale />}
+    </>
+  )
+}
+
+/** Shows in how many other places a user or group of this name exists. */
+export function OtherOrigins({ row }: { row: Pick<Origins, 'origins'> }) {
+  const others = row.origins.length - 1
+  return others > 0 && <span className="cell-muted" title={allOrigins(row)}>+{others}</span>
+}
+
+/** Lists all places where a user or group of this name exists. */
+export function allOrigins(row: Pick<Origins, 'origins'>): string {
+  return row.origins.map(originName).join(', ')
+}
+
+function Stale() {
+  return (
+    <span className="cell-warn" title="The server is unreachable. This is its last known state.">
+      stale
+    </span>
+  )
+}
+
+/** Explains in a drawer why an object is read-only. Renders nothing for the cluster's own objects. */
+export function OriginNote({ row }: { row: Origin }) {
+  if (!isRemote(row)) return null
+  return (
+    <p className={row.stale ? 'drawer-reason' : 'drawer-note'}>
+      {row.stale ? 'The server is unreachable. This is its last known state. ' : ''}Read-only: managed on the SEP sesam server {row.origin}.
+    </p>
+  )
+}
+
+/** Details common to all objects of SEP sesam servers. */
+export function originFacts(row: Origin): [string, ReactNode][] {
+  return [
+    ['Origin', <OriginLink key="origin" origin={row.origin} />],
+    ['Known since', row.seen_at ? <Ago key="seen" at={row.seen_at} /> : '–'],
+    ['ID', <Code key="id">{row.id}</Code>],
+  ]
+}
+
+interface FilterProps {
+  values: string[]
+  onChange: (change: { origin: string[] }) => void
+}
+
+/** Filters by the cluster or its SEP sesam servers. Renders nothing if there are no servers. */
+export function OriginFilter({ values, onChange }: FilterProps) {
+  const servers = useServerNames()
+  if (servers.length === 0 && values.length === 0) return null
+  return <Filter name="Origin" values={values} choices={[{ value: clusterOrigin, label: originName(clusterOrigin) }, ...servers]} onChange={(origin) => onChange({ origin })} />
+}

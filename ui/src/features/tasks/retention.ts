@@ -1,0 +1,35 @@
+import type { Retention } from '../../api/types'
+
+/** Retention rules, from the shortest period to the longest. */
+export const rules = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const
+export type RuleName = (typeof rules)[number]
+
+const words: Record<RuleName, string> = {
+  last: 'latest',
+  hourly: 'hourly',
+  daily: 'daily',
+  weekly: 'weekly',
+  monthly: 'monthly',
+  yearly: 'yearly',
+}
+
+/** Describes a retention: "7 daily, 4 weekly". Without rules, everything is kept. */
+export function retentionText(retention: Retention | undefined): string {
+  const kept = rules.filter((rule) => (retention?.[rule] ?? 0) > 0).map((rule) => `${retention![rule]} ${words[rule]}`)
+  return kept.length > 0 ? kept.join(', ') : 'all backups'
+}
+
+/** Converts form fields to a retention. Empty and invalid fields are ignored. */
+export function retentionOf(typed: Record<RuleName, string>): Retention {
+  const out: Retention = {}
+  for (const rule of rules) {
+    const n = Number(typed[rule])
+    if (Number.isInteger(n) && n > 0) out[rule] = n
+  }
+  return out
+}
+
+/** Converts a retention to form fields. */
+export function retentionTyped(retention: Retention | undefined): Record<RuleName, string> {
+  return Object.fromEntries(rules.map((rule) => [rule, retention?.[rule] ? String(retention[rule]) : ''])) as Record<RuleName, string>
+}
