@@ -23,7 +23,10 @@ export async function approvals(report, window, grid, browser, manager) {
       await page.getByRole('link', { name: 'Approvals' }).first().click()
       await window.row('Pending').first().click()
       await dialog.getByText(backup.id).first().waitFor()
-      expect((await dialog.getByRole('button', { name: 'Grant…' }).getAttribute('aria-disabled')) === 'true', 'the author can grant the request')
+      expect(
+        (await dialog.getByRole('button', { name: 'Grant…' }).getAttribute('aria-disabled')) === 'true',
+        'the author can grant the request',
+      )
       await window.accessible()
       await window.picture('approval')
       await page.keyboard.press('Escape')
@@ -35,7 +38,10 @@ export async function approvals(report, window, grid, browser, manager) {
       await other.page.getByRole('button', { name: 'Deny…' }).click()
       await other.page.getByRole('dialog', { name: 'Deny 1 request?' }).getByRole('button', { name: 'Deny' }).click()
       await other.page.getByRole('dialog').getByText('Denied').waitFor()
-      expect((await grid.ask('GET', `/v1/backups/${backup.id}?consistent`)).status === 'succeeded', 'the backup is gone')
+      expect(
+        (await grid.ask('GET', `/v1/backups/${backup.id}?consistent`)).status === 'succeeded',
+        'the backup is gone',
+      )
     })
     await report.check('another user grants the end of the approval rule, which takes effect immediately', async () => {
       await grid.ask('PATCH', '/v1/settings', { approval: { required: false } })
@@ -44,7 +50,10 @@ export async function approvals(report, window, grid, browser, manager) {
       await other.page.getByRole('button', { name: 'Grant…' }).click()
       await other.page.getByRole('dialog', { name: 'Grant 1 request?' }).getByRole('button', { name: 'Grant' }).click()
       await other.page.getByRole('dialog').getByText('Granted').waitFor()
-      expect((await grid.ask('GET', '/v1/settings?consistent')).approval.required === false, 'the approval rule is still on')
+      expect(
+        (await grid.ask('GET', '/v1/settings?consistent')).approval.required === false,
+        'the approval rule is still on',
+      )
       expect(other.errors.length === 0, other.errors.join('\n'))
     })
   }

@@ -1,5 +1,5 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { randomBytes } from 'node:crypto'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, until } from './lib.mjs'
@@ -23,7 +23,9 @@ export async function backups(report, window, grid) {
   const task = `e2e-${Date.now().toString(36)}`
   let id = ''
   try {
-    const client = (await grid.ask('GET', '/v1/clients?limit=1')).items[0]?.name ?? (await grid.ask('POST', '/v1/clients', { name: 'e2e' })).name
+    const client =
+      (await grid.ask('GET', '/v1/clients?limit=1')).items[0]?.name ??
+      (await grid.ask('POST', '/v1/clients', { name: 'e2e' })).name
     await grid.ask('POST', '/v1/tasks', { name: task, client, source: { paths: [source] } })
     await steps()
   } finally {
@@ -43,7 +45,10 @@ export async function backups(report, window, grid) {
     })
     await report.check('the page shows the progress and the result without a reload', async () => {
       await page.evaluate(() => (window.untouched = true))
-      await page.getByRole('heading', { name: 'Progress' }).waitFor({ timeout: 3000 }).catch(() => {}) // it may already have finished
+      await page
+        .getByRole('heading', { name: 'Progress' })
+        .waitFor({ timeout: 3000 })
+        .catch(() => {}) // it may already have finished
       await window.picture('backup-running')
       await page.locator('.badge', { hasText: 'Succeeded' }).waitFor({ timeout: 90_000 })
       await page.getByText('2,001').waitFor()

@@ -21,7 +21,9 @@ await report.check('a deep link leads through the login to its page', async () =
   await page.getByRole('heading', { name: 'Nodes' }).waitFor()
   expect(page.url() === `${base}/nodes?status=online`, page.url())
 })
-await report.check('the page is updated live', () => page.locator('header').getByText('Live', { exact: true }).waitFor())
+await report.check('the page is updated live', () =>
+  page.locator('header').getByText('Live', { exact: true }).waitFor(),
+)
 await report.check('links stay below the path, and survive a reload', async () => {
   await page.locator('.rail-link', { hasText: 'Cluster' }).click()
   await page.getByRole('heading', { name: 'Cluster', exact: true }).waitFor()
@@ -30,7 +32,10 @@ await report.check('links stay below the path, and survive a reload', async () =
   await page.getByRole('heading', { name: 'Cluster', exact: true }).waitFor()
 })
 await report.check('a file is downloaded', async () => {
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Download snapshot' }).click()])
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('button', { name: 'Download snapshot' }).click(),
+  ])
   expect((await download.failure()) === null, 'the download failed')
 })
 // Each page has an event stream, and browsers open only six connections to a server that has no HTTP/2.
@@ -41,7 +46,9 @@ await report.check('eight pages are open at once', async () => {
     await other.locator('header').getByText('Live', { exact: true }).waitFor()
   }
 })
-await report.check('the browser logged no errors', async () => expect(window.errors.length === 0, window.errors.join('\n')))
+await report.check('the browser logged no errors', async () =>
+  expect(window.errors.length === 0, window.errors.join('\n')),
+)
 await window.picture('below')
 await browser.close()
 process.exit(report.failed === 0 ? 0 : 1)

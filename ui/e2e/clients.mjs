@@ -18,7 +18,8 @@ export async function clients(report, window, grid) {
   })
   await report.check('the reasons for its assigned nodes are shown', async () => {
     await dialog.getByRole('button', { name: 'Why these nodes?' }).click()
-    for (const role of ['Backup manager', 'Backup storage']) await dialog.getByRole('region', { name: role }).getByRole('listitem').first().waitFor()
+    for (const role of ['Backup manager', 'Backup storage'])
+      await dialog.getByRole('region', { name: role }).getByRole('listitem').first().waitFor()
     await window.accessible()
     await window.picture('client-why')
   })
@@ -29,18 +30,27 @@ export async function clients(report, window, grid) {
     await page.keyboard.press('Escape') // closes only the options
     await dialog.getByRole('button', { name: 'Save' }).click()
     await dialog.getByText('Restricted to group Operators').waitFor()
-    expect((await grid.ask('GET', `/v1/acls/clients/${name}?consistent`)).groups.join() === 'Operators', 'the server has another list')
+    expect(
+      (await grid.ask('GET', `/v1/acls/clients/${name}?consistent`)).groups.join() === 'Operators',
+      'the server has another list',
+    )
     await dialog.getByRole('status').waitFor()
     await window.accessible()
     await window.picture('client-access')
     await dialog.getByRole('button', { name: 'Remove restriction…' }).click()
-    await page.getByRole('dialog', { name: `Remove the access restriction of ${name}?` }).getByRole('button', { name: 'Remove restriction' }).click()
+    await page
+      .getByRole('dialog', { name: `Remove the access restriction of ${name}?` })
+      .getByRole('button', { name: 'Remove restriction' })
+      .click()
     await dialog.getByText('Not restricted').waitFor()
   })
   await report.check('the client is removed after its name was typed', async () => {
     await dialog.getByRole('button', { name: 'Remove…' }).click()
     await page.getByLabel(/to confirm/).fill(name)
-    await page.getByRole('dialog', { name: `Remove ${name}?` }).getByRole('button', { name: 'Remove', exact: true }).click()
+    await page
+      .getByRole('dialog', { name: `Remove ${name}?` })
+      .getByRole('button', { name: 'Remove', exact: true })
+      .click()
     await until('the client is removed', async () => (await grid.ask('GET', `/v1/clients?q=${name}`)).total === 0)
   })
   await report.check('a machine gets the command that installs its agent', async () => {
@@ -67,7 +77,11 @@ export async function clients(report, window, grid) {
     await window.row(used.name).first().click()
     await dialog.getByRole('button', { name: 'Scrub now' }).first().click()
     await dialog.getByText('Scrub', { exact: true }).first().waitFor()
-    await until('the scrub has finished', async () => (await grid.ask('GET', `/v1/repositories/${used.id}`)).copies[0].scrubbed_at, 60_000)
+    await until(
+      'the scrub has finished',
+      async () => (await grid.ask('GET', `/v1/repositories/${used.id}`)).copies[0].scrubbed_at,
+      60_000,
+    )
     await dialog.getByText(/\d+ blobs?, [\d.]+ (.i)?B; last scrub:/).waitFor({ timeout: 30_000 })
     await window.accessible()
     await window.picture('repository')
@@ -77,15 +91,24 @@ export async function clients(report, window, grid) {
     const storage = grid.nodes.find((node) => node.roles.includes('backup-storage'))
     await window.go(`/nodes?node=${storage.name}`)
     await dialog.getByRole('heading', { name: 'If this node fails' }).waitFor()
-    await dialog.getByText(/Permanent data loss|No backups stop|wait until/).first().waitFor()
+    await dialog
+      .getByText(/Permanent data loss|No backups stop|wait until/)
+      .first()
+      .waitFor()
     await window.accessible()
     await window.picture('node-impact')
     await dialog.getByRole('button', { name: 'Drain…' }).click()
-    await page.getByRole('dialog', { name: `Drain ${storage.name}?` }).getByRole('button', { name: 'Cancel' }).click()
+    await page
+      .getByRole('dialog', { name: `Drain ${storage.name}?` })
+      .getByRole('button', { name: 'Cancel' })
+      .click()
     await dialog.getByRole('button', { name: 'Remove…' }).click()
     const remove = page.getByRole('dialog', { name: `Remove ${storage.name}?` })
     await remove.getByRole('button', { name: 'Remove', exact: true }).waitFor()
-    expect(await remove.getByRole('button', { name: 'Remove', exact: true }).isDisabled(), 'it can be removed without typing its name')
+    expect(
+      await remove.getByRole('button', { name: 'Remove', exact: true }).isDisabled(),
+      'it can be removed without typing its name',
+    )
     await window.picture('node-remove')
     await remove.getByRole('button', { name: 'Cancel' }).click()
   })

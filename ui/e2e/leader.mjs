@@ -43,7 +43,10 @@ export async function leader(report, browser, grid) {
   await report.check('an open form says that its manager is gone, and keeps its entries', async () => {
     const form = orphan.page.getByRole('dialog')
     await form.getByText(/Nothing can be saved until it is back/).waitFor()
-    await form.getByRole('link', { name: /^manager-/ }).first().waitFor()
+    await form
+      .getByRole('link', { name: /^manager-/ })
+      .first()
+      .waitFor()
     await orphan.accessible()
     await orphan.picture('manager-lost-form')
 
@@ -59,7 +62,9 @@ export async function leader(report, browser, grid) {
     await orphan.accessible()
     await orphan.picture('manager-lost')
     await orphan.page.locator('.banner').getByRole('link').first().click()
-    await orphan.page.waitForURL((url) => url.origin !== lost.url && url.pathname === '/nodes' && url.search === '?sort=name')
+    await orphan.page.waitForURL(
+      (url) => url.origin !== lost.url && url.pathname === '/nodes' && url.search === '?sort=name',
+    )
     await orphan.count(total)
     await orphan.context.close()
   })

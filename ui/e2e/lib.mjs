@@ -1,7 +1,7 @@
-import { chromium } from 'playwright-core'
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { chromium } from 'playwright-core'
 
 const require = createRequire(import.meta.url)
 const axe = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8')
@@ -67,7 +67,8 @@ export class Window {
     self.page.on('requestfailed', (request) => self.loading.delete(request))
     self.page.on('pageerror', (error) => self.record(`exception: ${error.message}`))
     self.page.on('console', (message) => {
-      if (message.type() === 'error' || message.type() === 'warning') self.record(`${message.text()} ${message.location().url ?? ''}`)
+      if (message.type() === 'error' || message.type() === 'warning')
+        self.record(`${message.text()} ${message.location().url ?? ''}`)
     })
     return self
   }
@@ -116,7 +117,10 @@ export class Window {
 
   /** Waits until the list has n rows in total. */
   async count(n) {
-    await this.page.waitForFunction((want) => document.querySelector('[role=grid]')?.getAttribute('aria-rowcount') === String(want + 1), n)
+    await this.page.waitForFunction(
+      (want) => document.querySelector('[role=grid]')?.getAttribute('aria-rowcount') === String(want + 1),
+      n,
+    )
   }
 
   search(text) {
@@ -166,7 +170,13 @@ export class Window {
     return this.page.evaluate(async () => {
       const tags = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice']
       const found = await window.axe.run(document, { runOnly: tags, resultTypes: ['violations'] })
-      return found.violations.map((v) => `${v.id}: ${v.nodes.map((n) => n.html.slice(0, 120)).slice(0, 3).join(' | ')}`)
+      return found.violations.map(
+        (v) =>
+          `${v.id}: ${v.nodes
+            .map((n) => n.html.slice(0, 120))
+            .slice(0, 3)
+            .join(' | ')}`,
+      )
     })
   }
 
@@ -175,7 +185,9 @@ export class Window {
     const over = await this.page.evaluate(() => document.documentElement.scrollWidth - window.innerWidth)
     expect(over <= 0, `the page is ${over} px wider than the window`)
 
-    const hidden = await this.page.locator('main, .grid').evaluateAll((all) => Math.max(0, ...all.map((one) => one.scrollWidth - one.clientWidth)))
+    const hidden = await this.page
+      .locator('main, .grid')
+      .evaluateAll((all) => Math.max(0, ...all.map((one) => one.scrollWidth - one.clientWidth)))
     expect(hidden === 0, `${this.page.url()}: ${hidden} px lie beyond the edge, want 0`)
   }
 }

@@ -6,7 +6,12 @@ async function pagesOf(browser, grid, manager) {
   await window.login(grid.admin)
   const links = window.page.locator('.rail-link')
   await links.first().waitFor()
-  const pages = await links.evaluateAll((all) => all.map((link) => [link.getAttribute('href'), [...link.childNodes].find((node) => node.nodeType === 3).textContent]))
+  const pages = await links.evaluateAll((all) =>
+    all.map((link) => [
+      link.getAttribute('href'),
+      [...link.childNodes].find((node) => node.nodeType === 3).textContent,
+    ]),
+  )
   await window.context.close()
   expect(pages.length > 20, `the navigation has only ${pages.length} pages`)
   return [...pages, ['/verifications', 'Verifications']]
@@ -52,7 +57,10 @@ async function laptop(report, browser, grid, manager, pages) {
       await window.picture(`${path.slice(1) || 'overview'}-laptop`)
 
       const titles = await window.page.locator('.grid-head:not(.visually-hidden) .grid-title').allInnerTexts()
-      expect(!essential[path] || titles.includes(essential[path]), `${title} has the columns ${titles}, want ${essential[path]}`)
+      expect(
+        !essential[path] || titles.includes(essential[path]),
+        `${title} has the columns ${titles}, want ${essential[path]}`,
+      )
     }
     await window.context.close()
   })
@@ -66,7 +74,11 @@ async function zoom(report, browser, grid, manager, pages) {
     for (const [path, title] of pages) {
       await window.visit(path, title)
       await window.fits()
-      const list = await window.page.locator('.grid').first().boundingBox({ timeout: 100 }).catch(() => null)
+      const list = await window.page
+        .locator('.grid')
+        .first()
+        .boundingBox({ timeout: 100 })
+        .catch(() => null)
       expect(!list || list.height >= 200, `${title}: the list is ${list?.height} px high`)
       await window.picture(`${path.slice(1) || 'overview'}-zoom`)
     }

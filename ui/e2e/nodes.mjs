@@ -1,6 +1,10 @@
 import { expect, until } from './lib.mjs'
 
-const roleNames = { 'cluster-manager': 'Manager', 'backup-manager': 'Backup manager', 'backup-storage': 'Backup storage' }
+const roleNames = {
+  'cluster-manager': 'Manager',
+  'backup-manager': 'Backup manager',
+  'backup-storage': 'Backup storage',
+}
 
 /** The list of nodes: search, filters, sorting, keyboard, mode changes and the global search. */
 export async function nodes(report, window, grid) {
@@ -29,7 +33,10 @@ export async function nodes(report, window, grid) {
     await page.reload()
     await window.count(storages.length)
     const lines = await window.rows()
-    expect(storages.every((node) => lines.some((line) => line.includes(node.name))), lines.join(' '))
+    expect(
+      storages.every((node) => lines.some((line) => line.includes(node.name))),
+      lines.join(' '),
+    )
   })
   await report.check('a filter by state is set and cleared', async () => {
     await window.filter('Status', 'Offline')

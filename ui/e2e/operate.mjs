@@ -12,7 +12,10 @@ export async function operate(report, window, grid) {
     await page.getByRole('button', { name: 'Create group' }).click()
     await dialog.getByLabel('Name').fill('Night watch')
     await dialog.getByLabel('backups run').check()
-    expect(await dialog.getByLabel('backups read').isChecked(), 'the right to run backups does not include reading them')
+    expect(
+      await dialog.getByLabel('backups read').isChecked(),
+      'the right to run backups does not include reading them',
+    )
     await dialog.getByRole('button', { name: 'Create' }).click()
     await closed()
     const group = await grid.ask('GET', '/v1/groups/Night%20watch')
@@ -33,7 +36,10 @@ export async function operate(report, window, grid) {
     await dialog.getByLabel('Description').fill('e2e rack')
     await dialog.getByRole('button', { name: 'Create' }).click()
     const command = await dialog.locator('.secret code').innerText()
-    expect(/^bcm agent --service --roles backup-manager,backup-storage --join bcm1-a-\S+,\S+:\d+$/.test(command), command)
+    expect(
+      /^bcm agent --service --roles backup-manager,backup-storage --join bcm1-a-\S+,\S+:\d+$/.test(command),
+      command,
+    )
     await window.accessible()
     await window.picture('join-token')
     await dialog.getByRole('button', { name: 'Done' }).click()
@@ -71,7 +77,9 @@ export async function operate(report, window, grid) {
     await window.picture('audit-event')
     await dialog.getByRole('button', { name: 'Events of this type' }).click()
     await closed()
-    await until('only removals are listed', async () => (await window.rows()).every((line) => line.includes('Group removed')))
+    await until('only removals are listed', async () =>
+      (await window.rows()).every((line) => line.includes('Group removed')),
+    )
     expect(page.url().includes('action=group.remove'), page.url())
   })
   await report.check('leadership is transferred to the chosen manager', async () => {
@@ -86,16 +94,24 @@ export async function operate(report, window, grid) {
     await page.getByText(`leader ${next.name}`, { exact: false }).first().waitFor()
   })
   await report.check('a snapshot is downloaded', async () => {
-    const [file] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Download snapshot' }).click()])
+    const [file] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('button', { name: 'Download snapshot' }).click(),
+    ])
     expect(/^bcm-.*\.snapshot$/.test(file.suggestedFilename()), file.suggestedFilename())
-    const begin = readFileSync(await file.path()).subarray(0, 200).toString('latin1')
+    const begin = readFileSync(await file.path())
+      .subarray(0, 200)
+      .toString('latin1')
     expect(begin.length === 200 && !/^[<{]/.test(begin), `the file begins with ${begin.slice(0, 60)}`)
   })
   await report.check('a setting is entered in days and saved', async () => {
     await window.go('/settings')
     const field = page.getByLabel('Verify each repository every')
     const before = await field.inputValue()
-    for (const [typed, kept] of [['14d', '336h0m0s'], [before, undefined]]) {
+    for (const [typed, kept] of [
+      ['14d', '336h0m0s'],
+      [before, undefined],
+    ]) {
       await field.fill(typed)
       await page.getByRole('form', { name: 'Cluster settings' }).getByRole('button', { name: 'Save' }).click()
       await until('the setting is saved', async () => {
@@ -112,7 +128,10 @@ export async function operate(report, window, grid) {
     await page.getByRole('button', { name: 'Unpin…' }).waitFor()
     // another manager may respond, which gets the change a moment later
     await until('the backup is pinned', async () => (await grid.ask('GET', `/v1/backups/${items[0].id}`)).pinned)
-    expect((await page.getByRole('button', { name: 'Delete…' }).getAttribute('aria-disabled')) === 'true', 'a pinned backup can be deleted')
+    expect(
+      (await page.getByRole('button', { name: 'Delete…' }).getAttribute('aria-disabled')) === 'true',
+      'a pinned backup can be deleted',
+    )
     await page.getByRole('button', { name: 'Unpin…' }).click()
     await dialog.getByRole('button', { name: 'Unpin', exact: true }).click()
     await closed()

@@ -15,7 +15,10 @@ export async function protection(report, window, grid) {
     await window.accessible()
     await window.picture('protection-missing')
     await row.getByRole('button', { name: 'Run task' }).click()
-    await until('the client has a backup', async () => (await grid.ask('GET', `/v1/protection?q=${name}`)).items[0].backed_up_at !== null)
+    await until(
+      'the client has a backup',
+      async () => (await grid.ask('GET', `/v1/protection?q=${name}`)).items[0].backed_up_at !== null,
+    )
   })
   await report.check('the list of protected clients can be filtered', async () => {
     await window.go('/protection')
@@ -23,16 +26,24 @@ export async function protection(report, window, grid) {
     await window.count(1)
     await window.row(name).getByText('No schedule', { exact: true }).waitFor()
     await window.filter('Protection', /^Protected/)
-    await page.getByText(/No client/).first().waitFor()
+    await page
+      .getByText(/No client/)
+      .first()
+      .waitFor()
   })
   await report.check('an alert leads to its remedy in two clicks, and is silenced', async () => {
     await grid.ask('PATCH', `/v1/tasks/${name}`, { source: { paths: [`/missing/${name}`] } })
     await grid.ask('POST', '/v1/backups', { task: name })
-    const alert = await until('the backup failed', async () => (await grid.ask('GET', '/v1/alerts')).items.find((a) => a.object.name === name && a.action))
+    const alert = await until('the backup failed', async () =>
+      (await grid.ask('GET', '/v1/alerts')).items.find((a) => a.object.name === name && a.action),
+    )
     await grid.ask('PATCH', `/v1/tasks/${name}`, { source: { paths: ['/usr/share/zoneinfo'] } })
 
     await window.go(`/protection?q=${name}`)
-    await window.row(name).getByRole('link', { name: /^failed \d+ \w+ ago$/ }).waitFor()
+    await window
+      .row(name)
+      .getByRole('link', { name: /^failed \d+ \w+ ago$/ })
+      .waitFor()
     await window.picture('protection-failed')
 
     await window.go(`/alerts?q=${name}`)
@@ -49,8 +60,14 @@ export async function protection(report, window, grid) {
     await form.getByRole('button', { name: 'Silence', exact: true }).click()
     await dialog.getByText(/^Silenced by .* until the problem is solved: known$/).waitFor()
     await dialog.getByRole('button', { name: 'Run task' }).click()
-    await until('the alert is gone', async () => !(await grid.ask('GET', '/v1/alerts')).items.some((a) => a.id === alert.id))
-    expect((await grid.ask('GET', `/v1/protection?q=${name}`)).items[0].status === 'unscheduled', 'the client is not protected again')
+    await until(
+      'the alert is gone',
+      async () => !(await grid.ask('GET', '/v1/alerts')).items.some((a) => a.id === alert.id),
+    )
+    expect(
+      (await grid.ask('GET', `/v1/protection?q=${name}`)).items[0].status === 'unscheduled',
+      'the client is not protected again',
+    )
     await page.keyboard.press('Escape')
   })
 }

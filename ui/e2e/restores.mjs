@@ -28,7 +28,11 @@ export async function restores(report, window, grid) {
 
   async function backedUp(n) {
     await grid.ask('POST', '/v1/backups', { task: name })
-    await until(`backup ${n} is stored`, async () => (await grid.ask('GET', `/v1/backups?task=${name}&status=succeeded`)).total === n, 90_000)
+    await until(
+      `backup ${n} is stored`,
+      async () => (await grid.ask('GET', `/v1/backups?task=${name}&status=succeeded`)).total === n,
+      90_000,
+    )
   }
 
   async function steps(client) {
@@ -41,7 +45,10 @@ export async function restores(report, window, grid) {
       await window.go(`/find?client=${client}`)
       await page.getByLabel('Name').fill(name)
       await page.getByRole('button', { name: 'Search', exact: true }).click()
-      await page.getByRole('link', { name: join(source, file), exact: true }).first().waitFor({ timeout: 60_000 })
+      await page
+        .getByRole('link', { name: join(source, file), exact: true })
+        .first()
+        .waitFor({ timeout: 60_000 })
       await page.getByText('2 of 2 backups searched.').waitFor()
       await window.accessible()
       await window.fits()
@@ -109,14 +116,20 @@ export async function restores(report, window, grid) {
     await report.check('a folder is downloaded as an archive', async () => {
       const newest = (await grid.ask('GET', `/v1/backups?task=${name}&sort=-created_at&limit=1`)).items[0]
       await window.go(`/backups/${newest.id}/browse`)
-      const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('link', { name: 'Download as tar.gz' }).click()])
+      const [download] = await Promise.all([
+        page.waitForEvent('download'),
+        page.getByRole('link', { name: 'Download as tar.gz' }).click(),
+      ])
       const packed = readFileSync(await download.path())
       expect(packed[0] === 0x1f && packed[1] === 0x8b, 'the archive is not in gzip format')
     })
     await report.check('a backup shows its log and the signed report of a restore drill', async () => {
       const newest = (await grid.ask('GET', `/v1/backups?task=${name}&sort=-created_at&limit=1`)).items[0]
       await window.go(`/backups/${newest.id}`)
-      await page.getByRole('list', { name: 'Log entries' }).getByText(/succeeded/).waitFor()
+      await page
+        .getByRole('list', { name: 'Log entries' })
+        .getByText(/succeeded/)
+        .waitFor()
       await page.getByRole('button', { name: 'Run restore drill' }).click()
       await page.getByText(/2 files restored and identical/).waitFor({ timeout: 60_000 })
       await window.accessible()

@@ -69,7 +69,10 @@ async function login(window) {
   await report.check('the page has a security policy with a nonce and is not cached', async () => {
     const answer = await window.go('/login')
     const headers = answer.headers()
-    expect(/style-src 'self' 'nonce-[^']{16,}'/.test(headers['content-security-policy'] ?? ''), headers['content-security-policy'])
+    expect(
+      /style-src 'self' 'nonce-[^']{16,}'/.test(headers['content-security-policy'] ?? ''),
+      headers['content-security-policy'],
+    )
     expect(headers['cache-control'] === 'no-store', headers['cache-control'])
   })
   await report.check('the login page shows which manager responds', async () => {

@@ -4,9 +4,13 @@ import { expect, until, Window } from './lib.mjs'
 
 /** Jumps through a list of 8,999 rows. Its height must not change while rows are loading. */
 export async function scroll(report, browser) {
-  const mock = spawn(process.execPath, [join(import.meta.dirname, '../test/mock/server.mjs'), '--port', '0', '--nodes', '8999'], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
+  const mock = spawn(
+    process.execPath,
+    [join(import.meta.dirname, '../test/mock/server.mjs'), '--port', '0', '--nodes', '8999'],
+    {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    },
+  )
   try {
     const base = await new Promise((resolve, reject) => {
       mock.stdout.once('data', (text) => resolve(String(text).split(' ')[0]))
@@ -41,7 +45,11 @@ async function jumps(browser, base) {
   await page.keyboard.press('End')
   await page.getByText('of 8,999 nodes').waitFor()
   await until('the last row is current', () =>
-    grid.evaluate((element) => document.getElementById(element.getAttribute('aria-activedescendant'))?.getAttribute('aria-rowindex') === '9000'),
+    grid.evaluate(
+      (element) =>
+        document.getElementById(element.getAttribute('aria-activedescendant'))?.getAttribute('aria-rowindex') ===
+        '9000',
+    ),
   )
   expect(window.errors.length === 0, window.errors.join('\n'))
   await window.context.close()

@@ -38,7 +38,10 @@ export async function servers(report, window, grid) {
     await dialog.getByRole('button', { name: 'Show certificate' }).click()
     await dialog.getByRole('button', { name: 'Trust and add server' }).click()
     await page.getByRole('dialog').getByText('the server itself').waitFor()
-    await until('the server is monitored', async () => (await grid.ask('GET', `/v1/nodes/${server.name}`)).server.carrier !== '')
+    await until(
+      'the server is monitored',
+      async () => (await grid.ask('GET', `/v1/nodes/${server.name}`)).server.carrier !== '',
+    )
     await page.getByRole('dialog').getByText('manager-').first().waitFor()
     await window.accessible()
     await window.picture('server-drawer')
@@ -85,7 +88,10 @@ export async function servers(report, window, grid) {
     await page.getByRole('button', { name: 'Manage…' }).click()
     const dialog = page.getByRole('dialog', { name: `Manage ${server.name}` })
     await dialog.getByText(/\d+ to create/).waitFor()
-    expect(await dialog.getByRole('button', { name: 'Manage server' }).isDisabled(), 'it can be managed without a choice')
+    expect(
+      await dialog.getByRole('button', { name: 'Manage server' }).isDisabled(),
+      'it can be managed without a choice',
+    )
     await dialog.getByRole('radio', { name: 'Take over' }).check()
     await dialog.getByText(/\d+ to take over/).waitFor()
     expect((await dialog.getByText(/\d+ to disable/).count()) === 0, 'objects to take over would be disabled')

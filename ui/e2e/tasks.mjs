@@ -21,11 +21,17 @@ export async function tasks(report, window, grid) {
     await window.picture('schedule-new')
     await drawer.getByRole('button', { name: 'Create schedule' }).click()
     await drawer.getByText('daily at 03:15').waitFor()
-    expect((await grid.ask('GET', `/v1/schedules/${when}?consistent`)).calendar[0].at[0] === '03:15', 'the server has another time')
+    expect(
+      (await grid.ask('GET', `/v1/schedules/${when}?consistent`)).calendar[0].at[0] === '03:15',
+      'the server has another time',
+    )
   })
   await report.check('a schedule is paused and resumed', async () => {
     await drawer.getByRole('button', { name: 'Pause', exact: true }).click()
-    await page.getByRole('dialog', { name: `Pause ${when}` }).getByRole('button', { name: 'Pause' }).click()
+    await page
+      .getByRole('dialog', { name: `Pause ${when}` })
+      .getByRole('button', { name: 'Pause' })
+      .click()
     await drawer.getByText('Paused until resumed').waitFor()
     await window.picture('schedule-paused')
     await drawer.getByRole('button', { name: 'Resume' }).click()
@@ -82,7 +88,11 @@ export async function tasks(report, window, grid) {
   await report.check('a new retention is previewed before it is saved', async () => {
     await grid.ask('PATCH', `/v1/tasks/${name}`, { retention: { last: 5 } })
     await grid.ask('POST', '/v1/backups', { task: name })
-    await until('there is a second backup', async () => (await grid.ask('GET', `/v1/backups?task=${name}&status=succeeded`)).total === 2, 90_000)
+    await until(
+      'there is a second backup',
+      async () => (await grid.ask('GET', `/v1/backups?task=${name}&status=succeeded`)).total === 2,
+      90_000,
+    )
     await window.row(name).click()
     await drawer.getByRole('button', { name: 'Edit', exact: true }).click()
     await drawer.getByLabel('Latest').fill('1')
@@ -110,7 +120,10 @@ export async function tasks(report, window, grid) {
     await drawer.getByRole('button', { name: 'Disable' }).waitFor()
     await drawer.getByRole('button', { name: 'Remove…' }).click()
     await page.getByLabel(/to confirm/).fill(name)
-    await page.getByRole('dialog', { name: `Remove ${name}?` }).getByRole('button', { name: 'Remove', exact: true }).click()
+    await page
+      .getByRole('dialog', { name: `Remove ${name}?` })
+      .getByRole('button', { name: 'Remove', exact: true })
+      .click()
     await page.getByText('No tasks match these filters').waitFor()
     await grid.ask('DELETE', `/v1/schedules/${when}`)
   })
@@ -140,16 +153,28 @@ export async function firstTask(report, browser, grid, manager) {
     await click(page.getByRole('option', { name: machine }))
     await click(drawer.getByRole('checkbox', { name: 'Back up etc' }))
     await click(drawer.getByRole('button', { name: 'Create task' }))
-    const backups = await until('the folder is protected', async () => {
-      const { items } = await grid.ask('GET', `/v1/backups?task=${machine}-etc&status=succeeded&status=warning`).catch(() => ({ items: [] }))
-      return items.length > 0 && items
-    }, 90_000)
+    const backups = await until(
+      'the folder is protected',
+      async () => {
+        const { items } = await grid
+          .ask('GET', `/v1/backups?task=${machine}-etc&status=succeeded&status=warning`)
+          .catch(() => ({ items: [] }))
+        return items.length > 0 && items
+      },
+      90_000,
+    )
     expect(backups[0].node === machine, `${backups[0].node} has read the files of ${machine}`)
     expect(clicks <= 10, `${clicks} clicks were needed`)
     expect((await grid.ask('GET', `/v1/tasks/${machine}-etc`)).schedule === 'nightly', 'the task has no schedule')
     await window.context.close()
   })
-  for (const [small, dark] of thorough ? [[true, false], [true, true], [false, true]] : [[true, true]]) {
+  for (const [small, dark] of thorough
+    ? [
+        [true, false],
+        [true, true],
+        [false, true],
+      ]
+    : [[true, true]]) {
     const kind = `${small ? 'phone' : 'desktop'}-${dark ? 'dark' : 'light'}`
     await report.check(`the form for tasks fits and is accessible: ${kind.replace('-', ', ')}`, async () => {
       const window = await Window.open(browser, manager.url, { small, dark })

@@ -69,7 +69,10 @@ export async function users(report, window, grid) {
     await window.search('')
     await window.filter('Status', 'Disabled')
     await window.row(name).waitFor()
-    expect((await window.rows()).every((line) => line.includes('Disabled')), 'an enabled user is listed')
+    expect(
+      (await window.rows()).every((line) => line.includes('Disabled')),
+      'an enabled user is listed',
+    )
     expect(page.url().includes('enabled=false'), page.url())
     await window.picture('users-disabled')
     await page.getByRole('button', { name: 'Clear', exact: true }).click()

@@ -21,7 +21,8 @@ bindLive(queries)
 
 // The session has ended: show the login page, then return to this page.
 connection.onSessionEnd = () => {
-  if (queries.getQueryData(keys.me) === undefined) return // there was no session: the router redirects to the login page
+  // There was no session: the router redirects to the login page.
+  if (queries.getQueryData(keys.me) === undefined) return
   queries.removeQueries()
   void router.navigate({ to: '/login', search: { next: router.state.location.href }, replace: true })
 }

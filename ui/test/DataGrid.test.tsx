@@ -2,7 +2,7 @@
 import { fireEvent, screen, within } from '@testing-library/react'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import type { List } from '../src/api/list'
-import { DataGrid, type Column } from '../src/components/list/DataGrid'
+import { type Column, DataGrid } from '../src/components/list/DataGrid'
 import { target } from '../src/components/list/gridKeys'
 import { show } from './render'
 
@@ -17,7 +17,15 @@ const columns: Column<Row>[] = [
   { id: 'twice', title: 'Twice', width: '1fr', cell: (row) => row.name + row.name },
 ]
 
-const told = { sort: vi.fn(), select: vi.fn(), open: vi.fn(), reach: vi.fn(), hold: vi.fn(), refresh: vi.fn(), clear: vi.fn() }
+const told = {
+  sort: vi.fn(),
+  select: vi.fn(),
+  open: vi.fn(),
+  reach: vi.fn(),
+  hold: vi.fn(),
+  refresh: vi.fn(),
+  clear: vi.fn(),
+}
 beforeEach(() => Object.values(told).forEach((spy) => spy.mockReset()))
 
 const list = (over: Partial<List<Row>> = {}): List<Row> => ({
@@ -137,7 +145,10 @@ describe('DataGrid', () => {
   it('keeps the selection when rows change', () => {
     const selected = new Set(['id2'])
     const { again } = show(grid({}, { selected }))
-    const chosen = () => within(table()).getAllByRole('row', { selected: true }).map((row) => row.dataset.id)
+    const chosen = () =>
+      within(table())
+        .getAllByRole('row', { selected: true })
+        .map((row) => row.dataset.id)
     expect(chosen()).toEqual(['id2'])
     again(grid({ rows: [{ id: 'new', name: 'first' }, ...rows(29)] }, { selected }))
     expect(chosen()).toEqual(['id2'])

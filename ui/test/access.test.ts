@@ -17,10 +17,9 @@ describe('the first page', () => {
 })
 
 it('pages are open to those who can read their objects', () => {
-  expect(['/', '/nodes', '/find', '/restores', '/alerts', '/settings'].filter((page) => canOpen(page, ['backups:read', 'backups:restore']))).toEqual([
-    '/find',
-    '/restores',
-    '/alerts',
-    '/settings',
-  ])
+  expect(
+    ['/', '/nodes', '/find', '/restores', '/alerts', '/settings'].filter((page) =>
+      canOpen(page, ['backups:read', 'backups:restore']),
+    ),
+  ).toEqual(['/find', '/restores', '/alerts', '/settings'])
 })

@@ -6,14 +6,27 @@ import { AlertsPage } from '../src/features/alerts/AlertsPage'
 import { drawer, openPage } from './pages'
 
 const failed = {
-  id: 'backup_failed:tasks:t1', severity: 'critical', kind: 'backup_failed', impact: 'at_risk', object: { kind: 'tasks', id: 't1', name: 'files' }, since: null, text: '',
-  harm: 'Task files has no backup of web-1.', cause: 'Its last backup failed.', next_step: 'Run the task again.', command: 'bcm task run files', silence: null,
-  related: { kind: 'backups', id: 'b1', name: 'files' }, action: { label: 'Run task', method: 'POST', path: '/v1/backups', body: { task: 't1' }, right: 'backups:run' },
+  id: 'backup_failed:tasks:t1',
+  severity: 'critical',
+  kind: 'backup_failed',
+  impact: 'at_risk',
+  object: { kind: 'tasks', id: 't1', name: 'files' },
+  since: null,
+  text: '',
+  harm: 'Task files has no backup of web-1.',
+  cause: 'Its last backup failed.',
+  next_step: 'Run the task again.',
+  command: 'bcm task run files',
+  silence: null,
+  related: { kind: 'backups', id: 'b1', name: 'files' },
+  action: { label: 'Run task', method: 'POST', path: '/v1/backups', body: { task: 't1' }, right: 'backups:run' },
 }
 
 it('carries out the next step of an alert, and silences it', async () => {
   const user = userEvent.setup()
-  const page = await openPage('/alerts', AlertsPage, `/alerts?alert=${failed.id}`, { 'GET /v1/alerts': { items: [failed], total: 1 } })
+  const page = await openPage('/alerts', AlertsPage, `/alerts?alert=${failed.id}`, {
+    'GET /v1/alerts': { items: [failed], total: 1 },
+  })
   const details = await drawer()
   expect(details.textContent).toContain('Its last backup failed.')
   expect(details.textContent).toContain('bcm task run files')
@@ -22,7 +35,9 @@ it('carries out the next step of an alert, and silences it', async () => {
   await user.click(within(details).getByRole('button', { name: 'Silence…' }))
   await user.type(await screen.findByLabelText('Reason'), 'new disk at noon')
   await user.click(screen.getByRole('button', { name: 'Silence' }))
-  expect(page.asked.find(({ what }) => what === `PUT /v1/alerts/${failed.id}/silence`)?.body).toEqual({ reason: 'new disk at noon' })
+  expect(page.asked.find(({ what }) => what === `PUT /v1/alerts/${failed.id}/silence`)?.body).toEqual({
+    reason: 'new disk at noon',
+  })
 })
 
 it('says that the problem of an old link is solved', async () => {

@@ -5,8 +5,25 @@ import { ClientsPage } from '../src/features/clients/ClientsPage'
 import { drawer, openPage } from './pages'
 
 const place = { sites: [], labels: {} }
-const client = { id: 'c1', name: 'db-9', origin: 'cluster', node: '', labels: {}, repository: 'db-9', copies: 1, parallel: 0, placement: { managers: place, storages: place } }
-const row = { id: 'c1', client: 'db-9', status: 'unprotected', reason: 'No task backs it up.', tasks: [], backed_up_at: null }
+const client = {
+  id: 'c1',
+  name: 'db-9',
+  origin: 'cluster',
+  node: '',
+  labels: {},
+  repository: 'db-9',
+  copies: 1,
+  parallel: 0,
+  placement: { managers: place, storages: place },
+}
+const row = {
+  id: 'c1',
+  client: 'db-9',
+  status: 'unprotected',
+  reason: 'No task backs it up.',
+  tasks: [],
+  backed_up_at: null,
+}
 
 it('a client says why it is not protected, and leads to the form for its first task', async () => {
   const { search } = await openPage('/clients', ClientsPage, '/clients?client=db-9', {

@@ -22,8 +22,12 @@ it('a double click resolves one conflict, not the next one in its place', async 
   let now = 10_000
   vi.spyOn(performance, 'now').mockImplementation(() => now)
   const open = { items: [conflict('ada'), conflict('bob')], total: 2 }
-  const { asked } = await openPage('/sync', Conflicts, '/sync', { 'GET /v1/sync/conflicts': open, 'POST /v1/sync/conflicts/resolve': {} })
-  const decided = () => asked.filter(({ what }) => what.startsWith('POST')).map(({ body }) => (body as { name: string }).name)
+  const { asked } = await openPage('/sync', Conflicts, '/sync', {
+    'GET /v1/sync/conflicts': open,
+    'POST /v1/sync/conflicts/resolve': {},
+  })
+  const decided = () =>
+    asked.filter(({ what }) => what.startsWith('POST')).map(({ body }) => (body as { name: string }).name)
   const take = () => screen.getAllByRole('button', { name: 'Use sesam-1 version' })[0]!
   await screen.findByRole('region', { name: 'user ada' })
   now += 1000

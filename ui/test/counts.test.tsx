@@ -7,9 +7,22 @@ import { AttentionCard, useAttention } from '../src/features/overview/AttentionC
 import { ProtectionCard } from '../src/features/overview/ProtectionCard'
 import { openPage } from './pages'
 
-const stats = { clients: 50, tasks: 1, users: 1, nodes: { total: 9, by_role: { 'sesam-server': 1 } }, backups: { total: 0 } }
+const stats = {
+  clients: 50,
+  tasks: 1,
+  users: 1,
+  nodes: { total: 9, by_role: { 'sesam-server': 1 } },
+  backups: { total: 0 },
+}
 
-const alert = (harm: string, severity: string, silence?: object) => ({ id: harm, harm, severity, silence, kind: 'node_offline', object: { name: 'n1' } })
+const alert = (harm: string, severity: string, silence?: object) => ({
+  id: harm,
+  harm,
+  severity,
+  silence,
+  kind: 'node_offline',
+  object: { name: 'n1' },
+})
 const items = [alert('Known problem', 'critical', { by: 'ada' }), alert('New problem', 'warning')]
 const answers = { 'GET /v1/alerts': { items, total: 2 }, 'GET /v1/stats': stats }
 

@@ -90,7 +90,9 @@ function Stack() {
   return (
     <>
       <Drawer opened={drawer} onClose={() => setDrawer(false)} title="Below" transitionProps={{ duration: 0 }}>
-        <button type="button" onClick={() => setModal(true)}>more</button>
+        <button type="button" onClick={() => setModal(true)}>
+          more
+        </button>
         <Modal opened={modal} onClose={() => setModal(false)} title="Above" transitionProps={{ duration: 0 }}>
           text
         </Modal>

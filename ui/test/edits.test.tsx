@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { merge } from '../src/components/form/merge'
 import { GroupForm } from '../src/features/groups/GroupForm'
 import { TaskFormDrawer } from '../src/features/tasks/TaskForm'
-import { openPage, type Answers } from './pages'
+import { type Answers, openPage } from './pages'
 
 describe('merging', () => {
   const base = { kind: 'paths', paths: '/etc', keep: { daily: 7, weekly: 4 }, nodes: ['a'] }
@@ -45,7 +45,8 @@ const task = {
 
 const theirs = { ...task, index: 11, retention: { daily: 99, weekly: 9 } }
 const click = async (name: string) => fireEvent.click(await screen.findByRole('button', { name }))
-const type = async (label: string, value: string) => fireEvent.change(await screen.findByLabelText(label), { target: { value } })
+const type = async (label: string, value: string) =>
+  fireEvent.change(await screen.findByLabelText(label), { target: { value } })
 
 /** Opens the form of a task. By the time it is saved, the server has the version "theirs". */
 async function openTask(shown: object, answers: Answers = {}) {
@@ -57,11 +58,14 @@ async function openTask(shown: object, answers: Answers = {}) {
     ...answers,
   })
 
-  return () => asked.filter(({ what }) => what.startsWith('PATCH')).map(({ body, headers }) => [headers.get('If-Match'), body])
+  return () =>
+    asked.filter(({ what }) => what.startsWith('PATCH')).map(({ body, headers }) => [headers.get('If-Match'), body])
 }
 
 async function question() {
-  const rows = within(await screen.findByRole('alert')).getAllByRole('row').slice(1)
+  const rows = within(await screen.findByRole('alert'))
+    .getAllByRole('row')
+    .slice(1)
 
   return rows.map((row) => [...row.children].map((cell) => cell.textContent))
 }
@@ -124,6 +128,8 @@ describe('a form that edits an object', () => {
     await type('Description', 'Night shift')
     await click('Save')
 
-    await waitFor(() => expect(asked.find(({ what }) => what.startsWith('PATCH'))?.body).toEqual({ description: 'Night shift' }))
+    await waitFor(() =>
+      expect(asked.find(({ what }) => what.startsWith('PATCH'))?.body).toEqual({ description: 'Night shift' }),
+    )
   })
 })

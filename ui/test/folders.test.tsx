@@ -5,17 +5,39 @@ import { coveredBy } from '../src/features/tasks/FolderPicker'
 import { TasksPage } from '../src/features/tasks/TasksPage'
 import { drawer, openPage } from './pages'
 
-const entry = (path: string, more = {}) => ({ name: path.split('/').at(-1), path, type: 'directory', size: 0, modified_at: null, readable: true, ...more })
+const entry = (path: string, more = {}) => ({
+  name: path.split('/').at(-1),
+  path,
+  type: 'directory',
+  size: 0,
+  modified_at: null,
+  readable: true,
+  ...more,
+})
 const managers = { items: [{ id: 'n1', name: 'backup-1', roles: ['backup-manager'], status: 'online' }], total: 1 }
 const root = {
   ...entry('/'),
   node: 'backup-1',
   total: 2000,
-  items: [entry('/etc'), entry('/root', { readable: false, problem: 'permission denied' }), entry('/x', { path: undefined, type: 'file' })],
+  items: [
+    entry('/etc'),
+    entry('/root', { readable: false, problem: 'permission denied' }),
+    entry('/x', { path: undefined, type: 'file' }),
+  ],
 }
 
 const created = {
-  ...{ id: 't1', name: 'new', client: 'web-1', origin: 'cluster', enabled: true, schedule: null, source: { paths: ['/etc'] }, retention: {}, nodes: [] },
+  ...{
+    id: 't1',
+    name: 'new',
+    client: 'web-1',
+    origin: 'cluster',
+    enabled: true,
+    schedule: null,
+    source: { paths: ['/etc'] },
+    retention: {},
+    nodes: [],
+  },
   ...{ priority: 0, retry: { attempts: 1 }, max_runtime: '', bandwidth: [], pre: [], post: [] },
 }
 
@@ -57,7 +79,13 @@ describe('the form for a new task', () => {
     expect(form.getByText('permission denied')).toBeInTheDocument()
     expect(form.getByText(/3 of 2,000 entries/)).toBeInTheDocument()
     fireEvent.click(form.getByRole('button', { name: 'Create task' }))
-    expect(await sent('POST /v1/tasks')).toMatchObject({ name: 'web-1-etc', client: 'web-1', schedule: 'nightly', source: { paths: ['/etc'] }, retention: { daily: 7 } })
+    expect(await sent('POST /v1/tasks')).toMatchObject({
+      name: 'web-1-etc',
+      client: 'web-1',
+      schedule: 'nightly',
+      source: { paths: ['/etc'] },
+      retention: { daily: 7 },
+    })
     expect(await sent('POST /v1/schedules')).toMatchObject({ name: 'nightly', calendar: [{ at: ['02:30'] }] })
     expect(await sent('POST /v1/backups')).toEqual({ task: 't1' })
     expect(asked.some((one) => one.what === 'POST /v1/clients')).toBe(false)
@@ -85,7 +113,11 @@ describe('the form for a new task', () => {
   it('opens the folder of a task that is edited', async () => {
     const { form, asked } = await open('/tasks?edit=web-1-etc')
     expect(await form.findByLabelText('Paths')).toHaveValue('/srv/data')
-    await waitFor(() => expect(asked.filter(({ what }) => what === 'GET /v1/clients/web-1/folder').map(({ query }) => query.get('path'))).toContain('/srv'))
+    await waitFor(() =>
+      expect(
+        asked.filter(({ what }) => what === 'GET /v1/clients/web-1/folder').map(({ query }) => query.get('path')),
+      ).toContain('/srv'),
+    )
   })
 
   it('says who reads the files of a new client without an agent', async () => {
@@ -101,7 +133,11 @@ describe('the form for a new task', () => {
     fireEvent.click(await form.findByRole('checkbox', { name: 'Back up etc' }))
     fireEvent.click(form.getByRole('button', { name: 'Create task' }))
     expect(await sent('POST /v1/clients')).toEqual({ name: 'backup-1' })
-    expect(await sent('POST /v1/tasks')).toMatchObject({ name: 'backup-1-etc', client: 'backup-1', nodes: ['backup-1'] })
+    expect(await sent('POST /v1/tasks')).toMatchObject({
+      name: 'backup-1-etc',
+      client: 'backup-1',
+      nodes: ['backup-1'],
+    })
   })
 })
 

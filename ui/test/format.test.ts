@@ -1,7 +1,20 @@
 import { describe, expect, it } from 'vitest'
-import { apiDuration, durationText, parseDuration, shortDuration } from '../src/text/durations'
-import { ago, bytes, duration, gibibyte, limitOf, limitProblem, limitText, percent, plural, sentence, shortCount, span } from '../src/text/format'
 import { fraction, progressText, took } from '../src/components/runs/run'
+import { apiDuration, durationText, parseDuration, shortDuration } from '../src/text/durations'
+import {
+  ago,
+  bytes,
+  duration,
+  gibibyte,
+  limitOf,
+  limitProblem,
+  limitText,
+  percent,
+  plural,
+  sentence,
+  shortCount,
+  span,
+} from '../src/text/format'
 
 describe('numbers', () => {
   it.each([
@@ -48,7 +61,9 @@ describe('numbers', () => {
     [10_000_000_000, '9.31323'],
   ])('a limit of %s bytes is edited as “%s” GiB', (limit, text) => expect(limitText(limit, gibibyte)).toBe(text))
 
-  it.each(['1,5', '1.2.3', '-1', '5 GB', '.'])('“%s” is not a limit', (text) => expect(limitProblem(text)).toMatch(/^Enter a number/))
+  it.each(['1,5', '1.2.3', '-1', '5 GB', '.'])('“%s” is not a limit', (text) =>
+    expect(limitProblem(text)).toMatch(/^Enter a number/),
+  )
 
   it('formats numbers with nouns', () => {
     expect([plural(1, 'node'), plural(0, 'node'), plural(1234, 'node')]).toEqual(['1 node', '0 nodes', '1,234 nodes'])
@@ -118,7 +133,15 @@ describe('times', () => {
 })
 
 describe('progress', () => {
-  const progress = { phase: 'upload', files: 1, bytes: 620, total_files: 2, total_bytes: 1000, rate: 1, eta: '18m4s' } as never
+  const progress = {
+    phase: 'upload',
+    files: 1,
+    bytes: 620,
+    total_files: 2,
+    total_bytes: 1000,
+    rate: 1,
+    eta: '18m4s',
+  } as never
 
   it('shows the share and the remaining time', () => {
     expect(fraction(progress)).toBe(0.62)

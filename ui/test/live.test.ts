@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { flushEvery, Live, topicsFor, type Change, type Gap, type Source, type StreamEvent } from '../src/api/live'
+import { type Change, flushEvery, type Gap, Live, type Source, type StreamEvent, topicsFor } from '../src/api/live'
 
 class FakeSource implements Source {
   readyState = 0
@@ -182,7 +182,13 @@ describe('event stream', () => {
 
 describe('topics', () => {
   it('are limited to the rights of the user', () => {
-    expect(topicsFor(['self', 'nodes:read', 'backups:read'])).toEqual(['nodes', 'backups', 'restores', 'verifications', 'drills'])
+    expect(topicsFor(['self', 'nodes:read', 'backups:read'])).toEqual([
+      'nodes',
+      'backups',
+      'restores',
+      'verifications',
+      'drills',
+    ])
     expect(topicsFor(['*'])).toHaveLength(16)
     expect(topicsFor([])).toEqual([])
   })

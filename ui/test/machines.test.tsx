@@ -2,12 +2,19 @@
 import { fireEvent, screen, waitFor, within } from '@testing-library/react'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { ClientsPage } from '../src/features/clients/ClientsPage'
-import { zone } from '../src/text/format'
 import { emptyMachine, enrolmentOf } from '../src/features/clients/machine'
-import { drawer, openPage, type Answers } from './pages'
+import { zone } from '../src/text/format'
+import { type Answers, drawer, openPage } from './pages'
 
 const token = { id: 'j1', name: 'agent of db-9', uses: 1, service_command: 'bcm agent --service --join bcm1-secret' }
-const client = { id: 'c1', name: 'db-9', origin: 'cluster', node: '', labels: {}, placement: { managers: { sites: [], labels: {} }, storages: { sites: [], labels: {} } } }
+const client = {
+  id: 'c1',
+  name: 'db-9',
+  origin: 'cluster',
+  node: '',
+  labels: {},
+  placement: { managers: { sites: [], labels: {} }, storages: { sites: [], labels: {} } },
+}
 
 const open = async (url: string, used: number, answers: Answers = {}) => {
   const page = await openPage('/clients', ClientsPage, url, {
@@ -27,7 +34,8 @@ describe('a machine', () => {
       'GET /v1/clients/db-9': client,
       'GET /v1/tasks': { items: [{ id: 't1', name: 'db-9', schedule: 'nightly' }], total: 1 },
       'GET /v1/backups': () => ({ items: backups, total: backups.length }),
-      'POST /v1/backups': () => backups.push({ id: 'b1', task: 'db-9', status: 'succeeded', stats: { files: 3, bytes: 2048 } }),
+      'POST /v1/backups': () =>
+        backups.push({ id: 'b1', task: 'db-9', status: 'succeeded', stats: { files: 3, bytes: 2048 } }),
     })
     fireEvent.click(await dialog.findByRole('button', { name: 'Show command' }))
     expect(await dialog.findByText('Enter a name')).toBeInTheDocument()
@@ -46,7 +54,9 @@ describe('a machine', () => {
   })
 
   it('of an existing client gets an agent without another task', async () => {
-    const { dialog, asked } = await open('/clients?machine=db-9', 0, { 'GET /v1/clients': { items: [client], total: 1 } })
+    const { dialog, asked } = await open('/clients?machine=db-9', 0, {
+      'GET /v1/clients': { items: [client], total: 1 },
+    })
     expect(await dialog.findByText(/the paths in the tasks of db-9 are paths on that machine/)).toBeInTheDocument()
     expect(screen.queryByLabelText('Name')).toBeNull()
     fireEvent.click(dialog.getByRole('button', { name: 'Show command' }))

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { marks, type Count } from '../src/components/status/marks'
+import { type Count, marks } from '../src/components/status/marks'
 
 const counts = (...numbers: number[]): Count[] => numbers.map((count, i) => ({ key: `k${i}`, count }))
 const given = (numbers: number[], room: number) => marks(counts(...numbers), room).map((m) => m.marks)

@@ -1,8 +1,9 @@
 // @vitest-environment jsdom
+
+import { Link } from '@tanstack/react-router'
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { Link } from '@tanstack/react-router'
 import { Missing } from '../src/components/page/Missing'
 import { openPage } from './pages'
 

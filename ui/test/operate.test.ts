@@ -1,22 +1,26 @@
 // @vitest-environment jsdom
 import { describe, expect, it } from 'vitest'
 import type { Member } from '../src/api/types'
+import { rolesAfter } from '../src/components/nodes/JoinForm'
+import { repeatable } from '../src/components/runs/run'
+import { keptText } from '../src/features/backups/Protection'
 import { certificateBody } from '../src/features/certificates/draft'
 import { certificateState } from '../src/features/certificates/state'
 import { behind, formatText, toleranceText, troubleOf } from '../src/features/cluster/words'
 import { allRights, exists, has, rightsText, toggled } from '../src/features/groups/rights'
 import { changeOf, draftOf } from '../src/features/settings/draft'
-import { rolesAfter } from '../src/components/nodes/JoinForm'
 import { tokenState } from '../src/features/tokens/state'
-import { keptText } from '../src/features/backups/Protection'
-import { repeatable } from '../src/components/runs/run'
 
 const now = Date.parse('2026-11-27T12:00:00Z')
 const at = (hours: number) => new Date(now + hours * 3_600_000).toISOString()
 
 describe('rights', () => {
   it('are all rights for *, or the listed ones', () => {
-    expect([has(['*'], 'users', 'write'), has(['users:read'], 'users', 'read'), has(['users:read'], 'users', 'write')]).toEqual([true, true, false])
+    expect([
+      has(['*'], 'users', 'write'),
+      has(['users:read'], 'users', 'read'),
+      has(['users:read'], 'users', 'write'),
+    ]).toEqual([true, true, false])
     expect([exists('backups', 'restore'), exists('users', 'run'), allRights.length]).toEqual([true, false, 19])
   })
 
@@ -27,14 +31,26 @@ describe('rights', () => {
   })
 
   it('are summarised by area', () => {
-    expect([rightsText(['*']), rightsText([]), rightsText(['users:write', 'users:read', 'events:read'])]).toEqual(['all', 'none', 'users write, events read'])
+    expect([rightsText(['*']), rightsText([]), rightsText(['users:write', 'users:read', 'events:read'])]).toEqual([
+      'all',
+      'none',
+      'users write, events read',
+    ])
   })
 })
 
 describe('settings', () => {
   const settings = {
-    maintenance: { prune_every: '24h0m0s', verify_every: '168h0m0s', drill_every: '36h30m0s', scrub_every: '0s', verify_percent: 5, drill_files: 20 },
-    approval: { required: false }, audit: { keep: "9600h0m0s" },
+    maintenance: {
+      prune_every: '24h0m0s',
+      verify_every: '168h0m0s',
+      drill_every: '36h30m0s',
+      scrub_every: '0s',
+      verify_percent: 5,
+      drill_files: 20,
+    },
+    approval: { required: false },
+    audit: { keep: '9600h0m0s' },
     renewal: { percent: 10 },
   }
 
@@ -51,21 +67,36 @@ describe('settings', () => {
 
 describe('managers', () => {
   const of = (leader: string, tolerance: number, voters: number) =>
-    toleranceText({ leader, failure_tolerance: tolerance, members: Array.from({ length: voters }, () => ({ voter: true }) as Member) }).tone
+    toleranceText({
+      leader,
+      failure_tolerance: tolerance,
+      members: Array.from({ length: voters }, () => ({ voter: true }) as Member),
+    }).tone
 
   it('show how many failures they tolerate', () => {
     expect([of('', 1, 3), of('a', 0, 1), of('a', 0, 3), of('a', 1, 3)]).toEqual(['red', 'amber', 'red', 'green'])
   })
 
   it('are named if their disk or state reduces the failure tolerance', () => {
-    const members = [{ voter: true, name: 'm1' }, { voter: true, name: 'm2', full: 'the disk is full' }, { voter: true, name: 'm3' }] as Member[]
+    const members = [
+      { voter: true, name: 'm1' },
+      { voter: true, name: 'm2', full: 'the disk is full' },
+      { voter: true, name: 'm3' },
+    ] as Member[]
     expect(toleranceText({ leader: 'm1', failure_tolerance: 0, members }).text).toContain('m2 can’t accept changes')
-    expect([troubleOf(members[0]!), troubleOf(members[1]!), troubleOf({ damaged: true })?.includes('join again')]).toEqual([undefined, 'the disk is full', true])
+    expect([
+      troubleOf(members[0]!),
+      troubleOf(members[1]!),
+      troubleOf({ damaged: true })?.includes('join again'),
+    ]).toEqual([undefined, 'the disk is full', true])
   })
 
   it('name the ones that must be upgraded for a newer format', () => {
     const words = (...understands: number[]) =>
-      formatText({ format_version: 1, members: understands.map((u, i) => ({ name: `manager-${i + 1}`, understands: u })) })
+      formatText({
+        format_version: 1,
+        members: understands.map((u, i) => ({ name: `manager-${i + 1}`, understands: u })),
+      })
     expect(words(1, 1)).toBe('version 1, supported by all managers')
     expect(words(2, 1, 2)).toBe('version 1. To use version 2, upgrade manager-2.')
     expect(words(1, 2, 1)).toBe('version 1. To use version 2, upgrade manager-1 and manager-3.')
@@ -78,11 +109,19 @@ describe('managers', () => {
 })
 
 describe('certificate', () => {
-  const of = (left: number, rest: object = {}) => certificateState({ not_before: at(left - 48), not_after: at(left), revoked_at: null, current: true, status: 'active', ...rest }, now)
+  const of = (left: number, rest: object = {}) =>
+    certificateState(
+      { not_before: at(left - 48), not_after: at(left), revoked_at: null, current: true, status: 'active', ...rest },
+      now,
+    )
 
   it('expires soon near the end of its lifetime, unless it was replaced', () => {
     expect([of(40), of(5), of(-1)]).toEqual(['valid', 'ends', 'ended'])
-    expect([of(5, { current: false }), of(-1, { current: false }), of(40, { revoked_at: at(-1) })]).toEqual(['replaced', 'replaced', 'revoked'])
+    expect([of(5, { current: false }), of(-1, { current: false }), of(40, { revoked_at: at(-1) })]).toEqual([
+      'replaced',
+      'replaced',
+      'revoked',
+    ])
   })
 
   it('shows the installation state for HTTPS', () => {
@@ -91,7 +130,13 @@ describe('certificate', () => {
   })
 
   it('is issued for host names, or imported', () => {
-    const draft = { node: 'manager-1', from: 'issue', hosts: ' a.example.org, b.example.org ', certificate: 'C', key: 'K' } as const
+    const draft = {
+      node: 'manager-1',
+      from: 'issue',
+      hosts: ' a.example.org, b.example.org ',
+      certificate: 'C',
+      key: 'K',
+    } as const
     expect(certificateBody(draft)).toEqual({ node: 'manager-1', hosts: ['a.example.org', 'b.example.org'] })
     expect(certificateBody({ ...draft, hosts: '' })).toEqual({ node: 'manager-1' })
     expect(certificateBody({ ...draft, from: 'import' })).toEqual({ node: 'manager-1', certificate: 'C', key: 'K' })
@@ -101,14 +146,14 @@ describe('certificate', () => {
 describe('token', () => {
   it('is valid until it is revoked, expired or used up', () => {
     const of = (token: object) => tokenState({ revoked: false, expires_at: null, ...token }, now)
-    expect([of({}), of({ expires_at: at(1) }), of({ expires_at: at(-1) }), of({ revoked: true }), of({ uses: 1, used: 1 }), of({ uses: 2, used: 1 })]).toEqual([
-      'good',
-      'good',
-      'expired',
-      'revoked',
-      'spent',
-      'good',
-    ])
+    expect([
+      of({}),
+      of({ expires_at: at(1) }),
+      of({ expires_at: at(-1) }),
+      of({ revoked: true }),
+      of({ uses: 1, used: 1 }),
+      of({ uses: 2, used: 1 }),
+    ]).toEqual(['good', 'good', 'expired', 'revoked', 'spent', 'good'])
   })
 
   it('has either the manager role or other roles', () => {
@@ -128,6 +173,13 @@ describe('backup', () => {
   })
 
   it('can be repeated only if it ended incomplete', () => {
-    expect(['failed', 'cancelled', 'warning', 'succeeded', 'running', 'interrupted'].map(repeatable)).toEqual([true, true, true, false, false, false])
+    expect(['failed', 'cancelled', 'warning', 'succeeded', 'running', 'interrupted'].map(repeatable)).toEqual([
+      true,
+      true,
+      true,
+      false,
+      false,
+      false,
+    ])
   })
 })

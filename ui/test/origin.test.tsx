@@ -2,7 +2,7 @@
 import { fireEvent, screen, waitFor, within } from '@testing-library/react'
 import type { ReactNode } from 'react'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { isRemote, ownedByCluster, refOf, type Origin } from '../src/components/sesam/origin'
+import { isRemote, type Origin, ownedByCluster, refOf } from '../src/components/sesam/origin'
 import { BackupPage } from '../src/features/backups/BackupPage'
 import { BackupsPage } from '../src/features/backups/BackupsPage'
 import { ClientsPage } from '../src/features/clients/ClientsPage'
@@ -18,14 +18,68 @@ afterEach(() => void vi.unstubAllGlobals())
 const at = '2026-01-01T00:00:00Z'
 const empty = { index: 1, created_at: at, updated_at: at, labels: {} }
 const placement = { managers: { sites: [], labels: {} }, storages: { sites: [], labels: {} }, spread: '' }
-const run = { status: 'succeeded', attempt: 1, node: 'n', storages: [], started_at: at, finished_at: at, error: '', stats: { bytes: 4096 }, progress: null, pinned: false, until: null, restore_tested_at: null, snapshot: '' }
+const run = {
+  status: 'succeeded',
+  attempt: 1,
+  node: 'n',
+  storages: [],
+  started_at: at,
+  finished_at: at,
+  error: '',
+  stats: { bytes: 4096 },
+  progress: null,
+  pinned: false,
+  until: null,
+  restore_tested_at: null,
+  snapshot: '',
+}
 
 /** The fields of each kind of object besides id, name and origin. */
 const nouns: [noun: string, one: string, page: () => ReactNode, fields: object][] = [
   ['clients', 'client', ClientsPage, { address: '', repository: '', copies: 0, parallel: 0, placement }],
-  ['tasks', 'task', TasksPage, { client: 'c', enabled: true, source: {}, schedule: null, retention: {}, nodes: [], priority: 0, retry: {}, max_runtime: '', max_age: '', bandwidth: [], pre: [], post: [] }],
-  ['schedules', 'schedule', SchedulesPage, { cron: '', zone: '', calendar: [], enabled: true, paused: false, missed: '', window: '', jitter: '', tasks: 0, next_at: null }],
-  ['groups', 'group', GroupsPage, { description: '', rights: [], rank: 0, members: 0, predefined: false, external: [], origins: ['sesam-1'] }],
+  [
+    'tasks',
+    'task',
+    TasksPage,
+    {
+      client: 'c',
+      enabled: true,
+      source: {},
+      schedule: null,
+      retention: {},
+      nodes: [],
+      priority: 0,
+      retry: {},
+      max_runtime: '',
+      max_age: '',
+      bandwidth: [],
+      pre: [],
+      post: [],
+    },
+  ],
+  [
+    'schedules',
+    'schedule',
+    SchedulesPage,
+    {
+      cron: '',
+      zone: '',
+      calendar: [],
+      enabled: true,
+      paused: false,
+      missed: '',
+      window: '',
+      jitter: '',
+      tasks: 0,
+      next_at: null,
+    },
+  ],
+  [
+    'groups',
+    'group',
+    GroupsPage,
+    { description: '', rights: [], rank: 0, members: 0, predefined: false, external: [], origins: ['sesam-1'] },
+  ],
   ['users', 'user', UsersPage, { full_name: '', email: '', groups: [], enabled: true, origins: ['sesam-1'] }],
   ['backups', 'backup', BackupsPage, { ...run, client: 'c', repository: '' }],
   ['repositories', 'repository', RepositoriesPage, { storages: [], clients: [], copies: [], quota: 0, filled: true }],
@@ -33,10 +87,24 @@ const nouns: [noun: string, one: string, page: () => ReactNode, fields: object][
 
 /** Returns a row of the cluster and one of an unreachable server, both with the same name. */
 function rowsOf(noun: string, fields: object) {
-  const row = (id: string) => ({ ...empty, ...fields, id, name: 'same', ...(noun === 'backups' && { task: `of ${id}` }) })
+  const row = (id: string) => ({
+    ...empty,
+    ...fields,
+    id,
+    name: 'same',
+    ...(noun === 'backups' && { task: `of ${id}` }),
+  })
   const ours = { ...row('own'), origin: 'cluster' }
   const theirs = { ...row('v1.x.far'), origin: 'sesam-1', seen_at: at, stale: true }
-  return { ours, theirs, answers: { [`GET /v1/${noun}`]: { items: [ours, theirs], total: 2 }, [`GET /v1/${noun}/same`]: ours, [`GET /v1/${noun}/v1.x.far`]: theirs } }
+  return {
+    ours,
+    theirs,
+    answers: {
+      [`GET /v1/${noun}`]: { items: [ours, theirs], total: 2 },
+      [`GET /v1/${noun}/same`]: ours,
+      [`GET /v1/${noun}/v1.x.far`]: theirs,
+    },
+  }
 }
 
 const rowOf = async (id: string) => {
@@ -48,7 +116,11 @@ describe.each(nouns)('list of %s', (noun, _one, Page, fields) => {
   it('filters by origin in the URL, until the filters are cleared', async () => {
     const { answers } = rowsOf(noun, fields)
     const { asked, search } = await openPage(`/${noun}`, Page, `/${noun}?origin=sesam-1`, answers)
-    const told = () => asked.filter(({ what, query }) => what === `GET /v1/${noun}` && query.get('limit') === '100').at(-1)?.query.getAll('origin')
+    const told = () =>
+      asked
+        .filter(({ what, query }) => what === `GET /v1/${noun}` && query.get('limit') === '100')
+        .at(-1)
+        ?.query.getAll('origin')
     await rowOf('own')
     expect(told()).toEqual(['sesam-1'])
     fireEvent.click(within(screen.getByRole('search')).getByRole('button', { name: /^Origin/ }))
@@ -73,13 +145,27 @@ describe.each(nouns)('list of %s', (noun, _one, Page, fields) => {
 })
 
 it('users are filtered by sync state', async () => {
-  const { answers } = rowsOf('users', { full_name: '', email: '', groups: [], enabled: true, origins: ['cluster'], sync: 'drift' })
+  const { answers } = rowsOf('users', {
+    full_name: '',
+    email: '',
+    groups: [],
+    enabled: true,
+    origins: ['cluster'],
+    sync: 'drift',
+  })
   const { asked, search } = await openPage('/users', UsersPage, '/users?sync=drift', answers)
   await rowOf('own')
   fireEvent.click(within(screen.getByRole('search')).getByRole('button', { name: /^Sync/ }))
   fireEvent.click(await screen.findByRole('menuitemcheckbox', { name: 'Password pending' }))
   await waitFor(() => expect(search()).toBe('?sync=drift&sync=waiting'))
-  await waitFor(() => expect(asked.filter(({ what }) => what === 'GET /v1/users').at(-1)?.query.getAll('sync')).toEqual(['waiting', 'drift']))
+  await waitFor(() =>
+    expect(
+      asked
+        .filter(({ what }) => what === 'GET /v1/users')
+        .at(-1)
+        ?.query.getAll('sync'),
+    ).toEqual(['waiting', 'drift']),
+  )
 })
 
 // Backups have a page instead of a drawer.
@@ -119,7 +205,10 @@ describe('task of a server', () => {
 })
 
 describe('backup page', () => {
-  const open = (backup: object) => openPage('/backups/$id', BackupPage, '/backups/b', { 'GET /v1/backups/b': { ...empty, ...run, id: 'b', task: 'far', client: 'c', ...backup } })
+  const open = (backup: object) =>
+    openPage('/backups/$id', BackupPage, '/backups/b', {
+      'GET /v1/backups/b': { ...empty, ...run, id: 'b', task: 'far', client: 'c', ...backup },
+    })
   const theirs = { origin: 'sesam-1', seen_at: at, snapshot: 'SF2026' }
 
   it('shows the saveset of a remote backup, without actions that the API would refuse', async () => {

@@ -2,7 +2,11 @@
 import { expect, it } from 'vitest'
 import { originalPaths } from '../src/features/backups/originalPaths'
 
-const entry = (path: string, original_path?: string, source_path = original_path) => ({ path, original_path, source_path })
+const entry = (path: string, original_path?: string, source_path = original_path) => ({
+  path,
+  original_path,
+  source_path,
+})
 
 const roots = {
   folder: [entry('/a', '/srv/data/a', '/srv/data'), entry('/ab', '/srv/data/ab', '/srv/data')],

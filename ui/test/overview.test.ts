@@ -1,19 +1,30 @@
 import { describe, expect, it } from 'vitest'
 import type { Alert, Backup, Node } from '../src/api/types'
 import { targetOf } from '../src/components/alerts/alerts'
-import { attention, type AttentionInput } from '../src/features/overview/attention'
+import { type AttentionInput, attention } from '../src/features/overview/attention'
 import { headline } from '../src/features/overview/headline'
 import { ceiling, hours } from '../src/features/overview/results'
 import { successRate } from '../src/features/overview/Tiles'
 import { arrange } from '../src/features/overview/topology'
 
-const node = (name: string, status: string) => ({ id: name, name, status, mode: 'active', roles: ['backup-manager'], site: 'fra1', reason: '' }) as Node
+const node = (name: string, status: string) =>
+  ({ id: name, name, status, mode: 'active', roles: ['backup-manager'], site: 'fra1', reason: '' }) as Node
 const alert = (severity: string, kind: string, name: string, harm: string, noun = 'nodes') =>
-  ({ id: `${kind}:${noun}:${name}`, severity, kind, object: { kind: noun, id: name, name }, since: null, harm, next_step: 'Start its agent.' }) as Alert
-const failed = (id: string, error: string) => ({ id, task: id, client: 'c', error, finished_at: 't' }) as unknown as Backup
+  ({
+    id: `${kind}:${noun}:${name}`,
+    severity,
+    kind,
+    object: { kind: noun, id: name, name },
+    since: null,
+    harm,
+    next_step: 'Start its agent.',
+  }) as Alert
+const failed = (id: string, error: string) =>
+  ({ id, task: id, client: 'c', error, finished_at: 't' }) as unknown as Backup
 
 const nothing: AttentionInput = { alerts: undefined, failed: undefined }
-const titles = (known: Partial<AttentionInput>) => attention({ ...nothing, ...known }).map((item) => `${item.severity} ${item.title}`)
+const titles = (known: Partial<AttentionInput>) =>
+  attention({ ...nothing, ...known }).map((item) => `${item.severity} ${item.title}`)
 
 describe('attention list', () => {
   it('is empty without problems or data', () => {
@@ -22,15 +33,26 @@ describe('attention list', () => {
   })
 
   it('shows harm and next step of alerts in the order of the server, and hints last', () => {
-    const alerts = [alert('notice', 'no_state_copies', '', 'A hint.'), alert('warning', 'copy_behind', 'r', 'Data is at risk.'), alert('critical', 'sync_failing', 's', 'Users may be outdated.')]
+    const alerts = [
+      alert('notice', 'no_state_copies', '', 'A hint.'),
+      alert('warning', 'copy_behind', 'r', 'Data is at risk.'),
+      alert('critical', 'sync_failing', 's', 'Users may be outdated.'),
+    ]
     expect(titles({ alerts })).toEqual(['warn Data is at risk.', 'bad Users may be outdated.', 'info A hint.'])
-    expect(attention({ ...nothing, alerts })[0]).toMatchObject({ note: 'Start its agent.', to: { page: 'alerts', search: { alert: 'copy_behind:nodes:r' } } })
+    expect(attention({ ...nothing, alerts })[0]).toMatchObject({
+      note: 'Start its agent.',
+      to: { page: 'alerts', search: { alert: 'copy_behind:nodes:r' } },
+    })
   })
 
   it('combines many alerts of one kind', () => {
     const alerts = Array.from({ length: 44 }, (_, i) => alert('critical', 'node_offline', `n${i}`, `n${i} is offline`))
     const [item, ...more] = attention({ ...nothing, alerts })
-    expect(item).toMatchObject({ title: 'Node offline: 44 alerts', note: 'n0, n1, n2 and 41 more', to: { page: 'alerts', search: { kind: 'node_offline' } } })
+    expect(item).toMatchObject({
+      title: 'Node offline: 44 alerts',
+      note: 'n0, n1, n2 and 41 more',
+      to: { page: 'alerts', search: { kind: 'node_offline' } },
+    })
     expect(more).toEqual([])
   })
 
@@ -43,7 +65,10 @@ describe('attention list', () => {
   it('shows the common cause of many failures', () => {
     const items = Array.from({ length: 6 }, (_, i) => failed(`b${i}`, 'target refused connection'))
     const [item] = attention({ ...nothing, failed: { items, total: 38 } })
-    expect(item).toMatchObject({ title: '38 backups failed in the last 24 hours', note: 'Cause: target refused connection' })
+    expect(item).toMatchObject({
+      title: '38 backups failed in the last 24 hours',
+      note: 'Cause: target refused connection',
+    })
   })
 })
 
@@ -100,7 +125,9 @@ describe('topology', () => {
   })
 
   it('counts nodes in unknown states', () => {
-    expect(arrange([{ site: 'a', role: 'backup-manager', status: 'dreaming', nodes: 2 }]).rows[0]!.places[0]!.total).toBe(2)
+    expect(
+      arrange([{ site: 'a', role: 'backup-manager', status: 'dreaming', nodes: 2 }]).rows[0]!.places[0]!.total,
+    ).toBe(2)
   })
 })
 
@@ -118,7 +145,12 @@ describe('results chart', () => {
 
   it('labels every third hour', () => {
     const first = new Date(2026, 10, 23, 8, 0).getTime()
-    const buckets = Array.from({ length: 8 }, (_, i) => ({ from: new Date(first + i * 1_800_000).toISOString(), succeeded: 0, warning: 0, failed: 0 }))
+    const buckets = Array.from({ length: 8 }, (_, i) => ({
+      from: new Date(first + i * 1_800_000).toISOString(),
+      succeeded: 0,
+      warning: 0,
+      failed: 0,
+    }))
     expect(hours(buckets)).toEqual([{ at: 0.25, label: '09:00' }])
   })
 

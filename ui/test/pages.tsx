@@ -19,7 +19,11 @@ interface Asked {
 
 const page = (items: unknown[]) => ({ items, total: items.length })
 const stats = { users: 1, clients: 1, tasks: 1, nodes: { by_role: {} }, backups: { running: 0, by_status: {} } }
-const admin = { 'GET /v1/stats': stats, 'GET /v1/me': { user: { name: 'admin' }, rights: ['*'] }, 'GET /v1/cluster': { leader: 'm1', members: [] } }
+const admin = {
+  'GET /v1/stats': stats,
+  'GET /v1/me': { user: { name: 'admin' }, rights: ['*'] },
+  'GET /v1/cluster': { leader: 'm1', members: [] },
+}
 const servers = page([{ id: 'n9', name: 'sesam-1', roles: ['sesam-server'], server: { carrier: 'm1', error: '' } }])
 
 /** Opens a page at a URL as a user with all rights, in a grid with one SEP sesam server. */
@@ -57,7 +61,9 @@ export async function openPage(path: string, Page: () => ReactNode, url: string,
 
 /** Returns the labels of all buttons in an element. */
 export function verbs(within: Element = document.body): string[] {
-  return [...within.querySelectorAll('button')].map((button) => button.getAttribute('aria-label') ?? button.textContent ?? '')
+  return [...within.querySelectorAll('button')].map(
+    (button) => button.getAttribute('aria-label') ?? button.textContent ?? '',
+  )
 }
 
 export const drawer = () => screen.findByRole('dialog')

@@ -15,7 +15,9 @@ it.each([
   ['new user', 'Create user'],
   ['add machine', 'Create client'],
 ])('“%s” finds the command “%s”', (text, label) => {
-  const found = commands.filter((command) => matches(text, command.label, command.words)).map((command) => command.label)
+  const found = commands
+    .filter((command) => matches(text, command.label, command.words))
+    .map((command) => command.label)
   expect(found).toContain(label)
 })
 

@@ -2,7 +2,7 @@
 import { act, fireEvent, screen, waitFor } from '@testing-library/react'
 import { afterEach, expect, it } from 'vitest'
 import { Palette, palette } from '../src/app/Palette'
-import { openPage, type Answers } from './pages'
+import { type Answers, openPage } from './pages'
 
 const none = { items: [], total: 0 }
 const client = { items: [{ id: 'c1', name: 'web.example.org', origin: 'cluster' }], total: 1 }
@@ -14,7 +14,10 @@ async function open(text: string, answers: Answers = {}) {
   const field = await screen.findByRole('textbox', { name: 'Search' })
   fireEvent.change(field, { target: { value: text } })
 
-  return { url: () => page.path() + page.search(), press: (key: string) => fireEvent.keyDown(field, { key, code: key }) }
+  return {
+    url: () => page.path() + page.search(),
+    press: (key: string) => fireEvent.keyDown(field, { key, code: key }),
+  }
 }
 
 afterEach(() => act(palette.close))

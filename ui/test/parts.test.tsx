@@ -3,10 +3,10 @@ import { act, fireEvent, screen, waitFor } from '@testing-library/react'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Problem } from '../src/api/problem'
 import { initials } from '../src/app/initials'
-import { Action } from '../src/components/page/Action'
 import { ConfirmTyped } from '../src/components/dialog/ConfirmTyped'
-import { ErrorPanel } from '../src/components/page/ErrorPanel'
 import { FilterBar } from '../src/components/list/FilterBar'
+import { Action } from '../src/components/page/Action'
+import { ErrorPanel } from '../src/components/page/ErrorPanel'
 import { Meter, Progress } from '../src/components/status/Meter'
 import { StateBadge } from '../src/components/status/StateBadge'
 import { lookOf, nodeStates, runStates } from '../src/components/status/states'
@@ -21,7 +21,9 @@ describe('states', () => {
 
   it('never have the same colour and shape as another state', () => {
     for (const states of [nodeStates, runStates]) {
-      const seen = Object.values(states).filter(({ word }) => !['Removed', 'Assigned', 'Deleted', 'Interrupted', 'Warnings'].includes(word))
+      const seen = Object.values(states).filter(
+        ({ word }) => !['Removed', 'Assigned', 'Deleted', 'Interrupted', 'Warnings'].includes(word),
+      )
       expect(new Set(seen.map((s) => s.tone + s.shape)).size).toBe(seen.length)
     }
   })
@@ -35,7 +37,15 @@ describe('states', () => {
 
 describe('meter', () => {
   it('shows even the smallest part', () => {
-    show(<Meter label="nodes" parts={[{ key: 'a', count: 9999, tone: 'green' }, { key: 'b', count: 1, tone: 'red' }]} />)
+    show(
+      <Meter
+        label="nodes"
+        parts={[
+          { key: 'a', count: 9999, tone: 'green' },
+          { key: 'b', count: 1, tone: 'red' },
+        ]}
+      />,
+    )
     const red = screen.getByRole('img', { name: 'nodes' }).querySelector<HTMLElement>('.tone-red')!
     expect(Number(red.style.flexGrow)).toBe(1)
   })
@@ -135,9 +145,22 @@ describe('filter bar', () => {
 
 describe('problem', () => {
   it('has errors by field, and tells whether a retry may succeed', () => {
-    const problem = new Problem(422, { detail: 'x', errors: [{ field: 'groups[0]', message: 'no such group' }, { field: 'groups[1]', message: 'later' }] })
+    const problem = new Problem(422, {
+      detail: 'x',
+      errors: [
+        { field: 'groups[0]', message: 'no such group' },
+        { field: 'groups[1]', message: 'later' },
+      ],
+    })
     expect(problem.fields).toEqual({ groups: 'No such group' })
-    expect([422, 409, 0, 429, 503, 504].map((status) => new Problem(status, {}).retryable)).toEqual([false, false, true, true, true, true])
+    expect([422, 409, 0, 429, 503, 504].map((status) => new Problem(status, {}).retryable)).toEqual([
+      false,
+      false,
+      true,
+      true,
+      true,
+      true,
+    ])
   })
 
   it('shows its cause and the request id', () => {
@@ -161,4 +184,5 @@ describe('redirect after the login', () => {
   ])('%s goes to %s', (next, to) => expect(safeNext(next)).toBe(to))
 })
 
-it('initials', () => expect(['ada.operator', 'admin', 'Grace B. Hopper', 'x'].map(initials)).toEqual(['AO', 'AD', 'GH', 'X']))
+it('initials', () =>
+  expect(['ada.operator', 'admin', 'Grace B. Hopper', 'x'].map(initials)).toEqual(['AO', 'AD', 'GH', 'X']))

@@ -27,7 +27,16 @@ describe('recovery kit', () => {
 
 describe('notice', () => {
   it('is listed after warnings', () => {
-    const alert = (severity: string, kind: string) => ({ severity, kind, object: { kind: 'cluster', id: 'c', name: '' }, since: null, harm: kind, next_step: '', id: kind }) as Alert
+    const alert = (severity: string, kind: string) =>
+      ({
+        severity,
+        kind,
+        object: { kind: 'cluster', id: 'c', name: '' },
+        since: null,
+        harm: kind,
+        next_step: '',
+        id: kind,
+      }) as Alert
     const things = attention({ alerts: [alert('notice', 'a hint'), alert('warning', 'a warning')], failed: undefined })
     expect(things.map((thing) => thing.severity)).toEqual(['warn', 'info'])
   })

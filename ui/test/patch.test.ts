@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Change, StreamObject } from '../src/api/live'
-import { merge, patch, type Pages } from '../src/api/patch'
+import { merge, type Pages, patch } from '../src/api/patch'
 
 interface Row extends StreamObject {
   name: string
@@ -82,8 +82,19 @@ describe('merge', () => {
   })
 
   it('adds progress to a backup', () => {
-    const progress = { phase: 'upload', files: 1, bytes: 2, total_files: 3, total_bytes: 4, rate: 5, eta: '6s' } as never
-    expect(merge(row('a'), { kind: 'progress', topic: 'backups', id: 'a', progress })).toMatchObject({ id: 'a', progress })
+    const progress = {
+      phase: 'upload',
+      files: 1,
+      bytes: 2,
+      total_files: 3,
+      total_bytes: 4,
+      rate: 5,
+      eta: '6s',
+    } as never
+    expect(merge(row('a'), { kind: 'progress', topic: 'backups', id: 'a', progress })).toMatchObject({
+      id: 'a',
+      progress,
+    })
   })
 
   it('keeps fields that are missing in the change', () => {

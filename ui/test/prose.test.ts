@@ -28,7 +28,9 @@ it('only sentences are converted', () => {
 })
 
 it('no text of an alert keeps a time in UTC', () => {
-  const texts = readFileSync('../api/testdata/alerts.txt', 'utf8').split('\n').filter((line) => /-\d\d [\d:]+ UTC/.test(line))
+  const texts = readFileSync('../api/testdata/alerts.txt', 'utf8')
+    .split('\n')
+    .filter((line) => /-\d\d [\d:]+ UTC/.test(line))
 
   expect(texts.length).toBeGreaterThan(3)
   expect(texts.map((text) => localText(text)).filter((text) => /-\d\d [\d:]+ UTC/.test(text))).toEqual([])

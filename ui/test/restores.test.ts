@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import type { Job } from '../src/api/types'
 import { changesOf, changeText, kindText, nounOf, outcome, whatOf, whereTo } from '../src/components/runs/jobs'
-import { archiveOf, contentOf, folderOf } from '../src/features/backups/paths'
 import { searchedText } from '../src/features/backups/FindPage'
+import { archiveOf, contentOf, folderOf } from '../src/features/backups/paths'
 import { defaultOptions, isComplete, restoreBody } from '../src/features/backups/restoreOptions'
 
 const job = (more: Partial<Job>) => ({ kind: 'restore', error: null, stats: { files: 3, bytes: 2000 }, ...more }) as Job
@@ -19,17 +19,31 @@ describe('restore options', () => {
   it('support one path or several', () => {
     const options = { ...defaultOptions, node: 'n', target: '/srv' }
     expect(restoreBody(['/a'], options, false)).toEqual({ path: '/a', node: 'n', target: '/srv', overwrite: 'never' })
-    expect(restoreBody(['/a', '/b'], options, true)).toEqual({ paths: ['/a', '/b'], node: 'n', target: '/srv', overwrite: 'never', dry_run: true })
+    expect(restoreBody(['/a', '/b'], options, true)).toEqual({
+      paths: ['/a', '/b'],
+      node: 'n',
+      target: '/srv',
+      overwrite: 'never',
+      dry_run: true,
+    })
   })
 
   it('leave out the folder for the original location', () => {
-    expect(restoreBody(['/'], { ...defaultOptions, origin: true, target: '/srv' }, false)).toEqual({ path: '/', origin: true, overwrite: 'never' })
+    expect(restoreBody(['/'], { ...defaultOptions, origin: true, target: '/srv' }, false)).toEqual({
+      path: '/',
+      origin: true,
+      overwrite: 'never',
+    })
   })
 })
 
 describe('job descriptions', () => {
   it('name the files and the destination of a restore', () => {
-    expect([whatOf({ path: '/' }), whatOf({ path: '/a' }), whatOf({ paths: ['/a', '/b', '/c'] })]).toEqual(['all files', '/a', '/a and 2 more'])
+    expect([whatOf({ path: '/' }), whatOf({ path: '/a' }), whatOf({ paths: ['/a', '/b', '/c'] })]).toEqual([
+      'all files',
+      '/a',
+      '/a and 2 more',
+    ])
     expect([whereTo({ origin: true }), whereTo({ target: '/srv' })]).toEqual(['original location', '/srv'])
     expect(kindText({ kind: 'restore', dry_run: true })).toBe('Dry run of a restore')
     expect([nounOf('drill'), nounOf('scrub')]).toEqual(['drills', 'jobs'])

@@ -14,11 +14,18 @@ it('selected backups are run again if they are incomplete, and each task once', 
     backup('b4', '', 'cancelled'),
     backup('b5', '', 'failed'),
   ]
-  const { asked } = await openPage('/backups', BackupsPage, '/backups', { 'GET /v1/backups': { items, total: items.length } })
+  const { asked } = await openPage('/backups', BackupsPage, '/backups', {
+    'GET /v1/backups': { items, total: items.length },
+  })
 
   for (const { id } of items) fireEvent.click(await screen.findByLabelText(new RegExp(`^Select .* ${id}$`)))
   fireEvent.click(screen.getByRole('button', { name: 'Run again' }))
 
   await waitFor(() => expect(screen.queryByRole('region', { name: 'Selected rows' })).toBeNull())
-  expect(asked.map(({ what }) => what).filter((what) => what.startsWith('POST')).sort()).toEqual(['b2', 'b4', 'b5'].map((id) => `POST /v1/backups/${id}/rerun`))
+  expect(
+    asked
+      .map(({ what }) => what)
+      .filter((what) => what.startsWith('POST'))
+      .sort(),
+  ).toEqual(['b2', 'b4', 'b5'].map((id) => `POST /v1/backups/${id}/rerun`))
 })

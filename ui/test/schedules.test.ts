@@ -9,7 +9,15 @@ const calendar = [
   { at: ['02:30', '14:00'], weekdays: ['sat'], nth: -1 },
   { at: ['03:00'], day: -1 },
 ]
-const schedule = { name: 'nightly', cron: '30 2 * * *', calendar: [], zone: 'UTC', window: '', jitter: '', missed: 'run_once' } as unknown as Schedule
+const schedule = {
+  name: 'nightly',
+  cron: '30 2 * * *',
+  calendar: [],
+  zone: 'UTC',
+  window: '',
+  jitter: '',
+  missed: 'run_once',
+} as unknown as Schedule
 
 describe('schedule form', () => {
   it('sends no changes if nothing was edited', () => {
@@ -21,19 +29,31 @@ describe('schedule form', () => {
 
   it('replaces a cron expression by a calendar', () => {
     const before = draftOf(schedule)
-    expect(changeOf(before, { ...before, kind: 'calendar', rules: [{ ...newRule, at: '01:00 05:00' }] })).toEqual({ calendar: [{ at: ['01:00', '05:00'] }] })
+    expect(changeOf(before, { ...before, kind: 'calendar', rules: [{ ...newRule, at: '01:00 05:00' }] })).toEqual({
+      calendar: [{ at: ['01:00', '05:00'] }],
+    })
   })
 
   it('sends only the fields that apply to a rule', () => {
-    const rules = [{ ...newRule, on: 'month' as const, day: '31', weekdays: ['mon'] }, { ...newRule, on: 'weekdays' as const, weekdays: ['mon', 'fri'] }]
-    expect(inputOf({ ...emptyDraft, rules }).calendar).toEqual([{ at: ['02:30'], day: 31 }, { at: ['02:30'], weekdays: ['mon', 'fri'] }])
+    const rules = [
+      { ...newRule, on: 'month' as const, day: '31', weekdays: ['mon'] },
+      { ...newRule, on: 'weekdays' as const, weekdays: ['mon', 'fri'] },
+    ]
+    expect(inputOf({ ...emptyDraft, rules }).calendar).toEqual([
+      { at: ['02:30'], day: 31 },
+      { at: ['02:30'], weekdays: ['mon', 'fri'] },
+    ])
   })
 
   it('describes the calendar', () => {
     expect(whenText({ cron: '', calendar })).toBe('last Sat at 02:30 and 14:00; last day of the month at 03:00')
     expect(whenText({ cron: '', calendar: [{ at: ['01:00'] }] })).toBe('daily at 01:00')
-    expect(whenText({ cron: '', calendar: [{ at: ['22:00'], weekdays: ['mon', 'tue', 'wed', 'thu', 'fri'] }] })).toBe('Mon–Fri at 22:00')
-    expect(whenText({ cron: '', calendar: [{ at: ['22:00'], weekdays: ['mon', 'wed', 'fri'] }] })).toBe('Mon, Wed, Fri at 22:00')
+    expect(whenText({ cron: '', calendar: [{ at: ['22:00'], weekdays: ['mon', 'tue', 'wed', 'thu', 'fri'] }] })).toBe(
+      'Mon–Fri at 22:00',
+    )
+    expect(whenText({ cron: '', calendar: [{ at: ['22:00'], weekdays: ['mon', 'wed', 'fri'] }] })).toBe(
+      'Mon, Wed, Fri at 22:00',
+    )
     expect(whenText({ cron: '', calendar: [{ at: ['22:00'], weekdays: ['sat', 'sun'] }] })).toBe('Sat, Sun at 22:00')
   })
 
@@ -65,6 +85,9 @@ describe('next runs', () => {
   it('are shown to the reader in both zones if the clocks differ', () => {
     const at = new Date(2026, 10, 28, 2, 30).toISOString()
     expect(runTimes({ at, local: '2026-11-28T02:30:00+01:00' })).toEqual({ mine: 'Sat 28 Nov, 02:30' })
-    expect(runTimes({ at, local: '2026-11-27T20:30:00-05:00' })).toEqual({ mine: 'Sat 28 Nov, 02:30', theirs: 'Fri 27 Nov, 20:30' })
+    expect(runTimes({ at, local: '2026-11-27T20:30:00-05:00' })).toEqual({
+      mine: 'Sat 28 Nov, 02:30',
+      theirs: 'Fri 27 Nov, 20:30',
+    })
   })
 })

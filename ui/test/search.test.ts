@@ -14,7 +14,9 @@ const search = new Search({
 
 describe('URL parameters', () => {
   it('are read', () => {
-    expect(search.read(parseQuery('?q=a+b&status=online&status=offline&site=fra1&sort=-name&from=2026-11-23&view=map'))).toEqual({
+    expect(
+      search.read(parseQuery('?q=a+b&status=online&status=offline&site=fra1&sort=-name&from=2026-11-23&view=map')),
+    ).toEqual({
       q: 'a b',
       status: ['online', 'offline'],
       site: ['fra1'],
@@ -25,7 +27,14 @@ describe('URL parameters', () => {
   })
 
   it('are the same after writing and reading', () => {
-    const values = { q: 'ä&=?#%', status: ['offline' as const], site: ['a b', 'c,d'], sort: '-status', from: '', view: 'table' as const }
+    const values = {
+      q: 'ä&=?#%',
+      status: ['offline' as const],
+      site: ['a b', 'c,d'],
+      sort: '-status',
+      from: '',
+      view: 'table' as const,
+    }
     expect(search.read(parseQuery(formatQuery(search.write(values))))).toEqual(values)
   })
 
@@ -48,7 +57,10 @@ describe('URL parameters', () => {
   })
 
   it('ignore repeated values', () => {
-    expect(search.read(parseQuery('?site=a&site=a&status=online&status=online'))).toMatchObject({ site: ['a'], status: ['online'] })
+    expect(search.read(parseQuery('?site=a&site=a&status=online&status=online'))).toMatchObject({
+      site: ['a'],
+      status: ['online'],
+    })
   })
 
   it('are written only for the given values', () => {
@@ -56,7 +68,14 @@ describe('URL parameters', () => {
   })
 
   it('never throw for any URL', () => {
-    for (const query of ['?%', '?%E0%A4%A', '?&&==', '?a', '?__proto__=1&constructor=2&status=__proto__', `?q=${'x'.repeat(10_000)}`]) {
+    for (const query of [
+      '?%',
+      '?%E0%A4%A',
+      '?&&==',
+      '?a',
+      '?__proto__=1&constructor=2&status=__proto__',
+      `?q=${'x'.repeat(10_000)}`,
+    ]) {
       expect(() => nodeSearch.clean(parseQuery(query))).not.toThrow()
       expect(() => backupSearch.clean(parseQuery(query))).not.toThrow()
     }

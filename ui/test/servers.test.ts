@@ -1,7 +1,7 @@
 // @vitest-environment jsdom
 import { describe, expect, it } from 'vitest'
 import type { SesamServer, SyncStep } from '../src/api/types'
-import { groupSteps, compared, diffText } from '../src/components/sesam/sync'
+import { compared, diffText, groupSteps } from '../src/components/sesam/sync'
 import { addressOf, bodyOf, spaced } from '../src/features/nodes/certificate'
 import { portsOf, portsText } from '../src/features/nodes/entrances'
 import { fullness } from '../src/features/nodes/objectColumns'
@@ -31,14 +31,34 @@ describe('server form', () => {
 
   it('leaves out empty fields', () => {
     const draft = { name: ' s ', address: 'h:1', user: 'u', password: ' p ', via: '', site: ' ', passthrough: false }
-    expect(bodyOf(draft)).toEqual({ name: 's', roles: ['sesam-server'], address: 'https://h:1', user: 'u', password: ' p ' })
+    expect(bodyOf(draft)).toEqual({
+      name: 's',
+      roles: ['sesam-server'],
+      address: 'https://h:1',
+      user: 'u',
+      password: ' p ',
+    })
   })
 
   it('sends only changed fields', () => {
-    const before = draftOf({ drift_policy: 'repair', passthrough: false, sni: '', entrances: [{ listen: 18401 }], address: 'https://h:1', user: 'u', via: 'x' } as unknown as SesamServer)
+    const before = draftOf({
+      drift_policy: 'repair',
+      passthrough: false,
+      sni: '',
+      entrances: [{ listen: 18401 }],
+      address: 'https://h:1',
+      user: 'u',
+      via: 'x',
+    } as unknown as SesamServer)
     expect(changed(before, before)).toEqual({})
-    expect(changed(before, { ...before, address: 'h:1', via: '', password: 'new' })).toEqual({ via: '', password: 'new' })
-    expect(changed(before, { ...before, sni: ' Sesam-1 ', ports: '18401 11000:11000' })).toEqual({ sni: 'sesam-1', entrances: [{ listen: 18401 }, { listen: 11000, to: 11000 }] })
+    expect(changed(before, { ...before, address: 'h:1', via: '', password: 'new' })).toEqual({
+      via: '',
+      password: 'new',
+    })
+    expect(changed(before, { ...before, sni: ' Sesam-1 ', ports: '18401 11000:11000' })).toEqual({
+      sni: 'sesam-1',
+      entrances: [{ listen: 18401 }, { listen: 11000, to: 11000 }],
+    })
     expect(changed(before, { ...before, ports: '' })).toEqual({ entrances: [] })
   })
 })
@@ -51,11 +71,18 @@ describe('ports of a server', () => {
 })
 
 describe('sync diff', () => {
-  const step = (todo: string, kind: string, name: string) => ({ do: todo, kind, name, fields: [], found: null, wanted: null }) as unknown as SyncStep
-  const diff = { steps: [step('disable', 'user', 'otto'), step('create', 'user', 'ada'), step('disable', 'group', 'x')], take_over: ['user/otto'] }
+  const step = (todo: string, kind: string, name: string) =>
+    ({ do: todo, kind, name, fields: [], found: null, wanted: null }) as unknown as SyncStep
+  const diff = {
+    steps: [step('disable', 'user', 'otto'), step('create', 'user', 'ada'), step('disable', 'group', 'x')],
+    take_over: ['user/otto'],
+  }
 
   it('is grouped by action', () => {
-    expect(groupSteps(diff).map(({ action, steps }) => [action, steps.length])).toEqual([['create', 1], ['disable', 2]])
+    expect(groupSteps(diff).map(({ action, steps }) => [action, steps.length])).toEqual([
+      ['create', 1],
+      ['disable', 2],
+    ])
     expect(diffText(diff)).toBe('1 to create, 2 to disable')
     expect(diffText({ steps: [], take_over: [] })).toBe('no changes')
   })
@@ -72,16 +99,18 @@ describe('sync diff', () => {
       { field: 'groups', found: 'ADMIN', wanted: 'OPERATOR\nX', differs: true },
       { field: 'comment', found: 'none', wanted: 'Ada', differs: true },
     ])
-    expect(compared({ kind: 'acl', fields: [], found: { ...found, groups: [], rights: ['A allow'] }, wanted: null })).toEqual([
-      { field: 'rights', found: 'A allow', wanted: '–', differs: true },
-    ])
+    expect(
+      compared({ kind: 'acl', fields: [], found: { ...found, groups: [], rights: ['A allow'] }, wanted: null }),
+    ).toEqual([{ field: 'rights', found: 'A allow', wanted: '–', differs: true }])
   })
 })
 
 describe('sync state', () => {
   it('is summarised with the most severe first', () => {
     expect(summary([])).toBe('no managed servers')
-    expect(summary(['in-step', 'standalone', 'in-step', 'failing'].map((status) => ({ status })))).toBe('3 managed servers: 1 failing, 2 in sync')
+    expect(summary(['in-step', 'standalone', 'in-step', 'failing'].map((status) => ({ status })))).toBe(
+      '3 managed servers: 1 failing, 2 in sync',
+    )
   })
 
   it('has a revision only for managed servers', () => {
@@ -93,6 +122,10 @@ describe('sync state', () => {
 
 describe('datastore', () => {
   it('shows its used space if the server reports it', () => {
-    expect([fullness({}), fullness({ used: 5, total: 0 }), fullness({ used: 5, total: 10 })]).toEqual(['', '', '5 B of 10 B, 50 %'])
+    expect([fullness({}), fullness({ used: 5, total: 0 }), fullness({ used: 5, total: 10 })]).toEqual([
+      '',
+      '',
+      '5 B of 10 B, 50 %',
+    ])
   })
 })

@@ -27,7 +27,12 @@ async function addBrowserFeatures() {
   Element.prototype.scrollTo = () => {}
   window.scrollTo = () => {}
   // All elements have the size of a small window, so that virtual lists render rows.
-  for (const [side, size] of Object.entries({ offsetHeight: 600, clientHeight: 600, offsetWidth: 1200, clientWidth: 1200 })) {
+  for (const [side, size] of Object.entries({
+    offsetHeight: 600,
+    clientHeight: 600,
+    offsetWidth: 1200,
+    clientWidth: 1200,
+  })) {
     Object.defineProperty(HTMLElement.prototype, side, { get: () => size, configurable: true })
   }
 }

@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest'
 import type { Client, Impact, Node, Verdict } from '../src/api/types'
 import { accessText } from '../src/components/access/AccessList'
 import { oldText } from '../src/components/nodes/OldCopies'
+import { grantDisabledReason } from '../src/features/approvals/ApprovalDrawer'
 import { changeOf, draftOf, emptyDraft, inputOf } from '../src/features/clients/draft'
 import { copiesText } from '../src/features/clients/hooks'
 import { sortVerdicts } from '../src/features/clients/Responsible'
-import { grantDisabledReason } from '../src/features/approvals/ApprovalDrawer'
 import { consequences } from '../src/features/nodes/impact'
 import { heldText } from '../src/features/repositories/Copies'
 import { fullIn, fullText, scrubbedAt, stateOf, worst } from '../src/features/repositories/health'
@@ -14,15 +14,31 @@ import { fullIn, fullText, scrubbedAt, stateOf, worst } from '../src/features/re
 describe('repository', () => {
   it('has the state of its worst copy', () => {
     const of = (...states: string[]) => worst(states.map((state) => ({ state })))
-    expect([of('written', 'whole'), of('written', 'behind'), of('behind', 'damaged'), of()]).toEqual(['written', 'behind', 'damaged', ''])
+    expect([of('written', 'whole'), of('written', 'behind'), of('behind', 'damaged'), of()]).toEqual([
+      'written',
+      'behind',
+      'damaged',
+      '',
+    ])
     expect(of('dreaming')).toBe('dreaming')
   })
 
   it('is offline when all its storages are', () => {
-    const storages = [{ name: 'a', status: 'offline' }, { name: 'b', status: 'online' }] as Node[]
-    const of = (...copies: [string, string][]) => stateOf({ filled: true, copies: copies.map(([storage, state]) => ({ storage, state })) }, storages)
-    expect([of(['a', 'written']), of(['a', 'written'], ['b', 'whole']), of(['b', 'written'])]).toEqual(['offline', 'partly', 'whole'])
-    expect([of(['a', 'written'], ['b', 'damaged']), of(['b', 'written'], ['a', 'empty'])]).toEqual(['damaged', 'behind'])
+    const storages = [
+      { name: 'a', status: 'offline' },
+      { name: 'b', status: 'online' },
+    ] as Node[]
+    const of = (...copies: [string, string][]) =>
+      stateOf({ filled: true, copies: copies.map(([storage, state]) => ({ storage, state })) }, storages)
+    expect([of(['a', 'written']), of(['a', 'written'], ['b', 'whole']), of(['b', 'written'])]).toEqual([
+      'offline',
+      'partly',
+      'whole',
+    ])
+    expect([of(['a', 'written'], ['b', 'damaged']), of(['b', 'written'], ['a', 'empty'])]).toEqual([
+      'damaged',
+      'behind',
+    ])
     expect(stateOf({ filled: false, copies: [] }, storages)).toBe('unused')
   })
 
@@ -56,7 +72,11 @@ describe('repository', () => {
 })
 
 describe('client form', () => {
-  const placement = { managers: { sites: ['fra1'], labels: {} }, storages: { sites: [], labels: { rack: '7' } }, spread: 'site' }
+  const placement = {
+    managers: { sites: ['fra1'], labels: {} },
+    storages: { sites: [], labels: { rack: '7' } },
+    spread: 'site',
+  }
   const client = { name: 'web', address: 'h', labels: {}, copies: 2, parallel: 0, placement } as unknown as Client
 
   it('sends only changed fields', () => {
@@ -89,14 +109,32 @@ describe('nodes assigned to a client', () => {
 })
 
 describe('node failure', () => {
-  const none = { backups: [], clients: [], jobs: [], node: 'n', only_copies: [], servers: [], waiting: [], without_runner: [] } as Impact
+  const none = {
+    backups: [],
+    clients: [],
+    jobs: [],
+    node: 'n',
+    only_copies: [],
+    servers: [],
+    waiting: [],
+    without_runner: [],
+  } as Impact
 
   it('has no consequences if nothing depends on the node', () => {
     expect(consequences({ ...none, clients: ['a'] })).toEqual([])
   })
 
   it('lists lost data first, and each client once', () => {
-    const found = consequences({ ...none, waiting: ['a'], backups: ['b1'], servers: ['sesam-1'], only_copies: [{ repository: 'r', clients: ['a', 'b'] }, { repository: 's', clients: ['b'] }] })
+    const found = consequences({
+      ...none,
+      waiting: ['a'],
+      backups: ['b1'],
+      servers: ['sesam-1'],
+      only_copies: [
+        { repository: 'r', clients: ['a', 'b'] },
+        { repository: 's', clients: ['b'] },
+      ],
+    })
     expect(found.map((c) => c.severity)).toEqual(['bad', 'bad', 'warn', 'info'])
     expect(found[0]).toMatchObject({ names: ['a', 'b'], text: expect.stringContaining('2 clients') })
   })
@@ -105,7 +143,9 @@ describe('node failure', () => {
 describe('access list', () => {
   it('is described in a sentence', () => {
     expect(accessText(null)).toContain('Not restricted')
-    expect(accessText({ users: ['ada'], groups: ['Operators'] })).toBe('Restricted to group Operators, ada, within the rights of their groups.')
+    expect(accessText({ users: ['ada'], groups: ['Operators'] })).toBe(
+      'Restricted to group Operators, ada, within the rights of their groups.',
+    )
     expect(accessText({ users: [], groups: [] })).toContain('rank of 80')
   })
 })

@@ -1,12 +1,21 @@
 // @vitest-environment jsdom
 import { describe, expect, it } from 'vitest'
 import type { Backup, Task } from '../src/api/types'
-import { many, plural } from '../src/text/format'
-import { changed, labelLines, labelsOf, lines } from '../src/text/lines'
-import { retentionOf, retentionTyped, retentionText } from '../src/features/tasks/retention'
-import { changeOf, draftOf, emptyDraft, fieldProblems, hasTimedLimits, inputOf, nameFor, sourceText } from '../src/features/tasks/draft'
+import {
+  changeOf,
+  draftOf,
+  emptyDraft,
+  fieldProblems,
+  hasTimedLimits,
+  inputOf,
+  nameFor,
+  sourceText,
+} from '../src/features/tasks/draft'
 import { newer } from '../src/features/tasks/hooks'
 import { keptText } from '../src/features/tasks/RetentionPreview'
+import { retentionOf, retentionText, retentionTyped } from '../src/features/tasks/retention'
+import { many, plural } from '../src/text/format'
+import { changed, labelLines, labelsOf, lines } from '../src/text/lines'
 
 const task = {
   name: 'db',
@@ -27,19 +36,38 @@ const task = {
 describe('task form', () => {
   it('sends no changes if nothing was edited', () => {
     expect(changeOf(draftOf(task), draftOf(task))).toEqual({})
-    expect(inputOf(draftOf(task))).toMatchObject({ source: task.source, bandwidth: task.bandwidth, retry: { attempts: 3, pause: '5m' }, pre: task.pre })
+    expect(inputOf(draftOf(task))).toMatchObject({
+      source: task.source,
+      bandwidth: task.bandwidth,
+      retry: { attempts: 3, pause: '5m' },
+      pre: task.pre,
+    })
   })
 
   it('sends only changed fields, and never the client', () => {
     const before = draftOf(task)
-    expect(changeOf(before, { ...before, client: 'other', schedule: '', max_runtime: '' })).toEqual({ schedule: '', max_runtime: '' })
+    expect(changeOf(before, { ...before, client: 'other', schedule: '', max_runtime: '' })).toEqual({
+      schedule: '',
+      max_runtime: '',
+    })
     expect(changeOf(before, { ...before, exclude: '' })).toEqual({ source: { paths: ['/srv', '/etc'], exclude: [] } })
   })
 
   it('accepts a command instead of paths', () => {
-    const draft = { ...emptyDraft, name: ' dump ', client: 'web', kind: 'command' as const, command: 'pg_dump\n  db \n\n', file: 'db.sql' }
+    const draft = {
+      ...emptyDraft,
+      name: ' dump ',
+      client: 'web',
+      kind: 'command' as const,
+      command: 'pg_dump\n  db \n\n',
+      file: 'db.sql',
+    }
     expect(inputOf(draft)).toMatchObject({ name: 'dump', source: { command: ['pg_dump', 'db'], name: 'db.sql' } })
-    expect(inputOf({ ...draft, shell: true, command: 'set -e\npg_dump db | gzip\n' }).source).toEqual({ command: ['set -e\npg_dump db | gzip'], shell: true, name: 'db.sql' })
+    expect(inputOf({ ...draft, shell: true, command: 'set -e\npg_dump db | gzip\n' }).source).toEqual({
+      command: ['set -e\npg_dump db | gzip'],
+      shell: true,
+      name: 'db.sql',
+    })
   })
 
   it('reports missing fields and relative paths', () => {
@@ -78,7 +106,9 @@ describe('retention', () => {
   })
 
   it('ignores invalid numbers', () => {
-    expect(retentionOf({ ...retentionTyped({ weekly: 4 }), daily: 'x', hourly: '0', yearly: '1.5' })).toEqual({ weekly: 4 })
+    expect(retentionOf({ ...retentionTyped({ weekly: 4 }), daily: 'x', hourly: '0', yearly: '1.5' })).toEqual({
+      weekly: 4,
+    })
   })
 
   it('summarises which backups are kept and deleted', () => {
@@ -116,7 +146,12 @@ describe('text fields', () => {
 
 describe('plural', () => {
   it('follows English spelling', () => {
-    expect([many('repository'), many('day'), plural(1, 'repository'), plural(2, 'task')]).toEqual(['repositories', 'days', '1 repository', '2 tasks'])
+    expect([many('repository'), many('day'), plural(1, 'repository'), plural(2, 'task')]).toEqual([
+      'repositories',
+      'days',
+      '1 repository',
+      '2 tasks',
+    ])
   })
 })
 

@@ -7,7 +7,13 @@ import { openPage } from './pages'
 afterEach(() => vi.restoreAllMocks())
 
 it('the warnings of a restore are loaded page by page, with a note about those only in the log', async () => {
-  const page: Record<string, unknown> = { items: [{ path: 'srv/a', reason: 'no room' }], total: 2, next: 'there', more: 7, node: 'backup-1' }
+  const page: Record<string, unknown> = {
+    items: [{ path: 'srv/a', reason: 'no room' }],
+    total: 2,
+    next: 'there',
+    more: 7,
+    node: 'backup-1',
+  }
   const Page = () => <AllWarnings noun="jobs" id="r" warnings={9} />
   const { asked } = await openPage('/restores', Page, '/restores', { 'GET /v1/jobs/r/warnings': page })
   expect(asked.filter(({ what }) => what.includes('warnings'))).toHaveLength(0)

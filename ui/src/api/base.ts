@@ -7,7 +7,10 @@ function findBase(): string {
 
 export const base = findBase()
 
-/** Returns the public path of a path of the API or the console, for everything that bypasses the router and the API client. */
+/**
+ * Returns the public path of a path of the API or the console, for everything that bypasses the router
+ * and the API client.
+ */
 export function publicPath(path: string): string {
   return base + path
 }

@@ -45,7 +45,8 @@ const middleware: Middleware = {
   },
   onResponse({ request, response }) {
     connection.update(response.headers)
-    if (response.status === 401 && !new URL(request.url).pathname.startsWith(publicPath('/v1/login'))) connection.onSessionEnd()
+    if (response.status === 401 && !new URL(request.url).pathname.startsWith(publicPath('/v1/login')))
+      connection.onSessionEnd()
     return response
   },
 }
@@ -74,7 +75,10 @@ interface Result<T> {
 /** Describes a change that was not made because another user must grant it first. */
 function approvalRequired(data: unknown): Partial<ProblemBody> {
   const { reason } = data as { reason: string }
-  return { code: 'approval_required', detail: `This change needs a second person: ${reason}. Another user must grant it on the Approvals page.` }
+  return {
+    code: 'approval_required',
+    detail: `This change needs a second person: ${reason}. Another user must grant it on the Approvals page.`,
+  }
 }
 
 /** Returns the data of a successful response, and throws a Problem for any other. */

@@ -1,7 +1,7 @@
 import { keepPreviousData, useInfiniteQuery, useQueryClient } from '@tanstack/react-query'
 import { useCallback, useEffect, useMemo, useRef, useState } from 'react'
 import { live, type StreamObject } from './live'
-import { patch, type Pages } from './patch'
+import { type Pages, patch } from './patch'
 import { asProblem, type Problem } from './problem'
 import { keys, type Noun } from './queries'
 import type { Page } from './types'
@@ -90,7 +90,8 @@ export function useList<T extends StreamObject, P extends object>(listing: Listi
   loadedNow.current = rows.length
 
   const more = useCallback(() => {
-    if (wanted.current >= loadedNow.current && hasNextPage && !isFetchingNextPage && !isPlaceholderData) void fetchNextPage()
+    if (wanted.current >= loadedNow.current && hasNextPage && !isFetchingNextPage && !isPlaceholderData)
+      void fetchNextPage()
   }, [hasNextPage, isFetchingNextPage, isPlaceholderData, fetchNextPage])
   useEffect(more, [more, rows.length])
   const reach = useCallback(
@@ -112,7 +113,8 @@ export function useList<T extends StreamObject, P extends object>(listing: Listi
         const complete = before.pages.at(-1)?.next === undefined
         const matches = (row: T) => listing.matches(row, params)
         const after = patch(before, mine, { moves: listing.moves, matches, complete })
-        if (after.pages !== before) client.setQueryData(key, after.pages, { updatedAt: client.getQueryState(key)?.dataUpdatedAt })
+        if (after.pages !== before)
+          client.setQueryData(key, after.pages, { updatedAt: client.getQueryState(key)?.dataUpdatedAt })
         changes.add(after.moved, after.gone)
       }),
     [client, key, listing, params, changes.add],

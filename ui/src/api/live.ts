@@ -138,7 +138,9 @@ export class Live {
       on<StreamObject>(topic, (object) => this.take({ kind: 'changed', topic, id: object.id, object }))
     }
     on<{ topic: Topic; id: string }>('removed', (event) => this.take({ kind: 'removed', ...event }))
-    on<{ topic: Topic; id: string; progress: Progress }>('progress', (event) => this.take({ kind: 'progress', ...event }))
+    on<{ topic: Topic; id: string; progress: Progress }>('progress', (event) =>
+      this.take({ kind: 'progress', ...event }),
+    )
     on('ready', () => {})
     on('reset', () => this.resync('missed'))
     source.onopen = () => this.opened()

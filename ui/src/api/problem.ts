@@ -12,7 +12,11 @@ export class Problem extends Error {
   readonly retryAfter: number | undefined
 
   constructor(status: number, body: Partial<ProblemBody>, retryAfter?: number) {
-    super(body.detail || body.title || (status === 0 ? 'This manager is not responding.' : `The server responded with status ${status}.`))
+    super(
+      body.detail ||
+        body.title ||
+        (status === 0 ? 'This manager is not responding.' : `The server responded with status ${status}.`),
+    )
     this.name = 'Problem'
     this.status = status
     this.code = body.code ?? ''

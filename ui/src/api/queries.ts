@@ -1,5 +1,5 @@
-import { QueryClient, type Query } from '@tanstack/react-query'
-import { live, type Change, type Topic } from './live'
+import { type Query, QueryClient } from '@tanstack/react-query'
+import { type Change, live, type Topic } from './live'
 import { merge } from './patch'
 import { asProblem } from './problem'
 import type { paths } from './schema'

@@ -1,6 +1,6 @@
-import { useQuery, useSuspenseQuery, type QueryClient } from '@tanstack/react-query'
+import { type QueryClient, useQuery, useSuspenseQuery } from '@tanstack/react-query'
 import { useSyncExternalStore } from 'react'
-import { api, must, connection, type Responder } from './client'
+import { api, connection, must, type Responder } from './client'
 import { keys } from './queries'
 import type { Cluster, Stats } from './types'
 
@@ -28,7 +28,12 @@ export function useRight(right: string): boolean {
 
 /** Statistics of the whole grid. The interval covers interruptions of the event stream. */
 export function useStats() {
-  return useQuery<Stats>({ queryKey: keys.stats, queryFn: () => must(api.GET('/v1/stats')), refetchInterval: 30_000, enabled: useRight('cluster:read') })
+  return useQuery<Stats>({
+    queryKey: keys.stats,
+    queryFn: () => must(api.GET('/v1/stats')),
+    refetchInterval: 30_000,
+    enabled: useRight('cluster:read'),
+  })
 }
 
 /** The current alerts. */
@@ -38,7 +43,12 @@ export function useAlerts() {
 
 /** The state of the manager cluster. */
 export function useCluster() {
-  return useQuery<Cluster>({ queryKey: keys.cluster, queryFn: () => must(api.GET('/v1/cluster')), refetchInterval: 10_000, enabled: useRight('cluster:read') })
+  return useQuery<Cluster>({
+    queryKey: keys.cluster,
+    queryFn: () => must(api.GET('/v1/cluster')),
+    refetchInterval: 10_000,
+    enabled: useRight('cluster:read'),
+  })
 }
 
 /** Returns the manager that sent the latest response, and the leader it named. */

@@ -1,19 +1,28 @@
-import { createSpotlight, Spotlight, useSpotlight } from '@mantine/spotlight'
-import { useDebouncedValue } from '@mantine/hooks'
 import { Highlight } from '@mantine/core'
+import { useDebouncedValue } from '@mantine/hooks'
+import { createSpotlight, Spotlight, useSpotlight } from '@mantine/spotlight'
+import type { Icon } from '@tabler/icons-react'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
-import { useEffect, useLayoutEffect, useState, type KeyboardEvent } from 'react'
-import type { Icon } from '@tabler/icons-react'
+import { type KeyboardEvent, useEffect, useLayoutEffect, useState } from 'react'
 import { api, must } from '../api/client'
-import { useMe, hasRight } from '../api/session'
-import { dateTime } from '../text/format'
+import { hasRight, useMe } from '../api/session'
+import { useEscape } from '../components/dialog/useEscape'
+import {
+  IconBackups,
+  IconClients,
+  IconFind,
+  IconNodes,
+  IconRun,
+  IconSearch,
+  IconTasks,
+  IconUser,
+} from '../components/icons'
 import { isRemote, refOf } from '../components/sesam/origin'
 import { backupLook } from '../components/status/states'
-import { useEscape } from '../components/dialog/useEscape'
+import { dateTime } from '../text/format'
 import { canOpen } from './access'
 import { commands, matches, pages } from './pages'
-import { IconBackups, IconClients, IconFind, IconNodes, IconRun, IconSearch, IconTasks, IconUser } from '../components/icons'
 
 const [store, palette] = createSpotlight()
 
@@ -43,8 +52,15 @@ async function search(q: string) {
     must(api.GET('/v1/backups', { params: { query } })),
     must(api.GET('/v1/users', { params: { query } })),
   ])
-  const items = <T,>(result: PromiseSettledResult<{ items: T[] }>) => (result.status === 'fulfilled' ? result.value.items : [])
-  return { nodes: items(nodes), tasks: items(tasks), clients: items(clients), backups: items(backups), users: items(users) }
+  const items = <T,>(result: PromiseSettledResult<{ items: T[] }>) =>
+    result.status === 'fulfilled' ? result.value.items : []
+  return {
+    nodes: items(nodes),
+    tasks: items(tasks),
+    clients: items(clients),
+    backups: items(backups),
+    users: items(users),
+  }
 }
 
 /** Joins what tells an object from others of the same name. */
@@ -52,7 +68,10 @@ function noteOf(row: { origin: string; seen_at?: string }, ...facts: (string | u
   return [...facts, isRemote(row) && `on ${row.origin}`].filter(Boolean).join(', ')
 }
 
-/** Returns the pages and commands that the user may use: those that are named like the text, and those that are only related to it. */
+/**
+ * Returns the pages and commands that the user may use: those that are named like the text, and those
+ * that are only related to it.
+ */
 function usePagesAndCommands(text: string): { named: Group[]; related: Group } {
   const navigate = useNavigate()
   const { rights } = useMe()
@@ -61,7 +80,13 @@ function usePagesAndCommands(text: string): { named: Group[]; related: Group } {
     .map(({ to, title, note, icon }) => ({ id: to, label: title, note, icon, go: () => void navigate({ to }) }))
   const actions = commands
     .filter(({ label, words, right }) => hasRight(rights, right) && matches(text, label, words))
-    .map(({ label, note, to, search }) => ({ id: label, label, note, icon: IconRun, go: () => void navigate({ to, search }) }))
+    .map(({ label, note, to, search }) => ({
+      id: label,
+      label,
+      note,
+      icon: IconRun,
+      go: () => void navigate({ to, search }),
+    }))
   const isNamed = ({ label }: Hit) => label.toLowerCase().includes(text.toLowerCase())
   return {
     named: [
@@ -167,7 +192,10 @@ function hitElements(): HTMLElement[] {
   return [...document.querySelectorAll<HTMLElement>(`#${listId} [data-action]`)]
 }
 
-/** Selects the first hit whenever the hits change, unless the user has chosen another one. The library does so only while typing. */
+/**
+ * Selects the first hit whenever the hits change, unless the user has chosen another one. The library
+ * does so only while typing.
+ */
 function SelectFirst({ hits }: { hits: string }) {
   useLayoutEffect(() => {
     const elements = hitElements()
@@ -227,7 +255,12 @@ export function Palette() {
       attributes={{ content: { 'aria-label': 'Search' } }}
       classNames={{ content: 'palette' }}
     >
-      <Spotlight.Search placeholder="Search or go to…" aria-label="Search" onKeyDownCapture={onKey} leftSection={<IconSearch size={18} />} />
+      <Spotlight.Search
+        placeholder="Search or go to…"
+        aria-label="Search"
+        onKeyDownCapture={onKey}
+        leftSection={<IconSearch size={18} />}
+      />
       <Spotlight.ActionsList id={listId} aria-label="Results">
         {groups.map((group) => (
           <Spotlight.ActionsGroup key={group.title} label={group.title}>

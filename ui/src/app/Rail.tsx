@@ -2,8 +2,8 @@ import { Link } from '@tanstack/react-router'
 import { useAlerts, useMe, useStats } from '../api/session'
 import type { Stats } from '../api/types'
 import { shortCount } from '../text/format'
-import { Logo } from './Logo'
 import { canOpen } from './access'
+import { Logo } from './Logo'
 import { pages } from './pages'
 import { RailFoot } from './RailFoot'
 
@@ -13,7 +13,10 @@ const titles = [...new Set(pages.map(({ section }) => section))]
 export function Rail({ onGo }: { onGo?: () => void }) {
   const stats = useStats().data
   const { rights } = useMe()
-  const usable = titles.map((title) => ({ title, entries: pages.filter(({ section, to }) => section === title && canOpen(to, rights)) }))
+  const usable = titles.map((title) => ({
+    title,
+    entries: pages.filter(({ section, to }) => section === title && canOpen(to, rights)),
+  }))
   const figure = (count?: (stats: Stats) => number) => {
     const n = stats && count?.(stats)
     return n !== undefined && <span className="rail-count">{shortCount(n)}</span>
@@ -24,23 +27,30 @@ export function Rail({ onGo }: { onGo?: () => void }) {
         <Logo />
         Backup Cluster Manager
       </Link>
-      {usable.filter(({ entries }) => entries.length > 0).map((section) => (
-        <nav key={section.title} aria-label={section.title}>
-          <p className="rail-title">{section.title}</p>
-          <ul>
-            {section.entries.map(({ to, title, icon: Icon, count }) => (
-              <li key={title}>
-                <Link to={to} className="rail-link" activeOptions={{ exact: to === '/', includeSearch: false }} onClick={onGo}>
-                  <Icon size={17} stroke={1.7} aria-hidden="true" />
-                  {title}
-                  {to === '/alerts' && <AlertCount />}
-                  {figure(count)}
-                </Link>
-              </li>
-            ))}
-          </ul>
-        </nav>
-      ))}
+      {usable
+        .filter(({ entries }) => entries.length > 0)
+        .map((section) => (
+          <nav key={section.title} aria-label={section.title}>
+            <p className="rail-title">{section.title}</p>
+            <ul>
+              {section.entries.map(({ to, title, icon: Icon, count }) => (
+                <li key={title}>
+                  <Link
+                    to={to}
+                    className="rail-link"
+                    activeOptions={{ exact: to === '/', includeSearch: false }}
+                    onClick={onGo}
+                  >
+                    <Icon size={17} stroke={1.7} aria-hidden="true" />
+                    {title}
+                    {to === '/alerts' && <AlertCount />}
+                    {figure(count)}
+                  </Link>
+                </li>
+              ))}
+            </ul>
+          </nav>
+        ))}
       <RailFoot />
     </div>
   )

@@ -1,18 +1,18 @@
 import { Drawer } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { Outlet, useLocation, useNavigate } from '@tanstack/react-router'
-import { useEffect, type ReactNode } from 'react'
+import { type ReactNode, useEffect } from 'react'
 import { live, topicsFor } from '../api/live'
 import { useMe } from '../api/session'
-import { Banner, OutageContext, useOutage } from '../components/page/Banner'
 import { Modal } from '../components/dialog/Dialog'
+import { useEscape } from '../components/dialog/useEscape'
+import { Banner, OutageContext, useOutage } from '../components/page/Banner'
 import { Missing } from '../components/page/Missing'
 import { Page } from '../components/page/Page'
 import { searchFieldId, shortcuts, useShortcuts } from '../components/page/shortcuts'
-import { useEscape } from '../components/dialog/useEscape'
 import { canOpen } from './access'
-import { pages } from './pages'
 import { Palette, palette } from './Palette'
+import { pages } from './pages'
 import { Rail } from './Rail'
 import { TopBar } from './TopBar'
 import './shell.css'
@@ -25,7 +25,9 @@ function Allowed() {
   const { title, right } = pages.find(({ to }) => to === path)!
   return (
     <Page title={title}>
-      <Missing title="You can’t open this page">You need the right {right}. Ask an administrator to add you to a group that has it.</Missing>
+      <Missing title="You can’t open this page">
+        You need the right {right}. Ask an administrator to add you to a group that has it.
+      </Missing>
     </Page>
   )
 }
@@ -52,7 +54,8 @@ export function Shell() {
     return () => live.stop()
   }, [rights])
   useShortcuts({
-    '/': () => (document.getElementById(searchFieldId) ? document.getElementById(searchFieldId)!.focus() : palette.open()),
+    '/': () =>
+      document.getElementById(searchFieldId) ? document.getElementById(searchFieldId)!.focus() : palette.open(),
     '?': setHelp.open,
     'g o': () => void navigate({ to: '/' }),
     'g n': () => void navigate({ to: '/nodes' }),

@@ -3,10 +3,10 @@ import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useLiveState } from '../api/live'
 import { logout, useMe } from '../api/session'
-import { dateTime, timeOfDay } from '../text/format'
+import { forgetDrafts } from '../components/form/useDraft'
 import { IconKeyboard, IconLogout, IconMenu, IconMoon, IconSearch, IconSun } from '../components/icons'
 import { notifyError } from '../components/page/notify'
-import { forgetDrafts } from '../components/form/useDraft'
+import { dateTime, timeOfDay } from '../text/format'
 import { initials } from './initials'
 import { palette } from './Palette'
 
@@ -39,7 +39,11 @@ const phases = {
   off: { tone: 'grey', word: 'Not connected', description: 'Live updates are off.' },
   connecting: { tone: 'grey', word: 'Connecting', description: 'Connecting to live updates.' },
   live: { tone: 'green', word: 'Live', description: 'Changes appear automatically.' },
-  reconnecting: { tone: 'amber', word: 'Reconnecting', description: 'Live updates were interrupted. The page may be out of date.' },
+  reconnecting: {
+    tone: 'amber',
+    word: 'Reconnecting',
+    description: 'Live updates were interrupted. The page may be out of date.',
+  },
 }
 
 function LiveMark() {

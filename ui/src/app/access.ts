@@ -12,7 +12,11 @@ export function canOpen(page: string, rights: string[]): boolean {
  * for a file, and all others with the first page of this list that they can use.
  */
 export function startPage(rights: string[]): string {
-  const changes = rights.filter((right) => !right.endsWith(':read') && right !== 'self') // everyone may change their own password
+  // Everyone may change their own password.
+  const changes = rights.filter((right) => !right.endsWith(':read') && right !== 'self')
   if (changes.length > 0 && changes.every((right) => right === 'backups:restore')) return '/find'
-  return ['/', '/backups', '/clients', '/nodes', '/users', '/groups', '/audit'].find((page) => canOpen(page, rights)) ?? '/settings'
+  return (
+    ['/', '/backups', '/clients', '/nodes', '/users', '/groups', '/audit'].find((page) => canOpen(page, rights)) ??
+    '/settings'
+  )
 }

@@ -3,9 +3,9 @@ import {
   createRootRouteWithContext,
   createRoute,
   createRouter,
+  type ErrorComponentProps,
   lazyRouteComponent,
   redirect,
-  type ErrorComponentProps,
 } from '@tanstack/react-router'
 import { base } from '../api/base'
 import { asProblem } from '../api/problem'
@@ -15,15 +15,15 @@ import type { Me } from '../api/types'
 import { ErrorPanel } from '../components/page/ErrorPanel'
 import { Missing, WayBack } from '../components/page/Missing'
 import { Page } from '../components/page/Page'
-import { formatQuery, parseQuery, Search, text, type RawSearch } from '../components/page/search'
-import { groupSearch } from '../features/groups/search'
-import { auditSearch } from '../features/audit/search'
-import { certificateSearch } from '../features/certificates/search'
+import { formatQuery, parseQuery, type RawSearch, Search, text } from '../components/page/search'
 import { alertSearch } from '../features/alerts/search'
-import { tokenSearch } from '../features/tokens/search'
+import { approvalSearch } from '../features/approvals/search'
+import { auditSearch } from '../features/audit/search'
 import { LoginPage } from '../features/auth/LoginPage'
 import { backupSearch, browseSearch, findSearch } from '../features/backups/search'
+import { certificateSearch } from '../features/certificates/search'
 import { clientSearch } from '../features/clients/search'
+import { groupSearch } from '../features/groups/search'
 import { jobSearch } from '../features/jobs/search'
 import { nodeSearch, objectSearch } from '../features/nodes/search'
 import { notificationSearch } from '../features/notifications/search'
@@ -32,7 +32,7 @@ import { repositorySearch } from '../features/repositories/search'
 import { scheduleSearch } from '../features/schedules/search'
 import { syncSearch } from '../features/sync/search'
 import { taskSearch } from '../features/tasks/search'
-import { approvalSearch } from '../features/approvals/search'
+import { tokenSearch } from '../features/tokens/search'
 import { userSearch } from '../features/users/search'
 import { canOpen, startPage } from './access'
 import { Shell } from './Shell'
@@ -251,7 +251,34 @@ const settings = createRoute({
   component: lazyRouteComponent(() => import('../features/settings/SettingsPage'), 'SettingsPage'),
 })
 
-const pages = [overview, protection, nodes, objects, sync, backups, backup, browse, users, approvals, tasks, schedules, find, restores, drills, verifications, clients, repositories, groups, alerts, notifications, cluster, certificates, tokens, audit, settings]
+const pages = [
+  overview,
+  protection,
+  nodes,
+  objects,
+  sync,
+  backups,
+  backup,
+  browse,
+  users,
+  approvals,
+  tasks,
+  schedules,
+  find,
+  restores,
+  drills,
+  verifications,
+  clients,
+  repositories,
+  groups,
+  alerts,
+  notifications,
+  cluster,
+  certificates,
+  tokens,
+  audit,
+  settings,
+]
 
 /** All other addresses. The page keeps the navigation, so that it is no dead end. */
 const missing = createRoute({ getParentRoute: () => inside, path: '$', component: NotFound })

@@ -1,4 +1,4 @@
-import { createTheme, type CSSVariablesResolver, type MantineColorsTuple } from '@mantine/core'
+import { type CSSVariablesResolver, createTheme, type MantineColorsTuple } from '@mantine/core'
 
 /** Builds a Mantine colour from three design tokens. */
 function tuple(soft: string, plain: string, hover: string): MantineColorsTuple {
@@ -26,10 +26,20 @@ export const theme = createTheme({
     ActionIcon: { defaultProps: { variant: 'subtle', color: 'gray' } },
     Modal: {
       // A transform would clip drop-down lists at the edge of the dialog.
-      defaultProps: { centered: true, radius: 'lg', closeButtonProps: { 'aria-label': 'Close' }, overlayProps: { backgroundOpacity: 0.45 }, transitionProps: { transition: 'fade', duration: 120 } },
+      defaultProps: {
+        centered: true,
+        radius: 'lg',
+        closeButtonProps: { 'aria-label': 'Close' },
+        overlayProps: { backgroundOpacity: 0.45 },
+        transitionProps: { transition: 'fade', duration: 120 },
+      },
     },
     Drawer: {
-      defaultProps: { position: 'right', closeButtonProps: { 'aria-label': 'Close' }, overlayProps: { backgroundOpacity: 0.3 } },
+      defaultProps: {
+        position: 'right',
+        closeButtonProps: { 'aria-label': 'Close' },
+        overlayProps: { backgroundOpacity: 0.3 },
+      },
     },
     Notification: { defaultProps: { closeButtonProps: { 'aria-label': 'Close' } } },
     // Screen readers should find only one banner, the top bar.
@@ -37,10 +47,25 @@ export const theme = createTheme({
     DrawerHeader: { defaultProps: { role: 'presentation' } },
     Tooltip: { defaultProps: { withArrow: true, openDelay: 300, multiline: true, maw: 280 } },
     // Menus are rendered in place, so that all text stays inside a landmark.
-    Menu: { defaultProps: { shadow: 'md', position: 'bottom-start', withinPortal: false, floatingStrategy: 'fixed', withInitialFocusPlaceholder: false } },
-    Popover: { defaultProps: { shadow: 'md', position: 'bottom-start', withinPortal: false, floatingStrategy: 'fixed' } },
+    Menu: {
+      defaultProps: {
+        shadow: 'md',
+        position: 'bottom-start',
+        withinPortal: false,
+        floatingStrategy: 'fixed',
+        withInitialFocusPlaceholder: false,
+      },
+    },
+    Popover: {
+      defaultProps: { shadow: 'md', position: 'bottom-start', withinPortal: false, floatingStrategy: 'fixed' },
+    },
     // Clicking the selected option again must not clear the field. Optional fields have a button for that.
-    Select: { defaultProps: { allowDeselect: false, comboboxProps: { shadow: 'md', withinPortal: false, floatingStrategy: 'fixed' } } },
+    Select: {
+      defaultProps: {
+        allowDeselect: false,
+        comboboxProps: { shadow: 'md', withinPortal: false, floatingStrategy: 'fixed' },
+      },
+    },
     MultiSelect: { defaultProps: { comboboxProps: { shadow: 'md', withinPortal: false, floatingStrategy: 'fixed' } } },
   },
 })

@@ -38,7 +38,11 @@ export function durationText(text: string): string {
   const ms = parseDuration(text)
   if (ms === undefined) return text
 
-  return split(ms).map(({ amount, name }) => plural(amount, name)).join(' ') || '0 seconds'
+  return (
+    split(ms)
+      .map(({ amount, name }) => plural(amount, name))
+      .join(' ') || '0 seconds'
+  )
 }
 
 /** Shortens a duration of the API for a form: "7d" for "168h0m0s". */
@@ -46,7 +50,11 @@ export function shortDuration(text: string): string {
   const ms = parseDuration(text)
   if (ms === undefined) return text
 
-  return split(ms).map(({ amount, name }) => `${amount}${name[0]}`).join('') || '0'
+  return (
+    split(ms)
+      .map(({ amount, name }) => `${amount}${name[0]}`)
+      .join('') || '0'
+  )
 }
 
 /**

@@ -48,31 +48,55 @@ export function createGrid(size = 8999, seed = 7) {
     return x < 0.005 ? 'offline' : x < 0.014 ? 'degraded' : x < 0.016 ? 'joining' : 'online'
   }
   const nodes = []
-  for (const [site, n] of [['fra1', 2], ['muc1', 1], ['ams2', 1], ['vie1', 1]]) {
-    for (let i = 1; i <= n; i++) nodes.push({ ...node(`mgr-${site}-0${i}`, ['cluster-manager'], site, 'online'), mode: 'active' })
+  for (const [site, n] of [
+    ['fra1', 2],
+    ['muc1', 1],
+    ['ams2', 1],
+    ['vie1', 1],
+  ]) {
+    for (let i = 1; i <= n; i++)
+      nodes.push({ ...node(`mgr-${site}-0${i}`, ['cluster-manager'], site, 'online'), mode: 'active' })
   }
-  const kinds = [['bm', 'backup-manager', 0.12], ['sep', 'sesam-server', 0.7], ['sto', 'backup-storage', 0.18]]
+  const kinds = [
+    ['bm', 'backup-manager', 0.12],
+    ['sep', 'sesam-server', 0.7],
+    ['sto', 'backup-storage', 0.18],
+  ]
   for (const [prefix, role, share] of kinds) {
     for (let i = 1; i <= Math.round((size - 5) * share); i++) {
       const site = sites[Math.floor(rnd() * 4)]
       nodes.push(node(`${prefix}-${site}-${String(i).padStart(4, '0')}`, [role], site, status()))
     }
   }
-  const groups = ['Superusers', 'Administrators', 'Operators', 'Backup users', 'Restore users', 'Auditors'].map((name) => ({
-    ...meta(0),
-    name,
-    description: `What ${name.toLowerCase()} may do`,
-    rights: name === 'Superusers' ? ['*'] : ['nodes:read'],
-    predefined: true,
-    external: [],
-  }))
+  const groups = ['Superusers', 'Administrators', 'Operators', 'Backup users', 'Restore users', 'Auditors'].map(
+    (name) => ({
+      ...meta(0),
+      name,
+      description: `What ${name.toLowerCase()} may do`,
+      rights: name === 'Superusers' ? ['*'] : ['nodes:read'],
+      predefined: true,
+      external: [],
+    }),
+  )
   const users = [{ ...meta(0), name: 'admin', full_name: '', groups: ['Superusers'], enabled: true, origin: 'cluster' }]
   const first = ['ada', 'alan', 'edsger', 'grace', 'barbara', 'niklaus', 'donald', 'radia', 'ken', 'dennis']
   for (let i = 0; i < Math.min(2000, size); i++) {
     const name = `${first[i % 10]}.${letters[i % 26]}${i}`
-    users.push({ ...meta(rnd() * 1e10), name, full_name: '', groups: [groups[2 + (i % 4)].name], enabled: rnd() > 0.06, origin: 'cluster' })
+    users.push({
+      ...meta(rnd() * 1e10),
+      name,
+      full_name: '',
+      groups: [groups[2 + (i % 4)].name],
+      enabled: rnd() > 0.06,
+      origin: 'cluster',
+    })
   }
-  const clients = ['fileserver-02', 'mail-archive', 'sap-prod', 'vm-cluster-b'].map((name) => ({ ...meta(0), name, address: '', labels: {} }))
+  const clients = ['fileserver-02', 'mail-archive', 'sap-prod', 'vm-cluster-b'].map((name) => ({
+    ...meta(0),
+    name,
+    address: '',
+    labels: {},
+  }))
   const tasks = clients.map((client, i) => ({
     ...meta(0),
     name: `${client.name}-${['full', 'daily'][i % 2]}`,
@@ -82,8 +106,23 @@ export function createGrid(size = 8999, seed = 7) {
   }))
   const managers = nodes.filter((n) => n.roles[0] === 'backup-manager').map((n) => n.name)
   const backups = []
-  for (let i = 0; i < Math.min(5000, size * 4); i++) backups.push(backup(rnd, meta, tasks[i % 4], managers, now - i * 20 * minute * rnd()))
-  return { rnd, nodes, groups, users, clients, tasks, backups, restores: [], events: [], index, term: 41, leader: 'mgr-fra1-01', servedBy: 'mgr-muc1-01' }
+  for (let i = 0; i < Math.min(5000, size * 4); i++)
+    backups.push(backup(rnd, meta, tasks[i % 4], managers, now - i * 20 * minute * rnd()))
+  return {
+    rnd,
+    nodes,
+    groups,
+    users,
+    clients,
+    tasks,
+    backups,
+    restores: [],
+    events: [],
+    index,
+    term: 41,
+    leader: 'mgr-fra1-01',
+    servedBy: 'mgr-muc1-01',
+  }
 }
 
 function capacity(rnd, status) {
@@ -111,6 +150,15 @@ function backup(rnd, meta, task, managers, at) {
     started_at: iso(at + 2000),
     finished_at: iso(at + 2000 + rnd() * 40 * minute),
     error: status === 'failed' ? 'target refused connection' : null,
-    stats: status === 'failed' ? {} : { files: Math.round(rnd() * 1e6), bytes, new_files: 10, new_bytes: Math.round(bytes / 20), warnings: status === 'warning' ? 3 : 0 },
+    stats:
+      status === 'failed'
+        ? {}
+        : {
+            files: Math.round(rnd() * 1e6),
+            bytes,
+            new_files: 10,
+            new_bytes: Math.round(bytes / 20),
+            warnings: status === 'warning' ? 3 : 0,
+          },
   }
 }

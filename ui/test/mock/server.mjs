@@ -1,13 +1,16 @@
 // Serves the built console with an API in memory, for work without a backend:
 //   node test/mock/server.mjs [--port 5174] [--nodes 8999]
-import { createServer } from 'node:http'
+
 import { existsSync, readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { extname, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { createGrid, newID } from './data.mjs'
 import { stats } from './stats.mjs'
 
-const { values: flags } = parseArgs({ options: { port: { type: 'string', default: '5174' }, nodes: { type: 'string', default: '8999' } } })
+const { values: flags } = parseArgs({
+  options: { port: { type: 'string', default: '5174' }, nodes: { type: 'string', default: '8999' } },
+})
 const w = createGrid(Number(flags.nodes))
 const dist = join(import.meta.dirname, '../../dist')
 const streams = new Set()
@@ -26,7 +29,16 @@ function changed(topic, row) {
 }
 
 function record(action, noun, row) {
-  const event = { id: String(w.index), created_at: new Date().toISOString(), by: 'user:admin', actor: 'user:admin', result: 'ok', detail: '', action, object: { kind: noun, id: row.id, name: row.name ?? '' } }
+  const event = {
+    id: String(w.index),
+    created_at: new Date().toISOString(),
+    by: 'user:admin',
+    actor: 'user:admin',
+    result: 'ok',
+    detail: '',
+    action,
+    object: { kind: noun, id: row.id, name: row.name ?? '' },
+  }
   w.events.unshift(event)
   send('events', event)
 }
@@ -57,7 +69,12 @@ const filters = {
 
 function list(rows, query) {
   const q = (query.get('q') ?? '').toLowerCase()
-  let out = q === '' ? rows : rows.filter((row) => [row.name, row.id, row.address, row.task, row.client, row.node].some((t) => t?.toLowerCase().includes(q)))
+  let out =
+    q === ''
+      ? rows
+      : rows.filter((row) =>
+          [row.name, row.id, row.address, row.task, row.client, row.node].some((t) => t?.toLowerCase().includes(q)),
+        )
   for (const [name, keep] of Object.entries(filters)) {
     const any = query.getAll(name)
     if (any.length > 0) out = out.filter((row) => any.some((v) => keep(row, v)))
@@ -71,22 +88,77 @@ function list(rows, query) {
   }
   const at = Number(query.get('next') ?? 0)
   const limit = Number(query.get('limit') ?? 100)
-  return { items: out.slice(at, at + limit), total: out.length, next: at + limit < out.length ? String(at + limit) : undefined }
+  return {
+    items: out.slice(at, at + limit),
+    total: out.length,
+    next: at + limit < out.length ? String(at + limit) : undefined,
+  }
 }
 
 /** Returns an alert for each node that is offline, and two about data. */
 function alerts() {
-  const alert = (kind, severity, object, harm, rest) => ({ id: `${kind}:${object.kind}:${object.id}`, kind, severity, object, harm, text: harm, cause: '', impact: 'at_risk', next_step: '', command: '', related: null, action: null, silence: null, since: null, ...rest })
+  const alert = (kind, severity, object, harm, rest) => ({
+    id: `${kind}:${object.kind}:${object.id}`,
+    kind,
+    severity,
+    object,
+    harm,
+    text: harm,
+    cause: '',
+    impact: 'at_risk',
+    next_step: '',
+    command: '',
+    related: null,
+    action: null,
+    silence: null,
+    since: null,
+    ...rest,
+  })
   const items = w.nodes
     .filter((node) => node.status === 'offline')
-    .map((node) => alert('node_offline', 'critical', { kind: 'nodes', id: node.id, name: node.name }, `Other nodes run the backups of ${node.name}, offline since 01:20 UTC.`, { since: node.last_seen, next_step: 'Start its agent.', command: 'systemctl start bcm-agent' }))
+    .map((node) =>
+      alert(
+        'node_offline',
+        'critical',
+        { kind: 'nodes', id: node.id, name: node.name },
+        `Other nodes run the backups of ${node.name}, offline since 01:20 UTC.`,
+        { since: node.last_seen, next_step: 'Start its agent.', command: 'systemctl start bcm-agent' },
+      ),
+    )
   const task = w.tasks[0]
   items.unshift(
-    alert('backups_damaged', 'critical', { kind: 'repositories', id: 'r1', name: 'web-1' }, '2 backups of web-1 can\'t be restored completely.', { impact: 'lost', cause: 'A verification found damaged data at 02:10 UTC.', next_step: 'Restore what is left of them, or delete them.', command: 'bcm job show j1' }),
-    alert('backup_failed', 'critical', { kind: 'tasks', id: task.id, name: task.name }, `Task ${task.name} has not backed up ${task.client} since 2026-11-20 02:10 UTC.`, {
-      since: new Date(Date.now() - 7.2e6).toISOString(), cause: 'Its last backup failed at 02:10 UTC: mounting /srv/data: no route to host.', next_step: 'Fix the cause, then run the task again.', command: `bcm task run ${task.name}`,
-      action: { label: 'Run task', method: 'POST', path: '/v1/backups', body: { task: task.name }, right: 'backups:run' }, related: { kind: 'backups', id: w.backups[0].id, name: task.name },
-    }),
+    alert(
+      'backups_damaged',
+      'critical',
+      { kind: 'repositories', id: 'r1', name: 'web-1' },
+      "2 backups of web-1 can't be restored completely.",
+      {
+        impact: 'lost',
+        cause: 'A verification found damaged data at 02:10 UTC.',
+        next_step: 'Restore what is left of them, or delete them.',
+        command: 'bcm job show j1',
+      },
+    ),
+    alert(
+      'backup_failed',
+      'critical',
+      { kind: 'tasks', id: task.id, name: task.name },
+      `Task ${task.name} has not backed up ${task.client} since 2026-11-20 02:10 UTC.`,
+      {
+        since: new Date(Date.now() - 7.2e6).toISOString(),
+        cause: 'Its last backup failed at 02:10 UTC: mounting /srv/data: no route to host.',
+        next_step: 'Fix the cause, then run the task again.',
+        command: `bcm task run ${task.name}`,
+        action: {
+          label: 'Run task',
+          method: 'POST',
+          path: '/v1/backups',
+          body: { task: task.name },
+          right: 'backups:run',
+        },
+        related: { kind: 'backups', id: w.backups[0].id, name: task.name },
+      },
+    ),
   )
   return { items, total: items.length }
 }
@@ -94,16 +166,35 @@ function alerts() {
 /** Returns the protection of the clients. A few of them need attention. */
 function protection(query) {
   const names = [...new Set(w.tasks.map((task) => task.client))]
-  const wrong = { 3: ['unprotected', 'No task backs it up.'], 5: ['overdue', 'The newest good backup of it is from 2026-11-20 02:10 UTC. A newer one was due by 02:00 UTC.'], 8: ['at_risk', 'Only 1 of 2 copies can be used.'] }
+  const wrong = {
+    3: ['unprotected', 'No task backs it up.'],
+    5: ['overdue', 'The newest good backup of it is from 2026-11-20 02:10 UTC. A newer one was due by 02:00 UTC.'],
+    8: ['at_risk', 'Only 1 of 2 copies can be used.'],
+  }
   const order = ['unprotected', 'overdue', 'at_risk', 'unscheduled', 'new', 'protected']
   const rows = names.map((client, i) => {
     const [status, reason] = wrong[i] ?? ['protected', '']
-    const times = { backed_up_at: i === 3 ? null : new Date(Date.now() - i * 1e6).toISOString(), too_old_at: new Date(Date.now() + 8.64e7).toISOString(), drilled_at: null }
-    return { id: client, client, status, reason, ...times, copies: i === 8 ? 1 : 2, copies_wanted: 2, tasks: i === 3 ? [] : [{ task: client, status, ...times }] }
+    const times = {
+      backed_up_at: i === 3 ? null : new Date(Date.now() - i * 1e6).toISOString(),
+      too_old_at: new Date(Date.now() + 8.64e7).toISOString(),
+      drilled_at: null,
+    }
+    return {
+      id: client,
+      client,
+      status,
+      reason,
+      ...times,
+      copies: i === 8 ? 1 : 2,
+      copies_wanted: 2,
+      tasks: i === 3 ? [] : [{ task: client, status, ...times }],
+    }
   })
   const page = list(rows, query)
   page.items.sort((a, b) => order.indexOf(a.status) - order.indexOf(b.status))
-  const by_status = Object.fromEntries(order.map((status) => [status, rows.filter((row) => row.status === status).length]))
+  const by_status = Object.fromEntries(
+    order.map((status) => [status, rows.filter((row) => row.status === status).length]),
+  )
   return { ...page, clients: rows.length, by_status }
 }
 
@@ -121,9 +212,18 @@ function drop(topic, rows, row) {
 
 function createUser(body) {
   if (w.users.some((u) => u.name === body.name)) throw new Refusal(409, `there is a user ${body.name} already`)
-  if (body.password.length < 12) throw new Refusal(422, 'invalid', [{ field: 'password', message: 'needs at least 12 characters' }])
+  if (body.password.length < 12)
+    throw new Refusal(422, 'invalid', [{ field: 'password', message: 'needs at least 12 characters' }])
   const at = new Date().toISOString()
-  const row = { id: newID(w.rnd), created_at: at, full_name: body.full_name ?? '', name: body.name, groups: body.groups, enabled: true, origin: 'cluster' }
+  const row = {
+    id: newID(w.rnd),
+    created_at: at,
+    full_name: body.full_name ?? '',
+    name: body.name,
+    groups: body.groups,
+    enabled: true,
+    origin: 'cluster',
+  }
   w.users.push(row)
   record('user.create', 'users', row)
   return changed('users', row)
@@ -132,26 +232,78 @@ function createUser(body) {
 function runBackup(body) {
   const task = find(w.tasks, body.task, 'task')
   const at = new Date().toISOString()
-  const row = { id: newID(w.rnd), created_at: at, task: task.name, client: task.client, status: 'queued', attempt: 0, node: '', storages: [], started_at: null, finished_at: null, error: null, stats: {}, progress: null }
+  const row = {
+    id: newID(w.rnd),
+    created_at: at,
+    task: task.name,
+    client: task.client,
+    status: 'queued',
+    attempt: 0,
+    node: '',
+    storages: [],
+    started_at: null,
+    finished_at: null,
+    error: null,
+    stats: {},
+    progress: null,
+  }
   w.backups.unshift(row)
   record('backup.create', 'backups', row)
   const total = 400e6
   let done = 0
-  setTimeout(() => changed('backups', Object.assign(row, { status: 'running', attempt: 1, node: 'bm-ams2-0032', storages: ['sto-ams2-0001'], started_at: new Date().toISOString() })), 700)
+  setTimeout(
+    () =>
+      changed(
+        'backups',
+        Object.assign(row, {
+          status: 'running',
+          attempt: 1,
+          node: 'bm-ams2-0032',
+          storages: ['sto-ams2-0001'],
+          started_at: new Date().toISOString(),
+        }),
+      ),
+    700,
+  )
   const timer = setInterval(() => {
     if (row.status !== 'running') return row.status !== 'queued' && clearInterval(timer)
     done += 20e6
-    row.progress = { phase: 'upload', files: done / 1e5, bytes: done, total_files: total / 1e5, total_bytes: total, rate: 80e6, eta: `${Math.ceil((total - done) / 80e6)}s` }
+    row.progress = {
+      phase: 'upload',
+      files: done / 1e5,
+      bytes: done,
+      total_files: total / 1e5,
+      total_bytes: total,
+      rate: 80e6,
+      eta: `${Math.ceil((total - done) / 80e6)}s`,
+    }
     if (done < total) return send('progress', { id: row.id, progress: row.progress })
     clearInterval(timer)
-    changed('backups', Object.assign(row, { status: 'succeeded', progress: null, finished_at: new Date().toISOString(), stats: { files: total / 1e5, bytes: total, new_bytes: total / 10, warnings: 0 } }))
+    changed(
+      'backups',
+      Object.assign(row, {
+        status: 'succeeded',
+        progress: null,
+        finished_at: new Date().toISOString(),
+        stats: { files: total / 1e5, bytes: total, new_bytes: total / 10, warnings: 0 },
+      }),
+    )
   }, 250)
   return changed('backups', row)
 }
 
 function restore(backup, body) {
-  if (!body.target.startsWith('/')) throw new Refusal(422, 'invalid', [{ field: 'target', message: 'must be absolute' }])
-  const row = { id: newID(w.rnd), backup, status: 'running', ...body, progress: null, error: null, created_at: new Date().toISOString() }
+  if (!body.target.startsWith('/'))
+    throw new Refusal(422, 'invalid', [{ field: 'target', message: 'must be absolute' }])
+  const row = {
+    id: newID(w.rnd),
+    backup,
+    status: 'running',
+    ...body,
+    progress: null,
+    error: null,
+    created_at: new Date().toISOString(),
+  }
   w.restores.push(row)
   setTimeout(() => (row.status = 'succeeded'), 2500)
   return row
@@ -159,17 +311,39 @@ function restore(backup, body) {
 
 function files(path) {
   const at = new Date(Date.now() - 8.64e7).toISOString()
-  const entry = (name, type, size, mode) => ({ name, type, size, mode, modified_at: at, path: path === '/' ? `/${name}` : `${path}/${name}` })
+  const entry = (name, type, size, mode) => ({
+    name,
+    type,
+    size,
+    mode,
+    modified_at: at,
+    path: path === '/' ? `/${name}` : `${path}/${name}`,
+  })
   if (path === '/') return { items: [entry('srv', 'directory', 0, '0755')], total: 1 }
   if (path === '/srv') return { items: [entry('data', 'directory', 0, '0755')], total: 1 }
-  const items = [entry('reports', 'directory', 0, '0755'), entry('q3.pdf', 'file', 1.2e6, '0644'), entry('latest', 'symlink', 0, '0777'), entry('notes.txt', 'file', 2048, '0600')]
+  const items = [
+    entry('reports', 'directory', 0, '0755'),
+    entry('q3.pdf', 'file', 1.2e6, '0644'),
+    entry('latest', 'symlink', 0, '0777'),
+    entry('notes.txt', 'file', 2048, '0600'),
+  ]
   return { items, total: items.length }
 }
 
 const cluster = () => ({
   leader: w.leader,
   term: w.term,
-  members: w.nodes.filter((n) => n.roles[0] === 'cluster-manager').map((n) => ({ id: n.id, name: n.name, voter: true, healthy: n.status === 'online', last_index: w.index, version: 'v2.0', understands: 2 })),
+  members: w.nodes
+    .filter((n) => n.roles[0] === 'cluster-manager')
+    .map((n) => ({
+      id: n.id,
+      name: n.name,
+      voter: true,
+      healthy: n.status === 'online',
+      last_index: w.index,
+      version: 'v2.0',
+      understands: 2,
+    })),
   failure_tolerance: 2,
   format_version: 2,
   commit_index: w.index,
@@ -186,24 +360,53 @@ const routes = [
   ['GET', /^\/v1\/cluster$/, () => cluster()],
   ['GET', /^\/v1\/events$/, (_, { query }) => list(w.events, query)],
   ['GET', /^\/v1\/(nodes|users|groups|clients|tasks|backups)$/, ([noun], { query }) => list(w[noun], query)],
-  ['GET', /^\/v1\/nodes\/([^/]+)\/events$/, ([id], { query }) => list(w.events.filter((e) => e.object.id === id), query)],
+  [
+    'GET',
+    /^\/v1\/nodes\/([^/]+)\/events$/,
+    ([id], { query }) =>
+      list(
+        w.events.filter((e) => e.object.id === id),
+        query,
+      ),
+  ],
   ['GET', /^\/v1\/backups\/([^/]+)\/files$/, (_, { query }) => files(query.get('path') ?? '/')],
   ['GET', /^\/v1\/(nodes|users|backups|restores)\/([^/]+)$/, ([noun, id]) => find(w[noun], id, noun)],
-  ['PATCH', /^\/v1\/(nodes|users)\/([^/]+)$/, ([noun, id], { body }) => {
-    const row = Object.assign(find(w[noun], id, noun), body)
-    record(`${noun.slice(0, -1)}.update`, noun, row)
-    return changed(noun, row)
-  }],
+  [
+    'PATCH',
+    /^\/v1\/(nodes|users)\/([^/]+)$/,
+    ([noun, id], { body }) => {
+      const row = Object.assign(find(w[noun], id, noun), body)
+      record(`${noun.slice(0, -1)}.update`, noun, row)
+      return changed(noun, row)
+    },
+  ],
   ['DELETE', /^\/v1\/users\/([^/]+)$/, ([id]) => drop('users', w.users, find(w.users, id, 'user'))],
-  ['DELETE', /^\/v1\/backups\/([^/]+)$/, ([id]) => void changed('backups', Object.assign(find(w.backups, id, 'backup'), { status: 'deleted' }))],
+  [
+    'DELETE',
+    /^\/v1\/backups\/([^/]+)$/,
+    ([id]) => void changed('backups', Object.assign(find(w.backups, id, 'backup'), { status: 'deleted' })),
+  ],
   ['POST', /^\/v1\/users$/, (_, { body }) => createUser(body)],
   ['POST', /^\/v1\/backups$/, (_, { body }) => runBackup(body)],
-  ['POST', /^\/v1\/backups\/([^/]+)\/cancel$/, ([id]) => changed('backups', Object.assign(find(w.backups, id, 'backup'), { status: 'cancelled', finished_at: new Date().toISOString() }))],
+  [
+    'POST',
+    /^\/v1\/backups\/([^/]+)\/cancel$/,
+    ([id]) =>
+      changed(
+        'backups',
+        Object.assign(find(w.backups, id, 'backup'), { status: 'cancelled', finished_at: new Date().toISOString() }),
+      ),
+  ],
   ['POST', /^\/v1\/backups\/([^/]+)\/restore$/, ([id], { body }) => restore(id, body)],
 ]
 
 function reply(res, status, body, type = 'application/json') {
-  res.writeHead(status, { 'Content-Type': type, 'Bcm-Served-By': w.servedBy, 'Bcm-Leader': w.leader, 'Bcm-Index': String(w.index) })
+  res.writeHead(status, {
+    'Content-Type': type,
+    'Bcm-Served-By': w.servedBy,
+    'Bcm-Leader': w.leader,
+    'Bcm-Index': String(w.index),
+  })
   res.end(body === undefined ? '' : JSON.stringify(body))
 }
 
@@ -238,7 +441,10 @@ function serveFile(path, res) {
   const nonce = newID(Math.random)
   res.writeHead(200, {
     'Content-Type': 'text/html',
-    'Content-Security-Policy': `default-src 'none'; script-src 'self'; style-src 'self' 'nonce-${nonce}'; img-src 'self' data:; font-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'`,
+    'Content-Security-Policy':
+      `default-src 'none'; script-src 'self'; style-src 'self' 'nonce-${nonce}'; ` +
+      `img-src 'self' data:; font-src 'self'; connect-src 'self'; ` +
+      `base-uri 'none'; form-action 'self'; frame-ancestors 'none'`,
   })
   res.end(readFileSync(join(dist, 'index.html'), 'utf8').replaceAll('BCM_NONCE', nonce))
 }
@@ -284,4 +490,6 @@ setInterval(() => {
   changed('nodes', node)
 }, 500)
 
-server.listen(Number(flags.port), '127.0.0.1', () => console.log(`http://127.0.0.1:${server.address().port} admin / admin`))
+server.listen(Number(flags.port), '127.0.0.1', () =>
+  console.log(`http://127.0.0.1:${server.address().port} admin / admin`),
+)

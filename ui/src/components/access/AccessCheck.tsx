@@ -3,10 +3,10 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
-import { useMe, useDisabledReason } from '../../api/session'
-import { ErrorPanel } from '../page/ErrorPanel'
-import { IconCheck, IconX } from '../icons'
+import { useDisabledReason, useMe } from '../../api/session'
 import { useUserNames } from '../form/names'
+import { IconCheck, IconX } from '../icons'
+import { ErrorPanel } from '../page/ErrorPanel'
 
 const dataRights = ['data:read', 'data:write', 'backups:read', 'backups:run', 'backups:restore', 'backups:delete']
 
@@ -28,12 +28,19 @@ export function AccessCheck({ object, right: first, rights = dataRights }: Props
   const [right, setRight] = useState(first)
   const answer = useQuery({
     queryKey: ['acls', 'explain', user, right, object],
-    queryFn: () => must(api.GET('/v1/access/explain', { params: { query: { user, right, ...(object && { object }) } } })),
+    queryFn: () =>
+      must(api.GET('/v1/access/explain', { params: { query: { user, right, ...(object && { object }) } } })),
   })
   return (
     <div className="may">
       <div className="may-question">
-        <Select label="User" data={[...new Set([me, ...others.map((u) => u.value)])]} value={user} onChange={(value) => setUser(value ?? me)} searchable />
+        <Select
+          label="User"
+          data={[...new Set([me, ...others.map((u) => u.value)])]}
+          value={user}
+          onChange={(value) => setUser(value ?? me)}
+          searchable
+        />
         <Select label="Right" data={[...rights]} value={right} onChange={(value) => setRight(value ?? first)} />
       </div>
       {answer.error && <ErrorPanel problem={asProblem(answer.error)} onRetry={() => void answer.refetch()} />}

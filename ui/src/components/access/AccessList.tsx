@@ -1,21 +1,21 @@
 import { MultiSelect } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { ACL } from '../../api/types'
-import { Action } from '../page/Action'
 import { ConfirmTyped } from '../dialog/ConfirmTyped'
-import { ErrorPanel } from '../page/ErrorPanel'
-import { FormFoot } from '../form/FormFoot'
-import { AccessCheck } from './AccessCheck'
-import { useGroupNames, useUserNames } from '../form/names'
-import { notifySuccess } from '../page/notify'
-import { useDraft } from '../form/useDraft'
 import { useEscape } from '../dialog/useEscape'
+import { FormFoot } from '../form/FormFoot'
+import { useGroupNames, useUserNames } from '../form/names'
+import { useDraft } from '../form/useDraft'
 import { useSend } from '../form/useSend'
+import { Action } from '../page/Action'
+import { ErrorPanel } from '../page/ErrorPanel'
+import { notifySuccess } from '../page/notify'
+import { AccessCheck } from './AccessCheck'
 
 export type Guarded = 'clients' | 'tasks' | 'schedules' | 'repositories'
 
@@ -53,7 +53,8 @@ export function AccessList({ kind, object, right }: Props) {
     enabled: cannotRead === undefined,
   })
   if (cannotRead !== undefined) return <Frame>{<p className="cell-muted">{cannotRead}</p>}</Frame>
-  if (acl.error) return <Frame>{<ErrorPanel problem={asProblem(acl.error)} onRetry={() => void acl.refetch()} />}</Frame>
+  if (acl.error)
+    return <Frame>{<ErrorPanel problem={asProblem(acl.error)} onRetry={() => void acl.refetch()} />}</Frame>
   if (acl.data === undefined) return <Frame>{<p className="cell-muted">Loading…</p>}</Frame>
   const list = acl.data
   const close = () => setOpen(undefined)
@@ -93,7 +94,9 @@ function Frame({ children }: { children: React.ReactNode }) {
 export function accessText(acl: Pick<ACL, 'users' | 'groups'> | null): string {
   if (!acl) return 'Not restricted: group rights apply to this object as usual.'
   const who = [...acl.groups.map((group) => `group ${group}`), ...acl.users]
-  return who.length === 0 ? 'Restricted to groups with a rank of 80 or higher.' : `Restricted to ${who.join(', ')}, within the rights of their groups.`
+  return who.length === 0
+    ? 'Restricted to groups with a rank of 80 or higher.'
+    : `Restricted to ${who.join(', ')}, within the rights of their groups.`
 }
 
 function draftOf(acl: ACL | null) {
@@ -127,15 +130,47 @@ function Edit({ kind, object, acl, onDone }: Pick<Props, 'kind' | 'object'> & { 
   }
   return (
     <form className="dialog drawer-form" onSubmit={submit}>
-      <MultiSelect label="Groups" data={groupNames.map((g) => g.value)} value={groups} onChange={(groups) => form.set({ groups })} error={problem?.fields.groups} searchable hidePickedOptions />
-      <MultiSelect label="Users" data={[...new Set([...userNames.map((u) => u.value), ...users])]} value={users} onChange={(users) => form.set({ users })} error={problem?.fields.users} searchable hidePickedOptions />
-      <p className="cell-muted">Everyone else loses access, except groups with a rank of 80 or higher. The list does not grant additional rights.</p>
-      <FormFoot verb="Save" busy={busy} disabled={users.length + groups.length === 0} problem={problem} fields={['groups', 'users']} draft={form} onCancel={onDone} />
+      <MultiSelect
+        label="Groups"
+        data={groupNames.map((g) => g.value)}
+        value={groups}
+        onChange={(groups) => form.set({ groups })}
+        error={problem?.fields.groups}
+        searchable
+        hidePickedOptions
+      />
+      <MultiSelect
+        label="Users"
+        data={[...new Set([...userNames.map((u) => u.value), ...users])]}
+        value={users}
+        onChange={(users) => form.set({ users })}
+        error={problem?.fields.users}
+        searchable
+        hidePickedOptions
+      />
+      <p className="cell-muted">
+        Everyone else loses access, except groups with a rank of 80 or higher. The list does not grant additional
+        rights.
+      </p>
+      <FormFoot
+        verb="Save"
+        busy={busy}
+        disabled={users.length + groups.length === 0}
+        problem={problem}
+        fields={['groups', 'users']}
+        draft={form}
+        onCancel={onDone}
+      />
     </form>
   )
 }
 
-function OpenDialog({ kind, object, opened, onClose }: Pick<Props, 'kind' | 'object'> & { opened: boolean; onClose: () => void }) {
+function OpenDialog({
+  kind,
+  object,
+  opened,
+  onClose,
+}: Pick<Props, 'kind' | 'object'> & { opened: boolean; onClose: () => void }) {
   const queries = useQueryClient()
   const confirm = async () => {
     await must(api.DELETE('/v1/acls/{kind}/{object}', { params: { path: { kind, object: object.id } } }))
@@ -143,7 +178,13 @@ function OpenDialog({ kind, object, opened, onClose }: Pick<Props, 'kind' | 'obj
     notifySuccess(`Access to ${object.name} is no longer restricted.`)
   }
   return (
-    <ConfirmTyped opened={opened} onClose={onClose} title={`Remove the access restriction of ${object.name}?`} verb="Remove restriction" onConfirm={confirm}>
+    <ConfirmTyped
+      opened={opened}
+      onClose={onClose}
+      title={`Remove the access restriction of ${object.name}?`}
+      verb="Remove restriction"
+      onConfirm={confirm}
+    >
       <p>Everyone can then use this object within the rights of their groups.</p>
     </ConfirmTyped>
   )

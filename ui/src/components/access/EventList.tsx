@@ -1,8 +1,11 @@
 import type { Event } from '../../api/types'
-import { actionName } from './actionNames'
 import { exactTime, timeOfDay } from '../../text/format'
+import { actionName } from './actionNames'
 
-/** Returns the readable name of an actor: "ada" for "user:ada". Whatever people and nodes don't do, the cluster does. */
+/**
+ * Returns the readable name of an actor: "ada" for "user:ada". Whatever people and nodes don't do, the
+ * cluster does.
+ */
 export function actor(by: string): string {
   const [kind = '', name = ''] = by.split(':')
   if (kind === 'system' && name.startsWith('reset-password@')) return name.replace('reset-password@', 'root on ')

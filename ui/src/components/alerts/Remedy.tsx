@@ -1,7 +1,7 @@
 import type { ButtonProps } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
-import { useState, type MouseEvent } from 'react'
+import { type MouseEvent, useState } from 'react'
 import { api, must, requestId } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -9,7 +9,11 @@ import type { AlertAction } from '../../api/types'
 import { Action } from '../page/Action'
 import { notifyError, notifySuccess } from '../page/notify'
 
-type Send = (method: string, path: string, init: object) => Promise<{ data?: unknown; error?: unknown; response: Response }>
+type Send = (
+  method: string,
+  path: string,
+  init: object,
+) => Promise<{ data?: unknown; error?: unknown; response: Response }>
 
 /** Button that carries out the next step of an alert with one request to the API. */
 export function Remedy({ action, about, ...rest }: { action: AlertAction; about: string } & ButtonProps) {
@@ -26,9 +30,17 @@ export function Remedy({ action, about, ...rest }: { action: AlertAction; about:
     setBusy(true)
     try {
       const send = api.request as unknown as Send // the server names the request
-      await must(send(action.method.toLowerCase(), action.path, { body: action.body, headers: { 'Bcm-Request-Id': requestId() } }))
+      await must(
+        send(action.method.toLowerCase(), action.path, {
+          body: action.body,
+          headers: { 'Bcm-Request-Id': requestId() },
+        }),
+      )
       notifySuccess(`${action.label}: started for ${about}.`)
-      await Promise.all([queries.invalidateQueries({ queryKey: keys.all('alerts') }), queries.invalidateQueries({ queryKey: keys.all('protection') })])
+      await Promise.all([
+        queries.invalidateQueries({ queryKey: keys.all('alerts') }),
+        queries.invalidateQueries({ queryKey: keys.all('protection') }),
+      ])
     } catch (thrown) {
       notifyError(`${action.label}: failed`, thrown)
     } finally {

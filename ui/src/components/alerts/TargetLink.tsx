@@ -19,7 +19,10 @@ const pages = {
 } as const
 
 /** Links to the page that shows the cause of an alert. */
-export function TargetLink({ to, ...rest }: { to: Target } & Pick<ComponentProps<'a'>, 'className' | 'style' | 'children'>) {
+export function TargetLink({
+  to,
+  ...rest
+}: { to: Target } & Pick<ComponentProps<'a'>, 'className' | 'style' | 'children'>) {
   if (to.page === 'backup') {
     return <Link to="/backups/$id" params={{ id: to.id ?? '' }} {...rest} />
   }

@@ -2,7 +2,21 @@ import type { Alert } from '../../api/types'
 
 /** The page that shows the cause of an alert. */
 export interface Target {
-  page: 'alerts' | 'nodes' | 'backups' | 'tasks' | 'clients' | 'repositories' | 'approvals' | 'sync' | 'cluster' | 'users' | 'groups' | 'settings' | 'backup' | 'notifications'
+  page:
+    | 'alerts'
+    | 'nodes'
+    | 'backups'
+    | 'tasks'
+    | 'clients'
+    | 'repositories'
+    | 'approvals'
+    | 'sync'
+    | 'cluster'
+    | 'users'
+    | 'groups'
+    | 'settings'
+    | 'backup'
+    | 'notifications'
   search?: Record<string, string>
   id?: string
   /** The part of the page to scroll to. */

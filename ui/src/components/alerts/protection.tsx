@@ -5,8 +5,8 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useRight, useStats } from '../../api/session'
 import type { ClientProtection } from '../../api/types'
+import { count, plural } from '../../text/format'
 import { Ago } from '../page/Ago'
-import { count } from '../../text/format'
 import { Remedy } from './Remedy'
 
 const query = { limit: 5 }
@@ -31,7 +31,7 @@ export function useServerClientsText(): string {
   if (judged === undefined || !stats?.nodes.by_role['sesam-server'] || stats.clients <= judged) return ''
 
   const others = stats.clients - judged
-  return `SEP sesam servers are responsible for ${count(others)} more ${others === 1 ? 'client' : 'clients'}, which makes ${count(stats.clients)} in all.`
+  return `SEP sesam servers have ${plural(others, 'more client')}, which makes ${count(stats.clients)} in all.`
 }
 
 /** Returns how well one client is protected. */
@@ -56,7 +56,12 @@ export function LastBackup({ row: { newest_backup_at: newest, failure } }: { row
     <span className="last-backup">
       <Ago at={newest} />
       {failure && (
-        <Link to="/backups/$id" params={{ id: failure.backup }} title={`${failure.task}: ${failure.error}`} onClick={(event) => event.stopPropagation()}>
+        <Link
+          to="/backups/$id"
+          params={{ id: failure.backup }}
+          title={`${failure.task}: ${failure.error}`}
+          onClick={(event) => event.stopPropagation()}
+        >
           failed <Ago at={failure.at} />
         </Link>
       )}
@@ -91,6 +96,12 @@ export function NextStep({ row, otherwise = null }: { row: ClientProtection; oth
   }
   const task = row.failure ?? row.tasks.find(({ status }) => !isFine(status))
   if (!task || row.status === 'at_risk') return otherwise
-  const action = { label: 'Run task', method: 'POST', path: '/v1/backups', body: { task: task.task }, right: 'backups:run' }
+  const action = {
+    label: 'Run task',
+    method: 'POST',
+    path: '/v1/backups',
+    body: { task: task.task },
+    right: 'backups:run',
+  }
   return <Remedy action={action} about={task.task} size="compact-sm" />
 }

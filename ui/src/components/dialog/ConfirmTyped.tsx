@@ -1,8 +1,8 @@
 import { Button, TextInput } from '@mantine/core'
-import { useEffect, useId, useState, type FormEvent, type ReactNode } from 'react'
+import { type FormEvent, type ReactNode, useEffect, useId, useState } from 'react'
 import { asProblem, type Problem } from '../../api/problem'
-import { Modal } from './Dialog'
 import { ErrorPanel } from '../page/ErrorPanel'
+import { Modal } from './Dialog'
 
 interface Props {
   opened: boolean

@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react'
-import { Drawer } from './Dialog'
 import { ObjectError } from '../page/ErrorPanel'
+import { Drawer } from './Dialog'
 
 /** The query of one object. */
 export interface ObjectQuery<T> {
@@ -24,7 +24,12 @@ interface Props<T> {
 export function DetailsDrawer<T>({ name, query, size, title, onClose, children }: Props<T>) {
   const data = name === '' ? undefined : query.data
   return (
-    <Drawer opened={name !== ''} onClose={onClose} size={size} title={<span className="drawer-title">{title(data)}</span>}>
+    <Drawer
+      opened={name !== ''}
+      onClose={onClose}
+      size={size}
+      title={<span className="drawer-title">{title(data)}</span>}
+    >
       {query.error && <ObjectError error={query.error} onRetry={() => void query.refetch()} />}
       {data && children(data)}
     </Drawer>

@@ -1,4 +1,4 @@
-import { Drawer as PlainDrawer, Modal as PlainModal, type DrawerProps, type ModalProps } from '@mantine/core'
+import { type DrawerProps, type ModalProps, Drawer as PlainDrawer, Modal as PlainModal } from '@mantine/core'
 import { Banner } from '../page/Banner'
 import { useEscape } from './useEscape'
 

@@ -1,9 +1,9 @@
 import { useQueryClient } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 import { keys, type Noun } from '../../api/queries'
-import { ConfirmTyped } from './ConfirmTyped'
 import { plural } from '../../text/format'
 import { each } from '../page/notify'
+import { ConfirmTyped } from './ConfirmTyped'
 
 interface Props {
   noun: Noun
@@ -24,7 +24,11 @@ export function RemoveDialog({ noun, one, objects, remove, onClose, onDone, chil
   const queries = useQueryClient()
   const only = objects.length === 1 ? objects[0] : undefined
   const confirm = async () => {
-    const failed = await each(objects.map((object) => object.id), (n) => `${plural(n, one)} removed.`, remove)
+    const failed = await each(
+      objects.map((object) => object.id),
+      (n) => `${plural(n, one)} removed.`,
+      remove,
+    )
     onDone(failed)
     await queries.invalidateQueries({ queryKey: keys.all(noun) })
     void queries.invalidateQueries({ queryKey: keys.stats })

@@ -35,7 +35,8 @@ export function ConflictQuestion({ conflicts, texts = {}, onTakeTheirs }: Props)
   return (
     <section ref={section} className="edit-conflict" role="alert" tabIndex={-1}>
       <p>
-        <b>Not saved yet.</b> While you were editing, somebody else changed the same {conflicts.length === 1 ? 'field' : 'fields'}. Which values do you want to keep?
+        <b>Not saved yet.</b> While you were editing, somebody else changed the same{' '}
+        {conflicts.length === 1 ? 'field' : 'fields'}. Which values do you want to keep?
       </p>
       <table>
         <thead>

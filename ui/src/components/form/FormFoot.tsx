@@ -1,7 +1,7 @@
 import { Button } from '@mantine/core'
 import type { Problem } from '../../api/problem'
-import { ConflictQuestion, type FieldTexts } from './ConflictQuestion'
 import { ErrorPanel } from '../page/ErrorPanel'
+import { ConflictQuestion, type FieldTexts } from './ConflictQuestion'
 import type { Draft } from './useDraft'
 
 interface Props {
@@ -22,12 +22,27 @@ interface Props {
 }
 
 /** The foot of a form, with errors that no field shows, and the buttons. */
-export function FormFoot({ verb, busy, disabled, problem, fields = [], draft, texts, onCancel, cancel = 'Cancel' }: Props) {
-  const shownByFields = problem !== undefined && Object.keys(problem.fields).length > 0 && Object.keys(problem.fields).every((f) => fields.includes(f))
+export function FormFoot({
+  verb,
+  busy,
+  disabled,
+  problem,
+  fields = [],
+  draft,
+  texts,
+  onCancel,
+  cancel = 'Cancel',
+}: Props) {
+  const shownByFields =
+    problem !== undefined &&
+    Object.keys(problem.fields).length > 0 &&
+    Object.keys(problem.fields).every((f) => fields.includes(f))
   return (
     <>
       {problem && !shownByFields && <ErrorPanel problem={problem} />}
-      {draft && draft.conflicts.length > 0 && <ConflictQuestion conflicts={draft.conflicts} texts={texts} onTakeTheirs={draft.takeTheirs} />}
+      {draft && draft.conflicts.length > 0 && (
+        <ConflictQuestion conflicts={draft.conflicts} texts={texts} onTakeTheirs={draft.takeTheirs} />
+      )}
       <div className="dialog-buttons">
         {draft?.restored && (
           <p className="form-restored" role="status">

@@ -13,7 +13,12 @@ interface Props {
 /** Checkboxes for the days of a week. */
 export function Weekdays({ label, description, values, onChange }: Props) {
   return (
-    <Checkbox.Group label={label} description={description} value={values} onChange={(chosen) => onChange(weekdays.filter((day) => chosen.includes(day)))}>
+    <Checkbox.Group
+      label={label}
+      description={description}
+      value={values}
+      onChange={(chosen) => onChange(weekdays.filter((day) => chosen.includes(day)))}
+    >
       <div className="weekdays">
         {weekdays.map((day) => (
           <Checkbox key={day} value={day} label={dayName(day)} size="xs" />

@@ -43,7 +43,12 @@ const maxAttempts = 3
  * Saves the changes from base to mine without losing those of others. It throws an
  * EditConflict if both have changed the same field.
  */
-export async function saveEdit<T extends object, O, R>(base: T, mine: T, edit: Edit<T, O, R>, requestKey: string): Promise<R> {
+export async function saveEdit<T extends object, O, R>(
+  base: T,
+  mine: T,
+  edit: Edit<T, O, R>,
+  requestKey: string,
+): Promise<R> {
   for (let attempt = 1; ; attempt++) {
     const current = await edit.read()
     const theirs = edit.draftOf(current)

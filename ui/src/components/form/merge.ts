@@ -37,7 +37,9 @@ export function withValue<T>(values: T, path: string, value: unknown): T {
 
 /** Returns the paths of all single values. A list counts as one value. */
 function pathsOf(values: object): string[] {
-  return Object.entries(values).flatMap(([name, value]) => (hasFields(value) ? pathsOf(value).map((path) => `${name}.${path}`) : [name]))
+  return Object.entries(values).flatMap(([name, value]) =>
+    hasFields(value) ? pathsOf(value).map((path) => `${name}.${path}`) : [name],
+  )
 }
 
 /**

@@ -44,7 +44,10 @@ export function useClientNames(scope: Scope = 'cluster'): Choice[] {
   return choices(found.data?.items)
 }
 
-/** Returns the schedules of the cluster or of a SEP sesam server. They are polled because their next runs change over time. */
+/**
+ * Returns the schedules of the cluster or of a SEP sesam server. They are polled because their next
+ * runs change over time.
+ */
 export function useSchedules(origin = clusterOrigin) {
   const filter = { ...query, origin: [origin] }
   return useQuery({

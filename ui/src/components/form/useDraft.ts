@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react'
 import { useMe } from '../../api/session'
-import { EditConflict, saveEdit, type Edit } from './edit'
+import { type Edit, EditConflict, saveEdit } from './edit'
 import { equal, valueAt, withValue } from './merge'
 
 const prefix = 'bcm-draft/'
@@ -40,7 +40,11 @@ export interface Draft<T extends object> {
  * changes that others make to the rest in the meantime are not reverted. Their old values
  * are stored too, to notice conflicts. Secrets are never stored.
  */
-export function useDraft<T extends object>(form: string, first: T | (() => T), secrets: readonly (keyof T)[] = []): Draft<T> {
+export function useDraft<T extends object>(
+  form: string,
+  first: T | (() => T),
+  secrets: readonly (keyof T)[] = [],
+): Draft<T> {
   const key = `${prefix}${useMe().user.name}/${form}`
   const [latest, setLatest] = useState<T>(first)
   const [found] = useState(() => read(key, latest, secrets))
@@ -150,7 +154,8 @@ function read<T extends object>(key: string, first: T, secrets: readonly (keyof 
 
 /** Whether a stored value has the shape that the form expects. Another version of the console may have stored it. */
 function fits(value: unknown, like: unknown): boolean {
-  if (Array.isArray(like)) return Array.isArray(value) && (like.length === 0 || value.every((one) => fits(one, like[0])))
+  if (Array.isArray(like))
+    return Array.isArray(value) && (like.length === 0 || value.every((one) => fits(one, like[0])))
   if (typeof like !== 'object' || like === null) return typeof value === typeof like
   if (typeof value !== 'object' || value === null) return false
   return Object.entries(like).every(([name, part]) => fits((value as Record<string, unknown>)[name], part))

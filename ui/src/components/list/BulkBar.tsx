@@ -3,7 +3,15 @@ import { count } from '../../text/format'
 import { IconX } from '../icons'
 
 /** Actions for the selected rows, shown at the foot of a list. */
-export function BulkBar({ selected, onClear, children }: { selected: number; onClear: () => void; children: ReactNode }) {
+export function BulkBar({
+  selected,
+  onClear,
+  children,
+}: {
+  selected: number
+  onClear: () => void
+  children: ReactNode
+}) {
   if (selected === 0) return null
   return (
     <div className="bulk" role="region" aria-label="Selected rows">

@@ -1,14 +1,14 @@
 import { useVirtualizer } from '@tanstack/react-virtual'
-import { useEffect, useId, useMemo, useRef, useState, type ReactNode } from 'react'
+import { type ReactNode, useEffect, useId, useMemo, useRef, useState } from 'react'
 import type { List } from '../../api/list'
+import { count, many, plural } from '../../text/format'
+import { useDelayed, useNarrow } from '../hooks'
 import { Empty } from '../page/Empty'
 import { ErrorPanel } from '../page/ErrorPanel'
 import { checkboxWidth, fitColumns, useWidth } from './fitColumns'
-import { count, many, plural } from '../../text/format'
 import { GridHead, nextSort } from './GridHead'
 import { GridRow } from './GridRow'
 import { useGridKeys } from './gridKeys'
-import { useDelayed, useNarrow } from '../hooks'
 import './grid.css'
 
 export interface Column<T> {
@@ -64,7 +64,10 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
   const selectable = onSelect !== undefined
 
   const width = useWidth(scroller)
-  const fitting = useMemo(() => fitColumns(props.columns, { width, selectable, sort }), [props.columns, width, selectable, sort])
+  const fitting = useMemo(
+    () => fitColumns(props.columns, { width, selectable, sort }),
+    [props.columns, width, selectable, sort],
+  )
   const narrow = useNarrow() || !fitting
   const columns = fitting ?? props.columns
 
@@ -113,7 +116,9 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
   const active = keys.head >= 0 ? `${id}-h${keys.head}` : pointed
 
   const slow = useDelayed(list.loading, 150)
-  const template = { '--columns': [...(onSelect ? [`${checkboxWidth}px`] : []), ...columns.map((c) => c.width)].join(' ') } as React.CSSProperties
+  const template = {
+    '--columns': [...(onSelect ? [`${checkboxWidth}px`] : []), ...columns.map((c) => c.width)].join(' '),
+  } as React.CSSProperties
   return (
     <div className="grid-frame" style={template}>
       <div
@@ -133,7 +138,15 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
         onPointerEnter={() => list.hold(true)}
         onPointerLeave={(e) => list.hold(e.currentTarget.contains(document.activeElement))}
       >
-        <GridHead id={id} columns={columns} sort={sort} onSort={props.onSort} head={keys.head} hidden={narrow} selectable={selectable} />
+        <GridHead
+          id={id}
+          columns={columns}
+          sort={sort}
+          onSort={props.onSort}
+          head={keys.head}
+          hidden={narrow}
+          selectable={selectable}
+        />
         <div className="grid-body" role="rowgroup" style={{ height: rows * height }}>
           {items.map((item) => (
             <GridRow
@@ -176,7 +189,13 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
           <ErrorPanel problem={list.problem} onRetry={list.refresh} />
         </div>
       )}
-      <GridFoot noun={noun} list={list} first={virtual.range?.startIndex ?? 0} last={virtual.range?.endIndex ?? 0} selectable={selectable} />
+      <GridFoot
+        noun={noun}
+        list={list}
+        first={virtual.range?.startIndex ?? 0}
+        last={virtual.range?.endIndex ?? 0}
+        selectable={selectable}
+      />
     </div>
   )
 }
@@ -210,7 +229,8 @@ function GridFoot({ noun, list, first, last, selectable }: FootProps) {
   return (
     <div className="grid-foot">
       <span role="status">
-        {list.total > 0 && (first === 0 && shown === list.total ? all : `${count(first + 1)}–${count(shown)} of ${all}`)}
+        {list.total > 0 &&
+          (first === 0 && shown === list.total ? all : `${count(first + 1)}–${count(shown)} of ${all}`)}
         {list.total > maxRows && `. Filter the list to see rows after the first ${count(maxRows)}.`}
       </span>
       {list.moved > 0 && (
@@ -219,7 +239,12 @@ function GridFoot({ noun, list, first, last, selectable }: FootProps) {
         </button>
       )}
       <span className="grid-hints" aria-hidden="true">
-        <kbd>↑</kbd> <kbd>↓</kbd> move <kbd>Enter</kbd> open {selectable && <><kbd>Space</kbd> select </>}
+        <kbd>↑</kbd> <kbd>↓</kbd> move <kbd>Enter</kbd> open{' '}
+        {selectable && (
+          <>
+            <kbd>Space</kbd> select{' '}
+          </>
+        )}
         <kbd>/</kbd> search
       </span>
     </div>

@@ -13,15 +13,31 @@ export function DayFilter({ from, to, onChange }: Props) {
   return (
     <Popover shadow="md" position="bottom-start" trapFocus>
       <Popover.Target>
-        <Button variant="default" className={words ? 'filter is-set' : 'filter'} rightSection={<IconChevron size={15} aria-hidden="true" />}>
+        <Button
+          variant="default"
+          className={words ? 'filter is-set' : 'filter'}
+          rightSection={<IconChevron size={15} aria-hidden="true" />}
+        >
           Date
           {words && <b>{words}</b>}
         </Button>
       </Popover.Target>
       <Popover.Dropdown aria-label="Date">
         <div className="filter-days">
-          <TextInput type="date" label="From" value={from} max={to || undefined} onChange={(e) => onChange({ from: e.currentTarget.value })} />
-          <TextInput type="date" label="To" value={to} min={from || undefined} onChange={(e) => onChange({ to: e.currentTarget.value })} />
+          <TextInput
+            type="date"
+            label="From"
+            value={from}
+            max={to || undefined}
+            onChange={(e) => onChange({ from: e.currentTarget.value })}
+          />
+          <TextInput
+            type="date"
+            label="To"
+            value={to}
+            min={from || undefined}
+            onChange={(e) => onChange({ to: e.currentTarget.value })}
+          />
           <Button variant="default" onClick={() => onChange({ from: '', to: '' })}>
             Any date
           </Button>

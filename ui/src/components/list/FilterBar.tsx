@@ -1,5 +1,5 @@
 import { Button, Menu, TextInput } from '@mantine/core'
-import { useEffect, useRef, useState, type ReactNode } from 'react'
+import { type ReactNode, useEffect, useRef, useState } from 'react'
 import { count } from '../../text/format'
 import { IconChevron, IconSearch } from '../icons'
 import { searchFieldId } from '../page/shortcuts'
@@ -86,7 +86,9 @@ interface FilterProps {
 
 /** A menu of values. Rows match if they have any of the selected ones. */
 export function Filter({ name, choices, values, onChange }: FilterProps) {
-  const others: Choice[] = values.filter((v) => choices.every((c) => c.value !== v)).map((value) => ({ value, label: value }))
+  const others: Choice[] = values
+    .filter((v) => choices.every((c) => c.value !== v))
+    .map((value) => ({ value, label: value }))
   const shown = [...choices, ...others]
   const only = values.length === 1 ? shown.find((c) => c.value === values[0])?.label : undefined
   return (
@@ -109,7 +111,9 @@ export function Filter({ name, choices, values, onChange }: FilterProps) {
               key={choice.value}
               value={choice.value}
               closeMenuOnClick={false}
-              rightSection={choice.count === undefined ? undefined : <span className="filter-count">{count(choice.count)}</span>}
+              rightSection={
+                choice.count === undefined ? undefined : <span className="filter-count">{count(choice.count)}</span>
+              }
             >
               {choice.label}
             </Menu.CheckboxItem>

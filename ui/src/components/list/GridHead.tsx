@@ -1,5 +1,5 @@
-import type { Column } from './DataGrid'
 import { IconArrowDown, IconArrowUp } from '../icons'
+import type { Column } from './DataGrid'
 
 interface Props<T> {
   id: string

@@ -1,4 +1,4 @@
-import { useLayoutEffect, useState, type RefObject } from 'react'
+import { type RefObject, useLayoutEffect, useState } from 'react'
 
 /** What decides whether a column is shown. */
 interface Sized {
@@ -39,7 +39,10 @@ interface Space {
 export function fitColumns<C extends Sized>(columns: C[], { width, selectable, sort }: Space): C[] | undefined {
   const available = width - (selectable ? checkboxWidth + gap : 0)
   const isSorted = (column: C) => Number(column.sort === sort.replace(/^-/, ''))
-  const optional = columns.slice(leading).filter(({ essential }) => !essential).sort((a, b) => isSorted(b) - isSorted(a))
+  const optional = columns
+    .slice(leading)
+    .filter(({ essential }) => !essential)
+    .sort((a, b) => isSorted(b) - isSorted(a))
 
   let shown = columns
   while (minimumWidth(shown) > available) {

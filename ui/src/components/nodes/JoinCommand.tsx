@@ -72,7 +72,9 @@ function PackageHint() {
     <div className="dialog-text">
       <p className="secret-label">First install bcm on the machine</p>
       <p>
-        Use the same package as for the managers; <code>make dist</code> builds it in the folder <code>dist</code> of the source code. Copy it to the machine, and run <code>apt-get install ./bcm_*.deb</code> or <code>dnf install ./bcm-*.rpm</code>.
+        Use the same package as for the managers; <code>make dist</code> builds it in the folder <code>dist</code> of
+        the source code. Copy it to the machine, and run <code>apt-get install ./bcm_*.deb</code> or{' '}
+        <code>dnf install ./bcm-*.rpm</code>.
       </p>
     </div>
   )

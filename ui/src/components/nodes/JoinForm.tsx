@@ -1,15 +1,15 @@
 import { Checkbox, NumberInput, Select, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { MadeJoinToken } from '../../api/types'
 import { FormFoot } from '../form/FormFoot'
-import { JoinCommand } from './JoinCommand'
-import { roleName, roles } from './roles'
 import { useDraft } from '../form/useDraft'
 import { useSend } from '../form/useSend'
+import { JoinCommand } from './JoinCommand'
+import { roleName, roles } from './roles'
 
 /** The agent of a client joins with a token for that client. */
 const choices = [...roles.filter((role) => role !== 'cluster-manager' && role !== 'backup-client'), 'cluster-manager']
@@ -35,17 +35,38 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const made = await must(api.POST('/v1/join-tokens', { body: { name: name.trim(), roles: chosen, ttl, uses }, headers: { 'Bcm-Request-Id': requestKey } }))
+      const made = await must(
+        api.POST('/v1/join-tokens', {
+          body: { name: name.trim(), roles: chosen, ttl, uses },
+          headers: { 'Bcm-Request-Id': requestKey },
+        }),
+      )
       await queries.invalidateQueries({ queryKey: keys.all('join-tokens') })
       form.forget()
       setToken(made)
     })
   }
   if (token) {
-    const note = 'Anyone who has this command can join nodes with these roles until the token is used up, expires or is revoked.'
-    return <JoinCommand token={token} label={token.uses === 1 ? 'Then run this command as root on the new node' : 'Then run this command as root on each new node'} note={note} onClose={onClose}>
-<p><Link to="/nodes" search={{ role: token.roles }}>Show the nodes with these roles</Link></p>
-</JoinCommand>
+    const note =
+      'Anyone who has this command can join nodes with these roles until the token is used up, expires or is revoked.'
+    return (
+      <JoinCommand
+        token={token}
+        label={
+          token.uses === 1
+            ? 'Then run this command as root on the new node'
+            : 'Then run this command as root on each new node'
+        }
+        note={note}
+        onClose={onClose}
+      >
+        <p>
+          <Link to="/nodes" search={{ role: token.roles }}>
+            Show the nodes with these roles
+          </Link>
+        </p>
+      </JoinCommand>
+    )
   }
   return (
     <form className="dialog form" onSubmit={submit}>
@@ -70,11 +91,40 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
         {problem?.fields.roles && <p className="form-error">{problem.fields.roles}</p>}
       </fieldset>
       <div className="form-row">
-        <Select label="Valid for" data={joinTimes} value={ttl} onChange={(value) => form.set({ ttl: value ?? ttl })} error={problem?.fields.ttl} />
-        <NumberInput label="Number of nodes" min={1} max={1000} value={uses} onChange={(value) => form.set({ uses: Number(value) || 1 })} error={problem?.fields.uses} hideControls />
+        <Select
+          label="Valid for"
+          data={joinTimes}
+          value={ttl}
+          onChange={(value) => form.set({ ttl: value ?? ttl })}
+          error={problem?.fields.ttl}
+        />
+        <NumberInput
+          label="Number of nodes"
+          min={1}
+          max={1000}
+          value={uses}
+          onChange={(value) => form.set({ uses: Number(value) || 1 })}
+          error={problem?.fields.uses}
+          hideControls
+        />
       </div>
-      <TextInput label="Description" placeholder="Optional" value={name} onChange={(event) => form.set({ name: event.currentTarget.value })} error={problem?.fields.name} autoComplete="off" />
-      <FormFoot verb="Create" busy={busy} disabled={chosen.length === 0} problem={problem} fields={['roles', 'ttl', 'uses', 'name']} draft={form} onCancel={onClose} />
+      <TextInput
+        label="Description"
+        placeholder="Optional"
+        value={name}
+        onChange={(event) => form.set({ name: event.currentTarget.value })}
+        error={problem?.fields.name}
+        autoComplete="off"
+      />
+      <FormFoot
+        verb="Create"
+        busy={busy}
+        disabled={chosen.length === 0}
+        problem={problem}
+        fields={['roles', 'ttl', 'uses', 'name']}
+        draft={form}
+        onCancel={onClose}
+      />
     </form>
   )
 }

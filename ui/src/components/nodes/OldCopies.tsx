@@ -4,9 +4,9 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { OldCopies as Old } from '../../api/types'
-import { Action } from '../page/Action'
-import { ConfirmTyped } from '../dialog/ConfirmTyped'
 import { bytes, dateTime } from '../../text/format'
+import { ConfirmTyped } from '../dialog/ConfirmTyped'
+import { Action } from '../page/Action'
 import { notifySuccess } from '../page/notify'
 
 /** Says how much space old copies take, and when it comes back. */

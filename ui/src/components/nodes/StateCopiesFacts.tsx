@@ -1,10 +1,15 @@
 import type { StateCopies } from '../../api/types'
+import { bytes } from '../../text/format'
 import { Ago } from '../page/Ago'
 import { Details } from '../page/Details'
-import { bytes } from '../../text/format'
 
 const words = {
-  off: { tone: 'blue', text: 'State copies are off because no passphrase is set. If all managers are lost, you can only recover from a saved recovery kit or snapshot.' },
+  off: {
+    tone: 'blue',
+    text:
+      'State copies are off because no passphrase is set. ' +
+      'If all managers are lost, you can only recover from a saved recovery kit or snapshot.',
+  },
   waiting: { tone: 'blue', text: 'The first copy is being created and tested.' },
   good: { tone: 'green', text: 'The cluster can be recovered from its storages.' },
   failing: { tone: 'red', text: '' },

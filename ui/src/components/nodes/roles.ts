@@ -12,10 +12,25 @@ interface Role {
 /** A node with several roles gets the icon of the first one here. */
 const known: Role[] = [
   { id: 'cluster-manager', name: 'Manager', icon: IconManager },
-  { id: 'backup-manager', name: 'Backup manager', icon: IconNodes, tier: { title: 'Backup managers', note: 'run the jobs' } },
+  {
+    id: 'backup-manager',
+    name: 'Backup manager',
+    icon: IconNodes,
+    tier: { title: 'Backup managers', note: 'run the jobs' },
+  },
   { id: 'backup-client', name: 'Client agent', icon: IconClients },
-  { id: 'sesam-server', name: 'SEP sesam server', icon: IconSesam, tier: { title: 'SEP sesam servers', note: 'data sources' } },
-  { id: 'backup-storage', name: 'Backup storage', icon: IconBackups, tier: { title: 'Backup storages', note: 'store the data' } },
+  {
+    id: 'sesam-server',
+    name: 'SEP sesam server',
+    icon: IconSesam,
+    tier: { title: 'SEP sesam servers', note: 'data sources' },
+  },
+  {
+    id: 'backup-storage',
+    name: 'Backup storage',
+    icon: IconBackups,
+    tier: { title: 'Backup storages', note: 'store the data' },
+  },
 ]
 
 /** The roles of nodes. */

@@ -29,7 +29,9 @@ export function useOutage(): Outage | undefined {
   const { by } = useResponder()
   const href = useLocation({ select: (location) => location.href })
   const managers = useManagers().data?.items ?? [] // loaded now, since this manager can't provide them later
-  const others = managers.filter(({ name, address }) => name !== by && address).map(({ name, address }) => ({ name, url: `https://${address}${href}` }))
+  const others = managers
+    .filter(({ name, address }) => name !== by && address)
+    .map(({ name, address }) => ({ name, url: `https://${address}${href}` }))
 
   if (disconnected) return { kind: 'disconnected', since, others }
   return leaderless ? { kind: 'leaderless', since: leaderlessSince, others: [] } : undefined
@@ -37,13 +39,19 @@ export function useOutage(): Outage | undefined {
 
 function outageText({ kind, since }: Outage, inDialog: boolean): string {
   const time = timeOfDay(since)
-  if (kind === 'leaderless') return `Read-only: the managers have had no leader since ${time}. Running backups continue.`
+  if (kind === 'leaderless')
+    return `Read-only: the managers have had no leader since ${time}. Running backups continue.`
 
-  const effect = inDialog ? 'Nothing can be saved until it is back. Your entries stay in this tab.' : 'You see the data from that time. The page reconnects automatically.'
+  const effect = inDialog
+    ? 'Nothing can be saved until it is back. Your entries stay in this tab.'
+    : 'You see the data from that time. The page reconnects automatically.'
   return `This manager has not responded since ${time}. ${effect}`
 }
 
-/** Warns that the manager is not responding, or that the cluster has no leader. Dialogs repeat it, since they cover the page. */
+/**
+ * Warns that the manager is not responding, or that the cluster has no leader. Dialogs repeat it,
+ * since they cover the page.
+ */
 export function Banner({ inDialog = false }: { inDialog?: boolean }) {
   const outage = useContext(OutageContext)
   if (!outage) return null

@@ -1,7 +1,7 @@
 import { Button } from '@mantine/core'
 import { asProblem, type Problem } from '../../api/problem'
-import { Empty } from './Empty'
 import { IconError } from '../icons'
+import { Empty } from './Empty'
 
 /** An error message, with a retry button if onRetry is set. */
 export function ErrorPanel({ problem, onRetry }: { problem: Problem; onRetry?: () => void }) {
@@ -24,6 +24,7 @@ export function ErrorPanel({ problem, onRetry }: { problem: Problem; onRetry?: (
 /** Says why an object can't be shown. Retrying does not help if it does not exist. */
 export function ObjectError({ error, onRetry }: { error: Error; onRetry: () => void }) {
   const problem = asProblem(error)
-  if (problem.status === 404) return <Empty title="Not found">It may have been removed or renamed, or the link may be wrong.</Empty>
+  if (problem.status === 404)
+    return <Empty title="Not found">It may have been removed or renamed, or the link may be wrong.</Empty>
   return <ErrorPanel problem={problem} onRetry={onRetry} />
 }

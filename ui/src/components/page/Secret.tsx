@@ -15,7 +15,19 @@ export function Secret({ label, text }: { label: string; text: string }) {
 }
 
 /** Shows a new secret, which the server can't show again. */
-export function SecretOnce({ label, text, note, onClose, children }: { label: string; text: string; note: string; onClose: () => void; children?: ReactNode }) {
+export function SecretOnce({
+  label,
+  text,
+  note,
+  onClose,
+  children,
+}: {
+  label: string
+  text: string
+  note: string
+  onClose: () => void
+  children?: ReactNode
+}) {
   return (
     <div className="dialog">
       <Secret label={label} text={text} />

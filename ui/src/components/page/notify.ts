@@ -17,7 +17,11 @@ export function notifyError(title: string, thrown: unknown) {
  * Runs an action for each id, four at a time, and shows the result. Returns the
  * ids that failed, so that they can stay selected.
  */
-export async function each(ids: string[], done: (n: number) => string, act: (id: string) => Promise<unknown>): Promise<string[]> {
+export async function each(
+  ids: string[],
+  done: (n: number) => string,
+  act: (id: string) => Promise<unknown>,
+): Promise<string[]> {
   const failed: string[] = []
   let reason: unknown
   const waiting = [...ids]

@@ -4,8 +4,8 @@ import { useState } from 'react'
 import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
-import { ErrorPanel } from '../page/ErrorPanel'
 import { count, plural } from '../../text/format'
+import { ErrorPanel } from '../page/ErrorPanel'
 
 interface Props {
   noun: 'backups' | 'jobs'
@@ -45,16 +45,23 @@ export function AllWarnings({ noun, id, warnings }: Props) {
       {list.error && <ErrorPanel problem={asProblem(list.error)} onRetry={() => void list.refetch()} />}
       {last && (
         <ol className="warnings" tabIndex={0} aria-label="Warnings">
-          {list.data!.pages.flatMap((p) => p.items).map((w, i) => (
-            <li key={i}>
-              {w.path && <b>{w.path}: </b>}
-              {w.reason}
-            </li>
-          ))}
+          {list
+            .data!.pages.flatMap((p) => p.items)
+            .map((w, i) => (
+              <li key={i}>
+                {w.path && <b>{w.path}: </b>}
+                {w.reason}
+              </li>
+            ))}
         </ol>
       )}
       {list.hasNextPage && (
-        <Button variant="default" className="all-warnings" loading={list.isFetchingNextPage} onClick={() => void list.fetchNextPage()}>
+        <Button
+          variant="default"
+          className="all-warnings"
+          loading={list.isFetchingNextPage}
+          onClick={() => void list.fetchNextPage()}
+        >
           Show more
         </Button>
       )}

@@ -1,25 +1,26 @@
 import { Link } from '@tanstack/react-router'
-import { useState, type ReactNode } from 'react'
+import { type ReactNode, useState } from 'react'
 import { useDisabledReason } from '../../api/session'
 import type { DrillReport, Job } from '../../api/types'
-import { Action } from '../page/Action'
-import { Ago } from '../page/Ago'
-import { AllWarnings } from './AllWarnings'
-import { Code, Details } from '../page/Details'
 import { bytes, count, dateTime } from '../../text/format'
 import { useNow } from '../hooks'
-import { changesOf, changeVerb, kindText, outcome, useCancelJob, whatOf, whereTo } from './jobs'
+import { Action } from '../page/Action'
+import { Ago } from '../page/Ago'
+import { Code, Details } from '../page/Details'
+import { notifyError, notifySuccess } from '../page/notify'
 import { Progress } from '../status/Meter'
-import { notifySuccess, notifyError } from '../page/notify'
-import { fraction, isLive, progressText, took, waitText } from './run'
 import { StateBadge } from '../status/StateBadge'
 import { lookOf, runStates } from '../status/states'
+import { AllWarnings } from './AllWarnings'
+import { changesOf, changeVerb, kindText, outcome, useCancelJob, whatOf, whereTo } from './jobs'
+import { fraction, isLive, progressText, took, waitText } from './run'
 import './job.css'
 
 const rights: Record<string, string> = { restore: 'backups:restore', verify: 'backups:run', drill: 'backups:run' }
 
 export function JobBadge({ job }: { job: Job }) {
-  if (job.dry_run && job.status === 'succeeded') return <StateBadge look={{ ...runStates.succeeded, word: 'Dry run', tone: 'grey' }} title="Nothing was written." />
+  if (job.dry_run && job.status === 'succeeded')
+    return <StateBadge look={{ ...runStates.succeeded, word: 'Dry run', tone: 'grey' }} title="Nothing was written." />
   return <StateBadge look={lookOf(runStates, job.status)} title={job.error || undefined} />
 }
 
@@ -54,7 +55,10 @@ export function JobState({ job }: { job: Job }) {
     <div className="job">
       <Progress label={`Progress of this ${kindText(job).toLowerCase()}`} value={fraction(job.progress)} />
       <div className="job-line">
-        <span className="cell-muted">{progressText(job.progress) || (job.status === 'running' ? 'Starting' : (waitText(job) ?? 'Waiting for a node'))}</span>
+        <span className="cell-muted">
+          {progressText(job.progress) ||
+            (job.status === 'running' ? 'Starting' : (waitText(job) ?? 'Waiting for a node'))}
+        </span>
         <Action onClick={stop} disabledReason={job.cancelling || asked ? 'Already being cancelled.' : disabledReason}>
           Cancel
         </Action>
@@ -122,7 +126,12 @@ export function JobFacts({ job }: { job: Job }) {
   }
   if (job.client) rows.push(['Client', job.client])
   if (job.backup) {
-    rows.push(['Backup', <Link key="backup" to="/backups/$id" params={{ id: job.backup }} className="plain-link">{job.backup}</Link>])
+    rows.push([
+      'Backup',
+      <Link key="backup" to="/backups/$id" params={{ id: job.backup }} className="plain-link">
+        {job.backup}
+      </Link>,
+    ])
   }
   rows.push(['Repository', job.repository])
   if (job.storage) rows.push(['Storage', job.storage])

@@ -1,12 +1,12 @@
 import { useDebouncedValue } from '@mantine/hooks'
-import { keepPreviousData, useQuery, type UseQueryResult } from '@tanstack/react-query'
+import { keepPreviousData, type UseQueryResult, useQuery } from '@tanstack/react-query'
 import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { ScheduleInput, Slots } from '../../api/types'
-import { ErrorPanel } from '../page/ErrorPanel'
 import { ago, plural, zone, zoneName } from '../../text/format'
 import { useNow } from '../hooks'
+import { ErrorPanel } from '../page/ErrorPanel'
 
 const firstTen = { count: 10 }
 

@@ -65,7 +65,10 @@ export function outcome(job: Job): string {
   const { stats, report } = job
   if (report) {
     const passed = `${plural(report.files, 'file')} restored and identical, ${bytes(report.bytes)}`
-    return report.mismatches > 0 ? `${count(report.mismatches)} of ${plural(report.files + report.mismatches, 'file')} ${report.mismatches === 1 ? 'differs' : 'differ'}` : passed
+    const verb = report.mismatches === 1 ? 'differs' : 'differ'
+    return report.mismatches > 0
+      ? `${count(report.mismatches)} of ${plural(report.files + report.mismatches, 'file')} ${verb}`
+      : passed
   }
   if (job.kind === 'verify') return `${plural(stats.files, 'file')}, ${bytes(stats.bytes)} read`
   if (job.kind === 'restore' && job.dry_run) return `Nothing was written. A restore would change: ${changeText(job)}`
@@ -87,12 +90,18 @@ const order = ['removed', 'replaced', 'new', 'beside', 'skipped', 'kept', 'same'
 
 /** Returns the changes of a restore, removed and replaced files first. */
 export function changesOf(job: Pick<Job, 'changes'>) {
-  return [...(job.changes ?? [])].filter((c) => c.count > 0).sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind))
+  return [...(job.changes ?? [])]
+    .filter((c) => c.count > 0)
+    .sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind))
 }
 
 /** Summarises the changes of a restore: "1 replaced, 3 new". */
 export function changeText(job: Pick<Job, 'changes'>): string {
-  return changesOf(job).map((c) => `${count(c.count)} ${verbs[c.kind] ?? c.kind}`).join(', ') || 'nothing'
+  return (
+    changesOf(job)
+      .map((c) => `${count(c.count)} ${verbs[c.kind] ?? c.kind}`)
+      .join(', ') || 'nothing'
+  )
 }
 
 export function changeVerb(kind: string): string {

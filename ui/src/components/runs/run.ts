@@ -7,7 +7,10 @@ export function isLive(status: string): boolean {
   return ['queued', 'assigned', 'running', 'interrupted'].includes(status)
 }
 
-/** Says what a run waits for: "Waiting: storage-2, which has the data of web-1, is offline (since 20 Dec 2026, 01:20:11)." */
+/**
+ * Says what a run waits for: "Waiting: storage-2, which has the data of web-1, is offline (since 20
+ * Dec 2026, 01:20:11)."
+ */
 export function waitText({ waits_for: reason }: Pick<Backup, 'waits_for'>): string | undefined {
   if (!reason) return undefined
   return `Waiting: ${reason.text}${reason.since ? ` (since ${dateTime(reason.since)})` : ''}.`
@@ -24,7 +27,8 @@ export function isStored(status: string): boolean {
 }
 
 /** Explains a backup whose data is lost. */
-export const lostText = 'The data of this backup is lost on all storages, so it can’t be restored. Run a new backup, then delete this one.'
+export const lostText =
+  'The data of this backup is lost on all storages, so it can’t be restored. Run a new backup, then delete this one.'
 
 /** Returns the progress of a run between 0 and 1, or undefined while the total is unknown. */
 export function fraction(progress: Progress | null | undefined): number | undefined {

@@ -1,22 +1,31 @@
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
+import { useServerNames } from '../form/names'
+import { Filter } from '../list/FilterBar'
 import { Ago } from '../page/Ago'
 import { Code } from '../page/Details'
-import { Filter } from '../list/FilterBar'
-import { useServerNames } from '../form/names'
-import { isRemote, originName, clusterOrigin, type Origin, type Origins } from './origin'
+import { clusterOrigin, isRemote, type Origin, type Origins, originName } from './origin'
 
 /** Links to the objects of the SEP sesam server that an object belongs to. */
 function OriginLink({ origin, prefix = '' }: { origin: string; prefix?: string }) {
   return (
-    <Link to="/nodes/$name/objects" params={{ name: origin }} search={{}} className="plain-link" onClick={(event) => event.stopPropagation()}>
+    <Link
+      to="/nodes/$name/objects"
+      params={{ name: origin }}
+      search={{}}
+      className="plain-link"
+      onClick={(event) => event.stopPropagation()}
+    >
       {prefix}
       {origin}
     </Link>
   )
 }
 
-/** Shows which SEP sesam server a row belongs to, and whether the data is stale. Renders nothing for the cluster's own rows. */
+/**
+ * Shows which SEP sesam server a row belongs to, and whether the data is stale. Renders nothing for
+ * the cluster's own rows.
+ */
 export function OriginMark({ row, prefix = 'on ' }: { row: Origin; prefix?: string }) {
   if (!isRemote(row)) return null
   return (
@@ -30,7 +39,13 @@ export function OriginMark({ row, prefix = 'on ' }: { row: Origin; prefix?: stri
 /** Shows in how many other places a user or group of this name exists. */
 export function OtherOrigins({ row }: { row: Pick<Origins, 'origins'> }) {
   const others = row.origins.length - 1
-  return others > 0 && <span className="cell-muted" title={allOrigins(row)}>+{others}</span>
+  return (
+    others > 0 && (
+      <span className="cell-muted" title={allOrigins(row)}>
+        +{others}
+      </span>
+    )
+  )
 }
 
 /** Lists all places where a user or group of this name exists. */
@@ -51,7 +66,8 @@ export function OriginNote({ row }: { row: Origin }) {
   if (!isRemote(row)) return null
   return (
     <p className={row.stale ? 'drawer-reason' : 'drawer-note'}>
-      {row.stale ? 'The server is unreachable. This is its last known state. ' : ''}Read-only: managed on the SEP sesam server {row.origin}.
+      {row.stale ? 'The server is unreachable. This is its last known state. ' : ''}Read-only: managed on the SEP sesam
+      server {row.origin}.
     </p>
   )
 }
@@ -74,5 +90,12 @@ interface FilterProps {
 export function OriginFilter({ values, onChange }: FilterProps) {
   const servers = useServerNames()
   if (servers.length === 0 && values.length === 0) return null
-  return <Filter name="Origin" values={values} choices={[{ value: clusterOrigin, label: originName(clusterOrigin) }, ...servers]} onChange={(origin) => onChange({ origin })} />
+  return (
+    <Filter
+      name="Origin"
+      values={values}
+      choices={[{ value: clusterOrigin, label: originName(clusterOrigin) }, ...servers]}
+      onChange={(origin) => onChange({ origin })}
+    />
+  )
 }

@@ -2,7 +2,7 @@ import { useState } from 'react'
 import type { SyncDiff } from '../../api/types'
 import { count, sentence } from '../../text/format'
 import { StateMark } from '../status/StateBadge'
-import { groupSteps, changedText, compared, syncActions, actionText, kindOf } from './sync'
+import { actionText, changedText, compared, groupSteps, kindOf, syncActions } from './sync'
 import './sync.css'
 
 /** Number of steps shown before "Show more". */
@@ -26,7 +26,17 @@ export function SyncSteps({ diff, takeOver = false, brief = false }: Props) {
   )
 }
 
-function Steps({ title, action, steps, brief }: { title: string; action: keyof typeof syncActions; steps: SyncDiff['steps']; brief: boolean }) {
+function Steps({
+  title,
+  action,
+  steps,
+  brief,
+}: {
+  title: string
+  action: keyof typeof syncActions
+  steps: SyncDiff['steps']
+  brief: boolean
+}) {
   const [all, setAll] = useState(false)
   const shown = all ? steps : steps.slice(0, firstSteps)
   return (

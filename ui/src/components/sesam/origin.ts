@@ -2,7 +2,10 @@
 export interface Origin {
   id: string
   origin: string
-  /** When the object was first seen in its current state. Set only for objects that exist on a SEP sesam server alone. */
+  /**
+   * When the object was first seen in its current state. Set only for objects that exist on a SEP
+   * sesam server alone.
+   */
   seen_at?: string
   /** The server is unreachable, so the data may be out of date. */
   stale?: boolean

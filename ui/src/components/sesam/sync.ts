@@ -75,7 +75,9 @@ export interface Compared {
 const fields = ['enabled', 'groups', 'rights', 'comment', 'directory'] as const
 
 /** Compares an object on the server with the cluster's. Fields that are empty on both sides are left out. */
-export function compared(step: Pick<SyncStep, 'kind' | 'fields'> & { found: SyncFact | null; wanted: SyncFact | null }): Compared[] {
+export function compared(
+  step: Pick<SyncStep, 'kind' | 'fields'> & { found: SyncFact | null; wanted: SyncFact | null },
+): Compared[] {
   return fields
     .filter((field) => field !== 'enabled' || step.kind !== 'acl')
     .map((field) => {
@@ -102,7 +104,10 @@ function fieldText(fact: SyncFact | null | undefined, field: (typeof fields)[num
 /** Describes a directory connection, one setting per line. */
 function directoryText(d: NonNullable<SyncFact['directory']>): string {
   const rest = { domain: d.domain, users: d.user_base, base: d.base, manager: d.manager }
-  return [`${d.type} ${d.url}, rank ${d.rank}`, ...Object.entries(rest).flatMap(([name, text]) => (text ? [`${name}: ${text}`] : []))].join('\n')
+  return [
+    `${d.type} ${d.url}, rank ${d.rank}`,
+    ...Object.entries(rest).flatMap(([name, text]) => (text ? [`${name}: ${text}`] : [])),
+  ].join('\n')
 }
 
 /** Describes the last change: "17 Dec 2026, 22:22:10, by ada". Few servers report who made it. */

@@ -26,7 +26,10 @@ interface MeterProps {
 export function Meter({ label, parts, total, segments }: MeterProps) {
   const used = parts.reduce((n, p) => n + p.count, 0)
   const rest = Math.max(0, (total ?? used) - used)
-  const shares = marks([...parts.map((p) => ({ key: p.key, count: p.count * 1000 })), { key: '', count: rest * 1000 }], 100)
+  const shares = marks(
+    [...parts.map((p) => ({ key: p.key, count: p.count * 1000 })), { key: '', count: rest * 1000 }],
+    100,
+  )
   return (
     <div className={segments ? 'meter meter-segments' : 'meter'} role="img" aria-label={label}>
       {parts.map((p, i) =>
@@ -34,7 +37,9 @@ export function Meter({ label, parts, total, segments }: MeterProps) {
           <span key={p.key} className={`meter-part tone-${p.tone}`} style={{ flexGrow: shares[i]!.marks }} />
         ) : null,
       )}
-      {(rest > 0 || used === 0) && <span className="meter-rest" style={{ flexGrow: used === 0 ? 1 : shares.at(-1)!.marks }} />}
+      {(rest > 0 || used === 0) && (
+        <span className="meter-rest" style={{ flexGrow: used === 0 ? 1 : shares.at(-1)!.marks }} />
+      )}
     </div>
   )
 }

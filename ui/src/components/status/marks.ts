@@ -36,10 +36,18 @@ interface Share {
 /** Adds or removes single marks, where the error is smallest, until exactly `room` are used. */
 function settle(shares: Share[], room: number) {
   for (let left = room - sum(shares); left > 0; left--) {
-    pick(shares, (s) => s.exact - s.marks, (s) => s.exact > 0).marks++
+    pick(
+      shares,
+      (s) => s.exact - s.marks,
+      (s) => s.exact > 0,
+    ).marks++
   }
   while (sum(shares) > room && shares.some((s) => s.marks > 1)) {
-    pick(shares, (s) => s.marks - s.exact, (s) => s.marks > 1).marks--
+    pick(
+      shares,
+      (s) => s.marks - s.exact,
+      (s) => s.marks > 1,
+    ).marks--
   }
   for (let i = shares.length - 1; i >= 0 && sum(shares) > room; i--) shares[i]!.marks = 0
 }

@@ -5,17 +5,17 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Alert } from '../../api/types'
+import { alertKind, pageOf, stepLabel, targetOf } from '../../components/alerts/alerts'
+import { Remedy } from '../../components/alerts/Remedy'
+import { TargetLink } from '../../components/alerts/TargetLink'
+import { Drawer } from '../../components/dialog/Dialog'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
-import { alertKind, pageOf, stepLabel, targetOf } from '../../components/alerts/alerts'
 import { Code } from '../../components/page/Details'
-import { Drawer } from '../../components/dialog/Dialog'
-import { dateTime } from '../../text/format'
 import { notifyError, notifySuccess } from '../../components/page/notify'
-import { Remedy } from '../../components/alerts/Remedy'
 import { StateBadge } from '../../components/status/StateBadge'
 import { alertStates, lookOf } from '../../components/status/states'
-import { TargetLink } from '../../components/alerts/TargetLink'
+import { dateTime } from '../../text/format'
 import { SilenceDialog } from './SilenceDialog'
 
 interface Props {
@@ -29,7 +29,12 @@ interface Props {
 /** Shows one alert: its harm, its cause and its next step, with buttons for that step. */
 export function AlertDrawer({ alert, solved, onClose }: Props) {
   return (
-    <Drawer opened={alert !== undefined || solved} onClose={onClose} size={480} title={<span className="drawer-title">{alert ? alertKind(alert.kind) : 'Alert'}</span>}>
+    <Drawer
+      opened={alert !== undefined || solved}
+      onClose={onClose}
+      size={480}
+      title={<span className="drawer-title">{alert ? alertKind(alert.kind) : 'Alert'}</span>}
+    >
       {alert && <Body alert={alert} />}
       {!alert && <p>This problem is solved.</p>}
     </Drawer>
@@ -62,11 +67,7 @@ function Body({ alert }: { alert: Alert }) {
           ) : (
             <Button renderRoot={(props) => <TargetLink to={targetOf(alert)} {...props} />}>{stepLabel(alert)}</Button>
           )}
-          {alert.related && (
-            <TargetLink to={pageOf(alert.related)}>
-              Show backup
-            </TargetLink>
-          )}
+          {alert.related && <TargetLink to={pageOf(alert.related)}>Show backup</TargetLink>}
         </div>
       </section>
       <Silence alert={alert} />

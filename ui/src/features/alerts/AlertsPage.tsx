@@ -3,20 +3,20 @@ import { anyOf, hasText } from '../../api/list'
 import { asProblem } from '../../api/problem'
 import { useAlerts } from '../../api/session'
 import type { Alert } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
 import { alertKind } from '../../components/alerts/alerts'
-import { DataGrid, type Column } from '../../components/list/DataGrid'
-import { Empty } from '../../components/page/Empty'
-import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { fixedList } from './fixedList'
-import { count, plural, sentence } from '../../text/format'
-import { IconSilenced } from '../../components/icons'
-import { Page } from '../../components/page/Page'
 import { Remedy } from '../../components/alerts/Remedy'
+import { IconSilenced } from '../../components/icons'
+import { type Column, DataGrid } from '../../components/list/DataGrid'
+import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { Ago } from '../../components/page/Ago'
+import { Empty } from '../../components/page/Empty'
+import { Page } from '../../components/page/Page'
+import { useSearchState } from '../../components/page/useSearchState'
 import { StateBadge } from '../../components/status/StateBadge'
 import { alertStates, lookOf } from '../../components/status/states'
-import { useSearchState } from '../../components/page/useSearchState'
+import { count, plural, sentence } from '../../text/format'
 import { AlertDrawer } from './AlertDrawer'
+import { fixedList } from './fixedList'
 import { alertSearch, severities } from './search'
 import './alerts.css'
 
@@ -48,14 +48,35 @@ const columns: Column<Alert>[] = [
       </span>
     ),
   },
-  { id: 'object', title: 'Object', width: 'minmax(110px, 1fr)', cell: (alert) => alert.object.name || sentence(alert.object.kind) },
-  { id: 'since', title: 'Since', width: '92px', cell: (alert) => <span className="cell-muted cell-number"><Ago at={alert.since} /></span> },
+  {
+    id: 'object',
+    title: 'Object',
+    width: 'minmax(110px, 1fr)',
+    cell: (alert) => alert.object.name || sentence(alert.object.kind),
+  },
+  {
+    id: 'since',
+    title: 'Since',
+    width: '92px',
+    cell: (alert) => (
+      <span className="cell-muted cell-number">
+        <Ago at={alert.since} />
+      </span>
+    ),
+  },
   {
     id: 'remedy',
     title: 'Next step',
     essential: true,
     width: 'minmax(180px, 1.4fr)',
-    cell: (alert) => (alert.action ? <AlertRemedy alert={alert} /> : <span className="cell-muted" title={alert.next_step}>{alert.next_step}</span>),
+    cell: (alert) =>
+      alert.action ? (
+        <AlertRemedy alert={alert} />
+      ) : (
+        <span className="cell-muted" title={alert.next_step}>
+          {alert.next_step}
+        </span>
+      ),
   },
 ]
 
@@ -76,7 +97,8 @@ function summary(alerts: Alert[]): string {
   if (alerts.length === 0) return 'No alerts'
 
   const silenced = alerts.filter((alert) => alert.silence).length
-  return `${plural(alerts.length, 'alert')}${silenced > 0 ? ` (${count(silenced)} silenced)` : ''}, the most harmful first`
+  const note = silenced > 0 ? ` (${count(silenced)} silenced)` : ''
+  return `${plural(alerts.length, 'alert')}${note}, the most harmful first`
 }
 
 const clean = { q: '', severity: [], kind: [] }
@@ -88,10 +110,17 @@ export function AlertsPage() {
   const alerts = useAlerts()
   const all = alerts.data?.items
   const rows = useMemo(
-    () => all?.filter((a) => anyOf(severity, a.severity) && anyOf(kind, a.kind) && hasText(q, a.text, a.object.name, a.kind)),
+    () =>
+      all?.filter(
+        (a) => anyOf(severity, a.severity) && anyOf(kind, a.kind) && hasText(q, a.text, a.object.name, a.kind),
+      ),
     [all, q, severity, kind],
   )
-  const list = fixedList({ rows, problem: alerts.error ? asProblem(alerts.error) : undefined, refresh: () => void alerts.refetch() })
+  const list = fixedList({
+    rows,
+    problem: alerts.error ? asProblem(alerts.error) : undefined,
+    refresh: () => void alerts.refetch(),
+  })
   const filtered = q !== '' || severity.length > 0 || kind.length > 0
   const kinds = [...new Set(all?.map((alert) => alert.kind))].sort()
   const countOf = (of: (alert: Alert) => boolean) => all?.filter(of).length
@@ -99,17 +128,31 @@ export function AlertsPage() {
   return (
     <Page title="Alerts" note={all ? `${summary(all)}. An alert disappears when its problem is solved.` : ''} fills>
       <div className="card card-fills">
-        <FilterBar hint="Text, object or type" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={() => setSearch(clean)}>
+        <FilterBar
+          hint="Text, object or type"
+          text={q}
+          onText={(text) => setSearch({ q: text })}
+          filtered={filtered}
+          onClear={() => setSearch(clean)}
+        >
           <Filter
             name="Severity"
             values={severity}
-            choices={severities.map((value) => ({ value, label: sentence(value), count: countOf((a) => a.severity === value) }))}
+            choices={severities.map((value) => ({
+              value,
+              label: sentence(value),
+              count: countOf((a) => a.severity === value),
+            }))}
             onChange={(values) => setSearch({ severity: severities.filter((s) => values.includes(s)) })}
           />
           <Filter
             name="Type"
             values={kind}
-            choices={kinds.map((value) => ({ value, label: alertKind(value), count: countOf((a) => a.kind === value) }))}
+            choices={kinds.map((value) => ({
+              value,
+              label: alertKind(value),
+              count: countOf((a) => a.kind === value),
+            }))}
             onChange={(values) => setSearch({ kind: values })}
           />
         </FilterBar>
@@ -128,7 +171,11 @@ export function AlertsPage() {
           empty={<Empty title="No alerts">Problems that need attention appear here.</Empty>}
         />
       </div>
-      <AlertDrawer alert={opened} solved={search.alert !== '' && all !== undefined && !opened} onClose={() => setSearch({ alert: '' }, { push: true })} />
+      <AlertDrawer
+        alert={opened}
+        solved={search.alert !== '' && all !== undefined && !opened}
+        onClose={() => setSearch({ alert: '' }, { push: true })}
+      />
     </Page>
   )
 }

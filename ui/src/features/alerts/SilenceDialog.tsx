@@ -6,10 +6,10 @@ import { keys } from '../../api/queries'
 import type { Alert } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
-import { zone, zoneName } from '../../text/format'
-import { notifySuccess } from '../../components/page/notify'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
+import { notifySuccess } from '../../components/page/notify'
+import { zone, zoneName } from '../../text/format'
 
 interface Props {
   alert: Alert
@@ -35,7 +35,13 @@ function Body({ alert, onClose }: Omit<Props, 'opened'>) {
     event.preventDefault()
     void send(async (requestKey) => {
       const body = { reason, ...(until && { until: new Date(until).toISOString() }) }
-      await must(api.PUT('/v1/alerts/{alert}/silence', { params: { path: { alert: alert.id } }, body, headers: { 'Bcm-Request-Id': requestKey } }))
+      await must(
+        api.PUT('/v1/alerts/{alert}/silence', {
+          params: { path: { alert: alert.id } },
+          body,
+          headers: { 'Bcm-Request-Id': requestKey },
+        }),
+      )
       await queries.invalidateQueries({ queryKey: keys.all('alerts') })
       notifySuccess('The alert is silenced.')
       form.forget()
@@ -45,9 +51,30 @@ function Body({ alert, onClose }: Omit<Props, 'opened'>) {
   return (
     <form className="dialog" onSubmit={submit}>
       <p>{alert.harm}</p>
-      <TextInput type="datetime-local" label="Until" description={`Leave empty to silence it until the problem is solved. Your time zone: ${zoneName(zone)}.`} value={until} onChange={(e) => form.set({ until: e.currentTarget.value })} error={problem?.fields.until} data-autofocus />
-      <TextInput label="Reason" description="For others who see the alert" value={reason} onChange={(e) => form.set({ reason: e.currentTarget.value })} error={problem?.fields.reason} />
-      <FormFoot verb="Silence" busy={busy} problem={problem} fields={['until', 'reason']} draft={form} onCancel={onClose} />
+      <TextInput
+        type="datetime-local"
+        label="Until"
+        description={`Leave empty to silence it until the problem is solved. Your time zone: ${zoneName(zone)}.`}
+        value={until}
+        onChange={(e) => form.set({ until: e.currentTarget.value })}
+        error={problem?.fields.until}
+        data-autofocus
+      />
+      <TextInput
+        label="Reason"
+        description="For others who see the alert"
+        value={reason}
+        onChange={(e) => form.set({ reason: e.currentTarget.value })}
+        error={problem?.fields.reason}
+      />
+      <FormFoot
+        verb="Silence"
+        busy={busy}
+        problem={problem}
+        fields={['until', 'reason']}
+        draft={form}
+        onCancel={onClose}
+      />
     </form>
   )
 }

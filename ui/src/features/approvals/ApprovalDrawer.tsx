@@ -5,10 +5,10 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useMe } from '../../api/session'
 import type { Approval } from '../../api/types'
+import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
 import { Code, Details } from '../../components/page/Details'
-import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { dateTime, sentence } from '../../text/format'
 import { ApprovalBadge, person, subject } from './columns'
 import type { Verb } from './DecideDialog'
@@ -28,7 +28,19 @@ export function ApprovalDrawer({ approval, onClose, onDecide }: Props) {
     enabled: approval !== '',
   })
   return (
-    <DetailsDrawer name={approval} query={query} size={500} onClose={onClose} title={(data) => data && <>{subject(data)} <ApprovalBadge approval={data} /></>}>
+    <DetailsDrawer
+      name={approval}
+      query={query}
+      size={500}
+      onClose={onClose}
+      title={(data) =>
+        data && (
+          <>
+            {subject(data)} <ApprovalBadge approval={data} />
+          </>
+        )
+      }
+    >
       {(data) => <Body approval={data} onDecide={onDecide} />}
     </DetailsDrawer>
   )
@@ -47,7 +59,12 @@ function Body({ approval, onDecide }: { approval: Approval } & Pick<Props, 'onDe
     <div className="drawer">
       {approval.status === 'pending' && (
         <div className="drawer-actions">
-          <Action color="danger" variant="filled" onClick={() => onDecide('grant', approval)} disabledReason={grantDisabledReason(approval, me)}>
+          <Action
+            color="danger"
+            variant="filled"
+            onClick={() => onDecide('grant', approval)}
+            disabledReason={grantDisabledReason(approval, me)}
+          >
             Grant…
           </Action>
           <Action onClick={() => onDecide('deny', approval)} disabledReason={over}>
@@ -69,7 +86,8 @@ function facts(approval: Approval): [string, ReactNode][] {
     ['Object', <About key="about" approval={approval} />],
   ]
   if (approval.status === 'pending') rows.push(['Expires', <Ago key="until" at={approval.expires_at} />])
-  if (approval.decided_by) rows.push(['Decided by', person(approval.decided_by)], ['Decided', dateTime(approval.decided_at)])
+  if (approval.decided_by)
+    rows.push(['Decided by', person(approval.decided_by)], ['Decided', dateTime(approval.decided_at)])
   rows.push(['Approval ID', <Code key="id">{approval.id}</Code>])
   return rows
 }

@@ -1,15 +1,15 @@
 import { useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import type { Approval } from '../../api/types'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
-import { Empty } from '../../components/page/Empty'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
-import { sentence } from '../../text/format'
 import { useSearchState } from '../../components/page/useSearchState'
+import { sentence } from '../../text/format'
 import { ApprovalDrawer } from './ApprovalDrawer'
 import { ApprovalCard, approvalColumns, subject } from './columns'
 import { DecideDialog, type Verb } from './DecideDialog'
@@ -24,7 +24,8 @@ interface Params {
 const listing: Listing<Approval, Params> = {
   noun: 'approvals',
   fetch: (query) => must(api.GET('/v1/approvals', { params: { query } })),
-  matches: (approval, p) => anyOf(p.status, approval.status) && hasText(p.q, approval.object.name, approval.by, approval.reason),
+  matches: (approval, p) =>
+    anyOf(p.status, approval.status) && hasText(p.q, approval.object.name, approval.by, approval.reason),
   moves: (a, b) => a.status !== b.status,
 }
 
@@ -52,7 +53,13 @@ export function ApprovalsPage() {
   return (
     <Page title="Approvals" note={`Changes that need a second person · ${live}`} fills>
       <div className="card card-fills">
-        <FilterBar hint="Object, user or reason" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
+        <FilterBar
+          hint="Object, user or reason"
+          text={q}
+          onText={(text) => setSearch({ q: text })}
+          filtered={filtered}
+          onClear={clear}
+        >
           <Filter
             name="Status"
             values={status}
@@ -74,7 +81,11 @@ export function ApprovalsPage() {
           opened={search.approval || undefined}
           filtered={filtered}
           onClear={clear}
-          empty={<Empty title="No approval requests">When the settings require a second user for destructive changes, requests appear here.</Empty>}
+          empty={
+            <Empty title="No approval requests">
+              When the settings require a second user for destructive changes, requests appear here.
+            </Empty>
+          }
         />
         <BulkBar selected={selected.size} onClear={() => setSelected(none)}>
           <BulkAction onClick={() => decide('grant', chosen)} disabledReason={disabledReason}>
@@ -90,7 +101,12 @@ export function ApprovalsPage() {
         onClose={() => setSearch({ approval: '' }, { push: true })}
         onDecide={(what, approval) => decide(what, [approval])}
       />
-      <DecideDialog verb={verb} approvals={deciding} onClose={() => setDeciding([])} onDone={(failed) => setSelected(new Set(failed))} />
+      <DecideDialog
+        verb={verb}
+        approvals={deciding}
+        onClose={() => setDeciding([])}
+        onDone={(failed) => setSelected(new Set(failed))}
+      />
     </Page>
   )
 }

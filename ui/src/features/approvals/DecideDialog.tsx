@@ -3,8 +3,8 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Approval } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { plural } from '../../text/format'
 import { each } from '../../components/page/notify'
+import { plural } from '../../text/format'
 import { person } from './columns'
 
 export type Verb = 'grant' | 'deny'
@@ -30,7 +30,11 @@ export function DecideDialog({ verb, approvals, onClose, onDone }: Props) {
       (n) => `${plural(n, 'request')} ${past}.`,
       (approval) => {
         const params = { params: { path: { approval } } }
-        return must(verb === 'grant' ? api.POST('/v1/approvals/{approval}/grant', params) : api.POST('/v1/approvals/{approval}/deny', params))
+        return must(
+          verb === 'grant'
+            ? api.POST('/v1/approvals/{approval}/grant', params)
+            : api.POST('/v1/approvals/{approval}/deny', params),
+        )
       },
     )
     await queries.invalidateQueries({ queryKey: keys.all('approvals') })

@@ -1,6 +1,6 @@
 import type { Approval } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
 import type { Column } from '../../components/list/DataGrid'
+import { Ago } from '../../components/page/Ago'
 import { StateBadge } from '../../components/status/StateBadge'
 import { approvalStates, lookOf } from '../../components/status/states'
 
@@ -20,7 +20,13 @@ export function subject(approval: Approval): string {
 
 /** The columns of the list of approvals. */
 export const approvalColumns: Column<Approval>[] = [
-  { id: 'status', title: 'Status', width: '112px', sort: 'status', cell: (approval) => <ApprovalBadge approval={approval} /> },
+  {
+    id: 'status',
+    title: 'Status',
+    width: '112px',
+    sort: 'status',
+    cell: (approval) => <ApprovalBadge approval={approval} />,
+  },
   { id: 'by', title: 'Requested by', width: 'minmax(100px, 1fr)', sort: 'by', cell: (approval) => person(approval.by) },
   { id: 'object', title: 'Object', width: 'minmax(120px, 1fr)', cell: (approval) => subject(approval) },
   { id: 'reason', title: 'Reason', essential: true, width: 'minmax(220px, 3fr)', cell: (approval) => approval.reason },

@@ -1,27 +1,27 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { asProblem, type Problem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Event } from '../../api/types'
-import { Action } from '../../components/page/Action'
 import { actionName } from '../../components/access/actionNames'
+import { Drawer } from '../../components/dialog/Dialog'
+import { useUserNames } from '../../components/form/names'
+import { IconCheck, IconX } from '../../components/icons'
 import { DataGrid } from '../../components/list/DataGrid'
 import { DayFilter } from '../../components/list/DayFilter'
-import { dayRange } from '../../text/days'
+import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
-import { Drawer } from '../../components/dialog/Dialog'
 import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { count, dateTime, sentence } from '../../text/format'
-import { IconCheck, IconX } from '../../components/icons'
-import { useUserNames } from '../../components/form/names'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
+import { dayRange } from '../../text/days'
+import { count, dateTime, sentence } from '../../text/format'
 import { auditColumns, EventCard, objectText, ResultBadge, resultLook, resultWord } from './columns'
 import { auditSearch, kinds, results } from './search'
 
@@ -63,11 +63,18 @@ export function AuditPage() {
   const list = useList(listing, params)
   const live = useLiveText()
   const users = useUserNames(useDisabledReason('users:read') === undefined)
-  const filtered = q !== '' || from !== '' || to !== '' || [by, kind, action, result, object].some((values) => values.length > 0)
+  const filtered =
+    q !== '' || from !== '' || to !== '' || [by, kind, action, result, object].some((values) => values.length > 0)
   return (
     <Page title="Audit trail" note={`Who did what, and when · ${live}`} actions={<Verify />} fills>
       <div className="card card-fills">
-        <FilterBar hint="Actor, action or object" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={() => setSearch(clean)}>
+        <FilterBar
+          hint="Actor, action or object"
+          text={q}
+          onText={(text) => setSearch({ q: text })}
+          filtered={filtered}
+          onClear={() => setSearch(clean)}
+        >
           <Filter
             name="Actor"
             values={by}
@@ -75,16 +82,28 @@ export function AuditPage() {
             onChange={(values) => setSearch({ by: values })}
           />
           {action.length > 0 && (
-            <Filter name="Action" values={action} choices={action.map((value) => ({ value, label: actionName(value) }))} onChange={(values) => setSearch({ action: values })} />
+            <Filter
+              name="Action"
+              values={action}
+              choices={action.map((value) => ({ value, label: actionName(value) }))}
+              onChange={(values) => setSearch({ action: values })}
+            />
           )}
-          <Filter name="Object type" values={kind} choices={kinds.map((value) => ({ value, label: sentence(value) }))} onChange={(values) => setSearch({ kind: values })} />
+          <Filter
+            name="Object type"
+            values={kind}
+            choices={kinds.map((value) => ({ value, label: sentence(value) }))}
+            onChange={(values) => setSearch({ kind: values })}
+          />
           <Filter
             name="Result"
             values={result}
             choices={results.map((value) => ({ value, label: resultWord(value) }))}
             onChange={(values) => setSearch({ result: values })}
           />
-          {object.length > 0 && <Filter name="Object" values={object} choices={[]} onChange={(values) => setSearch({ object: values })} />}
+          {object.length > 0 && (
+            <Filter name="Object" values={object} choices={[]} onChange={(values) => setSearch({ object: values })} />
+          )}
           <DayFilter from={from} to={to} onChange={(days) => setSearch(days)} />
         </FilterBar>
         <DataGrid
@@ -134,7 +153,11 @@ function Verify() {
       {answer && (
         <p className={`may-answer tone-${answer.intact ? 'green' : 'red'}`} role="status">
           {answer.intact ? <IconCheck size={16} aria-hidden="true" /> : <IconX size={16} aria-hidden="true" />}
-          <span>{answer.intact ? `All ${count(answer.events)} entries are unchanged.` : `Entry ${answer.broken} was changed, or an earlier one is missing.`}</span>
+          <span>
+            {answer.intact
+              ? `All ${count(answer.events)} entries are unchanged.`
+              : `Entry ${answer.broken} was changed, or an earlier one is missing.`}
+          </span>
         </p>
       )}
       <Action onClick={() => void verify()} loading={busy} disabledReason={cannotReadEvents}>
@@ -158,23 +181,42 @@ function EventDrawer({ event: id, onClose, onFilter }: DrawerProps) {
   })
   const event = id === '' ? undefined : query.data
   return (
-    <Drawer opened={id !== ''} onClose={onClose} size={500} title={<span className="drawer-title">{event && <>{actionName(event.action)} <ResultBadge event={event} /></>}</span>}>
+    <Drawer
+      opened={id !== ''}
+      onClose={onClose}
+      size={500}
+      title={
+        <span className="drawer-title">
+          {event && (
+            <>
+              {actionName(event.action)} <ResultBadge event={event} />
+            </>
+          )}
+        </span>
+      }
+    >
       {query.error && <ErrorPanel problem={asProblem(query.error)} onRetry={() => void query.refetch()} />}
       {event && (
         <div className="drawer">
           <div className="drawer-actions">
             <Action onClick={() => onFilter({ by: [event.by] })}>Events by this actor</Action>
-            {event.object.id !== '' && <Action onClick={() => onFilter({ object: [event.object.id] })}>Events for this object</Action>}
+            {event.object.id !== '' && (
+              <Action onClick={() => onFilter({ object: [event.object.id] })}>Events for this object</Action>
+            )}
             <Action onClick={() => onFilter({ action: [event.action] })}>Events of this type</Action>
           </div>
-          {event.detail && <p className={event.result !== 'ok' ? 'drawer-reason' : undefined}>{sentence(event.detail)}</p>}
+          {event.detail && (
+            <p className={event.result !== 'ok' ? 'drawer-reason' : undefined}>{sentence(event.detail)}</p>
+          )}
           <Details
             rows={[
               ['Time', dateTime(event.created_at)],
               ['Actor', event.actor],
               ['Action', <code key="action">{event.action}</code>],
               ['Object', `${objectText(event)}${event.object.kind ? ` (${event.object.kind})` : ''}`],
-              ...(event.object.id ? [['Object ID', <Code key="object">{event.object.id}</Code>] as [string, React.ReactNode]] : []),
+              ...(event.object.id
+                ? [['Object ID', <Code key="object">{event.object.id}</Code>] as [string, React.ReactNode]]
+                : []),
               ['Result', resultLook(event).word],
               ['Request ID', event.request_id ? <Code key="request">{event.request_id}</Code> : '–'],
               ['Event ID', <Code key="id">{event.id}</Code>],

@@ -1,10 +1,10 @@
 import type { Event } from '../../api/types'
 import { actionName } from '../../components/access/actionNames'
-import type { Column } from '../../components/list/DataGrid'
 import { actor } from '../../components/access/EventList'
-import { dateTime, sentence } from '../../text/format'
+import type { Column } from '../../components/list/DataGrid'
 import { StateBadge } from '../../components/status/StateBadge'
 import { resultStates, type StateLook } from '../../components/status/states'
+import { dateTime, sentence } from '../../text/format'
 
 export function ResultBadge({ event }: { event: Event }) {
   return <StateBadge look={resultLook(event)} />
@@ -28,12 +28,34 @@ export function objectText({ object }: Pick<Event, 'object'>): string {
 
 /** The columns of the audit trail. */
 export const auditColumns: Column<Event>[] = [
-  { id: 'at', title: 'Time', width: '164px', sort: 'created_at', cell: (event) => <span className="cell-number">{dateTime(event.created_at)}</span> },
+  {
+    id: 'at',
+    title: 'Time',
+    width: '164px',
+    sort: 'created_at',
+    cell: (event) => <span className="cell-number">{dateTime(event.created_at)}</span>,
+  },
   { id: 'by', title: 'Actor', width: 'minmax(120px, 1fr)', sort: 'by', cell: (event) => actor(event.actor) },
-  { id: 'action', title: 'Action', essential: true, width: 'minmax(170px, 1.2fr)', sort: 'action', cell: (event) => <b>{actionName(event.action)}</b> },
+  {
+    id: 'action',
+    title: 'Action',
+    essential: true,
+    width: 'minmax(170px, 1.2fr)',
+    sort: 'action',
+    cell: (event) => <b>{actionName(event.action)}</b>,
+  },
   { id: 'object', title: 'Object', width: 'minmax(150px, 1.3fr)', cell: (event) => objectText(event) },
   { id: 'result', title: 'Result', width: '124px', cell: (event) => <ResultBadge event={event} /> },
-  { id: 'detail', title: 'Details', width: 'minmax(160px, 2fr)', cell: (event) => <span className="cell-muted" title={event.detail}>{event.detail || '–'}</span> },
+  {
+    id: 'detail',
+    title: 'Details',
+    width: 'minmax(160px, 2fr)',
+    cell: (event) => (
+      <span className="cell-muted" title={event.detail}>
+        {event.detail || '–'}
+      </span>
+    ),
+  },
 ]
 
 /** Card layout for narrow screens. */

@@ -2,10 +2,36 @@ import { day, open, Search, sorting, text } from '../../components/page/search'
 
 /** Types of objects in the audit trail. */
 export const kinds = [
-  'approvals', 'assignments', 'backups', 'certificates', 'clients', 'cluster', 'groups', 'jobs', 'nodes', 'repositories', 'schedules', 'servers', 'settings', 'tasks', 'tokens', 'users',
+  'approvals',
+  'assignments',
+  'backups',
+  'certificates',
+  'clients',
+  'cluster',
+  'groups',
+  'jobs',
+  'nodes',
+  'repositories',
+  'schedules',
+  'servers',
+  'settings',
+  'tasks',
+  'tokens',
+  'users',
 ] as const
 
-export const results = ['ok', 'denied', 'unauthorized', 'invalid', 'not_found', 'conflict', 'precondition', 'mismatch', 'exhausted', 'internal'] as const
+export const results = [
+  'ok',
+  'denied',
+  'unauthorized',
+  'invalid',
+  'not_found',
+  'conflict',
+  'precondition',
+  'mismatch',
+  'exhausted',
+  'internal',
+] as const
 
 /** URL parameters of the audit trail. */
 export const auditSearch = new Search({

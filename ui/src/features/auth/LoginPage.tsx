@@ -1,16 +1,16 @@
 import { Button, PasswordInput, TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useRouter, useSearch } from '@tanstack/react-router'
-import { useEffect, useState, type FormEvent } from 'react'
+import { type FormEvent, useEffect, useState } from 'react'
 import { publicPath } from '../../api/base'
-import { api, must, connection } from '../../api/client'
+import { api, connection, must } from '../../api/client'
 import { asProblem, type Problem } from '../../api/problem'
 import { meQuery, useResponder } from '../../api/session'
 import { startPage } from '../../app/access'
 import { Logo } from '../../app/Logo'
-import { duration } from '../../text/format'
 import { useNow } from '../../components/hooks'
 import { IconError } from '../../components/icons'
+import { duration } from '../../text/format'
 import { safeNext } from './next'
 import './login.css'
 
@@ -51,7 +51,9 @@ export function LoginPage() {
     try {
       await must(api.POST('/v1/login', { body: { name: name.trim(), password } }))
       queries.removeQueries()
-      router.history.replace(publicPath(next ? safeNext(next) : startPage((await queries.ensureQueryData(meQuery)).rights)))
+      router.history.replace(
+        publicPath(next ? safeNext(next) : startPage((await queries.ensureQueryData(meQuery)).rights)),
+      )
     } catch (thrown) {
       const failed = asProblem(thrown)
       setProblem(failed)
@@ -97,7 +99,8 @@ export function LoginPage() {
           <p className="login-problem" role="alert">
             <IconError size={17} aria-hidden="true" />
             <span>
-              You can log in only over an encrypted connection. <a href={window.location.href.replace(/^http:/, 'https:')}>Open this page with https</a>
+              You can log in only over an encrypted connection.{' '}
+              <a href={window.location.href.replace(/^http:/, 'https:')}>Open this page with https</a>
             </span>
           </p>
         )}

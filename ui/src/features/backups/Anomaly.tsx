@@ -4,7 +4,7 @@ import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
 import { Action } from '../../components/page/Action'
-import { notifySuccess, notifyError } from '../../components/page/notify'
+import { notifyError, notifySuccess } from '../../components/page/notify'
 
 /** Warns about a backup that is much smaller than expected, and lets the user accept it. */
 export function Anomaly({ backup }: { backup: Backup }) {
@@ -23,7 +23,8 @@ export function Anomaly({ backup }: { backup: Backup }) {
   return (
     <div className="running">
       <p className="drawer-note">
-        This backup may be missing most of its data. Check its files. Until you accept it, all older backups of the task are kept.
+        This backup may be missing most of its data. Check its files. Until you accept it, all older backups of the task
+        are kept.
       </p>
       <Action onClick={accept} disabledReason={disabledReason}>
         Accept backup

@@ -1,33 +1,33 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link, useNavigate, useParams } from '@tanstack/react-router'
-import { useState, type ReactNode } from 'react'
+import { type ReactNode, useState } from 'react'
 import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
+import { EventList } from '../../components/access/EventList'
+import { useDelayed, useNow } from '../../components/hooks'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
-import { parseDuration } from '../../text/durations'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { EventList } from '../../components/access/EventList'
-import { bytes, count, dateTime, duration, sentence } from '../../text/format'
-import { useDelayed, useNow } from '../../components/hooks'
-import { Progress } from '../../components/status/Meter'
 import { Missing } from '../../components/page/Missing'
-import { notifySuccess, notifyError } from '../../components/page/notify'
-import { originFacts, OriginNote } from '../../components/sesam/OriginView'
-import { isRemote } from '../../components/sesam/origin'
+import { notifyError, notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
-import { useBackup } from './hooks'
+import { fraction, isLive, isStored, lostText, repeatable, titleOf, took, waitText } from '../../components/runs/run'
+import { OriginNote, originFacts } from '../../components/sesam/OriginView'
+import { isRemote } from '../../components/sesam/origin'
+import { Progress } from '../../components/status/Meter'
+import { parseDuration } from '../../text/durations'
+import { bytes, count, dateTime, duration, sentence } from '../../text/format'
+import { Anomaly } from './Anomaly'
+import { Checks } from './Checks'
 import { RunBadge } from './columns'
 import { CancelDialog, DeleteDialog } from './dialogs'
+import { useBackup } from './hooks'
 import { LogCard } from './LogCard'
-import { Anomaly } from './Anomaly'
 import { keptText, ProtectActions } from './Protection'
-import { Checks } from './Checks'
 import { RestoreDialog } from './RestoreDialog'
-import { fraction, isLive, isStored, lostText, repeatable, titleOf, took, waitText } from '../../components/runs/run'
 import './backups.css'
 
 /** Shows one backup with its progress or result, its details and its log. */
@@ -39,7 +39,9 @@ export function BackupPage() {
   const problem = query.error ? asProblem(query.error) : undefined
   return (
     <Page title="Backup" note={<code>{id}</code>}>
-      {problem?.status === 404 && <Missing title="Backup not found">It may have been deleted, or the link may be wrong.</Missing>}
+      {problem?.status === 404 && (
+        <Missing title="Backup not found">It may have been deleted, or the link may be wrong.</Missing>
+      )}
       {problem && problem.status !== 404 && <ErrorPanel problem={problem} onRetry={() => void query.refetch()} />}
       {slow && <div role="status" className="card card-pad skeleton-card" aria-label="Loading" />}
     </Page>
@@ -122,11 +124,19 @@ function Actions({ backup }: { backup: Backup }) {
           )}
           {isStored(backup.status) && <ProtectActions backup={backup} />}
           {backup.status !== 'deleted' && (
-            <Action variant="subtle" color="danger" onClick={() => setOpen('delete')} disabledReason={cannotDelete ?? (kept ? `${sentence(kept)}.` : undefined)}>
+            <Action
+              variant="subtle"
+              color="danger"
+              onClick={() => setOpen('delete')}
+              disabledReason={cannotDelete ?? (kept ? `${sentence(kept)}.` : undefined)}
+            >
               Delete…
             </Action>
           )}
-          <Action onClick={() => void navigate({ to: '/backups/$id/browse', params: { id: backup.id } })} disabledReason={stored}>
+          <Action
+            onClick={() => void navigate({ to: '/backups/$id/browse', params: { id: backup.id } })}
+            disabledReason={stored}
+          >
             Browse files
           </Action>
           <Action variant="filled" onClick={() => setOpen('restore')} disabledReason={stored ?? cannotRestore}>
@@ -149,13 +159,28 @@ function Running({ backup }: { backup: Backup }) {
   const now = useNow()
   const { progress } = backup
   const left = parseDuration(progress?.eta)
-  if (backup.status !== 'running') return <p className="cell-muted">{isRemote(backup) ? 'Waiting for the server to start.' : (waitText(backup) ?? waiting[backup.status] ?? 'Waiting.')}</p>
+  if (backup.status !== 'running')
+    return (
+      <p className="cell-muted">
+        {isRemote(backup)
+          ? 'Waiting for the server to start.'
+          : (waitText(backup) ?? waiting[backup.status] ?? 'Waiting.')}
+      </p>
+    )
   return (
     <div className="running">
       <Progress label={`Progress of ${titleOf(backup)}`} value={fraction(progress)} />
       <dl className="figures">
-        <Figure name="Data" value={bytes(progress?.bytes ?? 0)} of={progress?.total_bytes ? bytes(progress.total_bytes) : undefined} />
-        <Figure name="Files" value={count(progress?.files ?? 0)} of={progress?.total_files ? count(progress.total_files) : undefined} />
+        <Figure
+          name="Data"
+          value={bytes(progress?.bytes ?? 0)}
+          of={progress?.total_bytes ? bytes(progress.total_bytes) : undefined}
+        />
+        <Figure
+          name="Files"
+          value={count(progress?.files ?? 0)}
+          of={progress?.total_files ? count(progress.total_files) : undefined}
+        />
         <Figure name="Speed" value={progress?.rate ? `${bytes(progress.rate)}/s` : '–'} />
         <Figure name="Elapsed" value={took(backup, now)} />
         <Figure name="Remaining" value={left ? duration(left) : '–'} />
@@ -209,8 +234,22 @@ function Ended({ backup }: { backup: Backup }) {
 
 function facts(backup: Backup): [string, ReactNode][] {
   const rows: [string, ReactNode][] = [
-    ['Task', backup.task ? <Link key="task" to="/tasks" search={{ task: backup.task }} className="plain-link">{backup.task}</Link> : 'none'],
-    ['Client', <Link key="client" to="/clients" search={{ client: backup.client }} className="plain-link">{backup.client}</Link>],
+    [
+      'Task',
+      backup.task ? (
+        <Link key="task" to="/tasks" search={{ task: backup.task }} className="plain-link">
+          {backup.task}
+        </Link>
+      ) : (
+        'none'
+      ),
+    ],
+    [
+      'Client',
+      <Link key="client" to="/clients" search={{ client: backup.client }} className="plain-link">
+        {backup.client}
+      </Link>,
+    ],
     ['Backup ID', <Code key="id">{backup.id}</Code>],
     ['Node', backup.node ? <NodeLink key="node" name={backup.node} /> : '–'],
     ['Storage', backup.storages?.length ? backup.storages.map((name) => <NodeLink key={name} name={name} />) : '–'],
@@ -218,7 +257,16 @@ function facts(backup: Backup): [string, ReactNode][] {
     ['Requested', dateTime(backup.created_at)],
     ['Started', dateTime(backup.started_at)],
     ['Finished', dateTime(backup.finished_at)],
-    ['Repository', backup.repository ? <Link key="repository" to="/repositories" search={{ repository: backup.repository }} className="plain-link">{backup.repository}</Link> : '–'],
+    [
+      'Repository',
+      backup.repository ? (
+        <Link key="repository" to="/repositories" search={{ repository: backup.repository }} className="plain-link">
+          {backup.repository}
+        </Link>
+      ) : (
+        '–'
+      ),
+    ],
   ]
   return rows
 }

@@ -1,29 +1,29 @@
 import { useNavigate } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason, useStats } from '../../api/session'
 import type { Backup } from '../../api/types'
-import { Action } from '../../components/page/Action'
+import { useClientNames, useNodeNames, useTaskNames } from '../../components/form/names'
+import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { DayFilter } from '../../components/list/DayFilter'
-import { dayRange } from '../../text/days'
-import { Empty } from '../../components/page/Empty'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { count, plural, sentence } from '../../text/format'
-import { IconPlus } from '../../components/icons'
+import { Action } from '../../components/page/Action'
+import { Empty } from '../../components/page/Empty'
+import { Page } from '../../components/page/Page'
+import { useSearchState } from '../../components/page/useSearchState'
+import { isLive, titleOf } from '../../components/runs/run'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
-import { Page } from '../../components/page/Page'
 import { lookOf, runStates } from '../../components/status/states'
-import { useSearchState } from '../../components/page/useSearchState'
+import { dayRange } from '../../text/days'
+import { count, plural, sentence } from '../../text/format'
 import { BackupCard, backupColumns } from './columns'
 import { CancelDialog, DeleteDialog } from './dialogs'
-import { useClientNames, useNodeNames, useTaskNames } from '../../components/form/names'
 import { RunDialog } from './RunDialog'
-import { isLive, titleOf } from '../../components/runs/run'
 import { toRepeat, useRunAgain } from './runAgain'
 import { backupSearch, statuses } from './search'
 import './backups.css'
@@ -100,7 +100,13 @@ export function BackupsPage() {
       fills
     >
       <div className="card card-fills">
-        <FilterBar hint="Task, client, node or ID" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
+        <FilterBar
+          hint="Task, client, node or ID"
+          text={q}
+          onText={(text) => setSearch({ q: text })}
+          filtered={filtered}
+          onClear={clear}
+        >
           <Filter
             name="Status"
             values={status}
@@ -111,9 +117,24 @@ export function BackupsPage() {
             }))}
             onChange={(values) => setSearch({ status: statuses.filter((s) => values.includes(s)) })}
           />
-          <Filter name="Task" values={task} choices={useTaskNames('all')} onChange={(values) => setSearch({ task: values })} />
-          <Filter name="Client" values={client} choices={useClientNames('all')} onChange={(values) => setSearch({ client: values })} />
-          <Filter name="Node" values={node} choices={useNodeNames()} onChange={(values) => setSearch({ node: values })} />
+          <Filter
+            name="Task"
+            values={task}
+            choices={useTaskNames('all')}
+            onChange={(values) => setSearch({ task: values })}
+          />
+          <Filter
+            name="Client"
+            values={client}
+            choices={useClientNames('all')}
+            onChange={(values) => setSearch({ client: values })}
+          />
+          <Filter
+            name="Node"
+            values={node}
+            choices={useNodeNames()}
+            onChange={(values) => setSearch({ node: values })}
+          />
           <OriginFilter values={origin} onChange={setSearch} />
           <DayFilter from={from} to={to} onChange={setSearch} />
         </FilterBar>
@@ -132,7 +153,12 @@ export function BackupsPage() {
           filtered={filtered}
           onClear={clear}
           empty={
-            <Empty title="No backups yet" action="Run backup" onAction={() => setSearch({ run: '?' }, { push: true })} disabledReason={cannotRun}>
+            <Empty
+              title="No backups yet"
+              action="Run backup"
+              onAction={() => setSearch({ run: '?' }, { push: true })}
+              disabledReason={cannotRun}
+            >
               A backup is one run of a task with the data that it stored.
             </Empty>
           }
@@ -144,18 +170,33 @@ export function BackupsPage() {
             </BulkAction>
           )}
           {repeats.length > 0 && (
-            <BulkAction onClick={() => void runAgain(repeats).then((failed) => setSelected(new Set(failed)))} disabledReason={cannotRun}>
+            <BulkAction
+              onClick={() => void runAgain(repeats).then((failed) => setSelected(new Set(failed)))}
+              disabledReason={cannotRun}
+            >
               Run again
             </BulkAction>
           )}
-          <BulkAction danger onClick={() => setDeleting(finished)} disabledReason={finished.length === 0 ? 'None of the selected backups has finished.' : cannotDelete}>
+          <BulkAction
+            danger
+            onClick={() => setDeleting(finished)}
+            disabledReason={finished.length === 0 ? 'None of the selected backups has finished.' : cannotDelete}
+          >
             Delete
           </BulkAction>
         </BulkBar>
       </div>
       <RunDialog task={search.run} onClose={() => setSearch({ run: '' }, { push: true })} />
-      <DeleteDialog backups={deleting} onClose={() => setDeleting([])} onDone={(failed) => setSelected(new Set(failed))} />
-      <CancelDialog backups={cancelling} onClose={() => setCancelling([])} onDone={(failed) => setSelected(new Set(failed))} />
+      <DeleteDialog
+        backups={deleting}
+        onClose={() => setDeleting([])}
+        onDone={(failed) => setSelected(new Set(failed))}
+      />
+      <CancelDialog
+        backups={cancelling}
+        onClose={() => setCancelling([])}
+        onDone={(failed) => setSelected(new Set(failed))}
+      />
     </Page>
   )
 }

@@ -7,21 +7,21 @@ import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { FileEntry } from '../../api/types'
-import { Action } from '../../components/page/Action'
-import { BulkAction, BulkBar } from '../../components/list/BulkBar'
-import { Empty } from '../../components/page/Empty'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { bytes, dateTime } from '../../text/format'
 import { useDelayed } from '../../components/hooks'
 import { IconDownload, IconFile, IconFolder, IconLink } from '../../components/icons'
+import { BulkAction, BulkBar } from '../../components/list/BulkBar'
+import { Action } from '../../components/page/Action'
+import { Empty } from '../../components/page/Empty'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Page } from '../../components/page/Page'
-import { below, crumbs } from '../../text/paths'
 import { useSearchState } from '../../components/page/useSearchState'
+import { titleOf } from '../../components/runs/run'
+import { bytes, dateTime } from '../../text/format'
+import { below, crumbs } from '../../text/paths'
 import { useBackup } from './hooks'
+import { useOriginalPaths } from './originalPaths'
 import { archiveOf, contentOf } from './paths'
 import { RestoreDialog } from './RestoreDialog'
-import { titleOf } from '../../components/runs/run'
-import { useOriginalPaths } from './originalPaths'
 import { browseSearch } from './search'
 import './backups.css'
 
@@ -35,7 +35,8 @@ interface Folder {
  * contain only one folder, to save the user some clicks.
  */
 async function open(backup: string, path: string): Promise<Folder> {
-  const list = (at: string) => must(api.GET('/v1/backups/{backup}/files', { params: { path: { backup }, query: { path: at } } }))
+  const list = (at: string) =>
+    must(api.GET('/v1/backups/{backup}/files', { params: { path: { backup }, query: { path: at } } }))
   let at = path || '/'
   let { items } = await list(at)
   for (let depth = 0; path === '' && items.length === 1 && items[0]!.type === 'directory' && depth < 32; depth++) {
@@ -83,7 +84,13 @@ export function BrowsePage() {
       actions={
         <>
           <Action onClick={() => void navigate({ to: '/backups/$id', params: { id } })}>Back to backup</Action>
-          <Button variant="default" component="a" href={archiveOf(id, at, 'tar.gz')} download leftSection={<IconDownload size={15} />}>
+          <Button
+            variant="default"
+            component="a"
+            href={archiveOf(id, at, 'tar.gz')}
+            download
+            leftSection={<IconDownload size={15} />}
+          >
             Download as tar.gz
           </Button>
           <Action variant="filled" onClick={() => setRestoring([at])} disabledReason={cannotRestore}>
@@ -115,12 +122,21 @@ export function BrowsePage() {
             at={at}
             selected={selected}
             onToggle={toggle}
-            onToggleAll={() => setSelected(selected.size === folder.data.items.length ? new Set() : new Set(folder.data.items.map((entry) => entry.name)))}
+            onToggleAll={() =>
+              setSelected(
+                selected.size === folder.data.items.length
+                  ? new Set()
+                  : new Set(folder.data.items.map((entry) => entry.name)),
+              )
+            }
             onOpen={(name) => setSearch({ path: below(at, name) }, { push: true })}
           />
         )}
         <BulkBar selected={selected.size} onClear={() => setSelected(new Set())}>
-          <BulkAction onClick={() => setRestoring([...selected].map((name) => below(at, name)))} disabledReason={cannotRestore}>
+          <BulkAction
+            onClick={() => setRestoring([...selected].map((name) => below(at, name)))}
+            disabledReason={cannotRestore}
+          >
             Restore
           </BulkAction>
         </BulkBar>
@@ -143,13 +159,20 @@ interface EntriesProps {
 const icons: Record<string, typeof IconFile> = { directory: IconFolder, symlink: IconLink }
 
 function Entries({ entries, backup, at, selected, onToggle, onToggleAll, onOpen }: EntriesProps) {
-  const sorted = [...entries].sort((a, b) => Number(b.type === 'directory') - Number(a.type === 'directory') || a.name.localeCompare(b.name))
+  const sorted = [...entries].sort(
+    (a, b) => Number(b.type === 'directory') - Number(a.type === 'directory') || a.name.localeCompare(b.name),
+  )
   return (
     <table className="file-table">
       <thead>
         <tr>
           <th scope="col" className="grid-box">
-            <input type="checkbox" aria-label="Select all" checked={selected.size === entries.length} onChange={onToggleAll} />
+            <input
+              type="checkbox"
+              aria-label="Select all"
+              checked={selected.size === entries.length}
+              onChange={onToggleAll}
+            />
           </th>
           <th scope="col">Name</th>
           <th scope="col">Size</th>
@@ -169,7 +192,12 @@ function Entries({ entries, backup, at, selected, onToggle, onToggleAll, onOpen 
           return (
             <tr key={entry.name} className={selected.has(entry.name) ? 'is-selected' : undefined}>
               <td className="grid-box">
-                <input type="checkbox" aria-label={`Select ${entry.name}`} checked={selected.has(entry.name)} onChange={() => onToggle(entry.name)} />
+                <input
+                  type="checkbox"
+                  aria-label={`Select ${entry.name}`}
+                  checked={selected.has(entry.name)}
+                  onChange={() => onToggle(entry.name)}
+                />
               </td>
               <td>
                 <span className="cell-name">

@@ -6,9 +6,9 @@ import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
+import { notifyError, notifySuccess } from '../../components/page/notify'
 import { JobBadge } from '../../components/runs/JobView'
 import { outcome } from '../../components/runs/jobs'
-import { notifySuccess, notifyError } from '../../components/page/notify'
 import { isLive, isStored } from '../../components/runs/run'
 
 /** Lists the restore drills and verifications of a backup, and starts new ones. */
@@ -25,11 +25,15 @@ export function Checks({ backup }: { backup: Backup }) {
     queryFn: () => must(api.GET('/v1/verifications', { params: { query } })),
   })
   if (!isStored(backup.status)) return null
-  const jobs = [...(drills.data?.items ?? []), ...(verifications.data?.items ?? [])].sort((a, b) => b.created_at.localeCompare(a.created_at))
+  const jobs = [...(drills.data?.items ?? []), ...(verifications.data?.items ?? [])].sort((a, b) =>
+    b.created_at.localeCompare(a.created_at),
+  )
   const params = { params: { path: { backup: backup.id } } }
   const begin = async (kind: 'drills' | 'verifications') => {
     try {
-      await (kind === 'drills' ? must(api.POST('/v1/backups/{backup}/drill', params)) : must(api.POST('/v1/backups/{backup}/verify', params)))
+      await (kind === 'drills'
+        ? must(api.POST('/v1/backups/{backup}/drill', params))
+        : must(api.POST('/v1/backups/{backup}/verify', params)))
       notifySuccess(kind === 'drills' ? 'Restore drill started.' : 'Verification started.')
       await queries.invalidateQueries({ queryKey: keys.all(kind) })
     } catch (thrown) {
@@ -61,7 +65,11 @@ export function Checks({ backup }: { backup: Backup }) {
       <ul className="proofs">
         {jobs.map((job) => (
           <li key={job.id}>
-            <Link to={job.kind === 'drill' ? '/drills' : '/verifications'} search={{ job: job.id }} className="plain-link">
+            <Link
+              to={job.kind === 'drill' ? '/drills' : '/verifications'}
+              search={{ job: job.id }}
+              className="plain-link"
+            >
               {job.kind === 'drill' ? 'Restore drill' : 'Verification'}
             </Link>
             <JobBadge job={job} />

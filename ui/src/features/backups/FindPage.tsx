@@ -1,20 +1,20 @@
 import { Button, Select, TextInput } from '@mantine/core'
 import { keepPreviousData, useInfiniteQuery } from '@tanstack/react-query'
-import { useEffect, useState, type FormEvent } from 'react'
+import { type FormEvent, useEffect, useState } from 'react'
 import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { useRight } from '../../api/session'
 import type { FoundFile } from '../../api/types'
+import { useClientNames, useTaskNames } from '../../components/form/names'
+import { IconSearch } from '../../components/icons'
 import { DayFilter } from '../../components/list/DayFilter'
-import { dayLimit } from '../../text/days'
 import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { count, plural } from '../../text/format'
-import { IconSearch } from '../../components/icons'
-import { useClientNames, useTaskNames } from '../../components/form/names'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
-import { Found, type Asked, type FoundRow, type RowActions } from './Found'
+import { dayLimit } from '../../text/days'
+import { count, plural } from '../../text/format'
+import { type Asked, Found, type FoundRow, type RowActions } from './Found'
 import { FoundAnywhere } from './FoundAnywhere'
 import { HistoryDrawer } from './HistoryDrawer'
 import { RestoreDialog } from './RestoreDialog'
@@ -28,7 +28,14 @@ function useFound({ client, task, name, from, to }: Asked) {
   return useInfiniteQuery({
     queryKey: ['backups', 'find', client, task, name, from, to],
     queryFn: ({ pageParam }) => {
-      const query = { name, limit: pageSize, ...(task && { task }), ...(from && { from: dayLimit(from, false)[0] }), ...(to && { to: dayLimit(to, true)[0] }), ...(pageParam && { next: pageParam }) }
+      const query = {
+        name,
+        limit: pageSize,
+        ...(task && { task }),
+        ...(from && { from: dayLimit(from, false)[0] }),
+        ...(to && { to: dayLimit(to, true)[0] }),
+        ...(pageParam && { next: pageParam }),
+      }
       return must(api.GET('/v1/clients/{client}/files', { params: { path: { client }, query } }))
     },
     initialPageParam: '',
@@ -61,23 +68,73 @@ export function FindPage() {
     <Page title="Find a file" note="Search all backups by file name">
       <section className="card files" aria-label="Files found">
         <form className="find" role="search" onSubmit={submit}>
-          <TextInput label="Name" placeholder="Part of the name, or *.sql" value={typed} onChange={(e) => setTyped(e.currentTarget.value)} spellCheck={false} autoComplete="off" />
+          <TextInput
+            label="Name"
+            placeholder="Part of the name, or *.sql"
+            value={typed}
+            onChange={(e) => setTyped(e.currentTarget.value)}
+            spellCheck={false}
+            autoComplete="off"
+          />
           {listed ? (
-            <Select label="Client" placeholder="All" data={clients.map((c) => c.value)} value={client || null} onChange={(value) => setSearch({ client: value ?? '', task: '' })} clearable clearButtonProps={{ 'aria-label': 'All clients' }} searchable />
+            <Select
+              label="Client"
+              placeholder="All"
+              data={clients.map((c) => c.value)}
+              value={client || null}
+              onChange={(value) => setSearch({ client: value ?? '', task: '' })}
+              clearable
+              clearButtonProps={{ 'aria-label': 'All clients' }}
+              searchable
+            />
           ) : (
-            <TextInput label="Client" placeholder="All" value={client} onChange={(e) => setSearch({ client: e.currentTarget.value })} spellCheck={false} autoComplete="off" />
+            <TextInput
+              label="Client"
+              placeholder="All"
+              value={client}
+              onChange={(e) => setSearch({ client: e.currentTarget.value })}
+              spellCheck={false}
+              autoComplete="off"
+            />
           )}
-          {listed && client !== '' && <Select label="Task" placeholder="Any" data={tasks.map((t) => t.value)} value={task || null} onChange={(value) => setSearch({ task: value ?? '' })} clearable clearButtonProps={{ 'aria-label': 'Any task' }} searchable />}
+          {listed && client !== '' && (
+            <Select
+              label="Task"
+              placeholder="Any"
+              data={tasks.map((t) => t.value)}
+              value={task || null}
+              onChange={(value) => setSearch({ task: value ?? '' })}
+              clearable
+              clearButtonProps={{ 'aria-label': 'Any task' }}
+              searchable
+            />
+          )}
           <DayFilter from={from} to={to} onChange={setSearch} />
           <Button type="submit" leftSection={<IconSearch size={15} />} disabled={typed.trim() === ''}>
             Search
           </Button>
         </form>
-        {name === '' && <Empty title="Which file do you need?">Enter part of its name. Upper and lower case don’t matter.</Empty>}
-        {name !== '' && (client === '' ? <FoundAnywhere {...search} {...rowActions} /> : <FoundOfClient {...search} {...rowActions} />)}
+        {name === '' && (
+          <Empty title="Which file do you need?">Enter part of its name. Upper and lower case don’t matter.</Empty>
+        )}
+        {name !== '' &&
+          (client === '' ? (
+            <FoundAnywhere {...search} {...rowActions} />
+          ) : (
+            <FoundOfClient {...search} {...rowActions} />
+          ))}
       </section>
-      <HistoryDrawer client={client || of} task={task} path={path} onClose={() => setSearch({ path: '', of: '' }, { push: true })} />
-      <RestoreDialog backup={restoring?.backup ?? ''} paths={restoring ? [restoring.path] : []} onClose={() => setRestoring(undefined)} />
+      <HistoryDrawer
+        client={client || of}
+        task={task}
+        path={path}
+        onClose={() => setSearch({ path: '', of: '' }, { push: true })}
+      />
+      <RestoreDialog
+        backup={restoring?.backup ?? ''}
+        paths={restoring ? [restoring.path] : []}
+        onClose={() => setRestoring(undefined)}
+      />
     </Page>
   )
 }

@@ -2,8 +2,8 @@ import { Button } from '@mantine/core'
 import { Link } from '@tanstack/react-router'
 import { useDisabledReason } from '../../api/session'
 import type { FoundFile } from '../../api/types'
-import { bytes, dateTime } from '../../text/format'
 import { IconFile, IconFolder } from '../../components/icons'
+import { bytes, dateTime } from '../../text/format'
 import { folderOf } from './paths'
 
 /** Search parameters. If the client is empty, all clients are searched. */
@@ -33,9 +33,15 @@ export function Found({ rows, onHistory, onRestore }: RowActions & { rows: Found
         <tr>
           {named && <th scope="col">Client</th>}
           <th scope="col">Path</th>
-          <th scope="col" className={named ? 'find-wide' : undefined}>Size</th>
-          <th scope="col" className="find-wide">Modified</th>
-          <th scope="col" className="find-wide">Latest backup</th>
+          <th scope="col" className={named ? 'find-wide' : undefined}>
+            Size
+          </th>
+          <th scope="col" className="find-wide">
+            Modified
+          </th>
+          <th scope="col" className="find-wide">
+            Latest backup
+          </th>
           <th scope="col">
             <span className="visually-hidden">Actions</span>
           </th>
@@ -46,16 +52,26 @@ export function Found({ rows, onHistory, onRestore }: RowActions & { rows: Found
           const Icon = row.type === 'directory' ? IconFolder : IconFile
           return (
             <tr key={`${row.backup}${row.path}`}>
-              {named && <td className="find-client" title={row.client}>{row.client}</td>}
+              {named && (
+                <td className="find-client" title={row.client}>
+                  {row.client}
+                </td>
+              )}
               <td>
                 <span className="cell-name">
                   <Icon size={16} stroke={1.6} aria-hidden="true" />
-                  <Link to="/backups/$id/browse" params={{ id: row.backup }} search={{ path: row.type === 'directory' ? row.path : folderOf(row.path) }}>
+                  <Link
+                    to="/backups/$id/browse"
+                    params={{ id: row.backup }}
+                    search={{ path: row.type === 'directory' ? row.path : folderOf(row.path) }}
+                  >
                     {row.original_path ?? row.path}
                   </Link>
                 </span>
               </td>
-              <td className={`cell-number no-wrap ${named ? 'find-wide' : ''}`}>{row.type === 'file' ? bytes(row.size) : '–'}</td>
+              <td className={`cell-number no-wrap ${named ? 'find-wide' : ''}`}>
+                {row.type === 'file' ? bytes(row.size) : '–'}
+              </td>
               <td className="cell-muted cell-number find-wide">
                 <time className="no-wrap">{dateTime(row.modified_at)}</time>
               </td>
@@ -69,7 +85,13 @@ export function Found({ rows, onHistory, onRestore }: RowActions & { rows: Found
                     History
                   </Button>
                 )}
-                <Button variant="default" size="compact-xs" onClick={() => onRestore(row)} disabled={cannotRestore !== undefined} title={cannotRestore}>
+                <Button
+                  variant="default"
+                  size="compact-xs"
+                  onClick={() => onRestore(row)}
+                  disabled={cannotRestore !== undefined}
+                  title={cannotRestore}
+                >
                   Restore
                 </Button>
               </td>

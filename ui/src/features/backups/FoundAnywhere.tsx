@@ -3,11 +3,11 @@ import { useInfiniteQuery } from '@tanstack/react-query'
 import { useEffect, useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
-import { dayLimit } from '../../text/days'
 import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { dayLimit } from '../../text/days'
 import { count, plural } from '../../text/format'
-import { Found, type Asked, type RowActions } from './Found'
+import { type Asked, Found, type RowActions } from './Found'
 
 /** The search pauses after this many files, until the user wants more. */
 const pauseEvery = 200
@@ -32,7 +32,12 @@ export function FoundAnywhere({ name, from, to, onHistory, onRestore }: Asked & 
   const found = useInfiniteQuery({
     queryKey: ['backups', 'find anywhere', name, from, to],
     queryFn: ({ pageParam, signal }) => {
-      const query = { name, ...(from && { from: dayLimit(from, false)[0] }), ...(to && { to: dayLimit(to, true)[0] }), ...(pageParam && { next: pageParam }) }
+      const query = {
+        name,
+        ...(from && { from: dayLimit(from, false)[0] }),
+        ...(to && { to: dayLimit(to, true)[0] }),
+        ...(pageParam && { next: pageParam }),
+      }
       return must(api.GET('/v1/files', { params: { query }, signal }))
     },
     initialPageParam: '',
@@ -41,7 +46,10 @@ export function FoundAnywhere({ name, from, to, onHistory, onRestore }: Asked & 
     retry: false,
   })
   const parts = found.data?.pages
-  const rows = useMemo(() => (parts ?? []).flatMap((part) => part.items).sort((a, b) => b.started_at.localeCompare(a.started_at)), [parts])
+  const rows = useMemo(
+    () => (parts ?? []).flatMap((part) => part.items).sort((a, b) => b.started_at.localeCompare(a.started_at)),
+    [parts],
+  )
   const [enough, setEnough] = useState(pauseEvery)
   const { hasNextPage, isFetching, isError, fetchNextPage } = found
   const goesOn = hasNextPage && !isError && rows.length < enough
@@ -56,10 +64,17 @@ export function FoundAnywhere({ name, from, to, onHistory, onRestore }: Asked & 
   return (
     <>
       {found.error && <ErrorPanel problem={asProblem(found.error)} onRetry={() => void found.refetch()} />}
-      {over && rows.length === 0 && <Empty title={`No files match “${name}”`}>{last.clients === 0 ? 'There are no backups yet.' : 'The search covers the names of files and folders.'}</Empty>}
+      {over && rows.length === 0 && (
+        <Empty title={`No files match “${name}”`}>
+          {last.clients === 0 ? 'There are no backups yet.' : 'The search covers the names of files and folders.'}
+        </Empty>
+      )}
       {rows.length > 0 && <Found rows={rows} onHistory={onHistory} onRestore={onRestore} />}
       <p className="files-foot" role="status">
-        {last ? `${plural(rows.length, 'file')} found. ${count(last.searched)} of ${plural(last.clients, 'client')} searched${goesOn ? '…' : '.'}` : 'Searching…'}{' '}
+        {last
+          ? `${plural(rows.length, 'file')} found. ` +
+            `${count(last.searched)} of ${plural(last.clients, 'client')} searched${goesOn ? '…' : '.'}`
+          : 'Searching…'}{' '}
         {hasNextPage && !goesOn && !isError && (
           <Button variant="default" onClick={() => setEnough(rows.length + pauseEvery)}>
             Search the other clients

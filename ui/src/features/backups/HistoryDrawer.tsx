@@ -7,9 +7,9 @@ import { asProblem } from '../../api/problem'
 import { useDisabledReason } from '../../api/session'
 import type { FileVersion } from '../../api/types'
 import { Drawer } from '../../components/dialog/Dialog'
+import { IconDownload } from '../../components/icons'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { bytes, dateTime, plural } from '../../text/format'
-import { IconDownload } from '../../components/icons'
 import { contentOf } from './paths'
 import { RestoreDialog } from './RestoreDialog'
 
@@ -27,13 +27,23 @@ export function HistoryDrawer({ client, task, path, onClose }: Props) {
   const open = path !== '' && client !== ''
   const history = useQuery({
     queryKey: ['backups', 'history', client, task, path],
-    queryFn: () => must(api.GET('/v1/clients/{client}/history', { params: { path: { client }, query: { path, ...(task && { task }) } } })),
+    queryFn: () =>
+      must(
+        api.GET('/v1/clients/{client}/history', {
+          params: { path: { client }, query: { path, ...(task && { task }) } },
+        }),
+      ),
     enabled: open,
     retry: false,
   })
   const originals = [...new Set(history.data?.items.map((version) => version.original_path ?? path))]
   return (
-    <Drawer opened={open} onClose={onClose} size={520} title={<span className="drawer-title">History of {path.split('/').at(-1)}</span>}>
+    <Drawer
+      opened={open}
+      onClose={onClose}
+      size={520}
+      title={<span className="drawer-title">History of {path.split('/').at(-1)}</span>}
+    >
       <div className="drawer">
         {originals.length <= 1 && <code className="history-path">{originals[0] ?? path}</code>}
         {history.error && <ErrorPanel problem={asProblem(history.error)} onRetry={() => void history.refetch()} />}
@@ -41,7 +51,12 @@ export function HistoryDrawer({ client, task, path, onClose }: Props) {
         {history.data?.items.length === 0 && <p className="cell-muted">No backup contains this file.</p>}
         <ol className="versions">
           {history.data?.items.map((version) => (
-            <Version key={version.object + version.modified_at} version={version} showPath={originals.length > 1} onRestore={setRestoring} />
+            <Version
+              key={version.object + version.modified_at}
+              version={version}
+              showPath={originals.length > 1}
+              onRestore={setRestoring}
+            />
           ))}
         </ol>
       </div>
@@ -72,10 +87,23 @@ function Version({ version, showPath, onRestore }: VersionProps) {
           </Link>
         </span>
       </div>
-      <Button variant="default" size="compact-xs" component="a" href={contentOf(newest, version.path)} download={version.name} leftSection={<IconDownload size={14} />}>
+      <Button
+        variant="default"
+        size="compact-xs"
+        component="a"
+        href={contentOf(newest, version.path)}
+        download={version.name}
+        leftSection={<IconDownload size={14} />}
+      >
         Download
       </Button>
-      <Button variant="default" size="compact-xs" onClick={() => onRestore(newest)} disabled={cannotRestore !== undefined} title={cannotRestore}>
+      <Button
+        variant="default"
+        size="compact-xs"
+        onClick={() => onRestore(newest)}
+        disabled={cannotRestore !== undefined}
+        title={cannotRestore}
+      >
         Restore
       </Button>
     </li>

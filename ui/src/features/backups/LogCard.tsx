@@ -3,11 +3,11 @@ import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Backup, Line } from '../../api/types'
-import { AllWarnings } from '../../components/runs/AllWarnings'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { dateTime, plural, timeOfDay } from '../../text/format'
-import { isRemote } from '../../components/sesam/origin'
+import { AllWarnings } from '../../components/runs/AllWarnings'
 import { isLive } from '../../components/runs/run'
+import { isRemote } from '../../components/sesam/origin'
+import { dateTime, plural, timeOfDay } from '../../text/format'
 
 const tones: Record<string, string> = { error: 'red', warning: 'amber' }
 
@@ -28,9 +28,13 @@ export function LogCard({ backup }: { backup: Backup }) {
         {log.data && log.data.total > 0 && <span>{plural(log.data.total, 'line')}</span>}
       </div>
       {log.error && <ErrorPanel problem={asProblem(log.error)} onRetry={() => void log.refetch()} />}
-      {log.data && log.data.items.length === 0 && <p className="cell-muted">{live ? 'No log entries yet.' : 'No log entries.'}</p>}
+      {log.data && log.data.items.length === 0 && (
+        <p className="cell-muted">{live ? 'No log entries yet.' : 'No log entries.'}</p>
+      )}
       {log.data && log.data.items.length > 0 && <Lines lines={log.data.items} />}
-      {!live && (backup.stats.warnings ?? 0) > 0 && !isRemote(backup) && <AllWarnings noun="backups" id={backup.id} warnings={backup.stats.warnings!} />}
+      {!live && (backup.stats.warnings ?? 0) > 0 && !isRemote(backup) && (
+        <AllWarnings noun="backups" id={backup.id} warnings={backup.stats.warnings!} />
+      )}
     </section>
   )
 }

@@ -1,19 +1,19 @@
 import { TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
-import { Action } from '../../components/page/Action'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { dayLimit } from '../../text/days'
 import { Modal } from '../../components/dialog/Dialog'
-import { dateTime } from '../../text/format'
 import { FormFoot } from '../../components/form/FormFoot'
-import { notifySuccess, notifyError } from '../../components/page/notify'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
+import { Action } from '../../components/page/Action'
+import { notifyError, notifySuccess } from '../../components/page/notify'
+import { dayLimit } from '../../text/days'
+import { dateTime } from '../../text/format'
 
 type Change = { pinned?: boolean; hold?: { until?: string; reason?: string } }
 
@@ -21,7 +21,13 @@ function useProtect(backup: Backup) {
   const queries = useQueryClient()
   return async (body: Change, requestKey?: string) => {
     const params = { path: { backup: backup.id } }
-    await must(api.PATCH('/v1/backups/{backup}', { params, body, ...(requestKey && { headers: { 'Bcm-Request-Id': requestKey } }) }))
+    await must(
+      api.PATCH('/v1/backups/{backup}', {
+        params,
+        body,
+        ...(requestKey && { headers: { 'Bcm-Request-Id': requestKey } }),
+      }),
+    )
     await queries.invalidateQueries({ queryKey: keys.all('backups') })
   }
 }
@@ -31,7 +37,8 @@ export function keptText(backup: Pick<Backup, 'pinned' | 'hold' | 'until'>, now:
   const kept: string[] = []
   if (backup.pinned) kept.push('pinned: never expires and can’t be deleted')
   if (backup.hold && Date.parse(backup.hold.until) > now) {
-    kept.push(`on hold until ${dateTime(backup.hold.until)} by ${backup.hold.by.replace(/^user:/, '')}${backup.hold.reason ? `: ${backup.hold.reason}` : ''}`)
+    const { until, by, reason } = backup.hold
+    kept.push(`on hold until ${dateTime(until)} by ${by.replace(/^user:/, '')}${reason ? `: ${reason}` : ''}`)
   }
   return kept.join('; ')
 }
@@ -72,11 +79,29 @@ export function ProtectActions({ backup }: { backup: Backup }) {
       <Modal opened={open === 'hold'} onClose={close} title="Place backup on hold" size={440}>
         {open === 'hold' && <HoldForm backup={backup} onClose={close} />}
       </Modal>
-      <ConfirmTyped opened={open === 'unpin'} onClose={close} title="Unpin this backup?" verb="Unpin" keep="Keep pinned" onConfirm={() => protect({ pinned: false })}>
+      <ConfirmTyped
+        opened={open === 'unpin'}
+        onClose={close}
+        title="Unpin this backup?"
+        verb="Unpin"
+        keep="Keep pinned"
+        onConfirm={() => protect({ pinned: false })}
+      >
         <p>The backup can then be deleted, and it expires according to the retention of its task.</p>
       </ConfirmTyped>
-      <ConfirmTyped opened={open === 'lift'} onClose={close} title="Release the hold?" verb="Release hold" keep="Keep hold" onConfirm={() => protect({ hold: {} })}>
-        <p>The backup can then be deleted, and it expires according to the retention of its task. The hold was placed by {backup.hold?.by.replace(/^user:/, '')}{backup.hold?.reason ? `: ${backup.hold.reason}` : ''}.</p>
+      <ConfirmTyped
+        opened={open === 'lift'}
+        onClose={close}
+        title="Release the hold?"
+        verb="Release hold"
+        keep="Keep hold"
+        onConfirm={() => protect({ hold: {} })}
+      >
+        <p>The backup can then be deleted, and it expires according to the retention of its task.</p>
+        <p>
+          The hold was placed by {backup.hold?.by.replace(/^user:/, '')}
+          {backup.hold?.reason ? `: ${backup.hold.reason}` : ''}.
+        </p>
       </ConfirmTyped>
     </>
   )
@@ -99,9 +124,30 @@ function HoldForm({ backup, onClose }: { backup: Backup; onClose: () => void }) 
   const error = Object.values(problem?.fields ?? {})[0]
   return (
     <form className="dialog" onSubmit={submit}>
-      <TextInput type="date" label="Last day of the hold" value={until} onChange={(event) => form.set({ until: event.currentTarget.value })} error={error} data-autofocus />
-      <TextInput label="Reason" placeholder="Such as a lawsuit or an audit" value={reason} onChange={(event) => form.set({ reason: event.currentTarget.value })} autoComplete="off" />
-      <FormFoot verb="Place hold" busy={busy} disabled={until === ''} problem={problem} fields={['hold']} draft={form} onCancel={onClose} />
+      <TextInput
+        type="date"
+        label="Last day of the hold"
+        value={until}
+        onChange={(event) => form.set({ until: event.currentTarget.value })}
+        error={error}
+        data-autofocus
+      />
+      <TextInput
+        label="Reason"
+        placeholder="Such as a lawsuit or an audit"
+        value={reason}
+        onChange={(event) => form.set({ reason: event.currentTarget.value })}
+        autoComplete="off"
+      />
+      <FormFoot
+        verb="Place hold"
+        busy={busy}
+        disabled={until === ''}
+        problem={problem}
+        fields={['hold']}
+        draft={form}
+        onCancel={onClose}
+      />
     </form>
   )
 }

@@ -1,21 +1,21 @@
 import { Button, Checkbox, Radio, Select, TextInput } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
-import { useRef, useState, type FormEvent } from 'react'
+import { type FormEvent, useRef, useState } from 'react'
 import { api, must, requestId } from '../../api/client'
 import { asProblem, type Problem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Job } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { plural } from '../../text/format'
-import { changeText, useJob } from '../../components/runs/jobs'
-import { JobBadge, JobState } from '../../components/runs/JobView'
 import { useBackupManagers } from '../../components/form/names'
-import { isLive } from '../../components/runs/run'
 import { useDraft } from '../../components/form/useDraft'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { JobBadge, JobState } from '../../components/runs/JobView'
+import { changeText, useJob } from '../../components/runs/jobs'
+import { isLive } from '../../components/runs/run'
+import { plural } from '../../text/format'
 import { useBackup } from './hooks'
 import { useOriginalPaths } from './originalPaths'
-import { defaultOptions, overwriteRules, isComplete, restoreBody } from './restoreOptions'
+import { defaultOptions, isComplete, overwriteRules, restoreBody } from './restoreOptions'
 
 interface Props {
   backup: string
@@ -52,7 +52,10 @@ interface FormProps extends Props {
   onStarted: (job: string, dry: boolean) => void
 }
 
-/** Returns the nodes that can write files of a backup. Their home is the client's agent, or else the node that ran it. */
+/**
+ * Returns the nodes that can write files of a backup. Their home is the client's agent, or else the
+ * node that ran it.
+ */
 function useDestinations(backup: string) {
   const { node, client = '' } = useBackup(backup).data ?? {}
   const own = useQuery({
@@ -61,7 +64,11 @@ function useDestinations(backup: string) {
     enabled: client !== '',
   }).data?.node
   const home = own || node
-  const managers = (useBackupManagers().data?.items ?? []).map(({ name, status }) => ({ value: name, disabled: status === 'offline' || status === 'left', home: name === home }))
+  const managers = (useBackupManagers().data?.items ?? []).map(({ name, status }) => ({
+    value: name,
+    disabled: status === 'offline' || status === 'left',
+    home: name === home,
+  }))
   const agent = own ? [{ value: own, disabled: false, home: true }] : []
   return [...agent, ...managers]
 }
@@ -89,7 +96,12 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
   const form = useDraft(`restores/${backup}`, defaultOptions)
   const { set } = form
   const nodes = useDestinations(backup)
-  const options = { ...form.values, node: form.values.node || (form.values.origin ? '' : (nodes.find(({ home, disabled }) => home && !disabled)?.value ?? '')) }
+  const options = {
+    ...form.values,
+    node:
+      form.values.node ||
+      (form.values.origin ? '' : (nodes.find(({ home, disabled }) => home && !disabled)?.value ?? '')),
+  }
   const [busy, setBusy] = useState<'try' | 'do'>()
   const [problem, setProblem] = useState<Problem>()
   const request = useRef(requestId())
@@ -119,10 +131,18 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
 
   return (
     <form onSubmit={submit} className="dialog form">
-      <Radio.Group label="Destination" value={options.origin ? 'origin' : 'target'} onChange={(value) => set({ origin: value === 'origin' })}>
+      <Radio.Group
+        label="Destination"
+        value={options.origin ? 'origin' : 'target'}
+        onChange={(value) => set({ origin: value === 'origin' })}
+      >
         <div className="choices choices-tight">
           <Radio value="target" label="Folder on a node" />
-          <Radio value="origin" label="Original location" description={<OriginalLocation backup={backup} paths={paths} />} />
+          <Radio
+            value="origin"
+            label="Original location"
+            description={<OriginalLocation backup={backup} paths={paths} />}
+          />
         </div>
       </Radio.Group>
       <Select
@@ -144,7 +164,10 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
           placeholder="/srv/restore"
           value={options.target}
           onChange={(e) => set({ target: e.currentTarget.value })}
-          error={problem?.fields.target ?? (options.target !== '' && !options.target.startsWith('/') ? 'Enter a path that begins with /' : undefined)}
+          error={
+            problem?.fields.target ??
+            (options.target !== '' && !options.target.startsWith('/') ? 'Enter a path that begins with /' : undefined)
+          }
           spellCheck={false}
           autoComplete="off"
         />
@@ -158,7 +181,10 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
       </Radio.Group>
       <Checkbox
         label="Match owners by name"
-        description="Assigns files to the users and groups with the same names on the node. Otherwise, the numeric IDs are restored."
+        description={
+          'Assigns files to the users and groups with the same names on the node. ' +
+          'Otherwise, the numeric IDs are restored.'
+        }
         checked={options.byName}
         onChange={(e) => set({ byName: e.currentTarget.checked })}
       />
@@ -211,7 +237,9 @@ function Watch({ id, onStarted, onBack, onClose }: WatchProps) {
             {headOf(job)} <JobBadge job={job} />
           </p>
           <JobState job={job} />
-          {isLive(job.status) && <p className="cell-muted">You can close this dialog. The Restores page shows the progress.</p>}
+          {isLive(job.status) && (
+            <p className="cell-muted">You can close this dialog. The Restores page shows the progress.</p>
+          )}
         </>
       )}
       {confirm.error && <ErrorPanel problem={asProblem(confirm.error)} />}
@@ -237,5 +265,7 @@ function headOf(job: Job): string {
   const where = job.origin ? 'to the original location' : `to ${job.target}`
   const node = job.node ? ` on ${job.node}` : ''
   if (!job.dry_run) return `Restore ${where}${node}`
-  return isLive(job.status) ? `Dry run: checking what a restore ${where}${node} would change` : `Dry run, nothing was written. A restore ${where}${node} would change: ${changeText(job)}`
+  return isLive(job.status)
+    ? `Dry run: checking what a restore ${where}${node} would change`
+    : `Dry run, nothing was written. A restore ${where}${node} would change: ${changeText(job)}`
 }

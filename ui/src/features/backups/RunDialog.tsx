@@ -1,15 +1,15 @@
 import { Button, Select } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
-import { useRef, useState, type FormEvent } from 'react'
+import { type FormEvent, useRef, useState } from 'react'
 import { api, must, requestId } from '../../api/client'
 import { asProblem, type Problem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Task } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
+import { useTasks } from '../../components/form/names'
 import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { useTasks } from '../../components/form/names'
 import { isRemote, refOf } from '../../components/sesam/origin'
 
 interface Props {

@@ -1,17 +1,22 @@
 import type { Backup } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
-import type { Column } from '../../components/list/DataGrid'
-import { bytes, count } from '../../text/format'
 import { useNow } from '../../components/hooks'
-import { Progress } from '../../components/status/Meter'
+import type { Column } from '../../components/list/DataGrid'
+import { Ago } from '../../components/page/Ago'
+import { fraction, isLive, lostText, progressText, titleOf, took, waitText } from '../../components/runs/run'
 import { OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
+import { Progress } from '../../components/status/Meter'
 import { StateBadge } from '../../components/status/StateBadge'
 import { backupLook } from '../../components/status/states'
-import { fraction, isLive, lostText, progressText, titleOf, took, waitText } from '../../components/runs/run'
+import { bytes, count } from '../../text/format'
 
 export function RunBadge({ backup }: { backup: Backup }) {
-  return <StateBadge look={backupLook(backup)} title={backup.lost ? lostText : (waitText(backup) ?? (backup.error || undefined))} />
+  return (
+    <StateBadge
+      look={backupLook(backup)}
+      title={backup.lost ? lostText : (waitText(backup) ?? (backup.error || undefined))}
+    />
+  )
 }
 
 function Took({ backup }: { backup: Backup }) {
@@ -29,7 +34,8 @@ export function Result({ backup }: { backup: Backup }) {
     )
   }
   if (isLive(backup.status)) return <span className="cell-muted">{waitText(backup) ?? '–'}</span>
-  if (backup.error) return <span className={backup.status === 'warning' ? 'cell-caution' : 'cell-error'}>{backup.error}</span>
+  if (backup.error)
+    return <span className={backup.status === 'warning' ? 'cell-caution' : 'cell-error'}>{backup.error}</span>
   if (backup.stats.bytes === undefined || backup.status === 'deleted') return <span className="cell-muted">–</span>
   return (
     <span className="cell-number">
@@ -54,9 +60,28 @@ export const backupColumns: Column<Backup>[] = [
     ),
   },
   { id: 'status', title: 'Status', width: '116px', sort: 'status', cell: (backup) => <RunBadge backup={backup} /> },
-  { id: 'result', title: 'Result', essential: true, width: 'minmax(190px, 1.7fr)', sort: 'bytes', cell: (backup) => <Result backup={backup} /> },
-  { id: 'client', title: 'Client', width: 'minmax(90px, 0.9fr)', sort: 'client', cell: (backup) => backup.client || <span className="cell-muted">–</span> },
-  { id: 'node', title: 'Node', width: 'minmax(90px, 0.9fr)', sort: 'node', cell: (backup) => backup.node || <span className="cell-muted">–</span> },
+  {
+    id: 'result',
+    title: 'Result',
+    essential: true,
+    width: 'minmax(190px, 1.7fr)',
+    sort: 'bytes',
+    cell: (backup) => <Result backup={backup} />,
+  },
+  {
+    id: 'client',
+    title: 'Client',
+    width: 'minmax(90px, 0.9fr)',
+    sort: 'client',
+    cell: (backup) => backup.client || <span className="cell-muted">–</span>,
+  },
+  {
+    id: 'node',
+    title: 'Node',
+    width: 'minmax(90px, 0.9fr)',
+    sort: 'node',
+    cell: (backup) => backup.node || <span className="cell-muted">–</span>,
+  },
   {
     id: 'started',
     title: 'Started',
@@ -79,7 +104,12 @@ export const backupColumns: Column<Backup>[] = [
       </span>
     ),
   },
-  { id: 'id', title: 'ID', width: 'minmax(110px, 0.8fr)', cell: (backup) => <span className="cell-mono">{backup.id}</span> },
+  {
+    id: 'id',
+    title: 'ID',
+    width: 'minmax(110px, 0.8fr)',
+    cell: (backup) => <span className="cell-mono">{backup.id}</span>,
+  },
 ]
 
 /** Card layout for narrow screens. */
@@ -91,7 +121,10 @@ export function BackupCard({ backup }: { backup: Backup }) {
         <RunBadge backup={backup} />
       </span>
       <span className="card-note">
-        {backup.status === 'running' ? progressText(backup.progress) : (waitText(backup) ?? backup.error) || `${backup.client}, ${bytes(backup.stats.bytes)}`} <OriginMark row={backup} />
+        {backup.status === 'running'
+          ? progressText(backup.progress)
+          : (waitText(backup) ?? backup.error) || `${backup.client}, ${bytes(backup.stats.bytes)}`}{' '}
+        <OriginMark row={backup} />
       </span>
       <span className="card-side">
         <Ago at={backup.started_at ?? backup.created_at} />

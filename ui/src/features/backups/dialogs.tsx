@@ -3,9 +3,9 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Backup } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { bytes, plural } from '../../text/format'
 import { each } from '../../components/page/notify'
 import { isStored, titleOf } from '../../components/runs/run'
+import { bytes, plural } from '../../text/format'
 
 interface Props {
   /** The selected backups. The dialog is open while there are any. */
@@ -41,7 +41,8 @@ export function DeleteDialog({ backups, onClose, onDone }: Props) {
     >
       {stored.length > 0 ? (
         <p>
-          The data of {plural(stored.length, 'backup')} ({bytes(size)}) can no longer be restored. Other backups are not affected.
+          The data of {plural(stored.length, 'backup')} ({bytes(size)}) can no longer be restored. Other backups are not
+          affected.
         </p>
       ) : (
         <p>No data was stored. Only the record is deleted.</p>

@@ -27,7 +27,9 @@ export function isComplete(options: RestoreOptions): boolean {
 /** Converts the form fields to a request. */
 export function restoreBody(paths: string[], options: RestoreOptions, dry: boolean) {
   const what = paths.length === 1 ? { path: paths[0] } : { paths }
-  const where = options.origin ? { origin: true, ...(options.node && { node: options.node }) } : { node: options.node, target: options.target }
+  const where = options.origin
+    ? { origin: true, ...(options.node && { node: options.node }) }
+    : { node: options.node, target: options.target }
   const how = options.overwrite === 'exact' ? { exact: true } : { overwrite: options.overwrite }
   return { ...what, ...where, ...how, ...(options.byName && { owners: 'name' }), ...(dry && { dry_run: true }) }
 }

@@ -2,9 +2,9 @@ import { useQueryClient } from '@tanstack/react-query'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Backup } from '../../api/types'
-import { plural } from '../../text/format'
 import { each } from '../../components/page/notify'
 import { repeatable } from '../../components/runs/run'
+import { plural } from '../../text/format'
 
 /** Returns the backups that can be repeated, but only one of each task: its runs would all do the same. */
 export function toRepeat(backups: Backup[]): Backup[] {

@@ -5,10 +5,10 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
-import { notifySuccess } from '../../components/page/notify'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
-import { certificateBody, type CertificateDraft } from './draft'
+import { notifySuccess } from '../../components/page/notify'
+import { type CertificateDraft, certificateBody } from './draft'
 
 interface Props {
   opened: boolean
@@ -32,7 +32,11 @@ const fields = ['node', 'hosts', 'certificate', 'key'] as const
 
 /** Returns the managers and SEP sesam servers. Other nodes create their own keys. */
 function useHolders(): string[] {
-  const nodes = useQuery({ queryKey: keys.top('nodes', holders), queryFn: () => must(api.GET('/v1/nodes', { params: { query: holders } })), staleTime: 30_000 })
+  const nodes = useQuery({
+    queryKey: keys.top('nodes', holders),
+    queryFn: () => must(api.GET('/v1/nodes', { params: { query: holders } })),
+    staleTime: 30_000,
+  })
   return nodes.data?.items.filter((n) => n.server || n.roles.includes('cluster-manager')).map((n) => n.name) ?? []
 }
 
@@ -47,7 +51,9 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const made = await must(api.POST('/v1/certificates', { body: certificateBody(draft), headers: { 'Bcm-Request-Id': requestKey } }))
+      const made = await must(
+        api.POST('/v1/certificates', { body: certificateBody(draft), headers: { 'Bcm-Request-Id': requestKey } }),
+      )
       await queries.invalidateQueries({ queryKey: keys.all('certificates') })
       notifySuccess(`Installing the certificate on ${draft.node}. If this fails, the old certificate stays in use.`)
       form.forget()
@@ -84,17 +90,44 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
       />
       {isImport ? (
         <>
-          <Textarea label="Certificate" description="In PEM format, followed by its intermediate certificates." classNames={{ input: 'cell-mono' }} rows={6} {...text('certificate')} />
-          <Textarea label="Private key" description="In PEM format, without a passphrase. It is stored encrypted until it is installed." classNames={{ input: 'cell-mono' }} rows={4} {...text('key')} />
+          <Textarea
+            label="Certificate"
+            description="In PEM format, followed by its intermediate certificates."
+            classNames={{ input: 'cell-mono' }}
+            rows={6}
+            {...text('certificate')}
+          />
+          <Textarea
+            label="Private key"
+            description="In PEM format, without a passphrase. It is stored encrypted until it is installed."
+            classNames={{ input: 'cell-mono' }}
+            rows={4}
+            {...text('key')}
+          />
         </>
       ) : (
-        <TextInput label="Host names and addresses" description="In addition to the known address of the node." placeholder="backup.example.org" {...text('hosts')} />
+        <TextInput
+          label="Host names and addresses"
+          description="In addition to the known address of the node."
+          placeholder="backup.example.org"
+          {...text('hosts')}
+        />
       )}
       <p className="drawer-note">
-        A manager uses this certificate for the host names that it contains, and its own certificate for all others.{' '}
-        {isImport ? 'Imported certificates are not renewed. An alert reminds you before they expire.' : 'It is renewed automatically.'}
+        A manager uses this certificate for the host names that it contains, and its own for all others.{' '}
+        {isImport
+          ? 'Imported certificates are not renewed. An alert reminds you before they expire.'
+          : 'It is renewed automatically.'}
       </p>
-      <FormFoot verb={isImport ? 'Import' : 'Issue'} busy={busy} disabled={!complete} problem={problem} fields={fields} draft={form} onCancel={onClose} />
+      <FormFoot
+        verb={isImport ? 'Import' : 'Issue'}
+        busy={busy}
+        disabled={!complete}
+        problem={problem}
+        fields={fields}
+        draft={form}
+        onCancel={onClose}
+      />
     </form>
   )
 }

@@ -1,34 +1,34 @@
 import { Button, SegmentedControl } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { useMemo, useState, type ReactNode } from 'react'
+import { type ReactNode, useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Certificate } from '../../api/types'
-import { Action } from '../../components/page/Action'
-import { Ago } from '../../components/page/Ago'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { CopyText } from '../../components/page/CopyText'
-import { DataGrid, type Column } from '../../components/list/DataGrid'
-import { Code, Details } from '../../components/page/Details'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { Modal } from '../../components/dialog/Dialog'
+import { useSend } from '../../components/form/useSend'
+import { useNow } from '../../components/hooks'
+import { type Column, DataGrid } from '../../components/list/DataGrid'
+import { FilterBar } from '../../components/list/FilterBar'
+import { roleList } from '../../components/nodes/roles'
+import { Action } from '../../components/page/Action'
+import { Ago } from '../../components/page/Ago'
+import { CopyText } from '../../components/page/CopyText'
+import { Code, Details } from '../../components/page/Details'
 import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { FilterBar } from '../../components/list/FilterBar'
-import { dateTime } from '../../text/format'
-import { roleList } from '../../components/nodes/roles'
-import { useNow } from '../../components/hooks'
 import { notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
+import { useSearchState } from '../../components/page/useSearchState'
 import { StateBadge } from '../../components/status/StateBadge'
 import { certificateStates, lookOf } from '../../components/status/states'
-import { useSearchState } from '../../components/page/useSearchState'
-import { useSend } from '../../components/form/useSend'
+import { dateTime } from '../../text/format'
 import { AddCertificate } from './AddCertificate'
 import { certificateSearch } from './search'
 import { certificateState } from './state'
@@ -45,7 +45,11 @@ interface Params {
 const listing: Listing<Certificate, Params> = {
   noun: 'certificates',
   fetch: (query) => must(api.GET('/v1/certificates', { params: { query } })),
-  matches: (c, p) => anyOf(p.node, c.node) && anyOf(p.kind, c.kind) && anyOf(p.revoked, String(c.revoked_at !== null)) && hasText(p.q, c.node, c.id),
+  matches: (c, p) =>
+    anyOf(p.node, c.node) &&
+    anyOf(p.kind, c.kind) &&
+    anyOf(p.revoked, String(c.revoked_at !== null)) &&
+    hasText(p.q, c.node, c.id),
   moves: (a, b) => a.revoked_at !== b.revoked_at || a.current !== b.current || a.status !== b.status,
 }
 
@@ -65,8 +69,28 @@ const columns: Column<Certificate>[] = [
   { id: 'node', title: 'Node', width: 'minmax(150px, 1.2fr)', sort: 'node', cell: (c) => <b>{c.node}</b> },
   { id: 'state', title: 'State', width: '112px', cell: (c) => <State certificate={c} /> },
   { id: 'use', title: 'Purpose', width: 'minmax(150px, 1.3fr)', cell: use },
-  { id: 'not_after', title: 'Expires', width: '92px', sort: 'not_after', cell: (c) => <span className="cell-number"><Ago at={c.not_after} /></span> },
-  { id: 'created', title: 'Issued', width: '92px', sort: 'created_at', cell: (c) => <span className="cell-muted cell-number"><Ago at={c.created_at} /></span> },
+  {
+    id: 'not_after',
+    title: 'Expires',
+    width: '92px',
+    sort: 'not_after',
+    cell: (c) => (
+      <span className="cell-number">
+        <Ago at={c.not_after} />
+      </span>
+    ),
+  },
+  {
+    id: 'created',
+    title: 'Issued',
+    width: '92px',
+    sort: 'created_at',
+    cell: (c) => (
+      <span className="cell-muted cell-number">
+        <Ago at={c.created_at} />
+      </span>
+    ),
+  },
   { id: 'id', title: 'Serial', width: 'minmax(200px, 1.5fr)', cell: (c) => <span className="cell-mono">{c.id}</span> },
 ]
 
@@ -90,7 +114,13 @@ export function CertificatesPage() {
   const [search, setSearch] = useSearchState(certificateSearch)
   const { q, node, kind, show, sort } = search
   const params = useMemo(
-    () => ({ q: q || undefined, node, ...(kind !== 'any' && { kind: [kind] }), ...(show !== 'all' && { revoked: [String(show === 'revoked')] }), sort }),
+    () => ({
+      q: q || undefined,
+      node,
+      ...(kind !== 'any' && { kind: [kind] }),
+      ...(show !== 'all' && { revoked: [String(show === 'revoked')] }),
+      sort,
+    }),
     [q, node, kind, show, sort],
   )
   const list = useList(listing, params)
@@ -110,7 +140,11 @@ export function CertificatesPage() {
           <Button variant="default" onClick={() => setCA(true)}>
             Certificate authority
           </Button>
-          <Action variant="filled" onClick={() => setSearch({ edit: '?', certificate: '' }, { push: true })} disabledReason={cannotWrite}>
+          <Action
+            variant="filled"
+            onClick={() => setSearch({ edit: '?', certificate: '' }, { push: true })}
+            disabledReason={cannotWrite}
+          >
             Add HTTPS certificate
           </Action>
         </>
@@ -118,7 +152,13 @@ export function CertificatesPage() {
       fills
     >
       <div className="card card-fills">
-        <FilterBar hint="Node or serial" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
+        <FilterBar
+          hint="Node or serial"
+          text={q}
+          onText={(text) => setSearch({ q: text })}
+          filtered={filtered}
+          onClear={clear}
+        >
           <SegmentedControl
             size="xs"
             aria-label="Purpose"
@@ -157,8 +197,17 @@ export function CertificatesPage() {
           empty={<Empty title="No certificates yet" />}
         />
       </div>
-      <CertificateDrawer certificate={search.certificate} onClose={() => open('')} onRevoke={setRevoking} onRotated={open} />
-      <AddCertificate opened={search.edit === '?'} onClose={() => setSearch({ edit: '' }, { push: true })} onAdded={open} />
+      <CertificateDrawer
+        certificate={search.certificate}
+        onClose={() => open('')}
+        onRevoke={setRevoking}
+        onRotated={open}
+      />
+      <AddCertificate
+        opened={search.edit === '?'}
+        onClose={() => setSearch({ edit: '' }, { push: true })}
+        onAdded={open}
+      />
       <RevokeDialog certificate={revoking} onClose={() => setRevoking(undefined)} />
       <Modal opened={ca} onClose={() => setCA(false)} title="Certificate authority" size={620}>
         {ca && <Authority />}
@@ -178,16 +227,43 @@ interface DrawerProps {
 /** Returns the details of a certificate. */
 function facts(data: Certificate): [string, ReactNode][] {
   return [
-    ['Node', <Link key="node" to="/nodes" search={{ node: data.node }} className="plain-link">{data.node}</Link>],
+    [
+      'Node',
+      <Link key="node" to="/nodes" search={{ node: data.node }} className="plain-link">
+        {data.node}
+      </Link>,
+    ],
     ['Purpose', use(data)],
     ...(data.directory ? [['Issued by', data.directory] as [string, ReactNode]] : []),
-    ...(data.error ? [['Installation failed', <span key="error" className="drawer-reason">{data.error}</span>] as [string, ReactNode]] : []),
-    ...(data.warning ? [['Warning', <span key="warning" className="drawer-reason">{data.warning}</span>] as [string, ReactNode]] : []),
+    ...(data.error
+      ? [
+          [
+            'Installation failed',
+            <span key="error" className="drawer-reason">
+              {data.error}
+            </span>,
+          ] as [string, ReactNode],
+        ]
+      : []),
+    ...(data.warning
+      ? [
+          [
+            'Warning',
+            <span key="warning" className="drawer-reason">
+              {data.warning}
+            </span>,
+          ] as [string, ReactNode],
+        ]
+      : []),
     ['Valid from', dateTime(data.not_before)],
     ['Valid until', dateTime(data.not_after)],
     ['In use', inUse(data)],
-    ...(data.kind === 'https' && data.renew_at ? [['Next renewal', dateTime(data.renew_at)] as [string, ReactNode]] : []),
-    ...(data.fingerprint ? [['SHA-256', <Code key="fingerprint">{data.fingerprint}</Code>] as [string, ReactNode]] : []),
+    ...(data.kind === 'https' && data.renew_at
+      ? [['Next renewal', dateTime(data.renew_at)] as [string, ReactNode]]
+      : []),
+    ...(data.fingerprint
+      ? [['SHA-256', <Code key="fingerprint">{data.fingerprint}</Code>] as [string, ReactNode]]
+      : []),
     ...(data.revoked_at ? [['Revoked', dateTime(data.revoked_at)] as [string, ReactNode]] : []),
     [data.kind === 'https' ? 'ID' : 'Serial', <Code key="id">{data.id}</Code>],
   ]
@@ -201,14 +277,31 @@ function CertificateDrawer({ certificate, onClose, onRevoke, onRotated }: Drawer
   })
   const cannotWrite = useDisabledReason('certificates:write')
   return (
-    <DetailsDrawer name={certificate} query={query} size={560} onClose={onClose} title={(data) => data && <>{data.node} <State certificate={data} /></>}>
+    <DetailsDrawer
+      name={certificate}
+      query={query}
+      size={560}
+      onClose={onClose}
+      title={(data) =>
+        data && (
+          <>
+            {data.node} <State certificate={data} />
+          </>
+        )
+      }
+    >
       {(data) => (
         <div className="drawer">
           <div className="drawer-actions">
             {data.kind === 'https' ? (
               <Rotate certificate={data} onRotated={onRotated} disabledReason={cannotWrite} />
             ) : (
-              <Action variant="subtle" color="danger" onClick={() => onRevoke(data)} disabledReason={data.revoked_at ? 'Already revoked.' : cannotWrite}>
+              <Action
+                variant="subtle"
+                color="danger"
+                onClick={() => onRevoke(data)}
+                disabledReason={data.revoked_at ? 'Already revoked.' : cannotWrite}
+              >
                 Revoke…
               </Action>
             )}
@@ -228,21 +321,42 @@ function inUse(c: Certificate): string {
 }
 
 /** Replaces the key and certificate of a node, for the same host names. */
-function Rotate({ certificate, disabledReason, onRotated }: { certificate: Certificate; disabledReason: string | undefined; onRotated: (id: string) => void }) {
+function Rotate({
+  certificate,
+  disabledReason,
+  onRotated,
+}: {
+  certificate: Certificate
+  disabledReason: string | undefined
+  onRotated: (id: string) => void
+}) {
   const queries = useQueryClient()
   const { busy, problem, send } = useSend()
   const rotate = () =>
     send(async (requestKey) => {
       const path = { certificate: certificate.id }
-      const made = await must(api.POST('/v1/certificates/{certificate}/rotate', { params: { path }, headers: { 'Bcm-Request-Id': requestKey } }))
+      const made = await must(
+        api.POST('/v1/certificates/{certificate}/rotate', {
+          params: { path },
+          headers: { 'Bcm-Request-Id': requestKey },
+        }),
+      )
       notifySuccess(`Installing a new key and certificate on ${certificate.node}.`)
       await queries.invalidateQueries({ queryKey: keys.all('certificates') })
       onRotated(made.id)
     })
-  const notIssuedHere = certificate.imported || certificate.directory ? 'Only certificates issued by the cluster can be rotated.' : undefined
+  const notIssuedHere =
+    certificate.imported || certificate.directory
+      ? 'Only certificates issued by the cluster can be rotated.'
+      : undefined
   return (
     <>
-      <Action variant="default" onClick={() => void rotate()} loading={busy} disabledReason={notIssuedHere ?? disabledReason}>
+      <Action
+        variant="default"
+        onClick={() => void rotate()}
+        loading={busy}
+        disabledReason={notIssuedHere ?? disabledReason}
+      >
         Rotate
       </Action>
       {problem && <ErrorPanel problem={problem} />}
@@ -256,11 +370,18 @@ function Pem({ name, text }: { name: string; text: string }) {
     <>
       <div className="drawer-actions">
         <CopyText text={text} />
-        <Button variant="default" component="a" href={`data:application/x-pem-file,${encodeURIComponent(text)}`} download={name}>
+        <Button
+          variant="default"
+          component="a"
+          href={`data:application/x-pem-file,${encodeURIComponent(text)}`}
+          download={name}
+        >
           Download
         </Button>
       </div>
-      <pre role="region" className="pem" tabIndex={0} aria-label={name}>{text}</pre>
+      <pre role="region" className="pem" tabIndex={0} aria-label={name}>
+        {text}
+      </pre>
     </>
   )
 }
@@ -268,12 +389,21 @@ function Pem({ name, text }: { name: string; text: string }) {
 function RevokeDialog({ certificate, onClose }: { certificate: Certificate | undefined; onClose: () => void }) {
   const queries = useQueryClient()
   const confirm = async () => {
-    await must(api.POST('/v1/certificates/{certificate}/revoke', { params: { path: { certificate: certificate!.id } } }))
+    await must(
+      api.POST('/v1/certificates/{certificate}/revoke', { params: { path: { certificate: certificate!.id } } }),
+    )
     notifySuccess(`Certificate of ${certificate!.node} revoked.`)
     await queries.invalidateQueries({ queryKey: keys.all('certificates') })
   }
   return (
-    <ConfirmTyped opened={certificate !== undefined} onClose={onClose} title={`Revoke the certificate of ${certificate?.node ?? ''}?`} phrase={certificate?.node} verb="Revoke" onConfirm={confirm}>
+    <ConfirmTyped
+      opened={certificate !== undefined}
+      onClose={onClose}
+      title={`Revoke the certificate of ${certificate?.node ?? ''}?`}
+      phrase={certificate?.node}
+      verb="Revoke"
+      onConfirm={confirm}
+    >
       <p>
         {certificate?.current
           ? 'All other nodes reject this node immediately. To return, it must join again with a join token.'
@@ -289,7 +419,10 @@ function Authority() {
   if (!ca.data) return <p className="cell-muted">Loading…</p>
   return (
     <div className="dialog">
-      <p>This authority signs the certificates of all nodes. Import it into your browser to avoid warnings, and set <code>BCM_CACERT</code> to its file for the <code>bcm</code> command.</p>
+      <p>
+        This authority signs the certificates of all nodes. Import it into your browser to avoid warnings, and set{' '}
+        <code>BCM_CACERT</code> to its file for the <code>bcm</code> command.
+      </p>
       <Details
         rows={[
           ['Cluster', <Code key="id">{ca.data.cluster}</Code>],

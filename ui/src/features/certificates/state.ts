@@ -4,11 +4,16 @@ import type { Certificate } from '../../api/types'
 const expiringShare = 0.2
 
 /** Returns the state of a certificate. An expired one counts as replaced if the node has a newer one. */
-export function certificateState(certificate: Pick<Certificate, 'revoked_at' | 'not_before' | 'not_after' | 'current' | 'status'>, now: number): string {
+export function certificateState(
+  certificate: Pick<Certificate, 'revoked_at' | 'not_before' | 'not_after' | 'current' | 'status'>,
+  now: number,
+): string {
   const left = Date.parse(certificate.not_after) - now
   if (certificate.revoked_at) return 'revoked'
   if (certificate.status === 'failed' || certificate.status === 'installing') return certificate.status
   if (left <= 0) return certificate.current ? 'ended' : 'replaced'
   if (!certificate.current) return 'replaced'
-  return left < expiringShare * (Date.parse(certificate.not_after) - Date.parse(certificate.not_before)) ? 'ends' : 'valid'
+  return left < expiringShare * (Date.parse(certificate.not_after) - Date.parse(certificate.not_before))
+    ? 'ends'
+    : 'valid'
 }

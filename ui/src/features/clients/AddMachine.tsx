@@ -1,18 +1,18 @@
 import { Radio, Select, Textarea, TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { MadeJoinToken } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
-import { zone } from '../../text/format'
 import { FormFoot } from '../../components/form/FormFoot'
-import { JoinCommand } from '../../components/nodes/JoinCommand'
-import { lines } from '../../text/lines'
 import { useScheduleNames } from '../../components/form/names'
-import { clusterOrigin } from '../../components/sesam/origin'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
+import { JoinCommand } from '../../components/nodes/JoinCommand'
+import { clusterOrigin } from '../../components/sesam/origin'
+import { zone } from '../../text/format'
+import { lines } from '../../text/lines'
 import { FirstBackup } from './FirstBackup'
 import { emptyMachine, enrolmentOf, type MachineDraft } from './machine'
 
@@ -26,7 +26,13 @@ interface Props {
 /** Shows the command that lets a machine back itself up. */
 export function AddMachine({ machine, onClose }: Props) {
   return (
-    <Modal opened={machine !== ''} onClose={() => onClose()} title={machine === '?' ? 'Add machine' : `Install agent on ${machine}`} size={560} closeOnClickOutside={false}>
+    <Modal
+      opened={machine !== ''}
+      onClose={() => onClose()}
+      title={machine === '?' ? 'Add machine' : `Install agent on ${machine}`}
+      size={560}
+      closeOnClickOutside={false}
+    >
       {machine !== '' && <Form given={machine === '?' ? '' : machine} onClose={onClose} />}
     </Modal>
   )
@@ -60,7 +66,9 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
     void send(async (requestKey) => {
       const params = { path: { client } }
       const body = { ...(!exists && enrolmentOf(draft)), zone }
-      const made = await must(api.POST('/v1/clients/{client}/enroll', { params, body, headers: { 'Bcm-Request-Id': requestKey } }))
+      const made = await must(
+        api.POST('/v1/clients/{client}/enroll', { params, body, headers: { 'Bcm-Request-Id': requestKey } }),
+      )
       await queries.invalidateQueries({ queryKey: keys.all('join-tokens') })
       form.forget()
       setToken(made)
@@ -68,13 +76,23 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
   }
   if (token) {
     const note = 'The command works once, within an hour.'
-    return <JoinCommand token={token} label={`Then run this command as root on ${client}`} note={note} onClose={(joined) => onClose(joined ? client : undefined)}>
-<FirstBackup client={client} since={token.created_at} />
-</JoinCommand>
+    return (
+      <JoinCommand
+        token={token}
+        label={`Then run this command as root on ${client}`}
+        note={note}
+        onClose={(joined) => onClose(joined ? client : undefined)}
+      >
+        <FirstBackup client={client} since={token.created_at} />
+      </JoinCommand>
+    )
   }
   return (
     <form className="dialog form" onSubmit={submit} noValidate>
-      <p>You get a command to run on the machine. Its agent then backs up its files, and no other machine needs access to them.</p>
+      <p>
+        You get a command to run on the machine. Its agent then backs up its files, and no other machine needs access to
+        them.
+      </p>
       {exists ? (
         <p className="drawer-reason">From then on, the paths in the tasks of {client} are paths on that machine.</p>
       ) : (
@@ -89,19 +107,46 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
             spellCheck={false}
             data-autofocus
           />
-          <Source draft={draft} set={set} error={problem?.fields['task.paths'] ?? problem?.fields.paths ?? (tried && noPaths ? 'Enter at least one path' : undefined)} />
+          <Source
+            draft={draft}
+            set={set}
+            error={
+              problem?.fields['task.paths'] ??
+              problem?.fields.paths ??
+              (tried && noPaths ? 'Enter at least one path' : undefined)
+            }
+          />
         </>
       )}
-      <FormFoot verb="Show command" busy={busy} problem={problem} fields={['name', 'paths', 'task.paths']} draft={form} onCancel={() => onClose()} />
+      <FormFoot
+        verb="Show command"
+        busy={busy}
+        problem={problem}
+        fields={['name', 'paths', 'task.paths']}
+        draft={form}
+        onCancel={() => onClose()}
+      />
     </form>
   )
 }
 
-function Source({ draft, set, error }: { draft: MachineDraft; set: (change: Partial<MachineDraft>) => void; error?: string }) {
+function Source({
+  draft,
+  set,
+  error,
+}: {
+  draft: MachineDraft
+  set: (change: Partial<MachineDraft>) => void
+  error?: string
+}) {
   const schedules = useScheduleNames().map(({ value }) => value)
   return (
     <>
-      <Radio.Group label="Back up" value={draft.only ? 'paths' : 'all'} onChange={(value) => set({ only: value === 'paths' })}>
+      <Radio.Group
+        label="Back up"
+        value={draft.only ? 'paths' : 'all'}
+        onChange={(value) => set({ only: value === 'paths' })}
+      >
         <div className="choices choices-tight">
           <Radio value="all" label="The whole machine" description="Without temporary files and caches." />
           <Radio value="paths" label="Only some folders" />

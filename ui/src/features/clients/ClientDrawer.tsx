@@ -7,14 +7,14 @@ import { keys } from '../../api/queries'
 import { useDisabledReason, useRight } from '../../api/session'
 import type { Client } from '../../api/types'
 import { AccessList } from '../../components/access/AccessList'
+import { NextStep, problemText, useProtectionOf } from '../../components/alerts/protection'
+import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
 import { Code, Details } from '../../components/page/Details'
-import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { originFacts, OriginNote } from '../../components/sesam/OriginView'
+import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
-import { NextStep, problemText, useProtectionOf } from '../../components/alerts/protection'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, protectionStates } from '../../components/status/states'
 import { Responsible } from './Responsible'
@@ -138,10 +138,22 @@ function facts(client: Client): [string, ReactNode][] {
   const { placement } = client
   const rows: [string, ReactNode][] = [
     ['Address', client.address ? <Code key="address">{client.address}</Code> : '–'],
-    ['Repository', <Link key="repository" to="/repositories" search={{ repository: client.repository }} className="plain-link">{client.repository}</Link>],
+    [
+      'Repository',
+      <Link key="repository" to="/repositories" search={{ repository: client.repository }} className="plain-link">
+        {client.repository}
+      </Link>,
+    ],
     ['Copies', String(client.copies)],
     ['Parallel backups', client.parallel > 0 ? `up to ${client.parallel}` : 'no limit'],
-    client.node ? ['Own agent', <Link key="node" to="/nodes" search={{ node: client.node }} className="plain-link">{client.node}</Link>] : ['Backup managers', placeText(placement.managers)],
+    client.node
+      ? [
+          'Own agent',
+          <Link key="node" to="/nodes" search={{ node: client.node }} className="plain-link">
+            {client.node}
+          </Link>,
+        ]
+      : ['Backup managers', placeText(placement.managers)],
     ['Storages', placeText(placement.storages)],
   ]
   if (placement.spread) rows.push(['Copies spread by', placement.spread.replace(/^label:/, 'the label ')])
@@ -176,7 +188,12 @@ function Tasks({ of, name }: { of: { client: string[]; origin?: string[] }; name
   return (
     <p className="links">
       {data.items.map((task) => (
-        <Link key={task.id} to="/tasks" search={{ task: refOf(task) }} className={task.enabled ? 'plain-link' : 'plain-link cell-muted'}>
+        <Link
+          key={task.id}
+          to="/tasks"
+          search={{ task: refOf(task) }}
+          className={task.enabled ? 'plain-link' : 'plain-link cell-muted'}
+        >
           {task.name}
         </Link>
       ))}

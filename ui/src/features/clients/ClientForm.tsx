@@ -1,20 +1,20 @@
 import { Select, Textarea, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Client } from '../../api/types'
 import type { FieldTexts } from '../../components/form/ConflictQuestion'
 import type { Edit } from '../../components/form/edit'
-import { limitProblem } from '../../text/format'
 import { FormDrawer } from '../../components/form/FormDrawer'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useRepositoryNames } from '../../components/form/names'
-import { notifySuccess } from '../../components/page/notify'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
+import { notifySuccess } from '../../components/page/notify'
+import { limitProblem } from '../../text/format'
 import { useClient } from './ClientDrawer'
-import { changeOf, draftOf, emptyDraft, inputOf, type Draft, type PlaceDraft } from './draft'
+import { changeOf, type Draft, draftOf, emptyDraft, inputOf, type PlaceDraft } from './draft'
 
 interface Props {
   /** Name of the client; "?" for a new one; "" when the drawer is closed. */
@@ -49,7 +49,8 @@ function clientEdit(id: string): Edit<Draft, Client, Client> {
   return {
     read: () => must(api.GET('/v1/clients/{client}', { params })),
     draftOf,
-    write: ({ before, after, headers }) => must(api.PATCH('/v1/clients/{client}', { params, body: changeOf(before, after), headers })),
+    write: ({ before, after, headers }) =>
+      must(api.PATCH('/v1/clients/{client}', { params, body: changeOf(before, after), headers })),
   }
 }
 
@@ -70,7 +71,10 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
       const saved = await (client
         ? form.save(requestKey, clientEdit(client.id))
         : must(api.POST('/v1/clients', { body: inputOf(draft), headers })))
-      await Promise.all([queries.invalidateQueries({ queryKey: keys.all('clients') }), queries.invalidateQueries({ queryKey: keys.all('assignments') })])
+      await Promise.all([
+        queries.invalidateQueries({ queryKey: keys.all('clients') }),
+        queries.invalidateQueries({ queryKey: keys.all('assignments') }),
+      ])
       notifySuccess(`Client ${saved.name} ${client ? 'updated' : 'created'}.`)
       form.forget()
       onClose(saved.name)
@@ -89,33 +93,89 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
         spellCheck={false}
         data-autofocus
       />
-      <TextInput label="Address" placeholder="web-1.example.org" value={draft.address} onChange={(e) => set({ address: e.currentTarget.value })} error={errors.address} spellCheck={false} />
+      <TextInput
+        label="Address"
+        placeholder="web-1.example.org"
+        value={draft.address}
+        onChange={(e) => set({ address: e.currentTarget.value })}
+        error={errors.address}
+        spellCheck={false}
+      />
       <div className="form-row">
-        <TextInput label="Copies" description="1 to 8 storages" inputMode="numeric" value={draft.copies} onChange={(e) => set({ copies: e.currentTarget.value.replace(/\D/g, '') })} error={errors.copies} />
-        <TextInput label="Parallel backups" description="Empty for no limit" inputMode="numeric" value={draft.parallel} onChange={(e) => set({ parallel: e.currentTarget.value.replace(/\D/g, '') })} error={errors.parallel} />
+        <TextInput
+          label="Copies"
+          description="1 to 8 storages"
+          inputMode="numeric"
+          value={draft.copies}
+          onChange={(e) => set({ copies: e.currentTarget.value.replace(/\D/g, '') })}
+          error={errors.copies}
+        />
+        <TextInput
+          label="Parallel backups"
+          description="Empty for no limit"
+          inputMode="numeric"
+          value={draft.parallel}
+          onChange={(e) => set({ parallel: e.currentTarget.value.replace(/\D/g, '') })}
+          error={errors.parallel}
+        />
       </div>
       {!client && <Repository draft={draft} set={set} errors={errors} />}
-      <Textarea label="Labels" description="key=value, one per line" rows={2} classNames={{ input: 'mono-input' }} value={draft.labels} onChange={(e) => set({ labels: e.currentTarget.value })} error={errors.labels} spellCheck={false} />
+      <Textarea
+        label="Labels"
+        description="key=value, one per line"
+        rows={2}
+        classNames={{ input: 'mono-input' }}
+        value={draft.labels}
+        onChange={(e) => set({ labels: e.currentTarget.value })}
+        error={errors.labels}
+        spellCheck={false}
+      />
       <details className="form-more">
         <summary>Placement</summary>
         <div className="dialog">
           <Place title="Backup managers" place={draft.managers} onChange={(managers) => set({ managers })} />
           <Place title="Storages" place={draft.storages} onChange={(storages) => set({ storages })} />
-          <TextInput label="Spread copies by" placeholder="site, or label:rack" value={draft.spread} onChange={(e) => set({ spread: e.currentTarget.value })} spellCheck={false} />
+          <TextInput
+            label="Spread copies by"
+            placeholder="site, or label:rack"
+            value={draft.spread}
+            onChange={(e) => set({ spread: e.currentTarget.value })}
+            spellCheck={false}
+          />
         </div>
       </details>
-      <FormFoot verb={client ? 'Save' : 'Create client'} busy={busy} problem={problem} fields={fields} draft={form} texts={fieldTexts} onCancel={() => onClose()} />
+      <FormFoot
+        verb={client ? 'Save' : 'Create client'}
+        busy={busy}
+        problem={problem}
+        fields={fields}
+        draft={form}
+        texts={fieldTexts}
+        onCancel={() => onClose()}
+      />
     </form>
   )
 }
 
-function Repository({ draft, set, errors }: { draft: Draft; set: (change: Partial<Draft>) => void; errors: Record<string, string> }) {
+function Repository({
+  draft,
+  set,
+  errors,
+}: {
+  draft: Draft
+  set: (change: Partial<Draft>) => void
+  errors: Record<string, string>
+}) {
   const repositories = useRepositoryNames()
   return (
     <>
       <Select
         label="Repository"
-        description={draft.repository ? 'Shared: access to the data of one client means access to all.' : 'A separate repository with its own password.'}
+        description={
+          draft.repository
+            ? 'Shared: access to the data of one client means access to all.'
+            : 'A separate repository with its own password.'
+        }
         inputWrapperOrder={['label', 'input', 'description', 'error']}
         placeholder="New repository"
         data={repositories.map((r) => r.value)}
@@ -127,19 +187,49 @@ function Repository({ draft, set, errors }: { draft: Draft; set: (change: Partia
         searchable
       />
       {draft.repository === '' && (
-        <TextInput label="Quota in GiB" description="Per storage. Empty for no limit." inputMode="decimal" value={draft.quota} onChange={(e) => set({ quota: e.currentTarget.value })} error={limitProblem(draft.quota) ?? errors.quota} />
+        <TextInput
+          label="Quota in GiB"
+          description="Per storage. Empty for no limit."
+          inputMode="decimal"
+          value={draft.quota}
+          onChange={(e) => set({ quota: e.currentTarget.value })}
+          error={limitProblem(draft.quota) ?? errors.quota}
+        />
       )}
     </>
   )
 }
 
-function Place({ title, place, onChange }: { title: string; place: PlaceDraft; onChange: (place: PlaceDraft) => void }) {
+function Place({
+  title,
+  place,
+  onChange,
+}: {
+  title: string
+  place: PlaceDraft
+  onChange: (place: PlaceDraft) => void
+}) {
   return (
     <fieldset className="form-section">
       <legend>{title}</legend>
       <div className="form-row">
-        <Textarea label="Sites" description="One per line. Empty for any." rows={2} value={place.sites} onChange={(e) => onChange({ ...place, sites: e.currentTarget.value })} spellCheck={false} />
-        <Textarea label="Required labels" description="key=value, one per line" rows={2} classNames={{ input: 'mono-input' }} value={place.labels} onChange={(e) => onChange({ ...place, labels: e.currentTarget.value })} spellCheck={false} />
+        <Textarea
+          label="Sites"
+          description="One per line. Empty for any."
+          rows={2}
+          value={place.sites}
+          onChange={(e) => onChange({ ...place, sites: e.currentTarget.value })}
+          spellCheck={false}
+        />
+        <Textarea
+          label="Required labels"
+          description="key=value, one per line"
+          rows={2}
+          classNames={{ input: 'mono-input' }}
+          value={place.labels}
+          onChange={(e) => onChange({ ...place, labels: e.currentTarget.value })}
+          spellCheck={false}
+        />
       </div>
     </fieldset>
   )

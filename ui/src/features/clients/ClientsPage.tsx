@@ -1,21 +1,21 @@
 import { useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, thenByName, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason } from '../../api/session'
 import type { Client } from '../../api/types'
-import { Action } from '../../components/page/Action'
+import { RemoveDialog } from '../../components/dialog/RemoveDialog'
+import { useRepositoryNames } from '../../components/form/names'
+import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
-import { Empty } from '../../components/page/Empty'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { IconPlus } from '../../components/icons'
-import { useRepositoryNames } from '../../components/form/names'
+import { Action } from '../../components/page/Action'
+import { Empty } from '../../components/page/Empty'
+import { Page } from '../../components/page/Page'
+import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
-import { Page } from '../../components/page/Page'
-import { RemoveDialog } from '../../components/dialog/RemoveDialog'
-import { useSearchState } from '../../components/page/useSearchState'
 import { AddMachine } from './AddMachine'
 import { ClientDrawer } from './ClientDrawer'
 import { ClientFormDrawer } from './ClientForm'
@@ -33,7 +33,10 @@ interface Params {
 const listing: Listing<Client, Params> = {
   noun: 'clients',
   fetch: (query) => must(api.GET('/v1/clients', { params: { query } })),
-  matches: (client, p) => anyOf(p.repository, client.repository) && anyOf(p.origin, client.origin) && hasText(p.q, client.name, client.id, client.address),
+  matches: (client, p) =>
+    anyOf(p.repository, client.repository) &&
+    anyOf(p.origin, client.origin) &&
+    hasText(p.q, client.name, client.id, client.address),
   moves: (a, b) => a.name !== b.name || a.address !== b.address,
 }
 
@@ -43,7 +46,10 @@ const noSelection: ReadonlySet<string> = new Set()
 export function ClientsPage() {
   const [search, setSearch] = useSearchState(clientSearch)
   const { q, repository, origin, sort } = search
-  const params = useMemo(() => ({ q: q || undefined, repository, origin, sort: thenByName(sort) }), [q, repository, origin, sort])
+  const params = useMemo(
+    () => ({ q: q || undefined, repository, origin, sort: thenByName(sort) }),
+    [q, repository, origin, sort],
+  )
   const list = useList(listing, params)
   const [selected, setSelected] = useState(noSelection)
   const [removing, setRemoving] = useState<Client[]>([])
@@ -72,8 +78,19 @@ export function ClientsPage() {
       fills
     >
       <div className="card card-fills">
-        <FilterBar hint="Name, address or ID" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
-          <Filter name="Repository" values={repository} choices={useRepositoryNames()} onChange={(values) => setSearch({ repository: values })} />
+        <FilterBar
+          hint="Name, address or ID"
+          text={q}
+          onText={(text) => setSearch({ q: text })}
+          filtered={filtered}
+          onClear={clear}
+        >
+          <Filter
+            name="Repository"
+            values={repository}
+            choices={useRepositoryNames()}
+            onChange={(values) => setSearch({ repository: values })}
+          />
           <OriginFilter values={origin} onChange={setSearch} />
         </FilterBar>
         <DataGrid
@@ -98,7 +115,11 @@ export function ClientsPage() {
           }
         />
         <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
-          <BulkAction danger onClick={() => setRemoving(list.rows.filter((client) => selected.has(client.id)))} disabledReason={cannotWrite}>
+          <BulkAction
+            danger
+            onClick={() => setRemoving(list.rows.filter((client) => selected.has(client.id)))}
+            disabledReason={cannotWrite}
+          >
             Remove
           </BulkAction>
         </BulkBar>
@@ -113,8 +134,14 @@ export function ClientsPage() {
           setSearch({ client: '' }) // the drawer must not request a removed client
         }}
       />
-      <ClientFormDrawer client={search.edit} onClose={(name) => setSearch({ edit: '', client: name ?? search.client }, { push: true })} />
-      <AddMachine machine={search.machine} onClose={(name) => setSearch({ machine: '', client: name ?? search.client }, { push: true })} />
+      <ClientFormDrawer
+        client={search.edit}
+        onClose={(name) => setSearch({ edit: '', client: name ?? search.client }, { push: true })}
+      />
+      <AddMachine
+        machine={search.machine}
+        onClose={(name) => setSearch({ machine: '', client: name ?? search.client }, { push: true })}
+      />
       <RemoveDialog
         noun="clients"
         one="client"

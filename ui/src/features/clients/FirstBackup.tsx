@@ -4,13 +4,13 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason, useRight } from '../../api/session'
 import type { Backup } from '../../api/types'
+import { useSend } from '../../components/form/useSend'
 import { Action } from '../../components/page/Action'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { bytes, plural } from '../../text/format'
 import { isStored, progressText, titleOf, waitText } from '../../components/runs/run'
 import { StateBadge } from '../../components/status/StateBadge'
 import { backupLook } from '../../components/status/states'
-import { useSend } from '../../components/form/useSend'
+import { bytes, plural } from '../../text/format'
 
 /** Offers the first backup of a machine that has just joined, and shows the backups that began since a time. */
 export function FirstBackup({ client, since }: { client: string; since: string }) {
@@ -88,7 +88,8 @@ function Start({ client }: { client: string }) {
   return (
     <>
       <p>
-        Its agent has made no backup yet. {schedule ? `Start the first one now, or wait for the schedule ${schedule}.` : 'No schedule starts one.'}
+        Its agent has made no backup yet.{' '}
+        {schedule ? `Start the first one now, or wait for the schedule ${schedule}.` : 'No schedule starts one.'}
       </p>
       {problem && <ErrorPanel problem={problem} />}
       <div className="drawer-actions">

@@ -5,8 +5,8 @@ import { useState } from 'react'
 import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import type { Assignment, Client, Verdict } from '../../api/types'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { roleName } from '../../components/nodes/roles'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, nodeStates } from '../../components/status/states'
 import { Copies } from './columns'
@@ -54,7 +54,9 @@ function Nodes({ nodes }: { nodes: Assignment['nodes'] }) {
           <Link to="/nodes" search={{ node: node.node }} className="plain-link">
             {node.node}
           </Link>
-          <StateBadge look={lookOf(nodeStates, node.status === 'online' && node.mode === 'draining' ? 'draining' : node.status)} />
+          <StateBadge
+            look={lookOf(nodeStates, node.status === 'online' && node.mode === 'draining' ? 'draining' : node.status)}
+          />
           <span className="cell-muted">
             {meanings[node.as] ?? node.as}
             {node.complete === true && ', complete'}
@@ -68,7 +70,9 @@ function Nodes({ nodes }: { nodes: Assignment['nodes'] }) {
 
 /** Sorts nodes by role, with the chosen ones first. */
 export function sortVerdicts(verdicts: Verdict[]): Verdict[] {
-  return [...verdicts].sort((a, b) => a.role.localeCompare(b.role) || Number(b.chosen) - Number(a.chosen) || a.node.localeCompare(b.node))
+  return [...verdicts].sort(
+    (a, b) => a.role.localeCompare(b.role) || Number(b.chosen) - Number(a.chosen) || a.node.localeCompare(b.node),
+  )
 }
 
 function Why({ client }: { client: Client }) {

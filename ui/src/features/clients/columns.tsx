@@ -1,10 +1,10 @@
 import type { Assignment, Client } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
-import type { Column } from '../../components/list/DataGrid'
 import { IconClients } from '../../components/icons'
+import type { Column } from '../../components/list/DataGrid'
+import { Ago } from '../../components/page/Ago'
 import { OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
-import { useAssignments, copiesText } from './hooks'
+import { copiesText, useAssignments } from './hooks'
 
 const none = <span className="cell-muted">–</span>
 
@@ -41,10 +41,26 @@ export const clientColumns: Column<Client>[] = [
     ),
   },
   { id: 'copies', title: 'Copies', width: '130px', cell: (client) => <CopiesCell client={client} /> },
-  { id: 'managers', title: 'Backed up by', width: 'minmax(120px, 1.2fr)', cell: (client) => <AssignedCell client={client} part="managers" /> },
-  { id: 'storages', title: 'Stored on', width: 'minmax(120px, 1.2fr)', cell: (client) => <AssignedCell client={client} part="storages" /> },
+  {
+    id: 'managers',
+    title: 'Backed up by',
+    width: 'minmax(120px, 1.2fr)',
+    cell: (client) => <AssignedCell client={client} part="managers" />,
+  },
+  {
+    id: 'storages',
+    title: 'Stored on',
+    width: 'minmax(120px, 1.2fr)',
+    cell: (client) => <AssignedCell client={client} part="storages" />,
+  },
   { id: 'repository', title: 'Repository', width: 'minmax(110px, 1fr)', cell: (client) => client.repository || none },
-  { id: 'address', title: 'Address', width: 'minmax(110px, 1fr)', sort: 'address', cell: (client) => <span className="cell-mono">{client.address || '–'}</span> },
+  {
+    id: 'address',
+    title: 'Address',
+    width: 'minmax(110px, 1fr)',
+    sort: 'address',
+    cell: (client) => <span className="cell-mono">{client.address || '–'}</span>,
+  },
   {
     id: 'created',
     title: 'Created',
@@ -66,9 +82,7 @@ export function ClientCard({ client }: { client: Client }) {
   return (
     <>
       <span className="card-name">{client.name}</span>
-      <span className="card-side">
-        {!isRemote(client) && <Ago at={client.created_at} />}
-      </span>
+      <span className="card-side">{!isRemote(client) && <Ago at={client.created_at} />}</span>
       <span className="card-note">
         {isRemote(client) ? <OriginMark row={client} /> : <AssignedCell client={client} part="storages" />}
       </span>

@@ -26,7 +26,10 @@ export function useAssignment(client: string) {
 }
 
 /** Compares the number of complete copies with the configured one. */
-export function copiesText(assignment: Pick<Assignment, 'complete' | 'copies'> | undefined): { text: string; short: boolean } {
+export function copiesText(assignment: Pick<Assignment, 'complete' | 'copies'> | undefined): {
+  text: string
+  short: boolean
+} {
   if (!assignment) return { text: 'no data yet', short: false }
   const { complete, copies } = assignment
   return { text: `${complete} of ${copies} complete`, short: complete < copies }

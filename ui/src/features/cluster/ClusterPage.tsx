@@ -7,18 +7,18 @@ import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useCluster, useDisabledReason } from '../../api/session'
 import type { Cluster, Member } from '../../api/types'
-import { Action } from '../../components/page/Action'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
+import { IconCrown, IconDownload, IconManager } from '../../components/icons'
+import { StateCopiesFacts } from '../../components/nodes/StateCopiesFacts'
+import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { count, plural } from '../../text/format'
-import { IconCrown, IconDownload, IconManager } from '../../components/icons'
 import { notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { saveFile } from '../../components/page/saveFile'
 import { StateBadge } from '../../components/status/StateBadge'
-import { StateCopiesFacts } from '../../components/nodes/StateCopiesFacts'
 import { lookOf, memberStates } from '../../components/status/states'
+import { count, plural } from '../../text/format'
 import { behind, formatText, toleranceText, troubleOf } from './words'
 import './cluster.css'
 
@@ -32,13 +32,22 @@ export function ClusterPage() {
   return (
     <Page
       title="Cluster"
-      note={data ? `${plural(data.members.length, 'manager')}, ${data.leader ? `leader ${data.leader}` : 'no leader'}, term ${data.term}` : ''}
+      note={
+        data
+          ? `${plural(data.members.length, 'manager')}, ` +
+            `${data.leader ? `leader ${data.leader}` : 'no leader'}, term ${data.term}`
+          : ''
+      }
       actions={
         <>
           <Action onClick={() => setNewLeader('any')} disabledReason={cannotWrite}>
             Transfer leadership…
           </Action>
-          <Action leftSection={<IconDownload size={16} />} onClick={() => saveFile(publicPath('/v1/cluster/snapshot'), 'snapshot')} disabledReason={cannotWrite}>
+          <Action
+            leftSection={<IconDownload size={16} />}
+            onClick={() => saveFile(publicPath('/v1/cluster/snapshot'), 'snapshot')}
+            disabledReason={cannotWrite}
+          >
             Download snapshot
           </Action>
         </>
@@ -68,9 +77,9 @@ export function ClusterPage() {
               <h2>Snapshots</h2>
             </div>
             <p>
-              A snapshot contains the current state of the cluster: users, groups, nodes, tasks, the list of backups and the audit trail, but
-              not the backed-up data. Secrets are encrypted with the key of the cluster. Keep snapshots outside the grid, and restore them
-              with <code>bcm operator snapshot restore</code>.
+              A snapshot contains the current state of the cluster: users, groups, nodes, tasks, the list of backups and
+              the audit trail, but not the backed-up data. Secrets are encrypted with the key of the cluster. Keep
+              snapshots outside the grid, and restore them with <code>bcm operator snapshot restore</code>.
             </p>
           </section>
         </div>
@@ -83,7 +92,11 @@ export function ClusterPage() {
 
 /** Shows whether the cluster could be recovered if all managers were lost. */
 function Recovery() {
-  const copies = useQuery({ queryKey: keys.stateCopies, queryFn: () => must(api.GET('/v1/cluster/state-copies')), refetchInterval: 60_000 })
+  const copies = useQuery({
+    queryKey: keys.stateCopies,
+    queryFn: () => must(api.GET('/v1/cluster/state-copies')),
+    refetchInterval: 60_000,
+  })
   return (
     <section className="card card-pad">
       <div className="card-head">
@@ -145,35 +158,54 @@ function Members({ cluster, disabledReason, onLead, onRemove }: MembersProps) {
           </tr>
         </thead>
         <tbody>
-          {[...cluster.members].sort((a, b) => a.name.localeCompare(b.name)).map((member) => {
-            const leads = member.name === cluster.leader
-            return (
-              <tr key={member.id}>
-                <th scope="row">
-                  <span className="cell-name">
-                    {leads ? <IconCrown size={16} role="img" aria-label="Leader" /> : <IconManager size={16} aria-hidden="true" />}
-                    <span>{member.name}</span>
-                  </span>
-                </th>
-                <td>
-                  <StateBadge look={lookOf(memberStates, leads ? 'leader' : member.healthy ? 'follower' : 'away')} />
-                  {troubleOf(member) && <span className="card-note">{troubleOf(member)}</span>}
-                </td>
-                <td>{member.voter ? 'yes' : 'no'}</td>
-                <td className="cell-number">{behind(cluster, member)}</td>
-                <td className="cell-mono">{member.address}</td>
-                <td>{member.version}</td>
-                <td className="members-actions">
-                  <Action size="compact-sm" onClick={() => onLead(member)} disabledReason={disabledReason ?? (leads ? 'Already the leader.' : !member.voter ? 'Non-voters can’t become leader.' : undefined)}>
-                    Make leader…
-                  </Action>
-                  <Action size="compact-sm" variant="subtle" color="danger" onClick={() => onRemove(member)} disabledReason={disabledReason ?? (leads ? 'Transfer the leadership first.' : undefined)}>
-                    Remove…
-                  </Action>
-                </td>
-              </tr>
-            )
-          })}
+          {[...cluster.members]
+            .sort((a, b) => a.name.localeCompare(b.name))
+            .map((member) => {
+              const leads = member.name === cluster.leader
+              return (
+                <tr key={member.id}>
+                  <th scope="row">
+                    <span className="cell-name">
+                      {leads ? (
+                        <IconCrown size={16} role="img" aria-label="Leader" />
+                      ) : (
+                        <IconManager size={16} aria-hidden="true" />
+                      )}
+                      <span>{member.name}</span>
+                    </span>
+                  </th>
+                  <td>
+                    <StateBadge look={lookOf(memberStates, leads ? 'leader' : member.healthy ? 'follower' : 'away')} />
+                    {troubleOf(member) && <span className="card-note">{troubleOf(member)}</span>}
+                  </td>
+                  <td>{member.voter ? 'yes' : 'no'}</td>
+                  <td className="cell-number">{behind(cluster, member)}</td>
+                  <td className="cell-mono">{member.address}</td>
+                  <td>{member.version}</td>
+                  <td className="members-actions">
+                    <Action
+                      size="compact-sm"
+                      onClick={() => onLead(member)}
+                      disabledReason={
+                        disabledReason ??
+                        (leads ? 'Already the leader.' : !member.voter ? 'Non-voters can’t become leader.' : undefined)
+                      }
+                    >
+                      Make leader…
+                    </Action>
+                    <Action
+                      size="compact-sm"
+                      variant="subtle"
+                      color="danger"
+                      onClick={() => onRemove(member)}
+                      disabledReason={disabledReason ?? (leads ? 'Transfer the leadership first.' : undefined)}
+                    >
+                      Remove…
+                    </Action>
+                  </td>
+                </tr>
+              )
+            })}
         </tbody>
       </table>
     </div>
@@ -189,7 +221,13 @@ function TransferDialog({ to, onClose }: { to: Member | 'any' | undefined; onClo
     await queries.invalidateQueries({ queryKey: keys.cluster })
   }
   return (
-    <ConfirmTyped opened={to !== undefined} onClose={onClose} title={name ? `Make ${name} the leader?` : 'Transfer leadership to another manager?'} verb="Transfer" onConfirm={confirm}>
+    <ConfirmTyped
+      opened={to !== undefined}
+      onClose={onClose}
+      title={name ? `Make ${name} the leader?` : 'Transfer leadership to another manager?'}
+      verb="Transfer"
+      onConfirm={confirm}
+    >
       <p>Changes are delayed for a moment. Running jobs continue.</p>
     </ConfirmTyped>
   )
@@ -204,8 +242,18 @@ function Remove({ member, onClose }: { member: Member | undefined; onClose: () =
     void queries.invalidateQueries({ queryKey: keys.all('nodes') })
   }
   return (
-    <ConfirmTyped opened={member !== undefined} onClose={onClose} title={`Remove ${member?.name ?? ''} from the cluster?`} phrase={member?.name} verb="Remove" onConfirm={confirm}>
-      <p>This manager stops. To return, it must join again with an empty directory. {member?.voter && 'With one voter fewer, the cluster may tolerate fewer failures.'}</p>
+    <ConfirmTyped
+      opened={member !== undefined}
+      onClose={onClose}
+      title={`Remove ${member?.name ?? ''} from the cluster?`}
+      phrase={member?.name}
+      verb="Remove"
+      onConfirm={confirm}
+    >
+      <p>
+        This manager stops. To return, it must join again with an empty directory.{' '}
+        {member?.voter && 'With one voter fewer, the cluster may tolerate fewer failures.'}
+      </p>
     </ConfirmTyped>
   )
 }

@@ -7,9 +7,9 @@ import type { Group } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
 import type { Edit } from '../../components/form/edit'
 import { FormFoot } from '../../components/form/FormFoot'
-import { notifySuccess } from '../../components/page/notify'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
+import { notifySuccess } from '../../components/page/notify'
 import { changed, lines } from '../../text/lines'
 import { Matrix } from './Matrix'
 
@@ -49,7 +49,8 @@ function groupEdit(id: string): Edit<Draft, Group, Group> {
   return {
     read: () => must(api.GET('/v1/groups/{group}', { params })),
     draftOf,
-    write: ({ before, after, headers }) => must(api.PATCH('/v1/groups/{group}', { params, body: changed(inputOf(before), inputOf(after)), headers })),
+    write: ({ before, after, headers }) =>
+      must(api.PATCH('/v1/groups/{group}', { params, body: changed(inputOf(before), inputOf(after)), headers })),
   }
 }
 
@@ -65,7 +66,9 @@ function Body({ group, onClose }: { group: Group | undefined; onClose: () => voi
     event.preventDefault()
     void send(async (requestKey) => {
       const headers = { 'Bcm-Request-Id': requestKey }
-      const saved = await (group ? form.save(requestKey, groupEdit(group.id)) : must(api.POST('/v1/groups', { body: inputOf(form.values), headers })))
+      const saved = await (group
+        ? form.save(requestKey, groupEdit(group.id))
+        : must(api.POST('/v1/groups', { body: inputOf(form.values), headers })))
       await queries.invalidateQueries({ queryKey: keys.all('groups') })
       notifySuccess(`Group ${saved.name} ${group ? 'updated' : 'created'}.`)
       form.forget()
@@ -78,11 +81,39 @@ function Body({ group, onClose }: { group: Group | undefined; onClose: () => voi
       {!fixed && (
         <>
           <div className="form-row">
-            <TextInput label="Name" value={name} onChange={(e) => form.set({ name: e.currentTarget.value })} error={problem?.fields.name} autoComplete="off" data-autofocus />
-            <NumberInput label="Rank" description="0 to 100" min={0} max={100} value={rank} onChange={(value) => form.set({ rank: Number(value) || 0 })} error={problem?.fields.rank} hideControls inputWrapperOrder={['label', 'input', 'description']} />
+            <TextInput
+              label="Name"
+              value={name}
+              onChange={(e) => form.set({ name: e.currentTarget.value })}
+              error={problem?.fields.name}
+              autoComplete="off"
+              data-autofocus
+            />
+            <NumberInput
+              label="Rank"
+              description="0 to 100"
+              min={0}
+              max={100}
+              value={rank}
+              onChange={(value) => form.set({ rank: Number(value) || 0 })}
+              error={problem?.fields.rank}
+              hideControls
+              inputWrapperOrder={['label', 'input', 'description']}
+            />
           </div>
-          <TextInput label="Description" value={description} onChange={(e) => form.set({ description: e.currentTarget.value })} error={problem?.fields.description} autoComplete="off" />
-          <Checkbox size="xs" label="All rights, including those added in later releases" checked={all} onChange={(e) => form.set({ rights: e.currentTarget.checked ? ['*'] : [] })} />
+          <TextInput
+            label="Description"
+            value={description}
+            onChange={(e) => form.set({ description: e.currentTarget.value })}
+            error={problem?.fields.description}
+            autoComplete="off"
+          />
+          <Checkbox
+            size="xs"
+            label="All rights, including those added in later releases"
+            checked={all}
+            onChange={(e) => form.set({ rights: e.currentTarget.checked ? ['*'] : [] })}
+          />
           <Matrix rights={rights} onChange={(rights) => form.set({ rights })} />
           {problem?.fields.rights && <p className="form-error">{problem.fields.rights}</p>}
         </>
@@ -98,8 +129,19 @@ function Body({ group, onClose }: { group: Group | undefined; onClose: () => voi
         onChange={(e) => form.set({ external: e.currentTarget.value })}
         error={problem?.fields.external}
       />
-      <p className="cell-muted">You can’t change users of a higher rank than yours, and you can’t grant more rights than you have.</p>
-      <FormFoot verb={group ? 'Save' : 'Create'} busy={busy} disabled={name.trim() === ''} problem={problem} fields={fields} draft={form} texts={fieldTexts} onCancel={onClose} />
+      <p className="cell-muted">
+        You can’t change users of a higher rank than yours, and you can’t grant more rights than you have.
+      </p>
+      <FormFoot
+        verb={group ? 'Save' : 'Create'}
+        busy={busy}
+        disabled={name.trim() === ''}
+        problem={problem}
+        fields={fields}
+        draft={form}
+        texts={fieldTexts}
+        onCancel={onClose}
+      />
     </form>
   )
 }

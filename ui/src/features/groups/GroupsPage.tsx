@@ -2,25 +2,32 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, thenByName, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Group } from '../../api/types'
-import { Action } from '../../components/page/Action'
-import { DataGrid, type Column } from '../../components/list/DataGrid'
-import { Code, Details } from '../../components/page/Details'
-import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
-import { Empty } from '../../components/page/Empty'
-import { FilterBar } from '../../components/list/FilterBar'
-import { count, dateTime, plural } from '../../text/format'
-import { IconGroups, IconPlus } from '../../components/icons'
 import { AccessCheck } from '../../components/access/AccessCheck'
-import { allOrigins, originFacts, OriginFilter, OriginMark, OriginNote, OtherOrigins } from '../../components/sesam/OriginView'
-import { isRemote, originsOf, refOf } from '../../components/sesam/origin'
-import { Page } from '../../components/page/Page'
+import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { RemoveDialog } from '../../components/dialog/RemoveDialog'
+import { IconGroups, IconPlus } from '../../components/icons'
+import { type Column, DataGrid } from '../../components/list/DataGrid'
+import { FilterBar } from '../../components/list/FilterBar'
+import { Action } from '../../components/page/Action'
+import { Code, Details } from '../../components/page/Details'
+import { Empty } from '../../components/page/Empty'
+import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
+import {
+  allOrigins,
+  OriginFilter,
+  OriginMark,
+  OriginNote,
+  OtherOrigins,
+  originFacts,
+} from '../../components/sesam/OriginView'
+import { isRemote, originsOf, refOf } from '../../components/sesam/origin'
+import { count, dateTime, plural } from '../../text/format'
 import { GroupForm } from './GroupForm'
 import { Matrix } from './Matrix'
 import { allRights, rightsText } from './rights'
@@ -52,15 +59,46 @@ const columns: Column<Group>[] = [
       <span className="cell-name">
         <IconGroups size={16} stroke={1.6} aria-hidden="true" />
         <span>{group.name}</span>
-        {isRemote(group) && <><OriginMark row={group} /> <OtherOrigins row={group} /></>}
+        {isRemote(group) && (
+          <>
+            <OriginMark row={group} /> <OtherOrigins row={group} />
+          </>
+        )}
       </span>
     ),
   },
-  { id: 'rank', title: 'Rank', width: '72px', sort: 'rank', cell: (group) => (isRemote(group) ? none : <span className="cell-number">{group.rank}</span>) },
-  { id: 'members', title: 'Members', width: '88px', sort: 'members', cell: (group) => (isRemote(group) ? none : <span className="cell-number">{count(group.members)}</span>) },
-  { id: 'description', title: 'Description', width: 'minmax(180px, 1.6fr)', cell: (group) => group.description || none },
-  { id: 'rights', title: 'Rights', width: 'minmax(160px, 3fr)', cell: (group) => (isRemote(group) ? none : <span className="cell-muted">{rightsText(group.rights)}</span>) },
-  { id: 'kind', title: 'Type', width: '100px', cell: (group) => (group.predefined ? 'Predefined' : isRemote(group) ? 'SEP sesam' : 'Custom') },
+  {
+    id: 'rank',
+    title: 'Rank',
+    width: '72px',
+    sort: 'rank',
+    cell: (group) => (isRemote(group) ? none : <span className="cell-number">{group.rank}</span>),
+  },
+  {
+    id: 'members',
+    title: 'Members',
+    width: '88px',
+    sort: 'members',
+    cell: (group) => (isRemote(group) ? none : <span className="cell-number">{count(group.members)}</span>),
+  },
+  {
+    id: 'description',
+    title: 'Description',
+    width: 'minmax(180px, 1.6fr)',
+    cell: (group) => group.description || none,
+  },
+  {
+    id: 'rights',
+    title: 'Rights',
+    width: 'minmax(160px, 3fr)',
+    cell: (group) => (isRemote(group) ? none : <span className="cell-muted">{rightsText(group.rights)}</span>),
+  },
+  {
+    id: 'kind',
+    title: 'Type',
+    width: '100px',
+    cell: (group) => (group.predefined ? 'Predefined' : isRemote(group) ? 'SEP sesam' : 'Custom'),
+  },
 ]
 
 function Card({ group }: { group: Group }) {
@@ -70,7 +108,9 @@ function Card({ group }: { group: Group }) {
         {group.name} <OriginMark row={group} />
       </span>
       <span>{!isRemote(group) && plural(group.members, 'member')}</span>
-      <span className="card-note">{group.description || (isRemote(group) ? 'SEP sesam' : rightsText(group.rights))}</span>
+      <span className="card-note">
+        {group.description || (isRemote(group) ? 'SEP sesam' : rightsText(group.rights))}
+      </span>
       <span className="card-side">{!isRemote(group) && `rank ${group.rank}`}</span>
     </>
   )
@@ -93,14 +133,25 @@ export function GroupsPage() {
       title="Groups & rights"
       note={`Groups define what their members can do · ${live}`}
       actions={
-        <Action variant="filled" leftSection={<IconPlus size={16} />} onClick={() => setSearch({ edit: '?', group: '' }, { push: true })} disabledReason={cannotWrite}>
+        <Action
+          variant="filled"
+          leftSection={<IconPlus size={16} />}
+          onClick={() => setSearch({ edit: '?', group: '' }, { push: true })}
+          disabledReason={cannotWrite}
+        >
           Create group
         </Action>
       }
       fills
     >
       <div className="card card-fills">
-        <FilterBar hint="Name, ID or description" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
+        <FilterBar
+          hint="Name, ID or description"
+          text={q}
+          onText={(text) => setSearch({ q: text })}
+          filtered={filtered}
+          onClear={clear}
+        >
           <OriginFilter values={origin} onChange={setSearch} />
         </FilterBar>
         <DataGrid
@@ -127,7 +178,10 @@ export function GroupsPage() {
           setSearch({ group: '' }) // the drawer must not request a removed group
         }}
       />
-      <GroupForm group={search.edit === '?' ? 'new' : editing} onClose={() => (search.edit === '?' ? setSearch({ edit: '' }, { push: true }) : setEditing(undefined))} />
+      <GroupForm
+        group={search.edit === '?' ? 'new' : editing}
+        onClose={() => (search.edit === '?' ? setSearch({ edit: '' }, { push: true }) : setEditing(undefined))}
+      />
       <RemoveDialog
         noun="groups"
         one="group"
@@ -157,7 +211,9 @@ function GroupDrawer({ group, onClose, onEdit, onRemove }: DrawerProps) {
   })
   return (
     <DetailsDrawer name={group} query={query} size={560} onClose={onClose} title={(data) => data?.name ?? group}>
-      {(data) => (isRemote(data) ? <RemoteDetails group={data} /> : <Body group={data} onEdit={onEdit} onRemove={onRemove} />)}
+      {(data) =>
+        isRemote(data) ? <RemoteDetails group={data} /> : <Body group={data} onEdit={onEdit} onRemove={onRemove} />
+      }
     </DetailsDrawer>
   )
 }
@@ -175,7 +231,12 @@ function Body({ group, onEdit, onRemove }: { group: Group } & Pick<DrawerProps, 
         <Link to="/users" search={{ group: group.name }} className="drawer-link">
           Members
         </Link>
-        <Action variant="subtle" color="danger" onClick={() => onRemove(group)} disabledReason={fixed ?? full ?? cannotWrite}>
+        <Action
+          variant="subtle"
+          color="danger"
+          onClick={() => onRemove(group)}
+          disabledReason={fixed ?? full ?? cannotWrite}
+        >
           Remove…
         </Action>
       </div>
@@ -203,7 +264,9 @@ function RemoteDetails({ group }: { group: Group }) {
   return (
     <div className="drawer">
       <OriginNote row={group} />
-      <Details rows={[['Description', group.description || '–'], ['Exists on', allOrigins(group)], ...originFacts(group)]} />
+      <Details
+        rows={[['Description', group.description || '–'], ['Exists on', allOrigins(group)], ...originFacts(group)]}
+      />
     </div>
   )
 }

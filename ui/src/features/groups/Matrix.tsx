@@ -1,5 +1,5 @@
-import { sentence } from '../../text/format'
 import { IconCheck } from '../../components/icons'
+import { sentence } from '../../text/format'
 import { areas, exists, has, toggled, verbs } from './rights'
 
 interface Props {
@@ -31,7 +31,9 @@ export function Matrix({ rights, onChange }: Props) {
                 <small>{description}</small>
               </th>
               {verbs.map((verb) => (
-                <td key={verb}>{exists(area, verb) && <Cell area={area} verb={verb} rights={rights} onChange={onChange} />}</td>
+                <td key={verb}>
+                  {exists(area, verb) && <Cell area={area} verb={verb} rights={rights} onChange={onChange} />}
+                </td>
               ))}
             </tr>
           ))}
@@ -44,7 +46,13 @@ export function Matrix({ rights, onChange }: Props) {
 function Cell({ area, verb, rights, onChange }: Props & { area: string; verb: string }) {
   const given = has(rights, area, verb)
   if (!onChange) {
-    return given ? <IconCheck size={15} role="img" aria-label={`${area} ${verb}: yes`} /> : <span className="cell-muted" aria-label={`${area} ${verb}: no`} role="img">–</span>
+    return given ? (
+      <IconCheck size={15} role="img" aria-label={`${area} ${verb}: yes`} />
+    ) : (
+      <span className="cell-muted" aria-label={`${area} ${verb}: no`} role="img">
+        –
+      </span>
+    )
   }
   return (
     <span className="grid-box">

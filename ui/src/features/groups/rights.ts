@@ -47,6 +47,10 @@ export function toggled(rights: string[], area: string, verb: string, on: boolea
 export function rightsText(rights: string[]): string {
   if (rights.includes('*')) return 'all'
   if (rights.length === 0) return 'none'
-  const by = areas.map(({ area }) => ({ area, verbs: verbs.filter((verb) => rights.includes(`${area}:${verb}`)) })).filter((known) => known.verbs.length > 0)
-  return by.map(({ area, verbs }) => `${area} ${verbs.filter((verb) => verb !== 'read' || verbs.length === 1).join(' ')}`).join(', ')
+  const by = areas
+    .map(({ area }) => ({ area, verbs: verbs.filter((verb) => rights.includes(`${area}:${verb}`)) }))
+    .filter((known) => known.verbs.length > 0)
+  return by
+    .map(({ area, verbs }) => `${area} ${verbs.filter((verb) => verb !== 'read' || verbs.length === 1).join(' ')}`)
+    .join(', ')
 }

@@ -6,11 +6,11 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
-import { ago, bytes } from '../../text/format'
-import { useNow } from '../../components/hooks'
 import { useNodeNames, useTaskNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
+import { useNow } from '../../components/hooks'
+import { ago, bytes } from '../../text/format'
 
 interface Props {
   kind: 'drills' | 'verifications'
@@ -21,7 +21,12 @@ interface Props {
 /** Starts a restore drill or a verification of a task's latest backup. */
 export function CheckDialog({ kind, opened, onClose }: Props) {
   return (
-    <Modal opened={opened} onClose={onClose} title={kind === 'drills' ? 'Run restore drill' : 'Verify backup'} size={440}>
+    <Modal
+      opened={opened}
+      onClose={onClose}
+      title={kind === 'drills' ? 'Run restore drill' : 'Verify backup'}
+      size={440}
+    >
       {opened && <Body kind={kind} onClose={onClose} />}
     </Modal>
   )
@@ -71,7 +76,13 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
     <form className="dialog" onSubmit={submit}>
       <Select
         label="Task"
-        description={backup ? `Latest backup: ${ago(backup.finished_at, now)}, ${bytes(backup.stats.bytes)}` : newest ? 'This task has no stored backup yet.' : 'The latest backup of the task is used.'}
+        description={
+          backup
+            ? `Latest backup: ${ago(backup.finished_at, now)}, ${bytes(backup.stats.bytes)}`
+            : newest
+              ? 'This task has no stored backup yet.'
+              : 'The latest backup of the task is used.'
+        }
         inputWrapperOrder={['label', 'input', 'description']}
         placeholder="Choose a task"
         data={tasks.map((t) => t.value)}
@@ -80,7 +91,16 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
         searchable
         data-autofocus
       />
-      <Select label="Node" placeholder="Any backup manager" data={nodes.map((n) => n.value)} value={node || null} onChange={(value) => form.set({ node: value ?? '' })} clearable clearButtonProps={{ 'aria-label': 'Any backup manager' }} error={problem?.fields.node} />
+      <Select
+        label="Node"
+        placeholder="Any backup manager"
+        data={nodes.map((n) => n.value)}
+        value={node || null}
+        onChange={(value) => form.set({ node: value ?? '' })}
+        clearable
+        clearButtonProps={{ 'aria-label': 'Any backup manager' }}
+        error={problem?.fields.node}
+      />
       <TextInput
         label={drill ? 'Number of files' : 'Share of the data to read (%)'}
         placeholder={drill ? 'Default from the settings' : '100'}
@@ -89,7 +109,15 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
         onChange={(e) => form.set({ size: e.currentTarget.value.replace(/\D/g, '') })}
         error={problem?.fields[drill ? 'files' : 'percent']}
       />
-      <FormFoot verb={drill ? 'Run drill' : 'Verify'} busy={busy} disabled={!backup} problem={problem} fields={['node', 'files', 'percent']} draft={form} onCancel={onClose} />
+      <FormFoot
+        verb={drill ? 'Run drill' : 'Verify'}
+        busy={busy}
+        disabled={!backup}
+        problem={problem}
+        fields={['node', 'files', 'percent']}
+        draft={form}
+        onCancel={onClose}
+      />
     </form>
   )
 }

@@ -2,13 +2,13 @@ import { SegmentedControl } from '@mantine/core'
 import { useNavigate, useSearch } from '@tanstack/react-router'
 import { useState } from 'react'
 import { useDisabledReason } from '../../api/session'
+import { IconPlus } from '../../components/icons'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
-import { IconPlus } from '../../components/icons'
 import { Page } from '../../components/page/Page'
+import { CheckDialog } from './CheckDialog'
 import { checkColumns } from './columns'
 import { JobList } from './JobList'
-import { CheckDialog } from './CheckDialog'
 
 type Kind = 'drills' | 'verifications'
 
@@ -49,7 +49,12 @@ function ChecksPage({ kind }: { kind: Kind }) {
             value={kind}
             onChange={(to) => void navigate({ to: to === 'drills' ? '/drills' : '/verifications' })}
           />
-          <Action variant="filled" leftSection={<IconPlus size={16} />} onClick={() => setOpened(true)} disabledReason={cannotRun}>
+          <Action
+            variant="filled"
+            leftSection={<IconPlus size={16} />}
+            onClick={() => setOpened(true)}
+            disabledReason={cannotRun}
+          >
             {verb}
           </Action>
         </>
@@ -62,8 +67,16 @@ function ChecksPage({ kind }: { kind: Kind }) {
         one={drill ? 'restore drill' : 'verification'}
         columns={checkColumns}
         empty={
-          <Empty title={drill ? 'No restore drills yet' : 'No verifications yet'} action={verb} onAction={() => setOpened(true)} disabledReason={cannotRun}>
-            {drill ? 'A restore drill proves that a backup can be restored. The settings define how often drills run automatically.' : 'The settings define how often stored data is verified automatically.'}
+          <Empty
+            title={drill ? 'No restore drills yet' : 'No verifications yet'}
+            action={verb}
+            onAction={() => setOpened(true)}
+            disabledReason={cannotRun}
+          >
+            {drill
+              ? 'A restore drill proves that a backup can be restored. ' +
+                'The settings define how often drills run automatically.'
+              : 'The settings define how often stored data is verified automatically.'}
           </Empty>
         }
       />

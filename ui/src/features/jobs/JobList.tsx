@@ -1,20 +1,20 @@
-import { useMemo, useState, type ReactNode } from 'react'
+import { type ReactNode, useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, useList } from '../../api/list'
 import { useDisabledReason } from '../../api/session'
 import type { Job } from '../../api/types'
-import { BulkAction, BulkBar } from '../../components/list/BulkBar'
-import { DataGrid, type Column } from '../../components/list/DataGrid'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
+import { useNodeNames } from '../../components/form/names'
+import { BulkAction, BulkBar } from '../../components/list/BulkBar'
+import { type Column, DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { each } from '../../components/page/notify'
+import { useSearchState } from '../../components/page/useSearchState'
 import { JobBadge, JobFacts, JobState } from '../../components/runs/JobView'
 import { kindText, useCancelJob, useJob } from '../../components/runs/jobs'
-import { useNodeNames } from '../../components/form/names'
-import { each } from '../../components/page/notify'
-import { plural } from '../../text/format'
 import { isLive } from '../../components/runs/run'
 import { lookOf, runStates } from '../../components/status/states'
-import { useSearchState } from '../../components/page/useSearchState'
+import { plural } from '../../text/format'
 import { JobCard } from './columns'
 import { jobSearch, statuses } from './search'
 
@@ -34,12 +34,20 @@ function listingOf(noun: Noun): Listing<Job, Params> {
   return {
     noun,
     fetch: (query) => must(api.GET(paths[noun], { params: { query } })),
-    matches: (job, p) => anyOf(p.status, job.status) && anyOf(p.node, job.node) && anyOf(p.backup, job.backup) && hasText(p.q, job.id, job.node),
+    matches: (job, p) =>
+      anyOf(p.status, job.status) &&
+      anyOf(p.node, job.node) &&
+      anyOf(p.backup, job.backup) &&
+      hasText(p.q, job.id, job.node),
     moves: (a, b) => a.status !== b.status || a.node !== b.node,
   }
 }
 
-const listings = { restores: listingOf('restores'), verifications: listingOf('verifications'), drills: listingOf('drills') }
+const listings = {
+  restores: listingOf('restores'),
+  verifications: listingOf('verifications'),
+  drills: listingOf('drills'),
+}
 const noSelection: ReadonlySet<string> = new Set()
 
 interface Props {
@@ -63,12 +71,22 @@ export function JobList({ noun, one, columns, empty }: Props) {
   const clear = () => setSearch({ q: '', status: [], node: [], backup: [] })
   const live = list.rows.filter((job) => selected.has(job.id) && isLive(job.status))
   const stop = async () => {
-    const failed = await each(live.map((job) => job.id), (n) => `Cancelling ${plural(n, one)}.`, (id) => cancel(live.find((job) => job.id === id)!))
+    const failed = await each(
+      live.map((job) => job.id),
+      (n) => `Cancelling ${plural(n, one)}.`,
+      (id) => cancel(live.find((job) => job.id === id)!),
+    )
     setSelected(new Set(failed))
   }
   return (
     <div className="card card-fills">
-      <FilterBar hint="Node or ID" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
+      <FilterBar
+        hint="Node or ID"
+        text={q}
+        onText={(text) => setSearch({ q: text })}
+        filtered={filtered}
+        onClear={clear}
+      >
         <Filter
           name="Status"
           values={status}
@@ -76,7 +94,9 @@ export function JobList({ noun, one, columns, empty }: Props) {
           onChange={(values) => setSearch({ status: statuses.filter((s) => values.includes(s)) })}
         />
         <Filter name="Node" values={node} choices={useNodeNames()} onChange={(values) => setSearch({ node: values })} />
-        {backup.length > 0 && <Filter name="Backup" values={backup} choices={[]} onChange={(values) => setSearch({ backup: values })} />}
+        {backup.length > 0 && (
+          <Filter name="Backup" values={backup} choices={[]} onChange={(values) => setSearch({ backup: values })} />
+        )}
       </FilterBar>
       <DataGrid
         noun={one}
@@ -95,7 +115,10 @@ export function JobList({ noun, one, columns, empty }: Props) {
         empty={empty}
       />
       <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
-        <BulkAction onClick={() => void stop()} disabledReason={live.length === 0 ? 'None of the selected jobs is running.' : disabledReason}>
+        <BulkAction
+          onClick={() => void stop()}
+          disabledReason={live.length === 0 ? 'None of the selected jobs is running.' : disabledReason}
+        >
           Cancel
         </BulkAction>
       </BulkBar>
@@ -107,7 +130,19 @@ export function JobList({ noun, one, columns, empty }: Props) {
 function JobDrawer({ noun, id, onClose }: { noun: Noun; id: string; onClose: () => void }) {
   const query = useJob(noun, id)
   return (
-    <DetailsDrawer name={id} query={query} size={520} onClose={onClose} title={(job) => job && <>{kindText(job)} <JobBadge job={job} /></>}>
+    <DetailsDrawer
+      name={id}
+      query={query}
+      size={520}
+      onClose={onClose}
+      title={(job) =>
+        job && (
+          <>
+            {kindText(job)} <JobBadge job={job} />
+          </>
+        )
+      }
+    >
       {(job) => (
         <div className="drawer">
           <JobState job={job} />

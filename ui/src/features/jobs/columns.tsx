@@ -1,10 +1,10 @@
 import type { Job } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
 import type { Column } from '../../components/list/DataGrid'
+import { Ago } from '../../components/page/Ago'
 import { JobBadge } from '../../components/runs/JobView'
 import { kindText, outcome, whatOf, whereTo } from '../../components/runs/jobs'
-import { Progress } from '../../components/status/Meter'
 import { fraction, isLive, progressText } from '../../components/runs/run'
+import { Progress } from '../../components/status/Meter'
 
 /** The progress of a running job, or the result of a completed one. */
 function Result({ job }: { job: Job }) {
@@ -20,12 +20,40 @@ function Result({ job }: { job: Job }) {
   return <span className={job.error ? 'cell-error' : undefined}>{outcome(job)}</span>
 }
 
-const client: Column<Job> = { id: 'client', title: 'Client', width: 'minmax(90px, 0.8fr)', cell: (job) => <b>{job.client || job.repository}</b> }
-const status: Column<Job> = { id: 'status', title: 'Status', width: '116px', sort: 'status', cell: (job) => <JobBadge job={job} /> }
-const result: Column<Job> = { id: 'result', title: 'Result', essential: true, width: 'minmax(220px, 2fr)', cell: (job) => <Result job={job} /> }
+const client: Column<Job> = {
+  id: 'client',
+  title: 'Client',
+  width: 'minmax(90px, 0.8fr)',
+  cell: (job) => <b>{job.client || job.repository}</b>,
+}
+const status: Column<Job> = {
+  id: 'status',
+  title: 'Status',
+  width: '116px',
+  sort: 'status',
+  cell: (job) => <JobBadge job={job} />,
+}
+const result: Column<Job> = {
+  id: 'result',
+  title: 'Result',
+  essential: true,
+  width: 'minmax(220px, 2fr)',
+  cell: (job) => <Result job={job} />,
+}
 const tail: Column<Job>[] = [
-  { id: 'node', title: 'Node', width: 'minmax(90px, 0.8fr)', sort: 'node', cell: (job) => job.node || job.wanted_node || <span className="cell-muted">any</span> },
-  { id: 'by', title: 'Requested by', width: 'minmax(90px, 0.7fr)', cell: (job) => <span className="cell-muted">{job.by.replace(/^user:/, '')}</span> },
+  {
+    id: 'node',
+    title: 'Node',
+    width: 'minmax(90px, 0.8fr)',
+    sort: 'node',
+    cell: (job) => job.node || job.wanted_node || <span className="cell-muted">any</span>,
+  },
+  {
+    id: 'by',
+    title: 'Requested by',
+    width: 'minmax(90px, 0.7fr)',
+    cell: (job) => <span className="cell-muted">{job.by.replace(/^user:/, '')}</span>,
+  },
   {
     id: 'created',
     title: 'Requested',
@@ -44,8 +72,18 @@ const tail: Column<Job>[] = [
 export const restoreColumns: Column<Job>[] = [
   client,
   status,
-  { id: 'what', title: 'Files', width: 'minmax(130px, 1.2fr)', cell: (job) => <span className="cell-mono">{whatOf(job)}</span> },
-  { id: 'to', title: 'Destination', width: 'minmax(120px, 1fr)', cell: (job) => (job.dry_run ? 'none (dry run)' : <span className="cell-mono">{whereTo(job)}</span>) },
+  {
+    id: 'what',
+    title: 'Files',
+    width: 'minmax(130px, 1.2fr)',
+    cell: (job) => <span className="cell-mono">{whatOf(job)}</span>,
+  },
+  {
+    id: 'to',
+    title: 'Destination',
+    width: 'minmax(120px, 1fr)',
+    cell: (job) => (job.dry_run ? 'none (dry run)' : <span className="cell-mono">{whereTo(job)}</span>),
+  },
   result,
   ...tail,
 ]
@@ -57,7 +95,9 @@ export const checkColumns: Column<Job>[] = [client, status, result, ...tail]
 export function JobCard({ job }: { job: Job }) {
   return (
     <>
-      <span className="card-name">{job.kind === 'restore' ? `${job.client}: ${whatOf(job)}` : job.client || job.repository}</span>
+      <span className="card-name">
+        {job.kind === 'restore' ? `${job.client}: ${whatOf(job)}` : job.client || job.repository}
+      </span>
       <span>
         <JobBadge job={job} />
       </span>

@@ -1,6 +1,15 @@
 import { many, open, Search, sorting, text } from '../../components/page/search'
 
-export const statuses = ['failed', 'interrupted', 'warning', 'running', 'assigned', 'queued', 'succeeded', 'cancelled'] as const
+export const statuses = [
+  'failed',
+  'interrupted',
+  'warning',
+  'running',
+  'assigned',
+  'queued',
+  'succeeded',
+  'cancelled',
+] as const
 
 /** URL parameters of a list of jobs. */
 export const jobSearch = new Search({

@@ -1,15 +1,15 @@
 import { Checkbox, PasswordInput, Select, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useSesamAgents } from '../../components/form/names'
-import { notifySuccess } from '../../components/page/notify'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
+import { notifySuccess } from '../../components/page/notify'
 import { bodyOf, certificateOf, type ServerDraft, type Shown } from './certificate'
 import { Trust } from './Trust'
 import './servers.css'
@@ -21,7 +21,10 @@ interface Props {
   onAdded: (name: string) => void
 }
 
-/** Adds a SEP sesam server in two steps: its connection, then its certificate. The manager logs in before it adds the server. */
+/**
+ * Adds a SEP sesam server in two steps: its connection, then its certificate. The manager logs in
+ * before it adds the server.
+ */
 export function AddServer({ opened, onClose, onAdded }: Props) {
   return (
     <Modal opened={opened} onClose={onClose} title="Add SEP sesam server" size={480}>
@@ -49,7 +52,8 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
         const body = { ...bodyOf(draft), fingerprint: trusted.fingerprint }
         await must(api.POST('/v1/nodes', { body, headers: { 'Bcm-Request-Id': requestKey } }))
       } catch (thrown) {
-        if (fields.some((field) => field in asProblem(thrown).fields)) setShown(undefined) // show the first step again, where the wrong field is
+        // Show the first step again, where the wrong field is.
+        if (fields.some((field) => field in asProblem(thrown).fields)) setShown(undefined)
         throw thrown
       }
       await queries.invalidateQueries({ queryKey: keys.all('nodes') })
@@ -73,7 +77,13 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
     return (
       <form className="dialog" onSubmit={submit}>
         <Trust shown={shown} />
-        <FormFoot verb="Trust and add server" busy={busy} problem={problem} onCancel={() => setShown(undefined)} cancel="Back" />
+        <FormFoot
+          verb="Trust and add server"
+          busy={busy}
+          problem={problem}
+          onCancel={() => setShown(undefined)}
+          cancel="Back"
+        />
       </form>
     )
   }
@@ -83,7 +93,13 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
       <TextInput label="Address" placeholder="https://sesam.example.org:11401" {...text('address')} />
       <div className="form-row">
         <TextInput label="Account" description="On the server, with all rights." {...text('user')} />
-        <PasswordInput label="Password" description="It is stored encrypted." visibilityToggleButtonProps={{ 'aria-label': 'Show password' }} {...text('password')} autoComplete="new-password" />
+        <PasswordInput
+          label="Password"
+          description="It is stored encrypted."
+          visibilityToggleButtonProps={{ 'aria-label': 'Show password' }}
+          {...text('password')}
+          autoComplete="new-password"
+        />
       </div>
       <div className="form-row">
         <Select
@@ -104,7 +120,15 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
         checked={draft.passthrough}
         onChange={(event) => set({ passthrough: event.currentTarget.checked })}
       />
-      <FormFoot verb="Show certificate" busy={busy} disabled={!complete} problem={problem} fields={fields} draft={form} onCancel={onClose} />
+      <FormFoot
+        verb="Show certificate"
+        busy={busy}
+        disabled={!complete}
+        problem={problem}
+        fields={fields}
+        draft={form}
+        onCancel={onClose}
+      />
     </form>
   )
 }

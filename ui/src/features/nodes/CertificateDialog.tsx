@@ -5,10 +5,10 @@ import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Node } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { FormFoot } from '../../components/form/FormFoot'
-import { notifySuccess } from '../../components/page/notify'
 import { useSend } from '../../components/form/useSend'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { notifySuccess } from '../../components/page/notify'
 import { certificateOf, type Shown } from './certificate'
 import { Trust } from './Trust'
 
@@ -16,7 +16,9 @@ import { Trust } from './Trust'
 export function CertificateDialog({ node, onClose }: { node: Node | undefined; onClose: () => void }) {
   return (
     <Modal opened={node !== undefined} onClose={onClose} title={`Certificate of ${node?.name ?? ''}`} size={480}>
-      {node?.server && <Body node={node} address={node.server.address} trusted={node.server.fingerprint} onClose={onClose} />}
+      {node?.server && (
+        <Body node={node} address={node.server.address} trusted={node.server.fingerprint} onClose={onClose} />
+      )}
     </Modal>
   )
 }
@@ -41,7 +43,17 @@ function Body({ node, address, trusted, onClose }: BodyProps) {
   return <Compare node={node} shown={shown.data} trusted={trusted} onClose={onClose} />
 }
 
-function Compare({ node, shown, trusted, onClose }: { node: Node; shown: Shown; trusted: string; onClose: () => void }) {
+function Compare({
+  node,
+  shown,
+  trusted,
+  onClose,
+}: {
+  node: Node
+  shown: Shown
+  trusted: string
+  onClose: () => void
+}) {
   const queries = useQueryClient()
   const { busy, problem, send } = useSend()
   const same = shown.fingerprint === trusted
@@ -49,7 +61,13 @@ function Compare({ node, shown, trusted, onClose }: { node: Node; shown: Shown; 
     event.preventDefault()
     void send(async (requestKey) => {
       const body = { fingerprint: shown.fingerprint }
-      await must(api.PATCH('/v1/nodes/{node}', { params: { path: { node: node.id } }, body, headers: { 'Bcm-Request-Id': requestKey } }))
+      await must(
+        api.PATCH('/v1/nodes/{node}', {
+          params: { path: { node: node.id } },
+          body,
+          headers: { 'Bcm-Request-Id': requestKey },
+        }),
+      )
       await queries.invalidateQueries({ queryKey: keys.all('nodes') })
       notifySuccess(`New certificate of ${node.name} trusted.`)
       onClose()
@@ -62,12 +80,19 @@ function Compare({ node, shown, trusted, onClose }: { node: Node; shown: Shown; 
           <p className="drawer-note">The server uses the trusted certificate.</p>
         ) : (
           <p className="drawer-reason">
-            The server’s certificate differs from the trusted one. It may have been renewed, or someone may be intercepting the connection.
-            Compare the fingerprint with the one on the server before you trust it.
+            The server’s certificate differs from the trusted one. It may have been renewed, or someone may be
+            intercepting the connection. Compare the fingerprint with the one on the server before you trust it.
           </p>
         )}
       </Trust>
-      <FormFoot verb="Trust certificate" busy={busy} disabled={same} problem={problem} onCancel={onClose} cancel={same ? 'Close' : 'Cancel'} />
+      <FormFoot
+        verb="Trust certificate"
+        busy={busy}
+        disabled={same}
+        problem={problem}
+        onCancel={onClose}
+        cancel={same ? 'Close' : 'Cancel'}
+      />
     </form>
   )
 }

@@ -17,7 +17,9 @@ export function Entrances({ server }: { server: SesamServer }) {
               {way.at.map((address) => (
                 <Code key={address}>{address}</Code>
               ))}
-              {way.way === 'sni' && way.at.length > 0 && <span className="cell-muted">This name must resolve to the managers.</span>}
+              {way.way === 'sni' && way.at.length > 0 && (
+                <span className="cell-muted">This name must resolve to the managers.</span>
+              )}
               {Object.entries(way.closed).map(([manager, why]) => (
                 <span key={manager} className="cell-muted">
                   Not available on {manager}: {why}

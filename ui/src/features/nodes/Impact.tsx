@@ -4,9 +4,9 @@ import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Node } from '../../api/types'
+import { IconAlert, IconCheck, IconError, IconInfo } from '../../components/icons'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { plural } from '../../text/format'
-import { IconAlert, IconCheck, IconError, IconInfo } from '../../components/icons'
 import { consequences } from './impact'
 
 const icons = { bad: IconError, warn: IconAlert, info: IconInfo }

@@ -1,6 +1,6 @@
 import { Radio } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
@@ -8,12 +8,12 @@ import { useDisabledReason } from '../../api/session'
 import type { Node, SyncDiff } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { Modal } from '../../components/dialog/Dialog'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { FormFoot } from '../../components/form/FormFoot'
-import { notifySuccess } from '../../components/page/notify'
-import { kindsText } from '../../components/sesam/sync'
-import { SyncSteps } from '../../components/sesam/SyncSteps'
 import { useSend } from '../../components/form/useSend'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { notifySuccess } from '../../components/page/notify'
+import { SyncSteps } from '../../components/sesam/SyncSteps'
+import { kindsText } from '../../components/sesam/sync'
 
 interface Props {
   /** The server. The dialog is open while this is set. */
@@ -53,8 +53,17 @@ function Choice({ node, diff, onClose }: { node: Node; diff: SyncDiff; onClose: 
     event.preventDefault()
     void send(async (requestKey) => {
       const body = { cluster_mode: 'managed', take_over: takeOver }
-      await must(api.PATCH('/v1/nodes/{node}', { params: { path: { node: node.id } }, body, headers: { 'Bcm-Request-Id': requestKey } }))
-      await Promise.all([queries.invalidateQueries({ queryKey: keys.all('nodes') }), queries.invalidateQueries({ queryKey: keys.all('sync') })])
+      await must(
+        api.PATCH('/v1/nodes/{node}', {
+          params: { path: { node: node.id } },
+          body,
+          headers: { 'Bcm-Request-Id': requestKey },
+        }),
+      )
+      await Promise.all([
+        queries.invalidateQueries({ queryKey: keys.all('nodes') }),
+        queries.invalidateQueries({ queryKey: keys.all('sync') }),
+      ])
       notifySuccess(`The cluster now manages ${node.name}.`)
       onClose()
     })
@@ -62,15 +71,23 @@ function Choice({ node, diff, onClose }: { node: Node; diff: SyncDiff; onClose: 
   return (
     <form className="dialog" onSubmit={submit}>
       <p>
-        The cluster replaces the users, groups and access lists of {node.name} with its own. Clients, tasks, schedules and backups on the
-        server stay unchanged. Nothing has changed yet. Preview:
+        The cluster replaces the users, groups and access lists of {node.name} with its own. Clients, tasks, schedules
+        and backups on the server stay unchanged. Nothing has changed yet. Preview:
       </p>
       {diff.stale && <p className="drawer-reason">The server is unreachable, so this preview may be out of date.</p>}
       {diff.take_over.length > 0 && (
         <Radio.Group value={choice} onChange={setChoice} label={`Only on the server: ${kindsText(diff.take_over)}`}>
           <div className="choices">
-            <Radio value="take-over" label="Take over" description="Add them to the cluster with their rights on the server. They keep their passwords there." />
-            <Radio value="disable" label="Disable" description="They can no longer be used to log in to the server. They are not deleted." />
+            <Radio
+              value="take-over"
+              label="Take over"
+              description="Add them to the cluster with their rights on the server. They keep their passwords there."
+            />
+            <Radio
+              value="disable"
+              label="Disable"
+              description="They can no longer be used to log in to the server. They are not deleted."
+            />
           </div>
         </Radio.Group>
       )}
@@ -90,8 +107,13 @@ function Choice({ node, diff, onClose }: { node: Node; diff: SyncDiff; onClose: 
 export function StandaloneDialog({ node, onClose }: Props) {
   const queries = useQueryClient()
   const confirm = async () => {
-    await must(api.PATCH('/v1/nodes/{node}', { params: { path: { node: node!.id } }, body: { cluster_mode: 'standalone' } }))
-    await Promise.all([queries.invalidateQueries({ queryKey: keys.all('nodes') }), queries.invalidateQueries({ queryKey: keys.all('sync') })])
+    await must(
+      api.PATCH('/v1/nodes/{node}', { params: { path: { node: node!.id } }, body: { cluster_mode: 'standalone' } }),
+    )
+    await Promise.all([
+      queries.invalidateQueries({ queryKey: keys.all('nodes') }),
+      queries.invalidateQueries({ queryKey: keys.all('sync') }),
+    ])
     notifySuccess(`${node!.name} is now standalone.`)
   }
   return (
@@ -105,8 +127,8 @@ export function StandaloneDialog({ node, onClose }: Props) {
       onConfirm={confirm}
     >
       <p>
-        The server keeps its current users, groups and access lists, but no longer receives changes from the cluster. Users that you
-        disable here can still log in there.
+        The server keeps its current users, groups and access lists, but no longer receives changes from the cluster.
+        Users that you disable here can still log in there.
       </p>
     </ConfirmTyped>
   )

@@ -1,12 +1,12 @@
 import { Button, Radio } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
-import { useEffect, useState, type FormEvent } from 'react'
+import { type FormEvent, useEffect, useState } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Node } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
-import { plural, sentence } from '../../text/format'
 import { each } from '../../components/page/notify'
+import { plural, sentence } from '../../text/format'
 import { modes } from './search'
 
 const meanings: Record<(typeof modes)[number], string> = {
@@ -35,7 +35,12 @@ export function ModeDialog({ ids, known, onClose, onDone }: Props) {
   )
 }
 
-function Body({ ids, now, onClose, onDone }: { ids: string[]; now: string | undefined } & Pick<Props, 'onClose' | 'onDone'>) {
+function Body({
+  ids,
+  now,
+  onClose,
+  onDone,
+}: { ids: string[]; now: string | undefined } & Pick<Props, 'onClose' | 'onDone'>) {
   const [mode, setMode] = useState(now ?? '')
   const [busy, setBusy] = useState(false)
   const queries = useQueryClient()

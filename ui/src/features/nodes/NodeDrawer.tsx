@@ -5,19 +5,19 @@ import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Node } from '../../api/types'
+import { EventList } from '../../components/access/EventList'
+import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
+import { OldCopies } from '../../components/nodes/OldCopies'
+import { roleList } from '../../components/nodes/roles'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
-import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { EventList } from '../../components/access/EventList'
-import { bytes, dateTime, percent, plural, sentence } from '../../text/format'
-import { roleList } from '../../components/nodes/roles'
 import { Meter } from '../../components/status/Meter'
-import { OldCopies } from '../../components/nodes/OldCopies'
+import { bytes, dateTime, percent, plural, sentence } from '../../text/format'
 import { LastSeen, NodeBadge } from './columns'
-import { ImpactOf } from './Impact'
 import { Entrances } from './Entrances'
-import { UnsupportedFeatures, ServerActions, serverFacts } from './ServerDetails'
+import { ImpactOf } from './Impact'
+import { ServerActions, serverFacts, UnsupportedFeatures } from './ServerDetails'
 
 interface Props {
   /** Name or id of the node; "" when the drawer is closed. */
@@ -37,7 +37,17 @@ export function NodeDrawer({ node, onClose, ...does }: Props) {
     refetchInterval: 10_000, // the stream does not announce changes of old copies
   })
   return (
-    <DetailsDrawer name={node} query={query} size={470} onClose={onClose} title={(data) => <>{data?.name ?? node} {data && <NodeBadge node={data} />}</>}>
+    <DetailsDrawer
+      name={node}
+      query={query}
+      size={470}
+      onClose={onClose}
+      title={(data) => (
+        <>
+          {data?.name ?? node} {data && <NodeBadge node={data} />}
+        </>
+      )}
+    >
       {(data) => <Body node={data} {...does} />}
     </DetailsDrawer>
   )
@@ -98,20 +108,29 @@ function facts(node: Node): [string, React.ReactNode][] {
   if (node.server) {
     rows.push(...serverFacts(node, node.server))
   } else {
-    if (!node.roles.includes('cluster-manager')) rows.push(['Running jobs', node.slots > 0 ? `${node.running}, at most ${node.slots}` : String(node.running)])
-    rows.push(['Certificate', node.certificate_not_after ? `renewed automatically, valid until ${dateTime(node.certificate_not_after)}` : '–'])
+    if (!node.roles.includes('cluster-manager'))
+      rows.push(['Running jobs', node.slots > 0 ? `${node.running}, at most ${node.slots}` : String(node.running)])
+    rows.push([
+      'Certificate',
+      node.certificate_not_after ? `renewed automatically, valid until ${dateTime(node.certificate_not_after)}` : '–',
+    ])
   }
   const labels = Object.entries(node.labels ?? {})
   if (labels.length > 0) rows.push(['Labels', labels.map(([key, value]) => `${key}=${value}`).join(', ')])
   const { total = 0, used = 0, full_in_days } = node.capacity ?? {}
-  if (full_in_days !== undefined) rows.push(['Forecast', `full in about ${plural(full_in_days, 'day')} at the current rate`])
+  if (full_in_days !== undefined)
+    rows.push(['Forecast', `full in about ${plural(full_in_days, 'day')} at the current rate`])
   if (node.capacity?.lost) rows.push(['Damage', `${plural(node.capacity.lost, 'blob')} damaged or missing`])
   if (total > 0) {
     rows.push([
       'Capacity',
       <span key="capacity" className="drawer-capacity">
         {bytes(used)} of {bytes(total)}, {percent(used, total)}
-        <Meter label={`${percent(used, total)} full`} total={total} parts={[{ key: 'used', count: used, tone: used / total > 0.9 ? 'red' : 'accent' }]} />
+        <Meter
+          label={`${percent(used, total)} full`}
+          total={total}
+          parts={[{ key: 'used', count: used, tone: used / total > 0.9 ? 'red' : 'accent' }]}
+        />
       </span>,
     ])
   }

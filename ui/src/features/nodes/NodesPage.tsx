@@ -1,20 +1,20 @@
 import { useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, thenByName, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason, useStats } from '../../api/session'
 import type { Node } from '../../api/types'
-import { Action } from '../../components/page/Action'
+import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
-import { Empty } from '../../components/page/Empty'
-import { Filter, FilterBar, type Choice } from '../../components/list/FilterBar'
-import { plural, sentence } from '../../text/format'
+import { type Choice, Filter, FilterBar } from '../../components/list/FilterBar'
 import { roleName, roles } from '../../components/nodes/roles'
-import { IconPlus } from '../../components/icons'
+import { Action } from '../../components/page/Action'
+import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
-import { lookOf, nodeStates } from '../../components/status/states'
 import { useSearchState } from '../../components/page/useSearchState'
+import { lookOf, nodeStates } from '../../components/status/states'
+import { plural, sentence } from '../../text/format'
 import { AddNode } from './AddNode'
 import { AddServer } from './AddServer'
 import { NodeCard, nodeColumns } from './columns'
@@ -50,7 +50,10 @@ const noSelection: ReadonlySet<string> = new Set()
 export function NodesPage() {
   const [search, setSearch] = useSearchState(nodeSearch)
   const { q, status, role, mode, site, sort } = search
-  const params = useMemo(() => ({ q: q || undefined, status, role, mode, site, sort: thenByName(sort) }), [q, status, role, mode, site, sort])
+  const params = useMemo(
+    () => ({ q: q || undefined, status, role, mode, site, sort: thenByName(sort) }),
+    [q, status, role, mode, site, sort],
+  )
   const list = useList(listing, params)
   const [selected, setSelected] = useState(noSelection)
   const [changing, setChanging] = useState<string[]>([])
@@ -74,7 +77,12 @@ export function NodesPage() {
           <Action onClick={() => add('server')} disabledReason={disabledReason}>
             Add SEP sesam server
           </Action>
-          <Action variant="filled" leftSection={<IconPlus size={16} />} onClick={() => add('node')} disabledReason={cannotJoin}>
+          <Action
+            variant="filled"
+            leftSection={<IconPlus size={16} />}
+            onClick={() => add('node')}
+            disabledReason={cannotJoin}
+          >
             Add node
           </Action>
         </>
@@ -82,7 +90,13 @@ export function NodesPage() {
       fills
     >
       <div className="card card-fills">
-        <FilterBar hint="Name, ID or address" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
+        <FilterBar
+          hint="Name, ID or address"
+          text={q}
+          onText={(text) => setSearch({ q: text })}
+          filtered={filtered}
+          onClear={clear}
+        >
           <Filter
             name="Status"
             values={status}
@@ -96,7 +110,11 @@ export function NodesPage() {
           <Filter
             name="Role"
             values={role}
-            choices={roles.map((value) => ({ value, label: roleName(value), count: stats && (stats.nodes.by_role[value] ?? 0) }))}
+            choices={roles.map((value) => ({
+              value,
+              label: roleName(value),
+              count: stats && (stats.nodes.by_role[value] ?? 0),
+            }))}
             onChange={(values) => setSearch({ role: roles.filter((r) => values.includes(r)) })}
           />
           <Filter
@@ -131,7 +149,10 @@ export function NodesPage() {
           <BulkAction onClick={() => setChanging([...selected])} disabledReason={disabledReason}>
             Set mode
           </BulkAction>
-          <BulkAction onClick={() => setDraining(list.rows.filter((node) => selected.has(node.id)))} disabledReason={disabledReason}>
+          <BulkAction
+            onClick={() => setDraining(list.rows.filter((node) => selected.has(node.id)))}
+            disabledReason={disabledReason}
+          >
             Drain
           </BulkAction>
         </BulkBar>
@@ -149,7 +170,11 @@ export function NodesPage() {
       <DrainDialog nodes={draining} onClose={() => setDraining([])} onDone={(failed) => setSelected(new Set(failed))} />
       <RemoveNodeDialog nodes={removing} onClose={() => setRemoving([])} />
       <AddNode opened={search.add === 'node'} onClose={() => add('')} />
-      <AddServer opened={search.add === 'server'} onClose={() => add('')} onAdded={(node) => setSearch({ node, add: '' }, { push: true })} />
+      <AddServer
+        opened={search.add === 'server'}
+        onClose={() => add('')}
+        onAdded={(node) => setSearch({ node, add: '' }, { push: true })}
+      />
       <ModeDialog
         ids={changing}
         known={list.rows}

@@ -2,21 +2,21 @@ import { useQuery } from '@tanstack/react-query'
 import { Link, useParams } from '@tanstack/react-router'
 import { useMemo } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, useList } from '../../api/list'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Node, ServerObject } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
-import { DataGrid } from '../../components/list/DataGrid'
-import { Code, Details } from '../../components/page/Details'
 import { Drawer } from '../../components/dialog/Dialog'
+import { DataGrid } from '../../components/list/DataGrid'
+import { FilterBar } from '../../components/list/FilterBar'
+import { Ago } from '../../components/page/Ago'
+import { Code, Details } from '../../components/page/Details'
 import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { FilterBar } from '../../components/list/FilterBar'
-import { dateTime, many, sentence } from '../../text/format'
 import { Page } from '../../components/page/Page'
-import { kindOf } from '../../components/sesam/sync'
 import { useSearchState } from '../../components/page/useSearchState'
+import { kindOf } from '../../components/sesam/sync'
+import { dateTime, many, sentence } from '../../text/format'
 import { NodeBadge } from './columns'
 import { ObjectCard, objectColumns } from './objectColumns'
 import { objectKinds, objectSearch } from './search'
@@ -47,12 +47,19 @@ export function ObjectsPage() {
   })
   const note = (
     <>
-      <Link to="/nodes" search={{ node: name }}>{name}</Link> / <Seen node={node.data} />
+      <Link to="/nodes" search={{ node: name }}>
+        {name}
+      </Link>{' '}
+      / <Seen node={node.data} />
     </>
   )
   return (
     <Page title={`Objects of ${name}`} note={note} actions={node.data && <NodeBadge node={node.data} />} fills>
-      {node.error ? <ErrorPanel problem={asProblem(node.error)} onRetry={() => void node.refetch()} /> : <Objects name={name} node={node.data} />}
+      {node.error ? (
+        <ErrorPanel problem={asProblem(node.error)} onRetry={() => void node.refetch()} />
+      ) : (
+        <Objects name={name} node={node.data} />
+      )}
     </Page>
   )
 }
@@ -82,12 +89,25 @@ function Objects({ name, node }: { name: string; node: Node | undefined }) {
     <div className="card card-fills">
       <div className="tabs" role="tablist" aria-label="Types of objects">
         {objectKinds.map((value) => (
-          <button key={value} type="button" role="tab" aria-selected={value === kind} onClick={() => setSearch({ kind: value, q: '', sort: '', object: '' })}>
+          <button
+            key={value}
+            type="button"
+            role="tab"
+            aria-selected={value === kind}
+            onClick={() => setSearch({ kind: value, q: '', sort: '', object: '' })}
+          >
             {sentence(many(kindOf(value)))}
           </button>
         ))}
       </div>
-      <FilterBar key={kind} hint="Name or ID" text={q} onText={(text) => setSearch({ q: text })} filtered={q !== ''} onClear={() => setSearch({ q: '' })}>
+      <FilterBar
+        key={kind}
+        hint="Name or ID"
+        text={q}
+        onText={(text) => setSearch({ q: text })}
+        filtered={q !== ''}
+        onClear={() => setSearch({ q: '' })}
+      >
         {away && (
           <span className="cell-warn" role="status">
             Stale: {node.server?.error || 'the server is not monitored'}
@@ -108,14 +128,22 @@ function Objects({ name, node }: { name: string; node: Node | undefined }) {
         onClear={() => setSearch({ q: '' })}
         empty={<Empty title={`The server has no ${many(kindOf(kind))}`} />}
       />
-      <ObjectDrawer object={list.rows.find((object) => object.id === search.object)} onClose={() => setSearch({ object: '' }, { push: true })} />
+      <ObjectDrawer
+        object={list.rows.find((object) => object.id === search.object)}
+        onClose={() => setSearch({ object: '' }, { push: true })}
+      />
     </div>
   )
 }
 
 function ObjectDrawer({ object, onClose }: { object: ServerObject | undefined; onClose: () => void }) {
   return (
-    <Drawer opened={object !== undefined} onClose={onClose} size={520} title={<span className="drawer-title">{object?.name}</span>}>
+    <Drawer
+      opened={object !== undefined}
+      onClose={onClose}
+      size={520}
+      title={<span className="drawer-title">{object?.name}</span>}
+    >
       {object && (
         <div className="drawer">
           {object.stale && <p className="drawer-reason">The server is unreachable. This is its last known state.</p>}
@@ -134,7 +162,9 @@ function ObjectDrawer({ object, onClose }: { object: ServerObject | undefined; o
             ]}
           />
           <h2>Raw data from the server</h2>
-          <pre role="region" className="shown" tabIndex={0} aria-label="Raw data from the server">{JSON.stringify(object.shown, null, 2)}</pre>
+          <pre role="region" className="shown" tabIndex={0} aria-label="Raw data from the server">
+            {JSON.stringify(object.shown, null, 2)}
+          </pre>
         </div>
       )}
     </Drawer>

@@ -1,15 +1,15 @@
 import { useNavigate } from '@tanstack/react-router'
-import { useState, type ReactNode } from 'react'
+import { type ReactNode, useState } from 'react'
 import { useDisabledReason } from '../../api/session'
 import type { Node, SesamServer } from '../../api/types'
 import { Action } from '../../components/page/Action'
 import { Code } from '../../components/page/Details'
 import { sentence } from '../../text/format'
 import { CertificateDialog } from './CertificateDialog'
-import { SyncStatus } from './SyncStatus'
-import { ManageDialog, StandaloneDialog } from './ManageDialog'
-import { ServerSettings, policyText } from './ServerSettings'
 import { spaced } from './certificate'
+import { ManageDialog, StandaloneDialog } from './ManageDialog'
+import { policyText, ServerSettings } from './ServerSettings'
+import { SyncStatus } from './SyncStatus'
 import './servers.css'
 
 const capabilities: Record<string, string> = {
@@ -49,7 +49,10 @@ export function ServerActions({ node, server }: { node: Node; server: SesamServe
             Manage…
           </Action>
         )}
-        <Action onClick={() => void navigate({ to: '/nodes/$name/objects', params: { name: node.name }, search: {} })} disabledReason={cannotData}>
+        <Action
+          onClick={() => void navigate({ to: '/nodes/$name/objects', params: { name: node.name }, search: {} })}
+          disabledReason={cannotData}
+        >
           Objects
         </Action>
         {managed && (
@@ -74,13 +77,20 @@ export function ServerActions({ node, server }: { node: Node; server: SesamServe
 export function serverFacts(node: Node, server: SesamServer): [string, ReactNode][] {
   const rows: [string, ReactNode][] = [
     ['Managed by', node.cluster_mode === 'managed' ? 'the cluster' : 'the server itself'],
-    ...(node.cluster_mode === 'managed' ? [['Sync', <SyncStatus key="step" node={node.name} />] as [string, ReactNode]] : []),
+    ...(node.cluster_mode === 'managed'
+      ? [['Sync', <SyncStatus key="step" node={node.name} />] as [string, ReactNode]]
+      : []),
     ['Monitored by', server.carrier || 'no node yet'],
     ['Connected through', server.via || 'any manager'],
     ['Account', server.user],
     ['Drift policy', policyText(server.drift_policy)],
     ['Pass-through', server.passthrough ? 'on: its clients can connect through the cluster' : 'off'],
-    ['Trusted certificate', <span key="print" className="fingerprint"><Code>{spaced(server.fingerprint)}</Code></span>],
+    [
+      'Trusted certificate',
+      <span key="print" className="fingerprint">
+        <Code>{spaced(server.fingerprint)}</Code>
+      </span>,
+    ],
   ]
   return rows
 }

@@ -4,13 +4,13 @@ import type { FormEvent } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Entrance, Node, SesamServer } from '../../api/types'
+import { useEscape } from '../../components/dialog/useEscape'
 import type { Edit } from '../../components/form/edit'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useSesamAgents } from '../../components/form/names'
-import { notifySuccess } from '../../components/page/notify'
 import { useDraft } from '../../components/form/useDraft'
-import { useEscape } from '../../components/dialog/useEscape'
 import { useSend } from '../../components/form/useSend'
+import { notifySuccess } from '../../components/page/notify'
 import { addressOf } from './certificate'
 import { portsOf, portsText } from './entrances'
 
@@ -43,9 +43,19 @@ export function draftOf(server: SesamServer): SettingsDraft {
 }
 
 /** Returns only the changed settings. */
-export function changed(before: SettingsDraft, typed: SettingsDraft): Partial<Omit<SettingsDraft, 'ports'>> & { entrances?: Entrance[] } {
-  const now: SettingsDraft = { ...typed, address: addressOf(typed.address), user: typed.user.trim(), sni: typed.sni.trim().toLowerCase() }
-  const { ports, ...rest } = Object.fromEntries(Object.entries(now).filter(([field, value]) => value !== before[field as keyof SettingsDraft])) as Partial<SettingsDraft>
+export function changed(
+  before: SettingsDraft,
+  typed: SettingsDraft,
+): Partial<Omit<SettingsDraft, 'ports'>> & { entrances?: Entrance[] } {
+  const now: SettingsDraft = {
+    ...typed,
+    address: addressOf(typed.address),
+    user: typed.user.trim(),
+    sni: typed.sni.trim().toLowerCase(),
+  }
+  const { ports, ...rest } = Object.fromEntries(
+    Object.entries(now).filter(([field, value]) => value !== before[field as keyof SettingsDraft]),
+  ) as Partial<SettingsDraft>
   return ports === undefined ? rest : { ...rest, entrances: portsOf(ports) ?? [] }
 }
 
@@ -64,7 +74,8 @@ function serverEdit(id: string): Edit<SettingsDraft, Node, unknown> {
   return {
     read: () => must(api.GET('/v1/nodes/{node}', { params })),
     draftOf: ({ server }) => draftOf(server!),
-    write: ({ before, after, headers }) => must(api.PATCH('/v1/nodes/{node}', { params, body: changed(before, after), headers })),
+    write: ({ before, after, headers }) =>
+      must(api.PATCH('/v1/nodes/{node}', { params, body: changed(before, after), headers })),
   }
 }
 
@@ -106,7 +117,13 @@ export function ServerSettings({ node, server, onDone }: { node: Node; server: S
       <TextInput label="Address" autoComplete="off" {...text('address')} />
       <div className="form-row">
         <TextInput label="Account" autoComplete="off" {...text('user')} />
-        <PasswordInput label="New password" placeholder="Unchanged" autoComplete="new-password" visibilityToggleButtonProps={{ 'aria-label': 'Show password' }} {...text('password')} />
+        <PasswordInput
+          label="New password"
+          placeholder="Unchanged"
+          autoComplete="new-password"
+          visibilityToggleButtonProps={{ 'aria-label': 'Show password' }}
+          {...text('password')}
+        />
       </div>
       <Select
         label="Connect through"
@@ -118,7 +135,12 @@ export function ServerSettings({ node, server, onDone }: { node: Node; server: S
         clearable
         clearButtonProps={{ 'aria-label': 'Any manager' }}
       />
-      <Checkbox size="xs" label="Let its clients connect through the cluster" checked={typed.passthrough} onChange={(event) => set({ passthrough: event.currentTarget.checked })} />
+      <Checkbox
+        size="xs"
+        label="Let its clients connect through the cluster"
+        checked={typed.passthrough}
+        onChange={(event) => set({ passthrough: event.currentTarget.checked })}
+      />
       {typed.passthrough && (
         <div className="form-row">
           <TextInput
@@ -130,10 +152,24 @@ export function ServerSettings({ node, server, onDone }: { node: Node; server: S
             autoComplete="off"
             spellCheck={false}
           />
-          <TextInput label="Server name (SNI)" description="For the port that all servers share" autoComplete="off" {...text('sni')} />
+          <TextInput
+            label="Server name (SNI)"
+            description="For the port that all servers share"
+            autoComplete="off"
+            {...text('sni')}
+          />
         </div>
       )}
-      <FormFoot verb="Save" busy={busy} disabled={Object.keys(body).length === 0 || invalidPorts} problem={problem} fields={fields} draft={form} texts={fieldTexts} onCancel={onDone} />
+      <FormFoot
+        verb="Save"
+        busy={busy}
+        disabled={Object.keys(body).length === 0 || invalidPorts}
+        problem={problem}
+        fields={fields}
+        draft={form}
+        texts={fieldTexts}
+        onCancel={onDone}
+      />
     </form>
   )
 }

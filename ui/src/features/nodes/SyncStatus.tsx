@@ -2,9 +2,9 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
+import { driftText } from '../../components/sesam/sync'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, syncStates } from '../../components/status/states'
-import { driftText } from '../../components/sesam/sync'
 
 /** Shows the sync state of a managed server, with a link to its differences. */
 export function SyncStatus({ node }: { node: string }) {

@@ -1,6 +1,6 @@
 import { Code, Details } from '../../components/page/Details'
 import { dateTime } from '../../text/format'
-import { spaced, type Shown } from './certificate'
+import { type Shown, spaced } from './certificate'
 
 /** Shows a certificate that the user is asked to trust. */
 export function Trust({ shown, children }: { shown: Shown; children?: React.ReactNode }) {
@@ -9,8 +9,8 @@ export function Trust({ shown, children }: { shown: Shown; children?: React.Reac
     <>
       {children ?? (
         <p>
-          This is the certificate of the server. Compare its fingerprint with the one on the server, for example in the server’s own
-          console. If you trust it, the cluster accepts only this certificate.
+          This is the certificate of the server. Compare its fingerprint with the one on the server, for example in the
+          server’s own console. If you trust it, the cluster accepts only this certificate.
         </p>
       )}
       <Details
@@ -19,7 +19,12 @@ export function Trust({ shown, children }: { shown: Shown; children?: React.Reac
           ['Subject', shown.subject],
           ['Issued by', own ? 'self-signed' : shown.issuer],
           ['Valid until', dateTime(shown.until)],
-          ['Fingerprint', <span key="print" className="fingerprint"><Code>{spaced(shown.fingerprint)}</Code></span>],
+          [
+            'Fingerprint',
+            <span key="print" className="fingerprint">
+              <Code>{spaced(shown.fingerprint)}</Code>
+            </span>,
+          ],
         ]}
       />
     </>

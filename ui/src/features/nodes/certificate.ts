@@ -52,5 +52,11 @@ export function bodyOf(draft: ServerDraft) {
 /** Fetches the certificate and release of a server without sending any credentials. */
 export async function certificateOf(address: string): Promise<Shown> {
   const shown = await must(api.POST('/v1/nodes/probe', { body: { address: addressOf(address) } }))
-  return { subject: shown.subject, issuer: shown.issuer, until: shown.not_after, fingerprint: shown.fingerprint, release: shown.release || undefined }
+  return {
+    subject: shown.subject,
+    issuer: shown.issuer,
+    until: shown.not_after,
+    fingerprint: shown.fingerprint,
+    release: shown.release || undefined,
+  }
 }

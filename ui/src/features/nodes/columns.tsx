@@ -1,11 +1,11 @@
 import type { Node } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
 import type { Column } from '../../components/list/DataGrid'
-import { bytes, percent, sentence } from '../../text/format'
 import { roleIcon, roleList } from '../../components/nodes/roles'
+import { Ago } from '../../components/page/Ago'
 import { Meter } from '../../components/status/Meter'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, nodeStates } from '../../components/status/states'
+import { bytes, percent, sentence } from '../../text/format'
 
 /** Share of used storage from which it is highlighted. */
 const nearlyFull = 0.9
@@ -70,7 +70,13 @@ export const nodeColumns: Column<Node>[] = [
     sort: 'mode',
     cell: (node) => <span className={node.mode === 'active' ? undefined : 'cell-muted'}>{sentence(node.mode)}</span>,
   },
-  { id: 'site', title: 'Site', width: 'minmax(80px, 0.8fr)', sort: 'site', cell: (node) => node.site || <span className="cell-muted">–</span> },
+  {
+    id: 'site',
+    title: 'Site',
+    width: 'minmax(80px, 0.8fr)',
+    sort: 'site',
+    cell: (node) => node.site || <span className="cell-muted">–</span>,
+  },
   { id: 'capacity', title: 'Capacity', width: '108px', sort: 'used', cell: (node) => <CapacityCell node={node} /> },
   { id: 'version', title: 'Version', width: '76px', sort: 'version', cell: (node) => node.version || '–' },
   {
@@ -85,7 +91,13 @@ export const nodeColumns: Column<Node>[] = [
       </span>
     ),
   },
-  { id: 'address', title: 'Address', width: 'minmax(130px, 1fr)', sort: 'address', cell: (node) => <span className="cell-mono">{node.address || '–'}</span> },
+  {
+    id: 'address',
+    title: 'Address',
+    width: 'minmax(130px, 1fr)',
+    sort: 'address',
+    cell: (node) => <span className="cell-mono">{node.address || '–'}</span>,
+  },
 ]
 
 /** Card layout for narrow screens. */

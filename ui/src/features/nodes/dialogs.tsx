@@ -5,8 +5,8 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Node } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { plural } from '../../text/format'
 import { each, notifySuccess } from '../../components/page/notify'
+import { plural } from '../../text/format'
 import { ImpactOf } from './Impact'
 
 interface DrainProps {
@@ -24,7 +24,11 @@ export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
   const running = nodes.reduce((sum, node) => sum + node.running, 0)
   const confirm = async () => {
     const drain = (node: string) => must(api.POST('/v1/nodes/{node}/drain', { params: { path: { node } } }))
-    const failed = await each(nodes.map((node) => node.id), (n) => `Draining ${plural(n, 'node')}.`, drain)
+    const failed = await each(
+      nodes.map((node) => node.id),
+      (n) => `Draining ${plural(n, 'node')}.`,
+      drain,
+    )
     await queries.invalidateQueries({ queryKey: keys.all('nodes') })
     onDone(failed)
   }
@@ -38,8 +42,9 @@ export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
       onConfirm={confirm}
     >
       <p>
-        New backups run on other nodes. {running === 0 ? 'No jobs are running now.' : `${plural(running, 'running job')} will finish first.`} Other nodes
-        take over the assigned clients and copy the data. To end draining, use “Change mode”.
+        New backups run on other nodes.{' '}
+        {running === 0 ? 'No jobs are running now.' : `${plural(running, 'running job')} will finish first.`} Other
+        nodes take over the assigned clients and copy the data. To end draining, use “Change mode”.
       </p>
     </ConfirmTyped>
   )
@@ -61,14 +66,24 @@ export function RemoveNodeDialog({ nodes, onClose }: { nodes: Node[]; onClose: (
     void queries.invalidateQueries({ queryKey: keys.stats })
   }
   return (
-    <ConfirmTyped opened={node !== undefined} onClose={close} title={`Remove ${node?.name ?? ''}?`} phrase={node?.name} verb="Remove" onConfirm={confirm}>
+    <ConfirmTyped
+      opened={node !== undefined}
+      onClose={close}
+      title={`Remove ${node?.name ?? ''}?`}
+      phrase={node?.name}
+      verb="Remove"
+      onConfirm={confirm}
+    >
       {node?.server ? (
         <p>
-          The cluster deletes its records of this server. The server itself stays unchanged, but its clients can no longer reach it
-          through the cluster.
+          The cluster deletes its records of this server. The server itself stays unchanged, but its clients can no
+          longer reach it through the cluster.
         </p>
       ) : (
-        <p>Its certificate becomes invalid, so it must join again to return. Its data stays on its disks but is no longer accessible.</p>
+        <p>
+          Its certificate becomes invalid, so it must join again to return. Its data stays on its disks but is no longer
+          accessible.
+        </p>
       )}
       {node && !node.server && <ImpactOf node={node} />}
       {(!node?.server || node.cluster_mode === 'managed') && (
@@ -76,7 +91,11 @@ export function RemoveNodeDialog({ nodes, onClose }: { nodes: Node[]; onClose: (
           size="xs"
           checked={force}
           onChange={(event) => setForce(event.currentTarget.checked)}
-          label={node?.server ? 'Remove even though the cluster manages it' : 'Remove even if it is online, has the only complete copy of data, or is the only connection to a server'}
+          label={
+            node?.server
+              ? 'Remove even though the cluster manages it'
+              : 'Remove even if it is online, has the only complete copy of data, or is the only connection to a server'
+          }
         />
       )}
     </ConfirmTyped>

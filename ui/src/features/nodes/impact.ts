@@ -11,13 +11,32 @@ export interface Consequence {
 /** Returns the consequences of a node failure, the most severe first. */
 export function consequences(impact: Impact): Consequence[] {
   const found: Consequence[] = []
-  const add = (severity: Consequence['severity'], names: string[], text: string) => names.length > 0 && found.push({ severity, text, names })
+  const add = (severity: Consequence['severity'], names: string[], text: string) =>
+    names.length > 0 && found.push({ severity, text, names })
   const lost = impact.only_copies.flatMap((copy) => copy.clients)
-  add('bad', [...new Set(lost)], `Permanent data loss: this node has the only complete copy for ${plural(new Set(lost).size, 'client')}`)
+  add(
+    'bad',
+    [...new Set(lost)],
+    `Permanent data loss: this node has the only complete copy for ${plural(new Set(lost).size, 'client')}`,
+  )
   add('bad', impact.without_runner, `No other node can back up ${plural(impact.without_runner.length, 'client')}`)
   add('bad', impact.servers, `${plural(impact.servers.length, 'SEP sesam server')} can’t be reached without this node`)
-  add('warn', impact.waiting, `Backups of ${plural(impact.waiting.length, 'client')} wait until this node is back or another complete copy replaces it`)
-  add('info', impact.backups, `${plural(impact.backups.length, 'running backup')} ${impact.backups.length === 1 ? 'stops and is' : 'stop and are'} retried`)
-  add('info', impact.jobs, `${plural(impact.jobs.length, 'running job')} ${impact.jobs.length === 1 ? 'stops' : 'stop'}`)
+  add(
+    'warn',
+    impact.waiting,
+    `Backups of ${plural(impact.waiting.length, 'client')} wait until this node is back ` +
+      `or another complete copy replaces it`,
+  )
+  add(
+    'info',
+    impact.backups,
+    `${plural(impact.backups.length, 'running backup')} ` +
+      `${impact.backups.length === 1 ? 'stops and is' : 'stop and are'} retried`,
+  )
+  add(
+    'info',
+    impact.jobs,
+    `${plural(impact.jobs.length, 'running job')} ${impact.jobs.length === 1 ? 'stops' : 'stop'}`,
+  )
   return found
 }

@@ -1,9 +1,9 @@
 import type { ServerObject } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
 import type { Column } from '../../components/list/DataGrid'
-import { bytes, percent } from '../../text/format'
+import { Ago } from '../../components/page/Ago'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, runStates, switchStates } from '../../components/status/states'
+import { bytes, percent } from '../../text/format'
 import type { ObjectKind } from './search'
 
 type Col = Column<ServerObject>
@@ -33,29 +33,96 @@ function shownText(shown: ServerObject['shown'], field: string): string {
   return typeof value === 'string' ? value : ''
 }
 
-const name: Col = { id: 'name', title: 'Name', width: 'minmax(160px, 1.5fr)', sort: 'name', cell: (o) => <b className="cell-name"><span>{o.name}</span></b> }
+const name: Col = {
+  id: 'name',
+  title: 'Name',
+  width: 'minmax(160px, 1.5fr)',
+  sort: 'name',
+  cell: (o) => (
+    <b className="cell-name">
+      <span>{o.name}</span>
+    </b>
+  ),
+}
 const enabled: Col = { id: 'enabled', title: 'Enabled', width: '112px', cell: (o) => <Enabled object={o} /> }
-const state: Col = { id: 'status', title: 'Status', width: '124px', sort: 'status', cell: (o) => <ObjectState object={o} /> }
+const state: Col = {
+  id: 'status',
+  title: 'Status',
+  width: '124px',
+  sort: 'status',
+  cell: (o) => <ObjectState object={o} />,
+}
 const comment: Col = { id: 'comment', title: 'Comment', width: 'minmax(160px, 2fr)', cell: (o) => muted(o.comment) }
-const parent = (title: string): Col => ({ id: 'parent', title, width: 'minmax(120px, 1fr)', sort: 'parent', cell: (o) => muted(o.parent) })
-const seen: Col = { id: 'seen', title: 'Changed', width: '104px', cell: (o) => <span className="cell-muted cell-number"><Ago at={o.updated_at} /></span> }
+const parent = (title: string): Col => ({
+  id: 'parent',
+  title,
+  width: 'minmax(120px, 1fr)',
+  sort: 'parent',
+  cell: (o) => muted(o.parent),
+})
+const seen: Col = {
+  id: 'seen',
+  title: 'Changed',
+  width: '104px',
+  cell: (o) => (
+    <span className="cell-muted cell-number">
+      <Ago at={o.updated_at} />
+    </span>
+  ),
+}
 
 /** The columns of each kind of object. */
 export const objectColumns: Record<ObjectKind, Col[]> = {
-  user: [name, enabled, { id: 'groups', title: 'Groups', width: 'minmax(160px, 1.5fr)', cell: (o) => muted(o.groups.join(', ')) }, comment, seen],
+  user: [
+    name,
+    enabled,
+    { id: 'groups', title: 'Groups', width: 'minmax(160px, 1.5fr)', cell: (o) => muted(o.groups.join(', ')) },
+    comment,
+    seen,
+  ],
   group: [name, enabled, comment, seen],
-  'external-group': [name, enabled, { id: 'groups', title: 'Groups', width: 'minmax(160px, 2fr)', cell: (o) => muted(o.groups.join(', ')) }, seen],
-  credential: [name, enabled, { id: 'url', title: 'Directory', width: 'minmax(200px, 2fr)', cell: (o) => muted(shownText(o.shown, 'path')) }, seen],
-  acl: [name, { id: 'rights', title: 'Permissions', width: 'minmax(240px, 3fr)', cell: (o) => muted(o.rights.join(', ')) }, seen],
+  'external-group': [
+    name,
+    enabled,
+    { id: 'groups', title: 'Groups', width: 'minmax(160px, 2fr)', cell: (o) => muted(o.groups.join(', ')) },
+    seen,
+  ],
+  credential: [
+    name,
+    enabled,
+    { id: 'url', title: 'Directory', width: 'minmax(200px, 2fr)', cell: (o) => muted(shownText(o.shown, 'path')) },
+    seen,
+  ],
+  acl: [
+    name,
+    { id: 'rights', title: 'Permissions', width: 'minmax(240px, 3fr)', cell: (o) => muted(o.rights.join(', ')) },
+    seen,
+  ],
   client: [name, enabled, parent('Location'), comment, seen],
   task: [name, state, enabled, parent('Client'), comment, seen],
   schedule: [name, enabled, comment, seen],
-  datastore: [name, state, { id: 'used', title: 'Used', width: 'minmax(180px, 1.5fr)', cell: (o) => muted(fullness(o.shown)) }, comment, seen],
+  datastore: [
+    name,
+    state,
+    { id: 'used', title: 'Used', width: 'minmax(180px, 1.5fr)', cell: (o) => muted(fullness(o.shown)) },
+    comment,
+    seen,
+  ],
   result: [
     name,
     state,
     parent('Task'),
-    { id: 'at', title: 'Started', width: '104px', sort: 'at', cell: (o) => <span className="cell-muted cell-number"><Ago at={o.at} /></span> },
+    {
+      id: 'at',
+      title: 'Started',
+      width: '104px',
+      sort: 'at',
+      cell: (o) => (
+        <span className="cell-muted cell-number">
+          <Ago at={o.at} />
+        </span>
+      ),
+    },
     comment,
   ],
 }
@@ -66,7 +133,9 @@ export function ObjectCard({ object }: { object: ServerObject }) {
     <>
       <span className="card-name">{object.name}</span>
       <span>{object.status ? <ObjectState object={object} /> : <Enabled object={object} />}</span>
-      <span className="card-note">{[object.parent, object.groups.join(', '), object.comment].filter(Boolean).join(' · ')}</span>
+      <span className="card-note">
+        {[object.parent, object.groups.join(', '), object.comment].filter(Boolean).join(' · ')}
+      </span>
       <span className="card-side">
         <Ago at={object.at ?? object.updated_at} />
       </span>

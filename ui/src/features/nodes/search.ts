@@ -18,7 +18,18 @@ export const nodeSearch = new Search({
 })
 
 /** Types of objects on a SEP sesam server, in the order of the tabs. */
-export const objectKinds = ['user', 'group', 'external-group', 'credential', 'acl', 'client', 'task', 'schedule', 'datastore', 'result'] as const
+export const objectKinds = [
+  'user',
+  'group',
+  'external-group',
+  'credential',
+  'acl',
+  'client',
+  'task',
+  'schedule',
+  'datastore',
+  'result',
+] as const
 export type ObjectKind = (typeof objectKinds)[number]
 
 /** URL parameters of the objects of a server. */

@@ -1,14 +1,14 @@
 import { PasswordInput, Select, Textarea, TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { MailServer } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
-import { notifySuccess } from '../../components/page/notify'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
+import { notifySuccess } from '../../components/page/notify'
 import { showWarnings } from './warnings'
 
 /** Returns the mail server of the cluster. */
@@ -56,7 +56,8 @@ function Form({ server, onClose }: { server: MailServer; onClose: () => void }) 
       const saved = await form.save(requestKey, {
         read: () => must(api.GET('/v1/mail-server')),
         draftOf,
-        write: ({ after, headers }) => must(api.PUT('/v1/mail-server', { body: { ...after, ...(password && { password }) }, headers })),
+        write: ({ after, headers }) =>
+          must(api.PUT('/v1/mail-server', { body: { ...after, ...(password && { password }) }, headers })),
       })
 
       queries.setQueryData(keys.all('mail-server'), saved)
@@ -68,15 +69,62 @@ function Form({ server, onClose }: { server: MailServer; onClose: () => void }) 
   }
   return (
     <form onSubmit={submit} className="dialog" noValidate>
-      <TextInput label="Address" placeholder="mail.example.org:587" value={draft.address} onChange={(e) => setAddress(e.currentTarget.value)} error={errors.address} spellCheck={false} data-autofocus />
-      <Select label="Encryption" data={securities} value={draft.security} onChange={(security) => set({ security: security ?? 'starttls' })} error={errors.security} />
+      <TextInput
+        label="Address"
+        placeholder="mail.example.org:587"
+        value={draft.address}
+        onChange={(e) => setAddress(e.currentTarget.value)}
+        error={errors.address}
+        spellCheck={false}
+        data-autofocus
+      />
+      <Select
+        label="Encryption"
+        data={securities}
+        value={draft.security}
+        onChange={(security) => set({ security: security ?? 'starttls' })}
+        error={errors.security}
+      />
       <div className="form-row">
-        <TextInput label="User" placeholder="No login" value={draft.user} onChange={(e) => set({ user: e.currentTarget.value })} autoComplete="off" />
-        <PasswordInput label="Password" placeholder={server.user ? 'Unchanged' : ''} value={password} onChange={(e) => setPassword(e.currentTarget.value)} autoComplete="new-password" />
+        <TextInput
+          label="User"
+          placeholder="No login"
+          value={draft.user}
+          onChange={(e) => set({ user: e.currentTarget.value })}
+          autoComplete="off"
+        />
+        <PasswordInput
+          label="Password"
+          placeholder={server.user ? 'Unchanged' : ''}
+          value={password}
+          onChange={(e) => setPassword(e.currentTarget.value)}
+          autoComplete="new-password"
+        />
       </div>
-      <TextInput label="Sender" placeholder="Backups <bcm@example.org>" value={draft.from} onChange={(e) => set({ from: e.currentTarget.value })} error={errors.from} />
-      <Textarea label="Certificate authority" description="PEM, only if the system does not trust the server's certificate." value={draft.ca} onChange={(e) => set({ ca: e.currentTarget.value })} rows={3} spellCheck={false} />
-      <FormFoot verb="Connect and save" busy={busy} problem={problem} fields={['address', 'security', 'from']} draft={form} texts={fieldTexts} onCancel={onClose} />
+      <TextInput
+        label="Sender"
+        placeholder="Backups <bcm@example.org>"
+        value={draft.from}
+        onChange={(e) => set({ from: e.currentTarget.value })}
+        error={errors.from}
+      />
+      <Textarea
+        label="Certificate authority"
+        description="PEM, only if the system does not trust the server's certificate."
+        value={draft.ca}
+        onChange={(e) => set({ ca: e.currentTarget.value })}
+        rows={3}
+        spellCheck={false}
+      />
+      <FormFoot
+        verb="Connect and save"
+        busy={busy}
+        problem={problem}
+        fields={['address', 'security', 'from']}
+        draft={form}
+        texts={fieldTexts}
+        onCancel={onClose}
+      />
     </form>
   )
 }

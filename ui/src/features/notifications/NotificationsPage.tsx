@@ -2,25 +2,25 @@ import { SegmentedControl } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { useList, type Listing } from '../../api/list'
+import { type Listing, useList } from '../../api/list'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Notification, Receiver } from '../../api/types'
-import { Action } from '../../components/page/Action'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { DataGrid } from '../../components/list/DataGrid'
-import { Details } from '../../components/page/Details'
 import { Drawer } from '../../components/dialog/Dialog'
-import { Empty } from '../../components/page/Empty'
-import { FilterBar } from '../../components/list/FilterBar'
-import { dateTime } from '../../text/format'
+import { useSend } from '../../components/form/useSend'
 import { IconPlus } from '../../components/icons'
+import { DataGrid } from '../../components/list/DataGrid'
+import { FilterBar } from '../../components/list/FilterBar'
+import { Action } from '../../components/page/Action'
+import { Details } from '../../components/page/Details'
+import { Empty } from '../../components/page/Empty'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
-import { useSend } from '../../components/form/useSend'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { DeliveryBadge, notificationColumns, destinationOf, ReceiverBadge, receiverColumns } from './columns'
+import { dateTime } from '../../text/format'
+import { DeliveryBadge, destinationOf, notificationColumns, ReceiverBadge, receiverColumns } from './columns'
 import { MailServerDialog, useMailServer } from './MailServerForm'
 import { ReceiverForm } from './ReceiverForm'
 import { notificationSearch } from './search'
@@ -31,8 +31,16 @@ interface Params {
 }
 
 const rules = { every: 10_000, matches: () => true, moves: () => false } // the event stream does not report them
-const receivers: Listing<Receiver, Params> = { ...rules, noun: 'receivers', fetch: (query) => must(api.GET('/v1/receivers', { params: { query } })) }
-const notifications: Listing<Notification, Params> = { ...rules, noun: 'notifications', fetch: (query) => must(api.GET('/v1/notifications', { params: { query } })) }
+const receivers: Listing<Receiver, Params> = {
+  ...rules,
+  noun: 'receivers',
+  fetch: (query) => must(api.GET('/v1/receivers', { params: { query } })),
+}
+const notifications: Listing<Notification, Params> = {
+  ...rules,
+  noun: 'notifications',
+  fetch: (query) => must(api.GET('/v1/notifications', { params: { query } })),
+}
 
 /** Says who is told about alerts, and shows what was sent. */
 export function NotificationsPage() {
@@ -45,7 +53,11 @@ export function NotificationsPage() {
   return (
     <Page
       title="Notifications"
-      note={server?.address ? `E-mails are sent through ${server.address}` : 'Messages about alerts. To send e-mails, set up a mail server.'}
+      note={
+        server?.address
+          ? `E-mails are sent through ${server.address}`
+          : 'Messages about alerts. To send e-mails, set up a mail server.'
+      }
       actions={
         <>
           <SegmentedControl
@@ -61,7 +73,12 @@ export function NotificationsPage() {
           <Action onClick={() => setMail(true)} disabledReason={cannotWrite}>
             Mail server
           </Action>
-          <Action variant="filled" leftSection={<IconPlus size={16} />} onClick={() => setEditing('new')} disabledReason={cannotWrite}>
+          <Action
+            variant="filled"
+            leftSection={<IconPlus size={16} />}
+            onClick={() => setEditing('new')}
+            disabledReason={cannotWrite}
+          >
             Add receiver
           </Action>
         </>
@@ -77,13 +94,22 @@ export function NotificationsPage() {
 
 function Receivers({ onEdit }: { onEdit: (receiver: Receiver | 'new') => void }) {
   const [{ q, sort }, setSearch] = useSearchState(notificationSearch)
-  const list = useList(receivers, useMemo(() => ({ q: q || undefined, sort }), [q, sort]))
+  const list = useList(
+    receivers,
+    useMemo(() => ({ q: q || undefined, sort }), [q, sort]),
+  )
   const cannotWrite = useDisabledReason('cluster:write')
   const [opened, setOpened] = useState<Receiver>()
   const clear = () => setSearch({ q: '' })
   return (
     <div className="card card-fills">
-      <FilterBar hint="Name or address" text={q} onText={(text) => setSearch({ q: text })} filtered={q !== ''} onClear={clear}>
+      <FilterBar
+        hint="Name or address"
+        text={q}
+        onText={(text) => setSearch({ q: text })}
+        filtered={q !== ''}
+        onClear={clear}
+      >
         {null}
       </FilterBar>
       <DataGrid
@@ -105,7 +131,12 @@ function Receivers({ onEdit }: { onEdit: (receiver: Receiver | 'new') => void })
         filtered={q !== ''}
         onClear={clear}
         empty={
-          <Empty title="No receivers yet" action="Add receiver" onAction={() => onEdit('new')} disabledReason={cannotWrite}>
+          <Empty
+            title="No receivers yet"
+            action="Add receiver"
+            onAction={() => onEdit('new')}
+            disabledReason={cannotWrite}
+          >
             Add an e-mail address, a chat service or a webhook to be notified about alerts.
           </Empty>
         }
@@ -115,7 +146,15 @@ function Receivers({ onEdit }: { onEdit: (receiver: Receiver | 'new') => void })
   )
 }
 
-function ReceiverDrawer({ receiver, onClose, onEdit }: { receiver: Receiver | undefined; onClose: () => void; onEdit: (receiver: Receiver) => void }) {
+function ReceiverDrawer({
+  receiver,
+  onClose,
+  onEdit,
+}: {
+  receiver: Receiver | undefined
+  onClose: () => void
+  onEdit: (receiver: Receiver) => void
+}) {
   const queries = useQueryClient()
   const cannotWrite = useDisabledReason('cluster:write')
   const [removing, setRemoving] = useState<Receiver>()
@@ -136,7 +175,20 @@ function ReceiverDrawer({ receiver, onClose, onEdit }: { receiver: Receiver | un
   }
   return (
     <>
-      <Drawer opened={receiver !== undefined} onClose={onClose} size={470} title={<span className="drawer-title">{receiver && <>{receiver.name} <ReceiverBadge receiver={receiver} /></>}</span>}>
+      <Drawer
+        opened={receiver !== undefined}
+        onClose={onClose}
+        size={470}
+        title={
+          <span className="drawer-title">
+            {receiver && (
+              <>
+                {receiver.name} <ReceiverBadge receiver={receiver} />
+              </>
+            )}
+          </span>
+        }
+      >
         {receiver && (
           <div className="drawer">
             <div className="drawer-actions">
@@ -146,7 +198,12 @@ function ReceiverDrawer({ receiver, onClose, onEdit }: { receiver: Receiver | un
               <Action onClick={() => leaveFor(() => onEdit(receiver))} disabledReason={cannotWrite}>
                 Edit
               </Action>
-              <Action variant="subtle" color="danger" onClick={() => leaveFor(() => setRemoving(receiver))} disabledReason={cannotWrite}>
+              <Action
+                variant="subtle"
+                color="danger"
+                onClick={() => leaveFor(() => setRemoving(receiver))}
+                disabledReason={cannotWrite}
+              >
                 Remove…
               </Action>
             </div>
@@ -164,7 +221,13 @@ function ReceiverDrawer({ receiver, onClose, onEdit }: { receiver: Receiver | un
           </div>
         )}
       </Drawer>
-      <ConfirmTyped opened={removing !== undefined} onClose={() => setRemoving(undefined)} title={`Remove receiver ${removing?.name ?? ''}?`} verb="Remove" onConfirm={remove}>
+      <ConfirmTyped
+        opened={removing !== undefined}
+        onClose={() => setRemoving(undefined)}
+        title={`Remove receiver ${removing?.name ?? ''}?`}
+        verb="Remove"
+        onConfirm={remove}
+      >
         <p>It gets no more notifications.</p>
       </ConfirmTyped>
     </>
@@ -175,7 +238,10 @@ function Sent() {
   const [{ q, ...search }, setSearch] = useSearchState(notificationSearch)
   const sort = search.sort === 'created_at' ? search.sort : '-created_at' // they have no names
   const [opened, setOpened] = useState<Notification>()
-  const list = useList(notifications, useMemo(() => ({ q: q || undefined, sort }), [q, sort]))
+  const list = useList(
+    notifications,
+    useMemo(() => ({ q: q || undefined, sort }), [q, sort]),
+  )
   const clear = () => setSearch({ q: '' })
   return (
     <div className="card card-fills">
@@ -199,7 +265,20 @@ function Sent() {
         onClear={clear}
         empty={<Empty title="Nothing sent yet">Notifications appear here with their delivery status.</Empty>}
       />
-      <Drawer opened={opened !== undefined} onClose={() => setOpened(undefined)} size={470} title={<span className="drawer-title">{opened && <>Notification <DeliveryBadge notification={opened} /></>}</span>}>
+      <Drawer
+        opened={opened !== undefined}
+        onClose={() => setOpened(undefined)}
+        size={470}
+        title={
+          <span className="drawer-title">
+            {opened && (
+              <>
+                Notification <DeliveryBadge notification={opened} />
+              </>
+            )}
+          </span>
+        }
+      >
         {opened && (
           <Details
             rows={[

@@ -1,19 +1,19 @@
 import { Checkbox, Radio, Select, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Receiver } from '../../api/types'
 import { Drawer } from '../../components/dialog/Dialog'
 import type { Edit } from '../../components/form/edit'
 import { FormFoot } from '../../components/form/FormFoot'
-import { notifySuccess } from '../../components/page/notify'
-import { SecretOnce } from '../../components/page/Secret'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { Weekdays } from '../../components/form/Weekdays'
+import { notifySuccess } from '../../components/page/notify'
+import { SecretOnce } from '../../components/page/Secret'
 import { AlertTypes } from './AlertTypes'
-import { draftOf, emptyDraft, inputOf, type Draft } from './draft'
+import { type Draft, draftOf, emptyDraft, inputOf } from './draft'
 import { showWarnings } from './warnings'
 
 interface Props {
@@ -25,8 +25,19 @@ interface Props {
 /** Form to create or edit a receiver. */
 export function ReceiverForm({ receiver, onClose }: Props) {
   return (
-    <Drawer opened={receiver !== undefined} onClose={onClose} size={520} title={receiver === 'new' ? 'Add receiver' : `Edit ${receiver?.name ?? ''}`}>
-      {receiver && <Form key={receiver === 'new' ? '' : receiver.id} receiver={receiver === 'new' ? undefined : receiver} onClose={onClose} />}
+    <Drawer
+      opened={receiver !== undefined}
+      onClose={onClose}
+      size={520}
+      title={receiver === 'new' ? 'Add receiver' : `Edit ${receiver?.name ?? ''}`}
+    >
+      {receiver && (
+        <Form
+          key={receiver === 'new' ? '' : receiver.id}
+          receiver={receiver === 'new' ? undefined : receiver}
+          onClose={onClose}
+        />
+      )}
     </Drawer>
   )
 }
@@ -62,7 +73,9 @@ function receiverEdit(id: string): Edit<Draft, Receiver, Receiver> {
 
 function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: () => void }) {
   const queries = useQueryClient()
-  const form = useDraft(`receivers/${receiver?.id ?? 'new'}`, () => (receiver ? draftOf(receiver) : emptyDraft), ['url'])
+  const form = useDraft(`receivers/${receiver?.id ?? 'new'}`, () => (receiver ? draftOf(receiver) : emptyDraft), [
+    'url',
+  ])
   const { values: draft, set } = form
   const [key, setKey] = useState('')
   const { busy, problem, send } = useSend()
@@ -84,12 +97,24 @@ function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: 
   }
   if (key) {
     return (
-      <SecretOnce label="Key of the webhook" text={key} note="With it, your program can check that a message comes from this cluster (standardwebhooks.com)." onClose={onClose} />
+      <SecretOnce
+        label="Key of the webhook"
+        text={key}
+        note="With it, your program can check that a message comes from this cluster (standardwebhooks.com)."
+        onClose={onClose}
+      />
     )
   }
   return (
     <form onSubmit={submit} className="dialog form" noValidate>
-      <TextInput label="Name" value={draft.name} onChange={(e) => set({ name: e.currentTarget.value })} error={errors.name} autoComplete="off" data-autofocus />
+      <TextInput
+        label="Name"
+        value={draft.name}
+        onChange={(e) => set({ name: e.currentTarget.value })}
+        error={errors.name}
+        autoComplete="off"
+        data-autofocus
+      />
       {!receiver && (
         <Radio.Group label="Send by" value={draft.type} onChange={(type) => set({ type: type as Draft['type'] })}>
           <div className="choices choices-tight">
@@ -100,30 +125,91 @@ function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: 
         </Radio.Group>
       )}
       <Address draft={draft} set={set} errors={errors} kept={receiver?.url ?? ''} />
-      <Select label="Alerts" data={severities} value={draft.severity} onChange={(severity) => set({ severity: severity ?? 'warning' })} />
+      <Select
+        label="Alerts"
+        data={severities}
+        value={draft.severity}
+        onChange={(severity) => set({ severity: severity ?? 'warning' })}
+      />
       <AlertTypes value={draft.alerts} onChange={(alerts) => set({ alerts })} error={errors.alerts} />
       <div className="form-row">
-        <TextInput label="Hours" placeholder="Whole day" value={draft.hours} onChange={(e) => set({ hours: e.currentTarget.value })} error={errors.hours} />
-        <TextInput label="Daily report at" placeholder="None" value={draft.report_at} onChange={(e) => set({ report_at: e.currentTarget.value })} error={errors.report_at} />
-        <TextInput label="Time zone" value={draft.zone} onChange={(e) => set({ zone: e.currentTarget.value })} error={errors.zone} spellCheck={false} />
+        <TextInput
+          label="Hours"
+          placeholder="Whole day"
+          value={draft.hours}
+          onChange={(e) => set({ hours: e.currentTarget.value })}
+          error={errors.hours}
+        />
+        <TextInput
+          label="Daily report at"
+          placeholder="None"
+          value={draft.report_at}
+          onChange={(e) => set({ report_at: e.currentTarget.value })}
+          error={errors.report_at}
+        />
+        <TextInput
+          label="Time zone"
+          value={draft.zone}
+          onChange={(e) => set({ zone: e.currentTarget.value })}
+          error={errors.zone}
+          spellCheck={false}
+        />
       </div>
-      <p className="cell-muted">Hours such as 08:00-18:00. Alerts outside these hours are sent when the hours begin, if they still exist.</p>
-      <Weekdays label="Days" description="Every day if none is selected." values={draft.weekdays} onChange={(weekdays) => set({ weekdays })} />
+      <p className="cell-muted">
+        Hours such as 08:00-18:00. Alerts outside these hours are sent when the hours begin, if they still exist.
+      </p>
+      <Weekdays
+        label="Days"
+        description="Every day if none is selected."
+        values={draft.weekdays}
+        onChange={(weekdays) => set({ weekdays })}
+      />
       <Checkbox label="Enabled" checked={draft.enabled} onChange={(e) => set({ enabled: e.currentTarget.checked })} />
-      <FormFoot verb={receiver ? 'Save' : 'Send test and save'} busy={busy} problem={problem} fields={fields} draft={form} texts={fieldTexts} onCancel={onClose} />
+      <FormFoot
+        verb={receiver ? 'Save' : 'Send test and save'}
+        busy={busy}
+        problem={problem}
+        fields={fields}
+        draft={form}
+        texts={fieldTexts}
+        onCancel={onClose}
+      />
     </form>
   )
 }
 
-function Address({ draft, set, errors, kept }: { draft: Draft; set: (change: Partial<Draft>) => void; errors: Record<string, string>; kept: string }) {
+function Address({
+  draft,
+  set,
+  errors,
+  kept,
+}: {
+  draft: Draft
+  set: (change: Partial<Draft>) => void
+  errors: Record<string, string>
+  kept: string
+}) {
   if (draft.type === 'email') {
-    return <TextInput label="E-mail addresses" placeholder="ops@example.org" value={draft.to} onChange={(e) => set({ to: e.currentTarget.value })} error={errors.to} />
+    return (
+      <TextInput
+        label="E-mail addresses"
+        placeholder="ops@example.org"
+        value={draft.to}
+        onChange={(e) => set({ to: e.currentTarget.value })}
+        error={errors.to}
+      />
+    )
   }
   const chat = draft.type === 'chat'
   return (
     <TextInput
       label={chat ? 'URL of the chat service' : 'URL'}
-      description={chat ? 'For example slack://hook:TOKEN@webhook or ntfy://ntfy.sh/TOPIC. See shoutrrr.nickfedor.com for other services.' : 'Receives a signed POST request with JSON.'}
+      description={
+        chat
+          ? 'For example slack://hook:TOKEN@webhook or ntfy://ntfy.sh/TOPIC. ' +
+            'See shoutrrr.nickfedor.com for other services.'
+          : 'Receives a signed POST request with JSON.'
+      }
       placeholder={kept ? `${kept} (unchanged)` : chat ? 'slack://…' : 'https://…'}
       value={draft.url}
       onChange={(e) => set({ url: e.currentTarget.value })}

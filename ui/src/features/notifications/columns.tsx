@@ -1,6 +1,6 @@
 import type { Notification, Receiver } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
 import type { Column } from '../../components/list/DataGrid'
+import { Ago } from '../../components/page/Ago'
 import { StateBadge } from '../../components/status/StateBadge'
 import { deliveryStates, lookOf, switchStates } from '../../components/status/states'
 
@@ -20,7 +20,12 @@ const severityLabels: Record<string, string> = { critical: 'Critical', warning: 
 export const receiverColumns: Column<Receiver>[] = [
   { id: 'name', title: 'Name', width: 'minmax(140px, 1fr)', sort: 'name', cell: (r) => <b>{r.name}</b> },
   { id: 'state', title: 'State', width: '108px', cell: (r) => <ReceiverBadge receiver={r} /> },
-  { id: 'to', title: 'Sent to', width: 'minmax(200px, 2fr)', cell: (r) => <span title={destinationOf(r)}>{destinationOf(r)}</span> },
+  {
+    id: 'to',
+    title: 'Sent to',
+    width: 'minmax(200px, 2fr)',
+    cell: (r) => <span title={destinationOf(r)}>{destinationOf(r)}</span>,
+  },
   { id: 'alerts', title: 'Alerts', width: 'minmax(150px, 1fr)', cell: (r) => severityLabels[r.severity] ?? r.severity },
   { id: 'hours', title: 'Hours', width: '120px', cell: (r) => r.hours || 'Whole day' },
   { id: 'report', title: 'Daily report', width: '110px', cell: (r) => r.report_at || 'None' },
@@ -30,6 +35,11 @@ export const notificationColumns: Column<Notification>[] = [
   { id: 'created', title: 'Created', width: '100px', sort: 'created_at', cell: (n) => <Ago at={n.created_at} /> },
   { id: 'status', title: 'Delivery', width: '118px', cell: (n) => <DeliveryBadge notification={n} /> },
   { id: 'receiver', title: 'Receiver', width: 'minmax(120px, 1fr)', cell: (n) => n.receiver },
-  { id: 'subject', title: 'Subject', width: 'minmax(260px, 3fr)', cell: (n) => <span title={n.subject}>{n.subject}</span> },
+  {
+    id: 'subject',
+    title: 'Subject',
+    width: 'minmax(260px, 3fr)',
+    cell: (n) => <span title={n.subject}>{n.subject}</span>,
+  },
   { id: 'error', title: 'Problem', width: 'minmax(140px, 2fr)', cell: (n) => <span title={n.error}>{n.error}</span> },
 ]

@@ -45,5 +45,10 @@ export function addressesOf(text: string): string[] {
 
 /** Returns the input of the API. An empty URL keeps the current one. */
 export function inputOf({ to, url, type, name, ...rest }: Draft): ReceiverInput {
-  return { ...rest, name: name.trim(), type, ...(type === 'email' ? { to: addressesOf(to) } : url.trim() !== '' && { url: url.trim() }) }
+  return {
+    ...rest,
+    name: name.trim(),
+    type,
+    ...(type === 'email' ? { to: addressesOf(to) } : url.trim() !== '' && { url: url.trim() }),
+  }
 }

@@ -4,11 +4,11 @@ import { useMemo } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useAlerts } from '../../api/session'
-import { plural, span } from '../../text/format'
+import { TargetLink } from '../../components/alerts/TargetLink'
 import { useNow } from '../../components/hooks'
 import { IconAlert, IconCheck, IconError, IconInfo } from '../../components/icons'
-import { TargetLink } from '../../components/alerts/TargetLink'
-import { attention, type AttentionItem } from './attention'
+import { plural, span } from '../../text/format'
+import { type AttentionItem, attention } from './attention'
 
 const failedQuery = { status: ['failed'], sort: '-created_at', limit: 20 }
 const day = 86_400_000

@@ -1,7 +1,7 @@
 import { Link } from '@tanstack/react-router'
 import type { Stats } from '../../api/types'
-import { bytes, percent } from '../../text/format'
 import { Meter } from '../../components/status/Meter'
+import { bytes, percent } from '../../text/format'
 import { hasSites } from './topology'
 
 /** Used storage by site. Without sites, the tile for storage says the same. */

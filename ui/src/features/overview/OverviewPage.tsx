@@ -2,11 +2,11 @@ import { useMediaQuery } from '@mantine/hooks'
 import { useNavigate } from '@tanstack/react-router'
 import { asProblem } from '../../api/problem'
 import { useCluster, useDisabledReason, useStats } from '../../api/session'
+import { IconPlus } from '../../components/icons'
 import { Action } from '../../components/page/Action'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { count, plural } from '../../text/format'
-import { IconPlus } from '../../components/icons'
 import { Page } from '../../components/page/Page'
+import { count, plural } from '../../text/format'
 import { AttentionCard, useAttention, useSilencedCount } from './AttentionCard'
 import { CapacityCard } from './CapacityCard'
 import { ProtectionCard } from './ProtectionCard'
@@ -23,9 +23,12 @@ export function OverviewPage() {
   const attention = useAttention()
   const silenced = useSilencedCount()
   const navigate = useNavigate()
-  const single = useMediaQuery('(max-width: 1250px)', undefined, { getInitialValueInEffect: false }) // one column, as in overview.css
+  // One column, as in overview.css.
+  const single = useMediaQuery('(max-width: 1250px)', undefined, { getInitialValueInEffect: false })
   const cannotRun = useDisabledReason('backups:run')
-  const note = stats.data ? `${plural(stats.data.nodes.total, 'node')}. ${problemsText(attention.length, silenced)}` : ''
+  const note = stats.data
+    ? `${plural(stats.data.nodes.total, 'node')}. ${problemsText(attention.length, silenced)}`
+    : ''
   return (
     <Page
       title="Overview"

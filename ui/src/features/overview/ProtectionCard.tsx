@@ -1,12 +1,12 @@
 import { Link } from '@tanstack/react-router'
 import { asProblem } from '../../api/problem'
 import type { ClientProtection } from '../../api/types'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { count } from '../../text/format'
-import { IconCheck } from '../../components/icons'
 import { isFine, NextStep, useProtection, useServerClientsText } from '../../components/alerts/protection'
+import { IconCheck } from '../../components/icons'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { StateBadge, StateMark } from '../../components/status/StateBadge'
 import { lookOf, protectionStates } from '../../components/status/states'
+import { count } from '../../text/format'
 import { headline } from './headline'
 
 /** Says whether all data is safe, and names the clients that need attention, worst first. */
@@ -50,9 +50,7 @@ export function ProtectionCard() {
           ))}
         </ul>
       )}
-      {wrong > bad.length && (
-        <Link to="/protection">{count(wrong - bad.length)} more</Link>
-      )}
+      {wrong > bad.length && <Link to="/protection">{count(wrong - bad.length)} more</Link>}
     </section>
   )
 }

@@ -1,8 +1,8 @@
 import type { Stats } from '../../api/types'
-import { count, dateTime } from '../../text/format'
 import { StateMark } from '../../components/status/StateBadge'
 import { runStates } from '../../components/status/states'
-import { ceiling, hours, type Bucket } from './results'
+import { count, dateTime } from '../../text/format'
+import { type Bucket, ceiling, hours } from './results'
 
 const legend = ['succeeded', 'warning', 'failed'] as const
 
@@ -30,7 +30,9 @@ function Chart({ buckets }: { buckets: Bucket[] }) {
   const most = Math.max(...buckets.map((b) => b.succeeded + b.warning + b.failed))
   const top = ceiling(most)
   const sum = (state: (typeof legend)[number]) => buckets.reduce((n, b) => n + b[state], 0)
-  const summary = `Last 24 hours: ${sum('succeeded')} backups succeeded, ${sum('warning')} had warnings and ${sum('failed')} failed.`
+  const summary =
+    `Last 24 hours: ${sum('succeeded')} backups succeeded, ` +
+    `${sum('warning')} had warnings and ${sum('failed')} failed.`
   return (
     <div className="chart">
       <div className="chart-scale" aria-hidden="true">
@@ -56,13 +58,19 @@ function Chart({ buckets }: { buckets: Bucket[] }) {
 }
 
 function Bar({ bucket, top }: { bucket: Bucket; top: number }) {
-  const words = `${dateTime(bucket.from)}: ${bucket.succeeded} succeeded, ${bucket.warning} with warnings, ${bucket.failed} failed`
+  const title =
+    `${dateTime(bucket.from)}: ${bucket.succeeded} succeeded, ` +
+    `${bucket.warning} with warnings, ${bucket.failed} failed`
   return (
-    <span className="chart-bar" title={words}>
+    <span className="chart-bar" title={title}>
       {(['failed', 'warning', 'succeeded'] as const).map(
         (state) =>
           bucket[state] > 0 && (
-            <span key={state} className={`tone-${runStates[state].tone}`} style={{ height: `${(bucket[state] / top) * 100}%` }} />
+            <span
+              key={state}
+              className={`tone-${runStates[state].tone}`}
+              style={{ height: `${(bucket[state] / top) * 100}%` }}
+            />
           ),
       )}
     </span>

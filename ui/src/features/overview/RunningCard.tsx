@@ -2,9 +2,9 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
-import { count } from '../../text/format'
-import { Progress } from '../../components/status/Meter'
 import { fraction, progressText, titleOf } from '../../components/runs/run'
+import { Progress } from '../../components/status/Meter'
+import { count } from '../../text/format'
 
 const query = { status: ['running'], sort: '-created_at', limit: 5 }
 

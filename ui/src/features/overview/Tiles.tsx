@@ -1,8 +1,8 @@
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import type { Cluster, Stats } from '../../api/types'
-import { bytes, count, percent, plural } from '../../text/format'
 import { Meter, type Part } from '../../components/status/Meter'
+import { bytes, count, percent, plural } from '../../text/format'
 
 interface Props {
   stats: Stats | undefined
@@ -64,7 +64,9 @@ function NodesTile({ stats }: Pick<Props, 'stats'>) {
       title="Nodes online"
       figure={count(of('online'))}
       of={`of ${count(total)}`}
-      note={wrong.join(', ') || (of('online') === total ? 'All online' : `${count(total - of('online'))} joining or left`)}
+      note={
+        wrong.join(', ') || (of('online') === total ? 'All online' : `${count(total - of('online'))} joining or left`)
+      }
       meter={<Meter label={`${of('online')} of ${total} nodes are online`} parts={parts} total={total} />}
     />
   )
@@ -74,7 +76,9 @@ function SuccessTile({ stats }: Pick<Props, 'stats'>) {
   if (!stats) return <Tile title="Backup success, 24 h" {...waitingTile} />
   const { succeeded, warning, failed } = stats.backups.last_24h
   const all = succeeded + warning + failed
-  const words = [failed > 0 && `${count(failed)} failed`, warning > 0 && `${count(warning)} with warnings`].filter(Boolean)
+  const words = [failed > 0 && `${count(failed)} failed`, warning > 0 && `${count(warning)} with warnings`].filter(
+    Boolean,
+  )
   return (
     <Tile
       title="Backup success, 24 h"
@@ -111,7 +115,13 @@ function RunningTile({ stats }: Pick<Props, 'stats'>) {
       figure={count(running)}
       of={running === 1 ? 'backup' : 'backups'}
       note={waiting > 0 ? `${count(waiting)} waiting` : 'None waiting'}
-      meter={<Meter label={`${running} running, ${waiting} waiting`} parts={[{ key: 'running', count: running, tone: 'blue' }]} total={running + waiting} />}
+      meter={
+        <Meter
+          label={`${running} running, ${waiting} waiting`}
+          parts={[{ key: 'running', count: running, tone: 'blue' }]}
+          total={running + waiting}
+        />
+      }
     />
   )
 }
@@ -125,8 +135,18 @@ function StorageTile({ stats }: Pick<Props, 'stats'>) {
       title="Storage used"
       figure={bytes(used)}
       of={capacity > 0 ? `of ${bytes(capacity)}` : ''}
-      note={capacity > 0 ? `${percent(used, capacity)} full, ${bytes(Math.max(0, capacity - used))} free` : 'No storage has reported yet'}
-      meter={<Meter label={`${percent(used, capacity)} full`} parts={[{ key: 'used', count: used, tone: full ? 'red' : 'accent' }]} total={capacity} />}
+      note={
+        capacity > 0
+          ? `${percent(used, capacity)} full, ${bytes(Math.max(0, capacity - used))} free`
+          : 'No storage has reported yet'
+      }
+      meter={
+        <Meter
+          label={`${percent(used, capacity)} full`}
+          parts={[{ key: 'used', count: used, tone: full ? 'red' : 'accent' }]}
+          total={capacity}
+        />
+      }
     />
   )
 }

@@ -1,12 +1,12 @@
 import { Link } from '@tanstack/react-router'
 import { useFewNodes, useManagers } from '../../api/session'
 import type { Cluster, Node, Stats } from '../../api/types'
-import { count } from '../../text/format'
 import { useNarrow } from '../../components/hooks'
 import { IconCrown } from '../../components/icons'
 import { marks } from '../../components/status/marks'
 import { StateMark } from '../../components/status/StateBadge'
 import { lookOf, nodeStates } from '../../components/status/states'
+import { count } from '../../text/format'
 import { arrange, hasSites, order, type Place, type Table } from './topology'
 
 const legend = ['offline', 'degraded', 'draining', 'joining', 'online'] as const
@@ -123,8 +123,17 @@ function Tier({ title, note }: { title: string; note: string }) {
 function Named({ node, leads }: { node: Node; leads: boolean }) {
   const look = lookOf(nodeStates, node.status)
   return (
-    <Link to="/nodes" search={{ node: node.name }} className={leads ? 'named is-leader' : 'named'} title={`${look.word}${leads ? ', leader' : ''}`}>
-      {leads && node.status === 'online' ? <IconCrown size={15} stroke={1.7} aria-hidden="true" /> : <StateMark look={look} />}
+    <Link
+      to="/nodes"
+      search={{ node: node.name }}
+      className={leads ? 'named is-leader' : 'named'}
+      title={`${look.word}${leads ? ', leader' : ''}`}
+    >
+      {leads && node.status === 'online' ? (
+        <IconCrown size={15} stroke={1.7} aria-hidden="true" />
+      ) : (
+        <StateMark look={look} />
+      )}
       {node.name}
       <span className="visually-hidden">
         {look.word}
@@ -157,11 +166,7 @@ function Cell({ place, role, title, site, named }: CellProps) {
   }
   const { offline, degraded } = place.by
   return (
-    <Link
-      to="/nodes"
-      search={site ? { role, site } : { role }}
-      className={offline > 0 ? 'cell is-bad' : 'cell'}
-    >
+    <Link to="/nodes" search={site ? { role, site } : { role }} className={offline > 0 ? 'cell is-bad' : 'cell'}>
       {named && <span className="cell-title">{title}</span>}
       <span className="cell-head">
         <b>{count(place.total)}</b>
@@ -201,7 +206,15 @@ function Dots({ place }: { place: Place }) {
   return (
     <svg className="dots" viewBox={`0 0 ${dotColumns * 5} ${dotRows * 5}`} aria-hidden="true">
       {tones.map((tone, i) => (
-        <rect key={i} className={`dot tone-${tone}`} x={Math.floor(i / dotRows) * 5} y={(i % dotRows) * 5} width={4} height={4} rx={0.8} />
+        <rect
+          key={i}
+          className={`dot tone-${tone}`}
+          x={Math.floor(i / dotRows) * 5}
+          y={(i % dotRows) * 5}
+          width={4}
+          height={4}
+          rx={0.8}
+        />
       ))}
     </svg>
   )

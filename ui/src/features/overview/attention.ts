@@ -26,9 +26,15 @@ const severities: Record<string, AttentionItem['severity']> = { critical: 'bad',
 /** Maximum number of entries of one kind before they are combined. */
 const maxSeparate = 4
 
-/** Combines alerts and failed backups. Alerts keep the order of the server, the most harmful first. Hints come last. Silenced alerts are left out. */
+/**
+ * Combines alerts and failed backups. Alerts keep the order of the server, the most harmful first.
+ * Hints come last. Silenced alerts are left out.
+ */
 export function attention({ alerts = [], failed }: AttentionInput): AttentionItem[] {
-  const found = [...alertItems(alerts.filter((alert) => !alert.silence)), ...failedBackupItems(failed, new Set(alerts.filter((a) => a.kind === 'backup_failed').map((a) => a.object.name)))]
+  const found = [
+    ...alertItems(alerts.filter((alert) => !alert.silence)),
+    ...failedBackupItems(failed, new Set(alerts.filter((a) => a.kind === 'backup_failed').map((a) => a.object.name))),
+  ]
   return [...found.filter((item) => item.severity !== 'info'), ...found.filter((item) => item.severity === 'info')]
 }
 
@@ -41,11 +47,26 @@ function alertItems(alerts: Alert[]): AttentionItem[] {
     if (group.length > maxSeparate) {
       const names = group.slice(0, 3).map((alert) => alert.object.name)
       const title = `${alertKind(first!.kind)}: ${plural(group.length, 'alert')}`
-      return [{ key: first!.kind, severity, title, note: `${names.join(', ')} and ${group.length - names.length} more`, to: { page: 'alerts', search: { kind: first!.kind } } } as AttentionItem]
+      return [
+        {
+          key: first!.kind,
+          severity,
+          title,
+          note: `${names.join(', ')} and ${group.length - names.length} more`,
+          to: { page: 'alerts', search: { kind: first!.kind } },
+        } as AttentionItem,
+      ]
     }
     return group.map((alert): AttentionItem => {
       const to: Target = { page: 'alerts', search: { alert: alert.id } }
-      return { key: alert.id, severity: severities[alert.severity] ?? 'warn', title: alert.harm, note: alert.next_step, at: alert.since, to }
+      return {
+        key: alert.id,
+        severity: severities[alert.severity] ?? 'warn',
+        title: alert.harm,
+        note: alert.next_step,
+        at: alert.since,
+        to,
+      }
     })
   })
 }

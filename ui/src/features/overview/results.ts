@@ -13,7 +13,10 @@ export function ceiling(n: number): number {
   return [1, 2, 4, 10].map((step) => step * power).find((end) => end >= n) ?? n
 }
 
-/** Returns the labels for every third hour in the user's time zone, with their positions between 0 and 1. At the end is no room for one. */
+/**
+ * Returns the labels for every third hour in the user's time zone, with their positions between 0 and
+ * 1. At the end is no room for one.
+ */
 export function hours(buckets: Bucket[]): { at: number; label: string }[] {
   return buckets.flatMap(({ from }, i) => {
     const date = new Date(from)

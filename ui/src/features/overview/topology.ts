@@ -26,7 +26,9 @@ const maxNamed = 6
 
 /** Builds the table from the server's counts, with the nodes if they are known. Nodes without a site come last. */
 export function arrange(cells: Cell[], nodes: Node[] = []): Table {
-  const sites = [...new Set(cells.map((cell) => cell.site))].sort((a, b) => Number(a === '') - Number(b === '') || a.localeCompare(b))
+  const sites = [...new Set(cells.map((cell) => cell.site))].sort(
+    (a, b) => Number(a === '') - Number(b === '') || a.localeCompare(b),
+  )
   const rows = tiers
     .map((tier) => {
       const at = (site: string) =>

@@ -1,17 +1,23 @@
 import { useNavigate } from '@tanstack/react-router'
 import { useMemo } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, useList } from '../../api/list'
 import type { ClientProtection } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
-import { DataGrid, type Column } from '../../components/list/DataGrid'
-import { Empty } from '../../components/page/Empty'
+import {
+  LastBackup,
+  NextStep,
+  problemText,
+  useProtection,
+  useServerClientsText,
+} from '../../components/alerts/protection'
+import { type Column, DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { Ago } from '../../components/page/Ago'
+import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
-import { LastBackup, NextStep, problemText, useProtection, useServerClientsText } from '../../components/alerts/protection'
+import { useSearchState } from '../../components/page/useSearchState'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, protectionStates } from '../../components/status/states'
-import { useSearchState } from '../../components/page/useSearchState'
 import { protectionSearch, statuses } from './search'
 
 interface Params {
@@ -35,11 +41,51 @@ function Status({ row }: { row: ClientProtection }) {
 const columns: Column<ClientProtection>[] = [
   { id: 'client', title: 'Client', width: 'minmax(110px, 1.1fr)', sort: 'client', cell: (row) => row.client },
   { id: 'status', title: 'Protection', width: '126px', sort: 'status', cell: (row) => <Status row={row} /> },
-  { id: 'backup', title: 'Last backup', essential: true, width: '112px', sort: 'newest_backup_at', cell: (row) => <LastBackup row={row} /> },
-  { id: 'due', title: 'Next due', width: '84px', cell: (row) => <span className="cell-muted cell-number"><Ago at={row.too_old_at} /></span> },
-  { id: 'copies', title: 'Copies', width: '56px', cell: (row) => <span className={row.copies < row.copies_wanted ? 'cell-warn' : 'cell-number'}>{`${row.copies} of ${row.copies_wanted}`}</span> },
-  { id: 'drill', title: 'Restore test', width: '92px', cell: (row) => <span className="cell-muted cell-number"><Ago at={row.drilled_at} /></span> },
-  { id: 'reason', title: 'Problem', essential: true, width: 'minmax(130px, 3fr)', cell: (row) => <span title={problemText(row)}>{problemText(row)}</span> },
+  {
+    id: 'backup',
+    title: 'Last backup',
+    essential: true,
+    width: '112px',
+    sort: 'newest_backup_at',
+    cell: (row) => <LastBackup row={row} />,
+  },
+  {
+    id: 'due',
+    title: 'Next due',
+    width: '84px',
+    cell: (row) => (
+      <span className="cell-muted cell-number">
+        <Ago at={row.too_old_at} />
+      </span>
+    ),
+  },
+  {
+    id: 'copies',
+    title: 'Copies',
+    width: '56px',
+    cell: (row) => (
+      <span
+        className={row.copies < row.copies_wanted ? 'cell-warn' : 'cell-number'}
+      >{`${row.copies} of ${row.copies_wanted}`}</span>
+    ),
+  },
+  {
+    id: 'drill',
+    title: 'Restore test',
+    width: '92px',
+    cell: (row) => (
+      <span className="cell-muted cell-number">
+        <Ago at={row.drilled_at} />
+      </span>
+    ),
+  },
+  {
+    id: 'reason',
+    title: 'Problem',
+    essential: true,
+    width: 'minmax(130px, 3fr)',
+    cell: (row) => <span title={problemText(row)}>{problemText(row)}</span>,
+  },
   { id: 'remedy', title: 'Next step', essential: true, width: '136px', cell: (row) => <NextStep row={row} /> },
 ]
 
@@ -70,13 +116,27 @@ export function ProtectionPage() {
   const filtered = q !== '' || status.length > 0
   const clear = () => setSearch({ q: '', status: [] })
   return (
-    <Page title="Protection" note={`Last backup, copies and last restore test of each client, worst first. ${serverClients}`} fills>
+    <Page
+      title="Protection"
+      note={`Last backup, copies and last restore test of each client, worst first. ${serverClients}`}
+      fills
+    >
       <div className="card card-fills">
-        <FilterBar hint="Name of a client" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
+        <FilterBar
+          hint="Name of a client"
+          text={q}
+          onText={(text) => setSearch({ q: text })}
+          filtered={filtered}
+          onClear={clear}
+        >
           <Filter
             name="Protection"
             values={status}
-            choices={statuses.map((value) => ({ value, label: lookOf(protectionStates, value).word, count: counts?.[value] }))}
+            choices={statuses.map((value) => ({
+              value,
+              label: lookOf(protectionStates, value).word,
+              count: counts?.[value],
+            }))}
             onChange={(values) => setSearch({ status: statuses.filter((s) => values.includes(s)) })}
           />
         </FilterBar>

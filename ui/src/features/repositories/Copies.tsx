@@ -4,20 +4,24 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Copy, Repository } from '../../api/types'
+import { useStorages } from '../../components/form/names'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
-import { bytes, plural } from '../../text/format'
-import { useStorages } from '../../components/form/names'
-import { notifySuccess, notifyError } from '../../components/page/notify'
+import { notifyError, notifySuccess } from '../../components/page/notify'
 import { StateBadge } from '../../components/status/StateBadge'
 import { copyStates, lookOf } from '../../components/status/states'
+import { bytes, plural } from '../../text/format'
 import { Scrubbed } from './columns'
 
 /** Lists the copies of a repository with their state. */
 export function Copies({ repository }: { repository: Repository }) {
   const queries = useQueryClient()
   const cannotWrite = useDisabledReason('data:write')
-  const offline = new Set(useStorages().data?.items.filter(({ status }) => status === 'offline').map(({ name }) => name))
+  const offline = new Set(
+    useStorages()
+      .data?.items.filter(({ status }) => status === 'offline')
+      .map(({ name }) => name),
+  )
   const begin = async (act: () => Promise<unknown>, done: string) => {
     try {
       await act()
@@ -28,8 +32,16 @@ export function Copies({ repository }: { repository: Repository }) {
     }
   }
   const params = { path: { repository: repository.id } }
-  const scrub = (storage: string) => begin(() => must(api.POST('/v1/repositories/{repository}/scrub', { params, body: { storage } })), `Scrub on ${storage} started.`)
-  const copy = (to: string) => begin(() => must(api.POST('/v1/repositories/{repository}/copy', { params, body: { to } })), `Copy to ${to} started.`)
+  const scrub = (storage: string) =>
+    begin(
+      () => must(api.POST('/v1/repositories/{repository}/scrub', { params, body: { storage } })),
+      `Scrub on ${storage} started.`,
+    )
+  const copy = (to: string) =>
+    begin(
+      () => must(api.POST('/v1/repositories/{repository}/copy', { params, body: { to } })),
+      `Copy to ${to} started.`,
+    )
   if (repository.copies.length === 0) return <p className="cell-muted">No data yet.</p>
   return (
     <ul className="copies">
@@ -61,7 +73,12 @@ export function Copies({ repository }: { repository: Repository }) {
             )}
           </p>
           {held.lost > 0 && <p className="backup-error">{plural(held.lost, 'blob')} damaged or missing.</p>}
-          {(held.differ ?? 0) > 0 && <p className="backup-error">{plural(held.differ!, 'blob')} with different content than on the primary storage. One of the two copies was tampered with.</p>}
+          {(held.differ ?? 0) > 0 && (
+            <p className="backup-error">
+              {plural(held.differ!, 'blob')} with different content than on the primary storage. One of the two copies
+              was tampered with.
+            </p>
+          )}
           {held.error && <p className="backup-error">{held.error}</p>}
         </li>
       ))}

@@ -4,12 +4,12 @@ import type { FormEvent } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Repository } from '../../api/types'
-import { gibibyte, limitOf, limitProblem, limitText } from '../../text/format'
-import { FormFoot } from '../../components/form/FormFoot'
-import { notifySuccess } from '../../components/page/notify'
-import { useDraft } from '../../components/form/useDraft'
 import { useEscape } from '../../components/dialog/useEscape'
+import { FormFoot } from '../../components/form/FormFoot'
+import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
+import { notifySuccess } from '../../components/page/notify'
+import { gibibyte, limitOf, limitProblem, limitText } from '../../text/format'
 
 function draftOf({ quota }: Repository) {
   return { quota: limitText(quota, gibibyte) }
@@ -33,7 +33,8 @@ export function QuotaForm({ repository, onDone }: { repository: Repository; onDo
         read: () => must(api.GET('/v1/repositories/{repository}', { params })),
         draftOf,
         write: ({ current, before, after, headers }) => {
-          const quota = after.quota === before.quota ? current.quota : limitOf(after.quota, gibibyte) // the text is rounded
+          // The text is rounded.
+          const quota = after.quota === before.quota ? current.quota : limitOf(after.quota, gibibyte)
           return must(api.PATCH('/v1/repositories/{repository}', { params, body: { quota }, headers }))
         },
       })
@@ -55,7 +56,16 @@ export function QuotaForm({ repository, onDone }: { repository: Repository; onDo
         error={invalid ?? problem?.fields.quota}
         data-autofocus
       />
-      <FormFoot verb="Save" busy={busy} disabled={invalid !== undefined} problem={problem} fields={['quota']} draft={form} texts={fieldTexts} onCancel={onDone} />
+      <FormFoot
+        verb="Save"
+        busy={busy}
+        disabled={invalid !== undefined}
+        problem={problem}
+        fields={['quota']}
+        draft={form}
+        texts={fieldTexts}
+        onCancel={onDone}
+      />
     </form>
   )
 }

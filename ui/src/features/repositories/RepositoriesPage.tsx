@@ -1,20 +1,20 @@
 import { useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, thenByName, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason } from '../../api/session'
 import type { Repository } from '../../api/types'
+import { useStorageNames } from '../../components/form/names'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
-import { Empty } from '../../components/page/Empty'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { plural } from '../../text/format'
-import { useStorageNames } from '../../components/form/names'
+import { Empty } from '../../components/page/Empty'
 import { each } from '../../components/page/notify'
-import { OriginFilter } from '../../components/sesam/OriginView'
-import { isRemote, refOf } from '../../components/sesam/origin'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
+import { OriginFilter } from '../../components/sesam/OriginView'
+import { isRemote, refOf } from '../../components/sesam/origin'
+import { plural } from '../../text/format'
 import { RepositoryCard, repositoryColumns } from './columns'
 import { RepositoryDrawer } from './RepositoryDrawer'
 import { repositorySearch } from './search'
@@ -52,15 +52,27 @@ export function RepositoriesPage() {
   const filtered = q !== '' || node.length + origin.length > 0
   const clear = () => setSearch({ q: '', node: [], origin: [] })
   const scrub = async () => {
-    const begin = (repository: string) => must(api.POST('/v1/repositories/{repository}/scrub', { params: { path: { repository } } }))
+    const begin = (repository: string) =>
+      must(api.POST('/v1/repositories/{repository}/scrub', { params: { path: { repository } } }))
     setSelected(new Set(await each([...selected], (n) => `${plural(n, 'scrub')} started.`, begin)))
   }
 
   return (
     <Page title="Repositories" note={`Stored data and its copies · ${live}`} fills>
       <div className="card card-fills">
-        <FilterBar hint="Name or ID" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
-          <Filter name="Storage" values={node} choices={useStorageNames()} onChange={(values) => setSearch({ node: values })} />
+        <FilterBar
+          hint="Name or ID"
+          text={q}
+          onText={(text) => setSearch({ q: text })}
+          filtered={filtered}
+          onClear={clear}
+        >
+          <Filter
+            name="Storage"
+            values={node}
+            choices={useStorageNames()}
+            onChange={(values) => setSearch({ node: values })}
+          />
           <OriginFilter values={origin} onChange={setSearch} />
         </FilterBar>
         <DataGrid
@@ -75,10 +87,18 @@ export function RepositoriesPage() {
           onSelect={setSelected}
           fixed={isRemote}
           onOpen={(repository) => setSearch({ repository: refOf(repository), edit: '' }, { push: true })}
-          opened={list.rows.find((repository) => refOf(repository) === search.repository || repository.id === search.repository)?.id}
+          opened={
+            list.rows.find(
+              (repository) => refOf(repository) === search.repository || repository.id === search.repository,
+            )?.id
+          }
           filtered={filtered}
           onClear={clear}
-          empty={<Empty title="No repositories yet">Each new client gets its own repository, unless it shares an existing one.</Empty>}
+          empty={
+            <Empty title="No repositories yet">
+              Each new client gets its own repository, unless it shares an existing one.
+            </Empty>
+          }
         />
         <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
           <BulkAction onClick={() => void scrub()} disabledReason={cannotWrite}>
@@ -86,7 +106,10 @@ export function RepositoriesPage() {
           </BulkAction>
         </BulkBar>
       </div>
-      <RepositoryDrawer repository={search.repository} onClose={() => setSearch({ repository: '', edit: '' }, { push: true })} />
+      <RepositoryDrawer
+        repository={search.repository}
+        onClose={() => setSearch({ repository: '', edit: '' }, { push: true })}
+      />
     </Page>
   )
 }

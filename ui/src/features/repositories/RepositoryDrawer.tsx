@@ -6,17 +6,17 @@ import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Repository } from '../../api/types'
 import { AccessList } from '../../components/access/AccessList'
+import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
+import { OldCopies } from '../../components/nodes/OldCopies'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
-import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
-import { bytes } from '../../text/format'
-import { notifySuccess, notifyError } from '../../components/page/notify'
-import { OldCopies } from '../../components/nodes/OldCopies'
-import { originFacts, OriginNote } from '../../components/sesam/OriginView'
-import { isRemote } from '../../components/sesam/origin'
+import { notifyError, notifySuccess } from '../../components/page/notify'
 import { useSearchState } from '../../components/page/useSearchState'
-import { FullIn, RepositoryBadge, Used } from './columns'
+import { OriginNote, originFacts } from '../../components/sesam/OriginView'
+import { isRemote } from '../../components/sesam/origin'
+import { bytes } from '../../text/format'
 import { Copies } from './Copies'
+import { FullIn, RepositoryBadge, Used } from './columns'
 import { QuotaForm } from './QuotaForm'
 import { repositorySearch } from './search'
 import { Work } from './Work'
@@ -30,7 +30,17 @@ export function RepositoryDrawer({ repository, onClose }: { repository: string; 
     refetchInterval: 10_000,
   })
   return (
-    <DetailsDrawer name={repository} query={query} size={560} onClose={onClose} title={(data) => <>{data?.name ?? repository} {data && !isRemote(data) && <RepositoryBadge repository={data} />}</>}>
+    <DetailsDrawer
+      name={repository}
+      query={query}
+      size={560}
+      onClose={onClose}
+      title={(data) => (
+        <>
+          {data?.name ?? repository} {data && !isRemote(data) && <RepositoryBadge repository={data} />}
+        </>
+      )}
+    >
       {(data) => (isRemote(data) ? <RemoteDetails repository={data} /> : <Body key={data.id} repository={data} />)}
     </DetailsDrawer>
   )
@@ -47,7 +57,10 @@ function Body({ repository }: { repository: Repository }) {
     try {
       await must(api.POST('/v1/repositories/{repository}/verify', { params: { path: { repository: repository.id } } }))
       notifySuccess('Verification started. Its result lists all damaged backups.')
-      await Promise.all([queries.invalidateQueries({ queryKey: keys.all('jobs') }), queries.invalidateQueries({ queryKey: keys.all('verifications') })])
+      await Promise.all([
+        queries.invalidateQueries({ queryKey: keys.all('jobs') }),
+        queries.invalidateQueries({ queryKey: keys.all('verifications') }),
+      ])
     } catch (thrown) {
       notifyError('Could not start the verification', thrown)
     }
@@ -58,7 +71,12 @@ function Body({ repository }: { repository: Repository }) {
         <Action onClick={() => setEditing(true)} disabledReason={cannotWrite}>
           {repository.quota_full_in_days === 0 ? 'Raise the quota' : 'Edit quota'}
         </Action>
-        <Action onClick={() => void verify()} disabledReason={cannotRun ?? (repository.copies.length === 0 ? 'This repository has no data yet.' : undefined)}>
+        <Action
+          onClick={() => void verify()}
+          disabledReason={
+            cannotRun ?? (repository.copies.length === 0 ? 'This repository has no data yet.' : undefined)
+          }
+        >
           Verify all data
         </Action>
       </div>

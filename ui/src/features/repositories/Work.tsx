@@ -31,7 +31,8 @@ export function Work({ repository }: { repository: Repository }) {
           <b>{kindText(job)}</b>
           <JobBadge job={job} />
           <span className="cell-muted">
-            {isLive(job.status) ? progressText(job.progress) || 'waiting' : outcome(job)}, <Ago at={job.finished_at ?? job.created_at} />
+            {isLive(job.status) ? progressText(job.progress) || 'waiting' : outcome(job)},{' '}
+            <Ago at={job.finished_at ?? job.created_at} />
           </span>
         </li>
       ))}

@@ -1,14 +1,14 @@
 import type { Repository } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
-import type { Column } from '../../components/list/DataGrid'
-import { bytes, percent } from '../../text/format'
+import { useStorages } from '../../components/form/names'
 import { IconRepositories } from '../../components/icons'
-import { Meter } from '../../components/status/Meter'
+import type { Column } from '../../components/list/DataGrid'
+import { Ago } from '../../components/page/Ago'
 import { OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
-import { useStorages } from '../../components/form/names'
+import { Meter } from '../../components/status/Meter'
 import { StateBadge } from '../../components/status/StateBadge'
 import { copyStates, lookOf } from '../../components/status/states'
+import { bytes, percent } from '../../text/format'
 import { fullIn, fullText, scrubbedAt, stateOf } from './health'
 
 const none = <span className="cell-muted">–</span>
@@ -25,10 +25,15 @@ export function Used({ repository }: { repository: Repository }) {
   if (isRemote(repository)) return none
   const { quota, used: size } = repository
   if (!repository.filled) return none
-  if (quota <= 0) return <span className={size > 0 ? 'cell-number' : 'cell-muted'}>{size > 0 ? bytes(size) : 'not known yet'}</span>
+  if (quota <= 0)
+    return <span className={size > 0 ? 'cell-number' : 'cell-muted'}>{size > 0 ? bytes(size) : 'not known yet'}</span>
   return (
     <span className="cell-meter" title={`${bytes(size)} of ${bytes(quota)}`}>
-      <Meter label={`${percent(size, quota)} of the quota`} total={quota} parts={[{ key: 'used', count: size, tone: size / quota > 0.9 ? 'red' : 'accent' }]} />
+      <Meter
+        label={`${percent(size, quota)} of the quota`}
+        total={quota}
+        parts={[{ key: 'used', count: size, tone: size / quota > 0.9 ? 'red' : 'accent' }]}
+      />
       {percent(size, quota)}
     </span>
   )
@@ -61,19 +66,51 @@ export const repositoryColumns: Column<Repository>[] = [
     ),
   },
   { id: 'state', title: 'State', width: '124px', cell: (repository) => <RepositoryBadge repository={repository} /> },
-  { id: 'used', title: 'Used', essential: true, width: '112px', sort: 'used', cell: (repository) => <Used repository={repository} /> },
+  {
+    id: 'used',
+    title: 'Used',
+    essential: true,
+    width: '112px',
+    sort: 'used',
+    cell: (repository) => <Used repository={repository} />,
+  },
   {
     id: 'quota',
     title: 'Quota',
     width: '92px',
     sort: 'quota',
     cell: (repository) =>
-      isRemote(repository) ? none : <span className="cell-muted cell-number">{repository.quota > 0 ? bytes(repository.quota) : 'none'}</span>,
+      isRemote(repository) ? (
+        none
+      ) : (
+        <span className="cell-muted cell-number">{repository.quota > 0 ? bytes(repository.quota) : 'none'}</span>
+      ),
   },
-  { id: 'full', title: 'Forecast', essential: true, width: '120px', cell: (repository) => <FullIn repository={repository} /> },
-  { id: 'storages', title: 'Stored on', width: 'minmax(130px, 1.3fr)', cell: (repository) => repository.storages.join(', ') || '–' },
-  { id: 'clients', title: 'Clients', width: 'minmax(120px, 1.3fr)', cell: (repository) => repository.clients.join(', ') || '–' },
-  { id: 'scrubbed', title: 'Last scrub', width: '100px', cell: (repository) => (isRemote(repository) ? none : <Scrubbed at={scrubbedAt(repository.copies)} />) },
+  {
+    id: 'full',
+    title: 'Forecast',
+    essential: true,
+    width: '120px',
+    cell: (repository) => <FullIn repository={repository} />,
+  },
+  {
+    id: 'storages',
+    title: 'Stored on',
+    width: 'minmax(130px, 1.3fr)',
+    cell: (repository) => repository.storages.join(', ') || '–',
+  },
+  {
+    id: 'clients',
+    title: 'Clients',
+    width: 'minmax(120px, 1.3fr)',
+    cell: (repository) => repository.clients.join(', ') || '–',
+  },
+  {
+    id: 'scrubbed',
+    title: 'Last scrub',
+    width: '100px',
+    cell: (repository) => (isRemote(repository) ? none : <Scrubbed at={scrubbedAt(repository.copies)} />),
+  },
 ]
 
 /** Card layout for narrow screens. */

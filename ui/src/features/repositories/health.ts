@@ -11,10 +11,15 @@ export function worst(copies: Pick<Copy, 'state'>[]): string {
 }
 
 /** Returns the state of a repository: that of its worst copy, unless storages are offline. */
-export function stateOf({ filled, copies }: Pick<Repository, 'filled'> & { copies: Pick<Copy, 'state' | 'storage'>[] }, storages: Pick<Node, 'name' | 'status'>[]): string {
+export function stateOf(
+  { filled, copies }: Pick<Repository, 'filled'> & { copies: Pick<Copy, 'state' | 'storage'>[] },
+  storages: Pick<Node, 'name' | 'status'>[],
+): string {
   if (!filled) return 'unused'
   const state = worst(copies)
-  const offline = copies.filter(({ storage }) => storages.some(({ name, status }) => name === storage && status === 'offline')).length
+  const offline = copies.filter(({ storage }) =>
+    storages.some(({ name, status }) => name === storage && status === 'offline'),
+  ).length
   if (offline > 0 && offline === copies.length) return 'offline'
   if (state === 'empty') return 'behind' // a copy has no data yet, but the repository has
   if (!['written', 'whole'].includes(state)) return state
@@ -32,7 +37,9 @@ export function fullIn(
   repository: Pick<Repository, 'storages' | 'quota_full_in_days'>,
   nodes: Pick<Node, 'name' | 'capacity'>[],
 ): number | undefined {
-  const days = nodes.filter((node) => repository.storages.includes(node.name)).map((node) => node.capacity?.full_in_days)
+  const days = nodes
+    .filter((node) => repository.storages.includes(node.name))
+    .map((node) => node.capacity?.full_in_days)
   const known = [...days, repository.quota_full_in_days].filter((n) => typeof n === 'number')
   return known.length === 0 ? undefined : Math.min(...known)
 }

@@ -6,13 +6,21 @@ import { keys } from '../../api/queries'
 import type { Schedule } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
-import { zone, zoneName } from '../../text/format'
-import { notifySuccess } from '../../components/page/notify'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
+import { notifySuccess } from '../../components/page/notify'
+import { zone, zoneName } from '../../text/format'
 
 /** Pauses a schedule until a given time, or until it is resumed. */
-export function PauseDialog({ schedule, opened, onClose }: { schedule: Schedule; opened: boolean; onClose: () => void }) {
+export function PauseDialog({
+  schedule,
+  opened,
+  onClose,
+}: {
+  schedule: Schedule
+  opened: boolean
+  onClose: () => void
+}) {
   return (
     <Modal opened={opened} onClose={onClose} title={`Pause ${schedule.name}`} size={420}>
       {opened && <Body schedule={schedule} onClose={onClose} />}
@@ -29,7 +37,13 @@ function Body({ schedule, onClose }: { schedule: Schedule; onClose: () => void }
     event.preventDefault()
     void send(async (requestKey) => {
       const body = { paused: true, ...(until && { paused_until: new Date(until).toISOString() }) }
-      await must(api.PATCH('/v1/schedules/{schedule}', { params: { path: { schedule: schedule.id } }, body, headers: { 'Bcm-Request-Id': requestKey } }))
+      await must(
+        api.PATCH('/v1/schedules/{schedule}', {
+          params: { path: { schedule: schedule.id } },
+          body,
+          headers: { 'Bcm-Request-Id': requestKey },
+        }),
+      )
       await queries.invalidateQueries({ queryKey: keys.all('schedules') })
       notifySuccess(`${schedule.name} is paused.`)
       form.forget()
@@ -38,7 +52,15 @@ function Body({ schedule, onClose }: { schedule: Schedule; onClose: () => void }
   }
   return (
     <form className="dialog" onSubmit={submit}>
-      <TextInput type="datetime-local" label="Until" description={`Leave empty to pause until resumed. Your time zone: ${zoneName(zone)}.`} value={until} onChange={(e) => form.set({ until: e.currentTarget.value })} error={problem?.fields.paused_until} data-autofocus />
+      <TextInput
+        type="datetime-local"
+        label="Until"
+        description={`Leave empty to pause until resumed. Your time zone: ${zoneName(zone)}.`}
+        value={until}
+        onChange={(e) => form.set({ until: e.currentTarget.value })}
+        error={problem?.fields.paused_until}
+        data-autofocus
+      />
       <p className="cell-muted">Runs skipped during a pause are not caught up.</p>
       <FormFoot verb="Pause" busy={busy} problem={problem} fields={['paused_until']} draft={form} onCancel={onClose} />
     </form>

@@ -26,11 +26,17 @@ const nths = [
 
 /** Edits the rules of a calendar. The schedule runs whenever one of them matches. */
 export function Rules({ rules, onChange, error }: Props) {
-  const set = (index: number, change: Partial<RuleDraft>) => onChange(rules.map((rule, i) => (i === index ? { ...rule, ...change } : rule)))
+  const set = (index: number, change: Partial<RuleDraft>) =>
+    onChange(rules.map((rule, i) => (i === index ? { ...rule, ...change } : rule)))
   return (
     <div className="rules">
       {rules.map((rule, i) => (
-        <RuleFields key={i} rule={rule} set={(change) => set(i, change)} onRemove={rules.length > 1 ? () => onChange(rules.filter((_, k) => k !== i)) : undefined} />
+        <RuleFields
+          key={i}
+          rule={rule}
+          set={(change) => set(i, change)}
+          onRemove={rules.length > 1 ? () => onChange(rules.filter((_, k) => k !== i)) : undefined}
+        />
       ))}
       {error && <p className="form-error">{error}</p>}
       <Button variant="default" onClick={() => onChange([...rules, newRule])}>
@@ -40,21 +46,53 @@ export function Rules({ rules, onChange, error }: Props) {
   )
 }
 
-function RuleFields({ rule, set, onRemove }: { rule: RuleDraft; set: (change: Partial<RuleDraft>) => void; onRemove?: () => void }) {
+function RuleFields({
+  rule,
+  set,
+  onRemove,
+}: {
+  rule: RuleDraft
+  set: (change: Partial<RuleDraft>) => void
+  onRemove?: () => void
+}) {
   return (
     <div className="drawer-form dialog">
       <div className="rule-row">
-        <Select label="Days" data={days} value={rule.on} onChange={(on) => set({ on: (on ?? 'every') as RuleDraft['on'] })} />
-        <TextInput label="Times" description="Separated by commas" inputWrapperOrder={['label', 'input', 'description', 'error']} placeholder="02:30, 14:00" value={rule.at} onChange={(e) => set({ at: e.currentTarget.value })} spellCheck={false} />
+        <Select
+          label="Days"
+          data={days}
+          value={rule.on}
+          onChange={(on) => set({ on: (on ?? 'every') as RuleDraft['on'] })}
+        />
+        <TextInput
+          label="Times"
+          description="Separated by commas"
+          inputWrapperOrder={['label', 'input', 'description', 'error']}
+          placeholder="02:30, 14:00"
+          value={rule.at}
+          onChange={(e) => set({ at: e.currentTarget.value })}
+          spellCheck={false}
+        />
       </div>
       {rule.on === 'weekdays' && (
         <>
           <Weekdays label="Weekdays" values={rule.weekdays} onChange={(weekdays) => set({ weekdays })} />
-          <Select label="Occurrence in the month" data={nths} value={rule.nth} onChange={(nth) => set({ nth: nth ?? '' })} />
+          <Select
+            label="Occurrence in the month"
+            data={nths}
+            value={rule.nth}
+            onChange={(nth) => set({ nth: nth ?? '' })}
+          />
         </>
       )}
       {rule.on === 'month' && (
-        <TextInput label="Day of the month" description="1 to 31, or -1 for the last day. Months without this day are skipped." value={rule.day} onChange={(e) => set({ day: e.currentTarget.value })} inputMode="numeric" />
+        <TextInput
+          label="Day of the month"
+          description="1 to 31, or -1 for the last day. Months without this day are skipped."
+          value={rule.day}
+          onChange={(e) => set({ day: e.currentTarget.value })}
+          inputMode="numeric"
+        />
       )}
       {onRemove && (
         <Button variant="subtle" color="danger" onClick={onRemove}>

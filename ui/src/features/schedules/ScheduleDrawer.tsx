@@ -1,24 +1,24 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { useState, type ReactNode } from 'react'
+import { type ReactNode, useState } from 'react'
 import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Schedule, Task } from '../../api/types'
 import { AccessList } from '../../components/access/AccessList'
+import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
+import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
-import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { Code, Details } from '../../components/page/Details'
-import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
-import { durationText } from '../../text/durations'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { dateTime, plural } from '../../text/format'
-import { NextRuns } from '../../components/runs/NextRuns'
 import { each } from '../../components/page/notify'
-import { originFacts, OriginNote } from '../../components/sesam/OriginView'
+import { NextRuns } from '../../components/runs/NextRuns'
+import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
+import { durationText } from '../../text/durations'
+import { dateTime, plural } from '../../text/format'
 import { missedText, ScheduleBadge } from './columns'
 import { whenText } from './draft'
 import { useChangeSchedules } from './hooks'
@@ -45,8 +45,24 @@ export function useSchedule(schedule: string) {
 export function ScheduleDrawer({ schedule, onClose, onEdit, onRemove }: Props) {
   const query = useSchedule(schedule)
   return (
-    <DetailsDrawer name={schedule} query={query} size={500} onClose={onClose} title={(data) => <>{data?.name ?? schedule} {data && <ScheduleBadge schedule={data} />}</>}>
-      {(data) => (isRemote(data) ? <RemoteDetails schedule={data} /> : <Body key={data.id} schedule={data} onEdit={onEdit} onRemove={onRemove} />)}
+    <DetailsDrawer
+      name={schedule}
+      query={query}
+      size={500}
+      onClose={onClose}
+      title={(data) => (
+        <>
+          {data?.name ?? schedule} {data && <ScheduleBadge schedule={data} />}
+        </>
+      )}
+    >
+      {(data) =>
+        isRemote(data) ? (
+          <RemoteDetails schedule={data} />
+        ) : (
+          <Body key={data.id} schedule={data} onEdit={onEdit} onRemove={onRemove} />
+        )
+      }
     </DetailsDrawer>
   )
 }
@@ -75,7 +91,9 @@ const few = 50
 
 /** Returns the tasks of a schedule, on the same SEP sesam server if it belongs to one. */
 function useBound(schedule: Schedule) {
-  const which = isRemote(schedule) ? { schedule: [schedule.name], origin: [schedule.origin] } : { schedule: [schedule.id] }
+  const which = isRemote(schedule)
+    ? { schedule: [schedule.name], origin: [schedule.origin] }
+    : { schedule: [schedule.id] }
   const query = { ...which, sort: 'name', limit: few }
   return useQuery({
     queryKey: keys.top('tasks', query),
@@ -94,7 +112,11 @@ function Body({ schedule, onEdit, onRemove }: { schedule: Schedule } & Pick<Prop
   return (
     <div className="drawer">
       <div className="drawer-actions">
-        <Action variant="filled" onClick={() => setOpen('run')} disabledReason={cannotRun ?? (ready.length === 0 ? 'No enabled task uses this schedule.' : undefined)}>
+        <Action
+          variant="filled"
+          onClick={() => setOpen('run')}
+          disabledReason={cannotRun ?? (ready.length === 0 ? 'No enabled task uses this schedule.' : undefined)}
+        >
           Run tasks now
         </Action>
         <Action onClick={() => onEdit(schedule)} disabledReason={cannotWrite}>
@@ -109,7 +131,12 @@ function Body({ schedule, onEdit, onRemove }: { schedule: Schedule } & Pick<Prop
             Pause
           </Action>
         )}
-        <Action onClick={() => void change([schedule.id], { enabled: !schedule.enabled }, schedule.enabled ? 'disabled' : 'enabled')} disabledReason={cannotWrite}>
+        <Action
+          onClick={() =>
+            void change([schedule.id], { enabled: !schedule.enabled }, schedule.enabled ? 'disabled' : 'enabled')
+          }
+          disabledReason={cannotWrite}
+        >
           {schedule.enabled ? 'Disable' : 'Enable'}
         </Action>
         <Action variant="subtle" color="danger" onClick={() => onRemove(schedule)} disabledReason={cannotWrite}>
@@ -118,7 +145,8 @@ function Body({ schedule, onEdit, onRemove }: { schedule: Schedule } & Pick<Prop
       </div>
       {schedule.paused && (
         <p className="drawer-reason">
-          Paused {schedule.paused_until ? `until ${dateTime(schedule.paused_until)}` : 'until resumed'}. Runs skipped during a pause are not caught up.
+          Paused {schedule.paused_until ? `until ${dateTime(schedule.paused_until)}` : 'until resumed'}. Runs skipped
+          during a pause are not caught up.
         </p>
       )}
       <Details rows={facts(schedule)} />
@@ -141,7 +169,12 @@ function Tasks({ query }: { query: ReturnType<typeof useBound> }) {
   return (
     <p className="links">
       {tasks.map((task) => (
-        <Link key={task.id} to="/tasks" search={{ task: refOf(task) }} className={task.enabled ? 'plain-link' : 'plain-link cell-muted'}>
+        <Link
+          key={task.id}
+          to="/tasks"
+          search={{ task: refOf(task) }}
+          className={task.enabled ? 'plain-link' : 'plain-link cell-muted'}
+        >
           {task.name}
         </Link>
       ))}
@@ -150,16 +183,39 @@ function Tasks({ query }: { query: ReturnType<typeof useBound> }) {
   )
 }
 
-function RunAll({ tasks, schedule, opened, onClose }: { tasks: Task[]; schedule: string; opened: boolean; onClose: () => void }) {
+function RunAll({
+  tasks,
+  schedule,
+  opened,
+  onClose,
+}: {
+  tasks: Task[]
+  schedule: string
+  opened: boolean
+  onClose: () => void
+}) {
   const queries = useQueryClient()
   const confirm = async () => {
     const run = (task: string) => must(api.POST('/v1/backups', { body: { task } }))
-    await each(tasks.map((task) => task.id), (n) => `${plural(n, 'backup')} started.`, run)
+    await each(
+      tasks.map((task) => task.id),
+      (n) => `${plural(n, 'backup')} started.`,
+      run,
+    )
     await queries.invalidateQueries({ queryKey: keys.all('backups') })
   }
   return (
-    <ConfirmTyped opened={opened} onClose={onClose} title={`Run the tasks of ${schedule} now?`} verb="Run" onConfirm={confirm}>
-      <p>{plural(tasks.length, 'enabled task')} of this schedule {tasks.length === 1 ? 'starts' : 'start'} immediately, in addition to the scheduled runs.</p>
+    <ConfirmTyped
+      opened={opened}
+      onClose={onClose}
+      title={`Run the tasks of ${schedule} now?`}
+      verb="Run"
+      onConfirm={confirm}
+    >
+      <p>
+        {plural(tasks.length, 'enabled task')} of this schedule {tasks.length === 1 ? 'starts' : 'start'} immediately,
+        in addition to the scheduled runs.
+      </p>
     </ConfirmTyped>
   )
 }

@@ -1,6 +1,6 @@
 import { Radio, SegmentedControl, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Schedule } from '../../api/types'
@@ -8,12 +8,12 @@ import type { FieldTexts } from '../../components/form/ConflictQuestion'
 import type { Edit } from '../../components/form/edit'
 import { FormDrawer } from '../../components/form/FormDrawer'
 import { FormFoot } from '../../components/form/FormFoot'
-import { zone } from '../../text/format'
-import { PreviewRuns } from '../../components/runs/NextRuns'
-import { notifySuccess } from '../../components/page/notify'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
-import { changeOf, draftOf, emptyDraft, inputOf, rulesText, type Draft } from './draft'
+import { notifySuccess } from '../../components/page/notify'
+import { PreviewRuns } from '../../components/runs/NextRuns'
+import { zone } from '../../text/format'
+import { changeOf, type Draft, draftOf, emptyDraft, inputOf, rulesText } from './draft'
 import { Rules } from './Rules'
 import { useSchedule } from './ScheduleDrawer'
 
@@ -50,13 +50,16 @@ function scheduleEdit(id: string): Edit<Draft, Schedule, Schedule> {
     read: () => must(api.GET('/v1/schedules/{schedule}', { params })),
     draftOf,
     selectors: { kind: ['cron', 'rules'] },
-    write: ({ before, after, headers }) => must(api.PATCH('/v1/schedules/{schedule}', { params, body: changeOf(before, after), headers })),
+    write: ({ before, after, headers }) =>
+      must(api.PATCH('/v1/schedules/{schedule}', { params, body: changeOf(before, after), headers })),
   }
 }
 
 function Form({ schedule, onClose }: { schedule?: Schedule; onClose: Props['onClose'] }) {
   const queries = useQueryClient()
-  const form = useDraft(`schedules/${schedule?.id ?? 'new'}`, () => (schedule ? draftOf(schedule) : { ...emptyDraft, zone }))
+  const form = useDraft(`schedules/${schedule?.id ?? 'new'}`, () =>
+    schedule ? draftOf(schedule) : { ...emptyDraft, zone },
+  )
   const { values: draft, set } = form
   const [tried, setTried] = useState(false)
   const { busy, problem, send } = useSend()
@@ -116,21 +119,66 @@ function Form({ schedule, onClose }: { schedule?: Schedule; onClose: Props['onCl
       <Limits draft={draft} set={set} errors={errors} />
       <h2>Next runs</h2>
       <PreviewRuns input={{ ...inputOf(draft), name: draft.name.trim() || 'new' }} />
-      <FormFoot verb={schedule ? 'Save' : 'Create schedule'} busy={busy} problem={problem} fields={fields} draft={form} texts={fieldTexts} onCancel={() => onClose()} />
+      <FormFoot
+        verb={schedule ? 'Save' : 'Create schedule'}
+        busy={busy}
+        problem={problem}
+        fields={fields}
+        draft={form}
+        texts={fieldTexts}
+        onCancel={() => onClose()}
+      />
     </form>
   )
 }
 
-function Limits({ draft, set, errors }: { draft: Draft; set: (change: Partial<Draft>) => void; errors: Record<string, string> }) {
+function Limits({
+  draft,
+  set,
+  errors,
+}: {
+  draft: Draft
+  set: (change: Partial<Draft>) => void
+  errors: Record<string, string>
+}) {
   return (
     <>
       <div className="form-row">
-        <TextInput label="Time zone" placeholder="UTC" value={draft.zone} onChange={(e) => set({ zone: e.currentTarget.value })} error={errors.zone} spellCheck={false} />
-        <TextInput label="Window" placeholder="No limit" value={draft.window} onChange={(e) => set({ window: e.currentTarget.value })} error={errors.window} spellCheck={false} />
-        <TextInput label="Spread starts over" placeholder="Off" value={draft.jitter} onChange={(e) => set({ jitter: e.currentTarget.value })} error={errors.jitter} spellCheck={false} />
+        <TextInput
+          label="Time zone"
+          placeholder="UTC"
+          value={draft.zone}
+          onChange={(e) => set({ zone: e.currentTarget.value })}
+          error={errors.zone}
+          spellCheck={false}
+        />
+        <TextInput
+          label="Window"
+          placeholder="No limit"
+          value={draft.window}
+          onChange={(e) => set({ window: e.currentTarget.value })}
+          error={errors.window}
+          spellCheck={false}
+        />
+        <TextInput
+          label="Spread starts over"
+          placeholder="Off"
+          value={draft.jitter}
+          onChange={(e) => set({ jitter: e.currentTarget.value })}
+          error={errors.jitter}
+          spellCheck={false}
+        />
       </div>
-      <p className="cell-muted">The window is how late a run may start, such as 4h. To avoid starting all tasks at once, spread their starts over a period such as 15m.</p>
-      <Radio.Group label="Missed runs" value={draft.missed} onChange={(missed) => set({ missed })} error={errors.missed}>
+      <p className="cell-muted">
+        The window is how late a run may start, such as 4h. To avoid starting all tasks at once, spread their starts
+        over a period such as 15m.
+      </p>
+      <Radio.Group
+        label="Missed runs"
+        value={draft.missed}
+        onChange={(missed) => set({ missed })}
+        error={errors.missed}
+      >
         <div className="choices choices-tight">
           <Radio value="run_once" label="Catch up once" />
           <Radio value="skip" label="Skip" />

@@ -1,20 +1,20 @@
 import { useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, thenByName, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason } from '../../api/session'
 import type { Schedule } from '../../api/types'
-import { Action } from '../../components/page/Action'
+import { RemoveDialog } from '../../components/dialog/RemoveDialog'
+import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
-import { Empty } from '../../components/page/Empty'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { IconPlus } from '../../components/icons'
+import { Action } from '../../components/page/Action'
+import { Empty } from '../../components/page/Empty'
+import { Page } from '../../components/page/Page'
+import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
-import { Page } from '../../components/page/Page'
-import { RemoveDialog } from '../../components/dialog/RemoveDialog'
-import { useSearchState } from '../../components/page/useSearchState'
 import { ScheduleCard, scheduleColumns } from './columns'
 import { useChangeSchedules } from './hooks'
 import { ScheduleDrawer } from './ScheduleDrawer'
@@ -45,7 +45,10 @@ const noSelection: ReadonlySet<string> = new Set()
 export function SchedulesPage() {
   const [search, setSearch] = useSearchState(scheduleSearch)
   const { q, enabled, origin, sort } = search
-  const params = useMemo(() => ({ q: q || undefined, enabled, origin, sort: thenByName(sort) }), [q, enabled, origin, sort])
+  const params = useMemo(
+    () => ({ q: q || undefined, enabled, origin, sort: thenByName(sort) }),
+    [q, enabled, origin, sort],
+  )
   const list = useList(listing, params)
   const [selected, setSelected] = useState(noSelection)
   const [removing, setRemoving] = useState<Schedule[]>([])
@@ -70,7 +73,13 @@ export function SchedulesPage() {
       fills
     >
       <div className="card card-fills">
-        <FilterBar hint="Name, time or zone" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
+        <FilterBar
+          hint="Name, time or zone"
+          text={q}
+          onText={(text) => setSearch({ q: text })}
+          filtered={filtered}
+          onClear={clear}
+        >
           <Filter
             name="State"
             values={enabled}
@@ -91,7 +100,9 @@ export function SchedulesPage() {
           onSelect={setSelected}
           fixed={isRemote}
           onOpen={(schedule) => setSearch({ schedule: refOf(schedule) }, { push: true })}
-          opened={list.rows.find((schedule) => refOf(schedule) === search.schedule || schedule.id === search.schedule)?.id}
+          opened={
+            list.rows.find((schedule) => refOf(schedule) === search.schedule || schedule.id === search.schedule)?.id
+          }
           filtered={filtered}
           onClear={clear}
           empty={
@@ -101,13 +112,23 @@ export function SchedulesPage() {
           }
         />
         <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
-          <BulkAction onClick={() => void change(ids, { enabled: true }, 'enabled').then(keep)} disabledReason={cannotWrite}>
+          <BulkAction
+            onClick={() => void change(ids, { enabled: true }, 'enabled').then(keep)}
+            disabledReason={cannotWrite}
+          >
             Enable
           </BulkAction>
-          <BulkAction onClick={() => void change(ids, { enabled: false }, 'disabled').then(keep)} disabledReason={cannotWrite}>
+          <BulkAction
+            onClick={() => void change(ids, { enabled: false }, 'disabled').then(keep)}
+            disabledReason={cannotWrite}
+          >
             Disable
           </BulkAction>
-          <BulkAction danger onClick={() => setRemoving(list.rows.filter((schedule) => selected.has(schedule.id)))} disabledReason={cannotWrite}>
+          <BulkAction
+            danger
+            onClick={() => setRemoving(list.rows.filter((schedule) => selected.has(schedule.id)))}
+            disabledReason={cannotWrite}
+          >
             Remove
           </BulkAction>
         </BulkBar>
@@ -121,7 +142,10 @@ export function SchedulesPage() {
           setSearch({ schedule: '' }) // the drawer must not request a removed schedule
         }}
       />
-      <ScheduleFormDrawer schedule={search.edit} onClose={(name) => setSearch({ edit: '', schedule: name ?? search.schedule }, { push: true })} />
+      <ScheduleFormDrawer
+        schedule={search.edit}
+        onClose={(name) => setSearch({ edit: '', schedule: name ?? search.schedule }, { push: true })}
+      />
       <RemoveDialog
         noun="schedules"
         one="schedule"

@@ -1,12 +1,12 @@
 import type { Schedule } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
-import type { Column } from '../../components/list/DataGrid'
-import { durationText } from '../../text/durations'
 import { IconSchedules } from '../../components/icons'
+import type { Column } from '../../components/list/DataGrid'
+import { Ago } from '../../components/page/Ago'
 import { OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { switchStates } from '../../components/status/states'
+import { durationText } from '../../text/durations'
 import { dateTime, plural } from '../../text/format'
 import { whenText } from './draft'
 
@@ -43,13 +43,51 @@ export const scheduleColumns: Column<Schedule>[] = [
       </span>
     ),
   },
-  { id: 'enabled', title: 'State', width: '100px', sort: 'enabled', cell: (schedule) => <ScheduleBadge schedule={schedule} /> },
-  { id: 'next', title: 'Next run', width: '92px', cell: (schedule) => (schedule.next_at ? <Ago at={schedule.next_at} /> : none) },
-  { id: 'when', title: 'When', width: 'minmax(150px, 1.6fr)', sort: 'cron', cell: (schedule) => whenText(schedule) || none },
-  { id: 'zone', title: 'Time zone', width: 'minmax(90px, 0.9fr)', sort: 'zone', cell: (schedule) => schedule.zone || none },
-  { id: 'window', title: 'Window', width: 'minmax(86px, 0.9fr)', cell: (schedule) => durationText(schedule.window) || none },
-  { id: 'missed', title: 'Missed runs', width: 'minmax(110px, 0.8fr)', cell: (schedule) => (isRemote(schedule) ? none : <span className="cell-muted">{missedText(schedule.missed)}</span>) },
-  { id: 'tasks', title: 'Tasks', width: '64px', cell: (schedule) => <span className="cell-number">{schedule.tasks}</span> },
+  {
+    id: 'enabled',
+    title: 'State',
+    width: '100px',
+    sort: 'enabled',
+    cell: (schedule) => <ScheduleBadge schedule={schedule} />,
+  },
+  {
+    id: 'next',
+    title: 'Next run',
+    width: '92px',
+    cell: (schedule) => (schedule.next_at ? <Ago at={schedule.next_at} /> : none),
+  },
+  {
+    id: 'when',
+    title: 'When',
+    width: 'minmax(150px, 1.6fr)',
+    sort: 'cron',
+    cell: (schedule) => whenText(schedule) || none,
+  },
+  {
+    id: 'zone',
+    title: 'Time zone',
+    width: 'minmax(90px, 0.9fr)',
+    sort: 'zone',
+    cell: (schedule) => schedule.zone || none,
+  },
+  {
+    id: 'window',
+    title: 'Window',
+    width: 'minmax(86px, 0.9fr)',
+    cell: (schedule) => durationText(schedule.window) || none,
+  },
+  {
+    id: 'missed',
+    title: 'Missed runs',
+    width: 'minmax(110px, 0.8fr)',
+    cell: (schedule) => (isRemote(schedule) ? none : <span className="cell-muted">{missedText(schedule.missed)}</span>),
+  },
+  {
+    id: 'tasks',
+    title: 'Tasks',
+    width: '64px',
+    cell: (schedule) => <span className="cell-number">{schedule.tasks}</span>,
+  },
 ]
 
 /** Card layout for narrow screens. */
@@ -61,7 +99,11 @@ export function ScheduleCard({ schedule }: { schedule: Schedule }) {
         <ScheduleBadge schedule={schedule} />
       </span>
       <span className="card-note">
-        {isRemote(schedule) ? <OriginMark row={schedule} /> : `${whenText(schedule)}, ${plural(schedule.tasks, 'task')}`}
+        {isRemote(schedule) ? (
+          <OriginMark row={schedule} />
+        ) : (
+          `${whenText(schedule)}, ${plural(schedule.tasks, 'task')}`
+        )}
       </span>
       <span className="card-side">{schedule.next_at && <Ago at={schedule.next_at} />}</span>
     </>

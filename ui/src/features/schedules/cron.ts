@@ -17,7 +17,8 @@ function daysOf(text: string): string[] | undefined {
 
 /** Returns the rule for which a cron expression stands, or undefined if it is not as simple as "30 2 * * 1-5". */
 export function ruleOfCron(cron: string): Rule | undefined {
-  const [, minute = '', hour = '', day = '', on = ''] = /^(\d{1,2}) (\d{1,2}) (\d{1,2}|\*) \* (\S+)$/.exec(cron.trim()) ?? []
+  const [, minute = '', hour = '', day = '', on = ''] =
+    /^(\d{1,2}) (\d{1,2}) (\d{1,2}|\*) \* (\S+)$/.exec(cron.trim()) ?? []
   if (minute === '' || (day !== '*' && on !== '*')) return undefined
   const at = [`${hour.padStart(2, '0')}:${minute.padStart(2, '0')}`]
   if (day !== '*') return { at, day: Number(day) }

@@ -1,8 +1,8 @@
 import type { Rule, Schedule, ScheduleInput } from '../../api/types'
 import { dayName, weekdays } from '../../text/days'
 import { apiDuration, shortDuration } from '../../text/durations'
-import { minuteOfCron, ruleOfCron } from './cron'
 import { changed } from '../../text/lines'
+import { minuteOfCron, ruleOfCron } from './cron'
 
 /** The form fields of one calendar rule. */
 export interface RuleDraft {
@@ -78,7 +78,14 @@ function ruleOf(draft: RuleDraft): Rule {
 export function inputOf(draft: Draft): ScheduleInput {
   const { name, zone, window, jitter, missed } = draft
   const when = draft.kind === 'cron' ? { cron: draft.cron.trim() } : { calendar: draft.rules.map(ruleOf) }
-  return { name: name.trim(), ...when, zone: zone.trim(), window: apiDuration(window), jitter: apiDuration(jitter), missed }
+  return {
+    name: name.trim(),
+    ...when,
+    zone: zone.trim(),
+    window: apiDuration(window),
+    jitter: apiDuration(jitter),
+    missed,
+  }
 }
 
 /** Returns the changed fields for an update request. */

@@ -1,8 +1,8 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
-import { plural } from '../../text/format'
 import { each } from '../../components/page/notify'
+import { plural } from '../../text/format'
 
 interface Change {
   enabled?: boolean

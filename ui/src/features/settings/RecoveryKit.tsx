@@ -1,11 +1,11 @@
 import { TextInput } from '@mantine/core'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { useDisabledReason } from '../../api/session'
 import { FormFoot } from '../../components/form/FormFoot'
+import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { saveFile } from '../../components/page/saveFile'
-import { useSend } from '../../components/form/useSend'
 import { kitBody, makeKey, minPassphrase, passphraseProblem } from './passphrase'
 
 /** Time in ms for the browser to save the file before its memory is released. */
@@ -26,7 +26,9 @@ export function RecoveryKit() {
     event.preventDefault()
     void send(async (requestKey) => {
       const body = await kitBody(await makeKey(first))
-      const kit = await must(api.POST('/v1/cluster/recovery-kit', { body, headers: { 'Bcm-Request-Id': requestKey }, parseAs: 'blob' }))
+      const kit = await must(
+        api.POST('/v1/cluster/recovery-kit', { body, headers: { 'Bcm-Request-Id': requestKey }, parseAs: 'blob' }),
+      )
       const address = URL.createObjectURL(kit as unknown as Blob)
       saveFile(address, 'kit')
       setTimeout(() => URL.revokeObjectURL(address), saveTime)
@@ -40,19 +42,41 @@ export function RecoveryKit() {
         <h2>Recovery kit</h2>
       </div>
       <p>
-        A recovery kit is one file with everything needed to recover the cluster if all managers are lost: the state, the certificate
-        authority and the secrets. Anyone who has the file and its passphrase can read every backup.
+        A recovery kit is one file with everything needed to recover the cluster if all managers are lost: the state,
+        the certificate authority and the secrets. Anyone who has the file and its passphrase can read every backup.
       </p>
       <form className="dialog" onSubmit={submit} aria-label="Recovery kit">
         <fieldset className="form-section" disabled={cannotWrite !== undefined}>
           <legend>Create recovery kit</legend>
           <div className="form-row">
-            <TextInput type="password" label="Kit passphrase" description={`At least ${minPassphrase} characters`} autoComplete="new-password" value={first} onChange={(e) => setFirst(e.currentTarget.value)} />
-            <TextInput type="password" label="Repeat passphrase" description="Never leaves this browser" autoComplete="new-password" value={second} onChange={(e) => setSecond(e.currentTarget.value)} error={second !== '' && wrong} />
+            <TextInput
+              type="password"
+              label="Kit passphrase"
+              description={`At least ${minPassphrase} characters`}
+              autoComplete="new-password"
+              value={first}
+              onChange={(e) => setFirst(e.currentTarget.value)}
+            />
+            <TextInput
+              type="password"
+              label="Repeat passphrase"
+              description="Never leaves this browser"
+              autoComplete="new-password"
+              value={second}
+              onChange={(e) => setSecond(e.currentTarget.value)}
+              error={second !== '' && wrong}
+            />
           </div>
         </fieldset>
         {cannotWrite && <p className="cell-muted">{cannotWrite}</p>}
-        <FormFoot verb="Download kit" busy={busy} disabled={cannotWrite !== undefined || wrong !== undefined} problem={problem} onCancel={clear} cancel="Clear" />
+        <FormFoot
+          verb="Download kit"
+          busy={busy}
+          disabled={cannotWrite !== undefined || wrong !== undefined}
+          problem={problem}
+          onCancel={clear}
+          cancel="Clear"
+        />
       </form>
     </section>
   )

@@ -1,18 +1,18 @@
 import { Checkbox, TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
-import { useMe, useDisabledReason, useRight } from '../../api/session'
+import { useDisabledReason, useMe, useRight } from '../../api/session'
 import type { Settings } from '../../api/types'
-import { Details } from '../../components/page/Details'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { FormFoot } from '../../components/form/FormFoot'
-import { notifySuccess } from '../../components/page/notify'
-import { Page } from '../../components/page/Page'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
+import { Details } from '../../components/page/Details'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { notifySuccess } from '../../components/page/notify'
+import { Page } from '../../components/page/Page'
 import { changeOf, draftOf } from './draft'
 import { RecoveryKit } from './RecoveryKit'
 import { StateCopiesSettings } from './StateCopiesForm'
@@ -21,7 +21,11 @@ import './settings.css'
 /** Settings of the cluster and of the user's account. */
 export function SettingsPage() {
   const ofCluster = useRight('cluster:read')
-  const settings = useQuery({ queryKey: keys.all('settings'), queryFn: () => must(api.GET('/v1/settings')), enabled: ofCluster })
+  const settings = useQuery({
+    queryKey: keys.all('settings'),
+    queryFn: () => must(api.GET('/v1/settings')),
+    enabled: ofCluster,
+  })
   return (
     <Page title="Settings" note={ofCluster ? 'Cluster settings and your account' : 'Your account'}>
       {settings.error && <ErrorPanel problem={asProblem(settings.error)} onRetry={() => void settings.refetch()} />}
@@ -29,7 +33,11 @@ export function SettingsPage() {
         {settings.data && <Form key={JSON.stringify(settings.data)} settings={settings.data} />}
         <Account />
         {ofCluster && <RecoveryKit />}
-        {ofCluster && !settings.isPending && <StateCopiesSettings /> /* links scroll to it, so nothing may move it later */}
+        {
+          ofCluster && !settings.isPending && (
+            <StateCopiesSettings />
+          ) /* links scroll to it, so nothing may move it later */
+        }
       </div>
     </Page>
   )
@@ -62,7 +70,8 @@ function Form({ settings }: { settings: Settings }) {
       const now = await form.save(requestKey, {
         read: () => must(api.GET('/v1/settings')),
         draftOf,
-        write: ({ before, after, headers }) => must(api.PATCH('/v1/settings', { body: changeOf(before, after), headers })) as Promise<Settings>,
+        write: ({ before, after, headers }) =>
+          must(api.PATCH('/v1/settings', { body: changeOf(before, after), headers })) as Promise<Settings>,
       })
 
       notifySuccess('Settings saved.')
@@ -85,8 +94,18 @@ function Form({ settings }: { settings: Settings }) {
           />
         ))}
         <div className="form-row">
-          <TextInput label="Data read per verification (%)" inputMode="numeric" value={draft.verify_percent} onChange={(e) => set({ verify_percent: e.currentTarget.value.replace(/\D/g, '') })} />
-          <TextInput label="Files per restore drill" inputMode="numeric" value={draft.drill_files} onChange={(e) => set({ drill_files: e.currentTarget.value.replace(/\D/g, '') })} />
+          <TextInput
+            label="Data read per verification (%)"
+            inputMode="numeric"
+            value={draft.verify_percent}
+            onChange={(e) => set({ verify_percent: e.currentTarget.value.replace(/\D/g, '') })}
+          />
+          <TextInput
+            label="Files per restore drill"
+            inputMode="numeric"
+            value={draft.drill_files}
+            onChange={(e) => set({ drill_files: e.currentTarget.value.replace(/\D/g, '') })}
+          />
         </div>
       </fieldset>
       <fieldset className="form-section" disabled={cannotWrite !== undefined}>
@@ -110,7 +129,17 @@ function Form({ settings }: { settings: Settings }) {
         />
       </fieldset>
       {cannotWrite && <p className="cell-muted">{cannotWrite}</p>}
-      <FormFoot verb="Save" busy={busy} disabled={cannotWrite !== undefined || Object.keys(body).length === 0} problem={problem} fields={['audit']} draft={form} texts={fieldTexts} onCancel={form.restart} cancel="Discard changes" />
+      <FormFoot
+        verb="Save"
+        busy={busy}
+        disabled={cannotWrite !== undefined || Object.keys(body).length === 0}
+        problem={problem}
+        fields={['audit']}
+        draft={form}
+        texts={fieldTexts}
+        onCancel={form.restart}
+        cancel="Discard changes"
+      />
     </form>
   )
 }
@@ -130,7 +159,11 @@ function Account() {
           ['Rights', me.rights.includes('*') ? 'all' : rights.join(', ') || 'none'],
         ]}
       />
-      {rights.length === 0 && <p className="drawer-reason">You are in no group that has rights, so you can’t see backups yet. Ask an administrator to add you to one.</p>}
+      {rights.length === 0 && (
+        <p className="drawer-reason">
+          You are in no group that has rights, so you can’t see backups yet. Ask an administrator to add you to one.
+        </p>
+      )}
       <Password />
     </section>
   )
@@ -143,7 +176,12 @@ function Password() {
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      await must(api.POST('/v1/me/password', { body: { old_password: now, new_password: next }, headers: { 'Bcm-Request-Id': requestKey } }))
+      await must(
+        api.POST('/v1/me/password', {
+          body: { old_password: now, new_password: next },
+          headers: { 'Bcm-Request-Id': requestKey },
+        }),
+      )
       notifySuccess('Password changed. Your other sessions have ended.')
       setNow('')
       setNext('')
@@ -151,9 +189,35 @@ function Password() {
   }
   return (
     <form className="dialog" onSubmit={submit} aria-label="Change password">
-      <TextInput type="password" label="Current password" autoComplete="current-password" value={now} onChange={(e) => setNow(e.currentTarget.value)} error={problem?.fields.old_password} />
-      <TextInput type="password" label="New password" description="At least 12 characters. Your other sessions will end." autoComplete="new-password" value={next} onChange={(e) => setNext(e.currentTarget.value)} error={problem?.fields.new_password} />
-      <FormFoot verb="Change password" busy={busy} disabled={now === '' || next === ''} problem={problem} fields={['old_password', 'new_password']} onCancel={() => { setNow(''); setNext('') }} cancel="Clear" />
+      <TextInput
+        type="password"
+        label="Current password"
+        autoComplete="current-password"
+        value={now}
+        onChange={(e) => setNow(e.currentTarget.value)}
+        error={problem?.fields.old_password}
+      />
+      <TextInput
+        type="password"
+        label="New password"
+        description="At least 12 characters. Your other sessions will end."
+        autoComplete="new-password"
+        value={next}
+        onChange={(e) => setNext(e.currentTarget.value)}
+        error={problem?.fields.new_password}
+      />
+      <FormFoot
+        verb="Change password"
+        busy={busy}
+        disabled={now === '' || next === ''}
+        problem={problem}
+        fields={['old_password', 'new_password']}
+        onCancel={() => {
+          setNow('')
+          setNext('')
+        }}
+        cancel="Clear"
+      />
     </form>
   )
 }

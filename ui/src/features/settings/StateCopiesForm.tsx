@@ -1,19 +1,19 @@
 import { TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useLocation } from '@tanstack/react-router'
-import { useEffect, useRef, type FormEvent } from 'react'
+import { type FormEvent, useEffect, useRef } from 'react'
 import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { StateCopies } from '../../api/types'
-import { apiDuration, shortDuration } from '../../text/durations'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { FormFoot } from '../../components/form/FormFoot'
-import { notifySuccess } from '../../components/page/notify'
-import { StateCopiesFacts } from '../../components/nodes/StateCopiesFacts'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
+import { StateCopiesFacts } from '../../components/nodes/StateCopiesFacts'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { notifySuccess } from '../../components/page/notify'
+import { apiDuration, shortDuration } from '../../text/durations'
 import { makeKey, minPassphrase, passphraseProblem } from './passphrase'
 
 /** Settings for the encrypted copies of the cluster's state. */
@@ -31,14 +31,23 @@ export function StateCopiesSettings() {
         <h2>State copies</h2>
       </div>
       <p>
-        The managers store encrypted copies of the cluster’s state on the storages. If all managers are lost, you can recover the cluster
-        with the passphrase and the directory of one storage. Keep the passphrase outside the grid: without it, the copies are unreadable.
+        The managers store encrypted copies of the cluster’s state on the storages. If all managers are lost, you can
+        recover the cluster with the passphrase and the directory of one storage. Keep the passphrase outside the grid:
+        without it, the copies are unreadable.
       </p>
       {copies.error && <ErrorPanel problem={asProblem(copies.error)} onRetry={() => void copies.refetch()} />}
       {copies.data && (
         <>
           <StateCopiesFacts copies={copies.data} />
-          <Form key={JSON.stringify([copies.data.every, copies.data.keep_last, copies.data.keep_daily, copies.data.rehearse_every])} copies={copies.data} />
+          <Form
+            key={JSON.stringify([
+              copies.data.every,
+              copies.data.keep_last,
+              copies.data.keep_daily,
+              copies.data.rehearse_every,
+            ])}
+            copies={copies.data}
+          />
         </>
       )}
     </section>
@@ -91,7 +100,8 @@ function Form({ copies }: { copies: StateCopies }) {
       const now = await form.save(requestKey, {
         read: () => must(api.GET('/v1/cluster/state-copies')),
         draftOf,
-        write: ({ before, after, headers }) => must(api.PATCH('/v1/cluster/state-copies', { body: { ...changeOf(before, after), ...key }, headers })),
+        write: ({ before, after, headers }) =>
+          must(api.PATCH('/v1/cluster/state-copies', { body: { ...changeOf(before, after), ...key }, headers })),
       })
 
       notifySuccess(typed ? 'Passphrase set. The first copy is being created.' : 'Settings saved.')
@@ -105,23 +115,67 @@ function Form({ copies }: { copies: StateCopies }) {
       <fieldset className="form-section" disabled={cannotWrite !== undefined}>
         <legend>{copies.status === 'off' ? 'Turn on state copies' : 'Change passphrase'}</legend>
         <div className="form-row">
-          <TextInput type="password" label="Passphrase" description={`At least ${minPassphrase} characters`} autoComplete="new-password" value={draft.first} onChange={(e) => set({ first: e.currentTarget.value })} />
-          <TextInput type="password" label="Repeat passphrase" description="Never leaves this browser" autoComplete="new-password" value={draft.second} onChange={(e) => set({ second: e.currentTarget.value })} error={draft.second !== '' && wrong} />
+          <TextInput
+            type="password"
+            label="Passphrase"
+            description={`At least ${minPassphrase} characters`}
+            autoComplete="new-password"
+            value={draft.first}
+            onChange={(e) => set({ first: e.currentTarget.value })}
+          />
+          <TextInput
+            type="password"
+            label="Repeat passphrase"
+            description="Never leaves this browser"
+            autoComplete="new-password"
+            value={draft.second}
+            onChange={(e) => set({ second: e.currentTarget.value })}
+            error={draft.second !== '' && wrong}
+          />
         </div>
       </fieldset>
       <fieldset className="form-section" disabled={cannotWrite !== undefined}>
         <legend>Schedule and retention</legend>
         <div className="form-row">
-          <TextInput label="Copy the state every" description="For example 1h; 0 turns it off" value={draft.every} onChange={(e) => set({ every: e.currentTarget.value })} />
-          <TextInput label="Rehearse a recovery every" description="For example 7d; 0 turns it off" value={draft.rehearse_every} onChange={(e) => set({ rehearse_every: e.currentTarget.value })} />
+          <TextInput
+            label="Copy the state every"
+            description="For example 1h; 0 turns it off"
+            value={draft.every}
+            onChange={(e) => set({ every: e.currentTarget.value })}
+          />
+          <TextInput
+            label="Rehearse a recovery every"
+            description="For example 7d; 0 turns it off"
+            value={draft.rehearse_every}
+            onChange={(e) => set({ rehearse_every: e.currentTarget.value })}
+          />
         </div>
         <div className="form-row">
-          <TextInput label="Latest copies to keep" inputMode="numeric" value={draft.keep_last} onChange={(e) => set({ keep_last: digits(e.currentTarget.value) })} />
-          <TextInput label="Daily copies to keep" inputMode="numeric" value={draft.keep_daily} onChange={(e) => set({ keep_daily: digits(e.currentTarget.value) })} />
+          <TextInput
+            label="Latest copies to keep"
+            inputMode="numeric"
+            value={draft.keep_last}
+            onChange={(e) => set({ keep_last: digits(e.currentTarget.value) })}
+          />
+          <TextInput
+            label="Daily copies to keep"
+            inputMode="numeric"
+            value={draft.keep_daily}
+            onChange={(e) => set({ keep_daily: digits(e.currentTarget.value) })}
+          />
         </div>
       </fieldset>
       {cannotWrite && <p className="cell-muted">{cannotWrite}</p>}
-      <FormFoot verb="Save" busy={busy} disabled={cannotWrite !== undefined || wrong !== undefined || (!typed && Object.keys(body).length === 0)} problem={problem} draft={form} texts={fieldTexts} onCancel={form.restart} cancel="Discard changes" />
+      <FormFoot
+        verb="Save"
+        busy={busy}
+        disabled={cannotWrite !== undefined || wrong !== undefined || (!typed && Object.keys(body).length === 0)}
+        problem={problem}
+        draft={form}
+        texts={fieldTexts}
+        onCancel={form.restart}
+        cancel="Discard changes"
+      />
     </form>
   )
 }

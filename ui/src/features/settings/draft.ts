@@ -32,7 +32,8 @@ export function draftOf({ maintenance: m, approval, audit }: Settings): Settings
 export function changeOf(before: SettingsDraft, draft: SettingsDraft) {
   const maintenance: Partial<Settings['maintenance']> = {}
   for (const field of spans) if (draft[field] !== before[field]) maintenance[field] = apiDuration(draft[field])
-  for (const field of ['verify_percent', 'drill_files'] as const) if (draft[field] !== before[field]) maintenance[field] = Number(draft[field])
+  for (const field of ['verify_percent', 'drill_files'] as const)
+    if (draft[field] !== before[field]) maintenance[field] = Number(draft[field])
   return {
     ...(Object.keys(maintenance).length > 0 && { maintenance }),
     ...(draft.required !== before.required && { approval: { required: draft.required } }),

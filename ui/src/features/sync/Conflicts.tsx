@@ -5,14 +5,17 @@ import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Conflict } from '../../api/types'
+import { useSend } from '../../components/form/useSend'
 import { Action } from '../../components/page/Action'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { plural, sentence } from '../../text/format'
 import { notifySuccess } from '../../components/page/notify'
 import { changedText, kindOf, sideOf } from '../../components/sesam/sync'
-import { useSend } from '../../components/form/useSend'
+import { plural, sentence } from '../../text/format'
 
-/** Time in ms after the list has moved during which clicks are ignored, because they were meant for the previous entry. */
+/**
+ * Time in ms after the list has moved during which clicks are ignored, because they were meant for the
+ * previous entry.
+ */
 const ignoreClicks = 600
 
 /** Lists conflicts with the versions of all origins side by side. Renders nothing if there are none. */
@@ -35,7 +38,11 @@ export function Conflicts() {
     <section className="card conflicts" aria-label="Conflicts">
       <h2>{sentence(plural(query.data.total, 'conflict'))} to resolve</h2>
       {query.data.items.map((conflict) => (
-        <ConflictDetails key={keyOf(conflict)} conflict={conflict} acceptsClicks={() => performance.now() - movedAt.current >= ignoreClicks} />
+        <ConflictDetails
+          key={keyOf(conflict)}
+          conflict={conflict}
+          acceptsClicks={() => performance.now() - movedAt.current >= ignoreClicks}
+        />
       ))}
     </section>
   )
@@ -55,16 +62,27 @@ function ConflictDetails({ conflict, acceptsClicks }: { conflict: Conflict; acce
   const { busy, problem, send } = useSend()
   const cannotUsers = useDisabledReason('users:write')
   const cannotGroups = useDisabledReason('groups:write')
-  const cannotResolve = cannotUsers ?? (conflict.kind === 'user' || conflict.kind === 'credential' ? undefined : cannotGroups)
+  const cannotResolve =
+    cannotUsers ?? (conflict.kind === 'user' || conflict.kind === 'credential' ? undefined : cannotGroups)
   const { kind, name, index, sides } = conflict
   const resolve = (take: string) =>
     void send(async (requestKey) => {
-      await must(api.POST('/v1/sync/conflicts/resolve', { body: { kind, name, take, index }, headers: { 'Bcm-Request-Id': requestKey } }))
+      await must(
+        api.POST('/v1/sync/conflicts/resolve', {
+          body: { kind, name, take, index },
+          headers: { 'Bcm-Request-Id': requestKey },
+        }),
+      )
       await queries.invalidateQueries({ queryKey: keys.all('sync') })
-      notifySuccess(`Conflict resolved: ${kindOf(kind)} ${name} uses the version of ${take === 'cluster' ? 'the cluster' : take}.`)
+      notifySuccess(
+        `Conflict resolved: ${kindOf(kind)} ${name} uses the version of ${take === 'cluster' ? 'the cluster' : take}.`,
+      )
     })
   const columns = sides.map((side) => sideOf(kind, side.facts))
-  const rows = (columns[0] ?? []).map(({ field }, row) => ({ field, values: columns.map((column) => column[row]?.value ?? '–') }))
+  const rows = (columns[0] ?? []).map(({ field }, row) => ({
+    field,
+    values: columns.map((column) => column[row]?.value ?? '–'),
+  }))
   return (
     <section className="conflicts-one" aria-label={`${kindOf(kind)} ${name}`}>
       <p>
@@ -102,7 +120,16 @@ function ConflictDetails({ conflict, acceptsClicks }: { conflict: Conflict; acce
             <th scope="row">Resolve</th>
             {sides.map((side) => (
               <td key={side.origin}>
-                <Action onClick={() => acceptsClicks() && resolve(side.origin)} disabledReason={busy ? 'Being resolved.' : side.facts === null && side.origin !== 'cluster' ? 'Missing on this server. To delete it, remove it from the cluster.' : cannotResolve}>
+                <Action
+                  onClick={() => acceptsClicks() && resolve(side.origin)}
+                  disabledReason={
+                    busy
+                      ? 'Being resolved.'
+                      : side.facts === null && side.origin !== 'cluster'
+                        ? 'Missing on this server. To delete it, remove it from the cluster.'
+                        : cannotResolve
+                  }
+                >
                   Use {side.origin === 'cluster' ? 'cluster' : side.origin} version
                 </Action>
               </td>

@@ -5,13 +5,13 @@ import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { Modal } from '../../components/dialog/Dialog'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { FormFoot } from '../../components/form/FormFoot'
-import { plural } from '../../text/format'
+import { useSend } from '../../components/form/useSend'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
 import { SyncSteps } from '../../components/sesam/SyncSteps'
 import { diffText } from '../../components/sesam/sync'
-import { useSend } from '../../components/form/useSend'
+import { plural } from '../../text/format'
 
 interface Props {
   /** Names of the servers to sync; an empty list means all managed ones. The dialog is open while this is set. */
@@ -21,7 +21,10 @@ interface Props {
 
 /** Previews a sync of servers and runs it. */
 export function RunDialog({ servers, onClose }: Props) {
-  const title = servers?.length === 1 ? `Sync ${servers[0]}` : `Sync ${servers?.length ? plural(servers.length, 'server') : 'all managed servers'}`
+  const title =
+    servers?.length === 1
+      ? `Sync ${servers[0]}`
+      : `Sync ${servers?.length ? plural(servers.length, 'server') : 'all managed servers'}`
   return (
     <Modal opened={servers !== undefined} onClose={onClose} title={title} size={640}>
       {servers && <Body servers={servers} onClose={onClose} />}
@@ -57,7 +60,9 @@ function Body({ servers, onClose }: { servers: string[]; onClose: () => void }) 
       <div className="dialog">
         <p>No servers are managed. To manage a server, open it on the Nodes page.</p>
         <div className="dialog-buttons">
-          <Button variant="default" onClick={onClose}>Close</Button>
+          <Button variant="default" onClick={onClose}>
+            Close
+          </Button>
         </div>
       </div>
     )
@@ -75,7 +80,11 @@ function Body({ servers, onClose }: { servers: string[]; onClose: () => void }) 
             <h2>
               {diff.node} <span className="cell-muted">{diffText(diff)}</span>
             </h2>
-            {diff.stale && <p className="drawer-reason">This server is unreachable, so the preview may be out of date. It is synced when it is back.</p>}
+            {diff.stale && (
+              <p className="drawer-reason">
+                This server is unreachable, so the preview may be out of date. It is synced when it is back.
+              </p>
+            )}
             <SyncSteps diff={diff} brief />
           </section>
         ))}

@@ -5,14 +5,14 @@ import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { SyncState } from '../../api/types'
+import { Drawer } from '../../components/dialog/Dialog'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
 import { Details } from '../../components/page/Details'
-import { Drawer } from '../../components/dialog/Dialog'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { dateTime, plural, sentence } from '../../text/format'
 import { SyncSteps } from '../../components/sesam/SyncSteps'
 import { diffText } from '../../components/sesam/sync'
+import { dateTime, plural, sentence } from '../../text/format'
 import { revisionText, SyncBadge } from './columns'
 
 interface Props {
@@ -26,7 +26,16 @@ interface Props {
 /** Drawer with the sync state of one server and its differences. */
 export function SyncDrawer({ server, state, onClose, onRun }: Props) {
   return (
-    <Drawer opened={server !== ''} onClose={onClose} size={620} title={<span className="drawer-title">{server} {state && <SyncBadge state={state} />}</span>}>
+    <Drawer
+      opened={server !== ''}
+      onClose={onClose}
+      size={620}
+      title={
+        <span className="drawer-title">
+          {server} {state && <SyncBadge state={state} />}
+        </span>
+      }
+    >
       {server !== '' && <Body server={server} state={state} onRun={onRun} />}
     </Drawer>
   )
@@ -38,7 +47,11 @@ function Body({ server, state, onRun }: Omit<Props, 'onClose'>) {
   return (
     <div className="drawer">
       <div className="drawer-actions">
-        <Action variant="filled" onClick={() => onRun(server)} disabledReason={managed ? cannotRun : 'This server is standalone. To manage it, open it on the Nodes page.'}>
+        <Action
+          variant="filled"
+          onClick={() => onRun(server)}
+          disabledReason={managed ? cannotRun : 'This server is standalone. To manage it, open it on the Nodes page.'}
+        >
           Sync now
         </Action>
         <Link to="/nodes" search={{ node: server }} className="drawer-link">
@@ -53,9 +66,21 @@ function Body({ server, state, onRun }: Omit<Props, 'onClose'>) {
         <Details
           rows={[
             ['Mode', sentence(state.cluster_mode)],
-            ['Revision', managed ? `${revisionText(state)}${state.reached_at ? `, reached ${dateTime(state.reached_at)}` : ''}` : '–'],
-            ['Pending passwords', state.waiting_passwords > 0 ? `${plural(state.waiting_passwords, 'user')}: latest password not on the server yet` : 'none'],
-            ...(state.retry_at ? [['Next attempt', <Ago key="again" at={state.retry_at} />] as [string, React.ReactNode]] : []),
+            [
+              'Revision',
+              managed
+                ? `${revisionText(state)}${state.reached_at ? `, reached ${dateTime(state.reached_at)}` : ''}`
+                : '–',
+            ],
+            [
+              'Pending passwords',
+              state.waiting_passwords > 0
+                ? `${plural(state.waiting_passwords, 'user')}: latest password not on the server yet`
+                : 'none',
+            ],
+            ...(state.retry_at
+              ? [['Next attempt', <Ago key="again" at={state.retry_at} />] as [string, React.ReactNode]]
+              : []),
           ]}
         />
       )}
@@ -80,7 +105,11 @@ function Diff({ server, index }: { server: string; index: number | undefined }) 
   return (
     <>
       {diff.data.stale && <p className="drawer-reason">The server is unreachable, so this may be out of date.</p>}
-      {diff.data.steps.length === 0 ? <p className="drawer-note">No differences.</p> : <p className="cell-muted">{sentence(diffText(diff.data))}.</p>}
+      {diff.data.steps.length === 0 ? (
+        <p className="drawer-note">No differences.</p>
+      ) : (
+        <p className="cell-muted">{sentence(diffText(diff.data))}.</p>
+      )}
       <SyncSteps diff={diff.data} />
     </>
   )

@@ -1,22 +1,22 @@
 import { useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, useList } from '../../api/list'
 import { useDisabledReason } from '../../api/session'
 import type { SyncState } from '../../api/types'
-import { Action } from '../../components/page/Action'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
-import { Empty } from '../../components/page/Empty'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { plural, sentence } from '../../text/format'
+import { Action } from '../../components/page/Action'
+import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
-import { lookOf, syncStates } from '../../components/status/states'
 import { useSearchState } from '../../components/page/useSearchState'
-import { SyncCard, syncColumns } from './columns'
+import { lookOf, syncStates } from '../../components/status/states'
+import { plural, sentence } from '../../text/format'
 import { Conflicts } from './Conflicts'
+import { SyncCard, syncColumns } from './columns'
 import { RunDialog } from './RunDialog'
-import { clusterModes, syncSearch } from './search'
 import { SyncDrawer } from './SyncDrawer'
+import { clusterModes, syncSearch } from './search'
 import './sync-page.css'
 
 interface Params {
@@ -39,8 +39,13 @@ const noSelection: ReadonlySet<string> = new Set()
 export function summary(rows: Pick<SyncState, 'status'>[]): string {
   const managed = rows.filter((row) => row.status !== 'standalone')
   if (managed.length === 0) return 'no managed servers'
-  const states = Object.keys(syncStates).map((status) => ({ status, n: managed.filter((row) => row.status === status).length }))
-  const parts = states.filter(({ n }) => n > 0).map(({ status, n }) => `${n} ${lookOf(syncStates, status).word.toLowerCase()}`)
+  const states = Object.keys(syncStates).map((status) => ({
+    status,
+    n: managed.filter((row) => row.status === status).length,
+  }))
+  const parts = states
+    .filter(({ n }) => n > 0)
+    .map(({ status, n }) => `${n} ${lookOf(syncStates, status).word.toLowerCase()}`)
   return `${plural(managed.length, 'managed server')}: ${parts.join(', ')}`
 }
 
@@ -92,10 +97,17 @@ export function SyncPage() {
           opened={list.rows.find((state) => state.node === server)?.id}
           filtered={filtered}
           onClear={clear}
-          empty={<Empty title="No SEP sesam servers yet">Add servers on the Nodes page. Managed servers get the users, groups and access lists of the cluster.</Empty>}
+          empty={
+            <Empty title="No SEP sesam servers yet">
+              Add servers on the Nodes page. Managed servers get the users, groups and access lists of the cluster.
+            </Empty>
+          }
         />
         <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
-          <BulkAction onClick={() => setRunning(chosen.map((state) => state.node))} disabledReason={chosen.length === 0 ? 'None of the selected servers is managed.' : cannotRun}>
+          <BulkAction
+            onClick={() => setRunning(chosen.map((state) => state.node))}
+            disabledReason={chosen.length === 0 ? 'None of the selected servers is managed.' : cannotRun}
+          >
             Sync now
           </BulkAction>
         </BulkBar>

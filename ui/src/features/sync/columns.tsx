@@ -1,11 +1,11 @@
 import type { SyncState } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
-import type { Column } from '../../components/list/DataGrid'
-import { count, sentence } from '../../text/format'
 import { IconSesam } from '../../components/icons'
+import type { Column } from '../../components/list/DataGrid'
+import { Ago } from '../../components/page/Ago'
+import { driftText } from '../../components/sesam/sync'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, syncStates } from '../../components/status/states'
-import { driftText } from '../../components/sesam/sync'
+import { count, sentence } from '../../text/format'
 
 export function SyncBadge({ state }: { state: SyncState }) {
   return <StateBadge look={lookOf(syncStates, state.status)} title={state.error || undefined} />
@@ -36,21 +36,47 @@ export const syncColumns: Column<SyncState>[] = [
   },
   { id: 'status', title: 'Status', width: '124px', sort: 'status', cell: (state) => <SyncBadge state={state} /> },
   { id: 'mode', title: 'Mode', width: '100px', cell: (state) => sentence(state.cluster_mode) },
-  { id: 'revision', title: 'Revision', width: '104px', cell: (state) => <span className="cell-number">{revisionText(state)}</span> },
+  {
+    id: 'revision',
+    title: 'Revision',
+    width: '104px',
+    cell: (state) => <span className="cell-number">{revisionText(state)}</span>,
+  },
   {
     id: 'drift',
     title: 'Differences',
     width: '96px',
-    cell: (state) => (state.cluster_mode !== 'managed' ? quiet : <span className={state.drift > 0 ? 'cell-warn' : 'cell-muted'}>{driftText(state.drift)}</span>),
+    cell: (state) =>
+      state.cluster_mode !== 'managed' ? (
+        quiet
+      ) : (
+        <span className={state.drift > 0 ? 'cell-warn' : 'cell-muted'}>{driftText(state.drift)}</span>
+      ),
   },
   {
     id: 'waiting',
     title: 'Pending passwords',
     width: '128px',
-    cell: (state) => (state.waiting_passwords > 0 ? <span className="cell-warn">{count(state.waiting_passwords)}</span> : quiet),
+    cell: (state) =>
+      state.waiting_passwords > 0 ? <span className="cell-warn">{count(state.waiting_passwords)}</span> : quiet,
   },
-  { id: 'at', title: 'Last sync', width: '92px', cell: (state) => <span className="cell-muted cell-number"><Ago at={state.reached_at} /></span> },
-  { id: 'error', title: 'Last error', essential: true, width: 'minmax(160px, 2fr)', cell: (state) => (state.error ? <span title={state.error}>{state.error}</span> : quiet) },
+  {
+    id: 'at',
+    title: 'Last sync',
+    width: '92px',
+    cell: (state) => (
+      <span className="cell-muted cell-number">
+        <Ago at={state.reached_at} />
+      </span>
+    ),
+  },
+  {
+    id: 'error',
+    title: 'Last error',
+    essential: true,
+    width: 'minmax(160px, 2fr)',
+    cell: (state) => (state.error ? <span title={state.error}>{state.error}</span> : quiet),
+  },
 ]
 
 /** Card layout for narrow screens. */
@@ -62,7 +88,10 @@ export function SyncCard({ state }: { state: SyncState }) {
       <span>
         <SyncBadge state={state} />
       </span>
-      <span className="card-note">{state.error || (managed ? `Revision ${revisionText(state)}, differences: ${driftText(state.drift)}` : 'Standalone')}</span>
+      <span className="card-note">
+        {state.error ||
+          (managed ? `Revision ${revisionText(state)}, differences: ${driftText(state.drift)}` : 'Standalone')}
+      </span>
       <span className="card-side">{managed && <Ago at={state.reached_at} />}</span>
     </>
   )

@@ -3,7 +3,7 @@ import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { lines } from '../../text/lines'
 import { FolderPicker } from './FolderPicker'
-import { useFolder, useHasNoAgent, type Reader } from './folders'
+import { type Reader, useFolder, useHasNoAgent } from './folders'
 import type { PartProps } from './TaskForm'
 
 /**
@@ -20,18 +20,22 @@ export function ClientFolders({ reader, draft, set, task }: { reader: Reader } &
   const foreign = noAgent && node !== client
   const machine = node ?? 'a backup manager'
   const paths = lines(draft.paths)
-  const toggle = (path: string) => set({ paths: (paths.includes(path) ? paths.filter((one) => one !== path) : [...paths, path]).join('\n') })
+  const toggle = (path: string) =>
+    set({ paths: (paths.includes(path) ? paths.filter((one) => one !== path) : [...paths, path]).join('\n') })
 
   return (
     <>
       {foreign && (
         <section className="no-agent" aria-label="No agent">
           <p>
-            <b>{client} has no agent.</b> This task reads its paths on {machine}, not on {client}. That is right only if the files of {client} are mounted there.
+            <b>{client} has no agent.</b> This task reads its paths on {machine}, not on {client}. That is right only if
+            the files of {client} are mounted there.
           </p>
           {!requested && (
             <div className="drawer-actions">
-              <Button renderRoot={(props) => <Link to="/clients" search={{ machine: client }} {...props} />}>Install an agent</Button>
+              <Button renderRoot={(props) => <Link to="/clients" search={{ machine: client }} {...props} />}>
+                Install an agent
+              </Button>
               <Button variant="default" onClick={() => setRequested(true)}>
                 Show the folders of {machine}
               </Button>
@@ -39,7 +43,16 @@ export function ClientFolders({ reader, draft, set, task }: { reader: Reader } &
           )}
         </section>
       )}
-      {(!foreign || requested) && <FolderPicker key={JSON.stringify(reader)} reader={reader} start={task?.source.paths?.[0] ?? '/'} paths={paths} foreign={foreign} onToggle={toggle} />}
+      {(!foreign || requested) && (
+        <FolderPicker
+          key={JSON.stringify(reader)}
+          reader={reader}
+          start={task?.source.paths?.[0] ?? '/'}
+          paths={paths}
+          foreign={foreign}
+          onToggle={toggle}
+        />
+      )}
     </>
   )
 }

@@ -1,12 +1,12 @@
 import { useLayoutEffect, useRef, useState } from 'react'
 import { asProblem } from '../../api/problem'
 import type { FolderEntry } from '../../api/types'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { bytes, count } from '../../text/format'
 import { useDelayed } from '../../components/hooks'
 import { IconFile, IconFolder, IconLink } from '../../components/icons'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { bytes, count } from '../../text/format'
 import { crumbs } from '../../text/paths'
-import { useFolder, type Reader } from './folders'
+import { type Reader, useFolder } from './folders'
 
 interface Props {
   reader: Reader
@@ -52,10 +52,14 @@ export function FolderPicker({ reader, start, paths, foreign, onToggle }: Props)
       {query.error && <ErrorPanel problem={asProblem(query.error)} onRetry={() => void query.refetch()} />}
       {folder && !folder.readable && <p className="picker-note">This folder can’t be read: {folder.problem}</p>}
       {folder?.target && <p className="picker-note">{`${folder.path} is a link to ${folder.target}.`}</p>}
-      {folder?.readable && folder.type !== 'directory' && <p className="picker-note">This is a file. To back it up, tick it in its folder.</p>}
+      {folder?.readable && folder.type !== 'directory' && (
+        <p className="picker-note">This is a file. To back it up, tick it in its folder.</p>
+      )}
       {folder?.readable && folder.type === 'directory' && (
         <ul ref={list} tabIndex={-1} aria-label={folder.path}>
-          {folder.items.length > 0 && !(foreign && folder.path === '/') && <Entry entry={{ ...folder, name: `all of ${folder.path}` }} paths={paths} onToggle={onToggle} />}
+          {folder.items.length > 0 && !(foreign && folder.path === '/') && (
+            <Entry entry={{ ...folder, name: `all of ${folder.path}` }} paths={paths} onToggle={onToggle} />
+          )}
           {folder.items.map((entry) => (
             <Entry key={entry.name} entry={entry} paths={paths} onToggle={onToggle} onOpen={open} />
           ))}
@@ -73,17 +77,26 @@ export function FolderPicker({ reader, start, paths, foreign, onToggle }: Props)
 
 /** Returns the chosen folder that contains a path. */
 export function coveredBy(path: string, paths: string[]): string | undefined {
-  return paths.find((parent) => parent !== path && path.startsWith(parent === '/' ? '/' : `${parent.replace(/\/+$/, '')}/`))
+  return paths.find(
+    (parent) => parent !== path && path.startsWith(parent === '/' ? '/' : `${parent.replace(/\/+$/, '')}/`),
+  )
 }
 
 const icons: Record<string, typeof IconFile> = { directory: IconFolder, symlink: IconLink }
 
-function Entry({ entry, paths, onToggle, onOpen }: { entry: FolderEntry; onOpen?: (path: string) => void } & Pick<Props, 'paths' | 'onToggle'>) {
+function Entry({
+  entry,
+  paths,
+  onToggle,
+  onOpen,
+}: { entry: FolderEntry; onOpen?: (path: string) => void } & Pick<Props, 'paths' | 'onToggle'>) {
   const { name, path = '', type, readable } = entry
   const Icon = icons[type] ?? IconFile
   const chosen = paths.includes(path)
   const parent = path && coveredBy(path, paths)
-  const note = parent ? `included in ${parent}` : entry.problem || (path ? '' : 'unusual name: choose its folder') || (type === 'file' ? bytes(entry.size) : '')
+  const note = parent
+    ? `included in ${parent}`
+    : entry.problem || (path ? '' : 'unusual name: choose its folder') || (type === 'file' ? bytes(entry.size) : '')
   return (
     <li className={chosen ? 'is-selected' : undefined}>
       <span className="grid-box">

@@ -28,22 +28,29 @@ export function MachineField({ draft, set, errors, task }: PartProps) {
   const managers = (useBackupManagers().data?.items ?? []).map(({ name }) => name)
   const found = clients.data?.items.map(({ name }) => name) ?? []
   const known = [...new Set([...found, ...(draft.client && !draft.new_client ? [draft.client] : [])])]
-  const fresh = [...new Set([...managers, ...(draft.new_client ? [draft.client] : []), ...(sought === text && !clients.isPlaceholderData ? [text] : [])])].filter(
-    (name) => name !== '' && !known.includes(name),
-  )
+  const fresh = [
+    ...new Set([
+      ...managers,
+      ...(draft.new_client ? [draft.client] : []),
+      ...(sought === text && !clients.isPlaceholderData ? [text] : []),
+    ]),
+  ].filter((name) => name !== '' && !known.includes(name))
   const groups = [
     { group: 'Clients', items: known },
     { group: 'New client', items: fresh },
   ]
   const choose = (value: string | null) => {
     const client = value ?? ''
-    const nodes = managers.includes(client) ? [client] : managers.includes(draft.client) ? [] : draft.nodes // others have other files
+    // Others have other files.
+    const nodes = managers.includes(client) ? [client] : managers.includes(draft.client) ? [] : draft.nodes
     set({ client, new_client: fresh.includes(client), nodes })
   }
   return (
     <Select
       label="Client"
-      description={task ? 'The client of a task can’t be changed.' : 'The machine to protect. Type a name to add a new one.'}
+      description={
+        task ? 'The client of a task can’t be changed.' : 'The machine to protect. Type a name to add a new one.'
+      }
       placeholder="Choose a client"
       data={groups.filter(({ items }) => items.length > 0)}
       value={draft.client || null}
@@ -53,7 +60,9 @@ export function MachineField({ draft, set, errors, task }: PartProps) {
       renderOption={({ option }) => (
         <span>
           {option.value}
-          {managers.includes(option.value) && fresh.includes(option.value) && <span className="cell-muted"> (files of this backup manager)</span>}
+          {managers.includes(option.value) && fresh.includes(option.value) && (
+            <span className="cell-muted"> (files of this backup manager)</span>
+          )}
         </span>
       )}
       error={errors.client}

@@ -14,7 +14,8 @@ export function KeptList({ task, retention }: { task: string; retention: Retenti
   const [tried] = useDebouncedValue(retention, 300)
   const preview = useQuery({
     queryKey: keys.top('backups', { task, retention: tried }), // every backup can change it
-    queryFn: () => must(api.POST('/v1/tasks/{task}/retention/preview', { params: { path: { task } }, body: { retention: tried } })),
+    queryFn: () =>
+      must(api.POST('/v1/tasks/{task}/retention/preview', { params: { path: { task } }, body: { retention: tried } })),
     placeholderData: keepPreviousData,
     retry: false,
   })
@@ -28,7 +29,9 @@ export function keptText(preview: Pick<RetentionPreview, 'kept' | 'gone' | 'item
   if (preview.kept + preview.gone === 0) return 'No backups yet.'
   const size = preview.items.filter((item) => !item.keep).reduce((sum, item) => sum + item.bytes, 0)
   const kept = `${plural(preview.kept, 'backup')} ${preview.kept === 1 ? 'is' : 'are'} kept`
-  return preview.gone === 0 ? `${kept}, none deleted.` : `${kept}, ${plural(preview.gone, 'backup')} (${bytes(size)}) ${preview.gone === 1 ? 'is' : 'are'} deleted.`
+  return preview.gone === 0
+    ? `${kept}, none deleted.`
+    : `${kept}, ${plural(preview.gone, 'backup')} (${bytes(size)}) ${preview.gone === 1 ? 'is' : 'are'} deleted.`
 }
 
 function Kept({ preview }: { preview: RetentionPreview }) {
@@ -45,7 +48,9 @@ function Kept({ preview }: { preview: RetentionPreview }) {
           ))}
         </ul>
       )}
-      {preview.items.length > shown && <p className="cell-muted">and {plural(preview.items.length - shown, 'older backup')}</p>}
+      {preview.items.length > shown && (
+        <p className="cell-muted">and {plural(preview.items.length - shown, 'older backup')}</p>
+      )}
     </div>
   )
 }

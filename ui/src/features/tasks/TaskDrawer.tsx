@@ -6,19 +6,19 @@ import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Task } from '../../api/types'
 import { AccessList } from '../../components/access/AccessList'
+import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
-import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
+import { NextRuns } from '../../components/runs/NextRuns'
+import { OriginNote, originFacts } from '../../components/sesam/OriginView'
+import { isRemote } from '../../components/sesam/origin'
 import { durationText } from '../../text/durations'
 import { bytes, zoneName } from '../../text/format'
-import { NextRuns } from '../../components/runs/NextRuns'
-import { originFacts, OriginNote } from '../../components/sesam/OriginView'
-import { isRemote } from '../../components/sesam/origin'
-import { retentionText } from './retention'
 import { LastResult, NextRun, SwitchBadge } from './columns'
 import { sourceText } from './draft'
 import { useRun, useSetEnabled } from './hooks'
 import { KeptList } from './RetentionPreview'
+import { retentionText } from './retention'
 
 interface Props {
   /** Name or id; "" when the drawer is closed. */
@@ -32,8 +32,24 @@ interface Props {
 export function TaskDrawer({ task, onClose, onEdit, onRemove }: Props) {
   const query = useTask(task)
   return (
-    <DetailsDrawer name={task} query={query} size={520} onClose={onClose} title={(data) => <>{data?.name ?? task} {data && <SwitchBadge task={data} />}</>}>
-      {(data) => (isRemote(data) ? <RemoteDetails task={data} /> : <Body key={data.id} task={data} onEdit={onEdit} onRemove={onRemove} />)}
+    <DetailsDrawer
+      name={task}
+      query={query}
+      size={520}
+      onClose={onClose}
+      title={(data) => (
+        <>
+          {data?.name ?? task} {data && <SwitchBadge task={data} />}
+        </>
+      )}
+    >
+      {(data) =>
+        isRemote(data) ? (
+          <RemoteDetails task={data} />
+        ) : (
+          <Body key={data.id} task={data} onEdit={onEdit} onRemove={onRemove} />
+        )
+      }
     </DetailsDrawer>
   )
 }
@@ -117,23 +133,47 @@ function facts(task: Task): [string, ReactNode][] {
   const rows: [string, ReactNode][] = [
     ['Last result', <LastResult key="last" task={task} link />],
     ['Next run', <NextRun key="next" task={task} />],
-    ['Client', <Link key="client" to="/clients" search={{ client: task.client }} className="plain-link">{task.client}</Link>],
+    [
+      'Client',
+      <Link key="client" to="/clients" search={{ client: task.client }} className="plain-link">
+        {task.client}
+      </Link>,
+    ],
     ['Source', <code key="source">{sourceText(task.source)}</code>],
   ]
   if (task.source.exclude?.length) rows.push(['Exclude', <code key="exclude">{task.source.exclude.join(', ')}</code>])
   if (task.source.one_file_system) rows.push(['Other file systems', 'excluded'])
   if (task.source.exclude_snapshots) rows.push(['Snapshots', 'excluded, like images and mounts of containers'])
   rows.push(
-    ['Schedule', task.schedule ? <Link key="schedule" to="/schedules" search={{ schedule: task.schedule }} className="plain-link">{task.schedule}</Link> : 'manual runs only'],
+    [
+      'Schedule',
+      task.schedule ? (
+        <Link key="schedule" to="/schedules" search={{ schedule: task.schedule }} className="plain-link">
+          {task.schedule}
+        </Link>
+      ) : (
+        'manual runs only'
+      ),
+    ],
     ['Retention', retentionText(task.retention)],
     ['Runs on', task.nodes.join(', ') || 'chosen automatically'],
     ['Priority', String(task.priority)],
-    ['Attempts', task.retry.attempts > 1 ? `up to ${task.retry.attempts}, first retry after ${durationText(task.retry.pause || '1m')}, then doubling` : '1'],
+    [
+      'Attempts',
+      task.retry.attempts > 1
+        ? `up to ${task.retry.attempts}, first retry after ${durationText(task.retry.pause || '1m')}, then doubling`
+        : '1',
+    ],
     ['Maximum runtime', durationText(task.max_runtime) || 'no limit'],
     ['Maximum backup age', durationText(task.max_age) || 'from the schedule'],
   )
   if (task.bandwidth.length > 0) {
-    rows.push(['Bandwidth', task.bandwidth.map((b) => `${bytes(b.rate)}/s${b.from ? ` from ${b.from} to ${b.to} in ${zoneName(b.zone || 'UTC')}` : ''}`).join(', ')])
+    rows.push([
+      'Bandwidth',
+      task.bandwidth
+        .map((b) => `${bytes(b.rate)}/s${b.from ? ` from ${b.from} to ${b.to} in ${zoneName(b.zone || 'UTC')}` : ''}`)
+        .join(', '),
+    ])
   }
   if (task.pre.length > 0) rows.push(['Pre-backup command', <code key="pre">{task.pre.join(' ')}</code>])
   if (task.post.length > 0) rows.push(['Post-backup command', <code key="post">{task.post.join(' ')}</code>])

@@ -1,23 +1,23 @@
 import { Checkbox, SegmentedControl, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Task } from '../../api/types'
 import { FormDrawer } from '../../components/form/FormDrawer'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useScheduleNames, useTaskNames } from '../../components/form/names'
-import { notifySuccess } from '../../components/page/notify'
-import { retentionOf, retentionText } from './retention'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
-import { createTask } from './create'
-import { draftOf, emptyDraft, fieldProblems, lastingPaths, nameFor, type Draft } from './draft'
-import { fieldTexts, taskEdit } from './edit'
+import { notifySuccess } from '../../components/page/notify'
 import { ClientFolders } from './ClientFolders'
+import { createTask } from './create'
+import { type Draft, draftOf, emptyDraft, fieldProblems, lastingPaths, nameFor } from './draft'
+import { fieldTexts, taskEdit } from './edit'
 import { useReader } from './folders'
 import { MachineField } from './MachineField'
 import { PathChecks } from './PathChecks'
+import { retentionOf, retentionText } from './retention'
 import { useTask } from './TaskDrawer'
 import { advancedFields, Lines, TaskOptions } from './TaskOptions'
 
@@ -53,14 +53,19 @@ export interface PartProps {
 
 function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' | 'onClose'>) {
   const queries = useQueryClient()
-  const form = useDraft(`tasks/${task?.id ?? `new/${client}`}`, () => (task ? draftOf(task) : { ...emptyDraft, client }))
+  const form = useDraft(`tasks/${task?.id ?? `new/${client}`}`, () =>
+    task ? draftOf(task) : { ...emptyDraft, client },
+  )
   const { values: draft, set } = form
   const [tried, setTried] = useState(false)
   const [open, setOpen] = useState(task !== undefined)
   const { busy, problem, send } = useSend()
   const cannotRun = useDisabledReason('backups:run')
   const schedules = useScheduleNames().map((s) => s.value)
-  const defaultName = nameFor(draft, useTaskNames().map((t) => t.value))
+  const defaultName = nameFor(
+    draft,
+    useTaskNames().map((t) => t.value),
+  )
   const name = draft.name.trim() || (task?.name ?? defaultName)
   const missing = fieldProblems(draft)
   const errors: PartProps['errors'] = { ...problem?.fields, ...(tried && missing) }
@@ -70,8 +75,11 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
     setTried(true)
     if (Object.keys(missing).length > 0) return
     void send(async (requestKey) => {
-      const saved = await (task ? form.save(requestKey, taskEdit(task.id)) : createTask({ ...draft, name, run: draft.run && !cannotRun }, schedules, requestKey))
-      for (const noun of ['tasks', 'clients', 'schedules', 'backups'] as const) void queries.invalidateQueries({ queryKey: keys.all(noun) })
+      const saved = await (task
+        ? form.save(requestKey, taskEdit(task.id))
+        : createTask({ ...draft, name, run: draft.run && !cannotRun }, schedules, requestKey))
+      for (const noun of ['tasks', 'clients', 'schedules', 'backups'] as const)
+        void queries.invalidateQueries({ queryKey: keys.all(noun) })
       notifySuccess(`Task ${saved.name} ${task ? 'updated' : 'created'}.`)
       form.forget()
       onClose(saved.name)
@@ -85,7 +93,11 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
       {draft.client !== '' && (
         <>
           <SourceFields {...part} />
-          <details className="form-more" open={open || options.some((field) => errors[field])} onToggle={(e) => setOpen(e.currentTarget.open)}>
+          <details
+            className="form-more"
+            open={open || options.some((field) => errors[field])}
+            onToggle={(e) => setOpen(e.currentTarget.open)}
+          >
             <summary>
               Name, schedule and other options
               {!open && <span className="plan">{planOf(draft, name)}</span>}
@@ -94,10 +106,26 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
               <TaskOptions {...part} defaultName={defaultName} />
             </div>
           </details>
-          {!task && <Checkbox label="Start the first backup now" checked={draft.run && !cannotRun} disabled={cannotRun !== undefined} description={cannotRun} onChange={(e) => set({ run: e.currentTarget.checked })} />}
+          {!task && (
+            <Checkbox
+              label="Start the first backup now"
+              checked={draft.run && !cannotRun}
+              disabled={cannotRun !== undefined}
+              description={cannotRun}
+              onChange={(e) => set({ run: e.currentTarget.checked })}
+            />
+          )}
         </>
       )}
-      <FormFoot verb={task ? 'Save' : 'Create task'} busy={busy} problem={problem} fields={[...shown, ...options]} draft={form} texts={fieldTexts} onCancel={() => onClose()} />
+      <FormFoot
+        verb={task ? 'Save' : 'Create task'}
+        busy={busy}
+        problem={problem}
+        fields={[...shown, ...options]}
+        draft={form}
+        texts={fieldTexts}
+        onCancel={() => onClose()}
+      />
     </form>
   )
 }
@@ -125,14 +153,41 @@ function SourceFields({ draft, set, errors, task }: PartProps) {
       {draft.kind === 'paths' ? (
         <>
           {reader && <ClientFolders key={draft.client} reader={reader} draft={draft} set={set} task={task} />}
-          <Lines label="Paths" note="The chosen folders. You can also type absolute paths, one per line." value={draft.paths} onChange={(text) => set({ paths: text })} error={errors.paths ?? errors.source} />
+          <Lines
+            label="Paths"
+            note="The chosen folders. You can also type absolute paths, one per line."
+            value={draft.paths}
+            onChange={(text) => set({ paths: text })}
+            error={errors.paths ?? errors.source}
+          />
           {reader && <PathChecks reader={reader} paths={lastingPaths(draft)} />}
         </>
       ) : (
         <>
-          <Checkbox label="Run in a shell" description="For pipes such as “pg_dump shop | gzip”." checked={draft.shell} onChange={(e) => set({ shell: e.currentTarget.checked })} />
-          <Lines label="Command" note={draft.shell ? 'A shell script. The backup fails if any part of a pipe fails.' : 'The program and its arguments, one per line.'} value={draft.command} onChange={(command) => set({ command })} error={errors.command ?? errors.source} />
-          <TextInput label="File name" description="Name of the output in the backup." placeholder="db.sql" value={draft.file} onChange={(e) => set({ file: e.currentTarget.value })} />
+          <Checkbox
+            label="Run in a shell"
+            description="For pipes such as “pg_dump shop | gzip”."
+            checked={draft.shell}
+            onChange={(e) => set({ shell: e.currentTarget.checked })}
+          />
+          <Lines
+            label="Command"
+            note={
+              draft.shell
+                ? 'A shell script. The backup fails if any part of a pipe fails.'
+                : 'The program and its arguments, one per line.'
+            }
+            value={draft.command}
+            onChange={(command) => set({ command })}
+            error={errors.command ?? errors.source}
+          />
+          <TextInput
+            label="File name"
+            description="Name of the output in the backup."
+            placeholder="db.sql"
+            value={draft.file}
+            onChange={(e) => set({ file: e.currentTarget.value })}
+          />
         </>
       )}
     </>

@@ -1,11 +1,11 @@
 import { Checkbox, MultiSelect, Select, Textarea, TextInput } from '@mantine/core'
-import { useState, type ReactNode } from 'react'
-import { sentence } from '../../text/format'
+import { type ReactNode, useState } from 'react'
 import { useNodeNames, useScheduleNames } from '../../components/form/names'
 import { NextRuns, PreviewRuns } from '../../components/runs/NextRuns'
-import { retentionOf, rules } from './retention'
+import { sentence } from '../../text/format'
 import { hasTimedLimits, nightly } from './draft'
 import { KeptList } from './RetentionPreview'
+import { retentionOf, rules } from './retention'
 import type { PartProps } from './TaskForm'
 
 /** Everything about a task that has a sensible default. */
@@ -24,7 +24,12 @@ export function TaskOptions(part: PartProps & { defaultName: string }) {
       />
       {draft.kind === 'paths' && (
         <>
-          <Lines label="Exclude" note="Whole paths, or patterns as in .gitignore, one per line." value={draft.exclude} onChange={(exclude) => set({ exclude })} />
+          <Lines
+            label="Exclude"
+            note="Whole paths, or patterns as in .gitignore, one per line."
+            value={draft.exclude}
+            onChange={(exclude) => set({ exclude })}
+          />
           <Checkbox
             label="Stay on one file system"
             description="Excludes other file systems that are mounted below the paths."
@@ -73,7 +78,16 @@ interface LinesProps {
 /** A text field with one entry per line. */
 export function Lines({ label, note, value, onChange, error }: LinesProps) {
   return (
-    <Textarea label={label} description={note} classNames={{ input: 'mono-input' }} rows={3} value={value} onChange={(e) => onChange(e.currentTarget.value)} error={error} spellCheck={false} />
+    <Textarea
+      label={label}
+      description={note}
+      classNames={{ input: 'mono-input' }}
+      rows={3}
+      value={value}
+      onChange={(e) => onChange(e.currentTarget.value)}
+      error={error}
+      spellCheck={false}
+    />
   )
 }
 
@@ -93,7 +107,11 @@ function ScheduleSection({ draft, set, errors }: PartProps) {
         clearButtonProps={{ 'aria-label': 'No schedule' }}
         searchable
       />
-      {draft.schedule === nightly.name && isNew ? <PreviewRuns input={nightly} /> : draft.schedule && <NextRuns schedule={draft.schedule} />}
+      {draft.schedule === nightly.name && isNew ? (
+        <PreviewRuns input={nightly} />
+      ) : (
+        draft.schedule && <NextRuns schedule={draft.schedule} />
+      )}
     </Section>
   )
 }
@@ -109,7 +127,9 @@ function RetentionSection({ draft, set, errors, task }: PartProps) {
             label={rule === 'last' ? 'Latest' : sentence(rule)}
             inputMode="numeric"
             value={draft.retention[rule]}
-            onChange={(e) => set({ retention: { ...draft.retention, [rule]: e.currentTarget.value.replace(/\D/g, '') } })}
+            onChange={(e) =>
+              set({ retention: { ...draft.retention, [rule]: e.currentTarget.value.replace(/\D/g, '') } })
+            }
           />
         ))}
       </div>
@@ -120,33 +140,98 @@ function RetentionSection({ draft, set, errors, task }: PartProps) {
 }
 
 /** The fields of the section that is folded at first. An error in one of them unfolds it. */
-export const advancedFields = ['nodes', 'priority', 'retry', 'max_runtime', 'max_age', 'rate', 'bandwidth', 'pre', 'post', 'command_user']
+export const advancedFields = [
+  'nodes',
+  'priority',
+  'retry',
+  'max_runtime',
+  'max_age',
+  'rate',
+  'bandwidth',
+  'pre',
+  'post',
+  'command_user',
+]
 
 function AdvancedSection({ draft, set, errors, task }: PartProps) {
   const nodes = useNodeNames()
   const [open, setOpen] = useState(false)
   const hasError = advancedFields.some((field) => errors[field])
-  const entry = (key: 'priority' | 'attempts' | 'pause' | 'max_runtime' | 'max_age' | 'rate', label: string, placeholder: string, error?: string) => (
-    <TextInput label={label} placeholder={placeholder} value={draft[key]} onChange={(e) => set({ [key]: e.currentTarget.value })} error={error} spellCheck={false} autoComplete="off" />
+  const entry = (
+    key: 'priority' | 'attempts' | 'pause' | 'max_runtime' | 'max_age' | 'rate',
+    label: string,
+    placeholder: string,
+    error?: string,
+  ) => (
+    <TextInput
+      label={label}
+      placeholder={placeholder}
+      value={draft[key]}
+      onChange={(e) => set({ [key]: e.currentTarget.value })}
+      error={error}
+      spellCheck={false}
+      autoComplete="off"
+    />
   )
   return (
     <details className="form-more" open={open || hasError} onToggle={(e) => setOpen(e.currentTarget.open)}>
       <summary>Nodes, limits and commands</summary>
       <div className="dialog">
-        <MultiSelect label="Runs on" placeholder={draft.nodes.length === 0 ? 'Any backup manager' : undefined} data={nodes.map((n) => n.value)} value={draft.nodes} onChange={(values) => set({ nodes: values })} error={errors.nodes} searchable hidePickedOptions />
+        <MultiSelect
+          label="Runs on"
+          placeholder={draft.nodes.length === 0 ? 'Any backup manager' : undefined}
+          data={nodes.map((n) => n.value)}
+          value={draft.nodes}
+          onChange={(values) => set({ nodes: values })}
+          error={errors.nodes}
+          searchable
+          hidePickedOptions
+        />
         <div className="form-row">
           {entry('priority', 'Priority', '-100 to 100', errors.priority)}
           {entry('attempts', 'Attempts', '1', errors.retry)}
           {entry('pause', 'Retry delay', '1m')}
           {entry('max_runtime', 'Maximum runtime', '6h', errors.max_runtime)}
           {entry('max_age', 'Maximum backup age', 'From schedule', errors.max_age)}
-          {task && hasTimedLimits(task) ? null : entry('rate', 'Bandwidth (MiB/s)', 'No limit', errors.rate ?? errors.bandwidth)}
+          {task && hasTimedLimits(task)
+            ? null
+            : entry('rate', 'Bandwidth (MiB/s)', 'No limit', errors.rate ?? errors.bandwidth)}
         </div>
-        {task && hasTimedLimits(task) && <p className="cell-muted">This task has bandwidth limits by time of day. Use “bcm task update” to change them.</p>}
-        <Lines label="Pre-backup command" note="If it fails, the backup fails. One argument per line." value={draft.pre} onChange={(pre) => set({ pre })} error={errors.pre} />
-        <Lines label="Post-backup command" note="Runs even if the backup fails. One argument per line." value={draft.post} onChange={(post) => set({ post })} error={errors.post} />
-        <TextInput label="Run commands as" description="A user on the backup manager, such as postgres." placeholder="User of the agent" value={draft.command_user} onChange={(e) => set({ command_user: e.currentTarget.value })} error={errors.command_user} spellCheck={false} autoComplete="off" />
-        {task && (task.secrets ?? []).length > 0 && <p className="cell-muted">Secrets available to the commands: {task.secrets!.join(', ')}. Use “bcm task update --secret” to change them.</p>}
+        {task && hasTimedLimits(task) && (
+          <p className="cell-muted">
+            This task has bandwidth limits by time of day. Use “bcm task update” to change them.
+          </p>
+        )}
+        <Lines
+          label="Pre-backup command"
+          note="If it fails, the backup fails. One argument per line."
+          value={draft.pre}
+          onChange={(pre) => set({ pre })}
+          error={errors.pre}
+        />
+        <Lines
+          label="Post-backup command"
+          note="Runs even if the backup fails. One argument per line."
+          value={draft.post}
+          onChange={(post) => set({ post })}
+          error={errors.post}
+        />
+        <TextInput
+          label="Run commands as"
+          description="A user on the backup manager, such as postgres."
+          placeholder="User of the agent"
+          value={draft.command_user}
+          onChange={(e) => set({ command_user: e.currentTarget.value })}
+          error={errors.command_user}
+          spellCheck={false}
+          autoComplete="off"
+        />
+        {task && (task.secrets ?? []).length > 0 && (
+          <p className="cell-muted">
+            Secrets available to the commands: {task.secrets!.join(', ')}. Use “bcm task update --secret” to change
+            them.
+          </p>
+        )}
       </div>
     </details>
   )

@@ -1,21 +1,21 @@
 import { useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, thenByName, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason } from '../../api/session'
 import type { Task } from '../../api/types'
-import { Action } from '../../components/page/Action'
+import { RemoveDialog } from '../../components/dialog/RemoveDialog'
+import { useClientNames, useScheduleNames } from '../../components/form/names'
+import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
-import { Empty } from '../../components/page/Empty'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { IconPlus } from '../../components/icons'
-import { useClientNames, useScheduleNames } from '../../components/form/names'
+import { Action } from '../../components/page/Action'
+import { Empty } from '../../components/page/Empty'
+import { Page } from '../../components/page/Page'
+import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { ownedByCluster, refOf } from '../../components/sesam/origin'
-import { Page } from '../../components/page/Page'
-import { RemoveDialog } from '../../components/dialog/RemoveDialog'
-import { useSearchState } from '../../components/page/useSearchState'
 import { TaskCard, taskColumns } from './columns'
 import { useFollowLast, useRun, useSetEnabled } from './hooks'
 import { switches, taskSearch } from './search'
@@ -41,7 +41,8 @@ const listing: Listing<Task, Params> = {
     anyOf(p.schedule, task.schedule ?? '') &&
     anyOf(p.origin, task.origin) &&
     hasText(p.q, task.name, task.id, task.client),
-  moves: (a, b) => a.name !== b.name || a.enabled !== b.enabled || a.schedule !== b.schedule || a.priority !== b.priority,
+  moves: (a, b) =>
+    a.name !== b.name || a.enabled !== b.enabled || a.schedule !== b.schedule || a.priority !== b.priority,
 }
 
 const noSelection: ReadonlySet<string> = new Set()
@@ -82,15 +83,31 @@ export function TasksPage() {
       fills
     >
       <div className="card card-fills">
-        <FilterBar hint="Name, client or ID" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
+        <FilterBar
+          hint="Name, client or ID"
+          text={q}
+          onText={(text) => setSearch({ q: text })}
+          filtered={filtered}
+          onClear={clear}
+        >
           <Filter
             name="State"
             values={enabled}
             choices={switches.map((value) => ({ value, label: value === 'true' ? 'Enabled' : 'Disabled' }))}
             onChange={(values) => setSearch({ enabled: switches.filter((s) => values.includes(s)) })}
           />
-          <Filter name="Client" values={client} choices={useClientNames('all')} onChange={(values) => setSearch({ client: values })} />
-          <Filter name="Schedule" values={schedule} choices={useScheduleNames()} onChange={(values) => setSearch({ schedule: values })} />
+          <Filter
+            name="Client"
+            values={client}
+            choices={useClientNames('all')}
+            onChange={(values) => setSearch({ client: values })}
+          />
+          <Filter
+            name="Schedule"
+            values={schedule}
+            choices={useScheduleNames()}
+            onChange={(values) => setSearch({ schedule: values })}
+          />
           <OriginFilter values={origin} onChange={setSearch} />
         </FilterBar>
         <DataGrid
@@ -114,7 +131,10 @@ export function TasksPage() {
           }
         />
         <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
-          <BulkAction onClick={() => void run(chosen.map((task) => task.id)).then(() => setSelected(noSelection))} disabledReason={cannotRun}>
+          <BulkAction
+            onClick={() => void run(chosen.map((task) => task.id)).then(() => setSelected(noSelection))}
+            disabledReason={cannotRun}
+          >
             Run now
           </BulkAction>
           {changeable.length > 0 && (
@@ -141,7 +161,11 @@ export function TasksPage() {
           setSearch({ task: '' }) // the drawer must not request a removed task
         }}
       />
-      <TaskFormDrawer task={search.edit} client={search.of} onClose={(name) => setSearch({ edit: '', of: '', task: name ?? search.task }, { push: true })} />
+      <TaskFormDrawer
+        task={search.edit}
+        client={search.of}
+        onClose={(name) => setSearch({ edit: '', of: '', task: name ?? search.task }, { push: true })}
+      />
       <RemoveDialog
         noun="tasks"
         one="task"

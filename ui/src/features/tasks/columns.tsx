@@ -1,15 +1,15 @@
 import { Link } from '@tanstack/react-router'
 import type { Task } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
-import type { Column } from '../../components/list/DataGrid'
 import { IconTasks } from '../../components/icons'
+import type { Column } from '../../components/list/DataGrid'
+import { Ago } from '../../components/page/Ago'
 import { OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
-import { retentionText } from './retention'
 import { StateBadge } from '../../components/status/StateBadge'
 import { backupLook, switchStates } from '../../components/status/states'
 import { sourceText } from './draft'
 import { useLastBackup, useNextRun } from './hooks'
+import { retentionText } from './retention'
 
 const none = <span className="cell-muted">–</span>
 
@@ -63,8 +63,19 @@ export const taskColumns: Column<Task>[] = [
   { id: 'last', title: 'Last result', essential: true, width: '200px', cell: (task) => <LastResult task={task} /> },
   { id: 'next', title: 'Next run', essential: true, width: '92px', cell: (task) => <NextRun task={task} /> },
   { id: 'client', title: 'Client', width: 'minmax(90px, 0.8fr)', sort: 'client', cell: (task) => task.client },
-  { id: 'source', title: 'Source', width: 'minmax(130px, 1.2fr)', cell: (task) => <span className="cell-mono">{sourceText(task.source)}</span> },
-  { id: 'schedule', title: 'Schedule', width: 'minmax(90px, 0.8fr)', sort: 'schedule', cell: (task) => task.schedule ?? none },
+  {
+    id: 'source',
+    title: 'Source',
+    width: 'minmax(130px, 1.2fr)',
+    cell: (task) => <span className="cell-mono">{sourceText(task.source)}</span>,
+  },
+  {
+    id: 'schedule',
+    title: 'Schedule',
+    width: 'minmax(90px, 0.8fr)',
+    sort: 'schedule',
+    cell: (task) => task.schedule ?? none,
+  },
   {
     id: 'retention',
     title: 'Retention',

@@ -2,7 +2,7 @@ import { api, must } from '../../api/client'
 import { asProblem, Problem } from '../../api/problem'
 import type { Task } from '../../api/types'
 import { notifyError } from '../../components/page/notify'
-import { inputOf, nightly, type Draft } from './draft'
+import { type Draft, inputOf, nightly } from './draft'
 
 /**
  * Creates an object that the task needs. Others may have created it in the meantime. If its
@@ -15,7 +15,12 @@ async function need(field: string, create: Promise<unknown>) {
     const { status, message, code, requestId, fields } = asProblem(thrown)
     if (status === 409) return
     if (!fields.name) throw thrown
-    throw new Problem(status, { detail: message, code, request_id: requestId, errors: [{ field, message: fields.name }] })
+    throw new Problem(status, {
+      detail: message,
+      code,
+      request_id: requestId,
+      errors: [{ field, message: fields.name }],
+    })
   }
 }
 
@@ -25,11 +30,15 @@ async function need(field: string, create: Promise<unknown>) {
  */
 export async function createTask(draft: Draft, schedules: readonly string[], key: string): Promise<Task> {
   const headers = (step: string) => ({ 'Bcm-Request-Id': `${key}-${step}` })
-  if (draft.new_client) await need('client', must(api.POST('/v1/clients', { body: { name: draft.client }, headers: headers('client') })))
-  if (draft.schedule === nightly.name && !schedules.includes(nightly.name)) await need('schedule', must(api.POST('/v1/schedules', { body: nightly, headers: headers('schedule') })))
+  if (draft.new_client)
+    await need('client', must(api.POST('/v1/clients', { body: { name: draft.client }, headers: headers('client') })))
+  if (draft.schedule === nightly.name && !schedules.includes(nightly.name))
+    await need('schedule', must(api.POST('/v1/schedules', { body: nightly, headers: headers('schedule') })))
   const task = await must(api.POST('/v1/tasks', { body: inputOf(draft), headers: headers('task') }))
   if (draft.run) {
-    await must(api.POST('/v1/backups', { body: { task: task.id }, headers: headers('backup') })).catch((thrown: unknown) => notifyError(`Task ${task.name} was created, but its backup did not start`, thrown))
+    await must(api.POST('/v1/backups', { body: { task: task.id }, headers: headers('backup') })).catch(
+      (thrown: unknown) => notifyError(`Task ${task.name} was created, but its backup did not start`, thrown),
+    )
   }
   return task
 }

@@ -2,7 +2,7 @@ import type { ScheduleInput, Task, TaskInput } from '../../api/types'
 import { apiDuration, shortDuration } from '../../text/durations'
 import { limitOf, limitProblem, limitText, mebibyte, zone } from '../../text/format'
 import { changed, lines } from '../../text/lines'
-import { retentionOf, retentionTyped, type RuleName } from './retention'
+import { type RuleName, retentionOf, retentionTyped } from './retention'
 
 /** The form fields of a task. */
 export interface Draft {
@@ -127,7 +127,10 @@ export function inputOf(draft: Draft): TaskInput {
   const source =
     draft.kind === 'paths'
       ? filesOf(draft)
-      : { ...(draft.shell ? { command: [draft.command.trim()], shell: true } : { command: lines(draft.command) }), ...(draft.file.trim() && { name: draft.file.trim() }) }
+      : {
+          ...(draft.shell ? { command: [draft.command.trim()], shell: true } : { command: lines(draft.command) }),
+          ...(draft.file.trim() && { name: draft.file.trim() }),
+        }
   const attempts = Number(draft.attempts) || 0
   const rate = limitOf(draft.rate, mebibyte)
   return {

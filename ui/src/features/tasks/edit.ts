@@ -2,7 +2,7 @@ import { api, must } from '../../api/client'
 import type { Task } from '../../api/types'
 import type { FieldTexts } from '../../components/form/ConflictQuestion'
 import type { Edit } from '../../components/form/edit'
-import { changeOf, draftOf, hasTimedLimits, type Draft } from './draft'
+import { changeOf, type Draft, draftOf, hasTimedLimits } from './draft'
 
 /** Returns how the form changes a task. */
 export function taskEdit(id: string): Edit<Draft, Task, Task> {
@@ -16,7 +16,8 @@ export function taskEdit(id: string): Edit<Draft, Task, Task> {
       const body = changeOf(before, { ...after, name: after.name.trim() || current.name })
       if (hasTimedLimits(current)) delete body.bandwidth // the form can't show limits by time of day
 
-      return must(api.PATCH('/v1/tasks/{task}', { params, body, headers })) as Promise<Task> // must throws if it needs an approval
+      // Must throws if it needs an approval.
+      return must(api.PATCH('/v1/tasks/{task}', { params, body, headers })) as Promise<Task>
     },
   }
 }

@@ -17,7 +17,10 @@ export function useReader(draft: Draft): Reader | undefined {
   return node && { node: node.name }
 }
 
-/** Whether backup managers read the files of the client, since its machine has no agent. Undefined while that is unknown. */
+/**
+ * Whether backup managers read the files of the client, since its machine has no agent. Undefined
+ * while that is unknown.
+ */
 export function useHasNoAgent(draft: Draft): boolean | undefined {
   const { client, new_client: isNew } = draft
   const { data, isError } = useQuery({

@@ -5,10 +5,10 @@ import { live } from '../../api/live'
 import { keys } from '../../api/queries'
 import type { Backup, Task } from '../../api/types'
 import { useSchedules } from '../../components/form/names'
-import { plural } from '../../text/format'
 import { each } from '../../components/page/notify'
-import { isRemote } from '../../components/sesam/origin'
 import { isLive } from '../../components/runs/run'
+import { isRemote } from '../../components/sesam/origin'
+import { plural } from '../../text/format'
 
 const lastKey = ({ task, origin }: Pick<Backup, 'task' | 'origin'>) => ['backups', 'last', origin, task] as const
 
@@ -38,7 +38,9 @@ export function useFollowLast() {
         for (const change of batch) {
           if (change.topic !== 'backups' || change.kind !== 'changed') continue
           const backup = change.object as Backup
-          client.setQueryData<Backup | null>(lastKey(backup), (was) => (was !== undefined && newer(was, backup) ? backup : was))
+          client.setQueryData<Backup | null>(lastKey(backup), (was) =>
+            was !== undefined && newer(was, backup) ? backup : was,
+          )
         }
       }),
     [client],
@@ -71,7 +73,11 @@ export function useSetEnabled() {
 export function useRun() {
   const client = useQueryClient()
   return async (tasks: string[]): Promise<string[]> => {
-    const failed = await each(tasks, (n) => `${plural(n, 'backup')} started.`, (task) => must(api.POST('/v1/backups', { body: { task } })))
+    const failed = await each(
+      tasks,
+      (n) => `${plural(n, 'backup')} started.`,
+      (task) => must(api.POST('/v1/backups', { body: { task } })),
+    )
     await client.invalidateQueries({ queryKey: keys.all('backups') })
     return failed
   }

@@ -31,5 +31,8 @@ export function retentionOf(typed: Record<RuleName, string>): Retention {
 
 /** Converts a retention to form fields. */
 export function retentionTyped(retention: Retention | undefined): Record<RuleName, string> {
-  return Object.fromEntries(rules.map((rule) => [rule, retention?.[rule] ? String(retention[rule]) : ''])) as Record<RuleName, string>
+  return Object.fromEntries(rules.map((rule) => [rule, retention?.[rule] ? String(retention[rule]) : ''])) as Record<
+    RuleName,
+    string
+  >
 }

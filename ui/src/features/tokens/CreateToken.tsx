@@ -1,16 +1,16 @@
 import { Select, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
-import { useMe, useDisabledReason } from '../../api/session'
+import { useDisabledReason, useMe } from '../../api/session'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
-import { JoinForm } from '../../components/nodes/JoinForm'
 import { useUserNames } from '../../components/form/names'
-import { SecretOnce } from '../../components/page/Secret'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
+import { JoinForm } from '../../components/nodes/JoinForm'
+import { SecretOnce } from '../../components/page/Secret'
 
 interface Props {
   /** The type of token to create. The dialog is open while this is set. */
@@ -21,7 +21,13 @@ interface Props {
 /** Creates a token and shows it once. */
 export function CreateToken({ kind, onClose }: Props) {
   return (
-    <Modal opened={kind !== undefined} onClose={onClose} title={kind === 'api' ? 'Create API token' : 'Create join token'} size={520} closeOnClickOutside={false}>
+    <Modal
+      opened={kind !== undefined}
+      onClose={onClose}
+      title={kind === 'api' ? 'Create API token' : 'Create join token'}
+      size={520}
+      closeOnClickOutside={false}
+    >
       {kind === 'join' && <JoinForm onClose={onClose} />}
       {kind === 'api' && <Api onClose={onClose} />}
     </Modal>
@@ -53,16 +59,54 @@ function Api({ onClose }: { onClose: () => void }) {
       setToken(made.token)
     })
   }
-  if (token) return <SecretOnce label={`API token for ${user}`} text={token} note="Programs send it in the header “Authorization: Bearer …”. The bcm command reads it from BCM_TOKEN." onClose={onClose} />
+  if (token)
+    return (
+      <SecretOnce
+        label={`API token for ${user}`}
+        text={token}
+        note="Programs send it in the header “Authorization: Bearer …”. The bcm command reads it from BCM_TOKEN."
+        onClose={onClose}
+      />
+    )
   return (
     <form className="dialog" onSubmit={submit}>
-      <TextInput label="Description" placeholder="Optional" value={name} onChange={(event) => form.set({ name: event.currentTarget.value })} error={problem?.fields.name} autoComplete="off" data-autofocus />
+      <TextInput
+        label="Description"
+        placeholder="Optional"
+        value={name}
+        onChange={(event) => form.set({ name: event.currentTarget.value })}
+        error={problem?.fields.name}
+        autoComplete="off"
+        data-autofocus
+      />
       <div className="form-row">
-        <Select label="User" data={[...new Set([me, ...users.map((u) => u.value)])]} value={user} onChange={(value) => form.set({ user: value ?? me })} searchable error={problem?.fields.user} />
-        <Select label="Valid for" data={apiTimes} value={ttl} onChange={(value) => form.set({ ttl: value ?? '720h' })} error={problem?.fields.ttl} />
+        <Select
+          label="User"
+          data={[...new Set([me, ...users.map((u) => u.value)])]}
+          value={user}
+          onChange={(value) => form.set({ user: value ?? me })}
+          searchable
+          error={problem?.fields.user}
+        />
+        <Select
+          label="Valid for"
+          data={apiTimes}
+          value={ttl}
+          onChange={(value) => form.set({ ttl: value ?? '720h' })}
+          error={problem?.fields.ttl}
+        />
       </div>
-      <p className="cell-muted">The token has the rights of the user. It stops working when the user is disabled or removed.</p>
-      <FormFoot verb="Create" busy={busy} problem={problem} fields={['name', 'user', 'ttl']} draft={form} onCancel={onClose} />
+      <p className="cell-muted">
+        The token has the rights of the user. It stops working when the user is disabled or removed.
+      </p>
+      <FormFoot
+        verb="Create"
+        busy={busy}
+        problem={problem}
+        fields={['name', 'user', 'ttl']}
+        draft={form}
+        onCancel={onClose}
+      />
     </form>
   )
 }

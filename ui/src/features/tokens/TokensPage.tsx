@@ -2,26 +2,26 @@ import { SegmentedControl } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { useList, type Listing } from '../../api/list'
+import { type Listing, useList } from '../../api/list'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { APIToken, JoinToken } from '../../api/types'
-import { Action } from '../../components/page/Action'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { BulkAction, BulkBar } from '../../components/list/BulkBar'
-import { DataGrid, type Column } from '../../components/list/DataGrid'
-import { Code, Details } from '../../components/page/Details'
 import { Drawer } from '../../components/dialog/Dialog'
-import { Empty } from '../../components/page/Empty'
-import { FilterBar } from '../../components/list/FilterBar'
-import { dateTime, plural } from '../../text/format'
-import { roleList } from '../../components/nodes/roles'
 import { IconPlus } from '../../components/icons'
+import { BulkAction, BulkBar } from '../../components/list/BulkBar'
+import { type Column, DataGrid } from '../../components/list/DataGrid'
+import { FilterBar } from '../../components/list/FilterBar'
+import { roleList } from '../../components/nodes/roles'
+import { Action } from '../../components/page/Action'
+import { Code, Details } from '../../components/page/Details'
+import { Empty } from '../../components/page/Empty'
 import { each } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
-import { apiColumns, joinColumns, TokenBadge, TokenCard, tokenName } from './columns'
+import { dateTime, plural } from '../../text/format'
 import { CreateToken } from './CreateToken'
+import { apiColumns, joinColumns, TokenBadge, TokenCard, tokenName } from './columns'
 import { tokenSearch } from './search'
 
 type Kind = 'join' | 'api'
@@ -40,7 +40,10 @@ const listings: Record<Kind, Listing<Token, Params>> = {
   api: { ...rules, noun: 'api-tokens', fetch: (query) => must(api.GET('/v1/api-tokens', { params: { query } })) },
 }
 const columns = { join: joinColumns as Column<Token>[], api: apiColumns as Column<Token>[] }
-const about = { join: 'Join tokens let new nodes join the grid', api: 'API tokens let programs act on behalf of a user' }
+const about = {
+  join: 'Join tokens let new nodes join the grid',
+  api: 'API tokens let programs act on behalf of a user',
+}
 const noSelection: ReadonlySet<string> = new Set()
 
 /** Lists join tokens and API tokens. */
@@ -74,7 +77,10 @@ export function TokensPage() {
       fills
     >
       <Tokens key={kind} kind={kind} onMake={add} verb={verb} />
-      <CreateToken kind={search.edit === '?' ? kind : undefined} onClose={() => setSearch({ edit: '' }, { push: true })} />
+      <CreateToken
+        kind={search.edit === '?' ? kind : undefined}
+        onClose={() => setSearch({ edit: '' }, { push: true })}
+      />
     </Page>
   )
 }
@@ -82,7 +88,10 @@ export function TokensPage() {
 function Tokens({ kind, verb, onMake }: { kind: Kind; verb: string; onMake: () => void }) {
   const [search, setSearch] = useSearchState(tokenSearch)
   const { q, show, sort } = search
-  const params = useMemo(() => ({ q: q || undefined, ...(show === 'good' && { revoked: ['false'] }), sort }), [q, show, sort])
+  const params = useMemo(
+    () => ({ q: q || undefined, ...(show === 'good' && { revoked: ['false'] }), sort }),
+    [q, show, sort],
+  )
   const list = useList(listings[kind], params)
   const cannotWrite = useDisabledReason('tokens:write')
   const [selected, setSelected] = useState(noSelection)
@@ -93,7 +102,13 @@ function Tokens({ kind, verb, onMake }: { kind: Kind; verb: string; onMake: () =
   const clear = () => setSearch({ q: '', show: 'good' })
   return (
     <div className="card card-fills">
-      <FilterBar hint="Description or ID" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
+      <FilterBar
+        hint="Description or ID"
+        text={q}
+        onText={(text) => setSearch({ q: text })}
+        filtered={filtered}
+        onClear={clear}
+      >
         <SegmentedControl
           size="xs"
           aria-label="Revocation"
@@ -126,7 +141,11 @@ function Tokens({ kind, verb, onMake }: { kind: Kind; verb: string; onMake: () =
         }
       />
       <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
-        <BulkAction danger onClick={() => setRevoking(chosen)} disabledReason={chosen.length === 0 ? 'The selected tokens are already revoked.' : cannotWrite}>
+        <BulkAction
+          danger
+          onClick={() => setRevoking(chosen)}
+          disabledReason={chosen.length === 0 ? 'The selected tokens are already revoked.' : cannotWrite}
+        >
           Revoke
         </BulkAction>
       </BulkBar>
@@ -138,26 +157,60 @@ function Tokens({ kind, verb, onMake }: { kind: Kind; verb: string; onMake: () =
           setOpened(undefined)
         }}
       />
-      <RevokeDialog kind={kind} tokens={revoking} onClose={() => setRevoking([])} onDone={(failed) => setSelected(new Set(failed))} />
+      <RevokeDialog
+        kind={kind}
+        tokens={revoking}
+        onClose={() => setRevoking([])}
+        onDone={(failed) => setSelected(new Set(failed))}
+      />
     </div>
   )
 }
 
-function TokenDrawer({ token, onClose, onRevoke }: { token: Token | undefined; onClose: () => void; onRevoke: (token: Token) => void }) {
+function TokenDrawer({
+  token,
+  onClose,
+  onRevoke,
+}: {
+  token: Token | undefined
+  onClose: () => void
+  onRevoke: (token: Token) => void
+}) {
   const cannotWrite = useDisabledReason('tokens:write')
   return (
-    <Drawer opened={token !== undefined} onClose={onClose} size={470} title={<span className="drawer-title">{token && <>{tokenName(token)} <TokenBadge token={token} /></>}</span>}>
+    <Drawer
+      opened={token !== undefined}
+      onClose={onClose}
+      size={470}
+      title={
+        <span className="drawer-title">
+          {token && (
+            <>
+              {tokenName(token)} <TokenBadge token={token} />
+            </>
+          )}
+        </span>
+      }
+    >
       {token && (
         <div className="drawer">
           <div className="drawer-actions">
-            <Action variant="subtle" color="danger" onClick={() => onRevoke(token)} disabledReason={token.revoked ? 'Already revoked.' : cannotWrite}>
+            <Action
+              variant="subtle"
+              color="danger"
+              onClick={() => onRevoke(token)}
+              disabledReason={token.revoked ? 'Already revoked.' : cannotWrite}
+            >
               Revoke…
             </Action>
           </div>
           <Details
             rows={[
               ...('roles' in token
-                ? ([['Roles', roleList(token.roles)], ['Used', `${token.used} of ${token.uses}`]] as [string, string][])
+                ? ([
+                    ['Roles', roleList(token.roles)],
+                    ['Used', `${token.used} of ${token.uses}`],
+                  ] as [string, string][])
                 : ([['User', token.user]] as [string, string][])),
               ['Expires', token.expires_at ? dateTime(token.expires_at) : 'never'],
               ['Created', dateTime(token.created_at)],
@@ -186,15 +239,30 @@ function RevokeDialog({ kind, tokens, onClose, onDone }: RevokeProps) {
       (n) => `${plural(n, 'token')} revoked.`,
       (token) => {
         const params = { params: { path: { token } } }
-        return must(kind === 'join' ? api.DELETE('/v1/join-tokens/{token}', params) : api.DELETE('/v1/api-tokens/{token}', params))
+        return must(
+          kind === 'join'
+            ? api.DELETE('/v1/join-tokens/{token}', params)
+            : api.DELETE('/v1/api-tokens/{token}', params),
+        )
       },
     )
     await queries.invalidateQueries({ queryKey: keys.all(kind === 'join' ? 'join-tokens' : 'api-tokens') })
     onDone(failed)
   }
   return (
-    <ConfirmTyped opened={tokens.length > 0} onClose={onClose} title={`Revoke ${tokens.length === 1 ? tokenName(tokens[0]!) : plural(tokens.length, 'token')}?`} verb="Revoke" onConfirm={confirm}>
-      <p>{kind === 'join' ? 'No more nodes can join with it. Nodes that have already joined stay.' : 'Programs that use it lose access immediately.'} This can’t be undone.</p>
+    <ConfirmTyped
+      opened={tokens.length > 0}
+      onClose={onClose}
+      title={`Revoke ${tokens.length === 1 ? tokenName(tokens[0]!) : plural(tokens.length, 'token')}?`}
+      verb="Revoke"
+      onConfirm={confirm}
+    >
+      <p>
+        {kind === 'join'
+          ? 'No more nodes can join with it. Nodes that have already joined stay.'
+          : 'Programs that use it lose access immediately.'}{' '}
+        This can’t be undone.
+      </p>
     </ConfirmTyped>
   )
 }

@@ -1,8 +1,8 @@
 import type { APIToken, JoinToken } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
+import { useNow } from '../../components/hooks'
 import type { Column } from '../../components/list/DataGrid'
 import { roleList } from '../../components/nodes/roles'
-import { useNow } from '../../components/hooks'
+import { Ago } from '../../components/page/Ago'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, tokenStates } from '../../components/status/states'
 import { tokenState } from './state'
@@ -27,22 +27,66 @@ const name = <T extends APIToken | JoinToken>(): Column<T> => ({
   sort: 'name',
   cell: (token) => (token.name ? <b>{token.name}</b> : <span className="cell-muted">{tokenName(token)}</span>),
 })
-const state = <T extends APIToken | JoinToken>(): Column<T> => ({ id: 'state', title: 'State', width: '112px', cell: (token) => <TokenBadge token={token} /> })
+const state = <T extends APIToken | JoinToken>(): Column<T> => ({
+  id: 'state',
+  title: 'State',
+  width: '112px',
+  cell: (token) => <TokenBadge token={token} />,
+})
 const times = <T extends APIToken | JoinToken>(): Column<T>[] => [
-  { id: 'expires', title: 'Expires', width: '100px', sort: 'expires_at', cell: (token) => <span className="cell-number"><Ends at={token.expires_at} /></span> },
-  { id: 'created', title: 'Created', width: '100px', sort: 'created_at', cell: (token) => <span className="cell-muted cell-number"><Ago at={token.created_at} /></span> },
-  { id: 'id', title: 'Token ID', width: 'minmax(200px, 1.2fr)', cell: (token) => <span className="cell-mono">{token.id}</span> },
+  {
+    id: 'expires',
+    title: 'Expires',
+    width: '100px',
+    sort: 'expires_at',
+    cell: (token) => (
+      <span className="cell-number">
+        <Ends at={token.expires_at} />
+      </span>
+    ),
+  },
+  {
+    id: 'created',
+    title: 'Created',
+    width: '100px',
+    sort: 'created_at',
+    cell: (token) => (
+      <span className="cell-muted cell-number">
+        <Ago at={token.created_at} />
+      </span>
+    ),
+  },
+  {
+    id: 'id',
+    title: 'Token ID',
+    width: 'minmax(200px, 1.2fr)',
+    cell: (token) => <span className="cell-mono">{token.id}</span>,
+  },
 ]
 
 export const joinColumns: Column<JoinToken>[] = [
   name(),
   state(),
   { id: 'roles', title: 'Roles', width: 'minmax(160px, 1.5fr)', cell: (token) => roleList(token.roles) },
-  { id: 'used', title: 'Used', width: '80px', cell: (token) => <span className="cell-number">{token.used} of {token.uses}</span> },
+  {
+    id: 'used',
+    title: 'Used',
+    width: '80px',
+    cell: (token) => (
+      <span className="cell-number">
+        {token.used} of {token.uses}
+      </span>
+    ),
+  },
   ...times<JoinToken>(),
 ]
 
-export const apiColumns: Column<APIToken>[] = [name(), state(), { id: 'user', title: 'User', width: 'minmax(120px, 1fr)', cell: (token) => token.user }, ...times<APIToken>()]
+export const apiColumns: Column<APIToken>[] = [
+  name(),
+  state(),
+  { id: 'user', title: 'User', width: 'minmax(120px, 1fr)', cell: (token) => token.user },
+  ...times<APIToken>(),
+]
 
 /** Card layout for narrow screens. */
 export function TokenCard({ token }: { token: APIToken | JoinToken }) {
@@ -52,7 +96,9 @@ export function TokenCard({ token }: { token: APIToken | JoinToken }) {
       <span>
         <TokenBadge token={token} />
       </span>
-      <span className="card-note">{'roles' in token ? `${roleList(token.roles)}, used ${token.used} of ${token.uses}` : `for ${token.user}`}</span>
+      <span className="card-note">
+        {'roles' in token ? `${roleList(token.roles)}, used ${token.used} of ${token.uses}` : `for ${token.user}`}
+      </span>
       <span className="card-side">
         <Ends at={token.expires_at} />
       </span>

@@ -1,13 +1,13 @@
 import { MultiSelect, PasswordInput, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
-import { notifySuccess } from '../../components/page/notify'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
+import { notifySuccess } from '../../components/page/notify'
 import { useGroups } from './hooks'
 
 interface Props {
@@ -34,7 +34,11 @@ function Form({ onClose }: { onClose: () => void }) {
   const { name, full_name, password, groups } = form.values
   const [tried, setTried] = useState(false)
   const { busy, problem, send } = useSend()
-  const errors: Record<string, string | undefined> = { ...problem?.fields, ...(tried && name.trim() === '' && { name: 'Enter a name' }), ...(tried && password === '' && { password: 'Enter a password' }) }
+  const errors: Record<string, string | undefined> = {
+    ...problem?.fields,
+    ...(tried && name.trim() === '' && { name: 'Enter a name' }),
+    ...(tried && password === '' && { password: 'Enter a password' }),
+  }
 
   const submit = (event: FormEvent) => {
     event.preventDefault()
@@ -52,8 +56,22 @@ function Form({ onClose }: { onClose: () => void }) {
 
   return (
     <form onSubmit={submit} className="dialog" noValidate>
-      <TextInput label="Name" autoComplete="off" spellCheck={false} value={name} onChange={(e) => form.set({ name: e.currentTarget.value })} error={errors.name} data-autofocus />
-      <TextInput label="Full name" autoComplete="off" value={full_name} onChange={(e) => form.set({ full_name: e.currentTarget.value })} error={errors.full_name} />
+      <TextInput
+        label="Name"
+        autoComplete="off"
+        spellCheck={false}
+        value={name}
+        onChange={(e) => form.set({ name: e.currentTarget.value })}
+        error={errors.name}
+        data-autofocus
+      />
+      <TextInput
+        label="Full name"
+        autoComplete="off"
+        value={full_name}
+        onChange={(e) => form.set({ full_name: e.currentTarget.value })}
+        error={errors.full_name}
+      />
       <PasswordInput
         label="Password"
         description="At least 12 characters."
@@ -75,7 +93,14 @@ function Form({ onClose }: { onClose: () => void }) {
         hidePickedOptions
       />
       {groups.length === 0 && name.trim() !== '' && <NoGroup name={name.trim()} />}
-      <FormFoot verb={groups.length === 0 ? 'Create without group' : 'Create'} busy={busy} problem={problem} fields={fields} draft={form} onCancel={onClose} />
+      <FormFoot
+        verb={groups.length === 0 ? 'Create without group' : 'Create'}
+        busy={busy}
+        problem={problem}
+        fields={fields}
+        draft={form}
+        onCancel={onClose}
+      />
     </form>
   )
 }

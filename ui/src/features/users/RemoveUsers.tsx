@@ -3,8 +3,8 @@ import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { User } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { plural } from '../../text/format'
 import { each } from '../../components/page/notify'
+import { plural } from '../../text/format'
 
 interface Props {
   users: User[]
@@ -37,8 +37,9 @@ export function RemoveUsers({ users, onClose, onDone }: Props) {
       onConfirm={confirm}
     >
       <p>
-        {one ? 'The user' : 'These users'} will no longer be able to log in, and open sessions end immediately. The name can be used
-        again. Past actions stay in the audit trail. To block access temporarily, disable the account instead.
+        {one ? 'The user' : 'These users'} will no longer be able to log in, and open sessions end immediately. The name
+        can be used again. Past actions stay in the audit trail. To block access temporarily, disable the account
+        instead.
       </p>
     </ConfirmTyped>
   )

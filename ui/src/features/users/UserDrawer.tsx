@@ -1,26 +1,26 @@
 import { MultiSelect, PasswordInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { type FormEvent, useState } from 'react'
 import { api, must } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { User } from '../../api/types'
+import { EventList } from '../../components/access/EventList'
+import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
+import { useEscape } from '../../components/dialog/useEscape'
+import { FormFoot } from '../../components/form/FormFoot'
+import { useDraft } from '../../components/form/useDraft'
+import { useSend } from '../../components/form/useSend'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
-import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { EventList } from '../../components/access/EventList'
-import { dateTime } from '../../text/format'
-import { FormFoot } from '../../components/form/FormFoot'
 import { notifySuccess } from '../../components/page/notify'
-import { allOrigins, originFacts, OriginNote } from '../../components/sesam/OriginView'
+import { allOrigins, OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote, originName } from '../../components/sesam/origin'
-import { useDraft } from '../../components/form/useDraft'
-import { useEscape } from '../../components/dialog/useEscape'
-import { useSend } from '../../components/form/useSend'
-import { UserBadge, userSyncText, type UserSync } from './columns'
+import { dateTime } from '../../text/format'
 import { NoGroup } from './CreateUser'
+import { UserBadge, type UserSync, userSyncText } from './columns'
 import { useGroups, useSetEnabled } from './hooks'
 
 interface Props {
@@ -38,8 +38,20 @@ export function UserDrawer({ user, onClose, onRemove }: Props) {
     enabled: user !== '',
   })
   return (
-    <DetailsDrawer name={user} query={query} size={470} onClose={onClose} title={(data) => <>{data?.name ?? user} {data && <UserBadge user={data} />}</>}>
-      {(data) => (isRemote(data) ? <RemoteDetails user={data} /> : <Body key={data.id} user={data} onRemove={onRemove} />)}
+    <DetailsDrawer
+      name={user}
+      query={query}
+      size={470}
+      onClose={onClose}
+      title={(data) => (
+        <>
+          {data?.name ?? user} {data && <UserBadge user={data} />}
+        </>
+      )}
+    >
+      {(data) =>
+        isRemote(data) ? <RemoteDetails user={data} /> : <Body key={data.id} user={data} onRemove={onRemove} />
+      }
     </DetailsDrawer>
   )
 }
@@ -92,7 +104,14 @@ function Body({ user, onRemove }: { user: User; onRemove: (user: User) => void }
 function passwordFacts({ waiting, waiting_until: until }: User): [string, string][] {
   if (!waiting) return []
   const servers = waiting.join(', ')
-  return [['Password', until ? `The latest password is not on ${servers} yet` : `The latest password could not be set on ${servers} within a day. Set it again.`]]
+  return [
+    [
+      'Password',
+      until
+        ? `The latest password is not on ${servers} yet`
+        : `The latest password could not be set on ${servers} within a day. Set it again.`,
+    ],
+  ]
 }
 
 /** Read-only details of a user that exists only on SEP sesam servers. */
@@ -100,7 +119,14 @@ function RemoteDetails({ user }: { user: User }) {
   return (
     <div className="drawer">
       <OriginNote row={user} />
-      <Details rows={[['Full name', user.full_name || '–'], ['Groups', user.groups.join(', ') || 'none'], ['Exists on', allOrigins(user)], ...originFacts(user)]} />
+      <Details
+        rows={[
+          ['Full name', user.full_name || '–'],
+          ['Groups', user.groups.join(', ') || 'none'],
+          ['Exists on', allOrigins(user)],
+          ...originFacts(user),
+        ]}
+      />
     </div>
   )
 }
@@ -136,7 +162,14 @@ function Groups({ user, onDone }: EditProps) {
 
   return (
     <form className="dialog drawer-form" onSubmit={submit}>
-      <MultiSelect label="Groups" data={groups.map((group) => group.name)} value={values} onChange={(groups) => form.set({ groups })} searchable hidePickedOptions />
+      <MultiSelect
+        label="Groups"
+        data={groups.map((group) => group.name)}
+        value={values}
+        onChange={(groups) => form.set({ groups })}
+        searchable
+        hidePickedOptions
+      />
       {values.length === 0 && <NoGroup name={user.name} />}
       <FormFoot verb="Save" busy={busy} problem={problem} draft={form} onCancel={onDone} />
     </form>
@@ -171,7 +204,14 @@ function Password({ user, onDone }: EditProps) {
         visibilityToggleButtonProps={{ 'aria-label': 'Show password' }}
         data-autofocus
       />
-      <FormFoot verb="Save" busy={busy} disabled={password === ''} problem={problem} fields={['password']} onCancel={onDone} />
+      <FormFoot
+        verb="Save"
+        busy={busy}
+        disabled={password === ''}
+        problem={problem}
+        fields={['password']}
+        onCancel={onDone}
+      />
     </form>
   )
 }

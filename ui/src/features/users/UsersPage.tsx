@@ -1,22 +1,22 @@
 import { useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
-import { anyOf, hasText, thenByName, useList, type Listing } from '../../api/list'
+import { anyOf, hasText, type Listing, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason } from '../../api/session'
 import type { User } from '../../api/types'
-import { Action } from '../../components/page/Action'
+import { useServerNames } from '../../components/form/names'
+import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
-import { Empty } from '../../components/page/Empty'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { IconPlus } from '../../components/icons'
-import { OriginFilter } from '../../components/sesam/OriginView'
-import { useServerNames } from '../../components/form/names'
-import { isRemote, originsOf, refOf } from '../../components/sesam/origin'
+import { Action } from '../../components/page/Action'
+import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
-import { UserCard, userColumns, userSyncText, type UserSync } from './columns'
+import { OriginFilter } from '../../components/sesam/OriginView'
+import { isRemote, originsOf, refOf } from '../../components/sesam/origin'
 import { CreateUser } from './CreateUser'
+import { UserCard, type UserSync, userColumns, userSyncText } from './columns'
 import { useGroups, useSetEnabled } from './hooks'
 import { RemoveUsers } from './RemoveUsers'
 import { userSearch } from './search'
@@ -35,7 +35,11 @@ const listing: Listing<User, Params> = {
   noun: 'users',
   fetch: (query) => must(api.GET('/v1/users', { params: { query } })),
   matches: (user, p) =>
-    anyOf(p.enabled, String(user.enabled)) && anyOf(p.group, ...user.groups) && anyOf(p.origin, ...originsOf(user)) && anyOf(p.sync, user.sync) && hasText(p.q, user.name, user.id),
+    anyOf(p.enabled, String(user.enabled)) &&
+    anyOf(p.group, ...user.groups) &&
+    anyOf(p.origin, ...originsOf(user)) &&
+    anyOf(p.sync, user.sync) &&
+    hasText(p.q, user.name, user.id),
   moves: (a, b) => a.enabled !== b.enabled || a.name !== b.name || a.groups.join() !== b.groups.join(),
 }
 
@@ -45,7 +49,10 @@ const noSelection: ReadonlySet<string> = new Set()
 export function UsersPage() {
   const [search, setSearch] = useSearchState(userSearch)
   const { q, enabled, group, origin, sync, sort } = search
-  const params = useMemo(() => ({ q: q || undefined, enabled, group, origin, sync, sort: thenByName(sort) }), [q, enabled, group, origin, sync, sort])
+  const params = useMemo(
+    () => ({ q: q || undefined, enabled, group, origin, sync, sort: thenByName(sort) }),
+    [q, enabled, group, origin, sync, sort],
+  )
   const list = useList(listing, params)
   const [selected, setSelected] = useState(noSelection)
   const [removing, setRemoving] = useState<User[]>([])
@@ -64,14 +71,25 @@ export function UsersPage() {
       title="Users"
       note={`Accounts that can log in · ${live}`}
       actions={
-        <Action variant="filled" leftSection={<IconPlus size={16} />} onClick={() => setSearch({ edit: '?', user: '' }, { push: true })} disabledReason={disabledReason}>
+        <Action
+          variant="filled"
+          leftSection={<IconPlus size={16} />}
+          onClick={() => setSearch({ edit: '?', user: '' }, { push: true })}
+          disabledReason={disabledReason}
+        >
           Create user
         </Action>
       }
       fills
     >
       <div className="card card-fills">
-        <FilterBar hint="Name or ID" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
+        <FilterBar
+          hint="Name or ID"
+          text={q}
+          onText={(text) => setSearch({ q: text })}
+          filtered={filtered}
+          onClear={clear}
+        >
           <Filter
             name="Status"
             values={enabled}
@@ -130,7 +148,11 @@ export function UsersPage() {
           </BulkAction>
         </BulkBar>
       </div>
-      <UserDrawer user={search.user} onClose={() => setSearch({ user: '' }, { push: true })} onRemove={(user) => setRemoving([user])} />
+      <UserDrawer
+        user={search.user}
+        onClose={() => setSearch({ user: '' }, { push: true })}
+        onRemove={(user) => setRemoving([user])}
+      />
       <CreateUser opened={search.edit === '?'} onClose={() => setSearch({ edit: '' }, { push: true })} />
       <RemoveUsers
         users={removing}

@@ -1,7 +1,7 @@
 import type { User } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
-import type { Column } from '../../components/list/DataGrid'
 import { IconUser } from '../../components/icons'
+import type { Column } from '../../components/list/DataGrid'
+import { Ago } from '../../components/page/Ago'
 import { OriginMark, OtherOrigins } from '../../components/sesam/OriginView'
 import { isRemote, originName } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
@@ -12,7 +12,12 @@ export function UserBadge({ user }: { user: Pick<User, 'enabled'> }) {
 }
 
 /** Sync states of a user on managed SEP sesam servers. */
-export const userSyncText = { 'in-step': 'In sync', waiting: 'Password pending', drift: 'Drifted', standalone: 'Standalone' }
+export const userSyncText = {
+  'in-step': 'In sync',
+  waiting: 'Password pending',
+  drift: 'Drifted',
+  standalone: 'Standalone',
+}
 export type UserSync = keyof typeof userSyncText
 
 /** The columns of the list of users. */
@@ -30,9 +35,30 @@ export const userColumns: Column<User>[] = [
     ),
   },
   { id: 'enabled', title: 'Status', width: '108px', sort: 'enabled', cell: (user) => <UserBadge user={user} /> },
-  { id: 'groups', title: 'Groups', width: 'minmax(150px, 1.6fr)', cell: (user) => user.groups.join(', ') || <span className="cell-muted">none</span> },
-  { id: 'full_name', title: 'Full name', width: 'minmax(110px, 1fr)', sort: 'full_name', cell: (user) => user.full_name || <span className="cell-muted">–</span> },
-  { id: 'origin', title: 'Origin', width: 'minmax(110px, 0.8fr)', sort: 'origin', cell: (user) => <>{isRemote(user) ? <OriginMark row={user} prefix="" /> : originName(user.origin)} <OtherOrigins row={user} /></> },
+  {
+    id: 'groups',
+    title: 'Groups',
+    width: 'minmax(150px, 1.6fr)',
+    cell: (user) => user.groups.join(', ') || <span className="cell-muted">none</span>,
+  },
+  {
+    id: 'full_name',
+    title: 'Full name',
+    width: 'minmax(110px, 1fr)',
+    sort: 'full_name',
+    cell: (user) => user.full_name || <span className="cell-muted">–</span>,
+  },
+  {
+    id: 'origin',
+    title: 'Origin',
+    width: 'minmax(110px, 0.8fr)',
+    sort: 'origin',
+    cell: (user) => (
+      <>
+        {isRemote(user) ? <OriginMark row={user} prefix="" /> : originName(user.origin)} <OtherOrigins row={user} />
+      </>
+    ),
+  },
   {
     id: 'created',
     title: 'Created',

@@ -1,10 +1,10 @@
-import { useQuery, useQueryClient, type InfiniteData } from '@tanstack/react-query'
+import { type InfiniteData, useQuery, useQueryClient } from '@tanstack/react-query'
 import { api, must } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Group, Page, User } from '../../api/types'
-import { plural } from '../../text/format'
 import { each } from '../../components/page/notify'
 import { clusterOrigin } from '../../components/sesam/origin'
+import { plural } from '../../text/format'
 
 const query = { sort: 'name', limit: 200, origin: [clusterOrigin] }
 const none: Group[] = []
@@ -29,8 +29,9 @@ export function useSetEnabled() {
     const ids = users.filter((user) => user.enabled !== enabled).map((user) => user.id)
     const show = (on: boolean, which: string[]) => {
       const change = (user: User) => (which.includes(user.id) ? { ...user, enabled: on } : user)
-      client.setQueriesData<InfiniteData<Page<User>>>({ queryKey: ['users', 'list'] }, (data) =>
-        data && { ...data, pages: data.pages.map((page) => ({ ...page, items: page.items.map(change) })) },
+      client.setQueriesData<InfiniteData<Page<User>>>(
+        { queryKey: ['users', 'list'] },
+        (data) => data && { ...data, pages: data.pages.map((page) => ({ ...page, items: page.items.map(change) })) },
       )
       client.setQueriesData<User>({ queryKey: ['users', 'one'] }, (user) => user && change(user))
     }
