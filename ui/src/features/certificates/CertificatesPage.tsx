@@ -1,7 +1,6 @@
 import { Button, SegmentedControl } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { Link } from '@tanstack/react-router'
-import { type ReactNode, useMemo, useState } from 'react'
+import { useMemo, useState } from 'react'
 import { api, must } from '../../api/client'
 import { anyOf, hasText, type Listing, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
@@ -10,28 +9,21 @@ import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Certificate } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { Modal } from '../../components/dialog/Dialog'
-import { useSend } from '../../components/form/useSend'
-import { useNow } from '../../components/hooks'
 import { type Column, DataGrid } from '../../components/list/DataGrid'
 import { FilterBar } from '../../components/list/FilterBar'
-import { roleList } from '../../components/nodes/roles'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
-import { CopyText } from '../../components/page/CopyText'
 import { Code, Details } from '../../components/page/Details'
 import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
-import { StateBadge } from '../../components/status/StateBadge'
-import { certificateStates, lookOf } from '../../components/status/states'
-import { dateTime } from '../../text/format'
 import { AddCertificate } from './AddCertificate'
+import { CertificateDrawer } from './CertificateDrawer'
+import { Pem, purposeOf, State } from './parts'
 import { certificateSearch } from './search'
-import { certificateState } from './state'
 import './certificates.css'
 
 interface Params {
@@ -53,22 +45,10 @@ const listing: Listing<Certificate, Params> = {
   moves: (a, b) => a.revoked_at !== b.revoked_at || a.current !== b.current || a.status !== b.status,
 }
 
-function State({ certificate }: { certificate: Certificate }) {
-  const now = useNow()
-  return <StateBadge look={lookOf(certificateStates, certificateState(certificate, now))} />
-}
-
-/** Returns the purpose of a certificate. */
-function use(c: Certificate): string {
-  if (c.kind !== 'https') return roleList(c.roles)
-  if (c.directory) return 'HTTPS, external authority'
-  return c.imported ? 'HTTPS, imported' : 'HTTPS, issued by the cluster'
-}
-
 const columns: Column<Certificate>[] = [
   { id: 'node', title: 'Node', width: 'minmax(150px, 1.2fr)', sort: 'node', cell: (c) => <b>{c.node}</b> },
   { id: 'state', title: 'State', width: '112px', cell: (c) => <State certificate={c} /> },
-  { id: 'use', title: 'Purpose', width: 'minmax(150px, 1.3fr)', cell: use },
+  { id: 'use', title: 'Purpose', width: 'minmax(150px, 1.3fr)', cell: purposeOf },
   {
     id: 'not_after',
     title: 'Expires',
@@ -101,7 +81,7 @@ function Card({ certificate }: { certificate: Certificate }) {
       <span>
         <State certificate={certificate} />
       </span>
-      <span className="card-note">{use(certificate)}</span>
+      <span className="card-note">{purposeOf(certificate)}</span>
       <span className="card-side">
         <Ago at={certificate.not_after} />
       </span>
@@ -213,176 +193,6 @@ export function CertificatesPage() {
         {ca && <Authority />}
       </Modal>
     </Page>
-  )
-}
-
-interface DrawerProps {
-  certificate: string
-  onClose: () => void
-  onRevoke: (c: Certificate) => void
-  /** Called with the id of the new certificate. */
-  onRotated: (certificate: string) => void
-}
-
-/** Returns the details of a certificate. */
-function facts(data: Certificate): [string, ReactNode][] {
-  return [
-    [
-      'Node',
-      <Link key="node" to="/nodes" search={{ node: data.node }} className="plain-link">
-        {data.node}
-      </Link>,
-    ],
-    ['Purpose', use(data)],
-    ...(data.directory ? [['Issued by', data.directory] as [string, ReactNode]] : []),
-    ...(data.error
-      ? [
-          [
-            'Installation failed',
-            <span key="error" className="drawer-reason">
-              {data.error}
-            </span>,
-          ] as [string, ReactNode],
-        ]
-      : []),
-    ...(data.warning
-      ? [
-          [
-            'Warning',
-            <span key="warning" className="drawer-reason">
-              {data.warning}
-            </span>,
-          ] as [string, ReactNode],
-        ]
-      : []),
-    ['Valid from', dateTime(data.not_before)],
-    ['Valid until', dateTime(data.not_after)],
-    ['In use', inUse(data)],
-    ...(data.kind === 'https' && data.renew_at
-      ? [['Next renewal', dateTime(data.renew_at)] as [string, ReactNode]]
-      : []),
-    ...(data.fingerprint
-      ? [['SHA-256', <Code key="fingerprint">{data.fingerprint}</Code>] as [string, ReactNode]]
-      : []),
-    ...(data.revoked_at ? [['Revoked', dateTime(data.revoked_at)] as [string, ReactNode]] : []),
-    [data.kind === 'https' ? 'ID' : 'Serial', <Code key="id">{data.id}</Code>],
-  ]
-}
-
-function CertificateDrawer({ certificate, onClose, onRevoke, onRotated }: DrawerProps) {
-  const query = useQuery({
-    queryKey: keys.one('certificates', certificate),
-    queryFn: () => must(api.GET('/v1/certificates/{certificate}', { params: { path: { certificate } } })),
-    enabled: certificate !== '',
-  })
-  const cannotWrite = useDisabledReason('certificates:write')
-  return (
-    <DetailsDrawer
-      name={certificate}
-      query={query}
-      size={560}
-      onClose={onClose}
-      title={(data) =>
-        data && (
-          <>
-            {data.node} <State certificate={data} />
-          </>
-        )
-      }
-    >
-      {(data) => (
-        <div className="drawer">
-          <div className="drawer-actions">
-            {data.kind === 'https' ? (
-              <Rotate certificate={data} onRotated={onRotated} disabledReason={cannotWrite} />
-            ) : (
-              <Action
-                variant="subtle"
-                color="danger"
-                onClick={() => onRevoke(data)}
-                disabledReason={data.revoked_at ? 'Already revoked.' : cannotWrite}
-              >
-                Revoke…
-              </Action>
-            )}
-          </div>
-          <Details rows={facts(data)} />
-          <Pem name={`${data.node}.pem`} text={data.pem} />
-        </div>
-      )}
-    </DetailsDrawer>
-  )
-}
-
-function inUse(c: Certificate): string {
-  if (c.kind !== 'https') return c.current ? 'yes' : 'no, the node has a newer one'
-  if (c.current) return 'yes, confirmed on the HTTPS port'
-  return c.status === 'installing' ? 'not yet, installation is in progress' : 'no'
-}
-
-/** Replaces the key and certificate of a node, for the same host names. */
-function Rotate({
-  certificate,
-  disabledReason,
-  onRotated,
-}: {
-  certificate: Certificate
-  disabledReason: string | undefined
-  onRotated: (id: string) => void
-}) {
-  const queries = useQueryClient()
-  const { busy, problem, send } = useSend()
-  const rotate = () =>
-    send(async (requestKey) => {
-      const path = { certificate: certificate.id }
-      const made = await must(
-        api.POST('/v1/certificates/{certificate}/rotate', {
-          params: { path },
-          headers: { 'Bcm-Request-Id': requestKey },
-        }),
-      )
-      notifySuccess(`Installing a new key and certificate on ${certificate.node}.`)
-      await queries.invalidateQueries({ queryKey: keys.all('certificates') })
-      onRotated(made.id)
-    })
-  const notIssuedHere =
-    certificate.imported || certificate.directory
-      ? 'Only certificates issued by the cluster can be rotated.'
-      : undefined
-  return (
-    <>
-      <Action
-        variant="default"
-        onClick={() => void rotate()}
-        loading={busy}
-        disabledReason={notIssuedHere ?? disabledReason}
-      >
-        Rotate
-      </Action>
-      {problem && <ErrorPanel problem={problem} />}
-    </>
-  )
-}
-
-/** Shows a certificate in PEM format, with buttons to copy and download it. */
-function Pem({ name, text }: { name: string; text: string }) {
-  return (
-    <>
-      <div className="drawer-actions">
-        <CopyText text={text} />
-        <Button
-          variant="default"
-          component="a"
-          href={`data:application/x-pem-file,${encodeURIComponent(text)}`}
-          download={name}
-        >
-          Download
-        </Button>
-      </div>
-      <pre role="region" className="pem" tabIndex={0} aria-label={name}>
-        {text}
-      </pre>
-    </>
   )
 }
 

@@ -1,0 +1,164 @@
+import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
+import { type ReactNode } from 'react'
+import { api, must } from '../../api/client'
+import { keys } from '../../api/queries'
+import { useDisabledReason } from '../../api/session'
+import type { Certificate } from '../../api/types'
+import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
+import { useSend } from '../../components/form/useSend'
+import { Action } from '../../components/page/Action'
+import { Code, Details } from '../../components/page/Details'
+import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { notifySuccess } from '../../components/page/notify'
+import { dateTime } from '../../text/format'
+import { Pem, purposeOf, State } from './parts'
+
+interface DrawerProps {
+  certificate: string
+  onClose: () => void
+  onRevoke: (c: Certificate) => void
+  /** Called with the id of the new certificate. */
+  onRotated: (certificate: string) => void
+}
+
+/** Returns the details of a certificate. */
+function facts(data: Certificate): [string, ReactNode][] {
+  return [
+    [
+      'Node',
+      <Link key="node" to="/nodes" search={{ node: data.node }} className="plain-link">
+        {data.node}
+      </Link>,
+    ],
+    ['Purpose', purposeOf(data)],
+    ...(data.directory ? [['Issued by', data.directory] as [string, ReactNode]] : []),
+    ...(data.error
+      ? [
+          [
+            'Installation failed',
+            <span key="error" className="drawer-reason">
+              {data.error}
+            </span>,
+          ] as [string, ReactNode],
+        ]
+      : []),
+    ...(data.warning
+      ? [
+          [
+            'Warning',
+            <span key="warning" className="drawer-reason">
+              {data.warning}
+            </span>,
+          ] as [string, ReactNode],
+        ]
+      : []),
+    ['Valid from', dateTime(data.not_before)],
+    ['Valid until', dateTime(data.not_after)],
+    ['In use', inUse(data)],
+    ...(data.kind === 'https' && data.renew_at
+      ? [['Next renewal', dateTime(data.renew_at)] as [string, ReactNode]]
+      : []),
+    ...(data.fingerprint
+      ? [['SHA-256', <Code key="fingerprint">{data.fingerprint}</Code>] as [string, ReactNode]]
+      : []),
+    ...(data.revoked_at ? [['Revoked', dateTime(data.revoked_at)] as [string, ReactNode]] : []),
+    [data.kind === 'https' ? 'ID' : 'Serial', <Code key="id">{data.id}</Code>],
+  ]
+}
+
+/** Drawer with the details of one certificate. */
+export function CertificateDrawer({ certificate, onClose, onRevoke, onRotated }: DrawerProps) {
+  const query = useQuery({
+    queryKey: keys.one('certificates', certificate),
+    queryFn: () => must(api.GET('/v1/certificates/{certificate}', { params: { path: { certificate } } })),
+    enabled: certificate !== '',
+  })
+  const cannotWrite = useDisabledReason('certificates:write')
+  return (
+    <DetailsDrawer
+      name={certificate}
+      query={query}
+      size={560}
+      onClose={onClose}
+      title={(data) =>
+        data && (
+          <>
+            {data.node} <State certificate={data} />
+          </>
+        )
+      }
+    >
+      {(data) => (
+        <div className="drawer">
+          <div className="drawer-actions">
+            {data.kind === 'https' ? (
+              <Rotate certificate={data} onRotated={onRotated} disabledReason={cannotWrite} />
+            ) : (
+              <Action
+                variant="subtle"
+                color="danger"
+                onClick={() => onRevoke(data)}
+                disabledReason={data.revoked_at ? 'Already revoked.' : cannotWrite}
+              >
+                Revoke…
+              </Action>
+            )}
+          </div>
+          <Details rows={facts(data)} />
+          <Pem name={`${data.node}.pem`} text={data.pem} />
+        </div>
+      )}
+    </DetailsDrawer>
+  )
+}
+
+function inUse(c: Certificate): string {
+  if (c.kind !== 'https') return c.current ? 'yes' : 'no, the node has a newer one'
+  if (c.current) return 'yes, confirmed on the HTTPS port'
+  return c.status === 'installing' ? 'not yet, installation is in progress' : 'no'
+}
+
+/** Replaces the key and certificate of a node, for the same host names. */
+function Rotate({
+  certificate,
+  disabledReason,
+  onRotated,
+}: {
+  certificate: Certificate
+  disabledReason: string | undefined
+  onRotated: (id: string) => void
+}) {
+  const queries = useQueryClient()
+  const { busy, problem, send } = useSend()
+  const rotate = () =>
+    send(async (requestKey) => {
+      const path = { certificate: certificate.id }
+      const made = await must(
+        api.POST('/v1/certificates/{certificate}/rotate', {
+          params: { path },
+          headers: { 'Bcm-Request-Id': requestKey },
+        }),
+      )
+      notifySuccess(`Installing a new key and certificate on ${certificate.node}.`)
+      await queries.invalidateQueries({ queryKey: keys.all('certificates') })
+      onRotated(made.id)
+    })
+  const notIssuedHere =
+    certificate.imported || certificate.directory
+      ? 'Only certificates issued by the cluster can be rotated.'
+      : undefined
+  return (
+    <>
+      <Action
+        variant="default"
+        onClick={() => void rotate()}
+        loading={busy}
+        disabledReason={notIssuedHere ?? disabledReason}
+      >
+        Rotate
+      </Action>
+      {problem && <ErrorPanel problem={problem} />}
+    </>
+  )
+}
