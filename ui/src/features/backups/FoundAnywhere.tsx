@@ -52,19 +52,20 @@ export function FoundAnywhere({ name, from, to, onHistory, onRestore }: Asked & 
   )
   const [enough, setEnough] = useState(pauseEvery)
   const { hasNextPage, isFetching, isError, fetchNextPage } = found
-  const goesOn = hasNextPage && !isError && rows.length < enough
+  const searching = hasNextPage && !isError && rows.length < enough
   useEffect(() => {
-    if (goesOn && !isFetching) void fetchNextPage()
-  }, [goesOn, isFetching, fetchNextPage])
+    if (searching && !isFetching) void fetchNextPage()
+  }, [searching, isFetching, fetchNextPage])
 
   const last = parts?.at(-1)
   const allMissed = (parts ?? []).flatMap((part) => part.missed)
   const missed = allMissed.filter((one) => !one.unavailable?.length)
-  const over = last !== undefined && !hasNextPage
+  const unavailable = allMissed.length - missed.length
+  const finished = last !== undefined && !hasNextPage
   return (
     <>
       {found.error && <ErrorPanel problem={asProblem(found.error)} onRetry={() => void found.refetch()} />}
-      {over && rows.length === 0 && (
+      {finished && rows.length === 0 && (
         <Empty title={`No files match “${name}”`}>
           {last.clients === 0 ? 'There are no backups yet.' : 'The search covers the names of files and folders.'}
         </Empty>
@@ -73,9 +74,10 @@ export function FoundAnywhere({ name, from, to, onHistory, onRestore }: Asked & 
       <p className="files-foot" role="status">
         {last
           ? `${plural(rows.length, 'file')} found. ` +
-            `${count(last.searched)} of ${plural(last.clients, 'client')} searched${goesOn ? '…' : '.'}`
+            `${count(last.searched - unavailable)} of ${plural(last.clients, 'client')} searched` +
+            (searching ? '…' : '.')
           : 'Searching…'}{' '}
-        {hasNextPage && !goesOn && !isError && (
+        {hasNextPage && !searching && !isError && (
           <Button variant="default" onClick={() => setEnough(rows.length + pauseEvery)}>
             Search the other clients
           </Button>
