@@ -102,6 +102,10 @@ endif
 fix: $(LINT)
 	gofmt -w $$(git ls-files '*.go')
 	$(LINT) run --fix
+ifeq ($(HAVE_NPM),yes)
+	@$(MAKE) --no-print-directory $(STAMPS)/npm
+	cd ui && npm run --silent format
+endif
 
 ## ui: the console; without npm the binary says how to get it
 ifeq ($(HAVE_NPM),yes)
