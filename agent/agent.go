@@ -12,11 +12,12 @@ import (
 	"sync"
 	"time"
 
-	"bcm/fsm"
-	"bcm/fsm/run"
-
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sync/errgroup"
+
+	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/run"
 )
 
 // Causes for which the context of [Role.Do] is cancelled.
@@ -39,7 +40,7 @@ type Config struct {
 
 	// Facts, when set, returns the node's current version, capacity and so on. The agent
 	// reports them when they change.
-	Facts func() fsm.ReportNode
+	Facts func() gridcmd.ReportNode
 	// ListFolder, when set, lists a folder of this host for people who choose what to back up.
 	// It must return soon after ctx ends.
 	ListFolder func(ctx context.Context, path string) fsm.FolderListing
@@ -275,7 +276,7 @@ func (a *Agent) farewell(ctx context.Context) {
 	if !a.cfg.Leave {
 		return
 	}
-	if err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &fsm.LeaveNode{ID: a.cfg.Node}); err != nil {
+	if err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &gridcmd.LeaveNode{ID: a.cfg.Node}); err != nil {
 		a.log.Warn("could not report that the node is leaving", "error", err)
 	}
 }

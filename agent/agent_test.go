@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
 )
 
 func TestBackupRunsOnceAndIsReported(t *testing.T) {
@@ -263,7 +265,7 @@ func TestUnreadableResultFailsTheRun(t *testing.T) {
 		advance(10 * time.Second)
 		w.set(func() { w.reportErr = nil })
 		advance(time.Minute) // the order is still open
-		simple := func(f *fsm.FinishBackup) bool {
+		simple := func(f *catalogcmd.FinishBackup) bool {
 			return f.Outcome.Status == fsm.Failed && strings.Contains(f.Outcome.Error, "upgrade")
 		}
 		if ends := w.finishes("b1"); !slices.ContainsFunc(ends, simple) {
@@ -307,9 +309,9 @@ func TestStopping(t *testing.T) {
 		var interrupted, left bool
 		for _, cmd := range w.reported() {
 			switch c := cmd.(type) {
-			case *fsm.InterruptBackup:
+			case *catalogcmd.InterruptBackup:
 				interrupted = c.ID == "b1" && c.Attempt == 1
-			case *fsm.LeaveNode:
+			case *gridcmd.LeaveNode:
 				left = interrupted
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/result"
 )
 
@@ -84,7 +85,7 @@ func (a *Agent) reportCleanup(ctx context.Context, p post) error {
 		return nil
 	}
 
-	err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &fsm.ReportCleanup{ID: p.ID, Attempt: p.Attempt, Error: cleaned.Error})
+	err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &catalogcmd.ReportCleanup{ID: p.ID, Attempt: p.Attempt, Error: cleaned.Error})
 	if err != nil && Definitive(fsm.CodeOf(err)) {
 		a.log.Info("report refused", "run", p.ID, "attempt", p.Attempt, "reason", err)
 		return nil
@@ -100,7 +101,7 @@ func (a *Agent) reportUnfinishedCleanups(ctx context.Context) {
 			continue
 		}
 
-		err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &fsm.ReportCleanup{
+		err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &catalogcmd.ReportCleanup{
 			ID:      j.order.ID,
 			Attempt: j.order.Attempt,
 			Error:   "the command after the backup was killed when the agent stopped; it runs again at the next start",

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/machine"
 	"bcm/fsm/result"
 )
 
@@ -44,7 +45,7 @@ func wantReports(t *testing.T, w *fakeCluster, want ...string) {
 
 	var got []string
 	for _, cmd := range w.reported() {
-		got = append(got, fsm.KindOf(cmd))
+		got = append(got, machine.KindOf(cmd))
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got the reports %v, want %v", got, want)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
 )
 
 const (
@@ -18,7 +19,7 @@ func (a *Agent) keepFacts(ctx context.Context) error {
 	if a.cfg.Facts == nil {
 		return nil
 	}
-	var reported fsm.ReportNode
+	var reported gridcmd.ReportNode
 	var when time.Time
 	var in uint64
 	for {
@@ -49,7 +50,7 @@ func (a *Agent) epoch() uint64 {
 
 // worthReporting reports whether now differs enough from the last report. Each report is an entry
 // in the replicated log, so a disk that fills slowly must not cause one for every byte.
-func worthReporting(reported, now fsm.ReportNode, age time.Duration) bool {
+func worthReporting(reported, now gridcmd.ReportNode, age time.Duration) bool {
 	was, is := reported.Capacity, now.Capacity
 	reported.Capacity, now.Capacity = fsm.Capacity{}, fsm.Capacity{}
 	if reported != now || was.Total != is.Total || was.Lost != is.Lost {

@@ -15,6 +15,7 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // authority signs certificates for the nodes of one cluster.
@@ -40,7 +41,7 @@ func (a *authority) Renew(_ context.Context, csr []byte) (cert, ca []byte, err e
 		return nil, nil, fsm.Errorf(fsm.Unavailable, "no leader")
 	}
 	a.given.Add(1)
-	id := pki.Identity{Cluster: a.Cluster(), Kind: pki.Agent, ID: a.id, Roles: []string{fsm.RoleStorage}}
+	id := pki.Identity{Cluster: a.Cluster(), Kind: pki.Agent, ID: a.id, Roles: []string{grid.RoleStorage}}
 	cert, err = a.Sign(csr, id, nil, time.Now(), a.life)
 	return cert, a.CertPEM(), err
 }

@@ -8,9 +8,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"bcm/fsm"
-
 	"github.com/hashicorp/go-hclog"
+
+	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 func quiet() hclog.Logger { return hclog.NewNullLogger() }
@@ -49,7 +52,7 @@ func TestCrashDuringRun(t *testing.T) {
 		}
 		found := false
 		for _, cmd := range w.reported() {
-			i, ok := cmd.(*fsm.InterruptBackup)
+			i, ok := cmd.(*catalogcmd.InterruptBackup)
 			found = found || ok && i.ID == "b1" && i.Attempt == 1
 		}
 		if !found {
@@ -142,7 +145,7 @@ type keeper struct {
 	got []fsm.Order
 }
 
-func (k *keeper) Name() string { return fsm.RoleStorage }
+func (k *keeper) Name() string { return grid.RoleStorage }
 func (k *keeper) Keep(o fsm.Order, _ fsm.Fence) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -155,7 +158,7 @@ func TestStandingOrders(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		w, k := newFakeCluster(), &keeper{}
-		w.order(fsm.Order{ID: "store", Kind: fsm.StoreOrder, Role: fsm.RoleStorage, Grants: []fsm.Grant{{Peer: "n2"}}})
+		w.order(fsm.Order{ID: "store", Kind: fsm.StoreOrder, Role: grid.RoleStorage, Grants: []fsm.Grant{{Peer: "n2"}}})
 		_, stop := launch(t, dir, w, k)
 		advance(10 * time.Second)
 		w.order()
@@ -209,8 +212,8 @@ func TestFactsAreReportedWhenTheyChange(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		w := newFakeCluster()
-		now := fsm.ReportNode{Version: "1", Capacity: fsm.Capacity{Total: 1000, Used: 1}}
-		a, err := New(Config{Node: "n1", Dir: dir, Cluster: w, Log: quiet(), Facts: func() fsm.ReportNode {
+		now := gridcmd.ReportNode{Version: "1", Capacity: fsm.Capacity{Total: 1000, Used: 1}}
+		a, err := New(Config{Node: "n1", Dir: dir, Cluster: w, Log: quiet(), Facts: func() gridcmd.ReportNode {
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			return now

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/jobcmd"
 )
 
 // Cluster connects an agent to the managers. A manager's own agent reads the state in the same
@@ -72,22 +74,22 @@ type commands struct {
 func commandsOf(kind fsm.OrderKind) commands {
 	if kind == fsm.BackupOrder {
 		return commands{
-			start: func(id string, n int32) fsm.Command { return &fsm.StartBackup{ID: id, Attempt: n} },
+			start: func(id string, n int32) fsm.Command { return &catalogcmd.StartBackup{ID: id, Attempt: n} },
 			finish: func(id string, n int32, o fsm.Outcome) fsm.Command {
-				return &fsm.FinishBackup{ID: id, Attempt: n, Outcome: o}
+				return &catalogcmd.FinishBackup{ID: id, Attempt: n, Outcome: o}
 			},
 			interrupt: func(id string, n int32, why string) fsm.Command {
-				return &fsm.InterruptBackup{ID: id, Attempt: n, Reason: why}
+				return &catalogcmd.InterruptBackup{ID: id, Attempt: n, Reason: why}
 			},
 		}
 	}
 	return commands{
-		start: func(id string, n int32) fsm.Command { return &fsm.StartJob{ID: id, Attempt: n} },
+		start: func(id string, n int32) fsm.Command { return &jobcmd.StartJob{ID: id, Attempt: n} },
 		finish: func(id string, n int32, o fsm.Outcome) fsm.Command {
-			return &fsm.FinishJob{ID: id, Attempt: n, Outcome: o}
+			return &jobcmd.FinishJob{ID: id, Attempt: n, Outcome: o}
 		},
 		interrupt: func(id string, n int32, why string) fsm.Command {
-			return &fsm.InterruptJob{ID: id, Attempt: n, Reason: why}
+			return &jobcmd.InterruptJob{ID: id, Attempt: n, Reason: why}
 		},
 	}
 }

@@ -7,9 +7,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"bcm/fsm"
-
 	"github.com/hashicorp/go-hclog"
+
+	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/grid"
 )
 
 // fakeCluster is a fake cluster.
@@ -102,9 +104,9 @@ func (w *fakeCluster) reported() []fsm.Command {
 }
 
 // finishes returns the results reported for a run.
-func (w *fakeCluster) finishes(id string) (list []*fsm.FinishBackup) {
+func (w *fakeCluster) finishes(id string) (list []*catalogcmd.FinishBackup) {
 	for _, cmd := range w.reported() {
-		if f, ok := cmd.(*fsm.FinishBackup); ok && f.ID == id {
+		if f, ok := cmd.(*catalogcmd.FinishBackup); ok && f.ID == id {
 			list = append(list, f)
 		}
 	}
@@ -120,7 +122,7 @@ type fakeRole struct {
 	do    func(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error)
 }
 
-func (s *fakeRole) Name() string { return fsm.RoleBackupManager }
+func (s *fakeRole) Name() string { return grid.RoleBackupManager }
 
 func (s *fakeRole) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
 	s.mu.Lock()
@@ -176,7 +178,7 @@ func launch(t *testing.T, dir string, w Cluster, roles ...Role) (a *Agent, stop 
 }
 
 func backup(id string, attempt int32) fsm.Order {
-	return fsm.Order{ID: id, Kind: fsm.BackupOrder, Role: fsm.RoleBackupManager, Attempt: attempt,
+	return fsm.Order{ID: id, Kind: fsm.BackupOrder, Role: grid.RoleBackupManager, Attempt: attempt,
 		Fence: fsm.Fence{Index: uint64(100 + attempt)}}
 }
 

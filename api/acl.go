@@ -7,6 +7,9 @@ import (
 
 	"bcm/api/listing"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/command/accesscmd"
 )
 
 // ACL is the access list of one object.
@@ -24,10 +27,10 @@ type ACLInput struct {
 	Groups []string `json:"groups,omitempty" doc:"Ids or names of groups"`
 }
 
-func aclTable(v *fsm.View) fsm.Table[fsm.ACL] { return v.ACLs }
-func aclMeta(a *fsm.ACL) *fsm.Meta            { return &a.Meta }
+func aclTable(v *fsm.View) fsm.Table[access.ACL] { return v.ACLs }
+func aclMeta(a *access.ACL) *fsm.Meta            { return &a.Meta }
 
-func showACL(_ *API, v *fsm.View, a *fsm.ACL) ACL {
+func showACL(_ *API, v *fsm.View, a *access.ACL) ACL {
 	out := ACL{Meta: metaOf(&a.Meta), Kind: a.Noun, Object: a.Object, Users: []string{}, Groups: []string{}}
 	if o, err := v.NamedObject(a.Noun, a.Object); err == nil {
 		out.Object = o.Name
@@ -48,31 +51,31 @@ func showACL(_ *API, v *fsm.View, a *fsm.ACL) ACL {
 }
 
 // aclNoun defines access lists.
-func aclNoun() noun[fsm.ACL, ACL] {
-	return noun[fsm.ACL, ACL]{
-		name: "acls", right: fsm.GroupsRead, id: "listACLs", says: "List access lists",
+func aclNoun() noun[access.ACL, ACL] {
+	return noun[access.ACL, ACL]{
+		name: "acls", right: access.GroupsRead, id: "listACLs", says: "List access lists",
 		table: aclTable,
 		meta:  aclMeta,
 		show:  showACL,
 		sort:  "object",
-		filters: []listing.Filter[fsm.ACL]{
-			{Name: "kind", Says: "Kind of object", Known: fsm.Listable(), Has: func(a *fsm.ACL, key string) bool { return a.Noun == key }},
+		filters: []listing.Filter[access.ACL]{
+			{Name: "kind", Says: "Kind of object", Known: access.Listable(), Has: func(a *access.ACL, key string) bool { return a.Noun == key }},
 		},
-		orders: []listing.Order[fsm.ACL]{
-			listing.ByText("object", func(v *fsm.View, a *fsm.ACL) string { return showACL(nil, v, a).Object }),
+		orders: []listing.Order[access.ACL]{
+			listing.ByText("object", func(v *fsm.View, a *access.ACL) string { return showACL(nil, v, a).Object }),
 			listing.ByCreation("", aclMeta),
 			listing.ByChange(aclMeta),
 		},
 		routes: []route{
-			get("/v1/acls/{kind}/{object}", fsm.GroupsRead, "getACL", "Get the access list of an object", read(getACL)),
-			put("/v1/acls/{kind}/{object}", fsm.GroupsWrite, "putACL", "Set the access list of an object", take(putACL)),
-			del("/v1/acls/{kind}/{object}", fsm.GroupsWrite, "removeACL", "Delete the access list of an object; group rights alone then apply to it", do(removeACL)),
+			get("/v1/acls/{kind}/{object}", access.GroupsRead, "getACL", "Get the access list of an object", read(getACL)),
+			put("/v1/acls/{kind}/{object}", access.GroupsWrite, "putACL", "Set the access list of an object", take(putACL)),
+			del("/v1/acls/{kind}/{object}", access.GroupsWrite, "removeACL", "Delete the access list of an object; group rights alone then apply to it", do(removeACL)),
 		},
 	}
 }
 
 // listed returns the access list of the object in the request path.
-func (c *call) listed() (*fsm.ACL, error) {
+func (c *call) listed() (*access.ACL, error) {
 	o, err := c.view.NamedObject(c.param("kind"), c.param("object"))
 	if err != nil {
 		return nil, err
@@ -100,7 +103,7 @@ func putACL(c *call, in *ACLInput) (ACL, error) {
 	if err != nil {
 		return ACL{}, err
 	}
-	a, err := applied(c, &fsm.PutACL{Noun: c.param("kind"), Object: c.param("object"), IfIndex: index, Users: in.Users, Groups: in.Groups}, "access list", aclTable)
+	a, err := applied(c, &accesscmd.PutACL{Noun: c.param("kind"), Object: c.param("object"), IfIndex: index, Users: in.Users, Groups: in.Groups}, "access list", aclTable)
 	if err != nil {
 		return ACL{}, err
 	}
@@ -112,7 +115,7 @@ func removeACL(c *call) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.apply(&fsm.RemoveACL{Noun: c.param("kind"), Object: c.param("object"), IfIndex: index})
+	_, err = c.apply(&accesscmd.RemoveACL{Noun: c.param("kind"), Object: c.param("object"), IfIndex: index})
 	return err
 }
 
@@ -138,7 +141,7 @@ func accessArea() area {
 		{"object", "string", "Object to check, such as tasks/web; default: any object without an access list"},
 	}
 	return area{
-		get("/v1/access/explain", fsm.Self, "explainAccess", "Explain why a user may or may not do something", read(explainAccess), about...).requires("right"),
+		get("/v1/access/explain", access.Self, "explainAccess", "Explain why a user may or may not do something", read(explainAccess), about...).requires("right"),
 	}
 }
 
@@ -146,7 +149,7 @@ func accessArea() area {
 func explainAccess(c *call) (Explanation, error) {
 	user := c.user
 	if ref := c.query.Get("user"); ref != "" && ref != user.Name && ref != user.ID {
-		if err := c.access.Need(fsm.UsersRead, "user "+ref); err != nil {
+		if err := c.access.Need(access.UsersRead, "user "+ref); err != nil {
 			return Explanation{}, err
 		}
 		var err error
@@ -154,9 +157,9 @@ func explainAccess(c *call) (Explanation, error) {
 			return Explanation{}, err
 		}
 	}
-	right, object := fsm.Right(c.query.Get("right")), c.query.Get("object")
-	if right != fsm.Self && !slices.Contains(fsm.Rights(), right) {
-		return Explanation{}, invalid("right", "%q is not one of %s", right, strings.Join(words(fsm.Rights()), ", "))
+	right, object := access.Right(c.query.Get("right")), c.query.Get("object")
+	if right != access.Self && !slices.Contains(access.Rights(), right) {
+		return Explanation{}, invalid("right", "%q is not one of %s", right, strings.Join(words(access.Rights()), ", "))
 	}
 	if len(object) > maxObject {
 		return Explanation{}, invalid("object", "must have at most %d bytes", maxObject)
@@ -169,9 +172,9 @@ func explainAccess(c *call) (Explanation, error) {
 }
 
 // listed applies the access lists of the object to the explanation.
-func (x Explanation) listed(v *fsm.View, u *fsm.User) Explanation {
+func (x Explanation) listed(v *fsm.View, u *access.User) Explanation {
 	noun, ref, _ := strings.Cut(x.Object, "/")
-	var guards []fsm.Object
+	var guards []audit.Object
 	if b, ok := v.Backups.Get(ref); ok && noun == "backups" {
 		guards = v.GuardsOf(b)
 	} else if o, err := v.NamedObject(noun, ref); err == nil {
@@ -184,10 +187,10 @@ func (x Explanation) listed(v *fsm.View, u *fsm.User) Explanation {
 	return x
 }
 
-func explain(v *fsm.View, u *fsm.User, right fsm.Right, object string) Explanation {
+func explain(v *fsm.View, u *access.User, right access.Right, object string) Explanation {
 	x := Explanation{User: u.Name, Right: string(right), Object: object, Allowed: v.Access(u).May(right), Groups: []string{}, Others: []string{}}
 	for g := range v.Groups.All() {
-		switch gives := slices.Contains(g.Rights, fsm.All) || slices.Contains(g.Rights, right); {
+		switch gives := slices.Contains(g.Rights, access.All) || slices.Contains(g.Rights, right); {
 		case gives && slices.Contains(u.Groups, g.ID):
 			x.Groups = append(x.Groups, g.Name)
 		case gives:
@@ -201,7 +204,7 @@ func explain(v *fsm.View, u *fsm.User, right fsm.Right, object string) Explanati
 	switch {
 	case !u.Enabled:
 		x.Text = fmt.Sprintf("%s may not: the user is disabled", u.Name)
-	case right == fsm.Self:
+	case right == access.Self:
 		x.Text = fmt.Sprintf("%s may: everybody who is logged in has the right %s", u.Name, what)
 	case x.Allowed:
 		x.Text = fmt.Sprintf("%s has the right %s from %s", u.Name, what, strings.Join(x.Groups, ", "))

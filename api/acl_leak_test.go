@@ -11,6 +11,13 @@ import (
 
 	"bcm/api/stats"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/sesamstate"
 )
 
 // hiddenWords matches the names and ids of the client c1 and of everything that belongs to it.
@@ -50,18 +57,18 @@ func textsIn(t *testing.T, body []byte) (texts []string) {
 func newVeiledWorld(t *testing.T) (w *world, eve string) {
 	t.Helper()
 	w = newGoldenWorld(t)
-	w.Must(t, "node:n1", &fsm.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "c1 is not there"}},
-		&fsm.FinishJob{ID: "j3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "/srv/data of c1 differs"}})
-	w.Must(t, "user:root", &fsm.CreateGroup{ID: "g-eve", Name: "Nearly all", Rank: fsm.Unbarred - 1, Rights: []fsm.Right{fsm.All}},
-		&fsm.CreateUser{ID: "u-eve", Name: "eve", Groups: []string{"Nearly all"}, Password: adminHash()},
-		&fsm.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}})
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "c1 is not there"}},
+		&jobcmd.FinishJob{ID: "j3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "/srv/data of c1 differs"}})
+	w.Must(t, "user:root", &accesscmd.CreateGroup{ID: "g-eve", Name: "Nearly all", Rank: access.Unbarred - 1, Rights: []access.Right{access.All}},
+		&accesscmd.CreateUser{ID: "u-eve", Name: "eve", Groups: []string{"Nearly all"}, Password: adminHash()},
+		&accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}})
 	w.want(t, 404, "POST", "/v1/backups", `{"task":"none of files"}`)
 	w.Must(t, "node:"+carrierOf(t, w, "v1"),
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "c1"}}},
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "files", Parent: "c1", State: "failed", Schedules: []string{"LATE"}, Facts: fsm.Facts{Enabled: true}}}},
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Objects: []fsm.Observed{{Name: "LATE"}}},
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerACL, Objects: []fsm.Observed{{Name: "clients/c1"}}},
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{{Name: "SF1", Parent: "files", State: "succeeded"}, {Name: "SF2", Parent: "t1", State: "failed"}}})
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "c1"}}},
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "files", Parent: "c1", State: "failed", Schedules: []string{"LATE"}, Facts: fsm.Facts{Enabled: true}}}},
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Objects: []fsm.Observed{{Name: "LATE"}}},
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerACL, Objects: []fsm.Observed{{Name: "clients/c1"}}},
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{{Name: "SF1", Parent: "files", State: "succeeded"}, {Name: "SF2", Parent: "t1", State: "failed"}}})
 	w.want(t, 202, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`)
 	return w, "Bearer " + w.speaksFor(t, "u-eve")
 }
@@ -109,13 +116,13 @@ func TestResponsesOmitHiddenObjects(t *testing.T) {
 // Objects of a server with a hidden name can't be read by id, and are not counted.
 func TestHiddenServerObjects(t *testing.T) {
 	w, eve := newVeiledWorld(t)
-	for path, id := range map[string]string{"clients": fsm.RemoteObjectID("v1", fsm.ServerClient, "c1"), "tasks": fsm.RemoteObjectID("v1", fsm.ServerTask, "files"),
-		"backups": fsm.RemoteObjectID("v1", fsm.ServerResult, "SF1")} {
+	for path, id := range map[string]string{"clients": sesamstate.RemoteObjectID("v1", fsm.ServerClient, "c1"), "tasks": sesamstate.RemoteObjectID("v1", fsm.ServerTask, "files"),
+		"backups": sesamstate.RemoteObjectID("v1", fsm.ServerResult, "SF1")} {
 		w.want(t, 200, "GET", "/v1/"+path+"/"+id, "")
 		w.want(t, 403, "GET", "/v1/"+path+"/"+id, "", "Authorization", eve)
 	}
 	w.want(t, 403, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`, "Authorization", eve)
-	late := "/v1/schedules/" + fsm.RemoteObjectID("v1", fsm.ServerSchedule, "LATE")
+	late := "/v1/schedules/" + sesamstate.RemoteObjectID("v1", fsm.ServerSchedule, "LATE")
 	if all, hers := w.want(t, 200, "GET", late, "")["tasks"], w.want(t, 200, "GET", late, "", "Authorization", eve)["tasks"]; all != 1.0 || hers != 0.0 {
 		t.Errorf("%v tasks, want 1; eve sees %v, want 0", all, hers)
 	}
@@ -124,8 +131,8 @@ func TestHiddenServerObjects(t *testing.T) {
 // Statistics count only objects that the user may see.
 func TestStatsOmitHiddenObjects(t *testing.T) {
 	w, eve := newVeiledWorld(t)
-	w.Must(t, "user:admin", &fsm.CreateClient{ID: "cl9", Name: "open", Repository: fsm.NewRepository{ID: "r9", Password: []byte("sealed")}},
-		&fsm.CreateBackup{ID: "b8", Client: "open", Source: &fsm.Source{Paths: []string{"/srv"}}})
+	w.Must(t, "user:admin", &catalogcmd.CreateClient{ID: "cl9", Name: "open", Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")}},
+		&catalogcmd.CreateBackup{ID: "b8", Client: "open", Source: &fsm.Source{Paths: []string{"/srv"}}})
 	var all, hers stats.GridStats
 	for token, to := range map[string]*stats.GridStats{"Bearer " + w.token: &all, eve: &hers} {
 		if err := json.Unmarshal(w.ask(t, "GET", "/v1/stats", "", "Authorization", token).Body.Bytes(), to); err != nil {
@@ -154,9 +161,9 @@ func TestStreamOmitsHiddenObjects(t *testing.T) {
 		time.Sleep(time.Second)
 		w.SetProgress([]fsm.Progress{{Run: "b7", Node: "n1", Attempt: 1, Phase: "upload", Files: 10}})
 		time.Sleep(time.Second)
-		w.Must(t, "node:n1", &fsm.FinishBackup{ID: "b7", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-7"}})
-		w.Must(t, "user:admin", &fsm.CreateClient{ID: "cl9", Name: "open", Repository: fsm.NewRepository{ID: "r9", Password: []byte("sealed")}})
-		w.Must(t, "user:admin", &fsm.PutACL{Noun: "clients", Object: "open"}, &fsm.UpdateRepository{ID: "r9", Quota: new(int64)})
+		w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b7", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-7"}})
+		w.Must(t, "user:admin", &catalogcmd.CreateClient{ID: "cl9", Name: "open", Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")}})
+		w.Must(t, "user:admin", &accesscmd.PutACL{Noun: "clients", Object: "open"}, &catalogcmd.UpdateRepository{ID: "r9", Quota: new(int64)})
 		time.Sleep(time.Second)
 		l.close()
 		admin.close()

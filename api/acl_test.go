@@ -5,15 +5,19 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
 )
 
 // An access list hides objects from users who are not on it: they can't list, read or restore
 // them. Objects without a list need only the right of the group.
 func TestAccessListsHideObjects(t *testing.T) {
 	w := newGoldenWorld(t)
-	w.Must(t, "user:admin", &fsm.CreateUser{ID: "u-re", Name: "re", Groups: []string{fsm.RestoreUsers}, Password: adminHash()},
-		&fsm.CreateClient{ID: "cl9", Name: "open", Repository: fsm.NewRepository{ID: "r9", Password: []byte("sealed")}},
-		&fsm.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}})
+	w.Must(t, "user:admin", &accesscmd.CreateUser{ID: "u-re", Name: "re", Groups: []string{access.RestoreUsers}, Password: adminHash()},
+		&catalogcmd.CreateClient{ID: "cl9", Name: "open", Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")}},
+		&accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}})
 	re, ada := "Bearer "+w.speaksFor(t, "u-re"), "Bearer "+w.speaksFor(t, "u-ada")
 	reads := []string{"/v1/clients/c1", "/v1/tasks/files", "/v1/backups/b1", "/v1/backups/b1/log", "/v1/backups/b1/files?path=/",
 		"/v1/backups/b1/files/content?path=/a.txt", "/v1/backups/b1/files/archive?path=/d", "/v1/clients/c1/files?name=a",
@@ -54,7 +58,7 @@ func TestAccessListsHideObjects(t *testing.T) {
 
 func TestExplainAppliesAccessLists(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Must(t, "user:admin", &fsm.PutACL{Noun: "clients", Object: "c1", Users: []string{"bob"}})
+	w.Must(t, "user:admin", &accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"bob"}})
 	for object, allowed := range map[string]bool{"clients/c1": false, "tasks/files": false, "backups/b1": false, "repositories/r1": false, "clients/none": true} {
 		body := w.ask(t, "GET", "/v1/access/explain?user=ada&right=backups:restore&object="+object, "").Body.String()
 		if strings.Contains(body, `"allowed":true`) != allowed || !allowed && !strings.Contains(body, "access list of clients/c1") {

@@ -11,6 +11,13 @@ import (
 	"bcm/api/alerts"
 	"bcm/api/backend"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/grid"
 	"bcm/fsm/warninglist"
 )
 
@@ -43,8 +50,8 @@ func (w *world) three(tolerance int) {
 func TestAlerts(t *testing.T) {
 	w := newWorld(t)
 	w.three(1)
-	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
-	w.Admit(t, "n2", "storage-1", fsm.RoleStorage)
+	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
+	w.Admit(t, "n2", "storage-1", grid.RoleStorage)
 	expect := func(what string, want ...string) {
 		t.Helper()
 		if got := w.alarms(t); !slices.Equal(got, want) {
@@ -75,19 +82,19 @@ func TestAlerts(t *testing.T) {
 	expect("one manager", "warning single_manager")
 	w.three(1)
 
-	w.Must(t, "plan:fail", &fsm.MarkNode{ID: "n1", From: fsm.Online, To: fsm.Offline})
+	w.Must(t, "plan:fail", &gridcmd.MarkNode{ID: "n1", From: grid.Online, To: grid.Offline})
 	expect("a node is offline", "critical node_offline backup-1")
 	w.want(t, 200, "PATCH", "/v1/nodes/n1", `{"mode":"maintenance"}`)
 	expect("a node in maintenance")
 	w.Tick(-time.Hour)
 	expect("the state has a time in the future", "critical clock_ahead")
 	w.Tick(time.Hour)
-	w.Must(t, "plan:fail", &fsm.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Degraded, Reason: "disk"})
-	w.Must(t, "node:n2", &fsm.ReportNode{ID: "n2", Version: "test", Understands: fsm.Version, Capacity: fsm.Capacity{Total: 100, Free: 100, Files: 1000, FreeFiles: 50}})
+	w.Must(t, "plan:fail", &gridcmd.MarkNode{ID: "n2", From: grid.Online, To: grid.Degraded, Reason: "disk"})
+	w.Must(t, "node:n2", &gridcmd.ReportNode{ID: "n2", Version: "test", Understands: fsm.Version, Capacity: fsm.Capacity{Total: 100, Free: 100, Files: 1000, FreeFiles: 50}})
 	if said := w.ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(said, "storage-1 has 50 free inodes left of 1000") {
 		t.Errorf("no alert for few free inodes: %s", said)
 	}
-	w.Must(t, "node:n2", &fsm.ReportNode{ID: "n2", Version: "test", Understands: fsm.Version, Capacity: fsm.Capacity{Total: 100, Used: 91, Free: 9}})
+	w.Must(t, "node:n2", &gridcmd.ReportNode{ID: "n2", Version: "test", Understands: fsm.Version, Capacity: fsm.Capacity{Total: 100, Used: 91, Free: 9}})
 	expect("a nearly full storage", "warning node_degraded storage-1", "warning storage_nearly_full storage-1")
 	w.Tick(22 * time.Hour)
 	expect("a certificate was not renewed", "warning certificate_ends storage-1", "warning node_degraded storage-1", "warning storage_nearly_full storage-1")
@@ -105,9 +112,9 @@ func TestAlertsOfTasks(t *testing.T) {
 	missing := 0
 	run := func(id string, status fsm.Status) {
 		t.Helper()
-		w.Must(t, "user:admin", &fsm.CreateBackup{ID: id, Task: "web"})
-		w.Must(t, "plan:place", &fsm.AssignBackup{ID: id, From: fsm.Queued, Node: "m1"})
-		w.Must(t, "node:m1", &fsm.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status, Snapshot: "s", Error: "no space", Missing: missing}})
+		w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: id, Task: "web"})
+		w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "m1"})
+		w.Must(t, "node:m1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status, Snapshot: "s", Error: "no space", Missing: missing}})
 	}
 	expect := func(what string, want ...string) {
 		t.Helper()
@@ -128,9 +135,9 @@ func TestAlertsOfTasks(t *testing.T) {
 	run("half", fsm.Warning)
 	expect("a source path was missing", "warning source_missing web")
 	missing = 0
-	w.Must(t, "user:admin", &fsm.CreateBackup{ID: "unread", Task: "web"})
-	w.Must(t, "plan:place", &fsm.AssignBackup{ID: "unread", From: fsm.Queued, Node: "m1"})
-	w.Must(t, "node:m1", &fsm.FinishBackup{ID: "unread", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Stats: fsm.Stats{Files: 9},
+	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: "unread", Task: "web"})
+	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: "unread", From: fsm.Queued, Node: "m1"})
+	w.Must(t, "node:m1", &catalogcmd.FinishBackup{ID: "unread", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Stats: fsm.Stats{Files: 9},
 		AllWarnings: &warninglist.List{Missing: 7, Paths: []string{"home/ada", "home/bob"}}}})
 	expect("a folder could not be read", "warning files_unread web")
 	if said := w.ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(said, "manager-1 could not read: home/ada, home/bob and 5 more") {
@@ -143,8 +150,8 @@ func TestAlertsOfTasks(t *testing.T) {
 	w.Tick(3 * time.Hour)
 	w.want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":false}`)
 	expect("a disabled task")
-	w.Must(t, "user:admin", &fsm.CreateGroup{ID: "g", Name: "blind"},
-		&fsm.CreateUser{ID: "u-blind", Name: "blind", Groups: []string{"blind"}, Password: adminHash()})
+	w.Must(t, "user:admin", &accesscmd.CreateGroup{ID: "g", Name: "blind"},
+		&accesscmd.CreateUser{ID: "u-blind", Name: "blind", Groups: []string{"blind"}, Password: adminHash()})
 	w.want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":true}`)
 	expect("the task was enabled again", "critical backup_overdue web")
 	if got := w.alarms(t, "Authorization", "Bearer "+w.speaksFor(t, "u-blind")); len(got) != 0 {
@@ -173,15 +180,15 @@ func (w *world) logOf(t *testing.T, id string) (says []string) {
 // warnings.
 func TestBackupLog(t *testing.T) {
 	w := newWorld(t)
-	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
+	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
-	w.Must(t, "user:admin", &fsm.CreateBackup{ID: "b1", Client: "c1", Source: &fsm.Source{Paths: []string{"/srv"}}})
-	w.Must(t, "plan:place", &fsm.AssignBackup{ID: "b1", From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &fsm.StartBackup{ID: "b1", Attempt: 1})
-	w.Must(t, "plan:fail", &fsm.InterruptBackup{ID: "b1", Attempt: 1, Reason: "node backup-1 is offline"})
-	w.Must(t, "plan:place", &fsm.AssignBackup{ID: "b1", From: fsm.Interrupted, Attempt: 1, Node: "m1"})
-	w.Must(t, "node:m1", &fsm.StartBackup{ID: "b1", Attempt: 2})
-	w.Must(t, "node:m1", &fsm.FinishBackup{ID: "b1", Attempt: 2, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s",
+	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: "b1", Client: "c1", Source: &fsm.Source{Paths: []string{"/srv"}}})
+	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: "b1", From: fsm.Queued, Node: "n1"})
+	w.Must(t, "node:n1", &catalogcmd.StartBackup{ID: "b1", Attempt: 1})
+	w.Must(t, "plan:fail", &catalogcmd.InterruptBackup{ID: "b1", Attempt: 1, Reason: "node backup-1 is offline"})
+	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: "b1", From: fsm.Interrupted, Attempt: 1, Node: "m1"})
+	w.Must(t, "node:m1", &catalogcmd.StartBackup{ID: "b1", Attempt: 2})
+	w.Must(t, "node:m1", &catalogcmd.FinishBackup{ID: "b1", Attempt: 2, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s",
 		Stats: fsm.Stats{Warnings: 3}, Warnings: []string{"/srv/a: gone", "/srv/b: denied"}}})
 	want := []string{"info queued by user:admin", "info assigned: attempt 1 on node backup-1", "info started by node:backup-1",
 		"warning interrupted: node backup-1 is offline", "info assigned: attempt 2 on node manager-1", "info started by node:manager-1",
@@ -230,7 +237,7 @@ func TestExplainAccess(t *testing.T) {
 	for query, status := range map[string]int{"": 422, "right=x:y": 422, "right=nodes:read&user=nobody": 404, "right=nodes:read&object=" + strings.Repeat("x", 300): 422} {
 		w.want(t, status, "GET", "/v1/access/explain?"+query, "")
 	}
-	w.Must(t, "user:admin", &fsm.CreateUser{ID: "u-ru", Name: "ru", Groups: []string{fsm.RestoreUsers}, Password: adminHash()})
+	w.Must(t, "user:admin", &accesscmd.CreateUser{ID: "u-ru", Name: "ru", Groups: []string{access.RestoreUsers}, Password: adminHash()})
 	by := []string{"Authorization", "Bearer " + w.speaksFor(t, "u-ru")}
 	w.want(t, 403, "GET", "/v1/access/explain?right=nodes:read&user=ada", "", by...)
 	w.want(t, 200, "GET", "/v1/access/explain?right=nodes:read&user=ru", "", by...)
@@ -242,9 +249,9 @@ func TestAlertsOfDamage(t *testing.T) {
 	w := newGrownWorld(t)
 	verify := func(id string, status fsm.Status, hit ...string) {
 		t.Helper()
-		w.Must(t, "user:admin", &fsm.CreateJob{ID: id, Kind: fsm.VerifyJob, Repository: "r1"})
-		w.Must(t, "plan:place", &fsm.AssignJob{ID: id, From: fsm.Queued, Node: "n1"})
-		w.Must(t, "node:n1", &fsm.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status, Error: "damaged", Hit: hit}})
+		w.Must(t, "user:admin", &jobcmd.CreateJob{ID: id, Kind: catalog.VerifyJob, Repository: "r1"})
+		w.Must(t, "plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "n1"})
+		w.Must(t, "node:n1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status, Error: "damaged", Hit: hit}})
 	}
 	expect := func(what string, want bool) {
 		t.Helper()
@@ -262,7 +269,7 @@ func TestAlertsOfDamage(t *testing.T) {
 	expect("a later verification succeeded", false)
 	verify("v3", fsm.Failed, "snap-1")
 	expect("damage again", true)
-	w.Must(t, "user:admin", &fsm.DeleteBackup{ID: "b1", Job: "d1"})
+	w.Must(t, "user:admin", &catalogcmd.DeleteBackup{ID: "b1", Job: "d1"})
 	expect("the damaged backup was deleted", false)
 }
 
@@ -270,19 +277,19 @@ func TestAlertsOfDamage(t *testing.T) {
 // repaired.
 func TestAlertsOfCopies(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
+	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
 	a, _ := w.State.Now().Assignments.Get("cl1")
 	r, _ := w.State.Now().Repositories.Get("r1")
-	w.Must(t, "plan:assign", &fsm.PutAssignment{Client: "cl1", From: a.Index, Managers: a.Managers, Storages: append(slices.Clone(r.Storages), "s9")})
-	finish := func(id string, kind fsm.JobKind, out fsm.Outcome) {
+	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{Client: "cl1", From: a.Index, Managers: a.Managers, Storages: append(slices.Clone(r.Storages), "s9")})
+	finish := func(id string, kind catalog.JobKind, out fsm.Outcome) {
 		t.Helper()
-		job := fsm.CreateJob{ID: id, Kind: kind, Repository: "r1", Node: "s9"}
-		if kind == fsm.CopyJob {
-			job.Storage, job.Trim = r.Storages[0], fsm.TrimBounded
+		job := jobcmd.CreateJob{ID: id, Kind: kind, Repository: "r1", Node: "s9"}
+		if kind == catalog.CopyJob {
+			job.Storage, job.Trim = r.Storages[0], catalog.TrimBounded
 		}
 		w.Must(t, "plan:copy", &job)
-		w.Must(t, "plan:place", &fsm.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
-		w.Must(t, "node:s9", &fsm.FinishJob{ID: id, Attempt: 1, Outcome: out})
+		w.Must(t, "plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
+		w.Must(t, "node:s9", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: out})
 	}
 	wrong := func() (kinds []string) {
 		for _, line := range w.alarms(t) {
@@ -301,23 +308,23 @@ func TestAlertsOfCopies(t *testing.T) {
 		}
 	}
 	two := 2
-	w.Must(t, "user:admin", &fsm.UpdateClient{ID: "cl1", Copies: &two})
+	w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
 	expect("a pending copy")
 	w.Tick(25 * time.Hour)
 	expect("an overdue copy", "warning copy_missing")
 	two = 3
-	w.Must(t, "user:admin", &fsm.UpdateClient{ID: "cl1", Copies: &two})
+	w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
 	expect("a copy without a suitable storage", "warning copy_missing")
 	two = 2
-	w.Must(t, "user:admin", &fsm.UpdateClient{ID: "cl1", Copies: &two})
+	w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
 	for i := range 3 {
-		finish(fmt.Sprint("f", i), fsm.CopyJob, fsm.Outcome{Status: fsm.Failed, Error: "no room"})
+		finish(fmt.Sprint("f", i), catalog.CopyJob, fsm.Outcome{Status: fsm.Failed, Error: "no room"})
 	}
 	expect("three failures", "warning copy_failed", "warning copy_missing")
-	finish("good", fsm.CopyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Extra: 9, Differ: 1}})
+	finish("good", catalog.CopyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Extra: 9, Differ: 1}})
 	expect("the source differs from its copy", "critical copy_differs", "warning copy_untrimmed")
-	finish("better", fsm.CopyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
+	finish("better", catalog.CopyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
 	expect("a successful copy")
-	w.Must(t, "node:s9", &fsm.ReportNode{ID: "s9", Capacity: fsm.Capacity{Total: 100, Used: 50, Free: 50, Grows: 10, Lost: 2}})
+	w.Must(t, "node:s9", &gridcmd.ReportNode{ID: "s9", Capacity: fsm.Capacity{Total: 100, Used: 50, Free: 50, Grows: 10, Lost: 2}})
 	expect("a storage that fills up and has damage", "critical storage_damaged", "warning storage_fills_up")
 }

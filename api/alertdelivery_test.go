@@ -5,7 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/fsm"
+	"bcm/fsm/alerting"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/notifycmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
 	"bcm/notify/alerttype"
 )
 
@@ -25,9 +29,9 @@ func TestStorageThatLeftIsMissed(t *testing.T) {
 		w.mentions(t, "/v1/protection", "is offline", want)
 	}
 
-	w.Must(t, "node:n2", &fsm.LeaveNode{ID: "n2"})
+	w.Must(t, "node:n2", &gridcmd.LeaveNode{ID: "n2"})
 	missed(false)
-	w.Must(t, "plan:members", &fsm.MarkNode{ID: "n2", From: fsm.Left, To: fsm.Offline})
+	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n2", From: grid.Left, To: grid.Offline})
 	missed(true)
 
 	w.want(t, 200, "PATCH", "/v1/nodes/n2", `{"site":"cellar"}`)
@@ -40,7 +44,7 @@ func TestRestartOfManagerRaisesNoAlert(t *testing.T) {
 	w, _ := newNotifyWorld(t)
 	w.three(0)
 	w.status.Members[1].Healthy, w.status.Members[2].Healthy = true, true
-	w.Must(t, "node:m1", &fsm.LeaveNode{ID: "m1"})
+	w.Must(t, "node:m1", &gridcmd.LeaveNode{ID: "m1"})
 
 	missed := func(want bool) {
 		t.Helper()
@@ -49,7 +53,7 @@ func TestRestartOfManagerRaisesNoAlert(t *testing.T) {
 	}
 
 	missed(false)
-	w.Must(t, "plan:members", &fsm.MarkNode{ID: "m1", From: fsm.Left, To: fsm.Offline})
+	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "m1", From: grid.Left, To: grid.Offline})
 	missed(true)
 	w.want(t, 200, "PATCH", "/v1/nodes/m1", `{"mode":"maintenance"}`)
 	missed(false)
@@ -59,20 +63,20 @@ func TestRestartOfManagerRaisesNoAlert(t *testing.T) {
 func TestEmptyStorageIsNotRead(t *testing.T) {
 	w, _ := newNotifyWorld(t)
 	twoStorages(t, w)
-	w.Must(t, "node:n2", &fsm.LeaveNode{ID: "n2"})
+	w.Must(t, "node:n2", &gridcmd.LeaveNode{ID: "n2"})
 
 	w.mentions(t, "/v1/files?name=a.txt", `"unavailable":["storage-1"]`, true)
-	if got := w.view().AccessTo("r1", "").Storages; len(got) != 1 || got[0].ID != "n2" {
+	if got := dispatch.AccessTo(w.view(), "r1", "").Storages; len(got) != 1 || got[0].ID != "n2" {
 		t.Errorf("got the storages %v to read from, want only n2", got)
 	}
 }
 
 func TestHarmOfOfflineNodes(t *testing.T) {
 	w, _ := newNotifyWorld(t)
-	w.Admit(t, "b8", "backup-8", fsm.RoleBackupManager)
-	w.Admit(t, "s8", "storage-8", fsm.RoleStorage)
+	w.Admit(t, "b8", "backup-8", grid.RoleBackupManager)
+	w.Admit(t, "s8", "storage-8", grid.RoleStorage)
 	for _, id := range []string{"b8", "s8"} {
-		w.Must(t, "plan:members", &fsm.MarkNode{ID: id, From: fsm.Online, To: fsm.Offline})
+		w.Must(t, "plan:members", &gridcmd.MarkNode{ID: id, From: grid.Online, To: grid.Offline})
 	}
 
 	w.mentions(t, "/v1/alerts", "Other storages take the backups instead of storage-8", true)
@@ -119,11 +123,11 @@ func TestDeadAddressIsNamed(t *testing.T) {
 	made := w.want(t, 201, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["ada@x","gone@x"]}`)
 	id, _ := made["id"].(string)
 
-	report := fsm.NewNotification{ID: "n1", Receiver: id, Type: fsm.ReportNotification}
-	w.Must(t, "system:notify", &fsm.QueueNotifications{Items: []fsm.NewNotification{report}})
+	report := alerting.NewNotification{ID: "n1", Receiver: id, Type: alerting.ReportNotification}
+	w.Must(t, "system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{report}})
 	for _, answer := range []string{"450 greylisted", "550 unknown"} {
 		text := "delivered to all except gone@x: recipient gone@x: " + answer
-		w.Must(t, "system:notify", &fsm.RecordNotification{ID: "n1", Error: text})
+		w.Must(t, "system:notify", &notifycmd.RecordNotification{ID: "n1", Error: text})
 		w.mentions(t, "/v1/alerts", "reach gone@x", answer[0] == '5')
 	}
 

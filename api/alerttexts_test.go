@@ -14,7 +14,21 @@ import (
 	"bcm/api/alerts"
 	"bcm/api/backend"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/alerting"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/notifycmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
 	"bcm/fsm/receiver"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 	"bcm/fsm/warninglist"
 )
 
@@ -33,7 +47,7 @@ func TestAlertTexts(t *testing.T) {
 	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
 		serverScenes(), stateCopyScenes()) {
 		w := newGrownWorld(t)
-		w.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+		w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 		w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 		w.three(1)
 		s.do(t, w)
@@ -128,18 +142,18 @@ func managerScenes() []scene {
 		{"a manager led with a wrong clock", []string{"clock_ahead"}, func(_ *testing.T, w *world) { w.Tick(-26 * time.Minute) }},
 		{"an external authority refuses a certificate", []string{"acme_failing"}, func(t *testing.T, w *world) {
 			w.api.ACME = true
-			w.Must(t, "system:acme", &fsm.RecordACME{Directory: "https://ca.example/dir", Domains: []string{"backup.example.org"}, Error: "the domain has no address"})
+			w.Must(t, "system:acme", &certcmd.RecordACME{Directory: "https://ca.example/dir", Domains: []string{"backup.example.org"}, Error: "the domain has no address"})
 		}},
 		{"the mail server is down", []string{"notifications_failing"}, func(t *testing.T, w *world) {
-			w.Must(t, "user:admin", &fsm.PutReceiver{ID: "r1", New: true, Name: "ops", Enabled: true, Type: receiver.Email, To: []string{"ops@example.org"},
+			w.Must(t, "user:admin", &notifycmd.PutReceiver{ID: "r1", New: true, Name: "ops", Enabled: true, Type: receiver.Email, To: []string{"ops@example.org"},
 				Rule: receiver.Rule{Severity: receiver.Warning, Report: -1}})
-			w.Must(t, "system:notify", &fsm.QueueNotifications{Items: []fsm.NewNotification{{ID: "n1", Receiver: "r1", Type: fsm.ReportNotification, Report: "all is well"}}})
+			w.Must(t, "system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{{ID: "n1", Receiver: "r1", Type: alerting.ReportNotification, Report: "all is well"}}})
 			for range 5 {
-				w.Must(t, "system:notify", &fsm.RecordNotification{ID: "n1", Error: "mail.example.org:587: connection refused"})
+				w.Must(t, "system:notify", &notifycmd.RecordNotification{ID: "n1", Error: "mail.example.org:587: connection refused"})
 			}
 		}},
 		{"a deletion needs a second person", []string{"approval_pending"}, func(t *testing.T, w *world) {
-			w.Must(t, "user:admin", &fsm.CreateUser{ID: "u-eve", Name: "eve", Groups: []string{fsm.Superusers}, Password: adminHash()})
+			w.Must(t, "user:admin", &accesscmd.CreateUser{ID: "u-eve", Name: "eve", Groups: []string{access.Superusers}, Password: adminHash()})
 			w.want(t, 200, "PATCH", "/v1/settings", `{"approval":{"required":true}}`)
 			w.want(t, 202, "DELETE", "/v1/backups/b1", "")
 		}},
@@ -149,17 +163,17 @@ func managerScenes() []scene {
 func nodeScenes() []scene {
 	offline := func(id string) func(*testing.T, *world) {
 		return func(t *testing.T, w *world) {
-			w.Must(t, "plan:fail", &fsm.MarkNode{ID: id, From: fsm.Online, To: fsm.Offline, Reason: "it has not called for 9s"})
+			w.Must(t, "plan:fail", &gridcmd.MarkNode{ID: id, From: grid.Online, To: grid.Offline, Reason: "it has not called for 9s"})
 		}
 	}
 	full := func(c fsm.Capacity) func(*testing.T, *world) {
-		return func(t *testing.T, w *world) { w.Must(t, "node:n2", &fsm.ReportNode{ID: "n2", Capacity: c}) }
+		return func(t *testing.T, w *world) { w.Must(t, "node:n2", &gridcmd.ReportNode{ID: "n2", Capacity: c}) }
 	}
 	return []scene{
 		{"the storage with the only copy is offline", []string{"node_offline"}, offline("n2")},
 		{"the only backup manager is offline", []string{"node_offline"}, offline("n1")},
 		{"a node has a problem", []string{"node_degraded"}, func(t *testing.T, w *world) {
-			w.Must(t, "plan:fail", &fsm.MarkNode{ID: "n1", From: fsm.Online, To: fsm.Degraded, Reason: "its clock is off by 3m"})
+			w.Must(t, "plan:fail", &gridcmd.MarkNode{ID: "n1", From: grid.Online, To: grid.Degraded, Reason: "its clock is off by 3m"})
 		}},
 		{"a node was cloned", []string{"node_copied"}, func(t *testing.T, w *world) {
 			w.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1", Place: "host-1 (10.0.0.1, /var/lib/bcm)"},
@@ -179,7 +193,7 @@ func nodeScenes() []scene {
 func taskScenes() []scene {
 	finish := func(out fsm.Outcome) func(*testing.T, *world) {
 		return func(t *testing.T, w *world) {
-			w.Must(t, "node:n1", &fsm.FinishBackup{ID: "b2", Attempt: 1, Outcome: out})
+			w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: out})
 		}
 	}
 	return []scene{
@@ -190,7 +204,7 @@ func taskScenes() []scene {
 		{"files can't be read", []string{"files_unread"}, finish(fsm.Outcome{Status: fsm.Warning, Snapshot: "snap-2", Stats: fsm.Stats{Files: 19, Bytes: 1900},
 			AllWarnings: &warninglist.List{Missing: 7, Paths: []string{"home/ada", "home/bob"}}})},
 		{"all backups of a client were deleted", []string{"client_without_backup"}, func(t *testing.T, w *world) {
-			w.Must(t, "user:admin", &fsm.CancelBackup{ID: "b2"}, &fsm.DeleteBackup{ID: "b1", Job: "forget"})
+			w.Must(t, "user:admin", &catalogcmd.CancelBackup{ID: "b2"}, &catalogcmd.DeleteBackup{ID: "b1", Job: "forget"})
 		}},
 		{"a client has no task", []string{"client_without_task"}, func(t *testing.T, w *world) {
 			w.want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
@@ -203,20 +217,20 @@ func taskScenes() []scene {
 		{"a service was not started again", []string{"post_command_failed"}, func(t *testing.T, w *world) {
 			const failure = "the command after the backup, systemctl: exit status 1: Job for shop.service failed"
 			w.want(t, 200, "PATCH", "/v1/tasks/files", `{"post":["systemctl","start","shop"]}`)
-			w.Must(t, "node:n1", &fsm.ReportCleanup{ID: "b2", Attempt: 1, Error: failure})
+			w.Must(t, "node:n1", &catalogcmd.ReportCleanup{ID: "b2", Attempt: 1, Error: failure})
 		}},
 		{"the only node of a task was removed", []string{"task_without_node"}, func(t *testing.T, w *world) {
 			w.want(t, 200, "PATCH", "/v1/tasks/files", `{"nodes":["n1"]}`)
-			w.Must(t, "user:admin", &fsm.RemoveNode{ID: "n1", Force: true})
+			w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "n1", Force: true})
 		}},
 		{"a restore drill failed", []string{"restore_drill_failed"}, func(t *testing.T, w *world) {
-			w.job(t, "d1", &fsm.CreateJob{Kind: fsm.DrillJob})
-			w.Must(t, "node:n1", &fsm.FinishJob{ID: "d1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "3 of 20 files differ"}})
+			w.job(t, "d1", &jobcmd.CreateJob{Kind: catalog.DrillJob})
+			w.Must(t, "node:n1", &jobcmd.FinishJob{ID: "d1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "3 of 20 files differ"}})
 		}},
 		{"a verification found damage", []string{"backups_damaged"}, func(t *testing.T, w *world) {
-			w.Must(t, "user:admin", &fsm.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r1"})
-			w.Must(t, "plan:place", &fsm.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
-			w.Must(t, "node:n1", &fsm.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-1"}}})
+			w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "v1", Kind: catalog.VerifyJob, Repository: "r1"})
+			w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
+			w.Must(t, "node:n1", &jobcmd.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-1"}}})
 		}},
 	}
 }
@@ -225,15 +239,15 @@ func taskScenes() []scene {
 func twoStorages(t *testing.T, w *world, results ...fsm.Outcome) {
 	t.Helper()
 	two := 2
-	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
-	w.Must(t, "user:admin", &fsm.UpdateClient{ID: "cl1", Copies: &two})
+	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
+	w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
 	a, _ := w.view().Assignments.Get("cl1")
-	w.Must(t, "plan:assign", &fsm.PutAssignment{Client: "cl1", From: a.Index, Managers: a.Managers, Storages: []string{"n2", "s9"}})
+	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{Client: "cl1", From: a.Index, Managers: a.Managers, Storages: []string{"n2", "s9"}})
 	for i, out := range results {
 		id := fmt.Sprint("copy", i)
-		w.Must(t, "plan:copy", &fsm.CreateJob{ID: id, Kind: fsm.CopyJob, Repository: "r1", Node: "s9", Storage: "n2", Trim: fsm.TrimBounded})
-		w.Must(t, "plan:place", &fsm.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
-		w.Must(t, "node:s9", &fsm.FinishJob{ID: id, Attempt: 1, Outcome: out})
+		w.Must(t, "plan:copy", &jobcmd.CreateJob{ID: id, Kind: catalog.CopyJob, Repository: "r1", Node: "s9", Storage: "n2", Trim: catalog.TrimBounded})
+		w.Must(t, "plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
+		w.Must(t, "node:s9", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: out})
 	}
 }
 
@@ -241,13 +255,13 @@ func copyScenes() []scene {
 	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}}
 	failed := fsm.Outcome{Status: fsm.Failed, Error: "storage-9 refused a blob: its disk is full"}
 	another := func(t *testing.T, w *world) {
-		w.Must(t, "node:n1", &fsm.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2", Stats: fsm.Stats{Files: 20, Bytes: 2000}}})
+		w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2", Stats: fsm.Stats{Files: 20, Bytes: 2000}}})
 	}
 	// image puts the disk of the primary storage back to an image from before the backup b2.
 	image := func(t *testing.T, w *world) {
 		began := fsm.At(w.Clock())
 		report := func(found, began, mark fsm.Time) {
-			w.Must(t, "node:n2", &fsm.ReportNode{ID: "n2", Capacity: fsm.Capacity{Total: 100, Free: 100, Found: found, Began: began, Mark: mark}})
+			w.Must(t, "node:n2", &gridcmd.ReportNode{ID: "n2", Capacity: fsm.Capacity{Total: 100, Free: 100, Found: found, Began: began, Mark: mark}})
 		}
 		report(0, began, began.Add(time.Second))
 		w.Tick(time.Minute)
@@ -259,7 +273,7 @@ func copyScenes() []scene {
 	return []scene{
 		{"no storage is suitable for a second copy", []string{"copy_missing"}, func(t *testing.T, w *world) {
 			two := 2
-			w.Must(t, "user:admin", &fsm.UpdateClient{ID: "cl1", Copies: &two})
+			w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
 		}},
 		{"a copy was never made", []string{"copy_missing"}, func(t *testing.T, w *world) { twoStorages(t, w); w.Tick(25 * time.Hour) }},
 		{"a copy is outdated", []string{"copy_behind"}, func(t *testing.T, w *world) {
@@ -279,35 +293,35 @@ func copyScenes() []scene {
 
 func serverScenes() []scene {
 	managed := func(t *testing.T, w *world) {
-		mode, report := fsm.Managed, fsm.ReportOnly
+		mode, report := sesamstate.Managed, sesamstate.ReportOnly
 		w.serve(t, "v1", "sesam-1")
-		w.Must(t, "user:admin", &fsm.UpdateServer{ID: "v1", Mode: &mode, Policy: &report})
+		w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v1", Mode: &mode, Policy: &report})
 	}
 	return []scene{
 		{"a SEP sesam server is offline", []string{"node_offline"}, func(t *testing.T, w *world) {
 			w.serve(t, "v1", "sesam-1")
-			w.Must(t, "node:m1", &fsm.ObserveServer{ID: "v1", Error: "no route to host"})
+			w.Must(t, "node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route to host"})
 		}},
 		{"a server can't be synchronised", []string{"sync_failing"}, func(t *testing.T, w *world) {
 			managed(t, w)
-			w.Must(t, "plan:sync", &fsm.CreateSync{ID: "sync", Server: "v1", Revision: w.view().Revision(), Steps: []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}}})
-			w.Must(t, "plan:place", &fsm.AssignJob{ID: "sync", From: fsm.Queued, Node: "m1"})
-			w.Must(t, "node:m1", &fsm.FinishJob{ID: "sync", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "the account bcm may not change users"}})
+			w.Must(t, "plan:sync", &sesamcmd.CreateSync{ID: "sync", Server: "v1", Revision: sesamsync.Revision(w.view().Tables), Steps: []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}}})
+			w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "sync", From: fsm.Queued, Node: "m1"})
+			w.Must(t, "node:m1", &jobcmd.FinishJob{ID: "sync", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "the account bcm may not change users"}})
 		}},
 		{"somebody changed users on a managed server", []string{"sync_drift"}, func(t *testing.T, w *world) {
 			managed(t, w)
-			w.Must(t, "plan:sync", &fsm.NoteDrift{ID: "v1", Revision: w.view().Revision(), Drift: []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}}})
+			w.Must(t, "plan:sync", &sesamcmd.NoteDrift{ID: "v1", Revision: sesamsync.Revision(w.view().Tables), Drift: []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}}})
 		}},
 		{"a standalone server and the cluster have different users", []string{"sync_conflict"}, func(t *testing.T, w *world) { w.serve(t, "v1", "sesam-1") }},
 		{"a port is in use", []string{"entrance_closed"}, func(t *testing.T, w *world) {
 			on := true
 			w.serve(t, "v1", "sesam-1")
-			w.Must(t, "user:admin", &fsm.UpdateServer{ID: "v1", PassThrough: &on, Entrances: &[]fsm.Entrance{{Listen: 18401}}})
-			w.Must(t, "node:m1", &fsm.ReportEntrances{ID: "m1", Closed: map[int]string{18401: "address already in use"}})
+			w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v1", PassThrough: &on, Entrances: &[]fsm.Entrance{{Listen: 18401}}})
+			w.Must(t, "node:m1", &sesamcmd.ReportEntrances{ID: "m1", Closed: map[int]string{18401: "address already in use"}})
 		}},
 		{"a task of a SEP sesam server failed", []string{"backup_failed"}, func(t *testing.T, w *world) {
 			w.serve(t, "v1", "sesam-1")
-			w.Must(t, "node:m1", &fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Whole: true, Objects: []fsm.Observed{{Name: "nightly", Parent: "far", State: "failed", Facts: fsm.Facts{Enabled: true}}}})
+			w.Must(t, "node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Whole: true, Objects: []fsm.Observed{{Name: "nightly", Parent: "far", State: "failed", Facts: fsm.Facts{Enabled: true}}}})
 		}},
 		{"a server refuses its new certificate", []string{"certificate_not_installed"}, func(t *testing.T, w *world) {
 			w.serve(t, "v1", "sesam-1")
@@ -319,28 +333,28 @@ func serverScenes() []scene {
 }
 
 func stateCopyScenes() []scene {
-	with := func(do func(t *testing.T, w *world, copied fsm.RecordStateCopy, rehearsed fsm.RecordRehearsal)) func(*testing.T, *world) {
+	with := func(do func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal)) func(*testing.T, *world) {
 		return func(t *testing.T, w *world) {
-			w.Must(t, "user:admin", &fsm.ChangeStateCopies{Key: &fsm.StateKey{Recipient: "key", Identity: []byte("x"), Secret: []byte("x")}})
-			do(t, w, fsm.RecordStateCopy{Recipient: "key", Copy: &fsm.StateCopy{Name: "c1", Bytes: 5, Storages: []string{"n2"}}},
-				fsm.RecordRehearsal{Recipient: "key", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
+			w.Must(t, "user:admin", &clustercmd.ChangeStateCopies{Key: &fsm.StateKey{Recipient: "key", Identity: []byte("x"), Secret: []byte("x")}})
+			do(t, w, clustercmd.RecordStateCopy{Recipient: "key", Copy: &fsm.StateCopy{Name: "c1", Bytes: 5, Storages: []string{"n2"}}},
+				clustercmd.RecordRehearsal{Recipient: "key", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
 		}
 	}
 	return []scene{
 		{"no passphrase for copies of the state", []string{"no_state_copies"}, func(*testing.T, *world) {}},
-		{"a storage misses copies of the state", []string{"state_copy_failed"}, with(func(t *testing.T, w *world, copied fsm.RecordStateCopy, _ fsm.RecordRehearsal) {
+		{"a storage misses copies of the state", []string{"state_copy_failed"}, with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
 			copied.Error = "storage-9 is offline"
 			w.Must(t, "system:state", &copied)
 		})},
-		{"the state was not copied for long", []string{"state_copy_overdue"}, with(func(t *testing.T, w *world, copied fsm.RecordStateCopy, _ fsm.RecordRehearsal) {
+		{"the state was not copied for long", []string{"state_copy_overdue"}, with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
 			w.Must(t, "system:state", &copied)
 			w.Tick(100 * time.Hour)
 		})},
-		{"a rehearsal failed", []string{"rehearsal_failed"}, with(func(t *testing.T, w *world, copied fsm.RecordStateCopy, rehearsed fsm.RecordRehearsal) {
+		{"a rehearsal failed", []string{"rehearsal_failed"}, with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
 			rehearsed.Rehearsal.Error = "the copy c1 can't be decrypted"
 			w.Must(t, "system:state", &copied, &rehearsed)
 		})},
-		{"no recovery was rehearsed for long", []string{"rehearsal_overdue"}, with(func(t *testing.T, w *world, copied fsm.RecordStateCopy, rehearsed fsm.RecordRehearsal) {
+		{"no recovery was rehearsed for long", []string{"rehearsal_overdue"}, with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
 			w.Must(t, "system:state", &copied, &rehearsed)
 			w.Tick(40 * 24 * time.Hour)
 		})},

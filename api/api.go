@@ -26,6 +26,7 @@ import (
 	"bcm/cluster/kit"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
 	"bcm/notify"
 )
 
@@ -137,7 +138,7 @@ func New(cfg Config) (*API, error) {
 // checkTable returns an error if a route declares no right.
 func checkTable(table []route) error {
 	for _, r := range table {
-		if r.Right != Anyone && r.Right != fsm.Self && !slices.Contains(fsm.Rights(), r.Right) {
+		if r.Right != Anyone && r.Right != access.Self && !slices.Contains(access.Rights(), r.Right) {
 			return fmt.Errorf("api: route %s %s has no right declared", r.Method, r.Path)
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"bcm/api/naming"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
@@ -47,7 +49,7 @@ func (c *call) askApproval(cmd fsm.Command) error {
 		sum := sha256.Sum256([]byte(c.user.ID + "\x00" + c.requestID()))
 		id = hex.EncodeToString(sum[:16])
 	}
-	ask, err := fsm.NewApproval(id, cmd)
+	ask, err := machine.NewApproval(id, cmd)
 	if err != nil {
 		return err
 	}
@@ -62,44 +64,44 @@ func (c *call) askApproval(cmd fsm.Command) error {
 	return &waitsFor{showApproval(c.API, c.view, row)}
 }
 
-func approvalTable(v *fsm.View) fsm.Table[fsm.Approval] { return v.Approvals }
-func approvalMeta(a *fsm.Approval) *fsm.Meta            { return &a.Meta }
+func approvalTable(v *fsm.View) fsm.Table[access.Approval] { return v.Approvals }
+func approvalMeta(a *access.Approval) *fsm.Meta            { return &a.Meta }
 
-func showApproval(api *API, _ *fsm.View, a *fsm.Approval) Approval {
+func showApproval(api *API, _ *fsm.View, a *access.Approval) Approval {
 	return Approval{Meta: metaOf(&a.Meta), By: a.By, Action: a.Kind, Object: naming.ObjectOf(a.Object.Noun, a.Object.ID, a.Object.Name),
 		Reason: a.Reason, Status: string(a.At(fsm.At(api.Now()))), ExpiresAt: a.ExpiresAt.Time(),
 		DecidedBy: a.DecidedBy, DecidedAt: moment(a.DecidedAt)}
 }
 
-func decisions() []fsm.Decision {
-	return []fsm.Decision{fsm.Pending, fsm.Granted, fsm.Refused, fsm.Expired}
+func decisions() []access.Decision {
+	return []access.Decision{access.Pending, access.Granted, access.Refused, access.Expired}
 }
 
 // approvalNoun defines approval requests.
-func approvalNoun(now func() time.Time) noun[fsm.Approval, Approval] {
-	return noun[fsm.Approval, Approval]{
-		name: "approvals", right: fsm.DataRead, id: "listApprovals", says: "List approval requests", streams: true,
+func approvalNoun(now func() time.Time) noun[access.Approval, Approval] {
+	return noun[access.Approval, Approval]{
+		name: "approvals", right: access.DataRead, id: "listApprovals", says: "List approval requests", streams: true,
 		table: approvalTable,
 		meta:  approvalMeta,
 		show:  showApproval,
 		sort:  "-created_at",
-		filters: []listing.Filter[fsm.Approval]{
+		filters: []listing.Filter[access.Approval]{
 			{Name: "status", Says: "Status of the request", Known: words(decisions()),
-				Has: func(a *fsm.Approval, key string) bool { return string(a.At(fsm.At(now()))) == key }},
-			{Name: "by", Says: "Requester, such as user:ada", Has: func(a *fsm.Approval, key string) bool { return a.By == key }},
+				Has: func(a *access.Approval, key string) bool { return string(a.At(fsm.At(now()))) == key }},
+			{Name: "by", Says: "Requester, such as user:ada", Has: func(a *access.Approval, key string) bool { return a.By == key }},
 		},
-		orders: []listing.Order[fsm.Approval]{
+		orders: []listing.Order[access.Approval]{
 			listing.ByCreation(table.CreatedIndex, approvalMeta),
 			listing.ByChange(approvalMeta),
-			listing.ByName("by", func(a *fsm.Approval) string { return a.By }),
-			listing.ByName("action", func(a *fsm.Approval) string { return a.Kind }),
-			listing.ByNumber("status", func(a *fsm.Approval) int64 { return severity(decisions(), a.At(fsm.At(now()))) }),
-			listing.ByTime("expires_at", "", func(a *fsm.Approval) fsm.Time { return a.ExpiresAt }),
+			listing.ByName("by", func(a *access.Approval) string { return a.By }),
+			listing.ByName("action", func(a *access.Approval) string { return a.Kind }),
+			listing.ByNumber("status", func(a *access.Approval) int64 { return severity(decisions(), a.At(fsm.At(now()))) }),
+			listing.ByTime("expires_at", "", func(a *access.Approval) fsm.Time { return a.ExpiresAt }),
 		},
 		routes: []route{
-			get("/v1/approvals/{approval}", fsm.DataRead, "getApproval", "Get an approval request", read(getApproval)),
-			post("/v1/approvals/{approval}/grant", fsm.Self, "grantApproval", "Grant a change requested by another user; needs the right to make the change", read(decideApproval(grantApproval))),
-			post("/v1/approvals/{approval}/deny", fsm.Self, "denyApproval", "Deny a requested change", read(decideApproval(denyApproval))),
+			get("/v1/approvals/{approval}", access.DataRead, "getApproval", "Get an approval request", read(getApproval)),
+			post("/v1/approvals/{approval}/grant", access.Self, "grantApproval", "Grant a change requested by another user; needs the right to make the change", read(decideApproval(grantApproval))),
+			post("/v1/approvals/{approval}/deny", access.Self, "denyApproval", "Deny a requested change", read(decideApproval(denyApproval))),
 		},
 	}
 }
@@ -127,5 +129,5 @@ func decideApproval(decide func(id string) fsm.Command) func(c *call) (Approval,
 	}
 }
 
-func grantApproval(id string) fsm.Command { return &fsm.GrantApproval{ID: id} }
-func denyApproval(id string) fsm.Command  { return &fsm.DenyApproval{ID: id} }
+func grantApproval(id string) fsm.Command { return &machine.GrantApproval{ID: id} }
+func denyApproval(id string) fsm.Command  { return &machine.DenyApproval{ID: id} }

@@ -6,15 +6,18 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/clustercmd"
 )
 
 // newCarefulWorld returns a grown world in which destructive changes need the approval of a
 // second administrator, and that administrator's token.
 func newCarefulWorld(t testing.TB) (w *world, second string) {
 	w = newGrownWorld(t)
-	w.Must(t, "system:test", &fsm.CreateUser{ID: "u-eve", Name: "eve", Groups: []string{fsm.Superusers}, Password: adminHash()})
+	w.Must(t, "system:test", &accesscmd.CreateUser{ID: "u-eve", Name: "eve", Groups: []string{access.Superusers}, Password: adminHash()})
 	required := true
-	w.Must(t, "user:admin", &fsm.ChangeSettings{Approval: &required})
+	w.Must(t, "user:admin", &clustercmd.ChangeSettings{Approval: &required})
 	return w, "Bearer " + w.speaksFor(t, "u-eve")
 }
 

@@ -8,7 +8,12 @@ import (
 	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/grid"
 	"bcm/fsm/placement"
+	"bcm/fsm/sesamsync"
 )
 
 // Assignment lists the nodes that are responsible for a client's data.
@@ -34,13 +39,13 @@ type AssignedNode struct {
 	Complete *bool  `json:"complete" doc:"Whether a storage has a complete copy; null for backup managers"`
 }
 
-func assignmentMeta(a *fsm.Assignment) *fsm.Meta { return &a.Meta }
+func assignmentMeta(a *catalog.Assignment) *fsm.Meta { return &a.Meta }
 
-func showAssignment(_ *API, v *fsm.View, a *fsm.Assignment) Assignment {
+func showAssignment(_ *API, v *fsm.View, a *catalog.Assignment) Assignment {
 	out := Assignment{Meta: metaOf(&a.Meta), Client: naming.Client(v, a.ID), Managers: naming.Nodes(v, a.Managers),
 		Storages: naming.Nodes(v, a.Storages), Nodes: []AssignedNode{}}
 	for place, id := range a.Managers {
-		role := fsm.RoleBackupManager
+		role := grid.RoleBackupManager
 		if n, ok := v.Nodes.Get(id); ok {
 			role = n.As(role)
 		}
@@ -56,7 +61,7 @@ func showAssignment(_ *API, v *fsm.View, a *fsm.Assignment) Assignment {
 	out.Repository, out.Copies = naming.Repository(v, c.Repository), v.WantedCopies(c.Repository)
 	r, ok := v.Repositories.Get(c.Repository)
 	for place, id := range a.Storages {
-		n := assignedNode(v, id, fsm.RoleStorage, place)
+		n := assignedNode(v, id, grid.RoleStorage, place)
 		complete := ok && v.Complete(r, id)
 		if n.Complete = &complete; complete {
 			out.Complete++
@@ -75,27 +80,27 @@ func assignedNode(v *fsm.View, id, role string, place int) AssignedNode {
 }
 
 // assignmentNoun defines assignments.
-func assignmentNoun() noun[fsm.Assignment, Assignment] {
-	return noun[fsm.Assignment, Assignment]{
-		name: "assignments", right: fsm.DataRead, id: "listAssignments", says: "List which nodes are responsible for which clients", streams: true,
-		table: func(v *fsm.View) fsm.Table[fsm.Assignment] { return v.Assignments },
+func assignmentNoun() noun[catalog.Assignment, Assignment] {
+	return noun[catalog.Assignment, Assignment]{
+		name: "assignments", right: access.DataRead, id: "listAssignments", says: "List which nodes are responsible for which clients", streams: true,
+		table: func(v *fsm.View) fsm.Table[catalog.Assignment] { return v.Assignments },
 		meta:  assignmentMeta,
 		show:  showAssignment,
 		sort:  "client",
-		filters: []listing.Filter[fsm.Assignment]{
-			ofClient("", func(a *fsm.Assignment, key string) bool { return a.ID == key }),
-			ofNode("node", func(a *fsm.Assignment, key string) bool {
+		filters: []listing.Filter[catalog.Assignment]{
+			ofClient("", func(a *catalog.Assignment, key string) bool { return a.ID == key }),
+			ofNode("node", func(a *catalog.Assignment, key string) bool {
 				return slices.Contains(a.Managers, key) || slices.Contains(a.Storages, key) || a.Server == key
 			}),
 		},
-		orders: []listing.Order[fsm.Assignment]{
-			listing.ByText("client", func(v *fsm.View, a *fsm.Assignment) string { return naming.Client(v, a.ID) }),
+		orders: []listing.Order[catalog.Assignment]{
+			listing.ByText("client", func(v *fsm.View, a *catalog.Assignment) string { return naming.Client(v, a.ID) }),
 			listing.ByCreation("", assignmentMeta),
 			listing.ByChange(assignmentMeta),
 		},
-		texts: func(v *fsm.View, q string) func(a *fsm.Assignment) bool {
+		texts: func(v *fsm.View, q string) func(a *catalog.Assignment) bool {
 			clients, nodes := naming.ClientsLike(v, q), naming.NodesLike(v, q)
-			return func(a *fsm.Assignment) bool {
+			return func(a *catalog.Assignment) bool {
 				for _, id := range slices.Concat(a.Managers, a.Storages, []string{a.Server}) {
 					if nodes[id] {
 						return true
@@ -105,8 +110,8 @@ func assignmentNoun() noun[fsm.Assignment, Assignment] {
 			}
 		},
 		routes: []route{
-			put("/v1/assignments/{client}", fsm.DataWrite, "assignServer", "Assign a client to a SEP sesam server", take(assignServer)),
-			post("/v1/assignments/explain", fsm.DataRead, "explainAssignment", "Explain which nodes are responsible for a client", take(explainAssignment)),
+			put("/v1/assignments/{client}", access.DataWrite, "assignServer", "Assign a client to a SEP sesam server", take(assignServer)),
+			post("/v1/assignments/explain", access.DataRead, "explainAssignment", "Explain which nodes are responsible for a client", take(explainAssignment)),
 		},
 	}
 }
@@ -121,19 +126,19 @@ type ServerAssignment struct {
 func assignServer(c *call, in *ServerAssignment) (Assignment, error) {
 	client, err := seen(c, c.view.Clients, "client")
 	if name := c.param("client"); fsm.CodeOf(err) == fsm.NotFound {
-		for range c.view.RemoteObjectsNamed(fsm.ServerClient, name) {
+		for range sesamsync.RemoteObjectsNamed(c.view.Tables, fsm.ServerClient, name) {
 			return Assignment{}, fsm.Errorf(fsm.NotFound, "client %q exists only on SEP sesam servers; create a client with this name in the grid first", name)
 		}
 	}
 	if err != nil {
 		return Assignment{}, err
 	}
-	if _, err := c.apply(&fsm.AssignServer{Client: client.ID, Server: in.Server}); err != nil {
+	if _, err := c.apply(&catalogcmd.AssignServer{Client: client.ID, Server: in.Server}); err != nil {
 		return Assignment{}, err
 	}
 	a, ok := c.view.Assignments.Get(client.ID)
 	if !ok {
-		a = &fsm.Assignment{Meta: fsm.Meta{ID: client.ID}}
+		a = &catalog.Assignment{Meta: fsm.Meta{ID: client.ID}}
 	}
 	return showAssignment(c.API, c.view, a), nil
 }

@@ -13,6 +13,9 @@ import (
 	"bcm/api/stats"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/placement"
 	"bcm/fsm/table"
 )
@@ -106,9 +109,9 @@ type BackupInput struct {
 	CommandInput
 }
 
-func backupTable(v *fsm.View) fsm.Table[fsm.Backup] { return v.Backups }
-func backupMeta(b *fsm.Backup) *fsm.Meta            { return &b.Meta }
-func backupID(b *fsm.Backup) string                 { return b.ID }
+func backupTable(v *fsm.View) fsm.Table[catalog.Backup] { return v.Backups }
+func backupMeta(b *catalog.Backup) *fsm.Meta            { return &b.Meta }
+func backupID(b *catalog.Backup) string                 { return b.ID }
 
 func showProgress(p fsm.Progress) *Progress {
 	out := &Progress{Phase: p.Phase, Files: p.Files, Bytes: p.Bytes, TotalFiles: p.TotalFiles, TotalBytes: p.TotalBytes,
@@ -133,12 +136,12 @@ func showRun(a *API, v *fsm.View, id string, r *fsm.Run, stats fsm.Stats) Run {
 	return out
 }
 
-func showBackup(a *API, v *fsm.View, b *fsm.Backup) Backup {
+func showBackup(a *API, v *fsm.View, b *catalog.Backup) Backup {
 	out := Backup{Meta: metaOf(&b.Meta), Run: showRun(a, v, b.ID, &b.Run, b.Stats), Client: naming.Client(v, b.Client),
 		Repository: naming.Repository(v, b.Repository), Storages: naming.Nodes(v, b.Storages), Level: string(b.Level), Snapshot: b.Snapshot,
 		Until: moment(b.Until), Priority: b.Priority, Pinned: b.Pinned, Hold: showHold(b.Hold), TestedAt: testedAt(v, b), Lost: v.Lost(b),
 		Anomaly: b.Anomaly,
-		Origin:  Origin{Origin: fsm.OriginCluster}}
+		Origin:  Origin{Origin: access.OriginCluster}}
 	if foreign.MadeOn(b) != "" {
 		showForeignBackup(v, b, &out)
 	} else if b.Status.Waits() {
@@ -154,7 +157,7 @@ func showBackup(a *API, v *fsm.View, b *fsm.Backup) Backup {
 }
 
 // showForeignBackup adds the server's own data about a backup.
-func showForeignBackup(v *fsm.View, b *fsm.Backup, out *Backup) {
+func showForeignBackup(v *fsm.View, b *catalog.Backup, out *Backup) {
 	out.Origin = seenOn(v, b.Node, b.UpdatedAt)
 	m, ok := v.RemoteObject(b.Node, fsm.ServerResult, b.Snapshot)
 	if !ok {
@@ -175,62 +178,62 @@ func runStatuses() []string {
 }
 
 // backupNoun defines backups, including those that SEP sesam servers make for the cluster.
-func backupNoun() noun[fsm.Backup, Backup] {
-	return noun[fsm.Backup, Backup]{
-		name: "backups", right: fsm.BackupsRead, id: "listBackups", says: "List backups", streams: true,
+func backupNoun() noun[catalog.Backup, Backup] {
+	return noun[catalog.Backup, Backup]{
+		name: "backups", right: access.BackupsRead, id: "listBackups", says: "List backups", streams: true,
 		table:   backupTable,
 		meta:    backupMeta,
 		show:    showBackup,
 		sort:    "-created_at",
 		foreign: foreign.Backups,
-		filters: []listing.Filter[fsm.Backup]{
+		filters: []listing.Filter[catalog.Backup]{
 			{Name: "status", Says: "Status of the backup", Known: append(runStatuses(), string(foreign.Unknown)), Index: "status",
-				Has: func(b *fsm.Backup, key string) bool { return string(b.Status) == key }},
-			ofClient("client", func(b *fsm.Backup, key string) bool { return b.Client == key }),
-			ofTask("task", func(b *fsm.Backup, key string) bool { return b.Task == key }),
-			ofNode("node", func(b *fsm.Backup, key string) bool { return b.Node == key }),
+				Has: func(b *catalog.Backup, key string) bool { return string(b.Status) == key }},
+			ofClient("client", func(b *catalog.Backup, key string) bool { return b.Client == key }),
+			ofTask("task", func(b *catalog.Backup, key string) bool { return b.Task == key }),
+			ofNode("node", func(b *catalog.Backup, key string) bool { return b.Node == key }),
 			byHome(foreign.MadeOn),
-			listing.YesNo("pinned", "Only pinned or only unpinned backups", func(b *fsm.Backup) bool { return b.Pinned }),
+			listing.YesNo("pinned", "Only pinned or only unpinned backups", func(b *catalog.Backup) bool { return b.Pinned }),
 			{Name: "lost", Says: "Only backups missing from every storage, or only the others", Known: []string{"true", "false"},
-				HasIn: func(v *fsm.View, b *fsm.Backup, key string) bool { return strconv.FormatBool(v.Lost(b)) == key }},
-			listing.Since("from", "Only backups created at or after this time", func(b *fsm.Backup) fsm.Time { return b.CreatedAt }),
-			listing.Before("to", "Only backups created before this time", func(b *fsm.Backup) fsm.Time { return b.CreatedAt }),
+				HasIn: func(v *fsm.View, b *catalog.Backup, key string) bool { return strconv.FormatBool(v.Lost(b)) == key }},
+			listing.Since("from", "Only backups created at or after this time", func(b *catalog.Backup) fsm.Time { return b.CreatedAt }),
+			listing.Before("to", "Only backups created before this time", func(b *catalog.Backup) fsm.Time { return b.CreatedAt }),
 		},
-		orders: []listing.Order[fsm.Backup]{
+		orders: []listing.Order[catalog.Backup]{
 			listing.ByCreation(table.CreatedIndex, backupMeta),
 			listing.ByChange(backupMeta),
-			listing.ByTime("started_at", "", func(b *fsm.Backup) fsm.Time { return b.StartedAt }),
-			listing.ByTime("finished_at", "", func(b *fsm.Backup) fsm.Time { return b.FinishedAt }),
-			listing.ByNumber("status", func(b *fsm.Backup) int64 { return severity(stats.RunStatuses(), b.Status) }),
-			listing.ByText("task", func(v *fsm.View, b *fsm.Backup) string { return naming.Task(v, b.Task) }),
-			listing.ByText("client", func(v *fsm.View, b *fsm.Backup) string { return naming.Client(v, b.Client) }),
-			listing.ByText("node", func(v *fsm.View, b *fsm.Backup) string { return naming.Node(v, b.Node) }),
-			listing.ByNumber("bytes", func(b *fsm.Backup) int64 { return b.Stats.Bytes }),
-			listing.ByNumber("files", func(b *fsm.Backup) int64 { return b.Stats.Files }),
+			listing.ByTime("started_at", "", func(b *catalog.Backup) fsm.Time { return b.StartedAt }),
+			listing.ByTime("finished_at", "", func(b *catalog.Backup) fsm.Time { return b.FinishedAt }),
+			listing.ByNumber("status", func(b *catalog.Backup) int64 { return severity(stats.RunStatuses(), b.Status) }),
+			listing.ByText("task", func(v *fsm.View, b *catalog.Backup) string { return naming.Task(v, b.Task) }),
+			listing.ByText("client", func(v *fsm.View, b *catalog.Backup) string { return naming.Client(v, b.Client) }),
+			listing.ByText("node", func(v *fsm.View, b *catalog.Backup) string { return naming.Node(v, b.Node) }),
+			listing.ByNumber("bytes", func(b *catalog.Backup) int64 { return b.Stats.Bytes }),
+			listing.ByNumber("files", func(b *catalog.Backup) int64 { return b.Stats.Files }),
 		},
-		texts: func(v *fsm.View, q string) func(b *fsm.Backup) bool {
+		texts: func(v *fsm.View, q string) func(b *catalog.Backup) bool {
 			clients, tasks, nodes := naming.ClientsLike(v, q), naming.TasksLike(v, q), naming.NodesLike(v, q)
-			return func(b *fsm.Backup) bool {
+			return func(b *catalog.Backup) bool {
 				return clients[b.Client] || tasks[b.Task] || nodes[b.Node] || foreign.MadeOn(b) != "" && naming.Contains(q, b.Task, b.Client)
 			}
 		},
 		found: func(v *fsm.View, q string) map[string]map[string]bool {
 			return map[string]map[string]bool{"client": naming.ClientsLike(v, q), "task": naming.TasksLike(v, q), "node": naming.NodesLike(v, q)}
 		},
-		changed: func(v *fsm.View, index uint64) iter.Seq[*fsm.Backup] {
+		changed: func(v *fsm.View, index uint64) iter.Seq[*catalog.Backup] {
 			return listing.Chain(v.Backups.Since(index), foreign.LaunchedSince(v, index))
 		},
-		live: func(b *fsm.Backup) bool { return b.Status.Live() },
+		live: func(b *catalog.Backup) bool { return b.Status.Live() },
 		routes: []route{
-			post("/v1/backups", fsm.BackupsRun, "createBackup", "Run a task, or back up a source without a task", create("/v1/backups/", createBackup)),
-			get("/v1/backups/{backup}", fsm.BackupsRead, "getBackup", "Get a backup", read(getBackup)),
-			get("/v1/backups/{backup}/log", fsm.BackupsRead, "getBackupLog", "Get the log of a backup", read(backupLog), wholeLog()...),
-			get("/v1/backups/{backup}/warnings", fsm.BackupsRead, "listBackupWarnings", "List the warnings of a backup", read(backupWarnings), paged()...),
-			patch("/v1/backups/{backup}", fsm.DataWrite, "protectBackup", "Change the pin or hold of a backup; releasing it needs backups:delete", take(protectBackup)).approvable(),
-			del("/v1/backups/{backup}", fsm.BackupsDelete, "deleteBackup", "Delete a backup", do(deleteBackup)).approvable(),
-			post("/v1/backups/{backup}/accept", fsm.DataWrite, "acceptBackup", "Accept a suspicious backup and resume retention", read(acceptBackup)),
-			post("/v1/backups/{backup}/cancel", fsm.BackupsRun, "cancelBackup", "Cancel a backup", read(cancelBackup)),
-			post("/v1/backups/{backup}/rerun", fsm.BackupsRun, "rerunBackup", "Repeat a backup that did not succeed", repeat("/v1/backups/", rerunBackup)),
+			post("/v1/backups", access.BackupsRun, "createBackup", "Run a task, or back up a source without a task", create("/v1/backups/", createBackup)),
+			get("/v1/backups/{backup}", access.BackupsRead, "getBackup", "Get a backup", read(getBackup)),
+			get("/v1/backups/{backup}/log", access.BackupsRead, "getBackupLog", "Get the log of a backup", read(backupLog), wholeLog()...),
+			get("/v1/backups/{backup}/warnings", access.BackupsRead, "listBackupWarnings", "List the warnings of a backup", read(backupWarnings), paged()...),
+			patch("/v1/backups/{backup}", access.DataWrite, "protectBackup", "Change the pin or hold of a backup; releasing it needs backups:delete", take(protectBackup)).approvable(),
+			del("/v1/backups/{backup}", access.BackupsDelete, "deleteBackup", "Delete a backup", do(deleteBackup)).approvable(),
+			post("/v1/backups/{backup}/accept", access.DataWrite, "acceptBackup", "Accept a suspicious backup and resume retention", read(acceptBackup)),
+			post("/v1/backups/{backup}/cancel", access.BackupsRun, "cancelBackup", "Cancel a backup", read(cancelBackup)),
+			post("/v1/backups/{backup}/rerun", access.BackupsRun, "rerunBackup", "Repeat a backup that did not succeed", repeat("/v1/backups/", rerunBackup)),
 		},
 	}
 }
@@ -275,7 +278,7 @@ func createBackup(c *call, in *BackupInput) (Backup, error) {
 	if err != nil {
 		return Backup{}, err
 	}
-	return c.backupMade(&fsm.CreateBackup{ID: pki.NewID(), Task: in.Task, Client: in.Client,
+	return c.backupMade(&catalogcmd.CreateBackup{ID: pki.NewID(), Task: in.Task, Client: in.Client,
 		Source: (*fsm.Source)(in.Source), Commands: commands, Level: fsm.Level(in.Level)})
 }
 
@@ -288,7 +291,7 @@ func rerunBackup(c *call) (Backup, error) {
 	if !slices.Contains([]fsm.Status{fsm.Failed, fsm.Cancelled, fsm.Warning}, b.Status) {
 		return Backup{}, fsm.Errorf(fsm.Conflict, "backup %s is %s; only backups that failed, were cancelled or ended with warnings can be repeated", b.ID, b.Status)
 	}
-	cmd := &fsm.CreateBackup{ID: pki.NewID(), Task: b.Task, Level: b.Level}
+	cmd := &catalogcmd.CreateBackup{ID: pki.NewID(), Task: b.Task, Level: b.Level}
 	if b.Task == "" {
 		cmd.Client, cmd.Source, cmd.Commands = b.Client, b.Source, b.Commands
 	}
@@ -301,7 +304,7 @@ func acceptBackup(c *call) (Backup, error) {
 	if err != nil {
 		return Backup{}, err
 	}
-	return c.backupMade(&fsm.AcceptBackup{ID: id, IfIndex: index})
+	return c.backupMade(&catalogcmd.AcceptBackup{ID: id, IfIndex: index})
 }
 
 func cancelBackup(c *call) (Backup, error) {
@@ -309,7 +312,7 @@ func cancelBackup(c *call) (Backup, error) {
 	if err != nil {
 		return Backup{}, err
 	}
-	return c.backupMade(&fsm.CancelBackup{ID: id, IfIndex: index})
+	return c.backupMade(&catalogcmd.CancelBackup{ID: id, IfIndex: index})
 }
 
 // deleteBackup deletes the stored data. The row remains, with the status deleted.
@@ -318,7 +321,7 @@ func deleteBackup(c *call) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.apply(&fsm.DeleteBackup{ID: id, IfIndex: index, Job: pki.NewID()})
+	_, err = c.apply(&catalogcmd.DeleteBackup{ID: id, IfIndex: index, Job: pki.NewID()})
 	return err
 }
 
@@ -341,7 +344,7 @@ type HoldChange struct {
 	Reason string     `json:"reason,omitempty"`
 }
 
-func showHold(h *fsm.Hold) *Hold {
+func showHold(h *catalog.Hold) *Hold {
 	if h == nil {
 		return nil
 	}
@@ -353,9 +356,9 @@ func protectBackup(c *call, in *BackupChange) (Backup, error) {
 	if err != nil {
 		return Backup{}, err
 	}
-	cmd := &fsm.ProtectBackup{ID: id, IfIndex: index, Pinned: in.Pinned}
+	cmd := &catalogcmd.ProtectBackup{ID: id, IfIndex: index, Pinned: in.Pinned}
 	if h := in.Hold; h != nil {
-		cmd.Hold = &fsm.Hold{Reason: h.Reason}
+		cmd.Hold = &catalog.Hold{Reason: h.Reason}
 		switch {
 		case h.Until != nil:
 			cmd.Hold.Until = fsm.At(*h.Until)

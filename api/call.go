@@ -13,6 +13,7 @@ import (
 
 	"bcm/api/hiding"
 	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 // call is a request that the middleware has authorised.
@@ -22,9 +23,9 @@ type call struct {
 	route  route
 	query  url.Values
 	body   []byte
-	user   *fsm.User // nil on routes without authentication
-	token  *fsm.Token
-	access fsm.Access
+	user   *access.User // nil on routes without authentication
+	token  *access.Token
+	access access.Access
 	view   *fsm.View // the state that the handler reads
 	floor  uint64    // index of the state that authorised the user; reads must not use an older one
 

@@ -7,14 +7,15 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
 )
 
 // BenchmarkCall measures the CPU cost of a request inside the API, without network and other
 // managers.
 func BenchmarkCall(b *testing.B) {
 	w := newWorld(b)
-	w.Must(b, "user:admin", &fsm.CreateClient{ID: "c1", Name: "load", Repository: fsm.NewRepository{ID: "r1", Password: []byte("x")}})
+	w.Must(b, "user:admin", &catalogcmd.CreateClient{ID: "c1", Name: "load", Repository: catalog.NewRepository{ID: "r1", Password: []byte("x")}})
 	for _, of := range []struct{ name, method, path, body string }{
 		{"read", http.MethodGet, "/v1/clients/load?consistent", ""},
 		{"write", http.MethodPatch, "/v1/clients/load", `{"labels":{"call":"7"}}`},

@@ -8,6 +8,10 @@ import (
 	"bcm/api/naming"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
 	"bcm/textfile"
 )
 
@@ -50,10 +54,10 @@ type CA struct {
 	Pin     string `json:"pin" doc:"SHA-256 of the whole CA bundle, as in join tokens"`
 }
 
-func certificateTable(v *fsm.View) fsm.Table[fsm.Certificate] { return v.Certificates }
-func certificateMeta(c *fsm.Certificate) *fsm.Meta            { return &c.Meta }
+func certificateTable(v *fsm.View) fsm.Table[grid.Certificate] { return v.Certificates }
+func certificateMeta(c *grid.Certificate) *fsm.Meta            { return &c.Meta }
 
-func showCertificate(a *API, v *fsm.View, c *fsm.Certificate) Certificate {
+func showCertificate(a *API, v *fsm.View, c *grid.Certificate) Certificate {
 	out := Certificate{Meta: metaOf(&c.Meta), Kind: certificateKind(c), Node: naming.Node(v, c.Node), Roles: some(c.Roles), NotBefore: c.NotBefore.Time(),
 		NotAfter: c.NotAfter.Time(), RevokedAt: moment(c.RevokedAt), Current: isCurrent(v, c), PEM: string(c.PEM),
 		Fingerprint: c.Fingerprint, Imported: c.Imported, Directory: c.Directory, RenewAt: moment(c.RenewAt()), InstalledAt: moment(c.InstalledAt), Error: c.Error}
@@ -64,7 +68,7 @@ func showCertificate(a *API, v *fsm.View, c *fsm.Certificate) Certificate {
 		out.Status = "revoked"
 	case c.Error != "":
 		out.Status = "failed"
-	case c.Kind == fsm.HTTPSCertificate && c.InstalledAt == 0:
+	case c.Kind == grid.HTTPSCertificate && c.InstalledAt == 0:
 		out.Status = "installing"
 	case c.NotAfter.Time().Before(a.Now()):
 		out.Status = "expired"
@@ -76,16 +80,16 @@ func showCertificate(a *API, v *fsm.View, c *fsm.Certificate) Certificate {
 	return out
 }
 
-func certificateKind(c *fsm.Certificate) string {
-	if c.Kind == fsm.MemberCertificate {
+func certificateKind(c *grid.Certificate) string {
+	if c.Kind == grid.MemberCertificate {
 		return "member"
 	}
 	return string(c.Kind)
 }
 
 // isCurrent reports whether a certificate is in use.
-func isCurrent(v *fsm.View, c *fsm.Certificate) bool {
-	if c.Kind == fsm.HTTPSCertificate {
+func isCurrent(v *fsm.View, c *grid.Certificate) bool {
+	if c.Kind == grid.HTTPSCertificate {
 		h, err := v.CertificateTarget(c.Node)
 		return err == nil && h.Pair().Certificate == c.ID
 	}
@@ -94,34 +98,34 @@ func isCurrent(v *fsm.View, c *fsm.Certificate) bool {
 }
 
 // certificateNoun defines certificates.
-func certificateNoun() noun[fsm.Certificate, Certificate] {
-	return noun[fsm.Certificate, Certificate]{
-		name: "certificates", right: fsm.CertificatesRead, id: "listCertificates", says: "List certificates", streams: true,
+func certificateNoun() noun[grid.Certificate, Certificate] {
+	return noun[grid.Certificate, Certificate]{
+		name: "certificates", right: access.CertificatesRead, id: "listCertificates", says: "List certificates", streams: true,
 		table: certificateTable,
 		meta:  certificateMeta,
 		show:  showCertificate,
 		sort:  "not_after",
-		filters: []listing.Filter[fsm.Certificate]{
-			ofNode("node", func(c *fsm.Certificate, key string) bool { return c.Node == key }),
-			{Name: "kind", Says: "Purpose of the certificate", Known: []string{"member", "https"}, Has: func(c *fsm.Certificate, key string) bool { return certificateKind(c) == key }},
-			listing.YesNo("revoked", "Only revoked certificates, or only the others", func(c *fsm.Certificate) bool { return c.RevokedAt != 0 }),
+		filters: []listing.Filter[grid.Certificate]{
+			ofNode("node", func(c *grid.Certificate, key string) bool { return c.Node == key }),
+			{Name: "kind", Says: "Purpose of the certificate", Known: []string{"member", "https"}, Has: func(c *grid.Certificate, key string) bool { return certificateKind(c) == key }},
+			listing.YesNo("revoked", "Only revoked certificates, or only the others", func(c *grid.Certificate) bool { return c.RevokedAt != 0 }),
 		},
-		orders: []listing.Order[fsm.Certificate]{
-			listing.ByTime("not_after", "not_after", func(c *fsm.Certificate) fsm.Time { return c.NotAfter }),
-			listing.ByText("node", func(v *fsm.View, c *fsm.Certificate) string { return naming.Node(v, c.Node) }),
-			listing.ByText("kind", func(_ *fsm.View, c *fsm.Certificate) string { return certificateKind(c) }),
+		orders: []listing.Order[grid.Certificate]{
+			listing.ByTime("not_after", "not_after", func(c *grid.Certificate) fsm.Time { return c.NotAfter }),
+			listing.ByText("node", func(v *fsm.View, c *grid.Certificate) string { return naming.Node(v, c.Node) }),
+			listing.ByText("kind", func(_ *fsm.View, c *grid.Certificate) string { return certificateKind(c) }),
 			listing.ByCreation("", certificateMeta),
 			listing.ByChange(certificateMeta),
 		},
-		texts: func(v *fsm.View, q string) func(c *fsm.Certificate) bool {
+		texts: func(v *fsm.View, q string) func(c *grid.Certificate) bool {
 			nodes := naming.NodesLike(v, q)
-			return func(c *fsm.Certificate) bool { return nodes[c.Node] }
+			return func(c *grid.Certificate) bool { return nodes[c.Node] }
 		},
 		routes: []route{
-			post("/v1/certificates", fsm.CertificatesWrite, "createCertificate", "Issue or upload an HTTPS certificate for a SEP sesam server or a manager", create("/v1/certificates/", createPair)),
-			get("/v1/certificates/{certificate}", fsm.CertificatesRead, "getCertificate", "Get a certificate", read(getCertificate)),
-			post("/v1/certificates/{certificate}/rotate", fsm.CertificatesWrite, "rotateCertificate", "Replace an HTTPS certificate issued by the cluster's CA", repeat("/v1/certificates/", rotateCertificate)),
-			post("/v1/certificates/{certificate}/revoke", fsm.CertificatesWrite, "revokeCertificate", "Revoke a certificate", read(revokeCertificate)),
+			post("/v1/certificates", access.CertificatesWrite, "createCertificate", "Issue or upload an HTTPS certificate for a SEP sesam server or a manager", create("/v1/certificates/", createPair)),
+			get("/v1/certificates/{certificate}", access.CertificatesRead, "getCertificate", "Get a certificate", read(getCertificate)),
+			post("/v1/certificates/{certificate}/rotate", access.CertificatesWrite, "rotateCertificate", "Replace an HTTPS certificate issued by the cluster's CA", repeat("/v1/certificates/", rotateCertificate)),
+			post("/v1/certificates/{certificate}/revoke", access.CertificatesWrite, "revokeCertificate", "Revoke a certificate", read(revokeCertificate)),
 			get("/v1/ca", Anyone, "getCA", "Get the cluster's CA certificate", read(getCA)),
 		},
 	}
@@ -140,7 +144,7 @@ func revokeCertificate(c *call) (Certificate, error) {
 	if err != nil {
 		return Certificate{}, err
 	}
-	cmd := &fsm.RevokeCertificate{ID: row.ID}
+	cmd := &certcmd.RevokeCertificate{ID: row.ID}
 	if err := c.checkMajority(cmd); err != nil {
 		return Certificate{}, err
 	}
@@ -158,7 +162,7 @@ func createPair(c *call, in *PairInput) (Certificate, error) {
 	if err != nil {
 		return Certificate{}, err
 	}
-	row := fsm.Certificate{Meta: fsm.Meta{ID: pki.NewID()}, Node: h.Node.ID}
+	row := grid.Certificate{Meta: fsm.Meta{ID: pki.NewID()}, Node: h.Node.ID}
 	switch {
 	case (in.Certificate == "") != (in.Key == ""):
 		return Certificate{}, invalid("key", "your own certificate needs its private key; omit both to have the cluster's CA issue one")
@@ -183,22 +187,22 @@ func rotateCertificate(c *call) (Certificate, error) {
 	switch {
 	case err != nil:
 		return Certificate{}, err
-	case old.Kind != fsm.HTTPSCertificate:
+	case old.Kind != grid.HTTPSCertificate:
 		return Certificate{}, fsm.Errorf(fsm.Conflict, "node %s renews its own certificate automatically; to block the node, revoke the certificate", naming.Node(c.view, old.Node))
 	case old.Directory != "":
 		return Certificate{}, errShared
 	case old.Imported:
 		return Certificate{}, fsm.Errorf(fsm.Conflict, "this certificate of %s was imported and can't be rotated; import a new one, or have one issued", naming.Node(c.view, old.Node))
 	}
-	row := fsm.Certificate{Meta: fsm.Meta{ID: pki.NewID()}, Node: old.Node}
+	row := grid.Certificate{Meta: fsm.Meta{ID: pki.NewID()}, Node: old.Node}
 	if err := c.pairs.Next(c.view, &row, old); err != nil {
 		return Certificate{}, err
 	}
 	return c.installPair(row)
 }
 
-func (c *call) installPair(row fsm.Certificate) (Certificate, error) {
-	is, err := applied(c, &fsm.InstallKeyPair{Job: pki.NewID(), Certificate: row}, "certificate", certificateTable)
+func (c *call) installPair(row grid.Certificate) (Certificate, error) {
+	is, err := applied(c, &certcmd.InstallKeyPair{Job: pki.NewID(), Certificate: row}, "certificate", certificateTable)
 	if err != nil {
 		return Certificate{}, err
 	}
@@ -209,10 +213,10 @@ func (c *call) installPair(row fsm.Certificate) (Certificate, error) {
 var errShared = fsm.Errorf(fsm.Conflict, "the managers use a certificate from an external authority; remove https.acme from their configuration first")
 
 // holderNamed returns the SEP sesam server or manager with that id or name.
-func (c *call) holderNamed(ref string) (fsm.CertificateTarget, error) {
+func (c *call) holderNamed(ref string) (sesamstate.CertificateTarget, error) {
 	n, ok := c.view.Nodes.Find(ref)
 	if !ok {
-		return fsm.CertificateTarget{}, invalid("node", "no node %q", ref)
+		return sesamstate.CertificateTarget{}, invalid("node", "no node %q", ref)
 	}
 	h, err := c.view.CertificateTarget(n.ID)
 	switch {
@@ -237,6 +241,6 @@ func getCA(c *call) (CA, error) {
 }
 
 // RenewPair completes the command that renews an HTTPS certificate; see [httpscert.Issuer.Renew].
-func (a *API) RenewPair(v *fsm.View, cmd *fsm.InstallKeyPair) fsm.Command {
+func (a *API) RenewPair(v *fsm.View, cmd *certcmd.InstallKeyPair) fsm.Command {
 	return a.pairs.Renew(v, cmd)
 }

@@ -7,6 +7,9 @@ import (
 	"bcm/api/naming"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
 )
 
 // Client is a machine or data source to back up.
@@ -48,11 +51,11 @@ type ClientChange struct {
 	Node      *string               `json:"node,omitempty" doc:"Only empty: backup managers read the client's data again. Remove its own agent first"`
 }
 
-func clientTable(v *fsm.View) fsm.Table[fsm.Client] { return v.Clients }
-func clientMeta(c *fsm.Client) *fsm.Meta            { return &c.Meta }
-func clientID(c *fsm.Client) string                 { return c.ID }
+func clientTable(v *fsm.View) fsm.Table[catalog.Client] { return v.Clients }
+func clientMeta(c *catalog.Client) *fsm.Meta            { return &c.Meta }
+func clientID(c *catalog.Client) string                 { return c.ID }
 
-func showClient(_ *API, v *fsm.View, c *fsm.Client) Client {
+func showClient(_ *API, v *fsm.View, c *catalog.Client) Client {
 	node := ""
 	if c.Node != "" {
 		node = naming.Node(v, c.Node)
@@ -63,15 +66,15 @@ func showClient(_ *API, v *fsm.View, c *fsm.Client) Client {
 }
 
 // clientNoun defines clients.
-func clientNoun() noun[fsm.Client, Client] {
-	return noun[fsm.Client, Client]{
-		name: "clients", right: fsm.DataRead, id: "listClients", says: "List clients", streams: true,
+func clientNoun() noun[catalog.Client, Client] {
+	return noun[catalog.Client, Client]{
+		name: "clients", right: access.DataRead, id: "listClients", says: "List clients", streams: true,
 		table:   clientTable,
 		meta:    clientMeta,
 		show:    showClient,
 		sort:    "name",
 		foreign: foreign.All(fsm.ServerClient, foreign.Client),
-		filters: []listing.Filter[fsm.Client]{
+		filters: []listing.Filter[catalog.Client]{
 			{Name: "repository", Says: "Id or name of the repository", Index: "repository",
 				Key: func(v *fsm.View, value string) (string, error) {
 					r, ok := v.Repositories.Find(value)
@@ -80,22 +83,22 @@ func clientNoun() noun[fsm.Client, Client] {
 					}
 					return r.ID, nil
 				},
-				Has: func(c *fsm.Client, key string) bool { return c.Repository == key }},
+				Has: func(c *catalog.Client, key string) bool { return c.Repository == key }},
 			byOrigin(clientMeta),
 		},
-		orders: []listing.Order[fsm.Client]{
-			listing.ByLabel("name", func(c *fsm.Client) string { return c.Name }),
-			listing.ByName("address", func(c *fsm.Client) string { return c.Address }),
+		orders: []listing.Order[catalog.Client]{
+			listing.ByLabel("name", func(c *catalog.Client) string { return c.Name }),
+			listing.ByName("address", func(c *catalog.Client) string { return c.Address }),
 			listing.ByCreation("", clientMeta),
 			listing.ByChange(clientMeta),
 		},
 		routes: []route{
-			post("/v1/clients", fsm.DataWrite, "createClient", "Create a client", create("/v1/clients/", createClient)),
-			get("/v1/clients/{client}", fsm.DataRead, "getClient", "Get a client", read(getClient)),
-			get("/v1/clients/{client}/folder", fsm.DataWrite, "listClientFolder", "List a folder on the node that reads the client's files, as it is now", read(clientFolder), folderParam()),
-			patch("/v1/clients/{client}", fsm.DataWrite, "updateClient", "Update a client", take(updateClient)),
-			del("/v1/clients/{client}", fsm.DataWrite, "removeClient", "Delete a client without tasks and backups", do(removeClient)).approvable(),
-			post("/v1/clients/{client}/enroll", fsm.TokensWrite, "enrollClient", "Create a join token for the client's own agent", create("/v1/join-tokens/", enrollClient)),
+			post("/v1/clients", access.DataWrite, "createClient", "Create a client", create("/v1/clients/", createClient)),
+			get("/v1/clients/{client}", access.DataRead, "getClient", "Get a client", read(getClient)),
+			get("/v1/clients/{client}/folder", access.DataWrite, "listClientFolder", "List a folder on the node that reads the client's files, as it is now", read(clientFolder), folderParam()),
+			patch("/v1/clients/{client}", access.DataWrite, "updateClient", "Update a client", take(updateClient)),
+			del("/v1/clients/{client}", access.DataWrite, "removeClient", "Delete a client without tasks and backups", do(removeClient)).approvable(),
+			post("/v1/clients/{client}/enroll", access.TokensWrite, "enrollClient", "Create a join token for the client's own agent", create("/v1/join-tokens/", enrollClient)),
 		},
 	}
 }
@@ -120,19 +123,19 @@ func getClient(c *call) (Client, error) {
 }
 
 func createClient(c *call, in *ClientInput) (Client, error) {
-	cmd, err := c.newClient(in)
+	client, err := c.newClient(in)
 	if err != nil {
 		return Client{}, err
 	}
-	return c.clientMade(cmd)
+	return c.clientMade((*catalogcmd.CreateClient)(client))
 }
 
 // newClient returns the command that creates a client, with a password for its repository.
-func (c *call) newClient(in *ClientInput) (*fsm.CreateClient, error) {
+func (c *call) newClient(in *ClientInput) (*catalog.NewClient, error) {
 	if in.Repository != "" && in.Quota != 0 {
 		return nil, invalid("quota", "must be set on the repository: PATCH /v1/repositories/%s", in.Repository)
 	}
-	cmd := &fsm.CreateClient{ID: pki.NewID(), Name: in.Name, Address: in.Address, Labels: in.Labels, Share: in.Repository,
+	cmd := &catalog.NewClient{ID: pki.NewID(), Name: in.Name, Address: in.Address, Labels: in.Labels, Share: in.Repository,
 		Parallel: in.Parallel}
 	if err := in.wishes(cmd); err != nil {
 		return nil, err
@@ -140,7 +143,7 @@ func (c *call) newClient(in *ClientInput) (*fsm.CreateClient, error) {
 	if in.Repository == "" {
 		id := pki.NewID()
 		password := pki.NewBearer("")
-		cmd.Repository = fsm.NewRepository{ID: id, Quota: in.Quota,
+		cmd.Repository = catalog.NewRepository{ID: id, Quota: in.Quota,
 			Password: pki.Seal(c.Key, "repository/"+id, []byte(password))}
 	}
 	return cmd, nil
@@ -157,7 +160,7 @@ func updateClient(c *call, in *ClientChange) (Client, error) {
 	if in.Node != nil && *in.Node != "" {
 		return Client{}, invalid("node", "can only be set to empty; to give the client an agent of its own, enrol its machine: POST /v1/clients/%s/enroll", c.param("client"))
 	}
-	return c.clientMade(&fsm.UpdateClient{ID: id, IfIndex: index, Detach: in.Node != nil, Name: in.Name, Address: in.Address, Labels: in.Labels,
+	return c.clientMade(&catalogcmd.UpdateClient{ID: id, IfIndex: index, Detach: in.Node != nil, Name: in.Name, Address: in.Address, Labels: in.Labels,
 		Copies: in.Copies, Placement: in.Placement.Command(), Parallel: in.Parallel})
 }
 
@@ -166,7 +169,7 @@ func removeClient(c *call) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.apply(&fsm.RemoveClient{ID: id, IfIndex: index})
+	_, err = c.apply(&catalogcmd.RemoveClient{ID: id, IfIndex: index})
 	return err
 }
 
@@ -180,7 +183,7 @@ func checkCopies(copies *int) error {
 }
 
 // wishes copies the number of copies and the placement of a new client to the command.
-func (in *ClientInput) wishes(cmd *fsm.CreateClient) error {
+func (in *ClientInput) wishes(cmd *catalog.NewClient) error {
 	if err := checkCopies(in.Copies); err != nil {
 		return err
 	}

@@ -12,6 +12,8 @@ import (
 	"bcm/api/problem"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/clustercmd"
 )
 
 // ClusterState is the state of the raft group, as seen by the manager that answers.
@@ -41,17 +43,17 @@ type LeaderInput struct {
 // only its newest status.
 type clusterArea struct{}
 
-func (clusterArea) topics() []topic { return []topic{{name: clusterTopic, right: fsm.ClusterRead}} }
+func (clusterArea) topics() []topic { return []topic{{name: clusterTopic, right: access.ClusterRead}} }
 
 func (clusterArea) operations() []route {
 	return []route{
-		get("/v1/cluster", fsm.ClusterRead, "getCluster", "Get the cluster status", read(getCluster)),
-		post("/v1/cluster/transfer-leadership", fsm.ClusterWrite, "transferLeadership", "Transfer leadership to another manager", takeMaybe(transferLeadership)),
-		del("/v1/cluster/members/{member}", fsm.ClusterWrite, "removeMember", "Remove a manager from the cluster", do(removeMember)),
-		get("/v1/cluster/snapshot", fsm.ClusterWrite, "saveSnapshot", "Download a snapshot of the cluster state", plain(binaryType, saveSnapshot)).streaming(),
-		post("/v1/cluster/snapshot", fsm.ClusterWrite, "restoreSnapshot", "Replace the cluster state with a snapshot", plain("", restoreSnapshot)).streaming(),
-		get("/v1/cluster/gossip", fsm.ClusterWrite, "getGossip", "Get the gossip key", read(getGossip)),
-		post("/v1/cluster/gossip/rotate", fsm.ClusterWrite, "rotateGossip", "Rotate the gossip key", read(rotateGossip)),
+		get("/v1/cluster", access.ClusterRead, "getCluster", "Get the cluster status", read(getCluster)),
+		post("/v1/cluster/transfer-leadership", access.ClusterWrite, "transferLeadership", "Transfer leadership to another manager", takeMaybe(transferLeadership)),
+		del("/v1/cluster/members/{member}", access.ClusterWrite, "removeMember", "Remove a manager from the cluster", do(removeMember)),
+		get("/v1/cluster/snapshot", access.ClusterWrite, "saveSnapshot", "Download a snapshot of the cluster state", plain(binaryType, saveSnapshot)).streaming(),
+		post("/v1/cluster/snapshot", access.ClusterWrite, "restoreSnapshot", "Replace the cluster state with a snapshot", plain("", restoreSnapshot)).streaming(),
+		get("/v1/cluster/gossip", access.ClusterWrite, "getGossip", "Get the gossip key", read(getGossip)),
+		post("/v1/cluster/gossip/rotate", access.ClusterWrite, "rotateGossip", "Rotate the gossip key", read(rotateGossip)),
 	}
 }
 
@@ -90,7 +92,7 @@ func transferLeadership(c *call, in *LeaderInput) (ClusterState, error) {
 	if err := c.Cluster.TransferLeadership(c.ctx(), to); err != nil {
 		return ClusterState{}, err
 	}
-	if _, err := c.apply(&fsm.TransferLeadership{To: to}); err != nil {
+	if _, err := c.apply(&clustercmd.TransferLeadership{To: to}); err != nil {
 		return ClusterState{}, unrecorded(err, "leadership was transferred")
 	}
 	return clusterState(c.API, c.view), nil
@@ -104,7 +106,7 @@ func removeMember(c *call) error {
 	if err := c.Cluster.RemoveMember(c.ctx(), m.ID); err != nil {
 		return err
 	}
-	if _, err := c.apply(&fsm.RemoveMember{ID: m.ID}); err != nil {
+	if _, err := c.apply(&clustercmd.RemoveMember{ID: m.ID}); err != nil {
 		return unrecorded(err, "the manager was removed from the cluster")
 	}
 	return nil
@@ -161,7 +163,7 @@ func restoreSnapshot(c *call) error {
 	if err != nil {
 		return err
 	}
-	if _, err := c.applyAs("restore", &fsm.RestoreSnapshot{User: c.user.Name}); err != nil {
+	if _, err := c.applyAs("restore", &clustercmd.RestoreSnapshot{User: c.user.Name}); err != nil {
 		return unrecorded(err, "the cluster state was replaced")
 	}
 	c.gin.Status(http.StatusNoContent)
@@ -209,13 +211,13 @@ func OpenGossip(key pki.Key, k fsm.GossipKey) ([]byte, error) {
 }
 
 // NextGossip returns the command that starts the change to a new gossip key.
-func (a *API) NextGossip(v *fsm.View) *fsm.RotateGossip {
+func (a *API) NextGossip(v *fsm.View) *clustercmd.RotateGossip {
 	seal := func(key []byte) fsm.GossipKey {
 		id := pki.NewID()
 		return fsm.GossipKey{ID: id, Sealed: pki.Seal(a.Key, "gossip/"+id, key)}
 	}
 	next := pki.NewSecret()
-	cmd := &fsm.RotateGossip{Key: seal(next[:])}
+	cmd := &clustercmd.RotateGossip{Key: seal(next[:])}
 	if len(v.GossipRing().Keys) == 0 {
 		cmd.Old = seal(a.Cluster.GossipKey())
 	}

@@ -7,7 +7,10 @@ import (
 	"bcm/api/naming"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/remote"
+	"bcm/fsm/sesamstate"
 )
 
 // Directory is an LDAP or AD directory, with the places of its users and groups.
@@ -62,24 +65,24 @@ type CredentialChange struct {
 	Servers  *[]string `json:"servers,omitempty"`
 }
 
-func credentialTable(v *fsm.View) fsm.Table[fsm.Credential] { return v.Credentials }
-func credentialMeta(r *fsm.Credential) *fsm.Meta            { return &r.Meta }
-func credentialID(r *fsm.Credential) string                 { return r.ID }
+func credentialTable(v *fsm.View) fsm.Table[sesamstate.Credential] { return v.Credentials }
+func credentialMeta(r *sesamstate.Credential) *fsm.Meta            { return &r.Meta }
+func credentialID(r *sesamstate.Credential) string                 { return r.ID }
 
 func showDirectory(d *fsm.Directory) Directory {
 	return Directory{Type: string(d.Type), URL: d.URL, Domain: d.Domain, UserBase: d.UserBase, Base: d.Base, Manager: d.Manager, Rank: d.Rank}
 }
 
-func showCredential(_ *API, v *fsm.View, r *fsm.Credential) Credential {
+func showCredential(_ *API, v *fsm.View, r *sesamstate.Credential) Credential {
 	out := Credential{Meta: metaOf(&r.Meta), Name: r.Name, Enabled: r.Enabled, Directory: showDirectory(&r.Directory),
 		Servers: []string{}, HasSecret: len(r.Sealed) > 0, Waiting: []string{}}
 	for _, id := range r.Servers {
-		if id != fsm.AllServers {
+		if id != sesamstate.AllServers {
 			id = naming.Node(v, id)
 		}
 		out.Servers = append(out.Servers, id)
 	}
-	for s := range v.Servers.By("mode", string(fsm.Managed)) {
+	for s := range v.Servers.By("mode", string(sesamstate.Managed)) {
 		if r.Owed(s) {
 			out.Waiting = append(out.Waiting, naming.Node(v, s.ID))
 		}
@@ -90,30 +93,30 @@ func showCredential(_ *API, v *fsm.View, r *fsm.Credential) Credential {
 }
 
 // credentialNoun defines directory credentials.
-func credentialNoun() noun[fsm.Credential, Credential] {
-	return noun[fsm.Credential, Credential]{
-		name: "credentials", right: fsm.UsersRead, id: "listCredentials", says: "List directory credentials",
+func credentialNoun() noun[sesamstate.Credential, Credential] {
+	return noun[sesamstate.Credential, Credential]{
+		name: "credentials", right: access.UsersRead, id: "listCredentials", says: "List directory credentials",
 		table: credentialTable,
 		meta:  credentialMeta,
 		show:  showCredential,
 		sort:  "rank,name",
-		filters: []listing.Filter[fsm.Credential]{
+		filters: []listing.Filter[sesamstate.Credential]{
 			{Name: "type", Says: "Type of directory", Known: words(remote.DirectoryTypes()),
-				Has: func(r *fsm.Credential, key string) bool { return string(r.Directory.Type) == key }},
-			listing.YesNo("enabled", "Only enabled or only disabled credentials", func(r *fsm.Credential) bool { return r.Enabled }),
+				Has: func(r *sesamstate.Credential, key string) bool { return string(r.Directory.Type) == key }},
+			listing.YesNo("enabled", "Only enabled or only disabled credentials", func(r *sesamstate.Credential) bool { return r.Enabled }),
 		},
-		orders: []listing.Order[fsm.Credential]{
-			listing.ByName("name", func(r *fsm.Credential) string { return r.Name }),
-			listing.ByName("type", func(r *fsm.Credential) string { return string(r.Directory.Type) }),
-			listing.ByNumber("rank", func(r *fsm.Credential) int64 { return int64(r.Directory.Rank) }),
+		orders: []listing.Order[sesamstate.Credential]{
+			listing.ByName("name", func(r *sesamstate.Credential) string { return r.Name }),
+			listing.ByName("type", func(r *sesamstate.Credential) string { return string(r.Directory.Type) }),
+			listing.ByNumber("rank", func(r *sesamstate.Credential) int64 { return int64(r.Directory.Rank) }),
 			listing.ByCreation("", credentialMeta),
 			listing.ByChange(credentialMeta),
 		},
 		routes: []route{
-			post("/v1/credentials", fsm.UsersWrite, "createCredential", "Create a directory credential", create("/v1/credentials/", createCredential)),
-			get("/v1/credentials/{credential}", fsm.UsersRead, "getCredential", "Get a directory credential", read(getCredential)),
-			patch("/v1/credentials/{credential}", fsm.UsersWrite, "updateCredential", "Update a directory credential", take(updateCredential)),
-			del("/v1/credentials/{credential}", fsm.UsersWrite, "removeCredential", "Delete a directory credential from the cluster and its servers", do(removeCredential)),
+			post("/v1/credentials", access.UsersWrite, "createCredential", "Create a directory credential", create("/v1/credentials/", createCredential)),
+			get("/v1/credentials/{credential}", access.UsersRead, "getCredential", "Get a directory credential", read(getCredential)),
+			patch("/v1/credentials/{credential}", access.UsersWrite, "updateCredential", "Update a directory credential", take(updateCredential)),
+			del("/v1/credentials/{credential}", access.UsersWrite, "removeCredential", "Delete a directory credential from the cluster and its servers", do(removeCredential)),
 		},
 	}
 }
@@ -148,7 +151,7 @@ func createCredential(c *call, in *CredentialInput) (Credential, error) {
 	if err != nil {
 		return Credential{}, err
 	}
-	return c.credentialMade(&fsm.CreateCredential{ID: id, Name: in.Name, Disabled: in.Enabled != nil && !*in.Enabled, Servers: in.Servers, Sealed: sealed,
+	return c.credentialMade(&sesamcmd.CreateCredential{ID: id, Name: in.Name, Disabled: in.Enabled != nil && !*in.Enabled, Servers: in.Servers, Sealed: sealed,
 		Directory: fsm.Directory{Type: fsm.DirectoryType(in.Type), URL: in.URL, Domain: in.Domain, UserBase: in.UserBase, Base: in.Base,
 			Manager: in.Manager, Rank: in.Rank}})
 }
@@ -158,7 +161,7 @@ func updateCredential(c *call, in *CredentialChange) (Credential, error) {
 	if err != nil {
 		return Credential{}, err
 	}
-	cmd := &fsm.UpdateCredential{ID: id, IfIndex: index, Name: in.Name, Enabled: in.Enabled, Type: cast[fsm.DirectoryType](in.Type), URL: in.URL,
+	cmd := &sesamcmd.UpdateCredential{ID: id, IfIndex: index, Name: in.Name, Enabled: in.Enabled, Type: cast[fsm.DirectoryType](in.Type), URL: in.URL,
 		Domain: in.Domain, UserBase: in.UserBase, Base: in.Base, Manager: in.Manager, Rank: in.Rank, Servers: in.Servers}
 	if in.Secret != nil {
 		if *in.Secret == "" {
@@ -176,6 +179,6 @@ func removeCredential(c *call) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.apply(&fsm.RemoveCredential{ID: id, IfIndex: index})
+	_, err = c.apply(&sesamcmd.RemoveCredential{ID: id, IfIndex: index})
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
 )
 
 // Managers export every metric that the dashboard uses.
@@ -30,7 +31,7 @@ func TestDashboard(t *testing.T) {
 	w := newGoldenWorld(t)
 	w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed"}`)
 	w.ask(t, "GET", "/metrics", "") // results are counted from the first scrape on
-	w.Must(t, "node:n1", &fsm.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "disk"}})
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "disk"}})
 	told := w.ask(t, "GET", "/metrics", "").Body.String() + declared(w.api.metrics.Registry)
 	shown := 0
 	for _, p := range board.Panels {

@@ -7,6 +7,9 @@ import (
 	"bcm/api/stats"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/jobcmd"
 )
 
 // DrillInput starts a restore drill.
@@ -40,13 +43,13 @@ func showReport(v *fsm.View, r *fsm.Report) *DrillReport {
 }
 
 // drillNoun defines restore drills.
-func drillNoun() noun[fsm.Job, Job] {
-	n := jobsOf(fsm.DrillJob)
+func drillNoun() noun[catalog.Job, Job] {
+	n := jobsOf(catalog.DrillJob)
 	n.name, n.id, n.says = "drills", "listDrills", "List restore drills"
 	n.routes = []route{
-		post("/v1/backups/{backup}/drill", fsm.BackupsRun, "drillBackup", "Start a restore drill", beginMaybe("/v1/drills/", drillBackup)),
-		get("/v1/drills/{job}", fsm.BackupsRead, "getDrill", "Get a restore drill", read(getJob(fsm.DrillJob))),
-		post("/v1/drills/{job}/cancel", fsm.BackupsRun, "cancelDrill", "Cancel a restore drill", read(cancelJob(fsm.DrillJob))),
+		post("/v1/backups/{backup}/drill", access.BackupsRun, "drillBackup", "Start a restore drill", beginMaybe("/v1/drills/", drillBackup)),
+		get("/v1/drills/{job}", access.BackupsRead, "getDrill", "Get a restore drill", read(getJob(catalog.DrillJob))),
+		post("/v1/drills/{job}/cancel", access.BackupsRun, "cancelDrill", "Cancel a restore drill", read(cancelJob(catalog.DrillJob))),
 	}
 	return n
 }
@@ -56,14 +59,14 @@ func drillBackup(c *call, in *DrillInput) (Job, error) {
 	if err != nil {
 		return Job{}, err
 	}
-	return c.jobMade(&fsm.CreateJob{ID: pki.NewID(), Kind: fsm.DrillJob, Backup: b.ID, Node: in.Node, Files: in.Files})
+	return c.jobMade(&jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.DrillJob, Backup: b.ID, Node: in.Node, Files: in.Files})
 }
 
 // testedAt returns when a restore drill of a backup last succeeded, or nil if none did.
-func testedAt(v *fsm.View, b *fsm.Backup) *time.Time {
+func testedAt(v *fsm.View, b *catalog.Backup) *time.Time {
 	var last fsm.Time
 	for j := range v.Jobs.By("backup", b.ID) {
-		if j.Kind == fsm.DrillJob && j.Status == fsm.Succeeded && j.Report.Proves() {
+		if j.Kind == catalog.DrillJob && j.Status == fsm.Succeeded && j.Report.Proves() {
 			last = max(last, j.FinishedAt)
 		}
 	}

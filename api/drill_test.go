@@ -8,13 +8,15 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/jobcmd"
 )
 
 // drilled finishes a restore drill of b1 with a report signed by the node n1.
 func (w *world) drilled(t *testing.T, id string, change func(r *fsm.Report)) {
 	t.Helper()
-	w.job(t, id, &fsm.CreateJob{Kind: fsm.DrillJob})
-	w.Must(t, "node:n1", &fsm.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Report: w.report(t, id, change)}})
+	w.job(t, id, &jobcmd.CreateJob{Kind: catalog.DrillJob})
+	w.Must(t, "node:n1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Report: w.report(t, id, change)}})
 }
 
 func (w *world) report(t *testing.T, job string, change func(r *fsm.Report)) *fsm.Report {
@@ -70,8 +72,8 @@ func TestForgedReport(t *testing.T) {
 
 func TestFailedDrillRaisesAlert(t *testing.T) {
 	w := newGrownWorld(t)
-	w.job(t, "d1", &fsm.CreateJob{Kind: fsm.DrillJob})
-	w.Must(t, "node:n1", &fsm.FinishJob{ID: "d1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "2 of 20 files"}})
+	w.job(t, "d1", &jobcmd.CreateJob{Kind: catalog.DrillJob})
+	w.Must(t, "node:n1", &jobcmd.FinishJob{ID: "d1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "2 of 20 files"}})
 	if alerts := w.ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(alerts, "restore_drill_failed") {
 		t.Errorf("%s", alerts)
 	}

@@ -5,6 +5,9 @@ import (
 
 	"bcm/api/model"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
 )
 
 // enrollClient creates a join token for the own agent of a client.
@@ -16,7 +19,7 @@ func enrollClient(c *call, in *model.EnrolmentInput) (MadeJoinToken, error) {
 	if in.NoTask && in.Task != nil {
 		return MadeJoinToken{}, invalid("task", "must be absent with no_task")
 	}
-	name, e := c.param("client"), &fsm.Enrolment{}
+	name, e := c.param("client"), &catalog.Enrolment{}
 	row, exists := c.view.Clients.Find(name)
 	if exists {
 		name, e.Client = row.Name, row.ID
@@ -31,7 +34,7 @@ func enrollClient(c *call, in *model.EnrolmentInput) (MadeJoinToken, error) {
 			return MadeJoinToken{}, err
 		}
 	}
-	return c.joinTokenMade(&fsm.CreateToken{Name: "agent of " + name, Roles: []string{fsm.RoleClient}, Uses: 1, TTL: ttl, Enrols: e},
+	return c.joinTokenMade(&tokencmd.CreateToken{Name: "agent of " + name, Roles: []string{grid.RoleClient}, Uses: 1, TTL: ttl, Enrols: e},
 		c.agentName(in.Node, name))
 }
 
@@ -41,7 +44,7 @@ func (c *call) agentName(wanted, client string) string {
 	if wanted != "" {
 		return wanted
 	}
-	if n, taken := c.view.Nodes.Find(client); taken && !n.Has(fsm.RoleClient) {
+	if n, taken := c.view.Nodes.Find(client); taken && !n.Has(grid.RoleClient) {
 		return client + "-agent"
 	}
 	return client

@@ -8,6 +8,7 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // enrol creates an enrolment through the API.
@@ -23,7 +24,7 @@ func TestEnrolClient(t *testing.T) {
 	if made["client"] != "web" || !strings.HasPrefix(made["service_command"].(string), "bcm agent --service --name web --roles backup-client --join "+token+",") {
 		t.Errorf("%v", made)
 	}
-	n := newNewcomer(t, token, "n9", fsm.RoleClient)
+	n := newNewcomer(t, token, "n9", grid.RoleClient)
 	joined := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
 	if joined["gossip_key"] != nil || joined["cluster_key"] != nil {
 		t.Error("the agent of a client got a key of the cluster")
@@ -78,7 +79,7 @@ func TestEnrolmentChoices(t *testing.T) {
 // A node whose clock is wrong is refused before anything is saved.
 func TestJoinWithWrongClock(t *testing.T) {
 	w := newWorld(t)
-	n := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
+	n := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", grid.RoleStorage)
 	for _, off := range []time.Duration{time.Hour, -time.Hour} {
 		at := w.Clock().Add(off)
 		n.Node.Clock = &at

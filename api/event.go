@@ -6,6 +6,10 @@ import (
 	"bcm/api/listing"
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
@@ -43,18 +47,18 @@ type TrailReach struct {
 // resultOK is the result of an action that succeeded.
 const resultOK = "ok"
 
-func eventMeta(e *fsm.Event) *fsm.Meta { return &e.Meta }
+func eventMeta(e *audit.Event) *fsm.Meta { return &e.Meta }
 
-func showEvent(_ *API, v *fsm.View, e *fsm.Event) Event {
+func showEvent(_ *API, v *fsm.View, e *audit.Event) Event {
 	return Event{Meta: metaOf(&e.Meta), By: e.By, Actor: actor(v, e.By), Action: e.Action,
 		Object: naming.ObjectOf(e.Object.Noun, e.Object.ID, e.Object.Name), Result: resultOf(e), Detail: e.Detail, Request: e.Request}
 }
 
 // loginRefusal is the action of entries about refused logins. Recording them succeeds, but for people
 // the result is that of the login.
-var loginRefusal = fsm.KindOf(&fsm.RefuseLogins{})
+var loginRefusal = machine.KindOf(&clustercmd.RefuseLogins{})
 
-func resultOf(e *fsm.Event) string {
+func resultOf(e *audit.Event) string {
 	switch {
 	case e.Result != "":
 		return string(e.Result)
@@ -80,44 +84,44 @@ func cutClass(by, class string) (string, bool) {
 }
 
 // eventNoun defines events of the audit trail.
-func eventNoun() noun[fsm.Event, Event] {
-	is := func(name, says string, of func(e *fsm.Event) string) listing.Filter[fsm.Event] {
-		return listing.Filter[fsm.Event]{Name: name, Says: says, Has: func(e *fsm.Event, key string) bool { return of(e) == key }}
+func eventNoun() noun[audit.Event, Event] {
+	is := func(name, says string, of func(e *audit.Event) string) listing.Filter[audit.Event] {
+		return listing.Filter[audit.Event]{Name: name, Says: says, Has: func(e *audit.Event, key string) bool { return of(e) == key }}
 	}
-	return noun[fsm.Event, Event]{
-		name: "events", right: fsm.EventsRead, id: "listEvents", says: "List audit events", streams: true,
-		table: func(v *fsm.View) fsm.Table[fsm.Event] { return v.Events },
+	return noun[audit.Event, Event]{
+		name: "events", right: access.EventsRead, id: "listEvents", says: "List audit events", streams: true,
+		table: func(v *fsm.View) fsm.Table[audit.Event] { return v.Events },
 		meta:  eventMeta,
 		show:  showEvent,
 		sort:  "-created_at",
-		filters: []listing.Filter[fsm.Event]{
-			is("by", "Author of the change, such as user:ada", func(e *fsm.Event) string { return e.By }),
-			is("action", "Action, such as user.create", func(e *fsm.Event) string { return e.Action }),
-			is("kind", "Kind of object, such as users", func(e *fsm.Event) string { return e.Object.Noun }),
+		filters: []listing.Filter[audit.Event]{
+			is("by", "Author of the change, such as user:ada", func(e *audit.Event) string { return e.By }),
+			is("action", "Action, such as user.create", func(e *audit.Event) string { return e.Action }),
+			is("kind", "Kind of object, such as users", func(e *audit.Event) string { return e.Object.Noun }),
 			{Name: "object", Says: "Id of the object", Index: "object",
-				Has: func(e *fsm.Event, key string) bool { return e.Object.ID == key }},
+				Has: func(e *audit.Event, key string) bool { return e.Object.ID == key }},
 			{Name: "result", Says: "ok or an error code", Known: results(),
-				Has: func(e *fsm.Event, key string) bool { return resultOf(e) == key }},
-			listing.Since("from", "Only events at or after this time", func(e *fsm.Event) fsm.Time { return e.CreatedAt }),
-			listing.Before("to", "Only events before this time", func(e *fsm.Event) fsm.Time { return e.CreatedAt }),
+				Has: func(e *audit.Event, key string) bool { return resultOf(e) == key }},
+			listing.Since("from", "Only events at or after this time", func(e *audit.Event) fsm.Time { return e.CreatedAt }),
+			listing.Before("to", "Only events before this time", func(e *audit.Event) fsm.Time { return e.CreatedAt }),
 		},
-		orders: []listing.Order[fsm.Event]{
+		orders: []listing.Order[audit.Event]{
 			{Name: "created_at", Index: table.ChangedIndex, // events never change, so their index has the order of creation
-				Key: func(_ *fsm.View, e *fsm.Event) string { return table.TimeKey(fsm.Time(e.Index)) }},
-			listing.ByName("by", func(e *fsm.Event) string { return e.By }),
-			listing.ByName("action", func(e *fsm.Event) string { return e.Action }),
+				Key: func(_ *fsm.View, e *audit.Event) string { return table.TimeKey(fsm.Time(e.Index)) }},
+			listing.ByName("by", func(e *audit.Event) string { return e.By }),
+			listing.ByName("action", func(e *audit.Event) string { return e.Action }),
 		},
-		texts: func(v *fsm.View, q string) func(e *fsm.Event) bool {
+		texts: func(v *fsm.View, q string) func(e *audit.Event) bool {
 			nodes := naming.NodesLike(v, q)
-			return func(e *fsm.Event) bool {
+			return func(e *audit.Event) bool {
 				id, ok := cutClass(e.By, "node")
 				return ok && nodes[id]
 			}
 		},
 		routes: []route{
-			get("/v1/events/{event}", fsm.EventsRead, "getEvent", "Get an audit event", read(getEvent)),
-			get("/v1/events/verify", fsm.EventsRead, "verifyEvents", "Verify the integrity of the audit trail", read(verifyEvents)),
-			get("/v1/events/reach", fsm.EventsRead, "getAuditReach", "Get the time range of the audit trail", read(auditReach)),
+			get("/v1/events/{event}", access.EventsRead, "getEvent", "Get an audit event", read(getEvent)),
+			get("/v1/events/verify", access.EventsRead, "verifyEvents", "Verify the integrity of the audit trail", read(verifyEvents)),
+			get("/v1/events/reach", access.EventsRead, "getAuditReach", "Get the time range of the audit trail", read(auditReach)),
 		},
 	}
 }
@@ -128,16 +132,16 @@ func results() []string {
 }
 
 // nodeEventNoun defines the list of events that a node caused or that affected it.
-func nodeEventNoun() noun[fsm.Event, Event] {
+func nodeEventNoun() noun[audit.Event, Event] {
 	n := eventNoun()
 	n.name, n.id, n.says = "nodes/{node}/events", "listNodeEvents", "List the audit events of a node"
 	n.streams, n.routes = false, nil
-	n.within = func(c *call) ([]listing.Condition[fsm.Event], error) {
+	n.within = func(c *call) ([]listing.Condition[audit.Event], error) {
 		node, err := find(c.view.Nodes, "node", c.param("node"))
 		if err != nil {
 			return nil, err
 		}
-		return listing.Only(listing.Filter[fsm.Event]{Has: func(e *fsm.Event, id string) bool {
+		return listing.Only(listing.Filter[audit.Event]{Has: func(e *audit.Event, id string) bool {
 			return e.Object.ID == id || e.By == "node:"+id
 		}}, node.ID), nil
 	}
@@ -159,6 +163,6 @@ func verifyEvents(c *call) (Verified, error) {
 
 func auditReach(c *call) (AuditReach, error) {
 	people, grid := c.view.Reach()
-	show := func(r fsm.Reach) TrailReach { return TrailReach{moment(r.Since), r.Full} }
+	show := func(r audit.Reach) TrailReach { return TrailReach{moment(r.Since), r.Full} }
 	return AuditReach{show(people), show(grid)}, nil
 }

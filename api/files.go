@@ -16,6 +16,9 @@ import (
 	"bcm/api/backend"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/dispatch"
 )
 
 // maxBrowse is the timeout for listing a directory or the snapshots of a repository.
@@ -26,9 +29,9 @@ func backupFileArea() area {
 	inside := []param{{"path", "string", "Path in the backup or original path on the client; default: /"}}
 	packed := append(inside[:1:1], param{"format", "string", "Archive format: tar.gz or zip; default: tar.gz"})
 	return area{
-		get("/v1/backups/{backup}/files", fsm.BackupsRestore, "listFiles", "List a directory in a backup", read(listFiles), inside...),
-		get("/v1/backups/{backup}/files/content", fsm.BackupsRestore, "getFile", "Download a file from a backup", plain(binaryType, sendFile), inside...).streaming(),
-		get("/v1/backups/{backup}/files/archive", fsm.BackupsRestore, "getArchive", "Download a file or folder from a backup as an archive", plain("application/gzip, application/zip", sendArchive), packed...).streaming(),
+		get("/v1/backups/{backup}/files", access.BackupsRestore, "listFiles", "List a directory in a backup", read(listFiles), inside...),
+		get("/v1/backups/{backup}/files/content", access.BackupsRestore, "getFile", "Download a file from a backup", plain(binaryType, sendFile), inside...).streaming(),
+		get("/v1/backups/{backup}/files/archive", access.BackupsRestore, "getArchive", "Download a file or folder from a backup as an archive", plain("application/gzip, application/zip", sendArchive), packed...).streaming(),
 	}
 }
 
@@ -42,7 +45,7 @@ func (c *call) stored() (backend.Stored, error) {
 }
 
 // open returns a backup with the access to its repository, including the decrypted password.
-func (c *call) open(b *fsm.Backup) (backend.Stored, error) {
+func (c *call) open(b *catalog.Backup) (backend.Stored, error) {
 	c.whileSeen(b)
 	if b.Snapshot == "" || b.Status == fsm.Deleted {
 		return backend.Stored{}, fsm.Errorf(fsm.Conflict, "backup %s is %s and has no stored files", b.ID, b.Status)
@@ -50,7 +53,7 @@ func (c *call) open(b *fsm.Backup) (backend.Stored, error) {
 	if c.Files == nil {
 		return backend.Stored{}, fsm.Errorf(fsm.Unavailable, "this manager can't read backups; ask another manager")
 	}
-	access := c.view.AccessOf(b)
+	access := dispatch.AccessOf(c.view, b)
 	if access == nil {
 		return backend.Stored{}, fsm.Errorf(fsm.NotFound, "the repository of backup %s no longer exists", b.ID)
 	}

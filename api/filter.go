@@ -7,6 +7,7 @@ import (
 	"bcm/api/listing"
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 // These filters accept the id or name of an object. Rows may still refer to a removed object;
@@ -80,7 +81,7 @@ const originSays = "Origin: cluster, or the id or name of a SEP sesam server"
 
 // originKey returns the id of the server that an origin names, or "" for the cluster.
 func originKey(v *fsm.View, value string) (string, error) {
-	if value == fsm.OriginCluster {
+	if value == access.OriginCluster {
 		return "", nil
 	}
 	if n, ok := v.Nodes.Find(value); ok {

@@ -12,6 +12,8 @@ import (
 	"bcm/api/listing"
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
 )
 
 // Limits of a search in the backups of a client.
@@ -43,15 +45,15 @@ func fileSearchArea() area {
 	anywhere := []param{span[1], span[2], named[3],
 		{"limit", "integer", "Maximum number of files of each client"}, {"next", "string", "Cursor from the previous part"}}
 	return area{
-		get("/v1/files", fsm.BackupsRestore, "findFilesAnywhere", "Search the backups of all clients by file name. Answers after a few seconds with a part of the clients", read(findAnywhere), anywhere...).requires("name"),
-		get("/v1/clients/{client}/files", fsm.BackupsRestore, "findFiles", "Search the backups of a client by file name", read(findFiles), named...).requires("name"),
-		get("/v1/clients/{client}/history", fsm.BackupsRestore, "getFileHistory", "List the versions of a file in the backups of a client", read(fileHistory), dated...).requires("path"),
+		get("/v1/files", access.BackupsRestore, "findFilesAnywhere", "Search the backups of all clients by file name. Answers after a few seconds with a part of the clients", read(findAnywhere), anywhere...).requires("name"),
+		get("/v1/clients/{client}/files", access.BackupsRestore, "findFiles", "Search the backups of a client by file name", read(findFiles), named...).requires("name"),
+		get("/v1/clients/{client}/history", access.BackupsRestore, "getFileHistory", "List the versions of a file in the backups of a client", read(fileHistory), dated...).requires("path"),
 	}
 }
 
 // ofClient returns the readable backups of the client in the path, newest first. The query
 // parameters task, from and to restrict them.
-func (c *call) ofClient() ([]*fsm.Backup, error) {
+func (c *call) ofClient() ([]*catalog.Backup, error) {
 	client, err := seen(c, c.view.Clients, "client")
 	if err != nil {
 		return nil, err
@@ -65,7 +67,7 @@ func (c *call) ofClient() ([]*fsm.Backup, error) {
 
 // readable returns the readable backups of a client that began in a time range, newest first. Without a
 // task, it returns those of all tasks.
-func (c *call) readable(client *fsm.Client, from, to fsm.Time, task string) (all []*fsm.Backup) {
+func (c *call) readable(client *catalog.Client, from, to fsm.Time, task string) (all []*catalog.Backup) {
 	tasks := append(naming.IDs(c.view, c.view.Tasks, task), task)
 	for b := range c.view.Backups.By("client", client.ID) {
 		if b.Snapshot == "" || b.Status == fsm.Deleted || b.Repository != client.Repository ||
@@ -75,7 +77,7 @@ func (c *call) readable(client *fsm.Client, from, to fsm.Time, task string) (all
 		}
 		all = append(all, b)
 	}
-	slices.SortFunc(all, func(a, b *fsm.Backup) int {
+	slices.SortFunc(all, func(a, b *catalog.Backup) int {
 		return cmp.Or(cmp.Compare(b.StartedAt, a.StartedAt), cmp.Compare(b.ID, a.ID))
 	})
 	return all
@@ -98,7 +100,7 @@ func (c *call) span() (from, to fsm.Time, err error) {
 }
 
 // openAll opens the backups of a client for reading.
-func (c *call) openAll(backups []*fsm.Backup) ([]backend.Stored, error) {
+func (c *call) openAll(backups []*catalog.Backup) ([]backend.Stored, error) {
 	in := make([]backend.Stored, 0, len(backups))
 	for _, b := range backups {
 		if len(in) > 0 { // all are in one repository, which is opened once
@@ -149,7 +151,7 @@ func findFiles(c *call) (FoundFiles, error) {
 
 // foundPage returns the requested page of the results. The cursor is the last backup and path,
 // so that pages stay stable when backups are added or deleted.
-func (c *call) foundPage(backups []*fsm.Backup, found backend.FileFindings, limit int) (FoundFiles, error) {
+func (c *call) foundPage(backups []*catalog.Backup, found backend.FileFindings, limit int) (FoundFiles, error) {
 	order := make(map[string]int, len(backups))
 	for i, b := range backups {
 		order[b.ID] = i

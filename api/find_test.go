@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
 )
 
 // stock returns a world in which the client c1 has three searchable backups: b1, and two later
@@ -16,10 +17,10 @@ func stock(t *testing.T) *world {
 	w := newGrownWorld(t)
 	for i := range 2 {
 		id := fmt.Sprintf("later-%d", i)
-		w.Must(t, "user:admin", &fsm.CreateBackup{ID: id, Client: "c1", Source: &fsm.Source{Paths: []string{"/etc"}}})
-		w.Must(t, "plan:place", &fsm.AssignBackup{ID: id, From: fsm.Queued, Node: "n1", Storages: []string{"n2"}})
-		w.Must(t, "node:n1", &fsm.StartBackup{ID: id, Attempt: 1},
-			&fsm.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id}})
+		w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: id, Client: "c1", Source: &fsm.Source{Paths: []string{"/etc"}}})
+		w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "n1", Storages: []string{"n2"}})
+		w.Must(t, "node:n1", &catalogcmd.StartBackup{ID: id, Attempt: 1},
+			&catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id}})
 	}
 	return w
 }

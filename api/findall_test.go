@@ -6,6 +6,10 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 // store adds a client with a backup that can be searched.
@@ -13,11 +17,11 @@ func (w *world) store(t testing.TB, client, storage string) {
 	t.Helper()
 	id := "of-" + client
 	w.Must(t, "user:admin",
-		&fsm.CreateClient{ID: client, Name: client, Repository: fsm.NewRepository{ID: "r-" + client, Password: pki.Seal(w.key, "repository/r-"+client, []byte("open sesame"))}},
-		&fsm.CreateBackup{ID: id, Client: client, Source: &fsm.Source{Paths: []string{"/"}}})
-	w.Must(t, "plan:assign", &fsm.PutAssignment{Client: client, Managers: []string{"n1"}, Storages: []string{storage}})
-	w.Must(t, "plan:place", &fsm.AssignBackup{ID: id, From: fsm.Queued, Node: "n1", Storages: []string{storage}})
-	w.Must(t, "node:n1", &fsm.StartBackup{ID: id, Attempt: 1}, &fsm.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + client}})
+		&catalogcmd.CreateClient{ID: client, Name: client, Repository: catalog.NewRepository{ID: "r-" + client, Password: pki.Seal(w.key, "repository/r-"+client, []byte("open sesame"))}},
+		&catalogcmd.CreateBackup{ID: id, Client: client, Source: &fsm.Source{Paths: []string{"/"}}})
+	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{Client: client, Managers: []string{"n1"}, Storages: []string{storage}})
+	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "n1", Storages: []string{storage}})
+	w.Must(t, "node:n1", &catalogcmd.StartBackup{ID: id, Attempt: 1}, &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + client}})
 }
 
 // A search in many clients covers each of them once, also if new backups end meanwhile.
@@ -63,16 +67,16 @@ func TestFindAnywhereCoversAllClients(t *testing.T) {
 // A client whose storage is offline is reported, and doesn't delay the search.
 func TestFindAnywhereNamesMissedClients(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Admit(t, "n3", "storage-2", fsm.RoleStorage)
+	w.Admit(t, "n3", "storage-2", grid.RoleStorage)
 	w.store(t, "web-1", "n3")
-	w.Must(t, "plan:members", &fsm.MarkNode{ID: "n3", From: fsm.Online, To: fsm.Offline, LastSeen: fsm.At(w.Clock())})
+	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n3", From: grid.Online, To: grid.Offline, LastSeen: fsm.At(w.Clock())})
 	part := w.want(t, 200, "GET", "/v1/files?name=a.txt", "")
 	missed := fmt.Sprint(part["missed"])
 	want := "[map[client:web-1 reason:storage-2, which has the data of web-1, is offline unavailable:[storage-2]]]"
 	if items := part["items"].([]any); len(items) != 1 || missed != want || part["searched"] != 2.0 {
 		t.Errorf("got %v, want one item, two searched clients and %s", part, want)
 	}
-	w.Must(t, "user:admin", &fsm.CreateBackup{ID: "waits", Client: "web-1", Source: &fsm.Source{Paths: []string{"/"}}})
+	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: "waits", Client: "web-1", Source: &fsm.Source{Paths: []string{"/"}}})
 	wait, _ := w.want(t, 200, "GET", "/v1/backups/waits", "")["waits_for"].(map[string]any)
 	if wait["node"] != "storage-2" || wait["since"] == nil || wait["text"] != "storage-2, which has the data of web-1, is offline" {
 		t.Errorf("the backup waits for %v", wait)

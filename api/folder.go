@@ -11,6 +11,7 @@ import (
 	"bcm/api/problem"
 	"bcm/fsm"
 	"bcm/fsm/folder"
+	"bcm/fsm/grid"
 	"bcm/fsm/placement"
 )
 
@@ -30,7 +31,7 @@ func nodeFolder(c *call) (model.Folder, error) {
 	if err != nil {
 		return model.Folder{}, err
 	}
-	if !n.Has(fsm.RoleBackupManager) {
+	if !n.Has(grid.RoleBackupManager) {
 		return model.Folder{}, fsm.Errorf(fsm.Conflict, "node %s is not a backup manager; if it belongs to a client, list the folder of that client instead", n.Name)
 	}
 	return c.folderOn(n)
@@ -51,7 +52,7 @@ func clientFolder(c *call) (model.Folder, error) {
 }
 
 // folderOn lists the folder in the query parameter path.
-func (c *call) folderOn(n *fsm.Node) (model.Folder, error) {
+func (c *call) folderOn(n *grid.Node) (model.Folder, error) {
 	at := path.Clean("/" + c.query.Get("path"))
 	switch given := c.query.Get("path"); {
 	case given != "" && given[0] != '/':
@@ -83,8 +84,8 @@ func (c *call) folderOn(n *fsm.Node) (model.Folder, error) {
 }
 
 // noFolder returns the error for a node that did not answer.
-func (c *call) noFolder(n *fsm.Node) error {
-	for m := range c.view.Nodes.By("role", fsm.RoleManager) {
+func (c *call) noFolder(n *grid.Node) error {
+	for m := range c.view.Nodes.By("role", grid.RoleManager) {
 		if m.Understands < folder.Since {
 			return fsm.Errorf(problem.GatewayTimeout, "node %s did not answer within %v; it may be connected to manager %s, whose version %s can't list folders yet: upgrade it",
 				n.Name, folderTimeout, m.Name, m.Version)

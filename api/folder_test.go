@@ -10,7 +10,9 @@ import (
 
 	"bcm/api/model"
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/folder"
+	"bcm/fsm/grid"
 )
 
 func TestListFolder(t *testing.T) {
@@ -65,7 +67,7 @@ func TestFolderOfSilentNode(t *testing.T) {
 			return fsm.FolderListing{}, ctx.Err()
 		}
 		report := func(node string, understands int) {
-			w.Must(t, "node:"+node, &fsm.ReportNode{ID: node, Version: "1.2", Understands: understands})
+			w.Must(t, "node:"+node, &gridcmd.ReportNode{ID: node, Version: "1.2", Understands: understands})
 		}
 		for _, c := range []struct {
 			name   string
@@ -76,7 +78,7 @@ func TestFolderOfSilentNode(t *testing.T) {
 			{"an old agent", func() { report("n1", folder.Since-1) }, 409, "runs version 1.2, which can't list folders yet: upgrade it"},
 			{"an old manager", func() { report("n1", fsm.Version); report("m1", folder.Since-1) }, 504, "manager manager-1, whose version 1.2 can't"},
 			{"a hanging agent", func() { report("m1", fsm.Version) }, 504, "did not answer within 5s; check whether its agent runs"},
-			{"an offline node", func() { w.Must(t, "plan:members", &fsm.MarkNode{ID: "n1", From: fsm.Online, To: fsm.Offline}) }, 409, "backup-1 is offline"},
+			{"an offline node", func() { w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n1", From: grid.Online, To: grid.Offline}) }, 409, "backup-1 is offline"},
 		} {
 			c.do()
 			began := time.Now()

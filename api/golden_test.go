@@ -15,6 +15,16 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 	"bcm/notify"
 )
 
@@ -254,34 +264,34 @@ func TestGolden(t *testing.T) {
 // newGoldenWorld returns a grown world with the other objects that the golden requests need.
 func newGoldenWorld(t testing.TB) *world {
 	w := newGrownWorld(t)
-	w.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	w.folders = func(context.Context, string, string) (fsm.FolderListing, error) {
 		return fsm.FolderListing{Self: fsm.FolderEntry{Type: "directory"}, Total: 1, Entries: []fsm.FolderEntry{{Name: "www", Type: "file", Size: 5, Modified: fsm.At(w.Clock())}}}, nil
 	}
 	w.api.Notify = func(context.Context, notify.Target, notify.Message) error { return nil }
-	w.Admit(t, "n3", "storage-2", fsm.RoleStorage)
-	w.Must(t, "system:test", &fsm.CreateToken{ID: "api-ada", Kind: fsm.APIToken, Hash: pki.HashSecret("ada's"), User: "u-ada", Name: "scripts"})
+	w.Admit(t, "n3", "storage-2", grid.RoleStorage)
+	w.Must(t, "system:test", &tokencmd.CreateToken{ID: "api-ada", Kind: access.APIToken, Hash: pki.HashSecret("ada's"), User: "u-ada", Name: "scripts"})
 	w.serve(t, "v1", "sesam-1")
 	w.setServers(t, shownBy{})
 	w.serve(t, "v3", "sesam-3")
 	w.pair(t, "v1", "pair-1")
 	w.host(t, "v3")
-	w.job(t, "j1", &fsm.CreateJob{Kind: fsm.RestoreJob, Node: "backup-1", Restore: fsm.Restore{Path: "/", Target: "/srv/restore"}})
-	w.job(t, "j3", &fsm.CreateJob{Kind: fsm.DrillJob})
-	w.Must(t, "system:test", &fsm.CreateUser{ID: "u-root", Name: "root", Groups: []string{fsm.Superusers}, Password: adminHash()})
+	w.job(t, "j1", &jobcmd.CreateJob{Kind: catalog.RestoreJob, Node: "backup-1", Restore: fsm.Restore{Path: "/", Target: "/srv/restore"}})
+	w.job(t, "j3", &jobcmd.CreateJob{Kind: catalog.DrillJob})
+	w.Must(t, "system:test", &accesscmd.CreateUser{ID: "u-root", Name: "root", Groups: []string{access.Superusers}, Password: adminHash()})
 	required := true
-	w.Must(t, "user:admin", &fsm.ChangeSettings{Approval: &required})
+	w.Must(t, "user:admin", &clustercmd.ChangeSettings{Approval: &required})
 	for _, id := range []string{"a1", "a2"} {
-		ask, err := fsm.NewApproval(id, &fsm.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 3}})
+		ask, err := machine.NewApproval(id, &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 3}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		w.Must(t, "user:ada", ask)
 	}
-	w.job(t, "j2", &fsm.CreateJob{Kind: fsm.VerifyJob, Percent: 10})
-	w.Must(t, "user:admin", &fsm.CreateBackup{ID: "b3", Client: "c1", Source: &fsm.Source{Paths: []string{"/etc"}}},
-		&fsm.CancelBackup{ID: "b3"})
+	w.job(t, "j2", &jobcmd.CreateJob{Kind: catalog.VerifyJob, Percent: 10})
+	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: "b3", Client: "c1", Source: &fsm.Source{Paths: []string{"/etc"}}},
+		&catalogcmd.CancelBackup{ID: "b3"})
 	return w
 }
 

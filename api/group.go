@@ -5,6 +5,8 @@ import (
 	"bcm/api/listing"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
 	"bcm/fsm/table"
 )
 
@@ -40,18 +42,18 @@ type GroupChange struct {
 	External    *[]string `json:"external,omitempty" doc:"Names of LDAP and AD groups; the only field that can be changed in a built-in group"`
 }
 
-func groupTable(v *fsm.View) fsm.Table[fsm.Group] { return v.Groups }
-func groupMeta(g *fsm.Group) *fsm.Meta            { return &g.Meta }
-func groupID(g *fsm.Group) string                 { return g.ID }
+func groupTable(v *fsm.View) fsm.Table[access.Group] { return v.Groups }
+func groupMeta(g *access.Group) *fsm.Meta            { return &g.Meta }
+func groupID(g *access.Group) string                 { return g.ID }
 
-func showGroup(_ *API, v *fsm.View, g *fsm.Group) Group {
+func showGroup(_ *API, v *fsm.View, g *access.Group) Group {
 	_, own := v.Groups.Get(g.ID)
 	return Group{Meta: metaOf(&g.Meta), Name: g.Name, Description: g.Description, Rights: words(g.Rights), Rank: g.Rank,
 		Members: v.Users.Count("group", g.ID), Predefined: g.Predefined, External: some(g.External),
 		Origins: foreign.Origins(v, fsm.ServerGroup, g.Name, own), Origin: groupOrigin(v, g)}
 }
 
-func groupOrigin(v *fsm.View, g *fsm.Group) Origin {
+func groupOrigin(v *fsm.View, g *access.Group) Origin {
 	if _, own := v.Groups.Get(g.ID); own {
 		return Origin{Origin: g.Origin}
 	}
@@ -59,32 +61,32 @@ func groupOrigin(v *fsm.View, g *fsm.Group) Origin {
 }
 
 // groupNoun defines groups.
-func groupNoun() noun[fsm.Group, Group] {
-	return noun[fsm.Group, Group]{
-		name: "groups", right: fsm.GroupsRead, id: "listGroups", says: "List groups", streams: true,
+func groupNoun() noun[access.Group, Group] {
+	return noun[access.Group, Group]{
+		name: "groups", right: access.GroupsRead, id: "listGroups", says: "List groups", streams: true,
 		table:   groupTable,
 		meta:    groupMeta,
 		show:    showGroup,
 		foreign: foreign.All(fsm.ServerGroup, foreign.Group),
 		sort:    "-rank,name",
-		filters: []listing.Filter[fsm.Group]{
-			listing.YesNo("predefined", "Only predefined or only custom groups", func(g *fsm.Group) bool { return g.Predefined }),
-			byOrigins(fsm.ServerGroup, func(g *fsm.Group) (string, string) { return g.ID, g.Name }),
+		filters: []listing.Filter[access.Group]{
+			listing.YesNo("predefined", "Only predefined or only custom groups", func(g *access.Group) bool { return g.Predefined }),
+			byOrigins(fsm.ServerGroup, func(g *access.Group) (string, string) { return g.ID, g.Name }),
 		},
-		orders: []listing.Order[fsm.Group]{
-			listing.ByName("name", func(g *fsm.Group) string { return g.Name }),
-			listing.ByNumber("rank", func(g *fsm.Group) int64 { return int64(g.Rank) }),
-			{Name: "members", Key: func(v *fsm.View, g *fsm.Group) string {
+		orders: []listing.Order[access.Group]{
+			listing.ByName("name", func(g *access.Group) string { return g.Name }),
+			listing.ByNumber("rank", func(g *access.Group) int64 { return int64(g.Rank) }),
+			{Name: "members", Key: func(v *fsm.View, g *access.Group) string {
 				return table.TimeKey(fsm.Time(v.Users.Count("group", g.ID)))
 			}},
 			listing.ByCreation("", groupMeta),
 			listing.ByChange(groupMeta),
 		},
 		routes: []route{
-			post("/v1/groups", fsm.GroupsWrite, "createGroup", "Create a group", create("/v1/groups/", createGroup)),
-			get("/v1/groups/{group}", fsm.GroupsRead, "getGroup", "Get a group", read(getGroup)),
-			patch("/v1/groups/{group}", fsm.GroupsWrite, "updateGroup", "Update a group", take(updateGroup)),
-			del("/v1/groups/{group}", fsm.GroupsWrite, "removeGroup", "Delete a group without members", do(removeGroup)),
+			post("/v1/groups", access.GroupsWrite, "createGroup", "Create a group", create("/v1/groups/", createGroup)),
+			get("/v1/groups/{group}", access.GroupsRead, "getGroup", "Get a group", read(getGroup)),
+			patch("/v1/groups/{group}", access.GroupsWrite, "updateGroup", "Update a group", take(updateGroup)),
+			del("/v1/groups/{group}", access.GroupsWrite, "removeGroup", "Delete a group without members", do(removeGroup)),
 		},
 	}
 }
@@ -109,7 +111,7 @@ func getGroup(c *call) (Group, error) {
 }
 
 func createGroup(c *call, in *GroupInput) (Group, error) {
-	return c.groupMade(&fsm.CreateGroup{ID: pki.NewID(), Name: in.Name, Description: in.Description,
+	return c.groupMade(&accesscmd.CreateGroup{ID: pki.NewID(), Name: in.Name, Description: in.Description,
 		Rights: rights(in.Rights), Rank: in.Rank, External: in.External})
 }
 
@@ -118,7 +120,7 @@ func updateGroup(c *call, in *GroupChange) (Group, error) {
 	if err != nil {
 		return Group{}, err
 	}
-	cmd := &fsm.UpdateGroup{ID: id, IfIndex: index, Name: in.Name, Description: in.Description, Rank: in.Rank, External: in.External}
+	cmd := &accesscmd.UpdateGroup{ID: id, IfIndex: index, Name: in.Name, Description: in.Description, Rank: in.Rank, External: in.External}
 	if in.Rights != nil {
 		list := rights(*in.Rights)
 		cmd.Rights = &list
@@ -131,14 +133,14 @@ func removeGroup(c *call) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.apply(&fsm.RemoveGroup{ID: id, IfIndex: index})
+	_, err = c.apply(&accesscmd.RemoveGroup{ID: id, IfIndex: index})
 	return err
 }
 
-func rights(names []string) []fsm.Right {
-	list := make([]fsm.Right, 0, len(names))
+func rights(names []string) []access.Right {
+	list := make([]access.Right, 0, len(names))
 	for _, n := range names {
-		list = append(list, fsm.Right(n))
+		list = append(list, access.Right(n))
 	}
 	return list
 }

@@ -7,12 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
 )
 
 func TestProxyUsesAccountOfGroup(t *testing.T) {
 	w, c := sesamWorld(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
-	w.Must(t, "system:test", &fsm.CreateUser{ID: "low", Name: "low", Groups: []string{fsm.BackupUsers}, Password: adminHash()})
+	w.Must(t, "system:test", &accesscmd.CreateUser{ID: "low", Name: "low", Groups: []string{access.BackupUsers}, Password: adminHash()})
 	node := w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"accounts":[{"group":"Backup users","user":"starter","password":"pass"}]}`)
 	if said := fmt.Sprint(node); !strings.Contains(said, "starter") || strings.Contains(said, "pass}") {
 		t.Errorf("%s", said)
@@ -33,8 +34,8 @@ func TestGroupsWithSameAccountSharePassword(t *testing.T) {
 	} {
 		w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"accounts":[`+accounts+`]}`)
 	}
-	for name, group := range map[string]string{"low": fsm.BackupUsers, "lower": fsm.RestoreUsers} {
-		w.Must(t, "system:test", &fsm.CreateUser{ID: name, Name: name, Groups: []string{group}, Password: adminHash()})
+	for name, group := range map[string]string{"low": access.BackupUsers, "lower": access.RestoreUsers} {
+		w.Must(t, "system:test", &accesscmd.CreateUser{ID: name, Name: name, Groups: []string{group}, Password: adminHash()})
 		w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients", "", "Authorization", "Bearer "+w.speaksFor(t, name))
 	}
 	if len(c.Accounts) != 2 || c.Accounts[0].Password != "new" || c.Accounts[0].Password != c.Accounts[1].Password || c.Accounts[0].Said != c.Accounts[1].Said {
@@ -46,7 +47,7 @@ func TestGroupsWithSameAccountSharePassword(t *testing.T) {
 // and cross-origin checks as other changes.
 func TestChangesByGET(t *testing.T) {
 	w, c := sesamWorld(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
-	w.Must(t, "system:test", &fsm.CreateUser{ID: "aud", Name: "aud", Groups: []string{fsm.Auditors}, Password: adminHash()})
+	w.Must(t, "system:test", &accesscmd.CreateUser{ID: "aud", Name: "aud", Groups: []string{access.Auditors}, Password: adminHash()})
 	reader, cookie := "Bearer "+w.speaksFor(t, "aud"), cookieName+"="+w.login(t, "admin", adminPassword)
 	recorded := 0.0
 	for path, changes := range map[string]bool{

@@ -10,6 +10,12 @@ import (
 	"bcm/api/backend"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/grid"
 )
 
 // shelf is a mock of the stored backups.
@@ -110,21 +116,21 @@ func (shelf) History(_ context.Context, in []backend.Stored, path string) ([]bac
 func newGrownWorld(t testing.TB) *world {
 	t.Helper()
 	w := newWorld(t)
-	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
-	w.Admit(t, "n2", "storage-1", fsm.RoleStorage)
+	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
+	w.Admit(t, "n2", "storage-1", grid.RoleStorage)
 	w.Must(t, "system:test",
-		&fsm.CreateUser{ID: "u-ada", Name: "ada", FullName: "Ada Lovelace", Email: "ada@example.org", Groups: []string{fsm.Operators}, Password: adminHash()},
-		&fsm.CreateUser{ID: "u-bob", Name: "bob", Groups: []string{fsm.Auditors}, Disabled: true, Password: adminHash()},
-		&fsm.CreateClient{ID: "cl1", Name: "c1", Address: "c1.example.org", Repository: fsm.NewRepository{ID: "r1",
+		&accesscmd.CreateUser{ID: "u-ada", Name: "ada", FullName: "Ada Lovelace", Email: "ada@example.org", Groups: []string{access.Operators}, Password: adminHash()},
+		&accesscmd.CreateUser{ID: "u-bob", Name: "bob", Groups: []string{access.Auditors}, Disabled: true, Password: adminHash()},
+		&catalogcmd.CreateClient{ID: "cl1", Name: "c1", Address: "c1.example.org", Repository: catalog.NewRepository{ID: "r1",
 			Password: pki.Seal(w.key, "repository/r1", []byte("open sesame"))}})
 	w.Must(t, "user:admin",
-		&fsm.CreateGroup{ID: "g1", Name: "Helpdesk", Description: "Find and restore", Rank: 30, Rights: []fsm.Right{fsm.BackupsRead, fsm.BackupsRestore}},
-		&fsm.CreateSchedule{ID: "s1", Name: "nightly", Cron: "30 2 * * *", Zone: "Europe/Berlin"},
-		&fsm.CreateTask{ID: "t1", Name: "files", Client: "c1", Source: fsm.Source{Paths: []string{"/srv/data"}, Exclude: []string{"*.tmp"}},
+		&accesscmd.CreateGroup{ID: "g1", Name: "Helpdesk", Description: "Find and restore", Rank: 30, Rights: []access.Right{access.BackupsRead, access.BackupsRestore}},
+		&catalogcmd.CreateSchedule{ID: "s1", Name: "nightly", Cron: "30 2 * * *", Zone: "Europe/Berlin"},
+		&catalogcmd.CreateTask{ID: "t1", Name: "files", Client: "c1", Source: fsm.Source{Paths: []string{"/srv/data"}, Exclude: []string{"*.tmp"}},
 			Retention: fsm.Retention{Daily: 7}, Schedule: "nightly"})
-	w.Must(t, "plan:assign", &fsm.PutAssignment{Client: "cl1", Managers: []string{"n1"}, Storages: []string{"n2"}})
+	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{Client: "cl1", Managers: []string{"n1"}, Storages: []string{"n2"}})
 	w.backup(t, "b1", "t1")
-	w.Must(t, "node:n1", &fsm.FinishBackup{ID: "b1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-1",
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-1",
 		Stats: fsm.Stats{Files: 20, Bytes: 2000, NewFiles: 20, NewBytes: 1500}}})
 	w.backup(t, "b2", "t1")
 	w.SetProgress([]fsm.Progress{{Run: "b2", Node: "n1", Attempt: 1, Phase: "upload", Files: 10, Bytes: 1000, TotalFiles: 20,
@@ -135,16 +141,16 @@ func newGrownWorld(t testing.TB) *world {
 // backup creates a backup of the task that the node n1 has started.
 func (w *world) backup(t testing.TB, id, task string) {
 	t.Helper()
-	w.Must(t, "user:admin", &fsm.CreateBackup{ID: id, Task: task})
-	w.Must(t, "plan:place", &fsm.AssignBackup{ID: id, From: fsm.Queued, Node: "n1", Storages: []string{"n2"}})
-	w.Must(t, "node:n1", &fsm.StartBackup{ID: id, Attempt: 1})
+	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: id, Task: task})
+	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "n1", Storages: []string{"n2"}})
+	w.Must(t, "node:n1", &catalogcmd.StartBackup{ID: id, Attempt: 1})
 }
 
 // job creates a job for the backup b1 that the node n1 has started.
-func (w *world) job(t testing.TB, id string, cmd *fsm.CreateJob) {
+func (w *world) job(t testing.TB, id string, cmd *jobcmd.CreateJob) {
 	t.Helper()
 	cmd.ID, cmd.Backup = id, "b1"
 	w.Must(t, "user:admin", cmd)
-	w.Must(t, "plan:place", &fsm.AssignJob{ID: id, From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &fsm.StartJob{ID: id, Attempt: 1})
+	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "n1"})
+	w.Must(t, "node:n1", &jobcmd.StartJob{ID: id, Attempt: 1})
 }

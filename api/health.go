@@ -9,6 +9,7 @@ import (
 	"bcm/api/backend"
 	"bcm/api/problem"
 	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 // maxSilence is the time without contact to the leader after which a manager is no longer
@@ -19,11 +20,11 @@ const maxSilence = 10 * time.Second
 func healthArea() area {
 	verbose := []param{{"verbose", "boolean", "List the individual checks"}}
 	return area{
-		get("/v1/status/leader", fsm.ClusterRead, "getLeader", "Get the leader's address", read(statusLeader)),
-		get("/v1/status/peers", fsm.ClusterRead, "getPeers", "List the addresses of all managers", read(statusPeers)),
+		get("/v1/status/leader", access.ClusterRead, "getLeader", "Get the leader's address", read(statusLeader)),
+		get("/v1/status/peers", access.ClusterRead, "getPeers", "List the addresses of all managers", read(statusPeers)),
 		get("/livez", Anyone, "livez", "Check whether the manager is running", plain("text/plain", livez)),
 		get("/readyz", Anyone, "readyz", "Check whether the manager is ready", plain("text/plain", readyz), verbose...),
-		get("/metrics", fsm.ClusterRead, "metrics", "Get Prometheus metrics", plain("text/plain", scrape)),
+		get("/metrics", access.ClusterRead, "metrics", "Get Prometheus metrics", plain("text/plain", scrape)),
 	}
 }
 

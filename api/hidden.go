@@ -7,6 +7,9 @@ import (
 	"bcm/api/hiding"
 	"bcm/api/listing"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
 )
 
 // filter returns what access lists hide from the user in the view of the call.
@@ -22,10 +25,10 @@ func (c *call) filter() *hiding.Filter {
 func (c *call) sees(row any) bool { return c.filter().Sees(row) }
 
 // barrable reports whether an access list could hide anything from the user.
-func (c *call) barrable() bool { return c.view.ACLs.Len() > 0 && c.access.Rank < fsm.Unbarred }
+func (c *call) barrable() bool { return c.view.ACLs.Len() > 0 && c.access.Rank < access.Unbarred }
 
 // mustSee returns an error if an access list of one of the objects doesn't include the user.
-func (c *call) mustSee(guards []fsm.Object) error { return c.mustSeeRow(hiding.Guards(guards)) }
+func (c *call) mustSee(guards []audit.Object) error { return c.mustSeeRow(hiding.Guards(guards)) }
 
 // mustSeeRow returns an error if an access list hides a row from the user. If that happens later,
 // while the call is still open, the call ends.
@@ -129,7 +132,7 @@ func unhidden[T any](c *call) []listing.Condition[T] {
 }
 
 // reportOf returns the job in the path, if the user may read its log.
-func reportOf(c *call) (*fsm.Job, error) {
+func reportOf(c *call) (*catalog.Job, error) {
 	j, err := jobOf(c, "")
 	if err != nil {
 		return nil, err

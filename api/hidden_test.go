@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
 )
 
 func TestWaysRoundAccessListsAreRefused(t *testing.T) {
@@ -38,7 +39,7 @@ func TestWaysRoundAccessListsAreRefused(t *testing.T) {
 func TestAccessListsLeaveOtherWorkAlone(t *testing.T) {
 	w := newHiddenWorld(t)
 	eve, lena := w.outsiders["eve"], "Bearer "+w.speaksFor(t, "u-lena")
-	w.Must(t, "user:admin", &fsm.CreateTask{
+	w.Must(t, "user:admin", &catalogcmd.CreateTask{
 		ID:       "scheduled",
 		Name:     "scheduled",
 		Client:   "c1",

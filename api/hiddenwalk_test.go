@@ -15,6 +15,9 @@ import (
 
 	"bcm/api/openapi"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
 )
 
 // The tests in this file build their requests from the table of routes, so they cover new routes, too.
@@ -58,7 +61,7 @@ func (w *hiddenWorld) pathValues(t *testing.T) map[string][]string {
 		"{event}":       idsIn(v.Events),
 		"{group}":       {"g1", "g-insiders"},
 		"{job}":         idsIn(v.Jobs),
-		"{kind}":        fsm.Listable(),
+		"{kind}":        access.Listable(),
 		"{node}":        idsIn(v.Nodes),
 		"{object}":      slices.Concat(idsIn(v.Clients), idsIn(v.Tasks), idsIn(v.Schedules), idsIn(v.Repositories)),
 		"{receiver}":    idsIn(v.Receivers),
@@ -367,9 +370,9 @@ func TestNoStreamRevealsHiddenObjects(t *testing.T) {
 
 		index := w.view().Index
 		w.Must(t, "user:admin",
-			&fsm.RemoveNode{ID: "h-agent"},
-			&fsm.RemoveClient{ID: "h-brief"},
-			&fsm.RemoveClient{ID: "brief"})
+			&gridcmd.RemoveNode{ID: "h-agent"},
+			&catalogcmd.RemoveClient{ID: "h-brief"},
+			&catalogcmd.RemoveClient{ID: "brief"})
 		check("removing", "removed map[id:brief")
 
 		resumed := w.listen(t, fmt.Sprint("?index=", index), "Authorization", w.outsiders["olga"])

@@ -9,6 +9,18 @@ import (
 	"bcm/api/backend"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/alerting"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/notifycmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
 )
 
 // hush is a part of the name of each hidden object, and of nothing else. The ids of these objects
@@ -35,19 +47,19 @@ func newOutsiders(t *testing.T) *hiddenWorld {
 	w.rebuild(t, cfg)
 
 	w.Must(t, "user:root",
-		&fsm.CreateGroup{ID: "g-eve", Name: "Nearly all", Rank: fsm.Unbarred - 1, Rights: []fsm.Right{fsm.All}},
-		&fsm.CreateGroup{ID: "g-insiders", Name: "Insiders", Rank: 10, Rights: []fsm.Right{fsm.DataRead}})
+		&accesscmd.CreateGroup{ID: "g-eve", Name: "Nearly all", Rank: access.Unbarred - 1, Rights: []access.Right{access.All}},
+		&accesscmd.CreateGroup{ID: "g-insiders", Name: "Insiders", Rank: 10, Rights: []access.Right{access.DataRead}})
 
 	for name, group := range map[string]string{
 		"eve":  "Nearly all",
-		"olga": fsm.Operators,
-		"bert": fsm.BackupUsers,
-		"rita": fsm.RestoreUsers,
-		"audi": fsm.Auditors,
-		"lena": fsm.Operators,
+		"olga": access.Operators,
+		"bert": access.BackupUsers,
+		"rita": access.RestoreUsers,
+		"audi": access.Auditors,
+		"lena": access.Operators,
 	} {
 		w.Must(t, "user:root",
-			&fsm.CreateUser{ID: "u-" + name, Name: name, Groups: []string{group}, Password: adminHash()})
+			&accesscmd.CreateUser{ID: "u-" + name, Name: name, Groups: []string{group}, Password: adminHash()})
 		if name != "lena" {
 			w.outsiders[name] = "Bearer " + w.speaksFor(t, "u-"+name)
 		}
@@ -75,14 +87,14 @@ func (w *hiddenWorld) addHiddenObjects(t *testing.T) {
 
 func (w *hiddenWorld) hide(t *testing.T, noun, id string) {
 	t.Helper()
-	w.Must(t, "user:admin", &fsm.PutACL{Noun: noun, Object: id, Users: []string{"lena"}, Groups: []string{"Insiders"}})
+	w.Must(t, "user:admin", &accesscmd.PutACL{Noun: noun, Object: id, Users: []string{"lena"}, Groups: []string{"Insiders"}})
 }
 
-func (w *hiddenWorld) clientWithRepository(id, name string) *fsm.CreateClient {
+func (w *hiddenWorld) clientWithRepository(id, name string) *catalogcmd.CreateClient {
 	repository := id + "-repository"
 	password := pki.Seal(w.key, "repository/"+repository, []byte("open sesame"))
 
-	return &fsm.CreateClient{ID: id, Name: name, Repository: fsm.NewRepository{ID: repository, Password: password}}
+	return &catalogcmd.CreateClient{ID: id, Name: name, Repository: catalog.NewRepository{ID: repository, Password: password}}
 }
 
 // addHiddenData hides a client, one of two clients of a repository, a repository, a task of a visible
@@ -94,12 +106,12 @@ func (w *hiddenWorld) addHiddenData(t *testing.T) {
 		w.clientWithRepository("h-client", "hush-client"),
 		w.clientWithRepository("h-inside", "hush-inside"),
 		w.clientWithRepository("open", "open"),
-		&fsm.CreateClient{ID: "h-sharer", Name: "hush-sharer", Share: "open"},
-		&fsm.CreateSchedule{ID: "h-schedule", Name: "hush-schedule", Cron: "30 2 * * *", Zone: "Europe/Berlin"})
+		&catalogcmd.CreateClient{ID: "h-sharer", Name: "hush-sharer", Share: "open"},
+		&catalogcmd.CreateSchedule{ID: "h-schedule", Name: "hush-schedule", Cron: "30 2 * * *", Zone: "Europe/Berlin"})
 
 	for _, client := range []string{"h-client", "h-inside", "h-sharer", "cl1"} {
 		task, good, bad := "h-task-"+client, "h-good-"+client, "h-bad-"+client
-		w.Must(t, "user:admin", &fsm.CreateTask{
+		w.Must(t, "user:admin", &catalogcmd.CreateTask{
 			ID:        task,
 			Name:      "hush-task-" + client,
 			Client:    client,
@@ -109,19 +121,19 @@ func (w *hiddenWorld) addHiddenData(t *testing.T) {
 		})
 		if !w.view().Assignments.Has(client) {
 			w.Must(t, "plan:assign",
-				&fsm.PutAssignment{Client: client, Managers: []string{"n1"}, Storages: []string{"n2"}})
+				&catalogcmd.PutAssignment{Client: client, Managers: []string{"n1"}, Storages: []string{"n2"}})
 		}
 
 		w.backup(t, good, task)
 		w.finish(t, good, fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + good})
 		w.backup(t, bad, task)
 		w.finish(t, bad, fsm.Outcome{Status: fsm.Failed, Error: "/srv/hush is missing"})
-		w.Must(t, "user:admin", &fsm.CreateJob{ID: "h-job-" + client, Kind: fsm.VerifyJob, Backup: good})
+		w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "h-job-" + client, Kind: catalog.VerifyJob, Backup: good})
 	}
 
-	w.Must(t, "user:admin", &fsm.CreateJob{ID: "shared-job", Kind: fsm.VerifyJob, Repository: "open"})
-	w.Must(t, "plan:place", &fsm.AssignJob{ID: "shared-job", From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &fsm.StartJob{ID: "shared-job", Attempt: 1}, &fsm.FinishJob{ID: "shared-job", Attempt: 1,
+	w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "shared-job", Kind: catalog.VerifyJob, Repository: "open"})
+	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "shared-job", From: fsm.Queued, Node: "n1"})
+	w.Must(t, "node:n1", &jobcmd.StartJob{ID: "shared-job", Attempt: 1}, &jobcmd.FinishJob{ID: "shared-job", Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Warning, Warnings: []string{"/srv/hush is damaged"}}})
 
 	w.hide(t, "clients", "h-client")
@@ -133,7 +145,7 @@ func (w *hiddenWorld) addHiddenData(t *testing.T) {
 
 func (w *hiddenWorld) finish(t *testing.T, backup string, outcome fsm.Outcome) {
 	t.Helper()
-	w.Must(t, "node:n1", &fsm.FinishBackup{ID: backup, Attempt: 1, Outcome: outcome})
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: backup, Attempt: 1, Outcome: outcome})
 }
 
 // addHiddenAgents hides a client with a replaced agent, an offline agent and an unused enrolment.
@@ -141,45 +153,45 @@ func (w *hiddenWorld) addHiddenAgents(t *testing.T) {
 	t.Helper()
 
 	for i, node := range []string{"h-old-agent", "h-agent"} {
-		enrols := &fsm.Enrolment{Client: "h-laptop"}
+		enrols := &catalog.Enrolment{Client: "h-laptop"}
 		if i == 0 {
-			enrols = &fsm.Enrolment{New: w.clientWithRepository("h-laptop", "hush-laptop")}
+			enrols = &catalog.Enrolment{New: (*catalog.NewClient)(w.clientWithRepository("h-laptop", "hush-laptop"))}
 		}
 
 		token := laptopToken(node+"-token", enrols)
 		w.Must(t, "user:admin", token)
-		w.Must(t, "system:join", &fsm.JoinNode{
+		w.Must(t, "system:join", &gridcmd.JoinNode{
 			Token:  token.ID,
 			Secret: token.Hash,
 			Key:    []byte(node),
-			Node: fsm.NewNode{
+			Node: grid.NewNode{
 				ID:          node,
 				Name:        fmt.Sprint("hush-node-", i),
 				Roles:       token.Roles,
 				Site:        "hush-site",
 				Understands: fsm.Version,
 			},
-			Certificate: fsm.Certificate{
+			Certificate: grid.Certificate{
 				Meta:     fsm.Meta{ID: node + "-certificate"},
 				Roles:    token.Roles,
 				NotAfter: fsm.At(w.Clock().Add(time.Hour)),
 			},
 		})
 		w.Must(t, "node:"+node, &fsm.ClaimNode{ID: node, Instance: "first", Place: "hush-host"})
-		w.Must(t, "plan:members", &fsm.MarkNode{ID: node, From: fsm.Joining, To: fsm.Offline})
+		w.Must(t, "plan:members", &gridcmd.MarkNode{ID: node, From: grid.Joining, To: grid.Offline})
 	}
 
-	w.Must(t, "user:admin", laptopToken("h-token", &fsm.Enrolment{Client: "h-laptop"}))
+	w.Must(t, "user:admin", laptopToken("h-token", &catalog.Enrolment{Client: "h-laptop"}))
 	w.hide(t, "clients", "h-laptop")
 }
 
-func laptopToken(id string, enrols *fsm.Enrolment) *fsm.CreateToken {
-	return &fsm.CreateToken{
+func laptopToken(id string, enrols *catalog.Enrolment) *tokencmd.CreateToken {
+	return &tokencmd.CreateToken{
 		ID:     id,
-		Kind:   fsm.JoinToken,
+		Kind:   access.JoinToken,
 		Name:   "agent of hush-laptop",
 		Hash:   pki.HashSecret(id),
-		Roles:  []string{fsm.RoleClient},
+		Roles:  []string{grid.RoleClient},
 		Uses:   1,
 		TTL:    time.Hour,
 		Enrols: enrols,
@@ -195,17 +207,17 @@ func (w *hiddenWorld) addHiddenRecords(t *testing.T) {
 	w.want(t, 403, "POST", "/v1/clients/h-laptop/enroll", "{}", "Authorization", w.outsiders["eve"])
 	w.want(t, 403, "POST", "/v1/backups", `{"task":"h-task-cl1"}`, "Authorization", w.outsiders["olga"])
 
-	w.Must(t, "user:admin", &fsm.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/clients/hush-client/update"})
+	w.Must(t, "user:admin", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/clients/hush-client/update"})
 	w.Must(t, "node:"+carrierOf(t, w.world, "v1"),
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "hush-client"}}},
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerACL, Objects: []fsm.Observed{{Name: "clients/hush-client"}}})
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "hush-client"}}},
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerACL, Objects: []fsm.Observed{{Name: "clients/hush-client"}}})
 
-	w.Must(t, "plan:members", &fsm.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
+	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n2", From: grid.Online, To: grid.Offline})
 	w.want(t, 409, "DELETE", "/v1/nodes/storage-1", "")
 	w.queueAllAlerts(t)
-	w.Must(t, "plan:members", &fsm.MarkNode{ID: "n2", From: fsm.Offline, To: fsm.Online})
+	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n2", From: grid.Offline, To: grid.Online})
 
-	w.Must(t, "user:admin", &fsm.SilenceAlert{Alert: fsm.AlertID("node_offline", "nodes", "h-agent"), Reason: "hush"})
+	w.Must(t, "user:admin", &notifycmd.SilenceAlert{Alert: alerting.AlertID("node_offline", "nodes", "h-agent"), Reason: "hush"})
 }
 
 func (w *hiddenWorld) queueAllAlerts(t *testing.T) {
@@ -220,11 +232,11 @@ func (w *hiddenWorld) queueAllAlerts(t *testing.T) {
 	}
 
 	for i, a := range alerts {
-		w.Must(t, "system:notify", &fsm.QueueNotifications{Items: []fsm.NewNotification{{
+		w.Must(t, "system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{{
 			ID:       fmt.Sprint("notification-", i),
 			Receiver: fmt.Sprint(receiver["id"]),
-			Type:     fsm.AlertNotification,
-			Alerts:   []fsm.NotifiedAlert{{ID: a.ID, Severity: a.Severity, Text: a.Text}},
+			Type:     alerting.AlertNotification,
+			Alerts:   []alerting.NotifiedAlert{{ID: a.ID, Severity: a.Severity, Text: a.Text}},
 		}}})
 	}
 }

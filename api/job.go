@@ -10,6 +10,9 @@ import (
 	"bcm/api/naming"
 	"bcm/api/stats"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/placement"
 	"bcm/fsm/table"
 )
@@ -48,17 +51,17 @@ type Job struct {
 	Damaged    []string     `json:"damaged_backups,omitempty" doc:"For verify: ids of the backups that cannot be restored completely"`
 }
 
-func jobTable(v *fsm.View) fsm.Table[fsm.Job] { return v.Jobs }
-func jobMeta(j *fsm.Job) *fsm.Meta            { return &j.Meta }
+func jobTable(v *fsm.View) fsm.Table[catalog.Job] { return v.Jobs }
+func jobMeta(j *catalog.Job) *fsm.Meta            { return &j.Meta }
 
-func showJob(a *API, v *fsm.View, j *fsm.Job) Job {
+func showJob(a *API, v *fsm.View, j *catalog.Job) Job {
 	out := Job{Meta: metaOf(&j.Meta), Run: showRun(a, v, j.ID, foreign.RunOf(j), j.Stats), Kind: string(j.Kind), Backup: j.Backup,
 		Repository: naming.Repository(v, j.Repository), By: j.By, Percent: j.Percent, Files: j.Files, Report: showReport(v, j.Report),
 		Snapshot: j.Snapshot, AsOf: moment(j.AsOf), Trim: string(j.Trim), Repair: j.Repair, GiveUp: j.GiveUp}
 	if j.Status.Waits() {
 		out.WaitsFor = showWait(v, placement.JobWait(v, j))
 	}
-	if j.Kind == fsm.RestoreJob {
+	if j.Kind == catalog.RestoreJob {
 		out.showRestore(j)
 	}
 	if b, ok := v.Backups.Get(j.Backup); ok {
@@ -84,7 +87,7 @@ func showJob(a *API, v *fsm.View, j *fsm.Job) Job {
 
 // veilJob removes the damaged backups that access lists hide from the user, and an error that may
 // be about them.
-func veilJob(c *call, j *fsm.Job, shown *Job) {
+func veilJob(c *call, j *catalog.Job, shown *Job) {
 	if shown.Error != nil && !c.sees(hiding.ReportOf(c.view, j)) {
 		shown.Error = text("the details are hidden, because an access list restricts some data in this repository")
 	}
@@ -97,28 +100,28 @@ func veilJob(c *call, j *fsm.Job, shown *Job) {
 	}
 }
 
-func (c *call) showJob(j *fsm.Job) Job { return shownTo(c, j, showJob, veilJob) }
+func (c *call) showJob(j *catalog.Job) Job { return shownTo(c, j, showJob, veilJob) }
 
 // jobKinds lists the kinds of jobs that users can filter by.
 func jobKinds() []string {
-	return words([]fsm.JobKind{fsm.RestoreJob, fsm.VerifyJob, fsm.ForgetJob, fsm.PruneJob, fsm.CopyJob, fsm.ScrubJob, fsm.SyncJob, fsm.CertifyJob, fsm.LaunchJob})
+	return words([]catalog.JobKind{catalog.RestoreJob, catalog.VerifyJob, catalog.ForgetJob, catalog.PruneJob, catalog.CopyJob, catalog.ScrubJob, catalog.SyncJob, catalog.CertifyJob, catalog.LaunchJob})
 }
 
-func jobHasKind(j *fsm.Job, key string) bool { return string(j.Kind) == key }
+func jobHasKind(j *catalog.Job, key string) bool { return string(j.Kind) == key }
 
 // jobNoun defines jobs of all kinds.
-func jobNoun() noun[fsm.Job, Job] {
+func jobNoun() noun[catalog.Job, Job] {
 	n := jobsOf("")
 	n.name, n.id, n.says, n.streams, n.within = "jobs", "listJobs", "List jobs", false, nil
 	n.routes = []route{
-		get("/v1/jobs/{job}", fsm.BackupsRead, "getJob", "Get a job", read(getJob(""))),
-		get("/v1/jobs/{job}/log", fsm.BackupsRead, "getJobLog", "Get the log of a job", read(jobLog), wholeLog()...),
-		get("/v1/jobs/{job}/warnings", fsm.BackupsRead, "listJobWarnings", "List the warnings of a job", read(jobWarnings), paged()...),
-		post("/v1/jobs/{job}/cancel", fsm.BackupsRead, "cancelJob", "Cancel a job; needs the right to start it", read(cancelJob(""))),
+		get("/v1/jobs/{job}", access.BackupsRead, "getJob", "Get a job", read(getJob(""))),
+		get("/v1/jobs/{job}/log", access.BackupsRead, "getJobLog", "Get the log of a job", read(jobLog), wholeLog()...),
+		get("/v1/jobs/{job}/warnings", access.BackupsRead, "listJobWarnings", "List the warnings of a job", read(jobWarnings), paged()...),
+		post("/v1/jobs/{job}/cancel", access.BackupsRead, "cancelJob", "Cancel a job; needs the right to start it", read(cancelJob(""))),
 	}
 	n.filters = append(n.filters,
-		listing.Filter[fsm.Job]{Name: "kind", Says: "Kind of job", Known: jobKinds(), Index: "kind", Has: jobHasKind},
-		listing.Filter[fsm.Job]{Name: "repository", Says: "Id or name of the repository", Index: "repository",
+		listing.Filter[catalog.Job]{Name: "kind", Says: "Kind of job", Known: jobKinds(), Index: "kind", Has: jobHasKind},
+		listing.Filter[catalog.Job]{Name: "repository", Says: "Id or name of the repository", Index: "repository",
 			Key: func(v *fsm.View, value string) (string, error) {
 				r, ok := v.Repositories.Find(value)
 				if !ok {
@@ -126,24 +129,24 @@ func jobNoun() noun[fsm.Job, Job] {
 				}
 				return r.ID, nil
 			},
-			Has: func(j *fsm.Job, key string) bool { return j.Repository == key }})
-	n.orders = append(n.orders, listing.ByText("kind", func(_ *fsm.View, j *fsm.Job) string { return string(j.Kind) }),
-		listing.ByText("repository", func(v *fsm.View, j *fsm.Job) string { return naming.Repository(v, j.Repository) }))
+			Has: func(j *catalog.Job, key string) bool { return j.Repository == key }})
+	n.orders = append(n.orders, listing.ByText("kind", func(_ *fsm.View, j *catalog.Job) string { return string(j.Kind) }),
+		listing.ByText("repository", func(v *fsm.View, j *catalog.Job) string { return naming.Repository(v, j.Repository) }))
 	return n
 }
 
 // jobsOf returns the part of the definition that all kinds of jobs share.
-func jobsOf(kind fsm.JobKind) noun[fsm.Job, Job] {
-	return noun[fsm.Job, Job]{
-		right: fsm.BackupsRead, streams: true,
+func jobsOf(kind catalog.JobKind) noun[catalog.Job, Job] {
+	return noun[catalog.Job, Job]{
+		right: access.BackupsRead, streams: true,
 		table: jobTable,
 		meta:  jobMeta,
 		show:  showJob,
 		veil:  veilJob,
 		sort:  "-created_at",
-		filters: []listing.Filter[fsm.Job]{
+		filters: []listing.Filter[catalog.Job]{
 			{Name: "status", Says: "Status of the job", Known: runStatuses(), Index: "status",
-				Has: func(j *fsm.Job, key string) bool { return string(j.Status) == key }},
+				Has: func(j *catalog.Job, key string) bool { return string(j.Status) == key }},
 			{Name: "backup", Says: "Id of the backup", Index: "backup",
 				Key: func(v *fsm.View, value string) (string, error) {
 					if _, ok := v.Backups.Get(value); !ok {
@@ -151,27 +154,27 @@ func jobsOf(kind fsm.JobKind) noun[fsm.Job, Job] {
 					}
 					return value, nil
 				},
-				Has: func(j *fsm.Job, key string) bool { return j.Backup == key }},
-			ofNode("", func(j *fsm.Job, key string) bool { return j.Node == key || j.Wish == key }),
-			listing.Since("from", "Only jobs created at or after this time", func(j *fsm.Job) fsm.Time { return j.CreatedAt }),
-			listing.Before("to", "Only jobs created before this time", func(j *fsm.Job) fsm.Time { return j.CreatedAt }),
+				Has: func(j *catalog.Job, key string) bool { return j.Backup == key }},
+			ofNode("", func(j *catalog.Job, key string) bool { return j.Node == key || j.Wish == key }),
+			listing.Since("from", "Only jobs created at or after this time", func(j *catalog.Job) fsm.Time { return j.CreatedAt }),
+			listing.Before("to", "Only jobs created before this time", func(j *catalog.Job) fsm.Time { return j.CreatedAt }),
 		},
-		orders: []listing.Order[fsm.Job]{
+		orders: []listing.Order[catalog.Job]{
 			listing.ByCreation(table.CreatedIndex, jobMeta),
 			listing.ByChange(jobMeta),
-			listing.ByTime("finished_at", "", func(j *fsm.Job) fsm.Time { return j.FinishedAt }),
-			listing.ByNumber("status", func(j *fsm.Job) int64 { return severity(stats.RunStatuses(), j.Status) }),
-			listing.ByText("node", func(v *fsm.View, j *fsm.Job) string { return naming.Node(v, j.Node) }),
+			listing.ByTime("finished_at", "", func(j *catalog.Job) fsm.Time { return j.FinishedAt }),
+			listing.ByNumber("status", func(j *catalog.Job) int64 { return severity(stats.RunStatuses(), j.Status) }),
+			listing.ByText("node", func(v *fsm.View, j *catalog.Job) string { return naming.Node(v, j.Node) }),
 		},
-		texts: func(v *fsm.View, q string) func(j *fsm.Job) bool {
+		texts: func(v *fsm.View, q string) func(j *catalog.Job) bool {
 			nodes := naming.NodesLike(v, q)
-			return func(j *fsm.Job) bool { return nodes[j.Node] || nodes[j.Wish] }
+			return func(j *catalog.Job) bool { return nodes[j.Node] || nodes[j.Wish] }
 		},
-		within: func(*call) ([]listing.Condition[fsm.Job], error) {
-			return listing.Only(listing.Filter[fsm.Job]{Index: "kind", Has: jobHasKind}, string(kind)), nil
+		within: func(*call) ([]listing.Condition[catalog.Job], error) {
+			return listing.Only(listing.Filter[catalog.Job]{Index: "kind", Has: jobHasKind}, string(kind)), nil
 		},
-		changed: func(v *fsm.View, index uint64) iter.Seq[*fsm.Job] {
-			return func(yield func(*fsm.Job) bool) {
+		changed: func(v *fsm.View, index uint64) iter.Seq[*catalog.Job] {
+			return func(yield func(*catalog.Job) bool) {
 				for j := range v.Jobs.Since(index) {
 					if j.Kind == kind && !yield(j) {
 						return
@@ -179,12 +182,12 @@ func jobsOf(kind fsm.JobKind) noun[fsm.Job, Job] {
 				}
 			}
 		},
-		live: func(j *fsm.Job) bool { return j.Kind == kind && j.Status.Live() },
+		live: func(j *catalog.Job) bool { return j.Kind == kind && j.Status.Live() },
 	}
 }
 
 // jobOf returns the job in the path if it has the kind; "" stands for any kind.
-func jobOf(c *call, kind fsm.JobKind) (*fsm.Job, error) {
+func jobOf(c *call, kind catalog.JobKind) (*catalog.Job, error) {
 	id := c.param("job")
 	j, ok := c.view.Jobs.Get(id)
 	if !ok || kind != "" && j.Kind != kind {
@@ -196,7 +199,7 @@ func jobOf(c *call, kind fsm.JobKind) (*fsm.Job, error) {
 	return j, c.mustSee(c.view.GuardsOf(j))
 }
 
-func getJob(kind fsm.JobKind) func(*call) (Job, error) {
+func getJob(kind catalog.JobKind) func(*call) (Job, error) {
 	return func(c *call) (Job, error) {
 		j, err := jobOf(c, kind)
 		if err != nil {
@@ -206,7 +209,7 @@ func getJob(kind fsm.JobKind) func(*call) (Job, error) {
 	}
 }
 
-func cancelJob(kind fsm.JobKind) func(*call) (Job, error) {
+func cancelJob(kind catalog.JobKind) func(*call) (Job, error) {
 	return func(c *call) (Job, error) {
 		j, err := jobOf(c, kind)
 		if err != nil {
@@ -216,7 +219,7 @@ func cancelJob(kind fsm.JobKind) func(*call) (Job, error) {
 		if err != nil {
 			return Job{}, err
 		}
-		return c.jobMade(&fsm.CancelJob{ID: j.ID, IfIndex: index})
+		return c.jobMade(&jobcmd.CancelJob{ID: j.ID, IfIndex: index})
 	}
 }
 

@@ -9,6 +9,9 @@ import (
 	"bcm/api/backend"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 	"bcm/fsm/table"
 )
 
@@ -84,14 +87,14 @@ func join(c *call, in *JoinRequest) (Joined, error) {
 	if err != nil {
 		return Joined{}, invalid("csr", "%v", err)
 	}
-	cert, err := c.issuer.Sign(v, []byte(in.CSR), agentapi.Subject{ID: in.Node.ID, Roles: in.Node.Roles, Hosts: agentapi.Hosts(in.Node.Roles, fsm.Addresses(in.Node.Addresses))})
+	cert, err := c.issuer.Sign(v, []byte(in.CSR), agentapi.Subject{ID: in.Node.ID, Roles: in.Node.Roles, Hosts: agentapi.Hosts(in.Node.Roles, grid.Addresses(in.Node.Addresses))})
 	if err != nil {
 		return Joined{}, err
 	}
 	n := in.Node
-	result, err := c.applyAs("join", &fsm.JoinNode{Token: token.ID, Secret: token.Hash(), Key: key, Certificate: cert, Replaces: lost,
-		Node: fsm.NewNode{ID: n.ID, Name: n.Name, Roles: n.Roles, Site: n.Site, Labels: n.Labels,
-			Addresses: fsm.Addresses(n.Addresses), Version: n.Version, Understands: n.Understands, Slots: n.Slots}})
+	result, err := c.applyAs("join", &gridcmd.JoinNode{Token: token.ID, Secret: token.Hash(), Key: key, Certificate: cert, Replaces: lost,
+		Node: grid.NewNode{ID: n.ID, Name: n.Name, Roles: n.Roles, Site: n.Site, Labels: n.Labels,
+			Addresses: grid.Addresses(n.Addresses), Version: n.Version, Understands: n.Understands, Slots: n.Slots}})
 	if err != nil {
 		return Joined{}, err
 	}
@@ -109,7 +112,7 @@ func (n *JoinNode) check(token pki.Token, now time.Time) error {
 		return fsm.Errorf(fsm.Invalid, "the clock of this host shows %s, but it is %s; set it, for example with NTP, and join again",
 			n.Clock.UTC().Format(time.DateTime), now.UTC().Format(time.DateTime))
 	}
-	if slices.Contains(n.Roles, fsm.RoleManager) != token.Manager {
+	if slices.Contains(n.Roles, grid.RoleManager) != token.Manager {
 		return fsm.Errorf(fsm.Denied, "the join token does not allow the roles %v", n.Roles)
 	}
 	for field, address := range map[string]string{"api": n.Addresses.API, "member": n.Addresses.Member,
@@ -129,7 +132,7 @@ func (n *JoinNode) check(token pki.Token, now time.Time) error {
 func (c *call) knowsToken(token pki.Token) (*fsm.View, error) {
 	known := func(v *fsm.View) bool {
 		t, ok := v.Tokens.Get(token.ID)
-		return ok && t.Kind == fsm.JoinToken && pki.EqualHash(t.Hash, token.Hash())
+		return ok && t.Kind == access.JoinToken && pki.EqualHash(t.Hash, token.Hash())
 	}
 	if known(c.view) {
 		return c.view, nil
@@ -152,17 +155,17 @@ func (c *call) welcome(serial string) (Joined, error) {
 	if err != nil {
 		return Joined{}, err
 	}
-	if slices.Contains(cert.Roles, fsm.RoleClient) {
+	if slices.Contains(cert.Roles, grid.RoleClient) {
 		gossip = nil // the agent of a client learns nothing about others
 	}
 	out := Joined{Node: cert.Node, Cluster: string(c.view.Setting(fsm.ClusterID)), Certificate: string(cert.PEM),
 		CA: string(c.view.Setting(fsm.CACertificate)), Managers: []Manager{}, GossipKey: gossip}
-	for n := range c.view.Nodes.By("role", fsm.RoleManager) {
+	for n := range c.view.Nodes.By("role", grid.RoleManager) {
 		if n.ID != cert.Node {
 			out.Managers = append(out.Managers, Manager{n.ID, n.Addresses.API, n.Addresses.Member, n.Addresses.Gossip})
 		}
 	}
-	if slices.Contains(cert.Roles, fsm.RoleManager) {
+	if slices.Contains(cert.Roles, grid.RoleManager) {
 		out.ClusterKey = c.Key[:]
 	}
 	return out, nil
@@ -172,14 +175,14 @@ func (c *call) welcome(serial string) (Joined, error) {
 // is free. That needs a manager that is offline and no longer in the raft group; otherwise the
 // error says what to do.
 func (c *call) lostManager(v *fsm.View, n *JoinNode) (id string, err error) {
-	if !slices.Contains(n.Roles, fsm.RoleManager) {
+	if !slices.Contains(n.Roles, grid.RoleManager) {
 		return "", nil
 	}
 	for old := range v.Nodes.By(table.NameIndex, n.Name) {
 		inGroup := slices.ContainsFunc(c.Cluster.Status().Members, func(m backend.Member) bool { return m.ID == old.ID })
 		switch {
 		case old.ID == n.ID:
-		case !old.Has(fsm.RoleManager):
+		case !old.Has(grid.RoleManager):
 			return "", fsm.Errorf(fsm.Conflict, "node %s already exists and is not a manager; join with another --name", old.Name)
 		case old.Up():
 			return "", fsm.Errorf(fsm.Conflict, "manager %s already exists and is %s; join with another --name", old.Name, old.Status)

@@ -10,6 +10,7 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // newcomer is a node that wants to join the cluster.
@@ -41,24 +42,24 @@ func (w *world) joinToken(t testing.TB, uses string, roles string) string {
 
 func TestNodeJoins(t *testing.T) {
 	w := newWorld(t)
-	n := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
+	n := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", grid.RoleStorage)
 	first := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
 	again := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
 	if first["certificate"] != again["certificate"] {
 		t.Error("a repeated join with the same key returned another certificate")
 	}
 	id, err := pki.IdentityOf(pkitest.Leaf(t, []byte(first["certificate"].(string))))
-	if err != nil || id.ID != "n9" || id.Kind != pki.Agent || id.Cluster != "grid" || !id.HasRole(fsm.RoleStorage) {
+	if err != nil || id.ID != "n9" || id.Kind != pki.Agent || id.Cluster != "grid" || !id.HasRole(grid.RoleStorage) {
 		t.Errorf("the identity is %+v, %v", id, err)
 	}
 	if first["ca"] != string(w.ca.CertPEM()) || first["gossip_key"] != base64.StdEncoding.EncodeToString(w.solo.GossipKey()) || first["cluster_key"] != nil || len(first["managers"].([]any)) != 1 {
 		t.Errorf("the answer is %v", first)
 	}
 	node, ok := w.State.Now().Nodes.Get("n9")
-	if !ok || node.Status != fsm.Joining || node.Addresses.Storage != "127.0.0.1:7446" {
+	if !ok || node.Status != grid.Joining || node.Addresses.Storage != "127.0.0.1:7446" {
 		t.Errorf("the node is %+v", node)
 	}
-	other := newNewcomer(t, n.Token, "n10", fsm.RoleStorage)
+	other := newNewcomer(t, n.Token, "n10", grid.RoleStorage)
 	if p := problemIn(t, w.ask(t, "POST", "/v1/join", other.body(t), "Authorization", "")); p.Status != 401 {
 		t.Errorf("a second node joined with a token for one node: %+v", p)
 	}
@@ -68,7 +69,7 @@ func TestNodeJoins(t *testing.T) {
 // it.
 func TestManagerJoins(t *testing.T) {
 	w := newWorld(t)
-	n := newNewcomer(t, w.joinToken(t, "1", `["cluster-manager"]`), "m2", fsm.RoleManager)
+	n := newNewcomer(t, w.joinToken(t, "1", `["cluster-manager"]`), "m2", grid.RoleManager)
 	out := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
 	if out["cluster_key"] == nil {
 		t.Error("the response contains no cluster key")
@@ -99,9 +100,9 @@ func TestRefusedJoins(t *testing.T) {
 	}{
 		"unknown token":       {func(n *newcomer) { n.Token = pki.NewToken(false, parsed.Pin).String() }, 401},
 		"another secret":      {func(n *newcomer) { n.Token = forged.String() }, 401},
-		"as a manager":        {func(n *newcomer) { n.Token, n.Node.Roles = raised.String(), []string{fsm.RoleManager} }, 403},
-		"another role":        {func(n *newcomer) { n.Node.Roles = []string{fsm.RoleBackupManager} }, 403},
-		"a manager's role":    {func(n *newcomer) { n.Node.Roles = []string{fsm.RoleStorage, fsm.RoleManager} }, 403},
+		"as a manager":        {func(n *newcomer) { n.Token, n.Node.Roles = raised.String(), []string{grid.RoleManager} }, 403},
+		"another role":        {func(n *newcomer) { n.Node.Roles = []string{grid.RoleBackupManager} }, 403},
+		"a manager's role":    {func(n *newcomer) { n.Node.Roles = []string{grid.RoleStorage, grid.RoleManager} }, 403},
 		"no role":             {func(n *newcomer) { n.Node.Roles = nil; n.Node.Roles = []string{} }, 403},
 		"no request":          {func(n *newcomer) { n.CSR = "x" }, 422},
 		"a damaged request":   {func(n *newcomer) { n.CSR = strings.Replace(n.CSR, "M", "N", 1) }, 422},
@@ -110,7 +111,7 @@ func TestRefusedJoins(t *testing.T) {
 		"another's name":      {func(n *newcomer) { n.Node.Name = "manager-1" }, 409},
 		"an id with a slash":  {func(n *newcomer) { n.Node.ID = "a/b" }, 422},
 	} {
-		n := newNewcomer(t, token, "n9", fsm.RoleStorage)
+		n := newNewcomer(t, token, "n9", grid.RoleStorage)
 		c.change(n)
 		if p := problemIn(t, w.ask(t, "POST", "/v1/join", n.body(t), "Authorization", "")); p.Status != c.status {
 			t.Errorf("%s: status %d, want %d: %s", name, p.Status, c.status, p.Detail)
@@ -120,12 +121,12 @@ func TestRefusedJoins(t *testing.T) {
 		t.Errorf("the state changed from %v to %v", rows, got)
 	}
 	w.want(t, 204, "DELETE", "/v1/join-tokens/"+parsed.ID, "")
-	if p := problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, token, "n9", fsm.RoleStorage).body(t))); p.Status != 401 {
+	if p := problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, token, "n9", grid.RoleStorage).body(t))); p.Status != 401 {
 		t.Errorf("a revoked token: %+v", p)
 	}
 	late := w.joinToken(t, "1", `["backup-storage"]`)
 	w.Tick(2 * time.Hour)
-	if p := problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, late, "n9", fsm.RoleStorage).body(t))); p.Status != 401 {
+	if p := problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, late, "n9", grid.RoleStorage).body(t))); p.Status != 401 {
 		t.Errorf("an expired token: %+v", p)
 	}
 }
@@ -133,7 +134,7 @@ func TestRefusedJoins(t *testing.T) {
 // A manager's certificate contains the names in its CSR. An agent's certificate contains none.
 func TestRequestedNames(t *testing.T) {
 	w := newGrownWorld(t)
-	for role, want := range map[string]bool{fsm.RoleManager: true, fsm.RoleBackupManager: false} {
+	for role, want := range map[string]bool{grid.RoleManager: true, grid.RoleBackupManager: false} {
 		n := newNewcomer(t, w.joinToken(t, "1", `["`+role+`"]`), "n-"+role, role)
 		csr, err := pki.NewCSR(n.key, "Manager-9.example.org", "2001:db8::9")
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/machine"
 )
 
 // page requests one page of a list and returns the ids of its rows.
@@ -69,7 +70,7 @@ func (w *world) many(t testing.TB, cmds []fsm.Command) {
 	t.Helper()
 	entries := make([]fsm.Entry, len(cmds))
 	for i, cmd := range cmds {
-		e, err := fsm.NewEntry(t.Context(), "user:admin", cmd)
+		e, err := machine.NewEntry(t.Context(), "user:admin", cmd)
 		if err != nil {
 			t.Fatal(err)
 		}

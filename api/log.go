@@ -13,6 +13,7 @@ import (
 	"bcm/api/listing"
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/audit"
 	"bcm/fsm/run"
 	"bcm/fsm/warninglist"
 )
@@ -92,7 +93,7 @@ func (l *runLog) add(at fsm.Time, level, format string, args ...any) {
 }
 
 // event adds an event of the audit trail.
-func (l *runLog) event(e *fsm.Event) {
+func (l *runLog) event(e *audit.Event) {
 	who := actor(l.view, e.By)
 	if e.Result != "" {
 		l.add(e.CreatedAt, levelWarning, "%s by %s was refused: %s", e.Action, who, e.Detail)

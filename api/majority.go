@@ -1,11 +1,15 @@
 package api
 
-import "bcm/fsm"
+import (
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/clustercmd"
+)
 
 // checkMajority returns an error if a command would cost the cluster its majority. The command checks
 // the same, but the state learns of a failed manager later than the raft group does.
 func (c *call) checkMajority(cmd fsm.Command) error {
-	if !c.access.May(fsm.ClusterWrite) {
+	if !c.access.May(access.ClusterWrite) {
 		return nil // the command is refused with the missing right
 	}
 
@@ -16,5 +20,5 @@ func (c *call) checkMajority(cmd fsm.Command) error {
 		}
 	}
 
-	return c.view.CheckMajority(cmd, voters)
+	return clustercmd.CheckMajority(c.view.Tables, cmd, voters)
 }

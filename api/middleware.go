@@ -20,6 +20,7 @@ import (
 	"bcm/api/proxy"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 // These are the names of the API's own headers.
@@ -253,10 +254,10 @@ func (c *call) authenticate() error {
 
 // recheck authenticates the client again in a newer state, and checks the right to the route. A request
 // can outlast the session or the right.
-func (c *call) recheck(v *fsm.View) (*fsm.User, fsm.Access, error) {
+func (c *call) recheck(v *fsm.View) (*access.User, access.Access, error) {
 	_, user, err := c.bearer(v, c.token.Hash)
 	if err != nil {
-		return nil, fsm.Access{}, err
+		return nil, access.Access{}, err
 	}
 	access := v.Access(user)
 	return user, access, access.Need(c.route.Right, "")

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 // Limits for logs and profiles.
@@ -25,8 +26,8 @@ func monitorArea() area {
 	level := []param{{"level", "string", "Lowest log level to include: trace, debug, info, warn or error; default: info"}}
 	sample := []param{{"of", "string", "Profile type: " + strings.Join(profiles(), ", ")}, {"for", "string", "Duration of the CPU profile, up to one minute; default: 5s"}}
 	return area{
-		get("/v1/cluster/log", fsm.ClusterWrite, "followLog", "Follow the log of the responding manager", plain("text/plain", followLog), level...).streaming(),
-		get("/v1/cluster/profile", fsm.ClusterWrite, "getProfile", "Download a pprof profile of the responding manager", plain(binaryType, profile), sample...).streaming().requires("of"),
+		get("/v1/cluster/log", access.ClusterWrite, "followLog", "Follow the log of the responding manager", plain("text/plain", followLog), level...).streaming(),
+		get("/v1/cluster/profile", access.ClusterWrite, "getProfile", "Download a pprof profile of the responding manager", plain(binaryType, profile), sample...).streaming().requires("of"),
 	}
 }
 

@@ -10,6 +10,9 @@ import (
 	"bcm/api/naming"
 	"bcm/api/stats"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 	"bcm/fsm/placement"
 )
 
@@ -63,11 +66,11 @@ type NodeChange struct {
 	ServerChange
 }
 
-func nodeTable(v *fsm.View) fsm.Table[fsm.Node] { return v.Nodes }
-func nodeMeta(n *fsm.Node) *fsm.Meta            { return &n.Meta }
-func nodeID(n *fsm.Node) string                 { return n.ID }
+func nodeTable(v *fsm.View) fsm.Table[grid.Node] { return v.Nodes }
+func nodeMeta(n *grid.Node) *fsm.Meta            { return &n.Meta }
+func nodeID(n *grid.Node) string                 { return n.ID }
 
-func showNode(a *API, v *fsm.View, n *fsm.Node) Node {
+func showNode(a *API, v *fsm.View, n *grid.Node) Node {
 	mode, server := showServer(v, n.ID)
 	return Node{
 		ClusterMode: mode, Server: server, Tunnels: naming.Nodes(v, a.Cluster.Tunnels(n.ID)),
@@ -82,49 +85,49 @@ func showNode(a *API, v *fsm.View, n *fsm.Node) Node {
 }
 
 func nodeStatuses() []string {
-	return words([]fsm.NodeStatus{fsm.Joining, fsm.Online, fsm.Degraded, fsm.Offline, fsm.Left})
+	return words([]grid.NodeStatus{grid.Joining, grid.Online, grid.Degraded, grid.Offline, grid.Left})
 }
 
 // nodeNoun defines nodes.
-func nodeNoun() noun[fsm.Node, Node] {
+func nodeNoun() noun[grid.Node, Node] {
 	force := param{"force", "boolean", "Remove the node even if it is online, holds the only complete copy of data, or is the only connection to a SEP sesam server"}
-	return noun[fsm.Node, Node]{
-		name: "nodes", right: fsm.NodesRead, id: "listNodes", says: "List nodes", streams: true,
+	return noun[grid.Node, Node]{
+		name: "nodes", right: access.NodesRead, id: "listNodes", says: "List nodes", streams: true,
 		table: nodeTable,
 		meta:  nodeMeta,
 		show:  showNode,
 		sort:  "name",
-		filters: []listing.Filter[fsm.Node]{
+		filters: []listing.Filter[grid.Node]{
 			{Name: "status", Says: "Observed status of the node", Known: nodeStatuses(), Index: "status",
-				Has: func(n *fsm.Node, key string) bool { return string(n.Status) == key }},
-			{Name: "role", Says: "Role of the node", Known: fsm.Roles(), Index: "role",
-				Has: func(n *fsm.Node, key string) bool { return n.Has(key) }},
-			{Name: "mode", Says: "Requested mode of the node", Known: words([]fsm.NodeMode{fsm.Active, fsm.Draining, fsm.Maintenance}),
-				Has: func(n *fsm.Node, key string) bool { return string(n.Mode) == key }},
-			{Name: "site", Says: "Site of the node", Has: func(n *fsm.Node, key string) bool { return n.Site == key }},
+				Has: func(n *grid.Node, key string) bool { return string(n.Status) == key }},
+			{Name: "role", Says: "Role of the node", Known: grid.Roles(), Index: "role",
+				Has: func(n *grid.Node, key string) bool { return n.Has(key) }},
+			{Name: "mode", Says: "Requested mode of the node", Known: words([]grid.NodeMode{grid.Active, grid.Draining, grid.Maintenance}),
+				Has: func(n *grid.Node, key string) bool { return string(n.Mode) == key }},
+			{Name: "site", Says: "Site of the node", Has: func(n *grid.Node, key string) bool { return n.Site == key }},
 		},
-		orders: []listing.Order[fsm.Node]{
-			listing.ByName("name", func(n *fsm.Node) string { return n.Name }),
-			listing.ByNumber("status", func(n *fsm.Node) int64 { return severity(stats.NodeStatuses(), n.Status) }),
-			listing.ByName("mode", func(n *fsm.Node) string { return string(n.Mode) }),
-			listing.ByName("site", func(n *fsm.Node) string { return n.Site }),
-			listing.ByName("address", func(n *fsm.Node) string { return n.Address() }),
-			listing.ByName("version", func(n *fsm.Node) string { return n.Version }),
-			listing.ByNumber("used", func(n *fsm.Node) int64 { return n.Capacity.Used }),
-			listing.ByTime("last_seen", "", func(n *fsm.Node) fsm.Time { return n.LastSeen }),
-			listing.ByTime("certificate_not_after", "", func(n *fsm.Node) fsm.Time { return n.NotAfter }),
+		orders: []listing.Order[grid.Node]{
+			listing.ByName("name", func(n *grid.Node) string { return n.Name }),
+			listing.ByNumber("status", func(n *grid.Node) int64 { return severity(stats.NodeStatuses(), n.Status) }),
+			listing.ByName("mode", func(n *grid.Node) string { return string(n.Mode) }),
+			listing.ByName("site", func(n *grid.Node) string { return n.Site }),
+			listing.ByName("address", func(n *grid.Node) string { return n.Address() }),
+			listing.ByName("version", func(n *grid.Node) string { return n.Version }),
+			listing.ByNumber("used", func(n *grid.Node) int64 { return n.Capacity.Used }),
+			listing.ByTime("last_seen", "", func(n *grid.Node) fsm.Time { return n.LastSeen }),
+			listing.ByTime("certificate_not_after", "", func(n *grid.Node) fsm.Time { return n.NotAfter }),
 			listing.ByCreation("", nodeMeta),
 			listing.ByChange(nodeMeta),
 		},
 		routes: []route{
-			get("/v1/nodes/{node}", fsm.NodesRead, "getNode", "Get a node", read(getNode)),
-			patch("/v1/nodes/{node}", fsm.NodesWrite, "updateNode", "Update a node", take(updateNode)),
-			del("/v1/nodes/{node}", fsm.NodesWrite, "removeNode", "Remove a node permanently", do(removeNode), force).approvable(),
-			post("/v1/nodes/{node}/drain", fsm.NodesWrite, "drainNode", "Drain a node", read(drainNode)),
-			post("/v1/nodes/{node}/reclaim", fsm.DataWrite, "reclaimNode", "Delete the old copies that a storage keeps",
+			get("/v1/nodes/{node}", access.NodesRead, "getNode", "Get a node", read(getNode)),
+			patch("/v1/nodes/{node}", access.NodesWrite, "updateNode", "Update a node", take(updateNode)),
+			del("/v1/nodes/{node}", access.NodesWrite, "removeNode", "Remove a node permanently", do(removeNode), force).approvable(),
+			post("/v1/nodes/{node}/drain", access.NodesWrite, "drainNode", "Drain a node", read(drainNode)),
+			post("/v1/nodes/{node}/reclaim", access.DataWrite, "reclaimNode", "Delete the old copies that a storage keeps",
 				take(reclaimNode)).approvable(),
-			get("/v1/nodes/{node}/files", fsm.DataWrite, "listNodeFiles", "List a folder on a node, as its agent sees it now", read(nodeFolder), folderParam()),
-			get("/v1/nodes/{node}/impact", fsm.DataRead, "getNodeImpact", "Show what would fail or be lost without a node", read(nodeImpact)),
+			get("/v1/nodes/{node}/files", access.DataWrite, "listNodeFiles", "List a folder on a node, as its agent sees it now", read(nodeFolder), folderParam()),
+			get("/v1/nodes/{node}/impact", access.DataRead, "getNodeImpact", "Show what would fail or be lost without a node", read(nodeImpact)),
 		},
 	}
 }
@@ -152,17 +155,17 @@ func updateNode(c *call, in *NodeChange) (Node, error) {
 		}
 		return updateServer(c, &in.ServerChange)
 	}
-	return c.changeNode(&fsm.UpdateNode{Mode: cast[fsm.NodeMode](in.Mode), Roles: (*fsm.RoleNames)(in.Roles), Site: in.Site, Labels: in.Labels,
+	return c.changeNode(&gridcmd.UpdateNode{Mode: cast[grid.NodeMode](in.Mode), Roles: (*grid.RoleNames)(in.Roles), Site: in.Site, Labels: in.Labels,
 		Parallel: in.Parallel})
 }
 
 // drainNode drains a node: it finishes its current runs and gets no new ones.
 func drainNode(c *call) (Node, error) {
-	mode := fsm.Draining
-	return c.changeNode(&fsm.UpdateNode{Mode: &mode})
+	mode := grid.Draining
+	return c.changeNode(&gridcmd.UpdateNode{Mode: &mode})
 }
 
-func (c *call) changeNode(cmd *fsm.UpdateNode) (Node, error) {
+func (c *call) changeNode(cmd *gridcmd.UpdateNode) (Node, error) {
 	id, index, err := target(c, c.view.Nodes, "node", nodeID)
 	if err != nil {
 		return Node{}, err
@@ -180,7 +183,7 @@ func removeNode(c *call) error {
 	if err != nil {
 		return err
 	}
-	cmd := &fsm.RemoveNode{ID: id, IfIndex: index, Force: force}
+	cmd := &gridcmd.RemoveNode{ID: id, IfIndex: index, Force: force}
 	if err := c.checkMajority(cmd); err != nil {
 		return err
 	}

@@ -8,6 +8,9 @@ import (
 	"bcm/api/alerts"
 	"bcm/api/listing"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/alerting"
+	"bcm/fsm/command/notifycmd"
 	"bcm/fsm/receiver"
 	"bcm/notify"
 	"bcm/notify/alerttype"
@@ -27,20 +30,20 @@ type Notification struct {
 	ArrivedAt *time.Time `json:"arrived_at" doc:"When it was delivered; null if it was not"`
 }
 
-func notificationMeta(n *fsm.Notification) *fsm.Meta { return &n.Meta }
+func notificationMeta(n *alerting.Notification) *fsm.Meta { return &n.Meta }
 
 // notificationNoun defines the notifications that were queued for receivers.
-func notificationNoun() noun[fsm.Notification, Notification] {
-	return noun[fsm.Notification, Notification]{
-		name: "notifications", right: fsm.ClusterRead, id: "listNotifications", says: "List the notifications of the last weeks with their delivery",
-		table: func(v *fsm.View) fsm.Table[fsm.Notification] { return v.Notifications },
+func notificationNoun() noun[alerting.Notification, Notification] {
+	return noun[alerting.Notification, Notification]{
+		name: "notifications", right: access.ClusterRead, id: "listNotifications", says: "List the notifications of the last weeks with their delivery",
+		table: func(v *fsm.View) fsm.Table[alerting.Notification] { return v.Notifications },
 		meta:  notificationMeta,
 		show:  showNotification,
 		sort:  "-created_at",
-		filters: []listing.Filter[fsm.Notification]{
-			{Name: "status", Says: "Status of the delivery", Known: words(fsm.NotificationStatuses()),
-				Has: func(n *fsm.Notification, key string) bool { return string(n.Status) == key }},
-			{Name: "receiver", Says: "Id or name of the receiver", Index: "receiver", Has: func(n *fsm.Notification, key string) bool { return n.Receiver == key },
+		filters: []listing.Filter[alerting.Notification]{
+			{Name: "status", Says: "Status of the delivery", Known: words(alerting.NotificationStatuses()),
+				Has: func(n *alerting.Notification, key string) bool { return string(n.Status) == key }},
+			{Name: "receiver", Says: "Id or name of the receiver", Index: "receiver", Has: func(n *alerting.Notification, key string) bool { return n.Receiver == key },
 				Key: func(v *fsm.View, value string) (string, error) {
 					if r, ok := v.Receivers.Find(value); ok {
 						return r.ID, nil
@@ -48,22 +51,22 @@ func notificationNoun() noun[fsm.Notification, Notification] {
 					return "", invalid("receiver", "no receiver %q", value)
 				}},
 		},
-		orders: []listing.Order[fsm.Notification]{listing.ByCreation("created", notificationMeta)},
+		orders: []listing.Order[alerting.Notification]{listing.ByCreation("created", notificationMeta)},
 	}
 }
 
-func showNotification(_ *API, v *fsm.View, n *fsm.Notification) Notification {
+func showNotification(_ *API, v *fsm.View, n *alerting.Notification) Notification {
 	out := Notification{Meta: metaOf(&n.Meta), Receiver: n.Receiver, Type: string(n.Type), Status: string(n.Status), Subject: notify.Subject(n),
 		Attempts: n.Failures, Error: n.Error}
 	if r, ok := v.Receivers.Get(n.Receiver); ok {
 		out.Receiver = r.Name
 	}
 	switch n.Status {
-	case fsm.NotificationQueued:
+	case alerting.NotificationQueued:
 		out.RetryAt = moment(n.RetryAt)
-	case fsm.NotificationDelivered:
+	case alerting.NotificationDelivered:
 		out.ArrivedAt = moment(n.EndedAt)
-	case fsm.NotificationFailed, fsm.NotificationWithdrawn:
+	case alerting.NotificationFailed, alerting.NotificationWithdrawn:
 	}
 	return out
 }
@@ -89,12 +92,12 @@ type MailServerInput struct {
 func mailServerArea() area {
 	untested := param{Name: "untested", Kind: "boolean", Says: "Save the mail server without connecting to it first"}
 	return area{
-		get("/v1/mail-server", fsm.ClusterRead, "getMailServer", "Get the mail server", read(getMailServer)),
-		put("/v1/mail-server", fsm.ClusterWrite, "setMailServer", "Set the mail server, after connecting to it", take(setMailServer)).with(untested),
-		del("/v1/mail-server", fsm.ClusterWrite, "removeMailServer", "Remove the mail server", do(removeMailServer)),
-		get("/v1/alert-types", fsm.Self, "listAlertTypes", "List the types of alerts", read(listAlertTypes)),
-		put("/v1/alerts/{alert}/silence", fsm.BackupsRun, "silenceAlert", "Stop notifications about an alert", take(silenceAlert)),
-		del("/v1/alerts/{alert}/silence", fsm.BackupsRun, "endSilence", "Start notifications about an alert again", do(endSilence)),
+		get("/v1/mail-server", access.ClusterRead, "getMailServer", "Get the mail server", read(getMailServer)),
+		put("/v1/mail-server", access.ClusterWrite, "setMailServer", "Set the mail server, after connecting to it", take(setMailServer)).with(untested),
+		del("/v1/mail-server", access.ClusterWrite, "removeMailServer", "Remove the mail server", do(removeMailServer)),
+		get("/v1/alert-types", access.Self, "listAlertTypes", "List the types of alerts", read(listAlertTypes)),
+		put("/v1/alerts/{alert}/silence", access.BackupsRun, "silenceAlert", "Stop notifications about an alert", take(silenceAlert)),
+		del("/v1/alerts/{alert}/silence", access.BackupsRun, "endSilence", "Start notifications about an alert again", do(endSilence)),
 	}
 }
 
@@ -132,8 +135,8 @@ func setMailServer(c *call, in *MailServerInput) (MailServer, error) {
 			return MailServer{}, invalid("address", "%v", err)
 		}
 	}
-	server.Sealed = c.sealed(fsm.MailServerSetting, server.Password)
-	if _, err := c.apply(&fsm.SetMailServer{Server: server.MailServer}); err != nil {
+	server.Sealed = c.sealed(alerting.MailServerSetting, server.Password)
+	if _, err := c.apply(&notifycmd.SetMailServer{Server: server.MailServer}); err != nil {
 		return MailServer{}, err
 	}
 
@@ -203,7 +206,7 @@ func listAlertTypes(*call) (AlertTypes, error) {
 }
 
 func removeMailServer(c *call) error {
-	_, err := c.apply(&fsm.SetMailServer{})
+	_, err := c.apply(&notifycmd.SetMailServer{})
 	return err
 }
 
@@ -214,7 +217,7 @@ type SilenceInput struct {
 }
 
 func silenceAlert(c *call, in *SilenceInput) (alerts.Alert, error) {
-	cmd := &fsm.SilenceAlert{Alert: c.param("alert"), Reason: in.Reason}
+	cmd := &notifycmd.SilenceAlert{Alert: c.param("alert"), Reason: in.Reason}
 	if in.Until != nil {
 		cmd.Until = fsm.At(*in.Until)
 	}
@@ -232,7 +235,7 @@ func endSilence(c *call) error {
 	if known, ok := c.view.KnownAlerts.Get(id); !ok || known.Silence == nil {
 		return fsm.Errorf(fsm.NotFound, "alert %q is not silenced", id)
 	}
-	_, err := c.apply(&fsm.SilenceAlert{Alert: id, End: true})
+	_, err := c.apply(&notifycmd.SilenceAlert{Alert: id, End: true})
 	return err
 }
 
@@ -253,7 +256,7 @@ func currentAlert(c *call, id string) (alerts.Alert, error) {
 // CurrentAlerts returns all current alerts, for notifications.
 func (a *API) CurrentAlerts(v *fsm.View) ([]notify.Alert, error) {
 	all, err := alerts.Of(alerts.Input{View: v, Now: a.Now(), Manager: a.Name, ACME: a.ACME, Status: a.Cluster.Status,
-		Results: a.metrics.Results.Read, Access: fsm.Access{Rights: []fsm.Right{fsm.All}}, Sees: func(any) bool { return true }})
+		Results: a.metrics.Results.Read, Access: access.Access{Rights: []access.Right{access.All}}, Sees: func(any) bool { return true }})
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"bcm/api/listing"
 	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 // nouns lists everything that the API offers. The router, the OpenAPI document and the event stream
@@ -73,12 +74,12 @@ func (area) topics() []topic       { return nil }
 // noun defines one kind of object: its list with filters, orders and search, its other routes, and
 // its topic of the event stream. The rows T of the state are shown as D.
 type noun[T, D any] struct {
-	name    string    // plural: the path of the list below /v1/, and the name of the topic
-	right   fsm.Right // to read the objects
-	id      string    // operation id of the list
-	says    string    // what the list does, in a line
-	streams bool      // whether the event stream has a topic for these objects
-	routes  []route   // all routes except the list
+	name    string       // plural: the path of the list below /v1/, and the name of the topic
+	right   access.Right // to read the objects
+	id      string       // operation id of the list
+	says    string       // what the list does, in a line
+	streams bool         // whether the event stream has a topic for these objects
+	routes  []route      // all routes except the list
 
 	// These fields are those of [listing.Listing].
 	table   func(v *fsm.View) fsm.Table[T]
@@ -156,7 +157,7 @@ func shownTo[T, D any](c *call, row *T, show func(*API, *fsm.View, *T) D, veil f
 // topic is one kind of object whose changes can be streamed.
 type topic struct {
 	name  string // also the noun of removals in the audit trail
-	right fsm.Right
+	right access.Right
 	// changes returns the objects that have changed after index and that the user may see, in the
 	// order of their changes.
 	changes func(c *call, index uint64) []change

@@ -7,6 +7,9 @@ import (
 	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 )
 
 // Meta has the fields that all objects share.
@@ -77,7 +80,7 @@ type Origin struct {
 func originOf(v *fsm.View, id string) Origin {
 	m, ok := v.RemoteObjects.Get(id)
 	if !ok {
-		return Origin{Origin: fsm.OriginCluster}
+		return Origin{Origin: access.OriginCluster}
 	}
 	return seenOn(v, m.Server, m.UpdatedAt)
 }
@@ -89,13 +92,13 @@ func seenOn(v *fsm.View, server string, at fsm.Time) Origin {
 
 // seenOnServer returns the object of a server that the path names by id, or nil if there is
 // none. Users and groups, which lists show only once, can also be named by name.
-func seenOnServer[T any](c *call, param string, kind fsm.RemoteKind, row func(v *fsm.View, m *fsm.RemoteObject) *T) *T {
+func seenOnServer[T any](c *call, param string, kind fsm.RemoteKind, row func(v *fsm.View, m *sesamstate.RemoteObject) *T) *T {
 	ref := c.param(param)
 	if m, ok := c.view.RemoteObjects.Get(ref); ok && m.Kind == kind {
 		return row(c.view, m)
 	}
 	if kind == fsm.ServerUser || kind == fsm.ServerGroup {
-		for m := range c.view.RemoteObjectsNamed(kind, ref) {
+		for m := range sesamsync.RemoteObjectsNamed(c.view.Tables, kind, ref) {
 			return row(c.view, m)
 		}
 	}

@@ -8,6 +8,10 @@ import (
 
 	"bcm/api/listing"
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/sesamstate"
 )
 
 // Lists contain the objects of servers in addition to the cluster's own. A user who exists in
@@ -22,14 +26,14 @@ func TestListsIncludeServerObjects(t *testing.T) {
 	s, _ := v.Servers.Get("v1")
 	by := "node:" + s.Carrier
 	w.Must(t, by,
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Whole: true, Objects: []fsm.Observed{{Name: "far-away", Remote: "3"}}},
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Whole: true, Objects: []fsm.Observed{{Name: "Backup of it", Parent: "far-away", State: "succeeded",
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Whole: true, Objects: []fsm.Observed{{Name: "far-away", Remote: "3"}}},
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Whole: true, Objects: []fsm.Observed{{Name: "Backup of it", Parent: "far-away", State: "succeeded",
 			Schedules: []string{"LATER", "EVENING", "ODD"}, Facts: fsm.Facts{Enabled: true}}}},
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Whole: true, Objects: []fsm.Observed{
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Whole: true, Objects: []fsm.Observed{
 			{Name: "EVENING", Zone: "Europe/Berlin", Calendar: []fsm.Rule{{Weekdays: []string{"sat"}, At: []string{"22:00"}}}, Facts: fsm.Facts{Enabled: true}},
 			{Name: "LATER", Zone: "Europe/Berlin", Calendar: []fsm.Rule{{Weekdays: []string{"sat"}, At: []string{"23:00"}}}},
 			{Name: "ODD", Calendar: []fsm.Rule{{At: []string{"late"}}}, Facts: fsm.Facts{Enabled: true}}}},
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerGroup, Whole: true, Objects: []fsm.Observed{{Name: "Tape", Facts: fsm.Facts{Enabled: true}}}})
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerGroup, Whole: true, Objects: []fsm.Observed{{Name: "Tape", Facts: fsm.Facts{Enabled: true}}}})
 	w.serve(t, "v2", "sesam-2")
 	for path, names := range map[string][]string{
 		"/v1/clients":                        {"c1", "far-away"},
@@ -69,20 +73,20 @@ func TestListsIncludeServerObjects(t *testing.T) {
 	if p := problemIn(t, w.ask(t, "GET", "/v1/clients?origin=nowhere", "")); p.Status != 422 {
 		t.Errorf("unknown origin: %+v", p)
 	}
-	id := fsm.RemoteObjectID("v1", fsm.ServerClient, "far-away")
+	id := sesamstate.RemoteObjectID("v1", fsm.ServerClient, "far-away")
 	row := w.want(t, 200, "GET", "/v1/clients/"+id, "")
 	if row["origin"] != "sesam-1" || row["stale"] != nil || row["seen_at"] == nil {
 		t.Errorf("%v", row)
 	}
-	for path, name := range map[string]string{"tasks/" + fsm.RemoteObjectID("v1", fsm.ServerTask, "Backup of it"): "Backup of it",
-		"schedules/" + fsm.RemoteObjectID("v1", fsm.ServerSchedule, "EVENING"): "EVENING", "groups/" + fsm.RemoteObjectID("v1", fsm.ServerGroup, "Tape"): "Tape",
+	for path, name := range map[string]string{"tasks/" + sesamstate.RemoteObjectID("v1", fsm.ServerTask, "Backup of it"): "Backup of it",
+		"schedules/" + sesamstate.RemoteObjectID("v1", fsm.ServerSchedule, "EVENING"): "EVENING", "groups/" + sesamstate.RemoteObjectID("v1", fsm.ServerGroup, "Tape"): "Tape",
 		"groups/Tape": "Tape", "users/local": "local"} {
 		if row := w.want(t, 200, "GET", "/v1/"+path, ""); row["name"] != name || row["origin"] != "sesam-1" || row["seen_at"] == nil {
 			t.Errorf("%s: %v", path, row)
 		}
 	}
 	for name, when := range map[string]string{"EVENING": "[map[at:[22:00] weekdays:[sat]]]", "ODD": "[]"} {
-		row := w.want(t, 200, "GET", "/v1/schedules/"+fsm.RemoteObjectID("v1", fsm.ServerSchedule, name), "")
+		row := w.want(t, 200, "GET", "/v1/schedules/"+sesamstate.RemoteObjectID("v1", fsm.ServerSchedule, name), "")
 		if known := when != "[]"; fmt.Sprint(row["calendar"]) != when || (row["next_at"] != nil) != known {
 			t.Errorf("schedule %s: calendar %v, next start %v", name, row["calendar"], row["next_at"])
 		} else if row["tasks"] != 1.0 {
@@ -93,7 +97,7 @@ func TestListsIncludeServerObjects(t *testing.T) {
 	if origins, _ := ada["origins"].([]any); len(origins) != 3 || origins[0] != "cluster" || ada["origin"] != "cluster" {
 		t.Errorf("a user of the cluster and of servers: %v", ada)
 	}
-	w.Must(t, by, &fsm.ObserveServer{ID: "v1", Error: "no route to host"})
+	w.Must(t, by, &sesamcmd.ObserveServer{ID: "v1", Error: "no route to host"})
 	if row := w.want(t, 200, "GET", "/v1/clients/"+id, ""); row["stale"] != true {
 		t.Errorf("a client of an unreachable server is not stale: %v", row)
 	}
@@ -125,7 +129,7 @@ func TestFilterUsersBySyncState(t *testing.T) {
 	has := func(name, fullName string, enabled bool, groups ...string) fsm.Observed {
 		return fsm.Observed{Name: name, Facts: fsm.Facts{Enabled: enabled, Comment: fullName, Groups: groups}}
 	}
-	w.Must(t, "node:"+carrierOf(t, w, "v1"), &fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Whole: true, Objects: []fsm.Observed{
+	w.Must(t, "node:"+carrierOf(t, w, "v1"), &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Whole: true, Objects: []fsm.Observed{
 		has("ada", "Ada Lovelace", true, "OPERATOR"), has("bob", "", true), has("admin", "", true, "SUPERUSER"), has("local", "", false)}})
 	found("", "ada in-step, admin in-step, bob drift, local in-step")
 	w.want(t, 200, "PATCH", "/v1/users/ada", `{"password":"a new long password"}`)
@@ -155,12 +159,12 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 			Doc: []byte(`{"dataSize":4096,"stopTime":1767225900000}`)}
 	}
 	w.Must(t, by,
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Whole: true, Objects: []fsm.Observed{{Name: "far-away"}, {Name: "c1"}}},
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Whole: true, Objects: []fsm.Observed{{Name: "far", Parent: "far-away", Facts: fsm.Facts{Enabled: true}},
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Whole: true, Objects: []fsm.Observed{{Name: "far-away"}, {Name: "c1"}}},
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Whole: true, Objects: []fsm.Observed{{Name: "far", Parent: "far-away", Facts: fsm.Facts{Enabled: true}},
 			{Name: "near", Parent: "c1"}, {Name: "files", Parent: "c1"}, {Name: "both"}}},
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerDatastore, Whole: true, Objects: []fsm.Observed{{Name: "Disk"}}},
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Whole: true, Objects: []fsm.Observed{result("SV1", "succeeded", 1), result("SV2", "failed", 2)}})
-	w.Must(t, "node:"+carrierOf(t, w, "v2"), &fsm.ObserveObjects{Server: "v2", Kind: fsm.ServerTask, Whole: true, Objects: []fsm.Observed{{Name: "both"}}})
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerDatastore, Whole: true, Objects: []fsm.Observed{{Name: "Disk"}}},
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Whole: true, Objects: []fsm.Observed{result("SV1", "succeeded", 1), result("SV2", "failed", 2)}})
+	w.Must(t, "node:"+carrierOf(t, w, "v2"), &sesamcmd.ObserveObjects{Server: "v2", Kind: fsm.ServerTask, Whole: true, Objects: []fsm.Observed{{Name: "both"}}})
 
 	made := w.want(t, 201, "POST", "/v1/backups", `{"task":"far","level":"incremental"}`)
 	id, _ := made["id"].(string)
@@ -180,9 +184,9 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 	if p := problemIn(t, w.ask(t, "POST", "/v1/backups", `{"task":"files"}`)); !strings.Contains(p.Detail, "as backup b2") {
 		t.Errorf("a task that the cluster has, too: %+v", p)
 	}
-	w.Must(t, "plan:sync", &fsm.AssignJob{ID: id, From: fsm.Queued, Node: s.Carrier})
-	w.Must(t, by, &fsm.StartJob{ID: id, Attempt: 1},
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{result("SV3", "running", 3)}})
+	w.Must(t, "plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: s.Carrier})
+	w.Must(t, by, &jobcmd.StartJob{ID: id, Attempt: 1},
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{result("SV3", "running", 3)}})
 	ids := func(path string) (all []string) {
 		items, _ := w.want(t, 200, "GET", path, "")["items"].([]any)
 		for _, item := range items {
@@ -200,8 +204,8 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 	if got := fmt.Sprint(ids(here)); got != "[SV1 succeeded SV2 failed  running]" {
 		t.Errorf("while the backup runs: %v", got)
 	}
-	w.Must(t, by, &fsm.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Error: "saveset SV3: successful", Snapshot: "SV3", Stats: fsm.Stats{Bytes: 7}}},
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{result("SV3", "succeeded", 3)}})
+	w.Must(t, by, &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Error: "saveset SV3: successful", Snapshot: "SV3", Stats: fsm.Stats{Bytes: 7}}},
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{result("SV3", "succeeded", 3)}})
 	if got := fmt.Sprint(ids(here)); got != "[SV1 succeeded SV2 failed SV3 succeeded]" {
 		t.Errorf("after the backup has finished: %v", got)
 	}
@@ -211,7 +215,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 	if job := w.want(t, 200, "GET", "/v1/jobs/"+id, ""); job["error"] != nil || job["task"] != "far" || job["server"] != "sesam-1" {
 		t.Errorf("the job of the backup: %v", job)
 	}
-	row := w.want(t, 200, "GET", "/v1/backups/"+fsm.RemoteObjectID("v1", fsm.ServerResult, "SV2"), "")
+	row := w.want(t, 200, "GET", "/v1/backups/"+sesamstate.RemoteObjectID("v1", fsm.ServerResult, "SV2"), "")
 	if stats, _ := row["stats"].(map[string]any); stats["bytes"] != 4096.0 || row["error"] != "the message" || row["finished_at"] != "2026-01-01T00:05:00Z" {
 		t.Errorf("a backup of the server: %v", row)
 	}
@@ -239,10 +243,10 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 	w := newGrownWorld(t)
 	w.serve(t, "v1", "sesam-1")
 	const own, seen = listing.FewRows + 10, 25
-	w.Must(t, "node:n1", &fsm.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 	cmds := make([]fsm.Command, own)
 	for i := range cmds {
-		cmds[i] = &fsm.CreateBackup{ID: fmt.Sprintf("own-%05d", i), Client: "c1", Source: &fsm.Source{Paths: []string{"/srv"}}}
+		cmds[i] = &catalogcmd.CreateBackup{ID: fmt.Sprintf("own-%05d", i), Client: "c1", Source: &fsm.Source{Paths: []string{"/srv"}}}
 	}
 	w.many(t, cmds)
 	v, err := w.View(t.Context(), fsm.Local())
@@ -254,7 +258,7 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 	for i := range seen {
 		results = append(results, fsm.Observed{Name: fmt.Sprint("SV", i), State: "succeeded", At: now.Add(time.Duration(i-seen/2) * time.Hour)})
 	}
-	w.Must(t, "node:"+carrierOf(t, w, "v1"), &fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Whole: true, Objects: results})
+	w.Must(t, "node:"+carrierOf(t, w, "v1"), &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Whole: true, Objects: results})
 	for _, sort := range []string{"-created_at", "status"} {
 		got, theirs := make(map[string]bool), 0
 		for next := ""; ; {
@@ -287,8 +291,8 @@ func TestOriginsOfUsersAndGroups(t *testing.T) {
 	for _, server := range []string{"v1", "v2"} {
 		w.serve(t, server, strings.Replace(server, "v", "sesam-", 1))
 		s, _ := w.view().Servers.Get(server)
-		w.Must(t, "node:"+s.Carrier, &fsm.ObserveObjects{Server: server, Kind: fsm.ServerGroup, Whole: true, Objects: []fsm.Observed{{Name: "Both"}}},
-			&fsm.ObserveObjects{Server: server, Kind: fsm.ServerUser, Whole: true, Objects: []fsm.Observed{{Name: "both", Facts: fsm.Facts{Groups: []string{"Both"}}}, {Name: "ada"}}})
+		w.Must(t, "node:"+s.Carrier, &sesamcmd.ObserveObjects{Server: server, Kind: fsm.ServerGroup, Whole: true, Objects: []fsm.Observed{{Name: "Both"}}},
+			&sesamcmd.ObserveObjects{Server: server, Kind: fsm.ServerUser, Whole: true, Objects: []fsm.Observed{{Name: "both", Facts: fsm.Facts{Groups: []string{"Both"}}}, {Name: "ada"}}})
 	}
 	for _, path := range []string{"users?origin=sesam-1", "users?origin=sesam-2", "users?group=Both", "groups?origin=sesam-1", "groups?origin=sesam-2"} {
 		items, _ := w.want(t, 200, "GET", "/v1/"+path, "")["items"].([]any)

@@ -6,15 +6,15 @@ import (
 	"bcm/api/alerts"
 	"bcm/api/hiding"
 	"bcm/api/stats"
-	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 // overviewArea defines the statistics and the alerts.
 func overviewArea() area {
 	return area{
-		get("/v1/stats", fsm.ClusterRead, "getStats", "Get the overview statistics", read(getStats)),
-		get("/v1/protection", fsm.BackupsRead, "listProtection", "List how well each client is protected, worst first", listProtection),
-		get("/v1/alerts", fsm.Self, "listAlerts", "List current alerts", read(listAlerts)),
+		get("/v1/stats", access.ClusterRead, "getStats", "Get the overview statistics", read(getStats)),
+		get("/v1/protection", access.BackupsRead, "listProtection", "List how well each client is protected, worst first", listProtection),
+		get("/v1/alerts", access.Self, "listAlerts", "List current alerts", read(listAlerts)),
 	}
 }
 

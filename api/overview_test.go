@@ -9,15 +9,19 @@ import (
 
 	"bcm/api/stats"
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
 )
 
 // run creates a backup of the client and finishes it with the given status.
 func (w *world) run(t *testing.T, id string, status fsm.Status) {
 	t.Helper()
-	w.Must(t, "user:admin", &fsm.CreateBackup{ID: id, Client: "c1", Source: &fsm.Source{Paths: []string{"/srv"}}})
-	w.Must(t, "plan:place", &fsm.AssignBackup{ID: id, From: fsm.Queued, Node: "m1"})
-	w.Must(t, "node:m1", &fsm.StartBackup{ID: id, Attempt: 1})
-	w.Must(t, "node:m1", &fsm.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status}})
+	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: id, Client: "c1", Source: &fsm.Source{Paths: []string{"/srv"}}})
+	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "m1"})
+	w.Must(t, "node:m1", &catalogcmd.StartBackup{ID: id, Attempt: 1})
+	w.Must(t, "node:m1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status}})
 }
 
 func (w *world) stats(t *testing.T) (out stats.GridStats) {
@@ -76,7 +80,7 @@ func TestStatsMatchLists(t *testing.T) {
 	by := "node:" + carrierOf(t, w, "v1")
 	for kind, objects := range map[fsm.RemoteKind][]fsm.Observed{fsm.ServerClient: {{Name: "far-away"}}, fsm.ServerTask: {{Name: "far", Parent: "far-away", State: "failed", Facts: fsm.Facts{Enabled: true}}},
 		fsm.ServerUser: {{Name: "otto"}, {Name: "admin"}}, fsm.ServerResult: results} {
-		w.Must(t, by, &fsm.ObserveObjects{Server: "v1", Kind: kind, Whole: true, Objects: objects})
+		w.Must(t, by, &sesamcmd.ObserveObjects{Server: "v1", Kind: kind, Whole: true, Objects: objects})
 	}
 	if alerts := w.ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(alerts, "The newest data of task far on sesam-1 is not backed up") {
 		t.Errorf("the alerts are %s", alerts)
@@ -96,14 +100,14 @@ func TestStatsMatchLists(t *testing.T) {
 
 func TestCellsAndSites(t *testing.T) {
 	w := newWorld(t)
-	site, mode := "fra1", fsm.Draining
-	w.Must(t, "user:admin", &fsm.UpdateNode{ID: "m1", Site: &site, Mode: &mode})
+	site, mode := "fra1", grid.Draining
+	w.Must(t, "user:admin", &gridcmd.UpdateNode{ID: "m1", Site: &site, Mode: &mode})
 	before := w.stats(t)
-	w.Must(t, "plan:members", &fsm.MarkNode{ID: "m1", From: fsm.NodeStatus(only1(t, before.Nodes.ByStatus)), To: fsm.Online})
-	w.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
+	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "m1", From: grid.NodeStatus(only1(t, before.Nodes.ByStatus)), To: grid.Online})
+	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
 
 	got := w.stats(t)
-	if want := []stats.NodeCell{{Site: "fra1", Role: fsm.RoleManager, Status: "draining", Nodes: 1}}; !reflect.DeepEqual(got.Nodes.Cells, want) {
+	if want := []stats.NodeCell{{Site: "fra1", Role: grid.RoleManager, Status: "draining", Nodes: 1}}; !reflect.DeepEqual(got.Nodes.Cells, want) {
 		t.Errorf("cells: %+v, want %+v", got.Nodes.Cells, want)
 	}
 	if want := []stats.SiteStorage{{Site: "fra1", Used: 40, Capacity: 100}}; !reflect.DeepEqual(got.Storage.Sites, want) {
@@ -132,7 +136,7 @@ func TestDeletedBackupsCount(t *testing.T) {
 	before := w.stats(t).Backups
 	for _, id := range []string{"good", "bad"} {
 		w.Tick(time.Minute)
-		w.Must(t, "plan:retain", &fsm.DeleteBackup{ID: id, Job: "forget-" + id})
+		w.Must(t, "plan:retain", &catalogcmd.DeleteBackup{ID: id, Job: "forget-" + id})
 	}
 	if got := w.stats(t).Backups.LastDay; got != before.LastDay || got.Succeeded != 1 || got.Failed != 1 {
 		t.Errorf("%+v after the deletion, %+v before", got, before.LastDay)

@@ -13,6 +13,10 @@ import (
 	"bcm/api/httpscert"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
 )
 
 // host registers the manager as the node on the host of a server.
@@ -23,7 +27,7 @@ func (w *world) host(t testing.TB, id string) {
 		t.Fatal(err)
 	}
 	s, _ := v.Servers.Get(id)
-	w.Must(t, "user:admin", &fsm.UpdateServer{ID: id, Via: &s.Carrier})
+	w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: id, Via: &s.Carrier})
 }
 
 // pair issues a certificate for a server and installs it.
@@ -38,11 +42,11 @@ func (w *world) pair(t testing.TB, server, id string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := fsm.Certificate{Meta: fsm.Meta{ID: id}, Node: server}
+	row := grid.Certificate{Meta: fsm.Meta{ID: id}, Node: server}
 	if err := w.api.pairs.Issue(v, &row, []string{httpscert.Host(h), "also.example.org"}); err != nil {
 		t.Fatal(err)
 	}
-	w.Must(t, "user:admin", &fsm.InstallKeyPair{Job: "job-" + id, Certificate: row})
+	w.Must(t, "user:admin", &certcmd.InstallKeyPair{Job: "job-" + id, Certificate: row})
 	w.end(t, server, fsm.Outcome{Status: fsm.Succeeded})
 }
 
@@ -58,8 +62,8 @@ func (w *world) end(t testing.TB, server string, out fsm.Outcome) {
 		t.Fatal(err)
 	}
 	for j := range v.Jobs.By("certify", server) {
-		w.Must(t, "plan:certify", &fsm.AssignJob{ID: j.ID, From: j.Status, Attempt: j.Attempt, Node: h.Via()})
-		w.Must(t, "node:"+h.Via(), &fsm.FinishJob{ID: j.ID, Attempt: j.Attempt + 1, Outcome: out})
+		w.Must(t, "plan:certify", &jobcmd.AssignJob{ID: j.ID, From: j.Status, Attempt: j.Attempt, Node: h.Via()})
+		w.Must(t, "node:"+h.Via(), &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt + 1, Outcome: out})
 	}
 }
 
@@ -132,14 +136,14 @@ func TestNamesInRenewedCertificates(t *testing.T) {
 	w.serve(t, "v1", "sesam-1")
 	w.pair(t, "v1", "pair-1")
 	renewed := func(address string) fsm.Command {
-		w.Must(t, "user:admin", &fsm.UpdateServer{ID: "v1", Address: &address})
+		w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v1", Address: &address})
 		v, err := w.View(t.Context(), fsm.Local())
 		if err != nil {
 			t.Fatal(err)
 		}
-		return w.api.RenewPair(v, &fsm.InstallKeyPair{Job: "job", Renews: "pair-1", Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "pair-2"}, Node: "v1"}})
+		return w.api.RenewPair(v, &certcmd.InstallKeyPair{Job: "job", Renews: "pair-1", Certificate: grid.Certificate{Meta: fsm.Meta{ID: "pair-2"}, Node: "v1"}})
 	}
-	if c, ok := renewed("https://moved.example.org.:11401").(*fsm.InstallKeyPair); !ok {
+	if c, ok := renewed("https://moved.example.org.:11401").(*certcmd.InstallKeyPair); !ok {
 		t.Error("no certificate for a name with a trailing dot")
 	} else if hosts, err := pki.CertHosts(c.Certificate.PEM); err != nil || !slices.Contains(hosts, "moved.example.org") {
 		t.Errorf("the certificate is valid for %q, %v", hosts, err)
@@ -285,13 +289,13 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	record := func(cmd fsm.RecordACME) {
+	record := func(cmd certcmd.RecordACME) {
 		cmd.Directory, cmd.Domains = "https://ca.example/dir", []string{"backup.example.org"}
 		w.Must(t, "system:acme", &cmd)
 	}
-	record(fsm.RecordACME{Certificate: &fsm.Certificate{Meta: fsm.Meta{ID: "shared"}, PEM: p.CertPEM, Sealed: pki.Seal(w.key, "acme/shared", p.KeyPEM()),
+	record(certcmd.RecordACME{Certificate: &grid.Certificate{Meta: fsm.Meta{ID: "shared"}, PEM: p.CertPEM, Sealed: pki.Seal(w.key, "acme/shared", p.KeyPEM()),
 		Fingerprint: p.Fingerprint(), NotBefore: fsm.At(p.Leaf.NotBefore), NotAfter: fsm.At(p.Leaf.NotAfter)}})
-	record(fsm.RecordACME{Error: "it is down"})
+	record(certcmd.RecordACME{Error: "it is down"})
 	if got := w.alarms(t); slices.Contains(got, "warning acme_failing") {
 		t.Errorf("an alert for an authority that is no longer configured: %q", got)
 	}
@@ -307,7 +311,7 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := &fsm.InstallKeyPair{Job: "job", Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "mine"}, Node: "m1", Directory: "https://ca.example/dir"}}
+	cmd := &certcmd.InstallKeyPair{Job: "job", Certificate: grid.Certificate{Meta: fsm.Meta{ID: "mine"}, Node: "m1", Directory: "https://ca.example/dir"}}
 	if got := w.api.RenewPair(v, cmd); got != fsm.Command(cmd) {
 		t.Fatalf("%+v", got)
 	}

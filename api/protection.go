@@ -3,6 +3,7 @@ package api
 import (
 	"bcm/api/protection"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 	"bcm/notify"
 )
 
@@ -31,7 +32,7 @@ func listProtection(a *API, r route) {
 		for i := range all {
 			by[all[i].Client.ID] = &all[i]
 		}
-		q, err := protection.Listing(in, by).Read(c.view, c.query, unhidden[fsm.Client](c))
+		q, err := protection.Listing(in, by).Read(c.view, c.query, unhidden[catalog.Client](c))
 		if err != nil {
 			return ProtectionList{}, err
 		}

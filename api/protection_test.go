@@ -7,6 +7,11 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/grid"
 )
 
 // protected returns the protection of each client as status and reason, worst first.
@@ -23,8 +28,8 @@ func (w *world) protected(t testing.TB, query string) (says []string, counts map
 
 // The grown world has a client c1 with a nightly task and one good backup, made at noon.
 func TestProtection(t *testing.T) {
-	age := func(d time.Duration) *fsm.UpdateTask {
-		return &fsm.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &d}}
+	age := func(d time.Duration) *catalogcmd.UpdateTask {
+		return &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &d}}
 	}
 	none := ""
 	for name, c := range map[string]struct {
@@ -38,18 +43,18 @@ func TestProtection(t *testing.T) {
 		"younger than the maximum age": {[]fsm.Command{age(50 * time.Hour)}, 40 * time.Hour, "protected:"},
 		"older than the maximum age": {[]fsm.Command{age(time.Hour)}, 2 * time.Hour, "overdue: The newest good backup of files is from " +
 			"2026-03-01 12:00 UTC. A newer one was due by 2026-03-01 13:00 UTC."},
-		"no schedule":                    {[]fsm.Command{&fsm.UpdateTask{ID: "t1", Schedule: &none}}, 0, "unscheduled: No schedule starts files."},
-		"no schedule, but a maximum age": {[]fsm.Command{age(time.Hour), &fsm.UpdateTask{ID: "t1", Schedule: &none}}, 0, "protected:"},
-		"a paused schedule":              {[]fsm.Command{&fsm.UpdateSchedule{ID: "s1", Paused: new(true)}}, 0, "unscheduled: No schedule starts files."},
-		"a disabled task":                {[]fsm.Command{&fsm.UpdateTask{ID: "t1", Enabled: new(bool)}}, 0, "unscheduled: No task backs it up, because files is disabled. Its newest backup is from 2026-03-01 12:00 UTC."},
-		"the only backup was deleted":    {[]fsm.Command{&fsm.DeleteBackup{ID: "b1", Job: "forget"}}, 0, "unprotected: All its backups were deleted."},
-		"no second copy":                 {[]fsm.Command{&fsm.UpdateClient{ID: "cl1", Copies: new(2)}}, 0, "at_risk: Only 1 of 2 copies can be used."},
+		"no schedule":                    {[]fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Schedule: &none}}, 0, "unscheduled: No schedule starts files."},
+		"no schedule, but a maximum age": {[]fsm.Command{age(time.Hour), &catalogcmd.UpdateTask{ID: "t1", Schedule: &none}}, 0, "protected:"},
+		"a paused schedule":              {[]fsm.Command{&catalogcmd.UpdateSchedule{ID: "s1", Paused: new(true)}}, 0, "unscheduled: No schedule starts files."},
+		"a disabled task":                {[]fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Enabled: new(bool)}}, 0, "unscheduled: No task backs it up, because files is disabled. Its newest backup is from 2026-03-01 12:00 UTC."},
+		"the only backup was deleted":    {[]fsm.Command{&catalogcmd.DeleteBackup{ID: "b1", Job: "forget"}}, 0, "unprotected: All its backups were deleted."},
+		"no second copy":                 {[]fsm.Command{&catalogcmd.UpdateClient{ID: "cl1", Copies: new(2)}}, 0, "at_risk: Only 1 of 2 copies can be used."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newGrownWorld(t)
-			w.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+			w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 			w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-			w.Must(t, "user:admin", &fsm.CancelBackup{ID: "b2"})
+			w.Must(t, "user:admin", &catalogcmd.CancelBackup{ID: "b2"})
 			w.Must(t, "user:admin", c.do...)
 			w.Tick(c.then)
 			if got, _ := w.protected(t, ""); len(got) != 1 || got[0] != "c1 "+c.want {
@@ -71,9 +76,9 @@ func TestProtectionWithoutTask(t *testing.T) {
 		}
 	}
 	expect("unscheduled", "2026-03-01T12:00:00")
-	w.Must(t, "user:admin", &fsm.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r1"})
-	w.Must(t, "plan:place", &fsm.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &fsm.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-1"}}})
+	w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "v1", Kind: catalog.VerifyJob, Repository: "r1"})
+	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
+	w.Must(t, "node:n1", &jobcmd.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-1"}}})
 	expect("unprotected", "<nil>")
 }
 
@@ -85,12 +90,12 @@ func TestProtectionFollowsStorageAndDrills(t *testing.T) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
-	w.job(t, "d1", &fsm.CreateJob{Kind: fsm.DrillJob})
-	w.Must(t, "node:n1", &fsm.FinishJob{ID: "d1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "differs"}})
+	w.job(t, "d1", &jobcmd.CreateJob{Kind: catalog.DrillJob})
+	w.Must(t, "node:n1", &jobcmd.FinishJob{ID: "d1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "differs"}})
 	expect("at_risk: The last restore drill of files failed.")
 	w.drilled(t, "d2", nil)
 	expect("protected:")
-	w.Must(t, "plan:fail", &fsm.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
+	w.Must(t, "plan:fail", &gridcmd.MarkNode{ID: "n2", From: grid.Online, To: grid.Offline})
 	expect("unprotected: Its data can't be restored now, because storage-1 is offline.")
 }
 
@@ -103,7 +108,7 @@ func TestProtectionOfNewTasks(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	w.backup(t, "first", "dump")
-	w.Must(t, "node:n1", &fsm.FinishBackup{ID: "first", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"}})
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "first", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"}})
 	if got, _ := w.protected(t, "?q=db-1"); len(got) != 1 || !strings.HasPrefix(got[0], "db-1 unprotected: dump has no backup yet: the last attempt failed at ") {
 		t.Errorf("%q", got)
 	}
@@ -140,8 +145,8 @@ func BenchmarkProtection(b *testing.B) {
 	var cmds []fsm.Command
 	for i := range 10_000 {
 		name := fmt.Sprintf("web-%05d", i)
-		cmds = append(cmds, &fsm.CreateClient{ID: name, Name: name, Repository: fsm.NewRepository{ID: "r-" + name, Password: []byte("x")}},
-			&fsm.CreateTask{ID: "t-" + name, Name: name, Client: name, Source: fsm.Source{Paths: []string{"/srv"}}, Schedule: "nightly"})
+		cmds = append(cmds, &catalogcmd.CreateClient{ID: name, Name: name, Repository: catalog.NewRepository{ID: "r-" + name, Password: []byte("x")}},
+			&catalogcmd.CreateTask{ID: "t-" + name, Name: name, Client: name, Source: fsm.Source{Paths: []string{"/srv"}}, Schedule: "nightly"})
 	}
 	w.many(b, cmds)
 	for b.Loop() {

@@ -6,6 +6,7 @@ import (
 	"bcm/api/backend"
 	"bcm/api/proxy"
 	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 // openProxy makes the proxy to SEP sesam servers.
@@ -30,7 +31,7 @@ func (a *API) toLeader(w http.ResponseWriter, r *http.Request) (bool, error) {
 // proxyArea defines the routes through which requests reach SEP sesam servers.
 func proxyArea() area {
 	return area{
-		forwarded("/v1/nodes/{node}/proxy/{path}", fsm.NodesRead, "proxyNode", "Call the API of a SEP sesam server as your group's account, or as the cluster's account with nodes:write and users:write", through(proxyToServer)),
+		forwarded("/v1/nodes/{node}/proxy/{path}", access.NodesRead, "proxyNode", "Call the API of a SEP sesam server as your group's account, or as the cluster's account with nodes:write and users:write", through(proxyToServer)),
 		forwarded(proxy.NodeRoute, Anyone, "passThrough", "Forward requests of a SEP sesam server's own clients", passing),
 		forwarded(proxy.ClientRoute, Anyone, "passClient", "Forward a SEP sesam client to its assigned server", passing),
 	}
@@ -57,10 +58,10 @@ func proxyToServer(c *call) error {
 // proxyUser implements [proxy.User] for the user who sent a call.
 type proxyUser struct{ c *call }
 
-func (u proxyUser) Name() string       { return u.c.user.Name }
-func (u proxyUser) Access() fsm.Access { return u.c.access }
+func (u proxyUser) Name() string          { return u.c.user.Name }
+func (u proxyUser) Access() access.Access { return u.c.access }
 
-func (u proxyUser) Recheck(v *fsm.View) (fsm.Access, error) {
+func (u proxyUser) Recheck(v *fsm.View) (access.Access, error) {
 	_, access, err := u.c.recheck(v)
 	return access, err
 }

@@ -14,6 +14,12 @@ import (
 	"bcm/api/apitest"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
 )
 
 // sesamServers connects to mock SEP sesam servers.
@@ -88,9 +94,9 @@ func TestProxyUsesAccountOfServer(t *testing.T) {
 
 func TestRightsToTheProxy(t *testing.T) {
 	w, _ := sesamWorld(t, func(http.ResponseWriter, *http.Request) { t.Error("a request without the right reached the server") })
-	for group, right := range map[string]string{fsm.Auditors: "nodes:write", fsm.Operators: "users:write"} {
+	for group, right := range map[string]string{access.Auditors: "nodes:write", access.Operators: "users:write"} {
 		name := "of-" + strings.ToLower(group)
-		w.Must(t, "system:test", &fsm.CreateUser{ID: name, Name: name, Groups: []string{group}, Password: adminHash()})
+		w.Must(t, "system:test", &accesscmd.CreateUser{ID: name, Name: name, Groups: []string{group}, Password: adminHash()})
 		p := problemIn(t, w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/users/create", "", "Authorization", "Bearer "+w.speaksFor(t, name)))
 		if p.Status != 403 || !strings.Contains(p.Detail, right) {
 			t.Errorf("%s: %+v", group, p)
@@ -129,19 +135,21 @@ func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 	mine := open(proxied, w.token)
 	ended := make(map[string]*apitest.Socket)
 	for who, end := range map[string]func(token string) fsm.Command{
-		"removed":    func(string) fsm.Command { return &fsm.RemoveUser{ID: "removed"} },
-		"disabled":   func(string) fsm.Command { return &fsm.UpdateUser{ID: "disabled", Enabled: new(bool)} },
-		"no-group":   func(string) fsm.Command { return &fsm.UpdateUser{ID: "no-group", Groups: &[]string{}} },
-		"lower":      func(string) fsm.Command { return &fsm.UpdateUser{ID: "lower", Groups: &[]string{fsm.BackupUsers}} }, // the new group uses another account
-		"revoked":    func(token string) fsm.Command { return &fsm.RevokeToken{ID: token} },
-		"logged-out": func(token string) fsm.Command { return &fsm.EndSession{ID: token} },
+		"removed":  func(string) fsm.Command { return &accesscmd.RemoveUser{ID: "removed"} },
+		"disabled": func(string) fsm.Command { return &accesscmd.UpdateUser{ID: "disabled", Enabled: new(bool)} },
+		"no-group": func(string) fsm.Command { return &accesscmd.UpdateUser{ID: "no-group", Groups: &[]string{}} },
+		"lower": func(string) fsm.Command {
+			return &accesscmd.UpdateUser{ID: "lower", Groups: &[]string{access.BackupUsers}}
+		}, // the new group uses another account
+		"revoked":    func(token string) fsm.Command { return &tokencmd.RevokeToken{ID: token} },
+		"logged-out": func(token string) fsm.Command { return &tokencmd.EndSession{ID: token} },
 	} {
-		w.Must(t, "system:test", &fsm.CreateUser{ID: who, Name: who, Groups: []string{fsm.Administrators}, Password: adminHash()})
+		w.Must(t, "system:test", &accesscmd.CreateUser{ID: who, Name: who, Groups: []string{access.Administrators}, Password: adminHash()})
 		secret, by := w.speaksFor(t, who), "user:admin"
 		if who == "logged-out" {
 			secret, by = w.login(t, who, adminPassword), "user:"+who
 		}
-		token, _, err := w.State.Now().Bearer(pki.HashSecret(secret), fsm.At(w.Clock()))
+		token, _, err := tokencmd.Bearer(w.State.Now(), pki.HashSecret(secret), fsm.At(w.Clock()))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -153,7 +161,7 @@ func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 		s.Ends(t, who)
 	}
 	mine.Works(t, "a user who keeps the right")
-	w.Must(t, "user:admin", &fsm.RemoveNode{ID: "v1"})
+	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "v1"})
 	mine.Ends(t, "the server is removed")
 }
 
@@ -161,7 +169,7 @@ func TestUpgradedConnectionsEndWithTheSession(t *testing.T) {
 	w, _ := sesamWorld(t, apitest.Echo)
 	s := w.sockets(t)(proxied, w.login(t, "admin", adminPassword))
 	s.Works(t, "at first")
-	w.Tick(fsm.SessionIdle)
+	w.Tick(access.SessionIdle)
 	s.Ends(t, "half an hour later")
 }
 
@@ -183,18 +191,18 @@ func TestBaseAddressIsValidURL(t *testing.T) {
 // A port that a manager could not open is shown by the server and by an alert.
 func TestClosedPortsAreShown(t *testing.T) {
 	w, _ := sesamWorld(t, nil)
-	w.Must(t, "user:admin", &fsm.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}}})
+	w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}}})
 	shown := func() string {
 		out := w.want(t, 200, "GET", "/v1/nodes/sesam-1", "")
 		return fmt.Sprint(out["server"].(map[string]any)["ways"], w.ask(t, "GET", "/v1/alerts", "").Body)
 	}
-	w.Must(t, "node:m1", &fsm.ReportEntrances{ID: "m1", Closed: map[int]string{18401: "another program listens at it"}})
+	w.Must(t, "node:m1", &sesamcmd.ReportEntrances{ID: "m1", Closed: map[int]string{18401: "another program listens at it"}})
 	for _, want := range []string{"manager-1:another program listens at it", "Port 18401 is not open there: another program listens at it"} {
 		if got := shown(); !strings.Contains(got, want) {
 			t.Errorf("%q is missing: %s", want, got)
 		}
 	}
-	w.Must(t, "node:m1", &fsm.ReportEntrances{ID: "m1"})
+	w.Must(t, "node:m1", &sesamcmd.ReportEntrances{ID: "m1"})
 	for _, address := range []string{"https://127.0.0.1:7443/sesam/sesam-1", "https://127.0.0.1:18401", "127.0.0.1:21000"} {
 		if got := shown(); !strings.Contains(got, address) || strings.Contains(got, "another program") {
 			t.Errorf("%s is missing, or a port still counts as closed: %s", address, got)
@@ -204,7 +212,7 @@ func TestClosedPortsAreShown(t *testing.T) {
 
 func TestTunnelsAreShown(t *testing.T) {
 	w, _ := sesamWorld(t, nil)
-	w.Admit(t, "n7", "near-1", fsm.RoleSesam)
+	w.Admit(t, "n7", "near-1", grid.RoleSesam)
 	w.tunnels = map[string][]string{"n7": {"n1"}}
 	if n := w.want(t, 200, "GET", "/v1/nodes/near-1", ""); fmt.Sprint(n["tunnels"]) != "[backup-1]" {
 		t.Errorf("the node's tunnels: %v", n["tunnels"])

@@ -10,7 +10,10 @@ import (
 	"bcm/api/timetable"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/alerting"
 	"bcm/fsm/calendar"
+	"bcm/fsm/command/notifycmd"
 	"bcm/fsm/receiver"
 	"bcm/notify"
 	"bcm/notify/alerttype"
@@ -69,40 +72,40 @@ type ReceiverChange struct {
 	Zone     *string   `json:"zone,omitempty"`
 }
 
-func receiverTable(v *fsm.View) fsm.Table[fsm.Receiver] { return v.Receivers }
-func receiverMeta(r *fsm.Receiver) *fsm.Meta            { return &r.Meta }
-func receiverID(r *fsm.Receiver) string                 { return r.ID }
+func receiverTable(v *fsm.View) fsm.Table[alerting.Receiver] { return v.Receivers }
+func receiverMeta(r *alerting.Receiver) *fsm.Meta            { return &r.Meta }
+func receiverID(r *alerting.Receiver) string                 { return r.ID }
 
 // receiverNoun defines the receivers of notifications.
-func receiverNoun() noun[fsm.Receiver, Receiver] {
+func receiverNoun() noun[alerting.Receiver, Receiver] {
 	untested := param{Name: "untested", Kind: "boolean", Says: "Save the receiver without sending a test message first"}
-	return noun[fsm.Receiver, Receiver]{
-		name: "receivers", right: fsm.ClusterRead, id: "listReceivers", says: "List the receivers of notifications",
+	return noun[alerting.Receiver, Receiver]{
+		name: "receivers", right: access.ClusterRead, id: "listReceivers", says: "List the receivers of notifications",
 		table: receiverTable,
 		meta:  receiverMeta,
 		show:  showReceiver,
 		sort:  "name",
-		filters: []listing.Filter[fsm.Receiver]{
+		filters: []listing.Filter[alerting.Receiver]{
 			{Name: "type", Says: "Type of receiver", Known: words(receiver.Types()),
-				Has: func(r *fsm.Receiver, key string) bool { return string(r.Type) == key }},
-			listing.YesNo("enabled", "Only enabled or only disabled receivers", func(r *fsm.Receiver) bool { return r.Enabled }),
+				Has: func(r *alerting.Receiver, key string) bool { return string(r.Type) == key }},
+			listing.YesNo("enabled", "Only enabled or only disabled receivers", func(r *alerting.Receiver) bool { return r.Enabled }),
 		},
-		orders: []listing.Order[fsm.Receiver]{
-			listing.ByName("name", func(r *fsm.Receiver) string { return r.Name }),
+		orders: []listing.Order[alerting.Receiver]{
+			listing.ByName("name", func(r *alerting.Receiver) string { return r.Name }),
 			listing.ByCreation("", receiverMeta),
 			listing.ByChange(receiverMeta),
 		},
 		routes: []route{
-			post("/v1/receivers", fsm.ClusterWrite, "createReceiver", "Create a receiver, after sending it a test message", create("/v1/receivers/", createReceiver), untested),
-			get("/v1/receivers/{receiver}", fsm.ClusterRead, "getReceiver", "Get a receiver", read(getReceiver)),
-			patch("/v1/receivers/{receiver}", fsm.ClusterWrite, "updateReceiver", "Update a receiver, after sending a test message to a new address", take(updateReceiver)).with(untested),
-			del("/v1/receivers/{receiver}", fsm.ClusterWrite, "removeReceiver", "Delete a receiver", do(removeReceiver)),
-			post("/v1/receivers/{receiver}/test", fsm.ClusterWrite, "testReceiver", "Send a test message to a receiver", do(testReceiver)),
+			post("/v1/receivers", access.ClusterWrite, "createReceiver", "Create a receiver, after sending it a test message", create("/v1/receivers/", createReceiver), untested),
+			get("/v1/receivers/{receiver}", access.ClusterRead, "getReceiver", "Get a receiver", read(getReceiver)),
+			patch("/v1/receivers/{receiver}", access.ClusterWrite, "updateReceiver", "Update a receiver, after sending a test message to a new address", take(updateReceiver)).with(untested),
+			del("/v1/receivers/{receiver}", access.ClusterWrite, "removeReceiver", "Delete a receiver", do(removeReceiver)),
+			post("/v1/receivers/{receiver}/test", access.ClusterWrite, "testReceiver", "Send a test message to a receiver", do(testReceiver)),
 		},
 	}
 }
 
-func showReceiver(_ *API, _ *fsm.View, r *fsm.Receiver) Receiver {
+func showReceiver(_ *API, _ *fsm.View, r *alerting.Receiver) Receiver {
 	return Receiver{Meta: metaOf(&r.Meta), Name: r.Name, Enabled: r.Enabled, Type: string(r.Type), To: some(r.To), URL: r.Place, ReceiverRule: showReceiverRule(&r.Rule)}
 }
 
@@ -186,7 +189,7 @@ func createReceiver(c *call, in *ReceiverInput) (Receiver, error) {
 		rule.Zone = "UTC"
 	}
 	in.To = notify.Addresses(in.To)
-	cmd := &fsm.PutReceiver{ID: pki.NewID(), New: true, Name: in.Name, Enabled: in.Enabled == nil || *in.Enabled, Type: receiver.Type(in.Type), To: in.To}
+	cmd := &notifycmd.PutReceiver{ID: pki.NewID(), New: true, Name: in.Name, Enabled: in.Enabled == nil || *in.Enabled, Type: receiver.Type(in.Type), To: in.To}
 	target := notify.Target{Type: cmd.Type, To: in.To, URL: in.URL}
 	if cmd.Type == receiver.Webhook {
 		target.Key = notify.NewKey()
@@ -209,7 +212,7 @@ func updateReceiver(c *call, in *ReceiverChange) (Receiver, error) {
 	if err != nil {
 		return Receiver{}, err
 	}
-	cmd := &fsm.PutReceiver{ID: id, IfIndex: index, Name: old.Name, Enabled: old.Enabled, Type: old.Type}
+	cmd := &notifycmd.PutReceiver{ID: id, IfIndex: index, Name: old.Name, Enabled: old.Enabled, Type: old.Type}
 	rule := showReceiverRule(&old.Rule)
 	assign(&cmd.Name, in.Name)
 	assign(&cmd.Enabled, in.Enabled)
@@ -235,7 +238,7 @@ func assign[T any](to, from *T) {
 
 // putReceiver checks and saves a receiver. If it is to be tested, it is saved only after a test
 // message has been delivered.
-func (c *call) putReceiver(cmd *fsm.PutReceiver, rule ReceiverRule, to notify.Target, test bool) (Receiver, error) {
+func (c *call) putReceiver(cmd *notifycmd.PutReceiver, rule ReceiverRule, to notify.Target, test bool) (Receiver, error) {
 	var stored []string
 	if old, ok := c.view.Receivers.Get(cmd.ID); ok {
 		stored = old.Rule.Alerts
@@ -325,7 +328,7 @@ func removeReceiver(c *call) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.apply(&fsm.RemoveReceiver{ID: id, IfIndex: index})
+	_, err = c.apply(&notifycmd.RemoveReceiver{ID: id, IfIndex: index})
 	return err
 }
 

@@ -8,13 +8,14 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
 	"bcm/notify"
 )
 
 // newNotifyWorld returns a world with notifications, and the addresses that got a test message.
 func newNotifyWorld(t *testing.T) (w *world, sent func() []string) {
 	w = newGrownWorld(t)
-	w.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	var got []string
 	w.api.Notify = func(_ context.Context, to notify.Target, m notify.Message) error {

@@ -2,7 +2,8 @@ package api
 
 import (
 	"bcm/api/copies"
-	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
 )
 
 // ReclaimInput selects the old copies to delete on a storage.
@@ -27,11 +28,11 @@ func reclaimNode(c *call, in *ReclaimInput) (Reclaimed, error) {
 		if !ok || !c.sees(r) {
 			return Reclaimed{}, invalid("repository", "no repository %q", in.Repository)
 		}
-		chosen = []*fsm.Repository{r}
+		chosen = []*catalog.Repository{r}
 	}
 
 	out := Reclaimed{Repositories: []string{}}
-	cmd := &fsm.ReleaseCopies{Storage: n.ID}
+	cmd := &catalogcmd.ReleaseCopies{Storage: n.ID}
 	for _, r := range chosen {
 		out.Repositories = append(out.Repositories, r.Name)
 		cmd.Repositories = append(cmd.Repositories, r.ID)

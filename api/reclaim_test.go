@@ -6,6 +6,10 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 	"bcm/fsm/usage"
 )
 
@@ -13,15 +17,15 @@ func reportUsage(t *testing.T, w *world, storage string, r usage.Report) {
 	t.Helper()
 
 	r.Repository, r.Blobs = "r1", 3
-	w.Must(t, "node:"+storage, &fsm.ReportUsage{Reports: []usage.Report{r}})
+	w.Must(t, "node:"+storage, &catalogcmd.ReportUsage{Reports: []usage.Report{r}})
 }
 
 // leaveOldCopy adds a full storage with an old copy that the cluster knows nothing about.
 func leaveOldCopy(t *testing.T, w *world) {
 	t.Helper()
 
-	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
-	w.Must(t, "node:s9", &fsm.ReportNode{ID: "s9", Understands: fsm.Version, Capacity: fsm.Capacity{Total: 100, Free: 4}})
+	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
+	w.Must(t, "node:s9", &gridcmd.ReportNode{ID: "s9", Understands: fsm.Version, Capacity: fsm.Capacity{Total: 100, Free: 4}})
 	reportUsage(t, w, "s9", usage.Report{Bytes: 62e6})
 	reportUsage(t, w, "n2", usage.Report{Bytes: 62e6})
 }
@@ -29,7 +33,7 @@ func leaveOldCopy(t *testing.T, w *world) {
 func spaceScenes() []scene {
 	quota := func(daily ...usage.Report) func(*testing.T, *world) {
 		return func(t *testing.T, w *world) {
-			w.Must(t, "user:admin", &fsm.UpdateRepository{ID: "r1", Quota: new(int64(600e3))})
+			w.Must(t, "user:admin", &catalogcmd.UpdateRepository{ID: "r1", Quota: new(int64(600e3))})
 			for i, r := range daily {
 				w.Tick(time.Duration(i) * 24 * time.Hour)
 				r.Refusal.At = w.view().At
@@ -39,7 +43,7 @@ func spaceScenes() []scene {
 	}
 	released := func(t *testing.T, w *world) {
 		leaveOldCopy(t, w)
-		w.Must(t, "user:admin", &fsm.ReleaseCopies{Storage: "s9", Repositories: []string{"r1"}})
+		w.Must(t, "user:admin", &catalogcmd.ReleaseCopies{Storage: "s9", Repositories: []string{"r1"}})
 
 		v := w.view()
 		countdown := usage.Countdown{Release: v.UsageOf("r1", "s9").Release, Until: v.At.Add(72 * time.Hour)}
@@ -51,8 +55,8 @@ func spaceScenes() []scene {
 		{"a full storage keeps an old copy", []string{"old_copies_kept", "storage_nearly_full"}, leaveOldCopy},
 		{"a full storage will delete an old copy", []string{"storage_nearly_full"}, released},
 		{"the state is older than a move", []string{"data_moved"}, func(t *testing.T, w *world) {
-			w.Must(t, "user:admin", &fsm.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
-			w.Must(t, "node:n2", &fsm.ReportUsage{Reports: []usage.Report{{Repository: "r1", Purged: fsm.Fence{Index: 900}}}})
+			w.Must(t, "user:admin", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+			w.Must(t, "node:n2", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r1", Purged: fsm.Fence{Index: 900}}}})
 		}},
 		{"a quota is exceeded", full, quota(usage.Report{Bytes: 550e3, Deleted: 100e3})},
 		{"a blob did not fit", full, quota(usage.Report{Bytes: 4e3, Refusal: usage.Refusal{Quota: 600e3}})},
@@ -63,7 +67,7 @@ func spaceScenes() []scene {
 
 func TestReclaim(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	leaveOldCopy(t, w)
 

@@ -5,13 +5,15 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
 )
 
 func TestListsKeepNamesOfRemovedObjects(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Understands: fsm.Version})
+	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	w.Must(t, "node:n1", &fsm.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 
 	type names struct{ Task, Client, Node string }
 	node, _ := w.view().Nodes.Get("n1")
@@ -28,14 +30,14 @@ func TestListsKeepNamesOfRemovedObjects(t *testing.T) {
 	}
 
 	w.want(t, 204, "DELETE", "/v1/tasks/files", "")
-	w.Must(t, "user:admin", &fsm.RemoveNode{ID: "n1", Force: true})
+	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "n1", Force: true})
 	check("without task and node")
 
 	w.want(t, 201, "POST", "/v1/tasks", `{"name":"files","client":"c1","source":{"paths":["/srv"]}}`)
 	check("with a new task of that name")
 
 	w.want(t, 204, "DELETE", "/v1/tasks/files", "")
-	w.Must(t, "user:admin", &fsm.DeleteBackup{ID: "b1", Job: "f1"}, &fsm.DeleteBackup{ID: "b2", Job: "f2"})
+	w.Must(t, "user:admin", &catalogcmd.DeleteBackup{ID: "b1", Job: "f1"}, &catalogcmd.DeleteBackup{ID: "b2", Job: "f2"})
 	w.want(t, 204, "DELETE", "/v1/clients/c1", "")
 	check("without the client")
 }

@@ -9,6 +9,10 @@ import (
 	"bcm/api/naming"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/jobcmd"
 )
 
 // Repository stores the backups of one or more clients on storage nodes. It has one encryption
@@ -34,11 +38,11 @@ type RepositoryChange struct {
 	Quota *int64  `json:"quota,omitempty"`
 }
 
-func repositoryTable(v *fsm.View) fsm.Table[fsm.Repository] { return v.Repositories }
-func repositoryMeta(r *fsm.Repository) *fsm.Meta            { return &r.Meta }
-func repositoryID(r *fsm.Repository) string                 { return r.ID }
+func repositoryTable(v *fsm.View) fsm.Table[catalog.Repository] { return v.Repositories }
+func repositoryMeta(r *catalog.Repository) *fsm.Meta            { return &r.Meta }
+func repositoryID(r *catalog.Repository) string                 { return r.ID }
 
-func showRepository(_ *API, v *fsm.View, r *fsm.Repository) Repository {
+func showRepository(_ *API, v *fsm.View, r *catalog.Repository) Repository {
 	out := Repository{Meta: metaOf(&r.Meta), Name: r.Name, Quota: r.Quota, Storages: naming.Nodes(v, r.Storages),
 		Clients: []string{}, Filled: r.Filled, Copies: []copies.Copy{}, Origin: originOf(v, r.ID)}
 	out.Used, out.QuotaFullIn, out.OldCopies = copies.Used(v, r), copies.QuotaFullIn(v, r), copies.OldOf(v, r)
@@ -52,29 +56,29 @@ func showRepository(_ *API, v *fsm.View, r *fsm.Repository) Repository {
 }
 
 // repositoryNoun defines repositories.
-func repositoryNoun() noun[fsm.Repository, Repository] {
-	return noun[fsm.Repository, Repository]{
-		name: "repositories", right: fsm.DataRead, id: "listRepositories", says: "List repositories", streams: true,
+func repositoryNoun() noun[catalog.Repository, Repository] {
+	return noun[catalog.Repository, Repository]{
+		name: "repositories", right: access.DataRead, id: "listRepositories", says: "List repositories", streams: true,
 		table:   repositoryTable,
 		meta:    repositoryMeta,
 		show:    showRepository,
 		veil:    veilRepository,
 		sort:    "name",
 		foreign: foreign.All(fsm.ServerDatastore, foreign.Repository),
-		filters: []listing.Filter[fsm.Repository]{
+		filters: []listing.Filter[catalog.Repository]{
 			byOrigin(repositoryMeta),
-			ofNode("storage", func(r *fsm.Repository, key string) bool { return slices.Contains(r.Storages, key) }),
+			ofNode("storage", func(r *catalog.Repository, key string) bool { return slices.Contains(r.Storages, key) }),
 		},
-		orders: []listing.Order[fsm.Repository]{
-			listing.ByLabel("name", func(r *fsm.Repository) string { return r.Name }),
-			listing.ByNumber("quota", func(r *fsm.Repository) int64 { return r.Quota }),
+		orders: []listing.Order[catalog.Repository]{
+			listing.ByLabel("name", func(r *catalog.Repository) string { return r.Name }),
+			listing.ByNumber("quota", func(r *catalog.Repository) int64 { return r.Quota }),
 			listing.ByFigure("used", copies.Used),
 			listing.ByCreation("", repositoryMeta),
 			listing.ByChange(repositoryMeta),
 		},
-		texts: func(v *fsm.View, q string) func(r *fsm.Repository) bool {
+		texts: func(v *fsm.View, q string) func(r *catalog.Repository) bool {
 			nodes := naming.NodesLike(v, q)
-			return func(r *fsm.Repository) bool {
+			return func(r *catalog.Repository) bool {
 				for _, id := range r.Storages {
 					if nodes[id] {
 						return true
@@ -84,17 +88,17 @@ func repositoryNoun() noun[fsm.Repository, Repository] {
 			}
 		},
 		routes: []route{
-			get("/v1/repositories/{repository}", fsm.DataRead, "getRepository", "Get a repository", read(getRepository)),
-			patch("/v1/repositories/{repository}", fsm.DataWrite, "updateRepository", "Update a repository", take(updateRepository)),
-			post("/v1/repositories/{repository}/verify", fsm.BackupsRun, "verifyRepository", "Verify all backups in a repository", beginMaybe("/v1/verifications/", verifyRepository)),
-			post("/v1/repositories/{repository}/scrub", fsm.DataWrite, "scrubRepository", "Scrub a storage's copy of a repository", beginMaybe("/v1/jobs/", scrubRepository)),
-			post("/v1/repositories/{repository}/copy", fsm.DataWrite, "copyRepository", "Copy a repository to another storage", beginMaybe("/v1/jobs/", copyRepository)),
+			get("/v1/repositories/{repository}", access.DataRead, "getRepository", "Get a repository", read(getRepository)),
+			patch("/v1/repositories/{repository}", access.DataWrite, "updateRepository", "Update a repository", take(updateRepository)),
+			post("/v1/repositories/{repository}/verify", access.BackupsRun, "verifyRepository", "Verify all backups in a repository", beginMaybe("/v1/verifications/", verifyRepository)),
+			post("/v1/repositories/{repository}/scrub", access.DataWrite, "scrubRepository", "Scrub a storage's copy of a repository", beginMaybe("/v1/jobs/", scrubRepository)),
+			post("/v1/repositories/{repository}/copy", access.DataWrite, "copyRepository", "Copy a repository to another storage", beginMaybe("/v1/jobs/", copyRepository)),
 		},
 	}
 }
 
 // veilRepository removes the clients that access lists hide from the user.
-func veilRepository(c *call, r *fsm.Repository, shown *Repository) {
+func veilRepository(c *call, r *catalog.Repository, shown *Repository) {
 	shown.Clients = []string{}
 	for client := range c.view.Clients.By("repository", r.ID) {
 		if c.sees(client) {
@@ -103,7 +107,7 @@ func veilRepository(c *call, r *fsm.Repository, shown *Repository) {
 	}
 }
 
-func (c *call) showRepository(r *fsm.Repository) Repository {
+func (c *call) showRepository(r *catalog.Repository) Repository {
 	return shownTo(c, r, showRepository, veilRepository)
 }
 
@@ -123,7 +127,7 @@ func updateRepository(c *call, in *RepositoryChange) (Repository, error) {
 	if err != nil {
 		return Repository{}, err
 	}
-	r, err := applied(c, &fsm.UpdateRepository{ID: id, IfIndex: index, Name: in.Name, Quota: in.Quota}, "repository", repositoryTable)
+	r, err := applied(c, &catalogcmd.UpdateRepository{ID: id, IfIndex: index, Name: in.Name, Quota: in.Quota}, "repository", repositoryTable)
 	if err != nil {
 		return Repository{}, err
 	}
@@ -152,7 +156,7 @@ func scrubRepository(c *call, in *ScrubInput) (Job, error) {
 	if storage == "" && len(r.Storages) > 0 {
 		storage = r.Storages[0]
 	}
-	return c.jobMade(&fsm.CreateJob{ID: pki.NewID(), Kind: fsm.ScrubJob, Repository: r.ID, Node: storage, GiveUp: in.GiveUp})
+	return c.jobMade(&jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.ScrubJob, Repository: r.ID, Node: storage, GiveUp: in.GiveUp})
 }
 
 func copyRepository(c *call, in *CopyInput) (Job, error) {
@@ -172,12 +176,12 @@ func copyRepository(c *call, in *CopyInput) (Job, error) {
 	if from == "" && len(r.Storages) > 0 {
 		from = r.Storages[0]
 	}
-	job := &fsm.CreateJob{ID: pki.NewID(), Kind: fsm.CopyJob, Repository: r.ID, Node: to, Storage: from}
+	job := &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.CopyJob, Repository: r.ID, Node: to, Storage: from}
 	if n, ok := c.view.Nodes.Find(to); ok && len(r.Storages) > 0 && n.ID == r.Storages[0] {
 		job.Repair = true // the primary copy only gets back the blobs that it has lost
 	}
 	if in.Trim {
-		job.Trim = fsm.TrimAll
+		job.Trim = catalog.TrimAll
 	}
 	return c.jobMade(job)
 }

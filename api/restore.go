@@ -5,7 +5,9 @@ import (
 
 	"bcm/api/model"
 	"bcm/cluster/pki"
-	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/options"
 	"bcm/fsm/placement"
 )
@@ -13,7 +15,7 @@ import (
 // Change counts the files that a restore treated in the same way.
 type Change = model.Change
 
-func (out *Job) showRestore(j *fsm.Job) {
+func (out *Job) showRestore(j *catalog.Job) {
 	r := &j.Restore
 	out.Path, out.Target, out.Origin, out.Overwrite, out.DryRun, out.Owners = r.Path, r.Target, r.Origin, string(r.Overwrite), r.DryRun, string(r.Owners)
 	out.Exact, out.Note = r.Exact, model.RestoreNote(r)
@@ -26,13 +28,13 @@ func (out *Job) showRestore(j *fsm.Job) {
 }
 
 // restoreNoun defines restores.
-func restoreNoun() noun[fsm.Job, Job] {
-	n := jobsOf(fsm.RestoreJob)
+func restoreNoun() noun[catalog.Job, Job] {
+	n := jobsOf(catalog.RestoreJob)
 	n.name, n.id, n.says = "restores", "listRestores", "List restores"
 	n.routes = []route{
-		post("/v1/backups/{backup}/restore", fsm.BackupsRestore, "restoreBackup", "Restore a backup", begin("/v1/restores/", restoreBackup)),
-		get("/v1/restores/{job}", fsm.BackupsRead, "getRestore", "Get a restore", read(getJob(fsm.RestoreJob))),
-		post("/v1/restores/{job}/cancel", fsm.BackupsRestore, "cancelRestore", "Cancel a restore", read(cancelJob(fsm.RestoreJob))),
+		post("/v1/backups/{backup}/restore", access.BackupsRestore, "restoreBackup", "Restore a backup", begin("/v1/restores/", restoreBackup)),
+		get("/v1/restores/{job}", access.BackupsRead, "getRestore", "Get a restore", read(getJob(catalog.RestoreJob))),
+		post("/v1/restores/{job}/cancel", access.BackupsRestore, "cancelRestore", "Cancel a restore", read(cancelJob(catalog.RestoreJob))),
 	}
 	return n
 }
@@ -56,7 +58,7 @@ func restoreBackup(c *call, in *model.RestoreInput) (Job, error) {
 			return Job{}, err
 		}
 	}
-	return c.jobMade(&fsm.CreateJob{ID: pki.NewID(), Kind: fsm.RestoreJob, Backup: b.ID, Node: in.Node, Restore: r})
+	return c.jobMade(&jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.RestoreJob, Backup: b.ID, Node: in.Node, Restore: r})
 }
 
 // chosen checks several paths within a backup, and returns their common folder and the paths

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
 )
 
 func TestRestoreOfSeveralPaths(t *testing.T) {
@@ -37,7 +38,7 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 // Restores from backups and those from repositories can find owners by name.
 func TestRestoreOwners(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	for path, what := range map[string]string{"/v1/backups/b1/restore": "", "/v1/repositories/c1/restore": `"snapshot":"snap-0",`} {
 		body := func(owners string) string {
@@ -82,7 +83,7 @@ func TestBadRestores(t *testing.T) {
 func TestExactRestoresAndLongPaths(t *testing.T) {
 	const route = "/v1/backups/b1/restore"
 	w := newGrownWorld(t)
-	w.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
 	got := w.want(t, 202, "POST", route, `{"origin":true,"exact":true}`)
@@ -93,6 +94,6 @@ func TestExactRestoresAndLongPaths(t *testing.T) {
 	w.want(t, 422, "POST", route, `{"node":"backup-1","target":"/srv/..","exact":true}`)
 	w.want(t, 202, "POST", route, `{"origin":true,"path":"`+strings.Repeat("/long", 1100)+`"}`)
 
-	w.Must(t, "node:n1", &fsm.ReportNode{ID: "n1", Version: "old", Understands: 5})
+	w.Must(t, "node:n1", &gridcmd.ReportNode{ID: "n1", Version: "old", Understands: 5})
 	w.want(t, 409, "POST", route, `{"origin":true,"exact":true}`)
 }

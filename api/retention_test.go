@@ -4,13 +4,14 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
 )
 
 // The preview shows which backups a retention policy keeps and why, for the task's own policy
 // or another. It changes nothing.
 func TestPreviewRetention(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Must(t, "node:n1", &fsm.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2"}})
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2"}})
 	rows := rowsOf(w.State.Now())
 	preview := func(body string) (kept, gone float64, reasons []any) {
 		t.Helper()

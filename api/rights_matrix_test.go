@@ -12,7 +12,8 @@ import (
 	"testing"
 
 	"bcm/api/apitest"
-	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
 	"bcm/notify"
 )
 
@@ -20,23 +21,23 @@ import (
 type identity struct {
 	name   string
 	header string // Authorization; "" for an anonymous caller
-	access fsm.Access
+	access access.Access
 }
 
 // matrix sends each request in the name of many identities, always to the same state.
 type matrix struct {
 	*world
-	everybody []identity             // anonymous, without groups, each predefined group and each single right
-	allBut    map[fsm.Right]identity // they have all other rights
-	exact     map[string]identity    // by the only rights that they have
-	users     int                    // that it has created
-	calls     int                    // to receivers of notifications and SEP sesam servers
+	everybody []identity                // anonymous, without groups, each predefined group and each single right
+	allBut    map[access.Right]identity // they have all other rights
+	exact     map[string]identity       // by the only rights that they have
+	users     int                       // that it has created
+	calls     int                       // to receivers of notifications and SEP sesam servers
 }
 
 func newMatrix(t *testing.T) *matrix {
 	t.Helper()
 
-	m := &matrix{world: newGoldenWorld(t), allBut: make(map[fsm.Right]identity), exact: make(map[string]identity)}
+	m := &matrix{world: newGoldenWorld(t), allBut: make(map[access.Right]identity), exact: make(map[string]identity)}
 	m.api.Notify = func(context.Context, notify.Target, notify.Message) error {
 		m.calls++
 		return nil
@@ -49,10 +50,10 @@ func newMatrix(t *testing.T) *matrix {
 		}
 	}
 
-	for _, right := range fsm.Rights() {
-		others := slices.DeleteFunc(fsm.Rights(), func(r fsm.Right) bool { return r == right })
+	for _, right := range access.Rights() {
+		others := slices.DeleteFunc(access.Rights(), func(r access.Right) bool { return r == right })
 		m.allBut[right] = m.holder(t, "all but "+string(right), others)
-		m.everybody = append(m.everybody, m.holder(t, "only "+string(right), []fsm.Right{right}))
+		m.everybody = append(m.everybody, m.holder(t, "only "+string(right), []access.Right{right}))
 	}
 
 	return m
@@ -64,24 +65,24 @@ func (m *matrix) member(t *testing.T, name string, groups ...string) identity {
 
 	m.users++
 	id := fmt.Sprint("caller-", m.users)
-	m.Must(t, "system:test", &fsm.CreateUser{ID: id, Name: id, Groups: groups, Password: apitest.AdminHash()})
+	m.Must(t, "system:test", &accesscmd.CreateUser{ID: id, Name: id, Groups: groups, Password: apitest.AdminHash()})
 	u, _ := m.view().Users.Get(id)
 
 	return identity{name: name, header: "Bearer " + m.speaksFor(t, id), access: m.view().Access(u)}
 }
 
 // holder creates a user with rights. The user has the highest rank, so that only the rights decide.
-func (m *matrix) holder(t *testing.T, name string, rights []fsm.Right) identity {
+func (m *matrix) holder(t *testing.T, name string, rights []access.Right) identity {
 	t.Helper()
 
 	id := fmt.Sprint("rights-", m.users)
-	m.Must(t, "user:admin", &fsm.CreateGroup{ID: id, Name: id, Rights: rights, Rank: 100})
+	m.Must(t, "user:admin", &accesscmd.CreateGroup{ID: id, Name: id, Rights: rights, Rank: 100})
 
 	return m.member(t, name, id)
 }
 
 // exactly returns a user who has these rights and no others.
-func (m *matrix) exactly(t *testing.T, rights []fsm.Right) identity {
+func (m *matrix) exactly(t *testing.T, rights []access.Right) identity {
 	t.Helper()
 
 	name := fmt.Sprint("exactly ", rights)
@@ -117,7 +118,7 @@ func (m *matrix) send(t *testing.T, who identity, q asked) (rec *httptest.Respon
 }
 
 // checkRefused checks that a request is refused with one of the missing rights, and has no effect.
-func (m *matrix) checkRefused(t *testing.T, who identity, q asked, missing []fsm.Right) {
+func (m *matrix) checkRefused(t *testing.T, who identity, q asked, missing []access.Right) {
 	t.Helper()
 
 	rec, effects := m.send(t, who, q)
@@ -125,11 +126,11 @@ func (m *matrix) checkRefused(t *testing.T, who identity, q asked, missing []fsm
 		t.Errorf("%s: got the effects %q, want none without %v", who.name, effects, missing)
 	}
 
-	named := slices.ContainsFunc(missing, func(r fsm.Right) bool {
+	named := slices.ContainsFunc(missing, func(r access.Right) bool {
 		return strings.Contains(rec.Body.String(), "the right "+string(r))
 	})
 
-	onlyReads := !slices.ContainsFunc(missing, func(r fsm.Right) bool { return !strings.HasSuffix(string(r), ":read") })
+	onlyReads := !slices.ContainsFunc(missing, func(r access.Right) bool { return !strings.HasSuffix(string(r), ":read") })
 
 	switch {
 	case rec.Code == http.StatusNotFound && onlyReads && q.id == "silenceAlert": // the caller can't see the alert
@@ -142,7 +143,7 @@ func (m *matrix) checkRefused(t *testing.T, who identity, q asked, missing []fsm
 
 // check shows that a request needs each of the rights and no other, and returns the status that
 // callers with these rights get. It leaves the state as it was.
-func (m *matrix) check(t *testing.T, q asked, needs []fsm.Right) (status int) {
+func (m *matrix) check(t *testing.T, q asked, needs []access.Right) (status int) {
 	t.Helper()
 
 	callers := append(slices.Clone(m.everybody), m.exactly(t, needs))
@@ -186,9 +187,9 @@ func TestRightsOfOrdinaryRequests(t *testing.T) {
 	listed, more := rightsOfOperations(), furtherRights(m.view())
 
 	for _, q := range goldenRequests() {
-		if right, ok := listed[q.id]; ok && right != fsm.Self {
+		if right, ok := listed[q.id]; ok && right != access.Self {
 			t.Run(q.id, func(t *testing.T) {
-				got := m.check(t, q, append([]fsm.Right{right}, more[q.id]...))
+				got := m.check(t, q, append([]access.Right{right}, more[q.id]...))
 				if got >= 300 && !slices.ContainsFunc(backupWays(), func(w way) bool { return w.id == q.id }) {
 					t.Errorf("got status %d, want a success here or in a way", got)
 				}
@@ -241,7 +242,7 @@ func TestRightsOfAllRoutes(t *testing.T) {
 		t.Run(r.ID, func(t *testing.T) {
 			for _, who := range m.everybody {
 				if r.Right != Anyone && !who.access.May(r.Right) {
-					m.checkRefused(t, who, q, []fsm.Right{r.Right})
+					m.checkRefused(t, who, q, []access.Right{r.Right})
 				}
 			}
 		})
@@ -255,7 +256,7 @@ func TestRightsCoverAllRoutes(t *testing.T) {
 
 	tried := make(map[string]bool)
 	for _, q := range goldenRequests() {
-		tried[q.id] = listed[q.id] != fsm.Self
+		tried[q.id] = listed[q.id] != access.Self
 	}
 	for _, way := range allWays(t, w.view()) {
 		tried[way.id] = true
@@ -267,7 +268,7 @@ func TestRightsCoverAllRoutes(t *testing.T) {
 		switch {
 		case r.Method == http.MethodGet:
 		case slices.Contains(operationsWithoutRights(), r.ID):
-			if r.Right != Anyone && r.Right != fsm.Self {
+			if r.Right != Anyone && r.Right != access.Self {
 				t.Errorf("%s: got the right %s, want none; move it to rightsOfOperations", r.ID, r.Right)
 			}
 		case !ok || right != r.Right:

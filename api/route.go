@@ -16,7 +16,7 @@ import (
 	"bcm/api/openapi"
 	"bcm/api/problem"
 	"bcm/api/proxy"
-	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 // route is one entry of the table of routes.
@@ -30,36 +30,36 @@ type route struct {
 // param is a query parameter; see [openapi.Param].
 type param struct{ Name, Kind, Says string }
 
-func newRoute(method, path string, right fsm.Right, id, says string, bind func(*API, route), params []param) route {
+func newRoute(method, path string, right access.Right, id, says string, bind func(*API, route), params []param) route {
 	r := route{Route: openapi.Route{Method: method, Path: path, Right: right, ID: id, Says: says}, bind: bind}
 	return r.with(params...)
 }
 
 // These functions return a route for one HTTP method.
 
-func get(path string, right fsm.Right, id, says string, bind func(*API, route), params ...param) route {
+func get(path string, right access.Right, id, says string, bind func(*API, route), params ...param) route {
 	return newRoute(http.MethodGet, path, right, id, says, bind, params)
 }
 
-func post(path string, right fsm.Right, id, says string, bind func(*API, route), params ...param) route {
+func post(path string, right access.Right, id, says string, bind func(*API, route), params ...param) route {
 	return newRoute(http.MethodPost, path, right, id, says, bind, params)
 }
 
-func put(path string, right fsm.Right, id, says string, bind func(*API, route)) route {
+func put(path string, right access.Right, id, says string, bind func(*API, route)) route {
 	return newRoute(http.MethodPut, path, right, id, says, bind, nil)
 }
 
-func patch(path string, right fsm.Right, id, says string, bind func(*API, route)) route {
+func patch(path string, right access.Right, id, says string, bind func(*API, route)) route {
 	return newRoute(http.MethodPatch, path, right, id, says, bind, nil)
 }
 
-func del(path string, right fsm.Right, id, says string, bind func(*API, route), params ...param) route {
+func del(path string, right access.Right, id, says string, bind func(*API, route), params ...param) route {
 	return newRoute(http.MethodDelete, path, right, id, says, bind, params)
 }
 
 // forwarded returns a route that forwards all methods to a SEP sesam server, with their query and
 // body. Its path ends in {path}, which matches all paths below.
-func forwarded(path string, right fsm.Right, id, says string, bind func(*API, route)) route {
+func forwarded(path string, right access.Right, id, says string, bind func(*API, route)) route {
 	return newRoute(openapi.AnyMethod, path, right, id, says, bind, nil).streaming()
 }
 

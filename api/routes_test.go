@@ -10,13 +10,16 @@ import (
 	"bcm/api/proxy"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/tokencmd"
 )
 
 // Every route that the router serves is in the table and needs a right.
 func TestEveryRouteHasARight(t *testing.T) {
 	w := newWorld(t)
-	known := append(fsm.Rights(), fsm.Self, Anyone)
-	rights := make(map[string]fsm.Right)
+	known := append(access.Rights(), access.Self, Anyone)
+	rights := make(map[string]access.Right)
 	ids := make(map[string]bool)
 	for _, r := range w.api.table {
 		methods := r.methods()
@@ -83,10 +86,10 @@ func strangers(t *testing.T, w *world) []stranger {
 	t.Helper()
 	ended, revoked := pki.NewBearer(pki.BearerAPI), pki.NewBearer(pki.BearerAPI)
 	w.Must(t, "system:test",
-		&fsm.CreateToken{ID: "ended", Kind: fsm.APIToken, Hash: pki.HashSecret(ended), User: "u-ada", TTL: time.Minute},
-		&fsm.CreateToken{ID: "revoked", Kind: fsm.APIToken, Hash: pki.HashSecret(revoked), User: "u-ada"},
-		&fsm.RevokeToken{ID: "revoked"},
-		&fsm.CreateUser{ID: "u-nil", Name: "nil", Password: adminHash()})
+		&tokencmd.CreateToken{ID: "ended", Kind: access.APIToken, Hash: pki.HashSecret(ended), User: "u-ada", TTL: time.Minute},
+		&tokencmd.CreateToken{ID: "revoked", Kind: access.APIToken, Hash: pki.HashSecret(revoked), User: "u-ada"},
+		&tokencmd.RevokeToken{ID: "revoked"},
+		&accesscmd.CreateUser{ID: "u-nil", Name: "nil", Password: adminHash()})
 	all := []stranger{
 		{"without a token", "", 401, fsm.Unauthorized},
 		{"with an unknown token", pki.NewBearer(pki.BearerAPI), 401, fsm.Unauthorized},
@@ -108,7 +111,7 @@ func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 	for _, r := range w.api.table {
 		path := strings.NewReplacer("{backup}", "b1", "{node}", "n1", "{user}", "ada", "{client}", "c1", "{task}", "files").Replace(r.Path)
 		for _, s := range unwanted {
-			if r.Right == Anyone || r.Right == fsm.Self && s.status == 403 {
+			if r.Right == Anyone || r.Right == access.Self && s.status == 403 {
 				continue
 			}
 			authorization := ""
@@ -136,11 +139,11 @@ func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 // The right of a route is sufficient: a user with only this right gets through.
 func TestRightOfRouteIsSufficient(t *testing.T) {
 	w := newGrownWorld(t)
-	tokens := make(map[fsm.Right]string)
-	for i, right := range fsm.Rights() {
+	tokens := make(map[access.Right]string)
+	for i, right := range access.Rights() {
 		name := "only-" + strings.ReplaceAll(string(right), ":", "-")
-		w.Must(t, "user:admin", &fsm.CreateGroup{ID: name, Name: name, Rights: []fsm.Right{right}, Rank: i},
-			&fsm.CreateUser{ID: name, Name: name, Groups: []string{name}, Password: adminHash()})
+		w.Must(t, "user:admin", &accesscmd.CreateGroup{ID: name, Name: name, Rights: []access.Right{right}, Rank: i},
+			&accesscmd.CreateUser{ID: name, Name: name, Groups: []string{name}, Password: adminHash()})
 		tokens[right] = w.speaksFor(t, name)
 	}
 	for _, r := range w.api.table {

@@ -10,6 +10,11 @@ import (
 	"bcm/api/timetable"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 )
 
 // Schedule says when tasks run.
@@ -75,11 +80,11 @@ type ScheduleChange struct {
 	PausedUntil *time.Time `json:"paused_until,omitempty" doc:"When a pause ends automatically; if absent, it lasts until paused is set to false"`
 }
 
-func scheduleTable(v *fsm.View) fsm.Table[fsm.Schedule] { return v.Schedules }
-func scheduleMeta(s *fsm.Schedule) *fsm.Meta            { return &s.Meta }
-func scheduleID(s *fsm.Schedule) string                 { return s.ID }
+func scheduleTable(v *fsm.View) fsm.Table[catalog.Schedule] { return v.Schedules }
+func scheduleMeta(s *catalog.Schedule) *fsm.Meta            { return &s.Meta }
+func scheduleID(s *catalog.Schedule) string                 { return s.ID }
 
-func showSchedule(a *API, v *fsm.View, s *fsm.Schedule) Schedule {
+func showSchedule(a *API, v *fsm.View, s *catalog.Schedule) Schedule {
 	out := Schedule{Meta: metaOf(&s.Meta), Name: s.Name, Cron: s.Cron, Zone: s.Zone, Missed: string(s.Missed),
 		Enabled: s.Enabled, Tasks: v.Tasks.Count("schedule", s.ID) + len(startedThere(v, s)), NextAt: timetable.Next(s, a.Now()),
 		Origin: originOf(v, s.ID), Calendar: []Rule{}, Window: model.Span(s.Window), Jitter: model.Span(s.Jitter), Paused: s.PausedAt(fsm.At(a.Now()))}
@@ -94,49 +99,49 @@ func showSchedule(a *API, v *fsm.View, s *fsm.Schedule) Schedule {
 
 // startedThere returns the tasks that a schedule of a SEP sesam server starts, or none for a
 // schedule of the cluster.
-func startedThere(v *fsm.View, s *fsm.Schedule) []*fsm.RemoteObject {
+func startedThere(v *fsm.View, s *catalog.Schedule) []*sesamstate.RemoteObject {
 	there, ok := v.RemoteObjects.Get(s.ID)
 	if !ok {
 		return nil
 	}
-	return slices.DeleteFunc(v.RemoteObjectsOf(there.Server, fsm.ServerTask), func(task *fsm.RemoteObject) bool { return !slices.Contains(task.Schedules, there.Name) })
+	return slices.DeleteFunc(sesamsync.RemoteObjectsOf(v.Tables, there.Server, fsm.ServerTask), func(task *sesamstate.RemoteObject) bool { return !slices.Contains(task.Schedules, there.Name) })
 }
 
 // scheduleNoun defines schedules.
-func scheduleNoun() noun[fsm.Schedule, Schedule] {
-	return noun[fsm.Schedule, Schedule]{
-		name: "schedules", right: fsm.DataRead, id: "listSchedules", says: "List schedules", streams: true,
+func scheduleNoun() noun[catalog.Schedule, Schedule] {
+	return noun[catalog.Schedule, Schedule]{
+		name: "schedules", right: access.DataRead, id: "listSchedules", says: "List schedules", streams: true,
 		table:   scheduleTable,
 		meta:    scheduleMeta,
 		show:    showSchedule,
 		foreign: foreign.All(fsm.ServerSchedule, foreign.Schedule),
 		veil:    veilSchedule,
 		sort:    "name",
-		filters: []listing.Filter[fsm.Schedule]{
+		filters: []listing.Filter[catalog.Schedule]{
 			byOrigin(scheduleMeta),
-			listing.YesNo("enabled", "Only enabled or only disabled schedules", func(s *fsm.Schedule) bool { return s.Enabled }),
+			listing.YesNo("enabled", "Only enabled or only disabled schedules", func(s *catalog.Schedule) bool { return s.Enabled }),
 		},
-		orders: []listing.Order[fsm.Schedule]{
-			listing.ByName("name", func(s *fsm.Schedule) string { return s.Name }),
-			listing.ByName("cron", func(s *fsm.Schedule) string { return s.Cron }),
-			listing.ByName("zone", func(s *fsm.Schedule) string { return s.Zone }),
-			listing.ByNumber("enabled", func(s *fsm.Schedule) int64 { return bit(s.Enabled) }),
+		orders: []listing.Order[catalog.Schedule]{
+			listing.ByName("name", func(s *catalog.Schedule) string { return s.Name }),
+			listing.ByName("cron", func(s *catalog.Schedule) string { return s.Cron }),
+			listing.ByName("zone", func(s *catalog.Schedule) string { return s.Zone }),
+			listing.ByNumber("enabled", func(s *catalog.Schedule) int64 { return bit(s.Enabled) }),
 			listing.ByCreation("", scheduleMeta),
 			listing.ByChange(scheduleMeta),
 		},
 		routes: []route{
-			post("/v1/schedules", fsm.DataWrite, "createSchedule", "Create a schedule", create("/v1/schedules/", createSchedule)),
-			get("/v1/schedules/{schedule}", fsm.DataRead, "getSchedule", "Get a schedule", read(getSchedule)),
-			patch("/v1/schedules/{schedule}", fsm.DataWrite, "updateSchedule", "Update a schedule", take(updateSchedule)),
-			del("/v1/schedules/{schedule}", fsm.DataWrite, "removeSchedule", "Delete an unused schedule", do(removeSchedule)),
-			get("/v1/schedules/{schedule}/next", fsm.DataRead, "nextSlots", "List the next run times of a schedule", read(nextSlots), slotCount()...),
-			post("/v1/schedules/preview", fsm.DataRead, "previewSchedule", "Preview the run times of a new schedule", take(previewSchedule), slotCount()...),
+			post("/v1/schedules", access.DataWrite, "createSchedule", "Create a schedule", create("/v1/schedules/", createSchedule)),
+			get("/v1/schedules/{schedule}", access.DataRead, "getSchedule", "Get a schedule", read(getSchedule)),
+			patch("/v1/schedules/{schedule}", access.DataWrite, "updateSchedule", "Update a schedule", take(updateSchedule)),
+			del("/v1/schedules/{schedule}", access.DataWrite, "removeSchedule", "Delete an unused schedule", do(removeSchedule)),
+			get("/v1/schedules/{schedule}/next", access.DataRead, "nextSlots", "List the next run times of a schedule", read(nextSlots), slotCount()...),
+			post("/v1/schedules/preview", access.DataRead, "previewSchedule", "Preview the run times of a new schedule", take(previewSchedule), slotCount()...),
 		},
 	}
 }
 
 // veilSchedule subtracts the tasks that access lists hide from the user.
-func veilSchedule(c *call, s *fsm.Schedule, shown *Schedule) {
+func veilSchedule(c *call, s *catalog.Schedule, shown *Schedule) {
 	for t := range c.view.Tasks.By("schedule", s.ID) {
 		shown.Tasks -= int(bit(!c.sees(t)))
 	}
@@ -166,7 +171,7 @@ func getSchedule(c *call) (Schedule, error) {
 
 // command returns the command that creates the schedule. It checks only what the state does
 // not check itself.
-func (in *ScheduleInput) command() (*fsm.CreateSchedule, error) {
+func (in *ScheduleInput) command() (*catalogcmd.CreateSchedule, error) {
 	if in.Cron != "" || len(in.Calendar) == 0 {
 		var err error
 		if in.Cron, err = timetable.ReadCron(in.Cron); err != nil {
@@ -184,8 +189,8 @@ func (in *ScheduleInput) command() (*fsm.CreateSchedule, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &fsm.CreateSchedule{ID: pki.NewID(), Name: in.Name, Cron: in.Cron, Calendar: rulesOf(in.Calendar), Zone: in.Zone,
-		Window: window, Jitter: jitter, Missed: fsm.Missed(in.Missed), Disabled: in.Enabled != nil && !*in.Enabled}, nil
+	return &catalogcmd.CreateSchedule{ID: pki.NewID(), Name: in.Name, Cron: in.Cron, Calendar: rulesOf(in.Calendar), Zone: in.Zone,
+		Window: window, Jitter: jitter, Missed: catalog.Missed(in.Missed), Disabled: in.Enabled != nil && !*in.Enabled}, nil
 }
 
 func createSchedule(c *call, in *ScheduleInput) (Schedule, error) {
@@ -197,8 +202,8 @@ func createSchedule(c *call, in *ScheduleInput) (Schedule, error) {
 }
 
 // command returns the command that changes the schedule.
-func (in *ScheduleChange) command() (*fsm.UpdateSchedule, error) {
-	cmd := &fsm.UpdateSchedule{Name: in.Name, Cron: in.Cron, Zone: in.Zone, Missed: cast[fsm.Missed](in.Missed),
+func (in *ScheduleChange) command() (*catalogcmd.UpdateSchedule, error) {
+	cmd := &catalogcmd.UpdateSchedule{Name: in.Name, Cron: in.Cron, Zone: in.Zone, Missed: cast[catalog.Missed](in.Missed),
 		Enabled: in.Enabled, Paused: in.Paused}
 	if in.Cron != nil && *in.Cron != "" {
 		expression, err := timetable.ReadCron(*in.Cron)
@@ -256,6 +261,6 @@ func removeSchedule(c *call) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.apply(&fsm.RemoveSchedule{ID: id, IfIndex: index})
+	_, err = c.apply(&catalogcmd.RemoveSchedule{ID: id, IfIndex: index})
 	return err
 }

@@ -12,6 +12,7 @@ import (
 
 	"bcm/api/backend"
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
 )
 
 func TestMetrics(t *testing.T) {
@@ -25,7 +26,7 @@ func TestMetrics(t *testing.T) {
 			t.Errorf("the first metrics lack %s", line)
 		}
 	}
-	w.Must(t, "node:n1", &fsm.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "disk"}})
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "disk"}})
 	page := w.ask(t, "GET", "/metrics", "").Body.String()
 	for _, line := range []string{
 		`bcm_build_info{`,

@@ -9,6 +9,11 @@ import (
 	"bcm/api/proxy"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
 )
 
 // SesamServer has the fields that only nodes with a SEP sesam server have.
@@ -82,17 +87,17 @@ func showServer(v *fsm.View, id string) (*string, *SesamServer) {
 // serverArea defines what SEP sesam servers have beyond other nodes.
 func serverArea() area {
 	return area{
-		post("/v1/nodes", fsm.NodesWrite, "addNode", "Add a SEP sesam server", create("/v1/nodes/", addNode)),
-		post("/v1/nodes/probe", fsm.NodesWrite, "probeServer", "Get the certificate that a SEP sesam server presents", take(probeServer)),
-		post("/v1/nodes/{node}/start", fsm.BackupsRun, "startTask", "Start a task on a SEP sesam server", begin("/v1/jobs/", startTask)),
+		post("/v1/nodes", access.NodesWrite, "addNode", "Add a SEP sesam server", create("/v1/nodes/", addNode)),
+		post("/v1/nodes/probe", access.NodesWrite, "probeServer", "Get the certificate that a SEP sesam server presents", take(probeServer)),
+		post("/v1/nodes/{node}/start", access.BackupsRun, "startTask", "Start a task on a SEP sesam server", begin("/v1/jobs/", startTask)),
 	}
 }
 
 // addNode adds a SEP sesam server to the grid, if the login works. A person must trust its
 // certificate first: without a fingerprint, the error contains the one of the server.
 func addNode(c *call, in *ServerInput) (Node, error) {
-	if !slices.Equal(in.Roles, []string{fsm.RoleSesam}) {
-		return Node{}, invalid("roles", "only nodes with the role %s can be added; other nodes join with a token", fsm.RoleSesam)
+	if !slices.Equal(in.Roles, []string{grid.RoleSesam}) {
+		return Node{}, invalid("roles", "only nodes with the role %s can be added; other nodes join with a token", grid.RoleSesam)
 	}
 	if in.Fingerprint == "" {
 		return Node{}, c.untrusted(in.Address)
@@ -104,7 +109,7 @@ func addNode(c *call, in *ServerInput) (Node, error) {
 		}
 	}
 	id := pki.NewID()
-	return c.nodeMade(&fsm.AddServer{ID: id, Name: in.Name, Address: in.Address, Account: in.User, Password: c.sealed("server/"+id, in.Password),
+	return c.nodeMade(&sesamcmd.AddServer{ID: id, Name: in.Name, Address: in.Address, Account: in.User, Password: c.sealed("server/"+id, in.Password),
 		Fingerprint: in.Fingerprint, Via: in.Via, Site: in.Site, Labels: in.Labels, PassThrough: in.PassThrough})
 }
 
@@ -151,8 +156,8 @@ func updateServer(c *call, in *ServerChange) (Node, error) {
 	if err != nil {
 		return Node{}, err
 	}
-	cmd := &fsm.UpdateServer{ID: id, IfIndex: index, Address: in.Address, Account: in.User, Fingerprint: in.Fingerprint, Via: in.Via,
-		Mode: cast[fsm.ClusterMode](in.ClusterMode), Policy: cast[fsm.DriftPolicy](in.DriftPolicy), PassThrough: in.PassThrough,
+	cmd := &sesamcmd.UpdateServer{ID: id, IfIndex: index, Address: in.Address, Account: in.User, Fingerprint: in.Fingerprint, Via: in.Via,
+		Mode: cast[sesamstate.ClusterMode](in.ClusterMode), Policy: cast[sesamstate.DriftPolicy](in.DriftPolicy), PassThrough: in.PassThrough,
 		TakeOver: in.TakeOver != nil && *in.TakeOver, SNI: in.SNI, Entrances: entrancesOf(in.Entrances)}
 	if in.Password != nil {
 		sealed := c.sealed("server/"+id, *in.Password)
@@ -193,8 +198,8 @@ func startTask(c *call, in *LaunchInput) (Job, error) {
 }
 
 // launch runs a task on its server.
-func (c *call) launch(server, task, level string) (*fsm.Job, error) {
-	cmd := &fsm.CreateLaunch{ID: pki.NewID(), Server: server, Task: task, Level: fsm.Level(level)}
+func (c *call) launch(server, task, level string) (*catalog.Job, error) {
+	cmd := &sesamcmd.CreateLaunch{ID: pki.NewID(), Server: server, Task: task, Level: fsm.Level(level)}
 	return applied(c, cmd, "job", jobTable)
 }
 
@@ -210,7 +215,7 @@ type GroupAccountInput struct {
 	Password string `json:"password,omitempty" doc:"Password of the account; if absent, an existing account keeps its password. Groups with the same account share it"`
 }
 
-func showAccounts(v *fsm.View, s *fsm.SesamServer) []GroupAccount {
+func showAccounts(v *fsm.View, s *sesamstate.SesamServer) []GroupAccount {
 	all := []GroupAccount{}
 	for _, a := range s.Accounts {
 		if g, ok := v.Groups.Get(a.Group); ok {
@@ -223,7 +228,7 @@ func showAccounts(v *fsm.View, s *fsm.SesamServer) []GroupAccount {
 // accounts converts a change of accounts for a command; nil means no change. Each password is sealed
 // for one group on one server. Groups that share an account get the same password, so that they also
 // share its session.
-func (c *call) accounts(server string, in *[]GroupAccountInput) (*[]fsm.GroupAccount, error) {
+func (c *call) accounts(server string, in *[]GroupAccountInput) (*[]sesamstate.GroupAccount, error) {
 	if in == nil {
 		return nil, nil
 	}
@@ -233,13 +238,13 @@ func (c *call) accounts(server string, in *[]GroupAccountInput) (*[]fsm.GroupAcc
 			passwords[a.User] = a.Password
 		}
 	}
-	all := []fsm.GroupAccount{}
+	all := []sesamstate.GroupAccount{}
 	for _, a := range *in {
 		g, ok := c.view.Groups.Find(a.Group)
 		if !ok {
 			return nil, invalid("accounts", "no group %q", a.Group)
 		}
-		made := fsm.GroupAccount{Group: g.ID, Account: a.User}
+		made := sesamstate.GroupAccount{Group: g.ID, Account: a.User}
 		made.Password = c.sealed(made.Place(server), passwords[a.User])
 		all = append(all, made)
 	}
@@ -252,7 +257,7 @@ type Entrance struct {
 	To     int `json:"to,omitempty" doc:"Port on the server's host: 11000, 11001 or 11443; defaults to the port that the server is registered with"`
 }
 
-func showEntrances(s *fsm.SesamServer) []Entrance {
+func showEntrances(s *sesamstate.SesamServer) []Entrance {
 	out := make([]Entrance, 0, len(s.Entrances))
 	for _, e := range s.Entrances {
 		out = append(out, Entrance(e))

@@ -14,6 +14,10 @@ import (
 	"bcm/api/backend"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 )
 
 const aFingerprint = apitest.Fingerprint
@@ -25,19 +29,19 @@ func (w *world) serve(t testing.TB, id, name string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var manager *fsm.Node
-	for m := range v.Nodes.By("role", fsm.RoleManager) {
+	var manager *grid.Node
+	for m := range v.Nodes.By("role", grid.RoleManager) {
 		manager = m
 	}
-	w.Must(t, "user:admin", &fsm.AddServer{ID: id, Name: name, Address: "https://" + name + ":11401", Account: "bcm",
+	w.Must(t, "user:admin", &sesamcmd.AddServer{ID: id, Name: name, Address: "https://" + name + ":11401", Account: "bcm",
 		Password: pki.Seal(w.key, "server/"+id, []byte("s3cret")), Fingerprint: aFingerprint})
-	w.Must(t, "plan:sync", &fsm.CarryServer{ID: id, To: manager.ID})
+	w.Must(t, "plan:sync", &sesamcmd.CarryServer{ID: id, To: manager.ID})
 	w.Must(t, "node:"+manager.ID,
-		&fsm.ObserveServer{ID: id, Release: "5.2.0.3", Lacks: map[string]string{fsm.CanClusterMode: "not offered"}},
-		&fsm.ObserveObjects{Server: id, Kind: fsm.ServerUser, Whole: true, Objects: []fsm.Observed{
+		&sesamcmd.ObserveServer{ID: id, Release: "5.2.0.3", Lacks: map[string]string{sesamstate.CanClusterMode: "not offered"}},
+		&sesamcmd.ObserveObjects{Server: id, Kind: fsm.ServerUser, Whole: true, Objects: []fsm.Observed{
 			{Name: "ada", Remote: "5", Facts: fsm.Facts{Enabled: false, Groups: []string{"OPERATOR"}}, Doc: []byte(`{"id":5,"name":"ada"}`)},
 			{Name: "local", Remote: "6", Facts: fsm.Facts{Enabled: true}, Doc: []byte(`{"id":6,"name":"local"}`)}}},
-		&fsm.ObserveObjects{Server: id, Kind: fsm.ServerTask, Whole: true, Objects: []fsm.Observed{{Name: "nightly", Parent: "far", State: "succeeded", Facts: fsm.Facts{Enabled: true}}}})
+		&sesamcmd.ObserveObjects{Server: id, Kind: fsm.ServerTask, Whole: true, Objects: []fsm.Observed{{Name: "nightly", Parent: "far", State: "succeeded", Facts: fsm.Facts{Enabled: true}}}})
 }
 
 // shownBy is a server that presents a certificate or can't be reached.
@@ -158,13 +162,13 @@ func TestServersInMaintenanceAreQuiet(t *testing.T) {
 	w := newWorld(t)
 	w.three(1)
 	w.serve(t, "v1", "sesam-1")
-	managed, report := fsm.Managed, fsm.ReportOnly
-	w.Must(t, "user:admin", &fsm.UpdateServer{ID: "v1", Mode: &managed, Policy: &report})
+	managed, report := sesamstate.Managed, sesamstate.ReportOnly
+	w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed, Policy: &report})
 	v, err := w.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.Must(t, "plan:sync", &fsm.NoteDrift{ID: "v1", Revision: v.Revision(), Drift: []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}}})
+	w.Must(t, "plan:sync", &sesamcmd.NoteDrift{ID: "v1", Revision: sesamsync.Revision(v.Tables), Drift: []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}}})
 	if got := w.alarms(t); !slices.Equal(got, []string{"warning sync_drift sesam-1"}) {
 		t.Errorf("alerts in normal mode: %q", got)
 	}

@@ -5,7 +5,9 @@ import (
 
 	"bcm/api/listing"
 	"bcm/fsm"
+	"bcm/fsm/access"
 	"bcm/fsm/remote"
+	"bcm/fsm/sesamstate"
 )
 
 // ServerObject is the last known state of an object on a SEP sesam server.
@@ -25,7 +27,7 @@ type ServerObject struct {
 	Shown   map[string]any `json:"shown" doc:"The object as the server returns it, without secrets"`
 }
 
-func showServerObject(_ *API, v *fsm.View, m *fsm.RemoteObject) ServerObject {
+func showServerObject(_ *API, v *fsm.View, m *sesamstate.RemoteObject) ServerObject {
 	out := ServerObject{Meta: metaOf(&m.Meta), Kind: string(m.Kind), Name: m.Name, Remote: m.Remote, Status: m.State, Parent: m.Parent,
 		At: moment(m.At), Enabled: m.Facts.Enabled, Groups: some(m.Facts.Groups), Rights: some(m.Facts.Rights), Comment: m.Facts.Comment,
 		Stale: stale(v, m.Server), Shown: document(m.Doc)}
@@ -39,14 +41,14 @@ func stale(v *fsm.View, server string) bool {
 }
 
 // serverObjectNoun defines the list of objects last seen on a SEP sesam server.
-func serverObjectNoun() noun[fsm.RemoteObject, ServerObject] {
-	return noun[fsm.RemoteObject, ServerObject]{
-		name: "nodes/{node}/objects", right: fsm.DataRead, id: "listNodeObjects", says: "List the objects last seen on a SEP sesam server",
-		table: func(v *fsm.View) fsm.Table[fsm.RemoteObject] { return v.RemoteObjects },
+func serverObjectNoun() noun[sesamstate.RemoteObject, ServerObject] {
+	return noun[sesamstate.RemoteObject, ServerObject]{
+		name: "nodes/{node}/objects", right: access.DataRead, id: "listNodeObjects", says: "List the objects last seen on a SEP sesam server",
+		table: func(v *fsm.View) fsm.Table[sesamstate.RemoteObject] { return v.RemoteObjects },
 		meta:  remoteMeta,
 		show:  showServerObject,
 		sort:  "name",
-		within: func(c *call) ([]listing.Condition[fsm.RemoteObject], error) {
+		within: func(c *call) ([]listing.Condition[sesamstate.RemoteObject], error) {
 			n, err := find(c.view.Nodes, "node", c.param("node"))
 			if err != nil {
 				return nil, err
@@ -54,22 +56,22 @@ func serverObjectNoun() noun[fsm.RemoteObject, ServerObject] {
 			if _, ok := c.view.Servers.Get(n.ID); !ok {
 				return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server", n.Name)
 			}
-			return listing.Only(listing.Filter[fsm.RemoteObject]{Index: "server", Has: func(m *fsm.RemoteObject, key string) bool { return m.Server == key }}, n.ID), nil
+			return listing.Only(listing.Filter[sesamstate.RemoteObject]{Index: "server", Has: func(m *sesamstate.RemoteObject, key string) bool { return m.Server == key }}, n.ID), nil
 		},
-		filters: []listing.Filter[fsm.RemoteObject]{
-			{Name: "kind", Says: "Kind of object", Known: words(remote.ObjectKinds()), Index: "kind", Has: func(m *fsm.RemoteObject, key string) bool { return string(m.Kind) == key }},
-			{Name: "status", Says: "Status of the object, with the cluster's status names", Has: func(m *fsm.RemoteObject, key string) bool { return m.State == key }},
-			listing.YesNo("enabled", "Only enabled or only disabled objects", func(m *fsm.RemoteObject) bool { return m.Facts.Enabled }),
+		filters: []listing.Filter[sesamstate.RemoteObject]{
+			{Name: "kind", Says: "Kind of object", Known: words(remote.ObjectKinds()), Index: "kind", Has: func(m *sesamstate.RemoteObject, key string) bool { return string(m.Kind) == key }},
+			{Name: "status", Says: "Status of the object, with the cluster's status names", Has: func(m *sesamstate.RemoteObject, key string) bool { return m.State == key }},
+			listing.YesNo("enabled", "Only enabled or only disabled objects", func(m *sesamstate.RemoteObject) bool { return m.Facts.Enabled }),
 		},
-		orders: []listing.Order[fsm.RemoteObject]{
-			listing.ByName("name", func(m *fsm.RemoteObject) string { return m.Name }),
-			listing.ByName("kind", func(m *fsm.RemoteObject) string { return string(m.Kind) }),
-			listing.ByName("status", func(m *fsm.RemoteObject) string { return m.State }),
-			listing.ByName("parent", func(m *fsm.RemoteObject) string { return m.Parent }),
-			listing.ByTime("at", "", func(m *fsm.RemoteObject) fsm.Time { return m.At }),
+		orders: []listing.Order[sesamstate.RemoteObject]{
+			listing.ByName("name", func(m *sesamstate.RemoteObject) string { return m.Name }),
+			listing.ByName("kind", func(m *sesamstate.RemoteObject) string { return string(m.Kind) }),
+			listing.ByName("status", func(m *sesamstate.RemoteObject) string { return m.State }),
+			listing.ByName("parent", func(m *sesamstate.RemoteObject) string { return m.Parent }),
+			listing.ByTime("at", "", func(m *sesamstate.RemoteObject) fsm.Time { return m.At }),
 			listing.ByChange(remoteMeta),
 		},
 	}
 }
 
-func remoteMeta(m *fsm.RemoteObject) *fsm.Meta { return &m.Meta }
+func remoteMeta(m *sesamstate.RemoteObject) *fsm.Meta { return &m.Meta }

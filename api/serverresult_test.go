@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/command/sesamcmd"
 )
 
 // A result in an unknown state is listed, raises an alert, and is no success in the statistics.
@@ -27,8 +28,8 @@ func TestUnknownResultsOfServers(t *testing.T) {
 		Facts:  fsm.Facts{Comment: "state d"},
 	}
 	w.Must(t, "node:"+carrierOf(t, w, "v1"),
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{task}},
-		&fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{result}})
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{task}},
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{result}})
 
 	w.want(t, 201, "POST", "/v1/backups", `{"task":"far"}`) // a new run must not hide the result
 

@@ -12,6 +12,9 @@ import (
 	"bcm/api/ratelimit"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/tokencmd"
 	"bcm/fsm/table"
 )
 
@@ -52,9 +55,9 @@ type PasswordChange struct {
 func sessionArea() area {
 	return area{
 		post("/v1/login", Anyone, "login", "Log in", take(login)),
-		post("/v1/logout", fsm.Self, "logout", "Log out", do(logout)),
-		get("/v1/me", fsm.Self, "getMe", "Get the current user and their rights", read(me)),
-		post("/v1/me/password", fsm.Self, "changePassword", "Change your password and end your other sessions", doWith(changePassword)),
+		post("/v1/logout", access.Self, "logout", "Log out", do(logout)),
+		get("/v1/me", access.Self, "getMe", "Get the current user and their rights", read(me)),
+		post("/v1/me/password", access.Self, "changePassword", "Change your password and end your other sessions", doWith(changePassword)),
 	}
 }
 
@@ -83,7 +86,7 @@ func login(c *call, in *Login) (LoggedIn, error) {
 
 // try returns the user if the name and password are correct, or else nil. It limits the number
 // of attempts.
-func (c *call) try(in *Login) (*fsm.User, error) {
+func (c *call) try(in *Login) (*access.User, error) {
 	from := ratelimit.Network(c.gin.ClientIP())
 	if wait := c.Cluster.TryLogin(c.ctx(), in.Name, from); wait > 0 {
 		c.gin.Header("Retry-After", strconv.Itoa(int(math.Ceil(wait.Seconds()))))
@@ -110,8 +113,8 @@ func wrongLogin() error {
 }
 
 // prove returns the user if the name and password are correct, or else nil.
-func (c *call) prove(view *fsm.View, in *Login) (*fsm.User, error) {
-	var user *fsm.User
+func (c *call) prove(view *fsm.View, in *Login) (*access.User, error) {
+	var user *access.User
 	hash := nobody()
 	for u := range view.Users.By(table.NameIndex, in.Name) {
 		user = u
@@ -133,9 +136,9 @@ func (c *call) prove(view *fsm.View, in *Login) (*fsm.User, error) {
 	return user, nil
 }
 
-func (c *call) beginSession(user *fsm.User, address string) (LoggedIn, error) {
+func (c *call) beginSession(user *access.User, address string) (LoggedIn, error) {
 	token := pki.NewBearer(pki.BearerSession)
-	result, err := c.applyAs("login", &fsm.CreateSession{
+	result, err := c.applyAs("login", &tokencmd.CreateSession{
 		ID: pki.NewID(), User: user.ID, Hash: pki.HashSecret(token), From: address, TTL: sessionLife,
 	})
 	if err != nil {
@@ -156,11 +159,11 @@ func (c *call) setCookie(value string, seconds int) {
 
 // logout ends the current session.
 func logout(c *call) error {
-	if c.token.Kind != fsm.Session {
+	if c.token.Kind != access.Session {
 		return fsm.Errorf(fsm.Conflict, "an API token has no session to log out of; to revoke the token, use DELETE /v1/api-tokens/%s", c.token.ID)
 	}
 	c.setCookie("", -1)
-	_, err := c.apply(&fsm.EndSession{ID: c.token.ID})
+	_, err := c.apply(&tokencmd.EndSession{ID: c.token.ID})
 	return err
 }
 
@@ -183,7 +186,7 @@ func changePassword(c *call, in *PasswordChange) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.apply(&fsm.ChangePassword{ID: c.user.ID, Password: hash, Session: c.token.ID,
+	_, err = c.apply(&accesscmd.ChangePassword{ID: c.user.ID, Password: hash, Session: c.token.ID,
 		Secret: c.secret(c.user.ID, in.New)})
 	return err
 }
@@ -203,18 +206,18 @@ type used struct {
 func newSessionActivity() *sessionActivity { return &sessionActivity{used: make(map[string]used)} }
 
 // last returns when the session was last used, as far as this manager knows.
-func (p *sessionActivity) last(t *fsm.Token) fsm.Time {
+func (p *sessionActivity) last(t *access.Token) fsm.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return max(t.LastUse(), p.used[t.ID].at)
 }
 
 // use notes that a session is used now. It returns true if the state should be updated.
-func (p *sessionActivity) use(t *fsm.Token, now fsm.Time) (record bool) {
+func (p *sessionActivity) use(t *access.Token, now fsm.Time) (record bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	u, known := p.used[t.ID]
-	record = now.Sub(max(t.LastUse(), u.recorded)) >= fsm.SeeEvery
+	record = now.Sub(max(t.LastUse(), u.recorded)) >= access.SeeEvery
 	u.at = now
 	if record {
 		u.recorded = now
@@ -222,7 +225,7 @@ func (p *sessionActivity) use(t *fsm.Token, now fsm.Time) (record bool) {
 	p.used[t.ID] = u
 	if !known && len(p.used)%256 == 0 {
 		for id, u := range p.used {
-			if now.Sub(u.at) >= fsm.SessionIdle {
+			if now.Sub(u.at) >= access.SessionIdle {
 				delete(p.used, id)
 			}
 		}
@@ -232,28 +235,28 @@ func (p *sessionActivity) use(t *fsm.Token, now fsm.Time) (record bool) {
 
 // bearer returns the token with a hash, and its user. It returns an error for a session that was not
 // used for too long.
-func (a *API) bearer(v *fsm.View, hash []byte) (*fsm.Token, *fsm.User, error) {
+func (a *API) bearer(v *fsm.View, hash []byte) (*access.Token, *access.User, error) {
 	now := fsm.At(a.Now())
-	t, u, err := v.Bearer(hash, now)
+	t, u, err := tokencmd.Bearer(v, hash, now)
 	if err != nil {
 		return nil, nil, err
 	}
-	if t.Kind == fsm.Session && now.Sub(a.activity.last(t)) >= fsm.SessionIdle {
+	if t.Kind == access.Session && now.Sub(a.activity.last(t)) >= access.SessionIdle {
 		return nil, nil, fsm.Errorf(fsm.Unauthorized, "the session expired after %.0f minutes without activity; log in again",
-			fsm.SessionIdle.Minutes())
+			access.SessionIdle.Minutes())
 	}
 	return t, u, nil
 }
 
 // markUsed notes that a session is in use. It updates the state in the background.
-func (a *API) markUsed(t *fsm.Token) {
-	if t.Kind != fsm.Session || !a.activity.use(t, fsm.At(a.Now())) {
+func (a *API) markUsed(t *access.Token) {
+	if t.Kind != access.Session || !a.activity.use(t, fsm.At(a.Now())) {
 		return
 	}
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 		defer cancel()
-		if _, err := a.Cluster.Apply(ctx, "system:session", &fsm.SeeSession{ID: t.ID}); err != nil {
+		if _, err := a.Cluster.Apply(ctx, "system:session", &tokencmd.SeeSession{ID: t.ID}); err != nil {
 			a.log.Debug("session activity not recorded", "error", err)
 		}
 	}()

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
 )
 
 func loginBody(name, password string) string {
@@ -110,10 +112,10 @@ func TestChangingTheOwnPassword(t *testing.T) {
 // Changes that remove rights from a user apply to open sessions immediately.
 func TestLostRightsApplyImmediately(t *testing.T) {
 	for name, change := range map[string]fsm.Command{
-		"disabled":         &fsm.UpdateUser{ID: "u-ada", Enabled: new(bool)},
-		"removed":          &fsm.RemoveUser{ID: "u-ada"},
-		"without a group":  &fsm.UpdateUser{ID: "u-ada", Groups: &[]string{}},
-		"another password": &fsm.UpdateUser{ID: "u-ada", Password: new(string)},
+		"disabled":         &accesscmd.UpdateUser{ID: "u-ada", Enabled: new(bool)},
+		"removed":          &accesscmd.RemoveUser{ID: "u-ada"},
+		"without a group":  &accesscmd.UpdateUser{ID: "u-ada", Groups: &[]string{}},
+		"another password": &accesscmd.UpdateUser{ID: "u-ada", Password: new(string)},
 	} {
 		w := newGrownWorld(t)
 		token := w.login(t, "ada", adminPassword)
@@ -128,7 +130,7 @@ func TestLostRightsApplyImmediately(t *testing.T) {
 // The API enforces ranks: users can't grant more rights than they have.
 func TestRanks(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Must(t, "user:admin", &fsm.CreateUser{ID: "u-deputy", Name: "deputy", Groups: []string{fsm.Administrators}, Password: adminHash()})
+	w.Must(t, "user:admin", &accesscmd.CreateUser{ID: "u-deputy", Name: "deputy", Groups: []string{access.Administrators}, Password: adminHash()})
 	by := []string{"Authorization", "Bearer " + w.speaksFor(t, "u-deputy")}
 	for path, body := range map[string]string{
 		"/v1/users/ada":    `{"groups":["Superusers"]}`,
@@ -177,14 +179,14 @@ func TestIdleSessionsEnd(t *testing.T) {
 		w.want(t, status, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 	}
 	seen := func() (n int) {
-		for s := range w.State.Now().Tokens.By("kind", string(fsm.Session)) {
+		for s := range w.State.Now().Tokens.By("kind", string(access.Session)) {
 			if s.SeenAt != 0 {
 				n++
 			}
 		}
 		return n
 	}
-	w.Tick(fsm.SeeEvery - time.Minute)
+	w.Tick(access.SeeEvery - time.Minute)
 	me(used, 200)
 	if seen() != 0 {
 		t.Error("every request is stored as the last use")
@@ -205,7 +207,7 @@ func TestIdleSessionsEnd(t *testing.T) {
 	w.mu.Unlock()
 	for range 5 {
 		me(used, 200) // the session continues even if its use can't be stored
-		w.Tick(fsm.SessionIdle - time.Minute)
+		w.Tick(access.SessionIdle - time.Minute)
 	}
 	w.Tick(2 * time.Minute)
 	me(used, 401)

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/clustercmd"
 )
 
 // Settings has the settings of the cluster.
@@ -75,8 +77,8 @@ type AuditChange struct {
 // settingArea defines the settings of the cluster.
 func settingArea() area {
 	return area{
-		get("/v1/settings", fsm.ClusterRead, "getSettings", "Get the cluster settings", read(getSettings)),
-		patch("/v1/settings", fsm.ClusterWrite, "changeSettings", "Update the cluster settings", take(changeSettings)).approvable(),
+		get("/v1/settings", access.ClusterRead, "getSettings", "Get the cluster settings", read(getSettings)),
+		patch("/v1/settings", access.ClusterWrite, "changeSettings", "Update the cluster settings", take(changeSettings)).approvable(),
 	}
 }
 
@@ -94,7 +96,7 @@ func showSettings(v *fsm.View) Settings {
 func getSettings(c *call) (Settings, error) { return showSettings(c.view), nil }
 
 func changeSettings(c *call, in *SettingsChange) (Settings, error) {
-	var cmd fsm.ChangeSettings
+	var cmd clustercmd.ChangeSettings
 	if m := in.Maintenance; m != nil {
 		cmd.Upkeep.VerifyPercent, cmd.Upkeep.DrillFiles = m.VerifyPercent, m.DrillFiles
 		for _, every := range []struct {

@@ -7,6 +7,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/calendar"
+	"bcm/fsm/catalog"
 )
 
 // Slots lists the next slots of a schedule, with the tasks that other schedules start at the
@@ -63,7 +64,7 @@ func previewSchedule(c *call, in *ScheduleInput) (Slots, error) {
 }
 
 // slots returns the next slots of a schedule.
-func (c *call) slots(s *fsm.Schedule) (Slots, error) {
+func (c *call) slots(s *catalog.Schedule) (Slots, error) {
 	count := someSlots
 	if text := c.query.Get("count"); text != "" {
 		var err error
@@ -98,7 +99,7 @@ type other struct {
 	tasks []string // names
 }
 
-func (c *call) others(not *fsm.Schedule) (all []other) {
+func (c *call) others(not *catalog.Schedule) (all []other) {
 	for s := range c.view.Schedules.All() {
 		if s.ID == not.ID || !s.Enabled || s.PausedAt(fsm.At(c.Now())) && s.PausedUntil == 0 {
 			continue

@@ -8,6 +8,10 @@ import (
 	"bcm/api/backend"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/dispatch"
 )
 
 // RepositoryRestoreInput restores a snapshot directly from a repository, even if the cluster
@@ -31,9 +35,9 @@ func snapshotArea() area {
 	}
 	inside := append(past[:2:2], param{"path", "string", "Path in the snapshot; default: /"})
 	return area{
-		get("/v1/repositories/{repository}/snapshots", fsm.BackupsRead, "listSnapshots", "List the snapshots in a repository", read(listSnapshots), past...),
-		get("/v1/repositories/{repository}/snapshots/{snapshot}/files", fsm.DataWrite, "listSnapshotFiles", "List a directory in a snapshot", read(listSnapshotFiles), inside...),
-		post("/v1/repositories/{repository}/restore", fsm.BackupsRestore, "restoreRepository", "Restore a snapshot from a repository", begin("/v1/restores/", restoreRepository)),
+		get("/v1/repositories/{repository}/snapshots", access.BackupsRead, "listSnapshots", "List the snapshots in a repository", read(listSnapshots), past...),
+		get("/v1/repositories/{repository}/snapshots/{snapshot}/files", access.DataWrite, "listSnapshotFiles", "List a directory in a snapshot", read(listSnapshotFiles), inside...),
+		post("/v1/repositories/{repository}/restore", access.BackupsRestore, "restoreRepository", "Restore a snapshot from a repository", begin("/v1/restores/", restoreRepository)),
 	}
 }
 
@@ -57,7 +61,7 @@ func (c *call) repositoryStored() (backend.Stored, error) {
 		}
 		storage = n.ID
 	}
-	access := c.view.AccessTo(r.ID, storage)
+	access := dispatch.AccessTo(c.view, r.ID, storage)
 	if access == nil || len(access.Storages) == 0 {
 		return backend.Stored{}, fsm.Errorf(fsm.Conflict, "no storage has data of repository %s yet", r.Name)
 	}
@@ -115,7 +119,7 @@ func restoreRepository(c *call, in *RepositoryRestoreInput) (Job, error) {
 	if err != nil {
 		return Job{}, err
 	}
-	job := &fsm.CreateJob{ID: pki.NewID(), Kind: fsm.RestoreJob, Repository: r.ID, Snapshot: in.Snapshot, Storage: in.Storage, Node: in.Node,
+	job := &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.RestoreJob, Repository: r.ID, Snapshot: in.Snapshot, Storage: in.Storage, Node: in.Node,
 		Restore: fsm.Restore{Path: in.Path, Target: in.Target, Overwrite: fsm.Overwrite(in.Overwrite), Owners: fsm.Owners(in.Owners)}}
 	if in.AsOf != nil {
 		job.AsOf = fsm.At(*in.AsOf)

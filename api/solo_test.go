@@ -13,6 +13,9 @@ import (
 	"bcm/api/backend"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/dispatch"
 )
 
 // solo is a cluster with a single manager. Tests set the fields for everything that it can't
@@ -56,7 +59,7 @@ func (s *solo) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Resul
 }
 
 func (s *solo) Orders(_ context.Context, node string, _ uint64, _ time.Duration) (fsm.Orders, error) {
-	return s.State.Now().Orders(node), nil
+	return dispatch.Orders(s.State.Now(), node), nil
 }
 
 func (s *solo) Seen(node string) {
@@ -197,7 +200,7 @@ func (w *world) setServers(t testing.TB, s backend.Servers) {
 func (w *world) speaksFor(t testing.TB, user string) string {
 	t.Helper()
 	token := pki.NewBearer(pki.BearerAPI)
-	w.Must(t, "system:test", &fsm.CreateToken{ID: pki.NewID(), Kind: fsm.APIToken, Hash: pki.HashSecret(token), User: user})
+	w.Must(t, "system:test", &tokencmd.CreateToken{ID: pki.NewID(), Kind: access.APIToken, Hash: pki.HashSecret(token), User: user})
 	return token
 }
 

@@ -14,6 +14,8 @@ import (
 	"bcm/cluster/kit"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/clustercmd"
 )
 
 // StateCopies describes the copies of the cluster's state on its storages. The cluster can be
@@ -85,9 +87,9 @@ type RecoveryKitInput struct {
 // stateCopyArea defines what a recovery needs after the loss of all managers.
 func stateCopyArea() area {
 	return area{
-		post("/v1/cluster/recovery-kit", fsm.ClusterWrite, "saveRecoveryKit", "Create an encrypted recovery kit", given("bcm.kit", saveRecoveryKit)),
-		get("/v1/cluster/state-copies", fsm.ClusterRead, "getStateCopies", "Get the settings and status of state copies", read(getStateCopies)),
-		patch("/v1/cluster/state-copies", fsm.ClusterWrite, "changeStateCopies", "Update the settings of state copies", take(changeStateCopies)),
+		post("/v1/cluster/recovery-kit", access.ClusterWrite, "saveRecoveryKit", "Create an encrypted recovery kit", given("bcm.kit", saveRecoveryKit)),
+		get("/v1/cluster/state-copies", access.ClusterRead, "getStateCopies", "Get the settings and status of state copies", read(getStateCopies)),
+		patch("/v1/cluster/state-copies", access.ClusterWrite, "changeStateCopies", "Update the settings of state copies", take(changeStateCopies)),
 	}
 }
 
@@ -137,7 +139,7 @@ func showStateCopies(v *fsm.View, now time.Time) StateCopies {
 func getStateCopies(c *call) (StateCopies, error) { return showStateCopies(c.view, c.Now()), nil }
 
 func changeStateCopies(c *call, in *StateCopiesChange) (StateCopies, error) {
-	cmd := fsm.ChangeStateCopies{Off: in.Off, KeepLast: in.KeepLast, KeepDaily: in.KeepDaily, Copy: in.Copy, Rehearse: in.Rehearse}
+	cmd := clustercmd.ChangeStateCopies{Off: in.Off, KeepLast: in.KeepLast, KeepDaily: in.KeepDaily, Copy: in.Copy, Rehearse: in.Rehearse}
 	for _, every := range []struct {
 		name string
 		text *string
@@ -187,7 +189,7 @@ func saveRecoveryKit(c *call, in *RecoveryKitInput) (func(io.Writer) error, erro
 		return nil, err
 	}
 	contents.Proof = in.Proof
-	if _, err := c.apply(&fsm.SaveRecoveryKit{Index: v.Index}); err != nil {
+	if _, err := c.apply(&clustercmd.SaveRecoveryKit{Index: v.Index}); err != nil {
 		return nil, err
 	}
 	return func(to io.Writer) error { return kit.Write(to, lock, contents, v.WriteSnapshot) }, nil

@@ -9,6 +9,9 @@ import (
 
 	"bcm/cluster/kit"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/clustercmd"
 )
 
 const kitPhrase = "four words make sense"
@@ -64,7 +67,7 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 		t.Errorf("the audit trail does not name the user: %s", said)
 	}
 
-	w.Must(t, "system:test", &fsm.CreateUser{ID: "u-ada", Name: "ada", Groups: []string{fsm.Administrators}, Password: adminHash()})
+	w.Must(t, "system:test", &accesscmd.CreateUser{ID: "u-ada", Name: "ada", Groups: []string{access.Administrators}, Password: adminHash()})
 	ada := "Bearer " + w.speaksFor(t, "u-ada")
 	if rec := w.ask(t, "POST", "/v1/cluster/recovery-kit", body, "Authorization", ada); rec.Code != 403 {
 		t.Errorf("an administrator without the right gets status %d, want 403", rec.Code)
@@ -111,10 +114,10 @@ func TestStateCopiesAreShown(t *testing.T) {
 	if strings.Contains(string(w.view().Setting(fsm.StateCopiesSetting)), "AGE-SECRET") {
 		t.Error("the private key is stored unencrypted")
 	}
-	w.Must(t, "system:state", &fsm.RecordStateCopy{Recipient: key.Recipient, Copy: &fsm.StateCopy{Name: "c1", Bytes: 5, Storages: []string{"m1"}}})
-	w.Must(t, "system:state", &fsm.RecordRehearsal{Recipient: key.Recipient, Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
+	w.Must(t, "system:state", &clustercmd.RecordStateCopy{Recipient: key.Recipient, Copy: &fsm.StateCopy{Name: "c1", Bytes: 5, Storages: []string{"m1"}}})
+	w.Must(t, "system:state", &clustercmd.RecordRehearsal{Recipient: key.Recipient, Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
 	status("good")
-	w.Must(t, "system:state", &fsm.RecordRehearsal{Recipient: key.Recipient, Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: "it is broken"}})
+	w.Must(t, "system:state", &clustercmd.RecordRehearsal{Recipient: key.Recipient, Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: "it is broken"}})
 	status("failing")
 	alerts("rehearsal_failed")
 	metrics := w.ask(t, "GET", "/metrics", "").Body.String()

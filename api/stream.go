@@ -13,6 +13,8 @@ import (
 
 	"bcm/api/hiding"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
 )
 
 // These are the intervals and timeouts of a stream.
@@ -58,7 +60,7 @@ type Position struct {
 // streamArea defines the event stream.
 func streamArea() area {
 	return area{
-		get(streamPath, fsm.Self, "stream", "Stream changes as server-sent events; Last-Event-ID resumes the stream",
+		get(streamPath, access.Self, "stream", "Stream changes as server-sent events; Last-Event-ID resumes the stream",
 			bindStream).streaming(),
 	}
 }
@@ -268,7 +270,7 @@ func (f *feed) removals(before *fsm.View) []change {
 }
 
 // removedSince returns the events of the audit trail about objects that were removed after index.
-func (f *feed) removedSince(index uint64) (all []*fsm.Event) {
+func (f *feed) removedSince(index uint64) (all []*audit.Event) {
 	for e := range f.view.Events.Since(index) {
 		if e.Result != "" || !strings.HasSuffix(e.Action, ".remove") {
 			continue

@@ -14,6 +14,10 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/machine"
+	"bcm/fsm/sesamstate"
 )
 
 // told is an event of a stream.
@@ -160,7 +164,7 @@ func TestStreamSendsServerBackups(t *testing.T) {
 		w.serve(t, "v1", "sesam-1")
 		l := w.listen(t, "?topics=backups")
 		l.all()
-		made := w.want(t, 201, "POST", "/v1/backups", mustJSON(t, map[string]string{"task": fsm.RemoteObjectID("v1", fsm.ServerTask, "nightly")}))
+		made := w.want(t, 201, "POST", "/v1/backups", mustJSON(t, map[string]string{"task": sesamstate.RemoteObjectID("v1", fsm.ServerTask, "nightly")}))
 		id, _ := made["id"].(string)
 		events, got := l.all()
 		if got != "backups "+id {
@@ -192,14 +196,14 @@ func TestStreamResumes(t *testing.T) {
 		// Create three users at one index, then one more.
 		var entries []fsm.Entry
 		for _, name := range []string{"x1", "x2", "x3"} {
-			e, err := fsm.NewEntry(t.Context(), "system:test", &fsm.CreateUser{ID: name, Name: name, Password: adminHash()})
+			e, err := machine.NewEntry(t.Context(), "system:test", &accesscmd.CreateUser{ID: name, Name: name, Password: adminHash()})
 			if err != nil {
 				t.Fatal(err)
 			}
 			entries = append(entries, e)
 		}
 		w.Replay(t, entries...)
-		w.Must(t, "system:test", &fsm.CreateUser{ID: "x4", Name: "x4", Password: adminHash()})
+		w.Must(t, "system:test", &accesscmd.CreateUser{ID: "x4", Name: "x4", Password: adminHash()})
 		w.want(t, 204, "DELETE", "/v1/users/x1", "")
 
 		whole := w.listen(t, "?topics=users", "Last-Event-ID", from)
@@ -259,9 +263,9 @@ func TestStreamSendsClusterStatus(t *testing.T) {
 // A stream ends when its user loses the rights to it, and when the manager stops.
 func TestStreamEnds(t *testing.T) {
 	for name, end := range map[string]func(w *world){
-		"disabled": func(w *world) { w.Must(t, "user:admin", &fsm.UpdateUser{ID: "u-ada", Enabled: new(bool)}) },
+		"disabled": func(w *world) { w.Must(t, "user:admin", &accesscmd.UpdateUser{ID: "u-ada", Enabled: new(bool)}) },
 		"less rights": func(w *world) {
-			w.Must(t, "user:admin", &fsm.UpdateUser{ID: "u-ada", Groups: &[]string{fsm.BackupUsers}})
+			w.Must(t, "user:admin", &accesscmd.UpdateUser{ID: "u-ada", Groups: &[]string{access.BackupUsers}})
 		},
 		"shutdown": func(w *world) { w.api.Close(); w.api.Close() },
 	} {
@@ -287,7 +291,7 @@ func TestStreamEnds(t *testing.T) {
 // refused. Without named topics, the others are left out.
 func TestTopicsNeedTheirRights(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Must(t, "user:admin", &fsm.CreateUser{ID: "u-run", Name: "run", Groups: []string{fsm.BackupUsers}, Password: adminHash()})
+	w.Must(t, "user:admin", &accesscmd.CreateUser{ID: "u-run", Name: "run", Groups: []string{access.BackupUsers}, Password: adminHash()})
 	token := "Bearer " + w.speaksFor(t, "u-run")
 	p := problemIn(t, w.ask(t, "GET", "/v1/stream?topics=backups,users", "", "Authorization", token))
 	if p.Status != 403 || !strings.Contains(p.Detail, "users:read on users") {
@@ -295,7 +299,7 @@ func TestTopicsNeedTheirRights(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		w := newGrownWorld(t)
-		w.Must(t, "user:admin", &fsm.CreateUser{ID: "u-run", Name: "run", Groups: []string{fsm.BackupUsers}, Password: adminHash()})
+		w.Must(t, "user:admin", &accesscmd.CreateUser{ID: "u-run", Name: "run", Groups: []string{access.BackupUsers}, Password: adminHash()})
 		l := w.listen(t, "?index=1", "Authorization", "Bearer "+w.speaksFor(t, "u-run"))
 		events, _ := l.all()
 		seen := make(map[string]bool)

@@ -7,6 +7,11 @@ import (
 	"bcm/api/listing"
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 )
 
 // SyncState is the synchronisation status of a SEP sesam server.
@@ -92,9 +97,9 @@ const (
 	syncInStep  = "in-step"
 )
 
-func syncStatus(v *fsm.View, s *fsm.SesamServer) string {
+func syncStatus(v *fsm.View, s *sesamstate.SesamServer) string {
 	switch {
-	case s.Mode == fsm.Standalone:
+	case s.Mode == sesamstate.Standalone:
 		return syncAlone
 	case !s.Reachable():
 		return syncAway
@@ -102,68 +107,68 @@ func syncStatus(v *fsm.View, s *fsm.SesamServer) string {
 		return syncFailing
 	case len(s.Sync.Drift) > 0:
 		return syncDrift
-	case !s.Sync.Compared(v.Revision()) || v.Jobs.Count("sync", s.ID) > 0:
+	case !s.Sync.Compared(sesamsync.Revision(v.Tables)) || v.Jobs.Count("sync", s.ID) > 0:
 		return syncBusy
 	}
 	return syncInStep
 }
 
-func serverMeta(s *fsm.SesamServer) *fsm.Meta { return &s.Meta }
+func serverMeta(s *sesamstate.SesamServer) *fsm.Meta { return &s.Meta }
 
-func showSync(_ *API, v *fsm.View, s *fsm.SesamServer) SyncState {
+func showSync(_ *API, v *fsm.View, s *sesamstate.SesamServer) SyncState {
 	out := SyncState{Meta: metaOf(&s.Meta), Node: naming.Node(v, s.ID), Mode: string(s.Mode), Status: syncStatus(v, s), Reached: s.Sync.Reached,
 		At: moment(s.Sync.At), Error: s.Sync.Error, RetryAt: moment(s.Sync.RetryAt)}
 	if s.Error != "" {
 		out.Error = s.Error
 	}
-	if s.Mode == fsm.Managed {
-		out.Wanted, out.Drift, out.Waiting = v.Revision(), len(v.Differences(s)), v.Passwords.Count("waiting", s.ID)
+	if s.Mode == sesamstate.Managed {
+		out.Wanted, out.Drift, out.Waiting = sesamsync.Revision(v.Tables), len(sesamsync.Differences(v, s)), v.Passwords.Count("waiting", s.ID)
 	}
 	return out
 }
 
 // syncNoun defines the synchronisation of SEP sesam servers.
-func syncNoun() noun[fsm.SesamServer, SyncState] {
-	return noun[fsm.SesamServer, SyncState]{
-		name: "sync", right: fsm.NodesRead, id: "listSync", says: "List the sync status of SEP sesam servers",
-		table: func(v *fsm.View) fsm.Table[fsm.SesamServer] { return v.Servers },
+func syncNoun() noun[sesamstate.SesamServer, SyncState] {
+	return noun[sesamstate.SesamServer, SyncState]{
+		name: "sync", right: access.NodesRead, id: "listSync", says: "List the sync status of SEP sesam servers",
+		table: func(v *fsm.View) fsm.Table[sesamstate.SesamServer] { return v.Servers },
 		meta:  serverMeta,
 		show:  showSync,
 		sort:  "node",
-		filters: []listing.Filter[fsm.SesamServer]{
-			{Name: "cluster_mode", Says: "Standalone servers keep their own configuration; the cluster configures managed ones", Known: words([]fsm.ClusterMode{fsm.Standalone, fsm.Managed}), Index: "mode",
-				Has: func(s *fsm.SesamServer, key string) bool { return string(s.Mode) == key }},
+		filters: []listing.Filter[sesamstate.SesamServer]{
+			{Name: "cluster_mode", Says: "Standalone servers keep their own configuration; the cluster configures managed ones", Known: words([]sesamstate.ClusterMode{sesamstate.Standalone, sesamstate.Managed}), Index: "mode",
+				Has: func(s *sesamstate.SesamServer, key string) bool { return string(s.Mode) == key }},
 		},
-		orders: []listing.Order[fsm.SesamServer]{
-			listing.ByText("node", func(v *fsm.View, s *fsm.SesamServer) string { return naming.Node(v, s.ID) }),
+		orders: []listing.Order[sesamstate.SesamServer]{
+			listing.ByText("node", func(v *fsm.View, s *sesamstate.SesamServer) string { return naming.Node(v, s.ID) }),
 			listing.ByText("status", syncStatus),
 			listing.ByChange(serverMeta),
 		},
-		texts: func(v *fsm.View, q string) func(*fsm.SesamServer) bool {
-			names := naming.Matching(v.Nodes, q, func(n *fsm.Node) string { return n.ID }, func(n *fsm.Node) string { return n.Name })
-			return func(s *fsm.SesamServer) bool { return names[s.ID] }
+		texts: func(v *fsm.View, q string) func(*sesamstate.SesamServer) bool {
+			names := naming.Matching(v.Nodes, q, func(n *grid.Node) string { return n.ID }, func(n *grid.Node) string { return n.Name })
+			return func(s *sesamstate.SesamServer) bool { return names[s.ID] }
 		},
 		routes: []route{
-			post("/v1/sync", fsm.UsersWrite, "runSync", "Sync managed servers now", take(runSync)),
-			get("/v1/sync/{node}/diff", fsm.UsersRead, "getSyncDiff", "Compare a server with the cluster's configuration", read(syncDiff)),
-			get("/v1/sync/conflicts", fsm.UsersRead, "listConflicts", "List sync conflicts", read(listConflicts)),
-			post("/v1/sync/conflicts/resolve", fsm.UsersWrite, "resolveConflict", "Resolve a sync conflict", take(resolveConflict)),
+			post("/v1/sync", access.UsersWrite, "runSync", "Sync managed servers now", take(runSync)),
+			get("/v1/sync/{node}/diff", access.UsersRead, "getSyncDiff", "Compare a server with the cluster's configuration", read(syncDiff)),
+			get("/v1/sync/conflicts", access.UsersRead, "listConflicts", "List sync conflicts", read(listConflicts)),
+			post("/v1/sync/conflicts/resolve", access.UsersWrite, "resolveConflict", "Resolve a sync conflict", take(resolveConflict)),
 		},
 	}
 }
 
 // diffOf returns the differences between a server and the cluster that the user may see.
-func (c *call) diffOf(s *fsm.SesamServer) SyncDiff {
+func (c *call) diffOf(s *sesamstate.SesamServer) SyncDiff {
 	v := c.view
-	out := SyncDiff{Node: naming.Node(v, s.ID), Mode: string(s.Mode), Revision: v.Revision(), Steps: []SyncStep{}, TakeOver: []string{}, Stale: !s.Reachable()}
-	for _, step := range v.Differences(s) {
+	out := SyncDiff{Node: naming.Node(v, s.ID), Mode: string(s.Mode), Revision: sesamsync.Revision(v.Tables), Steps: []SyncStep{}, TakeOver: []string{}, Stale: !s.Reachable()}
+	for _, step := range sesamsync.Differences(v, s) {
 		if !c.seesNamed(step.Kind, step.Name) {
 			continue
 		}
 		one := SyncStep{Do: string(step.Do), Kind: string(step.Kind), Name: step.Name, Fields: some(step.Fields), Found: showFacts(step.Was), Refused: step.Refused}
 		if m, ok := v.RemoteObject(s.ID, step.Kind, step.Name); ok {
 			one.ChangedThere = changedThere(m.Changed, m.ChangedBy)
-			if step.Do == fsm.DisableStep && v.Takeable(s, m) {
+			if step.Do == fsm.DisableStep && sesamsync.Takeable(v.Tables, s, m) {
 				out.TakeOver = append(out.TakeOver, string(step.Kind)+"/"+step.Name)
 			}
 		}
@@ -187,7 +192,7 @@ func showFacts(f *fsm.Facts) *SyncFact {
 	return out
 }
 
-func (c *call) serverOf(ref string) (*fsm.SesamServer, error) {
+func (c *call) serverOf(ref string) (*sesamstate.SesamServer, error) {
 	n, err := find(c.view.Nodes, "node", ref)
 	if err != nil {
 		return nil, err
@@ -211,19 +216,19 @@ func syncDiff(c *call) (SyncDiff, error) {
 // servers whose drift is otherwise only reported.
 func runSync(c *call, in *SyncInput) (SyncAnswer, error) {
 	out := SyncAnswer{Diffs: []SyncDiff{}}
-	var all []*fsm.SesamServer
+	var all []*sesamstate.SesamServer
 	for _, ref := range in.Nodes {
 		s, err := c.serverOf(ref)
 		if err != nil {
 			return out, err
 		}
-		if s.Mode != fsm.Managed && !in.DryRun {
+		if s.Mode != sesamstate.Managed && !in.DryRun {
 			return out, fsm.Errorf(fsm.Conflict, "server %s is standalone; change its mode to managed first", naming.Node(c.view, s.ID))
 		}
 		all = append(all, s)
 	}
 	if len(in.Nodes) == 0 {
-		for s := range c.view.Servers.By("mode", string(fsm.Managed)) {
+		for s := range c.view.Servers.By("mode", string(sesamstate.Managed)) {
 			all = append(all, s)
 		}
 	}
@@ -240,7 +245,7 @@ func runSync(c *call, in *SyncInput) (SyncAnswer, error) {
 	if len(ids) == 0 {
 		return out, nil
 	}
-	_, err := c.apply(&fsm.RetrySync{IDs: ids})
+	_, err := c.apply(&sesamcmd.RetrySync{IDs: ids})
 	return out, err
 }
 
@@ -295,7 +300,7 @@ type ConflictAnswer struct {
 // conflicts returns the conflicts that the user may see.
 func (c *call) conflicts() []Conflict {
 	all := []Conflict{}
-	for _, d := range c.view.SyncConflicts() {
+	for _, d := range sesamsync.SyncConflicts(c.view.Tables) {
 		if c.seesNamed(d.Kind, d.Name) {
 			all = append(all, showConflict(c.view, d))
 		}
@@ -306,14 +311,14 @@ func (c *call) conflicts() []Conflict {
 // seesNamed reports whether access lists let the user see the objects of this kind and name on
 // SEP sesam servers.
 func (c *call) seesNamed(kind fsm.RemoteKind, name string) bool {
-	return c.sees(&fsm.RemoteObject{Kind: kind, Observed: fsm.Observed{Name: name}})
+	return c.sees(&sesamstate.RemoteObject{Kind: kind, Observed: fsm.Observed{Name: name}})
 }
 
-func showConflict(v *fsm.View, d *fsm.SyncConflict) Conflict {
+func showConflict(v *fsm.View, d *sesamstate.SyncConflict) Conflict {
 	out := Conflict{Kind: string(d.Kind), Name: d.Name, Fields: some(d.Fields), Index: d.Index}
 	for _, s := range d.Sides {
 		side := ConflictSide{Origin: s.Origin, Facts: showFacts(s.Facts), ChangedThere: changedThere(s.Changed, s.ChangedBy)}
-		if s.Origin != fsm.OriginCluster {
+		if s.Origin != access.OriginCluster {
 			side.Origin = naming.Node(v, s.Origin)
 		}
 		out.Sides = append(out.Sides, side)
@@ -327,7 +332,7 @@ func listConflicts(c *call) (Conflicts, error) {
 }
 
 func resolveConflict(c *call, in *ConflictDecision) (ConflictAnswer, error) {
-	if _, err := c.apply(&fsm.ResolveConflict{Kind: fsm.RemoteKind(in.Kind), Name: in.Name, Take: in.Take, Index: in.Index}); err != nil {
+	if _, err := c.apply(&sesamcmd.ResolveConflict{Kind: fsm.RemoteKind(in.Kind), Name: in.Name, Take: in.Take, Index: in.Index}); err != nil {
 		return ConflictAnswer{}, err
 	}
 	return ConflictAnswer{Kind: in.Kind, Name: in.Name, Taken: in.Take, Left: len(c.conflicts())}, nil

@@ -10,7 +10,10 @@ import (
 	"bcm/api/naming"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
 	"bcm/fsm/calendar"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
 )
 
 // Task defines what to back up, and how.
@@ -53,11 +56,11 @@ type TaskChange struct {
 	ConductInput
 }
 
-func taskTable(v *fsm.View) fsm.Table[fsm.Task] { return v.Tasks }
-func taskMeta(t *fsm.Task) *fsm.Meta            { return &t.Meta }
-func taskID(t *fsm.Task) string                 { return t.ID }
+func taskTable(v *fsm.View) fsm.Table[catalog.Task] { return v.Tasks }
+func taskMeta(t *catalog.Task) *fsm.Meta            { return &t.Meta }
+func taskID(t *catalog.Task) string                 { return t.ID }
 
-func showTask(_ *API, v *fsm.View, t *fsm.Task) Task {
+func showTask(_ *API, v *fsm.View, t *catalog.Task) Task {
 	task := Task{Meta: metaOf(&t.Meta), Name: t.Name, Client: naming.Client(v, t.Client), Source: model.Source(t.Source),
 		Level: string(t.Level), Retention: model.Retention(t.Retention), Enabled: t.Enabled, Nodes: naming.NodesOf(v, t),
 		Conduct: model.ShowConduct(&t.TaskOptions), Origin: originOf(v, t.ID)}
@@ -68,18 +71,18 @@ func showTask(_ *API, v *fsm.View, t *fsm.Task) Task {
 }
 
 // taskNoun defines tasks.
-func taskNoun() noun[fsm.Task, Task] {
-	return noun[fsm.Task, Task]{
-		name: "tasks", right: fsm.DataRead, id: "listTasks", says: "List tasks", streams: true,
+func taskNoun() noun[catalog.Task, Task] {
+	return noun[catalog.Task, Task]{
+		name: "tasks", right: access.DataRead, id: "listTasks", says: "List tasks", streams: true,
 		table:   taskTable,
 		meta:    taskMeta,
 		show:    showTask,
 		sort:    "name",
 		foreign: foreign.All(fsm.ServerTask, foreign.Task),
-		filters: []listing.Filter[fsm.Task]{
+		filters: []listing.Filter[catalog.Task]{
 			byOrigin(taskMeta),
-			listing.YesNo("enabled", "Only enabled or only disabled tasks", func(t *fsm.Task) bool { return t.Enabled }),
-			ofClient("client", func(t *fsm.Task, key string) bool { return t.Client == key }),
+			listing.YesNo("enabled", "Only enabled or only disabled tasks", func(t *catalog.Task) bool { return t.Enabled }),
+			ofClient("client", func(t *catalog.Task, key string) bool { return t.Client == key }),
 			{Name: "schedule", Says: "Id or name of the schedule", Index: "schedule", Named: true,
 				Key: func(v *fsm.View, value string) (string, error) {
 					if s, ok := v.Schedules.Find(value); ok {
@@ -90,31 +93,31 @@ func taskNoun() noun[fsm.Task, Task] {
 					}
 					return "", invalid("schedule", "no schedule %q", value)
 				},
-				HasIn: func(v *fsm.View, t *fsm.Task, key string) bool {
+				HasIn: func(v *fsm.View, t *catalog.Task, key string) bool {
 					m, ok := v.RemoteObjects.Get(t.ID)
 					return t.Schedule == key || ok && slices.Contains(m.Schedules, key)
 				}},
 		},
-		orders: []listing.Order[fsm.Task]{
-			listing.ByLabel("name", func(t *fsm.Task) string { return t.Name }),
-			listing.ByText("client", func(v *fsm.View, t *fsm.Task) string { return naming.Client(v, t.Client) }),
-			listing.ByText("schedule", func(v *fsm.View, t *fsm.Task) string { return naming.Schedule(v, t.Schedule) }),
-			listing.ByName("level", func(t *fsm.Task) string { return string(t.Level) }),
-			listing.ByNumber("priority", func(t *fsm.Task) int64 { return int64(t.Priority) }),
-			listing.ByNumber("enabled", func(t *fsm.Task) int64 { return bit(t.Enabled) }),
+		orders: []listing.Order[catalog.Task]{
+			listing.ByLabel("name", func(t *catalog.Task) string { return t.Name }),
+			listing.ByText("client", func(v *fsm.View, t *catalog.Task) string { return naming.Client(v, t.Client) }),
+			listing.ByText("schedule", func(v *fsm.View, t *catalog.Task) string { return naming.Schedule(v, t.Schedule) }),
+			listing.ByName("level", func(t *catalog.Task) string { return string(t.Level) }),
+			listing.ByNumber("priority", func(t *catalog.Task) int64 { return int64(t.Priority) }),
+			listing.ByNumber("enabled", func(t *catalog.Task) int64 { return bit(t.Enabled) }),
 			listing.ByCreation("", taskMeta),
 			listing.ByChange(taskMeta),
 		},
-		texts: func(v *fsm.View, q string) func(t *fsm.Task) bool {
+		texts: func(v *fsm.View, q string) func(t *catalog.Task) bool {
 			clients := naming.ClientsLike(v, q)
-			return func(t *fsm.Task) bool { return clients[t.Client] }
+			return func(t *catalog.Task) bool { return clients[t.Client] }
 		},
 		routes: []route{
-			post("/v1/tasks", fsm.DataWrite, "createTask", "Create a task", create("/v1/tasks/", createTask)),
-			get("/v1/tasks/{task}", fsm.DataRead, "getTask", "Get a task", read(getTask)),
-			patch("/v1/tasks/{task}", fsm.DataWrite, "updateTask", "Update a task", take(updateTask)).approvable(),
-			del("/v1/tasks/{task}", fsm.DataWrite, "removeTask", "Delete a task and keep its backups", do(removeTask)),
-			post("/v1/tasks/{task}/retention/preview", fsm.DataRead, "previewRetention", "Preview which backups a retention policy keeps", takeMaybe(previewRetention)),
+			post("/v1/tasks", access.DataWrite, "createTask", "Create a task", create("/v1/tasks/", createTask)),
+			get("/v1/tasks/{task}", access.DataRead, "getTask", "Get a task", read(getTask)),
+			patch("/v1/tasks/{task}", access.DataWrite, "updateTask", "Update a task", take(updateTask)).approvable(),
+			del("/v1/tasks/{task}", access.DataWrite, "removeTask", "Delete a task and keep its backups", do(removeTask)),
+			post("/v1/tasks/{task}/retention/preview", access.DataRead, "previewRetention", "Preview which backups a retention policy keeps", takeMaybe(previewRetention)),
 		},
 	}
 }
@@ -146,7 +149,7 @@ func createTask(c *call, in *TaskInput) (Task, error) {
 	if err != nil {
 		return Task{}, err
 	}
-	return c.taskMade(&fsm.CreateTask{ID: pki.NewID(), Name: in.Name, Client: in.Client, Source: fsm.Source(in.Source),
+	return c.taskMade(&catalogcmd.CreateTask{ID: pki.NewID(), Name: in.Name, Client: in.Client, Source: fsm.Source(in.Source),
 		Level: fsm.Level(in.Level), Retention: fsm.Retention(in.Retention), Schedule: in.Schedule,
 		Disabled: in.Enabled != nil && !*in.Enabled, Nodes: in.Nodes, TaskOptions: conduct})
 }
@@ -163,7 +166,7 @@ func updateTask(c *call, in *TaskChange) (Task, error) {
 	if err != nil {
 		return Task{}, err
 	}
-	return c.taskMade(&fsm.UpdateTask{ID: id, IfIndex: index, Name: in.Name, Source: (*fsm.Source)(in.Source),
+	return c.taskMade(&catalogcmd.UpdateTask{ID: id, IfIndex: index, Name: in.Name, Source: (*fsm.Source)(in.Source),
 		Level: cast[fsm.Level](in.Level), Retention: (*fsm.Retention)(in.Retention), Schedule: in.Schedule,
 		Enabled: in.Enabled, Nodes: in.Nodes, TaskOptionsChange: change})
 }
@@ -173,7 +176,7 @@ func removeTask(c *call) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.apply(&fsm.RemoveTask{ID: id, IfIndex: index})
+	_, err = c.apply(&catalogcmd.RemoveTask{ID: id, IfIndex: index})
 	return err
 }
 
@@ -219,7 +222,7 @@ func previewRetention(c *call, in *RetentionInput) (RetentionPreview, error) {
 		return RetentionPreview{}, invalid("schedule", "this manager does not know its time zone %q", name)
 	}
 	out := RetentionPreview{Retention: model.Retention(r), Zone: name, Items: []KeptBackup{}}
-	for _, k := range fsm.Keep(r, c.view.GoodBackups(t.ID), zone, fsm.At(c.Now())) {
+	for _, k := range catalog.Keep(r, c.view.GoodBackups(t.ID), zone, fsm.At(c.Now())) {
 		out.Items = append(out.Items, KeptBackup{Backup: k.Backup.ID, StartedAt: k.Backup.StartedAt.Time(),
 			Bytes: k.Backup.Stats.Bytes, Keep: k.Keep, Reasons: some(k.Reasons)})
 		if k.Keep {

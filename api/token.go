@@ -12,6 +12,9 @@ import (
 	"bcm/api/naming"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
 )
 
 // JoinToken allows nodes to join the grid. Its secret is shown only once, when the token is
@@ -66,9 +69,9 @@ type MadeAPIToken struct {
 	Token string `json:"token" doc:"The token with its secret; shown only once"`
 }
 
-func tokenMeta(t *fsm.Token) *fsm.Meta { return &t.Meta }
+func tokenMeta(t *access.Token) *fsm.Meta { return &t.Meta }
 
-func showJoinToken(_ *API, v *fsm.View, t *fsm.Token) JoinToken {
+func showJoinToken(_ *API, v *fsm.View, t *access.Token) JoinToken {
 	client := ""
 	if e := t.Enrols; e != nil && e.New != nil {
 		client = e.New.Name
@@ -79,56 +82,56 @@ func showJoinToken(_ *API, v *fsm.View, t *fsm.Token) JoinToken {
 		ExpiresAt: t.ExpiresAt.Time(), Revoked: t.Revoked, Client: client}
 }
 
-func showAPIToken(_ *API, v *fsm.View, t *fsm.Token) APIToken {
+func showAPIToken(_ *API, v *fsm.View, t *access.Token) APIToken {
 	return APIToken{Meta: metaOf(&t.Meta), Name: t.Name, User: naming.User(v, t.User), ExpiresAt: moment(t.ExpiresAt), Revoked: t.Revoked}
 }
 
-func tokensOf(kind fsm.TokenKind) func(*call) ([]listing.Condition[fsm.Token], error) {
-	return func(*call) ([]listing.Condition[fsm.Token], error) {
-		return listing.Only(listing.Filter[fsm.Token]{Index: "kind", Has: func(t *fsm.Token, key string) bool { return string(t.Kind) == key }},
+func tokensOf(kind access.TokenKind) func(*call) ([]listing.Condition[access.Token], error) {
+	return func(*call) ([]listing.Condition[access.Token], error) {
+		return listing.Only(listing.Filter[access.Token]{Index: "kind", Has: func(t *access.Token, key string) bool { return string(t.Kind) == key }},
 			string(kind)), nil
 	}
 }
 
-func tokenOrders() []listing.Order[fsm.Token] {
-	return []listing.Order[fsm.Token]{
-		listing.ByName("name", func(t *fsm.Token) string { return t.Name }),
-		listing.ByTime("expires_at", "", func(t *fsm.Token) fsm.Time { return t.ExpiresAt }),
+func tokenOrders() []listing.Order[access.Token] {
+	return []listing.Order[access.Token]{
+		listing.ByName("name", func(t *access.Token) string { return t.Name }),
+		listing.ByTime("expires_at", "", func(t *access.Token) fsm.Time { return t.ExpiresAt }),
 		listing.ByCreation("", tokenMeta),
 		listing.ByChange(tokenMeta),
 	}
 }
 
-func tokenTable(v *fsm.View) fsm.Table[fsm.Token] { return v.Tokens }
+func tokenTable(v *fsm.View) fsm.Table[access.Token] { return v.Tokens }
 
-func revokedFilter() listing.Filter[fsm.Token] {
-	return listing.YesNo("revoked", "Only revoked tokens, or only the others", func(t *fsm.Token) bool { return t.Revoked })
+func revokedFilter() listing.Filter[access.Token] {
+	return listing.YesNo("revoked", "Only revoked tokens, or only the others", func(t *access.Token) bool { return t.Revoked })
 }
 
 // joinTokenNoun defines join tokens.
-func joinTokenNoun() noun[fsm.Token, JoinToken] {
-	return noun[fsm.Token, JoinToken]{
-		name: "join-tokens", right: fsm.TokensRead, id: "listJoinTokens", says: "List join tokens",
+func joinTokenNoun() noun[access.Token, JoinToken] {
+	return noun[access.Token, JoinToken]{
+		name: "join-tokens", right: access.TokensRead, id: "listJoinTokens", says: "List join tokens",
 		table: tokenTable, meta: tokenMeta, show: showJoinToken, sort: "-created_at",
-		filters: []listing.Filter[fsm.Token]{
-			{Name: "role", Says: "Only tokens that admit nodes with this role", Known: fsm.Roles(),
-				Has: func(t *fsm.Token, key string) bool { return slices.Contains(t.Roles, key) }},
+		filters: []listing.Filter[access.Token]{
+			{Name: "role", Says: "Only tokens that admit nodes with this role", Known: grid.Roles(),
+				Has: func(t *access.Token, key string) bool { return slices.Contains(t.Roles, key) }},
 			revokedFilter(),
 		},
-		orders: tokenOrders(), within: tokensOf(fsm.JoinToken),
+		orders: tokenOrders(), within: tokensOf(access.JoinToken),
 		routes: []route{
-			post("/v1/join-tokens", fsm.TokensWrite, "createJoinToken", "Create a join token", create("/v1/join-tokens/", createJoinToken)),
-			del("/v1/join-tokens/{token}", fsm.TokensWrite, "revokeJoinToken", "Revoke a join token", do(revokeToken(fsm.JoinToken))),
+			post("/v1/join-tokens", access.TokensWrite, "createJoinToken", "Create a join token", create("/v1/join-tokens/", createJoinToken)),
+			del("/v1/join-tokens/{token}", access.TokensWrite, "revokeJoinToken", "Revoke a join token", do(revokeToken(access.JoinToken))),
 		},
 	}
 }
 
 // apiTokenNoun defines API tokens.
-func apiTokenNoun() noun[fsm.Token, APIToken] {
-	return noun[fsm.Token, APIToken]{
-		name: "api-tokens", right: fsm.TokensRead, id: "listAPITokens", says: "List API tokens",
+func apiTokenNoun() noun[access.Token, APIToken] {
+	return noun[access.Token, APIToken]{
+		name: "api-tokens", right: access.TokensRead, id: "listAPITokens", says: "List API tokens",
 		table: tokenTable, meta: tokenMeta, show: showAPIToken, sort: "-created_at",
-		filters: []listing.Filter[fsm.Token]{
+		filters: []listing.Filter[access.Token]{
 			{Name: "user", Says: "Id or name of the token's user", Index: "user",
 				Key: func(v *fsm.View, value string) (string, error) {
 					u, ok := v.Users.Find(value)
@@ -137,25 +140,25 @@ func apiTokenNoun() noun[fsm.Token, APIToken] {
 					}
 					return u.ID, nil
 				},
-				Has: func(t *fsm.Token, key string) bool { return t.User == key }},
+				Has: func(t *access.Token, key string) bool { return t.User == key }},
 			revokedFilter(),
 		},
-		orders: append(tokenOrders(), listing.ByText("user", func(v *fsm.View, t *fsm.Token) string { return naming.User(v, t.User) })),
-		within: tokensOf(fsm.APIToken),
-		texts: func(v *fsm.View, q string) func(t *fsm.Token) bool {
-			users := naming.Matching(v.Users, q, userID, func(u *fsm.User) string { return u.Name })
-			return func(t *fsm.Token) bool { return users[t.User] }
+		orders: append(tokenOrders(), listing.ByText("user", func(v *fsm.View, t *access.Token) string { return naming.User(v, t.User) })),
+		within: tokensOf(access.APIToken),
+		texts: func(v *fsm.View, q string) func(t *access.Token) bool {
+			users := naming.Matching(v.Users, q, userID, func(u *access.User) string { return u.Name })
+			return func(t *access.Token) bool { return users[t.User] }
 		},
 		routes: []route{
-			post("/v1/api-tokens", fsm.TokensWrite, "createAPIToken", "Create an API token for a user", create("/v1/api-tokens/", createAPIToken)),
-			del("/v1/api-tokens/{token}", fsm.TokensWrite, "revokeAPIToken", "Revoke an API token", do(revokeToken(fsm.APIToken))),
+			post("/v1/api-tokens", access.TokensWrite, "createAPIToken", "Create an API token for a user", create("/v1/api-tokens/", createAPIToken)),
+			del("/v1/api-tokens/{token}", access.TokensWrite, "revokeAPIToken", "Revoke an API token", do(revokeToken(access.APIToken))),
 		},
 	}
 }
 
 // secretOf derives the secret of a token from its id and the cluster key. A retried request
 // therefore returns the same secret, although the state has only its hash.
-func (a *API) secretOf(kind fsm.TokenKind, id string) string {
+func (a *API) secretOf(kind access.TokenKind, id string) string {
 	mac := hmac.New(sha256.New, a.Key[:])
 	mac.Write([]byte("token/" + string(kind) + "/" + id))
 	return strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(mac.Sum(nil)))
@@ -170,14 +173,14 @@ func createJoinToken(c *call, in *JoinTokenInput) (MadeJoinToken, error) {
 	if in.Uses != nil {
 		uses = *in.Uses
 	}
-	return c.joinTokenMade(&fsm.CreateToken{Name: in.Name, Roles: in.Roles, Uses: uses, TTL: ttl}, "")
+	return c.joinTokenMade(&tokencmd.CreateToken{Name: in.Name, Roles: in.Roles, Uses: uses, TTL: ttl}, "")
 }
 
 // joinTokenMade creates a join token. The commands for the new node contain its name, if there is
 // one.
-func (c *call) joinTokenMade(cmd *fsm.CreateToken, node string) (MadeJoinToken, error) {
-	cmd.ID, cmd.Kind = pki.NewID(), fsm.JoinToken
-	cmd.Hash = pki.HashSecret(c.secretOf(fsm.JoinToken, cmd.ID))
+func (c *call) joinTokenMade(cmd *tokencmd.CreateToken, node string) (MadeJoinToken, error) {
+	cmd.ID, cmd.Kind = pki.NewID(), access.JoinToken
+	cmd.Hash = pki.HashSecret(c.secretOf(access.JoinToken, cmd.ID))
 	row, err := applied(c, cmd, "token", tokenTable)
 	if err != nil {
 		return MadeJoinToken{}, err
@@ -186,7 +189,7 @@ func (c *call) joinTokenMade(cmd *fsm.CreateToken, node string) (MadeJoinToken, 
 	if err != nil {
 		return MadeJoinToken{}, err
 	}
-	token := pki.Token{Manager: slices.Contains(row.Roles, fsm.RoleManager), ID: row.ID, Secret: c.secretOf(fsm.JoinToken, row.ID), Pin: pin}
+	token := pki.Token{Manager: slices.Contains(row.Roles, grid.RoleManager), ID: row.ID, Secret: c.secretOf(access.JoinToken, row.ID), Pin: pin}
 	out := MadeJoinToken{JoinToken: showJoinToken(c.API, c.view, row), Token: token.String()}
 	out.Command, out.Service = c.joinCommands(row.Roles, token, node)
 	return out, nil
@@ -196,7 +199,7 @@ func (c *call) joinTokenMade(cmd *fsm.CreateToken, node string) (MadeJoinToken, 
 // one for the installed service.
 func (c *call) joinCommands(roles []string, token pki.Token, node string) (command, service string) {
 	words := []string{token.String()}
-	for n := range c.view.Nodes.By("role", fsm.RoleManager) {
+	for n := range c.view.Nodes.By("role", grid.RoleManager) {
 		if n.Addresses.API != "" && len(words) <= 3 {
 			words = append(words, n.Addresses.API)
 		}
@@ -229,22 +232,22 @@ func createAPIToken(c *call, in *APITokenInput) (MadeAPIToken, error) {
 		user = u.ID
 	}
 	id := pki.NewID()
-	row, err := applied(c, &fsm.CreateToken{ID: id, Kind: fsm.APIToken, Name: in.Name, User: user, TTL: ttl,
-		Hash: pki.HashSecret(pki.BearerAPI + c.secretOf(fsm.APIToken, id))}, "token", tokenTable)
+	row, err := applied(c, &tokencmd.CreateToken{ID: id, Kind: access.APIToken, Name: in.Name, User: user, TTL: ttl,
+		Hash: pki.HashSecret(pki.BearerAPI + c.secretOf(access.APIToken, id))}, "token", tokenTable)
 	if err != nil {
 		return MadeAPIToken{}, err
 	}
-	return MadeAPIToken{APIToken: showAPIToken(c.API, c.view, row), Token: pki.BearerAPI + c.secretOf(fsm.APIToken, row.ID)}, nil
+	return MadeAPIToken{APIToken: showAPIToken(c.API, c.view, row), Token: pki.BearerAPI + c.secretOf(access.APIToken, row.ID)}, nil
 }
 
 // revokeToken returns a handler that revokes a token of one of the kinds.
-func revokeToken(kinds ...fsm.TokenKind) func(*call) error {
+func revokeToken(kinds ...access.TokenKind) func(*call) error {
 	return func(c *call) error {
 		id := c.param("token")
 		if t, ok := c.view.Tokens.Get(id); !ok || !slices.Contains(kinds, t.Kind) {
 			return fsm.Errorf(fsm.NotFound, "no token %q", id)
 		}
-		_, err := c.apply(&fsm.RevokeToken{ID: id})
+		_, err := c.apply(&tokencmd.RevokeToken{ID: id})
 		return err
 	}
 }

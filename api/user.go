@@ -9,6 +9,10 @@ import (
 	"bcm/api/naming"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 )
 
 // User is a person or a program that can log in.
@@ -45,14 +49,14 @@ type UserChange struct {
 	Enabled  *bool     `json:"enabled,omitempty"`
 }
 
-func userTable(v *fsm.View) fsm.Table[fsm.User] { return v.Users }
-func userMeta(u *fsm.User) *fsm.Meta            { return &u.Meta }
-func userID(u *fsm.User) string                 { return u.ID }
+func userTable(v *fsm.View) fsm.Table[access.User] { return v.Users }
+func userMeta(u *access.User) *fsm.Meta            { return &u.Meta }
+func userID(u *access.User) string                 { return u.ID }
 
-func showUser(_ *API, v *fsm.View, u *fsm.User) User {
+func showUser(_ *API, v *fsm.View, u *access.User) User {
 	out := User{Meta: metaOf(&u.Meta), Name: u.Name, FullName: u.FullName, Email: u.Email,
 		Groups: naming.Groups(v, u.Groups), Enabled: u.Enabled, Sync: userSync(v, u), Origins: foreign.Origins(v, fsm.ServerUser, u.Name, ours(v, u.ID)), Origin: userOrigin(v, u)}
-	if servers, until := v.Outdated(u.ID); len(servers) > 0 {
+	if servers, until := sesamsync.Outdated(v.Tables, u.ID); len(servers) > 0 {
 		out.Waiting, out.Until = naming.Nodes(v, servers), moment(until)
 	}
 	return out
@@ -62,18 +66,18 @@ func showUser(_ *API, v *fsm.View, u *fsm.User) User {
 const syncWaiting = "waiting"
 
 // userSync returns the synchronisation status of a user on managed servers.
-func userSync(v *fsm.View, u *fsm.User) string {
-	outdated, _ := v.Outdated(u.ID)
+func userSync(v *fsm.View, u *access.User) string {
+	outdated, _ := sesamsync.Outdated(v.Tables, u.ID)
 	switch {
 	case len(outdated) > 0:
 		return syncWaiting
-	case v.UserDiffers(u.Name):
+	case sesamsync.UserDiffers(v, u.Name):
 		return syncDrift
-	case ours(v, u.ID) && v.Servers.Count("mode", string(fsm.Managed)) > 0:
+	case ours(v, u.ID) && v.Servers.Count("mode", string(sesamstate.Managed)) > 0:
 		return syncInStep
 	}
-	for m := range v.RemoteObjectsNamed(fsm.ServerUser, u.Name) {
-		if s, ok := v.Servers.Get(m.Server); ok && s.Mode == fsm.Managed {
+	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerUser, u.Name) {
+		if s, ok := v.Servers.Get(m.Server); ok && s.Mode == sesamstate.Managed {
 			return syncInStep
 		}
 	}
@@ -81,16 +85,16 @@ func userSync(v *fsm.View, u *fsm.User) string {
 }
 
 // userNoun defines users.
-func userNoun() noun[fsm.User, User] {
-	return noun[fsm.User, User]{
-		name: "users", right: fsm.UsersRead, id: "listUsers", says: "List users", streams: true,
+func userNoun() noun[access.User, User] {
+	return noun[access.User, User]{
+		name: "users", right: access.UsersRead, id: "listUsers", says: "List users", streams: true,
 		table:   userTable,
 		meta:    userMeta,
 		show:    showUser,
 		foreign: foreign.All(fsm.ServerUser, foreign.User),
 		sort:    "name",
-		filters: []listing.Filter[fsm.User]{
-			listing.YesNo("enabled", "Only enabled or only disabled users", func(u *fsm.User) bool { return u.Enabled }),
+		filters: []listing.Filter[access.User]{
+			listing.YesNo("enabled", "Only enabled or only disabled users", func(u *access.User) bool { return u.Enabled }),
 			{Name: "group", Says: "Id or name of a group that the user belongs to", Index: "group", Named: true,
 				Key: func(v *fsm.View, value string) (string, error) {
 					if g, ok := v.Groups.Find(value); ok {
@@ -101,23 +105,23 @@ func userNoun() noun[fsm.User, User] {
 					}
 					return "", invalid("group", "no group %q", value)
 				},
-				Has: func(u *fsm.User, key string) bool { return slices.Contains(u.Groups, key) }},
-			byOrigins(fsm.ServerUser, func(u *fsm.User) (string, string) { return u.ID, u.Name }),
+				Has: func(u *access.User, key string) bool { return slices.Contains(u.Groups, key) }},
+			byOrigins(fsm.ServerUser, func(u *access.User) (string, string) { return u.ID, u.Name }),
 			{Name: "sync", Says: "Sync status of the user on managed SEP sesam servers", Known: []string{syncInStep, syncWaiting, syncDrift, syncAlone},
-				HasIn: func(v *fsm.View, u *fsm.User, key string) bool { return userSync(v, u) == key }},
+				HasIn: func(v *fsm.View, u *access.User, key string) bool { return userSync(v, u) == key }},
 		},
-		orders: []listing.Order[fsm.User]{
-			listing.ByLabel("name", func(u *fsm.User) string { return u.Name }),
-			listing.ByName("full_name", func(u *fsm.User) string { return u.FullName }),
-			listing.ByName("email", func(u *fsm.User) string { return u.Email }),
-			listing.ByNumber("enabled", func(u *fsm.User) int64 { return bit(u.Enabled) }),
-			listing.ByName("origin", func(u *fsm.User) string { return u.Origin }),
+		orders: []listing.Order[access.User]{
+			listing.ByLabel("name", func(u *access.User) string { return u.Name }),
+			listing.ByName("full_name", func(u *access.User) string { return u.FullName }),
+			listing.ByName("email", func(u *access.User) string { return u.Email }),
+			listing.ByNumber("enabled", func(u *access.User) int64 { return bit(u.Enabled) }),
+			listing.ByName("origin", func(u *access.User) string { return u.Origin }),
 			listing.ByCreation("", userMeta),
 			listing.ByChange(userMeta),
 		},
-		texts: func(v *fsm.View, q string) func(u *fsm.User) bool {
-			groups := naming.Matching(v.Groups, q, func(g *fsm.Group) string { return g.ID }, func(g *fsm.Group) string { return g.Name })
-			return func(u *fsm.User) bool {
+		texts: func(v *fsm.View, q string) func(u *access.User) bool {
+			groups := naming.Matching(v.Groups, q, func(g *access.Group) string { return g.ID }, func(g *access.Group) string { return g.Name })
+			return func(u *access.User) bool {
 				for _, g := range u.Groups {
 					if groups[g] {
 						return true
@@ -127,10 +131,10 @@ func userNoun() noun[fsm.User, User] {
 			}
 		},
 		routes: []route{
-			post("/v1/users", fsm.UsersWrite, "createUser", "Create a user", create("/v1/users/", createUser)),
-			get("/v1/users/{user}", fsm.UsersRead, "getUser", "Get a user", read(getUser)),
-			patch("/v1/users/{user}", fsm.UsersWrite, "updateUser", "Update a user", take(updateUser)),
-			del("/v1/users/{user}", fsm.UsersWrite, "removeUser", "Delete a user with all sessions and tokens", do(removeUser)),
+			post("/v1/users", access.UsersWrite, "createUser", "Create a user", create("/v1/users/", createUser)),
+			get("/v1/users/{user}", access.UsersRead, "getUser", "Get a user", read(getUser)),
+			patch("/v1/users/{user}", access.UsersWrite, "updateUser", "Update a user", take(updateUser)),
+			del("/v1/users/{user}", access.UsersWrite, "removeUser", "Delete a user with all sessions and tokens", do(removeUser)),
 		},
 	}
 }
@@ -143,7 +147,7 @@ func ours(v *fsm.View, id string) bool {
 
 // userOrigin returns the origin of a user. A user that was taken over from a server belongs to
 // the cluster.
-func userOrigin(v *fsm.View, u *fsm.User) Origin {
+func userOrigin(v *fsm.View, u *access.User) Origin {
 	if ours(v, u.ID) {
 		return Origin{Origin: u.Origin}
 	}
@@ -177,7 +181,7 @@ func createUser(c *call, in *UserInput) (User, error) {
 		return User{}, err
 	}
 	id := pki.NewID()
-	return c.userMade(&fsm.CreateUser{ID: id, Name: in.Name, FullName: in.FullName, Email: in.Email,
+	return c.userMade(&accesscmd.CreateUser{ID: id, Name: in.Name, FullName: in.FullName, Email: in.Email,
 		Groups: in.Groups, Disabled: in.Enabled != nil && !*in.Enabled, Password: hash, Secret: c.secret(id, in.Password)})
 }
 
@@ -186,7 +190,7 @@ func updateUser(c *call, in *UserChange) (User, error) {
 	if err != nil {
 		return User{}, err
 	}
-	cmd := &fsm.UpdateUser{ID: id, IfIndex: index, FullName: in.FullName, Email: in.Email, Groups: in.Groups, Enabled: in.Enabled}
+	cmd := &accesscmd.UpdateUser{ID: id, IfIndex: index, FullName: in.FullName, Email: in.Email, Groups: in.Groups, Enabled: in.Enabled}
 	if in.Password != nil {
 		hash, err := c.hashed(*in.Password, naming.User(c.view, id))
 		if err != nil {
@@ -202,7 +206,7 @@ func removeUser(c *call) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.apply(&fsm.RemoveUser{ID: id, IfIndex: index})
+	_, err = c.apply(&accesscmd.RemoveUser{ID: id, IfIndex: index})
 	return err
 }
 

@@ -2,7 +2,9 @@ package api
 
 import (
 	"bcm/cluster/pki"
-	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/jobcmd"
 )
 
 // VerificationInput starts a verification.
@@ -12,13 +14,13 @@ type VerificationInput struct {
 }
 
 // verificationNoun defines verifications.
-func verificationNoun() noun[fsm.Job, Job] {
-	n := jobsOf(fsm.VerifyJob)
+func verificationNoun() noun[catalog.Job, Job] {
+	n := jobsOf(catalog.VerifyJob)
 	n.name, n.id, n.says = "verifications", "listVerifications", "List verifications"
 	n.routes = []route{
-		post("/v1/backups/{backup}/verify", fsm.BackupsRun, "verifyBackup", "Verify a backup", beginMaybe("/v1/verifications/", verifyBackup)),
-		get("/v1/verifications/{job}", fsm.BackupsRead, "getVerification", "Get a verification", read(getJob(fsm.VerifyJob))),
-		post("/v1/verifications/{job}/cancel", fsm.BackupsRun, "cancelVerification", "Cancel a verification", read(cancelJob(fsm.VerifyJob))),
+		post("/v1/backups/{backup}/verify", access.BackupsRun, "verifyBackup", "Verify a backup", beginMaybe("/v1/verifications/", verifyBackup)),
+		get("/v1/verifications/{job}", access.BackupsRead, "getVerification", "Get a verification", read(getJob(catalog.VerifyJob))),
+		post("/v1/verifications/{job}/cancel", access.BackupsRun, "cancelVerification", "Cancel a verification", read(cancelJob(catalog.VerifyJob))),
 	}
 	return n
 }
@@ -32,7 +34,7 @@ func verifyBackup(c *call, in *VerificationInput) (Job, error) {
 	if in.Percent != nil {
 		percent = *in.Percent
 	}
-	return c.jobMade(&fsm.CreateJob{ID: pki.NewID(), Kind: fsm.VerifyJob, Backup: b.ID, Node: in.Node, Percent: percent})
+	return c.jobMade(&jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.VerifyJob, Backup: b.ID, Node: in.Node, Percent: percent})
 }
 
 // verifyRepository starts a verification of a whole repository, which finds all damaged
@@ -42,7 +44,7 @@ func verifyRepository(c *call, in *VerificationInput) (Job, error) {
 	if err != nil {
 		return Job{}, err
 	}
-	job := &fsm.CreateJob{ID: pki.NewID(), Kind: fsm.VerifyJob, Repository: r.ID, Node: in.Node, Percent: 100}
+	job := &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.VerifyJob, Repository: r.ID, Node: in.Node, Percent: 100}
 	if in.Percent != nil {
 		job.Percent = *in.Percent
 	}

@@ -8,6 +8,10 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/warninglist"
 )
 
@@ -24,8 +28,8 @@ func (w *world) warned(t *testing.T, id string, listed, more int) (texts []strin
 		t.Fatal(err)
 	}
 	list.More = int64(more)
-	w.job(t, id, &fsm.CreateJob{Kind: fsm.RestoreJob, Node: "backup-1", Restore: fsm.Restore{Path: "/", Target: "/srv/restore"}})
-	w.Must(t, "node:n1", &fsm.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room",
+	w.job(t, id, &jobcmd.CreateJob{Kind: catalog.RestoreJob, Node: "backup-1", Restore: fsm.Restore{Path: "/", Target: "/srv/restore"}})
+	w.Must(t, "node:n1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room",
 		Stats: fsm.Stats{Warnings: int64(listed + more)}, Warnings: texts[:min(50, len(texts))], AllWarnings: &list}})
 	return texts
 }
@@ -33,7 +37,7 @@ func (w *world) warned(t *testing.T, id string, listed, more int) (texts []strin
 // All files that could not be restored are listed, page by page, and appear in the job's log.
 func TestAllWarningsOfAJob(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	want := w.warned(t, "r", 301, 7)
 
@@ -72,7 +76,7 @@ func TestAllWarningsOfAJob(t *testing.T) {
 // Runs of older versions have no stored list. The API returns their first warnings.
 func TestWarningsWithoutAList(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Must(t, "node:n1", &fsm.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Stats: fsm.Stats{Files: 1, Warnings: 4},
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Stats: fsm.Stats{Files: 1, Warnings: 4},
 		Warnings: []string{"/srv/a: gone: quite", "/srv/b: denied"}}})
 	out := w.want(t, 200, "GET", "/v1/backups/b2/warnings", "")
 	if got := fmt.Sprint(out["items"], out["total"], out["more"]); got != "[map[path:/srv/a reason:gone: quite] map[path:/srv/b reason:denied]] 2 2" {

@@ -9,6 +9,7 @@ import (
 	"bcm/api/hiding"
 	"bcm/api/revocation"
 	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 // openRequest is a request that ends as soon as its user would no longer be allowed to make it.
@@ -71,7 +72,7 @@ func (c *call) stillAllowed(active bool) error {
 	return c.opened.check(v, user)
 }
 
-func (r *openRequest) check(v *fsm.View, user *fsm.User) error {
+func (r *openRequest) check(v *fsm.View, user *access.User) error {
 	r.mu.Lock()
 	rows, conditions := slices.Clone(r.rows), slices.Clone(r.conditions)
 	r.mu.Unlock()
@@ -111,7 +112,7 @@ func (c *call) while(condition func(v *fsm.View) error) {
 }
 
 // whileAllowed ends the call when the user loses a right beside that of the route.
-func (c *call) whileAllowed(right fsm.Right) {
+func (c *call) whileAllowed(right access.Right) {
 	c.while(func(v *fsm.View) error {
 		_, access, err := c.recheck(v)
 		if err != nil {

@@ -18,6 +18,9 @@ import (
 	"bcm/api/backend"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/tokencmd"
 	"bcm/testenv"
 )
 
@@ -110,7 +113,7 @@ func newWatchedWorld(t *testing.T) *world {
 	w.api.Files = hugeShelf{}
 	w.api.Log = hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard})
 	w.Must(t, "user:admin",
-		&fsm.CreateGroup{ID: "all", Name: "all", Rank: fsm.Unbarred - 1, Rights: []fsm.Right{fsm.All}})
+		&accesscmd.CreateGroup{ID: "all", Name: "all", Rank: access.Unbarred - 1, Rights: []access.Right{access.All}})
 
 	return w
 }
@@ -121,8 +124,8 @@ func (w *world) newSession(t *testing.T, id string) string {
 
 	token := pki.NewBearer(pki.BearerSession)
 	w.Must(t, "system:test",
-		&fsm.CreateUser{ID: id, Name: id, Groups: []string{"all"}, Password: adminHash()},
-		&fsm.CreateSession{ID: id, User: id, Hash: pki.HashSecret(token), TTL: time.Hour})
+		&accesscmd.CreateUser{ID: id, Name: id, Groups: []string{"all"}, Password: adminHash()},
+		&tokencmd.CreateSession{ID: id, User: id, Hash: pki.HashSecret(token), TTL: time.Hour})
 
 	return token
 }
@@ -152,17 +155,17 @@ func TestOpenRequestsEndWithTheRight(t *testing.T) {
 			user string
 			lose func()
 		}{
-			{"logout", func() { w.Must(t, "user:logout", &fsm.EndSession{ID: "logout"}) }},
-			{"password", change(&fsm.UpdateUser{ID: "password", Password: new(adminHash())})},
-			{"groups", change(&fsm.UpdateUser{ID: "groups", Groups: &[]string{}})},
-			{"disabled", change(&fsm.UpdateUser{ID: "disabled", Enabled: new(false)})},
-			{"removed", change(&fsm.RemoveUser{ID: "removed"})},
-			{"revoked", change(&fsm.RevokeToken{ID: "revoked"})},
+			{"logout", func() { w.Must(t, "user:logout", &tokencmd.EndSession{ID: "logout"}) }},
+			{"password", change(&accesscmd.UpdateUser{ID: "password", Password: new(adminHash())})},
+			{"groups", change(&accesscmd.UpdateUser{ID: "groups", Groups: &[]string{}})},
+			{"disabled", change(&accesscmd.UpdateUser{ID: "disabled", Enabled: new(false)})},
+			{"removed", change(&accesscmd.RemoveUser{ID: "removed"})},
+			{"revoked", change(&tokencmd.RevokeToken{ID: "revoked"})},
 			{"expired", func() { w.Tick(time.Hour) }},
-			{"rights", change(&fsm.UpdateGroup{ID: "all", Rights: &[]fsm.Right{fsm.UsersRead}})},
-			{"list", change(&fsm.PutACL{Noun: "clients", Object: "c1"})},
+			{"rights", change(&accesscmd.UpdateGroup{ID: "all", Rights: &[]access.Right{access.UsersRead}})},
+			{"list", change(&accesscmd.PutACL{Noun: "clients", Object: "c1"})},
 		} {
-			w.Must(t, "user:admin", &fsm.UpdateGroup{ID: "all", Rights: &[]fsm.Right{fsm.All}})
+			w.Must(t, "user:admin", &accesscmd.UpdateGroup{ID: "all", Rights: &[]access.Right{access.All}})
 			token := w.newSession(t, loss.user)
 
 			var open []<-chan struct{}
@@ -202,7 +205,7 @@ func TestWaitDoesNotAnswerAfterTheRightIsGone(t *testing.T) {
 			done := w.begin(t, rec, httptest.NewRequestWithContext(t.Context(), "GET", path, nil), token)
 
 			synctest.Wait()
-			w.Must(t, "user:admin", &fsm.RemoveUser{ID: user})
+			w.Must(t, "user:admin", &accesscmd.RemoveUser{ID: user})
 			<-done
 
 			if got := problemIn(t, rec); got.Status != 401 {
@@ -223,7 +226,7 @@ func TestSlowBodyDoesNotOutlastTheSession(t *testing.T) {
 			done := w.begin(t, rec, r, w.newSession(t, user))
 
 			synctest.Wait()
-			w.Must(t, "user:admin", &fsm.RevokeToken{ID: user})
+			w.Must(t, "user:admin", &tokencmd.RevokeToken{ID: user})
 			time.Sleep(time.Second)
 			_, _ = io.WriteString(sender, `{"name":"late"}`)
 			sender.Close()
@@ -268,7 +271,7 @@ func TestStalledConnectionsEndWithTheRight(t *testing.T) {
 				})
 
 				resp, done := w.download(t, protocol, path, w.newSession(t, "slow"))
-				w.Must(t, "user:admin", &fsm.RemoveUser{ID: "slow"})
+				w.Must(t, "user:admin", &accesscmd.RemoveUser{ID: "slow"})
 
 				select {
 				case <-done:

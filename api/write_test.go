@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/command/accesscmd"
 )
 
 // A repeated request with the same request id has one effect and returns the same response,
@@ -99,7 +100,7 @@ func TestWaitForNewerIndex(t *testing.T) {
 		begin = time.Now()
 		go func() {
 			time.Sleep(time.Second)
-			w.Must(t, "system:test", &fsm.CreateUser{ID: "u9", Name: "nine", Password: adminHash()})
+			w.Must(t, "system:test", &accesscmd.CreateUser{ID: "u9", Name: "nine", Password: adminHash()})
 		}()
 		rec := w.ask(t, "GET", "/v1/users?wait=30s&index="+at, "")
 		if !strings.Contains(rec.Body.String(), "nine") || time.Since(begin) != time.Second {

@@ -12,6 +12,7 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
+	"bcm/fsm/machine"
 )
 
 const (
@@ -28,7 +29,7 @@ const (
 // to repeat it with the same request id. A change without a request id gets one before it is
 // forwarded, so that retries between members cannot apply it twice.
 func (n *Node) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
-	e, err := fsm.NewEntry(ctx, by, cmd)
+	e, err := machine.NewEntry(ctx, by, cmd)
 	if err != nil {
 		return fsm.Result{}, err
 	}
@@ -41,10 +42,10 @@ func (n *Node) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Resul
 func (n *Node) Report(ctx context.Context, node string, cmd fsm.Command) error {
 	n.Seen(node)
 	v := n.state.Now()
-	if v.Reported(node, cmd) {
+	if machine.IsReported(v, node, cmd) {
 		return nil
 	}
-	v.Reduce(cmd)
+	machine.Reduce(v, cmd)
 	_, err := n.Apply(ctx, "node:"+node, cmd)
 	return err
 }
@@ -155,7 +156,7 @@ func (n *Node) proposeBatch(_ context.Context, batch []*proposal) {
 			return
 		}
 		switch r := future.Response().(type) {
-		case fsm.Outcomes:
+		case machine.Outcomes:
 			for i, p := range batch {
 				result, err := r.At(i)
 				p.answer <- answer{result, err}
@@ -189,7 +190,7 @@ func (n *Node) acceptable(e fsm.Entry) error {
 	if err := n.store.Room(); err != nil {
 		return err
 	}
-	if !fsm.Known(e.Kind) {
+	if !machine.Known(e.Kind) {
 		return fsm.Errorf(fsm.Invalid, "the leader does not know changes of kind %q; upgrade it", e.Kind)
 	}
 	cmd, err := readable(e)
@@ -197,10 +198,10 @@ func (n *Node) acceptable(e fsm.Entry) error {
 		return err
 	}
 	v := n.state.Now()
-	if err := v.Permits(cmd); err != nil {
+	if err := machine.Permits(v, cmd); err != nil {
 		return err
 	}
-	return v.CheckName(cmd)
+	return machine.CheckName(v, cmd)
 }
 
 func checkSize(e fsm.Entry) error {
@@ -222,7 +223,7 @@ func readable(e fsm.Entry) (fsm.Command, error) {
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "%s: %v", e.Kind, err)
 	}
-	cmd, err := back[0].Command()
+	cmd, err := machine.DecodeCommand(back[0])
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "%v", err)
 	}

@@ -12,6 +12,9 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // For any request from another manager, the answer has a known status code, and the member
@@ -19,11 +22,11 @@ import (
 func FuzzCalls(f *testing.F) {
 	w := newTestCluster(f)
 	n, _ := w.startSingle(f)
-	h, _ := w.holder(f, pki.Manager, n.cfg.ID, fsm.RoleManager)
+	h, _ := w.holder(f, pki.Manager, n.cfg.ID, grid.RoleManager)
 	state := &tls.ConnectionState{PeerCertificates: []*x509.Certificate{h.Certificate()}}
 	handler := n.handler()
 	paths := []string{pathApply, pathIndex, pathHeartbeat, pathTransfer, pathRemove, pathRestore}
-	entry, err := fsm.NewEntry(f.Context(), "system:test", &fsm.PutSetting{Name: "k", Value: []byte("v")})
+	entry, err := machine.NewEntry(f.Context(), "system:test", &clustercmd.PutSetting{Name: "k", Value: []byte("v")})
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // nodeAnswer is the answer of a node, on its way to the manager that waits for it.
@@ -39,7 +40,7 @@ func (n *Node) AnswerFolder(ctx context.Context, node string, a fsm.FolderAnswer
 		n.soft.AnswerFolder(node, a)
 		return nil
 	}
-	if m, ok := n.state.Now().Nodes.Get(a.Manager); !ok || !m.Has(fsm.RoleManager) {
+	if m, ok := n.state.Now().Nodes.Get(a.Manager); !ok || !m.Has(grid.RoleManager) {
 		return fsm.Errorf(fsm.NotFound, "no manager %q waits for a folder", a.Manager)
 	}
 	err := n.calls.short.Post(ctx, a.Manager, pathFolder, nodeAnswer{node, a}, &nothing{})

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/machine"
 )
 
 // oldMember simulates a member that does not know a call.
@@ -32,7 +34,7 @@ func TestForwardedEntriesAreAnsweredSeparately(t *testing.T) {
 			client := n.calls.changes.HTTP
 			client.Transport = oldMember{client.Transport, unknown}
 			entry := func(name string) fsm.Entry {
-				e, err := fsm.NewEntry(t.Context(), "system:test", &fsm.PutSetting{Name: name, Value: []byte("v")})
+				e, err := machine.NewEntry(t.Context(), "system:test", &clustercmd.PutSetting{Name: name, Value: []byte("v")})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -68,7 +70,7 @@ func TestForwardedEntriesFit(t *testing.T) {
 	var batch []*proposal
 	size := 0
 	for i := 0; size < maxBatch+maxEntry-4096; i++ { // the maximum size of a batch from [batches.fill]
-		e, err := fsm.NewEntry(context.Background(), "system:test", &fsm.PutSetting{Name: fmt.Sprint("k", i), Value: make([]byte, 60<<10)})
+		e, err := machine.NewEntry(context.Background(), "system:test", &clustercmd.PutSetting{Name: fmt.Sprint("k", i), Value: make([]byte, 60<<10)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,6 +11,8 @@ import (
 	"bcm/cluster/heartbeat"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 const (
@@ -77,11 +79,11 @@ func (k *reconciler) statusChanges(v *fsm.View, now time.Time) []fsm.Command {
 		}
 		to := observed(n, seen, k.began, now, silence(n, k.cfg.NodeTimeout))
 		to, reason := k.diskStatus(n, to, now)
-		if n.Status == fsm.Left && to == fsm.Offline {
+		if n.Status == grid.Left && to == grid.Offline {
 			seen, reason = leftAt(n, seen), "it was shut down, and is not in maintenance"
 		}
 		if to != n.Status {
-			cmds = append(cmds, &fsm.MarkNode{ID: n.ID, From: n.Status, To: to, Reason: reason, LastSeen: fsm.At(seen)})
+			cmds = append(cmds, &gridcmd.MarkNode{ID: n.ID, From: n.Status, To: to, Reason: reason, LastSeen: fsm.At(seen)})
 		}
 	}
 	return cmds
@@ -89,33 +91,33 @@ func (k *reconciler) statusChanges(v *fsm.View, now time.Time) []fsm.Command {
 
 // silence returns how long a node may be silent before it counts as offline. The agents of clients
 // call less often than others, for which timeout is meant.
-func silence(n *fsm.Node, timeout time.Duration) time.Duration {
-	if n.Has(fsm.RoleClient) {
-		return max(timeout, 3*fsm.ClientWait)
+func silence(n *grid.Node, timeout time.Duration) time.Duration {
+	if n.Has(grid.RoleClient) {
+		return max(timeout, 3*grid.ClientWait)
 	}
 	return timeout
 }
 
 // observed returns the status of a node, given when it was last seen.
-func observed(n *fsm.Node, seen, began, now time.Time, timeout time.Duration) fsm.NodeStatus {
+func observed(n *grid.Node, seen, began, now time.Time, timeout time.Duration) grid.NodeStatus {
 	heard := !seen.IsZero() && now.Sub(seen) < timeout
 	switch n.Status {
-	case fsm.Joining, fsm.Offline:
+	case grid.Joining, grid.Offline:
 		if heard {
-			return fsm.Online
+			return grid.Online
 		}
-	case fsm.Left:
+	case grid.Left:
 		if heard && seen.Sub(n.UpdatedAt.Time()) > settleFor {
-			return fsm.Online
+			return grid.Online
 		}
 
-		overdue := n.Mode != fsm.Maintenance && now.Sub(leftAt(n, seen)) >= restartGrace
+		overdue := n.Mode != grid.Maintenance && now.Sub(leftAt(n, seen)) >= restartGrace
 		if overdue && now.Sub(began) >= timeout {
-			return fsm.Offline
+			return grid.Offline
 		}
-	case fsm.Online, fsm.Degraded:
+	case grid.Online, grid.Degraded:
 		if !heard && now.Sub(began) >= timeout {
-			return fsm.Offline
+			return grid.Offline
 		}
 	}
 	return n.Status
@@ -123,7 +125,7 @@ func observed(n *fsm.Node, seen, began, now time.Time, timeout time.Duration) fs
 
 // leftAt returns when a node has signed off. Editing the node moves its time of change, so the last
 // contact counts if it is known.
-func leftAt(n *fsm.Node, seen time.Time) time.Time {
+func leftAt(n *grid.Node, seen time.Time) time.Time {
 	if seen.IsZero() {
 		return n.UpdatedAt.Time()
 	}
@@ -175,7 +177,7 @@ func (k *reconciler) next(v *fsm.View, servers []raft.Server, now time.Time) *ch
 	}
 	for _, s := range servers {
 		id := string(s.ID)
-		if n, ok := v.Nodes.Get(id); ok && n.Has(fsm.RoleManager) {
+		if n, ok := v.Nodes.Get(id); ok && n.Has(grid.RoleManager) {
 			continue
 		}
 		if id == k.cfg.ID {
@@ -187,11 +189,11 @@ func (k *reconciler) next(v *fsm.View, servers []raft.Server, now time.Time) *ch
 		return &change{removeServer, id}
 	}
 	var ready []string
-	for n := range v.Nodes.By("role", fsm.RoleManager) {
+	for n := range v.Nodes.By("role", grid.RoleManager) {
 		suffrage, ok := in[n.ID]
 		peer, alive := k.soft.Alive(n.ID, now)
 		switch {
-		case !ok && alive, !ok && n.Status == fsm.Joining && n.Addresses.Member != "":
+		case !ok && alive, !ok && n.Status == grid.Joining && n.Addresses.Member != "":
 			return &change{addNonvoter, n.ID}
 		case ok && suffrage != raft.Voter && k.stable(n.ID, peer, alive, now):
 			ready = append(ready, n.ID)
@@ -301,8 +303,8 @@ func (n *Node) mayLead(id string, servers []raft.Server) error {
 }
 
 // diskStatus returns Degraded for a manager whose disk is too full for changes.
-func (k *reconciler) diskStatus(m *fsm.Node, status fsm.NodeStatus, now time.Time) (to fsm.NodeStatus, reason string) {
-	if !m.Has(fsm.RoleManager) || status != fsm.Online && status != fsm.Degraded {
+func (k *reconciler) diskStatus(m *grid.Node, status grid.NodeStatus, now time.Time) (to grid.NodeStatus, reason string) {
+	if !m.Has(grid.RoleManager) || status != grid.Online && status != grid.Degraded {
 		return status, ""
 	}
 	t, alive := k.soft.Alive(m.ID, now)
@@ -313,9 +315,9 @@ func (k *reconciler) diskStatus(m *fsm.Node, status fsm.NodeStatus, now time.Tim
 	case !alive:
 		return status, ""
 	case t.Disk.Full != "":
-		return fsm.Degraded, t.Disk.Full
+		return grid.Degraded, t.Disk.Full
 	}
-	return fsm.Online, ""
+	return grid.Online, ""
 }
 
 // raiseVersion proposes the next version of the stored formats once every manager supports it.

@@ -13,6 +13,8 @@ import (
 	"bcm/cluster/raftstore"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 func TestObserved(t *testing.T) {
@@ -21,32 +23,32 @@ func TestObserved(t *testing.T) {
 	long := ago(3600)
 	tests := []struct {
 		name        string
-		status      fsm.NodeStatus
+		status      grid.NodeStatus
 		seen, began time.Time
 		changed     time.Time
-		want        fsm.NodeStatus
+		want        grid.NodeStatus
 	}{
-		{"joining, no contact", fsm.Joining, time.Time{}, long, long, fsm.Joining},
-		{"joining, contact", fsm.Joining, ago(1), long, long, fsm.Online},
-		{"online, contact", fsm.Online, ago(8), long, long, fsm.Online},
-		{"online, silent", fsm.Online, ago(9), long, long, fsm.Offline},
-		{"online, silent, but the term has just begun", fsm.Online, ago(60), ago(8), long, fsm.Online},
-		{"online, no contact in this term", fsm.Online, time.Time{}, ago(9), long, fsm.Offline},
-		{"degraded, contact", fsm.Degraded, ago(1), long, long, fsm.Degraded},
-		{"degraded, silent", fsm.Degraded, ago(20), long, long, fsm.Offline},
-		{"offline, silent", fsm.Offline, ago(20), long, long, fsm.Offline},
-		{"offline, contact", fsm.Offline, ago(1), long, long, fsm.Online},
-		{"left, delayed contact", fsm.Left, ago(1), long, ago(2), fsm.Left},
-		{"left, back again", fsm.Left, ago(1), long, ago(60), fsm.Online},
-		{"left, silent", fsm.Left, ago(30), long, ago(60), fsm.Left},
-		{"left, slow reboot", fsm.Left, ago(149), long, ago(149), fsm.Left},
-		{"left for too long", fsm.Left, ago(150), long, ago(150), fsm.Offline},
-		{"left for too long, edited since", fsm.Left, ago(150), long, ago(5), fsm.Offline},
-		{"left for too long, no contact in this term", fsm.Left, time.Time{}, ago(9), ago(150), fsm.Offline},
-		{"left for too long, but the term has just begun", fsm.Left, time.Time{}, ago(8), long, fsm.Left},
+		{"joining, no contact", grid.Joining, time.Time{}, long, long, grid.Joining},
+		{"joining, contact", grid.Joining, ago(1), long, long, grid.Online},
+		{"online, contact", grid.Online, ago(8), long, long, grid.Online},
+		{"online, silent", grid.Online, ago(9), long, long, grid.Offline},
+		{"online, silent, but the term has just begun", grid.Online, ago(60), ago(8), long, grid.Online},
+		{"online, no contact in this term", grid.Online, time.Time{}, ago(9), long, grid.Offline},
+		{"degraded, contact", grid.Degraded, ago(1), long, long, grid.Degraded},
+		{"degraded, silent", grid.Degraded, ago(20), long, long, grid.Offline},
+		{"offline, silent", grid.Offline, ago(20), long, long, grid.Offline},
+		{"offline, contact", grid.Offline, ago(1), long, long, grid.Online},
+		{"left, delayed contact", grid.Left, ago(1), long, ago(2), grid.Left},
+		{"left, back again", grid.Left, ago(1), long, ago(60), grid.Online},
+		{"left, silent", grid.Left, ago(30), long, ago(60), grid.Left},
+		{"left, slow reboot", grid.Left, ago(149), long, ago(149), grid.Left},
+		{"left for too long", grid.Left, ago(150), long, ago(150), grid.Offline},
+		{"left for too long, edited since", grid.Left, ago(150), long, ago(5), grid.Offline},
+		{"left for too long, no contact in this term", grid.Left, time.Time{}, ago(9), ago(150), grid.Offline},
+		{"left for too long, but the term has just begun", grid.Left, time.Time{}, ago(8), long, grid.Left},
 	}
 	for _, tt := range tests {
-		n := &fsm.Node{Meta: fsm.Meta{UpdatedAt: fsm.At(tt.changed)}, Status: tt.status}
+		n := &grid.Node{Meta: fsm.Meta{UpdatedAt: fsm.At(tt.changed)}, Status: tt.status}
 		if got := observed(n, tt.seen, tt.began, now, 9*time.Second); got != tt.want {
 			t.Errorf("%s: %s, want %s", tt.name, got, tt.want)
 		}
@@ -55,10 +57,10 @@ func TestObserved(t *testing.T) {
 
 func TestNodeInMaintenanceStaysLeft(t *testing.T) {
 	then := time.Unix(1_000_000, 0)
-	n := &fsm.Node{Meta: fsm.Meta{UpdatedAt: fsm.At(then)}, Status: fsm.Left, Mode: fsm.Maintenance}
+	n := &grid.Node{Meta: fsm.Meta{UpdatedAt: fsm.At(then)}, Status: grid.Left, Mode: grid.Maintenance}
 
-	if got := observed(n, then, then, then.Add(time.Hour), 9*time.Second); got != fsm.Left {
-		t.Errorf("got %s, want %s", got, fsm.Left)
+	if got := observed(n, then, then, then.Add(time.Hour), 9*time.Second); got != grid.Left {
+		t.Errorf("got %s, want %s", got, grid.Left)
 	}
 }
 
@@ -67,11 +69,11 @@ func TestSilence(t *testing.T) {
 		role          string
 		timeout, want time.Duration
 	}{
-		{fsm.RoleStorage, 9 * time.Second, 9 * time.Second},
-		{fsm.RoleClient, 9 * time.Second, 30 * time.Second},
-		{fsm.RoleClient, 2 * time.Minute, 2 * time.Minute},
+		{grid.RoleStorage, 9 * time.Second, 9 * time.Second},
+		{grid.RoleClient, 9 * time.Second, 30 * time.Second},
+		{grid.RoleClient, 2 * time.Minute, 2 * time.Minute},
 	} {
-		if got := silence(&fsm.Node{Roles: []string{tt.role}}, tt.timeout); got != tt.want {
+		if got := silence(&grid.Node{Roles: []string{tt.role}}, tt.timeout); got != tt.want {
 			t.Errorf("%s with a timeout of %v: %v, want %v", tt.role, tt.timeout, got, tt.want)
 		}
 	}
@@ -137,7 +139,7 @@ func TestRemovedMemberLearnsOfItsRemoval(t *testing.T) {
 	}
 	defer store.Close()
 	k := &reconciler{Node: &Node{cfg: Config{ID: "m1"}, soft: heartbeat.New(heartbeat.Config{ID: "m1"}), store: store}, removals: map[string]removal{}}
-	v := fsm.New(hclog.NewNullLogger()).Now() // without nodes: all others were removed
+	v := machine.New(hclog.NewNullLogger()).Now() // without nodes: all others were removed
 	v.Index = 14
 	heard := func(id string, applied uint64) { k.soft.SetPeer(id, heartbeat.Peer{At: now, Applied: applied}) }
 	expect := func(what, want string, ids ...string) {
@@ -178,7 +180,7 @@ func TestRemovedMemberLearnsOfItsRemoval(t *testing.T) {
 // The first change of a new cluster must be its identity, so the leader proposes no new version
 // before that.
 func TestEmptyClusterKeepsVersion(t *testing.T) {
-	if do := raiseVersion(fsm.New(hclog.NewNullLogger()).Now()); len(do) > 0 {
+	if do := raiseVersion(machine.New(hclog.NewNullLogger()).Now()); len(do) > 0 {
 		t.Errorf("the leader of an empty cluster proposes %+v", do[0])
 	}
 }

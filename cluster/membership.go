@@ -13,6 +13,8 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/transport"
 	"bcm/fsm"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamsync"
 )
 
 // While a manager was offline, it may have been removed, or the cluster may have been
@@ -94,7 +96,7 @@ func keyOf(conn net.Conn) (pki.Identity, []byte, error) {
 // the id of the lost one, but another key.
 func isMember(v *fsm.View, id string, key []byte) bool {
 	m, ok := v.Nodes.Get(id)
-	if !ok || !m.Has(fsm.RoleManager) {
+	if !ok || !m.Has(grid.RoleManager) {
 		return false
 	}
 	cert, ok := v.Certificates.Get(m.Certificate)
@@ -158,7 +160,7 @@ func (n *Node) checkMembership(answer membership) error {
 		return nil
 	case answer.Generation > mine:
 		return fmt.Errorf("%w: the cluster was recovered without it at %s; empty %s and join again (bcm token create --roles %s prints the command)",
-			ErrRemoved, time.Unix(int64(answer.Generation), 0).UTC().Format(time.DateTime+" MST"), n.cfg.DataDir, fsm.RoleManager)
+			ErrRemoved, time.Unix(int64(answer.Generation), 0).UTC().Format(time.DateTime+" MST"), n.cfg.DataDir, grid.RoleManager)
 	default:
 		return fmt.Errorf("%w; remove %s to join again", ErrRemoved, n.cfg.DataDir)
 	}
@@ -190,7 +192,7 @@ func (n *Node) admits(peer pki.Identity, cert *x509.Certificate, alpn string) er
 	if c, ok := v.Certificates.Get(serial(cert)); ok && c.RevokedAt != 0 {
 		return fsm.Errorf(fsm.Denied, "certificate %s of node %s was revoked", serial(cert), peer.ID)
 	}
-	if member, ok := v.Nodes.Get(peer.ID); ok && alpn != transport.ALPNAgent && !member.Has(fsm.RoleManager) {
+	if member, ok := v.Nodes.Get(peer.ID); ok && alpn != transport.ALPNAgent && !member.Has(grid.RoleManager) {
 		return fsm.Errorf(fsm.Denied, "node %s is no longer a manager", peer.ID)
 	}
 	return nil
@@ -203,7 +205,7 @@ func (n *Node) mayTunnel(id, serial string) error {
 		return err
 	}
 	member, _ := v.Nodes.Get(id)
-	if !member.Does(fsm.RoleSesam) || !v.Reaches(id) {
+	if !member.Does(grid.RoleSesam) || !sesamsync.Reaches(v, id) {
 		return fsm.Errorf(fsm.Denied, "no SEP sesam server is reached through node %s", member.Name)
 	}
 	return nil

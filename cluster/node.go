@@ -21,6 +21,9 @@ import (
 	"bcm/cluster/raftstore"
 	"bcm/cluster/transport"
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // Plan returns the commands that a state needs at a point in time. It has no side effects:
@@ -35,7 +38,7 @@ var ErrRemoved = errors.New("this member was removed from the cluster")
 // Node is one member of the cluster. Its methods are safe for concurrent use.
 type Node struct {
 	cfg      Config
-	state    *fsm.FSM
+	state    *machine.FSM
 	replayed *replayFSM             // state as raft uses it
 	plans    func() map[string]Plan // called for each term
 	log      hclog.Logger
@@ -69,7 +72,7 @@ type Node struct {
 // that belongs to another member, has lost its log, or is in use. The member serves no
 // requests before [Node.Run]. plans returns the plans to run in a term in which this member
 // leads; nil means none.
-func Open(cfg Config, state *fsm.FSM, plans func() map[string]Plan, log hclog.Logger) (*Node, error) {
+func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclog.Logger) (*Node, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
@@ -267,13 +270,13 @@ func (n *Node) leads(term uint64) bool {
 }
 
 // isManager reports whether an identity may be a member of the raft group.
-func isManager(id pki.Identity) bool { return id.Kind == pki.Manager && id.HasRole(fsm.RoleManager) }
+func isManager(id pki.Identity) bool { return id.Kind == pki.Manager && id.HasRole(grid.RoleManager) }
 
 // Bootstrap creates the cluster, with this member as the only one. Call it once in the life of a
 // cluster, and only on request: a member with an empty log may have lost it. The error has code
 // Conflict if there is a log already. A log without the cluster's identity does not count, since
 // the first attempt may have been interrupted. The node must be running.
-func (n *Node) Bootstrap(ctx context.Context, first fsm.InitCluster) error {
+func (n *Node) Bootstrap(ctx context.Context, first clustercmd.InitCluster) error {
 	if first.Cluster != n.cfg.Cluster || first.Manager.ID != n.cfg.ID {
 		return fsm.Errorf(fsm.Invalid, "cannot create cluster %s with manager %s here: this is manager %s of cluster %s",
 			first.Cluster, first.Manager.ID, n.cfg.ID, n.cfg.Cluster)

@@ -14,6 +14,10 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // Entries that are proposed at the same time share log records.
@@ -26,7 +30,7 @@ func TestEntriesAreCoalesced(t *testing.T) {
 	for i := range writers {
 		all.Go(func() {
 			for j := range each {
-				if _, err := n.Apply(context.Background(), "system:test", &fsm.PutSetting{Name: fmt.Sprintf("k.%d.%d", i, j), Value: []byte("v")}); err != nil {
+				if _, err := n.Apply(context.Background(), "system:test", &clustercmd.PutSetting{Name: fmt.Sprintf("k.%d.%d", i, j), Value: []byte("v")}); err != nil {
 					failed.Add(1)
 				}
 			}
@@ -47,8 +51,8 @@ func TestEntriesAreCoalesced(t *testing.T) {
 // clock that was an hour ahead.
 func TestTimeNeverGoesBack(t *testing.T) {
 	n, _ := newTestCluster(t).startSingle(t)
-	put := &fsm.PutSetting{Name: "k", Value: []byte("v")}
-	e, err := fsm.NewEntry(context.Background(), "system:test", put)
+	put := &clustercmd.PutSetting{Name: "k", Value: []byte("v")}
+	e, err := machine.NewEntry(context.Background(), "system:test", put)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +80,7 @@ func TestTimeNeverGoesBack(t *testing.T) {
 
 func TestApplyRefusesInvalidEntries(t *testing.T) {
 	n, _ := newTestCluster(t).startSingle(t)
-	_, err := n.Apply(context.Background(), "system:test", &fsm.PutSetting{Name: "large", Value: make([]byte, maxEntry+1)})
+	_, err := n.Apply(context.Background(), "system:test", &clustercmd.PutSetting{Name: "large", Value: make([]byte, maxEntry+1)})
 	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("an entry that is too large: %v", err)
 	}
@@ -97,10 +101,10 @@ func TestApplyRefusesInvalidEntries(t *testing.T) {
 	if err := n.acceptable(fsm.Entry{Kind: "setting.put", By: "system:test", Body: body}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("a body that is nested too deeply: %v", err)
 	}
-	if _, err := n.Apply(context.Background(), "system:test", &fsm.CreateSchedule{ID: "s1", Name: "nightly", Cron: "0 1 * * *"}); err != nil {
+	if _, err := n.Apply(context.Background(), "system:test", &catalogcmd.CreateSchedule{ID: "s1", Name: "nightly", Cron: "0 1 * * *"}); err != nil {
 		t.Errorf("afterwards: %v", err)
 	}
-	if _, err := n.Apply(context.Background(), "system:test", &fsm.CreateSchedule{ID: "s2", Name: "Nightly", Cron: "0 1 * * *"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := n.Apply(context.Background(), "system:test", &catalogcmd.CreateSchedule{ID: "s2", Name: "Nightly", Cron: "0 1 * * *"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a name that looks like another one: %v", err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -192,7 +196,7 @@ func TestAddRequestID(t *testing.T) {
 func TestNewLeaderRefusesNobodyForGood(t *testing.T) {
 	w := newTestCluster(t)
 	n, _ := w.startSingle(t)
-	h, _ := w.holder(t, pki.Manager, "m2", fsm.RoleManager) // has a certificate, but never joined
+	h, _ := w.holder(t, pki.Manager, "m2", grid.RoleManager) // has a certificate, but never joined
 	stranger := rpc.Peer{Identity: h.Identity(), Certificate: h.Certificate()}
 	eventually(t, "it has read its log", func() bool { return fsm.CodeOf(n.leadsFor(stranger)) == fsm.Denied })
 	term := n.leader.ready.Swap(0)

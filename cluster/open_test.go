@@ -11,6 +11,7 @@ import (
 
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/fsm/machine"
 )
 
 // Files of a data directory.
@@ -54,7 +55,7 @@ func TestOpenRefuses(t *testing.T) {
 				}
 			})
 			tt.do(t, &cfg)
-			n, err := Open(cfg, fsm.New(hclog.NewNullLogger()), nil, hclog.NewNullLogger())
+			n, err := Open(cfg, machine.New(hclog.NewNullLogger()), nil, hclog.NewNullLogger())
 			if err == nil {
 				n.Close()
 			}
@@ -102,12 +103,12 @@ func TestOpenRefusesDirectoryOrPortInUse(t *testing.T) {
 	w := newTestCluster(t)
 	cfg, _ := w.config(t)
 	n := start(t, cfg)
-	if _, err := Open(cfg, fsm.New(hclog.NewNullLogger()), nil, hclog.NewNullLogger()); err == nil || !strings.Contains(err.Error(), "in use") {
+	if _, err := Open(cfg, machine.New(hclog.NewNullLogger()), nil, hclog.NewNullLogger()); err == nil || !strings.Contains(err.Error(), "in use") {
 		t.Errorf("a directory in use: %v", err)
 	}
 	other, _ := w.config(t)
 	other.Bind = n.Address()
-	if _, err := Open(other, fsm.New(hclog.NewNullLogger()), nil, hclog.NewNullLogger()); err == nil || !strings.Contains(err.Error(), "in use") {
+	if _, err := Open(other, machine.New(hclog.NewNullLogger()), nil, hclog.NewNullLogger()); err == nil || !strings.Contains(err.Error(), "in use") {
 		t.Errorf("a port in use: %v", err)
 	}
 }

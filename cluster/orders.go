@@ -12,6 +12,7 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
+	"bcm/fsm/dispatch"
 )
 
 // Orders returns the current orders of a node as soon as their version differs from after, and at
@@ -31,7 +32,7 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 		examined, changed := n.orders.watch(node)
 		if changed != last {
 			v, last = n.state.Now(), changed
-			o = v.Orders(node)
+			o = dispatch.Orders(v, node)
 			version = o.Version
 		} else if examined.Epoch() == o.Epoch {
 			o.Index = max(o.Index, examined.Index)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/machine"
 )
 
 const (
@@ -44,7 +45,7 @@ func (n *Node) do(ctx context.Context, by string, cmds []fsm.Command) error {
 	var asked []*proposal
 	var errs []error
 	for _, cmd := range cmds {
-		e, err := fsm.NewEntry(ctx, by, cmd)
+		e, err := machine.NewEntry(ctx, by, cmd)
 		if err == nil {
 			var p *proposal
 			if p, err = n.enqueue(ctx, e); err == nil {

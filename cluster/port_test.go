@@ -15,6 +15,12 @@ import (
 	"bcm/cluster/rpc"
 	"bcm/cluster/transport"
 	"bcm/fsm"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // connects reports whether a member accepts a connection and leaves it open while nothing is sent.
@@ -49,23 +55,23 @@ func TestPortAdmits(t *testing.T) {
 	w := newTestCluster(t)
 	n, _ := w.startSingle(t)
 	manager, agent := pki.NewID(), pki.NewID()
-	managerHolder := w.admit(t, n, manager, fsm.RoleManager)
-	agentHolder := w.admit(t, n, agent, fsm.RoleStorage)
+	managerHolder := w.admit(t, n, manager, grid.RoleManager)
+	agentHolder := w.admit(t, n, agent, grid.RoleStorage)
 	near, idle := pki.NewID(), pki.NewID()
-	nearHolder, idleHolder := w.admit(t, n, near, fsm.RoleSesam), w.admit(t, n, idle, fsm.RoleSesam)
-	_, err := n.Apply(t.Context(), "user:admin", &fsm.AddServer{ID: "v1", Name: "sesam-1", Address: "https://sesam-1:11401", Account: "bcm",
+	nearHolder, idleHolder := w.admit(t, n, near, grid.RoleSesam), w.admit(t, n, idle, grid.RoleSesam)
+	_, err := n.Apply(t.Context(), "user:admin", &sesamcmd.AddServer{ID: "v1", Name: "sesam-1", Address: "https://sesam-1:11401", Account: "bcm",
 		Password: []byte("sealed"), Fingerprint: strings.Repeat("0", 64), Via: near})
 	if err != nil {
 		t.Fatal(err)
 	}
-	uncertain, _ := w.holder(t, pki.Agent, pki.NewID(), fsm.RoleSesam) // has a certificate, but never joined
-	foreign := newTestCluster(t)                                       // another authority, but the same cluster ID
+	uncertain, _ := w.holder(t, pki.Agent, pki.NewID(), grid.RoleSesam) // has a certificate, but never joined
+	foreign := newTestCluster(t)                                        // another authority, but the same cluster ID
 	if foreign.ca, err = pki.NewCA(w.id, time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	foreign.id = w.id
-	stranger, _ := foreign.holder(t, pki.Manager, manager, fsm.RoleManager)
-	noRole, _ := w.holder(t, pki.Manager, pki.NewID(), fsm.RoleStorage)
+	stranger, _ := foreign.holder(t, pki.Manager, manager, grid.RoleManager)
+	noRole, _ := w.holder(t, pki.Manager, pki.NewID(), grid.RoleStorage)
 	tests := []struct {
 		name string
 		h    *pki.Holder
@@ -103,7 +109,7 @@ func TestPortAdmits(t *testing.T) {
 
 // A removed node is refused, and its open connections are closed.
 func TestRemovedNodeIsRefused(t *testing.T) {
-	for role, alpn := range map[string]string{fsm.RoleStorage: transport.ALPNAgent, fsm.RoleManager: transport.ALPNRaft} {
+	for role, alpn := range map[string]string{grid.RoleStorage: transport.ALPNAgent, grid.RoleManager: transport.ALPNRaft} {
 		t.Run(role, func(t *testing.T) {
 			w := newTestCluster(t)
 			n, _ := w.startSingle(t)
@@ -118,7 +124,7 @@ func TestRemovedNodeIsRefused(t *testing.T) {
 			if err := open.Handshake(); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := n.Apply(context.Background(), "user:admin", &fsm.RemoveNode{ID: id, Force: true}); err != nil {
+			if _, err := n.Apply(context.Background(), "user:admin", &gridcmd.RemoveNode{ID: id, Force: true}); err != nil {
 				t.Fatal(err)
 			}
 			if err := open.SetDeadline(time.Now().Add(10 * time.Second)); err != nil {
@@ -139,10 +145,10 @@ func TestRevokedCertificateIsRefused(t *testing.T) {
 	w := newTestCluster(t)
 	n, _ := w.startSingle(t)
 	id := pki.NewID()
-	holder := w.admit(t, n, id, fsm.RoleStorage)
+	holder := w.admit(t, n, id, grid.RoleStorage)
 
 	for c := range n.state.Now().Certificates.By("node", id) {
-		if _, err := n.Apply(t.Context(), "user:admin", &fsm.RevokeCertificate{ID: c.ID}); err != nil {
+		if _, err := n.Apply(t.Context(), "user:admin", &certcmd.RevokeCertificate{ID: c.ID}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -156,14 +162,14 @@ func TestRevokedCertificateIsRefused(t *testing.T) {
 func TestUnknownManagerMayNotForward(t *testing.T) {
 	w := newTestCluster(t)
 	n, _ := w.startSingle(t)
-	h, _ := w.holder(t, pki.Manager, pki.NewID(), fsm.RoleManager) // has a certificate, but never joined
+	h, _ := w.holder(t, pki.Manager, pki.NewID(), grid.RoleManager) // has a certificate, but never joined
 	client := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		d := tls.Dialer{Config: h.ClientTLS(transport.ALPNRPC, n.cfg.ID)}
 		return d.DialContext(ctx, "tcp", n.Address())
 	}}}
 	defer client.CloseIdleConnections()
 	c := &rpc.Client{HTTP: client}
-	e, err := fsm.NewEntry(context.Background(), "system:test", &fsm.PutSetting{Name: "k", Value: []byte("v")})
+	e, err := machine.NewEntry(context.Background(), "system:test", &clustercmd.PutSetting{Name: "k", Value: []byte("v")})
 	if err != nil {
 		t.Fatal(err)
 	}

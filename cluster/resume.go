@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"bcm/fsm"
+	"bcm/fsm/machine"
 )
 
 // replayFSM is the state machine that raft uses. After a start, raft does not apply the log
@@ -15,7 +15,7 @@ import (
 // Therefore replayFSM applies the entries again that were applied before, and skips them when
 // raft reaches them.
 type replayFSM struct {
-	*fsm.FSM
+	*machine.FSM
 	mu      sync.Mutex
 	ahead   uint64 // last entry that was replayed before raft reached it
 	reached uint64 // last entry that raft has reached

@@ -17,6 +17,9 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 const (
@@ -114,11 +117,11 @@ func (n *Node) checkManagers(v *fsm.View) error {
 	for _, s := range f.Configuration().Servers {
 		managers = append(managers, string(s.ID))
 	}
-	for m := range n.state.Now().Nodes.By("role", fsm.RoleManager) { // also those that are about to join the group
+	for m := range n.state.Now().Nodes.By("role", grid.RoleManager) { // also those that are about to join the group
 		managers = append(managers, m.ID)
 	}
 	for _, id := range managers {
-		if m, ok := v.Nodes.Get(id); !ok || !m.Has(fsm.RoleManager) {
+		if m, ok := v.Nodes.Get(id); !ok || !m.Has(grid.RoleManager) {
 			return fsm.Errorf(fsm.Conflict, "the snapshot does not contain manager %s, which joined later; remove that manager first", id)
 		}
 	}
@@ -130,7 +133,7 @@ func (n *Node) checkManagers(v *fsm.View) error {
 func (n *Node) raiseEpoch(data []byte, v *fsm.View) (*fsm.View, error) {
 	now := n.state.Now()
 	epoch := max(v.Epoch(), now.Epoch()) + 1
-	e, err := fsm.NewEntry(context.Background(), byRestore, &fsm.PutSetting{Name: fsm.RecoveryEpoch,
+	e, err := machine.NewEntry(context.Background(), byRestore, &clustercmd.PutSetting{Name: fsm.RecoveryEpoch,
 		Value: strconv.AppendUint(nil, epoch, 10)})
 	if err != nil {
 		return nil, err
@@ -140,13 +143,13 @@ func (n *Node) raiseEpoch(data []byte, v *fsm.View) (*fsm.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	aside := fsm.New(hclog.NewNullLogger())
+	aside := machine.New(hclog.NewNullLogger())
 	if err := aside.Restore(io.NopCloser(bytes.NewReader(data))); err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "%v", err)
 	}
 	index := max(n.raft.LastIndex(), v.Index) + 1
 	answer := aside.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: record})
-	outcomes, ok := answer.(fsm.Outcomes)
+	outcomes, ok := answer.(machine.Outcomes)
 	if !ok {
 		return nil, fsm.Errorf(fsm.Internal, "the recovery epoch cannot be raised: %v", answer)
 	}
@@ -196,7 +199,7 @@ func (n *Node) replaceState(ctx context.Context, from io.Reader) error {
 		n.dropPieces(ctx, upload)
 		return fsm.Errorf(fsm.Invalid, "%v", err)
 	}
-	if err := n.applyOnce(ctx, &fsm.ReplaceState{Upload: upload, Sum: sum[:]}); err != nil {
+	if err := n.applyOnce(ctx, &clustercmd.ReplaceState{Upload: upload, Sum: sum[:]}); err != nil {
 		n.dropPieces(ctx, upload)
 		return err
 	}
@@ -234,7 +237,7 @@ func (n *Node) stage(ctx context.Context, upload string, data []byte) error {
 	for i := 0; len(data) > 0; i++ {
 		part := data[:min(len(data), fsm.MaxPiece)]
 		data = data[len(part):]
-		if err := n.applyOnce(ctx, &fsm.StagePiece{Upload: upload, Number: i, Last: len(data) == 0, Data: part}); err != nil {
+		if err := n.applyOnce(ctx, &clustercmd.StagePiece{Upload: upload, Number: i, Last: len(data) == 0, Data: part}); err != nil {
 			return err
 		}
 	}
@@ -253,7 +256,7 @@ func (n *Node) applyOnce(ctx context.Context, cmd fsm.Command) error {
 func (n *Node) dropPieces(ctx context.Context, upload string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), n.cfg.Timeout)
 	defer cancel()
-	if err := n.applyOnce(ctx, &fsm.DropPieces{Upload: upload}); err != nil && fsm.CodeOf(err) != fsm.NotFound {
+	if err := n.applyOnce(ctx, &clustercmd.DropPieces{Upload: upload}); err != nil && fsm.CodeOf(err) != fsm.NotFound {
 		n.log.Warn("cannot delete the pieces of a snapshot yet", "error", err)
 	}
 }
@@ -269,5 +272,5 @@ func dropAbandoned(v *fsm.View, now time.Time) []fsm.Command {
 	if newest == nil || now.Sub(newest.UpdatedAt.Time()) < abandonedAfter {
 		return nil
 	}
-	return []fsm.Command{&fsm.DropPieces{Upload: newest.Upload()}}
+	return []fsm.Command{&clustercmd.DropPieces{Upload: newest.Upload()}}
 }

@@ -12,6 +12,13 @@ import (
 	"bcm/cluster/pki/pkitest"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // testCluster contains the authority and the keys of a cluster.
@@ -33,41 +40,41 @@ func newTestCluster(t testing.TB) *testCluster {
 }
 
 // holder returns an identity, and its certificate as stored in the state.
-func (w *testCluster) holder(t testing.TB, kind pki.Kind, id string, roles ...string) (*pki.Holder, fsm.Certificate) {
+func (w *testCluster) holder(t testing.TB, kind pki.Kind, id string, roles ...string) (*pki.Holder, grid.Certificate) {
 	t.Helper()
 	h := pkitest.Holder(t, w.ca, time.Now(), kind, id, roles...)
 	cert := h.Certificate()
-	return h, fsm.Certificate{Meta: fsm.Meta{ID: serial(cert)}, Node: id, Roles: roles, NotBefore: fsm.At(cert.NotBefore),
+	return h, grid.Certificate{Meta: fsm.Meta{ID: serial(cert)}, Node: id, Roles: roles, NotBefore: fsm.At(cert.NotBefore),
 		NotAfter: fsm.At(cert.NotAfter), Key: pki.KeyDigest(cert.RawSubjectPublicKeyInfo)}
 }
 
 // config returns the configuration of a new member on loopback, with short election timeouts.
-func (w *testCluster) config(t testing.TB) (Config, fsm.Certificate) {
+func (w *testCluster) config(t testing.TB) (Config, grid.Certificate) {
 	t.Helper()
 	cfg := DefaultConfig()
 	cfg.DataDir, cfg.ID, cfg.Name, cfg.Cluster = t.TempDir(), pki.NewID(), "m", w.id
 	cfg.Bind, cfg.GossipBind, cfg.GossipKeys, cfg.Key = "127.0.0.1:0", "127.0.0.1:0", [][]byte{w.gossip[:]}, w.key
 	cfg.Heartbeat, cfg.Election, cfg.LeaderLease, cfg.Reserve = 50*time.Millisecond, 50*time.Millisecond, 50*time.Millisecond, 0
-	var cert fsm.Certificate
-	cfg.Identity, cert = w.holder(t, pki.Manager, cfg.ID, fsm.RoleManager)
+	var cert grid.Certificate
+	cfg.Identity, cert = w.holder(t, pki.Manager, cfg.ID, grid.RoleManager)
 	if err := raftstore.Create(cfg.DataDir, raftstore.Metadata{Cluster: w.id, ID: cfg.ID, Name: cfg.Name}); err != nil {
 		t.Fatal(err)
 	}
 	return cfg, cert
 }
 
-func (w *testCluster) initCommand(n *Node, cert fsm.Certificate) fsm.InitCluster {
-	return fsm.InitCluster{
+func (w *testCluster) initCommand(n *Node, cert grid.Certificate) clustercmd.InitCluster {
+	return clustercmd.InitCluster{
 		Cluster: w.id, CACertificate: w.ca.CertPEM(), CAKey: pki.Seal(w.key, "setting/ca.key", w.ca.KeyPEM()),
-		Admin: fsm.CreateUser{ID: pki.NewID(), Name: "admin", Groups: []string{"Superusers"}, Password: "none"},
-		Manager: fsm.NewNode{ID: n.cfg.ID, Name: n.cfg.Name, Roles: []string{fsm.RoleManager}, Version: "test",
-			Understands: fsm.Version, Addresses: fsm.Addresses{Member: n.Address(), Gossip: n.GossipAddress()}},
+		Admin: accesscmd.CreateUser{ID: pki.NewID(), Name: "admin", Groups: []string{"Superusers"}, Password: "none"},
+		Manager: grid.NewNode{ID: n.cfg.ID, Name: n.cfg.Name, Roles: []string{grid.RoleManager}, Version: "test",
+			Understands: fsm.Version, Addresses: grid.Addresses{Member: n.Address(), Gossip: n.GossipAddress()}},
 		Certificate: cert,
 	}
 }
 
 // startSingle starts a cluster with one member, which runs until the test ends.
-func (w *testCluster) startSingle(t testing.TB) (*Node, fsm.Certificate) {
+func (w *testCluster) startSingle(t testing.TB) (*Node, grid.Certificate) {
 	t.Helper()
 	cfg, cert := w.config(t)
 	n := start(t, cfg)
@@ -76,7 +83,7 @@ func (w *testCluster) startSingle(t testing.TB) (*Node, fsm.Certificate) {
 	}
 	eventually(t, "it is online", func() bool {
 		m, ok := n.state.Now().Nodes.Get(cfg.ID)
-		return ok && m.Status == fsm.Online
+		return ok && m.Status == grid.Online
 	})
 	return n, cert
 }
@@ -84,7 +91,7 @@ func (w *testCluster) startSingle(t testing.TB) (*Node, fsm.Certificate) {
 // start opens and runs a member. When the test ends, the member is closed without leaving.
 func start(t testing.TB, cfg Config) *Node {
 	t.Helper()
-	n, err := Open(cfg, fsm.New(hclog.NewNullLogger()), nil, hclog.NewNullLogger())
+	n, err := Open(cfg, machine.New(hclog.NewNullLogger()), nil, hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,19 +127,19 @@ func eventually(t testing.TB, what string, ok func() bool) {
 func (w *testCluster) admit(t testing.TB, n *Node, id, role string) *pki.Holder {
 	t.Helper()
 	kind := pki.Agent
-	if role == fsm.RoleManager {
+	if role == grid.RoleManager {
 		kind = pki.Manager
 	}
 	h, cert := w.holder(t, kind, id, role)
 	token, secret := pki.NewID(), sha256.Sum256([]byte(id))
 	ctx := context.Background()
-	_, err := n.Apply(ctx, "system:test", &fsm.CreateToken{ID: token, Kind: fsm.JoinToken, Hash: secret[:], Roles: []string{fsm.RoleManager, fsm.RoleBackupManager, fsm.RoleStorage, fsm.RoleSesam},
+	_, err := n.Apply(ctx, "system:test", &tokencmd.CreateToken{ID: token, Kind: access.JoinToken, Hash: secret[:], Roles: []string{grid.RoleManager, grid.RoleBackupManager, grid.RoleStorage, grid.RoleSesam},
 		Uses: 1, TTL: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = n.Apply(ctx, "system:join", &fsm.JoinNode{Token: token, Secret: secret[:], Key: cert.Key, Certificate: cert,
-		Node: fsm.NewNode{ID: id, Name: "node-" + id[:6], Roles: []string{role}, Version: "test", Understands: fsm.Version}})
+	_, err = n.Apply(ctx, "system:join", &gridcmd.JoinNode{Token: token, Secret: secret[:], Key: cert.Key, Certificate: cert,
+		Node: grid.NewNode{ID: id, Name: "node-" + id[:6], Roles: []string{role}, Version: "test", Understands: fsm.Version}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"bcm/cluster/rpc"
 	"bcm/cluster/transport"
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
 )
 
 // TransferLeadership makes another manager the leader: the one with id to or, if that is
@@ -142,7 +143,7 @@ func (n *Node) leave() {
 		cancel()
 	}
 	if _, ok := n.state.Now().Nodes.Get(n.cfg.ID); ok {
-		if _, err := n.Apply(ctx, "node:"+n.cfg.ID, &fsm.LeaveNode{ID: n.cfg.ID}); err != nil {
+		if _, err := n.Apply(ctx, "node:"+n.cfg.ID, &gridcmd.LeaveNode{ID: n.cfg.ID}); err != nil {
 			n.log.Info("leaving without recording it in the state", "reason", err)
 		}
 	}

@@ -2,21 +2,27 @@ package fsm
 
 import (
 	"context"
-	"crypto/sha256"
 	"fmt"
-	"reflect"
 	"strings"
 
 	"github.com/fxamacker/cbor/v2"
 
+	"bcm/fsm/access"
 	"bcm/fsm/table"
 )
 
-// Command is a change to the state. The set is closed: see [kinds].
+// Destructive is a command that may lose data that the cluster had promised to keep, now or
+// later, or that would let one person do that alone.
+type Destructive interface {
+	// DestructiveReason returns what the command would lose in the current state, "" when nothing.
+	DestructiveReason(tx *Tx) string
+}
+
+// Command is a change to the state. The set is closed: see [machine.kinds].
 type Command interface {
-	// apply changes the state or returns an [*Error]. It returns the id of the object that
+	// Apply changes the state or returns an [*Error]. It returns the id of the object that
 	// the command is about.
-	apply(tx *Tx) (id string, err error)
+	Apply(tx *Tx) (id string, err error)
 }
 
 // Entry is a command as the log stores it.
@@ -36,110 +42,42 @@ type Result struct {
 	ID    string `cbor:"id"`
 }
 
-// kind describes one command.
-type kind struct {
-	name      string
-	since     int    // version of the stored formats that introduced it
-	right     Right  // that a user needs; "" when users may not use it
-	by        string // other authors that may use it: any of "node plan system"
-	make      func() Command
-	unaudited bool // a successful command writes no audit row
+// CommandKind describes one command.
+type CommandKind struct {
+	Name      string
+	Since     int          // version of the stored formats that introduced it
+	Right     access.Right // that a user needs; "" when users may not use it
+	Authors   string       // other authors that may use it: any of "node plan system"
+	New       func() Command
+	Unaudited bool // a successful command writes no audit row
 }
 
-// command describes the command C; see [kind] for the parameters.
-func command[C any, P interface {
+// DefineCommand describes the command C; see [CommandKind] for the parameters.
+func DefineCommand[C any, P interface {
 	*C
 	Command
-}](name string, since int, right Right, by string) kind {
-	return kind{name: name, since: since, right: right, by: by, make: func() Command { return P(new(C)) }}
+}](name string, since int, right access.Right, by string) CommandKind {
+	return CommandKind{Name: name, Since: since, Right: right, Authors: by, New: func() Command { return P(new(C)) }}
 }
 
-// routine marks a command that is frequent and only reports a routine status.
-func (k kind) routine() kind {
-	k.unaudited = true
+// Routine marks a command that is frequent and only reports a routine status.
+func (k CommandKind) Routine() CommandKind {
+	k.Unaudited = true
 	return k
 }
 
-// kinds is the closed list of commands, from the files of all nouns. Their names never
-// change, and their meaning changes only with the active version.
-var kinds = func() (all []kind) {
-	for _, each := range nouns() {
-		_, commands := each.define()
-		all = append(all, commands...)
-	}
-	return all
-}()
+type RequestKey struct{}
 
-// The kinds by name and by the type of their command.
-var (
-	kindNamed = indexKinds(func(k kind) string { return k.name })
-	kindOf    = indexKinds(func(k kind) reflect.Type { return reflect.TypeOf(k.make()) })
-)
-
-func indexKinds[K comparable](key func(kind) K) map[K]kind {
-	m := make(map[K]kind, len(kinds))
-	for _, k := range kinds {
-		m[key(k)] = k
-	}
-	return m
-}
-
-// KindOf returns the kind of a command, as in the log and in metrics.
-func KindOf(cmd Command) string { return kindOf[reflect.TypeOf(cmd)].name }
-
-// Known reports whether this program knows a kind of command.
-func Known(kindName string) bool { return kindNamed[kindName].name != "" }
-
-type requestKey struct{}
-
-type request struct {
-	id  string
-	sum []byte
+type Request struct {
+	ID  string
+	Sum []byte
 }
 
 // WithRequest returns a context whose command belongs to a request. The client chooses the
 // id; sum is a fingerprint of the whole request without its secrets. One request carries
 // one command.
 func WithRequest(ctx context.Context, id string, sum []byte) context.Context {
-	return context.WithValue(ctx, requestKey{}, request{id, sum})
-}
-
-// NewEntry returns the entry of a command, with the request that ctx carries. The leader
-// sets its time.
-func NewEntry(ctx context.Context, by string, cmd Command) (Entry, error) {
-	k, ok := kindOf[reflect.TypeOf(cmd)]
-	if !ok {
-		return Entry{}, Errorf(Internal, "%T is not a command of this version", cmd)
-	}
-	if err := checkNewName(cmd); err != nil {
-		return Entry{}, err
-	}
-	body, err := table.Encode(cmd)
-	if err != nil {
-		return Entry{}, Errorf(Invalid, "%s: %v", k.name, err)
-	}
-	e := Entry{Kind: k.name, By: by, Body: body}
-	if r, ok := ctx.Value(requestKey{}).(request); ok {
-		e.ID, e.Sum = r.id, r.sum
-		if e.Sum == nil {
-			sum := sha256.Sum256(append([]byte(k.name), body...))
-			e.Sum = sum[:16]
-		}
-	}
-	return e, nil
-}
-
-// Command decodes the command of an entry.
-func (e Entry) Command() (Command, error) {
-	k, ok := kindNamed[e.Kind]
-	if !ok {
-		return nil, fmt.Errorf("entry of unknown kind %q: this member is older than the one that wrote it", e.Kind)
-	}
-	cmd := k.make()
-	if err := table.DecodeStrict(e.Body, cmd); err != nil {
-		return nil, fmt.Errorf("entry %s cannot be read: %w", e.Kind, err)
-	}
-	return cmd, nil
+	return context.WithValue(ctx, RequestKey{}, Request{id, sum})
 }
 
 // EncodeBatch encodes entries that were proposed together as one record of the log.
@@ -154,8 +92,8 @@ func DecodeBatch(data []byte) ([]Entry, error) {
 	return entries, nil
 }
 
-// splitBy splits an author such as "user:ada" into class and name.
-func splitBy(by string) (class, name string) {
+// SplitAuthor splits an author such as "user:ada" into class and name.
+func SplitAuthor(by string) (class, name string) {
 	class, name, _ = strings.Cut(by, ":")
 	return class, name
 }

@@ -1,7 +1,9 @@
-// Package fsm is the replicated state of a grid: its nouns, the commands that change them
-// and the views that read them. It imports only the packages below it: the table engine, and
-// what needs no state, such as calendars and the options of tasks. Package placement reads its
-// views.
+// Package fsm is the replicated state of a grid: its tables, the views that read them, and the
+// transaction [Tx] in which a command changes them.
+//
+// The rows are defined below it, in a package for each area: audit, grid, catalog, access,
+// sesamstate and alerting. The commands are above it, in fsm/command, because one command may
+// change tables of any area. Package machine applies them.
 //
 // It gives two guarantees:
 //
@@ -11,17 +13,9 @@
 //   - A [View] never changes. It is created when entries are committed, so everything
 //     that is read through one view belongs to one index.
 //
-// A refused command changes nothing; if a user sent it, there is an audit row. A panic in a
-// command counts as a refusal. An entry that this program does not know, or cannot decode
-// to its last field, stops the member, because skipping it would let the replicas diverge.
-// Commands, fields and tables therefore belong to a version of the stored formats, and the
-// state says which version is active: see [Version]. Golden files under testdata/ hold each
-// released version as it was.
+// Commands, fields and tables belong to a version of the stored formats, and the state says which
+// version is active: see [Version]. Golden files under testdata/ hold each released version as it
+// was.
 //
 // Rows are never modified in place: a command copies a row, changes the copy and stores it.
-// A new noun needs a file with its type, schema and commands, and a line in tables. A new kind
-// of job needs a file with its payload, and a line in [Job].
-//
-// Files are grouped by the beginning of their names: backup_, node_, sesam_, access_,
-// audit_ and cluster_. Those without such a prefix are the state machine itself.
 package fsm

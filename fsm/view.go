@@ -6,55 +6,60 @@ import (
 	"io"
 	"reflect"
 	"slices"
+	"sync"
 
+	"bcm/fsm/access"
+	"bcm/fsm/alerting"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
 	"bcm/fsm/table"
 )
 
-// tables is the whole state, and the list of all nouns. The order of its fields is that of
+// Tables is the whole state, and the list of all nouns. The order of its fields is that of
 // snapshots and digests: a new table comes last.
-type tables struct {
+type Tables struct {
 	Settings         Table[Setting]
-	Nodes            Table[Node]
-	Groups           Table[Group]
-	Users            Table[User]
-	Tokens           Table[Token]
-	Certificates     Table[Certificate]
-	Repositories     Table[Repository]
-	Clients          Table[Client]
-	Schedules        Table[Schedule]
-	Tasks            Table[Task]
-	Assignments      Table[Assignment]
-	Backups          Table[Backup]
-	Jobs             Table[Job]
-	RepositoryCopies Table[RepositoryCopy]
-	Warnings         Table[Warnings]
-	ACLs             Table[ACL]
-	Credentials      Table[Credential]
-	Resolutions      Table[Resolution]
-	Approvals        Table[Approval]
-	Servers          Table[SesamServer]
-	RemoteObjects    Table[RemoteObject]
-	Passwords        Table[Password]
-	Events           Table[Event]
-	Requests         Table[storedAnswer]
+	Nodes            Table[grid.Node]
+	Groups           Table[access.Group]
+	Users            Table[access.User]
+	Tokens           Table[access.Token]
+	Certificates     Table[grid.Certificate]
+	Repositories     Table[catalog.Repository]
+	Clients          Table[catalog.Client]
+	Schedules        Table[catalog.Schedule]
+	Tasks            Table[catalog.Task]
+	Assignments      Table[catalog.Assignment]
+	Backups          Table[catalog.Backup]
+	Jobs             Table[catalog.Job]
+	RepositoryCopies Table[catalog.RepositoryCopy]
+	Warnings         Table[catalog.Warnings]
+	ACLs             Table[access.ACL]
+	Credentials      Table[sesamstate.Credential]
+	Resolutions      Table[sesamstate.Resolution]
+	Approvals        Table[access.Approval]
+	Servers          Table[sesamstate.SesamServer]
+	RemoteObjects    Table[sesamstate.RemoteObject]
+	Passwords        Table[sesamstate.Password]
+	Events           Table[audit.Event]
+	Requests         Table[StoredAnswer]
 	Pieces           Table[Piece]
-	WarningLists     Table[WarningList]
-	Receivers        Table[Receiver]
-	Notifications    Table[Notification]
-	KnownAlerts      Table[KnownAlert]
-	Usages           Table[Usage]
-	Tombstones       Table[Tombstone]
+	WarningLists     Table[catalog.WarningList]
+	Receivers        Table[alerting.Receiver]
+	Notifications    Table[alerting.Notification]
+	KnownAlerts      Table[alerting.KnownAlert]
+	Usages           Table[catalog.Usage]
+	Tombstones       Table[audit.Tombstone]
 }
 
-// noun is the type of a row, which defines its noun in the noun's own file.
+// noun is the type of a row.
 type noun interface {
-	// define returns the [table.Schema], and the commands that change the noun. The commands
-	// are listed while the program starts, when the schema may not exist yet.
-	define() (schema table.AnySchema, commands []kind)
+	NewTable() table.Any
 }
 
-// list returns all tables in the order in which snapshots and digests have them.
-func (t *tables) list() []table.Any {
+// List returns all tables in the order in which snapshots and digests have them.
+func (t *Tables) List() []table.Any {
 	fields := reflect.ValueOf(t).Elem()
 	all := make([]table.Any, fields.NumField())
 	for i := range all {
@@ -63,9 +68,9 @@ func (t *tables) list() []table.Any {
 	return all
 }
 
-// named returns the table of a noun, nil when there is none.
-func (t *tables) named(noun string) table.Any {
-	for _, each := range t.list() {
+// TableNamed returns the table of a noun, nil when there is none.
+func (t *Tables) TableNamed(noun string) table.Any {
+	for _, each := range t.List() {
 		if each.Name() == noun {
 			return each
 		}
@@ -73,31 +78,30 @@ func (t *tables) named(noun string) table.Any {
 	return nil
 }
 
-// stored returns the tables that the active version of the formats has.
-func (t *tables) stored() []table.Any {
+// Stored returns the tables that the active version of the formats has.
+func (t *Tables) Stored() []table.Any {
 	active := t.Version()
-	return slices.DeleteFunc(t.list(), func(t table.Any) bool { return t.IntroducedIn() > active })
+	return slices.DeleteFunc(t.List(), func(t table.Any) bool { return t.IntroducedIn() > active })
 }
 
-// nouns returns an empty row of each table, in the order of [tables.list].
-func nouns() (all []noun) {
-	for field := range reflect.TypeFor[tables]().Fields() {
+// Nouns returns an empty row of each table, in the order of [Tables.List].
+func Nouns() (all []noun) {
+	for field := range reflect.TypeFor[Tables]().Fields() {
 		all = append(all, table.NewRow(field.Type).(noun))
 	}
 
 	return all
 }
 
-// set replaces the table at a position of [tables.list].
-func (t *tables) set(position int, to table.Any) {
+// set replaces the table at a position of [Tables.List].
+func (t *Tables) set(position int, to table.Any) {
 	to.AssignTo(reflect.ValueOf(t).Elem().Field(position).Addr().Interface())
 }
 
-func newTables() *tables {
-	t := new(tables)
-	for i, each := range nouns() {
-		schema, _ := each.define()
-		t.set(i, schema.NewTable())
+func NewTables() *Tables {
+	t := new(Tables)
+	for i, each := range Nouns() {
+		t.set(i, each.NewTable())
 	}
 
 	return t
@@ -105,9 +109,9 @@ func newTables() *tables {
 
 // snapshot returns the state as it is now. It shares the tables that have not changed
 // since the last snapshot.
-func (t *tables) snapshot(last *tables) *tables {
-	now, before := *last, last.list()
-	for i, each := range t.list() {
+func (t *Tables) snapshot(last *Tables) *Tables {
+	now, before := *last, last.List()
+	for i, each := range t.List() {
 		if snapshot := each.SnapshotAfter(before[i]); snapshot != before[i] {
 			now.set(i, snapshot)
 		}
@@ -122,9 +126,9 @@ type View struct {
 	Index uint64 // the last entry it contains
 	Term  uint64 // raft's term of that entry, 0 when it came from a snapshot
 	At    Time   // the time of that entry
-	*tables
-	next  chan struct{}
-	diffs *diffCache // nil in a view that was read from a file
+	*Tables
+	next   chan struct{}
+	caches *sync.Map // see [Cache]; nil in a view that was read from a file
 }
 
 // Stale returns a channel that is closed when there is a newer state.
@@ -135,36 +139,36 @@ func (v *View) Stale() <-chan struct{} { return v.next }
 // managers with different programs may word them differently.
 func (v *View) Digest() string {
 	var b []byte
-	for _, t := range v.stored() {
+	for _, t := range v.Stored() {
 		s := t.Sum()
 		for _, n := range s {
 			b = binary.BigEndian.AppendUint64(b, n)
 		}
 	}
-	return hex.EncodeToString(digest(b))
+	return hex.EncodeToString(table.Digest(b))
 }
 
 // WriteSnapshot writes the view in a form that [ReadSnapshot] reads. Equal states give
 // equal bytes.
 func (v *View) WriteSnapshot(w io.Writer) error {
-	return table.WriteSnapshot(w, table.Header{Version: v.Version(), Index: v.Index, At: v.At}, v.stored())
+	return table.WriteSnapshot(w, table.Header{Version: v.Version(), Index: v.Index, At: v.At}, v.Stored())
 }
 
 // ReadSnapshot reads and verifies a snapshot. The view serves inspection and restoring; no
 // newer one follows it.
 func ReadSnapshot(r io.Reader) (*View, error) {
-	t := newTables()
-	head, err := table.ReadSnapshot(r, Version, t.list())
+	t := NewTables()
+	head, err := table.ReadSnapshot(r, Version, t.List())
 	if err != nil {
 		return nil, err
 	}
-	return &View{Index: head.Index, At: head.At, tables: t, next: make(chan struct{})}, nil
+	return &View{Index: head.Index, At: head.At, Tables: t, next: make(chan struct{})}, nil
 }
 
 // InspectSnapshot verifies a snapshot and returns its cluster and the version of its
 // formats. It keeps hardly anything in memory.
 func InspectSnapshot(r io.Reader) (cluster string, version int, err error) {
-	t := newTables()
+	t := NewTables()
 	head, err := table.InspectSnapshot(r, Version, t.Settings)
 	return string(t.Setting(ClusterID)), head.Version, err
 }

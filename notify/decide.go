@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/alerting"
+	"bcm/fsm/command/notifycmd"
 	"bcm/fsm/receiver"
 	"bcm/notify/partial"
 )
@@ -94,11 +96,11 @@ func merged(alerts []Alert) (all []Alert) {
 }
 
 // due returns the notifications to deliver now, by receiver.
-func (w *watch) due(v *fsm.View, now time.Time) map[string][]*fsm.Notification {
-	due := make(map[string][]*fsm.Notification)
+func (w *watch) due(v *fsm.View, now time.Time) map[string][]*alerting.Notification {
+	due := make(map[string][]*alerting.Notification)
 	tried := make(map[string]time.Time)
 
-	for one := range v.Notifications.By("status", string(fsm.NotificationQueued)) {
+	for one := range v.Notifications.By("status", string(alerting.NotificationQueued)) {
 		tried[one.ID] = cmp.Or(w.tried[one.ID], now)
 		overdue := now.Sub(tried[one.ID]) >= w.timing.RetryWithin
 
@@ -117,7 +119,7 @@ func (w *watch) due(v *fsm.View, now time.Time) map[string][]*fsm.Notification {
 const maxChange = 1 << 20
 
 // decide returns the changes that queue notifications and forget alerts that have ended.
-func (n *Notifier) decide(v *fsm.View, settled []Alert, ended []string, now time.Time) (all []*fsm.QueueNotifications) {
+func (n *Notifier) decide(v *fsm.View, settled []Alert, ended []string, now time.Time) (all []*notifycmd.QueueNotifications) {
 	newID := n.cfg.NewID
 	if len(ended) > 0 {
 		all = endAlerts(v, ended, newID)
@@ -130,40 +132,40 @@ func (n *Notifier) decide(v *fsm.View, settled []Alert, ended []string, now time
 		untold := untoldFor(v, r, settled, now)
 		untold = untold[:fitting(untold)]
 		if len(untold) > 0 && n.mayTell(v, r, untold, now) {
-			all = append(all, queueOne(fsm.NewNotification{ID: newID(), Receiver: r.ID, Type: fsm.AlertNotification, Alerts: untold}))
+			all = append(all, queueOne(alerting.NewNotification{ID: newID(), Receiver: r.ID, Type: alerting.AlertNotification, Alerts: untold}))
 		}
 	}
 	return all
 }
 
 // queueOne returns the change that queues a notification.
-func queueOne(n fsm.NewNotification) *fsm.QueueNotifications {
-	return &fsm.QueueNotifications{Items: []fsm.NewNotification{n}}
+func queueOne(n alerting.NewNotification) *notifycmd.QueueNotifications {
+	return &notifycmd.QueueNotifications{Items: []alerting.NewNotification{n}}
 }
 
 // endAlerts returns the changes that forget ended alerts and tell everybody who knows of them. A change
 // that would be too large is divided.
-func endAlerts(v *fsm.View, ended []string, newID func() string) []*fsm.QueueNotifications {
-	q := &fsm.QueueNotifications{Ended: ended}
+func endAlerts(v *fsm.View, ended []string, newID func() string) []*notifycmd.QueueNotifications {
+	q := &notifycmd.QueueNotifications{Ended: ended}
 	size := 0
 	for r := range v.Receivers.All() {
 		if !r.Enabled {
 			continue
 		}
 		if solved := solvedFor(v, r, ended); len(solved) > 0 {
-			q.Items = append(q.Items, fsm.NewNotification{ID: newID(), Receiver: r.ID, Type: fsm.ResolvedNotification, Alerts: solved})
+			q.Items = append(q.Items, alerting.NewNotification{ID: newID(), Receiver: r.ID, Type: alerting.ResolvedNotification, Alerts: solved})
 			size += sizeOf(solved...)
 		}
 	}
 	if size <= maxChange || len(ended) == 1 {
-		return []*fsm.QueueNotifications{q}
+		return []*notifycmd.QueueNotifications{q}
 	}
 	half := len(ended) / 2
 	return append(endAlerts(v, ended[:half], newID), endAlerts(v, ended[half:], newID)...)
 }
 
 // fitting returns how many of the alerts fit into one change, at least one.
-func fitting(alerts []fsm.NotifiedAlert) int {
+func fitting(alerts []alerting.NotifiedAlert) int {
 	size := 0
 	for i, a := range alerts {
 		if size += sizeOf(a); size > maxChange && i > 0 {
@@ -174,7 +176,7 @@ func fitting(alerts []fsm.NotifiedAlert) int {
 }
 
 // sizeOf returns about how many bytes alerts take in a change.
-func sizeOf(alerts ...fsm.NotifiedAlert) (size int) {
+func sizeOf(alerts ...alerting.NotifiedAlert) (size int) {
 	const rest = 50 // names of fields, severity and time
 	for _, a := range alerts {
 		size += len(a.ID) + len(a.Text) + rest
@@ -183,21 +185,21 @@ func sizeOf(alerts ...fsm.NotifiedAlert) (size int) {
 }
 
 // untoldFor returns the alerts that a receiver should be told about.
-func untoldFor(v *fsm.View, r *fsm.Receiver, settled []Alert, now time.Time) (untold []fsm.NotifiedAlert) {
+func untoldFor(v *fsm.View, r *alerting.Receiver, settled []Alert, now time.Time) (untold []alerting.NotifiedAlert) {
 	for _, a := range settled {
 		known, ok := v.KnownAlerts.Get(a.ID)
 		if !wants(&r.Rule, &a) || ok && (known.Silent(fsm.At(now)) || slices.Contains(known.Told, r.ID)) {
 			continue
 		}
-		untold = append(untold, fsm.NotifiedAlert{ID: a.ID, Severity: a.Severity, Text: a.Text, Since: a.Since})
+		untold = append(untold, alerting.NotifiedAlert{ID: a.ID, Severity: a.Severity, Text: a.Text, Since: a.Since})
 	}
 	return untold
 }
 
 // solvedFor returns the ended alerts that a receiver has got a notification about, as they
 // were told.
-func solvedFor(v *fsm.View, r *fsm.Receiver, ended []string) (solved []fsm.NotifiedAlert) {
-	known := make(map[string]*fsm.KnownAlert)
+func solvedFor(v *fsm.View, r *alerting.Receiver, ended []string) (solved []alerting.NotifiedAlert) {
+	known := make(map[string]*alerting.KnownAlert)
 	for _, id := range ended {
 		if a, ok := v.KnownAlerts.Get(id); ok && slices.Contains(a.Told, r.ID) {
 			known[id] = a
@@ -207,11 +209,11 @@ func solvedFor(v *fsm.View, r *fsm.Receiver, ended []string) (solved []fsm.Notif
 		return nil
 	}
 
-	told := make(map[string]fsm.NotifiedAlert)
+	told := make(map[string]alerting.NotifiedAlert)
 	for n := range v.Notifications.By("receiver", r.ID) {
 		for _, a := range n.Alerts {
 			k := known[a.ID]
-			if k == nil || n.Type != fsm.AlertNotification {
+			if k == nil || n.Type != alerting.AlertNotification {
 				continue
 			}
 
@@ -234,7 +236,7 @@ func solvedFor(v *fsm.View, r *fsm.Receiver, ended []string) (solved []fsm.Notif
 const massFailure = 10
 
 // mayTell reports whether enough time has passed since a receiver's last message about new alerts.
-func (n *Notifier) mayTell(v *fsm.View, r *fsm.Receiver, untold []fsm.NotifiedAlert, now time.Time) bool {
+func (n *Notifier) mayTell(v *fsm.View, r *alerting.Receiver, untold []alerting.NotifiedAlert, now time.Time) bool {
 	last := lastTold(v, r)
 	if last == nil || slices.ContainsFunc(untold, isNodeOffline) {
 		return true // an outage has waited for a reboot already
@@ -249,12 +251,12 @@ func (n *Notifier) mayTell(v *fsm.View, r *fsm.Receiver, untold []fsm.NotifiedAl
 	return now.Sub(last.CreatedAt.Time()) >= pause
 }
 
-func isNodeOffline(a fsm.NotifiedAlert) bool { return strings.HasPrefix(a.ID, "node_offline:") }
+func isNodeOffline(a alerting.NotifiedAlert) bool { return strings.HasPrefix(a.ID, "node_offline:") }
 
 // lastTold returns the newest notification about alerts for a receiver, or nil.
-func lastTold(v *fsm.View, r *fsm.Receiver) (last *fsm.Notification) {
+func lastTold(v *fsm.View, r *alerting.Receiver) (last *alerting.Notification) {
 	for n := range v.Notifications.By("receiver", r.ID) {
-		if n.Type == fsm.AlertNotification && (last == nil || n.CreatedAt > last.CreatedAt) {
+		if n.Type == alerting.AlertNotification && (last == nil || n.CreatedAt > last.CreatedAt) {
 			last = n
 		}
 	}

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/alerting"
+	"bcm/fsm/command/notifycmd"
 	"bcm/notify/partial"
 )
 
@@ -39,7 +41,7 @@ func (d *dispatcher) busyNow() map[string]bool {
 }
 
 // start begins to deliver notifications to a receiver, unless it has asked for a pause.
-func (d *dispatcher) start(term context.Context, v *fsm.View, r *fsm.Receiver, queue []*fsm.Notification) {
+func (d *dispatcher) start(term context.Context, v *fsm.View, r *alerting.Receiver, queue []*alerting.Notification) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
@@ -63,8 +65,8 @@ func (d *dispatcher) start(term context.Context, v *fsm.View, r *fsm.Receiver, q
 }
 
 // deliver delivers notifications, oldest first, until an error that concerns the whole receiver.
-func (d *dispatcher) deliver(term context.Context, v *fsm.View, r *fsm.Receiver, queue []*fsm.Notification) error {
-	slices.SortFunc(queue, func(a, b *fsm.Notification) int { return cmp.Compare(a.CreatedAt, b.CreatedAt) })
+func (d *dispatcher) deliver(term context.Context, v *fsm.View, r *alerting.Receiver, queue []*alerting.Notification) error {
+	slices.SortFunc(queue, func(a, b *alerting.Notification) int { return cmp.Compare(a.CreatedAt, b.CreatedAt) })
 
 	// A running delivery outlasts the term, because the next leader would repeat it.
 	ctx, cancel := withGrace(term, sendLimit)
@@ -130,9 +132,9 @@ func failureOf(all, pending []string, err error) string {
 }
 
 // record stores the result of an attempt.
-func (d *dispatcher) record(ctx context.Context, r *fsm.Receiver, n *fsm.Notification, failure string) error {
+func (d *dispatcher) record(ctx context.Context, r *alerting.Receiver, n *alerting.Notification, failure string) error {
 	log := d.cfg.Log.With("receiver", r.Name, "notification", n.ID)
-	record := &fsm.RecordNotification{ID: n.ID, Error: failure}
+	record := &notifycmd.RecordNotification{ID: n.ID, Error: failure}
 	if failure != "" {
 		log.Warn("notification not delivered; trying again later", "error", failure)
 	}

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"bcm/fsm"
+	"bcm/fsm/command/notifycmd"
 	"bcm/fsm/receiver"
 )
 
@@ -22,7 +22,7 @@ func (g *grid) arrive(address string, m Message) {
 func TestRefusedAddressesAreRetriedAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGrid(t)
-		g.Must(t, "user:admin", &fsm.PutReceiver{
+		g.Must(t, "user:admin", &notifycmd.PutReceiver{
 			ID:      "team",
 			New:     true,
 			Name:    "team",

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/alerting"
 	"bcm/fsm/receiver"
 )
 
@@ -79,7 +80,7 @@ func leaderlessAlert(v *fsm.View, manager string, since time.Time) Alert {
 		"and no other alerts are sent. Check the network, and start the missing managers: systemctl start bcm-manager"
 
 	return Alert{
-		ID:       fsm.AlertID("no_leader", "cluster", string(v.Setting(fsm.ClusterID))),
+		ID:       alerting.AlertID("no_leader", "cluster", string(v.Setting(fsm.ClusterID))),
 		Kind:     "no_leader",
 		Severity: receiver.Critical,
 		Text:     fmt.Sprintf(text, manager, since.UTC().Format(timeLayout)),
@@ -88,22 +89,22 @@ func leaderlessAlert(v *fsm.View, manager string, since time.Time) Alert {
 }
 
 // tellDirectly tells a receiver about an alert, and again when its problem is solved.
-func (n *Notifier) tellDirectly(ctx context.Context, v *fsm.View, r *fsm.Receiver, a Alert, solved <-chan struct{}) {
+func (n *Notifier) tellDirectly(ctx context.Context, v *fsm.View, r *alerting.Receiver, a Alert, solved <-chan struct{}) {
 	t, err := TargetOf(v, r, n.cfg.Open)
 	if err != nil {
 		n.cfg.Log.Warn("notification not delivered", "receiver", r.Name, "error", err)
 		return
 	}
 
-	message := func(kind fsm.NotificationType) Message {
-		return render(v, fsm.Notification{
+	message := func(kind alerting.NotificationType) Message {
+		return render(v, alerting.Notification{
 			Meta:   fsm.Meta{ID: n.cfg.NewID(), CreatedAt: fsm.At(time.Now())},
 			Type:   kind,
-			Alerts: []fsm.NotifiedAlert{{ID: a.ID, Severity: a.Severity, Text: a.Text, Since: a.Since}},
+			Alerts: []alerting.NotifiedAlert{{ID: a.ID, Severity: a.Severity, Text: a.Text, Since: a.Since}},
 		}, zoneOf(&r.Rule))
 	}
 
-	if !n.keepSending(ctx, r, &t, message(fsm.AlertNotification), solved) {
+	if !n.keepSending(ctx, r, &t, message(alerting.AlertNotification), solved) {
 		return
 	}
 
@@ -113,14 +114,14 @@ func (n *Notifier) tellDirectly(ctx context.Context, v *fsm.View, r *fsm.Receive
 		return
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, fsm.GiveUpAfter)
+	ctx, cancel := context.WithTimeout(ctx, alerting.GiveUpAfter)
 	defer cancel()
-	n.keepSending(ctx, r, &t, message(fsm.ResolvedNotification), nil)
+	n.keepSending(ctx, r, &t, message(alerting.ResolvedNotification), nil)
 }
 
 // keepSending sends a message until all recipients have it, or until stop is closed. It reports whether
 // anybody got it, and removes the others from the target.
-func (n *Notifier) keepSending(ctx context.Context, r *fsm.Receiver, t *Target, m Message, stop <-chan struct{}) bool {
+func (n *Notifier) keepSending(ctx context.Context, r *alerting.Receiver, t *Target, m Message, stop <-chan struct{}) bool {
 	pending := *t
 	if len(pending.To) == 0 {
 		pending.To = t.recipients()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/alerting"
 )
 
 // Message is what a receiver gets.
@@ -18,7 +19,7 @@ type Message struct {
 	Type    string // alert, resolved, report or test
 	Subject string
 	Text    string
-	Alerts  []fsm.NotifiedAlert
+	Alerts  []alerting.NotifiedAlert
 	At      time.Time
 }
 
@@ -30,9 +31,9 @@ func TestMessage(id, cluster string, now time.Time) Message {
 
 // messageOf returns the message of a notification; false if all its alerts have ended before
 // anybody was told.
-func messageOf(v *fsm.View, r *fsm.Receiver, n *fsm.Notification) (Message, bool) {
+func messageOf(v *fsm.View, r *alerting.Receiver, n *alerting.Notification) (Message, bool) {
 	current := *n
-	if n.Type == fsm.AlertNotification {
+	if n.Type == alerting.AlertNotification {
 		if current.Alerts = v.Current(n); len(current.Alerts) == 0 {
 			return Message{}, false
 		}
@@ -42,7 +43,7 @@ func messageOf(v *fsm.View, r *fsm.Receiver, n *fsm.Notification) (Message, bool
 }
 
 // render returns a notification as a message, with its times in a time zone.
-func render(v *fsm.View, n fsm.Notification, zone *time.Location) Message {
+func render(v *fsm.View, n alerting.Notification, zone *time.Location) Message {
 	m := Message{
 		ID:      n.ID,
 		Cluster: string(v.Setting(fsm.ClusterID)),
@@ -50,7 +51,7 @@ func render(v *fsm.View, n fsm.Notification, zone *time.Location) Message {
 		At:      n.CreatedAt.Time().In(zone),
 	}
 
-	if n.Type == fsm.ReportNotification {
+	if n.Type == alerting.ReportNotification {
 		m.Subject = Subject(&n)
 		_, m.Text, _ = strings.Cut(inZone(n.Report, zone), "\n\n")
 
@@ -66,12 +67,12 @@ func render(v *fsm.View, n fsm.Notification, zone *time.Location) Message {
 }
 
 // about returns the message with the subject and the text for some alerts.
-func (m Message) about(alerts []fsm.NotifiedAlert) Message {
-	n := &fsm.Notification{Type: fsm.NotificationType(m.Type), Alerts: alerts}
+func (m Message) about(alerts []alerting.NotifiedAlert) Message {
+	n := &alerting.Notification{Type: alerting.NotificationType(m.Type), Alerts: alerts}
 	m.Alerts = alerts
 	m.Subject, m.Text = Subject(n), listed(alerts)
 
-	if n.Type == fsm.ResolvedNotification {
+	if n.Type == alerting.ResolvedNotification {
 		m.Text = "These problems are solved:\n\n" + m.Text
 	}
 
@@ -96,16 +97,16 @@ func inZone(text string, zone *time.Location) string {
 }
 
 // Subject returns the subject line of a notification.
-func Subject(n *fsm.Notification) string {
+func Subject(n *alerting.Notification) string {
 	switch n.Type {
-	case fsm.ReportNotification:
+	case alerting.ReportNotification:
 		subject, _, _ := strings.Cut(n.Report, "\n")
 		return subject
-	case fsm.ResolvedNotification:
+	case alerting.ResolvedNotification:
 		return "bcm: solved: " + summary(n.Alerts)
-	case fsm.AlertNotification:
+	case alerting.AlertNotification:
 	}
-	worst := slices.MinFunc(n.Alerts, func(a, b fsm.NotifiedAlert) int { return cmp.Compare(a.Severity.Rank(), b.Severity.Rank()) })
+	worst := slices.MinFunc(n.Alerts, func(a, b alerting.NotifiedAlert) int { return cmp.Compare(a.Severity.Rank(), b.Severity.Rank()) })
 	return fmt.Sprintf("bcm: %s: %s", worst.Severity, summary(n.Alerts))
 }
 
@@ -114,7 +115,7 @@ const maxSummary = 120
 
 // summary returns the first sentence of the first alert, which tells the harm, and how many more
 // there are.
-func summary(alerts []fsm.NotifiedAlert) string {
+func summary(alerts []alerting.NotifiedAlert) string {
 	first, _, _ := strings.Cut(alerts[0].Text, ". ")
 	first, _, _ = strings.Cut(first, "\n")
 	if runes := []rune(first); len(runes) > maxSummary {
@@ -127,7 +128,7 @@ func summary(alerts []fsm.NotifiedAlert) string {
 }
 
 // listed returns the alerts as a list.
-func listed(alerts []fsm.NotifiedAlert) string {
+func listed(alerts []alerting.NotifiedAlert) string {
 	var b strings.Builder
 	for _, a := range alerts {
 		fmt.Fprintf(&b, "- %s: %s\n", a.Severity, a.Text)

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
+	"bcm/fsm/alerting"
 	"bcm/fsm/receiver"
 )
 
@@ -95,7 +96,7 @@ func (n *Notifier) look(ctx context.Context, w *watch, d *dispatcher) error {
 		if err != nil {
 			return fmt.Errorf("daily report: %w", err)
 		}
-		changes = append(changes, queueOne(fsm.NewNotification{ID: n.cfg.NewID(), Receiver: r.ID, Type: fsm.ReportNotification, Report: daily}))
+		changes = append(changes, queueOne(alerting.NewNotification{ID: n.cfg.NewID(), Receiver: r.ID, Type: alerting.ReportNotification, Report: daily}))
 	}
 	for _, q := range changes {
 		result, err := n.cfg.Cluster.Apply(ctx, by, q)
@@ -125,7 +126,7 @@ func beingTold(v *fsm.View, alert string, busy map[string]bool) bool {
 }
 
 // TargetOf returns where the messages of a receiver go. open decrypts a secret of the state.
-func TargetOf(v *fsm.View, r *fsm.Receiver, open func(sealed []byte, place string) (string, error)) (t Target, err error) {
+func TargetOf(v *fsm.View, r *alerting.Receiver, open func(sealed []byte, place string) (string, error)) (t Target, err error) {
 	t = Target{Type: r.Type, To: r.To}
 	if r.Type == receiver.Email {
 		t.Mail, err = MailServerOf(v, open)
@@ -144,7 +145,7 @@ func TargetOf(v *fsm.View, r *fsm.Receiver, open func(sealed []byte, place strin
 func MailServerOf(v *fsm.View, open func(sealed []byte, place string) (string, error)) (s MailServer, err error) {
 	s.MailServer, _ = v.MailServer()
 	if len(s.Sealed) > 0 {
-		s.Password, err = open(s.Sealed, fsm.MailServerSetting)
+		s.Password, err = open(s.Sealed, alerting.MailServerSetting)
 	}
 	return s, err
 }

@@ -20,6 +20,9 @@ import (
 	"bcm/api/apitest"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/alerting"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/notifycmd"
 	"bcm/fsm/receiver"
 )
 
@@ -42,7 +45,7 @@ func newGrid(t *testing.T) *grid {
 	g := &grid{Cluster: apitest.NewCluster(), t: t, timing: DefaultTiming()}
 	time.Sleep(time.Until(g.Clock()))
 	g.Init(t, pki.Key{})
-	g.Must(t, "node:m1", &fsm.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	g.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	g.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	return g
 }
@@ -62,7 +65,7 @@ func (g *grid) receiver(id string, rule receiver.Rule) {
 	g.t.Helper()
 	rule.Severity = cmp.Or(rule.Severity, receiver.Warning)
 	g.Tick(time.Since(g.Clock()))
-	g.Must(g.t, "user:admin", &fsm.PutReceiver{ID: id, New: true, Name: id, Enabled: true, Type: receiver.Email, To: []string{id + "@example.org"}, Rule: rule})
+	g.Must(g.t, "user:admin", &notifycmd.PutReceiver{ID: id, New: true, Name: id, Enabled: true, Type: receiver.Email, To: []string{id + "@example.org"}, Rule: rule})
 }
 
 // always is the rule of a receiver without a daily report.
@@ -142,7 +145,7 @@ func (g *grid) expect(after time.Duration, want ...string) {
 }
 
 func problem(kind, name string, severity receiver.Severity) Alert {
-	return Alert{ID: fsm.AlertID(kind, "nodes", name), Kind: kind, Severity: severity, Text: name + " is offline. Start its agent"}
+	return Alert{ID: alerting.AlertID(kind, "nodes", name), Kind: kind, Severity: severity, Text: name + " is offline. Start its agent"}
 }
 
 func TestNotifications(t *testing.T) {
@@ -224,7 +227,7 @@ func TestThousandsOfAlerts(t *testing.T) {
 		for i := range alerts {
 			all = append(all, problem("node_offline", fmt.Sprint("s", i, strings.Repeat("-", 200)), receiver.Critical))
 		}
-		arrived := func(kind fsm.NotificationType) {
+		arrived := func(kind alerting.NotificationType) {
 			t.Helper()
 			count := make(map[string]int)
 			g.mu.Lock()
@@ -244,10 +247,10 @@ func TestThousandsOfAlerts(t *testing.T) {
 		}
 		g.show(all)
 		time.Sleep(30 * time.Minute)
-		arrived(fsm.AlertNotification)
+		arrived(alerting.AlertNotification)
 		g.show(nil)
 		time.Sleep(5 * time.Minute)
-		arrived(fsm.ResolvedNotification)
+		arrived(alerting.ResolvedNotification)
 	})
 }
 
@@ -269,7 +272,7 @@ func TestSilencedAlert(t *testing.T) {
 		defer g.lead()()
 		g.show([]Alert{problem("node_offline", "s1", receiver.Critical), problem("node_offline", "s2", receiver.Critical)})
 		g.Tick(time.Since(g.Clock()))
-		g.Must(t, "user:admin", &fsm.SilenceAlert{Alert: g.current()[0].ID}, &fsm.SilenceAlert{Alert: g.current()[1].ID, Until: fsm.At(time.Now().Add(time.Hour))})
+		g.Must(t, "user:admin", &notifycmd.SilenceAlert{Alert: g.current()[0].ID}, &notifycmd.SilenceAlert{Alert: g.current()[1].ID, Until: fsm.At(time.Now().Add(time.Hour))})
 		g.expect(50 * time.Minute)
 		g.expect(20*time.Minute, "ops@example.org bcm: critical: s2 is offline")
 		g.show(nil)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 	"bcm/fsm/receiver"
 	"bcm/fsm/table"
 	"bcm/notify/alerttype"
@@ -107,7 +108,7 @@ func lastDay(v *fsm.View, now time.Time) (counts results, failed []string) {
 }
 
 // nameOf names the task of a backup, or else its client.
-func nameOf(v *fsm.View, b *fsm.Backup) string {
+func nameOf(v *fsm.View, b *catalog.Backup) string {
 	if t, ok := v.Tasks.Get(b.Task); ok {
 		return t.Name
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/alerting"
 	"bcm/fsm/calendar"
 	"bcm/fsm/receiver"
 )
@@ -32,7 +33,7 @@ func awake(r *receiver.Rule, now time.Time) bool {
 }
 
 // reportDue reports whether a receiver should get a daily report now.
-func reportDue(r *fsm.Receiver, now time.Time) bool {
+func reportDue(r *alerting.Receiver, now time.Time) bool {
 	if r.Rule.Report < 0 {
 		return false
 	}

@@ -21,9 +21,10 @@ import (
 
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
-	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+	"github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"bcm/fsm"
+	"bcm/fsm/alerting"
 	"bcm/fsm/receiver"
 	"bcm/testenv"
 )
@@ -205,7 +206,7 @@ func TestWebhook(t *testing.T) {
 	}))
 	defer hook.Close()
 	m := Message{ID: "n1", Cluster: "grid", Type: "alert", Subject: "s", Text: "t", At: time.Now(),
-		Alerts: []fsm.NotifiedAlert{{ID: "a", Severity: receiver.Critical, Text: "x", Since: fsm.At(time.Now())}}}
+		Alerts: []alerting.NotifiedAlert{{ID: "a", Severity: receiver.Critical, Text: "x", Since: fsm.At(time.Now())}}}
 	target := Target{Type: receiver.Webhook, URL: hook.URL, Key: key}
 	if err := Send(t.Context(), target, m); err != nil || got.Type != "alert" || len(got.Data.Alerts) != 1 || got.Data.Alerts[0].Since == nil {
 		t.Errorf("%+v, %v", got, err)
@@ -320,9 +321,9 @@ func TestWebhookWithLimitGetsEachAlertOnce(t *testing.T) {
 	}))
 	defer hook.Close()
 
-	alerts := make([]fsm.NotifiedAlert, 500)
+	alerts := make([]alerting.NotifiedAlert, 500)
 	for i := range alerts {
-		alerts[i] = fsm.NotifiedAlert{ID: strconv.Itoa(i), Severity: receiver.Critical, Text: "a backup failed"}
+		alerts[i] = alerting.NotifiedAlert{ID: strconv.Itoa(i), Severity: receiver.Critical, Text: "a backup failed"}
 	}
 	m := Message{ID: "n1", Type: "alert"}.about(alerts)
 	if err := Send(t.Context(), Target{Type: receiver.Webhook, URL: hook.URL, Key: NewKey()}, m); err != nil {

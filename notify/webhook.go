@@ -12,9 +12,9 @@ import (
 	"strconv"
 	"time"
 
-	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+	"github.com/standard-webhooks/standard-webhooks/libraries/go"
 
-	"bcm/fsm"
+	"bcm/fsm/alerting"
 	"bcm/fsm/receiver"
 )
 
@@ -105,7 +105,7 @@ func sendSmaller(ctx context.Context, url, key string, m Message, refusal error)
 	}
 
 	half := len(m.Alerts) / 2
-	for i, alerts := range [][]fsm.NotifiedAlert{m.Alerts[:half], m.Alerts[half:]} {
+	for i, alerts := range [][]alerting.NotifiedAlert{m.Alerts[:half], m.Alerts[half:]} {
 		part := m.about(alerts)
 		part.ID = fmt.Sprintf("%s-%d", m.ID, i+1)
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"bcm/fsm"
+	"bcm/fsm/access"
 	"bcm/fsm/options"
 )
 
@@ -31,7 +31,7 @@ func (c *Confinement) Check(dir string, origin bool) error {
 
 	if folder := options.SystemFolder(resolved); folder != "" {
 		return fmt.Errorf("%s leads to %s, which overlaps the system folder %s; a restore there needs the right %s",
-			dir, resolved, folder, fsm.DataWrite)
+			dir, resolved, folder, access.DataWrite)
 	}
 	if origin || len(c.Folders) == 0 {
 		return nil
@@ -45,7 +45,7 @@ func (c *Confinement) Check(dir string, origin bool) error {
 	}
 
 	return fmt.Errorf("a restore to %s needs the right %s; without it, this node only restores below %s",
-		resolved, fsm.DataWrite, strings.Join(c.Folders, ", "))
+		resolved, access.DataWrite, strings.Join(c.Folders, ", "))
 }
 
 // resolve follows the links in the part of a path that exists.

@@ -9,12 +9,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent"
 	"bcm/agent/panics"
 	"bcm/cluster/pki"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/fsm/grid"
 )
 
 var (
@@ -54,7 +55,7 @@ var _ agent.Role = (*Role)(nil)
 
 // New returns the role and removes what an earlier process left in the scratch directory.
 func New(cfg Config) *Role {
-	r := &Role{name: cmp.Or(cfg.Role, fsm.RoleBackupManager), node: cfg.Node, engine: cfg.Engine, identity: cfg.Identity, reach: NewReach(cfg.Identity, cfg.CacheDir), scratch: cfg.Scratch, recheck: cfg.Recheck, log: cfg.Log}
+	r := &Role{name: cmp.Or(cfg.Role, grid.RoleBackupManager), node: cfg.Node, engine: cfg.Engine, identity: cfg.Identity, reach: NewReach(cfg.Identity, cfg.CacheDir), scratch: cfg.Scratch, recheck: cfg.Recheck, log: cfg.Log}
 	r.confinement.Folders = cfg.RestoreFolders
 	if r.scratch != "" {
 		if err := os.RemoveAll(r.scratch); err != nil { // left by a process that was killed

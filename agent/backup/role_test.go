@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent"
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia"
@@ -18,8 +20,7 @@ import (
 	"bcm/agent/storage"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/fsm/grid"
 )
 
 // rig is a storage and the role on node n1 with the real engine.
@@ -46,7 +47,7 @@ func newRig(t *testing.T) *rig {
 
 func (r *rig) order(kind fsm.OrderKind, id string) fsm.Order {
 	return fsm.Order{
-		ID: id, Kind: kind, Role: fsm.RoleBackupManager, Attempt: 1, Fence: fsm.Fence{Index: 1}, Client: "c1", Task: id,
+		ID: id, Kind: kind, Role: grid.RoleBackupManager, Attempt: 1, Fence: fsm.Fence{Index: 1}, Client: "c1", Task: id,
 		Repository: &fsm.RepositoryAccess{Namespace: "ns", Password: "secret",
 			Storages: []fsm.Peer{{ID: storagetest.ID, Address: strings.TrimPrefix(r.URL, "https://")}}},
 	}

@@ -14,11 +14,13 @@ import (
 	"strings"
 	"time"
 
-	"bcm/cluster/pki"
-	"bcm/fsm"
-
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/crypto/acme"
+
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/grid"
 )
 
 // Cluster is the part of the managers' interface that an [Authority] uses.
@@ -119,17 +121,17 @@ func wait(ctx context.Context, d time.Duration) {
 
 // ask makes one attempt and records its result. The start is recorded as well, so that
 // interrupted attempts count.
-func (a *Authority) ask(term context.Context, is fsm.ACME) error {
-	if err := a.record(term, &fsm.RecordACME{Begun: true}); err != nil {
+func (a *Authority) ask(term context.Context, is grid.ACME) error {
+	if err := a.record(term, &certcmd.RecordACME{Begun: true}); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(term, attemptTimeout)
 	defer cancel()
 	cert, err := a.obtain(ctx, is)
 	if err == nil {
-		return a.record(term, &fsm.RecordACME{Certificate: cert})
+		return a.record(term, &certcmd.RecordACME{Certificate: cert})
 	}
-	failed := &fsm.RecordACME{Error: err.Error()}
+	failed := &certcmd.RecordACME{Error: err.Error()}
 	if e, ok := errors.AsType[*acme.Error](err); ok {
 		if pause, limited := acme.RateLimit(e); limited {
 			failed.NotBefore = fsm.At(a.cfg.Now().Add(pause))
@@ -138,14 +140,14 @@ func (a *Authority) ask(term context.Context, is fsm.ACME) error {
 	return errors.Join(err, a.record(term, failed))
 }
 
-func (a *Authority) record(ctx context.Context, cmd *fsm.RecordACME) error {
+func (a *Authority) record(ctx context.Context, cmd *certcmd.RecordACME) error {
 	cmd.Directory, cmd.Domains = a.cfg.Directory, a.cfg.Domains
 	_, err := a.cfg.Cluster.Apply(ctx, "system:acme", cmd)
 	return err
 }
 
 // account returns a client for the managers' account and registers the account if needed.
-func (a *Authority) account(ctx context.Context, is fsm.ACME) (*acme.Client, error) {
+func (a *Authority) account(ctx context.Context, is grid.ACME) (*acme.Client, error) {
 	key, err := a.accountKey(is)
 	if err != nil {
 		return nil, err
@@ -158,7 +160,7 @@ func (a *Authority) account(ctx context.Context, is fsm.ACME) (*acme.Client, err
 		if err != nil {
 			return nil, err
 		}
-		if err := a.record(ctx, &fsm.RecordACME{Account: pki.Seal(a.cfg.Key, accountPlace, der)}); err != nil {
+		if err := a.record(ctx, &certcmd.RecordACME{Account: pki.Seal(a.cfg.Key, accountPlace, der)}); err != nil {
 			return nil, err
 		}
 	}
@@ -177,7 +179,7 @@ const accountPlace = "acme/account"
 
 // accountKey decrypts the account's key. It returns nil if there is no account with this
 // authority.
-func (a *Authority) accountKey(is fsm.ACME) (crypto.Signer, error) {
+func (a *Authority) accountKey(is grid.ACME) (crypto.Signer, error) {
 	if is.Directory != a.cfg.Directory || len(is.Account) == 0 {
 		return nil, nil
 	}

@@ -17,17 +17,18 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/httpscert"
-	"bcm/api/apitest"
-	"bcm/cluster/pki"
-	"bcm/fsm"
-
 	"github.com/hashicorp/go-hclog"
 	"github.com/letsencrypt/pebble/v2/ca"
 	"github.com/letsencrypt/pebble/v2/db"
 	"github.com/letsencrypt/pebble/v2/va"
 	"github.com/letsencrypt/pebble/v2/wfe"
 	"github.com/miekg/dns"
+
+	"bcm/agent/httpscert"
+	"bcm/api/apitest"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // TestMain makes the test authorities check domains without delay and refuse some nonces.
@@ -106,7 +107,7 @@ func newManagers(t *testing.T) *managers {
 }
 
 // until waits until the state satisfies is.
-func (c *managers) until(what string, is func(fsm.ACME) bool) fsm.ACME {
+func (c *managers) until(what string, is func(grid.ACME) bool) grid.ACME {
 	c.t.Helper()
 	limit := time.NewTimer(time.Minute)
 	defer limit.Stop()
@@ -132,7 +133,7 @@ func lead(a *httpscert.Authority) (end func()) {
 	return func() { cancel(); <-done }
 }
 
-func signed(a fsm.ACME) bool { return a.Certificate != nil }
+func signed(a grid.ACME) bool { return a.Certificate != nil }
 
 var domains = []string{"backup.example.org", "grid.example.org"}
 
@@ -209,7 +210,7 @@ func TestAuthorityIssuesCertificate(t *testing.T) {
 			}
 			c.Tick(61 * 24 * time.Hour)
 			end = lead(newAuthority(pki.Key{7}))
-			next := c.until("it is renewed", func(a fsm.ACME) bool { return a.Certificate.ID != is.Certificate.ID })
+			next := c.until("it is renewed", func(a grid.ACME) bool { return a.Certificate.ID != is.Certificate.ID })
 			end()
 			if string(next.Account) != string(is.Account) || next.Failures != 0 {
 				t.Errorf("renewed: %+v", next)
@@ -229,7 +230,7 @@ func TestAuthorityIsDown(t *testing.T) {
 	c.Tick(61 * 24 * time.Hour)
 	asked := e.asked.Load()
 	end = lead(newAuthority(pki.Key{7}))
-	is := c.until("it fails", func(a fsm.ACME) bool { return a.Failures == 1 })
+	is := c.until("it fails", func(a grid.ACME) bool { return a.Failures == 1 })
 	end()
 	if is.Certificate.ID != first.Certificate.ID || is.Error == "" || is.RetryAt.Time().Before(c.Clock().Add(10*time.Minute)) {
 		t.Errorf("after a failure: %+v", is)
@@ -242,12 +243,12 @@ func TestAuthorityIsDown(t *testing.T) {
 	}
 	c.Tick(time.Hour)
 	end = lead(newAuthority(pki.Key{7}))
-	c.until("it fails again", func(a fsm.ACME) bool { return a.Failures == 2 })
+	c.until("it fails again", func(a grid.ACME) bool { return a.Failures == 2 })
 	end()
 	e.down.Store(false)
 	c.Tick(24 * time.Hour)
 	end = lead(newAuthority(pki.Key{7}))
-	is = c.until("it is up again", func(a fsm.ACME) bool { return a.Failures == 0 && a.Certificate.ID != first.Certificate.ID })
+	is = c.until("it is up again", func(a grid.ACME) bool { return a.Failures == 0 && a.Certificate.ID != first.Certificate.ID })
 	end()
 	if is.Error != "" {
 		t.Errorf("afterwards: %+v", is)
@@ -259,7 +260,7 @@ func TestAuthorityGetsNoAnswer(t *testing.T) {
 	t.Parallel()
 	c, _, newAuthority := testAuthority(t, httpscert.TLSALPN01)
 	end := lead(newAuthority(pki.Key{8})) // the answering manager has another key and can't decrypt the account's
-	is := c.until("it fails", func(a fsm.ACME) bool { return a.Failures == 1 })
+	is := c.until("it fails", func(a grid.ACME) bool { return a.Failures == 1 })
 	end()
 	if is.Certificate != nil || is.Error == "" {
 		t.Errorf("%+v", is)

@@ -10,9 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"bcm/fsm"
-
 	"golang.org/x/crypto/acme"
+
+	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // tokenTimeout is how long a manager waits for a token that it doesn't know yet, as it may lag
@@ -27,7 +28,7 @@ func (a *Authority) Answer(hello *tls.ClientHelloInfo) *tls.Certificate {
 		return nil
 	}
 	domain := strings.ToLower(hello.ServerName)
-	is, token := a.token(hello.Context(), func(is fsm.ACME) string { return is.Tokens[domain] })
+	is, token := a.token(hello.Context(), func(is grid.ACME) string { return is.Tokens[domain] })
 	if token == "" {
 		return nil
 	}
@@ -45,13 +46,13 @@ func (a *Authority) Answer(hello *tls.ClientHelloInfo) *tls.Certificate {
 }
 
 // token waits for a token that find accepts.
-func (a *Authority) token(ctx context.Context, find func(fsm.ACME) string) (fsm.ACME, string) {
+func (a *Authority) token(ctx context.Context, find func(grid.ACME) string) (grid.ACME, string) {
 	ctx, cancel := context.WithTimeout(ctx, tokenTimeout)
 	defer cancel()
 	for {
 		v, err := a.cfg.Cluster.View(ctx, fsm.Local())
 		if err != nil {
-			return fsm.ACME{}, ""
+			return grid.ACME{}, ""
 		}
 		is := v.ACME()
 		if token := find(is); token != "" && is.Directory == a.cfg.Directory {
@@ -60,7 +61,7 @@ func (a *Authority) token(ctx context.Context, find func(fsm.ACME) string) (fsm.
 		select {
 		case <-v.Stale():
 		case <-ctx.Done():
-			return fsm.ACME{}, ""
+			return grid.ACME{}, ""
 		}
 	}
 }
@@ -71,7 +72,7 @@ func (a *Authority) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+at+"{token}", func(w http.ResponseWriter, r *http.Request) {
 		wanted := r.PathValue("token")
-		is, token := a.token(r.Context(), func(is fsm.ACME) string {
+		is, token := a.token(r.Context(), func(is grid.ACME) string {
 			for _, token := range is.Tokens {
 				if token == wanted {
 					return token

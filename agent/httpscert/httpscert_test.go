@@ -17,13 +17,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent/httpscert"
 	"bcm/agent/roletest"
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/fsm/grid"
 )
 
 // port is the HTTPS port of a manager with a Front.
@@ -221,7 +222,7 @@ func TestRole(t *testing.T) {
 		p := newPort(t)
 		order := func(host string) func(*testing.T, string) fsm.Order {
 			return func(_ *testing.T, id string) fsm.Order {
-				return fsm.Order{ID: id, Kind: fsm.CertifyOrder, Role: fsm.RoleManager, Attempt: 1, Pair: p.issued(time.Hour, host)}
+				return fsm.Order{ID: id, Kind: fsm.CertifyOrder, Role: grid.RoleManager, Attempt: 1, Pair: p.issued(time.Hour, host)}
 			}
 		}
 		return roletest.Subject{Role: httpscert.NewRole(p.front), Order: order("backup.example.org"), Long: order("hang.example"), Progress: true}

@@ -10,14 +10,16 @@ import (
 	"fmt"
 	"time"
 
+	"golang.org/x/crypto/acme"
+
 	"bcm/cluster/pki"
 	"bcm/fsm"
-
-	"golang.org/x/crypto/acme"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/grid"
 )
 
 // obtain requests a certificate for a new key.
-func (a *Authority) obtain(ctx context.Context, is fsm.ACME) (*fsm.Certificate, error) {
+func (a *Authority) obtain(ctx context.Context, is grid.ACME) (*grid.Certificate, error) {
 	c, err := a.account(ctx, is)
 	if err != nil {
 		return nil, err
@@ -72,7 +74,7 @@ func (a *Authority) completeChallenges(ctx context.Context, c *acme.Client, orde
 	if len(asked) == 0 {
 		return nil
 	}
-	if err := a.record(ctx, &fsm.RecordACME{Tokens: tokens}); err != nil {
+	if err := a.record(ctx, &certcmd.RecordACME{Tokens: tokens}); err != nil {
 		return err
 	}
 	for _, challenge := range asked {
@@ -93,7 +95,7 @@ const clockSkew = 5 * time.Minute
 
 // sealed validates the issued certificate like an uploaded one and returns it as stored in the
 // replicated state, with an encrypted key.
-func (a *Authority) sealed(chain [][]byte, key *ecdsa.PrivateKey) (*fsm.Certificate, error) {
+func (a *Authority) sealed(chain [][]byte, key *ecdsa.PrivateKey) (*grid.Certificate, error) {
 	var text []byte
 	for _, der := range chain {
 		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
@@ -107,6 +109,6 @@ func (a *Authority) sealed(chain [][]byte, key *ecdsa.PrivateKey) (*fsm.Certific
 		return nil, err
 	}
 	id := pki.NewID()
-	return &fsm.Certificate{Meta: fsm.Meta{ID: id}, PEM: p.CertPEM, Sealed: pki.Seal(a.cfg.Key, "acme/"+id, p.KeyPEM()), Key: pki.KeyDigest(p.Leaf.RawSubjectPublicKeyInfo),
+	return &grid.Certificate{Meta: fsm.Meta{ID: id}, PEM: p.CertPEM, Sealed: pki.Seal(a.cfg.Key, "acme/"+id, p.KeyPEM()), Key: pki.KeyDigest(p.Leaf.RawSubjectPublicKeyInfo),
 		Fingerprint: p.Fingerprint(), NotBefore: fsm.At(p.Leaf.NotBefore), NotAfter: fsm.At(p.Leaf.NotAfter)}, nil
 }

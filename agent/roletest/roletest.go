@@ -10,6 +10,7 @@ import (
 
 	"bcm/agent"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // Subject is a role to test.
@@ -44,8 +45,8 @@ func Run(t *testing.T, subject func(t *testing.T) Subject) {
 }
 
 func testName(t *testing.T, s Subject) {
-	if !slices.Contains(fsm.Roles(), s.Role.Name()) {
-		t.Errorf("%q is not one of %v", s.Role.Name(), fsm.Roles())
+	if !slices.Contains(grid.Roles(), s.Role.Name()) {
+		t.Errorf("%q is not one of %v", s.Role.Name(), grid.Roles())
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"bcm/fsm"
+	"bcm/fsm/sesamstate"
 )
 
 // aclKinds lists the kinds of objects whose access lists the cluster manages, with the cluster's
@@ -58,9 +59,9 @@ func accessLists(ctx context.Context, c *client, s *serverState) ([]fsm.Observed
 		switch {
 		case noun == "" || len(noun) > maxNoun:
 		case names[noun] == nil && len(s.lacks) < maxLacks:
-			s.lacks[fsm.CanList(noun)] = fmt.Sprintf("the cluster does not manage access lists of %s: those on the server stay unchanged", strings.ReplaceAll(noun, "-", " "))
+			s.lacks[sesamstate.CanList(noun)] = fmt.Sprintf("the cluster does not manage access lists of %s: those on the server stay unchanged", strings.ReplaceAll(noun, "-", " "))
 		case o.text("object") == allObjects:
-			s.lacks[fsm.CanList("defaults")] = "the cluster does not manage default access lists: those on the server stay unchanged"
+			s.lacks[sesamstate.CanList("defaults")] = "the cluster does not manage default access lists: those on the server stay unchanged"
 		case name != "":
 			all = append(all, o.complete(fsm.Observed{Name: noun + "/" + name, Remote: o.text("id"),
 				Facts: fsm.Facts{Enabled: true, Rights: rightsOf(o.text("value"), who)}}))
@@ -89,7 +90,7 @@ func (s *serverState) limit() {
 		return
 	}
 	for _, noun := range []string{"tasks", "schedules"} {
-		s.lacks[fsm.CanList(noun)] = "release " + s.release + " has access lists of clients and locations only"
+		s.lacks[sesamstate.CanList(noun)] = "release " + s.release + " has access lists of clients and locations only"
 	}
 }
 

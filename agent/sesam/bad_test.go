@@ -12,6 +12,10 @@ import (
 
 	"bcm/agent/sesam"
 	"bcm/fsm"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 	"bcm/testenv"
 )
 
@@ -43,7 +47,7 @@ func letIn(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"sessionId"
 func (o *fakeServer) add(c *cluster) {
 	c.t.Helper()
 	sum := sha256.Sum256(o.Certificate().Raw)
-	c.do("user:chief", &fsm.AddServer{ID: "v1", Name: "v1", Address: o.URL, Account: "bcm", Password: c.seal("sesam"), Fingerprint: hex.EncodeToString(sum[:])})
+	c.do("user:chief", &sesamcmd.AddServer{ID: "v1", Name: "v1", Address: o.URL, Account: "bcm", Password: c.seal("sesam"), Fingerprint: hex.EncodeToString(sum[:])})
 }
 
 // failing waits until the cluster reports an error of the server and returns it.
@@ -54,7 +58,7 @@ func (c *cluster) failing() (reason string) {
 		reason = s.Error
 		return reason != ""
 	})
-	if n, _ := c.view().Nodes.Get("v1"); n.Status != fsm.Offline || n.Reason != reason {
+	if n, _ := c.view().Nodes.Get("v1"); n.Status != grid.Offline || n.Reason != reason {
 		c.t.Errorf("the node is %s, %q", n.Status, n.Reason)
 	}
 	return reason
@@ -128,7 +132,7 @@ func TestRefusedLoginIsNotRepeated(t *testing.T) {
 			// may have been fixed on the server. This also gives the watch time for a wrong
 			// extra login.
 			same := c.seal("sesam")
-			c.do("user:chief", &fsm.UpdateServer{ID: "v1", Password: &same})
+			c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Password: &same})
 			c.until("the password is tried again", func(*fsm.View) bool { return o.logins.Load() > before })
 			if got := o.logins.Load(); got > before+2 {
 				t.Errorf("%d logins after the change, %d before", got, before)
@@ -141,7 +145,7 @@ func TestChangedCertificateIsNotTrusted(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	o := newFakeServer(t, letIn, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "[]") })
-	c.do("user:chief", &fsm.AddServer{ID: "v1", Name: "v1", Address: o.URL, Account: "bcm", Password: c.seal("sesam"), Fingerprint: strings.Repeat("ab", 32)})
+	c.do("user:chief", &sesamcmd.AddServer{ID: "v1", Name: "v1", Address: o.URL, Account: "bcm", Password: c.seal("sesam"), Fingerprint: strings.Repeat("ab", 32)})
 	if reason := c.failing(); !strings.Contains(reason, "another certificate") {
 		t.Errorf("the error is %q", reason)
 	}
@@ -163,10 +167,10 @@ func TestUnknownReleasesAndNames(t *testing.T) {
 			fmt.Fprint(w, "[]")
 		}
 	}).add(c)
-	c.until("it is online", func(v *fsm.View) bool { n, _ := v.Nodes.Get("v1"); return n.Status == fsm.Online })
+	c.until("it is online", func(v *fsm.View) bool { n, _ := v.Nodes.Get("v1"); return n.Status == grid.Online })
 	n, _ := c.view().Nodes.Get("v1")
 	m, ok := c.view().RemoteObject("v1", fsm.ServerClient, "a/b?c#d%20 é")
-	if n.Version != "99.0-next" || !ok || m.Remote != "1" || len(c.view().RemoteObjectsOf("v1", fsm.ServerClient)) != 2 {
+	if n.Version != "99.0-next" || !ok || m.Remote != "1" || len(sesamsync.RemoteObjectsOf(c.view().Tables, "v1", fsm.ServerClient)) != 2 {
 		t.Errorf("%q, %+v", n.Version, m)
 	}
 }
@@ -189,9 +193,9 @@ func TestOldServersAndAuthors(t *testing.T) {
 			fmt.Fprint(w, "[]")
 		}
 	}).add(c)
-	c.until("it is online", func(v *fsm.View) bool { n, _ := v.Nodes.Get("v1"); return n.Status == fsm.Online })
+	c.until("it is online", func(v *fsm.View) bool { n, _ := v.Nodes.Get("v1"); return n.Status == grid.Online })
 	sv, _ := c.view().Servers.Get("v1")
-	for _, what := range []string{fsm.CanExternalGroups, fsm.CanCredentials, fsm.CanList("tasks"), fsm.CanList("schedules")} {
+	for _, what := range []string{sesamstate.CanExternalGroups, sesamstate.CanCredentials, sesamstate.CanList("tasks"), sesamstate.CanList("schedules")} {
 		if sv.Lacks[what] == "" {
 			t.Errorf("the missing capability %s is not reported: %v", what, sv.Lacks)
 		}
@@ -243,7 +247,7 @@ func TestTasksWithoutEvents(t *testing.T) {
 				fmt.Fprint(w, "[]")
 			}
 		}).add(c)
-		c.until("its task is read", func(v *fsm.View) bool { return len(v.RemoteObjectsOf("v1", fsm.ServerTask)) == 1 })
+		c.until("its task is read", func(v *fsm.View) bool { return len(sesamsync.RemoteObjectsOf(v.Tables, "v1", fsm.ServerTask)) == 1 })
 		if m, _ := c.view().RemoteObject("v1", fsm.ServerTask, "t"); fmt.Sprint(m.Schedules) != want {
 			t.Errorf("%s: %v, want %s", events, m.Schedules, want)
 		}

@@ -9,6 +9,13 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 )
 
 // externalGroup is a directory group on a server.
@@ -52,9 +59,9 @@ func TestExternalGroupsAreSynced(t *testing.T) {
 			s.call(http.MethodPost, "/sep/api/v2/externalgroups/create", map[string]any{"externalId": "theirs", "enabled": true}, &theirs)
 			s.call(http.MethodPost, fmt.Sprintf("/sep/api/v2/externalgroups/%d/groups", theirs.ID), [][]string{{"BACKUP", "RESTORE"}}, nil)
 			c.add("v1", s)
-			c.do("user:chief", &fsm.CreateGroup{ID: "g1", Name: "Night shift", External: []string{"CN=Ops,DC=x"}})
-			c.do("user:chief", &fsm.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x"}})
-			c.manage("v1", func(u *fsm.UpdateServer) { u.TakeOver = true })
+			c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift", External: []string{"CN=Ops,DC=x"}})
+			c.do("user:chief", &accesscmd.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x"}})
+			c.manage("v1", func(u *sesamcmd.UpdateServer) { u.TakeOver = true })
 			c.inSync("v1")
 			if ops, gives := s.external("CN=Ops,DC=x"); ops == nil || !ops.Enabled || !slices.Equal(gives, []string{"Night shift", "OPERATOR"}) {
 				t.Fatalf("created: %+v with %q", ops, gives)
@@ -69,8 +76,8 @@ func TestExternalGroupsAreSynced(t *testing.T) {
 			})
 			s.call(http.MethodPost, "/sep/api/v2/externalgroups/create", map[string]any{"externalId": "intruders", "enabled": true}, nil)
 			c.until("a group created on the server is disabled", func(*fsm.View) bool { g, _ := s.external("intruders"); return g != nil && !g.Enabled })
-			c.do("user:chief", &fsm.UpdateGroup{ID: "operators", External: &[]string{}})
-			c.do("user:chief", &fsm.UpdateGroup{ID: "g1", External: &[]string{}})
+			c.do("user:chief", &accesscmd.UpdateGroup{ID: "operators", External: &[]string{}})
+			c.do("user:chief", &accesscmd.UpdateGroup{ID: "g1", External: &[]string{}})
 			c.until("a removed group is removed there", func(*fsm.View) bool { g, _ := s.external("CN=Ops,DC=x"); return g == nil })
 		})
 	}
@@ -107,13 +114,13 @@ func TestCredentialsAreSynced(t *testing.T) {
 			c.add("v1", s)
 			c.manage("v1", nil)
 			c.inSync("v1")
-			c.do("user:chief", &fsm.CreateCredential{ID: "cr1", Name: "ldap", Sealed: c.seal("open sesame"),
+			c.do("user:chief", &sesamcmd.CreateCredential{ID: "cr1", Name: "ldap", Sealed: c.seal("open sesame"),
 				Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap:636", UserBase: "ou=people", Base: "ou=groups", Manager: "cn=bcm", Rank: 2}})
 			c.inSync("v1")
 			if s.credential("ldap") != nil {
 				t.Fatal("it was written to a server that should not have it")
 			}
-			c.do("user:chief", &fsm.UpdateCredential{ID: "cr1", Servers: &[]string{"*"}})
+			c.do("user:chief", &sesamcmd.UpdateCredential{ID: "cr1", Servers: &[]string{"*"}})
 			c.inSync("v1")
 			got := s.credential("ldap")
 			if got == nil || got.Type != "LDAP" || got.Path != "ldaps://ldap:636" || got.AccessName != "ou=people" || got.PublicKey != "ou=groups" ||
@@ -130,7 +137,7 @@ func TestCredentialsAreSynced(t *testing.T) {
 			if s.credential("ldap").StoreName != "(a=b)" {
 				t.Error("a member unknown to the cluster was changed")
 			}
-			c.do("user:chief", &fsm.UpdateCredential{ID: "cr1", Sealed: c.seal("another")})
+			c.do("user:chief", &sesamcmd.UpdateCredential{ID: "cr1", Sealed: c.seal("another")})
 			c.until("a new secret is written", func(v *fsm.View) bool {
 				row, _ := v.Credentials.Get("cr1")
 				sv, _ := v.Servers.Get("v1")
@@ -138,12 +145,12 @@ func TestCredentialsAreSynced(t *testing.T) {
 			})
 			c.inSync("v1")
 			mtime := s.credential("ldap").Mtime
-			c.do("user:chief", &fsm.CreateGroup{ID: "g1", Name: "Other"}) // triggers a comparison
+			c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Other"}) // triggers a comparison
 			c.inSync("v1")
 			if s.credential("ldap").Mtime != mtime {
 				t.Error("it was written again without a change")
 			}
-			c.do("user:chief", &fsm.RemoveCredential{ID: "cr1"})
+			c.do("user:chief", &sesamcmd.RemoveCredential{ID: "cr1"})
 			c.until("it is removed there", func(*fsm.View) bool { return s.credential("ldap") == nil })
 			if s.credential("store") == nil {
 				t.Error("a credential of another type was removed")
@@ -178,17 +185,17 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 			s.call(http.MethodPost, "/sep/api/v2/acls/create", map[string]any{"object": "1", "origin": "ClientsDao",
 				"value": `[{"id":2,"type":"GROUP","permissions":{"allow":"f---"},"note":"keep me"},{"id":3,"type":"GROUP","permissions":{"deny":"f---"}}]`}, nil)
 			c.add("v1", s)
-			if sv, _ := c.view().Servers.Get("v1"); !strings.Contains(sv.Lacks[fsm.CanList("locations")], "stay unchanged") {
+			if sv, _ := c.view().Servers.Get("v1"); !strings.Contains(sv.Lacks[sesamstate.CanList("locations")], "stay unchanged") {
 				t.Errorf("the missing capability is not reported: %v", sv.Lacks)
 			}
-			c.do("user:chief", &fsm.CreateClient{ID: "c1", Name: "web", Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")}})
-			c.do("user:chief", &fsm.CreateSchedule{ID: "s1", Name: "nightly", Cron: "@daily"})
-			c.do("user:chief", &fsm.CreateTask{ID: "t1", Name: "files", Client: "web", Source: fsm.Source{Paths: []string{"/srv"}}})
-			c.user("ada", horse, fsm.RestoreUsers)
-			c.do("user:chief", &fsm.PutACL{Noun: "clients", Object: "web", Users: []string{"ada"}, Groups: []string{fsm.Operators}})
-			c.do("user:chief", &fsm.PutACL{Noun: "tasks", Object: "files", Groups: []string{fsm.BackupUsers}})
-			c.do("user:chief", &fsm.PutACL{Noun: "schedules", Object: "nightly", Users: []string{"ada"}})
-			c.do("user:chief", &fsm.PutACL{Noun: "repositories", Object: "r1"})
+			c.do("user:chief", &catalogcmd.CreateClient{ID: "c1", Name: "web", Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}})
+			c.do("user:chief", &catalogcmd.CreateSchedule{ID: "s1", Name: "nightly", Cron: "@daily"})
+			c.do("user:chief", &catalogcmd.CreateTask{ID: "t1", Name: "files", Client: "web", Source: fsm.Source{Paths: []string{"/srv"}}})
+			c.user("ada", horse, access.RestoreUsers)
+			c.do("user:chief", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ada"}, Groups: []string{access.Operators}})
+			c.do("user:chief", &accesscmd.PutACL{Noun: "tasks", Object: "files", Groups: []string{access.BackupUsers}})
+			c.do("user:chief", &accesscmd.PutACL{Noun: "schedules", Object: "nightly", Users: []string{"ada"}})
+			c.do("user:chief", &accesscmd.PutACL{Noun: "repositories", Object: "r1"})
 			c.manage("v1", nil)
 			c.inSync("v1")
 			byOrigin := make(map[string]list)
@@ -206,7 +213,7 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 					t.Errorf("%s: %+v", origin, l)
 				}
 			}
-			c.do("user:chief", &fsm.RemoveACL{Noun: "tasks", Object: "files"})
+			c.do("user:chief", &accesscmd.RemoveACL{Noun: "tasks", Object: "files"})
 			c.until("it is removed there", func(*fsm.View) bool { return len(s.lists()) == 3 })
 		})
 	}
@@ -217,27 +224,27 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 func TestConflictShowsTimeOfChange(t *testing.T) {
 	t.Parallel()
 	c, s := newCluster(t), startServer(t)
-	c.user("ada", horse, fsm.Operators)
+	c.user("ada", horse, access.Operators)
 	c.add("v1", s)
-	only := fsm.ReportOnly
-	c.manage("v1", func(u *fsm.UpdateServer) { u.Policy = &only })
+	only := sesamstate.ReportOnly
+	c.manage("v1", func(u *sesamcmd.UpdateServer) { u.Policy = &only })
 	c.inSync("v1")
 	before, _ := c.view().RemoteObject("v1", fsm.ServerUser, "ada")
-	if before.ChangedBy != fsm.OriginCluster {
+	if before.ChangedBy != access.OriginCluster {
 		t.Errorf("an object written by the cluster was changed by %q", before.ChangedBy)
 	}
 	s.call(http.MethodPost, "/sep/api/v2/users/update", map[string]any{"id": s.user("ada").ID, "enabled": false}, nil)
-	c.until("a conflict is shown", func(v *fsm.View) bool { return v.SyncConflict(fsm.ServerUser, "ada") != nil })
-	side := c.view().SyncConflict(fsm.ServerUser, "ada").Sides[1]
+	c.until("a conflict is shown", func(v *fsm.View) bool { return sesamsync.SyncConflict(v.Tables, fsm.ServerUser, "ada") != nil })
+	side := sesamsync.SyncConflict(c.view().Tables, fsm.ServerUser, "ada").Sides[1]
 	if side.Changed <= before.Changed || side.Changed == 0 || side.ChangedBy != "" {
 		t.Errorf("changed at %v by %q, before at %v", side.Changed, side.ChangedBy, before.Changed)
 	}
-	c.do("user:chief", &fsm.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Take: fsm.OriginCluster})
+	c.do("user:chief", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Take: access.OriginCluster})
 	c.until("the one object is repaired", func(*fsm.View) bool { return s.user("ada").Enabled })
 	c.inSync("v1")
 	s.call(http.MethodPost, "/sep/api/v2/users/update", map[string]any{"id": s.user("ada").ID, "enabled": false}, nil)
-	c.until("it differs again", func(v *fsm.View) bool { return v.SyncConflict(fsm.ServerUser, "ada") != nil })
-	c.do("user:chief", &fsm.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Take: "v1"})
+	c.until("it differs again", func(v *fsm.View) bool { return sesamsync.SyncConflict(v.Tables, fsm.ServerUser, "ada") != nil })
+	c.do("user:chief", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Take: "v1"})
 	c.inSync("v1")
 	if u, _ := c.view().Users.Get("u-ada"); u.Enabled || s.user("ada").Enabled {
 		t.Error("the cluster did not adopt the server's state")

@@ -15,6 +15,10 @@ import (
 	"bcm/agent/sesam"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
 )
 
 // startOnHost starts a simulated server with a directory "ini" and a cluster with an agent on the
@@ -31,20 +35,20 @@ func startOnHost(t *testing.T, change func(*sesam.Host)) (*cluster, *server, ses
 	c := newClusterOn(t, host)
 	c.add("v1", s)
 	via := "m1"
-	c.do("user:chief", &fsm.UpdateServer{ID: "v1", Via: &via})
+	c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Via: &via})
 	return c, s, host
 }
 
 // issue orders a new certificate for the server and waits until the job has ended.
-func (c *cluster) issue(ca *pki.CA, id string) (pki.Pair, *fsm.Job) {
+func (c *cluster) issue(ca *pki.CA, id string) (pki.Pair, *catalog.Job) {
 	c.t.Helper()
 	p, err := ca.NewPair([]string{"127.0.0.1"}, time.Now(), pki.HTTPSLife)
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	c.do("user:chief", &fsm.InstallKeyPair{Job: "job-" + id, Certificate: fsm.Certificate{Meta: fsm.Meta{ID: id}, Node: "v1",
+	c.do("user:chief", &certcmd.InstallKeyPair{Job: "job-" + id, Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: "v1",
 		NotBefore: fsm.At(p.Leaf.NotBefore), NotAfter: fsm.At(p.Leaf.NotAfter), PEM: p.CertPEM, Sealed: c.seal(string(p.KeyPEM())), Fingerprint: p.Fingerprint()}})
-	var job *fsm.Job
+	var job *catalog.Job
 	c.until("the order for "+id+" ends", func(v *fsm.View) bool {
 		job, _ = v.Jobs.Get("job-" + id)
 		return job.Status.Ended()
@@ -68,7 +72,7 @@ func (c *cluster) offline(stop <-chan struct{}) <-chan int {
 		n := 0
 		for {
 			v := c.view()
-			if node, ok := v.Nodes.Get("v1"); ok && node.Status == fsm.Offline {
+			if node, ok := v.Nodes.Get("v1"); ok && node.Status == grid.Offline {
 				n++
 			}
 			select {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 // levels maps backup levels to the server's names.
@@ -51,7 +52,7 @@ type startedBackup struct {
 
 // start starts a task. If the response is lost, the start isn't repeated, because the server
 // may have received it.
-func (c *client) start(ctx context.Context, l *fsm.Launch) (*startedBackup, error) {
+func (c *client) start(ctx context.Context, l *catalog.Launch) (*startedBackup, error) {
 	before, err := c.resultsOf(ctx, l.Task)
 	if err != nil {
 		return nil, err

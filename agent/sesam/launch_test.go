@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 func TestOnlyKnownStatesSucceed(t *testing.T) {
@@ -72,7 +73,7 @@ func TestFollowEnds(t *testing.T) {
 				server := &answers{of: map[string]string{"backups/find": "[]", "backups/start": c.started}}
 				client := server.client()
 
-				backup, err := client.start(t.Context(), &fsm.Launch{Task: "mail", Level: fsm.Full})
+				backup, err := client.start(t.Context(), &catalog.Launch{Task: "mail", Level: fsm.Full})
 				if err != nil {
 					t.Fatal(err)
 				}

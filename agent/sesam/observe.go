@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"bcm/fsm"
+	"bcm/fsm/sesamstate"
 )
 
 // serverState is the result of reading a server's state.
@@ -28,7 +29,7 @@ func (c *client) readState(ctx context.Context) (*serverState, error) {
 	}
 	s.release, s.zone = info.object().text("release"), info.object().text("timezone")
 	if _, err := c.get(ctx, extension+"cluster-mode"); err != nil {
-		s.lacks[fsm.CanClusterMode] = "the server has no cluster mode: only the cluster records that it is managed"
+		s.lacks[sesamstate.CanClusterMode] = "the server has no cluster mode: only the cluster records that it is managed"
 	}
 	for _, k := range []fsm.RemoteKind{fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal, fsm.ServerCredential, fsm.ServerClient,
 		fsm.ServerTask, fsm.ServerSchedule, fsm.ServerDatastore, fsm.ServerResult, fsm.ServerACL} {
@@ -65,8 +66,8 @@ func (c *client) readKind(ctx context.Context, s *serverState, k fsm.RemoteKind)
 // capability maps a kind of object to the capability that is missing if a server doesn't list
 // it.
 var capability = map[fsm.RemoteKind]string{
-	fsm.ServerUser: fsm.CanUsers, fsm.ServerGroup: fsm.CanGroups, fsm.ServerACL: fsm.CanACLs, fsm.ServerExternal: fsm.CanExternalGroups,
-	fsm.ServerCredential: fsm.CanCredentials,
+	fsm.ServerUser: sesamstate.CanUsers, fsm.ServerGroup: sesamstate.CanGroups, fsm.ServerACL: sesamstate.CanACLs, fsm.ServerExternal: sesamstate.CanExternalGroups,
+	fsm.ServerCredential: sesamstate.CanCredentials,
 }
 
 // reader reads the objects of one kind.

@@ -8,11 +8,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent"
 	"bcm/agent/tunnel"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/fsm/grid"
 )
 
 // Role implements the role sesam-server.
@@ -64,7 +65,7 @@ func New(cfg Config) *Role {
 }
 
 // Name returns the role's name.
-func (r *Role) Name() string { return fsm.RoleSesam }
+func (r *Role) Name() string { return grid.RoleSesam }
 
 // Keep monitors exactly the servers in the order and keeps tunnels open to the managers that
 // need one. In a new epoch it reports all servers again, because a restored cluster may know an

@@ -10,6 +10,14 @@ import (
 
 	"bcm/agent/sesam"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 )
 
 const (
@@ -31,11 +39,11 @@ func TestServerIsMonitored(t *testing.T) {
 				t.Errorf("release %q", n.Version)
 			}
 			for _, k := range []fsm.RemoteKind{fsm.ServerUser, fsm.ServerGroup, fsm.ServerClient, fsm.ServerTask, fsm.ServerSchedule, fsm.ServerDatastore} {
-				if len(v.RemoteObjectsOf("v1", k)) == 0 {
+				if len(sesamsync.RemoteObjectsOf(v.Tables, "v1", k)) == 0 {
 					t.Errorf("no %s was read", k)
 				}
 			}
-			for _, m := range v.RemoteObjectsOf("v1", fsm.ServerUser) {
+			for _, m := range sesamsync.RemoteObjectsOf(v.Tables, "v1", fsm.ServerUser) {
 				if strings.Contains(string(m.Doc), "password") || strings.Contains(string(m.Doc), "hash") {
 					t.Errorf("the state has a secret: %s", m.Doc)
 				}
@@ -49,12 +57,14 @@ func TestServerIsMonitored(t *testing.T) {
 					t.Errorf("schedules of %s: %+v", task, m)
 				}
 			}
-			before := len(v.RemoteObjectsOf("v1", fsm.ServerClient))
+			before := len(sesamsync.RemoteObjectsOf(v.Tables, "v1", fsm.ServerClient))
 			s.call(http.MethodPost, "/sep/api/v2/clients/create", map[string]any{"name": "new-client"}, nil)
-			c.until("a new client is seen", func(v *fsm.View) bool { return len(v.RemoteObjectsOf("v1", fsm.ServerClient)) == before+1 })
+			c.until("a new client is seen", func(v *fsm.View) bool {
+				return len(sesamsync.RemoteObjectsOf(v.Tables, "v1", fsm.ServerClient)) == before+1
+			})
 			s.kill()
-			c.until("the server is offline", func(v *fsm.View) bool { n, _ := v.Nodes.Get("v1"); return n.Status == fsm.Offline })
-			if len(c.view().RemoteObjectsOf("v1", fsm.ServerClient)) != before+1 {
+			c.until("the server is offline", func(v *fsm.View) bool { n, _ := v.Nodes.Get("v1"); return n.Status == grid.Offline })
+			if len(sesamsync.RemoteObjectsOf(c.view().Tables, "v1", fsm.ServerClient)) != before+1 {
 				t.Error("its objects were removed")
 			}
 		})
@@ -67,7 +77,7 @@ func TestManagedServerFollows(t *testing.T) {
 	c.add("v1", s)
 	c.manage("v1", nil)
 	c.inSync("v1")
-	c.user("ada", horse, fsm.Operators)
+	c.user("ada", horse, access.Operators)
 	c.inSync("v1")
 	if u := s.user("ada"); u == nil || !u.Enabled || len(u.Groups) != 1 || u.Groups[0].Name != "OPERATOR" || !s.letsIn("ada", horse) {
 		t.Fatalf("on the server: %+v", u)
@@ -76,7 +86,7 @@ func TestManagedServerFollows(t *testing.T) {
 		t.Error("the password is still stored")
 	}
 	hash := "other"
-	c.do("user:chief", &fsm.UpdateUser{ID: "u-ada", Password: &hash, Secret: c.seal(staple)})
+	c.do("user:chief", &accesscmd.UpdateUser{ID: "u-ada", Password: &hash, Secret: c.seal(staple)})
 	c.until("the new password is there", func(v *fsm.View) bool { return v.Passwords.Len() == 0 })
 	if s.letsIn("ada", horse) || !s.letsIn("ada", staple) {
 		t.Error("the password was not changed")
@@ -85,7 +95,7 @@ func TestManagedServerFollows(t *testing.T) {
 	c.until("drift is repaired", func(*fsm.View) bool { return s.user("ada").Enabled })
 	s.call(http.MethodPost, "/sep/api/v2/users/create", map[string]any{"name": "intruder", "enabled": true, "password": "Evil-Evil-9"}, nil)
 	c.until("a user created on the server is disabled", func(*fsm.View) bool { u := s.user("intruder"); return u != nil && !u.Enabled })
-	c.do("user:chief", &fsm.RemoveUser{ID: "u-ada"})
+	c.do("user:chief", &accesscmd.RemoveUser{ID: "u-ada"})
 	c.until("a removed user is removed there", func(*fsm.View) bool { return s.user("ada") == nil })
 	if u := s.user("Administrator"); u == nil || !u.Enabled {
 		t.Error("the server's own account was changed")
@@ -98,9 +108,9 @@ func TestStandaloneServerIsLeftAlone(t *testing.T) {
 	c.add("v1", s)
 	c.manage("v1", nil)
 	c.inSync("v1")
-	alone := fsm.Standalone
-	c.do("user:chief", &fsm.UpdateServer{ID: "v1", Mode: &alone})
-	c.user("bob", horse, fsm.Operators)
+	alone := sesamstate.Standalone
+	c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Mode: &alone})
+	c.user("bob", horse, access.Operators)
 	s.call(http.MethodPost, "/sep/api/v2/clients/create", map[string]any{"name": "later"}, nil)
 	c.until("it is still monitored", func(v *fsm.View) bool { _, ok := v.RemoteObject("v1", fsm.ServerClient, "later"); return ok })
 	if s.user("bob") != nil {
@@ -117,18 +127,18 @@ func TestDriftIsReported(t *testing.T) {
 	t.Parallel()
 	c, s := newCluster(t), startServer(t)
 	c.add("v1", s)
-	only := fsm.ReportOnly
-	c.user("ada", horse, fsm.Operators)
-	c.manage("v1", func(u *fsm.UpdateServer) { u.Policy = &only })
+	only := sesamstate.ReportOnly
+	c.user("ada", horse, access.Operators)
+	c.manage("v1", func(u *sesamcmd.UpdateServer) { u.Policy = &only })
 	c.inSync("v1")
 	s.call(http.MethodPost, "/sep/api/v2/users/update", map[string]any{"id": s.user("ada").ID, "enabled": false}, nil)
 	c.until("drift is reported", func(v *fsm.View) bool { sv, _ := v.Servers.Get("v1"); return len(sv.Sync.Drift) == 1 })
-	c.user("bob", horse, fsm.Operators)
+	c.user("bob", horse, access.Operators)
 	c.until("the cluster's own changes arrive", func(*fsm.View) bool { return s.user("bob") != nil })
 	if s.user("ada").Enabled {
 		t.Error("drift was repaired although it should only be reported")
 	}
-	c.do("user:chief", &fsm.RetrySync{IDs: []string{"v1"}})
+	c.do("user:chief", &sesamcmd.RetrySync{IDs: []string{"v1"}})
 	c.until("it is repaired when a user asks for it", func(*fsm.View) bool { return s.user("ada").Enabled })
 }
 
@@ -137,7 +147,7 @@ func TestDriftIsReported(t *testing.T) {
 func TestServerFollowsARestoredState(t *testing.T) {
 	t.Parallel()
 	c, s := newCluster(t), startServer(t)
-	c.user("ada", horse, fsm.Operators)
+	c.user("ada", horse, access.Operators)
 	c.add("v1", s)
 	c.manage("v1", nil)
 	c.inSync("v1")
@@ -145,7 +155,7 @@ func TestServerFollowsARestoredState(t *testing.T) {
 	if err := c.view().WriteSnapshot(&old); err != nil {
 		t.Fatal(err)
 	}
-	c.user("late", horse, fsm.Operators)
+	c.user("late", horse, access.Operators)
 	c.inSync("v1")
 	if !s.letsIn("late", horse) {
 		t.Fatal("the server does not know a new user")
@@ -165,8 +175,8 @@ func TestRefusedPasswordBlocksNoOther(t *testing.T) {
 	c.add("v1", s)
 	c.manage("v1", nil)
 	c.inSync("v1")
-	c.user("weak", "simple", fsm.Operators)
-	c.user("strong", horse, fsm.Operators)
+	c.user("weak", "simple", access.Operators)
+	c.user("strong", horse, access.Operators)
 	c.until("one password waits", func(v *fsm.View) bool {
 		sv, _ := v.Servers.Get("v1")
 		_, waits := v.Passwords.Get("u-weak")
@@ -187,7 +197,7 @@ func TestFailingCallBlocksNoOther(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c, s := newCluster(t), startServer(t)
-			c.user("leaver", horse, fsm.Operators)
+			c.user("leaver", horse, access.Operators)
 			c.add("v1", s)
 			c.manage("v1", nil)
 			c.inSync("v1")
@@ -195,8 +205,8 @@ func TestFailingCallBlocksNoOther(t *testing.T) {
 			if code := s.call(http.MethodPut, "/sesamsim/v1/faults", fault, nil); code != http.StatusOK {
 				t.Fatalf("faults: %d", code)
 			}
-			c.do("user:chief", &fsm.CreateGroup{ID: "g1", Name: "Night shift"})
-			c.do("user:chief", &fsm.RemoveUser{ID: "u-leaver"})
+			c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift"})
+			c.do("user:chief", &accesscmd.RemoveUser{ID: "u-leaver"})
 			c.until("the removed user is gone", func(*fsm.View) bool { return s.user("leaver") == nil })
 			c.until("the failure is reported", func(v *fsm.View) bool {
 				sv, _ := v.Servers.Get("v1")
@@ -211,9 +221,9 @@ func TestAccessListsAreSynced(t *testing.T) {
 	c, s := newCluster(t), startServer(t)
 	s.call(http.MethodPost, "/sep/api/v2/clients/create", map[string]any{"name": "web"}, nil)
 	c.add("v1", s)
-	c.do("user:chief", &fsm.CreateClient{ID: "c1", Name: "web", Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")}})
-	c.user("ada", horse, fsm.RestoreUsers)
-	c.do("user:chief", &fsm.PutACL{Noun: "clients", Object: "web", Users: []string{"ada"}, Groups: []string{fsm.Operators}})
+	c.do("user:chief", &catalogcmd.CreateClient{ID: "c1", Name: "web", Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}})
+	c.user("ada", horse, access.RestoreUsers)
+	c.do("user:chief", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ada"}, Groups: []string{access.Operators}})
 	c.manage("v1", nil)
 	c.inSync("v1")
 	type list struct {
@@ -233,7 +243,7 @@ func TestAccessListsAreSynced(t *testing.T) {
 		all := lists()
 		return len(all) == 1 && strings.Contains(all[0].Value, `"f---"`)
 	})
-	c.do("user:chief", &fsm.RemoveACL{Noun: "clients", Object: "web"})
+	c.do("user:chief", &accesscmd.RemoveACL{Noun: "clients", Object: "web"})
 	c.until("it is gone", func(*fsm.View) bool { return len(lists()) == 0 })
 }
 
@@ -241,10 +251,10 @@ func TestMissingCapabilities(t *testing.T) {
 	t.Parallel()
 	c, s := newCluster(t), startServer(t, "--users=false")
 	c.add("v1", s)
-	if sv, _ := c.view().Servers.Get("v1"); sv.Lacks[fsm.CanUsers] == "" || sv.Lacks[fsm.CanGroups] != "" {
+	if sv, _ := c.view().Servers.Get("v1"); sv.Lacks[sesamstate.CanUsers] == "" || sv.Lacks[sesamstate.CanGroups] != "" {
 		t.Errorf("lacks %v", sv.Lacks)
 	}
-	c.do("user:chief", &fsm.CreateGroup{ID: "g1", Name: "Night shift"})
+	c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift"})
 	c.user("ada", horse, "Night shift")
 	c.manage("v1", nil)
 	c.inSync("v1")
@@ -266,12 +276,12 @@ func TestFaultyServerComesInStep(t *testing.T) {
 		t.Fatalf("faults: %d", code)
 	}
 	for i := range 8 {
-		c.user(fmt.Sprint("a", i), horse, fsm.BackupUsers)
+		c.user(fmt.Sprint("a", i), horse, access.BackupUsers)
 	}
 	s.kill()
 	s.start()
 	cert := c.fingerprint(s)
-	c.do("user:chief", &fsm.UpdateServer{ID: "v1", Fingerprint: &cert}) // it generated a new one when it started
+	c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Fingerprint: &cert}) // it generated a new one when it started
 	c.inSync("v1")
 	seen := make(map[string]int)
 	for _, a := range s.accounts() {
@@ -288,18 +298,18 @@ func TestLaunch(t *testing.T) {
 	t.Parallel()
 	c, s := newCluster(t), startServer(t, "--demo")
 	c.add("v1", s)
-	tasks := c.view().RemoteObjectsOf("v1", fsm.ServerTask)
+	tasks := sesamsync.RemoteObjectsOf(c.view().Tables, "v1", fsm.ServerTask)
 	s.call(http.MethodPut, "/sesamsim/v1/runs", map[string]any{"queue_time": "50ms", "run_time": "200ms", "next": []string{"SUCCESSFUL", "ERROR"}}, nil)
 	for i, end := range []fsm.Status{fsm.Succeeded, fsm.Failed} {
 		id := fmt.Sprint("l", i)
-		c.do("user:chief", &fsm.CreateLaunch{ID: id, Server: "v1", Task: tasks[0].Name})
+		c.do("user:chief", &sesamcmd.CreateLaunch{ID: id, Server: "v1", Task: tasks[0].Name})
 		c.until("it has ended", func(v *fsm.View) bool { j, _ := v.Jobs.Get(id); return j.Status.Ended() })
 		if j, _ := c.view().Jobs.Get(id); j.Status != end {
 			t.Errorf("launch %d is %s: %s", i, j.Status, j.Error)
 		}
 	}
 	results := 0
-	for _, m := range c.view().RemoteObjectsOf("v1", fsm.ServerResult) {
+	for _, m := range sesamsync.RemoteObjectsOf(c.view().Tables, "v1", fsm.ServerResult) {
 		if m.Parent == tasks[0].Name {
 			results++
 		}
@@ -318,15 +328,15 @@ func TestLargeReportsAreSplit(t *testing.T) {
 	for i := range many {
 		s.call(http.MethodPost, "/sep/api/v2/clients/create", map[string]any{"name": fmt.Sprintf("client-%03d", i)}, nil)
 	}
-	clients := func(v *fsm.View) int { return len(v.RemoteObjectsOf("v1", fsm.ServerClient)) }
+	clients := func(v *fsm.View) int { return len(sesamsync.RemoteObjectsOf(v.Tables, "v1", fsm.ServerClient)) }
 	c.add("v1", s)
 	all := clients(c.view())
 	if all < many {
 		t.Fatalf("%d of %d were read", all, many)
 	}
-	c.do("node:m1", &fsm.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "ghost"}}})
+	c.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "ghost"}}})
 	address := strings.Replace(s.URL, "127.0.0.1", "localhost", 1) // with changed access settings it is read again from scratch
-	c.do("user:chief", &fsm.UpdateServer{ID: "v1", Address: &address})
+	c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Address: &address})
 	c.until("only the object that no longer exists is dropped", func(v *fsm.View) bool {
 		_, ghost := v.RemoteObject("v1", fsm.ServerClient, "ghost")
 		return !ghost && clients(v) == all
@@ -340,7 +350,7 @@ func TestTakeOverIncludesNewUsers(t *testing.T) {
 	c, s := newCluster(t), startServer(t)
 	c.add("v1", s)
 	s.call(http.MethodPost, "/sep/api/v2/users/create", map[string]any{"name": "late", "enabled": true, "password": horse}, nil)
-	c.manage("v1", func(u *fsm.UpdateServer) { u.TakeOver = true })
+	c.manage("v1", func(u *sesamcmd.UpdateServer) { u.TakeOver = true })
 	c.inSync("v1")
 	if late, ok := c.view().Users.Named("late"); !ok || !late.Enabled || !s.user("late").Enabled {
 		t.Errorf("in the cluster: %v %+v; on the server: %+v", ok, late, s.user("late"))

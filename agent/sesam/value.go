@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 // value is the decoded response of a server, which may have any type.
@@ -127,7 +128,7 @@ var secretNames = []string{"password", "secret", "privatekey", "hash", "token"}
 // cluster's state.
 func (o object) doc() []byte {
 	data, err := json.Marshal(withoutSecrets(map[string]any(o)))
-	if err != nil || len(data) > fsm.MaxRemoteDoc { // it was decoded from JSON, so encoding can't fail
+	if err != nil || len(data) > access.MaxRemoteDoc { // it was decoded from JSON, so encoding can't fail
 		return nil
 	}
 	return data

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/remote"
+	"bcm/fsm/sesamstate"
 )
 
 // Intervals of a watch.
@@ -27,7 +29,7 @@ type watch struct {
 	done chan struct{}
 
 	// Used only by the watch's own goroutine:
-	reported *fsm.ObserveServer                          // last reported state; nil before the first report
+	reported *sesamcmd.ObserveServer                     // last reported state; nil before the first report
 	objects  map[fsm.RemoteKind]map[string]*fsm.Observed // objects as last reported
 }
 
@@ -95,13 +97,13 @@ func (w *watch) readAgain(ctx context.Context) {
 // report reports what has changed since the last report. It returns the error of the read or of
 // the report. After a failed report everything is reported again.
 func (w *watch) report(ctx context.Context, s *serverState, failure error) error {
-	state := &fsm.ObserveServer{ID: w.access.ID}
+	state := &sesamcmd.ObserveServer{ID: w.access.ID}
 	if failure != nil {
 		state.Error = failure.Error()
 	} else {
 		state.Release, state.Lacks = s.release, s.lacks
 		if why := w.cfg.Host.lacks(); why != "" {
-			state.Lacks[fsm.CanCertificates] = why
+			state.Lacks[sesamstate.CanCertificates] = why
 		}
 		if err := w.reportObjects(ctx, s); err != nil {
 			w.forget(err)
@@ -138,7 +140,7 @@ func (w *watch) reportObjects(ctx context.Context, s *serverState) error {
 		}
 		was, first := w.objects[k], w.objects[k] == nil
 		is := make(map[string]*fsm.Observed, len(found))
-		cmd := fsm.ObserveObjects{Server: w.access.ID, Kind: k}
+		cmd := sesamcmd.ObserveObjects{Server: w.access.ID, Kind: k}
 		for i := range found {
 			o := &found[i]
 			if is[o.Name] = o; first || was[o.Name] == nil || !same(was[o.Name], o) {
@@ -161,7 +163,7 @@ func (w *watch) reportObjects(ctx context.Context, s *serverState) error {
 // send reports changes in parts. The first part of a complete report lists the names of all
 // objects, so that the cluster drops all others. Names that don't fit are dropped as well,
 // until their own part arrives.
-func (w *watch) send(ctx context.Context, cmd fsm.ObserveObjects, first bool) error {
+func (w *watch) send(ctx context.Context, cmd sesamcmd.ObserveObjects, first bool) error {
 	if !first && len(cmd.Objects)+len(cmd.Gone) == 0 {
 		return nil
 	}

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/machine"
 )
 
 // However many objects a server has, each report fits into a log entry, and every object that
@@ -22,11 +24,11 @@ func TestReportsFitIntoLogEntries(t *testing.T) {
 		t.Run(what, func(t *testing.T) {
 			known := map[string]bool{"from before": true}
 			w := newWatch(fsm.ServerAccess{ID: "v1"}, Config{Report: func(ctx context.Context, cmd fsm.Command) error {
-				e, err := fsm.NewEntry(ctx, "node:m1", cmd)
+				e, err := machine.NewEntry(ctx, "node:m1", cmd)
 				if err != nil || len(e.Body) > maxEntry {
 					t.Fatalf("a report of %d bytes: %v", len(e.Body), err)
 				}
-				o := cmd.(*fsm.ObserveObjects)
+				o := cmd.(*sesamcmd.ObserveObjects)
 				if o.Whole {
 					clear(known)
 				}

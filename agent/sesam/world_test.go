@@ -10,18 +10,29 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent/sesam"
 	"bcm/cluster/plan"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 )
 
 // cluster is a cluster's state with the plan for SEP sesam servers and the role sesam-server,
 // which it runs like a manager's agent.
 type cluster struct {
 	t     *testing.T
-	state *fsm.FSM
+	state *machine.FSM
 	role  *sesam.Role
 
 	mu      sync.Mutex
@@ -39,16 +50,16 @@ func newCluster(t *testing.T) *cluster {
 // newClusterOn returns a cluster whose manager runs on the host of a server.
 func newClusterOn(t *testing.T, host sesam.Host) *cluster {
 	t.Helper()
-	c := &cluster{t: t, state: fsm.New(hclog.NewNullLogger()), secrets: make(map[string]string), begun: make(map[string]bool)}
+	c := &cluster{t: t, state: machine.New(hclog.NewNullLogger()), secrets: make(map[string]string), begun: make(map[string]bool)}
 	c.role = sesam.New(sesam.Config{Log: hclog.NewNullLogger(), Pace: 50 * time.Millisecond, Host: host, Report: func(_ context.Context, cmd fsm.Command) error {
 		_, err := c.try("node:m1", cmd)
 		return err
 	}})
-	c.do("system:init", &fsm.InitCluster{Cluster: "cl",
-		Admin:       fsm.CreateUser{ID: "u-root", Name: "chief", Groups: []string{fsm.Superusers}, Password: "hash"},
-		Manager:     fsm.NewNode{ID: "m1", Name: "manager-1", Roles: []string{fsm.RoleManager}},
-		Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "cert-m1"}}})
-	c.do("plan:members", &fsm.MarkNode{ID: "m1", From: fsm.Joining, To: fsm.Online})
+	c.do("system:init", &clustercmd.InitCluster{Cluster: "cl",
+		Admin:       accesscmd.CreateUser{ID: "u-root", Name: "chief", Groups: []string{access.Superusers}, Password: "hash"},
+		Manager:     grid.NewNode{ID: "m1", Name: "manager-1", Roles: []string{grid.RoleManager}},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}}})
+	c.do("plan:members", &gridcmd.MarkNode{ID: "m1", From: grid.Joining, To: grid.Online})
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go c.lead(ctx, done)
@@ -64,7 +75,7 @@ func newClusterOn(t *testing.T, host sesam.Host) *cluster {
 func (c *cluster) view() *fsm.View { return c.state.Now() }
 
 func (c *cluster) try(by string, cmd fsm.Command) (fsm.Result, error) {
-	e, err := fsm.NewEntry(context.Background(), by, cmd)
+	e, err := machine.NewEntry(context.Background(), by, cmd)
 	if err != nil {
 		return fsm.Result{}, err
 	}
@@ -82,7 +93,7 @@ func (c *cluster) try(by string, cmd fsm.Command) (fsm.Result, error) {
 func (c *cluster) do(by string, cmd fsm.Command) {
 	c.t.Helper()
 	if _, err := c.try(by, cmd); err != nil {
-		c.t.Fatalf("%s by %s: %v", fsm.KindOf(cmd), by, err)
+		c.t.Fatalf("%s by %s: %v", machine.KindOf(cmd), by, err)
 	}
 }
 
@@ -95,7 +106,7 @@ func (c *cluster) restore(old io.Reader) {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	c.do("system:restore", &fsm.PutSetting{Name: fsm.RecoveryEpoch, Value: strconv.AppendUint(nil, c.view().Epoch()+1, 10)})
+	c.do("system:restore", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: strconv.AppendUint(nil, c.view().Epoch()+1, 10)})
 }
 
 // lead carries out the plan and hands out the orders until ctx ends.
@@ -109,7 +120,7 @@ func (c *cluster) lead(ctx context.Context, done chan struct{}) {
 		for _, cmd := range append(cmds, certify...) {
 			_, _ = c.try("plan:sync", cmd) // a refused command is planned again
 		}
-		c.hand(ctx, v.Orders("m1"))
+		c.hand(ctx, dispatch.Orders(v, "m1"))
 		wait := time.Second
 		if !next.IsZero() {
 			wait = max(time.Millisecond, min(wait, time.Until(next)))
@@ -153,7 +164,7 @@ func (c *cluster) hand(ctx context.Context, o fsm.Orders) {
 			case out.Status == "":
 				out.Status = fsm.Succeeded
 			}
-			_, _ = c.try("node:m1", &fsm.FinishJob{ID: order.ID, Attempt: order.Attempt, Outcome: out})
+			_, _ = c.try("node:m1", &jobcmd.FinishJob{ID: order.ID, Attempt: order.Attempt, Outcome: out})
 		})
 	}
 }
@@ -210,18 +221,18 @@ func (c *cluster) fingerprint(s *server) string {
 // add registers a server and waits until it has been read.
 func (c *cluster) add(id string, s *server) {
 	c.t.Helper()
-	c.do("user:chief", &fsm.AddServer{ID: id, Name: id, Address: s.URL, Account: "Administrator", Password: c.seal("sesam"), Fingerprint: c.fingerprint(s)})
+	c.do("user:chief", &sesamcmd.AddServer{ID: id, Name: id, Address: s.URL, Account: "Administrator", Password: c.seal("sesam"), Fingerprint: c.fingerprint(s)})
 	c.until(id+" is seen", func(v *fsm.View) bool {
 		n, ok := v.Nodes.Get(id)
-		return ok && n.Status == fsm.Online
+		return ok && n.Status == grid.Online
 	})
 }
 
 // manage makes the cluster manage a server.
-func (c *cluster) manage(id string, change func(*fsm.UpdateServer)) {
+func (c *cluster) manage(id string, change func(*sesamcmd.UpdateServer)) {
 	c.t.Helper()
-	mode := fsm.Managed
-	cmd := &fsm.UpdateServer{ID: id, Mode: &mode}
+	mode := sesamstate.Managed
+	cmd := &sesamcmd.UpdateServer{ID: id, Mode: &mode}
 	if change != nil {
 		change(cmd)
 	}
@@ -233,11 +244,11 @@ func (c *cluster) inSync(id string) {
 	c.t.Helper()
 	c.until(id+" is in sync", func(v *fsm.View) bool {
 		s, ok := v.Servers.Get(id)
-		return ok && s.Sync.At != 0 && s.Sync.Reached == v.Revision() && len(v.Differences(s)) == 0 && v.Jobs.Count("sync", id) == 0
+		return ok && s.Sync.At != 0 && s.Sync.Reached == sesamsync.Revision(v.Tables) && len(sesamsync.Differences(v, s)) == 0 && v.Jobs.Count("sync", id) == 0
 	})
 }
 
 func (c *cluster) user(name, password string, groups ...string) {
 	c.t.Helper()
-	c.do("user:chief", &fsm.CreateUser{ID: "u-" + name, Name: name, Groups: groups, Password: "hash", Secret: c.seal(password)})
+	c.do("user:chief", &accesscmd.CreateUser{ID: "u-" + name, Name: name, Groups: groups, Password: "hash", Secret: c.seal(password)})
 }

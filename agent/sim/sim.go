@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // Config sets the parameters of the simulation.
@@ -175,7 +176,7 @@ type Storage struct {
 func NewStorage(cfg Config) *Storage { return &Storage{cfg: cfg, at: time.Now()} }
 
 // Name returns the role's name.
-func (s *Storage) Name() string { return fsm.RoleStorage }
+func (s *Storage) Name() string { return grid.RoleStorage }
 
 // Do simulates copies and scrubs, which succeed at once.
 func (s *Storage) Do(_ context.Context, o fsm.Order, _ func(fsm.Progress)) (fsm.Outcome, error) {

@@ -9,10 +9,11 @@ import (
 	"bcm/agent"
 	"bcm/agent/roletest"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 func order(_ *testing.T, id string) fsm.Order {
-	return fsm.Order{ID: id, Kind: fsm.BackupOrder, Role: fsm.RoleBackupManager, Attempt: 1,
+	return fsm.Order{ID: id, Kind: fsm.BackupOrder, Role: grid.RoleBackupManager, Attempt: 1,
 		Source:     &fsm.Source{Paths: []string{"/srv"}},
 		Repository: &fsm.RepositoryAccess{Namespace: "r1", Storages: []fsm.Peer{{ID: "s1", Address: "s1:7446"}}}}
 }
@@ -29,7 +30,7 @@ func TestContract(t *testing.T) {
 			o.Kind, o.Snapshot, o.Percent = fsm.VerifyOrder, "sim-1", 100_000
 			return o
 		}
-		return roletest.Subject{Role: NewBackup(fsm.RoleBackupManager, cfg), Order: order, Long: long, Progress: true}
+		return roletest.Subject{Role: NewBackup(grid.RoleBackupManager, cfg), Order: order, Long: long, Progress: true}
 	})
 }
 
@@ -41,7 +42,7 @@ func TestDeterministic(t *testing.T) {
 			cfg := DefaultConfig()
 			cfg.Seed, cfg.Failures = seed, 0.3
 			var err error
-			out, err = NewBackup(fsm.RoleBackupManager, cfg).Do(t.Context(), order(t, id), func(fsm.Progress) {})
+			out, err = NewBackup(grid.RoleBackupManager, cfg).Do(t.Context(), order(t, id), func(fsm.Progress) {})
 			failed = err != nil
 		})
 		return out, failed
@@ -74,7 +75,7 @@ func TestSpeed(t *testing.T) {
 		cfg := DefaultConfig()
 		cfg.Failures = 0
 		begin := time.Now()
-		out, err := NewBackup(fsm.RoleBackupManager, cfg).Do(t.Context(), order(t, "b1"), func(fsm.Progress) {})
+		out, err := NewBackup(grid.RoleBackupManager, cfg).Do(t.Context(), order(t, "b1"), func(fsm.Progress) {})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -90,7 +91,7 @@ func TestSpread(t *testing.T) {
 	cfg := DefaultConfig()
 	for _, spread := range []float64{0, 0.2, 1} {
 		cfg.Spread = spread
-		b := NewBackup(fsm.RoleBackupManager, cfg)
+		b := NewBackup(grid.RoleBackupManager, cfg)
 		least, most := int64(1)<<62, int64(0)
 		for i := range 200 {
 			o := fsm.Order{ID: string(rune('a' + i)), Attempt: 1, Kind: fsm.BackupOrder}

@@ -15,6 +15,8 @@ import (
 	"bcm/cluster/kit"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/grid"
 )
 
 // copiesWanted is the number of storages that get a copy, if there are enough.
@@ -25,7 +27,7 @@ const copiesWanted = 2
 func (k *Keeper) copy(term context.Context, v *fsm.View, s fsm.StateCopies) (fsm.Command, error) {
 	ctx, cancel := context.WithTimeout(term, copyLimit)
 	defer cancel()
-	note := &fsm.RecordStateCopy{Recipient: s.Key.Recipient}
+	note := &clustercmd.RecordStateCopy{Recipient: s.Key.Recipient}
 	file, made, err := k.write(v, s)
 	if err == nil {
 		defer k.remove(file.path)
@@ -114,9 +116,9 @@ func (k *Keeper) send(ctx context.Context, v *fsm.View, s fsm.StateCopies, file 
 }
 
 // storagesOf returns the storages in active use, and those of them that are online.
-func storagesOf(v *fsm.View) (all, online []*fsm.Node) {
-	for n := range v.Nodes.By("role", fsm.RoleStorage) {
-		if n.Mode != fsm.Active || n.Status == fsm.Left || n.Addresses.Storage == "" {
+func storagesOf(v *fsm.View) (all, online []*grid.Node) {
+	for n := range v.Nodes.By("role", grid.RoleStorage) {
+		if n.Mode != grid.Active || n.Status == grid.Left || n.Addresses.Storage == "" {
 			continue
 		}
 		all = append(all, n)
@@ -129,11 +131,11 @@ func storagesOf(v *fsm.View) (all, online []*fsm.Node) {
 
 // rank orders storages by how suitable they are for a copy. Those with enough free space come
 // first, then those on a site without a copy, then those that have the last copy.
-func rank(nodes []*fsm.Node, last []string) []*fsm.Node {
+func rank(nodes []*grid.Node, last []string) []*grid.Node {
 	const nearlyFull = 20 // 1/20 free
-	rest, ranked := slices.Clone(nodes), make([]*fsm.Node, 0, len(nodes))
+	rest, ranked := slices.Clone(nodes), make([]*grid.Node, 0, len(nodes))
 	sites := make(map[string]bool)
-	points := func(n *fsm.Node) (p int) {
+	points := func(n *grid.Node) (p int) {
 		if n.Capacity.Free >= n.Capacity.Total/nearlyFull {
 			p += 4
 		}
@@ -146,10 +148,10 @@ func rank(nodes []*fsm.Node, last []string) []*fsm.Node {
 		return p
 	}
 	for len(rest) > 0 {
-		best := slices.MaxFunc(rest, func(a, b *fsm.Node) int { return points(a) - points(b) }) // the first of equals
+		best := slices.MaxFunc(rest, func(a, b *grid.Node) int { return points(a) - points(b) }) // the first of equals
 		sites[best.Site] = true
 		ranked = append(ranked, best)
-		rest = slices.DeleteFunc(rest, func(n *fsm.Node) bool { return n == best })
+		rest = slices.DeleteFunc(rest, func(n *grid.Node) bool { return n == best })
 	}
 	return ranked
 }

@@ -6,13 +6,14 @@ import (
 	"os"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent"
 	"bcm/agent/storage/blob"
 	"bcm/cluster/kit"
 	"bcm/cluster/pki"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/fsm/grid"
 )
 
 // Cluster is the part of the managers' interface that a [Keeper] uses.
@@ -153,7 +154,7 @@ func (k *Keeper) checkSpace(need int64) error {
 
 // client returns a client for the copies on a storage. With the fence, a storage that doesn't
 // know the leader's rights yet answers "try again" instead of refusing.
-func (k *Keeper) client(ctx context.Context, v *fsm.View, n *fsm.Node) (context.Context, *blob.Client, error) {
+func (k *Keeper) client(ctx context.Context, v *fsm.View, n *grid.Node) (context.Context, *blob.Client, error) {
 	c, err := blob.NewClient(k.cfg.Peers.Client(n.ID), []string{"https://" + n.Addresses.Storage}, fsm.StateNamespace,
 		blob.Options{Wait: k.cfg.Wait, Log: k.cfg.Log.With("storage", n.Name)})
 	fence := blob.Fence{Epoch: v.Epoch()}

@@ -12,12 +12,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent/storage"
 	"bcm/cluster/kit"
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/setting"
-
-	"github.com/hashicorp/go-hclog"
 )
 
 // openCopy opens a copy with only the passphrase, like a user after a disaster.
@@ -88,7 +89,7 @@ func TestTemporaryFilesAreDeletedAtStart(t *testing.T) {
 func TestCopyWithFailedStorages(t *testing.T) {
 	w := newFixture(t, "", "")
 	w.setPassphrase()
-	w.do("user:root", &fsm.ChangeStateCopies{RehearseEvery: new(time.Duration)})
+	w.do("user:root", &clustercmd.ChangeStateCopies{RehearseEvery: new(time.Duration)})
 	w.storages[0].Kill()
 	s := w.step()
 	if !slices.Equal(s.Copy.Storages, []string{"s2"}) || !strings.Contains(s.Copying.Error, "1 of 2 storages have the copy") {

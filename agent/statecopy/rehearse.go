@@ -13,6 +13,7 @@ import (
 	"bcm/agent/storage/blob"
 	"bcm/cluster/kit"
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
 )
 
 // rehearse recovers a manager from the newest copy, in a temporary directory. It returns the
@@ -20,7 +21,7 @@ import (
 func (k *Keeper) rehearse(term context.Context, v *fsm.View, s fsm.StateCopies) (fsm.Command, error) {
 	ctx, cancel := context.WithTimeout(term, rehearsalLimit)
 	defer cancel()
-	note := &fsm.RecordRehearsal{Recipient: s.Key.Recipient, Rehearsal: fsm.StateRehearsal{Copy: s.Copy.Name, CopyAt: s.Copy.At}}
+	note := &clustercmd.RecordRehearsal{Recipient: s.Key.Recipient, Rehearsal: fsm.StateRehearsal{Copy: s.Copy.Name, CopyAt: s.Copy.At}}
 	err := k.checkSpace(s.Copy.Bytes + 2*s.Copy.State)
 	if err == nil {
 		note.Rehearsal.Storage, err = k.recover(ctx, v, s)

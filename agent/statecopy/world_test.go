@@ -7,14 +7,21 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent"
 	"bcm/agent/storage"
 	"bcm/agent/storage/storagetest"
 	"bcm/cluster/kit"
 	"bcm/cluster/pki"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 const passphrase = "four words make sense"
@@ -25,7 +32,7 @@ var keyOnce = sync.OnceValues(func() (*kit.Key, error) { return kit.NewKey(passp
 // fixture is a cluster with storages, led by the node m1.
 type fixture struct {
 	t        *testing.T
-	state    *fsm.FSM
+	state    *machine.FSM
 	index    uint64
 	now      time.Time
 	storages []*storagetest.Storage
@@ -42,11 +49,11 @@ func newFixture(t *testing.T, sites ...string) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &fixture{t: t, state: fsm.New(hclog.NewNullLogger()), now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), kit: key, free: 1 << 40}
-	w.do("system:init", &fsm.InitCluster{Cluster: "cl", CACertificate: []byte("ca"), CAKey: []byte("sealed"),
-		Admin:       fsm.CreateUser{ID: "root", Name: "root", Groups: []string{fsm.Superusers}, Password: "hash"},
-		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}, Understands: fsm.Version},
-		Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "cert-m1"}, NotAfter: fsm.At(w.now.Add(time.Hour))}})
+	w := &fixture{t: t, state: machine.New(hclog.NewNullLogger()), now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), kit: key, free: 1 << 40}
+	w.do("system:init", &clustercmd.InitCluster{Cluster: "cl", CACertificate: []byte("ca"), CAKey: []byte("sealed"),
+		Admin:       accesscmd.CreateUser{ID: "root", Name: "root", Groups: []string{access.Superusers}, Password: "hash"},
+		Manager:     grid.NewNode{ID: "m1", Name: "m1", Roles: []string{grid.RoleManager}, Understands: fsm.Version},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}, NotAfter: fsm.At(w.now.Add(time.Hour))}})
 	if next := w.state.Now().NextVersion(); next != 0 {
 		w.do("plan:members", &fsm.RaiseVersion{To: next})
 	}
@@ -61,12 +68,12 @@ func newFixture(t *testing.T, sites ...string) *fixture {
 		}
 		s.Allow("m1", fsm.StateNamespace, storage.Read|storage.Write|storage.Delete)
 		w.storages = append(w.storages, s)
-		w.do("system:test", &fsm.CreateToken{ID: "t-" + id, Kind: fsm.JoinToken, Hash: []byte(id), Roles: []string{fsm.RoleStorage}, Uses: 1, TTL: time.Hour})
-		w.do("system:join", &fsm.JoinNode{Token: "t-" + id, Secret: []byte(id), Key: []byte("key of " + id),
-			Node: fsm.NewNode{ID: id, Name: id, Site: site, Roles: []string{fsm.RoleStorage}, Understands: fsm.Version,
-				Addresses: fsm.Addresses{Storage: strings.TrimPrefix(s.URL, "https://")}},
-			Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "cert-" + id}, NotAfter: fsm.At(w.now.Add(time.Hour))}})
-		w.do("plan:members", &fsm.MarkNode{ID: id, From: fsm.Joining, To: fsm.Online, LastSeen: fsm.At(w.now)})
+		w.do("system:test", &tokencmd.CreateToken{ID: "t-" + id, Kind: access.JoinToken, Hash: []byte(id), Roles: []string{grid.RoleStorage}, Uses: 1, TTL: time.Hour})
+		w.do("system:join", &gridcmd.JoinNode{Token: "t-" + id, Secret: []byte(id), Key: []byte("key of " + id),
+			Node: grid.NewNode{ID: id, Name: id, Site: site, Roles: []string{grid.RoleStorage}, Understands: fsm.Version,
+				Addresses: grid.Addresses{Storage: strings.TrimPrefix(s.URL, "https://")}},
+			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}, NotAfter: fsm.At(w.now.Add(time.Hour))}})
+		w.do("plan:members", &gridcmd.MarkNode{ID: id, From: grid.Joining, To: grid.Online, LastSeen: fsm.At(w.now)})
 	}
 	holder := &pki.Holder{}
 	if len(w.storages) > 0 {
@@ -91,7 +98,7 @@ func (w *fixture) View(context.Context, fsm.Freshness) (*fsm.View, error) { retu
 
 // Apply applies a command at the test's time.
 func (w *fixture) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
-	e, err := fsm.NewEntry(ctx, by, cmd)
+	e, err := machine.NewEntry(ctx, by, cmd)
 	if err != nil {
 		return fsm.Result{}, err
 	}
@@ -107,14 +114,14 @@ func (w *fixture) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Re
 func (w *fixture) do(by string, cmd fsm.Command) {
 	w.t.Helper()
 	if _, err := w.Apply(w.t.Context(), by, cmd); err != nil {
-		w.t.Fatalf("%s: %v", fsm.KindOf(cmd), err)
+		w.t.Fatalf("%s: %v", machine.KindOf(cmd), err)
 	}
 }
 
 // setPassphrase sets the passphrase.
 func (w *fixture) setPassphrase() {
 	w.t.Helper()
-	w.do("user:root", &fsm.ChangeStateCopies{Key: &fsm.StateKey{Recipient: w.kit.Recipient, Identity: w.kit.Identity,
+	w.do("user:root", &clustercmd.ChangeStateCopies{Key: &fsm.StateKey{Recipient: w.kit.Recipient, Identity: w.kit.Identity,
 		Secret: pki.Seal(pki.Key{1}, fsm.StateKeyPlace, []byte(w.kit.Secret()))}})
 }
 

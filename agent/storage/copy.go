@@ -11,11 +11,12 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"bcm/agent/panics"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
-
-	"golang.org/x/sync/errgroup"
+	"bcm/fsm/catalog"
 )
 
 const (
@@ -38,7 +39,7 @@ type copyRun struct {
 	ns       string
 	repair   bool
 	doubted  bool // the blobs here may belong to an earlier repository
-	trim     fsm.Trim
+	trim     catalog.Trim
 	quota    int64
 	throttle Throttle
 	progress func(fsm.Progress)
@@ -238,7 +239,7 @@ func (c *copyRun) prune(ctx context.Context, theirs []blob.Info) error {
 	if err != nil {
 		return err
 	}
-	if c.trim != fsm.TrimNone && len(theirs) > 0 {
+	if c.trim != catalog.TrimNone && len(theirs) > 0 {
 		// Lost blobs that the source doesn't have or miss either were pruned or given up there.
 		gone := slices.DeleteFunc(c.store.Lost(c.ns), func(name string) bool { return there[name] })
 		if _, err := c.store.GiveUp(ctx, c.ns, gone, c.throttle); err != nil {
@@ -255,15 +256,15 @@ func (c *copyRun) prune(ctx context.Context, theirs []blob.Info) error {
 		}
 	}
 	c.report.Extra = int64(len(extra))
-	if c.trim == fsm.TrimNone || len(extra) == 0 {
+	if c.trim == catalog.TrimNone || len(extra) == 0 {
 		return nil
 	}
-	if c.trim == fsm.TrimBounded && (bytes > all/trimShare || len(theirs) == 0) {
+	if c.trim == catalog.TrimBounded && (bytes > all/trimShare || len(theirs) == 0) {
 		c.tell(c.ns, fmt.Sprintf("the source has lost or pruned %d blobs with %d of %d bytes; they are kept here until a user confirms their removal",
 			len(extra), bytes, all))
 		return nil
 	}
-	if kind, left := depletedKind(mine, extra); c.trim == fsm.TrimBounded && kind != "" {
+	if kind, left := depletedKind(mine, extra); c.trim == catalog.TrimBounded && kind != "" {
 		c.tell(c.ns, fmt.Sprintf("the source has lost or pruned nearly all %s blobs, %d bytes would be left; they are kept here until a user confirms their removal", kind, left))
 		return nil
 	}

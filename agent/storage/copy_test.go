@@ -18,6 +18,7 @@ import (
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 const ns = "ns"
@@ -183,7 +184,7 @@ func TestCopyFromDamagedSource(t *testing.T) {
 		t.Fatal(err)
 	}
 	put(t, a, "kopia.repository", []byte("another key"))
-	out, err = b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = fsm.TrimAll })
+	out, err = b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimAll })
 	if err != nil || out.Copy.Differ != 1 || len(out.Warnings) != 1 {
 		t.Errorf("a source with other bytes: %+v %v", out.Copy, err)
 	}
@@ -197,7 +198,7 @@ func TestCopyTrim(t *testing.T) {
 	}
 	whole := all(t, b, time.Time{})
 	before := time.Now()
-	for i, trim := range []fsm.Trim{fsm.TrimNone, fsm.TrimBounded} {
+	for i, trim := range []catalog.Trim{catalog.TrimNone, catalog.TrimBounded} {
 		if err := a.Store.Delete(ns, "p0", false); i == 0 && err != nil {
 			t.Fatal(err)
 		}
@@ -211,11 +212,11 @@ func TestCopyTrim(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = fsm.TrimBounded })
+	out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimBounded })
 	if err != nil || out.Copy.Trimmed != 0 || out.Copy.Extra != 5 || len(out.Warnings) != 1 {
 		t.Errorf("a source that lost most: %+v %v", out.Copy, err)
 	}
-	out, err = b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = fsm.TrimAll })
+	out, err = b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimAll })
 	if err != nil || out.Copy.Trimmed != 5 {
 		t.Errorf("confirmed by a user: %+v %v", out.Copy, err)
 	}
@@ -237,7 +238,7 @@ func TestCopyKeepsSomeOfEachKind(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		bounded := func(o *fsm.Order) { o.Trim = fsm.TrimBounded }
+		bounded := func(o *fsm.Order) { o.Trim = catalog.TrimBounded }
 		out, err := b.Copy(t.Context(), a, ns, bounded)
 		if err != nil || out.Copy.Trimmed != 0 || int(out.Copy.Extra) != len(goes) || len(goes) > 0 && !strings.Contains(out.Warnings[0], kind+" blobs") {
 			t.Errorf("%s: %+v %q %v", kind, out.Copy, out.Warnings, err)

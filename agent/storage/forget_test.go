@@ -12,6 +12,8 @@ import (
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
 )
 
 // checkLost checks which blobs a storage has lost, before and after a restart.
@@ -39,7 +41,7 @@ func TestGiveUp(t *testing.T) {
 	}
 	a.Reopen()
 	b.Reopen()
-	trim := func(o *fsm.Order) { o.Trim = fsm.TrimBounded }
+	trim := func(o *fsm.Order) { o.Trim = catalog.TrimBounded }
 	if _, err := b.Copy(t.Context(), a, ns, trim); err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +49,7 @@ func TestGiveUp(t *testing.T) {
 	if err := os.WriteFile(place, back, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := a.Do(t.Context(), fsm.Order{ID: "one", Kind: fsm.ScrubOrder, Role: fsm.RoleStorage, GiveUp: true, Repository: &fsm.RepositoryAccess{Namespace: ns}})
+	out, err := a.Do(t.Context(), fsm.Order{ID: "one", Kind: fsm.ScrubOrder, Role: grid.RoleStorage, GiveUp: true, Repository: &fsm.RepositoryAccess{Namespace: ns}})
 	if err != nil || out.Stats.Deleted != 2 || out.Copy.Lost != 0 {
 		t.Fatalf("%+v %+v %v", out.Stats, out.Copy, err)
 	}

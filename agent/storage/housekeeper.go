@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/usage"
 )
 
@@ -124,7 +125,7 @@ func (h *Housekeeper) purgeDue(ctx context.Context, items []usage.Release) {
 			continue
 		}
 
-		err := h.sendWithin(ctx, &fsm.PurgeCopy{Repository: ns, Release: r.Fence})
+		err := h.sendWithin(ctx, &catalogcmd.PurgeCopy{Repository: ns, Release: r.Fence})
 		if err == nil {
 			err = h.store.purge(ns)
 		}
@@ -157,7 +158,7 @@ func (h *Housekeeper) report(ctx context.Context, epoch uint64) error {
 	}
 
 	for batch := range slices.Chunk(changed, usage.MaxReports) {
-		if err := h.sendWithin(ctx, &fsm.ReportUsage{Reports: batch}); err != nil {
+		if err := h.sendWithin(ctx, &catalogcmd.ReportUsage{Reports: batch}); err != nil {
 			return err
 		}
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/usage"
 )
 
@@ -63,7 +64,7 @@ func (k *keptStore) apply(_ context.Context, cmd fsm.Command) error {
 	if k.refuse {
 		return errors.New("refused")
 	}
-	if c, ok := cmd.(*fsm.ReportUsage); ok {
+	if c, ok := cmd.(*catalogcmd.ReportUsage); ok {
 		k.entries++
 		for _, r := range c.Reports {
 			k.known[r.Repository] = r

@@ -7,11 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/fsm/grid"
 )
 
 var (
@@ -55,7 +56,7 @@ func New(cfg RoleConfig) *Role {
 }
 
 // Name returns the role's name.
-func (r *Role) Name() string { return fsm.RoleStorage }
+func (r *Role) Name() string { return grid.RoleStorage }
 
 // Do carries out a copy or a scrub.
 func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {

@@ -6,6 +6,7 @@ import (
 
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 func TestRoleGrants(t *testing.T) {
@@ -47,7 +48,7 @@ func TestRoleGrants(t *testing.T) {
 	if decide("n1", Read, 10) != refusedRight {
 		t.Error("the revocation had no effect")
 	}
-	if _, err := role.Do(t.Context(), fsm.Order{Kind: fsm.BackupOrder}, nil); err == nil || role.Name() != fsm.RoleStorage {
+	if _, err := role.Do(t.Context(), fsm.Order{Kind: fsm.BackupOrder}, nil); err == nil || role.Name() != grid.RoleStorage {
 		t.Error("a storage accepted the order of a backup")
 	}
 }

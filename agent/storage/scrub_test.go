@@ -12,12 +12,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent/storage"
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/fsm/catalog"
 )
 
 func quiet() hclog.Logger { return hclog.NewNullLogger() }
@@ -80,7 +81,7 @@ func TestRepairIgnoresPrunedBlobs(t *testing.T) {
 	}
 	a.Reopen()
 	// Blobs that the source has lost aren't trimmed from the copy.
-	if out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = fsm.TrimAll }); err != nil || out.Copy.Trimmed != 1 {
+	if out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimAll }); err != nil || out.Copy.Trimmed != 1 {
 		t.Errorf("trimmed %+v %v", out.Copy, err)
 	}
 	if _, err := a.Copy(t.Context(), b, ns, func(o *fsm.Order) { o.Repair = true }); err != nil {

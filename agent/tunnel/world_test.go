@@ -16,6 +16,7 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 const protocol = "bcm-tunnel/1"
@@ -53,7 +54,7 @@ func newFixture(t testing.TB, idle time.Duration, ln net.Listener) *fixture {
 	w.hub = NewHub(HubConfig{Idle: idle, Tell: w.tell, Log: hclog.NewNullLogger(),
 		Peer: func(s tls.ConnectionState) (string, error) { id, err := pki.PeerOf(s); return id.ID, err }})
 	served := make(chan error, 1)
-	config := w.holder(pki.Manager, w.peer.ID, fsm.RoleManager).ServerTLS(protocol)
+	config := w.holder(pki.Manager, w.peer.ID, grid.RoleManager).ServerTLS(protocol)
 	go func() { served <- w.hub.Serve(handshakeListener{ln, config}) }()
 	t.Cleanup(func() {
 		w.hub.Close()
@@ -107,7 +108,7 @@ func (w *fixture) holder(kind pki.Kind, id string, roles ...string) *pki.Holder 
 // node starts the Opener of a node that can reach the given servers.
 func (w *fixture) node(id string, servers map[string]string) *Opener {
 	w.t.Helper()
-	identity := w.holder(pki.Agent, id, fsm.RoleSesam)
+	identity := w.holder(pki.Agent, id, grid.RoleSesam)
 	o := NewOpener(OpenerConfig{Log: hclog.NewNullLogger(),
 		Call: func(ctx context.Context, m fsm.Peer) (net.Conn, error) {
 			raw, err := w.dial(ctx, m.Address)

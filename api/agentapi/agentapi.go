@@ -11,6 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/machine"
 )
 
 // Config is what the API needs from the manager.
@@ -94,21 +96,21 @@ type reportRequest struct {
 }
 
 func (a *API) report(ctx context.Context, node string, in reportRequest) (fsm.Result, error) {
-	cmd, err := in.Entry.Reported()
+	cmd, err := machine.DecodeReport(in.Entry)
 	if err != nil {
 		return fsm.Result{}, err
 	}
-	if _, issues := cmd.(*fsm.IssueCertificate); issues {
+	if _, issues := cmd.(*certcmd.IssueCertificate); issues {
 		return fsm.Result{}, fsm.Errorf(fsm.Denied, "only managers issue certificates; ask for one at %s", renewPath)
 	}
 	view, err := a.Cluster.View(ctx, fsm.Local())
 	if err != nil {
 		return fsm.Result{}, err
 	}
-	if view.Reported(node, cmd) {
+	if machine.IsReported(view, node, cmd) {
 		return fsm.Result{Index: view.Index}, nil
 	}
-	view.Reduce(cmd)
+	machine.Reduce(view, cmd)
 	if in.Entry.ID != "" {
 		ctx = fsm.WithRequest(ctx, in.Entry.ID, nil)
 	}

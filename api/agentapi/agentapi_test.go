@@ -8,17 +8,24 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 func TestCalls(t *testing.T) {
 	w := newWorld(t)
 	h := w.api.Handler()
-	n, other := w.join(t, "n9", fsm.RoleBackupManager), w.join(t, "n1", fsm.RoleBackupManager)
-	w.join(t, "n2", fsm.RoleStorage)
-	w.Must(t, "user:admin", &fsm.CreateClient{ID: "cl1", Name: "c1", Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")}})
+	n, other := w.join(t, "n9", grid.RoleBackupManager), w.join(t, "n1", grid.RoleBackupManager)
+	w.join(t, "n2", grid.RoleStorage)
+	w.Must(t, "user:admin", &catalogcmd.CreateClient{ID: "cl1", Name: "c1", Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}})
 	for run, node := range map[string]string{"b9": "n9", "b1": "n1"} {
-		w.Must(t, "user:admin", &fsm.CreateBackup{ID: run, Client: "c1", Source: &fsm.Source{Paths: []string{"/" + run}}})
-		w.Must(t, "plan:place", &fsm.AssignBackup{ID: run, From: fsm.Queued, Node: node, Storages: []string{"n2"}})
+		w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: run, Client: "c1", Source: &fsm.Source{Paths: []string{"/" + run}}})
+		w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: run, From: fsm.Queued, Node: node, Storages: []string{"n2"}})
 	}
 
 	var orders fsm.Orders
@@ -26,28 +33,28 @@ func TestCalls(t *testing.T) {
 		t.Fatalf("orders: %+v %v", orders, err)
 	}
 	report := func(cmd fsm.Command) reportRequest {
-		e, err := fsm.NewEntry(t.Context(), "user:admin", cmd) // the author must not count
+		e, err := machine.NewEntry(t.Context(), "user:admin", cmd) // the author must not count
 		if err != nil {
 			t.Fatal(err)
 		}
 		return reportRequest{e}
 	}
 	var result fsm.Result
-	if _, err := w.call(t, h, n.cert, "report", report(&fsm.StartBackup{ID: "b9", Attempt: 1}), &result); err != nil || result.ID != "b9" {
+	if _, err := w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b9", Attempt: 1}), &result); err != nil || result.ID != "b9" {
 		t.Errorf("report: %+v %v", result, err)
 	}
 	events := w.State.Now().Events.Len()
-	if _, err := w.call(t, h, n.cert, "report", report(&fsm.StartBackup{ID: "b9", Attempt: 1}), &result); err != nil || w.State.Now().Events.Len() != events {
+	if _, err := w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b9", Attempt: 1}), &result); err != nil || w.State.Now().Events.Len() != events {
 		t.Errorf("the same report again: %v, %d events after %d", err, w.State.Now().Events.Len(), events)
 	}
-	if _, err := w.call(t, h, n.cert, "report", report(&fsm.StartBackup{ID: "b1", Attempt: 1}), nil); err == nil || err.Code != fsm.Conflict {
+	if _, err := w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b1", Attempt: 1}), nil); err == nil || err.Code != fsm.Conflict {
 		t.Errorf("a report on the run of another node: %v", err)
 	}
-	if status, err := w.call(t, h, n.cert, "report", report(&fsm.UpdateUser{ID: "u-admin"}), nil); err == nil || err.Code != fsm.Denied || status != 403 {
+	if status, err := w.call(t, h, n.cert, "report", report(&accesscmd.UpdateUser{ID: "u-admin"}), nil); err == nil || err.Code != fsm.Denied || status != 403 {
 		t.Errorf("a node that changes a user: %v", err)
 	}
-	forged := fsm.Certificate{Meta: fsm.Meta{ID: "forged"}, Node: "n9", Roles: []string{fsm.RoleManager}}
-	if status, err := w.call(t, h, n.cert, "report", report(&fsm.IssueCertificate{Certificate: forged}), nil); status != 403 {
+	forged := grid.Certificate{Meta: fsm.Meta{ID: "forged"}, Node: "n9", Roles: []string{grid.RoleManager}}
+	if status, err := w.call(t, h, n.cert, "report", report(&certcmd.IssueCertificate{Certificate: forged}), nil); status != 403 {
 		t.Errorf("a node that issues itself a certificate: %v", err)
 	}
 	if status, err := w.call(t, h, n.cert, "progress", []fsm.Progress{{Run: "b9", Node: "n1", Attempt: 1, Files: 3}, {Run: "b1", Attempt: 1, Files: 9}}, nil); status != http.StatusNoContent {
@@ -75,7 +82,7 @@ func TestCalls(t *testing.T) {
 func TestRefusedCalls(t *testing.T) {
 	w := newWorld(t)
 	h := w.api.Handler()
-	n := w.join(t, "n9", fsm.RoleBackupManager)
+	n := w.join(t, "n9", grid.RoleBackupManager)
 	if status, err := w.call(t, h, nil, "orders", ordersRequest{}, nil); status != 401 {
 		t.Errorf("without a certificate: %d %v", status, err)
 	}
@@ -96,11 +103,11 @@ func TestRefusedCalls(t *testing.T) {
 	if status, err := w.call(t, h, n.cert, "report", reportRequest{fsm.Entry{Kind: "moon.walk"}}, nil); status != 422 {
 		t.Errorf("an unknown kind: %d %v", status, err)
 	}
-	w.Must(t, "user:admin", &fsm.RevokeCertificate{ID: n.cert.SerialNumber.Text(16)})
+	w.Must(t, "user:admin", &certcmd.RevokeCertificate{ID: n.cert.SerialNumber.Text(16)})
 	if status, err := w.call(t, h, n.cert, "orders", ordersRequest{}, nil); status != 403 {
 		t.Errorf("with a revoked certificate: %d %v", status, err)
 	}
-	w.Must(t, "user:admin", &fsm.RemoveNode{ID: "n9", Force: true})
+	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "n9", Force: true})
 	if status, err := w.call(t, h, n.cert, "orders", ordersRequest{}, nil); status != 403 {
 		t.Errorf("of a removed node: %d %v", status, err)
 	}
@@ -109,7 +116,7 @@ func TestRefusedCalls(t *testing.T) {
 // A request for orders is held for three seconds, or longer if the node says that it can wait.
 func TestWaitForOrders(t *testing.T) {
 	w := newWorld(t)
-	n := w.join(t, "n9", fsm.RoleBackupManager)
+	n := w.join(t, "n9", grid.RoleBackupManager)
 	for _, tt := range []struct {
 		prefer string
 		want   time.Duration

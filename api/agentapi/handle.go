@@ -10,6 +10,8 @@ import (
 	"bcm/api/problem"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 const (
@@ -125,7 +127,7 @@ func admitted(v *fsm.View, id pki.Identity, serial string) error {
 // checkInstance refuses a second process with the identity of a node: it runs with a copy of the
 // node's directory. Older programs don't say which process they are, and are accepted.
 func (a *API) checkInstance(ctx context.Context, node string, r *http.Request) error {
-	claim := fsm.ReadClaim(node, r.Header.Get(fsm.InstanceHeader))
+	claim := gridcmd.ReadClaim(node, r.Header.Get(grid.InstanceHeader))
 	if claim.Instance == "" {
 		return nil
 	}
@@ -137,7 +139,7 @@ func (a *API) checkInstance(ctx context.Context, node string, r *http.Request) e
 	if !ok || v.Version() < 2 {
 		return nil
 	}
-	if n.Claim(claim, fsm.At(a.Issuer.Now())) {
+	if gridcmd.Claim(n, claim, fsm.At(a.Issuer.Now())) {
 		result, err := a.Cluster.Apply(ctx, "node:"+node, claim)
 		if err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // Issuer signs certificates with the cluster's CA. Every manager can do that: the state has the CA,
@@ -37,31 +38,31 @@ func (i Issuer) Authority(v *fsm.View) (*pki.CA, error) {
 
 // Sign signs a certificate for the key in a CSR. It returns the row for the state, which has the
 // certificate. The certificate of a manager also has the hosts that the CSR lists.
-func (i Issuer) Sign(v *fsm.View, csr []byte, s Subject) (fsm.Certificate, error) {
+func (i Issuer) Sign(v *fsm.View, csr []byte, s Subject) (grid.Certificate, error) {
 	ca, err := i.Authority(v)
 	if err != nil {
-		return fsm.Certificate{}, err
+		return grid.Certificate{}, err
 	}
 	id := pki.Identity{Cluster: string(v.Setting(fsm.ClusterID)), Kind: pki.Agent, ID: s.ID, Roles: slices.Sorted(slices.Values(s.Roles))}
 	hosts, life := s.Hosts, pki.AgentLife
-	if slices.Contains(s.Roles, fsm.RoleManager) {
+	if slices.Contains(s.Roles, grid.RoleManager) {
 		requested, err := pki.RequestedHosts(csr)
 		if err != nil {
-			return fsm.Certificate{}, fsm.Errorf(fsm.Invalid, "no certificate can be made of this: %v", err)
+			return grid.Certificate{}, fsm.Errorf(fsm.Invalid, "no certificate can be made of this: %v", err)
 		}
 		id.Kind, life, hosts = pki.Manager, pki.ManagerLife, slices.Concat(hosts, requested)
 	}
 	signed, err := ca.Sign(csr, id, hosts, i.Now(), life)
 	if err != nil {
-		return fsm.Certificate{}, fsm.Errorf(fsm.Invalid, "no certificate can be made of this: %v", err)
+		return grid.Certificate{}, fsm.Errorf(fsm.Invalid, "no certificate can be made of this: %v", err)
 	}
 	return CertificateRow(signed, id.ID, id.Roles)
 }
 
 // Hosts returns the names and addresses for the certificate of a node with these roles. Only
 // managers have some: people and their browsers connect to them.
-func Hosts(roles []string, at fsm.Addresses) []string {
-	if !slices.Contains(roles, fsm.RoleManager) {
+func Hosts(roles []string, at grid.Addresses) []string {
+	if !slices.Contains(roles, grid.RoleManager) {
 		return nil
 	}
 	hosts := []string{"localhost", "127.0.0.1", "::1"}
@@ -88,15 +89,15 @@ func KeyDigest(csr []byte) ([]byte, error) {
 }
 
 // CertificateRow returns the row of the state for the certificate of a node, which is PEM.
-func CertificateRow(signed []byte, node string, roles []string) (fsm.Certificate, error) {
+func CertificateRow(signed []byte, node string, roles []string) (grid.Certificate, error) {
 	block, _ := pem.Decode(signed)
 	if block == nil {
-		return fsm.Certificate{}, errors.New("the signed certificate is not PEM")
+		return grid.Certificate{}, errors.New("the signed certificate is not PEM")
 	}
 	cert, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
-		return fsm.Certificate{}, err
+		return grid.Certificate{}, err
 	}
-	return fsm.Certificate{Meta: fsm.Meta{ID: cert.SerialNumber.Text(16)}, Node: node, Roles: roles,
+	return grid.Certificate{Meta: fsm.Meta{ID: cert.SerialNumber.Text(16)}, Node: node, Roles: roles,
 		NotBefore: fsm.At(cert.NotBefore), NotAfter: fsm.At(cert.NotAfter), Key: pki.KeyDigest(cert.RawSubjectPublicKeyInfo), PEM: signed}, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/command/certcmd"
 )
 
 const renewPath = "/v1/agent/renew"
@@ -41,7 +42,7 @@ func (a *API) issue(ctx context.Context, v *fsm.View, by, node string, csr []byt
 	if err != nil {
 		return renewResponse{}, err
 	}
-	if _, err := a.Cluster.Apply(ctx, by, &fsm.IssueCertificate{Certificate: row}); err != nil {
+	if _, err := a.Cluster.Apply(ctx, by, &certcmd.IssueCertificate{Certificate: row}); err != nil {
 		return renewResponse{}, err
 	}
 	return renewResponse{row.PEM, v.Setting(fsm.CACertificate)}, nil

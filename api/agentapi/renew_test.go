@@ -9,13 +9,17 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
+	"bcm/fsm/audit"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 // A node that was away for longer than its certificate was valid renews it with its old key, as
 // long as it is a member and its certificate was not revoked.
 func TestLateRenewal(t *testing.T) {
 	w := newWorld(t)
-	n := w.join(t, "n9", fsm.RoleBackupManager)
+	n := w.join(t, "n9", grid.RoleBackupManager)
 	renew := func(csr []byte) (out renewResponse, refused *fsm.Error) {
 		t.Helper()
 		_, refused = w.call(t, w.api.LateRenewals(), n.cert, "renew", renewRequest{csr}, &out)
@@ -30,7 +34,7 @@ func TestLateRenewal(t *testing.T) {
 	if id, err := pki.IdentityOf(next); err != nil || id.ID != "n9" || !next.NotAfter.After(w.Clock()) {
 		t.Errorf("renewed as %+v until %v, %v", id, next.NotAfter, err)
 	}
-	recorded := func(e *fsm.Event) bool { return e.Action == "certificate.issue" && e.By == lateRenewal }
+	recorded := func(e *audit.Event) bool { return e.Action == "certificate.issue" && e.By == lateRenewal }
 	if !slices.ContainsFunc(slices.Collect(w.State.Now().Events.All()), recorded) {
 		t.Error("the audit trail does not have it")
 	}
@@ -50,8 +54,8 @@ func TestLateRenewal(t *testing.T) {
 	denied("after the configured time", n.csr, "168h0m0s after its end")
 	w.api.Late = 0
 	row, _ := w.State.Now().Nodes.Get("n9")
-	w.Must(t, "user:admin", &fsm.RevokeCertificate{ID: row.Certificate})
+	w.Must(t, "user:admin", &certcmd.RevokeCertificate{ID: row.Certificate})
 	denied("after its newest certificate was revoked", n.csr, "bcm token create")
-	w.Must(t, "user:admin", &fsm.RemoveNode{ID: "n9", Force: true})
+	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "n9", Force: true})
 	denied("of a removed node", n.csr, "bcm token create")
 }

@@ -16,6 +16,8 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
 )
 
 // world is the API in front of a cluster of one manager.
@@ -42,7 +44,7 @@ func newWorld(t testing.TB) *world {
 
 func (w *world) Orders(_ context.Context, node string, _ uint64, wait time.Duration) (fsm.Orders, error) {
 	w.waited = append(w.waited, wait)
-	return w.State.Now().Orders(node), nil
+	return dispatch.Orders(w.State.Now(), node), nil
 }
 
 func (w *world) Seen(node string)               { w.seen = append(w.seen, node) }
@@ -67,7 +69,7 @@ func (w *world) join(t testing.TB, id string, roles ...string) node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.Join(t, fsm.NewNode{ID: id, Name: "name of " + id, Roles: roles, Version: "test", Understands: fsm.Version}, row)
+	w.Join(t, grid.NewNode{ID: id, Name: "name of " + id, Roles: roles, Version: "test", Understands: fsm.Version}, row)
 	return node{csr, pkitest.Leaf(t, row.PEM)}
 }
 

@@ -11,6 +11,7 @@ import (
 	"bcm/api/naming"
 	"bcm/api/stats"
 	"bcm/fsm"
+	"bcm/fsm/access"
 	"bcm/fsm/receiver"
 )
 
@@ -97,7 +98,7 @@ type Input struct {
 	Results func() (stats.Last, error) // of tasks
 
 	// Access and Sees say what the user may see. Alerts about other objects are left out.
-	Access fsm.Access
+	Access access.Access
 	Sees   func(row any) bool
 }
 
@@ -105,24 +106,24 @@ type Input struct {
 // an alert, and it disappears once the problem is solved.
 func Of(in Input) (Alerts, error) {
 	a := &collector{Input: in, items: []Alert{}}
-	if a.Access.May(fsm.ClusterRead) {
+	if a.Access.May(access.ClusterRead) {
 		a.ofCluster()
 		a.ofNotifications()
 	}
-	if a.Access.May(fsm.NodesRead) {
+	if a.Access.May(access.NodesRead) {
 		for n := range a.View.Nodes.All() {
 			a.ofNode(n)
 		}
 		a.ofServers()
 	}
-	if a.Access.May(fsm.UsersRead) {
+	if a.Access.May(access.UsersRead) {
 		a.ofConflicts()
 	}
-	if a.Access.May(fsm.DataRead) {
+	if a.Access.May(access.DataRead) {
 		a.ofCopies()
 		a.ofApprovals()
 	}
-	if a.Access.May(fsm.BackupsRead) {
+	if a.Access.May(access.BackupsRead) {
 		last, err := a.Results()
 		if err != nil {
 			return Alerts{}, err

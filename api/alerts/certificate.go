@@ -6,6 +6,8 @@ import (
 
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/grid"
 )
 
 // These thresholds match the alert rules for Prometheus.
@@ -21,7 +23,7 @@ const (
 )
 
 // ofMemberCertificate reports a member's certificate that has expired or was not renewed.
-func (a *collector) ofMemberCertificate(n *fsm.Node, node naming.Object) {
+func (a *collector) ofMemberCertificate(n *grid.Node, node naming.Object) {
 	p := problem{object: node, impact: AtRisk, next: "Its log says why. Restart it to renew the certificate", command: "systemctl restart " + unitOf(n)}
 	a.ofCertificate(p, n.NotAfter, endsSoon, n.Name+" loses its connection to the grid", "Its certificate")
 }
@@ -41,7 +43,7 @@ func (a *collector) ofHTTPSCertificate(node naming.Object, ends fsm.Time) {
 }
 
 // installedCertificate returns the HTTPS certificate that the cluster has installed on a node, or nil.
-func (a *collector) installedCertificate(node string) *fsm.Certificate {
+func (a *collector) installedCertificate(node string) *grid.Certificate {
 	target, err := a.View.CertificateTarget(node)
 	if err != nil {
 		return nil
@@ -54,7 +56,7 @@ func (a *collector) installedCertificate(node string) *fsm.Certificate {
 
 // adviseReplacement sets the next step of a problem: getting a certificate from the same source as c,
 // which may be nil. Clients would not trust one from another source.
-func (a *collector) adviseReplacement(p *problem, c *fsm.Certificate) {
+func (a *collector) adviseReplacement(p *problem, c *grid.Certificate) {
 	name := word(p.object.Name)
 
 	switch {
@@ -66,7 +68,7 @@ func (a *collector) adviseReplacement(p *problem, c *fsm.Certificate) {
 	case c != nil:
 		p.next = "Replace the certificate"
 		p.command = "bcm cert rotate " + word(c.ID) // keeps its host names
-		p.action = post("Replace certificate", fsm.CertificatesWrite, "/v1/certificates/"+c.ID+"/rotate", nil)
+		p.action = post("Replace certificate", access.CertificatesWrite, "/v1/certificates/"+c.ID+"/rotate", nil)
 	default:
 		p.next = "Issue a new certificate"
 		p.command = "bcm cert issue " + name
@@ -93,7 +95,7 @@ func (a *collector) ofCertificate(p problem, ends fsm.Time, soon time.Duration, 
 // ofPair reports a server or manager that could not install its next HTTPS certificate, and a
 // manager's HTTPS certificate that expires soon. [collector.ofNode] checks the certificates of
 // servers.
-func (a *collector) ofPair(n *fsm.Node, node naming.Object) {
+func (a *collector) ofPair(n *grid.Node, node naming.Object) {
 	target, err := a.View.CertificateTarget(n.ID)
 	if err != nil {
 		return // the node gets no HTTPS certificates
@@ -122,7 +124,7 @@ func (a *collector) ofPair(n *fsm.Node, node naming.Object) {
 }
 
 // failedImport returns the imported certificate that could not be installed on a node, or nil.
-func (a *collector) failedImport(node string) *fsm.Certificate {
+func (a *collector) failedImport(node string) *grid.Certificate {
 	for c := range a.View.Certificates.By("node", node) {
 		if c.Imported && c.Error != "" {
 			return c

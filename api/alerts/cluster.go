@@ -8,6 +8,8 @@ import (
 	"bcm/api/backend"
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/grid"
 )
 
 // mostAhead is how far the time of the log may be ahead of the local clock. The slots of
@@ -67,7 +69,7 @@ func (a *collector) ofCluster() {
 func (a *collector) firstOutage(members []backend.Member) (first fsm.Time) {
 	for _, m := range members {
 		n, ok := a.View.Nodes.Get(m.ID)
-		if !ok || !m.Voter || n.Status != fsm.Offline {
+		if !ok || !m.Voter || n.Status != grid.Offline {
 			continue
 		}
 		if first == 0 || n.LastSeen < first {
@@ -121,7 +123,7 @@ func (a *collector) ofManagers(members []backend.Member) (explained bool) {
 func (a *collector) plannedAbsence(id string) bool {
 	n, ok := a.View.Nodes.Get(id)
 
-	return ok && (n.Status == fsm.Left || n.Mode == fsm.Maintenance)
+	return ok && (n.Status == grid.Left || n.Mode == grid.Maintenance)
 }
 
 func firstUpper(text string) string {
@@ -148,8 +150,8 @@ func (a *collector) ofACME(cluster naming.Object) {
 
 // ofApprovals reports changes that need the approval of a second user.
 func (a *collector) ofApprovals() {
-	for row := range a.View.Approvals.By("status", string(fsm.Pending)) {
-		if row.At(fsm.At(a.Now)) != fsm.Pending || !a.Sees(row) {
+	for row := range a.View.Approvals.By("status", string(access.Pending)) {
+		if row.At(fsm.At(a.Now)) != access.Pending || !a.Sees(row) {
 			continue
 		}
 		by := strings.TrimPrefix(row.By, "user:")

@@ -9,6 +9,8 @@ import (
 	"bcm/api/protection"
 	"bcm/api/stats"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
 )
 
 // failuresTold is the number of failed jobs in a row after which a copy has an alert.
@@ -23,7 +25,7 @@ func (a *collector) ofCopies() {
 		}
 		repository := naming.ObjectOf(v.Repositories.Name(), r.ID, r.Name)
 		for _, storage := range r.Storages {
-			if h, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage)); ok {
+			if h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage)); ok {
 				a.ofCopy(r, h, repository)
 			}
 		}
@@ -36,7 +38,7 @@ func (a *collector) ofCopies() {
 
 // ofMissing reports a repository with fewer copies than its clients want: no suitable storage
 // was found, or a storage has lacked data for a day.
-func (a *collector) ofMissing(r *fsm.Repository, repository naming.Object) {
+func (a *collector) ofMissing(r *catalog.Repository, repository naming.Object) {
 	v, clients := a.View, a.clientsOf(r)
 	there, wanted := 0, v.WantedCopies(r.ID)
 	for _, storage := range r.Storages {
@@ -58,8 +60,8 @@ func (a *collector) ofMissing(r *fsm.Repository, repository naming.Object) {
 			continue
 		}
 		p.since, p.next, p.command = since, "Check that all storages of the repository are online and have free space, then copy it", fmt.Sprintf("bcm repository copy %s --to %s", word(r.Name), word(name))
-		p.action = post("Copy now", fsm.DataWrite, "/v1/repositories/"+r.ID+"/copy", map[string]any{"to": storage})
-		if h, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage)); !ok || h.AsOf == 0 {
+		p.action = post("Copy now", access.DataWrite, "/v1/repositories/"+r.ID+"/copy", map[string]any{"to": storage})
+		if h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage)); !ok || h.AsOf == 0 {
 			p.kind, p.harm = "copy_missing", fmt.Sprintf("The data of %s has one copy fewer than it should", listed(clients))
 			p.cause = name + " should have one, but has none"
 		} else {
@@ -70,7 +72,7 @@ func (a *collector) ofMissing(r *fsm.Repository, repository naming.Object) {
 	}
 }
 
-func (a *collector) ofCopy(r *fsm.Repository, h *fsm.RepositoryCopy, repository naming.Object) {
+func (a *collector) ofCopy(r *catalog.Repository, h *catalog.RepositoryCopy, repository naming.Object) {
 	storage, clients := naming.Node(a.View, h.Storage), listed(a.clientsOf(r))
 	p := problem{severity: warning, impact: AtRisk, object: repository, since: h.TriedAt}
 	if h.Failures >= failuresTold {
@@ -95,10 +97,10 @@ func (a *collector) ofCopy(r *fsm.Repository, h *fsm.RepositoryCopy, repository 
 
 // ofPutBack adds alerts about data that a repository lost because the disk of its first storage
 // was lost or restored from an older image.
-func (a *collector) ofPutBack(r *fsm.Repository, repository naming.Object) {
+func (a *collector) ofPutBack(r *catalog.Repository, repository naming.Object) {
 	v, storage, clients := a.View, naming.Node(a.View, r.Storages[0]), listed(a.clientsOf(r))
 	cause := "The disk of " + storage + " was lost or restored from an older image"
-	if h, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, r.Storages[0])); ok && h.Heal != "" && slices.Contains(r.Storages, h.Heal) {
+	if h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0])); ok && h.Heal != "" && slices.Contains(r.Storages, h.Heal) {
 		a.add(problem{severity: warning, kind: "storage_put_back", impact: AtRisk, object: repository, cause: cause,
 			harm: fmt.Sprintf("%s lacks recent data of %s. It is being fetched from %s", storage, clients, naming.Node(v, h.Heal)),
 			next: "Keep both storages online"})
@@ -123,7 +125,7 @@ func (a *collector) ofDamage(last stats.Last) {
 		if j == nil || !a.Sees(r) {
 			continue
 		}
-		damaged := slices.DeleteFunc(stats.Damaged(v, j), func(b *fsm.Backup) bool { return !a.Sees(b) })
+		damaged := slices.DeleteFunc(stats.Damaged(v, j), func(b *catalog.Backup) bool { return !a.Sees(b) })
 		if len(damaged) == 0 {
 			continue
 		}

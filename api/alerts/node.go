@@ -7,18 +7,21 @@ import (
 	"bcm/api/naming"
 	"bcm/api/protection"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
 )
 
-func (a *collector) ofNode(n *fsm.Node) {
-	if n.Mode == fsm.Maintenance {
+func (a *collector) ofNode(n *grid.Node) {
+	if n.Mode == grid.Maintenance {
 		return
 	}
 	node := naming.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name)
 	switch {
 	case protection.Missing(n):
 		a.ofOffline(n, node)
-	case n.Status == fsm.Degraded:
-		if n.Has(fsm.RoleManager) && a.Access.May(fsm.ClusterRead) {
+	case n.Status == grid.Degraded:
+		if n.Has(grid.RoleManager) && a.Access.May(access.ClusterRead) {
 			break // [collector.ofManagers] reports it
 		}
 		a.add(problem{severity: warning, kind: "node_degraded", impact: AtRisk, object: node,
@@ -30,22 +33,22 @@ func (a *collector) ofNode(n *fsm.Node) {
 	if s, ok := a.View.Servers.Get(n.ID); ok {
 		a.ofHTTPSCertificate(node, n.NotAfter)
 		a.ofEntrances(s, node)
-	} else if n.Status != fsm.Left && n.Status != fsm.Joining {
+	} else if n.Status != grid.Left && n.Status != grid.Joining {
 		a.ofMemberCertificate(n, node)
 	}
 	a.ofPair(n, node)
 }
 
 // unitOf returns the systemd unit that runs a node.
-func unitOf(n *fsm.Node) string {
-	if n.Has(fsm.RoleManager) {
+func unitOf(n *grid.Node) string {
+	if n.Has(grid.RoleManager) {
 		return "bcm-manager"
 	}
 	return "bcm-agent"
 }
 
 // ofOffline reports an offline node, and which data or work depends on it.
-func (a *collector) ofOffline(n *fsm.Node, node naming.Object) {
+func (a *collector) ofOffline(n *grid.Node, node naming.Object) {
 	p := problem{
 		severity: critical,
 		kind:     "node_offline",
@@ -65,29 +68,29 @@ func (a *collector) ofOffline(n *fsm.Node, node naming.Object) {
 	only, newest := a.onlyOn(n)
 	stranded := a.strandedTasks(n)
 	switch {
-	case n.Has(fsm.RoleSesam):
+	case n.Has(grid.RoleSesam):
 		p.impact, p.harm = Other, fmt.Sprintf("%s can't be managed here, because it %s", n.Name, been)
 		p.next, p.command = "Check that the server is running and connected to the network", ""
 	case len(only) > 0:
 		p.harm = fmt.Sprintf("The only copy for %s is on %s, %s", listed(only), n.Name, offline)
 	case len(newest) > 0:
 		p.harm = fmt.Sprintf("The newest backups of %s are only on %s, %s", listed(newest), n.Name, offline)
-	case n.Has(fsm.RoleManager):
+	case n.Has(grid.RoleManager):
 		p.harm = fmt.Sprintf("One manager fewer may fail: %s %s", n.Name, been)
 		p.next = "Start the manager"
 	case a.View.Repositories.Count("storage", n.ID) > 0:
 		p.harm = fmt.Sprintf("Backups have one copy fewer: %s %s", n.Name, been)
-	case n.Has(fsm.RoleStorage) && !a.anyReady(fsm.RoleStorage):
+	case n.Has(grid.RoleStorage) && !a.anyReady(grid.RoleStorage):
 		p.harm = fmt.Sprintf("No backups run, because no storage is available: %s %s", n.Name, been)
-	case n.Has(fsm.RoleBackupManager) && !a.anyReady(fsm.RoleBackupManager):
+	case n.Has(grid.RoleBackupManager) && !a.anyReady(grid.RoleBackupManager):
 		p.harm = fmt.Sprintf("No backups run, because no backup manager is available: %s %s", n.Name, been)
 	case len(stranded) > 0:
 		p.harm = fmt.Sprintf("No other node may run the backups of %s: %s %s", listed(stranded), n.Name, been)
-	case n.Has(fsm.RoleStorage):
+	case n.Has(grid.RoleStorage):
 		p.impact, p.harm = Other, fmt.Sprintf("Other storages take the backups instead of %s, %s", n.Name, offline)
-	case n.Has(fsm.RoleBackupManager):
+	case n.Has(grid.RoleBackupManager):
 		p.impact, p.harm = Other, fmt.Sprintf("Other nodes run the backups of %s, %s", n.Name, offline)
-	case n.Has(fsm.RoleClient): // a machine may be switched off at night; an alert tells when its backup is too old
+	case n.Has(grid.RoleClient): // a machine may be switched off at night; an alert tells when its backup is too old
 		p.severity, p.impact, p.harm = warning, Other, fmt.Sprintf("New data of %s is not backed up: its agent %s", n.Name, been)
 	default:
 		p.harm = n.Name + " " + been
@@ -107,14 +110,14 @@ func (a *collector) anyReady(role string) bool {
 
 // strandedTasks returns the names of the enabled tasks that a backup manager may run, and no
 // available one. Tasks that the user may not see appear once, as "a task".
-func (a *collector) strandedTasks(n *fsm.Node) (names []string) {
-	if !n.Has(fsm.RoleBackupManager) {
+func (a *collector) strandedTasks(n *grid.Node) (names []string) {
+	if !n.Has(grid.RoleBackupManager) {
 		return nil
 	}
 
-	var available []*fsm.Node
-	for other := range a.View.Nodes.By("role", fsm.RoleBackupManager) {
-		if other.Ready(fsm.RoleBackupManager) {
+	var available []*grid.Node
+	for other := range a.View.Nodes.By("role", grid.RoleBackupManager) {
+		if other.Ready(grid.RoleBackupManager) {
 			available = append(available, other)
 		}
 	}
@@ -125,7 +128,7 @@ func (a *collector) strandedTasks(n *fsm.Node) (names []string) {
 			continue
 		}
 
-		mayRun := func(m *fsm.Node) bool {
+		mayRun := func(m *grid.Node) bool {
 			chosen := len(t.Nodes) == 0 || slices.Contains(t.Nodes, m.ID)
 
 			return chosen && m.WhyUnfit(&client.Placement.Managers) == ""
@@ -134,7 +137,7 @@ func (a *collector) strandedTasks(n *fsm.Node) (names []string) {
 			continue
 		}
 
-		if a.Access.May(fsm.BackupsRead) && a.Sees(t) {
+		if a.Access.May(access.BackupsRead) && a.Sees(t) {
 			names = append(names, t.Name)
 		} else {
 			names = append(names, "a task")
@@ -147,11 +150,11 @@ func (a *collector) strandedTasks(n *fsm.Node) (names []string) {
 
 // onlyOn returns the clients whose only copy is on a storage, and those of which other storages
 // have only older data.
-func (a *collector) onlyOn(n *fsm.Node) (only, newest []string) {
+func (a *collector) onlyOn(n *grid.Node) (only, newest []string) {
 	for _, r := range a.View.OnlyCopies(n) {
 		older := slices.ContainsFunc(r.Storages, func(id string) bool {
 			other, ok := a.View.Nodes.Get(id)
-			h, copied := a.View.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, id))
+			h, copied := a.View.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
 			return ok && id != n.ID && other.Up() && copied && h.AsOf != 0
 		})
 		for _, name := range a.clientsOf(r) {
@@ -169,8 +172,8 @@ func (a *collector) onlyOn(n *fsm.Node) (only, newest []string) {
 
 // clientsOf returns the names of the clients whose data is in a repository, as far as the user may
 // see them. Without any, it returns the name of the repository.
-func (a *collector) clientsOf(r *fsm.Repository) (names []string) {
-	if !a.Access.May(fsm.DataRead) || !a.Sees(r) {
+func (a *collector) clientsOf(r *catalog.Repository) (names []string) {
+	if !a.Access.May(access.DataRead) || !a.Sees(r) {
 		return []string{"a client"}
 	}
 	for c := range a.View.Clients.By("repository", r.ID) {
@@ -186,7 +189,7 @@ func (a *collector) clientsOf(r *fsm.Repository) (names []string) {
 }
 
 // ofDirectoryCopies reports processes that run with a copy of the node's directory.
-func (a *collector) ofDirectoryCopies(n *fsm.Node, node naming.Object) {
+func (a *collector) ofDirectoryCopies(n *grid.Node, node naming.Object) {
 	for _, c := range n.Beside(fsm.At(a.Now)) {
 		a.add(problem{severity: critical, kind: "node_copied", impact: AtRisk, object: node, since: c.Since,
 			harm:  n.Name + " runs twice, and the second process is refused",

@@ -6,6 +6,8 @@ import (
 
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/alerting"
 	"bcm/notify/partial"
 )
 
@@ -36,7 +38,7 @@ func (a *collector) ofNotifications() {
 			p.cause = because("Notifications have not arrived since "+a.at(n.CreatedAt), n.Error)
 			p.next = "Check the receiver and the mail server, and send a test message"
 			p.command = "bcm receiver test " + word(r.Name)
-			p.action = post("Send test message", fsm.ClusterWrite, "/v1/receivers/"+r.ID+"/test", nil)
+			p.action = post("Send test message", access.ClusterWrite, "/v1/receivers/"+r.ID+"/test", nil)
 			a.add(p)
 		} else if n := a.newestRefused(r); n != nil {
 			pending, reason := partial.Pending(r.To, n.Error)
@@ -50,10 +52,10 @@ func (a *collector) ofNotifications() {
 
 // oldestUndelivered returns the oldest notification that keeps failing, or nil. It skips e-mails that
 // have reached somebody.
-func (a *collector) oldestUndelivered(r *fsm.Receiver) (oldest *fsm.Notification) {
+func (a *collector) oldestUndelivered(r *alerting.Receiver) (oldest *alerting.Notification) {
 	for n := range a.View.Notifications.By("receiver", r.ID) {
 		partlyMailed := len(r.To) > 0 && partial.Is(n.Error)
-		if n.Status != fsm.NotificationQueued || n.Failures == 0 || partlyMailed {
+		if n.Status != alerting.NotificationQueued || n.Failures == 0 || partlyMailed {
 			continue
 		}
 
@@ -71,10 +73,10 @@ func (a *collector) oldestUndelivered(r *fsm.Receiver) (oldest *fsm.Notification
 
 // newestRefused returns the newest e-mail that some addresses keep refusing, or nil. An e-mail that
 // is no longer tried counts until another one has reached everybody.
-func (a *collector) newestRefused(r *fsm.Receiver) (newest *fsm.Notification) {
+func (a *collector) newestRefused(r *alerting.Receiver) (newest *alerting.Notification) {
 	var delivered fsm.Time
 	for n := range a.View.Notifications.By("receiver", r.ID) {
-		if n.Status == fsm.NotificationDelivered {
+		if n.Status == alerting.NotificationDelivered {
 			delivered = max(delivered, n.EndedAt)
 		}
 		if refused(r, n) && (newest == nil || n.CreatedAt > newest.CreatedAt) {
@@ -82,7 +84,7 @@ func (a *collector) newestRefused(r *fsm.Receiver) (newest *fsm.Notification) {
 		}
 	}
 
-	if newest != nil && newest.Status != fsm.NotificationQueued && newest.EndedAt <= delivered {
+	if newest != nil && newest.Status != alerting.NotificationQueued && newest.EndedAt <= delivered {
 		return nil
 	}
 
@@ -90,7 +92,7 @@ func (a *collector) newestRefused(r *fsm.Receiver) (newest *fsm.Notification) {
 }
 
 // refused reports whether some current addresses of a receiver keep refusing an e-mail.
-func refused(r *fsm.Receiver, n *fsm.Notification) bool {
+func refused(r *alerting.Receiver, n *alerting.Notification) bool {
 	if !r.Enabled || !partial.Is(n.Error) {
 		return false
 	}

@@ -8,6 +8,9 @@ import (
 	"bcm/api/naming"
 	"bcm/api/protection"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/alerting"
+	"bcm/fsm/catalog"
 )
 
 // problem is what an alert tells. Its texts are sentences without the full stop at the end.
@@ -32,7 +35,7 @@ type collector struct {
 }
 
 func (a *collector) add(p problem) {
-	alert := Alert{ID: fsm.AlertID(p.kind, p.object.Kind, p.object.ID), Severity: p.severity, Kind: p.kind, Object: p.object,
+	alert := Alert{ID: alerting.AlertID(p.kind, p.object.Kind, p.object.ID), Severity: p.severity, Kind: p.kind, Object: p.object,
 		Impact: p.impact, Harm: sentence(p.harm), Cause: sentence(p.cause), NextStep: sentence(p.next), Command: p.command, Related: p.related, Action: p.action}
 	alert.outage = p.outage
 	if p.since != 0 {
@@ -90,7 +93,7 @@ func object(kind, id, name string) *naming.Object {
 }
 
 // post returns an action that sends a POST request.
-func post(label string, right fsm.Right, path string, body map[string]any) *Action {
+func post(label string, right access.Right, path string, body map[string]any) *Action {
 	if body == nil {
 		body = map[string]any{}
 	}
@@ -98,6 +101,6 @@ func post(label string, right fsm.Right, path string, body map[string]any) *Acti
 }
 
 // runTask returns the action that backs up a task now.
-func runTask(t *fsm.Task) *Action {
-	return post("Run task", fsm.BackupsRun, "/v1/backups", map[string]any{"task": t.ID})
+func runTask(t *catalog.Task) *Action {
+	return post("Run task", access.BackupsRun, "/v1/backups", map[string]any{"task": t.ID})
 }

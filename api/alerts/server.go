@@ -10,14 +10,18 @@ import (
 	"bcm/api/naming"
 	"bcm/api/proxy"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 )
 
 // ofServers reports managed SEP sesam servers that are out of sync with the cluster.
 func (a *collector) ofServers() {
 	v := a.View
-	for s := range v.Servers.By("mode", string(fsm.Managed)) {
+	for s := range v.Servers.By("mode", string(sesamstate.Managed)) {
 		n, ok := v.Nodes.Get(s.ID)
-		if !ok || n.Mode == fsm.Maintenance || !s.Reachable() { // [collector.ofNode] reports an unreachable one
+		if !ok || n.Mode == grid.Maintenance || !s.Reachable() { // [collector.ofNode] reports an unreachable one
 			continue
 		}
 		p := problem{impact: Other, object: naming.ObjectOf(v.Nodes.Name(), n.ID, n.Name)}
@@ -26,7 +30,7 @@ func (a *collector) ofServers() {
 			p.severity, p.kind, p.harm = critical, "sync_failing", "Users and rights on "+n.Name+" are outdated: people may still have access that was taken away"
 			p.cause = "The server can't be synchronised with the cluster: " + s.Sync.Error
 			p.next, p.command = "Fix the cause, then synchronise it", "bcm sync run "+word(n.Name)
-			p.action = post("Synchronise", fsm.UsersWrite, "/v1/sync", map[string]any{"nodes": []string{n.ID}})
+			p.action = post("Synchronise", access.UsersWrite, "/v1/sync", map[string]any{"nodes": []string{n.ID}})
 			a.add(p)
 		case len(s.Sync.Drift) > 0:
 			p.severity, p.kind, p.since, p.harm = warning, "sync_drift", s.Sync.At, fmt.Sprintf("%s differs from the cluster in %s", n.Name, fsm.Plural(len(s.Sync.Drift), "object"))
@@ -46,19 +50,19 @@ func (a *collector) ofConflicts() {
 		name string
 	}
 	drifted := make(map[object]bool)
-	for s := range v.Servers.By("mode", string(fsm.Managed)) {
+	for s := range v.Servers.By("mode", string(sesamstate.Managed)) {
 		for _, step := range s.Sync.Drift {
 			drifted[object{step.Kind, step.Name}] = true
 		}
 	}
-	for _, c := range v.SyncConflicts() {
-		if drifted[object{c.Kind, c.Name}] || !a.Sees(&fsm.RemoteObject{Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}}) {
+	for _, c := range sesamsync.SyncConflicts(v.Tables) {
+		if drifted[object{c.Kind, c.Name}] || !a.Sees(&sesamstate.RemoteObject{Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}}) {
 			continue
 		}
 		var sides []string
 		for _, s := range c.Sides {
 			side := "the cluster"
-			if s.Origin != fsm.OriginCluster {
+			if s.Origin != access.OriginCluster {
 				side = naming.Node(v, s.Origin)
 			}
 			sides = append(sides, side)
@@ -80,7 +84,7 @@ func differs(fields []string) string {
 }
 
 // ofEntrances reports ports that are closed to the clients of a server.
-func (a *collector) ofEntrances(s *fsm.SesamServer, node naming.Object) {
+func (a *collector) ofEntrances(s *sesamstate.SesamServer, node naming.Object) {
 	for _, w := range proxy.Ways(a.View, s) {
 		for _, manager := range slices.Sorted(maps.Keys(w.Closed)) {
 			what := "The name " + s.SNI
@@ -118,7 +122,7 @@ func (a *collector) ofServerTasks() {
 			cause:    "Its last backup failed",
 			next:     "Look for the cause on the SEP sesam server, then start the task again",
 			command:  fmt.Sprintf("bcm node start %s %s", word(server), word(m.Name)),
-			action:   post("Run task", fsm.BackupsRun, "/v1/nodes/"+m.Server+"/start", map[string]any{"task": m.Name}),
+			action:   post("Run task", access.BackupsRun, "/v1/nodes/"+m.Server+"/start", map[string]any{"task": m.Name}),
 		}
 
 		if status == foreign.Unknown {

@@ -9,11 +9,14 @@ import (
 	"bcm/api/naming"
 	"bcm/bytesize"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
 	"bcm/fsm/placement"
 )
 
 // ofKept reports old copies that take space on a storage until a user releases them.
-func (a *collector) ofKept(n *fsm.Node, node naming.Object, old []copies.OldCopies) {
+func (a *collector) ofKept(n *grid.Node, node naming.Object, old []copies.OldCopies) {
 	var bytes int64
 	var reasons []string
 	for _, o := range old {
@@ -59,7 +62,7 @@ func (a *collector) comingBack(old []copies.OldCopies) string {
 }
 
 // ofEmptied reports a repository whose data is not where a restored state expects it.
-func (a *collector) ofEmptied(r *fsm.Repository, repository naming.Object) {
+func (a *collector) ofEmptied(r *catalog.Repository, repository naming.Object) {
 	if !placement.Emptied(a.View, r) {
 		return
 	}
@@ -82,7 +85,7 @@ func (a *collector) ofEmptied(r *fsm.Repository, repository naming.Object) {
 }
 
 // ofQuota reports a repository whose quota is or will soon be used up.
-func (a *collector) ofQuota(r *fsm.Repository, repository naming.Object) {
+func (a *collector) ofQuota(r *catalog.Repository, repository naming.Object) {
 	if r.Quota == 0 {
 		return
 	}
@@ -115,7 +118,7 @@ func (a *collector) ofQuota(r *fsm.Repository, repository naming.Object) {
 
 // blockingQuota returns the repository of a backup that failed because of a quota that still
 // applies, otherwise nil.
-func (a *collector) blockingQuota(b *fsm.Backup) *fsm.Repository {
+func (a *collector) blockingQuota(b *catalog.Backup) *catalog.Repository {
 	r, ok := a.View.Repositories.Get(b.Repository)
 	if !ok || r.Quota == 0 || !a.Sees(r) {
 		return nil
@@ -133,7 +136,7 @@ func (a *collector) blockingQuota(b *fsm.Backup) *fsm.Repository {
 }
 
 // raiseQuota makes a quota of twice the size the next step of a problem.
-func (a *collector) raiseQuota(p *problem, r *fsm.Repository) {
+func (a *collector) raiseQuota(p *problem, r *catalog.Repository) {
 	p.next = "Raise the quota"
 	p.command = fmt.Sprintf("bcm repository update %s --quota SIZE", word(r.Name))
 	p.action = &Action{
@@ -141,6 +144,6 @@ func (a *collector) raiseQuota(p *problem, r *fsm.Repository) {
 		Method: http.MethodPatch,
 		Path:   "/v1/repositories/" + r.ID,
 		Body:   map[string]any{"quota": 2 * max(r.Quota, copies.Used(a.View, r))},
-		Right:  string(fsm.DataWrite),
+		Right:  string(access.DataWrite),
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 // StateCopies returns the alerts about copies of the state, most severe first and without an object.
@@ -45,7 +46,7 @@ func because(what, why string) string {
 
 // stateCopies returns the action that requests a copy of the state or a rehearsal.
 func stateCopies(label, what string) *Action {
-	return &Action{Label: label, Method: http.MethodPatch, Path: "/v1/cluster/state-copies", Body: map[string]any{what: true}, Right: string(fsm.ClusterWrite)}
+	return &Action{Label: label, Method: http.MethodPatch, Path: "/v1/cluster/state-copies", Body: map[string]any{what: true}, Right: string(access.ClusterWrite)}
 }
 
 // ofStateCopies reports problems that would prevent a recovery after the loss of all managers.

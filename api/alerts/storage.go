@@ -7,6 +7,9 @@ import (
 	"bcm/api/copies"
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
 )
 
 // Thresholds for alerts about storages. They match the alert rules for Prometheus.
@@ -21,7 +24,7 @@ const makeRoom = "Add disk space. Moving clients to other storages or deleting b
 	"but only after storage.keep_deleted, three days by default"
 
 // ofStorage reports a storage that is or will soon be full, or that has lost data.
-func (a *collector) ofStorage(n *fsm.Node, node naming.Object) {
+func (a *collector) ofStorage(n *grid.Node, node naming.Object) {
 	c, old := n.Capacity, copies.OldOn(a.View, n.ID)
 	a.ofKept(n, node, old)
 
@@ -55,18 +58,18 @@ func (a *collector) ofStorage(n *fsm.Node, node naming.Object) {
 }
 
 // ofLost reports damaged or missing blobs of a storage.
-func (a *collector) ofLost(n *fsm.Node, node naming.Object) {
+func (a *collector) ofLost(n *grid.Node, node naming.Object) {
 	p := problem{severity: critical, kind: "storage_damaged", impact: Lost, object: node,
 		harm:  fmt.Sprintf("%s has %s, so some backups may not be restorable", n.Name, fsm.Plural(int(n.Capacity.Lost), "damaged or missing blob")),
 		cause: "Its disk has lost or changed them",
 		next:  "Check the disk. Blobs that another storage has are repaired automatically. Find the affected backups", command: "bcm repository verify REPOSITORY"}
-	var hit []*fsm.Repository
+	var hit []*catalog.Repository
 	for h := range a.View.RepositoryCopies.By("storage", n.ID) {
 		if r, ok := a.View.Repositories.Get(h.Repository); ok && h.Lost > 0 && a.Sees(r) {
 			hit = append(hit, r)
 		}
 	}
-	if len(hit) > 0 && a.Access.May(fsm.DataRead) {
+	if len(hit) > 0 && a.Access.May(access.DataRead) {
 		var names []string
 		for _, r := range hit {
 			names = append(names, r.Name)
@@ -74,13 +77,13 @@ func (a *collector) ofLost(n *fsm.Node, node naming.Object) {
 		slices.Sort(names)
 		p.cause += ". They belong to repository " + listed(names)
 	}
-	if len(hit) == 1 && a.Access.May(fsm.DataRead) {
+	if len(hit) == 1 && a.Access.May(access.DataRead) {
 		p.command, p.action = "bcm repository verify "+word(hit[0].Name), verify(hit[0])
 	}
 	a.add(p)
 }
 
 // verify returns the action that finds the damaged backups of a repository.
-func verify(r *fsm.Repository) *Action {
-	return post("Find affected backups", fsm.BackupsRun, "/v1/repositories/"+r.ID+"/verify", nil)
+func verify(r *catalog.Repository) *Action {
+	return post("Find affected backups", access.BackupsRun, "/v1/repositories/"+r.ID+"/verify", nil)
 }

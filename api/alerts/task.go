@@ -9,6 +9,8 @@ import (
 	"bcm/api/protection"
 	"bcm/api/stats"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
 )
 
 // settled is how long a client may be without a task, and a task without a schedule, before there is
@@ -49,7 +51,7 @@ func (a *collector) ofClient(c *protection.Client) {
 
 // ofTask reports what is wrong with the last backup b of a task, which may be nil, and a missing
 // backup or schedule.
-func (a *collector) ofTask(p *protection.Task, b *fsm.Backup) {
+func (a *collector) ofTask(p *protection.Task, b *catalog.Backup) {
 	t := p.Task
 	task := naming.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name)
 	if b != nil {
@@ -85,7 +87,7 @@ func (a *collector) unsaved(p *protection.Task) string {
 }
 
 // ofBackup reports that the last backup of a task failed or is incomplete.
-func (a *collector) ofBackup(p *protection.Task, b *fsm.Backup, task naming.Object) {
+func (a *collector) ofBackup(p *protection.Task, b *catalog.Backup, task naming.Object) {
 	t := p.Task
 	at := problem{impact: AtRisk, object: task, since: b.FinishedAt, related: object(a.View.Backups.Name(), b.ID, t.Name), command: "bcm task run " + word(t.Name), action: runTask(t)}
 	switch {
@@ -113,7 +115,7 @@ func (a *collector) ofBackup(p *protection.Task, b *fsm.Backup, task naming.Obje
 }
 
 // ofUnread reports files and folders that the last backup of a task could not read.
-func (a *collector) ofUnread(t *fsm.Task, b *fsm.Backup, task naming.Object) {
+func (a *collector) ofUnread(t *catalog.Task, b *catalog.Backup, task naming.Object) {
 	if b.Status != fsm.Warning {
 		return
 	}
@@ -140,7 +142,7 @@ func (a *collector) ofDrills(last stats.Last) {
 				related: object(v.Backups.Name(), j.Backup, t.Name),
 				harm:    "The backups of task " + t.Name + " may not be restorable", cause: because("The restore drill at "+a.at(j.FinishedAt)+" failed", j.Error),
 				next: "Fix the cause, then repeat the drill", command: "bcm backup drill " + j.Backup,
-				action: post("Repeat drill", fsm.BackupsRun, "/v1/backups/"+j.Backup+"/drill", nil)})
+				action: post("Repeat drill", access.BackupsRun, "/v1/backups/"+j.Backup+"/drill", nil)})
 		}
 	}
 }

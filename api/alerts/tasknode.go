@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"bcm/api/naming"
-	"bcm/fsm"
+	"bcm/fsm/catalog"
 	"bcm/fsm/placement"
 )
 
@@ -17,7 +17,7 @@ func (a *collector) ofTaskNodes() {
 }
 
 // ofCleanup reports that the command after a backup failed the last time.
-func (a *collector) ofCleanup(t *fsm.Task) {
+func (a *collector) ofCleanup(t *catalog.Task) {
 	failure := t.CleanupFailure
 	if failure == nil || len(t.Post) == 0 || !a.Sees(t) {
 		return
@@ -40,7 +40,7 @@ func (a *collector) ofCleanup(t *fsm.Task) {
 }
 
 // ofRemovedNodes reports a task that may only run on nodes that were removed.
-func (a *collector) ofRemovedNodes(t *fsm.Task) {
+func (a *collector) ofRemovedNodes(t *catalog.Task) {
 	why := placement.RemovedNodes(a.View, t)
 	if why == "" || !t.Enabled || !a.Sees(t) {
 		return

@@ -10,12 +10,19 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // Cluster is a cluster of one manager. It applies changes at once, and its clock moves only by
 // [Cluster.Tick] and by a millisecond with each change.
 type Cluster struct {
-	State *fsm.FSM
+	State *machine.FSM
 
 	mu  sync.Mutex
 	now time.Time
@@ -23,7 +30,7 @@ type Cluster struct {
 
 // NewCluster returns a cluster without any state.
 func NewCluster() *Cluster {
-	return &Cluster{State: fsm.New(hclog.NewNullLogger()), now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)}
+	return &Cluster{State: machine.New(hclog.NewNullLogger()), now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)}
 }
 
 // Clock returns the cluster's time.
@@ -44,7 +51,7 @@ func (c *Cluster) Tick(d time.Duration) {
 func (c *Cluster) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	e, err := fsm.NewEntry(ctx, by, cmd)
+	e, err := machine.NewEntry(ctx, by, cmd)
 	if err != nil {
 		return fsm.Result{}, err
 	}
@@ -78,7 +85,7 @@ func (c *Cluster) Must(t testing.TB, by string, commands ...fsm.Command) (id str
 	for _, cmd := range commands {
 		result, err := c.Apply(t.Context(), by, cmd)
 		if err != nil {
-			t.Fatalf("%s: %v", fsm.KindOf(cmd), err)
+			t.Fatalf("%s: %v", machine.KindOf(cmd), err)
 		}
 		id = result.ID
 	}
@@ -99,14 +106,14 @@ func (c *Cluster) Init(t testing.TB, key pki.Key) *pki.CA {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Must(t, "system:bootstrap", &fsm.InitCluster{
+	c.Must(t, "system:bootstrap", &clustercmd.InitCluster{
 		Cluster:       "grid",
 		CACertificate: ca.CertPEM(),
 		CAKey:         pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),
-		Admin:         fsm.CreateUser{ID: "u-admin", Name: "admin", Groups: []string{fsm.Superusers}, Password: AdminHash()},
-		Manager: fsm.NewNode{ID: "m1", Name: "manager-1", Roles: []string{fsm.RoleManager},
-			Addresses: fsm.Addresses{API: "127.0.0.1:7443", Member: "127.0.0.1:7444"}, Version: "test", Understands: fsm.Version},
-		Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "c1"}, Roles: []string{fsm.RoleManager}, NotAfter: fsm.At(c.Clock().Add(pki.ManagerLife))},
+		Admin:         accesscmd.CreateUser{ID: "u-admin", Name: "admin", Groups: []string{access.Superusers}, Password: AdminHash()},
+		Manager: grid.NewNode{ID: "m1", Name: "manager-1", Roles: []string{grid.RoleManager},
+			Addresses: grid.Addresses{API: "127.0.0.1:7443", Member: "127.0.0.1:7444"}, Version: "test", Understands: fsm.Version},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "c1"}, Roles: []string{grid.RoleManager}, NotAfter: fsm.At(c.Clock().Add(pki.ManagerLife))},
 	})
 	return ca
 }
@@ -114,17 +121,17 @@ func (c *Cluster) Init(t testing.TB, key pki.Key) *pki.CA {
 // Admit adds a node that is online.
 func (c *Cluster) Admit(t testing.TB, id, name string, roles ...string) {
 	t.Helper()
-	c.Join(t, fsm.NewNode{ID: id, Name: name, Roles: roles, Site: "fra1", Labels: map[string]string{"rack": "7"}, Version: "test",
-		Understands: fsm.Version, Addresses: fsm.Addresses{Storage: "127.0.0.1:7446"}},
-		fsm.Certificate{Meta: fsm.Meta{ID: "cert-" + id}, Roles: roles, Key: []byte(id), NotAfter: fsm.At(c.Clock().Add(pki.AgentLife))})
+	c.Join(t, grid.NewNode{ID: id, Name: name, Roles: roles, Site: "fra1", Labels: map[string]string{"rack": "7"}, Version: "test",
+		Understands: fsm.Version, Addresses: grid.Addresses{Storage: "127.0.0.1:7446"}},
+		grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}, Roles: roles, Key: []byte(id), NotAfter: fsm.At(c.Clock().Add(pki.AgentLife))})
 }
 
 // Join adds a node that is online, with its certificate.
-func (c *Cluster) Join(t testing.TB, n fsm.NewNode, cert fsm.Certificate) {
+func (c *Cluster) Join(t testing.TB, n grid.NewNode, cert grid.Certificate) {
 	t.Helper()
 	secret := pki.HashSecret("join " + n.ID)
 	c.Must(t, "system:test",
-		&fsm.CreateToken{ID: "join-" + n.ID, Kind: fsm.JoinToken, Hash: secret, Roles: n.Roles, Uses: 1, TTL: time.Hour},
-		&fsm.JoinNode{Token: "join-" + n.ID, Secret: secret, Key: cert.Key, Certificate: cert, Node: n})
-	c.Must(t, "plan:members", &fsm.MarkNode{ID: n.ID, From: fsm.Joining, To: fsm.Online, LastSeen: fsm.At(c.Clock())})
+		&tokencmd.CreateToken{ID: "join-" + n.ID, Kind: access.JoinToken, Hash: secret, Roles: n.Roles, Uses: 1, TTL: time.Hour},
+		&gridcmd.JoinNode{Token: "join-" + n.ID, Secret: secret, Key: cert.Key, Certificate: cert, Node: n})
+	c.Must(t, "plan:members", &gridcmd.MarkNode{ID: n.ID, From: grid.Joining, To: grid.Online, LastSeen: fsm.At(c.Clock())})
 }

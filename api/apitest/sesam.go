@@ -14,6 +14,7 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/command/sesamcmd"
 	"bcm/testenv"
 )
 
@@ -66,7 +67,7 @@ func (c *Cluster) AddSesam(t testing.TB, key pki.Key, id, name string, handler h
 	server.Config.ErrorLog = silent()
 	server.StartTLS()
 	t.Cleanup(server.Close)
-	c.Must(t, "user:admin", &fsm.AddServer{ID: id, Name: name, Address: server.URL, Account: "bcm",
+	c.Must(t, "user:admin", &sesamcmd.AddServer{ID: id, Name: name, Address: server.URL, Account: "bcm",
 		Password: pki.Seal(key, "server/"+id, []byte("s3cret")), Fingerprint: Fingerprint, PassThrough: true})
 	return server
 }

@@ -17,6 +17,8 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // nodeProtocol is the ALPN protocol of agent calls on a manager's member port.
@@ -164,7 +166,7 @@ func (d *Door) Orders(ctx context.Context, _ string, after uint64) (fsm.Orders, 
 // Report sends a command of the node to the cluster, without the fields that the managers
 // can't store yet. See agent.Cluster.
 func (d *Door) Report(ctx context.Context, node string, cmd fsm.Command) error {
-	entry, err := fsm.NewReport(ctx, "node:"+node, cmd, func() (int, error) {
+	entry, err := machine.NewReport(ctx, "node:"+node, cmd, func() (int, error) {
 		if d.formats.Load() == 0 {
 			if _, err := d.Orders(ctx, node, 0); err != nil {
 				return 0, err
@@ -231,7 +233,7 @@ func (d *Door) ask(ctx context.Context, limit time.Duration, path string, in, ou
 func (d *Door) headers(path string) http.Header {
 	h := http.Header{"Content-Type": {"application/cbor"}}
 	if d.instance != "" {
-		h.Set(fsm.InstanceHeader, d.instance)
+		h.Set(grid.InstanceHeader, d.instance)
 	}
 	if path == ordersPath && d.wait > 0 {
 		h.Set("Prefer", fmt.Sprintf("wait=%d", d.wait/time.Second))

@@ -14,16 +14,18 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
 	"bcm/testenv"
-
-	"github.com/hashicorp/go-hclog"
 )
 
-// grid is a certificate authority with managers that have its certificates.
-type grid struct {
+// testGrid is a certificate authority with managers that have its certificates.
+type testGrid struct {
 	ca       *pki.CA
 	managers []*manager
 }
@@ -99,18 +101,18 @@ func (m *manager) say(status int, out any) {
 	m.answer = func(string, []byte) (int, any) { return status, out }
 }
 
-func (g *grid) identity(t *testing.T, kind pki.Kind, id string) *pki.Holder {
+func (g *testGrid) identity(t *testing.T, kind pki.Kind, id string) *pki.Holder {
 	t.Helper()
 	return pkitest.Holder(t, g.ca, time.Now(), kind, id)
 }
 
-func newGrid(t *testing.T, managers ...string) *grid {
+func newGrid(t *testing.T, managers ...string) *testGrid {
 	t.Helper()
 	ca, err := pki.NewCA("c1", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := &grid{ca: ca}
+	g := &testGrid{ca: ca}
 	for _, id := range managers {
 		g.managers = append(g.managers, g.start(t, pki.Manager, id))
 	}
@@ -118,7 +120,7 @@ func newGrid(t *testing.T, managers ...string) *grid {
 }
 
 // start serves the agent API with a certificate for that kind and id.
-func (g *grid) start(t *testing.T, kind pki.Kind, id string) *manager {
+func (g *testGrid) start(t *testing.T, kind pki.Kind, id string) *manager {
 	t.Helper()
 	l := testenv.Listen(t, testenv.ReserveAddress(t))
 	m := &manager{Peer: fsm.Peer{ID: id, Address: l.Addr().String()}, listener: l}
@@ -133,7 +135,7 @@ func (g *grid) start(t *testing.T, kind pki.Kind, id string) *manager {
 	return m
 }
 
-func (g *grid) peers() []fsm.Peer {
+func (g *testGrid) peers() []fsm.Peer {
 	var list []fsm.Peer
 	for _, m := range g.managers {
 		list = append(list, m.Peer)
@@ -183,7 +185,7 @@ func TestDoorFailsOver(t *testing.T) {
 	}
 	g.managers[1].say(http.StatusServiceUnavailable, fsm.Errorf(fsm.Unavailable, "no leader"))
 	for range 4 {
-		if err := d.Report(t.Context(), "n1", &fsm.StartBackup{ID: "b1", Attempt: 1}); err != nil {
+		if err := d.Report(t.Context(), "n1", &catalogcmd.StartBackup{ID: "b1", Attempt: 1}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -202,7 +204,7 @@ func TestDoorRefusal(t *testing.T) {
 	for _, m := range g.managers {
 		m.say(http.StatusConflict, fsm.Errorf(fsm.Conflict, "attempt 1 is over"))
 	}
-	err := d.Report(t.Context(), "n1", &fsm.StartBackup{ID: "b1", Attempt: 1})
+	err := d.Report(t.Context(), "n1", &catalogcmd.StartBackup{ID: "b1", Attempt: 1})
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "attempt 1 is over") {
 		t.Errorf("%v", err)
 	}
@@ -217,7 +219,7 @@ func TestDoorSpeaksToOlderManagers(t *testing.T) {
 	for formats, files := range map[int]int64{0: 0, 2: 5} {
 		g := newGrid(t, "m1")
 		d := NewDoor(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
-		var told fsm.ReportNode
+		var told gridcmd.ReportNode
 		g.managers[0].mu.Lock()
 		g.managers[0].answer = func(path string, body []byte) (int, any) {
 			if strings.HasSuffix(path, "/orders") {
@@ -236,7 +238,7 @@ func TestDoorSpeaksToOlderManagers(t *testing.T) {
 			return http.StatusOK, fsm.Result{}
 		}
 		g.managers[0].mu.Unlock()
-		cmd := &fsm.ReportNode{ID: "n1", Capacity: fsm.Capacity{Total: 9, Files: 5}}
+		cmd := &gridcmd.ReportNode{ID: "n1", Capacity: fsm.Capacity{Total: 9, Files: 5}}
 		if err := d.Report(t.Context(), "n1", cmd); err != nil {
 			t.Fatal(err)
 		}
@@ -261,7 +263,7 @@ func TestDoorConnections(t *testing.T) {
 	var all sync.WaitGroup
 	for range 8 {
 		all.Go(func() {
-			if err := d.Report(t.Context(), "n1", &fsm.StartBackup{ID: "b1", Attempt: 1}); err != nil {
+			if err := d.Report(t.Context(), "n1", &catalogcmd.StartBackup{ID: "b1", Attempt: 1}); err != nil {
 				t.Error(err)
 			}
 		})

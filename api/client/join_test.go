@@ -11,16 +11,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/testenv"
-
-	"github.com/hashicorp/go-hclog"
 )
 
 // doorman starts a test server for POST /v1/join with a certificate of the grid.
-func (g *grid) doorman(t *testing.T, kind pki.Kind, answer func(n int64, r joinRequest) (int, any)) (address string, asked *atomic.Int64) {
+func (g *testGrid) doorman(t *testing.T, kind pki.Kind, answer func(n int64, r joinRequest) (int, any)) (address string, asked *atomic.Int64) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -45,7 +46,7 @@ func (g *grid) doorman(t *testing.T, kind pki.Kind, answer func(n int64, r joinR
 	return l.Addr().String(), asked
 }
 
-func (g *grid) admit(t *testing.T) func(int64, joinRequest) (int, any) {
+func (g *testGrid) admit(t *testing.T) func(int64, joinRequest) (int, any) {
 	return func(_ int64, r joinRequest) (int, any) {
 		id := pki.Identity{Cluster: g.ca.Cluster(), Kind: pki.Agent, ID: r.Node.ID, Roles: r.Node.Roles}
 		cert, err := g.ca.Sign([]byte(r.CSR), id, nil, time.Now(), time.Hour)
@@ -57,7 +58,7 @@ func (g *grid) admit(t *testing.T) func(int64, joinRequest) (int, any) {
 	}
 }
 
-var newcomer = fsm.NewNode{ID: "n1", Name: "backup-1", Roles: []string{fsm.RoleBackupManager}}
+var newcomer = grid.NewNode{ID: "n1", Name: "backup-1", Roles: []string{grid.RoleBackupManager}}
 
 func TestJoin(t *testing.T) {
 	g := newGrid(t)

@@ -53,15 +53,19 @@ func TestLostNamesAreReported(t *testing.T) {
 func lostNames(before, now []string) (losses []string) {
 	have := map[string]bool{}
 	for _, name := range now {
-		have[name] = true
+		have[withoutSubpackages(name)] = true
 	}
 	for _, name := range before {
-		if !have[name] {
+		if !have[withoutSubpackages(name)] {
 			losses = append(losses, "lost or changed: "+name)
 		}
 	}
 	return losses
 }
+
+// withoutSubpackages removes the name of package options from a type. Package fsm has aliases for
+// its types, so it doesn't matter in which package a field is declared.
+func withoutSubpackages(line string) string { return strings.Replace(line, " options.", " ", 1) }
 
 // surfaceReader collects exported declarations as text, one line each.
 type surfaceReader struct {
@@ -230,7 +234,7 @@ func (r *surfaceReader) line(pkg, name string, of ast.Node) {
 
 // sources are the packages of this module whose types api/client exposes.
 var sources = map[string]string{"fsm": "fsm", "table": "fsm/table", "errcode": "fsm/errcode", "options": "fsm/options", "remote": "fsm/remote",
-	"grant": "fsm/grant", "run": "fsm/run", "order": "fsm/order", "pki": "cluster/pki"}
+	"grant": "fsm/grant", "grid": "fsm/grid", "catalog": "fsm/catalog", "run": "fsm/run", "order": "fsm/order", "pki": "cluster/pki"}
 
 // addAlias lists a type of another package under the name of its alias.
 func (r *surfaceReader) addAlias(pkg string, s *ast.TypeSpec) bool {

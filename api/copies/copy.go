@@ -6,6 +6,7 @@ import (
 	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 	"bcm/fsm/usage"
 )
 
@@ -25,9 +26,9 @@ type Copy struct {
 }
 
 // Of describes the copy of a repository on a storage.
-func Of(v *fsm.View, r *fsm.Repository, storage string) Copy {
+func Of(v *fsm.View, r *catalog.Repository, storage string) Copy {
 	out := Copy{Storage: naming.Node(v, storage), State: copyState(v, r, storage)}
-	if h, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage)); ok {
+	if h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage)); ok {
 		out.AsOf, out.ScrubbedAt = model.Moment(h.AsOf), model.Moment(h.ScrubbedAt)
 		out.Lost, out.Differ, out.Extra = h.Lost, h.Differ, h.Extra
 		if h.Error != "" {
@@ -42,8 +43,8 @@ func Of(v *fsm.View, r *fsm.Repository, storage string) Copy {
 }
 
 // copyState returns the most important state of a copy.
-func copyState(v *fsm.View, r *fsm.Repository, storage string) string {
-	h, known := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage))
+func copyState(v *fsm.View, r *catalog.Repository, storage string) string {
+	h, known := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
 	if _, there := v.Nodes.Get(storage); !there {
 		return "gone"
 	}
@@ -56,7 +57,7 @@ func copyState(v *fsm.View, r *fsm.Repository, storage string) string {
 		return "whole"
 	}
 	for j := range v.Jobs.By("active", storage) {
-		if j.Kind == fsm.CopyJob && j.Repository == r.ID {
+		if j.Kind == catalog.CopyJob && j.Repository == r.ID {
 			return "copying"
 		}
 	}
@@ -70,7 +71,7 @@ func copyState(v *fsm.View, r *fsm.Repository, storage string) string {
 // versions never do, they are those of the last job.
 func size(v *fsm.View, repository, storage string) usage.Report {
 	u := v.UsageOf(repository, storage)
-	if c, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(repository, storage)); ok && u.Reported == 0 {
+	if c, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(repository, storage)); ok && u.Reported == 0 {
 		return usage.Report{Blobs: c.Blobs, Bytes: c.Bytes}
 	}
 

@@ -5,10 +5,11 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 // LostBackups returns the lost backups of a repository, the oldest first.
-func LostBackups(v *fsm.View, r *fsm.Repository) (lost []*fsm.Backup) {
+func LostBackups(v *fsm.View, r *catalog.Repository) (lost []*catalog.Backup) {
 	if !hasLost(v, r) {
 		return nil
 	}
@@ -19,11 +20,11 @@ func LostBackups(v *fsm.View, r *fsm.Repository) (lost []*fsm.Backup) {
 			}
 		}
 	}
-	slices.SortFunc(lost, func(a, b *fsm.Backup) int { return cmp.Compare(a.FinishedAt, b.FinishedAt) })
+	slices.SortFunc(lost, func(a, b *catalog.Backup) int { return cmp.Compare(a.FinishedAt, b.FinishedAt) })
 	return lost
 }
 
-func hasLost(v *fsm.View, r *fsm.Repository) bool {
+func hasLost(v *fsm.View, r *catalog.Repository) bool {
 	for h := range v.RepositoryCopies.By("repository", r.ID) {
 		if h.LostTo != 0 {
 			return true

@@ -7,6 +7,8 @@ import (
 	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
 	"bcm/fsm/usage"
 )
 
@@ -36,7 +38,7 @@ var whyKept = map[usage.Reason]string{
 }
 
 // OldOf returns the old copies of a repository, one for each storage.
-func OldOf(v *fsm.View, r *fsm.Repository) (all []OldCopies) {
+func OldOf(v *fsm.View, r *catalog.Repository) (all []OldCopies) {
 	for u := range v.Usages.By("repository", r.ID) {
 		if u.Old {
 			all = append(all, showOld(v, u))
@@ -80,7 +82,7 @@ func KeptOn(v *fsm.View, storage string) (ids []string) {
 	return ids
 }
 
-func showOld(v *fsm.View, u *fsm.Usage) OldCopies {
+func showOld(v *fsm.View, u *catalog.Usage) OldCopies {
 	out := OldCopies{Storage: naming.Node(v, u.Storage), Count: 1, Bytes: u.Used()}
 
 	if !u.Released(v.Epoch()) {
@@ -95,7 +97,7 @@ func showOld(v *fsm.View, u *fsm.Usage) OldCopies {
 }
 
 // whyWaiting returns why nobody can say when a released copy is deleted, "" if the time is known.
-func whyWaiting(v *fsm.View, u *fsm.Usage) string {
+func whyWaiting(v *fsm.View, u *catalog.Usage) string {
 	n, ok := v.Nodes.Get(u.Storage)
 
 	switch {
@@ -103,8 +105,8 @@ func whyWaiting(v *fsm.View, u *fsm.Usage) string {
 		return naming.Node(v, u.Storage) + " is not online"
 	case n.Understands < usage.Since:
 		return n.Name + " needs an upgrade to delete it"
-	case !n.Has(fsm.RoleStorage):
-		return n.Name + " needs the role " + fsm.RoleStorage + " to delete it"
+	case !n.Has(grid.RoleStorage):
+		return n.Name + " needs the role " + grid.RoleStorage + " to delete it"
 	case !u.Counting() || u.Countdown.Until == 0:
 		return n.Name + " has not confirmed the deletion yet"
 	}

@@ -1,9 +1,12 @@
 package copies
 
-import "bcm/fsm"
+import (
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+)
 
 // Used returns the bytes of the largest copy of a repository, as they count towards the quota.
-func Used(v *fsm.View, r *fsm.Repository) (most int64) {
+func Used(v *fsm.View, r *catalog.Repository) (most int64) {
 	for _, storage := range r.Storages {
 		most = max(most, size(v, r.ID, storage).Used())
 	}
@@ -13,7 +16,7 @@ func Used(v *fsm.View, r *fsm.Repository) (most int64) {
 
 // QuotaFull reports whether the quota of a repository is used up, or was too small for an upload
 // since the last backup. Blobs are large, so uploads fail well below the quota.
-func QuotaFull(v *fsm.View, r *fsm.Repository) bool {
+func QuotaFull(v *fsm.View, r *catalog.Repository) bool {
 	if r.Quota == 0 || len(r.Storages) == 0 {
 		return false
 	}
@@ -22,7 +25,7 @@ func QuotaFull(v *fsm.View, r *fsm.Repository) bool {
 	}
 
 	refusal := v.UsageOf(r.ID, r.Storages[0]).Refusal
-	if c, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, r.Storages[0])); ok && c.ChangedAt > refusal.At {
+	if c, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0])); ok && c.ChangedAt > refusal.At {
 		return false
 	}
 
@@ -31,7 +34,7 @@ func QuotaFull(v *fsm.View, r *fsm.Repository) bool {
 
 // QuotaFullIn returns in how many days the quota of a repository is used up: 0 if it is already,
 // nil if there is no quota or the repository does not grow.
-func QuotaFullIn(v *fsm.View, r *fsm.Repository) *int64 {
+func QuotaFullIn(v *fsm.View, r *catalog.Repository) *int64 {
 	if r.Quota == 0 || len(r.Storages) == 0 {
 		return nil
 	}

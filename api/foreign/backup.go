@@ -4,6 +4,8 @@ import (
 	"iter"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/sesamstate"
 )
 
 // Unknown is the status of a server's result or task whose state has no known meaning. It never
@@ -13,23 +15,23 @@ const Unknown fsm.Status = "unknown"
 // Backups returns the backups that SEP sesam servers made, one row per result. If the cluster
 // started the backup by a launch job, the row of that job replaces the result for as long as
 // the job exists.
-func Backups(v *fsm.View) iter.Seq[*fsm.Backup] {
-	return func(yield func(*fsm.Backup) bool) {
+func Backups(v *fsm.View) iter.Seq[*catalog.Backup] {
+	return func(yield func(*catalog.Backup) bool) {
 		launched := make(map[string]bool) // ids of results, and of tasks that are running
-		for j := range v.Jobs.By("kind", string(fsm.LaunchJob)) {
+		for j := range v.Jobs.By("kind", string(catalog.LaunchJob)) {
 			if !yield(Launched(v, j)) {
 				return
 			}
 			if j.Snapshot != "" {
-				launched[fsm.RemoteObjectID(j.Server, fsm.ServerResult, j.Snapshot)] = true
+				launched[sesamstate.RemoteObjectID(j.Server, fsm.ServerResult, j.Snapshot)] = true
 			} else if !j.Status.Ended() {
-				launched[fsm.RemoteObjectID(j.Server, fsm.ServerTask, j.Launch.Task)] = true
+				launched[sesamstate.RemoteObjectID(j.Server, fsm.ServerTask, j.Launch.Task)] = true
 			}
 		}
 		for m := range v.RemoteObjects.By("kind", string(fsm.ServerResult)) {
 			status := fsm.Status(m.State)
 			unfinished := status.Live() || status.Waits()
-			running := unfinished && launched[fsm.RemoteObjectID(m.Server, fsm.ServerTask, m.Parent)]
+			running := unfinished && launched[sesamstate.RemoteObjectID(m.Server, fsm.ServerTask, m.Parent)]
 			if !running && !launched[m.ID] && !yield(resultBackup(v, m)) {
 				return
 			}
@@ -38,8 +40,8 @@ func Backups(v *fsm.View) iter.Seq[*fsm.Backup] {
 }
 
 // resultBackup converts a server's result to a backup without its size and end.
-func resultBackup(v *fsm.View, m *fsm.RemoteObject) *fsm.Backup {
-	b := &fsm.Backup{Meta: m.Meta, Run: fsm.Run{Status: fsm.Status(m.State), Attempt: 1, Node: m.Server, StartedAt: m.At},
+func resultBackup(v *fsm.View, m *sesamstate.RemoteObject) *catalog.Backup {
+	b := &catalog.Backup{Meta: m.Meta, Run: fsm.Run{Status: fsm.Status(m.State), Attempt: 1, Node: m.Server, StartedAt: m.At},
 		Task: m.Parent, Client: clientOfTask(v, m.Server, m.Parent), Snapshot: m.Name}
 	if m.At != 0 {
 		b.CreatedAt = m.At
@@ -51,18 +53,18 @@ func resultBackup(v *fsm.View, m *fsm.RemoteObject) *fsm.Backup {
 }
 
 // Launched converts a launch of a server's task to a backup.
-func Launched(v *fsm.View, j *fsm.Job) *fsm.Backup {
-	b := &fsm.Backup{Meta: j.Meta, Run: *RunOf(j), Task: j.Launch.Task, Client: clientOfTask(v, j.Server, j.Launch.Task), Level: j.Launch.Level,
+func Launched(v *fsm.View, j *catalog.Job) *catalog.Backup {
+	b := &catalog.Backup{Meta: j.Meta, Run: *RunOf(j), Task: j.Launch.Task, Client: clientOfTask(v, j.Server, j.Launch.Task), Level: j.Launch.Level,
 		Snapshot: j.Snapshot, Stats: j.Stats}
 	b.Node = j.Server
 	return b
 }
 
 // LaunchedSince returns the launched backups that have changed after an index.
-func LaunchedSince(v *fsm.View, index uint64) iter.Seq[*fsm.Backup] {
-	return func(yield func(*fsm.Backup) bool) {
+func LaunchedSince(v *fsm.View, index uint64) iter.Seq[*catalog.Backup] {
+	return func(yield func(*catalog.Backup) bool) {
 		for j := range v.Jobs.Since(index) {
-			if j.Kind == fsm.LaunchJob && !yield(Launched(v, j)) {
+			if j.Kind == catalog.LaunchJob && !yield(Launched(v, j)) {
 				return
 			}
 		}
@@ -71,7 +73,7 @@ func LaunchedSince(v *fsm.View, index uint64) iter.Seq[*fsm.Backup] {
 
 // RunOf returns the run of a job. If a launch succeeded, it omits the server's last message,
 // which is not an error.
-func RunOf(j *fsm.Job) *fsm.Run {
+func RunOf(j *catalog.Job) *fsm.Run {
 	if j.Launch == nil || j.Status != fsm.Succeeded {
 		return &j.Run
 	}
@@ -96,7 +98,7 @@ func clientOfTask(v *fsm.View, server, task string) string {
 
 // MadeOn returns the server that made a backup, or an empty string for the cluster's own
 // backups. Only those have a repository.
-func MadeOn(b *fsm.Backup) string {
+func MadeOn(b *catalog.Backup) string {
 	if b.Repository == "" {
 		return b.Node
 	}
@@ -104,8 +106,8 @@ func MadeOn(b *fsm.Backup) string {
 }
 
 // Backup returns the backup with that id if a server made it, or else nil.
-func Backup(v *fsm.View, id string) *fsm.Backup {
-	if j, ok := v.Jobs.Get(id); ok && j.Kind == fsm.LaunchJob {
+func Backup(v *fsm.View, id string) *catalog.Backup {
+	if j, ok := v.Jobs.Get(id); ok && j.Kind == catalog.LaunchJob {
 		return Launched(v, j)
 	}
 	if m, ok := v.RemoteObjects.Get(id); ok && m.Kind == fsm.ServerResult {

@@ -9,10 +9,14 @@ import (
 	"bcm/api/naming"
 	"bcm/api/timetable"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 )
 
 // All returns the objects of one kind on all servers, converted to rows of the cluster.
-func All[T any](kind fsm.RemoteKind, row func(v *fsm.View, m *fsm.RemoteObject) *T) func(v *fsm.View) iter.Seq[*T] {
+func All[T any](kind fsm.RemoteKind, row func(v *fsm.View, m *sesamstate.RemoteObject) *T) func(v *fsm.View) iter.Seq[*T] {
 	return func(v *fsm.View) iter.Seq[*T] {
 		return func(yield func(*T) bool) {
 			for m := range v.RemoteObjects.By("kind", string(kind)) {
@@ -25,18 +29,18 @@ func All[T any](kind fsm.RemoteKind, row func(v *fsm.View, m *fsm.RemoteObject) 
 }
 
 // Client converts a client of a server.
-func Client(_ *fsm.View, m *fsm.RemoteObject) *fsm.Client {
-	return &fsm.Client{Meta: m.Meta, Name: m.Name}
+func Client(_ *fsm.View, m *sesamstate.RemoteObject) *catalog.Client {
+	return &catalog.Client{Meta: m.Meta, Name: m.Name}
 }
 
 // Task converts a task of a server.
-func Task(v *fsm.View, m *fsm.RemoteObject) *fsm.Task {
-	return &fsm.Task{Meta: m.Meta, Name: m.Name, Client: m.Parent, Schedule: nextOf(v, m), Enabled: m.Facts.Enabled}
+func Task(v *fsm.View, m *sesamstate.RemoteObject) *catalog.Task {
+	return &catalog.Task{Meta: m.Meta, Name: m.Name, Client: m.Parent, Schedule: nextOf(v, m), Enabled: m.Facts.Enabled}
 }
 
 // nextOf returns the schedule that starts a server's task next. On servers, a task may have
 // several schedules.
-func nextOf(v *fsm.View, task *fsm.RemoteObject) (name string) {
+func nextOf(v *fsm.View, task *sesamstate.RemoteObject) (name string) {
 	if len(task.Schedules) == 1 {
 		return task.Schedules[0]
 	}
@@ -56,35 +60,35 @@ func nextOf(v *fsm.View, task *fsm.RemoteObject) (name string) {
 }
 
 // Schedule converts a schedule of a server.
-func Schedule(_ *fsm.View, m *fsm.RemoteObject) *fsm.Schedule {
-	return &fsm.Schedule{Meta: m.Meta, Name: m.Name, Enabled: m.Facts.Enabled, Calendar: m.Calendar, Zone: m.Zone}
+func Schedule(_ *fsm.View, m *sesamstate.RemoteObject) *catalog.Schedule {
+	return &catalog.Schedule{Meta: m.Meta, Name: m.Name, Enabled: m.Facts.Enabled, Calendar: m.Calendar, Zone: m.Zone}
 }
 
 // Repository shows a server's datastore as a repository.
-func Repository(_ *fsm.View, m *fsm.RemoteObject) *fsm.Repository {
-	return &fsm.Repository{Meta: m.Meta, Name: m.Name, Storages: []string{m.Server}, Filled: true}
+func Repository(_ *fsm.View, m *sesamstate.RemoteObject) *catalog.Repository {
+	return &catalog.Repository{Meta: m.Meta, Name: m.Name, Storages: []string{m.Server}, Filled: true}
 }
 
 // User converts a user of a server. It returns nil for users that the cluster has too,
 // and for all but the first server that has the user, so that lists show each user once.
-func User(v *fsm.View, m *fsm.RemoteObject) *fsm.User {
+func User(v *fsm.View, m *sesamstate.RemoteObject) *access.User {
 	if _, known := v.Users.Find(m.Name); known || firstSeen(v, fsm.ServerUser, m) != m.Server {
 		return nil
 	}
-	return &fsm.User{Meta: m.Meta, Name: m.Name, FullName: m.Facts.Comment, Groups: m.Facts.Groups, Enabled: m.Facts.Enabled, Origin: naming.Node(v, m.Server)}
+	return &access.User{Meta: m.Meta, Name: m.Name, FullName: m.Facts.Comment, Groups: m.Facts.Groups, Enabled: m.Facts.Enabled, Origin: naming.Node(v, m.Server)}
 }
 
 // Group converts a group of a server. It leaves out the same ones as [User].
-func Group(v *fsm.View, m *fsm.RemoteObject) *fsm.Group {
+func Group(v *fsm.View, m *sesamstate.RemoteObject) *access.Group {
 	if _, known := v.Groups.Find(m.Name); known || firstSeen(v, fsm.ServerGroup, m) != m.Server {
 		return nil
 	}
-	return &fsm.Group{Meta: m.Meta, Name: m.Name, Description: m.Facts.Comment, Origin: naming.Node(v, m.Server)}
+	return &access.Group{Meta: m.Meta, Name: m.Name, Description: m.Facts.Comment, Origin: naming.Node(v, m.Server)}
 }
 
 // firstSeen returns the first server, by id, that has an object of this name.
-func firstSeen(v *fsm.View, kind fsm.RemoteKind, m *fsm.RemoteObject) string {
-	for other := range v.RemoteObjectsNamed(kind, m.Name) {
+func firstSeen(v *fsm.View, kind fsm.RemoteKind, m *sesamstate.RemoteObject) string {
+	for other := range sesamsync.RemoteObjectsNamed(v.Tables, kind, m.Name) {
 		return other.Server
 	}
 	return m.Server
@@ -94,12 +98,12 @@ func firstSeen(v *fsm.View, kind fsm.RemoteKind, m *fsm.RemoteObject) string {
 // and servers.
 func Origins(v *fsm.View, kind fsm.RemoteKind, name string, ours bool) []string {
 	origins := []string{}
-	for m := range v.RemoteObjectsNamed(kind, name) {
+	for m := range sesamsync.RemoteObjectsNamed(v.Tables, kind, name) {
 		origins = append(origins, naming.Node(v, m.Server))
 	}
 	slices.Sort(origins)
 	if ours {
-		origins = slices.Insert(origins, 0, fsm.OriginCluster)
+		origins = slices.Insert(origins, 0, access.OriginCluster)
 	}
 	return origins
 }
@@ -114,16 +118,16 @@ func ServerOf(id string) string {
 
 // FindTask returns a server's task by its id or name. It returns nil if there is none, or
 // if the cluster has a task of that name.
-func FindTask(v *fsm.View, ref string) (*fsm.RemoteObject, error) {
+func FindTask(v *fsm.View, ref string) (*sesamstate.RemoteObject, error) {
 	if _, ours := v.Tasks.Find(ref); ours {
 		return nil, nil
 	}
 	if m, ok := v.RemoteObjects.Get(ref); ok && m.Kind == fsm.ServerTask {
 		return m, nil
 	}
-	var found []*fsm.RemoteObject
+	var found []*sesamstate.RemoteObject
 	var names []string
-	for m := range v.RemoteObjectsNamed(fsm.ServerTask, ref) {
+	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerTask, ref) {
 		found, names = append(found, m), append(names, naming.Node(v, m.Server))
 	}
 	switch len(found) {
@@ -138,7 +142,7 @@ func FindTask(v *fsm.View, ref string) (*fsm.RemoteObject, error) {
 
 // Has reports whether a server has an object of that name.
 func Has(v *fsm.View, kind fsm.RemoteKind, name string) bool {
-	for range v.RemoteObjectsNamed(kind, name) {
+	for range sesamsync.RemoteObjectsNamed(v.Tables, kind, name) {
 		return true
 	}
 	return false

@@ -4,6 +4,18 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/notifycmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/machine"
+	"bcm/fsm/sesamstate"
 )
 
 // CheckChange returns an error if a command would change or use a hidden object by way of another one,
@@ -16,35 +28,35 @@ func (f *Filter) CheckChange(cmd fsm.Command) error {
 
 	v := f.view
 	switch c := cmd.(type) {
-	case *fsm.UpdateNode:
+	case *gridcmd.UpdateNode:
 		return f.Check(find(v.Nodes, c.ID))
-	case *fsm.RemoveNode:
+	case *gridcmd.RemoveNode:
 		return f.checkRemoval(c.ID)
-	case *fsm.RevokeCertificate:
+	case *certcmd.RevokeCertificate:
 		return f.Check(find(v.Certificates, c.ID))
-	case *fsm.RevokeToken:
+	case *tokencmd.RevokeToken:
 		return f.Check(find(v.Tokens, c.ID))
-	case *fsm.PutACL:
+	case *accesscmd.PutACL:
 		return f.checkList(c.Noun, c.Object)
-	case *fsm.RemoveACL:
+	case *accesscmd.RemoveACL:
 		return f.checkList(c.Noun, c.Object)
-	case *fsm.SilenceAlert:
+	case *notifycmd.SilenceAlert:
 		return f.checkAlert(c.Alert)
-	case *fsm.GrantApproval:
+	case *machine.GrantApproval:
 		return f.checkGrant(c.ID)
-	case *fsm.ResolveConflict:
-		return f.Check(&fsm.RemoteObject{Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}})
-	case *fsm.CreateTask:
+	case *sesamcmd.ResolveConflict:
+		return f.Check(&sesamstate.RemoteObject{Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}})
+	case *catalogcmd.CreateTask:
 		return f.checkSchedule("", &c.Schedule)
-	case *fsm.UpdateTask:
+	case *catalogcmd.UpdateTask:
 		return f.checkSchedule(c.ID, c.Schedule)
-	case *fsm.CreateJob:
+	case *jobcmd.CreateJob:
 		return f.checkJob(c)
-	case *fsm.CreateToken:
+	case *tokencmd.CreateToken:
 		return f.checkToken(c)
-	case *fsm.CreateUser:
+	case *accesscmd.CreateUser:
 		return f.checkNewGroups(c.Groups, nil)
-	case *fsm.UpdateUser:
+	case *accesscmd.UpdateUser:
 		return f.checkUser(c)
 	}
 
@@ -91,7 +103,7 @@ func (f *Filter) checkGrant(id string) error {
 		return nil
 	}
 
-	held, err := fsm.Entry{Kind: a.Kind, Body: a.Body}.Command()
+	held, err := machine.DecodeCommand(fsm.Entry{Kind: a.Kind, Body: a.Body})
 	if err != nil {
 		return err
 	}
@@ -115,7 +127,7 @@ func (f *Filter) checkSchedule(task string, schedule *string) error {
 	return f.Check(s)
 }
 
-func (f *Filter) checkJob(c *fsm.CreateJob) error {
+func (f *Filter) checkJob(c *jobcmd.CreateJob) error {
 	r, ok := f.view.Repositories.Find(c.Repository)
 	if !ok || c.Snapshot == "" || !f.Sees(Guards(f.view.GuardsWithin(r.ID))) {
 		return nil // the state checks the lists of the repository and its clients
@@ -124,7 +136,7 @@ func (f *Filter) checkJob(c *fsm.CreateJob) error {
 	return f.CheckSnapshot(r.ID, c.Snapshot)
 }
 
-func (f *Filter) checkToken(c *fsm.CreateToken) error {
+func (f *Filter) checkToken(c *tokencmd.CreateToken) error {
 	if u, ok := f.view.Users.Get(c.User); ok {
 		return f.checkActingAs(u, "create a token for")
 	}
@@ -135,7 +147,7 @@ func (f *Filter) checkToken(c *fsm.CreateToken) error {
 	return nil
 }
 
-func (f *Filter) checkUser(c *fsm.UpdateUser) error {
+func (f *Filter) checkUser(c *accesscmd.UpdateUser) error {
 	u, ok := f.view.Users.Get(c.ID)
 	if !ok {
 		return nil
@@ -154,9 +166,9 @@ func (f *Filter) checkUser(c *fsm.UpdateUser) error {
 }
 
 // checkActingAs refuses to get the credentials of a user who is on more access lists.
-func (f *Filter) checkActingAs(u *fsm.User, action string) error {
+func (f *Filter) checkActingAs(u *access.User, action string) error {
 	for _, list := range f.hidden().lists {
-		if f.view.BlockingACL(u, fsm.Object{Noun: list.Noun, ID: list.Object}) == nil {
+		if f.view.BlockingACL(u, audit.Object{Noun: list.Noun, ID: list.Object}) == nil {
 			return fsm.Errorf(fsm.Denied, "user %s may not %s user %s, who has access to objects that an access "+
 				"list hides from %[1]s; ask an administrator", f.user.Name, action, u.Name)
 		}
@@ -173,7 +185,7 @@ func (f *Filter) checkNewGroups(refs, oldIDs []string) error {
 			continue
 		}
 
-		listed := func(list *fsm.ACL) bool { return slices.Contains(list.GroupIDs, g.ID) }
+		listed := func(list *access.ACL) bool { return slices.Contains(list.GroupIDs, g.ID) }
 		if slices.ContainsFunc(f.hidden().lists, listed) {
 			return fsm.Errorf(fsm.Denied, "user %s may not add members to group %s, which has access to objects that "+
 				"an access list hides from %[1]s; ask an administrator", f.user.Name, g.Name)

@@ -1,13 +1,17 @@
 package hiding
 
-import "bcm/fsm"
+import (
+	"bcm/fsm"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
+)
 
 // AllData returns the guards of everything in a repository: its clients, and their tasks.
 func AllData(v *fsm.View, repository string) Guards {
 	guards := v.GuardsWithin(repository)
 	for c := range v.Clients.By("repository", repository) {
 		for t := range v.Tasks.By("client", c.ID) {
-			guards = append(guards, fsm.Object{Noun: v.Tasks.Name(), ID: t.ID})
+			guards = append(guards, audit.Object{Noun: v.Tasks.Name(), ID: t.ID})
 		}
 	}
 
@@ -16,8 +20,8 @@ func AllData(v *fsm.View, repository string) Guards {
 
 // ReportOf returns the guards of a job's log and error, beside those of the job. The verification of a
 // whole repository reports on the files of all tasks in it.
-func ReportOf(v *fsm.View, j *fsm.Job) Guards {
-	if j.Kind != fsm.VerifyJob || j.Backup != "" {
+func ReportOf(v *fsm.View, j *catalog.Job) Guards {
+	if j.Kind != catalog.VerifyJob || j.Backup != "" {
 		return nil
 	}
 
@@ -26,7 +30,7 @@ func ReportOf(v *fsm.View, j *fsm.Job) Guards {
 
 // Finds reports whether a search may return a row. A search must not match a text that the user can't read.
 func (f *Filter) Finds(row any) bool {
-	if j, ok := row.(*fsm.Job); ok && j.Error != "" {
+	if j, ok := row.(*catalog.Job); ok && j.Error != "" {
 		return f.Sees(j) && f.Sees(ReportOf(f.view, j))
 	}
 

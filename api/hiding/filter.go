@@ -5,30 +5,36 @@ import (
 	"strings"
 
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/alerting"
+	"bcm/fsm/audit"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // Filter applies the access lists of one state to one user. It is not safe for concurrent use.
 type Filter struct {
 	view   *fsm.View
-	user   *fsm.User
+	user   *access.User
 	exempt bool // no access list applies to the user
 
 	index *index // built when it is first needed
 }
 
 // For returns the filter for a user.
-func For(v *fsm.View, u *fsm.User) *Filter {
-	return &Filter{view: v, user: u, exempt: v.ACLs.Len() == 0 || v.Access(u).Rank >= fsm.Unbarred}
+func For(v *fsm.View, u *access.User) *Filter {
+	return &Filter{view: v, user: u, exempt: v.ACLs.Len() == 0 || v.Access(u).Rank >= access.Unbarred}
 }
 
 // Is reports whether the filter is the one for this state and user.
-func (f *Filter) Is(v *fsm.View, u *fsm.User) bool { return f != nil && f.view == v && f.user == u }
+func (f *Filter) Is(v *fsm.View, u *access.User) bool { return f != nil && f.view == v && f.user == u }
 
 // HidesAnything reports whether there is an access list that doesn't include the user.
 func (f *Filter) HidesAnything() bool { return !f.exempt && len(f.hidden().lists) > 0 }
 
 // Guards stands for data to which the access lists of all these objects apply.
-type Guards []fsm.Object
+type Guards []audit.Object
 
 // Sees reports whether the user may see a row of any table, or the data behind [Guards].
 func (f *Filter) Sees(row any) bool {
@@ -40,17 +46,17 @@ func (f *Filter) Sees(row any) bool {
 	}
 
 	switch r := row.(type) {
-	case *fsm.Node:
+	case *grid.Node:
 		return f.seesNode(r.ID)
-	case *fsm.Certificate:
+	case *grid.Certificate:
 		return f.seesNode(r.Node)
-	case *fsm.Token:
+	case *access.Token:
 		return f.seesToken(r)
-	case *fsm.Approval:
+	case *access.Approval:
 		return f.seesApproval(r)
-	case *fsm.Notification:
+	case *alerting.Notification:
 		return f.seesNotification(r)
-	case *fsm.Event:
+	case *audit.Event:
 		return f.seesEvent(r)
 	}
 
@@ -70,7 +76,7 @@ func (f *Filter) Check(row any) error {
 	return fsm.Errorf(fsm.Denied, "user %s is not on the access list of an object that this one belongs to", f.user.Name)
 }
 
-func (f *Filter) blockingList(row any) *fsm.ACL {
+func (f *Filter) blockingList(row any) *access.ACL {
 	guards, ok := row.(Guards)
 	if !ok {
 		guards = f.view.GuardsOf(row)
@@ -103,7 +109,7 @@ func (f *Filter) SeesObject(noun, id string) bool {
 
 	others := []string{v.ACLs.Name(), v.Assignments.Name(), v.Backups.Name(), v.Jobs.Name(), v.Approvals.Name()}
 
-	return !slices.Contains(fsm.Listable(), noun) && !slices.Contains(others, noun)
+	return !slices.Contains(access.Listable(), noun) && !slices.Contains(others, noun)
 }
 
 // SeesAlert reports whether the user may see the object of the alert with an id; see [fsm.AlertID].
@@ -137,14 +143,14 @@ func (f *Filter) seesNode(id string) bool {
 // wasAgent reports whether a removed node was the agent of a client.
 func wasAgent(v *fsm.View, node string) bool {
 	for c := range v.Certificates.By("node", node) {
-		if slices.Contains(c.Roles, fsm.RoleClient) {
+		if slices.Contains(c.Roles, grid.RoleClient) {
 			return true
 		}
 	}
 
-	join := fsm.KindOf(&fsm.JoinNode{})
+	join := machine.KindOf(&gridcmd.JoinNode{})
 	for e := range v.Events.By("object", node) { // the audit trail outlasts the certificates
-		if e.Action == join && strings.Contains(e.Detail, fsm.RoleClient) {
+		if e.Action == join && strings.Contains(e.Detail, grid.RoleClient) {
 			return true
 		}
 	}
@@ -153,7 +159,7 @@ func wasAgent(v *fsm.View, node string) bool {
 }
 
 // seesToken reports whether the user may see a token. An enrolment is hidden with its client.
-func (f *Filter) seesToken(t *fsm.Token) bool {
+func (f *Filter) seesToken(t *access.Token) bool {
 	clients := f.view.Clients
 	switch e := t.Enrols; {
 	case e == nil:

@@ -1,10 +1,14 @@
 package hiding
 
-import "bcm/fsm"
+import (
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
+)
 
 // index has the objects that are hidden from a user.
 type index struct {
-	lists         []*fsm.ACL      // that don't include the user
+	lists         []*access.ACL   // that don't include the user
 	agents        map[string]bool // ids of the nodes of hidden clients
 	removedAgents map[string]bool // whether a removed node was an agent, as far as it has been looked up
 	names         map[name]bool
@@ -22,7 +26,7 @@ func (f *Filter) hidden() *index {
 
 	f.index = &index{agents: map[string]bool{}, removedAgents: map[string]bool{}, names: map[name]bool{}}
 	for list := range f.view.ACLs.All() {
-		if f.view.BlockingACL(f.user, fsm.Object{Noun: list.Noun, ID: list.Object}) != nil {
+		if f.view.BlockingACL(f.user, audit.Object{Noun: list.Noun, ID: list.Object}) != nil {
 			f.index.lists = append(f.index.lists, list)
 			f.addObject(list.Noun, list.Object)
 		}
@@ -35,13 +39,13 @@ func (f *Filter) hidden() *index {
 func (f *Filter) addObject(noun, id string) {
 	v := f.view
 	switch row := Find(v, noun, id).(type) {
-	case *fsm.Client:
+	case *catalog.Client:
 		f.addClient(row)
-	case *fsm.Task:
+	case *catalog.Task:
 		f.index.add(noun, row.Name)
-	case *fsm.Schedule:
+	case *catalog.Schedule:
 		f.index.add(noun, row.Name)
-	case *fsm.Repository:
+	case *catalog.Repository:
 		f.index.add(noun, row.Name)
 		for c := range v.Clients.By("repository", id) {
 			f.addClient(c)
@@ -49,7 +53,7 @@ func (f *Filter) addObject(noun, id string) {
 	}
 }
 
-func (f *Filter) addClient(c *fsm.Client) {
+func (f *Filter) addClient(c *catalog.Client) {
 	v := f.view
 	f.index.add(v.Clients.Name(), c.Name)
 
@@ -61,7 +65,7 @@ func (f *Filter) addClient(c *fsm.Client) {
 	}
 	if c.Node != "" {
 		f.index.agents[c.Node] = true
-		f.index.add(v.Nodes.Name(), fsm.NameOf(v.Tombstones, v.Nodes, c.Node))
+		f.index.add(v.Nodes.Name(), audit.NameOf(v.Tombstones, v.Nodes, c.Node))
 	}
 }
 

@@ -3,7 +3,11 @@ package hiding
 import (
 	"strings"
 
-	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/alerting"
+	"bcm/fsm/audit"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/machine"
 )
 
 // The rows in this file contain texts that were stored when something happened. A row that mentions
@@ -15,9 +19,9 @@ const (
 	enrolmentOf   = "agent of "               // in the name of a token
 )
 
-var removeNode = fsm.KindOf(&fsm.RemoveNode{})
+var removeNode = machine.KindOf(&gridcmd.RemoveNode{})
 
-func (f *Filter) seesApproval(a *fsm.Approval) bool {
+func (f *Filter) seesApproval(a *access.Approval) bool {
 	v := f.view
 	if a.Object.Noun == v.Nodes.Name() && !f.seesNode(a.Object.ID) {
 		return false
@@ -31,7 +35,7 @@ func (f *Filter) seesApproval(a *fsm.Approval) bool {
 
 // seesNotification reports whether the user may see the subject of a notification, which quotes its
 // first alert. The subject of a report has only numbers.
-func (f *Filter) seesNotification(n *fsm.Notification) bool {
+func (f *Filter) seesNotification(n *alerting.Notification) bool {
 	if f.mentions(n.Error) { // a server may quote what it refuses
 		return false
 	}
@@ -39,7 +43,7 @@ func (f *Filter) seesNotification(n *fsm.Notification) bool {
 	return len(n.Alerts) == 0 || f.SeesAlert(n.Alerts[0].ID) && !f.mentions(n.Alerts[0].Text)
 }
 
-func (f *Filter) seesEvent(e *fsm.Event) bool {
+func (f *Filter) seesEvent(e *audit.Event) bool {
 	if !f.HidesAnything() {
 		return true
 	}

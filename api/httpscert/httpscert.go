@@ -10,6 +10,9 @@ import (
 	"bcm/api/problem"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
 )
 
 // Issuer makes HTTPS certificates, signed by the cluster's CA.
@@ -17,7 +20,7 @@ type Issuer struct{ agentapi.Issuer }
 
 // Host returns the name or address at which clients reach a SEP sesam server or a manager.
 // It removes the final dot of a fully qualified name, which certificates do not have.
-func Host(h fsm.CertificateTarget) string {
+func Host(h sesamstate.CertificateTarget) string {
 	address := h.Node.Addresses.API
 	if h.Server != nil {
 		address = strings.TrimPrefix(h.Server.Address, "https://")
@@ -31,14 +34,14 @@ func Host(h fsm.CertificateTarget) string {
 // Renew completes the command that renews the certificate of a SEP sesam server or a
 // manager. The new certificate is issued by the cluster's CA, or copied from the one of the
 // external authority. If that fails, Renew returns a command that postpones the renewal.
-func (i Issuer) Renew(v *fsm.View, cmd *fsm.InstallKeyPair) fsm.Command {
+func (i Issuer) Renew(v *fsm.View, cmd *certcmd.InstallKeyPair) fsm.Command {
 	if err := i.complete(v, cmd); err != nil {
-		return &fsm.PostponeKeyPair{Node: cmd.Certificate.Node, Renews: cmd.Renews, Error: "none could be made: " + err.Error()}
+		return &certcmd.PostponeKeyPair{Node: cmd.Certificate.Node, Renews: cmd.Renews, Error: "none could be made: " + err.Error()}
 	}
 	return cmd
 }
 
-func (i Issuer) complete(v *fsm.View, cmd *fsm.InstallKeyPair) error {
+func (i Issuer) complete(v *fsm.View, cmd *certcmd.InstallKeyPair) error {
 	if cmd.Certificate.Directory != "" {
 		return i.share(v, &cmd.Certificate)
 	}
@@ -50,7 +53,7 @@ func (i Issuer) complete(v *fsm.View, cmd *fsm.InstallKeyPair) error {
 }
 
 // share copies the certificate of the external authority for a manager.
-func (i Issuer) share(v *fsm.View, row *fsm.Certificate) error {
+func (i Issuer) share(v *fsm.View, row *grid.Certificate) error {
 	shared := v.ACME().Certificate
 	if shared == nil {
 		return fsm.Errorf(fsm.Conflict, "no external authority has issued a certificate yet")
@@ -68,7 +71,7 @@ func (i Issuer) share(v *fsm.View, row *fsm.Certificate) error {
 
 // Next issues a certificate for the names of an old one and for the current address of the
 // node.
-func (i Issuer) Next(v *fsm.View, row, old *fsm.Certificate) error {
+func (i Issuer) Next(v *fsm.View, row, old *grid.Certificate) error {
 	hosts, err := pki.CertHosts(old.PEM)
 	if err != nil {
 		return err
@@ -80,7 +83,7 @@ func (i Issuer) Next(v *fsm.View, row, old *fsm.Certificate) error {
 }
 
 // Issue generates a key and has the cluster's CA sign a certificate for it.
-func (i Issuer) Issue(v *fsm.View, row *fsm.Certificate, hosts []string) error {
+func (i Issuer) Issue(v *fsm.View, row *grid.Certificate, hosts []string) error {
 	ca, err := i.Authority(v)
 	if err != nil {
 		return err
@@ -100,7 +103,7 @@ func (i Issuer) Issue(v *fsm.View, row *fsm.Certificate, hosts []string) error {
 // server must be valid for the server's address. A manager uses an imported certificate only
 // for clients that request one of its host names, and its own certificate for all others.
 // Therefore, the manager's address matters only if the imported certificate has no host name.
-func (i Issuer) Import(row *fsm.Certificate, certificate, key string, h fsm.CertificateTarget) error {
+func (i Issuer) Import(row *grid.Certificate, certificate, key string, h sesamstate.CertificateTarget) error {
 	host := Host(h)
 	if h.Server == nil && pki.NamesHost([]byte(certificate)) {
 		host = ""
@@ -119,14 +122,14 @@ func (i Issuer) Import(row *fsm.Certificate, certificate, key string, h fsm.Cert
 }
 
 // seal fills in the row of a certificate. It encrypts the private key for this row only.
-func (i Issuer) seal(row *fsm.Certificate, p pki.Pair) {
-	row.Kind, row.PEM, row.Fingerprint, row.Key = fsm.HTTPSCertificate, p.CertPEM, p.Fingerprint(), pki.KeyDigest(p.Leaf.RawSubjectPublicKeyInfo)
+func (i Issuer) seal(row *grid.Certificate, p pki.Pair) {
+	row.Kind, row.PEM, row.Fingerprint, row.Key = grid.HTTPSCertificate, p.CertPEM, p.Fingerprint(), pki.KeyDigest(p.Leaf.RawSubjectPublicKeyInfo)
 	row.NotBefore, row.NotAfter = fsm.At(p.Leaf.NotBefore), fsm.At(p.Leaf.NotAfter)
 	row.Sealed = pki.Seal(i.Key, "pair/"+row.ID, p.KeyPEM())
 }
 
 // Warning returns why clients may refuse an imported certificate, or "" if no reason is known.
-func Warning(v *fsm.View, c *fsm.Certificate) string {
+func Warning(v *fsm.View, c *grid.Certificate) string {
 	if !c.Imported {
 		return ""
 	}

@@ -12,12 +12,15 @@ import (
 	"bcm/api/apitest"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
 // backups lists backups, with a filter and an order of each kind.
-func backups() *Listing[fsm.Backup] {
-	meta := func(b *fsm.Backup) *fsm.Meta { return &b.Meta }
+func backups() *Listing[catalog.Backup] {
+	meta := func(b *catalog.Backup) *fsm.Meta { return &b.Meta }
 	clients := func(v *fsm.View, q string) map[string]bool {
 		ids := make(map[string]bool)
 		for c := range v.Clients.All() {
@@ -27,26 +30,26 @@ func backups() *Listing[fsm.Backup] {
 		}
 		return ids
 	}
-	return &Listing[fsm.Backup]{
-		Table: func(v *fsm.View) fsm.Table[fsm.Backup] { return v.Backups },
+	return &Listing[catalog.Backup]{
+		Table: func(v *fsm.View) fsm.Table[catalog.Backup] { return v.Backups },
 		Meta:  meta,
 		Sort:  "-created_at",
-		Filters: []Filter[fsm.Backup]{
-			{Name: "status", Known: []string{"queued", "cancelled"}, Index: "status", Has: func(b *fsm.Backup, key string) bool { return string(b.Status) == key }},
-			{Name: "client", Index: "client", Has: func(b *fsm.Backup, key string) bool { return b.Client == key }},
-			Since("from", "", func(b *fsm.Backup) fsm.Time { return b.CreatedAt }),
-			Before("to", "", func(b *fsm.Backup) fsm.Time { return b.CreatedAt }),
-			YesNo("pinned", "", func(b *fsm.Backup) bool { return b.Pinned }),
+		Filters: []Filter[catalog.Backup]{
+			{Name: "status", Known: []string{"queued", "cancelled"}, Index: "status", Has: func(b *catalog.Backup, key string) bool { return string(b.Status) == key }},
+			{Name: "client", Index: "client", Has: func(b *catalog.Backup, key string) bool { return b.Client == key }},
+			Since("from", "", func(b *catalog.Backup) fsm.Time { return b.CreatedAt }),
+			Before("to", "", func(b *catalog.Backup) fsm.Time { return b.CreatedAt }),
+			YesNo("pinned", "", func(b *catalog.Backup) bool { return b.Pinned }),
 		},
-		Orders: []Order[fsm.Backup]{
+		Orders: []Order[catalog.Backup]{
 			ByCreation(table.CreatedIndex, meta),
 			ByChange(meta),
-			ByText("client", func(_ *fsm.View, b *fsm.Backup) string { return b.Client }),
-			ByName("status", func(b *fsm.Backup) string { return string(b.Status) }),
+			ByText("client", func(_ *fsm.View, b *catalog.Backup) string { return b.Client }),
+			ByName("status", func(b *catalog.Backup) string { return string(b.Status) }),
 		},
-		Texts: func(v *fsm.View, q string) func(*fsm.Backup) bool {
+		Texts: func(v *fsm.View, q string) func(*catalog.Backup) bool {
 			found := clients(v, q)
-			return func(b *fsm.Backup) bool { return found[b.Client] }
+			return func(b *catalog.Backup) bool { return found[b.Client] }
 		},
 		Found: func(v *fsm.View, q string) map[string]map[string]bool {
 			return map[string]map[string]bool{"client": clients(v, q)}
@@ -61,11 +64,11 @@ func full(t testing.TB, n int) *apitest.Cluster {
 	c.Init(t, pki.Key{})
 	for i := range 4 {
 		id := fmt.Sprintf("cl%d", i)
-		c.Must(t, "system:test", &fsm.CreateClient{ID: id, Name: "client " + id, Repository: fsm.NewRepository{ID: "r" + id, Password: []byte("x")}})
+		c.Must(t, "system:test", &catalogcmd.CreateClient{ID: id, Name: "client " + id, Repository: catalog.NewRepository{ID: "r" + id, Password: []byte("x")}})
 	}
 	var entries []fsm.Entry
 	add := func(cmd fsm.Command) {
-		e, err := fsm.NewEntry(t.Context(), "user:admin", cmd)
+		e, err := machine.NewEntry(t.Context(), "user:admin", cmd)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -74,9 +77,9 @@ func full(t testing.TB, n int) *apitest.Cluster {
 	}
 	for i := range n {
 		id := fmt.Sprintf("b%06d", (i*7919)%1_000_003)
-		add(&fsm.CreateBackup{ID: id, Client: fmt.Sprintf("cl%d", i%4), Source: &fsm.Source{Paths: []string{"/srv"}}})
+		add(&catalogcmd.CreateBackup{ID: id, Client: fmt.Sprintf("cl%d", i%4), Source: &fsm.Source{Paths: []string{"/srv"}}})
 		if i%3 == 0 {
-			add(&fsm.CancelBackup{ID: id})
+			add(&catalogcmd.CancelBackup{ID: id})
 		}
 	}
 	c.Replay(t, entries...)
@@ -119,17 +122,17 @@ func TestPagesAgreeWithAPlainLoop(t *testing.T) {
 	large, small := full(t, FewRows+100), full(t, 300)
 	for _, c := range []struct {
 		query string
-		keep  func(b *fsm.Backup) bool
+		keep  func(b *catalog.Backup) bool
 	}{
-		{"", func(*fsm.Backup) bool { return true }},
-		{"status=queued", func(b *fsm.Backup) bool { return b.Status == fsm.Queued }},
-		{"status=queued&status=cancelled&client=cl1", func(b *fsm.Backup) bool { return b.Client == "cl1" }},
-		{"client=cl1&client=cl2&status=cancelled", func(b *fsm.Backup) bool {
+		{"", func(*catalog.Backup) bool { return true }},
+		{"status=queued", func(b *catalog.Backup) bool { return b.Status == fsm.Queued }},
+		{"status=queued&status=cancelled&client=cl1", func(b *catalog.Backup) bool { return b.Client == "cl1" }},
+		{"client=cl1&client=cl2&status=cancelled", func(b *catalog.Backup) bool {
 			return b.Status == fsm.Cancelled && (b.Client == "cl1" || b.Client == "cl2")
 		}},
-		{"q=B00123", func(b *fsm.Backup) bool { return strings.Contains(b.ID, "b00123") }},
-		{"q=client+cl3", func(b *fsm.Backup) bool { return b.Client == "cl3" }},
-		{"pinned=true", func(*fsm.Backup) bool { return false }},
+		{"q=B00123", func(b *catalog.Backup) bool { return strings.Contains(b.ID, "b00123") }},
+		{"q=client+cl3", func(b *catalog.Backup) bool { return b.Client == "cl3" }},
+		{"pinned=true", func(*catalog.Backup) bool { return false }},
 	} {
 		cluster, limit := large, "1000"
 		if strings.Contains(c.query, "status") {
@@ -200,7 +203,7 @@ func TestCursorsWhileRowsAreAdded(t *testing.T) {
 			got := all(t, c, query, func() {
 				for range 5 {
 					added++
-					c.Must(t, "user:admin", &fsm.CreateBackup{ID: fmt.Sprintf("a-new-%d", added), Client: fmt.Sprintf("cl%d", rand.N(4)),
+					c.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: fmt.Sprintf("a-new-%d", added), Client: fmt.Sprintf("cl%d", rand.N(4)),
 						Source: &fsm.Source{Paths: []string{"/srv"}}})
 				}
 			})

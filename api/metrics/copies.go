@@ -6,6 +6,7 @@ import (
 
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 // fewRepositories is the maximum number of repositories for which a scrape returns all
@@ -18,7 +19,7 @@ const scrubbedLately = 14 * 24 * time.Hour
 
 // wellKept reports whether a storage's copy of a repository is complete, undamaged and
 // recently scrubbed.
-func wellKept(v *fsm.View, r *fsm.Repository, h *fsm.RepositoryCopy) bool {
+func wellKept(v *fsm.View, r *catalog.Repository, h *catalog.RepositoryCopy) bool {
 	return h.Lost == 0 && h.Failures == 0 && v.Complete(r, h.Storage) && (h.ScrubbedAt == 0 || v.At.Sub(h.ScrubbedAt) < scrubbedLately)
 }
 
@@ -50,7 +51,7 @@ func (s *stateCollector) copies(put putter, v *fsm.View) {
 }
 
 // wholeCopies returns the number of storages with a complete copy of a repository.
-func wholeCopies(v *fsm.View, r *fsm.Repository) (n int) {
+func wholeCopies(v *fsm.View, r *catalog.Repository) (n int) {
 	for _, storage := range r.Storages {
 		n += int(bit(v.Complete(r, storage)))
 	}

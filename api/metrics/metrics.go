@@ -15,6 +15,8 @@ import (
 	"bcm/api/naming"
 	"bcm/api/stats"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/machine"
 )
 
 // Config is what metrics need from the manager.
@@ -80,7 +82,7 @@ func (m *Metrics) Applied(cmd fsm.Command, err error, took time.Duration) {
 		code = "ok"
 		m.commit.Observe(took.Seconds())
 	}
-	m.applies.WithLabelValues(fsm.KindOf(cmd), code).Inc()
+	m.applies.WithLabelValues(machine.KindOf(cmd), code).Inc()
 }
 
 // Request counts a request from its begin. The caller calls done after the answer, with the path of
@@ -140,7 +142,7 @@ func startAtZero(counters *prometheus.CounterVec, labels ...string) {
 	}
 }
 
-func (e *ended) count(v *fsm.View, b *fsm.Backup) {
+func (e *ended) count(v *fsm.View, b *catalog.Backup) {
 	result := string(b.Result())
 	e.finished.WithLabelValues(result).Inc()
 	if b.StartedAt != 0 {

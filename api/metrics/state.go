@@ -10,6 +10,9 @@ import (
 	"bcm/api/protection"
 	"bcm/api/stats"
 	"bcm/fsm"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 )
 
 // stateCollector reads the metrics of the state and of the group of managers at each scrape.
@@ -80,7 +83,7 @@ func (s *stateCollector) group(put putter, v *fsm.View) {
 	}
 	put("bcm_raft_voters", "Number of voting managers.", float64(voters))
 	put("bcm_format_version", "Version of the stored formats that is in use.", float64(v.Version()))
-	for m := range v.Nodes.By("role", fsm.RoleManager) {
+	for m := range v.Nodes.By("role", grid.RoleManager) {
 		put("bcm_format_version_understood", "Newest version of the stored formats that a manager supports.", float64(m.Understands), "manager", m.Name)
 	}
 }
@@ -95,7 +98,7 @@ func (s *stateCollector) acme(put putter, v *fsm.View) {
 func (s *stateCollector) nodes(put putter, v *fsm.View) {
 	type key struct{ role, status string }
 	count := make(map[key]int)
-	for _, role := range fsm.Roles() {
+	for _, role := range grid.Roles() {
 		for _, status := range stats.NodeStatuses() {
 			count[key{role, string(status)}] = 0
 		}
@@ -107,7 +110,7 @@ func (s *stateCollector) nodes(put putter, v *fsm.View) {
 		if n.NotAfter != 0 {
 			kind := "member"
 			if _, ok := v.Servers.Get(n.ID); ok {
-				kind = string(fsm.HTTPSCertificate)
+				kind = string(grid.HTTPSCertificate)
 			}
 			put("bcm_certificate_not_after_timestamp_seconds", "When a certificate of a node expires.", seconds(n.NotAfter), "node", n.Name, "kind", kind)
 		}
@@ -117,15 +120,15 @@ func (s *stateCollector) nodes(put putter, v *fsm.View) {
 			c, ok := v.Certificates.Get(h.Pair().Certificate)
 			if ok {
 				put("bcm_certificate_not_before_timestamp_seconds", "When the HTTPS certificate of a node became valid.",
-					seconds(c.NotBefore), "node", n.Name, "kind", string(fsm.HTTPSCertificate))
+					seconds(c.NotBefore), "node", n.Name, "kind", string(grid.HTTPSCertificate))
 			}
 			if ok && h.Server == nil {
-				put("bcm_certificate_not_after_timestamp_seconds", "When a certificate of a node expires.", seconds(c.NotAfter), "node", n.Name, "kind", string(fsm.HTTPSCertificate))
+				put("bcm_certificate_not_after_timestamp_seconds", "When a certificate of a node expires.", seconds(c.NotAfter), "node", n.Name, "kind", string(grid.HTTPSCertificate))
 			}
 		}
 		put("bcm_node_up", "1 for a node that is online.", bit(n.Up()),
 			"node", n.Name, "mode", string(n.Mode))
-		if n.Has(fsm.RoleStorage) {
+		if n.Has(grid.RoleStorage) {
 			put("bcm_storage_used_bytes", "Size of all data on a storage.", float64(n.Capacity.Used), "node", n.Name)
 			put("bcm_storage_capacity_bytes", "Size of a storage's disk.", float64(n.Capacity.Total), "node", n.Name)
 			put("bcm_storage_free_bytes", "Free space of a storage for backups.", float64(n.Capacity.Free), "node", n.Name)
@@ -140,9 +143,9 @@ func (s *stateCollector) nodes(put putter, v *fsm.View) {
 	for k, n := range count {
 		put("bcm_nodes", "Nodes by role and status.", float64(n), "role", k.role, "status", k.status)
 	}
-	for srv := range v.Servers.By("mode", string(fsm.Managed)) {
+	for srv := range v.Servers.By("mode", string(sesamstate.Managed)) {
 		name := naming.Node(v, srv.ID)
-		put("bcm_sync_drift", "Objects of a managed SEP sesam server that differ from the cluster's configuration.", float64(len(v.Differences(srv))), "node", name)
+		put("bcm_sync_drift", "Objects of a managed SEP sesam server that differ from the cluster's configuration.", float64(len(sesamsync.Differences(v, srv))), "node", name)
 		put("bcm_sync_failures", "Consecutive failures to synchronise a managed SEP sesam server.", float64(srv.Sync.Failures), "node", name)
 	}
 	for r := range v.Repositories.All() {

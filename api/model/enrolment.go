@@ -8,6 +8,7 @@ import (
 	"bcm/api/timetable"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 	"bcm/fsm/options"
 )
 
@@ -53,7 +54,7 @@ func temporary() []string {
 
 // AddTask adds the task to the enrolment of a client, with the defaults for absent fields. version is
 // the active version of the stored formats.
-func (in *EnrolmentInput) AddTask(e *fsm.Enrolment, client string, version int) error {
+func (in *EnrolmentInput) AddTask(e *catalog.Enrolment, client string, version int) error {
 	t := cmp.Or(in.Task, &EnrolmentTask{})
 	source := t.source(version)
 	if err := cmp.Or(source.Check(), timetable.CheckZone(in.Zone)); err != nil {
@@ -61,7 +62,7 @@ func (in *EnrolmentInput) AddTask(e *fsm.Enrolment, client string, version int) 
 	}
 
 	if t.Schedule == "" {
-		e.Schedule = &fsm.CreateSchedule{
+		e.Schedule = &catalog.NewSchedule{
 			ID:     pki.NewID(),
 			Name:   nightly,
 			Cron:   nightlyCron,
@@ -70,7 +71,7 @@ func (in *EnrolmentInput) AddTask(e *fsm.Enrolment, client string, version int) 
 		}
 	}
 
-	e.Task = &fsm.CreateTask{
+	e.Task = &catalog.NewTask{
 		ID:        pki.NewID(),
 		Name:      cmp.Or(t.Name, client),
 		Client:    e.Client,

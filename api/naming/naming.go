@@ -1,6 +1,11 @@
 package naming
 
-import "bcm/fsm"
+import (
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
+)
 
 // Object identifies an object by kind, id and name.
 type Object struct {
@@ -22,7 +27,7 @@ func In[T any](t fsm.Table[T], id string, name func(*T) string) string {
 
 // Node returns the name of a node, also of a removed one.
 func Node(v *fsm.View, id string) string {
-	return fsm.NameOf(v.Tombstones, v.Nodes, id)
+	return audit.NameOf(v.Tombstones, v.Nodes, id)
 }
 
 // Nodes returns the names of nodes.
@@ -36,34 +41,34 @@ func Nodes(v *fsm.View, ids []string) []string {
 
 // Client returns the name of a client, also of a removed one.
 func Client(v *fsm.View, id string) string {
-	return fsm.NameOf(v.Tombstones, v.Clients, id)
+	return audit.NameOf(v.Tombstones, v.Clients, id)
 }
 
 // Task returns the name of a task, also of a removed one.
 func Task(v *fsm.View, id string) string {
-	return fsm.NameOf(v.Tombstones, v.Tasks, id)
+	return audit.NameOf(v.Tombstones, v.Tasks, id)
 }
 
 // User returns the name of a user.
 func User(v *fsm.View, id string) string {
-	return In(v.Users, id, func(u *fsm.User) string { return u.Name })
+	return In(v.Users, id, func(u *access.User) string { return u.Name })
 }
 
 // Groups returns the names of groups.
 func Groups(v *fsm.View, ids []string) []string {
 	names := make([]string, 0, len(ids))
 	for _, id := range ids {
-		names = append(names, In(v.Groups, id, func(g *fsm.Group) string { return g.Name }))
+		names = append(names, In(v.Groups, id, func(g *access.Group) string { return g.Name }))
 	}
 	return names
 }
 
 // Repository returns the name of a repository.
 func Repository(v *fsm.View, id string) string {
-	return In(v.Repositories, id, func(r *fsm.Repository) string { return r.Name })
+	return In(v.Repositories, id, func(r *catalog.Repository) string { return r.Name })
 }
 
 // Schedule returns the name of a schedule.
 func Schedule(v *fsm.View, id string) string {
-	return In(v.Schedules, id, func(s *fsm.Schedule) string { return s.Name })
+	return In(v.Schedules, id, func(s *catalog.Schedule) string { return s.Name })
 }

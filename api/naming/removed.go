@@ -2,6 +2,8 @@ package naming
 
 import (
 	"bcm/fsm"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
 	"bcm/fsm/table"
 )
 
@@ -10,7 +12,7 @@ import (
 func IDs[T any](v *fsm.View, t fsm.Table[T], ref string) (ids []string) {
 	if row, ok := t.Find(ref); ok {
 		ids = append(ids, t.Meta(row).ID)
-	} else if fsm.NameOf(v.Tombstones, t, ref) != ref {
+	} else if audit.NameOf(v.Tombstones, t, ref) != ref {
 		ids = append(ids, ref)
 	}
 
@@ -25,7 +27,7 @@ func IDs[T any](v *fsm.View, t fsm.Table[T], ref string) (ids []string) {
 
 // NodesOf returns the names of the nodes that may run a task. Removed nodes are marked, because a
 // new node with the same name does not take their place.
-func NodesOf(v *fsm.View, t *fsm.Task) []string {
+func NodesOf(v *fsm.View, t *catalog.Task) []string {
 	names := Nodes(v, t.Nodes)
 	for i, id := range t.Nodes {
 		if !v.Nodes.Has(id) {

@@ -6,17 +6,18 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 // Lag is how long a storage may lack data of a repository before its copy counts as missing.
 const Lag = 24 * time.Hour
 
 // LacksSince returns since when a storage lacks data of a repository, or 0 if its copy is complete.
-func LacksSince(v *fsm.View, r *fsm.Repository, storage string) fsm.Time {
+func LacksSince(v *fsm.View, r *catalog.Repository, storage string) fsm.Time {
 	if v.Complete(r, storage) {
 		return 0
 	}
-	h, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage))
+	h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
 	if !ok || h.AsOf == 0 {
 		return r.UpdatedAt // when the storage was chosen
 	}
@@ -35,14 +36,14 @@ func LacksSince(v *fsm.View, r *fsm.Repository, storage string) fsm.Time {
 }
 
 // copies counts the copies of a client's data from which it could be restored now.
-func (j *judge) copies(c *Client, r *fsm.Repository) {
+func (j *judge) copies(c *Client, r *catalog.Repository) {
 	v := j.View
 	var offline []string
 	pending := 0 // storages that were chosen lately and get their first copy
 	for _, storage := range r.Storages {
 		n, ok := v.Nodes.Get(storage)
 		since := LacksSince(v, r, storage)
-		h, began := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage))
+		h, began := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
 		switch {
 		case !ok || since != 0 && since.Add(Lag) < fsm.At(j.Now):
 		case Missing(n):

@@ -5,6 +5,7 @@ import (
 
 	"bcm/api/timetable"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 // grace is how long after a missed slot a backup counts as too old at the latest. With a shorter
@@ -37,7 +38,7 @@ func (l *limit) after(ended time.Time) fsm.Time {
 }
 
 // tooOldAt returns when a backup of a task that ended at a time is too old, or 0 if there is no limit.
-func (j *judge) tooOldAt(t *fsm.Task, ended fsm.Time) fsm.Time {
+func (j *judge) tooOldAt(t *catalog.Task, ended fsm.Time) fsm.Time {
 	if t.MaxAge > 0 {
 		return ended.Add(t.MaxAge)
 	}

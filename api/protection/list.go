@@ -6,6 +6,7 @@ import (
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 // ClientProtection says how well a client is protected.
@@ -72,22 +73,22 @@ func earlier(a, b *time.Time) *time.Time {
 }
 
 // Listing lists clients by their protection. by has the protection of each client by id.
-func Listing(in Input, by map[string]*Client) *listing.Listing[fsm.Client] {
+func Listing(in Input, by map[string]*Client) *listing.Listing[catalog.Client] {
 	var known []string
 	for _, s := range Statuses() {
 		known = append(known, string(s))
 	}
-	return &listing.Listing[fsm.Client]{
-		Table: func(v *fsm.View) fsm.Table[fsm.Client] { return v.Clients }, Meta: func(c *fsm.Client) *fsm.Meta { return &c.Meta }, Sort: "status,backed_up_at",
-		Filters: []listing.Filter[fsm.Client]{
+	return &listing.Listing[catalog.Client]{
+		Table: func(v *fsm.View) fsm.Table[catalog.Client] { return v.Clients }, Meta: func(c *catalog.Client) *fsm.Meta { return &c.Meta }, Sort: "status,backed_up_at",
+		Filters: []listing.Filter[catalog.Client]{
 			{Name: "status", Says: "Status of the protection", Known: known,
-				Has: func(c *fsm.Client, key string) bool { return string(by[c.ID].Status) == key }},
+				Has: func(c *catalog.Client, key string) bool { return string(by[c.ID].Status) == key }},
 		},
-		Orders: []listing.Order[fsm.Client]{
-			listing.ByNumber("status", func(c *fsm.Client) int64 { return int64(by[c.ID].Status.Rank()) }),
-			listing.ByName("client", func(c *fsm.Client) string { return c.Name }),
-			listing.ByTime("backed_up_at", "", func(c *fsm.Client) fsm.Time { return by[c.ID].BackedUpAt }),
-			listing.ByTime("newest_backup_at", "", func(c *fsm.Client) fsm.Time { return by[c.ID].newestBackupAt(in) }),
+		Orders: []listing.Order[catalog.Client]{
+			listing.ByNumber("status", func(c *catalog.Client) int64 { return int64(by[c.ID].Status.Rank()) }),
+			listing.ByName("client", func(c *catalog.Client) string { return c.Name }),
+			listing.ByTime("backed_up_at", "", func(c *catalog.Client) fsm.Time { return by[c.ID].BackedUpAt }),
+			listing.ByTime("newest_backup_at", "", func(c *catalog.Client) fsm.Time { return by[c.ID].newestBackupAt(in) }),
 		},
 	}
 }

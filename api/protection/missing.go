@@ -1,9 +1,9 @@
 package protection
 
-import "bcm/fsm"
+import "bcm/fsm/grid"
 
 // Missing reports whether a node should be running but isn't. A node that was shut down is not
 // missing until the leader marks it as offline, which leaves time for a reboot.
-func Missing(n *fsm.Node) bool {
-	return n.Status == fsm.Offline && n.Mode != fsm.Maintenance
+func Missing(n *grid.Node) bool {
+	return n.Status == grid.Offline && n.Mode != grid.Maintenance
 }

@@ -10,6 +10,7 @@ import (
 	"bcm/api/copies"
 	"bcm/api/stats"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 // Status says how well a client or a task is protected.
@@ -38,7 +39,7 @@ func (s Status) Fine() bool { return s == Protected || s == New }
 
 // Client is the protection of a client.
 type Client struct {
-	Client *fsm.Client
+	Client *catalog.Client
 	Status Status
 	Reason string // a sentence; "" if there is nothing to do
 	// BackedUpAt is the end of the newest good backup. With several tasks, the one that is furthest
@@ -52,10 +53,10 @@ type Client struct {
 
 // Task is the protection that a task gives.
 type Task struct {
-	Task   *fsm.Task
+	Task   *catalog.Task
 	Status Status
 	Reason string
-	Newest *fsm.Backup // newest backup that can be restored; nil if there is none
+	Newest *catalog.Backup // newest backup that can be restored; nil if there is none
 	// TooOldAt is the time at which the newest backup becomes too old, or the first one overdue.
 	// It is 0 if neither the task nor its schedule sets a limit.
 	TooOldAt fsm.Time
@@ -104,7 +105,7 @@ func Of(in Input) []Client {
 	return all
 }
 
-func (j *judge) client(c *fsm.Client) Client {
+func (j *judge) client(c *catalog.Client) Client {
 	out := Client{Client: c, Status: Protected, Wanted: c.WantedCopies()}
 	if r, ok := j.View.Repositories.Get(c.Repository); ok {
 		out.QuotaFull = copies.QuotaFull(j.View, r)
@@ -164,7 +165,7 @@ func (j *judge) withoutTask(c *Client, disabled string) {
 }
 
 // task judges an enabled task.
-func (j *judge) task(t *fsm.Task) Task {
+func (j *judge) task(t *catalog.Task) Task {
 	out := Task{Task: t, Status: Protected, Newest: j.newest(t)}
 	key := stats.Task{Client: t.Client, ID: t.ID}
 	out.ProvedAt = j.Last.Proved[key]
@@ -195,7 +196,7 @@ func (j *judge) task(t *fsm.Task) Task {
 }
 
 // newest returns the newest backup of a task that is neither lost nor damaged, or nil.
-func (j *judge) newest(t *fsm.Task) *fsm.Backup {
+func (j *judge) newest(t *catalog.Task) *catalog.Backup {
 	b := j.Last.Good[t.ID]
 	if b == nil || !j.damaged[b.ID] && !j.View.Lost(b) {
 		return b

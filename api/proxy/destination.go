@@ -7,11 +7,14 @@ import (
 
 	"bcm/api/problem"
 	"bcm/fsm"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
 )
 
 // destination is a SEP sesam server that requests can name.
 type destination struct {
-	node        *fsm.Node
+	node        *grid.Node
 	access      fsm.ServerAccess
 	host        string            // with its port
 	passThrough bool              // the server's own clients may use the proxy
@@ -60,7 +63,7 @@ func (p *Proxy) destination(v *fsm.View, name string) (*destination, error) {
 	if !ok {
 		return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server that was added to the grid", n.Name)
 	}
-	to := &destination{node: n, access: v.ServerAccess(s), host: strings.TrimPrefix(s.Address, "https://"), passThrough: s.PassThrough,
+	to := &destination{node: n, access: dispatch.ServerAccess(v, s), host: strings.TrimPrefix(s.Address, "https://"), passThrough: s.PassThrough,
 		pseudonym: "bcm-" + string(v.Setting(fsm.ClusterID))}
 	if to.through, to.unavailable = p.reachable(v, n, s); to.unavailable == nil {
 		to.plain = p.Servers.Plain(to.access)
@@ -71,7 +74,7 @@ func (p *Proxy) destination(v *fsm.View, name string) (*destination, error) {
 
 // reachable returns an error if this manager can't connect to a server now. through is for
 // messages: " through node NAME" if only that node reaches the server.
-func (p *Proxy) reachable(v *fsm.View, n *fsm.Node, s *fsm.SesamServer) (through string, err error) {
+func (p *Proxy) reachable(v *fsm.View, n *grid.Node, s *sesamstate.SesamServer) (through string, err error) {
 	if p.Servers == nil {
 		return "", fsm.Errorf(fsm.Unavailable, "this manager does not forward requests to servers; ask another one")
 	}

@@ -15,6 +15,7 @@ import (
 
 	"bcm/api/ratelimit"
 	"bcm/fsm"
+	"bcm/fsm/command/sesamcmd"
 )
 
 // EntranceConfig is what a manager needs to open the entrances of servers.
@@ -196,7 +197,7 @@ func (l *listeners) report(ctx context.Context, v *fsm.View, closed map[int]stri
 	}
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
-	_, err := l.Cluster.Apply(ctx, "node:"+l.cfg.ID, &fsm.ReportEntrances{ID: l.cfg.ID, Closed: closed})
+	_, err := l.Cluster.Apply(ctx, "node:"+l.cfg.ID, &sesamcmd.ReportEntrances{ID: l.cfg.ID, Closed: closed})
 	if err != nil {
 		l.log.Debug("closed ports not reported", "ports", closed, "error", err)
 	}

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/sesamcmd"
 )
 
 // ports are the ports of a manager. Each number stands for a free port of this machine.
@@ -164,7 +166,7 @@ func TestEntrancesFollowTheState(t *testing.T) {
 		_, err := in.ReadString('\n')
 		return err
 	}
-	w.update(t, &fsm.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 1, To: 11000}, {Listen: 2, To: 11001}}})
+	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 1, To: 11000}, {Listen: 2, To: 11001}}})
 	one, oneConn := dial(1)
 	two, twoConn := dial(2)
 	if err := says(one, oneConn); err != nil {
@@ -173,7 +175,7 @@ func TestEntrancesFollowTheState(t *testing.T) {
 	if err := says(two, twoConn); err != nil {
 		t.Fatal(err)
 	}
-	w.update(t, &fsm.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2, To: 11001}, {Listen: 3}}})
+	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2, To: 11001}, {Listen: 3}}})
 	three, threeConn := dial(3)
 	if err := says(three, threeConn); err != nil {
 		t.Fatal(err)
@@ -184,20 +186,20 @@ func TestEntrancesFollowTheState(t *testing.T) {
 	if err := says(two, twoConn); err != nil {
 		t.Errorf("a connection of another port: %v", err)
 	}
-	w.update(t, &fsm.UpdateServer{PassThrough: new(false)})
+	w.update(t, &sesamcmd.UpdateServer{PassThrough: new(false)})
 	if _, err := two.ReadByte(); err == nil {
 		t.Error("the connection stays open without passthrough")
 	}
 	p.becomes(t, "all are closed", func() bool { return p.at(2)+p.at(3) == "" })
-	w.update(t, &fsm.UpdateServer{PassThrough: new(true)})
+	w.update(t, &sesamcmd.UpdateServer{PassThrough: new(true)})
 	p.becomes(t, "all are open again", func() bool { return p.at(2) != "" && p.at(3) != "" })
-	w.Must(t, "user:admin", &fsm.RemoveNode{ID: "v1"})
+	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "v1"})
 	p.becomes(t, "a server that is gone has none", func() bool { return p.at(2)+p.at(3) == "" })
 }
 
 func TestPortsThatAreTaken(t *testing.T) {
 	w, _ := newWorld(t, nil)
-	w.update(t, &fsm.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}}})
+	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}}})
 	p, _ := w.open(t, 18401)
 	p.becomes(t, "the other port is open", func() bool { return p.at(21000) != "" })
 	reported := func() string {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/command/sesamcmd"
 )
 
 func TestPassThroughAtFollower(t *testing.T) {
@@ -72,9 +73,9 @@ func TestPassThroughAtLaggingFollower(t *testing.T) {
 	w.leader = "leader:7443"
 
 	off, on := false, true
-	w.update(t, &fsm.UpdateServer{PassThrough: &off})
+	w.update(t, &sesamcmd.UpdateServer{PassThrough: &off})
 	closed := w.State.Now()
-	w.update(t, &fsm.UpdateServer{PassThrough: &on})
+	w.update(t, &sesamcmd.UpdateServer{PassThrough: &on})
 
 	for name, c := range map[string]struct {
 		cluster laggingCluster

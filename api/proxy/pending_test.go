@@ -6,7 +6,7 @@ import (
 	"net"
 	"testing"
 
-	"bcm/fsm"
+	"bcm/fsm/command/sesamcmd"
 )
 
 func TestPending(t *testing.T) {
@@ -36,7 +36,7 @@ func TestPending(t *testing.T) {
 
 func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
 	w, _ := newWorld(t, nil)
-	w.update(t, &fsm.UpdateServer{SNI: new("sesam-1")})
+	w.update(t, &sesamcmd.UpdateServer{SNI: new("sesam-1")})
 	w.proxy.pending.places = 1
 	silent, _ := w.proxy.pending.enter(t.Context(), "127.0.0.1")
 	p, shared := w.open(t)

@@ -10,6 +10,7 @@ import (
 
 	"bcm/api/problem"
 	"bcm/fsm"
+	"bcm/fsm/sesamstate"
 )
 
 // Request is one HTTP request on its way to a server.
@@ -26,8 +27,8 @@ type Request struct {
 	user   User   // nil for the server's own clients
 
 	*destination
-	account *fsm.GroupAccount // under which a user acts on the server
-	status  int               // of the answer
+	account *sesamstate.GroupAccount // under which a user acts on the server
+	status  int                      // of the answer
 	body    *streamBody
 }
 

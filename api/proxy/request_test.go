@@ -11,7 +11,9 @@ import (
 
 	"bcm/api/problem"
 	"bcm/cluster/pki"
-	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
 )
 
 func TestPassThroughChangesNothing(t *testing.T) {
@@ -54,7 +56,7 @@ func TestPassThroughChangesNothing(t *testing.T) {
 
 func TestPassThroughIsOffByDefault(t *testing.T) {
 	w, _ := newWorld(t, func(http.ResponseWriter, *http.Request) { t.Error("the server was asked") })
-	w.update(t, &fsm.UpdateServer{PassThrough: new(false)})
+	w.update(t, &sesamcmd.UpdateServer{PassThrough: new(false)})
 	texts := make(map[string]bool)
 	for _, node := range []string{"sesam-1", "sesam-9", "manager-1"} {
 		p := refusal(t, w.ask(t, "GET", "/sesam/"+node+"/sep/api/", ""))
@@ -89,14 +91,14 @@ func TestDestinationsFollowTheState(t *testing.T) {
 	other := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = "the new one" }))
 	defer other.Close()
 	for _, c := range []struct {
-		change fsm.UpdateServer
+		change sesamcmd.UpdateServer
 		status int
 		asked  string
 	}{
-		{fsm.UpdateServer{}, 200, "the old one"},
-		{fsm.UpdateServer{PassThrough: new(false)}, 404, ""},
-		{fsm.UpdateServer{PassThrough: new(true), Address: &other.URL}, 200, "the new one"},
-		{fsm.UpdateServer{Address: &server.URL}, 200, "the old one"},
+		{sesamcmd.UpdateServer{}, 200, "the old one"},
+		{sesamcmd.UpdateServer{PassThrough: new(false)}, 404, ""},
+		{sesamcmd.UpdateServer{PassThrough: new(true), Address: &other.URL}, 200, "the new one"},
+		{sesamcmd.UpdateServer{Address: &server.URL}, 200, "the old one"},
 	} {
 		w.update(t, &c.change)
 		for range 2 {
@@ -158,15 +160,15 @@ func TestFailuresOfTheServer(t *testing.T) {
 func TestServersBehindANode(t *testing.T) {
 	asked := 0
 	w, server := newWorld(t, func(http.ResponseWriter, *http.Request) { asked++ })
-	w.Admit(t, "n7", "near-1", fsm.RoleSesam)
-	w.update(t, &fsm.UpdateServer{Via: new("near-1")})
-	w.Must(t, "plan:members", &fsm.MarkNode{ID: "n7", From: fsm.Online, To: fsm.Offline})
+	w.Admit(t, "n7", "near-1", grid.RoleSesam)
+	w.update(t, &sesamcmd.UpdateServer{Via: new("near-1")})
+	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n7", From: grid.Online, To: grid.Offline})
 	for _, path := range paths {
 		if p := refusal(t, w.ask(t, "GET", path+"/", "")); p.Status != 502 || !strings.Contains(p.Detail, "server sesam-1 can only be reached through node near-1, which is offline") {
 			t.Errorf("%s while the node is offline: %+v", path, p)
 		}
 	}
-	w.Must(t, "plan:members", &fsm.MarkNode{ID: "n7", From: fsm.Offline, To: fsm.Online})
+	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n7", From: grid.Offline, To: grid.Online})
 	if rec := w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/", ""); rec.Code != 200 || asked != 1 || len(w.servers.Accounts) != 1 || w.servers.Accounts[0].Via != "n7" {
 		t.Errorf("%d, asked %d times, by %+v", rec.Code, asked, w.servers.Accounts)
 	}

@@ -10,10 +10,11 @@ import (
 	"strings"
 	"time"
 
-	lru "github.com/hashicorp/golang-lru/v2"
+	"github.com/hashicorp/golang-lru/v2"
 
 	"bcm/fsm"
 	"bcm/fsm/placement"
+	"bcm/fsm/sesamstate"
 )
 
 // A SEP sesam client can be configured with the cluster's address instead of a server's. Its
@@ -75,7 +76,7 @@ func (s *sessions) remember(client, id, server string) {
 // responsible returns the server for a client's request: the one that opened its session, or
 // else the one that is responsible for the client. Only servers with passthrough count, since
 // the client is not authenticated yet and must not learn about others.
-func (q *Request) responsible() (*fsm.SesamServer, error) {
+func (q *Request) responsible() (*sesamstate.SesamServer, error) {
 	client := q.name
 	if id := q.sessions.server(client, q.r.Header.Get(sessionHeader)); id != "" {
 		if s, ok := q.view.Servers.Get(id); ok && s.PassThrough {

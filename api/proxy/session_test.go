@@ -9,6 +9,10 @@ import (
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
 )
 
 // sesam plays a server with sessions of its own.
@@ -41,15 +45,15 @@ func newPair(t *testing.T, clients [2][]string) *world {
 	t.Helper()
 	w, _ := newWorld(t, sesam("sesam-1"))
 	w.AddSesam(t, w.key, "v2", "sesam-2", sesam("sesam-2"))
-	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
+	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
 	for i, names := range clients {
 		id := fmt.Sprint("v", i+1)
 		var all []fsm.Observed
 		for _, name := range names {
 			all = append(all, fsm.Observed{Name: name})
 		}
-		w.Must(t, "plan:sync", &fsm.CarryServer{ID: id, To: "n1"})
-		w.Must(t, "node:n1", &fsm.ObserveObjects{Server: id, Kind: fsm.ServerClient, Whole: true, Objects: all})
+		w.Must(t, "plan:sync", &sesamcmd.CarryServer{ID: id, To: "n1"})
+		w.Must(t, "node:n1", &sesamcmd.ObserveObjects{Server: id, Kind: fsm.ServerClient, Whole: true, Objects: all})
 	}
 	return w
 }
@@ -86,8 +90,8 @@ func TestClientsReachTheResponsibleServer(t *testing.T) {
 
 	// Sessions stay at the server that opened them. New ones are opened at the new server.
 	old := w.login(t, "c1", "ada")
-	w.Must(t, "user:admin", &fsm.CreateClient{ID: "cl1", Name: "c1", Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")}},
-		&fsm.AssignServer{Client: "cl1", Server: "sesam-2"})
+	w.Must(t, "user:admin", &catalogcmd.CreateClient{ID: "cl1", Name: "c1", Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}},
+		&catalogcmd.AssignServer{Client: "cl1", Server: "sesam-2"})
 	for session, want := range map[string]string{old: "200 ada of sesam-1", w.login(t, "c1", "bob"): "200 bob of sesam-2"} {
 		if got := answer("c1", session); got != want {
 			t.Errorf("%s: %s, not %s", session, got, want)
@@ -100,7 +104,7 @@ func TestClientsReachTheResponsibleServer(t *testing.T) {
 	if got := answer("c1", old); !strings.HasPrefix(got, "401") {
 		t.Errorf("a forgotten session: %s", got)
 	}
-	w.Must(t, "user:admin", &fsm.UpdateServer{ID: "v2", PassThrough: new(false)})
+	w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v2", PassThrough: new(false)})
 	if got := answer("c1", "x"); !strings.HasPrefix(got, "404") {
 		t.Errorf("a server without passthrough: %s", got)
 	}

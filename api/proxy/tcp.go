@@ -14,6 +14,7 @@ import (
 
 	"bcm/api/ratelimit"
 	"bcm/fsm"
+	"bcm/fsm/dispatch"
 )
 
 // connectionIdle is how long a TCP connection may be silent in both directions. The system's
@@ -45,7 +46,7 @@ func (l *listeners) relay(ctx context.Context, o opening, client net.Conn) {
 		return
 	}
 	defer leave()
-	server, err := l.dial(ctx, v.ServerAccess(s), o.to)
+	server, err := l.dial(ctx, dispatch.ServerAccess(v, s), o.to)
 	if err != nil {
 		l.log.Debug("connection to server failed", "server", n.Name, "error", err)
 		l.metrics.connection(o.kind, n.Name, resultUnreachable)

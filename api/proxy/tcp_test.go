@@ -18,6 +18,7 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/fsm"
+	"bcm/fsm/command/sesamcmd"
 )
 
 // A client of a port or of a name does its TLS handshake with the server itself.
@@ -33,7 +34,7 @@ func TestBytesAreRelayedUnchanged(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	w.update(t, &fsm.UpdateServer{SNI: new("sesam-1.example.org"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
+	w.update(t, &sesamcmd.UpdateServer{SNI: new("sesam-1.example.org"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
 	p, shared := w.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(18401) != "" })
 	for kind, at := range map[string]string{KindPort: p.at(18401), KindSNI: shared} {
@@ -90,7 +91,7 @@ func TestNewNamesWorkAtOnce(t *testing.T) {
 	_, shared := w.open(t)
 	for i := range 2 * updatesPerSecond {
 		name := fmt.Sprintf("name-%d.example.org", i)
-		w.update(t, &fsm.UpdateServer{SNI: &name})
+		w.update(t, &sesamcmd.UpdateServer{SNI: &name})
 		conn, err := tls.Dial("tcp", shared, &tls.Config{InsecureSkipVerify: true, ServerName: name}) //nolint:noctx,gosec // a test's
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
@@ -104,7 +105,7 @@ func TestPortsRelayPlainHTTP(t *testing.T) {
 	defer plain.Close()
 	w, server := newWorld(t, nil)
 	w.servers.Moved = map[string]string{strings.TrimPrefix(server.URL, "https://"): plain.Listener.Addr().String()}
-	w.update(t, &fsm.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}}})
+	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}}})
 	p, _ := w.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(18401) != "" })
 	req, err := http.NewRequestWithContext(t.Context(), "GET", "http://"+p.at(18401)+"/", nil)
@@ -143,7 +144,7 @@ func TestDataPorts(t *testing.T) {
 	}()
 	w, _ := newWorld(t, nil)
 	w.servers.Moved = map[string]string{"127.0.0.1:11000": data.Addr().String()}
-	w.update(t, &fsm.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 21000, To: 11000}}})
+	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 21000, To: 11000}}})
 	p, _ := w.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(21000) != "" })
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", p.at(21000))
@@ -164,7 +165,7 @@ func TestDataPorts(t *testing.T) {
 
 func TestRefusedConnectionsAreClosed(t *testing.T) {
 	w, server := newWorld(t, nil)
-	w.update(t, &fsm.UpdateServer{SNI: new("sesam-1"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
+	w.update(t, &sesamcmd.UpdateServer{SNI: new("sesam-1"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
 	p, shared := w.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(18401) != "" })
 	refused := func(at, says string) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/sesamsync"
 )
 
 // recheckInterval is how often the right to an upgraded connection is checked. Watching the
@@ -56,7 +57,7 @@ func (q *Request) Check(v *fsm.View) error {
 	if err != nil {
 		return err
 	}
-	now, err := v.AccountOf(s, access)
+	now, err := sesamsync.AccountOf(v.Tables, s, access)
 	if err != nil {
 		return err
 	}

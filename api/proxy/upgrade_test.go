@@ -6,7 +6,8 @@ import (
 	"testing"
 
 	"bcm/api/apitest"
-	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/sesamcmd"
 )
 
 func TestUpgradedConnections(t *testing.T) {
@@ -20,7 +21,7 @@ func TestUpgradedConnections(t *testing.T) {
 		s.Works(t, "one")
 		s.Works(t, "two")
 	}
-	w.update(t, &fsm.UpdateServer{PassThrough: new(false)})
+	w.update(t, &sesamcmd.UpdateServer{PassThrough: new(false)})
 	ofClient.Ends(t, "passthrough is turned off")
 	ofUser.Works(t, "a user doesn't need passthrough")
 	close(w.closed)
@@ -29,10 +30,10 @@ func TestUpgradedConnections(t *testing.T) {
 
 func TestConnectionsByNameEndWithTheServer(t *testing.T) {
 	w, _ := newWorld(t, apitest.Echo)
-	w.update(t, &fsm.UpdateServer{SNI: new("sesam-1.example.org")})
+	w.update(t, &sesamcmd.UpdateServer{SNI: new("sesam-1.example.org")})
 	_, shared := w.open(t)
 	s := apitest.OpenSocket(t, shared, &tls.Config{InsecureSkipVerify: true, ServerName: "sesam-1.example.org"}, "/ws", "") //nolint:gosec // a test's own server
 	s.Works(t, "at first")
-	w.Must(t, "user:admin", &fsm.RemoveNode{ID: "v1"})
+	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "v1"})
 	s.Ends(t, "the server is removed")
 }

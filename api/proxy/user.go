@@ -6,6 +6,9 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/sesamsync"
 )
 
 // User is the user of the cluster who sent a request.
@@ -13,10 +16,10 @@ type User interface {
 	// Name is the user's name.
 	Name() string
 	// Access is what the user may do.
-	Access() fsm.Access
+	Access() access.Access
 	// Recheck returns what the user may do in a newer state. It returns an error if the
 	// user would not be let in with the same credentials any more.
-	Recheck(v *fsm.View) (fsm.Access, error)
+	Recheck(v *fsm.View) (access.Access, error)
 }
 
 // Prepare finds the server and the account for a request of a user. route is the pattern
@@ -33,7 +36,7 @@ func (p *Proxy) Prepare(w http.ResponseWriter, r *http.Request, route, from stri
 	if !ok {
 		return nil, fsm.Errorf(fsm.NotFound, "server %s is gone", q.node.Name)
 	}
-	account, err := v.AccountOf(s, user.Access())
+	account, err := sesamsync.AccountOf(v.Tables, s, user.Access())
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +46,7 @@ func (p *Proxy) Prepare(w http.ResponseWriter, r *http.Request, route, from stri
 
 // Event returns the command that records the request in the audit trail.
 func (q *Request) Event() fsm.Command {
-	return &fsm.CallServer{ID: q.node.ID, Method: q.r.Method, Path: q.path}
+	return &clustercmd.CallServer{ID: q.node.ID, Method: q.r.Method, Path: q.path}
 }
 
 // Send sends a prepared request to the server and answers the client.

@@ -8,6 +8,8 @@ import (
 
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
 )
 
 // Way is a route by which the clients of a SEP sesam server reach it through the cluster.
@@ -19,18 +21,18 @@ type Way struct {
 }
 
 // Ways returns the routes to a server. There are none if pass-through is off.
-func Ways(v *fsm.View, s *fsm.SesamServer) []Way {
+func Ways(v *fsm.View, s *sesamstate.SesamServer) []Way {
 	ways := []Way{}
 	if !s.PassThrough {
 		return ways
 	}
-	var managers []*fsm.Node
-	for m := range v.Nodes.By("role", fsm.RoleManager) {
-		if m.Status != fsm.Left {
+	var managers []*grid.Node
+	for m := range v.Nodes.By("role", grid.RoleManager) {
+		if m.Status != grid.Left {
 			managers = append(managers, m)
 		}
 	}
-	add := func(way string, listen int, at func(m *fsm.Node) (address, closed string)) {
+	add := func(way string, listen int, at func(m *grid.Node) (address, closed string)) {
 		w := Way{Way: way, Listen: listen, At: []string{}, Closed: map[string]string{}}
 		for _, m := range managers {
 			address, closed := at(m)
@@ -42,11 +44,11 @@ func Ways(v *fsm.View, s *fsm.SesamServer) []Way {
 		}
 		ways = append(ways, w)
 	}
-	add(KindPassThrough, 0, func(m *fsm.Node) (string, string) {
+	add(KindPassThrough, 0, func(m *grid.Node) (string, string) {
 		return "https://" + m.Addresses.API + Root + url.PathEscape(naming.Node(v, s.ID)), ""
 	})
 	if s.SNI != "" {
-		add(KindSNI, 0, func(m *fsm.Node) (string, string) {
+		add(KindSNI, 0, func(m *grid.Node) (string, string) {
 			_, port, err := net.SplitHostPort(m.Addresses.Sesam)
 			if err != nil {
 				return "", "the manager does not listen for server names; set listen.sesam in its configuration"
@@ -59,7 +61,7 @@ func Ways(v *fsm.View, s *fsm.SesamServer) []Way {
 		if way == KindPort {
 			scheme = "https://"
 		}
-		add(way, e.Listen, func(m *fsm.Node) (string, string) {
+		add(way, e.Listen, func(m *grid.Node) (string, string) {
 			host, _, err := net.SplitHostPort(m.Addresses.API)
 			if err != nil {
 				host = m.Name

@@ -15,6 +15,8 @@ import (
 	"bcm/api/problem"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/sesamcmd"
 )
 
 // world is a proxy in front of the server sesam-1, with the id v1.
@@ -53,16 +55,16 @@ func (w *world) redirect(rw http.ResponseWriter, r *http.Request) (bool, error) 
 // user is a user whom the manager lets in by name alone.
 type user struct {
 	name   string
-	access fsm.Access
+	access access.Access
 }
 
-func (u user) Name() string       { return u.name }
-func (u user) Access() fsm.Access { return u.access }
+func (u user) Name() string          { return u.name }
+func (u user) Access() access.Access { return u.access }
 
-func (u user) Recheck(v *fsm.View) (fsm.Access, error) {
+func (u user) Recheck(v *fsm.View) (access.Access, error) {
 	known, ok := v.Users.Find(u.name)
 	if !ok {
-		return fsm.Access{}, fsm.Errorf(fsm.Unauthorized, "no user %s", u.name)
+		return access.Access{}, fsm.Errorf(fsm.Unauthorized, "no user %s", u.name)
 	}
 	return v.Access(known), nil
 }
@@ -129,7 +131,7 @@ func (w *world) counted(t testing.TB, lines ...string) {
 }
 
 // update changes the server.
-func (w *world) update(t testing.TB, change *fsm.UpdateServer) {
+func (w *world) update(t testing.TB, change *sesamcmd.UpdateServer) {
 	t.Helper()
 	change.ID = "v1"
 	w.Must(t, "user:admin", change)

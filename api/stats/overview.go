@@ -11,6 +11,8 @@ import (
 	"bcm/api/foreign"
 	"bcm/api/listing"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
 	"bcm/fsm/table"
 )
 
@@ -136,8 +138,8 @@ func Of(in Input) GridStats {
 }
 
 // nodes returns the nodes that the user may see.
-func (in Input) nodes() iter.Seq[*fsm.Node] {
-	return func(yield func(*fsm.Node) bool) {
+func (in Input) nodes() iter.Seq[*grid.Node] {
+	return func(yield func(*grid.Node) bool) {
 		for n := range in.View.Nodes.All() {
 			if in.Sees != nil && !in.Sees(n) {
 				continue
@@ -169,7 +171,7 @@ func count[T any](in Input, table fsm.Table[T], servers func(*fsm.View) iter.Seq
 
 // tally counts the backups that the user may see by status. Without access lists, it reads the
 // counts of the cluster's own backups from the index.
-func (in Input) tally(servers []*fsm.Backup, sees func(*fsm.Backup) bool) map[string]int {
+func (in Input) tally(servers []*catalog.Backup, sees func(*catalog.Backup) bool) map[string]int {
 	byStatus := make(map[string]int)
 	all := slices.Values(servers)
 	if in.Sees != nil {
@@ -191,13 +193,13 @@ func (in Input) tally(servers []*fsm.Backup, sees func(*fsm.Backup) bool) map[st
 
 // seesBackups returns a function that reports whether the user may see a backup. It caches
 // decisions, which makes it fast for many backups.
-func (in Input) seesBackups() func(*fsm.Backup) bool {
+func (in Input) seesBackups() func(*catalog.Backup) bool {
 	if in.Sees == nil {
-		return func(*fsm.Backup) bool { return true }
+		return func(*catalog.Backup) bool { return true }
 	}
 	type behind struct{ client, task, repository, server string }
 	known := make(map[behind]bool)
-	return func(b *fsm.Backup) bool {
+	return func(b *catalog.Backup) bool {
 		k := behind{b.Client, b.Task, b.Repository, foreign.MadeOn(b)}
 		sees, ok := known[k]
 		if !ok {
@@ -209,12 +211,12 @@ func (in Input) seesBackups() func(*fsm.Backup) bool {
 }
 
 // cells counts nodes by site, role and status, and sorts them in that order.
-func cells(nodes iter.Seq[*fsm.Node]) []NodeCell {
+func cells(nodes iter.Seq[*grid.Node]) []NodeCell {
 	counts := make(map[NodeCell]int)
 	for n := range nodes {
 		status := string(n.Status)
-		if n.Status == fsm.Online && n.Mode == fsm.Draining {
-			status = string(fsm.Draining)
+		if n.Status == grid.Online && n.Mode == grid.Draining {
+			status = string(grid.Draining)
 		}
 		for _, role := range n.Roles {
 			counts[NodeCell{Site: n.Site, Role: role, Status: status}]++
@@ -252,7 +254,7 @@ func storageBySite(v *fsm.View) []SiteStorage {
 // timeline counts the backups that ended in the last 24 hours, per span and in total. Deleted
 // backups are included. Spans start at full and half hours, and the last one is still in
 // progress. Backups that a SEP sesam server started itself count by their start time.
-func timeline(v *fsm.View, servers []*fsm.Backup, now time.Time, sees func(*fsm.Backup) bool) ([]SpanStats, DayStats) {
+func timeline(v *fsm.View, servers []*catalog.Backup, now time.Time, sees func(*catalog.Backup) bool) ([]SpanStats, DayStats) {
 	var day DayStats
 	begin := now.Add(-24 * time.Hour)
 	first := begin.UTC().Truncate(SpanLength)
@@ -260,7 +262,7 @@ func timeline(v *fsm.View, servers []*fsm.Backup, now time.Time, sees func(*fsm.
 	for i := range spans {
 		spans[i].From = first.Add(time.Duration(i) * SpanLength)
 	}
-	add := func(b *fsm.Backup, at fsm.Time) {
+	add := func(b *catalog.Backup, at fsm.Time) {
 		if at < fsm.At(begin) || !sees(b) {
 			return
 		}

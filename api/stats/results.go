@@ -10,13 +10,14 @@ import (
 	"bcm/api/backend"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 // Results remembers the last results of each task. It remembers how far it has read, so that it
 // reads each of a million old backups only once. It is safe for concurrent use.
 type Results struct {
 	cluster backend.Cluster
-	ended   func(v *fsm.View, b *fsm.Backup)
+	ended   func(v *fsm.View, b *catalog.Backup)
 
 	mu      sync.Mutex
 	last    Last
@@ -29,12 +30,12 @@ type Results struct {
 // Last has the last results of tasks in a state.
 type Last struct {
 	View      *fsm.View
-	Backups   map[string]*fsm.Backup // last finished backup that is not deleted, by task id
-	Succeeded map[Task]fsm.Time      // end of the last successful backup
-	Drills    map[Task]*fsm.Job      // last finished restore drill
-	Proved    map[Task]fsm.Time      // end of the last restore drill that succeeded
-	Good      map[string]*fsm.Backup // newest backup that can be restored, by task id
-	Verified  map[string]*fsm.Job    // last full verification that has ended, by repository id
+	Backups   map[string]*catalog.Backup // last finished backup that is not deleted, by task id
+	Succeeded map[Task]fsm.Time          // end of the last successful backup
+	Drills    map[Task]*catalog.Job      // last finished restore drill
+	Proved    map[Task]fsm.Time          // end of the last restore drill that succeeded
+	Good      map[string]*catalog.Backup // newest backup that can be restored, by task id
+	Verified  map[string]*catalog.Job    // last full verification that has ended, by repository id
 }
 
 // Task identifies a task of a client.
@@ -42,13 +43,13 @@ type Task struct{ Client, ID string }
 
 // NewResults returns results that call ended for each backup that ends after the first call of
 // [Results.Read].
-func NewResults(cluster backend.Cluster, ended func(v *fsm.View, b *fsm.Backup)) *Results {
+func NewResults(cluster backend.Cluster, ended func(v *fsm.View, b *catalog.Backup)) *Results {
 	return &Results{cluster: cluster, ended: ended, last: noResults()}
 }
 
 func noResults() Last {
-	return Last{Backups: make(map[string]*fsm.Backup), Succeeded: make(map[Task]fsm.Time),
-		Drills: make(map[Task]*fsm.Job), Proved: make(map[Task]fsm.Time), Good: make(map[string]*fsm.Backup), Verified: make(map[string]*fsm.Job)}
+	return Last{Backups: make(map[string]*catalog.Backup), Succeeded: make(map[Task]fsm.Time),
+		Drills: make(map[Task]*catalog.Job), Proved: make(map[Task]fsm.Time), Good: make(map[string]*catalog.Backup), Verified: make(map[string]*catalog.Job)}
 }
 
 // Read returns the last results in the newest state that this manager has.
@@ -86,21 +87,21 @@ func (l *Last) forget(v *fsm.View) {
 		return !client || !task
 	}
 	maps.DeleteFunc(l.Succeeded, func(k Task, _ fsm.Time) bool { return gone(k) })
-	maps.DeleteFunc(l.Drills, func(k Task, _ *fsm.Job) bool { return gone(k) })
+	maps.DeleteFunc(l.Drills, func(k Task, _ *catalog.Job) bool { return gone(k) })
 	maps.DeleteFunc(l.Proved, func(k Task, _ fsm.Time) bool { return gone(k) })
-	unknown := func(task string, _ *fsm.Backup) bool {
+	unknown := func(task string, _ *catalog.Backup) bool {
 		_, ok := v.Tasks.Get(task)
 		return !ok
 	}
 	maps.DeleteFunc(l.Backups, unknown)
 	maps.DeleteFunc(l.Good, unknown)
-	maps.DeleteFunc(l.Verified, func(_ string, j *fsm.Job) bool {
+	maps.DeleteFunc(l.Verified, func(_ string, j *catalog.Job) bool {
 		_, ok := v.Jobs.Get(j.ID)
 		return !ok
 	})
 }
 
-func (r *Results) see(v *fsm.View, b *fsm.Backup) {
+func (r *Results) see(v *fsm.View, b *catalog.Backup) {
 	result := b.Result()
 	good := result == fsm.Succeeded || result == fsm.Warning || result == fsm.Deleted && b.Stats.Files > 0
 	if k := (Task{b.Client, b.Task}); good && b.Task != "" && b.FinishedAt > r.last.Succeeded[k] {
@@ -115,7 +116,7 @@ func (r *Results) see(v *fsm.View, b *fsm.Backup) {
 }
 
 // latest remembers the newest finished backup of a task that is not deleted.
-func (r *Results) latest(b *fsm.Backup) {
+func (r *Results) latest(b *catalog.Backup) {
 	old := r.last.Backups[b.Task]
 	switch {
 	case b.Task == "" || !b.Status.Ended():
@@ -129,7 +130,7 @@ func (r *Results) latest(b *fsm.Backup) {
 }
 
 // newestGood remembers the newest backup of a task that can be restored.
-func (r *Results) newestGood(v *fsm.View, b *fsm.Backup) {
+func (r *Results) newestGood(v *fsm.View, b *catalog.Backup) {
 	old := r.last.Good[b.Task]
 	good := b.Snapshot != "" && (b.Status == fsm.Succeeded || b.Status == fsm.Warning)
 	switch {
@@ -144,9 +145,9 @@ func (r *Results) newestGood(v *fsm.View, b *fsm.Backup) {
 	}
 }
 
-func (r *Results) seeDrill(v *fsm.View, j *fsm.Job) {
+func (r *Results) seeDrill(v *fsm.View, j *catalog.Job) {
 	b, ok := v.Backups.Get(j.Backup)
-	if j.Kind != fsm.DrillJob || !j.Status.Ended() || j.Status == fsm.Cancelled || !ok || b.Task == "" {
+	if j.Kind != catalog.DrillJob || !j.Status.Ended() || j.Status == fsm.Cancelled || !ok || b.Task == "" {
 		return
 	}
 	k := Task{b.Client, b.Task}
@@ -159,8 +160,8 @@ func (r *Results) seeDrill(v *fsm.View, j *fsm.Job) {
 }
 
 // seeVerification remembers the last full verification of a repository.
-func (r *Results) seeVerification(j *fsm.Job) {
-	if j.Kind != fsm.VerifyJob || j.Backup != "" || j.Status != fsm.Succeeded && j.Status != fsm.Failed {
+func (r *Results) seeVerification(j *catalog.Job) {
+	if j.Kind != catalog.VerifyJob || j.Backup != "" || j.Status != fsm.Succeeded && j.Status != fsm.Failed {
 		return
 	}
 	if before := r.last.Verified[j.Repository]; before == nil || before.FinishedAt <= j.FinishedAt {
@@ -175,7 +176,7 @@ func Signed(v *fsm.View, r *fsm.Report) bool {
 }
 
 // Damaged returns the existing backups in which a verification has found damage.
-func Damaged(v *fsm.View, j *fsm.Job) (all []*fsm.Backup) {
+func Damaged(v *fsm.View, j *catalog.Job) (all []*catalog.Backup) {
 	if len(j.Hit) == 0 {
 		return nil
 	}
@@ -190,6 +191,6 @@ func Damaged(v *fsm.View, j *fsm.Job) (all []*fsm.Backup) {
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b *fsm.Backup) int { return strings.Compare(a.ID, b.ID) })
+	slices.SortFunc(all, func(a, b *catalog.Backup) int { return strings.Compare(a.ID, b.ID) })
 	return all
 }

@@ -1,10 +1,13 @@
 package stats
 
-import "bcm/fsm"
+import (
+	"bcm/fsm"
+	"bcm/fsm/grid"
+)
 
 // NodeStatuses returns all statuses of nodes, most severe first.
-func NodeStatuses() []fsm.NodeStatus {
-	return []fsm.NodeStatus{fsm.Offline, fsm.Degraded, fsm.Joining, fsm.Left, fsm.Online}
+func NodeStatuses() []grid.NodeStatus {
+	return []grid.NodeStatus{grid.Offline, grid.Degraded, grid.Joining, grid.Left, grid.Online}
 }
 
 // RunStatuses returns all statuses of backups and jobs, most severe first.

@@ -10,6 +10,8 @@ import (
 	"bcm/api/backend"
 	"bcm/api/naming"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/dispatch"
 	"bcm/fsm/placement"
 )
 
@@ -18,8 +20,8 @@ const maxPart = 256
 
 // Client is a client with its backups to search, newest first. There is at least one.
 type Client struct {
-	*fsm.Client
-	Backups []*fsm.Backup
+	*catalog.Client
+	Backups []*catalog.Backup
 }
 
 // Compare compares the place of the client in a search with that of another one, whose newest backup began
@@ -32,8 +34,8 @@ func (c Client) Compare(at fsm.Time, id string) int {
 type Search struct {
 	Files  backend.Files
 	View   *fsm.View
-	Open   func([]*fsm.Backup) ([]backend.Stored, error) // returns the access to the backups of a client
-	Within time.Duration                                 // how long a part takes
+	Open   func([]*catalog.Backup) ([]backend.Stored, error) // returns the access to the backups of a client
+	Within time.Duration                                     // how long a part takes
 
 	Found  []backend.ClientFile // newest backup first
 	Missed []backend.MissedClient
@@ -79,7 +81,7 @@ func (s *Search) offline(c Client) *backend.MissedClient {
 		return nil
 	}
 
-	storages := s.View.StoragesWithData(r)
+	storages := dispatch.StoragesWithData(s.View, r)
 	missed := &backend.MissedClient{Client: c.Name}
 	for _, id := range storages {
 		n, ok := s.View.Nodes.Get(id)
@@ -100,7 +102,7 @@ func (s *Search) offline(c Client) *backend.MissedClient {
 
 // add adds the result for one client.
 func (s *Search) add(c Client, r result, most int) {
-	by := make(map[string]*fsm.Backup, len(c.Backups))
+	by := make(map[string]*catalog.Backup, len(c.Backups))
 	for _, b := range c.Backups {
 		by[b.ID] = b
 	}

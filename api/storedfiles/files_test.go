@@ -14,6 +14,10 @@ import (
 	"bcm/api/storedfiles"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 // slow reads backups from storages that answer after a time.
@@ -65,12 +69,12 @@ func TestOfflineStorages(t *testing.T) {
 				if strings.Contains(name, "only one") {
 					s.Repository.Storages = s.Repository.Storages[:1]
 				}
-				cluster.Admit(t, "s1", "storage-1", fsm.RoleStorage)
-				cluster.Admit(t, "s2", "storage-2", fsm.RoleStorage)
-				cluster.Must(t, "user:admin", &fsm.CreateClient{ID: "c1", Name: "web-1", Repository: fsm.NewRepository{ID: "r1", Password: []byte("x")}},
-					&fsm.CreateBackup{ID: "b1", Client: "web-1", Source: &fsm.Source{Paths: []string{"/"}}})
+				cluster.Admit(t, "s1", "storage-1", grid.RoleStorage)
+				cluster.Admit(t, "s2", "storage-2", grid.RoleStorage)
+				cluster.Must(t, "user:admin", &catalogcmd.CreateClient{ID: "c1", Name: "web-1", Repository: catalog.NewRepository{ID: "r1", Password: []byte("x")}},
+					&catalogcmd.CreateBackup{ID: "b1", Client: "web-1", Source: &fsm.Source{Paths: []string{"/"}}})
 				mark := func(id string) {
-					cluster.Must(t, "plan:members", &fsm.MarkNode{ID: id, From: fsm.Online, To: fsm.Offline, LastSeen: fsm.At(cluster.Clock())})
+					cluster.Must(t, "plan:members", &gridcmd.MarkNode{ID: id, From: grid.Online, To: grid.Offline, LastSeen: fsm.At(cluster.Clock())})
 				}
 				for _, id := range c.offline {
 					mark(id)

@@ -16,6 +16,12 @@ import (
 	"bcm/cluster"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
 )
 
 // Cluster is a cluster under test. It belongs to one bubble.
@@ -111,27 +117,27 @@ func (c *Cluster) Add() *Member {
 func (c *Cluster) begin(m *Member) {
 	c.t.Helper()
 	ctx := context.Background()
-	first := fsm.InitCluster{
+	first := clustercmd.InitCluster{
 		Cluster: c.ID, CACertificate: c.ca.CertPEM(), CAKey: pki.Seal(c.key, "setting/ca.key", c.ca.KeyPEM()),
-		Admin:   fsm.CreateUser{ID: pki.NewID(), Name: "admin", Groups: []string{"Superusers"}, Password: "none"},
+		Admin:   accesscmd.CreateUser{ID: pki.NewID(), Name: "admin", Groups: []string{"Superusers"}, Password: "none"},
 		Manager: m.newNode(), Certificate: m.cert,
 	}
 	if err := m.Bootstrap(ctx, first); err != nil {
 		c.t.Fatalf("bootstrap: %v", err)
 	}
 	hash := sha256.Sum256(c.secret[:])
-	_, err := m.Apply(ctx, "system:test", &fsm.CreateToken{ID: joinTokenID, Kind: fsm.JoinToken, Hash: hash[:], Roles: []string{fsm.RoleManager, fsm.RoleBackupManager, fsm.RoleStorage, fsm.RoleSesam},
-		Uses: fsm.MaxJoinUses, TTL: fsm.MaxJoinTTL})
+	_, err := m.Apply(ctx, "system:test", &tokencmd.CreateToken{ID: joinTokenID, Kind: access.JoinToken, Hash: hash[:], Roles: []string{grid.RoleManager, grid.RoleBackupManager, grid.RoleStorage, grid.RoleSesam},
+		Uses: access.MaxJoinUses, TTL: access.MaxJoinTTL})
 	if err != nil {
 		c.t.Fatalf("join token: %v", err)
 	}
 }
 
 // admit adds a node to the grid.
-func (c *Cluster) admit(n fsm.NewNode, cert fsm.Certificate) {
+func (c *Cluster) admit(n grid.NewNode, cert grid.Certificate) {
 	c.t.Helper()
 	hash := sha256.Sum256(c.secret[:])
-	_, err := c.Any().Apply(context.Background(), "system:join", &fsm.JoinNode{Token: joinTokenID, Secret: hash[:], Key: cert.Key,
+	_, err := c.Any().Apply(context.Background(), "system:join", &gridcmd.JoinNode{Token: joinTokenID, Secret: hash[:], Key: cert.Key,
 		Node: n, Certificate: cert})
 	if err != nil {
 		c.t.Fatalf("admit %s: %v", n.Name, err)
@@ -144,7 +150,7 @@ func (c *Cluster) AddNode(name, role string) string {
 	c.t.Helper()
 	id := pki.NewID()
 	_, cert := c.certify(pki.Agent, id, role)
-	c.admit(fsm.NewNode{ID: id, Name: name, Roles: []string{role}, Version: "test", Understands: fsm.Version}, cert)
+	c.admit(grid.NewNode{ID: id, Name: name, Roles: []string{role}, Version: "test", Understands: fsm.Version}, cert)
 	return id
 }
 

@@ -14,6 +14,8 @@ import (
 	"bcm/cluster"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/grid"
 )
 
 // eachLog runs a test with each log format. The managers take snapshots early and keep few
@@ -102,7 +104,7 @@ func TestFullDiskDuringReplacement(t *testing.T) {
 			go func() {
 				ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 				defer cancel()
-				_, _ = old.Apply(ctx, "system:test", &fsm.PutSetting{Name: "lost", Value: []byte("x")})
+				_, _ = old.Apply(ctx, "system:test", &clustercmd.PutSetting{Name: "lost", Value: []byte("x")})
 			}()
 		}
 		time.Sleep(3 * time.Second)
@@ -239,25 +241,25 @@ func TestStatusOfFullManager(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			Run(t, 3, func(t *testing.T, c *Cluster) {
 				full := c.Follower()
-				at := func() (cluster.Member, *fsm.Node) {
+				at := func() (cluster.Member, *grid.Node) {
 					for _, m := range c.Leader().Status().Members {
 						if m.ID == full.ID {
 							n, _ := c.Leader().State.Now().Nodes.Get(m.ID)
 							return m, n
 						}
 					}
-					return cluster.Member{}, &fsm.Node{}
+					return cluster.Member{}, &grid.Node{}
 				}
 				tt.fill(full)
 				c.Await("the status contains the reason", func() bool {
 					m, n := at()
-					return strings.Contains(m.Full, tt.says) && !m.Healthy && n.Status == fsm.Degraded && strings.Contains(n.Reason, tt.says) &&
+					return strings.Contains(m.Full, tt.says) && !m.Healthy && n.Status == grid.Degraded && strings.Contains(n.Reason, tt.says) &&
 						c.Leader().Status().FailureTolerance == 0
 				})
 				tt.free(full)
 				c.Await("the status contains the warning", func() bool {
 					m, n := at()
-					return strings.Contains(m.Low, tt.warn) && m.Full == "" && m.Healthy && n.Status == fsm.Online
+					return strings.Contains(m.Low, tt.warn) && m.Full == "" && m.Healthy && n.Status == grid.Online
 				})
 				full.Free(1 << 40)
 				full.FreeFiles(1 << 20)

@@ -8,6 +8,8 @@ import (
 
 	"bcm/cluster"
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/machine"
 )
 
 // named returns the names of the managers for which ok returns true.
@@ -44,7 +46,7 @@ func TestDamagedLeaderHandsOver(t *testing.T) {
 // corrupt changes the state of a member without an entry in the log.
 func corrupt(t *testing.T, m *Member) {
 	t.Helper()
-	e, err := fsm.NewEntry(t.Context(), "system:fault", &fsm.PutSetting{Name: "flipped", Value: []byte{1}})
+	e, err := machine.NewEntry(t.Context(), "system:fault", &clustercmd.PutSetting{Name: "flipped", Value: []byte{1}})
 	if err != nil {
 		t.Fatal(err)
 	}

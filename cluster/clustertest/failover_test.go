@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // writeDelay returns how long it takes until a member accepts a write.
@@ -146,7 +147,7 @@ func TestLossyGossipRaisesNoAlarm(t *testing.T) {
 		c.Net.Lose(0.2)
 		time.Sleep(30 * time.Second)
 		for n := range c.Any().State.Now().Nodes.All() {
-			if n.Status != fsm.Online {
+			if n.Status != grid.Online {
 				t.Errorf("%s is %s", n.Name, n.Status)
 			}
 		}

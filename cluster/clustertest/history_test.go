@@ -13,6 +13,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
 )
 
 // history records the operations of clients for the linearizability checker. It counts events
@@ -97,7 +98,7 @@ func (h *history) once(c *Cluster, m *Member, id int, in operation, f fsm.Freshn
 	defer cancel()
 	call := h.clock.Add(1)
 	if in.write {
-		_, err := node.Apply(ctx, "system:test", &fsm.PutSetting{Name: in.key, Value: []byte(in.value)})
+		_, err := node.Apply(ctx, "system:test", &clustercmd.PutSetting{Name: in.key, Value: []byte(in.value)})
 		if err == nil || fsm.CodeOf(err) == fsm.OutcomeUnknown {
 			h.add(id, in, "", call, err != nil)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // cutBetween cuts the links between two members.
@@ -138,7 +139,7 @@ func TestReadsWithOneVoterAway(t *testing.T) {
 func TestStalledDiskTakesNoNodeOffline(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		asked, leader := c.Follower(), c.Leader()
-		id := c.AddNode("n1", fsm.RoleBackupManager)
+		id := c.AddNode("n1", grid.RoleBackupManager)
 		ctx, stop := context.WithCancel(context.Background())
 		var busy sync.WaitGroup
 		defer busy.Wait()
@@ -149,7 +150,7 @@ func TestStalledDiskTakesNoNodeOffline(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 		})
-		c.Await("it is online", func() bool { return status(c, id) == fsm.Online })
+		c.Await("it is online", func() bool { return status(c, id) == grid.Online })
 		until := time.Now().Add(12 * time.Second)
 		leader.Fail(func(op string) error {
 			if left := time.Until(until); op == "write log" && left > 0 {
@@ -168,7 +169,7 @@ func TestStalledDiskTakesNoNodeOffline(t *testing.T) {
 		}
 		time.Sleep(20 * time.Second)
 		for e := range c.Any().State.Now().Events.All() {
-			if e.Action == "node.mark" && strings.Contains(e.Detail, string(fsm.Offline)) {
+			if e.Action == "node.mark" && strings.Contains(e.Detail, string(grid.Offline)) {
 				t.Errorf("%s: %s", e.Object.Name, e.Detail)
 			}
 		}

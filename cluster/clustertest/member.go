@@ -16,6 +16,8 @@ import (
 	"bcm/cluster/pki/pkitest"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // Ports of each member.
@@ -26,17 +28,17 @@ const (
 
 // Member is a manager of the cluster under test. It may be running or not.
 type Member struct {
-	*cluster.Node          // of the current or last run
-	State         *fsm.FSM // likewise
-	ID, Name      string   //
-	Host          string   // its IP address
+	*cluster.Node              // of the current or last run
+	State         *machine.FSM // likewise
+	ID, Name      string       //
+	Host          string       // its IP address
 
 	known []fsm.Peer // addresses of the managers at its last stop, if it remembers them
 
 	c       *Cluster
 	dir     string
 	holder  *pki.Holder
-	cert    fsm.Certificate
+	cert    grid.Certificate
 	leave   context.CancelFunc
 	stopped chan error // receives the result of the current run; buffered
 	up      bool
@@ -75,7 +77,7 @@ func (c *Cluster) newMember() *Member {
 		dir: filepath.Join(c.dir, fmt.Sprint(i))}
 	m.free.Store(1 << 40)
 	m.files.Store(1 << 20)
-	m.holder, m.cert = c.certify(pki.Manager, m.ID, fsm.RoleManager)
+	m.holder, m.cert = c.certify(pki.Manager, m.ID, grid.RoleManager)
 	if err := os.Mkdir(m.dir, 0o700); err != nil {
 		c.t.Fatal(err)
 	}
@@ -87,11 +89,11 @@ func (c *Cluster) newMember() *Member {
 }
 
 // certify returns the identity of a new node, and its certificate as stored in the state.
-func (c *Cluster) certify(kind pki.Kind, id, role string) (*pki.Holder, fsm.Certificate) {
+func (c *Cluster) certify(kind pki.Kind, id, role string) (*pki.Holder, grid.Certificate) {
 	c.t.Helper()
 	h := pkitest.Holder(c.t, c.ca, time.Now(), kind, id, role)
 	cert := h.Certificate()
-	return h, fsm.Certificate{Meta: fsm.Meta{ID: cert.SerialNumber.Text(16)}, Node: id, Roles: []string{role},
+	return h, grid.Certificate{Meta: fsm.Meta{ID: cert.SerialNumber.Text(16)}, Node: id, Roles: []string{role},
 		NotBefore: fsm.At(cert.NotBefore), NotAfter: fsm.At(cert.NotAfter), Key: pki.KeyDigest(cert.RawSubjectPublicKeyInfo)}
 }
 
@@ -132,7 +134,7 @@ func (m *Member) Start() {
 // TryStart starts the member, and returns an error if it refuses to start.
 func (m *Member) TryStart() error {
 	log := hclog.New(&hclog.LoggerOptions{Name: m.Name, Level: m.c.LogLevel, Output: m.c.LogTo, TimeFormat: "15:04:05.000"})
-	state := fsm.New(log)
+	state := machine.New(log)
 	node, err := cluster.Open(m.config(), state, func() map[string]cluster.Plan { return m.c.Plans }, log)
 	if err != nil {
 		return err
@@ -197,8 +199,8 @@ func (m *Member) Restart() {
 // newNode returns what the member reports when it joins. Each member has another program
 // version: if the versions were the same, members that only support version 1 would not send
 // each other their index until the first report of the new program.
-func (m *Member) newNode() fsm.NewNode {
-	return fsm.NewNode{ID: m.ID, Name: m.Name, Roles: []string{fsm.RoleManager}, Version: "test of " + m.Name, Understands: m.c.Understands,
-		Addresses: fsm.Addresses{Member: fmt.Sprintf("%s:%d", m.Host, memberPort), Gossip: fmt.Sprintf("%s:%d", m.Host, gossipPort),
+func (m *Member) newNode() grid.NewNode {
+	return grid.NewNode{ID: m.ID, Name: m.Name, Roles: []string{grid.RoleManager}, Version: "test of " + m.Name, Understands: m.c.Understands,
+		Addresses: grid.Addresses{Member: fmt.Sprintf("%s:%d", m.Host, memberPort), Gossip: fmt.Sprintf("%s:%d", m.Host, gossipPort),
 			API: m.Host + ":7443"}}
 }

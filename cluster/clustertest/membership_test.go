@@ -8,6 +8,9 @@ import (
 
 	"bcm/cluster"
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
 )
 
 // voters returns which members have a vote, according to the leader.
@@ -19,7 +22,7 @@ func voters(c *Cluster) map[string]bool {
 	return all
 }
 
-func status(c *Cluster, id string) fsm.NodeStatus {
+func status(c *Cluster, id string) grid.NodeStatus {
 	n, ok := c.Any().State.Now().Nodes.Get(id)
 	if !ok {
 		return "gone"
@@ -62,7 +65,7 @@ func TestReplaceManager(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 		dead.Kill()
-		c.Await("it is offline", func() bool { return status(c, dead.ID) == fsm.Offline })
+		c.Await("it is offline", func() bool { return status(c, dead.ID) == grid.Offline })
 		remove(t, c, dead)
 		c.Await("the non-voter gets a vote", func() bool {
 			v := voters(c)
@@ -77,7 +80,7 @@ func TestReplaceManager(t *testing.T) {
 
 func remove(t *testing.T, c *Cluster, m *Member) {
 	t.Helper()
-	_, err := c.Any().Apply(context.Background(), "user:admin", &fsm.RemoveNode{ID: m.ID, Force: true})
+	_, err := c.Any().Apply(context.Background(), "user:admin", &gridcmd.RemoveNode{ID: m.ID, Force: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +115,7 @@ func TestRemovalIsReportedAfterPartition(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		out, leader := c.Follower(), c.Leader()
 		c.Net.Cut(leader.Host, out.Host)
-		if _, err := leader.Apply(t.Context(), "user:admin", &fsm.RemoveNode{ID: out.ID, Force: true}); err != nil {
+		if _, err := leader.Apply(t.Context(), "user:admin", &gridcmd.RemoveNode{ID: out.ID, Force: true}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(1500 * time.Millisecond) // until all managers have closed their connections to it
@@ -173,7 +176,7 @@ func TestLeave(t *testing.T) {
 			t.Fatalf("leaving: %v", err)
 		}
 		t.Logf("leaving took %v", time.Since(begin))
-		if got := status(c, old.ID); got != fsm.Left {
+		if got := status(c, old.ID); got != grid.Left {
 			t.Errorf("it is %s", got)
 		}
 		if g := writeDelay(t, c, c.Any()); g > 50*time.Millisecond {
@@ -183,20 +186,20 @@ func TestLeave(t *testing.T) {
 			t.Error("it has lost its vote, although it may come back")
 		}
 		time.Sleep(12 * time.Second)
-		if got := status(c, old.ID); got != fsm.Left {
+		if got := status(c, old.ID); got != grid.Left {
 			t.Errorf("twelve seconds later it is %s", got)
 		}
 		old.Start()
-		c.Await("it is online again", func() bool { return status(c, old.ID) == fsm.Online })
+		c.Await("it is online again", func() bool { return status(c, old.ID) == grid.Online })
 	})
 }
 
 // A node's status depends on its contact with any of the managers.
 func TestNodeLiveness(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
-		id := c.AddNode("backup-1", fsm.RoleBackupManager)
+		id := c.AddNode("backup-1", grid.RoleBackupManager)
 		time.Sleep(12 * time.Second)
-		if got := status(c, id); got != fsm.Joining {
+		if got := status(c, id); got != grid.Joining {
 			t.Errorf("before any contact, it is %s", got)
 		}
 		ctx, stop := context.WithCancel(context.Background())
@@ -210,29 +213,29 @@ func TestNodeLiveness(t *testing.T) {
 				}
 			}
 		}()
-		c.Await("it is online", func() bool { return status(c, id) == fsm.Online })
+		c.Await("it is online", func() bool { return status(c, id) == grid.Online })
 		staysOnline(t, c, id, 12*time.Second)
 		c.Leader().Kill()
 		staysOnline(t, c, id, 12*time.Second)
 		stop()
 		<-silent
 		begin := time.Now()
-		c.Await("it is offline", func() bool { return status(c, id) == fsm.Offline })
+		c.Await("it is offline", func() bool { return status(c, id) == grid.Offline })
 		if took := time.Since(begin); took < 6*time.Second || took > 12*time.Second {
 			t.Errorf("it was marked offline after %v", took)
 		}
 		c.Any().Seen(id)
-		c.Await("it is back", func() bool { return status(c, id) == fsm.Online })
+		c.Await("it is back", func() bool { return status(c, id) == grid.Online })
 	})
 }
 
-func after(m *Member, id string) uint64 { return m.State.Now().Orders(id).Version }
+func after(m *Member, id string) uint64 { return dispatch.Orders(m.State.Now(), id).Version }
 
 // staysOnline fails the test unless the node stays online for a time.
 func staysOnline(t *testing.T, c *Cluster, id string, during time.Duration) {
 	t.Helper()
 	for end := time.Now().Add(during); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-		if got := status(c, id); got != fsm.Online {
+		if got := status(c, id); got != grid.Online {
 			t.Fatalf("the node is %s, although it asks for orders", got)
 		}
 	}
@@ -243,12 +246,12 @@ func TestDeadManagerIsOffline(t *testing.T) {
 		dead := c.Leader()
 		dead.Kill()
 		begin := time.Now()
-		c.Await("it is offline", func() bool { return status(c, dead.ID) == fsm.Offline })
+		c.Await("it is offline", func() bool { return status(c, dead.ID) == grid.Offline })
 		if took := time.Since(begin); took > 12*time.Second {
 			t.Errorf("it was marked offline after %v", took)
 		}
 		dead.Start()
-		c.Await("it is online", func() bool { return status(c, dead.ID) == fsm.Online })
+		c.Await("it is online", func() bool { return status(c, dead.ID) == grid.Online })
 	})
 }
 

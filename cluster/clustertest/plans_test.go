@@ -11,13 +11,17 @@ import (
 
 	"bcm/cluster"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 // client creates a client of the backup system.
 func client(t *testing.T, c *Cluster, name string) {
 	t.Helper()
-	_, err := c.Any().Apply(context.Background(), "user:admin", &fsm.CreateClient{ID: "id-" + name, Name: name,
-		Repository: fsm.NewRepository{ID: "repo-" + name, Password: []byte("sealed")}})
+	_, err := c.Any().Apply(context.Background(), "user:admin", &catalogcmd.CreateClient{ID: "id-" + name, Name: name,
+		Repository: catalog.NewRepository{ID: "repo-" + name, Password: []byte("sealed")}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,18 +32,18 @@ func TestPlansRunInEveryTerm(t *testing.T) {
 	mark := func(v *fsm.View, _ time.Time) ([]fsm.Command, time.Time) {
 		asked.Add(1)
 		var do []fsm.Command
-		for n := range v.Nodes.By("status", string(fsm.Online)) {
-			if n.Has(fsm.RoleStorage) {
-				do = append(do, &fsm.MarkNode{ID: n.ID, From: fsm.Online, To: fsm.Degraded, Reason: "by plan"})
+		for n := range v.Nodes.By("status", string(grid.Online)) {
+			if n.Has(grid.RoleStorage) {
+				do = append(do, &gridcmd.MarkNode{ID: n.ID, From: grid.Online, To: grid.Degraded, Reason: "by plan"})
 			}
 		}
 		return do, time.Time{}
 	}
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		for _, name := range []string{"first", "second"} {
-			id := c.AddNode(name, fsm.RoleStorage)
+			id := c.AddNode(name, grid.RoleStorage)
 			c.Any().Seen(id)
-			c.Await("the plan has handled the node", func() bool { return status(c, id) == fsm.Degraded })
+			c.Await("the plan has handled the node", func() bool { return status(c, id) == grid.Degraded })
 			old := c.Leader()
 			old.Kill()
 			writeDelay(t, c, c.Any())
@@ -59,7 +63,7 @@ func TestRefusedPlanBacksOff(t *testing.T) {
 	var asked atomic.Int64
 	stubborn := func(*fsm.View, time.Time) ([]fsm.Command, time.Time) {
 		asked.Add(1)
-		return []fsm.Command{&fsm.MarkNode{ID: "nobody", From: fsm.Online, To: fsm.Offline}}, time.Time{}
+		return []fsm.Command{&gridcmd.MarkNode{ID: "nobody", From: grid.Online, To: grid.Offline}}, time.Time{}
 	}
 	Run(t, 1, func(t *testing.T, c *Cluster) {
 		n := asked.Load()

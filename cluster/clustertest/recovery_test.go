@@ -15,6 +15,8 @@ import (
 	"bcm/cluster"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // recoverAlone makes a stopped member the only one of its cluster.
@@ -24,7 +26,7 @@ func recoverAlone(t *testing.T, m *Member) *fsm.View {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := s.Recover(fsm.Recovery{At: fsm.At(time.Now())})
+	v, err := s.Recover(machine.Recovery{At: fsm.At(time.Now())})
 	if err := errors.Join(err, s.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -48,9 +50,9 @@ func TestRecoverFromLossOfMajority(t *testing.T) {
 					m.Kill()
 				}
 				v := recoverAlone(t, left)
-				if v.Index <= index || v.Epoch() == 0 || v.Generation() != v.Epoch() || v.Nodes.Count("role", fsm.RoleManager) != 1 {
+				if v.Index <= index || v.Epoch() == 0 || v.Generation() != v.Epoch() || v.Nodes.Count("role", grid.RoleManager) != 1 {
 					t.Errorf("recovered to index %d after %d, epoch %d, generation %d, with %d managers", v.Index, index, v.Epoch(),
-						v.Generation(), v.Nodes.Count("role", fsm.RoleManager))
+						v.Generation(), v.Nodes.Count("role", grid.RoleManager))
 				}
 				if _, broken := v.VerifyChain(); broken != "" {
 					t.Errorf("the audit trail is broken at %s", broken)

@@ -11,6 +11,8 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/grid"
 	"bcm/testdata/released"
 )
 
@@ -19,7 +21,7 @@ func TestLeaderFailsDuringRestore(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		noise := make([]byte, 3*fsm.MaxPiece)
 		rand.NewChaCha8([32]byte{}).Read(noise) // never fails
-		if _, err := c.Any().Apply(t.Context(), "system:test", &fsm.PutSetting{Name: "noise", Value: noise}); err != nil {
+		if _, err := c.Any().Apply(t.Context(), "system:test", &clustercmd.PutSetting{Name: "noise", Value: noise}); err != nil {
 			t.Fatal(err)
 		}
 		client(t, c, "kept")
@@ -76,8 +78,8 @@ func testRestoreReleasedSnapshot(t *testing.T, version released.Version) {
 		}
 		c.Settle()
 		v := c.Any().State.Now()
-		if v.Backups.Len() != old.Backups.Len() || v.Version() != fsm.Version || v.Nodes.Count("role", fsm.RoleManager) != 3 {
-			t.Errorf("%d backups of %d, version %d, %d managers", v.Backups.Len(), old.Backups.Len(), v.Version(), v.Nodes.Count("role", fsm.RoleManager))
+		if v.Backups.Len() != old.Backups.Len() || v.Version() != fsm.Version || v.Nodes.Count("role", grid.RoleManager) != 3 {
+			t.Errorf("%d backups of %d, version %d, %d managers", v.Backups.Len(), old.Backups.Len(), v.Version(), v.Nodes.Count("role", grid.RoleManager))
 		}
 	}, func(c *Cluster) {
 		if c.ca, err = pki.NewCA(id, time.Now()); err != nil {

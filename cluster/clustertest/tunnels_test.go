@@ -8,21 +8,23 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
 )
 
 // addServerNode adds a node, and a server that is reached through it.
 func addServerNode(t *testing.T, c *Cluster) (node string) {
 	t.Helper()
-	node = c.AddNode("near", fsm.RoleSesam)
+	node = c.AddNode("near", grid.RoleSesam)
 	c.Any().Seen(node)
 	do := func(by string, cmd fsm.Command) {
 		if _, err := c.Any().Apply(context.Background(), by, cmd); err != nil {
 			t.Fatal(err)
 		}
 	}
-	do("user:admin", &fsm.AddServer{ID: "v1", Name: "sesam-1", Address: "https://sesam-1:11401", Account: "bcm", Via: node,
+	do("user:admin", &sesamcmd.AddServer{ID: "v1", Name: "sesam-1", Address: "https://sesam-1:11401", Account: "bcm", Via: node,
 		Password: c.Seal("server/v1", []byte("s3cret")), Fingerprint: strings.Repeat("0", 64)})
-	do("plan:sync", &fsm.CarryServer{ID: "v1", To: node})
+	do("plan:sync", &sesamcmd.CarryServer{ID: "v1", To: node})
 	c.Settle()
 	return node
 }

@@ -7,6 +7,7 @@ import (
 
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
 )
 
 // The next version becomes active when the last manager supports it. From then on, each data
@@ -18,7 +19,7 @@ func TestVersionIsRaised(t *testing.T) {
 			if active := c.Any().State.Now().Version(); active != 1 {
 				t.Fatalf("version %d is active, although only %d of 3 managers support the next one", active, i)
 			}
-			r := &fsm.ReportNode{ID: m.ID, Addresses: m.newNode().Addresses, Version: "new", Understands: fsm.Version}
+			r := &gridcmd.ReportNode{ID: m.ID, Addresses: m.newNode().Addresses, Version: "new", Understands: fsm.Version}
 			if err := m.Report(context.Background(), m.ID, r); err != nil {
 				t.Fatal(err)
 			}

@@ -13,6 +13,8 @@ import (
 	"bcm/api/apitest"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 func TestPreferRoutable(t *testing.T) {
@@ -36,9 +38,9 @@ func TestPreferRoutable(t *testing.T) {
 func TestPeerWithLoopbackAddress(t *testing.T) {
 	c := apitest.NewCluster()
 	c.Init(t, pki.NewSecret())
-	c.Must(t, "node:m1", &fsm.ReportNode{
+	c.Must(t, "node:m1", &gridcmd.ReportNode{
 		ID:          "m1",
-		Addresses:   fsm.Addresses{Gossip: "m1.example.org:7445"},
+		Addresses:   grid.Addresses{Gossip: "m1.example.org:7445"},
 		Understands: fsm.Version,
 	})
 

@@ -13,6 +13,7 @@ import (
 
 	"bcm/cluster/network"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 const (
@@ -114,7 +115,7 @@ func (g *Ring) missing() []string {
 		here[m.Name] = true
 	}
 	var addrs []string
-	for n := range g.own.now().Nodes.By("role", fsm.RoleManager) {
+	for n := range g.own.now().Nodes.By("role", grid.RoleManager) {
 		if n.ID != g.own.id && !here[n.ID] && n.Addresses.Gossip != "" {
 			addrs = append(addrs, n.ID+"/"+n.Addresses.Gossip)
 		}
@@ -180,7 +181,7 @@ func (d *delegate) admits(id string, data []byte) error {
 	if !ok {
 		return fmt.Errorf("node %s does not belong to the grid", id)
 	}
-	if m.Manager && !n.Has(fsm.RoleManager) {
+	if m.Manager && !n.Has(grid.RoleManager) {
 		return fmt.Errorf("node %s claims to be a manager, but isn't one", id)
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"bcm/cluster/network"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // metaDelegate is a delegate that publishes arbitrary metadata.
@@ -98,7 +99,7 @@ func TestGossipKeepsStrangersOut(t *testing.T) {
 	key := pki.NewSecret()
 	n := newRing(t, c, key[:])
 	member := pki.NewID()
-	c.Admit(t, member, "storage-1", fsm.RoleStorage)
+	c.Admit(t, member, "storage-1", grid.RoleStorage)
 	before := c.State.Now().Digest()
 	honest, err := Metadata{Member: "10.0.0.9:7444"}.encode()
 	if err != nil {
@@ -147,7 +148,7 @@ func TestGossipKeepsStrangersOut(t *testing.T) {
 	}
 
 	next, late := pki.NewSecret(), pki.NewID()
-	c.Admit(t, late, "storage-2", fsm.RoleStorage)
+	c.Admit(t, late, "storage-2", grid.RoleStorage)
 	for _, keys := range [][][]byte{{key[:], next[:]}, {next[:], key[:]}, {next[:]}} {
 		if err := n.SetKeys(keys); err != nil {
 			t.Fatal(err)

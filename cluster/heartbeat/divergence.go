@@ -5,6 +5,7 @@ import (
 
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // digestVersion is the first version with comparable digests: they leave out texts for people.
@@ -32,7 +33,7 @@ func (s *State) diverges(v *fsm.View, id string, w Message) bool {
 // refuse the state of the disk and requests for folders. They compare digests if both managers are
 // listed with the same version, and after an upgrade this manager is listed with the old one until its
 // first report. Until then they get no index, so that they compare nothing.
-func (w Message) forPeer(v *fsm.View, self string, to *fsm.Node, disk raftstore.DiskState) Message {
+func (w Message) forPeer(v *fsm.View, self string, to *grid.Node, disk raftstore.DiskState) Message {
 	here, ok := v.Nodes.Get(self)
 	if to.Understands < digestVersion {
 		w.Folders = nil

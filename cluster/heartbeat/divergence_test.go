@@ -7,6 +7,8 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 // Digests of different programs are never compared. After an upgrade, the state lists a manager
@@ -15,11 +17,11 @@ func TestDigestsOfTwoProgramsAreNotCompared(t *testing.T) {
 	c := apitest.NewCluster()
 	c.Init(t, pki.NewSecret())
 	const self, other = "m1", "m2"
-	c.Admit(t, other, "manager-2", fsm.RoleManager)
+	c.Admit(t, other, "manager-2", grid.RoleManager)
 	n := New(Config{ID: self})
-	report := func(id, version string, understands int) (*fsm.View, *fsm.Node) {
+	report := func(id, version string, understands int) (*fsm.View, *grid.Node) {
 		t.Helper()
-		c.Must(t, "node:"+id, &fsm.ReportNode{ID: id, Version: version, Understands: understands})
+		c.Must(t, "node:"+id, &gridcmd.ReportNode{ID: id, Version: version, Understands: understands})
 		v := c.State.Now()
 		m, _ := v.Nodes.Get(other)
 		return v, m

@@ -8,6 +8,7 @@ import (
 	"bcm/cluster/raftstore"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 const (
@@ -57,7 +58,7 @@ func (s *State) Run(ctx context.Context) {
 		w := s.message(now)
 		disk := s.cfg.Disk()
 		w.Applied, w.Digest, w.Full = v.Index, v.Digest(), disk.Full != ""
-		for m := range v.Nodes.By("role", fsm.RoleManager) {
+		for m := range v.Nodes.By("role", grid.RoleManager) {
 			if m.ID == s.cfg.ID {
 				continue
 			}

@@ -10,13 +10,14 @@ import (
 
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 const (
 	keepProgress = time.Minute      // after its last update
 	keepSeen     = 10 * time.Minute // after the last contact
 	aliveFor     = 1500 * time.Millisecond
-	longSilence  = fsm.ClientWait + 5*time.Second // of a node that may have been offline
+	longSilence  = grid.ClientWait + 5*time.Second // of a node that may have been offline
 )
 
 // Config connects a [State] to its manager.

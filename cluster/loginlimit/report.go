@@ -5,12 +5,14 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/audit"
+	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/table"
 )
 
 // Report returns the refused logins since the last call for the audit trail, the highest counts
 // first, or nil if there are none. It leaves out account names that do not exist.
-func (l *Limiter) Report(v *fsm.View) *fsm.RefuseLogins {
+func (l *Limiter) Report(v *fsm.View) *clustercmd.RefuseLogins {
 	all, more := l.takeRefused()
 	if len(all) == 0 {
 		return nil
@@ -24,11 +26,11 @@ func (l *Limiter) Report(v *fsm.View) *fsm.RefuseLogins {
 		s := sums[key]
 		sums[key] = refused{s.wrong + r.wrong, s.limited + r.limited}
 	}
-	cmd := &fsm.RefuseLogins{More: more}
+	cmd := &clustercmd.RefuseLogins{More: more}
 	for key, s := range sums {
-		cmd.Tries = append(cmd.Tries, fsm.RefusedTries{User: key.Account, From: key.From, Wrong: s.wrong, Limited: s.limited})
+		cmd.Tries = append(cmd.Tries, audit.RefusedTries{User: key.Account, From: key.From, Wrong: s.wrong, Limited: s.limited})
 	}
-	slices.SortFunc(cmd.Tries, func(a, b fsm.RefusedTries) int {
+	slices.SortFunc(cmd.Tries, func(a, b audit.RefusedTries) int {
 		return cmp.Or(cmp.Compare(b.Wrong+b.Limited, a.Wrong+a.Limited), cmp.Compare(a.User, b.User), cmp.Compare(a.From, b.From))
 	})
 	return cmd

@@ -6,6 +6,8 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
 )
 
 // Path is the path of the call on the members' port.
@@ -59,7 +61,7 @@ func Apply(ctx context.Context, cluster Cluster, key pki.Key, manager string, in
 		return Result{}, fsm.Errorf(fsm.Invalid, "%v", err)
 	}
 
-	update := &fsm.UpdateUser{ID: user.ID, Enabled: new(true), Password: new(pki.HashPassword(in.Password))}
+	update := &accesscmd.UpdateUser{ID: user.ID, Enabled: new(true), Password: new(pki.HashPassword(in.Password))}
 	if v.Servers.Len() > 0 {
 		update.Secret = pki.Seal(key, "secret/"+user.ID, []byte(in.Password))
 	}
@@ -73,7 +75,7 @@ func Apply(ctx context.Context, cluster Cluster, key pki.Key, manager string, in
 
 // superusers returns the names of all superusers.
 func superusers(v *fsm.View) (names []string) {
-	if group, ok := v.Groups.Find(fsm.Superusers); ok {
+	if group, ok := v.Groups.Find(access.Superusers); ok {
 		for user := range v.Users.By("group", group.ID) {
 			names = append(names, user.Name)
 		}
@@ -84,7 +86,7 @@ func superusers(v *fsm.View) (names []string) {
 
 func countAPITokens(v *fsm.View, user string) (count int) {
 	for token := range v.Tokens.By("user", user) {
-		if token.Kind == fsm.APIToken {
+		if token.Kind == access.APIToken {
 			count++
 		}
 	}

@@ -7,14 +7,18 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 	"bcm/fsm/placement"
 	"bcm/fsm/run"
 )
 
 // newLaptopGrid adds the client laptop to a grid, with its own agent lap and the task home.
-func newLaptopGrid(t *testing.T) *grid {
+func newLaptopGrid(t *testing.T) *testGrid {
 	g := newGrid(t)
-	g.do("node:m1", &fsm.ReportNode{ID: "m1", Understands: fsm.Version})
+	g.do("node:m1", &gridcmd.ReportNode{ID: "m1", Understands: fsm.Version})
 	g.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	g.client("laptop")
 	g.task("home", "laptop")
@@ -26,25 +30,25 @@ func newLaptopGrid(t *testing.T) *grid {
 func TestAbsencesAreNoFailures(t *testing.T) {
 	const times = 3 * fsm.MaxAttempts
 
-	report := func(reason string) func(*grid, *fsm.Backup) {
-		return func(g *grid, b *fsm.Backup) {
-			g.do("node:"+b.Node, &fsm.InterruptBackup{ID: b.ID, Attempt: b.Attempt, Reason: reason})
+	report := func(reason string) func(*testGrid, *catalog.Backup) {
+		return func(g *testGrid, b *catalog.Backup) {
+			g.do("node:"+b.Node, &catalogcmd.InterruptBackup{ID: b.ID, Attempt: b.Attempt, Reason: reason})
 		}
 	}
-	sleep := func(g *grid, b *fsm.Backup) {
-		g.mark(b.Node, fsm.Offline)
+	sleep := func(g *testGrid, b *catalog.Backup) {
+		g.mark(b.Node, grid.Offline)
 		g.apply(plan.Fail)
-		g.mark(b.Node, fsm.Online)
+		g.mark(b.Node, grid.Online)
 	}
-	wakeWithError := func(g *grid, b *fsm.Backup) {
+	wakeWithError := func(g *testGrid, b *catalog.Backup) {
 		sleep(g, b)
 		failure := fsm.Outcome{Status: fsm.Failed, Error: "refused by the storage"}
-		_ = g.try("node:"+b.Node, &fsm.FinishBackup{ID: b.ID, Attempt: b.Attempt, Outcome: failure})
+		_ = g.try("node:"+b.Node, &catalogcmd.FinishBackup{ID: b.ID, Attempt: b.Attempt, Outcome: failure})
 	}
 
 	for _, c := range []struct {
 		name, task string
-		interrupt  func(*grid, *fsm.Backup)
+		interrupt  func(*testGrid, *catalog.Backup)
 		pause      time.Duration
 		status     fsm.Status
 		attempts   int32
@@ -78,14 +82,14 @@ func TestAbsencesAreNoFailures(t *testing.T) {
 func TestOneBackupForAllMissedTimes(t *testing.T) {
 	for _, c := range []struct {
 		name     string
-		schedule fsm.CreateSchedule
+		schedule catalogcmd.CreateSchedule
 		status   fsm.Status
 		further  int
 	}{
-		{"cron", fsm.CreateSchedule{Cron: "0 * * * *"}, fsm.Succeeded, 0},
-		{"interval", fsm.CreateSchedule{Cron: "@every 1h"}, fsm.Warning, 0},
-		{"jitter", fsm.CreateSchedule{Cron: "0 * * * *", Jitter: 20 * time.Minute}, fsm.Succeeded, 0},
-		{"the late backup fails", fsm.CreateSchedule{Cron: "0 * * * *"}, fsm.Failed, 1},
+		{"cron", catalogcmd.CreateSchedule{Cron: "0 * * * *"}, fsm.Succeeded, 0},
+		{"interval", catalogcmd.CreateSchedule{Cron: "@every 1h"}, fsm.Warning, 0},
+		{"jitter", catalogcmd.CreateSchedule{Cron: "0 * * * *", Jitter: 20 * time.Minute}, fsm.Succeeded, 0},
+		{"the late backup fails", catalogcmd.CreateSchedule{Cron: "0 * * * *"}, fsm.Failed, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			g := newGrid(t)
@@ -109,8 +113,8 @@ func TestOneBackupForAllMissedTimes(t *testing.T) {
 
 func TestTaskOfRemovedNodeSaysWhatToDo(t *testing.T) {
 	g := newLaptopGrid(t)
-	g.task("bound", "c1", func(c *fsm.CreateTask) { c.Nodes = []string{"b2"} })
-	g.do("user:admin", &fsm.RemoveNode{ID: "b2", Force: true})
+	g.task("bound", "c1", func(c *catalogcmd.CreateTask) { c.Nodes = []string{"b2"} })
+	g.do("user:admin", &gridcmd.RemoveNode{ID: "b2", Force: true})
 	g.queue("b", "bound")
 	g.apply(plan.Assign)
 

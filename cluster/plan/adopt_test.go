@@ -6,6 +6,10 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/sesamstate"
 )
 
 // Objects that the cluster has disabled on a server are only restored on request, not by the next
@@ -13,11 +17,11 @@ import (
 func TestAdoptionSkipsObjectsDisabledByCluster(t *testing.T) {
 	for _, gives := range []string{"OPERATOR", "SUPERUSER"} {
 		g := newEmptyGrid(t)
-		id := g.managedServer(fsm.Repair)
+		id := g.managedServer(sesamstate.Repair)
 		g.observe(id, fsm.ServerExternal, "CN=Old", gives)
 		g.completeSync(id)
-		adopt := fsm.Adopt
-		g.do("user:admin", &fsm.UpdateServer{ID: id, Policy: &adopt})
+		adopt := sesamstate.Adopt
+		g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Policy: &adopt})
 		g.completeSync(id)
 		g.user(id, "night", "OPERATOR") // something to adopt
 		for gr := range g.view().Groups.All() {
@@ -32,15 +36,15 @@ func TestAdoptionSkipsObjectsDisabledByCluster(t *testing.T) {
 func TestAdoptionDoesNotRestoreRemovedUser(t *testing.T) {
 	g := newEmptyGrid(t)
 	g.client("web")
-	id := g.managedServer(fsm.Adopt)
+	id := g.managedServer(sesamstate.Adopt)
 	g.completeSync(id)
 	g.user(id, "ada", "OPERATOR")
-	g.do("user:admin", &fsm.PutACL{Noun: "clients", Object: "web", Users: []string{"ada"}})
+	g.do("user:admin", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ada"}})
 	g.completeSync(id)
 	old, _ := g.view().Users.Named("ada")
-	g.do("user:admin", &fsm.RemoveUser{ID: old.ID})
+	g.do("user:admin", &accesscmd.RemoveUser{ID: old.ID})
 	g.completeSync(id)
-	g.do("node:h-"+id, &fsm.ObserveObjects{Server: id, Kind: fsm.ServerUser, Gone: []string{"ada"}})
+	g.do("node:h-"+id, &sesamcmd.ObserveObjects{Server: id, Kind: fsm.ServerUser, Gone: []string{"ada"}})
 	g.completeSync(id)
 	g.user(id, "ada", "OPERATOR")
 	ada, ok := g.view().Users.Named("ada")
@@ -56,8 +60,8 @@ func TestAdoptionDoesNotRestoreRemovedUser(t *testing.T) {
 // A user who joins a new group on a server becomes a member of both the new and the old groups.
 func TestAdoptionCreatesGroupsFirst(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.do("user:admin", &fsm.CreateUser{ID: "ada", Name: "ada", Groups: []string{fsm.Operators}, Password: "x"})
-	id := g.managedServer(fsm.Adopt)
+	g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators}, Password: "x"})
+	id := g.managedServer(sesamstate.Adopt)
 	g.completeSync(id)
 	g.observe(id, fsm.ServerGroup, "Night shift")
 	g.user(id, "ada", "Night shift", "OPERATOR")
@@ -74,9 +78,9 @@ func TestAdoptionCreatesGroupsFirst(t *testing.T) {
 // A change that a server refuses does not affect how its drift is handled. Once nothing is
 // refused any more, the failure disappears.
 func TestRefusedChangesKeepDriftPolicy(t *testing.T) {
-	for _, policy := range []fsm.DriftPolicy{fsm.ReportOnly, fsm.Adopt} {
+	for _, policy := range []sesamstate.DriftPolicy{sesamstate.ReportOnly, sesamstate.Adopt} {
 		g := newEmptyGrid(t)
-		g.do("user:admin", &fsm.CreateUser{ID: "odd", Name: "odd@example.org", Groups: []string{fsm.Operators}, Password: "x"})
+		g.do("user:admin", &accesscmd.CreateUser{ID: "odd", Name: "odd@example.org", Groups: []string{access.Operators}, Password: "x"})
 		id := g.managedServer(policy)
 		g.refuseSome(id)
 		g.observe(id, fsm.ServerUser, "night", "OPERATOR")
@@ -86,10 +90,10 @@ func TestRefusedChangesKeepDriftPolicy(t *testing.T) {
 		if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "night"); !m.Facts.Enabled {
 			t.Errorf("policy %s: a user created on the server was disabled there", policy)
 		}
-		if _, ok := g.view().Users.Named("night"); ok != (policy == fsm.Adopt) {
+		if _, ok := g.view().Users.Named("night"); ok != (policy == sesamstate.Adopt) {
 			t.Errorf("policy %s: adopted: %v", policy, ok)
 		}
-		g.do("user:admin", &fsm.RemoveUser{ID: "odd"})
+		g.do("user:admin", &accesscmd.RemoveUser{ID: "odd"})
 		g.refuseSome(id)
 		if s := g.server(id).Sync; s.Failures > 0 || s.Error != "" || len(s.Drift) == 0 {
 			t.Errorf("policy %s: after the refused user was removed: %+v", policy, s)

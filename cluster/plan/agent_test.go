@@ -6,20 +6,26 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
 )
 
 // enrol gives a client an agent of its own, which is online.
-func (g *grid) enrol(id, client string) {
+func (g *testGrid) enrol(id, client string) {
 	g.t.Helper()
-	for n := range g.view().Nodes.By("role", fsm.RoleBackupManager) {
-		g.do("node:"+n.ID, &fsm.ReportNode{ID: n.ID, Understands: fsm.Version})
+	for n := range g.view().Nodes.By("role", grid.RoleBackupManager) {
+		g.do("node:"+n.ID, &gridcmd.ReportNode{ID: n.ID, Understands: fsm.Version})
 	}
-	g.do("user:admin", &fsm.CreateToken{ID: "token-" + id, Kind: fsm.JoinToken, Hash: []byte(id), Roles: []string{fsm.RoleClient}, Uses: 1,
-		TTL: time.Hour, Enrols: &fsm.Enrolment{Client: client}})
-	g.do("system:join", &fsm.JoinNode{Token: "token-" + id, Secret: []byte(id), Key: []byte(id),
-		Node:        fsm.NewNode{ID: id, Name: id, Roles: []string{fsm.RoleClient}, Slots: 1},
-		Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "cert-" + id}}})
-	g.mark(id, fsm.Online)
+	g.do("user:admin", &tokencmd.CreateToken{ID: "token-" + id, Kind: access.JoinToken, Hash: []byte(id), Roles: []string{grid.RoleClient}, Uses: 1,
+		TTL: time.Hour, Enrols: &catalog.Enrolment{Client: client}})
+	g.do("system:join", &gridcmd.JoinNode{Token: "token-" + id, Secret: []byte(id), Key: []byte(id),
+		Node:        grid.NewNode{ID: id, Name: id, Roles: []string{grid.RoleClient}, Slots: 1},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}}})
+	g.mark(id, grid.Online)
 }
 
 // Only the agent of a client backs it up, and it does nothing else. It doesn't need a free backup
@@ -41,12 +47,12 @@ func TestPlaceOnAgents(t *testing.T) {
 			t.Errorf("backup %s runs on %q, not on %q", id, b.Node, node)
 		}
 	}
-	g.mark("a1", fsm.Offline)
+	g.mark("a1", grid.Offline)
 	g.expect(plan.Fail, "backup.interrupt own/1 node a1 is offline")
 	g.now = g.now.Add(time.Hour)
 	for _, id := range []string{"b1", "b2"} { // they are free again
 		for b := range g.view().Backups.By("active", id) {
-			g.do("node:"+id, &fsm.FinishBackup{ID: b.ID, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: b.ID}})
+			g.do("node:"+id, &catalogcmd.FinishBackup{ID: b.ID, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: b.ID}})
 		}
 	}
 	g.expect(plan.Place, "backup.assign r5 queued/0 b2 [s1]")

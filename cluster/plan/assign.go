@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/placement"
 )
 
@@ -31,10 +33,10 @@ func newAssignPass(v *fsm.View, now time.Time) *assignPass {
 	return &assignPass{v, placement.New(v, now), make(map[string]bool)}
 }
 
-func (a *assignPass) assign(c *fsm.Client) fsm.Command {
+func (a *assignPass) assign(c *catalog.Client) fsm.Command {
 	have, ok := a.v.Assignments.Get(c.ID)
 	if !ok {
-		have = &fsm.Assignment{}
+		have = &catalog.Assignment{}
 	}
 	if len(have.Managers)+len(have.Storages) == 0 && !a.needed(c) {
 		return nil
@@ -48,17 +50,17 @@ func (a *assignPass) assign(c *fsm.Client) fsm.Command {
 			return nil
 		}
 		a.promoted[r.ID] = true
-		return &fsm.PromoteCopy{Repository: r.ID, From: r.Index, Storage: successor}
+		return &catalogcmd.PromoteCopy{Repository: r.ID, From: r.Index, Storage: successor}
 	}
 	managers, storages := a.choosing.Managers(c), a.choosing.Storages(r)
 	if slices.Equal(managers, have.Managers) && slices.Equal(storages, have.Storages) {
 		return nil
 	}
-	return &fsm.PutAssignment{Client: c.ID, From: have.Index, Managers: managers, Storages: storages}
+	return &catalogcmd.PutAssignment{Client: c.ID, From: have.Index, Managers: managers, Storages: storages}
 }
 
 // needed reports whether a client without an assignment should get one.
-func (a *assignPass) needed(c *fsm.Client) bool {
+func (a *assignPass) needed(c *catalog.Client) bool {
 	for range a.v.Tasks.By("client", c.ID) {
 		return true
 	}

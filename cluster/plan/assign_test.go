@@ -8,29 +8,32 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 func TestAssign(t *testing.T) {
 	cases := []struct {
 		name  string
-		given func(g *grid)
+		given func(g *testGrid)
 		want  []string
 	}{
-		{"a client with a task", func(*grid) {}, []string{"assignment.put c1 [b2 b1] [s1]"}},
-		{"a client with nothing gets nothing", func(g *grid) { g.client("c2") }, []string{"assignment.put c1 [b2 b1] [s1]"}},
-		{"a client with a backup and no task", func(g *grid) { g.client("c2"); g.queueOf("r", "c2") },
+		{"a client with a task", func(*testGrid) {}, []string{"assignment.put c1 [b2 b1] [s1]"}},
+		{"a client with nothing gets nothing", func(g *testGrid) { g.client("c2") }, []string{"assignment.put c1 [b2 b1] [s1]"}},
+		{"a client with a backup and no task", func(g *testGrid) { g.client("c2"); g.queueOf("r", "c2") },
 			[]string{"assignment.put c1 [b2 b1] [s1]", "assignment.put c2 [b2 b1] [s1]"}},
-		{"nodes that are not ready", func(g *grid) {
-			g.mode("b1", fsm.Draining)
-			g.mark("s1", fsm.Offline)
+		{"nodes that are not ready", func(g *testGrid) {
+			g.mode("b1", grid.Draining)
+			g.mark("s1", grid.Offline)
 		}, []string{"assignment.put c1 [b2] []"}},
-		{"no node is online", func(g *grid) {
+		{"no node is online", func(g *testGrid) {
 			for _, id := range []string{"b1", "b2", "s1"} {
-				g.mark(id, fsm.Offline)
+				g.mark(id, grid.Offline)
 			}
 		}, nil},
-		{"a nearly full storage gets no new repository", func(g *grid) {
-			g.do("node:s1", &fsm.ReportNode{ID: "s1", Capacity: fsm.Capacity{Total: 100, Free: 4}})
+		{"a nearly full storage gets no new repository", func(g *testGrid) {
+			g.do("node:s1", &gridcmd.ReportNode{ID: "s1", Capacity: fsm.Capacity{Total: 100, Free: 4}})
 		}, []string{"assignment.put c1 [b2 b1] []"}},
 	}
 	for _, c := range cases {
@@ -47,14 +50,14 @@ func TestAssign(t *testing.T) {
 func TestAssignPatience(t *testing.T) {
 	g := newGrid(t)
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1]")
-	g.mark("b2", fsm.Offline)
+	g.mark("b2", grid.Offline)
 	do, next := g.plan(plan.Assign)
 	if len(do) != 0 || !next.Equal(g.now.Add(5*time.Minute)) {
 		t.Fatalf("at once: %v, next in %v", describe(do), next.Sub(g.now))
 	}
 	g.now = next
 	g.expect(plan.Assign, "assignment.put c1 [b1] [s1]")
-	g.mark("b2", fsm.Online)
+	g.mark("b2", grid.Online)
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1]")
 }
 
@@ -65,17 +68,17 @@ func TestAssignKeepsData(t *testing.T) {
 	g.apply(plan.Assign)
 	g.queue("r", "t1")
 	g.run("r", fsm.Failed) // it may have written data
-	g.node("s2", fsm.RoleStorage)
+	g.node("s2", grid.RoleStorage)
 	for _, id := range []string{"s3", "s4", "s5", "s6"} {
-		g.node(id, fsm.RoleStorage)
+		g.node(id, grid.RoleStorage)
 	}
 	g.expect(plan.Assign)
-	g.mark("s1", fsm.Offline)
+	g.mark("s1", grid.Offline)
 	g.now = g.now.Add(time.Hour)
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s6]") // a copy, since s1 may not come back
-	g.mode("s1", fsm.Draining)
+	g.mode("s1", grid.Draining)
 	g.expect(plan.Assign)
-	g.do("user:admin", &fsm.RemoveNode{ID: "s1", Force: true})
+	g.do("user:admin", &gridcmd.RemoveNode{ID: "s1", Force: true})
 	if do := g.apply(plan.Assign); len(do) != 1 {
 		t.Fatalf("after its storage was removed: %v", do)
 	}
@@ -88,18 +91,18 @@ func TestAssignCopies(t *testing.T) {
 	g.apply(plan.Assign)
 	g.queue("r", "t1")
 	g.run("r", fsm.Succeeded)
-	g.node("s2", fsm.RoleStorage)
-	g.node("s3", fsm.RoleStorage)
-	copies := func(client string, n int) { g.do("user:admin", &fsm.UpdateClient{ID: client, Copies: &n}) }
+	g.node("s2", grid.RoleStorage)
+	g.node("s3", grid.RoleStorage)
+	copies := func(client string, n int) { g.do("user:admin", &catalogcmd.UpdateClient{ID: client, Copies: &n}) }
 	copies("c1", 2)
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s3]")
-	g.do("user:admin", &fsm.CreateClient{ID: "c2", Name: "c2", Share: "c1", Copies: 3})
+	g.do("user:admin", &catalogcmd.CreateClient{ID: "c2", Name: "c2", Share: "c1", Copies: 3})
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s3 s2]")
 	copies("c2", 8)
 	g.expect(plan.Assign) // there are no more storages
 	copies("c2", 1)
 	g.expect(plan.Assign) // no storage is dropped before another one has a complete copy
-	g.do("user:admin", &fsm.RemoveNode{ID: "s3", Force: true})
+	g.do("user:admin", &gridcmd.RemoveNode{ID: "s3", Force: true})
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s2]")
 }
 
@@ -109,8 +112,8 @@ func TestAssignMovesLittle(t *testing.T) {
 	const clients, managers = 200, 5
 	g := newEmptyGrid(t)
 	for i := range managers {
-		g.node(fmt.Sprint("b", i), fsm.RoleBackupManager)
-		g.node(fmt.Sprint("s", i), fsm.RoleStorage)
+		g.node(fmt.Sprint("b", i), grid.RoleBackupManager)
+		g.node(fmt.Sprint("s", i), grid.RoleStorage)
 	}
 	for i := range clients {
 		name := fmt.Sprintf("c%03d", i)
@@ -138,8 +141,8 @@ func TestAssignMovesLittle(t *testing.T) {
 			t.Errorf("%s is the first of %d of %d clients", id, n, clients)
 		}
 	}
-	g.node("b9", fsm.RoleBackupManager)
-	g.node("s9", fsm.RoleStorage)
+	g.node("b9", grid.RoleBackupManager)
+	g.node("s9", grid.RoleStorage)
 	g.apply(plan.Assign)
 	m2, s2 := first(g.view())
 	moved := 0
@@ -157,8 +160,8 @@ func TestAssignMovesLittle(t *testing.T) {
 	if moved == 0 || moved > clients/3 {
 		t.Errorf("%d of %d clients moved", moved, clients)
 	}
-	g.do("node:b9", &fsm.LeaveNode{ID: "b9"})
-	g.do("node:s9", &fsm.LeaveNode{ID: "s9"})
+	g.do("node:b9", &gridcmd.LeaveNode{ID: "b9"})
+	g.do("node:s9", &gridcmd.LeaveNode{ID: "s9"})
 	g.apply(plan.Assign)
 	m3, s3 := first(g.view())
 	for c := range m1 {
@@ -172,14 +175,14 @@ func TestAssignMovesLittle(t *testing.T) {
 func TestAssignSharedRepository(t *testing.T) {
 	g := newEmptyGrid(t)
 	for i := range 8 {
-		g.node(fmt.Sprint("s", i), fsm.RoleStorage)
+		g.node(fmt.Sprint("s", i), grid.RoleStorage)
 	}
-	g.node("b", fsm.RoleBackupManager)
+	g.node("b", grid.RoleBackupManager)
 	g.client("c0")
 	for i := range 6 {
 		name := fmt.Sprint("c", i)
 		if i > 0 {
-			g.do("user:admin", &fsm.CreateClient{ID: name, Name: name, Share: "c0"})
+			g.do("user:admin", &catalogcmd.CreateClient{ID: name, Name: name, Share: "c0"})
 		}
 		g.task("t"+name, name)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 // incrementalAssign returns [Assign] as a plan that only considers the clients that have changed
@@ -70,17 +71,17 @@ func (l *assignState) changed(v *fsm.View) (map[string]bool, bool) {
 		return nil, false
 	}
 	ids, shared := l.open, make(map[string]bool)
-	ok := eachChange(l.view.Clients, v.Clients, func(was, is *fsm.Client) {
+	ok := eachChange(l.view.Clients, v.Clients, func(was, is *catalog.Client) {
 		for c := range versions(was, is) { // its constraints apply to all clients with the same repository
 			shared[c.Repository] = true
 		}
-	}) && eachChange(l.view.Repositories, v.Repositories, func(was, is *fsm.Repository) { shared[cmp.Or(is, was).ID] = true }) &&
-		eachChange(l.view.RepositoryCopies, v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) { shared[cmp.Or(is, was).Repository] = true }) &&
-		eachChange(l.view.Usages, v.Usages, func(was, is *fsm.Usage) { shared[cmp.Or(is, was).Repository] = true }) &&
-		eachChange(l.view.Assignments, v.Assignments, func(was, is *fsm.Assignment) { ids[cmp.Or(is, was).ID] = true }) &&
-		eachChange(l.view.Tasks, v.Tasks, func(was, is *fsm.Task) { ids[cmp.Or(is, was).Client] = true }) &&
-		eachChange(l.view.Backups, v.Backups, func(was, is *fsm.Backup) { ids[cmp.Or(is, was).Client] = true }) &&
-		eachChange(l.view.Jobs, v.Jobs, func(was, is *fsm.Job) { shared[cmp.Or(is, was).Repository] = true })
+	}) && eachChange(l.view.Repositories, v.Repositories, func(was, is *catalog.Repository) { shared[cmp.Or(is, was).ID] = true }) &&
+		eachChange(l.view.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) { shared[cmp.Or(is, was).Repository] = true }) &&
+		eachChange(l.view.Usages, v.Usages, func(was, is *catalog.Usage) { shared[cmp.Or(is, was).Repository] = true }) &&
+		eachChange(l.view.Assignments, v.Assignments, func(was, is *catalog.Assignment) { ids[cmp.Or(is, was).ID] = true }) &&
+		eachChange(l.view.Tasks, v.Tasks, func(was, is *catalog.Task) { ids[cmp.Or(is, was).Client] = true }) &&
+		eachChange(l.view.Backups, v.Backups, func(was, is *catalog.Backup) { ids[cmp.Or(is, was).Client] = true }) &&
+		eachChange(l.view.Jobs, v.Jobs, func(was, is *catalog.Job) { shared[cmp.Or(is, was).Repository] = true })
 	for repository := range shared {
 		for c := range v.Clients.By("repository", repository) {
 			ids[c.ID] = true

@@ -7,6 +7,11 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
 )
 
 // Certify installs and renews HTTPS certificates: those of SEP sesam servers through the agents on
@@ -19,7 +24,7 @@ import (
 // A plan cannot generate keys, so its renewals are incomplete: the leader adds the signed
 // certificate.
 func Certify(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
-	for _, wave := range []string{fsm.RoleSesam, fsm.RoleManager} {
+	for _, wave := range []string{grid.RoleSesam, grid.RoleManager} {
 		some, later := certifyWave(v, now, wave)
 		do, next = append(do, some...), earlier(next, later)
 	}
@@ -33,7 +38,7 @@ func certifyWave(v *fsm.View, now time.Time, wave string) (do []fsm.Command, nex
 		if room--; room < 0 {
 			return do, next // the end of another installation changes the state
 		}
-		do = append(do, &fsm.AssignJob{ID: j.job.ID, From: j.job.Status, Attempt: j.job.Attempt, Node: j.via})
+		do = append(do, &jobcmd.AssignJob{ID: j.job.ID, From: j.job.Status, Attempt: j.job.Attempt, Node: j.via})
 	}
 	due, later := dueForRenewal(v, now, wave)
 	for _, h := range due[:min(len(due), max(0, room))] {
@@ -44,11 +49,11 @@ func certifyWave(v *fsm.View, now time.Time, wave string) (do []fsm.Command, nex
 
 // installation returns the command that gives a holder a new certificate, which the leader still
 // has to add. of distinguishes alternative certificates for the same holder.
-func installation(h fsm.CertificateTarget, of ...string) *fsm.InstallKeyPair {
+func installation(h sesamstate.CertificateTarget, of ...string) *certcmd.InstallKeyPair {
 	is := h.Pair()
 	stamp := append([]string{h.Node.ID, is.Certificate, strconv.Itoa(is.Failures)}, of...)
-	return &fsm.InstallKeyPair{Job: idOf(append(stamp, "job")...), Renews: is.Certificate,
-		Certificate: fsm.Certificate{Meta: fsm.Meta{ID: idOf(append(stamp, "pair")...)}, Node: h.Node.ID}}
+	return &certcmd.InstallKeyPair{Job: idOf(append(stamp, "job")...), Renews: is.Certificate,
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: idOf(append(stamp, "pair")...)}, Node: h.Node.ID}}
 }
 
 // Share distributes the certificate that an external authority has issued for all managers, in
@@ -58,8 +63,8 @@ func Share(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 	if shared == nil || !shared.NotAfter.Time().After(now) {
 		return nil, time.Time{}
 	}
-	room := v.RenewRoom(fsm.RoleManager) - v.Certifying(fsm.RoleManager)
-	for h := range v.CertificateTargets(fsm.RoleManager) {
+	room := v.RenewRoom(grid.RoleManager) - v.Certifying(grid.RoleManager)
+	for h := range v.CertificateTargets(grid.RoleManager) {
 		is := h.Pair()
 		if c, ok := v.Certificates.Get(is.Certificate); ok && c.Fingerprint == shared.Fingerprint || !certifiable(v, h) {
 			continue
@@ -80,7 +85,7 @@ func Share(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 
 // pendingInstall is a waiting job to install a certificate, and the node that can do it.
 type pendingInstall struct {
-	job *fsm.Job
+	job *catalog.Job
 	via string
 }
 
@@ -106,7 +111,7 @@ func pendingInstalls(v *fsm.View, now time.Time, wave string) (wait []pendingIns
 
 // dueForRenewal returns the holders of a wave whose certificates are due for renewal, in order of
 // expiry, and when the next one becomes due.
-func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []fsm.CertificateTarget, next time.Time) {
+func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []sesamstate.CertificateTarget, next time.Time) {
 	ends := make(map[string]fsm.Time)
 	for h := range v.CertificateTargets(wave) {
 		is := h.Pair()
@@ -121,14 +126,14 @@ func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []fsm.Certifica
 		ends[h.Node.ID] = c.NotAfter
 		due = append(due, h)
 	}
-	slices.SortFunc(due, func(a, b fsm.CertificateTarget) int {
+	slices.SortFunc(due, func(a, b sesamstate.CertificateTarget) int {
 		return cmp.Or(cmp.Compare(ends[a.Node.ID], ends[b.Node.ID]), cmp.Compare(a.Node.ID, b.Node.ID))
 	})
 	return due, next
 }
 
 // certifiable reports whether a holder could get a new certificate now.
-func certifiable(v *fsm.View, h fsm.CertificateTarget) bool {
+func certifiable(v *fsm.View, h sesamstate.CertificateTarget) bool {
 	if h.Server != nil && !h.Server.Reachable() {
 		return false
 	}
@@ -137,8 +142,8 @@ func certifiable(v *fsm.View, h fsm.CertificateTarget) bool {
 
 // installer returns the node that could install a certificate now. It returns "" if there is none,
 // or if the holder is in maintenance.
-func installer(v *fsm.View, h fsm.CertificateTarget) string {
-	if h.Node.Mode == fsm.Maintenance {
+func installer(v *fsm.View, h sesamstate.CertificateTarget) string {
+	if h.Node.Mode == grid.Maintenance {
 		return ""
 	}
 	return readyMonitor(v, h.Via())

@@ -8,16 +8,21 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
 )
 
 const month = 30 * 24 * time.Hour
 
 // withCertificates adds certificates for one month to a plan's renewals, as the leader does.
-func (g *grid) withCertificates(p plan.Func) plan.Func {
+func (g *testGrid) withCertificates(p plan.Func) plan.Func {
 	return func(v *fsm.View, now time.Time) ([]fsm.Command, time.Time) {
 		do, next := p(v, now)
 		for _, cmd := range do {
-			if c, ok := cmd.(*fsm.InstallKeyPair); ok {
+			if c, ok := cmd.(*certcmd.InstallKeyPair); ok {
 				g.sign(&c.Certificate)
 			}
 		}
@@ -25,25 +30,25 @@ func (g *grid) withCertificates(p plan.Func) plan.Func {
 	}
 }
 
-func (g *grid) sign(c *fsm.Certificate) {
+func (g *testGrid) sign(c *grid.Certificate) {
 	c.PEM, c.Sealed, c.Fingerprint = []byte("pem"), []byte("sealed"), fmt.Sprintf("%064x", g.index+1)
 	c.NotBefore, c.NotAfter = fsm.At(g.now), fsm.At(g.now.Add(month))
 }
 
 // servers adds n SEP sesam servers, with an agent on each host and a certificate from the cluster.
-func (g *grid) servers(n int) (ids []string) {
+func (g *testGrid) servers(n int) (ids []string) {
 	g.t.Helper()
 	for i := range n {
 		id := fmt.Sprintf("v%02d", i)
-		g.node("h-"+id, fsm.RoleSesam)
-		g.do("user:admin", &fsm.AddServer{ID: id, Name: id, Address: "https://" + id + ":11401", Account: "bcm", Password: []byte("x"),
+		g.node("h-"+id, grid.RoleSesam)
+		g.do("user:admin", &sesamcmd.AddServer{ID: id, Name: id, Address: "https://" + id + ":11401", Account: "bcm", Password: []byte("x"),
 			Fingerprint: fmt.Sprintf("%064x", i), Via: "h-" + id})
-		g.do("plan:sync", &fsm.CarryServer{ID: id, To: "h-" + id})
-		g.do("node:h-"+id, &fsm.ObserveServer{ID: id})
-		cert := fsm.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
+		g.do("plan:sync", &sesamcmd.CarryServer{ID: id, To: "h-" + id})
+		g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
+		cert := grid.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
 		g.sign(&cert)
-		g.do("user:admin", &fsm.InstallKeyPair{Job: "install-" + id, Certificate: cert})
-		g.do("plan:certify", &fsm.AssignJob{ID: "install-" + id, From: fsm.Queued, Node: "h-" + id})
+		g.do("user:admin", &certcmd.InstallKeyPair{Job: "install-" + id, Certificate: cert})
+		g.do("plan:certify", &jobcmd.AssignJob{ID: "install-" + id, From: fsm.Queued, Node: "h-" + id})
 		g.finishOn("h-"+id, fsm.Succeeded)
 		ids = append(ids, id)
 	}
@@ -51,15 +56,15 @@ func (g *grid) servers(n int) (ids []string) {
 }
 
 // finishOn finishes the running jobs of a host.
-func (g *grid) finishOn(host string, status fsm.Status) {
+func (g *testGrid) finishOn(host string, status fsm.Status) {
 	g.t.Helper()
 	for j := range g.view().Jobs.By("active", host) {
-		g.do("node:"+host, &fsm.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: fsm.Outcome{Status: status}})
+		g.do("node:"+host, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: fsm.Outcome{Status: status}})
 	}
 }
 
 // certifying returns the hosts that are installing a certificate.
-func (g *grid) certifying() (hosts []string) {
+func (g *testGrid) certifying() (hosts []string) {
 	for _, j := range g.view().Jobs.Walk("certify", false, nil) {
 		if j.Status.Live() {
 			hosts = append(hosts, j.Node)
@@ -68,7 +73,7 @@ func (g *grid) certifying() (hosts []string) {
 	return hosts
 }
 
-func (g *grid) server(id string) *fsm.SesamServer {
+func (g *testGrid) server(id string) *sesamstate.SesamServer {
 	g.t.Helper()
 	s, ok := g.view().Servers.Get(id)
 	if !ok {
@@ -101,7 +106,7 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 			case "h-" + broken:
 				g.finishOn(host, fsm.Failed)
 			case "h-" + away:
-				g.mark(host, fsm.Offline)
+				g.mark(host, grid.Offline)
 				lost = true
 			default:
 				g.finishOn(host, fsm.Succeeded)
@@ -126,7 +131,7 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 		t.Errorf("the failed renewal: %+v", s.Pair)
 	}
 
-	g.mark("h-"+away, fsm.Online)
+	g.mark("h-"+away, grid.Online)
 	g.now = g.now.Add(10 * time.Minute)
 	runPlans(g, plans)
 	if hosts := g.certifying(); len(hosts) != 1 || hosts[0] != "h-"+away {
@@ -149,9 +154,9 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 func TestImportedCertificates(t *testing.T) {
 	g := newEmptyGrid(t)
 	for _, id := range g.servers(3) {
-		cert := fsm.Certificate{Meta: fsm.Meta{ID: "second-" + id}, Node: id, Imported: true}
+		cert := grid.Certificate{Meta: fsm.Meta{ID: "second-" + id}, Node: id, Imported: true}
 		g.sign(&cert)
-		g.do("user:admin", &fsm.InstallKeyPair{Job: "again-" + id, Certificate: cert})
+		g.do("user:admin", &certcmd.InstallKeyPair{Job: "again-" + id, Certificate: cert})
 	}
 	for _, id := range []string{"v00", "v01", "v02"} {
 		g.expect(plan.Certify, "job.assign again-"+id+" queued/0 h-"+id)
@@ -172,8 +177,8 @@ func TestFailedSigningBlocksNoOthers(t *testing.T) {
 	for end := g.now.Add(2 * month); g.now.Before(end); g.now = g.now.Add(time.Hour) {
 		do, _ := g.withCertificates(plan.Certify)(g.view(), g.now)
 		for _, cmd := range do {
-			if c, ok := cmd.(*fsm.InstallKeyPair); ok && c.Certificate.Node == odd {
-				cmd, tries = &fsm.PostponeKeyPair{Node: odd, Renews: c.Renews, Error: "an odd name"}, tries+1
+			if c, ok := cmd.(*certcmd.InstallKeyPair); ok && c.Certificate.Node == odd {
+				cmd, tries = &certcmd.PostponeKeyPair{Node: odd, Renews: c.Renews, Error: "an odd name"}, tries+1
 			}
 			g.do("plan:certify", cmd)
 		}
@@ -200,31 +205,31 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 		t.Run(fmt.Sprint("installed before that: ", installed), func(t *testing.T) {
 			g := newEmptyGrid(t)
 			id := g.servers(1)[0]
-			cert := fsm.Certificate{Meta: fsm.Meta{ID: "second"}, Node: id}
+			cert := grid.Certificate{Meta: fsm.Meta{ID: "second"}, Node: id}
 			g.sign(&cert)
-			g.do("user:admin", &fsm.InstallKeyPair{Job: "job", Certificate: cert})
+			g.do("user:admin", &certcmd.InstallKeyPair{Job: "job", Certificate: cert})
 			runPlans(g, plan.All())
-			if err := g.try("user:admin", &fsm.CancelJob{ID: "job"}); fsm.CodeOf(err) != fsm.Conflict {
+			if err := g.try("user:admin", &jobcmd.CancelJob{ID: "job"}); fsm.CodeOf(err) != fsm.Conflict {
 				t.Errorf("cancelled while it is installed: %v", err)
 			}
-			g.mark("h-"+id, fsm.Offline)
+			g.mark("h-"+id, grid.Offline)
 			none, shown, known := "", strings.Repeat("ab", 32), ""
-			g.do("user:admin", &fsm.UpdateServer{ID: id, Via: &none})
+			g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Via: &none})
 			g.now = g.now.Add(24 * time.Hour)
 			runPlans(g, plan.All())
 			if installed {
 				shown, known = cert.Fingerprint, cert.ID
 			}
-			trust := &fsm.UpdateServer{ID: id, Fingerprint: &shown}
+			trust := &sesamcmd.UpdateServer{ID: id, Fingerprint: &shown}
 			if err := g.try("user:admin", trust); err == nil || !strings.Contains(err.Error(), "cancel job job") {
 				t.Errorf("the error does not say what to do: %v", err)
 			}
-			g.do("user:admin", &fsm.CancelJob{ID: "job"})
+			g.do("user:admin", &jobcmd.CancelJob{ID: "job"})
 			if c, _ := g.view().Certificates.Get(cert.ID); c.Error == "" || c.Sealed != nil {
 				t.Errorf("the certificate: %+v", c)
 			}
 			g.do("user:admin", trust)
-			if s := g.server(id); s.Fingerprint != shown || s.Pair != (fsm.PairState{Certificate: known}) {
+			if s := g.server(id); s.Fingerprint != shown || s.Pair != (grid.PairState{Certificate: known}) {
 				t.Errorf("the server: %+v", s)
 			}
 		})
@@ -235,14 +240,14 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 // servers there are.
 func TestManagersAreRenewedOneByOne(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.mark("m1", fsm.Online)
-	g.node("m2", fsm.RoleManager)
-	g.node("m3", fsm.RoleManager)
+	g.mark("m1", grid.Online)
+	g.node("m2", grid.RoleManager)
+	g.node("m3", grid.RoleManager)
 	g.servers(20)
 	for _, id := range []string{"m1", "m2", "m3"} {
-		cert := fsm.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
+		cert := grid.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
 		g.sign(&cert)
-		g.do("user:admin", &fsm.InstallKeyPair{Job: "install-" + id, Certificate: cert})
+		g.do("user:admin", &certcmd.InstallKeyPair{Job: "install-" + id, Certificate: cert})
 		runPlans(g, map[string]plan.Func{"certify": plan.Certify})
 		g.finishOn(id, fsm.Succeeded)
 	}
@@ -279,18 +284,18 @@ func TestManagersAreRenewedOneByOne(t *testing.T) {
 // join later. The cluster does not renew it.
 func TestManagersShareACertificate(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.mark("m1", fsm.Online)
-	g.node("m2", fsm.RoleManager)
+	g.mark("m1", grid.Online)
+	g.node("m2", grid.RoleManager)
 	signs := func() string {
-		cert := fsm.Certificate{Meta: fsm.Meta{ID: fmt.Sprint("acme-", g.index)}}
+		cert := grid.Certificate{Meta: fsm.Meta{ID: fmt.Sprint("acme-", g.index)}}
 		g.sign(&cert)
-		g.do("system:acme", &fsm.RecordACME{Directory: "https://ca.example/dir", Domains: []string{"backup.example.org"}, Certificate: &cert})
+		g.do("system:acme", &certcmd.RecordACME{Directory: "https://ca.example/dir", Domains: []string{"backup.example.org"}, Certificate: &cert})
 		return cert.Fingerprint
 	}
 	shared := func(v *fsm.View, now time.Time) ([]fsm.Command, time.Time) {
 		do, next := plan.Share(v, now)
 		for _, cmd := range do {
-			c := cmd.(*fsm.InstallKeyPair)
+			c := cmd.(*certcmd.InstallKeyPair)
 			row, is := *v.ACME().Certificate, c.Certificate
 			row.Meta, row.Node = is.Meta, is.Node
 			c.Certificate = row
@@ -318,7 +323,7 @@ func TestManagersShareACertificate(t *testing.T) {
 	}
 	first := signs()
 	give(first, "m1", "m2")
-	g.node("m3", fsm.RoleManager)
+	g.node("m3", grid.RoleManager)
 	give(first, "m3")
 	g.now = noon.Add(month/3*2 + time.Hour)
 	runPlans(g, plans)

@@ -8,17 +8,21 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 // newSiteGrid creates a grid with storages s1, s2, … at the given sites, a backup manager next to
 // each, and a client.
-func newSiteGrid(t *testing.T, sites ...string) *grid {
+func newSiteGrid(t *testing.T, sites ...string) *testGrid {
 	t.Helper()
 	g := newEmptyGrid(t)
 	for i, site := range sites {
-		for _, n := range []struct{ id, role string }{{fmt.Sprint("s", i+1), fsm.RoleStorage}, {fmt.Sprint("b", i+1), fsm.RoleBackupManager}} {
+		for _, n := range []struct{ id, role string }{{fmt.Sprint("s", i+1), grid.RoleStorage}, {fmt.Sprint("b", i+1), grid.RoleBackupManager}} {
 			g.node(n.id, n.role)
-			g.do("user:admin", &fsm.UpdateNode{ID: n.id, Site: &site, Labels: &map[string]string{"rack": fmt.Sprint(i / 2)}})
+			g.do("user:admin", &gridcmd.UpdateNode{ID: n.id, Site: &site, Labels: &map[string]string{"rack": fmt.Sprint(i / 2)}})
 		}
 	}
 	g.client("c1")
@@ -26,12 +30,12 @@ func newSiteGrid(t *testing.T, sites ...string) *grid {
 	return g
 }
 
-func (g *grid) constrain(copies int, p fsm.PlacementChange) {
+func (g *testGrid) constrain(copies int, p fsm.PlacementChange) {
 	g.t.Helper()
-	g.do("user:admin", &fsm.UpdateClient{ID: "c1", Copies: &copies, Placement: p})
+	g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Copies: &copies, Placement: p})
 }
 
-func (g *grid) assigned() *fsm.Assignment {
+func (g *testGrid) assigned() *catalog.Assignment {
 	g.t.Helper()
 	a, ok := g.view().Assignments.Get("c1")
 	if !ok {
@@ -41,7 +45,7 @@ func (g *grid) assigned() *fsm.Assignment {
 }
 
 // sites returns the sites of nodes, sorted.
-func (g *grid) sites(ids []string) (sites []string) {
+func (g *testGrid) sites(ids []string) (sites []string) {
 	for _, id := range ids {
 		n, _ := g.view().Nodes.Get(id)
 		sites = append(sites, n.Site)
@@ -111,11 +115,11 @@ func TestChooseConstraints(t *testing.T) {
 func TestChooseByWeight(t *testing.T) {
 	g := newSiteGrid(t, "", "")
 	free := func(id string, gib int64) {
-		g.do("node:"+id, &fsm.ReportNode{ID: id, Capacity: fsm.Capacity{Total: 8 << 40, Free: gib << 30}})
+		g.do("node:"+id, &gridcmd.ReportNode{ID: id, Capacity: fsm.Capacity{Total: 8 << 40, Free: gib << 30}})
 	}
 	free("s1", 1<<10)
 	free("s2", 4<<10)
-	g.do("node:b2", &fsm.ReportNode{ID: "b2", Slots: 6})
+	g.do("node:b2", &gridcmd.ReportNode{ID: "b2", Slots: 6})
 	for i := range 400 {
 		name := fmt.Sprint("d", i)
 		g.client(name)
@@ -142,8 +146,8 @@ func TestChooseMovesLittle(t *testing.T) {
 	const clients, nodes = 200, 20
 	g := newEmptyGrid(t)
 	join := func(i int) {
-		g.node(fmt.Sprintf("b%02d", i), fsm.RoleBackupManager)
-		g.node(fmt.Sprintf("s%02d", i), fsm.RoleStorage)
+		g.node(fmt.Sprintf("b%02d", i), grid.RoleBackupManager)
+		g.node(fmt.Sprintf("s%02d", i), grid.RoleStorage)
 	}
 	for i := range nodes {
 		join(i)
@@ -176,7 +180,7 @@ func TestChooseMovesLittle(t *testing.T) {
 		if c.ID < "c100" {
 			g.queueOf("r-"+c.ID, c.ID)
 			a, _ := g.view().Assignments.Get(c.ID)
-			g.do("plan:place", &fsm.AssignBackup{ID: "r-" + c.ID, From: fsm.Queued, Node: a.Managers[0], Storages: a.Storages[:1]})
+			g.do("plan:place", &catalogcmd.AssignBackup{ID: "r-" + c.ID, From: fsm.Queued, Node: a.Managers[0], Storages: a.Storages[:1]})
 		}
 	}
 	m0, s0 := places()
@@ -201,7 +205,7 @@ func TestChooseMovesLittle(t *testing.T) {
 			had++
 		}
 	}
-	g.do("node:b03", &fsm.LeaveNode{ID: "b03"})
+	g.do("node:b03", &gridcmd.LeaveNode{ID: "b03"})
 	g.apply(plan.Assign)
 	m2, _ := places()
 	managers, wrong = moved(m1, m2, "b03")
@@ -218,12 +222,12 @@ func TestDrain(t *testing.T) {
 	g.apply(plan.Assign)
 	g.queue("r", "t1")
 	g.assign("r", "b2")
-	g.mode("b2", fsm.Draining)
+	g.mode("b2", grid.Draining)
 	g.expect(plan.Assign, "assignment.put c1 [b1] [s1]")
 	g.expect(plan.Drain) // the run has not ended
-	g.do("node:b2", &fsm.FinishBackup{ID: "r", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"}})
+	g.do("node:b2", &catalogcmd.FinishBackup{ID: "r", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"}})
 	g.expect(plan.Drain, "node.drain b2")
-	g.mode("b2", fsm.Active)
+	g.mode("b2", grid.Active)
 	if n, _ := g.view().Nodes.Get("b2"); n.Drained {
 		t.Error("a node that is active again is drained")
 	}
@@ -237,21 +241,21 @@ func TestDrainStorage(t *testing.T) {
 	g.queue("r", "t1")
 	g.run("r", fsm.Succeeded)
 	g.now = g.now.Add(time.Second)
-	g.mode("s1", fsm.Draining)
+	g.mode("s1", grid.Draining)
 	g.expect(plan.Assign) // there is no other storage
-	g.node("s2", fsm.RoleStorage)
+	g.node("s2", grid.RoleStorage)
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s2]")
 	g.expect(plan.Drain)
 	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
-	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	g.queue("again", "t1")
-	g.do("plan:place", &fsm.AssignBackup{ID: "again", From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
+	g.do("plan:place", &catalogcmd.AssignBackup{ID: "again", From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
 	g.expect(plan.Assign) // a backup writes to s1
-	g.do("node:b1", &fsm.FinishBackup{ID: "again", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"}})
+	g.do("node:b1", &catalogcmd.FinishBackup{ID: "again", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"}})
 	g.now = g.now.Add(time.Second)
 	g.expect(plan.Assign) // s2 lacks the second backup
 	g.apply(plan.Copy)
-	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 6}))
+	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 6}))
 	if n, _ := g.view().Nodes.Get("s1"); g.view().Drained(n) {
 		t.Error("a storage that still has data counts as drained")
 	}
@@ -262,11 +266,11 @@ func TestDrainStorage(t *testing.T) {
 	g.do("plan:assign", do[0])
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s2]")
 	g.expect(plan.Drain, "node.drain s1")
-	if err := g.try("user:admin", &fsm.RemoveNode{ID: "s2"}); fsm.CodeOf(err) != fsm.Conflict {
+	if err := g.try("user:admin", &gridcmd.RemoveNode{ID: "s2"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("removed the storage with the only complete copy: %v", err)
 	}
-	g.do("node:s1", &fsm.LeaveNode{ID: "s1"})
-	g.do("user:admin", &fsm.RemoveNode{ID: "s1"})
+	g.do("node:s1", &gridcmd.LeaveNode{ID: "s1"})
+	g.do("user:admin", &gridcmd.RemoveNode{ID: "s1"})
 }
 
 // Data moves in the same way when the constraints of a client change.
@@ -283,7 +287,7 @@ func TestChooseMovesData(t *testing.T) {
 		t.Fatalf("on %v", got)
 	}
 	g.apply(plan.Copy)
-	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	do, _ := g.plan(plan.Assign)
 	g.do("plan:assign", do[0])
 	g.apply(plan.Assign)
@@ -298,7 +302,7 @@ func BenchmarkAssign(b *testing.B) {
 	const clients, nodes = 10_000, 1000
 	g := newEmptyGrid(b)
 	for i := range nodes {
-		g.node(fmt.Sprintf("n%04d", i), fsm.RoleBackupManager, fsm.RoleStorage)
+		g.node(fmt.Sprintf("n%04d", i), grid.RoleBackupManager, grid.RoleStorage)
 	}
 	for i := range clients {
 		name := fmt.Sprintf("c%05d", i)
@@ -321,7 +325,7 @@ func BenchmarkAssign(b *testing.B) {
 	b.Run("changed", func(b *testing.B) {
 		for b.Loop() {
 			b.StopTimer()
-			g.do("user:admin", &fsm.UpdateClient{ID: "c00042", Address: new(string)})
+			g.do("user:admin", &catalogcmd.UpdateClient{ID: "c00042", Address: new(string)})
 			b.StartTimer()
 			if do, _ := all(g.view(), g.now); len(do) != 0 {
 				b.Fatal(len(do), " commands")

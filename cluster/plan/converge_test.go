@@ -10,6 +10,11 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/grid"
 )
 
 // fullPlans contains the plans that consider everything, for comparison with the incremental ones.
@@ -18,7 +23,7 @@ var fullPlans = map[string]plan.Func{"assign": plan.Assign, "copy": plan.Copy, "
 
 // runPlans applies the commands of all plans until none is left, as a leader does. It checks that
 // incremental plans make the same decisions as the full ones.
-func runPlans(g *grid, plans map[string]plan.Func) {
+func runPlans(g *testGrid, plans map[string]plan.Func) {
 	g.t.Helper()
 	for round := 0; ; round++ {
 		var left []string
@@ -52,10 +57,10 @@ func TestPlansConverge(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 1))
 			g := newGrid(t)
 			createCron(g, "*/7 * * * *", "Europe/Berlin", "")
-			g.node("b3", fsm.RoleBackupManager, fsm.RoleStorage)
+			g.node("b3", grid.RoleBackupManager, grid.RoleStorage)
 			for i := range 5 {
 				g.client(fmt.Sprint("d", i))
-				g.task(fmt.Sprint("u", i), fmt.Sprint("d", i), func(c *fsm.CreateTask) {
+				g.task(fmt.Sprint("u", i), fmt.Sprint("d", i), func(c *catalogcmd.CreateTask) {
 					c.Schedule, c.Retention.Last = "sch", 1+i
 				})
 			}
@@ -74,43 +79,43 @@ func TestPlansConverge(t *testing.T) {
 }
 
 // randomEvent lets something happen in the grid. The state may refuse it.
-func randomEvent(g *grid, rnd *rand.Rand, step int) {
+func randomEvent(g *testGrid, rnd *rand.Rand, step int) {
 	node := []string{"b1", "b2", "b3", "s1"}[rnd.IntN(4)]
 	n, _ := g.view().Nodes.Get(node)
 	by := "node:" + node
 	switch rnd.IntN(9) {
 	case 7:
 		copies := 1 + rnd.IntN(3)
-		_ = g.try("user:admin", &fsm.UpdateClient{ID: fmt.Sprint("d", rnd.IntN(5)), Copies: &copies})
+		_ = g.try("user:admin", &catalogcmd.UpdateClient{ID: fmt.Sprint("d", rnd.IntN(5)), Copies: &copies})
 	case 8:
-		_ = g.try("node:"+node, &fsm.ReportNode{ID: node, Capacity: fsm.Capacity{Total: 1 << 40, Free: rnd.Int64N(1 << 40)}, Slots: n.Slots})
+		_ = g.try("node:"+node, &gridcmd.ReportNode{ID: node, Capacity: fsm.Capacity{Total: 1 << 40, Free: rnd.Int64N(1 << 40)}, Slots: n.Slots})
 	case 0:
-		to := []fsm.NodeStatus{fsm.Online, fsm.Offline, fsm.Degraded}[rnd.IntN(3)]
-		_ = g.try("plan:members", &fsm.MarkNode{ID: node, From: n.Status, To: to, LastSeen: fsm.At(g.now)})
+		to := []grid.NodeStatus{grid.Online, grid.Offline, grid.Degraded}[rnd.IntN(3)]
+		_ = g.try("plan:members", &gridcmd.MarkNode{ID: node, From: n.Status, To: to, LastSeen: fsm.At(g.now)})
 	case 1:
-		mode := []fsm.NodeMode{fsm.Active, fsm.Active, fsm.Draining, fsm.Maintenance}[rnd.IntN(4)]
-		_ = g.try("user:admin", &fsm.UpdateNode{ID: node, Mode: &mode})
+		mode := []grid.NodeMode{grid.Active, grid.Active, grid.Draining, grid.Maintenance}[rnd.IntN(4)]
+		_ = g.try("user:admin", &gridcmd.UpdateNode{ID: node, Mode: &mode})
 	case 2:
-		_ = g.try("user:admin", &fsm.CreateBackup{ID: fmt.Sprint("x", step), Task: fmt.Sprint("u", rnd.IntN(5))})
+		_ = g.try("user:admin", &catalogcmd.CreateBackup{ID: fmt.Sprint("x", step), Task: fmt.Sprint("u", rnd.IntN(5))})
 	case 3:
 		for b := range g.view().Backups.By("status", string(fsm.Succeeded)) {
-			_ = g.try("user:admin", &fsm.CreateJob{ID: fmt.Sprint("j", step), Kind: fsm.RestoreJob, Backup: b.ID, Node: "b1",
+			_ = g.try("user:admin", &jobcmd.CreateJob{ID: fmt.Sprint("j", step), Kind: catalog.RestoreJob, Backup: b.ID, Node: "b1",
 				Restore: fsm.Restore{Target: "/r"}})
 			break
 		}
 	default:
 		for b := range g.view().Backups.By("active", node) {
-			_ = g.try(by, &fsm.StartBackup{ID: b.ID, Attempt: b.Attempt})
-			_ = g.try(by, &fsm.FinishBackup{ID: b.ID, Attempt: b.Attempt,
+			_ = g.try(by, &catalogcmd.StartBackup{ID: b.ID, Attempt: b.Attempt})
+			_ = g.try(by, &catalogcmd.FinishBackup{ID: b.ID, Attempt: b.Attempt,
 				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + b.ID}})
 		}
 		for j := range g.view().Jobs.By("active", node) {
-			_ = g.try(by, &fsm.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+			_ = g.try(by, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 		}
 	}
 }
 
-func checkInvariants(g *grid) {
+func checkInvariants(g *testGrid) {
 	g.t.Helper()
 	v := g.view()
 	for n := range v.Nodes.All() {

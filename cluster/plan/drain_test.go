@@ -9,26 +9,31 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/grid"
 	"bcm/fsm/placement"
 )
 
 // work finishes all assigned and running work, except for the backups in hold.
-func (g *grid) work(hold map[string]bool) {
+func (g *testGrid) work(hold map[string]bool) {
 	g.t.Helper()
 	v := g.view()
 	for _, status := range []fsm.Status{fsm.Assigned, fsm.Running} {
 		for b := range v.Backups.By("status", string(status)) {
 			if !hold[b.ID] {
-				g.do("node:"+b.Node, &fsm.FinishBackup{ID: b.ID, Attempt: b.Attempt,
+				g.do("node:"+b.Node, &catalogcmd.FinishBackup{ID: b.ID, Attempt: b.Attempt,
 					Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + b.ID}})
 			}
 		}
 		for j := range v.Jobs.By("status", string(status)) {
 			out := fsm.Outcome{Status: fsm.Succeeded}
-			if j.Kind == fsm.CopyJob || j.Kind == fsm.ScrubJob {
+			if j.Kind == catalog.CopyJob || j.Kind == catalog.ScrubJob {
 				out.Copy = &fsm.CopyReport{Blobs: 5, Bytes: 5}
 			}
-			g.do("node:"+j.Node, &fsm.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: out})
+			g.do("node:"+j.Node, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: out})
 		}
 	}
 }
@@ -52,7 +57,7 @@ func TestDrainingEnds(t *testing.T) {
 		g.work(nil)
 		g.now = g.now.Add(time.Minute)
 	}
-	g.node("s2", fsm.RoleStorage)
+	g.node("s2", grid.RoleStorage)
 	runPlans(g, plans)
 	g.queue("held", "t1")
 	g.queue("held2", "ud0")
@@ -62,9 +67,9 @@ func TestDrainingEnds(t *testing.T) {
 		t.Fatalf("%+v", held)
 	}
 	leaving := held.Node
-	g.do("node:"+leaving, &fsm.StartBackup{ID: "held", Attempt: 1})
-	g.mode(leaving, fsm.Draining)
-	g.mode("s1", fsm.Draining)
+	g.do("node:"+leaving, &catalogcmd.StartBackup{ID: "held", Attempt: 1})
+	g.mode(leaving, grid.Draining)
+	g.mode("s1", grid.Draining)
 	for i := range 3 { // d0 has a running backup
 		g.queue(fmt.Sprint("second", i), fmt.Sprint("ud", i+1))
 	}
@@ -112,18 +117,18 @@ func TestDrainingEnds(t *testing.T) {
 
 // removeDrained removes the drained nodes, which succeeds, and the storage with the last
 // copies, which needs Force.
-func (g *grid) removeDrained(manager string) {
+func (g *testGrid) removeDrained(manager string) {
 	g.t.Helper()
 	for _, id := range []string{manager, "s1"} {
-		g.do("node:"+id, &fsm.LeaveNode{ID: id})
-		g.do("user:admin", &fsm.RemoveNode{ID: id})
+		g.do("node:"+id, &gridcmd.LeaveNode{ID: id})
+		g.do("user:admin", &gridcmd.RemoveNode{ID: id})
 	}
-	g.mark("s2", fsm.Offline)
-	err := g.try("user:admin", &fsm.RemoveNode{ID: "s2"})
+	g.mark("s2", grid.Offline)
+	err := g.try("user:admin", &gridcmd.RemoveNode{ID: "s2"})
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "only complete copy") || !strings.Contains(err.Error(), "d0") {
 		g.t.Errorf("removing the last copies: %v", err)
 	}
-	g.do("user:admin", &fsm.RemoveNode{ID: "s2", Force: true})
+	g.do("user:admin", &gridcmd.RemoveNode{ID: "s2", Force: true})
 }
 
 // A draining node whose data cannot be moved says so, until there is another storage.
@@ -139,11 +144,11 @@ func TestDrainingTheOnlyStorage(t *testing.T) {
 	if why := stuck(); why != "" {
 		t.Errorf("before draining: %s", why)
 	}
-	g.mode("s1", fsm.Draining)
+	g.mode("s1", grid.Draining)
 	if why := stuck(); !strings.Contains(why, "no other storage will do") {
 		t.Errorf("while the only storage is draining: %q", why)
 	}
-	g.node("s2", fsm.RoleStorage)
+	g.node("s2", grid.RoleStorage)
 	if why := stuck(); why != "" {
 		t.Errorf("with another storage: %s", why)
 	}

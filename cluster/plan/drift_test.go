@@ -7,15 +7,20 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 )
 
 // completeSync carries out all orders of a server, including those that follow from them.
-func (g *grid) completeSync(server string) {
+func (g *testGrid) completeSync(server string) {
 	g.t.Helper()
 	for runPlans(g, plan.All()); g.view().Jobs.Count("sync", server) > 0; runPlans(g, plan.All()) {
 		for j := range g.view().Jobs.By("sync", server) {
 			for _, s := range j.Steps {
-				g.do("node:"+j.Node, &fsm.ObserveObjects{Server: server, Kind: s.Kind, Objects: []fsm.Observed{{Name: s.Name, Facts: s.Facts}}})
+				g.do("node:"+j.Node, &sesamcmd.ObserveObjects{Server: server, Kind: s.Kind, Objects: []fsm.Observed{{Name: s.Name, Facts: s.Facts}}})
 			}
 			g.finishOn(j.Node, fsm.Succeeded)
 		}
@@ -23,22 +28,22 @@ func (g *grid) completeSync(server string) {
 }
 
 // observe reports an enabled object on a server.
-func (g *grid) observe(server string, kind fsm.RemoteKind, name string, groups ...string) {
+func (g *testGrid) observe(server string, kind fsm.RemoteKind, name string, groups ...string) {
 	g.t.Helper()
-	g.do("node:h-"+server, &fsm.ObserveObjects{Server: server, Kind: kind, Objects: []fsm.Observed{{Name: name, Facts: fsm.Facts{Enabled: true, Groups: groups}}}})
+	g.do("node:h-"+server, &sesamcmd.ObserveObjects{Server: server, Kind: kind, Objects: []fsm.Observed{{Name: name, Facts: fsm.Facts{Enabled: true, Groups: groups}}}})
 }
 
 // managedServer adds a server that the cluster manages.
-func (g *grid) managedServer(policy fsm.DriftPolicy) (id string) {
+func (g *testGrid) managedServer(policy sesamstate.DriftPolicy) (id string) {
 	id = g.servers(1)[0]
-	mode := fsm.Managed
-	g.do("user:admin", &fsm.UpdateServer{ID: id, Mode: &mode, Policy: &policy, TakeOver: policy == fsm.Adopt})
-	g.do("node:h-"+id, &fsm.ObserveServer{ID: id})
+	mode := sesamstate.Managed
+	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &mode, Policy: &policy, TakeOver: policy == sesamstate.Adopt})
+	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
 	return id
 }
 
 // user reports a user on a server and carries out the resulting orders.
-func (g *grid) user(server, name string, groups ...string) {
+func (g *testGrid) user(server, name string, groups ...string) {
 	g.t.Helper()
 	g.observe(server, fsm.ServerUser, name, groups...)
 	g.completeSync(server)
@@ -49,8 +54,8 @@ func (g *grid) user(server, name string, groups ...string) {
 func TestAdoptionLeavesConflicts(t *testing.T) {
 	g := newEmptyGrid(t)
 	id := g.servers(1)[0]
-	managed, adopt := fsm.Managed, fsm.Adopt
-	g.do("user:admin", &fsm.UpdateServer{ID: id, Mode: &managed, Policy: &adopt})
+	managed, adopt := sesamstate.Managed, sesamstate.Adopt
+	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed, Policy: &adopt})
 	g.completeSync(id)
 	g.user(id, "odd/name", "OPERATOR")
 	g.user(id, "boss", "SUPERUSER")
@@ -58,7 +63,7 @@ func TestAdoptionLeavesConflicts(t *testing.T) {
 	g.user(id, "op", "BACKUP")
 	g.user(id, "op", "ADMIN")
 	var left []string
-	for _, d := range g.view().SyncConflicts() {
+	for _, d := range sesamsync.SyncConflicts(g.view().Tables) {
 		left = append(left, d.Name)
 	}
 	if want := []string{"boss", "odd/name", "op"}; !slices.Equal(left, want) {
@@ -78,11 +83,11 @@ func TestAdoptionLeavesConflicts(t *testing.T) {
 	if want := []string{"server.adopt: taken over from v00: enabled, groups OPERATOR", "server.adopt: as on v00 now: enabled, groups BACKUP"}; !slices.Equal(said, want) {
 		t.Errorf("the audit trail of the user: %q", said)
 	}
-	g.do("user:admin", &fsm.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: id})
+	g.do("user:admin", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: id})
 	if op, _ = g.view().Users.Find("op"); !slices.Equal(op.Groups, []string{"administrators"}) {
 		t.Errorf("after the conflict was resolved: %+v", op)
 	}
-	g.do("user:admin", &fsm.ResolveConflict{Kind: fsm.ServerUser, Name: "boss", Take: fsm.OriginCluster})
+	g.do("user:admin", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "boss", Take: access.OriginCluster})
 	for e := range g.view().Events.Since(g.view().Index - 1) {
 		if e.Object.Name != "boss" {
 			t.Errorf("the audit trail names the wrong object: %+v", e.Object)
@@ -94,25 +99,25 @@ func TestAdoptionLeavesConflicts(t *testing.T) {
 func TestLargeDriftIsReportedOnly(t *testing.T) {
 	g := newEmptyGrid(t)
 	id := g.servers(1)[0]
-	managed, report := fsm.Managed, fsm.ReportOnly
+	managed, report := sesamstate.Managed, sesamstate.ReportOnly
 	var all []fsm.Observed
-	for i := range 2*fsm.MaxSteps + 1 {
+	for i := range 2*sesamstate.MaxSteps + 1 {
 		name := fmt.Sprintf("u%04d", i)
-		g.do("user:admin", &fsm.CreateUser{ID: name, Name: name, Groups: []string{fsm.Operators}, Password: "x"})
+		g.do("user:admin", &accesscmd.CreateUser{ID: name, Name: name, Groups: []string{access.Operators}, Password: "x"})
 		all = append(all, fsm.Observed{Name: name, Facts: fsm.Facts{Groups: []string{"OPERATOR"}}}) // disabled on the server
 	}
-	g.do("user:admin", &fsm.UpdateServer{ID: id, Mode: &managed, Policy: &report})
+	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed, Policy: &report})
 	g.completeSync(id)
-	g.do("node:h-"+id, &fsm.ObserveObjects{Server: id, Kind: fsm.ServerUser, Objects: all})
+	g.do("node:h-"+id, &sesamcmd.ObserveObjects{Server: id, Kind: fsm.ServerUser, Objects: all})
 	runPlans(g, plan.All())
-	g.do("user:admin", &fsm.CreateUser{ID: "new", Name: "new", Groups: []string{fsm.Operators}, Password: "x"})
+	g.do("user:admin", &accesscmd.CreateUser{ID: "new", Name: "new", Groups: []string{access.Operators}, Password: "x"})
 	g.completeSync(id)
-	if left := len(g.view().Differences(g.server(id))); left != len(all) {
+	if left := len(sesamsync.Differences(g.view(), g.server(id))); left != len(all) {
 		t.Errorf("%d users were disabled on the server, %d still are", len(all), left)
 	}
-	g.do("user:admin", &fsm.RetrySync{IDs: []string{id}})
+	g.do("user:admin", &sesamcmd.RetrySync{IDs: []string{id}})
 	g.completeSync(id)
-	if left := len(g.view().Differences(g.server(id))); left != 0 {
+	if left := len(sesamsync.Differences(g.view(), g.server(id))); left != 0 {
 		t.Errorf("after a manual retry, %d users still differ", left)
 	}
 }
@@ -120,15 +125,15 @@ func TestLargeDriftIsReportedOnly(t *testing.T) {
 // Changes made on a server while it could not be reached count as drift, whatever has changed
 // in the cluster meanwhile.
 func TestOtherChangesKeepDrift(t *testing.T) {
-	for _, policy := range []fsm.DriftPolicy{fsm.ReportOnly, fsm.Adopt} {
+	for _, policy := range []sesamstate.DriftPolicy{sesamstate.ReportOnly, sesamstate.Adopt} {
 		g := newEmptyGrid(t)
 		id := g.managedServer(policy)
 		g.completeSync(id)
-		g.do("node:h-"+id, &fsm.ObserveServer{ID: id, Error: "the server cannot be reached"})
-		g.do("user:admin", &fsm.CreateUser{ID: "ada", Name: "ada", Groups: []string{fsm.Operators}, Password: "x"})
+		g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id, Error: "the server cannot be reached"})
+		g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators}, Password: "x"})
 		runPlans(g, plan.All())
 		g.observe(id, fsm.ServerUser, "night", "OPERATOR") // created there while it was unreachable
-		g.do("node:h-"+id, &fsm.ObserveServer{ID: id})
+		g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
 		g.completeSync(id)
 		if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "night"); !m.Facts.Enabled {
 			t.Errorf("policy %s: a user created on the server was disabled there; drift: %v", policy, g.server(id).Sync.Drift)
@@ -139,14 +144,14 @@ func TestOtherChangesKeepDrift(t *testing.T) {
 // A new change in the cluster reaches the server, although the same object had drifted before.
 func TestChangeOverridesOlderDrift(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.do("user:admin", &fsm.CreateUser{ID: "ada", Name: "ada", Groups: []string{fsm.Operators, fsm.BackupUsers}, Password: "x"})
-	id := g.managedServer(fsm.ReportOnly)
+	g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators, access.BackupUsers}, Password: "x"})
+	id := g.managedServer(sesamstate.ReportOnly)
 	g.completeSync(id)
 	g.user(id, "ada", "BACKUP", "OPERATOR", "RESTORE")
-	g.do("user:admin", &fsm.UpdateUser{ID: "ada", Groups: &[]string{}})
+	g.do("user:admin", &accesscmd.UpdateUser{ID: "ada", Groups: &[]string{}})
 	g.completeSync(id)
 	if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada"); slices.Contains(m.Facts.Groups, "OPERATOR") {
-		t.Errorf("ada has no group in the cluster, and on the server %q; reached %d of %d", m.Facts.Groups, g.server(id).Sync.Reached, g.view().Revision())
+		t.Errorf("ada has no group in the cluster, and on the server %q; reached %d of %d", m.Facts.Groups, g.server(id).Sync.Reached, sesamsync.Revision(g.view().Tables))
 	}
 }
 
@@ -155,37 +160,37 @@ func TestAdoptionKeepsARenamedGroup(t *testing.T) {
 	g := newEmptyGrid(t)
 	id := g.servers(1)[0]
 	g.observe(id, fsm.ServerGroup, "Tape")
-	mode, adopt := fsm.Managed, fsm.Adopt
-	g.do("user:admin", &fsm.UpdateServer{ID: id, Mode: &mode, Policy: &adopt, TakeOver: true})
-	g.do("node:h-"+id, &fsm.ObserveServer{ID: id})
+	mode, adopt := sesamstate.Managed, sesamstate.Adopt
+	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &mode, Policy: &adopt, TakeOver: true})
+	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
 	g.completeSync(id)
 	tape, _ := g.view().Groups.Named("Tape")
 	name, rank := "Tape keepers", 30
-	g.do("user:admin", &fsm.UpdateGroup{ID: tape.ID, Name: &name, Rank: &rank, Rights: &[]fsm.Right{fsm.BackupsRestore}})
-	g.do("user:admin", &fsm.CreateUser{ID: "ada", Name: "ada", Groups: []string{name}, Password: "x"})
+	g.do("user:admin", &accesscmd.UpdateGroup{ID: tape.ID, Name: &name, Rank: &rank, Rights: &[]access.Right{access.BackupsRestore}})
+	g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{name}, Password: "x"})
 	g.completeSync(id)
-	g.do("node:h-"+id, &fsm.ObserveObjects{Server: id, Kind: fsm.ServerGroup, Gone: []string{"Tape"}})
+	g.do("node:h-"+id, &sesamcmd.ObserveObjects{Server: id, Kind: fsm.ServerGroup, Gone: []string{"Tape"}})
 	g.completeSync(id)
 	g.observe(id, fsm.ServerGroup, "Tape") // somebody creates a new group on the server
 	runPlans(g, plan.All())
-	if ada, _ := g.view().Users.Get("ada"); !g.view().Access(ada).May(fsm.BackupsRestore) {
+	if ada, _ := g.view().Users.Get("ada"); !g.view().Access(ada).May(access.BackupsRestore) {
 		now, _ := g.view().Groups.Get(tape.ID)
 		t.Errorf("ada may %v; her group %q is now %q of %q with the rights %v", g.view().Access(ada).Rights, name, now.Name, now.Origin, now.Rights)
 	}
 }
 
 func TestRemovedUserIsDisabledDespiteDrift(t *testing.T) {
-	for _, policy := range []fsm.DriftPolicy{fsm.ReportOnly, fsm.Adopt} {
+	for _, policy := range []sesamstate.DriftPolicy{sesamstate.ReportOnly, sesamstate.Adopt} {
 		g := newEmptyGrid(t)
 		id := g.servers(1)[0]
-		managed := fsm.Managed
-		g.do("user:admin", &fsm.CreateUser{ID: "ada", Name: "ada", Groups: []string{fsm.Operators}, Password: "x"})
+		managed := sesamstate.Managed
+		g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators}, Password: "x"})
 		g.observe(id, fsm.ServerUser, "ada", "OPERATOR")
-		g.do("user:admin", &fsm.UpdateServer{ID: id, Mode: &managed, Policy: &policy})
+		g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed, Policy: &policy})
 		g.completeSync(id)
 		g.user(id, "boss", "SUPERUSER") // remains a conflict
 		g.user(id, "ada", "ADMIN")      // so does this
-		g.do("user:admin", &fsm.RemoveUser{ID: "ada"})
+		g.do("user:admin", &accesscmd.RemoveUser{ID: "ada"})
 		g.completeSync(id)
 		_, back := g.view().Users.Named("ada")
 		if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada"); m.Facts.Enabled || back { // completeSync marks removed users as disabled
@@ -198,20 +203,20 @@ func TestRemovedUserIsDisabledDespiteDrift(t *testing.T) {
 // leave the drift there alone.
 func TestGroupChangesKeepDrift(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.do("user:admin", &fsm.CreateGroup{ID: "tape", Name: "Tape"})
+	g.do("user:admin", &accesscmd.CreateGroup{ID: "tape", Name: "Tape"})
 	for _, name := range []string{"ada", "bob"} {
-		g.do("user:admin", &fsm.CreateUser{ID: name, Name: name, Groups: []string{"tape"}, Password: "x"})
+		g.do("user:admin", &accesscmd.CreateUser{ID: name, Name: name, Groups: []string{"tape"}, Password: "x"})
 	}
-	id := g.managedServer(fsm.ReportOnly)
+	id := g.managedServer(sesamstate.ReportOnly)
 	g.completeSync(id)
 	g.user(id, "ada", "OPERATOR", "Tape")
-	g.do("user:admin", &fsm.UpdateGroup{ID: "tape", Rights: &[]fsm.Right{fsm.BackupsRestore}})
+	g.do("user:admin", &accesscmd.UpdateGroup{ID: "tape", Rights: &[]access.Right{access.BackupsRestore}})
 	g.completeSync(id)
 	if ada, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada"); !slices.Contains(ada.Facts.Groups, "OPERATOR") {
 		t.Errorf("the drift was undone: %+v", ada.Facts)
 	}
 	name := "Tapes"
-	g.do("user:admin", &fsm.UpdateGroup{ID: "tape", Name: &name})
+	g.do("user:admin", &accesscmd.UpdateGroup{ID: "tape", Name: &name})
 	g.completeSync(id)
 	if bob, _ := g.view().RemoteObject(id, fsm.ServerUser, "bob"); !slices.Equal(bob.Facts.Groups, []string{name}) {
 		t.Errorf("after the group was renamed, bob is in %q", bob.Facts.Groups)
@@ -221,14 +226,14 @@ func TestGroupChangesKeepDrift(t *testing.T) {
 // Drift is also kept for users that are older than the first server.
 func TestDriftOfUsersOlderThanTheFirstServer(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.do("user:admin", &fsm.CreateUser{ID: "ada", Name: "ada", Groups: []string{fsm.Operators}, Password: "x"})
-	id := g.managedServer(fsm.ReportOnly)
+	g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators}, Password: "x"})
+	id := g.managedServer(sesamstate.ReportOnly)
 	g.completeSync(id)
-	g.do("node:h-"+id, &fsm.ObserveServer{ID: id, Error: "the server cannot be reached"})
-	g.do("user:admin", &fsm.CreateUser{ID: "bob", Name: "bob", Groups: []string{fsm.Operators}, Password: "x"})
+	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id, Error: "the server cannot be reached"})
+	g.do("user:admin", &accesscmd.CreateUser{ID: "bob", Name: "bob", Groups: []string{access.Operators}, Password: "x"})
 	runPlans(g, plan.All())
 	g.observe(id, fsm.ServerUser, "ada", "OPERATOR", "BACKUP")
-	g.do("node:h-"+id, &fsm.ObserveServer{ID: id})
+	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
 	g.completeSync(id)
 	if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada"); len(m.Facts.Groups) != 2 {
 		t.Errorf("undone, although ada has not changed in the cluster: %q", m.Facts.Groups)
@@ -239,11 +244,11 @@ func TestDriftOfUsersOlderThanTheFirstServer(t *testing.T) {
 // observation.
 func TestTakeOverWaitsForNextObservation(t *testing.T) {
 	g := newEmptyGrid(t)
-	id, managed := g.servers(1)[0], fsm.Managed
-	g.do("user:admin", &fsm.UpdateServer{ID: id, Mode: &managed, TakeOver: true})
+	id, managed := g.servers(1)[0], sesamstate.Managed
+	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed, TakeOver: true})
 	g.observe(id, fsm.ServerUser, "late", "OPERATOR")
 	g.completeSync(id)
-	g.do("node:h-"+id, &fsm.ObserveServer{ID: id})
+	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
 	g.completeSync(id)
 	late, ok := g.view().Users.Named("late")
 	if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "late"); !ok || !late.Enabled || !m.Facts.Enabled {

@@ -9,15 +9,18 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/machine"
 )
 
 // A plan is called with a view and a time. Its decisions are applied as commands, in the name
 // of the plan.
 func Example() {
-	state := fsm.New(hclog.NewNullLogger())
+	state := machine.New(hclog.NewNullLogger())
 	now := time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC)
 	apply := func(index uint64, by string, cmd fsm.Command) {
-		entry, err := fsm.NewEntry(context.Background(), by, cmd)
+		entry, err := machine.NewEntry(context.Background(), by, cmd)
 		if err != nil {
 			panic(err)
 		}
@@ -26,15 +29,15 @@ func Example() {
 			panic(err)
 		}
 	}
-	apply(1, "system:demo", &fsm.CreateSchedule{ID: "hourly", Name: "hourly", Cron: "0 * * * *"})
-	apply(2, "system:demo", &fsm.CreateClient{ID: "c", Name: "c", Repository: fsm.NewRepository{ID: "r", Password: []byte("sealed")}})
-	apply(3, "system:demo", &fsm.CreateTask{ID: "t", Name: "t", Client: "c", Schedule: "hourly",
+	apply(1, "system:demo", &catalogcmd.CreateSchedule{ID: "hourly", Name: "hourly", Cron: "0 * * * *"})
+	apply(2, "system:demo", &catalogcmd.CreateClient{ID: "c", Name: "c", Repository: catalog.NewRepository{ID: "r", Password: []byte("sealed")}})
+	apply(3, "system:demo", &catalogcmd.CreateTask{ID: "t", Name: "t", Client: "c", Schedule: "hourly",
 		Source: fsm.Source{Paths: []string{"/srv"}}})
 
 	now = now.Add(90 * time.Minute)
 	do, next := plan.Schedule(state.Now(), now)
 	for i, cmd := range do {
-		fmt.Println(fsm.KindOf(cmd), "for the slot", cmd.(*fsm.CreateBackup).Slot)
+		fmt.Println(machine.KindOf(cmd), "for the slot", cmd.(*catalogcmd.CreateBackup).Slot)
 		apply(4+uint64(i), "plan:schedule", cmd)
 	}
 	fmt.Println("next slot", next.Format(time.TimeOnly))

@@ -6,6 +6,11 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/grid"
 )
 
 // Time that a reachable node has to start an attempt, or to end a cancelled one. After that, the
@@ -29,31 +34,31 @@ func Fail(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 		return true
 	}
 	for _, b := range v.Backups.Walk("active", false, nil) {
-		if reason := cmp.Or(attemptFailure(v, &b.Run, &b.Meta, fsm.RoleBackupManager, due), storageRemoved(v, b.Storages)); reason != "" {
-			do = append(do, &fsm.InterruptBackup{ID: b.ID, Attempt: b.Attempt, Reason: reason})
+		if reason := cmp.Or(attemptFailure(v, &b.Run, &b.Meta, grid.RoleBackupManager, due), storageRemoved(v, b.Storages)); reason != "" {
+			do = append(do, &catalogcmd.InterruptBackup{ID: b.ID, Attempt: b.Attempt, Reason: reason})
 			continue
 		}
 		t, ok := v.Tasks.Get(b.Task)
 		if ok && t.MaxRuntime > 0 && b.Status == fsm.Running && !b.Cancel && due(b.StartedAt.Add(t.MaxRuntime).Time()) {
-			do = append(do, &fsm.StopBackup{ID: b.ID, Attempt: b.Attempt, Reason: fmt.Sprintf("stopped: it took longer than %s, the most that its task allows", t.MaxRuntime)})
+			do = append(do, &catalogcmd.StopBackup{ID: b.ID, Attempt: b.Attempt, Reason: fmt.Sprintf("stopped: it took longer than %s, the most that its task allows", t.MaxRuntime)})
 		}
 	}
 	for _, j := range v.Jobs.Walk("active", false, nil) {
 		if reason := cmp.Or(attemptFailure(v, &j.Run, &j.Meta, j.Kind.Role(), due), storageRemoved(v, writeTargets(v, j))); reason != "" {
-			do = append(do, &fsm.InterruptJob{ID: j.ID, Attempt: j.Attempt, Reason: reason})
+			do = append(do, &jobcmd.InterruptJob{ID: j.ID, Attempt: j.Attempt, Reason: reason})
 		}
 	}
 	for _, b := range v.Backups.Walk("until", false, nil) {
 		if !due(b.Until.Add(1).Time()) {
 			break
 		}
-		do = append(do, &fsm.StopBackup{ID: b.ID, Attempt: b.Attempt, Reason: expired(b)})
+		do = append(do, &catalogcmd.StopBackup{ID: b.ID, Attempt: b.Attempt, Reason: expired(b)})
 	}
 	return do, next
 }
 
 // expired returns the error of a backup whose window has passed.
-func expired(b *fsm.Backup) string {
+func expired(b *catalog.Backup) string {
 	window := fmt.Sprintf("the window of its schedule ended at %s", b.Until)
 	if b.Attempt == 0 {
 		return "not started: " + window
@@ -80,12 +85,12 @@ func nodeUnavailable(v *fsm.View, id, role string) string {
 	n, ok := v.Nodes.Get(id)
 	switch {
 	case !ok:
-		return fmt.Sprintf("node %s was removed from the grid", fsm.NameOf(v.Tombstones, v.Nodes, id))
-	case n.Status == fsm.Offline:
+		return fmt.Sprintf("node %s was removed from the grid", audit.NameOf(v.Tombstones, v.Nodes, id))
+	case n.Status == grid.Offline:
 		return fmt.Sprintf("node %s is offline", n.Name)
-	case n.Status == fsm.Left:
+	case n.Status == grid.Left:
 		return fmt.Sprintf("node %s has left the grid", n.Name)
-	case n.Mode == fsm.Maintenance:
+	case n.Mode == grid.Maintenance:
 		return fmt.Sprintf("node %s is in maintenance", n.Name)
 	case !n.Does(role):
 		return fmt.Sprintf("node %s no longer has the role %s", n.Name, role)
@@ -99,14 +104,14 @@ func nodeUnavailable(v *fsm.View, id, role string) string {
 func storageRemoved(v *fsm.View, storages []string) string {
 	for _, id := range storages {
 		if _, ok := v.Nodes.Get(id); !ok {
-			return fmt.Sprintf("storage %s was removed from the grid", fsm.NameOf(v.Tombstones, v.Nodes, id))
+			return fmt.Sprintf("storage %s was removed from the grid", audit.NameOf(v.Tombstones, v.Nodes, id))
 		}
 	}
 	return ""
 }
 
 // writeTargets returns the storage to which a job of another node writes, if any.
-func writeTargets(v *fsm.View, j *fsm.Job) []string {
+func writeTargets(v *fsm.View, j *catalog.Job) []string {
 	if r, ok := v.Repositories.Get(j.Repository); ok && changes(j.Kind) && len(r.Storages) > 0 {
 		return r.Storages[:1]
 	}

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/grid"
 )
 
 // Gossip continues a change of the managers' gossip key once all managers that are up have
@@ -14,10 +16,10 @@ func Gossip(v *fsm.View, _ time.Time) (do []fsm.Command, next time.Time) {
 	if !ring.Changing() {
 		return nil, next
 	}
-	for n := range v.Nodes.By("role", fsm.RoleManager) {
+	for n := range v.Nodes.By("role", grid.RoleManager) {
 		if n.Up() && ring.Held[n.ID] < ring.Version {
 			return nil, next
 		}
 	}
-	return []fsm.Command{&fsm.TurnGossip{From: ring.Version}}, next
+	return []fsm.Command{&clustercmd.TurnGossip{From: ring.Version}}, next
 }

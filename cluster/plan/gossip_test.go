@@ -5,15 +5,18 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 // A key is changed in steps. Each waits for all managers that are up, and for no others.
 func TestGossip(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.do("plan:members", &fsm.MarkNode{ID: "m1", From: fsm.Joining, To: fsm.Online})
-	g.node("m2", fsm.RoleManager)
-	g.node("m3", fsm.RoleManager)
-	g.do("plan:members", &fsm.MarkNode{ID: "m3", From: fsm.Online, To: fsm.Offline})
+	g.do("plan:members", &gridcmd.MarkNode{ID: "m1", From: grid.Joining, To: grid.Online})
+	g.node("m2", grid.RoleManager)
+	g.node("m3", grid.RoleManager)
+	g.do("plan:members", &gridcmd.MarkNode{ID: "m3", From: grid.Online, To: grid.Offline})
 	turns := func(want bool) {
 		t.Helper()
 		do, _ := plan.Gossip(g.view(), g.now)
@@ -26,13 +29,13 @@ func TestGossip(t *testing.T) {
 	}
 	turns(false)
 	key := func(id string) fsm.GossipKey { return fsm.GossipKey{ID: id, Sealed: []byte(id)} }
-	g.do("user:admin", &fsm.RotateGossip{Key: key("new"), Old: key("old")})
+	g.do("user:admin", &clustercmd.RotateGossip{Key: key("new"), Old: key("old")})
 	for range 2 {
 		version := g.view().GossipRing().Version
 		turns(false)
-		g.do("node:m1", &fsm.HoldGossip{Version: version})
+		g.do("node:m1", &clustercmd.HoldGossip{Version: version})
 		turns(false)
-		g.do("node:m2", &fsm.HoldGossip{Version: version})
+		g.do("node:m2", &clustercmd.HoldGossip{Version: version})
 		turns(true)
 	}
 	if r := g.view().GossipRing(); r.Changing() || r.Keys[0].ID != "new" {

@@ -12,46 +12,56 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // noon is the initial time of test grids, a Thursday.
 var noon = time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC)
 
-// grid is a clock and a state that is changed by commands.
-type grid struct {
+// testGrid is a clock and a state that is changed by commands.
+type testGrid struct {
 	t     testing.TB
-	state *fsm.FSM
+	state *machine.FSM
 	index uint64
 	now   time.Time
 }
 
 // newGrid creates a cluster with one client, one task, one storage, and two backup managers
 // with two slots each. All nodes are online.
-func newGrid(t *testing.T) *grid {
+func newGrid(t *testing.T) *testGrid {
 	t.Helper()
 	g := newEmptyGrid(t)
-	g.node("b1", fsm.RoleBackupManager)
-	g.node("b2", fsm.RoleBackupManager)
-	g.node("s1", fsm.RoleStorage)
+	g.node("b1", grid.RoleBackupManager)
+	g.node("b2", grid.RoleBackupManager)
+	g.node("s1", grid.RoleStorage)
 	g.client("c1")
 	g.task("t1", "c1")
 	return g
 }
 
-func newEmptyGrid(t testing.TB) *grid {
+func newEmptyGrid(t testing.TB) *testGrid {
 	t.Helper()
-	g := &grid{t: t, state: fsm.New(hclog.NewNullLogger()), now: noon}
-	g.do("system:init", &fsm.InitCluster{Cluster: "cl",
-		Admin:       fsm.CreateUser{ID: "u", Name: "admin", Groups: []string{fsm.Superusers}, Password: "x"},
-		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}},
-		Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "cert-m1"}}})
+	g := &testGrid{t: t, state: machine.New(hclog.NewNullLogger()), now: noon}
+	g.do("system:init", &clustercmd.InitCluster{Cluster: "cl",
+		Admin:       accesscmd.CreateUser{ID: "u", Name: "admin", Groups: []string{access.Superusers}, Password: "x"},
+		Manager:     grid.NewNode{ID: "m1", Name: "m1", Roles: []string{grid.RoleManager}},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}}})
 	return g
 }
 
 // try applies a command at the current time of the grid.
-func (g *grid) try(by string, cmd fsm.Command) error {
+func (g *testGrid) try(by string, cmd fsm.Command) error {
 	g.t.Helper()
-	e, err := fsm.NewEntry(context.Background(), by, cmd)
+	e, err := machine.NewEntry(context.Background(), by, cmd)
 	if err != nil {
 		g.t.Fatal(err)
 	}
@@ -65,46 +75,46 @@ func (g *grid) try(by string, cmd fsm.Command) error {
 	return err
 }
 
-func (g *grid) do(by string, cmd fsm.Command) {
+func (g *testGrid) do(by string, cmd fsm.Command) {
 	g.t.Helper()
 	if err := g.try(by, cmd); err != nil {
-		g.t.Fatalf("%s by %s: %v", fsm.KindOf(cmd), by, err)
+		g.t.Fatalf("%s by %s: %v", machine.KindOf(cmd), by, err)
 	}
 }
 
-func (g *grid) view() *fsm.View { return g.state.Now() }
+func (g *testGrid) view() *fsm.View { return g.state.Now() }
 
 // node adds a node and marks it online.
-func (g *grid) node(id string, roles ...string) {
+func (g *testGrid) node(id string, roles ...string) {
 	g.t.Helper()
-	token := fsm.CreateToken{ID: "token-" + id, Kind: fsm.JoinToken, Hash: []byte(id), Roles: roles, Uses: 1, TTL: time.Hour}
+	token := tokencmd.CreateToken{ID: "token-" + id, Kind: access.JoinToken, Hash: []byte(id), Roles: roles, Uses: 1, TTL: time.Hour}
 	g.do("system:test", &token)
-	g.do("system:join", &fsm.JoinNode{Token: token.ID, Secret: token.Hash, Key: []byte(id),
-		Node:        fsm.NewNode{ID: id, Name: id, Roles: roles, Slots: 2},
-		Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "cert-" + id}}})
-	g.mark(id, fsm.Online)
+	g.do("system:join", &gridcmd.JoinNode{Token: token.ID, Secret: token.Hash, Key: []byte(id),
+		Node:        grid.NewNode{ID: id, Name: id, Roles: roles, Slots: 2},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}}})
+	g.mark(id, grid.Online)
 }
 
-func (g *grid) mark(id string, to fsm.NodeStatus) {
+func (g *testGrid) mark(id string, to grid.NodeStatus) {
 	g.t.Helper()
 	n, _ := g.view().Nodes.Get(id)
-	g.do("plan:members", &fsm.MarkNode{ID: id, From: n.Status, To: to, LastSeen: fsm.At(g.now)})
+	g.do("plan:members", &gridcmd.MarkNode{ID: id, From: n.Status, To: to, LastSeen: fsm.At(g.now)})
 }
 
-func (g *grid) mode(id string, mode fsm.NodeMode) {
+func (g *testGrid) mode(id string, mode grid.NodeMode) {
 	g.t.Helper()
-	g.do("user:admin", &fsm.UpdateNode{ID: id, Mode: &mode})
+	g.do("user:admin", &gridcmd.UpdateNode{ID: id, Mode: &mode})
 }
 
-func (g *grid) client(name string) {
+func (g *testGrid) client(name string) {
 	g.t.Helper()
-	g.do("user:admin", &fsm.CreateClient{ID: name, Name: name,
-		Repository: fsm.NewRepository{ID: "repo-" + name, Password: []byte("sealed")}})
+	g.do("user:admin", &catalogcmd.CreateClient{ID: name, Name: name,
+		Repository: catalog.NewRepository{ID: "repo-" + name, Password: []byte("sealed")}})
 }
 
-func (g *grid) task(name, client string, change ...func(*fsm.CreateTask)) {
+func (g *testGrid) task(name, client string, change ...func(*catalogcmd.CreateTask)) {
 	g.t.Helper()
-	c := &fsm.CreateTask{ID: name, Name: name, Client: client, Source: fsm.Source{Paths: []string{"/srv"}}}
+	c := &catalogcmd.CreateTask{ID: name, Name: name, Client: client, Source: fsm.Source{Paths: []string{"/srv"}}}
 	for _, do := range change {
 		do(c)
 	}
@@ -112,37 +122,37 @@ func (g *grid) task(name, client string, change ...func(*fsm.CreateTask)) {
 }
 
 // queue creates a backup of a task.
-func (g *grid) queue(id, task string) {
+func (g *testGrid) queue(id, task string) {
 	g.t.Helper()
-	g.do("user:admin", &fsm.CreateBackup{ID: id, Task: task})
+	g.do("user:admin", &catalogcmd.CreateBackup{ID: id, Task: task})
 }
 
 // queueOf creates a backup of a client without a task.
-func (g *grid) queueOf(id, client string) {
+func (g *testGrid) queueOf(id, client string) {
 	g.t.Helper()
-	g.do("user:admin", &fsm.CreateBackup{ID: id, Client: client, Source: &fsm.Source{Paths: []string{"/x"}}})
+	g.do("user:admin", &catalogcmd.CreateBackup{ID: id, Client: client, Source: &fsm.Source{Paths: []string{"/x"}}})
 }
 
 // run runs a queued backup on b1 and ends it with a status.
-func (g *grid) run(id string, status fsm.Status) {
+func (g *testGrid) run(id string, status fsm.Status) {
 	g.t.Helper()
 	g.assign(id, "b1")
-	g.do("node:b1", &fsm.StartBackup{ID: id, Attempt: 1})
+	g.do("node:b1", &catalogcmd.StartBackup{ID: id, Attempt: 1})
 	outcome := fsm.Outcome{Status: status}
 	if status == fsm.Succeeded || status == fsm.Warning {
 		outcome.Snapshot = "snap-" + id
 	}
-	g.do("node:b1", &fsm.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
+	g.do("node:b1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
 }
 
-func (g *grid) assign(id, node string) {
+func (g *testGrid) assign(id, node string) {
 	g.t.Helper()
 	b, _ := g.view().Backups.Get(id)
-	g.do("plan:place", &fsm.AssignBackup{ID: id, From: b.Status, Attempt: b.Attempt, Node: node, Storages: []string{"s1"}})
+	g.do("plan:place", &catalogcmd.AssignBackup{ID: id, From: b.Status, Attempt: b.Attempt, Node: node, Storages: []string{"s1"}})
 }
 
 // plan runs a plan twice, and fails if the results differ.
-func (g *grid) plan(p plan.Func) ([]fsm.Command, time.Time) {
+func (g *testGrid) plan(p plan.Func) ([]fsm.Command, time.Time) {
 	g.t.Helper()
 	v := g.view()
 	do, next := p(v, g.now)
@@ -153,7 +163,7 @@ func (g *grid) plan(p plan.Func) ([]fsm.Command, time.Time) {
 }
 
 // apply applies the commands of a plan, and fails if the plan then still has any.
-func (g *grid) apply(p plan.Func) []string {
+func (g *testGrid) apply(p plan.Func) []string {
 	g.t.Helper()
 	do, _ := g.plan(p)
 	for _, cmd := range do {
@@ -166,7 +176,7 @@ func (g *grid) apply(p plan.Func) []string {
 }
 
 // expect applies the commands of a plan and compares their descriptions.
-func (g *grid) expect(p plan.Func, want ...string) {
+func (g *testGrid) expect(p plan.Func, want ...string) {
 	g.t.Helper()
 	if got := g.apply(p); !slices.Equal(got, want) {
 		g.t.Errorf("the plan decided\n\t%s\nnot\n\t%s", strings.Join(got, "\n\t"), strings.Join(want, "\n\t"))
@@ -177,21 +187,21 @@ func (g *grid) expect(p plan.Func, want ...string) {
 func describe(do []fsm.Command) []string {
 	var lines []string
 	for _, cmd := range do {
-		line := fsm.KindOf(cmd)
+		line := machine.KindOf(cmd)
 		switch c := cmd.(type) {
-		case *fsm.AssignBackup:
+		case *catalogcmd.AssignBackup:
 			line += fmt.Sprintf(" %s %s/%d %s %v", c.ID, c.From, c.Attempt, c.Node, c.Storages)
-		case *fsm.AssignJob:
+		case *jobcmd.AssignJob:
 			line += fmt.Sprintf(" %s %s/%d %s", c.ID, c.From, c.Attempt, c.Node)
-		case *fsm.InterruptBackup:
+		case *catalogcmd.InterruptBackup:
 			line += fmt.Sprintf(" %s/%d %s", c.ID, c.Attempt, c.Reason)
-		case *fsm.InterruptJob:
+		case *jobcmd.InterruptJob:
 			line += fmt.Sprintf(" %s/%d %s", c.ID, c.Attempt, c.Reason)
-		case *fsm.PutAssignment:
+		case *catalogcmd.PutAssignment:
 			line += fmt.Sprintf(" %s %v %v", c.Client, c.Managers, c.Storages)
-		case *fsm.CreateBackup:
+		case *catalogcmd.CreateBackup:
 			line += fmt.Sprintf(" %s %s", c.Task, c.Slot)
-		case *fsm.CreateJob:
+		case *jobcmd.CreateJob:
 			line += fmt.Sprintf(" %s %s on %s", c.Kind, c.Repository, c.Node)
 			if c.Storage != "" {
 				line += " from " + c.Storage
@@ -202,13 +212,13 @@ func describe(do []fsm.Command) []string {
 			if c.Repair {
 				line += " repair"
 			}
-		case *fsm.PromoteCopy:
+		case *catalogcmd.PromoteCopy:
 			line += fmt.Sprintf(" %s to %s", c.Repository, c.Storage)
-		case *fsm.StopBackup:
+		case *catalogcmd.StopBackup:
 			line += fmt.Sprintf(" %s/%d %s", c.ID, c.Attempt, c.Reason)
-		case *fsm.DrainNode:
+		case *gridcmd.DrainNode:
 			line += " " + c.ID
-		case *fsm.DeleteBackup:
+		case *catalogcmd.DeleteBackup:
 			line += " " + c.ID
 		}
 		lines = append(lines, line)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/jobcmd"
 )
 
 // pruneOn is how long a repository is still pruned after the last snapshot was forgotten. The
@@ -30,9 +32,9 @@ var maintainPlan = objects{
 	all: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filled(v) },
 	touched: func(old, v *fsm.View, touch func(string)) bool {
 		return v.Maintenance() == old.Maintenance() &&
-			eachChange(old.Repositories, v.Repositories, func(was, is *fsm.Repository) { touch(cmp.Or(is, was).ID) }) &&
-			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) { touch(cmp.Or(is, was).Repository) }) &&
-			eachChange(old.Jobs, v.Jobs, func(was, is *fsm.Job) { touch(cmp.Or(is, was).Repository) })
+			eachChange(old.Repositories, v.Repositories, func(was, is *catalog.Repository) { touch(cmp.Or(is, was).ID) }) &&
+			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) { touch(cmp.Or(is, was).Repository) }) &&
+			eachChange(old.Jobs, v.Jobs, func(was, is *catalog.Job) { touch(cmp.Or(is, was).Repository) })
 	},
 	decider: func(v *fsm.View, now time.Time) decision {
 		upkeep := v.Maintenance()
@@ -73,9 +75,9 @@ var drillPlan = objects{
 	},
 	touched: func(old, v *fsm.View, touch func(string)) bool {
 		return v.Maintenance() == old.Maintenance() &&
-			eachChange(old.Tasks, v.Tasks, func(was, is *fsm.Task) { touch(cmp.Or(is, was).ID) }) &&
-			eachChange(old.Backups, v.Backups, func(was, is *fsm.Backup) { touch(cmp.Or(is, was).Task) }) &&
-			eachChange(old.Jobs, v.Jobs, func(was, is *fsm.Job) { touch(taskOf(old, v, cmp.Or(is, was))) })
+			eachChange(old.Tasks, v.Tasks, func(was, is *catalog.Task) { touch(cmp.Or(is, was).ID) }) &&
+			eachChange(old.Backups, v.Backups, func(was, is *catalog.Backup) { touch(cmp.Or(is, was).Task) }) &&
+			eachChange(old.Jobs, v.Jobs, func(was, is *catalog.Job) { touch(taskOf(old, v, cmp.Or(is, was))) })
 	},
 	decider: func(v *fsm.View, now time.Time) decision {
 		upkeep := v.Maintenance()
@@ -92,7 +94,7 @@ var drillPlan = objects{
 }
 
 // taskOf returns the id of the task whose backup a job uses, or "".
-func taskOf(old, v *fsm.View, j *fsm.Job) string {
+func taskOf(old, v *fsm.View, j *catalog.Job) string {
 	if b, ok := v.Backups.Get(j.Backup); ok {
 		return b.Task
 	}
@@ -113,7 +115,7 @@ type maintainPass struct {
 
 // turn returns the id of the job that is due, unless it was due before since or exists already.
 // An interval of zero means never.
-func (m *maintainPass) turn(kind fsm.JobKind, object string, every time.Duration, since fsm.Time) (id string, due bool) {
+func (m *maintainPass) turn(kind catalog.JobKind, object string, every time.Duration, since fsm.Time) (id string, due bool) {
 	if every <= 0 {
 		return "", false
 	}
@@ -128,7 +130,7 @@ func (m *maintainPass) turn(kind fsm.JobKind, object string, every time.Duration
 	return id, !made
 }
 
-func (m *maintainPass) prune(r *fsm.Repository) {
+func (m *maintainPass) prune(r *catalog.Repository) {
 	every, since := m.upkeep.PruneEvery, max(r.ForgottenAt, r.PrunedAt)
 	if r.ForgottenAt == 0 || r.PrunedAt >= r.ForgottenAt.Add(max(pruneOn, 4*every)) {
 		if !m.changed(r) {
@@ -136,34 +138,34 @@ func (m *maintainPass) prune(r *fsm.Repository) {
 		}
 		every, since = compactAfter*every, max(r.CreatedAt, r.PrunedAt)
 	}
-	id, due := m.turn(fsm.PruneJob, r.ID, every, since)
-	if due && !m.open(r, fsm.PruneJob) {
-		m.do = append(m.do, &fsm.CreateJob{ID: id, Kind: fsm.PruneJob, Repository: r.ID})
+	id, due := m.turn(catalog.PruneJob, r.ID, every, since)
+	if due && !m.open(r, catalog.PruneJob) {
+		m.do = append(m.do, &jobcmd.CreateJob{ID: id, Kind: catalog.PruneJob, Repository: r.ID})
 	}
 }
 
 // changed reports whether data was stored in the repository since the last prune.
-func (m *maintainPass) changed(r *fsm.Repository) bool {
+func (m *maintainPass) changed(r *catalog.Repository) bool {
 	if len(r.Storages) == 0 {
 		return false
 	}
-	have, ok := m.v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, r.Storages[0]))
+	have, ok := m.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
 	return ok && have.ChangedAt > r.PrunedAt
 }
 
-func (m *maintainPass) verify(r *fsm.Repository) {
-	id, due := m.turn(fsm.VerifyJob, r.ID, m.upkeep.VerifyEvery, max(r.CreatedAt, r.VerifiedAt))
-	if due && !m.open(r, fsm.VerifyJob) {
-		m.do = append(m.do, &fsm.CreateJob{ID: id, Kind: fsm.VerifyJob, Repository: r.ID, Percent: m.upkeep.VerifyPercent})
+func (m *maintainPass) verify(r *catalog.Repository) {
+	id, due := m.turn(catalog.VerifyJob, r.ID, m.upkeep.VerifyEvery, max(r.CreatedAt, r.VerifiedAt))
+	if due && !m.open(r, catalog.VerifyJob) {
+		m.do = append(m.do, &jobcmd.CreateJob{ID: id, Kind: catalog.VerifyJob, Repository: r.ID, Percent: m.upkeep.VerifyPercent})
 	}
 }
 
 // drill creates a restore drill with the newest backup of the task, if there is one.
-func (m *maintainPass) drill(t *fsm.Task) {
+func (m *maintainPass) drill(t *catalog.Task) {
 	if m.v.Backups.Count("good", t.ID) == 0 {
 		return
 	}
-	id, due := m.turn(fsm.DrillJob, t.ID, m.upkeep.DrillEvery, t.CreatedAt)
+	id, due := m.turn(catalog.DrillJob, t.ID, m.upkeep.DrillEvery, t.CreatedAt)
 	if !due {
 		return
 	}
@@ -173,15 +175,15 @@ func (m *maintainPass) drill(t *fsm.Task) {
 	}
 	newest := good[0]
 	for j := range m.v.Jobs.By("backup", newest.ID) {
-		if j.Kind == fsm.DrillJob && !j.Status.Ended() {
+		if j.Kind == catalog.DrillJob && !j.Status.Ended() {
 			return
 		}
 	}
-	m.do = append(m.do, &fsm.CreateJob{ID: id, Kind: fsm.DrillJob, Backup: newest.ID, Files: m.upkeep.DrillFiles})
+	m.do = append(m.do, &jobcmd.CreateJob{ID: id, Kind: catalog.DrillJob, Backup: newest.ID, Files: m.upkeep.DrillFiles})
 }
 
 // open reports whether there is an unfinished job of a kind for the whole repository.
-func (m *maintainPass) open(r *fsm.Repository, kind fsm.JobKind) bool {
+func (m *maintainPass) open(r *catalog.Repository, kind catalog.JobKind) bool {
 	for j := range m.v.Jobs.By("open", r.ID) {
 		if j.Kind == kind && j.Backup == "" {
 			return true

@@ -7,12 +7,18 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
 )
 
 const repo = "repo-c1"
 
 // newGridWithBackup creates a grid in which t1 has a backup.
-func newGridWithBackup(t *testing.T) *grid {
+func newGridWithBackup(t *testing.T) *testGrid {
 	g := newGrid(t)
 	g.apply(plan.Assign)
 	g.queue("done", "t1")
@@ -21,22 +27,22 @@ func newGridWithBackup(t *testing.T) *grid {
 }
 
 // upkeep turns off all maintenance except for that in change.
-func upkeep(g *grid, change fsm.MaintenanceChange) {
+func upkeep(g *testGrid, change fsm.MaintenanceChange) {
 	never := time.Duration(0)
-	g.do("user:admin", &fsm.ChangeSettings{Upkeep: fsm.MaintenanceChange{PruneEvery: &never, VerifyEvery: &never, DrillEvery: &never, ScrubEvery: &never}})
-	g.do("user:admin", &fsm.ChangeSettings{Upkeep: change})
+	g.do("user:admin", &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{PruneEvery: &never, VerifyEvery: &never, DrillEvery: &never, ScrubEvery: &never}})
+	g.do("user:admin", &clustercmd.ChangeSettings{Upkeep: change})
 }
 
 // runFor runs a plan for a time whenever it is due. It returns the ids of the created jobs, and
 // when each was created.
-func runFor(g *grid, span time.Duration, p plan.Func) (ids []string, after []time.Duration) {
+func runFor(g *testGrid, span time.Duration, p plan.Func) (ids []string, after []time.Duration) {
 	g.t.Helper()
 	begin := g.now
 	for {
 		do, next := g.plan(p)
 		for _, cmd := range do {
 			g.do("plan:maintain", cmd)
-			ids = append(ids, cmd.(*fsm.CreateJob).ID)
+			ids = append(ids, cmd.(*jobcmd.CreateJob).ID)
 			after = append(after, g.now.Sub(begin))
 		}
 		if next.IsZero() || next.After(begin.Add(span)) {
@@ -48,11 +54,11 @@ func runFor(g *grid, span time.Duration, p plan.Func) (ids []string, after []tim
 }
 
 // finish lets b1 complete a job.
-func finish(g *grid, id string, status fsm.Status) {
+func finish(g *testGrid, id string, status fsm.Status) {
 	g.t.Helper()
 	j, _ := g.view().Jobs.Get(id)
-	g.do("plan:place", &fsm.AssignJob{ID: id, From: j.Status, Attempt: j.Attempt, Node: "b1"})
-	g.do("node:b1", &fsm.FinishJob{ID: id, Attempt: j.Attempt + 1, Outcome: fsm.Outcome{Status: status}})
+	g.do("plan:place", &jobcmd.AssignJob{ID: id, From: j.Status, Attempt: j.Attempt, Node: "b1"})
+	g.do("node:b1", &jobcmd.FinishJob{ID: id, Attempt: j.Attempt + 1, Outcome: fsm.Outcome{Status: status}})
 }
 
 func TestMaintainVerifies(t *testing.T) {
@@ -63,7 +69,7 @@ func TestMaintainVerifies(t *testing.T) {
 	if len(ids) != 1 || after[0] == 0 {
 		t.Fatalf("in the first week %v after %v", ids, after)
 	}
-	if j, _ := g.view().Jobs.Get(ids[0]); j.Kind != fsm.VerifyJob || j.Percent != 5 || j.Repository != repo || j.Backup != "" {
+	if j, _ := g.view().Jobs.Get(ids[0]); j.Kind != catalog.VerifyJob || j.Percent != 5 || j.Repository != repo || j.Backup != "" {
 		t.Errorf("%+v", j)
 	}
 	// While a job is unfinished, no further one is created.
@@ -111,7 +117,7 @@ func TestMaintainPrunes(t *testing.T) {
 	g := newGridWithBackup(t)
 	day := 24 * time.Hour
 	upkeep(g, fsm.MaintenanceChange{PruneEvery: &day})
-	g.do("user:admin", &fsm.DeleteBackup{ID: "done", Job: "forget"})
+	g.do("user:admin", &catalogcmd.DeleteBackup{ID: "done", Job: "forget"})
 	finish(g, "forget", fsm.Succeeded)
 	prunes := 0
 	for range 30 {
@@ -143,7 +149,7 @@ func TestMaintainDrills(t *testing.T) {
 	if len(ids) != 1 {
 		t.Fatalf("in the first week %v", ids)
 	}
-	if j, _ := g.view().Jobs.Get(ids[0]); j.Kind != fsm.DrillJob || j.Backup != "newest" || j.Files != 3 {
+	if j, _ := g.view().Jobs.Get(ids[0]); j.Kind != catalog.DrillJob || j.Backup != "newest" || j.Files != 3 {
 		t.Errorf("%+v", j)
 	}
 	if more, _ := runFor(g, 2*week, plan.Maintain); len(more) != 0 {
@@ -181,8 +187,8 @@ func TestMaintainSpreads(t *testing.T) {
 // lease.
 func TestLeaseMovesToAnotherNode(t *testing.T) {
 	g := newGridWithBackup(t)
-	g.do("user:admin", &fsm.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: repo})
-	g.do("user:admin", &fsm.CreateJob{ID: "verify", Kind: fsm.VerifyJob, Repository: repo})
+	g.do("user:admin", &jobcmd.CreateJob{ID: "prune", Kind: catalog.PruneJob, Repository: repo})
+	g.do("user:admin", &jobcmd.CreateJob{ID: "verify", Kind: catalog.VerifyJob, Repository: repo})
 	g.expect(plan.Place, "job.assign prune queued/0 b1")
 	holder := func() (node string, fence fsm.Fence) {
 		for j := range g.view().Jobs.By("lease", repo) {
@@ -194,7 +200,7 @@ func TestLeaseMovesToAnotherNode(t *testing.T) {
 		return node, fence
 	}
 	deleters := func() (peers []string) {
-		for _, o := range g.view().Orders("s1").Items {
+		for _, o := range dispatch.Orders(g.view(), "s1").Items {
 			for _, grant := range o.Grants {
 				for _, may := range grant.May {
 					if may == fsm.MayDelete {
@@ -209,13 +215,13 @@ func TestLeaseMovesToAnotherNode(t *testing.T) {
 	if peers := deleters(); len(peers) != 1 || peers[0] != first {
 		t.Errorf("%s has the lease, but %v may delete", first, peers)
 	}
-	g.mark("b1", fsm.Offline)
+	g.mark("b1", grid.Offline)
 	g.expect(plan.Fail, "job.interrupt prune/1 node b1 is offline")
 	if peers := deleters(); len(peers) != 0 {
 		t.Errorf("no node has the lease, but %v may delete", peers)
 	}
 	g.expect(plan.Place, "job.assign verify queued/0 b2")
-	g.do("node:b2", &fsm.FinishJob{ID: "verify", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	g.do("node:b2", &jobcmd.FinishJob{ID: "verify", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	g.now = g.now.Add(time.Minute)
 	g.expect(plan.Place, "job.assign prune interrupted/1 b2")
 	second, fence := holder()
@@ -223,7 +229,7 @@ func TestLeaseMovesToAnotherNode(t *testing.T) {
 		t.Errorf("%s with fence %v after %v, and %v may delete", second, fence, old, peers)
 	}
 	// Reports of the first node are refused when it returns.
-	if err := g.try("node:b1", &fsm.FinishJob{ID: "prune", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}}); fsm.CodeOf(err) != fsm.Conflict {
+	if err := g.try("node:b1", &jobcmd.FinishJob{ID: "prune", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a pruner without its lease: %v", err)
 	}
 }

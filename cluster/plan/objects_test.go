@@ -13,21 +13,24 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // newLargeGrid creates a grid with many clients, each with a task and one backup.
-func newLargeGrid(t testing.TB, clients int) *grid {
+func newLargeGrid(t testing.TB, clients int) *testGrid {
 	t.Helper()
 	g := newEmptyGrid(t)
-	g.node("b1", fsm.RoleBackupManager)
-	g.node("s1", fsm.RoleStorage)
-	g.node("s2", fsm.RoleStorage)
-	g.do("user:admin", &fsm.CreateSchedule{ID: "nightly", Name: "nightly", Cron: "0 3 * * *"})
+	g.node("b1", grid.RoleBackupManager)
+	g.node("s1", grid.RoleStorage)
+	g.node("s2", grid.RoleStorage)
+	g.do("user:admin", &catalogcmd.CreateSchedule{ID: "nightly", Name: "nightly", Cron: "0 3 * * *"})
 	for i := range clients {
 		name := fmt.Sprintf("c%06d", i)
 		g.client(name)
-		g.task("t-"+name, name, func(c *fsm.CreateTask) { c.Schedule, c.Retention.Last = "nightly", 7 })
-		g.do("plan:assign", &fsm.PutAssignment{Client: name, Managers: []string{"b1"}, Storages: []string{"s1"}})
+		g.task("t-"+name, name, func(c *catalogcmd.CreateTask) { c.Schedule, c.Retention.Last = "nightly", 7 })
+		g.do("plan:assign", &catalogcmd.PutAssignment{Client: name, Managers: []string{"b1"}, Storages: []string{"s1"}})
 		g.queue("b-"+name, "t-"+name)
 		g.run("b-"+name, fsm.Succeeded)
 	}
@@ -35,13 +38,13 @@ func newLargeGrid(t testing.TB, clients int) *grid {
 }
 
 // restoredState returns a new state that is restored from a snapshot of a view.
-func restoredState(t testing.TB, v *fsm.View) *fsm.FSM {
+func restoredState(t testing.TB, v *fsm.View) *machine.FSM {
 	t.Helper()
 	var out bytes.Buffer
 	if err := v.WriteSnapshot(&out); err != nil {
 		t.Fatal(err)
 	}
-	state := fsm.New(hclog.NewNullLogger())
+	state := machine.New(hclog.NewNullLogger())
 	if err := state.Restore(io.NopCloser(&out)); err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +55,7 @@ func restoredState(t testing.TB, v *fsm.View) *fsm.FSM {
 func TestIncrementalPlansDetectOlderState(t *testing.T) {
 	g := newLargeGrid(t, 3)
 	plans := plan.All()
-	check := func(state *fsm.FSM, now time.Time) {
+	check := func(state *machine.FSM, now time.Time) {
 		t.Helper()
 		for name, afresh := range fullPlans {
 			do, next := plans[name](state.Now(), now)
@@ -63,7 +66,7 @@ func TestIncrementalPlansDetectOlderState(t *testing.T) {
 	}
 	check(g.state, g.now)
 	older := restoredState(t, g.view())
-	g.do("user:admin", &fsm.RemoveTask{ID: "t-c000001"})
+	g.do("user:admin", &catalogcmd.RemoveTask{ID: "t-c000001"})
 	g.now = g.now.Add(48 * time.Hour)
 	check(g.state, g.now)
 	check(older, g.now)

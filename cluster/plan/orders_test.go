@@ -6,6 +6,15 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
 )
 
 // A server that the cluster no longer manages is left as it is, even if an order is still in
@@ -14,19 +23,19 @@ func TestStandaloneServerGetsNoOldOrder(t *testing.T) {
 	for name, lost := range map[string]bool{"its node is online": false, "its node is offline": true} {
 		t.Run(name, func(t *testing.T) {
 			g := newEmptyGrid(t)
-			id, standalone := g.managedServer(fsm.Repair), fsm.Standalone
+			id, standalone := g.managedServer(sesamstate.Repair), sesamstate.Standalone
 			g.observe(id, fsm.ServerUser, "local")
-			g.do("user:admin", &fsm.CreateUser{ID: "ada", Name: "ada", Groups: []string{fsm.Operators}, Password: "x", Secret: []byte("sealed")})
+			g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators}, Password: "x", Secret: []byte("sealed")})
 			runPlans(g, plan.All())
 			if lost {
-				g.mark("h-"+id, fsm.Offline)
+				g.mark("h-"+id, grid.Offline)
 				runPlans(g, plan.All())
 			}
-			g.do("user:admin", &fsm.UpdateServer{ID: id, Mode: &standalone})
-			g.mark("h-"+id, fsm.Online)
+			g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &standalone})
+			g.mark("h-"+id, grid.Online)
 			g.now = g.now.Add(time.Minute)
 			runPlans(g, plan.All())
-			for _, o := range g.view().Orders("h-" + id).Items {
+			for _, o := range dispatch.Orders(g.view(), "h-"+id).Items {
 				if o.Kind == fsm.SyncOrder && !o.Cancel {
 					t.Errorf("its node still has the order to %s %s", o.Steps[0].Do, o.Steps[0].Name)
 				}
@@ -35,7 +44,7 @@ func TestStandaloneServerGetsNoOldOrder(t *testing.T) {
 			if s := g.server(id); s.Sync.Failures > 0 {
 				t.Errorf("the cancelled order counts as a failure: %+v", s.Sync)
 			}
-			for j := range g.view().Jobs.By("kind", string(fsm.SyncJob)) {
+			for j := range g.view().Jobs.By("kind", string(catalog.SyncJob)) {
 				for _, s := range j.Steps {
 					if j.Status != fsm.Cancelled || s.Sealed != nil {
 						t.Errorf("the order is %s, with the secret %q", j.Status, s.Sealed)
@@ -49,25 +58,25 @@ func TestStandaloneServerGetsNoOldOrder(t *testing.T) {
 // When a server or a manager is removed, its unfinished orders, launches and certificates end.
 func TestRemovalEndsOrders(t *testing.T) {
 	g := newEmptyGrid(t)
-	id := g.managedServer(fsm.Repair)
-	g.node("m7", fsm.RoleManager)
-	g.do("user:admin", &fsm.CreateUser{ID: "ada", Name: "ada", Groups: []string{fsm.Operators}, Password: "x", Secret: []byte("sealed")})
+	id := g.managedServer(sesamstate.Repair)
+	g.node("m7", grid.RoleManager)
+	g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators}, Password: "x", Secret: []byte("sealed")})
 	g.observe(id, fsm.ServerTask, "nightly")
 	runPlans(g, plan.All())
-	g.do("user:admin", &fsm.CreateLaunch{ID: "launch", Server: id, Task: "nightly"})
+	g.do("user:admin", &sesamcmd.CreateLaunch{ID: "launch", Server: id, Task: "nightly"})
 	for _, holder := range []string{id, "m7"} {
-		cert := fsm.Certificate{Meta: fsm.Meta{ID: "next-" + holder}, Node: holder}
+		cert := grid.Certificate{Meta: fsm.Meta{ID: "next-" + holder}, Node: holder}
 		g.sign(&cert)
-		g.do("user:admin", &fsm.InstallKeyPair{Job: "certify-" + holder, Certificate: cert})
+		g.do("user:admin", &certcmd.InstallKeyPair{Job: "certify-" + holder, Certificate: cert})
 	}
-	g.mark("h-"+id, fsm.Offline)
-	g.mark("m7", fsm.Offline)
+	g.mark("h-"+id, grid.Offline)
+	g.mark("m7", grid.Offline)
 	g.apply(plan.Fail)
 	if waits := g.view().Jobs.Count("status", string(fsm.Queued)) + g.view().Jobs.Count("status", string(fsm.Interrupted)); waits != 4 {
 		t.Fatalf("%d jobs wait for the lost nodes", waits)
 	}
-	g.do("user:admin", &fsm.RemoveNode{ID: id, Force: true})
-	g.do("user:admin", &fsm.RemoveNode{ID: "m7", Force: true})
+	g.do("user:admin", &gridcmd.RemoveNode{ID: id, Force: true})
+	g.do("user:admin", &gridcmd.RemoveNode{ID: "m7", Force: true})
 	for j := range g.view().Jobs.All() {
 		if !j.Status.Ended() {
 			t.Errorf("%s %s is %s", j.Kind, j.ID, j.Status)
@@ -85,13 +94,13 @@ func TestLaunchWaitsForLostNode(t *testing.T) {
 	g := newEmptyGrid(t)
 	id := g.servers(1)[0]
 	g.observe(id, fsm.ServerTask, "nightly")
-	g.do("user:admin", &fsm.CreateLaunch{ID: "start", Server: id, Task: "nightly"})
-	g.mark("h-"+id, fsm.Offline)
+	g.do("user:admin", &sesamcmd.CreateLaunch{ID: "start", Server: id, Task: "nightly"})
+	g.mark("h-"+id, grid.Offline)
 	runPlans(g, plan.All())
 	if j, _ := g.view().Jobs.Get("start"); j.Status != fsm.Queued {
 		t.Errorf("the launch is %s", j.Status)
 	}
-	g.mark("h-"+id, fsm.Online)
+	g.mark("h-"+id, grid.Online)
 	runPlans(g, plan.All())
 	if j, _ := g.view().Jobs.Get("start"); j.Node != "h-"+id {
 		t.Errorf("after the node returned, the launch is %s", j.Status)

@@ -7,6 +7,11 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
 	"bcm/fsm/table"
 )
 
@@ -72,8 +77,8 @@ func onlyAdded[T any](old, t fsm.Table[T]) bool {
 type waiting struct {
 	run    *fsm.Run
 	meta   *fsm.Meta
-	backup *fsm.Backup
-	job    *fsm.Job
+	backup *catalog.Backup
+	job    *catalog.Job
 }
 
 // late reports whether the window of a backup has passed.
@@ -97,7 +102,7 @@ type placePass struct {
 }
 
 func newPlacePass(v *fsm.View) *placePass {
-	return &placePass{v: v, agents: v.Nodes.Count("role", fsm.RoleClient) > 0, workers: make(map[string]*worker), tasks: make(map[string]bool),
+	return &placePass{v: v, agents: v.Nodes.Count("role", grid.RoleClient) > 0, workers: make(map[string]*worker), tasks: make(map[string]bool),
 		leased: make(map[string]bool), clients: make(map[string]int), fitting: make(map[string][]string), writers: make(map[string]int)}
 }
 
@@ -106,7 +111,7 @@ func (p *placePass) waiting() iter.Seq[waiting] {
 	return func(yield func(waiting) bool) {
 		var last *table.Position // last restore; they come first
 		for key, j := range p.v.Jobs.Walk("waiting", false, nil) {
-			if j.Kind != fsm.RestoreJob {
+			if j.Kind != catalog.RestoreJob {
 				break
 			}
 			if last = (&table.Position{Key: key, ID: j.ID}); !yield(waiting{&j.Run, &j.Meta, nil, j}) {
@@ -137,7 +142,7 @@ func (p *placePass) place(w waiting) fsm.Command {
 	return p.placeBackup(w.backup)
 }
 
-func (p *placePass) placeBackup(b *fsm.Backup) fsm.Command {
+func (p *placePass) placeBackup(b *catalog.Backup) fsm.Command {
 	a, ok := p.v.Assignments.Get(b.Client)
 	if !ok || len(a.Storages) == 0 || p.busy(b.Task) || !p.mayWrite(a.Storages[0]) || !p.mayRead(b.Client) {
 		return nil
@@ -150,7 +155,7 @@ func (p *placePass) placeBackup(b *fsm.Backup) fsm.Command {
 	p.tasks[b.Task] = true
 	p.clients[b.Client]++
 	p.writers[a.Storages[0]]++
-	return &fsm.AssignBackup{ID: b.ID, From: b.Status, Attempt: b.Attempt, Node: w.node.ID, Storages: a.Storages[:1]}
+	return &catalogcmd.AssignBackup{ID: b.ID, From: b.Status, Attempt: b.Attempt, Node: w.node.ID, Storages: a.Storages[:1]}
 }
 
 // busy reports whether a backup of the task is running.
@@ -189,7 +194,7 @@ func cached[T any](known map[string]T, key string, find func() T) T {
 	return value
 }
 
-func (p *placePass) placeJob(j *fsm.Job) fsm.Command {
+func (p *placePass) placeJob(j *catalog.Job) fsm.Command {
 	if j.Kind.Maintains() && p.leaseTaken(j.Repository) || !p.reachable(j) {
 		return nil
 	}
@@ -201,7 +206,7 @@ func (p *placePass) placeJob(j *fsm.Job) fsm.Command {
 	if j.Kind.Maintains() {
 		p.leased[j.Repository] = true
 	}
-	return &fsm.AssignJob{ID: j.ID, From: j.Status, Attempt: j.Attempt, Node: w.node.ID}
+	return &jobcmd.AssignJob{ID: j.ID, From: j.Status, Attempt: j.Attempt, Node: w.node.ID}
 }
 
 func (p *placePass) leaseTaken(repository string) bool {
@@ -209,7 +214,7 @@ func (p *placePass) leaseTaken(repository string) bool {
 }
 
 // forJob returns the node that the job requests or, without a request, the least busy one.
-func (p *placePass) forJob(j *fsm.Job) *worker {
+func (p *placePass) forJob(j *catalog.Job) *worker {
 	if j.Wish == "" {
 		return p.leastBusy(nil)
 	}
@@ -222,7 +227,7 @@ func (p *placePass) forJob(j *fsm.Job) *worker {
 // forBackup returns a node for a backup. This is the client's own agent, if it has one. Otherwise, it
 // is one of the managers assigned to the client, the preferred one first. If they are full, it is the
 // least busy of the other managers on which the task may run and that may process the client's data.
-func (p *placePass) forBackup(b *fsm.Backup, a *fsm.Assignment) *worker {
+func (p *placePass) forBackup(b *catalog.Backup, a *catalog.Assignment) *worker {
 	c, ok := p.v.Clients.Get(b.Client)
 	if !ok {
 		return nil
@@ -242,7 +247,7 @@ func (p *placePass) forBackup(b *fsm.Backup, a *fsm.Assignment) *worker {
 	}
 	for _, id := range a.Managers {
 		w := p.worker(id)
-		if w != nil && w.node.Ready(fsm.RoleBackupManager) && !w.full() && allowed(only, id) && w.node.WhyUnfit(&c.Placement.Managers) == "" {
+		if w != nil && w.node.Ready(grid.RoleBackupManager) && !w.full() && allowed(only, id) && w.node.WhyUnfit(&c.Placement.Managers) == "" {
 			return w
 		}
 	}
@@ -261,7 +266,7 @@ func (p *placePass) forBackup(b *fsm.Backup, a *fsm.Assignment) *worker {
 
 // fit returns the backup managers that meet a constraint.
 func (p *placePass) fit(c *fsm.Constraint) (ids []string) {
-	for n := range p.v.Nodes.By("role", fsm.RoleBackupManager) {
+	for n := range p.v.Nodes.By("role", grid.RoleBackupManager) {
 		if n.WhyUnfit(c) == "" {
 			ids = append(ids, n.ID)
 		}
@@ -273,7 +278,7 @@ func allowed(only []string, id string) bool { return len(only) == 0 || slices.Co
 
 // reachable reports whether a storage with the data for a job is available. Jobs that change a
 // repository need its primary storage.
-func (p *placePass) reachable(j *fsm.Job) bool {
+func (p *placePass) reachable(j *catalog.Job) bool {
 	r, ok := p.v.Repositories.Get(j.Repository)
 	switch {
 	case !ok || len(r.Storages) == 0:
@@ -283,8 +288,8 @@ func (p *placePass) reachable(j *fsm.Job) bool {
 	case changes(j.Kind):
 		return usable(p.v, r.Storages[0])
 	}
-	return slices.ContainsFunc(p.v.StoragesWithData(r), func(id string) bool { return usable(p.v, id) })
+	return slices.ContainsFunc(dispatch.StoragesWithData(p.v, r), func(id string) bool { return usable(p.v, id) })
 }
 
 // changes reports whether jobs of a kind change the primary copy of a repository.
-func changes(kind fsm.JobKind) bool { return kind == fsm.ForgetJob || kind == fsm.PruneJob }
+func changes(kind catalog.JobKind) bool { return kind == catalog.ForgetJob || kind == catalog.PruneJob }

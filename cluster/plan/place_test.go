@@ -7,33 +7,38 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/grid"
 )
 
 // prefer assigns c1 to b1 first, then to b2.
-func prefer(g *grid) {
-	g.do("plan:assign", &fsm.PutAssignment{Client: "c1", Managers: []string{"b1", "b2"}, Storages: []string{"s1"}})
+func prefer(g *testGrid) {
+	g.do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", Managers: []string{"b1", "b2"}, Storages: []string{"s1"}})
 }
 
-func interrupt(g *grid, id string) {
+func interrupt(g *testGrid, id string) {
 	b, _ := g.view().Backups.Get(id)
-	g.do("plan:fail", &fsm.InterruptBackup{ID: id, Attempt: b.Attempt, Reason: "test"})
+	g.do("plan:fail", &catalogcmd.InterruptBackup{ID: id, Attempt: b.Attempt, Reason: "test"})
 }
 
-func job(g *grid, id string, kind fsm.JobKind, backup, node string) {
-	g.do("user:admin", &fsm.CreateJob{ID: id, Kind: kind, Backup: backup, Node: node, Restore: fsm.Restore{Target: "/r"}})
+func job(g *testGrid, id string, kind catalog.JobKind, backup, node string) {
+	g.do("user:admin", &jobcmd.CreateJob{ID: id, Kind: kind, Backup: backup, Node: node, Restore: fsm.Restore{Target: "/r"}})
 }
 
 // queueWithWindow queues "w", a backup for a slot that has just come, with a window of one hour.
-func queueWithWindow(g *grid) {
-	createSchedule(g, fsm.CreateSchedule{Cron: "0 13 * * *", Window: time.Hour})
+func queueWithWindow(g *testGrid) {
+	createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13 * * *", Window: time.Hour})
 	g.now = noon.Add(time.Hour)
-	g.do("plan:schedule", &fsm.CreateBackup{ID: "w", Task: "t1", Slot: fsm.At(g.now)})
+	g.do("plan:schedule", &catalogcmd.CreateBackup{ID: "w", Task: "t1", Slot: fsm.At(g.now)})
 }
 
 // failWithRetry lets "r" fail. Its task allows two attempts, with a pause of one minute.
-func failWithRetry(g *grid) {
+func failWithRetry(g *testGrid) {
 	retry := fsm.Retry{Attempts: 2, Pause: time.Minute}
-	g.do("user:admin", &fsm.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Retry: &retry}})
+	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Retry: &retry}})
 	g.queue("r", "t1")
 	g.run("r", fsm.Failed)
 }
@@ -41,41 +46,41 @@ func failWithRetry(g *grid) {
 func TestPlace(t *testing.T) {
 	cases := []struct {
 		name  string
-		given func(g *grid)
+		given func(g *testGrid)
 		want  []string
 	}{
 		{"nothing waits", prefer, nil},
-		{"the preferred manager first", func(g *grid) { prefer(g); g.queue("r", "t1") },
+		{"the preferred manager first", func(g *testGrid) { prefer(g); g.queue("r", "t1") },
 			[]string{"backup.assign r queued/0 b1 [s1]"}},
-		{"no assignment yet", func(g *grid) { g.queue("r", "t1") }, nil},
-		{"the second manager while the first is draining", func(g *grid) {
+		{"no assignment yet", func(g *testGrid) { g.queue("r", "t1") }, nil},
+		{"the second manager while the first is draining", func(g *testGrid) {
 			prefer(g)
-			g.mode("b1", fsm.Draining)
+			g.mode("b1", grid.Draining)
 			g.queue("r", "t1")
 		}, []string{"backup.assign r queued/0 b2 [s1]"}},
-		{"no node in maintenance or offline", func(g *grid) {
+		{"no node in maintenance or offline", func(g *testGrid) {
 			prefer(g)
-			g.mode("b1", fsm.Maintenance)
-			g.mark("b2", fsm.Offline)
+			g.mode("b1", grid.Maintenance)
+			g.mark("b2", grid.Offline)
 			g.queue("r", "t1")
 		}, nil},
-		{"a degraded node accepts work", func(g *grid) {
+		{"a degraded node accepts work", func(g *testGrid) {
 			prefer(g)
-			g.mark("b1", fsm.Degraded)
+			g.mark("b1", grid.Degraded)
 			g.queue("r", "t1")
 		}, []string{"backup.assign r queued/0 b1 [s1]"}},
-		{"the task names a node", func(g *grid) {
+		{"the task names a node", func(g *testGrid) {
 			prefer(g)
-			g.task("t2", "c1", func(c *fsm.CreateTask) { c.Nodes = []string{"b2"} })
+			g.task("t2", "c1", func(c *catalogcmd.CreateTask) { c.Nodes = []string{"b2"} })
 			g.queue("r", "t2")
 		}, []string{"backup.assign r queued/0 b2 [s1]"}},
-		{"the task names a node that is offline", func(g *grid) {
+		{"the task names a node that is offline", func(g *testGrid) {
 			prefer(g)
-			g.task("t2", "c1", func(c *fsm.CreateTask) { c.Nodes = []string{"b2"} })
-			g.mark("b2", fsm.Offline)
+			g.task("t2", "c1", func(c *catalogcmd.CreateTask) { c.Nodes = []string{"b2"} })
+			g.mark("b2", grid.Offline)
 			g.queue("r", "t2")
 		}, nil},
-		{"as many as there are slots, the oldest first", func(g *grid) {
+		{"as many as there are slots, the oldest first", func(g *testGrid) {
 			prefer(g)
 			for _, id := range []string{"r5", "r4", "r3", "r2", "r1"} {
 				g.now = g.now.Add(time.Second)
@@ -83,7 +88,7 @@ func TestPlace(t *testing.T) {
 			}
 		}, []string{"backup.assign r5 queued/0 b1 [s1]", "backup.assign r4 queued/0 b1 [s1]",
 			"backup.assign r3 queued/0 b2 [s1]", "backup.assign r2 queued/0 b2 [s1]"}},
-		{"running backups occupy slots", func(g *grid) {
+		{"running backups occupy slots", func(g *testGrid) {
 			prefer(g)
 			for i := range 4 {
 				g.queueOf(fmt.Sprint("r", i), "c1")
@@ -91,132 +96,132 @@ func TestPlace(t *testing.T) {
 			g.assign("r0", "b1")
 			g.assign("r1", "b1")
 			g.assign("r2", "b2")
-			g.do("node:b1", &fsm.StartBackup{ID: "r0", Attempt: 1})
+			g.do("node:b1", &catalogcmd.StartBackup{ID: "r0", Attempt: 1})
 		}, []string{"backup.assign r3 queued/0 b2 [s1]"}},
-		{"one backup of a task at a time", func(g *grid) {
+		{"one backup of a task at a time", func(g *testGrid) {
 			prefer(g)
 			g.queue("r1", "t1")
-			g.do("plan:schedule", &fsm.CreateBackup{ID: "r2", Task: "t1", Slot: fsm.At(g.now.Add(time.Minute))})
+			g.do("plan:schedule", &catalogcmd.CreateBackup{ID: "r2", Task: "t1", Slot: fsm.At(g.now.Add(time.Minute))})
 		}, []string{"backup.assign r1 queued/0 b1 [s1]"}},
-		{"not while its storage is down", func(g *grid) {
+		{"not while its storage is down", func(g *testGrid) {
 			prefer(g)
-			g.mark("s1", fsm.Offline)
+			g.mark("s1", grid.Offline)
 			g.queue("r", "t1")
 		}, nil},
-		{"a draining storage still serves its repositories", func(g *grid) {
+		{"a draining storage still serves its repositories", func(g *testGrid) {
 			prefer(g)
-			g.mode("s1", fsm.Draining)
+			g.mode("s1", grid.Draining)
 			g.queue("r", "t1")
 		}, []string{"backup.assign r queued/0 b1 [s1]"}},
-		{"a storage in maintenance does not", func(g *grid) {
+		{"a storage in maintenance does not", func(g *testGrid) {
 			prefer(g)
-			g.mode("s1", fsm.Maintenance)
+			g.mode("s1", grid.Maintenance)
 			g.queue("r", "t1")
 		}, nil},
-		{"not at once after an interruption", func(g *grid) {
+		{"not at once after an interruption", func(g *testGrid) {
 			prefer(g)
 			g.queue("r", "t1")
 			g.assign("r", "b1")
 			interrupt(g, "r")
 			g.now = g.now.Add(4 * time.Second)
 		}, nil},
-		{"again some time after an interruption", func(g *grid) {
+		{"again some time after an interruption", func(g *testGrid) {
 			prefer(g)
 			g.queue("r", "t1")
 			g.assign("r", "b1")
 			interrupt(g, "r")
-			g.mark("b1", fsm.Offline)
+			g.mark("b1", grid.Offline)
 			g.now = g.now.Add(5 * time.Second)
 		}, []string{"backup.assign r interrupted/1 b2 [s1]"}},
-		{"not after it was cancelled", func(g *grid) {
+		{"not after it was cancelled", func(g *testGrid) {
 			prefer(g)
 			g.queue("r", "t1")
-			g.do("user:admin", &fsm.CancelBackup{ID: "r"})
+			g.do("user:admin", &catalogcmd.CancelBackup{ID: "r"})
 		}, nil},
-		{"restores first, on the requested node", func(g *grid) {
+		{"restores first, on the requested node", func(g *testGrid) {
 			prefer(g)
 			g.queue("done", "t1")
 			g.run("done", fsm.Succeeded)
 			g.queue("r", "t1")
 			g.now = g.now.Add(time.Second)
-			job(g, "j1", fsm.RestoreJob, "done", "b2")
-			job(g, "j2", fsm.VerifyJob, "done", "")
+			job(g, "j1", catalog.RestoreJob, "done", "b2")
+			job(g, "j2", catalog.VerifyJob, "done", "")
 		}, []string{"job.assign j1 queued/0 b2", "backup.assign r queued/0 b1 [s1]", "job.assign j2 queued/0 b1"}},
-		{"a restore waits for its node", func(g *grid) {
+		{"a restore waits for its node", func(g *testGrid) {
 			prefer(g)
 			g.queue("done", "t1")
 			g.run("done", fsm.Succeeded)
-			job(g, "j", fsm.RestoreJob, "done", "b2")
-			g.mode("b2", fsm.Draining)
+			job(g, "j", catalog.RestoreJob, "done", "b2")
+			g.mode("b2", grid.Draining)
 		}, nil},
-		{"by priority, then by age", func(g *grid) {
+		{"by priority, then by age", func(g *testGrid) {
 			prefer(g)
 			for i, priority := range []int8{0, -5, 7, 7} {
 				g.now = g.now.Add(time.Second)
 				name := fmt.Sprint("p", i)
-				g.task(name, "c1", func(c *fsm.CreateTask) { c.Priority = priority })
+				g.task(name, "c1", func(c *catalogcmd.CreateTask) { c.Priority = priority })
 				g.queue("r"+name, name)
 			}
 		}, []string{"backup.assign rp2 queued/0 b1 [s1]", "backup.assign rp3 queued/0 b1 [s1]",
 			"backup.assign rp0 queued/0 b2 [s1]", "backup.assign rp1 queued/0 b2 [s1]"}},
-		{"the client's limit of parallel backups", func(g *grid) {
+		{"the client's limit of parallel backups", func(g *testGrid) {
 			prefer(g)
 			one := 1
-			g.do("user:admin", &fsm.UpdateClient{ID: "c1", Parallel: &one})
+			g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Parallel: &one})
 			g.queueOf("r1", "c1")
 			g.queueOf("r2", "c1")
 		}, []string{"backup.assign r1 queued/0 b1 [s1]"}},
-		{"running backups count towards the client's limit", func(g *grid) {
+		{"running backups count towards the client's limit", func(g *testGrid) {
 			prefer(g)
 			one := 1
-			g.do("user:admin", &fsm.UpdateClient{ID: "c1", Parallel: &one})
+			g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Parallel: &one})
 			g.queueOf("r1", "c1")
 			g.assign("r1", "b2")
 			g.queueOf("r2", "c1")
 		}, nil},
-		{"the storage's limit of parallel backups", func(g *grid) {
+		{"the storage's limit of parallel backups", func(g *testGrid) {
 			prefer(g)
 			two := 2
-			g.do("user:admin", &fsm.UpdateNode{ID: "s1", Parallel: &two})
+			g.do("user:admin", &gridcmd.UpdateNode{ID: "s1", Parallel: &two})
 			for i := range 4 {
 				g.queueOf(fmt.Sprint("r", i), "c1")
 			}
 			g.assign("r3", "b2")
 		}, []string{"backup.assign r0 queued/0 b1 [s1]"}},
-		{"the least busy node when the assigned ones are full", func(g *grid) {
-			g.node("b3", fsm.RoleBackupManager)
-			g.do("plan:assign", &fsm.PutAssignment{Client: "c1", Managers: []string{"b1"}, Storages: []string{"s1"}})
+		{"the least busy node when the assigned ones are full", func(g *testGrid) {
+			g.node("b3", grid.RoleBackupManager)
+			g.do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", Managers: []string{"b1"}, Storages: []string{"s1"}})
 			for i := range 5 {
 				g.queueOf(fmt.Sprint("r", i), "c1")
 			}
 			g.assign("r4", "b2")
 		}, []string{"backup.assign r0 queued/0 b1 [s1]", "backup.assign r1 queued/0 b1 [s1]",
 			"backup.assign r2 queued/0 b3 [s1]", "backup.assign r3 queued/0 b2 [s1]"}},
-		{"only where the task may run", func(g *grid) {
+		{"only where the task may run", func(g *testGrid) {
 			prefer(g)
-			g.task("t9", "c1", func(c *fsm.CreateTask) { c.Nodes = []string{"b2"} })
+			g.task("t9", "c1", func(c *catalogcmd.CreateTask) { c.Nodes = []string{"b2"} })
 			g.queue("r", "t9")
 		}, []string{"backup.assign r queued/0 b2 [s1]"}},
-		{"not after its window", func(g *grid) {
+		{"not after its window", func(g *testGrid) {
 			prefer(g)
 			queueWithWindow(g)
 			g.now = g.now.Add(time.Hour + time.Second)
 		}, nil},
-		{"not before the retry pause has passed", func(g *grid) {
+		{"not before the retry pause has passed", func(g *testGrid) {
 			prefer(g)
 			failWithRetry(g)
 			g.now = g.now.Add(59 * time.Second)
 		}, nil},
-		{"after the retry pause", func(g *grid) {
+		{"after the retry pause", func(g *testGrid) {
 			prefer(g)
 			failWithRetry(g)
 			g.now = g.now.Add(60 * time.Second)
 		}, []string{"backup.assign r interrupted/1 b1 [s1]"}},
-		{"jobs that delete backups are placed, too", func(g *grid) {
+		{"jobs that delete backups are placed, too", func(g *testGrid) {
 			prefer(g)
 			g.queue("done", "t1")
 			g.run("done", fsm.Succeeded)
-			g.do("user:admin", &fsm.DeleteBackup{ID: "done", Job: "j"})
+			g.do("user:admin", &catalogcmd.DeleteBackup{ID: "done", Job: "j"})
 		}, []string{"job.assign j queued/0 b1"}},
 	}
 	for _, c := range cases {
@@ -244,7 +249,7 @@ func TestPlaceBackOff(t *testing.T) {
 		g.expect(plan.Place, fmt.Sprintf("backup.assign r interrupted/%d b1 [s1]", attempt+1))
 	}
 	retry := fsm.Retry{Attempts: fsm.MaxAttempts + 1}
-	g.do("user:admin", &fsm.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Retry: &retry}})
+	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Retry: &retry}})
 	interrupt(g, "r")
 	g.now = g.now.Add(80 * time.Second)
 	g.expect(plan.Place, "backup.assign r interrupted/5 b1 [s1]")
@@ -267,25 +272,25 @@ func TestPlaceBackOff(t *testing.T) {
 func TestFail(t *testing.T) {
 	cases := []struct {
 		name  string
-		given func(g *grid)
+		given func(g *testGrid)
 		want  []string
 	}{
-		{"all is well", func(*grid) {}, nil},
-		{"offline", func(g *grid) { g.mark("b1", fsm.Offline) },
+		{"all is well", func(*testGrid) {}, nil},
+		{"offline", func(g *testGrid) { g.mark("b1", grid.Offline) },
 			[]string{"backup.interrupt r/1 node b1 is offline", "job.interrupt j/1 node b1 is offline"}},
-		{"draining does not interrupt", func(g *grid) { g.mode("b1", fsm.Draining) }, nil},
-		{"degraded does not interrupt", func(g *grid) { g.mark("b1", fsm.Degraded) }, nil},
-		{"maintenance", func(g *grid) { g.mode("b1", fsm.Maintenance) },
+		{"draining does not interrupt", func(g *testGrid) { g.mode("b1", grid.Draining) }, nil},
+		{"degraded does not interrupt", func(g *testGrid) { g.mark("b1", grid.Degraded) }, nil},
+		{"maintenance", func(g *testGrid) { g.mode("b1", grid.Maintenance) },
 			[]string{"backup.interrupt r/1 node b1 is in maintenance", "job.interrupt j/1 node b1 is in maintenance"}},
-		{"left", func(g *grid) { g.do("node:b1", &fsm.LeaveNode{ID: "b1"}) },
+		{"left", func(g *testGrid) { g.do("node:b1", &gridcmd.LeaveNode{ID: "b1"}) },
 			[]string{"backup.interrupt r/1 node b1 has left the grid", "job.interrupt j/1 node b1 has left the grid"}},
-		{"removed", func(g *grid) { g.do("user:admin", &fsm.RemoveNode{ID: "b1", Force: true}) },
+		{"removed", func(g *testGrid) { g.do("user:admin", &gridcmd.RemoveNode{ID: "b1", Force: true}) },
 			[]string{"backup.interrupt r/1 node b1 was removed from the grid", "job.interrupt j/1 node b1 was removed from the grid"}},
-		{"another node", func(g *grid) { g.mark("b2", fsm.Offline) }, nil},
-		{"a run that is being cancelled", func(g *grid) {
-			g.do("user:admin", &fsm.CancelBackup{ID: "r"})
-			g.do("user:admin", &fsm.CancelJob{ID: "j"})
-			g.mark("b1", fsm.Offline)
+		{"another node", func(g *testGrid) { g.mark("b2", grid.Offline) }, nil},
+		{"a run that is being cancelled", func(g *testGrid) {
+			g.do("user:admin", &catalogcmd.CancelBackup{ID: "r"})
+			g.do("user:admin", &jobcmd.CancelJob{ID: "j"})
+			g.mark("b1", grid.Offline)
 		}, []string{"backup.interrupt r/1 node b1 is offline", "job.interrupt j/1 node b1 is offline"}},
 	}
 	for _, c := range cases {
@@ -296,10 +301,10 @@ func TestFail(t *testing.T) {
 			g.run("done", fsm.Succeeded)
 			g.queue("r", "t1")
 			g.assign("r", "b1")
-			g.do("node:b1", &fsm.StartBackup{ID: "r", Attempt: 1})
-			job(g, "j", fsm.VerifyJob, "done", "b1")
-			g.do("plan:place", &fsm.AssignJob{ID: "j", From: fsm.Queued, Node: "b1"})
-			g.do("node:b1", &fsm.StartJob{ID: "j", Attempt: 1})
+			g.do("node:b1", &catalogcmd.StartBackup{ID: "r", Attempt: 1})
+			job(g, "j", catalog.VerifyJob, "done", "b1")
+			g.do("plan:place", &jobcmd.AssignJob{ID: "j", From: fsm.Queued, Node: "b1"})
+			g.do("node:b1", &jobcmd.StartJob{ID: "j", Attempt: 1})
 			c.given(g)
 			g.expect(plan.Fail, c.want...)
 		})
@@ -311,32 +316,32 @@ func TestFailTimeouts(t *testing.T) {
 	most := fsm.TaskOptionsChange{MaxRuntime: ptr(2 * time.Hour)}
 	cases := []struct {
 		name  string
-		given func(g *grid)
+		given func(g *testGrid)
 		early time.Duration // no command is expected up to then
 		want  string
 	}{
 		{"a window that passes", queueWithWindow, time.Hour, "backup.stop w/0 not started: the window of its schedule ended at 2026-01-15T14:00:00Z"},
-		{"a window that passes after an interruption", func(g *grid) {
+		{"a window that passes after an interruption", func(g *testGrid) {
 			queueWithWindow(g)
 			g.assign("w", "b1")
 			interrupt(g, "w")
 		}, time.Hour, "backup.stop w/1 not tried again: the window of its schedule ended at 2026-01-15T14:00:00Z; attempt 1: test"},
-		{"a backup that takes too long", func(g *grid) {
-			g.do("user:admin", &fsm.UpdateTask{ID: "t1", TaskOptionsChange: most})
+		{"a backup that takes too long", func(g *testGrid) {
+			g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: most})
 			g.queue("r", "t1")
 			g.assign("r", "b1")
-			g.do("node:b1", &fsm.StartBackup{ID: "r", Attempt: 1})
+			g.do("node:b1", &catalogcmd.StartBackup{ID: "r", Attempt: 1})
 		}, 2*time.Hour - 1, "backup.stop r/1 stopped: it took longer than 2h0m0s, the most that its task allows"},
-		{"a node that does not start it", func(g *grid) {
+		{"a node that does not start it", func(g *testGrid) {
 			g.queue("r", "t1")
 			g.assign("r", "b1")
 		}, 5*time.Minute - 1, "backup.interrupt r/1 the node did not start it within 5m0s"},
-		{"a node that does not stop it", func(g *grid) {
+		{"a node that does not stop it", func(g *testGrid) {
 			g.queue("r", "t1")
 			g.assign("r", "b1")
-			g.do("node:b1", &fsm.StartBackup{ID: "r", Attempt: 1})
+			g.do("node:b1", &catalogcmd.StartBackup{ID: "r", Attempt: 1})
 			g.now = g.now.Add(time.Hour)
-			g.do("user:admin", &fsm.CancelBackup{ID: "r"})
+			g.do("user:admin", &catalogcmd.CancelBackup{ID: "r"})
 		}, 5*time.Minute - 1, "backup.interrupt r/1 the node did not stop it within 5m0s"},
 	}
 	for _, c := range cases {
@@ -360,12 +365,12 @@ func ptr[T any](v T) *T { return &v }
 // busyView returns a grid of many nodes with hardly any free slots, and many waiting backups.
 func busyView(tb testing.TB, nodes, waiting int) *fsm.View {
 	g := newEmptyGrid(tb)
-	g.node("s1", fsm.RoleStorage)
+	g.node("s1", grid.RoleStorage)
 	for i := range nodes {
-		g.node(fmt.Sprintf("b%04d", i), fsm.RoleBackupManager)
+		g.node(fmt.Sprintf("b%04d", i), grid.RoleBackupManager)
 	}
 	g.client("c1")
-	g.do("plan:assign", &fsm.PutAssignment{Client: "c1", Managers: []string{"b0000", "b0001"}, Storages: []string{"s1"}})
+	g.do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", Managers: []string{"b0000", "b0001"}, Storages: []string{"s1"}})
 	for i := range 2*nodes - 2 + waiting {
 		id := fmt.Sprintf("r%05d", i)
 		g.queueOf(id, "c1")

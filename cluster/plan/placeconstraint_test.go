@@ -6,15 +6,18 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 // restrictNodes allows only the given nodes to process the data of c1.
-func restrictNodes(g *grid, nodes ...string) {
+func restrictNodes(g *testGrid, nodes ...string) {
 	labels := map[string]string{"trusted": "yes"}
 	for _, id := range nodes {
-		g.do("user:admin", &fsm.UpdateNode{ID: id, Labels: &labels})
+		g.do("user:admin", &gridcmd.UpdateNode{ID: id, Labels: &labels})
 	}
-	g.do("user:admin", &fsm.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Labels: &labels}}})
+	g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Labels: &labels}}})
 }
 
 // The placement constraints of a client also apply to nodes that replace its assigned ones when
@@ -22,11 +25,11 @@ func restrictNodes(g *grid, nodes ...string) {
 func TestPlaceConstraints(t *testing.T) {
 	for _, c := range []struct {
 		name  string
-		given func(g *grid)
+		given func(g *testGrid)
 		want  []string
 	}{
-		{"only allowed nodes, although others are idle", func(g *grid) {
-			g.node("b3", fsm.RoleBackupManager)
+		{"only allowed nodes, although others are idle", func(g *testGrid) {
+			g.node("b3", grid.RoleBackupManager)
 			prefer(g)
 			restrictNodes(g, "b2", "b3")
 			for i := range 5 {
@@ -34,13 +37,13 @@ func TestPlaceConstraints(t *testing.T) {
 			}
 		}, []string{"backup.assign r0 queued/0 b2 [s1]", "backup.assign r1 queued/0 b2 [s1]",
 			"backup.assign r2 queued/0 b3 [s1]", "backup.assign r3 queued/0 b3 [s1]"}},
-		{"not on the task's node if the client does not allow it", func(g *grid) {
+		{"not on the task's node if the client does not allow it", func(g *testGrid) {
 			prefer(g)
 			restrictNodes(g, "b2")
-			g.task("t9", "c1", func(c *fsm.CreateTask) { c.Nodes = []string{"b1"} })
+			g.task("t9", "c1", func(c *catalogcmd.CreateTask) { c.Nodes = []string{"b1"} })
 			g.queue("r", "t9")
 		}, nil},
-		{"on no node if none is allowed", func(g *grid) {
+		{"on no node if none is allowed", func(g *testGrid) {
 			prefer(g)
 			restrictNodes(g)
 			g.queue("r", "t1")

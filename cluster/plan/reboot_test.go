@@ -6,17 +6,19 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 func TestRebootOfStorageMovesNoData(t *testing.T) {
 	g := newGrid(t)
 	g.queue("one", "t1")
 	g.run("one", fsm.Succeeded)
-	g.node("s9", fsm.RoleStorage)
+	g.node("s9", grid.RoleStorage)
 	g.apply(plan.Assign)
 	want := g.assigned().Storages
 
-	g.do("node:s1", &fsm.LeaveNode{ID: "s1"})
+	g.do("node:s1", &gridcmd.LeaveNode{ID: "s1"})
 	runPlans(g, plan.All())
 
 	if got := g.assigned().Storages; !slices.Equal(got, want) {

@@ -8,12 +8,18 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 )
 
 // refuseSome carries out the orders of a server until there are none left. The server refuses users
 // whose name contains an @. For users with a capital letter it reports success but changes nothing.
 // refuseSome returns the names in each order.
-func (g *grid) refuseSome(server string) (orders [][]string) {
+func (g *testGrid) refuseSome(server string) (orders [][]string) {
 	g.t.Helper()
 	for runPlans(g, plan.All()); g.view().Jobs.Count("sync", server) > 0; runPlans(g, plan.All()) {
 		for j := range g.view().Jobs.By("sync", server) {
@@ -29,13 +35,13 @@ func (g *grid) refuseSome(server string) (orders [][]string) {
 				if s.Name != strings.ToLower(s.Name) {
 					continue
 				}
-				now := &fsm.ObserveObjects{Server: server, Kind: s.Kind, Gone: []string{s.Name}}
+				now := &sesamcmd.ObserveObjects{Server: server, Kind: s.Kind, Gone: []string{s.Name}}
 				if s.Do != fsm.RemoveStep {
 					now.Gone, now.Objects = nil, []fsm.Observed{{Name: s.Name, Facts: s.Facts}}
 				}
 				g.do("node:"+j.Node, now)
 			}
-			g.do("node:"+j.Node, &fsm.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: outcome})
+			g.do("node:"+j.Node, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: outcome})
 			orders = append(orders, names)
 		}
 		if len(orders) > 20 {
@@ -48,17 +54,17 @@ func (g *grid) refuseSome(server string) (orders [][]string) {
 // Changes that a server refuses do not delay the others, however many there are and however
 // long they are refused. They are retried later.
 func TestRefusedChangesBlockNoOthers(t *testing.T) {
-	for _, refused := range []int{1, 2*fsm.MaxSteps + 1} {
+	for _, refused := range []int{1, 2*sesamstate.MaxSteps + 1} {
 		t.Run(fmt.Sprint(refused), func(t *testing.T) {
 			g := newEmptyGrid(t)
 			id := g.servers(1)[0]
-			managed := fsm.Managed
-			g.do("user:admin", &fsm.UpdateServer{ID: id, Mode: &managed})
+			managed := sesamstate.Managed
+			g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed})
 			for i := range refused {
 				name := fmt.Sprintf("a%04d@example.org", i)
-				g.do("user:admin", &fsm.CreateUser{ID: name, Name: name, Groups: []string{fsm.Operators}, Password: "x"})
+				g.do("user:admin", &accesscmd.CreateUser{ID: name, Name: name, Groups: []string{access.Operators}, Password: "x"})
 			}
-			g.do("user:admin", &fsm.CreateUser{ID: "leaver", Name: "leaver", Groups: []string{fsm.Operators}, Password: "x"})
+			g.do("user:admin", &accesscmd.CreateUser{ID: "leaver", Name: "leaver", Groups: []string{access.Operators}, Password: "x"})
 			g.refuseSome(id)
 			for range 8 { // retried less and less often
 				g.now = g.server(id).Sync.RetryAt.Time()
@@ -69,7 +75,7 @@ func TestRefusedChangesBlockNoOthers(t *testing.T) {
 			if pause := g.server(id).Sync.RetryAt.Time().Sub(g.now); pause < time.Minute {
 				t.Errorf("after so many refusals, the next retry comes in %v", pause)
 			}
-			g.do("user:admin", &fsm.RemoveUser{ID: "leaver"})
+			g.do("user:admin", &accesscmd.RemoveUser{ID: "leaver"})
 			if orders := fmt.Sprint(g.refuseSome(id)); orders != "[[leaver]]" {
 				t.Errorf("orders after a user was removed: %s", orders)
 			}
@@ -85,10 +91,10 @@ func TestRefusedChangesBlockNoOthers(t *testing.T) {
 func TestIneffectiveChangesAreDelayed(t *testing.T) {
 	g := newEmptyGrid(t)
 	id := g.servers(1)[0]
-	managed := fsm.Managed
-	g.do("user:admin", &fsm.UpdateServer{ID: id, Mode: &managed})
+	managed := sesamstate.Managed
+	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed})
 	for _, name := range []string{"Ada", "bob"} {
-		g.do("user:admin", &fsm.CreateUser{ID: name, Name: name, Groups: []string{fsm.Operators}, Password: "x"})
+		g.do("user:admin", &accesscmd.CreateUser{ID: name, Name: name, Groups: []string{access.Operators}, Password: "x"})
 	}
 	if orders := fmt.Sprint(g.refuseSome(id)); orders != "[[Ada admin bob]]" {
 		t.Errorf("orders: %s", orders)
@@ -100,9 +106,9 @@ func TestIneffectiveChangesAreDelayed(t *testing.T) {
 	if orders := fmt.Sprint(g.refuseSome(id)); orders != "[[Ada]]" {
 		t.Errorf("orders after the pause: %s", orders)
 	}
-	g.do("user:admin", &fsm.RemoveUser{ID: "Ada"})
+	g.do("user:admin", &accesscmd.RemoveUser{ID: "Ada"})
 	g.refuseSome(id)
-	if s := g.server(id).Sync; s.Failures != 0 || s.Error != "" || s.Reached != g.view().Revision() {
+	if s := g.server(id).Sync; s.Failures != 0 || s.Error != "" || s.Reached != sesamsync.Revision(g.view().Tables) {
 		t.Errorf("after the user was removed: %+v", s)
 	}
 }

@@ -8,6 +8,8 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/calendar"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/table"
 )
 
@@ -28,10 +30,10 @@ var retainPlan = objects{
 		return slices.Values(changedTasks(v, fsm.At(now.Add(-recently))))
 	},
 	touched: func(old, v *fsm.View, touch func(string)) bool {
-		return eachChange(old.Tasks, v.Tasks, func(was, is *fsm.Task) { touch(cmp.Or(is, was).ID) }) &&
-			eachChange(old.Backups, v.Backups, func(was, is *fsm.Backup) { touch(cmp.Or(is, was).Task) }) &&
-			eachChange(old.Jobs, v.Jobs, func(was, is *fsm.Job) { touch(taskOf(old, v, cmp.Or(is, was))) }) &&
-			eachChange(old.Schedules, v.Schedules, func(was, is *fsm.Schedule) { // their time zones matter
+		return eachChange(old.Tasks, v.Tasks, func(was, is *catalog.Task) { touch(cmp.Or(is, was).ID) }) &&
+			eachChange(old.Backups, v.Backups, func(was, is *catalog.Backup) { touch(cmp.Or(is, was).Task) }) &&
+			eachChange(old.Jobs, v.Jobs, func(was, is *catalog.Job) { touch(taskOf(old, v, cmp.Or(is, was))) }) &&
+			eachChange(old.Schedules, v.Schedules, func(was, is *catalog.Schedule) { // their time zones matter
 				for t := range v.Tasks.By("schedule", cmp.Or(is, was).ID) {
 					touch(t.ID)
 				}
@@ -43,11 +45,11 @@ var retainPlan = objects{
 			if !ok || t.Retention == (fsm.Retention{}) || !changedSince(v, t, fsm.At(now.Add(-recently))) {
 				return nil, time.Time{}
 			}
-			kept := fsm.Keep(t.Retention, v.GoodBackups(t.ID), zoneOf(v, t), fsm.At(now))
+			kept := catalog.Keep(t.Retention, v.GoodBackups(t.ID), zoneOf(v, t), fsm.At(now))
 			for _, k := range slices.Backward(kept) {
 				b := k.Backup
 				if !k.Keep && !inUse(v, b) {
-					do = append(do, &fsm.DeleteBackup{ID: b.ID, IfIndex: b.Index, Job: idOf("forget", b.ID)})
+					do = append(do, &catalogcmd.DeleteBackup{ID: b.ID, IfIndex: b.Index, Job: idOf("forget", b.ID)})
 				}
 				if b.Hold != nil && b.Hold.Until > fsm.At(now) {
 					next = earlier(next, b.Hold.Until.Time())
@@ -59,7 +61,7 @@ var retainPlan = objects{
 }
 
 // changedSince reports whether a task or one of its backups has changed after since.
-func changedSince(v *fsm.View, t *fsm.Task, since fsm.Time) bool {
+func changedSince(v *fsm.View, t *catalog.Task, since fsm.Time) bool {
 	if t.UpdatedAt >= since {
 		return true
 	}
@@ -93,7 +95,7 @@ func changedTasks(v *fsm.View, since fsm.Time) []string {
 }
 
 // zoneOf returns the time zone in which the days of a task begin and end.
-func zoneOf(v *fsm.View, t *fsm.Task) *time.Location {
+func zoneOf(v *fsm.View, t *catalog.Task) *time.Location {
 	zone, err := calendar.ZoneNamed(v.Zone(t))
 	if err != nil {
 		return time.UTC
@@ -102,7 +104,7 @@ func zoneOf(v *fsm.View, t *fsm.Task) *time.Location {
 }
 
 // inUse reports whether an unfinished job needs the backup.
-func inUse(v *fsm.View, b *fsm.Backup) bool {
+func inUse(v *fsm.View, b *catalog.Backup) bool {
 	for j := range v.Jobs.By("backup", b.ID) {
 		if !j.Status.Ended() {
 			return true

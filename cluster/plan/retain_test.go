@@ -9,6 +9,10 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 // later is a Thursday three years after noon. The time of a grid cannot go back, and these
@@ -17,7 +21,7 @@ var later = noon.AddDate(3, 0, 3)
 
 // createBackups creates backups of t1 at the given times before later, the oldest first. Their
 // ids are their ages.
-func createBackups(g *grid, ago ...time.Duration) {
+func createBackups(g *testGrid, ago ...time.Duration) {
 	g.t.Helper()
 	slices.SortFunc(ago, func(a, b time.Duration) int { return int(b - a) })
 	for _, d := range ago {
@@ -45,41 +49,41 @@ func TestRetain(t *testing.T) {
 	cases := []struct {
 		name  string
 		rule  fsm.Retention
-		given func(g *grid)
+		given func(g *testGrid)
 		gone  []string // the oldest first
 	}{
-		{"all zero keeps all", fsm.Retention{}, func(g *grid) { createBackups(g, hours(1, 2, 3, 1000, 20000)...) }, nil},
-		{"the last ones", fsm.Retention{Last: 2}, func(g *grid) { createBackups(g, hours(1, 2, 3, 4)...) }, []string{"4h", "3h"}},
-		{"one an hour", fsm.Retention{Last: 1, Hourly: 2}, func(g *grid) {
+		{"all zero keeps all", fsm.Retention{}, func(g *testGrid) { createBackups(g, hours(1, 2, 3, 1000, 20000)...) }, nil},
+		{"the last ones", fsm.Retention{Last: 2}, func(g *testGrid) { createBackups(g, hours(1, 2, 3, 4)...) }, []string{"4h", "3h"}},
+		{"one an hour", fsm.Retention{Last: 1, Hourly: 2}, func(g *testGrid) {
 			createBackups(g, time.Hour, time.Hour+10*time.Minute, time.Hour+20*time.Minute, 3*time.Hour, 4*time.Hour)
 		}, []string{"4h", "3h", "1h20m0s"}},
-		{"one a day, skipping days without backups", fsm.Retention{Last: 1, Daily: 3}, func(g *grid) {
+		{"one a day, skipping days without backups", fsm.Retention{Last: 1, Daily: 3}, func(g *testGrid) {
 			createBackups(g, hours(1, 2, day, day+1, 9*day, 10*day)...)
 		}, []string{"240h", "25h", "2h"}},
-		{"one a week", fsm.Retention{Last: 1, Weekly: 2}, func(g *grid) { createBackups(g, hours(day, 2*day, 4*day, 6*day, 20*day)...) },
+		{"one a week", fsm.Retention{Last: 1, Weekly: 2}, func(g *testGrid) { createBackups(g, hours(day, 2*day, 4*day, 6*day, 20*day)...) },
 			[]string{"480h", "144h", "48h"}},
-		{"one a month and one a year", fsm.Retention{Last: 1, Monthly: 2, Yearly: 2}, func(g *grid) {
+		{"one a month and one a year", fsm.Retention{Last: 1, Monthly: 2, Yearly: 2}, func(g *testGrid) {
 			createBackups(g, hours(day, 2*day, 20*day, 30*day, 60*day, 400*day)...)
 		}, []string{"9600h", "1440h", "720h", "48h"}},
-		{"rules add up", fsm.Retention{Last: 1, Daily: 2}, func(g *grid) { createBackups(g, hours(1, 2, day, day+2)...) },
+		{"rules add up", fsm.Retention{Last: 1, Daily: 2}, func(g *testGrid) { createBackups(g, hours(1, 2, day, day+2)...) },
 			[]string{"26h", "2h"}},
-		{"failed backups do not count and stay", fsm.Retention{Last: 1}, func(g *grid) {
+		{"failed backups do not count and stay", fsm.Retention{Last: 1}, func(g *testGrid) {
 			createBackups(g, hours(5, 6)...)
 			g.queue("bad", "t1")
 			g.run("bad", fsm.Failed)
 		}, []string{"6h"}},
-		{"a backup that is being restored stays", fsm.Retention{Last: 1}, func(g *grid) {
+		{"a backup that is being restored stays", fsm.Retention{Last: 1}, func(g *testGrid) {
 			createBackups(g, hours(1, 2, 3)...)
-			job(g, "j", fsm.RestoreJob, "3h", "b1")
+			job(g, "j", catalog.RestoreJob, "3h", "b1")
 		}, []string{"2h"}},
-		{"the only backup stays", fsm.Retention{Daily: 1}, func(g *grid) { createBackups(g, hours(9000)...) }, nil},
+		{"the only backup stays", fsm.Retention{Daily: 1}, func(g *testGrid) { createBackups(g, hours(9000)...) }, nil},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			g := newGrid(t)
 			c.given(g)
 			g.now = g.now.Add(aDay)
-			g.do("user:admin", &fsm.UpdateTask{ID: "t1", Retention: &c.rule})
+			g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Retention: &c.rule})
 			var want []string
 			for _, id := range c.gone {
 				want = append(want, "backup.delete "+id)
@@ -100,10 +104,10 @@ func TestRetainOnlyAfterChanges(t *testing.T) {
 	g := newGrid(t)
 	createBackups(g, hours(3, 4)...)
 	g.now = g.now.Add(aDay)
-	g.do("user:admin", &fsm.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1}})
+	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1}})
 	do, _ := g.plan(plan.Retain)
 	again, _ := g.plan(plan.Retain)
-	if len(do) != 1 || do[0].(*fsm.DeleteBackup).Job != again[0].(*fsm.DeleteBackup).Job {
+	if len(do) != 1 || do[0].(*catalogcmd.DeleteBackup).Job != again[0].(*catalogcmd.DeleteBackup).Job {
 		t.Fatalf("%v and %v", describe(do), describe(again))
 	}
 	g.now = g.now.Add(time.Hour)
@@ -122,9 +126,9 @@ func TestRetainOnlyAfterChanges(t *testing.T) {
 func TestRetainDoesNotCountLostBackups(t *testing.T) {
 	g := newCopied(t)
 	g.upgrade()
-	g.do("user:admin", &fsm.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1}})
+	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1}})
 	tell := func(found, began, mark fsm.Time) {
-		g.do("node:s1", &fsm.ReportNode{ID: "s1", Addresses: fsm.Addresses{Storage: "s1:7446"}, Version: "test", Understands: 2,
+		g.do("node:s1", &gridcmd.ReportNode{ID: "s1", Addresses: grid.Addresses{Storage: "s1:7446"}, Version: "test", Understands: 2,
 			Capacity: fsm.Capacity{Found: found, Began: began, Mark: mark}})
 	}
 	image := fsm.At(g.now)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 // The pause between an interruption and the next attempt doubles with each attempt. The first one
@@ -31,7 +32,7 @@ func (w waiting) retryAt(maxPause time.Duration) time.Time {
 }
 
 // repeatAt returns when the next job on a storage may be created.
-func repeatAt(h *fsm.RepositoryCopy, maxPause time.Duration) time.Time {
+func repeatAt(h *catalog.RepositoryCopy, maxPause time.Duration) time.Time {
 	if h.Failures == 0 {
 		return time.Time{}
 	}

@@ -5,11 +5,12 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 func TestPausesEndAtTheirLimit(t *testing.T) {
 	failed := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
-	stored := &fsm.RepositoryCopy{Failures: 4, TriedAt: fsm.At(failed)}
+	stored := &catalog.RepositoryCopy{Failures: 4, TriedAt: fsm.At(failed)}
 	interrupted := waiting{
 		run:  &fsm.Run{Status: fsm.Interrupted, Attempt: 4},
 		meta: &fsm.Meta{UpdatedAt: fsm.At(failed)},

@@ -9,6 +9,8 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/calendar"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
 )
 
 // onTime is how late a backup may start if its schedule skips missed slots.
@@ -40,9 +42,9 @@ var schedulePlan = objects{
 	},
 	touched: func(old, v *fsm.View, touch func(string)) bool {
 		return bytes.Equal(old.Setting(fsm.ClusterID), v.Setting(fsm.ClusterID)) &&
-			eachChange(old.Tasks, v.Tasks, func(was, is *fsm.Task) { touch(cmp.Or(is, was).ID) }) &&
-			eachChange(old.Backups, v.Backups, func(was, is *fsm.Backup) { touch(cmp.Or(is, was).Task) }) &&
-			eachChange(old.Schedules, v.Schedules, func(was, is *fsm.Schedule) {
+			eachChange(old.Tasks, v.Tasks, func(was, is *catalog.Task) { touch(cmp.Or(is, was).ID) }) &&
+			eachChange(old.Backups, v.Backups, func(was, is *catalog.Backup) { touch(cmp.Or(is, was).Task) }) &&
+			eachChange(old.Schedules, v.Schedules, func(was, is *catalog.Schedule) {
 				for t := range v.Tasks.By("schedule", cmp.Or(is, was).ID) {
 					touch(t.ID)
 				}
@@ -68,7 +70,7 @@ var schedulePlan = objects{
 				return nil, next
 			}
 			id = idOf(cluster, t.ID, strconv.FormatInt(int64(fsm.At(slot)), 10))
-			return []fsm.Command{&fsm.CreateBackup{ID: id, Task: t.ID, Slot: fsm.At(slot)}}, next
+			return []fsm.Command{&catalogcmd.CreateBackup{ID: id, Task: t.ID, Slot: fsm.At(slot)}}, next
 		}
 	},
 }
@@ -86,7 +88,7 @@ func newSchedulePass(v *fsm.View, id string, now time.Time) *schedulePass {
 	return &schedulePass{schedule: s, slots: slots, now: now, answers: make(map[slotQuery]time.Time)}
 }
 
-func unfinished(v *fsm.View, t *fsm.Task) bool {
+func unfinished(v *fsm.View, t *catalog.Task) bool {
 	for range v.Backups.By("open", t.ID) {
 		return true
 	}
@@ -95,7 +97,7 @@ func unfinished(v *fsm.View, t *fsm.Task) bool {
 
 // covered reports whether a good backup of the task has waited beyond the time at which another one
 // was due, as it does while its machine is off. The other one would read the same data again.
-func covered(v *fsm.View, t *fsm.Task, due, now time.Time) bool {
+func covered(v *fsm.View, t *catalog.Task, due, now time.Time) bool {
 	from, to := fsm.At(due), fsm.At(now)
 	for b := range v.Backups.By("good", t.ID) {
 		if b.CreatedAt < from && from < b.StartedAt && b.StartedAt <= to {
@@ -109,7 +111,7 @@ func covered(v *fsm.View, t *fsm.Task, due, now time.Time) bool {
 // schedulePass decides about the tasks of one schedule. Most of them have used the same slot last,
 // so the results of searches for slots are cached.
 type schedulePass struct {
-	schedule *fsm.Schedule
+	schedule *catalog.Schedule
 	slots    *calendar.Slots
 	now      time.Time
 	answers  map[slotQuery]time.Time
@@ -142,7 +144,7 @@ func (c *schedulePass) before(t, used time.Time) time.Time {
 }
 
 // due returns the slot for which the task needs a backup now, or zero, and when to decide again.
-func (c *schedulePass) due(t *fsm.Task) (slot, next time.Time) {
+func (c *schedulePass) due(t *catalog.Task) (slot, next time.Time) {
 	used := max(t.LastSlot, c.schedule.PausedUntil-1)
 	first := c.after(used.Time())
 	if first.IsZero() || first.After(c.now) {
@@ -172,7 +174,7 @@ func (c *schedulePass) due(t *fsm.Task) (slot, next time.Time) {
 }
 
 // begin returns when a task starts for a slot, or zero without a slot.
-func (c *schedulePass) begin(t *fsm.Task, slot time.Time) time.Time {
+func (c *schedulePass) begin(t *catalog.Task, slot time.Time) time.Time {
 	if slot.IsZero() {
 		return slot
 	}
@@ -181,6 +183,6 @@ func (c *schedulePass) begin(t *fsm.Task, slot time.Time) time.Time {
 
 // missed reports whether it is too late for a slot.
 func (c *schedulePass) missed(slot, begin time.Time) bool {
-	return c.schedule.Missed == fsm.Skip && c.now.Sub(begin) > onTime ||
+	return c.schedule.Missed == catalog.Skip && c.now.Sub(begin) > onTime ||
 		c.schedule.Window > 0 && c.now.Sub(slot) > c.schedule.Window
 }

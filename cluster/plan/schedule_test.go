@@ -8,29 +8,31 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
 )
 
 // createCron creates a schedule with a cron expression and assigns it to t1.
-func createCron(g *grid, expr, zone string, missed fsm.Missed) {
+func createCron(g *testGrid, expr, zone string, missed catalog.Missed) {
 	g.t.Helper()
-	g.do("user:admin", &fsm.CreateSchedule{ID: "sch", Name: "sch", Cron: expr, Zone: zone, Missed: missed})
+	g.do("user:admin", &catalogcmd.CreateSchedule{ID: "sch", Name: "sch", Cron: expr, Zone: zone, Missed: missed})
 	id := "sch"
-	g.do("user:admin", &fsm.UpdateTask{ID: "t1", Schedule: &id})
+	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Schedule: &id})
 }
 
 // createSchedule creates a schedule and assigns it to t1.
-func createSchedule(g *grid, c fsm.CreateSchedule) {
+func createSchedule(g *testGrid, c catalogcmd.CreateSchedule) {
 	g.t.Helper()
 	c.ID, c.Name = "sch", "sch"
 	g.do("user:admin", &c)
-	g.do("user:admin", &fsm.UpdateTask{ID: "t1", Schedule: &c.ID})
+	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Schedule: &c.ID})
 }
 
 // pause pauses the schedule for a time, or until it is resumed.
-func pause(g *grid, d time.Duration) {
+func pause(g *testGrid, d time.Duration) {
 	g.t.Helper()
 	yes := true
-	cmd := &fsm.UpdateSchedule{ID: "sch", Paused: &yes}
+	cmd := &catalogcmd.UpdateSchedule{ID: "sch", Paused: &yes}
 	if d > 0 {
 		until := fsm.At(g.now.Add(d))
 		cmd.PausedUntil = &until
@@ -42,101 +44,101 @@ func TestSchedule(t *testing.T) {
 	off := false
 	cases := []struct {
 		name  string
-		given func(g *grid)
+		given func(g *testGrid)
 		want  []string
 		next  string // of the plan, before its commands are applied; RFC 3339
 	}{
-		{"no schedule", func(*grid) {}, nil, ""},
-		{"not yet", func(g *grid) { createCron(g, "0 13 * * *", "", "") }, nil, "2026-01-15T13:00:00Z"},
-		{"the slot has come", func(g *grid) {
+		{"no schedule", func(*testGrid) {}, nil, ""},
+		{"not yet", func(g *testGrid) { createCron(g, "0 13 * * *", "", "") }, nil, "2026-01-15T13:00:00Z"},
+		{"the slot has come", func(g *testGrid) {
 			createCron(g, "0 13 * * *", "", "")
 			g.now = noon.Add(time.Hour)
 		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
-		{"a slot before the schedule was assigned", func(g *grid) { createCron(g, "0 11 * * *", "", "") }, nil, "2026-01-16T11:00:00Z"},
-		{"its time zone", func(g *grid) {
+		{"a slot before the schedule was assigned", func(g *testGrid) { createCron(g, "0 11 * * *", "", "") }, nil, "2026-01-16T11:00:00Z"},
+		{"its time zone", func(g *testGrid) {
 			createCron(g, "0 8 * * *", "America/New_York", "")
 			g.now = noon.Add(61 * time.Minute)
 		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
-		{"the slot of summer time", func(g *grid) {
+		{"the slot of summer time", func(g *testGrid) {
 			createCron(g, "30 3 * * *", "Europe/Berlin", "")
 			g.now = time.Date(2026, 3, 29, 1, 30, 0, 0, time.UTC)
 		}, []string{"backup.create t1 2026-03-29T01:30:00Z"}, "2026-03-30T01:30:00Z"},
-		{"many missed slots make one backup", func(g *grid) {
-			createCron(g, "*/10 * * * *", "", fsm.RunOnce)
+		{"many missed slots make one backup", func(g *testGrid) {
+			createCron(g, "*/10 * * * *", "", catalog.RunOnce)
 			g.now = noon.Add(50*time.Hour + 7*time.Minute)
 		}, []string{"backup.create t1 2026-01-17T14:00:00Z"}, "2026-01-17T14:10:00Z"},
-		{"a year later", func(g *grid) {
-			createCron(g, "* * 1 2 *", "", fsm.RunOnce)
+		{"a year later", func(g *testGrid) {
+			createCron(g, "* * 1 2 *", "", catalog.RunOnce)
 			g.now = noon.AddDate(1, 0, 0)
 		}, []string{"backup.create t1 2026-02-01T23:59:00Z"}, "2027-02-01T00:00:00Z"},
-		{"missed slots are skipped", func(g *grid) {
-			createCron(g, "0 13 * * *", "", fsm.Skip)
+		{"missed slots are skipped", func(g *testGrid) {
+			createCron(g, "0 13 * * *", "", catalog.Skip)
 			g.now = noon.Add(66 * time.Minute)
 		}, nil, "2026-01-16T13:00:00Z"},
-		{"a little late is not missed", func(g *grid) {
-			createCron(g, "0 13 * * *", "", fsm.Skip)
+		{"a little late is not missed", func(g *testGrid) {
+			createCron(g, "0 13 * * *", "", catalog.Skip)
 			g.now = noon.Add(64 * time.Minute)
 		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
-		{"the previous backup is still open", func(g *grid) {
+		{"the previous backup is still open", func(g *testGrid) {
 			createCron(g, "0 13 * * *", "", "")
 			g.queue("r", "t1")
 			g.now = noon.Add(time.Hour)
 		}, nil, "2026-01-16T13:00:00Z"},
-		{"a task that is off", func(g *grid) {
+		{"a task that is off", func(g *testGrid) {
 			createCron(g, "0 13 * * *", "", "")
-			g.do("user:admin", &fsm.UpdateTask{ID: "t1", Enabled: &off})
+			g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Enabled: &off})
 			g.now = noon.Add(time.Hour)
 		}, nil, ""},
-		{"a schedule that is off", func(g *grid) {
+		{"a schedule that is off", func(g *testGrid) {
 			createCron(g, "0 13 * * *", "", "")
-			g.do("user:admin", &fsm.UpdateSchedule{ID: "sch", Enabled: &off})
+			g.do("user:admin", &catalogcmd.UpdateSchedule{ID: "sch", Enabled: &off})
 			g.now = noon.Add(time.Hour)
 		}, nil, ""},
-		{"a fixed interval, counted from the assignment", func(g *grid) {
+		{"a fixed interval, counted from the assignment", func(g *testGrid) {
 			createCron(g, "@every 90m", "", "")
 			g.now = noon.Add(200 * time.Minute)
 		}, []string{"backup.create t1 2026-01-15T15:00:00Z"}, "2026-01-15T16:30:00Z"},
-		{"an invalid expression is ignored", func(g *grid) {
+		{"an invalid expression is ignored", func(g *testGrid) {
 			createCron(g, "soon", "Nowhere/Atlantis", "")
 			g.now = noon.Add(time.Hour)
 		}, nil, ""},
-		{"a day that never comes", func(g *grid) { createCron(g, "0 0 30 2 *", "", "") }, nil, ""},
-		{"the clock was set back", func(g *grid) {
+		{"a day that never comes", func(g *testGrid) { createCron(g, "0 0 30 2 *", "", "") }, nil, ""},
+		{"the clock was set back", func(g *testGrid) {
 			createCron(g, "0 * * * *", "", "")
 			g.now = noon.Add(time.Hour)
 			g.apply(plan.Schedule)
 			g.cancelOpen("t1")
 			g.now = noon.Add(-10 * time.Hour)
 		}, nil, "2026-01-15T14:00:00Z"},
-		{"a calendar", func(g *grid) {
-			createSchedule(g, fsm.CreateSchedule{Calendar: []fsm.Rule{{Weekdays: []string{"fri"}, Nth: 3, At: []string{"02:30"}}}, Zone: "Europe/Berlin"})
+		{"a calendar", func(g *testGrid) {
+			createSchedule(g, catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{Weekdays: []string{"fri"}, Nth: 3, At: []string{"02:30"}}}, Zone: "Europe/Berlin"})
 			g.now = noon.Add(14 * time.Hour)
 		}, []string{"backup.create t1 2026-01-16T01:30:00Z"}, "2026-02-20T01:30:00Z"},
-		{"within its window", func(g *grid) {
-			createSchedule(g, fsm.CreateSchedule{Cron: "0 13 * * *", Window: 2 * time.Hour})
+		{"within its window", func(g *testGrid) {
+			createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13 * * *", Window: 2 * time.Hour})
 			g.now = noon.Add(3 * time.Hour)
 		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
-		{"after its window", func(g *grid) {
-			createSchedule(g, fsm.CreateSchedule{Cron: "0 13 * * *", Window: 2 * time.Hour})
+		{"after its window", func(g *testGrid) {
+			createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13 * * *", Window: 2 * time.Hour})
 			g.now = noon.Add(3*time.Hour + time.Second)
 		}, nil, "2026-01-16T13:00:00Z"},
-		{"paused", func(g *grid) {
-			createSchedule(g, fsm.CreateSchedule{Cron: "0 13 * * *"})
+		{"paused", func(g *testGrid) {
+			createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13 * * *"})
 			pause(g, 0)
 			g.now = noon.Add(3 * time.Hour)
 		}, nil, ""},
-		{"paused until later", func(g *grid) {
-			createSchedule(g, fsm.CreateSchedule{Cron: "0 13 * * *"})
+		{"paused until later", func(g *testGrid) {
+			createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13 * * *"})
 			pause(g, 90*time.Minute)
 			g.now = noon.Add(61 * time.Minute)
 		}, nil, "2026-01-15T13:30:00Z"},
-		{"slots during a pause are not caught up", func(g *grid) {
-			createSchedule(g, fsm.CreateSchedule{Cron: "0 13,14 * * *"})
+		{"slots during a pause are not caught up", func(g *testGrid) {
+			createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13,14 * * *"})
 			pause(g, 90*time.Minute)
 			g.now = noon.Add(100 * time.Minute)
 		}, nil, "2026-01-15T14:00:00Z"},
-		{"a slot at the end of a pause", func(g *grid) {
-			createSchedule(g, fsm.CreateSchedule{Cron: "0 13 * * *"})
+		{"a slot at the end of a pause", func(g *testGrid) {
+			createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13 * * *"})
 			pause(g, time.Hour)
 			g.now = noon.Add(time.Hour)
 		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
@@ -162,10 +164,10 @@ func rfc(t time.Time) string {
 }
 
 // cancelOpen cancels the unfinished backups of a task.
-func (g *grid) cancelOpen(task string) {
+func (g *testGrid) cancelOpen(task string) {
 	g.t.Helper()
 	for b := range g.view().Backups.By("open", task) {
-		g.do("user:admin", &fsm.CancelBackup{ID: b.ID})
+		g.do("user:admin", &catalogcmd.CancelBackup{ID: b.ID})
 	}
 }
 
@@ -176,7 +178,7 @@ func TestScheduleOncePerSlot(t *testing.T) {
 	g.now = noon.Add(time.Hour)
 	one, _ := g.plan(plan.Schedule)
 	two, _ := g.plan(plan.Schedule)
-	a, b := one[0].(*fsm.CreateBackup), two[0].(*fsm.CreateBackup)
+	a, b := one[0].(*catalogcmd.CreateBackup), two[0].(*catalogcmd.CreateBackup)
 	if a.ID != b.ID || len(a.ID) != 26 {
 		t.Fatalf("ids %q and %q", a.ID, b.ID)
 	}
@@ -207,17 +209,17 @@ func TestScheduleRefusesTheFuture(t *testing.T) {
 // The jitter spreads the tasks of a slot: each gets one backup, at its own time within the jitter.
 func TestScheduleJitter(t *testing.T) {
 	g := newGrid(t)
-	createSchedule(g, fsm.CreateSchedule{Cron: "0 13 * * *", Jitter: 10 * time.Minute})
+	createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13 * * *", Jitter: 10 * time.Minute})
 	id := "sch"
 	for i := range 50 {
-		g.task(fmt.Sprintf("x%02d", i), "c1", func(c *fsm.CreateTask) { c.Schedule = id })
+		g.task(fmt.Sprintf("x%02d", i), "c1", func(c *catalogcmd.CreateTask) { c.Schedule = id })
 	}
 	slot, begun := fsm.At(noon.Add(time.Hour)), make(map[string]time.Duration)
 	for _, next := g.plan(plan.Schedule); len(begun) < 51 && next.Before(noon.Add(2*time.Hour)); _, next = g.plan(plan.Schedule) {
 		g.now = next
 		do, _ := g.plan(plan.Schedule)
 		for _, cmd := range do {
-			c := cmd.(*fsm.CreateBackup)
+			c := cmd.(*catalogcmd.CreateBackup)
 			if _, twice := begun[c.Task]; twice || c.Slot != slot {
 				t.Fatalf("%+v", c)
 			}
@@ -239,7 +241,7 @@ func TestScheduleJitter(t *testing.T) {
 // A jitter longer than the time between slots makes backups less frequent, but stops no task.
 func TestScheduleLongJitter(t *testing.T) {
 	g := newGrid(t)
-	createSchedule(g, fsm.CreateSchedule{Cron: "* * * * *", Jitter: time.Hour})
+	createSchedule(g, catalogcmd.CreateSchedule{Cron: "* * * * *", Jitter: time.Hour})
 	for range 180 {
 		g.now = g.now.Add(time.Minute)
 		g.apply(plan.Schedule)
@@ -254,7 +256,7 @@ func TestScheduleLongJitter(t *testing.T) {
 // saving time begins or ends.
 func TestScheduleOncePerDay(t *testing.T) {
 	g := newGrid(t)
-	createCron(g, "30 2 * * *", "Europe/Berlin", fsm.RunOnce)
+	createCron(g, "30 2 * * *", "Europe/Berlin", catalog.RunOnce)
 	rnd := rand.New(rand.NewPCG(3, 4))
 	days := make(map[string]int)
 	zone, err := time.LoadLocation("Europe/Berlin")
@@ -265,7 +267,7 @@ func TestScheduleOncePerDay(t *testing.T) {
 		g.now = real.Add(time.Duration(rnd.Int64N(int64(2*time.Hour))) - time.Hour) // the time on the leader's clock
 		do, _ := g.plan(plan.Schedule)
 		for _, cmd := range do {
-			c := cmd.(*fsm.CreateBackup)
+			c := cmd.(*catalogcmd.CreateBackup)
 			days[c.Slot.Time().In(zone).Format(time.DateOnly)]++
 			g.do("plan:schedule", c)
 			g.cancelOpen("t1")

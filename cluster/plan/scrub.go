@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/grid"
 )
 
 // scrubSoon is the minimum time between two scrubs when damage is suspected.
@@ -61,7 +64,7 @@ func (s *scrubs) decide(v *fsm.View, now time.Time) (do []fsm.Command, next time
 			continue
 		}
 		repository := s.turns[storage].queue[0].id
-		do = append(do, &fsm.CreateJob{Kind: fsm.ScrubJob, Repository: repository, Node: storage,
+		do = append(do, &jobcmd.CreateJob{Kind: catalog.ScrubJob, Repository: repository, Node: storage,
 			ID: idOf("scrub", repository, storage, scrubState(copyOf(v, repository, storage)))})
 	}
 	return do, next
@@ -70,7 +73,7 @@ func (s *scrubs) decide(v *fsm.View, now time.Time) (do []fsm.Command, next time
 // update applies the changes since the last run. It returns false if they are unknown.
 func (s *scrubs) update(old, v *fsm.View) bool {
 	lost := make(map[string]bool) // storages whose number of lost blobs has changed
-	ok := eachChange(old.Repositories, v.Repositories, func(was, is *fsm.Repository) {
+	ok := eachChange(old.Repositories, v.Repositories, func(was, is *catalog.Repository) {
 		for r := range versions(was, is) {
 			for _, storage := range r.Storages {
 				s.set(r.ID, storage, time.Time{})
@@ -79,7 +82,7 @@ func (s *scrubs) update(old, v *fsm.View) bool {
 		if is != nil && is.Filled {
 			s.put(is)
 		}
-	}) && eachChange(old.RepositoryCopies, v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) {
+	}) && eachChange(old.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) {
 		h := cmp.Or(is, was)
 		if was == nil || is == nil || was.Lost != is.Lost {
 			lost[h.Storage] = true
@@ -87,7 +90,7 @@ func (s *scrubs) update(old, v *fsm.View) bool {
 		if r, ok := v.Repositories.Get(h.Repository); ok && r.Filled && slices.Contains(r.Storages, h.Storage) {
 			s.set(r.ID, h.Storage, s.turn(r, h.Storage))
 		}
-	}) && eachChange(old.Nodes, v.Nodes, func(was, is *fsm.Node) {
+	}) && eachChange(old.Nodes, v.Nodes, func(was, is *grid.Node) {
 		if was == nil || is == nil || was.Capacity.Lost != is.Capacity.Lost {
 			lost[cmp.Or(is, was).ID] = true
 		}
@@ -107,7 +110,7 @@ func (s *scrubs) update(old, v *fsm.View) bool {
 }
 
 // put calculates when a repository is due on each of its storages.
-func (s *scrubs) put(r *fsm.Repository) {
+func (s *scrubs) put(r *catalog.Repository) {
 	for _, storage := range r.Storages {
 		s.set(r.ID, storage, s.turn(r, storage))
 	}
@@ -118,7 +121,7 @@ func (s *scrubs) set(repository, storage string, at time.Time) {
 }
 
 // turn returns when a storage should scrub a repository again, or zero for never.
-func (s *scrubs) turn(r *fsm.Repository, storage string) (at time.Time) {
+func (s *scrubs) turn(r *catalog.Repository, storage string) (at time.Time) {
 	h := copyOf(s.view, r.ID, storage)
 	switch {
 	case s.every <= 0:
@@ -140,16 +143,16 @@ func (s *scrubs) turn(r *fsm.Repository, storage string) (at time.Time) {
 
 // copyOf returns a storage's copy of a repository, which is empty if the storage has not
 // reported it.
-func copyOf(v *fsm.View, repository, storage string) *fsm.RepositoryCopy {
-	id := fsm.RepositoryCopyID(repository, storage)
+func copyOf(v *fsm.View, repository, storage string) *catalog.RepositoryCopy {
+	id := catalog.RepositoryCopyID(repository, storage)
 	if h, ok := v.RepositoryCopies.Get(id); ok {
 		return h
 	}
-	return &fsm.RepositoryCopy{Meta: fsm.Meta{ID: id}}
+	return &catalog.RepositoryCopy{Meta: fsm.Meta{ID: id}}
 }
 
 // scrubState distinguishes a new scrub from the last one in the job's id.
-func scrubState(h *fsm.RepositoryCopy) string { return fmt.Sprint(h.ScrubbedAt, h.TriedAt) }
+func scrubState(h *catalog.RepositoryCopy) string { return fmt.Sprint(h.ScrubbedAt, h.TriedAt) }
 
 // unexplained reports whether a storage has lost more data than its scrubs explain.
 func unexplained(v *fsm.View, storage string) bool {

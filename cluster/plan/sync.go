@@ -7,7 +7,12 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
 	"bcm/fsm/remote"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
 )
 
 // Sync manages SEP sesam servers. It assigns each server to a node that monitors it, and brings
@@ -22,7 +27,7 @@ func Sync(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 	s.expire()
 	for server := range v.Servers.All() {
 		s.assignMonitor(server)
-		if n, ok := v.Nodes.Get(server.ID); ok && n.Mode == fsm.Maintenance {
+		if n, ok := v.Nodes.Get(server.ID); ok && n.Mode == grid.Maintenance {
 			continue // it is only monitored; changes follow after the maintenance
 		}
 		s.assign(server)
@@ -54,20 +59,20 @@ func (s *syncPass) expire() {
 		if !s.due(p.Expires) {
 			return
 		}
-		s.do = append(s.do, &fsm.ExpirePassword{ID: p.ID})
+		s.do = append(s.do, &sesamcmd.ExpirePassword{ID: p.ID})
 	}
 }
 
 // assignMonitor assigns a server to a node that can reach it: the one through which it is
 // connected, or else a manager. The node does not change while it is up.
-func (s *syncPass) assignMonitor(server *fsm.SesamServer) {
+func (s *syncPass) assignMonitor(server *sesamstate.SesamServer) {
 	to := s.monitorFor(server)
 	if to != server.Carrier {
-		s.do = append(s.do, &fsm.CarryServer{ID: server.ID, From: server.Carrier, To: to})
+		s.do = append(s.do, &sesamcmd.CarryServer{ID: server.ID, From: server.Carrier, To: to})
 	}
 }
 
-func (s *syncPass) monitorFor(server *fsm.SesamServer) string {
+func (s *syncPass) monitorFor(server *sesamstate.SesamServer) string {
 	if server.Via != "" {
 		return readyMonitor(s.v, server.Via)
 	}
@@ -75,7 +80,7 @@ func (s *syncPass) monitorFor(server *fsm.SesamServer) string {
 		return id
 	}
 	var all []string
-	for m := range s.v.Nodes.By("role", fsm.RoleManager) {
+	for m := range s.v.Nodes.By("role", grid.RoleManager) {
 		if id := readyMonitor(s.v, m.ID); id != "" {
 			all = append(all, id)
 		}
@@ -90,43 +95,43 @@ func (s *syncPass) monitorFor(server *fsm.SesamServer) string {
 
 // readyMonitor returns id if that node is up and can connect to servers, or else "".
 func readyMonitor(v *fsm.View, id string) string {
-	if n, ok := v.Nodes.Get(id); ok && n.Up() && n.Mode != fsm.Maintenance && n.Does(fsm.RoleSesam) {
+	if n, ok := v.Nodes.Get(id); ok && n.Up() && n.Mode != grid.Maintenance && n.Does(grid.RoleSesam) {
 		return id
 	}
 	return ""
 }
 
 // assign gives waiting orders of a server to the node that monitors it.
-func (s *syncPass) assign(server *fsm.SesamServer) {
+func (s *syncPass) assign(server *sesamstate.SesamServer) {
 	s.assignFrom("sync", server)
 	s.assignFrom("launched", server)
 }
 
-func (s *syncPass) assignFrom(index string, server *fsm.SesamServer) {
+func (s *syncPass) assignFrom(index string, server *sesamstate.SesamServer) {
 	for j := range s.v.Jobs.By(index, server.ID) {
 		if !j.Status.Waits() || readyMonitor(s.v, server.Carrier) == "" { // assignMonitor finds another node in the same pass
 			continue
 		}
 		if w := (waiting{&j.Run, &j.Meta, nil, j}); s.due(fsm.At(w.retryAt(lastRetry))) {
-			s.do = append(s.do, &fsm.AssignJob{ID: j.ID, From: j.Status, Attempt: j.Attempt, Node: server.Carrier})
+			s.do = append(s.do, &jobcmd.AssignJob{ID: j.ID, From: j.Status, Attempt: j.Attempt, Node: server.Carrier})
 		}
 	}
 }
 
 // compare compares a managed server with its desired state.
-func (s *syncPass) compare(server *fsm.SesamServer) {
-	if server.Mode != fsm.Managed || !server.Reachable() || server.Sync.Taking || s.v.Jobs.Count("sync", server.ID) > 0 {
+func (s *syncPass) compare(server *sesamstate.SesamServer) {
+	if server.Mode != sesamstate.Managed || !server.Reachable() || server.Sync.Taking || s.v.Jobs.Count("sync", server.ID) > 0 {
 		return
 	}
-	steps, revision := s.v.Differences(server), s.v.Revision()
-	changed := s.v.Changed(server, steps)
+	steps, revision := sesamsync.Differences(s.v, server), sesamsync.Revision(s.v.Tables)
+	changed := sesamsync.Changed(s.v.Tables, server, steps)
 	fresh := slices.DeleteFunc(slices.Clone(changed), func(step fsm.Step) bool { return step.Refused })
 	switch {
 	case len(steps) == 0:
 		if !server.Sync.Compared(revision) || server.Sync.Failures > 0 || len(server.Sync.Drift) > 0 {
-			s.do = append(s.do, &fsm.SettleServer{ID: server.ID, Revision: revision})
+			s.do = append(s.do, &sesamcmd.SettleServer{ID: server.ID, Revision: revision})
 		}
-	case server.Policy != fsm.Repair && len(fresh) == 0 && s.drift(server, remote.Without(steps, changed), remote.Wishes(changed), revision):
+	case server.Policy != sesamstate.Repair && len(fresh) == 0 && s.drift(server, remote.Without(steps, changed), remote.Wishes(changed), revision):
 	case len(changed) == 0: // all changes of the cluster have arrived
 	case s.due(server.Sync.RetryAt):
 		s.order(server, changed, revision)
@@ -136,17 +141,17 @@ func (s *syncPass) compare(server *fsm.SesamServer) {
 }
 
 // order creates an order to carry out steps on a server, if there are any.
-func (s *syncPass) order(server *fsm.SesamServer, steps []fsm.Step, revision uint64) {
+func (s *syncPass) order(server *sesamstate.SesamServer, steps []fsm.Step, revision uint64) {
 	if len(steps) > 0 {
-		s.do = append(s.do, &fsm.CreateSync{ID: idOf("sync", server.ID, strconv.FormatUint(server.Index, 10), strconv.FormatUint(revision, 10)),
-			Server: server.ID, Revision: revision, Steps: steps[:min(len(steps), fsm.MaxSteps)]})
+		s.do = append(s.do, &sesamcmd.CreateSync{ID: idOf("sync", server.ID, strconv.FormatUint(server.Index, 10), strconv.FormatUint(revision, 10)),
+			Server: server.ID, Revision: revision, Steps: steps[:min(len(steps), sesamstate.MaxSteps)]})
 	}
 }
 
 // drift handles changes that were made on a server according to its policy, and reports whether
 // there was anything to do. It does not include the cluster's own changes that the server still
 // lacks (owed).
-func (s *syncPass) drift(server *fsm.SesamServer, steps []fsm.Step, owed []uint64, revision uint64) bool {
+func (s *syncPass) drift(server *sesamstate.SesamServer, steps []fsm.Step, owed []uint64, revision uint64) bool {
 	noted := make(map[uint64][]string)
 	for _, d := range server.Sync.Drift {
 		noted[d.Wish] = d.Fields
@@ -159,10 +164,10 @@ func (s *syncPass) drift(server *fsm.SesamServer, steps []fsm.Step, owed []uint6
 	switch {
 	case server.Sync.Compared(revision) && remote.SameDrift(drift, server.Sync.Drift):
 		return false
-	case server.Policy == fsm.Adopt && slices.ContainsFunc(steps, adoptable):
-		s.do = append(s.do, &fsm.AdoptDrift{ID: server.ID, Revision: revision, From: server.Index})
+	case server.Policy == sesamstate.Adopt && slices.ContainsFunc(steps, adoptable):
+		s.do = append(s.do, &sesamcmd.AdoptDrift{ID: server.ID, Revision: revision, From: server.Index})
 	default:
-		s.do = append(s.do, &fsm.NoteDrift{ID: server.ID, Drift: drift, Owed: owed, Revision: revision, From: server.Index})
+		s.do = append(s.do, &sesamcmd.NoteDrift{ID: server.ID, Drift: drift, Owed: owed, Revision: revision, From: server.Index})
 	}
 	return true
 }

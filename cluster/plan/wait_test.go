@@ -7,59 +7,63 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 	"bcm/fsm/placement"
 )
 
 // A run that the plan can't place says why, and nothing once it can be placed.
 func TestWaitingRunsSayWhy(t *testing.T) {
 	for name, c := range map[string]struct {
-		given func(g *grid)
+		given func(g *testGrid)
 		says  string
-		mend  func(g *grid) // removes the reason
+		mend  func(g *testGrid) // removes the reason
 	}{
-		"dead storage":           {func(g *grid) { g.mark("s1", fsm.Offline) }, "s1, which has the data of c1, is offline", func(g *grid) { g.mark("s1", fsm.Online) }},
-		"storage in maintenance": {func(g *grid) { g.mode("s1", fsm.Maintenance) }, "s1, which has the data of c1, is in maintenance", func(g *grid) { g.mode("s1", fsm.Active) }},
-		"no assignment":          {func(*grid) {}, "no storage is available for the data of c1; bcm client explain c1", prefer},
-		"its task is running": {func(g *grid) {
+		"dead storage":           {func(g *testGrid) { g.mark("s1", grid.Offline) }, "s1, which has the data of c1, is offline", func(g *testGrid) { g.mark("s1", grid.Online) }},
+		"storage in maintenance": {func(g *testGrid) { g.mode("s1", grid.Maintenance) }, "s1, which has the data of c1, is in maintenance", func(g *testGrid) { g.mode("s1", grid.Active) }},
+		"no assignment":          {func(*testGrid) {}, "no storage is available for the data of c1; bcm client explain c1", prefer},
+		"its task is running": {func(g *testGrid) {
 			g.queue("r0", "t1")
 			g.assign("r0", "b1")
-			g.do("plan:schedule", &fsm.CreateBackup{ID: "r", Task: "t1", Slot: fsm.At(g.now.Add(time.Minute))})
-		}, "another backup of this task is running", func(g *grid) {
-			g.do("node:b1", &fsm.FinishBackup{ID: "r0", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+			g.do("plan:schedule", &catalogcmd.CreateBackup{ID: "r", Task: "t1", Slot: fsm.At(g.now.Add(time.Minute))})
+		}, "another backup of this task is running", func(g *testGrid) {
+			g.do("node:b1", &catalogcmd.FinishBackup{ID: "r0", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 		}},
-		"limit of the storage": {func(g *grid) {
-			g.do("user:admin", &fsm.UpdateNode{ID: "s1", Parallel: new(1)})
+		"limit of the storage": {func(g *testGrid) {
+			g.do("user:admin", &gridcmd.UpdateNode{ID: "s1", Parallel: new(1)})
 			g.queueOf("r0", "c1")
 			g.assign("r0", "b1")
 		},
-			"s1 already receives a backup, which is its limit", func(g *grid) { g.do("user:admin", &fsm.UpdateNode{ID: "s1", Parallel: new(0)}) }},
-		"limit of the client": {func(g *grid) {
-			g.do("user:admin", &fsm.UpdateClient{ID: "c1", Parallel: new(1)})
+			"s1 already receives a backup, which is its limit", func(g *testGrid) { g.do("user:admin", &gridcmd.UpdateNode{ID: "s1", Parallel: new(0)}) }},
+		"limit of the client": {func(g *testGrid) {
+			g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Parallel: new(1)})
 			g.queueOf("r0", "c1")
 			g.assign("r0", "b1")
 		},
-			"c1 already has a backup running, which is its limit", func(g *grid) { g.do("user:admin", &fsm.UpdateClient{ID: "c1", Parallel: new(0)}) }},
-		"busy nodes": {func(g *grid) {
+			"c1 already has a backup running, which is its limit", func(g *testGrid) { g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Parallel: new(0)}) }},
+		"busy nodes": {func(g *testGrid) {
 			for i, node := range []string{"b1", "b1", "b2", "b2"} {
 				id := string(rune('a' + i))
 				g.queueOf(id, "c1")
 				g.assign(id, node)
 			}
-		}, "all available backup managers are busy", func(g *grid) {
-			g.do("node:b1", &fsm.FinishBackup{ID: "a", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+		}, "all available backup managers are busy", func(g *testGrid) {
+			g.do("node:b1", &catalogcmd.FinishBackup{ID: "a", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 		}},
-		"dead backup managers": {func(g *grid) { g.mark("b1", fsm.Offline); g.mark("b2", fsm.Offline) }, "none of the 2 backup managers for this work is available",
-			func(g *grid) { g.mark("b2", fsm.Online) }},
-		"the task's node is dead": {func(g *grid) {
-			g.do("user:admin", &fsm.UpdateTask{ID: "t1", Nodes: &[]string{"b2"}})
-			g.mark("b2", fsm.Offline)
+		"dead backup managers": {func(g *testGrid) { g.mark("b1", grid.Offline); g.mark("b2", grid.Offline) }, "none of the 2 backup managers for this work is available",
+			func(g *testGrid) { g.mark("b2", grid.Online) }},
+		"the task's node is dead": {func(g *testGrid) {
+			g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Nodes: &[]string{"b2"}})
+			g.mark("b2", grid.Offline)
 		}, "b2 is offline",
-			func(g *grid) { g.mark("b2", fsm.Online) }},
-		"requirements": {func(g *grid) {
-			g.do("user:admin", &fsm.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: &[]string{"fra"}}}})
-		}, "no backup manager meets the requirements", func(g *grid) { g.do("user:admin", &fsm.UpdateNode{ID: "b1", Site: new("fra")}) }},
-		"interruption": {func(g *grid) { g.queue("r", "t1"); g.assign("r", "b1"); interrupt(g, "r") }, "the last attempt was interrupted",
-			func(g *grid) { g.now = g.now.Add(time.Minute) }},
+			func(g *testGrid) { g.mark("b2", grid.Online) }},
+		"requirements": {func(g *testGrid) {
+			g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: &[]string{"fra"}}}})
+		}, "no backup manager meets the requirements", func(g *testGrid) { g.do("user:admin", &gridcmd.UpdateNode{ID: "b1", Site: new("fra")}) }},
+		"interruption": {func(g *testGrid) { g.queue("r", "t1"); g.assign("r", "b1"); interrupt(g, "r") }, "the last attempt was interrupted",
+			func(g *testGrid) { g.now = g.now.Add(time.Minute) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newGrid(t)
@@ -93,16 +97,16 @@ func TestWaitingJobsSayWhy(t *testing.T) {
 	prefer(g)
 	g.queue("done", "t1")
 	g.run("done", fsm.Succeeded)
-	job(g, "j", fsm.RestoreJob, "done", "b2")
+	job(g, "j", catalog.RestoreJob, "done", "b2")
 	for _, c := range []struct {
 		given func()
 		says  string
 		node  string
 	}{
-		{func() { g.mark("s1", fsm.Offline) }, "s1, which has the data of c1, is offline", "s1"},
-		{func() { g.mark("s1", fsm.Online); g.mark("b2", fsm.Offline) }, "b2 is offline", "b2"},
-		{func() { g.mark("b2", fsm.Online); g.mode("b2", fsm.Draining) }, "b2 is draining and gets no new work", "b2"},
-		{func() { g.mode("b2", fsm.Active) }, "", ""},
+		{func() { g.mark("s1", grid.Offline) }, "s1, which has the data of c1, is offline", "s1"},
+		{func() { g.mark("s1", grid.Online); g.mark("b2", grid.Offline) }, "b2 is offline", "b2"},
+		{func() { g.mark("b2", grid.Online); g.mode("b2", grid.Draining) }, "b2 is draining and gets no new work", "b2"},
+		{func() { g.mode("b2", grid.Active) }, "", ""},
 	} {
 		c.given()
 		j, _ := g.view().Jobs.Get("j")

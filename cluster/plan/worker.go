@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"container/heap"
 
-	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // worker is a node that accepts work.
 type worker struct {
-	node *fsm.Node
+	node *grid.Node
 	busy int
 	at   int // index in the heap of idle nodes, or -1
 }
@@ -20,7 +20,7 @@ func (w *worker) full() bool { return w.busy >= w.node.Slots }
 func (p *placePass) worker(id string) *worker {
 	return cached(p.workers, id, func() *worker {
 		n, ok := p.v.Nodes.Get(id)
-		if !ok || n.Mode != fsm.Active || !n.Up() {
+		if !ok || n.Mode != grid.Active || !n.Up() {
 			return nil
 		}
 		return &worker{node: n, busy: p.v.Backups.Count("active", id) + p.v.Jobs.Count("active", id), at: -1}
@@ -42,7 +42,7 @@ func (p *placePass) leastBusy(only []string) *worker {
 		var best *worker
 		for _, id := range only {
 			w := p.worker(id)
-			if w != nil && w.node.Ready(fsm.RoleBackupManager) && !w.full() && (best == nil || less(w, best)) {
+			if w != nil && w.node.Ready(grid.RoleBackupManager) && !w.full() && (best == nil || less(w, best)) {
 				best = w
 			}
 		}
@@ -70,8 +70,8 @@ func (p *placePass) fillQueue() {
 		busy[j.Node]++
 	}
 	p.idle = &queue{}
-	for n := range p.v.Nodes.By("role", fsm.RoleBackupManager) {
-		if !n.Ready(fsm.RoleBackupManager) {
+	for n := range p.v.Nodes.By("role", grid.RoleBackupManager) {
+		if !n.Ready(grid.RoleBackupManager) {
 			continue
 		}
 		w := p.workers[n.ID] // it already includes the decisions of this pass

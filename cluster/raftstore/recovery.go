@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"bcm/fsm"
+	"bcm/fsm/machine"
 )
 
 const replayBatch = 128 // entries applied at once
@@ -22,7 +23,7 @@ type Survivor struct {
 
 	dir   string
 	store *Store
-	state *fsm.FSM
+	state *machine.FSM
 }
 
 // OpenSurvivor reads the state from the snapshot and the log in dir. Like a start of the
@@ -40,7 +41,7 @@ func OpenSurvivor(dir string, log hclog.Logger) (*Survivor, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Survivor{Member: m, dir: dir, store: store, state: fsm.New(log)}
+	s := &Survivor{Member: m, dir: dir, store: store, state: machine.New(log)}
 	if err := s.replay(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -110,7 +111,7 @@ func (s *Survivor) newestSnapshot() (index uint64, servers []raft.Server, err er
 
 // Recover makes this manager the only one of its cluster. It can be repeated after an
 // error, a kill or a power cut.
-func (s *Survivor) Recover(r fsm.Recovery) (*fsm.View, error) {
+func (s *Survivor) Recover(r machine.Recovery) (*fsm.View, error) {
 	term, err := s.store.GetUint64([]byte("CurrentTerm")) // raft's key for the current term
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)

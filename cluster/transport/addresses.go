@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // MemberAddress is the address that a manager has reported for itself.
@@ -84,7 +85,7 @@ func (w *AddressBook) Others(v *fsm.View) map[string]bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	ids := make(map[string]bool)
-	for m := range v.Nodes.By("role", fsm.RoleManager) {
+	for m := range v.Nodes.By("role", grid.RoleManager) {
 		ids[m.ID] = true
 	}
 	if len(ids) == 0 { // no state yet

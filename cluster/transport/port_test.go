@@ -12,7 +12,7 @@ import (
 
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // Clients that connect and send nothing are disconnected after five seconds. The number of such
@@ -23,7 +23,7 @@ func TestSilentConnectionsTimeOut(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		h := pkitest.Holder(t, ca, time.Now(), pki.Manager, pki.NewID(), fsm.RoleManager)
+		h := pkitest.Holder(t, ca, time.Now(), pki.Manager, pki.NewID(), grid.RoleManager)
 		ln := &pipeListener{conns: make(chan net.Conn), done: make(chan struct{})}
 		p := NewPort(Config{Identity: h}, ln, hclog.NewNullLogger())
 		served := make(chan error, 1)

@@ -7,6 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+
 	"bcm/agent"
 	"bcm/agent/sim"
 	"bcm/api/client"
@@ -17,10 +21,8 @@ import (
 	"bcm/cmd/bcm/endpoint"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
-	"github.com/spf13/cobra"
-	"golang.org/x/sync/errgroup"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 func newAgent() *cobra.Command {
@@ -134,8 +136,8 @@ func (n *node) roles() []string {
 // patience returns how long a node waits for new orders in one request, and at most between failed
 // ones. Zero stands for the defaults.
 func patience(roles []string) time.Duration {
-	if slices.Contains(roles, fsm.RoleClient) {
-		return fsm.ClientWait
+	if slices.Contains(roles, grid.RoleClient) {
+		return grid.ClientWait
 	}
 	return 0
 }
@@ -198,9 +200,9 @@ func (n *node) report(ctx context.Context, cmd fsm.Command) error {
 	return n.managers.Report(ctx, n.identity.ID(), cmd)
 }
 
-func (n *node) facts() fsm.ReportNode {
+func (n *node) facts() gridcmd.ReportNode {
 	at := n.at
 	at.Storage, at.Metrics = at.Storage.Follow(), at.Metrics.Follow()
-	return fsm.ReportNode{ID: n.identity.ID(), Addresses: at.Addresses(), Version: version,
+	return gridcmd.ReportNode{ID: n.identity.ID(), Addresses: at.Addresses(), Version: version,
 		Understands: fsm.Version, Slots: n.cfg.Slots, Capacity: n.parts.capacity()}
 }

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent"
 	"bcm/api/client"
 	"bcm/cluster/gossip"
@@ -17,8 +19,7 @@ import (
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/endpoint"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/fsm/grid"
 )
 
 // When the addresses of managers have changed, nodes search for them at the configured
@@ -116,7 +117,7 @@ func otherAddresses(c config.Config, id *agent.Identity) []string {
 func (m *manager) saveManagers(v *fsm.View) error {
 	var peers []fsm.Peer
 	var names []string
-	for n := range v.Nodes.By("role", fsm.RoleManager) {
+	for n := range v.Nodes.By("role", grid.RoleManager) {
 		if n.ID == m.identity.ID() || n.Addresses.Member == "" {
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 
 	"bcm/api"
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
 )
 
 // gossipInterval is the interval between the steps of a key rotation.
@@ -66,6 +67,6 @@ func (m *manager) applyGossipKeys(ctx context.Context, taken *[]fsm.GossipKey) e
 		return err
 	}
 	*taken = ring.Keys
-	_, err = m.node.Apply(ctx, "node:"+me, &fsm.HoldGossip{Version: ring.Version})
+	_, err = m.node.Apply(ctx, "node:"+me, &clustercmd.HoldGossip{Version: ring.Version})
 	return err
 }

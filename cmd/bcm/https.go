@@ -8,14 +8,15 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent/httpscert"
 	"bcm/api"
 	"bcm/cluster"
 	"bcm/cluster/plan"
 	"bcm/cmd/bcm/endpoint"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/fsm/command/certcmd"
 )
 
 // httpsPort has what a manager's HTTPS port needs: its certificates and the ACME client.
@@ -77,7 +78,7 @@ func (m *manager) signing(p plan.Func) cluster.Plan {
 	return func(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 		do, next = p(v, now)
 		for i, cmd := range do {
-			if c, ok := cmd.(*fsm.InstallKeyPair); ok {
+			if c, ok := cmd.(*certcmd.InstallKeyPair); ok {
 				do[i] = m.api.RenewPair(v, c)
 			}
 		}

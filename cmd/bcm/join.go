@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent"
 	"bcm/api/client"
 	"bcm/cluster/gossip"
@@ -20,14 +22,13 @@ import (
 	"bcm/cmd/bcm/endpoint"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/textfile"
-
-	"github.com/hashicorp/go-hclog"
 )
 
 // newNode describes this node to the managers when it joins.
-func newNode(c config.Config, at endpoint.Set, id *agent.Identity, roles []string) fsm.NewNode {
-	return fsm.NewNode{
+func newNode(c config.Config, at endpoint.Set, id *agent.Identity, roles []string) grid.NewNode {
+	return grid.NewNode{
 		ID: id.ID(), Name: id.Name(), Roles: roles, Site: c.Site, Labels: c.Labels,
 		Addresses: at.Addresses(), Version: version, Understands: fsm.Version, Slots: c.Slots,
 	}
@@ -37,7 +38,7 @@ func newNode(c config.Config, at endpoint.Set, id *agent.Identity, roles []strin
 // identity. found has further addresses of managers.
 //
 // hosts are the names for the certificate of a manager.
-func joinGrid(ctx context.Context, words []string, id *agent.Identity, self fsm.NewNode, found, hosts []string, log hclog.Logger) (client.Admission, error) {
+func joinGrid(ctx context.Context, words []string, id *agent.Identity, self grid.NewNode, found, hosts []string, log hclog.Logger) (client.Admission, error) {
 	token, addresses, err := client.SplitJoin(words)
 	if err != nil {
 		return client.Admission{}, usage.Errorf("--join: %v", err)
@@ -183,13 +184,13 @@ func (m *manager) create() error {
 	if generated {
 		m.password = password
 	}
-	self := newNode(m.cfg, m.at, m.identity, []string{fsm.RoleManager})
+	self := newNode(m.cfg, m.at, m.identity, []string{grid.RoleManager})
 	return datadir.CreateCluster(m.cfg.DataDir, m.identity, self, m.at.CertificateHosts(m.identity.Name()), password)
 }
 
 // join joins an existing cluster as a new manager.
 func (m *manager) join(ctx context.Context) error {
-	self := newNode(m.cfg, m.at, m.identity, []string{fsm.RoleManager})
+	self := newNode(m.cfg, m.at, m.identity, []string{grid.RoleManager})
 	a, err := joinGrid(ctx, m.cfg.Join, m.identity, self, nil, m.at.CertificateHosts(m.identity.Name()), m.log)
 	if err != nil {
 		return err

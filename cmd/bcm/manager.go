@@ -10,6 +10,10 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+
 	"bcm/agent"
 	"bcm/agent/httpscert"
 	"bcm/agent/sesam"
@@ -27,11 +31,9 @@ import (
 	"bcm/cmd/bcm/recovery"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/machine"
 	"bcm/ui"
-
-	"github.com/hashicorp/go-hclog"
-	"github.com/spf13/cobra"
-	"golang.org/x/sync/errgroup"
 )
 
 func newManager() *cobra.Command {
@@ -167,7 +169,7 @@ func (m *manager) open() error {
 		}
 		return all
 	}
-	state := fsm.New(m.log.Named("state"))
+	state := machine.New(m.log.Named("state"))
 	if m.node, err = cluster.Open(cfg, state, plans, m.log.Named("cluster")); err != nil {
 		return err
 	}
@@ -323,8 +325,8 @@ func (m *manager) work(ctx context.Context) error {
 	return a.Run(ctx)
 }
 
-func (m *manager) facts() fsm.ReportNode {
-	return fsm.ReportNode{ID: m.identity.ID(), Addresses: m.at.Addresses(), Version: version,
+func (m *manager) facts() gridcmd.ReportNode {
+	return gridcmd.ReportNode{ID: m.identity.ID(), Addresses: m.at.Addresses(), Version: version,
 		Understands: fsm.Version, Slots: m.cfg.Slots}
 }
 

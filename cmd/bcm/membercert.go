@@ -14,6 +14,8 @@ import (
 	"bcm/api/client"
 	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/grid"
 )
 
 // renewer signs the manager's own certificates, because every manager can decrypt the CA
@@ -39,11 +41,11 @@ func (r renewer) Renew(ctx context.Context, csr []byte) (cert, bundle []byte, er
 
 // record saves a certificate of this manager in the cluster's state.
 func (m *manager) record(ctx context.Context, cert []byte) error {
-	row, err := agentapi.CertificateRow(cert, m.identity.ID(), []string{fsm.RoleManager})
+	row, err := agentapi.CertificateRow(cert, m.identity.ID(), []string{grid.RoleManager})
 	if err != nil {
 		return err
 	}
-	_, err = m.node.Apply(ctx, "node:"+m.identity.ID(), &fsm.IssueCertificate{Certificate: row})
+	_, err = m.node.Apply(ctx, "node:"+m.identity.ID(), &certcmd.IssueCertificate{Certificate: row})
 	return err
 }
 
@@ -57,7 +59,7 @@ func (m *manager) sign(bundle, sealed, csr []byte) (cert []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	self := pki.Identity{Cluster: m.identity.Cluster(), Kind: pki.Manager, ID: m.identity.ID(), Roles: []string{fsm.RoleManager}}
+	self := pki.Identity{Cluster: m.identity.Cluster(), Kind: pki.Manager, ID: m.identity.ID(), Roles: []string{grid.RoleManager}}
 	return ca.Sign(csr, self, m.at.CertificateHosts(m.identity.Name()), time.Now(), pki.ManagerLife)
 }
 

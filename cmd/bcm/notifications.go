@@ -9,6 +9,7 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/notify"
 	"bcm/notify/probe"
 )
@@ -62,7 +63,7 @@ func (m *manager) watchLeader(ctx context.Context) {
 		for _, member := range m.node.Status().Members {
 			n, ok := v.Nodes.Get(member.ID)
 			running := member.Healthy || member.Name == q.Manager
-			if ok && running && n.Mode != fsm.Maintenance {
+			if ok && running && n.Mode != grid.Maintenance {
 				candidates = append(candidates, member.Name)
 			}
 		}

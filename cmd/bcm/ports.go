@@ -8,7 +8,7 @@ import (
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/endpoint"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // openManagerPorts opens the ports that a manager uses, and ignores the other addresses.
@@ -51,5 +51,5 @@ func keepsData(c config.Config) bool {
 	if id, err := datadir.Identity(c.DataDir); err == nil && id != nil && len(roles) == 0 {
 		roles = id.Holder.Identity().Roles
 	}
-	return slices.Contains(roles, fsm.RoleStorage)
+	return slices.Contains(roles, grid.RoleStorage)
 }

@@ -8,7 +8,7 @@ import (
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/endpoint"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 const loopback = "127.0.0.1:0"
@@ -20,15 +20,15 @@ func TestUnusedPortsNeedNoNetwork(t *testing.T) {
 		open   func(context.Context, config.Config) (*endpoint.Ports, error)
 		listen config.Addresses
 	}{
-		fsm.RoleManager: {openManagerPorts, config.Addresses{
+		grid.RoleManager: {openManagerPorts, config.Addresses{
 			API:     loopback,
 			Member:  loopback,
 			Gossip:  loopback,
 			Storage: ":0",
 			Metrics: ":0",
 		}},
-		fsm.RoleStorage:       {openAgentPorts, config.Addresses{Storage: loopback, API: ":0"}},
-		fsm.RoleBackupManager: {openAgentPorts, config.Addresses{Metrics: loopback, Storage: ":0"}},
+		grid.RoleStorage:       {openAgentPorts, config.Addresses{Storage: loopback, API: ":0"}},
+		grid.RoleBackupManager: {openAgentPorts, config.Addresses{Metrics: loopback, Storage: ":0"}},
 	} {
 		t.Run(role, func(t *testing.T) {
 			bcmtest.NetworkNamespace(t, nil)

@@ -8,6 +8,10 @@ import (
 	"net/http"
 	"path/filepath"
 
+	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
 	"bcm/agent"
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia"
@@ -18,10 +22,7 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cmd/bcm/config"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
+	"bcm/fsm/grid"
 )
 
 // parts are the components of a node's roles; the others are nil.
@@ -44,7 +45,7 @@ func newParts(roles []string, c config.Config, id *agent.Identity, report func(c
 	p := &parts{log: log}
 	for _, r := range roles {
 		switch r {
-		case fsm.RoleBackupManager, fsm.RoleClient:
+		case grid.RoleBackupManager, grid.RoleClient:
 			p.listFolder = folders.New().List
 			cache := filepath.Join(c.DataDir, "cache")
 			p.engine = kopia.New(kopia.Options{Log: log.Named("engine"), Caches: cache})
@@ -53,11 +54,11 @@ func newParts(roles []string, c config.Config, id *agent.Identity, report func(c
 				Scratch: filepath.Join(c.DataDir, "scratch"), Recheck: c.Backup.Recheck, Log: log.Named("backup"),
 				RestoreFolders: c.Backup.RestoreFolders,
 			}))
-		case fsm.RoleSesam:
+		case grid.RoleSesam:
 			p.connector = sesam.New(sesam.Config{Report: report, Host: c.Sesam.Host(), Log: log.Named("sesam"),
 				Node: id.ID(), Call: calling(id.Holder)})
 			p.roles = append(p.roles, p.connector)
-		case fsm.RoleStorage:
+		case grid.RoleStorage:
 			dir := c.Storage.Dir
 			if dir == "" {
 				dir = filepath.Join(c.DataDir, "storage")

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/agent"
-	"bcm/fsm"
-
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"bcm/agent"
+	"bcm/fsm/grid"
 )
 
 // named is a role without behaviour.
@@ -24,7 +24,7 @@ func (n named) Name() string { return n.name }
 // all of them.
 func TestAgentMetricsCoverAllJobs(t *testing.T) {
 	a, err := agent.New(agent.Config{Node: "n1", Dir: t.TempDir(), Log: hclog.NewNullLogger(),
-		Roles: []agent.Role{named{name: fsm.RoleBackupManager}, named{name: fsm.RoleStorage}, named{name: fsm.RoleSesam}}})
+		Roles: []agent.Role{named{name: grid.RoleBackupManager}, named{name: grid.RoleStorage}, named{name: grid.RoleSesam}}})
 	if err != nil {
 		t.Fatal(err)
 	}

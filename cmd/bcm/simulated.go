@@ -9,6 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+	"golang.org/x/sync/errgroup"
+
 	"bcm/agent"
 	"bcm/agent/sim"
 	"bcm/api/client"
@@ -18,9 +21,8 @@ import (
 	"bcm/cmd/bcm/endpoint"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
-	"golang.org/x/sync/errgroup"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 // maxJoining is how many simulated nodes join at the same time.
@@ -33,7 +35,7 @@ const simulatedStorage = "simulated.invalid:7446"
 // journal. They are assigned the roles in turn.
 func runSimulated(ctx context.Context, c config.Config, n int, as sim.Config, log hclog.Logger) error {
 	if len(c.Roles) == 0 {
-		c.Roles = []string{fsm.RoleBackupManager, fsm.RoleStorage}
+		c.Roles = []string{grid.RoleBackupManager, grid.RoleStorage}
 	}
 	if err := config.CheckRoles(c.Roles); err != nil {
 		return err
@@ -117,18 +119,18 @@ func (s *simulated) belong(ctx context.Context) (err error) {
 	return err
 }
 
-func (s *simulated) addresses() fsm.Addresses {
-	if s.cfg.Roles[0] == fsm.RoleStorage {
-		return fsm.Addresses{Storage: simulatedStorage}
+func (s *simulated) addresses() grid.Addresses {
+	if s.cfg.Roles[0] == grid.RoleStorage {
+		return grid.Addresses{Storage: simulatedStorage}
 	}
-	return fsm.Addresses{}
+	return grid.Addresses{}
 }
 
 func (s *simulated) run(ctx context.Context) error {
 	managers := client.NewDoor(s.identity.Holder, s.identity.Managers(), nil)
 	managers.SetWait(patience(s.cfg.Roles))
 	var roles []agent.Role
-	if s.cfg.Roles[0] == fsm.RoleStorage {
+	if s.cfg.Roles[0] == grid.RoleStorage {
 		s.storage = sim.NewStorage(s.as)
 		roles = append(roles, s.storage)
 	} else {
@@ -147,8 +149,8 @@ func (s *simulated) run(ctx context.Context) error {
 	return group.Wait()
 }
 
-func (s *simulated) facts() fsm.ReportNode {
-	f := fsm.ReportNode{ID: s.identity.ID(), Addresses: s.addresses(), Version: version,
+func (s *simulated) facts() gridcmd.ReportNode {
+	f := gridcmd.ReportNode{ID: s.identity.ID(), Addresses: s.addresses(), Version: version,
 		Understands: fsm.Version, Slots: s.cfg.Slots}
 	if s.storage != nil {
 		f.Capacity = s.storage.Usage()

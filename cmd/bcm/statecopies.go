@@ -16,6 +16,7 @@ import (
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/recovery"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // kitContents returns the contents of a recovery kit, without the state and the proof.
@@ -34,7 +35,7 @@ func (m *manager) kitContents(v *fsm.View) (kit.Contents, error) {
 	for n := range v.Nodes.All() {
 		at := n.Addresses
 		one := kit.Node{ID: n.ID, Name: n.Name, Roles: n.Roles, API: at.API, Storage: at.Storage}
-		if n.Has(fsm.RoleManager) {
+		if n.Has(grid.RoleManager) {
 			one.Member, one.Gossip = at.Member, at.Gossip
 		}
 		c.Nodes = append(c.Nodes, one)

@@ -12,7 +12,7 @@ import (
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
 	"bcm/cmd/bcmbench/rival"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // measureIdle measures the resident memory and the CPU usage of idle managers.
@@ -97,7 +97,7 @@ func (b *bench) measureUnchanged(ctx context.Context) (err error) {
 // reportPeak adds the peak memory of the backup manager since the last call to the report.
 func (s *service) reportPeak(r *report.Report, what string, g report.Goal) error {
 	for _, n := range s.Nodes {
-		if n.Role != fsm.RoleBackupManager {
+		if n.Role != grid.RoleBackupManager {
 			continue
 		}
 		most, err := n.Peak()

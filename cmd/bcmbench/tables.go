@@ -26,7 +26,7 @@ func goalsOfTables() map[string]report.Goal {
 // results.
 func (b *bench) measureTables(ctx context.Context) error {
 	cmd := exec.CommandContext(ctx, "go", "test", "-run", "^$", "-bench", "^Benchmark(Table|Snapshot)", "-benchtime", "1x",
-		"-count", strconv.Itoa(b.rounds), "-timeout", "20m", "./fsm")
+		"-count", strconv.Itoa(b.rounds), "-timeout", "20m", "./fsm/machine")
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {

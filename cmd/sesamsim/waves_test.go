@@ -16,13 +16,24 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/plan"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // fleet is many simulated servers, each with an agent on its host, and the plan that renews
 // their certificates.
 type fleet struct {
 	t     *testing.T
-	state *fsm.FSM
+	state *machine.FSM
 	ca    *pki.CA
 	sims  map[string]*sim
 	hosts map[string]*sesam.Role
@@ -33,7 +44,7 @@ type fleet struct {
 
 func (f *fleet) do(by string, cmd fsm.Command) {
 	f.t.Helper()
-	e, err := fsm.NewEntry(context.Background(), by, cmd)
+	e, err := machine.NewEntry(context.Background(), by, cmd)
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -44,12 +55,12 @@ func (f *fleet) do(by string, cmd fsm.Command) {
 		_, err = answers.At(0)
 	}
 	if err != nil {
-		f.t.Fatalf("%s by %s: %v", fsm.KindOf(cmd), by, err)
+		f.t.Fatalf("%s by %s: %v", machine.KindOf(cmd), by, err)
 	}
 }
 
 // sign completes a certificate like a manager does.
-func (f *fleet) sign(row *fsm.Certificate) {
+func (f *fleet) sign(row *grid.Certificate) {
 	f.t.Helper()
 	p, err := f.ca.NewPair([]string{"127.0.0.1"}, f.now, pki.HTTPSLife)
 	if err != nil {
@@ -67,27 +78,27 @@ func newFleet(t *testing.T, servers int, reload func(id, url string) []string) *
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := &fleet{t: t, state: fsm.New(hclog.NewNullLogger()), ca: ca, sims: make(map[string]*sim), hosts: make(map[string]*sesam.Role), keys: make(map[string]string), now: now}
-	f.do("system:init", &fsm.InitCluster{Cluster: "cl", Admin: fsm.CreateUser{ID: "u", Name: "admin", Groups: []string{fsm.Superusers}, Password: "x"},
-		Manager: fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}}, Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "cert-m1"}}})
-	f.do("system:test", &fsm.CreateToken{ID: "token", Kind: fsm.JoinToken, Hash: []byte("x"), Roles: []string{fsm.RoleSesam}, Uses: servers, TTL: time.Hour})
+	f := &fleet{t: t, state: machine.New(hclog.NewNullLogger()), ca: ca, sims: make(map[string]*sim), hosts: make(map[string]*sesam.Role), keys: make(map[string]string), now: now}
+	f.do("system:init", &clustercmd.InitCluster{Cluster: "cl", Admin: accesscmd.CreateUser{ID: "u", Name: "admin", Groups: []string{access.Superusers}, Password: "x"},
+		Manager: grid.NewNode{ID: "m1", Name: "m1", Roles: []string{grid.RoleManager}}, Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}}})
+	f.do("system:test", &tokencmd.CreateToken{ID: "token", Kind: access.JoinToken, Hash: []byte("x"), Roles: []string{grid.RoleSesam}, Uses: servers, TTL: time.Hour})
 	for i := range servers {
 		id, host := fmt.Sprintf("v%02d", i), fmt.Sprintf("h%02d", i)
 		ini := t.TempDir()
 		x := newSim(t, "--ini-dir", ini)
-		first := fsm.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
+		first := grid.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
 		f.sign(&first)
-		f.do("system:join", &fsm.JoinNode{Token: "token", Secret: []byte("x"), Key: []byte(host), Node: fsm.NewNode{ID: host, Name: host, Roles: []string{fsm.RoleSesam}},
-			Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "cert-" + host}}})
-		f.do("plan:members", &fsm.MarkNode{ID: host, From: fsm.Joining, To: fsm.Online})
-		f.do("user:admin", &fsm.AddServer{ID: id, Name: id, Address: x.url(), Account: "Administrator", Password: []byte("x"), Fingerprint: first.Fingerprint, Via: host})
-		f.do("plan:sync", &fsm.CarryServer{ID: id, To: host})
-		f.do("node:"+host, &fsm.ObserveServer{ID: id})
+		f.do("system:join", &gridcmd.JoinNode{Token: "token", Secret: []byte("x"), Key: []byte(host), Node: grid.NewNode{ID: host, Name: host, Roles: []string{grid.RoleSesam}},
+			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + host}}})
+		f.do("plan:members", &gridcmd.MarkNode{ID: host, From: grid.Joining, To: grid.Online})
+		f.do("user:admin", &sesamcmd.AddServer{ID: id, Name: id, Address: x.url(), Account: "Administrator", Password: []byte("x"), Fingerprint: first.Fingerprint, Via: host})
+		f.do("plan:sync", &sesamcmd.CarryServer{ID: id, To: host})
+		f.do("node:"+host, &sesamcmd.ObserveServer{ID: id})
 		f.sims[id] = x
 		f.hosts[host] = sesam.New(sesam.Config{Log: hclog.NewNullLogger(), Pace: time.Hour, Report: func(context.Context, fsm.Command) error { return nil },
 			Host: sesam.Host{IniDir: ini, Reload: reload(id, x.url()), Patience: 20 * time.Second}})
 		t.Cleanup(f.hosts[host].Close)
-		f.do("user:admin", &fsm.InstallKeyPair{Job: "job-" + id, Certificate: first})
+		f.do("user:admin", &certcmd.InstallKeyPair{Job: "job-" + id, Certificate: first})
 	}
 	return f
 }
@@ -98,7 +109,7 @@ func (f *fleet) wave() (carried int) {
 	for range 2 { // the second run hands out what the first one decided
 		do, _ := plan.Certify(f.state.Now(), f.now)
 		for _, cmd := range do {
-			if c, ok := cmd.(*fsm.InstallKeyPair); ok {
+			if c, ok := cmd.(*certcmd.InstallKeyPair); ok {
 				f.sign(&c.Certificate)
 			}
 			f.do("plan:certify", cmd)
@@ -107,7 +118,7 @@ func (f *fleet) wave() (carried int) {
 	var group sync.WaitGroup
 	ends := make(chan func(), len(f.hosts))
 	for host, role := range f.hosts {
-		for _, o := range f.state.Now().Orders(host).Items {
+		for _, o := range dispatch.Orders(f.state.Now(), host).Items {
 			if o.Kind != fsm.CertifyOrder {
 				continue
 			}
@@ -119,7 +130,7 @@ func (f *fleet) wave() (carried int) {
 				if _, err := role.Do(f.t.Context(), o, func(fsm.Progress) {}); err != nil {
 					out = fsm.Outcome{Status: fsm.Failed, Error: err.Error()}
 				}
-				ends <- func() { f.do("node:"+host, &fsm.FinishJob{ID: o.ID, Attempt: o.Attempt, Outcome: out}) }
+				ends <- func() { f.do("node:"+host, &jobcmd.FinishJob{ID: o.ID, Attempt: o.Attempt, Outcome: out}) }
 			})
 		}
 	}

@@ -5,6 +5,10 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
 )
 
 // Changed returns the ids of the nodes whose orders may differ from those in an older view.
@@ -18,7 +22,7 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 		}
 	}
 	runs := false // whether the orders of all running backups may differ
-	known := v.Epoch() == old.Epoch() && unchanged(old.Nodes, v.Nodes, func(was, is *fsm.Node) bool {
+	known := v.Epoch() == old.Epoch() && unchanged(old.Nodes, v.Nodes, func(was, is *grid.Node) bool {
 		if was != nil && is != nil && was.Name == is.Name && was.Addresses == is.Addresses && slices.Equal(was.Roles, is.Roles) && was.Understands == is.Understands {
 			return true
 		}
@@ -28,17 +32,17 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 		if s, ok := v.Servers.Get(id); ok {
 			nodes[s.Carrier] = true
 		}
-		runs = runs || has(fsm.RoleStorage)
-		return !has(fsm.RoleManager) // which all nodes know
-	}) && unchanged(old.Servers, v.Servers, func(was, is *fsm.SesamServer) bool {
-		for _, s := range []*fsm.SesamServer{was, is} {
+		runs = runs || has(grid.RoleStorage)
+		return !has(grid.RoleManager) // which all nodes know
+	}) && unchanged(old.Servers, v.Servers, func(was, is *sesamstate.SesamServer) bool {
+		for _, s := range []*sesamstate.SesamServer{was, is} {
 			if s != nil {
 				nodes[s.Carrier] = true
 			}
 		}
 		return true
-	}) && unchanged(old.Backups, v.Backups, func(was, is *fsm.Backup) bool {
-		for _, b := range []*fsm.Backup{was, is} {
+	}) && unchanged(old.Backups, v.Backups, func(was, is *catalog.Backup) bool {
+		for _, b := range []*catalog.Backup{was, is} {
 			if b != nil && b.Status.Live() {
 				nodes[b.Node] = true
 			}
@@ -53,7 +57,7 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 			nodes[b.Node] = true
 		}
 	}
-	for n := range v.Nodes.By("role", fsm.RoleStorage) {
+	for n := range v.Nodes.By("role", grid.RoleStorage) {
 		if !nodes[n.ID] && (!sameGrants(old, v, n) || !sameReleases(old, v, n)) {
 			nodes[n.ID] = true
 		}
@@ -68,19 +72,19 @@ func onlyNew[T any](old, t fsm.Table[T]) bool {
 
 // sameGrants reports whether nothing that the grants of a storage depend on has changed
 // since an older view. It returns false when in doubt.
-func sameGrants(old, v *fsm.View, storage *fsm.Node) bool {
-	touching := func(view *fsm.View, j *fsm.Job) bool {
-		return j != nil && j.Status.Live() && view.ReadsFrom(j, storage.ID)
+func sameGrants(old, v *fsm.View, storage *grid.Node) bool {
+	touching := func(view *fsm.View, j *catalog.Job) bool {
+		return j != nil && j.Status.Live() && dispatch.ReadsFrom(view, j, storage.ID)
 	}
-	return unchanged(old.Backups, v.Backups, func(was, is *fsm.Backup) bool {
-		writes := func(b *fsm.Backup) bool {
+	return unchanged(old.Backups, v.Backups, func(was, is *catalog.Backup) bool {
+		writes := func(b *catalog.Backup) bool {
 			return b != nil && b.Status.Live() && slices.Contains(b.Storages, storage.ID)
 		}
 		return writes(was) == writes(is) && (was == nil || is == nil || was.Fence == is.Fence)
-	}) && unchanged(old.Jobs, v.Jobs, func(was, is *fsm.Job) bool {
+	}) && unchanged(old.Jobs, v.Jobs, func(was, is *catalog.Job) bool {
 		return touching(old, was) == touching(v, is) && (was == nil || is == nil || was.Fence == is.Fence)
-	}) && unchanged(old.Repositories, v.Repositories, func(was, is *fsm.Repository) bool {
-		has := func(r *fsm.Repository) bool { return r != nil && slices.Contains(r.Storages, storage.ID) }
+	}) && unchanged(old.Repositories, v.Repositories, func(was, is *catalog.Repository) bool {
+		has := func(r *catalog.Repository) bool { return r != nil && slices.Contains(r.Storages, storage.ID) }
 		switch {
 		case !has(was) && !has(is):
 			return true
@@ -88,7 +92,7 @@ func sameGrants(old, v *fsm.View, storage *fsm.Node) bool {
 			return has(was) == has(is) || v.Jobs.Count("open", cmp.Or(is, was).ID) == 0
 		}
 		return was != nil && is != nil && slices.Equal(was.Storages, is.Storages) && was.Quota == is.Quota
-	}) && unchanged(old.RepositoryCopies, v.RepositoryCopies, func(was, is *fsm.RepositoryCopy) bool {
+	}) && unchanged(old.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) bool {
 		if was != nil && is != nil {
 			return true
 		}
@@ -113,12 +117,12 @@ func unchanged[T any](old, t fsm.Table[T], same func(was, is *T) bool) bool {
 }
 
 // sameReleases is like sameGrants, for the old copies that a storage may delete.
-func sameReleases(old, v *fsm.View, storage *fsm.Node) bool {
+func sameReleases(old, v *fsm.View, storage *grid.Node) bool {
 	if v.Usages.Count("due", storage.ID) > 0 {
 		return false // their deletion depends on many other rows
 	}
 
-	oldHere := func(u *fsm.Usage) bool { return u != nil && u.Old && u.Storage == storage.ID }
+	oldHere := func(u *catalog.Usage) bool { return u != nil && u.Old && u.Storage == storage.ID }
 
-	return unchanged(old.Usages, v.Usages, func(was, is *fsm.Usage) bool { return !oldHere(was) && !oldHere(is) })
+	return unchanged(old.Usages, v.Usages, func(was, is *catalog.Usage) bool { return !oldHere(was) && !oldHere(is) })
 }

@@ -1,17 +1,21 @@
 package placement
 
-import "bcm/fsm"
+import (
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
+)
 
 // agentVerdict says why a node reads the data of a client with an agent of its own, or does not.
-func agentVerdict(client *fsm.Client, n *fsm.Node) Verdict {
-	v := Verdict{Node: n.ID, Role: fsm.RoleBackupManager}
+func agentVerdict(client *catalog.Client, n *grid.Node) Verdict {
+	v := Verdict{Node: n.ID, Role: grid.RoleBackupManager}
 	switch {
-	case n.ID == client.Node && n.Mode == fsm.Draining:
-		v.Role, v.Reason, v.Detail = fsm.RoleClient, ReasonMode, n.WhyUnready(fsm.RoleClient)
+	case n.ID == client.Node && n.Mode == grid.Draining:
+		v.Role, v.Reason, v.Detail = grid.RoleClient, ReasonMode, n.WhyUnready(grid.RoleClient)
 	case n.ID == client.Node:
-		v.Role, v.As, v.Reason, v.Detail = fsm.RoleClient, AsPreferred, ReasonChosen, "it is the client's own agent"
-	case !n.Has(fsm.RoleBackupManager):
-		v.Reason, v.Detail = ReasonRole, n.WhyUnready(fsm.RoleBackupManager)
+		v.Role, v.As, v.Reason, v.Detail = grid.RoleClient, AsPreferred, ReasonChosen, "it is the client's own agent"
+	case !n.Has(grid.RoleBackupManager):
+		v.Reason, v.Detail = ReasonRole, n.WhyUnready(grid.RoleBackupManager)
 	default:
 		v.Reason, v.Detail = ReasonAgent, "only the client's own agent reads its data"
 	}
@@ -19,7 +23,7 @@ func agentVerdict(client *fsm.Client, n *fsm.Node) Verdict {
 }
 
 // agentWait returns why the own agent of a client has not started a run yet. No other node can.
-func agentWait(v *fsm.View, client *fsm.Client, r *fsm.Run) Wait {
+func agentWait(v *fsm.View, client *catalog.Client, r *fsm.Run) Wait {
 	n, ok := v.Nodes.Get(client.Node)
 	if !ok {
 		return waitf("the own agent of %s was removed; enrol the machine again: bcm client enroll %s", client.Name, client.Name)

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
 	"bcm/fsm/table"
 )
 
@@ -40,7 +42,7 @@ type Chooser struct {
 // New prepares choices among the nodes as they are now.
 func New(v *fsm.View, now time.Time) *Chooser {
 	c := &Chooser{v: v, now: fsm.At(now)}
-	c.managers, c.storages = c.candidates(fsm.RoleBackupManager), c.candidates(fsm.RoleStorage)
+	c.managers, c.storages = c.candidates(grid.RoleBackupManager), c.candidates(grid.RoleStorage)
 	return c
 }
 
@@ -53,7 +55,7 @@ type candidates struct {
 
 // candidate is a node that may be chosen.
 type candidate struct {
-	node   *fsm.Node
+	node   *grid.Node
 	weight float64
 	ready  bool     // may win new clients
 	until  fsm.Time // when it is not ready: how long it keeps its clients
@@ -62,7 +64,7 @@ type candidate struct {
 func (c *Chooser) candidates(role string) (f candidates) {
 	for n := range c.v.Nodes.By("role", role) {
 		one := candidate{node: n, weight: weightOf(n, role), ready: n.WhyUnready(role) == ""}
-		if n.Status == fsm.Offline && n.Mode == fsm.Active {
+		if n.Status == grid.Offline && n.Mode == grid.Active {
 			one.until = max(n.LastSeen, n.CreatedAt).Add(offlineGrace)
 		}
 		if one.ready || one.until > c.now {
@@ -75,8 +77,8 @@ func (c *Chooser) candidates(role string) (f candidates) {
 
 // weightOf returns the relative share of work that a node should get: its slots, or its
 // free space rounded down to a power of two, so that ordinary writes move nothing.
-func weightOf(n *fsm.Node, role string) float64 {
-	if role == fsm.RoleBackupManager {
+func weightOf(n *grid.Node, role string) float64 {
+	if role == grid.RoleBackupManager {
 		return float64(max(1, n.Slots))
 	}
 	return float64(uint64(1) << max(0, bits.Len64(uint64(max(0, n.Capacity.Free)>>30))-1))
@@ -92,9 +94,9 @@ func (c *Chooser) Next() (next time.Time) {
 			}
 		}
 	}
-	for n := range c.v.Nodes.By("status", string(fsm.Offline)) {
+	for n := range c.v.Nodes.By("status", string(grid.Offline)) {
 		at := max(n.LastSeen, n.CreatedAt).Add(copyOfflineGrace)
-		if n.Has(fsm.RoleStorage) && at > c.now && (next.IsZero() || at.Time().Before(next)) {
+		if n.Has(grid.RoleStorage) && at > c.now && (next.IsZero() || at.Time().Before(next)) {
 			next = at.Time()
 		}
 	}
@@ -122,9 +124,9 @@ func (c *Chooser) Grid() uint64 {
 
 // Managers chooses the backup managers of a client, the preferred one first. A client with an
 // agent of its own has only that one.
-func (c *Chooser) Managers(client *fsm.Client) []string {
+func (c *Chooser) Managers(client *catalog.Client) []string {
 	if client.Node != "" {
-		if n, ok := c.v.Nodes.Get(client.Node); ok && n.Mode != fsm.Draining {
+		if n, ok := c.v.Nodes.Get(client.Node); ok && n.Mode != grid.Draining {
 			return []string{n.ID}
 		}
 		return nil
@@ -141,7 +143,7 @@ func (c *Chooser) Managers(client *fsm.Client) []string {
 }
 
 // Storages chooses the storages of a repository, the primary first.
-func (c *Chooser) Storages(r *fsm.Repository) []string {
+func (c *Chooser) Storages(r *catalog.Repository) []string {
 	w := requirementsOf(c.v, r.ID)
 	if r.Filled && len(r.Storages) > 0 {
 		if s := c.replicas(r, w); s.list != nil {
@@ -158,7 +160,7 @@ func (c *Chooser) Storages(r *fsm.Repository) []string {
 // neither drain nor violate the requirements.
 func (c *Chooser) keepers(have []string, w requirements) (keep []string) {
 	for _, id := range have {
-		if n, ok := c.v.Nodes.Get(id); ok && n.Mode != fsm.Draining && w.whyUnmet(n) == "" {
+		if n, ok := c.v.Nodes.Get(id); ok && n.Mode != grid.Draining && w.whyUnmet(n) == "" {
 			keep = append(keep, id)
 		}
 	}
@@ -187,7 +189,7 @@ func requirementsOf(v *fsm.View, repository string) requirements {
 }
 
 // whyUnmet returns why a node does not meet the requirements, "" when it does.
-func (w *requirements) whyUnmet(n *fsm.Node) string {
+func (w *requirements) whyUnmet(n *grid.Node) string {
 	for _, c := range w.within {
 		if why := n.WhyUnfit(c); why != "" {
 			return why
@@ -197,7 +199,7 @@ func (w *requirements) whyUnmet(n *fsm.Node) string {
 }
 
 // domain returns the failure domain of a node. Copies in one domain are lost together.
-func (w *requirements) domain(n *fsm.Node) string {
+func (w *requirements) domain(n *grid.Node) string {
 	if key, ok := strings.CutPrefix(w.spread, fsm.SpreadLabel); ok {
 		return n.Labels[key]
 	}
@@ -206,7 +208,7 @@ func (w *requirements) domain(n *fsm.Node) string {
 
 // sameDomain returns the chosen node that shares a failure domain with n, nil when there is
 // none.
-func (w *requirements) sameDomain(chosen []*fsm.Node, n *fsm.Node) *fsm.Node {
+func (w *requirements) sameDomain(chosen []*grid.Node, n *grid.Node) *grid.Node {
 	for _, other := range chosen {
 		if w.domain(other) == w.domain(n) {
 			return other
@@ -218,7 +220,7 @@ func (w *requirements) sameDomain(chosen []*fsm.Node, n *fsm.Node) *fsm.Node {
 // pick chooses at most n nodes for key, in addition to those already chosen. Two copies
 // never share a failure domain that the requirements name; without a named one, they avoid
 // it where possible.
-func (f *candidates) pick(key string, have []string, w requirements, n int, chosen []*fsm.Node) (won []string) {
+func (f *candidates) pick(key string, have []string, w requirements, n int, chosen []*grid.Node) (won []string) {
 	k := hashOf(key)
 	taken := slices.Clone(chosen)
 	for len(won) < n {
@@ -236,13 +238,13 @@ func (f *candidates) pick(key string, have []string, w requirements, n int, chos
 	return won
 }
 
-func (f *candidates) eligible(c *candidate, have []string, w *requirements, taken []*fsm.Node) bool {
+func (f *candidates) eligible(c *candidate, have []string, w *requirements, taken []*grid.Node) bool {
 	return (c.ready || slices.Contains(have, c.node.ID)) && !slices.Contains(taken, c.node) && w.whyUnmet(c.node) == ""
 }
 
 // best returns the node with the highest score for k among those that accept allows. It
 // skips most nodes early, when their hash is too low to win even with the greatest weight.
-func (f *candidates) best(k uint64, accept func(*candidate) bool) (best *fsm.Node) {
+func (f *candidates) best(k uint64, accept func(*candidate) bool) (best *grid.Node) {
 	var floor uint64
 	var most float64
 	for i, hash := range f.hashes {

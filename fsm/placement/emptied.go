@@ -4,11 +4,12 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 // Emptied reports whether the primary storage of a repository has deleted its copy after a move
 // that the state does not know, because it was restored from before the move.
-func Emptied(v *fsm.View, r *fsm.Repository) bool {
+func Emptied(v *fsm.View, r *catalog.Repository) bool {
 	epoch := v.Epoch()
 
 	return epoch > 0 && len(r.Storages) > 0 && v.UsageOf(r.ID, r.Storages[0]).Emptied(epoch)
@@ -16,7 +17,7 @@ func Emptied(v *fsm.View, r *fsm.Repository) bool {
 
 // MovedTo returns the storage with the most data of an [Emptied] repository, "" if none has
 // reported any since the state was restored.
-func MovedTo(v *fsm.View, r *fsm.Repository) (storage string) {
+func MovedTo(v *fsm.View, r *catalog.Repository) (storage string) {
 	var most int64
 	for u := range v.Usages.By("repository", r.ID) {
 		if u.Reported > v.Replaced() && u.Bytes > most {
@@ -29,7 +30,7 @@ func MovedTo(v *fsm.View, r *fsm.Repository) (storage string) {
 
 // followData makes the storage that has the data of an emptied repository its primary, whatever
 // the requirements are. From there, the data moves like any other.
-func (c *Chooser) followData(r *fsm.Repository, storage string) replicas {
+func (c *Chooser) followData(r *catalog.Repository, storage string) replicas {
 	list := slices.DeleteFunc(slices.Clone(r.Storages), func(id string) bool {
 		_, known := c.v.Nodes.Get(id)
 		return !known

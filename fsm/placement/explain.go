@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
 )
 
 // Verdict says why a node was chosen for a client, or was not.
@@ -40,7 +42,7 @@ const (
 
 // Explain returns for each node, by id and for both roles, why it is chosen for a client
 // now, or is not. It uses the same checks as the choice itself.
-func (c *Chooser) Explain(client *fsm.Client) (all []Verdict) {
+func (c *Chooser) Explain(client *catalog.Client) (all []Verdict) {
 	managers := c.Managers(client)
 	var storages []string
 	var s replicas
@@ -54,19 +56,19 @@ func (c *Chooser) Explain(client *fsm.Client) (all []Verdict) {
 	}
 	within := requirements{within: []*fsm.Constraint{&client.Placement.Managers}}
 	for n := range c.v.Nodes.All() {
-		if n.Has(fsm.RoleClient) && n.ID != client.Node {
+		if n.Has(grid.RoleClient) && n.ID != client.Node {
 			continue // it only matters to its own client
 		}
-		reads := c.verdict(n, fsm.RoleBackupManager, &within, managers, replicas{})
+		reads := c.verdict(n, grid.RoleBackupManager, &within, managers, replicas{})
 		if client.Node != "" {
 			reads = agentVerdict(client, n)
 		}
-		all = append(all, reads, c.verdict(n, fsm.RoleStorage, &w, storages, s))
+		all = append(all, reads, c.verdict(n, grid.RoleStorage, &w, storages, s))
 	}
 	return all
 }
 
-func (c *Chooser) verdict(n *fsm.Node, role string, w *requirements, chosen []string, s replicas) Verdict {
+func (c *Chooser) verdict(n *grid.Node, role string, w *requirements, chosen []string, s replicas) Verdict {
 	v := Verdict{Node: n.ID, Role: role}
 	index := slices.Index(chosen, n.ID)
 	if index >= 0 {
@@ -86,7 +88,7 @@ func (c *Chooser) verdict(n *fsm.Node, role string, w *requirements, chosen []st
 // AsOf returns what the node at an index of an assignment does for the client.
 func AsOf(role string, index int) string {
 	first, other := AsPreferred, AsStandIn
-	if role == fsm.RoleStorage {
+	if role == grid.RoleStorage {
 		first, other = AsPrimary, AsCopy
 	}
 	if index == 0 {
@@ -96,12 +98,12 @@ func AsOf(role string, index int) string {
 }
 
 // refusal returns why a node was not chosen.
-func (c *Chooser) refusal(n *fsm.Node, role string, w *requirements, chosen []string, s replicas) (reason, detail string) {
+func (c *Chooser) refusal(n *grid.Node, role string, w *requirements, chosen []string, s replicas) (reason, detail string) {
 	if why := n.WhyUnready(role); why != "" {
 		switch {
 		case !n.Has(role):
 			return ReasonRole, why
-		case n.Mode != fsm.Active:
+		case n.Mode != grid.Active:
 			return ReasonMode, why
 		case !n.Up():
 			return ReasonStatus, why
@@ -114,7 +116,7 @@ func (c *Chooser) refusal(n *fsm.Node, role string, w *requirements, chosen []st
 	if s.list != nil && s.missing == 0 {
 		return ReasonSettled, "the data is elsewhere and stays there"
 	}
-	var others []*fsm.Node
+	var others []*grid.Node
 	for _, id := range chosen {
 		if other, ok := c.v.Nodes.Get(id); ok && s.leaving[id] == "" {
 			others = append(others, other)

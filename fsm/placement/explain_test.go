@@ -8,34 +8,43 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 	"bcm/fsm/placement"
 )
 
 // lab is a state that tests change by commands.
 type lab struct {
 	t     *testing.T
-	state *fsm.FSM
+	state *machine.FSM
 	now   time.Time
 }
 
 // newLab returns a state with a manager, the backup managers b1 and b2, the storage s1, and s2,
 // which is both. Client c1 has data on s1, and c2 has none.
 func newLab(t *testing.T) *lab {
-	l := &lab{t, fsm.New(hclog.NewNullLogger()), time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC)}
-	l.do("system:init", &fsm.InitCluster{Cluster: "cl", Admin: fsm.CreateUser{ID: "u", Name: "op", Groups: []string{fsm.Superusers}, Password: "x"},
-		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}},
-		Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "cert-m1"}}})
-	l.join("b1", fsm.RoleBackupManager)
-	l.join("b2", fsm.RoleBackupManager)
-	l.join("s1", fsm.RoleStorage)
-	l.join("s2", fsm.RoleStorage, fsm.RoleBackupManager)
+	l := &lab{t, machine.New(hclog.NewNullLogger()), time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC)}
+	l.do("system:init", &clustercmd.InitCluster{Cluster: "cl", Admin: accesscmd.CreateUser{ID: "u", Name: "op", Groups: []string{access.Superusers}, Password: "x"},
+		Manager:     grid.NewNode{ID: "m1", Name: "m1", Roles: []string{grid.RoleManager}},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}}})
+	l.join("b1", grid.RoleBackupManager)
+	l.join("b2", grid.RoleBackupManager)
+	l.join("s1", grid.RoleStorage)
+	l.join("s2", grid.RoleStorage, grid.RoleBackupManager)
 	l.do("user:op",
-		&fsm.CreateClient{ID: "c1", Name: "web", Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")}},
-		&fsm.CreateClient{ID: "c2", Name: "db", Repository: fsm.NewRepository{ID: "r2", Password: []byte("sealed")}},
-		&fsm.CreateBackup{ID: "done", Client: "web", Source: &fsm.Source{Paths: []string{"/srv"}}})
-	l.do("plan:assign", &fsm.PutAssignment{Client: "c1", Managers: []string{"b1", "b2"}, Storages: []string{"s1"}})
-	l.do("plan:place", &fsm.AssignBackup{ID: "done", From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
-	l.do("node:b1", &fsm.FinishBackup{ID: "done", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"}})
+		&catalogcmd.CreateClient{ID: "c1", Name: "web", Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}},
+		&catalogcmd.CreateClient{ID: "c2", Name: "db", Repository: catalog.NewRepository{ID: "r2", Password: []byte("sealed")}},
+		&catalogcmd.CreateBackup{ID: "done", Client: "web", Source: &fsm.Source{Paths: []string{"/srv"}}})
+	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", Managers: []string{"b1", "b2"}, Storages: []string{"s1"}})
+	l.do("plan:place", &catalogcmd.AssignBackup{ID: "done", From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
+	l.do("node:b1", &catalogcmd.FinishBackup{ID: "done", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"}})
 	return l
 }
 
@@ -43,7 +52,7 @@ func newLab(t *testing.T) *lab {
 func (l *lab) do(by string, cmds ...fsm.Command) {
 	l.t.Helper()
 	for _, cmd := range cmds {
-		e, err := fsm.NewEntry(l.t.Context(), by, cmd)
+		e, err := machine.NewEntry(l.t.Context(), by, cmd)
 		if err != nil {
 			l.t.Fatal(err)
 		}
@@ -62,10 +71,10 @@ func (l *lab) do(by string, cmds ...fsm.Command) {
 // join admits a node and marks it online.
 func (l *lab) join(id string, roles ...string) {
 	l.t.Helper()
-	l.do("system:test", &fsm.CreateToken{ID: "token-" + id, Kind: fsm.JoinToken, Hash: []byte(id), Roles: roles, Uses: 1, TTL: time.Hour})
-	l.do("system:join", &fsm.JoinNode{Token: "token-" + id, Secret: []byte(id), Key: []byte(id),
-		Node: fsm.NewNode{ID: id, Name: id, Roles: roles}, Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "cert-" + id}}})
-	l.do("plan:members", &fsm.MarkNode{ID: id, From: fsm.Joining, To: fsm.Online, LastSeen: fsm.At(l.now)})
+	l.do("system:test", &tokencmd.CreateToken{ID: "token-" + id, Kind: access.JoinToken, Hash: []byte(id), Roles: roles, Uses: 1, TTL: time.Hour})
+	l.do("system:join", &gridcmd.JoinNode{Token: "token-" + id, Secret: []byte(id), Key: []byte(id),
+		Node: grid.NewNode{ID: id, Name: id, Roles: roles}, Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}}})
+	l.do("plan:members", &gridcmd.MarkNode{ID: id, From: grid.Joining, To: grid.Online, LastSeen: fsm.At(l.now)})
 }
 
 // verdicts returns what each node does for a client and why, such as "primary chosen" for
@@ -88,18 +97,18 @@ func verdicts(l *lab, client string) map[string]string {
 
 func TestExplain(t *testing.T) {
 	l := newLab(t)
-	l.join("s3", fsm.RoleStorage)
-	l.join("s4", fsm.RoleStorage)
-	l.join("s5", fsm.RoleStorage)
-	l.join("s6", fsm.RoleStorage)
-	l.do("plan:members", &fsm.MarkNode{ID: "b1", From: fsm.Online, To: fsm.Offline})
-	l.do("node:s5", &fsm.ReportNode{ID: "s5", Capacity: fsm.Capacity{Total: 100, Free: 1}})
+	l.join("s3", grid.RoleStorage)
+	l.join("s4", grid.RoleStorage)
+	l.join("s5", grid.RoleStorage)
+	l.join("s6", grid.RoleStorage)
+	l.do("plan:members", &gridcmd.MarkNode{ID: "b1", From: grid.Online, To: grid.Offline})
+	l.do("node:s5", &gridcmd.ReportNode{ID: "s5", Capacity: fsm.Capacity{Total: 100, Free: 1}})
 	for node, site := range map[string]string{"s1": "fra", "s2": "fra", "s3": "ber", "s4": "nue", "s5": "nue", "s6": "nue"} {
-		l.do("user:op", &fsm.UpdateNode{ID: node, Site: &site})
+		l.do("user:op", &gridcmd.UpdateNode{ID: node, Site: &site})
 	}
 	l.do("user:op",
-		&fsm.UpdateNode{ID: "s6", Mode: new(fsm.Draining)},
-		&fsm.UpdateClient{ID: "c1", Copies: new(3), Placement: fsm.PlacementChange{Spread: new(fsm.SpreadSite),
+		&gridcmd.UpdateNode{ID: "s6", Mode: new(grid.Draining)},
+		&catalogcmd.UpdateClient{ID: "c1", Copies: new(3), Placement: fsm.PlacementChange{Spread: new(fsm.SpreadSite),
 			Storages: fsm.ConstraintChange{Sites: &[]string{"fra", "ber"}}}})
 	l.now = l.now.Add(5 * time.Minute) // b1 loses its clients
 	is := verdicts(l, "c1")
@@ -125,11 +134,11 @@ func TestExplain(t *testing.T) {
 			t.Errorf("%s: %q, not %q", key, is[key], want)
 		}
 	}
-	l.do("user:op", &fsm.UpdateClient{ID: "c1", Copies: new(1)})
+	l.do("user:op", &catalogcmd.UpdateClient{ID: "c1", Copies: new(1)})
 	if got := verdicts(l, "c1")["s2 backup-storage"]; got != placement.ReasonSettled {
 		t.Errorf("a storage that is not needed: %q", got)
 	}
-	l.do("user:op", &fsm.UpdateNode{ID: "s1", Mode: new(fsm.Draining)})
+	l.do("user:op", &gridcmd.UpdateNode{ID: "s1", Mode: new(grid.Draining)})
 	if got := verdicts(l, "c1"); got["s1 backup-storage"] != "primary "+placement.ReasonLeaving {
 		t.Errorf("a draining storage: %q", got["s1 backup-storage"])
 	}

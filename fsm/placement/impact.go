@@ -5,6 +5,9 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamsync"
 )
 
 // Impact is what depends on one node: what stops or is lost when the node fails.
@@ -19,7 +22,7 @@ type Impact struct {
 }
 
 // ImpactOf returns what depends on a node.
-func ImpactOf(v *fsm.View, n *fsm.Node) Impact {
+func ImpactOf(v *fsm.View, n *grid.Node) Impact {
 	var i Impact
 	for a := range v.Assignments.By("node", n.ID) {
 		i.Clients = append(i.Clients, a.ID)
@@ -28,7 +31,7 @@ func ImpactOf(v *fsm.View, n *fsm.Node) Impact {
 		}
 	}
 	stranded := make(map[string]bool)
-	if n.Has(n.As(fsm.RoleBackupManager)) {
+	if n.Has(n.As(grid.RoleBackupManager)) {
 		for t := range v.Tasks.All() {
 			if c, ok := v.Clients.Get(t.Client); ok && !runnable(v, t, c, n) {
 				stranded[c.ID] = true
@@ -45,7 +48,7 @@ func ImpactOf(v *fsm.View, n *fsm.Node) Impact {
 	for j := range v.Jobs.By("active", n.ID) {
 		i.Jobs = append(i.Jobs, j.ID)
 	}
-	for _, s := range v.ReachedThrough(n.ID) {
+	for _, s := range sesamsync.ReachedThrough(v.Tables, n.ID) {
 		i.Servers = append(i.Servers, s.ID)
 	}
 	return i
@@ -53,13 +56,13 @@ func ImpactOf(v *fsm.View, n *fsm.Node) Impact {
 
 // runnable reports whether a node other than without could run a task now. It also returns
 // true when without could not run it either, because nothing depends on that node then.
-func runnable(v *fsm.View, t *fsm.Task, c *fsm.Client, without *fsm.Node) bool {
+func runnable(v *fsm.View, t *catalog.Task, c *catalog.Client, without *grid.Node) bool {
 	if c.Node != "" {
 		return c.Node != without.ID
 	}
 	here := false
-	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
-		if !n.Ready(fsm.RoleBackupManager) || n.WhyUnfit(&c.Placement.Managers) != "" || len(t.Nodes) > 0 && !slices.Contains(t.Nodes, n.ID) {
+	for n := range v.Nodes.By("role", grid.RoleBackupManager) {
+		if !n.Ready(grid.RoleBackupManager) || n.WhyUnfit(&c.Placement.Managers) != "" || len(t.Nodes) > 0 && !slices.Contains(t.Nodes, n.ID) {
 			continue
 		}
 		if n.ID != without.ID {

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
 )
 
 // replicas say where the data of a repository should be.
@@ -19,7 +21,7 @@ type replicas struct {
 // When one cannot stay, another one is added, and the old one is dropped as soon as all
 // that stay are complete. The primary is dropped only after a complete copy has replaced
 // it.
-func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
+func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 	if Emptied(c.v, r) {
 		if storage := MovedTo(c.v, r); storage != "" {
 			return c.followData(r, storage)
@@ -27,7 +29,7 @@ func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
 	}
 
 	s := replicas{leaving: make(map[string]string)}
-	var stay []*fsm.Node
+	var stay []*grid.Node
 	var list []string
 	for i, id := range r.Storages {
 		n, there := c.v.Nodes.Get(id)
@@ -48,7 +50,7 @@ func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
 	if len(list) == 0 {
 		return s
 	}
-	whole := !slices.ContainsFunc(stay, func(n *fsm.Node) bool { return !c.v.Complete(r, n.ID) })
+	whole := !slices.ContainsFunc(stay, func(n *grid.Node) bool { return !c.v.Complete(r, n.ID) })
 	missing := w.copies - len(stay)
 	if missing > 0 {
 		more := c.storages.pick(r.ID, nil, w, missing, stay)
@@ -63,7 +65,7 @@ func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
 	s.list = list
 	if s.leaving[list[0]] != "" {
 		for _, n := range stay {
-			if s.successor == "" && n.Up() && n.Mode == fsm.Active && c.v.Complete(r, n.ID) {
+			if s.successor == "" && n.Up() && n.Mode == grid.Active && c.v.Complete(r, n.ID) {
 				s.successor = n.ID
 			}
 		}
@@ -73,7 +75,7 @@ func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
 
 // Replacement returns the storage that should replace the primary of a repository, because the
 // primary cannot stay and this one has all data; "" when there is none.
-func (c *Chooser) Replacement(r *fsm.Repository) string {
+func (c *Chooser) Replacement(r *catalog.Repository) string {
 	if !r.Filled || len(r.Storages) < 2 {
 		return ""
 	}
@@ -85,8 +87,8 @@ func (c *Chooser) Replacement(r *fsm.Repository) string {
 
 // Stuck returns why a draining storage cannot get rid of its data, "" when other storages
 // can take it.
-func Stuck(v *fsm.View, n *fsm.Node) string {
-	if n.Mode != fsm.Draining {
+func Stuck(v *fsm.View, n *grid.Node) string {
+	if n.Mode != grid.Draining {
 		return ""
 	}
 	c := New(v, v.At.Time())
@@ -100,11 +102,11 @@ func Stuck(v *fsm.View, n *fsm.Node) string {
 
 // whyLeaving returns why a storage with data cannot keep it beside those that stay, "" when
 // it can.
-func (c *Chooser) whyLeaving(n *fsm.Node, w *requirements, stay []*fsm.Node) string {
+func (c *Chooser) whyLeaving(n *grid.Node, w *requirements, stay []*grid.Node) string {
 	switch {
-	case !n.Has(fsm.RoleStorage):
-		return "it is no " + fsm.RoleStorage
-	case n.Mode == fsm.Draining:
+	case !n.Has(grid.RoleStorage):
+		return "it is no " + grid.RoleStorage
+	case n.Mode == grid.Draining:
 		return "it is draining"
 	case c.longGone(n):
 		return "it is " + string(n.Status) + " for more than " + copyOfflineGrace.String()
@@ -121,8 +123,8 @@ func (c *Chooser) whyLeaving(n *fsm.Node, w *requirements, stay []*fsm.Node) str
 
 // longGone reports whether a storage has been gone for so long that its copies count as
 // lost. A storage that was shut down may just be rebooting; otherwise it soon becomes offline.
-func (c *Chooser) longGone(n *fsm.Node) bool {
-	if n.Status != fsm.Offline || n.Mode == fsm.Maintenance {
+func (c *Chooser) longGone(n *grid.Node) bool {
+	if n.Status != grid.Offline || n.Mode == grid.Maintenance {
 		return false
 	}
 

@@ -4,19 +4,21 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 	"bcm/fsm/errcode"
+	"bcm/fsm/grid"
 )
 
 // RestoreNode returns the node for a restore of a backup: the wanted one or, for a restore to the
 // origin, the one that reads the client now. Its errors say how else to get the files.
-func RestoreNode(v *fsm.View, b *fsm.Backup, wanted string, origin bool) (string, error) {
+func RestoreNode(v *fsm.View, b *catalog.Backup, wanted string, origin bool) (string, error) {
 	if wanted == "" && origin {
 		return originOf(v, b)
 	}
 
 	n, isNode := v.Nodes.Find(wanted)
 	c, isClient := v.Clients.Get(b.Client)
-	if isNode && isClient && n.Has(fsm.RoleClient) && c.Node != n.ID {
+	if isNode && isClient && n.Has(grid.RoleClient) && c.Node != n.ID {
 		return "", errcode.InvalidField("node",
 			"node %s is the own agent of another client, and can only restore backups of that client; "+
 				"enrol the machine as %s (bcm client enroll %[2]s), download the files (bcm backup download), or %s",
@@ -27,7 +29,7 @@ func RestoreNode(v *fsm.View, b *fsm.Backup, wanted string, origin bool) (string
 }
 
 // originOf returns the node that reads the source of a backup now.
-func originOf(v *fsm.View, b *fsm.Backup) (string, error) {
+func originOf(v *fsm.View, b *catalog.Backup) (string, error) {
 	if c, ok := v.Clients.Get(b.Client); ok && c.Node != "" {
 		if _, ok := v.Nodes.Get(c.Node); ok {
 			return c.Node, nil
@@ -38,7 +40,7 @@ func originOf(v *fsm.View, b *fsm.Backup) (string, error) {
 	}
 
 	for _, id := range readersOf(v, b) {
-		if n, ok := v.Nodes.Get(id); ok && n.Has(fsm.RoleBackupManager) {
+		if n, ok := v.Nodes.Get(id); ok && n.Has(grid.RoleBackupManager) {
 			return id, nil
 		}
 	}
@@ -48,7 +50,7 @@ func originOf(v *fsm.View, b *fsm.Backup) (string, error) {
 
 // readersOf returns the backup managers that may read the source of a backup, the best first.
 // The one that made the backup is the best, because the files may be on its own disks.
-func readersOf(v *fsm.View, b *fsm.Backup) []string {
+func readersOf(v *fsm.View, b *catalog.Backup) []string {
 	ids := []string{b.Node}
 	if a, ok := v.Assignments.Get(b.Client); ok {
 		ids = append(ids, a.Managers...)
@@ -71,8 +73,8 @@ func readersOf(v *fsm.View, b *fsm.Backup) []string {
 
 // suggestManager returns advice that names a backup manager that can restore now, if there is one.
 func suggestManager(v *fsm.View) string {
-	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
-		if n.Ready(fsm.RoleBackupManager) {
+	for n := range v.Nodes.By("role", grid.RoleBackupManager) {
+		if n.Ready(grid.RoleBackupManager) {
 			return "restore to a folder of a backup manager, such as " + n.Name
 		}
 	}

@@ -1,23 +1,27 @@
 package placement
 
-import "bcm/fsm"
+import (
+	"bcm/fsm"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
+)
 
 // Responsible returns the SEP sesam servers that are responsible for a client and accept
 // connections of their own clients. The client is given by its name or id. It is the server
 // that the client is assigned to, or else every server that knows a client of that name.
-func Responsible(v *fsm.View, client string) []*fsm.SesamServer {
+func Responsible(v *fsm.View, client string) []*sesamstate.SesamServer {
 	name := client
 	if c, ok := v.Clients.Find(client); ok {
 		name = c.Name
 		if a, ok := v.Assignments.Get(c.ID); ok && a.Server != "" {
 			if s, ok := v.Servers.Get(a.Server); ok && s.PassThrough {
-				return []*fsm.SesamServer{s}
+				return []*sesamstate.SesamServer{s}
 			}
 			return nil
 		}
 	}
-	var known []*fsm.SesamServer
-	for m := range v.RemoteObjectsNamed(fsm.ServerClient, name) {
+	var known []*sesamstate.SesamServer
+	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerClient, name) {
 		if s, ok := v.Servers.Get(m.Server); ok && s.PassThrough {
 			known = append(known, s)
 		}

@@ -6,6 +6,10 @@ import (
 	"strings"
 
 	"bcm/fsm"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
 )
 
 // Wait says what a run waits for. The zero value means that a node gets the run in a moment.
@@ -19,7 +23,7 @@ func waitf(format string, args ...any) Wait { return Wait{Text: fmt.Sprintf(form
 
 // BackupWait returns why no node has started a queued or interrupted backup yet. It follows the rules by
 // which the leader assigns backups to nodes.
-func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
+func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 	client, ok := v.Clients.Get(b.Client)
 	if !ok {
 		return Wait{}
@@ -51,7 +55,7 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 		}
 		only = t.Nodes
 	}
-	w := workerWait(v, func(n *fsm.Node) bool {
+	w := workerWait(v, func(n *grid.Node) bool {
 		return (len(only) == 0 || slices.Contains(only, n.ID)) && n.WhyUnfit(&client.Placement.Managers) == ""
 	})
 	if w.Text == "" {
@@ -61,14 +65,14 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 }
 
 // RemovedNodes returns why a task can't run if all nodes that may run it were removed, otherwise "".
-func RemovedNodes(v *fsm.View, t *fsm.Task) string {
+func RemovedNodes(v *fsm.View, t *catalog.Task) string {
 	if len(t.Nodes) == 0 || slices.ContainsFunc(t.Nodes, v.Nodes.Has) {
 		return ""
 	}
 
 	var names []string
 	for _, id := range t.Nodes {
-		names = append(names, fsm.NameOf(v.Tombstones, v.Nodes, id))
+		names = append(names, audit.NameOf(v.Tombstones, v.Nodes, id))
 	}
 
 	verb := "were"
@@ -80,7 +84,7 @@ func RemovedNodes(v *fsm.View, t *fsm.Task) string {
 }
 
 // JobWait returns why no node has started a queued or interrupted job yet.
-func JobWait(v *fsm.View, j *fsm.Job) Wait {
+func JobWait(v *fsm.View, j *catalog.Job) Wait {
 	r, ok := v.Repositories.Get(j.Repository)
 	if !ok || j.Server != "" {
 		return pause(&j.Run)
@@ -88,11 +92,11 @@ func JobWait(v *fsm.View, j *fsm.Job) Wait {
 	if j.Kind.Maintains() && v.Jobs.Count("lease", r.ID) > 0 {
 		return waitf("another maintenance job of this repository is running")
 	}
-	from := v.StoragesWithData(r)
+	from := dispatch.StoragesWithData(v, r)
 	switch {
 	case j.Storage != "":
 		from = []string{j.Storage}
-	case (j.Kind == fsm.ForgetJob || j.Kind == fsm.PruneJob) && len(r.Storages) > 0:
+	case (j.Kind == catalog.ForgetJob || j.Kind == catalog.PruneJob) && len(r.Storages) > 0:
 		from = r.Storages[:1]
 	}
 	what := "repository " + r.Name
@@ -104,7 +108,7 @@ func JobWait(v *fsm.View, j *fsm.Job) Wait {
 	}
 	w := Wait{}
 	if j.Wish == "" {
-		w = workerWait(v, func(*fsm.Node) bool { return true })
+		w = workerWait(v, func(*grid.Node) bool { return true })
 	} else if w = absence(v, j.Wish, ""); w.Text == "" {
 		if n, ok := v.Nodes.Get(j.Wish); ok && busy(v, n) {
 			w = Wait{Text: n.Name + " is busy with other work", Node: n.ID}
@@ -117,7 +121,7 @@ func JobWait(v *fsm.View, j *fsm.Job) Wait {
 }
 
 // DataOf returns what people call the data of a backup, for [Unreadable].
-func DataOf(v *fsm.View, b *fsm.Backup) string {
+func DataOf(v *fsm.View, b *catalog.Backup) string {
 	if c, ok := v.Clients.Get(b.Client); ok {
 		return "the data of " + c.Name
 	}
@@ -161,30 +165,30 @@ func absence(v *fsm.View, id, has string) Wait {
 		name += ", which has " + has + ","
 	}
 	switch {
-	case n.Status == fsm.Left:
+	case n.Status == grid.Left:
 		return Wait{Text: name + " was shut down", Node: id, Since: n.UpdatedAt}
 	case !n.Up():
 		return Wait{Text: fmt.Sprintf("%s is %s", name, n.Status), Node: id, Since: max(n.LastSeen, n.CreatedAt)}
-	case n.Mode == fsm.Maintenance:
+	case n.Mode == grid.Maintenance:
 		return Wait{Text: name + " is in maintenance", Node: id}
-	case n.Mode == fsm.Draining && has == "":
+	case n.Mode == grid.Draining && has == "":
 		return Wait{Text: name + " is draining and gets no new work", Node: id}
 	}
 	return Wait{}
 }
 
-func noStorage(v *fsm.View, client *fsm.Client) Wait {
-	if v.Nodes.Count("role", fsm.RoleStorage) == 0 {
-		return waitf("the grid has no storage yet; bcm token create --roles %s adds one", fsm.RoleStorage)
+func noStorage(v *fsm.View, client *catalog.Client) Wait {
+	if v.Nodes.Count("role", grid.RoleStorage) == 0 {
+		return waitf("the grid has no storage yet; bcm token create --roles %s adds one", grid.RoleStorage)
 	}
 	return waitf("no storage is available for the data of %s; bcm client explain %s says why", client.Name, client.Name)
 }
 
 // workerWait returns why no backup manager can take a run now. fits selects those that may.
-func workerWait(v *fsm.View, fits func(*fsm.Node) bool) Wait {
+func workerWait(v *fsm.View, fits func(*grid.Node) bool) Wait {
 	var absent Wait
 	may, full := 0, 0
-	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
+	for n := range v.Nodes.By("role", grid.RoleBackupManager) {
 		if !fits(n) {
 			continue
 		}
@@ -198,8 +202,8 @@ func workerWait(v *fsm.View, fits func(*fsm.Node) bool) Wait {
 		}
 	}
 	switch {
-	case v.Nodes.Count("role", fsm.RoleBackupManager) == 0:
-		return waitf("the grid has no backup manager yet; bcm token create --roles %s adds one", fsm.RoleBackupManager)
+	case v.Nodes.Count("role", grid.RoleBackupManager) == 0:
+		return waitf("the grid has no backup manager yet; bcm token create --roles %s adds one", grid.RoleBackupManager)
 	case may == 0:
 		return waitf("no backup manager meets the requirements of the task and its client")
 	case full > 0:
@@ -210,7 +214,7 @@ func workerWait(v *fsm.View, fits func(*fsm.Node) bool) Wait {
 	return waitf("none of the %d backup managers for this work is available", may)
 }
 
-func busy(v *fsm.View, n *fsm.Node) bool {
+func busy(v *fsm.View, n *grid.Node) bool {
 	return v.Backups.Count("active", n.ID)+v.Jobs.Count("active", n.ID) >= n.Slots
 }
 

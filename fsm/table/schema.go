@@ -42,12 +42,3 @@ func Define[T any](s Schema[T]) *Schema[T] {
 	s.Indexes = append(common, s.Indexes...)
 	return &s
 }
-
-// AnySchema is the schema of any noun.
-type AnySchema interface {
-	// NewTable returns an empty [Table].
-	NewTable() Any
-}
-
-// NewTable implements [AnySchema].
-func (s *Schema[T]) NewTable() Any { return New(s) }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/fsm/receiver"
 	"bcm/notify"
 )
@@ -78,7 +79,7 @@ type Prober struct {
 // MailServer checks a mail server from every running manager.
 func (p Prober) MailServer(ctx context.Context, s notify.MailServer) (warnings []string, err error) {
 	warnings, err = p.everywhere(ctx, request{Target: notify.Target{Type: receiver.Email, Mail: s}})
-	if isLoopback(s.Address) && p.View.Nodes.Count("role", fsm.RoleManager) > 1 {
+	if isLoopback(s.Address) && p.View.Nodes.Count("role", grid.RoleManager) > 1 {
 		const text = "%s is another machine for each manager, and any manager may send e-mails: " +
 			"run a mail server on each of them, or use one that all can reach"
 		warnings = append(warnings, fmt.Sprintf(text, s.Address))
@@ -102,7 +103,7 @@ func (p Prober) everywhere(ctx context.Context, r request) (warnings []string, e
 
 	var mu sync.Mutex
 	var running sync.WaitGroup
-	for m := range p.View.Nodes.By("role", fsm.RoleManager) {
+	for m := range p.View.Nodes.By("role", grid.RoleManager) {
 		if m.ID == leader.ID || !m.Up() || r.Target.Type != receiver.Email {
 			continue
 		}
@@ -133,7 +134,7 @@ func (p Prober) everywhere(ctx context.Context, r request) (warnings []string, e
 }
 
 // runOn runs a test on a manager.
-func (p Prober) runOn(ctx context.Context, m *fsm.Node, r request) error {
+func (p Prober) runOn(ctx context.Context, m *grid.Node, r request) error {
 	if m.Name == p.Self {
 		return r.run(ctx, p.Send)
 	}

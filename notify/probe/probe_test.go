@@ -10,7 +10,7 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/cluster/pki"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/fsm/receiver"
 	"bcm/notify"
 )
@@ -22,8 +22,8 @@ func (f remoteFunc) Probe(_ context.Context, id string, body []byte) error { ret
 func TestLeaderDecides(t *testing.T) {
 	c := apitest.NewCluster()
 	c.Init(t, pki.Key{})
-	c.Admit(t, "m2", "manager-2", fsm.RoleManager)
-	c.Admit(t, "m3", "manager-3", fsm.RoleManager)
+	c.Admit(t, "m2", "manager-2", grid.RoleManager)
+	c.Admit(t, "m3", "manager-3", grid.RoleManager)
 	refused := errors.New("refused")
 
 	for name, test := range map[string]struct {

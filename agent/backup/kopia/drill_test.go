@@ -18,6 +18,7 @@ import (
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 // drilled returns a fixture whose storage keeps deleted blobs, and a second storage.
@@ -69,7 +70,7 @@ func TestRansomwareDrill(t *testing.T) {
 			if owner := rights&storage.Delete != 0; owner != (deleted > 0) || overwritten > 0 && !owner {
 				t.Errorf("deleted %d, overwritten %d", deleted, overwritten)
 			}
-			out, err := second.Copy(t.Context(), w.Storage, ns, func(o *fsm.Order) { o.Trim = fsm.TrimBounded })
+			out, err := second.Copy(t.Context(), w.Storage, ns, func(o *fsm.Order) { o.Trim = catalog.TrimBounded })
 			if err != nil || out.Copy.Trimmed > 0 {
 				t.Errorf("the copy after the attack: %+v %v", out.Copy, err)
 			}

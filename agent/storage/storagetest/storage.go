@@ -9,15 +9,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent"
 	"bcm/agent/storage"
 	"bcm/agent/storage/blob"
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/testenv"
-
-	"github.com/hashicorp/go-hclog"
 )
 
 // ID is the node id of the storage returned by [Start].
@@ -199,7 +200,7 @@ func (s *Storage) Do(ctx context.Context, o fsm.Order) (fsm.Outcome, error) {
 func (s *Storage) Copy(ctx context.Context, from *Storage, namespace string, change ...func(*fsm.Order)) (fsm.Outcome, error) {
 	s.t.Helper()
 	from.Allow(s.ID, namespace, storage.Read)
-	o := fsm.Order{ID: "copy", Kind: fsm.CopyOrder, Role: fsm.RoleStorage, Repository: &fsm.RepositoryAccess{Namespace: namespace,
+	o := fsm.Order{ID: "copy", Kind: fsm.CopyOrder, Role: grid.RoleStorage, Repository: &fsm.RepositoryAccess{Namespace: namespace,
 		Storages: []fsm.Peer{{ID: from.ID, Address: from.addr}}}}
 	for _, do := range change {
 		do(&o)
@@ -210,7 +211,7 @@ func (s *Storage) Copy(ctx context.Context, from *Storage, namespace string, cha
 // Scrub scrubs a namespace.
 func (s *Storage) Scrub(ctx context.Context, namespace, run string) (fsm.Outcome, error) {
 	s.t.Helper()
-	return s.Do(ctx, fsm.Order{ID: run, Kind: fsm.ScrubOrder, Role: fsm.RoleStorage, Repository: &fsm.RepositoryAccess{Namespace: namespace}})
+	return s.Do(ctx, fsm.Order{ID: run, Kind: fsm.ScrubOrder, Role: grid.RoleStorage, Repository: &fsm.RepositoryAccess{Namespace: namespace}})
 }
 
 // Client returns an HTTP client that authenticates as a node of the storage's cluster.

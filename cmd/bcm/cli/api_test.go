@@ -16,6 +16,11 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cmd/bcm/cli/clitest"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // singleManager is a cluster of one manager without a network, for the real API. It implements only
@@ -23,7 +28,7 @@ import (
 type singleManager struct {
 	backend.Cluster
 	mu    sync.Mutex
-	state *fsm.FSM
+	state *machine.FSM
 	index uint64
 	alone *fsm.Error // the error while there is no leader; nil while there is one
 }
@@ -34,7 +39,7 @@ func (s *singleManager) Apply(ctx context.Context, by string, cmd fsm.Command) (
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	e, err := fsm.NewEntry(ctx, by, cmd)
+	e, err := machine.NewEntry(ctx, by, cmd)
 	if err != nil {
 		return fsm.Result{}, err
 	}
@@ -102,18 +107,18 @@ const adminPassword = "a long enough secret"
 // newAPIHarness returns a test environment with the real API.
 func newAPIHarness(t *testing.T) (*clitest.Harness, *singleManager) {
 	t.Helper()
-	s := &singleManager{state: fsm.New(hclog.NewNullLogger())}
+	s := &singleManager{state: machine.New(hclog.NewNullLogger())}
 	key := pki.Key{1, 2, 3}
 	ca, err := pki.NewCA("grid", clitest.Clock)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.must(t, "system:bootstrap", &fsm.InitCluster{
+	s.must(t, "system:bootstrap", &clustercmd.InitCluster{
 		Cluster: "grid", CACertificate: ca.CertPEM(), CAKey: pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),
-		Admin: fsm.CreateUser{ID: "u-admin", Name: "admin", Groups: []string{fsm.Superusers}, Password: pki.HashPassword(adminPassword)},
-		Manager: fsm.NewNode{ID: "m1", Name: "manager-1", Roles: []string{fsm.RoleManager, fsm.RoleBackupManager},
-			Addresses: fsm.Addresses{API: "127.0.0.1:7443"}, Understands: fsm.Version},
-		Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "c1"}, Node: "m1", NotAfter: fsm.At(clitest.Clock.Add(pki.ManagerLife))},
+		Admin: accesscmd.CreateUser{ID: "u-admin", Name: "admin", Groups: []string{access.Superusers}, Password: pki.HashPassword(adminPassword)},
+		Manager: grid.NewNode{ID: "m1", Name: "manager-1", Roles: []string{grid.RoleManager, grid.RoleBackupManager},
+			Addresses: grid.Addresses{API: "127.0.0.1:7443"}, Understands: fsm.Version},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "c1"}, Node: "m1", NotAfter: fsm.At(clitest.Clock.Add(pki.ManagerLife))},
 	})
 	server, err := api.New(api.Config{Cluster: s, Key: key, Name: "manager-1", Now: func() time.Time { return clitest.Clock }})
 	if err != nil {
@@ -132,7 +137,7 @@ func newAPIHarness(t *testing.T) (*clitest.Harness, *singleManager) {
 func (s *singleManager) must(t *testing.T, by string, cmd fsm.Command) {
 	t.Helper()
 	if _, err := s.Apply(t.Context(), by, cmd); err != nil {
-		t.Fatalf("%s: %v", fsm.KindOf(cmd), err)
+		t.Fatalf("%s: %v", machine.KindOf(cmd), err)
 	}
 }
 

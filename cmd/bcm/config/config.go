@@ -14,17 +14,17 @@ import (
 	"strings"
 	"time"
 
+	"go.yaml.in/yaml/v3"
+
 	"bcm/agent/httpscert"
 	"bcm/agent/sesam"
 	"bcm/api/reverseproxy"
 	"bcm/cluster"
 	"bcm/cluster/pki"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/fsm/options"
 	"bcm/notify"
 	"bcm/textfile"
-
-	"go.yaml.in/yaml/v3"
 )
 
 // Config is the configuration file of managers and agents. Flags take precedence over the
@@ -137,7 +137,7 @@ func Default() Config {
 		DataDir:  cmp.Or(os.Getenv("BCM_DATA_DIR"), "/var/lib/bcm"),
 		LogLevel: "info",
 		Listen:   Addresses{API: ":7443", Member: ":" + MemberPort, Gossip: ":7445", Storage: ":7446"},
-		Slots:    fsm.DefaultSlots,
+		Slots:    grid.DefaultSlots,
 		Storage:  Storage{MinAge: time.Hour, Reserve: 1 << 30, KeepDeleted: 72 * time.Hour, ScrubRate: 50 << 20, CopyRate: 100 << 20},
 		Backup:   Backup{Recheck: 1},
 		HTTPS:    HTTPS{ACME: ACME{Challenge: httpscert.TLSALPN01}},

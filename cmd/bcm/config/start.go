@@ -15,7 +15,7 @@ import (
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/datadir"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // CheckStart returns an error, before anything is written, if the start can't succeed:
@@ -130,7 +130,7 @@ func checkRoom(dir string, reserve int64) error {
 func checkNewNode(c Config, token *pki.Token, addresses []string) error {
 	switch {
 	case len(c.Roles) == 0:
-		return usage.Errorf("--roles: a new node needs at least one of %s, %s", fsm.RoleBackupManager, fsm.RoleStorage)
+		return usage.Errorf("--roles: a new node needs at least one of %s, %s", grid.RoleBackupManager, grid.RoleStorage)
 	case token == nil:
 		return usage.Errorf("--join: this node has not joined yet and needs a join token; create one with: bcm token create --roles …")
 	case len(addresses) == 0 && c.Gossip.KeyFile == "":
@@ -141,7 +141,7 @@ func checkNewNode(c Config, token *pki.Token, addresses []string) error {
 
 // agentRoles returns the roles that an agent can have.
 func agentRoles() []string {
-	return slices.DeleteFunc(fsm.Roles(), func(r string) bool { return r == fsm.RoleManager })
+	return slices.DeleteFunc(grid.Roles(), func(r string) bool { return r == grid.RoleManager })
 }
 
 // CheckRoles returns an error for roles that an agent can't have.

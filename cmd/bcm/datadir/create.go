@@ -13,6 +13,10 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/grid"
 )
 
 // creationFile keeps the first log entry of a new cluster until it is committed, so that an
@@ -25,7 +29,7 @@ const Admin = "admin"
 // CreateCluster creates the files of the first manager of a new cluster. hosts are the names
 // and addresses for its certificate, and password is that of the first administrator. The
 // cluster exists once its first log entry, from [PendingCreation], is committed.
-func CreateCluster(dir string, id *agent.Identity, self fsm.NewNode, hosts []string, password string) error {
+func CreateCluster(dir string, id *agent.Identity, self grid.NewNode, hosts []string, password string) error {
 	clusterID := pki.NewID()
 	now := time.Now()
 	ca, err := pki.NewCA(clusterID, now)
@@ -49,11 +53,11 @@ func CreateCluster(dir string, id *agent.Identity, self fsm.NewNode, hosts []str
 	if err != nil {
 		return err
 	}
-	first := fsm.InitCluster{
+	first := clustercmd.InitCluster{
 		Cluster:       clusterID,
 		CACertificate: ca.CertPEM(),
 		CAKey:         pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),
-		Admin:         fsm.CreateUser{ID: pki.NewID(), Name: Admin, Groups: []string{fsm.Superusers}, Password: pki.HashPassword(password)},
+		Admin:         accesscmd.CreateUser{ID: pki.NewID(), Name: Admin, Groups: []string{access.Superusers}, Password: pki.HashPassword(password)},
 		Manager:       self,
 		Certificate:   row,
 	}
@@ -75,7 +79,7 @@ func CreateCluster(dir string, id *agent.Identity, self fsm.NewNode, hosts []str
 
 // PendingCreation returns the first log entry of a cluster whose creation is incomplete,
 // or nil.
-func PendingCreation(dir string) (*fsm.InitCluster, error) {
+func PendingCreation(dir string) (*clustercmd.InitCluster, error) {
 	data, err := os.ReadFile(filepath.Join(dir, creationFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -83,7 +87,7 @@ func PendingCreation(dir string) (*fsm.InitCluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	first := new(fsm.InitCluster)
+	first := new(clustercmd.InitCluster)
 	if err := fsm.Decode(data, first); err != nil {
 		return nil, fmt.Errorf("%s: %w", creationFile, err)
 	}

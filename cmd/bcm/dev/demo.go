@@ -15,7 +15,7 @@ import (
 const demoLimit = 5 * time.Minute
 
 // demo adds sample objects to a new grid, and backs up a real directory.
-func (g *grid) demo(ctx context.Context) error {
+func (g *localGrid) demo(ctx context.Context) error {
 	source, err := demoSource(g.o.dir)
 	if err != nil {
 		return err

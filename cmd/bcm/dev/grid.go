@@ -18,11 +18,11 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/endpoint"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
-// grid is the grid of a running "bcm dev".
-type grid struct {
+// localGrid is the grid of a running "bcm dev".
+type localGrid struct {
 	o     options
 	fresh bool // created by this process
 	state State
@@ -33,8 +33,8 @@ type grid struct {
 }
 
 // openGrid loads the grid in the directory, or plans a new one.
-func openGrid(o options) (*grid, error) {
-	g := &grid{o: o, ended: make(chan string, 512)}
+func openGrid(o options) (*localGrid, error) {
+	g := &localGrid{o: o, ended: make(chan string, 512)}
 	state, err := LoadState(o.dir)
 	switch {
 	case err == nil:
@@ -52,7 +52,7 @@ func openGrid(o options) (*grid, error) {
 }
 
 // plan defines the nodes of a new grid.
-func (g *grid) plan() error {
+func (g *localGrid) plan() error {
 	add := func(kind, name string, roles []string, args ...string) {
 		if kind != "sesam" {
 			args = append([]string{kind, "--name", name, "--log-level", g.o.logLevel}, args...)
@@ -70,16 +70,16 @@ func (g *grid) plan() error {
 		if i == 0 {
 			args = append(args, "--bootstrap-expect", fmt.Sprint(g.o.managers), "--admin-password-file", g.passwordFile())
 		}
-		add("manager", fmt.Sprintf("manager-%d", i+1), []string{fsm.RoleManager}, args...)
+		add("manager", fmt.Sprintf("manager-%d", i+1), []string{grid.RoleManager}, args...)
 	}
 	node := func(name, role string) {
 		add("agent", name, []string{role}, "--roles", role, "--listen-storage", anyPort, "--listen-metrics", anyPort)
 	}
 	for i := range g.o.backupManagers {
-		node(fmt.Sprintf("backup-%d", i+1), fsm.RoleBackupManager)
+		node(fmt.Sprintf("backup-%d", i+1), grid.RoleBackupManager)
 	}
 	for i := range g.o.storages {
-		node(fmt.Sprintf("storage-%d", i+1), fsm.RoleStorage)
+		node(fmt.Sprintf("storage-%d", i+1), grid.RoleStorage)
 	}
 	if !hasSesamsim() {
 		return nil
@@ -90,7 +90,7 @@ func (g *grid) plan() error {
 		if err != nil {
 			return err
 		}
-		add("sesam", name, []string{fsm.RoleSesam}, args...)
+		add("sesam", name, []string{grid.RoleSesam}, args...)
 	}
 	return nil
 }
@@ -104,10 +104,10 @@ func hasSesamsim() bool {
 	return err == nil
 }
 
-func (g *grid) passwordFile() string { return filepath.Join(g.o.dir, "admin-password") }
+func (g *localGrid) passwordFile() string { return filepath.Join(g.o.dir, "admin-password") }
 
 // start starts all nodes and waits until the grid is healthy.
-func (g *grid) start(ctx context.Context) error {
+func (g *localGrid) start(ctx context.Context) error {
 	if !g.fresh {
 		return g.resume(ctx)
 	}
@@ -132,7 +132,7 @@ func (g *grid) start(ctx context.Context) error {
 
 // resume starts the nodes of an existing grid. Nodes that still run, because an
 // earlier "bcm dev" was killed, are stopped first.
-func (g *grid) resume(ctx context.Context) error {
+func (g *localGrid) resume(ctx context.Context) error {
 	if err := endNodes(g.state.Nodes); err != nil {
 		return err
 	}
@@ -148,7 +148,7 @@ func (g *grid) resume(ctx context.Context) error {
 }
 
 // awaitFirstManager waits for the first manager and logs in.
-func (g *grid) awaitFirstManager(ctx context.Context, first *Node) error {
+func (g *localGrid) awaitFirstManager(ctx context.Context, first *Node) error {
 	var at endpoint.Set
 	err := poll(ctx, startLimit, func(context.Context) (err error) {
 		if !first.Runs() {
@@ -174,9 +174,9 @@ func (g *grid) awaitFirstManager(ctx context.Context, first *Node) error {
 	})
 }
 
-func (g *grid) caFile() string { return filepath.Join(g.o.dir, "ca.pem") }
+func (g *localGrid) caFile() string { return filepath.Join(g.o.dir, "ca.pem") }
 
-func (g *grid) copyCA(first *Node) error {
+func (g *localGrid) copyCA(first *Node) error {
 	data, err := os.ReadFile(filepath.Join(first.Dir(g.o.dir), datadir.IdentityDir, "ca.pem"))
 	if err != nil {
 		return err
@@ -185,7 +185,7 @@ func (g *grid) copyCA(first *Node) error {
 }
 
 // startRest starts all nodes except the first, each with a join token for its role.
-func (g *grid) startRest(ctx context.Context) error {
+func (g *localGrid) startRest(ctx context.Context) error {
 	uses := make(map[string]int)
 	for _, m := range g.state.Nodes[1:] {
 		if m.Kind != "sesam" {
@@ -213,7 +213,7 @@ func (g *grid) startRest(ctx context.Context) error {
 }
 
 // launch starts a node and reports when it exits.
-func (g *grid) launch(m *Node, join ...string) error {
+func (g *localGrid) launch(m *Node, join ...string) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if m.Runs() {
@@ -227,7 +227,7 @@ func (g *grid) launch(m *Node, join ...string) error {
 	return nil
 }
 
-func (g *grid) reap(name string, cmd *exec.Cmd) {
+func (g *localGrid) reap(name string, cmd *exec.Cmd) {
 	why := "exited"
 	if err := cmd.Wait(); err != nil {
 		why = err.Error()
@@ -236,7 +236,7 @@ func (g *grid) reap(name string, cmd *exec.Cmd) {
 }
 
 // awaitHealth waits until all managers vote and all nodes are online.
-func (g *grid) awaitHealth(ctx context.Context) error {
+func (g *localGrid) awaitHealth(ctx context.Context) error {
 	return poll(ctx, startLimit, func(ctx context.Context) error {
 		for _, m := range g.state.Nodes {
 			if !m.Runs() {
@@ -250,7 +250,7 @@ func (g *grid) awaitHealth(ctx context.Context) error {
 	})
 }
 
-func (g *grid) count(kind string) int {
+func (g *localGrid) count(kind string) int {
 	n := 0
 	for _, m := range g.state.Nodes {
 		if m.Kind == kind {
@@ -261,7 +261,7 @@ func (g *grid) count(kind string) int {
 }
 
 // findManagers configures the client with all managers that have opened their ports.
-func (g *grid) findManagers() error {
+func (g *localGrid) findManagers() error {
 	var base []string
 	for _, m := range g.state.Nodes {
 		if m.Kind != "manager" {
@@ -295,7 +295,7 @@ func LogEnd(dir string) string {
 }
 
 // watch prints a message when a node exits, until ctx ends.
-func (g *grid) watch(ctx context.Context) error {
+func (g *localGrid) watch(ctx context.Context) error {
 	for {
 		select {
 		case what := <-g.ended:
@@ -308,7 +308,7 @@ func (g *grid) watch(ctx context.Context) error {
 }
 
 // stopAll stops all nodes, including those that "bcm dev restart" started.
-func (g *grid) stopAll() error {
+func (g *localGrid) stopAll() error {
 	nodes := slices.Clone(g.state.Nodes)
 	if state, err := LoadState(g.o.dir); err == nil {
 		for _, m := range state.Nodes {

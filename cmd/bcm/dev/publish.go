@@ -52,7 +52,7 @@ type FileAdmin struct {
 const FileName = "dev.json"
 
 // publish writes dev.json, and the state for the next start.
-func (g *grid) publish() error {
+func (g *localGrid) publish() error {
 	f := File{Nodes: []FileNode{}, Sesam: []FileServer{}, CA: g.caFile(),
 		Admin: FileAdmin{datadir.Admin, g.state.Password, g.state.Token}}
 	for _, m := range g.state.Nodes {
@@ -115,7 +115,7 @@ func PublishPIDs(dir string, state State) error {
 }
 
 // tell prints all addresses and credentials.
-func (g *grid) tell(w io.Writer) {
+func (g *localGrid) tell(w io.Writer) {
 	fmt.Fprintf(w, "\nthe grid is healthy\n\n")
 	for _, m := range g.state.Nodes {
 		where := strings.Join(m.Roles, ", ")

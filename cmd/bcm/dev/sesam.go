@@ -13,7 +13,7 @@ import (
 	"bcm/agent"
 	"bcm/agent/sesam"
 	"bcm/cluster/pki"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // Files with the certificate of a SEP sesam server, below its data directory.
@@ -24,7 +24,7 @@ const (
 
 // addSesam defines a simulated SEP sesam server. It keeps its port, data and certificate,
 // so that the grid can connect to it after a restart.
-func (g *grid) addSesam(name, listen string) (args []string, err error) {
+func (g *localGrid) addSesam(name, listen string) (args []string, err error) {
 	dir := filepath.Join(g.o.dir, name)
 	if err := writeSesamPair(dir, name, g.o.host); err != nil {
 		return nil, err
@@ -55,7 +55,7 @@ func writeSesamPair(dir, name, host string) error {
 const sesamPairLife = 365 * 24 * time.Hour
 
 // registerSesam adds the simulated servers to the grid.
-func (g *grid) registerSesam(ctx context.Context) error {
+func (g *localGrid) registerSesam(ctx context.Context) error {
 	for _, m := range g.state.Nodes {
 		if m.Kind != "sesam" || m.ID != "" {
 			continue
@@ -72,7 +72,7 @@ func (g *grid) registerSesam(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
 		var node struct{ ID string }
-		err = g.api.Ask(ctx, http.MethodPost, "/v1/nodes", map[string]any{"name": m.Name, "roles": []string{fsm.RoleSesam}, "address": s.URL,
+		err = g.api.Ask(ctx, http.MethodPost, "/v1/nodes", map[string]any{"name": m.Name, "roles": []string{grid.RoleSesam}, "address": s.URL,
 			"user": s.Admin, "password": s.Password, "fingerprint": shown.Fingerprint, "passthrough": true}, &node)
 		if err != nil {
 			return fmt.Errorf("adding %s: %w", m.Name, err)

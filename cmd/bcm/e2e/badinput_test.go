@@ -18,6 +18,7 @@ import (
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/testenv"
 )
 
@@ -125,7 +126,7 @@ func member(t *testing.T, kind pki.Kind) (dir string, ca *pki.CA) {
 	check(t, err)
 	csr, err := id.Request()
 	check(t, err)
-	cert, err := ca.Sign(csr, pki.Identity{Cluster: "c1", Kind: kind, ID: id.ID(), Roles: []string{fsm.RoleBackupManager}}, nil, time.Now(), time.Hour)
+	cert, err := ca.Sign(csr, pki.Identity{Cluster: "c1", Kind: kind, ID: id.ID(), Roles: []string{grid.RoleBackupManager}}, nil, time.Now(), time.Hour)
 	check(t, err)
 	check(t, id.Accept("c1", cert, ca.CertPEM(), []fsm.Peer{{ID: "m1", Address: testenv.ReserveAddress(t)}}))
 	return dir, ca

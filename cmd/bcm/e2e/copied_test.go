@@ -13,7 +13,7 @@ import (
 
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/endpoint"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // If a storage's disk is restored from an older image, this is detected: lost backups are
@@ -55,7 +55,7 @@ func TestRestoredAndCopiedStorage(t *testing.T) {
 
 	copied := filepath.Join(t.TempDir(), "copied")
 	check(t, errors.Join(os.CopyFS(copied, os.DirFS(dir)), os.Remove(filepath.Join(copied, endpoint.File)))) // a copy on another host would have other ports
-	stop := g.agent("--name", "storage-1", "--data-dir", copied, "--roles", fsm.RoleStorage, "--listen-storage", g.host+":0", "--listen-metrics", g.host+":0")
+	stop := g.agent("--name", "storage-1", "--data-dir", copied, "--roles", grid.RoleStorage, "--listen-storage", g.host+":0", "--listen-metrics", g.host+":0")
 	if text := g.alert("node_copied"); !strings.Contains(text, copied) || !strings.Contains(text, dir) {
 		t.Errorf("the alert does not name both: %s", text)
 	}

@@ -19,7 +19,7 @@ import (
 	"bcm/cluster/pki"
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/endpoint"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/testenv"
 )
 
@@ -101,14 +101,14 @@ func testGossip(t *testing.T, g *testGrid) {
 	}
 	first := key()
 	args := func(name, key string) []string {
-		return []string{"--name", name, "--data-dir", filepath.Join(t.TempDir(), "data"), "--roles", fsm.RoleBackupManager,
+		return []string{"--name", name, "--data-dir", filepath.Join(t.TempDir(), "data"), "--roles", grid.RoleBackupManager,
 			"--gossip-key-file", bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "gossip.key"), key), "--gossip", at.Gossip.Advertise}
 	}
 	if code, out := says(t, append([]string{"agent"}, args("nobody", first)...)...); code != 2 || !strings.Contains(out, "join token") {
 		t.Errorf("without a token: exit code %d; output:\n%s", code, out)
 	}
 	joins := func(name, key string) {
-		stop := g.agent(append(args(name, key), "--join", g.token(1, fsm.RoleBackupManager))...)
+		stop := g.agent(append(args(name, key), "--join", g.token(1, grid.RoleBackupManager))...)
 		g.statusOf(name, "online")
 		stop(syscall.SIGTERM)
 	}
@@ -170,7 +170,7 @@ func testSimulated(t *testing.T, g *testGrid) {
 	const goal = 12 * time.Second // on an idle machine
 	nodes := testenv.Size(20, 200)
 	dir := filepath.Join(t.TempDir(), "data")
-	token := g.token(nodes, fsm.RoleBackupManager, fsm.RoleStorage)
+	token := g.token(nodes, grid.RoleBackupManager, grid.RoleStorage)
 	stop := g.agent("--sim", fmt.Sprint(nodes), "--name", "sim", "--data-dir", dir, "--roles", "backup-manager,backup-storage",
 		"--join", token+","+strings.TrimPrefix(g.file.Managers[2].URL, "https://"))
 	count := func(status string) error {
@@ -201,23 +201,23 @@ func testSimulated(t *testing.T, g *testGrid) {
 // reason, and can join later with a valid token.
 func testRefusedTokens(t *testing.T, g *testGrid) {
 	address := strings.TrimPrefix(g.file.Managers[0].URL, "https://")
-	good := g.token(1, fsm.RoleBackupManager)
+	good := g.token(1, grid.RoleBackupManager)
 	parsed, err := pki.ParseToken(good)
 	check(t, err)
 	unknown := pki.NewToken(false, parsed.Pin).String()
 	foreign := pki.NewToken(false, strings.Repeat("cd", 32)).String()
 	var revoked struct{ ID, Token string }
-	g.must("POST", "/v1/join-tokens", object{"roles": []string{fsm.RoleBackupManager}, "ttl": "1h", "uses": 1}, &revoked)
+	g.must("POST", "/v1/join-tokens", object{"roles": []string{grid.RoleBackupManager}, "ttl": "1h", "uses": 1}, &revoked)
 	g.must("DELETE", "/v1/join-tokens/"+revoked.ID, nil, nil)
 	dir := filepath.Join(t.TempDir(), "data")
 	for _, c := range []struct {
 		name, token, role string
 		says              []string
 	}{
-		{"unknown", unknown, fsm.RoleBackupManager, []string{"not known", "bcm token create"}},
-		{"revoked", revoked.Token, fsm.RoleBackupManager, []string{"expired or was revoked", "bcm token create"}},
-		{"for another role", good, fsm.RoleStorage, []string{fsm.RoleStorage}},
-		{"of another cluster", foreign, fsm.RoleBackupManager, []string{"does not match the pin"}},
+		{"unknown", unknown, grid.RoleBackupManager, []string{"not known", "bcm token create"}},
+		{"revoked", revoked.Token, grid.RoleBackupManager, []string{"expired or was revoked", "bcm token create"}},
+		{"for another role", good, grid.RoleStorage, []string{grid.RoleStorage}},
+		{"of another cluster", foreign, grid.RoleBackupManager, []string{"does not match the pin"}},
 	} {
 		code, out := says(t, "agent", "--data-dir", dir, "--roles", c.role, "--listen-storage", "127.0.0.1:0", "--join", c.token+","+address)
 		if code != 1 {
@@ -229,7 +229,7 @@ func testRefusedTokens(t *testing.T, g *testGrid) {
 			}
 		}
 	}
-	stop := g.agent("--name", "late", "--data-dir", dir, "--roles", fsm.RoleBackupManager, "--join", good+","+address)
+	stop := g.agent("--name", "late", "--data-dir", dir, "--roles", grid.RoleBackupManager, "--join", good+","+address)
 	g.statusOf("late", "online")
 	stop(syscall.SIGTERM)
 	g.statusOf("late", "left")
@@ -243,7 +243,7 @@ func testRefusedTokens(t *testing.T, g *testGrid) {
 // it has not used before. A member that restarts does not use up its token.
 func testJoinAgain(t *testing.T, g *testGrid) {
 	address := strings.TrimPrefix(g.file.Managers[0].URL, "https://")
-	roles := []string{fsm.RoleBackupManager, fsm.RoleStorage}
+	roles := []string{grid.RoleBackupManager, grid.RoleStorage}
 	old, fresh := g.token(5, roles...), g.token(1, roles...)
 	dir, source := filepath.Join(t.TempDir(), "data"), t.TempDir()
 	makeTree(t, source, 20, 1)

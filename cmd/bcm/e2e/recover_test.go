@@ -7,15 +7,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent"
 	"bcm/cluster/pki"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/datadir"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/testdata/released"
-
-	"github.com/hashicorp/go-hclog"
 )
 
 // Every error of recover explains what to do, and changes nothing.
@@ -108,7 +108,7 @@ func testRecoverReleasedManager(t *testing.T, version released.Version) {
 	s, err := raftstore.OpenSurvivor(dir, hclog.NewNullLogger())
 	check(t, err)
 	defer s.Close()
-	if s.State.Backups.Len() == 0 || s.State.Nodes.Count("role", fsm.RoleManager) != 1 || len(s.Voters) != 1 {
+	if s.State.Backups.Len() == 0 || s.State.Nodes.Count("role", grid.RoleManager) != 1 || len(s.Voters) != 1 {
 		t.Errorf("%d backups, voters %v", s.State.Backups.Len(), s.Voters)
 	}
 }

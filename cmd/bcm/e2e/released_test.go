@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"bcm/cmd/bcm/dev"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/testdata/released"
 )
 
@@ -148,15 +148,15 @@ func releasedState(t *testing.T, root string) dev.State {
 		s.Nodes = append(s.Nodes, &dev.Node{Name: name, Kind: kind, Roles: []string{role}, Args: args})
 	}
 	for i := range 3 {
-		add("manager", fmt.Sprintf("manager-%d", i+1), fsm.RoleManager, "manager", "--listen-api", port, "--listen-member", port,
+		add("manager", fmt.Sprintf("manager-%d", i+1), grid.RoleManager, "manager", "--listen-api", port, "--listen-member", port,
 			"--listen-gossip", port, "--listen-sesam", port, "--stable-for", "1s")
 	}
-	for name, role := range map[string]string{"backup-1": fsm.RoleBackupManager, "storage-1": fsm.RoleStorage, "storage-2": fsm.RoleStorage} {
+	for name, role := range map[string]string{"backup-1": grid.RoleBackupManager, "storage-1": grid.RoleStorage, "storage-2": grid.RoleStorage} {
 		add("agent", name, role, "agent", "--roles", role, "--listen-storage", port, "--listen-metrics", port)
 	}
 	var sesam struct{ URL string }
 	readJSON(t, filepath.Join(root, "grid", "sesam-1", "ready.json"), &sesam)
-	add("sesam", "sesam-1", fsm.RoleSesam, "--listen", strings.TrimPrefix(sesam.URL, "https://"),
+	add("sesam", "sesam-1", grid.RoleSesam, "--listen", strings.TrimPrefix(sesam.URL, "https://"),
 		"--ready-file", filepath.Join(root, "grid", "sesam-1", "ready.json"), "--demo", "--control")
 	return s
 }

@@ -18,6 +18,7 @@ import (
 	"bcm/cmd/bcm/dev"
 	"bcm/cmd/bcm/endpoint"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // Members start again after a long time, and after the cluster's directory or addresses
@@ -75,7 +76,7 @@ func testReplacedManager(t *testing.T, g *testGrid) {
 	anyPort := g.host + ":0"
 	args := func(name string) []string {
 		return []string{"manager", "--name", name, "--data-dir", filepath.Join(t.TempDir(), "data"), "--stable-for", "1s", "--listen-api", anyPort,
-			"--listen-member", anyPort, "--listen-gossip", anyPort, "--join", g.token(1, fsm.RoleManager) + "," + address}
+			"--listen-member", anyPort, "--listen-gossip", anyPort, "--join", g.token(1, grid.RoleManager) + "," + address}
 	}
 	refused := func(name, part string) {
 		t.Helper()
@@ -167,8 +168,8 @@ func testRemovedWhileAway(t *testing.T, g *testGrid) {
 	if code != 1 || !strings.Contains(out, "was removed from it") || !strings.Contains(out, "bcm token create") {
 		t.Errorf("exit code %d; output:\n%s", code, out)
 	}
-	stop := g.agent("--data-dir", m.DataDir, "--roles", fsm.RoleBackupManager,
-		"--join", g.token(1, fsm.RoleBackupManager)+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))
+	stop := g.agent("--data-dir", m.DataDir, "--roles", grid.RoleBackupManager,
+		"--join", g.token(1, grid.RoleBackupManager)+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))
 	g.statusOf("backup-2", "online")
 	stop(syscall.SIGTERM)
 }

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"bcm/cmd/bcm/bcmtest"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/testenv"
 )
 
@@ -75,9 +75,9 @@ func (g *testGrid) slowStorage(name, dir string) (stop func(syscall.Signal)) {
 func (g *testGrid) storageWith(name, dir, yaml string) (stop func(syscall.Signal)) {
 	g.t.Helper()
 	config := bcmtest.WriteFile(g.t, dir+".yaml", yaml)
-	args := []string{"--config", config, "--name", name, "--data-dir", dir, "--roles", fsm.RoleStorage, "--listen-storage", g.host + ":0", "--listen-metrics", g.host + ":0"}
+	args := []string{"--config", config, "--name", name, "--data-dir", dir, "--roles", grid.RoleStorage, "--listen-storage", g.host + ":0", "--listen-metrics", g.host + ":0"}
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
-		args = append(args, "--join", g.token(1, fsm.RoleStorage)+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))
+		args = append(args, "--join", g.token(1, grid.RoleStorage)+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))
 	}
 	stop = g.agent(args...)
 	g.statusOf(name, "online")

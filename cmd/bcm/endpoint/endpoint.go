@@ -10,7 +10,7 @@ import (
 	"bcm/cluster/jsonfile"
 	"bcm/cluster/pki"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // Endpoint is a port of this node: the address to listen on, and the one that others
@@ -73,8 +73,8 @@ func resolve(host, port, advertise, advertiseHost string) (Endpoint, error) {
 }
 
 // Addresses returns the addresses that other nodes use.
-func (s Set) Addresses() fsm.Addresses {
-	return fsm.Addresses{API: s.API.Advertise, Member: s.Member.Advertise, Gossip: s.Gossip.Advertise,
+func (s Set) Addresses() grid.Addresses {
+	return grid.Addresses{API: s.API.Advertise, Member: s.Member.Advertise, Gossip: s.Gossip.Advertise,
 		Storage: s.Storage.Advertise, Metrics: s.Metrics.Advertise, Sesam: s.Sesam.Advertise}
 }
 

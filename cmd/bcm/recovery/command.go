@@ -15,6 +15,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+	"github.com/spf13/cobra"
+
 	"bcm/agent"
 	"bcm/cluster/pki"
 	"bcm/cluster/raftstore"
@@ -25,9 +28,8 @@ import (
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
-	"github.com/spf13/cobra"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // recoverFlags are the flags of "bcm manager recover" that are not part of the
@@ -198,12 +200,12 @@ func recoverOpened(cmd *cobra.Command, s *raftstore.Survivor, id *agent.Identity
 	if err := command.New().Confirm(cmd, yes, "make %s the only manager of the cluster and remove the others: %s", self.Name, cmp.Or(nodeNames(out.Lost), "none")); err != nil {
 		return out, err
 	}
-	out.State, err = s.Recover(fsm.Recovery{Token: joinToken(out.Join, len(out.Lost)), At: fsm.At(time.Now())})
+	out.State, err = s.Recover(machine.Recovery{Token: joinToken(out.Join, len(out.Lost)), At: fsm.At(time.Now())})
 	return out, err
 }
 
 // warnSurvivor explains what may be lost.
-func warnSurvivor(w io.Writer, s *raftstore.Survivor, out rebuilt, there []fsm.Node) {
+func warnSurvivor(w io.Writer, s *raftstore.Survivor, out rebuilt, there []grid.Node) {
 	fmt.Fprintf(w, "The newest change that %s has is of %s.\n", out.Manager.Name, out.Newest.Format(time.DateTime+" MST"))
 	fmt.Fprint(w, "Later changes are lost if only the lost managers had them. Changes that were still being made may take effect.\n"+
 		"If another manager is left, run this command there too and answer n. Then recover the manager with the newest change.\n")
@@ -216,11 +218,11 @@ func warnSurvivor(w io.Writer, s *raftstore.Survivor, out rebuilt, there []fsm.N
 }
 
 // answering lists the managers that can be reached.
-func answering(ctx context.Context, id *agent.Identity, managers []fsm.Node) (there []fsm.Node) {
+func answering(ctx context.Context, id *agent.Identity, managers []grid.Node) (there []grid.Node) {
 	const limit = 3 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	found := make(chan *fsm.Node)
+	found := make(chan *grid.Node)
 	for _, m := range managers {
 		go func() {
 			if transport.Answers(ctx, id.Holder, m.ID, m.Addresses.Member) {
@@ -235,7 +237,7 @@ func answering(ctx context.Context, id *agent.Identity, managers []fsm.Node) (th
 			there = append(there, *m)
 		}
 	}
-	slices.SortFunc(there, func(a, b fsm.Node) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(there, func(a, b grid.Node) int { return strings.Compare(a.Name, b.Name) })
 	return there
 }
 
@@ -255,7 +257,7 @@ func recoverLost(cmd *cobra.Command, c config.Config, f recoverFlags, name strin
 
 // rebuildManager rebuilds a manager in the data directory, and prints the next steps.
 func rebuildManager(cmd *cobra.Command, c config.Config, from source, name string) error {
-	from.Name, from.Addresses = name, fsm.Addresses{API: c.Advertise.API, Member: c.Advertise.Member, Gossip: c.Advertise.Gossip, Sesam: c.Advertise.Sesam}
+	from.Name, from.Addresses = name, grid.Addresses{API: c.Advertise.API, Member: c.Advertise.Member, Gossip: c.Advertise.Gossip, Sesam: c.Advertise.Sesam}
 	out, err := from.rebuild(c.DataDir, quiet(c))
 	if err != nil {
 		return err
@@ -282,7 +284,7 @@ func printNextSteps(w io.Writer, dir string, out rebuilt) {
 	}
 }
 
-func nodeNames(nodes []fsm.Node) string {
+func nodeNames(nodes []grid.Node) string {
 	var names []string
 	for _, n := range nodes {
 		names = append(names, n.Name)

@@ -7,11 +7,12 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/spf13/cobra"
+
 	"bcm/cluster/pki"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
-
-	"github.com/spf13/cobra"
+	"bcm/fsm/catalog"
 )
 
 // NewPasswordsCommand returns the command "bcm manager repository-passwords".
@@ -64,7 +65,7 @@ func (s source) printPasswords(w io.Writer) error {
 		return fmt.Errorf("the state in the recovery kit: %w", err)
 	}
 
-	repositories := slices.SortedFunc(state.Repositories.All(), func(a, b *fsm.Repository) int {
+	repositories := slices.SortedFunc(state.Repositories.All(), func(a, b *catalog.Repository) int {
 		return strings.Compare(a.Name, b.Name)
 	})
 

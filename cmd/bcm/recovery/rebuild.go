@@ -12,6 +12,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent"
 	"bcm/api/agentapi"
 	"bcm/cluster/pki"
@@ -20,8 +22,10 @@ import (
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/endpoint"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/fsm/access"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // source is what a manager is rebuilt from after all managers were lost.
@@ -33,16 +37,16 @@ type source struct {
 	// empty, it is one that had an address of this host, otherwise the first.
 	Name string
 	// Addresses of the new manager. Empty ones are taken from the lost manager.
-	Addresses fsm.Addresses
+	Addresses grid.Addresses
 }
 
 // rebuilt is a manager that was recovered.
 type rebuilt struct {
-	Manager fsm.Node   // the only manager now
-	Lost    []fsm.Node // the managers that were removed
-	Newest  time.Time  // time of the newest saved change
-	State   *fsm.View  // initial state
-	Join    pki.Token  // lets new managers join for a day
+	Manager grid.Node   // the only manager now
+	Lost    []grid.Node // the managers that were removed
+	Newest  time.Time   // time of the newest saved change
+	State   *fsm.View   // initial state
+	Join    pki.Token   // lets new managers join for a day
 }
 
 // rebuild creates the only manager of the cluster in dir. It refuses the directory of
@@ -51,7 +55,7 @@ func (s source) rebuild(dir string, log hclog.Logger) (rebuilt, error) {
 	if err := checkUnused(dir); err != nil {
 		return rebuilt{}, err
 	}
-	state := fsm.New(hclog.NewNullLogger())
+	state := machine.New(hclog.NewNullLogger())
 	if err := state.Restore(io.NopCloser(s.Snapshot)); err != nil {
 		return rebuilt{}, fmt.Errorf("the snapshot can't be used: %w", err)
 	}
@@ -125,19 +129,19 @@ func (s source) authority(v *fsm.View) (*pki.CA, error) {
 }
 
 // chooseManager chooses the lost manager to rebuild.
-func (s source) chooseManager(v *fsm.View) (fsm.Node, error) {
-	var managers []fsm.Node
-	for m := range v.Nodes.By("role", fsm.RoleManager) {
+func (s source) chooseManager(v *fsm.View) (grid.Node, error) {
+	var managers []grid.Node
+	for m := range v.Nodes.By("role", grid.RoleManager) {
 		managers = append(managers, *m)
 	}
 	if len(managers) == 0 {
-		return fsm.Node{}, errors.New("the snapshot names no manager")
+		return grid.Node{}, errors.New("the snapshot names no manager")
 	}
-	slices.SortFunc(managers, func(a, b fsm.Node) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(managers, func(a, b grid.Node) int { return cmp.Compare(a.Name, b.Name) })
 	if s.Name != "" {
-		i := slices.IndexFunc(managers, func(m fsm.Node) bool { return m.Name == s.Name || m.ID == s.Name })
+		i := slices.IndexFunc(managers, func(m grid.Node) bool { return m.Name == s.Name || m.ID == s.Name })
 		if i < 0 {
-			return fsm.Node{}, usage.Errorf("--name: the snapshot has no manager %q; its managers are %s", s.Name, nodeNames(managers))
+			return grid.Node{}, usage.Errorf("--name: the snapshot has no manager %q; its managers are %s", s.Name, nodeNames(managers))
 		}
 		return managers[i], nil
 	}
@@ -167,7 +171,7 @@ func hasAddress(addr string) bool {
 
 // write creates the files of the manager. Its metadata comes last, because it marks the
 // directory as that of a member.
-func (s source) write(dir string, state *fsm.FSM, ca *pki.CA, old fsm.Node, log hclog.Logger) (out rebuilt, err error) {
+func (s source) write(dir string, state *machine.FSM, ca *pki.CA, old grid.Node, log hclog.Logger) (out rebuilt, err error) {
 	at := s.endpoints(old)
 	id, err := agent.ReplaceIdentity(filepath.Join(dir, datadir.IdentityDir), old.ID, old.Name)
 	if err != nil {
@@ -178,7 +182,7 @@ func (s source) write(dir string, state *fsm.FSM, ca *pki.CA, old fsm.Node, log 
 		return out, err
 	}
 	now := time.Now()
-	self := pki.Identity{Cluster: ca.Cluster(), Kind: pki.Manager, ID: old.ID, Roles: []string{fsm.RoleManager}}
+	self := pki.Identity{Cluster: ca.Cluster(), Kind: pki.Manager, ID: old.ID, Roles: []string{grid.RoleManager}}
 	cert, err := ca.Sign(csr, self, at.CertificateHosts(old.Name), now, pki.ManagerLife)
 	if err != nil {
 		return out, err
@@ -188,7 +192,7 @@ func (s source) write(dir string, state *fsm.FSM, ca *pki.CA, old fsm.Node, log 
 		return out, err
 	}
 	out = rebuilt{Manager: old, Lost: managersBut(state.Now(), old.ID), Newest: state.Now().At.Time(), Join: pki.NewToken(true, ca.Pin())}
-	out.State, err = state.Recover(fsm.Recovery{Manager: old.ID, Certificate: &row, Token: joinToken(out.Join, len(out.Lost)), At: fsm.At(now)})
+	out.State, err = state.Recover(machine.Recovery{Manager: old.ID, Certificate: &row, Token: joinToken(out.Join, len(out.Lost)), At: fsm.At(now)})
 	if err != nil {
 		return out, err
 	}
@@ -202,7 +206,7 @@ func (s source) write(dir string, state *fsm.FSM, ca *pki.CA, old fsm.Node, log 
 }
 
 // endpoints returns the ports of the lost manager with the addresses of the new one.
-func (s source) endpoints(old fsm.Node) (at endpoint.Set) {
+func (s source) endpoints(old grid.Node) (at endpoint.Set) {
 	for _, one := range []struct {
 		to        *endpoint.Endpoint
 		was, will string
@@ -221,17 +225,17 @@ func (s source) endpoints(old fsm.Node) (at endpoint.Set) {
 }
 
 // joinLife is how long other managers can join with the token of a recovery.
-const joinLife = fsm.MaxJoinTTL
+const joinLife = access.MaxJoinTTL
 
 // joinToken returns the command that saves a join token for managers.
-func joinToken(t pki.Token, lost int) *fsm.CreateToken {
-	return &fsm.CreateToken{ID: t.ID, Kind: fsm.JoinToken, Name: "recovery", Hash: t.Hash(), Roles: []string{fsm.RoleManager},
+func joinToken(t pki.Token, lost int) *tokencmd.CreateToken {
+	return &tokencmd.CreateToken{ID: t.ID, Kind: access.JoinToken, Name: "recovery", Hash: t.Hash(), Roles: []string{grid.RoleManager},
 		Uses: max(2, lost), TTL: joinLife}
 }
 
 // managersBut lists the managers in a state except one.
-func managersBut(v *fsm.View, id string) (all []fsm.Node) {
-	for m := range v.Nodes.By("role", fsm.RoleManager) {
+func managersBut(v *fsm.View, id string) (all []grid.Node) {
+	for m := range v.Nodes.By("role", grid.RoleManager) {
 		if m.ID != id {
 			all = append(all, *m)
 		}

@@ -10,7 +10,7 @@ import (
 
 	"bcm/cmd/bcmbench/grid"
 	"bcm/cmd/bcmbench/process"
-	"bcm/fsm"
+	fsmgrid "bcm/fsm/grid"
 )
 
 // killer kills members of a grid and restarts them.
@@ -87,9 +87,9 @@ func (k *killer) victim(ctx context.Context, what string) *process.Process {
 			all = append(all, m.Process)
 		}
 	case agentKind:
-		all = k.with(fsm.RoleBackupManager)
+		all = k.with(fsmgrid.RoleBackupManager)
 	default:
-		all = k.with(fsm.RoleStorage)
+		all = k.with(fsmgrid.RoleStorage)
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()

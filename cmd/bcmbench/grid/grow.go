@@ -9,12 +9,16 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
 	"bcm/cluster/pki"
 	"bcm/cluster/plan"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/raft"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // Size is the number of objects in a grid's state.
@@ -37,7 +41,7 @@ func (g *Grid) Grow(ctx context.Context, s Size) error {
 	if err != nil {
 		return err
 	}
-	state := fsm.New(hclog.NewNullLogger())
+	state := machine.New(hclog.NewNullLogger())
 	if err := state.Restore(io.NopCloser(bytes.NewReader(from))); err != nil {
 		return err
 	}
@@ -61,7 +65,7 @@ func (g *Grid) Grow(ctx context.Context, s Size) error {
 // given number of times.
 func (g *Grid) install(v *fsm.View, times int) (err error) {
 	var all raft.Configuration
-	for m := range v.Nodes.By("role", fsm.RoleManager) {
+	for m := range v.Nodes.By("role", grid.RoleManager) {
 		all.Servers = append(all.Servers, raft.Server{ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.ID)})
 	}
 	_, names := raft.NewInmemTransport("")
@@ -91,14 +95,14 @@ func (g *Grid) install(v *fsm.View, times int) (err error) {
 // grower changes a state by commands, with many commands per log entry.
 type grower struct {
 	ctx     context.Context
-	state   *fsm.FSM
+	state   *machine.FSM
 	index   uint64
 	waiting []fsm.Entry
 	err     error
 }
 
 func (w *grower) do(by string, cmd fsm.Command) {
-	e, err := fsm.NewEntry(w.ctx, by, cmd)
+	e, err := machine.NewEntry(w.ctx, by, cmd)
 	if err != nil {
 		w.err = err
 		return
@@ -128,13 +132,13 @@ func (w *grower) flush() {
 }
 
 func (w *grower) grow(s Size) {
-	w.do("user:admin", &fsm.CreateClient{ID: "load-0", Name: "load-0", Repository: fsm.NewRepository{ID: "r-load-0", Password: []byte("sealed")}})
+	w.do("user:admin", &catalogcmd.CreateClient{ID: "load-0", Name: "load-0", Repository: catalog.NewRepository{ID: "r-load-0", Password: []byte("sealed")}})
 	for i := 0; i < s.Clients && w.err == nil; i++ {
 		name := fmt.Sprintf("c%07d", i)
-		w.do("user:admin", &fsm.CreateClient{ID: name, Name: name, Address: name + ".example.org",
-			Repository: fsm.NewRepository{ID: "r-" + name, Password: []byte("sealed")}})
+		w.do("user:admin", &catalogcmd.CreateClient{ID: name, Name: name, Address: name + ".example.org",
+			Repository: catalog.NewRepository{ID: "r-" + name, Password: []byte("sealed")}})
 		if i < s.Tasks {
-			w.do("user:admin", &fsm.CreateTask{ID: "t-" + name, Name: "t-" + name, Client: name, Source: fsm.Source{Paths: []string{"/srv"}}})
+			w.do("user:admin", &catalogcmd.CreateTask{ID: "t-" + name, Name: "t-" + name, Client: name, Source: fsm.Source{Paths: []string{"/srv"}}})
 		}
 	}
 	w.flush()
@@ -152,9 +156,9 @@ func (w *grower) grow(s Size) {
 			return
 		}
 		node := at.Managers[0]
-		w.do("user:admin", &fsm.CreateBackup{ID: id, Task: "t-" + client})
-		w.do("plan:place", &fsm.AssignBackup{ID: id, From: fsm.Queued, Node: node, Storages: at.Storages[:1]})
-		w.do("node:"+node, &fsm.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: id,
+		w.do("user:admin", &catalogcmd.CreateBackup{ID: id, Task: "t-" + client})
+		w.do("plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: node, Storages: at.Storages[:1]})
+		w.do("node:"+node, &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: id,
 			Stats: fsm.Stats{Files: 1000, Bytes: 1 << 30}}})
 	}
 	w.flush()

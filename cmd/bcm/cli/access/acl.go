@@ -9,14 +9,14 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 func acls(a *command.App) *cobra.Command {
 	return usage.Group("acl", "Manage access lists of clients, tasks, schedules and repositories",
 		command.List(a, command.Listing[client.ACL]{
 			What: "access lists", Path: command.Path("acls"), Columns: aclColumns, ID: func(l client.ACL) string { return l.Id },
-			Filters: []command.Filter{{Name: "kind", Usage: "filter by kind of object", Values: fsm.Listable()}},
+			Filters: []command.Filter{{Name: "kind", Usage: "filter by kind of object", Values: access.Listable()}},
 		}),
 		aclShow(a),
 		aclSet(a),

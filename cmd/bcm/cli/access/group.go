@@ -11,7 +11,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 func groups(a *command.App) *cobra.Command {
@@ -46,7 +46,7 @@ func groupColumns(*command.App) []format.Column[client.Group] {
 // rightsShort lists up to three rights, and otherwise returns their number.
 func rightsShort(rights []string) string {
 	switch {
-	case len(rights) == 1 && rights[0] == string(fsm.All):
+	case len(rights) == 1 && rights[0] == string(access.All):
 		return "all"
 	case len(rights) > 3:
 		return strconv.Itoa(len(rights))
@@ -57,7 +57,7 @@ func rightsShort(rights []string) string {
 // rightsLong lists all rights.
 func rightsLong(rights []string, between string) string {
 	words := slices.Clone(rights)
-	if i := slices.Index(words, string(fsm.All)); i >= 0 {
+	if i := slices.Index(words, string(access.All)); i >= 0 {
 		words[i] = "all"
 	}
 	return strings.Join(words, between)
@@ -92,8 +92,8 @@ func (g *groupFlags) flags(cmd *cobra.Command) {
 	f.StringSliceVar(&g.rights, "right", nil, "right of its members, such as backups:run; may be repeated")
 	f.StringArrayVar(&g.external, "external", nil, "LDAP or AD group whose members join this one on SEP sesam servers; may be repeated; '' for none")
 	f.IntVar(&g.rank, "rank", 0, "0 to 100; users can't manage users of a higher rank")
-	rights := []string{string(fsm.All)}
-	for _, r := range fsm.Rights() {
+	rights := []string{string(access.All)}
+	for _, r := range access.Rights() {
 		rights = append(rights, string(r))
 	}
 	command.FlagValues(cmd, "right", rights)

@@ -13,7 +13,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // token is either a [client.JoinToken], which has roles and uses, or a [client.APIToken],
@@ -53,7 +53,7 @@ func tokenList(a *command.App) *cobra.Command {
 		What: "tokens", Short: "List join tokens, or with --api, API tokens",
 		PathOf: func() string { return tokenPath(api) }, Columns: tokenColumns, ID: func(t token) string { return t.ID },
 		Filters: []command.Filter{
-			{Name: "role", Usage: "filter by role", Values: fsm.Roles()},
+			{Name: "role", Usage: "filter by role", Values: grid.Roles()},
 			{Name: "user", Usage: "filter by user (with --api)"},
 			{Name: "revoked", Usage: "true: only revoked tokens; false: only others", YesNo: true},
 		},
@@ -134,7 +134,7 @@ pass it in BCM_TOKEN or an Authorization header.`,
 	f.StringVar(&name, "name", "", "name that describes the purpose")
 	f.StringVar(&user, "user", "", "user whose rights the token has, with --api (default: you)")
 	apiFlag(cmd, &api)
-	command.FlagValues(cmd, "roles", fsm.Roles())
+	command.FlagValues(cmd, "roles", grid.Roles())
 	r.Flags(cmd)
 	return cmd
 }

@@ -11,7 +11,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 func users(a *command.App) *cobra.Command {
@@ -153,7 +153,7 @@ func userUpdate(a *command.App) *cobra.Command {
 // have, the servers. Of more than three it names the first.
 func originsText(origin string, all []string) string {
 	const most = 3
-	if slices.Contains(all, fsm.OriginCluster) || len(all) < 2 {
+	if slices.Contains(all, access.OriginCluster) || len(all) < 2 {
 		return origin
 	}
 	if len(all) > most {

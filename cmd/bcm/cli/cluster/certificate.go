@@ -12,7 +12,7 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/progress"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/textfile"
 )
 
@@ -229,9 +229,9 @@ func installationDelay(ctx context.Context, g *command.Grid, node string) string
 	switch {
 	case err != nil:
 		return "" // the next poll will report it
-	case n.Mode == string(fsm.Maintenance):
+	case n.Mode == string(grid.Maintenance):
 		return n.Name + " is in maintenance"
-	case n.Status != string(fsm.Online) && (n.Server == nil || n.Server.Carrier == ""):
+	case n.Status != string(grid.Online) && (n.Server == nil || n.Server.Carrier == ""):
 		return n.Name + " is " + format.WithReason(n.Status, n.Reason)
 	}
 	return ""

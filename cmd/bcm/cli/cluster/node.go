@@ -16,7 +16,8 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/sesam"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
 )
 
 func nodes(a *command.App) *cobra.Command {
@@ -25,7 +26,7 @@ func nodes(a *command.App) *cobra.Command {
 			What: "nodes", Path: command.Path("nodes"), Columns: nodeColumns, ID: func(n client.Node) string { return n.Id },
 			Filters: []command.Filter{
 				{Name: "status", Usage: "filter by status", Values: []string{"joining", "online", "degraded", "offline", "left"}},
-				{Name: "role", Usage: "filter by role", Values: fsm.Roles()},
+				{Name: "role", Usage: "filter by role", Values: grid.Roles()},
 				{Name: "mode", Usage: "filter by mode", Values: modes()},
 				{Name: "site", Usage: "filter by site"},
 			},
@@ -39,7 +40,7 @@ func nodes(a *command.App) *cobra.Command {
 }
 
 func modes() []string {
-	return []string{string(fsm.Active), string(fsm.Draining), string(fsm.Maintenance)}
+	return []string{string(grid.Active), string(grid.Draining), string(grid.Maintenance)}
 }
 
 func nodeColumns(a *command.App) []format.Column[client.Node] {
@@ -58,7 +59,7 @@ func nodeColumns(a *command.App) []format.Column[client.Node] {
 
 // seen returns when an offline node was last online.
 func seen(a *command.App, n client.Node) string {
-	if n.Status == string(fsm.Online) || n.Status == string(fsm.Degraded) {
+	if n.Status == string(grid.Online) || n.Status == string(grid.Degraded) {
 		return "now"
 	}
 	return a.Ago(format.Value(n.LastSeen))
@@ -66,7 +67,7 @@ func seen(a *command.App, n client.Node) string {
 
 // runs returns the number of running backups and jobs of a backup manager, and its maximum.
 func runs(n client.Node, format string) string {
-	if !slices.Contains(n.Roles, fsm.RoleBackupManager) {
+	if !slices.Contains(n.Roles, grid.RoleBackupManager) {
 		return ""
 	}
 	return fmt.Sprintf(format, n.Running, n.Slots)
@@ -135,7 +136,7 @@ change, run: bcm sync diff NODE`,
 			if known := append(modes(), masters()...); !slices.Contains(known, args[1]) {
 				return usage.Errorf("mode %q is not one of %s", args[1], strings.Join(known, ", "))
 			}
-			if args[1] != string(fsm.Managed) && (cmd.Flags().Changed("take-over") || cmd.Flags().Changed("drift")) {
+			if args[1] != string(sesamstate.Managed) && (cmd.Flags().Changed("take-over") || cmd.Flags().Changed("drift")) {
 				return usage.Errorf("%s: --take-over and --drift need the mode managed", cmd.CommandPath())
 			}
 			body := command.Changes{"mode": args[1]}
@@ -153,13 +154,13 @@ change, run: bcm sync diff NODE`,
 	}
 	cmd.Flags().BoolVar(&takeOver, "take-over", false, "with managed: adopt users, groups and external groups that exist only on the server")
 	cmd.Flags().StringVar(&policy, "drift", "", "with managed: how to treat changes made on the server: repair, report or adopt")
-	command.FlagValues(cmd, "drift", []string{string(fsm.Repair), string(fsm.ReportOnly), string(fsm.Adopt)})
+	command.FlagValues(cmd, "drift", []string{string(sesamstate.Repair), string(sesamstate.ReportOnly), string(sesamstate.Adopt)})
 	r.Flags(cmd)
 	return cmd
 }
 
 // masters returns the cluster modes of a SEP sesam server.
-func masters() []string { return []string{string(fsm.Standalone), string(fsm.Managed)} }
+func masters() []string { return []string{string(sesamstate.Standalone), string(sesamstate.Managed)} }
 
 func nodeLimit(a *command.App) *cobra.Command {
 	var r command.Output
@@ -235,7 +236,7 @@ func drained(a *command.App, cmd *cobra.Command, g *command.Grid, ref string) er
 		if err != nil {
 			return false, err
 		}
-		if n.Mode != string(fsm.Draining) {
+		if n.Mode != string(grid.Draining) {
 			return false, fmt.Errorf("node %s is now in mode %s and no longer draining", ref, n.Mode)
 		}
 		if n.Drained {

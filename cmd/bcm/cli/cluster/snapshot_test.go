@@ -12,16 +12,21 @@ import (
 
 	"bcm/cmd/bcm/cli/clitest"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
 )
 
 // stateWith returns the state snapshot of a new cluster.
 func stateWith(t *testing.T) []byte {
 	t.Helper()
-	f := fsm.New(hclog.NewNullLogger())
-	entry, err := fsm.NewEntry(context.Background(), "system:test", &fsm.InitCluster{
-		Cluster: "c1", Admin: fsm.CreateUser{ID: "u1", Name: "admin", Groups: []string{fsm.Superusers}},
-		Manager:     fsm.NewNode{ID: "m1", Name: "manager-1", Roles: []string{fsm.RoleManager}},
-		Certificate: fsm.Certificate{Meta: fsm.Meta{ID: "0a"}},
+	f := machine.New(hclog.NewNullLogger())
+	entry, err := machine.NewEntry(context.Background(), "system:test", &clustercmd.InitCluster{
+		Cluster: "c1", Admin: accesscmd.CreateUser{ID: "u1", Name: "admin", Groups: []string{access.Superusers}},
+		Manager:     grid.NewNode{ID: "m1", Name: "manager-1", Roles: []string{grid.RoleManager}},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "0a"}},
 	})
 	if err != nil {
 		t.Fatal(err)

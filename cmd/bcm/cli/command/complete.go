@@ -11,7 +11,7 @@ import (
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 // noun says how the API lists the objects that an argument or a flag can name.
@@ -174,7 +174,7 @@ func (a *App) Suggest(cmd *cobra.Command, name, prefix string) ([]string, cobra.
 		if text == "" || n.byID {
 			text, about = r.ID, cmp.Or(r.Name, r.Task, r.Client)+" "+r.Status
 		}
-		if r.Origin != fsm.OriginCluster {
+		if r.Origin != access.OriginCluster {
 			about += " " + r.Origin
 		}
 		if about = format.Line(about); about != "" {

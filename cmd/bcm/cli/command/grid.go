@@ -18,6 +18,7 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/textfile"
 )
 
@@ -71,7 +72,7 @@ func (g *Grid) Manager(ctx context.Context, ref string) (*Grid, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !slices.Contains(n.Roles, fsm.RoleManager) {
+	if !slices.Contains(n.Roles, grid.RoleManager) {
 		return nil, usage.Errorf("node %s is not a manager", ref)
 	}
 	t := g.target

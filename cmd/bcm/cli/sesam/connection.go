@@ -11,7 +11,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 )
 
 // connectionFlags change how the cluster connects to a SEP sesam server.
@@ -167,14 +167,14 @@ func awaitServer(a *command.App, cmd *cobra.Command, data []byte, before bool, r
 			return false, err
 		}
 		n, data = now, answer
-		return n.Index > changed || before && n.Status != string(fsm.Joining), nil
+		return n.Index > changed || before && n.Status != string(grid.Joining), nil
 	})
 	switch {
 	case err != nil && (ctx.Err() == nil || cmd.Context().Err() != nil):
 		return err
 	case err != nil:
 		err = usage.Unmetf("server %s has not been contacted yet; check later with: bcm node show %s", n.Name, n.Name)
-	case n.Status != string(fsm.Online):
+	case n.Status != string(grid.Online):
 		err = usage.Unmetf("server %s belongs to the grid, but %s; fix the connection with: bcm node update %s --password, --trust, --address or --via", n.Name, format.WithReason(n.Status, n.Reason), n.Name)
 	}
 	if err != nil && !r.JSON && !r.Quiet {

@@ -14,7 +14,7 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/progress"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/fsm/remote"
 )
 
@@ -61,8 +61,8 @@ bcm node update NAME`,
 		Example: "  bcm node add sesam-1 --roles sesam-server --address https://sesam-1:11401 --user Administrator",
 		Args:    usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !slices.Equal(in.roles, []string{fsm.RoleSesam}) {
-				return usage.Errorf("%s: this only adds a %s, with --roles %s; other nodes join with a token: bcm token create", cmd.CommandPath(), fsm.RoleSesam, fsm.RoleSesam)
+			if !slices.Equal(in.roles, []string{grid.RoleSesam}) {
+				return usage.Errorf("%s: this only adds a %s, with --roles %s; other nodes join with a token: bcm token create", cmd.CommandPath(), grid.RoleSesam, grid.RoleSesam)
 			}
 			if in.address == "" || in.user == "" {
 				return usage.Errorf("%s: give --address and --user", cmd.CommandPath())

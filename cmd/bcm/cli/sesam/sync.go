@@ -12,7 +12,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
+	"bcm/fsm/access"
 )
 
 func syncs(a *command.App) *cobra.Command {
@@ -123,7 +123,7 @@ func changedText(a *command.App, at *time.Time, by *string) string {
 	who := "by unknown"
 	switch {
 	case by == nil:
-	case *by == fsm.OriginCluster:
+	case *by == access.OriginCluster:
 		who = "by the cluster"
 	default:
 		who = "by " + *by

@@ -1,0 +1,40 @@
+package access
+
+import (
+	"slices"
+
+	"bcm/fsm/catalog"
+	"bcm/fsm/table"
+)
+
+// ACL is the access list of one object. Without a list, everybody who has the right through
+// a group may use the object. With one, only the users and groups on it may, and everybody
+// whose rank is at least [Unbarred].
+type ACL struct {
+	table.Meta          // ID is noun/object
+	Noun       string   `cbor:"noun"`   // of the object: clients, tasks, schedules or repositories
+	Object     string   `cbor:"object"` // id
+	UserIDs    []string `cbor:"users,omitempty"`
+	GroupIDs   []string `cbor:"groups,omitempty"`
+}
+
+// Unbarred is the rank from which on access lists don't apply.
+const Unbarred = 80
+
+// ACLSchema describes the table and its indexes.
+var ACLSchema = table.Define(table.Schema[ACL]{
+	Name: "acls",
+	Meta: func(a *ACL) *table.Meta { return &a.Meta },
+})
+
+// NewTable returns an empty table for these rows.
+func (*ACL) NewTable() table.Any { return table.New(ACLSchema) }
+
+// Listable returns the nouns whose objects may have an access list.
+func Listable() []string {
+	return []string{catalog.ClientSchema.Name, catalog.TaskSchema.Name, catalog.ScheduleSchema.Name, catalog.RepositorySchema.Name}
+}
+
+func (a *ACL) Allows(u *User) bool {
+	return slices.Contains(a.UserIDs, u.ID) || slices.ContainsFunc(u.Groups, func(g string) bool { return slices.Contains(a.GroupIDs, g) })
+}

@@ -1,0 +1,204 @@
+package access
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"bcm/fsm/errcode"
+	"bcm/fsm/table"
+)
+
+// Group is a set of users with the same rights.
+type Group struct {
+	table.Meta
+	Name        string  `cbor:"name"`
+	Description string  `cbor:"description,omitempty"`
+	Rights      []Right `cbor:"rights"`
+	Rank        int     `cbor:"rank"` // nobody may change users of a higher rank
+	Predefined  bool    `cbor:"predefined,omitempty"`
+	Origin      string  `cbor:"origin"`
+
+	// External names the groups of LDAP and AD directories whose members get this group
+	// when they log in to a SEP sesam server; sorted.
+	External []string `cbor:"external,omitempty"`
+
+	Controls []Control `cbor:"controls,omitempty" since:"7"` // who has given its members more rights
+}
+
+// GroupSchema describes the table and its indexes.
+var GroupSchema = table.Define(table.Schema[Group]{
+	Name:    "groups",
+	Meta:    func(g *Group) *table.Meta { return &g.Meta },
+	Label:   func(g *Group) *string { return &g.Name },
+	Indexes: []table.Index[Group]{table.ByLabel(func(g *Group) *string { return &g.Name })},
+	Texts: func(g *Group, emit func(string)) {
+		emit(g.Description)
+		for _, name := range g.External {
+			emit(name)
+		}
+	},
+})
+
+// NewTable returns an empty table for these rows.
+func (*Group) NewTable() table.Any { return table.New(GroupSchema) }
+
+// Right is something that a group may do, written as an area, a colon and a verb.
+type Right string
+
+// The rights. Everyone who is logged in has Self. All stands for every right, including
+// those of later versions.
+const (
+	All               Right = "*"
+	Self              Right = "self"
+	NodesRead         Right = "nodes:read"
+	NodesWrite        Right = "nodes:write"
+	UsersRead         Right = "users:read"
+	UsersWrite        Right = "users:write"
+	GroupsRead        Right = "groups:read"
+	GroupsWrite       Right = "groups:write"
+	TokensRead        Right = "tokens:read"
+	TokensWrite       Right = "tokens:write"
+	CertificatesRead  Right = "certificates:read"
+	CertificatesWrite Right = "certificates:write"
+	DataRead          Right = "data:read" // clients, tasks, schedules, repositories, assignments
+	DataWrite         Right = "data:write"
+	BackupsRead       Right = "backups:read"
+	BackupsRun        Right = "backups:run"
+	BackupsRestore    Right = "backups:restore"
+	BackupsDelete     Right = "backups:delete"
+	ClusterRead       Right = "cluster:read"
+	ClusterWrite      Right = "cluster:write"
+	EventsRead        Right = "events:read"
+)
+
+// Rights returns every right that a group can be given, without [All] and [Self].
+func Rights() []Right {
+	return []Right{
+		NodesRead, NodesWrite, UsersRead, UsersWrite, GroupsRead, GroupsWrite, TokensRead, TokensWrite,
+		CertificatesRead, CertificatesWrite, DataRead, DataWrite,
+		BackupsRead, BackupsRun, BackupsRestore, BackupsDelete, ClusterRead, ClusterWrite, EventsRead,
+	}
+}
+
+// Access is what a user may do now: the rights of all groups of the user, and the highest
+// of their ranks.
+type Access struct {
+	User   string
+	Groups []string
+	Rights []Right
+	Rank   int
+}
+
+// May reports whether the user has the right.
+func (a Access) May(r Right) bool {
+	return slices.Contains(a.Rights, All) || slices.Contains(a.Rights, r)
+}
+
+// Need returns an error when the user lacks the right. The error names the right and the
+// object.
+func (a Access) Need(r Right, object string) error {
+	if a.May(r) {
+		return nil
+	}
+	if object != "" {
+		object = " on " + object
+	}
+	return errcode.Errorf(errcode.Denied, "user %s needs the right %s%s, which none of the groups %s gives",
+		a.User, r, object, OrNone(a.Groups))
+}
+
+func OrNone(names []string) string {
+	if len(names) == 0 {
+		return "(none)"
+	}
+	return strings.Join(names, ", ")
+}
+
+// Names of the groups that every cluster has. Only their external groups can be changed.
+const (
+	Superusers     = "Superusers"
+	Administrators = "Administrators"
+	Operators      = "Operators"
+	BackupUsers    = "Backup users"
+	RestoreUsers   = "Restore users"
+	Auditors       = "Auditors"
+)
+
+// NeedAccount returns an error when the user may not act on a server under the cluster's
+// account, which may change the server's users too.
+func (a Access) NeedAccount(server string) error {
+	if err := a.Need(NodesWrite, "node "+server); err != nil {
+		return err
+	}
+	return a.Need(UsersWrite, "node "+server+" (the account of the cluster there may change users too)")
+}
+
+// External groups are the groups of LDAP and AD directories. A SEP sesam server stores each
+// external group with the server groups that its members get. The cluster stores it the
+// other way round: a group names the external groups whose members get it.
+
+// Bounds on the external groups of one group.
+const (
+	MaxExternal     = 64
+	maxExternalName = MaxRemoteName
+)
+
+// CheckExternal returns an error for names that no group of a directory can have.
+func (g *Group) CheckExternal() error {
+	if len(g.External) > MaxExternal {
+		return errcode.InvalidField("external", "at most %d", MaxExternal)
+	}
+	if len(g.External) > 0 && g.ServerName() == "" {
+		return errcode.InvalidField("external", "group %s has no counterpart on SEP sesam servers, so nobody can get it there", g.Name)
+	}
+	for _, name := range g.External {
+		if !IsExternalName(name) {
+			return errcode.InvalidField("external", "%q: the name of a group in a directory has 1 to %d bytes of printable text, without a space at either end", name, maxExternalName)
+		}
+	}
+	return nil
+}
+
+func IsExternalName(name string) bool {
+	odd := func(r rune) bool { return !unicode.IsPrint(r) }
+	return name != "" && len(name) <= maxExternalName && utf8.ValidString(name) &&
+		strings.TrimSpace(name) == name && !strings.ContainsFunc(name, odd)
+}
+
+// ServerName returns the name of the group on servers. It is "" when the group has no
+// counterpart there, or when it is called like one of the groups that every server has.
+func (g *Group) ServerName() string {
+	switch {
+	case g.Predefined:
+		return ServerGroups[g.ID]
+	case IsServerGroup(g.Name):
+		return ""
+	}
+	return g.Name
+}
+
+// IsServerGroup reports whether every server has a group of that name.
+func IsServerGroup(group string) bool {
+	for _, there := range ServerGroups {
+		if strings.EqualFold(there, group) {
+			return true
+		}
+	}
+	return false
+}
+
+// Limits on what is stored of a server.
+const (
+	MaxRemoteDoc     = 4 << 10 // bytes of a document; an object with a larger one is stored without it
+	MaxRemoteObjects = 50_000  // objects
+	MaxRemoteName    = 512
+)
+
+// ServerGroups has the names that the predefined groups have on servers, by id. Auditors
+// have no counterpart there.
+var ServerGroups = map[string]string{
+	SuperusersID: "SUPERUSER", "administrators": "ADMIN", "operators": "OPERATOR",
+	"restore-users": "RESTORE", "backup-users": "BACKUP",
+}

@@ -1,0 +1,204 @@
+package fsm
+
+import (
+	"bytes"
+	"fmt"
+
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
+	"bcm/fsm/check"
+	"bcm/fsm/grid"
+	"bcm/fsm/setting"
+	"bcm/fsm/table"
+)
+
+// RecordEntry writes the audit rows of an entry. Their ids have the order of the entries.
+func (tx *Tx) RecordEntry(e Entry, refused *Error) {
+	row := &audit.Event{
+		Meta:    Meta{ID: fmt.Sprintf("%016x-%05x", tx.Index, tx.Seq), CreatedAt: tx.At, UpdatedAt: tx.At, Index: tx.Index},
+		By:      e.By,
+		Action:  e.Kind,
+		Object:  tx.Object,
+		Detail:  tx.Detail,
+		Request: e.ID,
+	}
+	if refused != nil {
+		row.Result, row.Detail = refused.Code, refused.Message
+	}
+	tx.AppendEvent(row)
+	for i, n := range tx.Notes {
+		more := *row
+		more.ID, more.Object, more.Detail = fmt.Sprintf("%s-%05x", row.ID, i), n.object, n.detail
+		tx.AppendEvent(&more)
+	}
+}
+
+// AppendEvent appends a row to the audit trail and drops the oldest rows beyond its limits.
+func (tx *Tx) AppendEvent(row *audit.Event) {
+	row.Detail = check.Truncate(row.Detail, audit.MaxDetail)
+	newest := tx.Events.Last()
+	last := newest
+	if tx.Version() >= trailsSince {
+		row.Trail = trailOf(row.By)
+		last = tx.lastEvent(row.Trail)
+	}
+	var before []byte
+	if last != nil {
+		before = last.Chain
+	}
+	row.Chain = row.ChainHash(before)
+	tx.Events.Set(row)
+	if tx.Version() >= trailsSince {
+		tx.trimEvents(newest)
+		return
+	}
+	for tx.Events.Len() > audit.KeepEvents {
+		tx.Events.Delete(tx.Events.First().ID)
+	}
+}
+
+// VerifyChain checks that no row of the audit trail was changed, inserted or removed. It
+// returns the number of rows that it checked, and the id of the first one that does not
+// match. The oldest row of each [audit.Trail] is trusted.
+func (v *View) VerifyChain() (rows int, broken string) {
+	before := make(map[audit.Trail][]byte)
+	for e := range v.Events.All() {
+		if last := before[e.Trail]; last != nil && !bytes.Equal(e.ChainHash(last), e.Chain) {
+			return rows, e.ID
+		}
+		before[e.Trail] = e.Chain
+		rows++
+	}
+	return rows, ""
+}
+
+// trailsSince is the version from which on the audit trail has parts.
+const trailsSince = 2
+
+// trailOf returns the part for the actions of an author.
+func trailOf(by string) audit.Trail {
+	if class, _ := SplitAuthor(by); class == "node" || class == "plan" {
+		return audit.GridTrail
+	}
+	return audit.PeopleTrail
+}
+
+// AuditRule returns how long the audit trail is kept.
+func (t *Tables) AuditRule() setting.AuditRule {
+	r := setting.AuditRule{Keep: 400 * setting.Day}
+	t.readSetting(AuditSetting, &r)
+	return r
+}
+
+// lastEvent returns the newest row of a part of the audit trail, nil when there is none.
+func (t *Tables) lastEvent(trail audit.Trail) (last *audit.Event) {
+	for _, e := range t.Events.Walk("trail", true, &table.Position{Key: string(trail), ID: table.LastID}) {
+		if e.Trail == trail {
+			last = e
+		}
+		break
+	}
+	return last
+}
+
+func (t *Tables) firstEvent(trail audit.Trail) *audit.Event {
+	for e := range t.Events.By("trail", string(trail)) {
+		return e
+	}
+	return nil
+}
+
+func (t *Tables) CountEvents(trail audit.Trail) int { return t.Events.Count("trail", string(trail)) }
+
+// trimEvents drops the rows of the audit trail that are beyond its limits. It does so only
+// once for several entries.
+func (tx *Tx) trimEvents(before *audit.Event) {
+	if before == nil || before.Index/audit.TrimEvery == tx.Index/audit.TrimEvery {
+		return
+	}
+	people, grid, mixed := tx.CountEvents(audit.PeopleTrail), tx.CountEvents(audit.GridTrail), tx.CountEvents(audit.MixedTrail)
+	expired := tx.At.Add(-tx.AuditRule().Keep)
+	// The rows of the mixed part share one chain, so only the oldest one can be dropped. A
+	// row of a node may have to wait for an older one of a person.
+	for e := tx.firstEvent(audit.MixedTrail); e != nil; e = tx.firstEvent(audit.MixedTrail) {
+		if trailOf(e.By) == audit.GridTrail && mixed+grid <= audit.KeepEvents ||
+			trailOf(e.By) == audit.PeopleTrail && e.CreatedAt > expired && mixed+people <= audit.KeepActions {
+			break
+		}
+		tx.Events.Delete(e.ID)
+		mixed--
+	}
+	for ; grid > audit.KeepEvents; grid-- {
+		tx.Events.Delete(tx.firstEvent(audit.GridTrail).ID)
+	}
+	for e := tx.firstEvent(audit.PeopleTrail); e != nil && (people > audit.KeepActions || e.CreatedAt <= expired); e = tx.firstEvent(audit.PeopleTrail) {
+		tx.Events.Delete(e.ID)
+		people--
+	}
+}
+
+// Reach returns how far back the audit trail goes for the actions of people, and for those
+// of nodes and plans.
+func (v *View) Reach() (people, grid audit.Reach) {
+	if v.Version() < trailsSince {
+		all := v.reachOf(v.firstEvent(audit.MixedTrail), v.Events.Len() >= audit.KeepEvents)
+		return all, all
+	}
+	mixed, first := v.CountEvents(audit.MixedTrail), v.firstEvent(audit.MixedTrail)
+	for _, part := range []struct {
+		trail audit.Trail
+		most  int
+		reach *audit.Reach
+	}{{audit.PeopleTrail, audit.KeepActions, &people}, {audit.GridTrail, audit.KeepEvents, &grid}} {
+		n, oldest := v.CountEvents(part.trail), first
+		if oldest == nil || n >= part.most { // rows between the mixed part and this one have been dropped
+			oldest = v.firstEvent(part.trail)
+		}
+		*part.reach = v.reachOf(oldest, n+mixed >= part.most)
+		if oldest != nil && part.trail == audit.PeopleTrail && v.At.Sub(oldest.CreatedAt) >= v.AuditRule().Keep-setting.Day {
+			part.reach.Index = oldest.Index // older rows may have been dropped because of their age
+		}
+	}
+	return people, grid
+}
+
+func (v *View) reachOf(oldest *audit.Event, full bool) (r audit.Reach) {
+	if oldest == nil {
+		return r
+	}
+	if r.Since, r.Full = oldest.CreatedAt, full; full {
+		r.Index = oldest.Index
+	}
+	return r
+}
+
+func (tx *Tx) SetClusterObject() {
+	if s, ok := tx.Settings.Get(ClusterID); ok {
+		tx.SetObject("cluster", string(s.Value), "")
+	}
+}
+
+// KeepName writes a tombstone for a removed node, and for a removed client or task with backups.
+func (tx *Tx) KeepName(o audit.Object) {
+	needed := false
+	switch o.Noun {
+	case grid.NodeSchema.Name:
+		needed = !tx.Nodes.Has(o.ID)
+	case catalog.ClientSchema.Name:
+		needed = !tx.Clients.Has(o.ID) && tx.Backups.Count("client", o.ID) > 0
+	case catalog.TaskSchema.Name:
+		needed = !tx.Tasks.Has(o.ID) && tx.Backups.Count("task", o.ID) > 0
+	}
+	if needed && tx.Version() >= audit.TombstoneSchema.Since {
+		Put(tx, tx.Tombstones, &audit.Tombstone{Meta: Meta{ID: o.Noun + "/" + o.ID}, Object: o})
+	}
+}
+
+// recoverNames takes the names of objects that older versions have removed from the audit trail.
+func (tx *Tx) recoverNames() {
+	for e := range tx.Events.All() {
+		if e.Result == "" && e.Object.Name != "" {
+			tx.KeepName(e.Object)
+		}
+	}
+}

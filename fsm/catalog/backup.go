@@ -1,0 +1,91 @@
+package catalog
+
+import (
+	"bcm/fsm/options"
+	"bcm/fsm/result"
+	"bcm/fsm/run"
+	"bcm/fsm/table"
+)
+
+// Backup is one run of one task, and the result that it stored.
+type Backup struct {
+	table.Meta
+	run.Run
+	Task       string                  `cbor:"task,omitempty"` // id; "" for a backup without a task
+	Client     string                  `cbor:"client"`
+	Repository string                  `cbor:"repository"`
+	Storages   []string                `cbor:"storages,omitempty"`
+	Source     *options.Source         `cbor:"source,omitempty"`             // of a backup without a task
+	Commands   *options.CommandOptions `cbor:"commands,omitempty" since:"2"` // of a backup without a task
+	Level      options.Level           `cbor:"level"`
+	Slot       table.Time              `cbor:"slot"`            // scheduled time that it is for
+	Until      table.Time              `cbor:"until,omitempty"` // latest start of an attempt; 0 means no limit
+	Snapshot   string                  `cbor:"snapshot,omitempty"`
+	Stats      result.Stats            `cbor:"stats"`
+	Missing    int                     `cbor:"missing,omitempty"`           // paths of the source that were missing or not accessible
+	Anomaly    string                  `cbor:"anomaly,omitempty" since:"2"` // what is suspicious about the result, until a person accepts it
+	Was        run.Status              `cbor:"was,omitempty" since:"2"`     // status of a deleted backup before its deletion
+	Protection
+}
+
+// Result is how the run ended, also when the backup was deleted since. Until it ends, it is the
+// status.
+func (b *Backup) Result() run.Status {
+	if b.Status == run.Deleted && b.Was != "" {
+		return b.Was
+	}
+	return b.Status
+}
+
+// BackupSchema describes the table and its indexes.
+var BackupSchema = table.Define(table.Schema[Backup]{
+	Name: "backups",
+	Meta: func(b *Backup) *table.Meta { return &b.Meta },
+	Indexes: []table.Index[Backup]{
+		table.ByNumber(table.CreatedIndex, func(b *Backup) *table.Time { return &b.CreatedAt }, nil),
+		table.ByText("status", func(b *Backup) *string { return (*string)(&b.Status) }, nil),
+		table.ByText("client", func(b *Backup) *string { return &b.Client }, nil),
+		table.ByText("task", func(b *Backup) *string { return &b.Task }, func(b *Backup) bool { return b.Task != "" }),
+		table.ByText("node", func(b *Backup) *string { return &b.Node }, func(b *Backup) bool { return b.Node != "" }),
+		// active runs by node
+		table.ByText("active", func(b *Backup) *string { return &b.Node }, func(b *Backup) bool { return b.Status.Live() }),
+		// backups that can be restored, by task
+		table.ByText("good", func(b *Backup) *string { return &b.Task }, func(b *Backup) bool { return b.Task != "" && b.IsGood() }),
+		// backups that can be restored, and deleted backups, by client
+		table.ByText("restorable", func(b *Backup) *string { return &b.Client }, (*Backup).IsGood),
+		table.ByText("deleted", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool { return b.Status == run.Deleted && b.Was != "" }),
+		// unfinished runs by task
+		table.ByText("open", func(b *Backup) *string { return &b.Task }, func(b *Backup) bool { return b.Task != "" && !b.Status.Ended() }),
+		// waiting runs in the order in which nodes get them, and by the latest time to
+		// start them
+		table.ByPriority("waiting", func(b *Backup) uint8 { return uint8(127 - int16(b.Priority)) },
+			func(b *Backup, rank uint8) { b.Priority = int8(127 - int16(rank)) },
+			func(b *Backup) *table.Time { return &b.CreatedAt }, func(b *Backup) bool { return b.Status.Waits() }),
+		table.ByNumber("until", func(b *Backup) *table.Time { return &b.Until }, func(b *Backup) bool { return b.Until != 0 && b.Status.Waits() }),
+		// active runs by client, repository and storage
+		table.ByText("busy", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool { return b.Status.Live() }),
+		table.ByText("written", func(b *Backup) *string { return &b.Repository }, func(b *Backup) bool { return b.Status.Live() }),
+		table.ByEach("writing", func(b *Backup, emit func(string)) {
+			if b.Status.Live() {
+				for _, s := range b.Storages {
+					emit(s)
+				}
+			}
+		}),
+		// deleted backups whose snapshot is gone, by the time when it was removed
+		table.ByNumber("gone", func(b *Backup) *table.Time { return &b.UpdatedAt }, func(b *Backup) bool { return b.Status == run.Deleted && b.Snapshot == "" }),
+	},
+	Texts: func(b *Backup, emit func(string)) {
+		emit(b.Snapshot)
+		emit(b.Error)
+	},
+	SearchIndex: true,
+	Intern: func(b *Backup, p *table.Interner) {
+		b.Run.Intern(p)
+		p.Text(&b.Task, &b.Client, &b.Repository, (*string)(&b.Level))
+		p.List(&b.Storages)
+	},
+})
+
+// NewTable returns an empty table for these rows.
+func (*Backup) NewTable() table.Any { return table.New(BackupSchema) }

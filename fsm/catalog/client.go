@@ -1,0 +1,55 @@
+package catalog
+
+import (
+	"bcm/fsm/errcode"
+	"bcm/fsm/options"
+	"bcm/fsm/table"
+)
+
+// Client is a machine or data source to back up.
+type Client struct {
+	table.Meta
+	Name       string            `cbor:"name"`
+	Address    string            `cbor:"address,omitempty"`
+	Labels     map[string]string `cbor:"labels,omitempty"`
+	Repository string            `cbor:"repository"`       // id
+	Copies     int               `cbor:"copies,omitempty"` // storages that should have its data; 0 means one
+	Placement  options.Placement `cbor:"placement,omitzero"`
+	Parallel   int               `cbor:"parallel,omitempty"` // its backups that may run at once; 0 means no limit
+
+	// Node is the id of the node that is the client's own agent; see [Enrolment]. "" means that
+	// backup managers read its data.
+	Node string `cbor:"node,omitempty" since:"5"`
+}
+
+// ClientSchema describes the table and its indexes.
+var ClientSchema = table.Define(table.Schema[Client]{
+	Name:  "clients",
+	Meta:  func(c *Client) *table.Meta { return &c.Meta },
+	Label: func(c *Client) *string { return &c.Name },
+	Indexes: []table.Index[Client]{
+		table.ByLabel(func(c *Client) *string { return &c.Name }),
+		table.ByText("repository", func(c *Client) *string { return &c.Repository }, nil),
+	},
+	Texts: func(c *Client, emit func(string)) {
+		emit(c.Address)
+		for k, v := range c.Labels {
+			emit(k)
+			emit(v)
+		}
+	},
+})
+
+// NewTable returns an empty table for these rows.
+func (*Client) NewTable() table.Any { return table.New(ClientSchema) }
+
+// CheckParallel bounds how many backups may run at once.
+func CheckParallel(n int) error {
+	if n < 0 || n > 10_000 {
+		return errcode.InvalidField("parallel", "must lie between 0, which means no limit, and 10000")
+	}
+	return nil
+}
+
+// WantedCopies returns on how many storages a client's data should be.
+func (c *Client) WantedCopies() int { return max(1, c.Copies) }

@@ -1,0 +1,114 @@
+package catalog
+
+import (
+	"slices"
+
+	"bcm/fsm/grant"
+	"bcm/fsm/grid"
+)
+
+// JobKind is what a job does.
+type JobKind string
+
+// The kinds of jobs.
+const (
+	// RestoreJob restores files from a backup, or from a snapshot of a repository.
+	RestoreJob JobKind = "restore"
+	// VerifyJob verifies a backup, or all of a repository.
+	VerifyJob JobKind = "verify"
+	// DrillJob restores a sample of a backup, to test that it can be restored.
+	DrillJob JobKind = "drill"
+	// PruneJob frees the space of data that no backup of a repository needs.
+	PruneJob JobKind = "prune"
+	// CopyJob copies a repository from one storage to another.
+	CopyJob JobKind = "copy"
+	// ScrubJob reads all data that a storage has of a repository, to find damage.
+	ScrubJob JobKind = "scrub"
+	// ForgetJob removes the snapshot of a deleted backup from its repository.
+	ForgetJob JobKind = "forget"
+	// LaunchJob makes a SEP sesam server run one of its tasks, and follow it to the
+	// end.
+	LaunchJob JobKind = "launch"
+	// SyncJob changes a SEP sesam server to what the cluster wants.
+	SyncJob JobKind = "sync"
+	// CertifyJob installs an HTTPS certificate on a SEP sesam server or a manager.
+	CertifyJob JobKind = "certify"
+)
+
+// jobRule says what a kind of job may be about, and who runs it.
+type jobRule struct {
+	Kind          JobKind
+	Since         int                // version of the stored formats that introduced it; 0 for the first
+	Role          string             // of the nodes that run it
+	ForRepository bool               // may be about a whole repository
+	ForBackup     bool               // may be about one backup
+	NeedsNode     bool               // the author has to name the node that runs it
+	urgent        bool               // people wait for it, so it starts before others
+	SingleAttempt bool               // it is not tried again when its node is lost
+	AgentMayRun   bool               // the own agent of a client may run it for that client, when the author names it
+	maintain      bool               // holds the repository's lease, which one job has at a time
+	Permissions   []grant.Permission // for the repository, on the storages that it reads from; nil when it reads from none
+
+	// unfinished is an index of the unfinished jobs of the kind, by the field that key returns.
+	unfinished string
+	key        func(*Job) *string
+}
+
+// JobKinds has the rules of all kinds of jobs.
+var JobKinds = []jobRule{
+	{Kind: RestoreJob, Role: grid.RoleBackupManager, ForBackup: true, ForRepository: true, NeedsNode: true, urgent: true, AgentMayRun: true,
+		Permissions: []grant.Permission{grant.MayRead}},
+	{Kind: VerifyJob, Role: grid.RoleBackupManager, ForBackup: true, ForRepository: true, maintain: true,
+		Permissions: []grant.Permission{grant.MayRead}},
+	{Kind: DrillJob, Role: grid.RoleBackupManager, ForBackup: true, AgentMayRun: true, Permissions: []grant.Permission{grant.MayRead}},
+	{Kind: PruneJob, Role: grid.RoleBackupManager, ForRepository: true, maintain: true,
+		Permissions: []grant.Permission{grant.MayRead, grant.MayWrite, grant.MayDelete}},
+	{Kind: CopyJob, Role: grid.RoleStorage, ForRepository: true, NeedsNode: true, Permissions: []grant.Permission{grant.MayRead}},
+	{Kind: ScrubJob, Role: grid.RoleStorage, ForRepository: true, NeedsNode: true,
+		unfinished: "scrub", key: func(j *Job) *string { return &j.Wish }},
+	{Kind: ForgetJob, Role: grid.RoleBackupManager, ForBackup: true, Permissions: []grant.Permission{grant.MayRead, grant.MayWrite}},
+	// It has a single attempt, because the server may already run the task and cannot detect
+	// that it gets the same request again.
+	{Kind: LaunchJob, Role: grid.RoleSesam, SingleAttempt: true,
+		unfinished: "launched", key: func(j *Job) *string { return &j.Server }},
+	{Kind: SyncJob, Role: grid.RoleSesam, unfinished: "sync", key: func(j *Job) *string { return &j.Server }},
+	{Kind: CertifyJob, Role: grid.RoleSesam,
+		unfinished: "certify", key: func(j *Job) *string { return &j.Server }},
+}
+
+// JobRules has the rules by kind.
+var JobRules = func() map[JobKind]jobRule {
+	rules := make(map[JobKind]jobRule)
+	for _, r := range JobKinds {
+		rules[r.Kind] = r
+	}
+	return rules
+}()
+
+// Since returns the version of the stored formats that introduced the kind.
+func (k JobKind) Since() int { return JobRules[k].Since }
+
+// Role returns the role of the nodes that run jobs of the kind.
+func (k JobKind) Role() string { return JobRules[k].Role }
+
+// Maintains reports whether jobs of the kind need the lease of their repository, which is
+// the exclusive right to maintain it. The fence of the job is the fence of the lease, and
+// the lease ends with the attempt of the job.
+func (k JobKind) Maintains() bool { return JobRules[k].maintain }
+
+// Writes reports whether jobs of the kind change a repository.
+func (k JobKind) Writes() bool { return slices.Contains(JobRules[k].Permissions, grant.MayWrite) }
+
+// rank puts the jobs that people wait for before all others.
+func (k JobKind) rank() uint8 {
+	if JobRules[k].urgent {
+		return 0
+	}
+	return 1
+}
+
+// kindRanked returns a kind of job with that rank.
+func kindRanked(rank uint8) JobKind {
+	i := slices.IndexFunc(JobKinds, func(r jobRule) bool { return r.Kind.rank() == rank })
+	return JobKinds[max(i, 0)].Kind
+}

@@ -1,0 +1,44 @@
+package catalog
+
+import "bcm/fsm/table"
+
+// Repository is one namespace on storage nodes, with one encryption password. All data in
+// it is deduplicated together.
+type Repository struct {
+	table.Meta          // ID is the namespace
+	Name       string   `cbor:"name"`
+	Password   []byte   `cbor:"password"`           // sealed under "repository/ID"
+	Quota      int64    `cbor:"quota,omitempty"`    // bytes on each storage; 0 means no limit
+	Storages   []string `cbor:"storages,omitempty"` // ids of the nodes that keep the data: the primary, which is written to, then those with copies
+	Filled     bool     `cbor:"filled,omitempty"`   // a backup has begun to write into it, so its primary storage stays
+
+	ForgottenAt table.Time `cbor:"forgotten_at,omitempty"` // when a snapshot was last removed
+	PrunedAt    table.Time `cbor:"pruned_at,omitempty"`    // when unused data was last removed
+	VerifiedAt  table.Time `cbor:"verified_at,omitempty"`  // when all of it was last verified without damage
+}
+
+// RepositorySchema describes the table and its indexes.
+var RepositorySchema = table.Define(table.Schema[Repository]{
+	Name:  "repositories",
+	Meta:  func(r *Repository) *table.Meta { return &r.Meta },
+	Label: func(r *Repository) *string { return &r.Name },
+	Indexes: []table.Index[Repository]{
+		table.ByLabel(func(r *Repository) *string { return &r.Name }),
+		table.ByEach("storage", func(r *Repository, emit func(string)) {
+			for _, s := range r.Storages {
+				emit(s)
+			}
+		}),
+		// repositories whose quota the storages have to know
+		table.ByEach("limited", func(r *Repository, emit func(string)) {
+			if r.Quota > 0 {
+				for _, s := range r.Storages {
+					emit(s)
+				}
+			}
+		}),
+	},
+})
+
+// NewTable returns an empty table for these rows.
+func (*Repository) NewTable() table.Any { return table.New(RepositorySchema) }

@@ -1,0 +1,105 @@
+package accesscmd
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+)
+
+// ControlLife is how long a [access.Control] counts against new requests. It must end, because somebody
+// else creates each account.
+const ControlLife = 24 * time.Hour
+
+// Controllers returns the names of the users who could use an account between two moments, each
+// with the reason. The account's own user has an empty reason. Later controls count too, because
+// they replace earlier ones.
+func Controllers(t *fsm.Tables, u *access.User, from, to fsm.Time) map[string]string {
+	all := make(map[string]string)
+	add := func(controls []access.Control, did string) {
+		for _, c := range controls {
+			if c.At.Add(ControlLife) > from {
+				all[c.User] = fmt.Sprintf("%s %s %s, which counts for requests until %s",
+					c.User, did, u.Name, c.At.Add(ControlLife))
+			}
+		}
+	}
+
+	for _, id := range u.Groups {
+		if g, ok := t.Groups.Get(id); ok {
+			add(g.Controls, "gave more rights to a group of")
+		}
+	}
+	add(u.Controls, "created, enabled, or set the password or groups of")
+
+	maps.Copy(all, tokenHolders(t, u, from, to))
+	all[u.Name] = ""
+
+	return all
+}
+
+// tokenHolders returns the names of the other users who could use a token of an account between two
+// moments, each with the reason.
+func tokenHolders(t *fsm.Tables, u *access.User, from, to fsm.Time) map[string]string {
+	all := make(map[string]string)
+	for token := range t.Tokens.By("user", u.ID) {
+		expired := token.ExpiresAt != 0 && token.ExpiresAt < from
+		revoked := token.Revoked && token.UpdatedAt < from
+		if expired || revoked || token.CreatedAt > to {
+			continue
+		}
+
+		for _, name := range token.Holders {
+			all[name] = fmt.Sprintf("%s may have API token %s of %s, which counts for requests until it is revoked",
+				name, token.ID, u.Name)
+		}
+	}
+
+	return all
+}
+
+// Actors returns the sorted names of the users who may be behind a change of an account, apart from
+// that account's user. It returns none while control is not recorded.
+func Actors(tx *fsm.Tx, account string) []string {
+	by := tx.AuthorUser()
+	if by == nil || tx.Version() < access.EffectsSince || !tx.ApprovalRule().Required {
+		return nil
+	}
+
+	all := Controllers(tx.Tables, by, tx.At, tx.At)
+	if by.Name == account { // new users choose a password and create tokens, which must not prolong the wait
+		all = tokenHolders(tx.Tables, by, tx.At, tx.At)
+	}
+	delete(all, account)
+
+	return slices.Sorted(maps.Keys(all))
+}
+
+// addControls returns the controls of an account after the author has changed it; account is "" for
+// a group. It drops those that no pending request is old enough for.
+func addControls(tx *fsm.Tx, old []access.Control, account string) []access.Control {
+	actors := Actors(tx, account)
+	if len(actors) == 0 {
+		return old
+	}
+
+	all := slices.DeleteFunc(slices.Clone(old), func(c access.Control) bool {
+		return c.At.Add(ControlLife+access.ApprovalLife) <= tx.At || slices.Contains(actors, c.User)
+	})
+	for _, name := range actors {
+		all = append(all, access.Control{User: name, At: tx.At})
+	}
+
+	return all
+}
+
+// markRaised records that the author gives a group more rights or a higher rank.
+func markRaised(tx *fsm.Tx, old, g *access.Group) {
+	gained := slices.ContainsFunc(g.Rights, func(r access.Right) bool { return !slices.Contains(old.Rights, r) })
+	if gained || g.Rank > old.Rank {
+		g.Controls = addControls(tx, old.Controls, "")
+	}
+}

@@ -1,0 +1,302 @@
+package catalogcmd
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
+	"bcm/fsm/check"
+	"bcm/fsm/errcode"
+	"bcm/fsm/run"
+)
+
+var backupCommands = []fsm.CommandKind{
+	fsm.DefineCommand[CreateBackup]("backup.create", 1, access.BackupsRun, "plan"),
+	fsm.DefineCommand[AssignBackup]("backup.assign", 1, "", "plan"),
+	fsm.DefineCommand[StartBackup]("backup.start", 1, "", "node"),
+	fsm.DefineCommand[FinishBackup]("backup.finish", 1, "", "node"),
+	fsm.DefineCommand[InterruptBackup]("backup.interrupt", 1, "", "node plan"),
+	fsm.DefineCommand[ReportCleanup]("backup.cleanup", 6, "", "node"),
+	fsm.DefineCommand[StopBackup]("backup.stop", 1, "", "plan"),
+	fsm.DefineCommand[CancelBackup]("backup.cancel", 1, access.BackupsRun, ""),
+	fsm.DefineCommand[AcceptBackup]("backup.accept", 2, access.DataWrite, ""),
+	fsm.DefineCommand[ProtectBackup]("backup.protect", 1, access.DataWrite, ""),
+	fsm.DefineCommand[DeleteBackup]("backup.delete", 1, access.BackupsDelete, "plan"),
+}
+
+// maxSlotAhead is how far a slot may lie ahead of the time of its entry. A clock that was
+// set forward must not use up the slots of the next days.
+const maxSlotAhead = 5 * time.Minute
+
+// CreateBackup queues a backup of a task, or of a source without a task. With a slot it is
+// the backup for that scheduled time, of which there is one at most.
+type CreateBackup struct {
+	ID       string              `cbor:"id"`
+	Task     string              `cbor:"task,omitempty"`               // id or name
+	Client   string              `cbor:"client,omitempty"`             // without a task
+	Source   *fsm.Source         `cbor:"source,omitempty"`             // without a task
+	Commands *fsm.CommandOptions `cbor:"commands,omitempty" since:"2"` // without a task
+	Level    fsm.Level           `cbor:"level,omitempty"`
+	Slot     fsm.Time            `cbor:"slot,omitempty"`
+}
+
+func (c *CreateBackup) AuditObject() (noun, ref string) {
+	if c.Task == "" {
+		return catalog.ClientSchema.Name, c.Client
+	}
+	return catalog.TaskSchema.Name, c.Task
+}
+
+func (c *CreateBackup) Apply(tx *fsm.Tx) (string, error) {
+	if err := fsm.CheckNewID(tx.Backups, "backup", c.ID); err != nil {
+		return "", err
+	}
+	b := &catalog.Backup{Meta: fsm.Meta{ID: c.ID}, Run: fsm.Run{Status: fsm.Queued}, Level: c.Level, Slot: c.Slot}
+	if c.Task != "" {
+		if err := c.fromTask(tx, b); err != nil {
+			return "", err
+		}
+	} else if err := c.fromSource(tx, b); err != nil {
+		return "", err
+	}
+	client, ok := tx.Clients.Get(b.Client)
+	if !ok {
+		return "", errcode.Missing("client", b.Client)
+	}
+	b.Client, b.Repository = client.ID, client.Repository // shares the memory of these strings
+	if err := b.Level.Check(); err != nil {
+		return "", err
+	}
+	if err := tx.CheckAccess(tx.GuardsOf(b)...); err != nil {
+		return "", err
+	}
+	tx.Object = audit.Object{Noun: "backups", ID: b.ID, Name: client.Name}
+	fsm.Put(tx, tx.Backups, b)
+	dropOldRuns(tx)
+	return b.ID, nil
+}
+
+func (c *CreateBackup) fromTask(tx *fsm.Tx, b *catalog.Backup) error {
+	t, ok := tx.Tasks.Find(c.Task)
+	if !ok {
+		return errcode.Missing("task", c.Task)
+	}
+	if c.Source != nil || c.Client != "" || c.Commands != nil {
+		return errcode.InvalidField("task", "a backup of a task takes the task's client, source, user and secrets")
+	}
+	if open := openBackup(tx.Tables, t.ID); open != nil && c.Slot == 0 {
+		return fsm.Errorf(fsm.Conflict, "task %s is %s already, as backup %s", t.Name, open.Status, open.ID)
+	}
+	if c.Slot != 0 {
+		if c.Slot <= t.LastSlot {
+			return fsm.Errorf(fsm.Conflict, "slot %s of task %s has passed", c.Slot, t.Name)
+		}
+		if c.Slot > tx.At.Add(maxSlotAhead) {
+			return fsm.Errorf(fsm.Conflict, "slot %s of task %s lies in the future; the clock of a manager was set forward", c.Slot, t.Name)
+		}
+		if s, ok := tx.Schedules.Get(t.Schedule); ok && s.Window > 0 {
+			b.Until = c.Slot.Add(s.Window)
+		}
+		n := *t
+		n.LastSlot = c.Slot
+		fsm.Put(tx, tx.Tasks, &n)
+	}
+	b.Task, b.Client, b.Priority = t.ID, t.Client, t.Priority
+	if b.Level == "" {
+		b.Level = t.Level
+	}
+	return nil
+}
+
+func (c *CreateBackup) fromSource(tx *fsm.Tx, b *catalog.Backup) error {
+	client, ok := tx.Clients.Find(c.Client)
+	if !ok {
+		return errcode.InvalidField("client", "no client %q", c.Client)
+	}
+	if c.Source == nil {
+		return errcode.InvalidField("source", "a backup needs a task, or a client and a source")
+	}
+	if err := c.Source.CheckFor(tx.Version()); err != nil {
+		return err
+	}
+	if c.Commands != nil {
+		if err := c.Commands.Check(); err != nil {
+			return err
+		}
+	}
+	b.Client, b.Source, b.Commands = client.ID, c.Source, c.Commands
+	if b.Level == "" {
+		b.Level = fsm.Incremental
+	}
+	return nil
+}
+
+// openBackup returns a backup of the task that has not ended, or nil.
+func openBackup(t *fsm.Tables, task string) *catalog.Backup {
+	for b := range t.Backups.By("open", task) {
+		return b
+	}
+	return nil
+}
+
+// changeBackup applies do to a copy of a backup and stores the copy.
+func changeBackup(tx *fsm.Tx, id string, do func(b *catalog.Backup) error) (string, error) {
+	old, ok := tx.Backups.Get(id)
+	if !ok {
+		return "", errcode.Missing("backup", id)
+	}
+	b := *old
+	name := ""
+	if c, ok := tx.Clients.Get(b.Client); ok {
+		name = c.Name
+	}
+	tx.SetObject("backups", id, name)
+	if err := tx.CheckAccess(tx.GuardsOf(old)...); err != nil {
+		return "", err
+	}
+	if err := do(&b); err != nil {
+		return "", err
+	}
+	fsm.Put(tx, tx.Backups, &b)
+	return id, nil
+}
+
+// AssignRun assigns a run to a node. from and attempt are what the plan saw.
+func AssignRun(tx *fsm.Tx, r *fsm.Run, from fsm.Status, attempt int32, node string) error {
+	if err := r.Assign(from, attempt, node, fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index}); err != nil {
+		return err
+	}
+	n, ok := tx.Nodes.Get(node)
+	if !ok {
+		return errcode.Missing("node", node)
+	}
+	r.Node = n.ID // shares the memory
+	return nil
+}
+
+// AssignBackup assigns a queued or interrupted backup to a node. It fails when the backup
+// has changed since the plan saw it.
+type AssignBackup struct {
+	ID       string     `cbor:"id"`
+	From     fsm.Status `cbor:"from"`
+	Attempt  int32      `cbor:"attempt"` // that the plan saw; the next one begins
+	Node     string     `cbor:"node"`
+	Storages []string   `cbor:"storages"`
+}
+
+func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
+		if err := checkBackupNode(tx.Tables, b.Client, c.Node); err != nil {
+			return err
+		}
+		if err := AssignRun(tx, &b.Run, c.From, c.Attempt, c.Node); err != nil {
+			return err
+		}
+		for _, id := range c.Storages {
+			if _, ok := tx.Nodes.Get(id); !ok {
+				return errcode.Missing("node", id)
+			}
+		}
+		if r, ok := tx.Repositories.Get(b.Repository); ok && len(r.Storages) > 0 && !slices.Equal(c.Storages, r.Storages[:1]) {
+			return fsm.Errorf(fsm.Conflict, "repository %s is written to %s, not to %v", r.Name, r.Storages[0], c.Storages)
+		}
+		b.Storages = c.Storages
+		if a, ok := tx.Assignments.Get(b.Client); ok && slices.Equal(a.Storages, c.Storages) {
+			b.Storages = a.Storages // shares the memory
+		}
+		markFilled(tx, b.Repository)
+		tx.Detail = fmt.Sprintf("attempt %d on node %s", b.Attempt, tx.NodeName(c.Node))
+		return nil
+	})
+}
+
+// markFilled records that a repository has data, or may have some soon.
+func markFilled(tx *fsm.Tx, id string) {
+	if r, ok := tx.Repositories.Get(id); ok && !r.Filled {
+		ChangeRepository(tx, id, func(r *catalog.Repository) { r.Filled = true })
+	}
+}
+
+// StartBackup reports that a node has begun an attempt.
+type StartBackup struct {
+	ID      string `cbor:"id"`
+	Attempt int32  `cbor:"attempt"`
+}
+
+func (c *StartBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *catalog.Backup) error { return b.Start(tx.AuthorNode(), c.Attempt, tx.At) })
+}
+
+// FinishBackup reports how an attempt ended.
+type FinishBackup struct {
+	ID      string      `cbor:"id"`
+	Attempt int32       `cbor:"attempt"`
+	Outcome fsm.Outcome `cbor:"outcome"`
+}
+
+func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
+		warnOfOldAgent(tx, b, &c.Outcome)
+		if b.Anomaly != "" && b.Attempt == c.Attempt && c.Outcome.Status == fsm.Succeeded {
+			return b.CheckAttempt(tx.AuthorNode(), c.Attempt) // a repeated report
+		}
+		if err := checkSnapshot(tx, b, c.Outcome.Snapshot); err != nil {
+			return err
+		}
+		if again, err := FinishRun(tx, &b.Run, c.Attempt, &c.Outcome); again || err != nil {
+			return err
+		}
+		b.Snapshot, b.Stats, b.Missing = c.Outcome.Snapshot, c.Outcome.Stats, c.Outcome.Missing
+		if b.IsGood() && tx.Version() >= 2 {
+			if b.Anomaly = anomaly(tx, b); b.Anomaly != "" {
+				b.Status, b.Error = fsm.Warning, check.Truncate(b.Anomaly, run.MaxMessage)
+				c.Outcome.Warnings = append([]string{b.Anomaly}, c.Outcome.Warnings...)
+			}
+		}
+		if b.Snapshot != "" {
+			MarkChanged(tx, b.Repository, false)
+		}
+		tx.Detail = string(b.Status)
+		if t, ok := tx.Tasks.Get(b.Task); ok {
+			b.Retry(t.Retry, b.Until, tx.At)
+		}
+		StoreWarnings(tx, b.ID, c.Outcome.Warnings)
+		StoreWarningList(tx, b.ID, c.Outcome.AllWarnings)
+		keepOutput(tx, b.ID, c.Outcome.Log)
+		return nil
+	})
+}
+
+// StopBackup fails a backup that has run out of time. A waiting backup fails at once, an
+// active one when its node has stopped it.
+type StopBackup struct {
+	ID      string `cbor:"id"`
+	Attempt int32  `cbor:"attempt"` // that the plan saw
+	Reason  string `cbor:"reason"`
+}
+
+func (c *StopBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
+		tx.Detail = c.Reason
+		return b.Stop(c.Attempt, c.Reason, tx.At)
+	})
+}
+
+// CancelBackup cancels a backup that has not ended.
+type CancelBackup struct {
+	ID      string `cbor:"id"`
+	IfIndex uint64 `cbor:"if_index,omitempty"`
+}
+
+func (c *CancelBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
+		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {
+			return err
+		}
+		return b.CancelAt(tx.At)
+	})
+}

@@ -1,0 +1,205 @@
+package catalogcmd
+
+import (
+	"fmt"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
+	"bcm/fsm/check"
+	"bcm/fsm/errcode"
+	"bcm/fsm/grid"
+	"bcm/fsm/options"
+)
+
+var clientCommands = []fsm.CommandKind{
+	fsm.DefineCommand[CreateClient]("client.create", 1, access.DataWrite, "system"),
+	fsm.DefineCommand[UpdateClient]("client.update", 1, access.DataWrite, ""),
+	fsm.DefineCommand[RemoveClient]("client.remove", 1, access.DataWrite, ""),
+}
+
+// CreateClient creates a client with a repository of its own, or in one that it shares with
+// others. Clients of one repository are deduplicated against each other, and a user who can
+// read one of them can read all.
+type CreateClient catalog.NewClient
+
+func (c *CreateClient) NewName() string { return c.Name }
+
+func (c *CreateClient) Apply(tx *fsm.Tx) (string, error) {
+	if err := fsm.CheckNewID(tx.Clients, "client", c.ID); err != nil {
+		return "", err
+	}
+	row := &catalog.Client{Meta: fsm.Meta{ID: c.ID}, Name: c.Name, Address: c.Address, Labels: c.Labels,
+		Copies: c.Copies, Placement: c.Placement, Parallel: c.Parallel}
+	if err := checkClient(tx, row); err != nil {
+		return "", err
+	}
+	tx.SetObject("clients", c.ID, c.Name)
+	if c.Share != "" {
+		r, ok := tx.Repositories.Find(c.Share)
+		if !ok {
+			return "", errcode.InvalidField("repository", "no repository %q", c.Share)
+		}
+		if err := tx.CheckAccess(tx.GuardsWithin(r.ID)...); err != nil {
+			return "", err
+		}
+		if other := tx.EnrolledClient(r.ID); other != nil {
+			return "", fsm.Errorf(fsm.Conflict, "repository %s belongs to client %s alone, because that client's own agent can read all of it; leave out the repository, and the new client gets one of its own", r.Name, other.Name)
+		}
+		row.Repository = r.ID
+	} else {
+		if err := create(&c.Repository, tx, c.Name); err != nil {
+			return "", err
+		}
+		row.Repository = c.Repository.ID
+	}
+	fsm.Put(tx, tx.Clients, row)
+	return c.ID, nil
+}
+
+func checkClient(tx *fsm.Tx, c *catalog.Client) error {
+	if err := check.Name(c.Name); err != nil {
+		return err
+	}
+	if err := check.Labels(c.Labels); err != nil {
+		return err
+	}
+	if err := check.Text("address", c.Address, 255); err != nil {
+		return err
+	}
+	if err := checkCopies(c.Copies); err != nil {
+		return err
+	}
+	if err := c.Placement.Check(); err != nil {
+		return err
+	}
+	if err := catalog.CheckParallel(c.Parallel); err != nil {
+		return err
+	}
+	return fsm.CheckNameFree(tx.Clients, "client", c.ID, c.Name)
+}
+
+// UpdateClient changes a client.
+type UpdateClient struct {
+	ID        string                     `cbor:"id"`
+	IfIndex   uint64                     `cbor:"if_index,omitempty"`
+	Name      fsm.Opt[string]            `cbor:"name,omitempty"`
+	Address   fsm.Opt[string]            `cbor:"address,omitempty"`
+	Labels    fsm.Opt[map[string]string] `cbor:"labels,omitempty"`
+	Copies    fsm.Opt[int]               `cbor:"copies,omitempty"`
+	Placement fsm.PlacementChange        `cbor:"placement,omitzero"`
+	Parallel  fsm.Opt[int]               `cbor:"parallel,omitempty"`
+
+	Detach bool `cbor:"detach,omitempty" since:"5"` // from its own agent, which must have been removed: backup managers read its data again
+}
+
+func (c *UpdateClient) NewName() string { return fsm.ValueOf(c.Name) }
+
+func (c *UpdateClient) Apply(tx *fsm.Tx) (string, error) {
+	old, err := fsm.FindEditable(tx, tx.Clients, "client", c.ID, c.IfIndex)
+	if err != nil {
+		return "", err
+	}
+	n := *old
+	fsm.SetIfGiven(&n.Name, c.Name)
+	fsm.SetIfGiven(&n.Address, c.Address)
+	fsm.SetIfGiven(&n.Labels, c.Labels)
+	fsm.SetIfGiven(&n.Copies, c.Copies)
+	n.Placement = c.Placement.Of(n.Placement)
+	fsm.SetIfGiven(&n.Parallel, c.Parallel)
+	if c.Detach {
+		if err := checkNoAgent(tx.Tables, old); err != nil {
+			return "", err
+		}
+		n.Node = ""
+	}
+	if err := checkClient(tx, &n); err != nil {
+		return "", err
+	}
+	fsm.Put(tx, tx.Clients, &n)
+	return n.ID, nil
+}
+
+// RemoveClient removes a client that has no tasks and no backups.
+type RemoveClient struct {
+	ID      string `cbor:"id"`
+	IfIndex uint64 `cbor:"if_index,omitempty"`
+}
+
+func (c *RemoveClient) Apply(tx *fsm.Tx) (string, error) {
+	row, err := fsm.FindEditable(tx, tx.Clients, "client", c.ID, c.IfIndex)
+	if err != nil {
+		return "", err
+	}
+	if n := tx.Tasks.Count("client", c.ID); n > 0 {
+		return "", fsm.Errorf(fsm.Conflict, "client %s has tasks (%d); remove them first", row.Name, n)
+	}
+	if err := checkNoAgent(tx.Tables, row); err != nil {
+		return "", err
+	}
+	for b := range tx.Backups.By("client", c.ID) {
+		if b.Status != fsm.Deleted {
+			return "", fsm.Errorf(fsm.Conflict, "client %s has backups; delete them first", row.Name)
+		}
+	}
+	fsm.Drop(tx, tx.Clients, row.ID)
+	tx.KeepName(audit.Object{Noun: catalog.ClientSchema.Name, ID: row.ID, Name: row.Name})
+	tx.DropACL(audit.Object{Noun: catalog.ClientSchema.Name, ID: row.ID})
+	fsm.Drop(tx, tx.Assignments, row.ID)
+	if r, ok := tx.Repositories.Get(row.Repository); ok && !r.Filled && tx.Clients.Count("repository", r.ID) == 0 {
+		fsm.Drop(tx, tx.Repositories, r.ID) // it never had data
+		tx.DropACL(audit.Object{Noun: catalog.RepositorySchema.Name, ID: r.ID})
+	}
+	return row.ID, nil
+}
+
+func (c *RemoveClient) DestructiveReason(tx *fsm.Tx) string {
+	row, ok := tx.Clients.Get(c.ID)
+	if !ok {
+		return ""
+	}
+	if r, ok := tx.Repositories.Get(row.Repository); ok && r.Filled {
+		return fmt.Sprintf("it removes client %s, of which repository %s has data", row.Name, r.Name)
+	}
+	return ""
+}
+
+func checkCopies(copies int) error {
+	if copies < 0 || copies > options.MaxCopies {
+		return errcode.InvalidField("copies", "must lie between 1 and %d", options.MaxCopies)
+	}
+	return nil
+}
+
+// checkNoAgent returns an error while a client has an agent.
+func checkNoAgent(t *fsm.Tables, c *catalog.Client) error {
+	if n, ok := t.Nodes.Get(c.Node); ok {
+		return fsm.Errorf(fsm.Conflict, "client %s has its own agent; remove it first: bcm node remove %s", c.Name, n.Name)
+	}
+	return nil
+}
+
+// checkBackupNode returns an error when a node may not back up a client.
+func checkBackupNode(t *fsm.Tables, client, node string) error {
+	c, ok := t.Clients.Get(client)
+	if n, there := t.Nodes.Get(node); ok && there && c.Node != node && (c.Node != "" || n.Has(grid.RoleClient)) {
+		return fsm.Errorf(fsm.Conflict, "node %s may not read the data of client %s", n.Name, c.Name)
+	}
+	return nil
+}
+
+// checkSnapshot returns an error when the agent of a client reports the snapshot of another
+// backup as its own. The retention would delete it with the new backup.
+func checkSnapshot(tx *fsm.Tx, b *catalog.Backup, snapshot string) error {
+	n, ok := tx.Nodes.Get(tx.AuthorNode())
+	if !ok || !n.Has(grid.RoleClient) || snapshot == "" {
+		return nil
+	}
+	for other := range tx.Backups.By("client", b.Client) {
+		if other.ID != b.ID && other.Snapshot == snapshot {
+			return fsm.Errorf(fsm.Denied, "snapshot %s belongs to backup %s", snapshot, other.ID)
+		}
+	}
+	return nil
+}

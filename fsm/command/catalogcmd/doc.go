@@ -1,0 +1,3 @@
+// Package catalogcmd has the commands that change clients, tasks, schedules, repositories and
+// backups.
+package catalogcmd

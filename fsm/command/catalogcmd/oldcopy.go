@@ -1,0 +1,96 @@
+package catalogcmd
+
+import (
+	"fmt"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
+	"bcm/fsm/usage"
+)
+
+// recordMove records which storages a repository with data leaves and enters.
+func recordMove(tx *fsm.Tx, r *catalog.Repository, to []string) {
+	if len(to) == 0 || len(r.Storages) == 0 || to[0] != r.Storages[0] {
+		RecordLoss(tx, r) // only a lost primary is replaced without a promotion
+	}
+
+	now := fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index}
+	for _, id := range slices.Concat(r.Storages, to) {
+		switch {
+		case !slices.Contains(to, id):
+			ChangeUsage(tx, r.ID, id, func(u *usage.Copy) { u.Leave(now, tx.ApprovalRule().Required) })
+		case !slices.Contains(r.Storages, id):
+			ChangeUsage(tx, r.ID, id, func(u *usage.Copy) { u.Enter(now) })
+		}
+	}
+}
+
+// RecordLoss keeps all copies of a repository, because they may have what its primary has lost.
+func RecordLoss(tx *fsm.Tx, r *catalog.Repository) {
+	for _, u := range slices.Collect(tx.Usages.By("repository", r.ID)) {
+		ChangeUsage(tx, r.ID, u.Storage, func(u *usage.Copy) { u.Withhold(usage.AfterLoss) })
+	}
+}
+
+// ReleaseCopies releases old copies on a storage that the cluster does not release by itself.
+type ReleaseCopies struct {
+	Storage      string   `cbor:"storage"`
+	Repositories []string `cbor:"repositories"`
+}
+
+func (c *ReleaseCopies) AuditObject() (noun, ref string) { return grid.NodeSchema.Name, c.Storage }
+
+func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
+	storage := tx.NodeName(c.Storage)
+	tx.SetObject(grid.NodeSchema.Name, c.Storage, storage)
+	tx.Detail = c.DestructiveReason(tx)
+
+	now := fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index}
+	for _, id := range c.Repositories {
+		r, err := fsm.FindEditable(tx, tx.Repositories, "repository", id, 0)
+		if err != nil {
+			return "", err
+		}
+
+		if u := tx.UsageOf(id, c.Storage); !u.Old {
+			return "", fsm.Errorf(fsm.Conflict, "%s has no old copy of repository %s, so there is nothing to delete", storage, r.Name)
+		} else if !u.Released(now.Epoch) {
+			ChangeUsage(tx, id, c.Storage, func(u *usage.Copy) { u.Release, u.Keep = now, "" })
+		}
+	}
+
+	return c.Storage, nil
+}
+
+func (c *ReleaseCopies) DestructiveReason(tx *fsm.Tx) string {
+	return fmt.Sprintf("it deletes old copies of repositories (%d) on %s", len(c.Repositories), tx.NodeName(c.Storage))
+}
+
+// PurgeCopy announces that the storage that sends it deletes an old copy now. It fails when the
+// storage's order is outdated, and the storage then keeps the copy.
+type PurgeCopy struct {
+	Repository string    `cbor:"repository"`
+	Release    fsm.Fence `cbor:"release"`
+}
+
+func (c *PurgeCopy) AuditObject() (noun, ref string) {
+	return catalog.RepositorySchema.Name, c.Repository
+}
+
+func (c *PurgeCopy) Apply(tx *fsm.Tx) (string, error) {
+	u := tx.UsageOf(c.Repository, tx.AuthorNode())
+	if !u.Released(tx.Epoch()) || u.Release != c.Release {
+		return "", fsm.Errorf(fsm.Conflict, "the copy on %s is not released", tx.NodeName(u.Storage))
+	}
+	if why := tx.WhyNeeded(c.Repository); why != "" {
+		return "", fsm.Errorf(fsm.Conflict, "the old copy is still needed: %s", why)
+	}
+
+	r, _ := tx.Repositories.Get(c.Repository)
+	tx.SetObject(catalog.RepositorySchema.Name, r.ID, r.Name)
+	tx.Detail = "deletes the old copy on " + tx.NodeName(u.Storage)
+
+	return r.ID, nil
+}

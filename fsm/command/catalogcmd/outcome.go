@@ -1,0 +1,84 @@
+package catalogcmd
+
+import (
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/check"
+	"bcm/fsm/warninglist"
+)
+
+// StoreWarnings stores the first warnings of a run that has ended, and drops those of an earlier
+// attempt.
+func StoreWarnings(tx *fsm.Tx, run string, texts []string) {
+	texts = bounded(texts)
+	if _, ok := tx.Warnings.Get(run); ok || len(texts) > 0 {
+		keepWarnings(tx, &catalog.Warnings{Meta: fsm.Meta{ID: run}, Texts: texts})
+	}
+}
+
+// keepOutput stores the other output of a run that has ended.
+func keepOutput(tx *fsm.Tx, run string, log []string) {
+	if len(log) == 0 {
+		return
+	}
+	w := catalog.Warnings{Meta: fsm.Meta{ID: run}}
+	if old, ok := tx.Warnings.Get(run); ok {
+		w = *old
+	}
+	w.Log = bounded(log)
+	keepWarnings(tx, &w)
+}
+
+// bounded cuts texts down to what is stored of them.
+func bounded(texts []string) (kept []string) {
+	size := 0
+	for _, text := range texts[:min(len(texts), catalog.MaxWarnings)] {
+		text = check.Truncate(text, catalog.MaxWarning)
+		if size += len(text); size > catalog.MaxAllWarnings {
+			break
+		}
+		kept = append(kept, text)
+	}
+	return kept
+}
+
+func keepWarnings(tx *fsm.Tx, w *catalog.Warnings) {
+	fsm.Put(tx, tx.Warnings, w)
+	if tx.Warnings.Len() <= catalog.KeepWarnings {
+		return
+	}
+	for oldest := range tx.Warnings.Since(0) {
+		fsm.Drop(tx, tx.Warnings, oldest.ID)
+		return
+	}
+}
+
+// StoreWarningList stores all warnings of a run that has ended, in place of those of an earlier
+// attempt.
+func StoreWarningList(tx *fsm.Tx, run string, all *warninglist.List) {
+	if all == nil {
+		fsm.Drop(tx, tx.WarningLists, run)
+		return
+	}
+	w := &catalog.WarningList{Meta: fsm.Meta{ID: run}, List: *all}
+	if len(w.Packed) > warninglist.MaxPacked {
+		w.Count, w.More, w.Packed = 0, w.Count+w.More, nil
+	}
+	w.Paths = bounded(w.Paths[:min(len(w.Paths), catalog.MaxMissing)])
+	fsm.Put(tx, tx.WarningLists, w)
+	size := 0
+	for kept := range tx.WarningLists.All() {
+		size += kept.Size()
+	}
+	var old []string
+	for oldest := range tx.WarningLists.Since(0) {
+		if size <= catalog.MaxAllPacked {
+			break
+		}
+		size -= oldest.Size()
+		old = append(old, oldest.ID)
+	}
+	for _, id := range old {
+		fsm.Drop(tx, tx.WarningLists, id)
+	}
+}

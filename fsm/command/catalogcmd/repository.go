@@ -1,0 +1,70 @@
+package catalogcmd
+
+import (
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/check"
+	"bcm/fsm/errcode"
+)
+
+var repositoryCommands = []fsm.CommandKind{
+	fsm.DefineCommand[UpdateRepository]("repository.update", 1, access.DataWrite, ""),
+}
+
+// create creates a repository with the name of its client.
+func create(n *catalog.NewRepository, tx *fsm.Tx, name string) error {
+	if err := fsm.CheckNewID(tx.Repositories, "repository", n.ID); err != nil {
+		return err
+	}
+	if len(n.Password) == 0 {
+		return errcode.InvalidField("password", "a repository needs one")
+	}
+	if n.Quota < 0 {
+		return errcode.InvalidField("quota", "must not be negative")
+	}
+	if err := fsm.CheckNameFree(tx.Repositories, "repository", n.ID, name); err != nil {
+		name = check.Truncate(name, check.MaxName-len(n.ID)-1) + "-" + n.ID // a former client of that name has left its repository
+	}
+	fsm.Put(tx, tx.Repositories, &catalog.Repository{Meta: fsm.Meta{ID: n.ID}, Name: name, Password: n.Password, Quota: n.Quota})
+	return nil
+}
+
+// UpdateRepository changes a repository.
+type UpdateRepository struct {
+	ID      string          `cbor:"id"`
+	IfIndex uint64          `cbor:"if_index,omitempty"`
+	Quota   fsm.Opt[int64]  `cbor:"quota,omitempty"`
+	Name    fsm.Opt[string] `cbor:"name,omitempty"`
+}
+
+func (c *UpdateRepository) Apply(tx *fsm.Tx) (string, error) {
+	old, err := fsm.FindEditable(tx, tx.Repositories, "repository", c.ID, c.IfIndex)
+	if err != nil {
+		return "", err
+	}
+	n := *old
+	fsm.SetIfGiven(&n.Quota, c.Quota)
+	fsm.SetIfGiven(&n.Name, c.Name)
+	if n.Quota < 0 {
+		return "", errcode.InvalidField("quota", "must not be negative")
+	}
+	if err := check.Name(n.Name); err != nil {
+		return "", err
+	}
+	if err := fsm.CheckNameFree(tx.Repositories, "repository", n.ID, n.Name); err != nil {
+		return "", err
+	}
+	fsm.Put(tx, tx.Repositories, &n)
+	return n.ID, nil
+}
+
+// ChangeRepository applies do to a copy of a repository and stores the copy. A repository
+// that is gone is skipped.
+func ChangeRepository(tx *fsm.Tx, id string, do func(r *catalog.Repository)) {
+	if old, ok := tx.Repositories.Get(id); ok {
+		r := *old
+		do(&r)
+		fsm.Put(tx, tx.Repositories, &r)
+	}
+}

@@ -1,0 +1,128 @@
+package catalogcmd
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/errcode"
+	"bcm/fsm/usage"
+)
+
+var repositoryCopyCommands = []fsm.CommandKind{
+	fsm.DefineCommand[PromoteCopy]("repository.promote", 1, "", "plan"),
+}
+
+// ChangeRepositoryCopy changes the row of a repository on a storage, and creates it when there is
+// none.
+func ChangeRepositoryCopy(tx *fsm.Tx, repository, storage string, do func(c *catalog.RepositoryCopy)) {
+	c := catalog.RepositoryCopy{Meta: fsm.Meta{ID: catalog.RepositoryCopyID(repository, storage)}, Repository: repository, Storage: storage}
+	if old, ok := tx.RepositoryCopies.Get(c.ID); ok {
+		c = *old
+	}
+	do(&c)
+	fsm.Put(tx, tx.RepositoryCopies, &c)
+}
+
+// MarkChanged records that a run has changed the data of a repository on its primary
+// storage.
+func MarkChanged(tx *fsm.Tx, repository string, pruned bool) {
+	r, ok := tx.Repositories.Get(repository)
+	if !ok || len(r.Storages) == 0 {
+		return
+	}
+	ChangeRepositoryCopy(tx, repository, r.Storages[0], func(c *catalog.RepositoryCopy) {
+		c.ChangedAt = tx.At
+		if pruned {
+			c.PrunedAt = tx.At
+		}
+	})
+}
+
+// dropRepositoryCopies drops the rows of a repository on all storages except those in keep.
+func dropRepositoryCopies(tx *fsm.Tx, repository string, keep []string) {
+	for _, c := range slices.Collect(tx.RepositoryCopies.By("repository", repository)) {
+		if !slices.Contains(keep, c.Storage) {
+			fsm.Drop(tx, tx.RepositoryCopies, c.ID)
+		}
+	}
+}
+
+// PromoteCopy makes a storage with a copy the primary of a repository. It replaces a
+// primary that is lost, was removed from the grid, has been offline for longer than a
+// restart takes, or should no longer have the data. It fails when the repository has
+// changed since the plan saw it.
+type PromoteCopy struct {
+	Repository string `cbor:"repository"`
+	From       uint64 `cbor:"from"` // index of the repository that the plan saw
+	Storage    string `cbor:"storage"`
+}
+
+func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
+	old, ok := tx.Repositories.Get(c.Repository)
+	if !ok {
+		return "", errcode.Missing("repository", c.Repository)
+	}
+	if old.Index != c.From {
+		return "", fsm.Errorf(fsm.Conflict, "repository %s has changed", old.Name)
+	}
+	if !slices.Contains(old.Storages, c.Storage) || old.Storages[0] == c.Storage {
+		return "", fsm.Errorf(fsm.Conflict, "storage %s has no copy of repository %s", c.Storage, old.Name)
+	}
+	_, known := tx.Nodes.Get(old.Storages[0])
+	for range tx.Jobs.By("lease", old.ID) {
+		return "", fsm.Errorf(fsm.Conflict, "a job maintains repository %s", old.Name)
+	}
+	if tx.HasWriter(old) {
+		return "", fsm.Errorf(fsm.Conflict, "a run writes into repository %s", old.Name)
+	}
+	if known && !tx.Complete(old, c.Storage) {
+		return "", fsm.Errorf(fsm.Conflict, "storage %s lacks what was last stored in repository %s", c.Storage, old.Name)
+	}
+	if !known && !tx.HasCopy(old, c.Storage) {
+		return "", fsm.Errorf(fsm.Conflict, "storage %s never had a complete copy of repository %s", c.Storage, old.Name)
+	}
+	makePrimary(tx, old, c.Storage)
+	if known && tx.UsageOf(old.ID, old.Storages[0]).Lost == 0 {
+		ChangeUsage(tx, old.ID, old.Storages[0], func(u *usage.Copy) { u.Compared(0) })
+	} else {
+		RecordLoss(tx, old)
+	}
+	return old.ID, nil
+}
+
+// makePrimary moves a storage of a repository to the first place. Storages that have left
+// the grid are dropped, and the copies have to be compared again.
+func makePrimary(tx *fsm.Tx, old *catalog.Repository, first string) {
+	r := *old
+	r.Storages = []string{first}
+	for _, id := range old.Storages {
+		if _, ok := tx.Nodes.Get(id); ok && id != first {
+			r.Storages = append(r.Storages, id)
+		}
+	}
+	fsm.Put(tx, tx.Repositories, &r)
+	tx.Detail = "written to storage " + tx.NodeName(first) + " from now on"
+	for c := range tx.Clients.By("repository", r.ID) {
+		if a, ok := tx.Assignments.Get(c.ID); ok {
+			n := *a
+			n.Storages = r.Storages
+			fsm.Put(tx, tx.Assignments, &n)
+		}
+	}
+	dropRepositoryCopies(tx, r.ID, r.Storages)
+	resetCopies(tx, &r)
+}
+
+// resetCopies makes the first storage of a repository the one with which the copies are
+// compared.
+func resetCopies(tx *fsm.Tx, r *catalog.Repository) {
+	for i, id := range r.Storages {
+		ChangeRepositoryCopy(tx, r.ID, id, func(c *catalog.RepositoryCopy) {
+			c.ChangedAt, c.PrunedAt, c.AsOf, c.TrimmedAt = 0, 0, 0, 0
+			if i == 0 {
+				c.ChangedAt = tx.At
+			}
+		})
+	}
+}

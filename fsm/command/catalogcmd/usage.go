@@ -1,0 +1,60 @@
+package catalogcmd
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
+	"bcm/fsm/usage"
+)
+
+var usageCommands = []fsm.CommandKind{
+	fsm.DefineCommand[ReportUsage]("usage.report", usage.Since, "", "node").Routine(),
+	fsm.DefineCommand[ReleaseCopies]("node.reclaim", usage.Since, access.DataWrite, ""),
+	fsm.DefineCommand[PurgeCopy]("repository.purge", usage.Since, "", "node"),
+}
+
+// ChangeUsage changes the row of a repository on a storage, and creates it when there is none.
+func ChangeUsage(tx *fsm.Tx, repository, storage string, do func(c *usage.Copy)) {
+	if _, known := tx.Nodes.Get(storage); !known || tx.Version() < usage.Since {
+		return
+	}
+
+	u := catalog.Usage{Meta: fsm.Meta{ID: catalog.RepositoryCopyID(repository, storage)}, Copy: *tx.UsageOf(repository, storage)}
+	do(&u.Copy)
+	fsm.Put(tx, tx.Usages, &u)
+}
+
+// ReportUsage reports the repositories whose size has changed on the storage that sends it.
+type ReportUsage struct {
+	Reports []usage.Report `cbor:"reports"`
+}
+
+func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
+	storage := tx.AuthorNode()
+	if n, ok := tx.Nodes.Get(storage); !ok || !slices.Contains(n.Allowed, grid.RoleStorage) {
+		return "", fsm.Errorf(fsm.Denied, "node %s is not a storage", tx.NodeName(storage))
+	}
+
+	for _, report := range c.Reports {
+		r, ok := tx.Repositories.Get(report.Repository)
+		if !ok || !r.Filled {
+			continue // the state may be older than the data
+		}
+
+		old := !slices.Contains(r.Storages, storage)
+		if old && report.Empty() {
+			fsm.Drop(tx, tx.Usages, catalog.RepositoryCopyID(r.ID, storage))
+			continue
+		}
+
+		ChangeUsage(tx, r.ID, storage, func(u *usage.Copy) { u.Record(report, old, tx.Index, tx.At) })
+		if tx.UsageOf(r.ID, storage).Emptied(tx.Epoch()) {
+			ChangeRepositoryCopy(tx, r.ID, storage, func(c *catalog.RepositoryCopy) { c.AsOf = 0 })
+		}
+	}
+
+	return storage, nil
+}

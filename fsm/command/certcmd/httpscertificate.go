@@ -1,0 +1,124 @@
+package certcmd
+
+import (
+	"fmt"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
+	"bcm/fsm/check"
+	"bcm/fsm/errcode"
+	"bcm/fsm/grid"
+	"bcm/fsm/remote"
+	"bcm/fsm/run"
+	"bcm/fsm/sesamstate"
+)
+
+// InstallKeyPair gives a server or a manager an HTTPS certificate with its key, and creates an
+// order for the node that can install them: the agent on the server's host, or the manager
+// itself. The state keeps the sealed key until the order has ended.
+type InstallKeyPair struct {
+	Job         string           `cbor:"job"`
+	Certificate grid.Certificate `cbor:"certificate"`      // Node is the server or the manager
+	Renews      string           `cbor:"renews,omitempty"` // id of the certificate that it renews automatically, as part of a wave
+}
+
+func (c *InstallKeyPair) AuditObject() (noun, ref string) {
+	return grid.NodeSchema.Name, c.Certificate.Node
+}
+
+func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
+	cert := c.Certificate
+	h, err := tx.CertificateTarget(cert.Node)
+	if err != nil {
+		return "", err
+	}
+	if err := fsm.CheckNewID(tx.Certificates, "certificate", cert.ID); err != nil {
+		return "", err
+	}
+	if err := fsm.CheckNewID(tx.Jobs, "job", c.Job); err != nil {
+		return "", err
+	}
+	is, wave := h.Pair().Certificate, h.InstallerRole()
+	switch why := h.Uncertifiable(); {
+	case why != "":
+		return "", fsm.Errorf(fsm.Conflict, "%s cannot get a certificate: %s", h.Called(), why)
+	case tx.Jobs.Count("certify", cert.Node) > 0:
+		return "", fsm.Errorf(fsm.Conflict, "%s is getting another certificate at the moment", h.Called())
+	case c.Renews != "" && c.Renews != is:
+		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q", h.Called(), is, c.Renews)
+	case c.Renews != "" && tx.Certifying(wave) >= tx.RenewRoom(wave):
+		return "", fsm.Errorf(fsm.Conflict, "%d other certificates are being renewed at the moment, which is the limit", tx.Certifying(wave))
+	}
+	if err := checkPair(&cert); err != nil {
+		return "", err
+	}
+	if cert.NotAfter <= tx.At {
+		return "", errcode.InvalidField("certificate", "it expired at %s", cert.NotAfter)
+	}
+	DropPairs(tx, cert.Node, is) // those that could not be installed
+	cert.Kind, cert.InstalledAt, cert.Error = grid.HTTPSCertificate, 0, ""
+	fsm.Put(tx, tx.Certificates, &cert)
+	fsm.Put(tx, tx.Jobs, &catalog.Job{Meta: fsm.Meta{ID: c.Job}, Run: fsm.Run{Status: fsm.Queued}, Kind: catalog.CertifyJob, By: tx.By, Server: cert.Node, CertifyPayload: catalog.CertifyPayload{Certificate: cert.ID}})
+	tx.Object = audit.Object{Noun: grid.NodeSchema.Name, ID: h.Node.ID, Name: h.Node.Name}
+	tx.Detail = fmt.Sprintf("certificate %s, until %s", cert.ID, cert.NotAfter)
+	return cert.ID, nil
+}
+
+// PostponeKeyPair records that no certificate could be created for a server or a manager that
+// was due for renewal. It then waits like one whose installation failed, because one
+// failing server must not block the renewal of all others.
+type PostponeKeyPair struct {
+	Node   string `cbor:"node"`
+	Renews string `cbor:"renews,omitempty"` // id of the certificate that it has
+	Error  string `cbor:"error"`
+}
+
+func (c *PostponeKeyPair) AuditObject() (noun, ref string) { return grid.NodeSchema.Name, c.Node }
+
+func (c *PostponeKeyPair) Apply(tx *fsm.Tx) (string, error) {
+	h, err := tx.CertificateTarget(c.Node)
+	if err != nil {
+		return "", err
+	}
+	pair := h.Pair()
+	if pair.Certificate != c.Renews {
+		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q", h.Called(), pair.Certificate, c.Renews)
+	}
+	pair.Fail(tx.At, check.Truncate(c.Error, run.MaxMessage))
+	SetPair(h, tx, pair)
+	tx.Object = audit.Object{Noun: grid.NodeSchema.Name, ID: h.Node.ID, Name: h.Node.Name}
+	tx.Detail = pair.Error
+	return c.Node, nil
+}
+
+// checkPair returns an error for an HTTPS certificate that could not be installed.
+func checkPair(c *grid.Certificate) error {
+	if len(c.PEM) == 0 || len(c.Sealed) == 0 || !remote.IsFingerprint(c.Fingerprint) {
+		return errcode.InvalidField("certificate", "a certificate with its key and fingerprint is needed")
+	}
+	return nil
+}
+
+// DropPairs drops the HTTPS certificates of a server or a manager except one.
+func DropPairs(tx *fsm.Tx, holder, keep string) {
+	for _, c := range slices.Collect(tx.Certificates.By("node", holder)) {
+		if c.Kind == grid.HTTPSCertificate && c.ID != keep {
+			fsm.Drop(tx, tx.Certificates, c.ID)
+		}
+	}
+}
+
+// SetPair stores the state of its certificate.
+func SetPair(h sesamstate.CertificateTarget, tx *fsm.Tx, p grid.PairState) {
+	if h.Server == nil {
+		n := *h.Node
+		n.Pair = p
+		fsm.Put(tx, tx.Nodes, &n)
+		return
+	}
+	s := *h.Server
+	s.Pair = p
+	fsm.Put(tx, tx.Servers, &s)
+}

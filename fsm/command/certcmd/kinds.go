@@ -1,0 +1,4 @@
+package certcmd
+
+// Kinds describes the commands of this package.
+var Kinds = certificateCommands

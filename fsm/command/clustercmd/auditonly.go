@@ -1,0 +1,141 @@
+package clustercmd
+
+import (
+	"fmt"
+	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/errcode"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamsync"
+)
+
+var eventCommands = []fsm.CommandKind{
+	fsm.DefineCommand[TransferLeadership]("cluster.transfer", 1, access.ClusterWrite, ""),
+	fsm.DefineCommand[RemoveMember]("cluster.remove", 1, access.ClusterWrite, ""),
+	fsm.DefineCommand[RestoreSnapshot]("cluster.restore", 1, "", "system"),
+	fsm.DefineCommand[CallServer]("server.call", 1, access.NodesRead, ""),
+	fsm.DefineCommand[RefuseLogins]("login.refuse", 1, "", "system"),
+}
+
+// Some actions change the managers' raft group, the whole state or a SEP sesam server, but
+// no row. Their commands change nothing and only write an audit row.
+
+// TransferLeadership records that the leadership was transferred.
+type TransferLeadership struct {
+	To string `cbor:"to,omitempty"` // id of the requested manager; "" when the cluster chose
+}
+
+func (c *TransferLeadership) AuditObject() (noun, ref string) { return grid.NodeSchema.Name, c.To }
+
+func (c *TransferLeadership) Apply(tx *fsm.Tx) (string, error) {
+	if c.To == "" {
+		tx.SetClusterObject()
+		tx.Detail = "the cluster chose the manager"
+		return "", nil
+	}
+	aboutMember(tx, c.To)
+	return c.To, nil
+}
+
+// RemoveMember records that a manager was removed from the raft group.
+type RemoveMember struct {
+	ID string `cbor:"id"`
+}
+
+func (c *RemoveMember) AuditObject() (noun, ref string) { return grid.NodeSchema.Name, c.ID }
+
+func (c *RemoveMember) Apply(tx *fsm.Tx) (string, error) {
+	if c.ID == "" {
+		return "", errcode.InvalidField("id", "must not be empty")
+	}
+	aboutMember(tx, c.ID)
+	return c.ID, nil
+}
+
+// RestoreSnapshot records that the whole state was replaced by a saved one. The user who
+// asked for it may not exist in that state. The audit row therefore names them in its
+// detail, not as its author.
+type RestoreSnapshot struct {
+	User string `cbor:"user"` // name
+}
+
+func (c *RestoreSnapshot) Apply(tx *fsm.Tx) (string, error) {
+	tx.SetClusterObject()
+	tx.Detail = "asked for by user " + c.User
+	return tx.Object.ID, nil
+}
+
+// CallServer records that a user sends a SEP sesam server a request that may change
+// something there, under the cluster's account. It is recorded first; when that fails, the
+// request is not sent.
+type CallServer struct {
+	ID     string `cbor:"id"`
+	Method string `cbor:"method"`
+	Path   string `cbor:"path"` // without the query
+}
+
+func (c *CallServer) Apply(tx *fsm.Tx) (string, error) {
+	node, s, err := sesamcmd.FindServer(tx, c.ID)
+	if err != nil {
+		return "", err
+	}
+	tx.Detail = c.Method + " " + c.Path
+	if by := tx.AuthorUser(); by != nil {
+		a, err := sesamsync.AccountOf(tx.Tables, s, tx.Access(by))
+		if err != nil {
+			return "", err
+		}
+		if a.Group != "" {
+			tx.Detail += " as " + a.Account
+		}
+	}
+	return node.ID, nil
+}
+
+func aboutMember(tx *fsm.Tx, id string) {
+	name := ""
+	if n, ok := tx.Nodes.Get(id); ok {
+		name = n.Name
+	}
+	tx.SetObject("nodes", id, name)
+}
+
+// RefuseLogins records the refused logins of one minute in a single entry, so that nobody
+// can fill the log by trying passwords.
+type RefuseLogins struct {
+	Tries []audit.RefusedTries `cbor:"tries"`
+	More  int                  `cbor:"more,omitempty"` // refused logins that are not in Tries
+}
+
+// MaxRefusedTries bounds the rows of one entry.
+const MaxRefusedTries = 100
+
+func (c *RefuseLogins) Apply(tx *fsm.Tx) (string, error) {
+	if len(c.Tries) == 0 || len(c.Tries) > MaxRefusedTries {
+		return "", errcode.InvalidField("tries", "must have 1 to %d rows", MaxRefusedTries)
+	}
+	var says []string
+	one := c.Tries[0].User
+	for _, t := range c.Tries {
+		name := "unknown names"
+		if u, ok := tx.Users.Get(t.User); ok {
+			name = u.Name
+		}
+		if t.User != one {
+			one = ""
+		}
+		says = append(says, fmt.Sprintf("%s from %s: %d wrong, %d put off", name, t.From, t.Wrong, t.Limited))
+	}
+	if c.More > 0 {
+		says = append(says, fmt.Sprintf("%d others", c.More))
+	}
+	if u, ok := tx.Users.Get(one); ok {
+		tx.SetObject(tx.Users.Name(), u.ID, u.Name)
+	}
+	tx.Detail = strings.Join(says, "; ")
+	return "", nil
+}

@@ -1,0 +1,57 @@
+package clustercmd
+
+import (
+	"maps"
+
+	"bcm/fsm"
+	"bcm/fsm/grid"
+)
+
+// RotateGossip begins a change of the key.
+type RotateGossip struct {
+	Key fsm.GossipKey `cbor:"key"`          // the new one
+	Old fsm.GossipKey `cbor:"old,omitzero"` // the current one, which the state does not have before the first change
+}
+
+func (c *RotateGossip) Apply(tx *fsm.Tx) (string, error) {
+	r, err := tx.GossipRing().Rotate(c.Key, c.Old)
+	if err != nil {
+		return "", err
+	}
+	tx.PutRing(r)
+	return fsm.GossipSetting, nil
+}
+
+// TurnGossip takes the next step of a change, after all managers have taken the last one.
+type TurnGossip struct {
+	From uint64 `cbor:"from"` // the version that the managers use
+}
+
+func (c *TurnGossip) Apply(tx *fsm.Tx) (string, error) {
+	r := tx.GossipRing()
+	if !r.Changing() || r.Version != c.From {
+		return "", fsm.Errorf(fsm.Conflict, "the gossip keys are at version %d, not %d", r.Version, c.From)
+	}
+	tx.PutRing(r.Advance())
+	return fsm.GossipSetting, nil
+}
+
+// HoldGossip reports that a manager uses the keys of a version.
+type HoldGossip struct {
+	Version uint64 `cbor:"version"`
+}
+
+func (c *HoldGossip) Apply(tx *fsm.Tx) (string, error) {
+	r := tx.GossipRing()
+	n, ok := tx.Nodes.Get(tx.AuthorNode())
+	if !ok || !n.Has(grid.RoleManager) || r.Version != c.Version {
+		return "", fsm.Errorf(fsm.Conflict, "the gossip keys are at version %d, not %d, and only for managers", r.Version, c.Version)
+	}
+	r.Held = maps.Clone(r.Held)
+	if r.Held == nil {
+		r.Held = make(map[string]uint64)
+	}
+	r.Held[n.ID] = c.Version
+	tx.PutRing(r)
+	return fsm.GossipSetting, nil
+}

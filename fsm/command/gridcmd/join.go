@@ -1,0 +1,140 @@
+package gridcmd
+
+import (
+	"bytes"
+	"crypto/subtle"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/check"
+	"bcm/fsm/grid"
+)
+
+// joinToken finds a join token and checks its secret. The error does not reveal whether the
+// token exists.
+func joinToken(t *fsm.Tables, id string, hash []byte) (*access.Token, error) {
+	row, ok := t.Tokens.Get(id)
+	if !ok || row.Kind != access.JoinToken || subtle.ConstantTimeCompare(row.Hash, hash) != 1 {
+		return nil, fsm.Errorf(fsm.Unauthorized, "this join token is not known here; make a new one: bcm token create")
+	}
+	return row, nil
+}
+
+// JoinNode admits a node by a token. Repeating it with the same key and token admits no
+// second node, and returns the id of the same certificate.
+type JoinNode struct {
+	Token       string           `cbor:"token"`  // id of the token
+	Secret      []byte           `cbor:"secret"` // SHA-256 of its secret
+	Key         []byte           `cbor:"key"`    // SHA-256 of the public key in the request
+	Node        grid.NewNode     `cbor:"node"`
+	Certificate grid.Certificate `cbor:"certificate"`
+	// Replaces is the id of a lost manager whose name the new one takes over.
+	Replaces string `cbor:"replaces,omitempty" since:"2"`
+}
+
+func (c *JoinNode) NewName() string { return c.Node.Name }
+
+func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
+	t, err := joinToken(tx.Tables, c.Token, c.Secret)
+	if err != nil {
+		return "", err
+	}
+	for cert := range tx.Certificates.By("key", string(c.Key)) {
+		if cert.Token == t.ID && cert.RevokedAt == 0 {
+			return cert.ID, nil // a repeated request
+		}
+	}
+	if t.Revoked || t.ExpiresAt <= tx.At {
+		return "", fsm.Errorf(fsm.Unauthorized, "join token %s has expired or was revoked; make a new one: bcm token create", t.ID)
+	}
+	if t.Used >= t.Uses {
+		return "", fsm.Errorf(fsm.Unauthorized, "join token %s has been used %d times, which is its limit; make a new one: bcm token create", t.ID, t.Uses)
+	}
+	if err := grid.CheckRoles(c.Node.Roles, t.Roles); err != nil {
+		return "", fsm.Errorf(fsm.Denied, "join token %s: %v", t.ID, err)
+	}
+	if err := c.replace(tx); err != nil {
+		return "", err
+	}
+	if t.Enrols != nil {
+		if err := RemoveFormerAgent(t.Enrols, tx, c.Node.ID); err != nil {
+			return "", err
+		}
+	}
+	c.Certificate.Token, c.Certificate.Key = t.ID, c.Key
+	if err := c.admit(tx); err != nil {
+		return "", err
+	}
+	if t.Enrols != nil {
+		if err := ApplyEnrolment(t.Enrols, tx, c.Node.ID); err != nil {
+			return "", err
+		}
+	}
+	n := *t
+	n.Used++
+	fsm.Put(tx, tx.Tokens, &n)
+	tx.Detail = fmt.Sprintf("roles %v by token %s", c.Node.Roles, t.ID)
+	return c.Certificate.ID, nil
+}
+
+// replace removes the lost manager whose name the new one has. It returns an error when
+// that manager is online again.
+func (c *JoinNode) replace(tx *fsm.Tx) error {
+	if c.Replaces == "" {
+		return nil
+	}
+	old, ok := tx.Nodes.Get(c.Replaces)
+	if !ok || old.Name != c.Node.Name {
+		return nil // it has been removed since
+	}
+	if old.Up() || !old.Has(grid.RoleManager) || !slices.Contains(c.Node.Roles, grid.RoleManager) {
+		return fsm.Errorf(fsm.Conflict, "manager %s exists already and is %s; join with another name", old.Name, old.Status)
+	}
+	return supersede(tx, old, c.Node.ID)
+}
+
+// admit admits a new node, or renews the certificate of a known one. A node needs this after
+// being away for longer than its certificate was valid. It proves its identity by its key.
+func (c *JoinNode) admit(tx *fsm.Tx) error {
+	old, ok := tx.Nodes.Get(c.Node.ID)
+	if !ok {
+		return AdmitNode(&c.Node, tx, c.Certificate)
+	}
+	last, ok := tx.Certificates.Get(old.Certificate)
+	if !ok || len(c.Key) == 0 || !bytes.Equal(last.Key, c.Key) {
+		return fsm.Errorf(fsm.Conflict, "node %s belongs to the grid already and has another key; remove it first, or join with an empty directory", old.Name)
+	}
+	if err := grid.CheckRoles(c.Node.Roles, old.Allowed); err != nil {
+		return fsm.Errorf(fsm.Denied, "node %s: %v", old.Name, err)
+	}
+	n := *old
+	n.Addresses, n.Version, n.Understands = c.Node.Addresses, c.Node.Version, c.Node.Understands
+	n.Certificate, n.NotAfter = c.Certificate.ID, c.Certificate.NotAfter
+	fsm.Put(tx, tx.Nodes, &n)
+	cert := c.Certificate
+	cert.Node = n.ID
+	if err := fsm.CheckNewID(tx.Certificates, "certificate", cert.ID); err != nil {
+		return err
+	}
+	fsm.Put(tx, tx.Certificates, &cert)
+	return nil
+}
+
+// ReadClaim parses the claim of a node's request. The instance is empty for older programs,
+// which send no claim.
+func ReadClaim(node, header string) *fsm.ClaimNode {
+	var text grid.InstanceText
+	if header == "" || json.Unmarshal([]byte(header), &text) != nil {
+		return &fsm.ClaimNode{ID: node}
+	}
+	return &fsm.ClaimNode{ID: node, Instance: text.ID, Before: text.Before, Ended: text.Ended, Place: check.Truncate(text.Place, grid.MaxPlace)}
+}
+
+// Claim reports whether the state has to record a process's claim.
+func Claim(n *grid.Node, c *fsm.ClaimNode, now fsm.Time) bool {
+	_, changed := fsm.Claimed(n, c, now)
+	return changed
+}

@@ -1,0 +1,4 @@
+package gridcmd
+
+// Kinds describes the commands of this package.
+var Kinds = nodeCommands

@@ -1,0 +1,95 @@
+package gridcmd
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/grid"
+)
+
+// recordRollback records that a storage only has the data that was stored there until a
+// time; 0 means that it has none. Its copies are made again. For repositories whose
+// primary storage it is, it gets the missing data back from the best copy.
+func recordRollback(tx *fsm.Tx, n *grid.Node, until fsm.Time) {
+	tx.Detail = "its data was put back as of " + until.String()
+	for _, r := range slices.Collect(tx.Repositories.By("storage", n.ID)) {
+		if !r.Filled {
+			continue
+		}
+		best := bestCopy(tx.Tables, r, n.ID)
+		catalogcmd.ChangeRepositoryCopy(tx, r.ID, n.ID, func(h *catalog.RepositoryCopy) {
+			h.AsOf, h.TrimmedAt, h.Failures = 0, 0, 0
+			if r.Storages[0] != n.ID {
+				return
+			}
+			has := until
+			if best != nil {
+				h.Heal, has = best.Storage, max(until, best.AsOf)
+			}
+			if has < h.ChangedAt {
+				if h.LostTo == 0 || has < h.LostFrom {
+					h.LostFrom = has
+				}
+				h.LostTo = h.ChangedAt
+				catalogcmd.RecordLoss(tx, r)
+			}
+		})
+	}
+}
+
+// bestCopy returns the most recent copy of a repository on a storage other than but, nil
+// when there is none.
+func bestCopy(t *fsm.Tables, r *catalog.Repository, but string) (best *catalog.RepositoryCopy) {
+	for _, id := range r.Storages {
+		h, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
+		if ok && id != but && h.AsOf != 0 && (best == nil || h.AsOf > best.AsOf) {
+			best = h
+		}
+	}
+	return best
+}
+
+// ReportNode reports the state of a node. The node sends it when something has changed.
+type ReportNode struct {
+	ID          string         `cbor:"id"`
+	Addresses   grid.Addresses `cbor:"addresses"`
+	Version     string         `cbor:"version"`
+	Understands int            `cbor:"understands"`
+	Capacity    fsm.Capacity   `cbor:"capacity"`
+	Slots       int            `cbor:"slots"`
+}
+
+func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
+	old, err := tx.ReportingNode(c.ID)
+	if err != nil {
+		return "", err
+	}
+	if tx.Version() >= 2 && c.Capacity.OlderThan(old.Capacity) {
+		recordRollback(tx, old, c.Capacity.Found)
+	}
+	n := *old
+	n.Addresses, n.Version, n.Understands, n.Capacity = c.Addresses, c.Version, c.Understands, c.Capacity
+	if c.Slots > 0 && c.Slots <= 1024 {
+		n.Slots = c.Slots
+	}
+	fsm.Put(tx, tx.Nodes, &n)
+	return n.ID, nil
+}
+
+// LeaveNode reports that a node signs off.
+type LeaveNode struct {
+	ID string `cbor:"id"`
+}
+
+func (c *LeaveNode) Apply(tx *fsm.Tx) (string, error) {
+	old, err := tx.ReportingNode(c.ID)
+	if err != nil {
+		return "", err
+	}
+	n := *old
+	n.Status = grid.Left
+	fsm.Put(tx, tx.Nodes, &n)
+	return n.ID, nil
+}

@@ -1,0 +1,91 @@
+package jobcmd
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/errcode"
+	"bcm/fsm/usage"
+)
+
+// copyHandler creates and ends jobs of the kind [catalog.CopyJob].
+type copyHandler struct{ baseHandler }
+
+func (copyHandler) request(_ *fsm.Tx, c *CreateJob, j *catalog.Job) error {
+	j.Trim, j.Repair = c.Trim, c.Repair
+	return nil
+}
+
+func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
+	if j.Storage == "" || j.Storage == j.Wish {
+		return errcode.InvalidField("storage", "name another storage from which to copy")
+	}
+	r, err := c.repositoryOf(tx, j)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(r.Storages, j.Storage) {
+		return errcode.InvalidField("storage", "storage %s has no data of repository %s", c.Storage, r.Name)
+	}
+	if !slices.Contains([]catalog.Trim{catalog.TrimNone, catalog.TrimBounded, catalog.TrimAll}, j.Trim) {
+		return errcode.InvalidField("trim", "%q is not a way to trim a copy", j.Trim)
+	}
+	if j.Trim != catalog.TrimNone && j.Repair {
+		return errcode.InvalidField("trim", "%s is the first storage, to which backups are written; it only gets back "+
+			"what it has lost, and is never trimmed, so leave out trim", tx.NodeName(j.Wish))
+	}
+	return nil
+}
+
+func (copyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
+	recordCopy(tx, j, o.Copy, func(c *catalog.RepositoryCopy) bool {
+		if j.Repair {
+			return o.Copy.Lost == 0 // otherwise no storage that was asked has them; another one may have them later
+		}
+		c.AsOf, c.Differ, c.Extra = j.AssignedAt, o.Copy.Differ, o.Copy.Extra
+		catalogcmd.ChangeUsage(tx, c.Repository, c.Storage, func(u *usage.Copy) { u.Compared(c.Differ + c.Extra) })
+		if c.Heal == j.Storage {
+			c.Heal = ""
+		}
+		if j.Trim != catalog.TrimNone {
+			c.TrimmedAt = j.AssignedAt
+		}
+		return true
+	})
+}
+
+// repositoryOf returns the repository of a job that runs on a storage, which must have data
+// of it.
+func (c *CreateJob) repositoryOf(tx *fsm.Tx, j *catalog.Job) (*catalog.Repository, error) {
+	r, _ := tx.Repositories.Get(j.Repository)
+	if !slices.Contains(r.Storages, j.Wish) {
+		return nil, errcode.InvalidField("node", "storage %s has no data of repository %s", c.Node, r.Name)
+	}
+	return r, nil
+}
+
+// recordCopy records what a job on a storage has reported about its data. succeeded records a
+// success, and returns false when the job has to be tried again nevertheless.
+func recordCopy(tx *fsm.Tx, j *catalog.Job, report *fsm.CopyReport, succeeded func(c *catalog.RepositoryCopy) bool) {
+	if r, ok := tx.Repositories.Get(j.Repository); ok && slices.Contains(r.Storages, j.Wish) {
+		catalogcmd.ChangeRepositoryCopy(tx, j.Repository, j.Wish, func(c *catalog.RepositoryCopy) {
+			c.TriedAt, c.Error = tx.At, ""
+			if report != nil {
+				c.Blobs, c.Bytes, c.Lost = report.Blobs, report.Bytes, report.Lost
+			}
+			switch {
+			case !good(j) || report == nil:
+				c.Failures, c.Error = c.Failures+1, j.Error
+			case succeeded(c):
+				c.Failures = 0
+			default:
+				c.Failures++
+			}
+		})
+	}
+	if report != nil && report.Refused > 0 {
+		catalogcmd.ChangeRepositoryCopy(tx, j.Repository, j.Storage, func(c *catalog.RepositoryCopy) { c.Suspect = true })
+	}
+}

@@ -1,0 +1,4 @@
+package jobcmd
+
+// Kinds describes the commands of this package.
+var Kinds = jobCommands

@@ -1,0 +1,55 @@
+package jobcmd
+
+import (
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/errcode"
+	"bcm/fsm/options"
+	"bcm/fsm/result"
+)
+
+// confinesRestores reports whether the agent must keep the author's restores out of system folders.
+// Only the agent sees where links lead.
+func confinesRestores(tx *fsm.Tx) bool {
+	by := tx.AuthorUser()
+
+	return by != nil && tx.Version() >= access.EffectsSince && !tx.Access(by).May(access.DataWrite)
+}
+
+// restoreHandler creates and ends jobs of the kind [catalog.RestoreJob].
+type restoreHandler struct{ baseHandler }
+
+func (restoreHandler) request(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
+	switch {
+	case (c.Snapshot != "") != (c.Kind == catalog.RestoreJob && c.Repository != ""):
+		return errcode.InvalidField("snapshot", "a snapshot is needed for a restore from a repository, and only for that")
+	case c.AsOf != 0 && (c.Kind != catalog.RestoreJob || c.AsOf > tx.At):
+		return errcode.InvalidField("as_of", "only a restore takes this, and it must lie in the past")
+	}
+	j.Restore, j.AsOf = c.Restore, c.AsOf
+	if b, ok := tx.Backups.Get(c.Backup); ok && c.Node == "" && c.Restore.Origin {
+		c.Node = b.Node // the files return to where they came from
+	}
+	return nil
+}
+
+func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *catalog.Job) error {
+	if err := j.Restore.CheckFor(tx.Version()); err != nil {
+		return err
+	}
+	if n, ok := tx.Nodes.Get(j.Wish); ok && j.Restore.Exact && n.Understands < options.ExactSince {
+		return fsm.Errorf(fsm.Conflict, "node %s runs version %s, which has no exact restores; update it first",
+			n.Name, n.Version)
+	}
+	if j.Restore.Overwrite == fsm.Beside {
+		j.Restore.At = tx.At
+	}
+	j.Restore.Confined = confinesRestores(tx)
+	return nil
+}
+
+// record stores what the restore did, with as many paths as there is room for.
+func (restoreHandler) record(_ *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
+	j.Changes = result.LimitChanges(o.Changes, j.Restore.Exact)
+}

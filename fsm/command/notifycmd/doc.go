@@ -1,0 +1,2 @@
+// Package notifycmd has the commands that change receivers, queue notifications and silence alerts.
+package notifycmd

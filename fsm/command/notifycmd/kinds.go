@@ -1,0 +1,6 @@
+package notifycmd
+
+import "slices"
+
+// Kinds describes the commands of this package.
+var Kinds = slices.Concat(notificationCommands, knownAlertCommands, receiverCommands)

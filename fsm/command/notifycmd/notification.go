@@ -1,0 +1,182 @@
+package notifycmd
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/alerting"
+	"bcm/fsm/calendar"
+	"bcm/fsm/check"
+	"bcm/fsm/errcode"
+	"bcm/fsm/run"
+	"bcm/fsm/table"
+)
+
+var notificationCommands = []fsm.CommandKind{
+	fsm.DefineCommand[QueueNotifications]("notification.queue", 4, "", "system").Routine(),
+	fsm.DefineCommand[RecordNotification]("notification.record", 4, "", "system").Routine(),
+}
+
+var knownAlertCommands = []fsm.CommandKind{
+	fsm.DefineCommand[SilenceAlert]("alert.silence", 4, access.BackupsRun, ""),
+}
+
+// QueueNotifications queues notifications, and records which alerts have ended.
+type QueueNotifications struct {
+	Items []alerting.NewNotification `cbor:"items,omitempty"`
+	Ended []string                   `cbor:"ended,omitempty"` // ids of alerts whose problem is solved
+}
+
+func (c *QueueNotifications) Apply(tx *fsm.Tx) (string, error) {
+	tx.SetClusterObject()
+	for i := range c.Items {
+		if err := queueNotification(tx, &c.Items[i]); err != nil {
+			return "", err
+		}
+	}
+	if len(c.Ended) > 0 {
+		endAlerts(tx, c.Ended)
+	}
+	trimNotifications(tx)
+	return tx.Object.ID, nil
+}
+
+// queueNotification stores a notification. It refuses one about an alert that the receiver
+// was told about already: the last leader queued it after this one had looked.
+func queueNotification(tx *fsm.Tx, n *alerting.NewNotification) error {
+	r, ok := tx.Receivers.Get(n.Receiver)
+	if !ok {
+		return errcode.Missing("receiver", n.Receiver)
+	}
+	if err := fsm.CheckNewID(tx.Notifications, "notification", n.ID); err != nil {
+		return err
+	}
+	switch n.Type {
+	case alerting.AlertNotification:
+		for _, alert := range n.Alerts {
+			a := knownAlert(tx, alert.ID)
+			if slices.Contains(a.Told, r.ID) {
+				return fsm.Errorf(fsm.Conflict, "receiver %s was told about %s already", r.Name, alert.ID)
+			}
+			a.Told = with(a.Told, r.ID)
+			fsm.Put(tx, tx.KnownAlerts, &a)
+		}
+	case alerting.ReportNotification:
+		reported := *r
+		reported.ReportedAt = tx.At
+		fsm.Put(tx, tx.Receivers, &reported)
+	}
+	fsm.Put(tx, tx.Notifications, &alerting.Notification{Meta: fsm.Meta{ID: n.ID}, Receiver: n.Receiver, Type: n.Type, Alerts: n.Alerts, Report: n.Report,
+		Status: alerting.NotificationQueued})
+	return nil
+}
+
+// knownAlert returns a copy of a known alert, or a new one.
+func knownAlert(tx *fsm.Tx, id string) alerting.KnownAlert {
+	if a, ok := tx.KnownAlerts.Get(id); ok {
+		return *a
+	}
+	return alerting.KnownAlert{Meta: fsm.Meta{ID: id}}
+}
+
+// with returns a sorted list with one more id.
+func with(ids []string, id string) []string { return table.SortedSet(append(slices.Clone(ids), id)) }
+
+// endAlerts forgets alerts, and withdraws queued notifications that are only about alerts that
+// have ended.
+func endAlerts(tx *fsm.Tx, ids []string) {
+	for _, id := range ids {
+		fsm.Drop(tx, tx.KnownAlerts, id)
+	}
+	for _, old := range slices.Collect(tx.Notifications.By("status", string(alerting.NotificationQueued))) {
+		if old.Type == alerting.AlertNotification && len(tx.Current(old)) == 0 {
+			n := *old
+			n.Status, n.EndedAt = alerting.NotificationWithdrawn, tx.At
+			fsm.Put(tx, tx.Notifications, &n)
+		}
+	}
+}
+
+// forgetReceiver removes a receiver from an alert.
+func forgetReceiver(tx *fsm.Tx, old *alerting.KnownAlert, receiver string) {
+	a, it := *old, func(id string) bool { return id == receiver }
+	a.Told, a.Got = slices.DeleteFunc(slices.Clone(a.Told), it), slices.DeleteFunc(slices.Clone(a.Got), it)
+	fsm.Put(tx, tx.KnownAlerts, &a)
+}
+
+// trimNotifications removes the oldest notifications that have ended, if there are too many.
+func trimNotifications(tx *fsm.Tx) {
+	var old []string
+	for _, n := range tx.Notifications.Walk(table.CreatedIndex, false, nil) {
+		if tx.Notifications.Len()-len(old) <= alerting.MaxNotifications {
+			break
+		}
+		if n.Status != alerting.NotificationQueued {
+			old = append(old, n.ID)
+		}
+	}
+	for _, id := range old {
+		fsm.Drop(tx, tx.Notifications, id)
+	}
+}
+
+// RecordNotification records an attempt to deliver a notification.
+type RecordNotification struct {
+	ID    string `cbor:"id"`
+	Error string `cbor:"error,omitempty"` // "" after a success
+}
+
+func (c *RecordNotification) Apply(tx *fsm.Tx) (string, error) {
+	old, ok := tx.Notifications.Get(c.ID)
+	if !ok {
+		return "", errcode.Missing("notification", c.ID)
+	}
+	n := *old
+	switch {
+	case n.Status == alerting.NotificationDelivered:
+		return n.ID, nil
+	case c.Error == "":
+		n.Status, n.Error, n.EndedAt = alerting.NotificationDelivered, "", tx.At
+	default:
+		n.Failures++
+		n.Error, n.RetryAt = check.Truncate(c.Error, run.MaxMessage), tx.At.Add(calendar.PauseAfter(n.Failures, alerting.FirstRetry, alerting.LastRetry))
+		if tx.At.Sub(n.CreatedAt) > alerting.GiveUpAfter {
+			n.Status, n.EndedAt = alerting.NotificationFailed, tx.At
+		}
+	}
+	fsm.Put(tx, tx.Notifications, &n)
+	if n.Status == alerting.NotificationDelivered && n.Type == alerting.AlertNotification {
+		for _, alert := range tx.Current(&n) {
+			a := knownAlert(tx, alert.ID)
+			a.Got = with(a.Got, n.Receiver)
+			fsm.Put(tx, tx.KnownAlerts, &a)
+		}
+	}
+	return n.ID, nil
+}
+
+// SilenceAlert stops notifications about an alert, or starts them again.
+type SilenceAlert struct {
+	Alert  string   `cbor:"alert"`           // id
+	Until  fsm.Time `cbor:"until,omitempty"` // 0 means until the problem is solved
+	Reason string   `cbor:"reason,omitempty"`
+	End    bool     `cbor:"end,omitempty"`
+}
+
+func (c *SilenceAlert) Apply(tx *fsm.Tx) (string, error) {
+	if c.Until != 0 && c.Until <= tx.At {
+		return "", errcode.InvalidField("until", "must lie in the future")
+	}
+	if err := check.Text("reason", c.Reason, run.MaxMessage); err != nil {
+		return "", err
+	}
+	a := knownAlert(tx, c.Alert)
+	_, by := fsm.SplitAuthor(tx.By)
+	a.Silence = &alerting.AlertSilence{Until: c.Until, By: by, At: tx.At, Reason: c.Reason}
+	if c.End {
+		a.Silence = nil
+	}
+	fsm.Put(tx, tx.KnownAlerts, &a)
+	return a.ID, nil
+}

@@ -1,0 +1,115 @@
+package notifycmd
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/alerting"
+	"bcm/fsm/errcode"
+	"bcm/fsm/receiver"
+	"bcm/fsm/table"
+)
+
+var receiverCommands = []fsm.CommandKind{
+	fsm.DefineCommand[PutReceiver]("receiver.put", 4, access.ClusterWrite, ""),
+	fsm.DefineCommand[RemoveReceiver]("receiver.remove", 4, access.ClusterWrite, ""),
+	fsm.DefineCommand[SetMailServer]("mail.set", 4, access.ClusterWrite, ""),
+}
+
+// PutReceiver creates a receiver, or replaces the settings of an existing one.
+type PutReceiver struct {
+	ID      string        `cbor:"id"`
+	New     bool          `cbor:"new,omitempty"`
+	IfIndex uint64        `cbor:"if_index,omitempty"`
+	Name    string        `cbor:"name"`
+	Enabled bool          `cbor:"enabled"`
+	Type    receiver.Type `cbor:"type"`
+	To      []string      `cbor:"to,omitempty"`
+	Place   string        `cbor:"place,omitempty"`
+	Sealed  []byte        `cbor:"sealed,omitempty"` // absent to keep URL and place
+	Key     []byte        `cbor:"key,omitempty"`    // absent to keep the key
+	Rule    receiver.Rule `cbor:"rule"`
+}
+
+func (c *PutReceiver) Apply(tx *fsm.Tx) (string, error) {
+	row := alerting.Receiver{Meta: fsm.Meta{ID: c.ID}, Rule: receiver.Rule{Report: -1}}
+	if c.New {
+		if err := fsm.CheckNewID(tx.Receivers, "receiver", c.ID); err != nil {
+			return "", err
+		}
+	} else {
+		old, err := findReceiver(tx, c.ID, c.IfIndex)
+		if err != nil {
+			return "", err
+		}
+		row = *old
+	}
+	if c.Rule.Report != row.Rule.Report {
+		row.ReportedAt = tx.At // if this time of the day has passed, the first report comes tomorrow
+	}
+	row.Name, row.Enabled, row.Type, row.To, row.Rule = c.Name, c.Enabled, c.Type, table.SortedSet(c.To), c.Rule
+	if len(c.Sealed) > 0 {
+		row.Sealed, row.Place = c.Sealed, c.Place
+	}
+	if len(c.Key) > 0 {
+		row.Key = c.Key
+	}
+	if err := fsm.CheckNameFree(tx.Receivers, "receiver", c.ID, c.Name); err != nil {
+		return "", err
+	}
+	if err := row.Check(); err != nil {
+		return "", err
+	}
+	fsm.Put(tx, tx.Receivers, &row)
+	return row.ID, nil
+}
+
+func findReceiver(tx *fsm.Tx, id string, ifIndex uint64) (*alerting.Receiver, error) {
+	r, ok := tx.Receivers.Get(id)
+	if !ok {
+		return nil, errcode.Missing("receiver", id)
+	}
+	return r, fsm.CheckUnchanged(&r.Meta, ifIndex)
+}
+
+// RemoveReceiver removes a receiver and its notifications.
+type RemoveReceiver struct {
+	ID      string `cbor:"id"`
+	IfIndex uint64 `cbor:"if_index,omitempty"`
+}
+
+func (c *RemoveReceiver) Apply(tx *fsm.Tx) (string, error) {
+	if _, err := findReceiver(tx, c.ID, c.IfIndex); err != nil {
+		return "", err
+	}
+	fsm.Drop(tx, tx.Receivers, c.ID)
+	for _, n := range slices.Collect(tx.Notifications.By("receiver", c.ID)) {
+		fsm.Drop(tx, tx.Notifications, n.ID)
+	}
+	for _, a := range slices.Collect(tx.KnownAlerts.All()) {
+		if slices.Contains(a.Told, c.ID) {
+			forgetReceiver(tx, a, c.ID)
+		}
+	}
+	return c.ID, nil
+}
+
+// SetMailServer sets the mail server. One without an address removes it.
+type SetMailServer struct {
+	Server receiver.MailServer `cbor:"server"`
+}
+
+func (c *SetMailServer) Apply(tx *fsm.Tx) (string, error) {
+	if c.Server.Address == "" {
+		for r := range tx.Receivers.All() {
+			if r.Type == receiver.Email {
+				return "", fsm.Errorf(fsm.Conflict, "receiver %s gets e-mails: remove it first", r.Name)
+			}
+		}
+	} else if !slices.Contains(receiver.Securities(), c.Server.Security) {
+		return "", errcode.NotOneOf("security", c.Server.Security, receiver.Securities())
+	}
+	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: alerting.MailServerSetting}, Value: table.MustEncode(c.Server)})
+	return alerting.MailServerSetting, nil
+}

@@ -1,0 +1,195 @@
+package sesamcmd
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/check"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/errcode"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/table"
+)
+
+var credentialCommands = []fsm.CommandKind{
+	fsm.DefineCommand[CreateCredential]("credential.create", 1, access.UsersWrite, ""),
+	fsm.DefineCommand[UpdateCredential]("credential.update", 1, access.UsersWrite, ""),
+	fsm.DefineCommand[RemoveCredential]("credential.remove", 1, access.UsersWrite, ""),
+}
+
+// checkDirectoryRights returns an error when the author has fewer rights than external
+// groups give: the chosen directory decides which users are in these groups.
+func checkDirectoryRights(tx *fsm.Tx) error {
+	for g := range tx.Groups.All() {
+		if len(g.External) > 0 && accesscmd.CheckGroupRank(tx, g) != nil {
+			return fsm.Errorf(fsm.Denied, "user %s may not change credentials of directories: the external group %q gives group %s, which has more rights than %[1]s",
+				tx.AuthorUser().Name, g.External[0], g.Name)
+		}
+	}
+	return nil
+}
+
+// checkCredential validates a credential and resolves its servers.
+func checkCredential(tx *fsm.Tx, c *sesamstate.Credential, servers []string) error {
+	if err := check.Name(c.Name); err != nil {
+		return err
+	}
+	if err := fsm.CheckNameFree(tx.Credentials, "credential", c.ID, c.Name); err != nil {
+		return err
+	}
+	if err := c.Directory.Check(); err != nil {
+		return err
+	}
+	c.Servers = nil
+	for _, ref := range servers {
+		if ref == sesamstate.AllServers {
+			c.Servers = []string{sesamstate.AllServers}
+			return nil
+		}
+		n, ok := tx.Nodes.Find(ref)
+		if ok {
+			_, ok = tx.Servers.Get(n.ID)
+		}
+		if !ok {
+			return errcode.InvalidField("servers", "%q is neither a SEP sesam server of the grid nor * for all managed ones", ref)
+		}
+		c.Servers = append(c.Servers, n.ID)
+	}
+	c.Servers = table.SortedSet(c.Servers)
+	return nil
+}
+
+// CreateCredential creates a credential.
+type CreateCredential struct {
+	ID        string        `cbor:"id"`
+	Name      string        `cbor:"name"`
+	Disabled  bool          `cbor:"disabled,omitempty"`
+	Directory fsm.Directory `cbor:"directory"`
+	Servers   []string      `cbor:"servers,omitempty"` // ids or names
+	Sealed    []byte        `cbor:"sealed,omitempty"`
+}
+
+func (c *CreateCredential) NewName() string { return c.Name }
+
+func (c *CreateCredential) Apply(tx *fsm.Tx) (string, error) {
+	if err := fsm.CheckNewID(tx.Credentials, "credential", c.ID); err != nil {
+		return "", err
+	}
+	if err := checkDirectoryRights(tx); err != nil {
+		return "", err
+	}
+	row := &sesamstate.Credential{Meta: fsm.Meta{ID: c.ID}, Name: c.Name, Enabled: !c.Disabled, Directory: c.Directory, Sealed: c.Sealed, Version: tx.Index}
+	if err := checkCredential(tx, row, c.Servers); err != nil {
+		return "", err
+	}
+	fsm.Put(tx, tx.Credentials, row)
+	return row.ID, nil
+}
+
+// UpdateCredential changes a credential. Absent fields stay as they are.
+type UpdateCredential struct {
+	ID       string                     `cbor:"id"`
+	IfIndex  uint64                     `cbor:"if_index,omitempty"`
+	Name     fsm.Opt[string]            `cbor:"name,omitempty"`
+	Enabled  fsm.Opt[bool]              `cbor:"enabled,omitempty"`
+	Type     fsm.Opt[fsm.DirectoryType] `cbor:"type,omitempty"`
+	URL      fsm.Opt[string]            `cbor:"url,omitempty"`
+	Domain   fsm.Opt[string]            `cbor:"domain,omitempty"`
+	UserBase fsm.Opt[string]            `cbor:"user_base,omitempty"`
+	Base     fsm.Opt[string]            `cbor:"base,omitempty"`
+	Manager  fsm.Opt[string]            `cbor:"manager,omitempty"`
+	Rank     fsm.Opt[int]               `cbor:"rank,omitempty"`
+	Servers  fsm.Opt[[]string]          `cbor:"servers,omitempty"` // ids or names
+	Sealed   []byte                     `cbor:"sealed,omitempty"`  // a new secret
+}
+
+func (c *UpdateCredential) NewName() string { return fsm.ValueOf(c.Name) }
+
+func (c *UpdateCredential) Apply(tx *fsm.Tx) (string, error) {
+	old, err := credential(tx, c.ID, c.IfIndex)
+	if err != nil {
+		return "", err
+	}
+	row, servers := *old, old.Servers
+	fsm.SetIfGiven(&row.Name, c.Name)
+	fsm.SetIfGiven(&row.Enabled, c.Enabled)
+	fsm.SetIfGiven(&row.Directory.Type, c.Type)
+	fsm.SetIfGiven(&row.Directory.URL, c.URL)
+	fsm.SetIfGiven(&row.Directory.Domain, c.Domain)
+	fsm.SetIfGiven(&row.Directory.UserBase, c.UserBase)
+	fsm.SetIfGiven(&row.Directory.Base, c.Base)
+	fsm.SetIfGiven(&row.Directory.Manager, c.Manager)
+	fsm.SetIfGiven(&row.Directory.Rank, c.Rank)
+	fsm.SetIfGiven(&servers, c.Servers)
+	if len(c.Sealed) > 0 {
+		row.Sealed, row.Version = c.Sealed, tx.Index
+		tx.Detail = "secret"
+	}
+	if err := checkCredential(tx, &row, servers); err != nil {
+		return "", err
+	}
+	fsm.Put(tx, tx.Credentials, &row)
+	return row.ID, nil
+}
+
+// RemoveCredential removes a credential from the cluster and from the servers that got it.
+type RemoveCredential struct {
+	ID      string `cbor:"id"`
+	IfIndex uint64 `cbor:"if_index,omitempty"`
+}
+
+func (c *RemoveCredential) Apply(tx *fsm.Tx) (string, error) {
+	row, err := credential(tx, c.ID, c.IfIndex)
+	if err != nil {
+		return "", err
+	}
+	fsm.Drop(tx, tx.Credentials, row.ID)
+	return row.ID, nil
+}
+
+// credential finds a credential and checks that the author may change it.
+func credential(tx *fsm.Tx, id string, ifIndex uint64) (*sesamstate.Credential, error) {
+	c, ok := tx.Credentials.Get(id)
+	if !ok {
+		return nil, errcode.Missing("credential", id)
+	}
+	if err := fsm.CheckUnchanged(&c.Meta, ifIndex); err != nil {
+		return nil, err
+	}
+	return c, checkDirectoryRights(tx)
+}
+
+var passwordCommands = []fsm.CommandKind{
+	fsm.DefineCommand[ExpirePassword]("password.expire", 1, "", "plan"),
+}
+
+// StopWaiting records that a server no longer waits for a password.
+func StopWaiting(tx *fsm.Tx, old *sesamstate.Password, server string) {
+	p := *old
+	p.Waiting = slices.DeleteFunc(slices.Clone(p.Waiting), func(id string) bool { return id == server })
+	if len(p.Waiting) == 0 {
+		fsm.Drop(tx, tx.Passwords, p.ID)
+		return
+	}
+	fsm.Put(tx, tx.Passwords, &p)
+}
+
+// ExpirePassword deletes a password that some servers did not get in time.
+type ExpirePassword struct {
+	ID string `cbor:"id"` // of the user
+}
+
+func (c *ExpirePassword) Apply(tx *fsm.Tx) (string, error) {
+	p, ok := tx.Passwords.Get(c.ID)
+	if !ok {
+		return "", errcode.Missing("password", c.ID)
+	}
+	if p.Expires > tx.At {
+		return "", fsm.Errorf(fsm.Conflict, "the password is kept until %s", p.Expires)
+	}
+	old := *p
+	old.Sealed = nil
+	fsm.Put(tx, tx.Passwords, &old)
+	return c.ID, nil
+}

@@ -1,0 +1,233 @@
+package sesamcmd
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/check"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/errcode"
+	"bcm/fsm/remote"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
+)
+
+// NoteDrift records the differences of a server that are left to a person.
+type NoteDrift struct {
+	ID       string     `cbor:"id"`
+	Revision uint64     `cbor:"revision"`       // that the server has reached, apart from the drift
+	Drift    []fsm.Step `cbor:"drift"`          // see [Drift]
+	Owed     []uint64   `cbor:"owed,omitempty"` // see [fsm.SyncState]
+	From     uint64     `cbor:"from,omitempty"` // index of the server's row that the plan saw
+}
+
+func (c *NoteDrift) Apply(tx *fsm.Tx) (string, error) {
+	node, old, err := FindServer(tx, c.ID)
+	if err != nil {
+		return "", err
+	}
+	if old.Mode != sesamstate.Managed || old.Policy == sesamstate.Repair || c.Revision != sesamsync.Revision(tx.Tables) || len(c.Drift) > remote.MaxDrift {
+		return "", fsm.Errorf(fsm.Conflict, "server %s is %s with the policy %s, at revision %d", node.Name, old.Mode, old.Policy, sesamsync.Revision(tx.Tables))
+	}
+	if err := checkSeen(old, c.From); err != nil {
+		return "", err
+	}
+	s := *old
+	s.Sync.Reached, s.Sync.Anew = c.Revision, false
+	recordDrift(tx, &s, c.Drift, c.Owed)
+	tx.Detail = "differs from what the cluster wants: " + remote.Summary(c.Drift)
+	return s.ID, nil
+}
+
+// checkSeen returns an error when the server's row has changed since the plan decided about
+// its drift, because a person may have decided otherwise. Entries of older versions have no
+// such index.
+func checkSeen(s *sesamstate.SesamServer, from uint64) error {
+	if from != 0 && s.Index != from {
+		return fsm.Errorf(fsm.Conflict, "server %s was changed at %d, and seen at %d", s.ID, s.Index, from)
+	}
+	return nil
+}
+
+// recordDrift stores the differences that are left to a person. Steps in owed are not
+// drift: the server still has to get them, and they are tried again. When there are none,
+// earlier failures no longer count.
+func recordDrift(tx *fsm.Tx, old *sesamstate.SesamServer, drift []fsm.Step, owed []uint64) {
+	s := *old
+	if len(owed) == 0 {
+		s.Sync = fsm.SyncState{Reached: old.Sync.Reached, Anew: old.Sync.Anew}
+	}
+	s.Sync.At, s.Sync.Drift, s.Sync.Owed = tx.At, remote.Drift(drift), owed
+	fsm.Put(tx, tx.Servers, &s)
+	markAllOurs(tx, old)
+}
+
+// takeOver makes the users, groups and external groups that only the server has the
+// cluster's own. Objects in owed are skipped, because the server still has to get the
+// cluster's changes to them.
+//
+// Users have no password in the cluster; the server verifies their logins until they get
+// one. Groups get no rights in the cluster. An external group that would exceed a limit is
+// skipped. When a person asks for the take-over, users that the cluster has already
+// disabled on the server are taken over as enabled.
+func takeOver(tx *fsm.Tx, s *sesamstate.SesamServer, owed ...fsm.Step) error {
+	node, ok := tx.Nodes.Get(s.ID)
+	if !ok {
+		return errcode.Missing("node", s.ID)
+	}
+	for _, kind := range []fsm.RemoteKind{fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal} {
+		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, kind) {
+			isIt := func(o fsm.Step) bool { return o.Kind == m.Kind && o.Name == m.Name }
+			if !sesamsync.Takeable(tx.Tables, s, m) || m.Held && tx.AuthorUser() == nil || escalates(tx, &access.User{}, &m.Facts) || slices.ContainsFunc(owed, isIt) {
+				continue
+			}
+			if err := takeObject(tx, m, node.Name); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// takeObject makes one object the cluster's own.
+func takeObject(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
+	switch m.Kind {
+	case fsm.ServerGroup:
+		g := takeGroup(tx, m, from)
+		tx.AddAuditRow(audit.Object{Noun: access.GroupSchema.Name, ID: g.ID, Name: g.Name}, "taken over from "+from)
+	case fsm.ServerUser:
+		if err := takeUser(tx, m, from); err != nil {
+			return err
+		}
+		tx.AddAuditRow(audit.Object{Noun: access.UserSchema.Name, ID: m.ID, Name: m.Name}, "taken over from "+from+": "+m.Facts.Summary())
+	case fsm.ServerExternal:
+		if err := setExternalGroup(tx, m.Name, groupIDsThere(tx.Tables, m.Facts.Groups)); fsm.CodeOf(err) == fsm.Denied {
+			return err
+		}
+	}
+	return nil
+}
+
+func takeGroup(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) *access.Group {
+	g := &access.Group{Meta: fsm.Meta{ID: m.ID}, Name: m.Name, Description: check.Truncate(m.Facts.Comment, 255), Origin: origin}
+	if _, taken := tx.Groups.Get(g.ID); taken { // by a group that had this name before it was renamed
+		g.ID += "." + strconv.FormatUint(tx.Index, 36)
+	}
+	fsm.Put(tx, tx.Groups, g)
+	return g
+}
+
+func takeUser(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) error {
+	u := &access.User{Meta: fsm.Meta{ID: m.ID}, Name: m.Name, FullName: check.Truncate(m.Facts.Comment, 255), Groups: groupIDsThere(tx.Tables, m.Facts.Groups),
+		Enabled: m.Facts.Enabled || m.Held, Origin: origin, Password: sesamstate.NoPassword}
+	if err := accesscmd.CheckRank(tx, u); err != nil {
+		return err
+	}
+	fsm.Put(tx, tx.Users, u)
+	return nil
+}
+
+// escalates reports whether following a server would give a user rights to manage users or
+// groups without a person's decision. Otherwise, the administrator of one server could soon
+// manage all servers.
+func escalates(tx *fsm.Tx, old *access.User, there *fsm.Facts) bool {
+	was, is := tx.Access(old), tx.Access(&access.User{Groups: groupIDsThere(tx.Tables, there.Groups), Enabled: there.Enabled})
+	return tx.AuthorUser() == nil && (is.May(access.UsersWrite) || is.May(access.GroupsWrite)) &&
+		slices.ContainsFunc(is.Rights, func(r access.Right) bool { return !was.May(r) })
+}
+
+// groupIDsThere returns the ids of the groups that have those names on servers. It skips
+// groups that the cluster doesn't have.
+func groupIDsThere(t *fsm.Tables, names []string) []string {
+	var ids []string
+	for _, name := range names {
+		if g, ok := sesamsync.GroupByServerName(t, name); ok {
+			ids = append(ids, g.ID)
+		}
+	}
+	return table.SortedSet(ids)
+}
+
+// AdoptDrift takes over what was changed on a server: new users, groups and external
+// groups, and changes to existing ones. The rest is left to a person. No user is removed
+// because one server lacks them, and nobody may manage people because one server says so.
+type AdoptDrift struct {
+	ID       string `cbor:"id"`
+	Revision uint64 `cbor:"revision"`       // that the plan saw
+	From     uint64 `cbor:"from,omitempty"` // index of the server's row that the plan saw
+}
+
+func (c *AdoptDrift) Apply(tx *fsm.Tx) (string, error) {
+	node, s, err := FindServer(tx, c.ID)
+	if err != nil {
+		return "", err
+	}
+	if s.Mode != sesamstate.Managed || s.Policy != sesamstate.Adopt || c.Revision != sesamsync.Revision(tx.Tables) {
+		return "", fsm.Errorf(fsm.Conflict, "server %s is %s with the policy %s, at revision %d", node.Name, s.Mode, s.Policy, sesamsync.Revision(tx.Tables))
+	}
+	if err := checkSeen(s, c.From); err != nil {
+		return "", err
+	}
+	steps := sesamsync.Compare(tx.Tables, s)
+	owed := sesamsync.Changed(tx.Tables, s, steps)
+	if err := takeOver(tx, s, owed...); err != nil { // first, because users may be in new groups
+		return "", err
+	}
+	for _, step := range remote.Without(steps, owed) {
+		if step.Adoptable() {
+			adopt(tx, &step, node.Name)
+		}
+	}
+	left := remote.Without(sesamsync.Compare(tx.Tables, s), owed)
+	recordDrift(tx, s, left, remote.Wishes(owed))
+	tx.Detail = fmt.Sprintf("%d users and groups are as on the server now", len(tx.Notes))
+	if len(left) > 0 {
+		tx.Detail += "; to be decided: " + remote.Summary(left)
+	}
+	return s.ID, nil
+}
+
+// adopt changes an object to what the server has, unless that needs a person's decision or
+// would leave no enabled superuser.
+func adopt(tx *fsm.Tx, step *fsm.Step, from string) {
+	if step.Kind == fsm.ServerExternal {
+		if given := groupIDsThere(tx.Tables, sesamsync.ExternalGroups(tx.Tables)[step.Name]); !escalates(tx, &access.User{Groups: given, Enabled: true}, step.Was) {
+			_ = setExternalGroup(tx, step.Name, groupIDsThere(tx.Tables, step.Was.Groups)) // a change that is refused remains a difference
+		}
+		return
+	}
+	if old, ok := tx.Users.Get(step.User); ok && !escalates(tx, old, step.Was) && copyFromServer(tx, old, step.Was) == nil {
+		tx.AddAuditRow(audit.Object{Noun: access.UserSchema.Name, ID: old.ID, Name: old.Name}, "as on "+from+" now: "+step.Was.Summary())
+	}
+}
+
+// copyFromServer changes a user to what a server has. Groups without a counterpart on
+// servers stay.
+func copyFromServer(tx *fsm.Tx, old *access.User, f *fsm.Facts) error {
+	u := *old
+	u.Enabled, u.FullName, u.Groups = f.Enabled, check.Truncate(f.Comment, 255), groupIDsThere(tx.Tables, f.Groups)
+	for _, id := range old.Groups {
+		if g, ok := tx.Groups.Get(id); ok && g.ServerName() == "" {
+			u.Groups = table.SortedSet(append(u.Groups, id))
+		}
+	}
+	if err := accesscmd.CheckRank(tx, &u); err != nil {
+		return err
+	}
+	if old.IsSuperuser() && !u.IsSuperuser() {
+		if err := accesscmd.CheckSuperusers(tx, old.ID); err != nil {
+			return err
+		}
+	}
+	accesscmd.MarkHandled(tx, old, &u)
+	fsm.Put(tx, tx.Users, &u)
+	if !u.Enabled || !slices.Equal(old.Groups, u.Groups) {
+		accesscmd.EndSessions(tx, u.ID, "")
+	}
+	return nil
+}

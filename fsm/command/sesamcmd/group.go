@@ -1,0 +1,93 @@
+package sesamcmd
+
+import (
+	"cmp"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/errcode"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/table"
+)
+
+// setExternalGroup makes an external group give exactly the groups with those ids. On
+// error, it changes nothing.
+func setExternalGroup(tx *fsm.Tx, external string, ids []string) error {
+	var changed []*access.Group
+	for old := range tx.Groups.All() {
+		gives := slices.Contains(ids, old.ID) && old.ServerName() != ""
+		if gives == slices.Contains(old.External, external) {
+			continue
+		}
+		g := *old
+		if gives {
+			g.External = table.SortedSet(append(slices.Clone(g.External), external))
+		} else {
+			g.External = slices.DeleteFunc(slices.Clone(g.External), func(name string) bool { return name == external })
+		}
+		if err := accesscmd.CheckGroupRank(tx, &g); err != nil {
+			return err
+		}
+		if err := g.CheckExternal(); err != nil {
+			return err
+		}
+		changed = append(changed, &g)
+	}
+	for _, g := range changed {
+		fsm.Put(tx, tx.Groups, g)
+		said := "given to the external group "
+		if !slices.Contains(g.External, external) {
+			said = "taken from the external group "
+		}
+		tx.AddAuditRow(audit.Object{Noun: access.GroupSchema.Name, ID: g.ID, Name: g.Name}, said+external)
+	}
+	return nil
+}
+
+const maxGroupAccounts = 64 // of one server
+
+// setAccounts replaces the group accounts of a server. An existing account keeps its
+// password when none is given.
+func setAccounts(tx *fsm.Tx, s *sesamstate.SesamServer, all []sesamstate.GroupAccount) error {
+	if len(all) > maxGroupAccounts {
+		return errcode.InvalidField("accounts", "at most %d", maxGroupAccounts)
+	}
+	old := s.Accounts
+	s.Accounts = nil
+	for _, a := range all {
+		g, ok := tx.Groups.Find(a.Group)
+		if !ok {
+			return errcode.InvalidField("accounts", "no group %q", a.Group)
+		}
+		a.Group, a.Said = g.ID, tx.Index
+		if a.Account == "" || len(a.Account) > 255 || a.Account == s.Account {
+			return errcode.InvalidField("accounts", "group %s needs an account of its own, with at most 255 bytes: not %q", g.Name, a.Account)
+		}
+		if slices.ContainsFunc(s.Accounts, func(b sesamstate.GroupAccount) bool { return b.Group == a.Group }) {
+			return errcode.InvalidField("accounts", "group %s is named twice", g.Name)
+		}
+		if len(a.Password) == 0 {
+			i := slices.IndexFunc(old, func(b sesamstate.GroupAccount) bool { return b.Group == a.Group && b.Account == a.Account })
+			if i < 0 {
+				return errcode.InvalidField("accounts", "the password of %s is needed", a.Account)
+			}
+			a = old[i]
+		}
+		s.Accounts = append(s.Accounts, a)
+	}
+	slices.SortFunc(s.Accounts, func(a, b sesamstate.GroupAccount) int { return cmp.Compare(a.Group, b.Group) })
+	return nil
+}
+
+// accountsText describes accounts for the audit trail.
+func accountsText(t *fsm.Tables, all []sesamstate.GroupAccount) (said []string) {
+	for _, a := range all {
+		if g, ok := t.Groups.Get(a.Group); ok {
+			said = append(said, g.Name+":"+a.Account)
+		}
+	}
+	return said
+}

@@ -1,0 +1,6 @@
+package sesamcmd
+
+import "slices"
+
+// Kinds describes the commands of this package.
+var Kinds = slices.Concat(credentialCommands, passwordCommands, remoteObjectCommands, resolutionCommands, sesamServerCommands)

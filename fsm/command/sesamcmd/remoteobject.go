@@ -1,0 +1,88 @@
+package sesamcmd
+
+import (
+	"bytes"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/calendar"
+	"bcm/fsm/errcode"
+	"bcm/fsm/remote"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
+)
+
+var remoteObjectCommands = []fsm.CommandKind{
+	fsm.DefineCommand[ObserveObjects]("server.objects", 1, "", "node").Routine(),
+}
+
+// ObserveObjects reports which objects of one kind have changed on a server. It comes from
+// the node that monitors the server.
+type ObserveObjects struct {
+	Server  string         `cbor:"server"`
+	Kind    fsm.RemoteKind `cbor:"kind"`
+	Whole   bool           `cbor:"whole,omitempty"` // the server has no others, apart from those in Keep
+	Objects []fsm.Observed `cbor:"objects,omitempty"`
+	Gone    []string       `cbor:"gone,omitempty"` // names
+	Keep    []string       `cbor:"keep,omitempty"` // names of objects that follow in later reports, when one report cannot hold all
+}
+
+func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
+	if !slices.Contains(remote.ObjectKinds(), c.Kind) {
+		return "", errcode.NotOneOf("kind", c.Kind, remote.ObjectKinds())
+	}
+	_, s, err := monitored(tx, c.Server)
+	if err != nil {
+		return "", err
+	}
+	here := make(map[string]bool, len(c.Objects))
+	for i := range c.Objects {
+		o := &c.Objects[i]
+		if o.Name == "" || len(o.Name) > access.MaxRemoteName {
+			continue // it could not be shown, or found again
+		}
+		if len(o.Doc) > access.MaxRemoteDoc {
+			o.Doc = nil
+		}
+		if slices.ContainsFunc(o.Calendar, func(r calendar.Rule) bool { return r.Check() != nil }) {
+			o.Calendar = nil
+		}
+		here[mirror(tx, s, c.Kind, o)] = true
+	}
+	for _, name := range c.Gone {
+		fsm.Drop(tx, tx.RemoteObjects, sesamstate.RemoteObjectID(s.ID, c.Kind, name))
+	}
+	if c.Whole {
+		for _, name := range c.Keep {
+			here[sesamstate.RemoteObjectID(s.ID, c.Kind, name)] = true
+		}
+		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, c.Kind) {
+			if !here[m.ID] {
+				fsm.Drop(tx, tx.RemoteObjects, m.ID)
+			}
+		}
+	}
+	return s.ID, nil
+}
+
+// mirror stores an object as it was seen and returns its id. An unchanged row is left
+// alone.
+func mirror(tx *fsm.Tx, s *sesamstate.SesamServer, kind fsm.RemoteKind, o *fsm.Observed) (id string) {
+	id = sesamstate.RemoteObjectID(s.ID, kind, o.Name)
+	m := sesamstate.RemoteObject{Meta: fsm.Meta{ID: id}, Server: s.ID, Kind: kind, Observed: *o}
+	if old, ok := tx.RemoteObjects.Get(id); ok {
+		m.Meta, m.Ours, m.Held = old.Meta, old.Ours, old.Held && !o.Facts.Enabled
+		if old.ChangedBy == access.OriginCluster && o.Changed == old.Changed && len(old.Facts.Diff(&o.Facts)) == 0 {
+			m.ChangedBy = access.OriginCluster // nobody has changed it since
+		}
+		if bytes.Equal(table.MustEncode(&m), table.MustEncode(old)) {
+			return id
+		}
+	} else if tx.RemoteObjects.Count("server", s.ID) >= access.MaxRemoteObjects {
+		return id
+	}
+	fsm.Put(tx, tx.RemoteObjects, &m)
+	return id
+}

@@ -1,0 +1,204 @@
+package sesamcmd
+
+import (
+	"maps"
+	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/check"
+	"bcm/fsm/errcode"
+	"bcm/fsm/grid"
+	"bcm/fsm/remote"
+	"bcm/fsm/run"
+	"bcm/fsm/sesamstate"
+)
+
+var sesamServerCommands = []fsm.CommandKind{
+	fsm.DefineCommand[AddServer]("server.add", 1, access.NodesWrite, ""),
+	fsm.DefineCommand[UpdateServer]("server.update", 1, access.NodesWrite, ""),
+	fsm.DefineCommand[CarryServer]("server.carry", 1, "", "plan"),
+	fsm.DefineCommand[ObserveServer]("server.observe", 1, "", "node"),
+	fsm.DefineCommand[SettleServer]("server.settle", 1, "", "plan"),
+	fsm.DefineCommand[NoteDrift]("server.drift", 1, "", "plan"),
+	fsm.DefineCommand[AdoptDrift]("server.adopt", 1, "", "plan"),
+	fsm.DefineCommand[CreateSync]("server.sync", 1, "", "plan"),
+	fsm.DefineCommand[CreateLaunch]("server.launch", 1, access.BackupsRun, ""),
+	fsm.DefineCommand[RetrySync]("server.retry", 1, access.UsersWrite, ""),
+}
+
+// AddServer adds a SEP sesam server to the grid, as a node.
+type AddServer struct {
+	ID          string            `cbor:"id"`
+	Name        string            `cbor:"name"`
+	Address     string            `cbor:"address"`
+	Account     string            `cbor:"account"`
+	Password    []byte            `cbor:"password"` // sealed
+	Fingerprint string            `cbor:"fingerprint"`
+	Via         string            `cbor:"via,omitempty"` // id or name
+	Site        string            `cbor:"site,omitempty"`
+	Labels      map[string]string `cbor:"labels,omitempty"`
+	PassThrough bool              `cbor:"passthrough,omitempty"`
+}
+
+func (c *AddServer) NewName() string { return c.Name }
+
+func (c *AddServer) Apply(tx *fsm.Tx) (string, error) {
+	node := grid.NewNode{ID: c.ID, Name: c.Name, Roles: []string{grid.RoleSesam}, Site: c.Site, Labels: c.Labels}
+	if err := node.Check(); err != nil {
+		return "", err
+	}
+	if err := fsm.CheckNewID(tx.Nodes, "node", c.ID); err != nil {
+		return "", err
+	}
+	if err := fsm.CheckNameFree(tx.Nodes, "node", c.ID, c.Name); err != nil {
+		return "", err
+	}
+	s := &sesamstate.SesamServer{Meta: fsm.Meta{ID: c.ID}, Address: c.Address, Account: c.Account, Password: c.Password,
+		Fingerprint: c.Fingerprint, Mode: sesamstate.Standalone, Policy: sesamstate.Repair, PassThrough: c.PassThrough}
+	if err := checkServer(tx, s, c.Via); err != nil {
+		return "", err
+	}
+	fsm.Put(tx, tx.Nodes, &grid.Node{Meta: fsm.Meta{ID: c.ID}, Name: c.Name, Roles: node.Roles, Allowed: node.Roles, Status: grid.Joining,
+		Mode: grid.Active, Site: c.Site, Labels: c.Labels, Addresses: grid.Addresses{API: remote.HostOf(c.Address)}})
+	if tx.Servers.Len() == 0 {
+		NewRevision(tx) // the users and groups so far get a revision, which the new server has not reached
+	}
+	fsm.Put(tx, tx.Servers, s)
+	return c.ID, nil
+}
+
+// checkServer validates the registration of a server, and finds the node that connects to
+// it.
+func checkServer(tx *fsm.Tx, s *sesamstate.SesamServer, via string) error {
+	host, ok := strings.CutPrefix(s.Address, "https://")
+	if !ok || host == "" || len(host) > 255 || strings.ContainsAny(host, "/?#@ \\") {
+		return errcode.InvalidField("address", "%q is not of the form https://host:port", s.Address)
+	}
+	if s.Account == "" || len(s.Account) > 255 {
+		return errcode.InvalidField("user", "the account on the server is needed, with at most 255 bytes")
+	}
+	if len(s.Password) == 0 {
+		return errcode.InvalidField("password", "the password of the account is needed")
+	}
+	if !remote.IsFingerprint(s.Fingerprint) {
+		return errcode.InvalidField("fingerprint", "must be the SHA-256 of the server's certificate: 64 hexadecimal digits")
+	}
+	for other := range tx.Servers.All() {
+		if other.ID != s.ID && other.Address == s.Address {
+			return errcode.TakenField("address", "the server at %s belongs to the grid already: it is %s", s.Address, tx.NodeName(other.ID))
+		}
+	}
+	if via == "" {
+		s.Via = ""
+		return nil
+	}
+	n, found := tx.Nodes.Find(via)
+	if !found || !n.Does(grid.RoleSesam) {
+		return errcode.InvalidField("via", "no node %q that can connect to the server: it needs an agent with the role %s", via, grid.RoleSesam)
+	}
+	s.Via = n.ID
+	return nil
+}
+
+// FindServer finds a server and its node. The audit row names that node, whatever else the
+// command changes.
+func FindServer(tx *fsm.Tx, id string) (*grid.Node, *sesamstate.SesamServer, error) {
+	n, ok := tx.Nodes.Get(id)
+	if !ok {
+		return nil, nil, errcode.Missing("node", id)
+	}
+	s, ok := tx.Servers.Get(id)
+	if !ok {
+		return nil, nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server that was added to the grid", n.Name)
+	}
+	tx.SetObject(grid.NodeSchema.Name, n.ID, n.Name)
+	return n, s, nil
+}
+
+// CarryServer assigns a server to the node that monitors it.
+type CarryServer struct {
+	ID   string `cbor:"id"`
+	From string `cbor:"from,omitempty"`
+	To   string `cbor:"to,omitempty"` // "" when there is none
+}
+
+func (c *CarryServer) Apply(tx *fsm.Tx) (string, error) {
+	node, old, err := FindServer(tx, c.ID)
+	if err != nil {
+		return "", err
+	}
+	if old.Carrier != c.From {
+		return "", fsm.Errorf(fsm.Conflict, "server %s is monitored by node %q, not %q", node.Name, old.Carrier, c.From)
+	}
+	s := *old
+	if s.Carrier = c.To; c.To == "" {
+		s.Error = "no node that could reach it is online"
+		markServer(tx, node, grid.Offline, s.Error)
+	}
+	fsm.Put(tx, tx.Servers, &s)
+	return s.ID, nil
+}
+
+// ObserveServer reports the state of a server. The node that monitors it sends it when the
+// state has changed.
+type ObserveServer struct {
+	ID      string            `cbor:"id"`
+	Release string            `cbor:"release,omitempty"`
+	Lacks   map[string]string `cbor:"lacks,omitempty"`
+	Error   string            `cbor:"error,omitempty"` // why it could not be read
+}
+
+func (c *ObserveServer) Apply(tx *fsm.Tx) (string, error) {
+	node, old, err := monitored(tx, c.ID)
+	if err != nil {
+		return "", err
+	}
+	s := *old
+	if s.Error = check.Truncate(c.Error, run.MaxMessage); c.Error == "" {
+		s.Lacks = maps.Clone(c.Lacks)
+		if old.Error != "" {
+			s.Sync.RetryAt = 0 // the server is back, so there is no reason to wait
+		}
+		if s.Sync.Taking {
+			s.Sync.Taking = false
+			if err := takeOver(tx, &s); err != nil {
+				return "", err
+			}
+		}
+	}
+	status := grid.Online
+	if s.Error != "" {
+		status = grid.Offline
+	}
+	n := *node
+	if c.Release != "" {
+		n.Version = check.Truncate(c.Release, check.MaxName)
+	}
+	markServer(tx, &n, status, s.Error)
+	fsm.Put(tx, tx.Servers, &s)
+	return s.ID, nil
+}
+
+// markServer records the status of a server in its node. A monitoring node does not report
+// an unchanged status, so a server that was online until now was seen until now.
+func markServer(tx *fsm.Tx, old *grid.Node, status grid.NodeStatus, reason string) {
+	n := *old
+	if n.Status, n.Reason = status, reason; status == grid.Online || old.Status == grid.Online {
+		n.LastSeen = tx.At
+	}
+	fsm.Put(tx, tx.Nodes, &n)
+}
+
+// monitored finds a server, and returns an error when the command comes from a node that
+// does not monitor it.
+func monitored(tx *fsm.Tx, id string) (*grid.Node, *sesamstate.SesamServer, error) {
+	n, s, err := FindServer(tx, id)
+	if err != nil {
+		return nil, nil, err
+	}
+	if by := tx.AuthorNode(); by != s.Carrier {
+		return nil, nil, fsm.Errorf(fsm.Conflict, "server %s is monitored by node %q, not %q", n.Name, s.Carrier, by)
+	}
+	return n, s, nil
+}

@@ -1,0 +1,141 @@
+package sesamcmd
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/errcode"
+	"bcm/fsm/grid"
+	"bcm/fsm/remote"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
+)
+
+// NewRevision begins a new revision.
+func NewRevision(tx *fsm.Tx) {
+	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: sesamstate.SyncRevision}, Value: strconv.AppendUint(nil, tx.Index, 10)})
+}
+
+// CreateSync creates the order to bring a managed server to a revision.
+type CreateSync struct {
+	ID       string     `cbor:"id"`
+	Server   string     `cbor:"server"`
+	Revision uint64     `cbor:"revision"`
+	Steps    []fsm.Step `cbor:"steps"`
+}
+
+func (c *CreateSync) Apply(tx *fsm.Tx) (string, error) {
+	if err := fsm.CheckNewID(tx.Jobs, "job", c.ID); err != nil {
+		return "", err
+	}
+	node, s, err := FindServer(tx, c.Server)
+	if err != nil {
+		return "", err
+	}
+	switch {
+	case s.Mode != sesamstate.Managed:
+		return "", fsm.Errorf(fsm.Conflict, "server %s is standalone", node.Name)
+	case c.Revision < s.Sync.Reached:
+		return "", fsm.Errorf(fsm.Conflict, "server %s has reached revision %d, which is above %d", node.Name, s.Sync.Reached, c.Revision)
+	case tx.Jobs.Count("sync", s.ID) > 0:
+		return "", fsm.Errorf(fsm.Conflict, "server %s is being brought to another revision", node.Name)
+	case len(c.Steps) == 0 || len(c.Steps) > sesamstate.MaxSteps:
+		return "", errcode.InvalidField("steps", "there must be 1 to %d", sesamstate.MaxSteps)
+	}
+	fsm.Put(tx, tx.Jobs, &catalog.Job{Meta: fsm.Meta{ID: c.ID}, Run: fsm.Run{Status: fsm.Queued}, Kind: catalog.SyncJob, By: tx.By,
+		Server: s.ID, SyncPayload: catalog.SyncPayload{Revision: c.Revision, Steps: c.Steps}})
+	tx.Detail = fmt.Sprintf("to revision %d: %s", c.Revision, remote.Summary(c.Steps))
+	return c.ID, nil
+}
+
+// CancelOrders cancels the unfinished orders to a server that are in the named indexes.
+// Waiting orders end at once, active ones when their node has stopped.
+func CancelOrders(tx *fsm.Tx, server string, indexes ...string) {
+	for _, index := range indexes {
+		for _, old := range slices.Collect(tx.Jobs.By(index, server)) {
+			j := *old
+			j.DropSecrets() // stopping needs no secrets
+			_ = j.CancelAt(tx.At)
+			fsm.Put(tx, tx.Jobs, &j)
+		}
+	}
+}
+
+// markOurs records that the cluster wants an object of a server. When the cluster no longer
+// does, the object is removed there.
+func markOurs(tx *fsm.Tx, m *sesamstate.RemoteObject) {
+	if !m.Ours {
+		ours := *m
+		ours.Ours = true
+		fsm.Put(tx, tx.RemoteObjects, &ours)
+	}
+}
+
+// markAllOurs records which objects of a server the cluster wants there.
+func markAllOurs(tx *fsm.Tx, s *sesamstate.SesamServer) {
+	for _, k := range sesamstate.SyncedKinds {
+		wanted := sesamsync.WantedObjects(tx.Tables, s, k.Kind)
+		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, k.Kind) {
+			if wanted[m.Name] != nil {
+				markOurs(tx, m)
+			}
+		}
+	}
+}
+
+// SettleServer records that a server has everything that the cluster wants.
+type SettleServer struct {
+	ID       string `cbor:"id"`
+	Revision uint64 `cbor:"revision"`
+}
+
+func (c *SettleServer) Apply(tx *fsm.Tx) (string, error) {
+	node, old, err := FindServer(tx, c.ID)
+	if err != nil {
+		return "", err
+	}
+	if old.Mode != sesamstate.Managed || c.Revision != sesamsync.Revision(tx.Tables) || c.Revision < old.Sync.Reached {
+		return "", fsm.Errorf(fsm.Conflict, "server %s is %s, and the revision is %d, not %d", node.Name, old.Mode, sesamsync.Revision(tx.Tables), c.Revision)
+	}
+	if n := len(sesamsync.Compare(tx.Tables, old)); n > 0 {
+		return "", fsm.Errorf(fsm.Conflict, "server %s differs in %s", node.Name, fsm.Plural(n, "object"))
+	}
+	markAllOurs(tx, old)
+	s := *old
+	s.Sync = fsm.SyncState{Reached: c.Revision, At: tx.At}
+	fsm.Put(tx, tx.Servers, &s)
+	tx.Detail = fmt.Sprintf("in step at revision %d", c.Revision)
+	return s.ID, nil
+}
+
+// RetrySync makes servers that wait after failures try again at once, and repairs drift
+// that was left to a person.
+type RetrySync struct {
+	IDs []string `cbor:"ids"`
+}
+
+func (c *RetrySync) AuditObject() (noun, ref string) {
+	if len(c.IDs) != 1 {
+		return "", ""
+	}
+	return grid.NodeSchema.Name, c.IDs[0]
+}
+
+func (c *RetrySync) Apply(tx *fsm.Tx) (string, error) {
+	for _, id := range c.IDs {
+		node, old, err := FindServer(tx, id)
+		if err != nil {
+			return "", err
+		}
+		if old.Mode != sesamstate.Managed {
+			return "", fsm.Errorf(fsm.Conflict, "server %s is standalone; make it managed first", node.Name)
+		}
+		s := *old
+		s.Sync.RetryAt, s.Sync.Failures, s.Sync.Anew, s.Sync.Drift = 0, 0, true, nil
+		fsm.Put(tx, tx.Servers, &s)
+	}
+	return "", nil
+}

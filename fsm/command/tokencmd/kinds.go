@@ -1,0 +1,4 @@
+package tokencmd
+
+// Kinds describes the commands of this package.
+var Kinds = tokenCommands

@@ -1,0 +1,255 @@
+package tokencmd
+
+import (
+	"slices"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
+	"bcm/fsm/check"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/errcode"
+	"bcm/fsm/grid"
+	"bcm/fsm/table"
+)
+
+var tokenCommands = []fsm.CommandKind{
+	fsm.DefineCommand[CreateToken]("token.create", 1, access.TokensWrite, "system"),
+	fsm.DefineCommand[RevokeToken]("token.revoke", 1, access.TokensWrite, "system"),
+	fsm.DefineCommand[CreateSession]("session.create", 1, "", "system"),
+	fsm.DefineCommand[SeeSession]("session.see", 1, "", "system").Routine(),
+	fsm.DefineCommand[EndSession]("session.end", 1, access.Self, "system"),
+}
+
+// Bearer finds the token with that hash and the user for whom it acts. It returns an error
+// when the token has expired or was revoked, or the user is disabled.
+func Bearer(v *fsm.View, hash []byte, now fsm.Time) (*access.Token, *access.User, error) {
+	for t := range v.Tokens.By("hash", string(hash)) {
+		u, ok := v.Users.Get(t.User)
+		switch {
+		case t.Kind == access.JoinToken || !ok:
+		case t.Revoked || t.ExpiresAt != 0 && t.ExpiresAt <= now:
+			return nil, nil, fsm.Errorf(fsm.Unauthorized, "the session or token has ended; log in again")
+		case !u.Enabled:
+			return nil, nil, fsm.Errorf(fsm.Unauthorized, "user %s is disabled", u.Name)
+		default:
+			return t, u, nil
+		}
+	}
+	return nil, nil, fsm.Errorf(fsm.Unauthorized, "the token is not known; log in again")
+}
+
+// CreateToken creates a join token or an API token.
+type CreateToken struct {
+	ID    string           `cbor:"id"`
+	Kind  access.TokenKind `cbor:"kind"`
+	Name  string           `cbor:"name,omitempty"`
+	Hash  []byte           `cbor:"hash"`
+	User  string           `cbor:"user,omitempty"` // of an API token: its id; "" means the author
+	Roles grid.RoleNames   `cbor:"roles,omitempty"`
+	Uses  int              `cbor:"uses,omitempty"`
+	TTL   time.Duration    `cbor:"ttl"` // 0 means that an API token never expires
+
+	Enrols *catalog.Enrolment `cbor:"enrols,omitempty" since:"5"` // needed for the role backup-client, and only for that
+}
+
+func (c *CreateToken) NewName() string {
+	if c.Enrols == nil || c.Enrols.New == nil {
+		return ""
+	}
+	return c.Enrols.New.Name
+}
+
+func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
+	if err := fsm.CheckNewID(tx.Tokens, "token", c.ID); err != nil {
+		return "", err
+	}
+	if err := checkHash(tx, c.Hash); err != nil {
+		return "", err
+	}
+	if err := check.Text("name", c.Name, check.MaxName); err != nil {
+		return "", err
+	}
+	t := &access.Token{Meta: fsm.Meta{ID: c.ID}, Kind: c.Kind, Name: c.Name, Hash: c.Hash, User: c.User}
+	if c.TTL != 0 {
+		t.ExpiresAt = tx.At.Add(c.TTL)
+	}
+	switch c.Kind {
+	case access.JoinToken:
+		if err := c.checkJoin(tx); err != nil {
+			return "", err
+		}
+		t.User, t.Roles, t.Uses, t.Enrols = "", table.SortedSet(c.Roles), c.Uses, c.Enrols
+	case access.APIToken:
+		if err := c.bindUser(tx, t); err != nil {
+			return "", err
+		}
+	default:
+		return "", errcode.InvalidField("kind", "%q is not one of join, api", c.Kind)
+	}
+	fsm.Put(tx, tx.Tokens, t)
+	dropExpiredTokens(tx)
+	return t.ID, nil
+}
+
+// checkHash returns an error when a secret is missing or belongs to another token.
+func checkHash(tx *fsm.Tx, hash []byte) error {
+	if len(hash) == 0 {
+		return errcode.InvalidField("hash", "must not be empty")
+	}
+	for t := range tx.Tokens.By("hash", string(hash)) {
+		return fsm.Errorf(fsm.Conflict, "token %s has the same secret", t.ID)
+	}
+	return nil
+}
+
+// checkJoin validates a join token. A token for managers gives access to the secrets of the
+// cluster, so it needs the right to change the cluster itself.
+func (c *CreateToken) checkJoin(tx *fsm.Tx) error {
+	if err := grid.CheckRoles(c.Roles, grid.Roles()); err != nil {
+		return err
+	}
+	if by := tx.AuthorUser(); by != nil && slices.Contains(c.Roles, grid.RoleManager) {
+		if err := tx.Access(by).Need(access.ClusterWrite, "a token that admits managers"); err != nil {
+			return err
+		}
+	}
+	if c.TTL < time.Minute || c.TTL > access.MaxJoinTTL {
+		return errcode.InvalidField("ttl", "must lie between 1m and %v", access.MaxJoinTTL)
+	}
+	if c.Uses < 1 || c.Uses > access.MaxJoinUses {
+		return errcode.InvalidField("uses", "must lie between 1 and %d", access.MaxJoinUses)
+	}
+	switch enrols := slices.Contains(c.Roles, grid.RoleClient); {
+	case enrols != (c.Enrols != nil):
+		return errcode.InvalidField("roles", "a %s joins as the agent of one client; enrol that client instead: bcm client enroll NAME", grid.RoleClient)
+	case enrols && c.Uses != 1:
+		return errcode.InvalidField("uses", "must be 1, because a client has one agent")
+	case enrols:
+		return checkEnrolment(c.Enrols, tx)
+	}
+	return nil
+}
+
+// bindUser makes the token act for its author, or for a user whom the author may change.
+func (c *CreateToken) bindUser(tx *fsm.Tx, t *access.Token) error {
+	if c.TTL < 0 {
+		return errcode.InvalidField("ttl", "must not be negative")
+	}
+	by := tx.AuthorUser()
+	if t.User == "" && by != nil {
+		t.User = by.ID
+	}
+	u, ok := tx.Users.Get(t.User)
+	if !ok {
+		return errcode.Missing("user", t.User)
+	}
+	t.Lent, t.Holders = accesscmd.ChangesOther(tx, u), accesscmd.Actors(tx, u.Name)
+	return accesscmd.CheckRank(tx, u)
+}
+
+// RevokeToken ends a token at once.
+type RevokeToken struct {
+	ID string `cbor:"id"`
+}
+
+func (c *RevokeToken) Apply(tx *fsm.Tx) (string, error) {
+	t, ok := tx.Tokens.Get(c.ID)
+	if !ok {
+		return "", errcode.Missing("token", c.ID)
+	}
+	if u, ok := tx.Users.Get(t.User); ok {
+		if err := accesscmd.CheckRank(tx, u); err != nil {
+			return "", err
+		}
+	}
+	n := *t
+	n.Revoked = true
+	fsm.Put(tx, tx.Tokens, &n)
+	return n.ID, nil
+}
+
+// CreateSession records that a user has logged in.
+type CreateSession struct {
+	ID   string        `cbor:"id"`
+	User string        `cbor:"user"` // id
+	Hash []byte        `cbor:"hash"`
+	From string        `cbor:"from"` // network address, for the audit trail
+	TTL  time.Duration `cbor:"ttl"`
+}
+
+func (c *CreateSession) Apply(tx *fsm.Tx) (string, error) {
+	u, ok := tx.Users.Get(c.User)
+	if !ok || !u.Enabled {
+		return "", fsm.Errorf(fsm.Unauthorized, "user does not exist or is disabled")
+	}
+	if err := fsm.CheckNewID(tx.Tokens, "session", c.ID); err != nil {
+		return "", err
+	}
+	if err := checkHash(tx, c.Hash); err != nil {
+		return "", err
+	}
+	if c.TTL <= 0 || c.TTL > 24*time.Hour {
+		return "", errcode.InvalidField("ttl", "must lie between 0 and 24h")
+	}
+	fsm.Put(tx, tx.Tokens, &access.Token{Meta: fsm.Meta{ID: c.ID}, Kind: access.Session, Hash: c.Hash, User: u.ID, ExpiresAt: tx.At.Add(c.TTL)})
+	tx.Object = audit.Object{Noun: "users", ID: u.ID, Name: u.Name}
+	tx.Detail = "from " + c.From
+	dropExpiredTokens(tx)
+	return c.ID, nil
+}
+
+// SeeSession records that a session is in use, at most once in [access.SeeEvery].
+type SeeSession struct {
+	ID string `cbor:"id"`
+}
+
+func (c *SeeSession) Apply(tx *fsm.Tx) (string, error) {
+	t, ok := tx.Tokens.Get(c.ID)
+	if !ok || t.Kind != access.Session {
+		return "", errcode.Missing("session", c.ID)
+	}
+	if tx.At.Sub(t.LastUse()) < access.SeeEvery {
+		return t.ID, nil
+	}
+	n := *t
+	n.SeenAt = tx.At
+	fsm.Put(tx, tx.Tokens, &n)
+	return n.ID, nil
+}
+
+// EndSession logs a user out. Users may only end their own sessions.
+type EndSession struct {
+	ID string `cbor:"id"`
+}
+
+func (c *EndSession) Apply(tx *fsm.Tx) (string, error) {
+	t, ok := tx.Tokens.Get(c.ID)
+	if !ok || t.Kind != access.Session {
+		return "", errcode.Missing("session", c.ID)
+	}
+	if by := tx.AuthorUser(); by != nil && by.ID != t.User {
+		return "", fsm.Errorf(fsm.Denied, "the session belongs to another user")
+	}
+	fsm.Drop(tx, tx.Tokens, t.ID)
+	return c.ID, nil
+}
+
+// keepExpired is how long an expired token is kept.
+const keepExpired = 24 * time.Hour
+
+// dropExpiredTokens drops tokens that expired long ago, a few at a time.
+func dropExpiredTokens(tx *fsm.Tx) {
+	var old []string
+	for key, t := range tx.Tokens.Walk("expires", false, &table.Position{Key: table.TimeKey(1)}) {
+		if len(old) == 16 || key >= table.TimeKey(tx.At.Add(-keepExpired)) {
+			break
+		}
+		old = append(old, t.ID)
+	}
+	for _, id := range old {
+		fsm.Drop(tx, tx.Tokens, id)
+	}
+}

@@ -1,0 +1,68 @@
+package dispatch
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grant"
+	"bcm/fsm/grid"
+)
+
+// Grants returns who may do what on a storage node. A node may use a repository of the
+// storage while it works on a run that needs it. Managers may read all of them, to browse
+// backups. Only the holder of a repository's lease may delete.
+func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
+	given := make(grant.Set)
+	// A storage may have a hundred thousand repositories. They get grants of their own only
+	// when the program of the storage is too old for a grant for all, or when it has to
+	// know their quota.
+	named := "storage"
+	if storage.Understands >= fsm.AnyNamespaceSince {
+		named = "limited"
+	}
+	for m := range v.Nodes.By("role", grid.RoleManager) {
+		if storage.Understands >= fsm.AnyNamespaceSince {
+			given.Add(m.ID, fsm.AnyNamespace, fsm.Fence{}, fsm.MayRead)
+		}
+		for r := range v.Repositories.By(named, storage.ID) {
+			given.Add(m.ID, r.ID, fsm.Fence{}, fsm.MayRead)
+		}
+	}
+	if v.StateCopies().Key != nil {
+		for m := range v.Nodes.By("role", grid.RoleManager) { // the leader copies the state
+			given.Add(m.ID, fsm.StateNamespace, fsm.Fence{}, fsm.MayRead, fsm.MayWrite, fsm.MayDelete)
+		}
+	}
+	for b := range v.Backups.By("writing", storage.ID) {
+		given.Add(b.Node, b.Repository, b.Fence, fsm.MayRead, fsm.MayWrite)
+	}
+	for _, j := range v.Jobs.Walk("active", false, nil) {
+		if ReadsFrom(v, j, storage.ID) {
+			given.Add(j.Node, j.Repository, j.Fence, catalog.JobRules[j.Kind].Permissions...)
+		}
+	}
+	grants := given.Sorted()
+	for i, g := range grants {
+		if r, ok := v.Repositories.Get(g.Namespace); ok {
+			grants[i].Quota, grants[i].Since = r.Quota, v.UsageOf(r.ID, storage.ID).Entered
+		}
+		if v.RepositoryCopies.Count("repository", g.Namespace) == 0 {
+			grants[i].Since = g.Fence // the state expects no data
+		}
+	}
+	return grants
+}
+
+// ReadsFrom reports whether a job reads from a storage: from the one that the job names,
+// otherwise from any that has the repository.
+func ReadsFrom(v *fsm.View, j *catalog.Job, storage string) bool {
+	if len(catalog.JobRules[j.Kind].Permissions) == 0 {
+		return false
+	}
+	if j.Storage != "" {
+		return j.Storage == storage
+	}
+	r, ok := v.Repositories.Get(j.Repository)
+	return ok && slices.Contains(r.Storages, storage)
+}

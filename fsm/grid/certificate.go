@@ -1,0 +1,83 @@
+package grid
+
+import (
+	"slices"
+
+	"bcm/fsm/table"
+)
+
+// CertificateKind is the purpose of a certificate.
+type CertificateKind string
+
+// The kinds of certificates.
+const (
+	MemberCertificate CertificateKind = ""      // of a node; the key never leaves the node
+	HTTPSCertificate  CertificateKind = "https" // of a SEP sesam server or a manager, for people and programs; see [certcmd.InstallKeyPair]
+)
+
+// Certificate is a certificate that the cluster's CA issued to a node, or one with which
+// a SEP sesam server or a manager serves HTTPS.
+type Certificate struct {
+	table.Meta            // ID of a node's certificate is its serial number in hexadecimal
+	Node       string     `cbor:"node"`
+	Roles      []string   `cbor:"roles"`
+	NotBefore  table.Time `cbor:"not_before"`
+	NotAfter   table.Time `cbor:"not_after"`
+	Key        []byte     `cbor:"key"`             // SHA-256 of the public key
+	Token      string     `cbor:"token,omitempty"` // join token with which a node got its first certificate
+	PEM        []byte     `cbor:"pem"`
+	RevokedAt  table.Time `cbor:"revoked_at"`
+
+	// Only of HTTPS certificates:
+	Kind        CertificateKind `cbor:"kind,omitempty"`
+	Sealed      []byte          `cbor:"sealed,omitempty"`    // the private key, sealed under "pair/ID", until it is installed
+	Imported    bool            `cbor:"imported,omitempty"`  // provided by a user, not issued by the cluster's CA
+	Directory   string          `cbor:"directory,omitempty"` // of the external authority that signed it; see [ACME]
+	Fingerprint string          `cbor:"fingerprint,omitempty"`
+	InstalledAt table.Time      `cbor:"installed_at,omitempty"`
+	Error       string          `cbor:"error,omitempty"` // why it could not be installed
+}
+
+// CertificateSchema describes the table and its indexes.
+var CertificateSchema = table.Define(table.Schema[Certificate]{
+	Name: "certificates",
+	Meta: func(c *Certificate) *table.Meta { return &c.Meta },
+	Indexes: []table.Index[Certificate]{
+		table.ByText("node", func(c *Certificate) *string { return &c.Node }, nil),
+		table.ByEach("key", func(c *Certificate, emit func(string)) { emit(string(c.Key)) }),
+		table.ByNumber("not_after", func(c *Certificate) *table.Time { return &c.NotAfter }, nil),
+	},
+	Texts: func(c *Certificate, emit func(string)) { emit(c.Node) },
+})
+
+// NewTable returns an empty table for these rows.
+func (*Certificate) NewTable() table.Any { return table.New(CertificateSchema) }
+
+// ACME is the state of the managers' HTTPS certificate from an external authority (RFC
+// 8555). All managers share the account and the certificate, so that any of them can answer
+// the challenges of the authority. Secrets are sealed.
+type ACME struct {
+	Directory   string            `cbor:"directory"`
+	Domains     []string          `cbor:"domains"`
+	Account     []byte            `cbor:"account,omitempty"`     // private key, sealed under "acme/account"
+	Tokens      map[string]string `cbor:"tokens,omitempty"`      // of the current challenges, by domain
+	Certificate *Certificate      `cbor:"certificate,omitempty"` // the newest; its key is sealed under "acme/ID"
+	Failures    int               `cbor:"failures,omitempty"`    // in a row, to get the next certificate
+	RetryAt     table.Time        `cbor:"retry_at,omitempty"`
+	Error       string            `cbor:"error,omitempty"` // of the last attempt
+}
+
+// Wants reports whether the state is for that authority and those domains.
+func (a *ACME) Wants(directory string, domains []string) bool {
+	return a.Directory == directory && slices.Equal(a.Domains, domains)
+}
+
+// DueAt returns when to request a certificate: at once without one, otherwise after two
+// thirds of its lifetime. After a failure it waits, because authorities count failures and
+// block clients that retry at once.
+func (a *ACME) DueAt() table.Time {
+	if a.Certificate == nil {
+		return a.RetryAt
+	}
+	return max(a.Certificate.RenewAt(), a.RetryAt)
+}

@@ -1,0 +1,40 @@
+package grid
+
+import (
+	"time"
+
+	"bcm/fsm/calendar"
+	"bcm/fsm/setting"
+	"bcm/fsm/table"
+)
+
+// PairState is the state of the HTTPS certificate that the cluster has given a server or a
+// manager.
+type PairState struct {
+	Certificate string     `cbor:"certificate,omitempty"` // id of the certificate in use
+	Failures    int        `cbor:"failures,omitempty"`    // in a row, to install the next one
+	RetryAt     table.Time `cbor:"retry_at,omitempty"`    // earliest time of the next automatic renewal
+	Error       string     `cbor:"error,omitempty"`       // of the last attempt
+}
+
+// RenewAt returns when an HTTPS certificate should be replaced: after two thirds of its
+// lifetime. It returns 0 for certificates that are not renewed automatically.
+func (c *Certificate) RenewAt() table.Time {
+	if c.Kind != HTTPSCertificate || c.Imported {
+		return 0
+	}
+	return c.NotBefore + (c.NotAfter-c.NotBefore)/3*2
+}
+
+// Fail records that the next certificate could not be installed, and when it may be tried
+// again automatically.
+func (p *PairState) Fail(at table.Time, why string) {
+	p.Failures++
+	p.RetryAt = at.Add(PairRetryDelay(p.Failures))
+	p.Error = why
+}
+
+// PairRetryDelay returns how long a server is left alone after so many failures in a row.
+func PairRetryDelay(failures int) time.Duration {
+	return calendar.PauseAfter(failures, time.Hour, setting.Day)
+}

@@ -1,0 +1,154 @@
+package grid
+
+import (
+	"bcm/fsm/check"
+	"bcm/fsm/errcode"
+	"bcm/fsm/instance"
+	"bcm/fsm/options"
+	"bcm/fsm/result"
+	"bcm/fsm/table"
+)
+
+// NodeStatus is the observed state of a node.
+type NodeStatus string
+
+// The states of a node.
+const (
+	Joining  NodeStatus = "joining" // admitted, but not heard of yet
+	Online   NodeStatus = "online"
+	Degraded NodeStatus = "degraded" // online, but something is wrong with it
+	Offline  NodeStatus = "offline"
+	Left     NodeStatus = "left" // it has signed off
+)
+
+// NodeMode is the desired state of a node.
+type NodeMode string
+
+// The modes of a node.
+const (
+	Active      NodeMode = "active"
+	Draining    NodeMode = "draining"    // finishes its runs and gets no new ones
+	Maintenance NodeMode = "maintenance" // runs nothing and raises no alerts
+)
+
+// Node is a machine or process that belongs to the grid.
+type Node struct {
+	table.Meta
+	Name        string            `cbor:"name"`
+	Roles       []string          `cbor:"roles"`   // what it does
+	Allowed     []string          `cbor:"allowed"` // roles that its certificate permits
+	Status      NodeStatus        `cbor:"status"`
+	Reason      string            `cbor:"reason,omitempty"` // why it is degraded
+	Mode        NodeMode          `cbor:"mode"`
+	Drained     bool              `cbor:"drained,omitempty"` // it is draining and has nothing left
+	Site        string            `cbor:"site,omitempty"`
+	Labels      map[string]string `cbor:"labels,omitempty"`
+	Addresses   Addresses         `cbor:"addresses"`
+	Version     string            `cbor:"version"`
+	Understands int               `cbor:"understands"` // newest version of the stored formats that its program understands
+	LastSeen    table.Time        `cbor:"last_seen"`
+	Capacity    result.Capacity   `cbor:"capacity"`
+	Slots       int               `cbor:"slots"`              // runs that it does at once
+	Parallel    int               `cbor:"parallel,omitempty"` // backups that may write to it at once; 0 means no limit
+	Certificate string            `cbor:"certificate"`
+	NotAfter    table.Time        `cbor:"not_after"`        // end of its certificate
+	Pair        PairState         `cbor:"pair,omitzero"`    // of a manager: the state of its HTTPS certificate
+	Closed      map[int]string    `cbor:"closed,omitempty"` // of a manager: the entrances that it could not open, with the reasons
+
+	instance.Instances // the processes that act for it, or have tried to
+}
+
+// Addresses are where the parts of a node listen, as host:port; "" for parts that it does
+// not have.
+type Addresses struct {
+	API     string `cbor:"api,omitempty"`    // HTTPS API and console
+	Member  string `cbor:"member,omitempty"` // mTLS, for managers and nodes
+	Gossip  string `cbor:"gossip,omitempty"`
+	Storage string `cbor:"storage,omitempty"` // blob service
+	Metrics string `cbor:"metrics,omitempty"` // of an agent
+	Sesam   string `cbor:"sesam,omitempty"`   // for clients of SEP sesam servers, which are told apart by the host name in TLS (SNI)
+}
+
+// NodeSchema describes the table and its indexes.
+var NodeSchema = table.Define(table.Schema[Node]{
+	Name:  "nodes",
+	Meta:  func(n *Node) *table.Meta { return &n.Meta },
+	Label: func(n *Node) *string { return &n.Name },
+	Indexes: []table.Index[Node]{
+		table.ByEach("role", func(n *Node, emit func(string)) {
+			for _, r := range n.Roles {
+				emit(r)
+			}
+		}),
+		table.ByText("status", func(n *Node) *string { return (*string)(&n.Status) }, nil),
+	},
+	Texts: func(n *Node, emit func(string)) {
+		emit(n.Site)
+		emit(n.Addresses.API)
+		emit(n.Addresses.Member)
+		emit(n.Addresses.Storage)
+		emit(n.Version)
+		for k, v := range n.Labels {
+			emit(k)
+			emit(v)
+		}
+	},
+})
+
+// NewTable returns an empty table for these rows.
+func (*Node) NewTable() table.Any { return table.New(NodeSchema) }
+
+// NearlyFull reports whether a storage has so little free space that it should get no new
+// repository.
+func (n *Node) NearlyFull() bool {
+	return n.Capacity.Free*20 < n.Capacity.Total || n.Capacity.FreeFiles*20 < n.Capacity.Files
+}
+
+// WhyUnfit returns why the node does not meet a constraint, "" when it does.
+func (n *Node) WhyUnfit(c *options.Constraint) string { return c.Unmet(n.Site, n.Labels) }
+
+// Up reports whether the node is online.
+func (n *Node) Up() bool { return n.Status == Online || n.Status == Degraded }
+
+// Address returns the address that people see: the first one that the node has.
+func (n *Node) Address() string {
+	for _, a := range []string{n.Addresses.API, n.Addresses.Storage, n.Addresses.Member, n.Addresses.Metrics} {
+		if a != "" {
+			return a
+		}
+	}
+	return ""
+}
+
+// NewNode is what a node reports about itself when it joins.
+type NewNode struct {
+	ID          string            `cbor:"id"`
+	Name        string            `cbor:"name"`
+	Roles       []string          `cbor:"roles"`
+	Site        string            `cbor:"site,omitempty"`
+	Labels      map[string]string `cbor:"labels,omitempty"`
+	Addresses   Addresses         `cbor:"addresses"`
+	Version     string            `cbor:"version"`
+	Understands int               `cbor:"understands"`
+	Slots       int               `cbor:"slots"`
+}
+
+// Since returns the version of the stored formats that introduced the newest of its roles.
+func (n NewNode) Since() int { return RoleNames(n.Roles).Since() }
+
+// Check validates what a node reports about itself.
+func (n *NewNode) Check() error {
+	if err := check.Name(n.Name); err != nil {
+		return err
+	}
+	if err := CheckRoles(n.Roles, Roles()); err != nil {
+		return err
+	}
+	if n.Slots < 0 || n.Slots > 1024 {
+		return errcode.InvalidField("slots", "must lie between 0 (the default) and 1024")
+	}
+	return check.Labels(n.Labels)
+}
+
+// DefaultSlots is how many runs a node does at once when it does not report a number.
+const DefaultSlots = 2

@@ -1,0 +1,266 @@
+package fsm
+
+import (
+	"slices"
+	"strings"
+
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
+	"bcm/fsm/errcode"
+	"bcm/fsm/sesamstate"
+)
+
+// NamedObject finds an object that may have an access list by its id or name.
+func (t *Tables) NamedObject(noun, ref string) (audit.Object, error) {
+	if !slices.Contains(access.Listable(), noun) {
+		return audit.Object{Noun: noun}, errcode.NotOneOf("kind", noun, access.Listable())
+	}
+	if o, ok := audit.ObjectIn(t.TableNamed(noun), ref); ok {
+		return o, nil
+	}
+	return audit.Object{Noun: noun}, notFound(noun[:len(noun)-1], ref)
+}
+
+// ACL returns the access list of an object, if it has one.
+func (t *Tables) ACL(o audit.Object) (*access.ACL, bool) { return t.ACLs.Get(o.Noun + "/" + o.ID) }
+
+// BlockingACL returns the first access list of the objects that doesn't include the user, nil when
+// there is none.
+func (t *Tables) BlockingACL(u *access.User, objects ...audit.Object) *access.ACL {
+	if t.ACLs.Len() == 0 || t.Access(u).Rank >= access.Unbarred {
+		return nil
+	}
+	for _, o := range objects {
+		if a, ok := t.ACL(o); ok && !a.Allows(u) {
+			return a
+		}
+	}
+	return nil
+}
+
+// DeniedBy returns the error for a user who is not on an access list.
+func (t *Tables) DeniedBy(u *access.User, a *access.ACL) error {
+	name := a.Object
+	if o, err := t.NamedObject(a.Noun, a.Object); err == nil {
+		name = o.Name
+	}
+	return Errorf(Denied, "user %s is not on the access list of %s/%s", u.Name, a.Noun, name)
+}
+
+// CheckAccess returns an error when an access list of the objects doesn't include the
+// author of the entry.
+func (tx *Tx) CheckAccess(objects ...audit.Object) error {
+	if by := tx.AuthorUser(); by != nil {
+		if a := tx.BlockingACL(by, objects...); a != nil {
+			return tx.DeniedBy(by, a)
+		}
+	}
+	return nil
+}
+
+// DropACL drops the access list of an object that is removed.
+func (tx *Tx) DropACL(o audit.Object) { Drop(tx, tx.ACLs, o.Noun+"/"+o.ID) }
+
+// GuardsOf returns the objects whose access lists apply to a row of any table; for a
+// backup, those are its task, its client and its repository. An access list hides
+// everything that reveals something about its object: its jobs, its approvals, its audit
+// rows, and what SEP sesam servers have under its name.
+func (t *Tables) GuardsOf(row any) []audit.Object {
+	if m, ok := t.remoteOf(row); ok {
+		return t.guardsOfRemote(m)
+	}
+	switch r := row.(type) {
+	case *catalog.Repository:
+		return t.guardsOfRepository(r.ID)
+	case *catalog.Client:
+		return []audit.Object{{Noun: catalog.ClientSchema.Name, ID: r.ID}, {Noun: catalog.RepositorySchema.Name, ID: r.Repository}}
+	case *catalog.Task:
+		return append([]audit.Object{{Noun: catalog.TaskSchema.Name, ID: r.ID}}, t.guardsOfClient(r.Client)...)
+	case *catalog.Schedule:
+		return []audit.Object{{Noun: catalog.ScheduleSchema.Name, ID: r.ID}}
+	case *catalog.Backup:
+		if r.Repository == "" { // a server made it
+			return t.guardsOfRun(r.Node, r.Task)
+		}
+		all := append(t.guardsOfClient(r.Client), audit.Object{Noun: catalog.RepositorySchema.Name, ID: r.Repository})
+		if r.Task != "" {
+			all = append(all, audit.Object{Noun: catalog.TaskSchema.Name, ID: r.Task})
+		}
+		return all
+	case *catalog.Job:
+		return t.guardsOfJob(r)
+	case *catalog.Assignment:
+		return t.guardsOfClient(r.ID)
+	case *access.ACL:
+		return t.Guards(audit.Object{Noun: r.Noun, ID: r.Object})
+	case *access.Approval:
+		return t.guardsOfNamed(r.Object)
+	case *audit.Event:
+		noun, _, _ := strings.Cut(r.Action, ".")
+		if r.Action == "server.launch" || r.Result != "" && slices.Contains(guardedNouns(), noun) {
+			return t.allGuards() // its text may mention other objects
+		}
+		return t.guardsOfNamed(r.Object)
+	}
+	return nil
+}
+
+// remoteOf returns the server's object that a row was made from. Lists show such rows among
+// the cluster's own.
+func (t *Tables) remoteOf(row any) (*sesamstate.RemoteObject, bool) {
+	switch r := row.(type) {
+	case *sesamstate.RemoteObject:
+		return r, true
+	case *catalog.Client:
+		return t.RemoteObjects.Get(r.ID)
+	case *catalog.Task:
+		return t.RemoteObjects.Get(r.ID)
+	case *catalog.Schedule:
+		return t.RemoteObjects.Get(r.ID)
+	}
+	return nil, false
+}
+
+// guardsOfRemote returns the guards of the cluster's object with the same name, because
+// both are the same to people.
+func (t *Tables) guardsOfRemote(m *sesamstate.RemoteObject) []audit.Object {
+	named := func(name string) []audit.Object {
+		if o, err := t.Listed(name); err == nil {
+			return t.Guards(o)
+		}
+		return nil
+	}
+	switch m.Kind {
+	case ServerACL:
+		return named(m.Name)
+	case ServerClient:
+		return named(catalog.ClientSchema.Name + "/" + m.Name)
+	case ServerSchedule:
+		return named(catalog.ScheduleSchema.Name + "/" + m.Name)
+	case ServerTask:
+		all := named(catalog.ClientSchema.Name + "/" + m.Parent)
+		if own, ok := t.Tasks.Find(m.Name); ok { // without its client, which may be another one
+			all = append(all, audit.Object{Noun: catalog.TaskSchema.Name, ID: own.ID})
+		}
+		return all
+	case ServerResult:
+		return t.guardsOfRun(m.Server, m.Parent)
+	}
+	return nil
+}
+
+// guardsOfRun returns the guards of a run of a server. When its task is gone, the client is
+// not known, and all access lists apply.
+func (t *Tables) guardsOfRun(server, task string) []audit.Object {
+	if m, ok := t.RemoteObject(server, ServerTask, task); ok {
+		return t.guardsOfRemote(m)
+	}
+	return t.allGuards()
+}
+
+// guardedNouns returns the first parts of the names of commands about objects that access
+// lists can hide.
+func guardedNouns() []string {
+	return []string{"acl", "approval", "assignment", "backup", "client", "job", "repository", "schedule", "task"}
+}
+
+// Guards returns the objects whose access lists apply to an object that may have one
+// itself.
+func (t *Tables) Guards(o audit.Object) []audit.Object {
+	switch o.Noun {
+	case catalog.ClientSchema.Name:
+		return t.guardsOfClient(o.ID)
+	case catalog.RepositorySchema.Name:
+		return t.guardsOfRepository(o.ID)
+	case catalog.TaskSchema.Name:
+		if row, ok := t.Tasks.Get(o.ID); ok {
+			return t.GuardsOf(row)
+		}
+	}
+	return []audit.Object{o}
+}
+
+func (t *Tables) guardsOfClient(id string) []audit.Object {
+	if c, ok := t.Clients.Get(id); ok {
+		return t.GuardsOf(c)
+	}
+	return []audit.Object{{Noun: catalog.ClientSchema.Name, ID: id}}
+}
+
+// guardsOfRepository returns the guards of a repository. A repository with a single client
+// is that client's data and has its name, so that the client's list applies, too. A shared
+// one is visible to the users of each of its clients.
+func (t *Tables) guardsOfRepository(id string) []audit.Object {
+	all := []audit.Object{{Noun: catalog.RepositorySchema.Name, ID: id}}
+	if t.Clients.Count("repository", id) == 1 {
+		all = append(all, t.clientsWithin(id)...)
+	}
+	return all
+}
+
+// clientsWithin returns the clients whose data a repository has. Reading all of the data
+// requires access to each of them.
+func (t *Tables) clientsWithin(repository string) (all []audit.Object) {
+	for c := range t.Clients.By("repository", repository) {
+		all = append(all, audit.Object{Noun: catalog.ClientSchema.Name, ID: c.ID})
+	}
+	return all
+}
+
+// GuardsWithin returns the objects whose access lists apply to all data in a repository.
+func (t *Tables) GuardsWithin(repository string) []audit.Object {
+	return append(t.clientsWithin(repository), audit.Object{Noun: catalog.RepositorySchema.Name, ID: repository})
+}
+
+func (t *Tables) guardsOfJob(j *catalog.Job) []audit.Object {
+	if j.Launch != nil {
+		return t.guardsOfRun(j.Server, j.Launch.Task)
+	}
+	if b, ok := t.Backups.Get(j.Backup); ok {
+		return t.GuardsOf(b)
+	}
+	if j.Backup != "" || j.Snapshot != "" { // of one client, which is not known
+		return t.GuardsWithin(j.Repository)
+	}
+	return t.guardsOfRepository(j.Repository)
+}
+
+// guardsOfNamed returns the guards of an object that a row mentions. When the object is
+// gone, nobody knows whether a list would hide it, and all lists apply.
+func (t *Tables) guardsOfNamed(o audit.Object) []audit.Object {
+	switch o.Noun {
+	case catalog.ClientSchema.Name, catalog.TaskSchema.Name, catalog.ScheduleSchema.Name, catalog.RepositorySchema.Name:
+		if found, err := t.NamedObject(o.Noun, o.ID); err == nil && found.ID == o.ID {
+			return t.Guards(o)
+		}
+	case catalog.BackupSchema.Name:
+		if b, ok := t.Backups.Get(o.ID); ok {
+			return t.GuardsOf(b)
+		}
+	case catalog.JobSchema.Name:
+		if j, ok := t.Jobs.Get(o.ID); ok {
+			return t.GuardsOf(j)
+		}
+	case access.ApprovalSchema.Name:
+		if a, ok := t.Approvals.Get(o.ID); ok {
+			return t.GuardsOf(a)
+		}
+	case catalog.AssignmentSchema.Name:
+		return t.guardsOfClient(o.ID)
+	case access.ACLSchema.Name:
+		noun, id, _ := strings.Cut(o.ID, "/")
+		return t.guardsOfNamed(audit.Object{Noun: noun, ID: id})
+	default:
+		return nil
+	}
+	return t.allGuards()
+}
+
+// allGuards returns all objects that have an access list.
+func (t *Tables) allGuards() (all []audit.Object) {
+	for a := range t.ACLs.All() {
+		all = append(all, audit.Object{Noun: a.Noun, ID: a.Object})
+	}
+	return all
+}

@@ -1,0 +1,263 @@
+package machine
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/tokencmd"
+)
+
+// approvalLab returns a furnished lab that requires approvals and has a second
+// administrator.
+func approvalLab(t testing.TB) *lab {
+	l := furnished(t)
+	l.do("user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}})
+	l.do("user:root", &accesscmd.CreateUser{ID: "u-adm2", Name: "adm2", Groups: []string{access.Administrators}, Password: "hash"},
+		&clustercmd.ChangeSettings{Approval: ptr(true)})
+	l.do("user:ru", &jobcmd.CancelJob{ID: "restore"})
+	l.do("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.do("user:bu", &jobcmd.CancelJob{ID: "verify"})
+	return l
+}
+
+// requestApproval puts a change on hold.
+func (l *lab) requestApproval(id, by string, cmd fsm.Command) error {
+	l.t.Helper()
+	ask, err := NewApproval(id, cmd)
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	_, err = l.try(by, ask)
+	return err
+}
+
+func TestDestructive(t *testing.T) {
+	keep := func(r fsm.Retention) fsm.Command { return &catalogcmd.UpdateTask{ID: "t1", Retention: &r} }
+	for _, c := range []struct {
+		name  string
+		by    string
+		given func(l *lab)
+		cmd   fsm.Command
+		says  string // "" for what one person may do alone
+	}{
+		{"a retention that keeps less", "user:op", nil, keep(fsm.Retention{Daily: 6, Weekly: 9}), "shortens the retention of task web files from 7 daily to 6 daily, 9 weekly"},
+		{"one that keeps more", "user:op", nil, keep(fsm.Retention{Daily: 7, Weekly: 9}), ""},
+		{"one that keeps all", "user:op", nil, keep(fsm.Retention{}), ""},
+		{"another name", "user:op", nil, &catalogcmd.UpdateTask{ID: "t1", Name: ptr("www")}, ""},
+		{"the last good backup", "user:adm", nil, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, "last good backup"},
+		{"one of two", "user:adm", secondBackup, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, ""},
+		{"the second within minutes", "user:adm", func(l *lab) {
+			secondBackup(l)
+			l.run("third", "t1")
+			l.do("node:b1", &catalogcmd.FinishBackup{ID: "third", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"}})
+			l.do("user:adm", &catalogcmd.DeleteBackup{ID: "third", Job: "f3"})
+		}, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, "within 10m0s of another"},
+		{"the second by another person", "user:adm2", func(l *lab) {
+			secondBackup(l)
+			l.run("third", "t1")
+			l.do("node:b1", &catalogcmd.FinishBackup{ID: "third", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"}})
+			l.do("user:adm", &catalogcmd.DeleteBackup{ID: "third", Job: "f3"})
+		}, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, ""},
+		{"giving up a pin", "user:adm", func(l *lab) { l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}) },
+			&catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)}, "gives up the protection"},
+		{"a storage with data", "user:adm", nil, &gridcmd.RemoveNode{ID: "s1", Force: true}, "storage name-s1"},
+		{"a node without", "user:adm", nil, &gridcmd.RemoveNode{ID: "b2", Force: true}, ""},
+		{"asking for one person again", "user:root", nil, &clustercmd.ChangeSettings{Approval: ptr(false)}, "one person alone"},
+		{"other settings", "user:root", nil, &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{DrillFiles: ptr(3)}}, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			l := approvalLab(t)
+			if c.given != nil {
+				c.given(l)
+			}
+			before := l.view()
+			_, err := l.try(c.by, c.cmd)
+			if c.says == "" {
+				if err != nil {
+					t.Errorf("refused: %v", err)
+				}
+				return
+			}
+			if fsm.CodeOf(err) != fsm.ApprovalRequired || !strings.Contains(err.Error(), c.says) {
+				t.Errorf("%q: %v", fsm.CodeOf(err), err)
+			}
+			checkDifference(t, difference(rows(before), rows(l.view())), nil)
+			if err := l.requestApproval("a", c.by, c.cmd); err != nil {
+				t.Fatal(err)
+			}
+			if a, ok := l.view().Approvals.Get("a"); !ok || a.By != c.by || a.Object.ID == "" || !strings.Contains(a.Reason, c.says) {
+				t.Errorf("%+v", a)
+			}
+			checkDifference(t, difference(rows(before), rows(l.view())), []string{"+ approvals/a"})
+			sound(l)
+		})
+	}
+}
+
+// secondBackup makes a second good backup of t1.
+func secondBackup(l *lab) {
+	l.run("more", "t1")
+	l.do("node:b1", &catalogcmd.FinishBackup{ID: "more", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s2"}})
+}
+
+func TestApprovalNeedsAnotherUser(t *testing.T) {
+	l := approvalLab(t)
+	change := &catalogcmd.DeleteBackup{ID: "done", Job: "f"}
+	refused := func(code fsm.Code, by string, cmd fsm.Command) {
+		t.Helper()
+		if _, err := l.try(by, cmd); fsm.CodeOf(err) != code {
+			t.Errorf("%s by %s: %v, not %s", KindOf(cmd), by, err, code)
+		}
+	}
+	for range 2 { // a repetition has no further effect
+		if err := l.requestApproval("a", "user:adm", change); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := l.requestApproval("a", "user:adm2", change); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("with the id of another user's approval: %v", err)
+	}
+	if err := l.requestApproval("b", "user:op", change); fsm.CodeOf(err) != fsm.Denied {
+		t.Errorf("requested without the right: %v", err)
+	}
+	if err := l.requestApproval("b", "user:adm", &catalogcmd.DeleteBackup{ID: "live", Job: "f"}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("requested for an impossible change: %v", err)
+	}
+	l.do("user:root", &accesscmd.CreateUser{ID: "u-new", Name: "new", Groups: []string{access.Administrators}, Password: "hash"})
+	refused(fsm.Denied, "user:adm", &GrantApproval{ID: "a"}) // its author
+	refused(fsm.Denied, "user:op", &GrantApproval{ID: "a"})  // lacks the right
+	refused(fsm.Denied, "user:new", &GrantApproval{ID: "a"}) // may have been created for this
+	refused(fsm.Denied, "plan:x", &GrantApproval{ID: "a"})
+	refused(fsm.NotFound, "user:adm2", &GrantApproval{ID: "x"})
+	if b, _ := l.view().Backups.Get("done"); b.Status != fsm.Succeeded {
+		t.Fatalf("the backup is %s", b.Status)
+	}
+	l.do("user:adm2", &GrantApproval{ID: "a"})
+	if b, _ := l.view().Backups.Get("done"); b.Status != fsm.Deleted {
+		t.Errorf("granted, and the backup is %s", b.Status)
+	}
+	var rows []string
+	for e := range l.view().Events.All() {
+		if e.Index == l.view().Index {
+			rows = append(rows, e.Action+" by "+e.By+" on "+e.Object.ID)
+		}
+	}
+	if got := strings.Join(rows, "; "); got != "approval.grant by user:adm2 on a; backup.delete by user:adm on done" {
+		t.Errorf("audit rows: %s", got)
+	}
+	refused(fsm.Conflict, "user:adm2", &GrantApproval{ID: "a"})
+	refused(fsm.Conflict, "user:adm2", &DenyApproval{ID: "a"})
+	sound(l)
+}
+
+// Users cannot grant a change when somebody else may have got access to their account or
+// has given them rights since it was requested.
+func TestHandledUsersCannotGrant(t *testing.T) {
+	own := &accesscmd.CreateGroup{ID: "g-own", Name: "own", Rights: []access.Right{access.UsersRead}, Rank: 10}
+	raised := &accesscmd.UpdateGroup{ID: "g-own", Rights: &[]access.Right{access.BackupsDelete}}
+	peer := func(u accesscmd.CreateUser) fsm.Command {
+		u.ID, u.Name, u.Password = "u-peer", "peer", "hash"
+		return &u
+	}
+	token := func(user string) fsm.Command {
+		return &tokencmd.CreateToken{ID: "tk", Kind: access.APIToken, User: user, Hash: []byte("h")}
+	}
+	for _, c := range []struct {
+		name   string
+		before fsm.Command
+		by     string
+		after  fsm.Command
+		code   fsm.Code
+	}{
+		{"a password", peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), "user:adm", &accesscmd.UpdateUser{ID: "u-peer", Password: ptr("known")}, fsm.Denied},
+		{"a password, by way of a third", peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), "user:adm2", &accesscmd.UpdateUser{ID: "u-peer", Password: ptr("known")}, fsm.Denied},
+		{"a token", peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), "user:adm", token("u-peer"), fsm.Denied},
+		{"enabled", peer(accesscmd.CreateUser{Groups: []string{access.Administrators}, Disabled: true}), "user:adm", &accesscmd.UpdateUser{ID: "u-peer", Enabled: ptr(true)}, fsm.Denied},
+		{"put into a group", peer(accesscmd.CreateUser{}), "user:adm", &accesscmd.UpdateUser{ID: "u-peer", Groups: &[]string{access.Administrators}}, fsm.Denied},
+		{"in a group that may more", peer(accesscmd.CreateUser{Groups: []string{"own"}}), "user:adm", raised, fsm.Denied},
+		{"another address", peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), "user:adm", &accesscmd.UpdateUser{ID: "u-peer", Email: ptr("peer@example.org")}, ""},
+		{"an own password", peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), "user:peer", &accesscmd.ChangePassword{ID: "u-peer", Password: "own"}, ""},
+		{"an own token", peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), "user:peer", token(""), ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			l := approvalLab(t)
+			l.do("user:adm", own, c.before)
+			if err := l.requestApproval("a", "user:adm", &catalogcmd.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+				t.Fatal(err)
+			}
+			l.do(c.by, c.after)
+			if _, err := l.try("user:peer", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != c.code {
+				t.Errorf("granted: %v", err)
+			}
+			sound(l)
+		})
+	}
+}
+
+func TestApprovalsEnd(t *testing.T) {
+	ask := func(t *testing.T) *lab {
+		l := approvalLab(t)
+		if err := l.requestApproval("a", "user:adm", &catalogcmd.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+			t.Fatal(err)
+		}
+		return l
+	}
+	left := func(l *lab, want access.Decision) {
+		l.t.Helper()
+		if a, _ := l.view().Approvals.Get("a"); a.At(l.now) != want {
+			l.t.Errorf("the approval is %s, not %s", a.At(l.now), want)
+		}
+		if b, _ := l.view().Backups.Get("done"); b.Status != fsm.Succeeded {
+			l.t.Errorf("the backup is %s", b.Status)
+		}
+		sound(l)
+	}
+	for name, by := range map[string]string{"denied": "user:adm2", "taken back": "user:adm"} {
+		t.Run(name, func(t *testing.T) {
+			l := ask(t)
+			if _, err := l.try("user:op", &DenyApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
+				t.Errorf("denied by one without the right: %v", err)
+			}
+			l.do(by, &DenyApproval{ID: "a"})
+			left(l, access.Refused)
+		})
+	}
+	t.Run("expired", func(t *testing.T) {
+		l := ask(t)
+		l.now = l.now.Add(24 * time.Hour)
+		if _, err := l.try("user:adm2", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
+			t.Errorf("granted a day later: %v", err)
+		}
+		left(l, access.Expired)
+	})
+	t.Run("the right is gone", func(t *testing.T) {
+		l := ask(t)
+		l.do("user:root", &accesscmd.UpdateUser{ID: "u-adm", Groups: &[]string{access.Auditors}})
+		if _, err := l.try("user:adm2", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
+			t.Errorf("granted to one who lost the right: %v", err)
+		}
+		left(l, access.Pending)
+	})
+	t.Run("it cannot be done any more", func(t *testing.T) {
+		l := ask(t)
+		l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)})
+		if _, err := l.try("user:adm2", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
+			t.Errorf("a pinned backup was deleted: %v", err)
+		}
+		left(l, access.Pending)
+	})
+	t.Run("nothing needs them", func(t *testing.T) {
+		l := furnished(t)
+		if err := l.requestApproval("a", "user:adm", &gridcmd.RemoveNode{ID: "s1", Force: true}); fsm.CodeOf(err) != fsm.Conflict {
+			t.Errorf("requested although no approval is needed: %v", err)
+		}
+	})
+}

@@ -1,0 +1,189 @@
+package machine
+
+import (
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
+)
+
+func ptr[T any](v T) *T { return &v }
+
+func TestUserCommands(t *testing.T) {
+	runCases(t, []commandCase{
+		{"by name", "user:root", &accesscmd.CreateUser{ID: "u9", Name: "ada", Groups: []string{"Operators"}, Password: "h"}, "",
+			[]string{"+ users/u9 enabled=true, groups=[operators], name=ada"}},
+		{"disabled", "user:adm", &accesscmd.CreateUser{ID: "u9", Name: "ada", Groups: []string{"operators"}, Disabled: true}, "", []string{"+ users/u9 enabled=false"}},
+		{"above one's rank", "user:adm", &accesscmd.CreateUser{ID: "u9", Name: "ada", Groups: []string{access.Superusers}}, fsm.Denied, nil},
+		{"without the right", "user:op", &accesscmd.CreateUser{ID: "u9", Name: "ada"}, fsm.Denied, nil},
+		{"name taken", "user:root", &accesscmd.CreateUser{ID: "u9", Name: "op"}, fsm.Conflict, nil},
+		{"id taken", "user:root", &accesscmd.CreateUser{ID: "u-op", Name: "ada"}, fsm.Conflict, nil},
+		{"no name", "user:root", &accesscmd.CreateUser{ID: "u9"}, fsm.Invalid, nil},
+		{"a path for a name", "user:root", &accesscmd.CreateUser{ID: "u9", Name: "a/b"}, fsm.Invalid, nil},
+		{"a name that is not UTF-8", "user:root", &accesscmd.CreateUser{ID: "u9", Name: "a\xff"}, fsm.Invalid, nil},
+		{"an odd id", "user:root", &accesscmd.CreateUser{ID: "u 9", Name: "ada"}, fsm.Invalid, nil},
+		{"unknown group", "user:root", &accesscmd.CreateUser{ID: "u9", Name: "ada", Groups: []string{"nobody"}}, fsm.Invalid, nil},
+		{"by a node", "node:b1", &accesscmd.CreateUser{ID: "u9", Name: "ada"}, fsm.Denied, nil},
+
+		{"disable", "user:adm", &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)}, "",
+			[]string{"- tokens/ses", "~ users/u-op enabled: true → false"}},
+		{"enable", "user:root", &accesscmd.UpdateUser{ID: "u-off", Enabled: ptr(true)}, "", []string{"~ users/u-off enabled: false → true"}},
+		{"groups end sessions", "user:root", &accesscmd.UpdateUser{ID: "u-op", Groups: &[]string{"Auditors"}}, "",
+			[]string{"- tokens/ses", "~ users/u-op groups: [operators] → [auditors]"}},
+		{"text leaves sessions", "user:root", &accesscmd.UpdateUser{ID: "u-op", Email: ptr("o@x")}, "", []string{"~ users/u-op email: <nil> → o@x"}},
+		{"too long", "user:root", &accesscmd.UpdateUser{ID: "u-op", Email: ptr(string(make([]byte, 300)))}, fsm.Invalid, nil},
+		{"one above", "user:adm", &accesscmd.UpdateUser{ID: "u-root", Enabled: ptr(false)}, fsm.Denied, nil},
+		{"raise oneself", "user:adm", &accesscmd.UpdateUser{ID: "u-adm", Groups: &[]string{access.Superusers}}, fsm.Denied, nil},
+		{"raise another", "user:adm", &accesscmd.UpdateUser{ID: "u-op", Groups: &[]string{access.Superusers}}, fsm.Denied, nil},
+		{"a superuser among two", "user:root", &accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)}, "", []string{"~ users/u-root2 enabled"}},
+		{"stale", "user:root", &accesscmd.UpdateUser{ID: "u-op", IfIndex: 1, Enabled: ptr(false)}, fsm.Precondition, nil},
+		{"unknown", "user:root", &accesscmd.UpdateUser{ID: "x"}, fsm.NotFound, nil},
+
+		{"with sessions and tokens", "user:root", &accesscmd.RemoveUser{ID: "u-op"}, "", []string{"- tokens/at", "- tokens/ses", "- users/u-op"}},
+		{"one above", "user:adm", &accesscmd.RemoveUser{ID: "u-root"}, fsm.Denied, nil},
+		{"stale", "user:root", &accesscmd.RemoveUser{ID: "u-op", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:root", &accesscmd.RemoveUser{ID: "x"}, fsm.NotFound, nil},
+
+		{"own", "user:op", &accesscmd.ChangePassword{ID: "u-op", Password: "new", Session: "ses"}, "", []string{"~ users/u-op password: hash → new"}},
+		{"own, from elsewhere", "user:op", &accesscmd.ChangePassword{ID: "u-op", Password: "new"}, "", []string{"- tokens/ses", "~ users/u-op password"}},
+		{"another's", "user:root", &accesscmd.ChangePassword{ID: "u-op", Password: "new"}, fsm.Denied, nil},
+	})
+}
+
+// One enabled superuser always remains.
+func TestLastSuperuserStays(t *testing.T) {
+	for _, cmd := range []fsm.Command{
+		&accesscmd.UpdateUser{ID: "u-root", Enabled: ptr(false)},
+		&accesscmd.UpdateUser{ID: "u-root", Groups: &[]string{access.Administrators}},
+		&accesscmd.RemoveUser{ID: "u-root"},
+	} {
+		for _, other := range []fsm.Command{&accesscmd.RemoveUser{ID: "u-root2"}, &accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)}} {
+			l := furnished(t)
+			l.do("user:root", other)
+			if _, err := l.try("user:root", cmd); fsm.CodeOf(err) != fsm.Conflict {
+				t.Errorf("%s after %s: %v", KindOf(cmd), KindOf(other), err)
+			}
+			if _, err := l.try("system:x", cmd); KindOf(cmd) == "user.update" && fsm.CodeOf(err) != fsm.Conflict {
+				t.Errorf("%s by the system: %v", KindOf(cmd), err)
+			}
+		}
+	}
+}
+
+func TestGroupCommands(t *testing.T) {
+	runCases(t, []commandCase{
+		{"", "user:adm", &accesscmd.CreateGroup{ID: "g9", Name: "g", Rank: 80, Rights: []access.Right{access.NodesRead}}, "", []string{"+ groups/g9 name=g"}},
+		{"above one's rank", "user:adm", &accesscmd.CreateGroup{ID: "g9", Name: "g", Rank: 81}, fsm.Denied, nil},
+		{"a right one lacks", "user:adm", &accesscmd.CreateGroup{ID: "g9", Name: "g", Rights: []access.Right{access.ClusterWrite}}, fsm.Denied, nil},
+		{"everything", "user:adm", &accesscmd.CreateGroup{ID: "g9", Name: "g", Rights: []access.Right{access.All}}, fsm.Denied, nil},
+		{"unknown right", "user:root", &accesscmd.CreateGroup{ID: "g9", Name: "g", Rights: []access.Right{"fly"}}, fsm.Invalid, nil},
+		{"rank out of bounds", "user:root", &accesscmd.CreateGroup{ID: "g9", Name: "g", Rank: 101}, fsm.Invalid, nil},
+		{"name taken", "user:root", &accesscmd.CreateGroup{ID: "g9", Name: "Operators"}, fsm.Conflict, nil},
+		{"without the right", "user:op", &accesscmd.CreateGroup{ID: "g9", Name: "g"}, fsm.Denied, nil},
+
+		{"rights", "user:adm", &accesscmd.UpdateGroup{ID: "g-night", Rights: &[]access.Right{access.DataRead}}, "", []string{"~ groups/g-night rights"}},
+		{"predefined", "user:root", &accesscmd.UpdateGroup{ID: "operators", Rank: ptr(1)}, fsm.Conflict, nil},
+		{"a right one lacks", "user:adm", &accesscmd.UpdateGroup{ID: "g-night", Rights: &[]access.Right{access.ClusterWrite}}, fsm.Denied, nil},
+		{"stale", "user:root", &accesscmd.UpdateGroup{ID: "g-night", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:root", &accesscmd.UpdateGroup{ID: "x"}, fsm.NotFound, nil},
+
+		{"with members", "user:root", &accesscmd.RemoveGroup{ID: "g-night"}, fsm.Conflict, nil},
+		{"predefined", "user:root", &accesscmd.RemoveGroup{ID: "auditors"}, fsm.Conflict, nil},
+		{"stale", "user:root", &accesscmd.RemoveGroup{ID: "g-night", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:root", &accesscmd.RemoveGroup{ID: "x"}, fsm.NotFound, nil},
+	})
+	l := furnished(t)
+	l.do("user:root", &accesscmd.RemoveUser{ID: "u-night"}, &accesscmd.RemoveGroup{ID: "g-night"})
+	if _, ok := l.view().Groups.Get("g-night"); ok {
+		t.Error("a group without members stays")
+	}
+}
+
+func TestTokenCommands(t *testing.T) {
+	join := func(change func(*tokencmd.CreateToken)) *tokencmd.CreateToken {
+		c := &tokencmd.CreateToken{ID: "tk", Kind: access.JoinToken, Hash: []byte("h"), Roles: []string{grid.RoleStorage}, Uses: 3, TTL: time.Hour}
+		if change != nil {
+			change(c)
+		}
+		return c
+	}
+	runCases(t, []commandCase{
+		{"join", "user:adm", join(nil), "", []string{"+ tokens/tk expires_at="}},
+		{"for managers", "user:root", join(func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleManager} }), "", []string{"+ tokens/tk"}},
+		{"for managers, by one who may not", "user:adm", join(func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleManager} }), fsm.Denied, nil},
+		{"too long a life", "user:adm", join(func(c *tokencmd.CreateToken) { c.TTL = 25 * time.Hour }), fsm.Invalid, nil},
+		{"no uses", "user:adm", join(func(c *tokencmd.CreateToken) { c.Uses = 0 }), fsm.Invalid, nil},
+		{"unknown role", "user:adm", join(func(c *tokencmd.CreateToken) { c.Roles = []string{"king"} }), fsm.Invalid, nil},
+		{"no secret", "user:adm", join(func(c *tokencmd.CreateToken) { c.Hash = nil }), fsm.Invalid, nil},
+		{"the secret of another", "user:adm", join(func(c *tokencmd.CreateToken) { c.Hash = []byte("jt-hash") }), fsm.Conflict, nil},
+		{"a session", "user:adm", join(func(c *tokencmd.CreateToken) { c.Kind = access.Session }), fsm.Invalid, nil},
+		{"without the right", "user:op", join(nil), fsm.Denied, nil},
+		{"api, own", "user:adm", &tokencmd.CreateToken{ID: "tk", Kind: access.APIToken, Hash: []byte("h")}, "", []string{"+ tokens/tk expires_at=0, hash=h, kind=api, user=u-adm"}},
+		{"api, of one above", "user:adm", &tokencmd.CreateToken{ID: "tk", Kind: access.APIToken, Hash: []byte("h"), User: "u-root"}, fsm.Denied, nil},
+		{"api, of nobody", "user:adm", &tokencmd.CreateToken{ID: "tk", Kind: access.APIToken, Hash: []byte("h"), User: "x"}, fsm.NotFound, nil},
+		{"api, negative life", "user:adm", &tokencmd.CreateToken{ID: "tk", Kind: access.APIToken, Hash: []byte("h"), TTL: -1}, fsm.Invalid, nil},
+
+		{"", "user:adm", &tokencmd.RevokeToken{ID: "jt"}, "", []string{"~ tokens/jt revoked: <nil> → true"}},
+		{"unknown", "user:adm", &tokencmd.RevokeToken{ID: "x"}, fsm.NotFound, nil},
+
+		{"", "system:login", &tokencmd.CreateSession{ID: "s9", User: "u-op", Hash: []byte("h"), TTL: time.Hour}, "", []string{"+ tokens/s9"}},
+		{"disabled", "system:login", &tokencmd.CreateSession{ID: "s9", User: "u-off", Hash: []byte("h"), TTL: time.Hour}, fsm.Unauthorized, nil},
+		{"too long", "system:login", &tokencmd.CreateSession{ID: "s9", User: "u-op", Hash: []byte("h"), TTL: 25 * time.Hour}, fsm.Invalid, nil},
+		{"the secret of another", "system:login", &tokencmd.CreateSession{ID: "s9", User: "u-op", Hash: []byte("ses-hash"), TTL: time.Hour}, fsm.Conflict, nil},
+		{"by a user", "user:root", &tokencmd.CreateSession{ID: "s9", User: "u-op", Hash: []byte("h"), TTL: time.Hour}, fsm.Denied, nil},
+
+		{"just begun", "system:session", &tokencmd.SeeSession{ID: "ses"}, "", nil},
+		{"an API token", "system:session", &tokencmd.SeeSession{ID: "at"}, fsm.NotFound, nil},
+		{"by a user", "user:root", &tokencmd.SeeSession{ID: "ses"}, fsm.Denied, nil},
+
+		{"own", "user:op", &tokencmd.EndSession{ID: "ses"}, "", []string{"- tokens/ses"}},
+		{"by the system", "system:logout", &tokencmd.EndSession{ID: "ses"}, "", []string{"- tokens/ses"}},
+		{"another's", "user:root", &tokencmd.EndSession{ID: "ses"}, fsm.Denied, nil},
+		{"not a session", "user:op", &tokencmd.EndSession{ID: "at"}, fsm.NotFound, nil},
+	})
+	l := furnished(t)
+	l.do("user:root", &tokencmd.CreateToken{ID: "root-token", Kind: access.APIToken, Hash: []byte("rt")})
+	if _, err := l.try("user:adm", &tokencmd.RevokeToken{ID: "root-token"}); fsm.CodeOf(err) != fsm.Denied {
+		t.Errorf("an administrator revoked a superuser's token: %v", err)
+	}
+}
+
+func TestBearer(t *testing.T) {
+	l := furnished(t)
+	for _, c := range []struct {
+		hash string
+		now  fsm.Time
+		code fsm.Code
+	}{
+		{"ses-hash", l.now, ""}, {"at-hash", l.now, ""},
+		{"ses-hash", l.now.Add(2 * time.Hour), fsm.Unauthorized},
+		{"jt-hash", l.now, fsm.Unauthorized}, {"nothing", l.now, fsm.Unauthorized}, {"", l.now, fsm.Unauthorized},
+	} {
+		_, u, err := tokencmd.Bearer(l.view(), []byte(c.hash), c.now)
+		if fsm.CodeOf(err) != c.code || err == nil && u.Name != "op" {
+			t.Errorf("%s at %s: %v %v", c.hash, c.now, u, err)
+		}
+	}
+	l.do("user:root", &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)})
+	if _, _, err := tokencmd.Bearer(l.view(), []byte("at-hash"), l.now); fsm.CodeOf(err) != fsm.Unauthorized {
+		t.Errorf("the token of a disabled user: %v", err)
+	}
+}
+
+// Tokens that expired long ago are dropped; those that never expire are kept.
+func TestExpiredTokensAreDropped(t *testing.T) {
+	l := furnished(t)
+	l.do("user:adm", &tokencmd.CreateToken{ID: "for-ever", Kind: access.APIToken, Hash: []byte("e")})
+	l.now = l.now.Add(26 * time.Hour)
+	l.do("user:adm", &tokencmd.CreateToken{ID: "new", Kind: access.APIToken, Hash: []byte("n"), TTL: time.Hour})
+	for id, want := range map[string]bool{"jt": false, "at": false, "ses": false, "for-ever": true, "new": true} {
+		if _, ok := l.view().Tokens.Get(id); ok != want {
+			t.Errorf("token %s is there: %v", id, ok)
+		}
+	}
+	sound(l)
+}

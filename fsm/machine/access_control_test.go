@@ -1,0 +1,186 @@
+package machine
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/tokencmd"
+)
+
+// controlLab returns a lab of the newest version that requires approvals. The accounts root, root2,
+// adm and adm2 are older than that setting.
+func controlLab(t *testing.T) *lab {
+	t.Helper()
+
+	l := approvalLab(t)
+	l.upgrade()
+
+	return l
+}
+
+func newAdministrator(name string) *accesscmd.CreateUser {
+	return &accesscmd.CreateUser{ID: "u-" + name, Name: name, Groups: []string{access.Administrators}, Password: "hash"}
+}
+
+func newAPIToken(id, user string) *tokencmd.CreateToken {
+	return &tokencmd.CreateToken{ID: id, Kind: access.APIToken, User: "u-" + user, Hash: []byte(id)}
+}
+
+// change is a command of a user, or a day that passes if it has none.
+type change struct {
+	by  string
+	cmd fsm.Command
+}
+
+func TestApprovalNeedsIndependentAccounts(t *testing.T) {
+	day := change{}
+	password := func(user string) fsm.Command { return &accesscmd.UpdateUser{ID: "u-" + user, Password: ptr("known")} }
+	group := &accesscmd.CreateGroup{ID: "own", Name: "own", Rights: []access.Right{access.UsersRead}}
+
+	for _, c := range []struct {
+		name   string
+		before []change
+		pair   string // the two accounts; each of them requests once, and the other one grants
+		says   string // "" if the grant succeeds
+	}{
+		{"old accounts", nil, "adm adm2", ""},
+		{"a new account", []change{{"adm", newAdministrator("a")}}, "adm a", "groups of a,"},
+		{"a new account of a third user", []change{{"root", newAdministrator("a")}}, "adm a", ""},
+		{"an account of yesterday", []change{{"adm", newAdministrator("a")}, day}, "adm a", ""},
+		{"two new accounts", []change{
+			{"adm", newAdministrator("a")}, {"adm", newAdministrator("b")},
+		}, "a b", "groups of b,"},
+		{"a chain without its middle", []change{
+			{"adm", newAdministrator("a")}, {"a", newAdministrator("b")}, {"b", newAdministrator("c")},
+			{"adm", &accesscmd.RemoveUser{ID: "u-a"}}, {"adm", &accesscmd.RemoveUser{ID: "u-b"}},
+		}, "adm c", "groups of c,"},
+		{"a password", []change{{"adm", password("adm2")}}, "adm adm2", "groups of adm2,"},
+		{"a password that was changed again", []change{
+			{"adm", password("adm2")}, {"adm2", &accesscmd.ChangePassword{ID: "u-adm2", Password: "own"}},
+		}, "adm adm2", "groups of adm2,"},
+		{"an own password and token of a new user", []change{
+			{"adm", newAdministrator("a")}, {"a", password("a")}, {"a", newAPIToken("k", "a")}, day,
+		}, "adm a", ""},
+		{"an enabled account", []change{
+			{"adm", &accesscmd.UpdateUser{ID: "u-off", Enabled: ptr(true)}},
+		}, "adm off", "groups of off,"},
+		{"a promoted account", []change{
+			{"adm", &accesscmd.UpdateUser{ID: "u-aud", Groups: &[]string{access.Administrators}}},
+		}, "adm aud", "groups of aud,"},
+		{"a promoted group", []change{
+			{"root", group}, {"root", &accesscmd.UpdateUser{ID: "u-aud", Groups: &[]string{"own"}}}, day,
+			{"adm", &accesscmd.UpdateGroup{ID: "own", Rights: &[]access.Right{access.BackupsDelete}}},
+		}, "adm aud", "adm gave more rights to a group of aud"},
+		{"an e-mail address", []change{{"adm", &accesscmd.UpdateUser{ID: "u-adm2", Email: ptr("a@b.c")}}}, "adm adm2", ""},
+		{"an old token", []change{{"adm", newAPIToken("k", "adm2")}, day, day, day}, "adm adm2", "API token k of adm2"},
+		{"a revoked token", []change{
+			{"adm", newAPIToken("k", "adm2")}, {"adm2", &tokencmd.RevokeToken{ID: "k"}},
+		}, "adm adm2", ""},
+		{"a token made with a token", []change{
+			{"adm", newAPIToken("k", "adm2")}, {"adm2", newAPIToken("next", "adm2")},
+			{"adm", &tokencmd.RevokeToken{ID: "k"}}, day,
+		}, "adm adm2", "API token next of adm2"},
+		{"a password set with a token", []change{
+			{"adm", newAPIToken("k", "adm2")}, day, {"adm2", password("adm2")}, {"adm", &tokencmd.RevokeToken{ID: "k"}},
+		}, "adm adm2", "groups of adm2,"},
+		{"a token made by a new account", []change{
+			{"adm", newAdministrator("a")}, {"a", newAPIToken("k", "adm2")}, {"adm", &accesscmd.RemoveUser{ID: "u-a"}}, day,
+		}, "adm adm2", "adm may have API token k"},
+	} {
+		one, other, _ := strings.Cut(c.pair, " ")
+		for author, granter := range orderly(map[string]string{one: other, other: one}) {
+			t.Run(c.name+"/requested by "+author, func(t *testing.T) {
+				l := controlLab(t)
+				for _, step := range c.before {
+					if step.cmd == nil {
+						l.now = l.now.Add(accesscmd.ControlLife)
+					} else {
+						l.do("user:"+step.by, step.cmd)
+					}
+				}
+
+				checkGrant(l, author, granter, c.says)
+			})
+		}
+	}
+}
+
+// checkGrant requests a deletion and grants it just before the request expires. It expects a refusal
+// with a text, or a success for "".
+func checkGrant(l *lab, author, granter, says string) {
+	l.t.Helper()
+
+	if err := l.requestApproval("a", "user:"+author, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+		l.t.Fatal(err)
+	}
+	l.now = l.now.Add(access.ApprovalLife - time.Minute)
+
+	want := fsm.Denied
+	if says == "" {
+		want = ""
+	}
+	l.expect("user:"+granter, &GrantApproval{ID: "a"}, want, says)
+}
+
+// expect checks the result of a command: the code of its error, and a part of the message.
+func (l *lab) expect(by string, cmd fsm.Command, code fsm.Code, says string) {
+	l.t.Helper()
+
+	_, err := l.try(by, cmd)
+	if fsm.CodeOf(err) != code || err != nil && !strings.Contains(err.Error(), says) {
+		l.t.Errorf("%s by %s: got %v (%q), want %q with %q", KindOf(cmd), by, err, fsm.CodeOf(err), code, says)
+	}
+}
+
+// Revoking a token doesn't hide that it may have made a request.
+func TestRequestWithRevokedToken(t *testing.T) {
+	l := controlLab(t)
+	l.do("user:adm", newAPIToken("k", "adm2"))
+	if err := l.requestApproval("a", "user:adm2", &catalogcmd.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+		t.Fatal(err)
+	}
+
+	l.do("user:adm", &tokencmd.RevokeToken{ID: "k"})
+	l.expect("user:adm", &GrantApproval{ID: "a"}, fsm.Denied, "API token k")
+	l.expect("user:root", &GrantApproval{ID: "a"}, "", "")
+	sound(l)
+}
+
+func TestDeletionsOfAllUsersCount(t *testing.T) {
+	l := controlLab(t)
+	l.runBackups("t1", fsm.Stats{Files: 3}, fsm.Stats{Files: 3}, fsm.Stats{Files: 3})
+
+	l.do("plan:retention", &catalogcmd.DeleteBackup{ID: "t1a", Job: "f1"})
+	l.expect("user:adm", &catalogcmd.DeleteBackup{ID: "t1b", Job: "f2"}, "", "")
+	l.expect("user:adm2", &catalogcmd.DeleteBackup{ID: "t1c", Job: "f3"}, fsm.ApprovalRequired, "within 10m0s of another")
+
+	l.now = l.now.Add(catalogcmd.SoloDeletionInterval)
+	l.expect("user:adm2", &catalogcmd.DeleteBackup{ID: "t1c", Job: "f3"}, "", "")
+}
+
+// A retention without a number of newest backups keeps three.
+func TestFewerThanDefaultNeedsApproval(t *testing.T) {
+	l := controlLab(t)
+
+	l.expect("user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1, Daily: 7}}, fsm.ApprovalRequired, "shortens")
+	l.expect("user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 3, Daily: 7}}, "", "")
+}
+
+func init() {
+	addGoldenStep("controls", func(l *lab) {
+		l.do("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)},
+			newAdministrator("second"), newAPIToken("lent", "second"),
+			&accesscmd.CreateGroup{ID: "g-raised", Name: "raised"}, &accesscmd.UpdateGroup{ID: "g-raised", Rank: ptr(1)})
+
+		if err := l.requestApproval("alone", "user:root", &clustercmd.ChangeSettings{Approval: ptr(false)}); err != nil {
+			l.t.Fatal(err)
+		}
+		l.do("user:root2", &GrantApproval{ID: "alone"})
+	})
+}

@@ -1,0 +1,149 @@
+package machine
+
+import (
+	"fmt"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
+)
+
+// The matrix of package api tests which rights the effects of commands need.
+
+func TestMajorityIsKept(t *testing.T) {
+	revoke := func(id string) fsm.Command { return &certcmd.RevokeCertificate{ID: "cert-" + id} }
+	remove := func(id string) fsm.Command { return &gridcmd.RemoveNode{ID: id, Force: true} }
+	offline := func(id string) fsm.Command { return &gridcmd.MarkNode{ID: id, From: grid.Online, To: grid.Offline} }
+	renew := &certcmd.IssueCertificate{Certificate: grid.Certificate{Meta: fsm.Meta{ID: "next"}, Node: "m1", NotAfter: startTime.Add(access.ApprovalLife)}}
+
+	for _, c := range []struct {
+		name     string
+		managers int
+		before   []fsm.Command
+		cmd      fsm.Command
+		says     string // "" for a success
+	}{
+		{"revoke one of three", 3, nil, revoke("m2"), ""},
+		{"revoke two of three", 3, []fsm.Command{revoke("m2")}, revoke("m3"), "1 of 3 managers"},
+		{"revoke the same again", 3, []fsm.Command{revoke("m2")}, revoke("m2"), ""},
+		{"revoke while one is offline", 3, []fsm.Command{offline("m2")}, revoke("m3"), "bring back or remove name-m2"},
+		{"revoke the offline one", 3, []fsm.Command{offline("m2")}, revoke("m2"), ""},
+		{"revoke one of two", 2, nil, revoke("m2"), "add a manager first"},
+		{"revoke the only one", 1, nil, revoke("m1"), "0 of 1 managers"},
+		{"revoke a former certificate", 1, []fsm.Command{renew}, revoke("m1"), ""},
+		{"revoke two of five", 5, []fsm.Command{revoke("m2")}, revoke("m3"), ""},
+		{"revoke three of five", 5, []fsm.Command{revoke("m2"), revoke("m3")}, revoke("m4"), "2 of 5 managers"},
+		{"remove two of three", 3, []fsm.Command{remove("m2")}, remove("m3"), ""},
+		{"remove while one is offline", 3, []fsm.Command{offline("m2")}, remove("m3"), "1 of 2 managers"},
+		{"remove while one is revoked", 3, []fsm.Command{revoke("m2")}, remove("m3"), "1 of 2 managers"},
+		{"remove the offline one", 3, []fsm.Command{offline("m2")}, remove("m2"), ""},
+		{"remove the only one", 1, nil, remove("m1"), "the only manager"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			l := managersLab(t, c.managers)
+			for _, cmd := range c.before {
+				switch cmd.(type) {
+				case *gridcmd.MarkNode:
+					l.do("plan:members", cmd)
+				case *certcmd.IssueCertificate:
+					l.do("node:m1", cmd)
+				default:
+					l.do("user:root", cmd)
+				}
+			}
+
+			want := fsm.Conflict
+			if c.says == "" {
+				want = ""
+			}
+			l.expect("user:root", c.cmd, want, c.says)
+		})
+	}
+}
+
+// managersLab returns a lab of the newest version with managers that are online.
+func managersLab(t *testing.T, managers int) *lab {
+	t.Helper()
+
+	l := furnished(t)
+	l.upgrade()
+
+	m, _ := l.view().Nodes.Get("m1")
+	l.do("plan:members", &gridcmd.MarkNode{ID: m.ID, From: m.Status, To: grid.Online})
+	for i := 2; i <= managers; i++ {
+		l.join(fmt.Sprint("m", i), grid.RoleManager)
+	}
+
+	return l
+}
+
+func TestCancelCertificateOfManager(t *testing.T) {
+	l := managersLab(t, 1)
+	tx := &fsm.Tx{Tables: l.state.Work}
+	fsm.Put(tx, tx.Jobs, &catalog.Job{Meta: fsm.Meta{ID: "j"}, Run: fsm.Run{Status: fsm.Queued}, Kind: catalog.CertifyJob, Server: "m1"})
+
+	l.expect("user:adm", &jobcmd.CancelJob{ID: "j"}, fsm.Denied, "cluster:write")
+	l.expect("user:root", &jobcmd.CancelJob{ID: "j"}, "", "")
+}
+
+func TestTrimsThatLoseData(t *testing.T) {
+	l := furnished(t)
+	l.upgrade()
+	l.join("s3", grid.RoleStorage)
+	l.do("user:root", &catalogcmd.CreateClient{ID: "c4", Name: "far", Repository: catalog.NewRepository{ID: "r4", Password: []byte("x")}})
+	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c4", Managers: []string{"b1"}, Storages: []string{"s1", "s2", "s3"}})
+	l.backupOf("far")
+
+	trim := func(from, to string) fsm.Command {
+		job := &jobcmd.CreateJob{ID: "trim", Kind: catalog.CopyJob, Repository: "r4"}
+		job.Storage, job.Node = from, to
+		job.Trim, job.Repair = catalog.TrimAll, to == "s1"
+
+		return job
+	}
+
+	l.expect("user:op", trim("s3", "s2"), fsm.Conflict, "the copy on name-s3 is incomplete")
+	l.expect("user:op", trim("s2", "s1"), fsm.Invalid, "only gets back what it has lost")
+	l.expect("user:op", trim("s1", "s2"), "", "")
+}
+
+func TestRestoresAreConfined(t *testing.T) {
+	l := furnished(t)
+	l.upgrade()
+
+	for user, want := range orderly(map[string]bool{"ru": true, "op": false}) {
+		job := &jobcmd.CreateJob{ID: user, Kind: catalog.RestoreJob, Backup: "done"}
+		job.Node, job.Restore = "b1", fsm.Restore{Target: "/srv/r", Confined: !want}
+		l.do("user:"+user, job)
+		l.do("plan:place", &jobcmd.AssignJob{ID: user, From: fsm.Queued, Node: "b1"})
+
+		j, _ := l.view().Jobs.Get(user)
+		if got := dispatch.JobOrder(l.view(), j).Restore.Confined; got != want {
+			t.Errorf("the restore of %s: got confined %v, want %v", user, got, want)
+		}
+	}
+}
+
+// The files of a machine with its own agent must not replace those of a backup manager.
+func TestOriginOfEnrolledClient(t *testing.T) {
+	l := furnished(t)
+	l.upgrade()
+	l.enrol("web-1", "c1")
+
+	toOrigin := func(node string) fsm.Command {
+		job := &jobcmd.CreateJob{ID: node, Kind: catalog.RestoreJob, Backup: "done"}
+		job.Node, job.Restore = node, fsm.Restore{Origin: true}
+
+		return job
+	}
+
+	l.expect("user:ru", toOrigin("web-1"), "", "")
+	l.expect("user:ru", toOrigin("b2"), fsm.Denied, "data:write")
+}

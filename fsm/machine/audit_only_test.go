@@ -1,0 +1,157 @@
+package machine
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/tokencmd"
+)
+
+// lastEvent returns the newest audit row.
+func (l *lab) lastEvent() *audit.Event { return l.view().Events.Last() }
+
+// Actions on the raft group change no row, but are recorded in the audit trail.
+func TestActionsWithoutRows(t *testing.T) {
+	l := furnished(t)
+	for _, c := range []struct {
+		by, object, detail string
+		cmd                fsm.Command
+	}{
+		{"user:root", "nodes/m1/manager-1", "", &clustercmd.TransferLeadership{To: "m1"}},
+		{"user:root", "cluster/cl/", "the cluster chose the manager", &clustercmd.TransferLeadership{}},
+		{"user:root", "nodes/gone/", "", &clustercmd.RemoveMember{ID: "gone"}},
+		{"system:restore", "cluster/cl/", "asked for by user root", &clustercmd.RestoreSnapshot{User: "root"}},
+	} {
+		before := rows(l.view())
+		l.do(c.by, c.cmd)
+		e := l.lastEvent()
+		if object := e.Object.Noun + "/" + e.Object.ID + "/" + e.Object.Name; object != c.object || e.Detail != c.detail ||
+			e.By != c.by || e.Action != KindOf(c.cmd) {
+			t.Errorf("%s: %+v", KindOf(c.cmd), e)
+		}
+		if after := rows(l.view()); fmt.Sprint(before) != fmt.Sprint(after) {
+			t.Errorf("%s changes the state", KindOf(c.cmd))
+		}
+	}
+	if _, err := l.try("user:adm", &clustercmd.RemoveMember{ID: "m1"}); fsm.CodeOf(err) != fsm.Denied || l.lastEvent().Result != fsm.Denied {
+		t.Errorf("an administrator removed a manager: %v", err)
+	}
+	if _, err := l.try("user:root", &clustercmd.RemoveMember{}); fsm.CodeOf(err) != fsm.Invalid {
+		t.Errorf("removed a manager without an id: %v", err)
+	}
+	sound(l)
+}
+
+func TestRefusedLogins(t *testing.T) {
+	l := furnished(t)
+	l.do("system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedTries{{User: "u-op", From: "10.0.0.9", Wrong: 5, Limited: 2}}})
+	if e := l.lastEvent(); e.Object.Name != "op" || e.Detail != "op from 10.0.0.9: 5 wrong, 2 put off" {
+		t.Errorf("%+v", e)
+	}
+	l.do("system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedTries{{User: "u-op", From: "10.0.0.9", Wrong: 1}, {From: "10.0.0.8", Wrong: 4}}, More: 7})
+	if e := l.lastEvent(); e.Object.ID != "" || e.Detail != "op from 10.0.0.9: 1 wrong, 0 put off; unknown names from 10.0.0.8: 4 wrong, 0 put off; 7 others" {
+		t.Errorf("%+v", e)
+	}
+	for _, tries := range [][]audit.RefusedTries{nil, make([]audit.RefusedTries, clustercmd.MaxRefusedTries+1)} {
+		if _, err := l.try("system:login", &clustercmd.RefuseLogins{Tries: tries}); fsm.CodeOf(err) != fsm.Invalid {
+			t.Errorf("%d rows: %v", len(tries), err)
+		}
+	}
+}
+
+// The use of a session is recorded every few minutes, but not in the audit trail.
+func TestSessionUseIsRecorded(t *testing.T) {
+	l := furnished(t)
+	session := func() *access.Token { s, _ := l.view().Tokens.Get("ses"); return s }
+	events := l.view().Events.Len()
+	l.do("system:session", &tokencmd.SeeSession{ID: "ses"})
+	if s := session(); s.SeenAt != 0 || s.LastUse() != s.CreatedAt {
+		t.Errorf("seen at once: %+v", s)
+	}
+	l.now = l.now.Add(access.SeeEvery)
+	l.do("system:session", &tokencmd.SeeSession{ID: "ses"})
+	seen := l.now
+	l.do("system:session", &tokencmd.SeeSession{ID: "ses"})
+	if s := session(); s.SeenAt != seen || s.LastUse() != seen {
+		t.Errorf("the last use is %v, not %v", s.SeenAt, seen)
+	}
+	if n := l.view().Events.Len(); n != events {
+		t.Errorf("%d new rows in the audit trail", n-events)
+	}
+	sound(l)
+}
+
+// The first warnings of a run are kept, within limits, and are dropped with its row.
+func TestWarningsAreKept(t *testing.T) {
+	l := furnished(t)
+	long := make([]string, 80)
+	for i := range long {
+		long[i] = fmt.Sprintf("/f%d: %s", i, strings.Repeat("x", 90))
+	}
+	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Warnings: long}})
+	w, ok := l.view().Warnings.Get("live")
+	if !ok || len(w.Texts) != catalog.MaxWarnings || w.Texts[49] != long[49] {
+		t.Fatalf("kept: %+v", w)
+	}
+	l.do("node:b2", &jobcmd.StartJob{ID: "restore", Attempt: 1},
+		&jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Warnings: []string{strings.Repeat("y", 600), strings.Repeat("é", 5000)}}})
+	if w, ok = l.view().Warnings.Get("restore"); !ok || len(w.Texts) != 2 || len(w.Texts[0]) != catalog.MaxWarning || len(w.Texts[1]) > catalog.MaxWarning {
+		t.Fatalf("kept: %+v", w)
+	}
+	if l.view().Warnings.Len() != 2 {
+		t.Error("a run without warnings has some")
+	}
+	l.do("user:adm", &catalogcmd.DeleteBackup{ID: "live", Job: "forget"})
+	l.do("plan:place", &jobcmd.AssignJob{ID: "forget", From: fsm.Queued, Node: "b1"})
+	l.do("node:b1", &jobcmd.StartJob{ID: "forget", Attempt: 1}, &jobcmd.FinishJob{ID: "forget", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.now = l.now.Add(catalog.KeepDeleted)
+	l.do("user:bu", &catalogcmd.CreateBackup{ID: "later", Task: "t1"})
+	if n := l.view().Warnings.Len(); n != 0 {
+		t.Errorf("%d rows of warnings are left of deleted runs", n)
+	}
+	sound(l)
+}
+
+func TestOldWarningsAreDropped(t *testing.T) {
+	l := newLab(t)
+	for i := range catalog.KeepWarnings + 2 {
+		tx := l.state.Begin(uint64(i+1), 0, l.now, "")
+		catalogcmd.StoreWarnings(tx, fmt.Sprintf("run-%05d", i), []string{"x"})
+	}
+	table := l.state.Begin(0, 0, 0, "").Warnings
+	if _, ok := table.Get("run-00001"); ok || table.Len() != catalog.KeepWarnings {
+		t.Errorf("%d rows are kept", table.Len())
+	}
+}
+
+// Requests to a server under the cluster's account are recorded in the audit trail, and
+// need the right to change users.
+func TestServerCallsAreRecorded(t *testing.T) {
+	l := serverLab(t)
+	before := rows(l.view())
+	l.do("user:adm", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/users/create"})
+	if e := l.lastEvent(); e.By != "user:adm" || e.Object.Name != "sesam-1" || e.Object.Noun != "nodes" || e.Detail != "POST /sep/api/v2/users/create" {
+		t.Errorf("%+v", e)
+	}
+	if after := rows(l.view()); fmt.Sprint(before) != fmt.Sprint(after) {
+		t.Error("the command changes the state")
+	}
+	_, err := l.try("user:op", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/"})
+	if fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "users:write") {
+		t.Errorf("an operator used the cluster's account: %v", err)
+	}
+	for id, code := range map[string]fsm.Code{"nope": fsm.NotFound, "m1": fsm.Conflict} {
+		if _, err := l.try("user:adm", &clustercmd.CallServer{ID: id, Method: "POST", Path: "/"}); fsm.CodeOf(err) != code {
+			t.Errorf("%s: %v", id, err)
+		}
+	}
+	sound(l)
+}

@@ -1,0 +1,105 @@
+package machine
+
+import (
+	"slices"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+)
+
+// runBackups runs backups of a task with those results, one after the other.
+func (l *lab) runBackups(name string, all ...fsm.Stats) {
+	l.t.Helper()
+	for i, stats := range all {
+		id := name + string(rune('a'+i))
+		l.run(id, name)
+		l.do("node:b1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Stats: stats}})
+	}
+}
+
+// acceptAnomaly makes a backup with a suspicious result, accepts it, and deletes the one
+// before.
+func (l *lab) acceptAnomaly() {
+	l.t.Helper()
+	l.do("user:op", &catalogcmd.CreateTask{ID: "odd", Name: "odd", Client: "c1", Source: fsm.Source{Paths: []string{"/odd"}, OneFileSystem: true}, Level: fsm.Full})
+	l.runBackups("odd", fsm.Stats{Files: 500, Bytes: 5e6}, fsm.Stats{Files: 1, Bytes: 10})
+	l.do("user:op", &catalogcmd.AcceptBackup{ID: "oddb"})
+	l.do("user:adm", &catalogcmd.DeleteBackup{ID: "odda", Job: "forget-odda"})
+}
+
+func TestAnomalies(t *testing.T) {
+	files, dump := fsm.Source{Paths: []string{"/srv"}}, fsm.Source{Command: []string{"dump"}, Name: "dump.sql"}
+	for name, c := range map[string]struct {
+		source fsm.Source
+		before []fsm.Stats
+		now    fsm.Stats
+		want   string
+	}{
+		"as the last time":           {files, []fsm.Stats{{Files: 500, Bytes: 5e6}}, fsm.Stats{Files: 490, Bytes: 4e6}, ""},
+		"the first one":              {files, nil, fsm.Stats{Files: 1, Bytes: 1}, ""},
+		"the first one, empty":       {files, nil, fsm.Stats{}, "there was no file to back up"},
+		"always empty":               {files, []fsm.Stats{{}}, fsm.Stats{}, "there was no file to back up"},
+		"a share that is away":       {files, []fsm.Stats{{Files: 500, Bytes: 5e6}}, fsm.Stats{}, "there was no file to back up"},
+		"most files are gone":        {files, []fsm.Stats{{Files: 500, Bytes: 5e6}}, fsm.Stats{Files: 200, Bytes: 4e6}, "only 200 files were there, and 500 the last time"},
+		"most data is gone":          {files, []fsm.Stats{{Files: 500, Bytes: 5e6}}, fsm.Stats{Files: 499, Bytes: 1e6}, "only 1000000 bytes were there, and 5000000 the last time"},
+		"two of five files":          {files, []fsm.Stats{{Files: 5, Bytes: 500}}, fsm.Stats{Files: 2, Bytes: 20}, ""},
+		"compared with a good one":   {files, []fsm.Stats{{Files: 500, Bytes: 5e6}, {Files: 20, Bytes: 5e6}}, fsm.Stats{Files: 20, Bytes: 5e6}, "only 20 files were there, and 500 the last time"},
+		"a dump":                     {dump, []fsm.Stats{{Files: 1, Bytes: 5e6}}, fsm.Stats{Files: 1, Bytes: 1e6}, ""},
+		"a dump of nothing":          {dump, nil, fsm.Stats{Files: 1}, "the command wrote nothing"},
+		"what gzip makes of nothing": {dump, nil, fsm.Stats{Files: 1, Bytes: 20}, "the command wrote only 20 bytes"},
+		"a dump that broke off":      {dump, []fsm.Stats{{Files: 1, Bytes: 5e6}}, fsm.Stats{Files: 1, Bytes: 5e4}, "the command wrote 50000 bytes, and 5000000 the last time"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := furnished(t)
+			l.upgrade()
+			l.do("user:op", &catalogcmd.CreateTask{ID: "x", Name: "x", Client: "c1", Source: c.source})
+			l.runBackups("x", append(slices.Clone(c.before), c.now)...)
+			b := l.backup("x" + string(rune('a'+len(c.before))))
+			status := fsm.Succeeded
+			if c.want != "" {
+				status = fsm.Warning
+			}
+			if b.Anomaly != c.want || b.Error != c.want || b.Status != status {
+				t.Errorf("%q, %q, %s", b.Anomaly, b.Error, b.Status)
+			}
+		})
+	}
+}
+
+// Later results are compared with the one that was accepted.
+func TestAcceptBackup(t *testing.T) {
+	l := furnished(t)
+	l.upgrade()
+	l.acceptAnomaly()
+	if b := l.backup("oddb"); b.Anomaly != "" || b.Status != fsm.Succeeded {
+		t.Errorf("%+v", b)
+	}
+	if b := l.backup("odda"); b.Status != fsm.Deleted || b.Was != fsm.Succeeded {
+		t.Errorf("%+v", b)
+	}
+	if _, err := l.try("user:op", &catalogcmd.AcceptBackup{ID: "oddb"}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("accepted twice: %v", err)
+	}
+	l.run("again", "odd")
+	finish := &catalogcmd.FinishBackup{ID: "again", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 1, Bytes: 10}}}
+	l.do("node:b1", finish)
+	if b := l.backup("again"); b.Anomaly != "" {
+		t.Errorf("compared with what was before: %+v", b)
+	}
+}
+
+// A repeated report of a suspicious result changes nothing.
+func TestRepeatedAnomalyReport(t *testing.T) {
+	l := furnished(t)
+	l.upgrade()
+	l.do("user:op", &catalogcmd.CreateTask{ID: "x", Name: "x", Client: "c1", Source: fsm.Source{Paths: []string{"/srv"}}})
+	l.run("b", "x")
+	finish := &catalogcmd.FinishBackup{ID: "b", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}}
+	l.do("node:b1", finish)
+	before := *l.backup("b")
+	l.do("node:b1", &catalogcmd.FinishBackup{ID: "b", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}})
+	if after := l.backup("b"); after.Status != before.Status || after.Anomaly != before.Anomaly || after.FinishedAt != before.FinishedAt {
+		t.Errorf("%+v, then %+v", before, after)
+	}
+}

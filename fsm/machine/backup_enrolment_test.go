@@ -1,0 +1,290 @@
+package machine
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
+)
+
+// enrolling returns the command for a join token with which the machine mail enrols: a new client
+// with a task, or the client with the given id.
+func enrolling(id, client string) *tokencmd.CreateToken {
+	e := &catalog.Enrolment{Client: client}
+	if client == "" {
+		e.New = &catalog.NewClient{ID: "c-" + id, Name: id, Repository: catalog.NewRepository{ID: "r-" + id, Password: []byte("sealed")}}
+		e.Schedule = &catalog.NewSchedule{ID: "s-" + id, Name: "nightly", Cron: "0 1 * * *"}
+		e.Task = &catalog.NewTask{ID: "t-" + id, Name: id, Client: "c-" + id, Source: fsm.Source{Paths: []string{"/"}}, Schedule: "nightly"}
+	}
+	return &tokencmd.CreateToken{ID: "jt-" + id, Kind: access.JoinToken, Hash: []byte(id), Roles: []string{grid.RoleClient}, Uses: 1, TTL: time.Hour, Enrols: e}
+}
+
+// enrol lets a machine join as the own agent of a client, and marks it online.
+func (l *lab) enrol(id, client string) {
+	l.t.Helper()
+	l.do("user:adm", enrolling(id, client))
+	l.do("system:join", l.joining(id, "jt-"+id, id, grid.RoleClient))
+	l.do("plan:members", &gridcmd.MarkNode{ID: id, From: grid.Joining, To: grid.Online, LastSeen: l.now})
+}
+
+func TestEnrol(t *testing.T) {
+	l := furnished(t)
+	l.do("user:adm", enrolling("mail", ""))
+	if _, ok := l.view().Clients.Get("c-mail"); ok {
+		t.Fatal("the client exists before its machine has joined")
+	}
+	before := rows(l.view())
+	join := l.joining("mail", "jt-mail", "mail", grid.RoleClient)
+	l.do("system:join", join)
+	changes := difference(before, rows(l.view()))
+	for _, want := range []string{"+ clients/c-mail", "+ nodes/mail", "+ repositories/r-mail", "+ tasks/t-mail", "~ tokens/jt-mail"} {
+		if !slices.ContainsFunc(changes, func(line string) bool { return strings.HasPrefix(line, want) }) {
+			t.Errorf("no %q in %q", want, changes)
+		}
+	}
+	if c, _ := l.view().Clients.Get("c-mail"); c.Node != "mail" {
+		t.Errorf("the client's agent is %q", c.Node)
+	}
+	if task, _ := l.view().Tasks.Get("t-mail"); task.Schedule != "nightly" || l.view().Schedules.Len() != 1 {
+		t.Errorf("the task has schedule %q instead of the one that there was", task.Schedule)
+	}
+	after := rows(l.view())
+	l.do("system:join", join) // because the answer was lost
+	if changes := difference(after, rows(l.view())); len(changes) > 0 {
+		t.Errorf("a repeated join changed %q", changes)
+	}
+	if _, err := l.try("system:join", l.joining("other", "jt-mail", "mail", grid.RoleClient)); fsm.CodeOf(err) != fsm.Unauthorized || !strings.Contains(err.Error(), "has been used") {
+		t.Errorf("a second machine: %v", err)
+	}
+	l.do("user:adm", enrolling("files", ""))
+	again := l.joining("mail", "jt-files", "files", grid.RoleClient)
+	again.Certificate.ID = "cert-again"
+	if _, err := l.try("system:join", again); fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "agent of client mail") {
+		t.Errorf("a machine with two clients: %v", err)
+	}
+	sound(l)
+}
+
+// An existing client keeps its data and its tasks. Backup managers no longer read it.
+func TestEnrolExistingClient(t *testing.T) {
+	l := furnished(t)
+	l.enrol("db-1", "c2")
+	if task, _ := l.view().Tasks.Get("t2"); len(task.Nodes) > 0 {
+		t.Errorf("the task may still only run on %v", task.Nodes)
+	}
+	if c, _ := l.view().Clients.Get("c2"); c.Node != "db-1" || c.Repository != "r2" {
+		t.Errorf("%+v", c)
+	}
+	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"db-1"}, Storages: []string{"s1"}})
+	assign := func(id, node string) error {
+		_, err := l.try("plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: node, Storages: []string{"s1"}})
+		return err
+	}
+	l.do("user:bu", &catalogcmd.CreateBackup{ID: "web", Task: "t1"})
+	if err := assign("wait", "b2"); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("a backup manager reads the paths of another machine: %v", err)
+	}
+	if err := assign("web", "db-1"); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("the agent reads another client: %v", err)
+	}
+	if err := assign("wait", "db-1"); err != nil {
+		t.Fatal(err)
+	}
+	orders := dispatch.Orders(l.view(), "db-1")
+	if len(orders.Items) != 1 || orders.Items[0].Role != grid.RoleClient || orders.Items[0].Repository.Namespace != "r2" {
+		t.Errorf("%+v", orders.Items)
+	}
+	for _, g := range dispatch.Orders(l.view(), "s1").Items[0].Grants {
+		if g.Peer == "db-1" && (g.Namespace != "r2" || slices.Contains(g.May, fsm.MayDelete)) {
+			t.Errorf("it gets the grant %+v", g)
+		}
+	}
+	l.do("node:db-1", &catalogcmd.FinishBackup{ID: "wait", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-db"}})
+	for name, c := range map[string]*jobcmd.CreateJob{
+		"another client's backup": {Kind: catalog.RestoreJob, Backup: "done", Restore: fsm.Restore{Target: "/r"}},
+		"maintenance":             {Kind: catalog.VerifyJob, Repository: "r2"},
+		"pruning":                 {Kind: catalog.PruneJob, Repository: "r2"},
+	} {
+		c.ID, c.Node = "job", "db-1"
+		if _, err := l.try("user:root", c); fsm.CodeOf(err) != fsm.Invalid {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	l.do("user:ru", &jobcmd.CreateJob{ID: "back", Kind: catalog.RestoreJob, Backup: "wait", Restore: fsm.Restore{Origin: true}},
+		&jobcmd.CreateJob{ID: "elsewhere", Kind: catalog.RestoreJob, Backup: "wait", Node: "b1", Restore: fsm.Restore{Target: "/r"}})
+	if j, _ := l.view().Jobs.Get("back"); j.Wish != "db-1" {
+		t.Errorf("it is restored to %s", j.Wish)
+	}
+	sound(l)
+}
+
+func TestRefusedEnrolments(t *testing.T) {
+	change := func(id, client string, do func(*tokencmd.CreateToken)) *tokencmd.CreateToken {
+		c := enrolling(id, client)
+		do(c)
+		return c
+	}
+	nothing := func(*tokencmd.CreateToken) {}
+	for name, c := range map[string]struct {
+		cmd  *tokencmd.CreateToken
+		by   string
+		says string
+	}{
+		"shared repository":    {change("x", "c1", nothing), "user:adm", "shares its repository with client mail"},
+		"removed client":       {change("x", "gone", nothing), "user:adm", "was removed"},
+		"name taken":           {change("web", "", nothing), "user:adm", "client web exists already"},
+		"task's name taken":    {change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Name = "db dump" }), "user:adm", "task db dump exists already"},
+		"no such schedule":     {change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Schedule = "hourly" }), "user:adm", `no schedule "hourly"`},
+		"relative path":        {change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Source.Paths = []string{"srv"} }), "user:adm", "not an absolute path"},
+		"two machines":         {change("x", "", func(c *tokencmd.CreateToken) { c.Uses = 2 }), "user:adm", "one agent"},
+		"with other roles":     {change("x", "", func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleClient, grid.RoleStorage} }), "user:adm", "can't be combined"},
+		"for a backup manager": {change("x", "", func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleBackupManager} }), "user:adm", "bcm client enroll"},
+		"for no client":        {change("x", "", func(c *tokencmd.CreateToken) { c.Enrols = nil }), "user:adm", "bcm client enroll"},
+		"has an agent":         {change("x", "c2", nothing), "user:adm", "bcm node remove name-db-1"},
+		"without the right":    {change("x", "", nothing), "user:op", "tokens:write"},
+	} {
+		l := furnished(t)
+		l.do("user:op", &catalogcmd.CreateClient{ID: "c3", Name: "mail", Share: "web"})
+		l.enrol("db-1", "c2")
+		before := rows(l.view())
+		if _, err := l.try(c.by, c.cmd); err == nil || !strings.Contains(err.Error(), c.says) {
+			t.Errorf("%s: %v", name, err)
+		}
+		if changes := difference(before, rows(l.view())); len(changes) > 0 {
+			t.Errorf("%s changed %q", name, changes)
+		}
+	}
+}
+
+// While a client has an agent, nobody shares its repository, and the client can't be removed. When
+// the agent was removed, backup managers read the client only if somebody says so.
+func TestClientWithAgent(t *testing.T) {
+	l := furnished(t)
+	l.enrol("db-1", "c2")
+	for name, cmd := range map[string]fsm.Command{
+		"share its repository":    &catalogcmd.CreateClient{ID: "c9", Name: "c9", Share: "db"},
+		"remove the client":       &catalogcmd.RemoveClient{ID: "c2"},
+		"let others read it":      &catalogcmd.UpdateClient{ID: "c2", Detach: true},
+		"choose a backup manager": &catalogcmd.UpdateTask{ID: "t2", Nodes: &[]string{"b1"}},
+	} {
+		if _, err := l.try("user:op", cmd); err == nil {
+			t.Errorf("it is possible to %s", name)
+		}
+	}
+	l.do("user:op", &gridcmd.RemoveNode{ID: "db-1", Force: true})
+	if _, err := l.try("plan:place", &catalogcmd.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("a backup manager reads the paths of another machine: %v", err)
+	}
+	l.do("user:op", &catalogcmd.UpdateClient{ID: "c2", Detach: true})
+	l.do("plan:place", &catalogcmd.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
+}
+
+// A machine that was installed anew takes the place of its former agent once that is offline.
+func TestEnrolAgain(t *testing.T) {
+	l := furnished(t)
+	l.enrol("db-1", "c2")
+	l.do("plan:members", &gridcmd.MarkNode{ID: "db-1", From: grid.Online, To: grid.Offline})
+	l.do("user:adm", enrolling("db-2", "c2"))
+	join := l.joining("db-2", "jt-db-2", "db-2", grid.RoleClient)
+	join.Node.Name = "name-db-1"
+	l.do("system:join", join)
+	if c, _ := l.view().Clients.Get("c2"); c.Node != "db-2" || l.node("db-1") != nil {
+		t.Errorf("the agent is %s", c.Node)
+	}
+	sound(l)
+}
+
+// Managers that don't know a value refuse a command with it, so others must not write it.
+func TestValuesHaveVersions(t *testing.T) {
+	l := furnished(t)
+	rule := catalog.JobRules[catalog.DrillJob]
+	defer func() { catalog.JobRules[catalog.DrillJob] = rule }()
+	newer := rule
+	newer.Since = fsm.Version
+	catalog.JobRules[catalog.DrillJob] = newer
+	values := []fsm.Command{
+		&tokencmd.CreateToken{Kind: access.JoinToken, Roles: []string{grid.RoleClient}},
+		&gridcmd.JoinNode{Node: grid.NewNode{Roles: []string{grid.RoleStorage, grid.RoleClient}}},
+		&gridcmd.UpdateNode{ID: "b1", Roles: &grid.RoleNames{grid.RoleClient}},
+		&jobcmd.CreateJob{Kind: catalog.DrillJob, Backup: "done"},
+	}
+	for _, cmd := range values {
+		if err := Permits(l.view(), cmd); fsm.CodeOf(err) != fsm.Unavailable {
+			t.Errorf("%T with a value of the next version: %v", cmd, err)
+		}
+	}
+	for _, cmd := range []fsm.Command{&tokencmd.CreateToken{Kind: access.JoinToken, Roles: grid.Roles()[:4]}, &jobcmd.CreateJob{Kind: catalog.VerifyJob, Backup: "done"}} {
+		if err := Permits(l.view(), cmd); err != nil {
+			t.Errorf("%T with old values: %v", cmd, err)
+		}
+	}
+	l.upgrade()
+	for _, cmd := range values {
+		if err := Permits(l.view(), cmd); err != nil {
+			t.Errorf("%T: %v", cmd, err)
+		}
+	}
+}
+
+// The agent of a client tries every command that there is during a backup of its own, each at the
+// moment when it was possible for its author. It changes nothing but what the log has about itself.
+func TestAgentOfClientChangesNothingElse(t *testing.T) {
+	whole := raised(t)
+	state, tried := fork(newLab(t).view()), make(map[string]bool)
+	for i, e := range whole.log {
+		cmd, err := DecodeCommand(e)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if i > 0 {
+			l := &lab{t: t, state: fork(state.Now()), log: slices.Clip(whole.log[:i]), now: e.At}
+			l.do("system:test", enrolling("spy", ""))
+			l.do("system:join", l.joining("spy", "jt-spy", "spy", grid.RoleClient))
+			l.do("plan:members", &gridcmd.MarkNode{ID: "spy", From: grid.Joining, To: grid.Online, LastSeen: l.now})
+			l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c-spy", Managers: []string{"spy"}})
+			l.do("plan:schedule", &catalogcmd.CreateBackup{ID: "spying", Client: "spy", Source: &fsm.Source{Paths: []string{"/"}}})
+			l.do("plan:place", &catalogcmd.AssignBackup{ID: "spying", From: fsm.Queued, Node: "spy"})
+			l.do("node:spy", &catalogcmd.StartBackup{ID: "spying", Attempt: 1})
+			before := rows(l.view())
+			_, err := l.try("node:spy", cmd)
+			if changes := difference(before, rows(l.view())); len(changes) > 0 || err == nil {
+				t.Errorf("%s: %v, and changed %q", e.Kind, err, changes)
+			}
+			tried[e.Kind] = true
+		}
+		if _, err := state.Replay(uint64(i+1), e); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, k := range kinds {
+		if !tried[k.Name] && k.Name != "cluster.init" {
+			t.Errorf("%s was not tried", k.Name)
+		}
+	}
+}
+
+// An agent can't let the retention delete an older backup by reporting its snapshot as a new one.
+func TestAgentReportsItsOwnSnapshot(t *testing.T) {
+	l := furnished(t)
+	l.enrol("db-1", "c2")
+	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"db-1"}, Storages: []string{"s1"}})
+	for i, snapshot := range []string{"one", "one", "two"} {
+		id := "run-" + string(rune('a'+i))
+		l.do("user:op", &catalogcmd.CreateBackup{ID: id, Client: "db", Source: &fsm.Source{Paths: []string{"/srv"}}})
+		l.do("plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "db-1", Storages: []string{"s1"}})
+		_, err := l.try("node:db-1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: snapshot}})
+		if want := map[int]fsm.Code{1: fsm.Denied}[i]; fsm.CodeOf(err) != want {
+			t.Errorf("backup %d with snapshot %s: %v", i, snapshot, err)
+		}
+	}
+}

@@ -1,0 +1,232 @@
+package machine
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
+	"bcm/fsm/usage"
+)
+
+func init() {
+	addGoldenStep("old copies", func(l *lab) {
+		l.storeMover()
+		l.move("from", "to")
+		l.do("user:root", &catalogcmd.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
+		if !l.deletes("from") {
+			l.t.Fatal("the old copy stays, want it deleted")
+		}
+		l.reportUsage("from", usage.Report{})
+	})
+}
+
+// storeMover adds the storages "from", "to" and "spare", and a client with a backup on the first.
+func (l *lab) storeMover() {
+	for _, id := range []string{"from", "to", "spare"} {
+		l.join(id, grid.RoleStorage)
+	}
+	l.join("reader", grid.RoleBackupManager)
+
+	repository := catalog.NewRepository{ID: "r-mover", Password: []byte("sealed")}
+	l.do("user:root", &catalogcmd.CreateClient{ID: "mover", Name: "mover", Repository: repository})
+	l.assignMover("from")
+	l.backUpMover("from")
+}
+
+func (l *lab) backUpMover(storage string) {
+	id := fmt.Sprint("moved-", l.view().Index)
+	l.do("user:root", &catalogcmd.CreateBackup{ID: id, Client: "mover", Source: &fsm.Source{Paths: []string{"/x"}}})
+	l.do("plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "reader", Storages: []string{storage}})
+	l.do("node:reader", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: id}})
+	l.reportUsage(storage, usage.Report{Blobs: 3, Bytes: 30})
+}
+
+func (l *lab) assignMover(storages ...string) {
+	cmd := &catalogcmd.PutAssignment{Client: "mover", Storages: storages}
+	if a, ok := l.view().Assignments.Get("mover"); ok {
+		cmd.From = a.Index
+	}
+	l.do("plan:assign", cmd)
+}
+
+func (l *lab) reportUsage(storage string, r usage.Report) {
+	r.Repository = "r-mover"
+	l.do("node:"+storage, &catalogcmd.ReportUsage{Reports: []usage.Report{r}})
+}
+
+func (l *lab) addCopy(from, to string, report fsm.CopyReport) {
+	l.assignMover(from, to)
+
+	id := fmt.Sprint("move-", l.view().Index)
+	l.do("plan:copy", &jobcmd.CreateJob{ID: id, Kind: catalog.CopyJob, Repository: "r-mover", Node: to, Storage: from})
+	l.do("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: to})
+	l.do("node:"+to, &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &report}})
+	l.reportUsage(to, usage.Report{Blobs: 3, Bytes: 30})
+}
+
+func (l *lab) move(from, to string) {
+	l.addCopy(from, to, fsm.CopyReport{})
+
+	r, _ := l.view().Repositories.Get("r-mover")
+	l.do("plan:assign", &catalogcmd.PromoteCopy{Repository: r.ID, From: r.Index, Storage: to})
+	l.assignMover(to)
+}
+
+// deletes ends the countdown on a storage, and reports whether the cluster lets it delete its copy.
+func (l *lab) deletes(storage string) bool {
+	l.t.Helper()
+
+	release := l.view().UsageOf("r-mover", storage).Release
+	l.reportUsage(storage, usage.Report{Blobs: 3, Countdown: usage.Countdown{Release: release, Due: true}})
+
+	ordered := slices.ContainsFunc(dispatch.Releases(l.view(), storage), func(r usage.Release) bool { return r.Delete })
+	_, err := l.try("node:"+storage, &catalogcmd.PurgeCopy{Repository: "r-mover", Release: release})
+	if ordered != (err == nil) {
+		l.t.Errorf("deletion ordered: %v, but its confirmation returns %v", ordered, err)
+	}
+
+	return ordered
+}
+
+func moverLab(t *testing.T) *lab {
+	l := furnished(t)
+	l.upgrade()
+	l.storeMover()
+
+	return l
+}
+
+func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
+	type outcome string
+	const deleted, onRequest, stays outcome = "is deleted", "is deleted on request", "stays"
+	intact := usage.Report{Blobs: 3}
+
+	for name, c := range map[string]struct {
+		after   func(l *lab) // the move from "from" to "to"
+		storage string
+		want    outcome
+	}{
+		"moved":            {func(*lab) {}, "from", deleted},
+		"the current copy": {func(*lab) {}, "to", stays},
+		"moving back":      {func(l *lab) { l.assignMover("to", "from") }, "from", stays},
+		"moved back":       {func(l *lab) { l.move("to", "from") }, "to", deleted},
+		"moved on":         {func(l *lab) { l.move("to", "spare") }, "from", deleted},
+		"no recorded move": {func(*lab) {}, "spare", onRequest},
+		"new copy offline": {func(l *lab) { l.do("node:to", &gridcmd.LeaveNode{ID: "to"}) }, "from", stays},
+		"new copy empty":   {func(l *lab) { l.reportUsage("to", usage.Report{}) }, "from", stays},
+		"new copy damaged": {func(l *lab) { l.reportUsage("to", usage.Report{Blobs: 2, Lost: 1}) }, "from", stays},
+		"a copy is missing": {func(l *lab) {
+			l.do("user:root", &catalogcmd.UpdateClient{ID: "mover", Copies: ptr(2)})
+		}, "from", stays},
+		"a copy is behind": {func(l *lab) {
+			l.addCopy("to", "spare", fsm.CopyReport{})
+			l.backUpMover("to")
+		}, "from", stays},
+		"fewer copies": {func(l *lab) {
+			l.addCopy("to", "spare", fsm.CopyReport{})
+			l.assignMover("to")
+		}, "spare", deleted},
+		"it has more than the primary": {func(l *lab) {
+			l.addCopy("to", "spare", fsm.CopyReport{Extra: 2})
+			l.assignMover("to")
+		}, "spare", onRequest},
+		"unrecorded, and assigned for a moment": {func(l *lab) {
+			l.reportUsage("spare", intact)
+			l.assignMover("to", "spare")
+			l.assignMover("to")
+		}, "spare", onRequest},
+		"a damaged copy moves on": {func(l *lab) {
+			l.reportUsage("to", usage.Report{Blobs: 2, Lost: 1})
+			l.move("to", "spare")
+		}, "from", onRequest},
+		"new storage lost": {func(l *lab) {
+			l.do("user:root", &gridcmd.RemoveNode{ID: "to", Force: true})
+			l.assignMover("spare")
+			l.backUpMover("spare")
+		}, "from", onRequest},
+		"new disk emptied": {func(l *lab) {
+			later := l.now.Add(time.Hour)
+			l.do("node:to", storageReport("to", 0, l.now, l.now), storageReport("to", 0, later, later))
+		}, "from", onRequest},
+		"state restored": {func(l *lab) { l.restoreSnapshot() }, "from", stays},
+		"state restored, and the new copy is still there": {func(l *lab) {
+			l.restoreSnapshot()
+			l.reportUsage("to", intact)
+		}, "from", onRequest},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := moverLab(t)
+			l.move("from", "to")
+			c.after(l)
+
+			got := deleted
+			if !l.deletes(c.storage) {
+				got = stays
+				_, _ = l.try("user:op", &catalogcmd.ReleaseCopies{Storage: c.storage, Repositories: []string{"r-mover"}})
+				if l.deletes(c.storage) {
+					got = onRequest
+				}
+			}
+
+			if got != c.want {
+				t.Errorf("the copy on %q %s, want: %s", c.storage, got, c.want)
+			}
+			sound(l)
+		})
+	}
+}
+
+func TestMovesDoNotBypassApprovals(t *testing.T) {
+	l := moverLab(t)
+	l.do("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)})
+	l.move("from", "to")
+
+	release := &catalogcmd.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}}
+	if _, err := l.try("user:op", release); fsm.CodeOf(err) != fsm.ApprovalRequired {
+		t.Errorf("got %v, want a demand for approval", err)
+	}
+	if err := l.requestApproval("reclaim", "user:op", release); err != nil {
+		t.Fatal(err)
+	}
+	if l.deletes("from") {
+		t.Error("the old copy is deleted before the approval")
+	}
+
+	l.do("user:adm", &GrantApproval{ID: "reclaim"})
+	if !l.deletes("from") {
+		t.Error("the old copy stays after the approval")
+	}
+}
+
+func TestUsageOfStrangersIsNotRecorded(t *testing.T) {
+	l := moverLab(t)
+
+	l.do("node:spare", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "unknown", Blobs: 1}}})
+	_, err := l.try("node:reader", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r-mover", Blobs: 1}}})
+
+	if rows := l.view().Usages.Len(); rows != 1 || fsm.CodeOf(err) != fsm.Denied {
+		t.Errorf("got %d rows and %v, want 1 row and a refusal", rows, err)
+	}
+}
+
+func TestPurgedCopyIsNotCompleteAfterARestore(t *testing.T) {
+	l := moverLab(t)
+	l.addCopy("from", "to", fsm.CopyReport{})
+	later := fsm.Fence{Index: l.view().Index + 1}
+	l.restoreSnapshot()
+
+	l.reportUsage("to", usage.Report{Purged: later})
+
+	if r, _ := l.view().Repositories.Get("r-mover"); l.view().Complete(r, "to") {
+		t.Error("an empty copy counts as complete")
+	}
+}

@@ -1,0 +1,29 @@
+package machine
+
+import (
+	"strings"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/dispatch"
+)
+
+// The changes of a restore are stored, with as many paths as there is room for.
+func TestChangesAreKeptWithinBounds(t *testing.T) {
+	l := furnished(t)
+	long := fsm.Change{Kind: fsm.ReplacedFile, Count: 5000}
+	for range 100 {
+		long.Paths = append(long.Paths, strings.Repeat("x", 1000))
+	}
+	l.do("node:b2", &jobcmd.StartJob{ID: "restore", Attempt: 1}, &jobcmd.FinishJob{ID: "restore", Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Changes: []fsm.Change{long, {Kind: fsm.SameFile, Count: 2, Paths: []string{"/a"}}}}})
+	j, _ := l.view().Jobs.Get("restore")
+	if len(j.Changes) != 2 || j.Changes[0].Count != 5000 || len(j.Changes[0].Paths) != 8<<10/catalog.MaxWarning || j.Changes[1].Count != 2 {
+		t.Errorf("%+v", j.Changes)
+	}
+	if got := dispatch.Orders(l.view(), "b2"); len(got.Items) != 0 {
+		t.Errorf("%+v", got)
+	}
+}

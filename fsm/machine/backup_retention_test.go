@@ -1,0 +1,161 @@
+package machine
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/setting"
+)
+
+// backupsAt returns good backups that started at those times, the newest first.
+func backupsAt(times ...string) []*catalog.Backup {
+	var all []*catalog.Backup
+	for i, text := range times {
+		at, err := time.Parse("2006-01-02 15:04", text)
+		if err != nil {
+			panic(err)
+		}
+		all = append(all, &catalog.Backup{Meta: fsm.Meta{ID: fmt.Sprint("b", i)}, Run: fsm.Run{Status: fsm.Succeeded, StartedAt: fsm.At(at)}, Snapshot: "s"})
+	}
+	return all
+}
+
+func TestRetentionReasons(t *testing.T) {
+	const hold = "the newest backup has a suspicious result that nobody has accepted"
+	berlin, err := time.LoadLocation("Europe/Berlin")
+	if err != nil {
+		t.Fatal(err)
+	}
+	now := fsm.At(time.Date(2026, 3, 15, 12, 0, 0, 0, time.UTC))
+	all := []string{"2026-03-10 08:00", "2026-03-09 23:30", "2026-03-09 22:00", "2026-02-01 12:00", "2025-06-01 12:00"}
+	for _, c := range []struct {
+		name   string
+		keep   fsm.Retention
+		zone   *time.Location
+		change func(newestFirst []*catalog.Backup)
+		want   string
+	}{
+		{"all zero keeps all", fsm.Retention{}, time.UTC, nil,
+			"the retention keeps all; the retention keeps all; the retention keeps all; the retention keeps all; the retention keeps all"},
+		{"days of UTC", fsm.Retention{Last: 1, Daily: 2}, time.UTC, nil, "last 1 of 1, daily 1 of 2; daily 2 of 2; -; -; -"},
+		{"days of Berlin", fsm.Retention{Last: 1, Daily: 2}, berlin, nil, "last 1 of 1, daily 1 of 2; -; daily 2 of 2; -; -"},
+		{"the newest three unless said otherwise", fsm.Retention{Daily: 1}, time.UTC, nil, "last 1 of 3, daily 1 of 1; last 2 of 3; last 3 of 3; -; -"},
+		{"young ones", fsm.Retention{Last: 1}, time.UTC, func(b []*catalog.Backup) {
+			b[1].StartedAt, b[2].StartedAt = now.Add(-time.Hour), now.Add(-24*time.Hour)
+		},
+			"last 1 of 1; less than a day old; -; -; -"},
+		{"an odd result of the newest", fsm.Retention{Last: 1}, time.UTC, func(b []*catalog.Backup) { b[0].Anomaly, b[0].Status = "no file", fsm.Warning },
+			"the newest good one; last 1 of 1; " + hold + "; " + hold + "; " + hold},
+		{"an odd result before the newest", fsm.Retention{Last: 2}, time.UTC, func(b []*catalog.Backup) { b[1].Anomaly = "no file" }, "last 1 of 2; -; last 2 of 2; -; -"},
+		{"several rules for one", fsm.Retention{Last: 1, Monthly: 2, Yearly: 9}, time.UTC, nil,
+			"last 1 of 1, monthly 1 of 2, yearly 1 of 9; -; -; monthly 2 of 2; yearly 2 of 9"},
+		{"a pin, and it counts for the rules", fsm.Retention{Last: 2}, time.UTC,
+			func(b []*catalog.Backup) { b[1].Pinned, b[4].Pinned = true, true }, "last 1 of 2; last 2 of 2, pinned; -; -; pinned"},
+		{"a hold, and one that has run out", fsm.Retention{Last: 1}, time.UTC, func(b []*catalog.Backup) {
+			b[2].Hold = &catalog.Hold{Until: now + 1, Reason: "audit", By: "user:ada"}
+			b[3].Hold = &catalog.Hold{Until: now, Reason: "audit", By: "user:ada"}
+		}, "last 1 of 1; -; on hold until 2026-03-15T12:00:00Z by user:ada (audit); -; -"},
+		{"the newest without warnings, though two newer ones count", fsm.Retention{Last: 2}, time.UTC,
+			func(b []*catalog.Backup) {
+				b[0].Status, b[1].Status, b[2].Status = fsm.Warning, fsm.Warning, fsm.Warning
+			}, "last 1 of 2; last 2 of 2; -; the newest without warnings; -"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			backups := backupsAt(all...)
+			if c.change != nil {
+				c.change(backups)
+			}
+			var got []string
+			for _, k := range catalog.Keep(c.keep, backups, c.zone, now) {
+				if k.Keep != (len(k.Reasons) > 0) {
+					t.Errorf("%+v", k)
+				}
+				why := strings.Join(k.Reasons, ", ")
+				if !k.Keep {
+					why = "-"
+				}
+				got = append(got, why)
+			}
+			if s := strings.Join(got, "; "); s != c.want {
+				t.Errorf("kept for\n\t%s\nnot\n\t%s", s, c.want)
+			}
+		})
+	}
+}
+
+func TestProtection(t *testing.T) {
+	until := startTime.Add(time.Hour)
+	hold := func(until fsm.Time, reason string) *catalog.Hold {
+		return &catalog.Hold{Until: until, Reason: reason, By: "user:forged"}
+	}
+	runCases(t, []commandCase{
+		{"pin", "user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}, "", []string{"~ backups/done pinned: <nil> → true"}},
+		{"hold", "user:op", &catalogcmd.ProtectBackup{ID: "done", Hold: hold(until, "audit")}, "", []string{"~ backups/done hold: <nil> → map[by:user:op"}},
+		{"a hold that has run out", "user:op", &catalogcmd.ProtectBackup{ID: "done", Hold: hold(startTime, "audit")}, fsm.Invalid, nil},
+		{"a hold without a reason", "user:op", &catalogcmd.ProtectBackup{ID: "done", Hold: hold(until, "")}, fsm.Invalid, nil},
+		{"nothing stored", "user:op", &catalogcmd.ProtectBackup{ID: "live", Pinned: ptr(true)}, fsm.Conflict, nil},
+		{"without the right", "user:bu", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}, fsm.Denied, nil},
+		{"stale", "user:op", &catalogcmd.ProtectBackup{ID: "done", IfIndex: 1, Pinned: ptr(true)}, fsm.Precondition, nil},
+		{"unknown", "user:op", &catalogcmd.ProtectBackup{ID: "x", Pinned: ptr(true)}, fsm.NotFound, nil},
+	})
+}
+
+// A protected backup can't be deleted, and operators can't remove the protection.
+func TestProtectedBackupStays(t *testing.T) {
+	l := furnished(t)
+	l.do("user:ru", &jobcmd.CancelJob{ID: "restore"})
+	l.do("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.do("user:bu", &jobcmd.CancelJob{ID: "verify"})
+	refused := func(by, says string, code fsm.Code, cmd fsm.Command) {
+		t.Helper()
+		if _, err := l.try(by, cmd); fsm.CodeOf(err) != code || !strings.Contains(err.Error(), says) {
+			t.Errorf("%s by %s: %v", KindOf(cmd), by, err)
+		}
+	}
+	l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)})
+	refused("user:adm", "pinned", fsm.Conflict, &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
+	refused("plan:retain", "pinned", fsm.Conflict, &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
+	refused("user:op", "backups:delete", fsm.Denied, &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)})
+	l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Hold: &catalog.Hold{Until: l.now.Add(time.Hour), Reason: "audit"}})
+	l.do("user:adm", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)})
+	refused("user:adm", "audit", fsm.Conflict, &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
+	refused("user:op", "backups:delete", fsm.Denied, &catalogcmd.ProtectBackup{ID: "done", Hold: &catalog.Hold{}})
+	refused("user:op", "backups:delete", fsm.Denied, &catalogcmd.ProtectBackup{ID: "done", Hold: &catalog.Hold{Until: l.now.Add(time.Minute), Reason: "shorter"}})
+	l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Hold: &catalog.Hold{Until: l.now.Add(2 * time.Hour), Reason: "longer"}})
+	l.now = l.now.Add(2 * time.Hour)
+	l.do("plan:retain", &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
+	sound(l)
+}
+
+func TestSettings(t *testing.T) {
+	change := func(c fsm.MaintenanceChange) *clustercmd.ChangeSettings { return &clustercmd.ChangeSettings{Upkeep: c} }
+	runCases(t, []commandCase{
+		{"upkeep", "user:root", change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}), "", []string{"+ settings/maintenance"}},
+		{"approval", "user:root", &clustercmd.ChangeSettings{Approval: ptr(true)}, "", []string{"+ settings/approval"}},
+		{"nothing", "user:root", &clustercmd.ChangeSettings{}, fsm.Invalid, nil},
+		{"too often", "user:root", change(fsm.MaintenanceChange{VerifyEvery: ptr(time.Second)}), fsm.Invalid, nil},
+		{"percent", "user:root", change(fsm.MaintenanceChange{VerifyPercent: ptr(101)}), fsm.Invalid, nil},
+		{"no files", "user:root", change(fsm.MaintenanceChange{DrillFiles: ptr(0)}), fsm.Invalid, nil},
+		{"without the right", "user:adm", change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}), fsm.Denied, nil},
+		{"as a whole", "user:root", &clustercmd.PutSetting{Name: fsm.ApprovalSetting, Value: []byte{0xa0}}, fsm.Denied, nil},
+	})
+	l := furnished(t)
+	l.do("user:root", change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}), change(fsm.MaintenanceChange{DrillEvery: ptr(time.Duration(0))}))
+	want := setting.DefaultMaintenance()
+	want.PruneEvery, want.DrillEvery = time.Hour, 0
+	if got := l.view().Maintenance(); got != want {
+		t.Errorf("%+v, not %+v", got, want)
+	}
+	l.do("user:root", &accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)})
+	if _, err := l.try("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("approvals were required with only one user who could grant them: %v", err)
+	}
+}

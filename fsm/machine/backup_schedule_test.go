@@ -1,0 +1,126 @@
+package machine
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+	_ "time/tzdata"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+)
+
+// Steps over all days restrict the weekdays as in cron, but schedules of earlier versions keep
+// their days.
+func TestStepsOverDays(t *testing.T) {
+	for _, c := range []struct {
+		cron    string
+		version int
+		want    []string
+	}{
+		{"0 3 */2 * mon", 2, []string{"06-01", "06-03", "06-05"}},
+		{"0 3 */2 * mon", 3, []string{"06-01", "06-15", "06-29"}},
+		{"0 3 1-31/2 * mon", 3, []string{"06-01", "06-03", "06-05"}},
+		{"0 3 2-6/2 * wed", 3, []string{"06-02", "06-03", "06-04"}},
+		{"0 3 */2 * *", 3, []string{"06-01", "06-03", "06-05"}},
+		{"0 3 1 * */2", 3, []string{"08-01", "09-01", "10-01"}},
+	} {
+		s, err := (&catalogcmd.CreateSchedule{Name: "s", Cron: c.cron}).Preview(c.version)
+		if err != nil {
+			t.Fatal(err)
+		}
+		slots, err := s.Slots()
+		if err != nil {
+			t.Fatal(err)
+		}
+		slot := time.Date(2026, 5, 31, 12, 0, 0, 0, time.UTC)
+		for i, want := range c.want {
+			if slot = slots.Next(slot); slot.Format("01-02") != want {
+				t.Errorf("%s in version %d: slot %d is %s, not %s", c.cron, c.version, i, slot, want)
+			}
+		}
+	}
+}
+
+// The delay is always the same, is shorter than the jitter, and spreads tasks over it.
+func TestDelay(t *testing.T) {
+	s := &catalog.Schedule{Jitter: 10 * time.Minute}
+	var early, late int
+	for i := range 1000 {
+		d := s.Delay(fmt.Sprint("task", i), startTime)
+		if d < 0 || d >= s.Jitter || d != s.Delay(fmt.Sprint("task", i), startTime) {
+			t.Fatalf("delay %v", d)
+		}
+		if d < s.Jitter/2 {
+			early++
+		} else {
+			late++
+		}
+	}
+	if early < 400 || late < 400 {
+		t.Errorf("%d in the first half and %d in the second", early, late)
+	}
+}
+
+func TestScheduleChecks(t *testing.T) {
+	l := furnished(t)
+	at := []string{"02:30"}
+	for _, c := range []struct {
+		field string
+		cmd   catalogcmd.CreateSchedule
+	}{
+		{"cron", catalogcmd.CreateSchedule{}},
+		{"cron", catalogcmd.CreateSchedule{Cron: "@daily", Calendar: []fsm.Rule{{At: at}}}},
+		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{}}}},
+		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{At: []string{"2:30"}}}}},
+		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{At: []string{"24:00"}}}}},
+		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{At: at, Weekdays: []string{"monday"}}}}},
+		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{At: at, Nth: 1}}}},
+		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{At: at, Nth: 6, Weekdays: []string{"mon"}}}}},
+		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{At: at, Day: 32}}}},
+		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{At: at, Day: 1, Weekdays: []string{"mon"}}}}},
+		{"calendar", catalogcmd.CreateSchedule{Calendar: slices.Repeat([]fsm.Rule{{At: at}}, 65)}},
+		{"window", catalogcmd.CreateSchedule{Cron: "@daily", Window: time.Second}},
+		{"jitter", catalogcmd.CreateSchedule{Cron: "@daily", Jitter: 25 * time.Hour}},
+		{"jitter", catalogcmd.CreateSchedule{Cron: "@daily", Jitter: time.Hour, Window: time.Hour}},
+	} {
+		c.cmd.ID, c.cmd.Name = "bad", "bad"
+		_, err := l.try("user:adm", &c.cmd)
+		if e, ok := errors.AsType[*fsm.Error](err); !ok || len(e.Fields) != 1 || e.Fields[0].Field != c.field {
+			t.Errorf("%+v: %v", c.cmd, err)
+		}
+	}
+}
+
+// A calendar replaces a cron expression, and the other way round. Slots during a pause are
+// not caught up.
+func TestUpdateSchedule(t *testing.T) {
+	l := furnished(t)
+	row := func() *catalog.Schedule { s, _ := l.view().Schedules.Get("nightly"); return s }
+	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Calendar: &[]fsm.Rule{{At: []string{"02:30"}}}})
+	if s := row(); s.Cron != "" || len(s.Calendar) != 1 {
+		t.Errorf("%+v", s)
+	}
+	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Cron: ptr("@daily"), Window: ptr(time.Hour)})
+	if s := row(); s.Cron != "@daily" || len(s.Calendar) != 0 || s.Window != time.Hour {
+		t.Errorf("%+v", s)
+	}
+	if _, err := l.try("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(true), PausedUntil: ptr(l.now.Add(-time.Hour))}); fsm.CodeOf(err) != fsm.Invalid {
+		t.Errorf("a pause until an hour ago: %v", err)
+	}
+	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(true)})
+	l.now = l.now.Add(100 * time.Hour)
+	if s := row(); !s.PausedAt(l.now) {
+		t.Errorf("%+v", s)
+	}
+	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(false)})
+	for task := range l.view().Tasks.By("schedule", "nightly") {
+		if task.LastSlot < l.now {
+			t.Errorf("task %s would catch up slots since %s", task.Name, task.LastSlot)
+		}
+	}
+	sound(l)
+}

@@ -1,0 +1,193 @@
+package machine
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/dispatch"
+)
+
+func TestConductChecks(t *testing.T) {
+	l := furnished(t)
+	for field, c := range map[string]fsm.TaskOptionsChange{
+		"priority":        {Priority: ptr(int8(101))},
+		"max_runtime":     {MaxRuntime: ptr(time.Second)},
+		"retry.attempts":  {Retry: &fsm.Retry{Attempts: 101}},
+		"retry.pause":     {Retry: &fsm.Retry{Attempts: 2, Pause: time.Millisecond}},
+		"bandwidth":       {Bandwidth: &[]fsm.Bandwidth{{Rate: 1}}},
+		"command_timeout": {HookLimit: ptr(25 * time.Hour)},
+		"pre":             {Pre: &[]string{"", "x"}},
+		"post":            {Post: &[]string{"sh", "-c", string(make([]byte, 65<<10))}},
+		"command_user":    {User: ptr("a b")},
+		"secrets":         {Secrets: []fsm.Secret{{Name: "PG-PASSWORD", ID: "s", Sealed: []byte("x")}}},
+	} {
+		_, err := l.try("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: c})
+		if e, ok := errors.AsType[*fsm.Error](err); !ok || len(e.Fields) != 1 || e.Fields[0].Field != field {
+			t.Errorf("%s: %v", field, err)
+		}
+	}
+	for _, b := range []fsm.Bandwidth{{Rate: 1 << 20, From: "8:00", To: "18:00"}, {Rate: 1 << 20, From: "08:00"}, {Rate: 1 << 20, From: "08:00", To: "08:00"}} {
+		if _, err := l.try("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Bandwidth: &[]fsm.Bandwidth{b}}}); fsm.CodeOf(err) != fsm.Invalid {
+			t.Errorf("%+v: %v", b, err)
+		}
+	}
+	sound(l)
+}
+
+// Secrets are changed one by one, and only orders for backups contain them.
+func TestCommandOptions(t *testing.T) {
+	l := furnished(t)
+	secrets := func(names ...string) (all []fsm.Secret) {
+		for _, name := range names {
+			name, value, _ := strings.Cut(name, "=")
+			all = append(all, fsm.Secret{Name: name, ID: "id-" + value, Sealed: []byte(value)})
+		}
+		return all
+	}
+	for _, c := range []struct {
+		change fsm.TaskOptionsChange
+		want   string
+	}{
+		{fsm.TaskOptionsChange{User: ptr("postgres"), Secrets: secrets("B=1", "A=2")}, "postgres A=2 B=1"},
+		{fsm.TaskOptionsChange{Secrets: secrets("A=3", "C=4")}, "postgres A=3 B=1 C=4"},
+		{fsm.TaskOptionsChange{Priority: ptr(int8(5))}, "postgres A=3 B=1 C=4"},
+		{fsm.TaskOptionsChange{User: ptr(""), Secrets: secrets("B=", "D=")}, " A=3 C=4"},
+	} {
+		l.do("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: c.change})
+		task, _ := l.view().Tasks.Get("t1")
+		o := dispatch.BackupOrder(l.view(), &catalog.Backup{Task: "t1"})
+		got := o.Commands.User
+		for _, s := range o.Commands.Secrets {
+			got += " " + s.Name + "=" + string(s.Sealed)
+		}
+		if got != c.want || len(o.Conduct.Commands.Secrets) > 0 || len(task.Commands.Secrets) != len(o.Commands.Secrets) {
+			t.Errorf("%q, wanted %q", got, c.want)
+		}
+	}
+	sound(l)
+}
+
+// retryLab returns a furnished lab in which backup "live" belongs to a task with three
+// attempts.
+func retryLab(t *testing.T) *lab {
+	l := furnished(t)
+	l.do("user:adm", &catalogcmd.UpdateTask{ID: "t3", TaskOptionsChange: fsm.TaskOptionsChange{Retry: &fsm.Retry{Attempts: 3, Pause: time.Minute}}})
+	return l
+}
+
+func (l *lab) backup(id string) *catalog.Backup {
+	b, _ := l.view().Backups.Get(id)
+	return b
+}
+
+// After a failed attempt there is another one, as often as the task allows. The pause
+// doubles each time. A repeated report of the failure changes nothing.
+func TestRetry(t *testing.T) {
+	l := retryLab(t)
+	for attempt, pause := range map[int32]time.Duration{1: time.Minute, 2: 2 * time.Minute} {
+		if r := (fsm.Retry{Attempts: 3, Pause: time.Minute}); r.Delay(attempt) != pause {
+			t.Errorf("after attempt %d: %v", attempt, r.Delay(attempt))
+		}
+	}
+	fail := &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"}}
+	l.do("node:b1", fail)
+	b := l.backup("live")
+	if b.Status != fsm.Interrupted || b.RetryAt != l.now.Add(time.Minute) || b.Error != "no such host" || b.FinishedAt != 0 {
+		t.Fatalf("%+v", b.Run)
+	}
+	at := b.RetryAt
+	l.now = l.now.Add(10 * time.Second)
+	l.do("node:b1", fail)
+	if b := l.backup("live"); b.RetryAt != at {
+		t.Errorf("a repeated report moved the next attempt from %s to %s", at, b.RetryAt)
+	}
+	if _, err := l.try("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "x"}}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("another result for the same attempt: %v", err)
+	}
+	for attempt := int32(1); attempt < 3; attempt++ {
+		l.do("plan:place", &catalogcmd.AssignBackup{ID: "live", From: fsm.Interrupted, Attempt: attempt, Node: "b1", Storages: []string{"s1"}})
+		l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: attempt + 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	}
+	if b := l.backup("live"); b.Status != fsm.Failed || b.RetryAt != 0 || b.FinishedAt == 0 {
+		t.Errorf("after three attempts: %+v", b.Run)
+	}
+	sound(l)
+}
+
+// A backup that waits for its next attempt can be cancelled. There is no further attempt
+// after the end of the time window.
+func TestRetryEnds(t *testing.T) {
+	l := retryLab(t)
+	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	l.do("user:bu", &catalogcmd.CancelBackup{ID: "live"})
+	if b := l.backup("live"); b.Status != fsm.Cancelled || b.RetryAt != 0 {
+		t.Errorf("%+v", b.Run)
+	}
+	l = retryLab(t)
+	l.do("user:bu", &catalogcmd.CancelBackup{ID: "live"})
+	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	if b := l.backup("live"); b.Status != fsm.Failed {
+		t.Errorf("one that was to be cancelled is tried again: %+v", b.Run)
+	}
+	r := fsm.Run{Status: fsm.Failed, Attempt: 1}
+	r.Retry(fsm.Retry{Attempts: 3, Pause: time.Hour}, startTime.Add(time.Minute), startTime)
+	if r.Status != fsm.Failed {
+		t.Errorf("tried again an hour later, though the window ends in a minute")
+	}
+}
+
+// A running backup that takes too long is asked to stop, and then fails with the reason. A
+// waiting one fails at once.
+func TestStopBackup(t *testing.T) {
+	l := retryLab(t)
+	stop := &catalogcmd.StopBackup{ID: "live", Attempt: 1, Reason: "too long"}
+	l.do("plan:fail", stop)
+	if b := l.backup("live"); !b.Cancel || !b.Status.Live() {
+		t.Fatalf("%+v", b.Run)
+	}
+	if _, err := l.try("plan:fail", stop); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("stopped twice: %v", err)
+	}
+	end := &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}}
+	l.do("node:b1", end, end)
+	if b := l.backup("live"); b.Status != fsm.Failed || b.Error != "too long" {
+		t.Errorf("%+v", b.Run)
+	}
+	l = furnished(t)
+	l.do("plan:fail", stop)
+	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "just in time"}})
+	if b := l.backup("live"); b.Status != fsm.Succeeded || b.Error != "" {
+		t.Errorf("%+v", b.Run)
+	}
+	l = furnished(t)
+	l.do("plan:fail", stop, &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "the node is gone"})
+	if b := l.backup("live"); b.Status != fsm.Failed || b.Error != "too long" {
+		t.Errorf("%+v", b.Run)
+	}
+	l.do("plan:fail", &catalogcmd.StopBackup{ID: "wait", Attempt: 0, Reason: "the window has passed"})
+	if b := l.backup("wait"); b.Status != fsm.Failed || b.Error != "the window has passed" || b.FinishedAt == 0 {
+		t.Errorf("%+v", b.Run)
+	}
+	sound(l)
+}
+
+// The output of a run is stored beside its warnings. A new attempt replaces both.
+func TestOutputOfRuns(t *testing.T) {
+	l := retryLab(t)
+	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Warnings: []string{"w"}, Log: []string{"before: hello"}}})
+	w, _ := l.view().Warnings.Get("live")
+	if len(w.Texts) != 1 || len(w.Log) != 1 {
+		t.Fatalf("%+v", w)
+	}
+	l.do("plan:place", &catalogcmd.AssignBackup{ID: "live", From: fsm.Interrupted, Attempt: 1, Node: "b1", Storages: []string{"s1"}})
+	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 2, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}})
+	if w, _ := l.view().Warnings.Get("live"); len(w.Texts) != 0 || len(w.Log) != 0 {
+		t.Errorf("%+v", w)
+	}
+	sound(l)
+}

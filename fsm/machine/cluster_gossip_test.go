@@ -1,0 +1,71 @@
+package machine
+
+import (
+	"slices"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
+)
+
+func keyIDs(r fsm.GossipRing) (ids []string) {
+	for _, k := range r.Keys {
+		ids = append(ids, k.ID)
+	}
+	return ids
+}
+
+func TestGossipKeyIsChangedStepByStep(t *testing.T) {
+	l := furnished(t)
+	key := func(id string) fsm.GossipKey { return fsm.GossipKey{ID: id, Sealed: []byte("sealed " + id)} }
+	steps := []struct {
+		by   string
+		cmd  fsm.Command
+		code fsm.Code // "" when it is done
+		keys []string
+	}{
+		{"user:root", &clustercmd.RotateGossip{Key: key("b")}, fsm.Invalid, nil}, // the state does not have the old key yet
+		{"user:root", &clustercmd.RotateGossip{Key: key("a"), Old: key("a")}, fsm.Invalid, nil},
+		{"plan:gossip", &clustercmd.TurnGossip{}, fsm.Conflict, nil},
+		{"user:root", &clustercmd.RotateGossip{Key: key("b"), Old: key("a")}, "", []string{"a", "b"}},
+		{"user:root", &clustercmd.RotateGossip{Key: key("c")}, fsm.Conflict, []string{"a", "b"}},
+		{"node:m1", &clustercmd.HoldGossip{Version: 2}, fsm.Conflict, []string{"a", "b"}},
+		{"node:b1", &clustercmd.HoldGossip{Version: 1}, fsm.Conflict, []string{"a", "b"}},
+		{"node:m1", &clustercmd.HoldGossip{Version: 1}, "", []string{"a", "b"}},
+		{"plan:gossip", &clustercmd.TurnGossip{From: 1}, "", []string{"b", "a"}},
+		{"plan:gossip", &clustercmd.TurnGossip{From: 1}, fsm.Conflict, []string{"b", "a"}}, // from an outdated leader
+		{"plan:gossip", &clustercmd.TurnGossip{From: 2}, "", []string{"b"}},
+		{"plan:gossip", &clustercmd.TurnGossip{From: 3}, fsm.Conflict, []string{"b"}},
+		{"node:m1", &clustercmd.RotateGossip{Key: key("c")}, "", []string{"b", "c"}},
+	}
+	for i, s := range steps {
+		_, err := l.try(s.by, s.cmd)
+		if got := keyIDs(l.view().GossipRing()); fsm.CodeOf(err) != s.code || !slices.Equal(got, s.keys) {
+			t.Errorf("%d, %s by %s: %v, keys %v", i, KindOf(s.cmd), s.by, err, got)
+		}
+	}
+	if _, err := l.try("user:root", &clustercmd.PutSetting{Name: fsm.GossipSetting, Value: []byte("x")}); fsm.CodeOf(err) != fsm.Denied {
+		t.Errorf("put as a setting: %v", err)
+	}
+}
+
+// A removed manager still knows the key, so the key has to be changed.
+func TestGossipKeyIsDueWhenAManagerIsRemoved(t *testing.T) {
+	l := furnished(t)
+	l.join("b9", grid.RoleBackupManager)
+	l.do("user:root", &gridcmd.RemoveNode{ID: "b9", Force: true})
+	if r := l.view().GossipRing(); r.Due() {
+		t.Error("the key is due although only managers have it")
+	}
+	l.join("m9", grid.RoleManager)
+	l.do("user:root", &gridcmd.RemoveNode{ID: "m9", Force: true})
+	if r := l.view().GossipRing(); !r.Due() {
+		t.Error("the key is not due although a removed manager has it")
+	}
+	l.do("node:m1", &clustercmd.RotateGossip{Key: fsm.GossipKey{ID: "b", Sealed: []byte("x")}, Old: fsm.GossipKey{ID: "a", Sealed: []byte("x")}})
+	if r := l.view().GossipRing(); r.Due() || !r.Changing() {
+		t.Errorf("%+v", r)
+	}
+}

@@ -1,0 +1,70 @@
+package machine
+
+import (
+	"bytes"
+	"io"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/grid"
+)
+
+func TestRecover(t *testing.T) {
+	l := furnished(t)
+	l.join("m2", grid.RoleManager)
+	cert := &grid.Certificate{Meta: fsm.Meta{ID: "fresh"}, Key: []byte("another key"), NotAfter: l.now.Add(1 << 50)}
+	old, _ := l.view().Nodes.Get("m1")
+	was := old.Certificate
+	before := l.view()
+	v, err := l.state.Recover(Recovery{Manager: "m1", Certificate: cert, At: l.now})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, ok := v.Nodes.Get("m2"); ok || v.Nodes.Count("role", grid.RoleManager) != 1 {
+		t.Error("a lost manager is still there")
+	}
+	if err := v.Admits("m1", was); was != "" && fsm.CodeOf(err) != fsm.Denied {
+		t.Errorf("the old certificate is still accepted: %v", err)
+	}
+	if err := v.Admits("m1", "fresh"); err != nil {
+		t.Error(err)
+	}
+	if v.Index <= before.Index || v.Epoch() <= before.Epoch() || v.Generation() != v.Epoch() {
+		t.Errorf("index %d, epoch %d, generation %d", v.Index, v.Epoch(), v.Generation())
+	}
+	if e := v.Events.Last(); e.Action != fsm.RecoveryAction || e.Object.ID != "m2" {
+		t.Errorf("the audit trail ends with %+v", e)
+	}
+	if _, broken := v.VerifyChain(); broken != "" {
+		t.Errorf("the audit trail is broken at %s", broken)
+	}
+	if _, err := New(l.state.log).Recover(Recovery{Manager: "m1"}); fsm.CodeOf(err) != fsm.NotFound {
+		t.Errorf("an empty state: %v", err)
+	}
+}
+
+// A snapshot may be recovered more than once. Nodes that followed the first cluster must
+// see the orders of the second one as newer.
+func TestRecoverTwiceFromOneSnapshot(t *testing.T) {
+	l := furnished(t)
+	var saved bytes.Buffer
+	if err := l.view().WriteSnapshot(&saved); err != nil {
+		t.Fatal(err)
+	}
+	var before fsm.Fence
+	for _, later := range []time.Duration{time.Second, 2 * time.Second, time.Hour, 24 * 365 * time.Hour} {
+		state := New(l.state.log)
+		if err := state.Restore(io.NopCloser(bytes.NewReader(saved.Bytes()))); err != nil {
+			t.Fatal(err)
+		}
+		v, err := state.Recover(Recovery{Manager: "m1", At: l.now.Add(later)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v.Epoch() <= before.Epoch || v.Index <= before.Index+1000 || v.Index >= 1<<53 {
+			t.Errorf("%s later: epoch %d, index %d come after %+v", later, v.Epoch(), v.Index, before)
+		}
+		before = fsm.Fence{Epoch: v.Epoch(), Index: v.Index}
+	}
+}

@@ -1,0 +1,149 @@
+package machine
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"io"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
+)
+
+// snapshotPieces returns the pieces of a compressed snapshot of a view, and their checksum.
+func snapshotPieces(t testing.TB, v *fsm.View, size int) (pieces [][]byte, sum []byte) {
+	t.Helper()
+	var buf bytes.Buffer
+	w := gzip.NewWriter(&buf)
+	if _, err := w.Write(snapshotOf(t, v)); err != nil {
+		t.Fatal(err)
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	all := sha256.Sum256(buf.Bytes())
+	for buf.Len() > 0 {
+		pieces = append(pieces, bytes.Clone(buf.Next(size)))
+	}
+	return pieces, all[:]
+}
+
+// stage writes the pieces of an upload to the log.
+func (l *lab) stage(upload string, pieces [][]byte) {
+	l.t.Helper()
+	for i, p := range pieces {
+		l.do("system:restore", &clustercmd.StagePiece{Upload: upload, Number: i, Last: i == len(pieces)-1, Data: p})
+	}
+}
+
+// restoreSnapshot aborts the restore of one snapshot, and restores another one.
+func (l *lab) restoreSnapshot() {
+	l.t.Helper()
+	pieces, sum := snapshotPieces(l.t, l.view(), 16<<10)
+	l.stage("first", pieces[:1])
+	l.do("plan:members", &clustercmd.DropPieces{Upload: "first"})
+	l.stage("second", pieces)
+	l.do("system:restore", &clustercmd.ReplaceState{Upload: "second", Sum: sum})
+}
+
+func TestReplaceState(t *testing.T) {
+	l := furnished(t)
+	l.upgrade()
+	saved := l.view()
+	pieces, sum := snapshotPieces(t, saved, 1<<10)
+	l.do("user:root", &catalogcmd.CreateClient{ID: "later", Name: "later", Repository: catalog.NewRepository{ID: "r-later", Password: []byte("sealed")}})
+	l.join("m2", grid.RoleManager)
+	l.do("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	l.stage("up", pieces)
+	before := l.view()
+	if before.Pieces.Len() != len(pieces) || len(pieces) < 3 {
+		t.Fatalf("%d pieces of %d are staged", before.Pieces.Len(), len(pieces))
+	}
+	l.do("system:restore", &clustercmd.ReplaceState{Upload: "up", Sum: sum})
+	v := l.view()
+	if _, ok := v.Clients.Get("later"); ok {
+		t.Error("a client that was made later is still there")
+	}
+	if _, ok := v.Nodes.Get("s1"); !ok {
+		t.Error("a node that was removed later did not come back")
+	}
+	if m, ok := v.Nodes.Get("m2"); !ok || v.Admits("m2", m.Certificate) != nil {
+		t.Error("a manager that joined later is gone, or its certificate is")
+	}
+	if v.Version() != fsm.Version || v.Epoch() != saved.Epoch()+1 || v.Replaced() != v.Index || v.Pieces.Len() != 0 {
+		t.Errorf("version %d, epoch %d, replaced at %d of %d, %d pieces", v.Version(), v.Epoch(), v.Replaced(), v.Index, v.Pieces.Len())
+	}
+	if _, broken := v.VerifyChain(); broken != "" {
+		t.Errorf("the audit trail is broken at %s", broken)
+	}
+	if twin := l.replay().Now(); twin.Digest() != v.Digest() {
+		t.Error("the state of another replica differs")
+	}
+	l.do("user:root", &catalogcmd.CreateClient{ID: "next", Name: "next", Repository: catalog.NewRepository{ID: "r-next", Password: []byte("sealed")}})
+}
+
+// A replica that restarts from a snapshot between two pieces continues like the others.
+func TestReplaceStateAfterRestart(t *testing.T) {
+	l := furnished(t)
+	l.upgrade()
+	pieces, sum := snapshotPieces(t, l.view(), 1<<10)
+	l.stage("up", pieces[:2])
+	late := New(hclog.NewNullLogger())
+	if err := late.Restore(io.NopCloser(bytes.NewReader(snapshotOf(t, l.view())))); err != nil {
+		t.Fatal(err)
+	}
+	from := len(l.log)
+	for i, p := range pieces[2:] {
+		l.do("system:restore", &clustercmd.StagePiece{Upload: "up", Number: i + 2, Data: p}) // no piece is marked as the last one
+	}
+	l.do("system:restore", &clustercmd.ReplaceState{Upload: "up", Sum: sum})
+	for i, e := range l.log[from:] {
+		if _, err := late.Replay(uint64(from+i+1), e); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if late.Now().Digest() != l.view().Digest() {
+		t.Error("the state differs")
+	}
+}
+
+func TestReplaceStateRefuses(t *testing.T) {
+	l := furnished(t)
+	l.upgrade()
+	pieces, sum := snapshotPieces(t, l.view(), 1<<10)
+	refuse := func(what string, code fsm.Code, cmd fsm.Command) {
+		t.Helper()
+		before := l.view().Digest()
+		if _, err := l.try("system:restore", cmd); fsm.CodeOf(err) != code {
+			t.Errorf("%s: %v, want %s", what, err, code)
+		}
+		if l.view().Digest() != before {
+			t.Errorf("%s: the state changed", what)
+		}
+	}
+	refuse("a piece without the one before", fsm.Conflict, &clustercmd.StagePiece{Upload: "up", Number: 1, Data: pieces[1]})
+	refuse("a piece that is too large", fsm.Invalid, &clustercmd.StagePiece{Upload: "up", Data: make([]byte, fsm.MaxPiece+1)})
+	refuse("nothing was staged", fsm.Conflict, &clustercmd.ReplaceState{Upload: "up", Sum: sum})
+	l.stage("up", pieces[:2])
+	refuse("pieces are missing", fsm.Conflict, &clustercmd.ReplaceState{Upload: "up", Sum: sum})
+	l.stage("other", pieces[:1])
+	refuse("another one has begun", fsm.Conflict, &clustercmd.StagePiece{Upload: "up", Number: 2, Data: pieces[2]})
+	noise := sha256.Sum256([]byte("noise"))
+	l.stage("noise", [][]byte{[]byte("noise")})
+	refuse("no snapshot", fsm.Invalid, &clustercmd.ReplaceState{Upload: "noise", Sum: noise[:]})
+	foreign := newLab(t)
+	foreign.do("system:bootstrap", &clustercmd.InitCluster{Cluster: "foreign", Admin: accesscmd.CreateUser{ID: "u", Name: "root", Groups: []string{access.Superusers}, Password: "hash"},
+		Manager: grid.NewNode{ID: "m", Name: "m", Roles: []string{grid.RoleManager}}, Certificate: grid.Certificate{Meta: fsm.Meta{ID: "c"}}})
+	pieces, sum = snapshotPieces(t, foreign.view(), fsm.MaxPiece)
+	l.stage("foreign", pieces)
+	refuse("a snapshot of another cluster", fsm.Invalid, &clustercmd.ReplaceState{Upload: "foreign", Sum: sum})
+}

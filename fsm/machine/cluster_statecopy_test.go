@@ -1,0 +1,133 @@
+package machine
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/run"
+	"bcm/fsm/setting"
+)
+
+func stateKey(recipient string) *fsm.StateKey {
+	return &fsm.StateKey{Recipient: recipient, Identity: []byte("encrypted"), Secret: []byte("sealed")}
+}
+
+func TestStateCopies(t *testing.T) {
+	l := furnished(t)
+	l.upgrade()
+	s := l.view().StateCopies()
+	if _, due := s.CopyDueAt(); due || s.Every != time.Hour || s.RehearseEvery != 7*setting.Day {
+		t.Fatalf("before a passphrase was set: %+v", s)
+	}
+	if _, err := l.try("user:root", &clustercmd.ChangeStateCopies{Copy: true}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("a copy without a passphrase: %v", err)
+	}
+	if _, err := l.try("user:adm", &clustercmd.ChangeStateCopies{Key: stateKey("k1")}); fsm.CodeOf(err) != fsm.Denied {
+		t.Errorf("by an administrator: %v", err)
+	}
+	if len(grantsIn(l.view(), fsm.StateNamespace)) != 0 {
+		t.Error("managers may write to storages before there are copies")
+	}
+	l.do("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k1")})
+	if g := grantsIn(l.view(), fsm.StateNamespace); len(g) != 1 || g[0].Peer != "m1" || len(g[0].May) != 3 {
+		t.Errorf("grants: %+v", g)
+	}
+	s = l.view().StateCopies()
+	if at, due := s.CopyDueAt(); !due || at > l.now {
+		t.Errorf("the first copy is due at %v", at)
+	}
+	if _, due := s.RehearsalDueAt(); due {
+		t.Error("a rehearsal is due before there is a copy")
+	}
+	if at, _ := s.CopyLateAt(); at != s.Key.Since.Add(3*time.Hour) {
+		t.Errorf("the first copy is late at %v", at)
+	}
+
+	l.do("system:state", &clustercmd.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c1", Index: 7, Storages: []string{"s1"}}})
+	s = l.view().StateCopies()
+	if at, _ := s.CopyDueAt(); at != l.now.Add(time.Hour) || s.Copy.At != l.now {
+		t.Errorf("the next copy is due at %v", at)
+	}
+	if at, due := s.RehearsalDueAt(); !due || at > l.now {
+		t.Errorf("the first rehearsal is due at %v", at)
+	}
+	l.do("system:state", &clustercmd.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: strings.Repeat("x", 2*run.MaxMessage)}})
+	s = l.view().StateCopies()
+	if at, _ := s.RehearsalDueAt(); at != l.now.Add(10*time.Minute) || len(s.Rehearsal.Error) > run.MaxMessage || s.Rehearsed != 0 {
+		t.Errorf("after a failure the next rehearsal is due at %v", at)
+	}
+	l.do("system:state", &clustercmd.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
+	s = l.view().StateCopies()
+	if at, _ := s.RehearsalDueAt(); at != l.now.Add(7*setting.Day) || s.Trying != (setting.Attempts{}) {
+		t.Errorf("after a success the next rehearsal is due at %v", at)
+	}
+
+	l.do("user:root", &clustercmd.ChangeStateCopies{Copy: true, Rehearse: true})
+	s = l.view().StateCopies()
+	copyAt, _ := s.CopyDueAt()
+	if rehearsalAt, _ := s.RehearsalDueAt(); copyAt > l.now || rehearsalAt > l.now {
+		t.Errorf("the requested copy and rehearsal are due at %v and %v", copyAt, rehearsalAt)
+	}
+
+	l.do("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k2")})
+	if _, err := l.try("system:state", &clustercmd.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c2"}}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("a copy with a key that was replaced: %v", err)
+	}
+	s = l.view().StateCopies()
+	if at, _ := s.CopyDueAt(); at > l.now {
+		t.Errorf("the first copy with a new passphrase is due at %v", at)
+	}
+	l.do("user:root", &clustercmd.ChangeStateCopies{Off: true})
+	s = l.view().StateCopies()
+	if _, due := s.CopyDueAt(); due || s.Copy.Name != "c1" {
+		t.Errorf("switched off: %+v", s)
+	}
+}
+
+func TestBadStateCopySettings(t *testing.T) {
+	l := furnished(t)
+	l.upgrade()
+	second, none, many := time.Second, 0, setting.MaxStateCopies+1
+	for name, cmd := range map[string]clustercmd.ChangeStateCopies{
+		"too often":      {Every: &second},
+		"rehearsals":     {RehearseEvery: &second},
+		"none kept":      {KeepLast: &none},
+		"too many kept":  {KeepDaily: &many},
+		"half a key":     {Key: &fsm.StateKey{Recipient: "k"}},
+		"no key to copy": {Rehearse: true},
+	} {
+		if _, err := l.try("user:root", &cmd); fsm.CodeOf(err) != fsm.Invalid && fsm.CodeOf(err) != fsm.Conflict {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	if _, err := l.try("user:root", &clustercmd.SaveRecoveryKit{Index: 5}); err != nil {
+		t.Error(err)
+	}
+	if last := l.view().Events.Last(); last.Action != "recovery.kit" || last.Object.ID != "cl" || last.Detail != "with the state of index 5" {
+		t.Errorf("the audit trail says %+v", last)
+	}
+}
+
+// grantsIn returns the grants for a namespace on storage s1.
+func grantsIn(v *fsm.View, ns string) (found []fsm.Grant) {
+	s1, _ := v.Nodes.Get("s1")
+	for _, g := range dispatch.Grants(v, s1) {
+		if g.Namespace == ns {
+			found = append(found, g)
+		}
+	}
+	return found
+}
+
+// copyState records a copy of the state, a rehearsal and a recovery kit.
+func (l *lab) copyState() {
+	l.t.Helper()
+	l.do("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k1"), KeepLast: ptr(12)})
+	l.do("system:state", &clustercmd.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c1", Index: 7, Bytes: 5, State: 9, Storages: []string{"s1"}}, Error: "s2 is away"},
+		&clustercmd.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1", CopyAt: l.now, Storage: "s1"}})
+	l.do("user:root", &clustercmd.SaveRecoveryKit{Index: 8})
+}

@@ -1,0 +1,245 @@
+package machine
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/errcode"
+	"bcm/fsm/table"
+)
+
+// A record that cannot be decoded stops the member. Nothing of it and nothing after it is
+// applied, and no snapshot is taken, because the state would differ from that of the
+// others.
+func TestUnreadableRecordStopsTheMember(t *testing.T) {
+	good, err := NewEntry(context.Background(), "user:op", &catalogcmd.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	extra, _ := fsm.Encode(map[string]any{"id": "s9", "colour": "red"})
+	for name, bad := range map[string]any{
+		"a kind of a newer version":  []fsm.Entry{good, {Kind: "node.teleport", Body: good.Body}},
+		"a field of a newer version": []fsm.Entry{good, {Kind: good.Kind, Body: extra}},
+		"another type":               []fsm.Entry{good, {Kind: good.Kind, Body: []byte{0x01}}},
+		"no batch":                   "hello",
+		"a batch of something else":  []int{1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := furnished(t)
+			before := l.view()
+			data, err := fsm.Encode(bad)
+			if err != nil {
+				t.Fatal(err)
+			}
+			next, _ := fsm.EncodeBatch([]fsm.Entry{good})
+			index := before.Index
+			answers := l.state.ApplyBatch([]*raft.Log{{Index: index + 1, Data: data}, {Index: index + 2, Data: next}})
+			for i, answer := range answers {
+				if _, ok := answer.(error); !ok {
+					t.Errorf("record %d was answered with %v", i, answer)
+				}
+			}
+			if l.view() != before {
+				t.Error("a state was published")
+			}
+			if _, ok := l.state.Begin(0, 0, 0, "").Schedules.Get("s9"); ok {
+				t.Error("a part of an unreadable record was applied")
+			}
+			select {
+			case err := <-l.state.Failed():
+				if !strings.Contains(err.Error(), "log index") {
+					t.Error(err)
+				}
+			default:
+				t.Error("Failed reported no error")
+			}
+			if _, err := l.state.Snapshot(); err == nil {
+				t.Error("a snapshot was taken")
+			}
+		})
+	}
+}
+
+// A batch publishes one view for all of its records. Records without commands only change
+// the index.
+func TestBatches(t *testing.T) {
+	l := furnished(t)
+	before := l.view()
+	batch := func(names ...string) []byte {
+		var entries []fsm.Entry
+		for _, n := range names {
+			e, err := NewEntry(context.Background(), "user:op", &catalogcmd.CreateSchedule{ID: n, Name: n, Cron: "@daily"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			e.At = l.now
+			entries = append(entries, e)
+		}
+		data, err := fsm.EncodeBatch(entries)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return data
+	}
+	index := before.Index
+	answers := l.state.ApplyBatch([]*raft.Log{{Index: index + 1, Data: batch("a", "b")},
+		{Index: index + 2, Type: raft.LogConfiguration}, {Index: index + 3, Data: batch("c", "a")}})
+	if r, err := answers[0].(Outcomes).At(1); err != nil || r != (fsm.Result{Index: index + 1, ID: "b"}) {
+		t.Errorf("%v, %v", r, err)
+	}
+	if _, err := answers[2].(Outcomes).At(1); fsm.CodeOf(err) != fsm.Conflict {
+		t.Error(err)
+	}
+	v := l.view()
+	if v.Index != index+3 || v.Schedules.Len() != before.Schedules.Len()+3 {
+		t.Errorf("at %d with %d schedules", v.Index, v.Schedules.Len())
+	}
+	select {
+	case <-before.Stale():
+	default:
+		t.Error("the view before is not stale")
+	}
+	if n, broken := v.VerifyChain(); broken != "" || n != v.Events.Len() {
+		t.Errorf("chain broken at %s", broken)
+	}
+}
+
+func TestViewWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := furnished(t)
+		want := l.view().Index + 2
+		got := make(chan *fsm.View)
+		go func() {
+			v, err := l.state.View(context.Background(), want)
+			if err != nil {
+				t.Error(err)
+			}
+			got <- v
+		}()
+		for _, name := range []string{"a", "b"} {
+			synctest.Wait()
+			select {
+			case <-got:
+				t.Fatal("did not wait")
+			default:
+			}
+			l.do("user:op", &catalogcmd.CreateSchedule{ID: name, Name: name, Cron: "@daily"})
+		}
+		if v := <-got; v.Index != want {
+			t.Errorf("at %d", v.Index)
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		if _, err := l.state.View(ctx, want+1); !errors.Is(err, context.DeadlineExceeded) {
+			t.Error(err)
+		}
+	})
+}
+
+// Time never runs backwards, even if the clock of a leader does.
+func TestTimeIsMonotonic(t *testing.T) {
+	l := furnished(t)
+	at := l.view().At
+	l.now = startTime.Add(-time.Hour)
+	l.do("user:op", &catalogcmd.CreateSchedule{ID: "a", Name: "a", Cron: "@daily"})
+	s, _ := l.view().Schedules.Get("a")
+	if l.view().At != at || s.CreatedAt != at {
+		t.Errorf("%s, then %s", at, l.view().At)
+	}
+}
+
+// faulty is a command that panics after a change.
+type faulty struct{}
+
+func (faulty) Apply(tx *fsm.Tx) (string, error) {
+	fsm.Put(tx, tx.Schedules, &catalog.Schedule{Meta: fsm.Meta{ID: "half"}, Name: "half"})
+	panic("a fault")
+}
+
+func TestPanicIsARefusal(t *testing.T) {
+	l := furnished(t)
+	before := l.view()
+	tx := l.state.Begin(before.Index+1, 0, before.At, "system:x")
+	_, err := applyEntry(tx, fsm.Entry{Kind: "schedule.create", By: "system:x"}, faulty{})
+	l.state.Publish(before.Index+1, 0, before.At)
+	if fsm.CodeOf(err) != fsm.Internal || l.view().Digest() != before.Digest() || len(difference(rows(before), rows(l.view()))) != 0 {
+		t.Errorf("%v; %v", err, difference(rows(before), rows(l.view())))
+	}
+}
+
+// A view never changes, and can be read in every way while entries are applied.
+func TestViewsWhileApplying(t *testing.T) {
+	l := furnished(t)
+	stop := make(chan struct{})
+	var readers sync.WaitGroup
+	for range 3 {
+		readers.Go(func() {
+			for {
+				select {
+				case <-stop:
+					return
+				default:
+				}
+				v := l.state.Now()
+				digest, backups := v.Digest(), v.Backups.Len()
+				readAll(v)
+				if v.Digest() != digest || v.Backups.Len() != backups {
+					t.Error("a view changed")
+				}
+			}
+		})
+	}
+	for i := range 100 {
+		id := "w" + strings.Repeat("x", i%7) + time.Duration(i).String()
+		l.do("user:bu", &catalogcmd.CreateBackup{ID: id, Client: "web", Source: &fsm.Source{Paths: []string{"/x"}}})
+		l.do("plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
+		l.do("node:b1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id}})
+		if i%10 == 0 {
+			l.do("user:adm", &catalogcmd.DeleteBackup{ID: id, Job: "job-" + id})
+		}
+	}
+	close(stop)
+	readers.Wait()
+	sound(l)
+}
+
+// readAll reads a view in every way.
+func readAll(v *fsm.View) {
+	for b := range v.Backups.All() {
+		v.Backups.Get(b.ID)
+	}
+	for range v.Backups.Walk(table.CreatedIndex, true, &table.Position{Key: table.TimeKey(v.At)}) {
+	}
+	for range v.Backups.Search("snap") {
+	}
+	for range v.Backups.Since(v.Index / 2) {
+	}
+	v.Backups.Count("status", string(fsm.Succeeded))
+	dispatch.Orders(v, "b1")
+	dispatch.Orders(v, "s1")
+	_ = v.WriteSnapshot(new(counter))
+}
+
+func TestErrors(t *testing.T) {
+	if fsm.CodeOf(nil) != "" || fsm.CodeOf(errors.New("x")) != fsm.Internal || fsm.CodeOf(errors.Join(errors.New("x"), errcode.Missing("a", "b"))) != fsm.NotFound {
+		t.Error("codes")
+	}
+	if _, err := NewEntry(context.Background(), "user:x", nil); fsm.CodeOf(err) != fsm.Internal {
+		t.Error(err)
+	}
+	if n, broken := New(hclog.NewNullLogger()).Now().VerifyChain(); n != 0 || broken != "" {
+		t.Error("the chain of an empty state")
+	}
+}

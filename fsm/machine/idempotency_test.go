@@ -1,0 +1,155 @@
+package machine
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+)
+
+// request applies a command that belongs to a request.
+func (l *lab) request(by, id, sum string, cmd fsm.Command) (fsm.Result, error) {
+	l.t.Helper()
+	e, err := NewEntry(fsm.WithRequest(context.Background(), id, []byte(sum)), by, cmd)
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	return l.apply(e)
+}
+
+// A repeated request has no further effect and gets the same answer, even if it was
+// refused.
+func TestRequestsHaveOneEffect(t *testing.T) {
+	l := furnished(t)
+	make9 := func(id string) fsm.Command { return &accesscmd.CreateUser{ID: id, Name: "ada"} }
+	first, err := l.request("user:root", "q1", "s", make9("u9"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	events := l.view().Events.Len()
+	second, err := l.request("user:root", "q1", "s", make9("another"))
+	if err != nil || second != first || l.view().Events.Len() != events {
+		t.Errorf("asked again: %v, %v", second, err)
+	}
+	if _, err := l.request("user:root", "q1", "other", make9("another")); fsm.CodeOf(err) != fsm.Mismatch {
+		t.Errorf("another request under the same id: %v", err)
+	}
+	if _, err := l.request("user:root2", "q1", "other", &accesscmd.CreateUser{ID: "u8", Name: "bob"}); err != nil {
+		t.Errorf("the same id of another user: %v", err)
+	}
+	if _, err := l.request("user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("a name that is taken: %v", err)
+	}
+	l.do("user:root", &accesscmd.RemoveUser{ID: "u9"})
+	if _, err := l.request("user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("the repetition of a refused request: %v", err)
+	}
+	sound(l)
+}
+
+// A request that was refused because of a missing right can be repeated, because the user
+// may have got the right since.
+func TestDeniedRequestsCanBeRepeated(t *testing.T) {
+	l := furnished(t)
+	cmd := &catalogcmd.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"}
+	if _, err := l.request("user:bu", "q", "s", cmd); fsm.CodeOf(err) != fsm.Denied {
+		t.Fatal(err)
+	}
+	l.do("user:root", &accesscmd.UpdateUser{ID: "u-bu", Groups: &[]string{access.Operators}})
+	if _, err := l.request("user:bu", "q", "s", cmd); err != nil {
+		t.Error(err)
+	}
+}
+
+// Answers are dropped after a day, the oldest first, and not earlier.
+func TestOldAnswersAreDropped(t *testing.T) {
+	l := furnished(t)
+	ask := func(i int) error {
+		_, err := l.request("user:op", fmt.Sprint("q", i), "s", &catalogcmd.CreateSchedule{ID: fmt.Sprint("s", i), Name: fmt.Sprint("s", i), Cron: "@daily"})
+		return err
+	}
+	for i := range 40 {
+		if err := ask(i); err != nil {
+			t.Fatal(err)
+		}
+	}
+	l.now = l.now.Add(keepAnswersFor - time.Minute)
+	if ask(40) != nil || l.view().Requests.Len() != 41 {
+		t.Errorf("%d answers are stored within a day", l.view().Requests.Len())
+	}
+	l.now = l.now.Add(time.Hour)
+	for i := 41; i < 45; i++ {
+		if err := ask(i); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n := l.view().Requests.Len(); n != 5 {
+		t.Errorf("%d answers are stored after a day", n)
+	}
+	sound(l)
+}
+
+// The number of stored answers is limited. The oldest ones are dropped first.
+func TestAnswersAreBounded(t *testing.T) {
+	l := furnished(t)
+	tx := l.state.Begin(0, 0, l.now, "")
+	for i := range 50 {
+		tx.Requests.Set(&fsm.StoredAnswer{Meta: fsm.Meta{ID: fmt.Sprintf("user:x/%06d", 49-i), Index: uint64(i) + 1, CreatedAt: l.now}})
+	}
+	for _, most := range []int{50, 47} {
+		dropOldAnswers(tx, most)
+		if n := tx.Requests.Len(); n != most {
+			t.Errorf("%d answers are stored, not %d", n, most)
+		}
+	}
+	if last := tx.Requests.Last(); last.ID != "user:x/000046" {
+		t.Errorf("the oldest stored answer is %s", last.ID)
+	}
+}
+
+// The audit trail has all rows in order, and reveals when one was changed or removed.
+func TestAuditTrail(t *testing.T) {
+	l := furnished(t)
+	for _, cmd := range []fsm.Command{&accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)}, &accesscmd.RemoveUser{ID: "nobody"}} {
+		_, _ = l.try("user:root", cmd)
+	}
+	var lines []string
+	for e := range l.view().Events.All() {
+		lines = append(lines, fmt.Sprint(e.By, " ", e.Action, " ", e.Object.Noun, "/", e.Object.Name, " ", e.Result, " ", e.Detail))
+	}
+	tail := strings.Join(lines[len(lines)-2:], "\n")
+	if want := "user:root user.update users/op  disabled\nuser:root user.remove users/ not_found no user \"nobody\""; tail != want {
+		t.Errorf("the trail ends with\n%s", tail)
+	}
+	v := l.view()
+	verify := func(change func(fsm.Table[audit.Event])) string {
+		all := v.Events.Fork().(fsm.Table[audit.Event])
+		change(all)
+		_, broken := (&fsm.View{Tables: &fsm.Tables{Events: all}}).VerifyChain()
+		return broken
+	}
+	for e := range v.Events.After(firstEvent(v).ID) { // the oldest row is trusted
+		forged := *e
+		forged.By = "user:eve"
+		if verify(func(t fsm.Table[audit.Event]) { t.Set(&forged) }) != e.ID {
+			t.Errorf("the chain is valid although row %s was changed", e.ID)
+		}
+		if e != v.Events.Last() && verify(func(t fsm.Table[audit.Event]) { t.Delete(e.ID) }) == "" {
+			t.Errorf("the chain is valid although row %s was removed", e.ID)
+		}
+	}
+}
+
+func firstEvent(v *fsm.View) *audit.Event {
+	for e := range v.Events.All() {
+		return e
+	}
+	return nil
+}

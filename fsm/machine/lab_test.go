@@ -1,0 +1,259 @@
+package machine
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/table"
+)
+
+// startTime is the time at which the states of these tests begin.
+var startTime = fsm.At(time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC))
+
+// lab is a state that tests change by commands, each in a record of its own, with the
+// resulting log.
+type lab struct {
+	t     testing.TB
+	state *FSM
+	log   []fsm.Entry
+	now   fsm.Time
+	begun *fsm.View // the initial state, which sound has checked
+	twin  *fsm.View // the initial state of another replica
+}
+
+func newLab(t testing.TB) *lab {
+	state, twin := New(hclog.NewNullLogger()), New(hclog.NewNullLogger())
+	return &lab{t: t, state: state, now: startTime, begun: state.Now(), twin: twin.Now()}
+}
+
+// fork returns a state that begins like a view and changes independently.
+func fork(v *fsm.View) *FSM {
+	f := New(hclog.NewNullLogger())
+	f.State = v.Fork()
+	return f
+}
+
+// replay returns the state of another replica with the same log.
+func (l *lab) replay() *FSM {
+	l.t.Helper()
+	twin := fork(l.twin)
+	for i, e := range l.log[l.twin.Index:] {
+		if _, err := twin.Replay(l.twin.Index+uint64(i)+1, e); err != nil {
+			l.t.Fatal(err)
+		}
+	}
+	return twin
+}
+
+func (l *lab) view() *fsm.View { return l.state.Now() }
+
+// try applies a command in an entry of its own, a second after the last.
+func (l *lab) try(by string, cmd fsm.Command) (fsm.Result, error) {
+	l.t.Helper()
+	e, err := NewEntry(context.Background(), by, cmd)
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	return l.apply(e)
+}
+
+func (l *lab) apply(e fsm.Entry) (fsm.Result, error) {
+	l.t.Helper()
+	l.now = l.now.Add(time.Second)
+	e.At = l.now
+	l.log = append(l.log, e)
+	answers, err := l.state.Replay(uint64(len(l.log)), e)
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	return answers.At(0)
+}
+
+func (l *lab) do(by string, cmds ...fsm.Command) {
+	l.t.Helper()
+	for _, cmd := range cmds {
+		if _, err := l.try(by, cmd); err != nil {
+			l.t.Fatalf("%s by %s: %v", KindOf(cmd), by, err)
+		}
+	}
+}
+
+// furnishedOnce is the lab that all furnished ones are copied from.
+var furnishedOnce *lab
+
+// furnished returns a lab with some rows of every kind. Its users are named after their
+// groups; root and root2 are superusers, and night is in a group that is not predefined.
+func furnished(t testing.TB) *lab {
+	if furnishedOnce == nil {
+		furnishedOnce = furnish(t)
+		sound(furnishedOnce)
+		furnishedOnce.begun, furnishedOnce.twin = furnishedOnce.view(), furnishedOnce.replay().Now()
+	}
+	l := *furnishedOnce
+	l.t, l.state, l.log = t, fork(l.begun), slices.Clip(l.log)
+	return &l
+}
+
+func furnish(t testing.TB) *lab {
+	l := newLab(t)
+	l.do("system:init", &clustercmd.InitCluster{Cluster: "cl", CACertificate: []byte("ca"), CAKey: []byte("sealed"),
+		Admin:       accesscmd.CreateUser{ID: "u-root", Name: "root", Groups: []string{access.Superusers}, Password: "hash"},
+		Manager:     grid.NewNode{ID: "m1", Name: "manager-1", Roles: []string{grid.RoleManager}, Addresses: grid.Addresses{Member: "m1:7444"}},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}, NotAfter: startTime.Add(72 * time.Hour)}})
+	for name, group := range orderly(map[string]string{"root2": access.Superusers, "adm": access.Administrators, "op": access.Operators, "bu": access.BackupUsers,
+		"ru": access.RestoreUsers, "aud": access.Auditors}) {
+		l.do("user:root", &accesscmd.CreateUser{ID: "u-" + name, Name: name, Groups: []string{group}, Password: "hash"})
+	}
+	l.do("user:root",
+		&accesscmd.CreateUser{ID: "u-off", Name: "off", Groups: []string{access.Administrators}, Password: "hash", Disabled: true},
+		&accesscmd.CreateGroup{ID: "g-night", Name: "Night shift", Rank: 10, Rights: []access.Right{access.BackupsRead, access.NodesRead}},
+		&accesscmd.CreateUser{ID: "u-night", Name: "night", Groups: []string{"Night shift"}, Password: "hash"})
+	for id, roles := range orderly(map[string][]string{"b1": {grid.RoleBackupManager}, "b2": {grid.RoleBackupManager}, "s1": {grid.RoleStorage},
+		"s2": {grid.RoleStorage, grid.RoleBackupManager}}) {
+		l.join(id, roles...)
+	}
+	l.do("user:root",
+		&tokencmd.CreateToken{ID: "jt", Kind: access.JoinToken, Name: "two more", Hash: []byte("jt-hash"), Roles: []string{grid.RoleBackupManager}, Uses: 1, TTL: time.Hour},
+		&tokencmd.CreateToken{ID: "at", Kind: access.APIToken, Hash: []byte("at-hash"), User: "u-op", TTL: time.Hour})
+	l.do("system:login", &tokencmd.CreateSession{ID: "ses", User: "u-op", Hash: []byte("ses-hash"), From: "10.0.0.1", TTL: time.Hour})
+	l.do("user:op",
+		&catalogcmd.CreateClient{ID: "c1", Name: "web", Address: "10.1.1.1", Labels: map[string]string{"rack": "7"}, Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}},
+		&catalogcmd.CreateClient{ID: "c2", Name: "db", Repository: catalog.NewRepository{ID: "r2", Password: []byte("sealed"), Quota: 1 << 40}},
+		&catalogcmd.CreateSchedule{ID: "nightly", Name: "nightly", Cron: "0 2 * * *", Zone: "Europe/Berlin"},
+		&catalogcmd.CreateTask{ID: "t1", Name: "web files", Client: "web", Source: fsm.Source{Paths: []string{"/srv"}}, Schedule: "nightly"},
+		&catalogcmd.CreateTask{ID: "t2", Name: "db dump", Client: "db", Source: fsm.Source{Command: []string{"pg_dump"}, Name: "db.sql"}, Nodes: []string{"b2"}},
+		&catalogcmd.CreateTask{ID: "t3", Name: "web logs", Client: "web", Source: fsm.Source{Paths: []string{"/var/log"}}})
+	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", Managers: []string{"b1", "b2"}, Storages: []string{"s1"}})
+	l.run("done", "t1")
+	l.do("node:b1", &catalogcmd.FinishBackup{ID: "done", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap", Stats: fsm.Stats{Files: 3}}})
+	l.run("live", "t3")
+	l.do("user:bu", &catalogcmd.CreateBackup{ID: "wait", Task: "t2"})
+	l.do("user:ru", &jobcmd.CreateJob{ID: "restore", Kind: catalog.RestoreJob, Backup: "done", Node: "b2", Restore: fsm.Restore{Target: "/tmp/r"}})
+	l.do("user:bu", &jobcmd.CreateJob{ID: "verify", Kind: catalog.VerifyJob, Backup: "done"})
+	l.do("plan:place", &jobcmd.AssignJob{ID: "restore", From: fsm.Queued, Node: "b2"})
+	return l
+}
+
+// join admits a node by a token and marks it online.
+func (l *lab) join(id string, roles ...string) {
+	l.t.Helper()
+	l.do("system:test", &tokencmd.CreateToken{ID: "jt-" + id, Kind: access.JoinToken, Hash: []byte(id), Roles: roles, Uses: 1, TTL: time.Hour})
+	l.do("system:join", l.joining(id, "jt-"+id, id, roles...))
+	l.do("plan:members", &gridcmd.MarkNode{ID: id, From: grid.Joining, To: grid.Online, LastSeen: l.now})
+}
+
+func (l *lab) joining(id, token, secret string, roles ...string) *gridcmd.JoinNode {
+	return &gridcmd.JoinNode{Token: token, Secret: []byte(secret), Key: []byte("key of " + id),
+		Node:        grid.NewNode{ID: id, Name: "name-" + id, Roles: roles, Addresses: grid.Addresses{Storage: id + ":7446"}, Understands: fsm.Version},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}, NotAfter: startTime.Add(24 * time.Hour)}}
+}
+
+// run starts a new backup of a task on b1.
+func (l *lab) run(id, task string) {
+	l.t.Helper()
+	l.do("user:bu", &catalogcmd.CreateBackup{ID: id, Task: task})
+	l.do("plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
+	l.do("node:b1", &catalogcmd.StartBackup{ID: id, Attempt: 1})
+}
+
+// orderly ranges over a map in the order of its keys.
+func orderly[V any](m map[string]V) func(yield func(string, V) bool) {
+	return func(yield func(string, V) bool) {
+		for _, k := range slices.Sorted(maps.Keys(m)) {
+			if !yield(k, m[k]) {
+				return
+			}
+		}
+	}
+}
+
+// rows returns the fields of all rows, apart from the audit trail, the stored answers, and
+// fields that change with every entry.
+func rows(v *fsm.View) map[string]map[string]any {
+	all := make(map[string]map[string]any)
+	for _, t := range v.List() {
+		if t.Name() == "events" || t.Name() == "requests" {
+			continue
+		}
+		_ = t.Each(func(row any) error {
+			fields := make(map[string]any)
+			if err := fsm.Decode(table.MustEncode(row), &fields); err != nil {
+				return err
+			}
+			id := fmt.Sprint(fields["id"])
+			for _, name := range []string{"id", "index", "created_at", "updated_at"} {
+				delete(fields, name)
+			}
+			all[t.Name()+"/"+id] = fields
+			return nil
+		})
+	}
+	return all
+}
+
+// difference describes line by line how two states differ: "+ users/u1 email=…, name=…", "-
+// users/u1", "~ users/u1 enabled: true → false".
+func difference(was, is map[string]map[string]any) []string {
+	var lines []string
+	for id := range orderly(was) {
+		if is[id] == nil {
+			lines = append(lines, "- "+id)
+		}
+	}
+	for id, fields := range orderly(is) {
+		var said []string
+		for name, value := range orderly(fields) {
+			switch old, ok := was[id][name]; {
+			case was[id] == nil:
+				said = append(said, name+"="+plain(value))
+			case !ok || plain(old) != plain(value):
+				said = append(said, name+": "+plain(old)+" → "+plain(value))
+			}
+		}
+		for name, value := range orderly(was[id]) {
+			if _, ok := fields[name]; !ok {
+				said = append(said, name+": "+plain(value)+" → <nil>")
+			}
+		}
+		switch {
+		case was[id] == nil:
+			lines = append(lines, "+ "+id+" "+strings.Join(said, ", "))
+		case len(said) > 0:
+			lines = append(lines, "~ "+id+" "+strings.Join(said, ", "))
+		}
+	}
+	return lines
+}
+
+func plain(value any) string {
+	switch v := value.(type) {
+	case []byte:
+		if s := string(v); strings.ToValidUTF8(s, "") == s {
+			return s
+		}
+		return hex.EncodeToString(v)
+	case uint64:
+		if fsm.Time(v) > startTime-fsm.Time(time.Hour) {
+			return fsm.Time(v).Time().Format("15:04:05")
+		}
+	}
+	return fmt.Sprint(value)
+}

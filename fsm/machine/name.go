@@ -1,0 +1,90 @@
+package machine
+
+import (
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/check"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/errcode"
+	"bcm/fsm/table"
+)
+
+// checkNewName returns an error when a command gives an object a name that could be
+// mistaken for something else. It is called before an entry is made, never when one is
+// applied, so that existing logs and states with such names stay valid.
+func checkNewName(cmd fsm.Command) error {
+	c, ok := cmd.(namer)
+	if !ok {
+		return nil
+	}
+	_, made := cmd.(*accesscmd.CreateGroup)
+	_, changed := cmd.(*accesscmd.UpdateGroup)
+	if name := c.NewName(); (made || changed) && access.IsServerGroup(name) {
+		return errcode.InvalidField("name", "must not be %s: every SEP sesam server has a group of that name, with its own rights", name)
+	}
+	return check.Mistakable(c.NewName())
+}
+
+// CheckName returns an error if a command gives an object a name that looks like that of another
+// object: "Ada" and "ada", or the two ways to store "ü". It is called before an entry gets into the
+// log, never when one is applied, so that existing objects with such names stay valid.
+func CheckName(v *fsm.View, cmd fsm.Command) error {
+	switch c := cmd.(type) {
+	case *accesscmd.CreateUser:
+		return checkLookalike(v.Users, "user", c.ID, c.Name)
+	case *accesscmd.CreateGroup:
+		return checkLookalike(v.Groups, "group", c.ID, c.Name)
+	case *accesscmd.UpdateGroup:
+		return checkLookalike(v.Groups, "group", c.ID, c.NewName())
+	case *catalogcmd.CreateClient:
+		return checkLookalike(v.Clients, "client", c.ID, c.Name)
+	case *catalogcmd.UpdateClient:
+		return checkLookalike(v.Clients, "client", c.ID, c.NewName())
+	case *tokencmd.CreateToken: // may enrol a new client
+		return checkLookalike(v.Clients, "client", "", c.NewName())
+	case *catalogcmd.CreateTask:
+		return checkLookalike(v.Tasks, "task", c.ID, c.Name)
+	case *catalogcmd.UpdateTask:
+		return checkLookalike(v.Tasks, "task", c.ID, c.NewName())
+	case *catalogcmd.CreateSchedule:
+		return checkLookalike(v.Schedules, "schedule", c.ID, c.Name)
+	case *catalogcmd.UpdateSchedule:
+		return checkLookalike(v.Schedules, "schedule", c.ID, c.NewName())
+	}
+	return nil
+}
+
+// checkLookalike returns an error if a name looks like that of a row with another id. Equal names
+// are left to [fsm.CheckNameFree], and a row may keep its name.
+func checkLookalike[T any](t fsm.Table[T], noun, id, name string) error {
+	if row, ok := t.Get(id); name == "" || ok && t.Label(row) == name {
+		return nil
+	}
+	for _, form := range []norm.Form{norm.NFC, norm.NFD} {
+		like := form.String(name)
+		for _, down := range []bool{false, true} { // names that differ only in case are neighbours in this index
+			for _, row := range t.Walk(table.SortedIndex, down, &table.Position{Key: table.Folded(like)}) {
+				other := t.Label(row)
+				if !strings.EqualFold(other, like) {
+					break
+				}
+				if other != name && t.Meta(row).ID != id {
+					return &fsm.Error{Code: fsm.Conflict, Message: noun + " " + other + " exists already, and the name " + name + " looks the same",
+						Fields: []fsm.FieldError{{Field: "name", Message: "looks like " + other}}}
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// namer is a command that gives an object a name.
+type namer interface {
+	NewName() string // "" when the name stays
+}

@@ -1,0 +1,175 @@
+package machine
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
+)
+
+func TestNodeCommands(t *testing.T) {
+	l := furnished(t)
+	joining := func(change func(*gridcmd.JoinNode)) *gridcmd.JoinNode {
+		c := l.joining("n9", "jt", "jt-hash", grid.RoleBackupManager)
+		if change != nil {
+			change(c)
+		}
+		return c
+	}
+	cert := func(id, node string) *certcmd.IssueCertificate {
+		return &certcmd.IssueCertificate{Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: node, NotAfter: startTime.Add(48 * time.Hour)}}
+	}
+	runCases(t, []commandCase{
+		{"", "system:join", joining(nil), "", []string{"+ certificates/cert-n9", "+ nodes/n9", "~ tokens/jt used: <nil> → 1"}},
+		{"wrong secret", "system:join", joining(func(c *gridcmd.JoinNode) { c.Secret = []byte("x") }), fsm.Unauthorized, nil},
+		{"no such token", "system:join", joining(func(c *gridcmd.JoinNode) { c.Token = "x" }), fsm.Unauthorized, nil},
+		{"a session is no join token", "system:join", joining(func(c *gridcmd.JoinNode) { c.Token, c.Secret = "ses", []byte("ses-hash") }), fsm.Unauthorized, nil},
+		{"a role too many", "system:join", joining(func(c *gridcmd.JoinNode) { c.Node.Roles = []string{grid.RoleBackupManager, grid.RoleManager} }), fsm.Denied, nil},
+		{"no role", "system:join", joining(func(c *gridcmd.JoinNode) { c.Node.Roles = nil }), fsm.Denied, nil},
+		{"name taken", "system:join", joining(func(c *gridcmd.JoinNode) { c.Node.Name = "name-b1" }), fsm.Conflict, nil},
+		{"certificate taken", "system:join", joining(func(c *gridcmd.JoinNode) { c.Certificate.ID = "cert-b1" }), fsm.Conflict, nil},
+		{"another key for a member", "system:join", joining(func(c *gridcmd.JoinNode) { c.Node.ID = "b1" }), fsm.Conflict, nil},
+		{"too many slots", "system:join", joining(func(c *gridcmd.JoinNode) { c.Node.Slots = 5000 }), fsm.Invalid, nil},
+		{"by a user", "user:root", joining(nil), fsm.Denied, nil},
+
+		{"offline", "plan:members", &gridcmd.MarkNode{ID: "b1", From: grid.Online, To: grid.Offline, LastSeen: startTime.Add(time.Minute)}, "",
+			[]string{"~ nodes/b1 last_seen: 12:00:"}},
+		{"seen otherwise", "plan:members", &gridcmd.MarkNode{ID: "b1", From: grid.Offline, To: grid.Online}, fsm.Conflict, nil},
+		{"no such status", "plan:members", &gridcmd.MarkNode{ID: "b1", From: grid.Online, To: "asleep"}, fsm.Invalid, nil},
+		{"unknown", "plan:members", &gridcmd.MarkNode{ID: "x", From: grid.Online, To: grid.Offline}, fsm.NotFound, nil},
+		{"by a user", "user:root", &gridcmd.MarkNode{ID: "b1", From: grid.Online, To: grid.Offline}, fsm.Denied, nil},
+
+		{"", "node:s1", &gridcmd.ReportNode{ID: "s1", Version: "2", Capacity: fsm.Capacity{Total: 9}, Slots: 4}, "", []string{"~ nodes/s1 addresses"}},
+		{"another", "node:b1", &gridcmd.ReportNode{ID: "s1"}, fsm.Denied, nil},
+		{"unknown", "system:x", &gridcmd.ReportNode{ID: "x"}, fsm.NotFound, nil},
+		{"by a stranger", "node:x", &gridcmd.ReportNode{ID: "x"}, fsm.Denied, nil},
+
+		{"", "node:b1", &gridcmd.LeaveNode{ID: "b1"}, "", []string{"~ nodes/b1 status: online → left"}},
+		{"another", "node:b2", &gridcmd.LeaveNode{ID: "b1"}, fsm.Denied, nil},
+
+		{"not drained", "plan:drain", &gridcmd.DrainNode{ID: "b1"}, fsm.Conflict, nil},
+		{"unknown", "plan:drain", &gridcmd.DrainNode{ID: "x"}, fsm.NotFound, nil},
+		{"by a user", "user:root", &gridcmd.DrainNode{ID: "m1"}, fsm.Denied, nil},
+		{"mode", "user:op", &gridcmd.UpdateNode{ID: "b1", Mode: ptr(grid.Draining)}, "", []string{"~ nodes/b1 mode: active → draining"}},
+		{"labels and site", "user:op", &gridcmd.UpdateNode{ID: "b1", Site: ptr("fra"), Labels: ptr(map[string]string{"rack": "1"})}, "",
+			[]string{"~ nodes/b1 labels: <nil> → map[rack:1], site: <nil> → fra"}},
+		{"no such mode", "user:op", &gridcmd.UpdateNode{ID: "b1", Mode: ptr(grid.NodeMode("lazy"))}, fsm.Invalid, nil},
+		{"a role fewer", "user:op", &gridcmd.UpdateNode{ID: "s2", Roles: &grid.RoleNames{grid.RoleBackupManager}}, "", []string{"~ nodes/s2 roles"}},
+		{"a role that its certificate does not allow", "user:root", &gridcmd.UpdateNode{ID: "b1", Roles: &grid.RoleNames{grid.RoleStorage}}, fsm.Invalid, nil},
+		{"no role", "user:root", &gridcmd.UpdateNode{ID: "b1", Roles: &grid.RoleNames{}}, fsm.Invalid, nil},
+		{"a bad label", "user:op", &gridcmd.UpdateNode{ID: "b1", Labels: ptr(map[string]string{"": "1"})}, fsm.Invalid, nil},
+		{"without the right", "user:aud", &gridcmd.UpdateNode{ID: "b1", Mode: ptr(grid.Draining)}, fsm.Denied, nil},
+		{"stale", "user:op", &gridcmd.UpdateNode{ID: "b1", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &gridcmd.UpdateNode{ID: "x"}, fsm.NotFound, nil},
+
+		{"online", "user:op", &gridcmd.RemoveNode{ID: "b2"}, fsm.Conflict, nil},
+		{"online, forced", "user:op", &gridcmd.RemoveNode{ID: "b2", Force: true}, "", []string{"- nodes/b2", "~ certificates/cert-b2 revoked_at"}},
+		{"the only manager", "user:root", &gridcmd.RemoveNode{ID: "m1", Force: true}, fsm.Conflict, nil},
+		{"stale", "user:op", &gridcmd.RemoveNode{ID: "b2", IfIndex: 1, Force: true}, fsm.Precondition, nil},
+		{"unknown", "user:op", &gridcmd.RemoveNode{ID: "x"}, fsm.NotFound, nil},
+		{"without the right", "user:aud", &gridcmd.RemoveNode{ID: "b2", Force: true}, fsm.Denied, nil},
+
+		{"", "node:b1", cert("c9", "b1"), "", []string{"+ certificates/c9", "~ nodes/b1 certificate: cert-b1 → c9"}},
+		{"for another", "node:b2", cert("c9", "b1"), fsm.Denied, nil},
+		{"taken", "node:b1", cert("cert-b1", "b1"), fsm.Conflict, nil},
+		{"for nobody", "system:x", cert("c9", "x"), fsm.NotFound, nil},
+		{"by a user", "user:root", cert("c9", "b1"), fsm.Denied, nil},
+
+		{"", "user:adm", &certcmd.RevokeCertificate{ID: "cert-b1"}, "", []string{"~ certificates/cert-b1 revoked_at"}},
+		{"unknown", "user:adm", &certcmd.RevokeCertificate{ID: "x"}, fsm.NotFound, nil},
+		{"without the right", "user:op", &certcmd.RevokeCertificate{ID: "cert-b1"}, fsm.Denied, nil},
+	})
+}
+
+// A storage with data can only be removed by force, and keeps its role.
+func TestStorageWithData(t *testing.T) {
+	l := furnished(t)
+	l.do("node:s1", &gridcmd.LeaveNode{ID: "s1"})
+	for _, cmd := range []fsm.Command{&gridcmd.RemoveNode{ID: "s1"}} {
+		if _, err := l.try("user:root", cmd); fsm.CodeOf(err) != fsm.Conflict {
+			t.Errorf("%s: %v", KindOf(cmd), err)
+		}
+	}
+	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"b1"}, Storages: []string{"s2"}})
+	if _, err := l.try("user:root", &gridcmd.UpdateNode{ID: "s2", Roles: &grid.RoleNames{grid.RoleBackupManager}}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("a storage with data lost its role: %v", err)
+	}
+	l.do("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	sound(l)
+}
+
+// All certificates of a removed node are revoked and no longer accepted.
+func TestRemovedNodeIsNotAdmitted(t *testing.T) {
+	l := furnished(t)
+	for i := range 40 { // enough to change the index while it is being walked
+		id := fmt.Sprint("c", i)
+		l.do("node:b1", &certcmd.IssueCertificate{Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: "b1", NotAfter: startTime.Add(time.Hour)}})
+	}
+	if err := l.view().Admits("b1", "c0"); err != nil {
+		t.Error(err)
+	}
+	l.do("user:root", &gridcmd.RemoveNode{ID: "b1", Force: true})
+	n := 0
+	for c := range l.view().Certificates.By("node", "b1") {
+		n++
+		if c.RevokedAt == 0 {
+			t.Errorf("certificate %s is not revoked", c.ID)
+		}
+	}
+	if n != 41 {
+		t.Errorf("%d certificates", n)
+	}
+	if err := l.view().Admits("b1", "c0"); fsm.CodeOf(err) != fsm.Denied {
+		t.Error(err)
+	}
+	sound(l)
+}
+
+// A token admits as many keys as it allows. A repeated request with the same key does not
+// count.
+func TestJoinTwice(t *testing.T) {
+	l := furnished(t)
+	first, err := l.try("system:join", l.joining("n8", "jt", "jt-hash", grid.RoleBackupManager))
+	if err != nil {
+		t.Fatal(err)
+	}
+	again := l.joining("n8", "jt", "jt-hash", grid.RoleBackupManager)
+	again.Certificate.ID = "another"
+	second, err := l.try("system:join", again)
+	if err != nil || first.ID != second.ID || first.ID != "cert-n8" {
+		t.Errorf("%v then %v, %v", first, second, err)
+	}
+	if _, err := l.try("system:join", l.joining("n9", "jt", "jt-hash", grid.RoleBackupManager)); fsm.CodeOf(err) != fsm.Unauthorized {
+		t.Errorf("a token used up: %v", err)
+	}
+	sound(l)
+}
+
+// Expired certificates are dropped. Revoked ones are kept until they can no longer be used
+// for a renewal, and the current certificate of a node is always kept.
+func TestOldCertificatesAreDropped(t *testing.T) {
+	l := furnished(t)
+	l.do("user:adm", &certcmd.RevokeCertificate{ID: "cert-b2"})
+	issue := func(id string) {
+		l.do("node:b1", &certcmd.IssueCertificate{Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: "b1", NotAfter: l.now.Add(time.Hour)}})
+	}
+	has := func(id string) bool { _, ok := l.view().Certificates.Get(id); return ok }
+	issue("c1")
+	l.now = l.now.Add(30 * time.Hour)
+	issue("c2")
+	if has("c1") || has("cert-b1") || !has("cert-b2") || !has("cert-s1") {
+		t.Error("wrong certificates are stored after a day")
+	}
+	l.do("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	l.now = l.now.Add(15 * 24 * time.Hour)
+	issue("c3")
+	if has("c2") || has("cert-s1") || !has("cert-b2") || !has("c3") {
+		t.Error("wrong certificates are stored after two weeks")
+	}
+	sound(l)
+}

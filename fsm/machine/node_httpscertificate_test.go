@@ -1,0 +1,189 @@
+package machine
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/setting"
+)
+
+// addAgent adds an agent on the server's host, h1.
+func (l *lab) addAgent() {
+	l.t.Helper()
+	l.join("h1", grid.RoleSesam)
+	l.do("user:root", &sesamcmd.UpdateServer{ID: "v1", Via: ptr("name-h1")})
+	l.do("plan:sync", &sesamcmd.CarryServer{ID: "v1", From: l.server().Carrier, To: "h1"})
+	l.do("node:h1", &sesamcmd.ObserveServer{ID: "v1", Release: "5.2"})
+}
+
+// pairFor returns the command that gives the server a certificate for thirty days.
+func (l *lab) pairFor(id string) *certcmd.InstallKeyPair {
+	return &certcmd.InstallKeyPair{Job: "job-" + id, Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: "v1", PEM: []byte("pem " + id), Sealed: []byte("sealed"),
+		NotBefore: l.now, NotAfter: l.now.Add(30 * setting.Day), Fingerprint: fmt.Sprintf("%064x", len(l.log))}}
+}
+
+// install makes h1 carry out the order.
+func (l *lab) install(id string, out fsm.Outcome) {
+	l.t.Helper()
+	l.finishPair("h1", id, out)
+}
+
+func (l *lab) finishPair(node, id string, out fsm.Outcome) {
+	l.t.Helper()
+	l.do("plan:certify", &jobcmd.AssignJob{ID: "job-" + id, From: fsm.Queued, Node: node})
+	l.do("node:"+node, &jobcmd.FinishJob{ID: "job-" + id, Attempt: 1, Outcome: out})
+}
+
+func TestServerGetsCertificate(t *testing.T) {
+	l := serverLab(t)
+	l.addAgent()
+	first := l.pairFor("p1")
+	l.do("user:adm", first)
+	l.do("plan:certify", &jobcmd.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "h1"})
+	orders := dispatch.Orders(l.view(), "h1").Items
+	at := slices.IndexFunc(orders, func(o fsm.Order) bool { return o.Kind == fsm.CertifyOrder })
+	if at < 0 || orders[at].Role != grid.RoleSesam || orders[at].Pair == nil || string(orders[at].Pair.Sealed) != "sealed" || orders[at].Servers[0].Fingerprint != finger {
+		t.Fatalf("orders: %+v", orders)
+	}
+	if _, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Fingerprint: ptr(strings.Repeat("a", 64))}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("another certificate was trusted during the installation: %v", err)
+	}
+	if _, err := l.try("user:adm", &jobcmd.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("the installation was cancelled: %v", err)
+	}
+	l.do("node:h1", &jobcmd.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	s, n, c := l.server(), l.node("v1"), l.certificate("p1")
+	if s.Fingerprint != first.Certificate.Fingerprint || s.Pair.Certificate != "p1" || n.NotAfter != first.Certificate.NotAfter || n.Certificate != "" {
+		t.Errorf("the server: %+v, its node %+v", s, n)
+	}
+	if c == nil || c.InstalledAt != l.now || len(c.Sealed) > 0 {
+		t.Errorf("the certificate: %+v", c)
+	}
+
+	l.do("user:adm", l.pairFor("p2"))
+	l.install("p2", fsm.Outcome{Status: fsm.Failed, Error: "it shows another one"})
+	s, c = l.server(), l.certificate("p2")
+	if s.Fingerprint != first.Certificate.Fingerprint || s.Pair.Certificate != "p1" || s.Pair.Failures != 1 || s.Pair.Error != "it shows another one" || s.Pair.RetryAt <= l.now {
+		t.Errorf("after a failure: %+v", s)
+	}
+	if c == nil || c.Error != "it shows another one" || len(c.Sealed) > 0 {
+		t.Errorf("one that was not installed: %+v", c)
+	}
+
+	l.do("user:adm", l.pairFor("p3"))
+	if l.certificate("p2") != nil || l.certificate("p1") == nil {
+		t.Error("the next certificate must replace the failed one, but not the one in use")
+	}
+	l.install("p3", fsm.Outcome{Status: fsm.Succeeded})
+	if s = l.server(); s.Pair.Certificate != "p3" || s.Pair.Failures != 0 || l.certificate("p1") != nil {
+		t.Errorf("after the next one: %+v", s)
+	}
+	sound(l)
+	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Fingerprint: ptr(strings.Repeat("b", 64))})
+	if l.server().Pair != (grid.PairState{}) || l.certificate("p3") != nil || l.node("v1").NotAfter != 0 {
+		t.Error("the cluster still has a certificate for a server that got one from elsewhere")
+	}
+	l.do("user:adm", l.pairFor("p4"))
+	l.do("plan:certify", &jobcmd.AssignJob{ID: "job-p4", From: fsm.Queued, Node: "h1"})
+	l.do("user:adm", &gridcmd.RemoveNode{ID: "v1", Force: true})
+	if l.certificate("p4") != nil {
+		t.Error("the certificate of a removed server is still stored")
+	}
+	l.do("node:h1", &jobcmd.FinishJob{ID: "job-p4", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+}
+
+func (l *lab) node(id string) *grid.Node {
+	n, _ := l.view().Nodes.Get(id)
+	return n
+}
+
+func (l *lab) certificate(id string) *grid.Certificate {
+	c, ok := l.view().Certificates.Get(id)
+	if !ok {
+		return nil
+	}
+	return c
+}
+
+func TestBadPairs(t *testing.T) {
+	l := serverLab(t)
+	if _, err := l.try("user:adm", l.pairFor("p1")); fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "via") {
+		t.Errorf("no agent on the host: %v", err)
+	}
+	l.addAgent()
+	l.do("node:h1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanCertificates: "no sesam.ini_dir"}})
+	if _, err := l.try("user:adm", l.pairFor("p1")); fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "no sesam.ini_dir") {
+		t.Errorf("an agent that does not know the server's directory: %v", err)
+	}
+	l.do("node:h1", &sesamcmd.ObserveServer{ID: "v1"})
+	for name, bad := range map[string]func(c *certcmd.InstallKeyPair){
+		"no server":       func(c *certcmd.InstallKeyPair) { c.Certificate.Node = "b1" },
+		"nobody":          func(c *certcmd.InstallKeyPair) { c.Certificate.Node = "nobody" },
+		"no PEM":          func(c *certcmd.InstallKeyPair) { c.Certificate.PEM = nil },
+		"no key":          func(c *certcmd.InstallKeyPair) { c.Certificate.Sealed = nil },
+		"odd fingerprint": func(c *certcmd.InstallKeyPair) { c.Certificate.Fingerprint = "AB" },
+		"it has ended":    func(c *certcmd.InstallKeyPair) { c.Certificate.NotAfter = l.now },
+		"renews none":     func(c *certcmd.InstallKeyPair) { c.Renews = "p0" },
+		"an id in use":    func(c *certcmd.InstallKeyPair) { c.Certificate.ID = "cert-m1" },
+		"a job in use":    func(c *certcmd.InstallKeyPair) { c.Job = "verify" },
+	} {
+		cmd := l.pairFor("p1")
+		bad(cmd)
+		if _, err := l.try("user:adm", cmd); err == nil {
+			t.Errorf("%s is taken", name)
+		}
+	}
+	if _, err := l.try("user:op", l.pairFor("p1")); fsm.CodeOf(err) != fsm.Denied {
+		t.Errorf("by an operator: %v", err)
+	}
+	l.do("user:adm", l.pairFor("p1"))
+	if _, err := l.try("user:adm", l.pairFor("p2")); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("two at once: %v", err)
+	}
+	if _, err := l.try("user:op", &jobcmd.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Denied {
+		t.Errorf("cancelled by an operator: %v", err)
+	}
+	l.install("p1", fsm.Outcome{Status: fsm.Succeeded})
+	for node, code := range map[string]fsm.Code{"v1": fsm.Conflict, "b1": fsm.Conflict, "nobody": fsm.NotFound} {
+		if _, err := l.try("plan:certify", &certcmd.PostponeKeyPair{Node: node, Renews: "p0"}); fsm.CodeOf(err) != code {
+			t.Errorf("%s with the renewal of another certificate: %v", node, err)
+		}
+	}
+	if _, err := l.try("user:adm", &certcmd.RevokeCertificate{ID: "p1"}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("revoked: %v", err)
+	}
+	if _, err := l.try("user:root", &clustercmd.ChangeSettings{Renew: ptr(0)}); fsm.CodeOf(err) != fsm.Invalid {
+		t.Errorf("a renewal limit of 0 percent: %v", err)
+	}
+}
+
+func TestRenewalTimes(t *testing.T) {
+	c := grid.Certificate{Kind: grid.HTTPSCertificate, NotBefore: startTime, NotAfter: startTime.Add(90 * setting.Day)}
+	if got := c.RenewAt(); got != startTime.Add(60*setting.Day) {
+		t.Errorf("at %s", got)
+	}
+	c.Imported = true
+	if c.RenewAt() != 0 || (&grid.Certificate{NotAfter: startTime}).RenewAt() != 0 {
+		t.Error("imported certificates and those of members must not be renewed")
+	}
+	var last time.Duration
+	for failures := range 40 {
+		pause := grid.PairRetryDelay(failures + 1)
+		if pause < last || pause < time.Hour || pause > setting.Day {
+			t.Errorf("after %d failures: %s", failures+1, pause)
+		}
+		last = pause
+	}
+}

@@ -1,0 +1,192 @@
+package machine
+
+import (
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/instance"
+)
+
+// claims simulates the processes of one node.
+type claims struct {
+	*lab
+	t *testing.T
+}
+
+// ask sends the claim of a process, as a manager handles it, and returns the code of the
+// answer.
+func (l claims) ask(c fsm.ClaimNode) fsm.Code {
+	l.t.Helper()
+	c.ID, c.Place = "b1", "host of "+c.Instance
+	l.now = l.now.Add(time.Second)
+	n, _ := l.view().Nodes.Get("b1")
+	if gridcmd.Claim(n, &c, l.now) {
+		l.do("node:b1", &c)
+		n, _ = l.view().Nodes.Get("b1")
+	}
+	return fsm.CodeOf(n.Refuses(c.Instance))
+}
+
+// both makes two processes ask in turn for some time, and returns their last answers.
+func (l claims) both(a, b fsm.ClaimNode, d time.Duration) (first, second fsm.Code) {
+	l.t.Helper()
+	for end := l.now.Add(d); l.now < end; {
+		first, second = l.ask(a), l.ask(b)
+	}
+	return first, second
+}
+
+// alone makes one process ask for some time, and returns the last answer.
+func (l claims) alone(c fsm.ClaimNode, d time.Duration) (code fsm.Code) {
+	l.t.Helper()
+	for end := l.now.Add(d); l.now < end; l.now = l.now.Add(3 * time.Second) {
+		code = l.ask(c)
+	}
+	return code
+}
+
+func (l claims) mark(from, to grid.NodeStatus) {
+	l.do("plan:members", &gridcmd.MarkNode{ID: "b1", From: from, To: to, LastSeen: l.now})
+}
+
+func (l claims) beside() []instance.Copy {
+	n, _ := l.view().Nodes.Get("b1")
+	return n.Beside(l.now)
+}
+
+func newClaims(t *testing.T) claims {
+	l := furnished(t)
+	l.upgrade()
+	return claims{l, t}
+}
+
+var (
+	original = fsm.ClaimNode{Instance: "i1"}
+	clone    = fsm.ClaimNode{Instance: "c1", Before: "i1"} // its directory is a copy of the original's
+)
+
+func TestCopiedDirectoryIsRefused(t *testing.T) {
+	l := newClaims(t)
+	if code := l.ask(original); code != "" {
+		t.Fatalf("the first: %s", code)
+	}
+	if code := l.ask(clone); code != fsm.Unavailable {
+		t.Errorf("the second is answered %q before it is known whether the first has ended", code)
+	}
+	if first, second := l.both(original, clone, time.Minute); first != "" || second != fsm.Denied {
+		t.Errorf("the first is answered %q, the second %q", first, second)
+	}
+	if all := l.beside(); len(all) != 1 || all[0].Place != "host of c1" {
+		t.Errorf("told are %+v", all)
+	}
+	again := fsm.ClaimNode{Instance: "c2", Before: "c1", Ended: true}
+	if first, second := l.both(original, again, time.Minute); first != "" || second != fsm.Denied {
+		t.Errorf("started again, the copy is answered %q, the first %q", second, first)
+	}
+	// The first process restarts and is away for some minutes, while the copy keeps asking.
+	l.mark(grid.Online, grid.Offline)
+	if code := l.alone(again, 5*time.Minute); code != fsm.Denied {
+		t.Errorf("while the first starts, the copy is answered %q", code)
+	}
+	next := fsm.ClaimNode{Instance: "i2", Before: "i1"}
+	l.ask(next)
+	index := l.view().Index
+	l.both(next, again, 20*time.Second) // a node whose row changes is marked as online later
+	if n := l.view().Index - index; n > 2 {
+		t.Errorf("%d entries while the node comes back", n)
+	}
+	l.mark(grid.Offline, grid.Online)
+	if first, second := l.both(next, again, time.Minute); first != "" || second != fsm.Denied {
+		t.Errorf("after its start the first is answered %q, the copy %q", first, second)
+	}
+	index = l.view().Index
+	l.both(next, again, time.Minute)
+	if n := l.view().Index - index; n > 2 {
+		t.Errorf("%d entries a minute for a copy that keeps asking", n)
+	}
+	l.now = l.now.Add(time.Hour) // the copied directory was emptied
+	l.ask(next)
+	if all := l.beside(); len(all) > 0 {
+		t.Errorf("a copy that is gone is told of: %+v", all)
+	}
+}
+
+func TestNodeContinuesAfterRestart(t *testing.T) {
+	for name, c := range map[string]struct {
+		next   fsm.ClaimNode
+		status grid.NodeStatus
+		within time.Duration // until it is accepted
+	}{
+		"killed, same host":     {fsm.ClaimNode{Instance: "i2", Before: "i1", Ended: true}, grid.Online, 0},
+		"power cut":             {fsm.ClaimNode{Instance: "i2", Before: "i1"}, grid.Online, 20 * time.Second},
+		"away for long":         {fsm.ClaimNode{Instance: "i2", Before: "i1"}, grid.Offline, 0},
+		"said goodbye":          {fsm.ClaimNode{Instance: "i2", Before: "i1"}, grid.Left, 0},
+		"put back from image":   {fsm.ClaimNode{Instance: "i2", Before: "i0"}, grid.Left, 0},
+		"image, and power cut":  {fsm.ClaimNode{Instance: "i2", Before: "i0"}, grid.Online, 20 * time.Second},
+		"another address":       {fsm.ClaimNode{Instance: "i1", Place: "elsewhere"}, grid.Online, 0},
+		"the same after outage": {fsm.ClaimNode{Instance: "i1"}, grid.Offline, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newClaims(t)
+			l.ask(original)
+			l.now = l.now.Add(time.Minute)
+			if c.status != grid.Online {
+				l.mark(grid.Online, c.status)
+			}
+			if code := l.alone(c.next, c.within+time.Second); code != "" {
+				t.Errorf("answered %q after %v", code, c.within)
+			}
+			if all := l.beside(); len(all) > 0 {
+				t.Errorf("told as a copy: %+v", all)
+			}
+		})
+	}
+}
+
+// When the copy starts first, the original is refused, and continues by itself once the
+// copy is gone.
+func TestCopyThatStartsFirst(t *testing.T) {
+	l := newClaims(t)
+	l.ask(original)
+	l.now = l.now.Add(time.Minute)
+	l.mark(grid.Online, grid.Left)
+	if code := l.ask(clone); code != "" {
+		t.Fatalf("the copy: %s", code)
+	}
+	l.mark(grid.Left, grid.Online)
+	next := fsm.ClaimNode{Instance: "i2", Before: "i1"}
+	if first, second := l.both(clone, next, time.Minute); first != "" || second != fsm.Denied {
+		t.Errorf("the copy is answered %q, the original %q", first, second)
+	}
+	l.mark(grid.Online, grid.Left) // somebody has stopped it
+	if code := l.alone(next, 11*time.Minute); code != "" {
+		t.Errorf("without the copy the original is answered %q", code)
+	}
+}
+
+func TestClaimHeader(t *testing.T) {
+	c := fsm.ClaimNode{Instance: "i1", Before: "i0", Ended: true, Place: "Büro \"1\"\n(10.0.0.1, /var/lib/bcm)"}
+	if got := gridcmd.ReadClaim("b1", c.Header()); got.Instance != c.Instance || got.Before != c.Before || !got.Ended || got.Place != c.Place || got.ID != "b1" {
+		t.Errorf("read %+v", got)
+	}
+	for _, text := range []string{"", "nonsense", `{"id":7}`} {
+		if got := gridcmd.ReadClaim("b1", text); got.Instance != "" {
+			t.Errorf("%q is read as %+v", text, got)
+		}
+	}
+	if got := gridcmd.ReadClaim("b1", `{"id":"i1","newer":true}`); got.Instance != "i1" {
+		t.Errorf("a newer program is not understood: %+v", got)
+	}
+}
+
+// claimTwice lets two processes claim the node b1, the second one with a copied directory.
+func (l *lab) claimTwice() {
+	l.t.Helper()
+	l.do("node:b1", &fsm.ClaimNode{ID: "b1", Instance: "i1", Place: "host-1 (10.0.0.1, /var/lib/bcm)"},
+		&fsm.ClaimNode{ID: "b1", Instance: "i2", Before: "i1", Place: "host-2 (10.0.0.2, /var/lib/bcm)"})
+	l.now = l.now.Add(time.Second)
+	l.do("node:b1", &fsm.ClaimNode{ID: "b1", Instance: "i1"})
+}

@@ -1,0 +1,50 @@
+package machine
+
+import (
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
+)
+
+// A new manager can take over the name of one that is offline, but not of any other node.
+func TestManagerNameIsTakenOver(t *testing.T) {
+	l := newLab(t)
+	join := func(id, name, role, replaces string) error {
+		_, err := l.try("system:join", &gridcmd.JoinNode{Token: "t", Secret: []byte("t"), Key: []byte(id), Replaces: replaces,
+			Node:        grid.NewNode{ID: id, Name: name, Roles: []string{role}, Understands: fsm.Version},
+			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "c-" + id}, Key: []byte(id), NotAfter: fsm.At(time.Unix(2_000_000, 0))}})
+		return err
+	}
+	l.do("system:test", &tokencmd.CreateToken{ID: "t", Kind: access.JoinToken, Hash: []byte("t"), Roles: grid.Roles()[:4], Uses: 9, TTL: time.Hour})
+	for _, id := range []string{"m1", "m2", "m3"} {
+		if err := join(id, "manager-"+id, grid.RoleManager, ""); err != nil {
+			t.Fatal(err)
+		}
+		l.do("plan:members", &gridcmd.MarkNode{ID: id, From: grid.Joining, To: grid.Online})
+	}
+	if err := join("m4", "manager-m3", grid.RoleManager, "m3"); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("one that is online was replaced: %v", err)
+	}
+	l.do("plan:members", &gridcmd.MarkNode{ID: "m3", From: grid.Online, To: grid.Offline})
+	if err := join("s1", "manager-m3", grid.RoleStorage, "m3"); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("a storage took the name of a manager: %v", err)
+	}
+	if err := join("m4", "manager-m3", grid.RoleManager, "m3"); err != nil {
+		t.Fatal(err)
+	}
+	v := l.view()
+	if n, ok := v.Nodes.Get("m4"); !ok || n.Name != "manager-m3" || v.Nodes.Len() != 3 {
+		t.Errorf("%+v, %d nodes", n, v.Nodes.Len())
+	}
+	if _, ok := v.Nodes.Get("m3"); ok {
+		t.Error("the lost one is still there")
+	}
+	if c, ok := v.Certificates.Get("c-m3"); !ok || c.RevokedAt == 0 {
+		t.Error("the certificate of the lost one is still good")
+	}
+}

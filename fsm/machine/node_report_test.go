@@ -1,0 +1,68 @@
+package machine
+
+import (
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+)
+
+// A newer node leaves out what older managers cannot store, and keeps its complete report
+// for later.
+func TestReportsToOlderManagers(t *testing.T) {
+	cmd := &gridcmd.ReportNode{ID: "n", Version: "v2", Capacity: fsm.Capacity{Total: 9, Files: 5}}
+	for active, files := range map[int]int64{1: 0, 2: 5} {
+		e, err := NewReport(t.Context(), "node:n", cmd, func() (int, error) { return active, nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		back, err := DecodeCommand(e)
+		if r, ok := back.(*gridcmd.ReportNode); err != nil || !ok || r.Capacity.Total != 9 || r.Capacity.Files != files {
+			t.Errorf("at version %d: %+v, %v", active, back, err)
+		}
+	}
+	if cmd.Capacity.Files != 5 {
+		t.Error("the node has lost what it reported")
+	}
+	first := func() (int, error) { return 1, nil }
+	if _, err := NewReport(t.Context(), "node:n", &fsm.RaiseVersion{To: 2}, first); fsm.CodeOf(err) != fsm.Unavailable {
+		t.Errorf("a kind that is newer than the managers: %v", err)
+	}
+	unasked := func() (int, error) { t.Error("the active version was requested without need"); return 1, nil }
+	if _, err := NewReport(t.Context(), "node:n", &catalogcmd.StartBackup{ID: "b"}, unasked); err != nil {
+		t.Error(err)
+	}
+}
+
+// Reported recognises repeated reports of a node, and no others.
+func TestReportedOnce(t *testing.T) {
+	for _, end := range []fsm.Status{fsm.Succeeded, fsm.Warning, fsm.Failed, fsm.Cancelled} {
+		l := copyLab(t)
+		start := &catalogcmd.StartBackup{ID: "run", Attempt: 1}
+		finish := &catalogcmd.FinishBackup{ID: "run", Attempt: 1, Outcome: fsm.Outcome{Status: end}}
+		tell := func(by string, cmd fsm.Command, before, after bool) {
+			t.Helper()
+			if got := IsReported(l.view(), by, cmd); got != before {
+				t.Errorf("%s: %T by %s is known: %v", end, cmd, by, got)
+			}
+			if by == "b1" {
+				l.do("node:b1", cmd)
+			}
+			if got := IsReported(l.view(), by, cmd); got != after {
+				t.Errorf("%s: then %T by %s is known: %v", end, cmd, by, got)
+			}
+		}
+		l.do("user:bu", &catalogcmd.CreateBackup{ID: "run", Client: "c4", Source: &fsm.Source{Paths: []string{"/x"}}})
+		l.do("plan:place", &catalogcmd.AssignBackup{ID: "run", From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
+		tell("b1", start, false, true)
+		tell("b1", finish, false, true)
+		tell("b2", finish, false, false)
+		tell("b1", finish, true, true)
+		other := *finish
+		other.Attempt++
+		if IsReported(l.view(), "b1", &other) || IsReported(l.view(), "b1", &catalogcmd.FinishBackup{ID: "none", Attempt: 1}) {
+			t.Error("a run that does not exist counts as reported")
+		}
+	}
+}

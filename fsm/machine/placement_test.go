@@ -1,0 +1,120 @@
+package machine_test
+
+import (
+	"slices"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/machine"
+	"bcm/fsm/placement"
+)
+
+func TestImpact(t *testing.T) {
+	l := machine.FurnishedLab(t)
+	impact := func(id string) placement.Impact {
+		n, _ := l.View().Nodes.Get(id)
+		return placement.ImpactOf(l.View(), n)
+	}
+	i := impact("s1")
+	if !slices.Equal(i.Only, []string{"r1"}) || !slices.Equal(i.Clients, []string{"c1"}) || !slices.Equal(i.Waiting, []string{"c1"}) || len(i.Stranded) != 0 {
+		t.Errorf("of the storage: %+v", i)
+	}
+	if i := impact("b1"); !slices.Equal(i.Backups, []string{"live"}) || len(i.Waiting) != 0 || len(i.Only) != 0 || len(i.Stranded) != 0 {
+		t.Errorf("of a backup manager: %+v", i)
+	}
+	i = impact("b2") // only b2 may run the task of c2
+	if !slices.Equal(i.Stranded, []string{"c2"}) || !slices.Equal(i.Jobs, []string{"restore"}) {
+		t.Errorf("of the only one that may: %+v", i)
+	}
+	l.Do("user:op", &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: new([]string{"fra"})}}},
+		&gridcmd.UpdateNode{ID: "b1", Site: new("fra")})
+	if i := impact("b1"); !slices.Equal(i.Stranded, []string{"c1"}) {
+		t.Errorf("of the only one at its site: %+v", i)
+	}
+}
+
+func TestImpactOnServers(t *testing.T) {
+	l := machine.ServerLab(t)
+	l.AddAgent()
+	if i := placement.ImpactOf(l.View(), l.Node("h1")); !slices.Equal(i.Servers, []string{"v1"}) {
+		t.Errorf("%+v", i)
+	}
+	if i := placement.ImpactOf(l.View(), l.Node("m1")); len(i.Servers) > 0 {
+		t.Errorf("of one that is not the only way: %+v", i)
+	}
+}
+
+func TestImpactOfOwnAgent(t *testing.T) {
+	l := machine.FurnishedLab(t)
+	l.Upgrade()
+	l.Enrol("db-1", "c2")
+	node, _ := l.View().Nodes.Get("db-1")
+	if i := placement.ImpactOf(l.View(), node); !slices.Equal(i.Stranded, []string{"c2"}) {
+		t.Errorf("%+v", i)
+	}
+}
+
+func TestResponsibleServers(t *testing.T) {
+	l := machine.TwoServerLab(t)
+	responsible := func(client string) (ids []string) {
+		for _, s := range placement.Responsible(l.View(), client) {
+			ids = append(ids, s.ID)
+		}
+		return ids
+	}
+	expect := func(what, client string, want ...string) {
+		t.Helper()
+		if got := responsible(client); !slices.Equal(got, want) {
+			t.Errorf("%s: %v, not %v", what, got, want)
+		}
+	}
+	client, _ := l.View().Clients.Get("c1")
+	other, _ := l.View().Clients.Get("c2")
+	expect("nobody knows it", "nope")
+	expect("one knows it", "web", "v1")
+	l.Do("node:m1", &sesamcmd.ObserveObjects{Server: "v2", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "web", Remote: "9"}, {Name: other.Name}}},
+		&sesamcmd.ObserveObjects{Server: "v2", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "nope"}}})
+	expect("two know it", "web", "v1", "v2")
+	expect("one is not let through to", "nope")
+	expect("by id", "c2", "v2")
+
+	before, _ := l.View().Assignments.Get("c1")
+	l.Do("user:adm", &catalogcmd.AssignServer{Client: "c1", Server: "sesam-1"})
+	expect("assigned", client.Name, "v1")
+	a, _ := l.View().Assignments.Get("c1")
+	if !slices.Equal(a.Managers, before.Managers) || l.View().Assignments.Count("node", "v1") != 1 {
+		t.Errorf("%+v", a)
+	}
+	l.Do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", From: a.Index, Managers: []string{"b2"}, Storages: a.Storages})
+	expect("after the plan has chosen anew", client.Name, "v1")
+	l.Do("user:adm", &sesamcmd.UpdateServer{ID: "v1", PassThrough: new(false)})
+	expect("the one that it is assigned to lets nobody through", client.Name)
+	l.Do("user:adm", &catalogcmd.AssignServer{Client: "c1"})
+	expect("no longer assigned", client.Name, "v2") // it knows that client, too
+
+	l.Do("user:adm", &catalogcmd.AssignServer{Client: "c1", Server: "v1"}, &catalogcmd.AssignServer{Client: "c2", Server: "v1"}, &gridcmd.RemoveNode{ID: "v1"})
+	if a, ok := l.View().Assignments.Get("c1"); !ok || a.Server != "" {
+		t.Errorf("a server that is gone: %+v", a)
+	}
+	if _, ok := l.View().Assignments.Get("c2"); ok {
+		t.Error("an assignment without nodes is left")
+	}
+	for name, c := range map[string]struct {
+		by   string
+		cmd  catalogcmd.AssignServer
+		code fsm.Code
+	}{
+		"no client":         {"user:adm", catalogcmd.AssignServer{Client: "x", Server: "v2"}, fsm.NotFound},
+		"no node":           {"user:adm", catalogcmd.AssignServer{Client: "c1", Server: "x"}, fsm.Invalid},
+		"not a server":      {"user:adm", catalogcmd.AssignServer{Client: "c1", Server: "b1"}, fsm.Invalid},
+		"without the right": {"user:aud", catalogcmd.AssignServer{Client: "c1", Server: "v2"}, fsm.Denied},
+		"by a plan":         {"plan:assign", catalogcmd.AssignServer{Client: "c1", Server: "v2"}, fsm.Denied},
+	} {
+		if _, err := l.Try(c.by, &c.cmd); fsm.CodeOf(err) != c.code {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

@@ -1,0 +1,97 @@
+package machine
+
+import (
+	"slices"
+	"strconv"
+
+	"bcm/fsm"
+	"bcm/fsm/audit"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
+)
+
+// Recovery says how a cluster continues with one manager after the others were lost.
+type Recovery struct {
+	Manager     string                // id of the manager that continues
+	Certificate *grid.Certificate     // its new certificate, when it gets another key; nil keeps the old one
+	Token       *tokencmd.CreateToken // a join token for new managers; nil creates none
+	At          fsm.Time              // current time
+}
+
+// indexesPerEpoch is by how much the first index grows from one epoch to the next. An epoch
+// is the time of a recovery in seconds, and no log grows that fast. A recovery therefore
+// begins above every index that the lost managers assigned, even if it uses an older state
+// than the recovery before it. Indexes stay below 2^53, which JavaScript represents
+// exactly.
+const indexesPerEpoch = 1 << 20
+
+// Recover turns the state into that of a cluster with one manager. It removes the other
+// managers, revokes their certificates, and begins a new generation and a new recovery
+// epoch. The change is not an entry of the log: the caller writes the returned view to a
+// snapshot, with which a new log begins. After an error, the state must not be used.
+func (f *FSM) Recover(r Recovery) (*fsm.View, error) {
+	if f.broken != nil {
+		return nil, f.broken
+	}
+	now := f.Now()
+	tx := f.Begin(0, 0, max(now.At, r.At), "system:recover")
+	epoch := max(tx.Epoch()+1, uint64(tx.At.Time().Unix()))
+	tx.Index = max(now.Index+indexesPerEpoch, epoch*indexesPerEpoch)
+	if err := recoverFrom(tx, r, epoch); err != nil {
+		return nil, err
+	}
+	f.Publish(tx.Index, 0, tx.At)
+	return f.Now(), nil
+}
+
+func recoverFrom(tx *fsm.Tx, r Recovery, epoch uint64) error {
+	self, ok := tx.Nodes.Get(r.Manager)
+	if !ok || !self.Has(grid.RoleManager) {
+		return fsm.Errorf(fsm.NotFound, "the state has no manager %s", r.Manager)
+	}
+	var lost []string
+	for m := range tx.Nodes.By("role", grid.RoleManager) {
+		if m.ID != self.ID {
+			lost = append(lost, m.ID)
+			tx.AddAuditRow(audit.Object{Noun: tx.Nodes.Name(), ID: m.ID, Name: m.Name}, "given up")
+		}
+	}
+	for _, id := range lost {
+		if _, err := (&gridcmd.RemoveNode{ID: id, Force: true}).Apply(tx); err != nil {
+			return err
+		}
+	}
+	if r.Certificate != nil {
+		replaceKey(tx, self, *r.Certificate)
+	}
+	if r.Token != nil {
+		if _, err := r.Token.Apply(tx); err != nil {
+			return err
+		}
+	}
+	for _, name := range []string{fsm.RecoveryEpoch, fsm.GenerationSetting} {
+		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: name}, Value: strconv.AppendUint(nil, epoch, 10)})
+	}
+	tx.Object = audit.Object{}
+	tx.SetClusterObject()
+	tx.Detail = "manager " + self.Name + " goes on alone"
+	tx.RecordEntry(fsm.Entry{Kind: fsm.RecoveryAction, By: tx.By}, nil)
+	return nil
+}
+
+// replaceKey gives a node a certificate with another key and revokes its old ones.
+func replaceKey(tx *fsm.Tx, n *grid.Node, c grid.Certificate) {
+	for _, old := range slices.Collect(tx.Certificates.By("node", n.ID)) {
+		if old.Kind == grid.MemberCertificate && old.RevokedAt == 0 {
+			revoked := *old
+			revoked.RevokedAt = tx.At
+			fsm.Put(tx, tx.Certificates, &revoked)
+		}
+	}
+	c.Node = n.ID
+	fsm.Put(tx, tx.Certificates, &c)
+	next := *n
+	next.Certificate, next.NotAfter = c.ID, c.NotAfter
+	fsm.Put(tx, tx.Nodes, &next)
+}

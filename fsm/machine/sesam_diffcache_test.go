@@ -1,0 +1,79 @@
+package machine
+
+import (
+	"reflect"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
+)
+
+// Cached differences are always equal to newly computed ones, in the newest view and in
+// older ones, whatever changes: what is wanted, what the server has, the server itself, or
+// the whole state.
+func TestDifferencesAreCached(t *testing.T) {
+	l := serverLab(t)
+	managed := sesamstate.Managed
+	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
+	changes := []struct {
+		by     string
+		cmd    fsm.Command
+		worked bool // the differences have to be computed again
+	}{
+		{"user:op", &catalogcmd.UpdateClient{ID: "c1", Address: ptr("10.1.1.2")}, false},
+		{"user:root", &accesscmd.UpdateUser{ID: "u-ru", Enabled: ptr(false)}, true},
+		{"node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Objects: []fsm.Observed{{Name: "bu", Facts: fsm.Facts{Enabled: true}}}}, true},
+		{"user:root", &accesscmd.CreateGroup{ID: "g-new", Name: "New"}, true},
+		{"node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Gone: []string{"local"}}, true},
+		{"user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}}, true},
+		{"user:adm", &catalogcmd.UpdateClient{ID: "c1", Name: ptr("other")}, true},
+		{"user:adm", &catalogcmd.UpdateClient{ID: "c1", Name: ptr("web")}, true},
+		{"user:root", &accesscmd.UpdateUser{ID: "u-op", Password: ptr("hash"), Secret: []byte("sealed")}, true},
+		{"node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanGroups: "too old"}}, true},
+	}
+	first := func(steps []fsm.Step) *fsm.Step { return &steps[0] }
+	for _, c := range changes {
+		before := l.view()
+		was := sesamsync.Differences(before, l.server())
+		l.do(c.by, c.cmd)
+		is := sesamsync.Differences(l.view(), l.server())
+		if (first(was) == first(is)) == c.worked {
+			t.Errorf("after %s: computed again %t", KindOf(c.cmd), first(was) != first(is))
+		}
+		old, _ := before.Servers.Get("v1")
+		for _, v := range []*fsm.View{l.view(), before} {
+			s := l.server()
+			if v == before {
+				s = old
+			}
+			if got := sesamsync.Differences(v, s); !reflect.DeepEqual(got, sesamsync.Compare(v.Tables, s)) {
+				t.Fatalf("after %s: %+v", KindOf(c.cmd), got)
+			}
+		}
+	}
+	if a, b := sesamsync.Differences(l.view(), l.server()), sesamsync.Differences(l.view(), l.server()); first(a) != first(b) {
+		t.Error("the differences were computed twice without a change")
+	}
+}
+
+// The users in which servers differ are cached for one state only.
+func TestDifferingUsersBelongToTheView(t *testing.T) {
+	l := serverLab(t)
+	if sesamsync.UserDiffers(l.view(), "ru") {
+		t.Error("a server that is its own master differs")
+	}
+	managed := sesamstate.Managed
+	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
+	before := l.view()
+	if !sesamsync.UserDiffers(before, "ru") || sesamsync.UserDiffers(before, "new") {
+		t.Error("the server lacks ru and does not differ in new")
+	}
+	l.do("user:root", &accesscmd.CreateUser{ID: "u-new", Name: "new", Password: "hash"})
+	if !sesamsync.UserDiffers(l.view(), "new") || sesamsync.UserDiffers(before, "new") {
+		t.Error("the server lacks new, but only in the newer view")
+	}
+}

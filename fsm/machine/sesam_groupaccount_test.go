@@ -1,0 +1,90 @@
+package machine
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
+)
+
+// Only users with the rights of the cluster's account may change where its password is
+// sent. Others could send it to an address of their own.
+func TestRedirectNeedsTheRightsOfTheAccount(t *testing.T) {
+	l := serverLab(t)
+	for what, cmd := range map[string]sesamcmd.UpdateServer{
+		"address":     {Address: ptr("https://mine:1")},
+		"account":     {Account: ptr("root")},
+		"certificate": {Fingerprint: ptr(strings.Repeat("0", 64))},
+		"accounts":    {Accounts: &[]sesamstate.GroupAccount{}},
+	} {
+		cmd.ID = "v1"
+		if _, err := l.try("user:op", &cmd); fsm.CodeOf(err) != fsm.Denied {
+			t.Errorf("%s by an operator: %v", what, err)
+		}
+	}
+	l.do("user:op", &sesamcmd.UpdateServer{ID: "v1", PassThrough: ptr(true)})
+	if _, err := l.try("user:op", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)}); fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "on server sesam-1") {
+		t.Errorf("managed by an operator: %v", err)
+	}
+}
+
+func TestGroupAccounts(t *testing.T) {
+	l := serverLab(t)
+	account := func(user string) string {
+		u, _ := l.view().Users.Find(user)
+		a, err := sesamsync.AccountOf(l.view().Tables, l.server(), l.view().Access(u))
+		if err != nil {
+			return string(fsm.CodeOf(err))
+		}
+		return a.Account + " " + string(a.Password)
+	}
+	set := func(all ...sesamstate.GroupAccount) error {
+		_, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Accounts: &all})
+		return err
+	}
+	for what, all := range map[string][]sesamstate.GroupAccount{
+		"no password":   {{Group: access.Operators, Account: "there"}},
+		"no account":    {{Group: access.Operators, Password: []byte("x")}},
+		"no group":      {{Group: "none", Account: "there", Password: []byte("x")}},
+		"the cluster's": {{Group: access.Operators, Account: "bcm", Password: []byte("x")}},
+		"twice":         {{Group: access.Operators, Account: "a", Password: []byte("x")}, {Group: "operators", Account: "b", Password: []byte("x")}},
+	} {
+		if err := set(all...); fsm.CodeOf(err) != fsm.Invalid {
+			t.Errorf("%s: %v", what, err)
+		}
+	}
+	if got := account("op"); got != string(fsm.Denied) {
+		t.Errorf("without an account: %s", got)
+	}
+	if err := set(sesamstate.GroupAccount{Group: access.Operators, Account: "local", Password: []byte("first")}); err != nil {
+		t.Fatal(err)
+	}
+	if err := set(sesamstate.GroupAccount{Group: access.Operators, Account: "local"}, sesamstate.GroupAccount{Group: access.BackupUsers, Account: "low", Password: []byte("second")}); err != nil {
+		t.Fatal(err)
+	}
+	if e := l.lastEvent(); !strings.HasSuffix(e.Detail, ", password of low") || strings.Contains(e.Detail, "password of local") {
+		t.Errorf("the audit row names the wrong passwords: %q", e.Detail)
+	}
+	for user, want := range map[string]string{"op": "local first", "bu": "low second", "ru": string(fsm.Denied), "adm": "bcm sealed"} {
+		if got := account(user); got != want {
+			t.Errorf("%s acts as %q, not %q", user, got, want)
+		}
+	}
+	l.do("user:op", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/x"})
+	if e := l.lastEvent(); e.Detail != "POST /x as local" {
+		t.Errorf("the audit trail says %q", e.Detail)
+	}
+	if _, err := l.try("user:ru", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/x"}); fsm.CodeOf(err) != fsm.Denied {
+		t.Errorf("without an account: %v", err)
+	}
+	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+	if slices.ContainsFunc(sesamsync.Differences(l.view(), l.server()), func(s fsm.Step) bool { return s.Name == "local" }) {
+		t.Error("an account with which the cluster logs in would be disabled")
+	}
+}

@@ -1,0 +1,184 @@
+package machine
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/table"
+)
+
+func snapshotOf(t testing.TB, v *fsm.View) []byte {
+	t.Helper()
+	var buf bytes.Buffer
+	if err := v.WriteSnapshot(&buf); err != nil {
+		t.Fatal(err)
+	}
+	return buf.Bytes()
+}
+
+// restoreInto restores a snapshot into a state that has data, and checks that a refused
+// snapshot changes nothing.
+func restoreInto(t testing.TB, data []byte) error {
+	t.Helper()
+	l := furnished(t)
+	before := l.view()
+	err := l.state.Restore(io.NopCloser(bytes.NewReader(data)))
+	if err != nil && (l.view() != before || l.state.Begin(0, 0, 0, "").Schedules.Len() != 1) {
+		t.Error("a snapshot that was refused changed the state")
+	}
+	if err == nil {
+		select {
+		case <-before.Stale():
+		default:
+			t.Error("the view before is not stale")
+		}
+	}
+	return err
+}
+
+// A restored state continues like the one that was saved.
+func TestRestoredStateContinues(t *testing.T) {
+	l := eventfulLab(t)
+	restored := New(hclog.NewNullLogger())
+	if err := restored.Restore(io.NopCloser(bytes.NewReader(snapshotOf(t, l.view())))); err != nil {
+		t.Fatal(err)
+	}
+	if restored.Now().Index != l.view().Index || restored.Now().At != l.view().At || restored.Now().Digest() != l.view().Digest() {
+		t.Fatal("the restored state differs")
+	}
+	twin := &lab{t: t, state: restored, log: slices.Clip(l.log), now: l.now}
+	for _, each := range []*lab{l, twin} {
+		each.do("user:bu", &catalogcmd.CreateBackup{ID: "more", Task: "t1"})
+		if _, err := each.request("user:op", "request-1", "sum", &catalogcmd.CreateSchedule{ID: "again", Name: "again", Cron: "@daily"}); err != nil {
+			t.Error("the stored answers are not restored: ", err)
+		}
+		each.do("plan:place", &catalogcmd.AssignBackup{ID: "live", From: fsm.Interrupted, Attempt: 1, Node: "b2", Storages: []string{"s1"}})
+	}
+	if l.view().Digest() != twin.view().Digest() {
+		t.Errorf("they differ:\n%s", strings.Join(difference(rows(l.view()), rows(twin.view())), "\n"))
+	}
+	sound(l)
+}
+
+// A snapshot is refused when any of its bytes is damaged, or when it was cut off anywhere.
+func TestDamagedSnapshotIsRefused(t *testing.T) {
+	good := snapshotOf(t, eventfulLab(t).view())
+	if err := restoreInto(t, good); err != nil {
+		t.Fatal(err)
+	}
+	for at := 0; at < len(good); at += 1 + at/20 {
+		bad := bytes.Clone(good)
+		bad[at] ^= 1 << (at % 8)
+		if restoreInto(t, bad) == nil {
+			t.Errorf("a snapshot damaged at %d is accepted", at)
+		}
+		if restoreInto(t, good[:at]) == nil {
+			t.Errorf("a snapshot cut off at %d is accepted", at)
+		}
+	}
+}
+
+const snapshotMagic = "bcm-snapshot-1\n"
+
+// writeRecord writes a record in the format of snapshots.
+func writeRecord(w io.Writer, data []byte) error {
+	_, err := w.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(data))), data...))
+	return err
+}
+
+// snapshotWith returns a snapshot with those records and a correct checksum.
+func snapshotWith(t testing.TB, records ...any) []byte {
+	t.Helper()
+	var buf bytes.Buffer
+	buf.WriteString(snapshotMagic)
+	for _, r := range records {
+		if err := writeRecord(&buf, table.MustEncode(r)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := writeRecord(&buf, nil); err != nil {
+		t.Fatal(err)
+	}
+	sum := sha256.Sum256(buf.Bytes())
+	return append(buf.Bytes(), sum[:]...)
+}
+
+// Snapshots of other programs and of newer versions are refused with an error that says so.
+func TestForeignSnapshotIsRefused(t *testing.T) {
+	head := func(version int, tables ...table.Extent) table.Header {
+		return table.Header{Version: version, Index: 9, Tables: tables}
+	}
+	row := func(id string) *catalog.Schedule { return &catalog.Schedule{Meta: fsm.Meta{ID: id}, Name: id} }
+	huge := append([]byte(snapshotMagic), binary.BigEndian.AppendUint32(nil, 1<<31)...)
+	for _, c := range []struct {
+		name, says string
+		data       []byte
+	}{
+		{"empty", "not a bcm snapshot", nil},
+		{"another file", "not a bcm snapshot", []byte("SQLite format 3\x00 and more")},
+		{"newer", "newer version", snapshotWith(t, head(fsm.Version+1))},
+		{"a table of a newer version", "update this member", snapshotWith(t, head(fsm.Version, table.Extent{Name: "moons", Rows: 0}))},
+		{"a table twice", "twice", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}, table.Extent{Name: "schedules", Rows: 1}), row("a"), row("b"))},
+		{"rows out of order", "out of order", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("b"), row("a"))},
+		{"a row twice", "out of order", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("a"), row("a"))},
+		{"fewer rows than it says", "cannot be read", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("a"))},
+		{"more rows than it says", "end mark", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}), row("a"), row("b"))},
+		{"a field that is not known", "cannot be read", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}), map[string]any{"id": "a", "moon": 1})},
+		{"absurd rows", "damaged", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: -1}))},
+		{"an absurd record", "claims", huge},
+	} {
+		if err := restoreInto(t, c.data); err == nil || !strings.Contains(err.Error(), c.says) {
+			t.Errorf("%s: %v, which does not say %q", c.name, err, c.says)
+		}
+	}
+}
+
+// sink is a raft snapshot sink with limited space.
+type sink struct {
+	bytes.Buffer
+	room              int
+	closed, cancelled bool
+}
+
+func (s *sink) Write(p []byte) (int, error) {
+	if s.Len()+len(p) > s.room {
+		return 0, errors.New("no space left")
+	}
+	return s.Buffer.Write(p)
+}
+func (s *sink) ID() string    { return "s" }
+func (s *sink) Close() error  { s.closed = true; return nil }
+func (s *sink) Cancel() error { s.cancelled = true; return nil }
+
+// A snapshot has the state of the moment when it was taken, even if it is written later.
+// When it cannot be written, it is cancelled.
+func TestPersist(t *testing.T) {
+	l := eventfulLab(t)
+	want := snapshotOf(t, l.view())
+	taken, err := l.state.Snapshot()
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.do("user:bu", &catalogcmd.CreateBackup{ID: "more", Task: "t1"})
+	good := &sink{room: 1 << 20}
+	if err := taken.Persist(good); err != nil || !good.closed || good.cancelled || !bytes.Equal(good.Bytes(), want) {
+		t.Errorf("%v, closed %v", err, good.closed)
+	}
+	full := &sink{room: 100}
+	if err := taken.Persist(full); err == nil || full.closed || !full.cancelled || !strings.Contains(err.Error(), "no space left") ||
+		strings.Contains(err.Error(), "%!") {
+		t.Errorf("a full disk: %v", err)
+	}
+	taken.Release()
+}

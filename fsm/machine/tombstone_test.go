@@ -1,0 +1,32 @@
+package machine
+
+import (
+	"testing"
+
+	"bcm/fsm/audit"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+)
+
+func TestRemovedObjectsKeepTheirNames(t *testing.T) {
+	remove := func(l *lab) {
+		l.do("user:op", &catalogcmd.RemoveTask{ID: "t1"}, &gridcmd.RemoveNode{ID: "b2", Force: true})
+	}
+
+	for name, steps := range map[string][]func(*lab){
+		"before the upgrade": {remove, (*lab).upgrade},
+		"after the upgrade":  {(*lab).upgrade, remove},
+	} {
+		l := furnished(t)
+		for _, step := range steps {
+			step(l)
+		}
+
+		v := l.view()
+		got := [2]string{audit.NameOf(v.Tombstones, v.Tasks, "t1"), v.NodeName("b2")}
+		if want := [2]string{"web files", "name-b2"}; got != want || v.Tombstones.Len() != len(want) {
+			t.Errorf("%s: got %q of %d names, want only %q", name, got, v.Tombstones.Len(), want)
+		}
+		sound(l)
+	}
+}

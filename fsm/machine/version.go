@@ -1,0 +1,61 @@
+package machine
+
+import (
+	"reflect"
+
+	"bcm/fsm"
+	"bcm/fsm/errcode"
+	"bcm/fsm/table"
+)
+
+// Permits returns an error when a command, one of its fields or one of its values is newer than
+// the active version.
+func Permits(v *fsm.View, cmd fsm.Command) error {
+	if a, ok := cmd.(*CreateApproval); ok { // what it puts on hold must be permitted as well
+		held, err := DecodeCommand(fsm.Entry{Kind: a.Kind, Body: a.Body})
+		if err != nil {
+			return errcode.InvalidField("kind", "%v", err)
+		}
+		return Permits(v, held)
+	}
+	needed := max(kindOf[reflect.TypeOf(cmd)].Since, versionedFields.Newest(cmd))
+	if _, raises := cmd.(*fsm.RaiseVersion); raises {
+		return nil // it activates its own version
+	}
+	if needed <= v.Version() {
+		return nil
+	}
+	if m := v.OutdatedManager(needed); m != nil {
+		return fsm.Errorf(fsm.Unavailable, "manager %s runs version %s, which does not understand this change yet; update or remove it",
+			m.Name, m.Version)
+	}
+	return fsm.Errorf(fsm.Unavailable, "the managers are about to activate version %d of the stored formats; try again in a moment", needed)
+}
+
+// Reduce clears the fields of a command that are newer than the active version. Nodes may
+// run a newer program than the managers, and their reports are stored without the fields
+// that the state does not have yet.
+func Reduce(v *fsm.View, cmd fsm.Command) { versionedFields.ClearNewer(cmd, v.Version()) }
+
+// DecodeReport decodes the command of an entry that a node sent. The node's program may be
+// newer than this one, so unknown fields are ignored.
+func DecodeReport(e fsm.Entry) (fsm.Command, error) {
+	k, ok := kindNamed[e.Kind]
+	if !ok {
+		return nil, fsm.Errorf(fsm.Invalid, "this manager does not know reports of kind %q: update it", e.Kind)
+	}
+	cmd := k.New()
+	if err := table.Decode(e.Body, cmd); err != nil {
+		return nil, fsm.Errorf(fsm.Invalid, "report %s can't be read: %v", e.Kind, err)
+	}
+	return cmd, nil
+}
+
+// versionedFields knows the fields and values of commands that have a version.
+var versionedFields = func() table.Versions {
+	found := make(table.Versions)
+	for _, k := range kinds {
+		found.Add(reflect.TypeOf(k.New()))
+	}
+	return found
+}()

@@ -1,0 +1,222 @@
+package machine
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/alerting"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/notifycmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/receiver"
+	"bcm/fsm/table"
+)
+
+// goldenSteps end the golden log, in the order of their names.
+var goldenSteps = map[string]func(*lab){}
+
+// addGoldenStep adds the commands of an area to the golden log. Call it from an init function in
+// the area's test file. The step gets a lab in which the newest version is active, and should
+// create the objects that it changes.
+func addGoldenStep(name string, step func(*lab)) { goldenSteps[name] = step }
+
+// raised returns an eventful lab in which the newest version is active and all commands
+// that it introduced were used. Add new commands with addGoldenStep.
+func raised(t testing.TB) *lab {
+	l := eventfulLab(t)
+	l.upgrade()
+	l.copyState()
+	l.claimTwice()
+	l.restoreSnapshot()
+	l.acceptAnomaly()
+	l.listWarnings()
+	l.do("user:adm", &catalogcmd.CreateSchedule{ID: "steps", Name: "steps", Cron: "0 3 */2 * mon"})
+	l.notify()
+	age := 26 * time.Hour
+	l.do("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &age}})
+	l.enrol("mail", "")
+	l.do("user:op", &gridcmd.RemoveNode{ID: "mail", Force: true}, &catalogcmd.UpdateClient{ID: "c-mail", Detach: true})
+	l.enrol("mail-2", "c-mail")
+
+	for _, step := range orderly(goldenSteps) {
+		step(l)
+	}
+
+	return l
+}
+
+// notify tells a receiver about alerts.
+func (l *lab) notify() {
+	l.t.Helper()
+	l.do("user:root", &notifycmd.SetMailServer{Server: receiver.MailServer{Address: "mail:587", Security: receiver.StartTLS, User: "bcm", Sealed: []byte("sealed"), From: "bcm@example.org", CA: []byte("PEM")}},
+		&notifycmd.PutReceiver{ID: "ops", New: true, Name: "ops", Enabled: true, Type: receiver.Email, To: []string{"ops@example.org"},
+			Rule: receiver.Rule{Severity: receiver.Warning, Alerts: []string{"node_offline"}, Days: []int{1, 2}, From: 480, To: 1080, Report: 420, Zone: "UTC"}},
+		&notifycmd.PutReceiver{ID: "hook", New: true, Name: "hook", Type: receiver.Webhook, Place: "https://hook/…", Sealed: []byte("url"), Key: []byte("key"),
+			Rule: receiver.Rule{Severity: receiver.Notice, Report: -1, Zone: "UTC"}},
+		&notifycmd.RemoveReceiver{ID: "hook"})
+	one, two := alerting.NotifiedAlert{ID: alerting.AlertID("node_offline", "nodes", "b1"), Severity: receiver.Critical, Text: "b1 is offline", Since: startTime}, alerting.NotifiedAlert{ID: alerting.AlertID("node_offline", "nodes", "b2"), Severity: receiver.Critical, Text: "b2 is offline"}
+	l.do("user:root", &notifycmd.SilenceAlert{Alert: two.ID, Until: l.now.Add(time.Hour), Reason: "known"})
+	l.do("system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{
+		{ID: "n1", Receiver: "ops", Type: alerting.AlertNotification, Alerts: []alerting.NotifiedAlert{one, two}},
+		{ID: "n2", Receiver: "ops", Type: alerting.ReportNotification, Report: "all is well"}}},
+		&notifycmd.RecordNotification{ID: "n1", Error: "no answer"}, &notifycmd.RecordNotification{ID: "n1"},
+		&notifycmd.QueueNotifications{Ended: []string{one.ID}})
+}
+
+// upgrade makes the newest version the active one.
+func (l *lab) upgrade() {
+	l.t.Helper()
+	for m := range l.view().Nodes.By("role", grid.RoleManager) {
+		l.do("node:"+m.ID, &gridcmd.ReportNode{ID: m.ID, Addresses: m.Addresses, Version: "test", Understands: fsm.Version})
+	}
+	l.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+}
+
+// TestFields checks that every field of every stored type belongs to the version that
+// introduced it. An older program refuses unknown fields. A new field therefore needs
+// `omitempty`, and the tag `since` with a version that is not released.
+func TestFields(t *testing.T) {
+	if *update && released < fsm.Version {
+		writeGoldenFile(t, "fields.txt", []byte(strings.Join(storedFields(t, fsm.Version), "\n")+"\n"))
+	}
+	for version := 1; version <= fsm.Version; version++ {
+		want := strings.FieldsFunc(string(goldenFile(t, version, "fields.txt")), func(r rune) bool { return r == '\n' })
+		got := storedFields(t, version)
+		for _, f := range got {
+			if !slices.Contains(want, f) {
+				t.Errorf("version %d has no field %q: give it the tag `since:\"%d\"`, or write the list anew", version, f, released+1)
+			}
+		}
+		for _, f := range want {
+			if !slices.Contains(got, f) {
+				t.Errorf("field %q of version %d is gone", f, version)
+			}
+		}
+	}
+}
+
+// storedFields returns the fields that a version introduced, as "what field type".
+func storedFields(t *testing.T, version int) (all []string) {
+	add := func(what string, since int, row any) {
+		listFields(t, what, "", reflect.TypeOf(row), max(since, 1), func(since int, line string) {
+			if since == version {
+				all = append(all, line)
+			}
+		})
+	}
+	add("entry", 1, fsm.Entry{})
+	add("snapshot", 1, table.Header{})
+	for _, k := range kinds {
+		add("command "+k.Name, k.Since, k.New())
+	}
+	for i, t := range fsm.NewTables().List() {
+		add("table "+t.Name(), t.IntroducedIn(), fsm.Nouns()[i])
+	}
+	return slices.Compact(slices.Sorted(slices.Values(all)))
+}
+
+func listFields(t *testing.T, what, path string, of reflect.Type, since int, emit func(since int, line string)) {
+	for of.Kind() == reflect.Pointer || of.Kind() == reflect.Slice || of.Kind() == reflect.Map {
+		of = of.Elem()
+	}
+	if of.Kind() != reflect.Struct {
+		return
+	}
+	for i := range of.NumField() {
+		f := of.Field(i)
+		name, options, _ := strings.Cut(f.Tag.Get("cbor"), ",")
+		came := max(since, table.Since(f))
+		if f.Anonymous && name == "" {
+			listFields(t, what, path, f.Type, came, emit)
+			continue
+		}
+		if name == "-" || !f.IsExported() {
+			continue
+		}
+		if name == "" {
+			name = f.Name
+		}
+		if came > since && options != "omitempty" {
+			t.Errorf("%s %s%s is newer than the type that contains it, and needs omitempty", what, path, name)
+		}
+		emit(came, strings.TrimSpace(fmt.Sprintf("%s %s%s %s %s", what, path, name, plainType(f.Type), options)))
+		listFields(t, what, path+name+".", f.Type, came, emit)
+	}
+}
+
+// plainType names a type by its encoding, not by its name in Go.
+func plainType(t reflect.Type) string {
+	switch t.Kind() {
+	case reflect.Pointer:
+		return plainType(t.Elem())
+	case reflect.Slice, reflect.Array:
+		if t.Elem().Kind() == reflect.Uint8 {
+			return "bytes"
+		}
+		return "[]" + plainType(t.Elem())
+	case reflect.Map:
+		return "map[" + plainType(t.Key()) + "]" + plainType(t.Elem())
+	default:
+		return t.Kind().String()
+	}
+}
+
+func TestRaiseVersion(t *testing.T) {
+	l := furnished(t)
+	if got := l.view().Version(); got != 1 {
+		t.Fatalf("version %d is active in a new state", got)
+	}
+	if next := l.view().NextVersion(); next != 0 {
+		t.Errorf("version %d is proposed though a manager does not understand it", next)
+	}
+	if _, err := l.try("plan:members", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("raised before every manager understands it: %v", err)
+	}
+	if _, err := l.try("user:root", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Denied {
+		t.Errorf("raised by a user: %v", err)
+	}
+	l.upgrade()
+	if got := l.view().Version(); got != fsm.Version {
+		t.Errorf("version %d is active, not %d", got, fsm.Version)
+	}
+	if _, err := l.try("plan:members", &fsm.RaiseVersion{To: 1}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("lowered: %v", err)
+	}
+	if _, err := l.try("user:root", &clustercmd.PutSetting{Name: fsm.VersionSetting, Value: []byte("1")}); fsm.CodeOf(err) != fsm.Denied {
+		t.Errorf("lowered by a setting: %v", err)
+	}
+	v, err := fsm.ReadSnapshot(strings.NewReader(string(snapshotOf(t, l.view()))))
+	if err != nil || v.Version() != fsm.Version {
+		t.Errorf("a snapshot does not carry the version: %v", err)
+	}
+}
+
+// A node's program may be newer than those of the managers.
+func TestReportsOfNewerNodes(t *testing.T) {
+	body := table.MustEncode(map[string]any{"id": "live", "attempt": 1, "later": true,
+		"outcome": map[string]any{"status": "succeeded", "stats": map[string]any{"files": 3, "later": 1}}})
+	if _, err := DecodeCommand((fsm.Entry{Kind: "backup.finish", Body: body})); err == nil {
+		t.Error("the log takes a field that this program does not know")
+	}
+	cmd, err := DecodeReport(fsm.Entry{Kind: "backup.finish", Body: body})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if f := cmd.(*catalogcmd.FinishBackup); f.ID != "live" || f.Outcome.Status != fsm.Succeeded || f.Outcome.Stats.Files != 3 {
+		t.Errorf("what is known of the report was lost: %+v", f)
+	}
+	if _, err := NewEntry(context.Background(), "node:b1", cmd); err != nil {
+		t.Error(err)
+	}
+	if _, err := DecodeReport((fsm.Entry{Kind: "backup.praise"})); fsm.CodeOf(err) != fsm.Invalid {
+		t.Errorf("an unknown kind: %v", err)
+	}
+}

@@ -1,0 +1,96 @@
+package sesamstate
+
+import (
+	"bcm/fsm/grid"
+	"bcm/fsm/remote"
+	"bcm/fsm/table"
+)
+
+// Uncertifiable returns why the server cannot get another HTTPS certificate, "" when it
+// can.
+func (s *SesamServer) Uncertifiable() string {
+	if s.Via == "" {
+		return "no agent on its host is known; run one there with the role " + grid.RoleSesam + ", and set it as the node that connects to the server (via)"
+	}
+	return s.Lacks[CanCertificates]
+}
+
+// ClusterMode says who controls the users, groups and access lists of a SEP sesam server.
+type ClusterMode string
+
+// The cluster modes.
+const (
+	Standalone ClusterMode = "standalone" // the server itself; the cluster only monitors it
+	Managed    ClusterMode = "managed"    // the cluster
+)
+
+// DriftPolicy is what happens to changes that somebody makes on a managed server.
+type DriftPolicy string
+
+// The policies.
+const (
+	Repair     DriftPolicy = "repair" // the cluster undoes them
+	ReportOnly DriftPolicy = "report" // the cluster shows them, and a person decides
+	Adopt      DriftPolicy = "adopt"  // the cluster takes them over
+)
+
+// SesamServer is a SEP sesam server that belongs to the grid: where it is, how the cluster logs
+// in, and how far both are in step. Its id is that of its node.
+type SesamServer struct {
+	table.Meta
+	Address     string            `cbor:"address"`           // https://host:port
+	Account     string            `cbor:"account"`           // of the cluster on the server
+	Password    []byte            `cbor:"password"`          // of the account, sealed under "server/ID"
+	Said        uint64            `cbor:"said,omitempty"`    // index at which the password was last set, or a new look at the server was requested
+	Fingerprint string            `cbor:"fingerprint"`       // SHA-256 of the trusted certificate, in hexadecimal
+	Via         string            `cbor:"via,omitempty"`     // id of the node that connects to it; "" means any manager
+	Carrier     string            `cbor:"carrier,omitempty"` // id of the node that monitors it now
+	Mode        ClusterMode       `cbor:"mode"`              // who controls it
+	Policy      DriftPolicy       `cbor:"policy"`            // what happens to drift
+	PassThrough bool              `cbor:"passthrough"`       // its own clients may connect through the cluster
+	SNI         string            `cbor:"sni,omitempty"`     // the host name in TLS by which clients choose it where several servers share a port
+	Entrances   []remote.Entrance `cbor:"entrances,omitempty"`
+
+	Accounts []GroupAccount   `cbor:"accounts,omitempty"` // by group
+	Error    string           `cbor:"error,omitempty"`    // why it could not be read the last time
+	Sync     remote.SyncState `cbor:"sync"`               // of a managed server
+	Pair     grid.PairState   `cbor:"pair,omitzero"`      // the state of its HTTPS certificate
+
+	// Lacks has the capabilities that the server does not have, with the reasons.
+	Lacks map[string]string `cbor:"lacks,omitempty"`
+
+	// Secrets has, by credential, the version of the secret that the server has.
+	Secrets map[string]uint64 `cbor:"secrets,omitempty"`
+}
+
+// SesamServerSchema describes the table and its indexes.
+var SesamServerSchema = table.Define(table.Schema[SesamServer]{
+	Name: "servers",
+	Meta: func(s *SesamServer) *table.Meta { return &s.Meta },
+	Indexes: []table.Index[SesamServer]{
+		table.ByText("carrier", func(s *SesamServer) *string { return &s.Carrier }, nil),
+		table.ByText("mode", func(s *SesamServer) *string { return (*string)(&s.Mode) }, nil),
+	},
+})
+
+// NewTable returns an empty table for these rows.
+func (*SesamServer) NewTable() table.Any { return table.New(SesamServerSchema) }
+
+// Reachable reports whether the server could be read the last time.
+func (s *SesamServer) Reachable() bool { return s.Error == "" && s.Carrier != "" }
+
+// Capabilities of servers; [SesamServer.Lacks] has the missing ones.
+const (
+	CanUsers       = "users"        // lists and changes users
+	CanGroups      = "groups"       // lists and changes groups
+	CanACLs        = "acls"         // lists and changes access lists
+	CanClusterMode = "cluster-mode" // can be told that it is managed
+
+	CanExternalGroups = "external-groups" // lists and changes external groups, which belong to directories
+	CanCredentials    = "credentials"     // lists and changes credentials for directories
+	CanCertificates   = "certificates"    // accepts another HTTPS certificate
+)
+
+// CanList returns the capability of having access lists for a noun. A server also lacks it
+// for nouns that the cluster doesn't have.
+func CanList(noun string) string { return CanACLs + "/" + noun }

@@ -1,0 +1,128 @@
+package sesamsync
+
+import (
+	"cmp"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/remote"
+	"bcm/fsm/sesamstate"
+)
+
+// conflictKinds are the kinds of objects in which standalone servers can conflict. For
+// other kinds, only drift counts.
+var conflictKinds = []fsm.RemoteKind{fsm.ServerUser, fsm.ServerGroup, fsm.ServerExternal}
+
+// SyncConflicts returns all conflicts, sorted by kind and name.
+func SyncConflicts(t *fsm.Tables) []*sesamstate.SyncConflict {
+	type object struct {
+		kind fsm.RemoteKind
+		name string
+	}
+	seen := make(map[object]bool)
+	var all []*sesamstate.SyncConflict
+	look := func(kind fsm.RemoteKind, name string) {
+		if o := (object{kind, name}); !seen[o] {
+			seen[o] = true
+			if c := SyncConflict(t, kind, name); c != nil {
+				all = append(all, c)
+			}
+		}
+	}
+	for s := range t.Servers.All() {
+		for _, step := range s.Sync.Drift {
+			look(step.Kind, step.Name)
+		}
+		for _, kind := range conflictKinds {
+			if s.Mode == sesamstate.Standalone {
+				for m := range t.RemoteObjects.By("place", sesamstate.PlaceKey(s.ID, kind)) {
+					look(kind, m.Name)
+				}
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b *sesamstate.SyncConflict) int {
+		return cmp.Or(cmp.Compare(slices.Index(remote.ObjectKinds(), a.Kind), slices.Index(remote.ObjectKinds(), b.Kind)), cmp.Compare(a.Name, b.Name))
+	})
+	return all
+}
+
+// SyncConflict returns the conflict about an object. It returns nil when there is none, or when
+// a person has resolved it and no standalone server has changed the object since.
+func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *sesamstate.SyncConflict {
+	c := &sesamstate.SyncConflict{Kind: kind, Name: name}
+	drifted := false
+	for m := range RemoteObjectsNamed(t, kind, name) {
+		if s, ok := t.Servers.Get(m.Server); ok && !s.Untouched(kind, name) {
+			side := sesamstate.Side{Origin: s.ID, Facts: &m.Facts, Changed: m.Changed, ChangedBy: m.ChangedBy, HasDrifted: hasDrifted(s, kind, name)}
+			if side.HasDrifted || s.Mode == sesamstate.Standalone && slices.Contains(conflictKinds, kind) {
+				c.Sides, c.Index, drifted = append(c.Sides, side), max(c.Index, m.Index), drifted || side.HasDrifted
+			}
+		}
+	}
+	for s := range t.Servers.By("mode", string(sesamstate.Managed)) {
+		if _, there := t.RemoteObject(s.ID, kind, name); !there && hasDrifted(s, kind, name) {
+			c.Sides, drifted = append(c.Sides, sesamstate.Side{Origin: s.ID, HasDrifted: true}), true
+		}
+	}
+	slices.SortFunc(c.Sides, func(a, b sesamstate.Side) int { return cmp.Compare(a.Origin, b.Origin) })
+	if facts, index, _ := WantedObject(t, kind, name); facts != nil || drifted {
+		c.Sides, c.Index = slices.Insert(c.Sides, 0, sesamstate.Side{Origin: access.OriginCluster, Facts: facts}), max(c.Index, index)
+	}
+	if c.Compare(); len(c.Fields) == 0 {
+		return nil
+	}
+	if d, ok := t.Resolutions.Get(sesamstate.ResolutionID(kind, name)); ok && !drifted && string(d.Sum) == string(c.Checksum()) {
+		return nil
+	}
+	return c
+}
+
+// hasDrifted reports whether the object is part of a managed server's drift that is left to a
+// person.
+func hasDrifted(s *sesamstate.SesamServer, kind fsm.RemoteKind, name string) bool {
+	return s.Mode == sesamstate.Managed && slices.ContainsFunc(s.Sync.Drift, func(d fsm.Step) bool { return d.Kind == kind && d.Name == name })
+}
+
+// WantedObject returns an object as the cluster wants it on servers, the index of its last
+// change, and its name in the cluster. The facts are nil when the cluster does not have it.
+func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, uint64, audit.Object) {
+	switch kind {
+	case fsm.ServerUser:
+		if u, ok := t.Users.Named(name); ok {
+			return &fsm.Facts{Enabled: u.Enabled, Comment: u.FullName, Groups: groupsThere(t, u)}, max(u.Index, lastGroupChange(t, u.Groups)), audit.Object{Noun: access.UserSchema.Name, ID: u.ID, Name: u.Name}
+		}
+	case fsm.ServerGroup:
+		if g, ok := GroupByServerName(t, name); ok {
+			return &fsm.Facts{Enabled: true, Comment: g.Description}, g.Index, audit.Object{Noun: access.GroupSchema.Name, ID: g.ID, Name: g.Name}
+		}
+	case fsm.ServerExternal:
+		if there := ExternalGroups(t)[name]; there != nil {
+			return &fsm.Facts{Enabled: true, Groups: there}, t.Groups.LastIndex(), audit.Object{Noun: access.GroupSchema.Name, ID: "", Name: name}
+		}
+	case fsm.ServerCredential:
+		if c, ok := t.Credentials.Named(name); ok {
+			return &fsm.Facts{Enabled: c.Enabled, Directory: &c.Directory}, c.Index, audit.Object{Noun: sesamstate.CredentialSchema.Name, ID: c.ID, Name: c.Name}
+		}
+	case fsm.ServerACL:
+		if o, err := t.Listed(name); err == nil {
+			if a, ok := t.ACL(o); ok {
+				return &fsm.Facts{Enabled: true, Rights: rightsThere(t, a)}, max(a.Index, lastGroupChange(t, a.GroupIDs)), audit.Object{Noun: access.ACLSchema.Name, ID: a.ID, Name: o.Name}
+			}
+		}
+	}
+	return nil, 0, audit.Object{}
+}
+
+// lastGroupChange returns the index of the last change to one of the groups, whose names
+// are part of other objects.
+func lastGroupChange(t *fsm.Tables, groups []string) (last uint64) {
+	for _, id := range groups {
+		if g, ok := t.Groups.Get(id); ok {
+			last = max(last, g.Index)
+		}
+	}
+	return last
+}

@@ -1,0 +1,117 @@
+package sesamsync
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"bcm/fsm"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/table"
+)
+
+// diffCache remembers how servers differ from what the cluster wants, for all views of one
+// state. Comparing a thousand users with those of fifty servers takes too long to do it for
+// every plan, every scrape and every row of a list.
+type diffCache struct {
+	mu   sync.Mutex
+	last map[string]*cachedDiff // by id of the server
+
+	users atomic.Pointer[differingUsers]
+}
+
+// differingUsers are the names of the users in which managed servers differ, in one view.
+type differingUsers struct {
+	index uint64
+	names map[string]bool
+}
+
+// cachedDiff is the result for one server, with everything that it depends on: the tables
+// that say what is wanted, the server's own row, and its mirrors.
+type cachedDiff struct {
+	index   uint64 // of the last view for which it was valid
+	wanted  [8]table.Sum
+	server  uint64
+	mirrors int
+	steps   []fsm.Step
+}
+
+// Differences returns the same as [Compare], from the cache while nothing that
+// it depends on has changed. The caller must not modify the result.
+func Differences(v *fsm.View, s *sesamstate.SesamServer) []fsm.Step {
+	cache := fsm.Cache[diffCache](v)
+	if cache == nil {
+		return Compare(v.Tables, s)
+	}
+	is := cachedDiff{index: v.Index, wanted: wantedSums(v.Tables), server: s.Index, mirrors: v.RemoteObjects.Count("server", s.ID)}
+	cache.mu.Lock()
+	was := cache.last[s.ID]
+	cache.mu.Unlock()
+	if was != nil && stillValid(v, was, &is, s.ID) {
+		is.steps = was.steps
+	} else {
+		is.steps = Compare(v.Tables, s)
+	}
+	cache.store(s.ID, &is)
+	return is.steps
+}
+
+// wantedSums returns the checksums of everything that says what servers should have.
+func wantedSums(t *fsm.Tables) [8]table.Sum {
+	sums := [8]table.Sum{t.Users.Sum(), t.Groups.Sum(), t.ACLs.Sum(), t.Passwords.Sum(), t.Credentials.Sum()}
+	if t.ACLs.Len() > 0 { // they refer to their objects by name
+		sums[5], sums[6], sums[7] = t.Clients.Sum(), t.Tasks.Sum(), t.Schedules.Sum()
+	}
+	return sums
+}
+
+// stillValid reports whether the result for another view holds for this one, too.
+func stillValid(v *fsm.View, was, is *cachedDiff, server string) bool {
+	if was.wanted != is.wanted || was.server != is.server || was.mirrors != is.mirrors || was.index > is.index {
+		return false
+	}
+	for m := range v.RemoteObjects.Since(was.index) {
+		if m.Server == server {
+			return false
+		}
+	}
+	return true
+}
+
+// store remembers a result, unless there is one for a newer view.
+func (c *diffCache) store(server string, is *cachedDiff) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.last == nil {
+		c.last = make(map[string]*cachedDiff)
+	}
+	if was := c.last[server]; was == nil || was.index <= is.index {
+		c.last[server] = is
+	}
+}
+
+// UserDiffers reports whether a managed server differs in the user of that name: its data is
+// different, the user is missing, or the cluster does not know the user.
+func UserDiffers(v *fsm.View, user string) bool {
+	cache := fsm.Cache[diffCache](v)
+	if cache == nil {
+		return findDifferingUsers(v)[user]
+	}
+	known := cache.users.Load()
+	if known == nil || known.index != v.Index {
+		known = &differingUsers{v.Index, findDifferingUsers(v)}
+		cache.users.Store(known)
+	}
+	return known.names[user]
+}
+
+func findDifferingUsers(v *fsm.View) map[string]bool {
+	names := make(map[string]bool)
+	for s := range v.Servers.By("mode", string(sesamstate.Managed)) {
+		for _, step := range Differences(v, s) {
+			if step.Kind == fsm.ServerUser {
+				names[step.Name] = true
+			}
+		}
+	}
+	return names
+}

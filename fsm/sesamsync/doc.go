@@ -1,0 +1,3 @@
+// Package sesamsync compares SEP sesam servers with what the cluster wants them to have. It only
+// reads the state.
+package sesamsync

@@ -1,0 +1,57 @@
+package sesamsync
+
+import (
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/check"
+	"bcm/fsm/remote"
+	"bcm/fsm/sesamstate"
+)
+
+// Changed returns the steps that bring a server what was changed in the cluster. The others
+// would undo changes that were made on the server. Unless the policy is [sesamstate.Repair], a person
+// decides about those.
+//
+// A difference counts as made on the server in two cases: it was recorded before and the
+// cluster still wants the same, or it appeared although the cluster has wanted the same
+// since the server was in step.
+func Changed(t *fsm.Tables, s *sesamstate.SesamServer, steps []fsm.Step) (changed []fsm.Step) {
+	if s.Policy == sesamstate.Repair {
+		return steps
+	}
+	noted := remote.Wishes(s.Sync.Drift)
+	for i := range steps {
+		if !remote.HasWish(noted, steps[i].Wish) && !changedOnServer(t, s, &steps[i]) {
+			changed = append(changed, steps[i])
+		}
+	}
+	return changed
+}
+
+// changedOnServer reports whether a difference appeared on a server that was in step.
+func changedOnServer(t *fsm.Tables, s *sesamstate.SesamServer, step *fsm.Step) bool {
+	if s.Sync.At == 0 || s.Sync.Anew || len(step.Sealed) > 0 || step.Do == fsm.RemoveStep || remote.HasWish(s.Sync.Owed, step.Wish) {
+		return false
+	}
+	_, index, _ := WantedObject(t, step.Kind, step.Name)
+	return step.Do == fsm.DisableStep || index <= s.Sync.Reached || s.Sync.Compared(Revision(t))
+}
+
+// Takeable reports whether the cluster can take over an object that only a server has.
+// Objects that the cluster created there itself and no longer wants are removed instead.
+func Takeable(t *fsm.Tables, s *sesamstate.SesamServer, m *sesamstate.RemoteObject) bool {
+	if m.Ours || s.Untouched(m.Kind, m.Name) {
+		return false
+	}
+	switch m.Kind {
+	case fsm.ServerGroup:
+		_, known := t.Groups.Find(m.Name)
+		return !known && check.Name(m.Name) == nil && check.Mistakable(m.Name) == nil
+	case fsm.ServerUser:
+		_, known := t.Users.Find(m.Name)
+		return !known && check.Name(m.Name) == nil && check.Mistakable(m.Name) == nil
+	case fsm.ServerExternal:
+		return (m.Facts.Enabled || m.Held) && access.IsExternalName(m.Name) && ExternalGroups(t)[m.Name] == nil
+	}
+	return false
+}

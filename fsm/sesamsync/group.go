@@ -1,0 +1,61 @@
+package sesamsync
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/sesamstate"
+)
+
+// GroupByServerName finds the group that servers know under a name. A group of the cluster
+// that has the same name by chance is another one: the members of the server's group must
+// not get its rights.
+func GroupByServerName(t *fsm.Tables, name string) (*access.Group, bool) {
+	for id, there := range access.ServerGroups {
+		if there == name {
+			return t.Groups.Get(id)
+		}
+	}
+	g, ok := t.Groups.Named(name)
+	return g, ok && g.ServerName() == name
+}
+
+// ExternalGroups returns for each external group the groups that its members get, by their
+// names on servers.
+func ExternalGroups(t *fsm.Tables) map[string][]string {
+	all := make(map[string][]string)
+	for g := range t.Groups.All() {
+		if g.ServerName() == "" {
+			continue
+		}
+		for _, name := range g.External {
+			all[name] = append(all[name], g.ServerName())
+		}
+	}
+	for name := range all {
+		slices.Sort(all[name])
+	}
+	return all
+}
+
+// AccountOf returns the account with which a user acts on a server: the cluster's own for
+// users with all the rights that it implies, otherwise that of their highest group that has
+// one.
+func AccountOf(t *fsm.Tables, s *sesamstate.SesamServer, who access.Access) (sesamstate.GroupAccount, error) {
+	refused := who.NeedAccount(t.NodeName(s.ID))
+	if refused == nil {
+		return sesamstate.GroupAccount{Account: s.Account, Password: s.Password, Said: s.Said}, nil
+	}
+	rank := -1
+	var found sesamstate.GroupAccount
+	for _, a := range s.Accounts {
+		if g, ok := t.Groups.Get(a.Group); ok && slices.Contains(who.Groups, g.ID) && g.Rank > rank {
+			rank, found = g.Rank, a
+		}
+	}
+	if rank < 0 {
+		return found, fsm.Errorf(fsm.Denied, "%v; none of these groups has its own account there, either", refused)
+	}
+	return found, nil
+}

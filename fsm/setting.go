@@ -1,0 +1,152 @@
+package fsm
+
+import (
+	"strconv"
+
+	"bcm/fsm/setting"
+	"bcm/fsm/table"
+)
+
+// GossipRing returns the keys of the managers' gossip.
+func (t *Tables) GossipRing() GossipRing {
+	var r GossipRing
+	t.readSetting(GossipSetting, &r)
+	return r
+}
+
+func (tx *Tx) PutRing(r GossipRing) {
+	Put(tx, tx.Settings, &Setting{Meta{ID: GossipSetting}, encode(r)})
+}
+
+// Voters tells for the id of each manager with a vote whether it works.
+type Voters map[string]bool
+
+// GenerationSetting is the name of the setting with the cluster's generation, a decimal
+// number. See [View.Generation].
+const GenerationSetting = "recovery.generation"
+
+// RecoveryAction is the action in the audit row of a recovery.
+const RecoveryAction = "cluster.recover"
+
+// Generation identifies the cluster since its last recovery. It is the recovery epoch that
+// began then, 0 when there was no recovery. Managers of an older generation are no longer
+// members.
+func (t *Tables) Generation() uint64 { return t.Counter(GenerationSetting) }
+
+// Setting is a named setting of the cluster.
+type Setting struct {
+	Meta         // ID is the name
+	Value []byte `cbor:"value"` // sealed when it is a secret
+}
+
+// Names of settings.
+const (
+	ClusterID     = "cluster.id"
+	CACertificate = "ca.certificate" // PEM
+	CAKey         = "ca.key"         // sealed
+	RecoveryEpoch = "recovery.epoch" // a number in decimal; see [Fence]
+
+	UpkeepSetting   = "maintenance"    // a [MaintenanceSettings]
+	ApprovalSetting = "approval"       // an [ApprovalRule]
+	RenewalSetting  = "renewal"        // a [RenewalRule]
+	ACMESetting     = "acme"           // an [grid.ACME]
+	GossipSetting   = "gossip"         // a [GossipRing]
+	AuditSetting    = "audit"          // a [setting.AuditRule]
+	VersionSetting  = "format.version" // a number in decimal; see [View.Version]
+)
+
+// SettingSchema describes the table and its indexes.
+var SettingSchema = table.Define(table.Schema[Setting]{
+	Name: "settings",
+	Meta: func(s *Setting) *Meta { return &s.Meta },
+})
+
+// Setting returns the value of a setting, nil when it has none.
+func (t *Tables) Setting(name string) []byte {
+	if s, ok := t.Settings.Get(name); ok {
+		return s.Value
+	}
+	return nil
+}
+
+// NewTable returns an empty table for these rows.
+func (*Setting) NewTable() table.Any { return table.New(SettingSchema) }
+
+// Maintenance returns how often stored data is maintained and checked.
+func (t *Tables) Maintenance() MaintenanceSettings {
+	m := setting.DefaultMaintenance()
+	t.readSetting(UpkeepSetting, &m)
+	return m
+}
+
+// ApprovalRule says whether a second user must grant destructive changes.
+type ApprovalRule struct {
+	Required bool `cbor:"required"`
+}
+
+// ApprovalRule returns whether a second user must grant destructive changes.
+func (t *Tables) ApprovalRule() ApprovalRule {
+	var r ApprovalRule
+	t.readSetting(ApprovalSetting, &r)
+	return r
+}
+
+// RenewalRule says how HTTPS certificates are renewed.
+type RenewalRule struct {
+	Percent int `cbor:"percent"` // share of the servers, and of the managers, that are renewed at the same time; at least one is
+}
+
+// RenewalRule returns how HTTPS certificates are renewed.
+func (t *Tables) RenewalRule() RenewalRule {
+	r := RenewalRule{Percent: 10}
+	t.readSetting(RenewalSetting, &r)
+	return r
+}
+
+// readSetting decodes a setting into to. When the setting was never changed, to keeps its
+// defaults.
+func (t *Tables) readSetting(name string, to any) {
+	s, ok := t.Settings.Get(name)
+	if !ok {
+		return
+	}
+	if err := Decode(s.Value, to); err != nil {
+		panic("fsm: setting " + name + ": " + err.Error()) // the state itself has encoded it
+	}
+}
+
+// Epoch returns the recovery epoch of the cluster.
+func (t *Tables) Epoch() uint64 { return t.Counter(RecoveryEpoch) }
+
+// Counter returns the value of a setting that is a number, 0 when it was never set.
+func (t *Tables) Counter(name string) uint64 {
+	s, ok := t.Settings.Get(name)
+	if !ok {
+		return 0
+	}
+	n, _ := ParseNumber(s.Value)
+	return n
+}
+
+// ParseNumber parses a decimal number.
+func ParseNumber(text []byte) (uint64, bool) {
+	n, err := strconv.ParseUint(string(text), 10, 64)
+	return n, err == nil
+}
+
+// StateCopiesSetting is the name of the setting that holds a [StateCopies].
+const StateCopiesSetting = "state.copies"
+
+// StateNamespace is the namespace on storages for copies of the cluster's state. The ids of
+// repositories, which are namespaces as well, have no hyphen.
+const StateNamespace = "cluster-state"
+
+// StateKeyPlace is the context that the private key is sealed for with the cluster key.
+const StateKeyPlace = "state/key"
+
+// StateCopies returns how the cluster keeps copies of its own state.
+func (t *Tables) StateCopies() StateCopies {
+	s := setting.DefaultStateCopies()
+	t.readSetting(StateCopiesSetting, &s)
+	return s
+}

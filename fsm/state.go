@@ -1,0 +1,98 @@
+package fsm
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+)
+
+// State has the tables that commands change, and publishes views of them. Only one goroutine may
+// call Begin, Publish and Replace; any may read views.
+type State struct {
+	Work     *Tables
+	now      atomic.Pointer[View]     // the newest view
+	prefetch atomic.Pointer[prefetch] // a snapshot that will soon replace the state
+}
+
+// NewState returns an empty state.
+func NewState() *State {
+	s := &State{Work: NewTables()}
+	s.now.Store(&View{Tables: NewTables(), next: make(chan struct{}), caches: new(sync.Map)})
+	return s
+}
+
+// Fork returns a state that begins like the view and changes independently of it.
+func (v *View) Fork() *State {
+	work := *v.Tables
+	for i, t := range work.List() {
+		work.set(i, t.Fork())
+	}
+
+	first := *v
+	first.next, first.caches = make(chan struct{}), new(sync.Map)
+
+	s := &State{Work: &work}
+	s.now.Store(&first)
+	return s
+}
+
+// Now returns the newest view without waiting.
+func (s *State) Now() *View { return s.now.Load() }
+
+// View returns a view that contains the entry at index, and waits until that entry is
+// applied. For index zero it returns the newest view at once.
+func (s *State) View(ctx context.Context, index uint64) (*View, error) {
+	for {
+		v := s.now.Load()
+		if v.Index >= index {
+			return v, nil
+		}
+		select {
+		case <-v.next:
+		case <-ctx.Done():
+			return nil, fmt.Errorf("waiting for index %d, at %d: %w", index, v.Index, ctx.Err())
+		}
+	}
+}
+
+// Begin starts the changes of one entry. seq is its position in the record of the log at index.
+// Views show the changes after [State.Publish].
+func (s *State) Begin(index uint64, seq int, at Time, by string) *Tx {
+	return &Tx{Tables: s.Work, Index: index, At: at, By: by, prefetch: &s.prefetch, Seq: seq}
+}
+
+// Publish makes the state after the record at index visible, and wakes all who wait for it.
+func (s *State) Publish(index, term uint64, at Time) {
+	old := s.Now()
+	v := &View{Index: index, Term: term, At: at, Tables: s.Work.snapshot(old.Tables), next: make(chan struct{}), caches: old.caches}
+	if v.Replaced() > old.Index {
+		v.caches = new(sync.Map)
+	}
+	s.now.Store(v)
+	close(old.next)
+}
+
+// Replace replaces the whole state by a view from [ReadSnapshot], which must not be used afterwards.
+func (s *State) Replace(v *View) {
+	s.Work = v.Tables
+	old := s.Now()
+	s.now.Store(&View{Index: v.Index, At: v.At, Tables: s.Work.snapshot(NewTables()),
+		next: make(chan struct{}), caches: new(sync.Map)})
+	close(old.next)
+}
+
+// Cache returns the value of type T that the views of one state share, for results that take long
+// to compute. T must be safe for concurrent use. A view that was read from a file has none: nil.
+func Cache[T any](v *View) *T {
+	if v.caches == nil {
+		return nil
+	}
+
+	key := (*T)(nil)
+	cache, ok := v.caches.Load(key)
+	if !ok {
+		cache, _ = v.caches.LoadOrStore(key, new(T))
+	}
+	return cache.(*T)
+}
