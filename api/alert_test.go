@@ -10,6 +10,7 @@ import (
 
 	"bcm/api/alerts"
 	"bcm/api/backend"
+	"bcm/api/backupapi"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
@@ -162,7 +163,7 @@ func TestAlertsOfTasks(t *testing.T) {
 // logOf returns the lines of a backup's log as level and text.
 func (w *world) logOf(t *testing.T, id string) (says []string) {
 	t.Helper()
-	var out Lines
+	var out backupapi.Lines
 	rec := w.ask(t, "GET", "/v1/backups/"+id+"/log", "")
 	if err := json.Unmarshal(rec.Body.Bytes(), &out); err != nil || rec.Code != 200 {
 		t.Fatalf("%d %s", rec.Code, rec.Body)
@@ -209,10 +210,10 @@ func TestBackupLogFromTheRow(t *testing.T) {
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
 	w.run(t, "b1", fsm.Succeeded)
 	b, _ := w.State.Now().Backups.Get("b1")
-	l := runLog{view: w.State.Now(), told: map[string]bool{}}
-	l.row(&b.Meta, &b.Run)
+	l := backupapi.RunLog{View: w.State.Now(), Told: map[string]bool{}}
+	l.Row(&b.Meta, &b.Run)
 	var says []string
-	for _, line := range l.lines {
+	for _, line := range l.Lines {
 		says = append(says, line.Text)
 	}
 	if want := []string{"queued", "started by manager-1", "succeeded"}; !slices.Equal(says, want) {

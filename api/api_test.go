@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"bcm/api/problem"
+	"bcm/api/rest"
 )
 
 // ask sends a request as the administrator and returns the response. Headers are pairs of name
@@ -54,7 +55,7 @@ func problemIn(t testing.TB, rec *httptest.ResponseRecorder) problem.Problem {
 	if err := json.Unmarshal(rec.Body.Bytes(), &p); err != nil {
 		t.Fatalf("the response is not a JSON problem: %s", rec.Body)
 	}
-	if p.Status != rec.Code || p.Title == "" || p.Detail == "" || p.RequestID == "" || p.RequestID != rec.Header().Get(requestHeader) {
+	if p.Status != rec.Code || p.Title == "" || p.Detail == "" || p.RequestID == "" || p.RequestID != rec.Header().Get(rest.RequestHeader) {
 		t.Errorf("the JSON problem is incomplete: %s", rec.Body)
 	}
 	return p

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
@@ -32,12 +33,12 @@ func TestChangeNeedsApproval(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w, second := newCarefulWorld(t)
-			rec := w.ask(t, c.method, c.path, c.body, requestHeader, "mine")
-			id := rec.Header().Get(approvalHeader)
+			rec := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine")
+			id := rec.Header().Get(rest.ApprovalHeader)
 			if rec.Code != 202 || id == "" || rec.Header().Get("Location") != "/v1/approvals/"+id {
 				t.Fatalf("%d %v %s", rec.Code, rec.Header(), rec.Body)
 			}
-			if again := w.ask(t, c.method, c.path, c.body, requestHeader, "mine"); again.Code != 202 || again.Header().Get(approvalHeader) != id {
+			if again := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine"); again.Code != 202 || again.Header().Get(rest.ApprovalHeader) != id {
 				t.Errorf("repeated request: %d %s", again.Code, again.Body)
 			}
 			waiting := w.want(t, 200, "GET", "/v1/approvals?status=pending", "")
@@ -67,7 +68,7 @@ func TestChangeNeedsApproval(t *testing.T) {
 
 func TestDeniedAndExpiredApprovals(t *testing.T) {
 	w, second := newCarefulWorld(t)
-	id := w.ask(t, "DELETE", "/v1/backups/b1", "").Header().Get(approvalHeader)
+	id := w.ask(t, "DELETE", "/v1/backups/b1", "").Header().Get(rest.ApprovalHeader)
 	out := w.want(t, 200, "POST", "/v1/approvals/"+id+"/deny", "", "Authorization", second)
 	if b, _ := w.State.Now().Backups.Get("b1"); out["status"] != "denied" || b.Status != fsm.Succeeded {
 		t.Errorf("after the denial: %v, the backup is %s", out, b.Status)

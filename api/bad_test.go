@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"bcm/api/problem"
+	"bcm/api/rest"
 	"bcm/fsm"
 )
 
@@ -119,7 +120,7 @@ func badBodies() []bad {
 		{"spread over nothing", "PATCH", "/v1/clients/c1", `{"placement":{"spread":"rack"}}`, 422, fsm.Invalid, "label:KEY", "placement.spread"},
 		{"quota of another's repository", "POST", "/v1/clients", `{"name":"x","repository":"c1","quota":1}`, 422, fsm.Invalid, "repository", "quota"},
 		{"join with nonsense", "POST", "/v1/join", `{"token":"x","csr":"","node":{"id":"","name":"","roles":[],"version":"","understands":1}}`, 422, fsm.Invalid, "token", "token"},
-		{"too large", "POST", "/v1/users", `{"name":"` + strings.Repeat("x", maxBody) + `"}`, 413, problem.TooLarge, "1048576", ""},
+		{"too large", "POST", "/v1/users", `{"name":"` + strings.Repeat("x", rest.MaxBody) + `"}`, 413, problem.TooLarge, "1048576", ""},
 	}
 }
 
@@ -137,7 +138,7 @@ func badSyncs() []bad {
 		{"AD without a domain", "POST", "/v1/credentials", `{"name":"x","type":"AD","url":"ldaps://x"}`, 422, fsm.Invalid, "needed", "domain"},
 		{"credential with a rank below zero", "POST", "/v1/credentials", made + `,"rank":-1}`, 422, fsm.Invalid, "between 0 and 1000", "rank"},
 		{"credential for no server", "POST", "/v1/credentials", made + `,"servers":["backup-1"]}`, 422, fsm.Invalid, "backup-1", "servers"},
-		{"credential with a secret that is too long", "POST", "/v1/credentials", made + `,"secret":"` + strings.Repeat("x", maxPassword+1) + `"}`, 422, fsm.Invalid, "at most", "secret"},
+		{"credential with a secret that is too long", "POST", "/v1/credentials", made + `,"secret":"` + strings.Repeat("x", rest.MaxPassword+1) + `"}`, 422, fsm.Invalid, "at most", "secret"},
 		{"conflicts with a filter", "GET", "/v1/sync/conflicts?kind=user", "", 422, fsm.Invalid, "unknown parameter", "kind"},
 		{"conflict of an unknown kind", "POST", "/v1/sync/conflicts/resolve", `{"kind":"task","name":"x","take":"cluster"}`, 422, fsm.Invalid, "external-group", "kind"},
 		{"conflict about nothing", "POST", "/v1/sync/conflicts/resolve", `{"kind":"user","name":"nobody","take":"cluster"}`, 404, fsm.NotFound, "nobody", ""},

@@ -32,7 +32,7 @@ func TestDashboard(t *testing.T) {
 	w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed"}`)
 	w.ask(t, "GET", "/metrics", "") // results are counted from the first scrape on
 	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "disk"}})
-	told := w.ask(t, "GET", "/metrics", "").Body.String() + declared(w.api.metrics.Registry)
+	told := w.ask(t, "GET", "/metrics", "").Body.String() + declared(w.api.Metrics.Registry)
 	shown := 0
 	for _, p := range board.Panels {
 		for _, target := range p.Targets {

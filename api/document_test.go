@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
+
+	"bcm/api/rest"
 )
 
 var update = flag.Bool("update", false, "write what the tests compare with")
@@ -38,7 +40,7 @@ func TestDocumentIsUpToDate(t *testing.T) {
 // The response of each operation has a status, media type and schema that the document allows.
 func TestResponsesMatchDocument(t *testing.T) {
 	w := newGoldenWorld(t)
-	data, err := w.api.document.JSON()
+	data, err := w.api.Document.JSON()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +54,7 @@ func TestResponsesMatchDocument(t *testing.T) {
 	for _, q := range append(goldenRequests(), archive, asked{"openapi", "GET", "/openapi.json", ""}) {
 		var headers []string
 		if q.id == "restoreSnapshot" {
-			headers = []string{"Content-Type", binaryType}
+			headers = []string{"Content-Type", rest.BinaryType}
 		}
 		if says := misfit(t, schemas, doc, w.routeOf(q.id), w.ask(t, q.method, q.path, q.body, headers...)); says != "" {
 			t.Errorf("%s: %s", q.id, says)
@@ -64,7 +66,7 @@ func TestResponsesMatchDocument(t *testing.T) {
 func TestRequiredParameters(t *testing.T) {
 	w := newGoldenWorld(t)
 	checked := 0
-	for _, r := range w.api.table {
+	for _, r := range w.api.Routes {
 		if r.Required == "" {
 			continue
 		}
@@ -87,8 +89,8 @@ func parsed(t *testing.T, data []byte) any {
 	return v
 }
 
-func (w *world) routeOf(id string) route {
-	for _, r := range w.api.table {
+func (w *world) routeOf(id string) rest.Route {
+	for _, r := range w.api.Routes {
 		if r.ID == id {
 			return r
 		}
@@ -97,7 +99,7 @@ func (w *world) routeOf(id string) route {
 }
 
 // misfit returns how a response differs from the document, or "" if it matches.
-func misfit(t *testing.T, schemas *jsonschema.Compiler, doc any, r route, got *httptest.ResponseRecorder) string {
+func misfit(t *testing.T, schemas *jsonschema.Compiler, doc any, r rest.Route, got *httptest.ResponseRecorder) string {
 	at := "/paths/" + strings.ReplaceAll(r.Path, "/", "~1") + "/" + strings.ToLower(r.Method) + "/responses/"
 	if status := strconv.Itoa(got.Code); inside(doc, at+status) != nil {
 		at += status

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"bcm/api/apitest"
+	"bcm/api/rest"
 )
 
 // late is a request body that records whether it was read before the response was sent.
@@ -34,7 +35,7 @@ func TestEarlyResponsesAreDelivered(t *testing.T) {
 	w, _ := sesamWorld(t, func(http.ResponseWriter, *http.Request) { t.Error("a follower sent a request to the server") })
 	w.status.IsLeader, w.status.LeaderAPI = false, "leader:7443"
 	for path, status := range map[string]int{"/v1/nodes/sesam-1/proxy/x": 307, "/sesam/sesam-1/x": 307, "/v1/nodes/none/proxy/x": 404, "/v1/none": 404} {
-		for major, size := range map[int]int64{1: 5 * maxBody, 2: 2} {
+		for major, size := range map[int]int64{1: 5 * rest.MaxBody, 2: 2} {
 			rec := httptest.NewRecorder()
 			body := &late{Reader: io.LimitReader(new(apitest.Pattern), size), answer: rec}
 			r := httptest.NewRequestWithContext(t.Context(), "POST", path, body)
@@ -60,7 +61,7 @@ func TestUnfinishedRequestTimesOut(t *testing.T) {
 	if _, err := io.WriteString(conn, "POST /sesam/sesam-1/x HTTP/1.1\r\nHost: h\r\nContent-Length: 10\r\n\r\nx"); err != nil {
 		t.Fatal(err)
 	}
-	if err := conn.SetReadDeadline(time.Now().Add(10 * drainTimeout)); err != nil {
+	if err := conn.SetReadDeadline(time.Now().Add(10 * rest.DrainTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := io.ReadAll(conn); err != nil || !strings.HasPrefix(string(got), "HTTP/1.1 401") {

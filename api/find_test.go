@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"bcm/api/backupapi"
 	"bcm/fsm"
 	"bcm/fsm/command/catalogcmd"
 )
@@ -25,9 +26,9 @@ func stock(t *testing.T) *world {
 	return w
 }
 
-func search(t *testing.T, w *world, query url.Values) FoundFiles {
+func search(t *testing.T, w *world, query url.Values) backupapi.FoundFiles {
 	t.Helper()
-	var page FoundFiles
+	var page backupapi.FoundFiles
 	rec := w.ask(t, "GET", "/v1/clients/c1/files?"+query.Encode(), "")
 	if err := json.Unmarshal(rec.Body.Bytes(), &page); err != nil || rec.Code != 200 {
 		t.Fatalf("%v: %d %s", query, rec.Code, rec.Body)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bcm/api/model"
+	"bcm/api/taskapi"
 	"bcm/fsm"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/folder"
@@ -44,13 +45,13 @@ func TestListFolder(t *testing.T) {
 		status int
 		says   string
 	}{
-		"/v1/nodes/backup-1/files?path=/nope":                            {404, "/nope does not exist on backup-1"},
-		"/v1/nodes/backup-1/files?path=srv":                              {422, "must begin with /"},
-		"/v1/nodes/backup-1/files?path=/%00":                             {422, "zero byte"},
-		"/v1/nodes/backup-1/files?path=/" + strings.Repeat("x", maxPath): {422, "4096"},
-		"/v1/nodes/storage-1/files":                                      {409, "not a backup manager"},
-		"/v1/nodes/nobody/files":                                         {404, "nobody"},
-		"/v1/clients/nobody/folder":                                      {404, "nobody"},
+		"/v1/nodes/backup-1/files?path=/nope":                                    {404, "/nope does not exist on backup-1"},
+		"/v1/nodes/backup-1/files?path=srv":                                      {422, "must begin with /"},
+		"/v1/nodes/backup-1/files?path=/%00":                                     {422, "zero byte"},
+		"/v1/nodes/backup-1/files?path=/" + strings.Repeat("x", taskapi.MaxPath): {422, "4096"},
+		"/v1/nodes/storage-1/files":                                              {409, "not a backup manager"},
+		"/v1/nodes/nobody/files":                                                 {404, "nobody"},
+		"/v1/clients/nobody/folder":                                              {404, "nobody"},
 	} {
 		if got := problemIn(t, w.ask(t, "GET", path, "")); got.Status != want.status || !strings.Contains(got.Detail, want.says) {
 			t.Errorf("%.60s: %+v", path, got)
@@ -83,7 +84,7 @@ func TestFolderOfSilentNode(t *testing.T) {
 			c.do()
 			began := time.Now()
 			got := problemIn(t, w.ask(t, "GET", "/v1/nodes/backup-1/files", ""))
-			if took := time.Since(began); got.Status != c.status || !strings.Contains(got.Detail, c.says) || took > folderTimeout {
+			if took := time.Since(began); got.Status != c.status || !strings.Contains(got.Detail, c.says) || took > taskapi.FolderTimeout {
 				t.Errorf("%s: %+v after %v", c.name, got, took)
 			}
 		}

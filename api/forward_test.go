@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"bcm/api/proxy"
+	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/testenv"
 )
@@ -17,7 +18,7 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 	var got *http.Request
 	leader := testenv.UnstartedServer(t, http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		got = r
-		rw.Header().Set(servedHeader, "manager-2")
+		rw.Header().Set(rest.ServedHeader, "manager-2")
 		rw.Header().Set("Content-Security-Policy", "sandbox")
 		_, _ = io.WriteString(rw, "from the leader")
 	}))
@@ -36,13 +37,13 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 			t.Errorf("%s: status %d, redirected to %s", path, rec.Code, to)
 		}
 	}
-	cookie := cookieName + "=" + w.login(t, "admin", adminPassword)
+	cookie := rest.CookieName + "=" + w.login(t, "admin", adminPassword)
 	rec := w.ask(t, "POST", "https://grid/v1/nodes/sesam-1/proxy/x?y", "body", "Authorization", "", "Cookie", cookie)
 	if rec.Code != 422 || got != nil {
 		t.Errorf("request with a host in its target: %d", rec.Code)
 	}
 	rec = w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e", "body", "Authorization", "", "Cookie", cookie)
-	if rec.Code != 200 || rec.Body.String() != "from the leader" || fmt.Sprint(rec.Header()[servedHeader]) != "[manager-2]" {
+	if rec.Code != 200 || rec.Body.String() != "from the leader" || fmt.Sprint(rec.Header()[rest.ServedHeader]) != "[manager-2]" {
 		t.Fatalf("request of the console: %d %s %v", rec.Code, rec.Body, rec.Header())
 	}
 	if got.RequestURI != "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e" || got.Host != "example.com" || got.Header.Get("Cookie") != cookie ||
@@ -52,7 +53,7 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 	if p := problemIn(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookie, proxy.ForwardedHeader, "manager-3")); p.Status != 503 {
 		t.Errorf("forwarded twice: %+v", p)
 	}
-	if rec := w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookieName+"=wrong"); rec.Code != 401 {
+	if rec := w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", rest.CookieName+"=wrong"); rec.Code != 401 {
 		t.Errorf("without a session: %d", rec.Code)
 	}
 	leader.Close()

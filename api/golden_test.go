@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"bcm/api/rest"
 	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -238,7 +239,7 @@ func TestGolden(t *testing.T) {
 		covered[q.id] = true
 		var headers []string
 		if q.id == "restoreSnapshot" {
-			headers = []string{"Content-Type", binaryType}
+			headers = []string{"Content-Type", rest.BinaryType}
 		}
 		got := n.settle(transcript(q, w.ask(t, q.method, q.path, q.body, headers...)))
 		path := filepath.Join("testdata", "golden", q.id+".txt")
@@ -254,7 +255,7 @@ func TestGolden(t *testing.T) {
 			t.Errorf("%s: the response differs from the golden file (to update it: go test ./api -update)\n--- want\n%s--- got\n%s", q.id, want, got)
 		}
 	}
-	for _, r := range w.api.table {
+	for _, r := range w.api.Routes {
 		if !covered[r.ID] {
 			t.Errorf("operation %s (%s %s) has no golden file", r.ID, r.Method, r.Path)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"bcm/api/rest"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
 )
@@ -48,7 +49,7 @@ func TestGroupsWithSameAccountSharePassword(t *testing.T) {
 func TestChangesByGET(t *testing.T) {
 	w, c := sesamWorld(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
 	w.Must(t, "system:test", &accesscmd.CreateUser{ID: "aud", Name: "aud", Groups: []string{access.Auditors}, Password: adminHash()})
-	reader, cookie := "Bearer "+w.speaksFor(t, "aud"), cookieName+"="+w.login(t, "admin", adminPassword)
+	reader, cookie := "Bearer "+w.speaksFor(t, "aud"), rest.CookieName+"="+w.login(t, "admin", adminPassword)
 	recorded := 0.0
 	for path, changes := range map[string]bool{
 		"tasks/web-files/forceRemove": true, "tasks/web-files/delete/": true, "externalGroups/3/%64elete": true, "roleRelations/3/delete;a=b%2Fc": true,

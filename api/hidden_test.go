@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command/catalogcmd"
 )
@@ -82,7 +83,7 @@ func TestRedactedMessages(t *testing.T) {
 	w.hide(t, "clients", "b")
 
 	eve, _ := w.view().Users.Named("eve")
-	filter := (&call{view: w.view(), user: eve}).filter()
+	filter := (&rest.Call{View: w.view(), User: eve}).Filter()
 
 	for _, c := range []struct{ message, request, want string }{
 		{"list of clients/data", "", "list of a hidden client"},

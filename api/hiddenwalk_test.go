@@ -13,7 +13,9 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"bcm/api/notificationapi"
 	"bcm/api/openapi"
+	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/catalogcmd"
@@ -48,7 +50,7 @@ func (w *hiddenWorld) pathValues(t *testing.T) map[string][]string {
 	t.Helper()
 
 	v := w.view()
-	alerts, err := w.api.CurrentAlerts(v)
+	alerts, err := notificationapi.CurrentAlerts(w.api, v)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +105,7 @@ func expand(path string, values map[string][]string) (paths []string) {
 
 // examplesOf returns queries and bodies for a route: none, the golden ones, and these with hidden
 // objects in place of the visible ones.
-func examplesOf(r route) []asked {
+func examplesOf(r rest.Route) []asked {
 	plain := asked{}
 	if slices.ContainsFunc(r.Params, func(p openapi.Param) bool { return p.Name == "limit" }) {
 		plain.path = "?limit=1000"
@@ -148,8 +150,8 @@ func (w *hiddenWorld) walk(t *testing.T) (reads, changes []asked) {
 	t.Helper()
 
 	values := w.pathValues(t)
-	for _, r := range w.api.table {
-		if exceptions[r.ID] != "" || r.Path == streamPath {
+	for _, r := range w.api.Routes {
+		if exceptions[r.ID] != "" || r.Path == rest.StreamPath {
 			continue
 		}
 
@@ -222,7 +224,7 @@ func TestNoSearchFindsHiddenNames(t *testing.T) {
 	w := newHiddenWorld(t)
 	values := w.pathValues(t)
 
-	for _, r := range w.api.table {
+	for _, r := range w.api.Routes {
 		if !slices.ContainsFunc(r.Params, func(p openapi.Param) bool { return p.Name == "q" }) {
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bcm/api/backend"
+	"bcm/api/notificationapi"
 	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -226,7 +227,7 @@ func (w *hiddenWorld) queueAllAlerts(t *testing.T) {
 	w.want(t, 200, "PUT", "/v1/mail-server?untested", `{"address":"mail:587","from":"bcm@example.org"}`)
 	receiver := w.want(t, 201, "POST", "/v1/receivers", `{"name":"duty","type":"email","to":["ops@example.org"]}`)
 
-	alerts, err := w.api.CurrentAlerts(w.view())
+	alerts, err := notificationapi.CurrentAlerts(w.api, w.view())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"bcm/api/clusterapi"
 	"bcm/cluster/pki"
 	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
@@ -16,14 +17,14 @@ import (
 // newcomer is a node that wants to join the cluster.
 type newcomer struct {
 	key, csr []byte
-	JoinRequest
+	clusterapi.JoinRequest
 }
 
 func newNewcomer(t testing.TB, token, id string, roles ...string) *newcomer {
 	t.Helper()
 	key, csr := pkitest.Request(t)
-	return &newcomer{key, csr, JoinRequest{Token: token, CSR: string(csr), Node: JoinNode{ID: id, Name: "name of " + id, Roles: roles,
-		Addresses: Addresses{API: "manager.example:7443", Storage: "127.0.0.1:7446"}, Version: "test", Understands: fsm.Version}}}
+	return &newcomer{key, csr, clusterapi.JoinRequest{Token: token, CSR: string(csr), Node: clusterapi.JoinNode{ID: id, Name: "name of " + id, Roles: roles,
+		Addresses: clusterapi.Addresses{API: "manager.example:7443", Storage: "127.0.0.1:7446"}, Version: "test", Understands: fsm.Version}}}
 }
 
 func (n *newcomer) body(t testing.TB) string {

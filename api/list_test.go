@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/machine"
 )
@@ -14,7 +15,7 @@ import (
 func (w *world) page(t testing.TB, path string) (ids []string, total int, next string) {
 	t.Helper()
 	rec := w.ask(t, "GET", path, "")
-	var out List[Meta]
+	var out rest.List[rest.Meta]
 	if err := json.Unmarshal(rec.Body.Bytes(), &out); err != nil || rec.Code != 200 {
 		t.Fatalf("GET %s: %d %s", path, rec.Code, rec.Body)
 	}

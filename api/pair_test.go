@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"bcm/api/clusterapi"
 	"bcm/api/httpscert"
 	"bcm/cluster/pki"
 	"bcm/fsm"
@@ -43,7 +44,7 @@ func (w *world) pair(t testing.TB, server, id string) {
 		t.Fatal(err)
 	}
 	row := grid.Certificate{Meta: fsm.Meta{ID: id}, Node: server}
-	if err := w.api.pairs.Issue(v, &row, []string{httpscert.Host(h), "also.example.org"}); err != nil {
+	if err := w.api.HTTPSIssuer.Issue(v, &row, []string{httpscert.Host(h), "also.example.org"}); err != nil {
 		t.Fatal(err)
 	}
 	w.Must(t, "user:admin", &certcmd.InstallKeyPair{Job: "job-" + id, Certificate: row})
@@ -141,7 +142,7 @@ func TestNamesInRenewedCertificates(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return w.api.RenewPair(v, &certcmd.InstallKeyPair{Job: "job", Renews: "pair-1", Certificate: grid.Certificate{Meta: fsm.Meta{ID: "pair-2"}, Node: "v1"}})
+		return clusterapi.RenewPair(w.api, v, &certcmd.InstallKeyPair{Job: "job", Renews: "pair-1", Certificate: grid.Certificate{Meta: fsm.Meta{ID: "pair-2"}, Node: "v1"}})
 	}
 	if c, ok := renewed("https://moved.example.org.:11401").(*certcmd.InstallKeyPair); !ok {
 		t.Error("no certificate for a name with a trailing dot")
@@ -172,7 +173,7 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 	}
 	good, other := bring("sesam-1", w.Clock()), bring("sesam-1", w.Clock())
 	body := func(node string, cert, key []byte) string {
-		data, err := json.Marshal(PairInput{Node: node, Certificate: string(cert), Key: string(key)})
+		data, err := json.Marshal(clusterapi.PairInput{Node: node, Certificate: string(cert), Key: string(key)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -235,7 +236,7 @@ func TestImportManagerCertificate(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		data, err := json.Marshal(PairInput{Node: manager.Name, Certificate: string(p.CertPEM), Key: string(p.KeyPEM())})
+		data, err := json.Marshal(clusterapi.PairInput{Node: manager.Name, Certificate: string(p.CertPEM), Key: string(p.KeyPEM())})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -312,7 +313,7 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd := &certcmd.InstallKeyPair{Job: "job", Certificate: grid.Certificate{Meta: fsm.Meta{ID: "mine"}, Node: "m1", Directory: "https://ca.example/dir"}}
-	if got := w.api.RenewPair(v, cmd); got != fsm.Command(cmd) {
+	if got := clusterapi.RenewPair(w.api, v, cmd); got != fsm.Command(cmd) {
 		t.Fatalf("%+v", got)
 	}
 	if key, err := pki.Open(w.key, "pair/mine", cmd.Certificate.Sealed); err != nil || string(key) != string(p.KeyPEM()) || cmd.Certificate.ID != "mine" || cmd.Certificate.Node != "m1" {

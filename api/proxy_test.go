@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"bcm/api/apitest"
+	"bcm/api/rest"
 	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -50,7 +51,7 @@ func sesamWorld(t testing.TB, handler http.HandlerFunc) (*world, *apitest.Server
 // front serves the API over HTTPS until the test ends.
 func (w *world) front(t testing.TB) (*httptest.Server, *http.Client) {
 	t.Helper()
-	server := Server(w.api.Handler())
+	server := rest.Server(w.api.Handler())
 	server.RegisterOnShutdown(w.api.Close)
 	return apitest.Front(t, server)
 }
@@ -107,7 +108,7 @@ func TestRightsToTheProxy(t *testing.T) {
 			t.Errorf("%s: %+v", path, p)
 		}
 	}
-	cookie := cookieName + "=" + w.login(t, "admin", adminPassword)
+	cookie := rest.CookieName + "=" + w.login(t, "admin", adminPassword)
 	for name, header := range map[string][]string{"a form": {"POST", "", ""}, "a WebSocket": {"GET", "Upgrade", "websocket"}} {
 		rec := w.ask(t, header[0], "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookie, "Sec-Fetch-Site", "cross-site", "Upgrade", header[2])
 		if rec.Code != 403 {

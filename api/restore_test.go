@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"bcm/api/backupapi"
 	"bcm/fsm"
 	"bcm/fsm/command/gridcmd"
 )
@@ -19,7 +20,7 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 		`{"paths":["/ab","/a"],"node":"backup-1","target":"/t"}`: {Path: "/", Only: []string{"a", "ab"}, Target: "/t", Overwrite: fsm.Never},
 	} {
 		rec := w.ask(t, "POST", "/v1/backups/b1/restore", body)
-		var shown Job
+		var shown backupapi.Job
 		if err := json.Unmarshal(rec.Body.Bytes(), &shown); err != nil || rec.Code != 202 {
 			t.Fatalf("%s: %d %s", body, rec.Code, rec.Body)
 		}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"bcm/api/apitest"
+	"bcm/api/rest"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
 	"bcm/notify"
@@ -237,11 +238,11 @@ func TestRightsFollowEffects(t *testing.T) {
 func TestRightsOfAllRoutes(t *testing.T) {
 	m := newMatrix(t)
 
-	for _, r := range m.api.table {
-		q := asked{r.ID, r.tried(), strings.NewReplacer("{", "", "}", "").Replace(r.Path), ""}
+	for _, r := range m.api.Routes {
+		q := asked{r.ID, tried(r), strings.NewReplacer("{", "", "}", "").Replace(r.Path), ""}
 		t.Run(r.ID, func(t *testing.T) {
 			for _, who := range m.everybody {
-				if r.Right != Anyone && !who.access.May(r.Right) {
+				if r.Right != rest.Anyone && !who.access.May(r.Right) {
 					m.checkRefused(t, who, q, []access.Right{r.Right})
 				}
 			}
@@ -262,13 +263,13 @@ func TestRightsCoverAllRoutes(t *testing.T) {
 		tried[way.id] = true
 	}
 
-	for _, r := range w.api.table {
+	for _, r := range w.api.Routes {
 		right, ok := listed[r.ID]
 
 		switch {
 		case r.Method == http.MethodGet:
 		case slices.Contains(operationsWithoutRights(), r.ID):
-			if r.Right != Anyone && r.Right != access.Self {
+			if r.Right != rest.Anyone && r.Right != access.Self {
 				t.Errorf("%s: got the right %s, want none; move it to rightsOfOperations", r.ID, r.Right)
 			}
 		case !ok || right != r.Right:

@@ -9,6 +9,7 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/api/backend"
+	"bcm/api/clusterapi"
 	"bcm/cluster/kit"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -169,7 +170,7 @@ func accessWays(t *testing.T, v *fsm.View) []way {
 	if err != nil {
 		t.Fatal(err)
 	}
-	lock := jsonOf(t, RecoveryKitInput{Recipient: key.Recipient, Identity: key.Identity, Proof: key.Proof()})
+	lock := jsonOf(t, clusterapi.RecoveryKitInput{Recipient: key.Recipient, Identity: key.Identity, Proof: key.Proof()})
 	operator := rightsOfGroup(v, access.Operators)
 
 	return []way{

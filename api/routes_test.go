@@ -6,8 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"bcm/api/accessapi"
 	"bcm/api/openapi"
 	"bcm/api/proxy"
+	"bcm/api/rest"
 	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -18,23 +20,23 @@ import (
 // Every route that the router serves is in the table and needs a right.
 func TestEveryRouteHasARight(t *testing.T) {
 	w := newWorld(t)
-	known := append(access.Rights(), access.Self, Anyone)
+	known := append(access.Rights(), access.Self, rest.Anyone)
 	rights := make(map[string]access.Right)
 	ids := make(map[string]bool)
-	for _, r := range w.api.table {
-		methods := r.methods()
+	for _, r := range w.api.Routes {
+		methods := r.Methods()
 		if strings.HasPrefix(r.Path, proxy.Root) {
 			methods = nil // these requests bypass the router
 		}
 		for _, m := range methods {
-			rights[m+" "+ginPath(r.Path)] = r.Right
+			rights[m+" "+rest.GinPath(r.Path)] = r.Right
 		}
 		if ids[r.ID] {
 			t.Errorf("two routes have the operation id %s", r.ID)
 		}
 		ids[r.ID] = true
 	}
-	served := w.api.engine.Routes()
+	served := w.api.Engine.Routes()
 	for _, r := range served {
 		if right := rights[r.Method+" "+r.Path]; !has(known, right) {
 			t.Errorf("%s %s has the unknown right %q", r.Method, r.Path, right)
@@ -56,18 +58,18 @@ func has[T comparable](list []T, v T) bool {
 
 // The API does not start if a route in the table has no right.
 func TestRouteWithoutRightIsRejected(t *testing.T) {
-	for name, table := range map[string][]route{
-		"no right": {get("/v1/x", "", "x", "", read(me))},
-		"unknown":  {get("/v1/x", "x:read", "x", "", read(me))},
+	for name, table := range map[string][]rest.Route{
+		"no right": {rest.Get("/v1/x", "", "x", "", rest.Handle(accessapi.GetMe))},
+		"unknown":  {rest.Get("/v1/x", "x:read", "x", "", rest.Handle(accessapi.GetMe))},
 	} {
-		if err := checkTable(table); err == nil {
+		if err := rest.CheckTable(table); err == nil {
 			t.Errorf("%s: the table was accepted", name)
 		}
 	}
 }
 
 // tried returns a method that the route accepts.
-func (r route) tried() string {
+func tried(r rest.Route) string {
 	if r.Method == openapi.AnyMethod {
 		return http.MethodPost
 	}
@@ -108,17 +110,17 @@ func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 	w := newGrownWorld(t)
 	unwanted := strangers(t, w)
 	before := w.State.Now().Digest()
-	for _, r := range w.api.table {
+	for _, r := range w.api.Routes {
 		path := strings.NewReplacer("{backup}", "b1", "{node}", "n1", "{user}", "ada", "{client}", "c1", "{task}", "files").Replace(r.Path)
 		for _, s := range unwanted {
-			if r.Right == Anyone || r.Right == access.Self && s.status == 403 {
+			if r.Right == rest.Anyone || r.Right == access.Self && s.status == 403 {
 				continue
 			}
 			authorization := ""
 			if s.token != "" {
 				authorization = "Bearer " + s.token
 			}
-			rec := w.ask(t, r.tried(), path, "", "Authorization", authorization)
+			rec := w.ask(t, tried(r), path, "", "Authorization", authorization)
 			got := problemIn(t, rec)
 			if rec.Code != s.status || got.Code != s.code {
 				t.Errorf("%s %s %s: %d %s", r.Method, path, s.name, rec.Code, got.Code)
@@ -146,12 +148,12 @@ func TestRightOfRouteIsSufficient(t *testing.T) {
 			&accesscmd.CreateUser{ID: name, Name: name, Groups: []string{name}, Password: adminHash()})
 		tokens[right] = w.speaksFor(t, name)
 	}
-	for _, r := range w.api.table {
+	for _, r := range w.api.Routes {
 		token, ok := tokens[r.Right]
 		if !ok || r.ID == "stream" || r.ID == "followLog" { // these responses do not end
 			continue
 		}
-		rec := w.ask(t, r.tried(), strings.NewReplacer("{", "", "}", "").Replace(r.Path), "", "Authorization", "Bearer "+token)
+		rec := w.ask(t, tried(r), strings.NewReplacer("{", "", "}", "").Replace(r.Path), "", "Authorization", "Bearer "+token)
 		if rec.Code == http.StatusForbidden || rec.Code == http.StatusUnauthorized || rec.Code >= 500 {
 			t.Errorf("%s %s with %s: %d %s", r.Method, r.Path, r.Right, rec.Code, rec.Body)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
 	"bcm/api/backend"
+	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command/catalogcmd"
 )
@@ -48,7 +49,7 @@ func TestMetrics(t *testing.T) {
 	if !strings.Contains(page, "\n"+`bcm_backups_finished_total{status="succeeded"} 0`) {
 		t.Error("backups that finished before the first scrape are counted")
 	}
-	families, err := w.api.metrics.Registry.Gather()
+	families, err := w.api.Metrics.Registry.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,7 +115,7 @@ func TestDocuments(t *testing.T) {
 		t.Fatalf("%v %s", err, doc.OpenAPI)
 	}
 	page := w.ask(t, "GET", "/docs", "", "Authorization", "").Body.String()
-	for _, r := range w.api.table {
+	for _, r := range w.api.Routes {
 		op := doc.Paths[r.Path][strings.ToLower(r.Documented())]
 		if op["operationId"] != r.ID || op["x-right"] != string(r.Right) {
 			t.Errorf("%s %s is documented as %v", r.Method, r.Path, op["operationId"])
@@ -162,8 +163,8 @@ func TestResponseHeaders(t *testing.T) {
 	w := newWorld(t)
 	for _, path := range []string{"/v1/users", "/v1/nope", "/livez", "/v1/users?colour=red"} {
 		h := w.ask(t, "GET", path, "").Header()
-		if h.Get("X-Content-Type-Options") != "nosniff" || h.Get("Strict-Transport-Security") == "" || h.Get(servedHeader) != "manager-1" ||
-			h.Get(requestHeader) == "" || h.Get("Access-Control-Allow-Origin") != "" {
+		if h.Get("X-Content-Type-Options") != "nosniff" || h.Get("Strict-Transport-Security") == "" || h.Get(rest.ServedHeader) != "manager-1" ||
+			h.Get(rest.RequestHeader) == "" || h.Get("Access-Control-Allow-Origin") != "" {
 			t.Errorf("%s: wrong headers: %v", path, h)
 		}
 	}
@@ -182,8 +183,8 @@ func TestSnapshots(t *testing.T) {
 	if err != nil || v.Digest() != w.State.Now().Digest() {
 		t.Errorf("the snapshot: %v", err)
 	}
-	large := strings.Repeat("x", 2*maxBody)
-	w.want(t, 204, "POST", "/v1/cluster/snapshot", large, "Content-Type", binaryType)
+	large := strings.Repeat("x", 2*rest.MaxBody)
+	w.want(t, 204, "POST", "/v1/cluster/snapshot", large, "Content-Type", rest.BinaryType)
 	if string(w.restored) != large {
 		t.Errorf("%d of %d bytes arrived", len(w.restored), len(large))
 	}
@@ -193,7 +194,7 @@ func TestSnapshots(t *testing.T) {
 func TestResponsesContainNoSecrets(t *testing.T) {
 	w := newGoldenWorld(t)
 	secrets := []string{adminHash(), "argon2id", "open sesame"}
-	for _, r := range w.api.table {
+	for _, r := range w.api.Routes {
 		if r.Method != "GET" || r.ID == "stream" || r.ID == "saveSnapshot" || r.ID == "openapi" || r.ID == "docs" {
 			continue
 		}

@@ -12,6 +12,7 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/api/backend"
+	"bcm/api/rest"
 	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/command/sesamcmd"
@@ -76,7 +77,7 @@ func TestAddServerNeedsFingerprint(t *testing.T) {
 	if p := problemIn(t, w.ask(t, "POST", "/v1/nodes", in+"}")); p.Status != 422 || !strings.Contains(p.Detail, "no route") {
 		t.Errorf("an unreachable server: %+v", p)
 	}
-	w.setServers(t, shownBy{login: invalid("password", "is wrong")})
+	w.setServers(t, shownBy{login: rest.Invalid("password", "is wrong")})
 	if p := problemIn(t, w.ask(t, "POST", "/v1/nodes", in+`,"fingerprint":"`+aFingerprint+`"}`)); p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != "password" {
 		t.Errorf("a wrong password: %+v", p)
 	}

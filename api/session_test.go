@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"bcm/api/accessapi"
+	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
@@ -30,7 +32,7 @@ func TestSession(t *testing.T) {
 		t.Fatalf("%d %s", rec.Code, rec.Body)
 	}
 	c := cookies[0]
-	if c.Name != cookieName || !c.Secure || !c.HttpOnly || c.SameSite != http.SameSiteStrictMode || c.Path != "/" || c.Domain != "" {
+	if c.Name != rest.CookieName || !c.Secure || !c.HttpOnly || c.SameSite != http.SameSiteStrictMode || c.Path != "/" || c.Domain != "" {
 		t.Errorf("the cookie is %+v", c)
 	}
 	by := []string{"Authorization", "", "Cookie", c.Name + "=" + c.Value}
@@ -45,7 +47,7 @@ func TestSession(t *testing.T) {
 		t.Errorf("logging out with an API token: %+v", p)
 	}
 	token := w.login(t, "ada", adminPassword)
-	for lived := time.Duration(0); lived < sessionLife-time.Minute; lived += 20 * time.Minute {
+	for lived := time.Duration(0); lived < accessapi.SessionLife-time.Minute; lived += 20 * time.Minute {
 		w.want(t, 200, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 		w.Tick(20 * time.Minute)
 	}
@@ -76,7 +78,7 @@ func TestWrongLogins(t *testing.T) {
 // Pages of other origins can't use the session cookie to change anything.
 func TestCrossOrigin(t *testing.T) {
 	w := newGrownWorld(t)
-	cookie := cookieName + "=" + w.login(t, "admin", adminPassword)
+	cookie := rest.CookieName + "=" + w.login(t, "admin", adminPassword)
 	for _, c := range []struct {
 		name, header, value string
 		status              int

@@ -11,6 +11,7 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/api/backend"
+	"bcm/api/rest"
 	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -162,7 +163,7 @@ const adminPassword = apitest.AdminPassword
 // world is an API of a solo cluster with an administrator.
 type world struct {
 	*solo
-	api   *API
+	api   *rest.API
 	ca    *pki.CA
 	key   pki.Key
 	token string // API token of the administrator
@@ -173,13 +174,13 @@ func newWorld(t testing.TB) *world {
 	w := &world{solo: newSolo(), key: pki.Key{1, 2, 3}}
 	w.ca = w.Init(t, w.key)
 	w.token = w.speaksFor(t, "u-admin")
-	w.rebuild(t, Config{Cluster: w.solo, Key: w.key, Name: "manager-1", Version: "test",
+	w.rebuild(t, rest.Config{Cluster: w.solo, Key: w.key, Name: "manager-1", Version: "test",
 		Now: w.Clock, Files: shelf{}})
 	return w
 }
 
 // rebuild replaces the API by a new one.
-func (w *world) rebuild(t testing.TB, cfg Config) {
+func (w *world) rebuild(t testing.TB, cfg rest.Config) {
 	t.Helper()
 	api, err := New(cfg)
 	if err != nil {

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"bcm/api/clusterapi"
+	"bcm/api/rest"
 	"bcm/cluster/kit"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -46,9 +48,9 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	body := jsonOf(t, RecoveryKitInput{Recipient: key.Recipient, Identity: key.Identity, Proof: key.Proof()})
+	body := jsonOf(t, clusterapi.RecoveryKitInput{Recipient: key.Recipient, Identity: key.Identity, Proof: key.Proof()})
 	rec := w.ask(t, "POST", "/v1/cluster/recovery-kit", body)
-	if rec.Code != 200 || rec.Header().Get("Content-Type") != binaryType || bytes.Contains(rec.Body.Bytes(), []byte("hidden")) {
+	if rec.Code != 200 || rec.Header().Get("Content-Type") != rest.BinaryType || bytes.Contains(rec.Body.Bytes(), []byte("hidden")) {
 		t.Fatalf("%d %v", rec.Code, rec.Header())
 	}
 	f, err := kit.Read(rec.Body)
@@ -72,7 +74,7 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 	if rec := w.ask(t, "POST", "/v1/cluster/recovery-kit", body, "Authorization", ada); rec.Code != 403 {
 		t.Errorf("an administrator without the right gets status %d, want 403", rec.Code)
 	}
-	open := jsonOf(t, RecoveryKitInput{Recipient: key.Recipient, Identity: []byte(key.Secret())})
+	open := jsonOf(t, clusterapi.RecoveryKitInput{Recipient: key.Recipient, Identity: []byte(key.Secret())})
 	if rec := w.ask(t, "POST", "/v1/cluster/recovery-kit", open); rec.Code != 422 && rec.Code != 400 {
 		t.Errorf("an unencrypted private key gets status %d: %s", rec.Code, rec.Body)
 	}
@@ -101,13 +103,13 @@ func TestStateCopiesAreShown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	input := StateKeyInput{Recipient: key.Recipient, Identity: key.Identity, Secret: "AGE-SECRET-KEY-1NONSENSE"}
-	if rec := w.ask(t, "PATCH", path, jsonOf(t, StateCopiesChange{Key: &input})); rec.Code < 400 || strings.Contains(rec.Body.String(), "NONSENSE") {
+	input := clusterapi.StateKeyInput{Recipient: key.Recipient, Identity: key.Identity, Secret: "AGE-SECRET-KEY-1NONSENSE"}
+	if rec := w.ask(t, "PATCH", path, jsonOf(t, clusterapi.StateCopiesChange{Key: &input})); rec.Code < 400 || strings.Contains(rec.Body.String(), "NONSENSE") {
 		t.Errorf("an invalid private key gets status %d: %s", rec.Code, rec.Body)
 	}
 	input.Secret = key.Secret()
 	every := "2h"
-	got := w.want(t, 200, "PATCH", path, jsonOf(t, StateCopiesChange{Key: &input, Every: &every}))
+	got := w.want(t, 200, "PATCH", path, jsonOf(t, clusterapi.StateCopiesChange{Key: &input, Every: &every}))
 	if got["status"] != "waiting" || got["every"] != "2h0m0s" || strings.Contains(jsonOf(t, got), "AGE-SECRET") {
 		t.Errorf("%v", got)
 	}

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"bcm/api/clusterapi"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
@@ -95,7 +96,7 @@ func (l *listener) read(from io.Reader) {
 
 // all returns the events so far, and their names and object ids as text.
 func (l *listener) all() (events []told, short string) {
-	time.Sleep(3 * streamPause)
+	time.Sleep(3 * clusterapi.StreamPause)
 	synctest.Wait()
 	var names []string
 	for {
@@ -246,14 +247,14 @@ func TestStreamSendsClusterStatus(t *testing.T) {
 		w.mu.Lock()
 		w.status.LeaderName, w.status.Term = "manager-2", 4
 		w.mu.Unlock()
-		time.Sleep(2 * clusterLook)
+		time.Sleep(2 * clusterapi.ClusterLook)
 		if events, got = l.all(); got != "cluster grid" || events[0].data["term"] != 4.0 {
 			t.Errorf("events after a change of the leader: %s", got)
 		}
 		if len(l.beats) > 0 {
 			t.Error("the heartbeat came too early")
 		}
-		time.Sleep(2 * heartbeat)
+		time.Sleep(2 * clusterapi.Heartbeat)
 		if synctest.Wait(); len(l.beats) == 0 {
 			t.Error("there was no heartbeat")
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"bcm/api/backupapi"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
@@ -44,7 +45,7 @@ func TestAllWarningsOfAJob(t *testing.T) {
 	var got []string
 	next, pages := "", 0
 	for pages == 0 || next != "" {
-		var page RunWarnings
+		var page backupapi.RunWarnings
 		rec := w.ask(t, "GET", "/v1/jobs/r/warnings?limit=100&next="+next, "")
 		if err := json.Unmarshal(rec.Body.Bytes(), &page); err != nil || rec.Code != 200 || page.Total != 301 || page.More != 7 || page.Node != "backup-1" {
 			t.Fatalf("%d %s", rec.Code, rec.Body)

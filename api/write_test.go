@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command/accesscmd"
 )
@@ -26,17 +27,17 @@ func TestRepeatedRequest(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newGrownWorld(t)
-			first := w.ask(t, c.method, c.path, c.body, requestHeader, "mine-1")
+			first := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine-1")
 			rows := rowsOf(w.State.Now())
-			again := w.ask(t, c.method, c.path, c.body, requestHeader, "mine-1")
+			again := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine-1")
 			if first.Code != again.Code || first.Body.String() != again.Body.String() || first.Header().Get("Location") != again.Header().Get("Location") {
 				t.Errorf("first response: %d %s\nsecond response: %d %s", first.Code, first.Body, again.Code, again.Body)
 			}
 			if got := rowsOf(w.State.Now()); got != rows {
 				t.Errorf("the repeated request changed the state from %v to %v", rows, got)
 			}
-			if again.Header().Get(requestHeader) != "mine-1" {
-				t.Errorf("the response has the request id %s", again.Header().Get(requestHeader))
+			if again.Header().Get(rest.RequestHeader) != "mine-1" {
+				t.Errorf("the response has the request id %s", again.Header().Get(rest.RequestHeader))
 			}
 		})
 	}
@@ -44,18 +45,18 @@ func TestRepeatedRequest(t *testing.T) {
 
 func TestReusedRequestID(t *testing.T) {
 	w := newGrownWorld(t)
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c8","labels":{"a":"1","b":"2"}}`, requestHeader, "mine")
+	w.want(t, 201, "POST", "/v1/clients", `{"name":"c8","labels":{"a":"1","b":"2"}}`, rest.RequestHeader, "mine")
 	// The same request in another notation.
-	w.want(t, 201, "POST", "/v1/clients", `{ "labels": {"b":"2", "a":"1"}, "name":"c8" }`, requestHeader, "mine")
+	w.want(t, 201, "POST", "/v1/clients", `{ "labels": {"b":"2", "a":"1"}, "name":"c8" }`, rest.RequestHeader, "mine")
 	for name, path := range map[string]string{"c9": "/v1/clients", "c8": "/v1/groups"} {
-		p := problemIn(t, w.ask(t, "POST", path, `{"name":"`+name+`"}`, requestHeader, "mine"))
+		p := problemIn(t, w.ask(t, "POST", path, `{"name":"`+name+`"}`, rest.RequestHeader, "mine"))
 		if p.Status != 422 || p.Code != fsm.Mismatch {
 			t.Errorf("%s at %s: %d %s %s", name, path, p.Status, p.Code, p.Detail)
 		}
 	}
 	// Request ids of different users are independent.
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c9"}`, requestHeader, "mine", "Authorization", "Bearer "+w.speaksFor(t, "u-ada"))
-	p := problemIn(t, w.ask(t, "GET", "/v1/me", "", requestHeader, "two words"))
+	w.want(t, 201, "POST", "/v1/clients", `{"name":"c9"}`, rest.RequestHeader, "mine", "Authorization", "Bearer "+w.speaksFor(t, "u-ada"))
+	p := problemIn(t, w.ask(t, "GET", "/v1/me", "", rest.RequestHeader, "two words"))
 	if p.Code != fsm.Invalid || strings.Contains(p.RequestID, " ") {
 		t.Errorf("a request id with a space: %+v", p)
 	}
@@ -64,8 +65,8 @@ func TestReusedRequestID(t *testing.T) {
 // A token in a repeated response is valid.
 func TestReplayedTokenIsValid(t *testing.T) {
 	w := newWorld(t)
-	w.want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, requestHeader, "mine")
-	token := w.want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, requestHeader, "mine")["token"].(string)
+	w.want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, rest.RequestHeader, "mine")
+	token := w.want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, rest.RequestHeader, "mine")["token"].(string)
 	me := w.want(t, 200, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 	if me["user"].(map[string]any)["name"] != "admin" {
 		t.Errorf("the token belongs to %v", me["user"])
@@ -93,8 +94,8 @@ func TestWaitForNewerIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		begin := time.Now()
-		at := w.ask(t, "GET", "/v1/users", "").Header().Get(indexHeader)
-		if got := w.ask(t, "GET", "/v1/users?wait=30s&index="+at, "").Header().Get(indexHeader); got != at || time.Since(begin) != 30*time.Second {
+		at := w.ask(t, "GET", "/v1/users", "").Header().Get(rest.IndexHeader)
+		if got := w.ask(t, "GET", "/v1/users?wait=30s&index="+at, "").Header().Get(rest.IndexHeader); got != at || time.Since(begin) != 30*time.Second {
 			t.Errorf("without a change: index %s after %v", got, time.Since(begin))
 		}
 		begin = time.Now()
@@ -134,7 +135,7 @@ func (a alone) View(ctx context.Context, f fsm.Freshness) (*fsm.View, error) {
 // invalid.
 func TestUnknownTokenWithoutALeader(t *testing.T) {
 	w := newWorld(t)
-	api, err := New(Config{Cluster: alone{w.solo}, Key: w.key, Now: w.Clock})
+	api, err := New(rest.Config{Cluster: alone{w.solo}, Key: w.key, Now: w.Clock})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,7 +151,7 @@ func TestUnknownTokenWithoutALeader(t *testing.T) {
 func TestConsistent(t *testing.T) {
 	w := newWorld(t)
 	seen := &freshnessSeen{solo: w.solo}
-	api, err := New(Config{Cluster: seen, Key: w.key, Now: w.Clock})
+	api, err := New(rest.Config{Cluster: seen, Key: w.key, Now: w.Clock})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,9 +37,9 @@ type Listing[T any] struct {
 
 // Param describes a query parameter.
 type Param struct {
-	Name string
-	Kind string // "string", "boolean", "integer" or "array"
-	Says string
+	Name    string
+	Kind    string // "string", "boolean", "integer" or "array"
+	Summary string
 }
 
 // Params returns the query parameters of the list.
@@ -52,7 +52,7 @@ func (l *Listing[T]) Params() []Param {
 		{"next", "string", "Continues a list: the value of next in the previous page"},
 	}
 	for _, f := range l.Filters {
-		says := f.Says
+		says := f.Summary
 		if len(f.Known) > 0 {
 			says += ": " + strings.Join(f.Known, ", ")
 		}

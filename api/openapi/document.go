@@ -58,7 +58,7 @@ func (d *Document) Operation(r Route, status int) huma.Operation {
 		OperationID:   r.ID,
 		Method:        r.Documented(),
 		Path:          r.Path,
-		Summary:       r.Says,
+		Summary:       r.Summary,
 		Tags:          []string{r.tag()},
 		DefaultStatus: status,
 		MaxBodyBytes:  -1, // the middleware limits the body
@@ -101,7 +101,7 @@ func queryParams(r Route) []*huma.Param {
 			continue
 		}
 		schema := &huma.Schema{Type: p.Kind}
-		param := &huma.Param{Name: p.Name, In: "query", Description: p.Says, Schema: schema, Required: r.Required == p.Name}
+		param := &huma.Param{Name: p.Name, In: "query", Description: p.Summary, Schema: schema, Required: r.Required == p.Name}
 		if p.Kind == huma.TypeArray {
 			explode := true
 			schema.Items = &huma.Schema{Type: huma.TypeString}

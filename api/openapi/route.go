@@ -20,7 +20,7 @@ type Route struct {
 	Path     string       // with parts in braces: /v1/users/{user}
 	Right    access.Right // that users need, or [Anyone]
 	ID       string       // of the operation in the document
-	Says     string       // what it does, in a line
+	Summary  string       // what it does, in a line
 	Params   []Param      // of the query
 	Required string       // name of the required query parameter; "" if there is none
 	Stream   bool         // whether the request or the answer is not JSON, and may be large or take long
@@ -28,9 +28,9 @@ type Route struct {
 
 // Param is a query parameter.
 type Param struct {
-	Name string
-	Kind string // "string", "boolean", "integer" or "array"
-	Says string
+	Name    string
+	Kind    string // "string", "boolean", "integer" or "array"
+	Summary string
 }
 
 // tag returns the first part of the path, by which the document groups routes.

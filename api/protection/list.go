@@ -81,7 +81,7 @@ func Listing(in Input, by map[string]*Client) *listing.Listing[catalog.Client] {
 	return &listing.Listing[catalog.Client]{
 		Table: func(v *fsm.View) fsm.Table[catalog.Client] { return v.Clients }, Meta: func(c *catalog.Client) *fsm.Meta { return &c.Meta }, Sort: "status,backed_up_at",
 		Filters: []listing.Filter[catalog.Client]{
-			{Name: "status", Says: "Status of the protection", Known: known,
+			{Name: "status", Summary: "Status of the protection", Known: known,
 				Has: func(c *catalog.Client, key string) bool { return string(by[c.ID].Status) == key }},
 		},
 		Orders: []listing.Order[catalog.Client]{

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"bcm/api"
+	"bcm/api/clusterapi"
 	"bcm/fsm"
 	"bcm/fsm/command/clustercmd"
 )
@@ -41,7 +41,7 @@ func (m *manager) applyGossipKeys(ctx context.Context, taken *[]fsm.GossipKey) e
 	}
 	ring, me := v.GossipRing(), m.identity.ID()
 	if ring.Due() {
-		_, err := m.node.Apply(ctx, "node:"+me, m.api.NextGossip(v))
+		_, err := m.node.Apply(ctx, "node:"+me, clusterapi.NextGossip(m.api, v))
 		if fsm.CodeOf(err) == fsm.Conflict {
 			return nil // another manager did it first
 		}
@@ -53,7 +53,7 @@ func (m *manager) applyGossipKeys(ctx context.Context, taken *[]fsm.GossipKey) e
 	}
 	var keys [][]byte
 	for _, k := range ring.Keys {
-		key, err := api.OpenGossip(m.key, k)
+		key, err := clusterapi.OpenGossip(m.key, k)
 		if err != nil {
 			return err
 		}

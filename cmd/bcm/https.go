@@ -11,7 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent/httpscert"
-	"bcm/api"
+	"bcm/api/clusterapi"
+	"bcm/api/rest"
 	"bcm/cluster"
 	"bcm/cluster/plan"
 	"bcm/cmd/bcm/endpoint"
@@ -79,7 +80,7 @@ func (m *manager) signing(p plan.Func) cluster.Plan {
 		do, next = p(v, now)
 		for i, cmd := range do {
 			if c, ok := cmd.(*certcmd.InstallKeyPair); ok {
-				do[i] = m.api.RenewPair(v, c)
+				do[i] = clusterapi.RenewPair(m.api, v, c)
 			}
 		}
 		return do, next
@@ -107,7 +108,7 @@ func (m *manager) servePlain(ctx context.Context) error {
 	if m.https.plain == nil {
 		return nil
 	}
-	s := api.Server(m.https.authority.Handler())
+	s := rest.Server(m.https.authority.Handler())
 	s.ErrorLog = m.log.Named("acme").StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
 	context.AfterFunc(ctx, func() { s.Close() })
 	return ended(s.Serve(m.https.plain))

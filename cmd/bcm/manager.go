@@ -19,6 +19,7 @@ import (
 	"bcm/agent/sesam"
 	"bcm/agent/tunnel"
 	"bcm/api"
+	"bcm/api/rest"
 	"bcm/cluster"
 	"bcm/cluster/pki"
 	"bcm/cluster/plan"
@@ -66,7 +67,7 @@ type manager struct {
 	secrets  datadir.Secrets
 	key      pki.Key
 	node     *cluster.Node
-	api      *api.API
+	api      *rest.API
 	carrier  *sesam.Carrier
 	tunnels  *tunnel.Hub
 	https    httpsPort
@@ -180,7 +181,7 @@ func (m *manager) open() error {
 	if err != nil {
 		return errors.Join(err, m.node.Close())
 	}
-	m.api, err = api.New(api.Config{
+	m.api, err = api.New(rest.Config{
 		Cluster: apiCluster{m.node}, Key: m.key,
 		Files:   browse.New(member.Name, m.identity.Holder, filepath.Join(m.cfg.DataDir, "cache"), m.log.Named("files")),
 		Servers: servers{m.carrier, m.tunnels}, Managers: func(id string) http.RoundTripper { return managers.Client(id).Transport },
@@ -202,17 +203,17 @@ func (m *manager) run(ctx context.Context) error {
 	agreed := make(chan error, 1)
 	go func() { agreed <- m.node.Run(agreeing) }()
 
-	web := api.Server(m.api.Handler())
+	web := rest.Server(m.api.Handler())
 	web.RegisterOnShutdown(m.api.Close) // streams don't end on their own
 	web.TLSConfig = m.tls()
 	web.ErrorLog = m.log.Named("https").StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
-	nodes := api.Server(m.api.Agents().Handler())
+	nodes := rest.Server(m.api.Agents().Handler())
 	nodes.ErrorLog = web.ErrorLog
 	group.Go(func() error { return ended(web.ServeTLS(m.ports.API, "", "")) })
 	group.Go(func() error {
 		return ended(nodes.Serve(transport.OverTLS(nodes, m.node.Listener(transport.ALPNAgent))))
 	})
-	late := api.Server(m.api.Agents().LateRenewals())
+	late := rest.Server(m.api.Agents().LateRenewals())
 	late.ErrorLog = web.ErrorLog
 	group.Go(func() error { return ended(late.Serve(transport.OverTLS(late, m.node.Listener(transport.ALPNRenew)))) })
 	group.Go(func() error { return m.register(serving) })

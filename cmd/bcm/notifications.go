@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"bcm/api/notificationapi"
+	"bcm/api/taskapi"
 	"bcm/cluster"
 	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
@@ -25,8 +27,8 @@ func (m *manager) sendNotifications(cfg *cluster.Config) {
 func (m *manager) newNotifier() *notify.Notifier {
 	return notify.New(notify.Config{
 		Cluster:    lateCluster{m},
-		Alerts:     func(v *fsm.View) ([]notify.Alert, error) { return m.api.CurrentAlerts(v) },
-		Protection: func(v *fsm.View) (notify.Protection, error) { return m.api.Protection(v) },
+		Alerts:     func(v *fsm.View) ([]notify.Alert, error) { return notificationapi.CurrentAlerts(m.api, v) },
+		Protection: func(v *fsm.View) (notify.Protection, error) { return taskapi.Protection(m.api, v) },
 		Open:       func(sealed []byte, place string) (string, error) { return m.api.Open(sealed, place) },
 		NewID:      pki.NewID,
 		Send:       notify.Send,

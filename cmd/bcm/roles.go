@@ -18,7 +18,7 @@ import (
 	"bcm/agent/folders"
 	"bcm/agent/sesam"
 	"bcm/agent/storage"
-	"bcm/api"
+	"bcm/api/rest"
 	"bcm/cluster/pki"
 	"bcm/cmd/bcm/config"
 	"bcm/fsm"
@@ -133,7 +133,7 @@ func serveMetrics(ctx context.Context, l net.Listener, a *agent.Agent, p *parts,
 	registry.MustRegister(agentMetrics{a, p})
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{ErrorLog: log.StandardLogger(nil)}))
-	s := api.Server(mux)
+	s := rest.Server(mux)
 	context.AfterFunc(ctx, func() { s.Close() })
 	return ended(s.Serve(l))
 }

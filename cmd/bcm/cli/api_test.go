@@ -13,6 +13,7 @@ import (
 
 	"bcm/api"
 	"bcm/api/backend"
+	"bcm/api/rest"
 	"bcm/cluster/pki"
 	"bcm/cmd/bcm/cli/clitest"
 	"bcm/fsm"
@@ -120,7 +121,7 @@ func newAPIHarness(t *testing.T) (*clitest.Harness, *singleManager) {
 			Addresses: grid.Addresses{API: "127.0.0.1:7443"}, Understands: fsm.Version},
 		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "c1"}, Node: "m1", NotAfter: fsm.At(clitest.Clock.Add(pki.ManagerLife))},
 	})
-	server, err := api.New(api.Config{Cluster: s, Key: key, Name: "manager-1", Now: func() time.Time { return clitest.Clock }})
+	server, err := api.New(rest.Config{Cluster: s, Key: key, Name: "manager-1", Now: func() time.Time { return clitest.Clock }})
 	if err != nil {
 		t.Fatal(err)
 	}

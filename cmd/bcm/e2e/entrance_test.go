@@ -17,8 +17,8 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/api"
 	"bcm/api/proxy"
+	"bcm/api/sesamapi"
 	"bcm/cmd/bcm/dev"
 	"bcm/testenv"
 )
@@ -99,7 +99,7 @@ func (c *sesamClient) clients(ctx context.Context) (names []string, err error) {
 // way returns one of the ways to reach a server, and the server's fingerprint.
 func (g *testGrid) way(server, way string) (w proxy.Way, fingerprint string) {
 	g.t.Helper()
-	var n struct{ Server api.SesamServer }
+	var n struct{ Server sesamapi.SesamServer }
 	g.must(http.MethodGet, "/v1/nodes/"+server, nil, &n)
 	i := slices.IndexFunc(n.Server.Ways, func(w proxy.Way) bool { return w.Way == way })
 	if i < 0 {

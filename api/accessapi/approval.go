@@ -1,0 +1,74 @@
+package accessapi
+
+import (
+	"time"
+
+	"bcm/api/listing"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/machine"
+	"bcm/fsm/table"
+)
+
+func approvalTable(v *fsm.View) fsm.Table[access.Approval] { return v.Approvals }
+func approvalMeta(a *access.Approval) *fsm.Meta            { return &a.Meta }
+
+func decisions() []access.Decision {
+	return []access.Decision{access.Pending, access.Granted, access.Refused, access.Expired}
+}
+
+// ApprovalNoun defines approval requests.
+func ApprovalNoun(now func() time.Time) rest.Noun[access.Approval, rest.Approval] {
+	return rest.Noun[access.Approval, rest.Approval]{
+		Name: "approvals", Right: access.DataRead, OperationID: "listApprovals", Summary: "List approval requests", Streams: true,
+		Table: approvalTable,
+		Meta:  approvalMeta,
+		Show:  rest.ShowApproval,
+		Sort:  "-created_at",
+		Filters: []listing.Filter[access.Approval]{
+			{Name: "status", Summary: "Status of the request", Known: rest.Strings(decisions()),
+				Has: func(a *access.Approval, key string) bool { return string(a.At(fsm.At(now()))) == key }},
+			{Name: "by", Summary: "Requester, such as user:ada", Has: func(a *access.Approval, key string) bool { return a.By == key }},
+		},
+		Orders: []listing.Order[access.Approval]{
+			listing.ByCreation(table.CreatedIndex, approvalMeta),
+			listing.ByChange(approvalMeta),
+			listing.ByName("by", func(a *access.Approval) string { return a.By }),
+			listing.ByName("action", func(a *access.Approval) string { return a.Kind }),
+			listing.ByNumber("status", func(a *access.Approval) int64 { return rest.Severity(decisions(), a.At(fsm.At(now()))) }),
+			listing.ByTime("expires_at", "", func(a *access.Approval) fsm.Time { return a.ExpiresAt }),
+		},
+		Routes: []rest.Route{
+			rest.Get("/v1/approvals/{approval}", access.DataRead, "getApproval", "Get an approval request", rest.Handle(getApproval)),
+			rest.Post("/v1/approvals/{approval}/grant", access.Self, "grantApproval", "Grant a change requested by another user; needs the right to make the change", rest.Handle(decideApproval(grantApproval))),
+			rest.Post("/v1/approvals/{approval}/deny", access.Self, "denyApproval", "Deny a requested change", rest.Handle(decideApproval(denyApproval))),
+		},
+	}
+}
+
+func getApproval(c *rest.Call) (rest.Approval, error) {
+	a, err := rest.FindVisible(c, c.View.Approvals, "approval")
+	if err != nil {
+		return rest.Approval{}, err
+	}
+	return rest.ShowApproval(c.API, c.View, a), nil
+}
+
+// decideApproval returns a handler that grants or denies an approval, depending on the
+// command.
+func decideApproval(decide func(id string) fsm.Command) func(c *rest.Call) (rest.Approval, error) {
+	return func(c *rest.Call) (rest.Approval, error) {
+		a, err := rest.FindVisible(c, c.View.Approvals, "approval")
+		if err != nil {
+			return rest.Approval{}, err
+		}
+		if a, err = rest.ApplyAndGet(c, decide(a.ID), "approval", approvalTable); err != nil {
+			return rest.Approval{}, err
+		}
+		return rest.ShowApproval(c.API, c.View, a), nil
+	}
+}
+
+func grantApproval(id string) fsm.Command { return &machine.GrantApproval{ID: id} }
+func denyApproval(id string) fsm.Command  { return &machine.DenyApproval{ID: id} }

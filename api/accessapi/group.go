@@ -1,0 +1,148 @@
+package accessapi
+
+import (
+	"bcm/api/foreign"
+	"bcm/api/listing"
+	"bcm/api/model"
+	"bcm/api/rest"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/table"
+)
+
+// Group is a set of users with the same rights.
+type Group struct {
+	rest.Meta
+	Name        string   `json:"name"`
+	Description string   `json:"description"`
+	Rights      []string `json:"rights" doc:"Rights of the members; * means all"`
+	Rank        int      `json:"rank" doc:"Rank of the members; users cannot manage others of a higher rank"`
+	Members     int      `json:"members" doc:"Number of members"`
+	Predefined  bool     `json:"predefined" doc:"Whether the group is built in; it cannot be removed, and only external can be changed"`
+	External    []string `json:"external" doc:"Names of LDAP and AD groups whose members get this group on SEP sesam servers"`
+	Origins     []string `json:"origins" doc:"Where a group of this name exists: cluster, and names of SEP sesam servers"`
+	rest.Origin
+}
+
+// GroupInput creates a group.
+type GroupInput struct {
+	Name        string   `json:"name"`
+	Description string   `json:"description,omitempty"`
+	Rights      []string `json:"rights,omitempty"`
+	Rank        int      `json:"rank,omitempty" doc:"0 to 100"`
+	External    []string `json:"external,omitempty" doc:"Names of LDAP and AD groups whose members get this group on SEP sesam servers"`
+}
+
+// GroupChange changes a group. Omitted fields stay the same.
+type GroupChange struct {
+	Name        *string   `json:"name,omitempty"`
+	Description *string   `json:"description,omitempty"`
+	Rights      *[]string `json:"rights,omitempty"`
+	Rank        *int      `json:"rank,omitempty"`
+	External    *[]string `json:"external,omitempty" doc:"Names of LDAP and AD groups; the only field that can be changed in a built-in group"`
+}
+
+func groupTable(v *fsm.View) fsm.Table[access.Group] { return v.Groups }
+func groupMeta(g *access.Group) *fsm.Meta            { return &g.Meta }
+func groupID(g *access.Group) string                 { return g.ID }
+
+func showGroup(_ *rest.API, v *fsm.View, g *access.Group) Group {
+	_, own := v.Groups.Get(g.ID)
+	return Group{Meta: rest.MetaOf(&g.Meta), Name: g.Name, Description: g.Description, Rights: rest.Strings(g.Rights), Rank: g.Rank,
+		Members: v.Users.Count("group", g.ID), Predefined: g.Predefined, External: model.List(g.External),
+		Origins: foreign.Origins(v, fsm.ServerGroup, g.Name, own), Origin: groupOrigin(v, g)}
+}
+
+func groupOrigin(v *fsm.View, g *access.Group) rest.Origin {
+	if _, own := v.Groups.Get(g.ID); own {
+		return rest.Origin{Origin: g.Origin}
+	}
+	return rest.OriginOf(v, g.ID)
+}
+
+// GroupNoun defines groups.
+func GroupNoun() rest.Noun[access.Group, Group] {
+	return rest.Noun[access.Group, Group]{
+		Name: "groups", Right: access.GroupsRead, OperationID: "listGroups", Summary: "List groups", Streams: true,
+		Table:   groupTable,
+		Meta:    groupMeta,
+		Show:    showGroup,
+		Foreign: foreign.All(fsm.ServerGroup, foreign.Group),
+		Sort:    "-rank,name",
+		Filters: []listing.Filter[access.Group]{
+			listing.YesNo("predefined", "Only predefined or only custom groups", func(g *access.Group) bool { return g.Predefined }),
+			rest.ByOrigins(fsm.ServerGroup, func(g *access.Group) (string, string) { return g.ID, g.Name }),
+		},
+		Orders: []listing.Order[access.Group]{
+			listing.ByName("name", func(g *access.Group) string { return g.Name }),
+			listing.ByNumber("rank", func(g *access.Group) int64 { return int64(g.Rank) }),
+			{Name: "members", Key: func(v *fsm.View, g *access.Group) string {
+				return table.TimeKey(fsm.Time(v.Users.Count("group", g.ID)))
+			}},
+			listing.ByCreation("", groupMeta),
+			listing.ByChange(groupMeta),
+		},
+		Routes: []rest.Route{
+			rest.Post("/v1/groups", access.GroupsWrite, "createGroup", "Create a group", rest.Create("/v1/groups/", createGroup)),
+			rest.Get("/v1/groups/{group}", access.GroupsRead, "getGroup", "Get a group", rest.Handle(getGroup)),
+			rest.Patch("/v1/groups/{group}", access.GroupsWrite, "updateGroup", "Update a group", rest.HandleJSON(updateGroup)),
+			rest.Delete("/v1/groups/{group}", access.GroupsWrite, "removeGroup", "Delete a group without members", rest.NoContent(removeGroup)),
+		},
+	}
+}
+
+func groupMade(c *rest.Call, cmd fsm.Command) (Group, error) {
+	g, err := rest.ApplyAndGet(c, cmd, "group", groupTable)
+	if err != nil {
+		return Group{}, err
+	}
+	return showGroup(c.API, c.View, g), nil
+}
+
+func getGroup(c *rest.Call) (Group, error) {
+	if row := rest.SeenOnServer(c, "group", fsm.ServerGroup, foreign.Group); row != nil {
+		return showGroup(c.API, c.View, row), nil
+	}
+	g, err := rest.Find(c.View.Groups, "group", c.PathParam("group"))
+	if err != nil {
+		return Group{}, err
+	}
+	return showGroup(c.API, c.View, g), nil
+}
+
+func createGroup(c *rest.Call, in *GroupInput) (Group, error) {
+	return groupMade(c, &accesscmd.CreateGroup{ID: pki.NewID(), Name: in.Name, Description: in.Description,
+		Rights: rights(in.Rights), Rank: in.Rank, External: in.External})
+}
+
+func updateGroup(c *rest.Call, in *GroupChange) (Group, error) {
+	id, index, err := rest.ChangeTarget(c, c.View.Groups, "group", groupID)
+	if err != nil {
+		return Group{}, err
+	}
+	cmd := &accesscmd.UpdateGroup{ID: id, IfIndex: index, Name: in.Name, Description: in.Description, Rank: in.Rank, External: in.External}
+	if in.Rights != nil {
+		list := rights(*in.Rights)
+		cmd.Rights = &list
+	}
+	return groupMade(c, cmd)
+}
+
+func removeGroup(c *rest.Call) error {
+	id, index, err := rest.ChangeTarget(c, c.View.Groups, "group", groupID)
+	if err != nil {
+		return err
+	}
+	_, err = c.Apply(&accesscmd.RemoveGroup{ID: id, IfIndex: index})
+	return err
+}
+
+func rights(names []string) []access.Right {
+	list := make([]access.Right, 0, len(names))
+	for _, n := range names {
+		list = append(list, access.Right(n))
+	}
+	return list
+}

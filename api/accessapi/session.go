@@ -1,0 +1,193 @@
+package accessapi
+
+import (
+	"math"
+	"net/http"
+	"strconv"
+	"sync"
+	"time"
+
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/api/ratelimit"
+	"bcm/api/rest"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/table"
+)
+
+// SessionLife is the lifetime of a session, regardless of activity.
+const SessionLife = 12 * time.Hour
+
+// Login has the credentials of a user.
+type Login struct {
+	Name     string `json:"name"`
+	Password string `json:"password"`
+}
+
+// LoggedIn is a new session. The response also sets the token as a cookie.
+type LoggedIn struct {
+	Token     string    `json:"token" doc:"Session token, for the header Authorization: Bearer"`
+	ExpiresAt time.Time `json:"expires_at"`
+	User      User      `json:"user"`
+}
+
+// Me describes the current user and session.
+type Me struct {
+	User      User       `json:"user"`
+	Groups    []string   `json:"groups" doc:"Names of the user's groups"`
+	Rights    []string   `json:"rights" doc:"Rights of the user; * means all"`
+	Rank      int        `json:"rank"`
+	ExpiresAt *time.Time `json:"expires_at" doc:"When the session or API token expires"`
+	ServedBy  string     `json:"served_by" doc:"Name of the manager that answered"`
+	Version   string     `json:"version" doc:"Program version of the manager"`
+}
+
+// PasswordChange changes the user's own password.
+type PasswordChange struct {
+	Old string `json:"old_password"`
+	New string `json:"new_password" doc:"At least 12 characters"`
+}
+
+// SessionArea defines the login, and what users do with their own account.
+func SessionArea() rest.Area {
+	return rest.Area{
+		rest.Post("/v1/login", rest.Anyone, "login", "Log in", rest.HandleJSON(login)),
+		rest.Post("/v1/logout", access.Self, "logout", "Log out", rest.NoContent(logout)),
+		rest.Get("/v1/me", access.Self, "getMe", "Get the current user and their rights", rest.Handle(GetMe)),
+		rest.Post("/v1/me/password", access.Self, "changePassword", "Change your password and end your other sessions", rest.NoContentJSON(changePassword)),
+	}
+}
+
+// nobody is a password hash for checking logins of unknown users, so that they take as long as
+// those of known users.
+var nobody = sync.OnceValue(func() string { return pki.HashPassword(pki.NewBearer("")) })
+
+// login starts a session. Its error does not reveal whether the name or the password was wrong.
+func login(c *rest.Call, in *Login) (LoggedIn, error) {
+	address := c.Gin.ClientIP()
+	user, err := try(c, in)
+	switch {
+	case fsm.CodeOf(err) == fsm.Exhausted:
+		c.Metrics.Login("limited")
+		return LoggedIn{}, err
+	case err != nil:
+		return LoggedIn{}, err
+	case user == nil:
+		c.Metrics.Login("refused")
+		c.Logger.Info("login refused", "user", in.Name, "from", address)
+		return LoggedIn{}, wrongLogin()
+	}
+	c.Metrics.Login("ok")
+	return beginSession(c, user, address)
+}
+
+// try returns the user if the name and password are correct, or else nil. It limits the number
+// of attempts.
+func try(c *rest.Call, in *Login) (*access.User, error) {
+	from := ratelimit.Network(c.Gin.ClientIP())
+	if wait := c.Cluster.TryLogin(c.Context(), in.Name, from); wait > 0 {
+		c.Gin.Header("Retry-After", strconv.Itoa(int(math.Ceil(wait.Seconds()))))
+		return nil, fsm.Errorf(fsm.Exhausted, "too many login attempts; wait %v", max(wait.Round(time.Second), time.Second))
+	}
+	if len(in.Password) > rest.MaxPassword {
+		c.Cluster.RecordLogin(c.Context(), in.Name, from, false)
+		return nil, nil
+	}
+	view, err := c.LatestView(rest.CallTimeout)
+	if err != nil {
+		return nil, err
+	}
+	user, err := prove(c, view, in)
+	if err != nil {
+		return nil, err
+	}
+	c.Cluster.RecordLogin(c.Context(), in.Name, from, user != nil)
+	return user, nil
+}
+
+func wrongLogin() error {
+	return fsm.Errorf(fsm.Unauthorized, "the name or the password is wrong, or the user is disabled")
+}
+
+// prove returns the user if the name and password are correct, or else nil.
+func prove(c *rest.Call, view *fsm.View, in *Login) (*access.User, error) {
+	var user *access.User
+	hash := nobody()
+	for u := range view.Users.By(table.NameIndex, in.Name) {
+		user = u
+	}
+	if user != nil && user.Password != "" {
+		hash = user.Password
+	}
+	var right bool
+	var bad error
+	if err := c.Limits.Hash(c.Context(), func() { right, _, bad = pki.CheckPassword(hash, in.Password) }); err != nil {
+		return nil, err
+	}
+	if bad != nil {
+		return nil, bad
+	}
+	if user == nil || user.Password == "" || !right || !user.Enabled {
+		return nil, nil
+	}
+	return user, nil
+}
+
+func beginSession(c *rest.Call, user *access.User, address string) (LoggedIn, error) {
+	token := pki.NewBearer(pki.BearerSession)
+	result, err := c.ApplyAs("login", &tokencmd.CreateSession{
+		ID: pki.NewID(), User: user.ID, Hash: pki.HashSecret(token), From: address, TTL: SessionLife,
+	})
+	if err != nil {
+		return LoggedIn{}, err
+	}
+	session, err := rest.ChangedObject(c.View.Tokens, "session", result.ID)
+	if err != nil {
+		return LoggedIn{}, err
+	}
+	setCookie(c, token, int(SessionLife.Seconds()))
+	return LoggedIn{Token: token, ExpiresAt: session.ExpiresAt.Time(), User: showUser(c.API, c.View, user)}, nil
+}
+
+func setCookie(c *rest.Call, value string, seconds int) {
+	http.SetCookie(c.Gin.Writer, &http.Cookie{Name: rest.CookieName, Value: value, Path: "/", MaxAge: seconds,
+		Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode})
+}
+
+// logout ends the current session.
+func logout(c *rest.Call) error {
+	if c.Token.Kind != access.Session {
+		return fsm.Errorf(fsm.Conflict, "an API token has no session to log out of; to revoke the token, use DELETE /v1/api-tokens/%s", c.Token.ID)
+	}
+	setCookie(c, "", -1)
+	_, err := c.Apply(&tokencmd.EndSession{ID: c.Token.ID})
+	return err
+}
+
+func GetMe(c *rest.Call) (Me, error) {
+	return Me{User: showUser(c.API, c.View, c.User), Groups: naming.Groups(c.View, c.Access.Groups),
+		Rights: rest.Strings(c.Access.Rights), Rank: c.Access.Rank, ExpiresAt: model.Moment(c.Token.ExpiresAt),
+		ServedBy: c.Name, Version: c.Version}, nil
+}
+
+// changePassword changes the user's own password and ends all other sessions of the user.
+func changePassword(c *rest.Call, in *PasswordChange) error {
+	user, err := try(c, &Login{Name: c.User.Name, Password: in.Old})
+	if err != nil {
+		return err
+	}
+	if user == nil {
+		return rest.Invalid("old_password", "is wrong")
+	}
+	hash, err := hashed(c, in.New, c.User.Name)
+	if err != nil {
+		return err
+	}
+	_, err = c.Apply(&accesscmd.ChangePassword{ID: c.User.ID, Password: hash, Session: c.Token.ID,
+		Secret: c.SealUserPassword(c.User.ID, in.New)})
+	return err
+}

@@ -1,0 +1,255 @@
+package accessapi
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base32"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/api/listing"
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
+)
+
+// JoinToken allows nodes to join the grid. Its secret is shown only once, when the token is
+// created.
+type JoinToken struct {
+	rest.Meta
+	Name      string    `json:"name" doc:"Purpose of the token"`
+	Roles     []string  `json:"roles" doc:"Roles that nodes may join with"`
+	Uses      int       `json:"uses" doc:"Number of nodes that may join with the token"`
+	Used      int       `json:"used" doc:"Number of nodes that have joined with the token"`
+	ExpiresAt time.Time `json:"expires_at"`
+	Revoked   bool      `json:"revoked"`
+	Client    string    `json:"client" doc:"Name of the client whose own agent joins with the token; empty for other nodes"`
+}
+
+// JoinTokenInput creates a join token.
+type JoinTokenInput struct {
+	Name  string   `json:"name,omitempty" doc:"Purpose of the token"`
+	Roles []string `json:"roles" doc:"Roles that nodes may join with"`
+	TTL   string   `json:"ttl,omitempty" doc:"Lifetime; default 1h, at most 24h" example:"1h"`
+	Uses  *int     `json:"uses,omitempty" doc:"Number of nodes that may join with the token; default 1"`
+}
+
+// MadeJoinToken is a new join token with its secret.
+type MadeJoinToken struct {
+	JoinToken
+	Token   string `json:"token" doc:"The token with its secret; shown only once"`
+	Command string `json:"command" doc:"Command that joins and runs the node in the foreground"`
+	Service string `json:"service_command" doc:"Command that joins and lets the installed service run the node"`
+}
+
+// APIToken authenticates automation as a user. Its secret is shown only once, when the token
+// is created.
+type APIToken struct {
+	rest.Meta
+	Name      string     `json:"name" doc:"Purpose of the token"`
+	User      string     `json:"user" doc:"Name of the user that the token authenticates"`
+	ExpiresAt *time.Time `json:"expires_at" doc:"Null if the token does not expire"`
+	Revoked   bool       `json:"revoked"`
+}
+
+// APITokenInput creates an API token.
+type APITokenInput struct {
+	Name string `json:"name,omitempty" doc:"Purpose of the token"`
+	TTL  string `json:"ttl,omitempty" doc:"Lifetime, such as 720h; default unlimited"`
+	User string `json:"user,omitempty" doc:"Id or name of the user that the token authenticates; default yourself"`
+}
+
+// MadeAPIToken is a new API token with its secret.
+type MadeAPIToken struct {
+	APIToken
+	Token string `json:"token" doc:"The token with its secret; shown only once"`
+}
+
+func tokenMeta(t *access.Token) *fsm.Meta { return &t.Meta }
+
+func showJoinToken(_ *rest.API, v *fsm.View, t *access.Token) JoinToken {
+	client := ""
+	if e := t.Enrols; e != nil && e.New != nil {
+		client = e.New.Name
+	} else if e != nil {
+		client = naming.Client(v, e.Client)
+	}
+	return JoinToken{Meta: rest.MetaOf(&t.Meta), Name: t.Name, Roles: model.List(t.Roles), Uses: t.Uses, Used: t.Used,
+		ExpiresAt: t.ExpiresAt.Time(), Revoked: t.Revoked, Client: client}
+}
+
+func showAPIToken(_ *rest.API, v *fsm.View, t *access.Token) APIToken {
+	return APIToken{Meta: rest.MetaOf(&t.Meta), Name: t.Name, User: naming.User(v, t.User), ExpiresAt: model.Moment(t.ExpiresAt), Revoked: t.Revoked}
+}
+
+func tokensOf(kind access.TokenKind) func(*rest.Call) ([]listing.Condition[access.Token], error) {
+	return func(*rest.Call) ([]listing.Condition[access.Token], error) {
+		return listing.Only(listing.Filter[access.Token]{Index: "kind", Has: func(t *access.Token, key string) bool { return string(t.Kind) == key }},
+			string(kind)), nil
+	}
+}
+
+func tokenOrders() []listing.Order[access.Token] {
+	return []listing.Order[access.Token]{
+		listing.ByName("name", func(t *access.Token) string { return t.Name }),
+		listing.ByTime("expires_at", "", func(t *access.Token) fsm.Time { return t.ExpiresAt }),
+		listing.ByCreation("", tokenMeta),
+		listing.ByChange(tokenMeta),
+	}
+}
+
+func tokenTable(v *fsm.View) fsm.Table[access.Token] { return v.Tokens }
+
+func revokedFilter() listing.Filter[access.Token] {
+	return listing.YesNo("revoked", "Only revoked tokens, or only the others", func(t *access.Token) bool { return t.Revoked })
+}
+
+// JoinTokenNoun defines join tokens.
+func JoinTokenNoun() rest.Noun[access.Token, JoinToken] {
+	return rest.Noun[access.Token, JoinToken]{
+		Name: "join-tokens", Right: access.TokensRead, OperationID: "listJoinTokens", Summary: "List join tokens",
+		Table: tokenTable, Meta: tokenMeta, Show: showJoinToken, Sort: "-created_at",
+		Filters: []listing.Filter[access.Token]{
+			{Name: "role", Summary: "Only tokens that admit nodes with this role", Known: grid.Roles(),
+				Has: func(t *access.Token, key string) bool { return slices.Contains(t.Roles, key) }},
+			revokedFilter(),
+		},
+		Orders: tokenOrders(), Within: tokensOf(access.JoinToken),
+		Routes: []rest.Route{
+			rest.Post("/v1/join-tokens", access.TokensWrite, "createJoinToken", "Create a join token", rest.Create("/v1/join-tokens/", createJoinToken)),
+			rest.Delete("/v1/join-tokens/{token}", access.TokensWrite, "revokeJoinToken", "Revoke a join token", rest.NoContent(revokeToken(access.JoinToken))),
+		},
+	}
+}
+
+// APITokenNoun defines API tokens.
+func APITokenNoun() rest.Noun[access.Token, APIToken] {
+	return rest.Noun[access.Token, APIToken]{
+		Name: "api-tokens", Right: access.TokensRead, OperationID: "listAPITokens", Summary: "List API tokens",
+		Table: tokenTable, Meta: tokenMeta, Show: showAPIToken, Sort: "-created_at",
+		Filters: []listing.Filter[access.Token]{
+			{Name: "user", Summary: "Id or name of the token's user", Index: "user",
+				Key: func(v *fsm.View, value string) (string, error) {
+					u, ok := v.Users.Find(value)
+					if !ok {
+						return "", rest.Invalid("user", "no user %q", value)
+					}
+					return u.ID, nil
+				},
+				Has: func(t *access.Token, key string) bool { return t.User == key }},
+			revokedFilter(),
+		},
+		Orders: append(tokenOrders(), listing.ByText("user", func(v *fsm.View, t *access.Token) string { return naming.User(v, t.User) })),
+		Within: tokensOf(access.APIToken),
+		Texts: func(v *fsm.View, q string) func(t *access.Token) bool {
+			users := naming.Matching(v.Users, q, userID, func(u *access.User) string { return u.Name })
+			return func(t *access.Token) bool { return users[t.User] }
+		},
+		Routes: []rest.Route{
+			rest.Post("/v1/api-tokens", access.TokensWrite, "createAPIToken", "Create an API token for a user", rest.Create("/v1/api-tokens/", createAPIToken)),
+			rest.Delete("/v1/api-tokens/{token}", access.TokensWrite, "revokeAPIToken", "Revoke an API token", rest.NoContent(revokeToken(access.APIToken))),
+		},
+	}
+}
+
+// secretOf derives the secret of a token from its id and the cluster key. A retried request
+// therefore returns the same secret, although the state has only its hash.
+func secretOf(a *rest.API, kind access.TokenKind, id string) string {
+	mac := hmac.New(sha256.New, a.Key[:])
+	mac.Write([]byte("token/" + string(kind) + "/" + id))
+	return strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(mac.Sum(nil)))
+}
+
+func createJoinToken(c *rest.Call, in *JoinTokenInput) (MadeJoinToken, error) {
+	ttl, err := rest.ParseDuration("ttl", in.TTL, time.Hour)
+	if err != nil {
+		return MadeJoinToken{}, err
+	}
+	uses := 1
+	if in.Uses != nil {
+		uses = *in.Uses
+	}
+	return JoinTokenMade(c, &tokencmd.CreateToken{Name: in.Name, Roles: in.Roles, Uses: uses, TTL: ttl}, "")
+}
+
+// JoinTokenMade creates a join token. The commands for the new node contain its name, if there is
+// one.
+func JoinTokenMade(c *rest.Call, cmd *tokencmd.CreateToken, node string) (MadeJoinToken, error) {
+	cmd.ID, cmd.Kind = pki.NewID(), access.JoinToken
+	cmd.Hash = pki.HashSecret(secretOf(c.API, access.JoinToken, cmd.ID))
+	row, err := rest.ApplyAndGet(c, cmd, "token", tokenTable)
+	if err != nil {
+		return MadeJoinToken{}, err
+	}
+	pin, err := pki.Pin(c.View.Setting(fsm.CACertificate))
+	if err != nil {
+		return MadeJoinToken{}, err
+	}
+	token := pki.Token{Manager: slices.Contains(row.Roles, grid.RoleManager), ID: row.ID, Secret: secretOf(c.API, access.JoinToken, row.ID), Pin: pin}
+	out := MadeJoinToken{JoinToken: showJoinToken(c.API, c.View, row), Token: token.String()}
+	out.Command, out.Service = joinCommands(c, row.Roles, token, node)
+	return out, nil
+}
+
+// joinCommands returns the commands to run on a new node: one that runs it in the foreground, and
+// one for the installed service.
+func joinCommands(c *rest.Call, roles []string, token pki.Token, node string) (command, service string) {
+	words := []string{token.String()}
+	for n := range c.View.Nodes.By("role", grid.RoleManager) {
+		if n.Addresses.API != "" && len(words) <= 3 {
+			words = append(words, n.Addresses.API)
+		}
+	}
+	if len(words) == 1 {
+		words = append(words, c.Gin.Request.Host)
+	}
+	if token.Manager {
+		return "bcm manager --join " + strings.Join(words, ","),
+			"echo 'join: [" + strings.Join(words, ", ") + "]' >> /etc/bcm/bcm.yaml && systemctl enable --now bcm-manager"
+	}
+	does := "--roles " + strings.Join(roles, ",") + " --join " + strings.Join(words, ",")
+	if node != "" {
+		does = "--name " + node + " " + does
+	}
+	return "bcm agent " + does, "bcm agent --service " + does
+}
+
+func createAPIToken(c *rest.Call, in *APITokenInput) (MadeAPIToken, error) {
+	ttl, err := rest.ParseDuration("ttl", in.TTL, 0)
+	if err != nil {
+		return MadeAPIToken{}, err
+	}
+	user := ""
+	if in.User != "" {
+		u, ok := c.View.Users.Find(in.User)
+		if !ok {
+			return MadeAPIToken{}, rest.Invalid("user", "no user %q", in.User)
+		}
+		user = u.ID
+	}
+	id := pki.NewID()
+	row, err := rest.ApplyAndGet(c, &tokencmd.CreateToken{ID: id, Kind: access.APIToken, Name: in.Name, User: user, TTL: ttl,
+		Hash: pki.HashSecret(pki.BearerAPI + secretOf(c.API, access.APIToken, id))}, "token", tokenTable)
+	if err != nil {
+		return MadeAPIToken{}, err
+	}
+	return MadeAPIToken{APIToken: showAPIToken(c.API, c.View, row), Token: pki.BearerAPI + secretOf(c.API, access.APIToken, row.ID)}, nil
+}
+
+// revokeToken returns a handler that revokes a token of one of the kinds.
+func revokeToken(kinds ...access.TokenKind) func(*rest.Call) error {
+	return func(c *rest.Call) error {
+		id := c.PathParam("token")
+		if t, ok := c.View.Tokens.Get(id); !ok || !slices.Contains(kinds, t.Kind) {
+			return fsm.Errorf(fsm.NotFound, "no token %q", id)
+		}
+		_, err := c.Apply(&tokencmd.RevokeToken{ID: id})
+		return err
+	}
+}

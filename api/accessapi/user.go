@@ -1,0 +1,226 @@
+package accessapi
+
+import (
+	"slices"
+	"time"
+
+	"bcm/api/foreign"
+	"bcm/api/listing"
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
+)
+
+// User is a person or a program that can log in.
+type User struct {
+	rest.Meta
+	Name     string     `json:"name"`
+	FullName string     `json:"full_name"`
+	Email    string     `json:"email"`
+	Groups   []string   `json:"groups" doc:"Names of the groups"`
+	Enabled  bool       `json:"enabled"`
+	Origins  []string   `json:"origins" doc:"Where a user of this name exists: cluster, and names of SEP sesam servers"`
+	Sync     string     `json:"sync" doc:"in-step, waiting (a managed server lacks the newest password), drift (the user differs on one) or standalone (on none)"`
+	Waiting  []string   `json:"waiting,omitempty" doc:"Names of managed servers that do not have the newest password yet"`
+	Until    *time.Time `json:"waiting_until,omitempty" doc:"How long the password is kept for these servers; absent if it must be set again"`
+	rest.Origin
+}
+
+// UserInput creates a user.
+type UserInput struct {
+	Name     string   `json:"name"`
+	FullName string   `json:"full_name,omitempty"`
+	Email    string   `json:"email,omitempty"`
+	Password string   `json:"password" doc:"At least 12 characters"`
+	Groups   []string `json:"groups,omitempty" doc:"Ids or names of groups"`
+	Enabled  *bool    `json:"enabled,omitempty" doc:"Default true"`
+}
+
+// UserChange changes a user. Absent fields stay as they are.
+type UserChange struct {
+	FullName *string   `json:"full_name,omitempty"`
+	Email    *string   `json:"email,omitempty"`
+	Password *string   `json:"password,omitempty" doc:"New password; ends all sessions of the user"`
+	Groups   *[]string `json:"groups,omitempty" doc:"Ids or names of groups"`
+	Enabled  *bool     `json:"enabled,omitempty"`
+}
+
+func userTable(v *fsm.View) fsm.Table[access.User] { return v.Users }
+func userMeta(u *access.User) *fsm.Meta            { return &u.Meta }
+func userID(u *access.User) string                 { return u.ID }
+
+func showUser(_ *rest.API, v *fsm.View, u *access.User) User {
+	out := User{Meta: rest.MetaOf(&u.Meta), Name: u.Name, FullName: u.FullName, Email: u.Email,
+		Groups: naming.Groups(v, u.Groups), Enabled: u.Enabled, Sync: userSync(v, u), Origins: foreign.Origins(v, fsm.ServerUser, u.Name, ours(v, u.ID)), Origin: userOrigin(v, u)}
+	if servers, until := sesamsync.Outdated(v.Tables, u.ID); len(servers) > 0 {
+		out.Waiting, out.Until = naming.Nodes(v, servers), model.Moment(until)
+	}
+	return out
+}
+
+// syncWaiting applies only to users; they share the other values with servers.
+const syncWaiting = "waiting"
+
+// userSync returns the synchronisation status of a user on managed servers.
+func userSync(v *fsm.View, u *access.User) string {
+	outdated, _ := sesamsync.Outdated(v.Tables, u.ID)
+	switch {
+	case len(outdated) > 0:
+		return syncWaiting
+	case sesamsync.UserDiffers(v, u.Name):
+		return rest.SyncDrift
+	case ours(v, u.ID) && v.Servers.Count("mode", string(sesamstate.Managed)) > 0:
+		return rest.SyncInStep
+	}
+	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerUser, u.Name) {
+		if s, ok := v.Servers.Get(m.Server); ok && s.Mode == sesamstate.Managed {
+			return rest.SyncInStep
+		}
+	}
+	return rest.SyncAlone
+}
+
+// UserNoun defines users.
+func UserNoun() rest.Noun[access.User, User] {
+	return rest.Noun[access.User, User]{
+		Name: "users", Right: access.UsersRead, OperationID: "listUsers", Summary: "List users", Streams: true,
+		Table:   userTable,
+		Meta:    userMeta,
+		Show:    showUser,
+		Foreign: foreign.All(fsm.ServerUser, foreign.User),
+		Sort:    "name",
+		Filters: []listing.Filter[access.User]{
+			listing.YesNo("enabled", "Only enabled or only disabled users", func(u *access.User) bool { return u.Enabled }),
+			{Name: "group", Summary: "Id or name of a group that the user belongs to", Index: "group", Named: true,
+				Key: func(v *fsm.View, value string) (string, error) {
+					if g, ok := v.Groups.Find(value); ok {
+						return g.ID, nil
+					}
+					if foreign.Has(v, fsm.ServerGroup, value) {
+						return value, nil
+					}
+					return "", rest.Invalid("group", "no group %q", value)
+				},
+				Has: func(u *access.User, key string) bool { return slices.Contains(u.Groups, key) }},
+			rest.ByOrigins(fsm.ServerUser, func(u *access.User) (string, string) { return u.ID, u.Name }),
+			{Name: "sync", Summary: "Sync status of the user on managed SEP sesam servers", Known: []string{rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncAlone},
+				HasIn: func(v *fsm.View, u *access.User, key string) bool { return userSync(v, u) == key }},
+		},
+		Orders: []listing.Order[access.User]{
+			listing.ByLabel("name", func(u *access.User) string { return u.Name }),
+			listing.ByName("full_name", func(u *access.User) string { return u.FullName }),
+			listing.ByName("email", func(u *access.User) string { return u.Email }),
+			listing.ByNumber("enabled", func(u *access.User) int64 { return rest.BoolOrder(u.Enabled) }),
+			listing.ByName("origin", func(u *access.User) string { return u.Origin }),
+			listing.ByCreation("", userMeta),
+			listing.ByChange(userMeta),
+		},
+		Texts: func(v *fsm.View, q string) func(u *access.User) bool {
+			groups := naming.Matching(v.Groups, q, func(g *access.Group) string { return g.ID }, func(g *access.Group) string { return g.Name })
+			return func(u *access.User) bool {
+				for _, g := range u.Groups {
+					if groups[g] {
+						return true
+					}
+				}
+				return false
+			}
+		},
+		Routes: []rest.Route{
+			rest.Post("/v1/users", access.UsersWrite, "createUser", "Create a user", rest.Create("/v1/users/", createUser)),
+			rest.Get("/v1/users/{user}", access.UsersRead, "getUser", "Get a user", rest.Handle(getUser)),
+			rest.Patch("/v1/users/{user}", access.UsersWrite, "updateUser", "Update a user", rest.HandleJSON(updateUser)),
+			rest.Delete("/v1/users/{user}", access.UsersWrite, "removeUser", "Delete a user with all sessions and tokens", rest.NoContent(removeUser)),
+		},
+	}
+}
+
+// ours reports whether the user belongs to the cluster and was not only found on a server.
+func ours(v *fsm.View, id string) bool {
+	_, ok := v.Users.Get(id)
+	return ok
+}
+
+// userOrigin returns the origin of a user. A user that was taken over from a server belongs to
+// the cluster.
+func userOrigin(v *fsm.View, u *access.User) rest.Origin {
+	if ours(v, u.ID) {
+		return rest.Origin{Origin: u.Origin}
+	}
+	return rest.OriginOf(v, u.ID)
+}
+
+func userMade(c *rest.Call, cmd fsm.Command) (User, error) {
+	u, err := rest.ApplyAndGet(c, cmd, "user", userTable)
+	if err != nil {
+		return User{}, err
+	}
+	return showUser(c.API, c.View, u), nil
+}
+
+func getUser(c *rest.Call) (User, error) {
+	if _, own := c.View.Users.Get(c.PathParam("user")); !own {
+		if u := rest.SeenOnServer(c, "user", fsm.ServerUser, foreign.User); u != nil {
+			return showUser(c.API, c.View, u), nil
+		}
+	}
+	u, err := rest.Find(c.View.Users, "user", c.PathParam("user"))
+	if err != nil {
+		return User{}, err
+	}
+	return showUser(c.API, c.View, u), nil
+}
+
+func createUser(c *rest.Call, in *UserInput) (User, error) {
+	hash, err := hashed(c, in.Password, in.Name)
+	if err != nil {
+		return User{}, err
+	}
+	id := pki.NewID()
+	return userMade(c, &accesscmd.CreateUser{ID: id, Name: in.Name, FullName: in.FullName, Email: in.Email,
+		Groups: in.Groups, Disabled: in.Enabled != nil && !*in.Enabled, Password: hash, Secret: c.SealUserPassword(id, in.Password)})
+}
+
+func updateUser(c *rest.Call, in *UserChange) (User, error) {
+	id, index, err := rest.ChangeTarget(c, c.View.Users, "user", userID)
+	if err != nil {
+		return User{}, err
+	}
+	cmd := &accesscmd.UpdateUser{ID: id, IfIndex: index, FullName: in.FullName, Email: in.Email, Groups: in.Groups, Enabled: in.Enabled}
+	if in.Password != nil {
+		hash, err := hashed(c, *in.Password, naming.User(c.View, id))
+		if err != nil {
+			return User{}, err
+		}
+		cmd.Password, cmd.Secret = &hash, c.SealUserPassword(id, *in.Password)
+	}
+	return userMade(c, cmd)
+}
+
+func removeUser(c *rest.Call) error {
+	id, index, err := rest.ChangeTarget(c, c.View.Users, "user", userID)
+	if err != nil {
+		return err
+	}
+	_, err = c.Apply(&accesscmd.RemoveUser{ID: id, IfIndex: index})
+	return err
+}
+
+// hashed checks a new password and returns its hash.
+func hashed(c *rest.Call, password, user string) (string, error) {
+	if len(password) > rest.MaxPassword {
+		return "", rest.Invalid("password", "must have at most %d bytes", rest.MaxPassword)
+	}
+	if err := pki.CheckPolicy(password, user); err != nil {
+		return "", rest.Invalid("password", "%v", err)
+	}
+	var hash string
+	err := c.Limits.Hash(c.Context(), func() { hash = pki.HashPassword(password) })
+	return hash, err
+}

@@ -1,0 +1,371 @@
+package backupapi
+
+import (
+	"iter"
+	"slices"
+	"strconv"
+	"time"
+
+	"bcm/api/foreign"
+	"bcm/api/listing"
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/api/stats"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/placement"
+	"bcm/fsm/table"
+)
+
+// Backup is one backup run and its stored result.
+type Backup struct {
+	rest.Meta
+	Run
+	Task       string     `json:"task" doc:"Name of the task; empty for a backup without a task"`
+	Client     string     `json:"client" doc:"Name of the client"`
+	Repository string     `json:"repository" doc:"Name of the repository"`
+	Storages   []string   `json:"storages" doc:"Names of the storages"`
+	Level      string     `json:"level" doc:"Requested level. A full backup reads all files, other levels only changed ones; each can be restored on its own"`
+	Slot       *string    `json:"slot" doc:"Scheduled time of the run"`
+	Until      *time.Time `json:"until" doc:"End of the schedule window; the backup does not start or retry after it"`
+	Priority   int8       `json:"priority"`
+	Snapshot   string     `json:"snapshot" doc:"Id of the snapshot in the repository; empty until something is stored"`
+	Lost       bool       `json:"lost,omitempty" doc:"The data is missing from every storage and cannot be restored. The status still shows how the run ended"`
+	Anomaly    string     `json:"anomaly,omitempty" doc:"Why the result looks suspicious, for example because most files are gone. Retention of the task is suspended until a user accepts the backup"`
+	Pinned     bool       `json:"pinned" doc:"Whether the backup is kept for ever and protected from deletion"`
+	TestedAt   *time.Time `json:"restore_tested_at" doc:"When a restore drill of the backup last succeeded"`
+	Hold       *Hold      `json:"hold,omitempty" doc:"Hold that protects the backup from expiry and deletion until a set time"`
+	rest.Origin
+}
+
+// Run has the fields that backups, restores and verifications share.
+type Run struct {
+	Status     string     `json:"status" doc:"queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted; unknown for some backups of SEP sesam servers"`
+	Attempt    int32      `json:"attempt"`
+	Cancelling bool       `json:"cancelling" doc:"Whether cancellation was requested"`
+	Node       string     `json:"node" doc:"Name of the node that runs it or ran it last"`
+	StartedAt  *time.Time `json:"started_at"`
+	FinishedAt *time.Time `json:"finished_at"`
+	Error      *string    `json:"error"`
+	RetryAt    *time.Time `json:"retry_at" doc:"Time of the next attempt after a failure"`
+	Stats      Stats      `json:"stats"`
+	Progress   *Progress  `json:"progress,omitempty" doc:"Progress; only while it runs"`
+	WaitsFor   *Wait      `json:"waits_for,omitempty" doc:"What keeps it from starting; only while it waits"`
+}
+
+// Wait says what a queued or interrupted run waits for.
+type Wait struct {
+	Text  string     `json:"text" doc:"The reason for people" example:"storage-2, which has the data of web-1, is offline"`
+	Node  string     `json:"node,omitempty" doc:"Name of the node, if it waits for a certain one"`
+	Since *time.Time `json:"since,omitempty" doc:"When this node was last online"`
+}
+
+func showWait(v *fsm.View, w placement.Wait) *Wait {
+	if w.Text == "" {
+		return nil
+	}
+	out := &Wait{Text: w.Text, Since: model.Moment(w.Since)}
+	if w.Node != "" {
+		out.Node = naming.Node(v, w.Node)
+	}
+	return out
+}
+
+// Stats are the statistics of a finished run.
+type Stats struct {
+	Files    int64 `json:"files"`
+	Bytes    int64 `json:"bytes"`
+	NewFiles int64 `json:"new_files" doc:"Files that are new since the previous backup"`
+	NewBytes int64 `json:"new_bytes" doc:"Bytes written to storage"`
+	Warnings int64 `json:"warnings"`
+	Skipped  int64 `json:"skipped,omitempty" doc:"Restore only: existing files and links that were left unchanged"`
+	Deleted  int64 `json:"deleted,omitempty" doc:"Prune only: deleted blobs"`
+	Young    int64 `json:"young,omitempty" doc:"Prune only: unused blobs that are still too new to delete"`
+}
+
+// Progress is the progress of a run.
+type Progress struct {
+	Phase      string `json:"phase"`
+	Files      int64  `json:"files"`
+	Bytes      int64  `json:"bytes"`
+	TotalFiles int64  `json:"total_files" doc:"0 if unknown"`
+	TotalBytes int64  `json:"total_bytes" doc:"0 if unknown"`
+	Uploaded   int64  `json:"uploaded" doc:"Bytes written to storage"`
+	Errors     int64  `json:"errors"`
+	Rate       int64  `json:"rate" doc:"Bytes per second"`
+	ETA        string `json:"eta" doc:"Estimated remaining time, as a duration; empty if unknown" example:"12s"`
+	Item       string `json:"item" doc:"Current item, for example a file"`
+}
+
+// BackupInput starts a backup, either of a task or of a client and a source.
+type BackupInput struct {
+	Task   string        `json:"task,omitempty" doc:"Id or name of the task"`
+	Client string        `json:"client,omitempty" doc:"Id or name of the client; use it with source, instead of task"`
+	Source *model.Source `json:"source,omitempty"`
+	Level  string        `json:"level,omitempty" doc:"full, incremental, differential or copy; defaults to the level of the task"`
+	CommandInput
+}
+
+func backupTable(v *fsm.View) fsm.Table[catalog.Backup] { return v.Backups }
+func backupMeta(b *catalog.Backup) *fsm.Meta            { return &b.Meta }
+func backupID(b *catalog.Backup) string                 { return b.ID }
+
+func ShowProgress(p fsm.Progress) *Progress {
+	out := &Progress{Phase: p.Phase, Files: p.Files, Bytes: p.Bytes, TotalFiles: p.TotalFiles, TotalBytes: p.TotalBytes,
+		Uploaded: p.Uploaded, Errors: p.Errors, Rate: p.Rate, Item: p.Item}
+	if p.ETA > 0 {
+		out.ETA = (time.Duration(p.ETA) * time.Second).String()
+	}
+	return out
+}
+
+func showRun(a *rest.API, v *fsm.View, id string, r *fsm.Run, stats fsm.Stats) Run {
+	out := Run{Status: string(r.Status), Attempt: r.Attempt, Cancelling: r.Cancel && r.Status.Live(),
+		StartedAt: model.Moment(r.StartedAt), FinishedAt: model.Moment(r.FinishedAt), RetryAt: model.Moment(r.RetryAt), Error: rest.NullIfEmpty(r.Error), Stats: Stats(stats)}
+	if r.Node != "" {
+		out.Node = naming.Node(v, r.Node)
+	}
+	if r.Status.Live() {
+		if p, ok := a.Cluster.Progress(id); ok && p.Attempt == r.Attempt {
+			out.Progress = ShowProgress(p)
+		}
+	}
+	return out
+}
+
+func showBackup(a *rest.API, v *fsm.View, b *catalog.Backup) Backup {
+	out := Backup{Meta: rest.MetaOf(&b.Meta), Run: showRun(a, v, b.ID, &b.Run, b.Stats), Client: naming.Client(v, b.Client),
+		Repository: naming.Repository(v, b.Repository), Storages: naming.Nodes(v, b.Storages), Level: string(b.Level), Snapshot: b.Snapshot,
+		Until: model.Moment(b.Until), Priority: b.Priority, Pinned: b.Pinned, Hold: showHold(b.Hold), TestedAt: testedAt(v, b), Lost: v.Lost(b),
+		Anomaly: b.Anomaly,
+		Origin:  rest.Origin{Origin: access.OriginCluster}}
+	if foreign.MadeOn(b) != "" {
+		showForeignBackup(v, b, &out)
+	} else if b.Status.Waits() {
+		out.WaitsFor = showWait(v, placement.BackupWait(v, b))
+	}
+	if b.Task != "" {
+		out.Task = naming.Task(v, b.Task)
+	}
+	if b.Slot != 0 {
+		out.Slot = rest.NullIfEmpty(b.Slot.String())
+	}
+	return out
+}
+
+// showForeignBackup adds the server's own data about a backup.
+func showForeignBackup(v *fsm.View, b *catalog.Backup, out *Backup) {
+	out.Origin = rest.SeenOn(v, b.Node, b.UpdatedAt)
+	m, ok := v.RemoteObject(b.Node, fsm.ServerResult, b.Snapshot)
+	if !ok {
+		return
+	}
+	shown := rest.RemoteDocument(m.Doc)
+	if n, ok := shown["dataSize"].(float64); ok && out.Stats.Bytes == 0 {
+		out.Stats.Bytes = int64(n)
+	}
+	if ms, ok := shown["stopTime"].(float64); ok && ms > 0 && out.FinishedAt == nil {
+		out.FinishedAt = model.Moment(fsm.At(time.UnixMilli(int64(ms))))
+	}
+}
+
+func runStatuses() []string {
+	return rest.Strings([]fsm.Status{fsm.Queued, fsm.Assigned, fsm.Running, fsm.Succeeded, fsm.Warning, fsm.Failed,
+		fsm.Cancelled, fsm.Interrupted, fsm.Deleted})
+}
+
+// BackupNoun defines backups, including those that SEP sesam servers make for the cluster.
+func BackupNoun() rest.Noun[catalog.Backup, Backup] {
+	return rest.Noun[catalog.Backup, Backup]{
+		Name: "backups", Right: access.BackupsRead, OperationID: "listBackups", Summary: "List backups", Streams: true,
+		Table:   backupTable,
+		Meta:    backupMeta,
+		Show:    showBackup,
+		Sort:    "-created_at",
+		Foreign: foreign.Backups,
+		Filters: []listing.Filter[catalog.Backup]{
+			{Name: "status", Summary: "Status of the backup", Known: append(runStatuses(), string(foreign.Unknown)), Index: "status",
+				Has: func(b *catalog.Backup, key string) bool { return string(b.Status) == key }},
+			rest.ByClient("client", func(b *catalog.Backup, key string) bool { return b.Client == key }),
+			rest.ByTask("task", func(b *catalog.Backup, key string) bool { return b.Task == key }),
+			rest.ByNode("node", func(b *catalog.Backup, key string) bool { return b.Node == key }),
+			rest.ByHome(foreign.MadeOn),
+			listing.YesNo("pinned", "Only pinned or only unpinned backups", func(b *catalog.Backup) bool { return b.Pinned }),
+			{Name: "lost", Summary: "Only backups missing from every storage, or only the others", Known: []string{"true", "false"},
+				HasIn: func(v *fsm.View, b *catalog.Backup, key string) bool { return strconv.FormatBool(v.Lost(b)) == key }},
+			listing.Since("from", "Only backups created at or after this time", func(b *catalog.Backup) fsm.Time { return b.CreatedAt }),
+			listing.Before("to", "Only backups created before this time", func(b *catalog.Backup) fsm.Time { return b.CreatedAt }),
+		},
+		Orders: []listing.Order[catalog.Backup]{
+			listing.ByCreation(table.CreatedIndex, backupMeta),
+			listing.ByChange(backupMeta),
+			listing.ByTime("started_at", "", func(b *catalog.Backup) fsm.Time { return b.StartedAt }),
+			listing.ByTime("finished_at", "", func(b *catalog.Backup) fsm.Time { return b.FinishedAt }),
+			listing.ByNumber("status", func(b *catalog.Backup) int64 { return rest.Severity(stats.RunStatuses(), b.Status) }),
+			listing.ByText("task", func(v *fsm.View, b *catalog.Backup) string { return naming.Task(v, b.Task) }),
+			listing.ByText("client", func(v *fsm.View, b *catalog.Backup) string { return naming.Client(v, b.Client) }),
+			listing.ByText("node", func(v *fsm.View, b *catalog.Backup) string { return naming.Node(v, b.Node) }),
+			listing.ByNumber("bytes", func(b *catalog.Backup) int64 { return b.Stats.Bytes }),
+			listing.ByNumber("files", func(b *catalog.Backup) int64 { return b.Stats.Files }),
+		},
+		Texts: func(v *fsm.View, q string) func(b *catalog.Backup) bool {
+			clients, tasks, nodes := naming.ClientsLike(v, q), naming.TasksLike(v, q), naming.NodesLike(v, q)
+			return func(b *catalog.Backup) bool {
+				return clients[b.Client] || tasks[b.Task] || nodes[b.Node] || foreign.MadeOn(b) != "" && naming.Contains(q, b.Task, b.Client)
+			}
+		},
+		Matches: func(v *fsm.View, q string) map[string]map[string]bool {
+			return map[string]map[string]bool{"client": naming.ClientsLike(v, q), "task": naming.TasksLike(v, q), "node": naming.NodesLike(v, q)}
+		},
+		Changed: func(v *fsm.View, index uint64) iter.Seq[*catalog.Backup] {
+			return listing.Chain(v.Backups.Since(index), foreign.LaunchedSince(v, index))
+		},
+		Live: func(b *catalog.Backup) bool { return b.Status.Live() },
+		Routes: []rest.Route{
+			rest.Post("/v1/backups", access.BackupsRun, "createBackup", "Run a task, or back up a source without a task", rest.Create("/v1/backups/", createBackup)),
+			rest.Get("/v1/backups/{backup}", access.BackupsRead, "getBackup", "Get a backup", rest.Handle(getBackup)),
+			rest.Get("/v1/backups/{backup}/log", access.BackupsRead, "getBackupLog", "Get the log of a backup", rest.Handle(backupLog), wholeLog()...),
+			rest.Get("/v1/backups/{backup}/warnings", access.BackupsRead, "listBackupWarnings", "List the warnings of a backup", rest.Handle(backupWarnings), rest.PageParams()...),
+			rest.Patch("/v1/backups/{backup}", access.DataWrite, "protectBackup", "Change the pin or hold of a backup; releasing it needs backups:delete", rest.HandleJSON(protectBackup)).Approvable(),
+			rest.Delete("/v1/backups/{backup}", access.BackupsDelete, "deleteBackup", "Delete a backup", rest.NoContent(deleteBackup)).Approvable(),
+			rest.Post("/v1/backups/{backup}/accept", access.DataWrite, "acceptBackup", "Accept a suspicious backup and resume retention", rest.Handle(acceptBackup)),
+			rest.Post("/v1/backups/{backup}/cancel", access.BackupsRun, "cancelBackup", "Cancel a backup", rest.Handle(cancelBackup)),
+			rest.Post("/v1/backups/{backup}/rerun", access.BackupsRun, "rerunBackup", "Repeat a backup that did not succeed", rest.CreateNoBody("/v1/backups/", rerunBackup)),
+		},
+	}
+}
+
+func backupMade(c *rest.Call, cmd fsm.Command) (Backup, error) {
+	b, err := rest.ApplyAndGet(c, cmd, "backup", backupTable)
+	if err != nil {
+		return Backup{}, err
+	}
+	return showBackup(c.API, c.View, b), nil
+}
+
+func getBackup(c *rest.Call) (Backup, error) {
+	if b := foreign.Backup(c.View, c.PathParam("backup")); b != nil {
+		return showBackup(c.API, c.View, b), c.MustSee(c.View.GuardsOf(b))
+	}
+	b, err := rest.FindVisible(c, c.View.Backups, "backup")
+	if err != nil {
+		return Backup{}, err
+	}
+	return showBackup(c.API, c.View, b), nil
+}
+
+// createBackup starts a backup of a task, or of a client and a source. If the task belongs to a
+// SEP sesam server, that server runs it.
+func createBackup(c *rest.Call, in *BackupInput) (Backup, error) {
+	if err := in.Source.Check(); err != nil {
+		return Backup{}, err
+	}
+	m, err := foreign.FindTask(c.View, in.Task)
+	if err != nil {
+		return Backup{}, err
+	}
+	if m != nil {
+		j, err := Launch(c, m.Server, m.Name, in.Level)
+		if err != nil {
+			return Backup{}, err
+		}
+		return showBackup(c.API, c.View, foreign.Launched(c.View, j)), nil
+	}
+	commands, err := in.commands(c)
+	if err != nil {
+		return Backup{}, err
+	}
+	return backupMade(c, &catalogcmd.CreateBackup{ID: pki.NewID(), Task: in.Task, Client: in.Client,
+		Source: (*fsm.Source)(in.Source), Commands: commands, Level: fsm.Level(in.Level)})
+}
+
+// rerunBackup repeats a backup that failed, was cancelled or ended with warnings.
+func rerunBackup(c *rest.Call) (Backup, error) {
+	b, err := rest.FindVisible(c, c.View.Backups, "backup")
+	if err != nil {
+		return Backup{}, err
+	}
+	if !slices.Contains([]fsm.Status{fsm.Failed, fsm.Cancelled, fsm.Warning}, b.Status) {
+		return Backup{}, fsm.Errorf(fsm.Conflict, "backup %s is %s; only backups that failed, were cancelled or ended with warnings can be repeated", b.ID, b.Status)
+	}
+	cmd := &catalogcmd.CreateBackup{ID: pki.NewID(), Task: b.Task, Level: b.Level}
+	if b.Task == "" {
+		cmd.Client, cmd.Source, cmd.Commands = b.Client, b.Source, b.Commands
+	}
+	return backupMade(c, cmd)
+}
+
+// acceptBackup confirms that a suspicious result is correct.
+func acceptBackup(c *rest.Call) (Backup, error) {
+	id, index, err := rest.ChangeTarget(c, c.View.Backups, "backup", backupID)
+	if err != nil {
+		return Backup{}, err
+	}
+	return backupMade(c, &catalogcmd.AcceptBackup{ID: id, IfIndex: index})
+}
+
+func cancelBackup(c *rest.Call) (Backup, error) {
+	id, index, err := rest.ChangeTarget(c, c.View.Backups, "backup", backupID)
+	if err != nil {
+		return Backup{}, err
+	}
+	return backupMade(c, &catalogcmd.CancelBackup{ID: id, IfIndex: index})
+}
+
+// deleteBackup deletes the stored data. The row remains, with the status deleted.
+func deleteBackup(c *rest.Call) error {
+	id, index, err := rest.ChangeTarget(c, c.View.Backups, "backup", backupID)
+	if err != nil {
+		return err
+	}
+	_, err = c.Apply(&catalogcmd.DeleteBackup{ID: id, IfIndex: index, Job: pki.NewID()})
+	return err
+}
+
+// Hold protects a backup from deletion until a given time.
+type Hold struct {
+	Until  time.Time `json:"until"`
+	Reason string    `json:"reason"`
+	By     string    `json:"by" doc:"Who placed the hold"`
+}
+
+// BackupChange changes the protection of a backup. Absent fields stay as they are.
+type BackupChange struct {
+	Pinned *bool       `json:"pinned,omitempty" doc:"A pinned backup never expires and cannot be deleted"`
+	Hold   *HoldChange `json:"hold,omitempty" doc:"Protects the backup from expiry and deletion until a given time; an empty object removes the hold"`
+}
+
+// HoldChange places a hold on a backup, or removes it if both fields are absent.
+type HoldChange struct {
+	Until  *time.Time `json:"until,omitempty"`
+	Reason string     `json:"reason,omitempty"`
+}
+
+func showHold(h *catalog.Hold) *Hold {
+	if h == nil {
+		return nil
+	}
+	return &Hold{Until: h.Until.Time(), Reason: h.Reason, By: h.By}
+}
+
+func protectBackup(c *rest.Call, in *BackupChange) (Backup, error) {
+	id, index, err := rest.ChangeTarget(c, c.View.Backups, "backup", backupID)
+	if err != nil {
+		return Backup{}, err
+	}
+	cmd := &catalogcmd.ProtectBackup{ID: id, IfIndex: index, Pinned: in.Pinned}
+	if h := in.Hold; h != nil {
+		cmd.Hold = &catalog.Hold{Reason: h.Reason}
+		switch {
+		case h.Until != nil:
+			cmd.Hold.Until = fsm.At(*h.Until)
+		case h.Reason != "":
+			return Backup{}, rest.Invalid("hold.until", "is required: the time when the hold ends")
+		}
+	}
+	return backupMade(c, cmd)
+}

@@ -1,0 +1,87 @@
+package backupapi
+
+import (
+	"time"
+
+	"bcm/api/hiding"
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/api/stats"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/jobcmd"
+)
+
+// DrillInput starts a restore drill.
+type DrillInput struct {
+	Node  string `json:"node,omitempty" doc:"Id or name of the backup manager to restore on; default any"`
+	Files int    `json:"files,omitempty" doc:"Number of files to restore; default from the settings"`
+}
+
+// DrillReport is the result of a restore drill, signed by the node that ran it.
+type DrillReport struct {
+	Backup         string    `json:"backup" doc:"Id of the backup"`
+	Snapshot       string    `json:"snapshot"`
+	Node           string    `json:"node" doc:"Name of the node that ran the drill"`
+	At             time.Time `json:"at" doc:"Time on the node's clock"`
+	Seconds        float64   `json:"seconds" doc:"Duration in seconds"`
+	Files          int64     `json:"files" doc:"Number of restored files that match the repository"`
+	Bytes          int64     `json:"bytes"`
+	Mismatches     int64     `json:"mismatches" doc:"Number of restored files that differ from the repository"`
+	Signature      []byte    `json:"signature" doc:"Signature of the report in canonical CBOR"`
+	Certificate    []byte    `json:"certificate" doc:"Certificate of the node at that time, in DER"`
+	SignatureValid bool      `json:"signature_valid" doc:"Whether the node signed the report with a certificate issued by this cluster"`
+}
+
+func showReport(v *fsm.View, r *fsm.Report) *DrillReport {
+	if r == nil {
+		return nil
+	}
+	return &DrillReport{Backup: r.Backup, Snapshot: r.Snapshot, Node: naming.Node(v, r.Node), At: r.At.Time(), Seconds: r.Took.Seconds(),
+		Files: r.Files, Bytes: r.Bytes, Mismatches: r.Mismatches, Signature: r.Signature, Certificate: r.Certificate,
+		SignatureValid: stats.Signed(v, r)}
+}
+
+// DrillNoun defines restore drills.
+func DrillNoun() rest.Noun[catalog.Job, Job] {
+	n := jobsOf(catalog.DrillJob)
+	n.Name, n.OperationID, n.Summary = "drills", "listDrills", "List restore drills"
+	n.Routes = []rest.Route{
+		rest.Post("/v1/backups/{backup}/drill", access.BackupsRun, "drillBackup", "Start a restore drill", rest.StartJobOptionalJSON("/v1/drills/", drillBackup)),
+		rest.Get("/v1/drills/{job}", access.BackupsRead, "getDrill", "Get a restore drill", rest.Handle(getJob(catalog.DrillJob))),
+		rest.Post("/v1/drills/{job}/cancel", access.BackupsRun, "cancelDrill", "Cancel a restore drill", rest.Handle(cancelJob(catalog.DrillJob))),
+	}
+	return n
+}
+
+func drillBackup(c *rest.Call, in *DrillInput) (Job, error) {
+	b, err := rest.FindVisible(c, c.View.Backups, "backup")
+	if err != nil {
+		return Job{}, err
+	}
+	return jobMade(c, &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.DrillJob, Backup: b.ID, Node: in.Node, Files: in.Files})
+}
+
+// testedAt returns when a restore drill of a backup last succeeded, or nil if none did.
+func testedAt(v *fsm.View, b *catalog.Backup) *time.Time {
+	var last fsm.Time
+	for j := range v.Jobs.By("backup", b.ID) {
+		if j.Kind == catalog.DrillJob && j.Status == fsm.Succeeded && j.Report.Proves() {
+			last = max(last, j.FinishedAt)
+		}
+	}
+	return model.Moment(last)
+}
+
+// reportOf returns the job in the path, if the user may read its log.
+func reportOf(c *rest.Call) (*catalog.Job, error) {
+	j, err := jobOf(c, "")
+	if err != nil {
+		return nil, err
+	}
+
+	return j, c.MustSeeRow(hiding.ReportOf(c.View, j))
+}

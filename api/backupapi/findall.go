@@ -1,0 +1,87 @@
+package backupapi
+
+import (
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"time"
+
+	"bcm/api/backend"
+	"bcm/api/model"
+	"bcm/api/rest"
+	"bcm/api/storedfiles"
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+)
+
+// partTime is how long a search in all clients looks for files before it answers with those found so far.
+const partTime = 3 * time.Second
+
+// FoundAnywhere is a part of the results of a search in the backups of all clients.
+type FoundAnywhere struct {
+	Items    []backend.ClientFile   `json:"items" doc:"Files found in this part of the clients, newest backup first"`
+	Next     string                 `json:"next,omitempty" doc:"Cursor to search the remaining clients; absent if all have been searched"`
+	Clients  int                    `json:"clients" doc:"Number of clients with backups to search"`
+	Searched int                    `json:"searched" doc:"Number of clients that this part and all earlier ones have covered"`
+	Missed   []backend.MissedClient `json:"missed" doc:"Clients in this part that could not be searched completely"`
+}
+
+// findAnywhere searches the backups of all clients, those with the newest backups first.
+func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
+	q, limit, err := fileQuery(c)
+	if err != nil {
+		return FoundAnywhere{}, err
+	}
+	q.Within, q.Most = partTime, limit
+	from, to, err := span(c)
+	if err != nil {
+		return FoundAnywhere{}, err
+	}
+	now, last, id, err := searchCursor(c.Query.Get("next"), fsm.At(c.Now()))
+	if err != nil {
+		return FoundAnywhere{}, err
+	}
+	if to == 0 || to > now {
+		to = now // new backups must not change the order of the clients between two parts
+	}
+	var rest []storedfiles.Client
+	var out FoundAnywhere
+	for client := range c.View.Clients.All() {
+		b := storedfiles.Client{Client: client, Backups: readable(c, client, from, to, "")}
+		if len(b.Backups) == 0 {
+			continue
+		}
+		if out.Clients++; id == "" || b.Compare(last, id) > 0 {
+			rest = append(rest, b)
+		}
+	}
+	slices.SortFunc(rest, func(a, b storedfiles.Client) int { return a.Compare(b.Backups[0].StartedAt, b.ID) })
+	open := func(backups []*catalog.Backup) ([]backend.Stored, error) { return openAll(c, backups) }
+	search := storedfiles.Search{Files: c.Files, View: c.View, Open: open, Within: partTime}
+	done, err := search.Part(c.Context(), rest, q)
+	if err != nil {
+		return FoundAnywhere{}, err
+	}
+	out.Items, out.Missed, out.Searched = model.List(search.Found), model.List(search.Missed), out.Clients-len(rest)+done
+	if done < len(rest) {
+		b := rest[done-1]
+		out.Next = base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, "%d %d %s", now, b.Backups[0].StartedAt, b.ID))
+	}
+	return out, nil
+}
+
+// searchCursor returns what a cursor contains: the time of the first request, and the last client of the
+// part before with the time of its newest backup.
+func searchCursor(text string, now fsm.Time) (first, last fsm.Time, client string, err error) {
+	if text == "" {
+		return now, 0, "", nil
+	}
+	data, err := base64.RawURLEncoding.DecodeString(text)
+	if err == nil {
+		_, err = fmt.Sscanf(string(data), "%d %d %s", &first, &last, &client)
+	}
+	if err != nil {
+		return 0, 0, "", rest.Invalid("next", "is not a cursor of this search; start again without next")
+	}
+	return first, last, client, nil
+}

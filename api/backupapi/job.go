@@ -1,0 +1,234 @@
+package backupapi
+
+import (
+	"iter"
+	"time"
+
+	"bcm/api/foreign"
+	"bcm/api/hiding"
+	"bcm/api/listing"
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/api/stats"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/placement"
+	"bcm/fsm/table"
+)
+
+// Job is a long-running operation on a backup, a repository or a server.
+type Job struct {
+	rest.Meta
+	Run
+	Kind       string       `json:"kind" doc:"restore, verify, drill, forget, prune, copy, scrub, sync, certify or launch"`
+	Task       string       `json:"task,omitempty" doc:"For launch: name of the task on the SEP sesam server"`
+	Backup     string       `json:"backup" doc:"Id of the backup; empty for jobs on a whole repository"`
+	Repository string       `json:"repository" doc:"Name of the repository"`
+	Client     string       `json:"client" doc:"Name of the client whose data is processed"`
+	By         string       `json:"by" doc:"Who requested the job"`
+	Path       string       `json:"path,omitempty" doc:"For restore: path within the backup; for several paths, their common folder"`
+	Paths      []string     `json:"paths,omitempty" doc:"For restore: the selected paths, if there are several"`
+	Target     string       `json:"target,omitempty" doc:"For restore: the target folder"`
+	Origin     bool         `json:"origin,omitempty" doc:"For restore: whether files return to their original location instead of a target"`
+	Overwrite  string       `json:"overwrite,omitempty" doc:"For restore: never, always, if-newer or beside"`
+	Owners     string       `json:"owners,omitempty" doc:"For restore: name if owners are matched by name instead of by id"`
+	Exact      bool         `json:"exact,omitempty" doc:"For restore: also remove what was added after the backup"`
+	DryRun     bool         `json:"dry_run,omitempty" doc:"For restore: only report what would change"`
+	Changes    []Change     `json:"changes,omitempty" doc:"For a finished restore: what changed, or would change"`
+	Note       string       `json:"note,omitempty" doc:"For a dry run: a reminder that nothing is written"`
+	Files      int          `json:"files,omitempty" doc:"For drill: number of files to restore"`
+	Report     *DrillReport `json:"report,omitempty" doc:"For a finished drill: the result"`
+	Percent    int          `json:"percent,omitempty" doc:"For verify: percentage of the data to read"`
+	Server     string       `json:"server,omitempty" doc:"For sync and certify: name of the SEP sesam server, or for certify of a manager"`
+	Storage    string       `json:"storage,omitempty" doc:"Name of the storage whose copy is read"`
+	Wanted     string       `json:"wanted_node,omitempty" doc:"Name of the node that must run the job"`
+	Snapshot   string       `json:"snapshot,omitempty" doc:"For a restore from a repository instead of a backup: the snapshot"`
+	AsOf       *time.Time   `json:"as_of,omitempty" doc:"For restore: read the repository as it was at this time"`
+	Trim       string       `json:"trim,omitempty" doc:"For copy: delete blobs that the source has pruned: bounded (unless suspiciously many) or all; otherwise keep them"`
+	Repair     bool         `json:"repair,omitempty" doc:"For copy: restore blobs that the storage has lost"`
+	GiveUp     bool         `json:"give_up,omitempty" doc:"For scrub: no longer count lost blobs as missing"`
+	Damaged    []string     `json:"damaged_backups,omitempty" doc:"For verify: ids of the backups that cannot be restored completely"`
+}
+
+func jobTable(v *fsm.View) fsm.Table[catalog.Job] { return v.Jobs }
+func jobMeta(j *catalog.Job) *fsm.Meta            { return &j.Meta }
+
+func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
+	out := Job{Meta: rest.MetaOf(&j.Meta), Run: showRun(a, v, j.ID, foreign.RunOf(j), j.Stats), Kind: string(j.Kind), Backup: j.Backup,
+		Repository: naming.Repository(v, j.Repository), By: j.By, Percent: j.Percent, Files: j.Files, Report: showReport(v, j.Report),
+		Snapshot: j.Snapshot, AsOf: model.Moment(j.AsOf), Trim: string(j.Trim), Repair: j.Repair, GiveUp: j.GiveUp}
+	if j.Status.Waits() {
+		out.WaitsFor = showWait(v, placement.JobWait(v, j))
+	}
+	if j.Kind == catalog.RestoreJob {
+		out.showRestore(j)
+	}
+	if b, ok := v.Backups.Get(j.Backup); ok {
+		out.Client = naming.Client(v, b.Client)
+	}
+	if j.Server != "" {
+		out.Server = naming.Node(v, j.Server)
+	}
+	if j.Launch != nil {
+		out.Task = j.Launch.Task
+	}
+	if j.Storage != "" {
+		out.Storage = naming.Node(v, j.Storage)
+	}
+	if j.Wish != "" {
+		out.Wanted = naming.Node(v, j.Wish)
+	}
+	for _, b := range stats.Damaged(v, j) {
+		out.Damaged = append(out.Damaged, b.ID)
+	}
+	return out
+}
+
+// veilJob removes the damaged backups that access lists hide from the user, and an error that may
+// be about them.
+func veilJob(c *rest.Call, j *catalog.Job, shown *Job) {
+	if shown.Error != nil && !c.Sees(hiding.ReportOf(c.View, j)) {
+		shown.Error = rest.NullIfEmpty("the details are hidden, because an access list restricts some data in this repository")
+	}
+
+	shown.Damaged = nil
+	for _, b := range stats.Damaged(c.View, j) {
+		if c.Sees(b) {
+			shown.Damaged = append(shown.Damaged, b.ID)
+		}
+	}
+}
+
+func showJob(c *rest.Call, j *catalog.Job) Job { return rest.ShowTo(c, j, ShowJob, veilJob) }
+
+// jobKinds lists the kinds of jobs that users can filter by.
+func jobKinds() []string {
+	return rest.Strings([]catalog.JobKind{catalog.RestoreJob, catalog.VerifyJob, catalog.ForgetJob, catalog.PruneJob, catalog.CopyJob, catalog.ScrubJob, catalog.SyncJob, catalog.CertifyJob, catalog.LaunchJob})
+}
+
+func jobHasKind(j *catalog.Job, key string) bool { return string(j.Kind) == key }
+
+// JobNoun defines jobs of all kinds.
+func JobNoun() rest.Noun[catalog.Job, Job] {
+	n := jobsOf("")
+	n.Name, n.OperationID, n.Summary, n.Streams, n.Within = "jobs", "listJobs", "List jobs", false, nil
+	n.Routes = []rest.Route{
+		rest.Get("/v1/jobs/{job}", access.BackupsRead, "getJob", "Get a job", rest.Handle(getJob(""))),
+		rest.Get("/v1/jobs/{job}/log", access.BackupsRead, "getJobLog", "Get the log of a job", rest.Handle(jobLog), wholeLog()...),
+		rest.Get("/v1/jobs/{job}/warnings", access.BackupsRead, "listJobWarnings", "List the warnings of a job", rest.Handle(jobWarnings), rest.PageParams()...),
+		rest.Post("/v1/jobs/{job}/cancel", access.BackupsRead, "cancelJob", "Cancel a job; needs the right to start it", rest.Handle(cancelJob(""))),
+	}
+	n.Filters = append(n.Filters,
+		listing.Filter[catalog.Job]{Name: "kind", Summary: "Kind of job", Known: jobKinds(), Index: "kind", Has: jobHasKind},
+		listing.Filter[catalog.Job]{Name: "repository", Summary: "Id or name of the repository", Index: "repository",
+			Key: func(v *fsm.View, value string) (string, error) {
+				r, ok := v.Repositories.Find(value)
+				if !ok {
+					return "", rest.Invalid("repository", "no repository %q", value)
+				}
+				return r.ID, nil
+			},
+			Has: func(j *catalog.Job, key string) bool { return j.Repository == key }})
+	n.Orders = append(n.Orders, listing.ByText("kind", func(_ *fsm.View, j *catalog.Job) string { return string(j.Kind) }),
+		listing.ByText("repository", func(v *fsm.View, j *catalog.Job) string { return naming.Repository(v, j.Repository) }))
+	return n
+}
+
+// jobsOf returns the part of the definition that all kinds of jobs share.
+func jobsOf(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
+	return rest.Noun[catalog.Job, Job]{
+		Right: access.BackupsRead, Streams: true,
+		Table:  jobTable,
+		Meta:   jobMeta,
+		Show:   ShowJob,
+		Redact: veilJob,
+		Sort:   "-created_at",
+		Filters: []listing.Filter[catalog.Job]{
+			{Name: "status", Summary: "Status of the job", Known: runStatuses(), Index: "status",
+				Has: func(j *catalog.Job, key string) bool { return string(j.Status) == key }},
+			{Name: "backup", Summary: "Id of the backup", Index: "backup",
+				Key: func(v *fsm.View, value string) (string, error) {
+					if _, ok := v.Backups.Get(value); !ok {
+						return "", rest.Invalid("backup", "no backup %q", value)
+					}
+					return value, nil
+				},
+				Has: func(j *catalog.Job, key string) bool { return j.Backup == key }},
+			rest.ByNode("", func(j *catalog.Job, key string) bool { return j.Node == key || j.Wish == key }),
+			listing.Since("from", "Only jobs created at or after this time", func(j *catalog.Job) fsm.Time { return j.CreatedAt }),
+			listing.Before("to", "Only jobs created before this time", func(j *catalog.Job) fsm.Time { return j.CreatedAt }),
+		},
+		Orders: []listing.Order[catalog.Job]{
+			listing.ByCreation(table.CreatedIndex, jobMeta),
+			listing.ByChange(jobMeta),
+			listing.ByTime("finished_at", "", func(j *catalog.Job) fsm.Time { return j.FinishedAt }),
+			listing.ByNumber("status", func(j *catalog.Job) int64 { return rest.Severity(stats.RunStatuses(), j.Status) }),
+			listing.ByText("node", func(v *fsm.View, j *catalog.Job) string { return naming.Node(v, j.Node) }),
+		},
+		Texts: func(v *fsm.View, q string) func(j *catalog.Job) bool {
+			nodes := naming.NodesLike(v, q)
+			return func(j *catalog.Job) bool { return nodes[j.Node] || nodes[j.Wish] }
+		},
+		Within: func(*rest.Call) ([]listing.Condition[catalog.Job], error) {
+			return listing.Only(listing.Filter[catalog.Job]{Index: "kind", Has: jobHasKind}, string(kind)), nil
+		},
+		Changed: func(v *fsm.View, index uint64) iter.Seq[*catalog.Job] {
+			return func(yield func(*catalog.Job) bool) {
+				for j := range v.Jobs.Since(index) {
+					if j.Kind == kind && !yield(j) {
+						return
+					}
+				}
+			}
+		},
+		Live: func(j *catalog.Job) bool { return j.Kind == kind && j.Status.Live() },
+	}
+}
+
+// jobOf returns the job in the path if it has the kind; "" stands for any kind.
+func jobOf(c *rest.Call, kind catalog.JobKind) (*catalog.Job, error) {
+	id := c.PathParam("job")
+	j, ok := c.View.Jobs.Get(id)
+	if !ok || kind != "" && j.Kind != kind {
+		if kind == "" {
+			kind = "job"
+		}
+		return nil, fsm.Errorf(fsm.NotFound, "no %s %q", kind, id)
+	}
+	return j, c.MustSee(c.View.GuardsOf(j))
+}
+
+func getJob(kind catalog.JobKind) func(*rest.Call) (Job, error) {
+	return func(c *rest.Call) (Job, error) {
+		j, err := jobOf(c, kind)
+		if err != nil {
+			return Job{}, err
+		}
+		return showJob(c, j), nil
+	}
+}
+
+func cancelJob(kind catalog.JobKind) func(*rest.Call) (Job, error) {
+	return func(c *rest.Call) (Job, error) {
+		j, err := jobOf(c, kind)
+		if err != nil {
+			return Job{}, err
+		}
+		index, err := c.IfMatch()
+		if err != nil {
+			return Job{}, err
+		}
+		return jobMade(c, &jobcmd.CancelJob{ID: j.ID, IfIndex: index})
+	}
+}
+
+func jobMade(c *rest.Call, cmd fsm.Command) (Job, error) {
+	j, err := rest.ApplyAndGet(c, cmd, "job", jobTable)
+	if err != nil {
+		return Job{}, err
+	}
+	return showJob(c, j), nil
+}

@@ -1,0 +1,15 @@
+package backupapi
+
+import (
+	"bcm/api/rest"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/sesamcmd"
+)
+
+// Launch runs a task on its server.
+func Launch(c *rest.Call, server, task, level string) (*catalog.Job, error) {
+	cmd := &sesamcmd.CreateLaunch{ID: pki.NewID(), Server: server, Task: task, Level: fsm.Level(level)}
+	return rest.ApplyAndGet(c, cmd, "job", jobTable)
+}

@@ -1,0 +1,47 @@
+package backupapi
+
+import (
+	"bcm/api/copies"
+	"bcm/api/rest"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+)
+
+// ReclaimInput selects the old copies to delete on a storage.
+type ReclaimInput struct {
+	Repository string `json:"repository,omitempty" doc:"Id or name; defaults to all whose old copies are kept"`
+}
+
+// Reclaimed lists the old copies that were released for deletion.
+type Reclaimed struct {
+	Repositories []string `json:"repositories" doc:"Names of the repositories whose old copies were released"`
+}
+
+func ReclaimNode(c *rest.Call, in *ReclaimInput) (Reclaimed, error) {
+	n, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
+	if err != nil {
+		return Reclaimed{}, err
+	}
+
+	chosen := rest.Visible(c, c.View.Repositories, copies.KeptOn(c.View, n.ID))
+	if in.Repository != "" {
+		r, ok := c.View.Repositories.Find(in.Repository)
+		if !ok || !c.Sees(r) {
+			return Reclaimed{}, rest.Invalid("repository", "no repository %q", in.Repository)
+		}
+		chosen = []*catalog.Repository{r}
+	}
+
+	out := Reclaimed{Repositories: []string{}}
+	cmd := &catalogcmd.ReleaseCopies{Storage: n.ID}
+	for _, r := range chosen {
+		out.Repositories = append(out.Repositories, r.Name)
+		cmd.Repositories = append(cmd.Repositories, r.ID)
+	}
+
+	if len(chosen) > 0 {
+		_, err = c.Apply(cmd)
+	}
+
+	return out, err
+}

@@ -1,0 +1,188 @@
+package backupapi
+
+import (
+	"slices"
+
+	"bcm/api/copies"
+	"bcm/api/foreign"
+	"bcm/api/listing"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/jobcmd"
+)
+
+// Repository stores the backups of one or more clients on storage nodes. It has one encryption
+// password, and stores identical data only once.
+type Repository struct {
+	rest.Meta
+	Name     string        `json:"name"`
+	Quota    int64         `json:"quota" doc:"Maximum size on each storage in bytes; 0 means no limit"`
+	Storages []string      `json:"storages" doc:"Names of the storages; backups are written to the first one"`
+	Clients  []string      `json:"clients" doc:"Names of the clients that use the repository"`
+	Filled   bool          `json:"filled" doc:"Whether a backup was ever started in the repository"`
+	Copies   []copies.Copy `json:"copies" doc:"Copy on each storage, in the order of storages"`
+
+	Used        int64              `json:"used" doc:"Bytes of the largest copy, with deleted data that is still kept"`
+	QuotaFullIn *int64             `json:"quota_full_in_days,omitempty" doc:"Days until the quota is used up; 0 if it is"`
+	OldCopies   []copies.OldCopies `json:"old_copies,omitempty" doc:"Data on storages that the repository has left"`
+	rest.Origin
+}
+
+// RepositoryChange changes a repository. Omitted fields stay the same.
+type RepositoryChange struct {
+	Name  *string `json:"name,omitempty"`
+	Quota *int64  `json:"quota,omitempty"`
+}
+
+func repositoryTable(v *fsm.View) fsm.Table[catalog.Repository] { return v.Repositories }
+func repositoryMeta(r *catalog.Repository) *fsm.Meta            { return &r.Meta }
+func repositoryID(r *catalog.Repository) string                 { return r.ID }
+
+func showRepository(_ *rest.API, v *fsm.View, r *catalog.Repository) Repository {
+	out := Repository{Meta: rest.MetaOf(&r.Meta), Name: r.Name, Quota: r.Quota, Storages: naming.Nodes(v, r.Storages),
+		Clients: []string{}, Filled: r.Filled, Copies: []copies.Copy{}, Origin: rest.OriginOf(v, r.ID)}
+	out.Used, out.QuotaFullIn, out.OldCopies = copies.Used(v, r), copies.QuotaFullIn(v, r), copies.OldOf(v, r)
+	for c := range v.Clients.By("repository", r.ID) {
+		out.Clients = append(out.Clients, c.Name)
+	}
+	for _, id := range r.Storages {
+		out.Copies = append(out.Copies, copies.Of(v, r, id))
+	}
+	return out
+}
+
+// RepositoryNoun defines repositories.
+func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
+	return rest.Noun[catalog.Repository, Repository]{
+		Name: "repositories", Right: access.DataRead, OperationID: "listRepositories", Summary: "List repositories", Streams: true,
+		Table:   repositoryTable,
+		Meta:    repositoryMeta,
+		Show:    showRepository,
+		Redact:  veilRepository,
+		Sort:    "name",
+		Foreign: foreign.All(fsm.ServerDatastore, foreign.Repository),
+		Filters: []listing.Filter[catalog.Repository]{
+			rest.ByOrigin(repositoryMeta),
+			rest.ByNode("storage", func(r *catalog.Repository, key string) bool { return slices.Contains(r.Storages, key) }),
+		},
+		Orders: []listing.Order[catalog.Repository]{
+			listing.ByLabel("name", func(r *catalog.Repository) string { return r.Name }),
+			listing.ByNumber("quota", func(r *catalog.Repository) int64 { return r.Quota }),
+			listing.ByFigure("used", copies.Used),
+			listing.ByCreation("", repositoryMeta),
+			listing.ByChange(repositoryMeta),
+		},
+		Texts: func(v *fsm.View, q string) func(r *catalog.Repository) bool {
+			nodes := naming.NodesLike(v, q)
+			return func(r *catalog.Repository) bool {
+				for _, id := range r.Storages {
+					if nodes[id] {
+						return true
+					}
+				}
+				return false
+			}
+		},
+		Routes: []rest.Route{
+			rest.Get("/v1/repositories/{repository}", access.DataRead, "getRepository", "Get a repository", rest.Handle(getRepository)),
+			rest.Patch("/v1/repositories/{repository}", access.DataWrite, "updateRepository", "Update a repository", rest.HandleJSON(updateRepository)),
+			rest.Post("/v1/repositories/{repository}/verify", access.BackupsRun, "verifyRepository", "Verify all backups in a repository", rest.StartJobOptionalJSON("/v1/verifications/", verifyRepository)),
+			rest.Post("/v1/repositories/{repository}/scrub", access.DataWrite, "scrubRepository", "Scrub a storage's copy of a repository", rest.StartJobOptionalJSON("/v1/jobs/", scrubRepository)),
+			rest.Post("/v1/repositories/{repository}/copy", access.DataWrite, "copyRepository", "Copy a repository to another storage", rest.StartJobOptionalJSON("/v1/jobs/", copyRepository)),
+		},
+	}
+}
+
+// veilRepository removes the clients that access lists hide from the user.
+func veilRepository(c *rest.Call, r *catalog.Repository, shown *Repository) {
+	shown.Clients = []string{}
+	for client := range c.View.Clients.By("repository", r.ID) {
+		if c.Sees(client) {
+			shown.Clients = append(shown.Clients, client.Name)
+		}
+	}
+}
+
+func ShowRepository(c *rest.Call, r *catalog.Repository) Repository {
+	return rest.ShowTo(c, r, showRepository, veilRepository)
+}
+
+func getRepository(c *rest.Call) (Repository, error) {
+	if row := rest.SeenOnServer(c, "repository", fsm.ServerDatastore, foreign.Repository); row != nil {
+		return ShowRepository(c, row), nil
+	}
+	r, err := rest.FindVisible(c, c.View.Repositories, "repository")
+	if err != nil {
+		return Repository{}, err
+	}
+	return ShowRepository(c, r), nil
+}
+
+func updateRepository(c *rest.Call, in *RepositoryChange) (Repository, error) {
+	id, index, err := rest.ChangeTarget(c, c.View.Repositories, "repository", repositoryID)
+	if err != nil {
+		return Repository{}, err
+	}
+	r, err := rest.ApplyAndGet(c, &catalogcmd.UpdateRepository{ID: id, IfIndex: index, Name: in.Name, Quota: in.Quota}, "repository", repositoryTable)
+	if err != nil {
+		return Repository{}, err
+	}
+	return ShowRepository(c, r), nil
+}
+
+// ScrubInput selects what to scrub.
+type ScrubInput struct {
+	Storage string `json:"storage,omitempty" doc:"Id or name of the storage; defaults to the primary copy"`
+	GiveUp  bool   `json:"give_up,omitempty" doc:"Check only the lost blobs, and stop reporting those that are still missing. Use it for data missing from every copy, after a verification has listed the damaged_backups"`
+}
+
+// CopyInput selects the copy to update.
+type CopyInput struct {
+	To   string `json:"to,omitempty" doc:"Id or name of the target storage; optional if there is only one besides the primary copy"`
+	From string `json:"from,omitempty" doc:"Id or name of the source storage; defaults to the primary copy"`
+	Trim bool   `json:"trim,omitempty" doc:"Delete all blobs that the source no longer has, however many there are"`
+}
+
+func scrubRepository(c *rest.Call, in *ScrubInput) (Job, error) {
+	r, err := rest.FindVisible(c, c.View.Repositories, "repository")
+	if err != nil {
+		return Job{}, err
+	}
+	storage := in.Storage
+	if storage == "" && len(r.Storages) > 0 {
+		storage = r.Storages[0]
+	}
+	return jobMade(c, &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.ScrubJob, Repository: r.ID, Node: storage, GiveUp: in.GiveUp})
+}
+
+func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
+	r, err := rest.FindVisible(c, c.View.Repositories, "repository")
+	if err != nil {
+		return Job{}, err
+	}
+	to, from := in.To, in.From
+	switch {
+	case to == "" && len(r.Storages) == 2:
+		to = r.Storages[1]
+	case to == "" && len(r.Storages) < 2:
+		return Job{}, fsm.Errorf(fsm.Conflict, "repository %s is on only one storage; increase the number of copies of its client first", r.Name)
+	case to == "":
+		return Job{}, rest.Invalid("to", "must be one of %v", naming.Nodes(c.View, r.Storages[1:]))
+	}
+	if from == "" && len(r.Storages) > 0 {
+		from = r.Storages[0]
+	}
+	job := &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.CopyJob, Repository: r.ID, Node: to, Storage: from}
+	if n, ok := c.View.Nodes.Find(to); ok && len(r.Storages) > 0 && n.ID == r.Storages[0] {
+		job.Repair = true // the primary copy only gets back the blobs that it has lost
+	}
+	if in.Trim {
+		job.Trim = catalog.TrimAll
+	}
+	return jobMade(c, job)
+}

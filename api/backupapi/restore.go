@@ -1,0 +1,78 @@
+package backupapi
+
+import (
+	"path"
+
+	"bcm/api/model"
+	"bcm/api/rest"
+	"bcm/cluster/pki"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/options"
+	"bcm/fsm/placement"
+)
+
+// Change counts the files that a restore treated in the same way.
+type Change = model.Change
+
+func (out *Job) showRestore(j *catalog.Job) {
+	r := &j.Restore
+	out.Path, out.Target, out.Origin, out.Overwrite, out.DryRun, out.Owners = r.Path, r.Target, r.Origin, string(r.Overwrite), r.DryRun, string(r.Owners)
+	out.Exact, out.Note = r.Exact, model.RestoreNote(r)
+	for _, p := range r.Only {
+		out.Paths = append(out.Paths, path.Join(r.Path, p))
+	}
+	for _, c := range j.Changes {
+		out.Changes = append(out.Changes, Change{Kind: string(c.Kind), Count: c.Count, Paths: model.List(c.Paths)})
+	}
+}
+
+// RestoreNoun defines restores.
+func RestoreNoun() rest.Noun[catalog.Job, Job] {
+	n := jobsOf(catalog.RestoreJob)
+	n.Name, n.OperationID, n.Summary = "restores", "listRestores", "List restores"
+	n.Routes = []rest.Route{
+		rest.Post("/v1/backups/{backup}/restore", access.BackupsRestore, "restoreBackup", "Restore a backup", rest.StartJob("/v1/restores/", restoreBackup)),
+		rest.Get("/v1/restores/{job}", access.BackupsRead, "getRestore", "Get a restore", rest.Handle(getJob(catalog.RestoreJob))),
+		rest.Post("/v1/restores/{job}/cancel", access.BackupsRestore, "cancelRestore", "Cancel a restore", rest.Handle(cancelJob(catalog.RestoreJob))),
+	}
+	return n
+}
+
+func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
+	b, err := rest.Find(c.View.Backups, "backup", c.PathParam("backup"))
+	if err != nil {
+		return Job{}, err
+	}
+	r := in.Options()
+	if len(in.Paths) > 0 {
+		if in.Path != "" {
+			return Job{}, rest.Invalid("path", "can't be combined with paths")
+		}
+		if r.Path, r.Only, err = chosen(in.Paths); err != nil {
+			return Job{}, err
+		}
+	}
+	if c.Sees(b) && b.Snapshot != "" { // the command refuses all others
+		if in.Node, err = placement.RestoreNode(c.View, b, in.Node, in.Origin); err != nil {
+			return Job{}, err
+		}
+	}
+	return jobMade(c, &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.RestoreJob, Backup: b.ID, Node: in.Node, Restore: r})
+}
+
+// chosen checks several paths within a backup, and returns their common folder and the paths
+// below it.
+func chosen(paths []string) (folder string, only []string, err error) {
+	for _, p := range paths {
+		if p == "" {
+			return "", nil, rest.Invalid("paths", "must not contain an empty path; use / for everything")
+		}
+		if err := checkInside("paths", p); err != nil {
+			return "", nil, err
+		}
+	}
+	folder, only = options.Choose(paths)
+	return folder, only, nil
+}

@@ -1,0 +1,130 @@
+package backupapi
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"bcm/api/backend"
+	"bcm/api/model"
+	"bcm/api/rest"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/dispatch"
+)
+
+// RepositoryRestoreInput restores a snapshot directly from a repository, even if the cluster
+// has no backup for it.
+type RepositoryRestoreInput struct {
+	Snapshot  string     `json:"snapshot" doc:"Id of the snapshot, as listed by the repository"`
+	AsOf      *time.Time `json:"as_of,omitempty" doc:"Read the repository as it was at this time"`
+	Storage   string     `json:"storage,omitempty" doc:"Id or name of the storage to read from; defaults to any available one"`
+	Path      string     `json:"path,omitempty" doc:"Path in the snapshot; / by default"`
+	Node      string     `json:"node" doc:"Id or name of the backup manager to restore on"`
+	Target    string     `json:"target" doc:"Absolute path on that node"`
+	Overwrite string     `json:"overwrite,omitempty" doc:"What to do with existing files: never (default), always or if-newer"`
+	Owners    string     `json:"owners,omitempty" doc:"Owners of restored files: number (default) keeps the ids, name finds users and groups of the same name on the node"`
+}
+
+// SnapshotArea defines the access to snapshots that the cluster may not know.
+func SnapshotArea() rest.Area {
+	past := []rest.Param{
+		{Name: "as_of", Kind: "string", Summary: "Show the state at this time (RFC 3339); default: now"},
+		{Name: "storage", Kind: "string", Summary: "Id or name of the storage to read from; default: any available storage"},
+	}
+	inside := append(past[:2:2], rest.Param{Name: "path", Kind: "string", Summary: "Path in the snapshot; default: /"})
+	return rest.Area{
+		rest.Get("/v1/repositories/{repository}/snapshots", access.BackupsRead, "listSnapshots", "List the snapshots in a repository", rest.Handle(listSnapshots), past...),
+		rest.Get("/v1/repositories/{repository}/snapshots/{snapshot}/files", access.DataWrite, "listSnapshotFiles", "List a directory in a snapshot", rest.Handle(listSnapshotFiles), inside...),
+		rest.Post("/v1/repositories/{repository}/restore", access.BackupsRestore, "restoreRepository", "Restore a snapshot from a repository", rest.StartJob("/v1/restores/", restoreRepository)),
+	}
+}
+
+// repositoryStored returns the access to the repository in the path, now or as of an earlier time.
+func repositoryStored(c *rest.Call) (backend.Stored, error) {
+	r, err := rest.Find(c.View.Repositories, "repository", c.PathParam("repository"))
+	if err != nil {
+		return backend.Stored{}, err
+	}
+	if err := c.MustSee(c.View.GuardsWithin(r.ID)); err != nil {
+		return backend.Stored{}, err
+	}
+	if c.Files == nil {
+		return backend.Stored{}, fsm.Errorf(fsm.Unavailable, "this manager can't read repositories; ask another manager")
+	}
+	storage := ""
+	if ref := c.Query.Get("storage"); ref != "" {
+		n, ok := c.View.Nodes.Find(ref)
+		if !ok || !slices.Contains(r.Storages, n.ID) {
+			return backend.Stored{}, rest.Invalid("storage", "no storage %q has a copy of repository %s", ref, r.Name)
+		}
+		storage = n.ID
+	}
+	access := dispatch.AccessTo(c.View, r.ID, storage)
+	if access == nil || len(access.Storages) == 0 {
+		return backend.Stored{}, fsm.Errorf(fsm.Conflict, "no storage has data of repository %s yet", r.Name)
+	}
+	if ref := c.Query.Get("as_of"); ref != "" {
+		at, err := time.Parse(time.RFC3339Nano, ref)
+		if err != nil || at.After(c.Now()) {
+			return backend.Stored{}, rest.Invalid("as_of", "%q is not a time in the past, such as 2026-01-31T18:00:00Z", ref)
+		}
+		access.AsOf = fsm.At(at)
+	}
+	password, err := pki.Open(c.Key, "repository/"+r.ID, access.Sealed)
+	if err != nil {
+		return backend.Stored{}, err
+	}
+	access.Password, access.Sealed = string(password), nil
+	return backend.Stored{Repository: *access}, nil
+}
+
+// listSnapshots lists the snapshots that a repository has.
+func listSnapshots(c *rest.Call) (rest.List[backend.Snapshot], error) {
+	s, err := repositoryStored(c)
+	if err != nil {
+		return rest.List[backend.Snapshot]{}, err
+	}
+	ctx, cancel := context.WithTimeout(c.Context(), maxBrowse)
+	defer cancel()
+	all, err := c.Files.Snapshots(ctx, s)
+	if err != nil {
+		return rest.List[backend.Snapshot]{}, err
+	}
+	all = slices.DeleteFunc(all, func(s backend.Snapshot) bool { return !c.Filter().SeesSnapshot(s.Backup, s.Task) })
+	for i := range all {
+		b, ok := c.View.Backups.Get(all[i].Backup)
+		all[i].Known = ok && b.Status != fsm.Deleted && b.Snapshot == all[i].ID
+	}
+	return rest.List[backend.Snapshot]{Items: model.List(all), Total: len(all)}, nil
+}
+
+// listSnapshotFiles lists a directory of a snapshot. The snapshot may be of any client that shares the
+// repository, so the route needs the right to change all of them.
+func listSnapshotFiles(c *rest.Call) (rest.List[backend.File], error) {
+	return directory(c, func() (backend.Stored, error) {
+		s, err := repositoryStored(c)
+		if err != nil {
+			return s, err
+		}
+		s.Snapshot = c.PathParam("snapshot")
+
+		return s, c.Filter().CheckSnapshot(c.PathParam("repository"), s.Snapshot)
+	})
+}
+
+func restoreRepository(c *rest.Call, in *RepositoryRestoreInput) (Job, error) {
+	r, err := rest.Find(c.View.Repositories, "repository", c.PathParam("repository"))
+	if err != nil {
+		return Job{}, err
+	}
+	job := &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.RestoreJob, Repository: r.ID, Snapshot: in.Snapshot, Storage: in.Storage, Node: in.Node,
+		Restore: fsm.Restore{Path: in.Path, Target: in.Target, Overwrite: fsm.Overwrite(in.Overwrite), Owners: fsm.Owners(in.Owners)}}
+	if in.AsOf != nil {
+		job.AsOf = fsm.At(*in.AsOf)
+	}
+	return jobMade(c, job)
+}

@@ -1,0 +1,248 @@
+package clusterapi
+
+import (
+	"time"
+
+	"bcm/api/httpscert"
+	"bcm/api/listing"
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
+	"bcm/textfile"
+)
+
+// Certificate is the certificate of a node, or the HTTPS certificate of a manager or
+// a SEP sesam server. The id of a node's certificate is its serial number in hexadecimal.
+// Private keys are never shown.
+type Certificate struct {
+	rest.Meta
+	Kind      string     `json:"kind" doc:"member or https"`
+	Status    string     `json:"status" doc:"active, installing, failed, replaced, revoked or expired"`
+	Node      string     `json:"node" doc:"Name of the node"`
+	Roles     []string   `json:"roles"`
+	NotBefore time.Time  `json:"not_before"`
+	NotAfter  time.Time  `json:"not_after"`
+	RevokedAt *time.Time `json:"revoked_at"`
+	Current   bool       `json:"current" doc:"Whether the node uses this certificate now"`
+	PEM       string     `json:"pem"`
+
+	Fingerprint string     `json:"fingerprint,omitempty" doc:"HTTPS only: SHA-256 fingerprint in hexadecimal"`
+	Imported    bool       `json:"imported,omitempty" doc:"HTTPS only: whether a user imported it. Other certificates are renewed automatically"`
+	Directory   string     `json:"directory,omitempty" doc:"HTTPS only: ACME directory of the external authority that signed it"`
+	RenewAt     *time.Time `json:"renew_at,omitempty" doc:"HTTPS only: time of the automatic renewal"`
+	InstalledAt *time.Time `json:"installed_at,omitempty" doc:"HTTPS only: when the server was first seen to use it"`
+	Error       string     `json:"error,omitempty" doc:"HTTPS only: why the installation failed"`
+	Warning     string     `json:"warning,omitempty" doc:"Imported only: why clients may refuse it, such as a missing intermediate certificate"`
+}
+
+// PairInput installs an HTTPS certificate on a SEP sesam server or a manager.
+type PairInput struct {
+	Node        string   `json:"node" doc:"Id or name of the SEP sesam server or manager"`
+	Certificate string   `json:"certificate,omitempty" doc:"Certificate to import, in PEM, followed by its chain; if empty, the CA of the cluster issues one"`
+	Key         string   `json:"key,omitempty" doc:"Private key of the imported certificate, in PEM"`
+	Hosts       []string `json:"hosts,omitempty" doc:"Additional names and addresses for an issued certificate; the address of the node is always included"`
+}
+
+// CA is the cluster's certificate authority.
+type CA struct {
+	Cluster string `json:"cluster" doc:"Id of the cluster"`
+	PEM     string `json:"pem" doc:"CA certificates that nodes and clients trust, in PEM"`
+	Pin     string `json:"pin" doc:"SHA-256 of the whole CA bundle, as in join tokens"`
+}
+
+func certificateTable(v *fsm.View) fsm.Table[grid.Certificate] { return v.Certificates }
+func certificateMeta(c *grid.Certificate) *fsm.Meta            { return &c.Meta }
+
+func showCertificate(a *rest.API, v *fsm.View, c *grid.Certificate) Certificate {
+	out := Certificate{Meta: rest.MetaOf(&c.Meta), Kind: certificateKind(c), Node: naming.Node(v, c.Node), Roles: model.List(c.Roles), NotBefore: c.NotBefore.Time(),
+		NotAfter: c.NotAfter.Time(), RevokedAt: model.Moment(c.RevokedAt), Current: isCurrent(v, c), PEM: string(c.PEM),
+		Fingerprint: c.Fingerprint, Imported: c.Imported, Directory: c.Directory, RenewAt: model.Moment(c.RenewAt()), InstalledAt: model.Moment(c.InstalledAt), Error: c.Error}
+	out.Warning = httpscert.Warning(v, c)
+
+	switch {
+	case c.RevokedAt != 0:
+		out.Status = "revoked"
+	case c.Error != "":
+		out.Status = "failed"
+	case c.Kind == grid.HTTPSCertificate && c.InstalledAt == 0:
+		out.Status = "installing"
+	case c.NotAfter.Time().Before(a.Now()):
+		out.Status = "expired"
+	case !out.Current:
+		out.Status = "replaced"
+	default:
+		out.Status = "active"
+	}
+	return out
+}
+
+func certificateKind(c *grid.Certificate) string {
+	if c.Kind == grid.MemberCertificate {
+		return "member"
+	}
+	return string(c.Kind)
+}
+
+// isCurrent reports whether a certificate is in use.
+func isCurrent(v *fsm.View, c *grid.Certificate) bool {
+	if c.Kind == grid.HTTPSCertificate {
+		h, err := v.CertificateTarget(c.Node)
+		return err == nil && h.Pair().Certificate == c.ID
+	}
+	n, ok := v.Nodes.Get(c.Node)
+	return ok && n.Certificate == c.ID
+}
+
+// CertificateNoun defines certificates.
+func CertificateNoun() rest.Noun[grid.Certificate, Certificate] {
+	return rest.Noun[grid.Certificate, Certificate]{
+		Name: "certificates", Right: access.CertificatesRead, OperationID: "listCertificates", Summary: "List certificates", Streams: true,
+		Table: certificateTable,
+		Meta:  certificateMeta,
+		Show:  showCertificate,
+		Sort:  "not_after",
+		Filters: []listing.Filter[grid.Certificate]{
+			rest.ByNode("node", func(c *grid.Certificate, key string) bool { return c.Node == key }),
+			{Name: "kind", Summary: "Purpose of the certificate", Known: []string{"member", "https"}, Has: func(c *grid.Certificate, key string) bool { return certificateKind(c) == key }},
+			listing.YesNo("revoked", "Only revoked certificates, or only the others", func(c *grid.Certificate) bool { return c.RevokedAt != 0 }),
+		},
+		Orders: []listing.Order[grid.Certificate]{
+			listing.ByTime("not_after", "not_after", func(c *grid.Certificate) fsm.Time { return c.NotAfter }),
+			listing.ByText("node", func(v *fsm.View, c *grid.Certificate) string { return naming.Node(v, c.Node) }),
+			listing.ByText("kind", func(_ *fsm.View, c *grid.Certificate) string { return certificateKind(c) }),
+			listing.ByCreation("", certificateMeta),
+			listing.ByChange(certificateMeta),
+		},
+		Texts: func(v *fsm.View, q string) func(c *grid.Certificate) bool {
+			nodes := naming.NodesLike(v, q)
+			return func(c *grid.Certificate) bool { return nodes[c.Node] }
+		},
+		Routes: []rest.Route{
+			rest.Post("/v1/certificates", access.CertificatesWrite, "createCertificate", "Issue or upload an HTTPS certificate for a SEP sesam server or a manager", rest.Create("/v1/certificates/", createPair)),
+			rest.Get("/v1/certificates/{certificate}", access.CertificatesRead, "getCertificate", "Get a certificate", rest.Handle(getCertificate)),
+			rest.Post("/v1/certificates/{certificate}/rotate", access.CertificatesWrite, "rotateCertificate", "Replace an HTTPS certificate issued by the cluster's CA", rest.CreateNoBody("/v1/certificates/", rotateCertificate)),
+			rest.Post("/v1/certificates/{certificate}/revoke", access.CertificatesWrite, "revokeCertificate", "Revoke a certificate", rest.Handle(revokeCertificate)),
+			rest.Get("/v1/ca", rest.Anyone, "getCA", "Get the cluster's CA certificate", rest.Handle(getCA)),
+		},
+	}
+}
+
+func getCertificate(c *rest.Call) (Certificate, error) {
+	row, err := rest.Find(c.View.Certificates, "certificate", c.PathParam("certificate"))
+	if err != nil {
+		return Certificate{}, err
+	}
+	return showCertificate(c.API, c.View, row), nil
+}
+
+func revokeCertificate(c *rest.Call) (Certificate, error) {
+	row, err := rest.Find(c.View.Certificates, "certificate", c.PathParam("certificate"))
+	if err != nil {
+		return Certificate{}, err
+	}
+	cmd := &certcmd.RevokeCertificate{ID: row.ID}
+	if err := c.CheckMajority(cmd); err != nil {
+		return Certificate{}, err
+	}
+	if row, err = rest.ApplyAndGet(c, cmd, "certificate", certificateTable); err != nil {
+		return Certificate{}, err
+	}
+	return showCertificate(c.API, c.View, row), nil
+}
+
+// createPair installs an HTTPS certificate on a SEP sesam server or a manager. It imports the
+// given certificate and key, or has the cluster's CA issue a certificate.
+func createPair(c *rest.Call, in *PairInput) (Certificate, error) {
+	in.Certificate, in.Key = string(textfile.Unindent([]byte(in.Certificate))), string(textfile.Unindent([]byte(in.Key)))
+	h, err := holderNamed(c, in.Node)
+	if err != nil {
+		return Certificate{}, err
+	}
+	row := grid.Certificate{Meta: fsm.Meta{ID: pki.NewID()}, Node: h.Node.ID}
+	switch {
+	case (in.Certificate == "") != (in.Key == ""):
+		return Certificate{}, rest.Invalid("key", "your own certificate needs its private key; omit both to have the cluster's CA issue one")
+	case in.Certificate == "":
+		err = c.HTTPSIssuer.Issue(c.View, &row, append([]string{httpscert.Host(h)}, in.Hosts...))
+	case len(in.Hosts) > 0:
+		err = rest.Invalid("hosts", "can't be set for your own certificate, which already contains its host names")
+	default:
+		row.Imported = true
+		err = c.HTTPSIssuer.Import(&row, in.Certificate, in.Key, h)
+	}
+	if err != nil {
+		return Certificate{}, err
+	}
+	return installPair(c, row)
+}
+
+// rotateCertificate replaces the certificate of a SEP sesam server or a manager. The cluster's
+// CA issues the new one for the same names.
+func rotateCertificate(c *rest.Call) (Certificate, error) {
+	old, err := rest.Find(c.View.Certificates, "certificate", c.PathParam("certificate"))
+	switch {
+	case err != nil:
+		return Certificate{}, err
+	case old.Kind != grid.HTTPSCertificate:
+		return Certificate{}, fsm.Errorf(fsm.Conflict, "node %s renews its own certificate automatically; to block the node, revoke the certificate", naming.Node(c.View, old.Node))
+	case old.Directory != "":
+		return Certificate{}, errShared
+	case old.Imported:
+		return Certificate{}, fsm.Errorf(fsm.Conflict, "this certificate of %s was imported and can't be rotated; import a new one, or have one issued", naming.Node(c.View, old.Node))
+	}
+	row := grid.Certificate{Meta: fsm.Meta{ID: pki.NewID()}, Node: old.Node}
+	if err := c.HTTPSIssuer.Next(c.View, &row, old); err != nil {
+		return Certificate{}, err
+	}
+	return installPair(c, row)
+}
+
+func installPair(c *rest.Call, row grid.Certificate) (Certificate, error) {
+	is, err := rest.ApplyAndGet(c, &certcmd.InstallKeyPair{Job: pki.NewID(), Certificate: row}, "certificate", certificateTable)
+	if err != nil {
+		return Certificate{}, err
+	}
+	return showCertificate(c.API, c.View, is), nil
+}
+
+// errShared refuses to change a certificate that the managers would replace again at once.
+var errShared = fsm.Errorf(fsm.Conflict, "the managers use a certificate from an external authority; remove https.acme from their configuration first")
+
+// holderNamed returns the SEP sesam server or manager with that id or name.
+func holderNamed(c *rest.Call, ref string) (sesamstate.CertificateTarget, error) {
+	n, ok := c.View.Nodes.Find(ref)
+	if !ok {
+		return sesamstate.CertificateTarget{}, rest.Invalid("node", "no node %q", ref)
+	}
+	h, err := c.View.CertificateTarget(n.ID)
+	switch {
+	case err != nil:
+		return h, rest.Invalid("node", "%v", err)
+	case h.Server == nil && c.ACME:
+		return h, errShared
+	}
+	return h, nil
+}
+
+func getCA(c *rest.Call) (CA, error) {
+	bundle := c.View.Setting(fsm.CACertificate)
+	if bundle == nil {
+		return CA{}, fsm.Errorf(fsm.Unavailable, "the cluster is not initialised yet; try again later")
+	}
+	pin, err := pki.Pin(bundle)
+	if err != nil {
+		return CA{}, err
+	}
+	return CA{Cluster: string(c.View.Setting(fsm.ClusterID)), PEM: string(bundle), Pin: pin}, nil
+}
+
+// RenewPair completes the command that renews an HTTPS certificate; see [httpscert.Issuer.Renew].
+func RenewPair(a *rest.API, v *fsm.View, cmd *certcmd.InstallKeyPair) fsm.Command {
+	return a.HTTPSIssuer.Renew(v, cmd)
+}

@@ -1,0 +1,3 @@
+// Package clusterapi has the routes for nodes, certificates, settings, health, alerts, the audit
+// trail and the event stream.
+package clusterapi

@@ -1,0 +1,155 @@
+package clusterapi
+
+import (
+	"time"
+
+	"bcm/api/listing"
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/machine"
+	"bcm/fsm/table"
+)
+
+// Event is an entry of the audit trail.
+type Event struct {
+	rest.Meta
+	By      string        `json:"by" doc:"Who did it: user:NAME, node:ID, plan:NAME for an automatic action of the leader, or system:WHAT"`
+	Actor   string        `json:"actor" doc:"Same as by, but with a node's name instead of its id"`
+	Action  string        `json:"action" doc:"What was done, such as user.create"`
+	Object  naming.Object `json:"object" doc:"The affected object"`
+	Result  string        `json:"result" doc:"ok, or an error code"`
+	Detail  string        `json:"detail"`
+	Request string        `json:"request_id" doc:"Id of the request"`
+}
+
+// Verified is the result of verifying the audit trail.
+type Verified struct {
+	Intact bool    `json:"intact"`
+	Events int     `json:"events" doc:"Number of checked entries"`
+	Broken *string `json:"broken" doc:"Id of the first entry that does not match its predecessor"`
+}
+
+// AuditReach says how far back the audit trail goes.
+type AuditReach struct {
+	People TrailReach `json:"people" doc:"Actions of users, and of administrators on a manager"`
+	Grid   TrailReach `json:"grid" doc:"Actions of nodes, and automatic actions of the leader"`
+}
+
+// TrailReach says how far back a part of the audit trail goes.
+type TrailReach struct {
+	Since *time.Time `json:"since" doc:"Time of the oldest entry; null if there is none"`
+	Full  bool       `json:"full" doc:"Whether the trail is full, so that each new entry replaces the oldest"`
+}
+
+// resultOK is the result of an action that succeeded.
+const resultOK = "ok"
+
+func eventMeta(e *audit.Event) *fsm.Meta { return &e.Meta }
+
+func showEvent(_ *rest.API, v *fsm.View, e *audit.Event) Event {
+	return Event{Meta: rest.MetaOf(&e.Meta), By: e.By, Actor: rest.Actor(v, e.By), Action: e.Action,
+		Object: naming.ObjectOf(e.Object.Noun, e.Object.ID, e.Object.Name), Result: resultOf(e), Detail: e.Detail, Request: e.Request}
+}
+
+// loginRefusal is the action of entries about refused logins. Recording them succeeds, but for people
+// the result is that of the login.
+var loginRefusal = machine.KindOf(&clustercmd.RefuseLogins{})
+
+func resultOf(e *audit.Event) string {
+	switch {
+	case e.Result != "":
+		return string(e.Result)
+	case e.Action == loginRefusal:
+		return string(fsm.Unauthorized)
+	}
+	return resultOK
+}
+
+// EventNoun defines events of the audit trail.
+func EventNoun() rest.Noun[audit.Event, Event] {
+	is := func(name, says string, of func(e *audit.Event) string) listing.Filter[audit.Event] {
+		return listing.Filter[audit.Event]{Name: name, Summary: says, Has: func(e *audit.Event, key string) bool { return of(e) == key }}
+	}
+	return rest.Noun[audit.Event, Event]{
+		Name: "events", Right: access.EventsRead, OperationID: "listEvents", Summary: "List audit events", Streams: true,
+		Table: func(v *fsm.View) fsm.Table[audit.Event] { return v.Events },
+		Meta:  eventMeta,
+		Show:  showEvent,
+		Sort:  "-created_at",
+		Filters: []listing.Filter[audit.Event]{
+			is("by", "Author of the change, such as user:ada", func(e *audit.Event) string { return e.By }),
+			is("action", "Action, such as user.create", func(e *audit.Event) string { return e.Action }),
+			is("kind", "Kind of object, such as users", func(e *audit.Event) string { return e.Object.Noun }),
+			{Name: "object", Summary: "Id of the object", Index: "object",
+				Has: func(e *audit.Event, key string) bool { return e.Object.ID == key }},
+			{Name: "result", Summary: "ok or an error code", Known: results(),
+				Has: func(e *audit.Event, key string) bool { return resultOf(e) == key }},
+			listing.Since("from", "Only events at or after this time", func(e *audit.Event) fsm.Time { return e.CreatedAt }),
+			listing.Before("to", "Only events before this time", func(e *audit.Event) fsm.Time { return e.CreatedAt }),
+		},
+		Orders: []listing.Order[audit.Event]{
+			{Name: "created_at", Index: table.ChangedIndex, // events never change, so their index has the order of creation
+				Key: func(_ *fsm.View, e *audit.Event) string { return table.TimeKey(fsm.Time(e.Index)) }},
+			listing.ByName("by", func(e *audit.Event) string { return e.By }),
+			listing.ByName("action", func(e *audit.Event) string { return e.Action }),
+		},
+		Texts: func(v *fsm.View, q string) func(e *audit.Event) bool {
+			nodes := naming.NodesLike(v, q)
+			return func(e *audit.Event) bool {
+				id, ok := rest.CutClass(e.By, "node")
+				return ok && nodes[id]
+			}
+		},
+		Routes: []rest.Route{
+			rest.Get("/v1/events/{event}", access.EventsRead, "getEvent", "Get an audit event", rest.Handle(getEvent)),
+			rest.Get("/v1/events/verify", access.EventsRead, "verifyEvents", "Verify the integrity of the audit trail", rest.Handle(verifyEvents)),
+			rest.Get("/v1/events/reach", access.EventsRead, "getAuditReach", "Get the time range of the audit trail", rest.Handle(auditReach)),
+		},
+	}
+}
+
+func results() []string {
+	return append([]string{resultOK}, rest.Strings([]fsm.Code{fsm.Invalid, fsm.NotFound, fsm.Conflict, fsm.Precondition, fsm.Denied,
+		fsm.Unauthorized, fsm.Mismatch, fsm.Exhausted, fsm.Internal})...)
+}
+
+// NodeEventNoun defines the list of events that a node caused or that affected it.
+func NodeEventNoun() rest.Noun[audit.Event, Event] {
+	n := EventNoun()
+	n.Name, n.OperationID, n.Summary = "nodes/{node}/events", "listNodeEvents", "List the audit events of a node"
+	n.Streams, n.Routes = false, nil
+	n.Within = func(c *rest.Call) ([]listing.Condition[audit.Event], error) {
+		node, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
+		if err != nil {
+			return nil, err
+		}
+		return listing.Only(listing.Filter[audit.Event]{Has: func(e *audit.Event, id string) bool {
+			return e.Object.ID == id || e.By == "node:"+id
+		}}, node.ID), nil
+	}
+	return n
+}
+
+func getEvent(c *rest.Call) (Event, error) {
+	e, err := rest.FindVisible(c, c.View.Events, "event")
+	if err != nil {
+		return Event{}, err
+	}
+	return showEvent(c.API, c.View, e), nil
+}
+
+func verifyEvents(c *rest.Call) (Verified, error) {
+	rows, broken := c.View.VerifyChain()
+	return Verified{Intact: broken == "", Events: rows, Broken: rest.NullIfEmpty(broken)}, nil
+}
+
+func auditReach(c *rest.Call) (AuditReach, error) {
+	people, grid := c.View.Reach()
+	show := func(r audit.Reach) TrailReach { return TrailReach{model.Moment(r.Since), r.Full} }
+	return AuditReach{show(people), show(grid)}, nil
+}

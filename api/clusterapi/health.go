@@ -1,0 +1,122 @@
+package clusterapi
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"bcm/api/backend"
+	"bcm/api/problem"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/access"
+)
+
+// maxSilence is the time without contact to the leader after which a manager is no longer
+// ready.
+const maxSilence = 10 * time.Second
+
+// HealthArea defines what load balancers and monitors ask.
+func HealthArea() rest.Area {
+	verbose := []rest.Param{{Name: "verbose", Kind: "boolean", Summary: "List the individual checks"}}
+	return rest.Area{
+		rest.Get("/v1/status/leader", access.ClusterRead, "getLeader", "Get the leader's address", rest.Handle(statusLeader)),
+		rest.Get("/v1/status/peers", access.ClusterRead, "getPeers", "List the addresses of all managers", rest.Handle(statusPeers)),
+		rest.Get("/livez", rest.Anyone, "livez", "Check whether the manager is running", rest.Raw("text/plain", livez)),
+		rest.Get("/readyz", rest.Anyone, "readyz", "Check whether the manager is ready", rest.Raw("text/plain", readyz), verbose...),
+		rest.Get("/metrics", access.ClusterRead, "metrics", "Get Prometheus metrics", rest.Raw("text/plain", scrape)),
+	}
+}
+
+// livez answers as long as the process responds.
+func livez(c *rest.Call) error {
+	c.Gin.String(http.StatusOK, "ok\n")
+	return nil
+}
+
+// check is one condition for a manager to be ready.
+type check struct {
+	name string
+	ok   bool
+	says string
+}
+
+// ready returns the conditions for a manager to serve requests: it has the state, knows a
+// leader, has recent contact with it, and has free disk space.
+func ready(a *rest.API, v *fsm.View) []check {
+	s := a.Cluster.Status()
+	heard := s.LastContact >= 0 && s.LastContact <= maxSilence
+	room, full := diskOf(s.Members, a.Name)
+	return []check{
+		{"state", len(v.Setting(fsm.ClusterID)) > 0, fmt.Sprintf("index %d", v.Index)},
+		{"leader", s.Leader != "", fmt.Sprintf("term %d", s.Term)},
+		{"contact", s.IsLeader || heard, s.LastContact.Round(time.Millisecond).String()},
+		{"disk", room, full},
+	}
+}
+
+// diskOf reports whether a manager's disk has room for changes, and otherwise what is
+// exhausted. If no other manager is healthy, it returns true anyway, because no other one could
+// take the changes.
+func diskOf(members []backend.Member, name string) (ok bool, says string) {
+	ok, says = true, "has room"
+	others := false
+	for _, m := range members {
+		if m.Name == name && m.Full != "" {
+			ok, says = false, m.Full
+		}
+		others = others || m.Name != name && m.Healthy
+	}
+	return ok || !others, says
+}
+
+// readyz answers 200 if the manager can serve requests, and 503 if not. The parameter verbose
+// adds the reasons.
+func readyz(c *rest.Call) error {
+	verbose, err := c.BoolParam("verbose")
+	if err != nil {
+		return err
+	}
+	status, text := http.StatusOK, "ok\n"
+	var lines strings.Builder
+	for _, check := range ready(c.API, c.View) {
+		mark := "+"
+		if !check.ok {
+			mark, status, text = "-", http.StatusServiceUnavailable, "not ready; ?verbose says why\n"
+		}
+		fmt.Fprintf(&lines, "[%s]%s %s\n", mark, check.name, check.says)
+	}
+	if status != http.StatusOK {
+		c.Gin.Header("Retry-After", problem.RetryAfter)
+	}
+	if verbose {
+		text = lines.String()
+	}
+	c.Gin.String(status, "%s", text)
+	return nil
+}
+
+// statusLeader returns the API address of the leader.
+func statusLeader(c *rest.Call) (string, error) {
+	s := c.Cluster.Leadership()
+	if s.Leader == "" {
+		return "", rest.ErrNoLeader
+	}
+	return s.LeaderAPI, nil
+}
+
+// statusPeers returns the addresses of all managers.
+func statusPeers(c *rest.Call) ([]string, error) {
+	peers := []string{}
+	for _, m := range c.Cluster.Status().Members {
+		peers = append(peers, m.Address)
+	}
+	return peers, nil
+}
+
+// scrape returns all metrics.
+func scrape(c *rest.Call) error {
+	c.Metrics.ServeHTTP(c.Gin.Writer, c.Gin.Request)
+	return nil
+}

@@ -1,0 +1,201 @@
+package clusterapi
+
+import (
+	"net"
+	"slices"
+	"time"
+
+	"bcm/api/agentapi"
+	"bcm/api/backend"
+	"bcm/api/rest"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/table"
+)
+
+// JoinRequest is the request of a new node to join the grid.
+type JoinRequest struct {
+	Token string   `json:"token" doc:"Join token"`
+	CSR   string   `json:"csr" doc:"Certificate signing request in PEM; the private key stays on the node"`
+	Node  JoinNode `json:"node"`
+}
+
+// JoinNode describes a new node.
+type JoinNode struct {
+	ID          string            `json:"id"`
+	Name        string            `json:"name"`
+	Roles       []string          `json:"roles"`
+	Site        string            `json:"site,omitempty"`
+	Labels      map[string]string `json:"labels,omitempty"`
+	Addresses   Addresses         `json:"addresses,omitzero"`
+	Version     string            `json:"version"`
+	Understands int               `json:"understands" doc:"Newest version of the stored formats that the program supports"`
+	Slots       int               `json:"slots,omitempty" doc:"Maximum number of simultaneous runs; 0 lets the cluster choose"`
+	Clock       *time.Time        `json:"clock,omitempty" doc:"Time on the node; a node whose clock is wrong is refused"`
+}
+
+// Joined has what a new node needs to belong to the grid.
+type Joined struct {
+	Node        string    `json:"node" doc:"Id of the node"`
+	Cluster     string    `json:"cluster" doc:"Id of the cluster"`
+	Certificate string    `json:"certificate" doc:"Certificate of the node in PEM"`
+	CA          string    `json:"ca" doc:"CA certificates in PEM"`
+	Managers    []Manager `json:"managers"`
+	GossipKey   []byte    `json:"gossip_key"`
+	ClusterKey  []byte    `json:"cluster_key,omitempty" doc:"Secret key of the cluster; only for managers"`
+}
+
+// Manager has the addresses of a manager.
+type Manager struct {
+	ID     string `json:"id"`
+	API    string `json:"api"`
+	Member string `json:"member"`
+	Gossip string `json:"gossip"`
+}
+
+// JoinArea defines how new nodes join.
+func JoinArea() rest.Area {
+	return rest.Area{
+		rest.Post("/v1/join", rest.Anyone, "join", "Join the grid with a join token", rest.HandleJSON(join)),
+	}
+}
+
+// join adds a node that has a join token. A retry with the same token and key returns the same
+// certificate.
+func join(c *rest.Call, in *JoinRequest) (Joined, error) {
+	if !c.Limits.Join(c.Gin.ClientIP()) {
+		return Joined{}, fsm.Errorf(fsm.Exhausted, "too many join requests from this address; try again in a moment")
+	}
+	token, err := pki.ParseToken(in.Token)
+	if err != nil {
+		return Joined{}, rest.Invalid("token", "%v", err)
+	}
+	if err := in.Node.check(token, c.Now()); err != nil {
+		return Joined{}, err
+	}
+	v, err := knowsToken(c, token)
+	if err != nil {
+		return Joined{}, err
+	}
+	lost, err := lostManager(c, v, &in.Node)
+	if err != nil {
+		return Joined{}, err
+	}
+	key, err := agentapi.KeyDigest([]byte(in.CSR))
+	if err != nil {
+		return Joined{}, rest.Invalid("csr", "%v", err)
+	}
+	cert, err := c.Issuer.Sign(v, []byte(in.CSR), agentapi.Subject{ID: in.Node.ID, Roles: in.Node.Roles, Hosts: agentapi.Hosts(in.Node.Roles, grid.Addresses(in.Node.Addresses))})
+	if err != nil {
+		return Joined{}, err
+	}
+	n := in.Node
+	result, err := c.ApplyAs("join", &gridcmd.JoinNode{Token: token.ID, Secret: token.Hash(), Key: key, Certificate: cert, Replaces: lost,
+		Node: grid.NewNode{ID: n.ID, Name: n.Name, Roles: n.Roles, Site: n.Site, Labels: n.Labels,
+			Addresses: grid.Addresses(n.Addresses), Version: n.Version, Understands: n.Understands, Slots: n.Slots}})
+	if err != nil {
+		return Joined{}, err
+	}
+	return welcome(c, result.ID)
+}
+
+// maxSkew is how far the clock of a new node may be off. Storages compare the age of data with the
+// times that nodes report.
+const maxSkew = 5 * time.Minute
+
+// check returns an error if the token does not allow the roles, an address is invalid, or the node's
+// clock is wrong.
+func (n *JoinNode) check(token pki.Token, now time.Time) error {
+	if n.Clock != nil && n.Clock.Sub(now).Abs() > maxSkew {
+		return fsm.Errorf(fsm.Invalid, "the clock of this host shows %s, but it is %s; set it, for example with NTP, and join again",
+			n.Clock.UTC().Format(time.DateTime), now.UTC().Format(time.DateTime))
+	}
+	if slices.Contains(n.Roles, grid.RoleManager) != token.Manager {
+		return fsm.Errorf(fsm.Denied, "the join token does not allow the roles %v", n.Roles)
+	}
+	for field, address := range map[string]string{"api": n.Addresses.API, "member": n.Addresses.Member,
+		"gossip": n.Addresses.Gossip, "storage": n.Addresses.Storage, "metrics": n.Addresses.Metrics} {
+		if address == "" {
+			continue
+		}
+		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
+			return rest.Invalid("node.addresses."+field, "%q is not host:port", address)
+		}
+	}
+	return nil
+}
+
+// knowsToken returns a view that has the token. If this manager doesn't have it yet, knowsToken waits
+// for the newest state.
+func knowsToken(c *rest.Call, token pki.Token) (*fsm.View, error) {
+	known := func(v *fsm.View) bool {
+		t, ok := v.Tokens.Get(token.ID)
+		return ok && t.Kind == access.JoinToken && pki.EqualHash(t.Hash, token.Hash())
+	}
+	if known(c.View) {
+		return c.View, nil
+	}
+	if c.Limits.Lookup(c.Gin.ClientIP()) {
+		if v, err := c.LatestView(rest.LookupTimeout); err == nil && known(v) {
+			return v, nil
+		}
+	}
+	return nil, fsm.Errorf(fsm.Unauthorized, "this join token is not known here; make a new one: bcm token create")
+}
+
+// welcome returns the answer for a node that has joined with the certificate serial.
+func welcome(c *rest.Call, serial string) (Joined, error) {
+	cert, err := rest.ChangedObject(c.View.Certificates, "certificate", serial)
+	if err != nil {
+		return Joined{}, err
+	}
+	gossip, err := gossipKey(c.API, c.View)
+	if err != nil {
+		return Joined{}, err
+	}
+	if slices.Contains(cert.Roles, grid.RoleClient) {
+		gossip = nil // the agent of a client learns nothing about others
+	}
+	out := Joined{Node: cert.Node, Cluster: string(c.View.Setting(fsm.ClusterID)), Certificate: string(cert.PEM),
+		CA: string(c.View.Setting(fsm.CACertificate)), Managers: []Manager{}, GossipKey: gossip}
+	for n := range c.View.Nodes.By("role", grid.RoleManager) {
+		if n.ID != cert.Node {
+			out.Managers = append(out.Managers, Manager{n.ID, n.Addresses.API, n.Addresses.Member, n.Addresses.Gossip})
+		}
+	}
+	if slices.Contains(cert.Roles, grid.RoleManager) {
+		out.ClusterKey = c.Key[:]
+	}
+	return out, nil
+}
+
+// lostManager returns the id of the lost manager whose name a new one takes over, "" if the name
+// is free. That needs a manager that is offline and no longer in the raft group; otherwise the
+// error says what to do.
+func lostManager(c *rest.Call, v *fsm.View, n *JoinNode) (id string, err error) {
+	if !slices.Contains(n.Roles, grid.RoleManager) {
+		return "", nil
+	}
+	for old := range v.Nodes.By(table.NameIndex, n.Name) {
+		inGroup := slices.ContainsFunc(c.Cluster.Status().Members, func(m backend.Member) bool { return m.ID == old.ID })
+		switch {
+		case old.ID == n.ID:
+		case !old.Has(grid.RoleManager):
+			return "", fsm.Errorf(fsm.Conflict, "node %s already exists and is not a manager; join with another --name", old.Name)
+		case old.Up():
+			return "", fsm.Errorf(fsm.Conflict, "manager %s already exists and is %s; join with another --name", old.Name, old.Status)
+		case inGroup:
+			return "", fsm.Errorf(fsm.Conflict, "manager %s already exists and is %s; start it with its own data directory, or, if it is lost, "+
+				"remove it from the cluster and join again: bcm operator raft remove-peer %s", old.Name, old.Status, old.Name)
+		case v.Version() < 2:
+			return "", fsm.Errorf(fsm.Conflict, "manager %s already exists and is %s; remove it from the grid and join again: bcm node remove %s",
+				old.Name, old.Status, old.Name)
+		default:
+			return old.ID, nil
+		}
+	}
+	return "", nil
+}

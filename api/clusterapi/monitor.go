@@ -1,0 +1,129 @@
+package clusterapi
+
+import (
+	"fmt"
+	"net/http"
+	"runtime/pprof"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/access"
+)
+
+// Limits for logs and profiles.
+const (
+	keptLines  = 1024 // lines of the log that are buffered for a slow reader
+	mostSample = time.Minute
+)
+
+// MonitorArea defines the log and the profiles of a manager.
+func MonitorArea() rest.Area {
+	level := []rest.Param{{Name: "level", Kind: "string", Summary: "Lowest log level to include: trace, debug, info, warn or error; default: info"}}
+	sample := []rest.Param{{Name: "of", Kind: "string", Summary: "Profile type: " + strings.Join(profiles(), ", ")}, {Name: "for", Kind: "string", Summary: "Duration of the CPU profile, up to one minute; default: 5s"}}
+	return rest.Area{
+		rest.Get("/v1/cluster/log", access.ClusterWrite, "followLog", "Follow the log of the responding manager", rest.Raw("text/plain", followLog), level...).Streaming(),
+		rest.Get("/v1/cluster/profile", access.ClusterWrite, "getProfile", "Download a pprof profile of the responding manager", rest.Raw(rest.BinaryType, profile), sample...).Streaming().Requires("of"),
+	}
+}
+
+// logLines buffers lines of the log for a client that follows it. Logging never waits for the
+// client: lines that don't fit are counted and dropped.
+type logLines struct {
+	lines  chan []byte
+	missed atomic.Int64
+}
+
+func (l *logLines) Write(p []byte) (int, error) {
+	select {
+	case l.lines <- slices.Clone(p):
+	default:
+		l.missed.Add(1)
+	}
+	return len(p), nil
+}
+
+// followLog streams new log lines of this manager.
+func followLog(c *rest.Call) error {
+	level := hclog.Info
+	if name := c.Query.Get("level"); name != "" {
+		if level = hclog.LevelFromString(name); level == hclog.NoLevel {
+			return rest.Invalid("level", "%q is not one of trace, debug, info, warn, error", name)
+		}
+	}
+	log, ok := c.Log.(hclog.InterceptLogger)
+	if !ok {
+		return fsm.Errorf(fsm.Unavailable, "this manager can't stream its log")
+	}
+	l := &logLines{lines: make(chan []byte, keptLines)}
+	sink := hclog.NewSinkAdapter(&hclog.LoggerOptions{Level: level, Output: l})
+	log.RegisterSink(sink)
+	defer log.DeregisterSink(sink)
+	c.Gin.Header("Content-Type", "text/plain; charset=utf-8")
+	c.Gin.Header("X-Accel-Buffering", "no")
+	c.Gin.Status(http.StatusOK)
+	control := http.NewResponseController(c.Gin.Writer)
+	for {
+		if err := control.Flush(); err != nil {
+			return nil //nolint:nilerr // the client has disconnected
+		}
+		select {
+		case line := <-l.lines:
+			_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // test servers don't support deadlines
+			if n := l.missed.Swap(0); n > 0 {
+				fmt.Fprintf(c.Gin.Writer, "(%d lines were left out: they came faster than they were read)\n", n)
+			}
+			_, _ = c.Gin.Writer.Write(line) // Flush returns the error
+		case <-c.Context().Done():
+			return nil
+		case <-c.Closed:
+			return nil
+		}
+	}
+}
+
+// profiles lists the available profiles of this process.
+func profiles() []string {
+	return []string{"cpu", "goroutine", "heap", "mutex", "block", "threadcreate"}
+}
+
+// profile sends a profile of this process in pprof format, or as text for goroutines.
+func profile(c *rest.Call) error {
+	kind := c.Query.Get("of")
+	if !slices.Contains(profiles(), kind) {
+		return rest.Invalid("of", "%q is not one of %s", kind, strings.Join(profiles(), ", "))
+	}
+	span := 5 * time.Second
+	if s := c.Query.Get("for"); s != "" {
+		var err error
+		if span, err = time.ParseDuration(s); err != nil || span <= 0 || span > mostSample {
+			return rest.Invalid("for", "%q is not a duration up to %v", s, mostSample)
+		}
+	}
+	c.Gin.Header("Content-Type", rest.BinaryType)
+	if kind != "cpu" {
+		text := 0
+		if kind == "goroutine" {
+			text = 1
+			c.Gin.Header("Content-Type", "text/plain; charset=utf-8")
+		}
+		return pprof.Lookup(kind).WriteTo(c.Gin.Writer, text)
+	}
+	if err := pprof.StartCPUProfile(c.Gin.Writer); err != nil {
+		return fsm.Errorf(fsm.Conflict, "another profile of this manager is already running; try again later: %v", err)
+	}
+	defer pprof.StopCPUProfile()
+	end := time.NewTimer(span)
+	defer end.Stop()
+	select {
+	case <-end.C:
+	case <-c.Context().Done():
+	case <-c.Closed:
+	}
+	return nil
+}

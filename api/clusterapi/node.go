@@ -1,0 +1,244 @@
+package clusterapi
+
+import (
+	"cmp"
+	"time"
+
+	"bcm/api/backupapi"
+	"bcm/api/copies"
+	"bcm/api/listing"
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/api/sesamapi"
+	"bcm/api/stats"
+	"bcm/api/taskapi"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/placement"
+)
+
+// Node is a machine or process that belongs to the grid.
+type Node struct {
+	rest.Meta
+	Name        string                `json:"name"`
+	Roles       []string              `json:"roles" doc:"Current roles, such as backup-manager"`
+	Allowed     []string              `json:"allowed_roles" doc:"Roles that its certificate allows"`
+	Status      string                `json:"status" doc:"Observed status: joining, online, degraded, offline or left"`
+	Reason      string                `json:"reason" doc:"Why the node is degraded"`
+	Mode        string                `json:"mode" doc:"Requested mode: active, draining or maintenance"`
+	Drained     bool                  `json:"drained" doc:"Whether draining is complete: the node has no runs, no clients and no data left"`
+	ClusterMode *string               `json:"cluster_mode" doc:"SEP sesam servers only: standalone or managed"`
+	Site        string                `json:"site"`
+	Labels      map[string]string     `json:"labels"`
+	Address     string                `json:"address" doc:"Address at which users can reach the node"`
+	Addresses   Addresses             `json:"addresses"`
+	Version     string                `json:"version" doc:"Program version"`
+	LastSeen    *time.Time            `json:"last_seen" doc:"Time of the last contact, as of the last change of status"`
+	Capacity    model.Capacity        `json:"capacity"`
+	Slots       int                   `json:"slots" doc:"Maximum number of simultaneous runs"`
+	Running     int                   `json:"running" doc:"Number of current runs"`
+	Parallel    int                   `json:"parallel" doc:"Storages only: maximum number of backups that write at the same time; 0 means no limit"`
+	NotAfter    *time.Time            `json:"certificate_not_after"`
+	Server      *sesamapi.SesamServer `json:"server,omitempty" doc:"SEP sesam servers only: details of the server"`
+	Tunnels     []string              `json:"tunnels,omitempty" doc:"Managers to which the node has an open tunnel for the servers behind it"`
+
+	OldCopies []copies.OldCopies `json:"old_copies,omitempty" doc:"Storages only: data that has moved away, by state"`
+}
+
+// Addresses has the addresses at which the services of a node listen, as host:port.
+type Addresses struct {
+	API     string `json:"api,omitempty"`
+	Member  string `json:"member,omitempty"`
+	Gossip  string `json:"gossip,omitempty"`
+	Storage string `json:"storage,omitempty"`
+	Metrics string `json:"metrics,omitempty"`
+	Sesam   string `json:"sesam,omitempty" doc:"Managers only: address of the port that SEP sesam servers share; the host name that a client asks for (SNI) selects the server"`
+}
+
+// NodeChange changes a node. Omitted fields stay the same.
+type NodeChange struct {
+	Mode   *string            `json:"mode,omitempty" doc:"active, draining or maintenance"`
+	Roles  *[]string          `json:"roles,omitempty"`
+	Site   *string            `json:"site,omitempty"`
+	Labels *map[string]string `json:"labels,omitempty"`
+
+	Parallel *int `json:"parallel,omitempty" doc:"Storages only: maximum number of backups that write at the same time; 0 means no limit"`
+
+	ServerChange
+}
+
+func nodeTable(v *fsm.View) fsm.Table[grid.Node] { return v.Nodes }
+func nodeMeta(n *grid.Node) *fsm.Meta            { return &n.Meta }
+func nodeID(n *grid.Node) string                 { return n.ID }
+
+func showNode(a *rest.API, v *fsm.View, n *grid.Node) Node {
+	mode, server := sesamapi.ShowServer(v, n.ID)
+	return Node{
+		ClusterMode: mode, Server: server, Tunnels: naming.Nodes(v, a.Cluster.Tunnels(n.ID)),
+		Meta: rest.MetaOf(&n.Meta), Name: n.Name, Roles: model.List(n.Roles), Allowed: model.List(n.Allowed),
+		Status: string(n.Status), Reason: cmp.Or(n.Reason, placement.Stuck(v, n)), Mode: string(n.Mode), Drained: v.Drained(n), Site: n.Site, Labels: model.Labels(n.Labels),
+		Address: n.Address(), Addresses: Addresses(n.Addresses), Version: n.Version, LastSeen: model.Moment(n.LastSeen),
+		Capacity: model.CapacityOf(n.Capacity), Slots: n.Slots, Parallel: n.Parallel,
+		Running:   v.Backups.Count("active", n.ID) + v.Jobs.Count("active", n.ID),
+		NotAfter:  model.Moment(n.NotAfter),
+		OldCopies: copies.OldOn(v, n.ID),
+	}
+}
+
+func nodeStatuses() []string {
+	return rest.Strings([]grid.NodeStatus{grid.Joining, grid.Online, grid.Degraded, grid.Offline, grid.Left})
+}
+
+// NodeNoun defines nodes.
+func NodeNoun() rest.Noun[grid.Node, Node] {
+	force := rest.Param{Name: "force", Kind: "boolean", Summary: "Remove the node even if it is online, holds the only complete copy of data, or is the only connection to a SEP sesam server"}
+	return rest.Noun[grid.Node, Node]{
+		Name: "nodes", Right: access.NodesRead, OperationID: "listNodes", Summary: "List nodes", Streams: true,
+		Table: nodeTable,
+		Meta:  nodeMeta,
+		Show:  showNode,
+		Sort:  "name",
+		Filters: []listing.Filter[grid.Node]{
+			{Name: "status", Summary: "Observed status of the node", Known: nodeStatuses(), Index: "status",
+				Has: func(n *grid.Node, key string) bool { return string(n.Status) == key }},
+			{Name: "role", Summary: "Role of the node", Known: grid.Roles(), Index: "role",
+				Has: func(n *grid.Node, key string) bool { return n.Has(key) }},
+			{Name: "mode", Summary: "Requested mode of the node", Known: rest.Strings([]grid.NodeMode{grid.Active, grid.Draining, grid.Maintenance}),
+				Has: func(n *grid.Node, key string) bool { return string(n.Mode) == key }},
+			{Name: "site", Summary: "Site of the node", Has: func(n *grid.Node, key string) bool { return n.Site == key }},
+		},
+		Orders: []listing.Order[grid.Node]{
+			listing.ByName("name", func(n *grid.Node) string { return n.Name }),
+			listing.ByNumber("status", func(n *grid.Node) int64 { return rest.Severity(stats.NodeStatuses(), n.Status) }),
+			listing.ByName("mode", func(n *grid.Node) string { return string(n.Mode) }),
+			listing.ByName("site", func(n *grid.Node) string { return n.Site }),
+			listing.ByName("address", func(n *grid.Node) string { return n.Address() }),
+			listing.ByName("version", func(n *grid.Node) string { return n.Version }),
+			listing.ByNumber("used", func(n *grid.Node) int64 { return n.Capacity.Used }),
+			listing.ByTime("last_seen", "", func(n *grid.Node) fsm.Time { return n.LastSeen }),
+			listing.ByTime("certificate_not_after", "", func(n *grid.Node) fsm.Time { return n.NotAfter }),
+			listing.ByCreation("", nodeMeta),
+			listing.ByChange(nodeMeta),
+		},
+		Routes: []rest.Route{
+			rest.Get("/v1/nodes/{node}", access.NodesRead, "getNode", "Get a node", rest.Handle(getNode)),
+			rest.Patch("/v1/nodes/{node}", access.NodesWrite, "updateNode", "Update a node", rest.HandleJSON(updateNode)),
+			rest.Delete("/v1/nodes/{node}", access.NodesWrite, "removeNode", "Remove a node permanently", rest.NoContent(removeNode), force).Approvable(),
+			rest.Post("/v1/nodes/{node}/drain", access.NodesWrite, "drainNode", "Drain a node", rest.Handle(drainNode)),
+			rest.Post("/v1/nodes/{node}/reclaim", access.DataWrite, "reclaimNode", "Delete the old copies that a storage keeps",
+				rest.HandleJSON(backupapi.ReclaimNode)).Approvable(),
+			rest.Get("/v1/nodes/{node}/files", access.DataWrite, "listNodeFiles", "List a folder on a node, as its agent sees it now", rest.Handle(taskapi.NodeFolder), taskapi.FolderParam()),
+			rest.Get("/v1/nodes/{node}/impact", access.DataRead, "getNodeImpact", "Show what would fail or be lost without a node", rest.Handle(nodeImpact)),
+		},
+	}
+}
+
+func nodeMade(c *rest.Call, cmd fsm.Command) (Node, error) {
+	n, err := rest.ApplyAndGet(c, cmd, "node", nodeTable)
+	if err != nil {
+		return Node{}, err
+	}
+	return showNode(c.API, c.View, n), nil
+}
+
+func getNode(c *rest.Call) (Node, error) {
+	n, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
+	if err != nil {
+		return Node{}, err
+	}
+	return showNode(c.API, c.View, n), nil
+}
+
+func updateNode(c *rest.Call, in *NodeChange) (Node, error) {
+	if in.any() {
+		if in.Mode != nil || in.Roles != nil || in.Site != nil || in.Labels != nil || in.Parallel != nil {
+			return Node{}, rest.Invalid("mode", "can't be changed together with the server's connection settings; send two requests")
+		}
+		return updateServer(c, &in.ServerChange)
+	}
+	return changeNode(c, &gridcmd.UpdateNode{Mode: rest.Cast[grid.NodeMode](in.Mode), Roles: (*grid.RoleNames)(in.Roles), Site: in.Site, Labels: in.Labels,
+		Parallel: in.Parallel})
+}
+
+// drainNode drains a node: it finishes its current runs and gets no new ones.
+func drainNode(c *rest.Call) (Node, error) {
+	mode := grid.Draining
+	return changeNode(c, &gridcmd.UpdateNode{Mode: &mode})
+}
+
+func changeNode(c *rest.Call, cmd *gridcmd.UpdateNode) (Node, error) {
+	id, index, err := rest.ChangeTarget(c, c.View.Nodes, "node", nodeID)
+	if err != nil {
+		return Node{}, err
+	}
+	cmd.ID, cmd.IfIndex = id, index
+	return nodeMade(c, cmd)
+}
+
+func removeNode(c *rest.Call) error {
+	force, err := c.BoolParam("force")
+	if err != nil {
+		return err
+	}
+	id, index, err := rest.ChangeTarget(c, c.View.Nodes, "node", nodeID)
+	if err != nil {
+		return err
+	}
+	cmd := &gridcmd.RemoveNode{ID: id, IfIndex: index, Force: force}
+	if err := c.CheckMajority(cmd); err != nil {
+		return err
+	}
+	_, err = c.Apply(cmd)
+	return err
+}
+
+// Impact lists what stops working or is lost if a node fails.
+type Impact struct {
+	Node          string       `json:"node" doc:"Name of the node"`
+	Clients       []string     `json:"clients" doc:"Names of the clients that the node is responsible for"`
+	WithoutRunner []string     `json:"without_runner" doc:"Names of clients with tasks that no other node could run now"`
+	Waiting       []string     `json:"waiting" doc:"Names of clients whose backups would wait for a complete copy or for the return of the node"`
+	OnlyCopies    []OnlyCopies `json:"only_copies" doc:"Repositories whose only complete copy is on this node"`
+	Backups       []string     `json:"backups" doc:"Ids of the backups running on the node"`
+	Jobs          []string     `json:"jobs" doc:"Ids of the restores and other jobs running on the node"`
+	Servers       []string     `json:"servers" doc:"Names of the SEP sesam servers that only this node can reach"`
+}
+
+// OnlyCopies is a repository that would be lost with the node.
+type OnlyCopies struct {
+	Repository string   `json:"repository" doc:"Name of the repository"`
+	Clients    []string `json:"clients" doc:"Names of the clients whose data it holds"`
+}
+
+func nodeImpact(c *rest.Call) (Impact, error) {
+	n, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
+	if err != nil {
+		return Impact{}, err
+	}
+	names := func(ids []string) []string {
+		names := make([]string, 0, len(ids))
+		for _, client := range rest.Visible(c, c.View.Clients, ids) {
+			names = append(names, client.Name)
+		}
+		return names
+	}
+	i := placement.ImpactOf(c.View, n)
+	out := Impact{Node: n.Name, Clients: names(i.Clients), WithoutRunner: names(i.Stranded), Waiting: names(i.Waiting),
+		OnlyCopies: []OnlyCopies{}, Backups: []string{}, Jobs: []string{}, Servers: []string{}}
+	for _, r := range rest.Visible(c, c.View.Repositories, i.Only) {
+		out.OnlyCopies = append(out.OnlyCopies, OnlyCopies{Repository: r.Name, Clients: backupapi.ShowRepository(c, r).Clients})
+	}
+	for _, b := range rest.Visible(c, c.View.Backups, i.Backups) {
+		out.Backups = append(out.Backups, b.ID)
+	}
+	for _, j := range rest.Visible(c, c.View.Jobs, i.Jobs) {
+		out.Jobs = append(out.Jobs, j.ID)
+	}
+	for _, id := range i.Servers {
+		out.Servers = append(out.Servers, naming.Node(c.View, id))
+	}
+	return out, nil
+}

@@ -1,0 +1,50 @@
+package clusterapi
+
+import (
+	"slices"
+
+	"bcm/api/alerts"
+	"bcm/api/hiding"
+	"bcm/api/rest"
+	"bcm/api/stats"
+	"bcm/api/taskapi"
+	"bcm/fsm/access"
+)
+
+// OverviewArea defines the statistics and the alerts.
+func OverviewArea() rest.Area {
+	return rest.Area{
+		rest.Get("/v1/stats", access.ClusterRead, "getStats", "Get the overview statistics", rest.Handle(getStats)),
+		rest.Get("/v1/protection", access.BackupsRead, "listProtection", "List how well each client is protected, worst first", taskapi.ListProtection),
+		rest.Get("/v1/alerts", access.Self, "listAlerts", "List current alerts", rest.Handle(ListAlerts)),
+	}
+}
+
+func getStats(c *rest.Call) (stats.GridStats, error) {
+	in := stats.Input{View: c.View, Status: c.Cluster.Status(), Now: c.Now()}
+	if c.MayBeBarred() {
+		in.Sees = c.Sees
+	}
+	return stats.Of(in), nil
+}
+
+// ListAlerts returns the current problems that the user may see.
+func ListAlerts(c *rest.Call) (alerts.Alerts, error) {
+	all, err := alerts.Of(alerts.Input{
+		View:    c.View,
+		Now:     c.Now(),
+		Manager: c.Name,
+		ACME:    c.ACME,
+		Status:  c.Cluster.Status,
+		Results: c.Metrics.Results.Read,
+		Access:  c.Access,
+		Sees:    c.Sees,
+	})
+
+	all.Items = slices.DeleteFunc(all.Items, func(a alerts.Alert) bool {
+		return !c.Sees(hiding.Find(c.View, a.Object.Kind, a.Object.ID))
+	})
+	all.Total = len(all.Items)
+
+	return all, err
+}

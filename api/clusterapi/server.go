@@ -1,0 +1,127 @@
+package clusterapi
+
+import (
+	"slices"
+	"time"
+
+	"bcm/api/backend"
+	"bcm/api/rest"
+	"bcm/api/sesamapi"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
+)
+
+// ServerInput adds a SEP sesam server to the grid.
+type ServerInput struct {
+	Name        string            `json:"name"`
+	Roles       []string          `json:"roles" doc:"Must be sesam-server; nodes with other roles join by themselves"`
+	Address     string            `json:"address" doc:"https://host:port"`
+	User        string            `json:"user" doc:"Account on the server with all rights"`
+	Password    string            `json:"password"`
+	Fingerprint string            `json:"fingerprint,omitempty" doc:"Fingerprint of the trusted certificate; if absent, the error response contains that of the server"`
+	Via         string            `json:"via,omitempty" doc:"Id or name of the node through which the server is reached; default any manager"`
+	Site        string            `json:"site,omitempty"`
+	Labels      map[string]string `json:"labels,omitempty"`
+	PassThrough bool              `json:"passthrough,omitempty" doc:"Whether the server's own clients may reach it through the cluster"`
+}
+
+// ServerChange changes a SEP sesam server. Absent fields stay as they are.
+type ServerChange struct {
+	ClusterMode *string `json:"cluster_mode,omitempty" doc:"For a sesam-server: standalone or managed"`
+	TakeOver    *bool   `json:"take_over,omitempty" doc:"For a managed server: take over users, groups and external groups that exist only there; otherwise they are disabled"`
+	DriftPolicy *string `json:"drift_policy,omitempty" doc:"For a sesam-server: how to treat changes made on the server itself: repair, report or adopt"`
+	PassThrough *bool   `json:"passthrough,omitempty" doc:"For a sesam-server: whether its own clients may reach it through the cluster"`
+	Address     *string `json:"address,omitempty" doc:"For a sesam-server: https://host:port"`
+	User        *string `json:"user,omitempty" doc:"For a sesam-server: the cluster's account on the server"`
+	Password    *string `json:"password,omitempty" doc:"For a sesam-server: password of the cluster's account"`
+	Fingerprint *string `json:"fingerprint,omitempty" doc:"For a sesam-server: fingerprint of the trusted certificate"`
+	Via         *string `json:"via,omitempty" doc:"For a sesam-server: id or name of the node through which it is reached; empty for any manager"`
+
+	SNI       *string                       `json:"sni,omitempty" doc:"For a sesam-server: host name that identifies it on ports shared by several servers; empty for none"`
+	Accounts  *[]sesamapi.GroupAccountInput `json:"accounts,omitempty" doc:"For a sesam-server: complete list of the accounts that members of groups use through the proxy"`
+	Entrances *[]sesamapi.Entrance          `json:"entrances,omitempty" doc:"For a sesam-server: complete list of the ports that every manager opens for its clients"`
+}
+
+// any reports whether the change has any fields.
+func (s *ServerChange) any() bool { return *s != ServerChange{} }
+
+// ServerArea defines what SEP sesam servers have beyond other nodes.
+func ServerArea() rest.Area {
+	return rest.Area{
+		rest.Post("/v1/nodes", access.NodesWrite, "addNode", "Add a SEP sesam server", rest.Create("/v1/nodes/", addNode)),
+		rest.Post("/v1/nodes/probe", access.NodesWrite, "probeServer", "Get the certificate that a SEP sesam server presents", rest.HandleJSON(probeServer)),
+		rest.Post("/v1/nodes/{node}/start", access.BackupsRun, "startTask", "Start a task on a SEP sesam server", rest.StartJob("/v1/jobs/", sesamapi.StartTask)),
+	}
+}
+
+// addNode adds a SEP sesam server to the grid, if the login works. A person must trust its
+// certificate first: without a fingerprint, the error contains the one of the server.
+func addNode(c *rest.Call, in *ServerInput) (Node, error) {
+	if !slices.Equal(in.Roles, []string{grid.RoleSesam}) {
+		return Node{}, rest.Invalid("roles", "only nodes with the role %s can be added; other nodes join with a token", grid.RoleSesam)
+	}
+	if in.Fingerprint == "" {
+		return Node{}, untrusted(c, in.Address)
+	}
+	if c.Servers != nil && in.Via == "" && in.Password != "" { // a node given by via connects only to servers that it knows
+		to := fsm.ServerAccess{Name: in.Name, Address: in.Address, Account: in.User, Password: in.Password, Fingerprint: in.Fingerprint}
+		if err := c.Servers.CheckLogin(c.Context(), to); err != nil {
+			return Node{}, err
+		}
+	}
+	id := pki.NewID()
+	return nodeMade(c, &sesamcmd.AddServer{ID: id, Name: in.Name, Address: in.Address, Account: in.User, Password: c.Seal("server/"+id, in.Password),
+		Fingerprint: in.Fingerprint, Via: in.Via, Site: in.Site, Labels: in.Labels, PassThrough: in.PassThrough})
+}
+
+// ProbeInput selects a server whose certificate is requested.
+type ProbeInput struct {
+	Address string `json:"address" doc:"https://host:port"`
+}
+
+// probeServer returns the certificate of a server. It sends the server no request.
+func probeServer(c *rest.Call, in *ProbeInput) (backend.ServerCertificate, error) {
+	if c.Servers == nil {
+		return backend.ServerCertificate{}, fsm.Errorf(fsm.Unavailable, "this manager can't connect to SEP sesam servers")
+	}
+	cert, err := c.Servers.Probe(c.Context(), in.Address)
+	if err != nil {
+		return backend.ServerCertificate{}, rest.Invalid("address", "%v", err)
+	}
+	return cert, nil
+}
+
+// untrusted returns the error for a server whose certificate is not trusted yet.
+func untrusted(c *rest.Call, address string) error {
+	cert, err := probeServer(c, &ProbeInput{address})
+	if fsm.CodeOf(err) == fsm.Unavailable {
+		return rest.Invalid("fingerprint", "is required: the SHA-256 fingerprint of the server's certificate")
+	}
+	if err != nil {
+		return err
+	}
+	return rest.Invalid("fingerprint", "the server presents a certificate for %s, issued by %s, that expires at %s; to trust it, send fingerprint %s",
+		cert.Subject, cert.Issuer, cert.NotAfter.UTC().Format(time.RFC3339), cert.Fingerprint)
+}
+
+func updateServer(c *rest.Call, in *ServerChange) (Node, error) {
+	id, index, err := rest.ChangeTarget(c, c.View.Nodes, "node", nodeID)
+	if err != nil {
+		return Node{}, err
+	}
+	cmd := &sesamcmd.UpdateServer{ID: id, IfIndex: index, Address: in.Address, Account: in.User, Fingerprint: in.Fingerprint, Via: in.Via,
+		Mode: rest.Cast[sesamstate.ClusterMode](in.ClusterMode), Policy: rest.Cast[sesamstate.DriftPolicy](in.DriftPolicy), PassThrough: in.PassThrough,
+		TakeOver: in.TakeOver != nil && *in.TakeOver, SNI: in.SNI, Entrances: sesamapi.EntrancesOf(in.Entrances)}
+	if in.Password != nil {
+		sealed := c.Seal("server/"+id, *in.Password)
+		cmd.Password = &sealed
+	}
+	if cmd.Accounts, err = sesamapi.Accounts(c, id, in.Accounts); err != nil {
+		return Node{}, err
+	}
+	return nodeMade(c, cmd)
+}

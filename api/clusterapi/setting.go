@@ -1,0 +1,138 @@
+package clusterapi
+
+import (
+	"time"
+
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/clustercmd"
+)
+
+// Settings has the settings of the cluster.
+type Settings struct {
+	Maintenance MaintenanceSettings `json:"maintenance"`
+	Approval    ApprovalSettings    `json:"approval"`
+	Renewal     RenewalSettings     `json:"renewal"`
+	Audit       AuditSettings       `json:"audit"`
+}
+
+// MaintenanceSettings sets how often stored data is pruned and checked.
+type MaintenanceSettings struct {
+	PruneEvery    string `json:"prune_every" doc:"Interval for pruning repositories after deletions; growing repositories without deletions are compacted at seven times this interval" example:"24h0m0s"`
+	VerifyEvery   string `json:"verify_every" doc:"Interval for verifying each repository"`
+	VerifyPercent int    `json:"verify_percent" doc:"Percentage of the data that a verification reads"`
+	DrillEvery    string `json:"drill_every" doc:"Interval for restore drills, which restore a sample of the latest backup of each task"`
+	DrillFiles    int    `json:"drill_files" doc:"Number of files that a restore drill restores"`
+	ScrubEvery    string `json:"scrub_every" doc:"Interval at which each storage reads and checks all its data of a repository"`
+}
+
+// ApprovalSettings sets whether destructive changes need a second user.
+type ApprovalSettings struct {
+	Required bool `json:"required" doc:"Whether destructive changes need the approval of a second user"`
+}
+
+// RenewalSettings sets how HTTPS certificates are renewed.
+type RenewalSettings struct {
+	Percent int `json:"percent" doc:"Maximum percentage of servers, and of managers, that renew their certificate at the same time; at least one always can"`
+}
+
+// AuditSettings sets how long the audit trail is kept.
+type AuditSettings struct {
+	Keep string `json:"keep" doc:"How long user actions stay in the audit trail" example:"9600h0m0s"`
+}
+
+// SettingsChange changes settings. Omitted fields stay the same.
+type SettingsChange struct {
+	Maintenance *MaintenanceChange `json:"maintenance,omitempty"`
+	Approval    *ApprovalChange    `json:"approval,omitempty"`
+	Renewal     *RenewalChange     `json:"renewal,omitempty"`
+	Audit       *AuditChange       `json:"audit,omitempty"`
+}
+
+// MaintenanceChange changes how often stored data is pruned and checked.
+type MaintenanceChange struct {
+	PruneEvery    *string `json:"prune_every,omitempty" doc:"Interval of at least 1m, or 0 for never; the other intervals use the same format"`
+	VerifyEvery   *string `json:"verify_every,omitempty"`
+	VerifyPercent *int    `json:"verify_percent,omitempty"`
+	DrillEvery    *string `json:"drill_every,omitempty"`
+	DrillFiles    *int    `json:"drill_files,omitempty"`
+	ScrubEvery    *string `json:"scrub_every,omitempty"`
+}
+
+// ApprovalChange changes whether destructive changes need a second user.
+type ApprovalChange struct {
+	Required *bool `json:"required,omitempty"`
+}
+
+// RenewalChange changes how HTTPS certificates are renewed.
+type RenewalChange struct {
+	Percent *int `json:"percent,omitempty" doc:"1 to 100"`
+}
+
+// AuditChange changes how long the audit trail is kept.
+type AuditChange struct {
+	Keep *string `json:"keep,omitempty" doc:"Duration between 168h and 10 years"`
+}
+
+// SettingArea defines the settings of the cluster.
+func SettingArea() rest.Area {
+	return rest.Area{
+		rest.Get("/v1/settings", access.ClusterRead, "getSettings", "Get the cluster settings", rest.Handle(getSettings)),
+		rest.Patch("/v1/settings", access.ClusterWrite, "changeSettings", "Update the cluster settings", rest.HandleJSON(changeSettings)).Approvable(),
+	}
+}
+
+func showSettings(v *fsm.View) Settings {
+	u := v.Maintenance()
+	return Settings{
+		Maintenance: MaintenanceSettings{PruneEvery: u.PruneEvery.String(), VerifyEvery: u.VerifyEvery.String(),
+			VerifyPercent: u.VerifyPercent, DrillEvery: u.DrillEvery.String(), DrillFiles: u.DrillFiles, ScrubEvery: u.ScrubEvery.String()},
+		Approval: ApprovalSettings{Required: v.ApprovalRule().Required},
+		Renewal:  RenewalSettings{Percent: v.RenewalRule().Percent},
+		Audit:    AuditSettings{Keep: v.AuditRule().Keep.String()},
+	}
+}
+
+func getSettings(c *rest.Call) (Settings, error) { return showSettings(c.View), nil }
+
+func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
+	var cmd clustercmd.ChangeSettings
+	if m := in.Maintenance; m != nil {
+		cmd.Upkeep.VerifyPercent, cmd.Upkeep.DrillFiles = m.VerifyPercent, m.DrillFiles
+		for _, every := range []struct {
+			name string
+			text *string
+			to   **time.Duration
+		}{
+			{"prune_every", m.PruneEvery, &cmd.Upkeep.PruneEvery}, {"verify_every", m.VerifyEvery, &cmd.Upkeep.VerifyEvery},
+			{"drill_every", m.DrillEvery, &cmd.Upkeep.DrillEvery}, {"scrub_every", m.ScrubEvery, &cmd.Upkeep.ScrubEvery},
+		} {
+			if every.text == nil {
+				continue
+			}
+			d, err := time.ParseDuration(*every.text)
+			if err != nil {
+				return Settings{}, rest.Invalid("maintenance."+every.name, "%q is not a duration, such as 24h or 0", *every.text)
+			}
+			*every.to = &d
+		}
+	}
+	if in.Approval != nil {
+		cmd.Approval = in.Approval.Required
+	}
+	if in.Renewal != nil {
+		cmd.Renew = in.Renewal.Percent
+	}
+	if in.Audit != nil && in.Audit.Keep != nil {
+		d, err := time.ParseDuration(*in.Audit.Keep)
+		if err != nil {
+			return Settings{}, rest.Invalid("audit.keep", "%q is not a duration, such as 9600h", *in.Audit.Keep)
+		}
+		cmd.Audit = &d
+	}
+	if _, err := c.Apply(&cmd); err != nil {
+		return Settings{}, err
+	}
+	return showSettings(c.View), nil
+}

@@ -1,0 +1,223 @@
+package clusterapi
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"bcm/api/alerts"
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/api/openapi"
+	"bcm/api/rest"
+	"bcm/cluster/kit"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/clustercmd"
+)
+
+// StateCopies describes the copies of the cluster's state on its storages. The cluster can be
+// recovered from them after the loss of all managers.
+type StateCopies struct {
+	Status          string          `json:"status" doc:"off without a passphrase; waiting for the first copy and rehearsal; failing if either failed or is overdue; otherwise good"`
+	Problem         string          `json:"problem,omitempty" doc:"Reason for the status failing"`
+	PassphraseAt    *time.Time      `json:"passphrase_at" doc:"When the passphrase was set; null if there is none"`
+	Every           string          `json:"every" doc:"Interval between copies; 0s for never" example:"1h0m0s"`
+	KeepLast        int             `json:"keep_last" doc:"Number of newest copies to keep"`
+	KeepDaily       int             `json:"keep_daily" doc:"Number of days for which the newest copy of the day is kept"`
+	RehearseEvery   string          `json:"rehearse_every" doc:"Interval between recovery rehearsals; 0s for never"`
+	Newest          *StateCopy      `json:"newest" doc:"The newest copy; null before the first"`
+	CopyWanted      bool            `json:"copy_wanted" doc:"Whether a requested copy has not been attempted yet"`
+	CopyError       string          `json:"copy_error,omitempty" doc:"Why the last copy failed or did not reach all storages"`
+	NextAt          *time.Time      `json:"next_at" doc:"When the next copy is due; null if none is"`
+	Rehearsal       *StateRehearsal `json:"rehearsal" doc:"The last rehearsal; null before the first"`
+	RehearsalWanted bool            `json:"rehearsal_wanted" doc:"Whether a requested rehearsal has not been attempted yet"`
+	RehearsedAt     *time.Time      `json:"rehearsed_at" doc:"When a rehearsal last succeeded with the current passphrase; null if none did"`
+	NextRehearsal   *time.Time      `json:"next_rehearsal_at" doc:"When the next rehearsal is due; null if none is"`
+}
+
+// StateCopy is a copy of the cluster's state on storages.
+type StateCopy struct {
+	Name     string    `json:"name"`
+	StoredAt time.Time `json:"stored_at"`
+	Index    uint64    `json:"index" doc:"Index of the copied state"`
+	Bytes    int64     `json:"bytes"`
+	Storages []string  `json:"storages" doc:"Names of the storages that have the copy"`
+}
+
+// StateRehearsal is an attempt to recover a manager from a copy, in a scratch directory.
+type StateRehearsal struct {
+	At       time.Time `json:"at"`
+	OK       bool      `json:"ok"`
+	Copy     string    `json:"copy" doc:"Name of the copy"`
+	StoredAt time.Time `json:"stored_at" doc:"When the copy was stored"`
+	Storage  string    `json:"storage,omitempty" doc:"Name of the storage from which the copy was read"`
+	Error    string    `json:"error,omitempty"`
+}
+
+// StateCopiesChange changes how copies of the state are made and kept. Absent fields stay as they are.
+type StateCopiesChange struct {
+	Key           *StateKeyInput `json:"key,omitempty" doc:"Key pair that encrypts the copies from now on"`
+	Off           bool           `json:"off,omitempty" doc:"Delete the key and make no more copies; existing copies stay"`
+	Every         *string        `json:"every,omitempty" doc:"Interval between copies: at least 1m, or 0 for never"`
+	KeepLast      *int           `json:"keep_last,omitempty"`
+	KeepDaily     *int           `json:"keep_daily,omitempty"`
+	RehearseEvery *string        `json:"rehearse_every,omitempty" doc:"Interval between rehearsals: at least 1m, or 0 for never"`
+	Copy          bool           `json:"copy,omitempty" doc:"Make a copy now"`
+	Rehearse      bool           `json:"rehearse,omitempty" doc:"Rehearse a recovery now"`
+}
+
+// StateKeyInput is an age key pair that is created where the user types the passphrase.
+// Managers never see the passphrase.
+type StateKeyInput struct {
+	Recipient string `json:"recipient" doc:"Public age key, age1…"`
+	Identity  []byte `json:"identity" doc:"Private key as an age file encrypted with the passphrase, in Base64"`
+	Secret    string `json:"secret" doc:"Private key, AGE-SECRET-KEY-1…; stored encrypted with the cluster key and used for rehearsals"`
+}
+
+// RecoveryKitInput has the key that encrypts a recovery kit.
+type RecoveryKitInput struct {
+	Recipient string `json:"recipient" doc:"Public age key, age1…"`
+	Identity  []byte `json:"identity" doc:"Private key as an age file encrypted with the passphrase, in Base64"`
+	Proof     []byte `json:"proof" doc:"HMAC-SHA-256 of 'bcm recovery kit' with the private key AGE-SECRET-KEY-1…, in Base64"`
+}
+
+// StateCopyArea defines what a recovery needs after the loss of all managers.
+func StateCopyArea() rest.Area {
+	return rest.Area{
+		rest.Post("/v1/cluster/recovery-kit", access.ClusterWrite, "saveRecoveryKit", "Create an encrypted recovery kit", given("bcm.kit", saveRecoveryKit)),
+		rest.Get("/v1/cluster/state-copies", access.ClusterRead, "getStateCopies", "Get the settings and status of state copies", rest.Handle(getStateCopies)),
+		rest.Patch("/v1/cluster/state-copies", access.ClusterWrite, "changeStateCopies", "Update the settings of state copies", rest.HandleJSON(changeStateCopies)),
+	}
+}
+
+const (
+	copiesOff     = "off"
+	copiesWaiting = "waiting"
+	copiesGood    = "good"
+	copiesFailing = "failing"
+)
+
+func showStateCopies(v *fsm.View, now time.Time) StateCopies {
+	s := v.StateCopies()
+	out := StateCopies{Status: copiesGood, Every: s.Every.String(), KeepLast: s.KeepLast, KeepDaily: s.KeepDaily,
+		RehearseEvery: s.RehearseEvery.String(), RehearsedAt: model.Moment(s.Rehearsed), CopyError: s.Copying.Error,
+		CopyWanted: s.Copying.Wanted && s.Copying.Failures == 0, RehearsalWanted: s.Trying.Wanted && s.Trying.Failures == 0}
+	if c := s.Copy; c.Name != "" {
+		out.Newest = &StateCopy{Name: c.Name, StoredAt: c.At.Time(), Index: c.Index, Bytes: c.Bytes, Storages: []string{}}
+		for _, id := range c.Storages {
+			out.Newest.Storages = append(out.Newest.Storages, naming.Node(v, id))
+		}
+	}
+	if r := s.Rehearsal; r.At != 0 {
+		out.Rehearsal = &StateRehearsal{At: r.At.Time(), OK: r.Error == "", Copy: r.Copy, StoredAt: r.CopyAt.Time(), Error: r.Error}
+		if r.Storage != "" {
+			out.Rehearsal.Storage = naming.Node(v, r.Storage)
+		}
+	}
+	if s.Key == nil {
+		out.Status = copiesOff
+		return out
+	}
+	out.PassphraseAt = model.Moment(s.Key.Since)
+	if at, ok := s.CopyDueAt(); ok {
+		out.NextAt = model.Moment(max(at, s.Key.Since))
+	}
+	if at, ok := s.RehearsalDueAt(); ok {
+		out.NextRehearsal = model.Moment(max(at, s.Key.Since))
+	}
+	if problems := alerts.StateCopies(s, now); len(problems) > 0 {
+		out.Status, out.Problem = copiesFailing, problems[0].Text
+	} else if s.Copy.At < s.Key.Since || s.Rehearsed == 0 && s.RehearseEvery != 0 {
+		out.Status = copiesWaiting
+	}
+	return out
+}
+
+func getStateCopies(c *rest.Call) (StateCopies, error) { return showStateCopies(c.View, c.Now()), nil }
+
+func changeStateCopies(c *rest.Call, in *StateCopiesChange) (StateCopies, error) {
+	cmd := clustercmd.ChangeStateCopies{Off: in.Off, KeepLast: in.KeepLast, KeepDaily: in.KeepDaily, Copy: in.Copy, Rehearse: in.Rehearse}
+	for _, every := range []struct {
+		name string
+		text *string
+		to   **time.Duration
+	}{{"every", in.Every, &cmd.Every}, {"rehearse_every", in.RehearseEvery, &cmd.RehearseEvery}} {
+		if every.text == nil {
+			continue
+		}
+		d, err := time.ParseDuration(*every.text)
+		if err != nil {
+			return StateCopies{}, rest.Invalid(every.name, "%q is not a duration, such as 1h or 0", *every.text)
+		}
+		*every.to = &d
+	}
+	if in.Key != nil {
+		lock := kit.Lock{Recipient: in.Key.Recipient, Identity: in.Key.Identity}
+		if err := lock.Check(); err != nil {
+			return StateCopies{}, rest.Invalid("key", "%v", err)
+		}
+		if _, err := lock.With(in.Key.Secret); err != nil {
+			return StateCopies{}, rest.Invalid("key.secret", "%v", err)
+		}
+		cmd.Key = &fsm.StateKey{Recipient: lock.Recipient, Identity: lock.Identity, Secret: pki.Seal(c.Key, fsm.StateKeyPlace, []byte(in.Key.Secret))}
+	}
+	if _, err := c.Apply(&cmd); err != nil {
+		return StateCopies{}, err
+	}
+	return showStateCopies(c.View, c.Now()), nil
+}
+
+// saveRecoveryKit returns everything that a recovery needs, encrypted. It first records the
+// download in the audit trail.
+func saveRecoveryKit(c *rest.Call, in *RecoveryKitInput) (func(io.Writer) error, error) {
+	if c.Contents == nil {
+		return nil, fsm.Errorf(fsm.Unavailable, "this manager can't create recovery kits; ask another manager")
+	}
+	lock := kit.Lock{Recipient: in.Recipient, Identity: in.Identity}
+	if err := lock.Check(); err != nil {
+		return nil, rest.Invalid("identity", "%v", err)
+	}
+	v, err := c.Cluster.View(c.Context(), fsm.Linearizable())
+	if err != nil {
+		return nil, err
+	}
+	contents, err := c.Contents(v)
+	if err != nil {
+		return nil, err
+	}
+	contents.Proof = in.Proof
+	if _, err := c.Apply(&clustercmd.SaveRecoveryKit{Index: v.Index}); err != nil {
+		return nil, err
+	}
+	return func(to io.Writer) error { return kit.Write(to, lock, contents, v.WriteSnapshot) }, nil
+}
+
+// given binds a handler that takes a body and answers with a file.
+func given[I any](name string, h func(c *rest.Call, in *I) (func(io.Writer) error, error)) func(*rest.API, rest.Route) {
+	return func(a *rest.API, r rest.Route) {
+		r.Download = true
+		op := a.Operation(r, http.StatusOK)
+		op.Responses["200"] = &huma.Response{Description: r.Summary, Content: openapi.Content(rest.BinaryType)}
+		huma.Register(a.Huma, op, func(ctx context.Context, in *rest.Body[I]) (*huma.StreamResponse, error) {
+			c := rest.CallOf(ctx)
+			write, err := h(c, &in.Body)
+			if err != nil {
+				return nil, c.Refusal(err)
+			}
+			return &huma.StreamResponse{Body: func(out huma.Context) {
+				out.SetHeader("Content-Disposition", `attachment; filename="`+name+`"`)
+				out.SetHeader("Content-Type", rest.BinaryType)
+				out.SetStatus(http.StatusOK)
+				if err := write(out.BodyWriter()); err != nil {
+					c.Logger.Warn("sending a file broke off", "file", name, "error", err)
+					panic(http.ErrAbortHandler)
+				}
+			}}, nil
+		})
+	}
+}

@@ -1,0 +1,335 @@
+package notificationapi
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/api/listing"
+	"bcm/api/model"
+	"bcm/api/rest"
+	"bcm/api/timetable"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/alerting"
+	"bcm/fsm/calendar"
+	"bcm/fsm/command/notifycmd"
+	"bcm/fsm/receiver"
+	"bcm/notify"
+	"bcm/notify/alerttype"
+)
+
+// Receiver gets notifications about alerts.
+type Receiver struct {
+	rest.Meta
+	Name    string   `json:"name"`
+	Enabled bool     `json:"enabled"`
+	Type    string   `json:"type" doc:"email, webhook or chat"`
+	To      []string `json:"to" doc:"E-mail addresses"`
+	URL     string   `json:"url" doc:"URL of the webhook or chat service without its secrets; empty for e-mail"`
+	Key     string   `json:"key,omitempty" doc:"Key that signs the messages to a webhook (standardwebhooks.com); only shown when the receiver is created"`
+	ReceiverRule
+
+	Warnings []string `json:"warnings,omitempty" doc:"Problems that the test has found; only shown after a change"`
+}
+
+// ReceiverRule says which alerts a receiver gets, and when.
+type ReceiverRule struct {
+	Severity string   `json:"severity" doc:"Least severe alerts that it gets: critical, warning or notice"`
+	Alerts   []string `json:"alerts" doc:"Types of alerts that it gets, such as backup_failed; empty for all"`
+	Weekdays []string `json:"weekdays" doc:"mon, tue, wed, thu, fri, sat or sun; empty for every day"`
+	Hours    string   `json:"hours" doc:"Time of day for notifications, such as 08:00-18:00; empty for the whole day. Alerts outside these hours are sent when the hours begin, if they still exist"`
+	ReportAt string   `json:"report_at" doc:"Time of the daily report, such as 07:00; empty for none"`
+	Zone     string   `json:"zone" doc:"Time zone of these times, and of those in messages"`
+}
+
+// ReceiverInput creates a receiver.
+type ReceiverInput struct {
+	Name     string   `json:"name"`
+	Enabled  *bool    `json:"enabled,omitempty" doc:"Default true"`
+	Type     string   `json:"type" doc:"email, webhook or chat"`
+	To       []string `json:"to,omitempty" doc:"E-mail addresses; they need a mail server (PUT /v1/mail-server)"`
+	URL      string   `json:"url,omitempty" doc:"Webhook, or chat service as a URL of the shoutrrr library, such as slack://hook:TOKEN@webhook" example:"https://hooks.example.org/bcm"`
+	Severity string   `json:"severity,omitempty" doc:"Least severe alerts that it gets: critical, warning (default) or notice"`
+	Alerts   []string `json:"alerts,omitempty" doc:"Types of alerts that it gets, such as backup_failed; default all"`
+	Weekdays []string `json:"weekdays,omitempty" doc:"mon, tue, wed, thu, fri, sat or sun; default every day"`
+	Hours    string   `json:"hours,omitempty" doc:"Time of day for notifications; default the whole day" example:"08:00-18:00"`
+	ReportAt string   `json:"report_at,omitempty" doc:"Time of the daily report; default none" example:"07:00"`
+	Zone     string   `json:"zone,omitempty" doc:"IANA time zone, such as Europe/Berlin; default UTC"`
+}
+
+// ReceiverChange changes a receiver. Absent fields stay as they are.
+type ReceiverChange struct {
+	Name     *string   `json:"name,omitempty"`
+	Enabled  *bool     `json:"enabled,omitempty"`
+	To       *[]string `json:"to,omitempty"`
+	URL      *string   `json:"url,omitempty"`
+	Severity *string   `json:"severity,omitempty"`
+	Alerts   *[]string `json:"alerts,omitempty" doc:"An empty list means all"`
+	Weekdays *[]string `json:"weekdays,omitempty" doc:"An empty list means every day"`
+	Hours    *string   `json:"hours,omitempty" doc:"Empty for the whole day"`
+	ReportAt *string   `json:"report_at,omitempty" doc:"Empty for no report"`
+	Zone     *string   `json:"zone,omitempty"`
+}
+
+func receiverTable(v *fsm.View) fsm.Table[alerting.Receiver] { return v.Receivers }
+func receiverMeta(r *alerting.Receiver) *fsm.Meta            { return &r.Meta }
+func receiverID(r *alerting.Receiver) string                 { return r.ID }
+
+// ReceiverNoun defines the receivers of notifications.
+func ReceiverNoun() rest.Noun[alerting.Receiver, Receiver] {
+	untested := rest.Param{Name: "untested", Kind: "boolean", Summary: "Save the receiver without sending a test message first"}
+	return rest.Noun[alerting.Receiver, Receiver]{
+		Name: "receivers", Right: access.ClusterRead, OperationID: "listReceivers", Summary: "List the receivers of notifications",
+		Table: receiverTable,
+		Meta:  receiverMeta,
+		Show:  showReceiver,
+		Sort:  "name",
+		Filters: []listing.Filter[alerting.Receiver]{
+			{Name: "type", Summary: "Type of receiver", Known: rest.Strings(receiver.Types()),
+				Has: func(r *alerting.Receiver, key string) bool { return string(r.Type) == key }},
+			listing.YesNo("enabled", "Only enabled or only disabled receivers", func(r *alerting.Receiver) bool { return r.Enabled }),
+		},
+		Orders: []listing.Order[alerting.Receiver]{
+			listing.ByName("name", func(r *alerting.Receiver) string { return r.Name }),
+			listing.ByCreation("", receiverMeta),
+			listing.ByChange(receiverMeta),
+		},
+		Routes: []rest.Route{
+			rest.Post("/v1/receivers", access.ClusterWrite, "createReceiver", "Create a receiver, after sending it a test message", rest.Create("/v1/receivers/", createReceiver), untested),
+			rest.Get("/v1/receivers/{receiver}", access.ClusterRead, "getReceiver", "Get a receiver", rest.Handle(getReceiver)),
+			rest.Patch("/v1/receivers/{receiver}", access.ClusterWrite, "updateReceiver", "Update a receiver, after sending a test message to a new address", rest.HandleJSON(updateReceiver)).With(untested),
+			rest.Delete("/v1/receivers/{receiver}", access.ClusterWrite, "removeReceiver", "Delete a receiver", rest.NoContent(removeReceiver)),
+			rest.Post("/v1/receivers/{receiver}/test", access.ClusterWrite, "testReceiver", "Send a test message to a receiver", rest.NoContent(testReceiver)),
+		},
+	}
+}
+
+func showReceiver(_ *rest.API, _ *fsm.View, r *alerting.Receiver) Receiver {
+	return Receiver{Meta: rest.MetaOf(&r.Meta), Name: r.Name, Enabled: r.Enabled, Type: string(r.Type), To: model.List(r.To), URL: r.Place, ReceiverRule: showReceiverRule(&r.Rule)}
+}
+
+func showReceiverRule(r *receiver.Rule) ReceiverRule {
+	out := ReceiverRule{Severity: string(r.Severity), Alerts: model.List(r.Alerts), Weekdays: []string{}, Zone: r.Zone}
+	for _, day := range r.Days {
+		out.Weekdays = append(out.Weekdays, calendar.Weekdays()[day])
+	}
+	if r.From != r.To {
+		out.Hours = timeOfDay(r.From) + "-" + timeOfDay(r.To)
+	}
+	if r.Report >= 0 {
+		out.ReportAt = timeOfDay(r.Report)
+	}
+	return out
+}
+
+func timeOfDay(minute int) string { return fmt.Sprintf("%02d:%02d", minute/60, minute%60) }
+
+// minuteOfDay parses a time of day from 00:00 to 24:00.
+func minuteOfDay(field, text string) (int, error) {
+	if text = strings.TrimSpace(text); text == "24:00" {
+		return receiver.MinutesOfDay, nil
+	}
+	at, err := time.Parse("15:04", text)
+	if err != nil {
+		return 0, rest.Invalid(field, "%q is not a time of day, such as 08:00", text)
+	}
+	return at.Hour()*60 + at.Minute(), nil
+}
+
+// stored checks a rule and returns it as the state has it.
+func (r *ReceiverRule) stored() (receiver.Rule, error) {
+	out := receiver.Rule{Severity: receiver.Severity(r.Severity), Alerts: r.Alerts, Report: -1, Zone: r.Zone}
+	weekdays := calendar.Weekdays()
+	for _, name := range r.Weekdays {
+		day := slices.Index(weekdays, strings.ToLower(name))
+		if day < 0 {
+			return out, rest.Invalid("weekdays", "%q is not one of %s", name, strings.Join(weekdays, ", "))
+		}
+		out.Days = append(out.Days, day)
+	}
+	var err error
+	if r.Hours != "" {
+		from, to, ok := strings.Cut(r.Hours, "-")
+		if !ok {
+			return out, rest.Invalid("hours", "%q is not a span such as 08:00-18:00", r.Hours)
+		}
+		if out.From, err = minuteOfDay("hours", from); err != nil {
+			return out, err
+		}
+		if out.To, err = minuteOfDay("hours", to); err != nil {
+			return out, err
+		}
+	}
+	if r.ReportAt != "" {
+		if out.Report, err = minuteOfDay("report_at", r.ReportAt); err != nil {
+			return out, err
+		}
+	}
+	if err := timetable.CheckZone(r.Zone); err != nil {
+		return out, err
+	}
+	return out, out.Check()
+}
+
+func getReceiver(c *rest.Call) (Receiver, error) {
+	r, err := rest.Find(c.View.Receivers, "receiver", c.PathParam("receiver"))
+	if err != nil {
+		return Receiver{}, err
+	}
+	return showReceiver(c.API, c.View, r), nil
+}
+
+func createReceiver(c *rest.Call, in *ReceiverInput) (Receiver, error) {
+	rule := ReceiverRule{Severity: in.Severity, Alerts: in.Alerts, Weekdays: in.Weekdays, Hours: in.Hours, ReportAt: in.ReportAt, Zone: in.Zone}
+	if rule.Severity == "" {
+		rule.Severity = string(receiver.Warning)
+	}
+	if rule.Zone == "" {
+		rule.Zone = "UTC"
+	}
+	in.To = notify.Addresses(in.To)
+	cmd := &notifycmd.PutReceiver{ID: pki.NewID(), New: true, Name: in.Name, Enabled: in.Enabled == nil || *in.Enabled, Type: receiver.Type(in.Type), To: in.To}
+	target := notify.Target{Type: cmd.Type, To: in.To, URL: in.URL}
+	if cmd.Type == receiver.Webhook {
+		target.Key = notify.NewKey()
+	}
+	made, err := putReceiver(c, cmd, rule, target, true)
+	made.Key = target.Key
+	return made, err
+}
+
+func updateReceiver(c *rest.Call, in *ReceiverChange) (Receiver, error) {
+	id, index, err := rest.ChangeTarget(c, c.View.Receivers, "receiver", receiverID)
+	if err != nil {
+		return Receiver{}, err
+	}
+	old, err := rest.Find(c.View.Receivers, "receiver", id)
+	if err != nil {
+		return Receiver{}, err
+	}
+	to, err := notify.TargetOf(c.View, old, c.Open)
+	if err != nil {
+		return Receiver{}, err
+	}
+	cmd := &notifycmd.PutReceiver{ID: id, IfIndex: index, Name: old.Name, Enabled: old.Enabled, Type: old.Type}
+	rule := showReceiverRule(&old.Rule)
+	assign(&cmd.Name, in.Name)
+	assign(&cmd.Enabled, in.Enabled)
+	assign(&to.To, in.To)
+	assign(&to.URL, in.URL)
+	assign(&rule.Severity, in.Severity)
+	assign(&rule.Alerts, in.Alerts)
+	assign(&rule.Weekdays, in.Weekdays)
+	assign(&rule.Hours, in.Hours)
+	assign(&rule.ReportAt, in.ReportAt)
+	assign(&rule.Zone, in.Zone)
+	to.To = notify.Addresses(to.To)
+	cmd.To = to.To
+	return putReceiver(c, cmd, rule, to, in.URL != nil || !slices.Equal(to.To, old.To))
+}
+
+// assign sets a field if a change has a value for it.
+func assign[T any](to, from *T) {
+	if from != nil {
+		*to = *from
+	}
+}
+
+// putReceiver checks and saves a receiver. If it is to be tested, it is saved only after a test
+// message has been delivered.
+func putReceiver(c *rest.Call, cmd *notifycmd.PutReceiver, rule ReceiverRule, to notify.Target, test bool) (Receiver, error) {
+	var stored []string
+	if old, ok := c.View.Receivers.Get(cmd.ID); ok {
+		stored = old.Rule.Alerts
+	}
+	err := alerttype.Check(rule.Alerts, stored)
+	if err != nil {
+		return Receiver{}, rest.Invalid("alerts", "%v", err)
+	}
+
+	if cmd.Rule, err = rule.stored(); err != nil {
+		return Receiver{}, err
+	}
+	if cmd.Place, err = to.Place(); err != nil {
+		return Receiver{}, err
+	}
+	if test && to.Type == receiver.Chat && to.URL != "" {
+		if err := notify.CheckChatURL(to.URL); err != nil {
+			return Receiver{}, err
+		}
+	}
+	cmd.Sealed, cmd.Key = c.Seal("receiver/"+cmd.ID, to.URL), c.Seal("receiver/"+cmd.ID, to.Key)
+	untested, err := c.BoolParam("untested")
+	if err != nil {
+		return Receiver{}, err
+	}
+
+	var warnings []string
+	if test && !untested {
+		if warnings, err = sendTest(c, to); err != nil {
+			return Receiver{}, err
+		}
+	}
+	r, err := rest.ApplyAndGet(c, cmd, "receiver", receiverTable)
+	if err != nil {
+		return Receiver{}, err
+	}
+
+	out := showReceiver(c.API, c.View, r)
+	out.Warnings = warnings
+
+	return out, nil
+}
+
+// sendTest sends a test message from the leader.
+func sendTest(c *rest.Call, to notify.Target) (warnings []string, err error) {
+	if to.Type == receiver.Email && to.Mail.Address == "" {
+		server, err := notify.MailServerOf(c.View, c.Open)
+		if err != nil {
+			return nil, err
+		}
+		if server.Address == "" {
+			return nil, fsm.Errorf(fsm.Conflict, "no mail server is set; set one first (bcm mail-server set)")
+		}
+		to.Mail = server
+	}
+
+	message := notify.TestMessage(pki.NewID(), string(c.View.Setting(fsm.ClusterID)), c.Now())
+	warnings, err = prober(c).Receiver(c.Context(), to, message)
+	if err == nil {
+		return warnings, nil
+	}
+
+	field := "url"
+	if to.Type == receiver.Email {
+		field = "to"
+	}
+
+	return nil, rest.Invalid(field, "the test message was not delivered: %v", err)
+}
+
+func testReceiver(c *rest.Call) error {
+	r, err := rest.Find(c.View.Receivers, "receiver", c.PathParam("receiver"))
+	if err != nil {
+		return err
+	}
+	to, err := notify.TargetOf(c.View, r, c.Open)
+	if err != nil {
+		return err
+	}
+	_, err = sendTest(c, to)
+
+	return err
+}
+
+func removeReceiver(c *rest.Call) error {
+	id, index, err := rest.ChangeTarget(c, c.View.Receivers, "receiver", receiverID)
+	if err != nil {
+		return err
+	}
+	_, err = c.Apply(&notifycmd.RemoveReceiver{ID: id, IfIndex: index})
+	return err
+}

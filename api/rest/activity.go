@@ -1,0 +1,81 @@
+package rest
+
+import (
+	"context"
+	"sync"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/tokencmd"
+)
+
+// sessionActivity remembers when sessions were last used at this manager. The state is updated only
+// every few minutes, and not without a leader; a session in use must not end because of that.
+type sessionActivity struct {
+	mu   sync.Mutex
+	used map[string]used // by session id
+}
+
+type used struct {
+	at       fsm.Time // last use
+	recorded fsm.Time // last use that the state has
+}
+
+func newSessionActivity() *sessionActivity { return &sessionActivity{used: make(map[string]used)} }
+
+// last returns when the session was last used, as far as this manager knows.
+func (p *sessionActivity) last(t *access.Token) fsm.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return max(t.LastUse(), p.used[t.ID].at)
+}
+
+// use notes that a session is used now. It returns true if the state should be updated.
+func (p *sessionActivity) use(t *access.Token, now fsm.Time) (record bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	u, known := p.used[t.ID]
+	record = now.Sub(max(t.LastUse(), u.recorded)) >= access.SeeEvery
+	u.at = now
+	if record {
+		u.recorded = now
+	}
+	p.used[t.ID] = u
+	if !known && len(p.used)%256 == 0 {
+		for id, u := range p.used {
+			if now.Sub(u.at) >= access.SessionIdle {
+				delete(p.used, id)
+			}
+		}
+	}
+	return record
+}
+
+// bearer returns the token with a hash, and its user. It returns an error for a session that was not
+// used for too long.
+func (a *API) bearer(v *fsm.View, hash []byte) (*access.Token, *access.User, error) {
+	now := fsm.At(a.Now())
+	t, u, err := tokencmd.Bearer(v, hash, now)
+	if err != nil {
+		return nil, nil, err
+	}
+	if t.Kind == access.Session && now.Sub(a.activity.last(t)) >= access.SessionIdle {
+		return nil, nil, fsm.Errorf(fsm.Unauthorized, "the session expired after %.0f minutes without activity; log in again",
+			access.SessionIdle.Minutes())
+	}
+	return t, u, nil
+}
+
+// markUsed notes that a session is in use. It updates the state in the background.
+func (a *API) markUsed(t *access.Token) {
+	if t.Kind != access.Session || !a.activity.use(t, fsm.At(a.Now())) {
+		return
+	}
+	go func() {
+		ctx, cancel := context.WithTimeout(context.Background(), CallTimeout)
+		defer cancel()
+		if _, err := a.Cluster.Apply(ctx, "system:session", &tokencmd.SeeSession{ID: t.ID}); err != nil {
+			a.Logger.Debug("session activity not recorded", "error", err)
+		}
+	}()
+}

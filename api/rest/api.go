@@ -1,0 +1,199 @@
+package rest
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/gin-gonic/gin"
+	"github.com/hashicorp/go-hclog"
+
+	"bcm/api/agentapi"
+	"bcm/api/backend"
+	"bcm/api/httpscert"
+	"bcm/api/metrics"
+	"bcm/api/openapi"
+	"bcm/api/problem"
+	"bcm/api/proxy"
+	"bcm/api/ratelimit"
+	"bcm/api/reverseproxy"
+	"bcm/api/storedfiles"
+	"bcm/cluster/kit"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/notify"
+)
+
+// Config is what the API needs from the manager.
+type Config struct {
+	Cluster  backend.Cluster
+	Key      pki.Key             // the cluster key; it opens and seals the secrets in the state
+	Files    backend.Files       // reads stored backups; if nil, such requests get an error
+	Servers  backend.Servers     // connects to SEP sesam servers; if nil, such requests get an error
+	Managers Managers            // connects to other managers; if nil, clients are redirected to them
+	Notify   Notify              // sends a message to a receiver; nil means [notify.Send]
+	Contents Contents            // of recovery kits; if nil, this manager can't write any
+	ACME     bool                // an external authority signs the managers' HTTPS certificates
+	Console  http.Handler        // serves all paths outside the API; if nil, they return 404
+	Proxies  *reverseproxy.Trust // reverse proxies that may name the client and the public address; nil for none
+	Late     time.Duration       // how long after its expiry a node may renew its certificate; 0 means no limit
+	Name     string              // of this manager, for the header Bcm-Served-By
+	Version  string              // of this program
+	Now      func() time.Time    // nil means [time.Now]
+	Log      hclog.Logger        // nil means no log
+}
+
+// Managers returns a transport that sends requests to the API of the manager with an id, and to no
+// other.
+type Managers func(id string) http.RoundTripper
+
+// Notify sends a message to a receiver of notifications.
+type Notify func(ctx context.Context, to notify.Target, m notify.Message) error
+
+// Contents returns the contents of a recovery kit, except the state and the proof.
+type Contents func(v *fsm.View) (kit.Contents, error)
+
+// API serves the HTTP interface of one manager. It is safe for concurrent use.
+type API struct {
+	Config
+	Logger      hclog.Logger
+	Engine      *gin.Engine
+	Huma        huma.API
+	Document    *openapi.Document
+	crossOrigin *http.CrossOriginProtection
+	Limits      *ratelimit.Limits
+	activity    *sessionActivity
+	Metrics     *metrics.Metrics
+	OpenStreams chan struct{} // one entry for each open stream
+	SesamProxy  *proxy.Proxy
+	Issuer      agentapi.Issuer
+	HTTPSIssuer httpscert.Issuer
+	agents      *agentapi.API
+	Closed      chan struct{} // closed when the manager shuts down
+	close       func()
+	Routes      []Route // of all nouns
+	topics      []Topic // of the event stream
+}
+
+// MaxStreams bounds the number of open streams.
+const MaxStreams = 1024
+
+// New returns an API with the routes and topics that define returns. It returns an error if a
+// route declares no right.
+func New(cfg Config, define func(*API) []Definition) (*API, error) {
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	if cfg.Notify == nil {
+		cfg.Notify = notify.Send
+	}
+	if cfg.Files != nil {
+		cfg.Files = storedfiles.New(cfg.Files, cfg.Cluster, cfg.Now)
+	}
+	if cfg.Log == nil {
+		cfg.Log = hclog.NewNullLogger()
+	}
+	a := &API{
+		Config:      cfg,
+		Logger:      cfg.Log.Named("api"),
+		crossOrigin: http.NewCrossOriginProtection(),
+		Limits:      ratelimit.New(cfg.Now),
+		activity:    newSessionActivity(),
+		OpenStreams: make(chan struct{}, MaxStreams),
+		Closed:      make(chan struct{}),
+	}
+	a.close = sync.OnceFunc(func() { close(a.Closed) })
+	a.Metrics = metrics.New(metrics.Config{Cluster: cfg.Cluster, Servers: cfg.Servers, Version: cfg.Version, Log: a.Logger})
+	a.Issuer = agentapi.Issuer{Key: cfg.Key, Now: cfg.Now}
+	a.HTTPSIssuer = httpscert.Issuer{Issuer: a.Issuer}
+	a.agents = agentapi.New(agentapi.Config{Cluster: cfg.Cluster, Issuer: a.Issuer, Late: cfg.Late, Log: a.Logger, Applied: a.Metrics.Applied})
+	if err := a.openProxy(); err != nil {
+		return nil, err
+	}
+	engine, err := newEngine(a)
+	if err != nil {
+		return nil, err
+	}
+	a.Engine = engine
+	a.Document = openapi.New(cfg.Version, CookieName)
+	a.Huma = huma.NewAPI(a.Document.Config(a.convertError), humaAdapter{a})
+	for _, n := range define(a) {
+		a.Routes, a.topics = append(a.Routes, n.Operations()...), append(a.topics, n.Topics()...)
+	}
+	if err := CheckTable(a.Routes); err != nil {
+		return nil, err
+	}
+	for _, r := range a.Routes {
+		r.bind(a, r)
+	}
+	a.Document.Finish()
+	return a, nil
+}
+
+// CheckTable returns an error if a route declares no right.
+func CheckTable(table []Route) error {
+	for _, r := range table {
+		if r.Right != Anyone && r.Right != access.Self && !slices.Contains(access.Rights(), r.Right) {
+			return fmt.Errorf("api: route %s %s has no right declared", r.Method, r.Path)
+		}
+	}
+	return nil
+}
+
+// newEngine returns the router with the middleware for all requests, including those for unknown
+// paths.
+func newEngine(a *API) (*gin.Engine, error) {
+	gin.SetMode(gin.ReleaseMode)
+	engine := gin.New()
+	if err := engine.SetTrustedProxies(nil); err != nil {
+		return nil, err
+	}
+	engine.HandleMethodNotAllowed = true
+	engine.RedirectTrailingSlash = false
+	engine.ContextWithFallback = true
+	engine.Use(a.recover, a.measure, a.identify)
+	engine.NoRoute(a.notFound)
+	engine.NoMethod(func(g *gin.Context) { a.refuse(g, problem.NoMethod(g.Writer, g.Request)) })
+	return engine, nil
+}
+
+// Handler serves the HTTPS port: the API, health, metrics and the console.
+func (a *API) Handler() http.Handler {
+	h := draining(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, proxy.Root) {
+			a.SesamProxy.ServeHTTP(w, r)
+			return
+		}
+		a.Engine.ServeHTTP(w, r)
+	})
+	return a.Proxies.Handler(CookieName, h, func(w http.ResponseWriter, err error) { problem.Write(a.Logger, w, err) })
+}
+
+// Agents returns the API for the agents of nodes.
+func (a *API) Agents() *agentapi.API { return a.agents }
+
+// Close ends the open streams, which would otherwise keep the server from shutting down.
+// Register it with [http.Server.RegisterOnShutdown].
+func (a *API) Close() { a.close() }
+
+// idleTimeout is how long an unused connection stays open. Reverse proxies must close theirs first
+// (nginx does after one minute, Caddy after two), or a request may meet a closing connection and fail.
+const idleTimeout = 3 * time.Minute
+
+// Server returns an HTTP server for h with timeouts against slow clients. The caller provides the TLS
+// listener.
+func Server(h http.Handler) *http.Server {
+	return &http.Server{
+		Handler:           h,
+		ReadHeaderTimeout: 5 * time.Second,
+		ReadTimeout:       30 * time.Second, // readBody removes it
+		IdleTimeout:       idleTimeout,
+		MaxHeaderBytes:    32 << 10,
+	}
+}

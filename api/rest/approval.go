@@ -1,0 +1,70 @@
+package rest
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"net/http"
+	"time"
+
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/machine"
+)
+
+// Approval is a destructive change that needs the approval of a second user.
+type Approval struct {
+	Meta
+	By        string        `json:"by" doc:"Who requested the change, such as user:ada"`
+	Action    string        `json:"action" doc:"The requested action, such as task.update"`
+	Object    naming.Object `json:"object" doc:"The object to change"`
+	Reason    string        `json:"reason" doc:"What would be lost"`
+	Status    string        `json:"status" doc:"pending, granted, denied or expired"`
+	ExpiresAt time.Time     `json:"expires_at" doc:"When the request expires"`
+	DecidedBy string        `json:"decided_by" doc:"Who granted or denied the change"`
+	DecidedAt *time.Time    `json:"decided_at"`
+}
+
+// ApprovalHeader is the header of a 202 response that names the pending approval.
+const ApprovalHeader = "Bcm-Approval"
+
+// pendingApproval is the response to a change that needs the approval of a second user. It is an
+// error for huma, so that every handler can return it.
+type pendingApproval struct{ Approval }
+
+// Error returns the reason why the change needs approval.
+func (w *pendingApproval) Error() string { return w.Reason + "; another user must grant that" }
+
+// GetStatus returns the HTTP status for huma.
+func (w *pendingApproval) GetStatus() int { return http.StatusAccepted }
+
+// askApproval puts a change on hold until a second user approves it. A request that is retried
+// with the same id returns the approval that it created.
+func (c *Call) askApproval(cmd fsm.Command) error {
+	id := pki.NewID()
+	if c.HasClientRequestID() {
+		sum := sha256.Sum256([]byte(c.User.ID + "\x00" + c.requestID()))
+		id = hex.EncodeToString(sum[:16])
+	}
+	ask, err := machine.NewApproval(id, cmd)
+	if err != nil {
+		return err
+	}
+	result, err := c.ApplyBy(c.Context(), "user:"+c.User.Name, ask)
+	if err != nil {
+		return err
+	}
+	row, err := ChangedObject(c.View.Approvals, "approval", result.ID)
+	if err != nil {
+		return err
+	}
+	return &pendingApproval{ShowApproval(c.API, c.View, row)}
+}
+
+func ShowApproval(api *API, _ *fsm.View, a *access.Approval) Approval {
+	return Approval{Meta: MetaOf(&a.Meta), By: a.By, Action: a.Kind, Object: naming.ObjectOf(a.Object.Noun, a.Object.ID, a.Object.Name),
+		Reason: a.Reason, Status: string(a.At(fsm.At(api.Now()))), ExpiresAt: a.ExpiresAt.Time(),
+		DecidedBy: a.DecidedBy, DecidedAt: model.Moment(a.DecidedAt)}
+}

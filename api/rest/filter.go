@@ -1,0 +1,93 @@
+package rest
+
+import (
+	"slices"
+
+	"bcm/api/foreign"
+	"bcm/api/listing"
+	"bcm/api/naming"
+	"bcm/fsm"
+	"bcm/fsm/access"
+)
+
+// These filters accept the id or name of an object. Rows may still refer to a removed object;
+// its id or name finds them.
+
+func ByNode[T any](index string, has func(row *T, key string) bool) listing.Filter[T] {
+	return listing.Filter[T]{Name: "node", Summary: "Id or name of the node", Index: index, Has: has,
+		IDs: func(v *fsm.View, value string) []string { return naming.IDs(v, v.Nodes, value) },
+		Key: func(_ *fsm.View, value string) (string, error) {
+			return "", Invalid("node", "no node %q", value)
+		}}
+}
+
+func ByClient[T any](index string, has func(row *T, key string) bool) listing.Filter[T] {
+	return listing.Filter[T]{Name: "client", Summary: "Id or name of the client", Index: index, Named: true, Has: has,
+		IDs: func(v *fsm.View, value string) []string { return naming.IDs(v, v.Clients, value) },
+		Key: func(v *fsm.View, value string) (string, error) {
+			if v.Backups.Count("client", value) > 0 || foreign.Has(v, fsm.ServerClient, value) {
+				return value, nil
+			}
+			return "", Invalid("client", "no client %q", value)
+		}}
+}
+
+func ByTask[T any](index string, has func(row *T, key string) bool) listing.Filter[T] {
+	return listing.Filter[T]{Name: "task", Summary: "Id or name of the task", Index: index, Named: true, Has: has,
+		IDs: func(v *fsm.View, value string) []string { return naming.IDs(v, v.Tasks, value) },
+		Key: func(v *fsm.View, value string) (string, error) {
+			if v.Backups.Count("task", value) > 0 || foreign.Has(v, fsm.ServerTask, value) {
+				return value, nil
+			}
+			return "", Invalid("task", "no task %q", value)
+		}}
+}
+
+// Severity returns the rank of a status in a list that begins with the most severe one. Unknown
+// statuses come last.
+func Severity[S ~string](order []S, state S) int64 {
+	if i := slices.Index(order, state); i >= 0 {
+		return int64(i)
+	}
+	return int64(len(order))
+}
+
+// ByOrigin returns the filter for the origin of rows.
+func ByOrigin[T any](meta func(*T) *fsm.Meta) listing.Filter[T] {
+	return ByHome(func(row *T) string { return foreign.ServerOf(meta(row).ID) })
+}
+
+// ByOrigins is byOrigin for users and groups, of which lists show one row for all servers.
+func ByOrigins[T any](kind fsm.RemoteKind, naming func(*T) (id, name string)) listing.Filter[T] {
+	return listing.Filter[T]{Name: listing.OriginFilter, Summary: originSays, Key: originKey,
+		HasIn: func(v *fsm.View, row *T, key string) bool {
+			id, name := naming(row)
+			if key == "" || foreign.ServerOf(id) == "" {
+				return key == foreign.ServerOf(id)
+			}
+			_, ok := v.RemoteObject(key, kind, name)
+			return ok
+		}}
+}
+
+// ByHome is byOrigin for rows whose id does not contain the server. The function home returns
+// the server's id, or "" for an object of the cluster.
+func ByHome[T any](home func(*T) string) listing.Filter[T] {
+	return listing.Filter[T]{Name: listing.OriginFilter, Summary: originSays, Key: originKey,
+		Has: func(row *T, key string) bool { return home(row) == key }}
+}
+
+const originSays = "Origin: cluster, or the id or name of a SEP sesam server"
+
+// originKey returns the id of the server that an origin names, or "" for the cluster.
+func originKey(v *fsm.View, value string) (string, error) {
+	if value == access.OriginCluster {
+		return "", nil
+	}
+	if n, ok := v.Nodes.Find(value); ok {
+		if _, ok := v.Servers.Get(n.ID); ok {
+			return n.ID, nil
+		}
+	}
+	return "", Invalid("origin", "%q is neither cluster nor a SEP sesam server", value)
+}

@@ -1,0 +1,131 @@
+package rest
+
+import (
+	"net/http"
+	"strings"
+
+	"bcm/api/hiding"
+	"bcm/api/listing"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+)
+
+// Filter returns what access lists hide from the user in the view of the call.
+func (c *Call) Filter() *hiding.Filter {
+	if !c.hides.Is(c.View, c.User) {
+		c.hides = hiding.For(c.View, c.User)
+	}
+
+	return c.hides
+}
+
+// Sees reports whether the access lists let the user see a row.
+func (c *Call) Sees(row any) bool { return c.Filter().Sees(row) }
+
+// MayBeBarred reports whether an access list could hide anything from the user.
+func (c *Call) MayBeBarred() bool { return c.View.ACLs.Len() > 0 && c.Access.Rank < access.Unbarred }
+
+// MustSee returns an error if an access list of one of the objects doesn't include the user.
+func (c *Call) MustSee(guards []audit.Object) error { return c.MustSeeRow(hiding.Guards(guards)) }
+
+// MustSeeRow returns an error if an access list hides a row from the user. If that happens later,
+// while the call is still open, the call ends.
+func (c *Call) MustSeeRow(row any) error {
+	c.WhileSeen(row)
+
+	return c.Filter().Check(row)
+}
+
+// pathNouns are the tables of the path parameters that may name a hidden object.
+var pathNouns = map[string]string{
+	"approval":    "approvals",
+	"backup":      "backups",
+	"certificate": "certificates",
+	"client":      "clients",
+	"job":         "jobs",
+	"node":        "nodes",
+	"repository":  "repositories",
+	"schedule":    "schedules",
+	"task":        "tasks",
+	"token":       "tokens",
+}
+
+// checkPath refuses a request whose path names a hidden object, whatever its handler does. It
+// leaves changes to the state where that can refuse them, because the audit trail then records them.
+func (c *Call) checkPath() error {
+	for _, p := range c.Gin.Params {
+		if c.Route.Method != http.MethodGet && p.Key != "node" && p.Key != "certificate" {
+			continue
+		}
+
+		row := hiding.Find(c.View, pathNouns[p.Key], p.Value)
+		if row == nil {
+			continue
+		}
+		if err := c.MustSeeRow(row); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// redacted removes the names of hidden objects from an error, except those in the request.
+func (c *Call) redacted(err error) error {
+	if c == nil || c.User == nil || c.View == nil {
+		return err
+	}
+
+	return c.Filter().RedactError(err, c.RequestText())
+}
+
+// RequestText returns the parts of the request in which the user can name objects.
+func (c *Call) RequestText() string {
+	parts := []string{string(c.body)}
+	for _, p := range c.Gin.Params {
+		parts = append(parts, p.Value)
+	}
+	for _, values := range c.Query {
+		parts = append(parts, values...)
+	}
+
+	return strings.Join(parts, "\n")
+}
+
+// FindVisible returns the row that the request path names. It returns an error if an access list hides
+// the row from the user.
+func FindVisible[T any](c *Call, t fsm.Table[T], noun string) (*T, error) {
+	row, err := Find(t, noun, c.PathParam(noun))
+	if err != nil {
+		return nil, err
+	}
+
+	return row, c.MustSeeRow(row)
+}
+
+// Visible returns the rows with the given ids, except those that access lists hide from the
+// user.
+func Visible[T any](c *Call, t fsm.Table[T], ids []string) (rows []*T) {
+	for _, id := range ids {
+		if row, ok := t.Get(id); ok && c.Sees(row) {
+			rows = append(rows, row)
+		}
+	}
+
+	return rows
+}
+
+// Unhidden returns a filter that removes the rows that access lists hide from the user.
+func Unhidden[T any](c *Call) []listing.Condition[T] {
+	if !c.MayBeBarred() {
+		return nil
+	}
+
+	passes := c.Filter().Sees
+	if c.Query.Get("q") != "" {
+		passes = c.Filter().Finds
+	}
+
+	return listing.Only(listing.Filter[T]{Has: func(row *T, _ string) bool { return passes(row) }}, "")
+}

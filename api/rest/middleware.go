@@ -1,0 +1,316 @@
+package rest
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"net/http"
+	"net/url"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gin-gonic/gin"
+
+	"bcm/api/openapi"
+	"bcm/api/problem"
+	"bcm/api/proxy"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+)
+
+// These are the names of the API's own headers.
+const (
+	RequestHeader = problem.RequestHeader
+	IndexHeader   = "Bcm-Index"
+	ServedHeader  = "Bcm-Served-By"
+	LeaderHeader  = "Bcm-Leader"
+	contactHeader = "Bcm-Last-Contact"
+)
+
+// CookieName is the name of the console's session cookie. Browsers accept a cookie with this prefix
+// only with Secure, for the path / and for this host alone.
+const CookieName = "__Host-bcm"
+
+const (
+	MaxBody      = 1 << 20
+	maxRequestID = 128
+	MaxPassword  = 1024
+	CallTimeout  = 15 * time.Second // of requests other than long polls
+
+	LookupTimeout = 2 * time.Second // to ask the leader about an unknown token
+)
+
+// Anyone is the right of routes that need no login.
+const Anyone = openapi.Anyone
+
+// recover answers a panic with an internal error, so that the manager keeps running.
+func (a *API) recover(g *gin.Context) {
+	defer func() {
+		p := recover()
+		if p == nil {
+			return
+		}
+		if err, ok := p.(error); ok && errors.Is(err, http.ErrAbortHandler) {
+			panic(p) // a handler closes the connection on purpose
+		}
+		err := fmt.Errorf("panic: %v\n%s", p, debug.Stack())
+		if !g.Writer.Written() {
+			a.refuse(g, err)
+			return
+		}
+		a.Logger.Error("request failed after its answer had begun", "error", err)
+		panic(http.ErrAbortHandler)
+	}()
+	g.Next()
+}
+
+// measure counts requests by route.
+func (a *API) measure(g *gin.Context) {
+	done := a.Metrics.Request(g.Request.Method)
+	defer func() { done(g.FullPath(), g.Writer.Status()) }()
+	g.Next()
+}
+
+// identify gives each request an id if it has none, and sets the headers that all answers have.
+func (a *API) identify(g *gin.Context) {
+	id := g.GetHeader(RequestHeader)
+	chosen := id != ""
+	if !chosen {
+		id = pki.NewID()
+		g.Request.Header.Set(RequestHeader, id)
+	}
+	h := g.Writer.Header()
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Referrer-Policy", "no-referrer")
+	if host, _, _ := strings.Cut(g.Request.Host, ":"); host != "localhost" {
+		h.Set("Strict-Transport-Security", "max-age=31536000")
+	}
+	h.Set(ServedHeader, a.Name)
+	if chosen && !printable(id) {
+		id = pki.NewID()
+		g.Request.Header.Set(RequestHeader, id)
+		h.Set(RequestHeader, id)
+		a.refuse(g, Invalid(RequestHeader, "must have 1 to %d printable characters without spaces", maxRequestID))
+		return
+	}
+	h.Set(RequestHeader, id)
+	g.Set(clientRequestIDKey, chosen)
+	g.Next()
+}
+
+// clientRequestIDKey is the key in gin's context for whether the client chose the request id.
+const clientRequestIDKey = "chosen"
+
+func printable(id string) bool {
+	return len(id) <= maxRequestID && !strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' })
+}
+
+// notFound answers requests for paths that are not in the table of routes. They belong to the
+// console, except for those below the API's own prefixes.
+func (a *API) notFound(g *gin.Context) {
+	path := g.Request.URL.Path
+	if path == "/v1" || strings.HasPrefix(path, "/v1/") || path == "/sesam" || a.Console == nil {
+		a.refuse(g, problem.NoPath(g.Request))
+		return
+	}
+	g.Status(http.StatusOK) // gin had set 404; the console decides
+	a.Console.ServeHTTP(g.Writer, g.Request)
+}
+
+// authorize returns the middleware of a route. It authenticates the client, checks its rights and
+// the request, and makes the call that the route's handler gets.
+func (a *API) authorize(r Route) gin.HandlerFunc {
+	var known []string
+	for _, p := range r.Query() {
+		known = append(known, p.Name)
+	}
+	slices.Sort(known)
+	return func(g *gin.Context) {
+		if h := g.Writer.Header(); r.Method != openapi.AnyMethod {
+			h.Set("Cache-Control", "no-store")
+			h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
+		}
+		c := &Call{API: a, Gin: g, Route: r, Query: g.Request.URL.Query()}
+		g.Request = g.Request.WithContext(withCall(g.Request.Context(), c))
+		defer c.endWatch()
+
+		if err := c.check(known); err != nil {
+			a.refuse(g, err)
+			return
+		}
+		if r.Method != openapi.AnyMethod && c.redirected() {
+			return
+		}
+		g.Next()
+	}
+}
+
+// check checks the origin and the query, authenticates the client, reads the body, and gets a view
+// that is as fresh as the client wants it.
+func (c *Call) check(known []string) error {
+	if c.Route.Method == openapi.AnyMethod {
+		return c.checkProxied()
+	}
+	if err := c.checkOrigin(c.Gin.Request); err != nil {
+		return err
+	}
+	if err := checkQuery(c.Query, known); err != nil {
+		return err
+	}
+	if err := c.authenticate(); err != nil {
+		return err
+	}
+	if err := c.readBody(); err != nil {
+		return err
+	}
+	return c.loadView()
+}
+
+// checkProxied is check for requests whose query and body belong to a SEP sesam server.
+func (c *Call) checkProxied() error {
+	r := *c.Gin.Request
+	if proxy.Changes(&r) { // the origin check lets all GET requests pass
+		r.Method = http.MethodPost
+	}
+	if err := c.checkOrigin(&r); err != nil {
+		return err
+	}
+	if err := c.authenticate(); err != nil {
+		return err
+	}
+	var err error
+	c.View, err = c.Cluster.View(c.Context(), fsm.AtLeast(c.minIndex))
+	return err
+}
+
+// checkOrigin refuses changes that a page of another origin makes a browser send.
+func (c *Call) checkOrigin(r *http.Request) error {
+	if c.API.crossOrigin.Check(r) != nil {
+		return fsm.Errorf(fsm.Denied, "requests from web pages of another origin are not allowed")
+	}
+	return nil
+}
+
+// checkQuery refuses query parameters that the route does not have.
+func checkQuery(query url.Values, known []string) error {
+	var unknown []string
+	for name := range query {
+		if !slices.Contains(known, name) {
+			unknown = append(unknown, name)
+		}
+	}
+	if len(unknown) == 0 {
+		return nil
+	}
+	slices.Sort(unknown)
+	if len(known) == 0 {
+		return Invalid(unknown[0], "unknown parameter; this path has no parameters")
+	}
+	return Invalid(unknown[0], "unknown parameter; the parameters are %s", strings.Join(known, ", "))
+}
+
+// authenticate identifies the user by the token, and checks the user's right to the route.
+func (c *Call) authenticate() error {
+	if c.Route.Right == Anyone {
+		return nil
+	}
+	secret, err := bearer(c.Gin.Request)
+	if err != nil {
+		return err
+	}
+	view, err := c.API.Cluster.View(c.Context(), fsm.Local())
+	if err != nil {
+		return err
+	}
+	hash := pki.HashSecret(secret)
+	token, user, err := c.bearer(view, hash)
+	if err != nil && c.Limits.Lookup(c.Gin.ClientIP()) {
+		// Another manager may have just made the token, or this one has not caught up since its
+		// start. Only the newest state may refuse it.
+		fresh, late := c.LatestView(LookupTimeout)
+		if late != nil {
+			return fsm.Errorf(fsm.Unavailable, "the token can't be checked, because this manager can't reach the leader; try again")
+		}
+		view, c.minIndex = fresh, fresh.Index
+		token, user, err = c.bearer(view, hash)
+	}
+	if err != nil {
+		return err
+	}
+	c.markUsed(token)
+	c.Token, c.User, c.Access = token, user, view.Access(user)
+	if err := c.Access.Need(c.Route.Right, ""); err != nil {
+		return err
+	}
+	c.startWatch()
+
+	return nil
+}
+
+// Recheck authenticates the client again in a newer state, and checks the right to the route. A request
+// can outlast the session or the right.
+func (c *Call) Recheck(v *fsm.View) (*access.User, access.Access, error) {
+	_, user, err := c.bearer(v, c.Token.Hash)
+	if err != nil {
+		return nil, access.Access{}, err
+	}
+	access := v.Access(user)
+	return user, access, access.Need(c.Route.Right, "")
+}
+
+// bearer returns the token from the Authorization header or the cookie.
+func bearer(r *http.Request) (string, error) {
+	if h := r.Header.Get("Authorization"); h != "" {
+		scheme, secret, _ := strings.Cut(h, " ")
+		if !strings.EqualFold(scheme, "Bearer") || secret == "" {
+			return "", fsm.Errorf(fsm.Unauthorized, "the Authorization header must read: Bearer TOKEN")
+		}
+		return strings.TrimSpace(secret), nil
+	}
+	if cookie, err := r.Cookie(CookieName); err == nil && cookie.Value != "" {
+		return cookie.Value, nil
+	}
+	return "", fsm.Errorf(fsm.Unauthorized, "log in first: POST /v1/login, or send Authorization: Bearer TOKEN")
+}
+
+// readBody reads the body of a route that takes JSON, within the server's read timeout. Then it
+// removes the timeout, which would end long polls and streams.
+func (c *Call) readBody() error {
+	r := c.Gin.Request
+	if !c.Route.Stream {
+		data, err := io.ReadAll(http.MaxBytesReader(c.Gin.Writer, r.Body, MaxBody))
+		if err != nil {
+			if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
+				return fsm.Errorf(problem.TooLarge, "the body is larger than %d bytes", MaxBody)
+			}
+			return fsm.Errorf(problem.Unreadable, "the request body is incomplete; send it again")
+		}
+		if err := checkMedia(r, data); err != nil {
+			return err
+		}
+		c.body = data
+		r.Body = io.NopCloser(bytes.NewReader(data))
+	}
+	_ = http.NewResponseController(c.Gin.Writer).SetReadDeadline(time.Time{}) // fails only in tests, which have no timeout
+	return nil
+}
+
+// checkMedia refuses bodies of another type than JSON. It removes capital letters and parameters from
+// the type, because huma does not accept them.
+func checkMedia(r *http.Request, body []byte) error {
+	const wanted = "application/json"
+	kind := r.Header.Get("Content-Type")
+	if len(body) == 0 || kind == "" {
+		return nil
+	}
+	if media, _, err := mime.ParseMediaType(kind); err != nil || media != wanted {
+		return fsm.Errorf(problem.UnsupportedMedia, "the body has the content type %q; send %s", kind, wanted)
+	}
+	r.Header.Set("Content-Type", wanted)
+	return nil
+}

@@ -1,0 +1,151 @@
+package rest
+
+import (
+	"encoding/json"
+	"strconv"
+	"time"
+
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
+)
+
+// Actor returns who did something, with the name of a node instead of its id.
+func Actor(v *fsm.View, by string) string {
+	if id, ok := CutClass(by, "node"); ok {
+		return "node:" + naming.Node(v, id)
+	}
+	return by
+}
+
+func CutClass(by, class string) (string, bool) {
+	if len(by) > len(class) && by[:len(class)] == class && by[len(class)] == ':' {
+		return by[len(class)+1:], true
+	}
+	return "", false
+}
+
+// Meta has the fields that all objects share.
+type Meta struct {
+	ID        string    `json:"id" doc:"Unique id that never changes"`
+	CreatedAt time.Time `json:"created_at"`
+	UpdatedAt time.Time `json:"updated_at"`
+	Index     uint64    `json:"index" doc:"Index of the last change"`
+}
+
+func (m Meta) meta() Meta   { return m }
+func (m Meta) etag() string { return `"` + strconv.FormatUint(m.Index, 10) + `"` }
+
+func MetaOf(m *fsm.Meta) Meta {
+	return Meta{ID: m.ID, CreatedAt: m.CreatedAt.Time(), UpdatedAt: m.UpdatedAt.Time(), Index: m.Index}
+}
+
+// NullIfEmpty converts a string for JSON; the empty string becomes null.
+func NullIfEmpty(s string) *string {
+	if s == "" {
+		return nil
+	}
+	return &s
+}
+
+// Strings converts a list of a string type to a list of strings.
+func Strings[S ~string](list []S) []string {
+	out := make([]string, 0, len(list))
+	for _, s := range list {
+		out = append(out, string(s))
+	}
+	return out
+}
+
+// Cast converts an optional field of a change to another string type.
+func Cast[To, From ~string](p *From) *To {
+	if p == nil {
+		return nil
+	}
+	to := To(*p)
+	return &to
+}
+
+// Origin says where an object comes from. Lists also show objects that were found on SEP sesam
+// servers; see package foreign.
+type Origin struct {
+	Origin string     `json:"origin" doc:"cluster, or the name of the SEP sesam server that has the object"`
+	SeenAt *time.Time `json:"seen_at,omitempty" doc:"For an object on a server: when this state was first seen"`
+	Stale  bool       `json:"stale,omitempty" doc:"Whether the server is unreachable, so that this is its last known state"`
+}
+
+// OriginOf returns the origin of the row with an id.
+func OriginOf(v *fsm.View, id string) Origin {
+	m, ok := v.RemoteObjects.Get(id)
+	if !ok {
+		return Origin{Origin: access.OriginCluster}
+	}
+	return SeenOn(v, m.Server, m.UpdatedAt)
+}
+
+// SeenOn returns the origin of an object that was found on a server.
+func SeenOn(v *fsm.View, server string, at fsm.Time) Origin {
+	return Origin{Origin: naming.Node(v, server), SeenAt: model.Moment(at), Stale: IsStale(v, server)}
+}
+
+// SeenOnServer returns the object of a server that the path names by id, or nil if there is
+// none. Users and groups, which lists show only once, can also be named by name.
+func SeenOnServer[T any](c *Call, param string, kind fsm.RemoteKind, row func(v *fsm.View, m *sesamstate.RemoteObject) *T) *T {
+	ref := c.PathParam(param)
+	if m, ok := c.View.RemoteObjects.Get(ref); ok && m.Kind == kind {
+		return row(c.View, m)
+	}
+	if kind == fsm.ServerUser || kind == fsm.ServerGroup {
+		for m := range sesamsync.RemoteObjectsNamed(c.View.Tables, kind, ref) {
+			return row(c.View, m)
+		}
+	}
+	return nil
+}
+
+// IsStale reports whether a server is unreachable, so that its known state may be outdated.
+func IsStale(v *fsm.View, server string) bool {
+	s, ok := v.Servers.Get(server)
+	return !ok || !s.Reachable()
+}
+
+// Values of [sesamapi.SyncState].Status.
+const (
+	SyncAlone   = "standalone"
+	SyncAway    = "unreachable"
+	SyncFailing = "failing"
+	SyncBusy    = "syncing"
+	SyncDrift   = "drift"
+	SyncInStep  = "in-step"
+)
+
+// RemoteDocument parses the JSON of an object on a server. It returns an empty map for invalid JSON.
+func RemoteDocument(doc []byte) map[string]any {
+	var out map[string]any
+	if json.Unmarshal(doc, &out) != nil {
+		return map[string]any{}
+	}
+	return out
+}
+
+// ParseDuration parses a duration. It returns otherwise for an empty string.
+func ParseDuration(field, s string, otherwise time.Duration) (time.Duration, error) {
+	if s == "" {
+		return otherwise, nil
+	}
+	d, err := time.ParseDuration(s)
+	if err != nil || d < 0 {
+		return 0, Invalid(field, "%q is not a duration such as 90m or 24h", s)
+	}
+	return d, nil
+}
+
+func BoolOrder(b bool) int64 {
+	if b {
+		return 1
+	}
+	return 0
+}

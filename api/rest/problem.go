@@ -1,0 +1,54 @@
+package rest
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/gin-gonic/gin"
+
+	"bcm/api/problem"
+	"bcm/fsm"
+)
+
+// refuse answers a request that huma does not handle with a problem.
+func (a *API) refuse(g *gin.Context, err error) {
+	problem.Write(a.Logger, g.Writer, CallOf(g.Request.Context()).redacted(err))
+	g.Abort()
+}
+
+// Invalid returns the error for one bad field or parameter.
+func Invalid(field, format string, args ...any) *fsm.Error {
+	return problem.Invalid(field, format, args...)
+}
+
+// convertError converts huma's error for an invalid body to a problem. It leaves out the values, which huma's
+// details repeat, because they may be secrets.
+func (a *API) convertError(ctx huma.Context, _ string, v any) (any, error) {
+	m, ok := v.(*huma.ErrorModel)
+	if !ok {
+		return v, nil
+	}
+	e := &fsm.Error{Code: fsm.Internal, Message: m.Detail}
+	switch m.Status {
+	case http.StatusBadRequest:
+		e.Code, e.Message = problem.Unreadable, "the body is not valid JSON"
+	case http.StatusUnprocessableEntity:
+		e.Code, e.Message = fsm.Invalid, "the body has invalid fields"
+	}
+	var says []string
+	for _, d := range m.Errors {
+		f := fsm.FieldError{Field: strings.TrimPrefix(d.Location, "body."), Message: d.Message}
+		if known, unknown := a.Document.UnknownField(ctx.Operation(), d.Location); unknown {
+			f.Message = "unknown field; the fields are " + strings.Join(known, ", ")
+		}
+		e.Fields = append(e.Fields, f)
+		says = append(says, f.Field+": "+f.Message)
+	}
+	slices.Sort(says)
+	if len(says) > 0 {
+		e.Message += ": " + strings.Join(says, "; ")
+	}
+	return problem.Of(a.Logger, ctx.Header(RequestHeader), e), nil
+}

@@ -1,0 +1,26 @@
+package rest
+
+import "bcm/cluster/pki"
+
+// Open decrypts a secret that was sealed for a place in the state.
+func (a *API) Open(sealed []byte, place string) (string, error) {
+	text, err := pki.Open(a.Key, place, sealed)
+	return string(text), err
+}
+
+// Seal encrypts a secret for its place in the state. It returns nil for an empty secret.
+func (c *Call) Seal(place, secret string) []byte {
+	if secret == "" {
+		return nil
+	}
+	return pki.Seal(c.Key, place, []byte(secret))
+}
+
+// SealUserPassword encrypts a user's new password for SEP sesam servers, if there are any. The state
+// keeps it only until all of them have it.
+func (c *Call) SealUserPassword(user, password string) []byte {
+	if c.View.Servers.Len() == 0 {
+		return nil
+	}
+	return c.Seal("secret/"+user, password)
+}

@@ -1,0 +1,142 @@
+package rest
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"sync"
+
+	"bcm/api/hiding"
+	"bcm/api/revocation"
+	"bcm/fsm"
+	"bcm/fsm/access"
+)
+
+const StreamPath = "/v1/stream"
+
+// openRequest is a request that ends as soon as its user would no longer be allowed to make it.
+type openRequest struct {
+	*revocation.Watch
+
+	mu         sync.Mutex
+	rows       []any                     // that the response reveals
+	conditions []func(v *fsm.View) error // beside the right to the route
+}
+
+// watched reports whether the requests of a route can stay open for long. Changes are not watched:
+// they are short, and may take away their own right, as a logout does.
+func (r Route) watched() bool { return r.Method == http.MethodGet || r.Stream || r.Download }
+
+// startWatch watches an authenticated call, if its route requires that.
+func (c *Call) startWatch() {
+	if !c.Route.watched() {
+		return
+	}
+
+	c.opened = new(openRequest)
+	c.opened.Watch = revocation.Start(c.Gin, c.stillAllowed)
+	if c.Route.Stream && c.Route.Method == http.MethodPost {
+		c.opened.StopAfterUpload() // a snapshot replaces the tokens, too
+	}
+}
+
+// endWatch stops watching the call. It answers a call that was revoked before its response began.
+func (c *Call) endWatch() {
+	if c.opened == nil {
+		return
+	}
+
+	if reason := c.opened.End(); reason != nil {
+		c.refuse(c.Gin, reason)
+	}
+}
+
+// stillAllowed checks the call against the newest state. It runs beside the handler, and so must not
+// use the fields of the call that the handler changes.
+func (c *Call) stillAllowed(active bool) error {
+	ctx, cancel := context.WithTimeout(context.Background(), CallTimeout)
+	defer cancel()
+
+	v, err := c.Cluster.View(ctx, fsm.Local())
+	if err != nil {
+		return err
+	}
+	user, _, err := c.Recheck(v)
+	if err != nil {
+		return err
+	}
+
+	// A long download keeps its session alive. The event stream doesn't: every open console has one.
+	if active && c.Route.Path != StreamPath {
+		c.markUsed(c.Token)
+	}
+
+	return c.opened.check(v, user)
+}
+
+func (r *openRequest) check(v *fsm.View, user *access.User) error {
+	r.mu.Lock()
+	rows, conditions := slices.Clone(r.rows), slices.Clone(r.conditions)
+	r.mu.Unlock()
+
+	filter := hiding.For(v, user)
+	for _, row := range rows {
+		if err := filter.Check(row); err != nil {
+			return filter.RedactError(err, "")
+		}
+	}
+
+	for _, condition := range conditions {
+		if err := condition(v); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// WhileSeen ends the call when an access list hides a row from the user.
+func (c *Call) WhileSeen(row any) {
+	if r := c.opened; r != nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.rows = append(r.rows, row)
+	}
+}
+
+// While ends the call when a condition returns an error.
+func (c *Call) While(condition func(v *fsm.View) error) {
+	if r := c.opened; r != nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.conditions = append(r.conditions, condition)
+	}
+}
+
+// WhileAllowed ends the call when the user loses a right beside that of the route.
+func (c *Call) WhileAllowed(right access.Right) {
+	c.While(func(v *fsm.View) error {
+		_, access, err := c.Recheck(v)
+		if err != nil {
+			return err
+		}
+
+		return access.Need(right, "")
+	})
+}
+
+// admit checks the user's right to the route and to the objects in the path, in the view of the call.
+// The right may be gone since the authentication if the body came slowly, or after a wait.
+func (c *Call) admit() error {
+	if c.Token == nil {
+		return nil
+	}
+
+	user, access, err := c.Recheck(c.View)
+	if err != nil {
+		return err
+	}
+	c.User, c.Access = user, access
+
+	return c.checkPath()
+}

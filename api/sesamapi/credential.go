@@ -1,0 +1,185 @@
+package sesamapi
+
+import (
+	"slices"
+
+	"bcm/api/listing"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/remote"
+	"bcm/fsm/sesamstate"
+)
+
+// Directory is an LDAP or AD directory, with the places of its users and groups.
+type Directory struct {
+	Type     string `json:"type" doc:"LDAP or AD"`
+	URL      string `json:"url"`
+	Domain   string `json:"domain" doc:"AD only: domain"`
+	UserBase string `json:"user_base" doc:"LDAP only: base DN of the users"`
+	Base     string `json:"base" doc:"Base DN of the groups; for AD, the root"`
+	Manager  string `json:"manager" doc:"DN of the account that the secret belongs to"`
+	Rank     int    `json:"rank" doc:"Order in which directories are queried, lowest first"`
+}
+
+// Credential has the account with which SEP sesam servers log in to a directory.
+type Credential struct {
+	rest.Meta
+	Name    string `json:"name"`
+	Enabled bool   `json:"enabled"`
+	Directory
+	Servers   []string `json:"servers" doc:"Names of the managed servers that get the credential; * means all"`
+	HasSecret bool     `json:"has_secret" doc:"Whether a secret is set; the secret itself is never shown"`
+	Waiting   []string `json:"waiting" doc:"Names of the managed servers that do not have the latest secret yet"`
+}
+
+// CredentialInput creates a credential.
+type CredentialInput struct {
+	Name     string   `json:"name"`
+	Type     string   `json:"type" doc:"LDAP or AD"`
+	URL      string   `json:"url" example:"ldaps://ldap.example.org:636"`
+	Domain   string   `json:"domain,omitempty" doc:"AD only: domain, required"`
+	UserBase string   `json:"user_base,omitempty"`
+	Base     string   `json:"base,omitempty"`
+	Manager  string   `json:"manager,omitempty"`
+	Secret   string   `json:"secret,omitempty"`
+	Rank     int      `json:"rank,omitempty" doc:"0 to 1000"`
+	Enabled  *bool    `json:"enabled,omitempty" doc:"true by default"`
+	Servers  []string `json:"servers,omitempty" doc:"Ids or names of servers, or * for all; none by default"`
+}
+
+// CredentialChange changes a credential. Omitted fields stay the same.
+type CredentialChange struct {
+	Name     *string   `json:"name,omitempty"`
+	Type     *string   `json:"type,omitempty"`
+	URL      *string   `json:"url,omitempty"`
+	Domain   *string   `json:"domain,omitempty"`
+	UserBase *string   `json:"user_base,omitempty"`
+	Base     *string   `json:"base,omitempty"`
+	Manager  *string   `json:"manager,omitempty"`
+	Secret   *string   `json:"secret,omitempty" doc:"New secret, which is sent to each server once; cannot be empty"`
+	Rank     *int      `json:"rank,omitempty"`
+	Enabled  *bool     `json:"enabled,omitempty"`
+	Servers  *[]string `json:"servers,omitempty"`
+}
+
+func credentialTable(v *fsm.View) fsm.Table[sesamstate.Credential] { return v.Credentials }
+func credentialMeta(r *sesamstate.Credential) *fsm.Meta            { return &r.Meta }
+func credentialID(r *sesamstate.Credential) string                 { return r.ID }
+
+func showDirectory(d *fsm.Directory) Directory {
+	return Directory{Type: string(d.Type), URL: d.URL, Domain: d.Domain, UserBase: d.UserBase, Base: d.Base, Manager: d.Manager, Rank: d.Rank}
+}
+
+func showCredential(_ *rest.API, v *fsm.View, r *sesamstate.Credential) Credential {
+	out := Credential{Meta: rest.MetaOf(&r.Meta), Name: r.Name, Enabled: r.Enabled, Directory: showDirectory(&r.Directory),
+		Servers: []string{}, HasSecret: len(r.Sealed) > 0, Waiting: []string{}}
+	for _, id := range r.Servers {
+		if id != sesamstate.AllServers {
+			id = naming.Node(v, id)
+		}
+		out.Servers = append(out.Servers, id)
+	}
+	for s := range v.Servers.By("mode", string(sesamstate.Managed)) {
+		if r.Owed(s) {
+			out.Waiting = append(out.Waiting, naming.Node(v, s.ID))
+		}
+	}
+	slices.Sort(out.Servers)
+	slices.Sort(out.Waiting)
+	return out
+}
+
+// CredentialNoun defines directory credentials.
+func CredentialNoun() rest.Noun[sesamstate.Credential, Credential] {
+	return rest.Noun[sesamstate.Credential, Credential]{
+		Name: "credentials", Right: access.UsersRead, OperationID: "listCredentials", Summary: "List directory credentials",
+		Table: credentialTable,
+		Meta:  credentialMeta,
+		Show:  showCredential,
+		Sort:  "rank,name",
+		Filters: []listing.Filter[sesamstate.Credential]{
+			{Name: "type", Summary: "Type of directory", Known: rest.Strings(remote.DirectoryTypes()),
+				Has: func(r *sesamstate.Credential, key string) bool { return string(r.Directory.Type) == key }},
+			listing.YesNo("enabled", "Only enabled or only disabled credentials", func(r *sesamstate.Credential) bool { return r.Enabled }),
+		},
+		Orders: []listing.Order[sesamstate.Credential]{
+			listing.ByName("name", func(r *sesamstate.Credential) string { return r.Name }),
+			listing.ByName("type", func(r *sesamstate.Credential) string { return string(r.Directory.Type) }),
+			listing.ByNumber("rank", func(r *sesamstate.Credential) int64 { return int64(r.Directory.Rank) }),
+			listing.ByCreation("", credentialMeta),
+			listing.ByChange(credentialMeta),
+		},
+		Routes: []rest.Route{
+			rest.Post("/v1/credentials", access.UsersWrite, "createCredential", "Create a directory credential", rest.Create("/v1/credentials/", createCredential)),
+			rest.Get("/v1/credentials/{credential}", access.UsersRead, "getCredential", "Get a directory credential", rest.Handle(getCredential)),
+			rest.Patch("/v1/credentials/{credential}", access.UsersWrite, "updateCredential", "Update a directory credential", rest.HandleJSON(updateCredential)),
+			rest.Delete("/v1/credentials/{credential}", access.UsersWrite, "removeCredential", "Delete a directory credential from the cluster and its servers", rest.NoContent(removeCredential)),
+		},
+	}
+}
+
+func credentialMade(c *rest.Call, cmd fsm.Command) (Credential, error) {
+	r, err := rest.ApplyAndGet(c, cmd, "credential", credentialTable)
+	if err != nil {
+		return Credential{}, err
+	}
+	return showCredential(c.API, c.View, r), nil
+}
+
+func getCredential(c *rest.Call) (Credential, error) {
+	r, err := rest.Find(c.View.Credentials, "credential", c.PathParam("credential"))
+	if err != nil {
+		return Credential{}, err
+	}
+	return showCredential(c.API, c.View, r), nil
+}
+
+// credentialSecret encrypts the secret of a credential.
+func credentialSecret(c *rest.Call, id, secret string) ([]byte, error) {
+	if len(secret) > rest.MaxPassword {
+		return nil, rest.Invalid("secret", "must have at most %d bytes", rest.MaxPassword)
+	}
+	return c.Seal("credential/"+id, secret), nil
+}
+
+func createCredential(c *rest.Call, in *CredentialInput) (Credential, error) {
+	id := pki.NewID()
+	sealed, err := credentialSecret(c, id, in.Secret)
+	if err != nil {
+		return Credential{}, err
+	}
+	return credentialMade(c, &sesamcmd.CreateCredential{ID: id, Name: in.Name, Disabled: in.Enabled != nil && !*in.Enabled, Servers: in.Servers, Sealed: sealed,
+		Directory: fsm.Directory{Type: fsm.DirectoryType(in.Type), URL: in.URL, Domain: in.Domain, UserBase: in.UserBase, Base: in.Base,
+			Manager: in.Manager, Rank: in.Rank}})
+}
+
+func updateCredential(c *rest.Call, in *CredentialChange) (Credential, error) {
+	id, index, err := rest.ChangeTarget(c, c.View.Credentials, "credential", credentialID)
+	if err != nil {
+		return Credential{}, err
+	}
+	cmd := &sesamcmd.UpdateCredential{ID: id, IfIndex: index, Name: in.Name, Enabled: in.Enabled, Type: rest.Cast[fsm.DirectoryType](in.Type), URL: in.URL,
+		Domain: in.Domain, UserBase: in.UserBase, Base: in.Base, Manager: in.Manager, Rank: in.Rank, Servers: in.Servers}
+	if in.Secret != nil {
+		if *in.Secret == "" {
+			return Credential{}, rest.Invalid("secret", "can't be empty, because servers may use it; omit the field or send a new secret")
+		}
+		if cmd.Sealed, err = credentialSecret(c, id, *in.Secret); err != nil {
+			return Credential{}, err
+		}
+	}
+	return credentialMade(c, cmd)
+}
+
+func removeCredential(c *rest.Call) error {
+	id, index, err := rest.ChangeTarget(c, c.View.Credentials, "credential", credentialID)
+	if err != nil {
+		return err
+	}
+	_, err = c.Apply(&sesamcmd.RemoveCredential{ID: id, IfIndex: index})
+	return err
+}

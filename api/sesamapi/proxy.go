@@ -1,0 +1,46 @@
+package sesamapi
+
+import (
+	"bcm/api/proxy"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/access"
+)
+
+// ProxyArea defines the routes through which requests reach SEP sesam servers.
+func ProxyArea() rest.Area {
+	return rest.Area{
+		rest.ProxyRoute("/v1/nodes/{node}/proxy/{path}", access.NodesRead, "proxyNode", "Call the API of a SEP sesam server as your group's account, or as the cluster's account with nodes:write and users:write", rest.Forward(proxyToServer)),
+		rest.ProxyRoute(proxy.NodeRoute, rest.Anyone, "passThrough", "Forward requests of a SEP sesam server's own clients", rest.DocumentOnly),
+		rest.ProxyRoute(proxy.ClientRoute, rest.Anyone, "passClient", "Forward a SEP sesam client to its assigned server", rest.DocumentOnly),
+	}
+}
+
+// proxyToServer forwards a request to a SEP sesam server, using the user's account there.
+func proxyToServer(c *rest.Call) error {
+	r, err := c.SesamProxy.Prepare(c.Gin.Writer, c.Gin.Request, c.Route.Path, c.Gin.ClientIP(), c.View, proxyUser{c})
+	if err != nil {
+		return err
+	}
+	c.While(r.Check)
+
+	return c.OnLeader(func() error {
+		if proxy.Changes(c.Gin.Request) {
+			if _, err := c.ApplyBy(c.Context(), "user:"+c.User.Name, r.Event()); err != nil {
+				return err
+			}
+		}
+		return r.Send()
+	})
+}
+
+// proxyUser implements [proxy.User] for the user who sent a call.
+type proxyUser struct{ c *rest.Call }
+
+func (u proxyUser) Name() string          { return u.c.User.Name }
+func (u proxyUser) Access() access.Access { return u.c.Access }
+
+func (u proxyUser) Recheck(v *fsm.View) (access.Access, error) {
+	_, access, err := u.c.Recheck(v)
+	return access, err
+}

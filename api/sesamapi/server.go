@@ -1,0 +1,138 @@
+package sesamapi
+
+import (
+	"bcm/api/backupapi"
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/api/proxy"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/sesamstate"
+)
+
+// SesamServer has the fields that only nodes with a SEP sesam server have.
+type SesamServer struct {
+	Address     string            `json:"address" doc:"https://host:port"`
+	User        string            `json:"user" doc:"The cluster's account on the server"`
+	Fingerprint string            `json:"fingerprint" doc:"SHA-256 fingerprint of the trusted certificate"`
+	Via         string            `json:"via" doc:"Name of the node through which the server is reached; empty for any manager"`
+	Carrier     string            `json:"carrier" doc:"Name of the node that currently monitors the server"`
+	DriftPolicy string            `json:"drift_policy" doc:"How to treat changes made on the server itself: repair, report or adopt"`
+	PassThrough bool              `json:"passthrough" doc:"Whether the server's own clients may reach it through the cluster"`
+	SNI         string            `json:"sni" doc:"Host name that identifies the server on ports shared by several servers"`
+	Accounts    []GroupAccount    `json:"accounts" doc:"Accounts that members of groups use on the server through the proxy"`
+	Entrances   []Entrance        `json:"entrances" doc:"Ports that every manager opens for the server's clients if passthrough is true"`
+	Ways        []proxy.Way       `json:"ways" doc:"Addresses at which the server's clients reach it; empty if passthrough is false"`
+	Error       string            `json:"error" doc:"Why the last check of the server failed"`
+	Lacks       map[string]string `json:"lacks" doc:"Missing capabilities with their reasons"`
+}
+
+func ShowServer(v *fsm.View, id string) (*string, *SesamServer) {
+	s, ok := v.Servers.Get(id)
+	if !ok {
+		return nil, nil
+	}
+	mode := string(s.Mode)
+	out := &SesamServer{Address: s.Address, User: s.Account, Fingerprint: s.Fingerprint, DriftPolicy: string(s.Policy), PassThrough: s.PassThrough,
+		SNI: s.SNI, Accounts: showAccounts(v, s), Entrances: showEntrances(s), Ways: proxy.Ways(v, s), Error: s.Error, Lacks: model.Labels(s.Lacks)}
+	if s.Via != "" {
+		out.Via = naming.Node(v, s.Via)
+	}
+	if s.Carrier != "" {
+		out.Carrier = naming.Node(v, s.Carrier)
+	}
+	return &mode, out
+}
+
+// LaunchInput starts a task on a SEP sesam server.
+type LaunchInput struct {
+	Task  string `json:"task" doc:"Name of the task on the server"`
+	Level string `json:"level,omitempty" doc:"full (default), incremental, differential or copy"`
+}
+
+// StartTask starts a task on a SEP sesam server.
+func StartTask(c *rest.Call, in *LaunchInput) (backupapi.Job, error) {
+	s, err := serverOf(c, c.PathParam("node"))
+	if err != nil {
+		return backupapi.Job{}, err
+	}
+	j, err := backupapi.Launch(c, s.ID, in.Task, in.Level)
+	if err != nil {
+		return backupapi.Job{}, err
+	}
+	return backupapi.ShowJob(c.API, c.View, j), nil
+}
+
+// GroupAccount is the account that the members of a group use on a SEP sesam server.
+type GroupAccount struct {
+	Group string `json:"group"`
+	User  string `json:"user" doc:"Name of the account on the server"`
+}
+
+// GroupAccountInput is a [GroupAccount] to set, with its password.
+type GroupAccountInput struct {
+	GroupAccount
+	Password string `json:"password,omitempty" doc:"Password of the account; if absent, an existing account keeps its password. Groups with the same account share it"`
+}
+
+func showAccounts(v *fsm.View, s *sesamstate.SesamServer) []GroupAccount {
+	all := []GroupAccount{}
+	for _, a := range s.Accounts {
+		if g, ok := v.Groups.Get(a.Group); ok {
+			all = append(all, GroupAccount{Group: g.Name, User: a.Account})
+		}
+	}
+	return all
+}
+
+// Accounts converts a change of accounts for a command; nil means no change. Each password is sealed
+// for one group on one server. Groups that share an account get the same password, so that they also
+// share its session.
+func Accounts(c *rest.Call, server string, in *[]GroupAccountInput) (*[]sesamstate.GroupAccount, error) {
+	if in == nil {
+		return nil, nil
+	}
+	passwords := make(map[string]string) // by account
+	for _, a := range *in {
+		if a.Password != "" {
+			passwords[a.User] = a.Password
+		}
+	}
+	all := []sesamstate.GroupAccount{}
+	for _, a := range *in {
+		g, ok := c.View.Groups.Find(a.Group)
+		if !ok {
+			return nil, rest.Invalid("accounts", "no group %q", a.Group)
+		}
+		made := sesamstate.GroupAccount{Group: g.ID, Account: a.User}
+		made.Password = c.Seal(made.Place(server), passwords[a.User])
+		all = append(all, made)
+	}
+	return &all, nil
+}
+
+// Entrance is a port that every manager opens for the clients of a SEP sesam server.
+type Entrance struct {
+	Listen int `json:"listen" doc:"Port on every manager"`
+	To     int `json:"to,omitempty" doc:"Port on the server's host: 11000, 11001 or 11443; defaults to the port that the server is registered with"`
+}
+
+func showEntrances(s *sesamstate.SesamServer) []Entrance {
+	out := make([]Entrance, 0, len(s.Entrances))
+	for _, e := range s.Entrances {
+		out = append(out, Entrance(e))
+	}
+	return out
+}
+
+// EntrancesOf converts a change of the entrances for a command; nil means no change.
+func EntrancesOf(in *[]Entrance) *[]fsm.Entrance {
+	if in == nil {
+		return nil
+	}
+	out := make([]fsm.Entrance, 0, len(*in))
+	for _, e := range *in {
+		out = append(out, fsm.Entrance(e))
+	}
+	return &out
+}

@@ -1,0 +1,321 @@
+package sesamapi
+
+import (
+	"time"
+
+	"bcm/api/listing"
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
+)
+
+// SyncState is the synchronisation status of a SEP sesam server.
+type SyncState struct {
+	rest.Meta
+	Node    string     `json:"node" doc:"Name of the server"`
+	Mode    string     `json:"cluster_mode"`
+	Status  string     `json:"status" doc:"in-step, syncing, failing, drift, unreachable or standalone"`
+	Wanted  uint64     `json:"wanted_revision"`
+	Reached uint64     `json:"reached_revision"`
+	At      *time.Time `json:"reached_at"`
+	Drift   int        `json:"drift" doc:"Number of objects that currently differ"`
+	Error   string     `json:"error" doc:"Why the last attempt failed, or why the server is unreachable"`
+	RetryAt *time.Time `json:"retry_at" doc:"When the next attempt follows after a failure"`
+	Waiting int        `json:"waiting_passwords" doc:"Number of users whose new password the server does not have yet"`
+}
+
+// SyncStep is a change that would bring a server closer to the state that the cluster wants.
+type SyncStep struct {
+	Do     string    `json:"do" doc:"create, change, disable or remove"`
+	Kind   string    `json:"kind" doc:"user, group, external-group, credential or acl"`
+	Name   string    `json:"name"`
+	Fields []string  `json:"fields" doc:"Fields that differ"`
+	Wanted *SyncFact `json:"wanted" doc:"Desired state; null if the object is to be removed"`
+	Found  *SyncFact `json:"found" doc:"Current state; null if the server lacks the object"`
+	ChangedThere
+	Refused bool `json:"refused" doc:"Whether the server refused the change or did not apply it; it is retried at retry_at"`
+}
+
+// ChangedThere says when and by whom an object was changed on a server, if the server reports
+// it.
+type ChangedThere struct {
+	ChangedAt *time.Time `json:"changed_at" doc:"When the object was changed on the server; null if unknown"`
+	ChangedBy *string    `json:"changed_by" doc:"Who changed the object on the server; null if unknown"`
+}
+
+func changedThere(at fsm.Time, by string) ChangedThere {
+	c := ChangedThere{ChangedAt: model.Moment(at)}
+	if by != "" {
+		c.ChangedBy = &by
+	}
+	return c
+}
+
+// SyncFact has the fields of an object that the cluster synchronises.
+type SyncFact struct {
+	Enabled bool     `json:"enabled"`
+	Groups  []string `json:"groups"`
+	Comment string   `json:"comment"`
+	Rights  []string `json:"rights"`
+
+	Directory *Directory `json:"directory,omitempty" doc:"For a credential: the directory"`
+}
+
+// SyncDiff lists the differences between a server and the cluster.
+type SyncDiff struct {
+	Node     string     `json:"node" doc:"Name of the server"`
+	Mode     string     `json:"cluster_mode" doc:"standalone or managed; for a standalone server, the steps show what managed mode would change"`
+	Revision uint64     `json:"revision"`
+	Steps    []SyncStep `json:"steps"`
+	TakeOver []string   `json:"take_over" doc:"Users, groups and external groups that exist only on the server, and that take_over would add to the cluster"`
+	Stale    bool       `json:"stale" doc:"Whether the server is unreachable, so that the differences may be outdated"`
+}
+
+// SyncInput starts a synchronisation of servers.
+type SyncInput struct {
+	Nodes  []string `json:"nodes,omitempty" doc:"Ids or names of servers; default all managed ones"`
+	DryRun bool     `json:"dry_run,omitempty" doc:"Only report what would change"`
+}
+
+// SyncAnswer lists the changes that a synchronisation makes, or would make.
+type SyncAnswer struct {
+	Diffs []SyncDiff `json:"diffs"`
+}
+
+func syncStatus(v *fsm.View, s *sesamstate.SesamServer) string {
+	switch {
+	case s.Mode == sesamstate.Standalone:
+		return rest.SyncAlone
+	case !s.Reachable():
+		return rest.SyncAway
+	case s.Sync.Failures > 0:
+		return rest.SyncFailing
+	case len(s.Sync.Drift) > 0:
+		return rest.SyncDrift
+	case !s.Sync.Compared(sesamsync.Revision(v.Tables)) || v.Jobs.Count("sync", s.ID) > 0:
+		return rest.SyncBusy
+	}
+	return rest.SyncInStep
+}
+
+func serverMeta(s *sesamstate.SesamServer) *fsm.Meta { return &s.Meta }
+
+func showSync(_ *rest.API, v *fsm.View, s *sesamstate.SesamServer) SyncState {
+	out := SyncState{Meta: rest.MetaOf(&s.Meta), Node: naming.Node(v, s.ID), Mode: string(s.Mode), Status: syncStatus(v, s), Reached: s.Sync.Reached,
+		At: model.Moment(s.Sync.At), Error: s.Sync.Error, RetryAt: model.Moment(s.Sync.RetryAt)}
+	if s.Error != "" {
+		out.Error = s.Error
+	}
+	if s.Mode == sesamstate.Managed {
+		out.Wanted, out.Drift, out.Waiting = sesamsync.Revision(v.Tables), len(sesamsync.Differences(v, s)), v.Passwords.Count("waiting", s.ID)
+	}
+	return out
+}
+
+// SyncNoun defines the synchronisation of SEP sesam servers.
+func SyncNoun() rest.Noun[sesamstate.SesamServer, SyncState] {
+	return rest.Noun[sesamstate.SesamServer, SyncState]{
+		Name: "sync", Right: access.NodesRead, OperationID: "listSync", Summary: "List the sync status of SEP sesam servers",
+		Table: func(v *fsm.View) fsm.Table[sesamstate.SesamServer] { return v.Servers },
+		Meta:  serverMeta,
+		Show:  showSync,
+		Sort:  "node",
+		Filters: []listing.Filter[sesamstate.SesamServer]{
+			{Name: "cluster_mode", Summary: "Standalone servers keep their own configuration; the cluster configures managed ones", Known: rest.Strings([]sesamstate.ClusterMode{sesamstate.Standalone, sesamstate.Managed}), Index: "mode",
+				Has: func(s *sesamstate.SesamServer, key string) bool { return string(s.Mode) == key }},
+		},
+		Orders: []listing.Order[sesamstate.SesamServer]{
+			listing.ByText("node", func(v *fsm.View, s *sesamstate.SesamServer) string { return naming.Node(v, s.ID) }),
+			listing.ByText("status", syncStatus),
+			listing.ByChange(serverMeta),
+		},
+		Texts: func(v *fsm.View, q string) func(*sesamstate.SesamServer) bool {
+			names := naming.Matching(v.Nodes, q, func(n *grid.Node) string { return n.ID }, func(n *grid.Node) string { return n.Name })
+			return func(s *sesamstate.SesamServer) bool { return names[s.ID] }
+		},
+		Routes: []rest.Route{
+			rest.Post("/v1/sync", access.UsersWrite, "runSync", "Sync managed servers now", rest.HandleJSON(runSync)),
+			rest.Get("/v1/sync/{node}/diff", access.UsersRead, "getSyncDiff", "Compare a server with the cluster's configuration", rest.Handle(syncDiff)),
+			rest.Get("/v1/sync/conflicts", access.UsersRead, "listConflicts", "List sync conflicts", rest.Handle(listConflicts)),
+			rest.Post("/v1/sync/conflicts/resolve", access.UsersWrite, "resolveConflict", "Resolve a sync conflict", rest.HandleJSON(resolveConflict)),
+		},
+	}
+}
+
+// diffOf returns the differences between a server and the cluster that the user may see.
+func diffOf(c *rest.Call, s *sesamstate.SesamServer) SyncDiff {
+	v := c.View
+	out := SyncDiff{Node: naming.Node(v, s.ID), Mode: string(s.Mode), Revision: sesamsync.Revision(v.Tables), Steps: []SyncStep{}, TakeOver: []string{}, Stale: !s.Reachable()}
+	for _, step := range sesamsync.Differences(v, s) {
+		if !seesNamed(c, step.Kind, step.Name) {
+			continue
+		}
+		one := SyncStep{Do: string(step.Do), Kind: string(step.Kind), Name: step.Name, Fields: model.List(step.Fields), Found: showFacts(step.Was), Refused: step.Refused}
+		if m, ok := v.RemoteObject(s.ID, step.Kind, step.Name); ok {
+			one.ChangedThere = changedThere(m.Changed, m.ChangedBy)
+			if step.Do == fsm.DisableStep && sesamsync.Takeable(v.Tables, s, m) {
+				out.TakeOver = append(out.TakeOver, string(step.Kind)+"/"+step.Name)
+			}
+		}
+		if step.Do != fsm.RemoveStep {
+			one.Wanted = showFacts(&step.Facts)
+		}
+		out.Steps = append(out.Steps, one)
+	}
+	return out
+}
+
+func showFacts(f *fsm.Facts) *SyncFact {
+	if f == nil {
+		return nil
+	}
+	out := &SyncFact{Enabled: f.Enabled, Groups: model.List(f.Groups), Comment: f.Comment, Rights: model.List(f.Rights)}
+	if f.Directory != nil {
+		d := showDirectory(f.Directory)
+		out.Directory = &d
+	}
+	return out
+}
+
+func serverOf(c *rest.Call, ref string) (*sesamstate.SesamServer, error) {
+	n, err := rest.Find(c.View.Nodes, "node", ref)
+	if err != nil {
+		return nil, err
+	}
+	s, ok := c.View.Servers.Get(n.ID)
+	if !ok {
+		return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server", n.Name)
+	}
+	return s, nil
+}
+
+func syncDiff(c *rest.Call) (SyncDiff, error) {
+	s, err := serverOf(c, c.PathParam("node"))
+	if err != nil {
+		return SyncDiff{}, err
+	}
+	return diffOf(c, s), nil
+}
+
+// runSync synchronises servers at once. That includes servers that wait after a failure, and
+// servers whose drift is otherwise only reported.
+func runSync(c *rest.Call, in *SyncInput) (SyncAnswer, error) {
+	out := SyncAnswer{Diffs: []SyncDiff{}}
+	var all []*sesamstate.SesamServer
+	for _, ref := range in.Nodes {
+		s, err := serverOf(c, ref)
+		if err != nil {
+			return out, err
+		}
+		if s.Mode != sesamstate.Managed && !in.DryRun {
+			return out, fsm.Errorf(fsm.Conflict, "server %s is standalone; change its mode to managed first", naming.Node(c.View, s.ID))
+		}
+		all = append(all, s)
+	}
+	if len(in.Nodes) == 0 {
+		for s := range c.View.Servers.By("mode", string(sesamstate.Managed)) {
+			all = append(all, s)
+		}
+	}
+	for _, s := range all {
+		out.Diffs = append(out.Diffs, diffOf(c, s))
+	}
+	if in.DryRun {
+		return out, nil
+	}
+	var ids []string
+	for _, s := range all {
+		ids = append(ids, s.ID)
+	}
+	if len(ids) == 0 {
+		return out, nil
+	}
+	_, err := c.Apply(&sesamcmd.RetrySync{IDs: ids})
+	return out, err
+}
+
+// Conflict is an object that differs between the cluster and SEP sesam servers. A user decides
+// which version is right.
+type Conflict struct {
+	Kind   string         `json:"kind" doc:"user, group, external-group, credential or acl"`
+	Name   string         `json:"name"`
+	Fields []string       `json:"fields" doc:"Fields that differ; exists if one side lacks the object"`
+	Index  uint64         `json:"index" doc:"Version of the conflict; send it with your decision to detect later changes"`
+	Sides  []ConflictSide `json:"sides" doc:"The versions of the object, that of the cluster first"`
+}
+
+// ConflictSide is one version of the object in a conflict.
+type ConflictSide struct {
+	Origin string    `json:"origin" doc:"cluster, or the name of a SEP sesam server"`
+	Facts  *SyncFact `json:"facts" doc:"Null if this side lacks the object"`
+	ChangedThere
+}
+
+// Conflicts is the list of all conflicts.
+type Conflicts struct {
+	Items []Conflict `json:"items"`
+	Total int        `json:"total"`
+}
+
+// ConflictDecision selects the version that resolves a conflict.
+type ConflictDecision struct {
+	Kind  string `json:"kind"`
+	Name  string `json:"name"`
+	Take  string `json:"take" doc:"Version to keep: cluster, or the id or name of a SEP sesam server"`
+	Index uint64 `json:"index,omitempty" doc:"Index of the conflict that you saw; if absent, the current conflict is resolved"`
+}
+
+// ConflictAnswer is the result of resolving a conflict.
+type ConflictAnswer struct {
+	Kind  string `json:"kind"`
+	Name  string `json:"name"`
+	Taken string `json:"taken" doc:"The version that was kept"`
+	Left  int    `json:"left" doc:"Number of remaining conflicts"`
+}
+
+// conflicts returns the conflicts that the user may see.
+func conflicts(c *rest.Call) []Conflict {
+	all := []Conflict{}
+	for _, d := range sesamsync.SyncConflicts(c.View.Tables) {
+		if seesNamed(c, d.Kind, d.Name) {
+			all = append(all, showConflict(c.View, d))
+		}
+	}
+	return all
+}
+
+// seesNamed reports whether access lists let the user see the objects of this kind and name on
+// SEP sesam servers.
+func seesNamed(c *rest.Call, kind fsm.RemoteKind, name string) bool {
+	return c.Sees(&sesamstate.RemoteObject{Kind: kind, Observed: fsm.Observed{Name: name}})
+}
+
+func showConflict(v *fsm.View, d *sesamstate.SyncConflict) Conflict {
+	out := Conflict{Kind: string(d.Kind), Name: d.Name, Fields: model.List(d.Fields), Index: d.Index}
+	for _, s := range d.Sides {
+		side := ConflictSide{Origin: s.Origin, Facts: showFacts(s.Facts), ChangedThere: changedThere(s.Changed, s.ChangedBy)}
+		if s.Origin != access.OriginCluster {
+			side.Origin = naming.Node(v, s.Origin)
+		}
+		out.Sides = append(out.Sides, side)
+	}
+	return out
+}
+
+func listConflicts(c *rest.Call) (Conflicts, error) {
+	all := conflicts(c)
+	return Conflicts{Items: all, Total: len(all)}, nil
+}
+
+func resolveConflict(c *rest.Call, in *ConflictDecision) (ConflictAnswer, error) {
+	if _, err := c.Apply(&sesamcmd.ResolveConflict{Kind: fsm.RemoteKind(in.Kind), Name: in.Name, Take: in.Take, Index: in.Index}); err != nil {
+		return ConflictAnswer{}, err
+	}
+	return ConflictAnswer{Kind: in.Kind, Name: in.Name, Taken: in.Take, Left: len(conflicts(c))}, nil
+}

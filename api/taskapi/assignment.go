@@ -1,0 +1,185 @@
+package taskapi
+
+import (
+	"slices"
+	"time"
+
+	"bcm/api/listing"
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/placement"
+	"bcm/fsm/sesamsync"
+)
+
+// Assignment lists the nodes that are responsible for a client's data.
+type Assignment struct {
+	rest.Meta
+	Client     string         `json:"client" doc:"Name of the client"`
+	Repository string         `json:"repository" doc:"Name of the repository"`
+	Managers   []string       `json:"managers" doc:"Names of the backup managers, preferred first"`
+	Storages   []string       `json:"storages" doc:"Names of the storage nodes, primary first"`
+	Server     string         `json:"server" doc:"Name of the SEP sesam server that receives the client's own requests; empty if none is set"`
+	Nodes      []AssignedNode `json:"nodes" doc:"The same nodes with their role and status"`
+	Copies     int            `json:"copies" doc:"Number of storages that should hold the data"`
+	Complete   int            `json:"complete" doc:"Number of storages with a complete copy"`
+}
+
+// AssignedNode is a node with its role for a client.
+type AssignedNode struct {
+	Node     string `json:"node" doc:"Name of the node"`
+	Role     string `json:"role" doc:"backup-manager, backup-storage, or backup-client for the client's own agent"`
+	As       string `json:"as" doc:"preferred or stand-in for a backup manager; primary or copy for a storage"`
+	Status   string `json:"status" doc:"Status of the node; removed if it no longer exists"`
+	Mode     string `json:"mode" doc:"Desired mode of the node"`
+	Complete *bool  `json:"complete" doc:"Whether a storage has a complete copy; null for backup managers"`
+}
+
+func assignmentMeta(a *catalog.Assignment) *fsm.Meta { return &a.Meta }
+
+func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment {
+	out := Assignment{Meta: rest.MetaOf(&a.Meta), Client: naming.Client(v, a.ID), Managers: naming.Nodes(v, a.Managers),
+		Storages: naming.Nodes(v, a.Storages), Nodes: []AssignedNode{}}
+	for place, id := range a.Managers {
+		role := grid.RoleBackupManager
+		if n, ok := v.Nodes.Get(id); ok {
+			role = n.As(role)
+		}
+		out.Nodes = append(out.Nodes, assignedNode(v, id, role, place))
+	}
+	if a.Server != "" {
+		out.Server = naming.Node(v, a.Server)
+	}
+	c, ok := v.Clients.Get(a.ID)
+	if !ok {
+		return out
+	}
+	out.Repository, out.Copies = naming.Repository(v, c.Repository), v.WantedCopies(c.Repository)
+	r, ok := v.Repositories.Get(c.Repository)
+	for place, id := range a.Storages {
+		n := assignedNode(v, id, grid.RoleStorage, place)
+		complete := ok && v.Complete(r, id)
+		if n.Complete = &complete; complete {
+			out.Complete++
+		}
+		out.Nodes = append(out.Nodes, n)
+	}
+	return out
+}
+
+func assignedNode(v *fsm.View, id, role string, place int) AssignedNode {
+	out := AssignedNode{Node: id, Role: role, As: placement.AsOf(role, place), Status: "removed"}
+	if n, ok := v.Nodes.Get(id); ok {
+		out.Node, out.Status, out.Mode = n.Name, string(n.Status), string(n.Mode)
+	}
+	return out
+}
+
+// AssignmentNoun defines assignments.
+func AssignmentNoun() rest.Noun[catalog.Assignment, Assignment] {
+	return rest.Noun[catalog.Assignment, Assignment]{
+		Name: "assignments", Right: access.DataRead, OperationID: "listAssignments", Summary: "List which nodes are responsible for which clients", Streams: true,
+		Table: func(v *fsm.View) fsm.Table[catalog.Assignment] { return v.Assignments },
+		Meta:  assignmentMeta,
+		Show:  showAssignment,
+		Sort:  "client",
+		Filters: []listing.Filter[catalog.Assignment]{
+			rest.ByClient("", func(a *catalog.Assignment, key string) bool { return a.ID == key }),
+			rest.ByNode("node", func(a *catalog.Assignment, key string) bool {
+				return slices.Contains(a.Managers, key) || slices.Contains(a.Storages, key) || a.Server == key
+			}),
+		},
+		Orders: []listing.Order[catalog.Assignment]{
+			listing.ByText("client", func(v *fsm.View, a *catalog.Assignment) string { return naming.Client(v, a.ID) }),
+			listing.ByCreation("", assignmentMeta),
+			listing.ByChange(assignmentMeta),
+		},
+		Texts: func(v *fsm.View, q string) func(a *catalog.Assignment) bool {
+			clients, nodes := naming.ClientsLike(v, q), naming.NodesLike(v, q)
+			return func(a *catalog.Assignment) bool {
+				for _, id := range slices.Concat(a.Managers, a.Storages, []string{a.Server}) {
+					if nodes[id] {
+						return true
+					}
+				}
+				return clients[a.ID]
+			}
+		},
+		Routes: []rest.Route{
+			rest.Put("/v1/assignments/{client}", access.DataWrite, "assignServer", "Assign a client to a SEP sesam server", rest.HandleJSON(assignServer)),
+			rest.Post("/v1/assignments/explain", access.DataRead, "explainAssignment", "Explain which nodes are responsible for a client", rest.HandleJSON(explainAssignment)),
+		},
+	}
+}
+
+// ServerAssignment selects the SEP sesam server that receives a client's own requests.
+type ServerAssignment struct {
+	Server string `json:"server" doc:"Id or name of the server; empty to select the only server that has a client of this name"`
+}
+
+// assignServer assigns a client to a SEP sesam server. The client need not have tasks in the
+// cluster.
+func assignServer(c *rest.Call, in *ServerAssignment) (Assignment, error) {
+	client, err := rest.FindVisible(c, c.View.Clients, "client")
+	if name := c.PathParam("client"); fsm.CodeOf(err) == fsm.NotFound {
+		for range sesamsync.RemoteObjectsNamed(c.View.Tables, fsm.ServerClient, name) {
+			return Assignment{}, fsm.Errorf(fsm.NotFound, "client %q exists only on SEP sesam servers; create a client with this name in the grid first", name)
+		}
+	}
+	if err != nil {
+		return Assignment{}, err
+	}
+	if _, err := c.Apply(&catalogcmd.AssignServer{Client: client.ID, Server: in.Server}); err != nil {
+		return Assignment{}, err
+	}
+	a, ok := c.View.Assignments.Get(client.ID)
+	if !ok {
+		a = &catalog.Assignment{Meta: fsm.Meta{ID: client.ID}}
+	}
+	return showAssignment(c.API, c.View, a), nil
+}
+
+// ExplainInput selects the client whose placement is explained.
+type ExplainInput struct {
+	Client string `json:"client" doc:"Id or name of the client"`
+}
+
+// PlacementExplanation says for every node why it was or was not chosen for a client.
+type PlacementExplanation struct {
+	Client    string          `json:"client" doc:"Name of the client"`
+	Copies    int             `json:"copies" doc:"Number of storages that should hold the data"`
+	Placement model.Placement `json:"placement" doc:"Where the data may be processed and stored"`
+	Nodes     []Verdict       `json:"nodes" doc:"Every node, once as backup-manager and once as backup-storage. Of the agents of clients, only that of this client, as backup-client"`
+}
+
+// Verdict says why a node would or would not be chosen for a client now.
+type Verdict struct {
+	Node   string `json:"node" doc:"Name of the node"`
+	Role   string `json:"role" doc:"Role that was evaluated"`
+	Chosen bool   `json:"chosen"`
+	As     string `json:"as" doc:"Role for the client, such as preferred or copy; empty if not chosen"`
+	Reason string `json:"reason" doc:"chosen, leaving, role, mode, status, full, constraint, domain, settled, score or agent"`
+	Detail string `json:"detail" doc:"The reason as a sentence"`
+}
+
+func explainAssignment(c *rest.Call, in *ExplainInput) (PlacementExplanation, error) {
+	client, ok := c.View.Clients.Find(in.Client)
+	if !ok {
+		return PlacementExplanation{}, rest.Invalid("client", "no client %q", in.Client)
+	}
+	if err := c.MustSee(c.View.GuardsOf(client)); err != nil {
+		return PlacementExplanation{}, err
+	}
+	out := PlacementExplanation{Client: client.Name, Copies: c.View.WantedCopies(client.Repository),
+		Placement: model.ShowPlacement(&client.Placement), Nodes: []Verdict{}}
+	for _, v := range placement.New(c.View, time.Now()).Explain(client) {
+		out.Nodes = append(out.Nodes, Verdict{Node: naming.Node(c.View, v.Node), Role: v.Role, Chosen: v.As != "",
+			As: v.As, Reason: v.Reason, Detail: v.Detail})
+	}
+	return out, nil
+}

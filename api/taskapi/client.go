@@ -1,0 +1,197 @@
+package taskapi
+
+import (
+	"bcm/api/foreign"
+	"bcm/api/listing"
+	"bcm/api/model"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+)
+
+// Client is a machine or data source to back up.
+type Client struct {
+	rest.Meta
+	Name       string            `json:"name"`
+	Address    string            `json:"address"`
+	Labels     map[string]string `json:"labels"`
+	Repository string            `json:"repository" doc:"Name of the repository that holds the client's data"`
+	Copies     int               `json:"copies" doc:"Number of storages that should hold the data"`
+	Placement  model.Placement   `json:"placement" doc:"Where the data may be processed and stored"`
+	Parallel   int               `json:"parallel" doc:"Maximum number of concurrent backups; 0 for no limit"`
+	Node       string            `json:"node" doc:"Name of the client's own agent, which reads its data; empty if backup managers do"`
+	rest.Origin
+}
+
+// ClientInput creates a client. The client gets its own repository unless it shares an
+// existing one.
+type ClientInput struct {
+	Name       string                `json:"name"`
+	Address    string                `json:"address,omitempty"`
+	Labels     map[string]string     `json:"labels,omitempty"`
+	Repository string                `json:"repository,omitempty" doc:"Id or name of a repository to share; anyone who can read one of its clients can read all"`
+	Quota      int64                 `json:"quota,omitempty" doc:"Size limit of the client's own repository in bytes on each storage; 0 for no limit"`
+	Copies     *int                  `json:"copies,omitempty" doc:"Number of storages that should hold the data, at most 8; default 1"`
+	Placement  model.PlacementChange `json:"placement,omitempty" doc:"Where the data may be processed and stored"`
+	Parallel   int                   `json:"parallel,omitempty" doc:"Maximum number of concurrent backups; 0 for no limit"`
+}
+
+// ClientChange changes a client. Absent fields stay as they are.
+type ClientChange struct {
+	Name    *string            `json:"name,omitempty"`
+	Address *string            `json:"address,omitempty"`
+	Labels  *map[string]string `json:"labels,omitempty"`
+
+	Copies    *int                  `json:"copies,omitempty" doc:"Number of storages that should hold the data, at most 8"`
+	Placement model.PlacementChange `json:"placement,omitempty" doc:"New placement; absent fields stay as they are"`
+	Parallel  *int                  `json:"parallel,omitempty"`
+	Node      *string               `json:"node,omitempty" doc:"Only empty: backup managers read the client's data again. Remove its own agent first"`
+}
+
+func clientTable(v *fsm.View) fsm.Table[catalog.Client] { return v.Clients }
+func clientMeta(c *catalog.Client) *fsm.Meta            { return &c.Meta }
+func clientID(c *catalog.Client) string                 { return c.ID }
+
+func showClient(_ *rest.API, v *fsm.View, c *catalog.Client) Client {
+	node := ""
+	if c.Node != "" {
+		node = naming.Node(v, c.Node)
+	}
+	return Client{Meta: rest.MetaOf(&c.Meta), Name: c.Name, Address: c.Address, Labels: model.Labels(c.Labels),
+		Repository: naming.Repository(v, c.Repository), Copies: c.WantedCopies(), Placement: model.ShowPlacement(&c.Placement),
+		Parallel: c.Parallel, Node: node, Origin: rest.OriginOf(v, c.ID)}
+}
+
+// ClientNoun defines clients.
+func ClientNoun() rest.Noun[catalog.Client, Client] {
+	return rest.Noun[catalog.Client, Client]{
+		Name: "clients", Right: access.DataRead, OperationID: "listClients", Summary: "List clients", Streams: true,
+		Table:   clientTable,
+		Meta:    clientMeta,
+		Show:    showClient,
+		Sort:    "name",
+		Foreign: foreign.All(fsm.ServerClient, foreign.Client),
+		Filters: []listing.Filter[catalog.Client]{
+			{Name: "repository", Summary: "Id or name of the repository", Index: "repository",
+				Key: func(v *fsm.View, value string) (string, error) {
+					r, ok := v.Repositories.Find(value)
+					if !ok {
+						return "", rest.Invalid("repository", "no repository %q", value)
+					}
+					return r.ID, nil
+				},
+				Has: func(c *catalog.Client, key string) bool { return c.Repository == key }},
+			rest.ByOrigin(clientMeta),
+		},
+		Orders: []listing.Order[catalog.Client]{
+			listing.ByLabel("name", func(c *catalog.Client) string { return c.Name }),
+			listing.ByName("address", func(c *catalog.Client) string { return c.Address }),
+			listing.ByCreation("", clientMeta),
+			listing.ByChange(clientMeta),
+		},
+		Routes: []rest.Route{
+			rest.Post("/v1/clients", access.DataWrite, "createClient", "Create a client", rest.Create("/v1/clients/", createClient)),
+			rest.Get("/v1/clients/{client}", access.DataRead, "getClient", "Get a client", rest.Handle(getClient)),
+			rest.Get("/v1/clients/{client}/folder", access.DataWrite, "listClientFolder", "List a folder on the node that reads the client's files, as it is now", rest.Handle(clientFolder), FolderParam()),
+			rest.Patch("/v1/clients/{client}", access.DataWrite, "updateClient", "Update a client", rest.HandleJSON(updateClient)),
+			rest.Delete("/v1/clients/{client}", access.DataWrite, "removeClient", "Delete a client without tasks and backups", rest.NoContent(removeClient)).Approvable(),
+			rest.Post("/v1/clients/{client}/enroll", access.TokensWrite, "enrollClient", "Create a join token for the client's own agent", rest.Create("/v1/join-tokens/", enrollClient)),
+		},
+	}
+}
+
+func clientMade(c *rest.Call, cmd fsm.Command) (Client, error) {
+	row, err := rest.ApplyAndGet(c, cmd, "client", clientTable)
+	if err != nil {
+		return Client{}, err
+	}
+	return showClient(c.API, c.View, row), nil
+}
+
+func getClient(c *rest.Call) (Client, error) {
+	if row := rest.SeenOnServer(c, "client", fsm.ServerClient, foreign.Client); row != nil {
+		return showClient(c.API, c.View, row), c.MustSee(c.View.GuardsOf(row))
+	}
+	row, err := rest.FindVisible(c, c.View.Clients, "client")
+	if err != nil {
+		return Client{}, err
+	}
+	return showClient(c.API, c.View, row), nil
+}
+
+func createClient(c *rest.Call, in *ClientInput) (Client, error) {
+	client, err := newClient(c, in)
+	if err != nil {
+		return Client{}, err
+	}
+	return clientMade(c, (*catalogcmd.CreateClient)(client))
+}
+
+// newClient returns the command that creates a client, with a password for its repository.
+func newClient(c *rest.Call, in *ClientInput) (*catalog.NewClient, error) {
+	if in.Repository != "" && in.Quota != 0 {
+		return nil, rest.Invalid("quota", "must be set on the repository: PATCH /v1/repositories/%s", in.Repository)
+	}
+	cmd := &catalog.NewClient{ID: pki.NewID(), Name: in.Name, Address: in.Address, Labels: in.Labels, Share: in.Repository,
+		Parallel: in.Parallel}
+	if err := in.wishes(cmd); err != nil {
+		return nil, err
+	}
+	if in.Repository == "" {
+		id := pki.NewID()
+		password := pki.NewBearer("")
+		cmd.Repository = catalog.NewRepository{ID: id, Quota: in.Quota,
+			Password: pki.Seal(c.Key, "repository/"+id, []byte(password))}
+	}
+	return cmd, nil
+}
+
+func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
+	id, index, err := rest.ChangeTarget(c, c.View.Clients, "client", clientID)
+	if err != nil {
+		return Client{}, err
+	}
+	if err := checkCopies(in.Copies); err != nil {
+		return Client{}, err
+	}
+	if in.Node != nil && *in.Node != "" {
+		return Client{}, rest.Invalid("node", "can only be set to empty; to give the client an agent of its own, enrol its machine: POST /v1/clients/%s/enroll", c.PathParam("client"))
+	}
+	return clientMade(c, &catalogcmd.UpdateClient{ID: id, IfIndex: index, Detach: in.Node != nil, Name: in.Name, Address: in.Address, Labels: in.Labels,
+		Copies: in.Copies, Placement: in.Placement.Command(), Parallel: in.Parallel})
+}
+
+func removeClient(c *rest.Call) error {
+	id, index, err := rest.ChangeTarget(c, c.View.Clients, "client", clientID)
+	if err != nil {
+		return err
+	}
+	_, err = c.Apply(&catalogcmd.RemoveClient{ID: id, IfIndex: index})
+	return err
+}
+
+// checkCopies refuses an invalid number of copies. 0 is invalid too, because commands use it
+// for the default.
+func checkCopies(copies *int) error {
+	if copies != nil && (*copies < 1 || *copies > fsm.MaxCopies) {
+		return rest.Invalid("copies", "must be between 1 and %d", fsm.MaxCopies)
+	}
+	return nil
+}
+
+// wishes copies the number of copies and the placement of a new client to the command.
+func (in *ClientInput) wishes(cmd *catalog.NewClient) error {
+	if err := checkCopies(in.Copies); err != nil {
+		return err
+	}
+	if in.Copies != nil {
+		cmd.Copies = *in.Copies
+	}
+	change := in.Placement.Command()
+	cmd.Placement = change.Of(fsm.Placement{})
+	return nil
+}

@@ -1,0 +1,53 @@
+package taskapi
+
+import (
+	"time"
+
+	"bcm/api/accessapi"
+	"bcm/api/model"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
+)
+
+// enrollClient creates a join token for the own agent of a client.
+func enrollClient(c *rest.Call, in *model.EnrolmentInput) (accessapi.MadeJoinToken, error) {
+	ttl, err := rest.ParseDuration("ttl", in.TTL, time.Hour)
+	if err != nil {
+		return accessapi.MadeJoinToken{}, err
+	}
+	if in.NoTask && in.Task != nil {
+		return accessapi.MadeJoinToken{}, rest.Invalid("task", "must be absent with no_task")
+	}
+	name, e := c.PathParam("client"), &catalog.Enrolment{}
+	row, exists := c.View.Clients.Find(name)
+	if exists {
+		name, e.Client = row.Name, row.ID
+		if in.Address != "" || len(in.Labels) > 0 || in.Copies != nil || in.Placement != (model.PlacementChange{}) {
+			return accessapi.MadeJoinToken{}, fsm.Errorf(fsm.Conflict, "client %s exists already and keeps its settings; change them with PATCH /v1/clients/%s", name, name)
+		}
+	} else if e.New, err = newClient(c, &ClientInput{Name: name, Address: in.Address, Labels: in.Labels, Copies: in.Copies, Placement: in.Placement}); err != nil {
+		return accessapi.MadeJoinToken{}, err
+	}
+	if in.Task != nil || !in.NoTask && (!exists || c.View.Tasks.Count("client", row.ID) == 0) {
+		if err := in.AddTask(e, name, c.View.Version()); err != nil {
+			return accessapi.MadeJoinToken{}, err
+		}
+	}
+	return accessapi.JoinTokenMade(c, &tokencmd.CreateToken{Name: "agent of " + name, Roles: []string{grid.RoleClient}, Uses: 1, TTL: ttl, Enrols: e},
+		agentName(c, in.Node, name))
+}
+
+// agentName returns the name for the agent of a client. A host can have another node, which is
+// usually called like the host.
+func agentName(c *rest.Call, wanted, client string) string {
+	if wanted != "" {
+		return wanted
+	}
+	if n, taken := c.View.Nodes.Find(client); taken && !n.Has(grid.RoleClient) {
+		return client + "-agent"
+	}
+	return client
+}

@@ -1,0 +1,70 @@
+package taskapi
+
+import (
+	"time"
+
+	"bcm/api/backupapi"
+	"bcm/api/model"
+	"bcm/api/rest"
+	"bcm/api/timetable"
+	"bcm/fsm"
+)
+
+// ConductInput sets or changes the options of a task's backups.
+type ConductInput struct {
+	Labels         *map[string]string `json:"labels,omitempty"`
+	Priority       *int8              `json:"priority,omitempty" doc:"Priority in the queue, from -100 to 100; higher values start first"`
+	MaxRuntime     *string            `json:"max_runtime,omitempty" doc:"Maximum duration of an attempt, which then fails; empty means no limit" example:"6h"`
+	Retry          *model.Retry       `json:"retry,omitempty"`
+	Bandwidth      *[]model.Bandwidth `json:"bandwidth,omitempty" doc:"Bandwidth limits; if several apply at the same time, the lowest one counts"`
+	Pre            *[]string          `json:"pre,omitempty" doc:"Command and arguments to run on the backup manager before the backup; if it fails, the backup fails"`
+	Post           *[]string          `json:"post,omitempty" doc:"Command and arguments to run after every backup, even a failed one; if it fails, the backup gets a warning"`
+	CommandTimeout *string            `json:"command_timeout,omitempty" doc:"Timeout of each of the commands pre and post; 10m by default"`
+	MaxAge         *string            `json:"max_age,omitempty" doc:"Maximum age of the newest good backup, which raises an alert when it is older; empty derives it from the schedule" example:"26h"`
+	backupapi.CommandInput
+}
+
+// change returns the change of a task's options.
+func (in *ConductInput) change(c *rest.Call) (out fsm.TaskOptionsChange, err error) {
+	out.User = in.CommandUser
+	if out.Secrets, err = backupapi.SealSecrets(c, in.Secrets); err != nil {
+		return out, err
+	}
+	out.Labels, out.Priority, out.Pre, out.Post = in.Labels, in.Priority, in.Pre, in.Post
+	if out.MaxRuntime, err = span("max_runtime", in.MaxRuntime); err != nil {
+		return out, err
+	}
+	if out.HookLimit, err = span("command_timeout", in.CommandTimeout); err != nil {
+		return out, err
+	}
+	if out.MaxAge, err = span("max_age", in.MaxAge); err != nil {
+		return out, err
+	}
+	if in.Retry != nil {
+		var pause time.Duration
+		if pause, err = rest.ParseDuration("retry.pause", in.Retry.Pause, 0); err != nil {
+			return out, err
+		}
+		out.Retry = &fsm.Retry{Attempts: in.Retry.Attempts, Pause: pause}
+	}
+	if in.Bandwidth != nil {
+		limits := []fsm.Bandwidth{}
+		for _, b := range *in.Bandwidth {
+			if err := timetable.CheckZone(b.Zone); err != nil {
+				return out, rest.Invalid("bandwidth", "%v", err)
+			}
+			limits = append(limits, fsm.Bandwidth(b))
+		}
+		out.Bandwidth = &limits
+	}
+	return out, nil
+}
+
+// conduct returns the options of a new task.
+func (in *ConductInput) conduct(c *rest.Call) (out fsm.TaskOptions, err error) {
+	change, err := in.change(c)
+	if err == nil {
+		change.Apply(&out)
+	}
+	return out, err
+}

@@ -1,0 +1,73 @@
+package taskapi
+
+import (
+	"bcm/api/protection"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/notify"
+)
+
+// ProtectionList is one page of the protection of clients, with counts of all of them.
+type ProtectionList struct {
+	rest.List[protection.ClientProtection]
+	Clients  int            `json:"clients" doc:"Number of all clients that the user may see"`
+	ByStatus map[string]int `json:"by_status" doc:"Number of these clients by status"`
+}
+
+// ListProtection is the list of the protection of all clients, worst first.
+func ListProtection(a *rest.API, r rest.Route) {
+	for _, p := range protection.Listing(protection.Input{}, nil).Params() {
+		r = r.With(rest.Param(p))
+	}
+	rest.Handle(func(c *rest.Call) (ProtectionList, error) {
+		in, err := protectionInput(c.API, c.View)
+		if err != nil {
+			return ProtectionList{}, err
+		}
+		if c.MayBeBarred() {
+			in.Sees = c.Sees
+		}
+		all := protection.Of(in)
+		by := make(map[string]*protection.Client, len(all))
+		for i := range all {
+			by[all[i].Client.ID] = &all[i]
+		}
+		q, err := protection.Listing(in, by).Read(c.View, c.Query, rest.Unhidden[catalog.Client](c))
+		if err != nil {
+			return ProtectionList{}, err
+		}
+		rows, total, next := q.Page()
+		out := ProtectionList{List: rest.List[protection.ClientProtection]{Items: make([]protection.ClientProtection, 0, len(rows)), Total: total, Next: next}, Clients: len(all), ByStatus: make(map[string]int)}
+		for status, n := range protection.Count(all) {
+			out.ByStatus[string(status)] = n
+		}
+		for _, row := range rows {
+			out.Items = append(out.Items, by[row.ID].Show(in))
+		}
+		return out, nil
+	})(a, r)
+}
+
+func protectionInput(a *rest.API, v *fsm.View) (protection.Input, error) {
+	last, err := a.Metrics.Results.Read()
+	return protection.Input{View: v, Now: a.Now(), Last: last}, err
+}
+
+// Protection returns the protection of all clients, for the daily report.
+func Protection(a *rest.API, v *fsm.View) (notify.Protection, error) {
+	in, err := protectionInput(a, v)
+	if err != nil {
+		return notify.Protection{}, err
+	}
+	all := protection.Of(in)
+	out := notify.Protection{Clients: len(all)}
+	for _, s := range protection.Statuses() {
+		for i := range all {
+			if all[i].Status == s && !s.Fine() {
+				out.Problems = append(out.Problems, all[i].Client.Name+": "+all[i].Reason)
+			}
+		}
+	}
+	return out, nil
+}

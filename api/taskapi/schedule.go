@@ -1,0 +1,267 @@
+package taskapi
+
+import (
+	"slices"
+	"time"
+
+	"bcm/api/foreign"
+	"bcm/api/listing"
+	"bcm/api/model"
+	"bcm/api/rest"
+	"bcm/api/timetable"
+	"bcm/cluster/pki"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
+)
+
+// Schedule says when tasks run.
+type Schedule struct {
+	rest.Meta
+	Name    string     `json:"name"`
+	Cron    string     `json:"cron" doc:"Cron expression; empty if the schedule has a calendar"`
+	Zone    string     `json:"zone"`
+	Missed  string     `json:"missed" doc:"What to do about slots that could not be started: run_once or skip"`
+	Enabled bool       `json:"enabled"`
+	Tasks   int        `json:"tasks" doc:"Number of tasks that use the schedule"`
+	NextAt  *time.Time `json:"next_at" doc:"The next slot; null if disabled, or paused without an end"`
+
+	Calendar    []Rule     `json:"calendar" doc:"Rules that define the slots; empty if the schedule has a cron expression"`
+	Window      string     `json:"window" doc:"How long after its slot a run may still start or be retried, as a duration; empty for no limit"`
+	Jitter      string     `json:"jitter" doc:"Period over which the tasks of a slot are spread, as a duration; empty to start them together"`
+	Paused      bool       `json:"paused" doc:"Whether the schedule is paused; slots during a pause are not caught up"`
+	PausedUntil *time.Time `json:"paused_until" doc:"When the pause ends automatically; null if it has no end"`
+	rest.Origin
+}
+
+// Rule selects days and the times on them.
+type Rule struct {
+	Weekdays []string `json:"weekdays,omitempty" doc:"mon, tue, wed, thu, fri, sat or sun; every day if neither weekdays nor day is set"`
+	Nth      int      `json:"nth,omitempty" doc:"Only the 1st to 5th of these weekdays in a month, or -1 for the last"`
+	Day      int      `json:"day,omitempty" doc:"Day of the month, 1 to 31, or -1 for the last; months without this day are skipped"`
+	At       []string `json:"at" doc:"Times of day, such as 02:30"`
+}
+
+func rulesOf(in []Rule) []fsm.Rule {
+	out := make([]fsm.Rule, 0, len(in))
+	for _, r := range in {
+		out = append(out, fsm.Rule(r))
+	}
+	return out
+}
+
+// ScheduleInput creates a schedule.
+type ScheduleInput struct {
+	Name    string `json:"name"`
+	Cron    string `json:"cron,omitempty" doc:"Minute, hour, day of month, month and day of week; or a shortcut such as @daily" example:"30 2 * * *"`
+	Zone    string `json:"zone,omitempty" doc:"IANA time zone, such as Europe/Berlin; default UTC"`
+	Missed  string `json:"missed,omitempty" doc:"What to do about slots that could not be started: run_once (default) or skip"`
+	Enabled *bool  `json:"enabled,omitempty" doc:"Default true"`
+
+	Calendar []Rule `json:"calendar,omitempty" doc:"Rules that define the slots, instead of a cron expression"`
+	Window   string `json:"window,omitempty" doc:"How long after its slot a run may still start; default no limit" example:"4h"`
+	Jitter   string `json:"jitter,omitempty" doc:"Period over which the tasks of a slot are spread" example:"15m"`
+}
+
+// ScheduleChange changes a schedule. Absent fields stay as they are.
+type ScheduleChange struct {
+	Name    *string `json:"name,omitempty"`
+	Cron    *string `json:"cron,omitempty"`
+	Zone    *string `json:"zone,omitempty"`
+	Missed  *string `json:"missed,omitempty"`
+	Enabled *bool   `json:"enabled,omitempty"`
+
+	Calendar    *[]Rule    `json:"calendar,omitempty" doc:"Rules that replace a cron expression"`
+	Window      *string    `json:"window,omitempty" doc:"How long after its slot a run may still start; empty for no limit"`
+	Jitter      *string    `json:"jitter,omitempty" doc:"Period over which the tasks of a slot are spread; empty to start them together"`
+	Paused      *bool      `json:"paused,omitempty"`
+	PausedUntil *time.Time `json:"paused_until,omitempty" doc:"When a pause ends automatically; if absent, it lasts until paused is set to false"`
+}
+
+func scheduleTable(v *fsm.View) fsm.Table[catalog.Schedule] { return v.Schedules }
+func scheduleMeta(s *catalog.Schedule) *fsm.Meta            { return &s.Meta }
+func scheduleID(s *catalog.Schedule) string                 { return s.ID }
+
+func showSchedule(a *rest.API, v *fsm.View, s *catalog.Schedule) Schedule {
+	out := Schedule{Meta: rest.MetaOf(&s.Meta), Name: s.Name, Cron: s.Cron, Zone: s.Zone, Missed: string(s.Missed),
+		Enabled: s.Enabled, Tasks: v.Tasks.Count("schedule", s.ID) + len(startedThere(v, s)), NextAt: timetable.Next(s, a.Now()),
+		Origin: rest.OriginOf(v, s.ID), Calendar: []Rule{}, Window: model.Span(s.Window), Jitter: model.Span(s.Jitter), Paused: s.PausedAt(fsm.At(a.Now()))}
+	for _, r := range s.Calendar {
+		out.Calendar = append(out.Calendar, Rule(r))
+	}
+	if out.Paused {
+		out.PausedUntil = model.Moment(s.PausedUntil)
+	}
+	return out
+}
+
+// startedThere returns the tasks that a schedule of a SEP sesam server starts, or none for a
+// schedule of the cluster.
+func startedThere(v *fsm.View, s *catalog.Schedule) []*sesamstate.RemoteObject {
+	there, ok := v.RemoteObjects.Get(s.ID)
+	if !ok {
+		return nil
+	}
+	return slices.DeleteFunc(sesamsync.RemoteObjectsOf(v.Tables, there.Server, fsm.ServerTask), func(task *sesamstate.RemoteObject) bool { return !slices.Contains(task.Schedules, there.Name) })
+}
+
+// ScheduleNoun defines schedules.
+func ScheduleNoun() rest.Noun[catalog.Schedule, Schedule] {
+	return rest.Noun[catalog.Schedule, Schedule]{
+		Name: "schedules", Right: access.DataRead, OperationID: "listSchedules", Summary: "List schedules", Streams: true,
+		Table:   scheduleTable,
+		Meta:    scheduleMeta,
+		Show:    showSchedule,
+		Foreign: foreign.All(fsm.ServerSchedule, foreign.Schedule),
+		Redact:  veilSchedule,
+		Sort:    "name",
+		Filters: []listing.Filter[catalog.Schedule]{
+			rest.ByOrigin(scheduleMeta),
+			listing.YesNo("enabled", "Only enabled or only disabled schedules", func(s *catalog.Schedule) bool { return s.Enabled }),
+		},
+		Orders: []listing.Order[catalog.Schedule]{
+			listing.ByName("name", func(s *catalog.Schedule) string { return s.Name }),
+			listing.ByName("cron", func(s *catalog.Schedule) string { return s.Cron }),
+			listing.ByName("zone", func(s *catalog.Schedule) string { return s.Zone }),
+			listing.ByNumber("enabled", func(s *catalog.Schedule) int64 { return rest.BoolOrder(s.Enabled) }),
+			listing.ByCreation("", scheduleMeta),
+			listing.ByChange(scheduleMeta),
+		},
+		Routes: []rest.Route{
+			rest.Post("/v1/schedules", access.DataWrite, "createSchedule", "Create a schedule", rest.Create("/v1/schedules/", createSchedule)),
+			rest.Get("/v1/schedules/{schedule}", access.DataRead, "getSchedule", "Get a schedule", rest.Handle(getSchedule)),
+			rest.Patch("/v1/schedules/{schedule}", access.DataWrite, "updateSchedule", "Update a schedule", rest.HandleJSON(updateSchedule)),
+			rest.Delete("/v1/schedules/{schedule}", access.DataWrite, "removeSchedule", "Delete an unused schedule", rest.NoContent(removeSchedule)),
+			rest.Get("/v1/schedules/{schedule}/next", access.DataRead, "nextSlots", "List the next run times of a schedule", rest.Handle(nextSlots), slotCount()...),
+			rest.Post("/v1/schedules/preview", access.DataRead, "previewSchedule", "Preview the run times of a new schedule", rest.HandleJSON(previewSchedule), slotCount()...),
+		},
+	}
+}
+
+// veilSchedule subtracts the tasks that access lists hide from the user.
+func veilSchedule(c *rest.Call, s *catalog.Schedule, shown *Schedule) {
+	for t := range c.View.Tasks.By("schedule", s.ID) {
+		shown.Tasks -= int(rest.BoolOrder(!c.Sees(t)))
+	}
+	for _, m := range startedThere(c.View, s) {
+		shown.Tasks -= int(rest.BoolOrder(!c.Sees(m)))
+	}
+}
+
+func scheduleMade(c *rest.Call, cmd fsm.Command) (Schedule, error) {
+	s, err := rest.ApplyAndGet(c, cmd, "schedule", scheduleTable)
+	if err != nil {
+		return Schedule{}, err
+	}
+	return rest.ShowTo(c, s, showSchedule, veilSchedule), nil
+}
+
+func getSchedule(c *rest.Call) (Schedule, error) {
+	if row := rest.SeenOnServer(c, "schedule", fsm.ServerSchedule, foreign.Schedule); row != nil {
+		return rest.ShowTo(c, row, showSchedule, veilSchedule), c.MustSee(c.View.GuardsOf(row))
+	}
+	s, err := rest.FindVisible(c, c.View.Schedules, "schedule")
+	if err != nil {
+		return Schedule{}, err
+	}
+	return rest.ShowTo(c, s, showSchedule, veilSchedule), nil
+}
+
+// command returns the command that creates the schedule. It checks only what the state does
+// not check itself.
+func (in *ScheduleInput) command() (*catalogcmd.CreateSchedule, error) {
+	if in.Cron != "" || len(in.Calendar) == 0 {
+		var err error
+		if in.Cron, err = timetable.ReadCron(in.Cron); err != nil {
+			return nil, err
+		}
+	}
+	if err := timetable.CheckZone(in.Zone); err != nil {
+		return nil, err
+	}
+	window, err := rest.ParseDuration("window", in.Window, 0)
+	if err != nil {
+		return nil, err
+	}
+	jitter, err := rest.ParseDuration("jitter", in.Jitter, 0)
+	if err != nil {
+		return nil, err
+	}
+	return &catalogcmd.CreateSchedule{ID: pki.NewID(), Name: in.Name, Cron: in.Cron, Calendar: rulesOf(in.Calendar), Zone: in.Zone,
+		Window: window, Jitter: jitter, Missed: catalog.Missed(in.Missed), Disabled: in.Enabled != nil && !*in.Enabled}, nil
+}
+
+func createSchedule(c *rest.Call, in *ScheduleInput) (Schedule, error) {
+	cmd, err := in.command()
+	if err != nil {
+		return Schedule{}, err
+	}
+	return scheduleMade(c, cmd)
+}
+
+// command returns the command that changes the schedule.
+func (in *ScheduleChange) command() (*catalogcmd.UpdateSchedule, error) {
+	cmd := &catalogcmd.UpdateSchedule{Name: in.Name, Cron: in.Cron, Zone: in.Zone, Missed: rest.Cast[catalog.Missed](in.Missed),
+		Enabled: in.Enabled, Paused: in.Paused}
+	if in.Cron != nil && *in.Cron != "" {
+		expression, err := timetable.ReadCron(*in.Cron)
+		if err != nil {
+			return nil, err
+		}
+		cmd.Cron = &expression
+	}
+	if in.Zone != nil {
+		if err := timetable.CheckZone(*in.Zone); err != nil {
+			return nil, err
+		}
+	}
+	if in.Calendar != nil {
+		rules := rulesOf(*in.Calendar)
+		cmd.Calendar = &rules
+	}
+	if in.PausedUntil != nil {
+		if in.Paused == nil || !*in.Paused {
+			return nil, rest.Invalid("paused_until", "requires paused: true")
+		}
+		until := fsm.At(*in.PausedUntil)
+		cmd.PausedUntil = &until
+	}
+	var err error
+	if cmd.Window, err = span("window", in.Window); err != nil {
+		return nil, err
+	}
+	cmd.Jitter, err = span("jitter", in.Jitter)
+	return cmd, err
+}
+
+// span parses the duration in a change. It returns nil if the field is absent.
+func span(field string, text *string) (*time.Duration, error) {
+	if text == nil {
+		return nil, nil //nolint:nilnil // nil means no change
+	}
+	d, err := rest.ParseDuration(field, *text, 0)
+	return &d, err
+}
+
+func updateSchedule(c *rest.Call, in *ScheduleChange) (Schedule, error) {
+	cmd, err := in.command()
+	if err != nil {
+		return Schedule{}, err
+	}
+	if cmd.ID, cmd.IfIndex, err = rest.ChangeTarget(c, c.View.Schedules, "schedule", scheduleID); err != nil {
+		return Schedule{}, err
+	}
+	return scheduleMade(c, cmd)
+}
+
+func removeSchedule(c *rest.Call) error {
+	id, index, err := rest.ChangeTarget(c, c.View.Schedules, "schedule", scheduleID)
+	if err != nil {
+		return err
+	}
+	_, err = c.Apply(&catalogcmd.RemoveSchedule{ID: id, IfIndex: index})
+	return err
+}

@@ -1,0 +1,124 @@
+package taskapi
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/calendar"
+	"bcm/fsm/catalog"
+)
+
+// Slots lists the next slots of a schedule, with the tasks that other schedules start at the
+// same time.
+type Slots struct {
+	Zone  string `json:"zone"`
+	Items []Slot `json:"items" doc:"The next slots; for a disabled or paused schedule, those that it would have"`
+	Total int    `json:"total"`
+}
+
+// Slot is a time at which a schedule starts tasks.
+type Slot struct {
+	At     time.Time `json:"at"`
+	Local  time.Time `json:"local" doc:"The same time in the schedule's time zone"`
+	Others int       `json:"others" doc:"Number of tasks that other schedules start in the same minute"`
+	Tasks  []string  `json:"tasks" doc:"Names of the first of these tasks"`
+}
+
+const (
+	someSlots = 10
+	mostSlots = 100
+	mostNamed = 20
+)
+
+// slotCount returns the parameters of lists of slots.
+func slotCount() []rest.Param {
+	return []rest.Param{{Name: "count", Kind: "integer", Summary: "Number of run times, 1 to 100; default: 10"}}
+}
+
+// nextSlots returns the next slots of a schedule.
+func nextSlots(c *rest.Call) (Slots, error) {
+	s, err := rest.FindVisible(c, c.View.Schedules, "schedule")
+	if err != nil {
+		return Slots{}, err
+	}
+	return slots(c, s)
+}
+
+// previewSchedule returns the slots of a schedule that does not exist yet. It checks the input
+// like createSchedule.
+func previewSchedule(c *rest.Call, in *ScheduleInput) (Slots, error) {
+	if in.Name == "" {
+		in.Name = "preview"
+	}
+	cmd, err := in.command()
+	if err != nil {
+		return Slots{}, err
+	}
+	s, err := cmd.Preview(c.View.Version())
+	if err != nil {
+		return Slots{}, err
+	}
+	return slots(c, s)
+}
+
+// slots returns the next slots of a schedule.
+func slots(c *rest.Call, s *catalog.Schedule) (Slots, error) {
+	count := someSlots
+	if text := c.Query.Get("count"); text != "" {
+		var err error
+		if count, err = strconv.Atoi(text); err != nil || count < 1 || count > mostSlots {
+			return Slots{}, rest.Invalid("count", "%q is not a number from 1 to %d", text, mostSlots)
+		}
+	}
+	slots, err := s.Slots()
+	if err != nil {
+		return Slots{}, fsm.Errorf(fsm.Conflict, "this manager can't read the times or the time zone of schedule %s", s.Name)
+	}
+	out := Slots{Zone: s.Zone, Items: []Slot{}}
+	others := others(c, s)
+	for at := slots.Next(c.Now()); !at.IsZero() && len(out.Items) < count; at = slots.Next(at) {
+		slot := Slot{At: at.UTC(), Local: at.In(slots.Zone()), Tasks: []string{}}
+		for _, o := range others {
+			if next := o.slots.Next(at.Truncate(time.Minute).Add(-1)); next.IsZero() || !next.Before(at.Truncate(time.Minute).Add(time.Minute)) {
+				continue
+			}
+			slot.Others += len(o.tasks)
+			slot.Tasks = append(slot.Tasks, o.tasks[:min(len(o.tasks), mostNamed-len(slot.Tasks))]...)
+		}
+		out.Items = append(out.Items, slot)
+	}
+	out.Total = len(out.Items)
+	return out, nil
+}
+
+// other is another schedule that starts tasks.
+type other struct {
+	slots *calendar.Slots
+	tasks []string // names
+}
+
+func others(c *rest.Call, not *catalog.Schedule) (all []other) {
+	for s := range c.View.Schedules.All() {
+		if s.ID == not.ID || !s.Enabled || s.PausedAt(fsm.At(c.Now())) && s.PausedUntil == 0 {
+			continue
+		}
+		slots, err := s.Slots()
+		if err != nil || !slots.Shared() {
+			continue
+		}
+		var tasks []string
+		for t := range c.View.Tasks.By("schedule", s.ID) {
+			if t.Enabled && c.Sees(t) {
+				tasks = append(tasks, t.Name)
+			}
+		}
+		if len(tasks) > 0 {
+			slices.Sort(tasks)
+			all = append(all, other{slots, tasks})
+		}
+	}
+	return all
+}
