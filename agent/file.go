@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"bcm/cluster/jsonfile"
+	"bcm/jsonfile"
 )
 
 // WriteFile atomically and durably replaces the file at path. Readers, also after a crash, see

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"bcm/cluster/jsonfile"
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/jsonfile"
+	"bcm/pki"
 )
 
 // Identity is a node's identity, stored in a directory:

@@ -13,9 +13,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // authority signs certificates for the nodes of one cluster.

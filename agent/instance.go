@@ -10,8 +10,8 @@ import (
 	"strings"
 	"syscall"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // instanceFile is the content of instance.json: the last process that used the directory.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 // Peers provides HTTP clients for requests to other nodes, authenticated by this node's

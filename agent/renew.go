@@ -6,8 +6,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 
 	"github.com/hashicorp/go-hclog"
 )

@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"os"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 // ReplaceIdentity creates an identity with a new key for a node whose directory was lost; the

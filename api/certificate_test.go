@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // importCertificate imports a certificate of an unknown authority for the server sesam-1, without a

@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
-	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/jobcmd"
+	"bcm/pki"
+	"bcm/pki/pkitest"
 )
 
 // drilled finishes a restore drill of b1 with a report signed by the node n1.

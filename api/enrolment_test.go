@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // enrol creates an enrolment through the API.

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"testing"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // store adds a client with a backup that can be searched.

@@ -14,7 +14,6 @@ import (
 	"testing"
 
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
@@ -27,6 +26,7 @@ import (
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
 	"bcm/notify"
+	"bcm/pki"
 )
 
 // asked is a request whose response is compared with a golden file.

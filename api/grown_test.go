@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"bcm/api/backend"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
@@ -16,6 +15,7 @@ import (
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // shelf is a mock of the stored backups.

@@ -8,7 +8,6 @@ import (
 
 	"bcm/api/backend"
 	"bcm/api/notificationapi"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/alerting"
@@ -22,6 +21,7 @@ import (
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/command/tokencmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // hush is a part of the name of each hidden object, and of nothing else. The ids of these objects

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"bcm/api/clusterapi"
-	"bcm/cluster/pki"
-	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
+	"bcm/pki/pkitest"
 )
 
 // newcomer is a node that wants to join the cluster.

@@ -12,12 +12,12 @@ import (
 
 	"bcm/api/clusterapi"
 	"bcm/api/httpscert"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/command/certcmd"
 	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // host registers the manager as the node on the host of a server.

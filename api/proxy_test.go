@@ -13,7 +13,6 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
@@ -21,6 +20,7 @@ import (
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/command/tokencmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // sesamServers connects to mock SEP sesam servers.

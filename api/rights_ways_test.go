@@ -10,7 +10,6 @@ import (
 	"bcm/api/apitest"
 	"bcm/api/backend"
 	"bcm/api/clusterapi"
-	"bcm/cluster/kit"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/catalogcmd"
@@ -18,6 +17,7 @@ import (
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/kit"
 )
 
 // way is a request with the rights that its effects need.

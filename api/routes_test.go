@@ -10,11 +10,11 @@ import (
 	"bcm/api/openapi"
 	"bcm/api/proxy"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
 	"bcm/fsm/command/tokencmd"
+	"bcm/pki"
 )
 
 // Every route that the router serves is in the table and needs a right.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 // Secrets of commands are encrypted in the state, and no response contains them.

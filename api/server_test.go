@@ -13,12 +13,12 @@ import (
 	"bcm/api/apitest"
 	"bcm/api/backend"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/sesamstate"
 	"bcm/fsm/sesamsync"
+	"bcm/pki"
 )
 
 const aFingerprint = apitest.Fingerprint

@@ -12,11 +12,11 @@ import (
 	"bcm/api/apitest"
 	"bcm/api/backend"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/tokencmd"
 	"bcm/fsm/dispatch"
+	"bcm/pki"
 )
 
 // solo is a cluster with a single manager. Tests set the fields for everything that it can't

@@ -9,11 +9,11 @@ import (
 
 	"bcm/api/clusterapi"
 	"bcm/api/rest"
-	"bcm/cluster/kit"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
 	"bcm/fsm/command/clustercmd"
+	"bcm/kit"
 )
 
 const kitPhrase = "four words make sense"

@@ -16,11 +16,11 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/api/backend"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
 	"bcm/fsm/command/tokencmd"
+	"bcm/pki"
 	"bcm/testenv"
 )
 

@@ -9,10 +9,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/machine"
+	"bcm/pki"
 )
 
 const (

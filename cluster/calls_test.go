@@ -9,12 +9,12 @@ import (
 	"testing"
 
 	"bcm/cluster/heartbeat"
-	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
 )
 
 // For any request from another manager, the answer has a known status code, and the member

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"bcm/cluster/network"
-	"bcm/cluster/pki"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // Config configures a member. Start with [DefaultConfig] and fill in the rest.

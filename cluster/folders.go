@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 
-	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // nodeAnswer is the answer of a node, on its way to the manager that waits for it.

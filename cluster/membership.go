@@ -10,11 +10,11 @@ import (
 	"net"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/cluster/transport"
 	"bcm/fsm"
 	"bcm/fsm/grid"
 	"bcm/fsm/sesamsync"
+	"bcm/pki"
 )
 
 // While a manager was offline, it may have been removed, or the cluster may have been

@@ -17,13 +17,13 @@ import (
 	"bcm/cluster/heartbeat"
 	"bcm/cluster/loginlimit"
 	"bcm/cluster/network"
-	"bcm/cluster/pki"
 	"bcm/cluster/raftstore"
 	"bcm/cluster/transport"
 	"bcm/fsm"
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
 )
 
 // Plan returns the commands that a state needs at a point in time. It has no side effects:

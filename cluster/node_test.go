@@ -11,13 +11,13 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
 )
 
 // Entries that are proposed at the same time share log records.

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"bcm/cluster/heartbeat"
-	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/dispatch"
+	"bcm/pki"
 )
 
 // Orders returns the current orders of a node as soon as their version differs from after, and at

@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/cluster/transport"
 	"bcm/fsm"
@@ -21,6 +20,7 @@ import (
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
 )
 
 // connects reports whether a member accepts a connection and leaves it open while nothing is sent.

@@ -14,12 +14,12 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
 )
 
 const (

@@ -8,8 +8,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/cluster/pki"
-	"bcm/cluster/pki/pkitest"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -19,6 +17,8 @@ import (
 	"bcm/fsm/command/tokencmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
+	"bcm/pki/pkitest"
 )
 
 // testCluster contains the authority and the keys of a cluster.

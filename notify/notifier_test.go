@@ -18,12 +18,12 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/api/apitest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/alerting"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/command/notifycmd"
 	"bcm/fsm/receiver"
+	"bcm/pki"
 )
 
 // grid is a cluster with the clock of the bubble, alerts that the test sets, and receivers that

@@ -10,8 +10,8 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/backup"
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 
 	"github.com/hashicorp/go-hclog"
 )

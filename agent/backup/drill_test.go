@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"bcm/agent/backup"
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 
 	"github.com/hashicorp/go-hclog"
 )

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"bcm/agent"
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // errNowhere is returned for a repository without a storage address.

@@ -13,9 +13,9 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/panics"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 var (

@@ -17,10 +17,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/crypto/acme"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/command/certcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // Cluster is the part of the managers' interface that an [Authority] uses.

@@ -26,9 +26,9 @@ import (
 
 	"bcm/agent/httpscert"
 	"bcm/api/apitest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // TestMain makes the test authorities check domains without delay and refuse some nonces.

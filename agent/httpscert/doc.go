@@ -14,5 +14,5 @@
 // manager that is killed meanwhile restarts with the previous certificate, and the order is
 // repeated.
 //
-// The package imports only fsm, agent and cluster/pki of this module.
+// The package imports only fsm, agent and pki of this module.
 package httpscert

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"bcm/agent"
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // Front selects the certificate for connections to a manager's HTTPS port. It is safe for

@@ -21,10 +21,10 @@ import (
 
 	"bcm/agent/httpscert"
 	"bcm/agent/roletest"
-	"bcm/cluster/pki"
-	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
+	"bcm/pki/pkitest"
 )
 
 // port is the HTTPS port of a manager with a Front.

@@ -12,10 +12,10 @@ import (
 
 	"golang.org/x/crypto/acme"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/command/certcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // obtain requests a certificate for a new key.

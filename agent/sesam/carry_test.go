@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"bcm/agent/sesam"
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // forwardTest is a server with a Carrier and access settings.

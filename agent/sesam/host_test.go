@@ -13,12 +13,12 @@ import (
 	"time"
 
 	"bcm/agent/sesam"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/certcmd"
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // startOnHost starts a simulated server with a directory "ini" and a cluster with an agent on the

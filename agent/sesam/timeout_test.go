@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"bcm/agent/sesam"
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // pipes are in-memory connections, so that the test's virtual clock applies.

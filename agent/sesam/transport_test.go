@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"bcm/agent/sesam"
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // countingServer is a server that counts its connections.

@@ -12,9 +12,9 @@ import (
 	"syscall"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/dialcheck"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // Limits for connections.

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"bcm/agent/storage/blob"
-	"bcm/cluster/kit"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/grid"
+	"bcm/kit"
+	"bcm/pki"
 )
 
 // copiesWanted is the number of storages that get a copy, if there are enough.

@@ -10,10 +10,10 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/storage/blob"
-	"bcm/cluster/kit"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/kit"
+	"bcm/pki"
 )
 
 // Cluster is the part of the managers' interface that a [Keeper] uses.

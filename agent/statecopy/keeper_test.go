@@ -15,10 +15,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent/storage"
-	"bcm/cluster/kit"
 	"bcm/fsm"
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/setting"
+	"bcm/kit"
 )
 
 // openCopy opens a copy with only the passphrase, like a user after a disaster.

@@ -11,9 +11,9 @@ import (
 	"slices"
 
 	"bcm/agent/storage/blob"
-	"bcm/cluster/kit"
 	"bcm/fsm"
 	"bcm/fsm/command/clustercmd"
+	"bcm/kit"
 )
 
 // rehearse recovers a manager from the newest copy, in a temporary directory. It returns the

@@ -12,8 +12,6 @@ import (
 	"bcm/agent"
 	"bcm/agent/storage"
 	"bcm/agent/storage/storagetest"
-	"bcm/cluster/kit"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
@@ -22,6 +20,8 @@ import (
 	"bcm/fsm/command/tokencmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/kit"
+	"bcm/pki"
 )
 
 const passphrase = "four words make sense"

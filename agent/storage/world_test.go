@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"bcm/agent/storage/blob"
-	"bcm/cluster/pki"
-	"bcm/cluster/pki/pkitest"
+	"bcm/pki"
+	"bcm/pki/pkitest"
 	"bcm/testenv"
 
 	"github.com/hashicorp/go-hclog"

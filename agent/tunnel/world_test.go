@@ -13,10 +13,10 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/cluster/pki"
-	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
+	"bcm/pki/pkitest"
 )
 
 const protocol = "bcm-tunnel/1"

@@ -5,11 +5,11 @@ import (
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
 	"bcm/fsm/table"
+	"bcm/pki"
 )
 
 // Group is a set of users with the same rights.

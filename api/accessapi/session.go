@@ -11,12 +11,12 @@ import (
 	"bcm/api/naming"
 	"bcm/api/ratelimit"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
 	"bcm/fsm/command/tokencmd"
 	"bcm/fsm/table"
+	"bcm/pki"
 )
 
 // SessionLife is the lifetime of a session, regardless of activity.

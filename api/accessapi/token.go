@@ -12,11 +12,11 @@ import (
 	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/tokencmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // JoinToken allows nodes to join the grid. Its secret is shown only once, when the token is

@@ -9,12 +9,12 @@ import (
 	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
 	"bcm/fsm/sesamstate"
 	"bcm/fsm/sesamsync"
+	"bcm/pki"
 )
 
 // User is a person or a program that can log in.

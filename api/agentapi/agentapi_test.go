@@ -5,8 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
-	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/accesscmd"
@@ -15,6 +13,8 @@ import (
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
+	"bcm/pki/pkitest"
 )
 
 func TestCalls(t *testing.T) {

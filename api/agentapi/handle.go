@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"bcm/api/problem"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 const (

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // Issuer signs certificates with the cluster's CA. Every manager can do that: the state has the CA,

@@ -7,9 +7,9 @@ import (
 	"net/http"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/command/certcmd"
+	"bcm/pki"
 )
 
 const renewPath = "/v1/agent/renew"

@@ -6,13 +6,13 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
-	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
 	"bcm/fsm/audit"
 	"bcm/fsm/command/certcmd"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
+	"bcm/pki/pkitest"
 )
 
 // A node that was away for longer than its certificate was valid renews it with its old key, as

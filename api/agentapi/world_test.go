@@ -13,11 +13,11 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/api/apitest"
-	"bcm/cluster/pki"
-	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/grid"
+	"bcm/pki"
+	"bcm/pki/pkitest"
 )
 
 // world is the API in front of a cluster of one manager.

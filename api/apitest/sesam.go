@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/command/sesamcmd"
+	"bcm/pki"
 	"bcm/testenv"
 )
 

@@ -12,13 +12,13 @@ import (
 	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/api/stats"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/placement"
 	"bcm/fsm/table"
+	"bcm/pki"
 )
 
 // Backup is one backup run and its stored result.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // CommandInput sets how the commands of a backup run: those before and after it, and the

@@ -8,11 +8,11 @@ import (
 	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/api/stats"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/jobcmd"
+	"bcm/pki"
 )
 
 // DrillInput starts a restore drill.

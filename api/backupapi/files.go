@@ -16,11 +16,11 @@ import (
 	"bcm/api/backend"
 	"bcm/api/model"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
 	"bcm/fsm/dispatch"
+	"bcm/pki"
 )
 
 // maxBrowse is the timeout for listing a directory or the snapshots of a repository.

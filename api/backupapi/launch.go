@@ -2,10 +2,10 @@ package backupapi
 
 import (
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/sesamcmd"
+	"bcm/pki"
 )
 
 // Launch runs a task on its server.

@@ -8,12 +8,12 @@ import (
 	"bcm/api/listing"
 	"bcm/api/naming"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/jobcmd"
+	"bcm/pki"
 )
 
 // Repository stores the backups of one or more clients on storage nodes. It has one encryption

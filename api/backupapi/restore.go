@@ -5,12 +5,12 @@ import (
 
 	"bcm/api/model"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/options"
 	"bcm/fsm/placement"
+	"bcm/pki"
 )
 
 // Change counts the files that a restore treated in the same way.

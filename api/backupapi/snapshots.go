@@ -8,12 +8,12 @@ import (
 	"bcm/api/backend"
 	"bcm/api/model"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/dispatch"
+	"bcm/pki"
 )
 
 // RepositoryRestoreInput restores a snapshot directly from a repository, even if the cluster

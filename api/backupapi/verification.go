@@ -2,10 +2,10 @@ package backupapi
 
 import (
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/jobcmd"
+	"bcm/pki"
 )
 
 // VerificationInput starts a verification.

@@ -15,10 +15,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
 )
 
 // nodeProtocol is the ALPN protocol of agent calls on a manager's member port.

@@ -16,11 +16,11 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/cluster/pki"
-	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/gridcmd"
+	"bcm/pki"
+	"bcm/pki/pkitest"
 	"bcm/testenv"
 )
 

@@ -17,8 +17,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // Config configures the connection to a grid.

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // Timeouts and pauses of Join.

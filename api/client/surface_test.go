@@ -234,7 +234,7 @@ func (r *surfaceReader) line(pkg, name string, of ast.Node) {
 
 // sources are the packages of this module whose types api/client exposes.
 var sources = map[string]string{"fsm": "fsm", "table": "fsm/table", "errcode": "fsm/errcode", "options": "fsm/options", "remote": "fsm/remote",
-	"grant": "fsm/grant", "grid": "fsm/grid", "catalog": "fsm/catalog", "run": "fsm/run", "order": "fsm/order", "pki": "cluster/pki"}
+	"grant": "fsm/grant", "grid": "fsm/grid", "catalog": "fsm/catalog", "run": "fsm/run", "order": "fsm/order", "pki": "pki"}
 
 // addAlias lists a type of another package under the name of its alias.
 func (r *surfaceReader) addAlias(pkg string, s *ast.TypeSpec) bool {

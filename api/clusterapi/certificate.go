@@ -8,12 +8,12 @@ import (
 	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/certcmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/sesamstate"
+	"bcm/pki"
 	"bcm/textfile"
 )
 

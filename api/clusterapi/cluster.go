@@ -12,10 +12,10 @@ import (
 	"bcm/api/model"
 	"bcm/api/problem"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/clustercmd"
+	"bcm/pki"
 )
 
 // ClusterState is the state of the raft group, as seen by the manager that answers.

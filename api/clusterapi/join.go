@@ -8,12 +8,12 @@ import (
 	"bcm/api/agentapi"
 	"bcm/api/backend"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/table"
+	"bcm/pki"
 )
 
 // JoinRequest is the request of a new node to join the grid.

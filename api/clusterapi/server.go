@@ -7,12 +7,12 @@ import (
 	"bcm/api/backend"
 	"bcm/api/rest"
 	"bcm/api/sesamapi"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/sesamstate"
+	"bcm/pki"
 )
 
 // ServerInput adds a SEP sesam server to the grid.

@@ -13,11 +13,11 @@ import (
 	"bcm/api/naming"
 	"bcm/api/openapi"
 	"bcm/api/rest"
-	"bcm/cluster/kit"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/clustercmd"
+	"bcm/kit"
+	"bcm/pki"
 )
 
 // StateCopies describes the copies of the cluster's state on its storages. The cluster can be

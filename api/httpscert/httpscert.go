@@ -8,11 +8,11 @@ import (
 
 	"bcm/api/agentapi"
 	"bcm/api/problem"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/command/certcmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/sesamstate"
+	"bcm/pki"
 )
 
 // Issuer makes HTTPS certificates, signed by the cluster's CA.

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"bcm/api/apitest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
+	"bcm/pki"
 )
 
 // backups lists backups, with a filter and an order of each kind.

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"bcm/api/timetable"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/options"
+	"bcm/pki"
 )
 
 // EnrolmentInput enrols the machine of a client: an agent on it backs it up. The client is created

@@ -10,7 +10,6 @@ import (
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/api/timetable"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/alerting"
@@ -19,6 +18,7 @@ import (
 	"bcm/fsm/receiver"
 	"bcm/notify"
 	"bcm/notify/alerttype"
+	"bcm/pki"
 )
 
 // Receiver gets notifications about alerts.

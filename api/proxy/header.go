@@ -5,7 +5,7 @@ import (
 	"net/textproto"
 	"strings"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 // sandbox is a Content-Security-Policy for the server's pages. Browsers load them from the

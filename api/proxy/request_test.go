@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"bcm/api/problem"
-	"bcm/cluster/pki"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 func TestPassThroughChangesNothing(t *testing.T) {

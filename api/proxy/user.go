@@ -4,11 +4,11 @@ import (
 	"net/http"
 	"regexp"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/sesamsync"
+	"bcm/pki"
 )
 
 // User is the user of the cluster who sent a request.

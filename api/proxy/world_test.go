@@ -13,10 +13,10 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/api/problem"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/sesamcmd"
+	"bcm/pki"
 )
 
 // world is a proxy in front of the server sesam-1, with the id v1.

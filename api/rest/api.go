@@ -23,11 +23,11 @@ import (
 	"bcm/api/ratelimit"
 	"bcm/api/reverseproxy"
 	"bcm/api/storedfiles"
-	"bcm/cluster/kit"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
+	"bcm/kit"
 	"bcm/notify"
+	"bcm/pki"
 )
 
 // Config is what the API needs from the manager.

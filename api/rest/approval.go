@@ -8,10 +8,10 @@ import (
 
 	"bcm/api/model"
 	"bcm/api/naming"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/machine"
+	"bcm/pki"
 )
 
 // Approval is a destructive change that needs the approval of a second user.

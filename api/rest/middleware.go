@@ -18,9 +18,9 @@ import (
 	"bcm/api/openapi"
 	"bcm/api/problem"
 	"bcm/api/proxy"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
+	"bcm/pki"
 )
 
 // These are the names of the API's own headers.

@@ -1,6 +1,6 @@
 package rest
 
-import "bcm/cluster/pki"
+import "bcm/pki"
 
 // Open decrypts a secret that was sealed for a place in the state.
 func (a *API) Open(sealed []byte, place string) (string, error) {

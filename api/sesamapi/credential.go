@@ -6,12 +6,12 @@ import (
 	"bcm/api/listing"
 	"bcm/api/naming"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/remote"
 	"bcm/fsm/sesamstate"
+	"bcm/pki"
 )
 
 // Directory is an LDAP or AD directory, with the places of its users and groups.

@@ -8,9 +8,9 @@ import (
 	"sync"
 
 	"bcm/api/backend"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
+	"bcm/pki"
 )
 
 // Results remembers the last results of each task. It remembers how far it has read, so that it

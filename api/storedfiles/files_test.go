@@ -12,12 +12,12 @@ import (
 	"bcm/api/apitest"
 	"bcm/api/backend"
 	"bcm/api/storedfiles"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // slow reads backups from storages that answer after a time.

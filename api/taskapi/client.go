@@ -6,11 +6,11 @@ import (
 	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
+	"bcm/pki"
 )
 
 // Client is a machine or data source to back up.

@@ -9,13 +9,13 @@ import (
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/api/timetable"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/sesamstate"
 	"bcm/fsm/sesamsync"
+	"bcm/pki"
 )
 
 // Schedule says when tasks run.

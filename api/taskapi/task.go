@@ -9,12 +9,12 @@ import (
 	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/calendar"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
+	"bcm/pki"
 )
 
 // Task defines what to back up, and how.

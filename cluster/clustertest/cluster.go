@@ -14,7 +14,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/cluster"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
@@ -22,6 +21,7 @@ import (
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/command/tokencmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // Cluster is a cluster under test. It belongs to one bubble.

@@ -12,12 +12,12 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/cluster"
-	"bcm/cluster/pki"
-	"bcm/cluster/pki/pkitest"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
+	"bcm/pki/pkitest"
 )
 
 // Ports of each member.

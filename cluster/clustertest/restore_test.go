@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 	"bcm/testdata/released"
 )
 

@@ -11,10 +11,10 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"bcm/api/apitest"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 func TestPreferRoutable(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/memberlist"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 const discoverEvery = time.Second

@@ -4,5 +4,5 @@
 // Gossip is only a hint: whoever has the key can publish addresses. So no permission follows from it,
 // and the caller must verify the identity of a manager that it finds.
 //
-// Of this module, the package imports only fsm, cluster/network and cluster/pki.
+// Of this module, the package imports only fsm, cluster/network and pki.
 package gossip

@@ -11,9 +11,9 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/cluster/network"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // metaDelegate is a delegate that publishes arbitrary metadata.

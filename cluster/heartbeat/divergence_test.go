@@ -4,11 +4,11 @@ import (
 	"testing"
 
 	"bcm/api/apitest"
-	"bcm/cluster/pki"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // Digests of different programs are never compared. After an upgrade, the state lists a manager

@@ -3,11 +3,11 @@ package passwordreset
 import (
 	"context"
 
-	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
+	"bcm/pki"
 )
 
 // Path is the path of the call on the members' port.

@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"bcm/cluster/jsonfile"
 	"bcm/fsm"
+	"bcm/jsonfile"
 )
 
 // firstFormat is the format of a new data directory. The format follows the active version of

@@ -11,9 +11,9 @@ import (
 	"net/http"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/cluster/transport"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 const (

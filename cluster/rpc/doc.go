@@ -4,5 +4,5 @@
 // [*fsm.Error], or a [*LeaderError] says that the caller should turn to another manager, and whether
 // the call may have taken effect.
 //
-// Of this module, the package imports only fsm, cluster/transport and cluster/pki.
+// Of this module, the package imports only fsm, cluster/transport and pki.
 package rpc

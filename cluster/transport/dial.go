@@ -8,7 +8,7 @@ import (
 	"net"
 	"time"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 // dialNext is the delay after which [Port.Dial] also tries the next address of a manager, since an

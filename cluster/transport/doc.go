@@ -7,5 +7,5 @@
 // [Raft] is raft's transport over such a port.
 //
 // The caller decides who may connect, and provides the addresses of managers. Of this module, the
-// package imports only fsm, cluster/network and cluster/pki.
+// package imports only fsm, cluster/network and pki.
 package transport

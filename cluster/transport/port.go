@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/cluster/network"
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 // Protocols of the members' port, negotiated by ALPN.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/cluster/pki"
-	"bcm/cluster/pki/pkitest"
 	"bcm/fsm/grid"
+	"bcm/pki"
+	"bcm/pki/pkitest"
 )
 
 // Clients that connect and send nothing are disconnected after five seconds. The number of such

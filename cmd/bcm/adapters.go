@@ -15,10 +15,10 @@ import (
 	"bcm/api/problem"
 	"bcm/api/proxy"
 	"bcm/cluster"
-	"bcm/cluster/pki"
 	"bcm/cluster/transport"
 	"bcm/cmd/bcm/endpoint"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // apiCluster adapts [cluster.Node] to the API.

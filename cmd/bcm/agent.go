@@ -14,7 +14,6 @@ import (
 	"bcm/agent"
 	"bcm/agent/sim"
 	"bcm/api/client"
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/datadir"
@@ -23,6 +22,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 func newAgent() *cobra.Command {

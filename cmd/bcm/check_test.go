@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/pki"
 )
 
 // checked runs a command in this process.

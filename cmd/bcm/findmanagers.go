@@ -14,12 +14,12 @@ import (
 	"bcm/agent"
 	"bcm/api/client"
 	"bcm/cluster/gossip"
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/endpoint"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // When the addresses of managers have changed, nodes search for them at the configured

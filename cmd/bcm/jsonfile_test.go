@@ -8,12 +8,12 @@ import (
 	"testing"
 
 	"bcm/agent"
-	"bcm/cluster/jsonfile"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/dev"
 	"bcm/cmd/bcm/endpoint"
+	"bcm/jsonfile"
 )
 
 // JSON files keep unknown fields from newer versions, and are rejected if their format is

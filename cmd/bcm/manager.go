@@ -21,7 +21,6 @@ import (
 	"bcm/api"
 	"bcm/api/rest"
 	"bcm/cluster"
-	"bcm/cluster/pki"
 	"bcm/cluster/plan"
 	"bcm/cluster/raftstore"
 	"bcm/cluster/transport"
@@ -34,6 +33,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/machine"
+	"bcm/pki"
 	"bcm/ui"
 )
 

@@ -12,10 +12,10 @@ import (
 	"bcm/agent"
 	"bcm/api/agentapi"
 	"bcm/api/client"
-	"bcm/cluster/pki"
 	"bcm/fsm"
 	"bcm/fsm/command/certcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // renewer signs the manager's own certificates, because every manager can decrypt the CA

@@ -8,12 +8,12 @@ import (
 	"bcm/api/notificationapi"
 	"bcm/api/taskapi"
 	"bcm/cluster"
-	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/grid"
 	"bcm/notify"
 	"bcm/notify/probe"
+	"bcm/pki"
 )
 
 // sendNotifications makes the leader tell people about alerts.

@@ -19,10 +19,10 @@ import (
 	"bcm/agent/sesam"
 	"bcm/agent/storage"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/config"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // parts are the components of a node's roles; the others are nil.

@@ -15,7 +15,6 @@ import (
 	"bcm/agent"
 	"bcm/agent/sim"
 	"bcm/api/client"
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/endpoint"
@@ -23,6 +22,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // maxJoining is how many simulated nodes join at the same time.

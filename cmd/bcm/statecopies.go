@@ -11,12 +11,12 @@ import (
 	"bcm/agent"
 	"bcm/agent/statecopy"
 	"bcm/cluster"
-	"bcm/cluster/kit"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/recovery"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/kit"
 )
 
 // kitContents returns the contents of a recovery kit, without the state and the proof.

@@ -15,12 +15,12 @@ import (
 	"time"
 
 	"bcm/api/client"
-	"bcm/cluster/pki"
 	"bcm/cmd/bcmbench/grid"
 	"bcm/cmd/bcmbench/load"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
 	"bcm/cmd/bcmbench/rival"
+	"bcm/pki"
 )
 
 // proxied is a reverse proxy for the origin.

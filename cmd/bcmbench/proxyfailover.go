@@ -13,10 +13,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcmbench/grid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
+	"bcm/pki"
 )
 
 // proxyClients is the number of clients that use the proxy while leaders are killed.

@@ -13,7 +13,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent/sesam"
-	"bcm/cluster/pki"
 	"bcm/cluster/plan"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -27,6 +26,7 @@ import (
 	"bcm/fsm/dispatch"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
 )
 
 // fleet is many simulated servers, each with an agent on its host, and the plan that renews

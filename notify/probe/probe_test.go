@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"bcm/api/apitest"
-	"bcm/cluster/pki"
 	"bcm/fsm/grid"
 	"bcm/fsm/receiver"
 	"bcm/notify"
+	"bcm/pki"
 )
 
 type remoteFunc func(id string, body []byte) error

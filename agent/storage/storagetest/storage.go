@@ -14,10 +14,10 @@ import (
 	"bcm/agent"
 	"bcm/agent/storage"
 	"bcm/agent/storage/blob"
-	"bcm/cluster/pki"
-	"bcm/cluster/pki/pkitest"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
+	"bcm/pki/pkitest"
 	"bcm/testenv"
 )
 

@@ -7,11 +7,11 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
 )
 
 // SaveCluster creates a cluster whose only manager has its data in dir/manager-1, and returns the

@@ -12,8 +12,8 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia"
 	"bcm/api/backend"
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 
 	"github.com/hashicorp/go-hclog"
 )

@@ -10,8 +10,8 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/api/backend"
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // Clients retry "unavailable" errors, so missing files need another code.

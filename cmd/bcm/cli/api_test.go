@@ -14,7 +14,6 @@ import (
 	"bcm/api"
 	"bcm/api/backend"
 	"bcm/api/rest"
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/cli/clitest"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -22,6 +21,7 @@ import (
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
 )
 
 // singleManager is a cluster of one manager without a network, for the real API. It implements only

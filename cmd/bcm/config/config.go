@@ -20,10 +20,10 @@ import (
 	"bcm/agent/sesam"
 	"bcm/api/reverseproxy"
 	"bcm/cluster"
-	"bcm/cluster/pki"
 	"bcm/fsm/grid"
 	"bcm/fsm/options"
 	"bcm/notify"
+	"bcm/pki"
 	"bcm/textfile"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/pki"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
+	"bcm/pki"
 	"bcm/textfile"
 
 	"github.com/hashicorp/go-hclog"

@@ -11,11 +11,11 @@ import (
 
 	"bcm/agent"
 	"bcm/api/client"
-	"bcm/cluster/pki"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/datadir"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // CheckStart returns an error, before anything is written, if the start can't succeed:

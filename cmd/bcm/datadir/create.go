@@ -10,13 +10,13 @@ import (
 
 	"bcm/agent"
 	"bcm/api/agentapi"
-	"bcm/cluster/pki"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // creationFile keeps the first log entry of a new cluster until it is committed, so that an

@@ -6,8 +6,8 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"bcm/cluster/jsonfile"
-	"bcm/cluster/pki"
+	"bcm/jsonfile"
+	"bcm/pki"
 )
 
 // Secrets are shared by all managers of a cluster and known to nobody else. The file is

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 const demoLimit = 5 * time.Minute

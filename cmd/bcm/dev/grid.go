@@ -15,10 +15,10 @@ import (
 	"sync"
 
 	"bcm/agent"
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/endpoint"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // localGrid is the grid of a running "bcm dev".

@@ -14,10 +14,10 @@ import (
 	"syscall"
 	"time"
 
-	"bcm/cluster/jsonfile"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/endpoint"
+	"bcm/jsonfile"
 )
 
 // Node is a process of a development grid: its arguments, and its PID while it

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"bcm/cluster/jsonfile"
 	"bcm/cmd/bcm/datadir"
+	"bcm/jsonfile"
 )
 
 // File is the content of DIR/dev.json, for scripts and tests.

@@ -12,8 +12,8 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/sesam"
-	"bcm/cluster/pki"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // Files with the certificate of a SEP sesam server, below its data directory.

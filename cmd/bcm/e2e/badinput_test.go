@@ -13,12 +13,12 @@ import (
 	"time"
 
 	"bcm/agent"
-	"bcm/cluster/pki"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
 	"bcm/testenv"
 )
 

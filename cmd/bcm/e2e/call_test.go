@@ -10,7 +10,7 @@ import (
 	"io"
 	"net/http"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 // problem is an error response of the API.

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"bcm/agent/sesam"
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/pki"
 )
 
 // shownCertificate is a certificate as the API returns it.

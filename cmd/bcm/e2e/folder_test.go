@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 // folderOf asks one manager to list a folder of a node. It returns the names in it.

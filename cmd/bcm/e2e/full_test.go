@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"testing"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/pki"
 )
 
 // smallDisk mounts a file system of the given size, or skips the test.

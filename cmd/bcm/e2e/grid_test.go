@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/pki"
 	"bcm/testenv"
 )
 

@@ -16,10 +16,10 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/endpoint"
 	"bcm/fsm/grid"
+	"bcm/pki"
 	"bcm/testenv"
 )
 

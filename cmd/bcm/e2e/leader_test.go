@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/pki"
 	"bcm/testenv"
 )
 

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 	"bcm/testenv"
 )
 

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/pki"
 )
 
 const resetTo = "Birnbaum Wolke sieben 2"

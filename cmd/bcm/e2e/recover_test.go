@@ -10,11 +10,11 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent"
-	"bcm/cluster/pki"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/datadir"
 	"bcm/fsm/grid"
+	"bcm/pki"
 	"bcm/testdata/released"
 )
 

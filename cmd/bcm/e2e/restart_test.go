@@ -12,13 +12,13 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/dev"
 	"bcm/cmd/bcm/endpoint"
 	"bcm/fsm"
 	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // Members start again after a long time, and after the cluster's directory or addresses

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 // shownRun is a backup or job as the API returns it.

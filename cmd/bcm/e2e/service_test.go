@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/pki"
 )
 
 // A member notifies systemd when it is ready and when it stops. SIGHUP reloads the log

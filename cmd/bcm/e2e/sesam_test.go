@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/dev"
+	"bcm/pki"
 	"bcm/testenv"
 )
 

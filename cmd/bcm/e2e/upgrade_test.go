@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/dev"
 	"bcm/fsm"
+	"bcm/pki"
 	"bcm/testenv"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 // allWritten checks that every manager has all acknowledged writes.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"bcm/cluster/jsonfile"
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm/grid"
+	"bcm/jsonfile"
+	"bcm/pki"
 )
 
 // Endpoint is a port of this node: the address to listen on, and the one that others

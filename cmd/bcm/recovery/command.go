@@ -19,7 +19,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"bcm/agent"
-	"bcm/cluster/pki"
 	"bcm/cluster/raftstore"
 	"bcm/cluster/transport"
 	"bcm/cmd/bcm/cli/command"
@@ -30,6 +29,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
 )
 
 // recoverFlags are the flags of "bcm manager recover" that are not part of the

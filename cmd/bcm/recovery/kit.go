@@ -12,12 +12,12 @@ import (
 
 	"bcm/agent/statecopy"
 	"bcm/agent/storage"
-	"bcm/cluster/kit"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
+	"bcm/kit"
 
 	"github.com/spf13/cobra"
 )

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"bcm/cluster/passwordreset"
-	"bcm/cluster/pki"
 	"bcm/cluster/rpc"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
@@ -17,6 +16,7 @@ import (
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/endpoint"
+	"bcm/pki"
 
 	"github.com/spf13/cobra"
 )

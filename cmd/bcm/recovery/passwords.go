@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bcm/cluster/pki"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
+	"bcm/pki"
 )
 
 // NewPasswordsCommand returns the command "bcm manager repository-passwords".

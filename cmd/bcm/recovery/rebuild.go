@@ -16,7 +16,6 @@ import (
 
 	"bcm/agent"
 	"bcm/api/agentapi"
-	"bcm/cluster/pki"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/datadir"
@@ -26,6 +25,7 @@ import (
 	"bcm/fsm/command/tokencmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
 )
 
 // source is what a manager is rebuilt from after all managers were lost.

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"bcm/cluster/kit"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
+	"bcm/kit"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"

@@ -12,13 +12,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"bcm/cluster/pki"
 	"bcm/cluster/plan"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/pki"
 )
 
 // Size is the number of objects in a grid's state.

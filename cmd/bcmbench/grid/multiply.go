@@ -10,8 +10,8 @@ import (
 	"io"
 	"slices"
 
-	"bcm/cluster/pki"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // A snapshot consists of a magic text, records with a length prefix, an empty record, and a

@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bcm/cluster/kit"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
+	"bcm/kit"
 )
 
 // passphraseFlag adds the flag for a passphrase file.

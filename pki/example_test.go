@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 // A node joins: a manager creates a token, the node creates a key and a request, and the

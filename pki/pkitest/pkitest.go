@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 // Request returns a new private key and a request for its certificate, both in PEM.

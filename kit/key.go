@@ -12,7 +12,7 @@ import (
 	"filippo.io/age"
 	"golang.org/x/text/unicode/norm"
 
-	"bcm/cluster/pki"
+	"bcm/pki"
 )
 
 var (

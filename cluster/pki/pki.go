@@ -1,0 +1,26 @@
+package pki
+
+import "bcm/pki"
+
+// The types that api/client uses.
+type (
+	Holder   = pki.Holder
+	Identity = pki.Identity
+	Kind     = pki.Kind
+	Token    = pki.Token
+)
+
+// The values of [Kind].
+const (
+	Agent   = pki.Agent
+	Manager = pki.Manager
+)
+
+// The functions that make the arguments for joining a grid.
+var (
+	NewCSR     = pki.NewCSR
+	NewID      = pki.NewID
+	NewKey     = pki.NewKey
+	NewToken   = pki.NewToken
+	ParseToken = pki.ParseToken
+)
