@@ -249,7 +249,8 @@ func TestFilesThatUseLibraries(t *testing.T) {
 			_, file := parse(t, filepath.Join(p.Dir, name))
 			for _, i := range file.Imports {
 				path := strings.Trim(i.Path.Value, `"`)
-				if in, ok := rooms[p.ImportPath+" "+path]; ok && !slices.Contains(in, name) {
+				in, ok := rooms[p.ImportPath+" "+path]
+				if ok && !slices.Contains(in, name) {
 					t.Errorf("%s/%s must not use %s; only %v may", p.ImportPath, name, path, in)
 				}
 			}
@@ -280,8 +281,10 @@ func TestDeterministicPackages(t *testing.T) {
 		for _, name := range p.GoFiles {
 			fset, file := parse(t, filepath.Join(p.Dir, name))
 			ast.Inspect(file, func(n ast.Node) bool {
-				if s, ok := n.(*ast.SelectorExpr); ok && slices.Contains(clocks, s.Sel.Name) {
-					if x, ok := s.X.(*ast.Ident); ok && x.Name == "time" {
+				s, ok := n.(*ast.SelectorExpr)
+				if ok && slices.Contains(clocks, s.Sel.Name) {
+					x, ok := s.X.(*ast.Ident)
+					if ok && x.Name == "time" {
 						t.Errorf("%s uses the clock or the time zone of this machine", fset.Position(n.Pos()))
 					}
 				}

@@ -129,7 +129,8 @@ func usesOf(name string, statement ast.Stmt) map[string]int {
 				uses[""]++
 			}
 		case *ast.SelectorExpr:
-			if x, ok := n.X.(*ast.Ident); ok && x.Name == name {
+			x, ok := n.X.(*ast.Ident)
+			if ok && x.Name == name {
 				uses[n.Sel.Name]++
 			}
 		}
@@ -141,7 +142,8 @@ func usesOf(name string, statement ast.Stmt) map[string]int {
 // alwaysCloses reports whether a statement closes the variable outside of branches and functions.
 func alwaysCloses(name string, statement ast.Stmt) (closes bool) {
 	ast.Inspect(statement, func(n ast.Node) bool {
-		if call, ok := n.(*ast.CallExpr); ok && calls(call, name, "Close") {
+		call, ok := n.(*ast.CallExpr)
+		if ok && calls(call, name, "Close") {
 			closes = true
 		}
 

@@ -34,7 +34,8 @@ func TestNoSleepsOrFixedPortsInTests(t *testing.T) {
 				t.Errorf("%s: time.Sleep outside a synctest bubble", fset.Position(call.Pos()))
 			}
 			if calls(call, "net", "Listen", "ListenPacket") && len(call.Args) == 2 {
-				if a, ok := call.Args[1].(*ast.BasicLit); ok && a.Kind == token.STRING && fixedPort.MatchString(a.Value) {
+				a, ok := call.Args[1].(*ast.BasicLit)
+				if ok && a.Kind == token.STRING && fixedPort.MatchString(a.Value) {
 					t.Errorf("%s: listens on the fixed port %s; use port 0", fset.Position(call.Pos()), a.Value)
 				}
 			}

@@ -107,7 +107,8 @@ func TestCancel(t *testing.T) {
 		cancelled.Cancel = true
 		w.order(cancelled)
 		advance(5 * time.Second)
-		if ends := w.finishes("b1"); len(ends) != 1 || ends[0].Outcome.Status != fsm.Cancelled {
+		ends := w.finishes("b1")
+		if len(ends) != 1 || ends[0].Outcome.Status != fsm.Cancelled {
 			t.Errorf("reported %+v", ends)
 		}
 		never := backup("b2", 1)
@@ -115,7 +116,8 @@ func TestCancel(t *testing.T) {
 		w.order(never)
 		advance(5 * time.Second)
 		stop()
-		if ends := w.finishes("b2"); len(ends) != 1 || ends[0].Outcome.Status != fsm.Cancelled {
+		ends = w.finishes("b2")
+		if len(ends) != 1 || ends[0].Outcome.Status != fsm.Cancelled {
 			t.Errorf("cancelled before its start: %+v", ends)
 		}
 		if role.count() != 1 {
@@ -209,7 +211,8 @@ func TestOrderForMissingRole(t *testing.T) {
 		_, stop := launch(t, dir, w)
 		advance(5 * time.Second)
 		stop()
-		if ends := w.finishes("b1"); len(ends) != 1 || ends[0].Outcome.Status != fsm.Failed {
+		ends := w.finishes("b1")
+		if len(ends) != 1 || ends[0].Outcome.Status != fsm.Failed {
 			t.Errorf("reported %+v", ends)
 		}
 	})

@@ -75,7 +75,8 @@ func (a *Agent) reportCleanup(ctx context.Context, p post) error {
 	var cleaned *result.Cleanup
 
 	a.mu.Lock()
-	if at := a.journal.get(p.ID, p.Attempt); at != nil && !p.start {
+	at := a.journal.get(p.ID, p.Attempt)
+	if at != nil && !p.start {
 		cleaned = at.Cleaned
 	}
 	oldManagers := !a.newestAt.IsZero() && a.newest.Formats < cleanupSince

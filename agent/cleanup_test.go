@@ -78,7 +78,9 @@ func TestStoppingAgentWaitsForCleanup(t *testing.T) {
 
 func TestKilledAgentCleansUpOnceWithoutManagers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, dir, killed := newFakeCluster(), t.TempDir(), t.TempDir()
+		w := newFakeCluster()
+		dir := t.TempDir()
+		killed := t.TempDir()
 		w.order(backup("b1", 1))
 		_, stop := launch(t, dir, w, newSlowCleaner(0))
 		advance(time.Second)

@@ -30,7 +30,9 @@ func (a *Agent) keepFacts(ctx context.Context) error {
 			err := a.cfg.Cluster.Report(one, a.cfg.Node, &now)
 			cancel()
 			if err == nil {
-				reported, when, in = now, time.Now(), epoch
+				reported = now
+				when = time.Now()
+				in = epoch
 			} else if ctx.Err() == nil {
 				a.log.Debug("could not report facts", "error", err)
 			}
@@ -52,14 +54,16 @@ func (a *Agent) epoch() uint64 {
 // in the replicated log, so a disk that fills slowly must not cause one for every byte.
 func worthReporting(reported, now gridcmd.ReportNode, age time.Duration) bool {
 	was, is := reported.Capacity, now.Capacity
-	reported.Capacity, now.Capacity = fsm.Capacity{}, fsm.Capacity{}
+	reported.Capacity = fsm.Capacity{}
+	now.Capacity = fsm.Capacity{}
 	if reported != now || was.Total != is.Total || was.Lost != is.Lost {
 		return true
 	}
 	if was == is {
 		return false
 	}
-	if files := max(was.FreeFiles-is.FreeFiles, is.FreeFiles-was.FreeFiles); was.Files != is.Files || files > is.Files/100 {
+	files := max(was.FreeFiles-is.FreeFiles, is.FreeFiles-was.FreeFiles)
+	if was.Files != is.Files || files > is.Files/100 {
 		return true
 	}
 	moved := max(was.Used-is.Used, is.Used-was.Used, was.Free-is.Free, is.Free-was.Free)

@@ -86,7 +86,8 @@ func (i *Identity) make(name string) error {
 	if err := WriteFile(i.path("key.pem"), key, 0o600); err != nil {
 		return fmt.Errorf("identity: %w", err)
 	}
-	i.key, i.file = key, nodeFile{Format: nodeFormat, ID: pki.NewID(), Name: name}
+	i.key = key
+	i.file = nodeFile{Format: nodeFormat, ID: pki.NewID(), Name: name}
 	return i.save()
 }
 
@@ -116,7 +117,8 @@ func (i *Identity) install(cert, ca []byte, cluster string) error {
 	if err := trial.Set(cert, i.key, ca); err != nil {
 		return fmt.Errorf("identity: %w", err)
 	}
-	if id := trial.Identity(); id.ID != i.file.ID || id.Cluster != cluster {
+	id := trial.Identity()
+	if id.ID != i.file.ID || id.Cluster != cluster {
 		return fmt.Errorf("identity: the certificate belongs to node %s in cluster %s, but this is node %s in cluster %s; is %s the directory of another node?",
 			id.ID, id.Cluster, i.file.ID, cluster, i.dir)
 	}
@@ -191,7 +193,8 @@ func (i *Identity) Accept(cluster string, cert, ca []byte, managers []fsm.Peer) 
 	if err := i.install(cert, ca, cluster); err != nil {
 		return err
 	}
-	if err := errors.Join(WriteFile(i.path("ca.pem"), ca, 0o644), WriteFile(i.path("certificate.pem"), cert, 0o644)); err != nil {
+	err := errors.Join(WriteFile(i.path("ca.pem"), ca, 0o644), WriteFile(i.path("certificate.pem"), cert, 0o644))
+	if err != nil {
 		return fmt.Errorf("identity: %w", err)
 	}
 	i.file.Cluster = cluster

@@ -100,7 +100,8 @@ func TestIdentityIsStored(t *testing.T) {
 	if err := again.SetManagers(want); err != nil {
 		t.Fatal(err)
 	}
-	if third, err := OpenIdentity(dir, ""); err != nil || !slices.Equal(third.Managers(), want) {
+	third, err := OpenIdentity(dir, "")
+	if err != nil || !slices.Equal(third.Managers(), want) {
 		t.Errorf("managers %v, %v", third.Managers(), err)
 	}
 }
@@ -152,7 +153,7 @@ func TestOpenIdentityRefuses(t *testing.T) {
 		says  string
 	}{
 		"newer": {func(dir string) error { return edit(dir, func(f *nodeFile) { f.Format = 9 }) }, "newer version"},
-		"other": {func(dir string) error { return edit(dir, func(f *nodeFile) { f.ID = "other" }) }, "directory of another node"},
+		"other": {spoil: func(dir string) error { return edit(dir, func(f *nodeFile) { f.ID = "other" }) }, says: "directory of another node"},
 		"keyless": {func(dir string) error { return os.Remove(filepath.Join(dir, "key.pem")) },
 			"is gone"},
 		"broken": {func(dir string) error { return os.WriteFile(filepath.Join(dir, "node.json"), []byte("{"), 0o600) },
@@ -167,7 +168,8 @@ func TestOpenIdentityRefuses(t *testing.T) {
 		if err := c.spoil(dir); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := OpenIdentity(dir, "n"); err == nil || !strings.Contains(err.Error(), c.says) {
+		_, err = OpenIdentity(dir, "n")
+		if err == nil || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -216,7 +218,8 @@ func TestKeepFresh(t *testing.T) {
 			t.Errorf("%d certificates issued", a.given.Load())
 		}
 		advance(5 * 24 * time.Hour)
-		if err := i.Usable(time.Now()); err != nil || renewals.Load() < 5 {
+		err = i.Usable(time.Now())
+		if err != nil || renewals.Load() < 5 {
 			t.Errorf("after five days: %v, %d renewals", err, renewals.Load())
 		}
 		cancel()
@@ -242,7 +245,8 @@ func TestKeepFreshAfterExpiry(t *testing.T) {
 		ended := make(chan error)
 		go func() { ended <- i.KeepFresh(ctx, a, nil, quiet()) }()
 		advance(2 * time.Minute)
-		if err := i.Usable(time.Now()); err != nil || a.given.Load() != 2 {
+		err = i.Usable(time.Now())
+		if err != nil || a.given.Load() != 2 {
 			t.Errorf("%v, %d certificates issued", err, a.given.Load())
 		}
 		cancel()

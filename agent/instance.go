@@ -89,7 +89,8 @@ func hostAddress() string {
 		return "no address"
 	}
 	for _, a := range all {
-		if n, ok := a.(*net.IPNet); ok && n.IP.IsGlobalUnicast() {
+		n, ok := a.(*net.IPNet)
+		if ok && n.IP.IsGlobalUnicast() {
 			return n.IP.String()
 		}
 	}

@@ -51,7 +51,8 @@ func TestTornTail(t *testing.T) {
 		last = len(records)
 	}
 	zeros := append(bytes.Clone(data), make([]byte, 4096)...)
-	if records, whole, err := readJournal(zeros); err != nil || len(records) != 5 || whole != len(data) {
+	records, whole, err := readJournal(zeros)
+	if err != nil || len(records) != 5 || whole != len(data) {
 		t.Errorf("a tail of zeros: %d records, %v", len(records), err)
 	}
 }
@@ -94,7 +95,8 @@ func TestOpenJournalSaysWhatIsWrong(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), c.says) || !strings.Contains(err.Error(), dir) {
 			t.Errorf("%s: %v", name, err)
 		}
-		if after, err := os.ReadFile(filepath.Join(dir, "journal")); err != nil || !bytes.Equal(after, c.data) {
+		after, err := os.ReadFile(filepath.Join(dir, "journal"))
+		if err != nil || !bytes.Equal(after, c.data) {
 			t.Errorf("%s: the file was changed", name)
 		}
 	}
@@ -156,7 +158,8 @@ func TestForgetting(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if records, _, err := readJournal(data); err != nil || len(records) != 1 || records[0].ID != "b2" || records[0].Fence.Index != 9 {
+	records, _, err := readJournal(data)
+	if err != nil || len(records) != 1 || records[0].ID != "b2" || records[0].Fence.Index != 9 {
 		t.Errorf("on disk: %+v %v", records, err)
 	}
 }
@@ -184,7 +187,8 @@ func TestRecordsOfNewerVersions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a := j.get("b2", 3); a == nil || a.Event != started || j.get("b1", 1) != nil {
+	a := j.get("b2", 3)
+	if a == nil || a.Event != started || j.get("b1", 1) != nil {
 		t.Errorf("read: %+v", a)
 	}
 	if err := j.close(); err != nil {
@@ -202,7 +206,8 @@ func TestLockDir(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := LockDir(dir); !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), dir) {
+	_, err = LockDir(dir)
+	if !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), dir) {
 		t.Errorf("second lock: %v", err)
 	}
 	if err := l.Unlock(); err != nil {
@@ -256,13 +261,15 @@ func TestJournalOmitsWarningLists(t *testing.T) {
 		record{Event: finished, At: now, ID: "b", Attempt: 1, Outcome: &out}); err != nil {
 		t.Fatal(err)
 	}
-	if list := j.get("b", 1).Outcome.AllWarnings; list == nil || out.AllWarnings == nil {
+	list := j.get("b", 1).Outcome.AllWarnings
+	if list == nil || out.AllWarnings == nil {
 		t.Error("the list was dropped before it was reported")
 	}
 	if err := j.write(record{Event: acknowledged, At: now, ID: "b", Attempt: 1}); err != nil {
 		t.Fatal(err)
 	}
-	if o := j.get("b", 1).Outcome; o.AllWarnings != nil || o.Status != fsm.Warning {
+	o := j.get("b", 1).Outcome
+	if o.AllWarnings != nil || o.Status != fsm.Warning {
 		t.Errorf("after the report: %+v", o)
 	}
 	if err := j.close(); err != nil {
@@ -271,7 +278,8 @@ func TestJournalOmitsWarningLists(t *testing.T) {
 	if j, err = openJournal(dir, time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	if o := j.get("b", 1).Outcome; o.AllWarnings != nil || o.Status != fsm.Warning {
+	o = j.get("b", 1).Outcome
+	if o.AllWarnings != nil || o.Status != fsm.Warning {
 		t.Errorf("read again: %+v", o)
 	}
 	if err := j.close(); err != nil {

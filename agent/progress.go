@@ -65,7 +65,9 @@ func (b *progressBoard) put(p fsm.Progress) {
 	p.Rate = int64(r.bytes.rate)
 	// Small files are limited by the time per file, large ones by the time per byte.
 	p.ETA = max(r.files.left(p.TotalFiles-p.Files), r.bytes.left(p.TotalBytes-p.Bytes))
-	r.Progress, r.fresh, b.dirty = p, true, true
+	r.Progress = p
+	r.fresh = true
+	b.dirty = true
 }
 
 // measure updates the rate, averaged over about five seconds.

@@ -66,7 +66,9 @@ func (a *Agent) keep(o fsm.Order, at fsm.Fence) {
 // follow starts, cancels or reports the attempt of one order, as needed.
 func (a *Agent) follow(work, reporting context.Context, o fsm.Order) {
 	a.mu.Lock()
-	known, top, live := a.journal.get(o.ID, o.Attempt), a.journal.fence(o.ID), a.jobs[o.ID]
+	known := a.journal.get(o.ID, o.Attempt)
+	top := a.journal.fence(o.ID)
+	live := a.jobs[o.ID]
 	a.mu.Unlock()
 	cleaning := a.cleaningUp(o.Task)
 	switch {

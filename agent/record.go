@@ -134,7 +134,7 @@ func readJournal(data []byte) (records []record, whole int, err error) {
 		payload, size, ok := frame(data[whole:])
 		if !ok {
 			if next := nextFrame(data[whole:]); next > 0 {
-				return nil, whole, &damageError{whole, fmt.Sprintf("unreadable, though whole records follow at byte %d", whole+next)}
+				return nil, whole, &damageError{Offset: whole, Why: fmt.Sprintf("unreadable, though whole records follow at byte %d", whole+next)}
 			}
 			return records, whole, nil
 		}

@@ -34,7 +34,8 @@ const (
 func (i *Identity) KeepFresh(ctx context.Context, by Renewer, renewed func(), log hclog.Logger) error {
 	at, wait := i.renewAt(), minRenew
 	for {
-		if left := time.Until(at); left > 0 && i.Usable(time.Now()) == nil {
+		left := time.Until(at)
+		if left > 0 && i.Usable(time.Now()) == nil {
 			if !pause(ctx, min(left, renewMaxSleep)) {
 				return nil
 			}
@@ -56,7 +57,8 @@ func (i *Identity) KeepFresh(ctx context.Context, by Renewer, renewed func(), lo
 		if !pause(ctx, jitter(wait)) {
 			return nil
 		}
-		if wait = min(2*wait, maxRenew); !i.Holder.Valid(time.Now()) && !answered(err) {
+		wait = min(2*wait, maxRenew)
+		if !i.Holder.Valid(time.Now()) && !answered(err) {
 			wait = min(wait, renewMaxExpired)
 		}
 	}

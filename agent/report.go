@@ -186,7 +186,8 @@ func (a *Agent) deliver(ctx context.Context, p post) error {
 func (a *Agent) withdraw(k key) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if j := a.jobs[k.ID]; j != nil && j.order.Attempt == k.Attempt {
+	j := a.jobs[k.ID]
+	if j != nil && j.order.Attempt == k.Attempt {
 		j.cancel(ErrWithdrawn)
 	}
 }

@@ -83,7 +83,8 @@ func TestCrashBeforeReport(t *testing.T) {
 		_, stop = launch(t, after, w, role)
 		advance(5 * time.Second)
 		stop()
-		if ends := w.finishes("b1"); len(ends) != 1 || ends[0].Outcome.Snapshot != "snap-b1" {
+		ends := w.finishes("b1")
+		if len(ends) != 1 || ends[0].Outcome.Snapshot != "snap-b1" {
 			t.Errorf("reported %+v", ends)
 		}
 		if role.count() != 1 {
@@ -194,7 +195,8 @@ func testProgress(t *testing.T, files, left int64) {
 		_, stop := launch(t, dir, w, role)
 		advance(time.Minute)
 		stop()
-		if n := len(w.progress); n < 15 || n > 21 {
+		n := len(w.progress)
+		if n < 15 || n > 21 {
 			t.Errorf("%d messages for 10 seconds", n)
 		}
 		p := w.progress[len(w.progress)-1]

@@ -27,7 +27,9 @@ func (a *Agent) do(ctx, reporting context.Context, j *job) {
 	log.Info("run started")
 	outcome, err := a.perform(ctx, j)
 	end := ending(context.Cause(ctx), outcome, err)
-	end.ID, end.Attempt, end.Cleaned = o.ID, o.Attempt, outcome.Cleanup
+	end.ID = o.ID
+	end.Attempt = o.Attempt
+	end.Cleaned = outcome.Cleanup
 	j.cancel(nil)
 	a.progress.drop(o.ID)
 	if end.Cleaned != nil && end.Cleaned.Error != "" {
@@ -79,7 +81,9 @@ func ending(cause error, out fsm.Outcome, err error) record {
 	case errors.Is(cause, ErrStopping), errors.Is(cause, ErrWithdrawn), errors.Is(cause, errStorageMoved):
 		return record{Event: lost, Reason: cause.Error()}
 	case errors.Is(cause, ErrCancelled):
-		out.Status, out.Error, out.Snapshot = fsm.Cancelled, "", ""
+		out.Status = fsm.Cancelled
+		out.Error = ""
+		out.Snapshot = ""
 		return record{Event: finished, Outcome: &out}
 	}
 	out.Status = fsm.Failed

@@ -106,7 +106,8 @@ func (w *fakeCluster) reported() []fsm.Command {
 // finishes returns the results reported for a run.
 func (w *fakeCluster) finishes(id string) (list []*catalogcmd.FinishBackup) {
 	for _, cmd := range w.reported() {
-		if f, ok := cmd.(*catalogcmd.FinishBackup); ok && f.ID == id {
+		f, ok := cmd.(*catalogcmd.FinishBackup)
+		if ok && f.ID == id {
 			list = append(list, f)
 		}
 	}

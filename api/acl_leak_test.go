@@ -87,7 +87,7 @@ func TestResponsesOmitHiddenObjects(t *testing.T) {
 	asks = append(asks, asked{"listEvents", "GET", "/v1/events?limit=1000", ""}, asked{"listRepositories", "GET", "/v1/repositories?q=c1", ""},
 		asked{"listACLs", "GET", "/v1/acls", ""}, asked{"listNodeObjects", "GET", "/v1/nodes/sesam-1/objects", ""},
 		asked{"listTasks", "GET", "/v1/tasks", ""}, asked{"listJobs", "GET", "/v1/jobs", ""},
-		asked{"previewSchedule", "POST", "/v1/schedules/preview", `{"name":"new","cron":"30 2 * * *","zone":"Europe/Berlin"}`})
+		asked{id: "previewSchedule", method: "POST", path: "/v1/schedules/preview", body: `{"name":"new","cron":"30 2 * * *","zone":"Europe/Berlin"}`})
 	told := make(map[string]bool) // operations that show the hidden objects to an administrator
 	for _, q := range asks {
 		open := w.ask(t, q.method, q.path, q.body)
@@ -123,7 +123,8 @@ func TestHiddenServerObjects(t *testing.T) {
 	}
 	w.want(t, 403, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`, "Authorization", eve)
 	late := "/v1/schedules/" + sesamstate.RemoteObjectID("v1", fsm.ServerSchedule, "LATE")
-	if all, hers := w.want(t, 200, "GET", late, "")["tasks"], w.want(t, 200, "GET", late, "", "Authorization", eve)["tasks"]; all != 1.0 || hers != 0.0 {
+	all, hers := w.want(t, 200, "GET", late, "")["tasks"], w.want(t, 200, "GET", late, "", "Authorization", eve)["tasks"]
+	if all != 1.0 || hers != 0.0 {
 		t.Errorf("%v tasks, want 1; eve sees %v, want 0", all, hers)
 	}
 }
@@ -135,14 +136,16 @@ func TestStatsOmitHiddenObjects(t *testing.T) {
 		&catalogcmd.CreateBackup{ID: "b8", Client: "open", Source: &fsm.Source{Paths: []string{"/srv"}}})
 	var all, hers stats.GridStats
 	for token, to := range map[string]*stats.GridStats{"Bearer " + w.token: &all, eve: &hers} {
-		if err := json.Unmarshal(w.ask(t, "GET", "/v1/stats", "", "Authorization", token).Body.Bytes(), to); err != nil {
+		err := json.Unmarshal(w.ask(t, "GET", "/v1/stats", "", "Authorization", token).Body.Bytes(), to)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
 	if all.Clients != 3 || all.Backups.Total != 7 || all.Backups.LastDay.Failed != 1 || all.Backups.LastDay.Bytes == 0 {
 		t.Errorf("stats for an administrator: %+v", all)
 	}
-	if b := hers.Backups; hers.Clients != 1 || hers.Tasks != all.Tasks-2 || b.Total != 1 || b.Queued != 1 || len(b.ByStatus) != 1 || b.LastDay != (stats.DayStats{}) {
+	b := hers.Backups
+	if hers.Clients != 1 || hers.Tasks != all.Tasks-2 || b.Total != 1 || b.Queued != 1 || len(b.ByStatus) != 1 || b.LastDay != (stats.DayStats{}) {
 		t.Errorf("stats for eve count hidden objects: %+v", hers)
 	}
 	if total := w.want(t, 200, "GET", "/v1/tasks", "", "Authorization", eve)["total"]; total != float64(hers.Tasks) {
@@ -172,7 +175,8 @@ func TestStreamOmitsHiddenObjects(t *testing.T) {
 		synctest.Wait()
 		close(l.events)
 		for e := range l.events {
-			if text, _ := json.Marshal(e.data); e.name != "ready" && e.name != "" {
+			text, _ := json.Marshal(e.data)
+			if e.name != "ready" && e.name != "" {
 				t.Errorf("event %s reveals %s", e.name, text)
 			}
 		}

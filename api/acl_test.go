@@ -18,7 +18,8 @@ func TestAccessListsHideObjects(t *testing.T) {
 	w.Must(t, "user:admin", &accesscmd.CreateUser{ID: "u-re", Name: "re", Groups: []string{access.RestoreUsers}, Password: adminHash()},
 		&catalogcmd.CreateClient{ID: "cl9", Name: "open", Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")}},
 		&accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}})
-	re, ada := "Bearer "+w.speaksFor(t, "u-re"), "Bearer "+w.speaksFor(t, "u-ada")
+	re := "Bearer " + w.speaksFor(t, "u-re")
+	ada := "Bearer " + w.speaksFor(t, "u-ada")
 	reads := []string{"/v1/clients/c1", "/v1/tasks/files", "/v1/backups/b1", "/v1/backups/b1/log", "/v1/backups/b1/files?path=/",
 		"/v1/backups/b1/files/content?path=/a.txt", "/v1/backups/b1/files/archive?path=/d", "/v1/clients/c1/files?name=a",
 		"/v1/clients/c1/history?path=/a.txt", "/v1/restores/j1"}
@@ -44,10 +45,11 @@ func TestAccessListsHideObjects(t *testing.T) {
 			t.Errorf("%s for a user on the list: %s", path, body)
 		}
 	}
-	if body := w.ask(t, "GET", "/v1/clients", "", "Authorization", re).Body.String(); !strings.Contains(body, `"open"`) || !strings.Contains(body, `"total":1`) {
+	body := w.ask(t, "GET", "/v1/clients", "", "Authorization", re).Body.String()
+	if !strings.Contains(body, `"open"`) || !strings.Contains(body, `"total":1`) {
 		t.Errorf("clients without an access list: %s", body)
 	}
-	body := `{"node":"backup-1","target":"/t"}`
+	body = `{"node":"backup-1","target":"/t"}`
 	if p := problemIn(t, w.ask(t, "POST", "/v1/backups/b1/restore", body, "Authorization", re)); p.Status != 403 {
 		t.Errorf("%+v", p)
 	}
@@ -65,7 +67,8 @@ func TestExplainAppliesAccessLists(t *testing.T) {
 			t.Errorf("%s: %s", object, body)
 		}
 	}
-	if body := w.ask(t, "GET", "/v1/access/explain?right=backups:restore&object=clients/c1", "").Body.String(); !strings.Contains(body, `"allowed":true`) {
+	body := w.ask(t, "GET", "/v1/access/explain?right=backups:restore&object=clients/c1", "").Body.String()
+	if !strings.Contains(body, `"allowed":true`) {
 		t.Errorf("explanation for an administrator: %s", body)
 	}
 }

@@ -27,7 +27,8 @@ func (w *world) alarms(t *testing.T, headers ...string) (says []string) {
 	t.Helper()
 	rec := w.ask(t, "GET", "/v1/alerts", "", headers...)
 	var out alerts.Alerts
-	if err := json.Unmarshal(rec.Body.Bytes(), &out); err != nil || rec.Code != 200 || out.Total != len(out.Items) {
+	err := json.Unmarshal(rec.Body.Bytes(), &out)
+	if err != nil || rec.Code != 200 || out.Total != len(out.Items) {
 		t.Fatalf("%d %s", rec.Code, rec.Body)
 	}
 	for _, a := range out.Items {
@@ -66,7 +67,8 @@ func TestAlerts(t *testing.T) {
 	w.three(0)
 	w.status.Members[2].Damaged = true
 	expect("the state of a manager is not that of the others", "critical no_failure_tolerance", "critical state_differs manager-3")
-	w.status.Members[0].Healthy, w.status.Members[1].Healthy = true, true
+	w.status.Members[0].Healthy = true
+	w.status.Members[1].Healthy = true
 	expect("it is why no other may be lost", "critical state_differs manager-3")
 	w.status.Members[2] = backend.Member{ID: "m3", Name: "manager-3", Voter: true, Full: "the disk is full"}
 	expect("a disk is full", "critical manager_disk_full manager-3")
@@ -78,7 +80,8 @@ func TestAlerts(t *testing.T) {
 	w.mu.Unlock()
 	expect("no leader", "critical no_leader")
 	w.mu.Lock()
-	w.status.Leader, w.status.Members = "m1", w.status.Members[:1]
+	w.status.Leader = "m1"
+	w.status.Members = w.status.Members[:1]
 	w.mu.Unlock()
 	expect("one manager", "warning single_manager")
 	w.three(1)
@@ -92,7 +95,8 @@ func TestAlerts(t *testing.T) {
 	w.Tick(time.Hour)
 	w.Must(t, "plan:fail", &gridcmd.MarkNode{ID: "n2", From: grid.Online, To: grid.Degraded, Reason: "disk"})
 	w.Must(t, "node:n2", &gridcmd.ReportNode{ID: "n2", Version: "test", Understands: fsm.Version, Capacity: fsm.Capacity{Total: 100, Free: 100, Files: 1000, FreeFiles: 50}})
-	if said := w.ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(said, "storage-1 has 50 free inodes left of 1000") {
+	said := w.ask(t, "GET", "/v1/alerts", "").Body.String()
+	if !strings.Contains(said, "storage-1 has 50 free inodes left of 1000") {
 		t.Errorf("no alert for few free inodes: %s", said)
 	}
 	w.Must(t, "node:n2", &gridcmd.ReportNode{ID: "n2", Version: "test", Understands: fsm.Version, Capacity: fsm.Capacity{Total: 100, Used: 91, Free: 9}})
@@ -141,7 +145,8 @@ func TestAlertsOfTasks(t *testing.T) {
 	w.Must(t, "node:m1", &catalogcmd.FinishBackup{ID: "unread", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Stats: fsm.Stats{Files: 9},
 		AllWarnings: &warninglist.List{Missing: 7, Paths: []string{"home/ada", "home/bob"}}}})
 	expect("a folder could not be read", "warning files_unread web")
-	if said := w.ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(said, "manager-1 could not read: home/ada, home/bob and 5 more") {
+	said := w.ask(t, "GET", "/v1/alerts", "").Body.String()
+	if !strings.Contains(said, "manager-1 could not read: home/ada, home/bob and 5 more") {
 		t.Errorf("no alert for unreadable folders: %s", said)
 	}
 	run("b3", fsm.Failed)
@@ -165,7 +170,8 @@ func (w *world) logOf(t *testing.T, id string) (says []string) {
 	t.Helper()
 	var out backupapi.Lines
 	rec := w.ask(t, "GET", "/v1/backups/"+id+"/log", "")
-	if err := json.Unmarshal(rec.Body.Bytes(), &out); err != nil || rec.Code != 200 {
+	err := json.Unmarshal(rec.Body.Bytes(), &out)
+	if err != nil || rec.Code != 200 {
 		t.Fatalf("%d %s", rec.Code, rec.Body)
 	}
 	for i, l := range out.Items {
@@ -263,7 +269,8 @@ func TestAlertsOfDamage(t *testing.T) {
 	expect("nothing was verified", false)
 	verify("v1", fsm.Failed, "snap-1", "snap-of-nothing-known")
 	expect("damage", true)
-	if body := w.ask(t, "GET", "/v1/verifications/v1", "").Body.String(); !strings.Contains(body, `"damaged_backups":["b1"]`) {
+	body := w.ask(t, "GET", "/v1/verifications/v1", "").Body.String()
+	if !strings.Contains(body, `"damaged_backups":["b1"]`) {
 		t.Errorf("%s", body)
 	}
 	verify("v2", fsm.Succeeded)

@@ -43,7 +43,8 @@ func TestStorageThatLeftIsMissed(t *testing.T) {
 func TestRestartOfManagerRaisesNoAlert(t *testing.T) {
 	w, _ := newNotifyWorld(t)
 	w.three(0)
-	w.status.Members[1].Healthy, w.status.Members[2].Healthy = true, true
+	w.status.Members[1].Healthy = true
+	w.status.Members[2].Healthy = true
 	w.Must(t, "node:m1", &gridcmd.LeaveNode{ID: "m1"})
 
 	missed := func(want bool) {
@@ -66,7 +67,8 @@ func TestEmptyStorageIsNotRead(t *testing.T) {
 	w.Must(t, "node:n2", &gridcmd.LeaveNode{ID: "n2"})
 
 	w.mentions(t, "/v1/files?name=a.txt", `"unavailable":["storage-1"]`, true)
-	if got := dispatch.AccessTo(w.view(), "r1", "").Storages; len(got) != 1 || got[0].ID != "n2" {
+	got := dispatch.AccessTo(w.view(), "r1", "").Storages
+	if len(got) != 1 || got[0].ID != "n2" {
 		t.Errorf("got the storages %v to read from, want only n2", got)
 	}
 }

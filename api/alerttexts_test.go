@@ -52,7 +52,8 @@ func TestAlertTexts(t *testing.T) {
 		w.three(1)
 		s.do(t, w)
 		var all alerts.Alerts
-		if rec := w.ask(t, "GET", "/v1/alerts", ""); json.Unmarshal(rec.Body.Bytes(), &all) != nil || rec.Code != 200 {
+		rec := w.ask(t, "GET", "/v1/alerts", "")
+		if json.Unmarshal(rec.Body.Bytes(), &all) != nil || rec.Code != 200 {
 			t.Fatalf("%s: %d %s", s.name, rec.Code, rec.Body)
 		}
 		fmt.Fprintf(&out, "=== %s\n\n", s.name)
@@ -127,19 +128,23 @@ func kindsOfAlerts(t *testing.T) (kinds []string) {
 func managerScenes() []scene {
 	member := func(m backend.Member) func(*testing.T, *world) {
 		return func(_ *testing.T, w *world) {
-			m.ID, m.Name, m.Voter = "m3", "manager-3", true
+			m.ID = "m3"
+			m.Name = "manager-3"
+			m.Voter = true
 			w.three(0)
-			w.status.Members[0].Healthy, w.status.Members[1].Healthy, w.status.Members[2] = true, true, m
+			w.status.Members[0].Healthy = true
+			w.status.Members[1].Healthy = true
+			w.status.Members[2] = m
 		}
 	}
 	return []scene{
-		{"most managers are down", []string{"no_leader"}, func(_ *testing.T, w *world) { w.three(0); w.status.Leader = "" }},
+		{name: "most managers are down", kinds: []string{"no_leader"}, do: func(_ *testing.T, w *world) { w.three(0); w.status.Leader = "" }},
 		{"one of three managers is down", []string{"no_failure_tolerance"}, member(backend.Member{})},
-		{"there is one manager", []string{"single_manager"}, func(_ *testing.T, w *world) { w.three(0); w.status.Members = w.status.Members[:1] }},
+		{name: "there is one manager", kinds: []string{"single_manager"}, do: func(_ *testing.T, w *world) { w.three(0); w.status.Members = w.status.Members[:1] }},
 		{"a manager has faulty memory", []string{"state_differs"}, member(backend.Member{Damaged: true})},
-		{"the disk of a manager is full", []string{"manager_disk_full"}, member(backend.Member{Full: "/var/lib/bcm has 12 MiB free, and needs 256 MiB"})},
-		{"the disk of a manager fills up", []string{"manager_disk_low"}, member(backend.Member{Healthy: true, Low: "/var/lib/bcm has 300 MiB free, and needs 256 MiB"})},
-		{"a manager led with a wrong clock", []string{"clock_ahead"}, func(_ *testing.T, w *world) { w.Tick(-26 * time.Minute) }},
+		{name: "the disk of a manager is full", kinds: []string{"manager_disk_full"}, do: member(backend.Member{Full: "/var/lib/bcm has 12 MiB free, and needs 256 MiB"})},
+		{name: "the disk of a manager fills up", kinds: []string{"manager_disk_low"}, do: member(backend.Member{Healthy: true, Low: "/var/lib/bcm has 300 MiB free, and needs 256 MiB"})},
+		{name: "a manager led with a wrong clock", kinds: []string{"clock_ahead"}, do: func(_ *testing.T, w *world) { w.Tick(-26 * time.Minute) }},
 		{"an external authority refuses a certificate", []string{"acme_failing"}, func(t *testing.T, w *world) {
 			w.api.ACME = true
 			w.Must(t, "system:acme", &certcmd.RecordACME{Directory: "https://ca.example/dir", Domains: []string{"backup.example.org"}, Error: "the domain has no address"})
@@ -181,12 +186,12 @@ func nodeScenes() []scene {
 			w.Tick(time.Second)
 			w.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1"})
 		}},
-		{"a storage is nearly full", []string{"storage_nearly_full"}, full(fsm.Capacity{Total: 100, Used: 91, Free: 9})},
-		{"a storage fills up", []string{"storage_fills_up"}, full(fsm.Capacity{Total: 100, Used: 50, Free: 50, Grows: 10})},
-		{"a storage runs out of inodes", []string{"storage_inodes_low"}, full(fsm.Capacity{Total: 100, Free: 100, Files: 1000, FreeFiles: 50})},
+		{name: "a storage is nearly full", kinds: []string{"storage_nearly_full"}, do: full(fsm.Capacity{Total: 100, Used: 91, Free: 9})},
+		{name: "a storage fills up", kinds: []string{"storage_fills_up"}, do: full(fsm.Capacity{Total: 100, Used: 50, Free: 50, Grows: 10})},
+		{name: "a storage runs out of inodes", kinds: []string{"storage_inodes_low"}, do: full(fsm.Capacity{Total: 100, Free: 100, Files: 1000, FreeFiles: 50})},
 		{"a disk has lost data", []string{"storage_damaged"}, full(fsm.Capacity{Total: 100, Free: 100, Lost: 2})},
-		{"a certificate was not renewed", []string{"certificate_ends"}, func(_ *testing.T, w *world) { w.Tick(22 * time.Hour) }},
-		{"a certificate has expired", []string{"certificate_ended"}, func(_ *testing.T, w *world) { w.Tick(25 * time.Hour) }},
+		{name: "a certificate was not renewed", kinds: []string{"certificate_ends"}, do: func(_ *testing.T, w *world) { w.Tick(22 * time.Hour) }},
+		{name: "a certificate has expired", kinds: []string{"certificate_ended"}, do: func(_ *testing.T, w *world) { w.Tick(25 * time.Hour) }},
 	}
 }
 
@@ -197,11 +202,11 @@ func taskScenes() []scene {
 		}
 	}
 	return []scene{
-		{"a backup failed", []string{"backup_failed"}, finish(fsm.Outcome{Status: fsm.Failed, Error: "mounting /srv/data: no route to host"})},
-		{"a backup has been running for two days", []string{"backup_overdue"}, func(_ *testing.T, w *world) { w.Tick(50 * time.Hour) }},
-		{"a folder of a task is gone", []string{"source_missing"}, finish(fsm.Outcome{Status: fsm.Warning, Snapshot: "snap-2", Missing: 1, Error: "/srv/data: no such file or directory", Stats: fsm.Stats{Files: 19, Bytes: 1900}})},
-		{"a share was not mounted", []string{"backup_odd"}, finish(fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2"})},
-		{"files can't be read", []string{"files_unread"}, finish(fsm.Outcome{Status: fsm.Warning, Snapshot: "snap-2", Stats: fsm.Stats{Files: 19, Bytes: 1900},
+		{name: "a backup failed", kinds: []string{"backup_failed"}, do: finish(fsm.Outcome{Status: fsm.Failed, Error: "mounting /srv/data: no route to host"})},
+		{name: "a backup has been running for two days", kinds: []string{"backup_overdue"}, do: func(_ *testing.T, w *world) { w.Tick(50 * time.Hour) }},
+		{name: "a folder of a task is gone", kinds: []string{"source_missing"}, do: finish(fsm.Outcome{Status: fsm.Warning, Snapshot: "snap-2", Missing: 1, Error: "/srv/data: no such file or directory", Stats: fsm.Stats{Files: 19, Bytes: 1900}})},
+		{name: "a share was not mounted", kinds: []string{"backup_odd"}, do: finish(fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2"})},
+		{name: "files can't be read", kinds: []string{"files_unread"}, do: finish(fsm.Outcome{Status: fsm.Warning, Snapshot: "snap-2", Stats: fsm.Stats{Files: 19, Bytes: 1900},
 			AllWarnings: &warninglist.List{Missing: 7, Paths: []string{"home/ada", "home/bob"}}})},
 		{"all backups of a client were deleted", []string{"client_without_backup"}, func(t *testing.T, w *world) {
 			w.Must(t, "user:admin", &catalogcmd.CancelBackup{ID: "b2"}, &catalogcmd.DeleteBackup{ID: "b1", Job: "forget"})
@@ -275,18 +280,18 @@ func copyScenes() []scene {
 			two := 2
 			w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
 		}},
-		{"a copy was never made", []string{"copy_missing"}, func(t *testing.T, w *world) { twoStorages(t, w); w.Tick(25 * time.Hour) }},
+		{name: "a copy was never made", kinds: []string{"copy_missing"}, do: func(t *testing.T, w *world) { twoStorages(t, w); w.Tick(25 * time.Hour) }},
 		{"a copy is outdated", []string{"copy_behind"}, func(t *testing.T, w *world) {
 			twoStorages(t, w, copied)
 			w.Tick(time.Hour)
 			another(t, w)
 			w.Tick(25 * time.Hour)
 		}},
-		{"copies fail", []string{"copy_failed"}, func(t *testing.T, w *world) { twoStorages(t, w, failed, failed, failed) }},
+		{name: "copies fail", kinds: []string{"copy_failed"}, do: func(t *testing.T, w *world) { twoStorages(t, w, failed, failed, failed) }},
 		{"a copy differs and has more", []string{"copy_differs", "copy_untrimmed"}, func(t *testing.T, w *world) {
 			twoStorages(t, w, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Extra: 9, Differ: 1}})
 		}},
-		{"a storage was restored from an image, and another one has a copy", []string{"storage_put_back"}, func(t *testing.T, w *world) { twoStorages(t, w, copied); image(t, w) }},
+		{name: "a storage was restored from an image, and another one has a copy", kinds: []string{"storage_put_back"}, do: func(t *testing.T, w *world) { twoStorages(t, w, copied); image(t, w) }},
 		{"a storage was restored from an image, and there is no copy", []string{"backups_lost"}, image},
 	}
 }
@@ -312,7 +317,7 @@ func serverScenes() []scene {
 			managed(t, w)
 			w.Must(t, "plan:sync", &sesamcmd.NoteDrift{ID: "v1", Revision: sesamsync.Revision(w.view().Tables), Drift: []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}}})
 		}},
-		{"a standalone server and the cluster have different users", []string{"sync_conflict"}, func(t *testing.T, w *world) { w.serve(t, "v1", "sesam-1") }},
+		{name: "a standalone server and the cluster have different users", kinds: []string{"sync_conflict"}, do: func(t *testing.T, w *world) { w.serve(t, "v1", "sesam-1") }},
 		{"a port is in use", []string{"entrance_closed"}, func(t *testing.T, w *world) {
 			on := true
 			w.serve(t, "v1", "sesam-1")
@@ -342,19 +347,19 @@ func stateCopyScenes() []scene {
 	}
 	return []scene{
 		{"no passphrase for copies of the state", []string{"no_state_copies"}, func(*testing.T, *world) {}},
-		{"a storage misses copies of the state", []string{"state_copy_failed"}, with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
+		{name: "a storage misses copies of the state", kinds: []string{"state_copy_failed"}, do: with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
 			copied.Error = "storage-9 is offline"
 			w.Must(t, "system:state", &copied)
 		})},
-		{"the state was not copied for long", []string{"state_copy_overdue"}, with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
+		{name: "the state was not copied for long", kinds: []string{"state_copy_overdue"}, do: with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
 			w.Must(t, "system:state", &copied)
 			w.Tick(100 * time.Hour)
 		})},
-		{"a rehearsal failed", []string{"rehearsal_failed"}, with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
+		{name: "a rehearsal failed", kinds: []string{"rehearsal_failed"}, do: with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
 			rehearsed.Rehearsal.Error = "the copy c1 can't be decrypted"
 			w.Must(t, "system:state", &copied, &rehearsed)
 		})},
-		{"no recovery was rehearsed for long", []string{"rehearsal_overdue"}, with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
+		{name: "no recovery was rehearsed for long", kinds: []string{"rehearsal_overdue"}, do: with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
 			w.Must(t, "system:state", &copied, &rehearsed)
 			w.Tick(40 * 24 * time.Hour)
 		})},

@@ -39,7 +39,8 @@ func (w *world) want(t testing.TB, status int, method, path, body string, header
 		t.Fatalf("%s %s: status %d, want %d: %s", method, path, rec.Code, status, rec.Body)
 	}
 	var out map[string]any
-	if data := bytes.TrimSpace(rec.Body.Bytes()); len(data) > 0 && json.Unmarshal(data, &out) != nil {
+	data := bytes.TrimSpace(rec.Body.Bytes())
+	if len(data) > 0 && json.Unmarshal(data, &out) != nil {
 		t.Fatalf("%s %s: the response is not JSON: %s", method, path, data)
 	}
 	return out

@@ -38,7 +38,8 @@ func TestChangeNeedsApproval(t *testing.T) {
 			if rec.Code != 202 || id == "" || rec.Header().Get("Location") != "/v1/approvals/"+id {
 				t.Fatalf("%d %v %s", rec.Code, rec.Header(), rec.Body)
 			}
-			if again := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine"); again.Code != 202 || again.Header().Get(rest.ApprovalHeader) != id {
+			again := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine")
+			if again.Code != 202 || again.Header().Get(rest.ApprovalHeader) != id {
 				t.Errorf("repeated request: %d %s", again.Code, again.Body)
 			}
 			waiting := w.want(t, 200, "GET", "/v1/approvals?status=pending", "")
@@ -56,7 +57,8 @@ func TestChangeNeedsApproval(t *testing.T) {
 			if out["status"] != "granted" || out["decided_by"] != "user:eve" || out["by"] != "user:admin" {
 				t.Errorf("%v", out)
 			}
-			if p := problemIn(t, w.ask(t, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second)); p.Status != 409 {
+			p := problemIn(t, w.ask(t, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second))
+			if p.Status != 409 {
 				t.Errorf("approved twice: %+v", p)
 			}
 			if p := problemIn(t, w.ask(t, "GET", "/v1/approvals/nope", "")); p.Status != 404 {
@@ -70,7 +72,8 @@ func TestDeniedAndExpiredApprovals(t *testing.T) {
 	w, second := newCarefulWorld(t)
 	id := w.ask(t, "DELETE", "/v1/backups/b1", "").Header().Get(rest.ApprovalHeader)
 	out := w.want(t, 200, "POST", "/v1/approvals/"+id+"/deny", "", "Authorization", second)
-	if b, _ := w.State.Now().Backups.Get("b1"); out["status"] != "denied" || b.Status != fsm.Succeeded {
+	b, _ := w.State.Now().Backups.Get("b1")
+	if out["status"] != "denied" || b.Status != fsm.Succeeded {
 		t.Errorf("after the denial: %v, the backup is %s", out, b.Status)
 	}
 	w.ask(t, "DELETE", "/v1/backups/b1", "")

@@ -25,7 +25,8 @@ func BenchmarkCall(b *testing.B) {
 			handler := w.api.Handler()
 			for b.Loop() {
 				r := httptest.NewRequest(of.method, of.path, nil)
-				r.Body, r.ContentLength = io.NopCloser(strings.NewReader(of.body)), int64(len(of.body))
+				r.Body = io.NopCloser(strings.NewReader(of.body))
+				r.ContentLength = int64(len(of.body))
 				r.Header.Set("Authorization", "Bearer "+w.token)
 				if of.body != "" {
 					r.Header.Set("Content-Type", "application/json")

@@ -56,7 +56,8 @@ func TestResponsesMatchDocument(t *testing.T) {
 		if q.id == "restoreSnapshot" {
 			headers = []string{"Content-Type", rest.BinaryType}
 		}
-		if says := misfit(t, schemas, doc, w.routeOf(q.id), w.ask(t, q.method, q.path, q.body, headers...)); says != "" {
+		says := misfit(t, schemas, doc, w.routeOf(q.id), w.ask(t, q.method, q.path, q.body, headers...))
+		if says != "" {
 			t.Errorf("%s: %s", q.id, says)
 		}
 	}

@@ -33,7 +33,8 @@ func (b *late) Read(p []byte) (int, error) {
 // HTTP/2, and when the connection closes after the response.
 func TestEarlyResponsesAreDelivered(t *testing.T) {
 	w, _ := sesamWorld(t, func(http.ResponseWriter, *http.Request) { t.Error("a follower sent a request to the server") })
-	w.status.IsLeader, w.status.LeaderAPI = false, "leader:7443"
+	w.status.IsLeader = false
+	w.status.LeaderAPI = "leader:7443"
 	for path, status := range map[string]int{"/v1/nodes/sesam-1/proxy/x": 307, "/sesam/sesam-1/x": 307, "/v1/nodes/none/proxy/x": 404, "/v1/none": 404} {
 		for major, size := range map[int]int64{1: 5 * rest.MaxBody, 2: 2} {
 			rec := httptest.NewRecorder()
@@ -58,13 +59,15 @@ func TestUnfinishedRequestTimesOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	if _, err := io.WriteString(conn, "POST /sesam/sesam-1/x HTTP/1.1\r\nHost: h\r\nContent-Length: 10\r\n\r\nx"); err != nil {
+	_, err = io.WriteString(conn, "POST /sesam/sesam-1/x HTTP/1.1\r\nHost: h\r\nContent-Length: 10\r\n\r\nx")
+	if err != nil {
 		t.Fatal(err)
 	}
 	if err := conn.SetReadDeadline(time.Now().Add(10 * rest.DrainTimeout)); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := io.ReadAll(conn); err != nil || !strings.HasPrefix(string(got), "HTTP/1.1 401") {
+	got, err := io.ReadAll(conn)
+	if err != nil || !strings.HasPrefix(string(got), "HTTP/1.1 401") {
 		t.Errorf("%q %v", got, err)
 	}
 }

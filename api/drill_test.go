@@ -23,7 +23,8 @@ func (w *world) report(t *testing.T, job string, change func(r *fsm.Report)) *fs
 	t.Helper()
 	r := &fsm.Report{Job: job, Backup: "b1", Snapshot: "snap-1", Node: "n1", At: fsm.At(w.Clock()), Took: 3 * time.Second, Files: 20, Bytes: 2000}
 	var err error
-	if r.Signature, r.Certificate, err = pkitest.Holder(t, w.ca, w.Clock(), pki.Agent, "n1").Sign(r.Signed()); err != nil {
+	r.Signature, r.Certificate, err = pkitest.Holder(t, w.ca, w.Clock(), pki.Agent, "n1").Sign(r.Signed())
+	if err != nil {
 		t.Fatal(err)
 	}
 	if change != nil {
@@ -65,7 +66,8 @@ func TestForgedReport(t *testing.T) {
 	if report := out["report"].(map[string]any); report["signature_valid"] != false {
 		t.Errorf("%v", report)
 	}
-	if metrics := w.ask(t, "GET", "/metrics", "").Body.String(); strings.Contains(metrics, "bcm_backup_last_restore_test") {
+	metrics := w.ask(t, "GET", "/metrics", "").Body.String()
+	if strings.Contains(metrics, "bcm_backup_last_restore_test") {
 		t.Error("a forged report counts as a restore test")
 	}
 }

@@ -38,7 +38,8 @@ func TestEnrolClient(t *testing.T) {
 		t.Fatalf("%+v", task)
 	}
 	r, _ := w.view().Repositories.Find("web")
-	if plain, err := pki.Open(w.key, "repository/"+r.ID, r.Password); err != nil || len(plain) == 0 {
+	plain, err := pki.Open(w.key, "repository/"+r.ID, r.Password)
+	if err != nil || len(plain) == 0 {
 		t.Errorf("the password of the repository is %q, %v", plain, err)
 	}
 }
@@ -61,7 +62,8 @@ func TestEnrolmentChoices(t *testing.T) {
 			t.Errorf("%s: %q", body, got)
 		}
 	}
-	if command := w.enrol(t, "manager-1", `{}`)["command"].(string); !strings.Contains(command, "--name manager-1-agent ") {
+	command := w.enrol(t, "manager-1", `{}`)["command"].(string)
+	if !strings.Contains(command, "--name manager-1-agent ") {
 		t.Errorf("the agent gets the name of another node: %s", command)
 	}
 	for body, status := range map[string]int{
@@ -84,7 +86,8 @@ func TestJoinWithWrongClock(t *testing.T) {
 		at := w.Clock().Add(off)
 		n.Node.Clock = &at
 		p := problemIn(t, w.ask(t, "POST", "/v1/join", n.body(t), "Authorization", ""))
-		if _, joined := w.view().Nodes.Get("n9"); p.Status != 422 || !strings.Contains(p.Detail, "clock") || joined {
+		_, joined := w.view().Nodes.Get("n9")
+		if p.Status != 422 || !strings.Contains(p.Detail, "clock") || joined {
 			t.Errorf("off by %v: %+v", off, p)
 		}
 	}
@@ -101,7 +104,8 @@ func TestEnrolmentOfWholeMachine(t *testing.T) {
 		id := w.enrol(t, "web", `{"zone":"Asia/Tokyo","task":`+task+`}`)["id"].(string)
 		token, _ := w.view().Tokens.Get(id)
 
-		skips, zone := token.Enrols.Task.Source.ExcludeSnapshots, token.Enrols.Schedule.Zone
+		skips := token.Enrols.Task.Source.ExcludeSnapshots
+		zone := token.Enrols.Schedule.Zone
 		if skips != want || zone != "Asia/Tokyo" {
 			t.Errorf("%s: got %v in %q, want %v in Asia/Tokyo", task, skips, zone, want)
 		}

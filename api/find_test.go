@@ -30,7 +30,8 @@ func search(t *testing.T, w *world, query url.Values) backupapi.FoundFiles {
 	t.Helper()
 	var page backupapi.FoundFiles
 	rec := w.ask(t, "GET", "/v1/clients/c1/files?"+query.Encode(), "")
-	if err := json.Unmarshal(rec.Body.Bytes(), &page); err != nil || rec.Code != 200 {
+	err := json.Unmarshal(rec.Body.Bytes(), &page)
+	if err != nil || rec.Code != 200 {
 		t.Fatalf("%v: %d %s", query, rec.Code, rec.Body)
 	}
 	return page
@@ -61,10 +62,12 @@ func TestFoundFilesInPages(t *testing.T) {
 	if text := strings.Join(got, " "); text != want {
 		t.Errorf("%s\nwant %s", text, want)
 	}
-	if page := search(t, w, url.Values{"name": {"a.txt"}, "task": {"files"}}); len(page.Items) != 1 || page.Items[0].Task != "files" {
+	page := search(t, w, url.Values{"name": {"a.txt"}, "task": {"files"}})
+	if len(page.Items) != 1 || page.Items[0].Task != "files" {
 		t.Errorf("search in one task: %+v", page)
 	}
-	if page := search(t, w, url.Values{"name": {"a.txt"}, "to": {"2020-01-01T00:00:00Z"}}); page.Total != 0 || page.Backups != 0 || page.Items == nil {
+	page = search(t, w, url.Values{"name": {"a.txt"}, "to": {"2020-01-01T00:00:00Z"}})
+	if page.Total != 0 || page.Backups != 0 || page.Items == nil {
 		t.Errorf("search before the first backup: %+v", page)
 	}
 	if page := search(t, w, url.Values{"name": {"partial"}}); !page.Partial {
@@ -88,7 +91,8 @@ func TestBadSearches(t *testing.T) {
 	if p := problemIn(t, w.ask(t, "GET", "/v1/clients/nobody/files?name=a", "")); p.Status != 404 {
 		t.Errorf("unknown client: %+v", p)
 	}
-	if rec := w.ask(t, "GET", "/v1/clients/c1/history?path=/nothing", ""); rec.Code != 200 || !strings.Contains(rec.Body.String(), `"items":[]`) {
+	rec := w.ask(t, "GET", "/v1/clients/c1/history?path=/nothing", "")
+	if rec.Code != 200 || !strings.Contains(rec.Body.String(), `"items":[]`) {
 		t.Errorf("a path without history: %d %s", rec.Code, rec.Body)
 	}
 }

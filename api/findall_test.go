@@ -32,13 +32,16 @@ func TestFindAnywhereCoversAllClients(t *testing.T) {
 		w.store(t, fmt.Sprint("web-", i), "n2")
 	}
 	seen := make(map[any]int)
-	path, parts, last := "/v1/files?name=a.txt", 0, ""
+	path := "/v1/files?name=a.txt"
+	parts := 0
+	last := ""
 	for next := ""; parts == 0 || next != ""; parts++ {
 		part := w.want(t, 200, "GET", path+next, "")
 		for _, item := range part["items"].([]any) {
 			file := item.(map[string]any)
 			seen[file["client"]]++
-			if at := file["started_at"].(string); parts == 0 && last != "" && at > last {
+			at := file["started_at"].(string)
+			if parts == 0 && last != "" && at > last {
 				t.Errorf("%v is not in the order of time", file)
 			} else {
 				last = at
@@ -73,7 +76,8 @@ func TestFindAnywhereNamesMissedClients(t *testing.T) {
 	part := w.want(t, 200, "GET", "/v1/files?name=a.txt", "")
 	missed := fmt.Sprint(part["missed"])
 	want := "[map[client:web-1 reason:storage-2, which has the data of web-1, is offline unavailable:[storage-2]]]"
-	if items := part["items"].([]any); len(items) != 1 || missed != want || part["searched"] != 2.0 {
+	items := part["items"].([]any)
+	if len(items) != 1 || missed != want || part["searched"] != 2.0 {
 		t.Errorf("got %v, want one item, two searched clients and %s", part, want)
 	}
 	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: "waits", Client: "web-1", Source: &fsm.Source{Paths: []string{"/"}}})

@@ -28,16 +28,19 @@ func TestListFolder(t *testing.T) {
 	for _, path := range []string{"/v1/nodes/backup-1/files?path=/srv/", "/v1/clients/c1/folder?path=/srv"} {
 		rec := w.ask(t, "GET", path, "")
 		var got model.Folder
-		if err := json.Unmarshal(rec.Body.Bytes(), &got); err != nil || rec.Code != 200 {
+		err := json.Unmarshal(rec.Body.Bytes(), &got)
+		if err != nil || rec.Code != 200 {
 			t.Fatalf("%s: %d %s", path, rec.Code, rec.Body)
 		}
 		if got.Node != "backup-1" || got.Path != "/srv" || got.Name != "srv" || got.Target != "/real" || !got.Readable || got.Total != 5000 || len(got.Items) != 2 {
 			t.Fatalf("%s: %+v", path, got)
 		}
-		if web := got.Items[0]; web.Path != "/srv/web" || web.Readable || web.Problem != "permission denied" || web.ModifiedAt != nil {
+		web := got.Items[0]
+		if web.Path != "/srv/web" || web.Readable || web.Problem != "permission denied" || web.ModifiedAt != nil {
 			t.Errorf("%+v", web)
 		}
-		if odd := got.Items[1]; odd.Path != "" || !odd.Readable || odd.Size != 7 {
+		odd := got.Items[1]
+		if odd.Path != "" || !odd.Readable || odd.Size != 7 {
 			t.Errorf("%+v", odd)
 		}
 	}
@@ -53,7 +56,8 @@ func TestListFolder(t *testing.T) {
 		"/v1/nodes/nobody/files":                                                 {404, "nobody"},
 		"/v1/clients/nobody/folder":                                              {404, "nobody"},
 	} {
-		if got := problemIn(t, w.ask(t, "GET", path, "")); got.Status != want.status || !strings.Contains(got.Detail, want.says) {
+		got := problemIn(t, w.ask(t, "GET", path, ""))
+		if got.Status != want.status || !strings.Contains(got.Detail, want.says) {
 			t.Errorf("%.60s: %+v", path, got)
 		}
 	}
@@ -76,19 +80,21 @@ func TestFolderOfSilentNode(t *testing.T) {
 			status int
 			says   string
 		}{
-			{"an old agent", func() { report("n1", folder.Since-1) }, 409, "runs version 1.2, which can't list folders yet: upgrade it"},
-			{"an old manager", func() { report("n1", fsm.Version); report("m1", folder.Since-1) }, 504, "manager manager-1, whose version 1.2 can't"},
-			{"a hanging agent", func() { report("m1", fsm.Version) }, 504, "did not answer within 5s; check whether its agent runs"},
-			{"an offline node", func() { w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n1", From: grid.Online, To: grid.Offline}) }, 409, "backup-1 is offline"},
+			{name: "an old agent", do: func() { report("n1", folder.Since-1) }, status: 409, says: "runs version 1.2, which can't list folders yet: upgrade it"},
+			{name: "an old manager", do: func() { report("n1", fsm.Version); report("m1", folder.Since-1) }, status: 504, says: "manager manager-1, whose version 1.2 can't"},
+			{name: "a hanging agent", do: func() { report("m1", fsm.Version) }, status: 504, says: "did not answer within 5s; check whether its agent runs"},
+			{name: "an offline node", do: func() { w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n1", From: grid.Online, To: grid.Offline}) }, status: 409, says: "backup-1 is offline"},
 		} {
 			c.do()
 			began := time.Now()
 			got := problemIn(t, w.ask(t, "GET", "/v1/nodes/backup-1/files", ""))
-			if took := time.Since(began); got.Status != c.status || !strings.Contains(got.Detail, c.says) || took > taskapi.FolderTimeout {
+			took := time.Since(began)
+			if got.Status != c.status || !strings.Contains(got.Detail, c.says) || took > taskapi.FolderTimeout {
 				t.Errorf("%s: %+v after %v", c.name, got, took)
 			}
 		}
-		if got := problemIn(t, w.ask(t, "GET", "/v1/clients/c1/folder", "")); got.Status != 409 || !strings.Contains(got.Detail, "no backup manager") {
+		got := problemIn(t, w.ask(t, "GET", "/v1/clients/c1/folder", ""))
+		if got.Status != 409 || !strings.Contains(got.Detail, "no backup manager") {
 			t.Errorf("a client without a reader: %+v", got)
 		}
 	})

@@ -24,7 +24,10 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 	}))
 	leader.StartTLS()
 	defer leader.Close()
-	w.status.IsLeader, w.status.Leader, w.status.LeaderName, w.status.LeaderAPI = false, "m2", "manager-2", leader.Listener.Addr().String()
+	w.status.IsLeader = false
+	w.status.Leader = "m2"
+	w.status.LeaderName = "manager-2"
+	w.status.LeaderAPI = leader.Listener.Addr().String()
 	w.api.Managers = func(id string) http.RoundTripper {
 		if id != "m2" {
 			t.Errorf("the request was forwarded to %s, want m2", id)
@@ -33,7 +36,8 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 	}
 	for _, path := range []string{"/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d&e", "/sesam/sesam-1/sep/a%2Fb?c=d&e"} {
 		rec := w.ask(t, "POST", path, "body")
-		if to := rec.Header().Get("Location"); rec.Code != 307 || to != "https://"+w.status.LeaderAPI+path {
+		to := rec.Header().Get("Location")
+		if rec.Code != 307 || to != "https://"+w.status.LeaderAPI+path {
 			t.Errorf("%s: status %d, redirected to %s", path, rec.Code, to)
 		}
 	}
@@ -50,14 +54,17 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 		got.Header.Get(proxy.ForwardedHeader) != "manager-1" {
 		t.Errorf("the leader gets a request for %s of host %s: %v", got.RequestURI, got.Host, got.Header)
 	}
-	if p := problemIn(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookie, proxy.ForwardedHeader, "manager-3")); p.Status != 503 {
+	p := problemIn(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookie, proxy.ForwardedHeader, "manager-3"))
+	if p.Status != 503 {
 		t.Errorf("forwarded twice: %+v", p)
 	}
-	if rec := w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", rest.CookieName+"=wrong"); rec.Code != 401 {
+	rec = w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", rest.CookieName+"=wrong")
+	if rec.Code != 401 {
 		t.Errorf("without a session: %d", rec.Code)
 	}
 	leader.Close()
-	if p := problemIn(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookie)); p.Code != fsm.Unavailable {
+	p = problemIn(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookie))
+	if p.Code != fsm.Unavailable {
 		t.Errorf("the leader is down: %+v", p)
 	}
 	w.status.LeaderAPI = ""

@@ -33,7 +33,8 @@ func TestGiveUpLostData(t *testing.T) {
 	if got := w.want(t, 202, "POST", path, body); got["give_up"] != true {
 		t.Errorf("%v", got)
 	}
-	if got := fmt.Sprint(w.want(t, 200, "GET", "/v1/events?limit=5", "")); !strings.Contains(got, "gives up what is lost") {
+	got := fmt.Sprint(w.want(t, 200, "GET", "/v1/events?limit=5", ""))
+	if !strings.Contains(got, "gives up what is lost") {
 		t.Errorf("the audit trail does not record it: %s", got)
 	}
 }

@@ -16,7 +16,8 @@ func TestProxyUsesAccountOfGroup(t *testing.T) {
 	w, c := sesamWorld(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
 	w.Must(t, "system:test", &accesscmd.CreateUser{ID: "low", Name: "low", Groups: []string{access.BackupUsers}, Password: adminHash()})
 	node := w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"accounts":[{"group":"Backup users","user":"starter","password":"pass"}]}`)
-	if said := fmt.Sprint(node); !strings.Contains(said, "starter") || strings.Contains(said, "pass}") {
+	said := fmt.Sprint(node)
+	if !strings.Contains(said, "starter") || strings.Contains(said, "pass}") {
 		t.Errorf("%s", said)
 	}
 	rec := w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/backups/start", "[]", "Authorization", "Bearer "+w.speaksFor(t, "low"))
@@ -49,7 +50,8 @@ func TestGroupsWithSameAccountSharePassword(t *testing.T) {
 func TestChangesByGET(t *testing.T) {
 	w, c := sesamWorld(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
 	w.Must(t, "system:test", &accesscmd.CreateUser{ID: "aud", Name: "aud", Groups: []string{access.Auditors}, Password: adminHash()})
-	reader, cookie := "Bearer "+w.speaksFor(t, "aud"), rest.CookieName+"="+w.login(t, "admin", adminPassword)
+	reader := "Bearer " + w.speaksFor(t, "aud")
+	cookie := rest.CookieName + "=" + w.login(t, "admin", adminPassword)
 	recorded := 0.0
 	for path, changes := range map[string]bool{
 		"tasks/web-files/forceRemove": true, "tasks/web-files/delete/": true, "externalGroups/3/%64elete": true, "roleRelations/3/delete;a=b%2Fc": true,

@@ -39,7 +39,8 @@ func TestWaysRoundAccessListsAreRefused(t *testing.T) {
 
 func TestAccessListsLeaveOtherWorkAlone(t *testing.T) {
 	w := newHiddenWorld(t)
-	eve, lena := w.outsiders["eve"], "Bearer "+w.speaksFor(t, "u-lena")
+	eve := w.outsiders["eve"]
+	lena := "Bearer " + w.speaksFor(t, "u-lena")
 	w.Must(t, "user:admin", &catalogcmd.CreateTask{
 		ID:       "scheduled",
 		Name:     "scheduled",

@@ -233,7 +233,8 @@ func TestNoSearchFindsHiddenNames(t *testing.T) {
 			rec := w.ask(t, "GET", path+"?q="+hush, "", "Authorization", w.outsiders["eve"])
 
 			var found struct{ Total int }
-			if err := json.Unmarshal(rec.Body.Bytes(), &found); err != nil || found.Total != 0 {
+			err := json.Unmarshal(rec.Body.Bytes(), &found)
+			if err != nil || found.Total != 0 {
 				t.Errorf("%s: got %.300s, want no results", path, rec.Body)
 			}
 		}
@@ -378,7 +379,8 @@ func TestNoStreamRevealsHiddenObjects(t *testing.T) {
 		check("removing", "removed map[id:brief")
 
 		resumed := w.listen(t, fmt.Sprint("?index=", index), "Authorization", w.outsiders["olga"])
-		if _, got := resumed.all(); !strings.HasPrefix(got, "reset") || strings.Contains(got, hiddenID) {
+		_, got := resumed.all()
+		if !strings.HasPrefix(got, "reset") || strings.Contains(got, hiddenID) {
 			t.Errorf("resuming before the removals: got %s, want a reset and no hidden id", got)
 		}
 	})

@@ -111,7 +111,9 @@ func (w *hiddenWorld) addHiddenData(t *testing.T) {
 		&catalogcmd.CreateSchedule{ID: "h-schedule", Name: "hush-schedule", Cron: "30 2 * * *", Zone: "Europe/Berlin"})
 
 	for _, client := range []string{"h-client", "h-inside", "h-sharer", "cl1"} {
-		task, good, bad := "h-task-"+client, "h-good-"+client, "h-bad-"+client
+		task := "h-task-" + client
+		good := "h-good-" + client
+		bad := "h-bad-" + client
 		w.Must(t, "user:admin", &catalogcmd.CreateTask{
 			ID:        task,
 			Name:      "hush-task-" + client,

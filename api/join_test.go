@@ -99,9 +99,12 @@ func TestRefusedJoins(t *testing.T) {
 		change func(n *newcomer)
 		status int
 	}{
-		"unknown token":       {func(n *newcomer) { n.Token = pki.NewToken(false, parsed.Pin).String() }, 401},
-		"another secret":      {func(n *newcomer) { n.Token = forged.String() }, 401},
-		"as a manager":        {func(n *newcomer) { n.Token, n.Node.Roles = raised.String(), []string{grid.RoleManager} }, 403},
+		"unknown token":  {func(n *newcomer) { n.Token = pki.NewToken(false, parsed.Pin).String() }, 401},
+		"another secret": {func(n *newcomer) { n.Token = forged.String() }, 401},
+		"as a manager": {change: func(n *newcomer) {
+			n.Token = raised.String()
+			n.Node.Roles = []string{grid.RoleManager}
+		}, status: 403},
 		"another role":        {func(n *newcomer) { n.Node.Roles = []string{grid.RoleBackupManager} }, 403},
 		"a manager's role":    {func(n *newcomer) { n.Node.Roles = []string{grid.RoleStorage, grid.RoleManager} }, 403},
 		"no role":             {func(n *newcomer) { n.Node.Roles = nil; n.Node.Roles = []string{} }, 403},
@@ -122,12 +125,14 @@ func TestRefusedJoins(t *testing.T) {
 		t.Errorf("the state changed from %v to %v", rows, got)
 	}
 	w.want(t, 204, "DELETE", "/v1/join-tokens/"+parsed.ID, "")
-	if p := problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, token, "n9", grid.RoleStorage).body(t))); p.Status != 401 {
+	p := problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, token, "n9", grid.RoleStorage).body(t)))
+	if p.Status != 401 {
 		t.Errorf("a revoked token: %+v", p)
 	}
 	late := w.joinToken(t, "1", `["backup-storage"]`)
 	w.Tick(2 * time.Hour)
-	if p := problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, late, "n9", grid.RoleStorage).body(t))); p.Status != 401 {
+	p = problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, late, "n9", grid.RoleStorage).body(t)))
+	if p.Status != 401 {
 		t.Errorf("an expired token: %+v", p)
 	}
 }

@@ -16,7 +16,8 @@ func (w *world) page(t testing.TB, path string) (ids []string, total int, next s
 	t.Helper()
 	rec := w.ask(t, "GET", path, "")
 	var out rest.List[rest.Meta]
-	if err := json.Unmarshal(rec.Body.Bytes(), &out); err != nil || rec.Code != 200 {
+	err := json.Unmarshal(rec.Body.Bytes(), &out)
+	if err != nil || rec.Code != 200 {
 		t.Fatalf("GET %s: %d %s", path, rec.Code, rec.Body)
 	}
 	for _, m := range out.Items {
@@ -59,7 +60,8 @@ func TestFilters(t *testing.T) {
 		"/v1/events?object=u-bob&result=ok":                 "000000000000000a-00000",
 	} {
 		ids, total, next := w.page(t, path)
-		if got := strings.Join(ids, " "); got != want || total != len(ids) || next != "" {
+		got := strings.Join(ids, " ")
+		if got != want || total != len(ids) || next != "" {
 			t.Errorf("%s: %q (total %d, next %q), want %q", path, got, total, next, want)
 		}
 	}
@@ -89,7 +91,8 @@ func TestCursorOfARemovedRow(t *testing.T) {
 		t.Fatalf("first page: %v of %d", first, total)
 	}
 	w.want(t, 204, "DELETE", "/v1/users/ada", "")
-	if rest, total, _ := w.page(t, "/v1/users?sort=name&next="+next); strings.Join(rest, " ") != "u-admin u-bob" || total != 2 {
+	rest, total, _ := w.page(t, "/v1/users?sort=name&next="+next)
+	if strings.Join(rest, " ") != "u-admin u-bob" || total != 2 {
 		t.Errorf("after the cursor's row was removed: %v of %d", rest, total)
 	}
 	p := problemIn(t, w.ask(t, "GET", "/v1/users?sort=-name&next="+next, ""))

@@ -39,11 +39,13 @@ func TestFollowLog(t *testing.T) {
 
 func TestProfiles(t *testing.T) {
 	w := newWorld(t)
-	if rec := w.ask(t, "GET", "/v1/cluster/profile?of=goroutine", ""); !strings.HasPrefix(rec.Body.String(), "goroutine profile:") {
+	rec := w.ask(t, "GET", "/v1/cluster/profile?of=goroutine", "")
+	if !strings.HasPrefix(rec.Body.String(), "goroutine profile:") {
 		t.Errorf("goroutines: %d %.80s", rec.Code, rec.Body)
 	}
 	for _, of := range []string{"heap", "cpu&for=10ms"} {
-		if rec := w.ask(t, "GET", "/v1/cluster/profile?of="+of, ""); rec.Code != 200 || !strings.HasPrefix(rec.Body.String(), "\x1f\x8b") {
+		rec := w.ask(t, "GET", "/v1/cluster/profile?of="+of, "")
+		if rec.Code != 200 || !strings.HasPrefix(rec.Body.String(), "\x1f\x8b") {
 			t.Errorf("%s: %d, %d bytes", of, rec.Code, rec.Body.Len())
 		}
 	}

@@ -81,20 +81,23 @@ func TestListsIncludeServerObjects(t *testing.T) {
 	for path, name := range map[string]string{"tasks/" + sesamstate.RemoteObjectID("v1", fsm.ServerTask, "Backup of it"): "Backup of it",
 		"schedules/" + sesamstate.RemoteObjectID("v1", fsm.ServerSchedule, "EVENING"): "EVENING", "groups/" + sesamstate.RemoteObjectID("v1", fsm.ServerGroup, "Tape"): "Tape",
 		"groups/Tape": "Tape", "users/local": "local"} {
-		if row := w.want(t, 200, "GET", "/v1/"+path, ""); row["name"] != name || row["origin"] != "sesam-1" || row["seen_at"] == nil {
+		row := w.want(t, 200, "GET", "/v1/"+path, "")
+		if row["name"] != name || row["origin"] != "sesam-1" || row["seen_at"] == nil {
 			t.Errorf("%s: %v", path, row)
 		}
 	}
 	for name, when := range map[string]string{"EVENING": "[map[at:[22:00] weekdays:[sat]]]", "ODD": "[]"} {
 		row := w.want(t, 200, "GET", "/v1/schedules/"+sesamstate.RemoteObjectID("v1", fsm.ServerSchedule, name), "")
-		if known := when != "[]"; fmt.Sprint(row["calendar"]) != when || (row["next_at"] != nil) != known {
+		known := when != "[]"
+		if fmt.Sprint(row["calendar"]) != when || (row["next_at"] != nil) != known {
 			t.Errorf("schedule %s: calendar %v, next start %v", name, row["calendar"], row["next_at"])
 		} else if row["tasks"] != 1.0 {
 			t.Errorf("schedule %s has %v tasks, want 1", name, row["tasks"])
 		}
 	}
 	ada := w.want(t, 200, "GET", "/v1/users/ada", "")
-	if origins, _ := ada["origins"].([]any); len(origins) != 3 || origins[0] != "cluster" || ada["origin"] != "cluster" {
+	origins, _ := ada["origins"].([]any)
+	if len(origins) != 3 || origins[0] != "cluster" || ada["origin"] != "cluster" {
 		t.Errorf("a user of the cluster and of servers: %v", ada)
 	}
 	w.Must(t, by, &sesamcmd.ObserveServer{ID: "v1", Error: "no route to host"})
@@ -136,7 +139,8 @@ func TestFilterUsersBySyncState(t *testing.T) {
 	found("sync=waiting", "ada waiting")
 	found("sync=waiting&sync=drift", "ada waiting, bob drift")
 	found("sync=in-step&origin=cluster", "admin in-step")
-	if p := problemIn(t, w.ask(t, "GET", "/v1/users?sync=drifted", "")); p.Status != 422 || !strings.Contains(p.Detail, "in-step, waiting, drift, standalone") {
+	p := problemIn(t, w.ask(t, "GET", "/v1/users?sync=drifted", ""))
+	if p.Status != 422 || !strings.Contains(p.Detail, "in-step, waiting, drift, standalone") {
 		t.Errorf("unknown state: %+v", p)
 	}
 }
@@ -181,7 +185,8 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 			t.Errorf("%s: %+v", body, p)
 		}
 	}
-	if p := problemIn(t, w.ask(t, "POST", "/v1/backups", `{"task":"files"}`)); !strings.Contains(p.Detail, "as backup b2") {
+	p := problemIn(t, w.ask(t, "POST", "/v1/backups", `{"task":"files"}`))
+	if !strings.Contains(p.Detail, "as backup b2") {
 		t.Errorf("a task that the cluster has, too: %+v", p)
 	}
 	w.Must(t, "plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: s.Carrier})
@@ -209,14 +214,17 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 	if got := fmt.Sprint(ids(here)); got != "[SV1 succeeded SV2 failed SV3 succeeded]" {
 		t.Errorf("after the backup has finished: %v", got)
 	}
-	if row := w.want(t, 200, "GET", "/v1/backups/"+id, ""); row["status"] != "succeeded" || row["snapshot"] != "SV3" || row["node"] != "sesam-1" || row["error"] != "" && row["error"] != nil {
+	row := w.want(t, 200, "GET", "/v1/backups/"+id, "")
+	if row["status"] != "succeeded" || row["snapshot"] != "SV3" || row["node"] != "sesam-1" || row["error"] != "" && row["error"] != nil {
 		t.Errorf("the finished backup by its first id: %v", row)
 	}
-	if job := w.want(t, 200, "GET", "/v1/jobs/"+id, ""); job["error"] != nil || job["task"] != "far" || job["server"] != "sesam-1" {
+	job := w.want(t, 200, "GET", "/v1/jobs/"+id, "")
+	if job["error"] != nil || job["task"] != "far" || job["server"] != "sesam-1" {
 		t.Errorf("the job of the backup: %v", job)
 	}
-	row := w.want(t, 200, "GET", "/v1/backups/"+sesamstate.RemoteObjectID("v1", fsm.ServerResult, "SV2"), "")
-	if stats, _ := row["stats"].(map[string]any); stats["bytes"] != 4096.0 || row["error"] != "the message" || row["finished_at"] != "2026-01-01T00:05:00Z" {
+	row = w.want(t, 200, "GET", "/v1/backups/"+sesamstate.RemoteObjectID("v1", fsm.ServerResult, "SV2"), "")
+	stats, _ := row["stats"].(map[string]any)
+	if stats["bytes"] != 4096.0 || row["error"] != "the message" || row["finished_at"] != "2026-01-01T00:05:00Z" {
 		t.Errorf("a backup of the server: %v", row)
 	}
 	for path, n := range map[string]int{"/v1/backups?origin=cluster": 2, "/v1/backups": 5, "/v1/backups?task=far": 3, "/v1/backups?client=far-away": 3,
@@ -276,7 +284,8 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 				}
 			}
 			if next, _ = page["next"].(string); next == "" {
-				if total, _ := page["total"].(float64); int(total) != len(got) || len(got) < own+seen || theirs != seen {
+				total, _ := page["total"].(float64)
+				if int(total) != len(got) || len(got) < own+seen || theirs != seen {
 					t.Errorf("%s: total %v, but %d rows listed, %d of them from the server", sort, total, len(got), theirs)
 				}
 				break

@@ -56,7 +56,8 @@ func TestTimelineCoversLastDay(t *testing.T) {
 			t.Fatalf("span %d begins at %v", i, span.From)
 		}
 	}
-	if last := spans[48]; last.Succeeded != 1 || last.Warning != 1 || last.Failed != 0 {
+	last := spans[48]
+	if last.Succeeded != 1 || last.Warning != 1 || last.Failed != 0 {
 		t.Errorf("the last span is %+v", last)
 	}
 	if spans[3].Failed+spans[4].Failed != 1 {
@@ -82,7 +83,8 @@ func TestStatsMatchLists(t *testing.T) {
 		fsm.ServerUser: {{Name: "otto"}, {Name: "admin"}}, fsm.ServerResult: results} {
 		w.Must(t, by, &sesamcmd.ObserveObjects{Server: "v1", Kind: kind, Whole: true, Objects: objects})
 	}
-	if alerts := w.ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(alerts, "The newest data of task far on sesam-1 is not backed up") {
+	alerts := w.ask(t, "GET", "/v1/alerts", "").Body.String()
+	if !strings.Contains(alerts, "The newest data of task far on sesam-1 is not backed up") {
 		t.Errorf("the alerts are %s", alerts)
 	}
 	got := w.stats(t)
@@ -93,7 +95,8 @@ func TestStatsMatchLists(t *testing.T) {
 		}
 	}
 	day := before.Backups.LastDay
-	if day.Succeeded, day.Failed = day.Succeeded+1, day.Failed+1; got.Backups.LastDay != day || got.Backups.Running != before.Backups.Running+1 {
+	day.Succeeded, day.Failed = day.Succeeded+1, day.Failed+1
+	if got.Backups.LastDay != day || got.Backups.Running != before.Backups.Running+1 {
 		t.Errorf("the last day is %+v, want %+v; %d backups are running", got.Backups.LastDay, day, got.Backups.Running)
 	}
 }
@@ -107,7 +110,8 @@ func TestCellsAndSites(t *testing.T) {
 	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
 
 	got := w.stats(t)
-	if want := []stats.NodeCell{{Site: "fra1", Role: grid.RoleManager, Status: "draining", Nodes: 1}}; !reflect.DeepEqual(got.Nodes.Cells, want) {
+	want := []stats.NodeCell{{Site: "fra1", Role: grid.RoleManager, Status: "draining", Nodes: 1}}
+	if !reflect.DeepEqual(got.Nodes.Cells, want) {
 		t.Errorf("cells: %+v, want %+v", got.Nodes.Cells, want)
 	}
 	if want := []stats.SiteStorage{{Site: "fra1", Used: 40, Capacity: 100}}; !reflect.DeepEqual(got.Storage.Sites, want) {
@@ -138,7 +142,8 @@ func TestDeletedBackupsCount(t *testing.T) {
 		w.Tick(time.Minute)
 		w.Must(t, "plan:retain", &catalogcmd.DeleteBackup{ID: id, Job: "forget-" + id})
 	}
-	if got := w.stats(t).Backups.LastDay; got != before.LastDay || got.Succeeded != 1 || got.Failed != 1 {
+	got := w.stats(t).Backups.LastDay
+	if got != before.LastDay || got.Succeeded != 1 || got.Failed != 1 {
 		t.Errorf("%+v after the deletion, %+v before", got, before.LastDay)
 	}
 	for range 2 { // a second scrape must not count them again

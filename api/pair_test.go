@@ -71,7 +71,8 @@ func (w *world) end(t testing.TB, server string, out fsm.Outcome) {
 func TestIssueServerCertificate(t *testing.T) {
 	w := newGrownWorld(t)
 	w.serve(t, "v1", "sesam-1")
-	if p := problemIn(t, w.ask(t, "POST", "/v1/certificates", `{"node":"sesam-1"}`)); p.Status != 409 || !strings.Contains(p.Detail, "via") {
+	p := problemIn(t, w.ask(t, "POST", "/v1/certificates", `{"node":"sesam-1"}`))
+	if p.Status != 409 || !strings.Contains(p.Detail, "via") {
 		t.Errorf("a certificate for a server without an agent on its host: %+v", p)
 	}
 	w.host(t, "v1")
@@ -91,14 +92,17 @@ func TestIssueServerCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	row, _ := v.Certificates.Get(id)
-	if key, err := pki.Open(w.key, "pair/"+id, row.Sealed); err != nil || !strings.Contains(string(key), "PRIVATE KEY") {
+	key, err := pki.Open(w.key, "pair/"+id, row.Sealed)
+	if err != nil || !strings.Contains(string(key), "PRIVATE KEY") {
 		t.Errorf("the key can't be decrypted under the certificate's id: %v", err)
 	}
-	if body := w.ask(t, "GET", "/v1/certificates/"+id, "").Body.String(); strings.Contains(body, "PRIVATE") || strings.Contains(body, "sealed") {
+	body := w.ask(t, "GET", "/v1/certificates/"+id, "").Body.String()
+	if strings.Contains(body, "PRIVATE") || strings.Contains(body, "sealed") {
 		t.Errorf("the response contains a key: %s", body)
 	}
 	w.end(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
-	if got := w.want(t, 200, "GET", "/v1/certificates/"+id, ""); got["status"] != "active" || got["current"] != true || got["renew_at"] == nil {
+	got := w.want(t, 200, "GET", "/v1/certificates/"+id, "")
+	if got["status"] != "active" || got["current"] != true || got["renew_at"] == nil {
 		t.Errorf("after the installation: %v", got)
 	}
 	node := w.want(t, 200, "GET", "/v1/nodes/sesam-1", "")
@@ -171,7 +175,8 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 		}
 		return p
 	}
-	good, other := bring("sesam-1", w.Clock()), bring("sesam-1", w.Clock())
+	good := bring("sesam-1", w.Clock())
+	other := bring("sesam-1", w.Clock())
 	body := func(node string, cert, key []byte) string {
 		data, err := json.Marshal(clusterapi.PairInput{Node: node, Certificate: string(cert), Key: string(key)})
 		if err != nil {
@@ -186,12 +191,12 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 		"no certificate":             {body("sesam-1", nil, good.KeyPEM()), "key", "private key"},
 		"garbage":                    {body("sesam-1", []byte("garbage"), good.KeyPEM()), "certificate", "PEM"},
 		"a garbled key":              {body("sesam-1", good.CertPEM, []byte("garbage")), "key", "PEM"},
-		"two servers":                {body("sesam-1", append(far.CertPEM, good.CertPEM...), good.KeyPEM()), "certificate", "not part of"},
+		"two servers":                {body: body("sesam-1", append(far.CertPEM, good.CertPEM...), good.KeyPEM()), field: "certificate", says: "not part of"},
 		"another name":               {body("sesam-1", far.CertPEM, far.KeyPEM()), "certificate", "sesam-2"},
 		"no such node":               {body("nobody", good.CertPEM, good.KeyPEM()), "node", "nobody"},
-		"another node":               {body("backup-1", good.CertPEM, good.KeyPEM()), "node", "neither a SEP sesam server"},
+		"another node":               {body: body("backup-1", good.CertPEM, good.KeyPEM()), field: "node", says: "neither a SEP sesam server"},
 		"an odd host":                {`{"node":"sesam-1","hosts":["*.example.org"]}`, "hosts", "example.org"},
-		"names for an import":        {strings.Replace(body("sesam-1", good.CertPEM, good.KeyPEM()), `"node"`, `"hosts":["x"],"node"`, 1), "hosts", "already"},
+		"names for an import":        {body: strings.Replace(body("sesam-1", good.CertPEM, good.KeyPEM()), `"node"`, `"hosts":["x"],"node"`, 1), field: "hosts", says: "already"},
 	} {
 		p := problemIn(t, w.ask(t, "POST", "/v1/certificates", c.body))
 		if p.Status != 422 || !strings.Contains(p.Detail, c.says) || len(p.Errors) != 1 || p.Errors[0].Field != c.field {
@@ -213,7 +218,8 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 		}
 	}
 	w.Tick(25 * time.Hour)
-	if p := problemIn(t, w.ask(t, "POST", "/v1/certificates", body("sesam-1", good.CertPEM, good.KeyPEM()))); p.Status != 422 || !strings.Contains(p.Detail, "expired") {
+	p := problemIn(t, w.ask(t, "POST", "/v1/certificates", body("sesam-1", good.CertPEM, good.KeyPEM())))
+	if p.Status != 422 || !strings.Contains(p.Detail, "expired") {
 		t.Errorf("expired certificate: %+v", p)
 	}
 }
@@ -242,7 +248,8 @@ func TestImportManagerCertificate(t *testing.T) {
 		}
 		return string(data)
 	}
-	if p := problemIn(t, w.ask(t, "POST", "/v1/certificates", bring("192.0.2.77"))); p.Status != 422 || p.Errors[0].Field != "certificate" {
+	p := problemIn(t, w.ask(t, "POST", "/v1/certificates", bring("192.0.2.77")))
+	if p.Status != 422 || p.Errors[0].Field != "certificate" {
 		t.Errorf("a certificate for an unknown address: %+v", p)
 	}
 	brought := w.want(t, 201, "POST", "/v1/certificates", bring("backup.example.org"))
@@ -251,14 +258,16 @@ func TestImportManagerCertificate(t *testing.T) {
 	}
 	w.end(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
 	id, _ := brought["id"].(string)
-	if got := w.want(t, 200, "GET", "/v1/certificates/"+id, ""); got["status"] != "active" || got["current"] != true || got["imported"] != true {
+	got := w.want(t, 200, "GET", "/v1/certificates/"+id, "")
+	if got["status"] != "active" || got["current"] != true || got["imported"] != true {
 		t.Errorf("imported certificate: %v", got)
 	}
 	if got := w.want(t, 200, "GET", "/v1/certificates/c1", ""); got["current"] != true {
 		t.Errorf("the manager's own certificate: %v", got)
 	}
 	ends := `bcm_certificate_not_after_timestamp_seconds{kind="https",node="` + manager.Name + `"}`
-	if text := w.ask(t, "GET", "/metrics", "").Body.String(); !strings.Contains(text, ends) || !strings.Contains(text, `bcm_certificate_install_failures{node="`+manager.Name+`"} 0`) {
+	text := w.ask(t, "GET", "/metrics", "").Body.String()
+	if !strings.Contains(text, ends) || !strings.Contains(text, `bcm_certificate_install_failures{node="`+manager.Name+`"} 0`) {
 		t.Errorf("the metrics lack the imported certificate:\n%s", text)
 	}
 	w.Tick(16 * 24 * time.Hour)
@@ -316,16 +325,19 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 	if got := clusterapi.RenewPair(w.api, v, cmd); got != fsm.Command(cmd) {
 		t.Fatalf("%+v", got)
 	}
-	if key, err := pki.Open(w.key, "pair/mine", cmd.Certificate.Sealed); err != nil || string(key) != string(p.KeyPEM()) || cmd.Certificate.ID != "mine" || cmd.Certificate.Node != "m1" {
+	key, err := pki.Open(w.key, "pair/mine", cmd.Certificate.Sealed)
+	if err != nil || string(key) != string(p.KeyPEM()) || cmd.Certificate.ID != "mine" || cmd.Certificate.Node != "m1" {
 		t.Errorf("the shared certificate for a manager: %+v, %v", cmd.Certificate, err)
 	}
 	w.Must(t, "plan:share", cmd)
 	w.end(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
-	if got := w.want(t, 200, "GET", "/v1/certificates/mine", ""); got["directory"] != "https://ca.example/dir" || got["status"] != "active" {
+	got := w.want(t, 200, "GET", "/v1/certificates/mine", "")
+	if got["directory"] != "https://ca.example/dir" || got["status"] != "active" {
 		t.Errorf("the installed shared certificate: %v", got)
 	}
 	for path, body := range map[string]string{"/v1/certificates": `{"node":"m1"}`, "/v1/certificates/mine/rotate": ""} {
-		if p := problemIn(t, w.ask(t, "POST", path, body)); p.Status != 409 || !strings.Contains(p.Detail, "https.acme") {
+		p := problemIn(t, w.ask(t, "POST", path, body))
+		if p.Status != 409 || !strings.Contains(p.Detail, "https.acme") {
 			t.Errorf("%s: %+v", path, p)
 		}
 	}

@@ -39,16 +39,16 @@ func TestProtection(t *testing.T) {
 	}{
 		"a good backup":                {nil, 0, "protected:"},
 		"one missed slot":              {nil, 30 * time.Hour, "protected:"},
-		"two missed slots":             {nil, 40 * time.Hour, "overdue: The newest good backup of files is from 2026-03-01 12:00 UTC. A newer one was due by 2026-03-03 01:30 UTC."},
+		"two missed slots":             {do: nil, then: 40 * time.Hour, want: "overdue: The newest good backup of files is from 2026-03-01 12:00 UTC. A newer one was due by 2026-03-03 01:30 UTC."},
 		"younger than the maximum age": {[]fsm.Command{age(50 * time.Hour)}, 40 * time.Hour, "protected:"},
-		"older than the maximum age": {[]fsm.Command{age(time.Hour)}, 2 * time.Hour, "overdue: The newest good backup of files is from " +
+		"older than the maximum age": {do: []fsm.Command{age(time.Hour)}, then: 2 * time.Hour, want: "overdue: The newest good backup of files is from " +
 			"2026-03-01 12:00 UTC. A newer one was due by 2026-03-01 13:00 UTC."},
-		"no schedule":                    {[]fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Schedule: &none}}, 0, "unscheduled: No schedule starts files."},
-		"no schedule, but a maximum age": {[]fsm.Command{age(time.Hour), &catalogcmd.UpdateTask{ID: "t1", Schedule: &none}}, 0, "protected:"},
-		"a paused schedule":              {[]fsm.Command{&catalogcmd.UpdateSchedule{ID: "s1", Paused: new(true)}}, 0, "unscheduled: No schedule starts files."},
-		"a disabled task":                {[]fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Enabled: new(bool)}}, 0, "unscheduled: No task backs it up, because files is disabled. Its newest backup is from 2026-03-01 12:00 UTC."},
-		"the only backup was deleted":    {[]fsm.Command{&catalogcmd.DeleteBackup{ID: "b1", Job: "forget"}}, 0, "unprotected: All its backups were deleted."},
-		"no second copy":                 {[]fsm.Command{&catalogcmd.UpdateClient{ID: "cl1", Copies: new(2)}}, 0, "at_risk: Only 1 of 2 copies can be used."},
+		"no schedule":                    {do: []fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Schedule: &none}}, then: 0, want: "unscheduled: No schedule starts files."},
+		"no schedule, but a maximum age": {do: []fsm.Command{age(time.Hour), &catalogcmd.UpdateTask{ID: "t1", Schedule: &none}}, then: 0, want: "protected:"},
+		"a paused schedule":              {do: []fsm.Command{&catalogcmd.UpdateSchedule{ID: "s1", Paused: new(true)}}, then: 0, want: "unscheduled: No schedule starts files."},
+		"a disabled task":                {do: []fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Enabled: new(bool)}}, then: 0, want: "unscheduled: No task backs it up, because files is disabled. Its newest backup is from 2026-03-01 12:00 UTC."},
+		"the only backup was deleted":    {do: []fsm.Command{&catalogcmd.DeleteBackup{ID: "b1", Job: "forget"}}, then: 0, want: "unprotected: All its backups were deleted."},
+		"no second copy":                 {do: []fsm.Command{&catalogcmd.UpdateClient{ID: "cl1", Copies: new(2)}}, then: 0, want: "at_risk: Only 1 of 2 copies can be used."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newGrownWorld(t)
@@ -57,7 +57,8 @@ func TestProtection(t *testing.T) {
 			w.Must(t, "user:admin", &catalogcmd.CancelBackup{ID: "b2"})
 			w.Must(t, "user:admin", c.do...)
 			w.Tick(c.then)
-			if got, _ := w.protected(t, ""); len(got) != 1 || got[0] != "c1 "+c.want {
+			got, _ := w.protected(t, "")
+			if len(got) != 1 || got[0] != "c1 "+c.want {
 				t.Errorf("%q, want %q", got, c.want)
 			}
 		})
@@ -71,7 +72,8 @@ func TestProtectionWithoutTask(t *testing.T) {
 	expect := func(status, backedUpAt string) {
 		t.Helper()
 		items, _ := w.want(t, 200, "GET", "/v1/protection", "")["items"].([]any)
-		if row, _ := items[0].(map[string]any); row["status"] != status || !strings.HasPrefix(fmt.Sprint(row["backed_up_at"]), backedUpAt) {
+		row, _ := items[0].(map[string]any)
+		if row["status"] != status || !strings.HasPrefix(fmt.Sprint(row["backed_up_at"]), backedUpAt) {
 			t.Errorf("%v, want %s with a backup from %s", row, status, backedUpAt)
 		}
 	}
@@ -104,16 +106,19 @@ func TestProtectionOfNewTasks(t *testing.T) {
 	w := newGrownWorld(t)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
 	w.want(t, 201, "POST", "/v1/tasks", `{"name":"dump","client":"db-1","source":{"paths":["/srv"]},"schedule":"nightly"}`)
-	if got, _ := w.protected(t, "?q=db-1"); len(got) != 1 || got[0] != "db-1 new: The first backup of dump is due by 2026-03-03 01:30 UTC." {
+	got, _ := w.protected(t, "?q=db-1")
+	if len(got) != 1 || got[0] != "db-1 new: The first backup of dump is due by 2026-03-03 01:30 UTC." {
 		t.Errorf("%q", got)
 	}
 	w.backup(t, "first", "dump")
 	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "first", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"}})
-	if got, _ := w.protected(t, "?q=db-1"); len(got) != 1 || !strings.HasPrefix(got[0], "db-1 unprotected: dump has no backup yet: the last attempt failed at ") {
+	got, _ = w.protected(t, "?q=db-1")
+	if len(got) != 1 || !strings.HasPrefix(got[0], "db-1 unprotected: dump has no backup yet: the last attempt failed at ") {
 		t.Errorf("%q", got)
 	}
 	w.Tick(40 * time.Hour)
-	if got, _ := w.protected(t, "?q=db-1"); len(got) != 1 || got[0] != "db-1 unprotected: dump has no backup that can be restored. One was due by 2026-03-03 01:30 UTC." {
+	got, _ = w.protected(t, "?q=db-1")
+	if len(got) != 1 || got[0] != "db-1 unprotected: dump has no backup that can be restored. One was due by 2026-03-03 01:30 UTC." {
 		t.Errorf("%q", got)
 	}
 }
@@ -129,7 +134,8 @@ func TestProtectionList(t *testing.T) {
 	if counts["unprotected"] != 1.0 || counts["protected"] != 1.0 || counts["overdue"] != 0.0 {
 		t.Errorf("%v", counts)
 	}
-	if got, counts := w.protected(t, "?status=protected"); len(got) != 1 || counts["unprotected"] != 1.0 {
+	got, counts = w.protected(t, "?status=protected")
+	if len(got) != 1 || counts["unprotected"] != 1.0 {
 		t.Errorf("%q, %v", got, counts)
 	}
 	w.want(t, 422, "GET", "/v1/protection?status=fine", "")

@@ -74,7 +74,8 @@ func TestProxyUsesAccountOfServer(t *testing.T) {
 	if strings.Contains(fmt.Sprint(rec.Header()), "account") {
 		t.Errorf("the user received the headers %v", rec.Header())
 	}
-	if a := c.Accounts[0]; a.Account != "bcm" || a.Password != "s3cret" || a.Fingerprint != aFingerprint || a.ID != "v1" {
+	a := c.Accounts[0]
+	if a.Account != "bcm" || a.Password != "s3cret" || a.Fingerprint != aFingerprint || a.ID != "v1" {
 		t.Errorf("the server was called with %+v", a)
 	}
 	if events := w.want(t, 200, "GET", "/v1/events?action=server.call", ""); events["total"] != 0.0 {
@@ -88,7 +89,8 @@ func TestProxyUsesAccountOfServer(t *testing.T) {
 	}
 	w.refuse = fsm.Errorf(fsm.Unavailable, "no leader")
 	got = nil
-	if p := problemIn(t, w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create", `{}`)); p.Status != 503 || got != nil {
+	p := problemIn(t, w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create", `{}`))
+	if p.Status != 503 || got != nil {
 		t.Errorf("a change that can't be audited: %+v, sent to the server: %v", p, got)
 	}
 }
@@ -205,7 +207,8 @@ func TestClosedPortsAreShown(t *testing.T) {
 	}
 	w.Must(t, "node:m1", &sesamcmd.ReportEntrances{ID: "m1"})
 	for _, address := range []string{"https://127.0.0.1:7443/sesam/sesam-1", "https://127.0.0.1:18401", "127.0.0.1:21000"} {
-		if got := shown(); !strings.Contains(got, address) || strings.Contains(got, "another program") {
+		got := shown()
+		if !strings.Contains(got, address) || strings.Contains(got, "another program") {
 			t.Errorf("%s is missing, or a port still counts as closed: %s", address, got)
 		}
 	}
@@ -248,7 +251,8 @@ func TestInvalidEntrances(t *testing.T) {
 		}
 	}
 	out := w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"sni":"sesam-1.example.org","entrances":[{"listen":18401},{"listen":21000,"to":11000}]}`)
-	if s := fmt.Sprint(out["server"]); !strings.Contains(s, "sesam-1.example.org") || !strings.Contains(s, "listen.sesam") {
+	s := fmt.Sprint(out["server"])
+	if !strings.Contains(s, "sesam-1.example.org") || !strings.Contains(s, "listen.sesam") {
 		t.Error(s)
 	}
 	if p := problemIn(t, w.ask(t, "PATCH", "/v1/nodes/backup-1", `{"sni":"a"}`)); p.Status != 409 {
@@ -268,7 +272,8 @@ func TestInvalidServersOfClients(t *testing.T) {
 		"another node": {"c1", `{"server":"backup-1"}`, 422, "not a SEP sesam server"},
 		"no body":      {"c1", `{}`, 422, "server"},
 	} {
-		if p := problemIn(t, w.ask(t, "PUT", "/v1/assignments/"+c.path, c.body)); p.Status != c.status || !strings.Contains(fmt.Sprint(p), c.says) {
+		p := problemIn(t, w.ask(t, "PUT", "/v1/assignments/"+c.path, c.body))
+		if p.Status != c.status || !strings.Contains(fmt.Sprint(p), c.says) {
 			t.Errorf("%s: %+v", name, p)
 		}
 	}

@@ -38,7 +38,8 @@ func TestReceiverIsTestedFirst(t *testing.T) {
 	w.want(t, 200, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:587","from":"bcm@example.org"}`)
 	w.want(t, 201, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["ops@example.org"]}`)
 	hook := w.want(t, 201, "POST", "/v1/receivers", `{"name":"hook","type":"webhook","url":"https://user:secret@hooks/x?token=secret"}`)
-	if key, _ := hook["key"].(string); !strings.HasPrefix(key, "whsec_") || hook["url"] != "https://hooks/…" {
+	key, _ := hook["key"].(string)
+	if !strings.HasPrefix(key, "whsec_") || hook["url"] != "https://hooks/…" {
 		t.Errorf("%v", hook)
 	}
 	w.want(t, 200, "PATCH", "/v1/receivers/ops", `{"severity":"critical","to":["ops@example.org"]}`) // the address stays

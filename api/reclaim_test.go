@@ -49,7 +49,8 @@ func spaceScenes() []scene {
 		countdown := usage.Countdown{Release: v.UsageOf("r1", "s9").Release, Until: v.At.Add(72 * time.Hour)}
 		reportUsage(t, w, "s9", usage.Report{Bytes: 62e6, Countdown: countdown})
 	}
-	full, nearly := []string{"quota_full"}, []string{"quota_nearly_full"}
+	full := []string{"quota_full"}
+	nearly := []string{"quota_nearly_full"}
 
 	return []scene{
 		{"a full storage keeps an old copy", []string{"old_copies_kept", "storage_nearly_full"}, leaveOldCopy},

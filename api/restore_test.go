@@ -21,13 +21,15 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 	} {
 		rec := w.ask(t, "POST", "/v1/backups/b1/restore", body)
 		var shown backupapi.Job
-		if err := json.Unmarshal(rec.Body.Bytes(), &shown); err != nil || rec.Code != 202 {
+		err := json.Unmarshal(rec.Body.Bytes(), &shown)
+		if err != nil || rec.Code != 202 {
 			t.Fatalf("%s: %d %s", body, rec.Code, rec.Body)
 		}
 		j, _ := w.State.Now().Jobs.Get(shown.ID)
 		got := j.Restore
 		got.At = 0
-		if a, b := mustJSON(t, got), mustJSON(t, want); a != b || j.Wish != "n1" {
+		a, b := mustJSON(t, got), mustJSON(t, want)
+		if a != b || j.Wish != "n1" {
 			t.Errorf("%s: %s on %s, want %s", body, a, j.Wish, b)
 		}
 		if (shown.Note != "") != want.DryRun || len(shown.Paths) != len(want.Only) || shown.DryRun != want.DryRun || shown.Origin != want.Origin {

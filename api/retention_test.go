@@ -22,13 +22,16 @@ func TestPreviewRetention(t *testing.T) {
 		}
 		return out["kept"].(float64), out["gone"].(float64), items[0].(map[string]any)["reasons"].([]any)
 	}
-	if kept, gone, reasons := preview(""); kept != 2 || gone != 0 || reasons[1] != "daily 1 of 7" {
+	kept, gone, reasons := preview("")
+	if kept != 2 || gone != 0 || reasons[1] != "daily 1 of 7" {
 		t.Errorf("the task's own policy: %v kept, %v deleted, %v", kept, gone, reasons)
 	}
-	if kept, gone, reasons := preview(`{"retention":{"last":2}}`); kept != 2 || gone != 0 || reasons[0] != "last 1 of 2" {
+	kept, gone, reasons = preview(`{"retention":{"last":2}}`)
+	if kept != 2 || gone != 0 || reasons[0] != "last 1 of 2" {
 		t.Errorf("another policy: %v kept, %v deleted, %v", kept, gone, reasons)
 	}
-	if kept, gone, _ := preview(`{"retention":{}}`); kept != 2 || gone != 0 {
+	kept, gone, _ = preview(`{"retention":{}}`)
+	if kept != 2 || gone != 0 {
 		t.Errorf("no policy: %v kept, %v deleted", kept, gone)
 	}
 	if rowsOf(w.State.Now()) != rows {
@@ -40,7 +43,8 @@ func TestPreviewRetention(t *testing.T) {
 func TestProtectedBackupsAreNotDeleted(t *testing.T) {
 	w := newGrownWorld(t)
 	out := w.want(t, 200, "PATCH", "/v1/backups/b1", `{"pinned":true,"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`)
-	if hold := out["hold"].(map[string]any); out["pinned"] != true || hold["by"] != "user:admin" {
+	hold := out["hold"].(map[string]any)
+	if out["pinned"] != true || hold["by"] != "user:admin" {
 		t.Errorf("%v", out)
 	}
 	refused := func(says string) {

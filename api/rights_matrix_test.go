@@ -185,10 +185,12 @@ func (m *matrix) check(t *testing.T, q asked, needs []access.Right) (status int)
 // The ordinary request of each route needs the rights that the table of rights lists for it.
 func TestRightsOfOrdinaryRequests(t *testing.T) {
 	m := newMatrix(t)
-	listed, more := rightsOfOperations(), furtherRights(m.view())
+	listed := rightsOfOperations()
+	more := furtherRights(m.view())
 
 	for _, q := range goldenRequests() {
-		if right, ok := listed[q.id]; ok && right != access.Self {
+		right, ok := listed[q.id]
+		if ok && right != access.Self {
 			t.Run(q.id, func(t *testing.T) {
 				got := m.check(t, q, append([]access.Right{right}, more[q.id]...))
 				if got >= 300 && !slices.ContainsFunc(backupWays(), func(w way) bool { return w.id == q.id }) {

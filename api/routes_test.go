@@ -86,7 +86,8 @@ type stranger struct {
 
 func strangers(t *testing.T, w *world) []stranger {
 	t.Helper()
-	ended, revoked := pki.NewBearer(pki.BearerAPI), pki.NewBearer(pki.BearerAPI)
+	ended := pki.NewBearer(pki.BearerAPI)
+	revoked := pki.NewBearer(pki.BearerAPI)
 	w.Must(t, "system:test",
 		&tokencmd.CreateToken{ID: "ended", Kind: access.APIToken, Hash: pki.HashSecret(ended), User: "u-ada", TTL: time.Minute},
 		&tokencmd.CreateToken{ID: "revoked", Kind: access.APIToken, Hash: pki.HashSecret(revoked), User: "u-ada"},

@@ -13,9 +13,9 @@ func TestSecretsOfCommands(t *testing.T) {
 	const word = "correct horse"
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
 	for _, c := range []struct{ method, path, body string }{
-		{"POST", "/v1/tasks", `{"name":"dump","client":"db-1","source":{"command":["pg_dump"],"name":"x"},"command_user":"postgres","secrets":{"PGPASSWORD":"` + word + `"}}`},
+		{method: "POST", path: "/v1/tasks", body: `{"name":"dump","client":"db-1","source":{"command":["pg_dump"],"name":"x"},"command_user":"postgres","secrets":{"PGPASSWORD":"` + word + `"}}`},
 		{"PATCH", "/v1/tasks/dump", `{"secrets":{"PGPASSWORD":"` + word + `"}}`},
-		{"POST", "/v1/backups", `{"client":"db-1","source":{"command":["pg_dump"],"name":"x"},"secrets":{"PGPASSWORD":"` + word + `"}}`},
+		{method: "POST", path: "/v1/backups", body: `{"client":"db-1","source":{"command":["pg_dump"],"name":"x"},"secrets":{"PGPASSWORD":"` + word + `"}}`},
 		{"GET", "/v1/tasks/dump", ""}, {"GET", "/v1/tasks", ""}, {"GET", "/v1/backups", ""},
 	} {
 		answer := w.ask(t, c.method, c.path, c.body)
@@ -28,7 +28,8 @@ func TestSecretsOfCommands(t *testing.T) {
 		t.Fatalf("%+v", task)
 	}
 	secret := task.Commands.Secrets[0]
-	if plain, err := pki.Open(w.key, "command/"+secret.ID, secret.Sealed); err != nil || string(plain) != word {
+	plain, err := pki.Open(w.key, "command/"+secret.ID, secret.Sealed)
+	if err != nil || string(plain) != word {
 		t.Errorf("%q, %v", plain, err)
 	}
 }

@@ -91,7 +91,8 @@ func TestHealth(t *testing.T) {
 	}
 	ask("/livez", 200, "ok")
 	ask("/readyz", 200, "ok")
-	w.status.IsLeader, w.status.LastContact = false, time.Minute
+	w.status.IsLeader = false
+	w.status.LastContact = time.Minute
 	ask("/readyz?verbose", 503, "[-]contact 1m0s")
 	w.status.LastContact = -1
 	ask("/readyz", 503, "verbose")
@@ -111,7 +112,8 @@ func TestDocuments(t *testing.T) {
 		OpenAPI string                               `json:"openapi"`
 		Paths   map[string]map[string]map[string]any `json:"paths"`
 	}
-	if err := json.Unmarshal(rec.Body.Bytes(), &doc); err != nil || doc.OpenAPI != "3.1.0" {
+	err := json.Unmarshal(rec.Body.Bytes(), &doc)
+	if err != nil || doc.OpenAPI != "3.1.0" {
 		t.Fatalf("%v %s", err, doc.OpenAPI)
 	}
 	page := w.ask(t, "GET", "/docs", "", "Authorization", "").Body.String()
@@ -148,7 +150,8 @@ func TestConsoleRoutes(t *testing.T) {
 	}
 	w.api = api
 	for _, path := range []string{"/", "/nodes", "/backups/b1", "/v1x", "/livezz"} {
-		if rec := w.ask(t, "GET", path, "", "Authorization", ""); rec.Code != 200 || rec.Body.String() != "console "+path {
+		rec := w.ask(t, "GET", path, "", "Authorization", "")
+		if rec.Code != 200 || rec.Body.String() != "console "+path {
 			t.Errorf("%s: %d %s", path, rec.Code, rec.Body)
 		}
 	}
@@ -223,7 +226,8 @@ func TestPanicReturnsInternalError(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.api = api
-	if p := problemIn(t, w.ask(t, "GET", "/v1/cluster", "")); p.Status != 500 || strings.Contains(p.Detail, "fell") {
+	p := problemIn(t, w.ask(t, "GET", "/v1/cluster", ""))
+	if p.Status != 500 || strings.Contains(p.Detail, "fell") {
 		t.Errorf("%+v", p)
 	}
 	if rec := w.ask(t, "GET", "/livez", ""); rec.Code != 200 {
@@ -263,7 +267,8 @@ func TestClusterOperationsAreAudited(t *testing.T) {
 	}
 	w.refuse = fsm.Errorf(fsm.Unavailable, "no leader")
 	for _, a := range acts {
-		if p := problemIn(t, w.ask(t, a[0], a[1], "", "Content-Type", "")); p.Code != fsm.OutcomeUnknown || !strings.Contains(p.Detail, "could not be recorded") {
+		p := problemIn(t, w.ask(t, a[0], a[1], "", "Content-Type", ""))
+		if p.Code != fsm.OutcomeUnknown || !strings.Contains(p.Detail, "could not be recorded") {
 			t.Errorf("%s: %+v", a[1], p)
 		}
 	}

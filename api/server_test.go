@@ -66,19 +66,23 @@ func (s shownBy) Probe(context.Context, string) (backend.ServerCertificate, erro
 func TestAddServerNeedsFingerprint(t *testing.T) {
 	w := newGrownWorld(t)
 	const in = `{"name":"sesam-2","roles":["sesam-server"],"address":"https://sesam-2:11401","user":"bcm","password":"s3cret"`
-	if p := problemIn(t, w.ask(t, "POST", "/v1/nodes", in+"}")); p.Status != 422 || !strings.Contains(p.Detail, "SHA-256") {
+	p := problemIn(t, w.ask(t, "POST", "/v1/nodes", in+"}"))
+	if p.Status != 422 || !strings.Contains(p.Detail, "SHA-256") {
 		t.Errorf("without a connection to servers: %+v", p)
 	}
 	w.setServers(t, shownBy{})
-	if p := problemIn(t, w.ask(t, "POST", "/v1/nodes", in+"}")); p.Status != 422 || !strings.Contains(p.Detail, aFingerprint) || !strings.Contains(p.Detail, "CN=sesam-2") {
+	p = problemIn(t, w.ask(t, "POST", "/v1/nodes", in+"}"))
+	if p.Status != 422 || !strings.Contains(p.Detail, aFingerprint) || !strings.Contains(p.Detail, "CN=sesam-2") {
 		t.Errorf("without a fingerprint: %+v", p)
 	}
 	w.setServers(t, shownBy{err: errors.New("no route to host")})
-	if p := problemIn(t, w.ask(t, "POST", "/v1/nodes", in+"}")); p.Status != 422 || !strings.Contains(p.Detail, "no route") {
+	p = problemIn(t, w.ask(t, "POST", "/v1/nodes", in+"}"))
+	if p.Status != 422 || !strings.Contains(p.Detail, "no route") {
 		t.Errorf("an unreachable server: %+v", p)
 	}
 	w.setServers(t, shownBy{login: rest.Invalid("password", "is wrong")})
-	if p := problemIn(t, w.ask(t, "POST", "/v1/nodes", in+`,"fingerprint":"`+aFingerprint+`"}`)); p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != "password" {
+	p = problemIn(t, w.ask(t, "POST", "/v1/nodes", in+`,"fingerprint":"`+aFingerprint+`"}`))
+	if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != "password" {
 		t.Errorf("a wrong password: %+v", p)
 	}
 	w.want(t, http.StatusNotFound, "GET", "/v1/nodes/sesam-2", "")
@@ -92,7 +96,8 @@ func TestAddServerNeedsFingerprint(t *testing.T) {
 		t.Fatal(err)
 	}
 	for s := range v.Servers.All() {
-		if plain, err := pki.Open(w.key, "server/"+s.ID, s.Password); err != nil || string(plain) != "s3cret" {
+		plain, err := pki.Open(w.key, "server/"+s.ID, s.Password)
+		if err != nil || string(plain) != "s3cret" {
 			t.Errorf("the stored password: %q %v", plain, err)
 		}
 	}
@@ -118,10 +123,12 @@ func TestServersBecomeManaged(t *testing.T) {
 		t.Errorf("synchronised while standalone: %+v", p)
 	}
 	diff := w.want(t, 200, "GET", "/v1/sync/sesam-1/diff", "")
-	if takes, ok := diff["take_over"].([]any); !ok || len(takes) != 1 || takes[0] != "user/local" {
+	takes, ok := diff["take_over"].([]any)
+	if !ok || len(takes) != 1 || takes[0] != "user/local" {
 		t.Errorf("the difference before the server is managed: %v", diff)
 	}
-	if node := w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed","take_over":true}`); node["cluster_mode"] != "managed" {
+	node := w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed","take_over":true}`)
+	if node["cluster_mode"] != "managed" {
 		t.Errorf("%v", node)
 	}
 	local := w.want(t, 200, "GET", "/v1/users/local", "")
@@ -151,7 +158,8 @@ func TestServersBecomeManaged(t *testing.T) {
 		t.Errorf("%v", row)
 	}
 	w.want(t, 200, "POST", "/v1/sync", `{}`)
-	if p := problemIn(t, w.ask(t, "DELETE", "/v1/nodes/sesam-1", "")); p.Status != 409 || !strings.Contains(p.Detail, "standalone") {
+	p := problemIn(t, w.ask(t, "DELETE", "/v1/nodes/sesam-1", ""))
+	if p.Status != 409 || !strings.Contains(p.Detail, "standalone") {
 		t.Errorf("removed while managed: %+v", p)
 	}
 	w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"standalone"}`)
@@ -163,7 +171,8 @@ func TestServersInMaintenanceAreQuiet(t *testing.T) {
 	w := newWorld(t)
 	w.three(1)
 	w.serve(t, "v1", "sesam-1")
-	managed, report := sesamstate.Managed, sesamstate.ReportOnly
+	managed := sesamstate.Managed
+	report := sesamstate.ReportOnly
 	w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed, Policy: &report})
 	v, err := w.View(t.Context(), fsm.Local())
 	if err != nil {
@@ -180,7 +189,8 @@ func TestServersInMaintenanceAreQuiet(t *testing.T) {
 	if got := w.alarms(t); len(got) > 0 {
 		t.Errorf("alerts in maintenance: %q", got)
 	}
-	if p := problemIn(t, w.ask(t, "POST", "/v1/nodes/v1/start", `{"task":"nightly"}`)); p.Status != 409 || !strings.Contains(p.Detail, "it is in maintenance") {
+	p := problemIn(t, w.ask(t, "POST", "/v1/nodes/v1/start", `{"task":"nightly"}`))
+	if p.Status != 409 || !strings.Contains(p.Detail, "it is in maintenance") {
 		t.Errorf("a task was started in maintenance: %+v", p)
 	}
 }

@@ -36,10 +36,12 @@ func TestSession(t *testing.T) {
 		t.Errorf("the cookie is %+v", c)
 	}
 	by := []string{"Authorization", "", "Cookie", c.Name + "=" + c.Value}
-	if me := w.want(t, 200, "GET", "/v1/me", "", by...); me["user"].(map[string]any)["name"] != "ada" || me["served_by"] != "manager-1" {
+	me := w.want(t, 200, "GET", "/v1/me", "", by...)
+	if me["user"].(map[string]any)["name"] != "ada" || me["served_by"] != "manager-1" {
 		t.Errorf("me: %v", me)
 	}
-	if got := w.ask(t, "POST", "/v1/logout", "", by...); got.Code != 204 || got.Result().Cookies()[0].MaxAge >= 0 {
+	got := w.ask(t, "POST", "/v1/logout", "", by...)
+	if got.Code != 204 || got.Result().Cookies()[0].MaxAge >= 0 {
 		t.Errorf("logout: status %d, or the cookie was not deleted", got.Code)
 	}
 	w.want(t, 401, "GET", "/v1/me", "", by...)
@@ -62,7 +64,8 @@ func TestWrongLogins(t *testing.T) {
 	for _, c := range [][2]string{{"ada", "wrong"}, {"nobody", "wrong"}, {"bob", adminPassword}, {"ada", ""}, {"", ""}, {"u-ada", adminPassword},
 		{"ada", strings.Repeat("x", 5000)}} {
 		rec := w.ask(t, "POST", "/v1/login", loginBody(c[0], c[1]), "Authorization", "")
-		if p := problemIn(t, rec); p.Status != 401 || len(rec.Result().Cookies()) > 0 {
+		p := problemIn(t, rec)
+		if p.Status != 401 || len(rec.Result().Cookies()) > 0 {
 			t.Errorf("%v: %d", c, p.Status)
 		} else {
 			details = append(details, p.Detail)
@@ -97,7 +100,8 @@ func TestCrossOrigin(t *testing.T) {
 
 func TestChangingTheOwnPassword(t *testing.T) {
 	w := newGrownWorld(t)
-	mine, other := w.login(t, "ada", adminPassword), w.login(t, "ada", adminPassword)
+	mine := w.login(t, "ada", adminPassword)
+	other := w.login(t, "ada", adminPassword)
 	by := []string{"Authorization", "Bearer " + mine}
 	change := func(old, password string) string {
 		return `{"old_password":"` + old + `","new_password":"` + password + `"}`
@@ -123,7 +127,8 @@ func TestLostRightsApplyImmediately(t *testing.T) {
 		token := w.login(t, "ada", adminPassword)
 		w.want(t, 200, "GET", "/v1/nodes", "", "Authorization", "Bearer "+token)
 		w.Must(t, "user:admin", change)
-		if rec := w.ask(t, "GET", "/v1/nodes", "", "Authorization", "Bearer "+token); rec.Code != 401 && rec.Code != 403 {
+		rec := w.ask(t, "GET", "/v1/nodes", "", "Authorization", "Bearer "+token)
+		if rec.Code != 401 && rec.Code != 403 {
 			t.Errorf("%s: %d", name, rec.Code)
 		}
 	}
@@ -139,7 +144,8 @@ func TestRanks(t *testing.T) {
 		"/v1/users/deputy": `{"groups":["Superusers"]}`,
 		"/v1/users/admin":  `{"password":"correct horse battery"}`,
 	} {
-		if p := problemIn(t, w.ask(t, "PATCH", path, body, by...)); p.Status != 403 || p.Code != fsm.Denied {
+		p := problemIn(t, w.ask(t, "PATCH", path, body, by...))
+		if p.Status != 403 || p.Code != fsm.Denied {
 			t.Errorf("%s %s: %+v", path, body, p)
 		}
 	}
@@ -158,7 +164,8 @@ func TestLoginsAreLimited(t *testing.T) {
 	w.want(t, 401, "POST", "/v1/login", loginBody("ghost", strings.Repeat("x", 5000)), spoofed...)
 	w.wait = 1300 * time.Millisecond
 	rec := w.ask(t, "POST", "/v1/login", loginBody("ada", adminPassword), spoofed...)
-	if p := problemIn(t, rec); p.Status != 429 || p.Code != fsm.Exhausted || rec.Header().Get("Retry-After") != "2" {
+	p := problemIn(t, rec)
+	if p.Status != 429 || p.Code != fsm.Exhausted || rec.Header().Get("Retry-After") != "2" {
 		t.Errorf("%+v, Retry-After %q", p, rec.Header().Get("Retry-After"))
 	}
 	rec = w.ask(t, "POST", "/v1/me/password", `{"old_password":"x","new_password":"correct horse battery"}`)
@@ -175,7 +182,8 @@ func TestLoginsAreLimited(t *testing.T) {
 // maximum lifetime, and its last use is stored every few minutes.
 func TestIdleSessionsEnd(t *testing.T) {
 	w := newGrownWorld(t)
-	used, idle := w.login(t, "ada", adminPassword), w.login(t, "ada", adminPassword)
+	used := w.login(t, "ada", adminPassword)
+	idle := w.login(t, "ada", adminPassword)
 	me := func(token string, status int) {
 		t.Helper()
 		w.want(t, status, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
@@ -201,7 +209,8 @@ func TestIdleSessionsEnd(t *testing.T) {
 		t.Error("the last use is not stored")
 	}
 	w.Tick(20 * time.Minute)
-	if p := problemIn(t, w.ask(t, "GET", "/v1/me", "", "Authorization", "Bearer "+idle)); p.Status != 401 || !strings.Contains(p.Detail, "30 minutes") {
+	p := problemIn(t, w.ask(t, "GET", "/v1/me", "", "Authorization", "Bearer "+idle))
+	if p.Status != 401 || !strings.Contains(p.Detail, "30 minutes") {
 		t.Errorf("an idle session: %+v", p)
 	}
 	w.mu.Lock()

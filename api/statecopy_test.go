@@ -62,10 +62,12 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer state.Close()
-	if v, err := fsm.ReadSnapshot(state); err != nil || v.Digest() != c.Digest {
+	v, err := fsm.ReadSnapshot(state)
+	if err != nil || v.Digest() != c.Digest {
 		t.Errorf("the state in the kit: %v", err)
 	}
-	if said := w.ask(t, "GET", "/v1/events?action=recovery.kit", "").Body.String(); !strings.Contains(said, "user:admin") {
+	said := w.ask(t, "GET", "/v1/events?action=recovery.kit", "").Body.String()
+	if !strings.Contains(said, "user:admin") {
 		t.Errorf("the audit trail does not name the user: %s", said)
 	}
 
@@ -75,7 +77,8 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 		t.Errorf("an administrator without the right gets status %d, want 403", rec.Code)
 	}
 	open := jsonOf(t, clusterapi.RecoveryKitInput{Recipient: key.Recipient, Identity: []byte(key.Secret())})
-	if rec := w.ask(t, "POST", "/v1/cluster/recovery-kit", open); rec.Code != 422 && rec.Code != 400 {
+	rec = w.ask(t, "POST", "/v1/cluster/recovery-kit", open)
+	if rec.Code != 422 && rec.Code != 400 {
 		t.Errorf("an unencrypted private key gets status %d: %s", rec.Code, rec.Body)
 	}
 }
@@ -104,7 +107,8 @@ func TestStateCopiesAreShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	input := clusterapi.StateKeyInput{Recipient: key.Recipient, Identity: key.Identity, Secret: "AGE-SECRET-KEY-1NONSENSE"}
-	if rec := w.ask(t, "PATCH", path, jsonOf(t, clusterapi.StateCopiesChange{Key: &input})); rec.Code < 400 || strings.Contains(rec.Body.String(), "NONSENSE") {
+	rec := w.ask(t, "PATCH", path, jsonOf(t, clusterapi.StateCopiesChange{Key: &input}))
+	if rec.Code < 400 || strings.Contains(rec.Body.String(), "NONSENSE") {
 		t.Errorf("an invalid private key gets status %d: %s", rec.Code, rec.Body)
 	}
 	input.Secret = key.Secret()

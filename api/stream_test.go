@@ -248,7 +248,8 @@ func TestStreamSendsClusterStatus(t *testing.T) {
 		w.status.LeaderName, w.status.Term = "manager-2", 4
 		w.mu.Unlock()
 		time.Sleep(2 * clusterapi.ClusterLook)
-		if events, got = l.all(); got != "cluster grid" || events[0].data["term"] != 4.0 {
+		events, got = l.all()
+		if got != "cluster grid" || events[0].data["term"] != 4.0 {
 			t.Errorf("events after a change of the leader: %s", got)
 		}
 		if len(l.beats) > 0 {

@@ -47,7 +47,8 @@ func TestAllWarningsOfAJob(t *testing.T) {
 	for pages == 0 || next != "" {
 		var page backupapi.RunWarnings
 		rec := w.ask(t, "GET", "/v1/jobs/r/warnings?limit=100&next="+next, "")
-		if err := json.Unmarshal(rec.Body.Bytes(), &page); err != nil || rec.Code != 200 || page.Total != 301 || page.More != 7 || page.Node != "backup-1" {
+		err := json.Unmarshal(rec.Body.Bytes(), &page)
+		if err != nil || rec.Code != 200 || page.Total != 301 || page.More != 7 || page.Node != "backup-1" {
 			t.Fatalf("%d %s", rec.Code, rec.Body)
 		}
 		for _, one := range page.Items {
@@ -60,10 +61,12 @@ func TestAllWarningsOfAJob(t *testing.T) {
 	}
 
 	log := func(query string) string { return w.ask(t, "GET", "/v1/jobs/r/log"+query, "").Body.String() }
-	if first := log(""); strings.Count(first, "quota") != 50 || !strings.Contains(first, "258 more warnings are in the list of all") {
+	first := log("")
+	if strings.Count(first, "quota") != 50 || !strings.Contains(first, "258 more warnings are in the list of all") {
 		t.Errorf("the short log: %s", first)
 	}
-	if all := log("?all"); strings.Count(all, "quota") != 301 || !strings.Contains(all, "7 warnings are not kept here; the log of node backup-1 has them") {
+	all := log("?all")
+	if strings.Count(all, "quota") != 301 || !strings.Contains(all, "7 warnings are not kept here; the log of node backup-1 has them") {
 		t.Errorf("the complete log: %s", all)
 	}
 	for query, status := range map[string]int{"?limit=0": 422, "?limit=x": 422, "?next=x": 422, "?next=MC8xMDA": 422} {
@@ -80,7 +83,8 @@ func TestWarningsWithoutAList(t *testing.T) {
 	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Stats: fsm.Stats{Files: 1, Warnings: 4},
 		Warnings: []string{"/srv/a: gone: quite", "/srv/b: denied"}}})
 	out := w.want(t, 200, "GET", "/v1/backups/b2/warnings", "")
-	if got := fmt.Sprint(out["items"], out["total"], out["more"]); got != "[map[path:/srv/a reason:gone: quite] map[path:/srv/b reason:denied]] 2 2" {
+	got := fmt.Sprint(out["items"], out["total"], out["more"])
+	if got != "[map[path:/srv/a reason:gone: quite] map[path:/srv/b reason:denied]] 2 2" {
 		t.Error(got)
 	}
 }

@@ -232,7 +232,8 @@ func TestSlowBodyDoesNotOutlastTheSession(t *testing.T) {
 			sender.Close()
 			<-done
 
-			if _, made := w.view().Clients.Named("late"); rec.Code != 401 || made || len(w.restored) > 0 {
+			_, made := w.view().Clients.Named("late")
+			if rec.Code != 401 || made || len(w.restored) > 0 {
 				t.Errorf("%s: got %d %s, want 401 and no change", path, rec.Code, rec.Body)
 			}
 		}

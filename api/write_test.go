@@ -79,7 +79,8 @@ func TestIfMatch(t *testing.T) {
 	w.want(t, 200, "PATCH", "/v1/users/ada", `{"email":"a@b.c"}`, "If-Match", tag)
 	for _, stale := range []string{tag, `"99999"`, "nonsense"} {
 		for _, q := range [][3]string{{"PATCH", "/v1/users/ada", `{"email":""}`}, {"DELETE", "/v1/users/ada", ""}} {
-			if p := problemIn(t, w.ask(t, q[0], q[1], q[2], "If-Match", stale)); p.Status != 412 || p.Code != fsm.Precondition {
+			p := problemIn(t, w.ask(t, q[0], q[1], q[2], "If-Match", stale))
+			if p.Status != 412 || p.Code != fsm.Precondition {
 				t.Errorf("%s with %s: %d %s", q[0], stale, p.Status, p.Detail)
 			}
 		}
@@ -95,7 +96,8 @@ func TestWaitForNewerIndex(t *testing.T) {
 		w := newWorld(t)
 		begin := time.Now()
 		at := w.ask(t, "GET", "/v1/users", "").Header().Get(rest.IndexHeader)
-		if got := w.ask(t, "GET", "/v1/users?wait=30s&index="+at, "").Header().Get(rest.IndexHeader); got != at || time.Since(begin) != 30*time.Second {
+		got := w.ask(t, "GET", "/v1/users?wait=30s&index="+at, "").Header().Get(rest.IndexHeader)
+		if got != at || time.Since(begin) != 30*time.Second {
 			t.Errorf("without a change: index %s after %v", got, time.Since(begin))
 		}
 		begin = time.Now()
@@ -143,7 +145,8 @@ func TestUnknownTokenWithoutALeader(t *testing.T) {
 	if rec := w.ask(t, "GET", "/v1/me", ""); rec.Code != 200 {
 		t.Errorf("known token: %d", rec.Code)
 	}
-	if p := problemIn(t, w.ask(t, "GET", "/v1/me", "", "Authorization", "Bearer bcmt_unknown")); p.Status != 503 || p.Code != fsm.Unavailable {
+	p := problemIn(t, w.ask(t, "GET", "/v1/me", "", "Authorization", "Bearer bcmt_unknown"))
+	if p.Status != 503 || p.Code != fsm.Unavailable {
 		t.Errorf("unknown token: %+v", p)
 	}
 }
@@ -183,11 +186,13 @@ func TestConsistent(t *testing.T) {
 func TestRedirect(t *testing.T) {
 	w := newWorld(t)
 	w.want(t, 201, "POST", "/v1/clients?redirect", `{"name":"c1"}`) // this manager leads
-	w.status.IsLeader, w.status.LeaderAPI = false, "10.0.0.9:7443"
+	w.status.IsLeader = false
+	w.status.LeaderAPI = "10.0.0.9:7443"
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"c2"}`)
 	w.want(t, 201, "POST", "/v1/clients?redirect=false", `{"name":"c4"}`)
 	rec := w.ask(t, "POST", "/v1/clients?redirect", `{"name":"c3"}`)
-	if to := rec.Header().Get("Location"); rec.Code != 307 || to != "https://10.0.0.9:7443/v1/clients?redirect" {
+	to := rec.Header().Get("Location")
+	if rec.Code != 307 || to != "https://10.0.0.9:7443/v1/clients?redirect" {
 		t.Errorf("%d %s", rec.Code, to)
 	}
 	if _, ok := w.State.Now().Clients.Find("c3"); ok {
@@ -214,7 +219,8 @@ func TestStatusOfErrors(t *testing.T) {
 		if p.Status != status || p.Code != code || p.Detail != "as the cluster says" || p.Type != "urn:bcm:problem:"+string(code) {
 			t.Errorf("%s: %+v", code, p)
 		}
-		if again := rec.Header().Get("Retry-After"); (again != "") != (status == 503 || status == 429 || status == 504) {
+		again := rec.Header().Get("Retry-After")
+		if (again != "") != (status == 503 || status == 429 || status == 504) {
 			t.Errorf("%s: Retry-After is %q", code, again)
 		}
 	}
@@ -223,7 +229,8 @@ func TestStatusOfErrors(t *testing.T) {
 		t.Errorf("timeout: %+v", p)
 	}
 	w.refuse = errString("disk secrets/4711 is on fire")
-	if p := problemIn(t, w.ask(t, "POST", "/v1/clients", `{"name":"c1"}`)); p.Status != 500 || strings.Contains(p.Detail, "4711") {
+	p := problemIn(t, w.ask(t, "POST", "/v1/clients", `{"name":"c1"}`))
+	if p.Status != 500 || strings.Contains(p.Detail, "4711") {
 		t.Errorf("internal error: %+v", p)
 	}
 }

@@ -107,7 +107,8 @@ func (n *Node) whileLeads(ctx context.Context, leader string) (context.Context, 
 	go func() {
 		for ctx.Err() == nil {
 			changed := n.leader.changed()
-			if now := n.leaderID(); now != "" && now != leader {
+			now := n.leaderID()
+			if now != "" && now != leader {
 				cancel()
 			}
 			pause(ctx, changed, time.Time{})

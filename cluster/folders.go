@@ -40,7 +40,8 @@ func (n *Node) AnswerFolder(ctx context.Context, node string, a fsm.FolderAnswer
 		n.soft.AnswerFolder(node, a)
 		return nil
 	}
-	if m, ok := n.state.Now().Nodes.Get(a.Manager); !ok || !m.Has(grid.RoleManager) {
+	m, ok := n.state.Now().Nodes.Get(a.Manager)
+	if !ok || !m.Has(grid.RoleManager) {
 		return fsm.Errorf(fsm.NotFound, "no manager %q waits for a folder", a.Manager)
 	}
 	err := n.calls.short.Post(ctx, a.Manager, pathFolder, nodeAnswer{node, a}, &nothing{})

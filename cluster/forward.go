@@ -156,7 +156,8 @@ func (n *Node) handleEntries(ctx context.Context, from rpc.Peer, entries [][]byt
 	}
 	ctx, cancel := n.bounded(ctx)
 	defer cancel()
-	proposals, errs := make([]*proposal, len(entries)), make([]error, len(entries))
+	proposals := make([]*proposal, len(entries))
+	errs := make([]error, len(entries))
 	for i, data := range entries {
 		var e fsm.Entry
 		if err := fsm.Decode(data, &e); err != nil {

@@ -50,7 +50,8 @@ func (n *Node) reconcileMembers(term context.Context) {
 	k := &reconciler{Node: n, began: time.Now(), keptUp: map[string]time.Time{}, removals: map[string]removal{}}
 	for term.Err() == nil {
 		v := n.state.Now()
-		if err := n.do(term, byMembers, append(k.statusChanges(v, time.Now()), append(raiseVersion(v), dropAbandoned(v, time.Now())...)...)); err != nil && term.Err() == nil {
+		err := n.do(term, byMembers, append(k.statusChanges(v, time.Now()), append(raiseVersion(v), dropAbandoned(v, time.Now())...)...))
+		if err != nil && term.Err() == nil {
 			n.log.Warn("cannot record the status of nodes or the new version", "error", err)
 			pause(term, nil, time.Now().Add(compareEvery))
 		}
@@ -80,7 +81,8 @@ func (k *reconciler) statusChanges(v *fsm.View, now time.Time) []fsm.Command {
 		to := observed(n, seen, k.began, now, silence(n, k.cfg.NodeTimeout))
 		to, reason := k.diskStatus(n, to, now)
 		if n.Status == grid.Left && to == grid.Offline {
-			seen, reason = leftAt(n, seen), "it was shut down, and is not in maintenance"
+			seen = leftAt(n, seen)
+			reason = "it was shut down, and is not in maintenance"
 		}
 		if to != n.Status {
 			cmds = append(cmds, &gridcmd.MarkNode{ID: n.ID, From: n.Status, To: to, Reason: reason, LastSeen: fsm.At(seen)})
@@ -177,7 +179,8 @@ func (k *reconciler) next(v *fsm.View, servers []raft.Server, now time.Time) *ch
 	}
 	for _, s := range servers {
 		id := string(s.ID)
-		if n, ok := v.Nodes.Get(id); ok && n.Has(grid.RoleManager) {
+		n, ok := v.Nodes.Get(id)
+		if ok && n.Has(grid.RoleManager) {
 			continue
 		}
 		if id == k.cfg.ID {
@@ -212,7 +215,8 @@ func (k *reconciler) removalDelivered(id string, index uint64, now time.Time) bo
 		first = removal{now, index}
 		k.removals[id] = first
 	}
-	if t, alive := k.soft.Alive(id, now); alive && now.Sub(first.at) < removalLimit {
+	t, alive := k.soft.Alive(id, now)
+	if alive && now.Sub(first.at) < removalLimit {
 		return t.Applied >= first.index
 	}
 	return now.Sub(first.at) >= removalGrace
@@ -296,7 +300,8 @@ func (n *Node) mayLead(id string, servers []raft.Server) error {
 	if n.damaged(servers)[id] {
 		return fsm.Errorf(fsm.Conflict, "%s cannot lead: its state differs from that of the other managers; %s", name, raftstore.JoinAgain)
 	}
-	if t, alive := n.soft.Alive(id, time.Now()); alive && t.Full {
+	t, alive := n.soft.Alive(id, time.Now())
+	if alive && t.Full {
 		return fsm.Errorf(fsm.Conflict, "%s cannot lead: %s", name, t.Disk.Full)
 	}
 	return nil
@@ -323,7 +328,8 @@ func (k *reconciler) diskStatus(m *grid.Node, status grid.NodeStatus, now time.T
 // raiseVersion proposes the next version of the stored formats once every manager supports it.
 // Managers that are offline count, too, since they could not read the log afterwards.
 func raiseVersion(v *fsm.View) []fsm.Command {
-	if next := v.NextVersion(); next != 0 && v.Nodes.Len() > 0 { // the first change of a new cluster must be its identity
+	next := v.NextVersion()
+	if next != 0 && v.Nodes.Len() > 0 { // the first change of a new cluster must be its identity
 		return []fsm.Command{&fsm.RaiseVersion{To: next}}
 	}
 	return nil

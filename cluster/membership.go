@@ -116,7 +116,8 @@ func (n *Node) watchMembership(ctx context.Context) error {
 		}
 		for _, s := range n.raft.GetConfiguration().Configuration().Servers {
 			id := string(s.ID)
-			if _, alive := n.soft.Alive(id, time.Now()); alive || id == n.cfg.ID {
+			_, alive := n.soft.Alive(id, time.Now())
+			if alive || id == n.cfg.ID {
 				continue
 			}
 			answer, err := n.askMembership(ctx, id)
@@ -189,10 +190,12 @@ func (n *Node) admits(peer pki.Identity, cert *x509.Certificate, alpn string) er
 	if removed(v, peer.ID) {
 		return fsm.Errorf(fsm.Denied, "node %s was removed from the grid", peer.ID)
 	}
-	if c, ok := v.Certificates.Get(serial(cert)); ok && c.RevokedAt != 0 {
+	c, ok := v.Certificates.Get(serial(cert))
+	if ok && c.RevokedAt != 0 {
 		return fsm.Errorf(fsm.Denied, "certificate %s of node %s was revoked", serial(cert), peer.ID)
 	}
-	if member, ok := v.Nodes.Get(peer.ID); ok && alpn != transport.ALPNAgent && !member.Has(grid.RoleManager) {
+	member, ok := v.Nodes.Get(peer.ID)
+	if ok && alpn != transport.ALPNAgent && !member.Has(grid.RoleManager) {
 		return fsm.Errorf(fsm.Denied, "node %s is no longer a manager", peer.ID)
 	}
 	return nil
@@ -257,6 +260,7 @@ func serial(cert *x509.Certificate) string { return cert.SerialNumber.Text(16) }
 // also have had no leader for a while: if it has just rejoined, managers that lag do not know
 // it yet.
 func (n *Node) removalReported(now time.Time) bool {
-	since, noticed := n.leader.missingSince(), n.port.RemovalNoticed()
+	since := n.leader.missingSince()
+	noticed := n.port.RemovalNoticed()
 	return !since.IsZero() && now.Sub(since) >= removalLimit && now.Sub(noticed) < removalLimit
 }

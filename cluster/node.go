@@ -82,9 +82,11 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 	n.replayed = &replayFSM{FSM: state}
 	n.soft = heartbeat.New(heartbeat.Config{ID: cfg.ID, Now: state.Now, Send: n.sendHeartbeat, News: n.poke, Log: log,
 		Disk: func() raftstore.DiskState { return n.store.DiskState() }})
-	n.orders, n.logins = newOrderWatch(state.Now), loginlimit.New()
+	n.orders = newOrderWatch(state.Now)
+	n.logins = loginlimit.New()
 	n.batches, n.forwards = newBatches(n.done, inFlight, n.proposeBatch), newBatches(n.done, calling, n.forward)
-	n.reads, n.verifications = newReads(n.readIndex), newVerifications()
+	n.reads = newReads(n.readIndex)
+	n.verifications = newVerifications()
 	n.followers = newFollowers(n.termOf)
 	if err := n.open(); err != nil {
 		return nil, errors.Join(err, n.Close())
@@ -166,7 +168,8 @@ func (n *Node) watch(ctx context.Context) error {
 			return err
 		case <-tick.C:
 			// Which connections are allowed depends on the state, and for removed managers on the time.
-			if v := n.state.Now(); v != swept || time.Since(sweptAt) > removalLimit {
+			v := n.state.Now()
+			if v != swept || time.Since(sweptAt) > removalLimit {
 				n.port.Sweep()
 				swept, sweptAt = v, time.Now()
 			}

@@ -30,7 +30,8 @@ func TestEntriesAreCoalesced(t *testing.T) {
 	for i := range writers {
 		all.Go(func() {
 			for j := range each {
-				if _, err := n.Apply(context.Background(), "system:test", &clustercmd.PutSetting{Name: fmt.Sprintf("k.%d.%d", i, j), Value: []byte("v")}); err != nil {
+				_, err := n.Apply(context.Background(), "system:test", &clustercmd.PutSetting{Name: fmt.Sprintf("k.%d.%d", i, j), Value: []byte("v")})
+				if err != nil {
 					failed.Add(1)
 				}
 			}
@@ -98,13 +99,16 @@ func TestApplyRefusesInvalidEntries(t *testing.T) {
 	for range 20 {
 		body = append([]byte{0x81}, body...)
 	}
-	if err := n.acceptable(fsm.Entry{Kind: "setting.put", By: "system:test", Body: body}); fsm.CodeOf(err) != fsm.Invalid {
+	err = n.acceptable(fsm.Entry{Kind: "setting.put", By: "system:test", Body: body})
+	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("a body that is nested too deeply: %v", err)
 	}
-	if _, err := n.Apply(context.Background(), "system:test", &catalogcmd.CreateSchedule{ID: "s1", Name: "nightly", Cron: "0 1 * * *"}); err != nil {
+	_, err = n.Apply(context.Background(), "system:test", &catalogcmd.CreateSchedule{ID: "s1", Name: "nightly", Cron: "0 1 * * *"})
+	if err != nil {
 		t.Errorf("afterwards: %v", err)
 	}
-	if _, err := n.Apply(context.Background(), "system:test", &catalogcmd.CreateSchedule{ID: "s2", Name: "Nightly", Cron: "0 1 * * *"}); fsm.CodeOf(err) != fsm.Conflict {
+	_, err = n.Apply(context.Background(), "system:test", &catalogcmd.CreateSchedule{ID: "s2", Name: "Nightly", Cron: "0 1 * * *"})
+	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a name that looks like another one: %v", err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -162,12 +166,14 @@ func TestOrdersOpenPasswords(t *testing.T) {
 	if err := n.unseal(o); err != nil {
 		t.Fatal(err)
 	}
-	if r := o.Items[1].Repository; r.Password != "open sesame" || r.Sealed != nil {
+	r := o.Items[1].Repository
+	if r.Password != "open sesame" || r.Sealed != nil {
 		t.Errorf("%+v", r)
 	}
 	secret := fsm.OpenSecret{Name: "PGPASSWORD", ID: "s1", Sealed: pki.Seal(w.key, "command/s1", []byte("word"))}
 	o.Items[0].Commands = &fsm.CommandAccess{Secrets: []fsm.OpenSecret{secret}}
-	if err := n.unseal(o); err != nil || o.Items[0].Commands.Secrets[0].Value != "word" {
+	err := n.unseal(o)
+	if err != nil || o.Items[0].Commands.Secrets[0].Value != "word" {
 		t.Errorf("%+v, %v", o.Items[0].Commands, err)
 	}
 	o.Items[1].Repository = &fsm.RepositoryAccess{Namespace: "r2", Sealed: sealed}

@@ -33,16 +33,16 @@ func TestOpenRefuses(t *testing.T) {
 		want error
 		text string
 	}{
-		{"another cluster", func(_ *testing.T, cfg *Config) { cfg.Cluster = "other" }, raftstore.ErrForeign, "belongs to cluster"},
-		{"another member", func(_ *testing.T, cfg *Config) { cfg.ID = "other" }, raftstore.ErrForeign, "belongs to member"},
-		{"another log format", func(_ *testing.T, cfg *Config) { cfg.LogStore = raftstore.Bolt }, raftstore.ErrForeign, "has a log of type"},
-		{"the vote is gone", func(t *testing.T, cfg *Config) { remove(t, at(cfg, voteFile)) }, raftstore.ErrLogGone, voteFile},
-		{"the log is gone", func(t *testing.T, cfg *Config) { remove(t, at(cfg, walDir)) }, raftstore.ErrLogGone, walDir},
-		{"the segments are gone", func(t *testing.T, cfg *Config) { remove(t, at(cfg, walDir, "*.wal")) }, raftstore.ErrLogGone, walDir},
-		{"the list of segments is gone", func(t *testing.T, cfg *Config) { remove(t, at(cfg, walDir, walMeta)) }, raftstore.ErrLogGone, walMeta},
-		{"the vote is damaged", func(t *testing.T, cfg *Config) { overwrite(t, at(cfg, voteFile), 0) }, raftstore.ErrDamaged, voteFile},
-		{"the log is altered", func(t *testing.T, cfg *Config) { overwrite(t, at(cfg, walDir, "*.wal"), 0) }, raftstore.ErrDamaged, "had reached"},
-		{"the metadata is gone", func(t *testing.T, cfg *Config) { remove(t, at(cfg, metadataFile)) }, raftstore.ErrNoMember, metadataFile},
+		{name: "another cluster", do: func(_ *testing.T, cfg *Config) { cfg.Cluster = "other" }, want: raftstore.ErrForeign, text: "belongs to cluster"},
+		{name: "another member", do: func(_ *testing.T, cfg *Config) { cfg.ID = "other" }, want: raftstore.ErrForeign, text: "belongs to member"},
+		{name: "another log format", do: func(_ *testing.T, cfg *Config) { cfg.LogStore = raftstore.Bolt }, want: raftstore.ErrForeign, text: "has a log of type"},
+		{name: "the vote is gone", do: func(t *testing.T, cfg *Config) { remove(t, at(cfg, voteFile)) }, want: raftstore.ErrLogGone, text: voteFile},
+		{name: "the log is gone", do: func(t *testing.T, cfg *Config) { remove(t, at(cfg, walDir)) }, want: raftstore.ErrLogGone, text: walDir},
+		{name: "the segments are gone", do: func(t *testing.T, cfg *Config) { remove(t, at(cfg, walDir, "*.wal")) }, want: raftstore.ErrLogGone, text: walDir},
+		{name: "the list of segments is gone", do: func(t *testing.T, cfg *Config) { remove(t, at(cfg, walDir, walMeta)) }, want: raftstore.ErrLogGone, text: walMeta},
+		{name: "the vote is damaged", do: func(t *testing.T, cfg *Config) { overwrite(t, at(cfg, voteFile), 0) }, want: raftstore.ErrDamaged, text: voteFile},
+		{name: "the log is altered", do: func(t *testing.T, cfg *Config) { overwrite(t, at(cfg, walDir, "*.wal"), 0) }, want: raftstore.ErrDamaged, text: "had reached"},
+		{name: "the metadata is gone", do: func(t *testing.T, cfg *Config) { remove(t, at(cfg, metadataFile)) }, want: raftstore.ErrNoMember, text: metadataFile},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -103,12 +103,14 @@ func TestOpenRefusesDirectoryOrPortInUse(t *testing.T) {
 	w := newTestCluster(t)
 	cfg, _ := w.config(t)
 	n := start(t, cfg)
-	if _, err := Open(cfg, machine.New(hclog.NewNullLogger()), nil, hclog.NewNullLogger()); err == nil || !strings.Contains(err.Error(), "in use") {
+	_, err := Open(cfg, machine.New(hclog.NewNullLogger()), nil, hclog.NewNullLogger())
+	if err == nil || !strings.Contains(err.Error(), "in use") {
 		t.Errorf("a directory in use: %v", err)
 	}
 	other, _ := w.config(t)
 	other.Bind = n.Address()
-	if _, err := Open(other, machine.New(hclog.NewNullLogger()), nil, hclog.NewNullLogger()); err == nil || !strings.Contains(err.Error(), "in use") {
+	_, err = Open(other, machine.New(hclog.NewNullLogger()), nil, hclog.NewNullLogger())
+	if err == nil || !strings.Contains(err.Error(), "in use") {
 		t.Errorf("a port in use: %v", err)
 	}
 }
@@ -150,7 +152,8 @@ func TestValidate(t *testing.T) {
 	} {
 		bad := good
 		spoil(&bad)
-		if err := bad.Validate(); err == nil || !strings.Contains(err.Error(), text) {
+		err := bad.Validate()
+		if err == nil || !strings.Contains(err.Error(), text) {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

@@ -115,7 +115,8 @@ func (n *Node) askForTunnels(o *fsm.Orders, v *fsm.View, node string) {
 	var all []fsm.Peer
 	var names []string
 	for _, id := range n.soft.TunnelsWanted(node) {
-		if m, ok := v.Nodes.Get(id); ok && m.Addresses.Member != "" {
+		m, ok := v.Nodes.Get(id)
+		if ok && m.Addresses.Member != "" {
 			all = append(all, fsm.Peer{ID: id, Address: m.Addresses.Member})
 			names = append(names, id, m.Addresses.Member)
 		}

@@ -58,7 +58,8 @@ func TestPortAdmits(t *testing.T) {
 	managerHolder := w.admit(t, n, manager, grid.RoleManager)
 	agentHolder := w.admit(t, n, agent, grid.RoleStorage)
 	near, idle := pki.NewID(), pki.NewID()
-	nearHolder, idleHolder := w.admit(t, n, near, grid.RoleSesam), w.admit(t, n, idle, grid.RoleSesam)
+	nearHolder := w.admit(t, n, near, grid.RoleSesam)
+	idleHolder := w.admit(t, n, idle, grid.RoleSesam)
 	_, err := n.Apply(t.Context(), "user:admin", &sesamcmd.AddServer{ID: "v1", Name: "sesam-1", Address: "https://sesam-1:11401", Account: "bcm",
 		Password: []byte("sealed"), Fingerprint: strings.Repeat("0", 64), Via: near})
 	if err != nil {
@@ -124,7 +125,8 @@ func TestRemovedNodeIsRefused(t *testing.T) {
 			if err := open.Handshake(); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := n.Apply(context.Background(), "user:admin", &gridcmd.RemoveNode{ID: id, Force: true}); err != nil {
+			_, err = n.Apply(context.Background(), "user:admin", &gridcmd.RemoveNode{ID: id, Force: true})
+			if err != nil {
 				t.Fatal(err)
 			}
 			if err := open.SetDeadline(time.Now().Add(10 * time.Second)); err != nil {
@@ -179,7 +181,8 @@ func TestUnknownManagerMayNotForward(t *testing.T) {
 			t.Errorf("%s: %v", path, err)
 		}
 	}
-	if err := c.Send(context.Background(), "m", pathRestore, strings.NewReader("x"), &nothing{}); fsm.CodeOf(err) != fsm.Denied {
+	err = c.Send(context.Background(), "m", pathRestore, strings.NewReader("x"), &nothing{})
+	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("%s: %v", pathRestore, err)
 	}
 	if n.state.Now().Digest() != before {

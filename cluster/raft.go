@@ -35,10 +35,14 @@ func (n *Node) openRaft() (err error) {
 	n.trans = transport.NewRaft(n.port, n.cfg.ID, n.store.Intercept, log)
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(n.cfg.ID)
-	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = n.cfg.Heartbeat, n.cfg.Election, n.cfg.LeaderLease
+	c.HeartbeatTimeout = n.cfg.Heartbeat
+	c.ElectionTimeout = n.cfg.Election
+	c.LeaderLeaseTimeout = n.cfg.LeaderLease
 	c.CommitTimeout = commitTimeout
 	c.MaxAppendEntries = maxAppend
-	c.SnapshotInterval, c.SnapshotThreshold, c.TrailingLogs = n.cfg.SnapshotInterval, n.cfg.SnapshotThreshold, n.cfg.TrailingLogs
+	c.SnapshotInterval = n.cfg.SnapshotInterval
+	c.SnapshotThreshold = n.cfg.SnapshotThreshold
+	c.TrailingLogs = n.cfg.TrailingLogs
 	c.PreVoteDisabled = false // a member that was cut off must not raise the term
 	c.ShutdownOnRemove = false
 	c.NoLegacyTelemetry = true
@@ -102,7 +106,8 @@ func (n *Node) compactLog(ctx context.Context) {
 func (n *Node) snapshotRules(entries, bytes int64) raft.ReloadableConfig {
 	rules := n.raft.ReloadableConfig()
 	times := min(max(n.store.SnapshotSize()/n.cfg.SnapshotBytes, 1), mostEntries)
-	rules.SnapshotThreshold, rules.TrailingLogs = uint64(times)*n.cfg.SnapshotThreshold, n.cfg.TrailingLogs
+	rules.SnapshotThreshold = uint64(times) * n.cfg.SnapshotThreshold
+	rules.TrailingLogs = n.cfg.TrailingLogs
 	if bytes >= n.cfg.SnapshotBytes {
 		rules.TrailingLogs = min(rules.TrailingLogs, uint64(float64(entries)*float64(n.cfg.SnapshotBytes)/float64(bytes)))
 	}

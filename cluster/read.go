@@ -210,7 +210,8 @@ func (a *verifications) begin() bool {
 func (a *verifications) end() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.count--; a.closed && a.count == 0 {
+	a.count--
+	if a.closed && a.count == 0 {
 		close(a.idle)
 	}
 }

@@ -105,7 +105,8 @@ func (n *Node) resume() {
 
 // noteApplied stores the index of the state, if it has changed.
 func (n *Node) noteApplied() {
-	if index := n.state.Now().Index; index > n.replayed.noted.Load() && n.store.SetApplied(index) == nil {
+	index := n.state.Now().Index
+	if index > n.replayed.noted.Load() && n.store.SetApplied(index) == nil {
 		n.replayed.noted.Store(index)
 	}
 }

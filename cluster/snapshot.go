@@ -121,7 +121,8 @@ func (n *Node) checkManagers(v *fsm.View) error {
 		managers = append(managers, m.ID)
 	}
 	for _, id := range managers {
-		if m, ok := v.Nodes.Get(id); !ok || !m.Has(grid.RoleManager) {
+		m, ok := v.Nodes.Get(id)
+		if !ok || !m.Has(grid.RoleManager) {
 			return fsm.Errorf(fsm.Conflict, "the snapshot does not contain manager %s, which joined later; remove that manager first", id)
 		}
 	}
@@ -237,7 +238,8 @@ func (n *Node) stage(ctx context.Context, upload string, data []byte) error {
 	for i := 0; len(data) > 0; i++ {
 		part := data[:min(len(data), fsm.MaxPiece)]
 		data = data[len(part):]
-		if err := n.applyOnce(ctx, &clustercmd.StagePiece{Upload: upload, Number: i, Last: len(data) == 0, Data: part}); err != nil {
+		err := n.applyOnce(ctx, &clustercmd.StagePiece{Upload: upload, Number: i, Last: len(data) == 0, Data: part})
+		if err != nil {
 			return err
 		}
 	}
@@ -256,7 +258,8 @@ func (n *Node) applyOnce(ctx context.Context, cmd fsm.Command) error {
 func (n *Node) dropPieces(ctx context.Context, upload string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), n.cfg.Timeout)
 	defer cancel()
-	if err := n.applyOnce(ctx, &clustercmd.DropPieces{Upload: upload}); err != nil && fsm.CodeOf(err) != fsm.NotFound {
+	err := n.applyOnce(ctx, &clustercmd.DropPieces{Upload: upload})
+	if err != nil && fsm.CodeOf(err) != fsm.NotFound {
 		n.log.Warn("cannot delete the pieces of a snapshot yet", "error", err)
 	}
 }

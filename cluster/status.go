@@ -96,19 +96,29 @@ func (n *Node) members(v *fsm.View) []Member {
 	if f.Error() != nil {
 		return nil // raft was shut down
 	}
-	now, damaged := time.Now(), n.damaged(f.Configuration().Servers)
+	now := time.Now()
+	damaged := n.damaged(f.Configuration().Servers)
 	var all []Member
 	for _, s := range f.Configuration().Servers {
 		peer, alive := n.soft.Alive(string(s.ID), now)
 		p := Member{ID: string(s.ID), Voter: s.Suffrage == raft.Voter, Healthy: alive && !peer.Unreachable && n.soft.KeepsUp(peer.At, peer.Applied), LastIndex: peer.Applied, Differs: peer.Diverged}
 		if m, ok := v.Nodes.Get(p.ID); ok {
-			p.Name, p.Address, p.Version, p.Understands = m.Name, m.Addresses.Member, m.Version, m.Understands
+			p.Name = m.Name
+			p.Address = m.Addresses.Member
+			p.Version = m.Version
+			p.Understands = m.Understands
 		}
 		disk := peer.Disk
 		if p.ID == n.cfg.ID {
-			p.Healthy, p.LastIndex, disk = n.soft.KeepsUp(now, v.Index), v.Index, n.store.DiskState()
+			p.Healthy = n.soft.KeepsUp(now, v.Index)
+			p.LastIndex = v.Index
+			disk = n.store.DiskState()
 		}
-		p.Damaged, p.Full, p.Low, p.FreeBytes, p.FreeFiles = damaged[p.ID], disk.Full, disk.Low, disk.Space.Free, disk.Space.FreeFiles
+		p.Damaged = damaged[p.ID]
+		p.Full = disk.Full
+		p.Low = disk.Low
+		p.FreeBytes = disk.Space.Free
+		p.FreeFiles = disk.Space.FreeFiles
 		p.Healthy = p.Healthy && !p.Damaged && p.Full == ""
 		all = append(all, p)
 	}
@@ -124,7 +134,8 @@ const electionFor = 3 * time.Second
 // noMajority returns an error that explains why there will be no leader soon. It returns nil
 // while there is a leader, or while one may still be elected.
 func (n *Node) noMajority() *fsm.Error {
-	if since := n.leader.missingSince(); since.IsZero() || time.Since(since) < electionFor {
+	since := n.leader.missingSince()
+	if since.IsZero() || time.Since(since) < electionFor {
 		return nil
 	}
 	reached, away := n.voters()
@@ -156,7 +167,8 @@ func (n *Node) voters() (reached, away []string) {
 		if m, ok := v.Nodes.Get(id); ok {
 			name = m.Name
 		}
-		if peer, alive := n.soft.Alive(id, now); id == n.cfg.ID || alive && !peer.Unreachable {
+		peer, alive := n.soft.Alive(id, now)
+		if id == n.cfg.ID || alive && !peer.Unreachable {
 			reached = append(reached, name)
 		} else {
 			away = append(away, name)

@@ -52,9 +52,18 @@ func (w *testCluster) holder(t testing.TB, kind pki.Kind, id string, roles ...st
 func (w *testCluster) config(t testing.TB) (Config, grid.Certificate) {
 	t.Helper()
 	cfg := DefaultConfig()
-	cfg.DataDir, cfg.ID, cfg.Name, cfg.Cluster = t.TempDir(), pki.NewID(), "m", w.id
-	cfg.Bind, cfg.GossipBind, cfg.GossipKeys, cfg.Key = "127.0.0.1:0", "127.0.0.1:0", [][]byte{w.gossip[:]}, w.key
-	cfg.Heartbeat, cfg.Election, cfg.LeaderLease, cfg.Reserve = 50*time.Millisecond, 50*time.Millisecond, 50*time.Millisecond, 0
+	cfg.DataDir = t.TempDir()
+	cfg.ID = pki.NewID()
+	cfg.Name = "m"
+	cfg.Cluster = w.id
+	cfg.Bind = "127.0.0.1:0"
+	cfg.GossipBind = "127.0.0.1:0"
+	cfg.GossipKeys = [][]byte{w.gossip[:]}
+	cfg.Key = w.key
+	cfg.Heartbeat = 50 * time.Millisecond
+	cfg.Election = 50 * time.Millisecond
+	cfg.LeaderLease = 50 * time.Millisecond
+	cfg.Reserve = 0
 	var cert grid.Certificate
 	cfg.Identity, cert = w.holder(t, pki.Manager, cfg.ID, grid.RoleManager)
 	if err := raftstore.Create(cfg.DataDir, raftstore.Metadata{Cluster: w.id, ID: cfg.ID, Name: cfg.Name}); err != nil {

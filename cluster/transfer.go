@@ -50,7 +50,8 @@ func (n *Node) atLeader(ctx context.Context, path string, in, out any, do func(c
 		if !errors.As(err, &m) {
 			return err
 		}
-		if lost := n.noMajority(); lost != nil && !m.Unknown {
+		lost := n.noMajority()
+		if lost != nil && !m.Unknown {
 			return lost
 		}
 		pause(ctx, changed, time.Now().Add(retry))
@@ -100,7 +101,8 @@ func (n *Node) removeDead(id string) error {
 	if !member {
 		return fsm.Errorf(fsm.NotFound, "no member %q in the raft group", id)
 	}
-	if _, alive := n.soft.Alive(id, time.Now()); alive || id == n.cfg.ID {
+	_, alive := n.soft.Alive(id, time.Now())
+	if alive || id == n.cfg.ID {
 		return fsm.Errorf(fsm.Conflict, "member %s is alive; stop it first, or remove its node from the grid", id)
 	}
 	if err := n.raft.RemoveServer(raft.ServerID(id), 0, changeTimeout).Error(); err != nil {
@@ -162,7 +164,8 @@ func (n *Node) cancelWithoutMajority(farewell context.Context, cancel context.Ca
 				continue
 			}
 			voters++
-			if peer, alive := n.soft.Alive(m.ID, time.Now()); m.ID == n.cfg.ID || alive && !peer.Unreachable {
+			peer, alive := n.soft.Alive(m.ID, time.Now())
+			if m.ID == n.cfg.ID || alive && !peer.Unreachable {
 				there++
 			}
 		}

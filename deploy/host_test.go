@@ -137,7 +137,8 @@ func (h *host) copy(from, to string) {
 		h.t.Fatal(err)
 	}
 	defer in.Close()
-	if err := os.Remove(h.path(to)); err != nil && !errors.Is(err, os.ErrNotExist) {
+	err = os.Remove(h.path(to))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		h.t.Fatal(err)
 	}
 	out, err := os.OpenFile(h.path(to), os.O_CREATE|os.O_WRONLY, 0o755)

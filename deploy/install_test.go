@@ -78,7 +78,8 @@ func (m *manual) do(on, commands string) {
 	}
 	commands = strings.ReplaceAll(commands, "TOKEN", m.token)
 	var group sync.WaitGroup
-	outputs, errs := make([]string, len(names)), make([]error, len(names))
+	outputs := make([]string, len(names))
+	errs := make([]error, len(names))
 	for i, name := range names {
 		h := m.hosts[name]
 		if h == nil {
@@ -134,7 +135,8 @@ func TestManual(t *testing.T) {
 	if nodes := m.hosts["manager-1"].must("bcm node list"); strings.Count(nodes, "online") != 6 {
 		t.Errorf("not all nodes are online:\n%s", nodes)
 	}
-	if user := m.hosts["storage-1"].must("ps -o user= -p $(cat /run/services/bcm-agent.pid)"); strings.TrimSpace(user) != "bcm" {
+	user := m.hosts["storage-1"].must("ps -o user= -p $(cat /run/services/bcm-agent.pid)")
+	if strings.TrimSpace(user) != "bcm" {
 		t.Errorf("a storage runs as %s", user)
 	}
 	t.Run("clients", func(t *testing.T) { testClients(t, m.hosts) })
@@ -163,7 +165,8 @@ func backUp(manager, client *host) (string, error) {
 func testClients(t *testing.T, hosts map[string]*host) {
 	manager := hosts["manager-1"]
 	var group sync.WaitGroup
-	backups, errs := make([]string, clients), make([]error, clients)
+	backups := make([]string, clients)
+	errs := make([]error, clients)
 	for i := range clients {
 		name := fmt.Sprintf("web-%d", i+1)
 		printed := manager.must("bcm client enroll " + name + " --path /etc")
@@ -183,7 +186,8 @@ func testClients(t *testing.T, hosts map[string]*host) {
 	if got := hosts["web-7"].must("cat /etc/precious"); got != "of web-7\n" {
 		t.Errorf("the restored file has %q", got)
 	}
-	if out, err := hosts["web-7"].run("bcm agent --service --roles backup-client --join "+joinToken.FindString(manager.must("bcm client enroll web-99")), ""); err == nil || !strings.Contains(out, "is node web-7 of the grid already") {
+	out, err := hosts["web-7"].run("bcm agent --service --roles backup-client --join "+joinToken.FindString(manager.must("bcm client enroll web-99")), "")
+	if err == nil || !strings.Contains(out, "is node web-7 of the grid already") {
 		t.Errorf("a machine that is enrolled twice: %v, %s", err, out)
 	}
 }
@@ -194,7 +198,8 @@ const upgrade = "apt-get install -y --reinstall ./bcm_*.deb"
 func testUpgrade(t *testing.T, h *host) {
 	before := h.must("cat /run/services/*.pid /etc/bcm/*.yaml")
 	out := h.must(upgrade)
-	manager, agent := strings.Index(out, "restarting bcm-manager"), strings.Index(out, "restarting bcm-agent")
+	manager := strings.Index(out, "restarting bcm-manager")
+	agent := strings.Index(out, "restarting bcm-agent")
 	if manager < 0 || agent < manager {
 		t.Errorf("the services were not restarted in order:\n%s", out)
 	}
@@ -212,7 +217,8 @@ func testRefusedUpgrade(t *testing.T, h *host) {
 	if !strings.Contains(out, "nonsense") || !strings.Contains(out, "systemctl restart bcm-agent") {
 		t.Errorf("the output doesn't say what is wrong:\n%s", out)
 	}
-	if after := h.must("systemctl is-active bcm-agent >&2; cat /run/services/bcm-agent.pid"); !strings.HasSuffix(after, before) {
+	after := h.must("systemctl is-active bcm-agent >&2; cat /run/services/bcm-agent.pid")
+	if !strings.HasSuffix(after, before) {
 		t.Errorf("the service was restarted: %s, before %s", after, before)
 	}
 }
@@ -243,7 +249,8 @@ func TestInstallFromClone(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if files, err := os.ReadDir(h.path(strings.TrimSpace(string(dir)))); err != nil || len(files) == 0 {
+		files, err := os.ReadDir(h.path(strings.TrimSpace(string(dir))))
+		if err != nil || len(files) == 0 {
 			t.Skipf("SKIPPED: the host doesn't see %s, because it is below /tmp or on another file system", needed)
 		}
 	}
@@ -271,7 +278,8 @@ systemctl enable --now bcm-manager`)
 	if found == nil {
 		t.Fatal("the manager printed no password")
 	}
-	if out, err := h.run("bcm login admin --addr https://host-1:7443 --cacert /var/lib/bcm/identity/ca.pem", found[1]+"\n"); err != nil {
+	out, err := h.run("bcm login admin --addr https://host-1:7443 --cacert /var/lib/bcm/identity/ca.pem", found[1]+"\n")
+	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	h.must(`cat >>/etc/bcm/agent.yaml <<END

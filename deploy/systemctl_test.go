@@ -68,7 +68,8 @@ func loadService(name string) (service, error) {
 			return s, err
 		}
 		for line := range strings.Lines(string(data)) {
-			if key, value, ok := strings.Cut(strings.TrimSpace(line), "="); ok && !strings.HasPrefix(key, "#") {
+			key, value, ok := strings.Cut(strings.TrimSpace(line), "=")
+			if ok && !strings.HasPrefix(key, "#") {
 				s.settings[key] = value
 			}
 		}
@@ -163,7 +164,8 @@ func (s service) start() error {
 	if err := errors.Join(errUID, errGID, os.MkdirAll(serviceDir, 0o755), s.stateDirectory(uid, gid)); err != nil {
 		return err
 	}
-	if err := os.Remove(s.file("notify")); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	err = os.Remove(s.file("notify"))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	notes, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: s.file("notify"), Net: "unixgram"})
@@ -176,7 +178,9 @@ func (s service) start() error {
 	}
 	words := strings.Fields(s.settings["ExecStart"])
 	cmd := exec.Command(words[0], words[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = "/", log, log
+	cmd.Dir = "/"
+	cmd.Stdout = log
+	cmd.Stderr = log
 	cmd.Env = []string{"NOTIFY_SOCKET=" + s.file("notify"), "HOME=" + who.HomeDir, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"}
 	cmd.Env = append(cmd.Env, "BCM_NOTIFICATIONS_DELAY=1s", "BCM_NOTIFICATIONS_CHECK_EVERY=1s")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}

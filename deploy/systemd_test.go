@@ -52,7 +52,8 @@ func newBootedHost(t *testing.T) *bootedHost {
 		t.Skip("SKIPPED: systemd-nspawn was not found (package systemd-container)")
 	}
 	prefix, addresses := newNetwork(t, "host-1")
-	machine, socket := prefix+"host-1", filepath.Join(t.TempDir(), "notify")
+	machine := prefix + "host-1"
+	socket := filepath.Join(t.TempDir(), "notify")
 	notes, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)
@@ -119,15 +120,15 @@ func TestSystemd(t *testing.T) {
 	}
 	startNodes(t, &h.host)
 	for _, c := range []struct{ name, commands, want string }{
-		{"reload", "systemctl reload bcm-manager bcm-agent; journalctl --sync; journalctl -u bcm-manager -u bcm-agent | grep -c 'configuration reloaded'", "2\n"},
+		{name: "reload", commands: "systemctl reload bcm-manager bcm-agent; journalctl --sync; journalctl -u bcm-manager -u bcm-agent | grep -c 'configuration reloaded'", want: "2\n"},
 		{"crash", `for unit in bcm-manager bcm-agent; do
 	kill -QUIT $(systemctl show -P MainPID $unit)
 	until [ "$(systemctl show -P NRestarts -P ActiveState $unit | xargs)" = "1 active" ]; do sleep 0.1; done
 done`, ""},
-		{"port below 1024", useDropIn("bcm-manager", "low-ports") + `sed -i.before 's/api: ":7443"/api: ":443"/' /etc/bcm/bcm.yaml
+		{name: "port below 1024", commands: useDropIn("bcm-manager", "low-ports") + `sed -i.before 's/api: ":7443"/api: ":443"/' /etc/bcm/bcm.yaml
 systemctl restart bcm-manager
 mv /etc/bcm/bcm.yaml.before /etc/bcm/bcm.yaml
-systemctl restart bcm-manager`, ""},
+systemctl restart bcm-manager`, want: ""},
 		{"commands", `useradd --create-home eva
 bcm backup files $(bcm backup run --client host-1 --shell 'id -un; echo ~' --file who --command-user eva --wait --quiet) /who --get -`, "eva\n/home/eva\n"},
 		{"agent without commands", useDropIn("bcm-agent", "no-commands") + `systemctl restart bcm-agent
@@ -144,7 +145,7 @@ sed -i /nonsense/d /etc/bcm/agent.yaml`, "failed\nunknown key \"nonsense\"\n"},
 		{"refused join token", `rm -r /var/lib/bcm-agent/*
 ! systemctl restart bcm-agent 2>/dev/null
 systemctl is-failed bcm-agent`, "failed\n"},
-		{"storage without rights, upgraded while it waits for the manager", useDropIn("bcm-agent", "storage-only") + `cat /usr/share/bcm/agent.yaml - >/etc/bcm/agent.yaml <<END
+		{name: "storage without rights, upgraded while it waits for the manager", commands: useDropIn("bcm-agent", "storage-only") + `cat /usr/share/bcm/agent.yaml - >/etc/bcm/agent.yaml <<END
 name: storage-1
 roles: [backup-storage]
 join: [$(bcm token create --roles backup-storage --quiet), host-1:7443]
@@ -156,7 +157,7 @@ apt-get install --reinstall -y ./bcm_*.deb >upgrade.log 2>&1 && grep -c bcm-agen
 	{ tail -n 5 upgrade.log; journalctl -u bcm-agent -n 10; exit 1; }
 systemctl start bcm-manager
 systemctl restart bcm-agent
-stat -c %U /var/lib/bcm-agent/storage/blobs`, "1\nbcm\n"},
+stat -c %U /var/lib/bcm-agent/storage/blobs`, want: "1\nbcm\n"},
 	} {
 		if got := h.must(c.commands); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)

@@ -28,7 +28,9 @@ func (tx *Tx) RecordEntry(e Entry, refused *Error) {
 	tx.AppendEvent(row)
 	for i, n := range tx.Notes {
 		more := *row
-		more.ID, more.Object, more.Detail = fmt.Sprintf("%s-%05x", row.ID, i), n.object, n.detail
+		more.ID = fmt.Sprintf("%s-%05x", row.ID, i)
+		more.Object = n.object
+		more.Detail = n.detail
 		tx.AppendEvent(&more)
 	}
 }
@@ -63,7 +65,8 @@ func (tx *Tx) AppendEvent(row *audit.Event) {
 func (v *View) VerifyChain() (rows int, broken string) {
 	before := make(map[audit.Trail][]byte)
 	for e := range v.Events.All() {
-		if last := before[e.Trail]; last != nil && !bytes.Equal(e.ChainHash(last), e.Chain) {
+		last := before[e.Trail]
+		if last != nil && !bytes.Equal(e.ChainHash(last), e.Chain) {
 			return rows, e.ID
 		}
 		before[e.Trail] = e.Chain
@@ -77,7 +80,8 @@ const trailsSince = 2
 
 // trailOf returns the part for the actions of an author.
 func trailOf(by string) audit.Trail {
-	if class, _ := SplitAuthor(by); class == "node" || class == "plan" {
+	class, _ := SplitAuthor(by)
+	if class == "node" || class == "plan" {
 		return audit.GridTrail
 	}
 	return audit.PeopleTrail
@@ -116,7 +120,9 @@ func (tx *Tx) trimEvents(before *audit.Event) {
 	if before == nil || before.Index/audit.TrimEvery == tx.Index/audit.TrimEvery {
 		return
 	}
-	people, grid, mixed := tx.CountEvents(audit.PeopleTrail), tx.CountEvents(audit.GridTrail), tx.CountEvents(audit.MixedTrail)
+	people := tx.CountEvents(audit.PeopleTrail)
+	grid := tx.CountEvents(audit.GridTrail)
+	mixed := tx.CountEvents(audit.MixedTrail)
 	expired := tx.At.Add(-tx.AuditRule().Keep)
 	// The rows of the mixed part share one chain, so only the oldest one can be dropped. A
 	// row of a node may have to wait for an older one of a person.
@@ -144,7 +150,8 @@ func (v *View) Reach() (people, grid audit.Reach) {
 		all := v.reachOf(v.firstEvent(audit.MixedTrail), v.Events.Len() >= audit.KeepEvents)
 		return all, all
 	}
-	mixed, first := v.CountEvents(audit.MixedTrail), v.firstEvent(audit.MixedTrail)
+	mixed := v.CountEvents(audit.MixedTrail)
+	first := v.firstEvent(audit.MixedTrail)
 	for _, part := range []struct {
 		trail audit.Trail
 		most  int

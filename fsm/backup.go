@@ -26,7 +26,8 @@ func (v *View) AllDeleted(client string) (at Time) {
 // has a copy, "" when there is none and all data is lost.
 func (t *Tables) Successor(r *catalog.Repository) string {
 	for _, id := range r.Storages {
-		if _, there := t.Nodes.Get(id); there && t.HasCopy(r, id) {
+		_, there := t.Nodes.Get(id)
+		if there && t.HasCopy(r, id) {
 			return id
 		}
 	}

@@ -16,7 +16,8 @@ func (v *View) Admits(node, serial string) error {
 	if _, ok := v.Nodes.Get(node); !ok {
 		return Errorf(Denied, "node %s does not belong to the grid, or was removed from it; %s", node, rejoinHint)
 	}
-	if c, ok := v.Certificates.Get(serial); ok && c.RevokedAt != 0 {
+	c, ok := v.Certificates.Get(serial)
+	if ok && c.RevokedAt != 0 {
 		return Errorf(Denied, "certificate %s of node %s was revoked; %s", serial, node, rejoinHint)
 	}
 	return nil
@@ -75,7 +76,8 @@ func (t *Tables) CertificateTargets(wave string) iter.Seq[sesamstate.Certificate
 			return
 		}
 		for s := range t.Servers.All() {
-			if n, ok := t.Nodes.Get(s.ID); ok && !yield(sesamstate.CertificateTarget{Node: n, Server: s}) {
+			n, ok := t.Nodes.Get(s.ID)
+			if ok && !yield(sesamstate.CertificateTarget{Node: n, Server: s}) {
 				return
 			}
 		}
@@ -95,7 +97,8 @@ func (t *Tables) RenewRoom(wave string) int {
 // wait for their node do not count.
 func (t *Tables) Certifying(wave string) (n int) {
 	for _, j := range t.Jobs.Walk("certify", false, nil) {
-		if h, err := t.CertificateTarget(j.Server); j.Status.Live() && err == nil && h.InstallerRole() == wave {
+		h, err := t.CertificateTarget(j.Server)
+		if j.Status.Live() && err == nil && h.InstallerRole() == wave {
 			n++
 		}
 	}

@@ -41,7 +41,8 @@ func (c *ClaimNode) Apply(tx *Tx) (string, error) {
 	}
 	n := *old
 	n.Instances = next
-	if refused := n.CopyOf(c.Instance); refused != nil && refused.Refused {
+	refused := n.CopyOf(c.Instance)
+	if refused != nil && refused.Refused {
 		tx.Detail = fmt.Sprintf("%s runs with a copied directory and is refused", c.Place)
 	}
 	Put(tx, tx.Nodes, &n)

@@ -32,7 +32,8 @@ func (t *Tables) BlockingACL(u *access.User, objects ...audit.Object) *access.AC
 		return nil
 	}
 	for _, o := range objects {
-		if a, ok := t.ACL(o); ok && !a.Allows(u) {
+		a, ok := t.ACL(o)
+		if ok && !a.Allows(u) {
 			return a
 		}
 	}
@@ -231,7 +232,8 @@ func (t *Tables) guardsOfJob(j *catalog.Job) []audit.Object {
 func (t *Tables) guardsOfNamed(o audit.Object) []audit.Object {
 	switch o.Noun {
 	case catalog.ClientSchema.Name, catalog.TaskSchema.Name, catalog.ScheduleSchema.Name, catalog.RepositorySchema.Name:
-		if found, err := t.NamedObject(o.Noun, o.ID); err == nil && found.ID == o.ID {
+		found, err := t.NamedObject(o.Noun, o.ID)
+		if err == nil && found.ID == o.ID {
 			return t.Guards(o)
 		}
 	case catalog.BackupSchema.Name:

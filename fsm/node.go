@@ -43,7 +43,8 @@ func (tx *Tx) ReportingNode(id string) (*grid.Node, error) {
 	if !ok {
 		return nil, notFound("node", id)
 	}
-	if by := tx.AuthorNode(); by != "" && by != id {
+	by := tx.AuthorNode()
+	if by != "" && by != id {
 		return nil, Errorf(Denied, "node %s may not act for node %s", by, id)
 	}
 	return n, nil

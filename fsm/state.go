@@ -30,7 +30,8 @@ func (v *View) Fork() *State {
 	}
 
 	first := *v
-	first.next, first.caches = make(chan struct{}), new(sync.Map)
+	first.next = make(chan struct{})
+	first.caches = new(sync.Map)
 
 	s := &State{Work: &work}
 	s.now.Store(&first)

@@ -80,7 +80,10 @@ func (tx *Tx) Rollback() {
 	for _, undo := range slices.Backward(tx.undo) {
 		undo()
 	}
-	tx.undo, tx.Object, tx.Detail, tx.Notes = nil, audit.Object{}, "", nil
+	tx.undo = nil
+	tx.Object = audit.Object{}
+	tx.Detail = ""
+	tx.Notes = nil
 }
 
 // AuthorUser returns the author if it is a user, nil if it is a node, a plan or the system.

@@ -36,8 +36,11 @@ func TestKeysOfNewerVersionsSurvive(t *testing.T) {
 	if err != nil || v.Size != 1<<64-1 {
 		t.Fatalf("%+v, %v", v, err)
 	}
-	v.Name, v.Gone, v.Inner.Port = "b", "", 2
-	v.Peers, v.Keys = []peer{{"3", "c"}, {"1", "new"}}, v.Keys[:1]
+	v.Name = "b"
+	v.Gone = ""
+	v.Inner.Port = 2
+	v.Peers = []peer{{"3", "c"}, {"1", "new"}}
+	v.Keys = v.Keys[:1]
 	if err := f.Write(v); err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +80,8 @@ func TestFilesThatAreRefusedStayAsTheyAre(t *testing.T) {
 				t.Errorf("%q: %v", text, err)
 			}
 		}
-		if data, err := os.ReadFile(f.Path); err != nil || string(data) != text {
+		data, err := os.ReadFile(f.Path)
+		if err != nil || string(data) != text {
 			t.Errorf("%q became %q, %v", text, data, err)
 		}
 	}

@@ -26,7 +26,8 @@ func merge(v any, old []byte, format int) ([]byte, error) {
 		}
 		keepUnknown(reflect.TypeOf(v), fresh, was)
 	}
-	if content, ok := fresh.(map[string]any); ok && !knows(reflect.TypeOf(v), formatKey) {
+	content, ok := fresh.(map[string]any)
+	if ok && !knows(reflect.TypeOf(v), formatKey) {
 		content[formatKey] = format
 	}
 	data, err = json.MarshalIndent(fresh, "", "  ")

@@ -87,7 +87,8 @@ func (l Lock) Check() error {
 	}
 	// An attempt with another kind of key only reads the header.
 	none := &otherKind{}
-	if _, err := age.Decrypt(bytes.NewReader(l.Identity), none); err == nil || !none.scrypt {
+	_, err := age.Decrypt(bytes.NewReader(l.Identity), none)
+	if err == nil || !none.scrypt {
 		return fmt.Errorf("%w: the private key is not encrypted with a passphrase", ErrKey)
 	}
 	return nil

@@ -107,7 +107,8 @@ type File struct {
 // Read reads the unencrypted part of a kit. The error wraps [ErrNoKit], [ErrNewer] or [ErrDamaged].
 func Read(from io.Reader) (*File, error) {
 	r := bufio.NewReaderSize(from, maxHead)
-	if begin, err := r.Peek(len(magic)); err != nil || string(begin) != magic {
+	begin, err := r.Peek(len(magic))
+	if err != nil || string(begin) != magic {
 		return nil, ErrNoKit
 	}
 	first, err := lineOf(r)

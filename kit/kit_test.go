@@ -157,7 +157,8 @@ func TestLockIsChecked(t *testing.T) {
 	if _, err := (Lock{k.Recipient, other.Identity}).Open(phrase); !errors.Is(err, ErrKey) {
 		t.Errorf("a public and a private key that do not match: %v", err)
 	}
-	if _, err := k.With("AGE-SECRET-KEY-1NONSENSE"); !errors.Is(err, ErrKey) || strings.Contains(err.Error(), "NONSENSE") {
+	_, err = k.With("AGE-SECRET-KEY-1NONSENSE")
+	if !errors.Is(err, ErrKey) || strings.Contains(err.Error(), "NONSENSE") {
 		t.Errorf("no error, or one that contains the key: %v", err)
 	}
 }

@@ -106,7 +106,8 @@ func chatTrust(u *url.URL) *tls.Config {
 	}
 
 	for key, values := range u.Query() {
-		if on, _ := format.ParseBool(values[0], false); on && strings.EqualFold(key, option) {
+		on, _ := format.ParseBool(values[0], false)
+		if on && strings.EqualFold(key, option) {
 			return &tls.Config{InsecureSkipVerify: true} //nolint:gosec // the user asked for it
 		}
 	}

@@ -36,7 +36,8 @@ func TestShorten(t *testing.T) {
 
 func TestLargeMessageToOwnNtfy(t *testing.T) {
 	service := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if body, err := io.ReadAll(r.Body); err != nil || len(body) > 4096 {
+		body, err := io.ReadAll(r.Body)
+		if err != nil || len(body) > 4096 {
 			w.WriteHeader(http.StatusBadRequest)
 		}
 		fmt.Fprint(w, "{}")
@@ -122,7 +123,8 @@ func TestLimitsOfUnknownChatService(t *testing.T) {
 	}
 
 	err := Send(t.Context(), Target{Type: receiver.Chat, URL: "generic+" + service.URL + "/closed"}, m)
-	if got, ok := errors.AsType[*webhookError](err); !ok || got.retryAfter != 10*time.Minute {
+	got, ok := errors.AsType[*webhookError](err)
+	if !ok || got.retryAfter != 10*time.Minute {
 		t.Errorf("got %#v, want a pause of ten minutes", err)
 	}
 }

@@ -32,7 +32,8 @@ func postChat(ctx context.Context, u *url.URL, m Message) error {
 			return err
 		}
 
-		if short, ok := m.shorter(); ok && answer.status == http.StatusRequestEntityTooLarge {
+		short, ok := m.shorter()
+		if ok && answer.status == http.StatusRequestEntityTooLarge {
 			m = short
 			continue
 		}

@@ -168,7 +168,8 @@ func endAlerts(v *fsm.View, ended []string, newID func() string) []*notifycmd.Qu
 func fitting(alerts []alerting.NotifiedAlert) int {
 	size := 0
 	for i, a := range alerts {
-		if size += sizeOf(a); size > maxChange && i > 0 {
+		size += sizeOf(a)
+		if size > maxChange && i > 0 {
 			return i
 		}
 	}
@@ -201,7 +202,8 @@ func untoldFor(v *fsm.View, r *alerting.Receiver, settled []Alert, now time.Time
 func solvedFor(v *fsm.View, r *alerting.Receiver, ended []string) (solved []alerting.NotifiedAlert) {
 	known := make(map[string]*alerting.KnownAlert)
 	for _, id := range ended {
-		if a, ok := v.KnownAlerts.Get(id); ok && slices.Contains(a.Told, r.ID) {
+		a, ok := v.KnownAlerts.Get(id)
+		if ok && slices.Contains(a.Told, r.ID) {
 			known[id] = a
 		}
 	}

@@ -45,7 +45,8 @@ func (d *dispatcher) start(term context.Context, v *fsm.View, r *alerting.Receiv
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
-	if p := d.paused[r.ID]; p.updatedAt == r.UpdatedAt && time.Now().Before(p.until) {
+	p := d.paused[r.ID]
+	if p.updatedAt == r.UpdatedAt && time.Now().Before(p.until) {
 		return
 	}
 	delete(d.paused, r.ID)

@@ -60,7 +60,8 @@ func (n *Notifier) Run(term context.Context) error {
 		case <-term.Done():
 			return nil
 		}
-		if err := n.look(term, w, d); err != nil && term.Err() == nil {
+		err := n.look(term, w, d)
+		if err != nil && term.Err() == nil {
 			return err
 		}
 	}
@@ -108,7 +109,8 @@ func (n *Notifier) look(ctx context.Context, w *watch, d *dispatcher) error {
 		}
 	}
 	for id, queue := range w.due(v, now) {
-		if r, ok := v.Receivers.Get(id); ok && r.Enabled && !busy[id] {
+		r, ok := v.Receivers.Get(id)
+		if ok && r.Enabled && !busy[id] {
 			d.start(ctx, v, r, queue)
 		}
 	}

@@ -54,7 +54,8 @@ func (g *grid) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Resul
 	if g.lost.Load() {
 		return fsm.Result{}, errors.New("no leader")
 	}
-	if body, err := fsm.Encode(cmd); err != nil || len(body) > 2<<20 {
+	body, err := fsm.Encode(cmd)
+	if err != nil || len(body) > 2<<20 {
 		return fsm.Result{}, fmt.Errorf("a change of %d bytes is too large (%w)", len(body), err)
 	}
 	g.Tick(time.Since(g.Clock()))

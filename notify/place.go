@@ -44,7 +44,8 @@ func CheckChatURL(address string) error {
 // anywhere except in the scheme and the host.
 func (t Target) Place() (string, error) {
 	for _, address := range t.To {
-		if a, err := mail.ParseAddress(address); err != nil || a.Address != address {
+		a, err := mail.ParseAddress(address)
+		if err != nil || a.Address != address {
 			return "", errcode.InvalidField("to", "%q is not an e-mail address, such as ops@example.org", address)
 		}
 	}

@@ -19,7 +19,8 @@ func wants(r *receiver.Rule, a *Alert) bool {
 // midnight belong to the day on which they begin.
 func awake(r *receiver.Rule, now time.Time) bool {
 	local := now.In(zoneOf(r))
-	minute, day := local.Hour()*60+local.Minute(), int(local.Weekday())
+	minute := local.Hour()*60 + local.Minute()
+	day := int(local.Weekday())
 	switch {
 	case r.From == r.To: // the whole day
 	case r.From < r.To && (minute < r.From || minute >= r.To):

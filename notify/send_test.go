@@ -126,12 +126,13 @@ func TestMail(t *testing.T) {
 	for _, security := range receiver.Securities() {
 		t.Run(string(security), func(t *testing.T) {
 			box := newMailbox(t, security)
-			good := MailServer{receiver.MailServer{Address: box.address, Security: security, User: mailUser, From: "bcm@example.org", CA: box.ca}, mailPassword}
+			good := MailServer{MailServer: receiver.MailServer{Address: box.address, Security: security, User: mailUser, From: "bcm@example.org", CA: box.ca}, Password: mailPassword}
 			if security == receiver.NoTLS {
 				good.User = ""
 			}
 			m := TestMessage("n1", "grid", time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
-			if err := Send(t.Context(), Target{Type: receiver.Email, To: []string{"ops@example.org", "boss@example.org"}, Mail: good}, m); err != nil {
+			err := Send(t.Context(), Target{Type: receiver.Email, To: []string{"ops@example.org", "boss@example.org"}, Mail: good}, m)
+			if err != nil {
 				t.Fatal(err)
 			}
 			got := <-box.got
@@ -164,8 +165,9 @@ func TestMail(t *testing.T) {
 }
 
 func TestWrongMailServer(t *testing.T) {
-	box, closed := newMailbox(t, receiver.StartTLS), newMailbox(t, receiver.NoTLS)
-	good := MailServer{receiver.MailServer{Address: box.address, Security: receiver.StartTLS, User: mailUser, From: "bcm@example.org", CA: box.ca}, mailPassword}
+	box := newMailbox(t, receiver.StartTLS)
+	closed := newMailbox(t, receiver.NoTLS)
+	good := MailServer{MailServer: receiver.MailServer{Address: box.address, Security: receiver.StartTLS, User: mailUser, From: "bcm@example.org", CA: box.ca}, Password: mailPassword}
 	for name, c := range map[string]struct {
 		change func(s *MailServer)
 		want   string
@@ -182,7 +184,8 @@ func TestWrongMailServer(t *testing.T) {
 	} {
 		bad := good
 		c.change(&bad)
-		if err := bad.Check(t.Context()); err == nil || !strings.Contains(err.Error(), c.want) {
+		err := bad.Check(t.Context())
+		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -208,11 +211,13 @@ func TestWebhook(t *testing.T) {
 	m := Message{ID: "n1", Cluster: "grid", Type: "alert", Subject: "s", Text: "t", At: time.Now(),
 		Alerts: []alerting.NotifiedAlert{{ID: "a", Severity: receiver.Critical, Text: "x", Since: fsm.At(time.Now())}}}
 	target := Target{Type: receiver.Webhook, URL: hook.URL, Key: key}
-	if err := Send(t.Context(), target, m); err != nil || got.Type != "alert" || len(got.Data.Alerts) != 1 || got.Data.Alerts[0].Since == nil {
+	err = Send(t.Context(), target, m)
+	if err != nil || got.Type != "alert" || len(got.Data.Alerts) != 1 || got.Data.Alerts[0].Since == nil {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for _, status = range []int{http.StatusFound, http.StatusForbidden, http.StatusBadGateway} {
-		if err := Send(t.Context(), target, m); err == nil || !strings.Contains(err.Error(), http.StatusText(status)) {
+		err := Send(t.Context(), target, m)
+		if err == nil || !strings.Contains(err.Error(), http.StatusText(status)) {
 			t.Errorf("%d: %v", status, err)
 		}
 	}
@@ -250,7 +255,8 @@ func TestChat(t *testing.T) {
 	}))
 	defer service.Close()
 	url := "generic+" + service.URL + "/hook"
-	if err := Send(t.Context(), Target{Type: receiver.Chat, URL: url}, TestMessage("n1", "grid", time.Now())); err != nil {
+	err := Send(t.Context(), Target{Type: receiver.Chat, URL: url}, TestMessage("n1", "grid", time.Now()))
+	if err != nil {
 		t.Fatal(err)
 	}
 	if body := <-got; !strings.Contains(body, "tests a receiver") {

@@ -134,7 +134,8 @@ func refusalOf(answer *http.Response) *webhookError {
 		retryAfter: retryAfter(answer.Header.Get("Retry-After")),
 	}
 
-	if to, err := answer.Location(); err == nil && answer.StatusCode/100 == 3 {
+	to, err := answer.Location()
+	if err == nil && answer.StatusCode/100 == 3 {
 		e.text += fmt.Sprintf("; use the URL that it redirects to, %s://%s/…", to.Scheme, to.Host)
 		return e // the body repeats the URL with its secrets
 	}

@@ -52,13 +52,15 @@ func TestSign(t *testing.T) {
 	if cert.IsCA || !key.PublicKey.Equal(cert.PublicKey) {
 		t.Error("the certificate is an authority's, or has another key")
 	}
-	if other := sign(); cert.SerialNumber.Cmp(other.SerialNumber) == 0 || cert.SerialNumber.BitLen() < 100 {
+	other := sign()
+	if cert.SerialNumber.Cmp(other.SerialNumber) == 0 || cert.SerialNumber.BitLen() < 100 {
 		t.Errorf("serials %v and %v are not random", cert.SerialNumber, other.SerialNumber)
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca.CertPEM())
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth} {
-		if _, err := cert.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage}}); err != nil {
+		_, err := cert.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage}})
+		if err != nil {
 			t.Errorf("usage %v: %v", usage, err)
 		}
 	}
@@ -166,11 +168,15 @@ func TestCertificateEndsWithItsAuthority(t *testing.T) {
 }
 
 func TestParseCARefuses(t *testing.T) {
-	ca, twin, other := newCA(t, "c1"), newCA(t, "c1"), newCA(t, "c2")
+	ca := newCA(t, "c1")
+	twin := newCA(t, "c1")
+	other := newCA(t, "c2")
 	join := func(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
 	leaf := forge(t, ca.signer, ca.key, func(*x509.Certificate) {})
 	nameless := forge(t, nil, nil, func(c *x509.Certificate) {
-		c.IsCA, c.KeyUsage, c.URIs = true, x509.KeyUsageCertSign, nil
+		c.IsCA = true
+		c.KeyUsage = x509.KeyUsageCertSign
+		c.URIs = nil
 	})
 	damaged := bytes.Replace(ca.CertPEM(), []byte("-----END"), []byte("-----FIN"), 1)
 	for name, c := range map[string]struct {
@@ -183,13 +189,14 @@ func TestParseCARefuses(t *testing.T) {
 		"names no cluster":       {join(ca.CertPEM(), encodeCert(nameless.Certificate[0])), ca.KeyPEM(), ErrIdentity},
 		"key in the bundle":      {join(ca.CertPEM(), ca.KeyPEM()), ca.KeyPEM(), ErrKey},
 		"damaged block":          {join(ca.CertPEM(), damaged), ca.KeyPEM(), ErrKey},
-		"garbage certificate":    {pem.EncodeToMemory(&pem.Block{Type: pemCert, Bytes: []byte("x")}), ca.KeyPEM(), ErrKey},
+		"garbage certificate":    {cert: pem.EncodeToMemory(&pem.Block{Type: pemCert, Bytes: []byte("x")}), key: ca.KeyPEM(), want: ErrKey},
 		"no bundle":              {nil, ca.KeyPEM(), ErrKey},
 		"no key":                 {ca.CertPEM(), nil, ErrKey},
-		"garbage instead of key": {ca.CertPEM(), pem.EncodeToMemory(&pem.Block{Type: pemKey, Bytes: []byte("x")}), ErrKey},
+		"garbage instead of key": {cert: ca.CertPEM(), key: pem.EncodeToMemory(&pem.Block{Type: pemKey, Bytes: []byte("x")}), want: ErrKey},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got, err := ParseCA(c.cert, c.key); !errors.Is(err, c.want) || got != nil {
+			got, err := ParseCA(c.cert, c.key)
+			if !errors.Is(err, c.want) || got != nil {
 				t.Errorf("ParseCA = %v, %v, want %v", got, err, c.want)
 			}
 		})
@@ -251,7 +258,8 @@ func TestRenewAt(t *testing.T) {
 		want time.Duration
 	}{{0, 50 * time.Hour}, {0.5, 65 * time.Hour}, {1, 80 * time.Hour}, {-3, 50 * time.Hour}, {7, 80 * time.Hour}} {
 		got := RenewAt(from, to, c.r).Sub(from)
-		if d := got - c.want; d < -time.Second || d > time.Second {
+		d := got - c.want
+		if d < -time.Second || d > time.Second {
 			t.Errorf("RenewAt(r=%v) is after %v, want %v", c.r, got, c.want)
 		}
 	}
@@ -262,7 +270,8 @@ func FuzzParseCSR(f *testing.F) {
 	f.Add(csr)
 	f.Add([]byte("-----BEGIN CERTIFICATE REQUEST-----\n-----END CERTIFICATE REQUEST-----\n"))
 	f.Fuzz(func(t *testing.T, in []byte) {
-		if key, err := parseCSR(in); (key == nil) == (err == nil) || err != nil && !errors.Is(err, ErrKey) {
+		key, err := parseCSR(in)
+		if (key == nil) == (err == nil) || err != nil && !errors.Is(err, ErrKey) {
 			t.Errorf("key %v, error %v", key, err)
 		}
 	})

@@ -18,7 +18,8 @@ const alpn = "bcm-test/1"
 
 func TestHandshake(t *testing.T) {
 	ca := newCA(t, "c1")
-	manager, agent := holderOf(t, ca, Manager, "n1"), holderOf(t, ca, Agent, "n2")
+	manager := holderOf(t, ca, Manager, "n1")
+	agent := holderOf(t, ca, Agent, "n2")
 	for name, c := range map[string]struct {
 		server, client *Holder
 		alpn, expect   string
@@ -42,7 +43,8 @@ func TestHandshake(t *testing.T) {
 				peer *Holder
 			}{{atServer.state, c.client}, {atClient.state, c.server}} {
 				id := must[Identity](t)(PeerOf(end.at))
-				if want := end.peer.Identity(); id.ID != want.ID || id.Kind != want.Kind || !slices.Equal(id.Roles, want.Roles) {
+				want := end.peer.Identity()
+				if id.ID != want.ID || id.Kind != want.Kind || !slices.Equal(id.Roles, want.Roles) {
 					t.Errorf("peer is %+v, want %+v", id, want)
 				}
 				if end.at.Version != tls.VersionTLS13 || end.at.NegotiatedProtocol != c.alpn || end.at.DidResume {
@@ -71,7 +73,8 @@ func invalidCerts(t *testing.T, ca *CA) map[string]tls.Certificate {
 		"role of another cluster":            names("bcm://c1/manager/n1", "bcm://c2/role/r"),
 		"other scheme":                       names("spiffe://c1/manager/n1"),
 		"expired": forgery(func(c *x509.Certificate) {
-			c.NotBefore, c.NotAfter = time.Now().Add(-2*time.Minute), time.Now().Add(-time.Minute)
+			c.NotBefore = time.Now().Add(-2 * time.Minute)
+			c.NotAfter = time.Now().Add(-time.Minute)
 		}),
 		"not yet valid": forgery(func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Hour) }),
 		"for signing code": forgery(func(c *x509.Certificate) {
@@ -128,7 +131,8 @@ func TestClientRefusesStrangers(t *testing.T) {
 
 func TestServerRefusesConnections(t *testing.T) {
 	ca := newCA(t, "c1")
-	server, client := holderOf(t, ca, Manager, "n1"), holderOf(t, ca, Agent, "n2")
+	server := holderOf(t, ca, Manager, "n1")
+	client := holderOf(t, ca, Agent, "n2")
 	with := func(change func(*tls.Config)) *tls.Config {
 		cfg := client.ClientTLS(alpn, "")
 		change(cfg)
@@ -138,7 +142,10 @@ func TestServerRefusesConnections(t *testing.T) {
 		client *tls.Config
 		want   error // nil for errors of the TLS package, which have no names
 	}{
-		"TLS 1.2":        {with(func(c *tls.Config) { c.MinVersion, c.MaxVersion = tls.VersionTLS12, tls.VersionTLS12 }), nil},
+		"TLS 1.2": {client: with(func(c *tls.Config) {
+			c.MinVersion = tls.VersionTLS12
+			c.MaxVersion = tls.VersionTLS12
+		}), want: nil},
 		"no certificate": {with(func(c *tls.Config) { c.GetClientCertificate = nil }), nil},
 		"other protocol": {with(func(c *tls.Config) { c.NextProtos = []string{"other/1"} }), nil},
 		"no protocol":    {with(func(c *tls.Config) { c.NextProtos, c.VerifyConnection = nil, nil }), ErrPeer},
@@ -154,9 +161,12 @@ func TestServerRefusesConnections(t *testing.T) {
 
 func TestClientRefusesConnections(t *testing.T) {
 	ca := newCA(t, "c1")
-	manager, agent, client := holderOf(t, ca, Manager, "n1"), holderOf(t, ca, Agent, "n2"), holderOf(t, ca, Agent, "n3")
+	manager := holderOf(t, ca, Manager, "n1")
+	agent := holderOf(t, ca, Agent, "n2")
+	client := holderOf(t, ca, Agent, "n3")
 	old := manager.ServerTLS(alpn)
-	old.MinVersion, old.MaxVersion = tls.VersionTLS12, tls.VersionTLS12
+	old.MinVersion = tls.VersionTLS12
+	old.MaxVersion = tls.VersionTLS12
 	for name, c := range map[string]struct {
 		server *tls.Config
 		expect string
@@ -186,7 +196,8 @@ func TestVerifyHasTheLastWord(t *testing.T) {
 		}
 		return nil
 	}
-	n1, n2 := holderOf(t, ca, Manager, "n1"), holderOf(t, ca, Manager, "n2")
+	n1 := holderOf(t, ca, Manager, "n1")
+	n2 := holderOf(t, ca, Manager, "n2")
 	n1.Verify = judge
 	if atServer, _ := connect(t, n1.ServerTLS(alpn), n2.ClientTLS(alpn, "")); !errors.Is(atServer.err, revoked) {
 		t.Errorf("as a server: %v", atServer.err)
@@ -201,8 +212,11 @@ func TestVerifyHasTheLastWord(t *testing.T) {
 
 func TestRenewalNeedsNoRestart(t *testing.T) {
 	ca := newCA(t, "c1")
-	server, client := holderOf(t, ca, Manager, "n1"), holderOf(t, ca, Agent, "n2")
-	serverTLS, clientTLS, https := server.ServerTLS(alpn), client.ClientTLS(alpn, ""), server.HTTPSTLS(nil)
+	server := holderOf(t, ca, Manager, "n1")
+	client := holderOf(t, ca, Agent, "n2")
+	serverTLS := server.ServerTLS(alpn)
+	clientTLS := client.ClientTLS(alpn, "")
+	https := server.HTTPSTLS(nil)
 
 	renew(t, client, ca, client.Identity(), time.Now().Add(-2*AgentLife))
 	if atServer, _ := connect(t, serverTLS, clientTLS); !errors.Is(atServer.err, ErrPeer) {
@@ -217,7 +231,8 @@ func TestRenewalNeedsNoRestart(t *testing.T) {
 	if !atClient.state.PeerCertificates[0].Equal(server.Certificate()) || !atServer.state.PeerCertificates[0].Equal(client.Certificate()) {
 		t.Error("a side did not use its new certificate")
 	}
-	if _, atClient := connect(t, https, PinnedTLS(ca.Pin(), nil)); atClient.err != nil ||
+	_, atClient = connect(t, https, PinnedTLS(ca.Pin(), nil))
+	if atClient.err != nil ||
 		!atClient.state.PeerCertificates[0].Equal(server.Certificate()) {
 		t.Errorf("HTTPS does not use the new certificate: %v", atClient.err)
 	}
@@ -229,10 +244,12 @@ func TestSetRefuses(t *testing.T) {
 	if h.Certificate() != nil || h.Bundle() != nil || h.Identity().ID != "" {
 		t.Error("a new holder has a certificate")
 	}
-	if atServer, _ := connect(t, h.ServerTLS(), holderOf(t, ca, Agent, "n2").ClientTLS("", "")); !errors.Is(atServer.err, ErrNoIdentity) {
+	atServer, _ := connect(t, h.ServerTLS(), holderOf(t, ca, Agent, "n2").ClientTLS("", ""))
+	if !errors.Is(atServer.err, ErrNoIdentity) {
 		t.Errorf("a handshake without a certificate: %v", atServer.err)
 	}
-	key, otherKey := must[[]byte](t)(NewKey()), must[[]byte](t)(NewKey())
+	key := must[[]byte](t)(NewKey())
+	otherKey := must[[]byte](t)(NewKey())
 	sign := func(ca *CA, kind Kind, id string) []byte {
 		return must[[]byte](t)(ca.Sign(must[[]byte](t)(NewCSR(key)), Identity{Cluster: "c1", Kind: kind, ID: id}, nil, time.Now(), AgentLife))
 	}
@@ -281,8 +298,8 @@ func TestHTTPS(t *testing.T) {
 		ok     bool
 	}{
 		"TLS 1.3":      {&tls.Config{RootCAs: roots, ServerName: "grid.example", GetClientCertificate: unasked}, true},
-		"TLS 1.2":      {&tls.Config{RootCAs: roots, ServerName: "127.0.0.1", MaxVersion: tls.VersionTLS12, GetClientCertificate: unasked}, true},
-		"TLS 1.1":      {&tls.Config{RootCAs: roots, ServerName: "127.0.0.1", MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}, false},
+		"TLS 1.2":      {client: &tls.Config{RootCAs: roots, ServerName: "127.0.0.1", MaxVersion: tls.VersionTLS12, GetClientCertificate: unasked}, ok: true},
+		"TLS 1.1":      {client: &tls.Config{RootCAs: roots, ServerName: "127.0.0.1", MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}, ok: false},
 		"another host": {&tls.Config{RootCAs: roots, ServerName: "other.example"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -293,7 +310,8 @@ func TestHTTPS(t *testing.T) {
 	}
 
 	var none Holder
-	if atServer, _ := connect(t, none.HTTPSTLS(nil), PinnedTLS(ca.Pin(), nil)); !errors.Is(atServer.err, ErrNoIdentity) {
+	atServer, _ := connect(t, none.HTTPSTLS(nil), PinnedTLS(ca.Pin(), nil))
+	if !errors.Is(atServer.err, ErrNoIdentity) {
 		t.Errorf("HTTPS without a certificate: %v", atServer.err)
 	}
 }
@@ -301,7 +319,8 @@ func TestHTTPS(t *testing.T) {
 // TestHTTPProtocols checks which protocols net/http negotiates with the configurations.
 func TestHTTPProtocols(t *testing.T) {
 	ca := newCA(t, "c1")
-	server, client := holderOf(t, ca, Manager, "n1"), holderOf(t, ca, Agent, "n2")
+	server := holderOf(t, ca, Manager, "n1")
+	client := holderOf(t, ca, Agent, "n2")
 	for name, c := range map[string]struct {
 		server, client *tls.Config
 		want           string
@@ -338,13 +357,15 @@ func TestHTTPProtocols(t *testing.T) {
 
 func TestHolderIsConcurrent(t *testing.T) {
 	ca := newCA(t, "c1")
-	server, client := holderOf(t, ca, Manager, "n1"), holderOf(t, ca, Agent, "n2")
+	server := holderOf(t, ca, Manager, "n1")
+	client := holderOf(t, ca, Agent, "n2")
 	var all sync.WaitGroup
 	for range 4 {
 		all.Go(func() {
 			for range 5 {
 				renew(t, server, ca, server.Identity(), time.Now())
-				if atServer, atClient := connect(t, server.ServerTLS(alpn), client.ClientTLS(alpn, "n1")); atServer.err != nil || atClient.err != nil {
+				atServer, atClient := connect(t, server.ServerTLS(alpn), client.ClientTLS(alpn, "n1"))
+				if atServer.err != nil || atClient.err != nil {
 					t.Errorf("server: %v, client: %v", atServer.err, atClient.err)
 				}
 			}
@@ -364,10 +385,11 @@ func TestRenewalTLS(t *testing.T) {
 	} {
 		node := &Holder{}
 		renew(t, node, ca, id, at)
-		if atServer, atClient := connect(t, manager.RenewalTLS(alpn), node.ClientTLS(alpn, "m1")); atServer.err != nil || atClient.err != nil {
+		atServer, atClient := connect(t, manager.RenewalTLS(alpn), node.ClientTLS(alpn, "m1"))
+		if atServer.err != nil || atClient.err != nil {
 			t.Errorf("%s: %v, %v", name, atServer.err, atClient.err)
 		}
-		atServer, _ := connect(t, manager.ServerTLS(alpn), node.ClientTLS(alpn, "m1"))
+		atServer, _ = connect(t, manager.ServerTLS(alpn), node.ClientTLS(alpn, "m1"))
 		if (atServer.err == nil) != (name == "valid") {
 			t.Errorf("%s, for another protocol: %v", name, atServer.err)
 		}

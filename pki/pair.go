@@ -208,7 +208,8 @@ func keyOfLeaf(leaf *x509.Certificate, keyPEM []byte) ([]byte, error) {
 	if key == nil {
 		return nil, fmt.Errorf("%w: it is neither in PKCS #8 nor in PKCS #1 or SEC 1 format", ErrPairKey)
 	}
-	if public, ok := key.Public().(interface{ Equal(x crypto.PublicKey) bool }); !ok || !public.Equal(leaf.PublicKey) {
+	public, ok := key.Public().(interface{ Equal(x crypto.PublicKey) bool })
+	if !ok || !public.Equal(leaf.PublicKey) {
 		return nil, fmt.Errorf("%w: it does not belong to the certificate of %s", ErrPairKey, leaf.Subject)
 	}
 	return pem.EncodeToMemory(keys[0]), nil

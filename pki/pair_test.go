@@ -35,10 +35,12 @@ func TestNewPair(t *testing.T) {
 		t.Errorf("it contains a node: %v", err)
 	}
 	holder := holderOf(t, ca, Manager, "m1")
-	if _, client := connect(t, holder.ServerTLS(), &tls.Config{Certificates: []tls.Certificate{cert}, InsecureSkipVerify: true, MinVersion: tls.VersionTLS13}); client.err == nil {
+	_, client := connect(t, holder.ServerTLS(), &tls.Config{Certificates: []tls.Certificate{cert}, InsecureSkipVerify: true, MinVersion: tls.VersionTLS13})
+	if client.err == nil {
 		t.Error("it is accepted as a member's certificate")
 	}
-	if shown := fmt.Sprintf("%v %+v %s", p, p, p); strings.Contains(shown, "PRIVATE") || len(shown) > 200 {
+	shown := fmt.Sprintf("%v %+v %s", p, p, p)
+	if strings.Contains(shown, "PRIVATE") || len(shown) > 200 {
 		t.Errorf("it prints %q", shown)
 	}
 	again := must[Pair](t)(ParsePair(p.CertPEM, p.KeyPEM(), "sesam-1.example", time.Now()))
@@ -83,7 +85,8 @@ func newImportedChain(t testing.TB, change func(*x509.Certificate)) importedChai
 			parent, by = cert, key
 		}
 		der := must[[]byte](t)(x509.CreateCertificate(rand.Reader, cert, parent, key.Public(), by))
-		above, signer = must[*x509.Certificate](t)(x509.ParseCertificate(der)), key
+		above = must[*x509.Certificate](t)(x509.ParseCertificate(der))
+		signer = key
 		return string(encodeCert(der))
 	}
 	none := func(*x509.Certificate) {}
@@ -92,7 +95,8 @@ func newImportedChain(t testing.TB, change func(*x509.Certificate)) importedChai
 		c.DNSNames = []string{"sesam-1"}
 		change(c)
 	})
-	b.key, b.signer = string(must[[]byte](t)(encodeKey(signer))), signer
+	b.key = string(must[[]byte](t)(encodeKey(signer)))
+	b.signer = signer
 	return b
 }
 
@@ -138,7 +142,7 @@ func TestParsePairRefuses(t *testing.T) {
 		"cut":                      {cut, good.key, ErrChain, "no PEM block"},
 		"cut in the chain":         {good.leaf + cut, good.key, ErrChain, "damaged"},
 		"a key instead":            {good.key, good.key, ErrChain, "PRIVATE KEY"},
-		"odd content":              {"-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", good.key, ErrChain, "cannot be read"},
+		"odd content":              {cert: "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", key: good.key, is: ErrChain, says: "cannot be read"},
 		"a gap":                    {good.leaf + good.root, good.key, ErrChain, "issued by CN=middle; add the missing"},
 		"of another authority":     {good.leaf + other.middle, good.key, ErrChain, "not part of the chain"},
 		"two servers":              {good.leaf + other.leaf + good.middle, good.key, ErrChain, "not part of the chain"},
@@ -153,7 +157,7 @@ func TestParsePairRefuses(t *testing.T) {
 		"no key":                   {good.leaf, good.leaf, ErrPairKey, "no PEM block"},
 		"two keys":                 {good.leaf, good.key + other.key, ErrPairKey, "2 private keys"},
 		"a key under a passphrase": {good.leaf, locked, ErrPairKey, "passphrase"},
-		"an odd key":               {good.leaf, "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n", ErrPairKey, "neither"},
+		"an odd key":               {cert: good.leaf, key: "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n", is: ErrPairKey, says: "neither"},
 	} {
 		_, err := ParsePair([]byte(c.cert), []byte(c.key), "sesam-1", time.Now())
 		if !errors.Is(err, c.is) || !strings.Contains(err.Error(), c.says) {

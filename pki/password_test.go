@@ -46,7 +46,8 @@ func TestPasswordParameters(t *testing.T) {
 		h := phc{memory: 64, passes: 1, lanes: 1, salt: []byte("saltsalt")}
 		h.key = h.derive("secret", 32)
 		change(&h)
-		if ok, _, err := CheckPassword(h.String(), "secret"); ok || err != nil {
+		ok, _, err := CheckPassword(h.String(), "secret")
+		if ok || err != nil {
 			t.Errorf("%s is not part of the hash: %v, %v", name, ok, err)
 		}
 	}
@@ -142,7 +143,8 @@ func TestCheckPolicy(t *testing.T) {
 		"two rows":              {"asdfghjklzxcvbnm", "ada", "attackers try"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if err := CheckPolicy(c.password, c.user); !errors.Is(err, ErrWeak) || !strings.Contains(err.Error(), c.says) {
+			err := CheckPolicy(c.password, c.user)
+			if !errors.Is(err, ErrWeak) || !strings.Contains(err.Error(), c.says) {
 				t.Errorf("%q: %v, want %q", c.password, err, c.says)
 			}
 		})

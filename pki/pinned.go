@@ -61,7 +61,8 @@ func verifyPinned(state tls.ConnectionState, pin string) ([]*x509.Certificate, e
 			return nil, fmt.Errorf("%w: %q is not the certificate of an authority of cluster %s", ErrPin, ca.Subject, id.Cluster)
 		}
 	}
-	if err := verifyLeaf(state.PeerCertificates[0], poolOf(bundle), x509.ExtKeyUsageServerAuth, time.Now()); err != nil {
+	err = verifyLeaf(state.PeerCertificates[0], poolOf(bundle), x509.ExtKeyUsageServerAuth, time.Now())
+	if err != nil {
 		return nil, err
 	}
 	if id.Kind != Manager {

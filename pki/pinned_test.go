@@ -33,7 +33,9 @@ func TestPinned(t *testing.T) {
 }
 
 func TestPinnedRefuses(t *testing.T) {
-	ca, mitm, other := newCA(t, "c1"), newCA(t, "c1"), newCA(t, "c2")
+	ca := newCA(t, "c1")
+	mitm := newCA(t, "c1")
+	other := newCA(t, "c2")
 	chain := func(leaf tls.Certificate, behind ...*x509.Certificate) tls.Certificate {
 		for _, c := range behind {
 			leaf.Certificate = append(leaf.Certificate, c.Raw)
@@ -45,7 +47,8 @@ func TestPinnedRefuses(t *testing.T) {
 	}
 	manager := "bcm://c1/manager/n1"
 	expired := forge(t, ca.signer, ca.key, func(c *x509.Certificate) {
-		c.NotBefore, c.NotAfter = time.Now().Add(-2*time.Minute), time.Now().Add(-time.Minute)
+		c.NotBefore = time.Now().Add(-2 * time.Minute)
+		c.NotAfter = time.Now().Add(-time.Minute)
 	})
 	member := by(ca, manager)
 	thief := chain(tls.Certificate{Certificate: slices.Clone(member.Certificate), PrivateKey: mitm.key}, ca.signer)
@@ -58,13 +61,13 @@ func TestPinnedRefuses(t *testing.T) {
 		"his certificate, our authority":  {chain(by(mitm, manager), ca.signer), ca.Pin(), ErrPeer},
 		"his authority slipped in behind": {chain(by(mitm, manager), ca.signer, mitm.signer), ca.Pin(), ErrPin},
 		"his authority slipped in before": {chain(by(mitm, manager), mitm.signer, ca.signer), ca.Pin(), ErrPin},
-		"our authority alone":             {tls.Certificate{Certificate: [][]byte{ca.signer.Raw}, PrivateKey: ca.key}, ca.Pin(), ErrPin},
+		"our authority alone":             {shown: tls.Certificate{Certificate: [][]byte{ca.signer.Raw}, PrivateKey: ca.key}, pin: ca.Pin(), want: ErrPin},
 		"no authority":                    {member, ca.Pin(), ErrPin},
 		"an agent in the middle":          {chain(by(ca, "bcm://c1/agent/n1"), ca.signer), ca.Pin(), ErrPeer},
 		"an old manager":                  {chain(expired, ca.signer), ca.Pin(), ErrPeer},
-		"two nodes":                       {chain(by(ca, manager, "bcm://c1/manager/n2"), ca.signer), ca.Pin(), ErrIdentity},
+		"two nodes":                       {shown: chain(by(ca, manager, "bcm://c1/manager/n2"), ca.signer), pin: ca.Pin(), want: ErrIdentity},
 		"a manager of another cluster":    {chain(by(ca, "bcm://c2/manager/n1"), ca.signer), ca.Pin(), ErrPin},
-		"pin of a node's certificate":     {chain(by(ca, manager), member.Leaf), pinOf([]*x509.Certificate{member.Leaf}), ErrIdentity},
+		"pin of a node's certificate":     {shown: chain(by(ca, manager), member.Leaf), pin: pinOf([]*x509.Certificate{member.Leaf}), want: ErrIdentity},
 		"another cluster's token":         {chain(by(ca, manager), ca.signer), other.Pin(), ErrPin},
 		"no pin":                          {chain(by(ca, manager), ca.signer), "", ErrPin},
 		"a pin in upper case":             {chain(by(ca, manager), ca.signer), strings.ToUpper(ca.Pin()), ErrPin},
@@ -81,7 +84,8 @@ func TestPinnedRefuses(t *testing.T) {
 		})
 	}
 	// Our certificates are public, so anybody can send them. The handshake needs the key, too.
-	if _, atClient := connect(t, &tls.Config{Certificates: []tls.Certificate{thief}}, PinnedTLS(ca.Pin(), nil)); atClient.err == nil {
+	_, atClient := connect(t, &tls.Config{Certificates: []tls.Certificate{thief}}, PinnedTLS(ca.Pin(), nil))
+	if atClient.err == nil {
 		t.Error("a server without the key of its certificate was accepted")
 	}
 }

@@ -41,18 +41,21 @@ func TestOpenRefuses(t *testing.T) {
 		"longer":        {key, "repository/r1", append(slices.Clone(sealed), 0)},
 		"zero key":      {Key{}, "repository/r1", sealed},
 	} {
-		if got, err := Open(c.key, c.aad, c.sealed); !errors.Is(err, ErrSealed) || got != nil {
+		got, err := Open(c.key, c.aad, c.sealed)
+		if !errors.Is(err, ErrSealed) || got != nil {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
 	for i := range sealed {
-		if got, err := Open(key, "repository/r1", sealed[:i]); !errors.Is(err, ErrSealed) || got != nil {
+		got, err := Open(key, "repository/r1", sealed[:i])
+		if !errors.Is(err, ErrSealed) || got != nil {
 			t.Errorf("cut to %d bytes: %q, %v", i, got, err)
 		}
 		for bit := range 8 {
 			changed := slices.Clone(sealed)
 			changed[i] ^= 1 << bit
-			if got, err := Open(key, "repository/r1", changed); !errors.Is(err, ErrSealed) || got != nil {
+			got, err := Open(key, "repository/r1", changed)
+			if !errors.Is(err, ErrSealed) || got != nil {
 				t.Errorf("byte %d changed: %q, %v", i, got, err)
 			}
 		}
@@ -66,7 +69,8 @@ func TestOpenOld(t *testing.T) {
 		key[i] = byte(i)
 	}
 	old := must[[]byte](t)(hex.DecodeString("01d43d0afd99a2d308e8db3c16b895d364158720cdbbef2e07c31b82dbbdd37fe47b0e"))
-	if got, err := Open(key, "repository/r1", old); err != nil || string(got) != "hidden" {
+	got, err := Open(key, "repository/r1", old)
+	if err != nil || string(got) != "hidden" {
 		t.Errorf("opened %q, %v", got, err)
 	}
 }

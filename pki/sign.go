@@ -43,7 +43,8 @@ func Signer(bundlePEM, certificate, text, signature []byte, at time.Time) (Ident
 		return Identity{}, fmt.Errorf("%w: certificate: %w", ErrSignature, err)
 	}
 	usages := []x509.ExtKeyUsage{x509.ExtKeyUsageAny}
-	if _, err := leaf.Verify(x509.VerifyOptions{Roots: poolOf(bundle), CurrentTime: at, KeyUsages: usages}); err != nil {
+	_, err = leaf.Verify(x509.VerifyOptions{Roots: poolOf(bundle), CurrentTime: at, KeyUsages: usages})
+	if err != nil {
 		return Identity{}, fmt.Errorf("%w: certificate: %w", ErrSignature, err)
 	}
 	key, ok := leaf.PublicKey.(*ecdsa.PublicKey)

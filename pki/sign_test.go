@@ -41,7 +41,8 @@ func TestSignedText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if who, err := Signer(ca.CertPEM(), der, []byte("text"), sig, now); err != nil || who.ID != "n1" {
+	who, err := Signer(ca.CertPEM(), der, []byte("text"), sig, now)
+	if err != nil || who.ID != "n1" {
 		t.Errorf("%+v, %v", who, err)
 	}
 	for name, check := range map[string]func() error{

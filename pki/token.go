@@ -60,7 +60,8 @@ func ParseToken(s string) (Token, error) {
 	if !isText(t.Secret, secretBytes) {
 		return Token{}, fmt.Errorf("%w: its secret is damaged; was it copied whole, in lower case?", ErrToken)
 	}
-	if digest, err := hex.DecodeString(t.Pin); err != nil || len(digest) != sha256.Size || strings.ToLower(t.Pin) != t.Pin {
+	digest, err := hex.DecodeString(t.Pin)
+	if err != nil || len(digest) != sha256.Size || strings.ToLower(t.Pin) != t.Pin {
 		return Token{}, fmt.Errorf("%w: its pin is damaged; was it copied whole, in lower case?", ErrToken)
 	}
 	return t, nil

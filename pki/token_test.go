@@ -76,7 +76,8 @@ func TestRandomTexts(t *testing.T) {
 		if len(id) != 26 || !validName(id) {
 			t.Fatalf("id %q", id)
 		}
-		if rest, ok := strings.CutPrefix(bearer, "bcmt_"); !ok || len(rest) != 52 {
+		rest, ok := strings.CutPrefix(bearer, "bcmt_")
+		if !ok || len(rest) != 52 {
 			t.Fatalf("bearer token %q", bearer)
 		}
 		if seen[id] || seen[bearer] {
@@ -84,7 +85,8 @@ func TestRandomTexts(t *testing.T) {
 		}
 		seen[id], seen[bearer] = true, true
 	}
-	if one, two := NewSecret(), NewSecret(); one == two || !strings.HasPrefix(NewBearer(BearerSession), "bcms_") {
+	one, two := NewSecret(), NewSecret()
+	if one == two || !strings.HasPrefix(NewBearer(BearerSession), "bcms_") {
 		t.Error("the same secret twice, or a session without its prefix")
 	}
 }

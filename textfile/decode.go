@@ -65,7 +65,8 @@ func Decode(data []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if at := bytes.IndexRune(text, utf8.RuneError); at >= 0 && isUTF16(data) {
+	at := bytes.IndexRune(text, utf8.RuneError)
+	if at >= 0 && isUTF16(data) {
 		return nil, fmt.Errorf("line %d: the UTF-16 text is damaged; save the file as UTF-8", lineOf(text, at))
 	}
 	if at := bytes.IndexByte(text, 0); at >= 0 {

@@ -39,7 +39,8 @@ func ReadPEMFrom(r io.Reader, name string) ([]byte, error) {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		if bytes.Contains(data, []byte("-----BEGIN PKCS7-----")) {
-			format, convert = "a PKCS #7 file", "openssl pkcs7 -print_certs -in FILE -out cert.pem"
+			format = "a PKCS #7 file"
+			convert = "openssl pkcs7 -print_certs -in FILE -out cert.pem"
 		}
 	}
 	if format != "" {

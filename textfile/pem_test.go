@@ -43,7 +43,8 @@ func TestReadPEM(t *testing.T) {
 		"with a heading": "Bag Attributes\n    friendlyName: Büro\n" + text, "indented": indented, "without the last newline": strings.TrimSpace(text),
 	} {
 		got, err := ReadPEMFrom(strings.NewReader(saved), "f")
-		if block, _ := pem.Decode(got); err != nil || block == nil || string(block.Bytes) != string(der) {
+		block, _ := pem.Decode(got)
+		if err != nil || block == nil || string(block.Bytes) != string(der) {
 			t.Errorf("%s: %v\n%s", name, err, got)
 		}
 	}
@@ -87,7 +88,8 @@ func TestOtherFormats(t *testing.T) {
 	run := func(command string) {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), "sh", "-e", "-c", command)
-		cmd.Dir, cmd.Env = dir, append(os.Environ(), "PATH="+filepath.Dir(openssl)+":"+os.Getenv("PATH"))
+		cmd.Dir = dir
+		cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(openssl)+":"+os.Getenv("PATH"))
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%s: %v\n%s", command, err, out)
 		}
@@ -119,7 +121,8 @@ func TestOtherFormats(t *testing.T) {
 		run(strings.ReplaceAll(command, "pkcs12", "pkcs12 -passin pass:"))
 		for made := range strings.FieldsSeq(makes) {
 			text, err := ReadPEM(filepath.Join(dir, made))
-			if block, _ := pem.Decode(text); err != nil || block == nil || string(block.Bytes) != string(der) && string(block.Bytes) != string(key) {
+			block, _ := pem.Decode(text)
+			if err != nil || block == nil || string(block.Bytes) != string(der) && string(block.Bytes) != string(key) {
 				t.Errorf("%s: %s: %v\n%s", name, made, err, text)
 			}
 			os.Remove(filepath.Join(dir, made))

@@ -36,12 +36,14 @@ func TestDecode(t *testing.T) {
 			"UTF-8": text, "UTF-8 of Windows": "\uFEFF" + windows, "CRLF": windows, "CR": strings.ReplaceAll(text, "\n", "\r"),
 			"UTF-16 LE": in(t, littleEndian, windows), "UTF-16 BE": in(t, bigEndian, text), "Windows-1252": in(t, charmap.Windows1252, windows),
 		} {
-			if got, err := Decode([]byte(saved)); err != nil || string(got) != text {
+			got, err := Decode([]byte(saved))
+			if err != nil || string(got) != text {
 				t.Errorf("%q as %s: %q, %v", text, name, got, err)
 			}
 		}
 	}
-	if got, err := Decode([]byte("\uFEFFone\r\n\uFEFFtwo")); err != nil || string(got) != "one\ntwo" {
+	got, err := Decode([]byte("\uFEFFone\r\n\uFEFFtwo"))
+	if err != nil || string(got) != "one\ntwo" {
 		t.Errorf("joined files: %q, %v", got, err)
 	}
 }
@@ -58,7 +60,8 @@ func TestDecodeRefuses(t *testing.T) {
 		"UTF-16 without a mark":              "a\nb\nc\x00d\x00",
 		"cut UTF-16":                         in(t, littleEndian, "a\nb\nc") + "x",
 	} {
-		if got, err := Decode([]byte(text)); err == nil || !strings.HasPrefix(err.Error(), "line 3: ") || !strings.Contains(err.Error(), "UTF-8") {
+		got, err := Decode([]byte(text))
+		if err == nil || !strings.HasPrefix(err.Error(), "line 3: ") || !strings.Contains(err.Error(), "UTF-8") {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
@@ -66,7 +69,8 @@ func TestDecodeRefuses(t *testing.T) {
 
 // Files of office programs are refused with the way to save them as text.
 func TestDecodeRefusesDocuments(t *testing.T) {
-	if got, err := Decode([]byte("PK\x03\x04text")); err == nil || !strings.Contains(err.Error(), "spreadsheet") {
+	got, err := Decode([]byte("PK\x03\x04text"))
+	if err == nil || !strings.Contains(err.Error(), "spreadsheet") {
 		t.Errorf("%q, %v", got, err)
 	}
 }
@@ -76,13 +80,15 @@ func TestFirstLine(t *testing.T) {
 		"Long pass 42": "Long pass 42", "\uFEFFLong pass 42\r\n# of ada\r\n": "Long pass 42", " blanks \n": " blanks ",
 		in(t, littleEndian, "Kätzchen\u010a 42\r\nnext"): "Kätzchen\u010a 42", "Kätzchen\n\xff": "Kätzchen",
 	} {
-		if got, err := FirstLine(iotest.OneByteReader(strings.NewReader(text)), "f"); err != nil || got != want {
+		got, err := FirstLine(iotest.OneByteReader(strings.NewReader(text)), "f")
+		if err != nil || got != want {
 			t.Errorf("%q: %q, %v", text, got, err)
 		}
 	}
 	r, w := io.Pipe() // stays open
 	go w.Write([]byte("secret\n"))
-	if got, err := FirstLine(r, "f"); err != nil || got != "secret" {
+	got, err := FirstLine(r, "f")
+	if err != nil || got != "secret" {
 		t.Errorf("%q, %v", got, err)
 	}
 	for _, empty := range []string{"", "\n", "\r\nsecret", "\uFEFF"} {
@@ -100,10 +106,12 @@ func TestReadBounds(t *testing.T) {
 	if err := os.WriteFile(file, []byte("12345"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := Read(file, 5); err != nil || string(got) != "12345" {
+	got, err := Read(file, 5)
+	if err != nil || string(got) != "12345" {
 		t.Errorf("%q, %v", got, err)
 	}
-	if _, err := Read(file, 4); err == nil || !strings.Contains(err.Error(), file) {
+	_, err = Read(file, 4)
+	if err == nil || !strings.Contains(err.Error(), file) {
 		t.Error(err)
 	}
 }

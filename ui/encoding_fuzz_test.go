@@ -13,7 +13,8 @@ func FuzzChoose(f *testing.F) {
 		if got != "br" && got != "gzip" && got != identity {
 			t.Fatalf("choose(%q) = %q", header, got)
 		}
-		if w := parseAccept(header); got != identity && w.of(got) <= 0 {
+		w := parseAccept(header)
+		if got != identity && w.of(got) <= 0 {
 			t.Fatalf("choose(%q) = %q, which is forbidden", header, got)
 		}
 	})

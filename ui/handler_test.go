@@ -134,7 +134,8 @@ func TestEncodings(t *testing.T) {
 			t.Errorf("the uncompressed file is %q", w.Body)
 		}
 		tag := w.Header().Get("ETag")
-		if other, taken := tags[tag]; taken && other != want {
+		other, taken := tags[tag]
+		if taken && other != want {
 			t.Errorf("%q and %q have the same ETag %s", other, want, tag)
 		}
 		tags[tag] = want
@@ -209,7 +210,8 @@ func TestFallbackPage(t *testing.T) {
 	if w.Code != 200 || !strings.Contains(w.Body.String(), "make build") {
 		t.Fatalf("the fallback page does not say how to get the console: %d %s", w.Code, w.Body)
 	}
-	if w := get(t, s, "/fallback.css"); w.Code != 200 || !strings.HasPrefix(w.Header().Get("Content-Type"), "text/css") {
+	w = get(t, s, "/fallback.css")
+	if w.Code != 200 || !strings.HasPrefix(w.Header().Get("Content-Type"), "text/css") {
 		t.Fatalf("fallback.css: %d %s", w.Code, w.Header().Get("Content-Type"))
 	}
 }

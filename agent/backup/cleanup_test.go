@@ -70,7 +70,8 @@ func TestMaxRuntimeWithoutManagers(t *testing.T) {
 			<-ctx.Done()
 			return backup.ErrCanceled
 		})
-		if want := "longer than 1h"; err == nil || !strings.Contains(err.Error(), want) {
+		want := "longer than 1h"
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	})
@@ -100,7 +101,8 @@ func TestCleanupAfterRestartHasNoSecrets(t *testing.T) {
 		Commands:   &fsm.CommandAccess{Secrets: []fsm.OpenSecret{{Name: "TOKEN", Value: "sesame"}}},
 		Repository: &fsm.RepositoryAccess{Password: "sesame"},
 	})
-	if data, err := fsm.Encode(kept); err != nil || bytes.Contains(data, []byte("sesame")) {
+	data, err := fsm.Encode(kept)
+	if err != nil || bytes.Contains(data, []byte("sesame")) {
 		t.Errorf("got %q (%v), want no secret", data, err)
 	}
 

@@ -75,7 +75,8 @@ func (c *Command) Start() error {
 
 		// Scripts that write to /dev/stderr open the pipe again, so their user must own it.
 		as := c.SysProcAttr.Credential
-		if pipe, ok := (*stream).(*os.File); ok && as != nil {
+		pipe, ok := (*stream).(*os.File)
+		if ok && as != nil {
 			_ = pipe.Chown(int(as.Uid), int(as.Gid)) // most commands work without it
 		}
 	}

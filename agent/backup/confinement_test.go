@@ -23,7 +23,8 @@ func TestConfinement(t *testing.T) {
 		}
 	}
 
-	anywhere, listed := &Confinement{}, &Confinement{Folders: []string{"/missing", dir + "/restore/"}}
+	anywhere := &Confinement{}
+	listed := &Confinement{Folders: []string{"/missing", dir + "/restore/"}}
 	for _, c := range []struct {
 		name   string
 		within *Confinement

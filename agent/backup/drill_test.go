@@ -24,11 +24,13 @@ func makeTree(t *testing.T, files int) string {
 	dir := t.TempDir()
 	for i := range files {
 		path := filepath.Join(dir, strings.Repeat("d/", i%4), fmt.Sprint("f", i))
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(fmt.Sprint("content ", i)), 0o600)); err != nil {
+		err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(fmt.Sprint("content ", i)), 0o600))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := errors.Join(os.Mkdir(filepath.Join(dir, "empty"), 0o755), os.Symlink("f0", filepath.Join(dir, "link"))); err != nil {
+	err := errors.Join(os.Mkdir(filepath.Join(dir, "empty"), 0o755), os.Symlink("f0", filepath.Join(dir, "link")))
+	if err != nil {
 		t.Fatal(err)
 	}
 	return dir
@@ -74,7 +76,9 @@ func newDrillRig(t *testing.T, files int) *drillRig {
 	}
 	d.role = backup.New(backup.Config{Engine: d.engine, Identity: d.Holder("n1"), CacheDir: t.TempDir(), Scratch: d.scratch, Log: hclog.NewNullLogger()})
 	d.order = d.rig.order(fsm.DrillOrder, "j1")
-	d.order.Snapshot, d.order.Backup, d.order.Files = stored.Snapshot, "b1", 5
+	d.order.Snapshot = stored.Snapshot
+	d.order.Backup = "b1"
+	d.order.Files = 5
 	return d
 }
 
@@ -82,7 +86,8 @@ func (d *drillRig) do(t *testing.T) (fsm.Outcome, error) {
 	t.Helper()
 	d.engine.restored = nil
 	out, err := d.role.Do(t.Context(), d.order, func(fsm.Progress) {})
-	if left, readErr := os.ReadDir(d.scratch); readErr != nil || len(left) != 0 {
+	left, readErr := os.ReadDir(d.scratch)
+	if readErr != nil || len(left) != 0 {
 		t.Errorf("left in the scratch directory: %v, %v", left, readErr)
 	}
 	return out, err
@@ -104,15 +109,18 @@ func TestDrill(t *testing.T) {
 	}
 	forged := *r
 	forged.Files = 50
-	if _, err := pki.Signer(d.Holder("n1").Bundle(), r.Certificate, forged.Signed(), r.Signature, r.At.Time()); !errors.Is(err, pki.ErrSignature) {
+	_, err = pki.Signer(d.Holder("n1").Bundle(), r.Certificate, forged.Signed(), r.Signature, r.At.Time())
+	if !errors.Is(err, pki.ErrSignature) {
 		t.Errorf("a forged report: %v", err)
 	}
 	first := slices.Clone(d.engine.restored)
-	if _, err := d.do(t); err != nil || !slices.Equal(first, d.engine.restored) {
+	_, err = d.do(t)
+	if err != nil || !slices.Equal(first, d.engine.restored) {
 		t.Errorf("the same drill restored %v and then %v", first, d.engine.restored)
 	}
 	d.order.ID = "j2"
-	if _, err := d.do(t); err != nil || slices.Equal(first, d.engine.restored) {
+	_, err = d.do(t)
+	if err != nil || slices.Equal(first, d.engine.restored) {
 		t.Errorf("another drill restored the same: %v, %v", first, err)
 	}
 }

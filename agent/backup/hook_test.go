@@ -42,20 +42,22 @@ func TestCommandsBeforeAndAfter(t *testing.T) {
 		warning string // part of the warning
 		log     string // part of the log
 	}{
-		{"both", func(*fsm.Order, *fsm.TaskOptions, string) {}, "before b1\nafter succeeded\n", true, "", "", "before the backup, sh, succeeded"},
+		{name: "both", change: func(*fsm.Order, *fsm.TaskOptions, string) {}, said: "before b1\nafter succeeded\n", stored: true, fails: "", warning: "", log: "before the backup, sh, succeeded"},
 		{"output is kept", func(_ *fsm.Order, c *fsm.TaskOptions, _ string) {
 			c.Pre = []string{"sh", "-c", "echo one; echo two >&2"}
 		},
 			"after succeeded\n", true, "", "", "sh: two"},
-		{"before fails", func(_ *fsm.Order, c *fsm.TaskOptions, file string) { c.Pre = script("echo locked >&2; exit 3", file) },
-			"after failed\n", false, "exit status 3: locked", "", "sh: locked"},
-		{"before doesn't exist", func(_ *fsm.Order, c *fsm.TaskOptions, _ string) { c.Pre = []string{"/no/such/program"} },
-			"after failed\n", false, "/no/such/program", "", ""},
+		{name: "before fails", change: func(_ *fsm.Order, c *fsm.TaskOptions, file string) { c.Pre = script("echo locked >&2; exit 3", file) },
+			said: "after failed\n", stored: false, fails: "exit status 3: locked", warning: "", log: "sh: locked"},
+		{name: "before doesn't exist", change: func(_ *fsm.Order, c *fsm.TaskOptions, _ string) { c.Pre = []string{"/no/such/program"} },
+			said: "after failed\n", stored: false, fails: "/no/such/program", warning: "", log: ""},
 		{"before takes too long", func(_ *fsm.Order, c *fsm.TaskOptions, file string) {
-			c.Pre, c.Post, c.HookLimit = script("sleep 60 & wait", file), nil, 100*time.Millisecond
+			c.Pre = script("sleep 60 & wait", file)
+			c.Post = nil
+			c.HookLimit = 100 * time.Millisecond
 		}, "", false, "longer than 100ms", "", ""},
-		{"after fails", func(_ *fsm.Order, c *fsm.TaskOptions, file string) { c.Post = script("echo cannot thaw; exit 1", file) },
-			"before b1\n", true, "", "cannot thaw", "exit status 1"},
+		{name: "after fails", change: func(_ *fsm.Order, c *fsm.TaskOptions, file string) { c.Post = script("echo cannot thaw; exit 1", file) },
+			said: "before b1\n", stored: true, fails: "", warning: "cannot thaw", log: "exit status 1"},
 		{"after runs when the backup fails", func(o *fsm.Order, _ *fsm.TaskOptions, _ string) {
 			o.Source = &fsm.Source{Paths: []string{"/no/such/dir"}}
 		},
@@ -69,7 +71,8 @@ func TestCommandsBeforeAndAfter(t *testing.T) {
 			if said != c.said || (out.Snapshot != "") != c.stored {
 				t.Errorf("the commands wrote %q, expected %q; stored %q", said, c.said, out.Snapshot)
 			}
-			if got := strings.Join(out.Warnings, "\n"); (got != "") != (c.warning != "") || !strings.Contains(got, c.warning) {
+			got := strings.Join(out.Warnings, "\n")
+			if (got != "") != (c.warning != "") || !strings.Contains(got, c.warning) {
 				t.Errorf("warnings %q, wanted %q", got, c.warning)
 			}
 			if got := strings.Join(out.Log, "\n"); !strings.Contains(got, c.log) {

@@ -49,7 +49,8 @@ func TestMeterWithLowEstimate(t *testing.T) {
 	m.Item("")
 	m.Total(10, 100)
 	m.Done(12, 300)
-	if e := m.event(); e.TotalFiles != 12 || e.TotalBytes != 300 {
+	e := m.event()
+	if e.TotalFiles != 12 || e.TotalBytes != 300 {
 		t.Errorf("%+v", e)
 	}
 }

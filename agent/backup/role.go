@@ -146,7 +146,8 @@ func (r *Role) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fs
 	snap, err := r.engine.Backup(ctx, repo, *o.Source, opt, ev)
 	if errors.Is(err, ErrNoRepository) {
 		r.log.Info("creating the repository", "namespace", repo.Namespace, "run", o.ID)
-		if err = r.engine.Create(ctx, repo); err == nil || errors.Is(err, ErrExists) {
+		err = r.engine.Create(ctx, repo)
+		if err == nil || errors.Is(err, ErrExists) {
 			snap, err = r.engine.Backup(ctx, repo, *o.Source, opt, ev)
 		}
 	}

@@ -64,7 +64,8 @@ func tree(t *testing.T) string {
 	dir := t.TempDir()
 	for _, name := range []string{"a", "b/c"} {
 		path := filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte("content of "+name), 0o600)); err != nil {
+		err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte("content of "+name), 0o600))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -98,14 +99,17 @@ func TestRoleOrders(t *testing.T) {
 	}
 	restore := r.order(fsm.RestoreOrder, "j1")
 	target := filepath.Join(t.TempDir(), "there")
-	restore.Snapshot, restore.Restore = stored.Snapshot, &fsm.Restore{Path: "/b", Target: target, Overwrite: fsm.Never}
+	restore.Snapshot = stored.Snapshot
+	restore.Restore = &fsm.Restore{Path: "/b", Target: target, Overwrite: fsm.Never}
 	out, err := do(restore)
-	if got, readErr := os.ReadFile(filepath.Join(target, "c")); err != nil || readErr != nil || string(got) != "content of b/c" || out.Stats.Files != 1 {
+	got, readErr := os.ReadFile(filepath.Join(target, "c"))
+	if err != nil || readErr != nil || string(got) != "content of b/c" || out.Stats.Files != 1 {
 		t.Errorf("restore: %+v, %v, %q, %v", out, err, got, readErr)
 	}
 	verify := r.order(fsm.VerifyOrder, "j2")
 	verify.Snapshot, verify.Percent = stored.Snapshot, 100
-	if out, err = do(verify); err != nil || out.Stats.Files != 2 || out.Stats.Bytes != 26 {
+	out, err = do(verify)
+	if err != nil || out.Stats.Files != 2 || out.Stats.Bytes != 26 {
 		t.Errorf("verify: %+v, %v", out, err)
 	}
 	forget := r.order(fsm.ForgetOrder, "j3")

@@ -81,12 +81,14 @@ func (r Runner) become(cmd *exec.Cmd) error {
 		}
 	}
 	cmd.Dir = "/"
-	if home, err := os.Stat(u.HomeDir); err == nil && home.IsDir() {
+	home, err := os.Stat(u.HomeDir)
+	if err == nil && home.IsDir() {
 		cmd.Dir = u.HomeDir
 	}
 	cmd.Env = []string{"HOME=" + u.HomeDir, "USER=" + u.Username, "LOGNAME=" + u.Username}
 	for _, v := range os.Environ() {
-		if name, _, _ := strings.Cut(v, "="); name == "PATH" || name == "TZ" || name == "LANG" || strings.HasPrefix(name, "LC_") {
+		name, _, _ := strings.Cut(v, "=")
+		if name == "PATH" || name == "TZ" || name == "LANG" || strings.HasPrefix(name, "LC_") {
 			cmd.Env = append(cmd.Env, v)
 		}
 	}

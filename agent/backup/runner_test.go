@@ -45,7 +45,8 @@ func TestCommandUser(t *testing.T) {
 	if got := say(t, r, "echo out >/dev/stdout; echo err >/dev/stderr"); got != "out\nerr" {
 		t.Errorf("output through /dev: %q", got)
 	}
-	if _, err := (backup.Runner{User: "no-such-user"}).Script(t.Context(), "id"); err == nil || !strings.Contains(err.Error(), "no user no-such-user") {
+	_, err := (backup.Runner{User: "no-such-user"}).Script(t.Context(), "id")
+	if err == nil || !strings.Contains(err.Error(), "no user no-such-user") {
 		t.Errorf("an unknown user: %v", err)
 	}
 }
@@ -97,7 +98,8 @@ func TestTailHidesSecrets(t *testing.T) {
 			}
 			rest = rest[n:]
 		}
-		if kept := tail.String(); strings.ContainsAny(kept, "0123456789") || strings.Contains(kept, "line") || text != "" && kept == "" {
+		kept := tail.String()
+		if strings.ContainsAny(kept, "0123456789") || strings.Contains(kept, "line") || text != "" && kept == "" {
 			t.Fatalf("%q was kept as %q", text, kept)
 		}
 	}

@@ -44,7 +44,8 @@ func TestThrottle(t *testing.T) {
 		if took := send(t, throttle(t), 1000*mib); took != 0 {
 			t.Errorf("without a limit it took %v", took)
 		}
-		if took := send(t, throttle(t, fsm.Bandwidth{Rate: 10 * mib}, fsm.Bandwidth{Rate: 20 * mib}), 100*mib); took < 9*time.Second || took > 10*time.Second {
+		took := send(t, throttle(t, fsm.Bandwidth{Rate: 10 * mib}, fsm.Bandwidth{Rate: 20 * mib}), 100*mib)
+		if took < 9*time.Second || took > 10*time.Second {
 			t.Errorf("100 MiB at 10 MiB a second took %v", took)
 		}
 		day := throttle(t, fsm.Bandwidth{Rate: mib, From: "08:00", To: "18:00"}, fsm.Bandwidth{Rate: 4 * mib, From: "18:00", To: "22:00", Zone: "UTC"})
@@ -53,10 +54,12 @@ func TestThrottle(t *testing.T) {
 		}
 		midnight := time.Now().UTC().Truncate(24 * time.Hour)
 		time.Sleep(time.Until(midnight.Add(18*time.Hour - 10*time.Second)))
-		if took := send(t, day, 10*mib); took < 9*time.Second || took > 10*time.Second {
+		took = send(t, day, 10*mib)
+		if took < 9*time.Second || took > 10*time.Second {
 			t.Errorf("by day 10 MiB took %v", took)
 		}
-		if took := send(t, day, 40*mib); took < 9*time.Second || took > 12*time.Second {
+		took = send(t, day, 40*mib)
+		if took < 9*time.Second || took > 12*time.Second {
 			t.Errorf("in the evening 40 MiB took %v", took)
 		}
 	})
@@ -85,7 +88,8 @@ func TestBackupIsThrottled(t *testing.T) {
 	o := r.backupOf("b1", dir)
 	o.Conduct = &fsm.TaskOptions{Bandwidth: []fsm.Bandwidth{{Rate: 512 << 10}}}
 	begin := time.Now()
-	if out, err := r.role.Do(t.Context(), o, func(fsm.Progress) {}); err != nil || out.Snapshot == "" {
+	out, err := r.role.Do(t.Context(), o, func(fsm.Progress) {})
+	if err != nil || out.Snapshot == "" {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	if took := time.Since(begin); took < 1500*time.Millisecond { // it can't be faster on any machine

@@ -62,6 +62,7 @@ func (r *Role) list(out *fsm.Outcome, all []Warning) {
 		return
 	}
 	packed.More = max(packed.More, out.Stats.Warnings-packed.Count)
-	packed.Missing, packed.Paths = int64(len(missing)), missing[:min(len(missing), maxMissing)]
+	packed.Missing = int64(len(missing))
+	packed.Paths = missing[:min(len(missing), maxMissing)]
 	out.AllWarnings = &packed
 }

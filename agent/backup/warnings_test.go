@@ -42,7 +42,8 @@ func TestAllWarningsAreReported(t *testing.T) {
 		t.Fatalf("%+v, %+v, %v", stored, stored.AllWarnings, err)
 	}
 	restore := r.order(fsm.RestoreOrder, "j1")
-	restore.Snapshot, restore.Restore = stored.Snapshot, &fsm.Restore{Path: "/" + filepath.Base(source), Target: target, Overwrite: fsm.Always}
+	restore.Snapshot = stored.Snapshot
+	restore.Restore = &fsm.Restore{Path: "/" + filepath.Base(source), Target: target, Overwrite: fsm.Always}
 	out, err := do(restore)
 	if err == nil || out.Stats.Warnings != files || len(out.Warnings) != 50 || out.AllWarnings == nil {
 		t.Fatalf("%+v, %v", out, err)

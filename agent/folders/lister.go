@@ -83,7 +83,8 @@ func (l *Lister) entry(ctx context.Context, dir *os.File, name os.DirEntry) (fsm
 	if err != nil { // something is mounted here
 		e = fsm.FolderEntry{Type: folder.Directory, Problem: err.Error()}
 	}
-	e.Name, e.Garbled = strings.ToValidUTF8(name.Name(), "\uFFFD"), !utf8.ValidString(name.Name())
+	e.Name = strings.ToValidUTF8(name.Name(), "\uFFFD")
+	e.Garbled = !utf8.ValidString(name.Name())
 	return e, e.Type != ""
 }
 

@@ -96,7 +96,8 @@ symlink "broken" -> nowhere
 other "pipe"
 file "secret" 5 (permission denied)
 symlink "www" -> web`
-		if got := l.List(ctx, dir+"/"); summaries(got) != want || got.Total != 9 || got.Self.Type != folder.Directory || got.Self.Modified == 0 {
+		got := l.List(ctx, dir+"/")
+		if summaries(got) != want || got.Total != 9 || got.Self.Type != folder.Directory || got.Self.Modified == 0 {
 			t.Errorf("%+v\n%s", got.Self, summaries(got))
 		}
 		for path, want := range map[string]string{
@@ -110,7 +111,8 @@ symlink "www" -> web`
 			"relative":           ` "" (the path must begin with /)`,
 			"/\x00":              ` "" (the path must begin with /)`,
 		} {
-			if got := l.List(ctx, path); summary(got.Self) != want || got.Missing || len(got.Entries) > 0 {
+			got := l.List(ctx, path)
+			if summary(got.Self) != want || got.Missing || len(got.Entries) > 0 {
 				t.Errorf("%q: %s, %+v", path, summary(got.Self), got)
 			}
 		}
@@ -119,11 +121,13 @@ symlink "www" -> web`
 				t.Errorf("%s exists: %+v", path, got)
 			}
 		}
-		if got := l.List(ctx, in("www")); summary(got.Self) != `directory "" -> `+in("web") || summaries(got) != `file "index.html" 5` {
+		got = l.List(ctx, in("www"))
+		if summary(got.Self) != `directory "" -> `+in("web") || summaries(got) != `file "index.html" 5` {
 			t.Errorf("through a link: %s\n%s", summary(got.Self), summaries(got))
 		}
 	})
-	if got := l.List(ctx, "/"); got.Self.Type != folder.Directory || got.Self.Problem != "" || len(got.Entries) == 0 {
+	got := l.List(ctx, "/")
+	if got.Self.Type != folder.Directory || got.Self.Problem != "" || len(got.Entries) == 0 {
 		t.Errorf("/: %+v", got)
 	}
 }
@@ -167,11 +171,13 @@ func TestDeadFileSystem(t *testing.T) {
 	mountDead(t, dead)
 	l := New()
 	began := time.Now()
-	if got := l.List(t.Context(), dir); summaries(got) != `directory "dead" (`+reasonSilent+`)`+"\n"+`directory "fine"` {
+	got := l.List(t.Context(), dir)
+	if summaries(got) != `directory "dead" (`+reasonSilent+`)`+"\n"+`directory "fine"` {
 		t.Errorf("the folder with the mount point:\n%s", summaries(got))
 	}
 	for _, path := range []string{dead, filepath.Join(dead, "below")} {
-		if got := l.List(t.Context(), path); got.Self.Problem != reasonSilent || got.Missing {
+		got := l.List(t.Context(), path)
+		if got.Self.Problem != reasonSilent || got.Missing {
 			t.Errorf("%s: %+v", path, got)
 		}
 	}

@@ -169,7 +169,8 @@ func (a *Authority) account(ctx context.Context, is grid.ACME) (*acme.Client, er
 	if a.cfg.Email != "" {
 		who.Contact = []string{"mailto:" + a.cfg.Email}
 	}
-	if _, err := c.Register(ctx, who, acme.AcceptTOS); err != nil && !errors.Is(err, acme.ErrAccountAlreadyExists) {
+	_, err = c.Register(ctx, who, acme.AcceptTOS)
+	if err != nil && !errors.Is(err, acme.ErrAccountAlreadyExists) {
 		return nil, fmt.Errorf("registering the account: %w", err)
 	}
 	return c, nil

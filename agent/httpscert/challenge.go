@@ -55,7 +55,8 @@ func (a *Authority) token(ctx context.Context, find func(grid.ACME) string) (gri
 			return grid.ACME{}, ""
 		}
 		is := v.ACME()
-		if token := find(is); token != "" && is.Directory == a.cfg.Directory {
+		token := find(is)
+		if token != "" && is.Directory == a.cfg.Directory {
 			return is, token
 		}
 		select {

@@ -154,12 +154,15 @@ func unusable(t *testing.T) *fsm.KeyPair {
 
 func TestFailedInstallation(t *testing.T) {
 	p := newPort(t)
-	if err := p.install(unusable(t)); err == nil || !strings.Contains(err.Error(), "own certificate") {
+	err := p.install(unusable(t))
+	if err == nil || !strings.Contains(err.Error(), "own certificate") {
 		t.Errorf("a certificate that clients refuse: %v", err)
 	}
-	first, second := p.issued(time.Hour, "backup.example.org"), p.issued(time.Hour, "backup.example.org")
+	first := p.issued(time.Hour, "backup.example.org")
+	second := p.issued(time.Hour, "backup.example.org")
 	check(t, p.install(first))
-	if err := p.install(unusable(t)); err == nil || !strings.Contains(err.Error(), first.Fingerprint) {
+	err = p.install(unusable(t))
+	if err == nil || !strings.Contains(err.Error(), first.Fingerprint) {
 		t.Errorf("a certificate that clients refuse, after a valid one: %v", err)
 	}
 	if got := p.presentedFor("backup.example.org"); got != first.Fingerprint {
@@ -171,7 +174,8 @@ func TestFailedInstallation(t *testing.T) {
 	}
 	swapped := *second
 	swapped.Key = first.Key
-	if err := p.install(&swapped); err == nil || strings.Contains(err.Error(), "PRIVATE") {
+	err = p.install(&swapped)
+	if err == nil || strings.Contains(err.Error(), "PRIVATE") {
 		t.Errorf("the key of another certificate: %v", err)
 	}
 
@@ -191,13 +195,15 @@ func TestFailedInstallation(t *testing.T) {
 		t.Error("the previous certificate was not backed up")
 	}
 	for _, name := range []string{"current.pem", "previous.pem"} {
-		if info, err := os.Stat(filepath.Join(p.dir, name)); err != nil || info.Mode().Perm() != 0o600 {
+		info, err := os.Stat(filepath.Join(p.dir, name))
+		if err != nil || info.Mode().Perm() != 0o600 {
 			t.Errorf("%s: %v, %v", name, info.Mode(), err)
 		}
 	}
 
 	check(t, os.WriteFile(filepath.Join(p.dir, "current.pem"), []byte("garbage"), 0o600))
-	if err := p.reopen(); err == nil || p.front == nil || p.presentedFor("backup.example.org") != p.own() {
+	err = p.reopen()
+	if err == nil || p.front == nil || p.presentedFor("backup.example.org") != p.own() {
 		t.Errorf("a damaged file: %v", err)
 	}
 	check(t, p.install(second))
@@ -227,7 +233,8 @@ func TestRole(t *testing.T) {
 		}
 		return roletest.Subject{Role: httpscert.NewRole(p.front), Order: order("backup.example.org"), Long: order("hang.example"), Progress: true}
 	})
-	if _, err := httpscert.NewRole(new(httpscert.Front)).Do(context.Background(), fsm.Order{Kind: fsm.CertifyOrder}, nil); err == nil {
+	_, err := httpscert.NewRole(new(httpscert.Front)).Do(context.Background(), fsm.Order{Kind: fsm.CertifyOrder}, nil)
+	if err == nil {
 		t.Error("an order without a certificate was accepted")
 	}
 }

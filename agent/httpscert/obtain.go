@@ -64,7 +64,8 @@ func (a *Authority) completeChallenges(ctx context.Context, c *acme.Client, orde
 		}
 		for _, challenge := range z.Challenges {
 			if challenge.Type == a.cfg.Challenge {
-				asked[url], tokens[z.Identifier.Value] = challenge, challenge.Token
+				asked[url] = challenge
+				tokens[z.Identifier.Value] = challenge.Token
 			}
 		}
 		if asked[url] == nil {

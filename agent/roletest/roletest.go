@@ -183,7 +183,8 @@ func testEndedInTheMiddle(t *testing.T, s Subject) {
 func testUnknownKind(t *testing.T, s Subject) {
 	o := s.Order(t, "roletest-1")
 	o.Kind = "make-coffee"
-	if out, _, err := do(t.Context(), t, s.Role, o); err == nil && out.Status != fsm.Failed {
+	out, _, err := do(t.Context(), t, s.Role, o)
+	if err == nil && out.Status != fsm.Failed {
 		t.Errorf("the role accepted it: %+v", out)
 	}
 }

@@ -48,7 +48,8 @@ func accessLists(ctx context.Context, c *client, s *serverState) ([]fsm.Observed
 		return nil, err
 	}
 	s.limit()
-	names, who := make(map[string]byID), map[string]byID{"GROUP": index(s, fsm.ServerGroup), "USER": index(s, fsm.ServerUser)}
+	names := make(map[string]byID)
+	who := map[string]byID{"GROUP": index(s, fsm.ServerGroup), "USER": index(s, fsm.ServerUser)}
 	for _, g := range aclKinds {
 		names[g.noun] = keys(s, g.kind)
 	}
@@ -86,7 +87,8 @@ func nounOf(origin string) string {
 // limit records which access lists releases before 5.0 lack.
 func (s *serverState) limit() {
 	major, _, _ := strings.Cut(s.release, ".")
-	if n, err := strconv.Atoi(major); err != nil || n >= 5 {
+	n, err := strconv.Atoi(major)
+	if err != nil || n >= 5 {
 		return
 	}
 	for _, noun := range []string{"tasks", "schedules"} {
@@ -121,7 +123,8 @@ func keyOf(o *fsm.Observed) string {
 	var shown struct {
 		ID any `json:"id"`
 	}
-	if err := json.Unmarshal(o.Doc, &shown); err == nil && textOf(shown.ID) != "" {
+	err := json.Unmarshal(o.Doc, &shown)
+	if err == nil && textOf(shown.ID) != "" {
 		return textOf(shown.ID)
 	}
 	return o.Remote

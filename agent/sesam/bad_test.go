@@ -58,7 +58,8 @@ func (c *cluster) failing() (reason string) {
 		reason = s.Error
 		return reason != ""
 	})
-	if n, _ := c.view().Nodes.Get("v1"); n.Status != grid.Offline || n.Reason != reason {
+	n, _ := c.view().Nodes.Get("v1")
+	if n.Status != grid.Offline || n.Reason != reason {
 		c.t.Errorf("the node is %s, %q", n.Status, n.Reason)
 	}
 	return reason
@@ -84,7 +85,7 @@ func TestUnexpectedResponses(t *testing.T) {
 		"a far redirect": {func(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, elsewhere.URL, http.StatusFound)
 		}, "redirects are not followed"},
-		"its own error": {text(500, `{"error":"server.busy","message":"come back later","parameter":null,"type":"X","url":""}`), "come back later"},
+		"its own error": {answer: text(500, `{"error":"server.busy","message":"come back later","parameter":null,"type":"X","url":""}`), says: "come back later"},
 		"hanging up": {func(w http.ResponseWriter, _ *http.Request) {
 			conn, _, err := http.NewResponseController(w).Hijack()
 			if err == nil {
@@ -113,8 +114,8 @@ func TestRefusedLoginIsNotRepeated(t *testing.T) {
 			w.WriteHeader(401)
 			fmt.Fprint(w, `{"error":"CLIENT_ERROR_UNAUTHORIZED","message":"no such password","parameter":null,"type":"X","url":""}`)
 		}, "no such password"},
-		"no reason":           {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(401) }, "its name or password is wrong"},
-		"no session":          {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"mfa":"required"}`) }, "the response has no session; does the account need a second factor?"},
+		"no reason":           {login: func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(401) }, says: "its name or password is wrong"},
+		"no session":          {login: func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"mfa":"required"}`) }, says: "the response has no session; does the account need a second factor?"},
 		"a session that ends": {letIn, "the session has expired"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -221,7 +222,8 @@ func TestProbeRefuses(t *testing.T) {
 	for address, says := range map[string]string{"": "form", plain.URL: "form", "https://": "form", "nonsense": "form",
 		"https://s1": "form", "https://s1:": "form", "https://s1:11401/sep": "form", "https://a@s1:11401": "form",
 		secure(plain): "does not use TLS", gone: "cannot be reached: nothing listens on this port"} {
-		if _, err := sesam.Probe(t.Context(), address); err == nil || !strings.Contains(err.Error(), says) {
+		_, err := sesam.Probe(t.Context(), address)
+		if err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%q: %v", address, err)
 		}
 	}

@@ -49,7 +49,9 @@ func NewCarrier(self string, through Through) *Carrier {
 // To returns a transport that forwards requests unchanged. It uses the address and fingerprint
 // of access, but not the account.
 func (c *Carrier) To(access fsm.ServerAccess) http.RoundTripper {
-	access.Account, access.Password, access.Said = "", "", 0
+	access.Account = ""
+	access.Password = ""
+	access.Said = 0
 	return c.line(access).transport
 }
 
@@ -74,7 +76,10 @@ func (c *Carrier) line(access fsm.ServerAccess) *line {
 			conn, err := dialServer(ctx, network, address)
 			return ignoreWriteErrors{conn}, err
 		}
-		t.ResponseHeaderTimeout, t.MaxConnsPerHost, t.MaxIdleConnsPerHost, t.MaxIdleConns = responseTimeout, 0, maxIdle, 0
+		t.ResponseHeaderTimeout = responseTimeout
+		t.MaxConnsPerHost = 0
+		t.MaxIdleConnsPerHost = maxIdle
+		t.MaxIdleConns = 0
 		t.WriteBufferSize, t.ReadBufferSize = 32<<10, 32<<10
 		l = &line{client: newClient(access, dialServer), transport: &directTransport{Transport: t}}
 		c.lines[id] = l
@@ -89,7 +94,8 @@ func (c *Carrier) Dial(ctx context.Context, access fsm.ServerAccess, address str
 		return dialServer(ctx, "tcp", address)
 	}
 	host, port, err := split(address)
-	if own, _, ownErr := split(hostOf(access)); err != nil || ownErr != nil || host != own {
+	own, _, ownErr := split(hostOf(access))
+	if err != nil || ownErr != nil || host != own {
 		return nil, fmt.Errorf("%s is not on the host of the server: %w", address, errors.Join(err, ownErr))
 	}
 	return c.through.Dial(ctx, access.Via, access.ID, port)
@@ -145,7 +151,8 @@ func (l *line) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	if body == nil && req.Body != nil { // the body can't be repeated, so make sure first that the session is valid
-		if _, err := l.get(req.Context(), v2+"server/info"); errors.Is(err, ErrLogin) || errors.Is(err, ErrUnreachable) {
+		_, err := l.get(req.Context(), v2+"server/info")
+		if errors.Is(err, ErrLogin) || errors.Is(err, ErrUnreachable) {
 			return nil, err
 		}
 	}

@@ -31,7 +31,7 @@ func newForwardTest(t *testing.T, args ...string) *forwardTest {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &forwardTest{s, sesam.NewCarrier("m1", nil), fsm.ServerAccess{ID: "v1", Name: "v1", Address: s.URL, Account: "Administrator", Password: "sesam", Fingerprint: cert.Fingerprint}}
+	c := &forwardTest{server: s, Carrier: sesam.NewCarrier("m1", nil), access: fsm.ServerAccess{ID: "v1", Name: "v1", Address: s.URL, Account: "Administrator", Password: "sesam", Fingerprint: cert.Fingerprint}}
 	t.Cleanup(func() { c.Close(context.Background()) })
 	return c
 }
@@ -63,7 +63,8 @@ func TestForwardWithAccount(t *testing.T) {
 	for _, release := range []string{"5.1", "5.2"} {
 		t.Run(release, func(t *testing.T) {
 			c := newForwardTest(t, "--release", release)
-			if status, _, err := c.ask(c.To(c.access), "GET", "/sep/api/v2/clients", nil); err != nil || status != http.StatusUnauthorized {
+			status, _, err := c.ask(c.To(c.access), "GET", "/sep/api/v2/clients", nil)
+			if err != nil || status != http.StatusUnauthorized {
 				t.Errorf("without a session: %d %v", status, err)
 			}
 			status, body, err := c.ask(c.As(c.access), "GET", "/sep/api/v2/clients", nil)
@@ -124,7 +125,8 @@ func TestForwardWithRefusedAccount(t *testing.T) {
 	if n := c.logins(); n != 1 {
 		t.Errorf("%d logins", n)
 	}
-	if status, _, err := c.ask(c.As(c.access), "GET", "/sep/api/v2/clients", nil); err != nil || status != 200 {
+	status, _, err := c.ask(c.As(c.access), "GET", "/sep/api/v2/clients", nil)
+	if err != nil || status != 200 {
 		t.Errorf("with the right password: %d %v", status, err)
 	}
 }
@@ -133,7 +135,9 @@ func TestForwardWithRefusedAccount(t *testing.T) {
 // ended.
 func TestReplacedSessionIsClosed(t *testing.T) {
 	t.Parallel()
-	waits, goOn, left := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	waits := make(chan struct{})
+	goOn := make(chan struct{})
+	left := make(chan struct{})
 	s := newFakeServer(t, letIn, func(rw http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/slow":
@@ -149,17 +153,19 @@ func TestReplacedSessionIsClosed(t *testing.T) {
 		}
 		_, _ = io.WriteString(rw, "[]")
 	})
-	c := &forwardTest{&server{t: t}, sesam.NewCarrier("m1", nil), fsm.ServerAccess{ID: "v1", Address: s.URL, Account: "a", Password: "old", Fingerprint: pki.Fingerprint(s.Certificate())}}
+	c := &forwardTest{server: &server{t: t}, Carrier: sesam.NewCarrier("m1", nil), access: fsm.ServerAccess{ID: "v1", Address: s.URL, Account: "a", Password: "old", Fingerprint: pki.Fingerprint(s.Certificate())}}
 	var slow sync.WaitGroup
 	slow.Go(func() {
-		if status, _, err := c.ask(c.As(c.access), "GET", "/slow", nil); err != nil || status != 200 {
+		status, _, err := c.ask(c.As(c.access), "GET", "/slow", nil)
+		if err != nil || status != 200 {
 			t.Errorf("the earlier request: %d %v", status, err)
 		}
 	})
 	<-waits
 	other := c.access
 	other.Password, other.Said = "new", 1
-	if status, _, err := c.ask(c.As(other), "GET", "/x", nil); err != nil || status != 200 {
+	status, _, err := c.ask(c.As(other), "GET", "/x", nil)
+	if err != nil || status != 200 {
 		t.Errorf("in the new session: %d %v", status, err)
 	}
 	close(goOn)
@@ -188,8 +194,9 @@ func TestRejectedSession(t *testing.T) {
 		t.Fatal(err)
 	}
 	asked = 0 // don't count the request of Probe
-	c := &forwardTest{&server{t: t}, sesam.NewCarrier("m1", nil), fsm.ServerAccess{ID: "v1", Address: s.URL, Account: "a", Password: "p", Fingerprint: cert.Fingerprint}}
-	if _, _, err := c.ask(c.As(c.access), "POST", "/sep/api/v2/x", bytes.NewReader([]byte("{}"))); !errors.Is(err, sesam.ErrLogin) || asked != 4 {
+	c := &forwardTest{server: &server{t: t}, Carrier: sesam.NewCarrier("m1", nil), access: fsm.ServerAccess{ID: "v1", Address: s.URL, Account: "a", Password: "p", Fingerprint: cert.Fingerprint}}
+	_, _, err = c.ask(c.As(c.access), "POST", "/sep/api/v2/x", bytes.NewReader([]byte("{}")))
+	if !errors.Is(err, sesam.ErrLogin) || asked != 4 {
 		t.Errorf("%v after %d requests", err, asked)
 	}
 }
@@ -200,9 +207,10 @@ func TestForwardOnlyToTrustedServer(t *testing.T) {
 	asked := false
 	s := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = true }))
 	defer s.Close()
-	c := &forwardTest{&server{t: t}, sesam.NewCarrier("m1", nil), fsm.ServerAccess{ID: "v1", Address: s.URL, Account: "a", Password: "p", Fingerprint: strings.Repeat("0", 64)}}
+	c := &forwardTest{server: &server{t: t}, Carrier: sesam.NewCarrier("m1", nil), access: fsm.ServerAccess{ID: "v1", Address: s.URL, Account: "a", Password: "p", Fingerprint: strings.Repeat("0", 64)}}
 	for name, by := range map[string]http.RoundTripper{"unchanged": c.To(c.access), "under the account": c.As(c.access)} {
-		if _, _, err := c.ask(by, "GET", "/x", nil); !errors.Is(err, sesam.ErrFingerprint) || asked {
+		_, _, err := c.ask(by, "GET", "/x", nil)
+		if !errors.Is(err, sesam.ErrFingerprint) || asked {
 			t.Errorf("another certificate, %s: %v", name, err)
 		}
 	}

@@ -26,7 +26,7 @@ func TestCheckLogin(t *testing.T) {
 		"right":               {func(*fsm.ServerAccess) {}, nil},
 		"wrong password":      {func(to *fsm.ServerAccess) { to.Password = "wrong" }, sesam.ErrLogin},
 		"unknown account":     {func(to *fsm.ServerAccess) { to.Account = "nobody" }, sesam.ErrLogin},
-		"another certificate": {func(to *fsm.ServerAccess) { to.Fingerprint = strings.Repeat("ab", 32) }, sesam.ErrFingerprint},
+		"another certificate": {change: func(to *fsm.ServerAccess) { to.Fingerprint = strings.Repeat("ab", 32) }, want: sesam.ErrFingerprint},
 		"nothing listens":     {func(to *fsm.ServerAccess) { to.Address = nobody }, sesam.ErrUnreachable},
 	} {
 		to := right

@@ -43,7 +43,10 @@ func newDirectConn(conn *tls.Conn, pool *directTransport) *directConn {
 // ask sends a request and reads the response header. The connection becomes idle when the body
 // has been read to its end.
 func (w *directConn) ask(req *http.Request, patience time.Duration) (*http.Response, error) {
-	w.ctx, w.patience, w.stop, w.left = req.Context(), patience, nil, maxHead
+	w.ctx = req.Context()
+	w.patience = patience
+	w.stop = nil
+	w.left = maxHead
 	if err := w.SetReadDeadline(time.Now().Add(watchAfter)); err != nil {
 		return nil, fmt.Errorf("%w: %w", errSilent, err)
 	}
@@ -131,7 +134,8 @@ func (w *directConn) abort() { _ = w.NetConn().Close() }
 
 // release returns the connection to the pool if it can be used again.
 func (w *directConn) release(last bool) {
-	if stopped := w.stop == nil || w.stop(); !stopped || last || w.in.Buffered() > 0 {
+	stopped := w.stop == nil || w.stop()
+	if !stopped || last || w.in.Buffered() > 0 {
 		w.end()
 		return
 	}

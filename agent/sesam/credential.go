@@ -23,8 +23,14 @@ func credentials(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed
 // one, because sending none might delete the old one.
 func toCredential(b map[string]any, s *fsm.Step) {
 	d := s.Facts.Directory
-	b["type"], b["enabled"], b["rank"] = d.Type, s.Facts.Enabled, d.Rank
-	b["path"], b["hostName"], b["accessName"], b["publicKey"], b["osAccessName"] = d.URL, d.Domain, d.UserBase, d.Base, d.Manager
+	b["type"] = d.Type
+	b["enabled"] = s.Facts.Enabled
+	b["rank"] = d.Rank
+	b["path"] = d.URL
+	b["hostName"] = d.Domain
+	b["accessName"] = d.UserBase
+	b["publicKey"] = d.Base
+	b["osAccessName"] = d.Manager
 	if s.Secret != "" {
 		b["secret"] = s.Secret
 	}

@@ -63,7 +63,8 @@ func TestExternalGroupsAreSynced(t *testing.T) {
 			c.do("user:chief", &accesscmd.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x"}})
 			c.manage("v1", func(u *sesamcmd.UpdateServer) { u.TakeOver = true })
 			c.inSync("v1")
-			if ops, gives := s.external("CN=Ops,DC=x"); ops == nil || !ops.Enabled || !slices.Equal(gives, []string{"Night shift", "OPERATOR"}) {
+			ops, gives := s.external("CN=Ops,DC=x")
+			if ops == nil || !ops.Enabled || !slices.Equal(gives, []string{"Night shift", "OPERATOR"}) {
 				t.Fatalf("created: %+v with %q", ops, gives)
 			}
 			if _, gives := s.external("theirs"); !slices.Equal(gives, []string{"BACKUP", "RESTORE"}) {
@@ -185,7 +186,8 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 			s.call(http.MethodPost, "/sep/api/v2/acls/create", map[string]any{"object": "1", "origin": "ClientsDao",
 				"value": `[{"id":2,"type":"GROUP","permissions":{"allow":"f---"},"note":"keep me"},{"id":3,"type":"GROUP","permissions":{"deny":"f---"}}]`}, nil)
 			c.add("v1", s)
-			if sv, _ := c.view().Servers.Get("v1"); !strings.Contains(sv.Lacks[sesamstate.CanList("locations")], "stay unchanged") {
+			sv, _ := c.view().Servers.Get("v1")
+			if !strings.Contains(sv.Lacks[sesamstate.CanList("locations")], "stay unchanged") {
 				t.Errorf("the missing capability is not reported: %v", sv.Lacks)
 			}
 			c.do("user:chief", &catalogcmd.CreateClient{ID: "c1", Name: "web", Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}})
@@ -205,11 +207,13 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 			if len(byOrigin) != 4 || byOrigin["Locations"].Value != "[]" {
 				t.Fatalf("%+v", byOrigin)
 			}
-			if l := byOrigin["ClientsDao"]; !strings.Contains(l.Value, "keep me") || strings.Contains(l.Value, "deny") || !strings.Contains(l.Value, `"USER"`) {
+			l := byOrigin["ClientsDao"]
+			if !strings.Contains(l.Value, "keep me") || strings.Contains(l.Value, "deny") || !strings.Contains(l.Value, `"USER"`) {
 				t.Errorf("client: %+v", l)
 			}
 			for origin, typ := range map[string]string{"TasksDao": "GROUP", "SchedulesDao": "USER"} { // in the server's spelling
-				if l := byOrigin[origin]; !strings.Contains(l.Value, typ) || !strings.Contains(l.Value, `"f---"`) {
+				l := byOrigin[origin]
+				if !strings.Contains(l.Value, typ) || !strings.Contains(l.Value, `"f---"`) {
 					t.Errorf("%s: %+v", origin, l)
 				}
 			}
@@ -246,7 +250,8 @@ func TestConflictShowsTimeOfChange(t *testing.T) {
 	c.until("it differs again", func(v *fsm.View) bool { return sesamsync.SyncConflict(v.Tables, fsm.ServerUser, "ada") != nil })
 	c.do("user:chief", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Take: "v1"})
 	c.inSync("v1")
-	if u, _ := c.view().Users.Get("u-ada"); u.Enabled || s.user("ada").Enabled {
+	u, _ := c.view().Users.Get("u-ada")
+	if u.Enabled || s.user("ada").Enabled {
 		t.Error("the cluster did not adopt the server's state")
 	}
 }

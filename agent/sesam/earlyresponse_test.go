@@ -60,9 +60,10 @@ func TestResponseBeforeEndOfRequest(t *testing.T) {
 	})
 	way.at = s.Listener.Addr().String()
 	sum := sha256.Sum256(s.Certificate().Raw)
-	c := &forwardTest{&server{t: t}, sesam.NewCarrier("m1", way), fsm.ServerAccess{ID: "v1", Address: s.URL, Via: "n1", Fingerprint: hex.EncodeToString(sum[:])}}
+	c := &forwardTest{server: &server{t: t}, Carrier: sesam.NewCarrier("m1", way), access: fsm.ServerAccess{ID: "v1", Address: s.URL, Via: "n1", Fingerprint: hex.EncodeToString(sum[:])}}
 	body := io.MultiReader(strings.NewReader(strings.Repeat("x", 16*firstPart)))
-	if status, answer, err := c.ask(c.To(c.access), "POST", "/x", body); err != nil || status != http.StatusRequestEntityTooLarge || answer != "too large" {
+	status, answer, err := c.ask(c.To(c.access), "POST", "/x", body)
+	if err != nil || status != http.StatusRequestEntityTooLarge || answer != "too large" {
 		t.Errorf("%d %q %v", status, answer, err)
 	}
 }

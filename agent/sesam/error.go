@@ -28,7 +28,8 @@ var (
 // words for a user who has typed an address.
 func unreachable(err error) error {
 	why := ""
-	if name, ok := errors.AsType[*net.DNSError](err); ok && name.IsNotFound {
+	name, ok := errors.AsType[*net.DNSError](err)
+	if ok && name.IsNotFound {
 		why = "there is no host named " + name.Name
 	} else if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
 		why = "the service on this port does not use TLS"

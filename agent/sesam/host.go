@@ -47,7 +47,8 @@ func (h *Host) lacks() string {
 	if h.IniDir == "" {
 		return "the node that manages the server does not know its directory: set sesam.ini_dir in the configuration of an agent on the server's host"
 	}
-	if info, err := os.Stat(h.IniDir); err != nil || !info.IsDir() {
+	info, err := os.Stat(h.IniDir)
+	if err != nil || !info.IsDir() {
 		return fmt.Sprintf("sesam.ini_dir in the agent's configuration is %s, which is not a directory on its host", h.IniDir)
 	}
 	return ""
@@ -127,7 +128,8 @@ func (h *Host) chownToServer(path string) error {
 	if err != nil {
 		return err
 	}
-	if owner, ok := info.Sys().(*syscall.Stat_t); ok && int(owner.Uid) != os.Getuid() {
+	owner, ok := info.Sys().(*syscall.Stat_t)
+	if ok && int(owner.Uid) != os.Getuid() {
 		return os.Chown(path, int(owner.Uid), int(owner.Gid))
 	}
 	return nil
@@ -237,7 +239,8 @@ func (h *Host) undo(ctx context.Context, address, was string) string {
 	if err != nil {
 		return fmt.Sprintf("the old certificate could not be restored and is in %s: %v", h.path(beforeDir), err)
 	}
-	if is, err := Probe(ctx, address); !had && err == nil && is.Fingerprint == was {
+	is, err := Probe(ctx, address)
+	if !had && err == nil && is.Fingerprint == was {
 		return "the new certificate was removed, and the server continues with its own one"
 	}
 	if err := errors.Join(h.reload(ctx), h.awaitCertificate(ctx, address, was)); err != nil {

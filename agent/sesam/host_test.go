@@ -72,7 +72,8 @@ func (c *cluster) offline(stop <-chan struct{}) <-chan int {
 		n := 0
 		for {
 			v := c.view()
-			if node, ok := v.Nodes.Get("v1"); ok && node.Status == grid.Offline {
+			node, ok := v.Nodes.Get("v1")
+			if ok && node.Status == grid.Offline {
 				n++
 			}
 			select {
@@ -127,7 +128,8 @@ func TestCertificateInstallation(t *testing.T) {
 		}
 	}
 	s.kill()
-	if _, job := c.issue(ca, "p3"); job.Status != fsm.Failed || !strings.Contains(job.Error, "nothing was installed") {
+	_, job := c.issue(ca, "p3")
+	if job.Status != fsm.Failed || !strings.Contains(job.Error, "nothing was installed") {
 		t.Errorf("with the server stopped: %+v", job)
 	}
 }
@@ -161,7 +163,8 @@ func TestCertificateRollback(t *testing.T) {
 	if job.Status != fsm.Failed || !strings.Contains(job.Error, "did not present") || !strings.Contains(job.Error, "continues with its own") {
 		t.Fatalf("%s: %s", job.Status, job.Error)
 	}
-	if left, err := os.ReadDir(filepath.Join(host.IniDir, "ssl")); err != nil || len(left) > 0 {
+	left, err := os.ReadDir(filepath.Join(host.IniDir, "ssl"))
+	if err != nil || len(left) > 0 {
 		t.Errorf("left over: %v, %v", left, err)
 	}
 	if got := c.fingerprint(s); got != self {
@@ -177,7 +180,8 @@ func TestCertificateRollback(t *testing.T) {
 	if job.Status != fsm.Failed || !strings.Contains(job.Error, "was restored and is in use") {
 		t.Errorf("%s: %s", job.Status, job.Error)
 	}
-	if data, err := os.ReadFile(filepath.Join(host.IniDir, "ssl", "sesam.https.crt")); err != nil || string(data) != string(good.CertPEM) {
+	data, err := os.ReadFile(filepath.Join(host.IniDir, "ssl", "sesam.https.crt"))
+	if err != nil || string(data) != string(good.CertPEM) {
 		t.Errorf("the certificate file was not restored: %v", err)
 	}
 	server, _ := c.view().Servers.Get("v1")
@@ -216,7 +220,8 @@ func TestCertificateInstallationAfterCrash(t *testing.T) {
 	if job.Status != fsm.Succeeded || c.fingerprint(s) != second.Fingerprint() {
 		t.Fatalf("%s: %s", job.Status, job.Error)
 	}
-	if data, err := os.ReadFile(filepath.Join(ssl, "bcm-previous", "sesam.https.crt")); err != nil || string(data) != string(first.CertPEM) {
+	data, err := os.ReadFile(filepath.Join(ssl, "bcm-previous", "sesam.https.crt"))
+	if err != nil || string(data) != string(first.CertPEM) {
 		t.Errorf("the backup is not the previous certificate: %v", err)
 	}
 }
@@ -293,7 +298,8 @@ func TestCertificateInstallationErrors(t *testing.T) {
 			if job.Status != fsm.Failed || !strings.Contains(job.Error, c.says) {
 				t.Errorf("%s: %s", job.Status, job.Error)
 			}
-			if _, err := os.Stat(filepath.Join(host.IniDir, "ssl", "sesam.https.key")); !errors.Is(err, fs.ErrNotExist) || cl.fingerprint(s) != self {
+			_, err := os.Stat(filepath.Join(host.IniDir, "ssl", "sesam.https.key"))
+			if !errors.Is(err, fs.ErrNotExist) || cl.fingerprint(s) != self {
 				t.Errorf("the new certificate was not removed: %v", err)
 			}
 		})

@@ -103,7 +103,8 @@ func (s *startedBackup) find(results map[string]object) object {
 func (c *client) resultsOf(ctx context.Context, task string) (map[string]object, error) {
 	found := make(map[string]object)
 	err := c.each(ctx, v2+"backups/find", map[string]string{"task": task}, func(o object) {
-		if id := o.text("savesetId"); id != "" && o.name("task") == task {
+		id := o.text("savesetId")
+		if id != "" && o.name("task") == task {
 			found[id] = o
 		}
 	})

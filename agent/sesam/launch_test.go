@@ -85,7 +85,8 @@ func TestFollowEnds(t *testing.T) {
 					t.Fatal(err)
 				}
 
-				if got := launchOutcome(last); got.Status != c.status || !strings.Contains(got.Error, c.says) {
+				got := launchOutcome(last)
+				if got.Status != c.status || !strings.Contains(got.Error, c.says) {
 					t.Errorf("got %s with %q, want %s with %q", got.Status, got.Error, c.status, c.says)
 				}
 				if got := time.Since(begun).Truncate(time.Minute); got != c.after {

@@ -27,7 +27,8 @@ func (c *client) readState(ctx context.Context) (*serverState, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.release, s.zone = info.object().text("release"), info.object().text("timezone")
+	s.release = info.object().text("release")
+	s.zone = info.object().text("timezone")
 	if _, err := c.get(ctx, extension+"cluster-mode"); err != nil {
 		s.lacks[sesamstate.CanClusterMode] = "the server has no cluster mode: only the cluster records that it is managed"
 	}
@@ -46,7 +47,8 @@ func (c *client) readKind(ctx context.Context, s *serverState, k fsm.RemoteKind)
 	if errors.Is(err, errTooEarly) {
 		return nil
 	}
-	if lacking := capability[k]; errors.Is(err, ErrMissing) || errors.Is(err, ErrDenied) {
+	lacking := capability[k]
+	if errors.Is(err, ErrMissing) || errors.Is(err, ErrDenied) {
 		if lacking != "" {
 			s.lacks[lacking] = err.Error()
 		}

@@ -71,13 +71,16 @@ func TestForwardThroughNode(t *testing.T) {
 	c.access.Via = "n1"
 	hub := throughNode(t, c.access)
 	c.Carrier = sesam.NewCarrier("m1", hub)
-	if status, _, err := c.ask(c.To(c.access), "GET", "/sep/api/v2/clients", nil); err != nil || status != http.StatusUnauthorized {
+	status, _, err := c.ask(c.To(c.access), "GET", "/sep/api/v2/clients", nil)
+	if err != nil || status != http.StatusUnauthorized {
 		t.Errorf("unchanged: %d %v", status, err)
 	}
-	if status, body, err := c.ask(c.As(c.access), "GET", "/sep/api/v2/clients", nil); err != nil || status != 200 || !strings.HasPrefix(body, "[") {
+	status, body, err := c.ask(c.As(c.access), "GET", "/sep/api/v2/clients", nil)
+	if err != nil || status != 200 || !strings.HasPrefix(body, "[") {
 		t.Errorf("under the account: %d %s %v", status, body, err)
 	}
-	if s := hub.Stats(); len(s) != 1 || s[0].Streams != 3 || s[0].From == 0 { // one unchanged, one in the account's session, one for the login
+	s := hub.Stats()
+	if len(s) != 1 || s[0].Streams != 3 || s[0].From == 0 { // one unchanged, one in the account's session, one for the login
 		t.Errorf("streams in the tunnel: %+v", s)
 	}
 	wrong := c.access
@@ -87,7 +90,8 @@ func TestForwardThroughNode(t *testing.T) {
 	}
 	here := c.access
 	here.Via = "m1" // the manager itself reaches the server
-	if status, _, err := c.ask(c.To(here), "GET", "/sep/api/v2/clients", nil); err != nil || status != http.StatusUnauthorized {
+	status, _, err = c.ask(c.To(here), "GET", "/sep/api/v2/clients", nil)
+	if err != nil || status != http.StatusUnauthorized {
 		t.Errorf("without a tunnel: %d %v", status, err)
 	}
 }
@@ -174,7 +178,8 @@ func TestForwardStreamsThroughNode(t *testing.T) {
 	sent, got := sha256.New(), sha256.New()
 	_, err = io.Copy(got, resp.Body)
 	_, sentErr := io.Copy(sent, noise())
-	if resp.Body.Close(); err != nil || sentErr != nil || !bytes.Equal(sent.Sum(nil), got.Sum(nil)) {
+	resp.Body.Close()
+	if err != nil || sentErr != nil || !bytes.Equal(sent.Sum(nil), got.Sum(nil)) {
 		t.Errorf("the response differs from the request: %v %v", err, sentErr)
 	}
 
@@ -189,7 +194,8 @@ func TestForwardStreamsThroughNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		back := make([]byte, len(word))
-		if _, err := io.ReadFull(conn, back); err != nil || string(back) != word {
+		_, err := io.ReadFull(conn, back)
+		if err != nil || string(back) != word {
 			t.Errorf("%q came back: %v", back, err)
 		}
 	}

@@ -75,7 +75,8 @@ func TestRevocationDespiteRefusal(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c, s := newCluster(t), startServer(t, "--password-policy=complex")
+			c := newCluster(t)
+			s := startServer(t, "--password-policy=complex")
 			c.user("eve", horse, access.Operators, access.BackupUsers)
 			c.add("v1", s)
 			c.manage("v1", nil)

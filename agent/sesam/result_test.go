@@ -62,7 +62,8 @@ func TestManyResults(t *testing.T) {
 		}
 		for range 12 {
 			time.Sleep(readInterval)
-			if _, err := results(t.Context(), c, nil); err != nil && !errors.Is(err, errTooEarly) {
+			_, err := results(t.Context(), c, nil)
+			if err != nil && !errors.Is(err, errTooEarly) {
 				t.Error(err)
 			}
 		}

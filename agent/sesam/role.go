@@ -80,7 +80,8 @@ func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 	wanted := make(map[string]bool, len(o.Servers))
 	for _, access := range o.Servers {
 		wanted[access.ID] = true
-		if w := r.watches[access.ID]; w == nil || !sameAccess(w.access, access) {
+		w := r.watches[access.ID]
+		if w == nil || !sameAccess(w.access, access) {
 			r.begin(access)
 		}
 	}
@@ -193,7 +194,8 @@ func (r *Role) claimRevision(o fsm.Order) (*watch, error) {
 
 // watchOf returns the watch of a server, starting it if needed.
 func (r *Role) watchOf(access fsm.ServerAccess) *watch {
-	if w := r.watches[access.ID]; w != nil && sameAccess(w.access, access) {
+	w := r.watches[access.ID]
+	if w != nil && sameAccess(w.access, access) {
 		return w.watch
 	}
 	return r.begin(access)

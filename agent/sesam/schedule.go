@@ -64,7 +64,8 @@ var weekdays = []struct{ member, day string }{{"mo", "mon"}, {"tu", "tue"}, {"we
 // calendar returns the weekdays and the time at which a schedule starts. It returns nil for
 // schedules with other or several periods, because too little is known about them.
 func calendar(o object) []fsm.Rule {
-	base, at := o.text("pBase"), time.Duration(o.number("startTime"))*time.Millisecond
+	base := o.text("pBase")
+	at := time.Duration(o.number("startTime")) * time.Millisecond
 	if base != "DAILY" && base != "WEEKLY" || o.number("pCount") != 1 || o.number("pSubCount") != 0 ||
 		o.boolean("absFlag", false) || o.boolean("cycFlag", false) || at < 0 || at >= 24*time.Hour {
 		return nil

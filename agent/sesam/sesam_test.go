@@ -29,8 +29,10 @@ func TestServerIsMonitored(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"5.1", "5.2"} {
 		t.Run(release, func(t *testing.T) {
-			c, s := newCluster(t), startServer(t, "--release", release, "--demo")
-			if shown, err := sesam.Probe(t.Context(), s.URL); err != nil || !strings.HasPrefix(shown.Release, release) {
+			c := newCluster(t)
+			s := startServer(t, "--release", release, "--demo")
+			shown, err := sesam.Probe(t.Context(), s.URL)
+			if err != nil || !strings.HasPrefix(shown.Release, release) {
 				t.Errorf("before it is trusted: %+v, %v", shown, err)
 			}
 			c.add("v1", s)
@@ -48,12 +50,14 @@ func TestServerIsMonitored(t *testing.T) {
 					t.Errorf("the state has a secret: %s", m.Doc)
 				}
 			}
-			if m, _ := v.RemoteObject("v1", fsm.ServerSchedule, "WEEKLY-FULL"); m == nil || m.Zone != "Europe/Berlin" ||
+			m, _ := v.RemoteObject("v1", fsm.ServerSchedule, "WEEKLY-FULL")
+			if m == nil || m.Zone != "Europe/Berlin" ||
 				!reflect.DeepEqual(m.Calendar, []fsm.Rule{{Weekdays: []string{"sat"}, At: []string{"17:00"}}}) {
 				t.Errorf("start times: %+v", m)
 			}
 			for task, want := range map[string]string{"mail": "[WEEKLY-FULL]", "db-dump": "[DAILY-INCR]"} { // the second through its group
-				if m, _ := v.RemoteObject("v1", fsm.ServerTask, task); m == nil || fmt.Sprint(m.Schedules) != want {
+				m, _ := v.RemoteObject("v1", fsm.ServerTask, task)
+				if m == nil || fmt.Sprint(m.Schedules) != want {
 					t.Errorf("schedules of %s: %+v", task, m)
 				}
 			}
@@ -79,7 +83,8 @@ func TestManagedServerFollows(t *testing.T) {
 	c.inSync("v1")
 	c.user("ada", horse, access.Operators)
 	c.inSync("v1")
-	if u := s.user("ada"); u == nil || !u.Enabled || len(u.Groups) != 1 || u.Groups[0].Name != "OPERATOR" || !s.letsIn("ada", horse) {
+	u := s.user("ada")
+	if u == nil || !u.Enabled || len(u.Groups) != 1 || u.Groups[0].Name != "OPERATOR" || !s.letsIn("ada", horse) {
 		t.Fatalf("on the server: %+v", u)
 	}
 	if c.view().Passwords.Len() > 0 {
@@ -97,7 +102,8 @@ func TestManagedServerFollows(t *testing.T) {
 	c.until("a user created on the server is disabled", func(*fsm.View) bool { u := s.user("intruder"); return u != nil && !u.Enabled })
 	c.do("user:chief", &accesscmd.RemoveUser{ID: "u-ada"})
 	c.until("a removed user is removed there", func(*fsm.View) bool { return s.user("ada") == nil })
-	if u := s.user("Administrator"); u == nil || !u.Enabled {
+	u = s.user("Administrator")
+	if u == nil || !u.Enabled {
 		t.Error("the server's own account was changed")
 	}
 }
@@ -171,7 +177,8 @@ func TestServerFollowsARestoredState(t *testing.T) {
 // A password that a server refuses doesn't block the others.
 func TestRefusedPasswordBlocksNoOther(t *testing.T) {
 	t.Parallel()
-	c, s := newCluster(t), startServer(t, "--password-policy=complex")
+	c := newCluster(t)
+	s := startServer(t, "--password-policy=complex")
 	c.add("v1", s)
 	c.manage("v1", nil)
 	c.inSync("v1")
@@ -251,7 +258,8 @@ func TestMissingCapabilities(t *testing.T) {
 	t.Parallel()
 	c, s := newCluster(t), startServer(t, "--users=false")
 	c.add("v1", s)
-	if sv, _ := c.view().Servers.Get("v1"); sv.Lacks[sesamstate.CanUsers] == "" || sv.Lacks[sesamstate.CanGroups] != "" {
+	sv, _ := c.view().Servers.Get("v1")
+	if sv.Lacks[sesamstate.CanUsers] == "" || sv.Lacks[sesamstate.CanGroups] != "" {
 		t.Errorf("lacks %v", sv.Lacks)
 	}
 	c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift"})
@@ -272,7 +280,8 @@ func TestFaultyServerComesInStep(t *testing.T) {
 	c.add("v1", s)
 	c.manage("v1", nil)
 	c.inSync("v1")
-	if code := s.call(http.MethodPut, "/sesamsim/v1/faults", map[string]any{"error_rate": 0.1}, nil); code != http.StatusOK {
+	code := s.call(http.MethodPut, "/sesamsim/v1/faults", map[string]any{"error_rate": 0.1}, nil)
+	if code != http.StatusOK {
 		t.Fatalf("faults: %d", code)
 	}
 	for i := range 8 {
@@ -288,7 +297,8 @@ func TestFaultyServerComesInStep(t *testing.T) {
 		seen[a.Name]++
 	}
 	for i := range 8 {
-		if name := fmt.Sprint("a", i); seen[name] != 1 || !s.letsIn(name, horse) {
+		name := fmt.Sprint("a", i)
+		if seen[name] != 1 || !s.letsIn(name, horse) {
 			t.Errorf("%s exists %d times", name, seen[name])
 		}
 	}
@@ -352,7 +362,8 @@ func TestTakeOverIncludesNewUsers(t *testing.T) {
 	s.call(http.MethodPost, "/sep/api/v2/users/create", map[string]any{"name": "late", "enabled": true, "password": horse}, nil)
 	c.manage("v1", func(u *sesamcmd.UpdateServer) { u.TakeOver = true })
 	c.inSync("v1")
-	if late, ok := c.view().Users.Named("late"); !ok || !late.Enabled || !s.user("late").Enabled {
+	late, ok := c.view().Users.Named("late")
+	if !ok || !late.Enabled || !s.user("late").Enabled {
 		t.Errorf("in the cluster: %v %+v; on the server: %+v", ok, late, s.user("late"))
 	}
 }

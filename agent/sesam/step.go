@@ -42,7 +42,8 @@ func (c *client) namesOf(ctx context.Context, steps []fsm.Step) (*names, error) 
 		if err := c.readKind(ctx, s, k); err != nil {
 			return nil, fmt.Errorf("%ss: %w", k, err)
 		}
-		n.ids[k], n.keys[k] = make(map[string]string), make(map[string]string)
+		n.ids[k] = make(map[string]string)
+		n.keys[k] = make(map[string]string)
 		for i := range s.objects[k] {
 			o := &s.objects[k][i]
 			n.ids[k][o.Name], n.keys[k][o.Name] = o.Remote, keyOf(o)
@@ -63,7 +64,8 @@ func (c *client) namesOf(ctx context.Context, steps []fsm.Step) (*names, error) 
 func (c *client) do(ctx context.Context, n *names, wanted *fsm.Step) (string, error) {
 	s, lacking := n.possible(wanted)
 	id, err := c.try(ctx, n, s)
-	if _, refused := errors.AsType[*Refusal](err); refused && id != "" {
+	_, refused := errors.AsType[*Refusal](err)
+	if refused && id != "" {
 		if less := revocationOf(s); less != nil {
 			err = errors.Join(err, c.change(ctx, n, less, id))
 		}
@@ -118,7 +120,8 @@ func (c *client) try(ctx context.Context, n *names, s *fsm.Step) (id string, err
 	case id == "" && (s.Do == fsm.RemoveStep || s.Do == fsm.DisableStep):
 		return "", nil
 	case s.Do == fsm.RemoveStep:
-		if err = c.remove(ctx, s.Kind, id); err == nil || absent(err) {
+		err = c.remove(ctx, s.Kind, id)
+		if err == nil || absent(err) {
 			return "", nil
 		}
 	case id == "":
@@ -148,7 +151,8 @@ func (c *client) create(ctx context.Context, n *names, s *fsm.Step) (id string, 
 	}
 	switch s.Kind {
 	case fsm.ServerGroup:
-		body["name"], body["rolesList"] = s.Name, []string{"ReadOnly"} // roles can't be changed later
+		body["name"] = s.Name
+		body["rolesList"] = []string{"ReadOnly"} // roles can't be changed later
 	case fsm.ServerExternal:
 		body["externalId"] = s.Name
 	case fsm.ServerCredential:
@@ -185,11 +189,13 @@ func body(n *names, s *fsm.Step) (map[string]any, error) {
 	b := map[string]any{}
 	switch s.Kind {
 	case fsm.ServerGroup:
-		b["enabled"], b["usercomment"] = s.Facts.Enabled, s.Facts.Comment
+		b["enabled"] = s.Facts.Enabled
+		b["usercomment"] = s.Facts.Comment
 	case fsm.ServerExternal:
 		b["enabled"] = s.Facts.Enabled
 	case fsm.ServerUser:
-		b["enabled"], b["usercomment"] = s.Facts.Enabled, s.Facts.Comment
+		b["enabled"] = s.Facts.Enabled
+		b["usercomment"] = s.Facts.Comment
 		groups := []json.Number{}
 		for _, name := range s.Facts.Groups {
 			groups = append(groups, json.Number(n.ids[fsm.ServerGroup][name]))

@@ -26,7 +26,8 @@ const stepsAtOnce = 6
 // responded to the end.
 func (c *client) carryOut(ctx context.Context, n *names, steps []fsm.Step, begin func(*fsm.Step)) ([]error, bool) {
 	var unusable atomic.Bool
-	ids, errs := make([]string, len(steps)), make([]error, len(steps))
+	ids := make([]string, len(steps))
+	errs := make([]error, len(steps))
 	for first := 0; first < len(steps); {
 		end := first + independent(steps[first:])
 		var tries errgroup.Group
@@ -39,7 +40,8 @@ func (c *client) carryOut(ctx context.Context, n *names, steps []fsm.Step, begin
 					return errUntried
 				}
 				begin(&steps[i])
-				if ids[i], errs[i] = c.do(ctx, n, &steps[i]); isUnusable(errs[i]) && !c.isResponding(ctx) {
+				ids[i], errs[i] = c.do(ctx, n, &steps[i])
+				if isUnusable(errs[i]) && !c.isResponding(ctx) {
 					unusable.Store(true)
 				}
 				return errs[i]
@@ -47,7 +49,8 @@ func (c *client) carryOut(ctx context.Context, n *names, steps []fsm.Step, begin
 		}
 		_ = tries.Wait() // errs has all errors
 		for ; first < end; first++ {
-			if s := &steps[first]; errs[first] == nil || ids[first] != "" {
+			s := &steps[first]
+			if errs[first] == nil || ids[first] != "" {
 				n.ids[s.Kind][s.Name] = ids[first]
 			}
 		}

@@ -94,16 +94,19 @@ func TestResponseTimeouts(t *testing.T) {
 			return string(body), err
 		}
 		for _, query := range []string{"first=0s", "first=99ms", "first=101ms", "first=59s", "first=59s&second"} {
-			if body, err := ask(query); err != nil || body != "ab" {
+			body, err := ask(query)
+			if err != nil || body != "ab" {
 				t.Errorf("%s: %q %v", query, body, err)
 			}
 		}
 		begin := time.Now()
 		_, err := ask("first=2h")
-		if late, ok := errors.AsType[net.Error](err); !ok || !late.Timeout() || time.Since(begin) > 61*time.Second {
+		late, ok := errors.AsType[net.Error](err)
+		if !ok || !late.Timeout() || time.Since(begin) > 61*time.Second {
 			t.Errorf("a response that does not start: %v after %v", err, time.Since(begin))
 		}
-		if body, err := ask("first=0s"); err != nil || body != "ab" {
+		body, err := ask("first=0s")
+		if err != nil || body != "ab" {
 			t.Errorf("after the timeout: %q %v", body, err)
 		}
 		time.Sleep(3 * time.Hour)
@@ -149,7 +152,8 @@ func TestConcurrentLogins(t *testing.T) {
 				if err == nil {
 					resp.Body.Close()
 				}
-				if took := time.Since(begin); !errors.Is(err, sesam.ErrUnreachable) || i%2 == 0 && took > time.Second || took > 5*time.Second {
+				took := time.Since(begin)
+				if !errors.Is(err, sesam.ErrUnreachable) || i%2 == 0 && took > time.Second || took > 5*time.Second {
 					t.Errorf("request %d: %v after %v", i, err, took)
 				}
 			})

@@ -89,14 +89,17 @@ func TestConnectionsAreReused(t *testing.T) {
 	})
 	for range 2 {
 		for path, want := range map[string]string{"/a": "/a", "/long": long, "/parts": "abc", "/hints": "after hints", "/b": "/b"} {
-			if status, body := s.whole(t, "GET", path); status != 200 || body != want {
+			status, body := s.whole(t, "GET", path)
+			if status != 200 || body != want {
 				t.Errorf("%s: %d %.20q", path, status, body)
 			}
 		}
-		if status, body := s.whole(t, "GET", "/none"); status != 204 || body != "" {
+		status, body := s.whole(t, "GET", "/none")
+		if status != 204 || body != "" {
 			t.Errorf("%d %q", status, body)
 		}
-		if status, body := s.whole(t, "HEAD", "/a"); status != 200 || body != "" {
+		status, body = s.whole(t, "HEAD", "/a")
+		if status != 200 || body != "" {
 			t.Errorf("%d %q", status, body)
 		}
 	}
@@ -136,7 +139,8 @@ func TestClosedConnections(t *testing.T) {
 	}
 	rude.Store(true)
 	before := s.conns.Load()
-	if _, err := s.get(t.Context(), "GET", "/"); err == nil || !strings.Contains(err.Error(), "without an answer") {
+	_, err := s.get(t.Context(), "GET", "/")
+	if err == nil || !strings.Contains(err.Error(), "without an answer") {
 		t.Errorf("%v", err)
 	}
 	if n := s.conns.Load() - before; n != 1 {
@@ -148,7 +152,9 @@ func TestClosedConnections(t *testing.T) {
 // the next request. On a new connection it is.
 func TestRequestTimeoutOnIdleConnection(t *testing.T) {
 	t.Parallel()
-	idle, said, end := make(chan struct{}), make(chan error), make(chan struct{})
+	idle := make(chan struct{})
+	said := make(chan error)
+	end := make(chan struct{})
 	s := startCountingServer(t, func(rw http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/first" {
 			rw.WriteHeader(http.StatusRequestTimeout)
@@ -167,14 +173,16 @@ func TestRequestTimeoutOnIdleConnection(t *testing.T) {
 		<-end
 	})
 	defer close(end)
-	if status, body := s.whole(t, "GET", "/first"); status != 200 || body != "ok" {
+	status, body := s.whole(t, "GET", "/first")
+	if status != 200 || body != "ok" {
 		t.Errorf("%d %q", status, body)
 	}
 	close(idle)
 	if err := <-said; err != nil {
 		t.Fatal(err)
 	}
-	if status, body := s.whole(t, "GET", "/second"); status != http.StatusRequestTimeout || body != "" || s.conns.Load() != 2 {
+	status, body = s.whole(t, "GET", "/second")
+	if status != http.StatusRequestTimeout || body != "" || s.conns.Load() != 2 {
 		t.Errorf("%d %q after %d connections", status, body, s.conns.Load())
 	}
 }
@@ -183,7 +191,8 @@ func TestRequestTimeoutOnIdleConnection(t *testing.T) {
 // the middle of it.
 func TestCancelledRequests(t *testing.T) {
 	t.Parallel()
-	come, ended := make(chan context.CancelFunc, 1), make(chan string, 1)
+	come := make(chan context.CancelFunc, 1)
+	ended := make(chan string, 1)
 	s := startCountingServer(t, func(rw http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/middle" {
 			_, _ = io.WriteString(rw, "begun")
@@ -225,7 +234,8 @@ func TestHugeHeaderIsRefused(t *testing.T) {
 			_, err = fmt.Fprintf(conn, "X-%d: %s\r\n", i, strings.Repeat("x", 1000))
 		}
 	})
-	if _, err := s.get(t.Context(), "GET", "/"); err == nil || !strings.Contains(err.Error(), "too large") && !strings.Contains(err.Error(), "larger than") {
+	_, err := s.get(t.Context(), "GET", "/")
+	if err == nil || !strings.Contains(err.Error(), "too large") && !strings.Contains(err.Error(), "larger than") {
 		t.Errorf("%v", err)
 	}
 }
@@ -246,7 +256,8 @@ func TestResponsesAreNotMixedUp(t *testing.T) {
 				resp, err := s.get(ctx, "GET", path)
 				if err == nil {
 					var body []byte
-					if body, err = io.ReadAll(resp.Body); err == nil && string(body) != path {
+					body, err = io.ReadAll(resp.Body)
+					if err == nil && string(body) != path {
 						t.Errorf("%s got the response of %s", path, body)
 					}
 					resp.Body.Close()

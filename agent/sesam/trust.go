@@ -114,7 +114,8 @@ func Probe(ctx context.Context, address string) (Certificate, error) {
 	shown := Certificate{Fingerprint: pki.Fingerprint(cert), Subject: cert.Subject.String(), Issuer: cert.Issuer.String(), NotAfter: cert.NotAfter}
 	stranger := newClient(fsm.ServerAccess{Address: "https://" + u.Host, Fingerprint: shown.Fingerprint}, nil)
 	defer stranger.http.CloseIdleConnections()
-	if info, err := stranger.send(ctx, http.MethodGet, v1+"server/getInfo", nil, "", readWhole); err == nil { // not all servers answer without a login
+	info, err := stranger.send(ctx, http.MethodGet, v1+"server/getInfo", nil, "", readWhole)
+	if err == nil { // not all servers answer without a login
 		shown.Release = info.object().text("release")
 	}
 	return shown, nil

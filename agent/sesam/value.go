@@ -95,7 +95,8 @@ func (o object) inner(name string) object {
 // kinds of objects have a time in milliseconds. No member for the user's name is documented, so
 // the likely ones are tried.
 func (o object) changed() (at fsm.Time, by string) {
-	if ms := o.number("mtime"); ms > 0 && ms < math.MaxInt64/1_000_000 {
+	ms := o.number("mtime")
+	if ms > 0 && ms < math.MaxInt64/1_000_000 {
 		at = fsm.Time(ms) * 1_000_000
 	} else if t, err := time.Parse(time.RFC3339, o.text("mtime")); err == nil {
 		at = fsm.At(t)

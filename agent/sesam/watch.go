@@ -123,7 +123,8 @@ func (w *watch) report(ctx context.Context, s *serverState, failure error) error
 // forget makes the next report complete, as it is uncertain what the cluster has received.
 func (w *watch) forget(err error) {
 	w.cfg.Log.Warn("could not report the state of a server", "server", w.access.Name, "error", err)
-	w.reported, w.objects = nil, make(map[fsm.RemoteKind]map[string]*fsm.Observed)
+	w.reported = nil
+	w.objects = make(map[fsm.RemoteKind]map[string]*fsm.Observed)
 }
 
 // Limits of one report in bytes. An entry of the replicated log may have 2 MiB.
@@ -143,7 +144,8 @@ func (w *watch) reportObjects(ctx context.Context, s *serverState) error {
 		cmd := sesamcmd.ObserveObjects{Server: w.access.ID, Kind: k}
 		for i := range found {
 			o := &found[i]
-			if is[o.Name] = o; first || was[o.Name] == nil || !same(was[o.Name], o) {
+			is[o.Name] = o
+			if first || was[o.Name] == nil || !same(was[o.Name], o) {
 				cmd.Objects = append(cmd.Objects, *o)
 			}
 		}
@@ -179,7 +181,8 @@ func (w *watch) send(ctx context.Context, cmd sesamcmd.ObserveObjects, first boo
 			cmd.Keep, _ = portion(names, maxKeep)
 		}
 		part := cmd
-		if err := w.cfg.Report(ctx, &part); err != nil || len(objects)+len(gone) == 0 {
+		err := w.cfg.Report(ctx, &part)
+		if err != nil || len(objects)+len(gone) == 0 {
 			return err
 		}
 	}

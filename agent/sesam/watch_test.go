@@ -45,7 +45,8 @@ func TestReportsFitIntoLogEntries(t *testing.T) {
 				found = append(found, fsm.Observed{Name: fmt.Sprintf("%0*d", c.name, i), Facts: fsm.Facts{Comment: strings.Repeat("x", c.comment)}})
 			}
 			for _, is := range [][]fsm.Observed{found, nil} {
-				if err := w.reportObjects(t.Context(), &serverState{objects: map[fsm.RemoteKind][]fsm.Observed{fsm.ServerClient: is}}); err != nil {
+				err := w.reportObjects(t.Context(), &serverState{objects: map[fsm.RemoteKind][]fsm.Observed{fsm.ServerClient: is}})
+				if err != nil {
 					t.Fatal(err)
 				}
 				if want := max(len(is)-1, 0); len(known) != want {

@@ -80,12 +80,14 @@ func (b *Backup) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 	}
 	out := fsm.Outcome{Stats: fsm.Stats{Files: total.TotalFiles, Bytes: bytes}}
 	if fails {
-		out.Stats.Files, out.Stats.Bytes = total.TotalFiles*end/bytes, end
+		out.Stats.Files = total.TotalFiles * end / bytes
+		out.Stats.Bytes = end
 		return out, fmt.Errorf("%w after %d of %d bytes", errWork, end, bytes)
 	}
 	if o.Kind == fsm.BackupOrder {
 		out.Snapshot = fmt.Sprintf("sim-%016x", dice.Uint64())
-		out.Stats.NewBytes, out.Stats.NewFiles = bytes/20, 1+total.TotalFiles/20
+		out.Stats.NewBytes = bytes / 20
+		out.Stats.NewFiles = 1 + total.TotalFiles/20
 		if dice.Float64() < b.cfg.Warnings {
 			out.Warnings = []string{"/srv/data/locked.db: permission denied (simulated)"}
 			out.Stats.Warnings = 1

@@ -27,7 +27,9 @@ func TestContract(t *testing.T) {
 		cfg.Speed = cfg.Size * 4
 		long := func(t *testing.T, id string) fsm.Order {
 			o := order(t, id)
-			o.Kind, o.Snapshot, o.Percent = fsm.VerifyOrder, "sim-1", 100_000
+			o.Kind = fsm.VerifyOrder
+			o.Snapshot = "sim-1"
+			o.Percent = 100_000
 			return o
 		}
 		return roletest.Subject{Role: NewBackup(grid.RoleBackupManager, cfg), Order: order, Long: long, Progress: true}
@@ -79,7 +81,8 @@ func TestSpeed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		took, want := time.Since(begin).Seconds(), float64(out.Stats.Bytes)/float64(cfg.Speed)
+		took := time.Since(begin).Seconds()
+		want := float64(out.Stats.Bytes) / float64(cfg.Speed)
 		if took < want-0.001 || took > want+0.001 {
 			t.Errorf("%d bytes took %.3f s, want %.3f s", out.Stats.Bytes, took, want)
 		}

@@ -133,7 +133,8 @@ func storagesOf(v *fsm.View) (all, online []*grid.Node) {
 // first, then those on a site without a copy, then those that have the last copy.
 func rank(nodes []*grid.Node, last []string) []*grid.Node {
 	const nearlyFull = 20 // 1/20 free
-	rest, ranked := slices.Clone(nodes), make([]*grid.Node, 0, len(nodes))
+	rest := slices.Clone(nodes)
+	ranked := make([]*grid.Node, 0, len(nodes))
 	sites := make(map[string]bool)
 	points := func(n *grid.Node) (p int) {
 		if n.Capacity.Free >= n.Capacity.Total/nearlyFull {

@@ -90,7 +90,7 @@ func (k *Keeper) step(term context.Context, v *fsm.View, now time.Time) time.Dur
 		due func() (fsm.Time, bool)
 		do  func(context.Context, *fsm.View, fsm.StateCopies) (fsm.Command, error)
 		say string
-	}{{s.CopyDueAt, k.copy, "the state was not copied to the storages"}, {s.RehearsalDueAt, k.rehearse, "the rehearsal of a recovery failed"}} {
+	}{{due: s.CopyDueAt, do: k.copy, say: "the state was not copied to the storages"}, {due: s.RehearsalDueAt, do: k.rehearse, say: "the rehearsal of a recovery failed"}} {
 		at, ok := one.due()
 		if !ok {
 			continue

@@ -51,11 +51,12 @@ func openCopy(t *testing.T, path string) *fsm.View {
 
 func TestCopyGoesToTwoSites(t *testing.T) {
 	w := newFixture(t, "a", "a", "b")
-	if s := w.step(); s.Copy.Name != "" || s.Copying.Failures > 0 {
+	s := w.step()
+	if s.Copy.Name != "" || s.Copying.Failures > 0 {
 		t.Fatalf("without a passphrase: %+v", s)
 	}
 	w.setPassphrase()
-	s := w.step()
+	s = w.step()
 	if !slices.Equal(s.Copy.Storages, []string{"s2", "s3"}) || s.Copying.Error != "" || s.Copy.Bytes == 0 || s.Copy.State == 0 {
 		t.Fatalf("%+v", s)
 	}
@@ -68,7 +69,8 @@ func TestCopyGoesToTwoSites(t *testing.T) {
 			t.Errorf("the copy has index %d, want %d", v.Index, s.Copy.Index)
 		}
 	}
-	if left, err := os.ReadDir(w.keeper.cfg.Dir); err != nil || len(left) > 0 {
+	left, err := os.ReadDir(w.keeper.cfg.Dir)
+	if err != nil || len(left) > 0 {
 		t.Errorf("left over: %v, %v", left, err)
 	}
 }
@@ -98,7 +100,8 @@ func TestCopyWithFailedStorages(t *testing.T) {
 	w.storages[1].Kill()
 	w.advance(time.Hour)
 	first := s.Copy
-	if s = w.step(); s.Copy.Name != first.Name || s.Copying.Failures != 1 || s.Copying.RetryAt.Time() != w.now.Add(time.Minute) {
+	s = w.step()
+	if s.Copy.Name != first.Name || s.Copying.Failures != 1 || s.Copying.RetryAt.Time() != w.now.Add(time.Minute) {
 		t.Fatalf("without a storage: %+v", s)
 	}
 	w.storages[0].Resume()
@@ -107,7 +110,8 @@ func TestCopyWithFailedStorages(t *testing.T) {
 		t.Error("tried again at once")
 	}
 	w.advance(time.Minute)
-	if s = w.step(); len(s.Copy.Storages) != 2 || s.Copying != (setting.Attempts{}) {
+	s = w.step()
+	if len(s.Copy.Storages) != 2 || s.Copying != (setting.Attempts{}) {
 		t.Errorf("with both again: %+v", s)
 	}
 }
@@ -146,7 +150,8 @@ func TestRecordingIsRetried(t *testing.T) {
 		w.setPassphrase()
 		w.keeper.cfg.Cluster = &refusingCluster{w, 3}
 		began := time.Now()
-		if s := w.step(); s.Copying.Failures != 1 || time.Since(began) < 3*time.Minute {
+		s := w.step()
+		if s.Copying.Failures != 1 || time.Since(began) < 3*time.Minute {
 			t.Errorf("%+v after %v", s.Copying, time.Since(began))
 		}
 	})
@@ -163,14 +168,16 @@ func TestRehearsal(t *testing.T) {
 		return os.MkdirAll(dir, 0o700)
 	}
 	s := w.step()
-	if r := s.Rehearsal; r.Error != "" || r.Copy != made.Name || s.Rehearsed.Time() != w.now || len(dirs) != 1 {
+	r := s.Rehearsal
+	if r.Error != "" || r.Copy != made.Name || s.Rehearsed.Time() != w.now || len(dirs) != 1 {
 		t.Fatalf("%+v", s)
 	}
 	w.recover = func(context.Context, string, *kit.Key, string) error { return errors.New("it is broken") }
 	w.advance(7 * 24 * time.Hour)
 	w.step() // makes a copy
 	before := s.Rehearsal.Storage
-	if s = w.step(); s.Rehearsal.Error != "it is broken" || s.Trying.Failures != 1 || s.Rehearsal.Storage == before {
+	s = w.step()
+	if s.Rehearsal.Error != "it is broken" || s.Trying.Failures != 1 || s.Rehearsal.Storage == before {
 		t.Errorf("with a broken copy on the other storage: %+v", s)
 	}
 	if _, err := os.Stat(dirs[0]); !errors.Is(err, os.ErrNotExist) {
@@ -220,7 +227,8 @@ func TestOldCopiesAreDeleted(t *testing.T) {
 		t.Errorf("%d copies are kept", len(got))
 	}
 	for i, name := range got[24:] {
-		if want := fmt.Sprintf("202603%02dT2330", 30-i); !strings.HasPrefix(name, want) && i < 29 {
+		want := fmt.Sprintf("202603%02dT2330", 30-i)
+		if !strings.HasPrefix(name, want) && i < 29 {
 			t.Errorf("%s is kept for the day %s", name, want)
 		}
 	}

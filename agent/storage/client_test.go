@@ -59,7 +59,8 @@ func TestClientAgainstServer(t *testing.T) {
 		}
 	}
 	check("read nothing", c.Get(ctx, "p2", 0, -1, bodyOf("")), blob.ErrMissing)
-	if n, err := c.GetUpTo(ctx, "p1", 6, 100, bodyOf("")); err != nil || n != 5 {
+	n, err := c.GetUpTo(ctx, "p1", 6, 100, bodyOf(""))
+	if err != nil || n != 5 {
 		t.Errorf("read up to: %d, %v", n, err)
 	}
 	check("delete", c.Delete(ctx, "p1"), blob.ErrForbidden)
@@ -94,7 +95,8 @@ func TestClientWaitsForTheStorage(t *testing.T) {
 		_, err := c.Put(t.Context(), "p2", bodyOf("two"), false)
 		done <- err
 	}()
-	if err := w.client("n1", "ns", blob.Options{}).Get(t.Context(), "p1", 0, -1, bodyOf("")); !errors.Is(err, blob.ErrUnavailable) {
+	err := w.client("n1", "ns", blob.Options{}).Get(t.Context(), "p1", 0, -1, bodyOf(""))
+	if !errors.Is(err, blob.ErrUnavailable) {
 		t.Errorf("a client with a short limit: %v", err)
 	}
 	select {
@@ -159,7 +161,8 @@ func TestClientRetriesCutConnections(t *testing.T) {
 		"listing": func() error {
 			n := 0
 			err := c.List(t.Context(), "", func(blob.Info) error { n++; return nil })
-			if all, listErr := w.store.List("ns", "", time.Time{}); listErr != nil || n != len(all) {
+			all, listErr := w.store.List("ns", "", time.Time{})
+			if listErr != nil || n != len(all) {
 				t.Errorf("%d blobs of %d are listed, %v", n, len(all), listErr)
 			}
 			return err

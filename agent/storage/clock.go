@@ -74,7 +74,9 @@ func (c *clock) open(newest time.Time) error {
 	var since, until, noted int64
 	text := bytes.NewReader(data)
 	if _, bad := fmt.Fscan(text, &since, &until, &noted); bad == nil {
-		last, c.since, c.until = time.Unix(0, noted), since, until
+		last = time.Unix(0, noted)
+		c.since = since
+		c.until = until
 		for {
 			var p period
 			if _, end := fmt.Fscan(text, &p.from, &p.to); end != nil {
@@ -86,7 +88,8 @@ func (c *clock) open(newest time.Time) error {
 	now := c.now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if away := now.Sub(last); !last.IsZero() && (away < -maxClockDrift || away > maxClosed) {
+	away := now.Sub(last)
+	if !last.IsZero() && (away < -maxClockDrift || away > maxClosed) {
 		c.log.Info("the storage was off for long or this host's clock was changed: blobs don't age by the difference", "difference", away)
 		c.set(now, last)
 	}
@@ -97,7 +100,8 @@ func (c *clock) open(newest time.Time) error {
 func (c *clock) now() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now, hostNow := c.began.Add(c.passed()), c.hostNow().Round(0)
+	now := c.began.Add(c.passed())
+	hostNow := c.hostNow().Round(0)
 	if off := hostNow.Sub(now); off.Abs() > maxClockDrift {
 		c.began = c.began.Add(off)
 		c.log.Warn("this host's clock was changed: blobs don't age by the difference", "difference", off)
@@ -111,7 +115,8 @@ func (c *clock) now() time.Time {
 func (c *clock) set(now, before time.Time) {
 	c.earlier = append(c.earlier, period{c.since, before.UnixNano()})
 	c.earlier = c.earlier[max(0, len(c.earlier)-maxPeriods):]
-	c.since, c.until = now.UnixNano(), max(c.until, before.UnixNano())
+	c.since = now.UnixNano()
+	c.until = max(c.until, before.UnixNano())
 	if err := c.write(now); err != nil {
 		c.log.Error("could not record the change of the host's clock", "error", err)
 	}

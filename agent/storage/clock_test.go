@@ -45,7 +45,8 @@ func TestClockChanges(t *testing.T) {
 		check := func() {
 			t.Helper()
 			for _, b := range all {
-				if truly := h.truth.Sub(b.at); h.clock.age(h.clock.now(), b.stamp) >= least && truly < least {
+				truly := h.truth.Sub(b.at)
+				if h.clock.age(h.clock.now(), b.stamp) >= least && truly < least {
 					t.Fatalf("seed %d: a blob stored %v ago can be deleted after %q", seed, truly, did)
 				}
 			}
@@ -61,7 +62,8 @@ func TestClockChanges(t *testing.T) {
 				h.off = 0
 				tell("clock right", 0)
 			case 2:
-				if by := time.Duration(random.Int64N(int64(20*time.Hour))) - 10*time.Hour; by < 0 || by > maxClosed {
+				by := time.Duration(random.Int64N(int64(20*time.Hour))) - 10*time.Hour
+				if by < 0 || by > maxClosed {
 					h.off += by // a smaller lead looks the same as having been off
 				}
 				h.truth = h.truth.Add(wait)

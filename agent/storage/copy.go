@@ -264,7 +264,8 @@ func (c *copyRun) prune(ctx context.Context, theirs []blob.Info) error {
 			len(extra), bytes, all))
 		return nil
 	}
-	if kind, left := depletedKind(mine, extra); c.trim == catalog.TrimBounded && kind != "" {
+	kind, left := depletedKind(mine, extra)
+	if c.trim == catalog.TrimBounded && kind != "" {
 		c.tell(c.ns, fmt.Sprintf("the source has lost or pruned nearly all %s blobs, %d bytes would be left; they are kept here until a user confirms their removal", kind, left))
 		return nil
 	}
@@ -285,7 +286,8 @@ func (c *copyRun) prune(ctx context.Context, theirs []blob.Info) error {
 // depletedKind returns the first kind of blob of which too little would stay after removing the
 // given ones, and the bytes that would stay; "" if there is none.
 func depletedKind(all, without []blob.Info) (kind string, left int64) {
-	before, stays := make(map[string]int64), make(map[string]int64)
+	before := make(map[string]int64)
+	stays := make(map[string]int64)
 	for _, info := range all {
 		before[kindOf(info.Name)] += info.Size
 		stays[kindOf(info.Name)] += info.Size

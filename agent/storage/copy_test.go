@@ -40,7 +40,8 @@ func twoStorages(t *testing.T, opt storage.Options) (a, b *storagetest.Storage) 
 
 func put(t *testing.T, s *storagetest.Storage, name string, data []byte) {
 	t.Helper()
-	if _, err := s.Store.Put(storage.Offer{Namespace: ns, Name: name, Size: int64(len(data)), Sum: sha256.Sum256(data)}, bytes.NewReader(data)); err != nil {
+	_, err := s.Store.Put(storage.Offer{Namespace: ns, Name: name, Size: int64(len(data)), Sum: sha256.Sum256(data)}, bytes.NewReader(data))
+	if err != nil {
 		t.Fatal(err)
 	}
 }
@@ -117,11 +118,13 @@ func TestCopyKeepsTimes(t *testing.T) {
 
 	middle := time.Now()
 	put(t, a, "p9", []byte("later"))
-	if out, err = b.Copy(t.Context(), a, ns); err != nil || out.Stats.Files != 1 {
+	out, err = b.Copy(t.Context(), a, ns)
+	if err != nil || out.Stats.Files != 1 {
 		t.Fatalf("the second copy fetched %d blobs: %v", out.Stats.Files, err)
 	}
 	same(t, "the copy as of before", want, all(t, b, middle))
-	if out, err = b.Copy(t.Context(), a, ns); err != nil || out.Stats.Files != 0 || out.Copy.Blobs != 11 {
+	out, err = b.Copy(t.Context(), a, ns)
+	if err != nil || out.Stats.Files != 0 || out.Copy.Blobs != 11 {
 		t.Errorf("a copy without changes: %+v %v", out.Copy, err)
 	}
 }
@@ -199,7 +202,8 @@ func TestCopyTrim(t *testing.T) {
 	whole := all(t, b, time.Time{})
 	before := time.Now()
 	for i, trim := range []catalog.Trim{catalog.TrimNone, catalog.TrimBounded} {
-		if err := a.Store.Delete(ns, "p0", false); i == 0 && err != nil {
+		err := a.Store.Delete(ns, "p0", false)
+		if i == 0 && err != nil {
 			t.Fatal(err)
 		}
 		out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = trim })
@@ -285,7 +289,8 @@ func TestOldCopyIsNotMixedWithAnotherRepository(t *testing.T) {
 
 		_, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Doubted = true })
 
-		if got := b.Store.Stored(ns).Blobs; got != want || (err != nil) != (want == 1) {
+		got := b.Store.Stored(ns).Blobs
+		if got != want || (err != nil) != (want == 1) {
 			t.Errorf("%s: got %d blobs and error %v, want %d blobs", keys, got, err, want)
 		}
 	}

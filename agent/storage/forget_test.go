@@ -21,7 +21,8 @@ func checkLost(t *testing.T, s *storagetest.Storage, names ...string) {
 	t.Helper()
 	for range 2 {
 		u, err := s.Store.Usage()
-		if lost := s.Store.Lost(ns); err != nil || !slices.Equal(lost, names) || u.Lost != len(names) || u.Damaged != 0 {
+		lost := s.Store.Lost(ns)
+		if err != nil || !slices.Equal(lost, names) || u.Lost != len(names) || u.Damaged != 0 {
 			t.Errorf("%v is lost, want %v: %+v %v", lost, names, u, err)
 		}
 		s.Reopen()
@@ -36,7 +37,8 @@ func TestGiveUp(t *testing.T) {
 	}
 	back, err := os.ReadFile(file(t, a, "p5"))
 	place := file(t, a, "p5")
-	if err := errors.Join(err, os.Remove(file(t, a, "p4")), os.Remove(place), os.Remove(file(t, b, "p4")), os.Truncate(file(t, a, "p2"), 3)); err != nil {
+	err = errors.Join(err, os.Remove(file(t, a, "p4")), os.Remove(place), os.Remove(file(t, b, "p4")), os.Truncate(file(t, a, "p2"), 3))
+	if err != nil {
 		t.Fatal(err)
 	}
 	a.Reopen()
@@ -113,7 +115,8 @@ func TestGiveUpStopsOnFailingDisk(t *testing.T) {
 		}
 	}
 	n, err := a.Store.GiveUp(t.Context(), ns, a.Store.Lost(ns), storage.Throttle{})
-	if left := a.Store.Lost(ns); err == nil || n != 16 || len(left) != unreadable-16 {
+	left := a.Store.Lost(ns)
+	if err == nil || n != 16 || len(left) != unreadable-16 {
 		t.Errorf("gave up %d of %d blobs, %d are left: %v", n, unreadable, len(left), err)
 	}
 }

@@ -40,10 +40,12 @@ func TestTruncatedLedger(t *testing.T) {
 				t.Fatal(err)
 			}
 			s = openStore(t, dir, Options{})
-			if lost := s.Lost("ns"); len(lost) != 1 || lost[0] != "p1" {
+			lost := s.Lost("ns")
+			if len(lost) != 1 || lost[0] != "p1" {
 				t.Errorf("%q are lost, want only p1", lost)
 			}
-			if u, err := s.Usage(); err != nil || u.Lost != 1 {
+			u, err := s.Usage()
+			if err != nil || u.Lost != 1 {
 				t.Errorf("usage %+v, %v", u, err)
 			}
 		})
@@ -64,17 +66,20 @@ func TestStoreWithoutVersionIsOpened(t *testing.T) {
 		t.Fatal(err)
 	}
 	first, rest, _ := strings.Cut(string(ledger), "\n")
-	if ns, name, _ := strings.Cut(first[1:], "/"); first != "#bcm-ledger 1" || checkNames(ns, name) == nil {
+	ns, name, _ := strings.Cut(first[1:], "/")
+	if first != "#bcm-ledger 1" || checkNames(ns, name) == nil {
 		t.Errorf("the first line of the ledger is %q", first)
 	}
-	if err := errors.Join(os.Remove(filepath.Join(dir, "format")), os.WriteFile(filepath.Join(dir, "ledger"), []byte(rest), 0o600)); err != nil {
+	err = errors.Join(os.Remove(filepath.Join(dir, "format")), os.WriteFile(filepath.Join(dir, "ledger"), []byte(rest), 0o600))
+	if err != nil {
 		t.Fatal(err)
 	}
 	s = openStore(t, dir, Options{})
 	if !bytes.Equal(content(t, s, "ns", "p1"), []byte("data")) || len(s.Lost("ns")) > 0 {
 		t.Error("the blob has changed")
 	}
-	if data, err := os.ReadFile(filepath.Join(dir, "format")); err != nil || string(data) != "bcm-storage 1\n" {
+	data, err := os.ReadFile(filepath.Join(dir, "format"))
+	if err != nil || string(data) != "bcm-storage 1\n" {
 		t.Errorf("format %q, %v", data, err)
 	}
 }
@@ -101,11 +106,12 @@ func TestStoreOfNewerVersionIsRefused(t *testing.T) {
 			dir := t.TempDir()
 			s := openStore(t, dir, Options{})
 			mustPut(t, s, "ns", "p1", []byte("data"))
-			if err := errors.Join(s.Close(), write(s), os.WriteFile(filepath.Join(s.tmpDir(), "put-1"), nil, 0o600)); err != nil {
+			err := errors.Join(s.Close(), write(s), os.WriteFile(filepath.Join(s.tmpDir(), "put-1"), nil, 0o600))
+			if err != nil {
 				t.Fatal(err)
 			}
 			before := all(t, dir)
-			_, err := Open(dir, Options{}, hclog.NewNullLogger())
+			_, err = Open(dir, Options{}, hclog.NewNullLogger())
 			if !errors.Is(err, errNewer) || !strings.Contains(err.Error(), "newer version of bcm") {
 				t.Errorf("the store was opened: %v", err)
 			}

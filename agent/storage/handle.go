@@ -51,7 +51,8 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, c call) {
 		s.refuse(w, http.StatusRequestEntityTooLarge, blob.CodeInvalid, "a blob may have at most "+strconv.FormatInt(s.cfg.MaxBlob, 10)+" bytes")
 		return
 	}
-	if n, err := hex.Decode(offer.Sum[:], []byte(fixed(r.Header.Get(blob.HeaderSum), 64))); err != nil || n != 32 {
+	n, err := hex.Decode(offer.Sum[:], []byte(fixed(r.Header.Get(blob.HeaderSum), 64)))
+	if err != nil || n != 32 {
 		s.refuse(w, http.StatusBadRequest, blob.CodeInvalid, blob.HeaderSum+" is required: 64 hexadecimal digits")
 		return
 	}
@@ -185,7 +186,8 @@ func fixed(s string, n int) string {
 // extendDeadline extends the connection's deadlines by the stall limit. Connections without
 // deadlines, as in tests, are left as they are.
 func (s *Server) extendDeadline(w http.ResponseWriter) {
-	control, end := http.NewResponseController(w), time.Now().Add(s.cfg.Stall)
+	control := http.NewResponseController(w)
+	end := time.Now().Add(s.cfg.Stall)
 	err := errors.Join(control.SetReadDeadline(end), control.SetWriteDeadline(end))
 	if err != nil && !errors.Is(err, http.ErrNotSupported) {
 		s.cfg.Log.Debug("setting a deadline", "error", err)

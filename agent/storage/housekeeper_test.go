@@ -127,7 +127,8 @@ func TestOldCopyIsKeptForItsTime(t *testing.T) {
 				}
 
 				k.restart()
-				if lost, other := k.store.Lost("old"), k.store.Stored("unknown"); len(lost) > 0 || other.Blobs != 1 {
+				lost, other := k.store.Lost("old"), k.store.Stored("unknown")
+				if len(lost) > 0 || other.Blobs != 1 {
 					t.Errorf("got lost blobs %v and %d blobs of another namespace, want none and 1", lost, other.Blobs)
 				}
 			})
@@ -144,7 +145,8 @@ func TestSizesAreReportedSoonButRarely(t *testing.T) {
 			k.mu.Lock()
 			defer k.mu.Unlock()
 
-			if got := k.known["ns"].Bytes; got != 60 || k.entries < least || k.entries > most {
+			got := k.known["ns"].Bytes
+			if got != 60 || k.entries < least || k.entries > most {
 				t.Errorf("%s: %d bytes in %d reports, want 60 in %d to %d", when, got, k.entries, least, most)
 			}
 			k.entries = 0

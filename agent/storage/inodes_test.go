@@ -34,7 +34,8 @@ func TestStoreWithoutInodes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := put(s, "ns", "second", []byte("x")); !errors.Is(err, blob.ErrNoRoom) || !strings.Contains(err.Error(), "free inodes") {
+	err := put(s, "ns", "second", []byte("x"))
+	if !errors.Is(err, blob.ErrNoRoom) || !strings.Contains(err.Error(), "free inodes") {
 		t.Errorf("without a free inode: %v", err)
 	}
 	if err := os.Remove(filepath.Join(dir, "0")); err != nil {

@@ -113,7 +113,8 @@ func (l *ledger) note(sign byte, ns, name string) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, err := l.file.WriteString(string(sign) + ns + "/" + name + "\n"); err != nil && l.done == nil {
+	_, err := l.file.WriteString(string(sign) + ns + "/" + name + "\n")
+	if err != nil && l.done == nil {
 		l.done = err
 	}
 }

@@ -25,7 +25,8 @@ func (s *Store) load() error {
 	}
 	for k := range names {
 		sp := s.space(k.ns)
-		if _, there := sp.blobs[k.name]; !there && sp.lost[k.name] == "" {
+		_, there := sp.blobs[k.name]
+		if !there && sp.lost[k.name] == "" {
 			s.log.Error("blob missing", "namespace", k.ns, "blob", k.name)
 			sp.lost[k.name] = "missing"
 		}

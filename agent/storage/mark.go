@@ -70,7 +70,8 @@ func (s *Store) Mark() (Mark, error) {
 	s.marks.mu.Lock()
 	defer s.marks.mu.Unlock()
 	var err error
-	if uploads := s.uploads.Load(); uploads != s.marks.done || s.marks.more {
+	uploads := s.uploads.Load()
+	if uploads != s.marks.done || s.marks.more {
 		if _, err = s.nextMark(); err == nil {
 			s.marks.done, s.marks.more = uploads, uploads != s.marks.done
 		}

@@ -19,7 +19,8 @@ func OpenFile(path string) (io.ReadCloser, error) {
 	}
 	if err == nil {
 		begin := make([]byte, len(headMagic))
-		if _, errRead := io.ReadFull(f, begin); errRead != nil || [8]byte(begin) != headMagic {
+		_, errRead := io.ReadFull(f, begin)
+		if errRead != nil || [8]byte(begin) != headMagic {
 			_, err = f.Seek(0, io.SeekStart)
 		} else if _, err = f.Seek(0, io.SeekStart); err == nil {
 			_, err = readHead(f, info.Size())

@@ -20,7 +20,8 @@ func TestOpenFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	data := []byte("the content")
-	if _, err := store.Put(storage.Offer{Namespace: "ns", Name: "b1", Size: int64(len(data)), Sum: sha256.Sum256(data)}, bytes.NewReader(data)); err != nil {
+	_, err = store.Put(storage.Offer{Namespace: "ns", Name: "b1", Size: int64(len(data)), Sum: sha256.Sum256(data)}, bytes.NewReader(data))
+	if err != nil {
 		t.Fatal(err)
 	}
 	if err := store.Close(); err != nil {

@@ -67,7 +67,8 @@ func (s *Store) Put(o Offer, body io.Reader) (blob.Info, error) {
 
 // absent returns an error if the name is taken and may not be replaced.
 func (s *Store) absent(o Offer) (blob.Info, error) {
-	if _, taken := s.lookup(o.Namespace, o.Name); !taken || o.Replace {
+	_, taken := s.lookup(o.Namespace, o.Name)
+	if !taken || o.Replace {
 		return blob.Info{}, nil
 	}
 	info, err := s.Stat(o.Namespace, o.Name)
@@ -92,12 +93,13 @@ func (s *Store) reserve(o Offer) (free func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	sp := s.spaceLocked(o.Namespace)
-	if would := sp.used + sp.deletedBytes + sp.reserved + o.Size; o.Quota > 0 && would > o.Quota {
+	would := sp.used + sp.deletedBytes + sp.reserved + o.Size
+	if o.Quota > 0 && would > o.Quota {
 		sp.refusal = usage.Refusal{Quota: o.Quota, At: fsm.At(s.now())}
-		return nil, &noRoom{blob.CodeQuota, fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, would, o.Quota)}
+		return nil, &noRoom{code: blob.CodeQuota, detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, would, o.Quota)}
 	}
 	if need := s.reserved + o.Size + headSize; avail-need < s.opt.KeepFree {
-		return nil, &noRoom{blob.CodeFull, fmt.Sprintf("the disk has %d free bytes; %d must stay free and %d are needed", avail, s.opt.KeepFree, need)}
+		return nil, &noRoom{code: blob.CodeFull, detail: fmt.Sprintf("the disk has %d free bytes; %d must stay free and %d are needed", avail, s.opt.KeepFree, need)}
 	}
 	sp.reserved += o.Size
 	s.reserved += o.Size
@@ -118,7 +120,8 @@ func (s *Store) receive(h head, body io.Reader) (path string, err error) {
 	defer func() {
 		err = errors.Join(err, f.Close())
 		if err != nil {
-			path, err = "", errors.Join(err, ignoreMissing(os.Remove(f.Name())))
+			path = ""
+			err = errors.Join(err, ignoreMissing(os.Remove(f.Name())))
 		}
 	}()
 	out := s.disk(f)
@@ -207,7 +210,8 @@ func (s *Store) Delete(ns, name string, anyAge bool) error {
 	if !ok {
 		return s.forget(ns, name)
 	}
-	if age := s.clock.age(s.now(), e.created); age < s.opt.MinAge && !anyAge {
+	age := s.clock.age(s.now(), e.created)
+	if age < s.opt.MinAge && !anyAge {
 		return fmt.Errorf("%w: %s is %v old and can be deleted when it is %v old", blob.ErrYoung, name, age.Round(time.Second), s.opt.MinAge)
 	}
 	s.ledger.note('-', ns, name)

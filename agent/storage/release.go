@@ -83,14 +83,15 @@ func (s *Store) startCountdown(ns string, fence fsm.Fence) error {
 	if err := blob.CheckNamespace(ns); err != nil {
 		return err
 	}
-	if r := s.releaseOf(ns); r != nil && r.fence() == fence {
+	r := s.releaseOf(ns)
+	if r != nil && r.fence() == fence {
 		return nil
 	}
 
 	thaw := s.freeze()
 	defer thaw()
 
-	r := &release{Epoch: fence.Epoch, Index: fence.Index, At: s.now().UnixNano()}
+	r = &release{Epoch: fence.Epoch, Index: fence.Index, At: s.now().UnixNano()}
 	s.mu.Lock()
 	sp := s.spaceLocked(ns)
 	for _, e := range sp.blobs {

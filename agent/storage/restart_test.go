@@ -137,7 +137,8 @@ func TestStoreHidesDamagedBlobs(t *testing.T) {
 			if _, err := s.Get("ns", "p1"); !errors.Is(err, blob.ErrMissing) {
 				t.Errorf("read: %v", err)
 			}
-			if u, err := s.Usage(); err != nil || u.Damaged != 1 {
+			u, err := s.Usage()
+			if err != nil || u.Damaged != 1 {
 				t.Errorf("usage %+v, %v", u, err)
 			}
 			mustPut(t, s, "ns", "p1", data) // it can be stored again

@@ -79,7 +79,9 @@ func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress))
 // count sets the report's totals of a namespace.
 func (r *Role) count(ns string, report *fsm.CopyReport) {
 	u := r.cfg.Store.Stored(ns)
-	report.Blobs, report.Bytes, report.Lost = int64(u.Blobs), u.Used-u.Deleted, int64(u.Lost)
+	report.Blobs = int64(u.Blobs)
+	report.Bytes = u.Used - u.Deleted
+	report.Lost = int64(u.Lost)
 }
 
 // doScrub scrubs a namespace, or gives up its lost blobs if the order says so.
@@ -118,7 +120,8 @@ func (r *Role) doCopy(ctx context.Context, o fsm.Order, out *fsm.Outcome, progre
 	c := &copyRun{store: r.cfg.Store, source: source, ns: ns, repair: o.Repair, trim: o.Trim, throttle: r.copy,
 		quota: r.cfg.Grants.quota(ns, Delete), progress: progress, doubted: o.Doubted}
 	err = c.run(blob.WithFence(ctx, blob.Fence(o.Fence)))
-	if left := r.cfg.Store.Lost(ns); err == nil && o.Repair && len(left) > 0 {
+	left := r.cfg.Store.Lost(ns)
+	if err == nil && o.Repair && len(left) > 0 {
 		c.tell(ns, fmt.Sprintf("%d blobs are lost here, and the source does not have them either", len(left)))
 	}
 	out.Stats = fsm.Stats{Files: c.done.Files, Bytes: c.done.Bytes, NewFiles: c.done.Files, NewBytes: c.done.Bytes, Warnings: int64(len(c.problems))}
@@ -144,7 +147,8 @@ func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 	t := Table{Version: blob.Fence(at), Quotas: map[string]int64{}}
 	for _, g := range o.Grants {
 		rights := rightsOf(g.May)
-		if h := r.cfg.Housekeeper; h != nil && h.store.purgedAfter(g.Namespace, g.Since) {
+		h := r.cfg.Housekeeper
+		if h != nil && h.store.purgedAfter(g.Namespace, g.Since) {
 			rights &= Read
 		}
 		t.Grants = append(t.Grants, Grant{Peer: g.Peer, Namespace: g.Namespace, Rights: rights, Fence: blob.Fence(g.Fence)})

@@ -48,7 +48,8 @@ func TestRoleGrants(t *testing.T) {
 	if decide("n1", Read, 10) != refusedRight {
 		t.Error("the revocation had no effect")
 	}
-	if _, err := role.Do(t.Context(), fsm.Order{Kind: fsm.BackupOrder}, nil); err == nil || role.Name() != grid.RoleStorage {
+	_, err := role.Do(t.Context(), fsm.Order{Kind: fsm.BackupOrder}, nil)
+	if err == nil || role.Name() != grid.RoleStorage {
 		t.Error("a storage accepted the order of a backup")
 	}
 }

@@ -94,7 +94,9 @@ func (sc *scrubRun) resume(run string) error {
 		return fmt.Errorf("storage: %w", err)
 	}
 	if err != nil || json.Unmarshal(data, sc) != nil || sc.Run != run {
-		sc.Run, sc.After, sc.Report = run, "", ScrubReport{}
+		sc.Run = run
+		sc.After = ""
+		sc.Report = ScrubReport{}
 	}
 	return nil
 }
@@ -196,7 +198,8 @@ func (sc *scrubRun) markLost(f *os.File, name, why string) (found bool, err erro
 		return false, nil // stored meanwhile
 	case err == nil:
 		if f != nil {
-			if was, err := f.Stat(); err != nil || !os.SameFile(was, now) {
+			was, err := f.Stat()
+			if err != nil || !os.SameFile(was, now) {
 				return false, err
 			}
 		}
@@ -279,7 +282,8 @@ func (sc *scrubRun) stray(path string) error {
 	lock := s.commit(sc.ns, name)
 	lock.Lock()
 	defer lock.Unlock()
-	if _, listed := s.lookup(sc.ns, name); listed && s.path(sc.ns, name) == path {
+	_, listed := s.lookup(sc.ns, name)
+	if listed && s.path(sc.ns, name) == path {
 		return nil
 	}
 	if _, err := os.Stat(path); err != nil {

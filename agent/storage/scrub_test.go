@@ -55,7 +55,8 @@ func TestScrubAndRepair(t *testing.T) {
 			if restart {
 				a.Reopen()
 			}
-			if u, err := a.Store.Usage(); err != nil || u.Lost != 5 || u.Damaged != 0 {
+			u, err := a.Store.Usage()
+			if err != nil || u.Lost != 5 || u.Damaged != 0 {
 				t.Errorf("usage %+v %v", u, err)
 			}
 			out, err = a.Copy(t.Context(), b, ns, func(o *fsm.Order) { o.Repair = true })
@@ -63,7 +64,8 @@ func TestScrubAndRepair(t *testing.T) {
 				t.Fatalf("the repair: %+v %v", out.Copy, err)
 			}
 			same(t, "after the repair", whole, all(t, a, time.Time{}))
-			if out, err := a.Scrub(t.Context(), ns, "two"); err != nil || out.Copy.Found != 0 || len(out.Warnings) > 0 {
+			out, err = a.Scrub(t.Context(), ns, "two")
+			if err != nil || out.Copy.Found != 0 || len(out.Warnings) > 0 {
 				t.Errorf("the next scrub: %+v %v %v", out.Copy, out.Warnings, err)
 			}
 		})
@@ -81,7 +83,8 @@ func TestRepairIgnoresPrunedBlobs(t *testing.T) {
 	}
 	a.Reopen()
 	// Blobs that the source has lost aren't trimmed from the copy.
-	if out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimAll }); err != nil || out.Copy.Trimmed != 1 {
+	out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimAll })
+	if err != nil || out.Copy.Trimmed != 1 {
 		t.Errorf("trimmed %+v %v", out.Copy, err)
 	}
 	if _, err := a.Copy(t.Context(), b, ns, func(o *fsm.Order) { o.Repair = true }); err != nil {
@@ -122,7 +125,8 @@ func TestScrubResumes(t *testing.T) {
 		t.Fatal("a cancelled scrub succeeded")
 	}
 	state := filepath.Join(a.Dir, "scrub-"+ns+".json")
-	if err := os.WriteFile(state, []byte(`{"run":"one","after":"p5","report":{"blobs":7,"bytes":60006,"found":1,"problem":["p2: missing"]}}`), 0o600); err != nil {
+	err := os.WriteFile(state, []byte(`{"run":"one","after":"p5","report":{"blobs":7,"bytes":60006,"found":1,"problem":["p2: missing"]}}`), 0o600)
+	if err != nil {
 		t.Fatal(err)
 	}
 	a.Reopen()
@@ -136,7 +140,8 @@ func TestScrubResumes(t *testing.T) {
 	if err := os.WriteFile(state, []byte(`{"run":"other","after":"p5"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := a.Scrub(t.Context(), ns, "two"); err != nil || out.Stats.Files != 10 {
+	out, err = a.Scrub(t.Context(), ns, "two")
+	if err != nil || out.Stats.Files != 10 {
 		t.Errorf("another run did not start from the beginning: %+v %v", out.Stats, err)
 	}
 }
@@ -172,16 +177,19 @@ func TestReplacedBlobsAreKept(t *testing.T) {
 		now = now.Add(time.Minute)
 	}
 	for range 2 { // again after a restart
-		if got := text(time.Time{}) + " " + text(at[0]) + " " + text(at[1]) + " " + text(at[2]); got != "three one two three" {
+		got := text(time.Time{}) + " " + text(at[0]) + " " + text(at[1]) + " " + text(at[2])
+		if got != "three one two three" {
 			t.Errorf("%s", got)
 		}
-		if u, err := s.Store.Usage(); err != nil || u.Used != 11 || u.Namespaces[0].Deleted != 6 || u.Lost != 0 {
+		u, err := s.Store.Usage()
+		if err != nil || u.Used != 11 || u.Namespaces[0].Deleted != 6 || u.Lost != 0 {
 			t.Errorf("%+v %v", u, err)
 		}
 		s.Reopen()
 	}
 	now = at[2].Add(time.Hour)
-	if n, err := s.Store.Reap(); n != 2 || err != nil || text(time.Time{}) != "three" {
+	n, err := s.Store.Reap()
+	if n != 2 || err != nil || text(time.Time{}) != "three" {
 		t.Errorf("%d %v %s", n, err, text(time.Time{}))
 	}
 }
@@ -199,14 +207,16 @@ func TestDeletedBlobsAreKept(t *testing.T) {
 	put(t, s, "kopia.repository", []byte("another key"))
 	for range 2 {
 		same(t, "as of before", whole, all(t, s, before))
-		if now := all(t, s, time.Time{}); len(now) != 1 || now["kopia.repository"] == whole["kopia.repository"] {
+		now := all(t, s, time.Time{})
+		if len(now) != 1 || now["kopia.repository"] == whole["kopia.repository"] {
 			t.Errorf("now: %v", now)
 		}
 		u, err := s.Store.Usage()
 		if err != nil || u.Used != 21 || u.Namespaces[0].Deleted != 10 || u.Lost != 0 {
 			t.Errorf("usage %+v %v", u, err)
 		}
-		if n, err := s.Store.Reap(); n != 0 || err != nil {
+		n, err := s.Store.Reap()
+		if n != 0 || err != nil {
 			t.Errorf("removed %d too early: %v", n, err)
 		}
 		s.Reopen()
@@ -216,10 +226,12 @@ func TestDeletedBlobsAreKept(t *testing.T) {
 		t.Errorf("deleting a blob freed its space at once: %v", err)
 	}
 	store := reopened(t, s, storage.Options{KeepDeleted: time.Nanosecond})
-	if n, err := store.Reap(); n != 2 || err != nil {
+	n, err := store.Reap()
+	if n != 2 || err != nil {
 		t.Errorf("removed %d, %v", n, err)
 	}
-	if u, err := store.Usage(); err != nil || u.Used != 11 {
+	u, err := store.Usage()
+	if err != nil || u.Used != 11 {
 		t.Errorf("usage afterwards %+v %v", u, err)
 	}
 	if left, _ := filepath.Glob(filepath.Join(s.Dir, "trash", ns, "*")); len(left) > 0 {

@@ -39,19 +39,19 @@ func TestServerProtocol(t *testing.T) {
 	}{
 		{"store", "PUT", "/v1/ns/p1", "hello world", []string{blob.HeaderSum, sum, "If-None-Match", "*"}, 201, "", ""},
 		{"store nothing", "PUT", "/v1/ns/p0", "", []string{blob.HeaderSum, sumOf("")}, 201, "", ""},
-		{"store again", "PUT", "/v1/ns/p1", "hello world", []string{blob.HeaderSum, sum, "If-None-Match", "*"}, 412, "exists", "blob p1 exists"},
-		{"overwrite", "PUT", "/v1/ns/p1", "other", []string{blob.HeaderSum, sumOf("other")}, 409, "exists", "blob p1 exists"},
+		{name: "store again", method: "PUT", path: "/v1/ns/p1", body: "hello world", headers: []string{blob.HeaderSum, sum, "If-None-Match", "*"}, status: 412, code: "exists", want: "blob p1 exists"},
+		{name: "overwrite", method: "PUT", path: "/v1/ns/p1", body: "other", headers: []string{blob.HeaderSum, sumOf("other")}, status: 409, code: "exists", want: "blob p1 exists"},
 		{"read", "GET", "/v1/ns/p1", "", nil, 200, "", "hello world"},
 		{"read nothing", "GET", "/v1/ns/p0", "", nil, 200, "", ""},
 		{"range", "GET", "/v1/ns/p1", "", []string{"Range", "bytes=6-8"}, 206, "", "wor"},
 		{"range to the end", "GET", "/v1/ns/p1", "", []string{"Range", "bytes=6-100"}, 206, "", "world"},
-		{"range outside", "GET", "/v1/ns/p1", "", []string{"Range", "bytes=60-100"}, 416, "", "invalid range: failed to overlap\n"},
+		{name: "range outside", method: "GET", path: "/v1/ns/p1", body: "", headers: []string{"Range", "bytes=60-100"}, status: 416, code: "", want: "invalid range: failed to overlap\n"},
 		{"missing", "GET", "/v1/ns/p2", "", nil, 404, "missing", "no such blob: p2"},
 		{"no checksum", "PUT", "/v1/ns/p2", "x", nil, 400, "invalid", ""},
 		{"half a checksum", "PUT", "/v1/ns/p2", "x", []string{blob.HeaderSum, sum[:32]}, 400, "invalid", ""},
 		{"long checksum", "PUT", "/v1/ns/p2", "x", []string{blob.HeaderSum, sum + "00"}, 400, "invalid", ""},
 		{"wrong checksum", "PUT", "/v1/ns/p2", "x", []string{blob.HeaderSum, sum}, 400, "checksum", ""},
-		{"condition", "PUT", "/v1/ns/p2", "x", []string{blob.HeaderSum, sumOf("x"), "If-None-Match", `"a"`}, 400, "invalid", ""},
+		{name: "condition", method: "PUT", path: "/v1/ns/p2", body: "x", headers: []string{blob.HeaderSum, sumOf("x"), "If-None-Match", `"a"`}, status: 400, code: "invalid", want: ""},
 		{"long name", "PUT", "/v1/ns/" + long, "x", []string{blob.HeaderSum, sumOf("x")}, 400, "invalid", ""},
 		{"escape", "PUT", "/v1/ns/..%2f..%2fetc", "x", []string{blob.HeaderSum, sumOf("x")}, 400, "invalid", ""},
 		{"escape read", "GET", "/v1/ns/..%2fns2%2fp", "", nil, 400, "invalid", ""},
@@ -69,7 +69,8 @@ func TestServerProtocol(t *testing.T) {
 			t.Errorf("%s: %d %q %q, want %d %q %q", c.name, status, code, body, c.status, c.code, c.want)
 		}
 	}
-	if got := w.server.Traffic(); got.In.Load() < 11 || got.Out.Load() < 33 || got.Refused.Load() < 10 {
+	got := w.server.Traffic()
+	if got.In.Load() < 11 || got.Out.Load() < 33 || got.Refused.Load() < 10 {
 		t.Errorf("traffic: %d in, %d out, %d refused", got.In.Load(), got.Out.Load(), got.Refused.Load())
 	}
 }
@@ -131,7 +132,8 @@ func TestServerList(t *testing.T) {
 			continue
 		}
 		lines := strings.Split(strings.TrimSpace(string(body)), "\n")
-		if end := fmt.Sprintf(`{"end":true,"count":%d}`, want); want == 0 && lines[0] != `{"end":true}` || want > 0 && (lines[len(lines)-1] != end || len(lines) != want+1) {
+		end := fmt.Sprintf(`{"end":true,"count":%d}`, want)
+		if want == 0 && lines[0] != `{"end":true}` || want > 0 && (lines[len(lines)-1] != end || len(lines) != want+1) {
 			t.Errorf("%s: %d lines, the last %s", query, len(lines), lines[len(lines)-1])
 		}
 	}
@@ -153,8 +155,11 @@ func TestServerAccess(t *testing.T) {
 		code         string
 	}
 	stored := []string{blob.HeaderSum, sumOf("")}
-	read, write := try{"GET", "/v1/ns/p1", nil, 200, ""}, try{"PUT", "/v1/ns/new", stored, 201, ""}
-	list, mark, del := try{"GET", "/v1/ns/", nil, 200, ""}, try{"DELETE", "/v1/ns/s1", nil, 204, ""}, try{"DELETE", "/v1/ns/p1", nil, 204, ""}
+	read := try{"GET", "/v1/ns/p1", nil, 200, ""}
+	write := try{"PUT", "/v1/ns/new", stored, 201, ""}
+	list := try{"GET", "/v1/ns/", nil, 200, ""}
+	mark := try{"DELETE", "/v1/ns/s1", nil, 204, ""}
+	del := try{"DELETE", "/v1/ns/p1", nil, 204, ""}
 	replace := try{"PUT", "/v1/ns/kopia.maintenance", stored, 201, ""}
 	no := func(t try, status int, code string) try { t.status, t.code = status, code; return t }
 	refused := func(t try) try { return no(t, 403, "forbidden") }
@@ -169,30 +174,30 @@ func TestServerAccess(t *testing.T) {
 		tries  []try
 	}{
 		"no table yet": {Table{}, time.Time{}, []try{no(read, 503, "stale"), no(write, 503, "stale")}},
-		"no grant":     {Table{Version: blob.Fence{Index: 5}}, now, []try{refused(read), refused(write), refused(list), refused(mark), refused(del)}},
-		"read": {Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read}}}, now,
-			[]try{read, list, refused(write), refused(mark), refused(del), refused(replace)}},
-		"write": {Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write}}}, now,
-			[]try{read, list, write, mark, refused(del), no(replace, 409, "exists")}},
-		"delete": {Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write | Delete}}}, now,
-			[]try{read, list, write, mark, replace, del}},
-		"two grants": {Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read}, {Peer: "n1", Namespace: "ns", Rights: Write}}}, now,
-			[]try{read, write, refused(del)}},
-		"another node's": {Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n2", Namespace: "ns", Rights: Read | Write | Delete}}}, now,
-			[]try{refused(read), refused(write), refused(list)}},
-		"another namespace": {Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns2", Rights: Read | Write | Delete}}}, now,
-			[]try{refused(read), refused(write), refused(list), refused(del)}},
-		"unconfirmed for long": {Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write}}}, now.Add(-11 * time.Minute),
-			[]try{no(read, 503, "stale"), no(write, 503, "stale")}},
+		"no grant":     {grants: Table{Version: blob.Fence{Index: 5}}, at: now, tries: []try{refused(read), refused(write), refused(list), refused(mark), refused(del)}},
+		"read": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read}}}, at: now,
+			tries: []try{read, list, refused(write), refused(mark), refused(del), refused(replace)}},
+		"write": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write}}}, at: now,
+			tries: []try{read, list, write, mark, refused(del), no(replace, 409, "exists")}},
+		"delete": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write | Delete}}}, at: now,
+			tries: []try{read, list, write, mark, replace, del}},
+		"two grants": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read}, {Peer: "n1", Namespace: "ns", Rights: Write}}}, at: now,
+			tries: []try{read, write, refused(del)}},
+		"another node's": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n2", Namespace: "ns", Rights: Read | Write | Delete}}}, at: now,
+			tries: []try{refused(read), refused(write), refused(list)}},
+		"another namespace": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns2", Rights: Read | Write | Delete}}}, at: now,
+			tries: []try{refused(read), refused(write), refused(list), refused(del)}},
+		"unconfirmed for long": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write}}}, at: now.Add(-11 * time.Minute),
+			tries: []try{no(read, 503, "stale"), no(write, 503, "stale")}},
 		"order not known yet": {Table{Version: blob.Fence{Index: 5}}, now, []try{
 			no(fenced(write, "0.6"), 503, "stale"), refused(fenced(write, "0.5"))}},
 		"order of a recovered cluster": {Table{Version: blob.Fence{Epoch: 1, Index: 5}}, now, []try{
 			no(fenced(write, "2.3"), 503, "stale"), refused(fenced(write, "1.5")), refused(fenced(write, "0.9"))}},
-		"order after this one": {Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write, Fence: blob.Fence{Epoch: 1, Index: 4}}}}, now, []try{
+		"order after this one": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write, Fence: blob.Fence{Epoch: 1, Index: 4}}}}, at: now, tries: []try{
 			refused(fenced(write, "1.3")), refused(fenced(read, "0.9")), fenced(read, "1.4"), fenced(write, "1.5")}},
-		"quota": {Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write}}, Quotas: map[string]int64{"ns": 4}}, now, []try{
+		"quota": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write}}, Quotas: map[string]int64{"ns": 4}}, at: now, tries: []try{
 			no(try{"PUT", "/v1/ns/p9", []string{blob.HeaderSum, sumOf("data")}, 0, ""}, 507, "quota"), write}},
-		"quota with the right to delete": {Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write | Delete}}, Quotas: map[string]int64{"ns": 4}}, now, []try{
+		"quota with the right to delete": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write | Delete}}, Quotas: map[string]int64{"ns": 4}}, at: now, tries: []try{
 			{"PUT", "/v1/ns/p9", []string{blob.HeaderSum, sumOf("data")}, 201, ""}}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -209,7 +214,8 @@ func TestServerAccess(t *testing.T) {
 				if strings.HasSuffix(try.path, "p9") {
 					body = "data"
 				}
-				if status, code, text := w.ask(hc, try.method, try.path, []byte(body), try.headers...); status != try.status || code != try.code {
+				status, code, text := w.ask(hc, try.method, try.path, []byte(body), try.headers...)
+				if status != try.status || code != try.code {
 					t.Errorf("%s %s %v: %d %q %s, want %d %q", try.method, try.path, try.headers, status, code, text, try.status, try.code)
 				}
 			}

@@ -217,7 +217,8 @@ func TestStoreReservesSpaceBeforeReading(t *testing.T) {
 	if _, err := s.Put(second, bytes.NewReader(make([]byte, 301))); err != nil {
 		t.Errorf("the space of a failed upload was not released: %v", err)
 	}
-	if u, err := s.Usage(); err != nil || u.Namespaces[0].Reserved != 0 || u.Namespaces[0].Used != 401 {
+	u, err := s.Usage()
+	if err != nil || u.Namespaces[0].Reserved != 0 || u.Namespaces[0].Used != 401 {
 		t.Errorf("usage %+v, %v", u, err)
 	}
 }
@@ -304,7 +305,8 @@ func TestStoreReserve(t *testing.T) {
 	if err := put(s, "ns", "p", []byte("x")); !errors.Is(err, blob.ErrNoRoom) {
 		t.Errorf("when only the reserve is free: %v", err)
 	}
-	if u, err := s.Usage(); err != nil || u.Free != 0 || u.Capacity == 0 {
+	u, err := s.Usage()
+	if err != nil || u.Free != 0 || u.Capacity == 0 {
 		t.Errorf("usage %+v, %v", u, err)
 	}
 }
@@ -370,7 +372,8 @@ func TestStoreListAsOf(t *testing.T) {
 			t.Errorf("prefix %q as of %v: %q, want %q", c.prefix, c.asOf, got, c.want)
 		}
 	}
-	if all, err := s.List("nothing", "", time.Time{}); err != nil || len(all) != 0 {
+	all, err := s.List("nothing", "", time.Time{})
+	if err != nil || len(all) != 0 {
 		t.Errorf("a namespace that does not exist: %v, %v", all, err)
 	}
 }

@@ -186,7 +186,8 @@ func (s *Store) pathAsOf(ns, name string, asOf time.Time) string {
 // store's lock.
 func (sp *space) listDeleted(all []blob.Info, prefix string, asOf int64) []blob.Info {
 	for name, deleted := range sp.trash {
-		if e, ok := sp.blobs[name]; !strings.HasPrefix(name, prefix) || ok && e.created <= asOf {
+		e, ok := sp.blobs[name]
+		if !strings.HasPrefix(name, prefix) || ok && e.created <= asOf {
 			continue
 		}
 		for _, g := range deleted {

@@ -66,7 +66,8 @@ func (s *Store) takeSample() error {
 	s.mu.RUnlock()
 	now := s.now()
 	samples = slices.DeleteFunc(samples, func(one sample) bool { return now.Sub(one.At) > trendPeriod || one.At.After(now) })
-	if n := len(samples); n > 0 && now.Sub(samples[n-1].At) < sampleEvery/2 {
+	n := len(samples)
+	if n > 0 && now.Sub(samples[n-1].At) < sampleEvery/2 {
 		return nil
 	}
 	samples = append(samples, sample{now, u.Free})

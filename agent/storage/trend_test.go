@@ -25,7 +25,8 @@ func TestShrinkRate(t *testing.T) {
 		{"emptied", series(72, func(h int) int64 { return int64(h * 100) }), 0},
 		{"all at once", []sample{{begin, 5}, {begin, 4}, {begin, 3}}, 0},
 	} {
-		if got := shrinkRate(c.samples); got < c.want-25 || got > c.want+25 {
+		got := shrinkRate(c.samples)
+		if got < c.want-25 || got > c.want+25 {
 			t.Errorf("%s: %d, want %d", c.name, got, c.want)
 		}
 	}
@@ -57,7 +58,8 @@ func TestSamplesSurviveRestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = openStore(t, dir, Options{})
-	if u, err := s.Usage(); err != nil || u.Grows>>20 != 1024 {
+	u, err := s.Usage()
+	if err != nil || u.Grows>>20 != 1024 {
 		t.Errorf("the free space shrinks by %d MiB a day: %v", u.Grows>>20, err)
 	}
 }

@@ -32,7 +32,9 @@ type testCluster struct {
 func newTestCluster(t *testing.T, cfg Config, opt Options) *testCluster {
 	t.Helper()
 	w := &testCluster{t: t, ca: newCA(t, "c1"), store: openStore(t, t.TempDir(), opt), grants: &Grants{}}
-	cfg.Store, cfg.Grants, cfg.Log = w.store, w.grants, hclog.NewNullLogger()
+	cfg.Store = w.store
+	cfg.Grants = w.grants
+	cfg.Log = hclog.NewNullLogger()
 	cfg.Peer = func(state tls.ConnectionState) (string, error) {
 		id, err := pki.PeerOf(state)
 		return id.ID, err
@@ -51,7 +53,8 @@ func (w *testCluster) serve(ln net.Listener) (stop func()) {
 	go func() { done <- w.server.Serve(ctx, ln, holder(w.t, w.ca, "store1").ServerTLS()) }()
 	stop = func() {
 		cancel()
-		if err, ok := <-done; ok && err != nil {
+		err, ok := <-done
+		if ok && err != nil {
 			w.t.Errorf("serve: %v", err)
 		}
 	}
@@ -84,7 +87,8 @@ func (w *testCluster) httpClient(node string) *http.Client {
 // client returns a blob client that authenticates as a node.
 func (w *testCluster) client(node, ns string, opt blob.Options) *blob.Client {
 	w.t.Helper()
-	opt.MinBackoff, opt.MaxBackoff = time.Millisecond, 10*time.Millisecond
+	opt.MinBackoff = time.Millisecond
+	opt.MaxBackoff = 10 * time.Millisecond
 	if opt.Wait == 0 {
 		opt.Wait = 100 * time.Millisecond
 	}

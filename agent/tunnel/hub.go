@@ -252,7 +252,8 @@ func (h *Hub) wait(ctx context.Context, l *link) (*yamux.Session, error) {
 func (h *Hub) release(node string, l *link) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if l.users--; l.users == 0 && !h.closed {
+	l.users--
+	if l.users == 0 && !h.closed {
 		l.idle = time.AfterFunc(h.cfg.Idle, func() { h.expire(node, l) })
 	}
 }
@@ -292,7 +293,7 @@ func (h *Hub) Stats() []Stat {
 	defer h.mu.Unlock()
 	all := make([]Stat, 0, len(h.links))
 	for node, l := range h.links {
-		all = append(all, Stat{node, l.session != nil, l.users, l.traffic.to.Load(), l.traffic.from.Load()})
+		all = append(all, Stat{Node: node, Open: l.session != nil, Streams: l.users, To: l.traffic.to.Load(), From: l.traffic.from.Load()})
 	}
 	return all
 }

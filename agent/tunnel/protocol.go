@@ -74,9 +74,13 @@ func readMessage(r io.Reader, message any) error {
 // settings returns the yamux configuration of both ends.
 func settings(log hclog.Logger) *yamux.Config {
 	c := yamux.DefaultConfig()
-	c.AcceptBacklog, c.MaxIncomingStreams = maxStreams, maxStreams // a stream that waits for a slow server must not block others
-	c.KeepAliveInterval, c.MeasureRTTInterval, c.ConnectionWriteTimeout = keepAliveInterval, keepAliveInterval, keepAliveTimeout
-	c.InitialStreamWindowSize, c.MaxStreamWindowSize = initialWindow, maxWindow
+	c.AcceptBacklog = maxStreams
+	c.MaxIncomingStreams = maxStreams // a stream that waits for a slow server must not block others
+	c.KeepAliveInterval = keepAliveInterval
+	c.MeasureRTTInterval = keepAliveInterval
+	c.ConnectionWriteTimeout = keepAliveTimeout
+	c.InitialStreamWindowSize = initialWindow
+	c.MaxStreamWindowSize = maxWindow
 	c.MaxMessageSize, c.ReadBufSize = 2*copyBuffer, copyBuffer
 	c.LogOutput = log.StandardWriter(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug, InferLevelsWithTimestamp: true})
 	return c

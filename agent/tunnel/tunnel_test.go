@@ -65,7 +65,8 @@ func TestBothDirections(t *testing.T) {
 	if back != digest(t, noise(2, size)) || <-got != digest(t, noise(1, size)) {
 		t.Error("the received data differs")
 	}
-	if s := w.hub.Stats(); len(s) != 1 || !s[0].Open || s[0].Streams != 1 || s[0].To < size || s[0].From < size {
+	s := w.hub.Stats()
+	if len(s) != 1 || !s[0].Open || s[0].Streams != 1 || s[0].To < size || s[0].From < size {
 		t.Errorf("counted %+v", s)
 	}
 }
@@ -131,7 +132,8 @@ func TestDeadlines(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := c.Read(make([]byte, 1))
-	if timeout, ok := errors.AsType[net.Error](err); !ok || !timeout.Timeout() {
+	timeout, ok := errors.AsType[net.Error](err)
+	if !ok || !timeout.Timeout() {
 		t.Errorf("%v", err)
 	}
 	if err := c.SetReadDeadline(time.Time{}); err != nil {
@@ -148,7 +150,8 @@ func TestNodeFailure(t *testing.T) {
 	w, o, dial := oneServer(t, echo)
 	c := dial()
 	o.Close()
-	if _, err := c.Read(make([]byte, 1)); err == nil || errors.Is(err, io.EOF) {
+	_, err := c.Read(make([]byte, 1))
+	if err == nil || errors.Is(err, io.EOF) {
 		t.Errorf("a connection through a stopped node: %v", err)
 	}
 	host, port := w.origin(echo)
@@ -173,7 +176,8 @@ func TestNodeFailure(t *testing.T) {
 	o.Keep(nil)
 	again := w.node("n1", map[string]string{"v2": host}) // replaces a tunnel whose end nobody has noticed
 	again.Keep([]fsm.Peer{w.peer})
-	if _, err := old.Read(make([]byte, 1)); err == nil || errors.Is(err, io.EOF) {
+	_, err = old.Read(make([]byte, 1))
+	if err == nil || errors.Is(err, io.EOF) {
 		t.Errorf("through the replaced tunnel: %v", err)
 	}
 	if dialled, err := w.hub.Dial(t.Context(), "n1", "v2", port); err != nil {
@@ -191,7 +195,7 @@ func TestRefusals(t *testing.T) {
 		server string
 		port   uint16
 		want   string
-	}{{"v9", port, "server v9 is not reached through this node"}, {"v1", nobody, "connection refused"}, {strings.Repeat("x", 1<<13), port, "longer"}} {
+	}{{server: "v9", port: port, want: "server v9 is not reached through this node"}, {"v1", nobody, "connection refused"}, {strings.Repeat("x", 1<<13), port, "longer"}} {
 		_, err := w.hub.Dial(t.Context(), "n1", tt.server, tt.port)
 		op, ok := errors.AsType[*net.OpError](err)
 		if !ok || op.Op != "dial" || !strings.Contains(err.Error(), tt.want) {
@@ -215,7 +219,8 @@ func TestUnrequestedTunnel(t *testing.T) {
 	if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 		t.Errorf("it was accepted: %v", err)
 	}
-	if s := w.hub.Stats(); len(s) != 1 || s[0].Node != "n1" {
+	s := w.hub.Stats()
+	if len(s) != 1 || s[0].Node != "n1" {
 		t.Errorf("%+v", s)
 	}
 }
@@ -243,21 +248,25 @@ func TestIdleTunnelIsClosed(t *testing.T) {
 			t.Errorf("opened after %v", took)
 		}
 		time.Sleep(time.Hour) // a silent connection still counts as in use
-		if wanted, open := w.wanted("n1"); !wanted || !open {
+		wanted, open := w.wanted("n1")
+		if !wanted || !open {
 			t.Errorf("while in use: wanted %v, open %v", wanted, open)
 		}
 		c.Close()
 		time.Sleep(time.Minute - time.Second)
-		if wanted, open := w.wanted("n1"); !wanted || !open {
+		wanted, open = w.wanted("n1")
+		if !wanted || !open {
 			t.Errorf("before the timeout: wanted %v, open %v", wanted, open)
 		}
 		time.Sleep(2 * time.Second)
-		if wanted, open := w.wanted("n1"); wanted || open {
+		wanted, open = w.wanted("n1")
+		if wanted || open {
 			t.Errorf("after the timeout: wanted %v, open %v", wanted, open)
 		}
 		o.Keep(nil)
 		time.Sleep(time.Minute)
-		if s := w.hub.Stats(); len(s) != 1 || s[0].Open {
+		s := w.hub.Stats()
+		if len(s) != 1 || s[0].Open {
 			t.Errorf("%+v", s)
 		}
 		stopAll(t, w, o, p)
@@ -284,13 +293,15 @@ func TestTunnelTimeout(t *testing.T) {
 		p := newPipes()
 		w := newFixture(t, time.Minute, p)
 		begun := time.Now()
-		if _, err := w.hub.Dial(t.Context(), "n1", "v1", 1); err == nil || !strings.Contains(err.Error(), "no tunnel within 3s") || time.Since(begun) != openTimeout {
+		_, err := w.hub.Dial(t.Context(), "n1", "v1", 1)
+		if err == nil || !strings.Contains(err.Error(), "no tunnel within 3s") || time.Since(begun) != openTimeout {
 			t.Errorf("%v after %v", err, time.Since(begun))
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		begun = time.Now()
-		if _, err := w.hub.Dial(ctx, "n1", "v1", 1); !errors.Is(err, context.DeadlineExceeded) || time.Since(begun) != time.Second {
+		_, err = w.hub.Dial(ctx, "n1", "v1", 1)
+		if !errors.Is(err, context.DeadlineExceeded) || time.Since(begun) != time.Second {
 			t.Errorf("%v after %v", err, time.Since(begun))
 		}
 		p.Close()
@@ -315,7 +326,8 @@ func TestSilentNode(t *testing.T) {
 			t.Errorf("%v", err)
 		}
 		begun := time.Now()
-		if _, err := w.hub.Dial(t.Context(), "n1", "v1", 1); err == nil || time.Since(begun) > requestTimeout {
+		_, err := w.hub.Dial(t.Context(), "n1", "v1", 1)
+		if err == nil || time.Since(begun) > requestTimeout {
 			t.Errorf("%v after %v", err, time.Since(begun))
 		}
 		if s := w.hub.Stats(); s[0].Streams != 0 {
@@ -348,7 +360,8 @@ func FuzzReadMessage(f *testing.F) {
 			t.Fatal(err)
 		}
 		var again request
-		if err := readMessage(&b, &again); err != nil || again != got {
+		err := readMessage(&b, &again)
+		if err != nil || again != got {
 			t.Errorf("%+v became %+v: %v", got, again, err)
 		}
 	})

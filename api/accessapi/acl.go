@@ -149,7 +149,8 @@ func AccessArea() rest.Area {
 // explainAccess returns which groups grant a user a right. All users may ask about themselves.
 func explainAccess(c *rest.Call) (Explanation, error) {
 	user := c.User
-	if ref := c.Query.Get("user"); ref != "" && ref != user.Name && ref != user.ID {
+	ref := c.Query.Get("user")
+	if ref != "" && ref != user.Name && ref != user.ID {
 		if err := c.Access.Need(access.UsersRead, "user "+ref); err != nil {
 			return Explanation{}, err
 		}
@@ -158,7 +159,8 @@ func explainAccess(c *rest.Call) (Explanation, error) {
 			return Explanation{}, err
 		}
 	}
-	right, object := access.Right(c.Query.Get("right")), c.Query.Get("object")
+	right := access.Right(c.Query.Get("right"))
+	object := c.Query.Get("object")
 	if right != access.Self && !slices.Contains(access.Rights(), right) {
 		return Explanation{}, rest.Invalid("right", "%q is not one of %s", right, strings.Join(rest.Strings(access.Rights()), ", "))
 	}
@@ -176,12 +178,14 @@ func explainAccess(c *rest.Call) (Explanation, error) {
 func (x Explanation) listed(v *fsm.View, u *access.User) Explanation {
 	noun, ref, _ := strings.Cut(x.Object, "/")
 	var guards []audit.Object
-	if b, ok := v.Backups.Get(ref); ok && noun == "backups" {
+	b, ok := v.Backups.Get(ref)
+	if ok && noun == "backups" {
 		guards = v.GuardsOf(b)
 	} else if o, err := v.NamedObject(noun, ref); err == nil {
 		guards = v.Guards(o)
 	}
-	if a := v.BlockingACL(u, guards...); a != nil && x.Allowed {
+	a := v.BlockingACL(u, guards...)
+	if a != nil && x.Allowed {
 		x.Allowed = false
 		x.Text += fmt.Sprintf(", but may not: %v", v.DeniedBy(u, a))
 	}

@@ -75,7 +75,8 @@ func tokenMeta(t *access.Token) *fsm.Meta { return &t.Meta }
 
 func showJoinToken(_ *rest.API, v *fsm.View, t *access.Token) JoinToken {
 	client := ""
-	if e := t.Enrols; e != nil && e.New != nil {
+	e := t.Enrols
+	if e != nil && e.New != nil {
 		client = e.New.Name
 	} else if e != nil {
 		client = naming.Client(v, e.Client)
@@ -246,7 +247,8 @@ func createAPIToken(c *rest.Call, in *APITokenInput) (MadeAPIToken, error) {
 func revokeToken(kinds ...access.TokenKind) func(*rest.Call) error {
 	return func(c *rest.Call) error {
 		id := c.PathParam("token")
-		if t, ok := c.View.Tokens.Get(id); !ok || !slices.Contains(kinds, t.Kind) {
+		t, ok := c.View.Tokens.Get(id)
+		if !ok || !slices.Contains(kinds, t.Kind) {
 			return fsm.Errorf(fsm.NotFound, "no token %q", id)
 		}
 		_, err := c.Apply(&tokencmd.RevokeToken{ID: id})

@@ -59,7 +59,8 @@ func showUser(_ *rest.API, v *fsm.View, u *access.User) User {
 	out := User{Meta: rest.MetaOf(&u.Meta), Name: u.Name, FullName: u.FullName, Email: u.Email,
 		Groups: naming.Groups(v, u.Groups), Enabled: u.Enabled, Sync: userSync(v, u), Origins: foreign.Origins(v, fsm.ServerUser, u.Name, ours(v, u.ID)), Origin: userOrigin(v, u)}
 	if servers, until := sesamsync.Outdated(v.Tables, u.ID); len(servers) > 0 {
-		out.Waiting, out.Until = naming.Nodes(v, servers), model.Moment(until)
+		out.Waiting = naming.Nodes(v, servers)
+		out.Until = model.Moment(until)
 	}
 	return out
 }
@@ -79,7 +80,8 @@ func userSync(v *fsm.View, u *access.User) string {
 		return rest.SyncInStep
 	}
 	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerUser, u.Name) {
-		if s, ok := v.Servers.Get(m.Server); ok && s.Mode == sesamstate.Managed {
+		s, ok := v.Servers.Get(m.Server)
+		if ok && s.Mode == sesamstate.Managed {
 			return rest.SyncInStep
 		}
 	}
@@ -198,7 +200,8 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 		if err != nil {
 			return User{}, err
 		}
-		cmd.Password, cmd.Secret = &hash, c.SealUserPassword(id, *in.Password)
+		cmd.Password = &hash
+		cmd.Secret = c.SealUserPassword(id, *in.Password)
 	}
 	return userMade(c, cmd)
 }

@@ -83,7 +83,8 @@ func (a *API) orders(w http.ResponseWriter, r *http.Request) {
 // (RFC 7240), or zero.
 func preferredWait(h http.Header) time.Duration {
 	seconds, found := strings.CutPrefix(h.Get("Prefer"), "wait=")
-	if n, err := strconv.Atoi(seconds); found && err == nil {
+	n, err := strconv.Atoi(seconds)
+	if found && err == nil {
 		return time.Duration(n) * time.Second
 	}
 	return 0

@@ -20,7 +20,8 @@ import (
 func TestCalls(t *testing.T) {
 	w := newWorld(t)
 	h := w.api.Handler()
-	n, other := w.join(t, "n9", grid.RoleBackupManager), w.join(t, "n1", grid.RoleBackupManager)
+	n := w.join(t, "n9", grid.RoleBackupManager)
+	other := w.join(t, "n1", grid.RoleBackupManager)
 	w.join(t, "n2", grid.RoleStorage)
 	w.Must(t, "user:admin", &catalogcmd.CreateClient{ID: "cl1", Name: "c1", Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}})
 	for run, node := range map[string]string{"b9": "n9", "b1": "n1"} {
@@ -29,7 +30,8 @@ func TestCalls(t *testing.T) {
 	}
 
 	var orders fsm.Orders
-	if _, err := w.call(t, h, n.cert, "orders", ordersRequest{}, &orders); err != nil || len(orders.Items) != 1 || orders.Items[0].ID != "b9" {
+	_, err := w.call(t, h, n.cert, "orders", ordersRequest{}, &orders)
+	if err != nil || len(orders.Items) != 1 || orders.Items[0].ID != "b9" {
 		t.Fatalf("orders: %+v %v", orders, err)
 	}
 	report := func(cmd fsm.Command) reportRequest {
@@ -40,24 +42,30 @@ func TestCalls(t *testing.T) {
 		return reportRequest{e}
 	}
 	var result fsm.Result
-	if _, err := w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b9", Attempt: 1}), &result); err != nil || result.ID != "b9" {
+	_, err = w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b9", Attempt: 1}), &result)
+	if err != nil || result.ID != "b9" {
 		t.Errorf("report: %+v %v", result, err)
 	}
 	events := w.State.Now().Events.Len()
-	if _, err := w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b9", Attempt: 1}), &result); err != nil || w.State.Now().Events.Len() != events {
+	_, err = w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b9", Attempt: 1}), &result)
+	if err != nil || w.State.Now().Events.Len() != events {
 		t.Errorf("the same report again: %v, %d events after %d", err, w.State.Now().Events.Len(), events)
 	}
-	if _, err := w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b1", Attempt: 1}), nil); err == nil || err.Code != fsm.Conflict {
+	_, err = w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b1", Attempt: 1}), nil)
+	if err == nil || err.Code != fsm.Conflict {
 		t.Errorf("a report on the run of another node: %v", err)
 	}
-	if status, err := w.call(t, h, n.cert, "report", report(&accesscmd.UpdateUser{ID: "u-admin"}), nil); err == nil || err.Code != fsm.Denied || status != 403 {
+	status, err := w.call(t, h, n.cert, "report", report(&accesscmd.UpdateUser{ID: "u-admin"}), nil)
+	if err == nil || err.Code != fsm.Denied || status != 403 {
 		t.Errorf("a node that changes a user: %v", err)
 	}
 	forged := grid.Certificate{Meta: fsm.Meta{ID: "forged"}, Node: "n9", Roles: []string{grid.RoleManager}}
-	if status, err := w.call(t, h, n.cert, "report", report(&certcmd.IssueCertificate{Certificate: forged}), nil); status != 403 {
+	status, err = w.call(t, h, n.cert, "report", report(&certcmd.IssueCertificate{Certificate: forged}), nil)
+	if status != 403 {
 		t.Errorf("a node that issues itself a certificate: %v", err)
 	}
-	if status, err := w.call(t, h, n.cert, "progress", []fsm.Progress{{Run: "b9", Node: "n1", Attempt: 1, Files: 3}, {Run: "b1", Attempt: 1, Files: 9}}, nil); status != http.StatusNoContent {
+	status, err = w.call(t, h, n.cert, "progress", []fsm.Progress{{Run: "b9", Node: "n1", Attempt: 1, Files: 3}, {Run: "b1", Attempt: 1, Files: 9}}, nil)
+	if status != http.StatusNoContent {
 		t.Errorf("progress: %d %v", status, err)
 	}
 	if len(w.runs) != 1 || w.runs[0].Node != "n9" || w.runs[0].Files != 3 || len(w.seen) != 1 || w.seen[0] != "n9" {

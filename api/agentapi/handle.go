@@ -64,7 +64,8 @@ func (a *API) answer(w http.ResponseWriter, out any, err error) {
 		e := problem.Known(a.Log, "of a node", err)
 		out, status = e, problem.Status(e.Code)
 	}
-	if empty, ok := out.(*nothing); ok && empty == nil {
+	empty, ok := out.(*nothing)
+	if ok && empty == nil {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}

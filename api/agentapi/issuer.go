@@ -50,7 +50,9 @@ func (i Issuer) Sign(v *fsm.View, csr []byte, s Subject) (grid.Certificate, erro
 		if err != nil {
 			return grid.Certificate{}, fsm.Errorf(fsm.Invalid, "no certificate can be made of this: %v", err)
 		}
-		id.Kind, life, hosts = pki.Manager, pki.ManagerLife, slices.Concat(hosts, requested)
+		id.Kind = pki.Manager
+		life = pki.ManagerLife
+		hosts = slices.Concat(hosts, requested)
 	}
 	signed, err := ca.Sign(csr, id, hosts, i.Now(), life)
 	if err != nil {

@@ -31,7 +31,8 @@ func TestLateRenewal(t *testing.T) {
 		t.Fatal(refused)
 	}
 	next := pkitest.Leaf(t, got.Certificate)
-	if id, err := pki.IdentityOf(next); err != nil || id.ID != "n9" || !next.NotAfter.After(w.Clock()) {
+	id, err := pki.IdentityOf(next)
+	if err != nil || id.ID != "n9" || !next.NotAfter.After(w.Clock()) {
 		t.Errorf("renewed as %+v until %v, %v", id, next.NotAfter, err)
 	}
 	recorded := func(e *audit.Event) bool { return e.Action == "certificate.issue" && e.By == lateRenewal }
@@ -44,7 +45,8 @@ func TestLateRenewal(t *testing.T) {
 
 	denied := func(name string, csr []byte, part string) {
 		t.Helper()
-		if _, refused := renew(csr); refused == nil || refused.Code != fsm.Denied || !strings.Contains(refused.Message, part) {
+		_, refused := renew(csr)
+		if refused == nil || refused.Code != fsm.Denied || !strings.Contains(refused.Message, part) {
 			t.Errorf("%s: %v", name, refused)
 		}
 	}

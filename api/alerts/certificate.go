@@ -83,11 +83,14 @@ func (a *collector) ofCertificate(p problem, ends fsm.Time, soon time.Duration, 
 	case ends == 0 || left >= soon:
 		return
 	case left <= 0:
-		p.severity, p.kind, p.since = critical, "certificate_ended", ends
+		p.severity = critical
+		p.kind = "certificate_ended"
+		p.since = ends
 		p.harm, p.cause = harm, what+" expired at "+a.at(ends)
 	default:
 		p.severity, p.kind = warning, "certificate_ends"
-		p.harm, p.cause = harm+" at "+a.at(ends), what+" expires then, and was not renewed"
+		p.harm = harm + " at " + a.at(ends)
+		p.cause = what + " expires then, and was not renewed"
 	}
 	a.add(p)
 }

@@ -21,7 +21,8 @@ func (a *collector) ofCluster() {
 	cluster := naming.Object{Kind: "cluster", ID: string(a.View.Setting(fsm.ClusterID))}
 	a.ofACME(cluster)
 	a.ofStateCopies(cluster)
-	if ahead := a.View.At.Time().Sub(a.Now); a.View.At != 0 && ahead > mostAhead {
+	ahead := a.View.At.Time().Sub(a.Now)
+	if a.View.At != 0 && ahead > mostAhead {
 		a.add(problem{severity: critical, kind: "clock_ahead", impact: AtRisk, object: cluster,
 			harm:  "Schedules may skip backups for the next " + fsm.Plural(int(ahead.Minutes())+1, "minute"),
 			cause: fmt.Sprintf("The cluster's time is ahead of the clock of %s, because a manager led with a wrong clock", a.Manager),
@@ -94,20 +95,27 @@ func (a *collector) ofManagers(members []backend.Member) (explained bool) {
 	for _, m := range members {
 		p := problem{severity: critical, impact: AtRisk, object: naming.ObjectOf(a.View.Nodes.Name(), m.ID, m.Name)}
 		if m.Damaged {
-			p.kind, p.harm = "state_differs", m.Name+" can't lead and counts as failed"
+			p.kind = "state_differs"
+			p.harm = m.Name + " can't lead and counts as failed"
 			p.cause = "Its state differs from that of the other managers, because its memory or disk is faulty"
-			p.next, p.command = "Remove it, check its hardware, and let it join again with an empty directory", "bcm node remove "+word(m.Name)
+			p.next = "Remove it, check its hardware, and let it join again with an empty directory"
+			p.command = "bcm node remove " + word(m.Name)
 			a.add(p)
 		}
 		if m.Full != "" {
-			p.kind, p.harm = "manager_disk_full", m.Name+" accepts no changes and counts as failed"
+			p.kind = "manager_disk_full"
+			p.harm = m.Name + " accepts no changes and counts as failed"
 			p.cause = firstUpper(m.Full)
-			p.next, p.command = "Delete files there, or enlarge the file system. The manager then recovers by itself", ""
+			p.next = "Delete files there, or enlarge the file system. The manager then recovers by itself"
+			p.command = ""
 			a.add(p)
 		} else if m.Low != "" {
-			p.severity, p.kind, p.harm = warning, "manager_disk_low", m.Name+" will soon accept no changes and count as failed"
+			p.severity = warning
+			p.kind = "manager_disk_low"
+			p.harm = m.Name + " will soon accept no changes and count as failed"
 			p.cause = firstUpper(m.Low)
-			p.next, p.command = "Delete files there, or enlarge the file system", ""
+			p.next = "Delete files there, or enlarge the file system"
+			p.command = ""
 			a.add(p)
 		}
 		if m.Voter && !m.Healthy {

@@ -48,24 +48,32 @@ func (a *collector) ofMissing(r *catalog.Repository, repository naming.Object) {
 	}
 	p := problem{severity: warning, impact: AtRisk, object: repository}
 	if there < wanted {
-		p.kind, p.harm = "copy_missing", fmt.Sprintf("The data of %s is on %s instead of %d", listed(clients), fsm.Plural(there, "storage"), wanted)
+		p.kind = "copy_missing"
+		p.harm = fmt.Sprintf("The data of %s is on %s instead of %d", listed(clients), fsm.Plural(there, "storage"), wanted)
 		p.cause = "No other storage is suitable"
-		p.next, p.command = "Add a storage, or change the client's placement. See what is wrong with each storage", "bcm client explain "+word(clients[0])
+		p.next = "Add a storage, or change the client's placement. See what is wrong with each storage"
+		p.command = "bcm client explain " + word(clients[0])
 		a.add(p)
 		return
 	}
 	for _, storage := range r.Storages[1:] {
-		since, name := protection.LacksSince(v, r, storage), naming.Node(v, storage)
+		since := protection.LacksSince(v, r, storage)
+		name := naming.Node(v, storage)
 		if since == 0 || since.Add(protection.Lag) >= fsm.At(a.Now) {
 			continue
 		}
-		p.since, p.next, p.command = since, "Check that all storages of the repository are online and have free space, then copy it", fmt.Sprintf("bcm repository copy %s --to %s", word(r.Name), word(name))
+		p.since = since
+		p.next = "Check that all storages of the repository are online and have free space, then copy it"
+		p.command = fmt.Sprintf("bcm repository copy %s --to %s", word(r.Name), word(name))
 		p.action = post("Copy now", access.DataWrite, "/v1/repositories/"+r.ID+"/copy", map[string]any{"to": storage})
-		if h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage)); !ok || h.AsOf == 0 {
-			p.kind, p.harm = "copy_missing", fmt.Sprintf("The data of %s has one copy fewer than it should", listed(clients))
+		h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
+		if !ok || h.AsOf == 0 {
+			p.kind = "copy_missing"
+			p.harm = fmt.Sprintf("The data of %s has one copy fewer than it should", listed(clients))
 			p.cause = name + " should have one, but has none"
 		} else {
-			p.kind, p.harm = "copy_behind", fmt.Sprintf("If another storage fails, the backups of %s since %s may be lost", listed(clients), a.at(since))
+			p.kind = "copy_behind"
+			p.harm = fmt.Sprintf("If another storage fails, the backups of %s since %s may be lost", listed(clients), a.at(since))
 			p.cause = "The copy on " + name + " lacks them"
 		}
 		a.add(p)
@@ -73,24 +81,31 @@ func (a *collector) ofMissing(r *catalog.Repository, repository naming.Object) {
 }
 
 func (a *collector) ofCopy(r *catalog.Repository, h *catalog.RepositoryCopy, repository naming.Object) {
-	storage, clients := naming.Node(a.View, h.Storage), listed(a.clientsOf(r))
+	storage := naming.Node(a.View, h.Storage)
+	clients := listed(a.clientsOf(r))
 	p := problem{severity: warning, impact: AtRisk, object: repository, since: h.TriedAt}
 	if h.Failures >= failuresTold {
-		p.kind, p.harm = "copy_failed", fmt.Sprintf("The copy of the data of %s on %s may be outdated or damaged", clients, storage)
+		p.kind = "copy_failed"
+		p.harm = fmt.Sprintf("The copy of the data of %s on %s may be outdated or damaged", clients, storage)
 		p.cause = because(fmt.Sprintf("The last %d jobs for it failed", h.Failures), h.Error)
 		p.next = "Fix the cause. The grid then tries again by itself"
 		a.add(p)
 	}
 	if h.Differ > 0 {
-		p.severity, p.kind, p.harm = critical, "copy_differs", fmt.Sprintf("The data of %s may have been tampered with", clients)
+		p.severity = critical
+		p.kind = "copy_differs"
+		p.harm = fmt.Sprintf("The data of %s may have been tampered with", clients)
 		p.cause = fmt.Sprintf("The content of %s differs between %s and %s", fsm.Plural(int(h.Differ), "blob"), storage, naming.Node(a.View, r.Storages[0]))
 		p.next = "Find out which of the two storages was changed before you restore anything from it"
 		a.add(p)
 	}
 	if h.Storage != r.Storages[0] && h.Extra > 0 && h.TrimmedAt != 0 && h.TrimmedAt == h.AsOf {
-		p.severity, p.kind, p.harm = warning, "copy_untrimmed", fmt.Sprintf("Data of %s was perhaps deleted by mistake or by an attacker", clients)
+		p.severity = warning
+		p.kind = "copy_untrimmed"
+		p.harm = fmt.Sprintf("Data of %s was perhaps deleted by mistake or by an attacker", clients)
 		p.cause = fmt.Sprintf("%s still has %s that %s no longer has", storage, fsm.Plural(int(h.Extra), "blob"), naming.Node(a.View, r.Storages[0]))
-		p.next, p.command = "If it was deleted on purpose, delete it there too", fmt.Sprintf("bcm repository copy %s --to %s --trim", word(r.Name), word(storage))
+		p.next = "If it was deleted on purpose, delete it there too"
+		p.command = fmt.Sprintf("bcm repository copy %s --to %s --trim", word(r.Name), word(storage))
 		a.add(p)
 	}
 }
@@ -98,9 +113,12 @@ func (a *collector) ofCopy(r *catalog.Repository, h *catalog.RepositoryCopy, rep
 // ofPutBack adds alerts about data that a repository lost because the disk of its first storage
 // was lost or restored from an older image.
 func (a *collector) ofPutBack(r *catalog.Repository, repository naming.Object) {
-	v, storage, clients := a.View, naming.Node(a.View, r.Storages[0]), listed(a.clientsOf(r))
+	v := a.View
+	storage := naming.Node(a.View, r.Storages[0])
+	clients := listed(a.clientsOf(r))
 	cause := "The disk of " + storage + " was lost or restored from an older image"
-	if h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0])); ok && h.Heal != "" && slices.Contains(r.Storages, h.Heal) {
+	h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
+	if ok && h.Heal != "" && slices.Contains(r.Storages, h.Heal) {
 		a.add(problem{severity: warning, kind: "storage_put_back", impact: AtRisk, object: repository, cause: cause,
 			harm: fmt.Sprintf("%s lacks recent data of %s. It is being fetched from %s", storage, clients, naming.Node(v, h.Heal)),
 			next: "Keep both storages online"})

@@ -61,7 +61,8 @@ func (a *collector) ofOffline(n *grid.Node, node naming.Object) {
 		command:  "systemctl start " + unitOf(n),
 	}
 
-	offline, been := "offline since "+a.at(p.since), "has been offline since "+a.at(p.since)
+	offline := "offline since " + a.at(p.since)
+	been := "has been offline since " + a.at(p.since)
 	if p.since == 0 {
 		offline, been = "offline", "is offline"
 	}
@@ -69,8 +70,10 @@ func (a *collector) ofOffline(n *grid.Node, node naming.Object) {
 	stranded := a.strandedTasks(n)
 	switch {
 	case n.Has(grid.RoleSesam):
-		p.impact, p.harm = Other, fmt.Sprintf("%s can't be managed here, because it %s", n.Name, been)
-		p.next, p.command = "Check that the server is running and connected to the network", ""
+		p.impact = Other
+		p.harm = fmt.Sprintf("%s can't be managed here, because it %s", n.Name, been)
+		p.next = "Check that the server is running and connected to the network"
+		p.command = ""
 	case len(only) > 0:
 		p.harm = fmt.Sprintf("The only copy for %s is on %s, %s", listed(only), n.Name, offline)
 	case len(newest) > 0:
@@ -87,11 +90,15 @@ func (a *collector) ofOffline(n *grid.Node, node naming.Object) {
 	case len(stranded) > 0:
 		p.harm = fmt.Sprintf("No other node may run the backups of %s: %s %s", listed(stranded), n.Name, been)
 	case n.Has(grid.RoleStorage):
-		p.impact, p.harm = Other, fmt.Sprintf("Other storages take the backups instead of %s, %s", n.Name, offline)
+		p.impact = Other
+		p.harm = fmt.Sprintf("Other storages take the backups instead of %s, %s", n.Name, offline)
 	case n.Has(grid.RoleBackupManager):
-		p.impact, p.harm = Other, fmt.Sprintf("Other nodes run the backups of %s, %s", n.Name, offline)
+		p.impact = Other
+		p.harm = fmt.Sprintf("Other nodes run the backups of %s, %s", n.Name, offline)
 	case n.Has(grid.RoleClient): // a machine may be switched off at night; an alert tells when its backup is too old
-		p.severity, p.impact, p.harm = warning, Other, fmt.Sprintf("New data of %s is not backed up: its agent %s", n.Name, been)
+		p.severity = warning
+		p.impact = Other
+		p.harm = fmt.Sprintf("New data of %s is not backed up: its agent %s", n.Name, been)
 	default:
 		p.harm = n.Name + " " + been
 	}

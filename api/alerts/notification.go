@@ -31,7 +31,8 @@ func (a *collector) ofNotifications() {
 		}
 
 		if n := a.oldestUndelivered(r); n != nil {
-			p.since, p.harm = n.CreatedAt, r.Name+" gets no messages about problems"
+			p.since = n.CreatedAt
+			p.harm = r.Name + " gets no messages about problems"
 			if partial.Is(n.Error) {
 				p.harm = "Some chats of " + p.object.Name + " get no messages about problems"
 			}
@@ -42,7 +43,8 @@ func (a *collector) ofNotifications() {
 			a.add(p)
 		} else if n := a.newestRefused(r); n != nil {
 			pending, reason := partial.Pending(r.To, n.Error)
-			p.harm, p.cause = "Messages about problems don't reach "+listed(pending), firstUpper(reason)
+			p.harm = "Messages about problems don't reach " + listed(pending)
+			p.cause = firstUpper(reason)
 			p.next = "Repair the mailbox, or give the receiver only addresses that work"
 			p.command = "bcm receiver update " + word(r.Name) + " --email ADDRESS"
 			a.add(p)

@@ -27,15 +27,22 @@ func (a *collector) ofServers() {
 		p := problem{impact: Other, object: naming.ObjectOf(v.Nodes.Name(), n.ID, n.Name)}
 		switch {
 		case s.Sync.Failures > 0:
-			p.severity, p.kind, p.harm = critical, "sync_failing", "Users and rights on "+n.Name+" are outdated: people may still have access that was taken away"
+			p.severity = critical
+			p.kind = "sync_failing"
+			p.harm = "Users and rights on " + n.Name + " are outdated: people may still have access that was taken away"
 			p.cause = "The server can't be synchronised with the cluster: " + s.Sync.Error
-			p.next, p.command = "Fix the cause, then synchronise it", "bcm sync run "+word(n.Name)
+			p.next = "Fix the cause, then synchronise it"
+			p.command = "bcm sync run " + word(n.Name)
 			p.action = post("Synchronise", access.UsersWrite, "/v1/sync", map[string]any{"nodes": []string{n.ID}})
 			a.add(p)
 		case len(s.Sync.Drift) > 0:
-			p.severity, p.kind, p.since, p.harm = warning, "sync_drift", s.Sync.At, fmt.Sprintf("%s differs from the cluster in %s", n.Name, fsm.Plural(len(s.Sync.Drift), "object"))
+			p.severity = warning
+			p.kind = "sync_drift"
+			p.since = s.Sync.At
+			p.harm = fmt.Sprintf("%s differs from the cluster in %s", n.Name, fsm.Plural(len(s.Sync.Drift), "object"))
 			p.cause = "The server was changed directly"
-			p.next, p.command = "Decide which side is right", "bcm sync conflicts"
+			p.next = "Decide which side is right"
+			p.command = "bcm sync conflicts"
 			a.add(p)
 		}
 	}

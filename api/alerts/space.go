@@ -90,7 +90,8 @@ func (a *collector) ofQuota(r *catalog.Repository, repository naming.Object) {
 		return
 	}
 
-	used, days := copies.Used(a.View, r), copies.QuotaFullIn(a.View, r)
+	used := copies.Used(a.View, r)
+	days := copies.QuotaFullIn(a.View, r)
 	clients := listed(a.clientsOf(r))
 	p := problem{
 		severity: warning,
@@ -103,7 +104,8 @@ func (a *collector) ofQuota(r *catalog.Repository, repository naming.Object) {
 
 	switch {
 	case copies.QuotaFull(a.View, r):
-		p.kind, p.harm = "quota_full", "New backups of "+clients+" don't fit into the quota"
+		p.kind = "quota_full"
+		p.harm = "New backups of " + clients + " don't fit into the quota"
 	case days != nil && *days < fillsUp:
 		p.harm = fmt.Sprintf("The backups of %s will reach the quota in %s", clients, fsm.Plural(*days, "day"))
 	case float64(r.Quota-used) < nearlyFull*float64(r.Quota):

@@ -30,16 +30,21 @@ func (a *collector) ofStorage(n *grid.Node, node naming.Object) {
 
 	p := problem{severity: warning, impact: AtRisk, object: node}
 	if c.Total > 0 && float64(c.Free) < nearlyFull*float64(c.Total) {
-		p.kind, p.harm = "storage_nearly_full", n.Name+" will soon store no more backups"
-		p.cause, p.next = fmt.Sprintf("Only %d%% of its space is free", c.Free*100/c.Total)+a.comingBack(old), makeRoom
+		p.kind = "storage_nearly_full"
+		p.harm = n.Name + " will soon store no more backups"
+		p.cause = fmt.Sprintf("Only %d%% of its space is free", c.Free*100/c.Total) + a.comingBack(old)
+		p.next = makeRoom
 		a.add(p)
 	}
-	if days, ok := c.FullIn(); ok && days < fillsUp {
+	days, ok := c.FullIn()
+	if ok && days < fillsUp {
 		if days < fillsUpSoon {
 			p.severity = critical
 		}
-		p.kind, p.harm = "storage_fills_up", fmt.Sprintf("%s will store no more backups in %s", n.Name, fsm.Plural(int(days), "day"))
-		p.cause, p.next = "Its disk fills up at the current rate"+a.comingBack(old), makeRoom
+		p.kind = "storage_fills_up"
+		p.harm = fmt.Sprintf("%s will store no more backups in %s", n.Name, fsm.Plural(int(days), "day"))
+		p.cause = "Its disk fills up at the current rate" + a.comingBack(old)
+		p.next = makeRoom
 		a.add(p)
 	}
 	if left := c.InodesLeft(); left < nearlyFull {
@@ -47,9 +52,11 @@ func (a *collector) ofStorage(n *grid.Node, node naming.Object) {
 		if left < nearlyFull/10 {
 			p.severity = critical
 		}
-		p.kind, p.harm = "storage_inodes_low", n.Name+" will soon store no more backups, even if it has free space"
+		p.kind = "storage_inodes_low"
+		p.harm = n.Name + " will soon store no more backups, even if it has free space"
 		p.cause = fmt.Sprintf("%s has %d free inodes left of %d", n.Name, c.FreeFiles, c.Files)
-		p.next, p.command = "Delete small files on its disk, or move the storage to a file system with more inodes. See how many are free", "df -i"
+		p.next = "Delete small files on its disk, or move the storage to a file system with more inodes. See how many are free"
+		p.command = "df -i"
 		a.add(p)
 	}
 	if c.Lost > 0 {
@@ -65,7 +72,8 @@ func (a *collector) ofLost(n *grid.Node, node naming.Object) {
 		next:  "Check the disk. Blobs that another storage has are repaired automatically. Find the affected backups", command: "bcm repository verify REPOSITORY"}
 	var hit []*catalog.Repository
 	for h := range a.View.RepositoryCopies.By("storage", n.ID) {
-		if r, ok := a.View.Repositories.Get(h.Repository); ok && h.Lost > 0 && a.Sees(r) {
+		r, ok := a.View.Repositories.Get(h.Repository)
+		if ok && h.Lost > 0 && a.Sees(r) {
 			hit = append(hit, r)
 		}
 	}
@@ -78,7 +86,8 @@ func (a *collector) ofLost(n *grid.Node, node naming.Object) {
 		p.cause += ". They belong to repository " + listed(names)
 	}
 	if len(hit) == 1 && a.Access.May(access.DataRead) {
-		p.command, p.action = "bcm repository verify "+word(hit[0].Name), verify(hit[0])
+		p.command = "bcm repository verify " + word(hit[0].Name)
+		p.action = verify(hit[0])
 	}
 	a.add(p)
 }

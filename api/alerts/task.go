@@ -34,8 +34,12 @@ func (a *collector) ofClient(c *protection.Client) {
 		p.action = runTask(c.Tasks[0].Task)
 	}
 	if deleted := a.View.AllDeleted(c.Client.ID); deleted != 0 {
-		p.severity, p.kind, p.impact, p.since = critical, "client_without_backup", Lost, deleted
-		p.harm, p.cause = "Nothing of "+c.Client.Name+" can be restored", "All its backups were deleted, the last one at "+a.at(deleted)
+		p.severity = critical
+		p.kind = "client_without_backup"
+		p.impact = Lost
+		p.since = deleted
+		p.harm = "Nothing of " + c.Client.Name + " can be restored"
+		p.cause = "All its backups were deleted, the last one at " + a.at(deleted)
 		p.next = "Back it up again, or delete the client"
 		a.add(p)
 		return
@@ -43,9 +47,14 @@ func (a *collector) ofClient(c *protection.Client) {
 	if len(c.Tasks) > 0 || c.Client.CreatedAt.Add(settled) > fsm.At(a.Now) {
 		return
 	}
-	p.severity, p.kind, p.impact, p.since = warning, "client_without_task", AtRisk, c.Client.CreatedAt
-	p.harm, p.cause = c.Client.Name+" is not protected", c.Reason
-	p.next, p.command = "Create or enable a task for it, or delete the client", fmt.Sprintf("bcm task add NAME --client %s --path PATH", word(c.Client.Name))
+	p.severity = warning
+	p.kind = "client_without_task"
+	p.impact = AtRisk
+	p.since = c.Client.CreatedAt
+	p.harm = c.Client.Name + " is not protected"
+	p.cause = c.Reason
+	p.next = "Create or enable a task for it, or delete the client"
+	p.command = fmt.Sprintf("bcm task add NAME --client %s --path PATH", word(c.Client.Name))
 	a.add(p)
 }
 
@@ -92,7 +101,9 @@ func (a *collector) ofBackup(p *protection.Task, b *catalog.Backup, task naming.
 	at := problem{impact: AtRisk, object: task, since: b.FinishedAt, related: object(a.View.Backups.Name(), b.ID, t.Name), command: "bcm task run " + word(t.Name), action: runTask(t)}
 	switch {
 	case b.Status == fsm.Failed:
-		at.severity, at.kind, at.harm = critical, "backup_failed", a.unsaved(p)
+		at.severity = critical
+		at.kind = "backup_failed"
+		at.harm = a.unsaved(p)
 		at.cause = because("Its last backup failed at "+a.at(b.FinishedAt), b.Error)
 		at.next = "Fix the cause, then run the task again"
 		if r := a.blockingQuota(b); r != nil {
@@ -100,15 +111,21 @@ func (a *collector) ofBackup(p *protection.Task, b *catalog.Backup, task naming.
 		}
 		a.add(at)
 	case b.Missing > 0 && b.Status == fsm.Warning:
-		at.severity, at.kind, at.harm = warning, "source_missing", fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(b.Missing, "source path"))
+		at.severity = warning
+		at.kind = "source_missing"
+		at.harm = fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(b.Missing, "source path"))
 		at.cause = firstUpper(b.Error)
 		at.next = "Restore these paths or remove them from the task, then run it again"
 		a.add(at)
 	}
 	if b.Anomaly != "" {
-		at.severity, at.kind, at.harm = critical, "backup_odd", "The last backup of task "+t.Name+" may lack most of its data"
+		at.severity = critical
+		at.kind = "backup_odd"
+		at.harm = "The last backup of task " + t.Name + " may lack most of its data"
 		at.cause = firstUpper(b.Anomaly)
-		at.next, at.command, at.action = "Check its files. Older backups are kept until you accept it", "bcm backup accept "+b.ID, nil
+		at.next = "Check its files. Older backups are kept until you accept it"
+		at.command = "bcm backup accept " + b.ID
+		at.action = nil
 		a.add(at)
 	}
 	a.ofUnread(t, b, task)
@@ -137,7 +154,8 @@ func (a *collector) ofUnread(t *catalog.Task, b *catalog.Backup, task naming.Obj
 func (a *collector) ofDrills(last stats.Last) {
 	v := a.View
 	for k, j := range last.Drills {
-		if t, ok := v.Tasks.Get(k.ID); ok && j.Status == fsm.Failed && a.Sees(t) {
+		t, ok := v.Tasks.Get(k.ID)
+		if ok && j.Status == fsm.Failed && a.Sees(t) {
 			a.add(problem{severity: critical, kind: "restore_drill_failed", impact: AtRisk, object: naming.ObjectOf(v.Tasks.Name(), t.ID, t.Name), since: j.FinishedAt,
 				related: object(v.Backups.Name(), j.Backup, t.Name),
 				harm:    "The backups of task " + t.Name + " may not be restorable", cause: because("The restore drill at "+a.at(j.FinishedAt)+" failed", j.Error),

@@ -115,7 +115,8 @@ func OpenSocket(t testing.TB, address string, secure *tls.Config, path, token st
 	_ = conn.SetDeadline(time.Now().Add(time.Minute))
 	fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nAuthorization: Bearer %s\r\n\r\n", path, token)
 	s := &Socket{conn, bufio.NewReader(conn)}
-	if resp, err := http.ReadResponse(s.in, nil); err != nil || resp.StatusCode != 101 {
+	resp, err := http.ReadResponse(s.in, nil)
+	if err != nil || resp.StatusCode != 101 {
 		t.Fatalf("%s: %v %v", path, resp, err)
 	}
 	return s
@@ -125,7 +126,8 @@ func OpenSocket(t testing.TB, address string, secure *tls.Config, path, token st
 func (s *Socket) Works(t testing.TB, what string) {
 	t.Helper()
 	fmt.Fprintln(s, what)
-	if line, err := s.in.ReadString('\n'); err != nil || line != what+"\n" {
+	line, err := s.in.ReadString('\n')
+	if err != nil || line != what+"\n" {
 		t.Errorf("%s: %q %v", what, line, err)
 	}
 }
@@ -134,7 +136,8 @@ func (s *Socket) Works(t testing.TB, what string) {
 func (s *Socket) Ends(t testing.TB, what string) {
 	t.Helper()
 	_, err := s.in.ReadByte()
-	if timeout, ok := err.(net.Error); err == nil || ok && timeout.Timeout() {
+	timeout, ok := err.(net.Error)
+	if err == nil || ok && timeout.Timeout() {
 		t.Errorf("%s: the connection stays open, %v", what, err)
 	}
 }

@@ -114,7 +114,8 @@ func (t *tarred) add(name string, f backend.File, mode fs.FileMode, content io.R
 	default:
 		h.Typeflag, h.Size = tar.TypeReg, f.Size
 	}
-	if err := t.WriteHeader(h); err != nil || content == nil {
+	err := t.WriteHeader(h)
+	if err != nil || content == nil {
 		return err
 	}
 	return copyAll(t, f, content)
@@ -124,7 +125,8 @@ func (t *tarred) Close() error { return errors.Join(t.Writer.Close(), t.packed.C
 
 // zipDate returns the nearest date that a zip file can hold.
 func zipDate(at time.Time) time.Time {
-	first, last := time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(2107, 12, 31, 0, 0, 0, 0, time.UTC)
+	first := time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
+	last := time.Date(2107, 12, 31, 0, 0, 0, 0, time.UTC)
 	switch {
 	case at.Before(first):
 		return first

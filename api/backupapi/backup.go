@@ -130,7 +130,8 @@ func showRun(a *rest.API, v *fsm.View, id string, r *fsm.Run, stats fsm.Stats) R
 		out.Node = naming.Node(v, r.Node)
 	}
 	if r.Status.Live() {
-		if p, ok := a.Cluster.Progress(id); ok && p.Attempt == r.Attempt {
+		p, ok := a.Cluster.Progress(id)
+		if ok && p.Attempt == r.Attempt {
 			out.Progress = ShowProgress(p)
 		}
 	}
@@ -165,10 +166,12 @@ func showForeignBackup(v *fsm.View, b *catalog.Backup, out *Backup) {
 		return
 	}
 	shown := rest.RemoteDocument(m.Doc)
-	if n, ok := shown["dataSize"].(float64); ok && out.Stats.Bytes == 0 {
+	n, ok := shown["dataSize"].(float64)
+	if ok && out.Stats.Bytes == 0 {
 		out.Stats.Bytes = int64(n)
 	}
-	if ms, ok := shown["stopTime"].(float64); ok && ms > 0 && out.FinishedAt == nil {
+	ms, ok := shown["stopTime"].(float64)
+	if ok && ms > 0 && out.FinishedAt == nil {
 		out.FinishedAt = model.Moment(fsm.At(time.UnixMilli(int64(ms))))
 	}
 }
@@ -213,7 +216,9 @@ func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 			listing.ByNumber("files", func(b *catalog.Backup) int64 { return b.Stats.Files }),
 		},
 		Texts: func(v *fsm.View, q string) func(b *catalog.Backup) bool {
-			clients, tasks, nodes := naming.ClientsLike(v, q), naming.TasksLike(v, q), naming.NodesLike(v, q)
+			clients := naming.ClientsLike(v, q)
+			tasks := naming.TasksLike(v, q)
+			nodes := naming.NodesLike(v, q)
 			return func(b *catalog.Backup) bool {
 				return clients[b.Client] || tasks[b.Task] || nodes[b.Node] || foreign.MadeOn(b) != "" && naming.Contains(q, b.Task, b.Client)
 			}
@@ -294,7 +299,9 @@ func rerunBackup(c *rest.Call) (Backup, error) {
 	}
 	cmd := &catalogcmd.CreateBackup{ID: pki.NewID(), Task: b.Task, Level: b.Level}
 	if b.Task == "" {
-		cmd.Client, cmd.Source, cmd.Commands = b.Client, b.Source, b.Commands
+		cmd.Client = b.Client
+		cmd.Source = b.Source
+		cmd.Commands = b.Commands
 	}
 	return backupMade(c, cmd)
 }

@@ -48,7 +48,9 @@ func showReport(v *fsm.View, r *fsm.Report) *DrillReport {
 // DrillNoun defines restore drills.
 func DrillNoun() rest.Noun[catalog.Job, Job] {
 	n := jobsOf(catalog.DrillJob)
-	n.Name, n.OperationID, n.Summary = "drills", "listDrills", "List restore drills"
+	n.Name = "drills"
+	n.OperationID = "listDrills"
+	n.Summary = "List restore drills"
 	n.Routes = []rest.Route{
 		rest.Post("/v1/backups/{backup}/drill", access.BackupsRun, "drillBackup", "Start a restore drill", rest.StartJobOptionalJSON("/v1/drills/", drillBackup)),
 		rest.Get("/v1/drills/{job}", access.BackupsRead, "getDrill", "Get a restore drill", rest.Handle(getJob(catalog.DrillJob))),

@@ -139,7 +139,8 @@ func findFiles(c *rest.Call) (FoundFiles, error) {
 	if err != nil {
 		return FoundFiles{}, err
 	}
-	if q.In, err = openAll(c, backups); err != nil || len(q.In) == 0 {
+	q.In, err = openAll(c, backups)
+	if err != nil || len(q.In) == 0 {
 		return FoundFiles{Items: []backend.FoundFile{}}, err
 	}
 	ctx, cancel := context.WithTimeout(c.Context(), maxBrowse)

@@ -51,7 +51,8 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 		if len(b.Backups) == 0 {
 			continue
 		}
-		if out.Clients++; id == "" || b.Compare(last, id) > 0 {
+		out.Clients++
+		if id == "" || b.Compare(last, id) > 0 {
 			rest = append(rest, b)
 		}
 	}
@@ -62,7 +63,9 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 	if err != nil {
 		return FoundAnywhere{}, err
 	}
-	out.Items, out.Missed, out.Searched = model.List(search.Found), model.List(search.Missed), out.Clients-len(rest)+done
+	out.Items = model.List(search.Found)
+	out.Missed = model.List(search.Missed)
+	out.Searched = out.Clients - len(rest) + done
 	if done < len(rest) {
 		b := rest[done-1]
 		out.Next = base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, "%d %d %s", now, b.Backups[0].StartedAt, b.ID))

@@ -114,7 +114,11 @@ func jobHasKind(j *catalog.Job, key string) bool { return string(j.Kind) == key 
 // JobNoun defines jobs of all kinds.
 func JobNoun() rest.Noun[catalog.Job, Job] {
 	n := jobsOf("")
-	n.Name, n.OperationID, n.Summary, n.Streams, n.Within = "jobs", "listJobs", "List jobs", false, nil
+	n.Name = "jobs"
+	n.OperationID = "listJobs"
+	n.Summary = "List jobs"
+	n.Streams = false
+	n.Within = nil
 	n.Routes = []rest.Route{
 		rest.Get("/v1/jobs/{job}", access.BackupsRead, "getJob", "Get a job", rest.Handle(getJob(""))),
 		rest.Get("/v1/jobs/{job}/log", access.BackupsRead, "getJobLog", "Get the log of a job", rest.Handle(jobLog), wholeLog()...),

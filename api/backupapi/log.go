@@ -233,7 +233,8 @@ func warningsOf(c *rest.Call, id string, r *fsm.Run, stats fsm.Stats) (RunWarnin
 	if next := c.Query.Get("next"); next != "" {
 		text, err := base64.RawURLEncoding.DecodeString(next)
 		attempt, number, _ := strings.Cut(string(text), "/")
-		if begin, _ = strconv.Atoi(number); err != nil || attempt != fmt.Sprint(r.Attempt) || begin <= 0 || begin > len(all) {
+		begin, _ = strconv.Atoi(number)
+		if err != nil || attempt != fmt.Sprint(r.Attempt) || begin <= 0 || begin > len(all) {
 			return RunWarnings{}, rest.Invalid("next", "is not a cursor of this list; start again without next")
 		}
 	}

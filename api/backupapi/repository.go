@@ -46,7 +46,9 @@ func repositoryID(r *catalog.Repository) string                 { return r.ID }
 func showRepository(_ *rest.API, v *fsm.View, r *catalog.Repository) Repository {
 	out := Repository{Meta: rest.MetaOf(&r.Meta), Name: r.Name, Quota: r.Quota, Storages: naming.Nodes(v, r.Storages),
 		Clients: []string{}, Filled: r.Filled, Copies: []copies.Copy{}, Origin: rest.OriginOf(v, r.ID)}
-	out.Used, out.QuotaFullIn, out.OldCopies = copies.Used(v, r), copies.QuotaFullIn(v, r), copies.OldOf(v, r)
+	out.Used = copies.Used(v, r)
+	out.QuotaFullIn = copies.QuotaFullIn(v, r)
+	out.OldCopies = copies.OldOf(v, r)
 	for c := range v.Clients.By("repository", r.ID) {
 		out.Clients = append(out.Clients, c.Name)
 	}
@@ -178,7 +180,8 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 		from = r.Storages[0]
 	}
 	job := &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.CopyJob, Repository: r.ID, Node: to, Storage: from}
-	if n, ok := c.View.Nodes.Find(to); ok && len(r.Storages) > 0 && n.ID == r.Storages[0] {
+	n, ok := c.View.Nodes.Find(to)
+	if ok && len(r.Storages) > 0 && n.ID == r.Storages[0] {
 		job.Repair = true // the primary copy only gets back the blobs that it has lost
 	}
 	if in.Trim {

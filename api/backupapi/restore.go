@@ -18,7 +18,12 @@ type Change = model.Change
 
 func (out *Job) showRestore(j *catalog.Job) {
 	r := &j.Restore
-	out.Path, out.Target, out.Origin, out.Overwrite, out.DryRun, out.Owners = r.Path, r.Target, r.Origin, string(r.Overwrite), r.DryRun, string(r.Owners)
+	out.Path = r.Path
+	out.Target = r.Target
+	out.Origin = r.Origin
+	out.Overwrite = string(r.Overwrite)
+	out.DryRun = r.DryRun
+	out.Owners = string(r.Owners)
 	out.Exact, out.Note = r.Exact, model.RestoreNote(r)
 	for _, p := range r.Only {
 		out.Paths = append(out.Paths, path.Join(r.Path, p))
@@ -31,7 +36,9 @@ func (out *Job) showRestore(j *catalog.Job) {
 // RestoreNoun defines restores.
 func RestoreNoun() rest.Noun[catalog.Job, Job] {
 	n := jobsOf(catalog.RestoreJob)
-	n.Name, n.OperationID, n.Summary = "restores", "listRestores", "List restores"
+	n.Name = "restores"
+	n.OperationID = "listRestores"
+	n.Summary = "List restores"
 	n.Routes = []rest.Route{
 		rest.Post("/v1/backups/{backup}/restore", access.BackupsRestore, "restoreBackup", "Restore a backup", rest.StartJob("/v1/restores/", restoreBackup)),
 		rest.Get("/v1/restores/{job}", access.BackupsRead, "getRestore", "Get a restore", rest.Handle(getJob(catalog.RestoreJob))),

@@ -17,7 +17,9 @@ type VerificationInput struct {
 // VerificationNoun defines verifications.
 func VerificationNoun() rest.Noun[catalog.Job, Job] {
 	n := jobsOf(catalog.VerifyJob)
-	n.Name, n.OperationID, n.Summary = "verifications", "listVerifications", "List verifications"
+	n.Name = "verifications"
+	n.OperationID = "listVerifications"
+	n.Summary = "List verifications"
 	n.Routes = []rest.Route{
 		rest.Post("/v1/backups/{backup}/verify", access.BackupsRun, "verifyBackup", "Verify a backup", rest.StartJobOptionalJSON("/v1/verifications/", verifyBackup)),
 		rest.Get("/v1/verifications/{job}", access.BackupsRead, "getVerification", "Get a verification", rest.Handle(getJob(catalog.VerifyJob))),

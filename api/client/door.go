@@ -219,7 +219,8 @@ func (d *Door) ask(ctx context.Context, limit time.Duration, path string, in, ou
 		if ctx.Err() != nil {
 			return err
 		}
-		if refused := new(fsm.Error); errors.As(err, &refused) && !refused.Code.NotDone() && !(path == renewal && refused.Code == fsm.Denied) {
+		refused := new(fsm.Error)
+		if errors.As(err, &refused) && !refused.Code.NotDone() && !(path == renewal && refused.Code == fsm.Denied) {
 			d.hear()
 			return err
 		}
@@ -271,7 +272,8 @@ func (l *line) call(ctx context.Context, by *http.Client, limit time.Duration, p
 // refusal decodes the error in a manager's answer.
 func refusal(resp *http.Response, body []byte) error {
 	e := new(fsm.Error)
-	if err := fsm.Decode(body, e); err != nil || e.Code == "" {
+	err := fsm.Decode(body, e)
+	if err != nil || e.Code == "" {
 		return fmt.Errorf("answered %s", resp.Status)
 	}
 	return e

@@ -168,10 +168,12 @@ func TestDoorWaits(t *testing.T) {
 	g := newGrid(t, "m1")
 	d := NewDoor(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
 	d.SetWait(15 * time.Second)
-	if _, err := d.Orders(t.Context(), "n1", 3); err != nil || g.managers[0].preferred != "wait=15" {
+	_, err := d.Orders(t.Context(), "n1", 3)
+	if err != nil || g.managers[0].preferred != "wait=15" {
 		t.Errorf("the request for orders prefers %q: %v", g.managers[0].preferred, err)
 	}
-	if err := d.Progress(t.Context(), "n1", nil); err != nil || g.managers[0].preferred != "" {
+	err = d.Progress(t.Context(), "n1", nil)
+	if err != nil || g.managers[0].preferred != "" {
 		t.Errorf("the progress prefers %q: %v", g.managers[0].preferred, err)
 	}
 }
@@ -252,7 +254,8 @@ func TestDoorSpeaksToOlderManagers(t *testing.T) {
 func TestDoorConnections(t *testing.T) {
 	g := newGrid(t, "m1")
 	d := NewDoor(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
-	arrived, free := make(chan struct{}, 8), make(chan struct{})
+	arrived := make(chan struct{}, 8)
+	free := make(chan struct{})
 	g.managers[0].mu.Lock()
 	g.managers[0].answer = func(string, []byte) (int, any) {
 		arrived <- struct{}{}
@@ -273,7 +276,8 @@ func TestDoorConnections(t *testing.T) {
 	}
 	close(free)
 	all.Wait()
-	if asked, conns := g.managers[0].count(), g.managers[0].accepted.Load(); asked != 8 || conns > doorConns {
+	asked, conns := g.managers[0].count(), g.managers[0].accepted.Load()
+	if asked != 8 || conns > doorConns {
 		t.Errorf("%d reports used %d connections", asked, conns)
 	}
 }

@@ -80,7 +80,8 @@ func New(c Config) (*Grid, error) {
 	trust := &tls.Config{MinVersion: tls.VersionTLS12}
 	if len(c.CA) > 0 {
 		trust.RootCAs = x509.NewCertPool()
-		if system, err := x509.SystemCertPool(); err == nil && c.Public {
+		system, err := x509.SystemCertPool()
+		if err == nil && c.Public {
 			trust.RootCAs = system
 		}
 		if !trust.RootCAs.AppendCertsFromPEM(c.CA) {
@@ -244,7 +245,9 @@ func (r *sender) Do(req *http.Request) (*http.Response, error) {
 // aimed returns a copy of the request for one manager.
 func (r *sender) aimed(req *http.Request, at int, again bool) (*http.Request, error) {
 	try := req.Clone(req.Context())
-	try.URL.Scheme, try.URL.Host, try.Host = r.to[at].Scheme, r.to[at].Host, ""
+	try.URL.Scheme = r.to[at].Scheme
+	try.URL.Host = r.to[at].Host
+	try.Host = ""
 	if again && req.GetBody != nil {
 		body, err := req.GetBody()
 		if err != nil {

@@ -96,7 +96,8 @@ func TestFailOver(t *testing.T) {
 			g := gridOf(t, "secret", make(&bad), func(w http.ResponseWriter, r *http.Request) {
 				good.Add(1)
 				body, _ := io.ReadAll(r.Body)
-				bodies, ids = append(bodies, string(body)), append(ids, r.Header.Get("Bcm-Request-Id"))
+				bodies = append(bodies, string(body))
+				ids = append(ids, r.Header.Get("Bcm-Request-Id"))
 				tokens = append(tokens, r.Header.Get("Authorization"))
 				w.Header().Set("Content-Type", "application/json")
 				w.WriteHeader(http.StatusCreated)
@@ -128,7 +129,8 @@ func TestRetriesShareRequestID(t *testing.T) {
 	if _, err := g.Call(t.Context(), http.MethodPost, "/v1/backups", nil, map[string]string{"task": "t1"}); err == nil {
 		t.Fatal("no manager answered, but the call succeeded")
 	}
-	if a, b, c := <-ids, <-ids, <-ids; a == "" || a != b || b != c {
+	a, b, c := <-ids, <-ids, <-ids
+	if a == "" || a != b || b != c {
 		t.Errorf("the attempts have the request ids %q, %q and %q", a, b, c)
 	}
 }
@@ -192,7 +194,8 @@ func TestGeneratedCodeIsUpToDate(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	out, elsewhere := filepath.Join(dir, "client.gen.go"), filepath.Join(dir, "oapi-codegen.yaml")
+	out := filepath.Join(dir, "client.gen.go")
+	elsewhere := filepath.Join(dir, "oapi-codegen.yaml")
 	moved := strings.Replace(string(config), "output: client.gen.go", "output: "+out, 1)
 	if err := os.WriteFile(elsewhere, []byte(moved), 0o644); err != nil {
 		t.Fatal(err)

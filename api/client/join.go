@@ -89,13 +89,16 @@ func SplitJoin(words []string) (token *pki.Token, addresses []string, err error)
 // joinAddress parses HOST, HOST:PORT or https://HOST:PORT.
 func joinAddress(word string) (string, error) {
 	word = strings.TrimSuffix(strings.TrimPrefix(word, "https://"), "/")
-	if host, port, err := net.SplitHostPort(word); err == nil && host != "" && !strings.ContainsAny(word, "/@ ") {
-		if n, err := strconv.ParseUint(port, 10, 16); err == nil && n > 0 {
+	host, port, err := net.SplitHostPort(word)
+	if err == nil && host != "" && !strings.ContainsAny(word, "/@ ") {
+		n, err := strconv.ParseUint(port, 10, 16)
+		if err == nil && n > 0 {
 			return word, nil
 		}
 	}
 	bare := strings.Trim(word, "[]")
-	if ip := net.ParseIP(bare); bare == "" || ip == nil && strings.ContainsAny(bare, ":/@ ") {
+	ip := net.ParseIP(bare)
+	if bare == "" || ip == nil && strings.ContainsAny(bare, ":/@ ") {
 		return "", fmt.Errorf("%w: %q is neither a join token nor an address such as host:7443", ErrJoinWords, word)
 	}
 	return net.JoinHostPort(bare, "7443"), nil
@@ -201,7 +204,7 @@ func joinAt(ctx context.Context, token pki.Token, address string, csr []byte, n 
 	ctx, cancel := context.WithTimeout(ctx, joinCall)
 	defer cancel()
 	body, err := json.Marshal(joinRequest{token.String(), string(csr), joinNode{
-		n.ID, n.Name, n.Roles, n.Site, n.Labels, joinAddresses(n.Addresses), n.Version, n.Understands, n.Slots, time.Now().UTC(),
+		ID: n.ID, Name: n.Name, Roles: n.Roles, Site: n.Site, Labels: n.Labels, Addresses: joinAddresses(n.Addresses), Version: n.Version, Understands: n.Understands, Slots: n.Slots, Clock: time.Now().UTC(),
 	}})
 	if err != nil {
 		return Admission{}, err
@@ -241,7 +244,8 @@ func joinRefusal(resp *http.Response, text []byte) error {
 		Detail string           `json:"detail"`
 		Errors []fsm.FieldError `json:"errors"`
 	}
-	if err := json.Unmarshal(text, &p); err != nil || p.Code == "" {
+	err := json.Unmarshal(text, &p)
+	if err != nil || p.Code == "" {
 		return fmt.Errorf("answered %s", resp.Status)
 	}
 	return &fsm.Error{Code: p.Code, Message: p.Detail, Fields: p.Errors}

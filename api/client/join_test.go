@@ -109,7 +109,8 @@ func TestJoinRefused(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	if _, err = Join(ctx, token, []string{agent}, csr, newcomer, func(error) { cancel() }); !errors.Is(err, pki.ErrPeer) {
+	_, err = Join(ctx, token, []string{agent}, csr, newcomer, func(error) { cancel() })
+	if !errors.Is(err, pki.ErrPeer) {
 		t.Errorf("joining at an agent: %v", err)
 	}
 	if agents.Load() != 0 {
@@ -127,7 +128,8 @@ func TestSplitJoin(t *testing.T) {
 	if err != nil || got == nil || got.String() != token || strings.Join(addresses, " ") != want {
 		t.Errorf("%v %v %v", got, addresses, err)
 	}
-	if got, _, err := SplitJoin([]string{"a"}); err != nil || got != nil {
+	got, _, err = SplitJoin([]string{"a"})
+	if err != nil || got != nil {
 		t.Errorf("%v %v", got, err)
 	}
 	for _, words := range [][]string{

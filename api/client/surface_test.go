@@ -83,7 +83,7 @@ type surfaceReader struct {
 // packages of this module that they mention.
 func goSurface(t *testing.T, root ...string) []string {
 	t.Helper()
-	r := &surfaceReader{t, filepath.Join(root...), token.NewFileSet(), map[string]bool{}, map[string][]*ast.File{}, map[string]bool{}, map[string]string{}, map[string]*ast.SelectorExpr{}}
+	r := &surfaceReader{t: t, root: filepath.Join(root...), fset: token.NewFileSet(), lines: map[string]bool{}, files: map[string][]*ast.File{}, seen: map[string]bool{}, old: map[string]string{}, moved: map[string]*ast.SelectorExpr{}}
 	for _, file := range r.parse("client", "api/client") {
 		for _, d := range file.Decls {
 			r.add("client", d, "")
@@ -112,7 +112,8 @@ func (r *surfaceReader) parse(name, dir string) []*ast.File {
 	}
 	for _, file := range r.files[name] {
 		ast.Inspect(file, func(n ast.Node) bool {
-			if s, ok := n.(*ast.TypeSpec); ok && s.Assign.IsValid() && name != "client" { // in package client, aliases are request bodies
+			s, ok := n.(*ast.TypeSpec)
+			if ok && s.Assign.IsValid() && name != "client" { // in package client, aliases are request bodies
 				switch of := s.Type.(type) {
 				case *ast.Ident:
 					r.old[name+"."+of.Name] = s.Name.Name
@@ -154,7 +155,8 @@ func (r *surfaceReader) restoreNames(pkg string, file *ast.File) {
 func (r *surfaceReader) add(pkg string, d ast.Decl, only string) {
 	switch d := d.(type) {
 	case *ast.FuncDecl:
-		if receiver := receiverName(d); d.Name.IsExported() && (d.Recv == nil || ast.IsExported(receiver)) && (only == "" || only == receiver) {
+		receiver := receiverName(d)
+		if d.Name.IsExported() && (d.Recv == nil || ast.IsExported(receiver)) && (only == "" || only == receiver) {
 			r.line(pkg, strings.TrimPrefix(receiver+"."+d.Name.Name, "."), d.Type)
 		}
 	case *ast.GenDecl:
@@ -165,7 +167,8 @@ func (r *surfaceReader) add(pkg string, d ast.Decl, only string) {
 					r.addType(pkg, s.Name.Name, s.Type)
 				}
 			case *ast.ValueSpec:
-				if of, _ := s.Type.(*ast.Ident); only == "" || of != nil && of.Name == only {
+				of, _ := s.Type.(*ast.Ident)
+				if only == "" || of != nil && of.Name == only {
 					r.addValues(pkg, s)
 				}
 			}

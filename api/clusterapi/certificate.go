@@ -159,7 +159,8 @@ func revokeCertificate(c *rest.Call) (Certificate, error) {
 // createPair installs an HTTPS certificate on a SEP sesam server or a manager. It imports the
 // given certificate and key, or has the cluster's CA issue a certificate.
 func createPair(c *rest.Call, in *PairInput) (Certificate, error) {
-	in.Certificate, in.Key = string(textfile.Unindent([]byte(in.Certificate))), string(textfile.Unindent([]byte(in.Key)))
+	in.Certificate = string(textfile.Unindent([]byte(in.Certificate)))
+	in.Key = string(textfile.Unindent([]byte(in.Key)))
 	h, err := holderNamed(c, in.Node)
 	if err != nil {
 		return Certificate{}, err

@@ -189,7 +189,7 @@ func getGossip(c *rest.Call) (GossipState, error) {
 		return GossipState{}, err
 	}
 	ring := c.View.GossipRing()
-	return GossipState{string(c.View.Setting(fsm.ClusterID)), key, ring.Changing(), ring.Version}, nil
+	return GossipState{Cluster: string(c.View.Setting(fsm.ClusterID)), Key: key, Changing: ring.Changing(), Version: ring.Version}, nil
 }
 
 // rotateGossip starts the change to a new key.

@@ -121,7 +121,9 @@ func results() []string {
 // NodeEventNoun defines the list of events that a node caused or that affected it.
 func NodeEventNoun() rest.Noun[audit.Event, Event] {
 	n := EventNoun()
-	n.Name, n.OperationID, n.Summary = "nodes/{node}/events", "listNodeEvents", "List the audit events of a node"
+	n.Name = "nodes/{node}/events"
+	n.OperationID = "listNodeEvents"
+	n.Summary = "List the audit events of a node"
 	n.Streams, n.Routes = false, nil
 	n.Within = func(c *rest.Call) ([]listing.Condition[audit.Event], error) {
 		node, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))

@@ -83,7 +83,9 @@ func readyz(c *rest.Call) error {
 	for _, check := range ready(c.API, c.View) {
 		mark := "+"
 		if !check.ok {
-			mark, status, text = "-", http.StatusServiceUnavailable, "not ready; ?verbose says why\n"
+			mark = "-"
+			status = http.StatusServiceUnavailable
+			text = "not ready; ?verbose says why\n"
 		}
 		fmt.Fprintf(&lines, "[%s]%s %s\n", mark, check.name, check.says)
 	}

@@ -121,7 +121,8 @@ func (n *JoinNode) check(token pki.Token, now time.Time) error {
 		if address == "" {
 			continue
 		}
-		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
+		host, port, err := net.SplitHostPort(address)
+		if err != nil || host == "" || port == "" {
 			return rest.Invalid("node.addresses."+field, "%q is not host:port", address)
 		}
 	}
@@ -139,7 +140,8 @@ func knowsToken(c *rest.Call, token pki.Token) (*fsm.View, error) {
 		return c.View, nil
 	}
 	if c.Limits.Lookup(c.Gin.ClientIP()) {
-		if v, err := c.LatestView(rest.LookupTimeout); err == nil && known(v) {
+		v, err := c.LatestView(rest.LookupTimeout)
+		if err == nil && known(v) {
 			return v, nil
 		}
 	}
@@ -163,7 +165,7 @@ func welcome(c *rest.Call, serial string) (Joined, error) {
 		CA: string(c.View.Setting(fsm.CACertificate)), Managers: []Manager{}, GossipKey: gossip}
 	for n := range c.View.Nodes.By("role", grid.RoleManager) {
 		if n.ID != cert.Node {
-			out.Managers = append(out.Managers, Manager{n.ID, n.Addresses.API, n.Addresses.Member, n.Addresses.Gossip})
+			out.Managers = append(out.Managers, Manager{ID: n.ID, API: n.Addresses.API, Member: n.Addresses.Member, Gossip: n.Addresses.Gossip})
 		}
 	}
 	if slices.Contains(cert.Roles, grid.RoleManager) {

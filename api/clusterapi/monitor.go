@@ -101,7 +101,8 @@ func profile(c *rest.Call) error {
 	span := 5 * time.Second
 	if s := c.Query.Get("for"); s != "" {
 		var err error
-		if span, err = time.ParseDuration(s); err != nil || span <= 0 || span > mostSample {
+		span, err = time.ParseDuration(s)
+		if err != nil || span <= 0 || span > mostSample {
 			return rest.Invalid("for", "%q is not a duration up to %v", s, mostSample)
 		}
 	}

@@ -99,14 +99,15 @@ func getSettings(c *rest.Call) (Settings, error) { return showSettings(c.View), 
 func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
 	var cmd clustercmd.ChangeSettings
 	if m := in.Maintenance; m != nil {
-		cmd.Upkeep.VerifyPercent, cmd.Upkeep.DrillFiles = m.VerifyPercent, m.DrillFiles
+		cmd.Upkeep.VerifyPercent = m.VerifyPercent
+		cmd.Upkeep.DrillFiles = m.DrillFiles
 		for _, every := range []struct {
 			name string
 			text *string
 			to   **time.Duration
 		}{
-			{"prune_every", m.PruneEvery, &cmd.Upkeep.PruneEvery}, {"verify_every", m.VerifyEvery, &cmd.Upkeep.VerifyEvery},
-			{"drill_every", m.DrillEvery, &cmd.Upkeep.DrillEvery}, {"scrub_every", m.ScrubEvery, &cmd.Upkeep.ScrubEvery},
+			{name: "prune_every", text: m.PruneEvery, to: &cmd.Upkeep.PruneEvery}, {name: "verify_every", text: m.VerifyEvery, to: &cmd.Upkeep.VerifyEvery},
+			{name: "drill_every", text: m.DrillEvery, to: &cmd.Upkeep.DrillEvery}, {name: "scrub_every", text: m.ScrubEvery, to: &cmd.Upkeep.ScrubEvery},
 		} {
 			if every.text == nil {
 				continue

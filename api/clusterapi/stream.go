@@ -104,7 +104,8 @@ func stream(c *rest.Call) error {
 
 // position returns the index from which to resume: Last-Event-ID, or ?index.
 func position(c *rest.Call) (index uint64, resumes bool, err error) {
-	name, s := "Last-Event-ID", c.Gin.GetHeader("Last-Event-ID")
+	name := "Last-Event-ID"
+	s := c.Gin.GetHeader("Last-Event-ID")
 	if s == "" {
 		name, s = "index", c.Query.Get("index")
 	}
@@ -305,7 +306,8 @@ func (f *feed) topicOfRun(id string) string {
 		if t.LiveRun == nil {
 			continue
 		}
-		if row := t.LiveRun(f.View, id); row != nil && f.Sees(row) {
+		row := t.LiveRun(f.View, id)
+		if row != nil && f.Sees(row) {
 			return t.Name
 		}
 	}

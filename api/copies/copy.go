@@ -29,15 +29,20 @@ type Copy struct {
 func Of(v *fsm.View, r *catalog.Repository, storage string) Copy {
 	out := Copy{Storage: naming.Node(v, storage), State: copyState(v, r, storage)}
 	if h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage)); ok {
-		out.AsOf, out.ScrubbedAt = model.Moment(h.AsOf), model.Moment(h.ScrubbedAt)
-		out.Lost, out.Differ, out.Extra = h.Lost, h.Differ, h.Extra
+		out.AsOf = model.Moment(h.AsOf)
+		out.ScrubbedAt = model.Moment(h.ScrubbedAt)
+		out.Lost = h.Lost
+		out.Differ = h.Differ
+		out.Extra = h.Extra
 		if h.Error != "" {
 			out.Error = &h.Error
 		}
 	}
 
 	stored := size(v, r.ID, storage)
-	out.Blobs, out.Bytes, out.Deleted = stored.Blobs, stored.Bytes, stored.Deleted
+	out.Blobs = stored.Blobs
+	out.Bytes = stored.Bytes
+	out.Deleted = stored.Deleted
 
 	return out
 }
@@ -71,7 +76,8 @@ func copyState(v *fsm.View, r *catalog.Repository, storage string) string {
 // versions never do, they are those of the last job.
 func size(v *fsm.View, repository, storage string) usage.Report {
 	u := v.UsageOf(repository, storage)
-	if c, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(repository, storage)); ok && u.Reported == 0 {
+	c, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(repository, storage))
+	if ok && u.Reported == 0 {
 		return usage.Report{Blobs: c.Blobs, Bytes: c.Bytes}
 	}
 

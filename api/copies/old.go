@@ -90,7 +90,8 @@ func showOld(v *fsm.View, u *catalog.Usage) OldCopies {
 	} else if why := whyWaiting(v, u); why != "" {
 		out.State, out.Reason = Waiting, why
 	} else {
-		out.State, out.FreedAt = Scheduled, model.Moment(u.Countdown.Until)
+		out.State = Scheduled
+		out.FreedAt = model.Moment(u.Countdown.Until)
 	}
 
 	return out

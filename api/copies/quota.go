@@ -25,7 +25,8 @@ func QuotaFull(v *fsm.View, r *catalog.Repository) bool {
 	}
 
 	refusal := v.UsageOf(r.ID, r.Storages[0]).Refusal
-	if c, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0])); ok && c.ChangedAt > refusal.At {
+	c, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
+	if ok && c.ChangedAt > refusal.At {
 		return false
 	}
 

@@ -107,10 +107,12 @@ func MadeOn(b *catalog.Backup) string {
 
 // Backup returns the backup with that id if a server made it, or else nil.
 func Backup(v *fsm.View, id string) *catalog.Backup {
-	if j, ok := v.Jobs.Get(id); ok && j.Kind == catalog.LaunchJob {
+	j, ok := v.Jobs.Get(id)
+	if ok && j.Kind == catalog.LaunchJob {
 		return Launched(v, j)
 	}
-	if m, ok := v.RemoteObjects.Get(id); ok && m.Kind == fsm.ServerResult {
+	m, ok := v.RemoteObjects.Get(id)
+	if ok && m.Kind == fsm.ServerResult {
 		return resultBackup(v, m)
 	}
 	return nil

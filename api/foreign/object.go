@@ -20,7 +20,8 @@ func All[T any](kind fsm.RemoteKind, row func(v *fsm.View, m *sesamstate.RemoteO
 	return func(v *fsm.View) iter.Seq[*T] {
 		return func(yield func(*T) bool) {
 			for m := range v.RemoteObjects.By("kind", string(kind)) {
-				if r := row(v, m); r != nil && !yield(r) {
+				r := row(v, m)
+				if r != nil && !yield(r) {
 					return
 				}
 			}
@@ -72,7 +73,8 @@ func Repository(_ *fsm.View, m *sesamstate.RemoteObject) *catalog.Repository {
 // User converts a user of a server. It returns nil for users that the cluster has too,
 // and for all but the first server that has the user, so that lists show each user once.
 func User(v *fsm.View, m *sesamstate.RemoteObject) *access.User {
-	if _, known := v.Users.Find(m.Name); known || firstSeen(v, fsm.ServerUser, m) != m.Server {
+	_, known := v.Users.Find(m.Name)
+	if known || firstSeen(v, fsm.ServerUser, m) != m.Server {
 		return nil
 	}
 	return &access.User{Meta: m.Meta, Name: m.Name, FullName: m.Facts.Comment, Groups: m.Facts.Groups, Enabled: m.Facts.Enabled, Origin: naming.Node(v, m.Server)}
@@ -80,7 +82,8 @@ func User(v *fsm.View, m *sesamstate.RemoteObject) *access.User {
 
 // Group converts a group of a server. It leaves out the same ones as [User].
 func Group(v *fsm.View, m *sesamstate.RemoteObject) *access.Group {
-	if _, known := v.Groups.Find(m.Name); known || firstSeen(v, fsm.ServerGroup, m) != m.Server {
+	_, known := v.Groups.Find(m.Name)
+	if known || firstSeen(v, fsm.ServerGroup, m) != m.Server {
 		return nil
 	}
 	return &access.Group{Meta: m.Meta, Name: m.Name, Description: m.Facts.Comment, Origin: naming.Node(v, m.Server)}
@@ -122,13 +125,15 @@ func FindTask(v *fsm.View, ref string) (*sesamstate.RemoteObject, error) {
 	if _, ours := v.Tasks.Find(ref); ours {
 		return nil, nil
 	}
-	if m, ok := v.RemoteObjects.Get(ref); ok && m.Kind == fsm.ServerTask {
+	m, ok := v.RemoteObjects.Get(ref)
+	if ok && m.Kind == fsm.ServerTask {
 		return m, nil
 	}
 	var found []*sesamstate.RemoteObject
 	var names []string
 	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerTask, ref) {
-		found, names = append(found, m), append(names, naming.Node(v, m.Server))
+		found = append(found, m)
+		names = append(names, naming.Node(v, m.Server))
 	}
 	switch len(found) {
 	case 0:

@@ -120,7 +120,8 @@ func (f *Filter) checkSchedule(task string, schedule *string) error {
 	if !ok {
 		return nil
 	}
-	if t, ok := f.view.Tasks.Get(task); ok && t.Schedule == s.ID {
+	t, ok := f.view.Tasks.Get(task)
+	if ok && t.Schedule == s.ID {
 		return nil
 	}
 

@@ -30,7 +30,8 @@ func ReportOf(v *fsm.View, j *catalog.Job) Guards {
 
 // Finds reports whether a search may return a row. A search must not match a text that the user can't read.
 func (f *Filter) Finds(row any) bool {
-	if j, ok := row.(*catalog.Job); ok && j.Error != "" {
+	j, ok := row.(*catalog.Job)
+	if ok && j.Error != "" {
 		return f.Sees(j) && f.Sees(ReportOf(f.view, j))
 	}
 

@@ -60,7 +60,8 @@ func (f *Filter) addClient(c *catalog.Client) {
 	for t := range v.Tasks.By("client", c.ID) {
 		f.index.add(v.Tasks.Name(), t.Name)
 	}
-	if r, ok := v.Repositories.Get(c.Repository); ok && f.blockingList(r) != nil {
+	r, ok := v.Repositories.Get(c.Repository)
+	if ok && f.blockingList(r) != nil {
 		f.index.add(v.Repositories.Name(), r.Name)
 	}
 	if c.Node != "" {

@@ -47,7 +47,8 @@ func (f *Filter) seesEvent(e *audit.Event) bool {
 	if !f.HidesAnything() {
 		return true
 	}
-	if node, ok := strings.CutPrefix(e.By, "node:"); ok && !f.seesNode(node) {
+	node, ok := strings.CutPrefix(e.By, "node:")
+	if ok && !f.seesNode(node) {
 		return false
 	}
 	if e.Object.ID != "" && !f.SeesObject(e.Object.Noun, e.Object.ID) {

@@ -53,7 +53,8 @@ func (f *Filter) RedactError(err error, request string) error {
 	}
 
 	redacted := *e // the state may own the original
-	redacted.Message, redacted.Fields = f.Redact(e.Message, request), nil
+	redacted.Message = f.Redact(e.Message, request)
+	redacted.Fields = nil
 	for _, field := range e.Fields {
 		field.Message = f.Redact(field.Message, request)
 		redacted.Fields = append(redacted.Fields, field)

@@ -65,7 +65,9 @@ func (i Issuer) share(v *fsm.View, row *grid.Certificate) error {
 	own := row.Meta
 	node := row.Node
 	*row = *shared
-	row.Meta, row.Node, row.Sealed = own, node, pki.Seal(i.Key, "pair/"+own.ID, key)
+	row.Meta = own
+	row.Node = node
+	row.Sealed = pki.Seal(i.Key, "pair/"+own.ID, key)
 	return nil
 }
 
@@ -123,8 +125,12 @@ func (i Issuer) Import(row *grid.Certificate, certificate, key string, h sesamst
 
 // seal fills in the row of a certificate. It encrypts the private key for this row only.
 func (i Issuer) seal(row *grid.Certificate, p pki.Pair) {
-	row.Kind, row.PEM, row.Fingerprint, row.Key = grid.HTTPSCertificate, p.CertPEM, p.Fingerprint(), pki.KeyDigest(p.Leaf.RawSubjectPublicKeyInfo)
-	row.NotBefore, row.NotAfter = fsm.At(p.Leaf.NotBefore), fsm.At(p.Leaf.NotAfter)
+	row.Kind = grid.HTTPSCertificate
+	row.PEM = p.CertPEM
+	row.Fingerprint = p.Fingerprint()
+	row.Key = pki.KeyDigest(p.Leaf.RawSubjectPublicKeyInfo)
+	row.NotBefore = fsm.At(p.Leaf.NotBefore)
+	row.NotAfter = fsm.At(p.Leaf.NotAfter)
 	row.Sealed = pki.Seal(i.Key, "pair/"+row.ID, p.KeyPEM())
 }
 

@@ -48,7 +48,7 @@ func (l *Listing[T]) Params() []Param {
 		{"q", "string", "Returns only objects whose id, name or other texts contain this, regardless of case"},
 		{"sort", "string", "Fields to sort by, separated by commas; - before a field sorts it in descending order: " +
 			strings.Join(l.sortable(), ", ") + ". Default: " + l.Sort},
-		{"limit", "integer", "Maximum number of objects on a page, up to " + strconv.Itoa(maxLimit) + "; default: " + strconv.Itoa(defaultLimit)},
+		{Name: "limit", Kind: "integer", Summary: "Maximum number of objects on a page, up to " + strconv.Itoa(maxLimit) + "; default: " + strconv.Itoa(defaultLimit)},
 		{"next", "string", "Continues a list: the value of next in the previous page"},
 	}
 	for _, f := range l.Filters {

@@ -240,7 +240,8 @@ func TestBadQueries(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := backups().Read(v, params, nil); fsm.CodeOf(err) != fsm.Invalid || !strings.HasPrefix(err.Error(), want) {
+		_, err = backups().Read(v, params, nil)
+		if fsm.CodeOf(err) != fsm.Invalid || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: %v", query, err)
 		}
 	}

@@ -197,7 +197,8 @@ func (q *Query[T]) arrange(all iter.Seq[*T]) (rows []*T, total int) {
 	most := 8 * (q.limit + 1) // sorting in parts keeps the memory for a long list small
 	for row := range all {
 		total++
-		if s := (sortable{*q.cursorOf(row), row}); q.from == nil || q.compare(&s.cursor, q.from) > 0 {
+		s := (sortable{*q.cursorOf(row), row})
+		if q.from == nil || q.compare(&s.cursor, q.from) > 0 {
 			if found = append(found, s); len(found) == most {
 				sort()
 			}

@@ -235,7 +235,8 @@ func silenceAlert(c *rest.Call, in *SilenceInput) (alerts.Alert, error) {
 
 func endSilence(c *rest.Call) error {
 	id := c.PathParam("alert")
-	if known, ok := c.View.KnownAlerts.Get(id); !ok || known.Silence == nil {
+	known, ok := c.View.KnownAlerts.Get(id)
+	if !ok || known.Silence == nil {
 		return fsm.Errorf(fsm.NotFound, "alert %q is not silenced", id)
 	}
 	_, err := c.Apply(&notifycmd.SilenceAlert{Alert: id, End: true})

@@ -261,7 +261,8 @@ func putReceiver(c *rest.Call, cmd *notifycmd.PutReceiver, rule ReceiverRule, to
 			return Receiver{}, err
 		}
 	}
-	cmd.Sealed, cmd.Key = c.Seal("receiver/"+cmd.ID, to.URL), c.Seal("receiver/"+cmd.ID, to.Key)
+	cmd.Sealed = c.Seal("receiver/"+cmd.ID, to.URL)
+	cmd.Key = c.Seal("receiver/"+cmd.ID, to.Key)
 	untested, err := c.BoolParam("untested")
 	if err != nil {
 		return Receiver{}, err

@@ -96,7 +96,8 @@ func header(name, says string) *huma.Param {
 func queryParams(r Route) []*huma.Param {
 	var params []*huma.Param
 	for _, p := range r.Query() {
-		if waits := p.Name == "wait" || p.Name == "index"; waits && r.Method != http.MethodGet ||
+		waits := p.Name == "wait" || p.Name == "index"
+		if waits && r.Method != http.MethodGet ||
 			p.Name == "redirect" && r.Method == http.MethodGet {
 			continue
 		}

@@ -146,7 +146,8 @@ func (d *Document) UnknownField(op *huma.Operation, location string) (known []st
 		if schema == nil || schema.Properties[name] == nil {
 			return nil, false
 		}
-		if schema = d.resolve(schema.Properties[name]); inArray && schema != nil {
+		schema = d.resolve(schema.Properties[name])
+		if inArray && schema != nil {
 			schema = d.resolve(schema.Items)
 		}
 	}

@@ -30,10 +30,13 @@ func (l *limit) after(ended time.Time) fsm.Time {
 		return 0
 	}
 	end := first.Add(grace)
-	if second := l.next(*first); second != nil && second.Before(end) {
+	second := l.next(*first)
+	if second != nil && second.Before(end) {
 		end = *second
 	}
-	l.from, l.first, l.tooOld = ended, *first, fsm.At(end)
+	l.from = ended
+	l.first = *first
+	l.tooOld = fsm.At(end)
 	return l.tooOld
 }
 

@@ -133,7 +133,8 @@ func (j *judge) client(c *catalog.Client) Client {
 		oldest := slices.MinFunc(out.Tasks, func(a, b Task) int { return cmp.Compare(a.BackedUpAt(), b.BackedUpAt()) })
 		out.BackedUpAt = oldest.BackedUpAt()
 	}
-	if r, ok := j.View.Repositories.Get(c.Repository); ok && r.Filled {
+	r, ok := j.View.Repositories.Get(c.Repository)
+	if ok && r.Filled {
 		j.copies(&out, r)
 	}
 	return out
@@ -178,19 +179,26 @@ func (j *judge) task(t *catalog.Task) Task {
 	drill := j.Last.Drills[key]
 	switch {
 	case out.Newest == nil && out.TooOldAt == 0:
-		out.Status, out.Reason = Unprotected, t.Name+" has no backup yet, and no schedule starts it."
+		out.Status = Unprotected
+		out.Reason = t.Name + " has no backup yet, and no schedule starts it."
 	case out.Newest == nil && late:
-		out.Status, out.Reason = Unprotected, fmt.Sprintf("%s has no backup that can be restored. One was due by %s.", t.Name, Moment(out.TooOldAt))
+		out.Status = Unprotected
+		out.Reason = fmt.Sprintf("%s has no backup that can be restored. One was due by %s.", t.Name, Moment(out.TooOldAt))
 	case out.Newest == nil && j.Last.Backups[t.ID] != nil && j.Last.Backups[t.ID].Status == fsm.Failed:
-		out.Status, out.Reason = Unprotected, fmt.Sprintf("%s has no backup yet: the last attempt failed at %s.", t.Name, Moment(j.Last.Backups[t.ID].FinishedAt))
+		out.Status = Unprotected
+		out.Reason = fmt.Sprintf("%s has no backup yet: the last attempt failed at %s.", t.Name, Moment(j.Last.Backups[t.ID].FinishedAt))
 	case out.Newest == nil:
-		out.Status, out.Reason = New, fmt.Sprintf("The first backup of %s is due by %s.", t.Name, Moment(out.TooOldAt))
+		out.Status = New
+		out.Reason = fmt.Sprintf("The first backup of %s is due by %s.", t.Name, Moment(out.TooOldAt))
 	case late:
-		out.Status, out.Reason = Overdue, fmt.Sprintf("The newest good backup of %s is from %s. A newer one was due by %s.", t.Name, Moment(from), Moment(out.TooOldAt))
+		out.Status = Overdue
+		out.Reason = fmt.Sprintf("The newest good backup of %s is from %s. A newer one was due by %s.", t.Name, Moment(from), Moment(out.TooOldAt))
 	case drill != nil && drill.Status == fsm.Failed:
-		out.Status, out.Reason = AtRisk, "The last restore drill of "+t.Name+" failed."
+		out.Status = AtRisk
+		out.Reason = "The last restore drill of " + t.Name + " failed."
 	case out.TooOldAt == 0:
-		out.Status, out.Reason = Unscheduled, "No schedule starts "+t.Name+"."
+		out.Status = Unscheduled
+		out.Reason = "No schedule starts " + t.Name + "."
 	}
 	return out
 }

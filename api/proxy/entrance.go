@@ -130,7 +130,8 @@ func (l *listeners) update(ctx context.Context) (v *fsm.View, closed map[int]str
 	if l.open == nil {
 		return nil, nil, net.ErrClosed
 	}
-	if v, err = l.Cluster.View(ctx, fsm.Local()); err != nil { // read under the lock, so that no older state is applied after a newer one
+	v, err = l.Cluster.View(ctx, fsm.Local())
+	if err != nil { // read under the lock, so that no older state is applied after a newer one
 		return nil, nil, err
 	}
 	wanted := openings(v)

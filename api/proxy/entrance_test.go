@@ -180,7 +180,8 @@ func TestEntrancesFollowTheState(t *testing.T) {
 	if err := says(three, threeConn); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := one.ReadByte(); err == nil || p.at(1) != "" {
+	_, err = one.ReadByte()
+	if err == nil || p.at(1) != "" {
 		t.Errorf("the connection of a removed port: %v, at %q", err, p.at(1))
 	}
 	if err := says(two, twoConn); err != nil {

@@ -25,7 +25,9 @@ func (p *Proxy) Forward(w http.ResponseWriter, r *http.Request, to Leader) {
 	defer body.release()
 	(&httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
-			r.Out.URL.Scheme, r.Out.URL.Host, r.Out.URL.RawQuery = "https", to.Address, r.In.URL.RawQuery
+			r.Out.URL.Scheme = "https"
+			r.Out.URL.Host = to.Address
+			r.Out.URL.RawQuery = r.In.URL.RawQuery
 			r.Out.Host = r.In.Host
 			r.Out.Header.Set(ForwardedHeader, p.Name)
 		},

@@ -35,7 +35,8 @@ func (q *Request) cleanRequest(h http.Header) {
 	if q.kind == KindUser {
 		return
 	}
-	if _, token, _ := strings.Cut(h.Get("Authorization"), " "); strings.HasPrefix(token, pki.BearerAPI) || strings.HasPrefix(token, pki.BearerSession) {
+	_, token, _ := strings.Cut(h.Get("Authorization"), " ")
+	if strings.HasPrefix(token, pki.BearerAPI) || strings.HasPrefix(token, pki.BearerSession) {
 		h.Del("Authorization")
 	}
 	if h["Cookie"] == nil {
@@ -43,7 +44,8 @@ func (q *Request) cleanRequest(h http.Header) {
 	}
 	var kept []string
 	for part := range strings.SplitSeq(strings.Join(h["Cookie"], ";"), ";") {
-		if name, _, _ := strings.Cut(part, "="); strings.TrimSpace(name) != q.Cookie && strings.TrimSpace(part) != "" {
+		name, _, _ := strings.Cut(part, "=")
+		if strings.TrimSpace(name) != q.Cookie && strings.TrimSpace(part) != "" {
 			kept = append(kept, strings.TrimSpace(part))
 		}
 	}

@@ -43,7 +43,8 @@ func (p *Proxy) recover(r *http.Request) {
 	if cause == nil {
 		return
 	}
-	if err, ok := cause.(error); !ok || !errors.Is(err, http.ErrAbortHandler) {
+	err, ok := cause.(error)
+	if !ok || !errors.Is(err, http.ErrAbortHandler) {
 		p.Log.Error("request failed", "path", r.URL.Path, "error", cause, "stack", string(debug.Stack()))
 	}
 	panic(http.ErrAbortHandler)
@@ -54,7 +55,8 @@ func (p *Proxy) passThrough(w http.ResponseWriter, r *http.Request) error {
 		w.Header().Set("Allow", strings.Join(Methods(), ", "))
 		return problem.NoMethod(w, r)
 	}
-	if name, _, below := strings.Cut(r.URL.Path[len(Root):], "/"); name == "" || !below {
+	name, _, below := strings.Cut(r.URL.Path[len(Root):], "/")
+	if name == "" || !below {
 		return problem.NoPath(r)
 	}
 	view, err := p.Cluster.View(r.Context(), fsm.Local())
@@ -74,7 +76,8 @@ func (p *Proxy) passThrough(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if !q.staysHere() {
-		if redirected, err := p.Redirect(w, r); redirected || err != nil {
+		redirected, err := p.Redirect(w, r)
+		if redirected || err != nil {
 			return err
 		}
 	}

@@ -27,7 +27,9 @@ func (q *Request) split(route string) error {
 		return problem.Invalid("path", "must be of the form %s, written plainly", route)
 	}
 	begin := len(before) + len(escaped) + len(between) - 1
-	q.name, q.prefix, q.path = name, received[:begin], received[begin:]
+	q.name = name
+	q.prefix = received[:begin]
+	q.path = received[begin:]
 	return checkPath(q.path)
 }
 
@@ -52,7 +54,8 @@ func checkPath(path string) error {
 		}
 		for segment := range strings.FieldsFuncSeq(plain, func(r rune) bool { return r == '/' || r == '\\' }) {
 			segment, _, _ = strings.Cut(segment, ";") // some servers cut off path parameters
-			if segment = strings.TrimSpace(segment); segment == "." || segment == ".." {
+			segment = strings.TrimSpace(segment)
+			if segment == "." || segment == ".." {
 				return problem.Invalid("path", "must not contain . or .. as a part, encoded or not")
 			}
 		}

@@ -39,7 +39,8 @@ func TestPathsThatLeadElsewhere(t *testing.T) {
 		}
 	}
 	for _, node := range []string{other, "sesam-1@" + other, "sesam-1:443", "sesam-1%2f..%2fx", "%73esam-1.", "..", "%2e%2e"} {
-		if rec := w.ask(t, "GET", "/sesam/"+node+"/x", ""); rec.Code != 404 && rec.Code != 422 {
+		rec := w.ask(t, "GET", "/sesam/"+node+"/x", "")
+		if rec.Code != 404 && rec.Code != 422 {
 			t.Errorf("node %s: %d", node, rec.Code)
 		}
 	}
@@ -63,7 +64,8 @@ func TestPathsArriveUnchanged(t *testing.T) {
 	for _, good := range []string{"/", "/sep/api/", "/sep/api/v2/mediapools/a%2Fb", "/a%20b", "/a;v=1", "/...", "/a..b", "/%C3%A9", "/a+b", "/a//b", "/100%25", "/100%25/%2541%25zz"} {
 		for _, path := range []string{"/sesam/sesam-1", "/sesam/%73esam-1", "/v1/nodes/v1/proxy"} {
 			got = ""
-			if rec := w.ask(t, "GET", path+good, ""); rec.Code != 200 || got != good {
+			rec := w.ask(t, "GET", path+good, "")
+			if rec.Code != 200 || got != good {
 				t.Errorf("%s%s: %d, the server is asked for %q", path, good, rec.Code, got)
 			}
 		}

@@ -119,7 +119,8 @@ func (q *Request) failure(err error) error {
 	}
 	dial, ok := errors.AsType[*net.OpError](err)
 	connected := !ok || dial.Op != "dial"
-	if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() && connected {
+	timeout, ok := errors.AsType[net.Error](err)
+	if ok && timeout.Timeout() && connected {
 		return fsm.Errorf(problem.GatewayTimeout, "server %s did not answer in time%s%s", q.node.Name, q.through, reason)
 	}
 	return fsm.Errorf(problem.BadGateway, "server %s cannot be reached%s%s", q.node.Name, q.through, reason)

@@ -41,7 +41,8 @@ func TestPassThroughChangesNothing(t *testing.T) {
 			t.Errorf("%s: %q", name, have)
 		}
 	}
-	if all := fmt.Sprint(got.Header); strings.Contains(all, "secret") || strings.Contains(all, "Bcm-Mine") {
+	all := fmt.Sprint(got.Header)
+	if strings.Contains(all, "secret") || strings.Contains(all, "Bcm-Mine") {
 		t.Errorf("the server gets the header %s", all)
 	}
 	w.ask(t, "GET", "/sesam/v1/sep/api/x%20y", "", "Authorization", "Bearer "+pki.NewBearer(pki.BearerAPI))
@@ -78,7 +79,8 @@ func TestPassThroughRefuses(t *testing.T) {
 		}
 	}
 	rec := w.ask(t, "PROPFIND", "/sesam/sesam-1/x", "")
-	if p := refusal(t, rec); p.Status != 405 || !strings.Contains(rec.Header().Get("Allow"), "GET") {
+	p := refusal(t, rec)
+	if p.Status != 405 || !strings.Contains(rec.Header().Get("Allow"), "GET") {
 		t.Errorf("%+v %v", p, rec.Header())
 	}
 	w.counted(t, `requests_total{code="404",node="",way="passthrough"} 2`, `requests_total{code="405",node="",way="passthrough"} 1`)
@@ -103,7 +105,8 @@ func TestDestinationsFollowTheState(t *testing.T) {
 		w.update(t, &c.change)
 		for range 2 {
 			asked = ""
-			if rec := w.ask(t, "GET", "/sesam/sesam-1/x", ""); rec.Code != c.status || asked != c.asked {
+			rec := w.ask(t, "GET", "/sesam/sesam-1/x", "")
+			if rec.Code != c.status || asked != c.asked {
 				t.Errorf("%d instead of %d, %q was asked instead of %q", rec.Code, c.status, asked, c.asked)
 			}
 		}
@@ -142,17 +145,19 @@ func TestFailuresOfTheServer(t *testing.T) {
 		resp.Body.Close()
 	}
 	w.servers.Patience = time.Millisecond
-	if p := refusal(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/slow", "")); p.Status != 504 || p.Code != problem.GatewayTimeout || !strings.Contains(p.Detail, "sesam-1") {
+	p := refusal(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/slow", ""))
+	if p.Status != 504 || p.Code != problem.GatewayTimeout || !strings.Contains(p.Detail, "sesam-1") {
 		t.Errorf("slow: %+v", p)
 	}
 	server.CloseClientConnections()
 	server.Listener.Close()
 	begin := time.Now()
-	p := refusal(t, w.ask(t, "GET", "/sesam/sesam-1/x", ""))
+	p = refusal(t, w.ask(t, "GET", "/sesam/sesam-1/x", ""))
 	if p.Status != 502 || p.Code != problem.BadGateway || !strings.Contains(p.Detail, "sesam-1") || strings.Contains(p.Detail, "127.0.0.1") || time.Since(begin) > 5*time.Second {
 		t.Errorf("stopped: %+v after %v", p, time.Since(begin))
 	}
-	if p := refusal(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "")); p.Status != 502 || !strings.Contains(p.Detail, "refused") {
+	p = refusal(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", ""))
+	if p.Status != 502 || !strings.Contains(p.Detail, "refused") {
 		t.Errorf("stopped, for a user: %+v", p)
 	}
 }
@@ -164,17 +169,20 @@ func TestServersBehindANode(t *testing.T) {
 	w.update(t, &sesamcmd.UpdateServer{Via: new("near-1")})
 	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n7", From: grid.Online, To: grid.Offline})
 	for _, path := range paths {
-		if p := refusal(t, w.ask(t, "GET", path+"/", "")); p.Status != 502 || !strings.Contains(p.Detail, "server sesam-1 can only be reached through node near-1, which is offline") {
+		p := refusal(t, w.ask(t, "GET", path+"/", ""))
+		if p.Status != 502 || !strings.Contains(p.Detail, "server sesam-1 can only be reached through node near-1, which is offline") {
 			t.Errorf("%s while the node is offline: %+v", path, p)
 		}
 	}
 	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n7", From: grid.Offline, To: grid.Online})
-	if rec := w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/", ""); rec.Code != 200 || asked != 1 || len(w.servers.Accounts) != 1 || w.servers.Accounts[0].Via != "n7" {
+	rec := w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/", "")
+	if rec.Code != 200 || asked != 1 || len(w.servers.Accounts) != 1 || w.servers.Accounts[0].Via != "n7" {
 		t.Errorf("%d, asked %d times, by %+v", rec.Code, asked, w.servers.Accounts)
 	}
 	server.Close()
 	for _, path := range paths {
-		if p := refusal(t, w.ask(t, "GET", path+"/", "")); p.Status != 502 || !strings.Contains(p.Detail, "server sesam-1 cannot be reached through node near-1") {
+		p := refusal(t, w.ask(t, "GET", path+"/", ""))
+		if p.Status != 502 || !strings.Contains(p.Detail, "server sesam-1 cannot be reached through node near-1") {
 			t.Errorf("%s when no tunnel leads to the server: %+v", path, p)
 		}
 	}
@@ -193,7 +201,8 @@ func TestTooManyRequests(t *testing.T) {
 	}
 	for _, path := range paths {
 		rec := w.ask(t, "GET", path+"/x", "")
-		if p := refusal(t, rec); p.Status != 429 || rec.Header().Get("Retry-After") == "" {
+		p := refusal(t, rec)
+		if p.Status != 429 || rec.Header().Get("Retry-After") == "" {
 			t.Errorf("%s: %+v", path, p)
 		}
 	}

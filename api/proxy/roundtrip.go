@@ -12,7 +12,9 @@ import (
 // their total cost. roundTrip changes the request's header in place instead of cloning it.
 func (q *Request) roundTrip(w *streamWriter, to http.RoundTripper) {
 	out := q.r.WithContext(q.r.Context())
-	out.Body, out.RequestURI, out.Close = nil, "", false
+	out.Body = nil
+	out.RequestURI = ""
+	out.Close = false
 	for _, name := range forwarded {
 		delete(out.Header, name)
 	}

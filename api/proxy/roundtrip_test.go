@@ -79,7 +79,8 @@ func TestAnswersBeforeTheEndOfTheRequest(t *testing.T) {
 		}
 		defer conn.Close()
 		in := bufio.NewReader(conn)
-		if _, err := io.WriteString(conn, "POST /sesam/sesam-1/x HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n"); err != nil {
+		_, err = io.WriteString(conn, "POST /sesam/sesam-1/x HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n")
+		if err != nil {
 			t.Fatal(err)
 		}
 		resp, err := http.ReadResponse(in, nil)
@@ -92,7 +93,8 @@ func TestAnswersBeforeTheEndOfTheRequest(t *testing.T) {
 		if _, err := io.ReadAll(resp.Body); err != nil {
 			t.Error(err)
 		}
-		if next, err := http.ReadResponse(in, nil); !resp.Close && (err != nil || next.StatusCode != 200) {
+		next, err := http.ReadResponse(in, nil)
+		if !resp.Close && (err != nil || next.StatusCode != 200) {
 			t.Errorf("the next request: %+v %v", next, err)
 		}
 		server.Close()
@@ -119,12 +121,14 @@ func TestEventStreamsAreNotDelayed(t *testing.T) {
 	for _, part := range []string{"data: 1\n\n", "data: 2\n\n"} {
 		more <- part
 		buffer := make([]byte, len(part))
-		if _, err := io.ReadFull(resp.Body, buffer); err != nil || string(buffer) != part {
+		_, err := io.ReadFull(resp.Body, buffer)
+		if err != nil || string(buffer) != part {
 			t.Errorf("%q %v", buffer, err)
 		}
 	}
 	close(more)
-	if rest, err := io.ReadAll(resp.Body); err != nil || len(rest) > 0 {
+	rest, err := io.ReadAll(resp.Body)
+	if err != nil || len(rest) > 0 {
 		t.Errorf("%q %v", rest, err)
 	}
 }

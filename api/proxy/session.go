@@ -79,7 +79,8 @@ func (s *sessions) remember(client, id, server string) {
 func (q *Request) responsible() (*sesamstate.SesamServer, error) {
 	client := q.name
 	if id := q.sessions.server(client, q.r.Header.Get(sessionHeader)); id != "" {
-		if s, ok := q.view.Servers.Get(id); ok && s.PassThrough {
+		s, ok := q.view.Servers.Get(id)
+		if ok && s.PassThrough {
 			return s, nil
 		}
 	}

@@ -79,11 +79,13 @@ func TestClientsReachTheResponsibleServer(t *testing.T) {
 	if got := answer("db%201", w.login(t, "db%201", "bob")); got != "200 bob of sesam-2" {
 		t.Error(got)
 	}
-	if p := refusal(t, w.ask(t, "GET", "/sesam/-/both/x", "")); p.Status != 409 || !strings.Contains(p.Detail, "sesam-1, sesam-2") {
+	p := refusal(t, w.ask(t, "GET", "/sesam/-/both/x", ""))
+	if p.Status != 409 || !strings.Contains(p.Detail, "sesam-1, sesam-2") {
 		t.Errorf("a client that two servers know: %+v", p)
 	}
 	for _, unknown := range []string{"nobody", "..", "%2e%2e", "web%2f..", "-"} {
-		if rec := w.ask(t, "GET", "/sesam/-/"+unknown+"/x", ""); rec.Code != 404 && rec.Code != 422 {
+		rec := w.ask(t, "GET", "/sesam/-/"+unknown+"/x", "")
+		if rec.Code != 404 && rec.Code != 422 {
 			t.Errorf("%s: %d %s", unknown, rec.Code, rec.Body)
 		}
 	}
@@ -157,7 +159,8 @@ func TestSessionsOfClientsDoNotMix(t *testing.T) {
 			base := fmt.Sprintf("/sesam/-/client-%d/sep/api/v2/", i)
 			session := strings.Trim(strings.TrimPrefix(ask("POST", base+"auth/login", "", fmt.Sprint("user-", i)), `{"sessionId":`), `"}`)
 			for range 4 {
-				if got, want := ask("GET", base+"clients", session, ""), fmt.Sprintf("user-%d of sesam-%d", i, 1+i%2); got != want {
+				got, want := ask("GET", base+"clients", session, ""), fmt.Sprintf("user-%d of sesam-%d", i, 1+i%2)
+				if got != want {
 					t.Errorf("client %d is answered %q", i, got)
 				}
 			}

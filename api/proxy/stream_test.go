@@ -28,7 +28,8 @@ func TestDeadlinesOfStreams(t *testing.T) {
 			t.Errorf("%s: %v", name, deadlines)
 		}
 		for i, at := range deadlines {
-			if set := i%2 == 0; set == at.IsZero() || set && time.Until(at) > idleTimeout {
+			set := i%2 == 0
+			if set == at.IsZero() || set && time.Until(at) > idleTimeout {
 				t.Errorf("%s: deadline %d is %v", name, i, at)
 			}
 		}
@@ -54,7 +55,8 @@ func TestReleasedBodiesSetNoDeadlines(t *testing.T) {
 	in.ProtoMajor = 2
 	_, r, body := stream(rec, in)
 	body.release()
-	if _, err := io.Copy(io.Discard, r.Body); err != nil || len(rec.Reads) > 0 {
+	_, err := io.Copy(io.Discard, r.Body)
+	if err != nil || len(rec.Reads) > 0 {
 		t.Errorf("%v, deadlines %v", err, rec.Reads)
 	}
 }

@@ -69,10 +69,12 @@ func TestBytesAreRelayedUnchanged(t *testing.T) {
 		}
 		fmt.Fprint(conn, "GET /ws HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\nword\n")
 		in := bufio.NewReader(conn)
-		if resp, err := http.ReadResponse(in, nil); err != nil || resp.StatusCode != 101 {
+		resp, err = http.ReadResponse(in, nil)
+		if err != nil || resp.StatusCode != 101 {
 			t.Errorf("%s: %v %v", kind, resp, err)
 		}
-		if line, err := in.ReadString('\n'); err != nil || line != "word\n" {
+		line, err := in.ReadString('\n')
+		if err != nil || line != "word\n" {
 			t.Errorf("%s: %q %v", kind, line, err)
 		}
 		conn.Close()
@@ -117,7 +119,8 @@ func TestPortsRelayPlainHTTP(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	if data, err := io.ReadAll(resp.Body); err != nil || string(data) != "in clear" {
+	data, err := io.ReadAll(resp.Body)
+	if err != nil || string(data) != "in clear" {
 		t.Errorf("%q %v", data, err)
 	}
 }
@@ -158,7 +161,8 @@ func TestDataPorts(t *testing.T) {
 	if err := closeWrite(conn); err != nil {
 		t.Fatal(err)
 	}
-	if answer, err := io.ReadAll(conn); err != nil || string(answer) != "1048576 bytes are stored" {
+	answer, err := io.ReadAll(conn)
+	if err != nil || string(answer) != "1048576 bytes are stored" {
 		t.Errorf("%q %v", answer, err)
 	}
 }
@@ -176,7 +180,8 @@ func TestRefusedConnectionsAreClosed(t *testing.T) {
 		}
 		defer conn.Close()
 		_, _ = io.WriteString(conn, says)
-		if n, err := conn.Read(make([]byte, 1)); n > 0 || err == nil {
+		n, err := conn.Read(make([]byte, 1))
+		if n > 0 || err == nil {
 			t.Errorf("%q is answered", says)
 		}
 	}

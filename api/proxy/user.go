@@ -56,7 +56,9 @@ func (q *Request) Send() error {
 	if err != nil {
 		return err
 	}
-	access.Account, access.Password, access.Said = q.account.Account, string(password), q.account.Said
+	access.Account = q.account.Account
+	access.Password = string(password)
+	access.Said = q.account.Said
 	return q.send(q.Servers.Account(access), q.user.Name())
 }
 

@@ -106,7 +106,8 @@ func (w *world) ask(t testing.TB, method, path, body string, headers ...string) 
 // refusal reads the problem in an answer.
 func refusal(t testing.TB, rec *httptest.ResponseRecorder) (p problem.Problem) {
 	t.Helper()
-	if err := json.Unmarshal(rec.Body.Bytes(), &p); err != nil || p.Status != rec.Code || rec.Header().Get("Content-Type") != problem.MediaType {
+	err := json.Unmarshal(rec.Body.Bytes(), &p)
+	if err != nil || p.Status != rec.Code || rec.Header().Get("Content-Type") != problem.MediaType {
 		t.Errorf("no problem: %d %q %v", rec.Code, rec.Body, err)
 	}
 	return p

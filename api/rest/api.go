@@ -124,7 +124,8 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 	a.Document = openapi.New(cfg.Version, CookieName)
 	a.Huma = huma.NewAPI(a.Document.Config(a.convertError), humaAdapter{a})
 	for _, n := range define(a) {
-		a.Routes, a.topics = append(a.Routes, n.Operations()...), append(a.topics, n.Topics()...)
+		a.Routes = append(a.Routes, n.Operations()...)
+		a.topics = append(a.topics, n.Topics()...)
 	}
 	if err := CheckTable(a.Routes); err != nil {
 		return nil, err

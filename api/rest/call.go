@@ -98,7 +98,8 @@ func (c *Call) freshness() (f fsm.Freshness, index uint64, wait time.Duration, e
 		}
 	}
 	if s := c.Query.Get("wait"); s != "" {
-		if wait, err = time.ParseDuration(s); err != nil || wait < 0 || wait > maxWait {
+		wait, err = time.ParseDuration(s)
+		if err != nil || wait < 0 || wait > maxWait {
 			return f, 0, 0, Invalid("wait", "%q is not a duration up to %v, such as 30s", s, maxWait)
 		}
 		if !c.Query.Has("index") {

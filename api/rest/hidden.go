@@ -108,7 +108,8 @@ func FindVisible[T any](c *Call, t fsm.Table[T], noun string) (*T, error) {
 // user.
 func Visible[T any](c *Call, t fsm.Table[T], ids []string) (rows []*T) {
 	for _, id := range ids {
-		if row, ok := t.Get(id); ok && c.Sees(row) {
+		row, ok := t.Get(id)
+		if ok && c.Sees(row) {
 			rows = append(rows, row)
 		}
 	}

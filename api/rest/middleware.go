@@ -55,10 +55,11 @@ func (a *API) recover(g *gin.Context) {
 		if p == nil {
 			return
 		}
-		if err, ok := p.(error); ok && errors.Is(err, http.ErrAbortHandler) {
+		err, ok := p.(error)
+		if ok && errors.Is(err, http.ErrAbortHandler) {
 			panic(p) // a handler closes the connection on purpose
 		}
-		err := fmt.Errorf("panic: %v\n%s", p, debug.Stack())
+		err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
 		if !g.Writer.Written() {
 			a.refuse(g, err)
 			return
@@ -243,7 +244,9 @@ func (c *Call) authenticate() error {
 		return err
 	}
 	c.markUsed(token)
-	c.Token, c.User, c.Access = token, user, view.Access(user)
+	c.Token = token
+	c.User = user
+	c.Access = view.Access(user)
 	if err := c.Access.Need(c.Route.Right, ""); err != nil {
 		return err
 	}
@@ -272,7 +275,8 @@ func bearer(r *http.Request) (string, error) {
 		}
 		return strings.TrimSpace(secret), nil
 	}
-	if cookie, err := r.Cookie(CookieName); err == nil && cookie.Value != "" {
+	cookie, err := r.Cookie(CookieName)
+	if err == nil && cookie.Value != "" {
 		return cookie.Value, nil
 	}
 	return "", fsm.Errorf(fsm.Unauthorized, "log in first: POST /v1/login, or send Authorization: Bearer TOKEN")
@@ -308,7 +312,8 @@ func checkMedia(r *http.Request, body []byte) error {
 	if len(body) == 0 || kind == "" {
 		return nil
 	}
-	if media, _, err := mime.ParseMediaType(kind); err != nil || media != wanted {
+	media, _, err := mime.ParseMediaType(kind)
+	if err != nil || media != wanted {
 		return fsm.Errorf(problem.UnsupportedMedia, "the body has the content type %q; send %s", kind, wanted)
 	}
 	r.Header.Set("Content-Type", wanted)

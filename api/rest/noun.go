@@ -142,7 +142,8 @@ func (n Noun[T, D]) Topics() []Topic {
 	}}
 	if n.Live != nil {
 		t.LiveRun = func(v *fsm.View, id string) any {
-			if row, ok := n.Table(v).Get(id); ok && n.Live(row) {
+			row, ok := n.Table(v).Get(id)
+			if ok && n.Live(row) {
 				return row
 			}
 			return nil

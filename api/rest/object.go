@@ -95,7 +95,8 @@ func SeenOn(v *fsm.View, server string, at fsm.Time) Origin {
 // none. Users and groups, which lists show only once, can also be named by name.
 func SeenOnServer[T any](c *Call, param string, kind fsm.RemoteKind, row func(v *fsm.View, m *sesamstate.RemoteObject) *T) *T {
 	ref := c.PathParam(param)
-	if m, ok := c.View.RemoteObjects.Get(ref); ok && m.Kind == kind {
+	m, ok := c.View.RemoteObjects.Get(ref)
+	if ok && m.Kind == kind {
 		return row(c.View, m)
 	}
 	if kind == fsm.ServerUser || kind == fsm.ServerGroup {

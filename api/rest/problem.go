@@ -33,9 +33,11 @@ func (a *API) convertError(ctx huma.Context, _ string, v any) (any, error) {
 	e := &fsm.Error{Code: fsm.Internal, Message: m.Detail}
 	switch m.Status {
 	case http.StatusBadRequest:
-		e.Code, e.Message = problem.Unreadable, "the body is not valid JSON"
+		e.Code = problem.Unreadable
+		e.Message = "the body is not valid JSON"
 	case http.StatusUnprocessableEntity:
-		e.Code, e.Message = fsm.Invalid, "the body has invalid fields"
+		e.Code = fsm.Invalid
+		e.Message = "the body has invalid fields"
 	}
 	var says []string
 	for _, d := range m.Errors {

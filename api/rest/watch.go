@@ -76,7 +76,8 @@ func (c *Call) stillAllowed(active bool) error {
 
 func (r *openRequest) check(v *fsm.View, user *access.User) error {
 	r.mu.Lock()
-	rows, conditions := slices.Clone(r.rows), slices.Clone(r.conditions)
+	rows := slices.Clone(r.rows)
+	conditions := slices.Clone(r.conditions)
 	r.mu.Unlock()
 
 	filter := hiding.For(v, user)

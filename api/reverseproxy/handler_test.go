@@ -47,21 +47,21 @@ func TestRequests(t *testing.T) {
 		headers    []string
 		want       string
 	}{
-		"no trust":                 {nil, "10.0.0.5:1", "/", []string{"X-Forwarded-For", "1.1.1.1", PrefixHeader, "/x"}, `10.0.0.5 manager-1:7443 / ""`},
-		"stranger":                 {removing, "10.0.0.6:1", "/", []string{"X-Forwarded-For", "1.1.1.1", "X-Forwarded-Host", "evil", PrefixHeader, "/x"}, `10.0.0.6 manager-1:7443 / ""`},
-		"all headers":              {removing, "10.0.0.5:1", "/nodes", []string{"X-Forwarded-For", "1.1.1.1", "X-Forwarded-Host", "example.org:444", PrefixHeader, "/backup/"}, `1.1.1.1 example.org:444 /nodes "/backup"`},
+		"no trust":                 {trust: nil, from: "10.0.0.5:1", path: "/", headers: []string{"X-Forwarded-For", "1.1.1.1", PrefixHeader, "/x"}, want: `10.0.0.5 manager-1:7443 / ""`},
+		"stranger":                 {trust: removing, from: "10.0.0.6:1", path: "/", headers: []string{"X-Forwarded-For", "1.1.1.1", "X-Forwarded-Host", "evil", PrefixHeader, "/x"}, want: `10.0.0.6 manager-1:7443 / ""`},
+		"all headers":              {trust: removing, from: "10.0.0.5:1", path: "/nodes", headers: []string{"X-Forwarded-For", "1.1.1.1", "X-Forwarded-Host", "example.org:444", PrefixHeader, "/backup/"}, want: `1.1.1.1 example.org:444 /nodes "/backup"`},
 		"no headers":               {removing, "10.0.0.5:1", "/nodes", nil, `10.0.0.5 manager-1:7443 /nodes ""`},
-		"forged first hop":         {removing, "10.0.0.5:1", "/", []string{"X-Forwarded-For", "6.6.6.6, 1.1.1.1"}, `1.1.1.1 manager-1:7443 / ""`},
-		"chain of proxies":         {removing, "10.0.0.5:1", "/", []string{"X-Forwarded-For", "6.6.6.6, 1.1.1.1", "X-Forwarded-For", "10.1.2.3"}, `1.1.1.1 manager-1:7443 / ""`},
-		"only proxies":             {removing, "10.0.0.5:1", "/", []string{"X-Forwarded-For", "10.1.9.9,10.1.2.3"}, `10.1.9.9 manager-1:7443 / ""`},
-		"not an address":           {removing, "10.0.0.5:1", "/", []string{"X-Forwarded-For", "1.1.1.1, unknown, 10.1.2.3"}, `10.1.2.3 manager-1:7443 / ""`},
-		"ports":                    {removing, "[fd00::7%eth0]:1", "/", []string{"X-Forwarded-For", "[2001:db8::1]:99"}, `2001:db8::1 manager-1:7443 / ""`},
-		"IPv4 in IPv6":             {removing, "[::ffff:10.0.0.5]:1", "/", []string{"X-Forwarded-For", "1.1.1.1:80"}, `1.1.1.1 manager-1:7443 / ""`},
-		"removed path":             {removing, "10.0.0.5:1", "/backups/b1", []string{PrefixHeader, "/backups"}, `10.0.0.5 manager-1:7443 /backups/b1 "/backups"`},
-		"configured path":          {passing, "10.0.0.5:1", "/backups/backups/a%2Fb", nil, `10.0.0.5 manager-1:7443 /backups/a%2Fb "/backups"`},
+		"forged first hop":         {trust: removing, from: "10.0.0.5:1", path: "/", headers: []string{"X-Forwarded-For", "6.6.6.6, 1.1.1.1"}, want: `1.1.1.1 manager-1:7443 / ""`},
+		"chain of proxies":         {trust: removing, from: "10.0.0.5:1", path: "/", headers: []string{"X-Forwarded-For", "6.6.6.6, 1.1.1.1", "X-Forwarded-For", "10.1.2.3"}, want: `1.1.1.1 manager-1:7443 / ""`},
+		"only proxies":             {trust: removing, from: "10.0.0.5:1", path: "/", headers: []string{"X-Forwarded-For", "10.1.9.9,10.1.2.3"}, want: `10.1.9.9 manager-1:7443 / ""`},
+		"not an address":           {trust: removing, from: "10.0.0.5:1", path: "/", headers: []string{"X-Forwarded-For", "1.1.1.1, unknown, 10.1.2.3"}, want: `10.1.2.3 manager-1:7443 / ""`},
+		"ports":                    {trust: removing, from: "[fd00::7%eth0]:1", path: "/", headers: []string{"X-Forwarded-For", "[2001:db8::1]:99"}, want: `2001:db8::1 manager-1:7443 / ""`},
+		"IPv4 in IPv6":             {trust: removing, from: "[::ffff:10.0.0.5]:1", path: "/", headers: []string{"X-Forwarded-For", "1.1.1.1:80"}, want: `1.1.1.1 manager-1:7443 / ""`},
+		"removed path":             {trust: removing, from: "10.0.0.5:1", path: "/backups/b1", headers: []string{PrefixHeader, "/backups"}, want: `10.0.0.5 manager-1:7443 /backups/b1 "/backups"`},
+		"configured path":          {trust: passing, from: "10.0.0.5:1", path: "/backups/backups/a%2Fb", headers: nil, want: `10.0.0.5 manager-1:7443 /backups/a%2Fb "/backups"`},
 		"configured path, root":    {passing, "10.0.0.5:1", "/backups", nil, `10.0.0.5 manager-1:7443 / "/backups"`},
-		"configured path, direct":  {passing, "10.0.0.6:1", "/backups/b1", nil, `10.0.0.6 manager-1:7443 /backups/b1 ""`},
-		"configured path, another": {passing, "10.0.0.5:1", "/backupsets", nil, `10.0.0.5 manager-1:7443 /backupsets ""`},
+		"configured path, direct":  {trust: passing, from: "10.0.0.6:1", path: "/backups/b1", headers: nil, want: `10.0.0.6 manager-1:7443 /backups/b1 ""`},
+		"configured path, another": {trust: passing, from: "10.0.0.5:1", path: "/backupsets", headers: nil, want: `10.0.0.5 manager-1:7443 /backupsets ""`},
 	} {
 		if got := ask(t, c.trust, c.from, c.path, c.headers...).Body.String(); got != c.want {
 			t.Errorf("%s: the handler got %s, want %s", name, got, c.want)
@@ -91,7 +91,8 @@ func TestInvalidTrust(t *testing.T) {
 		{[]string{"10.0.0.5"}, "https://example.org/backup", "path_prefix: "},
 		{nil, "/backup", "path_prefix: it applies only to trusted proxies"},
 	} {
-		if _, err := New(c.proxies, c.path); err == nil || !strings.Contains(err.Error(), c.says) {
+		_, err := New(c.proxies, c.path)
+		if err == nil || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("New(%q, %q): %v, want %s", c.proxies, c.path, err, c.says)
 		}
 	}
@@ -128,7 +129,8 @@ func TestResponses(t *testing.T) {
 			t.Errorf("below a path: %s: %q, want %q", name, got, want)
 		}
 	}
-	if got := strings.Join(below["Set-Cookie"], "\n"); got != "__Secure-bcm=secret; Path=/backup/; HttpOnly; Secure\nserver=x; Path=/backup/v1/nodes/s/proxy/" {
+	got := strings.Join(below["Set-Cookie"], "\n")
+	if got != "__Secure-bcm=secret; Path=/backup/; HttpOnly; Secure\nserver=x; Path=/backup/v1/nodes/s/proxy/" {
 		t.Errorf("below a path, the cookies are\n%s", got)
 	}
 	root := answer("Cookie", "__Host-bcm=mine", "X-Forwarded-Proto", "https")

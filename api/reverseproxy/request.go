@@ -37,7 +37,8 @@ func (t *Trust) original(r *http.Request, peer netip.Addr) (*http.Request, strin
 	out.Header = r.Header.Clone()
 	out.RemoteAddr = netip.AddrPortFrom(t.client(peer, r.Header), 0).String()
 	if host := first(r.Header, "X-Forwarded-Host"); host != "" {
-		if u, err := url.Parse("//" + host); err != nil || u.Host != host {
+		u, err := url.Parse("//" + host)
+		if err != nil || u.Host != host {
 			return nil, "", fsm.Errorf(fsm.Invalid, "the reverse proxy sent X-Forwarded-Host: %q, which is not a host; correct its configuration", host)
 		}
 		out.Host = host

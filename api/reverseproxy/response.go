@@ -36,13 +36,15 @@ func (w *writer) finish() {
 		return
 	}
 	for _, name := range []string{"Location", "Content-Location"} {
-		if to := h.Get(name); strings.HasPrefix(to, "/") && !strings.HasPrefix(to, "//") {
+		to := h.Get(name)
+		if strings.HasPrefix(to, "/") && !strings.HasPrefix(to, "//") {
 			h.Set(name, w.prefix+to)
 		}
 	}
 	cookies := h["Set-Cookie"]
 	for i, line := range cookies {
-		if c, err := http.ParseSetCookie(line); err == nil && strings.HasPrefix(c.Path, "/") {
+		c, err := http.ParseSetCookie(line)
+		if err == nil && strings.HasPrefix(c.Path, "/") {
 			if name, ok := strings.CutPrefix(c.Name, wholeHost); ok {
 				c.Name = onePath + name
 			}

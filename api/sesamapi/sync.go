@@ -113,7 +113,9 @@ func showSync(_ *rest.API, v *fsm.View, s *sesamstate.SesamServer) SyncState {
 		out.Error = s.Error
 	}
 	if s.Mode == sesamstate.Managed {
-		out.Wanted, out.Drift, out.Waiting = sesamsync.Revision(v.Tables), len(sesamsync.Differences(v, s)), v.Passwords.Count("waiting", s.ID)
+		out.Wanted = sesamsync.Revision(v.Tables)
+		out.Drift = len(sesamsync.Differences(v, s))
+		out.Waiting = v.Passwords.Count("waiting", s.ID)
 	}
 	return out
 }
@@ -314,7 +316,8 @@ func listConflicts(c *rest.Call) (Conflicts, error) {
 }
 
 func resolveConflict(c *rest.Call, in *ConflictDecision) (ConflictAnswer, error) {
-	if _, err := c.Apply(&sesamcmd.ResolveConflict{Kind: fsm.RemoteKind(in.Kind), Name: in.Name, Take: in.Take, Index: in.Index}); err != nil {
+	_, err := c.Apply(&sesamcmd.ResolveConflict{Kind: fsm.RemoteKind(in.Kind), Name: in.Name, Take: in.Take, Index: in.Index})
+	if err != nil {
 		return ConflictAnswer{}, err
 	}
 	return ConflictAnswer{Kind: in.Kind, Name: in.Name, Taken: in.Take, Left: len(conflicts(c))}, nil

@@ -108,7 +108,8 @@ type Input struct {
 // Of returns the statistics as the user may see them.
 func Of(in Input) GridStats {
 	v, s := in.View, in.Status
-	sees, servers := in.seesBackups(), slices.Collect(foreign.Backups(v))
+	sees := in.seesBackups()
+	servers := slices.Collect(foreign.Backups(v))
 	spans, day := timeline(v, servers, in.Now, sees)
 	out := GridStats{
 		Nodes:   NodeStats{ByStatus: make(map[string]int), ByRole: make(map[string]int), Cells: cells(in.nodes())},
@@ -200,7 +201,7 @@ func (in Input) seesBackups() func(*catalog.Backup) bool {
 	type behind struct{ client, task, repository, server string }
 	known := make(map[behind]bool)
 	return func(b *catalog.Backup) bool {
-		k := behind{b.Client, b.Task, b.Repository, foreign.MadeOn(b)}
+		k := behind{client: b.Client, task: b.Task, repository: b.Repository, server: foreign.MadeOn(b)}
 		sees, ok := known[k]
 		if !ok {
 			sees = in.Sees(b)

@@ -75,8 +75,8 @@ func (r *Results) Read() (Last, error) {
 	}
 	r.at, r.counted = v.Index, r.newest
 	r.last.forget(v)
-	return Last{v, maps.Clone(r.last.Backups), maps.Clone(r.last.Succeeded), maps.Clone(r.last.Drills), maps.Clone(r.last.Proved),
-		maps.Clone(r.last.Good), maps.Clone(r.last.Verified)}, nil
+	return Last{View: v, Backups: maps.Clone(r.last.Backups), Succeeded: maps.Clone(r.last.Succeeded), Drills: maps.Clone(r.last.Drills), Proved: maps.Clone(r.last.Proved),
+		Good: maps.Clone(r.last.Good), Verified: maps.Clone(r.last.Verified)}, nil
 }
 
 // forget removes the results of tasks that no longer exist.
@@ -104,7 +104,8 @@ func (l *Last) forget(v *fsm.View) {
 func (r *Results) see(v *fsm.View, b *catalog.Backup) {
 	result := b.Result()
 	good := result == fsm.Succeeded || result == fsm.Warning || result == fsm.Deleted && b.Stats.Files > 0
-	if k := (Task{b.Client, b.Task}); good && b.Task != "" && b.FinishedAt > r.last.Succeeded[k] {
+	k := (Task{b.Client, b.Task})
+	if good && b.Task != "" && b.FinishedAt > r.last.Succeeded[k] {
 		r.last.Succeeded[k] = b.FinishedAt
 	}
 	r.latest(b)
@@ -151,7 +152,8 @@ func (r *Results) seeDrill(v *fsm.View, j *catalog.Job) {
 		return
 	}
 	k := Task{b.Client, b.Task}
-	if before := r.last.Drills[k]; before == nil || before.FinishedAt <= j.FinishedAt {
+	before := r.last.Drills[k]
+	if before == nil || before.FinishedAt <= j.FinishedAt {
 		r.last.Drills[k] = j
 	}
 	if j.Status == fsm.Succeeded && j.Report.Proves() && Signed(v, j.Report) {
@@ -164,7 +166,8 @@ func (r *Results) seeVerification(j *catalog.Job) {
 	if j.Kind != catalog.VerifyJob || j.Backup != "" || j.Status != fsm.Succeeded && j.Status != fsm.Failed {
 		return
 	}
-	if before := r.last.Verified[j.Repository]; before == nil || before.FinishedAt <= j.FinishedAt {
+	before := r.last.Verified[j.Repository]
+	if before == nil || before.FinishedAt <= j.FinishedAt {
 		r.last.Verified[j.Repository] = j
 	}
 }

@@ -58,7 +58,8 @@ func (s *Search) Part(ctx context.Context, clients []Client, q backend.FileQuery
 		}
 	}
 	results := queries(ctx, s.Files, all, s.Within)
-	if done = len(clients); len(results) < len(all) || len(all) == maxPart {
+	done = len(clients)
+	if len(results) < len(all) || len(all) == maxPart {
 		done = at[max(len(results)-1, 0)] + 1
 	}
 	n := 0

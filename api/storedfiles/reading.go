@@ -45,7 +45,8 @@ func (r *reading) end() { r.answered(); r.cancel(nil) }
 
 // explain returns the reason for which the access was given up, or else err.
 func (r *reading) explain(err error) error {
-	if why, ok := errors.AsType[*fsm.Error](context.Cause(r)); ok && err != nil {
+	why, ok := errors.AsType[*fsm.Error](context.Cause(r))
+	if ok && err != nil {
 		return why
 	}
 	return err
@@ -60,7 +61,8 @@ func (f *Files) offline(ctx context.Context, s backend.Stored) error {
 		if err != nil {
 			return nil //nolint:nilerr // only ctx can end it, and the reader returns that error
 		}
-		if n, ok := v.Nodes.Get(s.Repository.Storages[0].ID); ok && n.Up() {
+		n, ok := v.Nodes.Get(s.Repository.Storages[0].ID)
+		if ok && n.Up() {
 			late = nil
 		} else if late == nil {
 			late = time.After(grace)

@@ -41,7 +41,8 @@ func TestSearchStopsInTime(t *testing.T) {
 			}
 			began := time.Now()
 			results := queries(t.Context(), library{}, all, 3500*time.Millisecond)
-			if took := time.Since(began); len(results) != c.begun || took != c.took {
+			took := time.Since(began)
+			if len(results) != c.begun || took != c.took {
 				t.Errorf("%v: %d results after %v, want %d after %v", c.seconds, len(results), took, c.begun, c.took)
 			}
 			for i, r := range results {
@@ -51,7 +52,8 @@ func TestSearchStopsInTime(t *testing.T) {
 			}
 		})
 	}
-	if r := queries(t.Context(), library{}, []backend.FileQuery{{Name: "broken"}}, time.Second); len(r) != 1 || r[0].Err == nil {
+	r := queries(t.Context(), library{}, []backend.FileQuery{{Name: "broken"}}, time.Second)
+	if len(r) != 1 || r[0].Err == nil {
 		t.Errorf("a damaged repository: %+v", r)
 	}
 }

@@ -59,7 +59,8 @@ func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment 
 	if !ok {
 		return out
 	}
-	out.Repository, out.Copies = naming.Repository(v, c.Repository), v.WantedCopies(c.Repository)
+	out.Repository = naming.Repository(v, c.Repository)
+	out.Copies = v.WantedCopies(c.Repository)
 	r, ok := v.Repositories.Get(c.Repository)
 	for place, id := range a.Storages {
 		n := assignedNode(v, id, grid.RoleStorage, place)
@@ -75,7 +76,9 @@ func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment 
 func assignedNode(v *fsm.View, id, role string, place int) AssignedNode {
 	out := AssignedNode{Node: id, Role: role, As: placement.AsOf(role, place), Status: "removed"}
 	if n, ok := v.Nodes.Get(id); ok {
-		out.Node, out.Status, out.Mode = n.Name, string(n.Status), string(n.Mode)
+		out.Node = n.Name
+		out.Status = string(n.Status)
+		out.Mode = string(n.Mode)
 	}
 	return out
 }
@@ -100,7 +103,8 @@ func AssignmentNoun() rest.Noun[catalog.Assignment, Assignment] {
 			listing.ByChange(assignmentMeta),
 		},
 		Texts: func(v *fsm.View, q string) func(a *catalog.Assignment) bool {
-			clients, nodes := naming.ClientsLike(v, q), naming.NodesLike(v, q)
+			clients := naming.ClientsLike(v, q)
+			nodes := naming.NodesLike(v, q)
 			return func(a *catalog.Assignment) bool {
 				for _, id := range slices.Concat(a.Managers, a.Storages, []string{a.Server}) {
 					if nodes[id] {

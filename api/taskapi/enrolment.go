@@ -46,7 +46,8 @@ func agentName(c *rest.Call, wanted, client string) string {
 	if wanted != "" {
 		return wanted
 	}
-	if n, taken := c.View.Nodes.Find(client); taken && !n.Has(grid.RoleClient) {
+	n, taken := c.View.Nodes.Find(client)
+	if taken && !n.Has(grid.RoleClient) {
 		return client + "-agent"
 	}
 	return client

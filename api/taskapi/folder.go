@@ -47,7 +47,8 @@ func clientFolder(c *rest.Call) (model.Folder, error) {
 		return model.Folder{}, err
 	}
 	for _, id := range placement.New(c.View, c.Now()).Managers(client) {
-		if n, ok := c.View.Nodes.Get(id); ok && n.Up() {
+		n, ok := c.View.Nodes.Get(id)
+		if ok && n.Up() {
 			return folderOn(c, n)
 		}
 	}

@@ -30,7 +30,10 @@ func (in *ConductInput) change(c *rest.Call) (out fsm.TaskOptionsChange, err err
 	if out.Secrets, err = backupapi.SealSecrets(c, in.Secrets); err != nil {
 		return out, err
 	}
-	out.Labels, out.Priority, out.Pre, out.Post = in.Labels, in.Priority, in.Pre, in.Post
+	out.Labels = in.Labels
+	out.Priority = in.Priority
+	out.Pre = in.Pre
+	out.Post = in.Post
 	if out.MaxRuntime, err = span("max_runtime", in.MaxRuntime); err != nil {
 		return out, err
 	}

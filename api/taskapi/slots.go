@@ -69,7 +69,8 @@ func slots(c *rest.Call, s *catalog.Schedule) (Slots, error) {
 	count := someSlots
 	if text := c.Query.Get("count"); text != "" {
 		var err error
-		if count, err = strconv.Atoi(text); err != nil || count < 1 || count > mostSlots {
+		count, err = strconv.Atoi(text)
+		if err != nil || count < 1 || count > mostSlots {
 			return Slots{}, rest.Invalid("count", "%q is not a number from 1 to %d", text, mostSlots)
 		}
 	}
@@ -82,7 +83,8 @@ func slots(c *rest.Call, s *catalog.Schedule) (Slots, error) {
 	for at := slots.Next(c.Now()); !at.IsZero() && len(out.Items) < count; at = slots.Next(at) {
 		slot := Slot{At: at.UTC(), Local: at.In(slots.Zone()), Tasks: []string{}}
 		for _, o := range others {
-			if next := o.slots.Next(at.Truncate(time.Minute).Add(-1)); next.IsZero() || !next.Before(at.Truncate(time.Minute).Add(time.Minute)) {
+			next := o.slots.Next(at.Truncate(time.Minute).Add(-1))
+			if next.IsZero() || !next.Before(at.Truncate(time.Minute).Add(time.Minute)) {
 				continue
 			}
 			slot.Others += len(o.tasks)

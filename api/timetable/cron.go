@@ -97,7 +97,8 @@ func sundayIs0(field string) string {
 // weekday returns the number of a weekday in cron syntax, 0 to 7 or sun to sat, or -1 if it is
 // invalid.
 func weekday(text string) int {
-	if n, err := strconv.Atoi(text); err == nil && n >= 0 && n <= 7 {
+	n, err := strconv.Atoi(text)
+	if err == nil && n >= 0 && n <= 7 {
 		return n
 	}
 	return slices.Index([]string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}, strings.ToLower(text))

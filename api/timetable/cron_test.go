@@ -12,7 +12,8 @@ func TestReadCron(t *testing.T) {
 		"0 0 * * 7": "0 0 * * 0", "0 0 * * 5-7": "0 0 * * 5,6,0", "0 0 * * fri-sun": "0 0 * * 5,6,0", "0 0 * * 1-7/2": "0 0 * * 1,3,5,0",
 		"0 0 * * 0-7": "0 0 * * 0,1,2,3,4,5,6", "0 0 * * 2,7": "0 0 * * 2,0", "0 0 2-6/2 * 3": "0 0 2-6/2 * 3",
 	} {
-		if got, err := ReadCron(text); err != nil || got != want {
+		got, err := ReadCron(text)
+		if err != nil || got != want {
 			t.Errorf("%q: %q, %v", text, got, err)
 		}
 	}
@@ -20,7 +21,8 @@ func TestReadCron(t *testing.T) {
 		"30 2 31 2 *": "never", "0 0 30 2 *": "never", "0 0 31 4,6,9,11 *": "never", "@reboot": "@daily", "0 0 * * 8": "cannot be read",
 		"30 2 * *": "cannot be read", "CRON_TZ=UTC 30 2 * * *": "zone", "": "cannot be read", "0 0 * * 1-8": "cannot be read",
 	} {
-		if got, err := ReadCron(text); err == nil || !strings.Contains(err.Error(), says) {
+		got, err := ReadCron(text)
+		if err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%q: %q, %v", text, got, err)
 		}
 	}
@@ -37,7 +39,8 @@ func TestCronOfOtherSchedulers(t *testing.T) {
 		"0 22-4/2 * * *":                  "22-23,0-4",
 		"*-*-* 02:30:00":                  "use a calendar",
 	} {
-		if _, err := ReadCron(text); err == nil || !strings.Contains(err.Error(), want) {
+		_, err := ReadCron(text)
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)
 		}
 	}

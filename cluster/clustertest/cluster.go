@@ -184,7 +184,8 @@ func (c *Cluster) Leader() *Member {
 	var leader *Member
 	var term uint64
 	for _, m := range c.Running() {
-		if s := m.Status(); s.IsLeader && s.Term > term {
+		s := m.Status()
+		if s.IsLeader && s.Term > term {
 			leader, term = m, s.Term
 		}
 	}

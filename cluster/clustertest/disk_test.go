@@ -26,7 +26,9 @@ func eachLog(t *testing.T, test func(t *testing.T, c *Cluster)) {
 			Run(t, 3, test, func(c *Cluster) {
 				c.Configure = func(cfg *cluster.Config) {
 					cfg.LogStore = store
-					cfg.SnapshotInterval, cfg.SnapshotThreshold, cfg.TrailingLogs = time.Second, 20, 10
+					cfg.SnapshotInterval = time.Second
+					cfg.SnapshotThreshold = 20
+					cfg.TrailingLogs = 10
 				}
 			})
 		})
@@ -158,7 +160,8 @@ func TestDiskFullWhileWriting(t *testing.T) {
 		for _, m := range c.Members {
 			m.Free(1 << 40)
 		}
-		if err := <-first; err != nil && fsm.CodeOf(err) != fsm.OutcomeUnknown {
+		err := <-first
+		if err != nil && fsm.CodeOf(err) != fsm.OutcomeUnknown {
 			t.Errorf("the change before that: %v", err)
 		}
 		time.Sleep(time.Second) // until the disks are measured again
@@ -213,7 +216,8 @@ func TestDamagedLogEntry(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					if err := os.WriteFile(path, bytes.ReplaceAll(data, []byte("cli-stop"), []byte("clX-stop")), 0o600); err != nil {
+					err = os.WriteFile(path, bytes.ReplaceAll(data, []byte("cli-stop"), []byte("clX-stop")), 0o600)
+					if err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -234,8 +238,8 @@ func TestStatusOfFullManager(t *testing.T) {
 		fill, free func(m *Member)
 		says, warn string
 	}{
-		"bytes":  {func(m *Member) { m.Free(1 << 20) }, func(m *Member) { m.Free(600 << 20) }, "less than 256 MiB free", "600 MiB free"},
-		"inodes": {func(m *Member) { m.FreeFiles(3) }, func(m *Member) { m.FreeFiles(1000) }, "3 free inodes", "1000 free inodes"},
+		"bytes":  {fill: func(m *Member) { m.Free(1 << 20) }, free: func(m *Member) { m.Free(600 << 20) }, says: "less than 256 MiB free", warn: "600 MiB free"},
+		"inodes": {fill: func(m *Member) { m.FreeFiles(3) }, free: func(m *Member) { m.FreeFiles(1000) }, says: "3 free inodes", warn: "1000 free inodes"},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -78,7 +78,8 @@ func TestDamagedStateIsDetected(t *testing.T) {
 			s := c.Leader().Status()
 			return s.FailureTolerance == 0 && named(s, func(m cluster.Member) bool { return m.Damaged && !m.Healthy }) == damaged.Name
 		})
-		if err := c.Leader().TransferLeadership(t.Context(), damaged.ID); fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "join again") {
+		err := c.Leader().TransferLeadership(t.Context(), damaged.ID)
+		if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "join again") {
 			t.Errorf("a hand-over to the damaged manager: %v", err)
 		}
 		remove(t, c, damaged)

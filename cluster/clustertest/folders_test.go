@@ -32,7 +32,8 @@ func TestListFolder(t *testing.T) {
 					after = o.Version
 					for _, r := range o.Folders {
 						listing := fsm.FolderListing{Self: fsm.FolderEntry{Target: r.Path}, Total: 1}
-						if err := m.AnswerFolder(ctx, by, fsm.FolderAnswer{Request: r.ID, Manager: r.Manager, Listing: listing}); err != nil && ctx.Err() == nil {
+						err := m.AnswerFolder(ctx, by, fsm.FolderAnswer{Request: r.ID, Manager: r.Manager, Listing: listing})
+						if err != nil && ctx.Err() == nil {
 							t.Error(err)
 						}
 					}
@@ -51,7 +52,8 @@ func TestListFolder(t *testing.T) {
 				time.Sleep(time.Second)
 				began := time.Now()
 				got, err := list(asked)
-				if took := time.Since(began); err != nil || got.Self.Target != "/srv" || got.Total != 1 || took > 500*time.Millisecond {
+				took := time.Since(began)
+				if err != nil || got.Self.Target != "/srv" || got.Total != 1 || took > 500*time.Millisecond {
 					t.Errorf("%s asked, the node talks to %s: %+v, %v after %v", asked.ID, heard.ID, got, err, took)
 				}
 				stop()
@@ -68,7 +70,8 @@ func TestListFolder(t *testing.T) {
 			o, err := follower.Orders(ctx, node, 0, time.Second)
 			return err == nil && len(o.Folders) == 0
 		})
-		if err := follower.AnswerFolder(ctx, node, fsm.FolderAnswer{Request: "r", Manager: node}); fsm.CodeOf(err) != fsm.NotFound {
+		err := follower.AnswerFolder(ctx, node, fsm.FolderAnswer{Request: "r", Manager: node})
+		if fsm.CodeOf(err) != fsm.NotFound {
 			t.Errorf("an answer for a node that is no manager: %v", err)
 		}
 	})

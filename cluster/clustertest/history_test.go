@@ -220,7 +220,8 @@ func TestForwardedWritesHaveOneEffect(t *testing.T) {
 		for round := range 16 {
 			var writes sync.WaitGroup
 			for i := range 8 {
-				name, follower := fmt.Sprintf("once.%d.%d", round, i), c.Follower()
+				name := fmt.Sprintf("once.%d.%d", round, i)
+				follower := c.Follower()
 				names = append(names, name)
 				writes.Go(func() {
 					if c.Put(context.Background(), follower, name, "x") == nil {

@@ -43,7 +43,8 @@ func TestHandOverToSilentManager(t *testing.T) {
 			if err := old.TransferLeadership(ctx, successor.ID); fsm.CodeOf(err) != fsm.Unavailable {
 				t.Errorf("a hand-over to an unreachable manager: %v", err)
 			}
-			if err := c.Write(ctx, old); err != nil || time.Since(begin) > 2*time.Second {
+			err := c.Write(ctx, old)
+			if err != nil || time.Since(begin) > 2*time.Second {
 				t.Errorf("the next write, after %v: %v", time.Since(begin), err)
 			}
 		}
@@ -54,7 +55,8 @@ func TestHandOverToSilentManager(t *testing.T) {
 		if err := c.Any().TransferLeadership(ctx, old.ID); err != nil {
 			t.Fatal(err)
 		}
-		if g := writeDelay(t, c, other); g > time.Second || c.Leader() != old {
+		g := writeDelay(t, c, other)
+		if g > time.Second || c.Leader() != old {
 			t.Errorf("%s leads again: %v; a write took %v", old.Name, c.Leader() == old, g)
 		}
 	})
@@ -126,7 +128,8 @@ func TestReadsWithOneVoterAway(t *testing.T) {
 		}
 		for range 50 {
 			begin := time.Now()
-			if _, err := c.Leader().View(context.Background(), fsm.Linearizable()); err != nil || time.Since(begin) > 100*time.Millisecond {
+			_, err := c.Leader().View(context.Background(), fsm.Linearizable())
+			if err != nil || time.Since(begin) > 100*time.Millisecond {
 				t.Fatalf("a read took %v: %v", time.Since(begin), err)
 			}
 		}
@@ -153,7 +156,8 @@ func TestStalledDiskTakesNoNodeOffline(t *testing.T) {
 		c.Await("it is online", func() bool { return status(c, id) == grid.Online })
 		until := time.Now().Add(12 * time.Second)
 		leader.Fail(func(op string) error {
-			if left := time.Until(until); op == "write log" && left > 0 {
+			left := time.Until(until)
+			if op == "write log" && left > 0 {
 				time.Sleep(left)
 			}
 			return nil
@@ -200,7 +204,8 @@ func TestWithoutMajority(t *testing.T) {
 				all.Go(func() {
 					begin := time.Now()
 					err := act()
-					if e, ok := err.(*fsm.Error); !ok || e.Code != fsm.Unavailable || len(e.Fields) != 3 || !strings.Contains(e.Message, "bcm manager recover") {
+					e, ok := err.(*fsm.Error)
+					if !ok || e.Code != fsm.Unavailable || len(e.Fields) != 3 || !strings.Contains(e.Message, "bcm manager recover") {
 						t.Errorf("%s: %v", name, err)
 					}
 					if took := time.Since(begin); took > limit {
@@ -246,7 +251,8 @@ func TestLogWithoutMajority(t *testing.T) {
 			t.Errorf("%d lines in ten minutes:\n%s", len(lines), strings.Join(lines, "\n"))
 		}
 		time.Sleep(2 * time.Hour)
-		if lines = log.reset(); len(lines) > 4 || count(lines, "the managers have no leader") != 2 {
+		lines = log.reset()
+		if len(lines) > 4 || count(lines, "the managers have no leader") != 2 {
 			t.Errorf("%d lines in two hours:\n%s", len(lines), strings.Join(lines, "\n"))
 		}
 		for _, m := range gone {
@@ -254,7 +260,8 @@ func TestLogWithoutMajority(t *testing.T) {
 		}
 		c.Settle()
 		time.Sleep(time.Second)
-		if lines = log.reset(); count(lines, left.Name+": the managers have a leader again") != 1 || count(lines, "after=2h") == 0 {
+		lines = log.reset()
+		if count(lines, left.Name+": the managers have a leader again") != 1 || count(lines, "after=2h") == 0 {
 			t.Errorf("afterwards:\n%s", strings.Join(lines, "\n"))
 		}
 	}, func(c *Cluster) { c.LogLevel, c.LogTo = hclog.Info, &log })

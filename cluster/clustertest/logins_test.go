@@ -39,7 +39,8 @@ func TestLoginLimitCoversAllManagers(t *testing.T) {
 		time.Sleep(65 * time.Second)
 		c.Settle()
 		for _, m := range c.Members {
-			if says := refusedLogins(m); len(says) != 1 || says[0] != "admin from 10.9.9.9: 5 wrong, 25 put off" {
+			says := refusedLogins(m)
+			if len(says) != 1 || says[0] != "admin from 10.9.9.9: 5 wrong, 25 put off" {
 				t.Errorf("%s has %q", m.Name, says)
 			}
 		}
@@ -49,7 +50,8 @@ func TestLoginLimitCoversAllManagers(t *testing.T) {
 			t.Errorf("%d attempts at two managers instead of 5", n)
 		}
 		time.Sleep(65 * time.Second)
-		if says := refusedLogins(c.Any()); len(says) != 2 || !strings.HasPrefix(says[1], "unknown names from 10.9.9.9: 5 wrong") {
+		says := refusedLogins(c.Any())
+		if len(says) != 2 || !strings.HasPrefix(says[1], "unknown names from 10.9.9.9: 5 wrong") {
 			t.Errorf("the audit trail has %q", says)
 		}
 	})

@@ -101,8 +101,12 @@ func (c *Cluster) certify(kind pki.Kind, id, role string) (*pki.Holder, grid.Cer
 // a new manager gets a vote is shorter, since nearly all tests wait for that.
 func (m *Member) config() cluster.Config {
 	cfg := cluster.DefaultConfig()
-	cfg.DataDir, cfg.ID, cfg.Name, cfg.Cluster = m.dir, m.ID, m.Name, m.c.ID
-	cfg.Bind, cfg.GossipBind = fmt.Sprintf("%s:%d", m.Host, memberPort), fmt.Sprintf("%s:%d", m.Host, gossipPort)
+	cfg.DataDir = m.dir
+	cfg.ID = m.ID
+	cfg.Name = m.Name
+	cfg.Cluster = m.c.ID
+	cfg.Bind = fmt.Sprintf("%s:%d", m.Host, memberPort)
+	cfg.GossipBind = fmt.Sprintf("%s:%d", m.Host, gossipPort)
 	cfg.GossipKeys = [][]byte{m.c.gossipKey[:]}
 	cfg.Key, cfg.Identity = m.c.key, m.holder
 	cfg.StableFor = time.Second
@@ -142,7 +146,11 @@ func (m *Member) TryStart() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	stopped := make(chan error, 1)
 	m.c.lifeMu.Lock()
-	m.Node, m.State, m.leave, m.up, m.stopped = node, state, cancel, true, stopped
+	m.Node = node
+	m.State = state
+	m.leave = cancel
+	m.up = true
+	m.stopped = stopped
 	m.c.lifeMu.Unlock()
 	go func() { stopped <- node.Run(ctx) }()
 	return nil
@@ -156,7 +164,8 @@ func (m *Member) Kill() {
 	}
 	m.c.faults++
 	m.c.Net.Crash(m.Host)
-	if err := m.Close(); err != nil && !errors.Is(err, raftstore.ErrStorage) {
+	err := m.Close()
+	if err != nil && !errors.Is(err, raftstore.ErrStorage) {
 		m.c.t.Logf("%s was killed: %v", m.Name, err)
 	}
 	<-m.stopped

@@ -41,13 +41,15 @@ func TestNewManagersVoteOnceStable(t *testing.T) {
 		if voters(c)[fourth.ID] {
 			t.Error("the fourth manager got a vote, which makes an even number of voters")
 		}
-		if s := fourth.Status(); s.AppliedIndex == 0 || s.Leader == "" {
+		s := fourth.Status()
+		if s.AppliedIndex == 0 || s.Leader == "" {
 			t.Errorf("the fourth manager does not keep up: %+v", s)
 		}
 		begin := time.Now()
 		fifth := c.Add()
 		c.Await("five voters", func() bool { v := voters(c); return v[fourth.ID] && v[fifth.ID] })
-		if took := time.Since(begin); took < 10*time.Second || took > 13*time.Second {
+		took := time.Since(begin)
+		if took < 10*time.Second || took > 13*time.Second {
 			t.Errorf("the fifth manager got a vote after %v", took)
 		}
 	}, func(c *Cluster) {
@@ -72,7 +74,8 @@ func TestReplaceManager(t *testing.T) {
 			_, in := v[dead.ID]
 			return v[standby.ID] && !in
 		})
-		if s := c.Leader().Status(); s.FailureTolerance != 1 || len(s.Members) != 3 {
+		s := c.Leader().Status()
+		if s.FailureTolerance != 1 || len(s.Members) != 3 {
 			t.Errorf("status %+v", s)
 		}
 	})
@@ -208,7 +211,8 @@ func TestNodeLiveness(t *testing.T) {
 			defer close(silent)
 			for i := 0; ctx.Err() == nil; i++ { // an agent asks different managers
 				node := c.Running()[i%len(c.Running())]
-				if _, err := node.Orders(ctx, id, after(node, id), 3*time.Second); err != nil && ctx.Err() == nil {
+				_, err := node.Orders(ctx, id, after(node, id), 3*time.Second)
+				if err != nil && ctx.Err() == nil {
 					time.Sleep(time.Second)
 				}
 			}
@@ -221,7 +225,8 @@ func TestNodeLiveness(t *testing.T) {
 		<-silent
 		begin := time.Now()
 		c.Await("it is offline", func() bool { return status(c, id) == grid.Offline })
-		if took := time.Since(begin); took < 6*time.Second || took > 12*time.Second {
+		took := time.Since(begin)
+		if took < 6*time.Second || took > 12*time.Second {
 			t.Errorf("it was marked offline after %v", took)
 		}
 		c.Any().Seen(id)
@@ -265,7 +270,8 @@ func TestProgressReachesAll(t *testing.T) {
 		if took := time.Since(begin); took > 300*time.Millisecond {
 			t.Errorf("progress took %v to reach the others", took)
 		}
-		if got, ok := c.Members[2].Progress("r"); !ok || got != p {
+		got, ok := c.Members[2].Progress("r")
+		if !ok || got != p {
 			t.Errorf("progress there: %+v", got)
 		}
 		c.Await("progress at the third", func() bool { _, ok := c.Members[1].Progress("r"); return ok })

@@ -88,7 +88,8 @@ func TestPlanRunsAtRequestedTime(t *testing.T) {
 	Run(t, 1, func(t *testing.T, c *Cluster) {
 		n := asked.Load()
 		time.Sleep(time.Minute)
-		if more := asked.Load() - n; more < 5 || more > 10 {
+		more := asked.Load() - n
+		if more < 5 || more > 10 {
 			t.Errorf("called %d times in a minute", more)
 		}
 	}, func(c *Cluster) { c.Plans = map[string]cluster.Plan{"hourly": hourly} })
@@ -159,7 +160,8 @@ func TestForeignSnapshotIsRefused(t *testing.T) {
 		}
 	})
 	Run(t, 1, func(t *testing.T, c *Cluster) {
-		if err := c.Any().RestoreSnapshot(context.Background(), bytes.NewReader(foreign)); fsm.CodeOf(err) != fsm.Invalid {
+		err := c.Any().RestoreSnapshot(context.Background(), bytes.NewReader(foreign))
+		if fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("a snapshot of another cluster: %v", err)
 		}
 	})

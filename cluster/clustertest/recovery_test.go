@@ -40,7 +40,8 @@ func TestRecoverFromLossOfMajority(t *testing.T) {
 		t.Run(store, func(t *testing.T) {
 			Run(t, 3, func(t *testing.T, c *Cluster) {
 				client(t, c, "before")
-				left, lost := c.Members[1], []*Member{c.Members[0], c.Members[2]}
+				left := c.Members[1]
+				lost := []*Member{c.Members[0], c.Members[2]}
 				c.Await("the survivor has the change", func() bool {
 					_, ok := left.State.Now().Clients.Find("before")
 					return ok
@@ -161,12 +162,14 @@ func TestManagersReturnAfterRecovery(t *testing.T) {
 					m.Start()
 				}
 				for _, m := range c.Members[1 : 1+count] {
-					if err := m.Wait(); !errors.Is(err, cluster.ErrRemoved) || !strings.Contains(err.Error(), "join again") {
+					err := m.Wait()
+					if !errors.Is(err, cluster.ErrRemoved) || !strings.Contains(err.Error(), "join again") {
 						t.Errorf("%s stopped with %v", m.Name, err)
 					}
 					m.Kill()
 				}
-				if s := left.Status(); !s.IsLeader || s.Term != term {
+				s := left.Status()
+				if !s.IsLeader || s.Term != term {
 					t.Errorf("the recovered cluster was disturbed: %+v", s)
 				}
 				client(t, c, "newer")
@@ -181,7 +184,8 @@ func TestRecoverRefuses(t *testing.T) {
 		if _, err := raftstore.OpenSurvivor(m.dir, hclog.NewNullLogger()); !errors.Is(err, raftstore.ErrLogGone) {
 			t.Errorf("a manager that was never started: %v", err)
 		}
-		if _, err := raftstore.OpenSurvivor(t.TempDir(), hclog.NewNullLogger()); !errors.Is(err, raftstore.ErrNoMember) {
+		_, err := raftstore.OpenSurvivor(t.TempDir(), hclog.NewNullLogger())
+		if !errors.Is(err, raftstore.ErrNoMember) {
 			t.Errorf("an empty directory: %v", err)
 		}
 		if err := c.Write(context.Background(), c.Any()); err != nil {

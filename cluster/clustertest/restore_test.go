@@ -21,7 +21,8 @@ func TestLeaderFailsDuringRestore(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		noise := make([]byte, 3*fsm.MaxPiece)
 		rand.NewChaCha8([32]byte{}).Read(noise) // never fails
-		if _, err := c.Any().Apply(t.Context(), "system:test", &clustercmd.PutSetting{Name: "noise", Value: noise}); err != nil {
+		_, err := c.Any().Apply(t.Context(), "system:test", &clustercmd.PutSetting{Name: "noise", Value: noise})
+		if err != nil {
 			t.Fatal(err)
 		}
 		client(t, c, "kept")

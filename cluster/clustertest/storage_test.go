@@ -61,7 +61,8 @@ func TestStorageErrorStopsMember(t *testing.T) {
 					bad.Kill() // the log is cached: only a lagging member needs entries from the disk
 					return
 				}
-				if err := bad.Wait(); !errors.Is(err, raftstore.ErrStorage) || !errors.Is(err, syscall.EIO) {
+				err := bad.Wait()
+				if !errors.Is(err, raftstore.ErrStorage) || !errors.Is(err, syscall.EIO) {
 					t.Errorf("the member stopped with %v", err)
 				}
 				bad.Kill()
@@ -115,7 +116,9 @@ func TestFullDisk(t *testing.T) {
 func TestLateFollowerGetsSnapshot(t *testing.T) {
 	small := func(c *Cluster) {
 		c.Configure = func(cfg *cluster.Config) {
-			cfg.SnapshotInterval, cfg.SnapshotThreshold, cfg.TrailingLogs = time.Second, 20, 10
+			cfg.SnapshotInterval = time.Second
+			cfg.SnapshotThreshold = 20
+			cfg.TrailingLogs = 10
 		}
 	}
 	Run(t, 3, func(t *testing.T, c *Cluster) {
@@ -146,7 +149,8 @@ func TestLargeEntriesAreCompacted(t *testing.T) {
 	}
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		for i := range 60 {
-			if err := c.Put(context.Background(), c.Leader(), fmt.Sprintf("large-%d", i%3), strings.Repeat("x", 100<<10)); err != nil {
+			err := c.Put(context.Background(), c.Leader(), fmt.Sprintf("large-%d", i%3), strings.Repeat("x", 100<<10))
+			if err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(100 * time.Millisecond)

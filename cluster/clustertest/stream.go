@@ -22,7 +22,8 @@ type stream struct {
 }
 
 func newPair(n *Net, from, to *net.TCPAddr) (near, far *stream) {
-	there, back := newDirection(n, from.IP.String(), to.IP.String()), newDirection(n, to.IP.String(), from.IP.String())
+	there := newDirection(n, from.IP.String(), to.IP.String())
+	back := newDirection(n, to.IP.String(), from.IP.String())
 	near = &stream{net: n, local: from.IP.String(), remote: to.IP.String(), from: from, to: to, in: back, out: there}
 	far = &stream{net: n, local: to.IP.String(), remote: from.IP.String(), from: to, to: from, in: there, out: back}
 	return near, far

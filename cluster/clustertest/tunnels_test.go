@@ -70,7 +70,8 @@ func TestRequestedTunnels(t *testing.T) {
 			for version == was && time.Since(began) < time.Minute {
 				got, version = requestedTunnels(t, asked, node, version)
 			}
-			if took := time.Since(began); !slices.Equal(got, want) || took > within {
+			took := time.Since(began)
+			if !slices.Equal(got, want) || took > within {
 				t.Errorf("%s: %v after %v, want %v", what, got, took, want)
 			}
 		}
@@ -80,7 +81,8 @@ func TestRequestedTunnels(t *testing.T) {
 			return slices.Equal(asked.Tunnels(node), []string{leader.ID}) && slices.Equal(leader.Tunnels(node), []string{leader.ID})
 		})
 		time.Sleep(20 * time.Second) // twice as long as a request is valid without a heartbeat
-		if ids, again := requestedTunnels(t, asked, node, 0); again != version || len(ids) != 1 {
+		ids, again := requestedTunnels(t, asked, node, 0)
+		if again != version || len(ids) != 1 {
 			t.Errorf("later the answer is different: %v", ids)
 		}
 		both := []string{leader.ID, asked.ID}

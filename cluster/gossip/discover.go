@@ -40,7 +40,8 @@ func discover(ctx context.Context, clusterID string, key []byte, seeds []string,
 	c.BindPort = 0
 	c.EnableCompression = false
 	c.TCPTimeout = 3 * time.Second
-	c.Logger, c.LogOutput = log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}), nil
+	c.Logger = log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
+	c.LogOutput = nil
 	said := newNodeMetas(func() {})
 	c.Events = said
 	ring, err := memberlist.Create(c)
@@ -72,7 +73,8 @@ func listen(ctx context.Context, ring *memberlist.Memberlist, said *nodeMetas, a
 func managersIn(said *nodeMetas, address func(Metadata) string) []string {
 	var found []string
 	for _, m := range said.every() {
-		if a := address(m); m.Manager && a != "" {
+		a := address(m)
+		if m.Manager && a != "" {
 			found = append(found, a)
 		}
 	}

@@ -79,7 +79,10 @@ func New(cfg Config, m Metadata, log hclog.Logger) (*Ring, error) {
 	c.TCPTimeout = 3 * time.Second
 	c.DeadNodeReclaimTime = 30 * time.Second
 	c.Transport = net
-	c.Delegate, c.Events, c.Alive, c.Conflict = own, g.metas, own, own
+	c.Delegate = own
+	c.Events = g.metas
+	c.Alive = own
+	c.Conflict = own
 	c.Logger = log.StandardLogger(&hclog.StandardLoggerOptions{InferLevels: true})
 	c.LogOutput = nil
 	if g.ring, err = memberlist.Create(c); err != nil {

@@ -33,7 +33,11 @@ func joinRing(t *testing.T, n *Ring, label, name string, key, data []byte) error
 		t.Fatal(err)
 	}
 	c := memberlist.DefaultLANConfig()
-	c.Name, c.Label, c.SecretKey, c.Transport, c.Delegate = name, label, key, trans, metaDelegate{data: data}
+	c.Name = name
+	c.Label = label
+	c.SecretKey = key
+	c.Transport = trans
+	c.Delegate = metaDelegate{data: data}
 	c.LogOutput = io.Discard
 	ring, err := memberlist.Create(c)
 	if err != nil {
@@ -207,7 +211,8 @@ func FuzzMeta(f *testing.F) {
 		if err != nil {
 			t.Fatalf("%+v was decoded but cannot be encoded: %v", m, err)
 		}
-		if back, err := decodeMeta(again); err != nil || back != m {
+		back, err := decodeMeta(again)
+		if err != nil || back != m {
 			t.Fatalf("%+v became %+v, %v", m, back, err)
 		}
 	})

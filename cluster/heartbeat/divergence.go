@@ -84,7 +84,8 @@ func (r *replicas) damaged(self string, members []string) map[string]bool {
 	odd := make(map[string]bool)
 	states := make(map[replica]bool)
 	for _, id := range members {
-		if is := r.all[id]; id != self && is.diverged {
+		is := r.all[id]
+		if id != self && is.diverged {
 			odd[id], states[is] = true, true
 		}
 	}

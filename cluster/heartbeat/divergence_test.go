@@ -29,15 +29,17 @@ func TestDigestsOfTwoProgramsAreNotCompared(t *testing.T) {
 
 	report(other, "old", 1)
 	v, m := report(self, "old", 1) // as before the upgrade of this manager
-	if sent := (Message{Applied: v.Index}).forPeer(v, self, m, raftstore.DiskState{}); sent.Applied != 0 || sent.Disk != nil {
+	sent := (Message{Applied: v.Index}).forPeer(v, self, m, raftstore.DiskState{})
+	if sent.Applied != 0 || sent.Disk != nil {
 		t.Errorf("before the first report of the new program, the old one gets %+v", sent)
 	}
 	v, m = report(self, "new", 2)
-	if sent := (Message{Applied: v.Index}).forPeer(v, self, m, raftstore.DiskState{}); sent.Applied != v.Index || sent.Disk != nil {
+	sent = (Message{Applied: v.Index}).forPeer(v, self, m, raftstore.DiskState{})
+	if sent.Applied != v.Index || sent.Disk != nil {
 		t.Errorf("the old program gets %+v", sent)
 	}
 	v, m = report(other, "new", 2)
-	sent := Message{Applied: v.Index, Digest: "another"}
+	sent = Message{Applied: v.Index, Digest: "another"}
 	if n.diverges(v, other, sent) {
 		t.Error("a manager that was downgraded counts as diverged")
 	}

@@ -57,7 +57,9 @@ func (s *State) Run(ctx context.Context) {
 		s.lag.note(now, max(v.Index, s.maxApplied()))
 		w := s.message(now)
 		disk := s.cfg.Disk()
-		w.Applied, w.Digest, w.Full = v.Index, v.Digest(), disk.Full != ""
+		w.Applied = v.Index
+		w.Digest = v.Digest()
+		w.Full = disk.Full != ""
 		for m := range v.Nodes.By("role", grid.RoleManager) {
 			if m.ID == s.cfg.ID {
 				continue

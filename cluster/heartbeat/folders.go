@@ -41,7 +41,8 @@ func (s *State) RequestFolder(r fsm.FolderRequest) (answer <-chan fsm.FolderList
 func (s *State) AnswerFolder(node string, a fsm.FolderAnswer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if r, ok := s.folders[a.Request]; ok && r.Node == node {
+	r, ok := s.folders[a.Request]
+	if ok && r.Node == node {
 		delete(s.folders, a.Request)
 		r.answer <- a.Listing
 	}

@@ -29,7 +29,8 @@ func (l *logger) due(msg string, args []any, now time.Time) ([]any, bool) {
 	}
 	key := msg
 	for i := 0; i+1 < len(args); i += 2 {
-		if name, ok := args[i].(string); ok && slices.Contains(l.about, name) {
+		name, ok := args[i].(string)
+		if ok && slices.Contains(l.about, name) {
 			key += fmt.Sprintf(" %v", args[i+1])
 		}
 	}

@@ -24,19 +24,22 @@ func TestRecurringMessages(t *testing.T) {
 			log.Error("no answer", "peer", "m2", "error", errors.New(strings.Repeat("x", i)))
 		}
 		log.Error("no answer", "peer", "m3")
-		if got := written(); strings.Count(got, "peer=m2") != 1 || strings.Count(got, "peer=m3") != 1 {
+		got := written()
+		if strings.Count(got, "peer=m2") != 1 || strings.Count(got, "peer=m3") != 1 {
 			t.Errorf("written at first:\n%s", got)
 		}
 		for range 60 * 2 {
 			time.Sleep(30 * time.Second)
 			log.Error("no answer", "peer", "m2")
 		}
-		if got := written(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "repeated=121") {
+		got = written()
+		if strings.Count(got, "\n") != 1 || !strings.Contains(got, "repeated=121") {
 			t.Errorf("written within an hour:\n%s", got)
 		}
 		time.Sleep(freshAfter)
 		log.Warn("no answer", "peer", "m2")
-		if got := written(); strings.Count(got, "\n") != 1 || strings.Contains(got, "repeated") {
+		got = written()
+		if strings.Count(got, "\n") != 1 || strings.Contains(got, "repeated") {
 			t.Errorf("written after a quiet minute:\n%s", got)
 		}
 	})

@@ -89,7 +89,9 @@ func (l *Limiter) Record(who Login, ok bool, now time.Time) {
 	}
 	t.last = now
 	if ok {
-		t.failures, t.until, t.known = 0, time.Time{}, true
+		t.failures = 0
+		t.until = time.Time{}
+		t.known = true
 		return
 	}
 	if r := l.tally(who); r != nil {
@@ -144,7 +146,8 @@ func (l *Limiter) takeRefused() (all map[Login]*refused, more int) {
 
 // forget deletes old entries, or all entries if there are too many.
 func (l *Limiter) forget(now time.Time) {
-	if n := len(l.tries); n < maxTracked && n%256 != 0 {
+	n := len(l.tries)
+	if n < maxTracked && n%256 != 0 {
 		return
 	}
 	for who, t := range l.tries {

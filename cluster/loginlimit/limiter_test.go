@@ -68,7 +68,8 @@ func TestLoginLimiterIsBounded(t *testing.T) {
 	if len(all) != maxRefused || more != maxTracked+10-maxRefused {
 		t.Errorf("reported: %d and %d more", len(all), more)
 	}
-	if all, more = l.takeRefused(); len(all) != 0 || more != 0 {
+	all, more = l.takeRefused()
+	if len(all) != 0 || more != 0 {
 		t.Error("reported twice")
 	}
 }

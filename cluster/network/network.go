@@ -56,7 +56,8 @@ func Advertised(want string, listening net.Addr) (string, error) {
 			port = wantPort
 		}
 	}
-	if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
+	ip := net.ParseIP(host)
+	if host == "" || ip != nil && ip.IsUnspecified() {
 		return "", fmt.Errorf("listening on all addresses (%s): set the address to advertise", listening)
 	}
 	return net.JoinHostPort(host, port), nil

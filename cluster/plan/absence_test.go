@@ -72,7 +72,8 @@ func TestAbsencesAreNoFailures(t *testing.T) {
 				g.now = g.now.Add(c.pause)
 			}
 
-			if b, _ := g.view().Backups.Get("b"); b.Status != c.status || b.Attempt != c.attempts {
+			b, _ := g.view().Backups.Get("b")
+			if b.Status != c.status || b.Attempt != c.attempts {
 				t.Errorf("got %s after %d attempts, want %s after %d", b.Status, b.Attempt, c.status, c.attempts)
 			}
 		})

@@ -66,7 +66,8 @@ func TestAdoptionCreatesGroupsFirst(t *testing.T) {
 	g.observe(id, fsm.ServerGroup, "Night shift")
 	g.user(id, "ada", "Night shift", "OPERATOR")
 	ada, _ := g.view().Users.Named("ada")
-	if night, ok := g.view().Groups.Named("Night shift"); !ok || len(ada.Groups) != 2 || !slices.Contains(ada.Groups, night.ID) {
+	night, ok := g.view().Groups.Named("Night shift")
+	if !ok || len(ada.Groups) != 2 || !slices.Contains(ada.Groups, night.ID) {
 		t.Errorf("ada is in %q", ada.Groups)
 	}
 	g.user(id, "-kurt", "OPERATOR")
@@ -95,7 +96,8 @@ func TestRefusedChangesKeepDriftPolicy(t *testing.T) {
 		}
 		g.do("user:admin", &accesscmd.RemoveUser{ID: "odd"})
 		g.refuseSome(id)
-		if s := g.server(id).Sync; s.Failures > 0 || s.Error != "" || len(s.Drift) == 0 {
+		s := g.server(id).Sync
+		if s.Failures > 0 || s.Error != "" || len(s.Drift) == 0 {
 			t.Errorf("policy %s: after the refused user was removed: %+v", policy, s)
 		}
 	}

@@ -45,14 +45,16 @@ func (a *assignPass) assign(c *catalog.Client) fsm.Command {
 	if !ok {
 		return nil
 	}
-	if successor := a.choosing.Replacement(r); successor != "" && !a.v.Changing(r) {
+	successor := a.choosing.Replacement(r)
+	if successor != "" && !a.v.Changing(r) {
 		if a.promoted[r.ID] {
 			return nil
 		}
 		a.promoted[r.ID] = true
 		return &catalogcmd.PromoteCopy{Repository: r.ID, From: r.Index, Storage: successor}
 	}
-	managers, storages := a.choosing.Managers(c), a.choosing.Storages(r)
+	managers := a.choosing.Managers(c)
+	storages := a.choosing.Storages(r)
 	if slices.Equal(managers, have.Managers) && slices.Equal(storages, have.Storages) {
 		return nil
 	}

@@ -20,7 +20,7 @@ func TestAssign(t *testing.T) {
 		want  []string
 	}{
 		{"a client with a task", func(*testGrid) {}, []string{"assignment.put c1 [b2 b1] [s1]"}},
-		{"a client with nothing gets nothing", func(g *testGrid) { g.client("c2") }, []string{"assignment.put c1 [b2 b1] [s1]"}},
+		{name: "a client with nothing gets nothing", given: func(g *testGrid) { g.client("c2") }, want: []string{"assignment.put c1 [b2 b1] [s1]"}},
 		{"a client with a backup and no task", func(g *testGrid) { g.client("c2"); g.queueOf("r", "c2") },
 			[]string{"assignment.put c1 [b2 b1] [s1]", "assignment.put c2 [b2 b1] [s1]"}},
 		{"nodes that are not ready", func(g *testGrid) {

@@ -94,7 +94,8 @@ func (l *assignState) changed(v *fsm.View) (map[string]bool, bool) {
 func rows[T any](t fsm.Table[T], ids map[string]bool) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
 		for _, id := range slices.Sorted(maps.Keys(ids)) {
-			if row, ok := t.Get(id); ok && !yield(row) {
+			row, ok := t.Get(id)
+			if ok && !yield(row) {
 				return
 			}
 		}

@@ -66,7 +66,8 @@ func Share(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 	room := v.RenewRoom(grid.RoleManager) - v.Certifying(grid.RoleManager)
 	for h := range v.CertificateTargets(grid.RoleManager) {
 		is := h.Pair()
-		if c, ok := v.Certificates.Get(is.Certificate); ok && c.Fingerprint == shared.Fingerprint || !certifiable(v, h) {
+		c, ok := v.Certificates.Get(is.Certificate)
+		if ok && c.Fingerprint == shared.Fingerprint || !certifiable(v, h) {
 			continue
 		}
 		if at := is.RetryAt.Time(); at.After(now) {
@@ -97,7 +98,7 @@ func pendingInstalls(v *fsm.View, now time.Time, wave string) (wait []pendingIns
 		if err != nil || h.InstallerRole() != wave || !j.Status.Waits() || installer(v, h) == "" {
 			continue
 		}
-		if at := (waiting{&j.Run, &j.Meta, nil, j}).retryAt(lastRetry); at.After(now) {
+		if at := (waiting{run: &j.Run, meta: &j.Meta, backup: nil, job: j}).retryAt(lastRetry); at.After(now) {
 			next = earlier(next, at)
 			continue
 		}

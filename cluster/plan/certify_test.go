@@ -31,8 +31,11 @@ func (g *testGrid) withCertificates(p plan.Func) plan.Func {
 }
 
 func (g *testGrid) sign(c *grid.Certificate) {
-	c.PEM, c.Sealed, c.Fingerprint = []byte("pem"), []byte("sealed"), fmt.Sprintf("%064x", g.index+1)
-	c.NotBefore, c.NotAfter = fsm.At(g.now), fsm.At(g.now.Add(month))
+	c.PEM = []byte("pem")
+	c.Sealed = []byte("sealed")
+	c.Fingerprint = fmt.Sprintf("%064x", g.index+1)
+	c.NotBefore = fsm.At(g.now)
+	c.NotAfter = fsm.At(g.now.Add(month))
 }
 
 // servers adds n SEP sesam servers, with an agent on each host and a certificate from the cluster.
@@ -89,12 +92,15 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 	ids := g.servers(50)
 	plans := plan.All()
 	plans["certify"] = g.withCertificates(plans["certify"])
-	if do, next := g.plan(plan.Certify); len(do) > 0 || !next.Equal(noon.Add(month/3*2)) {
+	do, next := g.plan(plan.Certify)
+	if len(do) > 0 || !next.Equal(noon.Add(month/3*2)) {
 		t.Fatalf("decided %v, next at %s", describe(do), next)
 	}
 	g.now = noon.Add(month/3*2 + time.Second)
 	const broken, away = "v07", "v21"
-	waves, most, lost := 0, 0, false
+	waves := 0
+	most := 0
+	lost := false
 	for runPlans(g, plans); len(g.certifying()) > 0; runPlans(g, plans) {
 		hosts := g.certifying()
 		if most = max(most, len(hosts)); most > 5 {
@@ -123,29 +129,33 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 		if want := id != broken && id != away; renewed != want {
 			t.Errorf("%s is renewed: %t", id, renewed)
 		}
-		if c, ok := g.view().Certificates.Get(s.Pair.Certificate); !ok || renewed && s.Fingerprint != c.Fingerprint {
+		c, ok := g.view().Certificates.Get(s.Pair.Certificate)
+		if !ok || renewed && s.Fingerprint != c.Fingerprint {
 			t.Errorf("%s is known by %s, and its certificate is %+v", id, s.Fingerprint, c)
 		}
 	}
-	if s := g.server(broken); s.Pair.Failures != 1 || s.Pair.RetryAt <= fsm.At(g.now) {
+	s := g.server(broken)
+	if s.Pair.Failures != 1 || s.Pair.RetryAt <= fsm.At(g.now) {
 		t.Errorf("the failed renewal: %+v", s.Pair)
 	}
 
 	g.mark("h-"+away, grid.Online)
 	g.now = g.now.Add(10 * time.Minute)
 	runPlans(g, plans)
-	if hosts := g.certifying(); len(hosts) != 1 || hosts[0] != "h-"+away {
+	hosts := g.certifying()
+	if len(hosts) != 1 || hosts[0] != "h-"+away {
 		t.Errorf("after its host returned: %v", hosts)
 	}
 	g.finishOn("h-"+away, fsm.Succeeded)
-	_, next := g.plan(plan.Certify)
+	_, next = g.plan(plan.Certify)
 	if at := g.server(broken).Pair.RetryAt.Time(); !next.Equal(at) {
 		t.Errorf("the failed renewal is due again at %s, but the plan runs at %s", at, next)
 	}
 	g.now = next
 	runPlans(g, plans)
 	g.finishOn("h-"+broken, fsm.Succeeded)
-	if s := g.server(broken); s.Pair.Failures != 0 || s.Pair.Certificate == "first-"+broken {
+	s = g.server(broken)
+	if s.Pair.Failures != 0 || s.Pair.Certificate == "first-"+broken {
 		t.Errorf("after the retry: %+v", s.Pair)
 	}
 }
@@ -163,7 +173,8 @@ func TestImportedCertificates(t *testing.T) {
 		g.finishOn("h-"+id, fsm.Succeeded)
 	}
 	g.now = noon.Add(2 * month)
-	if do, next := g.plan(plan.Certify); len(do) > 0 || !next.IsZero() {
+	do, next := g.plan(plan.Certify)
+	if len(do) > 0 || !next.IsZero() {
 		t.Errorf("renews an imported certificate: %v, next at %s", describe(do), next)
 	}
 }
@@ -177,8 +188,10 @@ func TestFailedSigningBlocksNoOthers(t *testing.T) {
 	for end := g.now.Add(2 * month); g.now.Before(end); g.now = g.now.Add(time.Hour) {
 		do, _ := g.withCertificates(plan.Certify)(g.view(), g.now)
 		for _, cmd := range do {
-			if c, ok := cmd.(*certcmd.InstallKeyPair); ok && c.Certificate.Node == odd {
-				cmd, tries = &certcmd.PostponeKeyPair{Node: odd, Renews: c.Renews, Error: "an odd name"}, tries+1
+			c, ok := cmd.(*certcmd.InstallKeyPair)
+			if ok && c.Certificate.Node == odd {
+				cmd = &certcmd.PostponeKeyPair{Node: odd, Renews: c.Renews, Error: "an odd name"}
+				tries = tries + 1
 			}
 			g.do("plan:certify", cmd)
 		}
@@ -213,7 +226,9 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 				t.Errorf("cancelled while it is installed: %v", err)
 			}
 			g.mark("h-"+id, grid.Offline)
-			none, shown, known := "", strings.Repeat("ab", 32), ""
+			none := ""
+			shown := strings.Repeat("ab", 32)
+			known := ""
 			g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Via: &none})
 			g.now = g.now.Add(24 * time.Hour)
 			runPlans(g, plan.All())
@@ -221,15 +236,18 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 				shown, known = cert.Fingerprint, cert.ID
 			}
 			trust := &sesamcmd.UpdateServer{ID: id, Fingerprint: &shown}
-			if err := g.try("user:admin", trust); err == nil || !strings.Contains(err.Error(), "cancel job job") {
+			err := g.try("user:admin", trust)
+			if err == nil || !strings.Contains(err.Error(), "cancel job job") {
 				t.Errorf("the error does not say what to do: %v", err)
 			}
 			g.do("user:admin", &jobcmd.CancelJob{ID: "job"})
-			if c, _ := g.view().Certificates.Get(cert.ID); c.Error == "" || c.Sealed != nil {
+			c, _ := g.view().Certificates.Get(cert.ID)
+			if c.Error == "" || c.Sealed != nil {
 				t.Errorf("the certificate: %+v", c)
 			}
 			g.do("user:admin", trust)
-			if s := g.server(id); s.Fingerprint != shown || s.Pair != (grid.PairState{Certificate: known}) {
+			s := g.server(id)
+			if s.Fingerprint != shown || s.Pair != (grid.PairState{Certificate: known}) {
 				t.Errorf("the server: %+v", s)
 			}
 		})
@@ -274,7 +292,8 @@ func TestManagersAreRenewedOneByOne(t *testing.T) {
 	}
 	for _, id := range []string{"m1", "m2", "m3"} {
 		h, err := g.view().CertificateTarget(id)
-		if c, ok := g.view().Certificates.Get(h.Pair().Certificate); err != nil || !ok || c.ID == "first-"+id || c.InstalledAt == 0 {
+		c, ok := g.view().Certificates.Get(h.Pair().Certificate)
+		if err != nil || !ok || c.ID == "first-"+id || c.InstalledAt == 0 {
 			t.Errorf("%s has %+v, %v", id, c, err)
 		}
 	}
@@ -313,12 +332,14 @@ func TestManagersShareACertificate(t *testing.T) {
 		}
 		for _, name := range names {
 			h, err := g.view().CertificateTarget(name)
-			if c, ok := g.view().Certificates.Get(h.Pair().Certificate); err != nil || !ok || c.Fingerprint != want || c.Directory == "" {
+			c, ok := g.view().Certificates.Get(h.Pair().Certificate)
+			if err != nil || !ok || c.Fingerprint != want || c.Directory == "" {
 				t.Errorf("%s has %+v, %v", name, c, err)
 			}
 		}
 	}
-	if do, next := g.plan(plan.Share); len(do) > 0 || !next.IsZero() {
+	do, next := g.plan(plan.Share)
+	if len(do) > 0 || !next.IsZero() {
 		t.Fatalf("without a certificate: %v", describe(do))
 	}
 	first := signs()
@@ -337,7 +358,8 @@ func TestManagersShareACertificate(t *testing.T) {
 	broken := g.certifying()[0]
 	g.finishOn(broken, fsm.Failed)
 	runPlans(g, plans)
-	if hosts := g.certifying(); len(hosts) != 1 || hosts[0] == broken {
+	hosts := g.certifying()
+	if len(hosts) != 1 || hosts[0] == broken {
 		t.Errorf("a failed installation blocks the other managers: %q", hosts)
 	}
 }

@@ -78,7 +78,8 @@ func TestChooseSpread(t *testing.T) {
 			if len(storages) != c.want {
 				t.Fatalf("on %v", storages)
 			}
-			if sites := g.sites(storages); slices.Contains(c.sites, "ber") && !slices.Contains(sites, "ber") {
+			sites := g.sites(storages)
+			if slices.Contains(c.sites, "ber") && !slices.Contains(sites, "ber") {
 				t.Errorf("at %v", sites)
 			}
 			if c.spread == &rack && (storages[0] < "s3") == (storages[1] < "s3") {
@@ -126,16 +127,19 @@ func TestChooseByWeight(t *testing.T) {
 		g.task("t-"+name, name)
 	}
 	g.apply(plan.Assign)
-	storages, managers := make(map[string]int), make(map[string]int)
+	storages := make(map[string]int)
+	managers := make(map[string]int)
 	for a := range g.view().Assignments.All() {
 		storages[a.Storages[0]]++
 		managers[a.Managers[0]]++
 	}
 	t.Logf("free 1:4 gave %v, slots 2:6 gave %v", storages, managers)
-	if n := storages["s2"]; n < 290 || n > 350 {
+	n := storages["s2"]
+	if n < 290 || n > 350 {
 		t.Errorf("%d of 401 repositories on the storage with 4/5 of the space", n)
 	}
-	if n := managers["b2"]; n < 265 || n > 335 {
+	n = managers["b2"]
+	if n < 265 || n > 335 {
 		t.Errorf("%d of 401 clients on the manager with 3/4 of the slots", n)
 	}
 }
@@ -158,9 +162,11 @@ func TestChooseMovesLittle(t *testing.T) {
 		g.task("t-"+name, name)
 	}
 	places := func() (managers, storages map[string]string) {
-		managers, storages = make(map[string]string), make(map[string]string)
+		managers = make(map[string]string)
+		storages = make(map[string]string)
 		for a := range g.view().Assignments.All() {
-			managers[a.ID], storages[a.ID] = a.Managers[0], a.Storages[0]
+			managers[a.ID] = a.Managers[0]
+			storages[a.ID] = a.Storages[0]
 		}
 		return managers, storages
 	}

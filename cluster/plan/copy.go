@@ -47,7 +47,8 @@ func copyPlan(maxPause time.Duration) *objects {
 		decider: func(v *fsm.View, now time.Time) decision {
 			return func(id string) ([]fsm.Command, time.Time) {
 				c := copyPass{v: v, now: now, maxPause: maxPause}
-				if r, ok := v.Repositories.Get(id); ok && r.Filled && len(r.Storages) > 1 {
+				r, ok := v.Repositories.Get(id)
+				if ok && r.Filled && len(r.Storages) > 1 {
 					c.decide(r)
 				}
 				return c.do, c.next
@@ -81,7 +82,8 @@ func (c *copyPass) decide(r *catalog.Repository) {
 		c.create(r, main, jobcmd.CreateJob{Node: first, Storage: main.Heal}, main)
 		return
 	}
-	if source := c.healthy(r, main); main.Lost > 0 && source != "" {
+	source := c.healthy(r, main)
+	if main.Lost > 0 && source != "" {
 		c.create(r, main, jobcmd.CreateJob{Node: first, Storage: source, Repair: true}, main)
 	}
 	for _, id := range r.Storages[1:] {
@@ -122,7 +124,8 @@ func (c *copyPass) create(r *catalog.Repository, have *catalog.RepositoryCopy, j
 func (c *copyPass) healthy(r *catalog.Repository, main *catalog.RepositoryCopy) string {
 	var all []string
 	for _, id := range r.Storages[1:] {
-		if h, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id)); ok && h.AsOf != 0 && usable(c.v, id) {
+		h, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
+		if ok && h.AsOf != 0 && usable(c.v, id) {
 			all = append(all, id)
 		}
 	}

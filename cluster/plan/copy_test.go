@@ -165,7 +165,8 @@ func TestRemovedStorageInterruptsRuns(t *testing.T) {
 	if b.Attempt != 2 || b.Status != fsm.Assigned || !slices.Equal(b.Storages, []string{"s2"}) {
 		t.Errorf("the backup is %s in attempt %d, on %v", b.Status, b.Attempt, b.Storages)
 	}
-	if j, _ := g.view().Jobs.Get("forget"); j.Attempt != 2 || j.Status != fsm.Assigned {
+	j, _ := g.view().Jobs.Get("forget")
+	if j.Attempt != 2 || j.Status != fsm.Assigned {
 		t.Errorf("the deletion is %s in attempt %d", j.Status, j.Attempt)
 	}
 }
@@ -220,7 +221,8 @@ func TestScrubInterval(t *testing.T) {
 		t.Errorf("after a day: %v", describe(do))
 	}
 	set(0)
-	if do, next := g.plan(plan.Scrub); len(do) != 0 || !next.IsZero() {
+	do, next := g.plan(plan.Scrub)
+	if len(do) != 0 || !next.IsZero() {
 		t.Errorf("without scrubs: %v, then at %v", describe(do), next)
 	}
 	g.do("node:s2", &gridcmd.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})

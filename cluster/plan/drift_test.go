@@ -80,7 +80,8 @@ func TestAdoptionLeavesConflicts(t *testing.T) {
 	for e := range g.view().Events.By("object", op.ID) {
 		said = append(said, e.Action+": "+e.Detail)
 	}
-	if want := []string{"server.adopt: taken over from v00: enabled, groups OPERATOR", "server.adopt: as on v00 now: enabled, groups BACKUP"}; !slices.Equal(said, want) {
+	want := []string{"server.adopt: taken over from v00: enabled, groups OPERATOR", "server.adopt: as on v00 now: enabled, groups BACKUP"}
+	if !slices.Equal(said, want) {
 		t.Errorf("the audit trail of the user: %q", said)
 	}
 	g.do("user:admin", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: id})
@@ -99,7 +100,8 @@ func TestAdoptionLeavesConflicts(t *testing.T) {
 func TestLargeDriftIsReportedOnly(t *testing.T) {
 	g := newEmptyGrid(t)
 	id := g.servers(1)[0]
-	managed, report := sesamstate.Managed, sesamstate.ReportOnly
+	managed := sesamstate.Managed
+	report := sesamstate.ReportOnly
 	var all []fsm.Observed
 	for i := range 2*sesamstate.MaxSteps + 1 {
 		name := fmt.Sprintf("u%04d", i)
@@ -193,7 +195,8 @@ func TestRemovedUserIsDisabledDespiteDrift(t *testing.T) {
 		g.do("user:admin", &accesscmd.RemoveUser{ID: "ada"})
 		g.completeSync(id)
 		_, back := g.view().Users.Named("ada")
-		if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada"); m.Facts.Enabled || back { // completeSync marks removed users as disabled
+		m, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada")
+		if m.Facts.Enabled || back { // completeSync marks removed users as disabled
 			t.Errorf("%s: ada was removed, but is %+v on the server (back in the cluster: %v)", policy, m.Facts, back)
 		}
 	}
@@ -251,7 +254,8 @@ func TestTakeOverWaitsForNextObservation(t *testing.T) {
 	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
 	g.completeSync(id)
 	late, ok := g.view().Users.Named("late")
-	if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "late"); !ok || !late.Enabled || !m.Facts.Enabled {
+	m, _ := g.view().RemoteObject(id, fsm.ServerUser, "late")
+	if !ok || !late.Enabled || !m.Facts.Enabled {
 		t.Errorf("taken over: %v %+v; on the server: %+v", ok, late, m.Facts)
 	}
 }

@@ -34,7 +34,8 @@ func Fail(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 		return true
 	}
 	for _, b := range v.Backups.Walk("active", false, nil) {
-		if reason := cmp.Or(attemptFailure(v, &b.Run, &b.Meta, grid.RoleBackupManager, due), storageRemoved(v, b.Storages)); reason != "" {
+		reason := cmp.Or(attemptFailure(v, &b.Run, &b.Meta, grid.RoleBackupManager, due), storageRemoved(v, b.Storages))
+		if reason != "" {
 			do = append(do, &catalogcmd.InterruptBackup{ID: b.ID, Attempt: b.Attempt, Reason: reason})
 			continue
 		}
@@ -44,7 +45,8 @@ func Fail(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 		}
 	}
 	for _, j := range v.Jobs.Walk("active", false, nil) {
-		if reason := cmp.Or(attemptFailure(v, &j.Run, &j.Meta, j.Kind.Role(), due), storageRemoved(v, writeTargets(v, j))); reason != "" {
+		reason := cmp.Or(attemptFailure(v, &j.Run, &j.Meta, j.Kind.Role(), due), storageRemoved(v, writeTargets(v, j)))
+		if reason != "" {
 			do = append(do, &jobcmd.InterruptJob{ID: j.ID, Attempt: j.Attempt, Reason: reason})
 		}
 	}
@@ -112,7 +114,8 @@ func storageRemoved(v *fsm.View, storages []string) string {
 
 // writeTargets returns the storage to which a job of another node writes, if any.
 func writeTargets(v *fsm.View, j *catalog.Job) []string {
-	if r, ok := v.Repositories.Get(j.Repository); ok && changes(j.Kind) && len(r.Storages) > 0 {
+	r, ok := v.Repositories.Get(j.Repository)
+	if ok && changes(j.Kind) && len(r.Storages) > 0 {
 		return r.Storages[:1]
 	}
 	return nil

@@ -38,7 +38,8 @@ func TestGossip(t *testing.T) {
 		g.do("node:m2", &clustercmd.HoldGossip{Version: version})
 		turns(true)
 	}
-	if r := g.view().GossipRing(); r.Changing() || r.Keys[0].ID != "new" {
+	r := g.view().GossipRing()
+	if r.Changing() || r.Keys[0].ID != "new" {
 		t.Errorf("at the end: %+v", r)
 	}
 	turns(false)

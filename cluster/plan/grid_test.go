@@ -156,7 +156,8 @@ func (g *testGrid) plan(p plan.Func) ([]fsm.Command, time.Time) {
 	g.t.Helper()
 	v := g.view()
 	do, next := p(v, g.now)
-	if again, then := p(v, g.now); fmt.Sprint(describe(again)) != fmt.Sprint(describe(do)) || !then.Equal(next) {
+	again, then := p(v, g.now)
+	if fmt.Sprint(describe(again)) != fmt.Sprint(describe(do)) || !then.Equal(next) {
 		g.t.Fatalf("for the same view, the plan decided %v and then %v", describe(do), describe(again))
 	}
 	return do, next

@@ -131,12 +131,14 @@ func (m *maintainPass) turn(kind catalog.JobKind, object string, every time.Dura
 }
 
 func (m *maintainPass) prune(r *catalog.Repository) {
-	every, since := m.upkeep.PruneEvery, max(r.ForgottenAt, r.PrunedAt)
+	every := m.upkeep.PruneEvery
+	since := max(r.ForgottenAt, r.PrunedAt)
 	if r.ForgottenAt == 0 || r.PrunedAt >= r.ForgottenAt.Add(max(pruneOn, 4*every)) {
 		if !m.changed(r) {
 			return
 		}
-		every, since = compactAfter*every, max(r.CreatedAt, r.PrunedAt)
+		every = compactAfter * every
+		since = max(r.CreatedAt, r.PrunedAt)
 	}
 	id, due := m.turn(catalog.PruneJob, r.ID, every, since)
 	if due && !m.open(r, catalog.PruneJob) {

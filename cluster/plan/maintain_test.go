@@ -69,7 +69,8 @@ func TestMaintainVerifies(t *testing.T) {
 	if len(ids) != 1 || after[0] == 0 {
 		t.Fatalf("in the first week %v after %v", ids, after)
 	}
-	if j, _ := g.view().Jobs.Get(ids[0]); j.Kind != catalog.VerifyJob || j.Percent != 5 || j.Repository != repo || j.Backup != "" {
+	j, _ := g.view().Jobs.Get(ids[0])
+	if j.Kind != catalog.VerifyJob || j.Percent != 5 || j.Repository != repo || j.Backup != "" {
 		t.Errorf("%+v", j)
 	}
 	// While a job is unfinished, no further one is created.
@@ -149,7 +150,8 @@ func TestMaintainDrills(t *testing.T) {
 	if len(ids) != 1 {
 		t.Fatalf("in the first week %v", ids)
 	}
-	if j, _ := g.view().Jobs.Get(ids[0]); j.Kind != catalog.DrillJob || j.Backup != "newest" || j.Files != 3 {
+	j, _ := g.view().Jobs.Get(ids[0])
+	if j.Kind != catalog.DrillJob || j.Backup != "newest" || j.Files != 3 {
 		t.Errorf("%+v", j)
 	}
 	if more, _ := runFor(g, 2*week, plan.Maintain); len(more) != 0 {
@@ -212,7 +214,8 @@ func TestLeaseMovesToAnotherNode(t *testing.T) {
 		return peers
 	}
 	first, old := holder()
-	if peers := deleters(); len(peers) != 1 || peers[0] != first {
+	peers := deleters()
+	if len(peers) != 1 || peers[0] != first {
 		t.Errorf("%s has the lease, but %v may delete", first, peers)
 	}
 	g.mark("b1", grid.Offline)
@@ -225,11 +228,13 @@ func TestLeaseMovesToAnotherNode(t *testing.T) {
 	g.now = g.now.Add(time.Minute)
 	g.expect(plan.Place, "job.assign prune interrupted/1 b2")
 	second, fence := holder()
-	if peers := deleters(); second != "b2" || !old.Less(fence) || len(peers) != 1 || peers[0] != "b2" {
+	peers = deleters()
+	if second != "b2" || !old.Less(fence) || len(peers) != 1 || peers[0] != "b2" {
 		t.Errorf("%s with fence %v after %v, and %v may delete", second, fence, old, peers)
 	}
 	// Reports of the first node are refused when it returns.
-	if err := g.try("node:b1", &jobcmd.FinishJob{ID: "prune", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}}); fsm.CodeOf(err) != fsm.Conflict {
+	err := g.try("node:b1", &jobcmd.FinishJob{ID: "prune", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a pruner without its lease: %v", err)
 	}
 }

@@ -64,9 +64,12 @@ func (d *passState) decide(o *objects, v *fsm.View, now time.Time) (do []fsm.Com
 	if known {
 		d.again.due(now, func(id string) { ids[id] = true })
 	} else {
-		ids, d.again = maps.Collect(each(o.all(v, now))), dueTimes{}
+		ids = maps.Collect(each(o.all(v, now)))
+		d.again = dueTimes{}
 	}
-	d.view, d.now, d.open = v, now, make(map[string]bool)
+	d.view = v
+	d.now = now
+	d.open = make(map[string]bool)
 	if len(ids) == 0 {
 		return nil, d.again.first()
 	}
@@ -111,7 +114,8 @@ func (a *dueTimes) set(id string, at time.Time) {
 	if a.of == nil {
 		a.of = make(map[string]time.Time)
 	}
-	if was, ok := a.of[id]; ok && was.Equal(at) {
+	was, ok := a.of[id]
+	if ok && was.Equal(at) {
 		return
 	}
 	a.of[id] = at

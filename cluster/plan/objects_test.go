@@ -59,7 +59,8 @@ func TestIncrementalPlansDetectOlderState(t *testing.T) {
 		t.Helper()
 		for name, afresh := range fullPlans {
 			do, next := plans[name](state.Now(), now)
-			if want, then := afresh(state.Now(), now); fmt.Sprint(describe(do)) != fmt.Sprint(describe(want)) || !next.Equal(then) {
+			want, then := afresh(state.Now(), now)
+			if fmt.Sprint(describe(do)) != fmt.Sprint(describe(want)) || !next.Equal(then) {
 				t.Errorf("%s decided %v, next %v; the full plan decided %v, next %v", name, describe(do), next, describe(want), then)
 			}
 		}

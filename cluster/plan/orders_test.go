@@ -23,7 +23,8 @@ func TestStandaloneServerGetsNoOldOrder(t *testing.T) {
 	for name, lost := range map[string]bool{"its node is online": false, "its node is offline": true} {
 		t.Run(name, func(t *testing.T) {
 			g := newEmptyGrid(t)
-			id, standalone := g.managedServer(sesamstate.Repair), sesamstate.Standalone
+			id := g.managedServer(sesamstate.Repair)
+			standalone := sesamstate.Standalone
 			g.observe(id, fsm.ServerUser, "local")
 			g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators}, Password: "x", Secret: []byte("sealed")})
 			runPlans(g, plan.All())
@@ -72,7 +73,8 @@ func TestRemovalEndsOrders(t *testing.T) {
 	g.mark("h-"+id, grid.Offline)
 	g.mark("m7", grid.Offline)
 	g.apply(plan.Fail)
-	if waits := g.view().Jobs.Count("status", string(fsm.Queued)) + g.view().Jobs.Count("status", string(fsm.Interrupted)); waits != 4 {
+	waits := g.view().Jobs.Count("status", string(fsm.Queued)) + g.view().Jobs.Count("status", string(fsm.Interrupted))
+	if waits != 4 {
 		t.Fatalf("%d jobs wait for the lost nodes", waits)
 	}
 	g.do("user:admin", &gridcmd.RemoveNode{ID: id, Force: true})

@@ -114,7 +114,7 @@ func (p *placePass) waiting() iter.Seq[waiting] {
 			if j.Kind != catalog.RestoreJob {
 				break
 			}
-			if last = (&table.Position{Key: key, ID: j.ID}); !yield(waiting{&j.Run, &j.Meta, nil, j}) {
+			if last = (&table.Position{Key: key, ID: j.ID}); !yield(waiting{run: &j.Run, meta: &j.Meta, backup: nil, job: j}) {
 				return
 			}
 		}
@@ -122,12 +122,12 @@ func (p *placePass) waiting() iter.Seq[waiting] {
 			if p.full && !p.agents {
 				break // a free slot changes the state, and so starts a new pass
 			}
-			if !yield(waiting{&b.Run, &b.Meta, b, nil}) {
+			if !yield(waiting{run: &b.Run, meta: &b.Meta, backup: b, job: nil}) {
 				return
 			}
 		}
 		for _, j := range p.v.Jobs.Walk("waiting", false, last) {
-			if !yield(waiting{&j.Run, &j.Meta, nil, j}) {
+			if !yield(waiting{run: &j.Run, meta: &j.Meta, backup: nil, job: j}) {
 				return
 			}
 		}
@@ -218,7 +218,8 @@ func (p *placePass) forJob(j *catalog.Job) *worker {
 	if j.Wish == "" {
 		return p.leastBusy(nil)
 	}
-	if w := p.worker(j.Wish); w != nil && w.node.Ready(w.node.As(j.Kind.Role())) && !w.full() {
+	w := p.worker(j.Wish)
+	if w != nil && w.node.Ready(w.node.As(j.Kind.Role())) && !w.full() {
 		return w
 	}
 	return nil
@@ -233,7 +234,8 @@ func (p *placePass) forBackup(b *catalog.Backup, a *catalog.Assignment) *worker 
 		return nil
 	}
 	if c.Node != "" {
-		if w := p.worker(c.Node); w != nil && !w.full() {
+		w := p.worker(c.Node)
+		if w != nil && !w.full() {
 			return w
 		}
 		return nil

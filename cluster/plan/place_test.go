@@ -320,7 +320,7 @@ func TestFailTimeouts(t *testing.T) {
 		early time.Duration // no command is expected up to then
 		want  string
 	}{
-		{"a window that passes", queueWithWindow, time.Hour, "backup.stop w/0 not started: the window of its schedule ended at 2026-01-15T14:00:00Z"},
+		{name: "a window that passes", given: queueWithWindow, early: time.Hour, want: "backup.stop w/0 not started: the window of its schedule ended at 2026-01-15T14:00:00Z"},
 		{"a window that passes after an interruption", func(g *testGrid) {
 			queueWithWindow(g)
 			g.assign("w", "b1")

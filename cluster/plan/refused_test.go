@@ -29,7 +29,8 @@ func (g *testGrid) refuseSome(server string) (orders [][]string) {
 				names = append(names, s.Name)
 				if strings.Contains(s.Name, "@") {
 					outcome.Status, outcome.Error = fsm.Failed, "no such names"
-					outcome.Undone, outcome.AllTried = append(outcome.Undone, int32(i)), true
+					outcome.Undone = append(outcome.Undone, int32(i))
+					outcome.AllTried = true
 					continue
 				}
 				if s.Name != strings.ToLower(s.Name) {
@@ -37,7 +38,8 @@ func (g *testGrid) refuseSome(server string) (orders [][]string) {
 				}
 				now := &sesamcmd.ObserveObjects{Server: server, Kind: s.Kind, Gone: []string{s.Name}}
 				if s.Do != fsm.RemoveStep {
-					now.Gone, now.Objects = nil, []fsm.Observed{{Name: s.Name, Facts: s.Facts}}
+					now.Gone = nil
+					now.Objects = []fsm.Observed{{Name: s.Name, Facts: s.Facts}}
 				}
 				g.do("node:"+j.Node, now)
 			}
@@ -79,7 +81,8 @@ func TestRefusedChangesBlockNoOthers(t *testing.T) {
 			if orders := fmt.Sprint(g.refuseSome(id)); orders != "[[leaver]]" {
 				t.Errorf("orders after a user was removed: %s", orders)
 			}
-			if s := g.server(id).Sync; s.Failures == 0 || s.Error != "no such names" {
+			s := g.server(id).Sync
+			if s.Failures == 0 || s.Error != "no such names" {
 				t.Errorf("the refused changes are forgotten: %+v", s)
 			}
 		})
@@ -99,7 +102,8 @@ func TestIneffectiveChangesAreDelayed(t *testing.T) {
 	if orders := fmt.Sprint(g.refuseSome(id)); orders != "[[Ada admin bob]]" {
 		t.Errorf("orders: %s", orders)
 	}
-	if s := g.server(id).Sync; s.Failures != 1 || !strings.Contains(s.Error, "create user Ada") {
+	s := g.server(id).Sync
+	if s.Failures != 1 || !strings.Contains(s.Error, "create user Ada") {
 		t.Errorf("%+v", s)
 	}
 	g.now = g.server(id).Sync.RetryAt.Time()
@@ -108,7 +112,8 @@ func TestIneffectiveChangesAreDelayed(t *testing.T) {
 	}
 	g.do("user:admin", &accesscmd.RemoveUser{ID: "Ada"})
 	g.refuseSome(id)
-	if s := g.server(id).Sync; s.Failures != 0 || s.Error != "" || s.Reached != sesamsync.Revision(g.view().Tables) {
+	s = g.server(id).Sync
+	if s.Failures != 0 || s.Error != "" || s.Reached != sesamsync.Revision(g.view().Tables) {
 		t.Errorf("after the user was removed: %+v", s)
 	}
 }

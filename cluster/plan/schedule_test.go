@@ -54,7 +54,7 @@ func TestSchedule(t *testing.T) {
 			createCron(g, "0 13 * * *", "", "")
 			g.now = noon.Add(time.Hour)
 		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
-		{"a slot before the schedule was assigned", func(g *testGrid) { createCron(g, "0 11 * * *", "", "") }, nil, "2026-01-16T11:00:00Z"},
+		{name: "a slot before the schedule was assigned", given: func(g *testGrid) { createCron(g, "0 11 * * *", "", "") }, want: nil, next: "2026-01-16T11:00:00Z"},
 		{"its time zone", func(g *testGrid) {
 			createCron(g, "0 8 * * *", "America/New_York", "")
 			g.now = noon.Add(61 * time.Minute)
@@ -178,7 +178,8 @@ func TestScheduleOncePerSlot(t *testing.T) {
 	g.now = noon.Add(time.Hour)
 	one, _ := g.plan(plan.Schedule)
 	two, _ := g.plan(plan.Schedule)
-	a, b := one[0].(*catalogcmd.CreateBackup), two[0].(*catalogcmd.CreateBackup)
+	a := one[0].(*catalogcmd.CreateBackup)
+	b := two[0].(*catalogcmd.CreateBackup)
 	if a.ID != b.ID || len(a.ID) != 26 {
 		t.Fatalf("ids %q and %q", a.ID, b.ID)
 	}
@@ -214,13 +215,15 @@ func TestScheduleJitter(t *testing.T) {
 	for i := range 50 {
 		g.task(fmt.Sprintf("x%02d", i), "c1", func(c *catalogcmd.CreateTask) { c.Schedule = id })
 	}
-	slot, begun := fsm.At(noon.Add(time.Hour)), make(map[string]time.Duration)
+	slot := fsm.At(noon.Add(time.Hour))
+	begun := make(map[string]time.Duration)
 	for _, next := g.plan(plan.Schedule); len(begun) < 51 && next.Before(noon.Add(2*time.Hour)); _, next = g.plan(plan.Schedule) {
 		g.now = next
 		do, _ := g.plan(plan.Schedule)
 		for _, cmd := range do {
 			c := cmd.(*catalogcmd.CreateBackup)
-			if _, twice := begun[c.Task]; twice || c.Slot != slot {
+			_, twice := begun[c.Task]
+			if twice || c.Slot != slot {
 				t.Fatalf("%+v", c)
 			}
 			begun[c.Task] = g.now.Sub(slot.Time())

@@ -48,7 +48,9 @@ func (s *scrubs) decide(v *fsm.View, now time.Time) (do []fsm.Command, next time
 	old, every := s.view, v.Maintenance().ScrubEvery
 	s.view = v
 	if old == nil || every != s.every || v.Index < old.Index || !s.update(old, v) {
-		s.every, s.turns, s.suspect = every, make(map[string]*dueTimes), make(map[string]bool)
+		s.every = every
+		s.turns = make(map[string]*dueTimes)
+		s.suspect = make(map[string]bool)
 		for id := range filled(v) {
 			r, _ := v.Repositories.Get(id)
 			s.put(r)
@@ -87,7 +89,8 @@ func (s *scrubs) update(old, v *fsm.View) bool {
 		if was == nil || is == nil || was.Lost != is.Lost {
 			lost[h.Storage] = true
 		}
-		if r, ok := v.Repositories.Get(h.Repository); ok && r.Filled && slices.Contains(r.Storages, h.Storage) {
+		r, ok := v.Repositories.Get(h.Repository)
+		if ok && r.Filled && slices.Contains(r.Storages, h.Storage) {
 			s.set(r.ID, h.Storage, s.turn(r, h.Storage))
 		}
 	}) && eachChange(old.Nodes, v.Nodes, func(was, is *grid.Node) {
@@ -96,7 +99,8 @@ func (s *scrubs) update(old, v *fsm.View) bool {
 		}
 	})
 	for storage := range lost {
-		if was, known := s.suspect[storage]; !known || was == unexplained(v, storage) {
+		was, known := s.suspect[storage]
+		if !known || was == unexplained(v, storage) {
 			continue
 		}
 		delete(s.suspect, storage)
@@ -131,11 +135,13 @@ func (s *scrubs) turn(r *catalog.Repository, storage string) (at time.Time) {
 		at = r.CreatedAt.Add(time.Duration(hash(idOf("scrub", h.ID)) % uint64(s.every))).Time()
 	}
 	if h.Suspect || cached(s.suspect, storage, func() bool { return unexplained(s.view, storage) }) {
-		if soon := max(h.ScrubbedAt, h.TriedAt).Add(scrubSoon).Time(); at.IsZero() || soon.Before(at) {
+		soon := max(h.ScrubbedAt, h.TriedAt).Add(scrubSoon).Time()
+		if at.IsZero() || soon.Before(at) {
 			at = soon
 		}
 	}
-	if again := repeatAt(h, lastRepeat); !at.IsZero() && again.After(at) {
+	again := repeatAt(h, lastRepeat)
+	if !at.IsZero() && again.After(at) {
 		at = again
 	}
 	return at

@@ -26,7 +26,8 @@ func TestServerInMaintenanceGetsNoOrders(t *testing.T) {
 	g.do("user:admin", &sesamcmd.CreateLaunch{ID: "launch", Server: id, Task: "nightly"})
 	for _, mode := range []grid.NodeMode{grid.Draining, grid.Maintenance} {
 		g.mode(id, mode)
-		if err := g.try("user:admin", &sesamcmd.CreateLaunch{ID: "late", Server: id, Task: "other"}); fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "it is ") {
+		err := g.try("user:admin", &sesamcmd.CreateLaunch{ID: "late", Server: id, Task: "other"})
+		if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "it is ") {
 			t.Errorf("a launch on a server in mode %s: %v", mode, err)
 		}
 	}

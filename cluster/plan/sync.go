@@ -27,7 +27,8 @@ func Sync(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 	s.expire()
 	for server := range v.Servers.All() {
 		s.assignMonitor(server)
-		if n, ok := v.Nodes.Get(server.ID); ok && n.Mode == grid.Maintenance {
+		n, ok := v.Nodes.Get(server.ID)
+		if ok && n.Mode == grid.Maintenance {
 			continue // it is only monitored; changes follow after the maintenance
 		}
 		s.assign(server)
@@ -95,7 +96,8 @@ func (s *syncPass) monitorFor(server *sesamstate.SesamServer) string {
 
 // readyMonitor returns id if that node is up and can connect to servers, or else "".
 func readyMonitor(v *fsm.View, id string) string {
-	if n, ok := v.Nodes.Get(id); ok && n.Up() && n.Mode != grid.Maintenance && n.Does(grid.RoleSesam) {
+	n, ok := v.Nodes.Get(id)
+	if ok && n.Up() && n.Mode != grid.Maintenance && n.Does(grid.RoleSesam) {
 		return id
 	}
 	return ""
@@ -112,7 +114,7 @@ func (s *syncPass) assignFrom(index string, server *sesamstate.SesamServer) {
 		if !j.Status.Waits() || readyMonitor(s.v, server.Carrier) == "" { // assignMonitor finds another node in the same pass
 			continue
 		}
-		if w := (waiting{&j.Run, &j.Meta, nil, j}); s.due(fsm.At(w.retryAt(lastRetry))) {
+		if w := (waiting{run: &j.Run, meta: &j.Meta, backup: nil, job: j}); s.due(fsm.At(w.retryAt(lastRetry))) {
 			s.do = append(s.do, &jobcmd.AssignJob{ID: j.ID, From: j.Status, Attempt: j.Attempt, Node: server.Carrier})
 		}
 	}
@@ -123,7 +125,8 @@ func (s *syncPass) compare(server *sesamstate.SesamServer) {
 	if server.Mode != sesamstate.Managed || !server.Reachable() || server.Sync.Taking || s.v.Jobs.Count("sync", server.ID) > 0 {
 		return
 	}
-	steps, revision := sesamsync.Differences(s.v, server), sesamsync.Revision(s.v.Tables)
+	steps := sesamsync.Differences(s.v, server)
+	revision := sesamsync.Revision(s.v.Tables)
 	changed := sesamsync.Changed(s.v.Tables, server, steps)
 	fresh := slices.DeleteFunc(slices.Clone(changed), func(step fsm.Step) bool { return step.Refused })
 	switch {

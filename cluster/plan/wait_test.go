@@ -21,9 +21,9 @@ func TestWaitingRunsSayWhy(t *testing.T) {
 		says  string
 		mend  func(g *testGrid) // removes the reason
 	}{
-		"dead storage":           {func(g *testGrid) { g.mark("s1", grid.Offline) }, "s1, which has the data of c1, is offline", func(g *testGrid) { g.mark("s1", grid.Online) }},
-		"storage in maintenance": {func(g *testGrid) { g.mode("s1", grid.Maintenance) }, "s1, which has the data of c1, is in maintenance", func(g *testGrid) { g.mode("s1", grid.Active) }},
-		"no assignment":          {func(*testGrid) {}, "no storage is available for the data of c1; bcm client explain c1", prefer},
+		"dead storage":           {given: func(g *testGrid) { g.mark("s1", grid.Offline) }, says: "s1, which has the data of c1, is offline", mend: func(g *testGrid) { g.mark("s1", grid.Online) }},
+		"storage in maintenance": {given: func(g *testGrid) { g.mode("s1", grid.Maintenance) }, says: "s1, which has the data of c1, is in maintenance", mend: func(g *testGrid) { g.mode("s1", grid.Active) }},
+		"no assignment":          {given: func(*testGrid) {}, says: "no storage is available for the data of c1; bcm client explain c1", mend: prefer},
 		"its task is running": {func(g *testGrid) {
 			g.queue("r0", "t1")
 			g.assign("r0", "b1")
@@ -52,8 +52,8 @@ func TestWaitingRunsSayWhy(t *testing.T) {
 		}, "all available backup managers are busy", func(g *testGrid) {
 			g.do("node:b1", &catalogcmd.FinishBackup{ID: "a", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 		}},
-		"dead backup managers": {func(g *testGrid) { g.mark("b1", grid.Offline); g.mark("b2", grid.Offline) }, "none of the 2 backup managers for this work is available",
-			func(g *testGrid) { g.mark("b2", grid.Online) }},
+		"dead backup managers": {given: func(g *testGrid) { g.mark("b1", grid.Offline); g.mark("b2", grid.Offline) }, says: "none of the 2 backup managers for this work is available",
+			mend: func(g *testGrid) { g.mark("b2", grid.Online) }},
 		"the task's node is dead": {func(g *testGrid) {
 			g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Nodes: &[]string{"b2"}})
 			g.mark("b2", grid.Offline)
@@ -62,8 +62,8 @@ func TestWaitingRunsSayWhy(t *testing.T) {
 		"requirements": {func(g *testGrid) {
 			g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: &[]string{"fra"}}}})
 		}, "no backup manager meets the requirements", func(g *testGrid) { g.do("user:admin", &gridcmd.UpdateNode{ID: "b1", Site: new("fra")}) }},
-		"interruption": {func(g *testGrid) { g.queue("r", "t1"); g.assign("r", "b1"); interrupt(g, "r") }, "the last attempt was interrupted",
-			func(g *testGrid) { g.now = g.now.Add(time.Minute) }},
+		"interruption": {given: func(g *testGrid) { g.queue("r", "t1"); g.assign("r", "b1"); interrupt(g, "r") }, says: "the last attempt was interrupted",
+			mend: func(g *testGrid) { g.now = g.now.Add(time.Minute) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newGrid(t)
@@ -78,14 +78,17 @@ func TestWaitingRunsSayWhy(t *testing.T) {
 				b, _ := g.view().Backups.Get("r")
 				return placement.BackupWait(g.view(), b)
 			}
-			if do := g.apply(plan.Place); len(do) > 0 || !strings.Contains(why().Text, c.says) {
+			do := g.apply(plan.Place)
+			if len(do) > 0 || !strings.Contains(why().Text, c.says) {
 				t.Errorf("the plan does %q, and the run waits for %+v, want %s", do, why(), c.says)
 			}
 			c.mend(g)
-			if w := why(); w.Text != "" && name != "interruption" {
+			w := why()
+			if w.Text != "" && name != "interruption" {
 				t.Errorf("without the reason, it still waits for %+v", w)
 			}
-			if do := g.apply(plan.Place); len(do) != 1 || !strings.HasPrefix(do[0], "backup.assign r ") {
+			do = g.apply(plan.Place)
+			if len(do) != 1 || !strings.HasPrefix(do[0], "backup.assign r ") {
 				t.Errorf("without the reason, the plan does %q", do)
 			}
 		})
@@ -105,7 +108,7 @@ func TestWaitingJobsSayWhy(t *testing.T) {
 	}{
 		{func() { g.mark("s1", grid.Offline) }, "s1, which has the data of c1, is offline", "s1"},
 		{func() { g.mark("s1", grid.Online); g.mark("b2", grid.Offline) }, "b2 is offline", "b2"},
-		{func() { g.mark("b2", grid.Online); g.mode("b2", grid.Draining) }, "b2 is draining and gets no new work", "b2"},
+		{given: func() { g.mark("b2", grid.Online); g.mode("b2", grid.Draining) }, says: "b2 is draining and gets no new work", node: "b2"},
 		{func() { g.mode("b2", grid.Active) }, "", ""},
 	} {
 		c.given()

@@ -56,7 +56,8 @@ func TestGuardFailsAfterFirstError(t *testing.T) {
 		t.Errorf("an entry after the end: %v", err)
 	}
 	bad = true
-	if err := d.StoreLogs(entries(4, 4)); !errors.Is(err, syscall.EIO) || !errors.Is(err, ErrStorage) {
+	err := d.StoreLogs(entries(4, 4))
+	if !errors.Is(err, syscall.EIO) || !errors.Is(err, ErrStorage) {
 		t.Errorf("the first error: %v", err)
 	}
 	bad = false
@@ -142,7 +143,8 @@ func TestHighWater(t *testing.T) {
 			reopen(func(d *Store) { noErr(d.DeleteRange(8, 10)) })       // another leader had other entries
 			reopen(func(d *Store) { noErr(d.StoreLogs(entries(8, 9))) }) // and sent them
 			reopen(func(d *Store) {
-				if last, err := d.LastIndex(); last != 9 || err != nil {
+				last, err := d.LastIndex()
+				if last != 9 || err != nil {
 					t.Errorf("the log ends at %d, %v", last, err)
 				}
 			})

@@ -26,7 +26,8 @@ func (s *Store) Intercept(rpc raft.RPC) bool {
 			rpc.Respond(nil, err)
 			return true
 		}
-		if s.skipCovered(sent); len(sent.Entries) > 0 || sent.PrevLogEntry > s.snapshot.Load() {
+		s.skipCovered(sent)
+		if len(sent.Entries) > 0 || sent.PrevLogEntry > s.snapshot.Load() {
 			return false // entries of a former leader too: raft refuses them
 		}
 		rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: sent.RPCHeader, Term: sent.Term, LastLog: sent.PrevLogEntry, Success: true}, nil)
@@ -61,7 +62,9 @@ func (s *Store) skipCovered(sent *raft.AppendEntriesRequest) {
 		if l.Index > covered && (s.cache.GetLog(l.Index, &at) != nil || at.Term != l.Term) {
 			return
 		}
-		sent.PrevLogEntry, sent.PrevLogTerm, sent.Entries = l.Index, l.Term, sent.Entries[1:]
+		sent.PrevLogEntry = l.Index
+		sent.PrevLogTerm = l.Term
+		sent.Entries = sent.Entries[1:]
 	}
 }
 

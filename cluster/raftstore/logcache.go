@@ -91,7 +91,8 @@ func (r *entryRun) add(clears int, entries ...*raft.Log) {
 		return
 	}
 	for _, l := range entries {
-		if n := len(r.entries); n > 0 && l.Index != r.entries[n-1].Index+1 {
+		n := len(r.entries)
+		if n > 0 && l.Index != r.entries[n-1].Index+1 {
 			r.entries, r.bytes = nil, 0
 		}
 		r.entries = append(r.entries, l)

@@ -25,7 +25,8 @@ func TestMetadata(t *testing.T) {
 		t.Errorf("created twice: %v", err)
 	}
 	want.Format = firstFormat
-	if got, err := Load(dir); err != nil || got != want {
+	got, err := Load(dir)
+	if err != nil || got != want {
 		t.Errorf("loaded %+v, %v", got, err)
 	}
 	left, err := filepath.Glob(filepath.Join(dir, "*"))
@@ -51,7 +52,8 @@ func TestMetadata(t *testing.T) {
 func TestMetadataKeepsUnknownKeys(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, metadataFile)
-	if err := os.WriteFile(path, []byte(`{"format":1,"cluster":"c","id":"i","name":"n","later":"kept"}`), 0o600); err != nil {
+	err := os.WriteFile(path, []byte(`{"format":1,"cluster":"c","id":"i","name":"n","later":"kept"}`), 0o600)
+	if err != nil {
 		t.Fatal(err)
 	}
 	m, err := Load(dir)
@@ -62,7 +64,8 @@ func TestMetadataKeepsUnknownKeys(t *testing.T) {
 	if err := m.Save(dir); err != nil {
 		t.Fatal(err)
 	}
-	if data, err := os.ReadFile(path); err != nil || !strings.Contains(string(data), `"later": "kept"`) || !strings.Contains(string(data), string(WAL)) {
+	data, err := os.ReadFile(path)
+	if err != nil || !strings.Contains(string(data), `"later": "kept"`) || !strings.Contains(string(data), string(WAL)) {
 		t.Errorf("it became %s, %v", data, err)
 	}
 }

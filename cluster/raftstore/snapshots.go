@@ -57,7 +57,8 @@ func openSnapshots(dir string, g *guard, log hclog.Logger) (*snapStore, error) {
 func (s *snapStore) Create(version raft.SnapshotVersion, index, term uint64, members raft.Configuration, at uint64,
 	trans raft.Transport) (raft.SnapshotSink, error) {
 	var size int64 // an estimate: the size of the last one
-	if all, err := s.List(); err == nil && len(all) > 0 {
+	all, err := s.List()
+	if err == nil && len(all) > 0 {
 		size = all[0].Size
 	}
 	if err := s.room(size); err != nil {

@@ -129,7 +129,8 @@ func TestDamagedEntries(t *testing.T) {
 			t.Errorf("a damaged entry that a snapshot covers: %v", err)
 		}
 		d.snapshot.Store(9)
-		if err := d.GetLog(10, new(raft.Log)); !errors.Is(err, ErrStorage) || !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "entry 10") {
+		err := d.GetLog(10, new(raft.Log))
+		if !errors.Is(err, ErrStorage) || !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "entry 10") {
 			t.Errorf("a damaged entry: %v", err)
 		}
 	})
@@ -165,7 +166,8 @@ func TestEntriesWithoutChecksum(t *testing.T) {
 		storeEntries(t, d, entries(4, 4))
 		for i, want := range []int{0, 0, 0, 5} {
 			var l raft.Log
-			if err := d.GetLog(uint64(i+1), &l); err != nil || len(l.Extensions) != want {
+			err := d.GetLog(uint64(i+1), &l)
+			if err != nil || len(l.Extensions) != want {
 				t.Errorf("entry %d: %d bytes of extensions, %v", i+1, len(l.Extensions), err)
 			}
 		}
@@ -205,7 +207,8 @@ func TestReplacingNeedsNoRoom(t *testing.T) {
 			t.Errorf("further entries: %v", err)
 		}
 		measure(Space{Free: 1 << 40, Files: 1 << 20, FreeFiles: 3})
-		if err := d.cache.StoreLogs(entries(10, 10)); fsm.CodeOf(err) != fsm.NoRoom || !strings.Contains(err.Error(), "inodes") {
+		err := d.cache.StoreLogs(entries(10, 10))
+		if fsm.CodeOf(err) != fsm.NoRoom || !strings.Contains(err.Error(), "inodes") {
 			t.Errorf("without free inodes: %v", err)
 		}
 		measure(Space{Free: 1 << 40})
@@ -261,7 +264,8 @@ func TestSnapshotsLeaveRoom(t *testing.T) {
 	if sink, err = create(8); err != nil {
 		t.Fatalf("a snapshot that uses the reserve: %v", err)
 	}
-	if err := sink.Close(); err != nil || d.snapshot.Load() != 8 {
+	err = sink.Close()
+	if err != nil || d.snapshot.Load() != 8 {
 		t.Errorf("the newest snapshot is at %d, %v", d.snapshot.Load(), err)
 	}
 }
@@ -276,11 +280,13 @@ func TestLogCache(t *testing.T) {
 		}
 		for i := range uint64(40) {
 			var l raft.Log
-			if err := d.cache.GetLog(i+1, &l); err != nil || l.Index != i+1 {
+			err := d.cache.GetLog(i+1, &l)
+			if err != nil || l.Index != i+1 {
 				t.Fatalf("entry %d: %d, %v", i+1, l.Index, err)
 			}
 		}
-		if w, s := d.cache.written.bytes, d.cache.sent.bytes; w > cachedBytes || s > cachedBytes || w == 0 || s == 0 {
+		w, s := d.cache.written.bytes, d.cache.sent.bytes
+		if w > cachedBytes || s > cachedBytes || w == 0 || s == 0 {
 			t.Errorf("the cache holds %d and %d bytes", w, s)
 		}
 	})
@@ -289,7 +295,8 @@ func TestLogCache(t *testing.T) {
 func TestDiskInUse(t *testing.T) {
 	eachStore(t, func(t *testing.T, cfg Config) {
 		openTestStore(t, cfg)
-		if _, err := Open(cfg, hclog.NewNullLogger()); err == nil || !strings.Contains(err.Error(), "in use") || errors.Is(err, ErrDamaged) {
+		_, err := Open(cfg, hclog.NewNullLogger())
+		if err == nil || !strings.Contains(err.Error(), "in use") || errors.Is(err, ErrDamaged) {
 			t.Errorf("a directory in use: %v", err)
 		}
 	})
@@ -301,7 +308,8 @@ func TestReadErrorsAreNoDamage(t *testing.T) {
 	storeEntries(t, d, entries(1, 3))
 	d.fault = func(string) error { return syscall.EIO }
 	d.snapshot.Store(3)
-	if err := d.GetLog(1, new(raft.Log)); !errors.Is(err, syscall.EIO) || !errors.Is(err, ErrStorage) {
+	err := d.GetLog(1, new(raft.Log))
+	if !errors.Is(err, syscall.EIO) || !errors.Is(err, ErrStorage) {
 		t.Errorf("an entry that the disk cannot read: %v", err)
 	}
 }
@@ -390,7 +398,8 @@ func TestGrowthAfterSnapshot(t *testing.T) {
 		if err := sink.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if n, bytes := d.Growth(); n != 3 || bytes != after-before {
+		n, bytes := d.Growth()
+		if n != 3 || bytes != after-before {
 			t.Errorf("the log has grown by %d entries and %d bytes since the snapshot, want 3 and %d", n, bytes, after-before)
 		}
 	}

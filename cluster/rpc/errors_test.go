@@ -45,12 +45,14 @@ func TestReplyRoundTrip(t *testing.T) {
 	}
 	for _, status := range []int{http.StatusOK, StatusRefused, StatusMoved, http.StatusInternalServerError} {
 		var m *LeaderError
-		if err := answered("m", status, []byte("\xff"), new(fsm.Result)); !errors.As(err, &m) || !m.Unknown {
+		err := answered("m", status, []byte("\xff"), new(fsm.Result))
+		if !errors.As(err, &m) || !m.Unknown {
 			t.Errorf("garbage with status %d: %v", status, err)
 		}
 	}
 	var m *LeaderError
-	if err := answered("m", http.StatusNotFound, []byte("404 page not found"), nil); !errors.As(err, &m) || m.Unknown {
+	err := answered("m", http.StatusNotFound, []byte("404 page not found"), nil)
+	if !errors.As(err, &m) || m.Unknown {
 		t.Errorf("a call that an older manager does not know: %v", err)
 	}
 }

@@ -79,7 +79,8 @@ func NewPort(cfg Config, ln net.Listener, log hclog.Logger) *Port {
 // Serve accepts connections until the port is closed, and then returns nil. Otherwise it
 // returns the reason why it cannot accept any more.
 func (p *Port) Serve() error {
-	config, renewal := p.cfg.Identity.ServerTLS(ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNStanding), p.cfg.Identity.RenewalTLS(ALPNRenew)
+	config := p.cfg.Identity.ServerTLS(ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNStanding)
+	renewal := p.cfg.Identity.RenewalTLS(ALPNRenew)
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		if slices.Contains(hello.SupportedProtos, ALPNRenew) {
 			return renewal, nil
@@ -158,7 +159,9 @@ func (p *Port) handshake(ctx context.Context, conn *tls.Conn) (alpn string, err 
 		return "", fmt.Errorf("connection of type %T", conn.NetConn())
 	}
 	p.mu.Lock()
-	raw.peer, raw.cert, raw.alpn = peer, state.PeerCertificates[0], state.NegotiatedProtocol
+	raw.peer = peer
+	raw.cert = state.PeerCertificates[0]
+	raw.alpn = state.NegotiatedProtocol
 	p.mu.Unlock()
 	return raw.alpn, p.check(raw)
 }

@@ -134,7 +134,8 @@ func (t *Raft) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft
 func fittingEntries(entries []*raft.Log) int {
 	size := 0
 	for i, l := range entries {
-		if size += len(l.Data) + entryOverhead; size > maxMessage && i > 0 {
+		size += len(l.Data) + entryOverhead
+		if size > maxMessage && i > 0 {
 			return i
 		}
 	}

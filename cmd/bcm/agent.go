@@ -47,7 +47,8 @@ command for it.`,
 				}
 				return runSimulated(cmd.Context(), c, n, as, log)
 			}
-			if installed, err := cmd.Flags().GetBool("service"); err != nil || installed {
+			installed, err := cmd.Flags().GetBool("service")
+			if err != nil || installed {
 				return errors.Join(err, joinAsService(cmd, c, log))
 			}
 			return runAgent(cmd.Context(), c, log)
@@ -202,7 +203,8 @@ func (n *node) report(ctx context.Context, cmd fsm.Command) error {
 
 func (n *node) facts() gridcmd.ReportNode {
 	at := n.at
-	at.Storage, at.Metrics = at.Storage.Follow(), at.Metrics.Follow()
+	at.Storage = at.Storage.Follow()
+	at.Metrics = at.Metrics.Follow()
 	return gridcmd.ReportNode{ID: n.identity.ID(), Addresses: at.Addresses(), Version: version,
 		Understands: fsm.Version, Slots: n.cfg.Slots, Capacity: n.parts.capacity()}
 }

@@ -58,7 +58,8 @@ func joinAsService(cmd *cobra.Command, c config.Config, log hclog.Logger) error 
 		return n.at.Save(c.DataDir)
 	})
 	if errors.Is(err, agent.ErrLocked) {
-		if id, known := datadir.Identity(c.DataDir); known == nil && id != nil {
+		id, known := datadir.Identity(c.DataDir)
+		if known == nil && id != nil {
 			return alreadyNode(id.Name(), c.DataDir)
 		}
 	}
@@ -66,7 +67,8 @@ func joinAsService(cmd *cobra.Command, c config.Config, log hclog.Logger) error 
 		return err
 	}
 	start := exec.CommandContext(cmd.Context(), "systemctl", "enable", "--now", agentService)
-	start.Stdout, start.Stderr = cmd.OutOrStdout(), cmd.ErrOrStderr()
+	start.Stdout = cmd.OutOrStdout()
+	start.Stderr = cmd.ErrOrStderr()
 	if err := start.Run(); err != nil {
 		return fmt.Errorf("node %s has joined, but its service does not start: %w; see: journalctl -u %s", name, err, agentService)
 	}

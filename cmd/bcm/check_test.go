@@ -50,7 +50,8 @@ func TestCheck(t *testing.T) {
 		for _, s := range got.Settings {
 			value, err := json.Marshal(s.Value)
 			bcmtest.Check(t, err)
-			if w, ok := want[s.Key]; ok && w != string(value)+" "+s.From || s.Key == "data_dir" && s.From != "environment" {
+			w, ok := want[s.Key]
+			if ok && w != string(value)+" "+s.From || s.Key == "data_dir" && s.From != "environment" {
 				t.Errorf("%s: %s is %s from %s, not %s", kind, s.Key, value, s.From, w)
 			}
 			delete(want, s.Key)
@@ -63,7 +64,8 @@ func TestCheck(t *testing.T) {
 	if err != nil || !strings.Contains(text, "has no cluster yet") || !strings.Contains(text, "no mistakes") {
 		t.Errorf("%v\n%s", err, text)
 	}
-	if text, err := checked("agent", "--check"); err != nil || !strings.Contains(text, "needs --roles and --join") {
+	text, err = checked("agent", "--check")
+	if err != nil || !strings.Contains(text, "needs --roles and --join") {
 		t.Errorf("%v\n%s", err, text)
 	}
 	if _, err := os.Stat(filepath.Dir(os.Getenv("BCM_DATA_DIR"))); !errors.Is(err, os.ErrNotExist) {
@@ -94,7 +96,8 @@ func TestCheckFindsMistakes(t *testing.T) {
 		if says != "is not a directory" {
 			args = append(args, "--data-dir", filepath.Join(dir, "data"))
 		}
-		if text, err := checked(args...); err == nil || exitCode(err) != 2 || !strings.Contains(err.Error(), says) {
+		text, err := checked(args...)
+		if err == nil || exitCode(err) != 2 || !strings.Contains(err.Error(), says) {
 			t.Errorf("%v: %v\n%s", args, err, text)
 		}
 	}

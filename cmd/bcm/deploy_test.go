@@ -21,7 +21,8 @@ func TestUnitExitCodes(t *testing.T) {
 	if removed != 4 || wrong != 2 {
 		t.Errorf("removed ends with %d, wrong usage with %d", removed, wrong)
 	}
-	if want := fmt.Sprintf("\nRestartPreventExitStatus=%d %d\n", wrong, removed); !strings.Contains(string(unit), want) {
+	want := fmt.Sprintf("\nRestartPreventExitStatus=%d %d\n", wrong, removed)
+	if !strings.Contains(string(unit), want) {
 		t.Errorf("the unit lacks %q", want)
 	}
 }

@@ -121,7 +121,8 @@ func (m *manager) saveManagers(v *fsm.View) error {
 		if n.ID == m.identity.ID() || n.Addresses.Member == "" {
 			continue
 		}
-		peers, names = append(peers, fsm.Peer{ID: n.ID, Address: n.Addresses.Member}), append(names, n.Name)
+		peers = append(peers, fsm.Peer{ID: n.ID, Address: n.Addresses.Member})
+		names = append(names, n.Name)
 		if c, ok := v.Certificates.Get(n.Certificate); ok {
 			names = append(names, namesIn(c.PEM)...)
 		}
@@ -149,7 +150,8 @@ func namesIn(text []byte) []string {
 func onPorts(hosts, known []string) []string {
 	ports := []string{config.MemberPort}
 	for _, addr := range known {
-		if _, port, err := net.SplitHostPort(addr); err == nil && !slices.Contains(ports, port) {
+		_, port, err := net.SplitHostPort(addr)
+		if err == nil && !slices.Contains(ports, port) {
 			ports = append(ports, port)
 		}
 	}
@@ -159,7 +161,8 @@ func onPorts(hosts, known []string) []string {
 			continue
 		}
 		for _, port := range ports {
-			if addr := net.JoinHostPort(host, port); !slices.Contains(addrs, addr) && !slices.Contains(known, addr) {
+			addr := net.JoinHostPort(host, port)
+			if !slices.Contains(addrs, addr) && !slices.Contains(known, addr) {
 				addrs = append(addrs, addr)
 			}
 		}

@@ -25,7 +25,8 @@ func (m *manager) syncGossipKeys(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if err := m.applyGossipKeys(ctx, &taken); err != nil && ctx.Err() == nil {
+		err := m.applyGossipKeys(ctx, &taken)
+		if err != nil && ctx.Err() == nil {
 			m.log.Warn("applying the cluster's gossip keys failed; retrying", "error", err)
 		}
 	}

@@ -45,7 +45,7 @@ func TestFilesOfNewerVersions(t *testing.T) {
 		{dev.FileName, `{"format": 1, "managers": [{"name": "manager-1", "pid": 1, "later": "kept"}]}`, func() error {
 			return dev.PublishPIDs(dir, dev.State{Nodes: []*dev.Node{{Name: "manager-1", PID: 2}}})
 		}},
-		{filepath.Join(datadir.IdentityDir, "node.json"), `{"format": 1, "id": "n", "name": "old", "later": "kept"}`, func() error {
+		{name: filepath.Join(datadir.IdentityDir, "node.json"), content: `{"format": 1, "id": "n", "name": "old", "later": "kept"}`, rewrite: func() error {
 			_, err := agent.OpenIdentity(filepath.Join(dir, datadir.IdentityDir), "new")
 			if errors.Is(err, os.ErrNotExist) { // the key is missing, which is only noticed after writing the file
 				return nil
@@ -70,7 +70,8 @@ func TestFilesOfNewerVersions(t *testing.T) {
 			if !errors.Is(err, jsonfile.ErrNewer) || !strings.Contains(err.Error(), "install that version") || !strings.Contains(err.Error(), path) {
 				t.Errorf("a newer format: %v", err)
 			}
-			if data, err := os.ReadFile(path); err != nil || string(data) != newer {
+			data, err = os.ReadFile(path)
+			if err != nil || string(data) != newer {
 				t.Errorf("a newer file became %s, %v", data, err)
 			}
 		})

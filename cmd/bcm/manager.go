@@ -143,16 +143,27 @@ func (m *manager) open() error {
 		return err
 	}
 	cfg := cluster.DefaultConfig()
-	cfg.DataDir, cfg.ID, cfg.Name, cfg.Cluster = m.cfg.DataDir, member.ID, member.Name, member.Cluster
+	cfg.DataDir = m.cfg.DataDir
+	cfg.ID = member.ID
+	cfg.Name = member.Name
+	cfg.Cluster = member.Cluster
 	cfg.Network = m.ports.Network()
 	cfg.API = m.at.API.Advertise
-	cfg.Bind, cfg.Advertise = m.at.Member.Listen, m.at.Member.Advertise
-	cfg.GossipBind, cfg.GossipAdvertise = m.at.Gossip.Listen, m.at.Gossip.Advertise
-	cfg.GossipKeys, cfg.Key, cfg.Identity = m.secrets.GossipKeys, m.key, m.identity.Holder
-	cfg.Seeds, cfg.Managers = append(m.secrets.Seeds, m.cfg.Gossip.Seeds...), m.identity.Managers()
+	cfg.Bind = m.at.Member.Listen
+	cfg.Advertise = m.at.Member.Advertise
+	cfg.GossipBind = m.at.Gossip.Listen
+	cfg.GossipAdvertise = m.at.Gossip.Advertise
+	cfg.GossipKeys = m.secrets.GossipKeys
+	cfg.Key = m.key
+	cfg.Identity = m.identity.Holder
+	cfg.Seeds = append(m.secrets.Seeds, m.cfg.Gossip.Seeds...)
+	cfg.Managers = m.identity.Managers()
 	cfg.Find = func(context.Context) []string { return otherAddresses(m.cfg, m.identity) }
 	r := m.cfg.Raft
-	cfg.LogStore, cfg.Heartbeat, cfg.Election, cfg.LeaderLease = r.LogStore, r.Heartbeat, r.Election, r.LeaderLease
+	cfg.LogStore = r.LogStore
+	cfg.Heartbeat = r.Heartbeat
+	cfg.Election = r.Election
+	cfg.LeaderLease = r.LeaderLease
 	cfg.StableFor, cfg.Reserve, cfg.NodeTimeout = r.StableFor, r.Reserve, m.cfg.NodeTimeout
 
 	signing := map[string]cluster.Plan{"certify": m.signing(plan.Certify)}

@@ -128,10 +128,12 @@ func (m *manager) register(ctx context.Context) error {
 		}
 		held := m.identity.Holder.Certificate()
 		me, ok := v.Nodes.Get(m.identity.ID())
-		if _, known := v.Certificates.Get(held.SerialNumber.Text(16)); !ok || known || me.NotAfter >= fsm.At(held.NotAfter) {
+		_, known := v.Certificates.Get(held.SerialNumber.Text(16))
+		if !ok || known || me.NotAfter >= fsm.At(held.NotAfter) {
 			continue
 		}
-		if err := m.record(ctx, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: held.Raw})); err != nil && ctx.Err() == nil {
+		err = m.record(ctx, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: held.Raw}))
+		if err != nil && ctx.Err() == nil {
 			m.log.Warn("recording this manager's certificate failed; retrying", "error", err)
 		}
 	}
@@ -148,7 +150,8 @@ func (m *manager) keepCA(ctx context.Context) error {
 			if bytes.Equal(key, m.secrets.CAKey) {
 				return nil
 			}
-			m.secrets.CACertificate, m.secrets.CAKey = v.Setting(fsm.CACertificate), key
+			m.secrets.CACertificate = v.Setting(fsm.CACertificate)
+			m.secrets.CAKey = key
 			return m.secrets.Save(m.cfg.DataDir)
 		}
 		select {

@@ -40,7 +40,8 @@ func (m *manager) newNotifier() *notify.Notifier {
 // Probe implements [probe.Remote].
 func (c apiCluster) Probe(ctx context.Context, id string, request []byte) error {
 	err := c.Node.Probe(ctx, id, request)
-	if lost, ok := errors.AsType[*rpc.LeaderError](err); ok && errors.Is(lost.Cause, rpc.ErrUnknownCall) {
+	lost, ok := errors.AsType[*rpc.LeaderError](err)
+	if ok && errors.Is(lost.Cause, rpc.ErrUnknownCall) {
 		return probe.ErrUnsupported
 	}
 

@@ -48,7 +48,8 @@ func openAgentPorts(ctx context.Context, c config.Config) (*endpoint.Ports, erro
 // roles, by its certificate.
 func keepsData(c config.Config) bool {
 	roles := c.Roles
-	if id, err := datadir.Identity(c.DataDir); err == nil && id != nil && len(roles) == 0 {
+	id, err := datadir.Identity(c.DataDir)
+	if err == nil && id != nil && len(roles) == 0 {
 		roles = id.Holder.Identity().Roles
 	}
 	return slices.Contains(roles, grid.RoleStorage)

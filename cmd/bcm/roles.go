@@ -151,7 +151,8 @@ func (m agentMetrics) Collect(out chan<- prometheus.Metric) {
 	gauge := func(name, help string, value float64, pairs ...string) {
 		var names, values []string
 		for i := 0; i+1 < len(pairs); i += 2 {
-			names, values = append(names, pairs[i]), append(values, pairs[i+1])
+			names = append(names, pairs[i])
+			values = append(values, pairs[i+1])
 		}
 		out <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, names, nil), prometheus.GaugeValue, value, values...)
 	}
@@ -177,7 +178,8 @@ func (m agentMetrics) Collect(out chan<- prometheus.Metric) {
 	gauge("bcm_storage_capacity_bytes", "Size of the disk.", float64(u.Capacity))
 	gauge("bcm_storage_free_bytes", "Space available for blobs.", float64(u.Free))
 	gauge("bcm_storage_used_bytes", "Space used by blobs.", float64(u.Used))
-	if inodes, err := m.parts.store.Inodes(); err == nil && inodes.Total > 0 {
+	inodes, err := m.parts.store.Inodes()
+	if err == nil && inodes.Total > 0 {
 		gauge("bcm_storage_inodes", "Inodes of the file system.", float64(inodes.Total))
 		gauge("bcm_storage_free_inodes", "Free inodes of the file system.", float64(inodes.Free))
 	}

@@ -45,7 +45,8 @@ func TestAgentMetricsCoverAllJobs(t *testing.T) {
 			}
 		}
 	}
-	if got := strings.Join(kinds, " "); got != "backup certify copy drill forget launch prune restore scrub sync verify" {
+	got := strings.Join(kinds, " ")
+	if got != "backup certify copy drill forget launch prune restore scrub sync verify" {
 		t.Errorf("the metrics cover %s", got)
 	}
 }

@@ -104,7 +104,9 @@ func useOf(managers []*grid.Manager) (cpu time.Duration, traffic int64, memory f
 		if err != nil {
 			return 0, 0, 0, err
 		}
-		cpu, traffic, memory = cpu+used, traffic+moved, memory+size
+		cpu = cpu + used
+		traffic = traffic + moved
+		memory = memory + size
 	}
 	return cpu, traffic, memory, nil
 }

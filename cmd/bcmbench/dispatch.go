@@ -41,8 +41,10 @@ func (b *bench) measureDispatch(ctx context.Context) (err error) {
 		}
 		slices.Sort(created)
 		slices.Sort(begun)
-		made, p50 = append(made, created[len(created)-1]), append(p50, begun[len(begun)/2])
-		p95, worst = append(p95, begun[len(begun)*95/100]), append(worst, begun[len(begun)-1])
+		made = append(made, created[len(created)-1])
+		p50 = append(p50, begun[len(begun)/2])
+		p95 = append(p95, begun[len(begun)*95/100])
+		worst = append(worst, begun[len(begun)-1])
 	}
 	b.report.Add(what+"made, worst", "s", report.Goal{}, made...)
 	b.report.Add(what+"begun, p50", "s", report.Goal{}, p50...)
@@ -65,7 +67,8 @@ func dispatch(ctx context.Context, c *grid.Crowd, tasks, before int) (made, begu
 	all, err := c.Settle(ctx, before+tasks, 5*time.Minute, func(r grid.BackupTimes) bool { return r.FinishedAt != nil })
 	for _, r := range all {
 		if r.Slot != nil && r.StartedAt != nil && r.Slot.Equal(at) {
-			made, begun = append(made, r.CreatedAt.Sub(at).Seconds()), append(begun, r.StartedAt.Sub(at).Seconds())
+			made = append(made, r.CreatedAt.Sub(at).Seconds())
+			begun = append(begun, r.StartedAt.Sub(at).Seconds())
 		}
 	}
 	if err == nil && len(begun) < tasks {

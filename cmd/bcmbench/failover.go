@@ -55,7 +55,8 @@ func (b *bench) measureHandover(ctx context.Context) error {
 			return err
 		}
 		begin := time.Now()
-		if err := leader.Call(ctx, http.MethodPost, "/v1/cluster/transfer-leadership", map[string]any{}, nil); err != nil {
+		err = leader.Call(ctx, http.MethodPost, "/v1/cluster/transfer-leadership", map[string]any{}, nil)
+		if err != nil {
 			return err
 		}
 		if err := g.Write(ctx, g.Managers); err != nil {

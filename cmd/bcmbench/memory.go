@@ -126,7 +126,8 @@ func (b *bench) measureMemory(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	for i := range inOneFolder {
-		if err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("file-%06d", i)), fmt.Appendf(nil, "content %d", i), 0o600); err != nil {
+		err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("file-%06d", i)), fmt.Appendf(nil, "content %d", i), 0o600)
+		if err != nil {
 			return err
 		}
 	}
@@ -143,7 +144,8 @@ func (b *bench) measureMemory(ctx context.Context) (err error) {
 		if _, err := o.Backup(ctx); err != nil {
 			return err
 		}
-		if err := s.reportPeak(&b.report, fmt.Sprintf("memory of an agent, a folder of %d files, %s", inOneFolder, when), report.Goal{Most: 250}); err != nil {
+		err := s.reportPeak(&b.report, fmt.Sprintf("memory of an agent, a folder of %d files, %s", inOneFolder, when), report.Goal{Most: 250})
+		if err != nil {
 			return err
 		}
 	}

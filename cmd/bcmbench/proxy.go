@@ -55,7 +55,7 @@ func (b *bench) measureProxy(ctx context.Context) error {
 		b.report.Note("proxy: SKIPPED the comparison with nginx: " + err.Error())
 	} else {
 		defer n.Stop()
-		all = append(all, &proxied{nginxName, n.Host, "", n.Trust, n.Processes})
+		all = append(all, &proxied{name: nginxName, host: n.Host, prefix: "", trust: n.Trust, processes: n.Processes})
 	}
 	rates := make(map[string][]float64)
 	for range b.rounds {
@@ -129,7 +129,9 @@ func (b *bench) proxies(ctx context.Context, g *grid.Grid, origin *httptest.Serv
 	if err := g.Call(ctx, http.MethodPost, "/v1/nodes", server, nil); err != nil {
 		return nil, err
 	}
-	server["name"], server["via"], server["address"] = "far", via.Name, strings.Replace(origin.URL, "127.0.0.1", "localhost", 1)
+	server["name"] = "far"
+	server["via"] = via.Name
+	server["address"] = strings.Replace(origin.URL, "127.0.0.1", "localhost", 1)
 	if err := g.Call(ctx, http.MethodPost, "/v1/nodes", server, nil); err != nil {
 		return nil, err
 	}
@@ -257,7 +259,8 @@ func openPort(ctx context.Context, g *grid.Grid, origin *httptest.Server) (*prox
 	if err != nil {
 		return nil, err
 	}
-	if err := g.Call(ctx, http.MethodPatch, "/v1/nodes/origin", map[string]any{"entrances": []client.Entrance{{Listen: int64(listen)}}}, nil); err != nil {
+	err = g.Call(ctx, http.MethodPatch, "/v1/nodes/origin", map[string]any{"entrances": []client.Entrance{{Listen: int64(listen)}}}, nil)
+	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, process.StartLimit)
@@ -273,7 +276,7 @@ func openPort(ctx context.Context, g *grid.Grid, origin *httptest.Server) (*prox
 			}
 			for _, m := range g.Managers {
 				if w.Closed[m.Name] == "" {
-					return &proxied{bcmPort, host, "", load.Trust(origin), []*process.Process{m.Process}}, nil
+					return &proxied{name: bcmPort, host: host, prefix: "", trust: load.Trust(origin), processes: []*process.Process{m.Process}}, nil
 				}
 			}
 		}

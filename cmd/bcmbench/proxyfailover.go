@@ -101,7 +101,9 @@ func (c *proxyTest) work(ctx context.Context, client int) {
 	api := &http.Client{Timeout: process.CallLimit, Transport: &http.Transport{TLSClientConfig: c.Trust.Clone()},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	defer api.CloseIdleConnections()
-	origin, session, at := fmt.Sprint("origin-", client%proxyServers), fmt.Sprint("session-", client), client%len(c.Managers)
+	origin := fmt.Sprint("origin-", client%proxyServers)
+	session := fmt.Sprint("session-", client)
+	at := client % len(c.Managers)
 	host := c.Managers[at].Host
 	for process.Pause(ctx, proxyPause) == nil {
 		next, body, err := c.request(ctx, api, host, "/sesam/"+origin+"/sep/api/v2/whoami", session)

@@ -142,7 +142,8 @@ func (o *ours) measured(ctx context.Context, kind string, begin func() ([]work, 
 		if begun[i], err = o.ended(ctx, kind, w.ID); err != nil {
 			return rival.Cost{}, nil, err
 		}
-		if w = begun[i]; i == 0 || w.CreatedAt.Before(first) {
+		w = begun[i]
+		if i == 0 || w.CreatedAt.Before(first) {
 			first = w.CreatedAt
 		}
 		if w.FinishedAt.After(last) {

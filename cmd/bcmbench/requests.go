@@ -79,11 +79,13 @@ func (b *bench) prepared(ctx context.Context) (*grid.Grid, error) {
 		return nil, err
 	}
 	var list struct{ Total int }
-	if err := leader.Call(ctx, http.MethodGet, "/v1/clients", nil, &list); err != nil || list.Total > 0 {
+	err = leader.Call(ctx, http.MethodGet, "/v1/clients", nil, &list)
+	if err != nil || list.Total > 0 {
 		return g, err
 	}
 	for i := range load.Objects {
-		if err := leader.Call(ctx, http.MethodPost, "/v1/clients", map[string]any{"name": fmt.Sprintf("load-%d", i)}, nil); err != nil {
+		err := leader.Call(ctx, http.MethodPost, "/v1/clients", map[string]any{"name": fmt.Sprintf("load-%d", i)}, nil)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -16,7 +16,8 @@ func TestWithoutEtcd(t *testing.T) {
 	}
 	var printed strings.Builder
 	b.report.Print(&printed)
-	if notes := printed.String(); !strings.Contains(notes, "SKIPPED the comparison with etcd") || !strings.Contains(notes, "could not be built") {
+	notes := printed.String()
+	if !strings.Contains(notes, "SKIPPED the comparison with etcd") || !strings.Contains(notes, "could not be built") {
 		t.Fatalf("the report says %q", notes)
 	}
 }

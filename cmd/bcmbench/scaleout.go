@@ -62,13 +62,16 @@ func (b *bench) scaledOut(ctx context.Context, t *tree, n int) (median float64, 
 		if o.used() != n {
 			return 0, fmt.Errorf("only %d of them were used", o.used())
 		}
-		cpu, manager, wall = append(cpu, took.CPU.Seconds()/gib), append(manager, o.manager.Seconds()/gib), append(wall, took.Wall.Seconds())
+		cpu = append(cpu, took.CPU.Seconds()/gib)
+		manager = append(manager, o.manager.Seconds()/gib)
+		wall = append(wall, took.Wall.Seconds())
 		var waited, all time.Duration
 		for _, w := range o.last {
 			waited += w.StartedAt.Sub(w.CreatedAt)
 			all += w.FinishedAt.Sub(w.CreatedAt)
 		}
-		waits, shares = append(waits, 1000*waited.Seconds()/float64(n)), append(shares, 100*waited.Seconds()/all.Seconds())
+		waits = append(waits, 1000*waited.Seconds()/float64(n))
+		shares = append(shares, 100*waited.Seconds()/all.Seconds())
 	}
 	what := fmt.Sprintf("backup managers: %d, ", n)
 	b.report.Add(what+"CPU of agents and storage", "s/GiB", report.Goal{}, cpu...)

@@ -29,7 +29,8 @@ func (s *syncTest) failing(ctx context.Context, _ *grid.Server) error {
 	for _, i := range dice.Perm(len(s.Servers))[:min(faultyServers, len(s.Servers))] {
 		chosen = append(chosen, s.Servers[i])
 	}
-	dying, failing := chosen[:len(chosen)/2], chosen[len(chosen)/2:]
+	dying := chosen[:len(chosen)/2]
+	failing := chosen[len(chosen)/2:]
 	for i, one := range failing {
 		when := []string{"before", "after"}[i%2]
 		err := s.each([]*grid.Server{one}, map[string]any{"latency": "20ms", "error_rate": 0.2, "disconnect_rate": 0.1, "when": when})

@@ -123,13 +123,15 @@ func (s *syncTest) oneUser(ctx context.Context, _ *grid.Server) error {
 func (s *syncTest) newServer(ctx context.Context, fresh *grid.Server) error {
 	for _, one := range s.Servers { // exclude the other servers from the measurement
 		if one != fresh {
-			if err := s.Call(ctx, http.MethodPatch, "/v1/nodes/"+one.Name, map[string]any{"cluster_mode": "standalone"}, nil); err != nil {
+			err := s.Call(ctx, http.MethodPatch, "/v1/nodes/"+one.Name, map[string]any{"cluster_mode": "standalone"}, nil)
+			if err != nil {
 				return err
 			}
 		}
 	}
 	for i := range s.bench.users / groupSize {
-		if err := s.Call(ctx, http.MethodPost, "/v1/groups", map[string]any{"name": fmt.Sprint("group-", i)}, nil); err != nil {
+		err := s.Call(ctx, http.MethodPost, "/v1/groups", map[string]any{"name": fmt.Sprint("group-", i)}, nil)
+		if err != nil {
 			return err
 		}
 	}

@@ -56,7 +56,8 @@ func (b *bench) measureGrown(ctx context.Context, empty *grid.Grid, s grown) (er
 		return err
 	}
 	what := fmt.Sprintf("%d clients, %d tasks, %d backups", s.Clients, s.Tasks, s.Backups)
-	few, many := writesTo(empty, "an empty grid"), writesTo(g, what)
+	few := writesTo(empty, "an empty grid")
+	many := writesTo(g, what)
 	for range b.rounds {
 		if err := few.Round(ctx, empty, b.length); err != nil {
 			return err

@@ -52,7 +52,8 @@ func growTree(dir string, files int, size int64) (*tree, error) {
 		if err := os.WriteFile(path, data, 0o600); err != nil {
 			return nil, err
 		}
-		t.files, t.bytes = append(t.files, path), t.bytes+int64(len(data))
+		t.files = append(t.files, path)
+		t.bytes = t.bytes + int64(len(data))
 	}
 	return t, nil
 }

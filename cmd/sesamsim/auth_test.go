@@ -90,7 +90,8 @@ func TestWrongCredentials(t *testing.T) {
 func TestAccountLock(t *testing.T) {
 	x := newSim(t, "--lock-after=3")
 	x.post("users/create", `{"name":"ada","password":"right","groups":["ADMIN"]}`)
-	ada, wrong := x.as(basic("ada", "right")), x.as(basic("ada", "wrong"))
+	ada := x.as(basic("ada", "right"))
+	wrong := x.as(basic("ada", "wrong"))
 	session := x.as(nil).post("auth/login", `{"username":"ada","secret":"right"}`).object()["sessionId"].(string)
 	for range 2 {
 		wrong.get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
@@ -170,7 +171,8 @@ func TestLocalAccess(t *testing.T) {
 	x := newSim(t, "--local-full-access")
 	x.as(nil).get("users").lists("id", `[1]`)
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "sm.ini"), []byte("; settings\n[UI]\nlocalFullAccess = true\n"), 0o600); err != nil {
+	err := os.WriteFile(filepath.Join(dir, "sm.ini"), []byte("; settings\n[UI]\nlocalFullAccess = true\n"), 0o600)
+	if err != nil {
 		t.Fatal(err)
 	}
 	newSim(t, "--ini-dir="+dir).as(nil).post("externalgroups/find", "{}").lists("id", `[]`)

@@ -80,7 +80,10 @@ func TestSelfSignedCertificatePerStart(t *testing.T) {
 // TestCertificatePlaces checks the locations in the order of a real server.
 func TestCertificatePlaces(t *testing.T) {
 	dir := t.TempDir()
-	flag, ini, named, env := filepath.Join(dir, "flag"), filepath.Join(dir, "ini", "ssl"), filepath.Join(dir, "named"), filepath.Join(dir, "env")
+	flag := filepath.Join(dir, "flag")
+	ini := filepath.Join(dir, "ini", "ssl")
+	named := filepath.Join(dir, "named")
+	env := filepath.Join(dir, "env")
 	x := newSim(t, "--data-dir="+dir)
 	own := x.served()
 	reload := func(want, where string) {
@@ -213,7 +216,8 @@ func TestInvalidConnections(t *testing.T) {
 	if err := silent.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := silent.Read(make([]byte, 1)); err == nil || isTimeout(err) {
+	_, err = silent.Read(make([]byte, 1))
+	if err == nil || isTimeout(err) {
 		t.Errorf("a silent connection outlived the server: %v", err)
 	}
 }

@@ -57,7 +57,8 @@ func TestConcurrentClients(t *testing.T) {
 	if n := len(y.post("users/find", `{"name":"u-*"}`).column("id")); n != workers*each {
 		t.Errorf("%d users after a restart, want %d", n, workers*each)
 	}
-	if n := len(y.post("backups/find", `{"task":"mail","state":"SUCCESSFUL","startTime":"*"}`).column("id")); n < workers*each {
+	n := len(y.post("backups/find", `{"task":"mail","state":"SUCCESSFUL","startTime":"*"}`).column("id"))
+	if n < workers*each {
 		t.Errorf("%d backups ended well, want at least %d", n, workers*each)
 	}
 }

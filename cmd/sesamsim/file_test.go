@@ -77,7 +77,8 @@ func TestBadDataFile(t *testing.T) {
 			if _, err := newServer(defaults(t, "--data-dir="+dir), time.Now, nullLogger()); err == nil {
 				t.Fatal("the file was accepted")
 			}
-			if b, err := os.ReadFile(path); err != nil || string(b) != content {
+			b, err := os.ReadFile(path)
+			if err != nil || string(b) != content {
 				t.Errorf("an unreadable file was changed: %v %q", err, b)
 			}
 		})

@@ -270,11 +270,13 @@ func checkErrorBody(t *testing.T, what, body string) map[string]any {
 		t.Fatalf("%s: an error must have exactly five members: %s", what, body)
 	}
 	for _, k := range []string{"error", "message", "type", "url"} {
-		if s, ok := e[k].(string); !ok || s == "" {
+		s, ok := e[k].(string)
+		if !ok || s == "" {
 			t.Errorf("%s: %s must be a string: %s", what, k, body)
 		}
 	}
-	if _, ok := e["parameter"].([]any); !ok && e["parameter"] != nil {
+	_, ok = e["parameter"].([]any)
+	if !ok && e["parameter"] != nil {
 		t.Errorf("%s: parameter must be a list or null: %s", what, body)
 	}
 	return e

@@ -32,7 +32,8 @@ func TestMethods(t *testing.T) {
 		{"POST", "clients/", 405, "GET, HEAD, OPTIONS"},
 	} {
 		a := x.do(c.method, c.path, "")
-		if got := a.header.Get("Allow"); a.status != c.status || got != c.allow {
+		got := a.header.Get("Allow")
+		if a.status != c.status || got != c.allow {
 			t.Errorf("%s: status %d, Allow %q, want %d, %q", a.what, a.status, got, c.status, c.allow)
 		}
 		switch {

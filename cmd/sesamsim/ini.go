@@ -56,7 +56,8 @@ func (o *options) places() ([]cert.Place, error) {
 			out = append(out, inDir(dir))
 		}
 	}
-	if c, k := os.Getenv("SESAM_SSL_CERT"), os.Getenv("SESAM_SSL_KEY"); c != "" && k != "" {
+	c, k := os.Getenv("SESAM_SSL_CERT"), os.Getenv("SESAM_SSL_KEY")
+	if c != "" && k != "" {
 		out = append(out, cert.Place{Certificate: c, Key: k, Must: true})
 	}
 	return out, nil

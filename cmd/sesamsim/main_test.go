@@ -96,11 +96,13 @@ func TestProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	var keys map[string]any
-	if err := json.Unmarshal(written, &keys); err != nil || len(keys) != 4 {
+	err = json.Unmarshal(written, &keys)
+	if err != nil || len(keys) != 4 {
 		t.Errorf("ready file %s: %v", written, err)
 	}
 	var again ready
-	if err := json.Unmarshal(written, &again); err != nil || again != p.ready {
+	err = json.Unmarshal(written, &again)
+	if err != nil || again != p.ready {
 		t.Errorf("the file has %v, the line %v", again, p.ready)
 	}
 	if p.ready.PID != p.cmd.Process.Pid || p.ready.Admin != "root" || p.ready.Password != "pass" || !strings.HasPrefix(p.ready.URL, "https://127.0.0.1:") {

@@ -201,7 +201,8 @@ func TestClusterMode(t *testing.T) {
 
 func TestProfileRenamesResults(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "p.json")
-	if err := os.WriteFile(path, []byte(`{"result_fields":{"savesetId":"saveset","state":"status"}}`), 0o600); err != nil {
+	err := os.WriteFile(path, []byte(`{"result_fields":{"savesetId":"saveset","state":"status"}}`), 0o600)
+	if err != nil {
 		t.Fatal(err)
 	}
 	x := newSim(t, "--profile="+path)

@@ -47,7 +47,8 @@ func TestRanks(t *testing.T) {
 // denied, and that lists are inherited from locations and their parents.
 func TestAccessLists(t *testing.T) {
 	x := newSim(t, "--demo") // grants location 3 (MUC) to the group RESTORE
-	rosa, otto := x.as(basic("rosa", "Rosa-Luxemburg-1")), x.as(basic("otto", "Otto-Lilienthal-1"))
+	rosa := x.as(basic("rosa", "Rosa-Luxemburg-1"))
+	otto := x.as(basic("otto", "Otto-Lilienthal-1"))
 	rosa.get("locations").lists("name", `["MUC"]`)
 	rosa.get("clients").lists("name", `["web-1","db-1"]`)
 	rosa.get("clients/3").is("null")

@@ -31,7 +31,7 @@ func newRecord() *record { return &record{last: make([]recorded, 0, recordLength
 
 func (rec *record) add(at time.Time, r *http.Request, who string, status int, fault string) {
 	rec.total.Add(1)
-	e := recorded{at, r.Method, r.URL.Path, who, status, fault}
+	e := recorded{At: at, Method: r.Method, Path: r.URL.Path, User: who, Status: status, Fault: fault}
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
 	if len(rec.last) < recordLength {

@@ -200,7 +200,7 @@ func TestFilters(t *testing.T) {
 		{"schedules", `{"pBase":"WEEKLY","sa":true}`, "name", `["WEEKLY-FULL"]`},
 		{"users", `{"groups":["ADMIN","OPERATOR"]}`, "name", `["ada","otto"]`},
 		{"users", `{"groups":[3],"password":"x"}`, "name", `["rosa"]`},
-		{"datastores", `{"types":["Path"],"driveGroupNames":["ds-STORE-1"],"mediaPoolNames":["DISK"]}`, "name", `["STORE-1"]`},
+		{path: "datastores", filter: `{"types":["Path"],"driveGroupNames":["ds-STORE-1"],"mediaPoolNames":["DISK"]}`, name: "name", want: `["STORE-1"]`},
 		{"datastores", `{"mediaPoolNames":["TAPE"]}`, "name", `[]`},
 		{"datastores", `{"types":[]}`, "name", `["STORE-1"]`},
 		{"acls", `{"object":3,"origin":"Locations"}`, "id", `[1]`},

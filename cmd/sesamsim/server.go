@@ -92,7 +92,8 @@ func (s *server) serve() {
 		h := &http.Server{Handler: s, ErrorLog: quiet, ReadHeaderTimeout: time.Minute, IdleTimeout: 5 * time.Minute}
 		s.http[i] = h
 		s.serving.Go(func() {
-			if err := h.Serve(from); !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
+			err := h.Serve(from)
+			if !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
 				s.log.Error("server stopped unexpectedly", "err", err)
 			}
 		})

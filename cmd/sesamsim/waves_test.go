@@ -67,8 +67,11 @@ func (f *fleet) sign(row *grid.Certificate) {
 		f.t.Fatal(err)
 	}
 	f.keys[row.ID] = string(p.KeyPEM())
-	row.PEM, row.Sealed, row.Fingerprint = p.CertPEM, []byte("sealed"), p.Fingerprint()
-	row.NotBefore, row.NotAfter = fsm.At(p.Leaf.NotBefore), fsm.At(p.Leaf.NotAfter)
+	row.PEM = p.CertPEM
+	row.Sealed = []byte("sealed")
+	row.Fingerprint = p.Fingerprint()
+	row.NotBefore = fsm.At(p.Leaf.NotBefore)
+	row.NotAfter = fsm.At(p.Leaf.NotAfter)
 }
 
 func newFleet(t *testing.T, servers int, reload func(id, url string) []string) *fleet {
@@ -83,7 +86,8 @@ func newFleet(t *testing.T, servers int, reload func(id, url string) []string) *
 		Manager: grid.NewNode{ID: "m1", Name: "m1", Roles: []string{grid.RoleManager}}, Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}}})
 	f.do("system:test", &tokencmd.CreateToken{ID: "token", Kind: access.JoinToken, Hash: []byte("x"), Roles: []string{grid.RoleSesam}, Uses: servers, TTL: time.Hour})
 	for i := range servers {
-		id, host := fmt.Sprintf("v%02d", i), fmt.Sprintf("h%02d", i)
+		id := fmt.Sprintf("v%02d", i)
+		host := fmt.Sprintf("h%02d", i)
 		ini := t.TempDir()
 		x := newSim(t, "--ini-dir", ini)
 		first := grid.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
@@ -191,7 +195,8 @@ func TestFiftyServersAreRenewed(t *testing.T) {
 			t.Errorf("%s is renewed: %t", id, renewed)
 		}
 	}
-	if s, _ := f.state.Now().Servers.Get(broken); s.Pair.Failures != 1 || s.Pair.Error == "" {
+	s, _ := f.state.Now().Servers.Get(broken)
+	if s.Pair.Failures != 1 || s.Pair.Error == "" {
 		t.Errorf("the server that refuses: %+v", s.Pair)
 	}
 }

@@ -92,7 +92,8 @@ func (rs rules) Next(t time.Time) time.Time {
 			}
 			for _, text := range rs[i].At {
 				at, err := TimeOfDay(text)
-				if slot := day.Add(at); err == nil && slot.After(t) && (first.IsZero() || slot.Before(first)) {
+				slot := day.Add(at)
+				if err == nil && slot.After(t) && (first.IsZero() || slot.Before(first)) {
 					first = slot
 				}
 			}

@@ -47,15 +47,15 @@ func TestCalendar(t *testing.T) {
 		s    *schedule
 		want []string
 	}{
-		{"daily, twice", rule(Rule{At: []string{"18:00", "06:15"}}), []string{"01-15 18:00", "01-16 06:15", "01-16 18:00"}},
-		{"weekly", rule(Rule{Weekdays: []string{"mon", "fri"}, At: at}), []string{"01-16 02:30", "01-19 02:30", "01-23 02:30"}},
+		{name: "daily, twice", s: rule(Rule{At: []string{"18:00", "06:15"}}), want: []string{"01-15 18:00", "01-16 06:15", "01-16 18:00"}},
+		{name: "weekly", s: rule(Rule{Weekdays: []string{"mon", "fri"}, At: at}), want: []string{"01-16 02:30", "01-19 02:30", "01-23 02:30"}},
 		{"monthly", rule(Rule{Day: 31, At: at}), []string{"01-31 02:30", "03-31 02:30", "05-31 02:30"}},
 		{"the last of the month", rule(Rule{Day: -1, At: at}), []string{"01-31 02:30", "02-28 02:30", "03-31 02:30"}},
-		{"the first Sunday", rule(Rule{Weekdays: []string{"sun"}, Nth: 1, At: at}), []string{"02-01 02:30", "03-01 02:30", "04-05 02:30"}},
-		{"the fifth Friday", rule(Rule{Weekdays: []string{"fri"}, Nth: 5, At: at}), []string{"01-30 02:30", "05-29 02:30", "07-31 02:30"}},
-		{"the last Sunday", rule(Rule{Weekdays: []string{"sun"}, Nth: -1, At: at}), []string{"01-25 02:30", "02-22 02:30", "03-29 03:00"}},
-		{"any of several", &schedule{Calendar: []Rule{{Day: 1, At: at}, {Weekdays: []string{"sun"}, Nth: 1, At: at}, {Day: 2, At: []string{"00:00"}}}},
-			[]string{"02-01 02:30", "02-02 00:00", "03-01 02:30"}},
+		{name: "the first Sunday", s: rule(Rule{Weekdays: []string{"sun"}, Nth: 1, At: at}), want: []string{"02-01 02:30", "03-01 02:30", "04-05 02:30"}},
+		{name: "the fifth Friday", s: rule(Rule{Weekdays: []string{"fri"}, Nth: 5, At: at}), want: []string{"01-30 02:30", "05-29 02:30", "07-31 02:30"}},
+		{name: "the last Sunday", s: rule(Rule{Weekdays: []string{"sun"}, Nth: -1, At: at}), want: []string{"01-25 02:30", "02-22 02:30", "03-29 03:00"}},
+		{name: "any of several", s: &schedule{Calendar: []Rule{{Day: 1, At: at}, {Weekdays: []string{"sun"}, Nth: 1, At: at}, {Day: 2, At: []string{"00:00"}}}},
+			want: []string{"02-01 02:30", "02-02 00:00", "03-01 02:30"}},
 	} {
 		got := slotsAfter(t, c.s, "Europe/Berlin", "2026-01-15 12:00", len(c.want))
 		for i, want := range c.want {
@@ -75,16 +75,16 @@ func TestDaylightSaving(t *testing.T) {
 		s                 *schedule
 		want              []string
 	}{
-		{"left out", "Europe/Berlin", "2026-03-28 12:00", cron("30 2 * * *"), []string{"2026-03-29 03:00 +0200", "2026-03-30 02:30 +0200"}},
-		{"two left out are one", "Europe/Berlin", "2026-03-29 00:00", cron("15,45 2 * * *"), []string{"2026-03-29 03:00 +0200", "2026-03-30 02:15 +0200"}},
-		{"twice", "Europe/Berlin", "2026-10-24 12:00", cron("30 2 * * *"), []string{"2026-10-25 02:30 +0200", "2026-10-26 02:30 +0100"}},
-		{"every hour, left out", "Europe/Berlin", "2026-03-29 00:40", cron("30 * * * *"), []string{"2026-03-29 01:30 +0100", "2026-03-29 03:30 +0200"}},
-		{"every hour, twice", "Europe/Berlin", "2026-10-25 01:40", cron("30 * * * *"), []string{"2026-10-25 02:30 +0200", "2026-10-25 02:30 +0100", "2026-10-25 03:30 +0100"}},
-		{"New York, left out", "America/New_York", "2026-03-07 12:00", cron("15 2 * * *"), []string{"2026-03-08 03:00 -0400", "2026-03-09 02:15 -0400"}},
-		{"New York, twice", "America/New_York", "2026-10-31 12:00", cron("15 1 * * *"), []string{"2026-11-01 01:15 -0400", "2026-11-02 01:15 -0500"}},
-		{"half an hour, left out", "Australia/Lord_Howe", "2026-10-03 12:00", cron("10 2 * * *"), []string{"2026-10-04 02:30 +1100", "2026-10-05 02:10 +1100"}},
-		{"half an hour, twice", "Australia/Lord_Howe", "2026-04-04 12:00", cron("45 1 * * *"), []string{"2026-04-05 01:45 +1100", "2026-04-06 01:45 +1030"}},
-		{"midnight left out", "Africa/Cairo", "2026-04-23 12:00", cron("0 0 * * *"), []string{"2026-04-24 01:00 +0300", "2026-04-25 00:00 +0300"}},
+		{name: "left out", zone: "Europe/Berlin", begin: "2026-03-28 12:00", s: cron("30 2 * * *"), want: []string{"2026-03-29 03:00 +0200", "2026-03-30 02:30 +0200"}},
+		{name: "two left out are one", zone: "Europe/Berlin", begin: "2026-03-29 00:00", s: cron("15,45 2 * * *"), want: []string{"2026-03-29 03:00 +0200", "2026-03-30 02:15 +0200"}},
+		{name: "twice", zone: "Europe/Berlin", begin: "2026-10-24 12:00", s: cron("30 2 * * *"), want: []string{"2026-10-25 02:30 +0200", "2026-10-26 02:30 +0100"}},
+		{name: "every hour, left out", zone: "Europe/Berlin", begin: "2026-03-29 00:40", s: cron("30 * * * *"), want: []string{"2026-03-29 01:30 +0100", "2026-03-29 03:30 +0200"}},
+		{name: "every hour, twice", zone: "Europe/Berlin", begin: "2026-10-25 01:40", s: cron("30 * * * *"), want: []string{"2026-10-25 02:30 +0200", "2026-10-25 02:30 +0100", "2026-10-25 03:30 +0100"}},
+		{name: "New York, left out", zone: "America/New_York", begin: "2026-03-07 12:00", s: cron("15 2 * * *"), want: []string{"2026-03-08 03:00 -0400", "2026-03-09 02:15 -0400"}},
+		{name: "New York, twice", zone: "America/New_York", begin: "2026-10-31 12:00", s: cron("15 1 * * *"), want: []string{"2026-11-01 01:15 -0400", "2026-11-02 01:15 -0500"}},
+		{name: "half an hour, left out", zone: "Australia/Lord_Howe", begin: "2026-10-03 12:00", s: cron("10 2 * * *"), want: []string{"2026-10-04 02:30 +1100", "2026-10-05 02:10 +1100"}},
+		{name: "half an hour, twice", zone: "Australia/Lord_Howe", begin: "2026-04-04 12:00", s: cron("45 1 * * *"), want: []string{"2026-04-05 01:45 +1100", "2026-04-06 01:45 +1030"}},
+		{name: "midnight left out", zone: "Africa/Cairo", begin: "2026-04-23 12:00", s: cron("0 0 * * *"), want: []string{"2026-04-24 01:00 +0300", "2026-04-25 00:00 +0300"}},
 	} {
 		if got := slotsAfter(t, c.s, c.zone, c.begin, len(c.want)); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, not %v", c.name, got, c.want)
@@ -104,13 +104,15 @@ func TestSlotsProperties(t *testing.T) {
 			now := time.Date(2026, 1, 1, 12, 0, 0, 0, at)
 			for day := 2; day < 366; day++ {
 				slot := slots.Next(now)
-				local, want := slot.In(at), time.Date(2026, 1, day, 12, 0, 0, 0, at)
+				local := slot.In(at)
+				want := time.Date(2026, 1, day, 12, 0, 0, 0, at)
 				if !slot.After(now) || local.YearDay() != want.YearDay() {
 					t.Fatalf("%s at %s: after %v comes %v, not a moment of day %d", zone, clock, now, local, day)
 				}
 				_, offset := local.Zone()
 				_, before := local.Add(-1).Zone()
-				if text := local.Format("15:04"); text != clock && (text < clock || offset <= before) { // only where clocks skip the time of the slot
+				text := local.Format("15:04")
+				if text != clock && (text < clock || offset <= before) { // only where clocks skip the time of the slot
 					t.Fatalf("%s at %s: the slot is at %v", zone, clock, local)
 				}
 				between := slot.Add(time.Duration(rnd.Int64N(int64(22 * time.Hour))))
@@ -144,7 +146,8 @@ func TestHourlySlotsFollowTime(t *testing.T) {
 func TestSlotsThatNeverCome(t *testing.T) {
 	start := time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC)
 	slots, _ := slotsIn(t, &schedule{Cron: "0 0 30 2 *"}, "UTC")
-	if next, last := slots.Next(start), slots.Last(start); !next.IsZero() || !last.IsZero() {
+	next, last := slots.Next(start), slots.Last(start)
+	if !next.IsZero() || !last.IsZero() {
 		t.Errorf("next %v, last %v", next, last)
 	}
 	rare, _ := slotsIn(t, &schedule{Cron: "0 0 29 2 *"}, "UTC")

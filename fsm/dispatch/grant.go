@@ -45,7 +45,8 @@ func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
 	grants := given.Sorted()
 	for i, g := range grants {
 		if r, ok := v.Repositories.Get(g.Namespace); ok {
-			grants[i].Quota, grants[i].Since = r.Quota, v.UsageOf(r.ID, storage.ID).Entered
+			grants[i].Quota = r.Quota
+			grants[i].Since = v.UsageOf(r.ID, storage.ID).Entered
 		}
 		if v.RepositoryCopies.Count("repository", g.Namespace) == 0 {
 			grants[i].Since = g.Fence // the state expects no data

@@ -8,7 +8,9 @@ import (
 )
 
 func fillCopyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
-	o.Trim, o.Repair, o.Doubted = j.Trim, j.Repair, v.UsageOf(j.Repository, j.Wish).Doubted()
+	o.Trim = j.Trim
+	o.Repair = j.Repair
+	o.Doubted = v.UsageOf(j.Repository, j.Wish).Doubted()
 }
 
 func fillDrillOrder(_ *fsm.View, j *catalog.Job, o *fsm.Order) { o.Backup, o.Files = j.Backup, j.Files }

@@ -54,7 +54,8 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 	}
 	if n.Has(grid.RoleStorage) {
 		store := fsm.Order{ID: "store", Kind: fsm.StoreOrder, Role: grid.RoleStorage}
-		store.Grants, store.Releases = Grants(v, n), Releases(v, n.ID)
+		store.Grants = Grants(v, n)
+		store.Releases = Releases(v, n.ID)
 		o.Items = append(o.Items, store)
 	}
 	if all := watched(v, node); len(all) > 0 {
@@ -96,7 +97,10 @@ func BackupOrder(v *fsm.View, b *catalog.Backup) fsm.Order {
 	if t, ok := v.Tasks.Get(b.Task); ok {
 		conduct := t.TaskOptions
 		conduct.Commands = fsm.CommandOptions{} // they are in the order itself
-		o.Task, o.Source, o.Conduct, o.Commands = t.Name, &t.Source, &conduct, t.Commands.Access()
+		o.Task = t.Name
+		o.Source = &t.Source
+		o.Conduct = &conduct
+		o.Commands = t.Commands.Access()
 	}
 	if c, ok := v.Clients.Get(b.Client); ok {
 		o.Client = c.Name
@@ -157,7 +161,8 @@ func StoragesWithData(v *fsm.View, r *catalog.Repository) []string {
 
 // down returns 0 for an online node and 1 for any other, to sort by.
 func down(v *fsm.View, node string) int {
-	if n, ok := v.Nodes.Get(node); ok && n.Up() {
+	n, ok := v.Nodes.Get(node)
+	if ok && n.Up() {
 		return 0
 	}
 	return 1
@@ -171,7 +176,8 @@ func access(v *fsm.View, repository string, storages []string) *fsm.RepositoryAc
 	}
 	a := &fsm.RepositoryAccess{Namespace: r.ID, Sealed: r.Password}
 	for _, id := range storages {
-		if n, ok := v.Nodes.Get(id); ok && n.Addresses.Storage != "" {
+		n, ok := v.Nodes.Get(id)
+		if ok && n.Addresses.Storage != "" {
 			a.Storages = append(a.Storages, fsm.Peer{ID: n.ID, Address: n.Addresses.Storage})
 		}
 	}

@@ -47,7 +47,9 @@ func (s Set) Add(peer, namespace string, fence Fence, may ...Permission) {
 
 	g, known := s[key]
 	if !known || fence.Less(g.Fence) {
-		g.Peer, g.Namespace, g.Fence = peer, namespace, fence
+		g.Peer = peer
+		g.Namespace = namespace
+		g.Fence = fence
 	}
 	g.May = append(g.May, may...)
 	slices.Sort(g.May)

@@ -123,8 +123,11 @@ func (c Copy) mayTakeOver(gone bool, now Time) bool {
 // asked until then run at the same time.
 func (n *Instances) alive(now Time) (changed bool) {
 	for i := range n.Copies {
-		if c := &n.Copies[i]; c.Alone != 0 && now.Sub(c.Alone) >= aliveAfter {
-			c.Alone, c.Refused, changed = 0, true, true
+		c := &n.Copies[i]
+		if c.Alone != 0 && now.Sub(c.Alone) >= aliveAfter {
+			c.Alone = 0
+			c.Refused = true
+			changed = true
 			c.Heard = max(c.Heard, c.Since)
 		}
 	}

@@ -40,13 +40,15 @@ func TestAccessListsAreEnforced(t *testing.T) {
 			}
 			l.do("user:bu", &catalogcmd.CreateBackup{ID: "b8", Task: "t2", Slot: l.now}) // another client
 			with := list
-			with.Users, with.Groups = []string{"ru"}, []string{access.Operators}
+			with.Users = []string{"ru"}
+			with.Groups = []string{access.Operators}
 			l.do("user:adm", &with)
 			l.do("user:ru", restore())
 			l.do("user:op", &catalogcmd.UpdateTask{ID: "t1", Level: ptr(fsm.Full)})
 			l.do("user:root", &catalogcmd.UpdateTask{ID: "t1", Level: ptr(fsm.Incremental)})
 			l.do("plan:place", &jobcmd.AssignJob{ID: "j9", From: fsm.Queued, Node: "b1"})
-			if _, err := l.try("user:bu", &catalogcmd.CreateBackup{ID: "b9", Task: "t1"}); fsm.CodeOf(err) != fsm.Denied {
+			_, err := l.try("user:bu", &catalogcmd.CreateBackup{ID: "b9", Task: "t1"})
+			if fsm.CodeOf(err) != fsm.Denied {
 				t.Errorf("a user who is not on the list: %v", err)
 			}
 			l.do("user:adm", &accesscmd.RemoveACL{Noun: list.Noun, Object: list.Object})
@@ -68,17 +70,18 @@ func TestBadAccessLists(t *testing.T) {
 	}{
 		"no such kind":      {"user:adm", &accesscmd.PutACL{Noun: "nodes", Object: "b1"}, fsm.Invalid},
 		"no such object":    {"user:adm", &accesscmd.PutACL{Noun: "clients", Object: "nobody"}, fsm.NotFound},
-		"no such user":      {"user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"nobody"}}, fsm.Invalid},
-		"no such group":     {"user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web", Groups: []string{"nobody"}}, fsm.Invalid},
-		"without the right": {"user:op", &accesscmd.PutACL{Noun: "clients", Object: "db", Users: []string{"op"}}, fsm.Denied},
-		"oneself onto it":   {"user:li", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"li"}}, fsm.Denied},
+		"no such user":      {by: "user:adm", cmd: &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"nobody"}}, want: fsm.Invalid},
+		"no such group":     {by: "user:adm", cmd: &accesscmd.PutACL{Noun: "clients", Object: "web", Groups: []string{"nobody"}}, want: fsm.Invalid},
+		"without the right": {by: "user:op", cmd: &accesscmd.PutACL{Noun: "clients", Object: "db", Users: []string{"op"}}, want: fsm.Denied},
+		"oneself onto it":   {by: "user:li", cmd: &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"li"}}, want: fsm.Denied},
 		"away with it":      {"user:li", &accesscmd.RemoveACL{Noun: "clients", Object: "web"}, fsm.Denied},
 		"has none":          {"user:adm", &accesscmd.RemoveACL{Noun: "clients", Object: "db"}, fsm.NotFound},
-		"changed since":     {"user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web", IfIndex: 1}, fsm.Precondition},
-		"gone since":        {"user:adm", &accesscmd.PutACL{Noun: "clients", Object: "db", IfIndex: 1}, fsm.Precondition},
+		"changed since":     {by: "user:adm", cmd: &accesscmd.PutACL{Noun: "clients", Object: "web", IfIndex: 1}, want: fsm.Precondition},
+		"gone since":        {by: "user:adm", cmd: &accesscmd.PutACL{Noun: "clients", Object: "db", IfIndex: 1}, want: fsm.Precondition},
 	} {
 		before := l.view().ACLs.Len()
-		if _, err := l.try(c.by, c.cmd); fsm.CodeOf(err) != c.want || l.view().ACLs.Len() != before {
+		_, err := l.try(c.by, c.cmd)
+		if fsm.CodeOf(err) != c.want || l.view().ACLs.Len() != before {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -184,7 +187,8 @@ func TestGuardsOfServerObjects(t *testing.T) {
 			t.Errorf("%s %s of %q: hidden is %v", c.kind, c.name, c.parent, hidden)
 		}
 	}
-	if said := remote.Summary([]fsm.Step{{Do: fsm.CreateStep, Kind: fsm.ServerACL, Name: "clients/web"}}); said != "create acl clients" {
+	said := remote.Summary([]fsm.Step{{Do: fsm.CreateStep, Kind: fsm.ServerACL, Name: "clients/web"}})
+	if said != "create acl clients" {
 		t.Errorf("the audit trail says %q", said)
 	}
 }

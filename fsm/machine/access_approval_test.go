@@ -48,7 +48,7 @@ func TestDestructive(t *testing.T) {
 		cmd   fsm.Command
 		says  string // "" for what one person may do alone
 	}{
-		{"a retention that keeps less", "user:op", nil, keep(fsm.Retention{Daily: 6, Weekly: 9}), "shortens the retention of task web files from 7 daily to 6 daily, 9 weekly"},
+		{name: "a retention that keeps less", by: "user:op", given: nil, cmd: keep(fsm.Retention{Daily: 6, Weekly: 9}), says: "shortens the retention of task web files from 7 daily to 6 daily, 9 weekly"},
 		{"one that keeps more", "user:op", nil, keep(fsm.Retention{Daily: 7, Weekly: 9}), ""},
 		{"one that keeps all", "user:op", nil, keep(fsm.Retention{}), ""},
 		{"another name", "user:op", nil, &catalogcmd.UpdateTask{ID: "t1", Name: ptr("www")}, ""},
@@ -66,12 +66,12 @@ func TestDestructive(t *testing.T) {
 			l.do("node:b1", &catalogcmd.FinishBackup{ID: "third", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"}})
 			l.do("user:adm", &catalogcmd.DeleteBackup{ID: "third", Job: "f3"})
 		}, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, ""},
-		{"giving up a pin", "user:adm", func(l *lab) { l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}) },
-			&catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)}, "gives up the protection"},
+		{name: "giving up a pin", by: "user:adm", given: func(l *lab) { l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}) },
+			cmd: &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)}, says: "gives up the protection"},
 		{"a storage with data", "user:adm", nil, &gridcmd.RemoveNode{ID: "s1", Force: true}, "storage name-s1"},
 		{"a node without", "user:adm", nil, &gridcmd.RemoveNode{ID: "b2", Force: true}, ""},
-		{"asking for one person again", "user:root", nil, &clustercmd.ChangeSettings{Approval: ptr(false)}, "one person alone"},
-		{"other settings", "user:root", nil, &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{DrillFiles: ptr(3)}}, ""},
+		{name: "asking for one person again", by: "user:root", given: nil, cmd: &clustercmd.ChangeSettings{Approval: ptr(false)}, says: "one person alone"},
+		{name: "other settings", by: "user:root", given: nil, cmd: &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{DrillFiles: ptr(3)}}, says: ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := approvalLab(t)
@@ -93,7 +93,8 @@ func TestDestructive(t *testing.T) {
 			if err := l.requestApproval("a", c.by, c.cmd); err != nil {
 				t.Fatal(err)
 			}
-			if a, ok := l.view().Approvals.Get("a"); !ok || a.By != c.by || a.Object.ID == "" || !strings.Contains(a.Reason, c.says) {
+			a, ok := l.view().Approvals.Get("a")
+			if !ok || a.By != c.by || a.Object.ID == "" || !strings.Contains(a.Reason, c.says) {
 				t.Errorf("%+v", a)
 			}
 			checkDifference(t, difference(rows(before), rows(l.view())), []string{"+ approvals/a"})
@@ -128,7 +129,8 @@ func TestApprovalNeedsAnotherUser(t *testing.T) {
 	if err := l.requestApproval("b", "user:op", change); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("requested without the right: %v", err)
 	}
-	if err := l.requestApproval("b", "user:adm", &catalogcmd.DeleteBackup{ID: "live", Job: "f"}); fsm.CodeOf(err) != fsm.Conflict {
+	err := l.requestApproval("b", "user:adm", &catalogcmd.DeleteBackup{ID: "live", Job: "f"})
+	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("requested for an impossible change: %v", err)
 	}
 	l.do("user:root", &accesscmd.CreateUser{ID: "u-new", Name: "new", Groups: []string{access.Administrators}, Password: "hash"})
@@ -164,7 +166,9 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 	own := &accesscmd.CreateGroup{ID: "g-own", Name: "own", Rights: []access.Right{access.UsersRead}, Rank: 10}
 	raised := &accesscmd.UpdateGroup{ID: "g-own", Rights: &[]access.Right{access.BackupsDelete}}
 	peer := func(u accesscmd.CreateUser) fsm.Command {
-		u.ID, u.Name, u.Password = "u-peer", "peer", "hash"
+		u.ID = "u-peer"
+		u.Name = "peer"
+		u.Password = "hash"
 		return &u
 	}
 	token := func(user string) fsm.Command {
@@ -177,15 +181,15 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 		after  fsm.Command
 		code   fsm.Code
 	}{
-		{"a password", peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), "user:adm", &accesscmd.UpdateUser{ID: "u-peer", Password: ptr("known")}, fsm.Denied},
-		{"a password, by way of a third", peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), "user:adm2", &accesscmd.UpdateUser{ID: "u-peer", Password: ptr("known")}, fsm.Denied},
-		{"a token", peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), "user:adm", token("u-peer"), fsm.Denied},
-		{"enabled", peer(accesscmd.CreateUser{Groups: []string{access.Administrators}, Disabled: true}), "user:adm", &accesscmd.UpdateUser{ID: "u-peer", Enabled: ptr(true)}, fsm.Denied},
-		{"put into a group", peer(accesscmd.CreateUser{}), "user:adm", &accesscmd.UpdateUser{ID: "u-peer", Groups: &[]string{access.Administrators}}, fsm.Denied},
-		{"in a group that may more", peer(accesscmd.CreateUser{Groups: []string{"own"}}), "user:adm", raised, fsm.Denied},
-		{"another address", peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), "user:adm", &accesscmd.UpdateUser{ID: "u-peer", Email: ptr("peer@example.org")}, ""},
-		{"an own password", peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), "user:peer", &accesscmd.ChangePassword{ID: "u-peer", Password: "own"}, ""},
-		{"an own token", peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), "user:peer", token(""), ""},
+		{name: "a password", before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), by: "user:adm", after: &accesscmd.UpdateUser{ID: "u-peer", Password: ptr("known")}, code: fsm.Denied},
+		{name: "a password, by way of a third", before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), by: "user:adm2", after: &accesscmd.UpdateUser{ID: "u-peer", Password: ptr("known")}, code: fsm.Denied},
+		{name: "a token", before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), by: "user:adm", after: token("u-peer"), code: fsm.Denied},
+		{name: "enabled", before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}, Disabled: true}), by: "user:adm", after: &accesscmd.UpdateUser{ID: "u-peer", Enabled: ptr(true)}, code: fsm.Denied},
+		{name: "put into a group", before: peer(accesscmd.CreateUser{}), by: "user:adm", after: &accesscmd.UpdateUser{ID: "u-peer", Groups: &[]string{access.Administrators}}, code: fsm.Denied},
+		{name: "in a group that may more", before: peer(accesscmd.CreateUser{Groups: []string{"own"}}), by: "user:adm", after: raised, code: fsm.Denied},
+		{name: "another address", before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), by: "user:adm", after: &accesscmd.UpdateUser{ID: "u-peer", Email: ptr("peer@example.org")}, code: ""},
+		{name: "an own password", before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), by: "user:peer", after: &accesscmd.ChangePassword{ID: "u-peer", Password: "own"}, code: ""},
+		{name: "an own token", before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), by: "user:peer", after: token(""), code: ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := approvalLab(t)
@@ -256,7 +260,8 @@ func TestApprovalsEnd(t *testing.T) {
 	})
 	t.Run("nothing needs them", func(t *testing.T) {
 		l := furnished(t)
-		if err := l.requestApproval("a", "user:adm", &gridcmd.RemoveNode{ID: "s1", Force: true}); fsm.CodeOf(err) != fsm.Conflict {
+		err := l.requestApproval("a", "user:adm", &gridcmd.RemoveNode{ID: "s1", Force: true})
+		if fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("requested although no approval is needed: %v", err)
 		}
 	})

@@ -79,11 +79,13 @@ func TestRevokedRightsCountAtOnce(t *testing.T) {
 	l := furnished(t)
 	l.do("user:night", &accesscmd.ChangePassword{ID: "u-night", Password: "a"})
 	l.do("user:root", &accesscmd.UpdateUser{ID: "u-op", Groups: &[]string{access.Auditors}})
-	if _, err := l.try("user:op", &catalogcmd.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"}); fsm.CodeOf(err) != fsm.Denied {
+	_, err := l.try("user:op", &catalogcmd.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
+	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a right that was taken away: %v", err)
 	}
 	l.do("user:root", &accesscmd.UpdateUser{ID: "u-night", Enabled: ptr(false)})
-	if _, err := l.try("user:night", &accesscmd.ChangePassword{ID: "u-night", Password: "b"}); fsm.CodeOf(err) != fsm.Denied {
+	_, err = l.try("user:night", &accesscmd.ChangePassword{ID: "u-night", Password: "b"})
+	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a user who was disabled: %v", err)
 	}
 }
@@ -97,11 +99,11 @@ func TestAccess(t *testing.T) {
 		rank int
 	}{
 		{"root", append(access.Rights(), access.All, access.Self), nil, 100},
-		{"adm", []access.Right{access.UsersWrite, access.BackupsDelete, access.EventsRead}, []access.Right{access.ClusterWrite, access.All}, 80},
-		{"op", []access.Right{access.DataWrite, access.NodesWrite, access.BackupsRestore}, []access.Right{access.UsersWrite, access.BackupsDelete, access.TokensWrite}, 60},
-		{"bu", []access.Right{access.BackupsRun, access.DataRead}, []access.Right{access.BackupsRestore, access.DataWrite}, 40},
+		{user: "adm", may: []access.Right{access.UsersWrite, access.BackupsDelete, access.EventsRead}, not: []access.Right{access.ClusterWrite, access.All}, rank: 80},
+		{user: "op", may: []access.Right{access.DataWrite, access.NodesWrite, access.BackupsRestore}, not: []access.Right{access.UsersWrite, access.BackupsDelete, access.TokensWrite}, rank: 60},
+		{user: "bu", may: []access.Right{access.BackupsRun, access.DataRead}, not: []access.Right{access.BackupsRestore, access.DataWrite}, rank: 40},
 		{"ru", []access.Right{access.BackupsRestore}, []access.Right{access.BackupsRun}, 30},
-		{"aud", []access.Right{access.EventsRead, access.TokensRead}, []access.Right{access.NodesWrite, access.BackupsRun}, 20},
+		{user: "aud", may: []access.Right{access.EventsRead, access.TokensRead}, not: []access.Right{access.NodesWrite, access.BackupsRun}, rank: 20},
 		{"night", []access.Right{access.BackupsRead}, []access.Right{access.DataRead}, 10},
 		{"off", nil, append(access.Rights(), access.Self), 0},
 	} {

@@ -77,7 +77,7 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 			{"root", group}, {"root", &accesscmd.UpdateUser{ID: "u-aud", Groups: &[]string{"own"}}}, day,
 			{"adm", &accesscmd.UpdateGroup{ID: "own", Rights: &[]access.Right{access.BackupsDelete}}},
 		}, "adm aud", "adm gave more rights to a group of aud"},
-		{"an e-mail address", []change{{"adm", &accesscmd.UpdateUser{ID: "u-adm2", Email: ptr("a@b.c")}}}, "adm adm2", ""},
+		{name: "an e-mail address", before: []change{{by: "adm", cmd: &accesscmd.UpdateUser{ID: "u-adm2", Email: ptr("a@b.c")}}}, pair: "adm adm2", says: ""},
 		{"an old token", []change{{"adm", newAPIToken("k", "adm2")}, day, day, day}, "adm adm2", "API token k of adm2"},
 		{"a revoked token", []change{
 			{"adm", newAPIToken("k", "adm2")}, {"adm2", &tokencmd.RevokeToken{ID: "k"}},
@@ -178,7 +178,8 @@ func init() {
 			newAdministrator("second"), newAPIToken("lent", "second"),
 			&accesscmd.CreateGroup{ID: "g-raised", Name: "raised"}, &accesscmd.UpdateGroup{ID: "g-raised", Rank: ptr(1)})
 
-		if err := l.requestApproval("alone", "user:root", &clustercmd.ChangeSettings{Approval: ptr(false)}); err != nil {
+		err := l.requestApproval("alone", "user:root", &clustercmd.ChangeSettings{Approval: ptr(false)})
+		if err != nil {
 			l.t.Fatal(err)
 		}
 		l.do("user:root2", &GrantApproval{ID: "alone"})

@@ -120,7 +120,8 @@ func TestRestoresAreConfined(t *testing.T) {
 
 	for user, want := range orderly(map[string]bool{"ru": true, "op": false}) {
 		job := &jobcmd.CreateJob{ID: user, Kind: catalog.RestoreJob, Backup: "done"}
-		job.Node, job.Restore = "b1", fsm.Restore{Target: "/srv/r", Confined: !want}
+		job.Node = "b1"
+		job.Restore = fsm.Restore{Target: "/srv/r", Confined: !want}
 		l.do("user:"+user, job)
 		l.do("plan:place", &jobcmd.AssignJob{ID: user, From: fsm.Queued, Node: "b1"})
 

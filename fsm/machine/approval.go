@@ -37,7 +37,8 @@ func perform(tx *fsm.Tx, cmd fsm.Command) (string, error) {
 	}
 
 	why := ""
-	if d, ok := cmd.(fsm.Destructive); ok && tx.Granted == nil && tx.AuthorUser() != nil && tx.ApprovalRule().Required {
+	d, ok := cmd.(fsm.Destructive)
+	if ok && tx.Granted == nil && tx.AuthorUser() != nil && tx.ApprovalRule().Required {
 		why = d.DestructiveReason(tx)
 	}
 	id, err := cmd.Apply(tx)
@@ -65,7 +66,8 @@ func NewApproval(id string, cmd fsm.Command) (*CreateApproval, error) {
 }
 
 func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
-	if old, ok := tx.Approvals.Get(c.ID); ok && old.By == tx.By && old.Kind == c.Kind {
+	old, ok := tx.Approvals.Get(c.ID)
+	if ok && old.By == tx.By && old.Kind == c.Kind {
 		tx.SetObject(tx.Approvals.Name(), c.ID, old.Object.Name)
 		return c.ID, nil
 	}
@@ -83,7 +85,8 @@ func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	why := ""
-	if d, ok := cmd.(fsm.Destructive); ok && tx.ApprovalRule().Required {
+	d, ok := cmd.(fsm.Destructive)
+	if ok && tx.ApprovalRule().Required {
 		why = d.DestructiveReason(tx)
 	}
 	if why == "" {
@@ -181,15 +184,19 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	granter := tx.By
-	tx.By, tx.Granted = a.By, &audit.Event{By: a.By, Action: a.Kind}
+	tx.By = a.By
+	tx.Granted = &audit.Event{By: a.By, Action: a.Kind}
 	if err := authorize(tx, kindNamed[a.Kind]); err != nil {
 		return "", err
 	}
 	if _, err := perform(tx, cmd); err != nil {
 		return "", err
 	}
-	tx.Granted.Object, tx.Granted.Detail = tx.Object, fmt.Sprintf("granted by %s as approval %s; %s", granter, a.ID, tx.Detail)
-	tx.By, tx.Object, tx.Detail = granter, audit.Object{}, a.Reason
+	tx.Granted.Object = tx.Object
+	tx.Granted.Detail = fmt.Sprintf("granted by %s as approval %s; %s", granter, a.ID, tx.Detail)
+	tx.By = granter
+	tx.Object = audit.Object{}
+	tx.Detail = a.Reason
 	a.Status = access.Granted
 	fsm.Put(tx, tx.Approvals, a)
 	tx.Object.Name = a.Object.Name
@@ -261,7 +268,8 @@ func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
 
 	switch c := cmd.(type) {
 	case *accesscmd.RemoveGroup:
-		if g, ok := tx.Groups.Get(c.ID); ok && !g.Predefined {
+		g, ok := tx.Groups.Get(c.ID)
+		if ok && !g.Predefined {
 			return accesscmd.CheckGroupRank(tx, g)
 		}
 	case *jobcmd.CreateJob:
@@ -282,7 +290,8 @@ func requirements(t *fsm.Tables, cmd fsm.Command) []requirement {
 	case *jobcmd.CreateJob:
 		return restoreRequirements(t, c)
 	case *jobcmd.CancelJob:
-		if j, ok := t.Jobs.Get(c.ID); ok && j.Kind == catalog.CertifyJob {
+		j, ok := t.Jobs.Get(c.ID)
+		if ok && j.Kind == catalog.CertifyJob {
 			return managerRequirements(t, j.Server, "change the certificate of")
 		}
 	case *gridcmd.UpdateNode:
@@ -296,7 +305,8 @@ func requirements(t *fsm.Tables, cmd fsm.Command) []requirement {
 			return managerRequirements(t, cert.Node, "revoke a certificate of")
 		}
 	case *tokencmd.RevokeToken:
-		if token, ok := t.Tokens.Get(c.ID); ok && slices.Contains(token.Roles, grid.RoleManager) {
+		token, ok := t.Tokens.Get(c.ID)
+		if ok && slices.Contains(token.Roles, grid.RoleManager) {
 			return []requirement{{access.ClusterWrite, "revoke a token that admits managers"}}
 		}
 	}
@@ -321,7 +331,7 @@ func lossRequirements(t *fsm.Tables, c *gridcmd.RemoveNode) []requirement {
 		return nil
 	}
 
-	return []requirement{{access.BackupsDelete, "remove storage " + n.Name + ", which has the only complete copy of backups"}}
+	return []requirement{{right: access.BackupsDelete, to: "remove storage " + n.Name + ", which has the only complete copy of backups"}}
 }
 
 // restoreRequirements returns what a restore needs if it could take over or damage its node. Agents
@@ -333,11 +343,11 @@ func restoreRequirements(t *fsm.Tables, c *jobcmd.CreateJob) []requirement {
 	case c.Kind != catalog.RestoreJob:
 		return nil
 	case r.Origin && restoresElsewhere(t, c):
-		return []requirement{{access.DataWrite, "restore to the original paths on a node that does not read the client"}}
+		return []requirement{{right: access.DataWrite, to: "restore to the original paths on a node that does not read the client"}}
 	case r.Origin:
 		return nil
 	case r.Exact:
-		return []requirement{{access.DataWrite, "make an exact restore into a target, which deletes the other files there"}}
+		return []requirement{{right: access.DataWrite, to: "make an exact restore into a target, which deletes the other files there"}}
 	}
 
 	if folder := options.SystemFolder(r.Target); folder != "" {
@@ -355,10 +365,12 @@ func restoresElsewhere(t *fsm.Tables, c *jobcmd.CreateJob) bool {
 		return false
 	}
 
-	if client, ok := t.Clients.Get(b.Client); ok && client.Node != "" {
+	client, ok := t.Clients.Get(b.Client)
+	if ok && client.Node != "" {
 		return n.ID != client.Node
 	}
-	if task, ok := t.Tasks.Get(b.Task); ok && len(task.Nodes) > 0 {
+	task, ok := t.Tasks.Get(b.Task)
+	if ok && len(task.Nodes) > 0 {
 		return !slices.Contains(task.Nodes, n.ID)
 	}
 

@@ -26,22 +26,23 @@ func TestRefusalsNameTheirObject(t *testing.T) {
 		cmd fsm.Command
 		audit.Object
 	}{
-		{"user:aud", &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)}, audit.Object{Noun: "users", ID: "u-op", Name: "op"}},
+		{by: "user:aud", cmd: &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)}, Object: audit.Object{Noun: "users", ID: "u-op", Name: "op"}},
 		{"user:aud", &accesscmd.CreateUser{ID: "u-new", Name: "new"}, audit.Object{Noun: "users", ID: "", Name: "new"}},
-		{"user:root", &accesscmd.CreateUser{ID: "u-new", Name: "op"}, audit.Object{Noun: "users", ID: "u-op", Name: "op"}}, // there is one
+		{by: "user:root", cmd: &accesscmd.CreateUser{ID: "u-new", Name: "op"}, Object: audit.Object{Noun: "users", ID: "u-op", Name: "op"}}, // there is one
 		{"user:aud", &sesamcmd.UpdateServer{ID: "m1"}, audit.Object{Noun: "nodes", ID: "m1", Name: "manager-1"}},
 		{"user:aud", &gridcmd.RemoveNode{ID: "gone"}, audit.Object{Noun: "nodes", ID: "gone", Name: ""}},
-		{"user:aud", &accesscmd.PutACL{Noun: "clients", Object: "web"}, audit.Object{Noun: "clients", ID: "c1", Name: "web"}},
-		{"user:aud", &catalogcmd.CreateBackup{ID: "b9", Task: "t1"}, audit.Object{Noun: "tasks", ID: "t1", Name: "web files"}},
-		{"user:aud", &catalogcmd.CreateBackup{ID: "b9", Client: "db"}, audit.Object{Noun: "clients", ID: "c2", Name: "db"}},
-		{"user:aud", &jobcmd.CreateJob{ID: "j9", Kind: catalog.RestoreJob, Backup: "done"}, audit.Object{Noun: "backups", ID: "done", Name: ""}},
+		{by: "user:aud", cmd: &accesscmd.PutACL{Noun: "clients", Object: "web"}, Object: audit.Object{Noun: "clients", ID: "c1", Name: "web"}},
+		{by: "user:aud", cmd: &catalogcmd.CreateBackup{ID: "b9", Task: "t1"}, Object: audit.Object{Noun: "tasks", ID: "t1", Name: "web files"}},
+		{by: "user:aud", cmd: &catalogcmd.CreateBackup{ID: "b9", Client: "db"}, Object: audit.Object{Noun: "clients", ID: "c2", Name: "db"}},
+		{by: "user:aud", cmd: &jobcmd.CreateJob{ID: "j9", Kind: catalog.RestoreJob, Backup: "done"}, Object: audit.Object{Noun: "backups", ID: "done", Name: ""}},
 		{"user:aud", held, audit.Object{Noun: "clients", ID: "c1", Name: "web"}},
 		{"user:aud", &clustercmd.ChangeSettings{Approval: ptr(true)}, audit.Object{}},
 	} {
 		if _, err := l.try(c.by, c.cmd); err == nil {
 			t.Errorf("%s by %s was done", KindOf(c.cmd), c.by)
 		}
-		if e := l.lastEvent(); e.Object != c.Object || e.Result == "" {
+		e := l.lastEvent()
+		if e.Object != c.Object || e.Result == "" {
 			t.Errorf("%s: %+v, wanted %+v", KindOf(c.cmd), e, c.Object)
 		}
 	}

@@ -33,7 +33,8 @@ func TestActionsWithoutRows(t *testing.T) {
 		before := rows(l.view())
 		l.do(c.by, c.cmd)
 		e := l.lastEvent()
-		if object := e.Object.Noun + "/" + e.Object.ID + "/" + e.Object.Name; object != c.object || e.Detail != c.detail ||
+		object := e.Object.Noun + "/" + e.Object.ID + "/" + e.Object.Name
+		if object != c.object || e.Detail != c.detail ||
 			e.By != c.by || e.Action != KindOf(c.cmd) {
 			t.Errorf("%s: %+v", KindOf(c.cmd), e)
 		}
@@ -41,7 +42,8 @@ func TestActionsWithoutRows(t *testing.T) {
 			t.Errorf("%s changes the state", KindOf(c.cmd))
 		}
 	}
-	if _, err := l.try("user:adm", &clustercmd.RemoveMember{ID: "m1"}); fsm.CodeOf(err) != fsm.Denied || l.lastEvent().Result != fsm.Denied {
+	_, err := l.try("user:adm", &clustercmd.RemoveMember{ID: "m1"})
+	if fsm.CodeOf(err) != fsm.Denied || l.lastEvent().Result != fsm.Denied {
 		t.Errorf("an administrator removed a manager: %v", err)
 	}
 	if _, err := l.try("user:root", &clustercmd.RemoveMember{}); fsm.CodeOf(err) != fsm.Invalid {
@@ -53,11 +55,13 @@ func TestActionsWithoutRows(t *testing.T) {
 func TestRefusedLogins(t *testing.T) {
 	l := furnished(t)
 	l.do("system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedTries{{User: "u-op", From: "10.0.0.9", Wrong: 5, Limited: 2}}})
-	if e := l.lastEvent(); e.Object.Name != "op" || e.Detail != "op from 10.0.0.9: 5 wrong, 2 put off" {
+	e := l.lastEvent()
+	if e.Object.Name != "op" || e.Detail != "op from 10.0.0.9: 5 wrong, 2 put off" {
 		t.Errorf("%+v", e)
 	}
 	l.do("system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedTries{{User: "u-op", From: "10.0.0.9", Wrong: 1}, {From: "10.0.0.8", Wrong: 4}}, More: 7})
-	if e := l.lastEvent(); e.Object.ID != "" || e.Detail != "op from 10.0.0.9: 1 wrong, 0 put off; unknown names from 10.0.0.8: 4 wrong, 0 put off; 7 others" {
+	e = l.lastEvent()
+	if e.Object.ID != "" || e.Detail != "op from 10.0.0.9: 1 wrong, 0 put off; unknown names from 10.0.0.8: 4 wrong, 0 put off; 7 others" {
 		t.Errorf("%+v", e)
 	}
 	for _, tries := range [][]audit.RefusedTries{nil, make([]audit.RefusedTries, clustercmd.MaxRefusedTries+1)} {
@@ -73,14 +77,16 @@ func TestSessionUseIsRecorded(t *testing.T) {
 	session := func() *access.Token { s, _ := l.view().Tokens.Get("ses"); return s }
 	events := l.view().Events.Len()
 	l.do("system:session", &tokencmd.SeeSession{ID: "ses"})
-	if s := session(); s.SeenAt != 0 || s.LastUse() != s.CreatedAt {
+	s := session()
+	if s.SeenAt != 0 || s.LastUse() != s.CreatedAt {
 		t.Errorf("seen at once: %+v", s)
 	}
 	l.now = l.now.Add(access.SeeEvery)
 	l.do("system:session", &tokencmd.SeeSession{ID: "ses"})
 	seen := l.now
 	l.do("system:session", &tokencmd.SeeSession{ID: "ses"})
-	if s := session(); s.SeenAt != seen || s.LastUse() != seen {
+	s = session()
+	if s.SeenAt != seen || s.LastUse() != seen {
 		t.Errorf("the last use is %v, not %v", s.SeenAt, seen)
 	}
 	if n := l.view().Events.Len(); n != events {
@@ -103,7 +109,8 @@ func TestWarningsAreKept(t *testing.T) {
 	}
 	l.do("node:b2", &jobcmd.StartJob{ID: "restore", Attempt: 1},
 		&jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Warnings: []string{strings.Repeat("y", 600), strings.Repeat("é", 5000)}}})
-	if w, ok = l.view().Warnings.Get("restore"); !ok || len(w.Texts) != 2 || len(w.Texts[0]) != catalog.MaxWarning || len(w.Texts[1]) > catalog.MaxWarning {
+	w, ok = l.view().Warnings.Get("restore")
+	if !ok || len(w.Texts) != 2 || len(w.Texts[0]) != catalog.MaxWarning || len(w.Texts[1]) > catalog.MaxWarning {
 		t.Fatalf("kept: %+v", w)
 	}
 	if l.view().Warnings.Len() != 2 {
@@ -127,7 +134,8 @@ func TestOldWarningsAreDropped(t *testing.T) {
 		catalogcmd.StoreWarnings(tx, fmt.Sprintf("run-%05d", i), []string{"x"})
 	}
 	table := l.state.Begin(0, 0, 0, "").Warnings
-	if _, ok := table.Get("run-00001"); ok || table.Len() != catalog.KeepWarnings {
+	_, ok := table.Get("run-00001")
+	if ok || table.Len() != catalog.KeepWarnings {
 		t.Errorf("%d rows are kept", table.Len())
 	}
 }
@@ -138,7 +146,8 @@ func TestServerCallsAreRecorded(t *testing.T) {
 	l := serverLab(t)
 	before := rows(l.view())
 	l.do("user:adm", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/users/create"})
-	if e := l.lastEvent(); e.By != "user:adm" || e.Object.Name != "sesam-1" || e.Object.Noun != "nodes" || e.Detail != "POST /sep/api/v2/users/create" {
+	e := l.lastEvent()
+	if e.By != "user:adm" || e.Object.Name != "sesam-1" || e.Object.Noun != "nodes" || e.Detail != "POST /sep/api/v2/users/create" {
 		t.Errorf("%+v", e)
 	}
 	if after := rows(l.view()); fmt.Sprint(before) != fmt.Sprint(after) {
@@ -149,7 +158,8 @@ func TestServerCallsAreRecorded(t *testing.T) {
 		t.Errorf("an operator used the cluster's account: %v", err)
 	}
 	for id, code := range map[string]fsm.Code{"nope": fsm.NotFound, "m1": fsm.Conflict} {
-		if _, err := l.try("user:adm", &clustercmd.CallServer{ID: id, Method: "POST", Path: "/"}); fsm.CodeOf(err) != code {
+		_, err := l.try("user:adm", &clustercmd.CallServer{ID: id, Method: "POST", Path: "/"})
+		if fsm.CodeOf(err) != code {
 			t.Errorf("%s: %v", id, err)
 		}
 	}

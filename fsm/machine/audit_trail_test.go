@@ -51,7 +51,8 @@ func TestTrailKeepsActionsOfPeople(t *testing.T) {
 	if fmt.Sprint(found) != "[client.create client.remove]" {
 		t.Errorf("the trail has %v of the client", found)
 	}
-	if n := v.CountEvents(audit.GridTrail); n < audit.KeepEvents || n > audit.KeepEvents+audit.TrimEvery*1000 {
+	n := v.CountEvents(audit.GridTrail)
+	if n < audit.KeepEvents || n > audit.KeepEvents+audit.TrimEvery*1000 {
 		t.Errorf("%d rows of nodes and plans", n)
 	}
 	if _, broken := v.VerifyChain(); broken != "" {

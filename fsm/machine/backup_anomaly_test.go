@@ -29,26 +29,27 @@ func (l *lab) acceptAnomaly() {
 }
 
 func TestAnomalies(t *testing.T) {
-	files, dump := fsm.Source{Paths: []string{"/srv"}}, fsm.Source{Command: []string{"dump"}, Name: "dump.sql"}
+	files := fsm.Source{Paths: []string{"/srv"}}
+	dump := fsm.Source{Command: []string{"dump"}, Name: "dump.sql"}
 	for name, c := range map[string]struct {
 		source fsm.Source
 		before []fsm.Stats
 		now    fsm.Stats
 		want   string
 	}{
-		"as the last time":           {files, []fsm.Stats{{Files: 500, Bytes: 5e6}}, fsm.Stats{Files: 490, Bytes: 4e6}, ""},
+		"as the last time":           {source: files, before: []fsm.Stats{{Files: 500, Bytes: 5e6}}, now: fsm.Stats{Files: 490, Bytes: 4e6}, want: ""},
 		"the first one":              {files, nil, fsm.Stats{Files: 1, Bytes: 1}, ""},
 		"the first one, empty":       {files, nil, fsm.Stats{}, "there was no file to back up"},
 		"always empty":               {files, []fsm.Stats{{}}, fsm.Stats{}, "there was no file to back up"},
-		"a share that is away":       {files, []fsm.Stats{{Files: 500, Bytes: 5e6}}, fsm.Stats{}, "there was no file to back up"},
-		"most files are gone":        {files, []fsm.Stats{{Files: 500, Bytes: 5e6}}, fsm.Stats{Files: 200, Bytes: 4e6}, "only 200 files were there, and 500 the last time"},
-		"most data is gone":          {files, []fsm.Stats{{Files: 500, Bytes: 5e6}}, fsm.Stats{Files: 499, Bytes: 1e6}, "only 1000000 bytes were there, and 5000000 the last time"},
+		"a share that is away":       {source: files, before: []fsm.Stats{{Files: 500, Bytes: 5e6}}, now: fsm.Stats{}, want: "there was no file to back up"},
+		"most files are gone":        {source: files, before: []fsm.Stats{{Files: 500, Bytes: 5e6}}, now: fsm.Stats{Files: 200, Bytes: 4e6}, want: "only 200 files were there, and 500 the last time"},
+		"most data is gone":          {source: files, before: []fsm.Stats{{Files: 500, Bytes: 5e6}}, now: fsm.Stats{Files: 499, Bytes: 1e6}, want: "only 1000000 bytes were there, and 5000000 the last time"},
 		"two of five files":          {files, []fsm.Stats{{Files: 5, Bytes: 500}}, fsm.Stats{Files: 2, Bytes: 20}, ""},
-		"compared with a good one":   {files, []fsm.Stats{{Files: 500, Bytes: 5e6}, {Files: 20, Bytes: 5e6}}, fsm.Stats{Files: 20, Bytes: 5e6}, "only 20 files were there, and 500 the last time"},
+		"compared with a good one":   {source: files, before: []fsm.Stats{{Files: 500, Bytes: 5e6}, {Files: 20, Bytes: 5e6}}, now: fsm.Stats{Files: 20, Bytes: 5e6}, want: "only 20 files were there, and 500 the last time"},
 		"a dump":                     {dump, []fsm.Stats{{Files: 1, Bytes: 5e6}}, fsm.Stats{Files: 1, Bytes: 1e6}, ""},
 		"a dump of nothing":          {dump, nil, fsm.Stats{Files: 1}, "the command wrote nothing"},
 		"what gzip makes of nothing": {dump, nil, fsm.Stats{Files: 1, Bytes: 20}, "the command wrote only 20 bytes"},
-		"a dump that broke off":      {dump, []fsm.Stats{{Files: 1, Bytes: 5e6}}, fsm.Stats{Files: 1, Bytes: 5e4}, "the command wrote 50000 bytes, and 5000000 the last time"},
+		"a dump that broke off":      {source: dump, before: []fsm.Stats{{Files: 1, Bytes: 5e6}}, now: fsm.Stats{Files: 1, Bytes: 5e4}, want: "the command wrote 50000 bytes, and 5000000 the last time"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := furnished(t)
@@ -72,10 +73,12 @@ func TestAcceptBackup(t *testing.T) {
 	l := furnished(t)
 	l.upgrade()
 	l.acceptAnomaly()
-	if b := l.backup("oddb"); b.Anomaly != "" || b.Status != fsm.Succeeded {
+	b := l.backup("oddb")
+	if b.Anomaly != "" || b.Status != fsm.Succeeded {
 		t.Errorf("%+v", b)
 	}
-	if b := l.backup("odda"); b.Status != fsm.Deleted || b.Was != fsm.Succeeded {
+	b = l.backup("odda")
+	if b.Status != fsm.Deleted || b.Was != fsm.Succeeded {
 		t.Errorf("%+v", b)
 	}
 	if _, err := l.try("user:op", &catalogcmd.AcceptBackup{ID: "oddb"}); fsm.CodeOf(err) != fsm.Conflict {
@@ -99,7 +102,8 @@ func TestRepeatedAnomalyReport(t *testing.T) {
 	l.do("node:b1", finish)
 	before := *l.backup("b")
 	l.do("node:b1", &catalogcmd.FinishBackup{ID: "b", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}})
-	if after := l.backup("b"); after.Status != before.Status || after.Anomaly != before.Anomaly || after.FinishedAt != before.FinishedAt {
+	after := l.backup("b")
+	if after.Status != before.Status || after.Anomaly != before.Anomaly || after.FinishedAt != before.FinishedAt {
 		t.Errorf("%+v, then %+v", before, after)
 	}
 }

@@ -48,12 +48,14 @@ func (l *lab) holding(storage string) catalog.RepositoryCopy {
 
 func TestHoldingsFollowJobs(t *testing.T) {
 	l := copyLab(t)
-	if h := l.holding("s1"); h.ChangedAt == 0 || h.AsOf != 0 {
+	h := l.holding("s1")
+	if h.ChangedAt == 0 || h.AsOf != 0 {
 		t.Fatalf("after a backup: %+v", h)
 	}
 	copyJob := jobcmd.CreateJob{ID: "copy1", Kind: catalog.CopyJob, Node: "s2", Storage: "s1"}
 	l.runJob(copyJob, fsm.Outcome{Status: fsm.Failed, Error: "no room", Copy: &fsm.CopyReport{Blobs: 1, Bytes: 10, Refused: 1}})
-	if h := l.holding("s2"); h.Failures != 1 || h.Error != "no room" || h.AsOf != 0 || h.Blobs != 1 {
+	h = l.holding("s2")
+	if h.Failures != 1 || h.Error != "no room" || h.AsOf != 0 || h.Blobs != 1 {
 		t.Errorf("after a copy that failed: %+v", h)
 	}
 	if !l.holding("s1").Suspect {
@@ -61,7 +63,7 @@ func TestHoldingsFollowJobs(t *testing.T) {
 	}
 	copyJob.ID, copyJob.Trim = "copy2", catalog.TrimBounded
 	l.runJob(copyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Bytes: 30, Extra: 2}})
-	h := l.holding("s2")
+	h = l.holding("s2")
 	j, _ := l.view().Jobs.Get("copy2")
 	if h.AsOf != j.AssignedAt || h.TrimmedAt != h.AsOf || h.Extra != 2 || h.Failures != 0 || h.Error != "" {
 		t.Errorf("after a copy: %+v", h)
@@ -74,16 +76,19 @@ func TestHoldingsFollowJobs(t *testing.T) {
 		t.Error("a copy that began before the last backup counts as complete")
 	}
 	l.runJob(jobcmd.CreateJob{ID: "scrub", Kind: catalog.ScrubJob, Node: "s1"}, fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Blobs: 2, Lost: 1, Found: 1}})
-	if h := l.holding("s1"); h.Suspect || h.Lost != 1 || h.ScrubbedAt == 0 || h.ChangedAt == 0 {
+	h = l.holding("s1")
+	if h.Suspect || h.Lost != 1 || h.ScrubbedAt == 0 || h.ChangedAt == 0 {
 		t.Errorf("after a scrub: %+v", h)
 	}
 	repair := jobcmd.CreateJob{ID: "mend", Kind: catalog.CopyJob, Node: "s1", Storage: "s2", Repair: true}
 	l.runJob(repair, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
-	if h := l.holding("s1"); h.Lost != 0 || h.AsOf != 0 || h.Failures != 0 {
+	h = l.holding("s1")
+	if h.Lost != 0 || h.AsOf != 0 || h.Failures != 0 {
 		t.Errorf("after a repair: %+v", h)
 	}
 	l.do("user:op", &jobcmd.CreateJob{ID: "none", Kind: catalog.CopyJob, Repository: "r4", Node: "s2", Storage: "s1"}, &jobcmd.CancelJob{ID: "none"})
-	if h := l.holding("s2"); h.Failures != 1 || h.AsOf == 0 {
+	h = l.holding("s2")
+	if h.Failures != 1 || h.AsOf == 0 {
 		t.Errorf("after a copy that was cancelled while it waited: %+v", h)
 	}
 	sound(l)
@@ -113,7 +118,8 @@ func TestPromoteCopy(t *testing.T) {
 	l.do("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Offline, To: grid.Online})
 	l.runJob(jobcmd.CreateJob{ID: "again", Kind: catalog.CopyJob, Node: "s2", Storage: "s1"}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 4}})
 	l.do("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
-	if _, err := l.try("plan:copy", &catalogcmd.PromoteCopy{Repository: "r4", From: 1, Storage: "s2"}); fsm.CodeOf(err) != fsm.Conflict {
+	_, err := l.try("plan:copy", &catalogcmd.PromoteCopy{Repository: "r4", From: 1, Storage: "s2"})
+	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a repository that has changed since: %v", err)
 	}
 	if err := promote(l); err != nil {
@@ -124,7 +130,8 @@ func TestPromoteCopy(t *testing.T) {
 	if len(r.Storages) != 2 || r.Storages[0] != "s2" || a.Storages[0] != "s2" {
 		t.Errorf("written to %v, assigned %v", r.Storages, a.Storages)
 	}
-	if h := l.holding("s1"); h.AsOf != 0 || h.ChangedAt != 0 || l.holding("s2").ChangedAt == 0 {
+	h := l.holding("s1")
+	if h.AsOf != 0 || h.ChangedAt != 0 || l.holding("s2").ChangedAt == 0 {
 		t.Error("the old primary counts as a complete copy before it was compared")
 	}
 	sound(l)

@@ -55,7 +55,8 @@ func TestEnrol(t *testing.T) {
 	if c, _ := l.view().Clients.Get("c-mail"); c.Node != "mail" {
 		t.Errorf("the client's agent is %q", c.Node)
 	}
-	if task, _ := l.view().Tasks.Get("t-mail"); task.Schedule != "nightly" || l.view().Schedules.Len() != 1 {
+	task, _ := l.view().Tasks.Get("t-mail")
+	if task.Schedule != "nightly" || l.view().Schedules.Len() != 1 {
 		t.Errorf("the task has schedule %q instead of the one that there was", task.Schedule)
 	}
 	after := rows(l.view())
@@ -63,13 +64,15 @@ func TestEnrol(t *testing.T) {
 	if changes := difference(after, rows(l.view())); len(changes) > 0 {
 		t.Errorf("a repeated join changed %q", changes)
 	}
-	if _, err := l.try("system:join", l.joining("other", "jt-mail", "mail", grid.RoleClient)); fsm.CodeOf(err) != fsm.Unauthorized || !strings.Contains(err.Error(), "has been used") {
+	_, err := l.try("system:join", l.joining("other", "jt-mail", "mail", grid.RoleClient))
+	if fsm.CodeOf(err) != fsm.Unauthorized || !strings.Contains(err.Error(), "has been used") {
 		t.Errorf("a second machine: %v", err)
 	}
 	l.do("user:adm", enrolling("files", ""))
 	again := l.joining("mail", "jt-files", "files", grid.RoleClient)
 	again.Certificate.ID = "cert-again"
-	if _, err := l.try("system:join", again); fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "agent of client mail") {
+	_, err = l.try("system:join", again)
+	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "agent of client mail") {
 		t.Errorf("a machine with two clients: %v", err)
 	}
 	sound(l)
@@ -82,7 +85,8 @@ func TestEnrolExistingClient(t *testing.T) {
 	if task, _ := l.view().Tasks.Get("t2"); len(task.Nodes) > 0 {
 		t.Errorf("the task may still only run on %v", task.Nodes)
 	}
-	if c, _ := l.view().Clients.Get("c2"); c.Node != "db-1" || c.Repository != "r2" {
+	c, _ := l.view().Clients.Get("c2")
+	if c.Node != "db-1" || c.Repository != "r2" {
 		t.Errorf("%+v", c)
 	}
 	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"db-1"}, Storages: []string{"s1"}})
@@ -143,13 +147,13 @@ func TestRefusedEnrolments(t *testing.T) {
 		"shared repository":    {change("x", "c1", nothing), "user:adm", "shares its repository with client mail"},
 		"removed client":       {change("x", "gone", nothing), "user:adm", "was removed"},
 		"name taken":           {change("web", "", nothing), "user:adm", "client web exists already"},
-		"task's name taken":    {change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Name = "db dump" }), "user:adm", "task db dump exists already"},
-		"no such schedule":     {change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Schedule = "hourly" }), "user:adm", `no schedule "hourly"`},
-		"relative path":        {change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Source.Paths = []string{"srv"} }), "user:adm", "not an absolute path"},
-		"two machines":         {change("x", "", func(c *tokencmd.CreateToken) { c.Uses = 2 }), "user:adm", "one agent"},
-		"with other roles":     {change("x", "", func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleClient, grid.RoleStorage} }), "user:adm", "can't be combined"},
-		"for a backup manager": {change("x", "", func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleBackupManager} }), "user:adm", "bcm client enroll"},
-		"for no client":        {change("x", "", func(c *tokencmd.CreateToken) { c.Enrols = nil }), "user:adm", "bcm client enroll"},
+		"task's name taken":    {cmd: change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Name = "db dump" }), by: "user:adm", says: "task db dump exists already"},
+		"no such schedule":     {cmd: change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Schedule = "hourly" }), by: "user:adm", says: `no schedule "hourly"`},
+		"relative path":        {cmd: change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Source.Paths = []string{"srv"} }), by: "user:adm", says: "not an absolute path"},
+		"two machines":         {cmd: change("x", "", func(c *tokencmd.CreateToken) { c.Uses = 2 }), by: "user:adm", says: "one agent"},
+		"with other roles":     {cmd: change("x", "", func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleClient, grid.RoleStorage} }), by: "user:adm", says: "can't be combined"},
+		"for a backup manager": {cmd: change("x", "", func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleBackupManager} }), by: "user:adm", says: "bcm client enroll"},
+		"for no client":        {cmd: change("x", "", func(c *tokencmd.CreateToken) { c.Enrols = nil }), by: "user:adm", says: "bcm client enroll"},
 		"has an agent":         {change("x", "c2", nothing), "user:adm", "bcm node remove name-db-1"},
 		"without the right":    {change("x", "", nothing), "user:op", "tokens:write"},
 	} {
@@ -157,7 +161,8 @@ func TestRefusedEnrolments(t *testing.T) {
 		l.do("user:op", &catalogcmd.CreateClient{ID: "c3", Name: "mail", Share: "web"})
 		l.enrol("db-1", "c2")
 		before := rows(l.view())
-		if _, err := l.try(c.by, c.cmd); err == nil || !strings.Contains(err.Error(), c.says) {
+		_, err := l.try(c.by, c.cmd)
+		if err == nil || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %v", name, err)
 		}
 		if changes := difference(before, rows(l.view())); len(changes) > 0 {
@@ -182,7 +187,8 @@ func TestClientWithAgent(t *testing.T) {
 		}
 	}
 	l.do("user:op", &gridcmd.RemoveNode{ID: "db-1", Force: true})
-	if _, err := l.try("plan:place", &catalogcmd.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"}); fsm.CodeOf(err) != fsm.Conflict {
+	_, err := l.try("plan:place", &catalogcmd.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
+	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a backup manager reads the paths of another machine: %v", err)
 	}
 	l.do("user:op", &catalogcmd.UpdateClient{ID: "c2", Detach: true})
@@ -198,7 +204,8 @@ func TestEnrolAgain(t *testing.T) {
 	join := l.joining("db-2", "jt-db-2", "db-2", grid.RoleClient)
 	join.Node.Name = "name-db-1"
 	l.do("system:join", join)
-	if c, _ := l.view().Clients.Get("c2"); c.Node != "db-2" || l.node("db-1") != nil {
+	c, _ := l.view().Clients.Get("c2")
+	if c.Node != "db-2" || l.node("db-1") != nil {
 		t.Errorf("the agent is %s", c.Node)
 	}
 	sound(l)
@@ -240,7 +247,8 @@ func TestValuesHaveVersions(t *testing.T) {
 // moment when it was possible for its author. It changes nothing but what the log has about itself.
 func TestAgentOfClientChangesNothingElse(t *testing.T) {
 	whole := raised(t)
-	state, tried := fork(newLab(t).view()), make(map[string]bool)
+	state := fork(newLab(t).view())
+	tried := make(map[string]bool)
 	for i, e := range whole.log {
 		cmd, err := DecodeCommand(e)
 		if err != nil {
@@ -257,7 +265,8 @@ func TestAgentOfClientChangesNothingElse(t *testing.T) {
 			l.do("node:spy", &catalogcmd.StartBackup{ID: "spying", Attempt: 1})
 			before := rows(l.view())
 			_, err := l.try("node:spy", cmd)
-			if changes := difference(before, rows(l.view())); len(changes) > 0 || err == nil {
+			changes := difference(before, rows(l.view()))
+			if len(changes) > 0 || err == nil {
 				t.Errorf("%s: %v, and changed %q", e.Kind, err, changes)
 			}
 			tried[e.Kind] = true

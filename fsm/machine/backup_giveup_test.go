@@ -23,7 +23,8 @@ func TestGiveUpLostData(t *testing.T) {
 		for _, do := range change {
 			do(&c)
 		}
-		if _, err := l.try("user:op", &c); fsm.CodeOf(err) != code || !strings.Contains(err.Error(), says) {
+		_, err := l.try("user:op", &c)
+		if fsm.CodeOf(err) != code || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s: %v", why, err)
 		}
 	}
@@ -55,7 +56,8 @@ func TestGiveUpLostData(t *testing.T) {
 		t.Errorf("orders: %+v", orders)
 	}
 	l.do("node:s1", &jobcmd.FinishJob{ID: "gone", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 2}, Stats: fsm.Stats{Deleted: 1}}})
-	if h := l.holding("s1"); h.Lost != 0 || h.ScrubbedAt != read || h.Failures != 0 {
+	h := l.holding("s1")
+	if h.Lost != 0 || h.ScrubbedAt != read || h.Failures != 0 {
 		t.Errorf("after it: %+v", h)
 	}
 	if got := l.view().UsageOf("r4", "s2").Keep; got != usage.AfterLoss {

@@ -213,7 +213,8 @@ func TestUsageOfStrangersIsNotRecorded(t *testing.T) {
 	l.do("node:spare", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "unknown", Blobs: 1}}})
 	_, err := l.try("node:reader", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r-mover", Blobs: 1}}})
 
-	if rows := l.view().Usages.Len(); rows != 1 || fsm.CodeOf(err) != fsm.Denied {
+	rows := l.view().Usages.Len()
+	if rows != 1 || fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("got %d rows and %v, want 1 row and a refusal", rows, err)
 	}
 }

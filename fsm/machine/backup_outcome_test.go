@@ -51,7 +51,8 @@ func TestWarningLists(t *testing.T) {
 
 	l.run("large", "x")
 	end("large", 1, &warninglist.List{Count: 7, More: 2, Packed: make([]byte, warninglist.MaxPacked+1)})
-	if w, ok := l.view().WarningLists.Get("large"); !ok || w.Count != 0 || w.More != 9 || len(w.Packed) != 0 {
+	w, ok := l.view().WarningLists.Get("large")
+	if !ok || w.Count != 0 || w.More != 9 || len(w.Packed) != 0 {
 		t.Errorf("%v %+v", ok, w)
 	}
 	l.run("whole", "x")

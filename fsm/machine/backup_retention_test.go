@@ -45,16 +45,17 @@ func TestRetentionReasons(t *testing.T) {
 	}{
 		{"all zero keeps all", fsm.Retention{}, time.UTC, nil,
 			"the retention keeps all; the retention keeps all; the retention keeps all; the retention keeps all; the retention keeps all"},
-		{"days of UTC", fsm.Retention{Last: 1, Daily: 2}, time.UTC, nil, "last 1 of 1, daily 1 of 2; daily 2 of 2; -; -; -"},
-		{"days of Berlin", fsm.Retention{Last: 1, Daily: 2}, berlin, nil, "last 1 of 1, daily 1 of 2; -; daily 2 of 2; -; -"},
-		{"the newest three unless said otherwise", fsm.Retention{Daily: 1}, time.UTC, nil, "last 1 of 3, daily 1 of 1; last 2 of 3; last 3 of 3; -; -"},
+		{name: "days of UTC", keep: fsm.Retention{Last: 1, Daily: 2}, zone: time.UTC, change: nil, want: "last 1 of 1, daily 1 of 2; daily 2 of 2; -; -; -"},
+		{name: "days of Berlin", keep: fsm.Retention{Last: 1, Daily: 2}, zone: berlin, change: nil, want: "last 1 of 1, daily 1 of 2; -; daily 2 of 2; -; -"},
+		{name: "the newest three unless said otherwise", keep: fsm.Retention{Daily: 1}, zone: time.UTC, change: nil, want: "last 1 of 3, daily 1 of 1; last 2 of 3; last 3 of 3; -; -"},
 		{"young ones", fsm.Retention{Last: 1}, time.UTC, func(b []*catalog.Backup) {
-			b[1].StartedAt, b[2].StartedAt = now.Add(-time.Hour), now.Add(-24*time.Hour)
+			b[1].StartedAt = now.Add(-time.Hour)
+			b[2].StartedAt = now.Add(-24 * time.Hour)
 		},
 			"last 1 of 1; less than a day old; -; -; -"},
-		{"an odd result of the newest", fsm.Retention{Last: 1}, time.UTC, func(b []*catalog.Backup) { b[0].Anomaly, b[0].Status = "no file", fsm.Warning },
-			"the newest good one; last 1 of 1; " + hold + "; " + hold + "; " + hold},
-		{"an odd result before the newest", fsm.Retention{Last: 2}, time.UTC, func(b []*catalog.Backup) { b[1].Anomaly = "no file" }, "last 1 of 2; -; last 2 of 2; -; -"},
+		{name: "an odd result of the newest", keep: fsm.Retention{Last: 1}, zone: time.UTC, change: func(b []*catalog.Backup) { b[0].Anomaly, b[0].Status = "no file", fsm.Warning },
+			want: "the newest good one; last 1 of 1; " + hold + "; " + hold + "; " + hold},
+		{name: "an odd result before the newest", keep: fsm.Retention{Last: 2}, zone: time.UTC, change: func(b []*catalog.Backup) { b[1].Anomaly = "no file" }, want: "last 1 of 2; -; last 2 of 2; -; -"},
 		{"several rules for one", fsm.Retention{Last: 1, Monthly: 2, Yearly: 9}, time.UTC, nil,
 			"last 1 of 1, monthly 1 of 2, yearly 1 of 9; -; -; monthly 2 of 2; yearly 2 of 9"},
 		{"a pin, and it counts for the rules", fsm.Retention{Last: 2}, time.UTC,
@@ -65,7 +66,9 @@ func TestRetentionReasons(t *testing.T) {
 		}, "last 1 of 1; -; on hold until 2026-03-15T12:00:00Z by user:ada (audit); -; -"},
 		{"the newest without warnings, though two newer ones count", fsm.Retention{Last: 2}, time.UTC,
 			func(b []*catalog.Backup) {
-				b[0].Status, b[1].Status, b[2].Status = fsm.Warning, fsm.Warning, fsm.Warning
+				b[0].Status = fsm.Warning
+				b[1].Status = fsm.Warning
+				b[2].Status = fsm.Warning
 			}, "last 1 of 2; last 2 of 2; -; the newest without warnings; -"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -97,13 +100,13 @@ func TestProtection(t *testing.T) {
 		return &catalog.Hold{Until: until, Reason: reason, By: "user:forged"}
 	}
 	runCases(t, []commandCase{
-		{"pin", "user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}, "", []string{"~ backups/done pinned: <nil> → true"}},
-		{"hold", "user:op", &catalogcmd.ProtectBackup{ID: "done", Hold: hold(until, "audit")}, "", []string{"~ backups/done hold: <nil> → map[by:user:op"}},
-		{"a hold that has run out", "user:op", &catalogcmd.ProtectBackup{ID: "done", Hold: hold(startTime, "audit")}, fsm.Invalid, nil},
-		{"a hold without a reason", "user:op", &catalogcmd.ProtectBackup{ID: "done", Hold: hold(until, "")}, fsm.Invalid, nil},
+		{name: "pin", by: "user:op", cmd: &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}, code: "", want: []string{"~ backups/done pinned: <nil> → true"}},
+		{name: "hold", by: "user:op", cmd: &catalogcmd.ProtectBackup{ID: "done", Hold: hold(until, "audit")}, code: "", want: []string{"~ backups/done hold: <nil> → map[by:user:op"}},
+		{name: "a hold that has run out", by: "user:op", cmd: &catalogcmd.ProtectBackup{ID: "done", Hold: hold(startTime, "audit")}, code: fsm.Invalid, want: nil},
+		{name: "a hold without a reason", by: "user:op", cmd: &catalogcmd.ProtectBackup{ID: "done", Hold: hold(until, "")}, code: fsm.Invalid, want: nil},
 		{"nothing stored", "user:op", &catalogcmd.ProtectBackup{ID: "live", Pinned: ptr(true)}, fsm.Conflict, nil},
 		{"without the right", "user:bu", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}, fsm.Denied, nil},
-		{"stale", "user:op", &catalogcmd.ProtectBackup{ID: "done", IfIndex: 1, Pinned: ptr(true)}, fsm.Precondition, nil},
+		{name: "stale", by: "user:op", cmd: &catalogcmd.ProtectBackup{ID: "done", IfIndex: 1, Pinned: ptr(true)}, code: fsm.Precondition, want: nil},
 		{"unknown", "user:op", &catalogcmd.ProtectBackup{ID: "x", Pinned: ptr(true)}, fsm.NotFound, nil},
 	})
 }
@@ -116,7 +119,8 @@ func TestProtectedBackupStays(t *testing.T) {
 	l.do("user:bu", &jobcmd.CancelJob{ID: "verify"})
 	refused := func(by, says string, code fsm.Code, cmd fsm.Command) {
 		t.Helper()
-		if _, err := l.try(by, cmd); fsm.CodeOf(err) != code || !strings.Contains(err.Error(), says) {
+		_, err := l.try(by, cmd)
+		if fsm.CodeOf(err) != code || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s by %s: %v", KindOf(cmd), by, err)
 		}
 	}
@@ -138,14 +142,14 @@ func TestProtectedBackupStays(t *testing.T) {
 func TestSettings(t *testing.T) {
 	change := func(c fsm.MaintenanceChange) *clustercmd.ChangeSettings { return &clustercmd.ChangeSettings{Upkeep: c} }
 	runCases(t, []commandCase{
-		{"upkeep", "user:root", change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}), "", []string{"+ settings/maintenance"}},
+		{name: "upkeep", by: "user:root", cmd: change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}), code: "", want: []string{"+ settings/maintenance"}},
 		{"approval", "user:root", &clustercmd.ChangeSettings{Approval: ptr(true)}, "", []string{"+ settings/approval"}},
 		{"nothing", "user:root", &clustercmd.ChangeSettings{}, fsm.Invalid, nil},
 		{"too often", "user:root", change(fsm.MaintenanceChange{VerifyEvery: ptr(time.Second)}), fsm.Invalid, nil},
 		{"percent", "user:root", change(fsm.MaintenanceChange{VerifyPercent: ptr(101)}), fsm.Invalid, nil},
 		{"no files", "user:root", change(fsm.MaintenanceChange{DrillFiles: ptr(0)}), fsm.Invalid, nil},
 		{"without the right", "user:adm", change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}), fsm.Denied, nil},
-		{"as a whole", "user:root", &clustercmd.PutSetting{Name: fsm.ApprovalSetting, Value: []byte{0xa0}}, fsm.Denied, nil},
+		{name: "as a whole", by: "user:root", cmd: &clustercmd.PutSetting{Name: fsm.ApprovalSetting, Value: []byte{0xa0}}, code: fsm.Denied, want: nil},
 	})
 	l := furnished(t)
 	l.do("user:root", change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}), change(fsm.MaintenanceChange{DrillEvery: ptr(time.Duration(0))}))

@@ -93,7 +93,8 @@ func TestRolledBackCopyIsRepeated(t *testing.T) {
 		t.Fatal("the storage should have a complete copy")
 	}
 	l.do("node:s2", storageReport("s2", 0, l.now.Add(time.Hour), l.now.Add(time.Hour))) // its disk was emptied
-	if h := l.holding("s2"); h.AsOf != 0 || h.Heal != "" || l.view().Complete(r, "s2") {
+	h := l.holding("s2")
+	if h.AsOf != 0 || h.Heal != "" || l.view().Complete(r, "s2") {
 		t.Errorf("it counts as whole: %+v", h)
 	}
 	if lost := l.lostBackups(); len(lost) > 0 {
@@ -118,7 +119,8 @@ func TestVerificationListsExpectedSnapshots(t *testing.T) {
 	}
 	report := &gridcmd.ReportNode{ID: "b2", Version: "test", Understands: 2}
 	l.do("node:b2", report)
-	if got := expected(); len(got) != 2 || got[0] != "snap-far" || got[1] != "snap-second" {
+	got := expected()
+	if len(got) != 2 || got[0] != "snap-far" || got[1] != "snap-second" {
 		t.Errorf("the expected snapshots are %q", got)
 	}
 	report.Understands = 1 // an older program refuses what it does not know

@@ -39,7 +39,8 @@ func TestAttemptsAreFenced(t *testing.T) {
 	l.do("system:recover", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
 	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 2, Reason: "lost"})
 	l.do("plan:place", &catalogcmd.AssignBackup{ID: "live", From: fsm.Interrupted, Attempt: 2, Node: "b1", Storages: []string{"s1"}})
-	if again, _ := l.view().Backups.Get("live"); again.Fence.Epoch != 1 || !b.Fence.Less(again.Fence) {
+	again, _ := l.view().Backups.Get("live")
+	if again.Fence.Epoch != 1 || !b.Fence.Less(again.Fence) {
 		t.Errorf("after a recovery: %+v", again.Fence)
 	}
 	sound(l)
@@ -51,13 +52,15 @@ func TestLateResults(t *testing.T) {
 	l := furnished(t)
 	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
 	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "late"}})
-	if b, _ := l.view().Backups.Get("live"); b.Status != fsm.Succeeded || b.Snapshot != "late" {
+	b, _ := l.view().Backups.Get("live")
+	if b.Status != fsm.Succeeded || b.Snapshot != "late" {
 		t.Errorf("%+v", b)
 	}
 	l = furnished(t)
 	l.do("user:bu", &catalogcmd.CancelBackup{ID: "live"})
 	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
-	if b, _ := l.view().Backups.Get("live"); b.Status != fsm.Cancelled || b.FinishedAt == 0 {
+	b, _ = l.view().Backups.Get("live")
+	if b.Status != fsm.Cancelled || b.FinishedAt == 0 {
 		t.Errorf("%+v", b.Run)
 	}
 }
@@ -102,7 +105,8 @@ func TestDeleteAndForget(t *testing.T) {
 		t.Errorf("again after a failure: %v", err)
 	}
 	forget("f2", fsm.Succeeded)
-	if b, _ := l.view().Backups.Get("done"); b.Status != fsm.Deleted || b.Snapshot != "" {
+	b, _ := l.view().Backups.Get("done")
+	if b.Status != fsm.Deleted || b.Snapshot != "" {
 		t.Errorf("%+v", b)
 	}
 	if err := remove("f3"); fsm.CodeOf(err) != fsm.Conflict {
@@ -134,17 +138,21 @@ func TestOrders(t *testing.T) {
 		t.Errorf("managers %v, version %d", o.Managers, o.Version)
 	}
 	l.do("user:op", &catalogcmd.CreateSchedule{ID: "x", Name: "x", Cron: "@daily"})
-	if same := dispatch.Orders(l.view(), "b1"); same.Version != o.Version || same.Index == o.Index {
+	same := dispatch.Orders(l.view(), "b1")
+	if same.Version != o.Version || same.Index == o.Index {
 		t.Error("an unrelated change changed the version of a node's orders")
 	}
 	l.do("user:bu", &catalogcmd.CancelBackup{ID: "live"})
-	if c := dispatch.Orders(l.view(), "b1"); c.Version == o.Version || !c.Items[0].Cancel {
+	c := dispatch.Orders(l.view(), "b1")
+	if c.Version == o.Version || !c.Items[0].Cancel {
 		t.Error("the order is not marked as cancelled")
 	}
-	if o := dispatch.Orders(l.view(), "b2"); len(o.Items) != 1 || o.Items[0].Restore.Target != "/tmp/r" || o.Items[0].Snapshot != "snap" {
+	o = dispatch.Orders(l.view(), "b2")
+	if len(o.Items) != 1 || o.Items[0].Restore.Target != "/tmp/r" || o.Items[0].Snapshot != "snap" {
 		t.Errorf("orders of b2: %+v", o)
 	}
-	if o := dispatch.Orders(l.view(), "nobody"); len(o.Items) != 0 || o.Version != 0 {
+	o = dispatch.Orders(l.view(), "nobody")
+	if len(o.Items) != 0 || o.Version != 0 {
 		t.Errorf("orders of nobody: %+v", o)
 	}
 }
@@ -184,12 +192,14 @@ func TestGrantsForAllNamespaces(t *testing.T) {
 	l.do("node:s1", &gridcmd.ReportNode{ID: "s1", Understands: fsm.AnyNamespaceSince})
 	grants := func() []fsm.Grant { return dispatch.Orders(l.view(), "s1").Items[0].Grants }
 	named := func(g fsm.Grant) string { return g.Peer + " " + g.Namespace }
-	if got := grants(); len(got) != 3 || named(got[0]) != "m1 *" || named(got[1]) != "b1 r1" || named(got[2]) != "b2 r1" {
+	got := grants()
+	if len(got) != 3 || named(got[0]) != "m1 *" || named(got[1]) != "b1 r1" || named(got[2]) != "b2 r1" {
 		t.Errorf("grants %v", got)
 	}
 	quota := int64(1 << 30)
 	l.do("user:adm", &catalogcmd.UpdateRepository{ID: "r1", Quota: &quota})
-	if got := grants(); len(got) != 4 || got[3].Quota != quota || named(got[3]) != "m1 r1" {
+	got = grants()
+	if len(got) != 4 || got[3].Quota != quota || named(got[3]) != "m1 r1" {
 		t.Errorf("grants with a quota %v", got)
 	}
 }
@@ -214,7 +224,8 @@ func TestLease(t *testing.T) {
 	l.do("plan:maintain", &jobcmd.CreateJob{ID: "p2", Kind: catalog.PruneJob, Repository: "r2"}, &jobcmd.CreateJob{ID: "v1", Kind: catalog.VerifyJob, Repository: "r2"})
 	l.do("plan:place", &jobcmd.AssignJob{ID: "p1", From: fsm.Queued, Node: "b1"})
 	for _, id := range []string{"p2", "v1", "v0"} {
-		if _, err := l.try("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "b2"}); fsm.CodeOf(err) != fsm.Conflict {
+		_, err := l.try("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "b2"})
+		if fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s beside p1: %v", id, err)
 		}
 	}
@@ -229,7 +240,8 @@ func TestLease(t *testing.T) {
 	}
 	l.do("plan:fail", &jobcmd.InterruptJob{ID: "p1", Attempt: 1, Reason: "lost"})
 	l.do("plan:place", &jobcmd.AssignJob{ID: "v1", From: fsm.Queued, Node: "b2"})
-	if _, err := l.try("plan:place", &jobcmd.AssignJob{ID: "p1", From: fsm.Interrupted, Attempt: 1, Node: "b2"}); fsm.CodeOf(err) != fsm.Conflict {
+	_, err := l.try("plan:place", &jobcmd.AssignJob{ID: "p1", From: fsm.Interrupted, Attempt: 1, Node: "b2"})
+	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("p1 beside v1: %v", err)
 	}
 	l.do("node:b2", &jobcmd.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
@@ -273,7 +285,8 @@ func TestOrdersOfJobs(t *testing.T) {
 		}
 	}
 	s1, _ := l.view().Nodes.Get("s1")
-	if grants := dispatch.Grants(l.view(), s1); !slices.ContainsFunc(grants, func(g fsm.Grant) bool { return g.Peer == "s2" && slices.Equal(g.May, []fsm.Permission{fsm.MayRead}) }) {
+	grants := dispatch.Grants(l.view(), s1)
+	if !slices.ContainsFunc(grants, func(g fsm.Grant) bool { return g.Peer == "s2" && slices.Equal(g.May, []fsm.Permission{fsm.MayRead}) }) {
 		t.Errorf("s2 has no right to read the source of its copy: %v", grants)
 	}
 

@@ -89,7 +89,8 @@ func TestScheduleChecks(t *testing.T) {
 	} {
 		c.cmd.ID, c.cmd.Name = "bad", "bad"
 		_, err := l.try("user:adm", &c.cmd)
-		if e, ok := errors.AsType[*fsm.Error](err); !ok || len(e.Fields) != 1 || e.Fields[0].Field != c.field {
+		e, ok := errors.AsType[*fsm.Error](err)
+		if !ok || len(e.Fields) != 1 || e.Fields[0].Field != c.field {
 			t.Errorf("%+v: %v", c.cmd, err)
 		}
 	}
@@ -101,14 +102,17 @@ func TestUpdateSchedule(t *testing.T) {
 	l := furnished(t)
 	row := func() *catalog.Schedule { s, _ := l.view().Schedules.Get("nightly"); return s }
 	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Calendar: &[]fsm.Rule{{At: []string{"02:30"}}}})
-	if s := row(); s.Cron != "" || len(s.Calendar) != 1 {
+	s := row()
+	if s.Cron != "" || len(s.Calendar) != 1 {
 		t.Errorf("%+v", s)
 	}
 	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Cron: ptr("@daily"), Window: ptr(time.Hour)})
-	if s := row(); s.Cron != "@daily" || len(s.Calendar) != 0 || s.Window != time.Hour {
+	s = row()
+	if s.Cron != "@daily" || len(s.Calendar) != 0 || s.Window != time.Hour {
 		t.Errorf("%+v", s)
 	}
-	if _, err := l.try("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(true), PausedUntil: ptr(l.now.Add(-time.Hour))}); fsm.CodeOf(err) != fsm.Invalid {
+	_, err := l.try("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(true), PausedUntil: ptr(l.now.Add(-time.Hour))})
+	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("a pause until an hour ago: %v", err)
 	}
 	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(true)})

@@ -61,7 +61,8 @@ func TestAnomalyNamesChangedSource(t *testing.T) {
 		outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 30}}
 		l.do("node:b1", &catalogcmd.FinishBackup{ID: "next", Attempt: 1, Outcome: outcome})
 
-		if got := l.backup("next").Anomaly; got == "" || strings.Contains(got, "were changed") != c.want {
+		got := l.backup("next").Anomaly
+		if got == "" || strings.Contains(got, "were changed") != c.want {
 			t.Errorf("%s: got %q, want the change named: %v", name, got, c.want)
 		}
 	}

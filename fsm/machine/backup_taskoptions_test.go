@@ -27,12 +27,14 @@ func TestConductChecks(t *testing.T) {
 		"secrets":         {Secrets: []fsm.Secret{{Name: "PG-PASSWORD", ID: "s", Sealed: []byte("x")}}},
 	} {
 		_, err := l.try("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: c})
-		if e, ok := errors.AsType[*fsm.Error](err); !ok || len(e.Fields) != 1 || e.Fields[0].Field != field {
+		e, ok := errors.AsType[*fsm.Error](err)
+		if !ok || len(e.Fields) != 1 || e.Fields[0].Field != field {
 			t.Errorf("%s: %v", field, err)
 		}
 	}
 	for _, b := range []fsm.Bandwidth{{Rate: 1 << 20, From: "8:00", To: "18:00"}, {Rate: 1 << 20, From: "08:00"}, {Rate: 1 << 20, From: "08:00", To: "08:00"}} {
-		if _, err := l.try("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Bandwidth: &[]fsm.Bandwidth{b}}}); fsm.CodeOf(err) != fsm.Invalid {
+		_, err := l.try("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Bandwidth: &[]fsm.Bandwidth{b}}})
+		if fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%+v: %v", b, err)
 		}
 	}
@@ -106,14 +108,16 @@ func TestRetry(t *testing.T) {
 	if b := l.backup("live"); b.RetryAt != at {
 		t.Errorf("a repeated report moved the next attempt from %s to %s", at, b.RetryAt)
 	}
-	if _, err := l.try("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "x"}}); fsm.CodeOf(err) != fsm.Conflict {
+	_, err := l.try("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "x"}})
+	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("another result for the same attempt: %v", err)
 	}
 	for attempt := int32(1); attempt < 3; attempt++ {
 		l.do("plan:place", &catalogcmd.AssignBackup{ID: "live", From: fsm.Interrupted, Attempt: attempt, Node: "b1", Storages: []string{"s1"}})
 		l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: attempt + 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 	}
-	if b := l.backup("live"); b.Status != fsm.Failed || b.RetryAt != 0 || b.FinishedAt == 0 {
+	b = l.backup("live")
+	if b.Status != fsm.Failed || b.RetryAt != 0 || b.FinishedAt == 0 {
 		t.Errorf("after three attempts: %+v", b.Run)
 	}
 	sound(l)
@@ -125,7 +129,8 @@ func TestRetryEnds(t *testing.T) {
 	l := retryLab(t)
 	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 	l.do("user:bu", &catalogcmd.CancelBackup{ID: "live"})
-	if b := l.backup("live"); b.Status != fsm.Cancelled || b.RetryAt != 0 {
+	b := l.backup("live")
+	if b.Status != fsm.Cancelled || b.RetryAt != 0 {
 		t.Errorf("%+v", b.Run)
 	}
 	l = retryLab(t)
@@ -147,7 +152,8 @@ func TestStopBackup(t *testing.T) {
 	l := retryLab(t)
 	stop := &catalogcmd.StopBackup{ID: "live", Attempt: 1, Reason: "too long"}
 	l.do("plan:fail", stop)
-	if b := l.backup("live"); !b.Cancel || !b.Status.Live() {
+	b := l.backup("live")
+	if !b.Cancel || !b.Status.Live() {
 		t.Fatalf("%+v", b.Run)
 	}
 	if _, err := l.try("plan:fail", stop); fsm.CodeOf(err) != fsm.Conflict {
@@ -155,22 +161,26 @@ func TestStopBackup(t *testing.T) {
 	}
 	end := &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}}
 	l.do("node:b1", end, end)
-	if b := l.backup("live"); b.Status != fsm.Failed || b.Error != "too long" {
+	b = l.backup("live")
+	if b.Status != fsm.Failed || b.Error != "too long" {
 		t.Errorf("%+v", b.Run)
 	}
 	l = furnished(t)
 	l.do("plan:fail", stop)
 	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "just in time"}})
-	if b := l.backup("live"); b.Status != fsm.Succeeded || b.Error != "" {
+	b = l.backup("live")
+	if b.Status != fsm.Succeeded || b.Error != "" {
 		t.Errorf("%+v", b.Run)
 	}
 	l = furnished(t)
 	l.do("plan:fail", stop, &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "the node is gone"})
-	if b := l.backup("live"); b.Status != fsm.Failed || b.Error != "too long" {
+	b = l.backup("live")
+	if b.Status != fsm.Failed || b.Error != "too long" {
 		t.Errorf("%+v", b.Run)
 	}
 	l.do("plan:fail", &catalogcmd.StopBackup{ID: "wait", Attempt: 0, Reason: "the window has passed"})
-	if b := l.backup("wait"); b.Status != fsm.Failed || b.Error != "the window has passed" || b.FinishedAt == 0 {
+	b = l.backup("wait")
+	if b.Status != fsm.Failed || b.Error != "the window has passed" || b.FinishedAt == 0 {
 		t.Errorf("%+v", b.Run)
 	}
 	sound(l)
@@ -186,7 +196,8 @@ func TestOutputOfRuns(t *testing.T) {
 	}
 	l.do("plan:place", &catalogcmd.AssignBackup{ID: "live", From: fsm.Interrupted, Attempt: 1, Node: "b1", Storages: []string{"s1"}})
 	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 2, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}})
-	if w, _ := l.view().Warnings.Get("live"); len(w.Texts) != 0 || len(w.Log) != 0 {
+	w, _ = l.view().Warnings.Get("live")
+	if len(w.Texts) != 0 || len(w.Log) != 0 {
 		t.Errorf("%+v", w)
 	}
 	sound(l)

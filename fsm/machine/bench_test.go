@@ -46,7 +46,8 @@ var bench = sync.OnceValue(func() *benchState {
 		fsm.Put(tx, tx.Clients, c)
 		fsm.Put(tx, tx.Tasks, &catalog.Task{Meta: fsm.Meta{ID: randomID(rnd)}, Name: "task-" + c.Name, Client: c.ID, Level: fsm.Incremental})
 	}
-	tasks, nodes := slices.Collect(tx.Tasks.All()), slices.Collect(tx.Nodes.All())
+	tasks := slices.Collect(tx.Tasks.All())
+	nodes := slices.Collect(tx.Nodes.All())
 	w.ids = make([]string, million)
 	for i := range w.ids {
 		w.ids[i] = randomID(rnd)
@@ -55,7 +56,8 @@ var bench = sync.OnceValue(func() *benchState {
 	begin := time.Now()
 	for i, id := range w.ids {
 		tx := w.state.Begin(uint64(i+2), 0, fsm.Time(i+2)*fsm.Time(time.Second), "")
-		t, n := tasks[rnd.IntN(len(tasks))], nodes[rnd.IntN(len(nodes))]
+		t := tasks[rnd.IntN(len(tasks))]
+		n := nodes[rnd.IntN(len(nodes))]
 		c, _ := tx.Clients.Get(t.Client)
 		fsm.Put(tx, tx.Backups, &catalog.Backup{
 			Meta: fsm.Meta{ID: strings.Clone(id)}, Task: t.ID, Client: c.ID, Repository: c.Repository, Level: t.Level,

@@ -26,7 +26,7 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 		code fsm.Code // "" when it is done
 		keys []string
 	}{
-		{"user:root", &clustercmd.RotateGossip{Key: key("b")}, fsm.Invalid, nil}, // the state does not have the old key yet
+		{by: "user:root", cmd: &clustercmd.RotateGossip{Key: key("b")}, code: fsm.Invalid, keys: nil}, // the state does not have the old key yet
 		{"user:root", &clustercmd.RotateGossip{Key: key("a"), Old: key("a")}, fsm.Invalid, nil},
 		{"plan:gossip", &clustercmd.TurnGossip{}, fsm.Conflict, nil},
 		{"user:root", &clustercmd.RotateGossip{Key: key("b"), Old: key("a")}, "", []string{"a", "b"}},
@@ -42,11 +42,13 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 	}
 	for i, s := range steps {
 		_, err := l.try(s.by, s.cmd)
-		if got := keyIDs(l.view().GossipRing()); fsm.CodeOf(err) != s.code || !slices.Equal(got, s.keys) {
+		got := keyIDs(l.view().GossipRing())
+		if fsm.CodeOf(err) != s.code || !slices.Equal(got, s.keys) {
 			t.Errorf("%d, %s by %s: %v, keys %v", i, KindOf(s.cmd), s.by, err, got)
 		}
 	}
-	if _, err := l.try("user:root", &clustercmd.PutSetting{Name: fsm.GossipSetting, Value: []byte("x")}); fsm.CodeOf(err) != fsm.Denied {
+	_, err := l.try("user:root", &clustercmd.PutSetting{Name: fsm.GossipSetting, Value: []byte("x")})
+	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("put as a setting: %v", err)
 	}
 }
@@ -65,7 +67,8 @@ func TestGossipKeyIsDueWhenAManagerIsRemoved(t *testing.T) {
 		t.Error("the key is not due although a removed manager has it")
 	}
 	l.do("node:m1", &clustercmd.RotateGossip{Key: fsm.GossipKey{ID: "b", Sealed: []byte("x")}, Old: fsm.GossipKey{ID: "a", Sealed: []byte("x")}})
-	if r := l.view().GossipRing(); r.Due() || !r.Changing() {
+	r := l.view().GossipRing()
+	if r.Due() || !r.Changing() {
 		t.Errorf("%+v", r)
 	}
 }

@@ -21,10 +21,12 @@ func TestRecover(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, ok := v.Nodes.Get("m2"); ok || v.Nodes.Count("role", grid.RoleManager) != 1 {
+	_, ok := v.Nodes.Get("m2")
+	if ok || v.Nodes.Count("role", grid.RoleManager) != 1 {
 		t.Error("a lost manager is still there")
 	}
-	if err := v.Admits("m1", was); was != "" && fsm.CodeOf(err) != fsm.Denied {
+	err = v.Admits("m1", was)
+	if was != "" && fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("the old certificate is still accepted: %v", err)
 	}
 	if err := v.Admits("m1", "fresh"); err != nil {
@@ -33,7 +35,8 @@ func TestRecover(t *testing.T) {
 	if v.Index <= before.Index || v.Epoch() <= before.Epoch() || v.Generation() != v.Epoch() {
 		t.Errorf("index %d, epoch %d, generation %d", v.Index, v.Epoch(), v.Generation())
 	}
-	if e := v.Events.Last(); e.Action != fsm.RecoveryAction || e.Object.ID != "m2" {
+	e := v.Events.Last()
+	if e.Action != fsm.RecoveryAction || e.Object.ID != "m2" {
 		t.Errorf("the audit trail ends with %+v", e)
 	}
 	if _, broken := v.VerifyChain(); broken != "" {

@@ -76,7 +76,8 @@ func TestReplaceState(t *testing.T) {
 	if _, ok := v.Nodes.Get("s1"); !ok {
 		t.Error("a node that was removed later did not come back")
 	}
-	if m, ok := v.Nodes.Get("m2"); !ok || v.Admits("m2", m.Certificate) != nil {
+	m, ok := v.Nodes.Get("m2")
+	if !ok || v.Admits("m2", m.Certificate) != nil {
 		t.Error("a manager that joined later is gone, or its certificate is")
 	}
 	if v.Version() != fsm.Version || v.Epoch() != saved.Epoch()+1 || v.Replaced() != v.Index || v.Pieces.Len() != 0 {

@@ -20,7 +20,8 @@ func TestStateCopies(t *testing.T) {
 	l := furnished(t)
 	l.upgrade()
 	s := l.view().StateCopies()
-	if _, due := s.CopyDueAt(); due || s.Every != time.Hour || s.RehearseEvery != 7*setting.Day {
+	_, due := s.CopyDueAt()
+	if due || s.Every != time.Hour || s.RehearseEvery != 7*setting.Day {
 		t.Fatalf("before a passphrase was set: %+v", s)
 	}
 	if _, err := l.try("user:root", &clustercmd.ChangeStateCopies{Copy: true}); fsm.CodeOf(err) != fsm.Conflict {
@@ -33,11 +34,13 @@ func TestStateCopies(t *testing.T) {
 		t.Error("managers may write to storages before there are copies")
 	}
 	l.do("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k1")})
-	if g := grantsIn(l.view(), fsm.StateNamespace); len(g) != 1 || g[0].Peer != "m1" || len(g[0].May) != 3 {
+	g := grantsIn(l.view(), fsm.StateNamespace)
+	if len(g) != 1 || g[0].Peer != "m1" || len(g[0].May) != 3 {
 		t.Errorf("grants: %+v", g)
 	}
 	s = l.view().StateCopies()
-	if at, due := s.CopyDueAt(); !due || at > l.now {
+	at, due := s.CopyDueAt()
+	if !due || at > l.now {
 		t.Errorf("the first copy is due at %v", at)
 	}
 	if _, due := s.RehearsalDueAt(); due {
@@ -49,32 +52,38 @@ func TestStateCopies(t *testing.T) {
 
 	l.do("system:state", &clustercmd.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c1", Index: 7, Storages: []string{"s1"}}})
 	s = l.view().StateCopies()
-	if at, _ := s.CopyDueAt(); at != l.now.Add(time.Hour) || s.Copy.At != l.now {
+	at, _ = s.CopyDueAt()
+	if at != l.now.Add(time.Hour) || s.Copy.At != l.now {
 		t.Errorf("the next copy is due at %v", at)
 	}
-	if at, due := s.RehearsalDueAt(); !due || at > l.now {
+	at, due = s.RehearsalDueAt()
+	if !due || at > l.now {
 		t.Errorf("the first rehearsal is due at %v", at)
 	}
 	l.do("system:state", &clustercmd.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: strings.Repeat("x", 2*run.MaxMessage)}})
 	s = l.view().StateCopies()
-	if at, _ := s.RehearsalDueAt(); at != l.now.Add(10*time.Minute) || len(s.Rehearsal.Error) > run.MaxMessage || s.Rehearsed != 0 {
+	at, _ = s.RehearsalDueAt()
+	if at != l.now.Add(10*time.Minute) || len(s.Rehearsal.Error) > run.MaxMessage || s.Rehearsed != 0 {
 		t.Errorf("after a failure the next rehearsal is due at %v", at)
 	}
 	l.do("system:state", &clustercmd.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
 	s = l.view().StateCopies()
-	if at, _ := s.RehearsalDueAt(); at != l.now.Add(7*setting.Day) || s.Trying != (setting.Attempts{}) {
+	at, _ = s.RehearsalDueAt()
+	if at != l.now.Add(7*setting.Day) || s.Trying != (setting.Attempts{}) {
 		t.Errorf("after a success the next rehearsal is due at %v", at)
 	}
 
 	l.do("user:root", &clustercmd.ChangeStateCopies{Copy: true, Rehearse: true})
 	s = l.view().StateCopies()
 	copyAt, _ := s.CopyDueAt()
-	if rehearsalAt, _ := s.RehearsalDueAt(); copyAt > l.now || rehearsalAt > l.now {
+	rehearsalAt, _ := s.RehearsalDueAt()
+	if copyAt > l.now || rehearsalAt > l.now {
 		t.Errorf("the requested copy and rehearsal are due at %v and %v", copyAt, rehearsalAt)
 	}
 
 	l.do("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k2")})
-	if _, err := l.try("system:state", &clustercmd.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c2"}}); fsm.CodeOf(err) != fsm.Conflict {
+	_, err := l.try("system:state", &clustercmd.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c2"}})
+	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a copy with a key that was replaced: %v", err)
 	}
 	s = l.view().StateCopies()
@@ -83,7 +92,8 @@ func TestStateCopies(t *testing.T) {
 	}
 	l.do("user:root", &clustercmd.ChangeStateCopies{Off: true})
 	s = l.view().StateCopies()
-	if _, due := s.CopyDueAt(); due || s.Copy.Name != "c1" {
+	_, due = s.CopyDueAt()
+	if due || s.Copy.Name != "c1" {
 		t.Errorf("switched off: %+v", s)
 	}
 }
@@ -91,7 +101,9 @@ func TestStateCopies(t *testing.T) {
 func TestBadStateCopySettings(t *testing.T) {
 	l := furnished(t)
 	l.upgrade()
-	second, none, many := time.Second, 0, setting.MaxStateCopies+1
+	second := time.Second
+	none := 0
+	many := setting.MaxStateCopies + 1
 	for name, cmd := range map[string]clustercmd.ChangeStateCopies{
 		"too often":      {Every: &second},
 		"rehearsals":     {RehearseEvery: &second},
@@ -100,14 +112,16 @@ func TestBadStateCopySettings(t *testing.T) {
 		"half a key":     {Key: &fsm.StateKey{Recipient: "k"}},
 		"no key to copy": {Rehearse: true},
 	} {
-		if _, err := l.try("user:root", &cmd); fsm.CodeOf(err) != fsm.Invalid && fsm.CodeOf(err) != fsm.Conflict {
+		_, err := l.try("user:root", &cmd)
+		if fsm.CodeOf(err) != fsm.Invalid && fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	if _, err := l.try("user:root", &clustercmd.SaveRecoveryKit{Index: 5}); err != nil {
 		t.Error(err)
 	}
-	if last := l.view().Events.Last(); last.Action != "recovery.kit" || last.Object.ID != "cl" || last.Detail != "with the state of index 5" {
+	last := l.view().Events.Last()
+	if last.Action != "recovery.kit" || last.Object.ID != "cl" || last.Detail != "with the state of index 5" {
 		t.Errorf("the audit trail says %+v", last)
 	}
 }

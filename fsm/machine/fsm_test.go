@@ -96,7 +96,8 @@ func TestBatches(t *testing.T) {
 	index := before.Index
 	answers := l.state.ApplyBatch([]*raft.Log{{Index: index + 1, Data: batch("a", "b")},
 		{Index: index + 2, Type: raft.LogConfiguration}, {Index: index + 3, Data: batch("c", "a")}})
-	if r, err := answers[0].(Outcomes).At(1); err != nil || r != (fsm.Result{Index: index + 1, ID: "b"}) {
+	r, err := answers[0].(Outcomes).At(1)
+	if err != nil || r != (fsm.Result{Index: index + 1, ID: "b"}) {
 		t.Errorf("%v, %v", r, err)
 	}
 	if _, err := answers[2].(Outcomes).At(1); fsm.CodeOf(err) != fsm.Conflict {
@@ -111,7 +112,8 @@ func TestBatches(t *testing.T) {
 	default:
 		t.Error("the view before is not stale")
 	}
-	if n, broken := v.VerifyChain(); broken != "" || n != v.Events.Len() {
+	n, broken := v.VerifyChain()
+	if broken != "" || n != v.Events.Len() {
 		t.Errorf("chain broken at %s", broken)
 	}
 }
@@ -239,7 +241,8 @@ func TestErrors(t *testing.T) {
 	if _, err := NewEntry(context.Background(), "user:x", nil); fsm.CodeOf(err) != fsm.Internal {
 		t.Error(err)
 	}
-	if n, broken := New(hclog.NewNullLogger()).Now().VerifyChain(); n != 0 || broken != "" {
+	n, broken := New(hclog.NewNullLogger()).Now().VerifyChain()
+	if n != 0 || broken != "" {
 		t.Error("the chain of an empty state")
 	}
 }

@@ -32,7 +32,8 @@ func FuzzDecodeBatch(f *testing.F) {
 		for i := range digests {
 			state := fork(v)
 			answer := state.Apply(&raft.Log{Index: v.Index + 1, Data: data})
-			if _, bad := answer.(error); bad && state.Now().Index != v.Index {
+			_, bad := answer.(error)
+			if bad && state.Now().Index != v.Index {
 				t.Error("an unreadable record changed the state")
 			}
 			if outcomes, ok := answer.(Outcomes); ok {

@@ -104,7 +104,8 @@ func eventfulLab(t testing.TB) *lab {
 	l.do("user:root", &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}})
 	l.do("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)})
 	for id, keep := range orderly(map[string]int{"deny": 1, "grant": 2}) {
-		if err := l.requestApproval(id, "user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: keep}}); err != nil {
+		err := l.requestApproval(id, "user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: keep}})
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -124,11 +125,13 @@ func eventfulLab(t testing.TB) *lab {
 	far, _ := l.view().Repositories.Get("r4")
 	l.do("plan:copy", &catalogcmd.PromoteCopy{Repository: "r4", From: far.Index, Storage: "s1"})
 	for range 2 {
-		if _, err := l.request("user:op", "request-1", "sum", &catalogcmd.CreateSchedule{ID: "asked", Name: "asked", Cron: "@daily"}); err != nil {
+		_, err := l.request("user:op", "request-1", "sum", &catalogcmd.CreateSchedule{ID: "asked", Name: "asked", Cron: "@daily"})
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := l.request("user:aud", "request-2", "sum", &gridcmd.RemoveNode{ID: "b1"}); fsm.CodeOf(err) != fsm.Denied {
+	_, err := l.request("user:aud", "request-2", "sum", &gridcmd.RemoveNode{ID: "b1"})
+	if fsm.CodeOf(err) != fsm.Denied {
 		t.Fatal(err)
 	}
 	l.useServer()
@@ -160,7 +163,8 @@ func testGolden(t *testing.T, version int) {
 	if len(digests) != len(records) {
 		t.Fatalf("%d digests for %d records", len(digests), len(records))
 	}
-	state, seen := New(hclog.NewNullLogger()), make(map[string]bool)
+	state := New(hclog.NewNullLogger())
+	seen := make(map[string]bool)
 	for i, r := range records {
 		if err, ok := state.Apply(&raft.Log{Index: r.Index, Data: r.Data}).(error); ok {
 			t.Fatal(err)

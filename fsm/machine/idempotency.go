@@ -108,7 +108,8 @@ func applyEntry(tx *fsm.Tx, e fsm.Entry, cmd fsm.Command) (fsm.Result, *fsm.Erro
 		tx.Object = refusedObject(tx, k, cmd)
 	}
 	result := fsm.Result{Index: tx.Index, ID: id}
-	if class, _ := fsm.SplitAuthor(e.By); refused == nil && !k.Unaudited || refused != nil && class == "user" {
+	class, _ := fsm.SplitAuthor(e.By)
+	if refused == nil && !k.Unaudited || refused != nil && class == "user" {
 		tx.RecordEntry(e, refused)
 		if refused == nil && tx.Granted != nil {
 			recordGranted(tx)
@@ -125,7 +126,8 @@ func applyEntry(tx *fsm.Tx, e fsm.Entry, cmd fsm.Command) (fsm.Result, *fsm.Erro
 func tryCommand(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) (id string, refused *fsm.Error) {
 	defer func() {
 		if fault := recover(); fault != nil {
-			id, refused = "", fsm.Errorf(fsm.Internal, "bug in %s: %v", k.Name, fault)
+			id = ""
+			refused = fsm.Errorf(fsm.Internal, "bug in %s: %v", k.Name, fault)
 		}
 	}()
 	err := authorize(tx, k)

@@ -125,7 +125,8 @@ func TestAuditTrail(t *testing.T) {
 		lines = append(lines, fmt.Sprint(e.By, " ", e.Action, " ", e.Object.Noun, "/", e.Object.Name, " ", e.Result, " ", e.Detail))
 	}
 	tail := strings.Join(lines[len(lines)-2:], "\n")
-	if want := "user:root user.update users/op  disabled\nuser:root user.remove users/ not_found no user \"nobody\""; tail != want {
+	want := "user:root user.update users/op  disabled\nuser:root user.remove users/ not_found no user \"nobody\""
+	if tail != want {
 		t.Errorf("the trail ends with\n%s", tail)
 	}
 	v := l.view()

@@ -24,7 +24,8 @@ func checkCoherent(l *lab) {
 			l.t.Error(err)
 		}
 	}
-	if n, broken := v.VerifyChain(); broken != "" || n != v.Events.Len() {
+	n, broken := v.VerifyChain()
+	if broken != "" || n != v.Events.Len() {
 		l.t.Errorf("audit chain: %d of %d rows, broken at %q", n, v.Events.Len(), broken)
 	}
 	if a, b := v.Digest(), l.replay().Now().Digest(); a != b {

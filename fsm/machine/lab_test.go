@@ -40,7 +40,8 @@ type lab struct {
 }
 
 func newLab(t testing.TB) *lab {
-	state, twin := New(hclog.NewNullLogger()), New(hclog.NewNullLogger())
+	state := New(hclog.NewNullLogger())
+	twin := New(hclog.NewNullLogger())
 	return &lab{t: t, state: state, now: startTime, begun: state.Now(), twin: twin.Now()}
 }
 
@@ -108,7 +109,9 @@ func furnished(t testing.TB) *lab {
 		furnishedOnce.begun, furnishedOnce.twin = furnishedOnce.view(), furnishedOnce.replay().Now()
 	}
 	l := *furnishedOnce
-	l.t, l.state, l.log = t, fork(l.begun), slices.Clip(l.log)
+	l.t = t
+	l.state = fork(l.begun)
+	l.log = slices.Clip(l.log)
 	return &l
 }
 

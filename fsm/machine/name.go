@@ -25,7 +25,8 @@ func checkNewName(cmd fsm.Command) error {
 	}
 	_, made := cmd.(*accesscmd.CreateGroup)
 	_, changed := cmd.(*accesscmd.UpdateGroup)
-	if name := c.NewName(); (made || changed) && access.IsServerGroup(name) {
+	name := c.NewName()
+	if (made || changed) && access.IsServerGroup(name) {
 		return errcode.InvalidField("name", "must not be %s: every SEP sesam server has a group of that name, with its own rights", name)
 	}
 	return check.Mistakable(c.NewName())
@@ -63,7 +64,8 @@ func CheckName(v *fsm.View, cmd fsm.Command) error {
 // checkLookalike returns an error if a name looks like that of a row with another id. Equal names
 // are left to [fsm.CheckNameFree], and a row may keep its name.
 func checkLookalike[T any](t fsm.Table[T], noun, id, name string) error {
-	if row, ok := t.Get(id); name == "" || ok && t.Label(row) == name {
+	row, ok := t.Get(id)
+	if name == "" || ok && t.Label(row) == name {
 		return nil
 	}
 	for _, form := range []norm.Form{norm.NFC, norm.NFD} {

@@ -53,7 +53,7 @@ func TestLookalikesAreRefused(t *testing.T) {
 		"another case":            {&catalogcmd.CreateClient{ID: "c7", Name: "Web-1"}, fsm.Conflict},
 		"another way to store ü":  {&catalogcmd.CreateClient{ID: "c7", Name: "Ju\u0308rgen"}, fsm.Conflict},
 		"both":                    {&catalogcmd.CreateClient{ID: "c7", Name: "JU\u0308RGEN"}, fsm.Conflict},
-		"to enrol a client":       {&tokencmd.CreateToken{Enrols: &catalog.Enrolment{New: &catalog.NewClient{Name: "web-1"}}}, fsm.Conflict},
+		"to enrol a client":       {cmd: &tokencmd.CreateToken{Enrols: &catalog.Enrolment{New: &catalog.NewClient{Name: "web-1"}}}, code: fsm.Conflict},
 		"a user":                  {&accesscmd.CreateUser{ID: "u7", Name: strings.ToUpper(user.Name)}, fsm.Conflict},
 		"a group":                 {&accesscmd.CreateGroup{ID: "g7", Name: strings.ToUpper(group.Name)}, fsm.Conflict},
 		"renamed to a lookalike":  {&catalogcmd.UpdateClient{ID: "c9", Name: ptr("web-1")}, fsm.Conflict},
@@ -62,7 +62,7 @@ func TestLookalikesAreRefused(t *testing.T) {
 		"no name":                 {&catalogcmd.UpdateClient{ID: "c8"}, ""},
 		"the beginning of a name": {&catalogcmd.CreateClient{ID: "c7", Name: "web"}, ""},
 		"a longer name":           {&catalogcmd.CreateClient{ID: "c7", Name: "web-10"}, ""},
-		"an equal name":           {&catalogcmd.CreateClient{ID: "c7", Name: "WEB-1"}, ""}, // refused when it is applied, so that a retry gets the first result
+		"an equal name":           {cmd: &catalogcmd.CreateClient{ID: "c7", Name: "WEB-1"}, code: ""}, // refused when it is applied, so that a retry gets the first result
 	} {
 		if err := CheckName(l.view(), c.cmd); fsm.CodeOf(err) != c.code {
 			t.Errorf("%s: %v, want %q", what, err, c.code)

@@ -17,17 +17,19 @@ const acmeDirectory = "https://ca.example/dir"
 // recordACME records a result of requesting a certificate for two domains.
 func (l *lab) recordACME(cmd certcmd.RecordACME) grid.ACME {
 	l.t.Helper()
-	cmd.Directory, cmd.Domains = acmeDirectory, []string{"a.example.org", "b.example.org"}
+	cmd.Directory = acmeDirectory
+	cmd.Domains = []string{"a.example.org", "b.example.org"}
 	l.do("system:acme", &cmd)
 	return l.view().ACME()
 }
 
 func TestExternalAuthority(t *testing.T) {
 	l := furnished(t)
-	if is := l.view().ACME(); is.Directory != "" || is.DueAt() != 0 {
+	is := l.view().ACME()
+	if is.Directory != "" || is.DueAt() != 0 {
 		t.Fatalf("before all: %+v", is)
 	}
-	is := l.recordACME(certcmd.RecordACME{Begun: true})
+	is = l.recordACME(certcmd.RecordACME{Begun: true})
 	if is.DueAt() != l.now.Add(certcmd.AcmeMinPause) || is.Failures != 0 {
 		t.Errorf("a try that is broken off is not made again at once: %+v", is)
 	}
@@ -40,7 +42,8 @@ func TestExternalAuthority(t *testing.T) {
 		t.Errorf("after a failure: %+v", is)
 	}
 	until := l.now.Add(48 * time.Hour)
-	if is = l.recordACME(certcmd.RecordACME{Error: "x", NotBefore: until}); is.Failures != 2 || is.DueAt() != until {
+	is = l.recordACME(certcmd.RecordACME{Error: "x", NotBefore: until})
+	if is.Failures != 2 || is.DueAt() != until {
 		t.Errorf("an authority that says when: %+v", is)
 	}
 	cert := l.pairFor("p1").Certificate
@@ -48,11 +51,13 @@ func TestExternalAuthority(t *testing.T) {
 	if is.Failures != 0 || is.Error != "" || is.Certificate.Directory != acmeDirectory || is.DueAt() != cert.NotBefore+(cert.NotAfter-cert.NotBefore)/3*2 {
 		t.Errorf("signed: %+v", is)
 	}
-	if is = l.recordACME(certcmd.RecordACME{Error: "x"}); is.Certificate == nil || is.Failures != 1 {
+	is = l.recordACME(certcmd.RecordACME{Error: "x"})
+	if is.Certificate == nil || is.Failures != 1 {
 		t.Errorf("a failure takes the certificate: %+v", is)
 	}
 	l.do("system:acme", &certcmd.RecordACME{Directory: acmeDirectory, Domains: []string{"c.example.org"}})
-	if is = l.view().ACME(); is.Certificate != nil || is.Failures != 0 || string(is.Account) != "sealed" {
+	is = l.view().ACME()
+	if is.Certificate != nil || is.Failures != 0 || string(is.Account) != "sealed" {
 		t.Errorf("other domains: %+v", is)
 	}
 	l.do("system:acme", &certcmd.RecordACME{Directory: "https://other.example/dir", Domains: []string{"c.example.org"}})
@@ -69,7 +74,8 @@ func TestExternalAuthority(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	if _, err := l.try("user:root", &certcmd.RecordACME{Directory: acmeDirectory, Domains: []string{"x"}}); fsm.CodeOf(err) != fsm.Denied {
+	_, err := l.try("user:root", &certcmd.RecordACME{Directory: acmeDirectory, Domains: []string{"x"}})
+	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("by a user: %v", err)
 	}
 	if _, err := l.try("user:root", &clustercmd.PutSetting{Name: fsm.ACMESetting}); fsm.CodeOf(err) != fsm.Denied {

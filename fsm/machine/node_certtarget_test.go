@@ -52,7 +52,8 @@ func TestManagerGetsCertificate(t *testing.T) {
 		t.Errorf("two at once: %v", err)
 	}
 	l.installOnManager("p2", fsm.Outcome{Status: fsm.Failed, Error: "it shows another one"})
-	if n = l.node("m1"); n.Pair.Certificate != "p1" || n.Pair.Failures != 1 || n.Pair.Error != "it shows another one" || n.Pair.RetryAt <= l.now {
+	n = l.node("m1")
+	if n.Pair.Certificate != "p1" || n.Pair.Failures != 1 || n.Pair.Error != "it shows another one" || n.Pair.RetryAt <= l.now {
 		t.Errorf("after a failure: %+v", n.Pair)
 	}
 	l.do("user:adm", l.managerPair("p3"))
@@ -75,7 +76,8 @@ func TestCertificateTargets(t *testing.T) {
 	l := serverLab(t)
 	l.addAgent()
 	for id, want := range map[string]string{"v1": grid.RoleSesam, "m1": grid.RoleManager, "b1": "", "h1": "", "nobody": ""} {
-		if h, err := l.view().CertificateTarget(id); (err == nil) != (want != "") || err == nil && h.InstallerRole() != want {
+		h, err := l.view().CertificateTarget(id)
+		if (err == nil) != (want != "") || err == nil && h.InstallerRole() != want {
 			t.Errorf("%s: %+v, %v", id, h, err)
 		}
 	}

@@ -57,14 +57,17 @@ func TestServerGetsCertificate(t *testing.T) {
 	if at < 0 || orders[at].Role != grid.RoleSesam || orders[at].Pair == nil || string(orders[at].Pair.Sealed) != "sealed" || orders[at].Servers[0].Fingerprint != finger {
 		t.Fatalf("orders: %+v", orders)
 	}
-	if _, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Fingerprint: ptr(strings.Repeat("a", 64))}); fsm.CodeOf(err) != fsm.Conflict {
+	_, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Fingerprint: ptr(strings.Repeat("a", 64))})
+	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("another certificate was trusted during the installation: %v", err)
 	}
 	if _, err := l.try("user:adm", &jobcmd.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the installation was cancelled: %v", err)
 	}
 	l.do("node:h1", &jobcmd.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
-	s, n, c := l.server(), l.node("v1"), l.certificate("p1")
+	s := l.server()
+	n := l.node("v1")
+	c := l.certificate("p1")
 	if s.Fingerprint != first.Certificate.Fingerprint || s.Pair.Certificate != "p1" || n.NotAfter != first.Certificate.NotAfter || n.Certificate != "" {
 		t.Errorf("the server: %+v, its node %+v", s, n)
 	}
@@ -87,7 +90,8 @@ func TestServerGetsCertificate(t *testing.T) {
 		t.Error("the next certificate must replace the failed one, but not the one in use")
 	}
 	l.install("p3", fsm.Outcome{Status: fsm.Succeeded})
-	if s = l.server(); s.Pair.Certificate != "p3" || s.Pair.Failures != 0 || l.certificate("p1") != nil {
+	s = l.server()
+	if s.Pair.Certificate != "p3" || s.Pair.Failures != 0 || l.certificate("p1") != nil {
 		t.Errorf("after the next one: %+v", s)
 	}
 	sound(l)
@@ -119,12 +123,14 @@ func (l *lab) certificate(id string) *grid.Certificate {
 
 func TestBadPairs(t *testing.T) {
 	l := serverLab(t)
-	if _, err := l.try("user:adm", l.pairFor("p1")); fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "via") {
+	_, err := l.try("user:adm", l.pairFor("p1"))
+	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "via") {
 		t.Errorf("no agent on the host: %v", err)
 	}
 	l.addAgent()
 	l.do("node:h1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanCertificates: "no sesam.ini_dir"}})
-	if _, err := l.try("user:adm", l.pairFor("p1")); fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "no sesam.ini_dir") {
+	_, err = l.try("user:adm", l.pairFor("p1"))
+	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "no sesam.ini_dir") {
 		t.Errorf("an agent that does not know the server's directory: %v", err)
 	}
 	l.do("node:h1", &sesamcmd.ObserveServer{ID: "v1"})
@@ -157,7 +163,8 @@ func TestBadPairs(t *testing.T) {
 	}
 	l.install("p1", fsm.Outcome{Status: fsm.Succeeded})
 	for node, code := range map[string]fsm.Code{"v1": fsm.Conflict, "b1": fsm.Conflict, "nobody": fsm.NotFound} {
-		if _, err := l.try("plan:certify", &certcmd.PostponeKeyPair{Node: node, Renews: "p0"}); fsm.CodeOf(err) != code {
+		_, err := l.try("plan:certify", &certcmd.PostponeKeyPair{Node: node, Renews: "p0"})
+		if fsm.CodeOf(err) != code {
 			t.Errorf("%s with the renewal of another certificate: %v", node, err)
 		}
 	}

@@ -18,7 +18,8 @@ func TestRemovingTheOnlyConnectionNeedsForce(t *testing.T) {
 	l := serverLab(t)
 	l.addAgent()
 	l.do("node:h1", &gridcmd.LeaveNode{ID: "h1"})
-	if _, err := l.try("user:adm", &gridcmd.RemoveNode{ID: "h1"}); fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "sesam-1") || l.server().Via != "h1" {
+	_, err := l.try("user:adm", &gridcmd.RemoveNode{ID: "h1"})
+	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "sesam-1") || l.server().Via != "h1" {
 		t.Errorf("%v; the server is reached through %q", err, l.server().Via)
 	}
 	l.do("user:adm", &gridcmd.RemoveNode{ID: "h1", Force: true})
@@ -53,7 +54,8 @@ func TestOnlyCopiesAreNamed(t *testing.T) {
 func TestBackupsNeedThePrimaryStorage(t *testing.T) {
 	l := furnished(t)
 	l.do("user:bu", &catalogcmd.CreateBackup{ID: "next", Task: "t1"})
-	if _, err := l.try("plan:place", &catalogcmd.AssignBackup{ID: "next", From: fsm.Queued, Node: "b1", Storages: []string{"s2"}}); fsm.CodeOf(err) != fsm.Conflict {
+	_, err := l.try("plan:place", &catalogcmd.AssignBackup{ID: "next", From: fsm.Queued, Node: "b1", Storages: []string{"s2"}})
+	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("to another storage: %v", err)
 	}
 }

@@ -76,14 +76,17 @@ func TestCopiedDirectoryIsRefused(t *testing.T) {
 	if code := l.ask(clone); code != fsm.Unavailable {
 		t.Errorf("the second is answered %q before it is known whether the first has ended", code)
 	}
-	if first, second := l.both(original, clone, time.Minute); first != "" || second != fsm.Denied {
+	first, second := l.both(original, clone, time.Minute)
+	if first != "" || second != fsm.Denied {
 		t.Errorf("the first is answered %q, the second %q", first, second)
 	}
-	if all := l.beside(); len(all) != 1 || all[0].Place != "host of c1" {
+	all := l.beside()
+	if len(all) != 1 || all[0].Place != "host of c1" {
 		t.Errorf("told are %+v", all)
 	}
 	again := fsm.ClaimNode{Instance: "c2", Before: "c1", Ended: true}
-	if first, second := l.both(original, again, time.Minute); first != "" || second != fsm.Denied {
+	first, second = l.both(original, again, time.Minute)
+	if first != "" || second != fsm.Denied {
 		t.Errorf("started again, the copy is answered %q, the first %q", second, first)
 	}
 	// The first process restarts and is away for some minutes, while the copy keeps asking.
@@ -99,7 +102,8 @@ func TestCopiedDirectoryIsRefused(t *testing.T) {
 		t.Errorf("%d entries while the node comes back", n)
 	}
 	l.mark(grid.Offline, grid.Online)
-	if first, second := l.both(next, again, time.Minute); first != "" || second != fsm.Denied {
+	first, second = l.both(next, again, time.Minute)
+	if first != "" || second != fsm.Denied {
 		t.Errorf("after its start the first is answered %q, the copy %q", first, second)
 	}
 	index = l.view().Index
@@ -158,7 +162,8 @@ func TestCopyThatStartsFirst(t *testing.T) {
 	}
 	l.mark(grid.Left, grid.Online)
 	next := fsm.ClaimNode{Instance: "i2", Before: "i1"}
-	if first, second := l.both(clone, next, time.Minute); first != "" || second != fsm.Denied {
+	first, second := l.both(clone, next, time.Minute)
+	if first != "" || second != fsm.Denied {
 		t.Errorf("the copy is answered %q, the original %q", first, second)
 	}
 	l.mark(grid.Online, grid.Left) // somebody has stopped it
@@ -169,7 +174,8 @@ func TestCopyThatStartsFirst(t *testing.T) {
 
 func TestClaimHeader(t *testing.T) {
 	c := fsm.ClaimNode{Instance: "i1", Before: "i0", Ended: true, Place: "Büro \"1\"\n(10.0.0.1, /var/lib/bcm)"}
-	if got := gridcmd.ReadClaim("b1", c.Header()); got.Instance != c.Instance || got.Before != c.Before || !got.Ended || got.Place != c.Place || got.ID != "b1" {
+	got := gridcmd.ReadClaim("b1", c.Header())
+	if got.Instance != c.Instance || got.Before != c.Before || !got.Ended || got.Place != c.Place || got.ID != "b1" {
 		t.Errorf("read %+v", got)
 	}
 	for _, text := range []string{"", "nonsense", `{"id":7}`} {

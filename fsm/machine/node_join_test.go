@@ -44,10 +44,12 @@ func TestNodeJoinsAgain(t *testing.T) {
 	if !ok || n.Certificate != "c3" || n.Slots != 7 || n.Addresses.Storage != "c3" || v.Nodes.Len() != 1 {
 		t.Errorf("%+v", n)
 	}
-	if c, ok := v.Certificates.Get("c3"); !ok || c.Node != "n1" {
+	c, ok := v.Certificates.Get("c3")
+	if !ok || c.Node != "n1" {
 		t.Errorf("certificate %+v", c)
 	}
-	if token, ok := v.Tokens.Get("t2"); !ok || token.Used != 1 {
+	token, ok := v.Tokens.Get("t2")
+	if !ok || token.Used != 1 {
 		t.Errorf("token %+v", token)
 	}
 }

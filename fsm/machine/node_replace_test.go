@@ -38,13 +38,15 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	v := l.view()
-	if n, ok := v.Nodes.Get("m4"); !ok || n.Name != "manager-m3" || v.Nodes.Len() != 3 {
+	n, ok := v.Nodes.Get("m4")
+	if !ok || n.Name != "manager-m3" || v.Nodes.Len() != 3 {
 		t.Errorf("%+v, %d nodes", n, v.Nodes.Len())
 	}
 	if _, ok := v.Nodes.Get("m3"); ok {
 		t.Error("the lost one is still there")
 	}
-	if c, ok := v.Certificates.Get("c-m3"); !ok || c.RevokedAt == 0 {
+	c, ok := v.Certificates.Get("c-m3")
+	if !ok || c.RevokedAt == 0 {
 		t.Error("the certificate of the lost one is still good")
 	}
 }

@@ -18,7 +18,8 @@ func TestReportsToOlderManagers(t *testing.T) {
 			t.Fatal(err)
 		}
 		back, err := DecodeCommand(e)
-		if r, ok := back.(*gridcmd.ReportNode); err != nil || !ok || r.Capacity.Total != 9 || r.Capacity.Files != files {
+		r, ok := back.(*gridcmd.ReportNode)
+		if err != nil || !ok || r.Capacity.Total != 9 || r.Capacity.Files != files {
 			t.Errorf("at version %d: %+v, %v", active, back, err)
 		}
 	}

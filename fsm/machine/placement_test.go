@@ -22,7 +22,8 @@ func TestImpact(t *testing.T) {
 	if !slices.Equal(i.Only, []string{"r1"}) || !slices.Equal(i.Clients, []string{"c1"}) || !slices.Equal(i.Waiting, []string{"c1"}) || len(i.Stranded) != 0 {
 		t.Errorf("of the storage: %+v", i)
 	}
-	if i := impact("b1"); !slices.Equal(i.Backups, []string{"live"}) || len(i.Waiting) != 0 || len(i.Only) != 0 || len(i.Stranded) != 0 {
+	i = impact("b1")
+	if !slices.Equal(i.Backups, []string{"live"}) || len(i.Waiting) != 0 || len(i.Only) != 0 || len(i.Stranded) != 0 {
 		t.Errorf("of a backup manager: %+v", i)
 	}
 	i = impact("b2") // only b2 may run the task of c2

@@ -28,7 +28,8 @@ func TestTakeOverAndAdopt(t *testing.T) {
 	if !ok || u.Origin != "sesam-1" || u.Password != sesamstate.NoPassword || len(u.Groups) != 2 {
 		t.Fatalf("taken over: %+v", u)
 	}
-	if g, ok := l.view().Groups.Find("Tape"); !ok || len(g.Rights) > 0 {
+	g, ok := l.view().Groups.Find("Tape")
+	if !ok || len(g.Rights) > 0 {
 		t.Errorf("group: %+v", g)
 	}
 	if _, ok := l.view().Users.Find("Administrator"); ok {
@@ -61,7 +62,8 @@ func TestRemovedUsersAreNotTakenOver(t *testing.T) {
 	l.sync("s1")
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)}, &accesscmd.RemoveUser{ID: "u-gone"})
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
-	if _, back := l.view().Users.Named("gone"); back || !slices.Contains(l.steps(), "remove user gone") {
+	_, back := l.view().Users.Named("gone")
+	if back || !slices.Contains(l.steps(), "remove user gone") {
 		t.Errorf("the removed user is back: %v; steps: %v", back, l.steps())
 	}
 }
@@ -76,10 +78,12 @@ func TestLateTakeOver(t *testing.T) {
 		t.Fatal("what only the server has was not disabled")
 	}
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", TakeOver: true})
-	if u, ok := l.view().Users.Named("local"); !ok || !u.Enabled || len(u.Groups) != 2 {
+	u, ok := l.view().Users.Named("local")
+	if !ok || !u.Enabled || len(u.Groups) != 2 {
 		t.Errorf("taken over: %+v", u)
 	}
-	if _, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone), TakeOver: true}); fsm.CodeOf(err) != fsm.Invalid {
+	_, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone), TakeOver: true})
+	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("taken over from a server that is its own master: %v", err)
 	}
 }
@@ -91,7 +95,8 @@ func TestTakeOverOfNewObjects(t *testing.T) {
 	l := serverLab(t)
 	said := l.server().Said
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
-	if s := l.server(); s.Said == said || !s.Sync.Taking {
+	s := l.server()
+	if s.Said == said || !s.Sync.Taking {
 		t.Errorf("no new look at it is wanted: %+v", s)
 	}
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "late", Facts: fsm.Facts{Enabled: true, Groups: []string{"Night"}}},
@@ -99,7 +104,8 @@ func TestTakeOverOfNewObjects(t *testing.T) {
 	l.observe(fsm.ServerGroup, fsm.Observed{Name: "Night", Facts: fsm.Facts{Enabled: true}})
 	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1"})
 	late, ok := l.view().Users.Named("late")
-	if _, boss := l.view().Users.Named("boss"); !ok || len(late.Groups) != 1 || boss || l.server().Sync.Taking {
+	_, boss := l.view().Users.Named("boss")
+	if !ok || len(late.Groups) != 1 || boss || l.server().Sync.Taking {
 		t.Errorf("taken over: %+v; boss: %v; %+v", late, boss, l.server().Sync)
 	}
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "later", Facts: fsm.Facts{Enabled: true}})
@@ -115,7 +121,8 @@ func TestGroupNamesGiveNoRights(t *testing.T) {
 	l.observe(fsm.ServerGroup, fsm.Observed{Name: "Operators", Facts: fsm.Facts{Enabled: true}})
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "lee", Facts: fsm.Facts{Enabled: true, Groups: []string{"Operators"}}})
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
-	if lee, ok := l.view().Users.Named("lee"); !ok || len(lee.Groups) > 0 {
+	lee, ok := l.view().Users.Named("lee")
+	if !ok || len(lee.Groups) > 0 {
 		t.Errorf("lee is in the servers' own group Operators, and in the cluster's: %+v", lee)
 	}
 	for _, name := range []string{"SUPERUSER", "Admin"} {

@@ -54,15 +54,15 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 		cmd  sesamcmd.ResolveConflict
 		want fsm.Code
 	}{
-		"no such kind":      {"user:adm", sesamcmd.ResolveConflict{Kind: "client", Name: "web", Take: "cluster"}, fsm.Invalid},
-		"no conflict":       {"user:adm", sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Take: "cluster"}, fsm.NotFound},
-		"none such":         {"user:adm", sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "nobody", Take: "cluster"}, fsm.NotFound},
-		"an unknown origin": {"user:adm", sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Take: "sesam-9"}, fsm.Invalid},
-		"no side of it":     {"user:adm", sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: "sesam-2"}, fsm.Invalid},
+		"no such kind":      {by: "user:adm", cmd: sesamcmd.ResolveConflict{Kind: "client", Name: "web", Take: "cluster"}, want: fsm.Invalid},
+		"no conflict":       {by: "user:adm", cmd: sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Take: "cluster"}, want: fsm.NotFound},
+		"none such":         {by: "user:adm", cmd: sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "nobody", Take: "cluster"}, want: fsm.NotFound},
+		"an unknown origin": {by: "user:adm", cmd: sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Take: "sesam-9"}, want: fsm.Invalid},
+		"no side of it":     {by: "user:adm", cmd: sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: "sesam-2"}, want: fsm.Invalid},
 		"nothing taken":     {"user:adm", sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op"}, fsm.Invalid},
-		"seen otherwise":    {"user:adm", sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: "v1", Index: 1}, fsm.Precondition},
-		"no right":          {"user:op", sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: "v1"}, fsm.Denied},
-		"an unknown group":  {"user:adm", sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Take: "v1"}, fsm.Conflict},
+		"seen otherwise":    {by: "user:adm", cmd: sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: "v1", Index: 1}, want: fsm.Precondition},
+		"no right":          {by: "user:op", cmd: sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: "v1"}, want: fsm.Denied},
+		"an unknown group":  {by: "user:adm", cmd: sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Take: "v1"}, want: fsm.Conflict},
 	} {
 		if _, err := l.try(b.by, &b.cmd); fsm.CodeOf(err) != b.want {
 			t.Errorf("%s: %v", name, err)
@@ -91,14 +91,16 @@ func TestConflictsRespectRanks(t *testing.T) {
 	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v2", Kind: fsm.ServerUser, Objects: []fsm.Observed{
 		{Name: "adm", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}}, {Name: "local", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}}}})
 	for _, name := range []string{"adm", "local"} {
-		if _, err := l.try("user:adm", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: name, Take: "v2"}); fsm.CodeOf(err) != fsm.Denied {
+		_, err := l.try("user:adm", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: name, Take: "v2"})
+		if fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s rises: %v", name, err)
 		}
 	}
 	l.do("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Take: "v2"})
 	l.do("user:root", &accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)}, &accesscmd.UpdateUser{ID: "u-root", Enabled: ptr(false)})
 	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v2", Kind: fsm.ServerUser, Objects: []fsm.Observed{{Name: "adm", Facts: fsm.Facts{}}}})
-	if _, err := l.try("user:adm", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Take: "v2"}); fsm.CodeOf(err) != fsm.Conflict {
+	_, err := l.try("user:adm", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Take: "v2"})
+	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the last superuser was disabled: %v", err)
 	}
 }
@@ -130,7 +132,8 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	if got := l.conflicts(); len(got) != 7 {
 		t.Fatalf("%q", got)
 	}
-	if _, err := l.try("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Take: "v1"}); fsm.CodeOf(err) != fsm.Conflict {
+	_, err := l.try("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Take: "v1"})
+	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a user was removed because one server lacks them: %v", err)
 	}
 	late := &sesamcmd.NoteDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables), Drift: sesamsync.Differences(l.view(), l.server()), From: l.server().Index}
@@ -138,7 +141,8 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	if _, err := l.try("plan:sync", late); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("an outdated plan replaced a person's decision: %v", err)
 	}
-	if s := l.server().Sync; !s.Anew || len(s.Drift) != 6 {
+	s := l.server().Sync
+	if !s.Anew || len(s.Drift) != 6 {
 		t.Errorf("%+v", s)
 	}
 	for kind, name := range map[fsm.RemoteKind]string{fsm.ServerUser: "op", fsm.ServerExternal: "ops", fsm.ServerACL: "clients/web", fsm.ServerCredential: "ldap"} {

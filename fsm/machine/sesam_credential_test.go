@@ -42,10 +42,12 @@ func TestBadCredentials(t *testing.T) {
 		t.Errorf("by an operator: %v", err)
 	}
 	l.do("user:adm", &good)
-	if _, err := l.try("user:adm", &sesamcmd.CreateCredential{ID: "cr2", Name: "ldap", Directory: good.Directory}); fsm.CodeOf(err) != fsm.Conflict {
+	_, err := l.try("user:adm", &sesamcmd.CreateCredential{ID: "cr2", Name: "ldap", Directory: good.Directory})
+	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the name is taken: %v", err)
 	}
-	if _, err := l.try("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", IfIndex: 1, Rank: ptr(1)}); fsm.CodeOf(err) != fsm.Precondition {
+	_, err = l.try("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", IfIndex: 1, Rank: ptr(1)})
+	if fsm.CodeOf(err) != fsm.Precondition {
 		t.Errorf("changed since it was read: %v", err)
 	}
 	if _, err := l.try("user:adm", &sesamcmd.UpdateCredential{ID: "none"}); fsm.CodeOf(err) != fsm.NotFound {
@@ -84,10 +86,10 @@ func TestBadExternalGroups(t *testing.T) {
 		"empty":               {&accesscmd.UpdateGroup{ID: "operators", External: &[]string{""}}, fsm.Invalid},
 		"a space at the end":  {&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"x "}}, fsm.Invalid},
 		"a control code":      {&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"x\ny"}}, fsm.Invalid},
-		"too long":            {&accesscmd.CreateGroup{ID: "g9", Name: "g9", External: []string{strings.Repeat("x", 513)}}, fsm.Invalid},
+		"too long":            {cmd: &accesscmd.CreateGroup{ID: "g9", Name: "g9", External: []string{strings.Repeat("x", 513)}}, want: fsm.Invalid},
 		"too many":            {&accesscmd.UpdateGroup{ID: "operators", External: &many}, fsm.Invalid},
 		"no counterpart":      {&accesscmd.UpdateGroup{ID: "auditors", External: &[]string{"x"}}, fsm.Invalid},
-		"rank of predefined":  {&accesscmd.UpdateGroup{ID: "operators", Rank: ptr(1), External: &[]string{"x"}}, fsm.Conflict},
+		"rank of predefined":  {cmd: &accesscmd.UpdateGroup{ID: "operators", Rank: ptr(1), External: &[]string{"x"}}, want: fsm.Conflict},
 		"nothing at all":      {&accesscmd.UpdateGroup{ID: "operators"}, fsm.Conflict},
 		"remove a predefined": {&accesscmd.RemoveGroup{ID: "operators"}, fsm.Conflict},
 	} {
@@ -114,7 +116,8 @@ func TestSecretsAreSentOnce(t *testing.T) {
 	}
 	l.sync("s2")
 	row, _ := l.view().Credentials.Get("cr1")
-	if got := l.steps(); len(got) > 0 || row.Owed(l.server()) {
+	got := l.steps()
+	if len(got) > 0 || row.Owed(l.server()) {
 		t.Fatalf("steps after the credential was sent: %v", got)
 	}
 	if j, _ := l.view().Jobs.Get("s2"); len(j.Steps[0].Sealed) > 0 {
@@ -133,7 +136,8 @@ func TestSecretsAreSentOnce(t *testing.T) {
 	}
 	l.sync("s4")
 	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerCredential, Gone: []string{"ldap"}})
-	if steps := sesamsync.Differences(l.view(), l.server()); len(steps) != 1 || steps[0].Do != fsm.CreateStep || string(steps[0].Sealed) != "three" {
+	steps = sesamsync.Differences(l.view(), l.server())
+	if len(steps) != 1 || steps[0].Do != fsm.CreateStep || string(steps[0].Sealed) != "three" {
 		t.Fatalf("made anew there, it needs the secret again: %+v", steps)
 	}
 	l.sync("s5")
@@ -166,12 +170,14 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 		{Name: "ops", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"BACKUP"}}},
 		{Name: "new", Remote: "3", Facts: fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}}}}})
 	l.do("plan:sync", &sesamcmd.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
-	if external = sesamsync.ExternalGroups(l.view().Tables); !slices.Equal(external["ops"], []string{"BACKUP"}) || !slices.Equal(external["new"], []string{"RESTORE"}) {
+	external = sesamsync.ExternalGroups(l.view().Tables)
+	if !slices.Equal(external["ops"], []string{"BACKUP"}) || !slices.Equal(external["new"], []string{"RESTORE"}) {
 		t.Errorf("adopted: %v", external)
 	}
 	other := serverLab(t)
 	other.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerExternal, Objects: []fsm.Observed{{Name: "root", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}}}})
-	if _, err := other.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true}); fsm.CodeOf(err) != fsm.Denied {
+	_, err := other.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
+	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("an administrator made the members of an external group superusers: %v", err)
 	}
 }

@@ -26,7 +26,7 @@ func TestDifferencesAreCached(t *testing.T) {
 	}{
 		{"user:op", &catalogcmd.UpdateClient{ID: "c1", Address: ptr("10.1.1.2")}, false},
 		{"user:root", &accesscmd.UpdateUser{ID: "u-ru", Enabled: ptr(false)}, true},
-		{"node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Objects: []fsm.Observed{{Name: "bu", Facts: fsm.Facts{Enabled: true}}}}, true},
+		{by: "node:m1", cmd: &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Objects: []fsm.Observed{{Name: "bu", Facts: fsm.Facts{Enabled: true}}}}, worked: true},
 		{"user:root", &accesscmd.CreateGroup{ID: "g-new", Name: "New"}, true},
 		{"node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Gone: []string{"local"}}, true},
 		{"user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}}, true},
@@ -55,7 +55,8 @@ func TestDifferencesAreCached(t *testing.T) {
 			}
 		}
 	}
-	if a, b := sesamsync.Differences(l.view(), l.server()), sesamsync.Differences(l.view(), l.server()); first(a) != first(b) {
+	a, b := sesamsync.Differences(l.view(), l.server()), sesamsync.Differences(l.view(), l.server())
+	if first(a) != first(b) {
 		t.Error("the differences were computed twice without a change")
 	}
 }

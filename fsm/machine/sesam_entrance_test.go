@@ -38,7 +38,8 @@ func TestEntrances(t *testing.T) {
 	l := twoServerLab(t)
 	want := []fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}, {Listen: 443, To: 11443}}
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v2", SNI: ptr("sesam-2.example.org"), Entrances: &want})
-	if s, _ := l.view().Servers.Get("v2"); !slices.Equal(s.Entrances, want) || s.SNI != "sesam-2.example.org" {
+	s, _ := l.view().Servers.Get("v2")
+	if !slices.Equal(s.Entrances, want) || s.SNI != "sesam-2.example.org" {
 		t.Errorf("%+v", s)
 	}
 	long := strings.Repeat("a", 64)
@@ -48,16 +49,16 @@ func TestEntrances(t *testing.T) {
 		says string
 	}{
 		"no port":              {sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{}}}, fsm.Invalid, "0 is not a port"},
-		"a negative port":      {sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: -1}}}, fsm.Invalid, "-1 is not a port"},
-		"too large a port":     {sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 65536}}}, fsm.Invalid, "between 1 and 65535"},
-		"to SSH":               {sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2222, To: 22}}}, fsm.Invalid, "port 22"},
-		"to a manager":         {sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2222, To: 7444}}}, fsm.Invalid, "port 7444"},
-		"twice":                {sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 8000}, {Listen: 8000, To: 11000}}}, fsm.Invalid, "twice"},
-		"too many":             {sesamcmd.UpdateServer{Entrances: ptr(make([]fsm.Entrance, sesamcmd.MaxEntrances+1))}, fsm.Invalid, "at most"},
-		"another server's":     {sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}}}, fsm.Conflict, "server sesam-2"},
-		"the API's":            {sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 7443}}}, fsm.Conflict, "manager manager-1"},
-		"that of names":        {sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 7447}}}, fsm.Conflict, "manager manager-1"},
-		"a taken name":         {sesamcmd.UpdateServer{SNI: ptr("sesam-2.example.org")}, fsm.Conflict, "server sesam-2"},
+		"a negative port":      {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: -1}}}, code: fsm.Invalid, says: "-1 is not a port"},
+		"too large a port":     {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 65536}}}, code: fsm.Invalid, says: "between 1 and 65535"},
+		"to SSH":               {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2222, To: 22}}}, code: fsm.Invalid, says: "port 22"},
+		"to a manager":         {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2222, To: 7444}}}, code: fsm.Invalid, says: "port 7444"},
+		"twice":                {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 8000}, {Listen: 8000, To: 11000}}}, code: fsm.Invalid, says: "twice"},
+		"too many":             {cmd: sesamcmd.UpdateServer{Entrances: ptr(make([]fsm.Entrance, sesamcmd.MaxEntrances+1))}, code: fsm.Invalid, says: "at most"},
+		"another server's":     {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}}}, code: fsm.Conflict, says: "server sesam-2"},
+		"the API's":            {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 7443}}}, code: fsm.Conflict, says: "manager manager-1"},
+		"that of names":        {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 7447}}}, code: fsm.Conflict, says: "manager manager-1"},
+		"a taken name":         {cmd: sesamcmd.UpdateServer{SNI: ptr("sesam-2.example.org")}, code: fsm.Conflict, says: "server sesam-2"},
 		"an address":           {sesamcmd.UpdateServer{SNI: ptr("192.0.2.1")}, fsm.Invalid, "not a host name"},
 		"an IPv6 address":      {sesamcmd.UpdateServer{SNI: ptr("::1")}, fsm.Invalid, "not a host name"},
 		"capitals":             {sesamcmd.UpdateServer{SNI: ptr("Sesam-1")}, fsm.Invalid, "lower case"},
@@ -68,7 +69,8 @@ func TestEntrances(t *testing.T) {
 	} {
 		c.cmd.ID = "v1"
 		before := l.view().Servers.LastIndex()
-		if _, err := l.try("user:adm", &c.cmd); fsm.CodeOf(err) != c.code || !strings.Contains(err.Error(), c.says) {
+		_, err := l.try("user:adm", &c.cmd)
+		if fsm.CodeOf(err) != c.code || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %v", name, err)
 		} else if refused, _ := errors.AsType[*fsm.Error](err); len(refused.Fields) != 1 || !strings.Contains(refused.Fields[0].Message, c.says) {
 			t.Errorf("%s: the error of the field is %+v", name, refused.Fields)
@@ -80,7 +82,8 @@ func TestEntrances(t *testing.T) {
 	for _, to := range []fsm.Entrance{{Listen: 11000, To: 11000}, {Listen: 11401}} {
 		l.do("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "sesam-1:7443"}})
 		l.do("user:adm", &sesamcmd.UpdateServer{ID: "v2", Entrances: &[]fsm.Entrance{}})
-		if _, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}}); fsm.CodeOf(err) != fsm.Invalid || !strings.Contains(err.Error(), "back to itself") {
+		_, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}})
+		if fsm.CodeOf(err) != fsm.Invalid || !strings.Contains(err.Error(), "back to itself") {
 			t.Errorf("a loop: %v", err)
 		}
 		l.do("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "m1:7443"}})

@@ -29,7 +29,8 @@ func TestRedirectNeedsTheRightsOfTheAccount(t *testing.T) {
 		}
 	}
 	l.do("user:op", &sesamcmd.UpdateServer{ID: "v1", PassThrough: ptr(true)})
-	if _, err := l.try("user:op", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)}); fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "on server sesam-1") {
+	_, err := l.try("user:op", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+	if fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "on server sesam-1") {
 		t.Errorf("managed by an operator: %v", err)
 	}
 }
@@ -62,13 +63,16 @@ func TestGroupAccounts(t *testing.T) {
 	if got := account("op"); got != string(fsm.Denied) {
 		t.Errorf("without an account: %s", got)
 	}
-	if err := set(sesamstate.GroupAccount{Group: access.Operators, Account: "local", Password: []byte("first")}); err != nil {
+	err := set(sesamstate.GroupAccount{Group: access.Operators, Account: "local", Password: []byte("first")})
+	if err != nil {
 		t.Fatal(err)
 	}
-	if err := set(sesamstate.GroupAccount{Group: access.Operators, Account: "local"}, sesamstate.GroupAccount{Group: access.BackupUsers, Account: "low", Password: []byte("second")}); err != nil {
+	err = set(sesamstate.GroupAccount{Group: access.Operators, Account: "local"}, sesamstate.GroupAccount{Group: access.BackupUsers, Account: "low", Password: []byte("second")})
+	if err != nil {
 		t.Fatal(err)
 	}
-	if e := l.lastEvent(); !strings.HasSuffix(e.Detail, ", password of low") || strings.Contains(e.Detail, "password of local") {
+	e := l.lastEvent()
+	if !strings.HasSuffix(e.Detail, ", password of low") || strings.Contains(e.Detail, "password of local") {
 		t.Errorf("the audit row names the wrong passwords: %q", e.Detail)
 	}
 	for user, want := range map[string]string{"op": "local first", "bu": "low second", "ru": string(fsm.Denied), "adm": "bcm sealed"} {
@@ -80,7 +84,8 @@ func TestGroupAccounts(t *testing.T) {
 	if e := l.lastEvent(); e.Detail != "POST /x as local" {
 		t.Errorf("the audit trail says %q", e.Detail)
 	}
-	if _, err := l.try("user:ru", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/x"}); fsm.CodeOf(err) != fsm.Denied {
+	_, err = l.try("user:ru", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/x"})
+	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("without an account: %v", err)
 	}
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})

@@ -184,11 +184,13 @@ func TestBadServers(t *testing.T) {
 	} {
 		c := good
 		bad(&c)
-		if _, err := l.try("user:adm", &c); fsm.CodeOf(err) != fsm.Invalid && fsm.CodeOf(err) != fsm.Conflict {
+		_, err := l.try("user:adm", &c)
+		if fsm.CodeOf(err) != fsm.Invalid && fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	managed, odd := sesamstate.Managed, sesamstate.ClusterMode("odd")
+	managed := sesamstate.Managed
+	odd := sesamstate.ClusterMode("odd")
 	if _, err := l.try("user:op", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("an operator made a server managed: %v", err)
 	}
@@ -217,19 +219,22 @@ func TestManagedServerIsSynced(t *testing.T) {
 		&sesamcmd.CreateSync{ID: "s9", Server: "v1", Revision: 0, Steps: []fsm.Step{{Do: fsm.RemoveStep, Kind: fsm.ServerUser, Name: "op"}}},
 		&sesamcmd.NoteDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
 	} {
-		if _, err := l.try("plan:sync", stale); fsm.CodeOf(err) != fsm.Conflict && l.server().Sync.Reached > 0 {
+		_, err := l.try("plan:sync", stale)
+		if fsm.CodeOf(err) != fsm.Conflict && l.server().Sync.Reached > 0 {
 			t.Errorf("%s: %v", KindOf(stale), err)
 		}
 	}
 	l.do("user:adm", &accesscmd.RemoveUser{ID: "u-bu"})
-	if got := l.steps(); !slices.Equal(got, []string{"remove user bu"}) || sesamsync.Revision(l.view().Tables) == 0 {
+	got = l.steps()
+	if !slices.Equal(got, []string{"remove user bu"}) || sesamsync.Revision(l.view().Tables) == 0 {
 		t.Errorf("steps for a user that the cluster created there: %v at revision %d", got, sesamsync.Revision(l.view().Tables))
 	}
 	if _, err := l.try("user:adm", &gridcmd.RemoveNode{ID: "v1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("removed while managed: %v", err)
 	}
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &alone})
-	if s := l.server(); s.Sync.Reached != 0 || s.Mode != sesamstate.Standalone {
+	s := l.server()
+	if s.Sync.Reached != 0 || s.Mode != sesamstate.Standalone {
 		t.Errorf("handed back: %+v", s)
 	}
 }
@@ -250,7 +255,8 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 	l.do("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed3")}) // while it is on its way
 	l.carryOut(l.order("s1").Steps)
 	l.do("node:m1", &jobcmd.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
-	if p, ok := l.view().Passwords.Get("u-x"); !ok || string(p.Sealed) != "sealed3" || !slices.Equal(p.Waiting, []string{"v1"}) {
+	p, ok := l.view().Passwords.Get("u-x")
+	if !ok || string(p.Sealed) != "sealed3" || !slices.Equal(p.Waiting, []string{"v1"}) {
 		t.Fatalf("the newest password: %+v", p)
 	}
 	if got := l.steps(); !slices.Equal(got, []string{"change user x password"}) {
@@ -272,7 +278,8 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 	}
 	l.now = l.now.Add(sesamstate.KeepPasswords)
 	l.do("plan:sync", &sesamcmd.ExpirePassword{ID: "u-x"})
-	if late, until := sesamsync.Outdated(l.view().Tables, "u-x"); !slices.Equal(late, []string{"v1"}) || until != 0 || len(l.steps()) > 0 {
+	late, until := sesamsync.Outdated(l.view().Tables, "u-x")
+	if !slices.Equal(late, []string{"v1"}) || until != 0 || len(l.steps()) > 0 {
 		t.Errorf("the server has an old password and counts as in step: %v until %v, steps %v", late, until, l.steps())
 	}
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)})
@@ -306,7 +313,8 @@ func TestServerFailuresBackOff(t *testing.T) {
 		last = s.RetryAt - l.now
 	}
 	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route"}, &sesamcmd.ObserveServer{ID: "v1"})
-	if s := l.server().Sync; s.RetryAt != 0 || s.Failures != 3 {
+	s := l.server().Sync
+	if s.RetryAt != 0 || s.Failures != 3 {
 		t.Errorf("when it is back: %+v", s)
 	}
 	l.do("plan:sync", &sesamcmd.CreateSync{ID: "s3", Server: "v1", Revision: sesamsync.Revision(l.view().Tables), Steps: sesamsync.Differences(l.view(), l.server())})
@@ -318,7 +326,8 @@ func TestServerFailuresBackOff(t *testing.T) {
 	}
 	reached := l.server().Sync.Reached
 	l.do("user:adm", &sesamcmd.RetrySync{IDs: []string{"v1"}})
-	if s := l.server().Sync; s.RetryAt != 0 || !s.Anew || s.Reached != reached {
+	s = l.server().Sync
+	if s.RetryAt != 0 || !s.Anew || s.Reached != reached {
 		t.Errorf("%+v, and %d was reached", s, reached)
 	}
 }
@@ -365,7 +374,7 @@ func TestLaunches(t *testing.T) {
 		"no such task":   {"user:bu", sesamcmd.CreateLaunch{ID: "x", Server: "v1", Task: "none"}, fsm.Invalid},
 		"no such server": {"user:bu", sesamcmd.CreateLaunch{ID: "x", Server: "v9", Task: "nightly"}, fsm.NotFound},
 		"not a server":   {"user:bu", sesamcmd.CreateLaunch{ID: "x", Server: "b1", Task: "nightly"}, fsm.Conflict},
-		"no such level":  {"user:bu", sesamcmd.CreateLaunch{ID: "x", Server: "v1", Task: "nightly", Level: "odd"}, fsm.Invalid},
+		"no such level":  {by: "user:bu", cmd: sesamcmd.CreateLaunch{ID: "x", Server: "v1", Task: "nightly", Level: "odd"}, want: fsm.Invalid},
 		"no right":       {"user:ru", sesamcmd.CreateLaunch{ID: "x", Server: "v1", Task: "nightly"}, fsm.Denied},
 	} {
 		if _, err := l.try(c.by, &c.cmd); fsm.CodeOf(err) != c.want {
@@ -373,19 +382,23 @@ func TestLaunches(t *testing.T) {
 		}
 	}
 	l.do("user:bu", &sesamcmd.CreateLaunch{ID: "l1", Server: "sesam-1", Task: "nightly"})
-	if _, err := l.try("user:bu", &sesamcmd.CreateLaunch{ID: "l2", Server: "v1", Task: "nightly"}); fsm.CodeOf(err) != fsm.Conflict {
+	_, err := l.try("user:bu", &sesamcmd.CreateLaunch{ID: "l2", Server: "v1", Task: "nightly"})
+	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("twice at once: %v", err)
 	}
 	l.do("plan:sync", &jobcmd.AssignJob{ID: "l1", From: fsm.Queued, Node: "m1"})
-	if o := l.order("l1"); o.Kind != fsm.LaunchOrder || o.Launch.Task != "nightly" || o.Launch.Level != fsm.Full || len(o.Servers) != 1 {
+	o := l.order("l1")
+	if o.Kind != fsm.LaunchOrder || o.Launch.Task != "nightly" || o.Launch.Level != fsm.Full || len(o.Servers) != 1 {
 		t.Errorf("%+v", o)
 	}
 	l.do("plan:fail", &jobcmd.InterruptJob{ID: "l1", Attempt: 1, Reason: "node manager-1 is offline"})
-	if j, _ := l.view().Jobs.Get("l1"); j.Status != fsm.Failed || !strings.Contains(j.Error, "offline") {
+	j, _ := l.view().Jobs.Get("l1")
+	if j.Status != fsm.Failed || !strings.Contains(j.Error, "offline") {
 		t.Errorf("a launch that nobody follows: %+v", j.Run)
 	}
 	l.do("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web"})
-	if _, err := l.try("user:bu", &sesamcmd.CreateLaunch{ID: "l3", Server: "v1", Task: "nightly"}); fsm.CodeOf(err) != fsm.Denied {
+	_, err = l.try("user:bu", &sesamcmd.CreateLaunch{ID: "l3", Server: "v1", Task: "nightly"})
+	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a launch for a client with an access list: %v", err)
 	}
 	l.do("user:bu", &sesamcmd.CreateLaunch{ID: "l4", Server: "v1", Task: "other"}, &jobcmd.CancelJob{ID: "l4"})

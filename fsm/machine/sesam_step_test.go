@@ -61,7 +61,8 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 					}
 				}
 			}
-			if got, want := sesamsync.Differences(l.view(), l.server()), sesamsync.Compare(l.view().Tables, l.server()); len(got)+len(want) > 0 {
+			got, want := sesamsync.Differences(l.view(), l.server()), sesamsync.Compare(l.view().Tables, l.server())
+			if len(got)+len(want) > 0 {
 				t.Fatalf("seed %d: the cached steps are %v, the real ones %v", seed, got, want)
 			}
 			l.do("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
@@ -72,7 +73,8 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 
 // changeWanted changes at random what the cluster wants, apart from users.
 func (l *lab) changeWanted(rnd *rand.Rand, groups []string) {
-	external, name := []string{"CN=Ops,DC=x", "ldap-backup", "ünï", "none"}, fmt.Sprint("dir", rnd.IntN(3))
+	external := []string{"CN=Ops,DC=x", "ldap-backup", "ünï", "none"}
+	name := fmt.Sprint("dir", rnd.IntN(3))
 	group, _ := l.view().Groups.Find(groups[rnd.IntN(5)])
 	some := external[:rnd.IntN(4)]
 	switch rnd.IntN(5) {
@@ -102,14 +104,17 @@ func (l *lab) changeWanted(rnd *rand.Rand, groups []string) {
 
 // changeServer changes at random what the server has, apart from users.
 func (l *lab) changeServer(rnd *rand.Rand) {
-	kind, name := fsm.ServerExternal, []string{"CN=Ops,DC=x", "ldap-backup", "there"}[rnd.IntN(3)]
+	kind := fsm.ServerExternal
+	name := []string{"CN=Ops,DC=x", "ldap-backup", "there"}[rnd.IntN(3)]
 	facts := fsm.Facts{Enabled: rnd.IntN(2) == 0, Groups: []string{"OPERATOR", "SUPERUSER"}[:rnd.IntN(3)]}
 	switch rnd.IntN(3) {
 	case 0:
-		kind, name = fsm.ServerCredential, fmt.Sprint("dir", rnd.IntN(4))
+		kind = fsm.ServerCredential
+		name = fmt.Sprint("dir", rnd.IntN(4))
 		facts.Groups, facts.Directory = nil, &fsm.Directory{Type: fsm.ActiveDirectory, URL: "ldap://x", Rank: rnd.IntN(3)}
 	case 1:
-		kind, name = fsm.ServerACL, []string{"clients/web", "tasks/web files", "tasks/other", "schedules/nightly"}[rnd.IntN(4)]
+		kind = fsm.ServerACL
+		name = []string{"clients/web", "tasks/web files", "tasks/other", "schedules/nightly"}[rnd.IntN(4)]
 		facts = fsm.Facts{Enabled: true, Rights: []string{"GROUP/OPERATOR"}}
 	}
 	o := &sesamcmd.ObserveObjects{Server: "v1", Kind: kind, Objects: []fsm.Observed{{Name: name, Remote: "9", Facts: facts}}}
@@ -134,7 +139,8 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Objects: []fsm.Observed{{Name: "nightly"}}})
 	l.do("user:adm", &accesscmd.PutACL{Noun: "tasks", Object: "t1", Groups: []string{access.Operators}}, &accesscmd.PutACL{Noun: "tasks", Object: "t2"},
 		&accesscmd.PutACL{Noun: "schedules", Object: "nightly", Users: []string{"bu"}}, &accesscmd.PutACL{Noun: "repositories", Object: "r1"})
-	if got, want := l.steps(), []string{"create acl clients/web", "create acl schedules/nightly", "create acl tasks/web files"}; !slices.Equal(got, want) {
+	got, want := l.steps(), []string{"create acl clients/web", "create acl schedules/nightly", "create acl tasks/web files"}
+	if !slices.Equal(got, want) {
 		t.Errorf("of all kinds: %v", got)
 	}
 	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanList("tasks"): "too old"}})
@@ -142,7 +148,8 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 		t.Errorf("without lists of tasks: %v", got)
 	}
 	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanUsers: "not offered"}})
-	if steps := sesamsync.Differences(l.view(), l.server()); steps[0].Name != "clients/web" || !slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR"}) {
+	steps = sesamsync.Differences(l.view(), l.server())
+	if steps[0].Name != "clients/web" || !slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR"}) {
 		t.Errorf("where users cannot be asked for: %+v", steps)
 	}
 	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanACLs: "too old"}})

@@ -42,7 +42,7 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 		undone []int32
 		left   []string
 	}{
-		{"s2", nil, []string{"change user x password", "change user y password"}}, // from an agent that does not report which steps failed
+		{id: "s2", undone: nil, left: []string{"change user x password", "change user y password"}}, // from an agent that does not report which steps failed
 		{"s3", []int32{1}, []string{"change user y password"}},
 		{"s4", []int32{0}, []string{"change user y password"}},
 	} {

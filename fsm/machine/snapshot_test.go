@@ -60,7 +60,8 @@ func TestRestoredStateContinues(t *testing.T) {
 	twin := &lab{t: t, state: restored, log: slices.Clip(l.log), now: l.now}
 	for _, each := range []*lab{l, twin} {
 		each.do("user:bu", &catalogcmd.CreateBackup{ID: "more", Task: "t1"})
-		if _, err := each.request("user:op", "request-1", "sum", &catalogcmd.CreateSchedule{ID: "again", Name: "again", Cron: "@daily"}); err != nil {
+		_, err := each.request("user:op", "request-1", "sum", &catalogcmd.CreateSchedule{ID: "again", Name: "again", Cron: "@daily"})
+		if err != nil {
 			t.Error("the stored answers are not restored: ", err)
 		}
 		each.do("plan:place", &catalogcmd.AssignBackup{ID: "live", From: fsm.Interrupted, Attempt: 1, Node: "b2", Storages: []string{"s1"}})
@@ -128,17 +129,18 @@ func TestForeignSnapshotIsRefused(t *testing.T) {
 		{"empty", "not a bcm snapshot", nil},
 		{"another file", "not a bcm snapshot", []byte("SQLite format 3\x00 and more")},
 		{"newer", "newer version", snapshotWith(t, head(fsm.Version+1))},
-		{"a table of a newer version", "update this member", snapshotWith(t, head(fsm.Version, table.Extent{Name: "moons", Rows: 0}))},
-		{"a table twice", "twice", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}, table.Extent{Name: "schedules", Rows: 1}), row("a"), row("b"))},
-		{"rows out of order", "out of order", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("b"), row("a"))},
-		{"a row twice", "out of order", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("a"), row("a"))},
-		{"fewer rows than it says", "cannot be read", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("a"))},
-		{"more rows than it says", "end mark", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}), row("a"), row("b"))},
-		{"a field that is not known", "cannot be read", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}), map[string]any{"id": "a", "moon": 1})},
+		{name: "a table of a newer version", says: "update this member", data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "moons", Rows: 0}))},
+		{name: "a table twice", says: "twice", data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}, table.Extent{Name: "schedules", Rows: 1}), row("a"), row("b"))},
+		{name: "rows out of order", says: "out of order", data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("b"), row("a"))},
+		{name: "a row twice", says: "out of order", data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("a"), row("a"))},
+		{name: "fewer rows than it says", says: "cannot be read", data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("a"))},
+		{name: "more rows than it says", says: "end mark", data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}), row("a"), row("b"))},
+		{name: "a field that is not known", says: "cannot be read", data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}), map[string]any{"id": "a", "moon": 1})},
 		{"absurd rows", "damaged", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: -1}))},
 		{"an absurd record", "claims", huge},
 	} {
-		if err := restoreInto(t, c.data); err == nil || !strings.Contains(err.Error(), c.says) {
+		err := restoreInto(t, c.data)
+		if err == nil || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %v, which does not say %q", c.name, err, c.says)
 		}
 	}
@@ -172,11 +174,13 @@ func TestPersist(t *testing.T) {
 	}
 	l.do("user:bu", &catalogcmd.CreateBackup{ID: "more", Task: "t1"})
 	good := &sink{room: 1 << 20}
-	if err := taken.Persist(good); err != nil || !good.closed || good.cancelled || !bytes.Equal(good.Bytes(), want) {
+	err = taken.Persist(good)
+	if err != nil || !good.closed || good.cancelled || !bytes.Equal(good.Bytes(), want) {
 		t.Errorf("%v, closed %v", err, good.closed)
 	}
 	full := &sink{room: 100}
-	if err := taken.Persist(full); err == nil || full.closed || !full.cancelled || !strings.Contains(err.Error(), "no space left") ||
+	err = taken.Persist(full)
+	if err == nil || full.closed || !full.cancelled || !strings.Contains(err.Error(), "no space left") ||
 		strings.Contains(err.Error(), "%!") {
 		t.Errorf("a full disk: %v", err)
 	}

@@ -24,7 +24,8 @@ func TestRemovedObjectsKeepTheirNames(t *testing.T) {
 
 		v := l.view()
 		got := [2]string{audit.NameOf(v.Tombstones, v.Tasks, "t1"), v.NodeName("b2")}
-		if want := [2]string{"web files", "name-b2"}; got != want || v.Tombstones.Len() != len(want) {
+		want := [2]string{"web files", "name-b2"}
+		if got != want || v.Tombstones.Len() != len(want) {
 			t.Errorf("%s: got %q of %d names, want only %q", name, got, v.Tombstones.Len(), want)
 		}
 		sound(l)

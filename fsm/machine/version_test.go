@@ -62,7 +62,8 @@ func (l *lab) notify() {
 		&notifycmd.PutReceiver{ID: "hook", New: true, Name: "hook", Type: receiver.Webhook, Place: "https://hook/…", Sealed: []byte("url"), Key: []byte("key"),
 			Rule: receiver.Rule{Severity: receiver.Notice, Report: -1, Zone: "UTC"}},
 		&notifycmd.RemoveReceiver{ID: "hook"})
-	one, two := alerting.NotifiedAlert{ID: alerting.AlertID("node_offline", "nodes", "b1"), Severity: receiver.Critical, Text: "b1 is offline", Since: startTime}, alerting.NotifiedAlert{ID: alerting.AlertID("node_offline", "nodes", "b2"), Severity: receiver.Critical, Text: "b2 is offline"}
+	one := alerting.NotifiedAlert{ID: alerting.AlertID("node_offline", "nodes", "b1"), Severity: receiver.Critical, Text: "b1 is offline", Since: startTime}
+	two := alerting.NotifiedAlert{ID: alerting.AlertID("node_offline", "nodes", "b2"), Severity: receiver.Critical, Text: "b2 is offline"}
 	l.do("user:root", &notifycmd.SilenceAlert{Alert: two.ID, Until: l.now.Add(time.Hour), Reason: "known"})
 	l.do("system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{
 		{ID: "n1", Receiver: "ops", Type: alerting.AlertNotification, Alerts: []alerting.NotifiedAlert{one, two}},
@@ -190,7 +191,8 @@ func TestRaiseVersion(t *testing.T) {
 	if _, err := l.try("plan:members", &fsm.RaiseVersion{To: 1}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("lowered: %v", err)
 	}
-	if _, err := l.try("user:root", &clustercmd.PutSetting{Name: fsm.VersionSetting, Value: []byte("1")}); fsm.CodeOf(err) != fsm.Denied {
+	_, err := l.try("user:root", &clustercmd.PutSetting{Name: fsm.VersionSetting, Value: []byte("1")})
+	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("lowered by a setting: %v", err)
 	}
 	v, err := fsm.ReadSnapshot(strings.NewReader(string(snapshotOf(t, l.view()))))
@@ -210,7 +212,8 @@ func TestReportsOfNewerNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if f := cmd.(*catalogcmd.FinishBackup); f.ID != "live" || f.Outcome.Status != fsm.Succeeded || f.Outcome.Stats.Files != 3 {
+	f := cmd.(*catalogcmd.FinishBackup)
+	if f.ID != "live" || f.Outcome.Status != fsm.Succeeded || f.Outcome.Stats.Files != 3 {
 		t.Errorf("what is known of the report was lost: %+v", f)
 	}
 	if _, err := NewEntry(context.Background(), "node:b1", cmd); err != nil {

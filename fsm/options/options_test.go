@@ -33,7 +33,8 @@ func TestChoose(t *testing.T) {
 func TestOwnersOfRestores(t *testing.T) {
 	for owners, want := range map[Owners]Owners{"": OwnersByNumber, "number": OwnersByNumber, "name": OwnersByName} {
 		r := Restore{Target: "/to", Owners: owners}
-		if err := r.Check(); err != nil || r.Owners != want {
+		err := r.Check()
+		if err != nil || r.Owners != want {
 			t.Errorf("%q: %q, %v", owners, r.Owners, err)
 		}
 	}
@@ -50,7 +51,8 @@ func TestBandwidthAt(t *testing.T) {
 		}
 		return time.Date(2026, 1, 15, 0, 0, 0, 0, time.UTC).Add(d)
 	}
-	day, night := Bandwidth{Rate: 5, From: "08:00", To: "18:00"}, Bandwidth{Rate: 7, From: "22:00", To: "06:00"}
+	day := Bandwidth{Rate: 5, From: "08:00", To: "18:00"}
+	night := Bandwidth{Rate: 7, From: "22:00", To: "06:00"}
 	for _, c := range []struct {
 		b     Bandwidth
 		clock string
@@ -61,7 +63,8 @@ func TestBandwidthAt(t *testing.T) {
 		{night, "23:00", 7, 7 * time.Hour}, {night, "05:00", 7, time.Hour}, {night, "12:00", 0, 10 * time.Hour},
 		{Bandwidth{Rate: 9}, "12:00", 9, 24 * time.Hour},
 	} {
-		if rate, rest := c.b.At(at(c.clock), time.UTC); rate != c.rate || rest != c.rest {
+		rate, rest := c.b.At(at(c.clock), time.UTC)
+		if rate != c.rate || rest != c.rest {
 			t.Errorf("%+v at %s: %d for %v", c.b, c.clock, rate, rest)
 		}
 	}

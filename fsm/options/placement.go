@@ -45,7 +45,8 @@ func (c *Constraint) Unmet(site string, labels map[string]string) string {
 	}
 	first := "" // of the missing labels
 	for key, value := range c.Labels {
-		if has, ok := labels[key]; (!ok || has != value) && (first == "" || key+"="+value < first) {
+		has, ok := labels[key]
+		if (!ok || has != value) && (first == "" || key+"="+value < first) {
 			first = key + "=" + value
 		}
 	}

@@ -130,7 +130,8 @@ func (r *Restore) CheckFor(version int) error {
 			return errcode.InvalidField("path", "must not contain ..")
 		}
 		tooLong := len(p) > maxPath && version < longPathsSince
-		if size += len(p); tooLong || size > maxAllOnly || len(r.Only) > MaxOnly {
+		size += len(p)
+		if tooLong || size > maxAllOnly || len(r.Only) > MaxOnly {
 			return errcode.InvalidField("paths", "are too many or too long: at most %d, with %d bytes together; restore their common folder instead", MaxOnly, maxAllOnly)
 		}
 	}

@@ -11,13 +11,20 @@ func agentVerdict(client *catalog.Client, n *grid.Node) Verdict {
 	v := Verdict{Node: n.ID, Role: grid.RoleBackupManager}
 	switch {
 	case n.ID == client.Node && n.Mode == grid.Draining:
-		v.Role, v.Reason, v.Detail = grid.RoleClient, ReasonMode, n.WhyUnready(grid.RoleClient)
+		v.Role = grid.RoleClient
+		v.Reason = ReasonMode
+		v.Detail = n.WhyUnready(grid.RoleClient)
 	case n.ID == client.Node:
-		v.Role, v.As, v.Reason, v.Detail = grid.RoleClient, AsPreferred, ReasonChosen, "it is the client's own agent"
+		v.Role = grid.RoleClient
+		v.As = AsPreferred
+		v.Reason = ReasonChosen
+		v.Detail = "it is the client's own agent"
 	case !n.Has(grid.RoleBackupManager):
-		v.Reason, v.Detail = ReasonRole, n.WhyUnready(grid.RoleBackupManager)
+		v.Reason = ReasonRole
+		v.Detail = n.WhyUnready(grid.RoleBackupManager)
 	default:
-		v.Reason, v.Detail = ReasonAgent, "only the client's own agent reads its data"
+		v.Reason = ReasonAgent
+		v.Detail = "only the client's own agent reads its data"
 	}
 	return v
 }

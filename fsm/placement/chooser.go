@@ -68,7 +68,8 @@ func (c *Chooser) candidates(role string) (f candidates) {
 			one.until = max(n.LastSeen, n.CreatedAt).Add(offlineGrace)
 		}
 		if one.ready || one.until > c.now {
-			f.all, f.hashes = append(f.all, one), append(f.hashes, hashOf(n.ID))
+			f.all = append(f.all, one)
+			f.hashes = append(f.hashes, hashOf(n.ID))
 			f.maxWeight = max(f.maxWeight, one.weight)
 		}
 	}
@@ -126,7 +127,8 @@ func (c *Chooser) Grid() uint64 {
 // agent of its own has only that one.
 func (c *Chooser) Managers(client *catalog.Client) []string {
 	if client.Node != "" {
-		if n, ok := c.v.Nodes.Get(client.Node); ok && n.Mode != grid.Draining {
+		n, ok := c.v.Nodes.Get(client.Node)
+		if ok && n.Mode != grid.Draining {
 			return []string{n.ID}
 		}
 		return nil
@@ -160,7 +162,8 @@ func (c *Chooser) Storages(r *catalog.Repository) []string {
 // neither drain nor violate the requirements.
 func (c *Chooser) keepers(have []string, w requirements) (keep []string) {
 	for _, id := range have {
-		if n, ok := c.v.Nodes.Get(id); ok && n.Mode != grid.Draining && w.whyUnmet(n) == "" {
+		n, ok := c.v.Nodes.Get(id)
+		if ok && n.Mode != grid.Draining && w.whyUnmet(n) == "" {
 			keep = append(keep, id)
 		}
 	}

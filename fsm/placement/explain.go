@@ -72,10 +72,13 @@ func (c *Chooser) verdict(n *grid.Node, role string, w *requirements, chosen []s
 	v := Verdict{Node: n.ID, Role: role}
 	index := slices.Index(chosen, n.ID)
 	if index >= 0 {
-		v.As, v.Reason, v.Detail = AsOf(role, index), ReasonChosen, "it has one of the highest scores"
+		v.As = AsOf(role, index)
+		v.Reason = ReasonChosen
+		v.Detail = "it has one of the highest scores"
 		switch {
 		case s.leaving[n.ID] != "":
-			v.Reason, v.Detail = ReasonLeaving, s.leaving[n.ID]+"; its data moves away once the others have all of it"
+			v.Reason = ReasonLeaving
+			v.Detail = s.leaving[n.ID] + "; its data moves away once the others have all of it"
 		case s.list != nil:
 			v.Detail = "it has the data, or is to get it"
 		}
@@ -118,11 +121,13 @@ func (c *Chooser) refusal(n *grid.Node, role string, w *requirements, chosen []s
 	}
 	var others []*grid.Node
 	for _, id := range chosen {
-		if other, ok := c.v.Nodes.Get(id); ok && s.leaving[id] == "" {
+		other, ok := c.v.Nodes.Get(id)
+		if ok && s.leaving[id] == "" {
 			others = append(others, other)
 		}
 	}
-	if other := w.sameDomain(others, n); w.copies > 1 && other != nil {
+	other := w.sameDomain(others, n)
+	if w.copies > 1 && other != nil {
 		return ReasonDomain, "it is in the failure domain of " + other.Name
 	}
 	return ReasonScore, "others have higher scores"

@@ -33,7 +33,8 @@ func ImpactOf(v *fsm.View, n *grid.Node) Impact {
 	stranded := make(map[string]bool)
 	if n.Has(n.As(grid.RoleBackupManager)) {
 		for t := range v.Tasks.All() {
-			if c, ok := v.Clients.Get(t.Client); ok && !runnable(v, t, c, n) {
+			c, ok := v.Clients.Get(t.Client)
+			if ok && !runnable(v, t, c, n) {
 				stranded[c.ID] = true
 			}
 		}

@@ -79,7 +79,8 @@ func (c *Chooser) Replacement(r *catalog.Repository) string {
 	if !r.Filled || len(r.Storages) < 2 {
 		return ""
 	}
-	if first, there := c.v.Nodes.Get(r.Storages[0]); !there || !first.Up() {
+	first, there := c.v.Nodes.Get(r.Storages[0])
+	if !there || !first.Up() {
 		return "" // replacing a primary that is lost or offline is another decision
 	}
 	return c.replicas(r, requirementsOf(c.v, r.ID)).successor
@@ -115,7 +116,8 @@ func (c *Chooser) whyLeaving(n *grid.Node, w *requirements, stay []*grid.Node) s
 	case len(stay) >= w.copies:
 		return "there are enough copies without it"
 	}
-	if other := w.sameDomain(stay, n); other != nil && w.spread != "" {
+	other := w.sameDomain(stay, n)
+	if other != nil && w.spread != "" {
 		return fmt.Sprintf("it has %s %q in common with %s", w.spread, w.domain(n), other.Name)
 	}
 	return ""

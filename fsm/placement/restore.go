@@ -30,7 +30,8 @@ func RestoreNode(v *fsm.View, b *catalog.Backup, wanted string, origin bool) (st
 
 // originOf returns the node that reads the source of a backup now.
 func originOf(v *fsm.View, b *catalog.Backup) (string, error) {
-	if c, ok := v.Clients.Get(b.Client); ok && c.Node != "" {
+	c, ok := v.Clients.Get(b.Client)
+	if ok && c.Node != "" {
 		if _, ok := v.Nodes.Get(c.Node); ok {
 			return c.Node, nil
 		}
@@ -40,7 +41,8 @@ func originOf(v *fsm.View, b *catalog.Backup) (string, error) {
 	}
 
 	for _, id := range readersOf(v, b) {
-		if n, ok := v.Nodes.Get(id); ok && n.Has(grid.RoleBackupManager) {
+		n, ok := v.Nodes.Get(id)
+		if ok && n.Has(grid.RoleBackupManager) {
 			return id, nil
 		}
 	}
@@ -56,7 +58,8 @@ func readersOf(v *fsm.View, b *catalog.Backup) []string {
 		ids = append(ids, a.Managers...)
 	}
 
-	if t, ok := v.Tasks.Get(b.Task); ok && len(t.Nodes) > 0 {
+	t, ok := v.Tasks.Get(b.Task)
+	if ok && len(t.Nodes) > 0 {
 		ids = slices.DeleteFunc(ids, func(id string) bool { return !slices.Contains(t.Nodes, id) })
 		ids = append(ids, t.Nodes...)
 	}

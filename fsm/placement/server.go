@@ -13,8 +13,10 @@ func Responsible(v *fsm.View, client string) []*sesamstate.SesamServer {
 	name := client
 	if c, ok := v.Clients.Find(client); ok {
 		name = c.Name
-		if a, ok := v.Assignments.Get(c.ID); ok && a.Server != "" {
-			if s, ok := v.Servers.Get(a.Server); ok && s.PassThrough {
+		a, ok := v.Assignments.Get(c.ID)
+		if ok && a.Server != "" {
+			s, ok := v.Servers.Get(a.Server)
+			if ok && s.PassThrough {
 				return []*sesamstate.SesamServer{s}
 			}
 			return nil
@@ -22,7 +24,8 @@ func Responsible(v *fsm.View, client string) []*sesamstate.SesamServer {
 	}
 	var known []*sesamstate.SesamServer
 	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerClient, name) {
-		if s, ok := v.Servers.Get(m.Server); ok && s.PassThrough {
+		s, ok := v.Servers.Get(m.Server)
+		if ok && s.PassThrough {
 			known = append(known, s)
 		}
 	}

@@ -39,7 +39,8 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 	if b.Task != "" && running(v, b.Task) {
 		return waitf("another backup of this task is running")
 	}
-	if n, ok := v.Nodes.Get(storage); ok && n.Parallel > 0 && v.Backups.Count("writing", storage) >= n.Parallel {
+	n, ok := v.Nodes.Get(storage)
+	if ok && n.Parallel > 0 && v.Backups.Count("writing", storage) >= n.Parallel {
 		return Wait{Text: fmt.Sprintf("%s already receives %s, which is its limit", n.Name, backups(n.Parallel)), Node: n.ID}
 	}
 	if client.Parallel > 0 && v.Backups.Count("busy", client.ID) >= client.Parallel {
@@ -110,7 +111,8 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 	if j.Wish == "" {
 		w = workerWait(v, func(*grid.Node) bool { return true })
 	} else if w = absence(v, j.Wish, ""); w.Text == "" {
-		if n, ok := v.Nodes.Get(j.Wish); ok && busy(v, n) {
+		n, ok := v.Nodes.Get(j.Wish)
+		if ok && busy(v, n) {
 			w = Wait{Text: n.Name + " is busy with other work", Node: n.ID}
 		}
 	}

@@ -61,7 +61,9 @@ func (s *SyncState) End(tried, left []Step, failed, spoken bool, failure string,
 	case len(left) > 0:
 		s.Error = "the server says that this is done, and it is not: " + Summary(left)
 	case len(refused) == 0:
-		s.Failures, s.RetryAt, s.Error = 0, 0, ""
+		s.Failures = 0
+		s.RetryAt = 0
+		s.Error = ""
 		return
 	default: // steps that were refused before keep waiting
 		return

@@ -96,8 +96,14 @@ func (r *Run) Assign(from Status, attempt int32, node string, fence Fence) error
 	if r.Status != from || r.Attempt != attempt || from != Queued && from != Interrupted {
 		return errcode.Errorf(errcode.Conflict, "the run is %s in attempt %d, not %s in attempt %d", r.Status, r.Attempt, from, attempt)
 	}
-	r.Status, r.Node, r.Attempt, r.Error, r.Fence = Assigned, node, attempt+1, "", fence
-	r.StartedAt, r.FinishedAt, r.RetryAt = 0, 0, 0
+	r.Status = Assigned
+	r.Node = node
+	r.Attempt = attempt + 1
+	r.Error = ""
+	r.Fence = fence
+	r.StartedAt = 0
+	r.FinishedAt = 0
+	r.RetryAt = 0
 	return nil
 }
 
@@ -156,7 +162,8 @@ func (r *Run) Finish(by string, attempt int32, status Status, message string, no
 	if r.Overdue && r.Status == Cancelled {
 		r.Status = Failed // Error has the reason
 	} else {
-		r.Error, r.Overdue = check.Truncate(message, MaxMessage), false
+		r.Error = check.Truncate(message, MaxMessage)
+		r.Overdue = false
 	}
 	if r.StartedAt == 0 {
 		r.StartedAt = now
@@ -174,7 +181,9 @@ func (r *Run) EndedAs(end Status) bool {
 func (r *Run) Retry(how options.Retry, until, now Time) {
 	at := now.Add(how.Delay(r.Counted()))
 	if r.Status == Failed && !r.Cancel && r.Counted() < how.Attempts && (until == 0 || at <= until) {
-		r.Status, r.RetryAt, r.FinishedAt = Interrupted, at, 0
+		r.Status = Interrupted
+		r.RetryAt = at
+		r.FinishedAt = 0
 	}
 }
 
@@ -189,7 +198,9 @@ func (r *Run) Stop(attempt int32, reason string, now Time) error {
 	case r.Status.Live():
 		r.Cancel, r.Overdue = true, true
 	default:
-		r.Status, r.FinishedAt, r.RetryAt = Failed, now, 0
+		r.Status = Failed
+		r.FinishedAt = now
+		r.RetryAt = 0
 	}
 	r.Error = check.Truncate(reason, MaxMessage)
 	return nil
@@ -208,7 +219,8 @@ func (r *Run) Interrupt(by string, attempt, most int32, reason string, now Time)
 		r.Status, r.FinishedAt = Failed, now
 		return nil
 	}
-	r.Status, r.Error = Interrupted, check.Truncate(reason, MaxMessage)
+	r.Status = Interrupted
+	r.Error = check.Truncate(reason, MaxMessage)
 	switch {
 	case r.Cancel:
 		r.Status, r.FinishedAt = Cancelled, now
@@ -226,7 +238,9 @@ func (r *Run) CancelAt(now Time) error {
 	case r.Status.Live():
 		r.Cancel = true
 	default:
-		r.Status, r.FinishedAt, r.RetryAt = Cancelled, now, 0
+		r.Status = Cancelled
+		r.FinishedAt = now
+		r.RetryAt = 0
 	}
 	return nil
 }

@@ -55,26 +55,34 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *sesamstate.S
 	c := &sesamstate.SyncConflict{Kind: kind, Name: name}
 	drifted := false
 	for m := range RemoteObjectsNamed(t, kind, name) {
-		if s, ok := t.Servers.Get(m.Server); ok && !s.Untouched(kind, name) {
+		s, ok := t.Servers.Get(m.Server)
+		if ok && !s.Untouched(kind, name) {
 			side := sesamstate.Side{Origin: s.ID, Facts: &m.Facts, Changed: m.Changed, ChangedBy: m.ChangedBy, HasDrifted: hasDrifted(s, kind, name)}
 			if side.HasDrifted || s.Mode == sesamstate.Standalone && slices.Contains(conflictKinds, kind) {
-				c.Sides, c.Index, drifted = append(c.Sides, side), max(c.Index, m.Index), drifted || side.HasDrifted
+				c.Sides = append(c.Sides, side)
+				c.Index = max(c.Index, m.Index)
+				drifted = drifted || side.HasDrifted
 			}
 		}
 	}
 	for s := range t.Servers.By("mode", string(sesamstate.Managed)) {
-		if _, there := t.RemoteObject(s.ID, kind, name); !there && hasDrifted(s, kind, name) {
-			c.Sides, drifted = append(c.Sides, sesamstate.Side{Origin: s.ID, HasDrifted: true}), true
+		_, there := t.RemoteObject(s.ID, kind, name)
+		if !there && hasDrifted(s, kind, name) {
+			c.Sides = append(c.Sides, sesamstate.Side{Origin: s.ID, HasDrifted: true})
+			drifted = true
 		}
 	}
 	slices.SortFunc(c.Sides, func(a, b sesamstate.Side) int { return cmp.Compare(a.Origin, b.Origin) })
-	if facts, index, _ := WantedObject(t, kind, name); facts != nil || drifted {
-		c.Sides, c.Index = slices.Insert(c.Sides, 0, sesamstate.Side{Origin: access.OriginCluster, Facts: facts}), max(c.Index, index)
+	facts, index, _ := WantedObject(t, kind, name)
+	if facts != nil || drifted {
+		c.Sides = slices.Insert(c.Sides, 0, sesamstate.Side{Origin: access.OriginCluster, Facts: facts})
+		c.Index = max(c.Index, index)
 	}
 	if c.Compare(); len(c.Fields) == 0 {
 		return nil
 	}
-	if d, ok := t.Resolutions.Get(sesamstate.ResolutionID(kind, name)); ok && !drifted && string(d.Sum) == string(c.Checksum()) {
+	d, ok := t.Resolutions.Get(sesamstate.ResolutionID(kind, name))
+	if ok && !drifted && string(d.Sum) == string(c.Checksum()) {
 		return nil
 	}
 	return c

@@ -14,7 +14,8 @@ func Outdated(t *fsm.Tables, user string) (servers []string, until fsm.Time) {
 		return nil, 0
 	}
 	for _, id := range p.Waiting {
-		if s, ok := t.Servers.Get(id); ok && s.Mode == sesamstate.Managed {
+		s, ok := t.Servers.Get(id)
+		if ok && s.Mode == sesamstate.Managed {
 			servers = append(servers, id)
 		}
 	}

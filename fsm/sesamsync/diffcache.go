@@ -59,7 +59,9 @@ func Differences(v *fsm.View, s *sesamstate.SesamServer) []fsm.Step {
 func wantedSums(t *fsm.Tables) [8]table.Sum {
 	sums := [8]table.Sum{t.Users.Sum(), t.Groups.Sum(), t.ACLs.Sum(), t.Passwords.Sum(), t.Credentials.Sum()}
 	if t.ACLs.Len() > 0 { // they refer to their objects by name
-		sums[5], sums[6], sums[7] = t.Clients.Sum(), t.Tasks.Sum(), t.Schedules.Sum()
+		sums[5] = t.Clients.Sum()
+		sums[6] = t.Tasks.Sum()
+		sums[7] = t.Schedules.Sum()
 	}
 	return sums
 }
@@ -84,7 +86,8 @@ func (c *diffCache) store(server string, is *cachedDiff) {
 	if c.last == nil {
 		c.last = make(map[string]*cachedDiff)
 	}
-	if was := c.last[server]; was == nil || was.index <= is.index {
+	was := c.last[server]
+	if was == nil || was.index <= is.index {
 		c.last[server] = is
 	}
 }

@@ -50,7 +50,8 @@ func AccountOf(t *fsm.Tables, s *sesamstate.SesamServer, who access.Access) (ses
 	rank := -1
 	var found sesamstate.GroupAccount
 	for _, a := range s.Accounts {
-		if g, ok := t.Groups.Get(a.Group); ok && slices.Contains(who.Groups, g.ID) && g.Rank > rank {
+		g, ok := t.Groups.Get(a.Group)
+		if ok && slices.Contains(who.Groups, g.ID) && g.Rank > rank {
 			rank, found = g.Rank, a
 		}
 	}

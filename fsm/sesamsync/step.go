@@ -54,7 +54,8 @@ func WantedObjects(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind
 func groupsThere(t *fsm.Tables, u *access.User) []string {
 	var names []string
 	for _, id := range u.Groups {
-		if g, ok := t.Groups.Get(id); ok && g.ServerName() != "" {
+		g, ok := t.Groups.Get(id)
+		if ok && g.ServerName() != "" {
 			names = append(names, g.ServerName())
 		}
 	}
@@ -96,7 +97,10 @@ func compare(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind) (bui
 			}
 			continue
 		}
-		want.Do, want.Remote, want.Was, want.Fields = fsm.ChangeStep, m.Remote, &m.Facts, m.Facts.Diff(&want.Facts)
+		want.Do = fsm.ChangeStep
+		want.Remote = m.Remote
+		want.Was = &m.Facts
+		want.Fields = m.Facts.Diff(&want.Facts)
 		addSecret(t, s, want)
 		if len(want.Fields) > 0 {
 			build = append(build, *want)
@@ -132,7 +136,9 @@ func unwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm.Step {
 	case !m.Facts.Enabled:
 		return nil
 	}
-	step.Do, step.Facts, step.Fields = fsm.DisableStep, m.Facts, []string{"enabled"}
+	step.Do = fsm.DisableStep
+	step.Facts = m.Facts
+	step.Fields = []string{"enabled"}
 	step.Facts.Enabled = false
 	return step
 }
@@ -141,12 +147,14 @@ func unwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm.Step {
 // the secret of a credential. The secret of a credential cannot be read back from the
 // server, so it is sent once, and again when the credential has to be created again.
 func addSecret(t *fsm.Tables, s *sesamstate.SesamServer, step *fsm.Step) {
-	if c, ok := t.Credentials.Get(step.User); ok && step.Kind == fsm.ServerCredential && len(c.Sealed) > 0 &&
+	c, ok := t.Credentials.Get(step.User)
+	if ok && step.Kind == fsm.ServerCredential && len(c.Sealed) > 0 &&
 		(step.Do == fsm.CreateStep || s.Secrets[c.ID] != c.Version) {
 		step.Sealed, step.Version = c.Sealed, c.Version
 		step.Fields = append(step.Fields, "secret")
 	}
-	if p, ok := t.Passwords.Get(step.User); ok && step.Kind == fsm.ServerUser && len(p.Sealed) > 0 && slices.Contains(p.Waiting, s.ID) {
+	p, ok := t.Passwords.Get(step.User)
+	if ok && step.Kind == fsm.ServerUser && len(p.Sealed) > 0 && slices.Contains(p.Waiting, s.ID) {
 		step.Sealed = p.Sealed
 		step.Fields = append(step.Fields, "password")
 	}
@@ -187,7 +195,8 @@ func listsThere(t *fsm.Tables, s *sesamstate.SesamServer) (lists []listThere) {
 func rightsThere(t *fsm.Tables, a *access.ACL) []string {
 	var rights []string
 	for _, id := range a.GroupIDs {
-		if g, ok := t.Groups.Get(id); ok && g.ServerName() != "" {
+		g, ok := t.Groups.Get(id)
+		if ok && g.ServerName() != "" {
 			rights = append(rights, "GROUP/"+g.ServerName())
 		}
 	}

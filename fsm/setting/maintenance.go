@@ -55,7 +55,8 @@ func (m *Maintenance) check() error {
 		field string
 		d     time.Duration
 	}{{"prune_every", m.PruneEvery}, {"verify_every", m.VerifyEvery}, {"drill_every", m.DrillEvery}, {"scrub_every", m.ScrubEvery}} {
-		if d := every.d; d != 0 && (d < time.Minute || d > 10*365*Day) {
+		d := every.d
+		if d != 0 && (d < time.Minute || d > 10*365*Day) {
 			return errcode.InvalidField(every.field, "must be 0 for never, or from 1 minute to 10 years")
 		}
 	}

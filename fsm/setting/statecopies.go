@@ -142,5 +142,6 @@ func (s *StateCopies) Check() error {
 // Fail records that an attempt has failed, and when the next one follows.
 func (a *Attempts) Fail(at Time, why string, first, most time.Duration) {
 	a.Failures++
-	a.RetryAt, a.Error = at.Add(calendar.PauseAfter(a.Failures, first, most)), check.Truncate(why, run.MaxMessage)
+	a.RetryAt = at.Add(calendar.PauseAfter(a.Failures, first, most))
+	a.Error = check.Truncate(why, run.MaxMessage)
 }

@@ -97,7 +97,9 @@ func (t *store[T]) read(n int, next func() ([]byte, error)) error {
 	if t.Len() > 0 {
 		return fmt.Errorf("snapshot is damaged: it contains table %q twice", t.Name())
 	}
-	rows, shared, last := make([]*T, 0, min(n, 1<<16)), newInterner(), ""
+	rows := make([]*T, 0, min(n, 1<<16))
+	shared := newInterner()
+	last := ""
 	reader := newRowReader[T](shared)
 	for range n {
 		data, err := next()

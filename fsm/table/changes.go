@@ -53,7 +53,8 @@ func (t *store[T]) Changes(old Table[T]) (iter.Seq2[*T, *T], bool) {
 		}
 		for _, id := range gone {
 			was, there := old.Get(id)
-			if _, back := t.rows.Get(id); there && !back && !yield(was, nil) {
+			_, back := t.rows.Get(id)
+			if there && !back && !yield(was, nil) {
 				return
 			}
 		}

@@ -28,7 +28,8 @@ func TestChangesAgainstComparison(t *testing.T) {
 			continue
 		}
 		now := rows.Snapshot()
-		want, got := make(map[string][2]*job), make(map[string][2]*job)
+		want := make(map[string][2]*job)
+		got := make(map[string][2]*job)
 		for _, t := range []Table[job]{old, now} {
 			for c := range t.All() {
 				was, _ := old.Get(c.ID)

@@ -65,7 +65,8 @@ func fieldReaders(t reflect.Type, at []int) (all []fieldReader) {
 // read decodes a row.
 func (r *rowReader[T]) read(data []byte) (*T, error) {
 	row := new(T)
-	if rest, ok := r.fill(data, reflect.ValueOf(row).Elem(), r.fields); ok && len(rest) == 0 {
+	rest, ok := r.fill(data, reflect.ValueOf(row).Elem(), r.fields)
+	if ok && len(rest) == 0 {
 		return row, nil
 	}
 	row = new(T)
@@ -138,7 +139,9 @@ func cborHead(data []byte) (kind byte, n uint64, rest []byte) {
 	if len(data) == 0 {
 		return unreadable, 0, nil
 	}
-	kind, n, rest = data[0]>>5, uint64(data[0]&31), data[1:]
+	kind = data[0] >> 5
+	n = uint64(data[0] & 31)
+	rest = data[1:]
 	if n < 24 {
 		return kind, n, rest
 	}

@@ -39,8 +39,10 @@ func randomRecord(rnd *rand.Rand) *record {
 // readFast reads a record without falling back to the codec for all of it; nil when that
 // is not possible.
 func readFast(data []byte) *record {
-	reader, row := newRowReader[record](newInterner()), new(record)
-	if rest, ok := reader.fill(data, reflect.ValueOf(row).Elem(), reader.fields); !ok || len(rest) > 0 {
+	reader := newRowReader[record](newInterner())
+	row := new(record)
+	rest, ok := reader.fill(data, reflect.ValueOf(row).Elem(), reader.fields)
+	if !ok || len(rest) > 0 {
 		return nil
 	}
 	return row
@@ -71,7 +73,8 @@ func TestRowReaderAgreesWithTheCodec(t *testing.T) {
 				continue
 			}
 			accepted++
-			if err := DecodeStrict(damaged, want); err != nil || !reflect.DeepEqual(got, want) {
+			err := DecodeStrict(damaged, want)
+			if err != nil || !reflect.DeepEqual(got, want) {
 				t.Fatalf("damaged row % x was read as\n%+v, want\n%+v, %v", damaged, got, want, err)
 			}
 		}

@@ -46,7 +46,8 @@ func contains(s, q string) bool {
 		return true
 	}
 	for i := 0; i < len(s); i++ {
-		if c := s[i]; 'A' <= c && c <= 'Z' || c >= 0x80 {
+		c := s[i]
+		if 'A' <= c && c <= 'Z' || c >= 0x80 {
 			return strings.Contains(strings.ToLower(s), q)
 		}
 	}

@@ -137,10 +137,12 @@ func TestCursorOutlivesItsRow(t *testing.T) {
 	from := &Position{"succeeded", "b5"}
 	rows.Delete("b5")
 	rows.Set(&job{Meta: Meta{ID: "b4a"}, Status: "succeeded"})
-	if got := take(rows, "status", false, from); len(got) != 4 || got[0].ID != "b6" {
+	got := take(rows, "status", false, from)
+	if len(got) != 4 || got[0].ID != "b6" {
 		t.Errorf("up: %d", len(got))
 	}
-	if got := take(rows, "status", true, from); len(got) != 6 || got[0].ID != "b4a" {
+	got = take(rows, "status", true, from)
+	if len(got) != 6 || got[0].ID != "b4a" {
 		t.Errorf("down: %d", len(got))
 	}
 }

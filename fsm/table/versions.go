@@ -65,7 +65,8 @@ func (v Versions) visit(value reflect.Value, do func(field reflect.Value, since 
 		return
 	}
 	if value.CanInterface() && value.Kind() != reflect.Pointer {
-		if d, ok := value.Interface().(dated); ok && d.Since() > 0 {
+		d, ok := value.Interface().(dated)
+		if ok && d.Since() > 0 {
 			do(value, d.Since())
 		}
 	}
@@ -81,7 +82,8 @@ func (v Versions) visit(value reflect.Value, do func(field reflect.Value, since 
 	case reflect.Struct:
 		for i := range value.NumField() {
 			field := value.Field(i)
-			if since := Since(value.Type().Field(i)); since > 0 && !field.IsZero() {
+			since := Since(value.Type().Field(i))
+			if since > 0 && !field.IsZero() {
 				do(field, since)
 			}
 			v.visit(field, do)

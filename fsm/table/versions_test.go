@@ -36,7 +36,8 @@ func TestFieldsOfNewerVersions(t *testing.T) {
 	for active, want := range map[int]string{1: "a 0 [] [] [] false", 2: "a 1 [x] [y] [z] false", 3: "a 1 [x] [y] [z] true"} {
 		r := full()
 		types.ClearNewer(r, active)
-		if got := fmt.Sprint(r.Old, " ", r.New, " ", r.Deep[1].New, " ", r.One.New, " ", r.Last[0].New, " ", r.Late != nil); got != want {
+		got := fmt.Sprint(r.Old, " ", r.New, " ", r.Deep[1].New, " ", r.One.New, " ", r.Last[0].New, " ", r.Late != nil)
+		if got != want {
 			t.Errorf("version %d: %s, not %s", active, got, want)
 		}
 		if got := types.Newest(r); got != min(active, 3) && active > 1 {

@@ -69,7 +69,9 @@ func (c *Copy) Leave(now run.Fence, needsApproval bool) {
 // until it is compared with the primary storage.
 func (c *Copy) Enter(now run.Fence) {
 	c.Withhold(c.WhyKept(now.Epoch))
-	c.Entered, c.Old, c.Trend = now, false, Trend{}
+	c.Entered = now
+	c.Old = false
+	c.Trend = Trend{}
 
 	if c.Keep == NeedsApproval {
 		c.Keep = ""

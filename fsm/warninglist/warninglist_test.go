@@ -42,7 +42,8 @@ func TestPack(t *testing.T) {
 			if !slices.Equal(got, c.all[:len(got)]) || int(packed.Count) != len(got) || int(packed.Count+packed.More) != len(c.all) {
 				t.Errorf("%d of %d warnings came back; the list has %d and says that there are %d more", len(got), len(c.all), packed.Count, packed.More)
 			}
-			if whole := len(got) == len(c.all); whole != c.whole || len(packed.Packed) > MaxPacked {
+			whole := len(got) == len(c.all)
+			if whole != c.whole || len(packed.Packed) > MaxPacked {
 				t.Errorf("%d of %d warnings fit, in %d bytes", len(got), len(c.all), len(packed.Packed))
 			}
 		})

@@ -51,7 +51,8 @@ func Named(name string) (Type, bool) {
 // stored names, so that a receiver with an old mistake can still be changed.
 func Check(names, stored []string) error {
 	for _, name := range names {
-		if _, ok := Named(name); ok || slices.Contains(stored, name) {
+		_, ok := Named(name)
+		if ok || slices.Contains(stored, name) {
 			continue
 		}
 

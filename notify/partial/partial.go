@@ -16,7 +16,8 @@ const (
 // Describe returns the error text for an e-mail that has reached all addresses but the pending ones.
 func Describe(all, pending []string, reason string) string {
 	reached := slices.DeleteFunc(slices.Clone(all), func(a string) bool { return slices.Contains(pending, a) })
-	without, with := strings.Join(pending, ", "), strings.Join(reached, ", ")
+	without := strings.Join(pending, ", ")
+	with := strings.Join(reached, ", ")
 
 	if len(without) > max(maxList, len(with)) {
 		return onlyTo + with + ": " + reason

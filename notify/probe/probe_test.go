@@ -41,7 +41,8 @@ func TestLeaderDecides(t *testing.T) {
 			Send:   func(context.Context, notify.Target, notify.Message) error { return errors.New("sent from here") },
 			Remote: remoteFunc(func(id string, body []byte) error {
 				var r request
-				if err := json.Unmarshal(body, &r); err != nil || (r.Message != nil) != (id == "m2") {
+				err := json.Unmarshal(body, &r)
+				if err != nil || (r.Message != nil) != (id == "m2") {
 					t.Errorf("%s: %s got %s (%v), want a message only on the leader", name, id, body, err)
 				}
 

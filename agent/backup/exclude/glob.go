@@ -121,7 +121,9 @@ func translateSet(text string) (string, error) {
 	}
 
 	for _, m := range member.FindAllStringSubmatch(text, -1) {
-		class, from, to := m[1], []rune(m[2]), []rune(m[3])
+		class := m[1]
+		from := []rune(m[2])
+		to := []rune(m[3])
 
 		switch {
 		case class != "" && classes[class] == "":

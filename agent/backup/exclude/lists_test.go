@@ -111,7 +111,8 @@ func TestListsOfOtherPrograms(t *testing.T) {
 		if got := strings.Join(leftOut, " "); got != c.leftOut {
 			t.Errorf("%s leaves out %q, want %q", c.patterns, got, c.leftOut)
 		}
-		notes, want := strings.Join(l.Notes(), "\n"), strings.ReplaceAll(c.note, "@", "")
+		notes := strings.Join(l.Notes(), "\n")
+		want := strings.ReplaceAll(c.note, "@", "")
 		if !strings.Contains(notes, want) || want == "" && strings.Contains(notes, "nothing") {
 			t.Errorf("%s has the notes %q, want %q", c.patterns, notes, want)
 		}

@@ -119,7 +119,8 @@ func (p *pattern) difference() string {
 // listed returns as many lines with a heading as the patterns need.
 func listed(heading string, patterns []string) (lines []string) {
 	for _, typed := range patterns {
-		quoted, last := strconv.Quote(strings.TrimSpace(typed)), len(lines)-1
+		quoted := strconv.Quote(strings.TrimSpace(typed))
+		last := len(lines) - 1
 		if last < 0 || len(lines[last])+len(quoted) > maxListBytes {
 			lines = append(lines, heading+quoted)
 		} else {

@@ -143,7 +143,8 @@ func leadsInto(text, folder string) bool {
 		if parts[i] == "**" {
 			return true
 		}
-		if g, err := compile(parts[i], strict); err != nil || !g.match(name) {
+		g, err := compile(parts[i], strict)
+		if err != nil || !g.match(name) {
 			return false
 		}
 	}

@@ -111,7 +111,8 @@ func (b *backupRun) make(ctx context.Context, h *handle) (backup.Snapshot, error
 	snap := describe(man)
 	snap.NewBytes = b.meter.Written()
 	snap.Warnings, snap.WarningCount = b.warnings.all()
-	snap.Missing, snap.Notes = len(b.src.Missing), b.src.Notes(!snap.Incomplete)
+	snap.Missing = len(b.src.Missing)
+	snap.Notes = b.src.Notes(!snap.Incomplete)
 	if err != nil { // nothing was stored, or only a part
 		snap.ID = ""
 		return snap, err
@@ -206,7 +207,8 @@ func (b *backupRun) read(ctx context.Context, w repo.RepositoryWriter, previous 
 // of a count that runs during the backup. The returned function stops the count.
 func (b *backupRun) estimate(ctx context.Context, previous []*tree.Entry) (end func()) {
 	for _, root := range previous {
-		if sum := root.DirSummary; sum != nil && sum.IncompleteReason == "" {
+		sum := root.DirSummary
+		if sum != nil && sum.IncompleteReason == "" {
 			b.meter.Total(sum.TotalFileCount, sum.TotalFileSize)
 			return func() {}
 		}
@@ -232,10 +234,13 @@ func (b *backupRun) correct(man *snapshot.Manifest) {
 		return
 	}
 	stored, unchanged := b.src.Files()
-	man.Stats.NonCachedFiles, man.Stats.CachedFiles = int32(stored), int32(unchanged)
+	man.Stats.NonCachedFiles = int32(stored)
+	man.Stats.CachedFiles = int32(unchanged)
 	list, count := b.warnings.all()
 	sum := man.RootEntry.DirSummary
-	sum.FatalErrorCount, sum.IgnoredErrorCount, sum.FailedEntries = 0, int(count), nil
+	sum.FatalErrorCount = 0
+	sum.IgnoredErrorCount = int(count)
+	sum.FailedEntries = nil
 	for _, w := range list[:min(len(list), fs.MaxFailedEntriesPerDirectorySummary)] {
 		sum.FailedEntries = append(sum.FailedEntries, &fs.EntryWithError{EntryPath: w.Path, Error: w.Reason})
 	}

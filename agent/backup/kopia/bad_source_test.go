@@ -79,7 +79,8 @@ func TestSourceDisappears(t *testing.T) {
 			w.verify()
 			if c.all {
 				want(t, "all of it", err, backup.ErrSource)
-				if left := w.list(backup.Filter{}); len(left) != 0 || err != nil && !strings.Contains(err.Error(), "no such file") {
+				left := w.list(backup.Filter{})
+				if len(left) != 0 || err != nil && !strings.Contains(err.Error(), "no such file") {
 					t.Errorf("%v, and listed is %+v", err, left)
 				}
 				return
@@ -121,7 +122,8 @@ func TestStorageRunsFull(t *testing.T) {
 		t.Errorf("it still tried to store %d blobs", tried.Load())
 	}
 	w.Wrap(nil)
-	if all := w.list(backup.Filter{Incomplete: true}); len(all) != 1 || all[0].ID != kept.ID {
+	all := w.list(backup.Filter{Incomplete: true})
+	if len(all) != 1 || all[0].ID != kept.ID {
 		t.Errorf("listed: %+v", all)
 	}
 	w.verify()

@@ -23,7 +23,8 @@ func TestPseudoFileSystemsAreEmpty(t *testing.T) {
 	}
 	for path, want := range map[string]string{"/": "proc", "/proc": ""} {
 		entries, err := w.engine.Browse(t.Context(), w.repo, snap.ID, path)
-		if got := names(entries); err != nil || got != want {
+		got := names(entries)
+		if err != nil || got != want {
 			t.Errorf("%s has %q, want %q, %v", path, got, want, err)
 		}
 	}
@@ -81,7 +82,8 @@ func TestCancelRestoreWithBlockedTarget(t *testing.T) {
 // A named pipe isn't a directory, and opening it doesn't block.
 func TestDryRunIntoNamedPipe(t *testing.T) {
 	w := newRepository(t, Options{Grace: 100 * time.Millisecond})
-	from, pipe := t.TempDir(), filepath.Join(t.TempDir(), "pipe")
+	from := t.TempDir()
+	pipe := filepath.Join(t.TempDir(), "pipe")
 	writeFiles(t, from, map[string]string{"file": "f"})
 	if err := unix.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)

@@ -98,7 +98,8 @@ func browsed(e *tree.Entry) backup.Entry {
 		Name: e.Name, Mode: e.Mode(), Size: e.FileSize, Modified: e.Modified(), UID: e.UserID, GID: e.GroupID,
 	}
 	if e.DirSummary != nil {
-		b.Size, b.Files = e.DirSummary.TotalFileSize, e.DirSummary.TotalFileCount
+		b.Size = e.DirSummary.TotalFileSize
+		b.Files = e.DirSummary.TotalFileCount
 	}
 	return b
 }
@@ -195,7 +196,8 @@ func walk(ctx context.Context, rep repo.Repository, e *tree.Entry, rel string, v
 		content, err := rep.OpenObject(ctx, e.ObjectID)
 		return content, provider.ClassifyRead(err)
 	}
-	if err := visit(rel, b, open); err != nil || e.Type != snapshot.EntryTypeDirectory {
+	err := visit(rel, b, open)
+	if err != nil || e.Type != snapshot.EntryTypeDirectory {
 		return err
 	}
 	entries, err := tree.ReadDir(ctx, rep, e)

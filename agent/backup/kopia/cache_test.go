@@ -114,7 +114,8 @@ func TestErrorOfLocalDisk(t *testing.T) {
 			if !errors.Is(err, backup.ErrDisk) || errors.Is(err, backup.ErrCorrupt) {
 				t.Errorf("%s: %v", what, err)
 			}
-			if text := backup.OnNode(err, "backup-1").Error(); !strings.HasPrefix(text, "node backup-1: can't write to its own disk") || !strings.Contains(text, "/var/lib/bcm/cache/x") {
+			text := backup.OnNode(err, "backup-1").Error()
+			if !strings.HasPrefix(text, "node backup-1: can't write to its own disk") || !strings.Contains(text, "/var/lib/bcm/cache/x") {
 				t.Errorf("%s says %q", what, text)
 			}
 		}
@@ -138,7 +139,8 @@ func TestOneKeyDerivationAtATime(t *testing.T) {
 			}
 			most.Store(max(most.Load(), at.Add(1)))
 			at.Add(-1)
-			if err := d.GetBlob(t.Context(), format.KopiaBlobCfgBlobID, 0, -1, nil); err != nil { // from here on it no longer blocks others
+			err := d.GetBlob(t.Context(), format.KopiaBlobCfgBlobID, 0, -1, nil)
+			if err != nil { // from here on it no longer blocks others
 				t.Error(err)
 			}
 			all.Go(func() { d.done(true) })
@@ -150,7 +152,8 @@ func TestOneKeyDerivationAtATime(t *testing.T) {
 	}
 	d := &deriving{Storage: fullStorage{}, keys: keys}
 	d.done(true)
-	if err := d.GetBlob(t.Context(), format.KopiaRepositoryBlobID, 0, -1, nil); err != nil || len(keys) != 0 {
+	err := d.GetBlob(t.Context(), format.KopiaRepositoryBlobID, 0, -1, nil)
+	if err != nil || len(keys) != 0 {
 		t.Errorf("an open repository waits for its turn: %v", err)
 	}
 }
@@ -174,7 +177,8 @@ func TestUnusedRepositoriesAreClosed(t *testing.T) {
 		repo := w.repo
 		repo.Namespace = fmt.Sprintf("many%d", i)
 		w.Allow("n1", repo.Namespace, storage.Read|storage.Write)
-		if _, err := w.Store.Put(storage.Offer{Namespace: repo.Namespace, Name: "kopia.repository", Size: int64(len(head)), Sum: sumOf(head)}, bytes.NewReader(head)); err != nil {
+		_, err := w.Store.Put(storage.Offer{Namespace: repo.Namespace, Name: "kopia.repository", Size: int64(len(head)), Sum: sumOf(head)}, bytes.NewReader(head))
+		if err != nil {
 			t.Fatal(err)
 		}
 		all.Go(func() {
@@ -198,7 +202,8 @@ func TestUnusedRepositoriesAreClosed(t *testing.T) {
 	if n := open(); n > 0 {
 		t.Errorf("%d unused repositories are open", n)
 	}
-	if entries, err := w.engine.Browse(t.Context(), w.repo, snap.ID, "/"); err != nil || names(entries) != "f" {
+	entries, err := w.engine.Browse(t.Context(), w.repo, snap.ID, "/")
+	if err != nil || names(entries) != "f" {
 		t.Errorf("opened again: %v %v", entries, err)
 	}
 }

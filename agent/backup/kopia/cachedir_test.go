@@ -39,14 +39,17 @@ func TestDamagedFileOfCache(t *testing.T) {
 		t.Helper()
 		for i, snap := range all {
 			folder := "/" + string(rune('a'+i))
-			if entries, err := w.engine.Browse(t.Context(), w.repo, snap.ID, folder); err != nil || len(entries) != 50 {
+			entries, err := w.engine.Browse(t.Context(), w.repo, snap.ID, folder)
+			if err != nil || len(entries) != 50 {
 				t.Errorf("%s: browsing backup %d: %d entries, %v", when, i, len(entries), err)
 			}
-			if text, err := w.readOne(snap.ID, folder+"/d00/f00000"); err != nil || len(text) != 3000 {
+			text, err := w.readOne(snap.ID, folder+"/d00/f00000")
+			if err != nil || len(text) != 3000 {
 				t.Errorf("%s: reading from backup %d: %d bytes, %v", when, i, len(text), err)
 			}
 		}
-		if snap := w.backup(dir); snap.Files != 120 || snap.NewFiles != 0 {
+		snap := w.backup(dir)
+		if snap.Files != 120 || snap.NewFiles != 0 {
 			t.Errorf("%s: a backup: %+v", when, snap)
 		}
 	}

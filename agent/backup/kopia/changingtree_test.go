@@ -150,7 +150,10 @@ func TestBackupOfChangingTree(t *testing.T) {
 				s.grow()
 			}
 			for _, changes := range []int{3, 10, 40} {
-				s.steps, s.left, s.did, s.paths = 0, changes, nil, nil
+				s.steps = 0
+				s.left = changes
+				s.did = nil
+				s.paths = nil
 				clear(s.states)
 				clear(s.files)
 				s.every = 1 + s.random.IntN(12)

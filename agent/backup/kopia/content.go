@@ -43,7 +43,8 @@ func (f *files) enter(size int64) (leave func()) {
 func (f *files) open(ctx context.Context, id object.ID) (io.ReadCloser, error) {
 	list, ok := id.IndexObjectID()
 	if !ok {
-		if part, zipped, ok := id.ContentID(); ok && !zipped && !part.HasPrefix() && f.packs != nil {
+		part, zipped, ok := id.ContentID()
+		if ok && !zipped && !part.HasPrefix() && f.packs != nil {
 			return f.packs.open(ctx, part)
 		}
 		return f.rep.OpenObject(ctx, id) // metadata, or in a format of old repositories

@@ -54,14 +54,17 @@ func newDatabase(t *testing.T) *database {
 	if err := os.Chown(dir, uid, gid); err != nil {
 		t.Fatal(err)
 	}
-	d.user, d.as = u.Username, &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
+	d.user = u.Username
+	d.as = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
 	return d
 }
 
 // command returns a command that runs as the user of the server.
 func (d *database) command(input string, words ...string) *exec.Cmd {
 	cmd := exec.CommandContext(d.t.Context(), words[0], words[1:]...)
-	cmd.Dir, cmd.Env, cmd.Stdin = d.dir, d.env, strings.NewReader(input)
+	cmd.Dir = d.dir
+	cmd.Env = d.env
+	cmd.Stdin = strings.NewReader(input)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: d.as, Pdeathsig: syscall.SIGKILL}
 	return cmd
 }
@@ -181,18 +184,21 @@ func TestMariaDB(t *testing.T) {
 	t.Setenv("PATH", os.Getenv("PATH")+":/usr/sbin")
 	programs(t, "mariadb-server", "mariadb-install-db", "mariadbd", "mariadb", "mariadb-dump")
 	d := newDatabase(t)
-	data, socket := filepath.Join(d.dir, "data"), filepath.Join(d.dir, "socket")
+	data := filepath.Join(d.dir, "data")
+	socket := filepath.Join(d.dir, "socket")
 	d.run("", "mariadb-install-db", "--no-defaults", "--datadir="+data, "--auth-root-authentication-method=normal", "--skip-test-db")
 	d.serve("ready for connections", "mariadbd", "--no-defaults", "--datadir="+data, "--socket="+socket, "--skip-networking", "--pid-file="+filepath.Join(d.dir, "pid"))
 	client := []string{"mariadb", "--no-defaults", "--socket=" + socket, "--user=root"}
 	d.run(fmt.Sprintf("CREATE DATABASE shop CHARACTER SET utf8mb4; USE shop; SET NAMES utf8mb4; %s\n%s IDENTIFIED BY 'open sesame';", tables, grant(t)), client...)
-	if err := os.WriteFile(filepath.Join(d.dir, ".my.cnf"), []byte("[client]\nsocket="+socket+"\n"), 0o644); err != nil {
+	err := os.WriteFile(filepath.Join(d.dir, ".my.cnf"), []byte("[client]\nsocket="+socket+"\n"), 0o644)
+	if err != nil {
 		t.Fatal(err)
 	}
 	dump := d.dump(recipe(t, "mariadb-dump"), map[string]string{"HOME": d.dir, "MYSQL_PWD": "open sesame"})
 	d.run("DROP DATABASE shop;", client...)
 	d.run(dump, client...)
-	if got := d.run("", append(client, "--default-character-set=utf8mb4", "-N", "-B", "-e", query, "shop")...); got != "tea\t0.99\nKäse\t3.10\n" {
+	got := d.run("", append(client, "--default-character-set=utf8mb4", "-N", "-B", "-e", query, "shop")...)
+	if got != "tea\t0.99\nKäse\t3.10\n" {
 		t.Errorf("restored %q", got)
 	}
 }

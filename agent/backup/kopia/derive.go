@@ -27,7 +27,8 @@ type deriving struct {
 // key.
 func (d *deriving) GetBlob(ctx context.Context, id kblob.ID, offset, length int64, out kblob.OutputBuffer) error {
 	d.done(false)
-	if err := d.Storage.GetBlob(ctx, id, offset, length, out); err != nil || id != format.KopiaRepositoryBlobID {
+	err := d.Storage.GetBlob(ctx, id, offset, length, out)
+	if err != nil || id != format.KopiaRepositoryBlobID {
 		return err
 	}
 	d.mu.Lock()

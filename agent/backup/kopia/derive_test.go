@@ -23,4 +23,7 @@ var derivers map[string]interface {
 	deriveKeyFromPassword(password string, salt []byte, keySize int) ([]byte, error)
 }
 
-func init() { derivers[scrypt], derivers[keyDerivation] = quick{}, quick{} }
+func init() {
+	derivers[scrypt] = quick{}
+	derivers[keyDerivation] = quick{}
+}

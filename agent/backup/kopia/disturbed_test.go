@@ -56,7 +56,8 @@ func TestDirectoriesMoveDuringBackup(t *testing.T) {
 // rotate renames each directory to the name of the next one.
 func rotate(base string) error {
 	for i := 49; i >= 0; i-- {
-		if err := os.Rename(fmt.Sprintf("%s/source/d%02d", base, i), fmt.Sprintf("%s/source/d%02d", base, i+1)); err != nil {
+		err := os.Rename(fmt.Sprintf("%s/source/d%02d", base, i), fmt.Sprintf("%s/source/d%02d", base, i+1))
+		if err != nil {
 			return err
 		}
 	}
@@ -99,7 +100,9 @@ func TestFileChangesOnce(t *testing.T) {
 // A file that changes all the time is stored with a warning, and the next backup reads it
 // again.
 func TestFileKeepsChanging(t *testing.T) {
-	dir, i, still := t.TempDir(), 0, false
+	dir := t.TempDir()
+	i := 0
+	still := false
 	w := newRepository(t, Options{Parallel: 1, tick: 20 * time.Millisecond, step: func() {
 		if i++; !still {
 			overwrite(t, filepath.Join(dir, "d00", "f00000"), byte(i))
@@ -140,7 +143,8 @@ func TestHoles(t *testing.T) {
 	if _, err := file.WriteAt([]byte("in the middle"), 70<<20+5); err != nil {
 		t.Fatal(err)
 	}
-	if err := file.Truncate(100<<20 + 7); err != nil || file.Close() != nil {
+	err = file.Truncate(100<<20 + 7)
+	if err != nil || file.Close() != nil {
 		t.Fatal(err)
 	}
 	var last backup.Event

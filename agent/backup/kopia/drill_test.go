@@ -46,7 +46,9 @@ func (w *fixture) on(s *storagetest.Storage, node string, asOf time.Time) *fixtu
 	s.Allow(node, ns, storage.Read)
 	other := *w
 	other.engine = newEngine(w.t, Options{Storage: blob.Options{Wait: time.Second}})
-	other.repo.URLs, other.repo.HTTP, other.repo.CacheDir = []string{s.URL}, s.Client(node), w.t.TempDir()
+	other.repo.URLs = []string{s.URL}
+	other.repo.HTTP = s.Client(node)
+	other.repo.CacheDir = w.t.TempDir()
 	other.repo.AsOf = asOf
 	return &other
 }
@@ -67,7 +69,8 @@ func TestRansomwareDrill(t *testing.T) {
 			}
 			before := time.Now()
 			deleted, overwritten := w.attack(rights)
-			if owner := rights&storage.Delete != 0; owner != (deleted > 0) || overwritten > 0 && !owner {
+			owner := rights&storage.Delete != 0
+			if owner != (deleted > 0) || overwritten > 0 && !owner {
 				t.Errorf("deleted %d, overwritten %d", deleted, overwritten)
 			}
 			out, err := second.Copy(t.Context(), w.Storage, ns, func(o *fsm.Order) { o.Trim = catalog.TrimBounded })
@@ -98,7 +101,8 @@ func (w *fixture) attack(rights storage.Rights) (deleted, overwritten int) {
 		w.t.Fatal(err)
 	}
 	var names []string
-	if err := c.List(w.t.Context(), "", func(i blob.Info) error { names = append(names, i.Name); return nil }); err != nil {
+	err = c.List(w.t.Context(), "", func(i blob.Info) error { names = append(names, i.Name); return nil })
+	if err != nil {
 		w.t.Fatal(err)
 	}
 	if len(names) < 4 {
@@ -112,7 +116,8 @@ func (w *fixture) attack(rights storage.Rights) (deleted, overwritten int) {
 		if err := c.Delete(w.t.Context(), name); err == nil {
 			deleted++
 		}
-		if _, err := c.Put(w.t.Context(), name, junk, true); err == nil && rights&storage.Delete == 0 {
+		_, err := c.Put(w.t.Context(), name, junk, true)
+		if err == nil && rights&storage.Delete == 0 {
 			overwritten++
 		}
 	}
@@ -195,7 +200,8 @@ func neverWrong(t *testing.T, w *fixture, id backup.SnapshotID, want string) {
 		return
 	}
 	for name, is := range listTree(t, dir) {
-		if was := whole[name]; strings.HasPrefix(is, "-") && is != was {
+		was := whole[name]
+		if strings.HasPrefix(is, "-") && is != was {
 			t.Errorf("%s was restored wrongly:\n  was %s\n  is  %s", name, was, is)
 		}
 	}
@@ -213,17 +219,20 @@ func TestDrillOfWrongKeyAndFullStorage(t *testing.T) {
 	}
 	wrong := w.on(second, "n2", time.Time{})
 	wrong.repo.Password = "guessed"
-	if _, err := wrong.engine.Snapshots(context.Background(), wrong.repo, backup.Filter{}); !errors.Is(err, backup.ErrWrongKey) {
+	_, err := wrong.engine.Snapshots(context.Background(), wrong.repo, backup.Filter{})
+	if !errors.Is(err, backup.ErrWrongKey) {
 		t.Errorf("the wrong key: %v", err)
 	}
 	w.Quota(ns, 1)
 	writeRandomFiles(t, dir, 20, 90_000)
 	opt := backup.BackupOptions{Client: "c1", Task: "t1"}
-	if _, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, opt, nil); !errors.Is(err, backup.ErrQuota) {
+	_, err = w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, opt, nil)
+	if !errors.Is(err, backup.ErrQuota) {
 		t.Errorf("a full storage: %v", err)
 	}
 	w.Quota(ns, 0)
-	if all := w.on(second, "n3", time.Time{}).list(backup.Filter{}); len(all) != 1 || all[0].ID != s.ID {
+	all := w.on(second, "n3", time.Time{}).list(backup.Filter{})
+	if len(all) != 1 || all[0].ID != s.ID {
 		t.Errorf("the copy lists %v", all)
 	}
 	w.on(w.Storage, "n4", time.Time{}).verify()

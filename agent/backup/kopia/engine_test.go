@@ -79,11 +79,13 @@ func TestRestore(t *testing.T) {
 	restored := w.restore(snap.ID)
 	same(t, dir, restored)
 	var st unix.Stat_t
-	if err := unix.Stat(filepath.Join(restored, "sparse"), &st); err != nil || st.Blocks*512 > 1<<20 {
+	err := unix.Stat(filepath.Join(restored, "sparse"), &st)
+	if err != nil || st.Blocks*512 > 1<<20 {
 		t.Errorf("the sparse file takes %d bytes of the disk, %v", st.Blocks*512, err)
 	}
 	w.verify()
-	if left, err := filepath.Glob(filepath.Join(restored, "*", ".bcm-restore-*")); err != nil || len(left) > 0 {
+	left, err := filepath.Glob(filepath.Join(restored, "*", ".bcm-restore-*"))
+	if err != nil || len(left) > 0 {
 		t.Errorf("left over: %v %v", left, err)
 	}
 }
@@ -105,7 +107,8 @@ func TestSecondBackup(t *testing.T) {
 	if err != nil || third.NewFiles != 0 || third.Files != 101 {
 		t.Errorf("on another node: %+v, %v", third, err)
 	}
-	if all := w.list(backup.Filter{Client: "c1", Task: "t1"}); len(all) != 3 || all[0].ID != first.ID || all[2].ID != third.ID {
+	all := w.list(backup.Filter{Client: "c1", Task: "t1"})
+	if len(all) != 3 || all[0].ID != first.ID || all[2].ID != third.ID {
 		t.Errorf("listed: %+v", all)
 	}
 	same(t, dir, w.restore(third.ID))
@@ -121,7 +124,8 @@ func TestSeveralPaths(t *testing.T) {
 		t.Fatal(err)
 	}
 	prefix := strings.ReplaceAll(strings.Trim(base, "/"), "/", "_")
-	if got := names(root); len(root) != 4 || !strings.Contains(got, prefix+"_one_data") || !strings.Contains(got, "etc") || !strings.Contains(got, "log") {
+	got := names(root)
+	if len(root) != 4 || !strings.Contains(got, prefix+"_one_data") || !strings.Contains(got, "etc") || !strings.Contains(got, "log") {
 		t.Errorf("root: %s", got)
 	}
 	restored := w.restore(snap.ID)
@@ -158,7 +162,8 @@ func TestMissingAndInvalidSources(t *testing.T) {
 	if snap.Files < 3 {
 		t.Errorf("the rest is missing: %+v", snap)
 	}
-	if listed := w.list(backup.Filter{}); len(listed) != 1 || listed[0].WarningCount != snap.WarningCount {
+	listed := w.list(backup.Filter{})
+	if len(listed) != 1 || listed[0].WarningCount != snap.WarningCount {
 		t.Errorf("listed %+v", listed)
 	}
 	for name, c := range map[string]struct {
@@ -166,14 +171,14 @@ func TestMissingAndInvalidSources(t *testing.T) {
 		err    error
 		text   string
 	}{
-		"vanished":        {backup.Source{Paths: []string{base + "/gone"}}, backup.ErrSource, "gone: file does not exist"},
-		"all vanished":    {backup.Source{Paths: []string{base + "/gone", base + "/too"}}, backup.ErrSource, "too: file does not exist"},
+		"vanished":        {source: backup.Source{Paths: []string{base + "/gone"}}, err: backup.ErrSource, text: "gone: file does not exist"},
+		"all vanished":    {source: backup.Source{Paths: []string{base + "/gone", base + "/too"}}, err: backup.ErrSource, text: "too: file does not exist"},
 		"relative":        {backup.Source{Paths: []string{"d"}}, backup.ErrSource, "not an absolute path"},
 		"device":          {backup.Source{Paths: []string{"/dev/null"}}, backup.ErrSource, "a device"},
 		"nothing":         {backup.Source{}, backup.ErrSource, "neither paths nor a command"},
-		"no such program": {backup.Source{Command: []string{"bcm-no-such-program"}, Name: "x"}, backup.ErrSource, "not found"},
+		"no such program": {source: backup.Source{Command: []string{"bcm-no-such-program"}, Name: "x"}, err: backup.ErrSource, text: "not found"},
 		"no name":         {backup.Source{Command: []string{"true"}}, backup.ErrSource, "needs a name"},
-		"bad name":        {backup.Source{Command: []string{"true"}, Name: "../x"}, backup.ErrSource, "isn't a valid file name"},
+		"bad name":        {source: backup.Source{Command: []string{"true"}, Name: "../x"}, err: backup.ErrSource, text: "isn't a valid file name"},
 	} {
 		_, err := w.engine.Backup(t.Context(), w.repo, c.source, backup.BackupOptions{}, nil)
 		want(t, name, err, c.err)
@@ -225,7 +230,8 @@ func TestCommand(t *testing.T) {
 	if err != nil || !strings.HasPrefix(string(data), "one\n1\n2\n") || int64(len(data)) != snap.Bytes || r.Close() != nil {
 		t.Errorf("%d bytes of %d, %v", len(data), snap.Bytes, err)
 	}
-	if snap, err = dump("echo odd >&2; echo x"); err != nil || strings.Join(snap.Notes, "\n") != "sh: odd" {
+	snap, err = dump("echo odd >&2; echo x")
+	if err != nil || strings.Join(snap.Notes, "\n") != "sh: odd" {
 		t.Errorf("the log lacks the output of a successful command: %q, %v", snap.Notes, err)
 	}
 	for name, c := range map[string]struct{ script, text string }{
@@ -306,18 +312,22 @@ func TestAsOf(t *testing.T) {
 	if _, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, first.ID); err != nil {
 		t.Fatal(err)
 	}
-	if all := w.list(backup.Filter{}); len(all) != 1 || all[0].ID != second.ID {
+	all := w.list(backup.Filter{})
+	if len(all) != 1 || all[0].ID != second.ID {
 		t.Fatalf("current state: %+v", all)
 	}
 	past := *w
 	past.repo.AsOf = before
-	if all := past.list(backup.Filter{}); len(all) != 1 || all[0].ID != first.ID {
+	all = past.list(backup.Filter{})
+	if len(all) != 1 || all[0].ID != first.ID {
 		t.Fatalf("earlier state: %+v", all)
 	}
-	if got, err := os.ReadFile(filepath.Join(past.restore(first.ID), "f")); err != nil || string(got) != "before" {
+	got, err := os.ReadFile(filepath.Join(past.restore(first.ID), "f"))
+	if err != nil || string(got) != "before" {
 		t.Errorf("restored %q, %v", got, err)
 	}
-	if _, err := past.engine.Backup(t.Context(), past.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil); err == nil {
+	_, err = past.engine.Backup(t.Context(), past.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
+	if err == nil {
 		t.Error("a backup to an earlier state succeeded")
 	}
 }
@@ -336,10 +346,12 @@ func TestReadOnlyAccess(t *testing.T) {
 		if i < 12 {
 			continue
 		}
-		if all, err := reader.Snapshots(t.Context(), repo, backup.Filter{}); err != nil || len(all) != i+1 {
+		all, err := reader.Snapshots(t.Context(), repo, backup.Filter{})
+		if err != nil || len(all) != i+1 {
 			t.Errorf("after %d backups: %d are listed, %v", i+1, len(all), err)
 		}
-		if _, err := reader.Verify(t.Context(), repo, backup.VerifyOptions{Percent: 100, Snapshots: []backup.SnapshotID{id}}, nil); err != nil {
+		_, err = reader.Verify(t.Context(), repo, backup.VerifyOptions{Percent: 100, Snapshots: []backup.SnapshotID{id}}, nil)
+		if err != nil {
 			t.Errorf("after %d backups: %v", i+1, err)
 		}
 	}

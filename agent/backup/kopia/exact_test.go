@@ -35,7 +35,9 @@ func addLater(t *testing.T, dir string, files map[string]string) (check func()) 
 func TestExactRestore(t *testing.T) {
 	for _, name := range []string{"one source", "two sources", "target"} {
 		t.Run(name, func(t *testing.T) {
-			w, dir, outside := newRepository(t, Options{}), t.TempDir()+"/a", t.TempDir()
+			w := newRepository(t, Options{})
+			dir := t.TempDir() + "/a"
+			outside := t.TempDir()
 			writeFiles(t, dir, map[string]string{"file": "", "linked/f": "", "caf\xe9/f": "", "db/f": ""})
 			writeFiles(t, dir+"/node", nodeFiles)
 
@@ -45,7 +47,9 @@ func TestExactRestore(t *testing.T) {
 				source.Paths = append(source.Paths, t.TempDir())
 			}
 			if name == "target" {
-				at, to.Origin, to.Dir = dir, false, dir
+				at = dir
+				to.Origin = false
+				to.Dir = dir
 			}
 			snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
 			noError(t, err, os.Remove(dir+"/file"), os.RemoveAll(dir+"/linked"))
@@ -92,7 +96,9 @@ func TestExactRestoreOfOnePath(t *testing.T) {
 }
 
 func TestExactRestoreSeparatesLaterLinks(t *testing.T) {
-	w, dir, to := newRepository(t, Options{}), t.TempDir(), t.TempDir()
+	w := newRepository(t, Options{})
+	dir := t.TempDir()
+	to := t.TempDir()
 	noError(t, writeLinked(dir+"/f", "same"), os.Remove(dir+"/f2"), writeLinked(dir+"/f2", "same"))
 	noError(t, writeLinked(to+"/f", "same"))
 

@@ -9,7 +9,8 @@ import (
 
 func TestExcludes(t *testing.T) {
 	w := newRepository(t, Options{})
-	a, b := filepath.Join(t.TempDir(), "a"), filepath.Join(t.TempDir(), "b")
+	a := filepath.Join(t.TempDir(), "a")
+	b := filepath.Join(t.TempDir(), "b")
 	for _, dir := range []string{a, b} {
 		writeFiles(t, dir, map[string]string{
 			"keep": "k", "x.tmp": "t", "sub/y.tmp": "t", "sub/keep": "k", "cache/f": "c", "sub/cache/f": "k", "only/f": "o", "log/1.log": "l", "log/keep.log": "k",
@@ -21,7 +22,7 @@ func TestExcludes(t *testing.T) {
 		want  map[string]string
 	}{
 		"one path":  {[]string{a}, map[string]string{"/": "keep log sub", "/sub": "cache keep", "/log": "keep.log"}},
-		"two paths": {[]string{a, b}, map[string]string{"/a": "keep log sub", "/b": "keep log only sub", "/b/sub": "cache keep"}},
+		"two paths": {paths: []string{a, b}, want: map[string]string{"/a": "keep log sub", "/b": "keep log only sub", "/b/sub": "cache keep"}},
 	} {
 		snap, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: c.paths, Exclude: rules}, backup.BackupOptions{}, nil)
 		if err != nil {
@@ -29,7 +30,8 @@ func TestExcludes(t *testing.T) {
 		}
 		for path, want := range c.want {
 			entries, err := w.engine.Browse(t.Context(), w.repo, snap.ID, path)
-			if got := names(entries); err != nil || got != want {
+			got := names(entries)
+			if err != nil || got != want {
 				t.Errorf("%s: %s has %q, want %q, %v", name, path, got, want, err)
 			}
 		}
@@ -69,7 +71,8 @@ func checkExcludes(t *testing.T, files, left map[string]string) {
 			t.Fatal(err)
 		}
 		entries, err := w.engine.Browse(t.Context(), w.repo, snap.ID, "/")
-		if got := names(entries); err != nil || got != want {
+		got := names(entries)
+		if err != nil || got != want {
 			t.Errorf("%s leaves %q, want %q, %v", rule, got, want, err)
 		}
 	}

@@ -33,7 +33,8 @@ func mountExFAT(t *testing.T) string {
 		}
 		return strings.TrimSpace(string(out))
 	}
-	image, dir := filepath.Join(t.TempDir(), "image"), t.TempDir()
+	image := filepath.Join(t.TempDir(), "image")
+	dir := t.TempDir()
 	if err := os.WriteFile(image, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -114,7 +115,8 @@ func TestRestoreToExFAT(t *testing.T) {
 		{fsm.Beside, "same 6 empty linked other name private.restored-T sub/deep/program sub/Ümlaut"},
 	} {
 		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: filepath.Join(target, "to"), Overwrite: c.rule, Stamp: "T"}, nil)
-		if got := told(stats); err != nil || got != c.want {
+		got := told(stats)
+		if err != nil || got != c.want {
 			t.Errorf("again with %s: %s, %v, want %s", c.rule, got, err, c.want)
 		}
 	}

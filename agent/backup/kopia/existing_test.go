@@ -93,7 +93,9 @@ func TestNestedSubvolumeKeepsItsRights(t *testing.T) {
 
 // A folder has moved to another disk, and a link has taken its place.
 func TestPartialRestoreKeepsLinkAboveIt(t *testing.T) {
-	w, dir, moved := newRepository(t, Options{}), t.TempDir(), t.TempDir()+"/lib"
+	w := newRepository(t, Options{})
+	dir := t.TempDir()
+	moved := t.TempDir() + "/lib"
 	writeFiles(t, dir, map[string]string{"lib/wiki/page": "", "lib/db/table": ""})
 	id := w.backup(dir).ID
 	noError(t, os.Rename(dir+"/lib", moved), os.Symlink(moved, dir+"/lib"))
@@ -174,7 +176,9 @@ func TestRestoreWithoutRootKeepsGroup(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("SKIPPED: only root can give a directory to any group")
 	}
-	w, dir, shared := newRepository(t, Options{}), t.TempDir(), t.TempDir()
+	w := newRepository(t, Options{})
+	dir := t.TempDir()
+	shared := t.TempDir()
 	writeFiles(t, dir, map[string]string{"f": ""})
 	noError(t, os.Chown(dir+"/f", nobody, 0), os.Chmod(dir+"/f", 0o640))
 	id := w.backup(dir).ID

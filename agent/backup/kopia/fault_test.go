@@ -182,7 +182,8 @@ func TestVerifyFindsDamage(t *testing.T) {
 				t.Errorf("%+v", report)
 			}
 			fresh := *w
-			fresh.engine, fresh.repo.CacheDir = newEngine(t, Options{}), t.TempDir()
+			fresh.engine = newEngine(t, Options{})
+			fresh.repo.CacheDir = t.TempDir()
 			target := t.TempDir()
 			stats, err := fresh.engine.Restore(t.Context(), fresh.repo, snap.ID, "/", backup.Target{Dir: target}, nil)
 			want(t, "restore", err, backup.ErrCorrupt)

@@ -161,7 +161,8 @@ func (s *search) gather(b *branch, dir string, in backup.SnapshotID) {
 	for _, e := range b.hits {
 		at := matchKey{path: path.Join(dir, e.Name)}
 		if e.Type != snapshot.EntryTypeDirectory {
-			at.object, at.modified = e.ObjectID, e.Modified().UnixNano()
+			at.object = e.ObjectID
+			at.modified = e.Modified().UnixNano()
 		}
 		switch f := s.seen[at]; {
 		case f != nil:

@@ -72,7 +72,8 @@ func TestFindIsBounded(t *testing.T) {
 		t.Errorf("no time: %s %+v, %v", found(got, name), got, err)
 	}
 	gone := append([]backup.SnapshotID{"0123456789abcdef0123456789abcdef"}, ids...)
-	if got, err = w.engine.Find(t.Context(), w.repo, backup.Query{Snapshots: gone, Name: "gone"}); err != nil || got.Searched != 3 || len(got.Found) != 1 {
+	got, err = w.engine.Find(t.Context(), w.repo, backup.Query{Snapshots: gone, Name: "gone"})
+	if err != nil || got.Searched != 3 || len(got.Found) != 1 {
 		t.Errorf("a snapshot that is gone: %+v, %v", got, err)
 	}
 	for _, bad := range []string{""} {

@@ -121,13 +121,15 @@ func newEngine(t *testing.T, opt Options) *Engine {
 	if opt.Storage.Wait == 0 {
 		opt.Storage.Wait = time.Minute
 	}
-	opt.Storage.MinBackoff, opt.Storage.MaxBackoff = 2*time.Millisecond, 20*time.Millisecond
+	opt.Storage.MinBackoff = 2 * time.Millisecond
+	opt.Storage.MaxBackoff = 20 * time.Millisecond
 	if os.Getenv("BCM_TEST_LOG") != "" {
 		opt.Log = hclog.New(&hclog.LoggerOptions{Level: hclog.LevelFromString(os.Getenv("BCM_TEST_LOG"))})
 	}
 	e := New(opt)
 	t.Cleanup(func() {
-		if err := e.Close(); err != nil && !t.Failed() {
+		err := e.Close()
+		if err != nil && !t.Failed() {
 			t.Errorf("closing the engine: %v", err)
 		}
 	})

@@ -47,7 +47,8 @@ func TestRepositoryFormat(t *testing.T) {
 	}
 	blob := w.read("kopia.repository")
 	var head format.KopiaRepositoryJSON
-	if err := json.Unmarshal(blob, &head); err != nil || head.KeyDerivationAlgorithm != "pbkdf2-sha256-600000" || head.EncryptionAlgorithm != "AES256_GCM" {
+	err = json.Unmarshal(blob, &head)
+	if err != nil || head.KeyDerivationAlgorithm != "pbkdf2-sha256-600000" || head.EncryptionAlgorithm != "AES256_GCM" {
 		t.Errorf("the format blob is encrypted with %s and a key from %s, %v", head.EncryptionAlgorithm, head.KeyDerivationAlgorithm, err)
 	}
 }

@@ -64,7 +64,8 @@ func (r *restore) writeHardLinks(ctx context.Context) error {
 // If there is no original yet, or the link fails, this name becomes the original.
 func (r *restore) writeHardLink(ctx context.Context, j job, original *target.Name, w *target.Worker) error {
 	if original.In != nil {
-		if done, err := r.link(ctx, j, *original, w); done || err != nil {
+		done, err := r.link(ctx, j, *original, w)
+		if done || err != nil {
 			return err
 		}
 		r.omissions.Add("hard links", j.rel)
@@ -75,7 +76,8 @@ func (r *restore) writeHardLink(ctx context.Context, j job, original *target.Nam
 		return err
 	}
 
-	if name := (target.Name{In: j.out, Path: rel}); kind != fsm.SameFile || r.hasContent(ctx, j, name) {
+	name := (target.Name{In: j.out, Path: rel})
+	if kind != fsm.SameFile || r.hasContent(ctx, j, name) {
 		*original = name
 	}
 	return nil

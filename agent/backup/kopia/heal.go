@@ -77,7 +77,8 @@ func (h *healer) whole(ctx context.Context, id object.ID) bool {
 	all, err := h.VerifyObject(ctx, id)
 	for i := 0; err == nil && i < len(all); i++ {
 		var c content.Info
-		if c, err = h.ContentInfo(ctx, all[i]); err == nil && h.lost[c.PackBlobID] {
+		c, err = h.ContentInfo(ctx, all[i])
+		if err == nil && h.lost[c.PackBlobID] {
 			return false
 		}
 	}

@@ -62,7 +62,8 @@ func (w *fixture) lose(paths ...string) (back func()) {
 func (w *fixture) withoutCache() *fixture {
 	w.t.Helper()
 	next := *w
-	next.engine, next.repo.CacheDir = newEngine(w.t, Options{}), w.t.TempDir()
+	next.engine = newEngine(w.t, Options{})
+	next.repo.CacheDir = w.t.TempDir()
 	return &next
 }
 
@@ -167,7 +168,8 @@ func TestHealingWithoutSource(t *testing.T) {
 	}
 	w.verify()
 	same(t, dir, w.withoutCache().restore(third.ID))
-	if missed, lost := w.missed(), w.Store.Lost(ns); len(missed) != 0 || len(lost) != 0 {
+	missed, lost := w.missed(), w.Store.Lost(ns)
+	if len(missed) != 0 || len(lost) != 0 {
 		t.Errorf("the index still refers to %v, the storage misses %v", missed, lost)
 	}
 }
@@ -356,7 +358,8 @@ func TestLostDirectories(t *testing.T) {
 		t.Errorf("%+v", report)
 	}
 	same(t, dir, w.withoutCache().restore(snap.ID))
-	if again := w.withoutCache().backup(dir); again.WarningCount != 0 || again.NewFiles != 0 {
+	again := w.withoutCache().backup(dir)
+	if again.WarningCount != 0 || again.NewFiles != 0 {
 		t.Errorf("%+v", again)
 	}
 }

@@ -37,7 +37,8 @@ type loopDisk struct {
 
 func newLoopDisk(t *testing.T, dir, kind string, options ...string) *loopDisk {
 	t.Helper()
-	if _, err := exec.LookPath("mkfs." + kind); err != nil || unix.Access("/dev/loop-control", unix.W_OK) != nil {
+	_, err := exec.LookPath("mkfs." + kind)
+	if err != nil || unix.Access("/dev/loop-control", unix.W_OK) != nil {
 		t.Skipf("SKIPPED: this needs root, loop devices and mkfs.%s", kind)
 	}
 
@@ -172,7 +173,8 @@ func bindMount(t *testing.T, from, to string) {
 // checkReusedInode backs up and restores a linked file, the tree between, and another linked file
 // that gets the inode of the first one meanwhile.
 func checkReusedInode(t *testing.T, content, between string) {
-	dir, expected := newLoopDisk(t, t.TempDir(), "ext4", "-I", "256").dir, t.TempDir()
+	dir := newLoopDisk(t, t.TempDir(), "ext4", "-I", "256").dir
+	expected := t.TempDir()
 	for _, name := range []string{"/a", "/b", "/c"} {
 		noError(t, os.Mkdir(dir+name, 0o755), os.Mkdir(expected+name, 0o755))
 	}

@@ -53,7 +53,8 @@ func TestBackupDuringPrune(t *testing.T) {
 	var both sync.WaitGroup
 	both.Go(func() {
 		for range 4 {
-			if _, err := pruner.engine.Prune(t.Context(), pruner.repo, &lease{}, nil); err != nil && !errors.Is(err, backup.ErrUnavailable) {
+			_, err := pruner.engine.Prune(t.Context(), pruner.repo, &lease{}, nil)
+			if err != nil && !errors.Is(err, backup.ErrUnavailable) {
 				t.Errorf("prune: %v", err)
 			}
 		}
@@ -61,7 +62,8 @@ func TestBackupDuringPrune(t *testing.T) {
 	both.Go(func() { w.backup(dir) })
 	both.Wait()
 	fresh := *w
-	fresh.engine, fresh.repo.CacheDir = newEngine(t, Options{}), t.TempDir()
+	fresh.engine = newEngine(t, Options{})
+	fresh.repo.CacheDir = t.TempDir()
 	fresh.verify()
 	same(t, dir, fresh.restore(fresh.list(backup.Filter{})[0].ID))
 }

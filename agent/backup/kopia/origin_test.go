@@ -53,7 +53,8 @@ func TestPathsOfTheClient(t *testing.T) {
 			continue
 		}
 		was, missing := os.ReadFile(base + c.one)
-		if got, err := io.ReadAll(f); err != nil || missing != nil || string(got) != string(was) || f.Close() != nil {
+		got, err := io.ReadAll(f)
+		if err != nil || missing != nil || string(got) != string(was) || f.Close() != nil {
 			t.Errorf("open %s: %q, %v %v", c.one, got, err, missing)
 		}
 	}
@@ -118,7 +119,8 @@ func TestRestoreByClientPath(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = w.engine.Restore(t.Context(), w.repo, c.in.ID, at, backup.Target{Origin: true, Only: only}, nil)
-		if _, missing := os.Stat(given[0]); err != nil || missing != nil {
+		_, missing := os.Stat(given[0])
+		if err != nil || missing != nil {
 			t.Errorf("%v to the origin: %v, %v", c.paths, err, missing)
 		}
 	}

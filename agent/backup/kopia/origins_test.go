@@ -16,7 +16,7 @@ func TestOriginalPaths(t *testing.T) {
 	}{
 		"one source":            {one, "/", "/sub/deep", "/srv/data/sub/deep", "/srv/data"},
 		"from a folder":         {one, "/sub", "/sub/deep", "/srv/data/sub/deep", "/srv/data"},
-		"by path on the client": {one, base + "/srv/data/sub", base + "/srv/data/sub/deep", "/srv/data/sub/deep", "/srv/data"},
+		"by path on the client": {in: one, from: base + "/srv/data/sub", path: base + "/srv/data/sub/deep", original: "/srv/data/sub/deep", source: "/srv/data"},
 		"several sources":       {several, "/", "/etc2/hosts", "/etc2/hosts", "/etc2"},
 		"a single file":         {several, "/", "/motd", "/motd", "/motd"},
 		"equal names":           {several, base + "/old/data", base + "/old/data/f", "/old/data/f", "/old/data"},
@@ -30,7 +30,8 @@ func TestOriginalPaths(t *testing.T) {
 		if got := origins.Of(c.path); got != want {
 			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}
-		if got := origins.Of("/etc22"); c.in.ID == several.ID && got != (backup.Origin{}) {
+		got := origins.Of("/etc22")
+		if c.in.ID == several.ID && got != (backup.Origin{}) {
 			t.Errorf("%s: got %+v for a path outside the sources, want nothing", name, got)
 		}
 	}

@@ -63,13 +63,15 @@ func TestDryRunMatchesRestore(t *testing.T) {
 			before := listTree(t, target)
 			to := backup.Target{Dir: target, Overwrite: rule, Stamp: "T", DryRun: true}
 			stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", to, nil)
-			if got := told(stats); err != nil || got != says {
+			got := told(stats)
+			if err != nil || got != says {
 				t.Errorf("%s, %v, want %s", got, err, says)
 			}
 			differ(t, before, listTree(t, target))
 			to.DryRun = false
 			stats, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/", to, nil)
-			if got := told(stats); err != nil || got != says {
+			got = told(stats)
+			if err != nil || got != says {
 				t.Errorf("the restore reports %s, %v, want %s", got, err, says)
 			}
 		})
@@ -80,7 +82,8 @@ func TestDryRunCreatesNoDirectory(t *testing.T) {
 	w, snap, _, _ := mixed(t)
 	place := filepath.Join(t.TempDir(), "a", "b")
 	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: place, DryRun: true}, nil)
-	if got := told(stats); err != nil || got != "new 5 equal link other sub/deep/er sub/new" || stats.Bytes != 24 {
+	got := told(stats)
+	if err != nil || got != "new 5 equal link other sub/deep/er sub/new" || stats.Bytes != 24 {
 		t.Errorf("%s %+v, %v", got, stats, err)
 	}
 	if _, err := os.Lstat(filepath.Dir(place)); !os.IsNotExist(err) {
@@ -97,7 +100,8 @@ func TestRestoreBeside(t *testing.T) {
 		t.Fatalf("%+v, %v", stats, err)
 	}
 	for name, text := range map[string]string{"other": "there", "other.restored-T": "stored", "sub": "a file where a folder belongs", "extra": "there"} {
-		if got, err := os.ReadFile(filepath.Join(target, name)); err != nil || string(got) != text {
+		got, err := os.ReadFile(filepath.Join(target, name))
+		if err != nil || string(got) != text {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
@@ -131,7 +135,8 @@ func TestHardLinkedSymlinksBeside(t *testing.T) {
 	}
 	for _, want := range []string{"beside 2 a.restored-T b.restored-T", "same 2 a.restored-T b.restored-T"} {
 		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: target, Overwrite: fsm.Beside, Stamp: "T"}, nil)
-		if got := told(stats); err != nil || got != want {
+		got := told(stats)
+		if err != nil || got != want {
 			t.Errorf("%s, %v, want %s", got, err, want)
 		}
 	}
@@ -194,7 +199,8 @@ func TestModeIsCompared(t *testing.T) {
 		t.Fatal(err)
 	}
 	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: target, Overwrite: fsm.Always}, nil)
-	if got := told(stats); err != nil || !strings.Contains(got, "replaced 2 equal other") {
+	got := told(stats)
+	if err != nil || !strings.Contains(got, "replaced 2 equal other") {
 		t.Errorf("%s, %v", got, err)
 	}
 }
@@ -266,7 +272,8 @@ func TestRestoreToOrigin(t *testing.T) {
 		t.Fatal(err)
 	}
 	stats, err = w.engine.Restore(t.Context(), w.repo, one.ID, "/sub", backup.Target{Origin: true}, nil)
-	if got := told(stats); err != nil || got != "new 1 "+sources[0]+"/sub/b" {
+	got := told(stats)
+	if err != nil || got != "new 1 "+sources[0]+"/sub/b" {
 		t.Errorf("a folder of one source: %s, %v", got, err)
 	}
 }
@@ -332,7 +339,8 @@ func TestOverwriteComparesContent(t *testing.T) {
 			}
 		}
 		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: target, Overwrite: rule}, nil)
-		if got, readErr := os.ReadFile(filepath.Join(target, "f")); err != nil || readErr != nil || string(got) != want || stats.Same == 0 {
+		got, readErr := os.ReadFile(filepath.Join(target, "f"))
+		if err != nil || readErr != nil || string(got) != want || stats.Same == 0 {
 			t.Errorf("%s: %q, %+v, %v, %v", rule, got, stats, err, readErr)
 		}
 	}

@@ -23,7 +23,8 @@ func TestRestoreWithOwnersByName(t *testing.T) {
 		}
 	}
 	snap := w.backup(dir)
-	if stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: to, OwnersByName: true}, nil); err != nil || stats.Files != 2 {
+	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: to, OwnersByName: true}, nil)
+	if err != nil || stats.Files != 2 {
 		t.Fatalf("%+v, %v", stats, err)
 	}
 	for name, id := range owners {
@@ -31,7 +32,8 @@ func TestRestoreWithOwnersByName(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if st, ok := info.Sys().(*syscall.Stat_t); !ok || int(st.Uid) != id || int(st.Gid) != id {
+		st, ok := info.Sys().(*syscall.Stat_t)
+		if !ok || int(st.Uid) != id || int(st.Gid) != id {
 			t.Errorf("%s belongs to %d:%d", name, st.Uid, st.Gid)
 		}
 	}

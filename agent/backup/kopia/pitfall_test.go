@@ -44,7 +44,8 @@ func TestPitfall01RestoreCountsFiles(t *testing.T) {
 	if stats.Files != 1 {
 		t.Errorf("%+v", stats)
 	}
-	if left, err := filepath.Glob(filepath.Join(dir, "*.kopia-entry")); err != nil || len(left) > 0 {
+	left, err := filepath.Glob(filepath.Join(dir, "*.kopia-entry"))
+	if err != nil || len(left) > 0 {
 		t.Errorf("placeholders: %v, %v", left, err)
 	}
 }
@@ -132,7 +133,8 @@ func TestPitfall04FatalErrorsAreSurvived(t *testing.T) {
 	engine := New(Options{now: func() time.Time { return time.Now().Add(time.Duration(later.Load())) }})
 	open := func() *handle {
 		h := newHandle(handleKey{})
-		if err := engine.openOn(ctx, h, st, backup.Repo{Password: "secret", CacheDir: t.TempDir()}, written, t.TempDir()); err != nil {
+		err := engine.openOn(ctx, h, st, backup.Repo{Password: "secret", CacheDir: t.TempDir()}, written, t.TempDir())
+		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = h.close(context.Background()) })
@@ -163,11 +165,13 @@ func TestPitfall04FatalErrorsAreSurvived(t *testing.T) {
 			return err
 		})
 	}
-	if err := touch(); err != nil || h.broken.Load() {
+	err = touch()
+	if err != nil || h.broken.Load() {
 		t.Fatalf("before kopia noticed: %v", err)
 	}
 	later.Store(int64(time.Hour)) // kopia reads the format again
-	if err := touch(); err == nil || !h.broken.Load() {
+	err = touch()
+	if err == nil || !h.broken.Load() {
 		t.Errorf("error %v, repository marked as broken: %v", err, h.broken.Load())
 	}
 	e := New(Options{})
@@ -237,7 +241,8 @@ func TestPitfall07Defaults(t *testing.T) {
 		}
 		return err
 	})
-	if all := w.list(backup.Filter{}); err != nil || len(all) != 12 {
+	all := w.list(backup.Filter{})
+	if err != nil || len(all) != 12 {
 		t.Errorf("%d snapshots are left, %v", len(all), err)
 	}
 }
@@ -258,7 +263,8 @@ func TestPitfall09SeveralRepositories(t *testing.T) {
 				t.Error(err)
 				return
 			}
-			if got, err := os.ReadFile(filepath.Join(w.restore(snap.ID), "who")); err != nil || string(got) != strconv.Itoa(i) {
+			got, err := os.ReadFile(filepath.Join(w.restore(snap.ID), "who"))
+			if err != nil || string(got) != strconv.Itoa(i) {
 				t.Errorf("%d reads %q, %v", i, got, err)
 			}
 		})
@@ -330,7 +336,8 @@ func TestPitfall11RegularEvents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if most := int(2*time.Since(start).Seconds()) + 2; len(events) == 0 || len(events) > most {
+	most := int(2*time.Since(start).Seconds()) + 2
+	if len(events) == 0 || len(events) > most {
 		t.Errorf("%d events in %v", len(events), time.Since(start))
 	}
 	last := events[len(events)-1]

@@ -55,7 +55,8 @@ func (e *Engine) prune(ctx context.Context, r backup.Repo, l backup.Lease, ev ba
 				if err != nil {
 					return err
 				}
-				if err := snapshotmaintenance.Run(ctx, pruner{w, lost}, maintenance.ModeFull, true, safety); err != nil {
+				err = snapshotmaintenance.Run(ctx, pruner{w, lost}, maintenance.ModeFull, true, safety)
+				if err != nil {
 					return err
 				}
 				return forgetLost(ctx, h, w)

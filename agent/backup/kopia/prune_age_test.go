@@ -41,7 +41,8 @@ func (w *fixture) whole(keep string) {
 	w.t.Helper()
 	w.verify()
 	fresh := *w
-	fresh.engine, fresh.repo.CacheDir = newEngine(w.t, Options{}), w.t.TempDir()
+	fresh.engine = newEngine(w.t, Options{})
+	fresh.repo.CacheDir = w.t.TempDir()
 	same(w.t, keep, fresh.restore(fresh.list(backup.Filter{})[0].ID))
 }
 
@@ -73,7 +74,8 @@ func TestPruneWithSafetyMargins(t *testing.T) {
 	size := w.used()
 	var freed time.Duration
 	for passed := time.Duration(0); passed <= 5*24*time.Hour; passed += 12 * time.Hour {
-		if stats, err := w.engine.Prune(t.Context(), w.repo, &lease{}, nil); err != nil || stats.Young != 0 {
+		stats, err := w.engine.Prune(t.Context(), w.repo, &lease{}, nil)
+		if err != nil || stats.Young != 0 {
 			t.Fatalf("after %v: %+v, %v", passed, stats, err)
 		}
 		if freed == 0 && w.used() < size*2/3 {
@@ -105,7 +107,8 @@ func TestPruneCompactsIndexes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if loose, compacted := w.count("xn"), w.count("xs"); loose >= weeks*backups || compacted < weeks/2 {
+	loose, compacted := w.count("xn"), w.count("xs")
+	if loose >= weeks*backups || compacted < weeks/2 {
 		t.Errorf("%d backups have left %d indexes beside %d compacted ones", weeks*backups, loose, compacted)
 	}
 	if all := w.list(backup.Filter{}); len(all) != weeks*backups {

@@ -102,7 +102,8 @@ func TestPruneFreesSpace(t *testing.T) {
 	}
 	w.verify()
 	fresh := *w
-	fresh.engine, fresh.repo.CacheDir = newEngine(t, Options{}), t.TempDir()
+	fresh.engine = newEngine(t, Options{})
+	fresh.repo.CacheDir = t.TempDir()
 	same(t, keep, fresh.restore(fresh.list(backup.Filter{})[0].ID))
 	again := w.backup(keep)
 	if again.NewBytes > 30_000 {
@@ -114,10 +115,12 @@ func TestPruneFreesSpace(t *testing.T) {
 func TestPruneNeedsExpectedSnapshots(t *testing.T) {
 	w, keep := garbage(t, 120_000)
 	size, there := w.used(), w.list(backup.Filter{})[0].ID
-	if _, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone, there, "hidden"); !errors.Is(err, backup.ErrCorrupt) || w.used() < size {
+	_, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone, there, "hidden")
+	if !errors.Is(err, backup.ErrCorrupt) || w.used() < size {
 		t.Errorf("%d bytes became %d: %v", size, w.used(), err)
 	}
-	if stats, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone, there); err != nil || stats.Deleted == 0 {
+	stats, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone, there)
+	if err != nil || stats.Deleted == 0 {
 		t.Errorf("%+v, %v", stats, err)
 	}
 	same(t, keep, w.restore(there))

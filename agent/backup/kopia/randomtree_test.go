@@ -147,7 +147,8 @@ func (f *randomTree) xattrs(path string, dir bool) {
 		}
 	}
 	for name, value := range values {
-		if err := unix.Setxattr(path, name, value, 0); err != nil && !attributes.Unsupported(err) {
+		err := unix.Setxattr(path, name, value, 0)
+		if err != nil && !attributes.Unsupported(err) {
 			f.t.Fatalf("%s: %v", name, err)
 		}
 	}

@@ -210,7 +210,8 @@ func (r *restore) handOne(ctx context.Context, l restorePart, out *target.Target
 // returns an error only if the whole restore has to stop.
 func (r *restore) walkDir(ctx context.Context, p *tree.Selection, dir job) error {
 	made, err := dir.out.MakeDir(r.file(dir, ""), p.Whole())
-	if files, others, _ := p.Size(); errors.Is(err, target.ErrOwnData) && files+others == 1 {
+	files, others, _ := p.Size()
+	if errors.Is(err, target.ErrOwnData) && files+others == 1 {
 		r.dirs.Add(1) // the backup left its content out
 		return nil
 	}
@@ -308,7 +309,8 @@ func (r *restore) writeOne(ctx context.Context, j job, w *target.Worker) (kind f
 	j.rel, f.Path = rel, rel
 	if kind != fsm.SameFile && kind != fsm.SkippedFile && !r.dry {
 		err := r.fetch(ctx, j, f, w)
-		if what := j.kind(); what != "" && err != nil && !isFatal(err) && errors.Is(err, backup.ErrTarget) {
+		what := j.kind()
+		if what != "" && err != nil && !isFatal(err) && errors.Is(err, backup.ErrTarget) {
 			r.omissions.Add(what, rel)
 			r.omitted.Add(1)
 			r.meter.Done(1, 0)

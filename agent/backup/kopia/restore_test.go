@@ -70,7 +70,8 @@ func TestOverwriteRules(t *testing.T) {
 			if got := strings.Join(replaced, " "); got != c.replaced {
 				t.Errorf("restored %q, want %q", got, c.replaced)
 			}
-			if extra, err := os.ReadFile(filepath.Join(target, "extra")); err != nil || string(extra) != "there" {
+			extra, err := os.ReadFile(filepath.Join(target, "extra"))
+			if err != nil || string(extra) != "there" {
 				t.Errorf("a file that isn't in the snapshot: %q, %v", extra, err)
 			}
 		})
@@ -156,13 +157,15 @@ func TestRestoreRefusesInvalidNames(t *testing.T) {
 				d.Summary.TotalFileCount = 1
 			})
 			root.Entries = []*snapshot.DirEntry{dir, w.craftFile("good", "good")}
-			root.Summary.TotalFileCount, root.Summary.TotalDirCount = 2, 2
+			root.Summary.TotalFileCount = 2
+			root.Summary.TotalDirCount = 2
 		})
 		base := t.TempDir()
 		target := filepath.Join(base, "x", "y")
 		stats, err := w.engine.Restore(t.Context(), w.repo, id, "/", backup.Target{Dir: target}, nil)
 		want(t, name, err, backup.ErrCorrupt)
-		if got, err := os.ReadFile(filepath.Join(target, "good")); stats.Failed != 1 || err != nil || string(got) != "good" {
+		got, err := os.ReadFile(filepath.Join(target, "good"))
+		if stats.Failed != 1 || err != nil || string(got) != "good" {
 			t.Errorf("%q: %+v, %q %v", name, stats, got, err)
 		}
 		for path := range listTree(t, base) {
@@ -211,7 +214,8 @@ func TestCancelRestore(t *testing.T) {
 	w.onGet("p", cancel)
 	target := t.TempDir()
 	fresh := *w
-	fresh.engine, fresh.repo.CacheDir = newEngine(t, Options{}), t.TempDir()
+	fresh.engine = newEngine(t, Options{})
+	fresh.repo.CacheDir = t.TempDir()
 	_, err := fresh.engine.Restore(ctx, fresh.repo, snap.ID, "/", backup.Target{Dir: target}, nil)
 	want(t, "cancelled", err, backup.ErrCanceled)
 	_, err = fresh.engine.Verify(ctx, fresh.repo, backup.VerifyOptions{Percent: 100}, nil)
@@ -230,10 +234,12 @@ func TestBrowseAndOpen(t *testing.T) {
 	if err != nil || names(root) != "a b c" {
 		t.Fatalf("%s, %v", names(root), err)
 	}
-	if b := root[1]; !b.Mode.IsDir() || b.Files != 2 || b.Size != 12 {
+	b := root[1]
+	if !b.Mode.IsDir() || b.Files != 2 || b.Size != 12 {
 		t.Errorf("directory %+v", b)
 	}
-	if c := root[2]; c.Link != "b/file" || c.Mode.Type() != os.ModeSymlink {
+	c := root[2]
+	if c.Link != "b/file" || c.Mode.Type() != os.ModeSymlink {
 		t.Errorf("link %+v", c)
 	}
 	info, err := os.Stat(filepath.Join(dir, "b"))
@@ -251,7 +257,8 @@ func TestBrowseAndOpen(t *testing.T) {
 			continue
 		}
 		data, err := io.ReadAll(r)
-		if err := errors.Join(err, r.Close()); err != nil || int64(len(data)) != e.Size {
+		err = errors.Join(err, r.Close())
+		if err != nil || int64(len(data)) != e.Size {
 			t.Errorf("%q: %d bytes of %d, %v", e.Name, len(data), e.Size, err)
 		}
 	}

@@ -59,7 +59,8 @@ func TestRawListsOfXFS(t *testing.T) {
 	shared := disk + "/from/shared"
 	noError(t, os.MkdirAll(shared, 0o770), unix.Setxattr(shared, attributes.DefaultACL, accessList(0, 6), 0))
 
-	if a, err := attributes.OfPath(shared, &unix.Stat_t{}); err != nil || a.Xattrs[raw] != nil {
+	a, err := attributes.OfPath(shared, &unix.Stat_t{})
+	if err != nil || a.Xattrs[raw] != nil {
 		t.Errorf("a backup reads %v, %v; want no raw list", a.Xattrs, err)
 	}
 
@@ -133,7 +134,8 @@ func TestModeInArchives(t *testing.T) {
 
 	var got os.FileMode
 	visit := func(_ string, e backup.Entry, _ func() (io.ReadCloser, error)) error { got = e.Mode; return nil }
-	if err := w.engine.Walk(t.Context(), w.repo, w.backup(dir).ID, "/f", visit); err != nil || got != 0o600 {
+	err := w.engine.Walk(t.Context(), w.repo, w.backup(dir).ID, "/f", visit)
+	if err != nil || got != 0o600 {
 		t.Errorf("got %o, %v; want 600", got, err)
 	}
 }
@@ -141,7 +143,9 @@ func TestModeInArchives(t *testing.T) {
 var nodeFiles = map[string]string{"identity/key": "secret", "endpoints.json": "", "lock": ""}
 
 func TestNoRestoreIntoNodeData(t *testing.T) {
-	w, dir, host := newRepository(t, Options{}), t.TempDir(), t.TempDir()
+	w := newRepository(t, Options{})
+	dir := t.TempDir()
+	host := t.TempDir()
 	writeFiles(t, dir, map[string]string{"node/identity/key": "other"})
 	writeFiles(t, host+"/node", nodeFiles)
 	noError(t, os.Symlink("node/identity", host+"/link"))

@@ -59,11 +59,13 @@ func TestBackupAfterStorageRollback(t *testing.T) {
 			}
 			back()
 			w = again(w)
-			if _, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Snapshots: []backup.SnapshotID{second.ID}}, nil); err == nil {
+			_, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Snapshots: []backup.SnapshotID{second.ID}}, nil)
+			if err == nil {
 				t.Error("a verification of the lost backup succeeded")
 			}
 			all := []backup.SnapshotID{first.ID, second.ID}
-			if report, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Expected: all}, nil); !errors.Is(err, backup.ErrCorrupt) || !slices.Equal(report.Hit, all[1:]) {
+			report, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Expected: all}, nil)
+			if !errors.Is(err, backup.ErrCorrupt) || !slices.Equal(report.Hit, all[1:]) {
 				t.Errorf("the verification doesn't report the lost backup: %v, %+v", err, report)
 			}
 			if _, err := w.engine.Browse(t.Context(), w.repo, second.ID, "/"); !errors.Is(err, backup.ErrNotFound) {

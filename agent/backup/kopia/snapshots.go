@@ -61,7 +61,10 @@ func describe(m *snapshot.Manifest) backup.Snapshot {
 		return s
 	}
 	sum := m.RootEntry.DirSummary
-	s.Files, s.Dirs, s.Links, s.Bytes = sum.TotalFileCount, sum.TotalDirCount, sum.TotalSymlinkCount, sum.TotalFileSize
+	s.Files = sum.TotalFileCount
+	s.Dirs = sum.TotalDirCount
+	s.Links = sum.TotalSymlinkCount
+	s.Bytes = sum.TotalFileSize
 	s.WarningCount = int64(sum.IgnoredErrorCount + sum.FatalErrorCount)
 	for _, f := range sum.FailedEntries {
 		s.Warnings = append(s.Warnings, backup.Warning{Path: f.EntryPath, Reason: f.Error})

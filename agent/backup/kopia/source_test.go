@@ -34,7 +34,8 @@ func (w *fixture) wantContent(s backup.Source, want string, notes ...string) bac
 	}
 	err = w.engine.Walk(w.t.Context(), w.repo, snap.ID, "/", visit)
 	slices.Sort(files)
-	if got := strings.Join(files, " "); err != nil || got != want {
+	got := strings.Join(files, " ")
+	if err != nil || got != want {
 		w.t.Errorf("%+v: got %q and %v, want %q", s, got, err, want)
 	}
 

@@ -73,7 +73,8 @@ func (p *packs) open(ctx context.Context, id content.ID) (io.ReadCloser, error) 
 	c := p.take(info.OriginalLength >= largeFile)
 	c.sealed.Reset()
 	c.sealed.Grow(int(info.PackedLength) + bytes.MinRead)
-	if err = p.rep.BlobReader().GetBlob(ctx, info.PackBlobID, int64(info.PackOffset), int64(info.PackedLength), &c.sealed); err == nil {
+	err = p.rep.BlobReader().GetBlob(ctx, info.PackBlobID, int64(info.PackOffset), int64(info.PackedLength), &c.sealed)
+	if err == nil {
 		err = c.unpack(info)
 	}
 	if err != nil {
@@ -140,7 +141,8 @@ func (c *packed) decrypt(hash []byte) ([]byte, error) {
 	if len(sealed) < gcm.NonceSize() {
 		return nil, io.ErrUnexpectedEOF
 	}
-	nonce, sealed := sealed[:gcm.NonceSize()], sealed[gcm.NonceSize():]
+	nonce := sealed[:gcm.NonceSize()]
+	sealed = sealed[gcm.NonceSize():]
 	return gcm.Open(sealed[:0], nonce, sealed, id)
 }
 

@@ -61,11 +61,13 @@ func TestRestoreWithoutChown(t *testing.T) {
 		t.Fatalf("%+v, %v", stats, err)
 	}
 	for name, want := range files {
-		if got, err := os.ReadFile(filepath.Join(target, name)); err != nil || string(got) != want {
+		got, err := os.ReadFile(filepath.Join(target, name))
+		if err != nil || string(got) != want {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
-	if info, err := os.Stat(filepath.Join(target, "group")); err != nil || info.Mode().Perm() != 0o600 {
+	info, err := os.Stat(filepath.Join(target, "group"))
+	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("a different group has access: %v, %v", info, err)
 	}
 }

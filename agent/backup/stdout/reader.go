@@ -82,7 +82,9 @@ func (r *Reader) Read(p []byte) (int, error) {
 // waited counts a wait, and decides whether to leave the remaining processes behind.
 func (r *Reader) waited(d time.Duration) {
 	if r.own < 0 || r.read < r.own || r.read-r.mark >= progress {
-		r.mark, r.polls, r.spent = r.read, 0, 0
+		r.mark = r.read
+		r.polls = 0
+		r.spent = 0
 		return
 	}
 

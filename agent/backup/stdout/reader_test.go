@@ -41,10 +41,12 @@ func TestReader(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			if got, err := io.ReadAll(r); err != nil || string(got) != c.before+c.after {
+			got, err := io.ReadAll(r)
+			if err != nil || string(got) != c.before+c.after {
 				t.Errorf("got %q (%v), want %q", got, err, c.before+c.after)
 			}
-			if left := r.Leftover(); (left != nil) != c.open || left != nil && left.Active != c.active {
+			left := r.Leftover()
+			if (left != nil) != c.open || left != nil && left.Active != c.active {
 				t.Errorf("got the leftover %+v, want one: %t, active: %t", left, c.open, c.active)
 			}
 		})

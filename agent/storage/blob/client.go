@@ -259,7 +259,8 @@ func (c *Client) request(ctx context.Context, method, base, name string, body io
 	if !c.opt.AsOf.IsZero() && (method == http.MethodGet || method == http.MethodHead) {
 		req.URL.RawQuery = url.Values{"as_of": {c.opt.AsOf.UTC().Format(time.RFC3339Nano)}}.Encode()
 	}
-	if fence, ok := ctx.Value(fenceKey{}).(Fence); ok && fence != (Fence{}) {
+	fence, ok := ctx.Value(fenceKey{}).(Fence)
+	if ok && fence != (Fence{}) {
 		req.Header.Set(HeaderFence, fence.String())
 	}
 	return req, nil
@@ -287,7 +288,8 @@ func infoOf(resp *http.Response, name string) (Info, error) {
 		return Info{}, fmt.Errorf("%w: response without the header %s", ErrInvalid, HeaderCreated)
 	}
 	info := Info{Name: name, Created: time.Unix(0, nanos)}
-	if n, err := hex.Decode(info.Sum[:], []byte(resp.Header.Get(HeaderSum))); err != nil || n != len(info.Sum) {
+	n, err := hex.Decode(info.Sum[:], []byte(resp.Header.Get(HeaderSum)))
+	if err != nil || n != len(info.Sum) {
 		return Info{}, fmt.Errorf("%w: response without the header %s", ErrInvalid, HeaderSum)
 	}
 	return info, nil

@@ -85,7 +85,8 @@ func TestClientRetriesStalledTransfer(t *testing.T) {
 		_, _ = w.Write([]byte("whole"))
 	})
 	var got memory
-	if err := client.Get(t.Context(), "p1", 0, -1, &got); err != nil || got.String() != "whole" {
+	err := client.Get(t.Context(), "p1", 0, -1, &got)
+	if err != nil || got.String() != "whole" {
 		t.Errorf("%q, %v after %d tries", &got, err, tries.Load())
 	}
 }
@@ -95,7 +96,8 @@ func TestClientSendsItsFence(t *testing.T) {
 	client := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		seen.Store(r.Header.Get(HeaderFence))
 	})
-	if err := client.Get(WithFence(t.Context(), Fence{Epoch: 2, Index: 77}), "p1", 0, -1, &memory{}); err != nil || seen.Load() != "2.77" {
+	err := client.Get(WithFence(t.Context(), Fence{Epoch: 2, Index: 77}), "p1", 0, -1, &memory{})
+	if err != nil || seen.Load() != "2.77" {
 		t.Errorf("%v, %v", seen.Load(), err)
 	}
 }
@@ -136,12 +138,15 @@ func TestNewClientRefuses(t *testing.T) {
 }
 
 func TestFence(t *testing.T) {
-	a, b, c := Fence{Epoch: 1, Index: 9}, Fence{Epoch: 1, Index: 10}, Fence{Epoch: 2, Index: 1}
+	a := Fence{Epoch: 1, Index: 9}
+	b := Fence{Epoch: 1, Index: 10}
+	c := Fence{Epoch: 2, Index: 1}
 	if !a.Less(b) || !b.Less(c) || c.Less(a) || a.Less(a) {
 		t.Error("fences are out of order")
 	}
 	for _, f := range []Fence{{}, a, b, c} {
-		if got, err := ParseFence(f.String()); err != nil || got != f {
+		got, err := ParseFence(f.String())
+		if err != nil || got != f {
 			t.Errorf("%v becomes %v, %v", f, got, err)
 		}
 	}

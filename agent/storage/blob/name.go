@@ -49,7 +49,8 @@ func CheckNamespace(ns string) error {
 		return fmt.Errorf("%w: namespace %q", ErrName, ns)
 	}
 	for i := range len(ns) {
-		if c := ns[i]; !lower(c) && !digit(c) && c != '-' && c != '_' {
+		c := ns[i]
+		if !lower(c) && !digit(c) && c != '-' && c != '_' {
 			return fmt.Errorf("%w: namespace %q", ErrName, ns)
 		}
 	}
@@ -64,7 +65,8 @@ func CheckName(name string) error {
 		return fmt.Errorf("%w: blob %q", ErrName, name)
 	}
 	for i := range len(name) {
-		if c := name[i]; !lower(c) && !upper(c) && !digit(c) && c != '-' && c != '_' && c != '.' {
+		c := name[i]
+		if !lower(c) && !upper(c) && !digit(c) && c != '-' && c != '_' && c != '.' {
 			return fmt.Errorf("%w: blob %q", ErrName, name)
 		}
 	}

@@ -77,7 +77,8 @@ func (c *Client) exchange(req *http.Request, want int, read func(*http.Response)
 	})
 	defer dog.Stop()
 	defer func() {
-		if cause := context.Cause(ctx); err != nil && cause != nil {
+		cause := context.Cause(ctx)
+		if err != nil && cause != nil {
 			err = cause
 		}
 	}()

@@ -103,13 +103,15 @@ func (b *backend) storesWhole() {
 	if _, err := b.Put(o, bytes.NewReader([]byte("atad"))); err == nil {
 		b.Error("a wrong checksum was accepted")
 	}
-	if _, err := b.Put(storage.Offer{Namespace: namespace, Name: "../p3"}, bytes.NewReader(nil)); !errors.Is(err, blob.ErrName) {
+	_, err := b.Put(storage.Offer{Namespace: namespace, Name: "../p3"}, bytes.NewReader(nil))
+	if !errors.Is(err, blob.ErrName) {
 		b.Errorf("a bad name: %v", err)
 	}
 	if got := b.names("", time.Time{}); !slices.Equal(got, []string{"p0", "p1"}) {
 		b.Errorf("after failed uploads there are %q", got)
 	}
-	if u := b.Stored(namespace); u.Blobs != 2 || u.Used != 4 || u.Reserved != 0 {
+	u := b.Stored(namespace)
+	if u.Blobs != 2 || u.Used != 4 || u.Reserved != 0 {
 		b.Errorf("usage %+v", u)
 	}
 }
@@ -126,7 +128,8 @@ func (b *backend) keepsContent() {
 	b.put("kopia.maintenance", "one")
 	o, body := offer("kopia.maintenance", "two")
 	o.Replace = true
-	if _, err := b.Put(o, body); err != nil || b.content("kopia.maintenance", time.Time{}) != "two" {
+	_, err = b.Put(o, body)
+	if err != nil || b.content("kopia.maintenance", time.Time{}) != "two" {
 		b.Errorf("replacing a blob: %v", err)
 	}
 }
@@ -141,7 +144,8 @@ func (b *backend) lists() {
 	if got := b.names("q", time.Time{}); !slices.Equal(got, []string{"q1", "q2"}) {
 		b.Errorf("with a prefix: %q", got)
 	}
-	if all, err := b.List("unknown", "", time.Time{}); err != nil || len(all) > 0 {
+	all, err := b.List("unknown", "", time.Time{})
+	if err != nil || len(all) > 0 {
 		b.Errorf("an unknown namespace: %v, %v", all, err)
 	}
 }
@@ -178,7 +182,8 @@ func (b *backend) readsPast() {
 	if got := b.names("", before); !slices.Equal(got, []string{"p1"}) {
 		b.Errorf("as of before there are %q", got)
 	}
-	if old, now := b.content("p1", before), b.content("p1", time.Time{}); old != "old" || now != "" {
+	old, now := b.content("p1", before), b.content("p1", time.Time{})
+	if old != "old" || now != "" {
 		b.Errorf("the deleted blob has %q as of before, %q now", old, now)
 	}
 	if b.content("p2", before) != "" {

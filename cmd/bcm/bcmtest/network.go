@@ -13,7 +13,8 @@ import (
 // returns a function that runs more of them. The test's thread ends with it.
 func NetworkNamespace(t *testing.T, setup []string) (ip func(line string)) {
 	t.Helper()
-	if _, err := exec.LookPath("ip"); err != nil || os.Geteuid() != 0 {
+	_, err := exec.LookPath("ip")
+	if err != nil || os.Geteuid() != 0 {
 		t.Skip("needs root and the command ip")
 	}
 	runtime.LockOSThread()

@@ -211,7 +211,8 @@ func fileOf(e backup.Entry, at string) backend.File {
 // withOrigin adds where a file was on the client.
 func withOrigin(file backend.File, origins backup.Origins) backend.File {
 	origin := origins.Of(file.Path)
-	file.OriginalPath, file.SourcePath = origin.Original, origin.Source
+	file.OriginalPath = origin.Original
+	file.SourcePath = origin.Source
 
 	return file
 }

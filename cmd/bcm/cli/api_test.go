@@ -149,7 +149,7 @@ var realVerbs = []struct {
 	says string
 }{
 	{"whoami", 0, "admin"},
-	{"node list --status joining --role cluster-manager --mode active --site= --sort -name --search man", 0, "manager-1"},
+	{args: "node list --status joining --role cluster-manager --mode active --site= --sort -name --search man", code: 0, says: "manager-1"},
 	{"node show manager-1", 0, "joining"},
 	{"node mode manager-1 maintenance", 0, "maintenance"},
 	{"node mode manager-1 asleep", 2, "maintenance, standalone, managed"},
@@ -164,9 +164,9 @@ var realVerbs = []struct {
 
 	{"node add s1 --roles backup-storage --address https://s1:1 --user x", 2, "join with a token"},
 	{"node add s1 --roles sesam-server --user x", 2, "give --address and --user"},
-	{"node add s1 --roles sesam-server --address https://s1:11401 --user x --password-file -", 1, "can't connect to SEP sesam servers"},
-	{"node add s1 --roles sesam-server --address https://s1:11401 --user x --password-file - --fingerprint short", 2, "64 hexadecimal digits"},
-	{"node add s1 --roles sesam-server --address https://s1:11401 --user x --password-file - --wait=false --passthrough --site fra1 --label a=b --fingerprint 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", 0, "belongs to the grid"},
+	{args: "node add s1 --roles sesam-server --address https://s1:11401 --user x --password-file -", code: 1, says: "can't connect to SEP sesam servers"},
+	{args: "node add s1 --roles sesam-server --address https://s1:11401 --user x --password-file - --fingerprint short", code: 2, says: "64 hexadecimal digits"},
+	{args: "node add s1 --roles sesam-server --address https://s1:11401 --user x --password-file - --wait=false --passthrough --site fra1 --label a=b --fingerprint 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", code: 0, says: "belongs to the grid"},
 	{"node show s1", 0, "Cluster mode"},
 	{"node objects s1 --kind user --enabled true", 0, "no objects"},
 	{"node objects manager-1", 1, "not a SEP sesam server"},
@@ -210,7 +210,7 @@ var realVerbs = []struct {
 	{"schedule list --enabled=false", 0, "late"},
 	{"schedule show late", 0, "Europe/Berlin"},
 
-	{"task add t1 --client c0 --path /srv --exclude *.tmp --level full --schedule late --keep-daily 7 --node manager-1", 0, "added"},
+	{args: "task add t1 --client c0 --path /srv --exclude *.tmp --level full --schedule late --keep-daily 7 --node manager-1", code: 0, says: "added"},
 	{"task add t2 --client c0 --command pg_dump --file db.sql", 0, "added"},
 	{"task add t3 --client c0 --path relative", 2, "not an absolute path"},
 	{"task update t1 --keep-last 3 --schedule= --name t0", 0, "changed"},
@@ -260,7 +260,7 @@ var realVerbs = []struct {
 	{"schedule remove late -y", 0, "removed"},
 	{"client remove c2 -y", 0, "removed"},
 
-	{"token create --roles backup-manager --uses 2 --ttl 30m --name x", 0, "bcm agent --roles backup-manager --join bcm1-a-"},
+	{args: "token create --roles backup-manager --uses 2 --ttl 30m --name x", code: 0, says: "bcm agent --roles backup-manager --join bcm1-a-"},
 	{"token create --roles cluster-manager", 0, "bcm manager --join bcm1-m-"},
 	{"token create --roles pilot", 2, `"pilot" is not one of`},
 	{"token create --api --name report --ttl 90d --user admin", 0, "bcmt_"},
@@ -300,13 +300,15 @@ func TestAgainstTheAPI(t *testing.T) {
 		}
 	}
 	ids := strings.Fields(w.Run("token", "list", "-q").Out)
-	if got := w.Run(append([]string{"token", "revoke", "-y"}, ids...)...); got.Code != 0 || strings.Count(got.Out, "is revoked") != 2 {
+	got := w.Run(append([]string{"token", "revoke", "-y"}, ids...)...)
+	if got.Code != 0 || strings.Count(got.Out, "is revoked") != 2 {
 		t.Errorf("%q: %+v", ids, got)
 	}
 	if got := w.Run("logout"); got.Code != 0 {
 		t.Errorf("%+v", got)
 	}
-	if got := w.Run("node", "list"); got.Code != 1 || !strings.Contains(got.Err, "Log in with: bcm login") {
+	got = w.Run("node", "list")
+	if got.Code != 1 || !strings.Contains(got.Err, "Log in with: bcm login") {
 		t.Errorf("%+v", got)
 	}
 	if s.index < 40 {

@@ -23,7 +23,7 @@ var listings = []struct {
 	{"clients", []string{"client", "list"}, "/v1/clients", []string{clitest.ClientRow, clitest.GuestRow}},
 	{"tasks", []string{"task", "list"}, "/v1/tasks", []string{clitest.TaskRow, clitest.DumpRow}},
 	{"schedules", []string{"schedule", "list"}, "/v1/schedules", []string{clitest.ScheduleRow}},
-	{"backups", []string{"backup", "list"}, "/v1/backups", []string{clitest.DoneRow, clitest.LiveRow, clitest.BadRow, clitest.GoneRow}},
+	{name: "backups", args: []string{"backup", "list"}, path: "/v1/backups", rows: []string{clitest.DoneRow, clitest.LiveRow, clitest.BadRow, clitest.GoneRow}},
 	{"join-tokens", []string{"token", "list"}, "/v1/join-tokens", []string{clitest.JoinTokenRow}},
 	{"api-tokens", []string{"token", "list", "--api"}, "/v1/api-tokens", []string{clitest.APITokenRow}},
 	{"certificates", []string{"cert", "list"}, "/v1/certificates", []string{clitest.CertRow}},

@@ -27,18 +27,22 @@ func TestCommandsWithoutAMajority(t *testing.T) {
 		!strings.Contains(got.Err, "  manager-2: not reached\n") {
 		t.Errorf("a change, after %d requests: %+v", requests, got)
 	}
-	if got := w.Run("node", "list"); got.Code != 0 || !strings.Contains(got.Out, "manager-1") {
+	got = w.Run("node", "list")
+	if got.Code != 0 || !strings.Contains(got.Out, "manager-1") {
 		t.Errorf("reading: %+v", got)
 	}
 	file := filepath.Join(t.TempDir(), "s")
-	if got := w.Run("operator", "snapshot", "save", file); got.Code != 0 || !strings.Contains(got.Err, "may lack the newest changes") {
+	got = w.Run("operator", "snapshot", "save", file)
+	if got.Code != 0 || !strings.Contains(got.Err, "may lack the newest changes") {
 		t.Errorf("saving: %+v", got)
 	}
-	if got := w.Run("operator", "snapshot", "inspect", file); got.Code != 0 || !strings.Contains(got.Out, "grid") {
+	got = w.Run("operator", "snapshot", "inspect", file)
+	if got.Code != 0 || !strings.Contains(got.Out, "grid") {
 		t.Errorf("what was saved: %+v", got)
 	}
 	s.alone = nil
-	if got := w.Run("operator", "snapshot", "save", file+"2"); got.Code != 0 || got.Err != "" {
+	got = w.Run("operator", "snapshot", "save", file+"2")
+	if got.Code != 0 || got.Err != "" {
 		t.Errorf("saving with a leader: %+v", got)
 	}
 }

@@ -49,7 +49,7 @@ var wrongUsage = []struct{ args, says string }{
 	{"user update ada", "nothing to change"},
 	{"user create", "bcm user create needs NAME"},
 	{"user create ada", "no terminal to ask for the password on; use --password-file FILE"},
-	{"credential create ldap --url ldaps://l --secret", "no terminal to ask for the password on; use --secret-file FILE"},
+	{args: "credential create ldap --url ldaps://l --secret", says: "no terminal to ask for the password on; use --secret-file FILE"},
 	{"client add c --label x", `--label "x": write it as name=value`},
 	{"client add c --quota lots", `--quota "lots": write a size as`},
 	{"client add c --quota 1GB --repository r", "takes --repository or --quota, not both"},

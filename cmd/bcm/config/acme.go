@@ -39,7 +39,8 @@ func (c ACME) validate() error {
 		return nil
 	}
 	var errs []error
-	if u, err := url.Parse(c.Directory); err != nil || u.Scheme != "https" || u.Host == "" {
+	u, err := url.Parse(c.Directory)
+	if err != nil || u.Scheme != "https" || u.Host == "" {
 		errs = append(errs, fmt.Errorf("https.acme.directory: %q is not a URL of the form https://host/directory", c.Directory))
 	}
 	if len(c.Domains) == 0 {

@@ -210,7 +210,8 @@ func (c *Config) validate() error {
 		errs = append(errs, fmt.Errorf("bootstrap_expect: %d managers; must be 1, 3, 5, 7 or 9", c.BootstrapExpect))
 	}
 	for _, seed := range c.Seeds {
-		if _, _, err := net.SplitHostPort(seed); err != nil && !pki.IsHost(trimBrackets(seed)) {
+		_, _, err := net.SplitHostPort(seed)
+		if err != nil && !pki.IsHost(trimBrackets(seed)) {
 			errs = append(errs, fmt.Errorf("seeds: %q is not the address of a manager, such as manager-1:7444", seed))
 		}
 	}

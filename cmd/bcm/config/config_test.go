@@ -34,7 +34,8 @@ func TestTextsAsTyped(t *testing.T) {
 		}
 	}
 	c := Default()
-	if err := c.readFile(bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "bcm.yaml"), "labels: {010: a, yes: b, 1.10: }\n")); err != nil ||
+	err := c.readFile(bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "bcm.yaml"), "labels: {010: a, yes: b, 1.10: }\n"))
+	if err != nil ||
 		!maps.Equal(c.Labels, map[string]string{"010": "a", "yes": "b", "1.10": ""}) {
 		t.Errorf("%q, %v", c.Labels, err)
 	}
@@ -45,12 +46,14 @@ func TestConfigOfComments(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{"", "# a\n#data_dir: /x\n", "---\n", "---\n# a\n...\n", "storage:\n  #dir: /x\nraft:\nslots:\nnode_timeout:\n", "storage:\n"} {
 		c := Default()
-		if err := c.readFile(bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "bcm.yaml"), text)); err != nil || !reflect.DeepEqual(c, Default()) {
+		err := c.readFile(bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "bcm.yaml"), text))
+		if err != nil || !reflect.DeepEqual(c, Default()) {
 			t.Errorf("%q: %+v, %v", text, c, err)
 		}
 	}
 	c := Default()
-	if err := c.readFile(filepath.Join("..", "..", "..", "deploy", "bcm.yaml")); err != nil || !reflect.DeepEqual(c, Default()) {
+	err := c.readFile(filepath.Join("..", "..", "..", "deploy", "bcm.yaml"))
+	if err != nil || !reflect.DeepEqual(c, Default()) {
 		t.Errorf("the example is not the default: %+v, %v", c, err)
 	}
 }
@@ -70,7 +73,8 @@ func TestValuesOfOtherTypes(t *testing.T) {
 		"a\n": "line 1: ", "slots: many\n": "slots: line 1: ", "a: 1\na: 2\n": "line 2: ", "raft:\n  election: 5\n": "raft.election: line 2: ",
 		"listen: 7443\n": "listen: line 1: ", "slots: [1]\n": "slots: line 1: ", "join: {a: b}\n": "join: line 1: ",
 	} {
-		if _, err := read(text); err == nil || !strings.Contains(err.Error(), "bcm.yaml: "+says) || strings.Contains(err.Error(), "\n") {
+		_, err := read(text)
+		if err == nil || !strings.Contains(err.Error(), "bcm.yaml: "+says) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

@@ -52,7 +52,8 @@ func TestExampleConfiguration(t *testing.T) {
 		}
 	}
 	for key, files := range missing {
-		if section, _, _ := strings.Cut(key, "."); files == len(exampleConfigs) || files+missing[section] == len(exampleConfigs) && section != key {
+		section, _, _ := strings.Cut(key, ".")
+		if files == len(exampleConfigs) || files+missing[section] == len(exampleConfigs) && section != key {
 			t.Errorf("the examples lack %s", key)
 		}
 	}
@@ -69,7 +70,8 @@ func missingKeys(path string, tree map[string]any, structure any) []string {
 			missing = append(missing, path+key)
 			continue
 		}
-		if below, ok := value.(map[string]any); ok && s.Field(i).Type.Kind() == reflect.Struct {
+		below, ok := value.(map[string]any)
+		if ok && s.Field(i).Type.Kind() == reflect.Struct {
 			missing = append(missing, missingKeys(path+key+".", below, reflect.Zero(s.Field(i).Type).Interface())...)
 		}
 	}
@@ -87,8 +89,9 @@ func TestExampleDefaults(t *testing.T) {
 		}
 	}
 	d := Default()
-	d.DataDir, d.Listen.Metrics = c.DataDir, c.Listen.Metrics     // depends on the environment; an example value
-	d.Storage.Dir, d.Listen.Sesam = c.Storage.Dir, c.Listen.Sesam // examples
+	d.DataDir, d.Listen.Metrics = c.DataDir, c.Listen.Metrics // depends on the environment; an example value
+	d.Storage.Dir = c.Storage.Dir
+	d.Listen.Sesam = c.Listen.Sesam // examples
 	for name, pair := range map[string][2]any{
 		"raft": {c.Raft, d.Raft}, "storage": {c.Storage, d.Storage}, "listen": {c.Listen, d.Listen}, "slots": {c.Slots, d.Slots},
 		"log_level": {c.LogLevel, d.LogLevel}, "node_timeout": {c.NodeTimeout, d.NodeTimeout},

@@ -17,7 +17,8 @@ func TestWindowsTextFiles(t *testing.T) {
 		return bcmtest.WriteFile(t, filepath.Join(dir, "file"), "\uFEFF"+strings.ReplaceAll(text, "\n", "\r\n"))
 	}
 	for _, text := range []string{"Wilde-Katze-41-baum", "Wilde-Katze-41-baum \n", "Wilde-Katze-41-baum\n# of the first administrator\n"} {
-		if password, made, err := FirstPassword(file(text)); err != nil || made || password != "Wilde-Katze-41-baum" {
+		password, made, err := FirstPassword(file(text))
+		if err != nil || made || password != "Wilde-Katze-41-baum" {
 			t.Errorf("%q: %q, %v, %v", text, password, made, err)
 		}
 	}
@@ -30,7 +31,8 @@ func TestWindowsTextFiles(t *testing.T) {
 		t.Errorf("%q, %q, %v", cluster, got, err)
 	}
 	c := Default()
-	if err := c.readFile(file("name: Büro-1\nslots: 7\n")); err != nil || c.Name != "Büro-1" || c.Slots != 7 {
+	err = c.readFile(file("name: Büro-1\nslots: 7\n"))
+	if err != nil || c.Name != "Büro-1" || c.Slots != 7 {
 		t.Errorf("%+v, %v", c, err)
 	}
 }

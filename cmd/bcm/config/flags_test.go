@@ -13,7 +13,8 @@ func TestFlagsHaveSettings(t *testing.T) {
 	known := make(map[string]bool)
 	flatten("", reflect.ValueOf(Default()), func(key string, _ any) { known[key] = true })
 	for _, manager := range []bool{true, false} {
-		c, flags := Default(), pflag.NewFlagSet("", pflag.ContinueOnError)
+		c := Default()
+		flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 		bindFlags(flags, &c, manager)
 		flags.VisitAll(func(f *pflag.Flag) {
 			if !known[keyOf(f.Name)] {

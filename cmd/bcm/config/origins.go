@@ -71,7 +71,8 @@ func keyOf(flag string) string {
 // flatten lists all settings in a structure, with join tokens masked.
 func flatten(path string, v reflect.Value, emit func(key string, value any)) {
 	for i := range v.NumField() {
-		key, field := path+v.Type().Field(i).Tag.Get("yaml"), v.Field(i)
+		key := path + v.Type().Field(i).Tag.Get("yaml")
+		field := v.Field(i)
 		switch value := field.Interface().(type) {
 		case time.Duration:
 			emit(key, value.String())

@@ -47,24 +47,25 @@ type difference struct{ setting, configured, used, change string }
 // ignored lists the configured settings that differ from the cluster's. Settings that are
 // not configured are skipped.
 func (c Config) ignored(name string, now fsm.NodeSettings) (all []difference) {
-	if host, err := os.Hostname(); err == nil && c.Name != name && c.Name != host { // not the default
-		all = append(all, difference{"name", c.Name, name, "remove the node and let it join again with an empty data directory"})
+	host, err := os.Hostname()
+	if err == nil && c.Name != name && c.Name != host { // not the default
+		all = append(all, difference{setting: "name", configured: c.Name, used: name, change: "remove the node and let it join again with an empty data directory"})
 	}
 	update := "bcm node update " + textfile.ShellWord(name)
 	if c.Site != "" && c.Site != now.Site {
-		all = append(all, difference{"site", c.Site, now.Site, update + " --site " + textfile.ShellWord(c.Site)})
+		all = append(all, difference{setting: "site", configured: c.Site, used: now.Site, change: update + " --site " + textfile.ShellWord(c.Site)})
 	}
 	if len(c.Labels) > 0 && !maps.Equal(c.Labels, now.Labels) {
 		change := update
 		for _, pair := range pairs(c.Labels) {
 			change += " --label " + textfile.ShellWord(pair)
 		}
-		all = append(all, difference{"labels", strings.Join(pairs(c.Labels), " "), strings.Join(pairs(now.Labels), " "), change})
+		all = append(all, difference{setting: "labels", configured: strings.Join(pairs(c.Labels), " "), used: strings.Join(pairs(now.Labels), " "), change: change})
 	}
 	more := slices.DeleteFunc(slices.Clone(c.Roles), func(r string) bool { return slices.Contains(now.Roles, r) })
 	if len(more) > 0 {
-		all = append(all, difference{"roles", strings.Join(c.Roles, ","), strings.Join(now.Roles, ","),
-			"remove the node and let it join again with a token for these roles"})
+		all = append(all, difference{setting: "roles", configured: strings.Join(c.Roles, ","), used: strings.Join(now.Roles, ","),
+			change: "remove the node and let it join again with a token for these roles"})
 	}
 	return all
 }

@@ -15,11 +15,11 @@ func TestSettingsChangedAfterJoining(t *testing.T) {
 	}{
 		"nothing configured": {Config{Name: "n"}, nil},
 		"the same":           {Config{Name: "n", Roles: now.Roles, Site: now.Site, Labels: now.Labels}, nil},
-		"all others": {Config{Name: "m", Roles: []string{"backup-manager", "backup-storage"}, Site: "New York", Labels: map[string]string{"rack": "010", "a": "b c"}}, []difference{
+		"all others": {c: Config{Name: "m", Roles: []string{"backup-manager", "backup-storage"}, Site: "New York", Labels: map[string]string{"rack": "010", "a": "b c"}}, want: []difference{
 			{"name", "m", "n", "remove the node and let it join again with an empty data directory"},
 			{"site", "New York", "fra1", "bcm node update n --site 'New York'"},
 			{"labels", "a=b c rack=010", "rack=7", "bcm node update n --label 'a=b c' --label rack=010"},
-			{"roles", "backup-manager,backup-storage", "backup-manager", "remove the node and let it join again with a token for these roles"},
+			{setting: "roles", configured: "backup-manager,backup-storage", used: "backup-manager", change: "remove the node and let it join again with a token for these roles"},
 		}},
 	} {
 		got := c.c.ignored("n", now)
@@ -33,7 +33,8 @@ func TestSettingsChangedAfterJoining(t *testing.T) {
 			}
 		}
 	}
-	if got := (Config{Name: "n 1", Site: "a"}).ignored("n 1", now); len(got) != 1 || got[0].change != "bcm node update 'n 1' --site a" {
+	got := (Config{Name: "n 1", Site: "a"}).ignored("n 1", now)
+	if len(got) != 1 || got[0].change != "bcm node update 'n 1' --site a" {
 		t.Errorf("a name with a space: %+v", got)
 	}
 }

@@ -23,7 +23,8 @@ func decodeValue(key string, value yaml.Node, to any) error {
 		value = *value.Alias
 	}
 
-	if _, isText := to.(*string); !isText && value.Kind == yaml.ScalarNode {
+	_, isText := to.(*string)
+	if !isText && value.Kind == yaml.ScalarNode {
 		value.Tag, value.Style = "", 0 // templates put numbers in quotes
 	}
 

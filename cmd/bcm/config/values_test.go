@@ -72,7 +72,8 @@ func TestWrongValuesAreExplained(t *testing.T) {
 			continue
 		}
 
-		if got := err.Error(); strings.Contains(got, "unmarshal") || strings.Contains(got, "bcm1-secret") {
+		got := err.Error()
+		if strings.Contains(got, "unmarshal") || strings.Contains(got, "bcm1-secret") {
 			t.Errorf("%q: got %q, want neither Go's types nor a token in it", text, got)
 		}
 	}
@@ -86,7 +87,8 @@ func TestLiteralPaths(t *testing.T) {
 	bcmtest.Check(t, os.Mkdir(existing, 0o700))
 
 	for _, path := range []string{"/mnt/backup$/bcm", "/srv/bcm~old", existing} {
-		if c, err := loadText(t, "data_dir: "+path); err != nil || c.DataDir != path {
+		c, err := loadText(t, "data_dir: "+path)
+		if err != nil || c.DataDir != path {
 			t.Errorf("got %q and %v, want %q", c.DataDir, err, path)
 		}
 	}

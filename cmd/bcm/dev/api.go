@@ -40,14 +40,17 @@ func (a *apiClient) configureClient(token string, base []string) error {
 	if a.Grid != nil {
 		a.Close()
 	}
-	a.Grid, a.token, a.base = managers, token, base
+	a.Grid = managers
+	a.token = token
+	a.base = base
 	return nil
 }
 
 // login returns an API token without expiry.
 func (a *apiClient) login(ctx context.Context, name, password string) (string, error) {
 	var session, token struct{ Token string }
-	if err := a.Ask(ctx, http.MethodPost, "/v1/login", map[string]any{"name": name, "password": password}, &session); err != nil {
+	err := a.Ask(ctx, http.MethodPost, "/v1/login", map[string]any{"name": name, "password": password}, &session)
+	if err != nil {
 		return "", err
 	}
 	if err := a.configureClient(session.Token, a.base); err != nil {

@@ -27,8 +27,8 @@ func (g *localGrid) demo(ctx context.Context) error {
 	}{
 		{"/v1/groups", object{"name": "Helpdesk", "description": "Find and restore files", "rank": 30,
 			"rights": []string{"nodes:read", "data:read", "backups:read", "backups:restore"}}},
-		{"/v1/users", object{"name": "ada", "full_name": "Ada Lovelace", "password": pki.NewBearer(""), "groups": []string{"Operators"}}},
-		{"/v1/users", object{"name": "grace", "full_name": "Grace Hopper", "password": pki.NewBearer(""), "groups": []string{"Helpdesk"}}},
+		{path: "/v1/users", body: object{"name": "ada", "full_name": "Ada Lovelace", "password": pki.NewBearer(""), "groups": []string{"Operators"}}},
+		{path: "/v1/users", body: object{"name": "grace", "full_name": "Grace Hopper", "password": pki.NewBearer(""), "groups": []string{"Helpdesk"}}},
 		{"/v1/clients", object{"name": "workstation", "address": "127.0.0.1", "labels": object{"site": "here"}}},
 		{"/v1/clients", object{"name": "fileserver", "labels": object{"site": "here"}}},
 		{"/v1/schedules", object{"name": "nightly", "cron": "30 2 * * *", "zone": "UTC"}},
@@ -70,7 +70,8 @@ func (g *localGrid) demo(ctx context.Context) error {
 // demoSource returns a directory that every Linux system has, or creates one.
 func demoSource(dir string) (string, error) {
 	for _, path := range []string{"/usr/share/zoneinfo", "/usr/share/doc"} {
-		if entries, err := os.ReadDir(path); err == nil && len(entries) > 10 {
+		entries, err := os.ReadDir(path)
+		if err == nil && len(entries) > 10 {
 			return path, nil
 		}
 	}

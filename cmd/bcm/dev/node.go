@@ -163,7 +163,8 @@ func (m *Node) gone() error {
 	_, state, _ := strings.Cut(string(stat), ") ")
 	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", m.PID)) // other threads may outlive the first one
 	ending := err == nil && len(threads) > 1 || !strings.HasPrefix(state, "Z")
-	if line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", m.PID)); err == nil && len(line) == 0 && ending {
+	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", m.PID))
+	if err == nil && len(line) == 0 && ending {
 		return fmt.Errorf("%s (pid %d) is still exiting", m.Name, m.PID)
 	}
 	return nil

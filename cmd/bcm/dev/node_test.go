@@ -24,7 +24,8 @@ func TestStoppedNodeIsGone(t *testing.T) {
 	bcmtest.Check(t, poll(t.Context(), startLimit, func(context.Context) error {
 		var size, resident int
 		data, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", m.PID))
-		if _, scanned := fmt.Sscan(string(data), &size, &resident); err != nil || scanned != nil || resident < 256<<20/os.Getpagesize() {
+		_, scanned := fmt.Sscan(string(data), &size, &resident)
+		if err != nil || scanned != nil || resident < 256<<20/os.Getpagesize() {
 			return errors.Join(err, scanned, errors.New("it has not filled its memory yet"))
 		}
 		return nil

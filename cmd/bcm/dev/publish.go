@@ -119,7 +119,8 @@ func (g *localGrid) tell(w io.Writer) {
 	fmt.Fprintf(w, "\nthe grid is healthy\n\n")
 	for _, m := range g.state.Nodes {
 		where := strings.Join(m.Roles, ", ")
-		if e, err := m.Endpoints(g.o.dir); err == nil && m.Kind == "manager" {
+		e, err := m.Endpoints(g.o.dir)
+		if err == nil && m.Kind == "manager" {
 			where = "https://" + e.API.Advertise
 		}
 		fmt.Fprintf(w, "  %-12s pid %-8d %s\n", m.Name, m.PID, where)

@@ -77,7 +77,8 @@ func (g *localGrid) registerSesam(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("adding %s: %w", m.Name, err)
 		}
-		if err := g.api.Ask(ctx, http.MethodPatch, "/v1/nodes/"+node.ID, map[string]any{"sni": m.Name}, &node); err != nil {
+		err = g.api.Ask(ctx, http.MethodPatch, "/v1/nodes/"+node.ID, map[string]any{"sni": m.Name}, &node)
+		if err != nil {
 			return fmt.Errorf("setting the SNI name of %s: %w", m.Name, err)
 		}
 		m.ID = node.ID
@@ -93,6 +94,8 @@ func (m *Node) readySesam(grid string) (FileServer, error) {
 		return s, err
 	}
 	err = json.Unmarshal(data, &s)
-	s.Name, s.ID, s.PID = m.Name, m.ID, m.PID
+	s.Name = m.Name
+	s.ID = m.ID
+	s.PID = m.PID
 	return s, err
 }

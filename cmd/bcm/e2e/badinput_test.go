@@ -70,29 +70,29 @@ func TestInvalidInput(t *testing.T) {
 		"value":             {[]string{"agent", "--slots", "many"}, 2, []string{"many", "--slots"}},
 		"argument":          {[]string{"manager", "start"}, 2, []string{"start"}},
 		"dev argument":      {[]string{"dev", "begin"}, 2, []string{"begin"}},
-		"key": {[]string{"manager", "--config", bcmtest.WriteFile(t, filepath.Join(files, "a.yml"), "data_dri: /x\n")}, 2,
-			[]string{`"data_dri"`, `"data_dir"`, "a.yml"}},
-		"key below": {[]string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "b.yml"), "listen:\n  storge: x\n")}, 2,
-			[]string{`"listen.storge"`, `"listen.storage"`}},
-		"type": {[]string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "c.yml"), "slots: [1]\n")}, 2, []string{"slots", "c.yml"}},
-		"yaml": {[]string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "d.yml"), "a: [\n")}, 2, []string{"YAML", "d.yml"}},
-		"after a byte-order mark": {[]string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "e.yml"), "\xef\xbb\xbflog_level: loud\r\n")}, 2,
-			[]string{`"loud" is not one of`}},
-		"no such configuration": {[]string{"agent", "--config", filepath.Join(files, "none.yml")}, 2, []string{"none.yml"}},
+		"key": {args: []string{"manager", "--config", bcmtest.WriteFile(t, filepath.Join(files, "a.yml"), "data_dri: /x\n")}, code: 2,
+			says: []string{`"data_dri"`, `"data_dir"`, "a.yml"}},
+		"key below": {args: []string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "b.yml"), "listen:\n  storge: x\n")}, code: 2,
+			says: []string{`"listen.storge"`, `"listen.storage"`}},
+		"type": {args: []string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "c.yml"), "slots: [1]\n")}, code: 2, says: []string{"slots", "c.yml"}},
+		"yaml": {args: []string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "d.yml"), "a: [\n")}, code: 2, says: []string{"YAML", "d.yml"}},
+		"after a byte-order mark": {args: []string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "e.yml"), "\xef\xbb\xbflog_level: loud\r\n")}, code: 2,
+			says: []string{`"loud" is not one of`}},
+		"no such configuration": {args: []string{"agent", "--config", filepath.Join(files, "none.yml")}, code: 2, says: []string{"none.yml"}},
 		"log level":             {[]string{"agent", "--log-level", "loud"}, 2, []string{"loud", "debug"}},
-		"even managers":         {[]string{"manager", "--data-dir", dir, "--bootstrap-expect", "2"}, 2, []string{"2 managers", "3"}},
+		"even managers":         {args: []string{"manager", "--data-dir", dir, "--bootstrap-expect", "2"}, code: 2, says: []string{"2 managers", "3"}},
 		"no beginning":          {[]string{"manager", "--data-dir", dir}, 2, []string{"--bootstrap-expect", "--join"}},
-		"role":                  {[]string{"agent", "--data-dir", dir, "--roles", "storage"}, 2, []string{`"storage"`, "backup-storage"}},
-		"no role":               {[]string{"agent", "--data-dir", dir, "--join", token + ",h:1"}, 2, []string{"--roles", "backup-manager"}},
-		"no token":              {[]string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", "h:1"}, 2, []string{"bcm token create"}},
+		"role":                  {args: []string{"agent", "--data-dir", dir, "--roles", "storage"}, code: 2, says: []string{`"storage"`, "backup-storage"}},
+		"no role":               {args: []string{"agent", "--data-dir", dir, "--join", token + ",h:1"}, code: 2, says: []string{"--roles", "backup-manager"}},
+		"no token":              {args: []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", "h:1"}, code: 2, says: []string{"bcm token create"}},
 		"half a token": {[]string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", token[:40]}, 2,
 			[]string{"not a join token", "copied whole"}},
-		"no address": {[]string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", token}, 2, []string{"host:7443"}},
-		"token of a manager": {[]string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", managers + ",h:1"}, 2,
-			[]string{"bcm manager"}},
-		"address":      {[]string{"manager", "--data-dir", dir, "--bootstrap-expect", "1", "--listen-api", "nonsense"}, 2, []string{"nonsense"}},
+		"no address": {args: []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", token}, code: 2, says: []string{"host:7443"}},
+		"token of a manager": {args: []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", managers + ",h:1"}, code: 2,
+			says: []string{"bcm manager"}},
+		"address":      {args: []string{"manager", "--data-dir", dir, "--bootstrap-expect", "1", "--listen-api", "nonsense"}, code: 2, says: []string{"nonsense"}},
 		"dev managers": {[]string{"dev", "--managers", "2", "--data-dir", dir}, 2, []string{"--managers 2", "3"}},
-		"dev host":     {[]string{"dev", "--host", "0.0.0.0", "--data-dir", dir}, 2, []string{"--host 0.0.0.0", "loopback"}},
+		"dev host":     {args: []string{"dev", "--host", "0.0.0.0", "--data-dir", dir}, code: 2, says: []string{"--host 0.0.0.0", "loopback"}},
 		"dev member":   {[]string{"dev", "restart", "--data-dir", dir}, 2, []string{"NAME"}},
 		"no grid":      {[]string{"dev", "restart", "manager-1", "--data-dir", dir}, 1, []string{"no grid", dir}},
 	} {
@@ -109,7 +109,8 @@ func TestInvalidInput(t *testing.T) {
 			if strings.Contains(out, token) || strings.Contains(out, managers) {
 				t.Errorf("it repeats a secret:\n%s", out)
 			}
-			if left, err := filepath.Glob(filepath.Join(dir, "*", "*")); err != nil || len(left) > 0 {
+			left, err := filepath.Glob(filepath.Join(dir, "*", "*"))
+			if err != nil || len(left) > 0 {
 				t.Errorf("it left %v %v", left, err)
 			}
 		})
@@ -155,12 +156,12 @@ func TestForeignDirectories(t *testing.T) {
 		args []string
 		says []string
 	}{
-		"of another cluster": {node, []string{"agent", "--join", foreign + "," + testenv.ReserveAddress(t)}, []string{"cluster c1", "another cluster", "another directory"}},
-		"of an agent":        {node, append([]string{"manager", "--bootstrap-expect", "1"}, anyPorts()...), []string{"bcm agent", "another directory"}},
-		"of a manager":       {metadata, []string{"agent", "--roles", "backup-manager"}, []string{"bcm manager", "another directory"}},
+		"of another cluster": {dir: node, args: []string{"agent", "--join", foreign + "," + testenv.ReserveAddress(t)}, says: []string{"cluster c1", "another cluster", "another directory"}},
+		"of an agent":        {dir: node, args: append([]string{"manager", "--bootstrap-expect", "1"}, anyPorts()...), says: []string{"bcm agent", "another directory"}},
+		"of a manager":       {dir: metadata, args: []string{"agent", "--roles", "backup-manager"}, says: []string{"bcm manager", "another directory"}},
 		"newer identity":     {newer, []string{"agent"}, []string{"newer version", "format 99"}},
-		"newer member":       {newerMetadata, append([]string{"manager"}, anyPorts()...), []string{"newer version", "format 99"}},
-		"newer journal":      {journal, []string{"agent", "--listen-storage", "127.0.0.1:0"}, []string{"newer version", "journal"}},
+		"newer member":       {dir: newerMetadata, args: append([]string{"manager"}, anyPorts()...), says: []string{"newer version", "format 99"}},
+		"newer journal":      {dir: journal, args: []string{"agent", "--listen-storage", "127.0.0.1:0"}, says: []string{"newer version", "journal"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			before := bcmtest.Contents(t, c.dir)
@@ -239,7 +240,8 @@ func TestFullDisk(t *testing.T) {
 	if code != 1 || !strings.Contains(out, "full") || !strings.Contains(out, "raft.reserve") {
 		t.Errorf("exit code %d; output:\n%s", code, out)
 	}
-	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
+	left, err := os.ReadDir(dir)
+	if err != nil || len(left) > 0 {
 		t.Errorf("it left %v", left)
 	}
 }

@@ -84,7 +84,9 @@ func testManagerCertificate(t *testing.T, g *testGrid, _ string) {
 func testServerCertificate(t *testing.T, g *testGrid, _ string) {
 	const server, host = "sesam-1", "sesam-1-host"
 	dir, at := t.TempDir(), filepath.Join(g.dir, server)
-	broken, slow, begun := filepath.Join(dir, "broken"), filepath.Join(dir, "slow"), filepath.Join(dir, "begun")
+	broken := filepath.Join(dir, "broken")
+	slow := filepath.Join(dir, "slow")
+	begun := filepath.Join(dir, "begun")
 	reload := bcmtest.WriteFile(t, filepath.Join(dir, "reload.sh"), fmt.Sprintf(`rm %s 2>/dev/null && exit 1
 if [ -e %s ]; then touch %s; while [ -e %s ]; do sleep 0.05; done; fi
 exec %s reload --data-dir %s
@@ -127,7 +129,8 @@ exec %s reload --data-dir %s
 	}
 	is := served(first.ID)
 	for _, name := range []string{"sesam.https.crt", "sesam.https.key"} {
-		if info, err := os.Stat(filepath.Join(at, "ini", "ssl", name)); err != nil || info.Mode().Perm() != 0o600 {
+		info, err := os.Stat(filepath.Join(at, "ini", "ssl", name))
+		if err != nil || info.Mode().Perm() != 0o600 {
 			t.Errorf("%s: %v, %v", name, info, err)
 		}
 	}

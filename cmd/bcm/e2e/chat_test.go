@@ -151,7 +151,8 @@ func textOfChat(host string, body []byte) string {
 	if host == "api.telegram.org" && json.Unmarshal(body, &telegram) == nil {
 		return telegram.Text
 	}
-	if form, err := url.ParseQuery(string(body)); err == nil && form.Has("message") {
+	form, err := url.ParseQuery(string(body))
+	if err == nil && form.Has("message") {
 		return form.Get("message")
 	}
 

@@ -85,7 +85,8 @@ func TestClientBacksItselfUp(t *testing.T) {
 		var r struct {
 			Waits struct{ Text string } `json:"waits_for"`
 		}
-		if err := g.call(http.MethodGet, path, nil, &r); err != nil || !strings.Contains(r.Waits.Text, "own agent of web") {
+		err := g.call(http.MethodGet, path, nil, &r)
+		if err != nil || !strings.Contains(r.Waits.Text, "own agent of web") {
 			return fmt.Errorf("%+v, %w", r, err)
 		}
 		return nil

@@ -27,7 +27,8 @@ func TestRestoredAndCopiedStorage(t *testing.T) {
 	makeTree(t, source, 30, 3)
 	task := g.newTask(source)
 	g.waitFor(g.backup(task), "succeeded")
-	dir, image := g.member("storage-1").DataDir, filepath.Join(t.TempDir(), "image")
+	dir := g.member("storage-1").DataDir
+	image := filepath.Join(t.TempDir(), "image")
 
 	g.end(syscall.SIGTERM, "storage-1")
 	check(t, os.CopyFS(image, os.DirFS(dir)))
@@ -56,7 +57,8 @@ func TestRestoredAndCopiedStorage(t *testing.T) {
 	copied := filepath.Join(t.TempDir(), "copied")
 	check(t, errors.Join(os.CopyFS(copied, os.DirFS(dir)), os.Remove(filepath.Join(copied, endpoint.File)))) // a copy on another host would have other ports
 	stop := g.agent("--name", "storage-1", "--data-dir", copied, "--roles", grid.RoleStorage, "--listen-storage", g.host+":0", "--listen-metrics", g.host+":0")
-	if text := g.alert("node_copied"); !strings.Contains(text, copied) || !strings.Contains(text, dir) {
+	text := g.alert("node_copied")
+	if !strings.Contains(text, copied) || !strings.Contains(text, dir) {
 		t.Errorf("the alert does not name both: %s", text)
 	}
 	g.restoreEqual(g.waitFor(g.backup(task), "succeeded"), source)

@@ -79,7 +79,8 @@ func (c *sesamClient) ask(ctx context.Context, method, path string, in, out any)
 // login opens a session, as the superuser of a simulated server.
 func (c *sesamClient) login(ctx context.Context, s dev.FileServer) error {
 	var opened struct{ SessionID string }
-	if err := c.ask(ctx, http.MethodPost, "auth/login", object{"username": s.Admin, "secret": s.Password, "type": "CLASSIC"}, &opened); err != nil {
+	err := c.ask(ctx, http.MethodPost, "auth/login", object{"username": s.Admin, "secret": s.Password, "type": "CLASSIC"}, &opened)
+	if err != nil {
 		return err
 	}
 	c.session = opened.SessionID
@@ -125,7 +126,8 @@ func TestEntrances(t *testing.T) {
 		check(t, c.login(ctx, first))
 		clients = append(clients, c)
 	}
-	if _, err := g.sesamClient(strings.Replace(byName.At[0], first.Name, "sesam-9", 1), fingerprint).clients(ctx); err == nil {
+	_, err := g.sesamClient(strings.Replace(byName.At[0], first.Name, "sesam-9", 1), fingerprint).clients(ctx)
+	if err == nil {
 		t.Error("an unknown host name was accepted")
 	}
 

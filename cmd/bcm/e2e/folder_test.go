@@ -37,7 +37,8 @@ func testFolders(t *testing.T, g *testGrid, source string) {
 		}
 	}
 	dir := g.member("storage-1").DataDir
-	if names, err := g.folderOf(g.file.Managers[0].URL, "backup-1", dir); err != nil || len(names) > 0 {
+	names, err := g.folderOf(g.file.Managers[0].URL, "backup-1", dir)
+	if err != nil || len(names) > 0 {
 		t.Errorf("the data directory of a node is listed: %v, %v", names, err)
 	}
 }
@@ -53,7 +54,8 @@ func testFolderOfDeadNode(t *testing.T, g *testGrid, source string) {
 		t.Errorf("got %v, want a problem that names %s", err, node)
 	}
 	g.eventually("the node is offline", func() error {
-		if _, err := g.folderOf(g.file.Managers[0].URL, node, source); err == nil || !strings.Contains(err.Error(), "is offline") {
+		_, err := g.folderOf(g.file.Managers[0].URL, node, source)
+		if err == nil || !strings.Contains(err.Error(), "is offline") {
 			return fmt.Errorf("the answer is %w", err)
 		}
 		return nil

@@ -106,7 +106,8 @@ func (g *testGrid) startForTest(args ...string) {
 // start starts the cluster and waits until it is healthy.
 func (g *testGrid) start(args ...string) {
 	g.t.Helper()
-	if err := os.Remove(filepath.Join(g.dir, dev.FileName)); err != nil && !errors.Is(err, os.ErrNotExist) {
+	err := os.Remove(filepath.Join(g.dir, dev.FileName))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		g.t.Fatal(err)
 	}
 	g.host = cmp.Or(g.host, ownHost())

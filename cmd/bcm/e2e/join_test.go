@@ -104,7 +104,8 @@ func testGossip(t *testing.T, g *testGrid) {
 		return []string{"--name", name, "--data-dir", filepath.Join(t.TempDir(), "data"), "--roles", grid.RoleBackupManager,
 			"--gossip-key-file", bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "gossip.key"), key), "--gossip", at.Gossip.Advertise}
 	}
-	if code, out := says(t, append([]string{"agent"}, args("nobody", first)...)...); code != 2 || !strings.Contains(out, "join token") {
+	code, out := says(t, append([]string{"agent"}, args("nobody", first)...)...)
+	if code != 2 || !strings.Contains(out, "join token") {
 		t.Errorf("without a token: exit code %d; output:\n%s", code, out)
 	}
 	joins := func(name, key string) {
@@ -118,7 +119,8 @@ func testGossip(t *testing.T, g *testGrid) {
 	}
 	g.eventually("all managers use the new key", func() error {
 		var is struct{ Changing bool }
-		if err := g.call(http.MethodGet, "/v1/cluster/gossip", nil, &is); err != nil || is.Changing {
+		err := g.call(http.MethodGet, "/v1/cluster/gossip", nil, &is)
+		if err != nil || is.Changing {
 			return fmt.Errorf("changing: %v, %w", is.Changing, err)
 		}
 		return nil
@@ -245,7 +247,8 @@ func testJoinAgain(t *testing.T, g *testGrid) {
 	address := strings.TrimPrefix(g.file.Managers[0].URL, "https://")
 	roles := []string{grid.RoleBackupManager, grid.RoleStorage}
 	old, fresh := g.token(5, roles...), g.token(1, roles...)
-	dir, source := filepath.Join(t.TempDir(), "data"), t.TempDir()
+	dir := filepath.Join(t.TempDir(), "data")
+	source := t.TempDir()
 	makeTree(t, source, 20, 1)
 	start := func(token string) func(syscall.Signal) {
 		return g.agent("--name", "prodigal", "--data-dir", dir, "--roles", strings.Join(roles, ","), "--listen-storage", g.host+":0",

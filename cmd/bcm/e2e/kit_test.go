@@ -79,25 +79,28 @@ func testCopiesAreReported(t *testing.T, g *testGrid) {
 // testInvalidKits checks that invalid input is reported and changes nothing.
 func testInvalidKits(t *testing.T, h *handbook) {
 	t.Helper()
-	kit, phrase := filepath.Join(h.dir, "bcm.kit"), filepath.Join(h.dir, "passphrase")
+	kit := filepath.Join(h.dir, "bcm.kit")
+	phrase := filepath.Join(h.dir, "passphrase")
 	good, err := os.ReadFile(kit)
 	check(t, err)
-	if info, err := os.Stat(kit); err != nil || info.Mode().Perm() != 0o600 {
+	info, err := os.Stat(kit)
+	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("mode %v, %v", info.Mode(), err)
 	}
 	file := func(name string, data []byte) string {
 		return bcmtest.WriteFile(t, filepath.Join(h.dir, "bad", name), string(data))
 	}
 
-	fresh, used := filepath.Join(h.dir, "fresh"), h.file.Managers[0].DataDir
+	fresh := filepath.Join(h.dir, "fresh")
+	used := h.file.Managers[0].DataDir
 	for _, c := range []struct {
 		args string
 		code int
 		says string
 	}{
-		{"--kit " + kit + " --passphrase-file " + file("wrong", []byte("five words make no sense\n")), 1, "the passphrase is wrong"},
+		{args: "--kit " + kit + " --passphrase-file " + file("wrong", []byte("five words make no sense\n")), code: 1, says: "the passphrase is wrong"},
 		{"--kit " + file("cut", good[:len(good)-9]) + " --passphrase-file " + phrase, 1, "incomplete or damaged"},
-		{"--kit " + file("newer", bytes.Replace(good, []byte("kit 1"), []byte("kit 2"), 1)) + " --passphrase-file " + phrase, 1, "a newer version of bcm"},
+		{args: "--kit " + file("newer", bytes.Replace(good, []byte("kit 1"), []byte("kit 2"), 1)) + " --passphrase-file " + phrase, code: 1, says: "a newer version of bcm"},
 		{"--kit " + phrase + " --passphrase-file " + phrase, 1, "this is not a recovery kit"},
 		{"--kit " + h.dir + " --passphrase-file " + phrase, 1, "is a directory"},
 		{"--kit " + kit + "x --passphrase-file " + phrase, 1, "no such file"},
@@ -115,7 +118,8 @@ func testInvalidKits(t *testing.T, h *handbook) {
 			t.Fatalf("%s left something behind: %v", c.args, err)
 		}
 	}
-	if code, out := says(t, "manager", "recover", "--data-dir", used, "--kit", kit, "--passphrase-file", phrase); code != 1 || !strings.Contains(out, "already exists") {
+	code, out := says(t, "manager", "recover", "--data-dir", used, "--kit", kit, "--passphrase-file", phrase)
+	if code != 1 || !strings.Contains(out, "already exists") {
 		t.Errorf("a directory in use: exit code %d; output:\n%s", code, out)
 	}
 	for _, c := range [][]string{{file("short", []byte("too short\n")), kit + "2"}, {phrase, kit}} {
@@ -123,7 +127,8 @@ func testInvalidKits(t *testing.T, h *handbook) {
 			t.Errorf("%v: %s", c, out)
 		}
 	}
-	if now, err := os.ReadFile(kit); err != nil || !bytes.Equal(now, good) {
+	now, err := os.ReadFile(kit)
+	if err != nil || !bytes.Equal(now, good) {
 		t.Errorf("the existing kit was changed: %v", err)
 	}
 }

@@ -27,7 +27,8 @@ const (
 // and writes are accepted again.
 func TestLeaderKilledInABackup(t *testing.T) {
 	t.Parallel() // mostly waits
-	files, trials := testenv.Size(1000, 100_000), testenv.Size(3, 10)
+	files := testenv.Size(1000, 100_000)
+	trials := testenv.Size(3, 10)
 	g := newTestGrid(t, "--demo=false", "--backup-managers", "1", "--storages", "1")
 	source := filepath.Join(t.TempDir(), "source")
 	check(t, os.Mkdir(source, 0o755))
@@ -71,7 +72,8 @@ func TestLeaderKilledInABackup(t *testing.T) {
 		t.Errorf("the backup was running after %d kills, want %d", during, trials)
 	}
 	slices.Sort(gaps)
-	median, worst := (gaps[(len(gaps)-1)/2]+gaps[len(gaps)/2])/2, gaps[len(gaps)-1]
+	median := (gaps[(len(gaps)-1)/2] + gaps[len(gaps)/2]) / 2
+	worst := gaps[len(gaps)-1]
 	t.Logf("%d files, %d leaders killed, %d of them during the backup; writes accepted again after %v (median, goal %v), %v (worst, goal %v): %v",
 		files, trials, during, median.Round(time.Millisecond), failoverMedian, worst.Round(time.Millisecond), failoverWorst, gaps)
 	g.sameDigests()
@@ -89,7 +91,8 @@ func (g *testGrid) failover() time.Duration {
 		var err error
 		for _, m := range left {
 			name := "write-" + pki.NewID()
-			if err = g.callOne(ctx, m.URL, pki.NewID(), http.MethodPost, "/v1/clients", object{"name": name}, nil); err == nil {
+			err = g.callOne(ctx, m.URL, pki.NewID(), http.MethodPost, "/v1/clients", object{"name": name}, nil)
+			if err == nil {
 				return nil
 			}
 		}

@@ -60,7 +60,8 @@ func TestMailAboutFailedBackup(t *testing.T) {
 	check(t, os.Mkdir(source, 0o755))
 	makeTree(t, source, 10, 1)
 	g.waitFor(g.backup("web-1-files"), "succeeded")
-	if l := server.take(g); !strings.HasPrefix(l.subject(), "bcm: solved: ") || !strings.Contains(l.text, about) {
+	l = server.take(g)
+	if !strings.HasPrefix(l.subject(), "bcm: solved: ") || !strings.Contains(l.text, about) {
 		t.Errorf("after the next backup, %q arrives:\n%s", l.subject(), l.text)
 	}
 }

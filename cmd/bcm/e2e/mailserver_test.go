@@ -152,7 +152,9 @@ func (s *mailServer) serve(conn net.Conn) {
 	}
 	defer file.Close()
 	cmd := exec.Command(s.program, "-C", filepath.Join(s.dir, "config"), "-odi", "-bs")
-	cmd.Stdin, cmd.Stdout, cmd.SysProcAttr = file, file, s.as
+	cmd.Stdin = file
+	cmd.Stdout = file
+	cmd.SysProcAttr = s.as
 	if err := cmd.Run(); err != nil {
 		s.t.Errorf("exim4: %v\n%s", err, s.log())
 	}

@@ -21,7 +21,8 @@ func inOwnNetwork(t *testing.T) bool {
 		ipCommand(t, "", "link set lo up")
 		return true
 	}
-	if _, err := exec.LookPath("ip"); err != nil || os.Geteuid() != 0 {
+	_, err := exec.LookPath("ip")
+	if err != nil || os.Geteuid() != 0 {
 		t.Skip("needs root and the command ip")
 	}
 

@@ -76,7 +76,8 @@ func testResetLockedUser(t *testing.T, g *testGrid, manager, user string) {
 	old.file.Admin.Token = session
 	err = old.call(http.MethodGet, "/v1/me", nil, nil)
 
-	if p, ok := errors.AsType[*problem](err); !ok || p.Status != http.StatusUnauthorized {
+	p, ok := errors.AsType[*problem](err)
+	if !ok || p.Status != http.StatusUnauthorized {
 		t.Errorf("%s: the old session: got %v, want status 401", manager, err)
 	}
 
@@ -92,7 +93,8 @@ func testResetLockedUser(t *testing.T, g *testGrid, manager, user string) {
 	g.must(http.MethodPatch, "/v1/users/"+user, object{"enabled": false}, nil)
 	_, out := runReset(t, dir, user, forgotten)
 
-	if _, err := g.login(user, forgotten); err != nil || !strings.Contains(out, "is enabled now") {
+	_, err = g.login(user, forgotten)
+	if err != nil || !strings.Contains(out, "is enabled now") {
 		t.Errorf("%s: a disabled user: got %q and %v, want an enabled user with a session", manager, out, err)
 	}
 }
@@ -101,7 +103,8 @@ func testResetLockedUser(t *testing.T, g *testGrid, manager, user string) {
 func testResetAtLostManager(t *testing.T, h *handbook, manager string) {
 	const want = "is not the directory of a manager"
 
-	if code, out := runReset(t, h.member(manager).DataDir, "admin", resetTo); code != 1 || !strings.Contains(out, want) {
+	code, out := runReset(t, h.member(manager).DataDir, "admin", resetTo)
+	if code != 1 || !strings.Contains(out, want) {
 		t.Errorf("got exit code %d and %q, want 1 and %q", code, out, want)
 	}
 }
@@ -111,7 +114,8 @@ func TestChangedAdminPasswordFile(t *testing.T) {
 	t.Parallel()
 
 	home := t.TempDir()
-	dir, file := filepath.Join(home, "data"), filepath.Join(home, "password")
+	dir := filepath.Join(home, "data")
+	file := filepath.Join(home, "password")
 	anyPort := ownHost() + ":0"
 
 	start := func(password string) *process {
@@ -127,7 +131,8 @@ func TestChangedAdminPasswordFile(t *testing.T) {
 	first.await("(serving)")
 	first.stop(syscall.SIGTERM)
 
-	if code, out := runReset(t, dir, "admin", resetTo); code != 1 || !strings.Contains(out, "start it") {
+	code, out := runReset(t, dir, "admin", resetTo)
+	if code != 1 || !strings.Contains(out, "start it") {
 		t.Errorf("a stopped manager: got exit code %d and %q, want 1 and the advice to start it", code, out)
 	}
 

@@ -62,7 +62,8 @@ func startPrometheus(t *testing.T, g *testGrid, program string) *scraper {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	check(t, os.WriteFile(filepath.Join(dir, "password"), []byte("only programs know it 7\n"), 0o600))
-	if out, err := g.run("user", "create", "prometheus", "--group", "Auditors", "--password-file", filepath.Join(dir, "password")); err != nil {
+	out, err := g.run("user", "create", "prometheus", "--group", "Auditors", "--password-file", filepath.Join(dir, "password"))
+	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	token, err := g.run("token", "create", "--api", "--name", "prometheus", "--user", "prometheus", "-q")

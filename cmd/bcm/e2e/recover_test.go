@@ -22,7 +22,8 @@ import (
 func TestRecoverRefuses(t *testing.T) {
 	t.Parallel() // mostly waits
 	home := t.TempDir()
-	snapshot, other := bcmtest.SaveCluster(t, filepath.Join(home, "a")), bcmtest.SaveCluster(t, filepath.Join(home, "b"))
+	snapshot := bcmtest.SaveCluster(t, filepath.Join(home, "a"))
+	other := bcmtest.SaveCluster(t, filepath.Join(home, "b"))
 	data, err := os.ReadFile(snapshot)
 	check(t, err)
 	file := func(name string, data []byte) string {
@@ -56,13 +57,13 @@ func TestRecoverRefuses(t *testing.T) {
 		code int
 		says string
 	}{
-		"half of the words":     {[]string{"--data-dir", fresh, "--snapshot", snapshot}, 2, "--snapshot and --secrets are needed together"},
+		"half of the words":     {args: []string{"--data-dir", fresh, "--snapshot", snapshot}, code: 2, says: "--snapshot and --secrets are needed together"},
 		"an argument":           {[]string{"manager-1"}, 2, "manager-1"},
 		"no such directory":     {[]string{"--data-dir", fresh}, 1, "there is no manager to recover"},
 		"an empty directory":    {[]string{"--data-dir", empty}, 1, "not the directory of a manager"},
 		"an agent":              {[]string{"--data-dir", filepath.Join(home, "agent")}, 1, "directory of an agent"},
 		"a running manager":     {[]string{"--data-dir", running}, 1, "is running: stop it first"},
-		"a new manager":         {[]string{"--data-dir", filepath.Join(home, "a", "manager-1")}, 1, "never been started"},
+		"a new manager":         {args: []string{"--data-dir", filepath.Join(home, "a", "manager-1")}, code: 1, says: "never been started"},
 		"no such snapshot":      {rebuild(fresh, filepath.Join(home, "none"), secret), 1, "no such file"},
 		"no such secrets":       {rebuild(fresh, snapshot, filepath.Join(home, "none")), 1, "no such file"},
 		"another cluster's key": {rebuild(fresh, other, secret), 1, "the secrets don't open the snapshot"},
@@ -71,7 +72,7 @@ func TestRecoverRefuses(t *testing.T) {
 		"a newer snapshot":      {rebuild(fresh, file("newer", newer), secret), 1, "newer version"},
 		"no snapshot":           {rebuild(fresh, secret, secret), 1, "not a bcm snapshot"},
 		"no secrets":            {rebuild(fresh, snapshot, snapshot), 1, "can't be used as the secrets.json"},
-		"half a key":            {rebuild(fresh, snapshot, filepath.Join(home, "odd", datadir.SecretsFile)), 1, "5 bytes"},
+		"half a key":            {args: rebuild(fresh, snapshot, filepath.Join(home, "odd", datadir.SecretsFile)), code: 1, says: "5 bytes"},
 		"secrets in the way":    {rebuild(onlySecrets, snapshot, secret), 1, "is not overwritten"},
 		"an agent in the way":   {rebuild(filepath.Join(home, "agent"), snapshot, secret), 1, "is not overwritten"},
 		"no such manager":       {append(rebuild(fresh, snapshot, secret), "--name", "manager-9"), 2, "manager-1"},

@@ -192,7 +192,8 @@ func (g *testGrid) sameRows(file, path string, changing ...string) {
 		g.t.Fatalf("%s lists nothing", file)
 	}
 	for _, was := range before {
-		if origin, ok := was["origin"]; ok && origin != "cluster" {
+		origin, ok := was["origin"]
+		if ok && origin != "cluster" {
 			continue // the SEP sesam server may have changed it
 		}
 		for _, field := range append(changing, "seen_at", "stale", "index", "updated_at") {

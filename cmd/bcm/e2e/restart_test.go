@@ -96,7 +96,8 @@ func testReplacedManager(t *testing.T, g *testGrid) {
 	stop := g.process(args("manager-3")...)
 	g.statusOf("manager-3", "online")
 	g.eventually("it votes", func() error {
-		if out, err := g.run("operator", "raft", "list-peers"); err != nil || !strings.Contains(out, "1 manager may be lost") {
+		out, err := g.run("operator", "raft", "list-peers")
+		if err != nil || !strings.Contains(out, "1 manager may be lost") {
 			return fmt.Errorf("%w: %s", err, out)
 		}
 		return nil
@@ -138,7 +139,8 @@ func testInterruptedStart(t *testing.T, g *testGrid) {
 	starting := g.monitor.start(t, "bcm dev", g.command("dev", "--data-dir", g.dir))
 	state := dev.State{}
 	g.eventually("the managers are started", func() (err error) {
-		if state, err = dev.LoadState(g.dir); err == nil && !state.Nodes[2].Runs() {
+		state, err = dev.LoadState(g.dir)
+		if err == nil && !state.Nodes[2].Runs() {
 			err = errors.New("manager-3 is not")
 		}
 		return err

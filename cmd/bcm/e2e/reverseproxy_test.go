@@ -47,8 +47,8 @@ func TestReverseProxiesAsInTheManual(t *testing.T) {
 		around  string // what the distribution's configuration has around the example
 		args    []string
 	}{
-		{"nginx", example("nginx"), "daemon off; pid DIR/pid; error_log stderr; events {}\nhttp { access_log off; client_body_temp_path DIR/a; " +
-			"proxy_temp_path DIR/b; fastcgi_temp_path DIR/c; uwsgi_temp_path DIR/d; scgi_temp_path DIR/e;\nEXAMPLE}", []string{"-p", "DIR", "-e", "stderr", "-c", "DIR/conf"}},
+		{program: "nginx", example: example("nginx"), around: "daemon off; pid DIR/pid; error_log stderr; events {}\nhttp { access_log off; client_body_temp_path DIR/a; " +
+			"proxy_temp_path DIR/b; fastcgi_temp_path DIR/c; uwsgi_temp_path DIR/d; scgi_temp_path DIR/e;\nEXAMPLE}", args: []string{"-p", "DIR", "-e", "stderr", "-c", "DIR/conf"}},
 		{"caddy", example("caddy"), "{\nadmin off\nauto_https off\nskip_install_trust\ndefault_sni example.com\n" +
 			"servers {\nprotocols h1 h2\n}\n}\nEXAMPLE", // no HTTP/3: the port is reserved only for TCP
 			[]string{"run", "--adapter", "caddyfile", "--config", "DIR/conf"}},
@@ -139,7 +139,7 @@ func (m proxiedManager) behind(t *testing.T, config, program string, args []stri
 			return dialer.DialContext(ctx, network, address)
 		}}
 	t.Cleanup(transport.CloseIdleConnections)
-	p := &proxied{t, m, "https://example.com:" + address[len(host)+1:] + "/backup", &http.Client{Jar: jar, Transport: transport, Timeout: timeLimit}}
+	p := &proxied{T: t, proxiedManager: m, url: "https://example.com:" + address[len(host)+1:] + "/backup", client: &http.Client{Jar: jar, Transport: transport, Timeout: timeLimit}}
 	check(t, m.monitor.poll(func() error {
 		resp, err := p.client.Get(p.url + "/livez")
 		if err == nil {
@@ -225,7 +225,8 @@ func (p *proxied) login() {
 	body, err := json.Marshal(object{"name": "admin", "password": p.password})
 	check(p.T, err)
 	resp, _ := p.send(http.MethodPost, p.url+"/v1/login", string(body), 200)
-	if cookies := resp.Cookies(); len(cookies) != 1 || cookies[0].Path != "/backup/" || !cookies[0].Secure {
+	cookies := resp.Cookies()
+	if len(cookies) != 1 || cookies[0].Path != "/backup/" || !cookies[0].Secure {
 		p.Errorf("the login sets the cookies %v", cookies)
 	}
 }
@@ -233,7 +234,8 @@ func (p *proxied) login() {
 // seesPerson checks that the audit trail has the address of the person, not that of the proxy.
 func (p *proxied) seesPerson() {
 	p.Helper()
-	if _, events := p.send(http.MethodGet, p.url+"/v1/events?action=session.create&limit=1", "", 200); !strings.Contains(events, `"from `+person+`"`) {
+	_, events := p.send(http.MethodGet, p.url+"/v1/events?action=session.create&limit=1", "", 200)
+	if !strings.Contains(events, `"from `+person+`"`) {
 		p.Errorf("the login is recorded as %s", events)
 	}
 }
@@ -260,7 +262,8 @@ func (p *proxied) streams() {
 	resp, err := p.client.Do(r)
 	check(p.T, err)
 	defer resp.Body.Close()
-	if line, err := bufio.NewReader(resp.Body).ReadString('\n'); err != nil || resp.StatusCode != 200 {
+	line, err := bufio.NewReader(resp.Body).ReadString('\n')
+	if err != nil || resp.StatusCode != 200 {
 		p.Errorf("the event stream: %s, %q, %v", resp.Status, line, err)
 	}
 }
@@ -278,7 +281,8 @@ func (p *proxied) browser() {
 	check(p.T, err)
 	defer address.Close()
 	cmd := exec.CommandContext(p.monitor.ctx, "node", "e2e/below.mjs", "https://"+address.RemoteAddr().String()+"/backup")
-	cmd.Dir, cmd.Env = "../../../ui", append(os.Environ(), "BCM_PASSWORD="+p.password)
+	cmd.Dir = "../../../ui"
+	cmd.Env = append(os.Environ(), "BCM_PASSWORD="+p.password)
 	if out, err := output(cmd); err != nil {
 		p.Errorf("the console in Chromium: %v\n%s", err, excerpt(out))
 	}

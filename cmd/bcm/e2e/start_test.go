@@ -15,11 +15,13 @@ import (
 func TestNewClusterKeepsForeignSecrets(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	snapshot, saved := bcmtest.SaveCluster(t, home), filepath.Join(home, "manager-1")
+	snapshot := bcmtest.SaveCluster(t, home)
+	saved := filepath.Join(home, "manager-1")
 	s, err := datadir.LoadSecrets(saved)
 	check(t, err)
 	halfway := filepath.Join(home, "halfway")
-	if code, out := says(t, "manager", "recover", "--data-dir", halfway, "--snapshot", snapshot, "--secrets", filepath.Join(saved, datadir.SecretsFile)); code != 0 {
+	code, out := says(t, "manager", "recover", "--data-dir", halfway, "--snapshot", snapshot, "--secrets", filepath.Join(saved, datadir.SecretsFile))
+	if code != 0 {
 		t.Fatalf("exit code %d; output:\n%s", code, out)
 	}
 	check(t, os.Remove(filepath.Join(halfway, "cluster.json")))

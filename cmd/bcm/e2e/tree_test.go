@@ -127,12 +127,14 @@ func sameTree(t *testing.T, want, got string) {
 	}
 	var differ []string
 	for _, line := range a {
-		if _, ok := slices.BinarySearch(b, line); !ok && !slices.Contains(b, line) {
+		_, ok := slices.BinarySearch(b, line)
+		if !ok && !slices.Contains(b, line) {
 			differ = append(differ, "- "+line)
 		}
 	}
 	for _, line := range b {
-		if _, ok := slices.BinarySearch(a, line); !ok && !slices.Contains(a, line) {
+		_, ok := slices.BinarySearch(a, line)
+		if !ok && !slices.Contains(a, line) {
 			differ = append(differ, "+ "+line)
 		}
 	}

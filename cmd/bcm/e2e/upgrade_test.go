@@ -206,7 +206,8 @@ func (u *upgrade) steady() error {
 		Tolerance int `json:"failure_tolerance"`
 	}
 	var nodes struct{ Total int }
-	if err := errors.Join(u.call(http.MethodGet, "/v1/cluster", nil, &c), u.call(http.MethodGet, "/v1/nodes?status=online", nil, &nodes)); err != nil {
+	err := errors.Join(u.call(http.MethodGet, "/v1/cluster", nil, &c), u.call(http.MethodGet, "/v1/nodes?status=online", nil, &nodes))
+	if err != nil {
 		return err
 	}
 	if c.Tolerance != 1 || slices.ContainsFunc(c.Members, func(m struct{ Voter, Healthy bool }) bool { return !m.Healthy }) || nodes.Total != 7 {
@@ -240,7 +241,8 @@ func (u *upgrade) refusesDowngrade(name string) {
 	select {
 	case err := <-ended:
 		said := dev.LogEnd(m.Dir(u.dir))
-		if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != 1 || !strings.Contains(said, "newer version") || !strings.Contains(said, "update it") {
+		exit, ok := errors.AsType[*exec.ExitError](err)
+		if !ok || exit.ExitCode() != 1 || !strings.Contains(said, "newer version") || !strings.Contains(said, "update it") {
 			u.t.Errorf("the old program exited with %v; output:\n%s", err, said)
 		}
 	case <-time.After(timeLimit):

@@ -46,7 +46,8 @@ func (u *upgrade) ranOnce(runs []string) {
 		Items []struct{ ID, Task, Repository, Slot string }
 	}
 	u.must(http.MethodGet, "/v1/backups?limit=1000", nil, &backups)
-	slots, snapshots := make(map[string]int), make(map[string]int)
+	slots := make(map[string]int)
+	snapshots := make(map[string]int)
 	repositories := make(map[string]bool)
 	for _, b := range backups.Items {
 		if b.Slot != "" {
@@ -100,10 +101,12 @@ func (u *upgrade) manual() {
 			continue
 		}
 		cmd := exec.CommandContext(u.monitor.ctx, "sh", "-c", line)
-		cmd.Dir, cmd.Env = u.dir, append(u.env(), "PATH="+filepath.Dir(u.new)+":"+os.Getenv("PATH"))
+		cmd.Dir = u.dir
+		cmd.Env = append(u.env(), "PATH="+filepath.Dir(u.new)+":"+os.Getenv("PATH"))
 		out, err := output(cmd)
 		exit, ended := errors.AsType[*exec.ExitError](err)
-		if alerts := ended && exit.ExitCode() == 3 && line == "bcm alert list"; err != nil && !alerts {
+		alerts := ended && exit.ExitCode() == 3 && line == "bcm alert list"
+		if err != nil && !alerts {
 			u.t.Errorf("%s: %v\n%s", line, err, out)
 		}
 		ran++

@@ -39,7 +39,8 @@ func isOwn(host string) bool {
 	}
 	ip := net.ParseIP(host)
 	for _, a := range addrs {
-		if n, ok := a.(*net.IPNet); ok && n.IP.Equal(ip) {
+		n, ok := a.(*net.IPNet)
+		if ok && n.IP.Equal(ip) {
 			return true
 		}
 	}
@@ -49,7 +50,8 @@ func isOwn(host string) bool {
 // reachable returns the host under which others reach a listener on host: host itself, or
 // this host's address if it listens on all.
 func reachable(host string) (string, error) {
-	if ip := net.ParseIP(host); host != "" && (ip == nil || !ip.IsUnspecified()) {
+	ip := net.ParseIP(host)
+	if host != "" && (ip == nil || !ip.IsUnspecified()) {
 		return host, nil
 	}
 	return ownAddress(host == "0.0.0.0")
@@ -77,7 +79,8 @@ func ownAddress(ipv4 bool) (string, error) {
 			continue
 		}
 		if ip := addressOf(it, ipv4); ip != nil {
-			found, shown = append(found, ip.String()), append(shown, fmt.Sprintf("%s (%s)", ip, it.Name))
+			found = append(found, ip.String())
+			shown = append(shown, fmt.Sprintf("%s (%s)", ip, it.Name))
 		}
 	}
 	switch len(found) {
@@ -132,7 +135,8 @@ const (
 func temporaryAddresses() map[string]bool {
 	passing := make(map[string]bool)
 	for _, f := range procTable("/proc/thread-self/net/if_inet6", 6) {
-		if flags, err := strconv.ParseUint(f[4], 16, 32); err == nil && flags&addressTemporary != 0 {
+		flags, err := strconv.ParseUint(f[4], 16, 32)
+		if err == nil && flags&addressTemporary != 0 {
 			passing[f[0]] = true
 		}
 	}

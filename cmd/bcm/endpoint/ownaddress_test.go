@@ -27,10 +27,10 @@ func TestOwnAddress(t *testing.T) {
 	}{
 		"bridges made first":                  {[]string{bridge, eth0, four, route + "10.9.0.1"}, false, "10.9.0.5"},
 		"bridges made first, no route":        {[]string{bridge, eth0, four}, false, "10.9.0.5"},
-		"IPv6 alone":                          {[]string{bridge, eth0, six, "-6 " + route + "2001:db8::1"}, false, "2001:db8::5"},
+		"IPv6 alone":                          {setup: []string{bridge, eth0, six, "-6 " + route + "2001:db8::1"}, ipv4: false, want: "2001:db8::5"},
 		"IPv6 alone, no route":                {[]string{eth0, six}, false, "2001:db8::5"},
 		"IPv6 alone, listening to IPv4 alone": {[]string{eth0, six}, true, "--advertise-host"},
-		"both, the route of IPv6 alone":       {[]string{eth0, four, six, "-6 " + route + "2001:db8::1"}, false, "10.9.0.5"},
+		"both, the route of IPv6 alone":       {setup: []string{eth0, four, six, "-6 " + route + "2001:db8::1"}, ipv4: false, want: "10.9.0.5"},
 		"two networks, one with the route":    {[]string{eth1, eth0, four, route + "10.9.0.1"}, false, "10.9.0.5"},
 		"two routes": {[]string{eth1, eth0, four, route + "10.8.0.1 metric 200", route + "10.9.0.1 metric 100"},
 			false, "10.9.0.5"},

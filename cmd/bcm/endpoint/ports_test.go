@@ -73,7 +73,8 @@ func TestNetworkHandsOutOpenPorts(t *testing.T) {
 }
 
 func TestSavedPort(t *testing.T) {
-	saved, configured := testenv.ReserveAddress(t), testenv.ReserveAddress(t)
+	saved := testenv.ReserveAddress(t)
+	configured := testenv.ReserveAddress(t)
 
 	dir := t.TempDir()
 	check(t, Set{API: Endpoint{Listen: saved}}.Save(dir))

@@ -168,7 +168,8 @@ func noSurvivor(dir string) error {
 	if _, err := os.Stat(dir); err != nil {
 		return fmt.Errorf("there is no manager to recover: %w", err)
 	}
-	if id, err := datadir.Identity(dir); err == nil && id != nil {
+	id, err := datadir.Identity(dir)
+	if err == nil && id != nil {
 		return fmt.Errorf("%s is the directory of an agent: run this on the host of a manager", dir)
 	}
 	return fmt.Errorf("%s is not the directory of a manager; after the loss of all managers, add --snapshot and --secrets, or --kit", dir)
@@ -257,7 +258,8 @@ func recoverLost(cmd *cobra.Command, c config.Config, f recoverFlags, name strin
 
 // rebuildManager rebuilds a manager in the data directory, and prints the next steps.
 func rebuildManager(cmd *cobra.Command, c config.Config, from source, name string) error {
-	from.Name, from.Addresses = name, grid.Addresses{API: c.Advertise.API, Member: c.Advertise.Member, Gossip: c.Advertise.Gossip, Sesam: c.Advertise.Sesam}
+	from.Name = name
+	from.Addresses = grid.Addresses{API: c.Advertise.API, Member: c.Advertise.Member, Gossip: c.Advertise.Gossip, Sesam: c.Advertise.Sesam}
 	out, err := from.rebuild(c.DataDir, quiet(c))
 	if err != nil {
 		return err

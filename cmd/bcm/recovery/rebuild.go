@@ -159,7 +159,8 @@ func hasAddress(addr string) bool {
 	if err != nil {
 		return false
 	}
-	if name, err := os.Hostname(); err == nil && name == host {
+	name, err := os.Hostname()
+	if err == nil && name == host {
 		return true
 	}
 	own, err := net.InterfaceAddrs()
@@ -197,7 +198,9 @@ func (s source) write(dir string, state *machine.FSM, ca *pki.CA, old grid.Node,
 		return out, err
 	}
 	secrets := s.Secrets
-	secrets.Seeds, secrets.CACertificate, secrets.CAKey = nil, out.State.Setting(fsm.CACertificate), out.State.Setting(fsm.CAKey)
+	secrets.Seeds = nil
+	secrets.CACertificate = out.State.Setting(fsm.CACertificate)
+	secrets.CAKey = out.State.Setting(fsm.CAKey)
 	err = errors.Join(id.Accept(ca.Cluster(), cert, ca.CertPEM(), nil), secrets.Save(dir), at.Save(dir))
 	if err != nil {
 		return out, err

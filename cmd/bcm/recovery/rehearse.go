@@ -34,7 +34,8 @@ func Rehearse(ctx context.Context, file string, key *kit.Key, dir string) error 
 	cmd.Stdin = strings.NewReader(key.Secret()) // other users can see arguments
 	cmd.WaitDelay = 10 * time.Second
 	out, err := cmd.CombinedOutput()
-	if _, failed := errors.AsType[*exec.ExitError](err); failed && len(out) > 0 {
+	_, failed := errors.AsType[*exec.ExitError](err)
+	if failed && len(out) > 0 {
 		return errors.New(strings.TrimPrefix(strings.TrimSpace(string(out)), "bcm: "))
 	}
 	if err != nil { // killed, for example for lack of memory

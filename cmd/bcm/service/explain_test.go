@@ -28,11 +28,13 @@ func TestExplain(t *testing.T) {
 	} {
 		err := fmt.Errorf("storage: %w", &fs.PathError{Op: "open", Path: test.path, Err: test.cause})
 		got := explain(c, err)
-		if text := strings.TrimPrefix(got.Error(), err.Error()); !errors.Is(got, test.cause) || !strings.Contains(text, test.want) || test.want == "" && text != "" {
+		text := strings.TrimPrefix(got.Error(), err.Error())
+		if !errors.Is(got, test.cause) || !strings.Contains(text, test.want) || test.want == "" && text != "" {
 			t.Errorf("%v is explained as %q, want %q", err, text, test.want)
 		}
 	}
-	if other := errors.New("other"); explain(c, other) != other || explain(c, nil) != nil {
+	other := errors.New("other")
+	if explain(c, other) != other || explain(c, nil) != nil {
 		t.Error("an error without a file was changed")
 	}
 }

@@ -42,7 +42,8 @@ func TestRepeatedWarningsAreLimited(t *testing.T) {
 					c.say(log, i)
 					time.Sleep(c.every)
 				}
-				if got := strings.Count(out.String(), "\n"); got < c.want-1 || got > c.want {
+				got := strings.Count(out.String(), "\n")
+				if got < c.want-1 || got > c.want {
 					t.Errorf("%d lines, want %d:\n%.2000s", got, c.want, out.String())
 				}
 			})

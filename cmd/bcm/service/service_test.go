@@ -26,7 +26,8 @@ func TestNoMemoryInCoreDumps(t *testing.T) {
 	})
 	cmd.SetArgs([]string{"--data-dir", t.TempDir()})
 
-	if err := cmd.ExecuteContext(t.Context()); err != nil || string(got) != "00000000\n" {
+	err := cmd.ExecuteContext(t.Context())
+	if err != nil || string(got) != "00000000\n" {
 		t.Errorf("got the filter %q and %v, want 00000000", got, err)
 	}
 }

@@ -90,14 +90,14 @@ func TestOverlaps(t *testing.T) {
 		tasks  int // overlaps within a task
 	}{
 		"one after the other": {marks: "begin t r 1 7 10 running\nend t r 1 7 20 interrupted\nbegin t r 2 8 20 running\nend t r 2 8 30 succeeded\n"},
-		"two at once":         {"begin t r 1 7 10 running\nbegin t r 2 8 15 running\nend t r 1 7 20 succeeded\nend t r 2 8 30 succeeded\n", nil, 1, 1},
-		"within a long one":   {"begin t r 1 7 10 running\nbegin t r 2 8 15 running\nend t r 2 8 20 failed\nbegin t r 3 8 25 running\nend t r 3 8 28 failed\nend t r 1 7 30 succeeded\n", nil, 2, 2},
-		"after a death":       {"begin t r 1 7 10 running\nbegin t r 2 8 20 running\nend t r 2 8 30 succeeded\n", map[int]time.Time{7: time.Unix(0, 19)}, 0, 0},
-		"before a death":      {"begin t r 1 7 10 running\nbegin t r 2 8 20 running\nend t r 2 8 30 succeeded\n", map[int]time.Time{7: time.Unix(0, 21)}, 1, 1},
-		"never ended":         {"begin t r 1 7 10 running\nbegin t r 2 8 20 running\nend t r 2 8 30 succeeded\n", nil, 1, 1},
-		"begun twice":         {"begin t r 1 7 10 running\nend t r 1 7 20 failed\nbegin t r 1 8 30 running\nend t r 1 8 40 succeeded\n", nil, 1, 1},
-		"two runs of a task":  {"begin t r 1 7 10 running\nbegin t s 1 8 15 running\nend t r 1 7 20 succeeded\nend t s 1 8 30 succeeded\n", nil, 0, 1},
-		"two tasks":           {"begin t r 1 7 10 running\nbegin u s 1 8 15 running\nend t r 1 7 20 succeeded\nend u s 1 8 30 succeeded\n", nil, 0, 0},
+		"two at once":         {marks: "begin t r 1 7 10 running\nbegin t r 2 8 15 running\nend t r 1 7 20 succeeded\nend t r 2 8 30 succeeded\n", deaths: nil, runs: 1, tasks: 1},
+		"within a long one":   {marks: "begin t r 1 7 10 running\nbegin t r 2 8 15 running\nend t r 2 8 20 failed\nbegin t r 3 8 25 running\nend t r 3 8 28 failed\nend t r 1 7 30 succeeded\n", deaths: nil, runs: 2, tasks: 2},
+		"after a death":       {marks: "begin t r 1 7 10 running\nbegin t r 2 8 20 running\nend t r 2 8 30 succeeded\n", deaths: map[int]time.Time{7: time.Unix(0, 19)}, runs: 0, tasks: 0},
+		"before a death":      {marks: "begin t r 1 7 10 running\nbegin t r 2 8 20 running\nend t r 2 8 30 succeeded\n", deaths: map[int]time.Time{7: time.Unix(0, 21)}, runs: 1, tasks: 1},
+		"never ended":         {marks: "begin t r 1 7 10 running\nbegin t r 2 8 20 running\nend t r 2 8 30 succeeded\n", deaths: nil, runs: 1, tasks: 1},
+		"begun twice":         {marks: "begin t r 1 7 10 running\nend t r 1 7 20 failed\nbegin t r 1 8 30 running\nend t r 1 8 40 succeeded\n", deaths: nil, runs: 1, tasks: 1},
+		"two runs of a task":  {marks: "begin t r 1 7 10 running\nbegin t s 1 8 15 running\nend t r 1 7 20 succeeded\nend t s 1 8 30 succeeded\n", deaths: nil, runs: 0, tasks: 1},
+		"two tasks":           {marks: "begin t r 1 7 10 running\nbegin u s 1 8 15 running\nend t r 1 7 20 succeeded\nend u s 1 8 30 succeeded\n", deaths: nil, runs: 0, tasks: 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			attempts := attemptsOf(t, c.marks, c.deaths)
@@ -117,7 +117,8 @@ func TestInvalidMarks(t *testing.T) {
 		if err := os.WriteFile(path, []byte(marks), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := readMarks(path); err == nil || !strings.Contains(err.Error(), "mark") {
+		_, err := readMarks(path)
+		if err == nil || !strings.Contains(err.Error(), "mark") {
 			t.Errorf("%q: %v", marks, err)
 		}
 	}

@@ -62,7 +62,8 @@ func readMarks(path string) ([]*attemptLife, error) {
 		if i < 0 {
 			return nil, fmt.Errorf("mark %q: this attempt was not started", line)
 		}
-		attempts[i].end, attempts[i].status = time.Unix(0, at), status
+		attempts[i].end = time.Unix(0, at)
+		attempts[i].status = status
 	}
 	slices.SortFunc(attempts, func(a, b *attemptLife) int { return a.begin.Compare(b.begin) })
 	return attempts, nil
@@ -71,7 +72,8 @@ func readMarks(path string) ([]*attemptLife, error) {
 // markDeaths sets the end of attempts whose agents were killed.
 func markDeaths(attempts []*attemptLife, deaths map[int]time.Time) {
 	for _, l := range attempts {
-		if at, dead := deaths[l.agent]; dead && l.end.IsZero() {
+		at, dead := deaths[l.agent]
+		if dead && l.end.IsZero() {
 			l.end = at
 		}
 	}

@@ -141,7 +141,8 @@ func (v *verdict) checkResults(ctx context.Context) error {
 		}
 	}
 	for _, s := range v.slots {
-		if n := accepted[s.ID]; n > 1 || n == 0 && s.good() {
+		n := accepted[s.ID]
+		if n > 1 || n == 0 && s.good() {
 			v.addProblem(&v.twice, "backup %s has %d accepted results", s.ID, n)
 		}
 	}

@@ -108,7 +108,8 @@ func (c *Crowd) grow(ctx context.Context, nodes int, role string, tokens func(mo
 // their journals, but a thousand simulated ones would share a single disk.
 func MemoryDir() string {
 	const dir = "/dev/shm"
-	if info, err := os.Stat(dir); err == nil && info.IsDir() {
+	info, err := os.Stat(dir)
+	if err == nil && info.IsDir() {
 		return dir
 	}
 	return ""
@@ -165,7 +166,8 @@ func (c *Crowd) await(ctx context.Context, nodes int) error {
 func (c *Crowd) Stop() error {
 	var errs []error
 	for _, p := range c.procs {
-		if err := p.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
+		err := p.Process.Kill()
+		if err != nil && !errors.Is(err, os.ErrProcessDone) {
 			errs = append(errs, err)
 		}
 		_ = p.Wait() // killed, so the error is expected

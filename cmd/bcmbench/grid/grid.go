@@ -140,7 +140,7 @@ func (g *Grid) readInfo(data []byte) error {
 		if err != nil {
 			return err
 		}
-		g.Managers = append(g.Managers, &Manager{p, m.Name, strings.TrimPrefix(m.URL, "https://"), api})
+		g.Managers = append(g.Managers, &Manager{Process: p, Name: m.Name, Host: strings.TrimPrefix(m.URL, "https://"), api: api})
 		all = append(all, m.URL)
 	}
 	for _, n := range info.Nodes {
@@ -155,7 +155,7 @@ func (g *Grid) readInfo(data []byte) error {
 		if err != nil {
 			return err
 		}
-		g.Servers = append(g.Servers, &Server{p, s.Name, s.URL, s.Admin, s.Password})
+		g.Servers = append(g.Servers, &Server{Process: p, Name: s.Name, URL: s.URL, Admin: s.Admin, Password: s.Password})
 	}
 	return g.connect(all, pem)
 }
@@ -188,11 +188,13 @@ func (g *Grid) Stop() error {
 		m.api.Close()
 		errs = append(errs, m.End())
 	}
-	if err := g.cmd.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
+	err := g.cmd.Process.Signal(syscall.SIGTERM)
+	if err != nil && !errors.Is(err, os.ErrProcessDone) {
 		errs = append(errs, err)
 	}
 	var exit *exec.ExitError
-	if err := g.cmd.Wait(); err != nil && !errors.As(err, &exit) {
+	err = g.cmd.Wait()
+	if err != nil && !errors.As(err, &exit) {
 		errs = append(errs, err)
 	}
 	return errors.Join(append(errs, os.RemoveAll(g.Dir))...)
@@ -227,7 +229,8 @@ func (g *Grid) Leader(ctx context.Context, whole bool) (*Manager, error) {
 	ctx, cancel := context.WithTimeout(ctx, process.StartLimit)
 	defer cancel()
 	for {
-		if m, s := g.Leads(ctx); m != nil && (!whole || s.Tolerance > 0) {
+		m, s := g.Leads(ctx)
+		if m != nil && (!whole || s.Tolerance > 0) {
 			return m, nil
 		}
 		if err := process.Pause(ctx, 50*time.Millisecond); err != nil {

@@ -45,7 +45,8 @@ func (p *Process) Kill(ctx context.Context) error {
 		if !errors.As(err, &exit) {
 			return fmt.Errorf("%s had ended before it was killed: %w", p.Dir, cmp.Or(err, errors.New("exit status 0")))
 		}
-		if status, ok := exit.Sys().(syscall.WaitStatus); ok && status.Signal() != syscall.SIGKILL {
+		status, ok := exit.Sys().(syscall.WaitStatus)
+		if ok && status.Signal() != syscall.SIGKILL {
 			return fmt.Errorf("%s had ended before it was killed: %w", p.Dir, err)
 		}
 		return nil
@@ -91,13 +92,15 @@ func (p *Process) End() error {
 	if p.ours == nil {
 		return nil
 	}
-	if err := p.ours.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
+	err := p.ours.Process.Signal(syscall.SIGTERM)
+	if err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return err
 	}
 	late := time.AfterFunc(StopLimit, func() { _ = p.ours.Process.Kill() })
 	defer late.Stop()
 	var exit *exec.ExitError
-	if err := p.ours.Wait(); err != nil && !errors.As(err, &exit) {
+	err = p.ours.Wait()
+	if err != nil && !errors.As(err, &exit) {
 		return err
 	}
 	return nil
@@ -160,7 +163,8 @@ func (p *Process) status(of string) (float64, error) {
 	}
 	for line := range strings.Lines(string(data)) {
 		var kb float64
-		if n, err := fmt.Sscanf(line, of+": %f kB", &kb); err == nil && n == 1 {
+		n, err := fmt.Sscanf(line, of+": %f kB", &kb)
+		if err == nil && n == 1 {
 			return kb / 1024, nil
 		}
 	}

@@ -51,7 +51,8 @@ func (g Goal) String() string {
 
 // verdict compares sorted values with the goal.
 func (g Goal) verdict(values []float64) string {
-	median, worst := values[len(values)/2], values[len(values)-1]
+	median := values[len(values)/2]
+	worst := values[len(values)-1]
 	missed := func(seen, wanted float64) string {
 		return fmt.Sprintf("missed: %s times", figure(seen/wanted))
 	}
@@ -78,7 +79,7 @@ func (r *Report) Note(text string) { r.notes = append(r.notes, text) }
 // Add adds a figure with the values of all rounds.
 func (r *Report) Add(what, unit string, g Goal, values ...float64) {
 	if len(values) > 0 {
-		r.rows = append(r.rows, row{what, unit, g, values})
+		r.rows = append(r.rows, row{what: what, unit: unit, goal: g, values: values})
 	}
 }
 

@@ -84,7 +84,8 @@ func build(ctx context.Context, name, source, version string) (string, error) {
 	defer cancel()
 	for _, args := range [][]string{{"mod", "init", name}, {"get", source + "@" + version}, {"build", "-trimpath", "-o", name, source}} {
 		cmd := exec.CommandContext(ctx, "go", args...)
-		cmd.Dir, cmd.Env = dir, append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-mod=mod", "GOWORK=off")
+		cmd.Dir = dir
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-mod=mod", "GOWORK=off")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return "", fmt.Errorf("%s could not be built: go %s: %w\n%s", name, strings.Join(args, " "), err, bytes.TrimSpace(out))
 		}

@@ -81,7 +81,8 @@ func (r *Restic) serve(ctx context.Context) error {
 func (r *Restic) end() error {
 	if r.running != nil {
 		var exit *exec.ExitError
-		if err := errors.Join(r.running.Process.Signal(syscall.SIGTERM), r.running.Wait()); err != nil && !errors.As(err, &exit) {
+		err := errors.Join(r.running.Process.Signal(syscall.SIGTERM), r.running.Wait())
+		if err != nil && !errors.As(err, &exit) {
 			return err
 		}
 		r.running = nil

@@ -135,7 +135,8 @@ func (a *Accounts) Identify(r *http.Request) (Identity, error) {
 	if id := sessionOf(r); id != "" {
 		found, known = a.sessions.use(id, a.Now())
 	}
-	if name, secret, ok := r.BasicAuth(); ok && !known {
+	name, secret, ok := r.BasicAuth()
+	if ok && !known {
 		var err error
 		if found, err = a.verify(name, secret); err != nil {
 			return Identity{}, err

@@ -28,7 +28,8 @@ func (a *Accounts) directory(name, secret string) (found session, ok bool) {
 	err := a.db.View(a.Now(), func(t *table.Tx) error {
 		var sources []table.Row
 		for _, c := range t.All("credentials") {
-			if kind := c.Text("type"); c.Yes("enabled") && (kind == "LDAP" || kind == "AD") {
+			kind := c.Text("type")
+			if c.Yes("enabled") && (kind == "LDAP" || kind == "AD") {
 				sources = append(sources, c)
 			}
 		}
@@ -68,7 +69,8 @@ func externalGroups(t *table.Tx, names []string) []int64 {
 			continue
 		}
 		for _, rel := range t.All("externalGroupRelations") {
-			if id := rel.Num("groupId"); rel.Num("externalGroupId") == e.Num("id") && !slices.Contains(out, id) {
+			id := rel.Num("groupId")
+			if rel.Num("externalGroupId") == e.Num("id") && !slices.Contains(out, id) {
 				out = append(out, id)
 			}
 		}

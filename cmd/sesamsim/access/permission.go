@@ -155,7 +155,8 @@ func line(t *table.Tx, d *table.Schema, r table.Row) []string {
 // judged returns what an object's list says about a user. A denial wins over a grant. As the
 // meaning of the letters isn't documented, any letter counts.
 func (who Identity) judged(t *table.Tx, origin, object string) (allowed, said bool) {
-	if place, id, ok := strings.Cut(object, "/"); ok && place == "Locations" {
+	place, id, ok := strings.Cut(object, "/")
+	if ok && place == "Locations" {
 		origin, object = place, id
 	}
 	for r := range t.Rows("acls") {

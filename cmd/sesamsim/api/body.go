@@ -110,10 +110,12 @@ func (c *Call) Bare(key string, numeric bool) (string, error) {
 		}
 		v = l[0]
 	}
-	if m, ok := v.(map[string]any); ok && m[key] != nil {
+	m, ok := v.(map[string]any)
+	if ok && m[key] != nil {
 		v = m[key]
 	}
-	if s, ok := v.(string); ok && s != "" {
+	s, ok := v.(string)
+	if ok && s != "" {
 		return s, nil
 	}
 	n, isNumber := v.(json.Number)

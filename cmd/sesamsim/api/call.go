@@ -128,7 +128,8 @@ func (c *Call) UpdateFrom(d *table.Schema, body map[string]any) (any, error) {
 // Remove deletes the row that the body identifies, by its key or as an object, and
 // returns the key.
 func (c *Call) Remove(d *table.Schema) (any, error) {
-	if object, err := c.Object(); err == nil && len(object) > 0 {
+	object, err := c.Object()
+	if err == nil && len(object) > 0 {
 		return c.remove(d, func(t *table.Tx) (table.Row, error) { return t.Meant(d, d.Unwrap(object)) })
 	}
 

@@ -26,12 +26,12 @@ type Route struct {
 
 // Get returns a route for GET.
 func Get(path string, right access.Right, do func(*Call) (any, error)) Route {
-	return Route{http.MethodGet, path, right, do}
+	return Route{Method: http.MethodGet, Path: path, Right: right, Do: do}
 }
 
 // Post returns a route for POST.
 func Post(path string, right access.Right, do func(*Call) (any, error)) Route {
-	return Route{http.MethodPost, path, right, do}
+	return Route{Method: http.MethodPost, Path: path, Right: right, Do: do}
 }
 
 // router finds routes by path. http.ServeMux can't be used, because it redirects paths that

@@ -37,7 +37,8 @@ func setMode(c *api.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m := body["mode"]; m != "standalone" && m != "managed" {
+	m := body["mode"]
+	if m != "standalone" && m != "managed" {
 		return nil, apierror.BadRequest("mode must be standalone or managed")
 	}
 	return c.Change(func(t *table.Tx) (any, error) {

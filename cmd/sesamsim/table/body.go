@@ -11,7 +11,8 @@ import (
 // (accessmode, usercomment).
 func (d *Schema) field(name string) *Field {
 	for i := range d.Fields {
-		if f := &d.Fields[i]; strings.EqualFold(f.Name, name) || containsFold(f.Aliases, name) {
+		f := &d.Fields[i]
+		if strings.EqualFold(f.Name, name) || containsFold(f.Aliases, name) {
 			return f
 		}
 	}
@@ -85,7 +86,8 @@ func (d *Schema) exactNamesFirst(body map[string]any) []string {
 	var exact, others []string
 
 	for _, name := range slices.Sorted(maps.Keys(body)) {
-		if f := d.field(name); f != nil && f.Name == name {
+		f := d.field(name)
+		if f != nil && f.Name == name {
 			exact = append(exact, name)
 		} else {
 			others = append(others, name)

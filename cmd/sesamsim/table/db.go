@@ -262,7 +262,9 @@ func (t *Tx) Put(d *Schema, r Row) {
 		return
 	}
 	t.done = append(t.done, fmt.Appendf(nil, `{"table":%q,"row":%s}`, d.Name, line))
-	tab, key, id := t.db.tables[d.Name], keyOf(d, r), r.Num("id")
+	tab := t.db.tables[d.Name]
+	key := keyOf(d, r)
+	id := r.Num("id")
 	if old, ok := tab.rows[key]; ok {
 		t.undo = append(t.undo, func() { tab.rows[key] = old })
 		tab.rows[key] = stored{r, line}
@@ -277,7 +279,9 @@ func (t *Tx) Put(d *Schema, r Row) {
 
 // Drop deletes a row without any check, and leaves the rows that refer to it as they are.
 func (t *Tx) Drop(d *Schema, r Row) {
-	tab, key, id := t.db.tables[d.Name], keyOf(d, r), r.Num("id")
+	tab := t.db.tables[d.Name]
+	key := keyOf(d, r)
+	id := r.Num("id")
 	old, ok := tab.rows[key]
 	if !ok {
 		return

@@ -55,7 +55,8 @@ func (d *Schema) ignores(name string) bool {
 
 func (t *Tx) matches(d *Schema, r Row, name string, want any) (bool, error) {
 	if d.Match != nil {
-		if known, ok, err := d.Match(t, r, name, want); known || err != nil {
+		known, ok, err := d.Match(t, r, name, want)
+		if known || err != nil {
 			return ok, err
 		}
 	}
@@ -103,7 +104,8 @@ func (f *Field) equals(t *Tx, v, want any) (bool, error) {
 	case IDs:
 		l, _ := v.([]int64)
 		for _, id := range l {
-			if ok, err := f.refers(t, id, want); ok || err != nil {
+			ok, err := f.refers(t, id, want)
+			if ok || err != nil {
 				return ok, err
 			}
 		}
@@ -118,7 +120,8 @@ func (f *Field) equals(t *Tx, v, want any) (bool, error) {
 func (f *Field) equalsText(t *Tx, v, want any) (bool, error) {
 	have, _ := v.(string)
 
-	if _, isName := want.(string); f.To != "" && !isName {
+	_, isName := want.(string)
+	if f.To != "" && !isName {
 		return f.refers(t, t.Named(f.To, have)["id"], want)
 	}
 
@@ -138,8 +141,10 @@ func (f *Field) refers(t *Tx, v, want any) (bool, error) {
 	case map[string]any:
 		for name, w := range want {
 			d := t.Schema(f.To)
-			if g := d.field(name); set && r != nil && g != nil && w != nil {
-				if ok, err := g.equals(t, r[g.Name], w); !ok || err != nil {
+			g := d.field(name)
+			if set && r != nil && g != nil && w != nil {
+				ok, err := g.equals(t, r[g.Name], w)
+				if !ok || err != nil {
 					return false, err
 				}
 			}
@@ -151,7 +156,8 @@ func (f *Field) refers(t *Tx, v, want any) (bool, error) {
 		}
 	}
 	n, ok := AsInt(want)
-	if _, name := want.(string); !ok && !name {
+	_, name := want.(string)
+	if !ok && !name {
 		return false, apierror.BadRequest("%s: %s has the wrong type", f.Name, Brief(want))
 	}
 	return ok && set && n == id, nil

@@ -10,7 +10,8 @@ import (
 // refuses a label that several rows have, which is possible for locations.
 func (t *Tx) byName(table, name string) (Row, error) {
 	tab := t.db.tables[table]
-	if r := t.Get(table, name); r != nil && tab.def.Key != "id" {
+	r := t.Get(table, name)
+	if r != nil && tab.def.Key != "id" {
 		return r, nil
 	}
 
@@ -38,7 +39,8 @@ func (f *Field) Resolve(t *Tx, v any) (Row, error) {
 
 	name, isName := v.(string)
 	if isName {
-		if r, err := t.byName(f.To, name); r != nil || err != nil {
+		r, err := t.byName(f.To, name)
+		if r != nil || err != nil {
 			return r, err
 		}
 	}
@@ -59,7 +61,8 @@ func (f *Field) Resolve(t *Tx, v any) (Row, error) {
 func identify(d *Schema, object map[string]any) any {
 	for _, member := range []string{d.Key, "id", d.Label} {
 		v := object[member]
-		if id, isID := AsInt(v); isID && member == "id" {
+		id, isID := AsInt(v)
+		if isID && member == "id" {
 			return id
 		}
 		if v != nil {

@@ -80,7 +80,8 @@ func (d *Schema) fits(t *Tx, before, r Row) error {
 		if f.Required && (v == nil || v == "") {
 			return apierror.BadRequest("%s: %s is required", d.Name, f.Name)
 		}
-		if s, ok := v.(string); ok && f.Max > 0 && utf8.RuneCountInString(s) > f.Max {
+		s, ok := v.(string)
+		if ok && f.Max > 0 && utf8.RuneCountInString(s) > f.Max {
 			return apierror.BadRequest("%s: %s is longer than %d characters", d.Name, f.Name, f.Max)
 		}
 		if f.To == "" || v == nil || f.Kind == Ref || f.Kind == IDs {
@@ -238,7 +239,8 @@ func (t *Tx) Release(d *Schema, r Row) error {
 			}
 			for _, o := range t.All(other.Name) {
 				// An earlier step of this loop may have removed or changed it.
-				if o = t.Get(other.Name, keyOf(other, o)); o == nil || !f.names(d, o[f.Name], r) {
+				o = t.Get(other.Name, keyOf(other, o))
+				if o == nil || !f.names(d, o[f.Name], r) {
 					continue
 				}
 				if err := t.dropReference(other, f, o, d, r); err != nil {

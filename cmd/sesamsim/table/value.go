@@ -122,7 +122,8 @@ func (f *Field) canonical(t *Tx, v any) (any, error) {
 		}
 		out, ok = AsInt(v)
 	case Moment:
-		if out, ok = AsInt(v); !ok && t != nil {
+		out, ok = AsInt(v)
+		if !ok && t != nil {
 			out, ok = t.Dates.parse(v, t.Zone)
 		}
 	case Day:
@@ -135,10 +136,12 @@ func (f *Field) canonical(t *Tx, v any) (any, error) {
 		return f.References(t, v)
 	case Object:
 		m, is := v.(map[string]any)
-		if s, short := v.(string); short && f.Short != "" {
+		s, short := v.(string)
+		if short && f.Short != "" {
 			m, is = map[string]any{f.Short: s}, true
 		}
-		if id, short := v.(json.Number); short && f.Short == "name" {
+		id, short := v.(json.Number)
+		if short && f.Short == "name" {
 			m, is = map[string]any{"id": id}, true
 		}
 		out, ok = m, is

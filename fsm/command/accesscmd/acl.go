@@ -49,7 +49,8 @@ func (c *PutACL) Apply(tx *fsm.Tx) (string, error) {
 		}
 		a.GroupIDs = append(a.GroupIDs, g.ID)
 	}
-	a.UserIDs, a.GroupIDs = table.SortedSet(a.UserIDs), table.SortedSet(a.GroupIDs)
+	a.UserIDs = table.SortedSet(a.UserIDs)
+	a.GroupIDs = table.SortedSet(a.GroupIDs)
 	tx.Object = audit.Object{Noun: access.ACLSchema.Name, ID: a.ID, Name: o.Name}
 	fsm.Put(tx, tx.ACLs, a)
 	return a.ID, nil
@@ -104,7 +105,8 @@ func removeFromACLs(tx *fsm.Tx, id string) {
 	for _, old := range slices.Collect(tx.ACLs.All()) {
 		if slices.Contains(old.UserIDs, id) || slices.Contains(old.GroupIDs, id) {
 			a := *old
-			a.UserIDs, a.GroupIDs = slices.DeleteFunc(slices.Clone(old.UserIDs), is), slices.DeleteFunc(slices.Clone(old.GroupIDs), is)
+			a.UserIDs = slices.DeleteFunc(slices.Clone(old.UserIDs), is)
+			a.GroupIDs = slices.DeleteFunc(slices.Clone(old.GroupIDs), is)
 			fsm.Put(tx, tx.ACLs, &a)
 		}
 	}

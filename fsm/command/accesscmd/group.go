@@ -104,7 +104,8 @@ func (c *UpdateGroup) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if fixed := c.Name != nil || c.Description != nil || c.Rights != nil || c.Rank != nil; old.Predefined && (fixed || c.External == nil) {
+	fixed := c.Name != nil || c.Description != nil || c.Rights != nil || c.Rank != nil
+	if old.Predefined && (fixed || c.External == nil) {
 		return "", fsm.Errorf(fsm.Conflict, "group %s is predefined: only its external groups can be changed", old.Name)
 	}
 	if err := checkGroup(tx, old); err != nil {

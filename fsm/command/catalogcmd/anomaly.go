@@ -29,7 +29,8 @@ func anomaly(tx *fsm.Tx, b *catalog.Backup) string {
 	}
 
 	found := compare(&b.Stats, &last.Stats)
-	if t, ok := tx.Tasks.Get(b.Task); ok && found != "" && t.NarrowedAt > last.StartedAt {
+	t, ok := tx.Tasks.Get(b.Task)
+	if ok && found != "" && t.NarrowedAt > last.StartedAt {
 		found += "; the paths, excludes or command of the task were changed in between"
 	}
 

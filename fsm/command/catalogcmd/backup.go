@@ -88,7 +88,8 @@ func (c *CreateBackup) fromTask(tx *fsm.Tx, b *catalog.Backup) error {
 	if c.Source != nil || c.Client != "" || c.Commands != nil {
 		return errcode.InvalidField("task", "a backup of a task takes the task's client, source, user and secrets")
 	}
-	if open := openBackup(tx.Tables, t.ID); open != nil && c.Slot == 0 {
+	open := openBackup(tx.Tables, t.ID)
+	if open != nil && c.Slot == 0 {
 		return fsm.Errorf(fsm.Conflict, "task %s is %s already, as backup %s", t.Name, open.Status, open.ID)
 	}
 	if c.Slot != 0 {
@@ -98,14 +99,17 @@ func (c *CreateBackup) fromTask(tx *fsm.Tx, b *catalog.Backup) error {
 		if c.Slot > tx.At.Add(maxSlotAhead) {
 			return fsm.Errorf(fsm.Conflict, "slot %s of task %s lies in the future; the clock of a manager was set forward", c.Slot, t.Name)
 		}
-		if s, ok := tx.Schedules.Get(t.Schedule); ok && s.Window > 0 {
+		s, ok := tx.Schedules.Get(t.Schedule)
+		if ok && s.Window > 0 {
 			b.Until = c.Slot.Add(s.Window)
 		}
 		n := *t
 		n.LastSlot = c.Slot
 		fsm.Put(tx, tx.Tasks, &n)
 	}
-	b.Task, b.Client, b.Priority = t.ID, t.Client, t.Priority
+	b.Task = t.ID
+	b.Client = t.Client
+	b.Priority = t.Priority
 	if b.Level == "" {
 		b.Level = t.Level
 	}
@@ -128,7 +132,9 @@ func (c *CreateBackup) fromSource(tx *fsm.Tx, b *catalog.Backup) error {
 			return err
 		}
 	}
-	b.Client, b.Source, b.Commands = client.ID, c.Source, c.Commands
+	b.Client = client.ID
+	b.Source = c.Source
+	b.Commands = c.Commands
 	if b.Level == "" {
 		b.Level = fsm.Incremental
 	}
@@ -201,11 +207,13 @@ func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
 				return errcode.Missing("node", id)
 			}
 		}
-		if r, ok := tx.Repositories.Get(b.Repository); ok && len(r.Storages) > 0 && !slices.Equal(c.Storages, r.Storages[:1]) {
+		r, ok := tx.Repositories.Get(b.Repository)
+		if ok && len(r.Storages) > 0 && !slices.Equal(c.Storages, r.Storages[:1]) {
 			return fsm.Errorf(fsm.Conflict, "repository %s is written to %s, not to %v", r.Name, r.Storages[0], c.Storages)
 		}
 		b.Storages = c.Storages
-		if a, ok := tx.Assignments.Get(b.Client); ok && slices.Equal(a.Storages, c.Storages) {
+		a, ok := tx.Assignments.Get(b.Client)
+		if ok && slices.Equal(a.Storages, c.Storages) {
 			b.Storages = a.Storages // shares the memory
 		}
 		markFilled(tx, b.Repository)
@@ -216,7 +224,8 @@ func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
 
 // markFilled records that a repository has data, or may have some soon.
 func markFilled(tx *fsm.Tx, id string) {
-	if r, ok := tx.Repositories.Get(id); ok && !r.Filled {
+	r, ok := tx.Repositories.Get(id)
+	if ok && !r.Filled {
 		ChangeRepository(tx, id, func(r *catalog.Repository) { r.Filled = true })
 	}
 }
@@ -247,13 +256,17 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		if err := checkSnapshot(tx, b, c.Outcome.Snapshot); err != nil {
 			return err
 		}
-		if again, err := FinishRun(tx, &b.Run, c.Attempt, &c.Outcome); again || err != nil {
+		again, err := FinishRun(tx, &b.Run, c.Attempt, &c.Outcome)
+		if again || err != nil {
 			return err
 		}
-		b.Snapshot, b.Stats, b.Missing = c.Outcome.Snapshot, c.Outcome.Stats, c.Outcome.Missing
+		b.Snapshot = c.Outcome.Snapshot
+		b.Stats = c.Outcome.Stats
+		b.Missing = c.Outcome.Missing
 		if b.IsGood() && tx.Version() >= 2 {
 			if b.Anomaly = anomaly(tx, b); b.Anomaly != "" {
-				b.Status, b.Error = fsm.Warning, check.Truncate(b.Anomaly, run.MaxMessage)
+				b.Status = fsm.Warning
+				b.Error = check.Truncate(b.Anomaly, run.MaxMessage)
 				c.Outcome.Warnings = append([]string{b.Anomaly}, c.Outcome.Warnings...)
 			}
 		}

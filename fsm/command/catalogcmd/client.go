@@ -147,7 +147,8 @@ func (c *RemoveClient) Apply(tx *fsm.Tx) (string, error) {
 	tx.KeepName(audit.Object{Noun: catalog.ClientSchema.Name, ID: row.ID, Name: row.Name})
 	tx.DropACL(audit.Object{Noun: catalog.ClientSchema.Name, ID: row.ID})
 	fsm.Drop(tx, tx.Assignments, row.ID)
-	if r, ok := tx.Repositories.Get(row.Repository); ok && !r.Filled && tx.Clients.Count("repository", r.ID) == 0 {
+	r, ok := tx.Repositories.Get(row.Repository)
+	if ok && !r.Filled && tx.Clients.Count("repository", r.ID) == 0 {
 		fsm.Drop(tx, tx.Repositories, r.ID) // it never had data
 		tx.DropACL(audit.Object{Noun: catalog.RepositorySchema.Name, ID: r.ID})
 	}
@@ -159,7 +160,8 @@ func (c *RemoveClient) DestructiveReason(tx *fsm.Tx) string {
 	if !ok {
 		return ""
 	}
-	if r, ok := tx.Repositories.Get(row.Repository); ok && r.Filled {
+	r, ok := tx.Repositories.Get(row.Repository)
+	if ok && r.Filled {
 		return fmt.Sprintf("it removes client %s, of which repository %s has data", row.Name, r.Name)
 	}
 	return ""
@@ -183,7 +185,8 @@ func checkNoAgent(t *fsm.Tables, c *catalog.Client) error {
 // checkBackupNode returns an error when a node may not back up a client.
 func checkBackupNode(t *fsm.Tables, client, node string) error {
 	c, ok := t.Clients.Get(client)
-	if n, there := t.Nodes.Get(node); ok && there && c.Node != node && (c.Node != "" || n.Has(grid.RoleClient)) {
+	n, there := t.Nodes.Get(node)
+	if ok && there && c.Node != node && (c.Node != "" || n.Has(grid.RoleClient)) {
 		return fsm.Errorf(fsm.Conflict, "node %s may not read the data of client %s", n.Name, c.Name)
 	}
 	return nil

@@ -32,7 +32,8 @@ func (c *InterruptBackup) Apply(tx *fsm.Tx) (string, error) {
 
 // InterruptRun gives up an attempt. It doesn't count if a client's machine is asleep or switched off.
 func InterruptRun(tx *fsm.Tx, r *fsm.Run, attempt, most int32, reason string) error {
-	if n, ok := clientMachine(tx, r); ok && (!n.Up() || reason == run.AgentStopped) {
+	n, ok := clientMachine(tx, r)
+	if ok && (!n.Up() || reason == run.AgentStopped) {
 		r.Absences++
 	}
 	return r.Interrupt(tx.AuthorNode(), attempt, most, reason, tx.At)
@@ -41,7 +42,8 @@ func InterruptRun(tx *fsm.Tx, r *fsm.Run, attempt, most int32, reason string) er
 // FinishRun records the end of an attempt. A machine that wakes up has lost its access to the
 // storage; the resulting failure doesn't end the run.
 func FinishRun(tx *fsm.Tx, r *fsm.Run, attempt int32, o *fsm.Outcome) (again bool, err error) {
-	if _, ok := clientMachine(tx, r); ok && r.GivenUp() && o.Status == fsm.Failed {
+	_, ok := clientMachine(tx, r)
+	if ok && r.GivenUp() && o.Status == fsm.Failed {
 		return false, fsm.Errorf(fsm.Conflict, "attempt %d was interrupted, and another one follows", attempt)
 	}
 	return r.Finish(tx.AuthorNode(), attempt, o.Status, o.Message(), tx.At)

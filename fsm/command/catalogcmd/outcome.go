@@ -11,7 +11,8 @@ import (
 // attempt.
 func StoreWarnings(tx *fsm.Tx, run string, texts []string) {
 	texts = bounded(texts)
-	if _, ok := tx.Warnings.Get(run); ok || len(texts) > 0 {
+	_, ok := tx.Warnings.Get(run)
+	if ok || len(texts) > 0 {
 		keepWarnings(tx, &catalog.Warnings{Meta: fsm.Meta{ID: run}, Texts: texts})
 	}
 }

@@ -29,7 +29,8 @@ func (c *ProtectBackup) Apply(tx *fsm.Tx) (string, error) {
 		if err != nil {
 			return err
 		}
-		if by := tx.AuthorUser(); by != nil && after.IsWeaker(&b.Protection, tx.At) {
+		by := tx.AuthorUser()
+		if by != nil && after.IsWeaker(&b.Protection, tx.At) {
 			if err := tx.Access(by).Need(access.BackupsDelete, "backup "+b.ID); err != nil {
 				return err
 			}
@@ -45,7 +46,8 @@ func (c *ProtectBackup) DestructiveReason(tx *fsm.Tx) string {
 	if !ok {
 		return ""
 	}
-	if after, err := c.after(tx, b.Protection); err == nil && after.IsWeaker(&b.Protection, tx.At) {
+	after, err := c.after(tx, b.Protection)
+	if err == nil && after.IsWeaker(&b.Protection, tx.At) {
 		return "it gives up the protection of backup " + b.ID
 	}
 	return ""

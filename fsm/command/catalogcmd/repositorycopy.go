@@ -97,7 +97,8 @@ func makePrimary(tx *fsm.Tx, old *catalog.Repository, first string) {
 	r := *old
 	r.Storages = []string{first}
 	for _, id := range old.Storages {
-		if _, ok := tx.Nodes.Get(id); ok && id != first {
+		_, ok := tx.Nodes.Get(id)
+		if ok && id != first {
 			r.Storages = append(r.Storages, id)
 		}
 	}
@@ -119,7 +120,10 @@ func makePrimary(tx *fsm.Tx, old *catalog.Repository, first string) {
 func resetCopies(tx *fsm.Tx, r *catalog.Repository) {
 	for i, id := range r.Storages {
 		ChangeRepositoryCopy(tx, r.ID, id, func(c *catalog.RepositoryCopy) {
-			c.ChangedAt, c.PrunedAt, c.AsOf, c.TrimmedAt = 0, 0, 0, 0
+			c.ChangedAt = 0
+			c.PrunedAt = 0
+			c.AsOf = 0
+			c.TrimmedAt = 0
 			if i == 0 {
 				c.ChangedAt = tx.At
 			}

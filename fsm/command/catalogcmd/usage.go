@@ -18,7 +18,8 @@ var usageCommands = []fsm.CommandKind{
 
 // ChangeUsage changes the row of a repository on a storage, and creates it when there is none.
 func ChangeUsage(tx *fsm.Tx, repository, storage string, do func(c *usage.Copy)) {
-	if _, known := tx.Nodes.Get(storage); !known || tx.Version() < usage.Since {
+	_, known := tx.Nodes.Get(storage)
+	if !known || tx.Version() < usage.Since {
 		return
 	}
 
@@ -34,7 +35,8 @@ type ReportUsage struct {
 
 func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
 	storage := tx.AuthorNode()
-	if n, ok := tx.Nodes.Get(storage); !ok || !slices.Contains(n.Allowed, grid.RoleStorage) {
+	n, ok := tx.Nodes.Get(storage)
+	if !ok || !slices.Contains(n.Allowed, grid.RoleStorage) {
 		return "", fsm.Errorf(fsm.Denied, "node %s is not a storage", tx.NodeName(storage))
 	}
 

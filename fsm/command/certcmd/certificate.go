@@ -63,7 +63,8 @@ func dropExpiredCertificates(tx *fsm.Tx, n *grid.Node) {
 		if len(old)-mine == 16 || c.NotAfter.Add(revokedRetention) >= tx.At {
 			break
 		}
-		if n, ok := tx.Nodes.Get(c.Node); !ok || n.Certificate != c.ID && c.Kind == grid.MemberCertificate {
+		n, ok := tx.Nodes.Get(c.Node)
+		if !ok || n.Certificate != c.ID && c.Kind == grid.MemberCertificate {
 			old = append(old, c.ID)
 		}
 	}
@@ -144,7 +145,9 @@ func (c *RecordACME) Apply(tx *fsm.Tx) (string, error) {
 		}
 		is := *cert
 		is.Kind, is.Directory = grid.HTTPSCertificate, c.Directory
-		a.Certificate, a.Failures, a.Error = &is, 0, ""
+		a.Certificate = &is
+		a.Failures = 0
+		a.Error = ""
 		a.RetryAt = tx.At.Add(AcmeMinPause) // a certificate that is already old when it is issued must not be replaced at once
 		tx.Detail = "signed, until " + cert.NotAfter.String()
 	case c.Error != "":

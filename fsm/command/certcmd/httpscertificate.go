@@ -58,7 +58,9 @@ func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 		return "", errcode.InvalidField("certificate", "it expired at %s", cert.NotAfter)
 	}
 	DropPairs(tx, cert.Node, is) // those that could not be installed
-	cert.Kind, cert.InstalledAt, cert.Error = grid.HTTPSCertificate, 0, ""
+	cert.Kind = grid.HTTPSCertificate
+	cert.InstalledAt = 0
+	cert.Error = ""
 	fsm.Put(tx, tx.Certificates, &cert)
 	fsm.Put(tx, tx.Jobs, &catalog.Job{Meta: fsm.Meta{ID: c.Job}, Run: fsm.Run{Status: fsm.Queued}, Kind: catalog.CertifyJob, By: tx.By, Server: cert.Node, CertifyPayload: catalog.CertifyPayload{Certificate: cert.ID}})
 	tx.Object = audit.Object{Noun: grid.NodeSchema.Name, ID: h.Node.ID, Name: h.Node.Name}

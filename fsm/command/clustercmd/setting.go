@@ -95,7 +95,8 @@ func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 	case fsm.ClusterID, fsm.CACertificate, fsm.CAKey:
 		return "", fsm.Errorf(fsm.Denied, "setting %s is set when the cluster is created and cannot be changed", c.Name)
 	case fsm.RecoveryEpoch:
-		if n, ok := fsm.ParseNumber(c.Value); !ok || n <= tx.Epoch() {
+		n, ok := fsm.ParseNumber(c.Value)
+		if !ok || n <= tx.Epoch() {
 			return "", fsm.Errorf(fsm.Conflict, "setting %s is a number that can only grow; it is %d", c.Name, tx.Epoch())
 		}
 	case fsm.UpkeepSetting, fsm.ApprovalSetting, fsm.RenewalSetting, fsm.AuditSetting:

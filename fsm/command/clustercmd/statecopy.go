@@ -28,7 +28,10 @@ type ChangeStateCopies struct {
 func (c *ChangeStateCopies) Apply(tx *fsm.Tx) (string, error) {
 	s := tx.StateCopies()
 	if c.Off {
-		s.Key, s.Copying, s.Trying, s.Rehearsed = nil, setting.Attempts{}, setting.Attempts{}, 0
+		s.Key = nil
+		s.Copying = setting.Attempts{}
+		s.Trying = setting.Attempts{}
+		s.Rehearsed = 0
 		tx.Detail = "no more copies"
 	}
 	if c.Key != nil {
@@ -37,7 +40,10 @@ func (c *ChangeStateCopies) Apply(tx *fsm.Tx) (string, error) {
 		}
 		key := *c.Key
 		key.Since = tx.At
-		s.Key, s.Copying, s.Trying, s.Rehearsed = &key, setting.Attempts{}, setting.Attempts{}, 0
+		s.Key = &key
+		s.Copying = setting.Attempts{}
+		s.Trying = setting.Attempts{}
+		s.Rehearsed = 0
 		tx.Detail = "a new passphrase"
 	}
 	fsm.SetIfGiven(&s.Every, c.Every)
@@ -78,7 +84,8 @@ func (c *RecordStateCopy) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if c.Copy != nil {
-		s.Copy, s.Copying = *c.Copy, setting.Attempts{Error: check.Truncate(c.Error, run.MaxMessage)}
+		s.Copy = *c.Copy
+		s.Copying = setting.Attempts{Error: check.Truncate(c.Error, run.MaxMessage)}
 		s.Copy.At = tx.At
 	} else {
 		s.Copying.Fail(tx.At, c.Error, time.Minute, 15*time.Minute)
@@ -99,7 +106,8 @@ func (c *RecordRehearsal) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	s.Rehearsal = c.Rehearsal
-	s.Rehearsal.At, s.Rehearsal.Error = tx.At, check.Truncate(c.Rehearsal.Error, run.MaxMessage)
+	s.Rehearsal.At = tx.At
+	s.Rehearsal.Error = check.Truncate(c.Rehearsal.Error, run.MaxMessage)
 	if c.Rehearsal.Error == "" {
 		s.Rehearsed, s.Trying = tx.At, setting.Attempts{}
 		tx.Detail = "a manager can be recovered from copy " + c.Rehearsal.Copy

@@ -111,8 +111,11 @@ func (c *JoinNode) admit(tx *fsm.Tx) error {
 		return fsm.Errorf(fsm.Denied, "node %s: %v", old.Name, err)
 	}
 	n := *old
-	n.Addresses, n.Version, n.Understands = c.Node.Addresses, c.Node.Version, c.Node.Understands
-	n.Certificate, n.NotAfter = c.Certificate.ID, c.Certificate.NotAfter
+	n.Addresses = c.Node.Addresses
+	n.Version = c.Node.Version
+	n.Understands = c.Node.Understands
+	n.Certificate = c.Certificate.ID
+	n.NotAfter = c.Certificate.NotAfter
 	fsm.Put(tx, tx.Nodes, &n)
 	cert := c.Certificate
 	cert.Node = n.ID

@@ -91,7 +91,9 @@ func (c *MarkNode) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Conflict, "node %s is %s, not %s", old.Name, old.Status, c.From)
 	}
 	n := *old
-	n.Status, n.Reason, n.LastSeen = c.To, c.Reason, max(c.LastSeen, old.LastSeen)
+	n.Status = c.To
+	n.Reason = c.Reason
+	n.LastSeen = max(c.LastSeen, old.LastSeen)
 	fsm.Put(tx, tx.Nodes, &n)
 	tx.Detail = fmt.Sprintf("%s → %s", c.From, c.To)
 	return n.ID, nil
@@ -165,7 +167,8 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 	if !c.Force && n.Up() && n.Certificate != "" {
 		return "", fsm.Errorf(fsm.Conflict, "node %s is %s; stop it first, or force its removal", n.Name, n.Status)
 	}
-	if err := checkOnlyCopies(tx.Tables, n); err != nil && !c.Force {
+	err = checkOnlyCopies(tx.Tables, n)
+	if err != nil && !c.Force {
 		return "", err
 	}
 	if err := dropServer(tx, n, c.Force); err != nil {

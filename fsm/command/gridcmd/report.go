@@ -20,7 +20,9 @@ func recordRollback(tx *fsm.Tx, n *grid.Node, until fsm.Time) {
 		}
 		best := bestCopy(tx.Tables, r, n.ID)
 		catalogcmd.ChangeRepositoryCopy(tx, r.ID, n.ID, func(h *catalog.RepositoryCopy) {
-			h.AsOf, h.TrimmedAt, h.Failures = 0, 0, 0
+			h.AsOf = 0
+			h.TrimmedAt = 0
+			h.Failures = 0
 			if r.Storages[0] != n.ID {
 				return
 			}
@@ -70,7 +72,10 @@ func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 		recordRollback(tx, old, c.Capacity.Found)
 	}
 	n := *old
-	n.Addresses, n.Version, n.Understands, n.Capacity = c.Addresses, c.Version, c.Understands, c.Capacity
+	n.Addresses = c.Addresses
+	n.Version = c.Version
+	n.Understands = c.Understands
+	n.Capacity = c.Capacity
 	if c.Slots > 0 && c.Slots <= 1024 {
 		n.Slots = c.Slots
 	}

@@ -44,7 +44,9 @@ func (copyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 		if j.Repair {
 			return o.Copy.Lost == 0 // otherwise no storage that was asked has them; another one may have them later
 		}
-		c.AsOf, c.Differ, c.Extra = j.AssignedAt, o.Copy.Differ, o.Copy.Extra
+		c.AsOf = j.AssignedAt
+		c.Differ = o.Copy.Differ
+		c.Extra = o.Copy.Extra
 		catalogcmd.ChangeUsage(tx, c.Repository, c.Storage, func(u *usage.Copy) { u.Compared(c.Differ + c.Extra) })
 		if c.Heal == j.Storage {
 			c.Heal = ""
@@ -69,11 +71,14 @@ func (c *CreateJob) repositoryOf(tx *fsm.Tx, j *catalog.Job) (*catalog.Repositor
 // recordCopy records what a job on a storage has reported about its data. succeeded records a
 // success, and returns false when the job has to be tried again nevertheless.
 func recordCopy(tx *fsm.Tx, j *catalog.Job, report *fsm.CopyReport, succeeded func(c *catalog.RepositoryCopy) bool) {
-	if r, ok := tx.Repositories.Get(j.Repository); ok && slices.Contains(r.Storages, j.Wish) {
+	r, ok := tx.Repositories.Get(j.Repository)
+	if ok && slices.Contains(r.Storages, j.Wish) {
 		catalogcmd.ChangeRepositoryCopy(tx, j.Repository, j.Wish, func(c *catalog.RepositoryCopy) {
 			c.TriedAt, c.Error = tx.At, ""
 			if report != nil {
-				c.Blobs, c.Bytes, c.Lost = report.Blobs, report.Bytes, report.Lost
+				c.Blobs = report.Blobs
+				c.Bytes = report.Bytes
+				c.Lost = report.Lost
 			}
 			switch {
 			case !good(j) || report == nil:

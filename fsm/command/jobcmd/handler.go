@@ -31,7 +31,8 @@ func (forgetHandler) record(tx *fsm.Tx, j *catalog.Job, _ *fsm.Outcome) {
 	if j.Status != fsm.Succeeded {
 		return
 	}
-	if old, ok := tx.Backups.Get(j.Backup); ok && old.Status == fsm.Deleted {
+	old, ok := tx.Backups.Get(j.Backup)
+	if ok && old.Status == fsm.Deleted {
 		b := *old
 		b.Snapshot = ""
 		fsm.Put(tx, tx.Backups, &b)
@@ -125,7 +126,8 @@ func (certifyHandler) record(tx *fsm.Tx, j *catalog.Job, _ *fsm.Outcome) {
 
 // delivered records that a server has got the password with that ciphertext.
 func delivered(tx *fsm.Tx, user, server string, sealed []byte) {
-	if p, ok := tx.Passwords.Get(user); ok && slices.Equal(p.Sealed, sealed) { // otherwise it has been changed again since
+	p, ok := tx.Passwords.Get(user)
+	if ok && slices.Equal(p.Sealed, sealed) { // otherwise it has been changed again since
 		sesamcmd.StopWaiting(tx, p, server)
 	}
 }
@@ -165,7 +167,8 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 	s, carried := *old, carriedOut(o, j.Steps)
 	for i := range carried {
 		step := &carried[i]
-		if m, ok := tx.RemoteObject(s.ID, step.Kind, step.Name); ok && len(m.Facts.Diff(&step.Facts)) == 0 {
+		m, ok := tx.RemoteObject(s.ID, step.Kind, step.Name)
+		if ok && len(m.Facts.Diff(&step.Facts)) == 0 {
 			markDone(tx, m, step.Do)
 		}
 		switch {

@@ -18,7 +18,8 @@ func checkJobNode(t *fsm.Tables, kind catalog.JobKind, repository string, n *gri
 	if !n.Has(grid.RoleClient) {
 		return nil
 	}
-	if own := t.EnrolledClient(repository); !catalog.JobRules[kind].AgentMayRun || own == nil || own.Node != n.ID {
+	own := t.EnrolledClient(repository)
+	if !catalog.JobRules[kind].AgentMayRun || own == nil || own.Node != n.ID {
 		return errcode.InvalidField("node", "node %s is the own agent of a client, and can only restore backups of that client; choose a %s", n.Name, grid.RoleBackupManager)
 	}
 	return nil
@@ -252,7 +253,8 @@ type FinishJob struct {
 
 func (c *FinishJob) Apply(tx *fsm.Tx) (string, error) {
 	return changeJob(tx, c.ID, func(j *catalog.Job) error {
-		if again, err := catalogcmd.FinishRun(tx, &j.Run, c.Attempt, &c.Outcome); again || err != nil {
+		again, err := catalogcmd.FinishRun(tx, &j.Run, c.Attempt, &c.Outcome)
+		if again || err != nil {
 			return err
 		}
 		j.Stats = c.Outcome.Stats

@@ -28,7 +28,8 @@ func (restoreHandler) request(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 		return errcode.InvalidField("as_of", "only a restore takes this, and it must lie in the past")
 	}
 	j.Restore, j.AsOf = c.Restore, c.AsOf
-	if b, ok := tx.Backups.Get(c.Backup); ok && c.Node == "" && c.Restore.Origin {
+	b, ok := tx.Backups.Get(c.Backup)
+	if ok && c.Node == "" && c.Restore.Origin {
 		c.Node = b.Node // the files return to where they came from
 	}
 	return nil
@@ -38,7 +39,8 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *catalog.Job) error {
 	if err := j.Restore.CheckFor(tx.Version()); err != nil {
 		return err
 	}
-	if n, ok := tx.Nodes.Get(j.Wish); ok && j.Restore.Exact && n.Understands < options.ExactSince {
+	n, ok := tx.Nodes.Get(j.Wish)
+	if ok && j.Restore.Exact && n.Understands < options.ExactSince {
 		return fsm.Errorf(fsm.Conflict, "node %s runs version %s, which has no exact restores; update it first",
 			n.Name, n.Version)
 	}

@@ -33,7 +33,8 @@ func (scrubHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 }
 
 func (scrubHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
-	if r, ok := tx.Repositories.Get(j.Repository); ok && j.GiveUp {
+	r, ok := tx.Repositories.Get(j.Repository)
+	if ok && j.GiveUp {
 		catalogcmd.RecordLoss(tx, r) // an old copy may still have the lost blobs
 	}
 	recordCopy(tx, j, o.Copy, func(c *catalog.RepositoryCopy) bool {
@@ -59,7 +60,8 @@ func checkGiveUp(tx *fsm.Tx, r *catalog.Repository, j *catalog.Job) error {
 		if !tx.HasCopy(r, id) {
 			continue
 		}
-		if n, ok := tx.Nodes.Get(id); ok && !n.Up() {
+		n, ok := tx.Nodes.Get(id)
+		if ok && !n.Up() {
 			return fsm.Errorf(fsm.Conflict, "%s has a copy of repository %s and is %s; it may have the lost data", n.Name, r.Name, n.Status)
 		}
 		if h.Failures == 0 {

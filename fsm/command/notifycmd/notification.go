@@ -101,7 +101,8 @@ func endAlerts(tx *fsm.Tx, ids []string) {
 // forgetReceiver removes a receiver from an alert.
 func forgetReceiver(tx *fsm.Tx, old *alerting.KnownAlert, receiver string) {
 	a, it := *old, func(id string) bool { return id == receiver }
-	a.Told, a.Got = slices.DeleteFunc(slices.Clone(a.Told), it), slices.DeleteFunc(slices.Clone(a.Got), it)
+	a.Told = slices.DeleteFunc(slices.Clone(a.Told), it)
+	a.Got = slices.DeleteFunc(slices.Clone(a.Got), it)
 	fsm.Put(tx, tx.KnownAlerts, &a)
 }
 
@@ -137,10 +138,13 @@ func (c *RecordNotification) Apply(tx *fsm.Tx) (string, error) {
 	case n.Status == alerting.NotificationDelivered:
 		return n.ID, nil
 	case c.Error == "":
-		n.Status, n.Error, n.EndedAt = alerting.NotificationDelivered, "", tx.At
+		n.Status = alerting.NotificationDelivered
+		n.Error = ""
+		n.EndedAt = tx.At
 	default:
 		n.Failures++
-		n.Error, n.RetryAt = check.Truncate(c.Error, run.MaxMessage), tx.At.Add(calendar.PauseAfter(n.Failures, alerting.FirstRetry, alerting.LastRetry))
+		n.Error = check.Truncate(c.Error, run.MaxMessage)
+		n.RetryAt = tx.At.Add(calendar.PauseAfter(n.Failures, alerting.FirstRetry, alerting.LastRetry))
 		if tx.At.Sub(n.CreatedAt) > alerting.GiveUpAfter {
 			n.Status, n.EndedAt = alerting.NotificationFailed, tx.At
 		}

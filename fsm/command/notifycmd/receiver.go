@@ -48,7 +48,11 @@ func (c *PutReceiver) Apply(tx *fsm.Tx) (string, error) {
 	if c.Rule.Report != row.Rule.Report {
 		row.ReportedAt = tx.At // if this time of the day has passed, the first report comes tomorrow
 	}
-	row.Name, row.Enabled, row.Type, row.To, row.Rule = c.Name, c.Enabled, c.Type, table.SortedSet(c.To), c.Rule
+	row.Name = c.Name
+	row.Enabled = c.Enabled
+	row.Type = c.Type
+	row.To = table.SortedSet(c.To)
+	row.Rule = c.Rule
 	if len(c.Sealed) > 0 {
 		row.Sealed, row.Place = c.Sealed, c.Place
 	}

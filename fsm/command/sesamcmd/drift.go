@@ -62,7 +62,9 @@ func recordDrift(tx *fsm.Tx, old *sesamstate.SesamServer, drift []fsm.Step, owed
 	if len(owed) == 0 {
 		s.Sync = fsm.SyncState{Reached: old.Sync.Reached, Anew: old.Sync.Anew}
 	}
-	s.Sync.At, s.Sync.Drift, s.Sync.Owed = tx.At, remote.Drift(drift), owed
+	s.Sync.At = tx.At
+	s.Sync.Drift = remote.Drift(drift)
+	s.Sync.Owed = owed
 	fsm.Put(tx, tx.Servers, &s)
 	markAllOurs(tx, old)
 }
@@ -106,7 +108,8 @@ func takeObject(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 		}
 		tx.AddAuditRow(audit.Object{Noun: access.UserSchema.Name, ID: m.ID, Name: m.Name}, "taken over from "+from+": "+m.Facts.Summary())
 	case fsm.ServerExternal:
-		if err := setExternalGroup(tx, m.Name, groupIDsThere(tx.Tables, m.Facts.Groups)); fsm.CodeOf(err) == fsm.Denied {
+		err := setExternalGroup(tx, m.Name, groupIDsThere(tx.Tables, m.Facts.Groups))
+		if fsm.CodeOf(err) == fsm.Denied {
 			return err
 		}
 	}
@@ -136,7 +139,8 @@ func takeUser(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) error {
 // groups without a person's decision. Otherwise, the administrator of one server could soon
 // manage all servers.
 func escalates(tx *fsm.Tx, old *access.User, there *fsm.Facts) bool {
-	was, is := tx.Access(old), tx.Access(&access.User{Groups: groupIDsThere(tx.Tables, there.Groups), Enabled: there.Enabled})
+	was := tx.Access(old)
+	is := tx.Access(&access.User{Groups: groupIDsThere(tx.Tables, there.Groups), Enabled: there.Enabled})
 	return tx.AuthorUser() == nil && (is.May(access.UsersWrite) || is.May(access.GroupsWrite)) &&
 		slices.ContainsFunc(is.Rights, func(r access.Right) bool { return !was.May(r) })
 }
@@ -196,12 +200,14 @@ func (c *AdoptDrift) Apply(tx *fsm.Tx) (string, error) {
 // would leave no enabled superuser.
 func adopt(tx *fsm.Tx, step *fsm.Step, from string) {
 	if step.Kind == fsm.ServerExternal {
-		if given := groupIDsThere(tx.Tables, sesamsync.ExternalGroups(tx.Tables)[step.Name]); !escalates(tx, &access.User{Groups: given, Enabled: true}, step.Was) {
+		given := groupIDsThere(tx.Tables, sesamsync.ExternalGroups(tx.Tables)[step.Name])
+		if !escalates(tx, &access.User{Groups: given, Enabled: true}, step.Was) {
 			_ = setExternalGroup(tx, step.Name, groupIDsThere(tx.Tables, step.Was.Groups)) // a change that is refused remains a difference
 		}
 		return
 	}
-	if old, ok := tx.Users.Get(step.User); ok && !escalates(tx, old, step.Was) && copyFromServer(tx, old, step.Was) == nil {
+	old, ok := tx.Users.Get(step.User)
+	if ok && !escalates(tx, old, step.Was) && copyFromServer(tx, old, step.Was) == nil {
 		tx.AddAuditRow(audit.Object{Noun: access.UserSchema.Name, ID: old.ID, Name: old.Name}, "as on "+from+" now: "+step.Was.Summary())
 	}
 }
@@ -210,9 +216,12 @@ func adopt(tx *fsm.Tx, step *fsm.Step, from string) {
 // servers stay.
 func copyFromServer(tx *fsm.Tx, old *access.User, f *fsm.Facts) error {
 	u := *old
-	u.Enabled, u.FullName, u.Groups = f.Enabled, check.Truncate(f.Comment, 255), groupIDsThere(tx.Tables, f.Groups)
+	u.Enabled = f.Enabled
+	u.FullName = check.Truncate(f.Comment, 255)
+	u.Groups = groupIDsThere(tx.Tables, f.Groups)
 	for _, id := range old.Groups {
-		if g, ok := tx.Groups.Get(id); ok && g.ServerName() == "" {
+		g, ok := tx.Groups.Get(id)
+		if ok && g.ServerName() == "" {
 			u.Groups = table.SortedSet(append(u.Groups, id))
 		}
 	}

@@ -73,7 +73,9 @@ func mirror(tx *fsm.Tx, s *sesamstate.SesamServer, kind fsm.RemoteKind, o *fsm.O
 	id = sesamstate.RemoteObjectID(s.ID, kind, o.Name)
 	m := sesamstate.RemoteObject{Meta: fsm.Meta{ID: id}, Server: s.ID, Kind: kind, Observed: *o}
 	if old, ok := tx.RemoteObjects.Get(id); ok {
-		m.Meta, m.Ours, m.Held = old.Meta, old.Ours, old.Held && !o.Facts.Enabled
+		m.Meta = old.Meta
+		m.Ours = old.Ours
+		m.Held = old.Held && !o.Facts.Enabled
 		if old.ChangedBy == access.OriginCluster && o.Changed == old.Changed && len(old.Facts.Diff(&o.Facts)) == 0 {
 			m.ChangedBy = access.OriginCluster // nobody has changed it since
 		}

@@ -43,7 +43,8 @@ func (c *ResolveConflict) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Precondition, "the conflict about %s %q has changed: it is at index %d, not %d; read it again", c.Kind, c.Name, dispute.Index, c.Index)
 	}
 	take := c.Take
-	if n, ok := tx.Nodes.Find(take); ok && take != access.OriginCluster {
+	n, ok := tx.Nodes.Find(take)
+	if ok && take != access.OriginCluster {
 		take = n.ID
 	}
 	i := slices.IndexFunc(dispute.Sides, func(s sesamstate.Side) bool { return s.Origin == take })
@@ -73,7 +74,8 @@ func checkResolver(tx *fsm.Tx, kind fsm.RemoteKind) error {
 		}
 		return errcode.NotOneOf("kind", kind, all)
 	}
-	if by := tx.AuthorUser(); by != nil && kind != fsm.ServerUser && kind != fsm.ServerCredential {
+	by := tx.AuthorUser()
+	if by != nil && kind != fsm.ServerUser && kind != fsm.ServerCredential {
 		return tx.Access(by).Need(access.GroupsWrite, string(kind))
 	}
 	return nil
@@ -96,7 +98,9 @@ func recordResolution(tx *fsm.Tx, c *sesamstate.SyncConflict, take string) {
 		}
 		s := *old
 		s.Sync.Drift = slices.DeleteFunc(slices.Clone(s.Sync.Drift), func(d fsm.Step) bool { return d.Kind == c.Kind && d.Name == c.Name })
-		s.Sync.Anew, s.Sync.RetryAt, s.Sync.Failures = true, 0, 0 // the server has to be compared again
+		s.Sync.Anew = true
+		s.Sync.RetryAt = 0
+		s.Sync.Failures = 0 // the server has to be compared again
 		fsm.Put(tx, tx.Servers, &s)
 	}
 	fsm.Put(tx, tx.Resolutions, &sesamstate.Resolution{Meta: fsm.Meta{ID: sesamstate.ResolutionID(c.Kind, c.Name)}, Kind: c.Kind, Name: c.Name, Take: take, Sum: c.Checksum()})
@@ -180,7 +184,8 @@ func takeCredentialFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) err
 		return err
 	}
 	c := *old
-	c.Enabled, c.Directory = m.Facts.Enabled, *m.Facts.Directory
+	c.Enabled = m.Facts.Enabled
+	c.Directory = *m.Facts.Directory
 	if err := checkCredential(tx, &c, old.Servers); err != nil {
 		return err
 	}
@@ -210,7 +215,8 @@ func takeListFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 			return fsm.Errorf(fsm.Conflict, "the access list of %s has the entry %q on %s, which the cluster does not support", m.Name, right, from)
 		}
 	}
-	a.UserIDs, a.GroupIDs = table.SortedSet(a.UserIDs), table.SortedSet(a.GroupIDs)
+	a.UserIDs = table.SortedSet(a.UserIDs)
+	a.GroupIDs = table.SortedSet(a.GroupIDs)
 	fsm.Put(tx, tx.ACLs, a)
 	return nil
 }

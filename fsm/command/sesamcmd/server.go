@@ -184,7 +184,8 @@ func (c *ObserveServer) Apply(tx *fsm.Tx) (string, error) {
 // an unchanged status, so a server that was online until now was seen until now.
 func markServer(tx *fsm.Tx, old *grid.Node, status grid.NodeStatus, reason string) {
 	n := *old
-	if n.Status, n.Reason = status, reason; status == grid.Online || old.Status == grid.Online {
+	n.Status, n.Reason = status, reason
+	if status == grid.Online || old.Status == grid.Online {
 		n.LastSeen = tx.At
 	}
 	fsm.Put(tx, tx.Nodes, &n)

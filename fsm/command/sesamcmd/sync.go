@@ -134,7 +134,10 @@ func (c *RetrySync) Apply(tx *fsm.Tx) (string, error) {
 			return "", fsm.Errorf(fsm.Conflict, "server %s is standalone; make it managed first", node.Name)
 		}
 		s := *old
-		s.Sync.RetryAt, s.Sync.Failures, s.Sync.Anew, s.Sync.Drift = 0, 0, true, nil
+		s.Sync.RetryAt = 0
+		s.Sync.Failures = 0
+		s.Sync.Anew = true
+		s.Sync.Drift = nil
 		fsm.Put(tx, tx.Servers, &s)
 	}
 	return "", nil

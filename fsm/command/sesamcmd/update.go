@@ -123,7 +123,7 @@ func (c *UpdateServer) describe(tx *fsm.Tx, old, s *sesamstate.SesamServer) stri
 		was, is any
 	}{
 		{"cluster mode", old.Mode, s.Mode}, {"drift", old.Policy, s.Policy}, {"address", old.Address, s.Address}, {"account", old.Account, s.Account},
-		{"trusted certificate", old.Fingerprint, s.Fingerprint}, {"via", tx.NodeName(old.Via), tx.NodeName(s.Via)}, {"pass-through", old.PassThrough, s.PassThrough},
+		{what: "trusted certificate", was: old.Fingerprint, is: s.Fingerprint}, {"via", tx.NodeName(old.Via), tx.NodeName(s.Via)}, {"pass-through", old.PassThrough, s.PassThrough},
 		{"name in TLS", old.SNI, s.SNI}, {"entrances", old.Entrances, s.Entrances},
 		{"accounts of groups", accountsText(tx.Tables, old.Accounts), accountsText(tx.Tables, s.Accounts)},
 	} {

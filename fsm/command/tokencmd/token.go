@@ -81,7 +81,10 @@ func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
 		if err := c.checkJoin(tx); err != nil {
 			return "", err
 		}
-		t.User, t.Roles, t.Uses, t.Enrols = "", table.SortedSet(c.Roles), c.Uses, c.Enrols
+		t.User = ""
+		t.Roles = table.SortedSet(c.Roles)
+		t.Uses = c.Uses
+		t.Enrols = c.Enrols
 	case access.APIToken:
 		if err := c.bindUser(tx, t); err != nil {
 			return "", err
@@ -111,7 +114,8 @@ func (c *CreateToken) checkJoin(tx *fsm.Tx) error {
 	if err := grid.CheckRoles(c.Roles, grid.Roles()); err != nil {
 		return err
 	}
-	if by := tx.AuthorUser(); by != nil && slices.Contains(c.Roles, grid.RoleManager) {
+	by := tx.AuthorUser()
+	if by != nil && slices.Contains(c.Roles, grid.RoleManager) {
 		if err := tx.Access(by).Need(access.ClusterWrite, "a token that admits managers"); err != nil {
 			return err
 		}
@@ -146,7 +150,8 @@ func (c *CreateToken) bindUser(tx *fsm.Tx, t *access.Token) error {
 	if !ok {
 		return errcode.Missing("user", t.User)
 	}
-	t.Lent, t.Holders = accesscmd.ChangesOther(tx, u), accesscmd.Actors(tx, u.Name)
+	t.Lent = accesscmd.ChangesOther(tx, u)
+	t.Holders = accesscmd.Actors(tx, u.Name)
 	return accesscmd.CheckRank(tx, u)
 }
 
@@ -230,7 +235,8 @@ func (c *EndSession) Apply(tx *fsm.Tx) (string, error) {
 	if !ok || t.Kind != access.Session {
 		return "", errcode.Missing("session", c.ID)
 	}
-	if by := tx.AuthorUser(); by != nil && by.ID != t.User {
+	by := tx.AuthorUser()
+	if by != nil && by.ID != t.User {
 		return "", fsm.Errorf(fsm.Denied, "the session belongs to another user")
 	}
 	fsm.Drop(tx, tx.Tokens, t.ID)

@@ -26,7 +26,8 @@ const (
 // their IDs with the returned ones.
 func eachACL(list []byte, visit func(group bool, id uint32) uint32) {
 	for at := 4; at+8 <= len(list); at += 8 {
-		if tag := binary.LittleEndian.Uint16(list[at:]); tag == aclUser || tag == aclOtherGroup {
+		tag := binary.LittleEndian.Uint16(list[at:])
+		if tag == aclUser || tag == aclOtherGroup {
 			id := visit(tag == aclOtherGroup, binary.LittleEndian.Uint32(list[at+4:]))
 			binary.LittleEndian.PutUint32(list[at+4:], id)
 		}

@@ -39,7 +39,10 @@ func withoutNFS4ACL(mode uint32, name string, list []byte) uint32 {
 	var allowed, denied uint32
 	for at+aceHeaderSize <= len(list) {
 		word := func(i int) uint32 { return binary.BigEndian.Uint32(list[at+4*i:]) }
-		kind, flags, perm, length := word(0), word(1), permissionsOf(word(2)), word(3)
+		kind := word(0)
+		flags := word(1)
+		perm := permissionsOf(word(2))
+		length := word(3)
 		at += aceHeaderSize
 		if length > uint32(len(list)-at) {
 			return private

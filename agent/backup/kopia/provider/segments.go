@@ -180,7 +180,8 @@ func (s *segments) fetch(ctx context.Context, seg *segment) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if e, ok := s.at[seg.id]; ok && e.Value.(*segment) == seg {
+	e, ok := s.at[seg.id]
+	if ok && e.Value.(*segment) == seg {
 		s.drop(e)
 	}
 }

@@ -68,7 +68,9 @@ func (n *diskNode) within() string {
 // set sets the properties from the result of a stat call.
 func (n *diskNode) set(st *unix.Stat_t) {
 	n.stat = *st
-	n.size, n.mode, n.modified = st.Size, attributes.FileMode(st.Mode), time.Unix(st.Mtim.Unix())
+	n.size = st.Size
+	n.mode = attributes.FileMode(st.Mode)
+	n.modified = time.Unix(st.Mtim.Unix())
 	n.owner = fs.OwnerInfo{UserID: st.Uid, GroupID: st.Gid}
 	n.device = fs.DeviceInfo{Dev: st.Dev, Rdev: st.Rdev}
 	if n.mode.IsDir() {

@@ -45,7 +45,8 @@ func (s *reader) excluded(in *dirNode, name string, e fs.Entry) bool {
 		return excludedAsDirectory && !in.top.includesBelow(rel)
 	}
 
-	if d, ok := e.(*dirNode); ok && in.top.includesBelow(rel) {
+	d, ok := e.(*dirNode)
+	if ok && in.top.includesBelow(rel) {
 		d.passage = true
 		return false
 	}

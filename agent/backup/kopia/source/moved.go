@@ -94,7 +94,8 @@ func (s *reader) moved(ctx context.Context) (folder string, found bool) {
 		slices.Sort(s.listed)
 	}
 	for _, rel := range changed {
-		if fd, inside := s.onDisk(rel); fd >= 0 && s.hasUnread(ctx, fd, inside, entered) {
+		fd, inside := s.onDisk(rel)
+		if fd >= 0 && s.hasUnread(ctx, fd, inside, entered) {
 			return rel, true
 		}
 	}
@@ -165,9 +166,11 @@ func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered m
 // It is always false on file systems without creation times.
 func (s *reader) unread(st *unix.Statx_t) bool {
 	id := inodeOfStatx(st)
-	if _, listed := slices.BinarySearch(s.listed, id); listed && !s.missed[id] || st.Mask&unix.STATX_BTIME == 0 {
+	_, listed := slices.BinarySearch(s.listed, id)
+	if listed && !s.missed[id] || st.Mask&unix.STATX_BTIME == 0 {
 		return false
 	}
-	made, changed := time.Unix(st.Btime.Sec, int64(st.Btime.Nsec)), time.Unix(st.Ctime.Sec, int64(st.Ctime.Nsec))
+	made := time.Unix(st.Btime.Sec, int64(st.Btime.Nsec))
+	changed := time.Unix(st.Ctime.Sec, int64(st.Ctime.Nsec))
 	return made.Before(s.began) && !changed.Before(s.began.Add(-s.Tick))
 }

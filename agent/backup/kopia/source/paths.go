@@ -144,7 +144,8 @@ func (t *top) root() exclude.Root {
 
 	for _, path := range root.Names() {
 		name := exclude.FirstName(path)
-		if info, err := os.Lstat(filepath.Join(t.path, name)); err == nil && info.IsDir() && name != "" {
+		info, err := os.Lstat(filepath.Join(t.path, name))
+		if err == nil && info.IsDir() && name != "" {
 			root.Repeats = append(root.Repeats, name)
 		}
 	}

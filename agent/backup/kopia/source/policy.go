@@ -12,7 +12,8 @@ const compression = "zstd-fastest"
 // Policy returns the policy for reading a source: everything that kopia sees is compressed and
 // stored, and unreadable files are skipped. It keeps all snapshots.
 func Policy() *policy.Policy {
-	yes, no := policy.OptionalBool(true), policy.OptionalBool(false)
+	yes := policy.OptionalBool(true)
+	no := policy.OptionalBool(false)
 
 	p := *policy.DefaultPolicy
 	p.FilesPolicy = policy.FilesPolicy{IgnoreCacheDirectories: &no}
@@ -34,7 +35,8 @@ func Policies() *policy.Tree { return policy.BuildTree(nil, Policy()) }
 
 // keepAll returns a retention that keeps all snapshots.
 func keepAll() policy.RetentionPolicy {
-	all, none := policy.OptionalInt(math.MaxInt32), policy.OptionalInt(0)
+	all := policy.OptionalInt(math.MaxInt32)
+	none := policy.OptionalInt(0)
 	return policy.RetentionPolicy{
 		KeepLatest: &all, KeepHourly: &none, KeepDaily: &none, KeepWeekly: &none, KeepMonthly: &none, KeepAnnual: &none,
 	}

@@ -54,7 +54,9 @@ type reader struct {
 func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) {
 	s.Options, s.writer = o, w
 	s.stored = tree.NewWriter(w, s.rootAttributes)
-	s.seen, s.listed, s.missed = nil, nil, map[inodeID]bool{}
+	s.seen = nil
+	s.listed = nil
+	s.missed = map[inodeID]bool{}
 	clear(s.skipped)
 	if s.began.IsZero() {
 		s.began = time.Now()

@@ -109,7 +109,8 @@ func (s *Source) root() (fs.Directory, error) {
 		}
 		entries = append(entries, e)
 	}
-	if dir, ok := entries[0].(*dirNode); ok && s.whole {
+	dir, ok := entries[0].(*dirNode)
+	if ok && s.whole {
 		dir.rel = "."
 		return dir, nil
 	}

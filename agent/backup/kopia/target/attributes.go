@@ -97,11 +97,13 @@ func (t *Target) setAttributes(f *File, calls restored, inherits bool) error {
 	if !hasList {
 		return t.setModeAndNFS4(f, calls, mode, group)
 	}
-	if err := t.chmod(f, calls, attributes.WithoutACL(mode, list)&mode); err != nil || !group {
+	err = t.chmod(f, calls, attributes.WithoutACL(mode, list)&mode)
+	if err != nil || !group {
 		t.omissions.Add("access lists", f.Path)
 		return err
 	}
-	if err := calls.set(attributes.AccessACL, t.owners.Mapped(attributes.AccessACL, list)); attributes.Unsupported(err) {
+	err = calls.set(attributes.AccessACL, t.owners.Mapped(attributes.AccessACL, list))
+	if attributes.Unsupported(err) {
 		t.omissions.Add("access lists", f.Path)
 	} else if err != nil {
 		return fmt.Errorf("access list: %w", err)
@@ -124,7 +126,8 @@ func (t *Target) setModeAndNFS4(f *File, calls restored, mode uint32, group bool
 
 	// The server derives the permissions from the list, and may refuse to set them directly.
 	mode = f.Attributes.PlainMode(mode)
-	if err := calls.chmod(mode); err != nil && !attributes.Unsupported(err) {
+	err := calls.chmod(mode)
+	if err != nil && !attributes.Unsupported(err) {
 		return err
 	}
 

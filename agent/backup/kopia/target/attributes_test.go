@@ -81,7 +81,8 @@ func TestGroupNeedsRoot(t *testing.T) {
 	}{"both kept": {uid, gid, false}, "group lost": {uid, gid + 1, true}, "user lost": {uid + 1, gid, true}} {
 		out := &Target{omissions: &Omissions{}}
 		_, _, err := out.own(&File{Path: "f", User: c.uid, Group: c.gid}, func(int, int) error { return nil })
-		if told := out.omissions.String(); err != nil || strings.Contains(told, "owners") != c.lost {
+		told := out.omissions.String()
+		if err != nil || strings.Contains(told, "owners") != c.lost {
 			t.Errorf("%s: %q, %v", name, told, err)
 		}
 	}
@@ -197,7 +198,8 @@ func TestNFS4List(t *testing.T) {
 			},
 		}, false)
 
-		if told := out.omissions.String(); err != nil || got != want || (told == "") != (want == "list") {
+		told := out.omissions.String()
+		if err != nil || got != want || (told == "") != (want == "list") {
 			t.Errorf("%s: got %s, %q, %v; want %s", server, got, told, err, want)
 		}
 	}

@@ -139,7 +139,8 @@ func (t *Target) setDirAttributes(fd int, f *File) error {
 		}
 	}
 
-	if err := t.setAttributes(f, calls, true); err != nil || f.Modified.IsZero() {
+	err := t.setAttributes(f, calls, true)
+	if err != nil || f.Modified.IsZero() {
 		return err
 	}
 	return t.setTime(fd, ".", f)

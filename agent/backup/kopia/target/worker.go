@@ -37,7 +37,9 @@ func (w *Worker) open(t *Target, rel string) (int, error) {
 	if err != nil {
 		return -1, err
 	}
-	w.of, w.rel, w.dir = t, rel, dir
+	w.of = t
+	w.rel = rel
+	w.dir = dir
 	n, err := unix.Fgetxattr(int(dir.Fd()), attributes.DefaultACL, nil)
 	w.inherits = n > 0 && err == nil
 	return int(dir.Fd()), nil

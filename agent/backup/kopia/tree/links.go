@@ -37,9 +37,11 @@ func joinRenumbered(entries []*Entry, groups [][]int) (joined [][]int) {
 			}
 
 			e := entries[group[0]]
-			if a := &e.Attributes; a.HasOldLinkKey() && a.Changed != 0 {
+			a := &e.Attributes
+			if a.HasOldLinkKey() && a.Changed != 0 {
 				inode := fmt.Sprintln(a.Inode, a.Changed, e.fingerprint())
-				if at, ok := byInode[inode]; ok && alone {
+				at, ok := byInode[inode]
+				if ok && alone {
 					joined[at] = append(joined[at], group...)
 					continue
 				}

@@ -38,7 +38,8 @@ func (r *Record) Set(name string, a attributes.Attributes) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.entries == nil {
-		r.plain, r.entries = map[string]version{}, map[string]attributes.Attributes{}
+		r.plain = map[string]version{}
+		r.entries = map[string]attributes.Attributes{}
 	}
 	if plain(&a) {
 		r.plain[name] = version{a.Inode, a.Changed}

@@ -12,20 +12,24 @@ const aclRow = `{"id":"clients/cl1","created_at":"2026-02-01T00:00:00Z","updated
 func TestAccessLists(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/acls", 200, clitest.ListOf(aclRow)).On("PUT /v1/acls/clients/web%201", 200, aclRow).
 		On("GET /v1/acls/clients/web%201", 200, aclRow).On("DELETE /v1/acls/clients/web%201", 204, "")
-	if got := w.Run("acl", "list", "--kind", "clients"); got.Code != 0 || !strings.Contains(got.Out, "clients/web 1  ada bob  Restore users") {
+	got := w.Run("acl", "list", "--kind", "clients")
+	if got.Code != 0 || !strings.Contains(got.Out, "clients/web 1  ada bob  Restore users") {
 		t.Errorf("%+v", got)
 	}
-	if got := w.Run("acl", "show", "clients/web 1"); got.Code != 0 || !strings.Contains(got.Out, "Restore users") {
+	got = w.Run("acl", "show", "clients/web 1")
+	if got.Code != 0 || !strings.Contains(got.Out, "Restore users") {
 		t.Errorf("%+v", got)
 	}
-	got := w.Run("acl", "set", "clients/web 1", "--user", "ada", "--group", "Restore users")
-	if want := `PUT /v1/acls/clients/web%201 {"groups":["Restore users"],"users":["ada"]}`; got.Code != 0 || w.LastRequest() != want {
+	got = w.Run("acl", "set", "clients/web 1", "--user", "ada", "--group", "Restore users")
+	want := `PUT /v1/acls/clients/web%201 {"groups":["Restore users"],"users":["ada"]}`
+	if got.Code != 0 || w.LastRequest() != want {
 		t.Errorf("%+v, asked %s", got, w.LastRequest())
 	}
 	if got := w.Run("acl", "remove", "clients/web 1"); got.Code != 2 {
 		t.Errorf("did not ask: %+v", got)
 	}
-	if got := w.Run("acl", "remove", "clients/web 1", "--yes"); got.Code != 0 || !strings.Contains(got.Out, "is no longer restricted") {
+	got = w.Run("acl", "remove", "clients/web 1", "--yes")
+	if got.Code != 0 || !strings.Contains(got.Out, "is no longer restricted") {
 		t.Errorf("%+v", got)
 	}
 }

@@ -20,21 +20,25 @@ func TestApprovals(t *testing.T) {
 	if got := w.Run("approval", "list", "-q"); got.Out != "a1\n" {
 		t.Errorf("%+v", got)
 	}
-	if got := w.Run("approval", "grant", "a1"); got.Code != 0 || got.Out != "approval a1 is granted; the change was made\n" {
+	got := w.Run("approval", "grant", "a1")
+	if got.Code != 0 || got.Out != "approval a1 is granted; the change was made\n" {
 		t.Errorf("%+v", got)
 	}
-	if got := w.Run("approval", "deny", "a1"); got.Code != 0 || got.Out != "approval a1 is denied\n" {
+	got = w.Run("approval", "deny", "a1")
+	if got.Code != 0 || got.Out != "approval a1 is denied\n" {
 		t.Errorf("%+v", got)
 	}
 	if got := w.Run("approval", "grant", "a1", "--json"); !clitest.SameJSON(t, got.Out, approvalRow) {
 		t.Errorf("wrote %s", got.Out)
 	}
 	w = clitest.New(t).On("POST /v1/approvals/a1/grant", 403, `{"status":403,"code":"denied","detail":"approval a1 must be granted by another user"}`)
-	if got := w.Run("approval", "grant", "a1"); got.Code != 1 || got.Err != "bcm: approval a1 must be granted by another user\n" {
+	got = w.Run("approval", "grant", "a1")
+	if got.Code != 1 || got.Err != "bcm: approval a1 must be granted by another user\n" {
 		t.Errorf("%+v", got)
 	}
 	for _, bad := range []string{"approval grant", "approval deny a1 a2", "approval show"} {
-		if got := clitest.New(t).Run(strings.Fields(bad)...); got.Code != usage.ExitUsage || got.Err == "" {
+		got := clitest.New(t).Run(strings.Fields(bad)...)
+		if got.Code != usage.ExitUsage || got.Err == "" {
 			t.Errorf("%s: %+v", bad, got)
 		}
 	}

@@ -118,7 +118,8 @@ func groupCreate(a *command.App) *cobra.Command {
 		Args:    usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := g.body(cmd)
-			body["name"], body["rights"] = args[0], append([]string{}, g.rights...)
+			body["name"] = args[0]
+			body["rights"] = append([]string{}, g.rights...)
 			data, err := a.Send(cmd, "POST", command.Path("groups"), body)
 			if err != nil {
 				return err

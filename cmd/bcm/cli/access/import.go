@@ -102,7 +102,8 @@ func splitGroups(ctx context.Context, g *command.Grid, all []importedUser) {
 	unknown := make(map[string]bool)
 
 	isList := func(name string) bool {
-		if _, asked := unknown[name]; !asked && strings.Contains(name, ",") {
+		_, asked := unknown[name]
+		if !asked && strings.Contains(name, ",") {
 			_, err := g.Call(ctx, "GET", command.Path("groups", name), nil, nil)
 			unknown[name] = fsm.CodeOf(err) == fsm.NotFound
 		}
@@ -159,7 +160,8 @@ func createUsers(ctx context.Context, g *command.Grid, all []importedUser) iter.
 		}
 		for i, answer := range answers {
 			one := <-answer
-			if cause := context.Cause(ctx); one.err != nil && cause != nil {
+			cause := context.Cause(ctx)
+			if one.err != nil && cause != nil {
 				one.err = cause
 			}
 			if !yield(i, one) {

@@ -63,7 +63,8 @@ func TestUserImportRefusesAmbiguousTables(t *testing.T) {
 		w := clitest.New(t)
 		w.Stdin = text
 
-		if got := w.Run("user", "import", "-"); got.Code != usage.ExitUsage || len(w.Requests) > 0 {
+		got := w.Run("user", "import", "-")
+		if got.Code != usage.ExitUsage || len(w.Requests) > 0 {
 			t.Errorf("%s: got %+v and %q, want exit code 2 and no request", name, got, w.Requests)
 		}
 	}

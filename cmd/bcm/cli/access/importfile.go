@@ -28,7 +28,8 @@ func readImport(cmd *cobra.Command, file string) ([]importedUser, error) {
 		return nil, usage.Errorf("%v; nothing was changed", err)
 	}
 	read := usersOfCSV
-	if start := bytes.TrimSpace(text); bytes.HasPrefix(start, []byte("{")) || bytes.HasPrefix(start, []byte("[")) {
+	start := bytes.TrimSpace(text)
+	if bytes.HasPrefix(start, []byte("{")) || bytes.HasPrefix(start, []byte("[")) {
 		read = usersOfJSON
 	}
 	all, err := read(text)
@@ -62,7 +63,8 @@ func usersOfJSON(text []byte) (all []importedUser, err error) {
 	line, at := 1, 0
 	for d.More() {
 		start := len(text) - len(bytes.TrimLeft(text[d.InputOffset():], ", \t\n"))
-		line, at = line+bytes.Count(text[at:start], []byte("\n")), start
+		line = line + bytes.Count(text[at:start], []byte("\n"))
+		at = start
 		n := importedUser{line: line}
 		if err := d.Decode(&n); err != nil {
 			return nil, fmt.Errorf("line %d: %w", n.line, err)

@@ -55,7 +55,8 @@ func logIn(a *command.App, cmd *cobra.Command, name, file string) error {
 		return err
 	}
 	in, err := a.LogIn(cmd.Context(), g, name, password)
-	if trimmed := strings.TrimSpace(password); file != "" && trimmed != password && fsm.CodeOf(err) == fsm.Unauthorized {
+	trimmed := strings.TrimSpace(password)
+	if file != "" && trimmed != password && fsm.CodeOf(err) == fsm.Unauthorized {
 		in, err = a.LogIn(cmd.Context(), g, name, trimmed)
 	}
 	if fsm.CodeOf(err) == fsm.Unauthorized {

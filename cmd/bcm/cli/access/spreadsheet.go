@@ -133,7 +133,8 @@ func columnName(heading string) string {
 // any.
 func separator(text string) rune {
 	for line := range strings.Lines(text) {
-		if between, ok := strings.CutPrefix(strings.TrimSpace(line), "sep="); ok && len(between) == 1 { // a hint for Excel
+		between, ok := strings.CutPrefix(strings.TrimSpace(line), "sep=")
+		if ok && len(between) == 1 { // a hint for Excel
 			return rune(between[0])
 		}
 		most := ','

@@ -26,8 +26,10 @@ func TestUserExplainDenied(t *testing.T) {
 
 func TestUserPasswd(t *testing.T) {
 	w := clitest.New(t).On("POST /v1/me/password", 204, "")
-	w.Terminal, w.Secrets = true, []string{"old one", "a new secret", "a new secret"}
-	if got := w.Run("user", "passwd"); got.Code != 0 || w.LastRequest() != `POST /v1/me/password {"new_password":"a new secret","old_password":"old one"}` {
+	w.Terminal = true
+	w.Secrets = []string{"old one", "a new secret", "a new secret"}
+	got := w.Run("user", "passwd")
+	if got.Code != 0 || w.LastRequest() != `POST /v1/me/password {"new_password":"a new secret","old_password":"old one"}` {
 		t.Errorf("%+v, asked %s", got, w.LastRequest())
 	}
 	w.Terminal = false
@@ -65,7 +67,8 @@ func TestUserImport(t *testing.T) {
 		"a German spreadsheet": "\xef\xbb\xbfName;Password;Full name;Enabled;\r\nada;first secret;Ada M\u00fcller;TRUE;\r\n;;;;\r\n",
 		"Unicode text":         string(utf16),
 	} {
-		if got := load(text); got.Code != 0 || len(w.Requests) != 1 || w.Requests[0] != `POST /v1/users {"name":"ada","password":"first secret","full_name":"Ada Müller","groups":[],"enabled":true}` {
+		got := load(text)
+		if got.Code != 0 || len(w.Requests) != 1 || w.Requests[0] != `POST /v1/users {"name":"ada","password":"first secret","full_name":"Ada Müller","groups":[],"enabled":true}` {
 			t.Errorf("%s: %+v, asked %q", name, got, w.Requests)
 		}
 	}
@@ -90,7 +93,8 @@ func TestUserImport(t *testing.T) {
 		"a name twice":     "name,password,NAME\nada,first secret,bob\n",
 		"a nameless cell":  "name,password,\nada,first secret,x\n",
 	} {
-		if got := load(text); got.Code != usage.ExitUsage || len(w.Requests) > 0 || strings.Contains(got.Err+got.Out, "first secret") {
+		got := load(text)
+		if got.Code != usage.ExitUsage || len(w.Requests) > 0 || strings.Contains(got.Err+got.Out, "first secret") {
 			t.Errorf("%s: %+v, asked %q", name, got, w.Requests)
 		}
 	}
@@ -106,7 +110,8 @@ func TestUserImportRefusesSpacesAroundPasswords(t *testing.T) {
 		"name, password, groups\nbob, second secret, Operators\n", "name;password\nbob;second secret\u00a0\n", "\n{\"name\":\"bob\",\"password\":\"\\tsecond secret\"}\n",
 	} {
 		w.Stdin = text
-		if got := w.Run("user", "import", "-"); got.Code != usage.ExitUsage || len(w.Requests) > 0 || !strings.Contains(got.Err, "line 2: the password begins or ends with a space") {
+		got := w.Run("user", "import", "-")
+		if got.Code != usage.ExitUsage || len(w.Requests) > 0 || !strings.Contains(got.Err, "line 2: the password begins or ends with a space") {
 			t.Errorf("%q: %+v, asked %q", text, got, w.Requests)
 		}
 	}
@@ -133,7 +138,8 @@ func TestUserImportFormats(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.Requests = nil
-		if got := w.Run("user", "import", file); got.Code != 0 || len(w.Requests) != 1 || w.Requests[0] != want {
+		got := w.Run("user", "import", file)
+		if got.Code != 0 || len(w.Requests) != 1 || w.Requests[0] != want {
 			t.Errorf("%s: %+v, asked %q", name, got, w.Requests)
 		}
 	}
@@ -142,7 +148,8 @@ func TestUserImportFormats(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.Requests = nil
-		if got := w.Run("user", "import", file); got.Code != 0 || len(w.Requests) != 1 || !strings.Contains(w.Requests[0], `"enabled":true`) {
+		got := w.Run("user", "import", file)
+		if got.Code != 0 || len(w.Requests) != 1 || !strings.Contains(w.Requests[0], `"enabled":true`) {
 			t.Errorf("%s: %+v, asked %q", yes, got, w.Requests)
 		}
 	}

@@ -101,7 +101,8 @@ func backupState(b client.Backup) string {
 	if format.Value(b.Lost) {
 		return "lost"
 	}
-	if p := b.Progress; p != nil && p.TotalBytes > 0 {
+	p := b.Progress
+	if p != nil && p.TotalBytes > 0 {
 		return fmt.Sprintf("%s %d%%", b.Status, progress.Percent(p))
 	}
 	return b.Status
@@ -150,7 +151,10 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 	if b.Stats.Files > 0 {
 		figures = progress.Summary(b.Stats, format.Value(b.StartedAt), format.Value(b.FinishedAt))
 	}
-	stored, read, wrong, warned := "", figures, format.Value(b.Error), format.NonZero(b.Stats.Warnings, format.Count)
+	stored := ""
+	read := figures
+	wrong := format.Value(b.Error)
+	warned := format.NonZero(b.Stats.Warnings, format.Count)
 	switch fsm.Status(b.Status) {
 	case fsm.Succeeded:
 		stored, read = figures, ""

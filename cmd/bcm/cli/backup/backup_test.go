@@ -13,7 +13,8 @@ func TestWatchComplete(t *testing.T) {
 	for flags, code := range map[string]int{"": usage.ExitDone, " --complete": usage.ExitUnmet} {
 		w := clitest.New(t)
 		w.On("GET /v1/backups/b1", 200, `{"id":"b1","status":"warning","error":"d/f: permission denied","stats":{"warnings":1}}`)
-		if got := w.Run(strings.Fields("backup watch b1" + flags)...); got.Code != code || !strings.Contains(got.Out+got.Err, "permission denied") {
+		got := w.Run(strings.Fields("backup watch b1" + flags)...)
+		if got.Code != code || !strings.Contains(got.Out+got.Err, "permission denied") {
 			t.Errorf("%q: %+v", flags, got)
 		}
 	}

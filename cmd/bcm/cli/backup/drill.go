@@ -73,7 +73,7 @@ func drillFields(a *command.App, j client.Job) []format.Field {
 	}
 	took := time.Duration(r.Seconds * float64(time.Second))
 	return append(fields,
-		format.Field{"Restored correctly", fmt.Sprintf("%s, %s in %s", format.Plural(r.Files, "file"), format.Size(r.Bytes), format.Took(took))},
+		format.Field{Name: "Restored correctly", Value: fmt.Sprintf("%s, %s in %s", format.Plural(r.Files, "file"), format.Size(r.Bytes), format.Took(took))},
 		format.Field{"Mismatches", format.NonZero(r.Mismatches, format.Count)},
 		format.Field{"Snapshot", r.Snapshot},
 		format.Field{"Tested", a.Time(r.At)},

@@ -23,7 +23,8 @@ const failedDrill = `{"id":"d2","kind":"drill","status":"failed","attempt":1,"ba
 func TestDrills(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/drills", 200, `{"items":[`+failedDrill+`,`+drillRow+`],"total":2}`).On("GET /v1/drills/d1", 200, drillRow)
 	clitest.Golden(t, "drill-list.txt", w.Run("drill", "list", "--status", "failed", "--status", "succeeded", "--backup", "b1").Out)
-	if requests := w.Requests[0]; !strings.Contains(requests, "status=failed&status=succeeded") || !strings.Contains(requests, "backup=b1") {
+	requests := w.Requests[0]
+	if !strings.Contains(requests, "status=failed&status=succeeded") || !strings.Contains(requests, "backup=b1") {
 		t.Errorf("asked %s", requests)
 	}
 	clitest.Golden(t, "drill-show.txt", w.Run("drill", "show", "d1").Out)
@@ -44,11 +45,13 @@ func TestBackupDrill(t *testing.T) {
 		t.Errorf("%+v, asked %q", got, w.Requests)
 	}
 	w = clitest.New(t).On("POST /v1/backups/b1/drill", 202, failedDrill).On("GET /v1/drills/d2", 200, failedDrill)
-	if got := w.Run("backup", "drill", "b1"); got.Code != usage.ExitUnmet || !strings.Contains(got.Err, "2 of 20 files differ") {
+	got = w.Run("backup", "drill", "b1")
+	if got.Code != usage.ExitUnmet || !strings.Contains(got.Err, "2 of 20 files differ") {
 		t.Errorf("%+v", got)
 	}
 	for _, bad := range []string{"backup drill", "backup drill b1 b2", "backup drill b1 --files many", "drill show"} {
-		if got := clitest.New(t).Run(strings.Fields(bad)...); got.Code != usage.ExitUsage || got.Err == "" {
+		got := clitest.New(t).Run(strings.Fields(bad)...)
+		if got.Code != usage.ExitUsage || got.Err == "" {
 			t.Errorf("%s: %+v", bad, got)
 		}
 	}

@@ -22,14 +22,16 @@ func TestFiles(t *testing.T) {
 	if !strings.Contains(w.LastRequest(), "path=%2Fetc") {
 		t.Errorf("asked %s", w.LastRequest())
 	}
-	if got := w.Run("backup", "files", "b1", "-q"); got.Out != "/etc/ssl\n/etc/hosts\n/etc/mtab\n" || w.LastRequest() != "GET /v1/backups/b1/files?path=%2F" {
+	got = w.Run("backup", "files", "b1", "-q")
+	if got.Out != "/etc/ssl\n/etc/hosts\n/etc/mtab\n" || w.LastRequest() != "GET /v1/backups/b1/files?path=%2F" {
 		t.Errorf("%+v, asked %s", got, w.LastRequest())
 	}
 }
 
 func TestGetFile(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/backups/b1/files/content", 200, "line\x00\n")
-	if got := w.Run("backup", "files", "b1", "/etc/hosts", "--get", "-"); got.Out != "line\x00\n" || got.Code != 0 {
+	got := w.Run("backup", "files", "b1", "/etc/hosts", "--get", "-")
+	if got.Out != "line\x00\n" || got.Code != 0 {
 		t.Errorf("%+v", got)
 	}
 	if w.LastRequest() != "GET /v1/backups/b1/files/content?path=%2Fetc%2Fhosts" {
@@ -39,10 +41,12 @@ func TestGetFile(t *testing.T) {
 	if got := w.Run("backup", "files", "b1", "/etc/hosts", "--get", to); got.Code != 0 {
 		t.Errorf("%+v", got)
 	}
-	if data, err := os.ReadFile(to); err != nil || string(data) != "line\x00\n" {
+	data, err := os.ReadFile(to)
+	if err != nil || string(data) != "line\x00\n" {
 		t.Errorf("%q %v", data, err)
 	}
-	if got := w.Run("backup", "files", "b1", "/etc/hosts", "--get", to); got.Code != 2 || !strings.Contains(got.Err, "already exists") {
+	got = w.Run("backup", "files", "b1", "/etc/hosts", "--get", to)
+	if got.Code != 2 || !strings.Contains(got.Err, "already exists") {
 		t.Errorf("%+v", got)
 	}
 }

@@ -27,7 +27,8 @@ func TestFind(t *testing.T) {
 	if got := w.Run("backup", "find", "hosts", "--client", "web-1", "-q"); got.Out != "/etc/hosts\n/etc/hosts.d\n" {
 		t.Errorf("%+v", got)
 	}
-	if got := w.Run("backup", "find", "hosts", "--client", "web-1", "--json"); !strings.Contains(got.Out, `"searched": 42`) {
+	got = w.Run("backup", "find", "hosts", "--client", "web-1", "--json")
+	if !strings.Contains(got.Out, `"searched": 42`) {
 		t.Errorf("%+v", got)
 	}
 }
@@ -53,10 +54,12 @@ func TestFindAnywhere(t *testing.T) {
 	if w.LastRequest() != "GET /v1/files?limit=100&name=hosts" || got.Err != "client far was not searched completely: storage-2 is offline\n" || got.Code != 0 {
 		t.Errorf("asked %s, %+v", w.LastRequest(), got)
 	}
-	if got := w.Run("backup", "find", "hosts", "--limit", "1", "-q"); got.Out != "new:/etc/hosts\n" || !strings.Contains(got.Err, "showing 1 file; 3 of 3 clients searched") {
+	got = w.Run("backup", "find", "hosts", "--limit", "1", "-q")
+	if got.Out != "new:/etc/hosts\n" || !strings.Contains(got.Err, "showing 1 file; 3 of 3 clients searched") {
 		t.Errorf("%+v", got)
 	}
-	if got := w.Run("backup", "find", "hosts", "--task", "files"); got.Code != 2 || !strings.Contains(got.Err, "--client") {
+	got = w.Run("backup", "find", "hosts", "--task", "files")
+	if got.Code != 2 || !strings.Contains(got.Err, "--client") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -91,7 +94,8 @@ func TestInvalidFind(t *testing.T) {
 	w := clitest.New(t)
 	for _, args := range [][]string{{"history", "/x"}, {"find"}, {"find", "x", "--client", "c", "--limit", "0"},
 		{"find", "x", "--client", "c", "--from", "soon"}} {
-		if got := w.Run(append([]string{"backup"}, args...)...); got.Code != 2 || len(w.Requests) > 0 {
+		got := w.Run(append([]string{"backup"}, args...)...)
+		if got.Code != 2 || len(w.Requests) > 0 {
 			t.Errorf("%v: %+v, asked %v", args, got, w.Requests)
 		}
 	}
@@ -107,7 +111,8 @@ func TestDryRun(t *testing.T) {
 	if got.Code != 0 || got.Out != want {
 		t.Errorf("%+v", got)
 	}
-	if want := `POST /v1/backups/b9/restore {"dry_run":true,"origin":true,"overwrite":"beside","paths":["/etc/a","/etc/b"]}`; w.Requests[0] != want {
+	want = `POST /v1/backups/b9/restore {"dry_run":true,"origin":true,"overwrite":"beside","paths":["/etc/a","/etc/b"]}`
+	if w.Requests[0] != want {
 		t.Errorf("asked %s", w.Requests[0])
 	}
 	for _, args := range [][]string{{"--origin", "--target", "/t"}, {"--target", "/t"}, {}} {
@@ -120,10 +125,12 @@ func TestDryRun(t *testing.T) {
 func TestDownload(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/backups/b1/files/archive", 200, "packed")
 	to := filepath.Join(t.TempDir(), "etc.zip")
-	if got := w.Run("backup", "download", "b1", "--path", "/etc", "-o", to); got.Code != 0 || w.LastRequest() != "GET /v1/backups/b1/files/archive?format=zip&path=%2Fetc" {
+	got := w.Run("backup", "download", "b1", "--path", "/etc", "-o", to)
+	if got.Code != 0 || w.LastRequest() != "GET /v1/backups/b1/files/archive?format=zip&path=%2Fetc" {
 		t.Errorf("%+v, asked %s", got, w.LastRequest())
 	}
-	if data, err := os.ReadFile(to); err != nil || string(data) != "packed" {
+	data, err := os.ReadFile(to)
+	if err != nil || string(data) != "packed" {
 		t.Errorf("%q %v", data, err)
 	}
 	if got := w.Run("backup", "download", "b1"); got.Code != 2 {
@@ -141,7 +148,8 @@ func TestInterruptedDownloadLeavesNoFile(t *testing.T) {
 	})
 	dir := t.TempDir()
 	got := w.Run("backup", "download", "b1", "-o", filepath.Join(dir, "all.tar.gz"))
-	if left, err := os.ReadDir(dir); got.Code != 1 || err != nil || len(left) > 0 {
+	left, err := os.ReadDir(dir)
+	if got.Code != 1 || err != nil || len(left) > 0 {
 		t.Errorf("%+v, left %v, %v", got, left, err)
 	}
 }

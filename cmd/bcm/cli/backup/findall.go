@@ -36,7 +36,8 @@ func (s *searchFlags) findAnywhere(a *command.App, cmd *cobra.Command, name stri
 		if err != nil {
 			return err
 		}
-		part.Items, part.Missed = append(all.Items, part.Items...), append(all.Missed, part.Missed...)
+		part.Items = append(all.Items, part.Items...)
+		part.Missed = append(all.Missed, part.Missed...)
 		all = part
 		next := format.Value(part.Next)
 		query.Set("next", next)

@@ -51,7 +51,8 @@ func jobColumns(a *command.App) []format.Column[client.Job] {
 
 // jobState returns the status, with the percentage done of a running job.
 func jobState(j client.Job) string {
-	if p := j.Progress; p != nil && p.TotalBytes > 0 {
+	p := j.Progress
+	if p != nil && p.TotalBytes > 0 {
 		return fmt.Sprintf("%s %d%%", j.Status, progress.Percent(p))
 	}
 	return j.Status

@@ -108,7 +108,7 @@ func copyLine(a *command.App, c client.Copy) string {
 	for _, n := range []struct {
 		n    int64
 		what string
-	}{{c.Lost, "lost"}, {format.Value(c.Differ), "different from the source"}, {format.Value(c.Extra), "no longer on the source"}} {
+	}{{c.Lost, "lost"}, {n: format.Value(c.Differ), what: "different from the source"}, {format.Value(c.Extra), "no longer on the source"}} {
 		if n.n > 0 {
 			said = append(said, format.Plural(n.n, "blob")+" "+n.what)
 		}

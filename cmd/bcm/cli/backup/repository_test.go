@@ -24,7 +24,8 @@ func TestGiveUpListsAffectedBackups(t *testing.T) {
 		w := clitest.New(t).On("GET /v1/jobs", 200, c.jobs).On("POST /v1/repositories/r/scrub", 202, `{"id":"j3","status":"queued"}`)
 		w.Terminal, w.Stdin = true, c.typed
 		got := w.Run(strings.Fields("repository scrub r --give-up --wait=false" + c.flags)...)
-		if done := w.LastRequest() == `POST /v1/repositories/r/scrub {"give_up":true}`; done != c.does || (got.Code == 0) != c.does {
+		done := w.LastRequest() == `POST /v1/repositories/r/scrub {"give_up":true}`
+		if done != c.does || (got.Code == 0) != c.does {
 			t.Errorf("typed %q: asked %s, %+v", c.typed, w.LastRequest(), got)
 		}
 		if !strings.Contains(got.Err, c.says) {
@@ -32,7 +33,8 @@ func TestGiveUpListsAffectedBackups(t *testing.T) {
 		}
 	}
 	w := clitest.New(t).On("GET /v1/jobs", 200, hit)
-	if got := w.Run("repository", "scrub", "r", "--give-up"); got.Code != 2 || !strings.Contains(got.Err, "to confirm, add --yes") {
+	got := w.Run("repository", "scrub", "r", "--give-up")
+	if got.Code != 2 || !strings.Contains(got.Err, "to confirm, add --yes") {
 		t.Errorf("without a terminal: %+v", got)
 	}
 }

@@ -27,12 +27,14 @@ func TestRerunFailed(t *testing.T) {
 	if got.Code != 0 || got.Out != "task web is repeated as backup b7\n" || !strings.Contains(got.Err, "task mail: ") {
 		t.Errorf("%+v", got)
 	}
-	if first := w.Requests[0]; !strings.Contains(first, "status=failed") || !strings.Contains(first, "from=2026-03-01T00") {
+	first := w.Requests[0]
+	if !strings.Contains(first, "status=failed") || !strings.Contains(first, "from=2026-03-01T00") {
 		t.Errorf("asked %s", first)
 	}
 	w = clitest.New(t)
 	w.On("GET /v1/backups", 200, none)
-	if got := w.Run("backup", "rerun", "--failed"); got.Code != 0 || !strings.Contains(got.Out, "no task") {
+	got = w.Run("backup", "rerun", "--failed")
+	if got.Code != 0 || !strings.Contains(got.Out, "no task") {
 		t.Errorf("%+v", got)
 	}
 	for _, bad := range []string{"backup rerun", "backup rerun b1 --failed", "backup rerun b1 --since 1h", "backup rerun --failed --since soon"} {

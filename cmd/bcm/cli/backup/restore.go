@@ -162,7 +162,8 @@ func (w *restoreFlags) preview(j progress.Run) string {
 		for _, p := range c.Paths {
 			text += "\n          " + format.Line(p)
 		}
-		if n := c.Count - int64(len(c.Paths)); n > 0 && len(c.Paths) > 0 {
+		n := c.Count - int64(len(c.Paths))
+		if n > 0 && len(c.Paths) > 0 {
 			text += fmt.Sprintf("\n          and %s more", format.Count(n))
 		}
 	}

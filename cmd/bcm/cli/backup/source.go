@@ -35,7 +35,8 @@ func (s *SourceFlags) Flags(cmd *cobra.Command) {
 // LastingPaths returns the paths that should exist now. A snapshot that --pre creates only exists
 // during a backup, so its original path is returned instead.
 func (s *SourceFlags) LastingPaths(cmd *cobra.Command) []string {
-	if origins := withoutEmpty(s.as); len(origins) > 0 && cmd.Flags().Changed("pre") {
+	origins := withoutEmpty(s.as)
+	if len(origins) > 0 && cmd.Flags().Changed("pre") {
 		return origins
 	}
 
@@ -72,8 +73,11 @@ func (s *SourceFlags) Change(cmd *cobra.Command, old fsm.Source) (fsm.Source, er
 	source, changed := old, cmd.Flags().Changed
 	switch {
 	case changed("path"):
-		source.Paths, source.As = s.paths, keptOrigins(old, s.paths)
-		source.Command, source.Shell, source.Name = nil, false, ""
+		source.Paths = s.paths
+		source.As = keptOrigins(old, s.paths)
+		source.Command = nil
+		source.Shell = false
+		source.Name = ""
 	case changed("command"):
 		source = fsm.Source{Command: s.command, Name: old.Name}
 	case changed("shell"):
@@ -114,7 +118,8 @@ func withoutEmpty(values []string) []string {
 func keptOrigins(old fsm.Source, paths []string) []string {
 	origins := slices.Clone(paths)
 	for i, p := range paths {
-		if at := slices.Index(old.Paths, path.Clean(p)); at >= 0 && len(old.As) > 0 {
+		at := slices.Index(old.Paths, path.Clean(p))
+		if at >= 0 && len(old.As) > 0 {
 			origins[i] = old.Origins()[at]
 		}
 	}

@@ -109,7 +109,8 @@ func alertSilence(a *command.App) *cobra.Command {
 					return usage.Errorf("--for %q: write a duration such as 8h or 2d", length)
 				}
 				end := a.Now().Add(d)
-				body["until"], until = end.UTC().Format(time.RFC3339), a.Time(end)
+				body["until"] = end.UTC().Format(time.RFC3339)
+				until = a.Time(end)
 			}
 			id, err := alertID(a, cmd, args[0], args[1])
 			if err != nil {

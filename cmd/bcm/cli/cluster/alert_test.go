@@ -18,17 +18,20 @@ func TestAlerts(t *testing.T) {
 		t.Errorf("asked %s: %+v", w.LastRequest(), got)
 	}
 	clitest.Golden(t, "list-alerts.txt", got.Out)
-	if got := w.Run("alert", "list", "-q"); got.Out != "n2\ncl\n" || got.Code != 3 {
+	got = w.Run("alert", "list", "-q")
+	if got.Out != "n2\ncl\n" || got.Code != 3 {
 		t.Errorf("ids: %+v", got)
 	}
-	if got := w.Run("alert", "list", "--json"); !strings.HasPrefix(got.Out, "[") || !strings.Contains(got.Out, `"kind": "node_offline"`) || got.Code != 3 {
+	got = w.Run("alert", "list", "--json")
+	if !strings.HasPrefix(got.Out, "[") || !strings.Contains(got.Out, `"kind": "node_offline"`) || got.Code != 3 {
 		t.Errorf("JSON: %+v", got)
 	}
 	if got := w.Run("alert", "list", "--json", "-q"); got.Code != 2 {
 		t.Errorf("both: %+v", got)
 	}
 	well := clitest.New(t).On("GET /v1/alerts", 200, `{"items":[],"total":0}`)
-	if got := well.Run("alert", "list"); got.Code != 0 || got.Out != "" || got.Err != "no alerts\n" {
+	got = well.Run("alert", "list")
+	if got.Code != 0 || got.Out != "" || got.Err != "no alerts\n" {
 		t.Errorf("nothing is wrong: %+v", got)
 	}
 }
@@ -45,10 +48,12 @@ func TestSilenceAlerts(t *testing.T) {
 			t.Errorf("%s: %+v, asked %s", object, got, w.LastRequest())
 		}
 	}
-	if got := w.Run("alert", "unsilence", "single_manager", "cluster"); got.Code != 0 || w.LastRequest() != "DELETE /v1/alerts/a2/silence" {
+	got := w.Run("alert", "unsilence", "single_manager", "cluster")
+	if got.Code != 0 || w.LastRequest() != "DELETE /v1/alerts/a2/silence" {
 		t.Errorf("%+v, asked %s", got, w.LastRequest())
 	}
-	if got := w.Run("alert", "silence", "node_offline", "backup-9"); got.Code != 1 || !strings.Contains(got.Err, "bcm alert list shows") {
+	got = w.Run("alert", "silence", "node_offline", "backup-9")
+	if got.Code != 1 || !strings.Contains(got.Err, "bcm alert list shows") {
 		t.Errorf("%+v", got)
 	}
 	if got := w.Run("alert", "silence", "node_offline", "backup-2", "--for", "soon"); got.Code != 2 {

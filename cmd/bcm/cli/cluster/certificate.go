@@ -207,7 +207,8 @@ func install(a *command.App, cmd *cobra.Command, path string, body command.Chang
 		if c.Status != "installing" {
 			return true, nil
 		}
-		if why := installationDelay(cmd.Context(), g, c.Node); why != "" && why != said {
+		why := installationDelay(cmd.Context(), g, c.Node)
+		if why != "" && why != said {
 			fmt.Fprintf(cmd.ErrOrStderr(), "%s; the certificate will be installed afterwards\n", format.Line(why))
 			said = why
 		}

@@ -15,11 +15,13 @@ func TestWaitForCertificate(t *testing.T) {
 	served := strings.Replace(clitest.HTTPSCertRow, "installing", "active", 1)
 	failed := strings.Replace(strings.Replace(clitest.HTTPSCertRow, "installing", "failed", 1), `"fingerprint"`, `"error":"it shows another one","fingerprint"`, 1)
 	w := clitest.New(t).On("POST /v1/certificates", 201, clitest.HTTPSCertRow).On("GET /v1/certificates/p1", 200, clitest.HTTPSCertRow).On("GET /v1/certificates/p1", 200, served)
-	if got := w.Run("cert", "issue", "sesam-1"); got.Code != 0 || got.Out != "sesam-1 now uses certificate p1, valid until 2026-03-31T12:00:00Z (in 30d)\n" {
+	got := w.Run("cert", "issue", "sesam-1")
+	if got.Code != 0 || got.Out != "sesam-1 now uses certificate p1, valid until 2026-03-31T12:00:00Z (in 30d)\n" {
 		t.Errorf("%+v", got)
 	}
 	w = clitest.New(t).On("POST /v1/certificates/p0/rotate", 201, clitest.HTTPSCertRow).On("GET /v1/certificates/p1", 200, failed)
-	if got := w.Run("cert", "rotate", "p0"); got.Code != usage.ExitUnmet || !strings.Contains(got.Err, "it shows another one") {
+	got = w.Run("cert", "rotate", "p0")
+	if got.Code != usage.ExitUnmet || !strings.Contains(got.Err, "it shows another one") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -37,7 +39,8 @@ func TestCertificateDelayIsReported(t *testing.T) {
 		if says != "" {
 			says += "; the certificate will be installed afterwards\n"
 		}
-		if got := w.Run("cert", "issue", "sesam-1"); got.Code != 0 || got.Err != says {
+		got := w.Run("cert", "issue", "sesam-1")
+		if got.Code != 0 || got.Err != says {
 			t.Errorf("%s: %+v", row, got)
 		}
 	}
@@ -52,17 +55,20 @@ func TestCertificateImport(t *testing.T) {
 		}
 		return path
 	}
-	cert, huge := file("crt", "C"), file("huge", strings.Repeat("x", 2<<20))
+	cert := file("crt", "C")
+	huge := file("huge", strings.Repeat("x", 2<<20))
 	w := clitest.New(t).On("POST /v1/certificates", 201, clitest.HTTPSCertRow)
 	w.Stdin = "K"
-	if got := w.Run("cert", "import", "sesam-1", "--cert", cert, "--key", "-", "--wait=false"); got.Code != 0 ||
+	got := w.Run("cert", "import", "sesam-1", "--cert", cert, "--key", "-", "--wait=false")
+	if got.Code != 0 ||
 		w.LastRequest() != `POST /v1/certificates {"certificate":"C","key":"K","node":"sesam-1"}` {
 		t.Errorf("%+v, asked %s", got, w.LastRequest())
 	}
 	for _, bad := range []string{"cert import", "cert import sesam-1", "cert import sesam-1 --cert " + cert, "cert issue", "cert rotate a b",
 		"cert import sesam-1 --key x --cert " + filepath.Join(dir, "none"), "cert import sesam-1 --key " + huge + " --cert " + cert} {
 		w := clitest.New(t)
-		if got := w.Run(strings.Fields(bad)...); got.Code != usage.ExitUsage || got.Err == "" || len(w.Requests) > 0 {
+		got := w.Run(strings.Fields(bad)...)
+		if got.Code != usage.ExitUsage || got.Err == "" || len(w.Requests) > 0 {
 			t.Errorf("%s: %+v, asked %q", bad, got, w.Requests)
 		}
 	}
@@ -74,7 +80,8 @@ func TestCertificateImportWarns(t *testing.T) {
 	w := clitest.New(t).On("POST /v1/certificates", 201, row)
 
 	got := w.Run("cert", "import", "sesam-1", "--cert", os.DevNull, "--key", os.DevNull, "--wait=false")
-	if want := "warning: one is missing\n"; got.Code != 0 || got.Err != want {
+	want := "warning: one is missing\n"
+	if got.Code != 0 || got.Err != want {
 		t.Errorf("got %+v, want exit code 0 and %q", got, want)
 	}
 }

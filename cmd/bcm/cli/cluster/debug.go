@@ -60,11 +60,11 @@ type diagnosticRequest struct {
 func diagnosticRequests(span time.Duration) []diagnosticRequest {
 	profile := command.Path("cluster", "profile")
 	return []diagnosticRequest{
-		{"cluster.json", command.Path("cluster"), nil}, {"alerts.json", command.Path("alerts"), nil}, {"nodes.json", command.Path("nodes"), url.Values{"limit": {"1000"}}},
+		{"cluster.json", command.Path("cluster"), nil}, {"alerts.json", command.Path("alerts"), nil}, {file: "nodes.json", path: command.Path("nodes"), query: url.Values{"limit": {"1000"}}},
 		{"settings.json", command.Path("settings"), nil}, {"stats.json", command.Path("stats"), nil},
 		{"ready.txt", "/readyz", url.Values{"verbose": {"true"}}}, {"metrics.txt", "/metrics", nil},
-		{"goroutines.txt", profile, url.Values{"of": {"goroutine"}}}, {"heap.pprof", profile, url.Values{"of": {"heap"}}},
-		{"cpu.pprof", profile, url.Values{"of": {"cpu"}, "for": {span.String()}}}, {logFile, command.Path("cluster", "log"), url.Values{"level": {"debug"}}},
+		{file: "goroutines.txt", path: profile, query: url.Values{"of": {"goroutine"}}}, {file: "heap.pprof", path: profile, query: url.Values{"of": {"heap"}}},
+		{file: "cpu.pprof", path: profile, query: url.Values{"of": {"cpu"}, "for": {span.String()}}}, {file: logFile, path: command.Path("cluster", "log"), query: url.Values{"level": {"debug"}}},
 	}
 }
 
@@ -148,7 +148,8 @@ func gather(ctx context.Context, a *command.App, b *bundle, g *command.Grid, man
 			defer cancel()
 			name := manager + "/" + q.file
 			res, err := one.Open(ctx, "GET", q.path, q.query, nil)
-			if r, ok := errors.AsType[*client.Refusal](err); ok && r.Text != "" {
+			r, ok := errors.AsType[*client.Refusal](err)
+			if ok && r.Text != "" {
 				b.put(name, []byte(r.Text), nil) // the reasons why it is not ready
 				return
 			}
@@ -196,7 +197,8 @@ func (b *bundle) write(to io.Writer, at time.Time) error {
 	zipped := gzip.NewWriter(to)
 	w := tar.NewWriter(zipped)
 	for _, name := range slices.Sorted(maps.Keys(b.files)) {
-		if err := w.WriteHeader(&tar.Header{Name: "bcm-debug/" + name, Mode: 0o600, Size: int64(len(b.files[name])), ModTime: at}); err != nil {
+		err := w.WriteHeader(&tar.Header{Name: "bcm-debug/" + name, Mode: 0o600, Size: int64(len(b.files[name])), ModTime: at})
+		if err != nil {
 			return err
 		}
 		if _, err := w.Write(b.files[name]); err != nil {

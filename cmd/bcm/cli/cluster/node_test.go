@@ -41,7 +41,8 @@ func TestForcedRemoval(t *testing.T) {
 		w := clitest.New(t).On("GET /v1/nodes/storage-1/impact", 200, c.impact).On("DELETE /v1/nodes/storage-1", 204, "")
 		w.Stdin = c.typed
 		got := w.Run("node", "remove", "storage-1", "--force", "-y")
-		if done := w.LastRequest() == "DELETE /v1/nodes/storage-1?force=true"; done != c.does || (got.Code == 0) != c.does {
+		done := w.LastRequest() == "DELETE /v1/nodes/storage-1?force=true"
+		if done != c.does || (got.Code == 0) != c.does {
 			t.Errorf("typed %q: %v, %+v", c.typed, done, got)
 		}
 		if named := strings.Contains(got.Err, "web (of web, mail)"); named != (c.impact == impactRow) {
@@ -67,10 +68,12 @@ func TestDrainReportsReason(t *testing.T) {
 	const stuck = `{"mode":"draining","running":0,"reason":"no other storage will do"}`
 	w := clitest.New(t).On("POST /v1/nodes/n1/drain", 200, stuck).On("GET /v1/nodes/n1", 200, stuck).
 		On("GET /v1/nodes/n1", 200, `{"mode":"draining","running":0,"drained":true}`)
-	if got := w.Run("node", "drain", "n1"); got.Code != 0 || got.Err != "no other storage will do\n" {
+	got := w.Run("node", "drain", "n1")
+	if got.Code != 0 || got.Err != "no other storage will do\n" {
 		t.Errorf("%+v", got)
 	}
-	if got := w.Run("node", "drain", "n1", "--wait"); got.Err != "nothing is running, but data is left: no other storage will do\n" {
+	got = w.Run("node", "drain", "n1", "--wait")
+	if got.Err != "nothing is running, but data is left: no other storage will do\n" {
 		t.Errorf("%+v", got)
 	}
 }

@@ -33,7 +33,8 @@ func TestNodeFiles(t *testing.T) {
 func TestUnreadableFolder(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/nodes/backup-1/files", 200,
 		`{"node":"backup-1","name":"root","path":"/root","type":"directory","readable":false,"problem":"permission denied","total":0,"items":[]}`)
-	if got := w.Run("node", "files", "backup-1", "/root"); got.Code != 1 || !strings.Contains(got.Err, "/root can't be read on backup-1: permission denied") {
+	got := w.Run("node", "files", "backup-1", "/root")
+	if got.Code != 1 || !strings.Contains(got.Err, "/root can't be read on backup-1: permission denied") {
 		t.Errorf("%+v", got)
 	}
 }

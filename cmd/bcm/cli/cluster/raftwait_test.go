@@ -66,7 +66,8 @@ func TestRaftWaitGivesUp(t *testing.T) {
 	} {
 		w := clitest.New(t).On("GET /v1/cluster", c.status, c.answer)
 
-		if got := w.Run("operator", "raft", "wait", "--timeout", c.timeout); got.Code != c.want || got.Out != "" {
+		got := w.Run("operator", "raft", "wait", "--timeout", c.timeout)
+		if got.Code != c.want || got.Out != "" {
 			t.Errorf("%s: got %+v, want exit code %d and no output", name, got, c.want)
 		}
 	}

@@ -71,7 +71,8 @@ Later, recover from the file:
 }
 
 func saveKit(a *command.App, cmd *cobra.Command, path, file string, force bool) error {
-	if _, err := os.Lstat(path); err == nil && !force {
+	_, err := os.Lstat(path)
+	if err == nil && !force {
 		return usage.Errorf("%s already exists; choose another name, or replace it with --force", path)
 	}
 	g, err := a.Grid()

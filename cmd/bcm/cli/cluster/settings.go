@@ -93,7 +93,9 @@ func settingsSet(a *command.App) *cobra.Command {
 		Example: "  bcm settings set --drill-every 1d --drill-files 50\n  bcm settings set --approval-required",
 		Args:    usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			upkeep, audit, body := make(command.Changes), make(command.Changes), make(command.Changes)
+			upkeep := make(command.Changes)
+			audit := make(command.Changes)
+			body := make(command.Changes)
 			for _, f := range []struct {
 				flag, name, text string
 				to               command.Changes

@@ -136,7 +136,8 @@ func snapshotRestore(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := a.Confirm(cmd, yes, "replace the state of all managers with that of %s", a.Time(v.At.Time())); err != nil {
+			err = a.Confirm(cmd, yes, "replace the state of all managers with that of %s", a.Time(v.At.Time()))
+			if err != nil {
 				return err
 			}
 			f, err := os.Open(args[0])
@@ -148,7 +149,8 @@ func snapshotRestore(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if _, err := g.Call(cmd.Context(), "POST", command.Path("cluster", "snapshot"), nil, io.Reader(f)); err != nil {
+			_, err = g.Call(cmd.Context(), "POST", command.Path("cluster", "snapshot"), nil, io.Reader(f))
+			if err != nil {
 				return err
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "the cluster now has the state of %s\n", a.Time(v.At.Time()))

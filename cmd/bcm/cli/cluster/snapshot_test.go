@@ -58,10 +58,12 @@ func TestSnapshotSaveAndInspect(t *testing.T) {
 	if got.Code != 0 || !strings.Contains(got.Out, "state at index 1") {
 		t.Fatalf("%+v", got)
 	}
-	if saved, err := os.ReadFile(path); err != nil || !bytes.Equal(saved, data) {
+	saved, err := os.ReadFile(path)
+	if err != nil || !bytes.Equal(saved, data) {
 		t.Errorf("saved %d bytes of %d: %v", len(saved), len(data), err)
 	}
-	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
+	info, err := os.Stat(path)
+	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v %v", info, err)
 	}
 	got = w.Run("operator", "snapshot", "inspect", path)
@@ -87,7 +89,8 @@ func TestDamagedSnapshots(t *testing.T) {
 			if got := w.Run("operator", "snapshot", "save", filepath.Join(dir, "state")); got.Code != 1 {
 				t.Errorf("%+v", got)
 			}
-			if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
+			left, err := os.ReadDir(dir)
+			if err != nil || len(left) > 0 {
 				t.Errorf("left %v %v", left, err)
 			}
 			path := filepath.Join(dir, "bad")
@@ -96,7 +99,8 @@ func TestDamagedSnapshots(t *testing.T) {
 			}
 			w.Requests = nil
 			for _, verb := range []string{"inspect", "restore"} {
-				if got := w.Run("operator", "snapshot", verb, path); got.Code != 1 || !strings.Contains(got.Err, "snapshot") {
+				got := w.Run("operator", "snapshot", verb, path)
+				if got.Code != 1 || !strings.Contains(got.Err, "snapshot") {
 					t.Errorf("%s: %+v", verb, got)
 				}
 			}
@@ -114,7 +118,8 @@ func TestSnapshotRestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := clitest.New(t).On("POST /v1/cluster/snapshot", 204, "")
-	if got := w.Run("operator", "snapshot", "restore", path); got.Code != 2 || len(w.Requests) > 0 {
+	got := w.Run("operator", "snapshot", "restore", path)
+	if got.Code != 2 || len(w.Requests) > 0 {
 		t.Errorf("did not ask: %+v", got)
 	}
 	if got := w.Run("operator", "snapshot", "restore", path, "--yes"); got.Code != 0 {

@@ -50,7 +50,7 @@ func stateCopiesFields(a *command.App, s client.StateCopies) []format.Field {
 		{"Status", s.Status},
 		{"Passphrase set", instant(s.PassphraseAt)},
 		{"Copied", every(s.Every)},
-		{"Kept", fmt.Sprintf("the newest %d, and one a day for %s", s.KeepLast, format.Plural(int(s.KeepDaily), "day"))},
+		{Name: "Kept", Value: fmt.Sprintf("the newest %d, and one a day for %s", s.KeepLast, format.Plural(int(s.KeepDaily), "day"))},
 		{"Rehearsed", every(s.RehearseEvery)},
 	}
 	if c := s.Newest; c != nil {

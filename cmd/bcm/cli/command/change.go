@@ -102,7 +102,8 @@ func Remove(a *App, m Removal) *cobra.Command {
 			if err := m.warn(a, cmd, yes, args); err != nil {
 				return err
 			}
-			if err := a.Confirm(cmd, yes, cmp.Or(m.Question, "remove "+m.What+" %s"), strings.Join(args, ", ")); err != nil {
+			err := a.Confirm(cmd, yes, cmp.Or(m.Question, "remove "+m.What+" %s"), strings.Join(args, ", "))
+			if err != nil {
 				return err
 			}
 			g, err := a.Grid()

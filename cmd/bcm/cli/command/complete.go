@@ -101,7 +101,8 @@ func (a *App) AddCompletion(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		name := cmp.Or(strings.Join(f.Annotations[nounAnnotation], ""), strings.ToLower(values[f.Name]), f.Name)
 		_, known := nouns[name]
-		if _, done := cmd.GetFlagCompletionFunc(f.Name); done || !known || f.Value.Type() == "bool" {
+		_, done := cmd.GetFlagCompletionFunc(f.Name)
+		if done || !known || f.Value.Type() == "bool" {
 			return
 		}
 		must(cmd.RegisterFlagCompletionFunc(f.Name, func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
@@ -131,7 +132,8 @@ func usageWords(cmd *cobra.Command) (arguments []string, values map[string]strin
 // suggestArgument returns suggestions for the i-th argument. The last word of the usage line
 // stands for all further arguments if it ends in dots.
 func (a *App) suggestArgument(cmd *cobra.Command, words []string, i int, prefix string) ([]string, cobra.ShellCompDirective) {
-	if last := len(words) - 1; i > last && last >= 0 && strings.Contains(words[last], "...") {
+	last := len(words) - 1
+	if i > last && last >= 0 && strings.Contains(words[last], "...") {
 		i = last
 	}
 	if i >= len(words) {
@@ -172,7 +174,8 @@ func (a *App) Suggest(cmd *cobra.Command, name, prefix string) ([]string, cobra.
 	for _, r := range p.Items {
 		text, about := r.Name, r.Status
 		if text == "" || n.byID {
-			text, about = r.ID, cmp.Or(r.Name, r.Task, r.Client)+" "+r.Status
+			text = r.ID
+			about = cmp.Or(r.Name, r.Task, r.Client) + " " + r.Status
 		}
 		if r.Origin != access.OriginCluster {
 			about += " " + r.Origin

@@ -123,7 +123,8 @@ func (r *resumed) resume(why error) error {
 			}
 			continue
 		}
-		if etag := res.Header.Get("ETag"); res.StatusCode == http.StatusOK && etag != "" && etag != r.etag {
+		etag := res.Header.Get("ETag")
+		if res.StatusCode == http.StatusOK && etag != "" && etag != r.etag {
 			return errors.Join(errors.New("the file changed during the download; start again"), res.Body.Close())
 		}
 		_ = r.body.Close() // the connection is broken

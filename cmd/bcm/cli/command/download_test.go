@@ -16,7 +16,8 @@ import (
 func broken(content, etag string, ranges bool) http.Handler {
 	calls := 0
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if calls++; calls > 1 && etag == "changing" {
+		calls++
+		if calls > 1 && etag == "changing" {
 			w.Header().Set("ETag", `"other"`)
 		} else if etag != "" {
 			w.Header().Set("ETag", fmt.Sprintf("%q", etag))
@@ -67,7 +68,8 @@ func TestDownloadResumes(t *testing.T) {
 			if got.Code != c.code || c.code == 0 && string(data) != content || c.code != 0 && err == nil {
 				t.Errorf("%+v, %q, %v", got, data, err)
 			}
-			if left, err := os.ReadDir(filepath.Dir(to)); err != nil || len(left) > 1 || c.code != 0 && len(left) > 0 {
+			left, err := os.ReadDir(filepath.Dir(to))
+			if err != nil || len(left) > 1 || c.code != 0 && len(left) > 0 {
 				t.Errorf("left behind: %v, %v", left, err)
 			}
 		})

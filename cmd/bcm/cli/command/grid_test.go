@@ -10,14 +10,16 @@ import (
 func TestNextManagerIsTried(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/nodes", 200, clitest.ListOf(clitest.NodeRow))
 	w.Env["BCM_ADDR"] = clitest.UnusedAddress(t) + "," + w.Env["BCM_ADDR"]
-	if got := w.Run("node", "list", "-q"); got.Code != 0 || got.Out != "n1\n" {
+	got := w.Run("node", "list", "-q")
+	if got.Code != 0 || got.Out != "n1\n" {
 		t.Errorf("%+v", got)
 	}
 }
 
 func TestNoManagerAnswers(t *testing.T) {
 	w := clitest.New(t)
-	one, two := clitest.UnusedAddress(t), clitest.UnusedAddress(t)
+	one := clitest.UnusedAddress(t)
+	two := clitest.UnusedAddress(t)
 	w.Env["BCM_ADDR"] = one + "," + two
 	got := w.Run("node", "list")
 	if got.Code != 1 || !strings.HasPrefix(got.Err, "bcm: no manager answers\n  "+one[len("https://"):]+": ") ||
@@ -34,7 +36,8 @@ func TestUnknownAuthority(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	w.Env["BCM_CACERT"] = "/nonexistent"
-	if got := w.Run("node", "list"); got.Code != 1 || !strings.Contains(got.Err, "reading the certificate authority") {
+	got = w.Run("node", "list")
+	if got.Code != 1 || !strings.Contains(got.Err, "reading the certificate authority") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -47,21 +50,21 @@ func TestErrorResponses(t *testing.T) {
 		code   int
 		says   string
 	}{
-		{"no right", 403, `{"status":403,"code":"denied","detail":"user ada needs the right users:write","request_id":"r1"}`, 1,
-			"bcm: user ada needs the right users:write\n"},
-		{"logged out", 401, `{"status":401,"code":"unauthorized","detail":"the session has ended","request_id":"r2"}`, 1,
-			"bcm: the session has ended\nLog in with: bcm login\n"},
-		{"wrong field", 422, `{"status":422,"code":"invalid","detail":"groups: no group \"x\"","request_id":"r3","errors":[{"field":"groups","message":"no group \"x\""}]}`, 2,
-			"bcm: groups: no group \"x\"\n"},
-		{"two wrong fields", 422, `{"status":422,"code":"invalid","detail":"two fields are wrong","request_id":"r3","errors":[{"field":"a","message":"x"},{"field":"b","message":"y"}]}`, 2,
-			"bcm: two fields are wrong\n  a: x\n  b: y\n"},
-		{"conflict", 409, `{"status":409,"code":"conflict","detail":"the name is taken","request_id":"r4"}`, 1, "bcm: the name is taken\n"},
+		{name: "no right", status: 403, body: `{"status":403,"code":"denied","detail":"user ada needs the right users:write","request_id":"r1"}`, code: 1,
+			says: "bcm: user ada needs the right users:write\n"},
+		{name: "logged out", status: 401, body: `{"status":401,"code":"unauthorized","detail":"the session has ended","request_id":"r2"}`, code: 1,
+			says: "bcm: the session has ended\nLog in with: bcm login\n"},
+		{name: "wrong field", status: 422, body: `{"status":422,"code":"invalid","detail":"groups: no group \"x\"","request_id":"r3","errors":[{"field":"groups","message":"no group \"x\""}]}`, code: 2,
+			says: "bcm: groups: no group \"x\"\n"},
+		{name: "two wrong fields", status: 422, body: `{"status":422,"code":"invalid","detail":"two fields are wrong","request_id":"r3","errors":[{"field":"a","message":"x"},{"field":"b","message":"y"}]}`, code: 2,
+			says: "bcm: two fields are wrong\n  a: x\n  b: y\n"},
+		{name: "conflict", status: 409, body: `{"status":409,"code":"conflict","detail":"the name is taken","request_id":"r4"}`, code: 1, says: "bcm: the name is taken\n"},
 		{"fault", 500, `{"status":500,"code":"internal","detail":"a fault of ours","request_id":"r5"}`, 1,
 			"bcm: a fault of ours\n  (request r5; see the log of the manager)\n"},
 		{"no leader", 503, clitest.Leaderless, 1,
 			"bcm: the managers have no leader at the moment; try again\n  (request r7; see the log of the manager)\n"},
-		{"perhaps done", 504, `{"status":504,"code":"outcome_unknown","detail":"no answer came in time","request_id":"r8"}`, 1,
-			"bcm: no answer came in time\n  (request r8; see the log of the manager)\nThe change may have been made. Check before you try again.\n"},
+		{name: "perhaps done", status: 504, body: `{"status":504,"code":"outcome_unknown","detail":"no answer came in time","request_id":"r8"}`, code: 1,
+			says: "bcm: no answer came in time\n  (request r8; see the log of the manager)\nThe change may have been made. Check before you try again.\n"},
 		{"another server", 502, `<html>`, 1, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -81,7 +84,8 @@ func TestErrorResponses(t *testing.T) {
 func TestRetryDuringElection(t *testing.T) {
 	w := clitest.New(t).On("PATCH /v1/users/ada", 503, clitest.Leaderless).On("PATCH /v1/users/ada", 503, clitest.Leaderless).
 		On("PATCH /v1/users/ada", 200, clitest.UserRow)
-	if got := w.Run("user", "disable", "ada"); got.Code != 0 || len(w.Requests) != 3 {
+	got := w.Run("user", "disable", "ada")
+	if got.Code != 0 || len(w.Requests) != 3 {
 		t.Errorf("%+v, asked %q", got, w.Requests)
 	}
 }

@@ -103,7 +103,8 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := l.Print(a, cmd, o.Output, rows); err != nil || l.Note == nil || o.JSON || o.Quiet {
+			err = l.Print(a, cmd, o.Output, rows)
+			if err != nil || l.Note == nil || o.JSON || o.Quiet {
 				return err
 			}
 			l.Note(cmd, g)
@@ -233,7 +234,8 @@ func (g *Grid) pages(ctx context.Context, path string, query url.Values, limit i
 		if err := do(p); err != nil {
 			return err
 		}
-		if had += len(p.Items); p.Next == "" || limit > 0 && had >= limit {
+		had += len(p.Items)
+		if p.Next == "" || limit > 0 && had >= limit {
 			return nil
 		}
 		query.Set("next", p.Next)
@@ -290,7 +292,8 @@ func (l Listing[T]) Print(a *App, cmd *cobra.Command, o Output, p Page) error {
 			return err
 		}
 	}
-	if err := l.printRows(a, cmd, o, p, rows); err != nil || l.Desired == nil {
+	err := l.printRows(a, cmd, o, p, rows)
+	if err != nil || l.Desired == nil {
 		return err
 	}
 	return l.Desired(rows)

@@ -10,17 +10,20 @@ import (
 
 func TestListQuiet(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/backups", 200, clitest.ListOf(clitest.DoneRow, clitest.LiveRow))
-	if got := w.Run("backup", "list", "-q"); got.Out != "b1\nb2\n" || got.Code != 0 {
+	got := w.Run("backup", "list", "-q")
+	if got.Out != "b1\nb2\n" || got.Code != 0 {
 		t.Errorf("%+v", got)
 	}
 }
 
 func TestEmptyList(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/nodes", 200, `{"items":[],"total":0}`)
-	if got := w.Run("node", "list"); got.Out != "" || got.Err != "no nodes\n" || got.Code != 0 {
+	got := w.Run("node", "list")
+	if got.Out != "" || got.Err != "no nodes\n" || got.Code != 0 {
 		t.Errorf("%+v", got)
 	}
-	if got := w.Run("node", "list", "--json"); got.Out != "[]\n" || got.Code != 0 {
+	got = w.Run("node", "list", "--json")
+	if got.Out != "[]\n" || got.Code != 0 {
 		t.Errorf("%+v", got)
 	}
 }
@@ -30,19 +33,19 @@ func TestListQueries(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"node", "list", "--status", "online,offline", "--role", "backup-manager", "--mode", "active", "--site", "fra1"},
-			"/v1/nodes?limit=100&mode=active&role=backup-manager&site=fra1&status=online&status=offline"},
-		{[]string{"node", "list", "--search", "b&1", "--sort", "-name,id", "--limit", "5"}, "/v1/nodes?limit=5&q=b%261&sort=-name%2Cid"},
+		{args: []string{"node", "list", "--status", "online,offline", "--role", "backup-manager", "--mode", "active", "--site", "fra1"},
+			want: "/v1/nodes?limit=100&mode=active&role=backup-manager&site=fra1&status=online&status=offline"},
+		{args: []string{"node", "list", "--search", "b&1", "--sort", "-name,id", "--limit", "5"}, want: "/v1/nodes?limit=5&q=b%261&sort=-name%2Cid"},
 		{[]string{"user", "list", "--enabled", "true", "--q", "ada"}, "/v1/users?enabled=true&limit=100&q=ada"},
 		{[]string{"user", "list", "--enabled=false", "--group", "Backup users", "--origin", "cluster"},
 			"/v1/users?enabled=false&group=Backup+users&limit=100&origin=cluster"},
 		{[]string{"user", "list", "--sync", "drift,waiting"}, "/v1/users?limit=100&sync=drift&sync=waiting"},
-		{[]string{"task", "list", "--client", "a", "--client", "b", "--schedule", "s"}, "/v1/tasks?client=a&client=b&limit=100&schedule=s"},
-		{[]string{"backup", "list", "--status", "failed", "--task", "t", "--node", "n", "--from", "24h", "--to", "2026-03-01T00:00:00+01:00"},
-			"/v1/backups?from=2026-02-28T12%3A00%3A00Z&limit=100&node=n&status=failed&task=t&to=2026-02-28T23%3A00%3A00Z"},
-		{[]string{"backup", "list", "--from", "7d", "--limit", "0"}, "/v1/backups?from=2026-02-22T12%3A00%3A00Z&limit=1000"},
+		{args: []string{"task", "list", "--client", "a", "--client", "b", "--schedule", "s"}, want: "/v1/tasks?client=a&client=b&limit=100&schedule=s"},
+		{args: []string{"backup", "list", "--status", "failed", "--task", "t", "--node", "n", "--from", "24h", "--to", "2026-03-01T00:00:00+01:00"},
+			want: "/v1/backups?from=2026-02-28T12%3A00%3A00Z&limit=100&node=n&status=failed&task=t&to=2026-02-28T23%3A00%3A00Z"},
+		{args: []string{"backup", "list", "--from", "7d", "--limit", "0"}, want: "/v1/backups?from=2026-02-22T12%3A00%3A00Z&limit=1000"},
 		{[]string{"cert", "list", "--node", "n"}, "/v1/certificates?limit=100&node=n"},
-		{[]string{"audit", "list", "--by", "user:ada", "--action", "user.create"}, "/v1/events?action=user.create&by=user%3Aada&limit=100"},
+		{args: []string{"audit", "list", "--by", "user:ada", "--action", "user.create"}, want: "/v1/events?action=user.create&by=user%3Aada&limit=100"},
 	} {
 		t.Run(strings.Join(c.args, " "), func(t *testing.T) {
 			path, _, _ := strings.Cut(c.want, "?")
@@ -64,7 +67,8 @@ func TestListFollowsCursors(t *testing.T) {
 	}
 	for _, all := range []string{"-q --limit 0", "-q", "--json"} {
 		w := pages(t)
-		if got := w.Run(append([]string{"node", "list"}, strings.Fields(all)...)...); strings.Count(got.Out, "n1") < 2 || got.Err != "" {
+		got := w.Run(append([]string{"node", "list"}, strings.Fields(all)...)...)
+		if strings.Count(got.Out, "n1") < 2 || got.Err != "" {
 			t.Errorf("%s: %+v", all, got)
 		}
 		if len(w.Requests) != 3 || w.Requests[2] != "GET /v1/nodes?limit=1000&next=p3" {

@@ -36,7 +36,8 @@ func (g *Grid) networkError(ctx context.Context, err error) error {
 		return ctx.Err()
 	}
 	failed := urlErrors(err)
-	if _, ok := errors.AsType[*client.Refusal](err); ok || len(failed) == 0 {
+	_, ok := errors.AsType[*client.Refusal](err)
+	if ok || len(failed) == 0 {
 		return err
 	}
 	text := "no manager answers"

@@ -39,7 +39,8 @@ func TestDestructiveCommandsAsk(t *testing.T) {
 			if !strings.HasPrefix(got.Err, "This will remove user ada with all sessions and tokens. Continue? [y/N] ") {
 				t.Errorf("asked %q", got.Err)
 			}
-			if done := len(w.Requests) == 1; done != c.does || (got.Code == 0) != c.does {
+			done := len(w.Requests) == 1
+			if done != c.does || (got.Code == 0) != c.does {
 				t.Errorf("did %v with code %d: %s", done, got.Code, got.Err)
 			}
 		})
@@ -71,10 +72,12 @@ func TestPasswordTypedTwice(t *testing.T) {
 
 func TestMissingPassword(t *testing.T) {
 	w := clitest.New(t)
-	if got := w.Run("user", "create", "ada", "--password-file", "-"); got.Code != 2 || !strings.Contains(got.Err, "standard input has no password in its first line") {
+	got := w.Run("user", "create", "ada", "--password-file", "-")
+	if got.Code != 2 || !strings.Contains(got.Err, "standard input has no password in its first line") {
 		t.Errorf("%+v", got)
 	}
-	if got := w.Run("user", "create", "ada", "--password-file", "/nonexistent"); got.Code != 1 || !strings.Contains(got.Err, "reading the password") {
+	got = w.Run("user", "create", "ada", "--password-file", "/nonexistent")
+	if got.Code != 1 || !strings.Contains(got.Err, "reading the password") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -101,7 +104,8 @@ func TestPasswordFiles(t *testing.T) {
 	// lacks.
 	w = clitest.New(t).On("POST /v1/login", 401, `{"status":401,"code":"unauthorized","detail":"wrong","request_id":"r"}`).On("POST /v1/login", 200, loggedIn)
 	w.Stdin = "Long pass 42 \n"
-	if got := w.Run("login", "ada", "--password-file", "-"); got.Code != 0 || len(w.Requests) != 2 ||
+	got := w.Run("login", "ada", "--password-file", "-")
+	if got.Code != 0 || len(w.Requests) != 2 ||
 		!strings.Contains(w.Requests[0], `"Long pass 42 "`) || !strings.Contains(w.Requests[1], `"Long pass 42"`) {
 		t.Errorf("%+v, asked %q", got, w.Requests)
 	}

@@ -16,7 +16,9 @@ func sessionPath(w *clitest.Harness) string { return filepath.Join(w.Config, "bc
 func TestLoginKeepsTheSession(t *testing.T) {
 	w := clitest.New(t).On("POST /v1/login", 200, loggedIn).On("GET /v1/nodes", 200, clitest.ListOf(clitest.NodeRow)).On("POST /v1/logout", 204, "")
 	delete(w.Env, "BCM_TOKEN")
-	w.Terminal, w.Stdin, w.Secrets = true, "ada\n", []string{"pass word"}
+	w.Terminal = true
+	w.Stdin = "ada\n"
+	w.Secrets = []string{"pass word"}
 	got := w.Run("login")
 	if got.Code != 0 || got.Out != "logged in as ada; the session ends in 12h\n" || got.Err != "Name: Password: \n" {
 		t.Fatalf("%+v", got)
@@ -32,13 +34,15 @@ func TestLoginKeepsTheSession(t *testing.T) {
 	if got := w.Run("node", "list", "-q"); got.Code != 0 {
 		t.Errorf("%+v", got)
 	}
-	if got := w.Run("logout"); got.Code != 0 || got.Out != "logged out\n" {
+	got = w.Run("logout")
+	if got.Code != 0 || got.Out != "logged out\n" {
 		t.Errorf("%+v", got)
 	}
 	if _, err := os.Stat(sessionPath(w)); !os.IsNotExist(err) {
 		t.Errorf("the session is still there: %v", err)
 	}
-	if got := w.Run("logout"); got.Code != 0 || got.Out != "there is no session\n" {
+	got = w.Run("logout")
+	if got.Code != 0 || got.Out != "there is no session\n" {
 		t.Errorf("%+v", got)
 	}
 }
@@ -60,7 +64,8 @@ func TestLogoutOfAnEndedSession(t *testing.T) {
 		On("POST /v1/logout", 401, `{"status":401,"code":"unauthorized","detail":"ended","request_id":"r"}`)
 	w.Stdin = "pass\n"
 	w.Run("login", "ada", "--password-file", "-")
-	if got := w.Run("logout"); got.Code != 0 || got.Out != "logged out\n" {
+	got := w.Run("logout")
+	if got.Code != 0 || got.Out != "logged out\n" {
 		t.Errorf("%+v", got)
 	}
 }
@@ -73,7 +78,8 @@ func TestReadableSessionFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Env = map[string]string{}
-	if got := w.Run("node", "list"); got.Code != 1 || !strings.Contains(got.Err, "is readable by other users") {
+	got := w.Run("node", "list")
+	if got.Code != 1 || !strings.Contains(got.Err, "is readable by other users") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -81,7 +87,8 @@ func TestReadableSessionFile(t *testing.T) {
 func TestClientCertificateNeedsItsKey(t *testing.T) {
 	w := clitest.New(t)
 	w.Env["BCM_CLIENT_CERT"] = "c.pem"
-	if got := w.Run("node", "list"); got.Code != 2 || !strings.Contains(got.Err, "BCM_CLIENT_CERT and BCM_CLIENT_KEY are needed together") {
+	got := w.Run("node", "list")
+	if got.Code != 2 || !strings.Contains(got.Err, "BCM_CLIENT_CERT and BCM_CLIENT_KEY are needed together") {
 		t.Errorf("%+v", got)
 	}
 }

@@ -55,7 +55,8 @@ func TestTarget(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if addrs := strings.Join(got.addrs, " "); addrs != c.addrs || got.token != c.token || string(got.ca) != c.ca {
+			addrs := strings.Join(got.addrs, " ")
+			if addrs != c.addrs || got.token != c.token || string(got.ca) != c.ca {
 				t.Errorf("addresses %s, token %q, CA %q", addrs, got.token, got.ca)
 			}
 		})

@@ -42,7 +42,7 @@ func mailServerFields(_ *command.App, s client.MailServer) []format.Field {
 		{"Encryption", format.Value(s.Security)},
 		{"User", format.Value(s.User)},
 		{"Sender", s.From},
-		{"Certificate authority", map[bool]string{true: "its own", false: "those of the system"}[format.Value(s.Ca) != ""]},
+		{Name: "Certificate authority", Value: map[bool]string{true: "its own", false: "those of the system"}[format.Value(s.Ca) != ""]},
 	}
 }
 

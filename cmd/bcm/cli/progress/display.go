@@ -53,7 +53,8 @@ const linesEvery = 10 * time.Second
 
 func (l *progressLines) update(r Run) {
 	state := stateOf(r)
-	if p := r.Progress; p != nil && r.Status == fsm.Running {
+	p := r.Progress
+	if p != nil && r.Status == fsm.Running {
 		state += ", " + format.Line(p.Phase)
 	}
 	if state == l.last && (r.Progress == nil || r.Status != fsm.Running || l.now().Sub(l.at) < linesEvery) {
@@ -124,7 +125,8 @@ type bar struct {
 func (b *bar) update(r Run) {
 	var done, total int64
 	text := stateOf(r)
-	if p := r.Progress; p != nil && r.Status == fsm.Running {
+	p := r.Progress
+	if p != nil && r.Status == fsm.Running {
 		done, total = p.Bytes, p.TotalBytes
 		text = format.Line(p.Phase) + "  " + Text(p)
 	}

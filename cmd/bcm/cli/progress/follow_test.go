@@ -22,14 +22,14 @@ func TestWatch(t *testing.T) {
 		out    string
 		errs   string
 	}{
-		{"to success", []string{status("queued"), status("running"), status("running", halfway), status("succeeded")}, 0,
-			"backup b9 succeeded: 3 files, 2.00 KiB (1.00 KiB new) in 3s\n",
-			"backup b9: queued on backup-1\nbackup b9: running on backup-1\n" +
+		{name: "to success", states: []string{status("queued"), status("running"), status("running", halfway), status("succeeded")}, code: 0,
+			out: "backup b9 succeeded: 3 files, 2.00 KiB (1.00 KiB new) in 3s\n",
+			errs: "backup b9: queued on backup-1\nbackup b9: running on backup-1\n" +
 				"backup b9: running on backup-1, upload: 50%, 1 of 3 files, 512 B of 1.00 KiB, 128 B/s, 4s left\nbackup b9: succeeded\n"},
 		{"to a warning", []string{status("warning", `,"error":"one file was busy"`)}, 0,
 			"backup b9 warning: 3 files, 2.00 KiB (1.00 KiB new) in 3s\nwith 1 warning: one file was busy\n", "backup b9: warning\n"},
-		{"to several warnings", []string{strings.Replace(status("warning", `,"error":"/a: gone"`), `"warnings":0`, `"warnings":3`, 1)}, 0,
-			"backup b9 warning: 3 files, 2.00 KiB (1.00 KiB new) in 3s\nwith 3 warnings: /a: gone; see all with: bcm backup log b9\n", "backup b9: warning\n"},
+		{name: "to several warnings", states: []string{strings.Replace(status("warning", `,"error":"/a: gone"`), `"warnings":0`, `"warnings":3`, 1)}, code: 0,
+			out: "backup b9 warning: 3 files, 2.00 KiB (1.00 KiB new) in 3s\nwith 3 warnings: /a: gone; see all with: bcm backup log b9\n", errs: "backup b9: warning\n"},
 		{"to failure", []string{status("running"), status("failed", `,"error":"disk\u0007 full"`)}, 3, "",
 			"backup b9: running on backup-1\nbackup b9: failed\nbcm: backup b9: failed: disk\ufffd full\n"},
 		{"to cancellation", []string{status("cancelled")}, 3, "", "backup b9: cancelled\nbcm: backup b9: cancelled\n"},
@@ -95,7 +95,8 @@ func TestRestoreWaits(t *testing.T) {
 	if got.Code != 0 || got.Out != "restored to /t on backup-1: 3 files, 2.00 KiB (1.00 KiB new) in 3s\n" {
 		t.Errorf("%+v", got)
 	}
-	if want := `POST /v1/backups/b9/restore {"node":"backup-1","overwrite":"if-newer","path":"/etc","target":"/t"}`; w.Requests[0] != want {
+	want := `POST /v1/backups/b9/restore {"node":"backup-1","overwrite":"if-newer","path":"/etc","target":"/t"}`
+	if w.Requests[0] != want {
 		t.Errorf("asked  %s\nwanted %s", w.Requests[0], want)
 	}
 }

@@ -55,7 +55,8 @@ func TestNoWaitWithUnchangedConnection(t *testing.T) {
 	for status, code := range map[string]int{"online": 0, "offline": usage.ExitUnmet} {
 		w := clitest.New(t).On("GET /v1/nodes/sesam-1", 200, sesamRow(6, status, "")).On("PATCH /v1/nodes/sesam-1", 200, sesamRow(7, status, "")).
 			On("GET /v1/nodes/s1", 200, sesamRow(7, status, ""))
-		if got := w.Run("node", "update", "sesam-1", "--user", "a"); got.Code != code || strings.Contains(got.Err, "has not been contacted yet") {
+		got := w.Run("node", "update", "sesam-1", "--user", "a")
+		if got.Code != code || strings.Contains(got.Err, "has not been contacted yet") {
 			t.Errorf("%s: %+v", status, got)
 		}
 	}
@@ -64,7 +65,8 @@ func TestNoWaitWithUnchangedConnection(t *testing.T) {
 func TestInvalidNodeUpdates(t *testing.T) {
 	for _, bad := range []string{"node update sesam-1", "node update --site x", "node update sesam-1 --trust --fingerprint ab", "node update sesam-1 --label x"} {
 		w := clitest.New(t)
-		if got := w.Run(strings.Fields(bad)...); got.Code != usage.ExitUsage || got.Err == "" || len(w.Requests) > 0 {
+		got := w.Run(strings.Fields(bad)...)
+		if got.Code != usage.ExitUsage || got.Err == "" || len(w.Requests) > 0 {
 			t.Errorf("%s: %+v, asked %q", bad, got, w.Requests)
 		}
 	}

@@ -128,7 +128,9 @@ func credentialCreate(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			body["name"], body["type"], body["url"] = args[0], d.kind, d.url
+			body["name"] = args[0]
+			body["type"] = d.kind
+			body["url"] = d.url
 			data, err := a.Send(cmd, "POST", command.Path("credentials"), body)
 			if err != nil {
 				return err

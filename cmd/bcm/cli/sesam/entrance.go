@@ -55,7 +55,8 @@ name. To see what to configure on a client, run: bcm node show SERVER`,
 			if err != nil {
 				return err
 			}
-			if s := n.Server; s != nil && !s.Passthrough && !cmd.Flags().Changed("passthrough") && (len(s.Entrances) > 0 || s.Sni != "") {
+			s := n.Server
+			if s != nil && !s.Passthrough && !cmd.Flags().Changed("passthrough") && (len(s.Entrances) > 0 || s.Sni != "") {
 				return r.Write(cmd, data, "entrances of %s are changed, but closed; open them with: bcm node entrances %s --passthrough", args[0], args[0])
 			}
 			return r.Write(cmd, data, "entrances of %s are changed; see the settings for clients with: bcm node show %s", args[0], args[0])

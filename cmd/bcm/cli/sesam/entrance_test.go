@@ -31,7 +31,8 @@ func TestShowEntrances(t *testing.T) {
 func TestEntranceConflict(t *testing.T) {
 	const says = "port 18401 is an entrance of server sesam-2; choose another one"
 	w := clitest.New(t).On("PATCH /v1/nodes/sesam-1", 409, `{"status":409,"code":"conflict","detail":"`+says+`","errors":[{"field":"entrances","message":"`+says+`"}]}`)
-	if got := w.Run("node", "entrances", "sesam-1", "--port", "18401"); got.Code != usage.ExitFailed || got.Err != "bcm: "+says+"\n" {
+	got := w.Run("node", "entrances", "sesam-1", "--port", "18401")
+	if got.Code != usage.ExitFailed || got.Err != "bcm: "+says+"\n" {
 		t.Errorf("%+v", got)
 	}
 }
@@ -40,7 +41,8 @@ func TestInvalidEntrances(t *testing.T) {
 	for _, bad := range []string{"node entrances sesam-1", "node entrances --port 1", "node entrances sesam-1 --port x", "node entrances sesam-1 --port 1:x",
 		"node entrances sesam-1 --port 1:2:3", "node entrances sesam-1 --port :1", "client assign web-1", "client assign web-1 a b", "client assign web-1 a --none"} {
 		w := clitest.New(t)
-		if got := w.Run(strings.Fields(bad)...); got.Code != usage.ExitUsage || got.Err == "" || len(w.Requests) > 0 {
+		got := w.Run(strings.Fields(bad)...)
+		if got.Code != usage.ExitUsage || got.Err == "" || len(w.Requests) > 0 {
 			t.Errorf("%s: %+v, asked %q", bad, got, w.Requests)
 		}
 	}

@@ -29,7 +29,8 @@ func TestRulesAsPeopleWriteThem(t *testing.T) {
 		rules, err := rulesOf([]string{text})
 		if err == nil {
 			r := rules[0]
-			got, err = fmt.Sprint(r.Weekdays, r.Nth, r.Day, r.At), r.Check()
+			got = fmt.Sprint(r.Weekdays, r.Nth, r.Day, r.At)
+			err = r.Check()
 		}
 
 		if err != nil {
@@ -51,7 +52,8 @@ func TestLimitsAsPeopleWriteThem(t *testing.T) {
 		"10 MiB/s 8:00 – 18:00":          {Rate: rate, From: "08:00", To: "18:00"},
 		"10485760 24:00-06:00 Etc/GMT-1": {Rate: rate, From: "00:00", To: "06:00", Zone: "Etc/GMT-1"},
 	} {
-		if got, err := limitsOf([]string{text}); err != nil || got[0] != want {
+		got, err := limitsOf([]string{text})
+		if err != nil || got[0] != want {
 			t.Errorf("%q: got %+v and %v, want %+v", text, got, err, want)
 		}
 	}

@@ -100,7 +100,8 @@ func limitsOf(texts []string) ([]fsm.Bandwidth, error) {
 		limit := fsm.Bandwidth{Rate: rate}
 		if len(words) > 1 {
 			var ok bool
-			if limit.From, limit.To, ok = strings.Cut(words[1], "-"); !ok || len(words) > 3 {
+			limit.From, limit.To, ok = strings.Cut(words[1], "-")
+			if !ok || len(words) > 3 {
 				return nil, usage.Errorf("--limit %q: write it as '10MiB' or '10MiB 08:00-18:00 Europe/Berlin'", text)
 			}
 		}

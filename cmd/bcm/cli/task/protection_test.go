@@ -22,7 +22,8 @@ func TestProtection(t *testing.T) {
 		}
 	}
 	w = clitest.New(t).On("GET /v1/protection", 200, `{"items":[`+good+`],"total":1,"clients":1,"by_status":{}}`)
-	if got := w.Run("protection", "list", "-q"); got.Code != 0 || got.Out != "c2\n" {
+	got = w.Run("protection", "list", "-q")
+	if got.Code != 0 || got.Out != "c2\n" {
 		t.Errorf("all is well: %+v", got)
 	}
 }
@@ -30,11 +31,13 @@ func TestProtection(t *testing.T) {
 func TestMaxAge(t *testing.T) {
 	w := clitest.New(t).On("PATCH /v1/tasks/files", 200, "{}")
 	for age, want := range map[string]string{"26h": "26h0m0s", "2d": "48h0m0s", "": ""} {
-		if got := w.Run("task", "update", "files", "--max-age", age); got.Code != 0 || w.LastRequest() != `PATCH /v1/tasks/files {"max_age":"`+want+`"}` {
+		got := w.Run("task", "update", "files", "--max-age", age)
+		if got.Code != 0 || w.LastRequest() != `PATCH /v1/tasks/files {"max_age":"`+want+`"}` {
 			t.Errorf("%q: %+v, asked %s", age, got, w.LastRequest())
 		}
 	}
-	if got := w.Run("task", "update", "files", "--max-age", "soon"); got.Code != 2 || !strings.Contains(got.Err, "26h or 8d") {
+	got := w.Run("task", "update", "files", "--max-age", "soon")
+	if got.Code != 2 || !strings.Contains(got.Err, "26h or 8d") {
 		t.Errorf("%+v", got)
 	}
 }

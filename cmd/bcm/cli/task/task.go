@@ -182,7 +182,9 @@ func taskAdd(a *command.App) *cobra.Command {
 			if body["source"] == nil {
 				return usage.Errorf("%s needs --path, or --shell or --command with --file\nUsage: %s", cmd.CommandPath(), cmd.UseLine())
 			}
-			body["name"], body["client"], body["enabled"] = args[0], client, !disabled
+			body["name"] = args[0]
+			body["client"] = client
+			body["enabled"] = !disabled
 			data, err := a.Send(cmd, "POST", command.Path("tasks"), body)
 			if err != nil {
 				return err

@@ -27,14 +27,16 @@ func localZone(tz, etc string) string {
 
 // zoneName returns the name of a zone that is given by name, by its file or by a link to the file.
 func zoneName(zone string) string {
-	if target, err := os.Readlink(zone); err == nil && filepath.IsAbs(zone) && !strings.Contains(zone, "zoneinfo/") {
+	target, err := os.Readlink(zone)
+	if err == nil && filepath.IsAbs(zone) && !strings.Contains(zone, "zoneinfo/") {
 		zone = target
 	}
 	if _, name, ok := strings.Cut(zone, "zoneinfo/"); ok {
 		zone = strings.TrimPrefix(name, "posix/")
 	}
 
-	if _, err := time.LoadLocation(zone); err != nil || zone == "Local" {
+	_, err = time.LoadLocation(zone)
+	if err != nil || zone == "Local" {
 		return ""
 	}
 

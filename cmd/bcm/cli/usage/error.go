@@ -52,7 +52,8 @@ func ExitCode(err error) int {
 	if _, ok := errors.AsType[*unmetError](err); ok {
 		return ExitUnmet
 	}
-	if _, ok := errors.AsType[*usageError](err); ok || fsm.CodeOf(err) == fsm.Invalid {
+	_, ok := errors.AsType[*usageError](err)
+	if ok || fsm.CodeOf(err) == fsm.Invalid {
 		return ExitUsage
 	}
 	return ExitFailed
@@ -70,7 +71,8 @@ func PrintError(w io.Writer, err error) {
 		text = "bcm: " + text
 	}
 	fmt.Fprintln(w, text)
-	if r, ok := errors.AsType[*client.Refusal](err); ok && r.Status >= 500 && r.RequestID != "" {
+	r, ok := errors.AsType[*client.Refusal](err)
+	if ok && r.Status >= 500 && r.RequestID != "" {
 		fmt.Fprintf(w, "  (request %s; see the log of the manager)\n", format.Clean(r.RequestID))
 	}
 	refused, ok := errors.AsType[*fsm.Error](err)
@@ -78,7 +80,8 @@ func PrintError(w io.Writer, err error) {
 		return
 	}
 	for _, f := range refused.Fields {
-		if line := format.Clean(f.Field + ": " + f.Message); line != format.Clean(refused.Message) && format.Clean(f.Message) != format.Clean(refused.Message) {
+		line := format.Clean(f.Field + ": " + f.Message)
+		if line != format.Clean(refused.Message) && format.Clean(f.Message) != format.Clean(refused.Message) {
 			fmt.Fprintf(w, "  %s\n", line)
 		}
 	}

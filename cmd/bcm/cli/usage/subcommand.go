@@ -49,7 +49,8 @@ func missingSubcommand(cmd *cobra.Command, args []string) error {
 // flagError returns a usage error for an invalid flag, with the nearest name that exists.
 // If the subcommand before the flag doesn't exist, it reports that instead.
 func flagError(cmd *cobra.Command, err error) error {
-	if words := cmd.Flags().Args(); cmd.HasSubCommands() && len(words) > 0 {
+	words := cmd.Flags().Args()
+	if cmd.HasSubCommands() && len(words) > 0 {
 		return missingSubcommand(cmd, words)
 	}
 	hint := ""

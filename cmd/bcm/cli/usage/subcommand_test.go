@@ -7,7 +7,8 @@ func TestSuggestions(t *testing.T) {
 		{"list", "list"}, {"lsit", "list"}, {"LSIT", "list"}, {"ls", "list"}, {"shwo", "show"}, {"rem", "remove"}, {"qqqqqq", ""},
 	} {
 		got := DidYouMean(c.given, []string{"list", "show", "remove"}, "")
-		if want := ""; c.want == "" && got != want || c.want != "" && got != "; did you mean "+c.want+"?" {
+		want := ""
+		if c.want == "" && got != want || c.want != "" && got != "; did you mean "+c.want+"?" {
 			t.Errorf("%q: %q", c.given, got)
 		}
 	}

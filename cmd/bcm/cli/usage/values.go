@@ -14,7 +14,8 @@ func PastTime(now time.Time, flag, text string) (string, error) {
 			return t.UTC().Format(time.RFC3339), nil
 		}
 	}
-	if d, err := Duration(text); err == nil && d >= 0 {
+	d, err := Duration(text)
+	if err == nil && d >= 0 {
 		return now.Add(-d).UTC().Format(time.RFC3339), nil
 	}
 	return "", Errorf("--%s %q: write a time as 2026-01-31T18:00:00Z, a date as 2026-01-31, or an age as 24h or 7d", flag, text)
@@ -22,7 +23,8 @@ func PastTime(now time.Time, flag, text string) (string, error) {
 
 // FutureTime parses a time like [PastTime], but a duration counts from now on.
 func FutureTime(now time.Time, flag, text string) (string, error) {
-	if d, err := Duration(text); err == nil && d > 0 {
+	d, err := Duration(text)
+	if err == nil && d > 0 {
 		return now.Add(d).UTC().Format(time.RFC3339), nil
 	}
 	return PastTime(now, flag, text)

@@ -6,7 +6,8 @@ func TestSize(t *testing.T) {
 	for text, want := range map[string]int64{
 		"0": 0, "17": 17, "1k": 1024, "1KB": 1000, "1.5KiB": 1536, "2 GiB": 2 << 30, "500MB": 500_000_000, "3b": 3,
 	} {
-		if got, err := Size("quota", text); err != nil || got != want {
+		got, err := Size("quota", text)
+		if err != nil || got != want {
 			t.Errorf("%q: %d %v, wanted %d", text, got, err, want)
 		}
 	}

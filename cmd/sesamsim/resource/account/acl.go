@@ -48,7 +48,8 @@ func checkACL(r table.Row, permission *regexp.Regexp) error {
 		ID          json.Number    `json:"id"`
 		Permissions map[string]any `json:"permissions"`
 	}
-	if err := json.Unmarshal([]byte(s), &l); err != nil || l == nil {
+	err := json.Unmarshal([]byte(s), &l)
+	if err != nil || l == nil {
 		return apierror.BadRequest("acls: value is not a list of entries")
 	}
 	for _, e := range l {

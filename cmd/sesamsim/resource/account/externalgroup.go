@@ -20,7 +20,8 @@ func externalGroups() *table.Schema {
 			{Name: "usercomment"},
 		},
 		Check: func(_ *table.Tx, _, r table.Row) error {
-			if k := r["type"]; k != "NONE" && k != "AD" && k != "LDAP" {
+			k := r["type"]
+			if k != "NONE" && k != "AD" && k != "LDAP" {
 				return apierror.BadRequest("externalgroups: type must be NONE, AD or LDAP")
 			}
 			return nil
@@ -51,7 +52,8 @@ func relations(t *table.Tx, external int64) []any {
 }
 
 func externalGroupRoutes(d, rel *table.Schema) []api.Route {
-	base, old := api.V2+"externalgroups", api.V1+"externalGroups"
+	base := api.V2 + "externalgroups"
+	old := api.V1 + "externalGroups"
 	routes := append(api.Uniform(d, access.Watch, access.Rule),
 		api.Get(base+"/{id}/groups", access.Watch, func(c *api.Call) (any, error) { return externalGroupGroups(c, d) }),
 		api.Post(base+"/{id}/groups", access.Rule, func(c *api.Call) (any, error) { return bindExternalGroup(c, d, rel) }),

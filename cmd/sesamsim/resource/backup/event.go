@@ -39,7 +39,8 @@ func backupEvents() *table.Schema {
 		},
 		Ignored: []string{"name"}, // the real server ignores it, too
 		Check: func(t *table.Tx, _, r table.Row) error {
-			if p := r.Num("priority"); p < 0 || p > 99 {
+			p := r.Num("priority")
+			if p < 0 || p > 99 {
 				return apierror.BadRequest("backupevents: priority must be between 0 (always runs) and 99")
 			}
 			if o := r.Text("object"); !canRun(t, o) {

@@ -55,7 +55,8 @@ func resolve(c *api.Call, d *table.Schema) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
 		names := api.Segments(path)
 		for _, root := range []any{nil, int64(0)} {
-			if r := walk(t, root, names); r != nil && c.Who.Sees(t, d, r) {
+			r := walk(t, root, names)
+			if r != nil && c.Who.Sees(t, d, r) {
 				return r["id"], nil
 			}
 		}

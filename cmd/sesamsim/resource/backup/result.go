@@ -92,7 +92,8 @@ func (s *Results) check(t *table.Tx, before, r table.Row) error {
 	if !ok {
 		return apierror.BadRequest("backups: %q is not a level", r.Text("backupLevel"))
 	}
-	r["backupLevel"], r["fdiType"] = word, map[string]any{"value": letter, "cfdi": word}
+	r["backupLevel"] = word
+	r["fdiType"] = map[string]any{"value": letter, "cfdi": word}
 
 	if r["state"] == nil {
 		r["state"] = "SUCCESSFUL"
@@ -216,7 +217,8 @@ func (s *Results) ours(body map[string]any) map[string]any {
 
 func oneResult(c *api.Call, d *table.Schema) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
-		if r := t.Get(d.Name, c.Params[0]); r != nil && seesResult(c, t, r) {
+		r := t.Get(d.Name, c.Params[0])
+		if r != nil && seesResult(c, t, r) {
 			return t.Show(d, r), nil
 		}
 		return nil, nil

@@ -29,7 +29,8 @@ type Runs struct {
 func (r *Runs) Valid() error {
 	ends := slices.Concat(slices.Collect(maps.Keys(r.Ends)), r.Next)
 	for _, e := range ends {
-		if state, known := longState(e); !known || !isFinal(state) {
+		state, known := longState(e)
+		if !known || !isFinal(state) {
 			return fmt.Errorf("%q is not a final state; use SUCCESSFUL, INFO, ERROR, CANCELLED or a letter", e)
 		}
 	}
@@ -237,7 +238,9 @@ func (n *runner) step(t *table.Tx, d *table.Schema, r table.Row) {
 	case now >= r.Num("activeAt"):
 		if state != "ACTIVE" {
 			r = r.Clone()
-			r["state"], r["resultsSts"], r["mtime"] = "ACTIVE", "a", now
+			r["state"] = "ACTIVE"
+			r["resultsSts"] = "a"
+			r["mtime"] = now
 			t.Put(d, r)
 			setTaskState(t, r.Text("task"), "ACTIVE")
 		}
@@ -255,8 +258,12 @@ func finish(t *table.Tx, d *table.Schema, r table.Row, state string, at int64, m
 		size /= 2
 	}
 	seconds := max(1, (at-r.Num("activeAt"))/1000)
-	r["state"], r["resultsSts"], r["msg"] = state, shortState(state), message
-	r["stopTime"], r["mtime"], r["dataSize"] = at, t.Now.UnixMilli(), size
+	r["state"] = state
+	r["resultsSts"] = shortState(state)
+	r["msg"] = message
+	r["stopTime"] = at
+	r["mtime"] = t.Now.UnixMilli()
+	r["dataSize"] = size
 	r["blocks"], r["throughput"] = size/1024, size/1024/seconds
 	endRun(r)
 	t.Put(d, r)

@@ -110,7 +110,8 @@ func taskGroupRoutes(d *table.Schema) []api.Route {
 	tasksOf := func(c *api.Call) (any, error) {
 		return c.View(func(t *table.Tx) (any, error) {
 			name := c.Params[0]
-			if group := t.Get(d.Name, name); group == nil || !c.Who.Sees(t, d, group) {
+			group := t.Get(d.Name, name)
+			if group == nil || !c.Who.Sees(t, d, group) {
 				return nil, apierror.NotFound(d.Name, name)
 			}
 			return c.Shown(t, t.Schema("tasks"), members(t, name)), nil

@@ -104,7 +104,8 @@ func executeDrive(c *api.Call, d *table.Schema) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if action, ok := table.AsText(body["action"]); !ok || action == "" {
+	action, ok := table.AsText(body["action"])
+	if !ok || action == "" {
 		return nil, apierror.BadRequest("drives: action is required")
 	}
 	return c.View(func(t *table.Tx) (any, error) {

@@ -79,7 +79,8 @@ func mediumRoutes(d *table.Schema) []api.Route {
 				return nil, err
 			}
 			for _, name := range []string{"forceRemoveData", "initialize"} {
-				if _, ok := table.AsBool(body[name]); body[name] != nil && !ok {
+				_, ok := table.AsBool(body[name])
+				if body[name] != nil && !ok {
 					return nil, apierror.BadRequest("media: %s must be true or false", name)
 				}
 			}
