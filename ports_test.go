@@ -90,7 +90,8 @@ func openedPort(statement ast.Stmt) *ast.Ident {
 }
 
 // addressOutlives reports whether the statements read the address of a port after closing it,
-// return the address of a port that is closed on return, or only read the address and close the port.
+// return the address of a port that is closed on return, or only read the address and close the
+// port.
 func addressOutlives(name string, statements []ast.Stmt) bool {
 	var closed, deferred, read, served bool
 

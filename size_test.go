@@ -32,17 +32,21 @@ func TestPackageSizes(t *testing.T) {
 		if !ok {
 			limit = struct{ files, lines int }{maxPackageFiles, maxPackageLines}
 		}
+
 		files, lines := 0, 0
 		for _, name := range p.GoFiles {
 			if strings.HasSuffix(name, ".gen.go") {
 				continue
 			}
+
 			fset, file := parse(t, filepath.Join(p.Dir, name))
 			files++
 			lines += fset.File(file.Pos()).LineCount() - 1
 		}
+
 		if files > limit.files || lines > limit.lines {
-			t.Errorf("%s has %d files with %d lines; at most %d files and %d lines are allowed", p.ImportPath, files, lines, limit.files, limit.lines)
+			t.Errorf("%s has %d files with %d lines; at most %d files and %d lines are allowed",
+				p.ImportPath, files, lines, limit.files, limit.lines)
 		}
 	}
 }
@@ -72,6 +76,7 @@ func TestSizes(t *testing.T) {
 		if strings.HasSuffix(path, "_test.go") {
 			continue // tables of test cases may be long
 		}
+
 		for _, d := range file.Decls {
 			f, ok := d.(*ast.FuncDecl)
 			if !ok || f.Body == nil {
@@ -89,11 +94,13 @@ func TestPackagesAreDocumented(t *testing.T) {
 		if len(p.GoFiles) == 0 {
 			continue
 		}
+
 		data, err := os.ReadFile(filepath.Join(p.Dir, "doc.go"))
 		if err != nil {
 			t.Errorf("%s has no doc.go", p.ImportPath)
 			continue
 		}
+
 		if !strings.Contains(string(data), "//") {
 			t.Errorf("%s/doc.go has no comment", p.ImportPath)
 		}
@@ -105,6 +112,7 @@ func TestExportedNamesAreDocumented(t *testing.T) {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
 		}
+
 		fset, file := parse(t, path)
 		for _, d := range file.Decls {
 			for _, name := range undocumented(d) {
@@ -121,6 +129,7 @@ func parse(t *testing.T, path string) (*token.FileSet, *ast.File) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return fset, file
 }
 
@@ -148,8 +157,10 @@ func undocumented(d ast.Decl) []*ast.Ident {
 				}
 			}
 		}
+
 		return names
 	}
+
 	return nil
 }
 
@@ -157,6 +168,7 @@ func exportedReceiver(f *ast.FuncDecl) bool {
 	if f.Recv == nil {
 		return true
 	}
+
 	t := f.Recv.List[0].Type
 	for {
 		switch x := t.(type) {

@@ -22,6 +22,7 @@ func TestNoSleepsOrFixedPortsInTests(t *testing.T) {
 		if !strings.HasSuffix(path, "_test.go") {
 			continue
 		}
+
 		seen++
 		fset, file := parse(t, path)
 		bubble := bubbled.MatchString(path) || imports(file, "testing/synctest")
@@ -33,15 +34,18 @@ func TestNoSleepsOrFixedPortsInTests(t *testing.T) {
 			if calls(call, "time", "Sleep") && !bubble {
 				t.Errorf("%s: time.Sleep outside a synctest bubble", fset.Position(call.Pos()))
 			}
+
 			if calls(call, "net", "Listen", "ListenPacket") && len(call.Args) == 2 {
 				a, ok := call.Args[1].(*ast.BasicLit)
 				if ok && a.Kind == token.STRING && fixedPort.MatchString(a.Value) {
 					t.Errorf("%s: listens on the fixed port %s; use port 0", fset.Position(call.Pos()), a.Value)
 				}
 			}
+
 			return true
 		})
 	}
+
 	if seen == 0 {
 		t.Error("no test files were checked")
 	}
@@ -53,6 +57,7 @@ func imports(file *ast.File, path string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -66,10 +71,12 @@ func calls(call *ast.CallExpr, pkg string, names ...string) bool {
 	if !ok || x.Name != pkg {
 		return false
 	}
+
 	for _, name := range names {
 		if sel.Sel.Name == name {
 			return true
 		}
 	}
+
 	return false
 }

@@ -44,7 +44,8 @@ type Config struct {
 	// ListFolder, when set, lists a folder of this host for people who choose what to back up.
 	// It must return soon after ctx ends.
 	ListFolder func(ctx context.Context, path string) fsm.FolderListing
-	// RetryMax is the longest pause between failed requests for orders. The default is three seconds.
+	// RetryMax is the longest pause between failed requests for orders. The default is three
+	// seconds.
 	RetryMax time.Duration
 	// Leave makes the agent report that the node is leaving when it shuts down.
 	Leave bool
@@ -72,8 +73,10 @@ type Agent struct {
 	progress *progressBoard
 	begun    time.Time
 
-	standing map[string]fsm.Order // standing orders of the last answer, empty ones; used only by the goroutine that asks for orders
-	folders  map[string]bool      // requests for folders in the last answer, by id; used only by that goroutine, too
+	// standing orders of the last answer, empty ones; used only by the goroutine that asks for
+	// orders
+	standing map[string]fsm.Order
+	folders  map[string]bool // requests for folders in the last answer, by id; used only by that goroutine, too
 
 	following sync.Mutex // held while attempts are started; locked before mu
 
@@ -90,26 +93,34 @@ type Agent struct {
 func New(cfg Config) (*Agent, error) {
 	cfg.RetryMax = cmp.Or(cfg.RetryMax, maxRetry)
 	a := &Agent{
-		cfg: cfg, roles: make(map[string]Role), log: cfg.Log, begun: time.Now(),
-		jobs: make(map[string]*job), failed: make(chan error, 1),
+		cfg:    cfg,
+		roles:  make(map[string]Role),
+		log:    cfg.Log,
+		begun:  time.Now(),
+		jobs:   make(map[string]*job),
+		failed: make(chan error, 1),
 	}
+
 	for _, r := range cfg.Roles {
 		if a.roles[r.Name()] != nil {
 			return nil, fmt.Errorf("role %s is configured twice", r.Name())
 		}
 		a.roles[r.Name()] = r
 	}
+
 	a.progress = newProgressBoard(cfg.Cluster, cfg.Node, cfg.Log)
 	a.posts = newOutbox(a.deliver, cfg.Log)
 	j, err := openJournal(filepath.Clean(cfg.Dir), time.Now())
 	if err != nil {
 		return nil, err
 	}
+
 	a.journal = j
 	for _, left := range j.all(func(at *attempt) bool { return at.Event == started }) {
 		if a.cleanerOf(left) != nil {
 			continue // Run cleans up first
 		}
+
 		a.log.Warn("run interrupted by the end of the agent", "run", left.ID, "attempt", left.Number)
 		err := j.write(record{
 			Event:   lost,
@@ -122,6 +133,7 @@ func New(cfg Config) (*Agent, error) {
 			return nil, errors.Join(err, j.close())
 		}
 	}
+
 	return a, nil
 }
 
@@ -131,15 +143,19 @@ func New(cfg Config) (*Agent, error) {
 func (a *Agent) Run(ctx context.Context) error {
 	work, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stop(nil)
+
 	reporting, endReporting := context.WithCancel(context.WithoutCancel(ctx))
 	defer endReporting()
+
 	for _, left := range a.unreported() { // new attempts report themselves
 		a.posts.add(reporting, left)
 	}
+
 	a.resumeCleanups(work, reporting)
 	var loops errgroup.Group
 	asking, endAsking := context.WithCancel(ctx)
 	defer endAsking()
+
 	loops.Go(func() error { return a.ask(asking, work, reporting) })
 	loops.Go(func() error { return a.progress.run(asking) })
 	loops.Go(func() error { return a.keepFacts(asking) })
@@ -150,19 +166,23 @@ func (a *Agent) Run(ctx context.Context) error {
 	case <-ctx.Done():
 	case err = <-a.failed:
 	}
+
 	endAsking()
 	err = errors.Join(err, loops.Wait())
 	a.following.Lock()
 	stop(ErrStopping)
 	a.following.Unlock()
 	a.awaitJobs()
+
 	if err == nil {
 		a.farewell(context.WithoutCancel(ctx))
 	}
+
 	endReporting()
 	a.posts.wait()
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	return errors.Join(err, a.journal.close())
 }
 
@@ -170,23 +190,28 @@ func (a *Agent) Run(ctx context.Context) error {
 func (a *Agent) ask(ctx, work, reporting context.Context) error {
 	var listing sync.WaitGroup
 	defer listing.Wait()
+
 	var after uint64
 	wait := time.Duration(0)
 	for ctx.Err() == nil {
 		one, cancel := context.WithTimeout(ctx, askTimeout)
 		orders, err := a.cfg.Cluster.Orders(one, a.cfg.Node, after)
 		cancel()
+
 		if err != nil {
 			wait = a.backOff(ctx, wait, err)
 			continue
 		}
+
 		if wait > 0 {
 			a.log.Info("a manager answers again")
 		}
+
 		wait, after = 0, orders.Version
 		a.listFolders(ctx, &listing, orders.Folders)
 		a.reconcile(work, reporting, orders)
 	}
+
 	return nil
 }
 
@@ -195,16 +220,21 @@ func (a *Agent) backOff(ctx context.Context, last time.Duration, err error) time
 	if ctx.Err() != nil {
 		return last
 	}
+
 	switch code := fsm.CodeOf(err); {
 	case code == fsm.Denied || code == fsm.Unauthorized:
 		a.log.Error("the managers refuse this node", "error", err)
 	case last == 0 && errors.Is(err, io.EOF): // managers close the connection of a removed node without an answer
-		a.log.Warn("managers close the connection: they are shutting down, or this node was removed and needs a new join token; continuing with the known orders", "error", err)
+		a.log.Warn(
+			"managers close the connection: they are shutting down, "+
+				"or this node was removed and needs a new join token; continuing with the known orders",
+			"error", err)
 	case last == 0:
 		a.log.Warn("no manager answers; continuing with the known orders", "error", err)
 	default:
 		a.log.Debug("no manager answers", "error", err)
 	}
+
 	next := min(max(2*last, minRetry), a.cfg.RetryMax)
 	pause(ctx, jitter(next))
 	return next
@@ -216,11 +246,13 @@ func (a *Agent) keepJournal(ctx context.Context) error {
 		a.mu.Lock()
 		err := a.journal.compact(time.Now())
 		a.mu.Unlock()
+
 		if err != nil {
 			a.fail(err)
 			return nil
 		}
 	}
+
 	return nil
 }
 
@@ -228,14 +260,17 @@ func (a *Agent) keepJournal(ctx context.Context) error {
 func (a *Agent) record(records ...record) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	now := fsm.At(time.Now())
 	for i := range records {
 		records[i].At = now
 	}
+
 	err := a.journal.write(records...)
 	if err != nil {
 		a.fail(err)
 	}
+
 	return err
 }
 
@@ -257,6 +292,7 @@ func (a *Agent) awaitJobs() {
 
 	limit := time.NewTimer(grace)
 	defer limit.Stop()
+
 	for _, j := range jobs {
 		select {
 		case <-j.done:
@@ -271,6 +307,7 @@ func (a *Agent) awaitJobs() {
 func (a *Agent) farewell(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, farewellGrace)
 	defer cancel()
+
 	a.posts.drain(ctx)
 	a.reportUnfinishedCleanups(ctx)
 	if !a.cfg.Leave {

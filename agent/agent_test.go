@@ -23,11 +23,16 @@ func TestBackupRunsOnceAndIsReported(t *testing.T) {
 		w.order(backup("b1", 1))
 		advance(30 * time.Second)
 		stop()
+
 		if role.count() != 1 {
 			t.Errorf("run %d times", role.count())
 		}
+
 		ends := w.finishes("b1")
-		if len(ends) == 0 || ends[0].Attempt != 1 || ends[0].Outcome.Status != fsm.Succeeded || ends[0].Outcome.Snapshot != "snap-b1" {
+		if len(ends) == 0 ||
+			ends[0].Attempt != 1 ||
+			ends[0].Outcome.Status != fsm.Succeeded ||
+			ends[0].Outcome.Snapshot != "snap-b1" {
 			t.Errorf("reported %+v", ends)
 		}
 	})
@@ -42,13 +47,16 @@ func TestLostResultIsReportedAgain(t *testing.T) {
 		w.order(backup("b1", 1))
 		_, stop := launch(t, dir, w, role)
 		advance(10 * time.Second)
+
 		if n := len(w.finishes("b1")); n != 1 {
 			t.Errorf("reported %d times at first", n)
 		}
+
 		advance(time.Minute)
 		if n := len(w.finishes("b1")); n < 2 {
 			t.Errorf("reported %d times although the order is still open", n)
 		}
+
 		stop()
 		if role.count() != 1 {
 			t.Errorf("run %d times", role.count())
@@ -87,6 +95,7 @@ func TestEndings(t *testing.T) {
 				_, stop := launch(t, dir, w, &fakeRole{do: c.do})
 				advance(5 * time.Second)
 				stop()
+
 				ends := w.finishes("b1")
 				if len(ends) != 1 || !reflect.DeepEqual(ends[0].Outcome, c.want) {
 					t.Errorf("reported %+v", ends)
@@ -107,15 +116,18 @@ func TestCancel(t *testing.T) {
 		cancelled.Cancel = true
 		w.order(cancelled)
 		advance(5 * time.Second)
+
 		ends := w.finishes("b1")
 		if len(ends) != 1 || ends[0].Outcome.Status != fsm.Cancelled {
 			t.Errorf("reported %+v", ends)
 		}
+
 		never := backup("b2", 1)
 		never.Cancel = true
 		w.order(never)
 		advance(5 * time.Second)
 		stop()
+
 		ends = w.finishes("b2")
 		if len(ends) != 1 || ends[0].Outcome.Status != fsm.Cancelled {
 			t.Errorf("cancelled before its start: %+v", ends)
@@ -138,15 +150,19 @@ func TestWithdrawal(t *testing.T) {
 		w.set(func() { w.index -= 5 })
 		w.order()
 		advance(20 * time.Second)
+
 		if n := len(a.working()); n != 1 {
 			t.Fatalf("%d running after the answer of a lagging manager", n)
 		}
+
 		w.set(func() { w.index += 20 })
 		w.order()
 		advance(5 * time.Second)
+
 		if n := len(a.working()); n != 0 {
 			t.Errorf("%d running after the order was withdrawn", n)
 		}
+
 		stop()
 	})
 }
@@ -162,9 +178,11 @@ func TestRestoredCluster(t *testing.T) {
 		w.set(func() { w.index = 20 })
 		w.order()
 		advance(2 * staleFor)
+
 		if n := len(a.working()); n != 0 {
 			t.Errorf("%d runs that the restored cluster does not know", n)
 		}
+
 		stop()
 	})
 }
@@ -182,21 +200,26 @@ func TestOneAttemptAtATime(t *testing.T) {
 				time.Sleep(4 * time.Second) // stopping takes a while
 				return fsm.Outcome{}, ctx.Err()
 			}
+
 			return fsm.Outcome{}, nil
 		}
+
 		w.order(backup("b1", 1))
 		_, stop := launch(t, dir, w, role)
 		advance(2 * time.Second)
 		w.order(backup("b1", 2))
 		advance(20 * time.Second)
+
 		if role.count() != 2 || role.most != 1 {
 			t.Errorf("%d attempts, %d at once", role.count(), role.most)
 		}
+
 		stale := backup("b1", 3)
 		stale.Fence = fsm.Fence{Index: 50}
 		w.order(stale)
 		advance(20 * time.Second)
 		stop()
+
 		if role.count() != 2 {
 			t.Errorf("an order with a lower fence was carried out")
 		}
@@ -211,6 +234,7 @@ func TestOrderForMissingRole(t *testing.T) {
 		_, stop := launch(t, dir, w)
 		advance(5 * time.Second)
 		stop()
+
 		ends := w.finishes("b1")
 		if len(ends) != 1 || ends[0].Outcome.Status != fsm.Failed {
 			t.Errorf("reported %+v", ends)
@@ -226,15 +250,19 @@ func TestReportsWaitForALeader(t *testing.T) {
 		w.order(backup("b1", 1))
 		a, stop := launch(t, dir, w, &fakeRole{})
 		advance(time.Hour)
+
 		if a.posts.count() == 0 {
 			t.Fatal("the report was abandoned")
 		}
+
 		w.set(func() { w.reportErr = nil })
 		w.order(backup("b1", 1)) // the state changes: there is a leader again
 		advance(2 * time.Second)
+
 		if len(w.finishes("b1")) != 1 {
 			t.Error("not reported soon after the leader came back")
 		}
+
 		stop()
 	})
 }
@@ -248,9 +276,11 @@ func TestRefusedReportIsNotRetried(t *testing.T) {
 			w.order(backup("b1", 1))
 			a, stop := launch(t, dir, w, &fakeRole{})
 			advance(10 * time.Second)
+
 			if a.posts.count() != 0 {
 				t.Errorf("%s: still reporting", code)
 			}
+
 			stop()
 		})
 	}
@@ -268,12 +298,14 @@ func TestUnreadableResultFailsTheRun(t *testing.T) {
 		advance(10 * time.Second)
 		w.set(func() { w.reportErr = nil })
 		advance(time.Minute) // the order is still open
+
 		simple := func(f *catalogcmd.FinishBackup) bool {
 			return f.Outcome.Status == fsm.Failed && strings.Contains(f.Outcome.Error, "upgrade")
 		}
 		if ends := w.finishes("b1"); !slices.ContainsFunc(ends, simple) {
 			t.Errorf("reported %+v", ends)
 		}
+
 		stop()
 	})
 }
@@ -288,9 +320,11 @@ func TestRefusedStartStopsTheRun(t *testing.T) {
 		w.order(backup("b1", 1))
 		a, stop := launch(t, dir, w, until(nil))
 		advance(5 * time.Second)
+
 		if n := len(a.working()); n != 0 {
 			t.Errorf("%d attempts still running", n)
 		}
+
 		stop()
 	})
 }
@@ -300,15 +334,25 @@ func TestStopping(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFakeCluster()
 		w.order(backup("b1", 1))
-		a, err := New(Config{Node: "n1", Dir: dir, Cluster: w, Roles: []Role{until(nil)}, Log: quiet(), Leave: true})
+		a, err := New(Config{
+			Node:    "n1",
+			Dir:     dir,
+			Cluster: w,
+			Roles:   []Role{until(nil)},
+			Log:     quiet(),
+			Leave:   true,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
+
 		if err := a.Run(ctx); err != nil {
 			t.Fatal(err)
 		}
+
 		var interrupted, left bool
 		for _, cmd := range w.reported() {
 			switch c := cmd.(type) {
@@ -318,6 +362,7 @@ func TestStopping(t *testing.T) {
 				left = interrupted
 			}
 		}
+
 		if !interrupted || !left {
 			t.Errorf("reported %v", w.reported())
 		}

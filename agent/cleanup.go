@@ -14,8 +14,8 @@ import (
 // that, the next one calls CleanUp, without waiting for a manager.
 type Cleaner interface {
 	Role
-	// CleanupOf returns the parts of an order that CleanUp needs, or nil if there is nothing to undo.
-	// They are written to disk, so they must not contain secrets.
+	// CleanupOf returns the parts of an order that CleanUp needs, or nil if there is nothing to
+	// undo. They are written to disk, so they must not contain secrets.
 	CleanupOf(o fsm.Order) *fsm.Order
 	// CleanUp cleans up after an attempt of an earlier process.
 	CleanUp(ctx context.Context, o fsm.Order) *result.Cleanup
@@ -52,7 +52,12 @@ func (a *Agent) resumeCleanups(work, reporting context.Context) {
 
 	for _, at := range left {
 		a.log.Warn("cleaning up after a run that the end of the agent interrupted", "run", at.ID, "attempt", at.Number)
-		j := &job{order: *at.Cleanup, role: cleanupOnly{a.cleanerOf(at)}, cleans: true}
+		j := &job{
+			order:  *at.Cleanup,
+			role:   cleanupOnly{a.cleanerOf(at)},
+			cleans: true,
+		}
+
 		go a.runJob(a.register(work, j), work, reporting, j)
 	}
 }
@@ -79,6 +84,7 @@ func (a *Agent) reportCleanup(ctx context.Context, p post) error {
 	if at != nil && !p.start {
 		cleaned = at.Cleaned
 	}
+
 	oldManagers := !a.newestAt.IsZero() && a.newest.Formats < cleanupSince
 	a.mu.Unlock()
 
@@ -86,7 +92,12 @@ func (a *Agent) reportCleanup(ctx context.Context, p post) error {
 		return nil
 	}
 
-	err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &catalogcmd.ReportCleanup{ID: p.ID, Attempt: p.Attempt, Error: cleaned.Error})
+	err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &catalogcmd.ReportCleanup{
+		ID:      p.ID,
+		Attempt: p.Attempt,
+		Error:   cleaned.Error,
+	})
+
 	if err != nil && Definitive(fsm.CodeOf(err)) {
 		a.log.Info("report refused", "run", p.ID, "attempt", p.Attempt, "reason", err)
 		return nil

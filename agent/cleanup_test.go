@@ -47,6 +47,7 @@ func wantReports(t *testing.T, w *fakeCluster, want ...string) {
 	for _, cmd := range w.reported() {
 		got = append(got, machine.KindOf(cmd))
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("got the reports %v, want %v", got, want)
 	}
@@ -84,9 +85,11 @@ func TestKilledAgentCleansUpOnceWithoutManagers(t *testing.T) {
 		w.order(backup("b1", 1))
 		_, stop := launch(t, dir, w, newSlowCleaner(0))
 		advance(time.Second)
+
 		if err := os.CopyFS(killed, os.DirFS(dir)); err != nil {
 			t.Fatal(err)
 		}
+
 		stop()
 
 		role := newSlowCleaner(time.Second)
@@ -101,6 +104,7 @@ func TestKilledAgentCleansUpOnceWithoutManagers(t *testing.T) {
 				t.Errorf("got %d cleanups, want 1", got)
 			}
 		}
+
 		wantReports(t, w, "backup.cleanup", "backup.interrupt")
 	})
 }
@@ -112,6 +116,7 @@ func TestNextBackupStartsRightAfterCleanup(t *testing.T) {
 			w.order(backup("b1", 1))
 			_, stop := launch(t, t.TempDir(), w, role)
 			defer stop()
+
 			advance(time.Second)
 
 			w.order(next)

@@ -19,6 +19,7 @@ func (a *Agent) keepFacts(ctx context.Context) error {
 	if a.cfg.Facts == nil {
 		return nil
 	}
+
 	var reported gridcmd.ReportNode
 	var when time.Time
 	var in uint64
@@ -29,6 +30,7 @@ func (a *Agent) keepFacts(ctx context.Context) error {
 			one, cancel := context.WithTimeout(ctx, reportTimeout)
 			err := a.cfg.Cluster.Report(one, a.cfg.Node, &now)
 			cancel()
+
 			if err == nil {
 				reported = now
 				when = time.Now()
@@ -37,6 +39,7 @@ func (a *Agent) keepFacts(ctx context.Context) error {
 				a.log.Debug("could not report facts", "error", err)
 			}
 		}
+
 		if !pause(ctx, jitter(factsEvery)) {
 			return nil
 		}
@@ -62,10 +65,12 @@ func worthReporting(reported, now gridcmd.ReportNode, age time.Duration) bool {
 	if was == is {
 		return false
 	}
+
 	files := max(was.FreeFiles-is.FreeFiles, is.FreeFiles-was.FreeFiles)
 	if was.Files != is.Files || files > is.Files/100 {
 		return true
 	}
+
 	moved := max(was.Used-is.Used, is.Used-was.Used, was.Free-is.Free, is.Free-was.Free)
 	return age > factsMaxAge || moved > is.Total/100
 }

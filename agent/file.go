@@ -29,18 +29,25 @@ func LockDir(dir string) (*DirLock, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
+
 	path := filepath.Join(dir, "lock")
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		err = errors.Join(err, f.Close())
 		if errors.Is(err, syscall.EWOULDBLOCK) {
-			return nil, fmt.Errorf("%w by another process: %s; stop that process or use another directory", ErrLocked, dir)
+			return nil, fmt.Errorf("%w by another process: %s; stop that process or use another directory",
+				ErrLocked, dir)
 		}
-		return nil, fmt.Errorf("locking %s: %w; use a directory on a file system with locks, such as that of a local disk", path, err)
+
+		return nil, fmt.Errorf(
+			"locking %s: %w; use a directory on a file system with locks, such as that of a local disk",
+			path, err)
 	}
+
 	return &DirLock{f}, nil
 }
 

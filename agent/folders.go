@@ -26,6 +26,7 @@ func (a *Agent) listFolder(ctx context.Context, r fsm.FolderRequest) {
 	} else {
 		answer.Listing = a.cfg.ListFolder(ctx, r.Path)
 	}
+
 	if err := a.cfg.Cluster.AnswerFolder(ctx, a.cfg.Node, answer); err != nil {
 		a.log.Warn("folder requested by a manager not delivered", "path", r.Path, "error", err)
 	}

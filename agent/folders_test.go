@@ -17,35 +17,50 @@ func TestFoldersAreListedOnce(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		w := newFakeCluster()
-		a, err := New(Config{Node: "n1", Dir: dir, Cluster: w, Log: hclog.NewNullLogger(),
+		a, err := New(Config{
+			Node:    "n1",
+			Dir:     dir,
+			Cluster: w,
+			Log:     hclog.NewNullLogger(),
 			ListFolder: func(_ context.Context, path string) fsm.FolderListing {
 				time.Sleep(time.Second)
 				return fsm.FolderListing{Self: fsm.FolderEntry{Target: path}}
-			}})
+			},
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
 		go func() { ended <- a.Run(ctx) }()
 		want := ""
 		for i := range 3 {
 			w.set(func() {
-				w.folders = append(w.folders, fsm.FolderRequest{ID: fmt.Sprint("r", i), Node: "n1", Manager: "m2", Path: fmt.Sprint("/", i)})
+				w.folders = append(w.folders, fsm.FolderRequest{
+					ID:      fmt.Sprint("r", i),
+					Node:    "n1",
+					Manager: "m2",
+					Path:    fmt.Sprint("/", i),
+				})
 			})
+
 			w.order() // wakes the agent
 			advance(10 * time.Second)
 			want += fmt.Sprintf("r%d m2 /%d\n", i, i)
 		}
+
 		got := ""
 		w.set(func() {
 			for _, a := range w.answers {
 				got += fmt.Sprintln(a.Request, a.Manager, a.Listing.Self.Target)
 			}
 		})
+
 		if got != want {
 			t.Errorf("answers:\n%swant:\n%s", got, want)
 		}
+
 		stop()
 		if err := <-ended; err != nil {
 			t.Error(err)

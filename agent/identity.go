@@ -43,8 +43,9 @@ type nodeFile struct {
 	Name     string     `json:"name"`
 	Cluster  string     `json:"cluster,omitempty"` // "" until admitted
 	Managers []fsm.Peer `json:"managers,omitempty"`
-	Names    []string   `json:"manager_names,omitempty"` // host names to look managers up by when their addresses have changed
-	Token    string     `json:"token,omitempty"`         // id of the join token last used
+	// host names to look managers up by when their addresses have changed
+	Names []string `json:"manager_names,omitempty"`
+	Token string   `json:"token,omitempty"` // id of the join token last used
 }
 
 const nodeFormat = 1
@@ -59,6 +60,7 @@ func OpenIdentity(dir, name string) (*Identity, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("identity: %w", err)
 	}
+
 	i := &Identity{Holder: &pki.Holder{}, dir: dir}
 	var err error
 	i.file, err = i.onDisk().Read()
@@ -68,12 +70,14 @@ func OpenIdentity(dir, name string) (*Identity, error) {
 	if err != nil {
 		return nil, fmt.Errorf("identity: %w", err)
 	}
+
 	if i.file.Cluster == "" && name != "" && name != i.file.Name {
 		i.file.Name = name
 		if err := i.save(); err != nil {
 			return nil, err
 		}
 	}
+
 	return i, i.load()
 }
 
@@ -86,8 +90,14 @@ func (i *Identity) make(name string) error {
 	if err := WriteFile(i.path("key.pem"), key, 0o600); err != nil {
 		return fmt.Errorf("identity: %w", err)
 	}
+
 	i.key = key
-	i.file = nodeFile{Format: nodeFormat, ID: pki.NewID(), Name: name}
+	i.file = nodeFile{
+		Format: nodeFormat,
+		ID:     pki.NewID(),
+		Name:   name,
+	}
+
 	return i.save()
 }
 
@@ -95,19 +105,23 @@ func (i *Identity) make(name string) error {
 func (i *Identity) load() error {
 	var err error
 	if i.key, err = os.ReadFile(i.path("key.pem")); err != nil {
-		return fmt.Errorf("identity: the key of node %s is gone: %w; remove %s and join the grid again", i.file.ID, err, i.dir)
+		return fmt.Errorf("identity: the key of node %s is gone: %w; remove %s and join the grid again",
+			i.file.ID, err, i.dir)
 	}
 	if i.file.Cluster == "" {
 		return nil
 	}
+
 	cert, err := os.ReadFile(i.path("certificate.pem"))
 	if err != nil {
 		return fmt.Errorf("identity: %w", err)
 	}
+
 	ca, err := os.ReadFile(i.path("ca.pem"))
 	if err != nil {
 		return fmt.Errorf("identity: %w", err)
 	}
+
 	return i.install(cert, ca, i.file.Cluster)
 }
 
@@ -117,21 +131,30 @@ func (i *Identity) install(cert, ca []byte, cluster string) error {
 	if err := trial.Set(cert, i.key, ca); err != nil {
 		return fmt.Errorf("identity: %w", err)
 	}
+
 	id := trial.Identity()
 	if id.ID != i.file.ID || id.Cluster != cluster {
-		return fmt.Errorf("identity: the certificate belongs to node %s in cluster %s, but this is node %s in cluster %s; is %s the directory of another node?",
+		return fmt.Errorf(
+			"identity: the certificate belongs to node %s in cluster %s, "+
+				"but this is node %s in cluster %s; is %s the directory of another node?",
 			id.ID, id.Cluster, i.file.ID, cluster, i.dir)
 	}
+
 	if err := i.Holder.Set(cert, i.key, ca); err != nil {
 		return fmt.Errorf("identity: %w", err)
 	}
+
 	return nil
 }
 
 func (i *Identity) path(name string) string { return filepath.Join(i.dir, name) }
 
 func (i *Identity) onDisk() jsonfile.File[nodeFile] {
-	return jsonfile.File[nodeFile]{Path: i.path("node.json"), Mode: 0o600, Format: nodeFormat}
+	return jsonfile.File[nodeFile]{
+		Path:   i.path("node.json"),
+		Mode:   0o600,
+		Format: nodeFormat,
+	}
 }
 
 func (i *Identity) save() error {
@@ -172,8 +195,10 @@ func (i *Identity) Usable(now time.Time) error {
 		return pki.ErrNoIdentity
 	}
 	if !i.Holder.Valid(now) {
-		return fmt.Errorf("%w, but from %s to %s", ErrExpired, cert.NotBefore.UTC().Format(time.RFC3339), cert.NotAfter.UTC().Format(time.RFC3339))
+		return fmt.Errorf("%w, but from %s to %s",
+			ErrExpired, cert.NotBefore.UTC().Format(time.RFC3339), cert.NotAfter.UTC().Format(time.RFC3339))
 	}
+
 	return nil
 }
 
@@ -187,20 +212,25 @@ func (i *Identity) Request(hosts ...string) ([]byte, error) { return pki.NewCSR(
 func (i *Identity) Accept(cluster string, cert, ca []byte, managers []fsm.Peer) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	if i.file.Cluster != "" && i.file.Cluster != cluster {
-		return fmt.Errorf("identity: %s belongs to cluster %s and cannot join cluster %s; use another data directory", i.dir, i.file.Cluster, cluster)
+		return fmt.Errorf("identity: %s belongs to cluster %s and cannot join cluster %s; use another data directory",
+			i.dir, i.file.Cluster, cluster)
 	}
 	if err := i.install(cert, ca, cluster); err != nil {
 		return err
 	}
+
 	err := errors.Join(WriteFile(i.path("ca.pem"), ca, 0o644), WriteFile(i.path("certificate.pem"), cert, 0o644))
 	if err != nil {
 		return fmt.Errorf("identity: %w", err)
 	}
+
 	i.file.Cluster = cluster
 	if managers != nil {
 		i.file.Managers = managers
 	}
+
 	return i.save()
 }
 
@@ -208,9 +238,11 @@ func (i *Identity) Accept(cluster string, cert, ca []byte, managers []fsm.Peer) 
 func (i *Identity) SetManagers(managers []fsm.Peer) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	if len(managers) == 0 || slices.Equal(managers, i.file.Managers) {
 		return nil
 	}
+
 	i.file.Managers = slices.Clone(managers)
 	return i.save()
 }
@@ -226,9 +258,11 @@ func (i *Identity) ManagerNames() []string {
 func (i *Identity) SetManagerNames(names []string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	if len(names) == 0 || slices.Equal(names, i.file.Names) {
 		return nil
 	}
+
 	i.file.Names = slices.Clone(names)
 	return i.save()
 }

@@ -33,6 +33,7 @@ func newAuthority(t *testing.T, cluster string) *authority {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return &authority{CA: ca, life: time.Hour}
 }
 
@@ -40,8 +41,15 @@ func (a *authority) Renew(_ context.Context, csr []byte) (cert, ca []byte, err e
 	if a.fails.Add(-1) >= 0 {
 		return nil, nil, fsm.Errorf(fsm.Unavailable, "no leader")
 	}
+
 	a.given.Add(1)
-	id := pki.Identity{Cluster: a.Cluster(), Kind: pki.Agent, ID: a.id, Roles: []string{grid.RoleStorage}}
+	id := pki.Identity{
+		Cluster: a.Cluster(),
+		Kind:    pki.Agent,
+		ID:      a.id,
+		Roles:   []string{grid.RoleStorage},
+	}
+
 	cert, err = a.Sign(csr, id, nil, time.Now(), a.life)
 	return cert, a.CertPEM(), err
 }
@@ -54,6 +62,7 @@ func (a *authority) admit(t *testing.T, i *Identity) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cert, ca, err := a.Renew(t.Context(), csr)
 	if err != nil {
 		t.Fatal(err)
@@ -78,20 +87,27 @@ func TestIdentityIsStored(t *testing.T) {
 	if i, err = OpenIdentity(dir, "n"); err != nil {
 		t.Fatal(err)
 	}
+
 	newAuthority(t, "c1").admit(t, i)
 	again, err := OpenIdentity(dir, "another-name")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again.ID() != i.ID() || again.Name() != "n" || again.Cluster() != "c1" || !slices.Equal(again.Managers(), i.Managers()) {
+
+	if again.ID() != i.ID() ||
+		again.Name() != "n" ||
+		again.Cluster() != "c1" ||
+		!slices.Equal(again.Managers(), i.Managers()) {
 		t.Errorf("got %+v, want %+v", again.file, i.file)
 	}
+
 	if err := again.Usable(time.Now()); err != nil {
 		t.Error(err)
 	}
 	if err := again.Usable(time.Now().Add(2 * time.Hour)); !errors.Is(err, ErrExpired) {
 		t.Errorf("after its expiry: %v", err)
 	}
+
 	info, err := os.Stat(filepath.Join(dir, "key.pem"))
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("key.pem: %v %v", info.Mode(), err)
@@ -100,6 +116,7 @@ func TestIdentityIsStored(t *testing.T) {
 	if err := again.SetManagers(want); err != nil {
 		t.Fatal(err)
 	}
+
 	third, err := OpenIdentity(dir, "")
 	if err != nil || !slices.Equal(third.Managers(), want) {
 		t.Errorf("managers %v, %v", third.Managers(), err)
@@ -113,23 +130,27 @@ func TestAcceptRefuses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	first := newAuthority(t, "c1")
 	first.admit(t, i)
 	csr, err := i.Request()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	foreign := newAuthority(t, "c2")
 	foreign.id = i.ID()
 	cert, ca, err := foreign.Renew(t.Context(), csr)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	first.id = "somebodyelse"
 	other, _, err := first.Renew(t.Context(), csr)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	before := i.Holder.Certificate().SerialNumber
 	for name, err := range map[string]error{
 		"other cluster": i.Accept("c2", cert, ca, nil),
@@ -141,6 +162,7 @@ func TestAcceptRefuses(t *testing.T) {
 			t.Errorf("%s was accepted", name)
 		}
 	}
+
 	again, err := OpenIdentity(dir, "")
 	if err != nil || again.Cluster() != "c1" || again.Holder.Certificate().SerialNumber.Cmp(before) != 0 {
 		t.Errorf("changed: %v", err)
@@ -153,7 +175,10 @@ func TestOpenIdentityRefuses(t *testing.T) {
 		says  string
 	}{
 		"newer": {func(dir string) error { return edit(dir, func(f *nodeFile) { f.Format = 9 }) }, "newer version"},
-		"other": {spoil: func(dir string) error { return edit(dir, func(f *nodeFile) { f.ID = "other" }) }, says: "directory of another node"},
+		"other": {
+			spoil: func(dir string) error { return edit(dir, func(f *nodeFile) { f.ID = "other" }) },
+			says:  "directory of another node",
+		},
 		"keyless": {func(dir string) error { return os.Remove(filepath.Join(dir, "key.pem")) },
 			"is gone"},
 		"broken": {func(dir string) error { return os.WriteFile(filepath.Join(dir, "node.json"), []byte("{"), 0o600) },
@@ -164,6 +189,7 @@ func TestOpenIdentityRefuses(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		newAuthority(t, "c1").admit(t, i)
 		if err := c.spoil(dir); err != nil {
 			t.Fatal(err)
@@ -181,14 +207,17 @@ func edit(dir string, do func(*nodeFile)) error {
 	if err != nil {
 		return err
 	}
+
 	var f nodeFile
 	if err := json.Unmarshal(data, &f); err != nil {
 		return err
 	}
+
 	do(&f)
 	if data, err = json.Marshal(f); err != nil {
 		return err
 	}
+
 	return os.WriteFile(path, data, 0o600)
 }
 
@@ -200,6 +229,7 @@ func TestKeepFresh(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		a := newAuthority(t, "c1")
 		a.life = 24 * time.Hour
 		a.admit(t, i)
@@ -209,19 +239,23 @@ func TestKeepFresh(t *testing.T) {
 		var renewals atomic.Int64
 		go func() { ended <- i.KeepFresh(ctx, a, func() { renewals.Add(1) }, quiet()) }()
 		advance(11 * time.Hour)
+
 		if a.given.Load() != 1 {
 			t.Errorf("renewed before half of its life")
 		}
+
 		a.fails.Store(5)
 		advance(11 * time.Hour)
 		if a.given.Load() != 2 || i.Holder.Certificate().SerialNumber.Cmp(first) == 0 {
 			t.Errorf("%d certificates issued", a.given.Load())
 		}
+
 		advance(5 * 24 * time.Hour)
 		err = i.Usable(time.Now())
 		if err != nil || renewals.Load() < 5 {
 			t.Errorf("after five days: %v, %d renewals", err, renewals.Load())
 		}
+
 		cancel()
 		if err := <-ended; err != nil {
 			t.Error(err)
@@ -237,6 +271,7 @@ func TestKeepFreshAfterExpiry(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		a := newAuthority(t, "c1")
 		a.admit(t, i)
 		time.Sleep(14 * 24 * time.Hour)
@@ -245,10 +280,12 @@ func TestKeepFreshAfterExpiry(t *testing.T) {
 		ended := make(chan error)
 		go func() { ended <- i.KeepFresh(ctx, a, nil, quiet()) }()
 		advance(2 * time.Minute)
+
 		err = i.Usable(time.Now())
 		if err != nil || a.given.Load() != 2 {
 			t.Errorf("%v, %d certificates issued", err, a.given.Load())
 		}
+
 		cancel()
 		if err := <-ended; err != nil {
 			t.Error(err)

@@ -35,7 +35,13 @@ func NextInstance(dir, address string) (fsm.ClaimNode, error) {
 	if err == nil && json.Unmarshal(data, &last) != nil {
 		last = instanceFile{} // damaged by a power cut; managers then wait to see whether the old process still reports
 	}
-	now := instanceFile{ID: pki.NewID(), Boot: bootID(), Dir: inodeOf(dir)}
+
+	now := instanceFile{
+		ID:   pki.NewID(),
+		Boot: bootID(),
+		Dir:  inodeOf(dir),
+	}
+
 	text, err := json.Marshal(now)
 	if err == nil {
 		err = WriteFile(path, append(text, '\n'), 0o600)
@@ -43,10 +49,16 @@ func NextInstance(dir, address string) (fsm.ClaimNode, error) {
 	if err != nil {
 		return fsm.ClaimNode{}, fmt.Errorf("instance: %w", err)
 	}
+
 	// If the directory was neither copied nor moved to another host, holding its lock proves
 	// that the last process has ended.
 	ended := last.ID != "" && now.Boot != "" && now.Dir != "" && last.Boot == now.Boot && last.Dir == now.Dir
-	return fsm.ClaimNode{Instance: now.ID, Before: last.ID, Ended: ended, Place: describeProcess(dir, address)}, nil
+	return fsm.ClaimNode{
+		Instance: now.ID,
+		Before:   last.ID,
+		Ended:    ended,
+		Place:    describeProcess(dir, address),
+	}, nil
 }
 
 // bootID returns the boot id of the host, "" if unknown.
@@ -79,6 +91,7 @@ func describeProcess(dir, address string) string {
 	if full, err := filepath.Abs(dir); err == nil {
 		dir = full
 	}
+
 	return fmt.Sprintf("%s (%s, %s)", host, address, dir)
 }
 
@@ -88,11 +101,13 @@ func hostAddress() string {
 	if err != nil {
 		return "no address"
 	}
+
 	for _, a := range all {
 		n, ok := a.(*net.IPNet)
 		if ok && n.IP.IsGlobalUnicast() {
 			return n.IP.String()
 		}
 	}
+
 	return "no address"
 }

@@ -43,12 +43,16 @@ func (a *attempt) hasResult() bool {
 func (a *attempt) report() fsm.Command {
 	if a.Outcome != nil && a.Refused == fsm.Invalid {
 		// Without a readable result the run would stay open and be requested again and again.
-		return commandsOf(a.Kind).finish(a.ID, a.Number, fsm.Outcome{Status: fsm.Failed,
-			Error: "the managers can't read the result that the node reports: upgrade them"})
+		return commandsOf(a.Kind).finish(a.ID, a.Number, fsm.Outcome{
+			Status: fsm.Failed,
+			Error:  "the managers can't read the result that the node reports: upgrade them",
+		})
 	}
+
 	if a.Outcome != nil {
 		return commandsOf(a.Kind).finish(a.ID, a.Number, *a.Outcome)
 	}
+
 	return commandsOf(a.Kind).interrupt(a.ID, a.Number, a.Reason)
 }
 
@@ -67,23 +71,30 @@ func openJournal(dir string, now time.Time) (*journal, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("journal: %w", err)
 	}
+
 	j := &journal{path: filepath.Join(dir, "journal"), runs: make(map[string][]*attempt)}
 	data, err := os.ReadFile(j.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("journal: %w", err)
 	}
+
 	records, whole, err := readJournal(data)
 	if err != nil {
-		return nil, fmt.Errorf("journal %s: %w; restore the file, or move it away if you no longer need the results of this node's runs", j.path, err)
+		return nil, fmt.Errorf(
+			"journal %s: %w; restore the file, or move it away if you no longer need the results of this node's runs",
+			j.path, err)
 	}
+
 	for _, r := range records {
 		if err := j.note(r); err != nil {
 			return nil, fmt.Errorf("journal %s: %w", j.path, err)
 		}
 	}
+
 	if whole == 0 || j.forget(now) > 0 {
 		return j, j.rewrite()
 	}
+
 	return j, j.open(int64(whole))
 }
 
@@ -99,6 +110,7 @@ func (j *journal) open(whole int64) error {
 	if _, err := f.Seek(whole, 0); err != nil {
 		return errors.Join(fmt.Errorf("journal: %w", err), f.Close())
 	}
+
 	j.file, j.size = f, whole
 	return nil
 }
@@ -112,18 +124,21 @@ func (j *journal) write(records ...record) error {
 			return err
 		}
 	}
+
 	if _, err := j.file.Write(b); err != nil {
 		return fmt.Errorf("journal: %w", err)
 	}
 	if err := j.file.Sync(); err != nil {
 		return fmt.Errorf("journal: %w", err)
 	}
+
 	j.size += int64(len(b))
 	for _, r := range records {
 		if err := j.note(r); err != nil {
 			return fmt.Errorf("journal: %w", err)
 		}
 	}
+
 	return nil
 }
 
@@ -132,17 +147,27 @@ func (j *journal) note(r record) error {
 	if !slices.Contains(events, r.Event) {
 		return nil // written by a newer version; one that older versions must not skip comes with a new format
 	}
+
 	a := j.get(r.ID, r.Attempt)
 	if r.Event == accepted {
 		if a != nil || r.Fence == nil {
 			return fmt.Errorf("run %s attempt %d is accepted twice or without a fence", r.ID, r.Attempt)
 		}
-		a = &attempt{ID: r.ID, Number: r.Attempt, Kind: r.Kind, Fence: *r.Fence}
+
+		a = &attempt{
+			ID:     r.ID,
+			Number: r.Attempt,
+			Kind:   r.Kind,
+			Fence:  *r.Fence,
+		}
+
 		j.runs[r.ID] = append(j.runs[r.ID], a)
 	}
+
 	if a == nil {
 		return fmt.Errorf("run %s attempt %d is %s but was never accepted", r.ID, r.Attempt, r.Event)
 	}
+
 	switch r.Event {
 	case accepted, started:
 	case finished:
@@ -156,6 +181,7 @@ func (j *journal) note(r record) error {
 		a.Refused = r.Refused
 		a.Outcome = lean(a.Outcome)
 	}
+
 	a.Event, a.At = r.Event, r.At
 	a.Cleanup, a.Cleaned = r.Cleanup, r.Cleaned
 	return nil
@@ -168,6 +194,7 @@ func (j *journal) get(id string, number int32) *attempt {
 			return a
 		}
 	}
+
 	return nil
 }
 
@@ -179,6 +206,7 @@ func (j *journal) fence(id string) fsm.Fence {
 			top = a.Fence
 		}
 	}
+
 	return top
 }
 
@@ -192,12 +220,14 @@ func (j *journal) all(want func(*attempt) bool) []*attempt {
 			}
 		}
 	}
+
 	slices.SortFunc(list, func(a, b *attempt) int {
 		if c := strings.Compare(a.ID, b.ID); c != 0 {
 			return c
 		}
 		return int(a.Number) - int(b.Number)
 	})
+
 	return list
 }
 
@@ -215,6 +245,7 @@ func (j *journal) forget(now time.Time) int {
 			delete(j.runs, id)
 		}
 	}
+
 	return n
 }
 
@@ -226,6 +257,7 @@ func (j *journal) compact(now time.Time) error {
 	if err := j.file.Close(); err != nil {
 		return fmt.Errorf("journal: %w", err)
 	}
+
 	return j.rewrite()
 }
 
@@ -236,12 +268,14 @@ func (j *journal) rewrite() error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("journal: %w", err)
 	}
+
 	b := []byte(journalFormat)
 	for at := len(journalFormat); at < len(old); {
 		payload, size, ok := frame(old[at:])
 		if !ok {
 			break // an incomplete record at the end
 		}
+
 		var r struct {
 			ID string `cbor:"id"`
 		}
@@ -251,11 +285,14 @@ func (j *journal) rewrite() error {
 		if len(j.runs[r.ID]) > 0 {
 			b = append(b, old[at:at+size]...)
 		}
+
 		at += size
 	}
+
 	if err := WriteFile(j.path, b, 0o600); err != nil {
 		return fmt.Errorf("journal: %w", err)
 	}
+
 	return j.open(int64(len(b)))
 }
 

@@ -18,17 +18,48 @@ func testJournal(t testing.TB) []byte {
 	t.Helper()
 	b := []byte(journalFormat)
 	for _, r := range []record{
-		{Event: accepted, At: 1, ID: "b1", Attempt: 1, Kind: fsm.BackupOrder, Fence: &fsm.Fence{Index: 7}},
-		{Event: started, At: 2, ID: "b1", Attempt: 1},
-		{Event: finished, At: 3, ID: "b1", Attempt: 1, Outcome: &fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}},
-		{Event: acknowledged, At: 4, ID: "b1", Attempt: 1},
-		{Event: accepted, At: 5, ID: "b2", Attempt: 3, Kind: fsm.RestoreOrder, Fence: &fsm.Fence{Index: 9}},
+		{
+			Event:   accepted,
+			At:      1,
+			ID:      "b1",
+			Attempt: 1,
+			Kind:    fsm.BackupOrder,
+			Fence:   &fsm.Fence{Index: 7},
+		},
+		{
+			Event:   started,
+			At:      2,
+			ID:      "b1",
+			Attempt: 1,
+		},
+		{
+			Event:   finished,
+			At:      3,
+			ID:      "b1",
+			Attempt: 1,
+			Outcome: &fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
+		},
+		{
+			Event:   acknowledged,
+			At:      4,
+			ID:      "b1",
+			Attempt: 1,
+		},
+		{
+			Event:   accepted,
+			At:      5,
+			ID:      "b2",
+			Attempt: 3,
+			Kind:    fsm.RestoreOrder,
+			Fence:   &fsm.Fence{Index: 9},
+		},
 	} {
 		var err error
 		if b, err = appendFrame(b, r); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	return b
 }
 
@@ -39,6 +70,7 @@ func TestTornTail(t *testing.T) {
 	if err != nil || len(all) != 5 {
 		t.Fatalf("%d records, %v", len(all), err)
 	}
+
 	last := 0
 	for cut := range data {
 		records, whole, err := readJournal(data[:cut])
@@ -48,8 +80,10 @@ func TestTornTail(t *testing.T) {
 		if whole > cut || len(records) < last {
 			t.Fatalf("cut at %d: %d records in %d bytes", cut, len(records), whole)
 		}
+
 		last = len(records)
 	}
+
 	zeros := append(bytes.Clone(data), make([]byte, 4096)...)
 	records, whole, err := readJournal(zeros)
 	if err != nil || len(records) != 5 || whole != len(data) {
@@ -95,6 +129,7 @@ func TestOpenJournalSaysWhatIsWrong(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), c.says) || !strings.Contains(err.Error(), dir) {
 			t.Errorf("%s: %v", name, err)
 		}
+
 		after, err := os.ReadFile(filepath.Join(dir, "journal"))
 		if err != nil || !bytes.Equal(after, c.data) {
 			t.Errorf("%s: the file was changed", name)
@@ -109,6 +144,7 @@ func TestWritingAfterATornTail(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "journal"), data[:len(data)-5], 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	now := fsm.Time(4).Time()
 	j, err := openJournal(dir, now)
 	if err != nil {
@@ -117,10 +153,19 @@ func TestWritingAfterATornTail(t *testing.T) {
 	if j.get("b1", 1) == nil || j.get("b2", 3) != nil {
 		t.Fatal("the journal does not hold exactly the complete records")
 	}
-	err = j.write(record{Event: accepted, At: 6, ID: "b3", Attempt: 1, Kind: fsm.VerifyOrder, Fence: &fsm.Fence{Index: 11}})
+
+	err = j.write(record{
+		Event:   accepted,
+		At:      6,
+		ID:      "b3",
+		Attempt: 1,
+		Kind:    fsm.VerifyOrder,
+		Fence:   &fsm.Fence{Index: 11},
+	})
 	if err = errors.Join(err, j.close()); err != nil {
 		t.Fatal(err)
 	}
+
 	j, err = openJournal(dir, now)
 	if err != nil {
 		t.Fatal(err)
@@ -139,6 +184,7 @@ func TestForgetting(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "journal"), testJournal(t), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range []struct {
 		now  time.Duration
 		want bool
@@ -154,6 +200,7 @@ func TestForgetting(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	data, err := os.ReadFile(filepath.Join(dir, "journal"))
 	if err != nil {
 		t.Fatal(err)
@@ -174,15 +221,18 @@ func TestRecordsOfNewerVersions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		data = binary.BigEndian.AppendUint32(data, frameMark)
 		data = binary.BigEndian.AppendUint32(data, uint32(len(payload)))
 		data = append(binary.BigEndian.AppendUint32(data, checksum(uint32(len(payload)), payload)), payload...)
 	}
+
 	add(map[string]any{"event": "paused", "at": 6, "id": "b2", "attempt": 3, "until": "tomorrow"})
 	add(map[string]any{"event": "started", "at": 7, "id": "b2", "attempt": 3, "speed": "high"})
 	if err := os.WriteFile(path, data, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	j, err := openJournal(dir, time.Unix(0, 0).Add(keepFor+time.Hour)) // removes b1
 	if err != nil {
 		t.Fatal(err)
@@ -194,8 +244,12 @@ func TestRecordsOfNewerVersions(t *testing.T) {
 	if err := j.close(); err != nil {
 		t.Fatal(err)
 	}
+
 	after, err := os.ReadFile(path)
-	if err != nil || !bytes.Contains(after, []byte("tomorrow")) || !bytes.Contains(after, []byte("speed")) || bytes.Contains(after, []byte("b1")) {
+	if err != nil ||
+		!bytes.Contains(after, []byte("tomorrow")) ||
+		!bytes.Contains(after, []byte("speed")) ||
+		bytes.Contains(after, []byte("b1")) {
 		t.Errorf("the file became %q, %v", after, err)
 	}
 }
@@ -206,6 +260,7 @@ func TestLockDir(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_, err = LockDir(dir)
 	if !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), dir) {
 		t.Errorf("second lock: %v", err)
@@ -213,6 +268,7 @@ func TestLockDir(t *testing.T) {
 	if err := l.Unlock(); err != nil {
 		t.Fatal(err)
 	}
+
 	again, err := LockDir(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -229,6 +285,7 @@ func FuzzReadJournal(f *testing.F) {
 	f.Add(good[:len(good)-3])
 	f.Add([]byte(journalFormat))
 	f.Add([]byte("bcm-journal 9\n"))
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		records, whole, err := readJournal(data)
 		if err != nil {
@@ -237,10 +294,12 @@ func FuzzReadJournal(f *testing.F) {
 		if whole > len(data) {
 			t.Fatalf("%d whole bytes of %d", whole, len(data))
 		}
+
 		again, size, err := readJournal(data[:whole])
 		if err != nil || size != whole || len(again) != len(records) {
 			t.Fatalf("again: %d records of %d, %v", len(again), len(records), err)
 		}
+
 		for _, r := range records {
 			if _, err := appendFrame(nil, r); err != nil {
 				t.Fatal(err)
@@ -256,18 +315,42 @@ func TestJournalOmitsWarningLists(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	out := fsm.Outcome{Status: fsm.Warning, AllWarnings: &warninglist.List{Count: 1, Packed: make([]byte, maxPayload)}}
-	if err := j.write(record{Event: accepted, At: now, ID: "b", Attempt: 1, Kind: fsm.BackupOrder, Fence: &fsm.Fence{Index: 1}},
-		record{Event: finished, At: now, ID: "b", Attempt: 1, Outcome: &out}); err != nil {
+	if err := j.write(
+		record{
+			Event:   accepted,
+			At:      now,
+			ID:      "b",
+			Attempt: 1,
+			Kind:    fsm.BackupOrder,
+			Fence:   &fsm.Fence{Index: 1},
+		},
+		record{
+			Event:   finished,
+			At:      now,
+			ID:      "b",
+			Attempt: 1,
+			Outcome: &out,
+		},
+	); err != nil {
 		t.Fatal(err)
 	}
+
 	list := j.get("b", 1).Outcome.AllWarnings
 	if list == nil || out.AllWarnings == nil {
 		t.Error("the list was dropped before it was reported")
 	}
-	if err := j.write(record{Event: acknowledged, At: now, ID: "b", Attempt: 1}); err != nil {
+
+	if err := j.write(record{
+		Event:   acknowledged,
+		At:      now,
+		ID:      "b",
+		Attempt: 1,
+	}); err != nil {
 		t.Fatal(err)
 	}
+
 	o := j.get("b", 1).Outcome
 	if o.AllWarnings != nil || o.Status != fsm.Warning {
 		t.Errorf("after the report: %+v", o)
@@ -278,6 +361,7 @@ func TestJournalOmitsWarningLists(t *testing.T) {
 	if j, err = openJournal(dir, time.Now()); err != nil {
 		t.Fatal(err)
 	}
+
 	o = j.get("b", 1).Outcome
 	if o.AllWarnings != nil || o.Status != fsm.Warning {
 		t.Errorf("read again: %+v", o)

@@ -28,9 +28,11 @@ func NewPeers(identity *pki.Holder) *Peers {
 func (p *Peers) Client(node string) *http.Client {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if c := p.clients[node]; c != nil {
 		return c
 	}
+
 	c := &http.Client{
 		Transport: &http.Transport{
 			TLSClientConfig:     p.identity.ClientTLS("http/1.1", node),
@@ -42,6 +44,7 @@ func (p *Peers) Client(node string) *http.Client {
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
+
 	p.clients[node] = c
 	return c
 }

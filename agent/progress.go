@@ -43,7 +43,12 @@ type rateMeter struct {
 }
 
 func newProgressBoard(c Cluster, node string, log hclog.Logger) *progressBoard {
-	return &progressBoard{cluster: c, node: node, log: log, runs: make(map[string]*runProgress)}
+	return &progressBoard{
+		cluster: c,
+		node:    node,
+		log:     log,
+		runs:    make(map[string]*runProgress),
+	}
 }
 
 // put stores the latest progress of a run.
@@ -52,17 +57,26 @@ func (b *progressBoard) put(p fsm.Progress) {
 	now := time.Now()
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	r := b.runs[p.Run]
 	if r == nil || r.Attempt != p.Attempt {
-		r = &runProgress{at: now, files: rateMeter{done: p.Files}, bytes: rateMeter{done: p.Bytes}}
+		r = &runProgress{
+			at:    now,
+			files: rateMeter{done: p.Files},
+			bytes: rateMeter{done: p.Bytes},
+		}
+
 		b.runs[p.Run] = r
 	}
+
 	if passed := now.Sub(r.at); passed >= progressEvery { // longer intervals smooth out bursts
 		r.at = now
 		r.files.measure(p.Files, passed)
 		r.bytes.measure(p.Bytes, passed)
 	}
+
 	p.Rate = int64(r.bytes.rate)
+
 	// Small files are limited by the time per file, large ones by the time per byte.
 	p.ETA = max(r.files.left(p.TotalFiles-p.Files), r.bytes.left(p.TotalBytes-p.Bytes))
 	r.Progress = p
@@ -76,6 +90,7 @@ func (f *rateMeter) measure(done int64, passed time.Duration) {
 	if f.rate == 0 {
 		f.rate = speed
 	}
+
 	f.rate += min(passed.Seconds()/5, 1) * (speed - f.rate)
 	f.done = done
 }
@@ -99,9 +114,11 @@ func (b *progressBoard) drop(run string) {
 func (b *progressBoard) take() []fsm.Progress {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if !b.dirty {
 		return nil
 	}
+
 	b.dirty = false
 	var list []fsm.Progress
 	for _, r := range b.runs {
@@ -110,6 +127,7 @@ func (b *progressBoard) take() []fsm.Progress {
 			list = append(list, r.Progress)
 		}
 	}
+
 	return list
 }
 
@@ -120,12 +138,15 @@ func (b *progressBoard) run(ctx context.Context) error {
 		if len(list) == 0 {
 			continue
 		}
+
 		one, cancel := context.WithTimeout(ctx, progressTimeout)
 		err := b.cluster.Progress(one, b.node, list)
 		cancel()
+
 		if err != nil {
 			b.log.Debug("could not send progress", "error", err)
 		}
 	}
+
 	return nil
 }

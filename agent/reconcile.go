@@ -16,22 +16,31 @@ func (a *Agent) reconcile(work, reporting context.Context, orders fsm.Orders) {
 		a.log.Debug("ignored the orders of a manager that lags behind", "index", orders.Index)
 		return
 	}
+
 	wanted := make(map[string]bool, len(orders.Items))
 	stands := make(map[string]fsm.Order)
 	for _, o := range orders.Items {
 		if o.Kind.Standing() {
-			stands[o.ID] = fsm.Order{ID: o.ID, Kind: o.Kind, Role: o.Role}
+			stands[o.ID] = fsm.Order{
+				ID:   o.ID,
+				Kind: o.Kind,
+				Role: o.Role,
+			}
+
 			a.keep(o, orders.At())
 			continue
 		}
+
 		wanted[o.ID] = true
 		a.follow(work, reporting, o)
 	}
+
 	for id, o := range a.standing {
 		if _, still := stands[id]; !still {
 			a.keep(o, orders.At()) // the order was removed
 		}
 	}
+
 	a.standing = stands
 	for _, j := range a.working() {
 		if !wanted[j.order.ID] {
@@ -46,9 +55,11 @@ func (a *Agent) reconcile(work, reporting context.Context, orders fsm.Orders) {
 func (a *Agent) current(orders fsm.Orders) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if orders.At().Less(a.newest.At()) && time.Since(a.newestAt) < staleFor {
 		return false
 	}
+
 	a.newest, a.newestAt = orders, time.Now()
 	a.posts.nudge(orders.Index)
 	return true
@@ -70,10 +81,12 @@ func (a *Agent) follow(work, reporting context.Context, o fsm.Order) {
 	top := a.journal.fence(o.ID)
 	live := a.jobs[o.ID]
 	a.mu.Unlock()
+
 	cleaning := a.cleaningUp(o.Task)
 	switch {
 	case known == nil && o.Fence.Less(top):
-		a.log.Warn("order refused: its fence is lower than one already seen", "run", o.ID, "attempt", o.Attempt, "fence", o.Fence, "seen", top)
+		a.log.Warn("order refused: its fence is lower than one already seen", "run", o.ID, "attempt",
+			o.Attempt, "fence", o.Fence, "seen", top)
 	case live != nil && live.order.Attempt == o.Attempt:
 		if o.Cancel {
 			live.cancel(ErrCancelled)
@@ -86,7 +99,13 @@ func (a *Agent) follow(work, reporting context.Context, o fsm.Order) {
 	case known == nil && cleaning != nil && !o.Cancel:
 		cleaning.awaited = true
 	case known == nil:
-		a.begin(work, reporting, o, record{Event: accepted, ID: o.ID, Attempt: o.Attempt, Kind: o.Kind, Fence: &o.Fence})
+		a.begin(work, reporting, o, record{
+			Event:   accepted,
+			ID:      o.ID,
+			Attempt: o.Attempt,
+			Kind:    o.Kind,
+			Fence:   &o.Fence,
+		})
 	case known.Event == accepted:
 		a.begin(work, reporting, o)
 	case known.Event == acknowledged && time.Since(known.At.Time()) > repeatAfter:
@@ -113,14 +132,22 @@ func (a *Agent) begin(work, reporting context.Context, o fsm.Order, before ...re
 			mark.Cleanup = c.CleanupOf(o)
 		}
 	}
+
 	if err := a.record(append(before, mark)...); err != nil {
 		return // the agent stops
 	}
+
 	if mark.Event == finished {
 		a.posts.add(reporting, key{o.ID, o.Attempt})
 		return
 	}
-	j := &job{order: o, role: role, cleans: mark.Cleanup != nil}
+
+	j := &job{
+		order:  o,
+		role:   role,
+		cleans: mark.Cleanup != nil,
+	}
+
 	ctx := a.register(work, j)
 	a.posts.addStart(reporting, key{o.ID, o.Attempt})
 	go a.runJob(ctx, work, reporting, j)
@@ -133,6 +160,7 @@ func (a *Agent) register(work context.Context, j *job) context.Context {
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	a.jobs[j.order.ID] = j
 
 	return ctx
@@ -144,6 +172,7 @@ func (a *Agent) runJob(ctx, work, reporting context.Context, j *job) {
 
 	a.following.Lock()
 	defer a.following.Unlock()
+
 	if !j.awaited || work.Err() != nil {
 		return
 	}
@@ -163,9 +192,11 @@ func (a *Agent) runJob(ctx, work, reporting context.Context, j *job) {
 func (a *Agent) working() []*job {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	list := make([]*job, 0, len(a.jobs))
 	for _, j := range a.jobs {
 		list = append(list, j)
 	}
+
 	return list
 }

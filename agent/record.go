@@ -53,6 +53,7 @@ func lean(o *fsm.Outcome) *fsm.Outcome {
 	if o == nil || o.AllWarnings == nil {
 		return o
 	}
+
 	short := *o
 	short.AllWarnings = nil
 	return &short
@@ -78,9 +79,11 @@ func appendFrame(b []byte, r record) ([]byte, error) {
 	if len(payload) > maxPayload {
 		return nil, fmt.Errorf("journal record has %d bytes, the limit is %d", len(payload), maxPayload)
 	}
+
 	b = binary.BigEndian.AppendUint32(b, frameMark)
 	b = binary.BigEndian.AppendUint32(b, uint32(len(payload)))
 	b = binary.BigEndian.AppendUint32(b, checksum(uint32(len(payload)), payload))
+
 	return append(b, payload...), nil
 }
 
@@ -96,14 +99,17 @@ func frame(b []byte) (payload []byte, size int, ok bool) {
 	if len(b) < frameHead || binary.BigEndian.Uint32(b) != frameMark {
 		return nil, 0, false
 	}
+
 	n := binary.BigEndian.Uint32(b[4:])
 	if n > maxPayload || uint32(len(b)-frameHead) < n {
 		return nil, 0, false
 	}
+
 	payload = b[frameHead : frameHead+n]
 	if checksum(n, payload) != binary.BigEndian.Uint32(b[8:]) {
 		return nil, 0, false
 	}
+
 	return payload, frameHead + int(n), true
 }
 
@@ -123,28 +129,37 @@ func readJournal(data []byte) (records []record, whole int, err error) {
 	if len(data) < len(journalFormat) && bytes.HasPrefix([]byte(journalFormat), data) {
 		return nil, 0, nil // the process died while creating the file
 	}
+
 	if !bytes.HasPrefix(data, []byte(journalFormat)) {
 		if bytes.HasPrefix(data, []byte("bcm-journal ")) {
 			return nil, 0, &damageError{0, "it was written by a newer version of bcm; install that one"}
 		}
 		return nil, 0, &damageError{0, "it does not begin like a journal"}
 	}
+
 	whole = len(journalFormat)
 	for whole < len(data) {
 		payload, size, ok := frame(data[whole:])
 		if !ok {
 			if next := nextFrame(data[whole:]); next > 0 {
-				return nil, whole, &damageError{Offset: whole, Why: fmt.Sprintf("unreadable, though whole records follow at byte %d", whole+next)}
+				return nil, whole, &damageError{
+					Offset: whole,
+					Why:    fmt.Sprintf("unreadable, though whole records follow at byte %d", whole+next),
+				}
 			}
+
 			return records, whole, nil
 		}
+
 		var r record
 		if err := fsm.Decode(payload, &r); err != nil {
 			return nil, whole, &damageError{whole, fmt.Sprintf("a whole record of unknown form (%v)", err)}
 		}
+
 		records = append(records, r)
 		whole += size
 	}
+
 	return records, whole, nil
 }
 
@@ -157,10 +172,12 @@ func nextFrame(b []byte) int {
 		if i < 0 {
 			return 0
 		}
+
 		at += i
 		if _, _, ok := frame(b[at:]); ok {
 			return at
 		}
 	}
+
 	return 0
 }

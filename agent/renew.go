@@ -19,13 +19,14 @@ type Renewer interface {
 	Renew(ctx context.Context, csr []byte) (cert, ca []byte, err error)
 }
 
-// Waits between attempts to renew. No single wait is longer than renewMaxSleep, because timers don't
-// notice a changed clock or a suspended machine.
+// Waits between attempts to renew. No single wait is longer than renewMaxSleep, because timers
+// don't notice a changed clock or a suspended machine.
 const (
-	minRenew        = 5 * time.Second
-	maxRenew        = 10 * time.Minute
-	renewMaxSleep   = 5 * time.Minute
-	renewMaxExpired = 10 * time.Second // the longest wait once the certificate has expired: the node can't work without one
+	minRenew      = 5 * time.Second
+	maxRenew      = 10 * time.Minute
+	renewMaxSleep = 5 * time.Minute
+	// the longest wait once the certificate has expired: the node can't work without one
+	renewMaxExpired = 10 * time.Second
 )
 
 // KeepFresh renews the certificate until ctx ends: at a random time in the second half of its
@@ -41,22 +42,28 @@ func (i *Identity) KeepFresh(ctx context.Context, by Renewer, renewed func(), lo
 			}
 			continue
 		}
+
 		err := i.renew(ctx, by)
 		if err == nil {
 			log.Info("certificate renewed", "not_after", i.Holder.Certificate().NotAfter.UTC())
 			if renewed != nil {
 				renewed()
 			}
-			at, err = i.renewAt(), i.Usable(time.Now()) // the new certificate can be invalid if one of the clocks is wrong
+
+			// the new certificate can be invalid if one of the clocks is wrong
+			at, err = i.renewAt(), i.Usable(time.Now())
 		}
+
 		if err == nil {
 			wait = minRenew
 			continue
 		}
+
 		log.Warn("certificate not renewed", "not_after", i.Holder.Certificate().NotAfter.UTC(), "error", err)
 		if !pause(ctx, jitter(wait)) {
 			return nil
 		}
+
 		wait = min(2*wait, maxRenew)
 		if !i.Holder.Valid(time.Now()) && !answered(err) {
 			wait = min(wait, renewMaxExpired)
@@ -80,11 +87,14 @@ func (i *Identity) renew(ctx context.Context, by Renewer) error {
 	if err != nil {
 		return err
 	}
+
 	one, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
+
 	cert, ca, err := by.Renew(one, csr)
 	if err != nil {
 		return err
 	}
+
 	return i.Accept(i.Cluster(), cert, ca, nil)
 }

@@ -21,6 +21,7 @@ func ReplaceIdentity(dir, id, name string) (*Identity, error) {
 	if err := i.make(name); err != nil {
 		return nil, err
 	}
+
 	i.file.ID = id
 	return i, i.save()
 }

@@ -44,7 +44,12 @@ type outbox struct {
 }
 
 func newOutbox(deliver func(context.Context, post) error, log hclog.Logger) *outbox {
-	return &outbox{deliver: deliver, log: log, open: make(map[post]bool), wake: make(chan struct{})}
+	return &outbox{
+		deliver: deliver,
+		log:     log,
+		open:    make(map[post]bool),
+		wake:    make(chan struct{}),
+	}
 }
 
 // add reports the result of an attempt, unless that is already in progress.
@@ -56,9 +61,11 @@ func (b *outbox) addStart(ctx context.Context, k key) { b.put(ctx, post{k, true}
 func (b *outbox) put(ctx context.Context, p post) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if b.open[p] {
 		return
 	}
+
 	b.open[p] = true
 	b.pending.Go(func() { b.send(ctx, p) })
 }
@@ -71,14 +78,18 @@ func (b *outbox) send(ctx context.Context, p post) {
 		if err == nil || ctx.Err() != nil {
 			break
 		}
+
 		b.log.Debug("report not delivered yet", "run", p.ID, "attempt", p.Attempt, "error", err)
 		if !b.pause(ctx, jitter(wait)) {
 			break
 		}
+
 		wait = min(2*wait, maxReport)
 	}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	delete(b.open, p)
 }
 
@@ -87,6 +98,7 @@ func (b *outbox) pause(ctx context.Context, d time.Duration) bool {
 	b.mu.Lock()
 	wake := b.wake
 	b.mu.Unlock()
+
 	if d > minWait {
 		if !pause(ctx, jitter(minWait)) {
 			return false
@@ -95,14 +107,17 @@ func (b *outbox) pause(ctx context.Context, d time.Duration) bool {
 	} else {
 		wake = nil
 	}
+
 	t := time.NewTimer(d)
 	defer t.Stop()
+
 	select {
 	case <-t.C:
 	case <-wake:
 	case <-ctx.Done():
 		return false
 	}
+
 	return true
 }
 
@@ -111,9 +126,11 @@ func (b *outbox) pause(ctx context.Context, d time.Duration) bool {
 func (b *outbox) nudge(index uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if index == b.index {
 		return
 	}
+
 	b.index = index
 	close(b.wake)
 	b.wake = make(chan struct{})
@@ -139,10 +156,12 @@ func (b *outbox) wait() { b.pending.Wait() }
 func (a *Agent) unreported() []key {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	var keys []key
 	for _, at := range a.journal.all(func(at *attempt) bool { return at.hasResult() && at.Event != acknowledged }) {
 		keys = append(keys, key{at.ID, at.Number})
 	}
+
 	return keys
 }
 
@@ -158,15 +177,19 @@ func (a *Agent) deliver(ctx context.Context, p post) error {
 	case p.start && !at.hasResult():
 		cmd = commandsOf(at.Kind).start(p.ID, p.Attempt)
 	}
+
 	a.mu.Unlock()
 	if cmd == nil {
 		return nil
 	}
+
 	one, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
+
 	if err := a.reportCleanup(one, p); err != nil {
 		return err
 	}
+
 	err := a.cfg.Cluster.Report(one, a.cfg.Node, cmd)
 	var refused *fsm.Error
 	if errors.As(err, &refused) && Definitive(refused.Code) {
@@ -176,9 +199,11 @@ func (a *Agent) deliver(ctx context.Context, p post) error {
 		}
 		return a.acknowledge(p, refused.Code)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return a.acknowledge(p, "")
 }
 
@@ -196,5 +221,11 @@ func (a *Agent) acknowledge(p post, code fsm.Code) error {
 	if p.start {
 		return nil
 	}
-	return a.record(record{Event: acknowledged, ID: p.ID, Attempt: p.Attempt, Refused: code})
+
+	return a.record(record{
+		Event:   acknowledged,
+		ID:      p.ID,
+		Attempt: p.Attempt,
+		Refused: code,
+	})
 }

@@ -47,22 +47,27 @@ func TestCrashDuringRun(t *testing.T) {
 		again := until(nil)
 		_, stop = launch(t, after, w, again)
 		advance(time.Minute)
+
 		if again.count() != 0 {
 			t.Error("the attempt was started again")
 		}
+
 		found := false
 		for _, cmd := range w.reported() {
 			i, ok := cmd.(*catalogcmd.InterruptBackup)
 			found = found || ok && i.ID == "b1" && i.Attempt == 1
 		}
+
 		if !found {
 			t.Errorf("not reported as interrupted: %v", w.reported())
 		}
+
 		w.order(backup("b1", 2))
 		advance(5 * time.Second)
 		if again.count() != 1 {
 			t.Error("the next attempt was not started")
 		}
+
 		stop()
 	})
 }
@@ -83,6 +88,7 @@ func TestCrashBeforeReport(t *testing.T) {
 		_, stop = launch(t, after, w, role)
 		advance(5 * time.Second)
 		stop()
+
 		ends := w.finishes("b1")
 		if len(ends) != 1 || ends[0].Outcome.Snapshot != "snap-b1" {
 			t.Errorf("reported %+v", ends)
@@ -107,12 +113,15 @@ func TestJournalIsWrittenBeforeTheStart(t *testing.T) {
 			if err != nil || len(records) != 2 || records[0].Event != accepted || records[1].Event != started {
 				t.Errorf("journal at the start: %+v %v", records, err)
 			}
+
 			return fsm.Outcome{}, nil
 		}}
+
 		w.order(backup("b1", 1))
 		_, stop := launch(t, dir, w, role)
 		advance(5 * time.Second)
 		stop()
+
 		if role.count() != 1 {
 			t.Fatal("nothing was started")
 		}
@@ -124,13 +133,20 @@ func TestJournalWriteError(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		w, role := newFakeCluster(), &fakeRole{}
-		a, err := New(Config{Node: "n1", Dir: dir, Cluster: w, Roles: []Role{role}, Log: quiet()})
+		a, err := New(Config{
+			Node:    "n1",
+			Dir:     dir,
+			Cluster: w,
+			Roles:   []Role{role},
+			Log:     quiet(),
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if err := a.journal.file.Close(); err != nil {
 			t.Fatal(err)
 		}
+
 		w.order(backup("b1", 1))
 		if err := a.Run(t.Context()); err == nil {
 			t.Error("the agent stopped without an error")
@@ -159,14 +175,25 @@ func TestStandingOrders(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		w, k := newFakeCluster(), &keeper{}
-		w.order(fsm.Order{ID: "store", Kind: fsm.StoreOrder, Role: grid.RoleStorage, Grants: []fsm.Grant{{Peer: "n2"}}})
+		w.order(fsm.Order{
+			ID:     "store",
+			Kind:   fsm.StoreOrder,
+			Role:   grid.RoleStorage,
+			Grants: []fsm.Grant{{Peer: "n2"}},
+		})
+
 		_, stop := launch(t, dir, w, k)
 		advance(10 * time.Second)
 		w.order()
 		advance(10 * time.Second)
 		stop()
+
 		n := len(k.got)
-		if n < 4 || len(k.got[0].Grants) != 1 || len(k.got[n-2].Grants) != 1 || len(k.got[n-1].Grants) != 0 || k.got[n-1].ID != "store" {
+		if n < 4 ||
+			len(k.got[0].Grants) != 1 ||
+			len(k.got[n-2].Grants) != 1 ||
+			len(k.got[n-1].Grants) != 0 ||
+			k.got[n-1].ID != "store" {
 			t.Errorf("kept %+v", k.got)
 		}
 	})
@@ -187,14 +214,23 @@ func testProgress(t *testing.T, files, left int64) {
 		role := &fakeRole{do: func(_ context.Context, _ fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
 			for i := range int64(1000) {
 				time.Sleep(10 * time.Millisecond)
-				progress(fsm.Progress{Phase: "upload", Files: files * i / 2000, TotalFiles: files, Bytes: i * 1000, TotalBytes: 1_000_000})
+				progress(fsm.Progress{
+					Phase:      "upload",
+					Files:      files * i / 2000,
+					TotalFiles: files,
+					Bytes:      i * 1000,
+					TotalBytes: 1_000_000,
+				})
 			}
+
 			return fsm.Outcome{}, nil
 		}}
+
 		w.order(backup("b1", 1))
 		_, stop := launch(t, dir, w, role)
 		advance(time.Minute)
 		stop()
+
 		n := len(w.progress)
 		if n < 15 || n > 21 {
 			t.Errorf("%d messages for 10 seconds", n)
@@ -203,6 +239,7 @@ func testProgress(t *testing.T, files, left int64) {
 		if p.Run != "b1" || p.Node != "n1" || p.Attempt != 1 || p.Rate < 90_000 || p.Rate > 110_000 {
 			t.Errorf("last: %+v", p)
 		}
+
 		half := w.progress[len(w.progress)/2]
 		if half.ETA < left-2 || half.ETA > left+2 {
 			t.Errorf("after 5 of 10 seconds: %+v, want an ETA of %d", half, left)
@@ -215,18 +252,27 @@ func TestFactsAreReportedWhenTheyChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFakeCluster()
 		now := gridcmd.ReportNode{Version: "1", Capacity: fsm.Capacity{Total: 1000, Used: 1}}
-		a, err := New(Config{Node: "n1", Dir: dir, Cluster: w, Log: quiet(), Facts: func() gridcmd.ReportNode {
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			return now
-		}})
+		a, err := New(Config{
+			Node:    "n1",
+			Dir:     dir,
+			Cluster: w,
+			Log:     quiet(),
+			Facts: func() gridcmd.ReportNode {
+				w.mu.Lock()
+				defer w.mu.Unlock()
+				return now
+			},
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
+
 		ended := make(chan error)
 		go func() { ended <- a.Run(ctx) }()
+
 		for i, step := range []struct {
 			change func()
 			wait   time.Duration
@@ -245,6 +291,7 @@ func TestFactsAreReportedWhenTheyChange(t *testing.T) {
 				t.Errorf("step %d: reported %d times, want %d", i, n, step.want)
 			}
 		}
+
 		cancel()
 		if err := <-ended; err != nil {
 			t.Error(err)

@@ -76,20 +76,37 @@ func commandsOf(kind fsm.OrderKind) commands {
 		return commands{
 			start: func(id string, n int32) fsm.Command { return &catalogcmd.StartBackup{ID: id, Attempt: n} },
 			finish: func(id string, n int32, o fsm.Outcome) fsm.Command {
-				return &catalogcmd.FinishBackup{ID: id, Attempt: n, Outcome: o}
+				return &catalogcmd.FinishBackup{
+					ID:      id,
+					Attempt: n,
+					Outcome: o,
+				}
 			},
 			interrupt: func(id string, n int32, why string) fsm.Command {
-				return &catalogcmd.InterruptBackup{ID: id, Attempt: n, Reason: why}
+				return &catalogcmd.InterruptBackup{
+					ID:      id,
+					Attempt: n,
+					Reason:  why,
+				}
 			},
 		}
 	}
+
 	return commands{
 		start: func(id string, n int32) fsm.Command { return &jobcmd.StartJob{ID: id, Attempt: n} },
 		finish: func(id string, n int32, o fsm.Outcome) fsm.Command {
-			return &jobcmd.FinishJob{ID: id, Attempt: n, Outcome: o}
+			return &jobcmd.FinishJob{
+				ID:      id,
+				Attempt: n,
+				Outcome: o,
+			}
 		},
 		interrupt: func(id string, n int32, why string) fsm.Command {
-			return &jobcmd.InterruptJob{ID: id, Attempt: n, Reason: why}
+			return &jobcmd.InterruptJob{
+				ID:      id,
+				Attempt: n,
+				Reason:  why,
+			}
 		},
 	}
 }

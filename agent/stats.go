@@ -20,17 +20,28 @@ type Stats struct {
 func (a *Agent) Stats() Stats {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	s := Stats{Working: make(map[fsm.OrderKind]int), Unreported: a.posts.count(), Journal: a.journal.size, Heard: a.newestAt, Begun: a.begun}
+
+	s := Stats{
+		Working:    make(map[fsm.OrderKind]int),
+		Unreported: a.posts.count(),
+		Journal:    a.journal.size,
+		Heard:      a.newestAt,
+		Begun:      a.begun,
+	}
+
 	for role := range a.roles {
 		for _, kind := range fsm.OrderKinds(role) {
 			s.Working[kind] = 0
 		}
 	}
+
 	for _, j := range a.jobs {
 		s.Working[j.order.Kind]++
 	}
+
 	for _, attempts := range a.journal.runs {
 		s.Remembered += len(attempts)
 	}
+
 	return s
 }

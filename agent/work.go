@@ -22,6 +22,7 @@ type job struct {
 // do runs the order's role, records the result and reports it.
 func (a *Agent) do(ctx, reporting context.Context, j *job) {
 	defer close(j.done)
+
 	o := j.order
 	log := a.log.With("run", o.ID, "attempt", o.Attempt, "kind", o.Kind)
 	log.Info("run started")
@@ -32,9 +33,11 @@ func (a *Agent) do(ctx, reporting context.Context, j *job) {
 	end.Cleaned = outcome.Cleanup
 	j.cancel(nil)
 	a.progress.drop(o.ID)
+
 	if end.Cleaned != nil && end.Cleaned.Error != "" {
 		log.Error("cleanup failed", "error", end.Cleaned.Error)
 	}
+
 	switch {
 	case end.Event == lost:
 		log.Warn("run interrupted", "reason", end.Reason)
@@ -43,9 +46,11 @@ func (a *Agent) do(ctx, reporting context.Context, j *job) {
 	default:
 		log.Info("run ended", "status", end.Outcome.Status)
 	}
+
 	if err := a.record(end); err != nil {
 		return // the agent stops, and the next process finds the attempt unfinished
 	}
+
 	a.mu.Lock()
 	delete(a.jobs, o.ID)
 	a.mu.Unlock()
@@ -75,6 +80,7 @@ func ending(cause error, out fsm.Outcome, err error) record {
 	if err == nil && done(&out) {
 		return record{Event: finished, Outcome: &out}
 	}
+
 	switch {
 	case errors.Is(err, errAgentEnded):
 		return record{Event: lost, Reason: err.Error()}
@@ -86,10 +92,12 @@ func ending(cause error, out fsm.Outcome, err error) record {
 		out.Snapshot = ""
 		return record{Event: finished, Outcome: &out}
 	}
+
 	out.Status = fsm.Failed
 	if err != nil {
 		out.Error = err.Error()
 	}
+
 	return record{Event: finished, Outcome: &out}
 }
 
@@ -101,5 +109,6 @@ func done(out *fsm.Outcome) bool {
 	case out.Status == "":
 		out.Status = fsm.Succeeded
 	}
+
 	return out.Status == fsm.Succeeded || out.Status == fsm.Warning
 }

@@ -32,13 +32,19 @@ type fakeCluster struct {
 }
 
 func newFakeCluster() *fakeCluster {
-	return &fakeCluster{changed: make(chan struct{}), index: 10, version: 1, formats: fsm.Version}
+	return &fakeCluster{
+		changed: make(chan struct{}),
+		index:   10,
+		version: 1,
+		formats: fsm.Version,
+	}
 }
 
 // order sets the node's orders.
 func (w *fakeCluster) order(items ...fsm.Order) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	w.items = items
 	w.version++
 	w.index++
@@ -56,6 +62,7 @@ func (w *fakeCluster) Orders(ctx context.Context, _ string, after uint64) (fsm.O
 	w.mu.Lock()
 	changed, same := w.changed, after == w.version
 	w.mu.Unlock()
+
 	if same {
 		t := time.NewTimer(3 * time.Second)
 		defer t.Stop()
@@ -66,18 +73,28 @@ func (w *fakeCluster) Orders(ctx context.Context, _ string, after uint64) (fsm.O
 			return fsm.Orders{}, ctx.Err()
 		}
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return fsm.Orders{Version: w.version, Epoch: w.epoch, Index: w.index, Items: w.items, Folders: w.folders,
-		Formats: w.formats}, w.ordersErr
+
+	return fsm.Orders{
+		Version: w.version,
+		Epoch:   w.epoch,
+		Index:   w.index,
+		Items:   w.items,
+		Folders: w.folders,
+		Formats: w.formats,
+	}, w.ordersErr
 }
 
 func (w *fakeCluster) Report(_ context.Context, _ string, cmd fsm.Command) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	if w.reportErr != nil {
 		return w.reportErr
 	}
+
 	w.reports = append(w.reports, cmd)
 	return nil
 }
@@ -111,6 +128,7 @@ func (w *fakeCluster) finishes(id string) (list []*catalogcmd.FinishBackup) {
 			list = append(list, f)
 		}
 	}
+
 	return list
 }
 
@@ -136,9 +154,11 @@ func (s *fakeRole) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progre
 		s.alive--
 		s.mu.Unlock()
 	}()
+
 	if s.do == nil {
 		return fsm.Outcome{Snapshot: "snap-" + o.ID}, nil
 	}
+
 	return s.do(ctx, o, progress)
 }
 
@@ -163,13 +183,21 @@ func until(free <-chan struct{}) *fakeRole {
 // launch runs an agent in dir until stop is called.
 func launch(t *testing.T, dir string, w Cluster, roles ...Role) (a *Agent, stop func()) {
 	t.Helper()
-	a, err := New(Config{Node: "n1", Dir: dir, Cluster: w, Roles: roles, Log: hclog.NewNullLogger()})
+	a, err := New(Config{
+		Node:    "n1",
+		Dir:     dir,
+		Cluster: w,
+		Roles:   roles,
+		Log:     hclog.NewNullLogger(),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- a.Run(ctx) }()
+
 	return a, sync.OnceFunc(func() {
 		cancel()
 		if err := <-ended; err != nil {
@@ -179,8 +207,13 @@ func launch(t *testing.T, dir string, w Cluster, roles ...Role) (a *Agent, stop 
 }
 
 func backup(id string, attempt int32) fsm.Order {
-	return fsm.Order{ID: id, Kind: fsm.BackupOrder, Role: grid.RoleBackupManager, Attempt: attempt,
-		Fence: fsm.Fence{Index: uint64(100 + attempt)}}
+	return fsm.Order{
+		ID:      id,
+		Kind:    fsm.BackupOrder,
+		Role:    grid.RoleBackupManager,
+		Attempt: attempt,
+		Fence:   fsm.Fence{Index: uint64(100 + attempt)},
+	}
 }
 
 // advance advances the bubble's clock by d and waits until all goroutines are blocked.

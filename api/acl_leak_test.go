@@ -31,6 +31,7 @@ func textsIn(t *testing.T, body []byte) (texts []string) {
 	if err := json.Unmarshal(body, &doc); err != nil {
 		return []string{string(body)}
 	}
+
 	var walk func(any)
 	walk = func(v any) {
 		switch v := v.(type) {
@@ -48,6 +49,7 @@ func textsIn(t *testing.T, body []byte) (texts []string) {
 			}
 		}
 	}
+
 	walk(doc)
 	return texts
 }
@@ -57,18 +59,67 @@ func textsIn(t *testing.T, body []byte) (texts []string) {
 func newVeiledWorld(t *testing.T) (w *world, eve string) {
 	t.Helper()
 	w = newGoldenWorld(t)
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "c1 is not there"}},
-		&jobcmd.FinishJob{ID: "j3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "/srv/data of c1 differs"}})
-	w.Must(t, "user:root", &accesscmd.CreateGroup{ID: "g-eve", Name: "Nearly all", Rank: access.Unbarred - 1, Rights: []access.Right{access.All}},
-		&accesscmd.CreateUser{ID: "u-eve", Name: "eve", Groups: []string{"Nearly all"}, Password: adminHash()},
-		&accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}})
+	w.Must(
+		t,
+		"node:n1",
+		&catalogcmd.FinishBackup{
+			ID:      "b2",
+			Attempt: 1,
+			Outcome: fsm.Outcome{Status: fsm.Failed, Error: "c1 is not there"},
+		},
+		&jobcmd.FinishJob{
+			ID:      "j3",
+			Attempt: 1,
+			Outcome: fsm.Outcome{Status: fsm.Failed, Error: "/srv/data of c1 differs"},
+		},
+	)
+
+	w.Must(
+		t,
+		"user:root",
+		&accesscmd.CreateGroup{
+			ID:     "g-eve",
+			Name:   "Nearly all",
+			Rank:   access.Unbarred - 1,
+			Rights: []access.Right{access.All},
+		},
+		&accesscmd.CreateUser{
+			ID:       "u-eve",
+			Name:     "eve",
+			Groups:   []string{"Nearly all"},
+			Password: adminHash(),
+		},
+		&accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}},
+	)
+
 	w.want(t, 404, "POST", "/v1/backups", `{"task":"none of files"}`)
-	w.Must(t, "node:"+carrierOf(t, w, "v1"),
+	w.Must(
+		t,
+		"node:"+carrierOf(t, w, "v1"),
 		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "c1"}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "files", Parent: "c1", State: "failed", Schedules: []string{"LATE"}, Facts: fsm.Facts{Enabled: true}}}},
+		&sesamcmd.ObserveObjects{
+			Server: "v1",
+			Kind:   fsm.ServerTask,
+			Objects: []fsm.Observed{{
+				Name:      "files",
+				Parent:    "c1",
+				State:     "failed",
+				Schedules: []string{"LATE"},
+				Facts:     fsm.Facts{Enabled: true},
+			}},
+		},
 		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Objects: []fsm.Observed{{Name: "LATE"}}},
 		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerACL, Objects: []fsm.Observed{{Name: "clients/c1"}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{{Name: "SF1", Parent: "files", State: "succeeded"}, {Name: "SF2", Parent: "t1", State: "failed"}}})
+		&sesamcmd.ObserveObjects{
+			Server: "v1",
+			Kind:   fsm.ServerResult,
+			Objects: []fsm.Observed{
+				{Name: "SF1", Parent: "files", State: "succeeded"},
+				{Name: "SF2", Parent: "t1", State: "failed"},
+			},
+		},
+	)
+
 	w.want(t, 202, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`)
 	return w, "Bearer " + w.speaksFor(t, "u-eve")
 }
@@ -84,10 +135,23 @@ func TestResponsesOmitHiddenObjects(t *testing.T) {
 
 		return q.method != "GET" && !strings.Contains(q.path, "preview") && !strings.Contains(q.path, "explain")
 	})
-	asks = append(asks, asked{"listEvents", "GET", "/v1/events?limit=1000", ""}, asked{"listRepositories", "GET", "/v1/repositories?q=c1", ""},
-		asked{"listACLs", "GET", "/v1/acls", ""}, asked{"listNodeObjects", "GET", "/v1/nodes/sesam-1/objects", ""},
-		asked{"listTasks", "GET", "/v1/tasks", ""}, asked{"listJobs", "GET", "/v1/jobs", ""},
-		asked{id: "previewSchedule", method: "POST", path: "/v1/schedules/preview", body: `{"name":"new","cron":"30 2 * * *","zone":"Europe/Berlin"}`})
+
+	asks = append(
+		asks,
+		asked{"listEvents", "GET", "/v1/events?limit=1000", ""},
+		asked{"listRepositories", "GET", "/v1/repositories?q=c1", ""},
+		asked{"listACLs", "GET", "/v1/acls", ""},
+		asked{"listNodeObjects", "GET", "/v1/nodes/sesam-1/objects", ""},
+		asked{"listTasks", "GET", "/v1/tasks", ""},
+		asked{"listJobs", "GET", "/v1/jobs", ""},
+		asked{
+			id:     "previewSchedule",
+			method: "POST",
+			path:   "/v1/schedules/preview",
+			body:   `{"name":"new","cron":"30 2 * * *","zone":"Europe/Berlin"}`,
+		},
+	)
+
 	told := make(map[string]bool) // operations that show the hidden objects to an administrator
 	for _, q := range asks {
 		open := w.ask(t, q.method, q.path, q.body)
@@ -99,14 +163,19 @@ func TestResponsesOmitHiddenObjects(t *testing.T) {
 		if rec.Code != open.Code {
 			t.Errorf("%s %s: status %d, but %d for an administrator", q.method, q.path, rec.Code, open.Code)
 		}
+
 		for _, text := range textsIn(t, rec.Body.Bytes()) {
 			if hiddenWords.MatchString(text) {
 				t.Errorf("%s %s reveals %q", q.method, q.path, text)
 			}
 		}
 	}
-	for _, id := range []string{"listAlerts", "listEvents", "listClients", "listTasks", "listBackups", "listRepositories", "listAssignments",
-		"listJobs", "listNodeObjects", "listDrills", "listApprovals", "getNodeImpact", "nextSlots", "previewSchedule", "previewRetention"} {
+
+	for _, id := range []string{
+		"listAlerts", "listEvents", "listClients", "listTasks", "listBackups", "listRepositories", "listAssignments",
+		"listJobs", "listNodeObjects", "listDrills", "listApprovals", "getNodeImpact", "nextSlots",
+		"previewSchedule", "previewRetention",
+	} {
 		if !told[id] && id != "nextSlots" { // there is only one schedule
 			t.Errorf("%s does not show the hidden objects to an administrator either, so the test proves nothing", id)
 		}
@@ -116,14 +185,19 @@ func TestResponsesOmitHiddenObjects(t *testing.T) {
 // Objects of a server with a hidden name can't be read by id, and are not counted.
 func TestHiddenServerObjects(t *testing.T) {
 	w, eve := newVeiledWorld(t)
-	for path, id := range map[string]string{"clients": sesamstate.RemoteObjectID("v1", fsm.ServerClient, "c1"), "tasks": sesamstate.RemoteObjectID("v1", fsm.ServerTask, "files"),
-		"backups": sesamstate.RemoteObjectID("v1", fsm.ServerResult, "SF1")} {
+	for path, id := range map[string]string{
+		"clients": sesamstate.RemoteObjectID("v1", fsm.ServerClient, "c1"),
+		"tasks":   sesamstate.RemoteObjectID("v1", fsm.ServerTask, "files"),
+		"backups": sesamstate.RemoteObjectID("v1", fsm.ServerResult, "SF1"),
+	} {
 		w.want(t, 200, "GET", "/v1/"+path+"/"+id, "")
 		w.want(t, 403, "GET", "/v1/"+path+"/"+id, "", "Authorization", eve)
 	}
+
 	w.want(t, 403, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`, "Authorization", eve)
 	late := "/v1/schedules/" + sesamstate.RemoteObjectID("v1", fsm.ServerSchedule, "LATE")
-	all, hers := w.want(t, 200, "GET", late, "")["tasks"], w.want(t, 200, "GET", late, "", "Authorization", eve)["tasks"]
+	all, hers := w.want(t, 200, "GET", late, "")["tasks"],
+		w.want(t, 200, "GET", late, "", "Authorization", eve)["tasks"]
 	if all != 1.0 || hers != 0.0 {
 		t.Errorf("%v tasks, want 1; eve sees %v, want 0", all, hers)
 	}
@@ -132,8 +206,17 @@ func TestHiddenServerObjects(t *testing.T) {
 // Statistics count only objects that the user may see.
 func TestStatsOmitHiddenObjects(t *testing.T) {
 	w, eve := newVeiledWorld(t)
-	w.Must(t, "user:admin", &catalogcmd.CreateClient{ID: "cl9", Name: "open", Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")}},
-		&catalogcmd.CreateBackup{ID: "b8", Client: "open", Source: &fsm.Source{Paths: []string{"/srv"}}})
+	w.Must(
+		t,
+		"user:admin",
+		&catalogcmd.CreateClient{
+			ID:         "cl9",
+			Name:       "open",
+			Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")},
+		},
+		&catalogcmd.CreateBackup{ID: "b8", Client: "open", Source: &fsm.Source{Paths: []string{"/srv"}}},
+	)
+
 	var all, hers stats.GridStats
 	for token, to := range map[string]*stats.GridStats{"Bearer " + w.token: &all, eve: &hers} {
 		err := json.Unmarshal(w.ask(t, "GET", "/v1/stats", "", "Authorization", token).Body.Bytes(), to)
@@ -141,13 +224,21 @@ func TestStatsOmitHiddenObjects(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if all.Clients != 3 || all.Backups.Total != 7 || all.Backups.LastDay.Failed != 1 || all.Backups.LastDay.Bytes == 0 {
 		t.Errorf("stats for an administrator: %+v", all)
 	}
+
 	b := hers.Backups
-	if hers.Clients != 1 || hers.Tasks != all.Tasks-2 || b.Total != 1 || b.Queued != 1 || len(b.ByStatus) != 1 || b.LastDay != (stats.DayStats{}) {
+	if hers.Clients != 1 ||
+		hers.Tasks != all.Tasks-2 ||
+		b.Total != 1 ||
+		b.Queued != 1 ||
+		len(b.ByStatus) != 1 ||
+		b.LastDay != (stats.DayStats{}) {
 		t.Errorf("stats for eve count hidden objects: %+v", hers)
 	}
+
 	if total := w.want(t, 200, "GET", "/v1/tasks", "", "Authorization", eve)["total"]; total != float64(hers.Tasks) {
 		t.Errorf("%v tasks are listed, but %d are counted", total, hers.Tasks)
 	}
@@ -162,11 +253,35 @@ func TestStreamOmitsHiddenObjects(t *testing.T) {
 		l := w.listen(t, "?topics=backups,events,approvals,repositories,assignments", "Authorization", eve)
 		admin := w.listen(t, "?topics=backups")
 		time.Sleep(time.Second)
-		w.SetProgress([]fsm.Progress{{Run: "b7", Node: "n1", Attempt: 1, Phase: "upload", Files: 10}})
+
+		w.SetProgress([]fsm.Progress{{
+			Run:     "b7",
+			Node:    "n1",
+			Attempt: 1,
+			Phase:   "upload",
+			Files:   10,
+		}})
+
 		time.Sleep(time.Second)
-		w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b7", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-7"}})
-		w.Must(t, "user:admin", &catalogcmd.CreateClient{ID: "cl9", Name: "open", Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")}})
-		w.Must(t, "user:admin", &accesscmd.PutACL{Noun: "clients", Object: "open"}, &catalogcmd.UpdateRepository{ID: "r9", Quota: new(int64)})
+		w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+			ID:      "b7",
+			Attempt: 1,
+			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-7"},
+		})
+
+		w.Must(t, "user:admin", &catalogcmd.CreateClient{
+			ID:         "cl9",
+			Name:       "open",
+			Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")},
+		})
+
+		w.Must(
+			t,
+			"user:admin",
+			&accesscmd.PutACL{Noun: "clients", Object: "open"},
+			&catalogcmd.UpdateRepository{ID: "r9", Quota: new(int64)},
+		)
+
 		time.Sleep(time.Second)
 		l.close()
 		admin.close()
@@ -174,12 +289,14 @@ func TestStreamOmitsHiddenObjects(t *testing.T) {
 		<-admin.done
 		synctest.Wait()
 		close(l.events)
+
 		for e := range l.events {
 			text, _ := json.Marshal(e.data)
 			if e.name != "ready" && e.name != "" {
 				t.Errorf("event %s reveals %s", e.name, text)
 			}
 		}
+
 		close(admin.events)
 		progress := 0
 		for e := range admin.events {
@@ -187,6 +304,7 @@ func TestStreamOmitsHiddenObjects(t *testing.T) {
 				progress++
 			}
 		}
+
 		if progress == 0 {
 			t.Error("an administrator gets no progress events either, so the test proves nothing")
 		}

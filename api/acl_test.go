@@ -15,14 +15,38 @@ import (
 // them. Objects without a list need only the right of the group.
 func TestAccessListsHideObjects(t *testing.T) {
 	w := newGoldenWorld(t)
-	w.Must(t, "user:admin", &accesscmd.CreateUser{ID: "u-re", Name: "re", Groups: []string{access.RestoreUsers}, Password: adminHash()},
-		&catalogcmd.CreateClient{ID: "cl9", Name: "open", Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")}},
-		&accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}})
+	w.Must(
+		t,
+		"user:admin",
+		&accesscmd.CreateUser{
+			ID:       "u-re",
+			Name:     "re",
+			Groups:   []string{access.RestoreUsers},
+			Password: adminHash(),
+		},
+		&catalogcmd.CreateClient{
+			ID:         "cl9",
+			Name:       "open",
+			Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")},
+		},
+		&accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}},
+	)
+
 	re := "Bearer " + w.speaksFor(t, "u-re")
 	ada := "Bearer " + w.speaksFor(t, "u-ada")
-	reads := []string{"/v1/clients/c1", "/v1/tasks/files", "/v1/backups/b1", "/v1/backups/b1/log", "/v1/backups/b1/files?path=/",
-		"/v1/backups/b1/files/content?path=/a.txt", "/v1/backups/b1/files/archive?path=/d", "/v1/clients/c1/files?name=a",
-		"/v1/clients/c1/history?path=/a.txt", "/v1/restores/j1"}
+	reads := []string{
+		"/v1/clients/c1",
+		"/v1/tasks/files",
+		"/v1/backups/b1",
+		"/v1/backups/b1/log",
+		"/v1/backups/b1/files?path=/",
+		"/v1/backups/b1/files/content?path=/a.txt",
+		"/v1/backups/b1/files/archive?path=/d",
+		"/v1/clients/c1/files?name=a",
+		"/v1/clients/c1/history?path=/a.txt",
+		"/v1/restores/j1",
+	}
+
 	for _, path := range reads {
 		want := "access list of a hidden client"
 		if strings.Contains(path, "c1") {
@@ -37,7 +61,13 @@ func TestAccessListsHideObjects(t *testing.T) {
 			t.Errorf("%s for a user on the list: %d %s", path, rec.Code, rec.Body)
 		}
 	}
-	for path, hidden := range map[string]string{"/v1/clients": `"c1"`, "/v1/tasks": `"files"`, "/v1/backups": `"b1"`, "/v1/restores": `"j1"`} {
+
+	for path, hidden := range map[string]string{
+		"/v1/clients":  `"c1"`,
+		"/v1/tasks":    `"files"`,
+		"/v1/backups":  `"b1"`,
+		"/v1/restores": `"j1"`,
+	} {
 		if body := w.ask(t, "GET", path, "", "Authorization", re).Body.String(); strings.Contains(body, hidden) {
 			t.Errorf("%s shows %s: %s", path, hidden, body)
 		}
@@ -45,6 +75,7 @@ func TestAccessListsHideObjects(t *testing.T) {
 			t.Errorf("%s for a user on the list: %s", path, body)
 		}
 	}
+
 	body := w.ask(t, "GET", "/v1/clients", "", "Authorization", re).Body.String()
 	if !strings.Contains(body, `"open"`) || !strings.Contains(body, `"total":1`) {
 		t.Errorf("clients without an access list: %s", body)
@@ -61,12 +92,21 @@ func TestAccessListsHideObjects(t *testing.T) {
 func TestExplainAppliesAccessLists(t *testing.T) {
 	w := newGrownWorld(t)
 	w.Must(t, "user:admin", &accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"bob"}})
-	for object, allowed := range map[string]bool{"clients/c1": false, "tasks/files": false, "backups/b1": false, "repositories/r1": false, "clients/none": true} {
+
+	for object, allowed := range map[string]bool{
+		"clients/c1":      false,
+		"tasks/files":     false,
+		"backups/b1":      false,
+		"repositories/r1": false,
+		"clients/none":    true,
+	} {
 		body := w.ask(t, "GET", "/v1/access/explain?user=ada&right=backups:restore&object="+object, "").Body.String()
-		if strings.Contains(body, `"allowed":true`) != allowed || !allowed && !strings.Contains(body, "access list of clients/c1") {
+		if strings.Contains(body, `"allowed":true`) != allowed ||
+			!allowed && !strings.Contains(body, "access list of clients/c1") {
 			t.Errorf("%s: %s", object, body)
 		}
 	}
+
 	body := w.ask(t, "GET", "/v1/access/explain?right=backups:restore&object=clients/c1", "").Body.String()
 	if !strings.Contains(body, `"allowed":true`) {
 		t.Errorf("explanation for an administrator: %s", body)

@@ -31,12 +31,14 @@ func (w *world) alarms(t *testing.T, headers ...string) (says []string) {
 	if err != nil || rec.Code != 200 || out.Total != len(out.Items) {
 		t.Fatalf("%d %s", rec.Code, rec.Body)
 	}
+
 	for _, a := range out.Items {
 		if a.Text == "" || a.Object.ID == "" {
 			t.Errorf("alert without a text or an object: %+v", a)
 		}
 		says = append(says, strings.TrimSpace(fmt.Sprint(a.Severity, " ", a.Kind, " ", a.Object.Name)))
 	}
+
 	return says
 }
 
@@ -44,7 +46,12 @@ func (w *world) alarms(t *testing.T, headers ...string) (says []string) {
 func (w *world) three(tolerance int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.status.Members = []backend.Member{{ID: "m1", Name: "manager-1", Voter: true}, {ID: "m2", Name: "manager-2", Voter: true}, {ID: "m3", Name: "manager-3", Voter: true}}
+	w.status.Members = []backend.Member{
+		{ID: "m1", Name: "manager-1", Voter: true},
+		{ID: "m2", Name: "manager-2", Voter: true},
+		{ID: "m3", Name: "manager-3", Voter: true},
+	}
+
 	w.status.FailureTolerance = tolerance
 }
 
@@ -54,26 +61,43 @@ func TestAlerts(t *testing.T) {
 	w.three(1)
 	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
 	w.Admit(t, "n2", "storage-1", grid.RoleStorage)
+
 	expect := func(what string, want ...string) {
 		t.Helper()
 		if got := w.alarms(t); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", what, got, want)
 		}
 	}
+
 	expect("all is well")
 	w.three(0)
 	expect("a manager is lost", "critical no_failure_tolerance")
 	w.three(1)
 	w.three(0)
 	w.status.Members[2].Damaged = true
-	expect("the state of a manager is not that of the others", "critical no_failure_tolerance", "critical state_differs manager-3")
+	expect("the state of a manager is not that of the others", "critical no_failure_tolerance",
+		"critical state_differs manager-3")
 	w.status.Members[0].Healthy = true
 	w.status.Members[1].Healthy = true
 	expect("it is why no other may be lost", "critical state_differs manager-3")
-	w.status.Members[2] = backend.Member{ID: "m3", Name: "manager-3", Voter: true, Full: "the disk is full"}
+
+	w.status.Members[2] = backend.Member{
+		ID:    "m3",
+		Name:  "manager-3",
+		Voter: true,
+		Full:  "the disk is full",
+	}
+
 	expect("a disk is full", "critical manager_disk_full manager-3")
-	w.status.Members[2] = backend.Member{ID: "m3", Name: "manager-3", Voter: true, Low: "the disk has 300 MiB free"}
-	expect("a manager is lost, and its disk was low", "critical no_failure_tolerance", "warning manager_disk_low manager-3")
+	w.status.Members[2] = backend.Member{
+		ID:    "m3",
+		Name:  "manager-3",
+		Voter: true,
+		Low:   "the disk has 300 MiB free",
+	}
+
+	expect("a manager is lost, and its disk was low", "critical no_failure_tolerance",
+		"warning manager_disk_low manager-3")
 	w.three(0)
 	w.mu.Lock()
 	w.status.Leader = ""
@@ -93,18 +117,45 @@ func TestAlerts(t *testing.T) {
 	w.Tick(-time.Hour)
 	expect("the state has a time in the future", "critical clock_ahead")
 	w.Tick(time.Hour)
-	w.Must(t, "plan:fail", &gridcmd.MarkNode{ID: "n2", From: grid.Online, To: grid.Degraded, Reason: "disk"})
-	w.Must(t, "node:n2", &gridcmd.ReportNode{ID: "n2", Version: "test", Understands: fsm.Version, Capacity: fsm.Capacity{Total: 100, Free: 100, Files: 1000, FreeFiles: 50}})
+
+	w.Must(t, "plan:fail", &gridcmd.MarkNode{
+		ID:     "n2",
+		From:   grid.Online,
+		To:     grid.Degraded,
+		Reason: "disk",
+	})
+
+	w.Must(t, "node:n2", &gridcmd.ReportNode{
+		ID:          "n2",
+		Version:     "test",
+		Understands: fsm.Version,
+		Capacity: fsm.Capacity{
+			Total:     100,
+			Free:      100,
+			Files:     1000,
+			FreeFiles: 50,
+		},
+	})
+
 	said := w.ask(t, "GET", "/v1/alerts", "").Body.String()
 	if !strings.Contains(said, "storage-1 has 50 free inodes left of 1000") {
 		t.Errorf("no alert for few free inodes: %s", said)
 	}
-	w.Must(t, "node:n2", &gridcmd.ReportNode{ID: "n2", Version: "test", Understands: fsm.Version, Capacity: fsm.Capacity{Total: 100, Used: 91, Free: 9}})
+
+	w.Must(t, "node:n2", &gridcmd.ReportNode{
+		ID:          "n2",
+		Version:     "test",
+		Understands: fsm.Version,
+		Capacity:    fsm.Capacity{Total: 100, Used: 91, Free: 9},
+	})
+
 	expect("a nearly full storage", "warning node_degraded storage-1", "warning storage_nearly_full storage-1")
 	w.Tick(22 * time.Hour)
-	expect("a certificate was not renewed", "warning certificate_ends storage-1", "warning node_degraded storage-1", "warning storage_nearly_full storage-1")
+	expect("a certificate was not renewed", "warning certificate_ends storage-1",
+		"warning node_degraded storage-1", "warning storage_nearly_full storage-1")
 	w.Tick(2 * time.Hour)
-	expect("the certificate has expired", "critical certificate_ended storage-1", "warning node_degraded storage-1", "warning storage_nearly_full storage-1")
+	expect("the certificate has expired", "critical certificate_ended storage-1",
+		"warning node_degraded storage-1", "warning storage_nearly_full storage-1")
 }
 
 // A task has an alert when its last backup failed or its schedule was missed.
@@ -115,18 +166,30 @@ func TestAlertsOfTasks(t *testing.T) {
 	w.want(t, 201, "POST", "/v1/schedules", `{"name":"hourly","cron":"0 * * * *"}`)
 	w.want(t, 201, "POST", "/v1/tasks", `{"name":"web","client":"c1","source":{"paths":["/srv"]},"schedule":"hourly"}`)
 	missing := 0
+
 	run := func(id string, status fsm.Status) {
 		t.Helper()
 		w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: id, Task: "web"})
 		w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "m1"})
-		w.Must(t, "node:m1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status, Snapshot: "s", Error: "no space", Missing: missing}})
+		w.Must(t, "node:m1", &catalogcmd.FinishBackup{
+			ID:      id,
+			Attempt: 1,
+			Outcome: fsm.Outcome{
+				Status:   status,
+				Snapshot: "s",
+				Error:    "no space",
+				Missing:  missing,
+			},
+		})
 	}
+
 	expect := func(what string, want ...string) {
 		t.Helper()
 		if got := w.alarms(t); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", what, got, want)
 		}
 	}
+
 	expect("a new task")
 	w.Tick(time.Hour + time.Minute)
 	expect("one missed run")
@@ -142,13 +205,24 @@ func TestAlertsOfTasks(t *testing.T) {
 	missing = 0
 	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: "unread", Task: "web"})
 	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: "unread", From: fsm.Queued, Node: "m1"})
-	w.Must(t, "node:m1", &catalogcmd.FinishBackup{ID: "unread", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Stats: fsm.Stats{Files: 9},
-		AllWarnings: &warninglist.List{Missing: 7, Paths: []string{"home/ada", "home/bob"}}}})
+
+	w.Must(t, "node:m1", &catalogcmd.FinishBackup{
+		ID:      "unread",
+		Attempt: 1,
+		Outcome: fsm.Outcome{
+			Status:      fsm.Warning,
+			Snapshot:    "s",
+			Stats:       fsm.Stats{Files: 9},
+			AllWarnings: &warninglist.List{Missing: 7, Paths: []string{"home/ada", "home/bob"}},
+		},
+	})
+
 	expect("a folder could not be read", "warning files_unread web")
 	said := w.ask(t, "GET", "/v1/alerts", "").Body.String()
 	if !strings.Contains(said, "manager-1 could not read: home/ada, home/bob and 5 more") {
 		t.Errorf("no alert for unreadable folders: %s", said)
 	}
+
 	run("b3", fsm.Failed)
 	expect("the last backup failed", "critical backup_failed web")
 	w.want(t, 204, "DELETE", "/v1/backups/b3", "")
@@ -156,8 +230,15 @@ func TestAlertsOfTasks(t *testing.T) {
 	w.Tick(3 * time.Hour)
 	w.want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":false}`)
 	expect("a disabled task")
+
 	w.Must(t, "user:admin", &accesscmd.CreateGroup{ID: "g", Name: "blind"},
-		&accesscmd.CreateUser{ID: "u-blind", Name: "blind", Groups: []string{"blind"}, Password: adminHash()})
+		&accesscmd.CreateUser{
+			ID:       "u-blind",
+			Name:     "blind",
+			Groups:   []string{"blind"},
+			Password: adminHash(),
+		})
+
 	w.want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":true}`)
 	expect("the task was enabled again", "critical backup_overdue web")
 	if got := w.alarms(t, "Authorization", "Bearer "+w.speaksFor(t, "u-blind")); len(got) != 0 {
@@ -174,12 +255,14 @@ func (w *world) logOf(t *testing.T, id string) (says []string) {
 	if err != nil || rec.Code != 200 {
 		t.Fatalf("%d %s", rec.Code, rec.Body)
 	}
+
 	for i, l := range out.Items {
 		if i > 0 && l.At.Before(out.Items[i-1].At) {
 			t.Errorf("line %d is older than the previous one", i)
 		}
 		says = append(says, l.Level+" "+l.Text)
 	}
+
 	return says
 }
 
@@ -189,24 +272,55 @@ func TestBackupLog(t *testing.T) {
 	w := newWorld(t)
 	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
-	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: "b1", Client: "c1", Source: &fsm.Source{Paths: []string{"/srv"}}})
+	w.Must(t, "user:admin", &catalogcmd.CreateBackup{
+		ID:     "b1",
+		Client: "c1",
+		Source: &fsm.Source{Paths: []string{"/srv"}},
+	})
+
 	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: "b1", From: fsm.Queued, Node: "n1"})
 	w.Must(t, "node:n1", &catalogcmd.StartBackup{ID: "b1", Attempt: 1})
 	w.Must(t, "plan:fail", &catalogcmd.InterruptBackup{ID: "b1", Attempt: 1, Reason: "node backup-1 is offline"})
-	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: "b1", From: fsm.Interrupted, Attempt: 1, Node: "m1"})
+	w.Must(t, "plan:place", &catalogcmd.AssignBackup{
+		ID:      "b1",
+		From:    fsm.Interrupted,
+		Attempt: 1,
+		Node:    "m1",
+	})
+
 	w.Must(t, "node:m1", &catalogcmd.StartBackup{ID: "b1", Attempt: 2})
-	w.Must(t, "node:m1", &catalogcmd.FinishBackup{ID: "b1", Attempt: 2, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s",
-		Stats: fsm.Stats{Warnings: 3}, Warnings: []string{"/srv/a: gone", "/srv/b: denied"}}})
-	want := []string{"info queued by user:admin", "info assigned: attempt 1 on node backup-1", "info started by node:backup-1",
-		"warning interrupted: node backup-1 is offline", "info assigned: attempt 2 on node manager-1", "info started by node:manager-1",
-		"warning warning, reported by node:manager-1", "warning /srv/a: gone", "warning /srv/b: denied", "warning 1 warnings are not kept here; the log of node manager-1 has them"}
+	w.Must(t, "node:m1", &catalogcmd.FinishBackup{
+		ID:      "b1",
+		Attempt: 2,
+		Outcome: fsm.Outcome{
+			Status:   fsm.Warning,
+			Snapshot: "s",
+			Stats:    fsm.Stats{Warnings: 3},
+			Warnings: []string{"/srv/a: gone", "/srv/b: denied"},
+		},
+	})
+
+	want := []string{
+		"info queued by user:admin",
+		"info assigned: attempt 1 on node backup-1",
+		"info started by node:backup-1",
+		"warning interrupted: node backup-1 is offline",
+		"info assigned: attempt 2 on node manager-1",
+		"info started by node:manager-1",
+		"warning warning, reported by node:manager-1",
+		"warning /srv/a: gone",
+		"warning /srv/b: denied",
+		"warning 1 warnings are not kept here; the log of node manager-1 has them",
+	}
 	if got := w.logOf(t, "b1"); !slices.Equal(got, want) {
 		t.Errorf("the log is\n%s\nnot\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
+
 	w.run(t, "b2", fsm.Failed)
 	if got := w.logOf(t, "b2"); !slices.Contains(got, "error failed, reported by node:manager-1") {
 		t.Errorf("log of a failed backup: %q", got)
 	}
+
 	w.want(t, 404, "GET", "/v1/backups/nope/log", "")
 }
 
@@ -218,10 +332,12 @@ func TestBackupLogFromTheRow(t *testing.T) {
 	b, _ := w.State.Now().Backups.Get("b1")
 	l := backupapi.RunLog{View: w.State.Now(), Told: map[string]bool{}}
 	l.Row(&b.Meta, &b.Run)
+
 	var says []string
 	for _, line := range l.Lines {
 		says = append(says, line.Text)
 	}
+
 	if want := []string{"queued", "started by manager-1", "succeeded"}; !slices.Equal(says, want) {
 		t.Errorf("the log built from the row is %q", says)
 	}
@@ -241,10 +357,23 @@ func TestExplainAccess(t *testing.T) {
 			t.Errorf("%s: %v", query, x)
 		}
 	}
-	for query, status := range map[string]int{"": 422, "right=x:y": 422, "right=nodes:read&user=nobody": 404, "right=nodes:read&object=" + strings.Repeat("x", 300): 422} {
+
+	for query, status := range map[string]int{
+		"":                             422,
+		"right=x:y":                    422,
+		"right=nodes:read&user=nobody": 404,
+		"right=nodes:read&object=" + strings.Repeat("x", 300): 422,
+	} {
 		w.want(t, status, "GET", "/v1/access/explain?"+query, "")
 	}
-	w.Must(t, "user:admin", &accesscmd.CreateUser{ID: "u-ru", Name: "ru", Groups: []string{access.RestoreUsers}, Password: adminHash()})
+
+	w.Must(t, "user:admin", &accesscmd.CreateUser{
+		ID:       "u-ru",
+		Name:     "ru",
+		Groups:   []string{access.RestoreUsers},
+		Password: adminHash(),
+	})
+
 	by := []string{"Authorization", "Bearer " + w.speaksFor(t, "u-ru")}
 	w.want(t, 403, "GET", "/v1/access/explain?right=nodes:read&user=ada", "", by...)
 	w.want(t, 200, "GET", "/v1/access/explain?right=nodes:read&user=ru", "", by...)
@@ -258,14 +387,20 @@ func TestAlertsOfDamage(t *testing.T) {
 		t.Helper()
 		w.Must(t, "user:admin", &jobcmd.CreateJob{ID: id, Kind: catalog.VerifyJob, Repository: "r1"})
 		w.Must(t, "plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "n1"})
-		w.Must(t, "node:n1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status, Error: "damaged", Hit: hit}})
+		w.Must(t, "node:n1", &jobcmd.FinishJob{
+			ID:      id,
+			Attempt: 1,
+			Outcome: fsm.Outcome{Status: status, Error: "damaged", Hit: hit},
+		})
 	}
+
 	expect := func(what string, want bool) {
 		t.Helper()
 		if got := slices.Contains(w.alarms(t), "critical backups_damaged c1"); got != want {
 			t.Errorf("%s: %v", what, w.alarms(t))
 		}
 	}
+
 	expect("nothing was verified", false)
 	verify("v1", fsm.Failed, "snap-1", "snap-of-nothing-known")
 	expect("damage", true)
@@ -273,6 +408,7 @@ func TestAlertsOfDamage(t *testing.T) {
 	if !strings.Contains(body, `"damaged_backups":["b1"]`) {
 		t.Errorf("%s", body)
 	}
+
 	verify("v2", fsm.Succeeded)
 	expect("a later verification succeeded", false)
 	verify("v3", fsm.Failed, "snap-1")
@@ -288,17 +424,31 @@ func TestAlertsOfCopies(t *testing.T) {
 	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
 	a, _ := w.State.Now().Assignments.Get("cl1")
 	r, _ := w.State.Now().Repositories.Get("r1")
-	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{Client: "cl1", From: a.Index, Managers: a.Managers, Storages: append(slices.Clone(r.Storages), "s9")})
+
+	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{
+		Client:   "cl1",
+		From:     a.Index,
+		Managers: a.Managers,
+		Storages: append(slices.Clone(r.Storages), "s9"),
+	})
+
 	finish := func(id string, kind catalog.JobKind, out fsm.Outcome) {
 		t.Helper()
-		job := jobcmd.CreateJob{ID: id, Kind: kind, Repository: "r1", Node: "s9"}
+		job := jobcmd.CreateJob{
+			ID:         id,
+			Kind:       kind,
+			Repository: "r1",
+			Node:       "s9",
+		}
 		if kind == catalog.CopyJob {
 			job.Storage, job.Trim = r.Storages[0], catalog.TrimBounded
 		}
+
 		w.Must(t, "plan:copy", &job)
 		w.Must(t, "plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
 		w.Must(t, "node:s9", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: out})
 	}
+
 	wrong := func() (kinds []string) {
 		for _, line := range w.alarms(t) {
 			for _, kind := range []string{"copy_", "storage_damaged", "storage_fills_up"} {
@@ -307,14 +457,17 @@ func TestAlertsOfCopies(t *testing.T) {
 				}
 			}
 		}
+
 		return kinds
 	}
+
 	expect := func(what string, want ...string) {
 		t.Helper()
 		if got := wrong(); !slices.Equal(got, want) {
 			t.Errorf("%s: %v, want %v", what, got, want)
 		}
 	}
+
 	two := 2
 	w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
 	expect("a pending copy")
@@ -325,14 +478,30 @@ func TestAlertsOfCopies(t *testing.T) {
 	expect("a copy without a suitable storage", "warning copy_missing")
 	two = 2
 	w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
+
 	for i := range 3 {
 		finish(fmt.Sprint("f", i), catalog.CopyJob, fsm.Outcome{Status: fsm.Failed, Error: "no room"})
 	}
+
 	expect("three failures", "warning copy_failed", "warning copy_missing")
-	finish("good", catalog.CopyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Extra: 9, Differ: 1}})
+	finish("good", catalog.CopyJob, fsm.Outcome{
+		Status: fsm.Succeeded,
+		Copy:   &fsm.CopyReport{Blobs: 3, Extra: 9, Differ: 1},
+	})
+
 	expect("the source differs from its copy", "critical copy_differs", "warning copy_untrimmed")
 	finish("better", catalog.CopyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
 	expect("a successful copy")
-	w.Must(t, "node:s9", &gridcmd.ReportNode{ID: "s9", Capacity: fsm.Capacity{Total: 100, Used: 50, Free: 50, Grows: 10, Lost: 2}})
+	w.Must(t, "node:s9", &gridcmd.ReportNode{
+		ID: "s9",
+		Capacity: fsm.Capacity{
+			Total: 100,
+			Used:  50,
+			Free:  50,
+			Grows: 10,
+			Lost:  2,
+		},
+	})
+
 	expect("a storage that fills up and has damage", "critical storage_damaged", "warning storage_fills_up")
 }

@@ -77,6 +77,7 @@ func TestHarmOfOfflineNodes(t *testing.T) {
 	w, _ := newNotifyWorld(t)
 	w.Admit(t, "b8", "backup-8", grid.RoleBackupManager)
 	w.Admit(t, "s8", "storage-8", grid.RoleStorage)
+
 	for _, id := range []string{"b8", "s8"} {
 		w.Must(t, "plan:members", &gridcmd.MarkNode{ID: id, From: grid.Online, To: grid.Offline})
 	}
@@ -95,6 +96,7 @@ func TestAddressesWithNames(t *testing.T) {
 	if server["from"] != from {
 		t.Errorf("got the sender %q, want %q", server["from"], from)
 	}
+
 	w.want(t, 422, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:587","from":"a@x, b@x"}`)
 
 	w.want(t, 201, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["Ada Ü <a@x>; c@x"," b@x, a@x"]}`)
@@ -127,6 +129,7 @@ func TestDeadAddressIsNamed(t *testing.T) {
 
 	report := alerting.NewNotification{ID: "n1", Receiver: id, Type: alerting.ReportNotification}
 	w.Must(t, "system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{report}})
+
 	for _, answer := range []string{"450 greylisted", "550 unknown"} {
 		text := "delivered to all except gone@x: recipient gone@x: " + answer
 		w.Must(t, "system:notify", &notifycmd.RecordNotification{ID: "n1", Error: text})
@@ -142,6 +145,7 @@ func TestAlertTypes(t *testing.T) {
 	for _, one := range alerttype.All() {
 		listed = append(listed, one.Name)
 	}
+
 	if raised := kindsOfAlerts(t); !slices.Equal(listed, raised) {
 		t.Errorf("package alerttype lists %q, want %q", listed, raised)
 	}

@@ -39,8 +39,8 @@ type scene struct {
 	do    func(t *testing.T, w *world)
 }
 
-// TestAlertTexts compares the texts of all alerts with testdata/alerts.txt, which people can read in
-// one go. Every kind of alert must appear there.
+// TestAlertTexts compares the texts of all alerts with testdata/alerts.txt, which people can read
+// in one go. Every kind of alert must appear there.
 func TestAlertTexts(t *testing.T) {
 	var out strings.Builder
 	told := make(map[string]bool)
@@ -52,10 +52,12 @@ func TestAlertTexts(t *testing.T) {
 		w.three(1)
 		s.do(t, w)
 		var all alerts.Alerts
+
 		rec := w.ask(t, "GET", "/v1/alerts", "")
 		if json.Unmarshal(rec.Body.Bytes(), &all) != nil || rec.Code != 200 {
 			t.Fatalf("%s: %d %s", s.name, rec.Code, rec.Body)
 		}
+
 		fmt.Fprintf(&out, "=== %s\n\n", s.name)
 		for _, kind := range s.kinds {
 			i := slices.IndexFunc(all.Items, func(a alerts.Alert) bool { return a.Kind == kind })
@@ -63,24 +65,29 @@ func TestAlertTexts(t *testing.T) {
 				t.Errorf("%s: no alert %s", s.name, kind)
 				continue
 			}
+
 			told[kind] = true
 			writeAlert(&out, &all.Items[i])
 		}
 	}
+
 	for _, kind := range kindsOfAlerts(t) {
 		if !told[kind] {
 			t.Errorf("no scene shows an alert %s", kind)
 		}
 	}
+
 	path := filepath.Join("testdata", "alerts.txt")
 	if *update {
 		if err := os.WriteFile(path, []byte(out.String()), 0o644); err != nil { //nolint:gosec // it is no secret
 			t.Fatal(err)
 		}
 	}
+
 	want, err := os.ReadFile(path)
 	if err != nil || string(want) != out.String() {
-		t.Errorf("the texts differ from %s (%v). If they should, run this test with -update:\n%s", path, err, out.String())
+		t.Errorf("the texts differ from %s (%v). If they should, run this test with -update:\n%s",
+			path, err, out.String())
 	}
 }
 
@@ -91,12 +98,14 @@ func writeAlert(out *strings.Builder, a *alerts.Alert) {
 			fmt.Fprintf(out, "  %s\n", line)
 		}
 	}
+
 	if a.Command != "" {
 		fmt.Fprintf(out, "  $ %s\n", a.Command)
 	}
 	if a.Action != nil {
 		fmt.Fprintf(out, "  [%s]\n", a.Action.Label)
 	}
+
 	out.WriteString("\n")
 }
 
@@ -107,20 +116,24 @@ func kindsOfAlerts(t *testing.T) (kinds []string) {
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}
+
 	for _, f := range files {
 		source, err := os.ReadFile(f)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, line := range strings.Split(string(source), "\n") {
 			if !strings.Contains(line, "kind") {
 				continue
 			}
+
 			for _, word := range regexp.MustCompile(`"[a-z]+(_[a-z]+)+"`).FindAllString(line, -1) {
 				kinds = append(kinds, strings.Trim(word, `"`))
 			}
 		}
 	}
+
 	slices.Sort(kinds)
 	return slices.Compact(kinds)
 }
@@ -137,28 +150,82 @@ func managerScenes() []scene {
 			w.status.Members[2] = m
 		}
 	}
+
 	return []scene{
-		{name: "most managers are down", kinds: []string{"no_leader"}, do: func(_ *testing.T, w *world) { w.three(0); w.status.Leader = "" }},
+		{
+			name:  "most managers are down",
+			kinds: []string{"no_leader"},
+			do: func(_ *testing.T, w *world) {
+				w.three(0)
+				w.status.Leader = ""
+			},
+		},
 		{"one of three managers is down", []string{"no_failure_tolerance"}, member(backend.Member{})},
-		{name: "there is one manager", kinds: []string{"single_manager"}, do: func(_ *testing.T, w *world) { w.three(0); w.status.Members = w.status.Members[:1] }},
+		{
+			name:  "there is one manager",
+			kinds: []string{"single_manager"},
+			do: func(_ *testing.T, w *world) {
+				w.three(0)
+				w.status.Members = w.status.Members[:1]
+			},
+		},
 		{"a manager has faulty memory", []string{"state_differs"}, member(backend.Member{Damaged: true})},
-		{name: "the disk of a manager is full", kinds: []string{"manager_disk_full"}, do: member(backend.Member{Full: "/var/lib/bcm has 12 MiB free, and needs 256 MiB"})},
-		{name: "the disk of a manager fills up", kinds: []string{"manager_disk_low"}, do: member(backend.Member{Healthy: true, Low: "/var/lib/bcm has 300 MiB free, and needs 256 MiB"})},
-		{name: "a manager led with a wrong clock", kinds: []string{"clock_ahead"}, do: func(_ *testing.T, w *world) { w.Tick(-26 * time.Minute) }},
+		{
+			name:  "the disk of a manager is full",
+			kinds: []string{"manager_disk_full"},
+			do:    member(backend.Member{Full: "/var/lib/bcm has 12 MiB free, and needs 256 MiB"}),
+		},
+		{
+			name:  "the disk of a manager fills up",
+			kinds: []string{"manager_disk_low"},
+			do:    member(backend.Member{Healthy: true, Low: "/var/lib/bcm has 300 MiB free, and needs 256 MiB"}),
+		},
+		{
+			name:  "a manager led with a wrong clock",
+			kinds: []string{"clock_ahead"},
+			do:    func(_ *testing.T, w *world) { w.Tick(-26 * time.Minute) },
+		},
 		{"an external authority refuses a certificate", []string{"acme_failing"}, func(t *testing.T, w *world) {
 			w.api.ACME = true
-			w.Must(t, "system:acme", &certcmd.RecordACME{Directory: "https://ca.example/dir", Domains: []string{"backup.example.org"}, Error: "the domain has no address"})
+			w.Must(t, "system:acme", &certcmd.RecordACME{
+				Directory: "https://ca.example/dir",
+				Domains:   []string{"backup.example.org"},
+				Error:     "the domain has no address",
+			})
 		}},
 		{"the mail server is down", []string{"notifications_failing"}, func(t *testing.T, w *world) {
-			w.Must(t, "user:admin", &notifycmd.PutReceiver{ID: "r1", New: true, Name: "ops", Enabled: true, Type: receiver.Email, To: []string{"ops@example.org"},
-				Rule: receiver.Rule{Severity: receiver.Warning, Report: -1}})
-			w.Must(t, "system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{{ID: "n1", Receiver: "r1", Type: alerting.ReportNotification, Report: "all is well"}}})
+			w.Must(t, "user:admin", &notifycmd.PutReceiver{
+				ID:      "r1",
+				New:     true,
+				Name:    "ops",
+				Enabled: true,
+				Type:    receiver.Email,
+				To:      []string{"ops@example.org"},
+				Rule:    receiver.Rule{Severity: receiver.Warning, Report: -1},
+			})
+
+			w.Must(t, "system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{{
+				ID:       "n1",
+				Receiver: "r1",
+				Type:     alerting.ReportNotification,
+				Report:   "all is well",
+			}}})
+
 			for range 5 {
-				w.Must(t, "system:notify", &notifycmd.RecordNotification{ID: "n1", Error: "mail.example.org:587: connection refused"})
+				w.Must(t, "system:notify", &notifycmd.RecordNotification{
+					ID:    "n1",
+					Error: "mail.example.org:587: connection refused",
+				})
 			}
 		}},
 		{"a deletion needs a second person", []string{"approval_pending"}, func(t *testing.T, w *world) {
-			w.Must(t, "user:admin", &accesscmd.CreateUser{ID: "u-eve", Name: "eve", Groups: []string{access.Superusers}, Password: adminHash()})
+			w.Must(t, "user:admin", &accesscmd.CreateUser{
+				ID:       "u-eve",
+				Name:     "eve",
+				Groups:   []string{access.Superusers},
+				Password: adminHash(),
+			})
+
 			w.want(t, 200, "PATCH", "/v1/settings", `{"approval":{"required":true}}`)
 			w.want(t, 202, "DELETE", "/v1/backups/b1", "")
 		}},
@@ -168,30 +235,78 @@ func managerScenes() []scene {
 func nodeScenes() []scene {
 	offline := func(id string) func(*testing.T, *world) {
 		return func(t *testing.T, w *world) {
-			w.Must(t, "plan:fail", &gridcmd.MarkNode{ID: id, From: grid.Online, To: grid.Offline, Reason: "it has not called for 9s"})
+			w.Must(t, "plan:fail", &gridcmd.MarkNode{
+				ID:     id,
+				From:   grid.Online,
+				To:     grid.Offline,
+				Reason: "it has not called for 9s",
+			})
 		}
 	}
+
 	full := func(c fsm.Capacity) func(*testing.T, *world) {
 		return func(t *testing.T, w *world) { w.Must(t, "node:n2", &gridcmd.ReportNode{ID: "n2", Capacity: c}) }
 	}
+
 	return []scene{
 		{"the storage with the only copy is offline", []string{"node_offline"}, offline("n2")},
 		{"the only backup manager is offline", []string{"node_offline"}, offline("n1")},
 		{"a node has a problem", []string{"node_degraded"}, func(t *testing.T, w *world) {
-			w.Must(t, "plan:fail", &gridcmd.MarkNode{ID: "n1", From: grid.Online, To: grid.Degraded, Reason: "its clock is off by 3m"})
+			w.Must(t, "plan:fail", &gridcmd.MarkNode{
+				ID:     "n1",
+				From:   grid.Online,
+				To:     grid.Degraded,
+				Reason: "its clock is off by 3m",
+			})
 		}},
 		{"a node was cloned", []string{"node_copied"}, func(t *testing.T, w *world) {
 			w.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1", Place: "host-1 (10.0.0.1, /var/lib/bcm)"},
-				&fsm.ClaimNode{ID: "n1", Instance: "i2", Before: "i1", Place: "host-2 (10.0.0.2, /var/lib/bcm)"})
+				&fsm.ClaimNode{
+					ID:       "n1",
+					Instance: "i2",
+					Before:   "i1",
+					Place:    "host-2 (10.0.0.2, /var/lib/bcm)",
+				})
+
 			w.Tick(time.Second)
 			w.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1"})
 		}},
-		{name: "a storage is nearly full", kinds: []string{"storage_nearly_full"}, do: full(fsm.Capacity{Total: 100, Used: 91, Free: 9})},
-		{name: "a storage fills up", kinds: []string{"storage_fills_up"}, do: full(fsm.Capacity{Total: 100, Used: 50, Free: 50, Grows: 10})},
-		{name: "a storage runs out of inodes", kinds: []string{"storage_inodes_low"}, do: full(fsm.Capacity{Total: 100, Free: 100, Files: 1000, FreeFiles: 50})},
+		{
+			name:  "a storage is nearly full",
+			kinds: []string{"storage_nearly_full"},
+			do:    full(fsm.Capacity{Total: 100, Used: 91, Free: 9}),
+		},
+		{
+			name:  "a storage fills up",
+			kinds: []string{"storage_fills_up"},
+			do: full(fsm.Capacity{
+				Total: 100,
+				Used:  50,
+				Free:  50,
+				Grows: 10,
+			}),
+		},
+		{
+			name:  "a storage runs out of inodes",
+			kinds: []string{"storage_inodes_low"},
+			do: full(fsm.Capacity{
+				Total:     100,
+				Free:      100,
+				Files:     1000,
+				FreeFiles: 50,
+			}),
+		},
 		{"a disk has lost data", []string{"storage_damaged"}, full(fsm.Capacity{Total: 100, Free: 100, Lost: 2})},
-		{name: "a certificate was not renewed", kinds: []string{"certificate_ends"}, do: func(_ *testing.T, w *world) { w.Tick(22 * time.Hour) }},
-		{name: "a certificate has expired", kinds: []string{"certificate_ended"}, do: func(_ *testing.T, w *world) { w.Tick(25 * time.Hour) }},
+		{
+			name:  "a certificate was not renewed",
+			kinds: []string{"certificate_ends"},
+			do:    func(_ *testing.T, w *world) { w.Tick(22 * time.Hour) },
+		},
+		{
+			name:  "a certificate has expired",
+			kinds: []string{"certificate_ended"},
+			do:    func(_ *testing.T, w *world) { w.Tick(25 * time.Hour) },
+		},
 	}
 }
 
@@ -201,15 +316,51 @@ func taskScenes() []scene {
 			w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: out})
 		}
 	}
+
 	return []scene{
-		{name: "a backup failed", kinds: []string{"backup_failed"}, do: finish(fsm.Outcome{Status: fsm.Failed, Error: "mounting /srv/data: no route to host"})},
-		{name: "a backup has been running for two days", kinds: []string{"backup_overdue"}, do: func(_ *testing.T, w *world) { w.Tick(50 * time.Hour) }},
-		{name: "a folder of a task is gone", kinds: []string{"source_missing"}, do: finish(fsm.Outcome{Status: fsm.Warning, Snapshot: "snap-2", Missing: 1, Error: "/srv/data: no such file or directory", Stats: fsm.Stats{Files: 19, Bytes: 1900}})},
-		{name: "a share was not mounted", kinds: []string{"backup_odd"}, do: finish(fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2"})},
-		{name: "files can't be read", kinds: []string{"files_unread"}, do: finish(fsm.Outcome{Status: fsm.Warning, Snapshot: "snap-2", Stats: fsm.Stats{Files: 19, Bytes: 1900},
-			AllWarnings: &warninglist.List{Missing: 7, Paths: []string{"home/ada", "home/bob"}}})},
+		{
+			name:  "a backup failed",
+			kinds: []string{"backup_failed"},
+			do:    finish(fsm.Outcome{Status: fsm.Failed, Error: "mounting /srv/data: no route to host"}),
+		},
+		{
+			name:  "a backup has been running for two days",
+			kinds: []string{"backup_overdue"},
+			do:    func(_ *testing.T, w *world) { w.Tick(50 * time.Hour) },
+		},
+		{
+			name:  "a folder of a task is gone",
+			kinds: []string{"source_missing"},
+			do: finish(fsm.Outcome{
+				Status:   fsm.Warning,
+				Snapshot: "snap-2",
+				Missing:  1,
+				Error:    "/srv/data: no such file or directory",
+				Stats:    fsm.Stats{Files: 19, Bytes: 1900},
+			}),
+		},
+		{
+			name:  "a share was not mounted",
+			kinds: []string{"backup_odd"},
+			do:    finish(fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2"}),
+		},
+		{
+			name:  "files can't be read",
+			kinds: []string{"files_unread"},
+			do: finish(fsm.Outcome{
+				Status:      fsm.Warning,
+				Snapshot:    "snap-2",
+				Stats:       fsm.Stats{Files: 19, Bytes: 1900},
+				AllWarnings: &warninglist.List{Missing: 7, Paths: []string{"home/ada", "home/bob"}},
+			}),
+		},
 		{"all backups of a client were deleted", []string{"client_without_backup"}, func(t *testing.T, w *world) {
-			w.Must(t, "user:admin", &catalogcmd.CancelBackup{ID: "b2"}, &catalogcmd.DeleteBackup{ID: "b1", Job: "forget"})
+			w.Must(
+				t,
+				"user:admin",
+				&catalogcmd.CancelBackup{ID: "b2"},
+				&catalogcmd.DeleteBackup{ID: "b1", Job: "forget"},
+			)
 		}},
 		{"a client has no task", []string{"client_without_task"}, func(t *testing.T, w *world) {
 			w.want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
@@ -230,12 +381,20 @@ func taskScenes() []scene {
 		}},
 		{"a restore drill failed", []string{"restore_drill_failed"}, func(t *testing.T, w *world) {
 			w.job(t, "d1", &jobcmd.CreateJob{Kind: catalog.DrillJob})
-			w.Must(t, "node:n1", &jobcmd.FinishJob{ID: "d1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "3 of 20 files differ"}})
+			w.Must(t, "node:n1", &jobcmd.FinishJob{
+				ID:      "d1",
+				Attempt: 1,
+				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "3 of 20 files differ"},
+			})
 		}},
 		{"a verification found damage", []string{"backups_damaged"}, func(t *testing.T, w *world) {
 			w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "v1", Kind: catalog.VerifyJob, Repository: "r1"})
 			w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
-			w.Must(t, "node:n1", &jobcmd.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-1"}}})
+			w.Must(t, "node:n1", &jobcmd.FinishJob{
+				ID:      "v1",
+				Attempt: 1,
+				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-1"}},
+			})
 		}},
 	}
 }
@@ -247,10 +406,25 @@ func twoStorages(t *testing.T, w *world, results ...fsm.Outcome) {
 	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
 	w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
 	a, _ := w.view().Assignments.Get("cl1")
-	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{Client: "cl1", From: a.Index, Managers: a.Managers, Storages: []string{"n2", "s9"}})
+
+	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{
+		Client:   "cl1",
+		From:     a.Index,
+		Managers: a.Managers,
+		Storages: []string{"n2", "s9"},
+	})
+
 	for i, out := range results {
 		id := fmt.Sprint("copy", i)
-		w.Must(t, "plan:copy", &jobcmd.CreateJob{ID: id, Kind: catalog.CopyJob, Repository: "r1", Node: "s9", Storage: "n2", Trim: catalog.TrimBounded})
+		w.Must(t, "plan:copy", &jobcmd.CreateJob{
+			ID:         id,
+			Kind:       catalog.CopyJob,
+			Repository: "r1",
+			Node:       "s9",
+			Storage:    "n2",
+			Trim:       catalog.TrimBounded,
+		})
+
 		w.Must(t, "plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
 		w.Must(t, "node:s9", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: out})
 	}
@@ -260,14 +434,29 @@ func copyScenes() []scene {
 	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}}
 	failed := fsm.Outcome{Status: fsm.Failed, Error: "storage-9 refused a blob: its disk is full"}
 	another := func(t *testing.T, w *world) {
-		w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2", Stats: fsm.Stats{Files: 20, Bytes: 2000}}})
+		w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+			ID:      "b2",
+			Attempt: 1,
+			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2", Stats: fsm.Stats{Files: 20, Bytes: 2000}},
+		})
 	}
+
 	// image puts the disk of the primary storage back to an image from before the backup b2.
 	image := func(t *testing.T, w *world) {
 		began := fsm.At(w.Clock())
 		report := func(found, began, mark fsm.Time) {
-			w.Must(t, "node:n2", &gridcmd.ReportNode{ID: "n2", Capacity: fsm.Capacity{Total: 100, Free: 100, Found: found, Began: began, Mark: mark}})
+			w.Must(t, "node:n2", &gridcmd.ReportNode{
+				ID: "n2",
+				Capacity: fsm.Capacity{
+					Total: 100,
+					Free:  100,
+					Found: found,
+					Began: began,
+					Mark:  mark,
+				},
+			})
 		}
+
 		report(0, began, began.Add(time.Second))
 		w.Tick(time.Minute)
 		another(t, w)
@@ -275,23 +464,42 @@ func copyScenes() []scene {
 		w.Tick(time.Minute)
 		report(began.Add(time.Second), fsm.At(w.Clock()), fsm.At(w.Clock()))
 	}
+
 	return []scene{
 		{"no storage is suitable for a second copy", []string{"copy_missing"}, func(t *testing.T, w *world) {
 			two := 2
 			w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
 		}},
-		{name: "a copy was never made", kinds: []string{"copy_missing"}, do: func(t *testing.T, w *world) { twoStorages(t, w); w.Tick(25 * time.Hour) }},
+		{
+			name:  "a copy was never made",
+			kinds: []string{"copy_missing"},
+			do: func(t *testing.T, w *world) {
+				twoStorages(t, w)
+				w.Tick(25 * time.Hour)
+			},
+		},
 		{"a copy is outdated", []string{"copy_behind"}, func(t *testing.T, w *world) {
 			twoStorages(t, w, copied)
 			w.Tick(time.Hour)
 			another(t, w)
 			w.Tick(25 * time.Hour)
 		}},
-		{name: "copies fail", kinds: []string{"copy_failed"}, do: func(t *testing.T, w *world) { twoStorages(t, w, failed, failed, failed) }},
+		{
+			name:  "copies fail",
+			kinds: []string{"copy_failed"},
+			do:    func(t *testing.T, w *world) { twoStorages(t, w, failed, failed, failed) },
+		},
 		{"a copy differs and has more", []string{"copy_differs", "copy_untrimmed"}, func(t *testing.T, w *world) {
 			twoStorages(t, w, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Extra: 9, Differ: 1}})
 		}},
-		{name: "a storage was restored from an image, and another one has a copy", kinds: []string{"storage_put_back"}, do: func(t *testing.T, w *world) { twoStorages(t, w, copied); image(t, w) }},
+		{
+			name:  "a storage was restored from an image, and another one has a copy",
+			kinds: []string{"storage_put_back"},
+			do: func(t *testing.T, w *world) {
+				twoStorages(t, w, copied)
+				image(t, w)
+			},
+		},
 		{"a storage was restored from an image, and there is no copy", []string{"backups_lost"}, image},
 	}
 }
@@ -302,6 +510,7 @@ func serverScenes() []scene {
 		w.serve(t, "v1", "sesam-1")
 		w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v1", Mode: &mode, Policy: &report})
 	}
+
 	return []scene{
 		{"a SEP sesam server is offline", []string{"node_offline"}, func(t *testing.T, w *world) {
 			w.serve(t, "v1", "sesam-1")
@@ -309,24 +518,60 @@ func serverScenes() []scene {
 		}},
 		{"a server can't be synchronised", []string{"sync_failing"}, func(t *testing.T, w *world) {
 			managed(t, w)
-			w.Must(t, "plan:sync", &sesamcmd.CreateSync{ID: "sync", Server: "v1", Revision: sesamsync.Revision(w.view().Tables), Steps: []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}}})
+			w.Must(t, "plan:sync", &sesamcmd.CreateSync{
+				ID:       "sync",
+				Server:   "v1",
+				Revision: sesamsync.Revision(w.view().Tables),
+				Steps:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
+			})
+
 			w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "sync", From: fsm.Queued, Node: "m1"})
-			w.Must(t, "node:m1", &jobcmd.FinishJob{ID: "sync", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "the account bcm may not change users"}})
+			w.Must(t, "node:m1", &jobcmd.FinishJob{
+				ID:      "sync",
+				Attempt: 1,
+				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "the account bcm may not change users"},
+			})
 		}},
 		{"somebody changed users on a managed server", []string{"sync_drift"}, func(t *testing.T, w *world) {
 			managed(t, w)
-			w.Must(t, "plan:sync", &sesamcmd.NoteDrift{ID: "v1", Revision: sesamsync.Revision(w.view().Tables), Drift: []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}}})
+			w.Must(t, "plan:sync", &sesamcmd.NoteDrift{
+				ID:       "v1",
+				Revision: sesamsync.Revision(w.view().Tables),
+				Drift:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
+			})
 		}},
-		{name: "a standalone server and the cluster have different users", kinds: []string{"sync_conflict"}, do: func(t *testing.T, w *world) { w.serve(t, "v1", "sesam-1") }},
+		{
+			name:  "a standalone server and the cluster have different users",
+			kinds: []string{"sync_conflict"},
+			do:    func(t *testing.T, w *world) { w.serve(t, "v1", "sesam-1") },
+		},
 		{"a port is in use", []string{"entrance_closed"}, func(t *testing.T, w *world) {
 			on := true
 			w.serve(t, "v1", "sesam-1")
-			w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v1", PassThrough: &on, Entrances: &[]fsm.Entrance{{Listen: 18401}}})
-			w.Must(t, "node:m1", &sesamcmd.ReportEntrances{ID: "m1", Closed: map[int]string{18401: "address already in use"}})
+			w.Must(t, "user:admin", &sesamcmd.UpdateServer{
+				ID:          "v1",
+				PassThrough: &on,
+				Entrances:   &[]fsm.Entrance{{Listen: 18401}},
+			})
+
+			w.Must(t, "node:m1", &sesamcmd.ReportEntrances{
+				ID:     "m1",
+				Closed: map[int]string{18401: "address already in use"},
+			})
 		}},
 		{"a task of a SEP sesam server failed", []string{"backup_failed"}, func(t *testing.T, w *world) {
 			w.serve(t, "v1", "sesam-1")
-			w.Must(t, "node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Whole: true, Objects: []fsm.Observed{{Name: "nightly", Parent: "far", State: "failed", Facts: fsm.Facts{Enabled: true}}}})
+			w.Must(t, "node:m1", &sesamcmd.ObserveObjects{
+				Server: "v1",
+				Kind:   fsm.ServerTask,
+				Whole:  true,
+				Objects: []fsm.Observed{{
+					Name:   "nightly",
+					Parent: "far",
+					State:  "failed",
+					Facts:  fsm.Facts{Enabled: true},
+				}},
+			})
 		}},
 		{"a server refuses its new certificate", []string{"certificate_not_installed"}, func(t *testing.T, w *world) {
 			w.serve(t, "v1", "sesam-1")
@@ -338,30 +583,62 @@ func serverScenes() []scene {
 }
 
 func stateCopyScenes() []scene {
-	with := func(do func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal)) func(*testing.T, *world) {
+	with := func(
+		do func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal),
+	) func(*testing.T, *world) {
 		return func(t *testing.T, w *world) {
-			w.Must(t, "user:admin", &clustercmd.ChangeStateCopies{Key: &fsm.StateKey{Recipient: "key", Identity: []byte("x"), Secret: []byte("x")}})
-			do(t, w, clustercmd.RecordStateCopy{Recipient: "key", Copy: &fsm.StateCopy{Name: "c1", Bytes: 5, Storages: []string{"n2"}}},
-				clustercmd.RecordRehearsal{Recipient: "key", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
+			w.Must(t, "user:admin", &clustercmd.ChangeStateCopies{
+				Key: &fsm.StateKey{Recipient: "key", Identity: []byte("x"), Secret: []byte("x")},
+			})
+			do(
+				t,
+				w,
+				clustercmd.RecordStateCopy{
+					Recipient: "key",
+					Copy:      &fsm.StateCopy{Name: "c1", Bytes: 5, Storages: []string{"n2"}},
+				},
+				clustercmd.RecordRehearsal{Recipient: "key", Rehearsal: fsm.StateRehearsal{Copy: "c1"}},
+			)
 		}
 	}
+
 	return []scene{
 		{"no passphrase for copies of the state", []string{"no_state_copies"}, func(*testing.T, *world) {}},
-		{name: "a storage misses copies of the state", kinds: []string{"state_copy_failed"}, do: with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
-			copied.Error = "storage-9 is offline"
-			w.Must(t, "system:state", &copied)
-		})},
-		{name: "the state was not copied for long", kinds: []string{"state_copy_overdue"}, do: with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
-			w.Must(t, "system:state", &copied)
-			w.Tick(100 * time.Hour)
-		})},
-		{name: "a rehearsal failed", kinds: []string{"rehearsal_failed"}, do: with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
-			rehearsed.Rehearsal.Error = "the copy c1 can't be decrypted"
-			w.Must(t, "system:state", &copied, &rehearsed)
-		})},
-		{name: "no recovery was rehearsed for long", kinds: []string{"rehearsal_overdue"}, do: with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
-			w.Must(t, "system:state", &copied, &rehearsed)
-			w.Tick(40 * 24 * time.Hour)
-		})},
+		{
+			name:  "a storage misses copies of the state",
+			kinds: []string{"state_copy_failed"},
+			do: with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
+				copied.Error = "storage-9 is offline"
+				w.Must(t, "system:state", &copied)
+			}),
+		},
+		{
+			name:  "the state was not copied for long",
+			kinds: []string{"state_copy_overdue"},
+			do: with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
+				w.Must(t, "system:state", &copied)
+				w.Tick(100 * time.Hour)
+			}),
+		},
+		{
+			name:  "a rehearsal failed",
+			kinds: []string{"rehearsal_failed"},
+			do: with(
+				func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
+					rehearsed.Rehearsal.Error = "the copy c1 can't be decrypted"
+					w.Must(t, "system:state", &copied, &rehearsed)
+				},
+			),
+		},
+		{
+			name:  "no recovery was rehearsed for long",
+			kinds: []string{"rehearsal_overdue"},
+			do: with(
+				func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
+					w.Must(t, "system:state", &copied, &rehearsed)
+					w.Tick(40 * 24 * time.Hour)
+				},
+			),
+		},
 	}
 }

@@ -17,15 +17,18 @@ func (w *world) ask(t testing.TB, method, path, body string, headers ...string) 
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), method, path, strings.NewReader(body))
 	r.Header.Set("Authorization", "Bearer "+w.token)
+
 	if body != "" {
 		r.Header.Set("Content-Type", "application/json")
 	}
+
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 		if headers[i+1] == "" {
 			r.Header.Del(headers[i])
 		}
 	}
+
 	rec := httptest.NewRecorder()
 	w.api.Handler().ServeHTTP(rec, r)
 	return rec
@@ -38,11 +41,13 @@ func (w *world) want(t testing.TB, status int, method, path, body string, header
 	if rec.Code != status {
 		t.Fatalf("%s %s: status %d, want %d: %s", method, path, rec.Code, status, rec.Body)
 	}
+
 	var out map[string]any
 	data := bytes.TrimSpace(rec.Body.Bytes())
 	if len(data) > 0 && json.Unmarshal(data, &out) != nil {
 		t.Fatalf("%s %s: the response is not JSON: %s", method, path, data)
 	}
+
 	return out
 }
 
@@ -56,8 +61,14 @@ func problemIn(t testing.TB, rec *httptest.ResponseRecorder) problem.Problem {
 	if err := json.Unmarshal(rec.Body.Bytes(), &p); err != nil {
 		t.Fatalf("the response is not a JSON problem: %s", rec.Body)
 	}
-	if p.Status != rec.Code || p.Title == "" || p.Detail == "" || p.RequestID == "" || p.RequestID != rec.Header().Get(rest.RequestHeader) {
+
+	if p.Status != rec.Code ||
+		p.Title == "" ||
+		p.Detail == "" ||
+		p.RequestID == "" ||
+		p.RequestID != rec.Header().Get(rest.RequestHeader) {
 		t.Errorf("the JSON problem is incomplete: %s", rec.Body)
 	}
+
 	return p
 }

@@ -16,7 +16,13 @@ import (
 // second administrator, and that administrator's token.
 func newCarefulWorld(t testing.TB) (w *world, second string) {
 	w = newGrownWorld(t)
-	w.Must(t, "system:test", &accesscmd.CreateUser{ID: "u-eve", Name: "eve", Groups: []string{access.Superusers}, Password: adminHash()})
+	w.Must(t, "system:test", &accesscmd.CreateUser{
+		ID:       "u-eve",
+		Name:     "eve",
+		Groups:   []string{access.Superusers},
+		Password: adminHash(),
+	})
+
 	required := true
 	w.Must(t, "user:admin", &clustercmd.ChangeSettings{Approval: &required})
 	return w, "Bearer " + w.speaksFor(t, "u-eve")
@@ -38,6 +44,7 @@ func TestChangeNeedsApproval(t *testing.T) {
 			if rec.Code != 202 || id == "" || rec.Header().Get("Location") != "/v1/approvals/"+id {
 				t.Fatalf("%d %v %s", rec.Code, rec.Header(), rec.Body)
 			}
+
 			again := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine")
 			if again.Code != 202 || again.Header().Get(rest.ApprovalHeader) != id {
 				t.Errorf("repeated request: %d %s", again.Code, again.Body)
@@ -46,6 +53,7 @@ func TestChangeNeedsApproval(t *testing.T) {
 			if waiting["total"].(float64) != 1 {
 				t.Errorf("%v", waiting)
 			}
+
 			alerts := w.ask(t, "GET", "/v1/alerts", "").Body.String()
 			if !strings.Contains(alerts, "approval_pending") {
 				t.Errorf("no alert for the pending approval: %s", alerts)
@@ -53,6 +61,7 @@ func TestChangeNeedsApproval(t *testing.T) {
 			if p := problemIn(t, w.ask(t, "POST", "/v1/approvals/"+id+"/grant", "")); p.Status != 403 {
 				t.Errorf("approved by the same user: %+v", p)
 			}
+
 			out := w.want(t, 200, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second)
 			if out["status"] != "granted" || out["decided_by"] != "user:eve" || out["by"] != "user:admin" {
 				t.Errorf("%v", out)
@@ -76,6 +85,7 @@ func TestDeniedAndExpiredApprovals(t *testing.T) {
 	if out["status"] != "denied" || b.Status != fsm.Succeeded {
 		t.Errorf("after the denial: %v, the backup is %s", out, b.Status)
 	}
+
 	w.ask(t, "DELETE", "/v1/backups/b1", "")
 	w.Tick(25 * time.Hour)
 	if out := w.want(t, 200, "GET", "/v1/approvals?status=expired", ""); out["total"].(float64) != 1 {

@@ -17,13 +17,17 @@ import (
 func TestArchiveAsTar(t *testing.T) {
 	w := newGrownWorld(t)
 	rec := w.ask(t, "GET", "/v1/backups/b1/files/archive?path=/d", "")
-	if rec.Code != 200 || rec.Header().Get("Content-Type") != "application/gzip" || !strings.Contains(rec.Header().Get("Content-Disposition"), "d.tar.gz") {
+	if rec.Code != 200 ||
+		rec.Header().Get("Content-Type") != "application/gzip" ||
+		!strings.Contains(rec.Header().Get("Content-Disposition"), "d.tar.gz") {
 		t.Fatalf("%d %v", rec.Code, rec.Header())
 	}
+
 	unpacked, err := gzip.NewReader(rec.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	in := tar.NewReader(unpacked)
 	var got []string
 	for {
@@ -34,15 +38,18 @@ func TestArchiveAsTar(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		text, err := io.ReadAll(in)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		got = append(got, strings.Join([]string{h.Name, h.FileInfo().Mode().String(), h.Linkname, string(text)}, " "))
 		if h.Uid != 7 || h.Gid != 8 || h.ModTime.Nanosecond() != 123 {
 			t.Errorf("%+v", h)
 		}
 	}
+
 	if want := "d/ dtrwxr-xr-x  |d/a.txt -rw-r-----  hello|d/l Lrwxrwxrwx ../a.txt "; strings.Join(got, "|") != want {
 		t.Errorf("%q, want %q", got, want)
 	}
@@ -55,6 +62,7 @@ func TestArchiveAsZip(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var got []string
 	for _, f := range in.File {
 		r, err := f.Open()
@@ -65,11 +73,13 @@ func TestArchiveAsZip(t *testing.T) {
 		if err := errors.Join(err, r.Close()); err != nil {
 			t.Fatal(err)
 		}
+
 		got = append(got, f.Name+" "+f.Mode().String()+" "+string(text))
 		if f.Modified.Unix() != 1769904000 {
 			t.Errorf("%s: %v", f.Name, f.Modified)
 		}
 	}
+
 	if want := "a.txt -rw-r----- hello|l Lrwxrwxrwx ../a.txt"; strings.Join(got, "|") != want {
 		t.Errorf("%q, want %q", got, want)
 	}
@@ -86,6 +96,7 @@ func TestFailedArchiveBreaksConnection(t *testing.T) {
 			_, err = io.ReadAll(res.Body)
 			err = errors.Join(err, res.Body.Close())
 		}
+
 		if err == nil {
 			t.Errorf("%s: the client saw no error", format)
 		}
@@ -97,6 +108,7 @@ func TestArchiveStopsWhenClientDisconnects(t *testing.T) {
 	w := newGrownWorld(t)
 	server := httptest.NewServer(w.api.Handler())
 	defer server.Close() // waits for running requests
+
 	ctx, cancel := context.WithCancel(t.Context())
 	res, err := download(ctx, w, server, "/endless")
 	if err != nil {
@@ -105,6 +117,7 @@ func TestArchiveStopsWhenClientDisconnects(t *testing.T) {
 	if _, err := io.ReadFull(res.Body, make([]byte, 100)); err != nil {
 		t.Error(err)
 	}
+
 	cancel()
 	if err := res.Body.Close(); err != nil {
 		t.Log(err)
@@ -116,13 +129,19 @@ func download(ctx context.Context, w *world, server *httptest.Server, query stri
 	if err != nil {
 		return nil, err
 	}
+
 	req.Header.Set("Authorization", "Bearer "+w.token)
 	return server.Client().Do(req)
 }
 
 func TestBadArchives(t *testing.T) {
 	w := newGrownWorld(t)
-	for query, status := range map[string]int{"path=/../etc": 422, "path=/d&format=rar": 422, "path=%00": 422, "path=/nothing": 404} {
+	for query, status := range map[string]int{
+		"path=/../etc":       422,
+		"path=/d&format=rar": 422,
+		"path=%00":           422,
+		"path=/nothing":      404,
+	} {
 		if p := problemIn(t, w.ask(t, "GET", "/v1/backups/b1/files/archive?"+query, "")); p.Status != status {
 			t.Errorf("%s: %+v", query, p)
 		}

@@ -15,7 +15,12 @@ import (
 // managers.
 func BenchmarkCall(b *testing.B) {
 	w := newWorld(b)
-	w.Must(b, "user:admin", &catalogcmd.CreateClient{ID: "c1", Name: "load", Repository: catalog.NewRepository{ID: "r1", Password: []byte("x")}})
+	w.Must(b, "user:admin", &catalogcmd.CreateClient{
+		ID:         "c1",
+		Name:       "load",
+		Repository: catalog.NewRepository{ID: "r1", Password: []byte("x")},
+	})
+
 	for _, of := range []struct{ name, method, path, body string }{
 		{"read", http.MethodGet, "/v1/clients/load?consistent", ""},
 		{"write", http.MethodPatch, "/v1/clients/load", `{"labels":{"call":"7"}}`},
@@ -28,6 +33,7 @@ func BenchmarkCall(b *testing.B) {
 				r.Body = io.NopCloser(strings.NewReader(of.body))
 				r.ContentLength = int64(len(of.body))
 				r.Header.Set("Authorization", "Bearer "+w.token)
+
 				if of.body != "" {
 					r.Header.Set("Content-Type", "application/json")
 				}

@@ -62,7 +62,8 @@ func (w *world) certificateAdvice(t *testing.T, kind string) string {
 
 const importAdvice = "bcm cert import sesam-1 --cert FILE --key FILE"
 
-// The warning time depends on the lifetime, and an imported certificate is replaced by another import.
+// The warning time depends on the lifetime, and an imported certificate is replaced by another
+// import.
 func TestImportedCertificateEnds(t *testing.T) {
 	const day = 24 * time.Hour
 

@@ -19,6 +19,7 @@ func TestDashboard(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var board struct {
 		Panels []struct {
 			Title   string
@@ -28,10 +29,16 @@ func TestDashboard(t *testing.T) {
 	if err := json.Unmarshal(data, &board); err != nil {
 		t.Fatal(err)
 	}
+
 	w := newGoldenWorld(t)
 	w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed"}`)
 	w.ask(t, "GET", "/metrics", "") // results are counted from the first scrape on
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "disk"}})
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+		ID:      "b2",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "disk"},
+	})
+
 	told := w.ask(t, "GET", "/metrics", "").Body.String() + declared(w.api.Metrics.Registry)
 	shown := 0
 	for _, p := range board.Panels {
@@ -44,6 +51,7 @@ func TestDashboard(t *testing.T) {
 			}
 		}
 	}
+
 	if shown == 0 {
 		t.Error("the dashboard uses no metrics")
 	}
@@ -57,11 +65,13 @@ func declared(from *prometheus.Registry) string {
 		defer close(all)
 		from.Describe(all)
 	}()
+
 	var names strings.Builder
 	for d := range all {
 		_, rest, _ := strings.Cut(d.String(), `fqName: "`)
 		name, _, _ := strings.Cut(rest, `"`)
 		names.WriteString(" " + name + " ")
 	}
+
 	return names.String()
 }

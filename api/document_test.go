@@ -23,11 +23,13 @@ func TestDocumentIsUpToDate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if *update {
 		if err := os.WriteFile(path, doc, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	kept, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -44,12 +46,15 @@ func TestResponsesMatchDocument(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	doc := parsed(t, data)
 	schemas := jsonschema.NewCompiler()
 	schemas.DefaultDraft(jsonschema.Draft2020)
+
 	if err := schemas.AddResource("urn:document", doc); err != nil {
 		t.Fatal(err)
 	}
+
 	archive := asked{"getArchive", "GET", "/v1/backups/b1/files/archive?format=zip", ""}
 	for _, q := range append(goldenRequests(), archive, asked{"openapi", "GET", "/openapi.json", ""}) {
 		var headers []string
@@ -71,12 +76,14 @@ func TestRequiredParameters(t *testing.T) {
 		if r.Required == "" {
 			continue
 		}
+
 		checked++
 		p := problemIn(t, w.ask(t, r.Method, strings.Replace(r.Path, "{client}", "c1", 1), ""))
 		if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != r.Required {
 			t.Errorf("%s without %s: %+v", r.ID, r.Required, p)
 		}
 	}
+
 	if checked < 4 {
 		t.Errorf("%d routes have a required parameter, want 4 or more", checked)
 	}
@@ -96,6 +103,7 @@ func (w *world) routeOf(id string) rest.Route {
 			return r
 		}
 	}
+
 	panic("no operation " + id)
 }
 
@@ -107,6 +115,7 @@ func misfit(t *testing.T, schemas *jsonschema.Compiler, doc any, r rest.Route, g
 	} else if at += "default"; got.Code < 300 {
 		return "status " + status + " is not in the document"
 	}
+
 	content, _ := inside(doc, at+"/content").(map[string]any)
 	kind, _, _ := strings.Cut(got.Header().Get("Content-Type"), ";")
 	switch {
@@ -117,6 +126,7 @@ func misfit(t *testing.T, schemas *jsonschema.Compiler, doc any, r rest.Route, g
 	case !strings.HasSuffix(kind, "json"):
 		return ""
 	}
+
 	schema, err := schemas.Compile("urn:document#" + at + "/content/" + strings.ReplaceAll(kind, "/", "~1") + "/schema")
 	if err != nil {
 		t.Fatal(err)
@@ -124,6 +134,7 @@ func misfit(t *testing.T, schemas *jsonschema.Compiler, doc any, r rest.Route, g
 	if err := schema.Validate(parsed(t, got.Body.Bytes())); err != nil {
 		return err.Error()
 	}
+
 	return ""
 }
 

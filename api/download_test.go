@@ -8,9 +8,14 @@ func TestDownloadInParts(t *testing.T) {
 	const path = "/v1/backups/b1/files/content?path=/a.txt"
 	whole := w.ask(t, "GET", path, "")
 	etag := whole.Header().Get("ETag")
-	if whole.Code != 200 || whole.Body.String() != "hello" || etag == "" || whole.Header().Get("Accept-Ranges") != "bytes" || whole.Header().Get("Content-Length") != "5" {
+	if whole.Code != 200 ||
+		whole.Body.String() != "hello" ||
+		etag == "" ||
+		whole.Header().Get("Accept-Ranges") != "bytes" ||
+		whole.Header().Get("Content-Length") != "5" {
 		t.Fatalf("%d %s %v", whole.Code, whole.Body, whole.Header())
 	}
+
 	for _, c := range []struct {
 		headers []string
 		status  int

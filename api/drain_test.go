@@ -32,10 +32,18 @@ func (b *late) Read(p []byte) (int, error) {
 // rest of the body, and may finish sending. Without this, curl would miss the response with
 // HTTP/2, and when the connection closes after the response.
 func TestEarlyResponsesAreDelivered(t *testing.T) {
-	w, _ := sesamWorld(t, func(http.ResponseWriter, *http.Request) { t.Error("a follower sent a request to the server") })
+	w, _ := sesamWorld(t, func(http.ResponseWriter, *http.Request) {
+		t.Error("a follower sent a request to the server")
+	})
 	w.status.IsLeader = false
+
 	w.status.LeaderAPI = "leader:7443"
-	for path, status := range map[string]int{"/v1/nodes/sesam-1/proxy/x": 307, "/sesam/sesam-1/x": 307, "/v1/nodes/none/proxy/x": 404, "/v1/none": 404} {
+	for path, status := range map[string]int{
+		"/v1/nodes/sesam-1/proxy/x": 307,
+		"/sesam/sesam-1/x":          307,
+		"/v1/nodes/none/proxy/x":    404,
+		"/v1/none":                  404,
+	} {
 		for major, size := range map[int]int64{1: 5 * rest.MaxBody, 2: 2} {
 			rec := httptest.NewRecorder()
 			body := &late{Reader: io.LimitReader(new(apitest.Pattern), size), answer: rec}
@@ -43,8 +51,10 @@ func TestEarlyResponsesAreDelivered(t *testing.T) {
 			r.ProtoMajor, r.Close = major, major == 1
 			r.Header.Set("Authorization", "Bearer "+w.token)
 			w.api.Handler().ServeHTTP(&apitest.Recorder{ResponseRecorder: rec}, r)
+
 			if rec.Code != status || body.early || int64(body.n) != size {
-				t.Errorf("HTTP/%d %s: status %d, %d of %d bytes were read, before the response: %v", major, path, rec.Code, body.n, size, body.early)
+				t.Errorf("HTTP/%d %s: status %d, %d of %d bytes were read, before the response: %v",
+					major, path, rec.Code, body.n, size, body.early)
 			}
 		}
 	}
@@ -52,6 +62,7 @@ func TestEarlyResponsesAreDelivered(t *testing.T) {
 
 func TestUnfinishedRequestTimesOut(t *testing.T) {
 	t.Parallel()
+
 	w, _ := sesamWorld(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(http.StatusUnauthorized) })
 	front, client := w.front(t)
 	conn, err := tls.Dial("tcp", front.Listener.Addr().String(), client.Transport.(*http.Transport).TLSClientConfig)
@@ -59,6 +70,7 @@ func TestUnfinishedRequestTimesOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	_, err = io.WriteString(conn, "POST /sesam/sesam-1/x HTTP/1.1\r\nHost: h\r\nContent-Length: 10\r\n\r\nx")
 	if err != nil {
 		t.Fatal(err)
@@ -66,6 +78,7 @@ func TestUnfinishedRequestTimesOut(t *testing.T) {
 	if err := conn.SetReadDeadline(time.Now().Add(10 * rest.DrainTimeout)); err != nil {
 		t.Fatal(err)
 	}
+
 	got, err := io.ReadAll(conn)
 	if err != nil || !strings.HasPrefix(string(got), "HTTP/1.1 401") {
 		t.Errorf("%q %v", got, err)

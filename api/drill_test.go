@@ -16,12 +16,26 @@ import (
 func (w *world) drilled(t *testing.T, id string, change func(r *fsm.Report)) {
 	t.Helper()
 	w.job(t, id, &jobcmd.CreateJob{Kind: catalog.DrillJob})
-	w.Must(t, "node:n1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Report: w.report(t, id, change)}})
+	w.Must(t, "node:n1", &jobcmd.FinishJob{
+		ID:      id,
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Report: w.report(t, id, change)},
+	})
 }
 
 func (w *world) report(t *testing.T, job string, change func(r *fsm.Report)) *fsm.Report {
 	t.Helper()
-	r := &fsm.Report{Job: job, Backup: "b1", Snapshot: "snap-1", Node: "n1", At: fsm.At(w.Clock()), Took: 3 * time.Second, Files: 20, Bytes: 2000}
+	r := &fsm.Report{
+		Job:      job,
+		Backup:   "b1",
+		Snapshot: "snap-1",
+		Node:     "n1",
+		At:       fsm.At(w.Clock()),
+		Took:     3 * time.Second,
+		Files:    20,
+		Bytes:    2000,
+	}
+
 	var err error
 	r.Signature, r.Certificate, err = pkitest.Holder(t, w.ca, w.Clock(), pki.Agent, "n1").Sign(r.Signed())
 	if err != nil {
@@ -30,6 +44,7 @@ func (w *world) report(t *testing.T, job string, change func(r *fsm.Report)) *fs
 	if change != nil {
 		change(r)
 	}
+
 	return r
 }
 
@@ -39,12 +54,17 @@ func TestDrills(t *testing.T) {
 	if out["kind"] != "drill" || out["files"].(float64) != 3 || out["report"] != nil {
 		t.Errorf("%v", out)
 	}
+
 	w.drilled(t, "d1", nil)
 	out = w.want(t, 200, "GET", "/v1/drills/d1", "")
 	report := out["report"].(map[string]any)
-	if report["signature_valid"] != true || report["node"] != "backup-1" || report["files"].(float64) != 20 || report["seconds"].(float64) != 3 {
+	if report["signature_valid"] != true ||
+		report["node"] != "backup-1" ||
+		report["files"].(float64) != 20 ||
+		report["seconds"].(float64) != 3 {
 		t.Errorf("%v", report)
 	}
+
 	if out := w.want(t, 200, "GET", "/v1/backups/b1", ""); out["restore_tested_at"] == nil {
 		t.Errorf("the backup does not show the drill: %v", out)
 	}
@@ -66,6 +86,7 @@ func TestForgedReport(t *testing.T) {
 	if report := out["report"].(map[string]any); report["signature_valid"] != false {
 		t.Errorf("%v", report)
 	}
+
 	metrics := w.ask(t, "GET", "/metrics", "").Body.String()
 	if strings.Contains(metrics, "bcm_backup_last_restore_test") {
 		t.Error("a forged report counts as a restore test")
@@ -75,10 +96,16 @@ func TestForgedReport(t *testing.T) {
 func TestFailedDrillRaisesAlert(t *testing.T) {
 	w := newGrownWorld(t)
 	w.job(t, "d1", &jobcmd.CreateJob{Kind: catalog.DrillJob})
-	w.Must(t, "node:n1", &jobcmd.FinishJob{ID: "d1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "2 of 20 files"}})
+	w.Must(t, "node:n1", &jobcmd.FinishJob{
+		ID:      "d1",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "2 of 20 files"},
+	})
+
 	if alerts := w.ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(alerts, "restore_drill_failed") {
 		t.Errorf("%s", alerts)
 	}
+
 	w.drilled(t, "d2", nil)
 	if alerts := w.ask(t, "GET", "/v1/alerts", "").Body.String(); strings.Contains(alerts, "restore_drill_failed") {
 		t.Errorf("the alert remains after a successful drill: %s", alerts)

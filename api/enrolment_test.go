@@ -21,22 +21,32 @@ func TestEnrolClient(t *testing.T) {
 	w := newWorld(t)
 	made := w.enrol(t, "web", `{"labels":{"os":"linux"}}`)
 	token := made["token"].(string)
-	if made["client"] != "web" || !strings.HasPrefix(made["service_command"].(string), "bcm agent --service --name web --roles backup-client --join "+token+",") {
+	if made["client"] != "web" ||
+		!strings.HasPrefix(made["service_command"].(string),
+			"bcm agent --service --name web --roles backup-client --join "+token+",") {
 		t.Errorf("%v", made)
 	}
+
 	n := newNewcomer(t, token, "n9", grid.RoleClient)
 	joined := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
 	if joined["gossip_key"] != nil || joined["cluster_key"] != nil {
 		t.Error("the agent of a client got a key of the cluster")
 	}
+
 	client := w.want(t, 200, "GET", "/v1/clients/web", "")
 	if client["node"] != "name of n9" || client["labels"].(map[string]any)["os"] != "linux" {
 		t.Errorf("%v", client)
 	}
+
 	task, ok := w.view().Tasks.Find("web")
-	if !ok || task.Source.Paths[0] != "/" || len(task.Source.Exclude) == 0 || task.Schedule == "" || task.Retention.Daily != 14 {
+	if !ok ||
+		task.Source.Paths[0] != "/" ||
+		len(task.Source.Exclude) == 0 ||
+		task.Schedule == "" ||
+		task.Retention.Daily != 14 {
 		t.Fatalf("%+v", task)
 	}
+
 	r, _ := w.view().Repositories.Find("web")
 	plain, err := pki.Open(w.key, "repository/"+r.ID, r.Password)
 	if err != nil || len(plain) == 0 {
@@ -48,6 +58,7 @@ func TestEnrolmentChoices(t *testing.T) {
 	w := newWorld(t)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"db"}`)
 	w.want(t, 201, "POST", "/v1/schedules", `{"name":"hourly","cron":"@hourly"}`)
+
 	for body, want := range map[string]string{
 		`{"no_task":true}`: "",
 		`{"task":{"name":"etc","paths":["/etc"],"schedule":"hourly","retention":{"last":3}}}`: "etc [/etc] [] hourly 3 last",
@@ -56,16 +67,27 @@ func TestEnrolmentChoices(t *testing.T) {
 		token, _ := w.view().Tokens.Get(id)
 		got := ""
 		if task := token.Enrols.Task; task != nil {
-			got = strings.Join([]string{task.Name, fmt.Sprint(task.Source.Paths), fmt.Sprint(task.Source.Exclude), task.Schedule, fmt.Sprint(task.Retention)}, " ")
+			got = strings.Join(
+				[]string{
+					task.Name,
+					fmt.Sprint(task.Source.Paths),
+					fmt.Sprint(task.Source.Exclude),
+					task.Schedule,
+					fmt.Sprint(task.Retention),
+				},
+				" ")
 		}
+
 		if got != want || token.Enrols.New != nil {
 			t.Errorf("%s: %q", body, got)
 		}
 	}
+
 	command := w.enrol(t, "manager-1", `{}`)["command"].(string)
 	if !strings.Contains(command, "--name manager-1-agent ") {
 		t.Errorf("the agent gets the name of another node: %s", command)
 	}
+
 	for body, status := range map[string]int{
 		`{"copies":2}`:                    409, // an existing client
 		`{"no_task":true,"task":{}}`:      422,
@@ -75,6 +97,7 @@ func TestEnrolmentChoices(t *testing.T) {
 	} {
 		w.want(t, status, "POST", "/v1/clients/db/enroll", body)
 	}
+
 	w.want(t, 422, "PATCH", "/v1/clients/db", `{"node":"n1"}`)
 }
 
@@ -91,6 +114,7 @@ func TestJoinWithWrongClock(t *testing.T) {
 			t.Errorf("off by %v: %+v", off, p)
 		}
 	}
+
 	at := w.Clock().Add(time.Minute)
 	n.Node.Clock = &at
 	w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
@@ -100,7 +124,11 @@ func TestEnrolmentOfWholeMachine(t *testing.T) {
 	w := newWorld(t)
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
-	for task, want := range map[string]bool{`{}`: true, `{"exclude_snapshots":false}`: false, `{"paths":["/a"]}`: false} {
+	for task, want := range map[string]bool{
+		`{}`:                          true,
+		`{"exclude_snapshots":false}`: false,
+		`{"paths":["/a"]}`:            false,
+	} {
 		id := w.enrol(t, "web", `{"zone":"Asia/Tokyo","task":`+task+`}`)["id"].(string)
 		token, _ := w.view().Tokens.Get(id)
 

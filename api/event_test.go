@@ -11,6 +11,7 @@ import (
 func TestRefusedLoginsAreFiltered(t *testing.T) {
 	w := newWorld(t)
 	w.Must(t, "system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedTries{{From: "10.0.0.9", Wrong: 1}}})
+
 	for result, want := range map[string]float64{"unauthorized": 1, "ok": 0} {
 		page := w.want(t, 200, "GET", "/v1/events?action=login.refuse&result="+result, "")
 		if page["total"] != want {

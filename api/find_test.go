@@ -18,11 +18,27 @@ func stock(t *testing.T) *world {
 	w := newGrownWorld(t)
 	for i := range 2 {
 		id := fmt.Sprintf("later-%d", i)
-		w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: id, Client: "c1", Source: &fsm.Source{Paths: []string{"/etc"}}})
-		w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "n1", Storages: []string{"n2"}})
+		w.Must(t, "user:admin", &catalogcmd.CreateBackup{
+			ID:     id,
+			Client: "c1",
+			Source: &fsm.Source{Paths: []string{"/etc"}},
+		})
+
+		w.Must(t, "plan:place", &catalogcmd.AssignBackup{
+			ID:       id,
+			From:     fsm.Queued,
+			Node:     "n1",
+			Storages: []string{"n2"},
+		})
+
 		w.Must(t, "node:n1", &catalogcmd.StartBackup{ID: id, Attempt: 1},
-			&catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id}})
+			&catalogcmd.FinishBackup{
+				ID:      id,
+				Attempt: 1,
+				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id},
+			})
 	}
+
 	return w
 }
 
@@ -34,6 +50,7 @@ func search(t *testing.T, w *world, query url.Values) backupapi.FoundFiles {
 	if err != nil || rec.Code != 200 {
 		t.Fatalf("%v: %d %s", query, rec.Code, rec.Body)
 	}
+
 	return page
 }
 
@@ -47,21 +64,27 @@ func TestFoundFilesInPages(t *testing.T) {
 		if page.Total != 9 || page.Backups != 3 || page.Searched != 3 || page.Partial {
 			t.Errorf("%+v", page)
 		}
+
 		for _, f := range page.Items {
 			got = append(got, f.Backup+f.Path)
 			if f.StartedAt.IsZero() {
 				t.Errorf("%+v has no start time", f)
 			}
 		}
+
 		if page.Next == "" {
 			break
 		}
+
 		query.Set("next", page.Next)
 	}
-	want := "later-1/a.txt later-1/b.txt later-1/c.txt later-0/a.txt later-0/b.txt later-0/c.txt b1/a.txt b1/b.txt b1/c.txt"
+
+	want := "later-1/a.txt later-1/b.txt later-1/c.txt later-0/a.txt later-0/b.txt later-0/c.txt " +
+		"b1/a.txt b1/b.txt b1/c.txt"
 	if text := strings.Join(got, " "); text != want {
 		t.Errorf("%s\nwant %s", text, want)
 	}
+
 	page := search(t, w, url.Values{"name": {"a.txt"}, "task": {"files"}})
 	if len(page.Items) != 1 || page.Items[0].Task != "files" {
 		t.Errorf("search in one task: %+v", page)
@@ -78,16 +101,28 @@ func TestFoundFilesInPages(t *testing.T) {
 func TestBadSearches(t *testing.T) {
 	w := stock(t)
 	for query, field := range map[string]string{
-		"files?name=": "name", "files?": "name", "files?name=a/b": "name",
-		"files?name=" + strings.Repeat("x", 256): "name", "files?name=a&limit=0": "limit", "files?name=a&limit=1001": "limit",
-		"files?name=a&from=yesterday": "from", "files?name=a&to=1": "to", "files?name=a&next=bm90aGluZw": "next", "files?name=a&next=%21": "next",
-		"history?path=": "path", "history?path=/": "path", "history?path=/a/../b": "path", "history?path=%00": "path", "history?path=/a&to=x": "to",
+		"files?name=":                            "name",
+		"files?":                                 "name",
+		"files?name=a/b":                         "name",
+		"files?name=" + strings.Repeat("x", 256): "name",
+		"files?name=a&limit=0":                   "limit",
+		"files?name=a&limit=1001":                "limit",
+		"files?name=a&from=yesterday":            "from",
+		"files?name=a&to=1":                      "to",
+		"files?name=a&next=bm90aGluZw":           "next",
+		"files?name=a&next=%21":                  "next",
+		"history?path=":                          "path",
+		"history?path=/":                         "path",
+		"history?path=/a/../b":                   "path",
+		"history?path=%00":                       "path",
+		"history?path=/a&to=x":                   "to",
 	} {
 		p := problemIn(t, w.ask(t, "GET", "/v1/clients/c1/"+query, ""))
 		if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != field {
 			t.Errorf("%s: %+v", query, p)
 		}
 	}
+
 	if p := problemIn(t, w.ask(t, "GET", "/v1/clients/nobody/files?name=a", "")); p.Status != 404 {
 		t.Errorf("unknown client: %+v", p)
 	}

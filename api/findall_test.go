@@ -17,11 +17,39 @@ func (w *world) store(t testing.TB, client, storage string) {
 	t.Helper()
 	id := "of-" + client
 	w.Must(t, "user:admin",
-		&catalogcmd.CreateClient{ID: client, Name: client, Repository: catalog.NewRepository{ID: "r-" + client, Password: pki.Seal(w.key, "repository/r-"+client, []byte("open sesame"))}},
+		&catalogcmd.CreateClient{
+			ID:   client,
+			Name: client,
+			Repository: catalog.NewRepository{
+				ID:       "r-" + client,
+				Password: pki.Seal(w.key, "repository/r-"+client, []byte("open sesame")),
+			},
+		},
 		&catalogcmd.CreateBackup{ID: id, Client: client, Source: &fsm.Source{Paths: []string{"/"}}})
-	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{Client: client, Managers: []string{"n1"}, Storages: []string{storage}})
-	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "n1", Storages: []string{storage}})
-	w.Must(t, "node:n1", &catalogcmd.StartBackup{ID: id, Attempt: 1}, &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + client}})
+
+	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{
+		Client:   client,
+		Managers: []string{"n1"},
+		Storages: []string{storage},
+	})
+
+	w.Must(t, "plan:place", &catalogcmd.AssignBackup{
+		ID:       id,
+		From:     fsm.Queued,
+		Node:     "n1",
+		Storages: []string{storage},
+	})
+
+	w.Must(
+		t,
+		"node:n1",
+		&catalogcmd.StartBackup{ID: id, Attempt: 1},
+		&catalogcmd.FinishBackup{
+			ID:      id,
+			Attempt: 1,
+			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + client},
+		},
+	)
 }
 
 // A search in many clients covers each of them once, also if new backups end meanwhile.
@@ -31,6 +59,7 @@ func TestFindAnywhereCoversAllClients(t *testing.T) {
 	for i := range more {
 		w.store(t, fmt.Sprint("web-", i), "n2")
 	}
+
 	seen := make(map[any]int)
 	path := "/v1/files?name=a.txt"
 	parts := 0
@@ -47,6 +76,7 @@ func TestFindAnywhereCoversAllClients(t *testing.T) {
 				last = at
 			}
 		}
+
 		next = ""
 		if cursor, ok := part["next"].(string); ok {
 			next = "&next=" + cursor
@@ -55,14 +85,17 @@ func TestFindAnywhereCoversAllClients(t *testing.T) {
 			t.Errorf("the last part says %v of %v", part["searched"], part["clients"])
 		}
 	}
+
 	if len(seen) != more+1 || parts < 2 {
 		t.Errorf("%d clients in %d parts, want %d", len(seen), parts, more+1)
 	}
+
 	for client, n := range seen {
 		if n != 1 {
 			t.Errorf("%v was searched %d times", client, n)
 		}
 	}
+
 	w.want(t, 422, "GET", path+"&next=nonsense", "")
 	w.want(t, 422, "GET", "/v1/files?name=a/b", "")
 }
@@ -72,7 +105,13 @@ func TestFindAnywhereNamesMissedClients(t *testing.T) {
 	w := newGrownWorld(t)
 	w.Admit(t, "n3", "storage-2", grid.RoleStorage)
 	w.store(t, "web-1", "n3")
-	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n3", From: grid.Online, To: grid.Offline, LastSeen: fsm.At(w.Clock())})
+	w.Must(t, "plan:members", &gridcmd.MarkNode{
+		ID:       "n3",
+		From:     grid.Online,
+		To:       grid.Offline,
+		LastSeen: fsm.At(w.Clock()),
+	})
+
 	part := w.want(t, 200, "GET", "/v1/files?name=a.txt", "")
 	missed := fmt.Sprint(part["missed"])
 	want := "[map[client:web-1 reason:storage-2, which has the data of web-1, is offline unavailable:[storage-2]]]"
@@ -80,9 +119,17 @@ func TestFindAnywhereNamesMissedClients(t *testing.T) {
 	if len(items) != 1 || missed != want || part["searched"] != 2.0 {
 		t.Errorf("got %v, want one item, two searched clients and %s", part, want)
 	}
-	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: "waits", Client: "web-1", Source: &fsm.Source{Paths: []string{"/"}}})
+
+	w.Must(t, "user:admin", &catalogcmd.CreateBackup{
+		ID:     "waits",
+		Client: "web-1",
+		Source: &fsm.Source{Paths: []string{"/"}},
+	})
+
 	wait, _ := w.want(t, 200, "GET", "/v1/backups/waits", "")["waits_for"].(map[string]any)
-	if wait["node"] != "storage-2" || wait["since"] == nil || wait["text"] != "storage-2, which has the data of web-1, is offline" {
+	if wait["node"] != "storage-2" ||
+		wait["since"] == nil ||
+		wait["text"] != "storage-2, which has the data of web-1, is offline" {
 		t.Errorf("the backup waits for %v", wait)
 	}
 }

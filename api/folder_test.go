@@ -22,9 +22,22 @@ func TestListFolder(t *testing.T) {
 		if node != "n1" || path == "/nope" {
 			return fsm.FolderListing{Missing: true}, nil
 		}
-		return fsm.FolderListing{Self: fsm.FolderEntry{Type: folder.Directory, Target: "/real"}, Total: 5000, Entries: []fsm.FolderEntry{
-			{Name: "web", Type: folder.Directory, Problem: "permission denied"}, {Name: "caf\uFFFD", Garbled: true, Type: folder.File, Size: 7}}}, nil
+
+		return fsm.FolderListing{
+			Self:  fsm.FolderEntry{Type: folder.Directory, Target: "/real"},
+			Total: 5000,
+			Entries: []fsm.FolderEntry{
+				{Name: "web", Type: folder.Directory, Problem: "permission denied"},
+				{
+					Name:    "caf\uFFFD",
+					Garbled: true,
+					Type:    folder.File,
+					Size:    7,
+				},
+			},
+		}, nil
 	}
+
 	for _, path := range []string{"/v1/nodes/backup-1/files?path=/srv/", "/v1/clients/c1/folder?path=/srv"} {
 		rec := w.ask(t, "GET", path, "")
 		var got model.Folder
@@ -32,9 +45,17 @@ func TestListFolder(t *testing.T) {
 		if err != nil || rec.Code != 200 {
 			t.Fatalf("%s: %d %s", path, rec.Code, rec.Body)
 		}
-		if got.Node != "backup-1" || got.Path != "/srv" || got.Name != "srv" || got.Target != "/real" || !got.Readable || got.Total != 5000 || len(got.Items) != 2 {
+
+		if got.Node != "backup-1" ||
+			got.Path != "/srv" ||
+			got.Name != "srv" ||
+			got.Target != "/real" ||
+			!got.Readable ||
+			got.Total != 5000 ||
+			len(got.Items) != 2 {
 			t.Fatalf("%s: %+v", path, got)
 		}
+
 		web := got.Items[0]
 		if web.Path != "/srv/web" || web.Readable || web.Problem != "permission denied" || web.ModifiedAt != nil {
 			t.Errorf("%+v", web)
@@ -44,11 +65,15 @@ func TestListFolder(t *testing.T) {
 			t.Errorf("%+v", odd)
 		}
 	}
+
 	for path, want := range map[string]struct {
 		status int
 		says   string
 	}{
-		"/v1/nodes/backup-1/files?path=/nope":                                    {404, "/nope does not exist on backup-1"},
+		"/v1/nodes/backup-1/files?path=/nope": {
+			404,
+			"/nope does not exist on backup-1",
+		},
 		"/v1/nodes/backup-1/files?path=srv":                                      {422, "must begin with /"},
 		"/v1/nodes/backup-1/files?path=/%00":                                     {422, "zero byte"},
 		"/v1/nodes/backup-1/files?path=/" + strings.Repeat("x", taskapi.MaxPath): {422, "4096"},
@@ -71,6 +96,7 @@ func TestFolderOfSilentNode(t *testing.T) {
 			<-ctx.Done()
 			return fsm.FolderListing{}, ctx.Err()
 		}
+
 		report := func(node string, understands int) {
 			w.Must(t, "node:"+node, &gridcmd.ReportNode{ID: node, Version: "1.2", Understands: understands})
 		}
@@ -80,10 +106,35 @@ func TestFolderOfSilentNode(t *testing.T) {
 			status int
 			says   string
 		}{
-			{name: "an old agent", do: func() { report("n1", folder.Since-1) }, status: 409, says: "runs version 1.2, which can't list folders yet: upgrade it"},
-			{name: "an old manager", do: func() { report("n1", fsm.Version); report("m1", folder.Since-1) }, status: 504, says: "manager manager-1, whose version 1.2 can't"},
-			{name: "a hanging agent", do: func() { report("m1", fsm.Version) }, status: 504, says: "did not answer within 5s; check whether its agent runs"},
-			{name: "an offline node", do: func() { w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n1", From: grid.Online, To: grid.Offline}) }, status: 409, says: "backup-1 is offline"},
+			{
+				name:   "an old agent",
+				do:     func() { report("n1", folder.Since-1) },
+				status: 409,
+				says:   "runs version 1.2, which can't list folders yet: upgrade it",
+			},
+			{
+				name: "an old manager",
+				do: func() {
+					report("n1", fsm.Version)
+					report("m1", folder.Since-1)
+				},
+				status: 504,
+				says:   "manager manager-1, whose version 1.2 can't",
+			},
+			{
+				name:   "a hanging agent",
+				do:     func() { report("m1", fsm.Version) },
+				status: 504,
+				says:   "did not answer within 5s; check whether its agent runs",
+			},
+			{
+				name: "an offline node",
+				do: func() {
+					w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n1", From: grid.Online, To: grid.Offline})
+				},
+				status: 409,
+				says:   "backup-1 is offline",
+			},
 		} {
 			c.do()
 			began := time.Now()
@@ -93,6 +144,7 @@ func TestFolderOfSilentNode(t *testing.T) {
 				t.Errorf("%s: %+v after %v", c.name, got, took)
 			}
 		}
+
 		got := problemIn(t, w.ask(t, "GET", "/v1/clients/c1/folder", ""))
 		if got.Status != 409 || !strings.Contains(got.Detail, "no backup manager") {
 			t.Errorf("a client without a reader: %+v", got)

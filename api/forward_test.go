@@ -14,26 +14,33 @@ import (
 
 // A follower redirects requests for servers to the leader, and forwards those of the console.
 func TestFollowersSendRequestsToTheLeader(t *testing.T) {
-	w, _ := sesamWorld(t, func(http.ResponseWriter, *http.Request) { t.Error("a follower sent a request to the server") })
+	w, _ := sesamWorld(t, func(http.ResponseWriter, *http.Request) {
+		t.Error("a follower sent a request to the server")
+	})
 	var got *http.Request
+
 	leader := testenv.UnstartedServer(t, http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		got = r
 		rw.Header().Set(rest.ServedHeader, "manager-2")
 		rw.Header().Set("Content-Security-Policy", "sandbox")
 		_, _ = io.WriteString(rw, "from the leader")
 	}))
+
 	leader.StartTLS()
 	defer leader.Close()
+
 	w.status.IsLeader = false
 	w.status.Leader = "m2"
 	w.status.LeaderName = "manager-2"
 	w.status.LeaderAPI = leader.Listener.Addr().String()
+
 	w.api.Managers = func(id string) http.RoundTripper {
 		if id != "m2" {
 			t.Errorf("the request was forwarded to %s, want m2", id)
 		}
 		return leader.Client().Transport
 	}
+
 	for _, path := range []string{"/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d&e", "/sesam/sesam-1/sep/a%2Fb?c=d&e"} {
 		rec := w.ask(t, "POST", path, "body")
 		to := rec.Header().Get("Location")
@@ -41,32 +48,44 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 			t.Errorf("%s: status %d, redirected to %s", path, rec.Code, to)
 		}
 	}
+
 	cookie := rest.CookieName + "=" + w.login(t, "admin", adminPassword)
 	rec := w.ask(t, "POST", "https://grid/v1/nodes/sesam-1/proxy/x?y", "body", "Authorization", "", "Cookie", cookie)
 	if rec.Code != 422 || got != nil {
 		t.Errorf("request with a host in its target: %d", rec.Code)
 	}
+
 	rec = w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e", "body", "Authorization", "", "Cookie", cookie)
-	if rec.Code != 200 || rec.Body.String() != "from the leader" || fmt.Sprint(rec.Header()[rest.ServedHeader]) != "[manager-2]" {
+	if rec.Code != 200 ||
+		rec.Body.String() != "from the leader" ||
+		fmt.Sprint(rec.Header()[rest.ServedHeader]) != "[manager-2]" {
 		t.Fatalf("request of the console: %d %s %v", rec.Code, rec.Body, rec.Header())
 	}
-	if got.RequestURI != "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e" || got.Host != "example.com" || got.Header.Get("Cookie") != cookie ||
+
+	if got.RequestURI != "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e" ||
+		got.Host != "example.com" ||
+		got.Header.Get("Cookie") != cookie ||
 		got.Header.Get(proxy.ForwardedHeader) != "manager-1" {
 		t.Errorf("the leader gets a request for %s of host %s: %v", got.RequestURI, got.Host, got.Header)
 	}
-	p := problemIn(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookie, proxy.ForwardedHeader, "manager-3"))
+
+	p := problemIn(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie",
+		cookie, proxy.ForwardedHeader, "manager-3"))
 	if p.Status != 503 {
 		t.Errorf("forwarded twice: %+v", p)
 	}
+
 	rec = w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", rest.CookieName+"=wrong")
 	if rec.Code != 401 {
 		t.Errorf("without a session: %d", rec.Code)
 	}
+
 	leader.Close()
 	p = problemIn(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookie))
 	if p.Code != fsm.Unavailable {
 		t.Errorf("the leader is down: %+v", p)
 	}
+
 	w.status.LeaderAPI = ""
 	if p := problemIn(t, w.ask(t, "GET", "/sesam/sesam-1/x", "")); p.Status != 503 {
 		t.Errorf("without a leader: %+v", p)

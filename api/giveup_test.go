@@ -17,22 +17,46 @@ import (
 func TestGiveUpLostData(t *testing.T) {
 	w := newGrownWorld(t)
 	const at = "n2"
-	w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "scrub", Kind: catalog.ScrubJob, Repository: "r1", Node: at})
+	w.Must(t, "user:admin", &jobcmd.CreateJob{
+		ID:         "scrub",
+		Kind:       catalog.ScrubJob,
+		Repository: "r1",
+		Node:       at,
+	})
+
 	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "scrub", From: fsm.Queued, Node: at})
-	w.Must(t, "node:"+at, &jobcmd.FinishJob{ID: "scrub", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Lost: 2}}})
+	w.Must(t, "node:"+at, &jobcmd.FinishJob{
+		ID:      "scrub",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Lost: 2}},
+	})
+
 	const path, body = "/v1/repositories/r1/scrub", `{"give_up":true}`
 	if got := fmt.Sprint(w.want(t, 409, "POST", path, body)); !strings.Contains(got, "verify repository c1 first") {
 		t.Errorf("given up before a verification: %s", got)
 	}
+
 	w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "v1", Kind: catalog.VerifyJob, Repository: "r1"})
 	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &jobcmd.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-1"}}})
-	w.Must(t, "user:admin", &accesscmd.CreateUser{ID: "u-ru", Name: "ru", Groups: []string{access.RestoreUsers}, Password: adminHash()})
+	w.Must(t, "node:n1", &jobcmd.FinishJob{
+		ID:      "v1",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-1"}},
+	})
+
+	w.Must(t, "user:admin", &accesscmd.CreateUser{
+		ID:       "u-ru",
+		Name:     "ru",
+		Groups:   []string{access.RestoreUsers},
+		Password: adminHash(),
+	})
+
 	w.want(t, 403, "POST", path, body, "Authorization", "Bearer "+w.speaksFor(t, "u-ru"))
 	w.want(t, 422, "POST", path, `{"give_up":"all"}`)
 	if got := w.want(t, 202, "POST", path, body); got["give_up"] != true {
 		t.Errorf("%v", got)
 	}
+
 	got := fmt.Sprint(w.want(t, 200, "GET", "/v1/events?limit=5", ""))
 	if !strings.Contains(got, "gives up what is lost") {
 		t.Errorf("the audit trail does not record it: %s", got)

@@ -47,21 +47,46 @@ func peopleRequests() []asked {
 		{"login", "POST", "/v1/login", `{"name":"admin","password":"` + adminPassword + `"}`},
 		{"getMe", "GET", "/v1/me", ""},
 		{"listUsers", "GET", "/v1/users", ""},
-		{id: "createUser", method: "POST", path: "/v1/users", body: `{"name":"eve","full_name":"Eve","password":"correct horse battery","groups":["Helpdesk"]}`},
+		{
+			id:     "createUser",
+			method: "POST",
+			path:   "/v1/users",
+			body:   `{"name":"eve","full_name":"Eve","password":"correct horse battery","groups":["Helpdesk"]}`,
+		},
 		{"getUser", "GET", "/v1/users/ada", ""},
 		{"updateUser", "PATCH", "/v1/users/bob", `{"enabled":true,"groups":["Operators","Auditors"]}`},
 		{"removeUser", "DELETE", "/v1/users/eve", ""},
-		{id: "changePassword", method: "POST", path: "/v1/me/password", body: `{"old_password":"` + adminPassword + `","new_password":"correct horse battery"}`},
+		{
+			id:     "changePassword",
+			method: "POST",
+			path:   "/v1/me/password",
+			body:   `{"old_password":"` + adminPassword + `","new_password":"correct horse battery"}`,
+		},
 		{"listGroups", "GET", "/v1/groups?predefined=false", ""},
-		{id: "createGroup", method: "POST", path: "/v1/groups", body: `{"name":"Night shift","rights":["backups:read","backups:run"],"rank":20}`},
+		{
+			id:     "createGroup",
+			method: "POST",
+			path:   "/v1/groups",
+			body:   `{"name":"Night shift","rights":["backups:read","backups:run"],"rank":20}`,
+		},
 		{"getGroup", "GET", "/v1/groups/Helpdesk", ""},
-		{id: "updateGroup", method: "PATCH", path: "/v1/groups/Night%20shift", body: `{"description":"They keep it going","external":["CN=Night,DC=x"]}`},
+		{
+			id:     "updateGroup",
+			method: "PATCH",
+			path:   "/v1/groups/Night%20shift",
+			body:   `{"description":"They keep it going","external":["CN=Night,DC=x"]}`,
+		},
 		{"putACL", "PUT", "/v1/acls/clients/c1", `{"users":["bob"],"groups":["Operators"]}`},
 		{"getACL", "GET", "/v1/acls/clients/cl1", ""},
 		{"listACLs", "GET", "/v1/acls?kind=clients", ""},
 		{"removeACL", "DELETE", "/v1/acls/clients/c1", ""},
 		{"removeGroup", "DELETE", "/v1/groups/Night%20shift", ""},
-		{id: "createJoinToken", method: "POST", path: "/v1/join-tokens", body: `{"roles":["backup-storage"],"ttl":"30m","uses":3,"name":"rack 7"}`},
+		{
+			id:     "createJoinToken",
+			method: "POST",
+			path:   "/v1/join-tokens",
+			body:   `{"roles":["backup-storage"],"ttl":"30m","uses":3,"name":"rack 7"}`,
+		},
 		{"listJoinTokens", "GET", "/v1/join-tokens", ""},
 		{"revokeJoinToken", "DELETE", "/v1/join-tokens/join-n1", ""},
 		{"createAPIToken", "POST", "/v1/api-tokens", `{"name":"prometheus","user":"ada","ttl":"720h"}`},
@@ -85,13 +110,30 @@ func gridRequests() []asked {
 		{"listNodeEvents", "GET", "/v1/nodes/backup-1/events?limit=3", ""},
 		{"removeNode", "DELETE", "/v1/nodes/n3?force", ""},
 		{"listClients", "GET", "/v1/clients", ""},
-		{id: "createClient", method: "POST", path: "/v1/clients", body: `{"name":"c2","address":"","labels":{"os":"linux"},"quota":1000000,"copies":2,"placement":{"storages":{"sites":["fra1"]},"spread":"site"}}`},
+		{
+			id:     "createClient",
+			method: "POST",
+			path:   "/v1/clients",
+			body: `{"name":"c2","address":"","labels":{"os":"linux"},"quota":1000000,"copies":2,` +
+				`"placement":{"storages":{"sites":["fra1"]},"spread":"site"}}`,
+		},
 		{"getClient", "GET", "/v1/clients/c1", ""},
 		{"updateClient", "PATCH", "/v1/clients/c2", `{"name":"c3","copies":3,"placement":{"spread":"label:rack"}}`},
 		{"removeClient", "DELETE", "/v1/clients/c3", ""},
-		{id: "enrollClient", method: "POST", path: "/v1/clients/web-1/enroll", body: `{"ttl":"2h","copies":2,"task":{"paths":["/srv"],"schedule":"nightly"}}`},
+		{
+			id:     "enrollClient",
+			method: "POST",
+			path:   "/v1/clients/web-1/enroll",
+			body:   `{"ttl":"2h","copies":2,"task":{"paths":["/srv"],"schedule":"nightly"}}`,
+		},
 		{"listTasks", "GET", "/v1/tasks?client=c1", ""},
-		{id: "createTask", method: "POST", path: "/v1/tasks", body: `{"name":"dump","client":"c1","source":{"command":["pg_dump","db"],"name":"db.sql"},"level":"full"}`},
+		{
+			id:     "createTask",
+			method: "POST",
+			path:   "/v1/tasks",
+			body: `{"name":"dump","client":"c1","source":{"command":["pg_dump","db"],` +
+				`"name":"db.sql"},"level":"full"}`,
+		},
 		{"getTask", "GET", "/v1/tasks/files", ""},
 		{"updateTask", "PATCH", "/v1/tasks/dump", `{"enabled":false,"schedule":"nightly","nodes":["backup-1"]}`},
 		{"previewRetention", "POST", "/v1/tasks/files/retention/preview", `{"retention":{"last":1}}`},
@@ -101,7 +143,13 @@ func gridRequests() []asked {
 		{"getSchedule", "GET", "/v1/schedules/nightly", ""},
 		{"updateSchedule", "PATCH", "/v1/schedules/hourly", `{"cron":"15 * * * *","zone":"Asia/Tokyo"}`},
 		{"nextSlots", "GET", "/v1/schedules/nightly/next?count=2", ""},
-		{id: "previewSchedule", method: "POST", path: "/v1/schedules/preview?count=3", body: `{"name":"","calendar":[{"weekdays":["sun"],"nth":1,"at":["02:30"]}],"zone":"Europe/Berlin","window":"4h"}`},
+		{
+			id:     "previewSchedule",
+			method: "POST",
+			path:   "/v1/schedules/preview?count=3",
+			body: `{"name":"","calendar":[{"weekdays":["sun"],"nth":1,"at":["02:30"]}],` +
+				`"zone":"Europe/Berlin","window":"4h"}`,
+		},
 		{"removeSchedule", "DELETE", "/v1/schedules/hourly", ""},
 		{"listRepositories", "GET", "/v1/repositories", ""},
 		{"getRepository", "GET", "/v1/repositories/r1", ""},
@@ -111,7 +159,12 @@ func gridRequests() []asked {
 		{"copyRepository", "POST", "/v1/repositories/c1/copy", ""},
 		{"listSnapshots", "GET", "/v1/repositories/c1/snapshots?as_of=2026-02-01T12:00:00Z", ""},
 		{"listSnapshotFiles", "GET", "/v1/repositories/c1/snapshots/snap-1/files", ""},
-		{id: "restoreRepository", method: "POST", path: "/v1/repositories/c1/restore", body: `{"snapshot":"snap-0","as_of":"2026-02-01T12:00:00Z","node":"backup-1","target":"/srv/restore"}`},
+		{
+			id:     "restoreRepository",
+			method: "POST",
+			path:   "/v1/repositories/c1/restore",
+			body:   `{"snapshot":"snap-0","as_of":"2026-02-01T12:00:00Z","node":"backup-1","target":"/srv/restore"}`,
+		},
 		{"listAssignments", "GET", "/v1/assignments?node=backup-1", ""},
 		{"explainAssignment", "POST", "/v1/assignments/explain", `{"client":"c1"}`},
 	}
@@ -119,16 +172,34 @@ func gridRequests() []asked {
 
 func serverRequests() []asked {
 	return []asked{
-		{id: "addNode", method: "POST", path: "/v1/nodes", body: `{"name":"sesam-2","roles":["sesam-server"],"address":"https://sesam-2:11401","user":"bcm","password":"s3cret","fingerprint":"` + aFingerprint + `"}`},
+		{
+			id:     "addNode",
+			method: "POST",
+			path:   "/v1/nodes",
+			body: `{"name":"sesam-2","roles":["sesam-server"],"address":"https://sesam-2:11401",` +
+				`"user":"bcm","password":"s3cret","fingerprint":"` +
+				aFingerprint + `"}`,
+		},
 		{"probeServer", "POST", "/v1/nodes/probe", `{"address":"https://sesam-2:11401"}`},
 		{"listNodeObjects", "GET", "/v1/nodes/sesam-1/objects?kind=user", ""},
 		{"startTask", "POST", "/v1/nodes/sesam-1/start", `{"task":"nightly"}`},
 		{"listSync", "GET", "/v1/sync", ""},
 		{"listConflicts", "GET", "/v1/sync/conflicts", ""},
 		{"resolveConflict", "POST", "/v1/sync/conflicts/resolve", `{"kind":"user","name":"ada","take":"cluster"}`},
-		{id: "setMailServer", method: "PUT", path: "/v1/mail-server?untested=true", body: `{"address":"mail:587","from":"bcm@example.org","user":"bcm","password":"s3cret"}`},
+		{
+			id:     "setMailServer",
+			method: "PUT",
+			path:   "/v1/mail-server?untested=true",
+			body:   `{"address":"mail:587","from":"bcm@example.org","user":"bcm","password":"s3cret"}`,
+		},
 		{"getMailServer", "GET", "/v1/mail-server", ""},
-		{id: "createReceiver", method: "POST", path: "/v1/receivers", body: `{"name":"ops","type":"email","to":["ops@example.org"],"hours":"08:00-18:00","weekdays":["mon"],"report_at":"07:00","zone":"Europe/Berlin"}`},
+		{
+			id:     "createReceiver",
+			method: "POST",
+			path:   "/v1/receivers",
+			body: `{"name":"ops","type":"email","to":["ops@example.org"],"hours":"08:00-18:00",` +
+				`"weekdays":["mon"],"report_at":"07:00","zone":"Europe/Berlin"}`,
+		},
 		{"listReceivers", "GET", "/v1/receivers", ""},
 		{"getReceiver", "GET", "/v1/receivers/ops", ""},
 		{"updateReceiver", "PATCH", "/v1/receivers/ops", `{"severity":"critical","alerts":["backup_failed"]}`},
@@ -138,10 +209,21 @@ func serverRequests() []asked {
 		{"removeMailServer", "DELETE", "/v1/mail-server", ""},
 		{"silenceAlert", "PUT", "/v1/alerts/single_manager:cluster:grid/silence", `{"reason":"a test grid"}`},
 		{"endSilence", "DELETE", "/v1/alerts/single_manager:cluster:grid/silence", ""},
-		{id: "createCredential", method: "POST", path: "/v1/credentials", body: `{"name":"ldap","type":"LDAP","url":"ldaps://ldap:636","user_base":"ou=people,dc=x","manager":"cn=bcm,dc=x","secret":"s3cret","rank":1,"servers":["sesam-1"]}`},
+		{
+			id:     "createCredential",
+			method: "POST",
+			path:   "/v1/credentials",
+			body: `{"name":"ldap","type":"LDAP","url":"ldaps://ldap:636","user_base":"ou=people,` +
+				`dc=x","manager":"cn=bcm,dc=x","secret":"s3cret","rank":1,"servers":["sesam-1"]}`,
+		},
 		{"listCredentials", "GET", "/v1/credentials?type=LDAP", ""},
 		{"getCredential", "GET", "/v1/credentials/ldap", ""},
-		{id: "updateCredential", method: "PATCH", path: "/v1/credentials/ldap", body: `{"type":"AD","domain":"x.org","secret":"other","servers":["*"]}`},
+		{
+			id:     "updateCredential",
+			method: "PATCH",
+			path:   "/v1/credentials/ldap",
+			body:   `{"type":"AD","domain":"x.org","secret":"other","servers":["*"]}`,
+		},
 		{"removeCredential", "DELETE", "/v1/credentials/ldap", ""},
 		{"getSyncDiff", "GET", "/v1/sync/sesam-1/diff", ""},
 		{"createCertificate", "POST", "/v1/certificates", `{"node":"sesam-3","hosts":["backup.example.org"]}`},
@@ -160,7 +242,12 @@ func backupRequests() []asked {
 		{"findFiles", "GET", "/v1/clients/c1/files?name=txt&limit=2", ""},
 		{"findFilesAnywhere", "GET", "/v1/files?name=txt&limit=2", ""},
 		{"getFileHistory", "GET", "/v1/clients/c1/history?path=/a.txt", ""},
-		{id: "restoreBackup", method: "POST", path: "/v1/backups/b1/restore", body: `{"path":"/","node":"backup-1","target":"/srv/restore","overwrite":"never"}`},
+		{
+			id:     "restoreBackup",
+			method: "POST",
+			path:   "/v1/backups/b1/restore",
+			body:   `{"path":"/","node":"backup-1","target":"/srv/restore","overwrite":"never"}`,
+		},
 		{"listJobs", "GET", "/v1/jobs?kind=restore&repository=c1", ""},
 		{"getJob", "GET", "/v1/jobs/j2", ""},
 		{"cancelJob", "POST", "/v1/jobs/j2/cancel", ""},
@@ -182,7 +269,12 @@ func backupRequests() []asked {
 		{"grantApproval", "POST", "/v1/approvals/a1/grant", ""},
 		{"denyApproval", "POST", "/v1/approvals/a2/deny", ""},
 		{"acceptBackup", "POST", "/v1/backups/b1/accept", ""},
-		{id: "protectBackup", method: "PATCH", path: "/v1/backups/b1", body: `{"pinned":true,"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`},
+		{
+			id:     "protectBackup",
+			method: "PATCH",
+			path:   "/v1/backups/b1",
+			body:   `{"pinned":true,"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`,
+		},
 		{"deleteBackup", "DELETE", "/v1/backups/b3", ""},
 	}
 }
@@ -209,7 +301,12 @@ func watchRequests() []asked {
 		{"getStats", "GET", "/v1/stats", ""},
 		{"livez", "GET", "/livez", ""},
 		{"readyz", "GET", "/readyz?verbose", ""},
-		{id: "assignServer", method: "PUT", path: "/v1/assignments/c1", body: `{"server":"sesam-1"}`}, // add new requests at the end, so that the indexes in the other golden files don't change
+		{
+			id:     "assignServer",
+			method: "PUT",
+			path:   "/v1/assignments/c1",
+			body:   `{"server":"sesam-1"}`,
+		}, // add new requests at the end, so that the indexes in the other golden files don't change
 		{"getGossip", "GET", "/v1/cluster/gossip", ""},
 		{"rotateGossip", "POST", "/v1/cluster/gossip/rotate", ""},
 		{"listBackupWarnings", "GET", "/v1/backups/b1/warnings?limit=1", ""},
@@ -232,15 +329,18 @@ func TestGolden(t *testing.T) {
 	w := newGoldenWorld(t)
 	covered := make(map[string]bool)
 	n := newNamer()
+
 	for _, id := range elsewhereTested() {
 		covered[id] = true
 	}
+
 	for _, q := range goldenRequests() {
 		covered[q.id] = true
 		var headers []string
 		if q.id == "restoreSnapshot" {
 			headers = []string{"Content-Type", rest.BinaryType}
 		}
+
 		got := n.settle(transcript(q, w.ask(t, q.method, q.path, q.body, headers...)))
 		path := filepath.Join("testdata", "golden", q.id+".txt")
 		if *update {
@@ -248,13 +348,18 @@ func TestGolden(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		want, err := os.ReadFile(path)
 		if err != nil {
 			t.Error(err)
 		} else if !bytes.Equal(got, want) {
-			t.Errorf("%s: the response differs from the golden file (to update it: go test ./api -update)\n--- want\n%s--- got\n%s", q.id, want, got)
+			t.Errorf(
+				"%s: the response differs from the golden file (to update it: "+
+					"go test ./api -update)\n--- want\n%s--- got\n%s",
+				q.id, want, got)
 		}
 	}
+
 	for _, r := range w.api.Routes {
 		if !covered[r.ID] {
 			t.Errorf("operation %s (%s %s) has no golden file", r.ID, r.Method, r.Path)
@@ -268,21 +373,51 @@ func newGoldenWorld(t testing.TB) *world {
 	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	w.folders = func(context.Context, string, string) (fsm.FolderListing, error) {
-		return fsm.FolderListing{Self: fsm.FolderEntry{Type: "directory"}, Total: 1, Entries: []fsm.FolderEntry{{Name: "www", Type: "file", Size: 5, Modified: fsm.At(w.Clock())}}}, nil
+		return fsm.FolderListing{
+			Self:  fsm.FolderEntry{Type: "directory"},
+			Total: 1,
+			Entries: []fsm.FolderEntry{{
+				Name:     "www",
+				Type:     "file",
+				Size:     5,
+				Modified: fsm.At(w.Clock()),
+			}},
+		}, nil
 	}
+
 	w.api.Notify = func(context.Context, notify.Target, notify.Message) error { return nil }
 	w.Admit(t, "n3", "storage-2", grid.RoleStorage)
-	w.Must(t, "system:test", &tokencmd.CreateToken{ID: "api-ada", Kind: access.APIToken, Hash: pki.HashSecret("ada's"), User: "u-ada", Name: "scripts"})
+	w.Must(t, "system:test", &tokencmd.CreateToken{
+		ID:   "api-ada",
+		Kind: access.APIToken,
+		Hash: pki.HashSecret("ada's"),
+		User: "u-ada",
+		Name: "scripts",
+	})
+
 	w.serve(t, "v1", "sesam-1")
 	w.setServers(t, shownBy{})
 	w.serve(t, "v3", "sesam-3")
 	w.pair(t, "v1", "pair-1")
 	w.host(t, "v3")
-	w.job(t, "j1", &jobcmd.CreateJob{Kind: catalog.RestoreJob, Node: "backup-1", Restore: fsm.Restore{Path: "/", Target: "/srv/restore"}})
+
+	w.job(t, "j1", &jobcmd.CreateJob{
+		Kind:    catalog.RestoreJob,
+		Node:    "backup-1",
+		Restore: fsm.Restore{Path: "/", Target: "/srv/restore"},
+	})
+
 	w.job(t, "j3", &jobcmd.CreateJob{Kind: catalog.DrillJob})
-	w.Must(t, "system:test", &accesscmd.CreateUser{ID: "u-root", Name: "root", Groups: []string{access.Superusers}, Password: adminHash()})
+	w.Must(t, "system:test", &accesscmd.CreateUser{
+		ID:       "u-root",
+		Name:     "root",
+		Groups:   []string{access.Superusers},
+		Password: adminHash(),
+	})
+
 	required := true
 	w.Must(t, "user:admin", &clustercmd.ChangeSettings{Approval: &required})
+
 	for _, id := range []string{"a1", "a2"} {
 		ask, err := machine.NewApproval(id, &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 3}})
 		if err != nil {
@@ -290,9 +425,15 @@ func newGoldenWorld(t testing.TB) *world {
 		}
 		w.Must(t, "user:ada", ask)
 	}
+
 	w.job(t, "j2", &jobcmd.CreateJob{Kind: catalog.VerifyJob, Percent: 10})
-	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: "b3", Client: "c1", Source: &fsm.Source{Paths: []string{"/etc"}}},
-		&catalogcmd.CancelBackup{ID: "b3"})
+	w.Must(
+		t,
+		"user:admin",
+		&catalogcmd.CreateBackup{ID: "b3", Client: "c1", Source: &fsm.Source{Paths: []string{"/etc"}}},
+		&catalogcmd.CancelBackup{ID: "b3"},
+	)
+
 	return w
 }
 
@@ -303,6 +444,7 @@ func transcript(q asked, rec *httptest.ResponseRecorder) []byte {
 	if q.body != "" {
 		fmt.Fprintf(&out, "%s\n", q.body)
 	}
+
 	fmt.Fprintf(&out, "\n%d\n", rec.Code)
 	for _, name := range []string{"Content-Type", "Location", "ETag", "Bcm-Index", "Bcm-Leader", "Bcm-Last-Contact",
 		"Bcm-Served-By", "Set-Cookie", "Content-Disposition", "Retry-After"} {
@@ -310,12 +452,14 @@ func transcript(q asked, rec *httptest.ResponseRecorder) []byte {
 			fmt.Fprintf(&out, "%s: %s\n", name, v)
 		}
 	}
+
 	out.WriteByte('\n')
 	body := rec.Body.Bytes()
 	var pretty bytes.Buffer
 	if strings.Contains(rec.Header().Get("Content-Type"), "json") && json.Indent(&pretty, body, "", "  ") == nil {
 		body = pretty.Bytes()
 	}
+
 	out.Write(bytes.TrimSpace(body))
 	out.WriteByte('\n')
 	return out.Bytes()
@@ -328,8 +472,11 @@ type namer struct {
 }
 
 func newNamer() *namer {
-	return &namer{regexp.MustCompile(`-----BEGIN [A-Z ]+-----[^-]*-----END [A-Z ]+-----(\\n)?|\b[a-z2-7]{52}\b|_[a-z2-7]{52}\b|\b[a-z2-7]{26}\b|\b[0-9a-f]{64}\b|\b[0-9a-f]{32}\b`),
-		make(map[string]string)}
+	return &namer{
+		regexp.MustCompile(`-----BEGIN [A-Z ]+-----[^-]*-----END [A-Z ` +
+			`]+-----(\\n)?|\b[a-z2-7]{52}\b|_[a-z2-7]{52}\b|\b[a-z2-7]{26}\b|\b[0-9a-f]{64}\b|\b[0-9a-f]{32}\b`),
+		make(map[string]string),
+	}
 }
 
 func (n *namer) settle(text []byte) []byte {
@@ -339,6 +486,7 @@ func (n *namer) settle(text []byte) []byte {
 			name = fmt.Sprintf("random-%d", len(n.names)+1)
 			n.names[string(found)] = name
 		}
+
 		return []byte(name)
 	})
 }

@@ -14,14 +14,26 @@ import (
 
 func TestProxyUsesAccountOfGroup(t *testing.T) {
 	w, c := sesamWorld(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
-	w.Must(t, "system:test", &accesscmd.CreateUser{ID: "low", Name: "low", Groups: []string{access.BackupUsers}, Password: adminHash()})
-	node := w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"accounts":[{"group":"Backup users","user":"starter","password":"pass"}]}`)
+	w.Must(t, "system:test", &accesscmd.CreateUser{
+		ID:       "low",
+		Name:     "low",
+		Groups:   []string{access.BackupUsers},
+		Password: adminHash(),
+	})
+
+	node := w.want(t, 200, "PATCH", "/v1/nodes/sesam-1",
+		`{"accounts":[{"group":"Backup users","user":"starter","password":"pass"}]}`)
 	said := fmt.Sprint(node)
 	if !strings.Contains(said, "starter") || strings.Contains(said, "pass}") {
 		t.Errorf("%s", said)
 	}
-	rec := w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/backups/start", "[]", "Authorization", "Bearer "+w.speaksFor(t, "low"))
-	if rec.Code != 200 || len(c.Accounts) != 1 || c.Accounts[0].Account != "starter" || c.Accounts[0].Password != "pass" {
+
+	rec := w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/backups/start", "[]",
+		"Authorization", "Bearer "+w.speaksFor(t, "low"))
+	if rec.Code != 200 ||
+		len(c.Accounts) != 1 ||
+		c.Accounts[0].Account != "starter" ||
+		c.Accounts[0].Password != "pass" {
 		t.Errorf("%d %s, the server was called with %+v", rec.Code, rec.Body, c.Accounts)
 	}
 }
@@ -36,11 +48,23 @@ func TestGroupsWithSameAccountSharePassword(t *testing.T) {
 	} {
 		w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"accounts":[`+accounts+`]}`)
 	}
+
 	for name, group := range map[string]string{"low": access.BackupUsers, "lower": access.RestoreUsers} {
-		w.Must(t, "system:test", &accesscmd.CreateUser{ID: name, Name: name, Groups: []string{group}, Password: adminHash()})
-		w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients", "", "Authorization", "Bearer "+w.speaksFor(t, name))
+		w.Must(t, "system:test", &accesscmd.CreateUser{
+			ID:       name,
+			Name:     name,
+			Groups:   []string{group},
+			Password: adminHash(),
+		})
+
+		w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients", "", "Authorization",
+			"Bearer "+w.speaksFor(t, name))
 	}
-	if len(c.Accounts) != 2 || c.Accounts[0].Password != "new" || c.Accounts[0].Password != c.Accounts[1].Password || c.Accounts[0].Said != c.Accounts[1].Said {
+
+	if len(c.Accounts) != 2 ||
+		c.Accounts[0].Password != "new" ||
+		c.Accounts[0].Password != c.Accounts[1].Password ||
+		c.Accounts[0].Said != c.Accounts[1].Said {
 		t.Errorf("the server was called with %+v", c.Accounts)
 	}
 }
@@ -49,14 +73,29 @@ func TestGroupsWithSameAccountSharePassword(t *testing.T) {
 // and cross-origin checks as other changes.
 func TestChangesByGET(t *testing.T) {
 	w, c := sesamWorld(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
-	w.Must(t, "system:test", &accesscmd.CreateUser{ID: "aud", Name: "aud", Groups: []string{access.Auditors}, Password: adminHash()})
+	w.Must(t, "system:test", &accesscmd.CreateUser{
+		ID:       "aud",
+		Name:     "aud",
+		Groups:   []string{access.Auditors},
+		Password: adminHash(),
+	})
+
 	reader := "Bearer " + w.speaksFor(t, "aud")
 	cookie := rest.CookieName + "=" + w.login(t, "admin", adminPassword)
 	recorded := 0.0
 	for path, changes := range map[string]bool{
-		"tasks/web-files/forceRemove": true, "tasks/web-files/delete/": true, "externalGroups/3/%64elete": true, "roleRelations/3/delete;a=b%2Fc": true,
-		"v2/backups/web/deleteTask": true, "v2/backups/start?a=b": true, "v2/auth/logout": true,
-		"tasks": false, "v2/backups/tasks/delete-old": false, "v2/backups/findTasks": false, "server/getInfo": false, "v2/clients?next=/delete": false,
+		"tasks/web-files/forceRemove":    true,
+		"tasks/web-files/delete/":        true,
+		"externalGroups/3/%64elete":      true,
+		"roleRelations/3/delete;a=b%2Fc": true,
+		"v2/backups/web/deleteTask":      true,
+		"v2/backups/start?a=b":           true,
+		"v2/auth/logout":                 true,
+		"tasks":                          false,
+		"v2/backups/tasks/delete-old":    false,
+		"v2/backups/findTasks":           false,
+		"server/getInfo":                 false,
+		"v2/clients?next=/delete":        false,
 	} {
 		path = "/v1/nodes/sesam-1/proxy/sep/api/" + path
 		if changes {
@@ -68,6 +107,7 @@ func TestChangesByGET(t *testing.T) {
 		if events := w.want(t, 200, "GET", "/v1/events?action=server.call", ""); events["total"] != recorded {
 			t.Fatalf("%s: %v audit events, want %v", path, events["total"], recorded)
 		}
+
 		asked := len(c.Accounts)
 		if rec := w.ask(t, "GET", path, "", "Authorization", reader); rec.Code != 403 {
 			t.Errorf("%s for a user with read rights only: %d", path, rec.Code)

@@ -28,18 +28,56 @@ func (shelf) List(_ context.Context, s backend.Stored, path string) ([]backend.F
 	if s.Repository.Password != "open sesame" || s.Snapshot != "snap-1" {
 		return nil, fsm.Errorf(fsm.Internal, "the API opened the wrong repository")
 	}
+
 	at := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
-	return []backend.File{{Name: "a.txt", Path: "/a.txt", Type: "file", Size: 5, Mode: "0644", ModifiedAt: at, Owner: "0:0"},
-		{Name: "d", Path: "/d", Type: "directory", Mode: "0755", ModifiedAt: at}}, nil
+	return []backend.File{
+		{
+			Name:       "a.txt",
+			Path:       "/a.txt",
+			Type:       "file",
+			Size:       5,
+			Mode:       "0644",
+			ModifiedAt: at,
+			Owner:      "0:0",
+		},
+		{
+			Name:       "d",
+			Path:       "/d",
+			Type:       "directory",
+			Mode:       "0755",
+			ModifiedAt: at,
+		},
+	}, nil
 }
 
 func (shelf) Snapshots(_ context.Context, s backend.Stored) ([]backend.Snapshot, error) {
 	at := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
-	all := []backend.Snapshot{{ID: "snap-1", Client: "c1", Task: "files", Backup: "b1", StartedAt: at, EndedAt: at, Files: 20, Bytes: 2000},
-		{ID: "snap-0", Client: "c1", Task: "files", Backup: "b0", StartedAt: at, EndedAt: at, Files: 2, Bytes: 200}}
+	all := []backend.Snapshot{
+		{
+			ID:        "snap-1",
+			Client:    "c1",
+			Task:      "files",
+			Backup:    "b1",
+			StartedAt: at,
+			EndedAt:   at,
+			Files:     20,
+			Bytes:     2000,
+		},
+		{
+			ID:        "snap-0",
+			Client:    "c1",
+			Task:      "files",
+			Backup:    "b0",
+			StartedAt: at,
+			EndedAt:   at,
+			Files:     2,
+			Bytes:     200,
+		},
+	}
 	if !s.Repository.AsOf.IsZero() {
 		return all[:1], nil
 	}
+
 	return all, nil
 }
 
@@ -57,11 +95,39 @@ func (text5) Close() error { return nil }
 
 // Walk visits a small tree. A file below /broken ends too early, and one below /endless never
 // ends.
-func (shelf) Walk(ctx context.Context, _ backend.Stored, at string, visit func(string, backend.File, func() (io.ReadCloser, error)) error) error {
+func (shelf) Walk(
+	ctx context.Context,
+	_ backend.Stored,
+	at string,
+	visit func(string, backend.File, func() (io.ReadCloser, error)) error,
+) error {
 	when := time.Date(2026, 2, 1, 0, 0, 0, 123, time.UTC)
-	dir := backend.File{Path: at, Type: "directory", Mode: "1755", ModifiedAt: when, Owner: "7:8"}
-	file := backend.File{Path: at + "/a.txt", Type: "file", Size: 5, Mode: "0640", ModifiedAt: when, Owner: "7:8"}
-	link := backend.File{Path: at + "/l", Type: "symlink", Mode: "0777", ModifiedAt: when, Owner: "7:8", Target: "../a.txt"}
+	dir := backend.File{
+		Path:       at,
+		Type:       "directory",
+		Mode:       "1755",
+		ModifiedAt: when,
+		Owner:      "7:8",
+	}
+
+	file := backend.File{
+		Path:       at + "/a.txt",
+		Type:       "file",
+		Size:       5,
+		Mode:       "0640",
+		ModifiedAt: when,
+		Owner:      "7:8",
+	}
+
+	link := backend.File{
+		Path:       at + "/l",
+		Type:       "symlink",
+		Mode:       "0777",
+		ModifiedAt: when,
+		Owner:      "7:8",
+		Target:     "../a.txt",
+	}
+
 	content := io.Reader(strings.NewReader("hello"))
 	switch at {
 	case "/broken":
@@ -71,6 +137,7 @@ func (shelf) Walk(ctx context.Context, _ backend.Stored, at string, visit func(s
 	case "/nothing":
 		return fsm.Errorf(fsm.NotFound, "the backup has no %s", at)
 	}
+
 	open := func() (io.ReadCloser, error) { return io.NopCloser(content), nil }
 	if err := visit("", dir, open); err != nil {
 		return err
@@ -78,6 +145,7 @@ func (shelf) Walk(ctx context.Context, _ backend.Stored, at string, visit func(s
 	if err := visit("a.txt", file, open); err != nil {
 		return err
 	}
+
 	return visit("l", link, open)
 }
 
@@ -92,10 +160,22 @@ func (shelf) Find(_ context.Context, q backend.FileQuery) (backend.FileFindings,
 	for _, s := range q.In {
 		for _, name := range []string{"a.txt", "b.txt", "c.txt"} {
 			if strings.Contains(name, q.Name) {
-				out.Found = append(out.Found, backend.FoundFile{File: backend.File{Name: name, Path: "/" + name, Type: "file", Size: 5, Mode: "0644", ModifiedAt: at, Owner: "0:0"}, Backup: s.Backup})
+				out.Found = append(out.Found, backend.FoundFile{
+					File: backend.File{
+						Name:       name,
+						Path:       "/" + name,
+						Type:       "file",
+						Size:       5,
+						Mode:       "0644",
+						ModifiedAt: at,
+						Owner:      "0:0",
+					},
+					Backup: s.Backup,
+				})
 			}
 		}
 	}
+
 	out.Partial = q.Name == "partial"
 	return out, nil
 }
@@ -104,11 +184,24 @@ func (shelf) History(_ context.Context, in []backend.Stored, path string) ([]bac
 	if path != "/a.txt" {
 		return nil, nil
 	}
+
 	at := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
-	v := backend.FileVersion{File: backend.File{Name: "a.txt", Path: path, Type: "file", Size: 5, Mode: "0644", ModifiedAt: at}, Object: "content"}
+	v := backend.FileVersion{
+		File: backend.File{
+			Name:       "a.txt",
+			Path:       path,
+			Type:       "file",
+			Size:       5,
+			Mode:       "0644",
+			ModifiedAt: at,
+		},
+		Object: "content",
+	}
+
 	for _, s := range in {
 		v.Backups = append(v.Backups, s.Backup)
 	}
+
 	return []backend.FileVersion{v}, nil
 }
 
@@ -118,23 +211,98 @@ func newGrownWorld(t testing.TB) *world {
 	w := newWorld(t)
 	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
 	w.Admit(t, "n2", "storage-1", grid.RoleStorage)
-	w.Must(t, "system:test",
-		&accesscmd.CreateUser{ID: "u-ada", Name: "ada", FullName: "Ada Lovelace", Email: "ada@example.org", Groups: []string{access.Operators}, Password: adminHash()},
-		&accesscmd.CreateUser{ID: "u-bob", Name: "bob", Groups: []string{access.Auditors}, Disabled: true, Password: adminHash()},
-		&catalogcmd.CreateClient{ID: "cl1", Name: "c1", Address: "c1.example.org", Repository: catalog.NewRepository{ID: "r1",
-			Password: pki.Seal(w.key, "repository/r1", []byte("open sesame"))}})
-	w.Must(t, "user:admin",
-		&accesscmd.CreateGroup{ID: "g1", Name: "Helpdesk", Description: "Find and restore", Rank: 30, Rights: []access.Right{access.BackupsRead, access.BackupsRestore}},
-		&catalogcmd.CreateSchedule{ID: "s1", Name: "nightly", Cron: "30 2 * * *", Zone: "Europe/Berlin"},
-		&catalogcmd.CreateTask{ID: "t1", Name: "files", Client: "c1", Source: fsm.Source{Paths: []string{"/srv/data"}, Exclude: []string{"*.tmp"}},
-			Retention: fsm.Retention{Daily: 7}, Schedule: "nightly"})
-	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{Client: "cl1", Managers: []string{"n1"}, Storages: []string{"n2"}})
+
+	w.Must(
+		t,
+		"system:test",
+		&accesscmd.CreateUser{
+			ID:       "u-ada",
+			Name:     "ada",
+			FullName: "Ada Lovelace",
+			Email:    "ada@example.org",
+			Groups:   []string{access.Operators},
+			Password: adminHash(),
+		},
+		&accesscmd.CreateUser{
+			ID:       "u-bob",
+			Name:     "bob",
+			Groups:   []string{access.Auditors},
+			Disabled: true,
+			Password: adminHash(),
+		},
+		&catalogcmd.CreateClient{
+			ID:      "cl1",
+			Name:    "c1",
+			Address: "c1.example.org",
+			Repository: catalog.NewRepository{
+				ID:       "r1",
+				Password: pki.Seal(w.key, "repository/r1", []byte("open sesame")),
+			},
+		},
+	)
+
+	w.Must(
+		t,
+		"user:admin",
+		&accesscmd.CreateGroup{
+			ID:          "g1",
+			Name:        "Helpdesk",
+			Description: "Find and restore",
+			Rank:        30,
+			Rights:      []access.Right{access.BackupsRead, access.BackupsRestore},
+		},
+		&catalogcmd.CreateSchedule{
+			ID:   "s1",
+			Name: "nightly",
+			Cron: "30 2 * * *",
+			Zone: "Europe/Berlin",
+		},
+		&catalogcmd.CreateTask{
+			ID:        "t1",
+			Name:      "files",
+			Client:    "c1",
+			Source:    fsm.Source{Paths: []string{"/srv/data"}, Exclude: []string{"*.tmp"}},
+			Retention: fsm.Retention{Daily: 7},
+			Schedule:  "nightly",
+		},
+	)
+
+	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{
+		Client:   "cl1",
+		Managers: []string{"n1"},
+		Storages: []string{"n2"},
+	})
+
 	w.backup(t, "b1", "t1")
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-1",
-		Stats: fsm.Stats{Files: 20, Bytes: 2000, NewFiles: 20, NewBytes: 1500}}})
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+		ID:      "b1",
+		Attempt: 1,
+		Outcome: fsm.Outcome{
+			Status:   fsm.Succeeded,
+			Snapshot: "snap-1",
+			Stats: fsm.Stats{
+				Files:    20,
+				Bytes:    2000,
+				NewFiles: 20,
+				NewBytes: 1500,
+			},
+		},
+	})
+
 	w.backup(t, "b2", "t1")
-	w.SetProgress([]fsm.Progress{{Run: "b2", Node: "n1", Attempt: 1, Phase: "upload", Files: 10, Bytes: 1000, TotalFiles: 20,
-		TotalBytes: 2000, Rate: 80, ETA: 12}})
+	w.SetProgress([]fsm.Progress{{
+		Run:        "b2",
+		Node:       "n1",
+		Attempt:    1,
+		Phase:      "upload",
+		Files:      10,
+		Bytes:      1000,
+		TotalFiles: 20,
+		TotalBytes: 2000,
+		Rate:       80,
+		ETA:        12,
+	}})
+
 	return w
 }
 
@@ -142,7 +310,13 @@ func newGrownWorld(t testing.TB) *world {
 func (w *world) backup(t testing.TB, id, task string) {
 	t.Helper()
 	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: id, Task: task})
-	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "n1", Storages: []string{"n2"}})
+	w.Must(t, "plan:place", &catalogcmd.AssignBackup{
+		ID:       id,
+		From:     fsm.Queued,
+		Node:     "n1",
+		Storages: []string{"n2"},
+	})
+
 	w.Must(t, "node:n1", &catalogcmd.StartBackup{ID: id, Attempt: 1})
 }
 

@@ -22,10 +22,11 @@ import (
 	"bcm/fsm/command/gridcmd"
 )
 
-// The tests in this file build their requests from the table of routes, so they cover new routes, too.
-// Requests name objects only by id. Any hidden name in a response is therefore a leak.
+// The tests in this file build their requests from the table of routes, so they cover new routes,
+// too. Requests name objects only by id. Any hidden name in a response is therefore a leak.
 
-// exceptions are the operations to which access lists don't apply, with the words for them in the manual.
+// exceptions are the operations to which access lists don't apply, with the words for them in the
+// manual.
 var exceptions = map[string]string{
 	"metrics":         "`/metrics`",
 	"followLog":       "the log, profiles, snapshots and recovery kits",
@@ -74,6 +75,7 @@ func (w *hiddenWorld) pathValues(t *testing.T) map[string][]string {
 		"{token}":       idsIn(v.Tokens),
 		"{user}":        {"u-ada", "u-lena"},
 	}
+
 	for _, a := range alerts {
 		if !strings.Contains(a.ID, hush) && !strings.Contains(a.ID, "/") {
 			values["{alert}"] = append(values["{alert}"], a.ID)
@@ -85,7 +87,8 @@ func (w *hiddenWorld) pathValues(t *testing.T) map[string][]string {
 
 var pathParameter = regexp.MustCompile(`\{\w+\}`)
 
-// expand returns a path with all combinations of values. Unknown parameters get ids of hidden objects.
+// expand returns a path with all combinations of values. Unknown parameters get ids of hidden
+// objects.
 func expand(path string, values map[string][]string) (paths []string) {
 	parameter := pathParameter.FindString(path)
 	if parameter == "" {
@@ -96,6 +99,7 @@ func expand(path string, values map[string][]string) (paths []string) {
 	if !ok {
 		tried = []string{"h-client", "h-task-cl1", "h-client-repository", "h-agent", "h-good-cl1"}
 	}
+
 	for _, value := range tried {
 		paths = append(paths, expand(strings.Replace(path, parameter, value, 1), values)...)
 	}
@@ -124,6 +128,7 @@ func examplesOf(r rest.Route) []asked {
 		if at := strings.Index(q.path, "?"); at >= 0 {
 			query = q.path[at:]
 		}
+
 		examples = append(examples, asked{path: query, body: q.body})
 
 		for visible, hidden := range map[string]string{
@@ -177,7 +182,8 @@ func (w *hiddenWorld) walk(t *testing.T) (reads, changes []asked) {
 // hiddenName matches the names in the hidden world, but not the same letters in a random id or key.
 var hiddenName = regexp.MustCompile(`.{0,80}\b` + hush + `[-." ].{0,40}`)
 
-// leakIn returns the first hidden name in the headers or the body of a response with its context, or "".
+// leakIn returns the first hidden name in the headers or the body of a response with its context,
+// or "".
 func (w *hiddenWorld) leakIn(t *testing.T, q asked, authorization string) string {
 	t.Helper()
 
@@ -264,12 +270,15 @@ func hiddenRows(v *fsm.View) map[string]uint64 {
 			add(fsm.Meta{ID: a.ID, Index: 1}) // the rest of the row belongs to the receivers
 		}
 	}
+
 	for t := range v.Tasks.All() {
 		add(t.Meta, t.Client, t.Schedule)
 	}
+
 	for b := range v.Backups.All() {
 		add(b.Meta, b.Client, b.Task)
 	}
+
 	for j := range v.Jobs.All() {
 		add(j.Meta, j.Repository, j.Backup, j.Snapshot, j.Wish)
 	}
@@ -376,6 +385,7 @@ func TestNoStreamRevealsHiddenObjects(t *testing.T) {
 			&gridcmd.RemoveNode{ID: "h-agent"},
 			&catalogcmd.RemoveClient{ID: "h-brief"},
 			&catalogcmd.RemoveClient{ID: "brief"})
+
 		check("removing", "removed map[id:brief")
 
 		resumed := w.listen(t, fmt.Sprint("?index=", index), "Authorization", w.outsiders["olga"])

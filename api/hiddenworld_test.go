@@ -47,9 +47,22 @@ func newOutsiders(t *testing.T) *hiddenWorld {
 	cfg.Files = hiddenShelf{}
 	w.rebuild(t, cfg)
 
-	w.Must(t, "user:root",
-		&accesscmd.CreateGroup{ID: "g-eve", Name: "Nearly all", Rank: access.Unbarred - 1, Rights: []access.Right{access.All}},
-		&accesscmd.CreateGroup{ID: "g-insiders", Name: "Insiders", Rank: 10, Rights: []access.Right{access.DataRead}})
+	w.Must(
+		t,
+		"user:root",
+		&accesscmd.CreateGroup{
+			ID:     "g-eve",
+			Name:   "Nearly all",
+			Rank:   access.Unbarred - 1,
+			Rights: []access.Right{access.All},
+		},
+		&accesscmd.CreateGroup{
+			ID:     "g-insiders",
+			Name:   "Insiders",
+			Rank:   10,
+			Rights: []access.Right{access.DataRead},
+		},
+	)
 
 	for name, group := range map[string]string{
 		"eve":  "Nearly all",
@@ -60,7 +73,13 @@ func newOutsiders(t *testing.T) *hiddenWorld {
 		"lena": access.Operators,
 	} {
 		w.Must(t, "user:root",
-			&accesscmd.CreateUser{ID: "u-" + name, Name: name, Groups: []string{group}, Password: adminHash()})
+			&accesscmd.CreateUser{
+				ID:       "u-" + name,
+				Name:     name,
+				Groups:   []string{group},
+				Password: adminHash(),
+			})
+
 		if name != "lena" {
 			w.outsiders[name] = "Bearer " + w.speaksFor(t, "u-"+name)
 		}
@@ -88,18 +107,27 @@ func (w *hiddenWorld) addHiddenObjects(t *testing.T) {
 
 func (w *hiddenWorld) hide(t *testing.T, noun, id string) {
 	t.Helper()
-	w.Must(t, "user:admin", &accesscmd.PutACL{Noun: noun, Object: id, Users: []string{"lena"}, Groups: []string{"Insiders"}})
+	w.Must(t, "user:admin", &accesscmd.PutACL{
+		Noun:   noun,
+		Object: id,
+		Users:  []string{"lena"},
+		Groups: []string{"Insiders"},
+	})
 }
 
 func (w *hiddenWorld) clientWithRepository(id, name string) *catalogcmd.CreateClient {
 	repository := id + "-repository"
 	password := pki.Seal(w.key, "repository/"+repository, []byte("open sesame"))
 
-	return &catalogcmd.CreateClient{ID: id, Name: name, Repository: catalog.NewRepository{ID: repository, Password: password}}
+	return &catalogcmd.CreateClient{
+		ID:         id,
+		Name:       name,
+		Repository: catalog.NewRepository{ID: repository, Password: password},
+	}
 }
 
-// addHiddenData hides a client, one of two clients of a repository, a repository, a task of a visible
-// client and a schedule.
+// addHiddenData hides a client, one of two clients of a repository, a repository, a task of a
+// visible client and a schedule.
 func (w *hiddenWorld) addHiddenData(t *testing.T) {
 	t.Helper()
 
@@ -108,7 +136,12 @@ func (w *hiddenWorld) addHiddenData(t *testing.T) {
 		w.clientWithRepository("h-inside", "hush-inside"),
 		w.clientWithRepository("open", "open"),
 		&catalogcmd.CreateClient{ID: "h-sharer", Name: "hush-sharer", Share: "open"},
-		&catalogcmd.CreateSchedule{ID: "h-schedule", Name: "hush-schedule", Cron: "30 2 * * *", Zone: "Europe/Berlin"})
+		&catalogcmd.CreateSchedule{
+			ID:   "h-schedule",
+			Name: "hush-schedule",
+			Cron: "30 2 * * *",
+			Zone: "Europe/Berlin",
+		})
 
 	for _, client := range []string{"h-client", "h-inside", "h-sharer", "cl1"} {
 		task := "h-task-" + client
@@ -122,6 +155,7 @@ func (w *hiddenWorld) addHiddenData(t *testing.T) {
 			Retention: fsm.Retention{Daily: 7},
 			Schedule:  "h-schedule",
 		})
+
 		if !w.view().Assignments.Has(client) {
 			w.Must(t, "plan:assign",
 				&catalogcmd.PutAssignment{Client: client, Managers: []string{"n1"}, Storages: []string{"n2"}})
@@ -136,8 +170,11 @@ func (w *hiddenWorld) addHiddenData(t *testing.T) {
 
 	w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "shared-job", Kind: catalog.VerifyJob, Repository: "open"})
 	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "shared-job", From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &jobcmd.StartJob{ID: "shared-job", Attempt: 1}, &jobcmd.FinishJob{ID: "shared-job", Attempt: 1,
-		Outcome: fsm.Outcome{Status: fsm.Warning, Warnings: []string{"/srv/hush is damaged"}}})
+	w.Must(t, "node:n1", &jobcmd.StartJob{ID: "shared-job", Attempt: 1}, &jobcmd.FinishJob{
+		ID:      "shared-job",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Warning, Warnings: []string{"/srv/hush is damaged"}},
+	})
 
 	w.hide(t, "clients", "h-client")
 	w.hide(t, "clients", "h-sharer")
@@ -180,6 +217,7 @@ func (w *hiddenWorld) addHiddenAgents(t *testing.T) {
 				NotAfter: fsm.At(w.Clock().Add(time.Hour)),
 			},
 		})
+
 		w.Must(t, "node:"+node, &fsm.ClaimNode{ID: node, Instance: "first", Place: "hush-host"})
 		w.Must(t, "plan:members", &gridcmd.MarkNode{ID: node, From: grid.Joining, To: grid.Offline})
 	}
@@ -201,7 +239,8 @@ func laptopToken(id string, enrols *catalog.Enrolment) *tokencmd.CreateToken {
 	}
 }
 
-// addHiddenRecords adds approvals, refusals, notifications and objects of a server with hidden names.
+// addHiddenRecords adds approvals, refusals, notifications and objects of a server with hidden
+// names.
 func (w *hiddenWorld) addHiddenRecords(t *testing.T) {
 	t.Helper()
 
@@ -210,17 +249,29 @@ func (w *hiddenWorld) addHiddenRecords(t *testing.T) {
 	w.want(t, 403, "POST", "/v1/clients/h-laptop/enroll", "{}", "Authorization", w.outsiders["eve"])
 	w.want(t, 403, "POST", "/v1/backups", `{"task":"h-task-cl1"}`, "Authorization", w.outsiders["olga"])
 
-	w.Must(t, "user:admin", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/clients/hush-client/update"})
+	w.Must(t, "user:admin", &clustercmd.CallServer{
+		ID:     "v1",
+		Method: "POST",
+		Path:   "/sep/api/v2/clients/hush-client/update",
+	})
+
 	w.Must(t, "node:"+carrierOf(t, w.world, "v1"),
 		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "hush-client"}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerACL, Objects: []fsm.Observed{{Name: "clients/hush-client"}}})
+		&sesamcmd.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerACL,
+			Objects: []fsm.Observed{{Name: "clients/hush-client"}},
+		})
 
 	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n2", From: grid.Online, To: grid.Offline})
 	w.want(t, 409, "DELETE", "/v1/nodes/storage-1", "")
 	w.queueAllAlerts(t)
 	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n2", From: grid.Offline, To: grid.Online})
 
-	w.Must(t, "user:admin", &notifycmd.SilenceAlert{Alert: alerting.AlertID("node_offline", "nodes", "h-agent"), Reason: "hush"})
+	w.Must(t, "user:admin", &notifycmd.SilenceAlert{
+		Alert:  alerting.AlertID("node_offline", "nodes", "h-agent"),
+		Reason: "hush",
+	})
 }
 
 func (w *hiddenWorld) queueAllAlerts(t *testing.T) {
@@ -250,9 +301,21 @@ type hiddenShelf struct{ shelf }
 func (s hiddenShelf) Snapshots(ctx context.Context, in backend.Stored) ([]backend.Snapshot, error) {
 	all, err := s.shelf.Snapshots(ctx, in)
 
-	return append(all,
-		backend.Snapshot{ID: "snap-h-good-cl1", Client: "c1", Task: "hush-task-cl1", Backup: "h-good-cl1"},
-		backend.Snapshot{ID: "snap-unknown", Client: "c1", Task: "hush-task-cl1", Backup: "forgotten"}), err
+	return append(
+		all,
+		backend.Snapshot{
+			ID:     "snap-h-good-cl1",
+			Client: "c1",
+			Task:   "hush-task-cl1",
+			Backup: "h-good-cl1",
+		},
+		backend.Snapshot{
+			ID:     "snap-unknown",
+			Client: "c1",
+			Task:   "hush-task-cl1",
+			Backup: "forgotten",
+		},
+	), err
 }
 
 func (s hiddenShelf) List(ctx context.Context, in backend.Stored, path string) ([]backend.File, error) {

@@ -23,8 +23,22 @@ type newcomer struct {
 func newNewcomer(t testing.TB, token, id string, roles ...string) *newcomer {
 	t.Helper()
 	key, csr := pkitest.Request(t)
-	return &newcomer{key, csr, clusterapi.JoinRequest{Token: token, CSR: string(csr), Node: clusterapi.JoinNode{ID: id, Name: "name of " + id, Roles: roles,
-		Addresses: clusterapi.Addresses{API: "manager.example:7443", Storage: "127.0.0.1:7446"}, Version: "test", Understands: fsm.Version}}}
+	return &newcomer{
+		key,
+		csr,
+		clusterapi.JoinRequest{
+			Token: token,
+			CSR:   string(csr),
+			Node: clusterapi.JoinNode{
+				ID:          id,
+				Name:        "name of " + id,
+				Roles:       roles,
+				Addresses:   clusterapi.Addresses{API: "manager.example:7443", Storage: "127.0.0.1:7446"},
+				Version:     "test",
+				Understands: fsm.Version,
+			},
+		},
+	}
 }
 
 func (n *newcomer) body(t testing.TB) string {
@@ -49,13 +63,19 @@ func TestNodeJoins(t *testing.T) {
 	if first["certificate"] != again["certificate"] {
 		t.Error("a repeated join with the same key returned another certificate")
 	}
+
 	id, err := pki.IdentityOf(pkitest.Leaf(t, []byte(first["certificate"].(string))))
 	if err != nil || id.ID != "n9" || id.Kind != pki.Agent || id.Cluster != "grid" || !id.HasRole(grid.RoleStorage) {
 		t.Errorf("the identity is %+v, %v", id, err)
 	}
-	if first["ca"] != string(w.ca.CertPEM()) || first["gossip_key"] != base64.StdEncoding.EncodeToString(w.solo.GossipKey()) || first["cluster_key"] != nil || len(first["managers"].([]any)) != 1 {
+
+	if first["ca"] != string(w.ca.CertPEM()) ||
+		first["gossip_key"] != base64.StdEncoding.EncodeToString(w.solo.GossipKey()) ||
+		first["cluster_key"] != nil ||
+		len(first["managers"].([]any)) != 1 {
 		t.Errorf("the answer is %v", first)
 	}
+
 	node, ok := w.State.Now().Nodes.Get("n9")
 	if !ok || node.Status != grid.Joining || node.Addresses.Storage != "127.0.0.1:7446" {
 		t.Errorf("the node is %+v", node)
@@ -75,6 +95,7 @@ func TestManagerJoins(t *testing.T) {
 	if out["cluster_key"] == nil {
 		t.Error("the response contains no cluster key")
 	}
+
 	cert := pkitest.Leaf(t, []byte(out["certificate"].(string)))
 	for _, host := range []string{"localhost", "127.0.0.1", "manager.example"} {
 		if err := cert.VerifyHostname(host); err != nil {
@@ -90,24 +111,32 @@ func TestRefusedJoins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	forged := parsed
 	forged.Secret = pki.NewToken(false, parsed.Pin).Secret
 	raised := parsed
 	raised.Manager = true
 	rows := rowsOf(w.State.Now())
+
 	for name, c := range map[string]struct {
 		change func(n *newcomer)
 		status int
 	}{
 		"unknown token":  {func(n *newcomer) { n.Token = pki.NewToken(false, parsed.Pin).String() }, 401},
 		"another secret": {func(n *newcomer) { n.Token = forged.String() }, 401},
-		"as a manager": {change: func(n *newcomer) {
-			n.Token = raised.String()
-			n.Node.Roles = []string{grid.RoleManager}
-		}, status: 403},
-		"another role":        {func(n *newcomer) { n.Node.Roles = []string{grid.RoleBackupManager} }, 403},
-		"a manager's role":    {func(n *newcomer) { n.Node.Roles = []string{grid.RoleStorage, grid.RoleManager} }, 403},
-		"no role":             {func(n *newcomer) { n.Node.Roles = nil; n.Node.Roles = []string{} }, 403},
+		"as a manager": {
+			change: func(n *newcomer) {
+				n.Token = raised.String()
+				n.Node.Roles = []string{grid.RoleManager}
+			},
+			status: 403,
+		},
+		"another role":     {func(n *newcomer) { n.Node.Roles = []string{grid.RoleBackupManager} }, 403},
+		"a manager's role": {func(n *newcomer) { n.Node.Roles = []string{grid.RoleStorage, grid.RoleManager} }, 403},
+		"no role": {func(n *newcomer) {
+			n.Node.Roles = nil
+			n.Node.Roles = []string{}
+		}, 403},
 		"no request":          {func(n *newcomer) { n.CSR = "x" }, 422},
 		"a damaged request":   {func(n *newcomer) { n.CSR = strings.Replace(n.CSR, "M", "N", 1) }, 422},
 		"an address of noise": {func(n *newcomer) { n.Node.Addresses.Storage = "here" }, 422},
@@ -121,14 +150,17 @@ func TestRefusedJoins(t *testing.T) {
 			t.Errorf("%s: status %d, want %d: %s", name, p.Status, c.status, p.Detail)
 		}
 	}
+
 	if got := rowsOf(w.State.Now()); got != rows {
 		t.Errorf("the state changed from %v to %v", rows, got)
 	}
+
 	w.want(t, 204, "DELETE", "/v1/join-tokens/"+parsed.ID, "")
 	p := problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, token, "n9", grid.RoleStorage).body(t)))
 	if p.Status != 401 {
 		t.Errorf("a revoked token: %+v", p)
 	}
+
 	late := w.joinToken(t, "1", `["backup-storage"]`)
 	w.Tick(2 * time.Hour)
 	p = problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, late, "n9", grid.RoleStorage).body(t)))
@@ -146,6 +178,7 @@ func TestRequestedNames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		n.CSR = string(csr)
 		cert := pkitest.Leaf(t, []byte(w.want(t, 200, "POST", "/v1/join", n.body(t))["certificate"].(string)))
 		for _, host := range []string{"manager-9.example.org", "2001:db8::9"} {

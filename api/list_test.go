@@ -20,15 +20,18 @@ func (w *world) page(t testing.TB, path string) (ids []string, total int, next s
 	if err != nil || rec.Code != 200 {
 		t.Fatalf("GET %s: %d %s", path, rec.Code, rec.Body)
 	}
+
 	for _, m := range out.Items {
 		ids = append(ids, m.ID)
 	}
+
 	return ids, out.Total, out.Next
 }
 
 func TestFilters(t *testing.T) {
 	w := newGrownWorld(t)
 	w.want(t, 204, "DELETE", "/v1/backups/b1", "")
+
 	for path, want := range map[string]string{
 		"/v1/nodes?role=backup-manager":                     "n1",
 		"/v1/nodes?role=backup-manager&role=backup-storage": "n1 n2",
@@ -77,9 +80,11 @@ func (w *world) many(t testing.TB, cmds []fsm.Command) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		e.At = fsm.At(w.Clock().Add(time.Duration(i/40) * time.Second))
 		entries[i] = e
 	}
+
 	w.Replay(t, entries...)
 }
 
@@ -90,11 +95,13 @@ func TestCursorOfARemovedRow(t *testing.T) {
 	if total != 3 || len(first) != 1 || first[0] != "u-ada" {
 		t.Fatalf("first page: %v of %d", first, total)
 	}
+
 	w.want(t, 204, "DELETE", "/v1/users/ada", "")
 	rest, total, _ := w.page(t, "/v1/users?sort=name&next="+next)
 	if strings.Join(rest, " ") != "u-admin u-bob" || total != 2 {
 		t.Errorf("after the cursor's row was removed: %v of %d", rest, total)
 	}
+
 	p := problemIn(t, w.ask(t, "GET", "/v1/users?sort=-name&next="+next, ""))
 	if p.Code != fsm.Invalid || !strings.Contains(p.Detail, "sorted by name") {
 		t.Errorf("cursor with another sort order: %s", p.Detail)

@@ -15,22 +15,27 @@ func TestFollowLog(t *testing.T) {
 	log := hclog.NewInterceptLogger(&hclog.LoggerOptions{Level: hclog.Error, Output: t.Output()})
 	w.api.Log = log
 	front, client := w.front(t)
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, front.URL+"/v1/cluster/log?level=debug", http.NoBody)
+
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet,
+		front.URL+"/v1/cluster/log?level=debug", http.NoBody)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	req.Header.Set("Authorization", "Bearer "+w.token)
 	resp, err := client.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
+
 	log.Named("cluster").Trace("too low")
 	log.Named("cluster").Debug("seen", "index", 7)
 	lines := bufio.NewScanner(resp.Body)
 	if !lines.Scan() || !strings.Contains(lines.Text(), "cluster: seen: index=7") {
 		t.Errorf("the first line is %q, %v", lines.Text(), lines.Err())
 	}
+
 	w.api.Close()
 	if lines.Scan() {
 		t.Errorf("a line after the API was closed: %q", lines.Text())
@@ -43,17 +48,20 @@ func TestProfiles(t *testing.T) {
 	if !strings.HasPrefix(rec.Body.String(), "goroutine profile:") {
 		t.Errorf("goroutines: %d %.80s", rec.Code, rec.Body)
 	}
+
 	for _, of := range []string{"heap", "cpu&for=10ms"} {
 		rec := w.ask(t, "GET", "/v1/cluster/profile?of="+of, "")
 		if rec.Code != 200 || !strings.HasPrefix(rec.Body.String(), "\x1f\x8b") {
 			t.Errorf("%s: %d, %d bytes", of, rec.Code, rec.Body.Len())
 		}
 	}
+
 	for _, bad := range []string{"", "?of=secrets", "?of=cpu&for=2m", "?of=cpu&for=x"} {
 		if p := problemIn(t, w.ask(t, "GET", "/v1/cluster/profile"+bad, "")); p.Status != 422 {
 			t.Errorf("%q: %+v", bad, p)
 		}
 	}
+
 	if p := problemIn(t, w.ask(t, "GET", "/v1/cluster/log?level=loud", "")); p.Status != 422 {
 		t.Errorf("unknown level: %+v", p)
 	}

@@ -23,17 +23,57 @@ func TestListsIncludeServerObjects(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s, _ := v.Servers.Get("v1")
 	by := "node:" + s.Carrier
-	w.Must(t, by,
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Whole: true, Objects: []fsm.Observed{{Name: "far-away", Remote: "3"}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Whole: true, Objects: []fsm.Observed{{Name: "Backup of it", Parent: "far-away", State: "succeeded",
-			Schedules: []string{"LATER", "EVENING", "ODD"}, Facts: fsm.Facts{Enabled: true}}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Whole: true, Objects: []fsm.Observed{
-			{Name: "EVENING", Zone: "Europe/Berlin", Calendar: []fsm.Rule{{Weekdays: []string{"sat"}, At: []string{"22:00"}}}, Facts: fsm.Facts{Enabled: true}},
-			{Name: "LATER", Zone: "Europe/Berlin", Calendar: []fsm.Rule{{Weekdays: []string{"sat"}, At: []string{"23:00"}}}},
-			{Name: "ODD", Calendar: []fsm.Rule{{At: []string{"late"}}}, Facts: fsm.Facts{Enabled: true}}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerGroup, Whole: true, Objects: []fsm.Observed{{Name: "Tape", Facts: fsm.Facts{Enabled: true}}}})
+	w.Must(
+		t,
+		by,
+		&sesamcmd.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerClient,
+			Whole:   true,
+			Objects: []fsm.Observed{{Name: "far-away", Remote: "3"}},
+		},
+		&sesamcmd.ObserveObjects{
+			Server: "v1",
+			Kind:   fsm.ServerTask,
+			Whole:  true,
+			Objects: []fsm.Observed{{
+				Name:      "Backup of it",
+				Parent:    "far-away",
+				State:     "succeeded",
+				Schedules: []string{"LATER", "EVENING", "ODD"},
+				Facts:     fsm.Facts{Enabled: true},
+			}},
+		},
+		&sesamcmd.ObserveObjects{
+			Server: "v1",
+			Kind:   fsm.ServerSchedule,
+			Whole:  true,
+			Objects: []fsm.Observed{
+				{
+					Name:     "EVENING",
+					Zone:     "Europe/Berlin",
+					Calendar: []fsm.Rule{{Weekdays: []string{"sat"}, At: []string{"22:00"}}},
+					Facts:    fsm.Facts{Enabled: true},
+				},
+				{
+					Name:     "LATER",
+					Zone:     "Europe/Berlin",
+					Calendar: []fsm.Rule{{Weekdays: []string{"sat"}, At: []string{"23:00"}}},
+				},
+				{Name: "ODD", Calendar: []fsm.Rule{{At: []string{"late"}}}, Facts: fsm.Facts{Enabled: true}},
+			},
+		},
+		&sesamcmd.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerGroup,
+			Whole:   true,
+			Objects: []fsm.Observed{{Name: "Tape", Facts: fsm.Facts{Enabled: true}}},
+		},
+	)
+
 	w.serve(t, "v2", "sesam-2")
 	for path, names := range map[string][]string{
 		"/v1/clients":                        {"c1", "far-away"},
@@ -60,32 +100,42 @@ func TestListsIncludeServerObjects(t *testing.T) {
 			row, _ := item.(map[string]any)
 			got = append(got, row["name"].(string))
 		}
+
 		if len(got) != len(names) {
 			t.Errorf("%s: %v, want %v", path, got, names)
 			continue
 		}
+
 		for i := range names {
 			if got[i] != names[i] {
 				t.Errorf("%s: %v, want %v", path, got, names)
 			}
 		}
 	}
+
 	if p := problemIn(t, w.ask(t, "GET", "/v1/clients?origin=nowhere", "")); p.Status != 422 {
 		t.Errorf("unknown origin: %+v", p)
 	}
+
 	id := sesamstate.RemoteObjectID("v1", fsm.ServerClient, "far-away")
 	row := w.want(t, 200, "GET", "/v1/clients/"+id, "")
 	if row["origin"] != "sesam-1" || row["stale"] != nil || row["seen_at"] == nil {
 		t.Errorf("%v", row)
 	}
-	for path, name := range map[string]string{"tasks/" + sesamstate.RemoteObjectID("v1", fsm.ServerTask, "Backup of it"): "Backup of it",
-		"schedules/" + sesamstate.RemoteObjectID("v1", fsm.ServerSchedule, "EVENING"): "EVENING", "groups/" + sesamstate.RemoteObjectID("v1", fsm.ServerGroup, "Tape"): "Tape",
-		"groups/Tape": "Tape", "users/local": "local"} {
+
+	for path, name := range map[string]string{
+		"tasks/" + sesamstate.RemoteObjectID("v1", fsm.ServerTask, "Backup of it"):    "Backup of it",
+		"schedules/" + sesamstate.RemoteObjectID("v1", fsm.ServerSchedule, "EVENING"): "EVENING",
+		"groups/" + sesamstate.RemoteObjectID("v1", fsm.ServerGroup, "Tape"):          "Tape",
+		"groups/Tape": "Tape",
+		"users/local": "local",
+	} {
 		row := w.want(t, 200, "GET", "/v1/"+path, "")
 		if row["name"] != name || row["origin"] != "sesam-1" || row["seen_at"] == nil {
 			t.Errorf("%s: %v", path, row)
 		}
 	}
+
 	for name, when := range map[string]string{"EVENING": "[map[at:[22:00] weekdays:[sat]]]", "ODD": "[]"} {
 		row := w.want(t, 200, "GET", "/v1/schedules/"+sesamstate.RemoteObjectID("v1", fsm.ServerSchedule, name), "")
 		known := when != "[]"
@@ -95,11 +145,13 @@ func TestListsIncludeServerObjects(t *testing.T) {
 			t.Errorf("schedule %s has %v tasks, want 1", name, row["tasks"])
 		}
 	}
+
 	ada := w.want(t, 200, "GET", "/v1/users/ada", "")
 	origins, _ := ada["origins"].([]any)
 	if len(origins) != 3 || origins[0] != "cluster" || ada["origin"] != "cluster" {
 		t.Errorf("a user of the cluster and of servers: %v", ada)
 	}
+
 	w.Must(t, by, &sesamcmd.ObserveServer{ID: "v1", Error: "no route to host"})
 	if row := w.want(t, 200, "GET", "/v1/clients/"+id, ""); row["stale"] != true {
 		t.Errorf("a client of an unreachable server is not stale: %v", row)
@@ -122,23 +174,37 @@ func TestFilterUsersBySyncState(t *testing.T) {
 			row, _ := item.(map[string]any)
 			got = append(got, fmt.Sprint(row["name"], " ", row["sync"]))
 		}
+
 		if is := strings.Join(got, ", "); is != wanted {
 			t.Errorf("%s: %s, want %s", query, is, wanted)
 		}
 	}
+
 	found("", "ada standalone, admin standalone, bob standalone, local standalone")
 	w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed"}`)
 	found("sync=drift", "ada drift, admin drift, bob drift, local drift")
 	has := func(name, fullName string, enabled bool, groups ...string) fsm.Observed {
 		return fsm.Observed{Name: name, Facts: fsm.Facts{Enabled: enabled, Comment: fullName, Groups: groups}}
 	}
-	w.Must(t, "node:"+carrierOf(t, w, "v1"), &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Whole: true, Objects: []fsm.Observed{
-		has("ada", "Ada Lovelace", true, "OPERATOR"), has("bob", "", true), has("admin", "", true, "SUPERUSER"), has("local", "", false)}})
+
+	w.Must(t, "node:"+carrierOf(t, w, "v1"), &sesamcmd.ObserveObjects{
+		Server: "v1",
+		Kind:   fsm.ServerUser,
+		Whole:  true,
+		Objects: []fsm.Observed{
+			has("ada", "Ada Lovelace", true, "OPERATOR"),
+			has("bob", "", true),
+			has("admin", "", true, "SUPERUSER"),
+			has("local", "", false),
+		},
+	})
+
 	found("", "ada in-step, admin in-step, bob drift, local in-step")
 	w.want(t, 200, "PATCH", "/v1/users/ada", `{"password":"a new long password"}`)
 	found("sync=waiting", "ada waiting")
 	found("sync=waiting&sync=drift", "ada waiting, bob drift")
 	found("sync=in-step&origin=cluster", "admin in-step")
+
 	p := problemIn(t, w.ask(t, "GET", "/v1/users?sync=drifted", ""))
 	if p.Status != 422 || !strings.Contains(p.Detail, "in-step, waiting, drift, standalone") {
 		t.Errorf("unknown state: %+v", p)
@@ -155,26 +221,69 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s, _ := v.Servers.Get("v1")
 	by := "node:" + s.Carrier
 	at := func(minute int) fsm.Time { return fsm.At(time.Date(2026, 1, 1, 0, minute, 0, 0, time.UTC)) }
 	result := func(id, state string, minute int) fsm.Observed {
-		return fsm.Observed{Name: id, Remote: id, Parent: "far", State: state, At: at(minute), Facts: fsm.Facts{Comment: "the message"},
-			Doc: []byte(`{"dataSize":4096,"stopTime":1767225900000}`)}
+		return fsm.Observed{
+			Name:   id,
+			Remote: id,
+			Parent: "far",
+			State:  state,
+			At:     at(minute),
+			Facts:  fsm.Facts{Comment: "the message"},
+			Doc:    []byte(`{"dataSize":4096,"stopTime":1767225900000}`),
+		}
 	}
-	w.Must(t, by,
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Whole: true, Objects: []fsm.Observed{{Name: "far-away"}, {Name: "c1"}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Whole: true, Objects: []fsm.Observed{{Name: "far", Parent: "far-away", Facts: fsm.Facts{Enabled: true}},
-			{Name: "near", Parent: "c1"}, {Name: "files", Parent: "c1"}, {Name: "both"}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerDatastore, Whole: true, Objects: []fsm.Observed{{Name: "Disk"}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Whole: true, Objects: []fsm.Observed{result("SV1", "succeeded", 1), result("SV2", "failed", 2)}})
-	w.Must(t, "node:"+carrierOf(t, w, "v2"), &sesamcmd.ObserveObjects{Server: "v2", Kind: fsm.ServerTask, Whole: true, Objects: []fsm.Observed{{Name: "both"}}})
+
+	w.Must(
+		t,
+		by,
+		&sesamcmd.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerClient,
+			Whole:   true,
+			Objects: []fsm.Observed{{Name: "far-away"}, {Name: "c1"}},
+		},
+		&sesamcmd.ObserveObjects{
+			Server: "v1",
+			Kind:   fsm.ServerTask,
+			Whole:  true,
+			Objects: []fsm.Observed{{Name: "far", Parent: "far-away", Facts: fsm.Facts{Enabled: true}},
+				{Name: "near", Parent: "c1"}, {Name: "files", Parent: "c1"}, {Name: "both"}},
+		},
+		&sesamcmd.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerDatastore,
+			Whole:   true,
+			Objects: []fsm.Observed{{Name: "Disk"}},
+		},
+		&sesamcmd.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerResult,
+			Whole:   true,
+			Objects: []fsm.Observed{result("SV1", "succeeded", 1), result("SV2", "failed", 2)},
+		},
+	)
+
+	w.Must(t, "node:"+carrierOf(t, w, "v2"), &sesamcmd.ObserveObjects{
+		Server:  "v2",
+		Kind:    fsm.ServerTask,
+		Whole:   true,
+		Objects: []fsm.Observed{{Name: "both"}},
+	})
 
 	made := w.want(t, 201, "POST", "/v1/backups", `{"task":"far","level":"incremental"}`)
 	id, _ := made["id"].(string)
-	if made["status"] != "queued" || made["origin"] != "sesam-1" || made["task"] != "far" || made["client"] != "far-away" || made["level"] != "incremental" {
+	if made["status"] != "queued" ||
+		made["origin"] != "sesam-1" ||
+		made["task"] != "far" ||
+		made["client"] != "far-away" ||
+		made["level"] != "incremental" {
 		t.Errorf("backup started on a server: %v", made)
 	}
+
 	for body, status := range map[string]int{
 		`{"task":"far"}`:                 409, // it is already running
 		`{"task":"both"}`:                409, // two servers have a task with this name
@@ -185,50 +294,99 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 			t.Errorf("%s: %+v", body, p)
 		}
 	}
+
 	p := problemIn(t, w.ask(t, "POST", "/v1/backups", `{"task":"files"}`))
 	if !strings.Contains(p.Detail, "as backup b2") {
 		t.Errorf("a task that the cluster has, too: %+v", p)
 	}
+
 	w.Must(t, "plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: s.Carrier})
 	w.Must(t, by, &jobcmd.StartJob{ID: id, Attempt: 1},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{result("SV3", "running", 3)}})
+		&sesamcmd.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerResult,
+			Objects: []fsm.Observed{result("SV3", "running", 3)},
+		})
+
 	ids := func(path string) (all []string) {
 		items, _ := w.want(t, 200, "GET", path, "")["items"].([]any)
 		for _, item := range items {
 			row, _ := item.(map[string]any)
 			all = append(all, fmt.Sprint(row["snapshot"], " ", row["status"]))
 		}
+
 		return all
 	}
-	for path, n := range map[string]int{"tasks?client=c1": 1, "tasks?client=c1&origin=sesam-1": 2, "tasks?client=c1&origin=cluster": 1, "tasks?client=cl1&origin=sesam-1": 0} {
+
+	for path, n := range map[string]int{
+		"tasks?client=c1":                 1,
+		"tasks?client=c1&origin=sesam-1":  2,
+		"tasks?client=c1&origin=cluster":  1,
+		"tasks?client=cl1&origin=sesam-1": 0,
+	} {
 		if items, _ := w.want(t, 200, "GET", "/v1/"+path, "")["items"].([]any); len(items) != n {
 			t.Errorf("%s: %d tasks, want %d", path, len(items), n)
 		}
 	}
+
 	here := "/v1/backups?origin=sesam-1&sort=started_at"
 	if got := fmt.Sprint(ids(here)); got != "[SV1 succeeded SV2 failed  running]" {
 		t.Errorf("while the backup runs: %v", got)
 	}
-	w.Must(t, by, &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Error: "saveset SV3: successful", Snapshot: "SV3", Stats: fsm.Stats{Bytes: 7}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{result("SV3", "succeeded", 3)}})
+
+	w.Must(
+		t,
+		by,
+		&jobcmd.FinishJob{
+			ID:      id,
+			Attempt: 1,
+			Outcome: fsm.Outcome{
+				Status:   fsm.Succeeded,
+				Error:    "saveset SV3: successful",
+				Snapshot: "SV3",
+				Stats:    fsm.Stats{Bytes: 7},
+			},
+		},
+		&sesamcmd.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerResult,
+			Objects: []fsm.Observed{result("SV3", "succeeded", 3)},
+		},
+	)
+
 	if got := fmt.Sprint(ids(here)); got != "[SV1 succeeded SV2 failed SV3 succeeded]" {
 		t.Errorf("after the backup has finished: %v", got)
 	}
+
 	row := w.want(t, 200, "GET", "/v1/backups/"+id, "")
-	if row["status"] != "succeeded" || row["snapshot"] != "SV3" || row["node"] != "sesam-1" || row["error"] != "" && row["error"] != nil {
+	if row["status"] != "succeeded" ||
+		row["snapshot"] != "SV3" ||
+		row["node"] != "sesam-1" ||
+		row["error"] != "" && row["error"] != nil {
 		t.Errorf("the finished backup by its first id: %v", row)
 	}
+
 	job := w.want(t, 200, "GET", "/v1/jobs/"+id, "")
 	if job["error"] != nil || job["task"] != "far" || job["server"] != "sesam-1" {
 		t.Errorf("the job of the backup: %v", job)
 	}
+
 	row = w.want(t, 200, "GET", "/v1/backups/"+sesamstate.RemoteObjectID("v1", fsm.ServerResult, "SV2"), "")
 	stats, _ := row["stats"].(map[string]any)
 	if stats["bytes"] != 4096.0 || row["error"] != "the message" || row["finished_at"] != "2026-01-01T00:05:00Z" {
 		t.Errorf("a backup of the server: %v", row)
 	}
-	for path, n := range map[string]int{"/v1/backups?origin=cluster": 2, "/v1/backups": 5, "/v1/backups?task=far": 3, "/v1/backups?client=far-away": 3,
-		"/v1/backups?status=failed": 1, "/v1/backups?node=sesam-1&q=far": 3, "/v1/repositories?origin=sesam-1": 1, "/v1/backups?origin=sesam-2": 0} {
+
+	for path, n := range map[string]int{
+		"/v1/backups?origin=cluster":      2,
+		"/v1/backups":                     5,
+		"/v1/backups?task=far":            3,
+		"/v1/backups?client=far-away":     3,
+		"/v1/backups?status=failed":       1,
+		"/v1/backups?node=sesam-1&q=far":  3,
+		"/v1/repositories?origin=sesam-1": 1,
+		"/v1/backups?origin=sesam-2":      0,
+	} {
 		if got := w.want(t, 200, "GET", path, "")["total"]; got != float64(n) {
 			t.Errorf("%s: %v rows, want %d", path, got, n)
 		}
@@ -241,6 +399,7 @@ func carrierOf(t *testing.T, w *world, server string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s, _ := v.Servers.Get(server)
 	return s.Carrier
 }
@@ -252,21 +411,39 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 	w.serve(t, "v1", "sesam-1")
 	const own, seen = listing.FewRows + 10, 25
 	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+
 	cmds := make([]fsm.Command, own)
 	for i := range cmds {
-		cmds[i] = &catalogcmd.CreateBackup{ID: fmt.Sprintf("own-%05d", i), Client: "c1", Source: &fsm.Source{Paths: []string{"/srv"}}}
+		cmds[i] = &catalogcmd.CreateBackup{
+			ID:     fmt.Sprintf("own-%05d", i),
+			Client: "c1",
+			Source: &fsm.Source{Paths: []string{"/srv"}},
+		}
 	}
+
 	w.many(t, cmds)
 	v, err := w.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	now := v.At
 	var results []fsm.Observed
 	for i := range seen {
-		results = append(results, fsm.Observed{Name: fmt.Sprint("SV", i), State: "succeeded", At: now.Add(time.Duration(i-seen/2) * time.Hour)})
+		results = append(results, fsm.Observed{
+			Name:  fmt.Sprint("SV", i),
+			State: "succeeded",
+			At:    now.Add(time.Duration(i-seen/2) * time.Hour),
+		})
 	}
-	w.Must(t, "node:"+carrierOf(t, w, "v1"), &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Whole: true, Objects: results})
+
+	w.Must(t, "node:"+carrierOf(t, w, "v1"), &sesamcmd.ObserveObjects{
+		Server:  "v1",
+		Kind:    fsm.ServerResult,
+		Whole:   true,
+		Objects: results,
+	})
+
 	for _, sort := range []string{"-created_at", "status"} {
 		got, theirs := make(map[string]bool), 0
 		for next := ""; ; {
@@ -279,15 +456,19 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 				} else {
 					got[id] = true
 				}
+
 				if row["origin"] == "sesam-1" {
 					theirs++
 				}
 			}
+
 			if next, _ = page["next"].(string); next == "" {
 				total, _ := page["total"].(float64)
 				if int(total) != len(got) || len(got) < own+seen || theirs != seen {
-					t.Errorf("%s: total %v, but %d rows listed, %d of them from the server", sort, total, len(got), theirs)
+					t.Errorf("%s: total %v, but %d rows listed, %d of them from the server",
+						sort, total, len(got), theirs)
 				}
+
 				break
 			}
 		}
@@ -300,10 +481,28 @@ func TestOriginsOfUsersAndGroups(t *testing.T) {
 	for _, server := range []string{"v1", "v2"} {
 		w.serve(t, server, strings.Replace(server, "v", "sesam-", 1))
 		s, _ := w.view().Servers.Get(server)
-		w.Must(t, "node:"+s.Carrier, &sesamcmd.ObserveObjects{Server: server, Kind: fsm.ServerGroup, Whole: true, Objects: []fsm.Observed{{Name: "Both"}}},
-			&sesamcmd.ObserveObjects{Server: server, Kind: fsm.ServerUser, Whole: true, Objects: []fsm.Observed{{Name: "both", Facts: fsm.Facts{Groups: []string{"Both"}}}, {Name: "ada"}}})
+		w.Must(
+			t,
+			"node:"+s.Carrier,
+			&sesamcmd.ObserveObjects{
+				Server:  server,
+				Kind:    fsm.ServerGroup,
+				Whole:   true,
+				Objects: []fsm.Observed{{Name: "Both"}},
+			},
+			&sesamcmd.ObserveObjects{
+				Server:  server,
+				Kind:    fsm.ServerUser,
+				Whole:   true,
+				Objects: []fsm.Observed{{Name: "both", Facts: fsm.Facts{Groups: []string{"Both"}}}, {Name: "ada"}},
+			},
+		)
 	}
-	for _, path := range []string{"users?origin=sesam-1", "users?origin=sesam-2", "users?group=Both", "groups?origin=sesam-1", "groups?origin=sesam-2"} {
+
+	for _, path := range []string{
+		"users?origin=sesam-1", "users?origin=sesam-2", "users?group=Both", "groups?origin=sesam-1",
+		"groups?origin=sesam-2",
+	} {
 		items, _ := w.want(t, 200, "GET", "/v1/"+path, "")["items"].([]any)
 		if len(items) != 1 || !strings.Contains(fmt.Sprint(items), "origins:[sesam-1 sesam-2]") {
 			t.Errorf("%s: %v", path, items)

@@ -18,7 +18,12 @@ import (
 // run creates a backup of the client and finishes it with the given status.
 func (w *world) run(t *testing.T, id string, status fsm.Status) {
 	t.Helper()
-	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: id, Client: "c1", Source: &fsm.Source{Paths: []string{"/srv"}}})
+	w.Must(t, "user:admin", &catalogcmd.CreateBackup{
+		ID:     id,
+		Client: "c1",
+		Source: &fsm.Source{Paths: []string{"/srv"}},
+	})
+
 	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "m1"})
 	w.Must(t, "node:m1", &catalogcmd.StartBackup{ID: id, Attempt: 1})
 	w.Must(t, "node:m1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status}})
@@ -30,6 +35,7 @@ func (w *world) stats(t *testing.T) (out stats.GridStats) {
 	if err := json.Unmarshal(rec.Body.Bytes(), &out); err != nil {
 		t.Fatalf("%v: %s", err, rec.Body)
 	}
+
 	return out
 }
 
@@ -51,11 +57,15 @@ func TestTimelineCoversLastDay(t *testing.T) {
 	if len(spans) != 49 {
 		t.Fatalf("%d spans, want 49: 24 hours and the half hour that had already begun", len(spans))
 	}
+
 	for i, span := range spans {
-		if span.From.Minute()%30 != 0 || span.From.Second() != 0 || i > 0 && span.From.Sub(spans[i-1].From) != stats.SpanLength {
+		if span.From.Minute()%30 != 0 ||
+			span.From.Second() != 0 ||
+			i > 0 && span.From.Sub(spans[i-1].From) != stats.SpanLength {
 			t.Fatalf("span %d begins at %v", i, span.From)
 		}
 	}
+
 	last := spans[48]
 	if last.Succeeded != 1 || last.Warning != 1 || last.Failed != 0 {
 		t.Errorf("the last span is %+v", last)
@@ -71,29 +81,59 @@ func TestStatsMatchLists(t *testing.T) {
 	w.serve(t, "v1", "sesam-1")
 	var results []fsm.Observed
 	for id, state := range map[string]string{"SV1": "succeeded", "SV2": "failed", "SV3": "running", "SV0": "failed"} {
-		r := fsm.Observed{Name: id, Parent: "far", State: state, At: fsm.At(w.Clock().Add(-time.Hour))}
+		r := fsm.Observed{
+			Name:   id,
+			Parent: "far",
+			State:  state,
+			At:     fsm.At(w.Clock().Add(-time.Hour)),
+		}
 		if id == "SV0" {
 			r.At = r.At.Add(-24 * time.Hour)
 		}
+
 		results = append(results, r)
 	}
+
 	before := w.stats(t)
 	by := "node:" + carrierOf(t, w, "v1")
-	for kind, objects := range map[fsm.RemoteKind][]fsm.Observed{fsm.ServerClient: {{Name: "far-away"}}, fsm.ServerTask: {{Name: "far", Parent: "far-away", State: "failed", Facts: fsm.Facts{Enabled: true}}},
-		fsm.ServerUser: {{Name: "otto"}, {Name: "admin"}}, fsm.ServerResult: results} {
-		w.Must(t, by, &sesamcmd.ObserveObjects{Server: "v1", Kind: kind, Whole: true, Objects: objects})
+	for kind, objects := range map[fsm.RemoteKind][]fsm.Observed{
+		fsm.ServerClient: {{Name: "far-away"}},
+		fsm.ServerTask: {{
+			Name:   "far",
+			Parent: "far-away",
+			State:  "failed",
+			Facts:  fsm.Facts{Enabled: true},
+		}},
+		fsm.ServerUser:   {{Name: "otto"}, {Name: "admin"}},
+		fsm.ServerResult: results,
+	} {
+		w.Must(t, by, &sesamcmd.ObserveObjects{
+			Server:  "v1",
+			Kind:    kind,
+			Whole:   true,
+			Objects: objects,
+		})
 	}
+
 	alerts := w.ask(t, "GET", "/v1/alerts", "").Body.String()
 	if !strings.Contains(alerts, "The newest data of task far on sesam-1 is not backed up") {
 		t.Errorf("the alerts are %s", alerts)
 	}
+
 	got := w.stats(t)
-	for path, n := range map[string]int{"clients": got.Clients, "tasks": got.Tasks, "users": got.Users, "backups": got.Backups.Total,
-		"backups?status=failed": got.Backups.ByStatus["failed"], "backups?status=running": got.Backups.ByStatus["running"]} {
+	for path, n := range map[string]int{
+		"clients":                got.Clients,
+		"tasks":                  got.Tasks,
+		"users":                  got.Users,
+		"backups":                got.Backups.Total,
+		"backups?status=failed":  got.Backups.ByStatus["failed"],
+		"backups?status=running": got.Backups.ByStatus["running"],
+	} {
 		if total := w.want(t, 200, "GET", "/v1/"+path, "")["total"]; total != float64(n) {
 			t.Errorf("%s: %d are counted, but %v are listed", path, n, total)
 		}
 	}
+
 	day := before.Backups.LastDay
 	day.Succeeded, day.Failed = day.Succeeded+1, day.Failed+1
 	if got.Backups.LastDay != day || got.Backups.Running != before.Backups.Running+1 {
@@ -106,15 +146,29 @@ func TestCellsAndSites(t *testing.T) {
 	site, mode := "fra1", grid.Draining
 	w.Must(t, "user:admin", &gridcmd.UpdateNode{ID: "m1", Site: &site, Mode: &mode})
 	before := w.stats(t)
-	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "m1", From: grid.NodeStatus(only1(t, before.Nodes.ByStatus)), To: grid.Online})
+
+	w.Must(t, "plan:members", &gridcmd.MarkNode{
+		ID:   "m1",
+		From: grid.NodeStatus(only1(t, before.Nodes.ByStatus)),
+		To:   grid.Online,
+	})
+
 	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
 
 	got := w.stats(t)
-	want := []stats.NodeCell{{Site: "fra1", Role: grid.RoleManager, Status: "draining", Nodes: 1}}
+	want := []stats.NodeCell{{
+		Site:   "fra1",
+		Role:   grid.RoleManager,
+		Status: "draining",
+		Nodes:  1,
+	}}
 	if !reflect.DeepEqual(got.Nodes.Cells, want) {
 		t.Errorf("cells: %+v, want %+v", got.Nodes.Cells, want)
 	}
-	if want := []stats.SiteStorage{{Site: "fra1", Used: 40, Capacity: 100}}; !reflect.DeepEqual(got.Storage.Sites, want) {
+
+	if want := []stats.SiteStorage{
+		{Site: "fra1", Used: 40, Capacity: 100},
+	}; !reflect.DeepEqual(got.Storage.Sites, want) {
 		t.Errorf("sites: %+v, want %+v", got.Storage.Sites, want)
 	}
 }
@@ -125,6 +179,7 @@ func only1(t *testing.T, m map[string]int) string {
 	for key := range m {
 		return key
 	}
+
 	t.Fatal("the map is empty")
 	return ""
 }
@@ -138,17 +193,23 @@ func TestDeletedBackupsCount(t *testing.T) {
 	w.run(t, "good", fsm.Succeeded)
 	w.run(t, "bad", fsm.Failed)
 	before := w.stats(t).Backups
+
 	for _, id := range []string{"good", "bad"} {
 		w.Tick(time.Minute)
 		w.Must(t, "plan:retain", &catalogcmd.DeleteBackup{ID: id, Job: "forget-" + id})
 	}
+
 	got := w.stats(t).Backups.LastDay
 	if got != before.LastDay || got.Succeeded != 1 || got.Failed != 1 {
 		t.Errorf("%+v after the deletion, %+v before", got, before.LastDay)
 	}
+
 	for range 2 { // a second scrape must not count them again
 		page := w.ask(t, "GET", "/metrics", "").Body.String()
-		for _, line := range []string{`bcm_backups_finished_total{status="succeeded"} 1`, `bcm_backups_finished_total{status="failed"} 1`} {
+		for _, line := range []string{
+			`bcm_backups_finished_total{status="succeeded"} 1`,
+			`bcm_backups_finished_total{status="failed"} 1`,
+		} {
 			if !strings.Contains(page, "\n"+line) {
 				t.Errorf("the metrics lack %s", line)
 			}
@@ -159,14 +220,17 @@ func TestDeletedBackupsCount(t *testing.T) {
 func TestSortingByStatusPutsTheWorstFirst(t *testing.T) {
 	w := newWorld(t)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
+
 	for id, status := range map[string]fsm.Status{"a": fsm.Succeeded, "b": fsm.Failed, "c": fsm.Warning} {
 		w.run(t, id, status)
 	}
+
 	for sort, want := range map[string][]string{"status": {"b", "c", "a"}, "-status": {"a", "c", "b"}} {
 		var got []string
 		for _, item := range w.want(t, 200, "GET", "/v1/backups?sort="+sort, "")["items"].([]any) {
 			got = append(got, item.(map[string]any)["id"].(string))
 		}
+
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("sort=%s returns %v, want %v", sort, got, want)
 		}

@@ -27,6 +27,7 @@ func (w *world) host(t testing.TB, id string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s, _ := v.Servers.Get(id)
 	w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: id, Via: &s.Carrier})
 }
@@ -39,6 +40,7 @@ func (w *world) pair(t testing.TB, server, id string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	h, err := v.CertificateTarget(server)
 	if err != nil {
 		t.Fatal(err)
@@ -47,6 +49,7 @@ func (w *world) pair(t testing.TB, server, id string) {
 	if err := w.api.HTTPSIssuer.Issue(v, &row, []string{httpscert.Host(h), "also.example.org"}); err != nil {
 		t.Fatal(err)
 	}
+
 	w.Must(t, "user:admin", &certcmd.InstallKeyPair{Job: "job-" + id, Certificate: row})
 	w.end(t, server, fsm.Outcome{Status: fsm.Succeeded})
 }
@@ -58,12 +61,20 @@ func (w *world) end(t testing.TB, server string, out fsm.Outcome) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	h, err := v.CertificateTarget(server)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for j := range v.Jobs.By("certify", server) {
-		w.Must(t, "plan:certify", &jobcmd.AssignJob{ID: j.ID, From: j.Status, Attempt: j.Attempt, Node: h.Via()})
+		w.Must(t, "plan:certify", &jobcmd.AssignJob{
+			ID:      j.ID,
+			From:    j.Status,
+			Attempt: j.Attempt,
+			Node:    h.Via(),
+		})
+
 		w.Must(t, "node:"+h.Via(), &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt + 1, Outcome: out})
 	}
 }
@@ -75,10 +86,12 @@ func TestIssueServerCertificate(t *testing.T) {
 	if p.Status != 409 || !strings.Contains(p.Detail, "via") {
 		t.Errorf("a certificate for a server without an agent on its host: %+v", p)
 	}
+
 	w.host(t, "v1")
 	made := w.want(t, http.StatusCreated, "POST", "/v1/certificates", `{"node":"sesam-1","hosts":["10.0.0.9"]}`)
 	text, _ := made["pem"].(string)
 	block, _ := pem.Decode([]byte(text))
+
 	leaf, err := x509.ParseCertificate(block.Bytes)
 	if err != nil || made["kind"] != "https" || made["status"] != "installing" || made["node"] != "sesam-1" {
 		t.Fatalf("%v, %v", made, err)
@@ -86,25 +99,30 @@ func TestIssueServerCertificate(t *testing.T) {
 	if leaf.VerifyHostname("sesam-1") != nil || leaf.VerifyHostname("10.0.0.9") != nil {
 		t.Errorf("the certificate is valid for %v %v", leaf.DNSNames, leaf.IPAddresses)
 	}
+
 	id, _ := made["id"].(string)
 	v, err := w.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	row, _ := v.Certificates.Get(id)
 	key, err := pki.Open(w.key, "pair/"+id, row.Sealed)
 	if err != nil || !strings.Contains(string(key), "PRIVATE KEY") {
 		t.Errorf("the key can't be decrypted under the certificate's id: %v", err)
 	}
+
 	body := w.ask(t, "GET", "/v1/certificates/"+id, "").Body.String()
 	if strings.Contains(body, "PRIVATE") || strings.Contains(body, "sealed") {
 		t.Errorf("the response contains a key: %s", body)
 	}
+
 	w.end(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
 	got := w.want(t, 200, "GET", "/v1/certificates/"+id, "")
 	if got["status"] != "active" || got["current"] != true || got["renew_at"] == nil {
 		t.Errorf("after the installation: %v", got)
 	}
+
 	node := w.want(t, 200, "GET", "/v1/nodes/sesam-1", "")
 	if node["certificate_not_after"] != made["not_after"] {
 		t.Errorf("the server's node: %v", node)
@@ -114,6 +132,7 @@ func TestIssueServerCertificate(t *testing.T) {
 	if next["id"] == id || next["fingerprint"] == made["fingerprint"] {
 		t.Errorf("after the rotation: %v", next)
 	}
+
 	w.end(t, "v1", fsm.Outcome{Status: fsm.Failed, Error: "the server does not show it"})
 	again := w.want(t, 200, "GET", "/v1/certificates?kind=https&node=sesam-1&sort=not_after", "")
 	items, _ := again["items"].([]any)
@@ -122,12 +141,14 @@ func TestIssueServerCertificate(t *testing.T) {
 		row, _ := one.(map[string]any)
 		states = append(states, row["status"].(string))
 	}
+
 	if len(states) != 2 || !slices.Contains(states, "active") || !slices.Contains(states, "failed") {
 		t.Errorf("after a failed installation: %v", states)
 	}
 	if got := w.alarms(t); !slices.Contains(got, "warning certificate_not_installed sesam-1") {
 		t.Errorf("alerts: %q", got)
 	}
+
 	w.Tick(80 * 24 * time.Hour)
 	if got := w.alarms(t); !slices.Contains(got, "warning certificate_ends sesam-1") {
 		t.Errorf("alerts shortly before it expires: %q", got)
@@ -146,13 +167,21 @@ func TestNamesInRenewedCertificates(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return clusterapi.RenewPair(w.api, v, &certcmd.InstallKeyPair{Job: "job", Renews: "pair-1", Certificate: grid.Certificate{Meta: fsm.Meta{ID: "pair-2"}, Node: "v1"}})
+
+		return clusterapi.RenewPair(w.api, v, &certcmd.InstallKeyPair{
+			Job:         "job",
+			Renews:      "pair-1",
+			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "pair-2"}, Node: "v1"},
+		})
 	}
+
 	if c, ok := renewed("https://moved.example.org.:11401").(*certcmd.InstallKeyPair); !ok {
 		t.Error("no certificate for a name with a trailing dot")
-	} else if hosts, err := pki.CertHosts(c.Certificate.PEM); err != nil || !slices.Contains(hosts, "moved.example.org") {
+	} else if hosts, err := pki.CertHosts(c.Certificate.PEM); err != nil ||
+		!slices.Contains(hosts, "moved.example.org") {
 		t.Errorf("the certificate is valid for %q, %v", hosts, err)
 	}
+
 	w.Must(t, "plan:certify", renewed("https://odd!name:11401"))
 	if got := w.alarms(t); !slices.Contains(got, "warning certificate_not_installed sesam-1") {
 		t.Errorf("alerts: %q", got)
@@ -168,6 +197,7 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	bring := func(host string, at time.Time) pki.Pair {
 		p, err := own.NewPair([]string{host}, at, 24*time.Hour)
 		if err != nil {
@@ -175,6 +205,7 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 		}
 		return p
 	}
+
 	good := bring("sesam-1", w.Clock())
 	other := bring("sesam-1", w.Clock())
 	body := func(node string, cert, key []byte) string {
@@ -184,6 +215,7 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 		}
 		return string(data)
 	}
+
 	far := bring("sesam-2", w.Clock())
 	for what, c := range map[string]struct{ body, field, says string }{
 		"a key that does not belong": {body("sesam-1", good.CertPEM, other.KeyPEM()), "key", "does not belong"},
@@ -191,32 +223,53 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 		"no certificate":             {body("sesam-1", nil, good.KeyPEM()), "key", "private key"},
 		"garbage":                    {body("sesam-1", []byte("garbage"), good.KeyPEM()), "certificate", "PEM"},
 		"a garbled key":              {body("sesam-1", good.CertPEM, []byte("garbage")), "key", "PEM"},
-		"two servers":                {body: body("sesam-1", append(far.CertPEM, good.CertPEM...), good.KeyPEM()), field: "certificate", says: "not part of"},
-		"another name":               {body("sesam-1", far.CertPEM, far.KeyPEM()), "certificate", "sesam-2"},
-		"no such node":               {body("nobody", good.CertPEM, good.KeyPEM()), "node", "nobody"},
-		"another node":               {body: body("backup-1", good.CertPEM, good.KeyPEM()), field: "node", says: "neither a SEP sesam server"},
-		"an odd host":                {`{"node":"sesam-1","hosts":["*.example.org"]}`, "hosts", "example.org"},
-		"names for an import":        {body: strings.Replace(body("sesam-1", good.CertPEM, good.KeyPEM()), `"node"`, `"hosts":["x"],"node"`, 1), field: "hosts", says: "already"},
+		"two servers": {
+			body:  body("sesam-1", append(far.CertPEM, good.CertPEM...), good.KeyPEM()),
+			field: "certificate",
+			says:  "not part of",
+		},
+		"another name": {body("sesam-1", far.CertPEM, far.KeyPEM()), "certificate", "sesam-2"},
+		"no such node": {body("nobody", good.CertPEM, good.KeyPEM()), "node", "nobody"},
+		"another node": {
+			body:  body("backup-1", good.CertPEM, good.KeyPEM()),
+			field: "node",
+			says:  "neither a SEP sesam server",
+		},
+		"an odd host": {`{"node":"sesam-1","hosts":["*.example.org"]}`, "hosts", "example.org"},
+		"names for an import": {
+			body:  strings.Replace(body("sesam-1", good.CertPEM, good.KeyPEM()), `"node"`, `"hosts":["x"],"node"`, 1),
+			field: "hosts",
+			says:  "already",
+		},
 	} {
 		p := problemIn(t, w.ask(t, "POST", "/v1/certificates", c.body))
-		if p.Status != 422 || !strings.Contains(p.Detail, c.says) || len(p.Errors) != 1 || p.Errors[0].Field != c.field {
+		if p.Status != 422 ||
+			!strings.Contains(p.Detail, c.says) ||
+			len(p.Errors) != 1 ||
+			p.Errors[0].Field != c.field {
 			t.Errorf("%s: %+v", what, p)
 		}
+
 		if strings.Contains(p.Detail, strings.Split(string(good.KeyPEM()), "\n")[1]) {
 			t.Errorf("%s: the error message contains the key", what)
 		}
 	}
-	brought := w.want(t, 201, "POST", "/v1/certificates", body("sesam-1", append(good.CertPEM, own.CertPEM()...), good.KeyPEM()))
+
+	brought := w.want(t, 201, "POST", "/v1/certificates",
+		body("sesam-1", append(good.CertPEM, own.CertPEM()...), good.KeyPEM()))
 	w.end(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
 	id, _ := brought["id"].(string)
+
 	if brought["imported"] != true || brought["renew_at"] != nil {
 		t.Errorf("imported certificate: %v", brought)
 	}
+
 	for what, path := range map[string]string{"an imported certificate": id, "a member's certificate": "cert-n1"} {
 		if p := problemIn(t, w.ask(t, "POST", "/v1/certificates/"+path+"/rotate", "")); p.Status != 409 {
 			t.Errorf("%s was rotated: %+v", what, p)
 		}
 	}
+
 	w.Tick(25 * time.Hour)
 	p := problemIn(t, w.ask(t, "POST", "/v1/certificates", body("sesam-1", good.CertPEM, good.KeyPEM())))
 	if p.Status != 422 || !strings.Contains(p.Detail, "expired") {
@@ -232,30 +285,41 @@ func TestImportManagerCertificate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	manager, _ := v.Nodes.Get("m1")
 	own, err := pki.NewCA("own", w.Clock())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	bring := func(hosts ...string) string {
 		p, err := own.NewPair(hosts, w.Clock(), 20*24*time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}
-		data, err := json.Marshal(clusterapi.PairInput{Node: manager.Name, Certificate: string(p.CertPEM), Key: string(p.KeyPEM())})
+
+		data, err := json.Marshal(clusterapi.PairInput{
+			Node:        manager.Name,
+			Certificate: string(p.CertPEM),
+			Key:         string(p.KeyPEM()),
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		return string(data)
 	}
+
 	p := problemIn(t, w.ask(t, "POST", "/v1/certificates", bring("192.0.2.77")))
 	if p.Status != 422 || p.Errors[0].Field != "certificate" {
 		t.Errorf("a certificate for an unknown address: %+v", p)
 	}
+
 	brought := w.want(t, 201, "POST", "/v1/certificates", bring("backup.example.org"))
 	if p := problemIn(t, w.ask(t, "POST", "/v1/certificates", bring("backup.example.org"))); p.Status != 409 {
 		t.Errorf("a second import while the first is being installed: %+v", p)
 	}
+
 	w.end(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
 	id, _ := brought["id"].(string)
 	got := w.want(t, 200, "GET", "/v1/certificates/"+id, "")
@@ -265,24 +329,31 @@ func TestImportManagerCertificate(t *testing.T) {
 	if got := w.want(t, 200, "GET", "/v1/certificates/c1", ""); got["current"] != true {
 		t.Errorf("the manager's own certificate: %v", got)
 	}
+
 	ends := `bcm_certificate_not_after_timestamp_seconds{kind="https",node="` + manager.Name + `"}`
 	text := w.ask(t, "GET", "/metrics", "").Body.String()
-	if !strings.Contains(text, ends) || !strings.Contains(text, `bcm_certificate_install_failures{node="`+manager.Name+`"} 0`) {
+	if !strings.Contains(text, ends) ||
+		!strings.Contains(text, `bcm_certificate_install_failures{node="`+manager.Name+`"} 0`) {
 		t.Errorf("the metrics lack the imported certificate:\n%s", text)
 	}
+
 	w.Tick(16 * 24 * time.Hour)
 	if got := w.alarms(t); !slices.Contains(got, "warning certificate_ends "+manager.Name) {
 		t.Errorf("alerts shortly before it expires: %q", got)
 	}
+
 	issued := w.want(t, 201, "POST", "/v1/certificates", `{"node":"`+manager.Name+`","hosts":["backup.example.org"]}`)
 	w.end(t, "m1", fsm.Outcome{Status: fsm.Failed, Error: "the port shows another one"})
 	if got := w.alarms(t); !slices.Contains(got, "warning certificate_not_installed "+manager.Name) {
 		t.Errorf("alerts: %q", got)
 	}
+
 	again, _ := issued["id"].(string)
 	w.want(t, 201, "POST", "/v1/certificates/"+again+"/rotate", "")
 	w.end(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
-	if got := w.alarms(t); slices.Contains(got, "warning certificate_not_installed "+manager.Name) || slices.Contains(got, "warning certificate_ends "+manager.Name) {
+
+	if got := w.alarms(t); slices.Contains(got, "warning certificate_not_installed "+manager.Name) ||
+		slices.Contains(got, "warning certificate_ends "+manager.Name) {
 		t.Errorf("alerts after the next certificate was installed: %q", got)
 	}
 }
@@ -295,16 +366,26 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p, err := ca.NewPair([]string{"backup.example.org"}, w.Clock(), 30*24*time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	record := func(cmd certcmd.RecordACME) {
 		cmd.Directory, cmd.Domains = "https://ca.example/dir", []string{"backup.example.org"}
 		w.Must(t, "system:acme", &cmd)
 	}
-	record(certcmd.RecordACME{Certificate: &grid.Certificate{Meta: fsm.Meta{ID: "shared"}, PEM: p.CertPEM, Sealed: pki.Seal(w.key, "acme/shared", p.KeyPEM()),
-		Fingerprint: p.Fingerprint(), NotBefore: fsm.At(p.Leaf.NotBefore), NotAfter: fsm.At(p.Leaf.NotAfter)}})
+
+	record(certcmd.RecordACME{Certificate: &grid.Certificate{
+		Meta:        fsm.Meta{ID: "shared"},
+		PEM:         p.CertPEM,
+		Sealed:      pki.Seal(w.key, "acme/shared", p.KeyPEM()),
+		Fingerprint: p.Fingerprint(),
+		NotBefore:   fsm.At(p.Leaf.NotBefore),
+		NotAfter:    fsm.At(p.Leaf.NotAfter),
+	}})
+
 	record(certcmd.RecordACME{Error: "it is down"})
 	if got := w.alarms(t); slices.Contains(got, "warning acme_failing") {
 		t.Errorf("an alert for an authority that is no longer configured: %q", got)
@@ -321,20 +402,27 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := &certcmd.InstallKeyPair{Job: "job", Certificate: grid.Certificate{Meta: fsm.Meta{ID: "mine"}, Node: "m1", Directory: "https://ca.example/dir"}}
+
+	cmd := &certcmd.InstallKeyPair{
+		Job:         "job",
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "mine"}, Node: "m1", Directory: "https://ca.example/dir"},
+	}
 	if got := clusterapi.RenewPair(w.api, v, cmd); got != fsm.Command(cmd) {
 		t.Fatalf("%+v", got)
 	}
+
 	key, err := pki.Open(w.key, "pair/mine", cmd.Certificate.Sealed)
 	if err != nil || string(key) != string(p.KeyPEM()) || cmd.Certificate.ID != "mine" || cmd.Certificate.Node != "m1" {
 		t.Errorf("the shared certificate for a manager: %+v, %v", cmd.Certificate, err)
 	}
+
 	w.Must(t, "plan:share", cmd)
 	w.end(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
 	got := w.want(t, 200, "GET", "/v1/certificates/mine", "")
 	if got["directory"] != "https://ca.example/dir" || got["status"] != "active" {
 		t.Errorf("the installed shared certificate: %v", got)
 	}
+
 	for path, body := range map[string]string{"/v1/certificates": `{"node":"m1"}`, "/v1/certificates/mine/rotate": ""} {
 		p := problemIn(t, w.ask(t, "POST", path, body))
 		if p.Status != 409 || !strings.Contains(p.Detail, "https.acme") {

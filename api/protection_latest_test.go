@@ -8,7 +8,8 @@ import (
 	"bcm/fsm/command/catalogcmd"
 )
 
-// The grown world has a client c1 with the task "files", its good backup b1 and its running backup b2.
+// The grown world has a client c1 with the task "files", its good backup b1 and its running backup
+// b2.
 func TestProtectionNamesNewestBackupAndFailure(t *testing.T) {
 	for name, c := range map[string]struct {
 		change []fsm.Command
@@ -16,8 +17,13 @@ func TestProtectionNamesNewestBackupAndFailure(t *testing.T) {
 	}{
 		"an older backup of the task": {want: "2026-03-01T12:00:00 files b2"},
 		"another task without a backup": {
-			change: []fsm.Command{&catalogcmd.CreateTask{ID: "t9", Name: "dump", Client: "cl1", Source: fsm.Source{Paths: []string{"/db"}}}},
-			want:   "2026-03-01T12:00:00 files b2",
+			change: []fsm.Command{&catalogcmd.CreateTask{
+				ID:     "t9",
+				Name:   "dump",
+				Client: "cl1",
+				Source: fsm.Source{Paths: []string{"/db"}},
+			}},
+			want: "2026-03-01T12:00:00 files b2",
 		},
 		"a backup of a disabled task": {
 			change: []fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Enabled: new(false)}},

@@ -22,6 +22,7 @@ func (w *world) protected(t testing.TB, query string) (says []string, counts map
 		row, _ := row.(map[string]any)
 		says = append(says, strings.TrimSpace(fmt.Sprint(row["client"], " ", row["status"], ": ", row["reason"])))
 	}
+
 	counts, _ = out["by_status"].(map[string]any)
 	return says, counts
 }
@@ -37,18 +38,52 @@ func TestProtection(t *testing.T) {
 		then time.Duration
 		want string
 	}{
-		"a good backup":                {nil, 0, "protected:"},
-		"one missed slot":              {nil, 30 * time.Hour, "protected:"},
-		"two missed slots":             {do: nil, then: 40 * time.Hour, want: "overdue: The newest good backup of files is from 2026-03-01 12:00 UTC. A newer one was due by 2026-03-03 01:30 UTC."},
+		"a good backup":   {nil, 0, "protected:"},
+		"one missed slot": {nil, 30 * time.Hour, "protected:"},
+		"two missed slots": {
+			do:   nil,
+			then: 40 * time.Hour,
+			want: "overdue: The newest good backup of files is from 2026-03-01 12:00 UTC. " +
+				"A newer one was due by 2026-03-03 01:30 UTC.",
+		},
 		"younger than the maximum age": {[]fsm.Command{age(50 * time.Hour)}, 40 * time.Hour, "protected:"},
-		"older than the maximum age": {do: []fsm.Command{age(time.Hour)}, then: 2 * time.Hour, want: "overdue: The newest good backup of files is from " +
-			"2026-03-01 12:00 UTC. A newer one was due by 2026-03-01 13:00 UTC."},
-		"no schedule":                    {do: []fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Schedule: &none}}, then: 0, want: "unscheduled: No schedule starts files."},
-		"no schedule, but a maximum age": {do: []fsm.Command{age(time.Hour), &catalogcmd.UpdateTask{ID: "t1", Schedule: &none}}, then: 0, want: "protected:"},
-		"a paused schedule":              {do: []fsm.Command{&catalogcmd.UpdateSchedule{ID: "s1", Paused: new(true)}}, then: 0, want: "unscheduled: No schedule starts files."},
-		"a disabled task":                {do: []fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Enabled: new(bool)}}, then: 0, want: "unscheduled: No task backs it up, because files is disabled. Its newest backup is from 2026-03-01 12:00 UTC."},
-		"the only backup was deleted":    {do: []fsm.Command{&catalogcmd.DeleteBackup{ID: "b1", Job: "forget"}}, then: 0, want: "unprotected: All its backups were deleted."},
-		"no second copy":                 {do: []fsm.Command{&catalogcmd.UpdateClient{ID: "cl1", Copies: new(2)}}, then: 0, want: "at_risk: Only 1 of 2 copies can be used."},
+		"older than the maximum age": {
+			do:   []fsm.Command{age(time.Hour)},
+			then: 2 * time.Hour,
+			want: "overdue: The newest good backup of files is from " +
+				"2026-03-01 12:00 UTC. A newer one was due by 2026-03-01 13:00 UTC.",
+		},
+		"no schedule": {
+			do:   []fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Schedule: &none}},
+			then: 0,
+			want: "unscheduled: No schedule starts files.",
+		},
+		"no schedule, but a maximum age": {
+			do:   []fsm.Command{age(time.Hour), &catalogcmd.UpdateTask{ID: "t1", Schedule: &none}},
+			then: 0,
+			want: "protected:",
+		},
+		"a paused schedule": {
+			do:   []fsm.Command{&catalogcmd.UpdateSchedule{ID: "s1", Paused: new(true)}},
+			then: 0,
+			want: "unscheduled: No schedule starts files.",
+		},
+		"a disabled task": {
+			do:   []fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Enabled: new(bool)}},
+			then: 0,
+			want: "unscheduled: No task backs it up, because files is disabled. " +
+				"Its newest backup is from 2026-03-01 12:00 UTC.",
+		},
+		"the only backup was deleted": {
+			do:   []fsm.Command{&catalogcmd.DeleteBackup{ID: "b1", Job: "forget"}},
+			then: 0,
+			want: "unprotected: All its backups were deleted.",
+		},
+		"no second copy": {
+			do:   []fsm.Command{&catalogcmd.UpdateClient{ID: "cl1", Copies: new(2)}},
+			then: 0,
+			want: "at_risk: Only 1 of 2 copies can be used.",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newGrownWorld(t)
@@ -57,6 +92,7 @@ func TestProtection(t *testing.T) {
 			w.Must(t, "user:admin", &catalogcmd.CancelBackup{ID: "b2"})
 			w.Must(t, "user:admin", c.do...)
 			w.Tick(c.then)
+
 			got, _ := w.protected(t, "")
 			if len(got) != 1 || got[0] != "c1 "+c.want {
 				t.Errorf("%q, want %q", got, c.want)
@@ -77,10 +113,16 @@ func TestProtectionWithoutTask(t *testing.T) {
 			t.Errorf("%v, want %s with a backup from %s", row, status, backedUpAt)
 		}
 	}
+
 	expect("unscheduled", "2026-03-01T12:00:00")
 	w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "v1", Kind: catalog.VerifyJob, Repository: "r1"})
 	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &jobcmd.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-1"}}})
+	w.Must(t, "node:n1", &jobcmd.FinishJob{
+		ID:      "v1",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-1"}},
+	})
+
 	expect("unprotected", "<nil>")
 }
 
@@ -92,8 +134,14 @@ func TestProtectionFollowsStorageAndDrills(t *testing.T) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
+
 	w.job(t, "d1", &jobcmd.CreateJob{Kind: catalog.DrillJob})
-	w.Must(t, "node:n1", &jobcmd.FinishJob{ID: "d1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "differs"}})
+	w.Must(t, "node:n1", &jobcmd.FinishJob{
+		ID:      "d1",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "differs"},
+	})
+
 	expect("at_risk: The last restore drill of files failed.")
 	w.drilled(t, "d2", nil)
 	expect("protected:")
@@ -105,20 +153,31 @@ func TestProtectionFollowsStorageAndDrills(t *testing.T) {
 func TestProtectionOfNewTasks(t *testing.T) {
 	w := newGrownWorld(t)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
-	w.want(t, 201, "POST", "/v1/tasks", `{"name":"dump","client":"db-1","source":{"paths":["/srv"]},"schedule":"nightly"}`)
+	w.want(t, 201, "POST", "/v1/tasks",
+		`{"name":"dump","client":"db-1","source":{"paths":["/srv"]},"schedule":"nightly"}`)
+
 	got, _ := w.protected(t, "?q=db-1")
 	if len(got) != 1 || got[0] != "db-1 new: The first backup of dump is due by 2026-03-03 01:30 UTC." {
 		t.Errorf("%q", got)
 	}
+
 	w.backup(t, "first", "dump")
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "first", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"}})
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+		ID:      "first",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"},
+	})
+
 	got, _ = w.protected(t, "?q=db-1")
-	if len(got) != 1 || !strings.HasPrefix(got[0], "db-1 unprotected: dump has no backup yet: the last attempt failed at ") {
+	if len(got) != 1 ||
+		!strings.HasPrefix(got[0], "db-1 unprotected: dump has no backup yet: the last attempt failed at ") {
 		t.Errorf("%q", got)
 	}
+
 	w.Tick(40 * time.Hour)
 	got, _ = w.protected(t, "?q=db-1")
-	if len(got) != 1 || got[0] != "db-1 unprotected: dump has no backup that can be restored. One was due by 2026-03-03 01:30 UTC." {
+	if len(got) != 1 ||
+		got[0] != "db-1 unprotected: dump has no backup that can be restored. One was due by 2026-03-03 01:30 UTC." {
 		t.Errorf("%q", got)
 	}
 }
@@ -134,10 +193,12 @@ func TestProtectionList(t *testing.T) {
 	if counts["unprotected"] != 1.0 || counts["protected"] != 1.0 || counts["overdue"] != 0.0 {
 		t.Errorf("%v", counts)
 	}
+
 	got, counts = w.protected(t, "?status=protected")
 	if len(got) != 1 || counts["unprotected"] != 1.0 {
 		t.Errorf("%q, %v", got, counts)
 	}
+
 	w.want(t, 422, "GET", "/v1/protection?status=fine", "")
 	metrics := w.ask(t, "GET", "/metrics", "").Body.String()
 	if !strings.Contains(metrics, `bcm_backup_overdue_timestamp_seconds{client="c1",task="files"} 1.77250`) {
@@ -151,9 +212,23 @@ func BenchmarkProtection(b *testing.B) {
 	var cmds []fsm.Command
 	for i := range 10_000 {
 		name := fmt.Sprintf("web-%05d", i)
-		cmds = append(cmds, &catalogcmd.CreateClient{ID: name, Name: name, Repository: catalog.NewRepository{ID: "r-" + name, Password: []byte("x")}},
-			&catalogcmd.CreateTask{ID: "t-" + name, Name: name, Client: name, Source: fsm.Source{Paths: []string{"/srv"}}, Schedule: "nightly"})
+		cmds = append(
+			cmds,
+			&catalogcmd.CreateClient{
+				ID:         name,
+				Name:       name,
+				Repository: catalog.NewRepository{ID: "r-" + name, Password: []byte("x")},
+			},
+			&catalogcmd.CreateTask{
+				ID:       "t-" + name,
+				Name:     name,
+				Client:   name,
+				Source:   fsm.Source{Paths: []string{"/srv"}},
+				Schedule: "nightly",
+			},
+		)
 	}
+
 	w.many(b, cmds)
 	for b.Loop() {
 		w.ask(b, "GET", "/v1/protection?limit=100", "")

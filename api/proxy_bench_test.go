@@ -43,20 +43,32 @@ func (p *pool) Put(b []byte) { p.Pool.Put((*[64 << 10]byte)(b)) }
 func BenchmarkPassThrough(b *testing.B) {
 	small := `{"name":"` + strings.Repeat("x", 288) + `"}`
 	w := newGrownWorld(b)
-	to := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, MaxIdleConnsPerHost: 256, DisableCompression: true} //nolint:gosec // a test's own server
+	to := &http.Transport{
+		TLSClientConfig:     &tls.Config{InsecureSkipVerify: true},
+		MaxIdleConnsPerHost: 256,
+		DisableCompression:  true,
+	} //nolint:gosec // a test's own server
 	defer to.CloseIdleConnections()
+
 	w.setServers(b, keepAlive{transport: to})
 	server := w.AddSesam(b, w.key, "v1", "sesam-1", func(rw http.ResponseWriter, _ *http.Request) {
 		rw.Header().Set("Content-Type", "application/json")
 		_, _ = io.WriteString(rw, small)
 	})
+
 	front, _ := w.front(b)
 	at, err := url.Parse(server.URL)
 	if err != nil {
 		b.Fatal(err)
 	}
-	bare := httptest.NewTLSServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(at) }, Transport: to, BufferPool: new(pool)})
+
+	bare := httptest.NewTLSServer(&httputil.ReverseProxy{
+		Rewrite:    func(r *httputil.ProxyRequest) { r.SetURL(at) },
+		Transport:  to,
+		BufferPool: new(pool),
+	})
 	defer bare.Close()
+
 	b.Run("api", func(b *testing.B) { sendMany(b, front, "/sesam/sesam-1/sep/api/v2/server/info") })
 	b.Run("library", func(b *testing.B) { sendMany(b, bare, "/sep/api/v2/server/info") })
 }
@@ -67,24 +79,30 @@ func sendMany(b *testing.B, to *httptest.Server, path string) {
 	b.SetParallelism(8)
 	before := computed(b)
 	defer func() { b.ReportMetric(float64((computed(b)-before).Microseconds())/float64(b.N), "cpu-µs/op") }()
+
 	b.RunParallel(func(pb *testing.PB) {
-		conn, err := tls.Dial("tcp", to.Listener.Addr().String(), &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // a test's own server
+		conn, err := tls.Dial("tcp", to.Listener.Addr().String(), &tls.Config{
+			InsecureSkipVerify: true,
+		}) //nolint:gosec // a test's own server
 		if err != nil {
 			b.Error(err)
 			return
 		}
 		defer conn.Close()
+
 		in := bufio.NewReader(conn)
 		for pb.Next() {
 			if _, err := io.WriteString(conn, "GET "+path+" HTTP/1.1\r\nHost: bench\r\n\r\n"); err != nil {
 				b.Error(err)
 				return
 			}
+
 			resp, err := http.ReadResponse(in, nil)
 			if err != nil || resp.StatusCode != http.StatusOK {
 				b.Errorf("%v %v", resp, err)
 				return
 			}
+
 			if _, err := io.Copy(io.Discard, resp.Body); err != nil {
 				b.Error(err)
 				return

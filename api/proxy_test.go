@@ -64,13 +64,20 @@ func TestProxyUsesAccountOfServer(t *testing.T) {
 		rw.Header().Set("Set-Cookie", "session=of-the-account")
 		_, _ = io.WriteString(rw, "[]")
 	})
-	rec := w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients?redirect=x&wait=y", "", "X-SEP-Session", "forged", "Cookie", "a=b", "Origin", "https://example.com")
+
+	rec := w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients?redirect=x&wait=y", "",
+		"X-SEP-Session", "forged", "Cookie", "a=b", "Origin", "https://example.com")
 	if rec.Code != 200 || rec.Body.String() != "[]" || got.RequestURI != "/sep/api/v2/clients?redirect=x&wait=y" {
 		t.Fatalf("%d %s %v", rec.Code, rec.Body, got)
 	}
-	if got.Header.Get("X-SEP-Session") != "of the account" || got.Header.Get("Authorization") != "" || got.Header.Get("Cookie") != "" || got.Header.Get("Origin") != "" {
+
+	if got.Header.Get("X-SEP-Session") != "of the account" ||
+		got.Header.Get("Authorization") != "" ||
+		got.Header.Get("Cookie") != "" ||
+		got.Header.Get("Origin") != "" {
 		t.Errorf("the server received the headers %v", got.Header)
 	}
+
 	if strings.Contains(fmt.Sprint(rec.Header()), "account") {
 		t.Errorf("the user received the headers %v", rec.Header())
 	}
@@ -81,12 +88,14 @@ func TestProxyUsesAccountOfServer(t *testing.T) {
 	if events := w.want(t, 200, "GET", "/v1/events?action=server.call", ""); events["total"] != 0.0 {
 		t.Errorf("the audit trail records a read request: %v", events)
 	}
+
 	w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create?secret=1", `{}`)
 	events := w.want(t, 200, "GET", "/v1/events?action=server.call", "")
 	row, _ := events["items"].([]any)[0].(map[string]any)
 	if events["total"] != 1.0 || row["by"] != "user:admin" || row["detail"] != "POST /sep/api/v2/clients/create" {
 		t.Errorf("%v", events)
 	}
+
 	w.refuse = fsm.Errorf(fsm.Unavailable, "no leader")
 	got = nil
 	p := problemIn(t, w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create", `{}`))
@@ -96,23 +105,38 @@ func TestProxyUsesAccountOfServer(t *testing.T) {
 }
 
 func TestRightsToTheProxy(t *testing.T) {
-	w, _ := sesamWorld(t, func(http.ResponseWriter, *http.Request) { t.Error("a request without the right reached the server") })
+	w, _ := sesamWorld(t, func(http.ResponseWriter, *http.Request) {
+		t.Error("a request without the right reached the server")
+	})
 	for group, right := range map[string]string{access.Auditors: "nodes:write", access.Operators: "users:write"} {
 		name := "of-" + strings.ToLower(group)
-		w.Must(t, "system:test", &accesscmd.CreateUser{ID: name, Name: name, Groups: []string{group}, Password: adminHash()})
-		p := problemIn(t, w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/users/create", "", "Authorization", "Bearer "+w.speaksFor(t, name)))
+		w.Must(t, "system:test", &accesscmd.CreateUser{
+			ID:       name,
+			Name:     name,
+			Groups:   []string{group},
+			Password: adminHash(),
+		})
+
+		p := problemIn(t, w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/users/create", "",
+			"Authorization", "Bearer "+w.speaksFor(t, name)))
 		if p.Status != 403 || !strings.Contains(p.Detail, right) {
 			t.Errorf("%s: %+v", group, p)
 		}
 	}
+
 	for path, status := range map[string]int{"/v1/nodes/backup-1/proxy/x": 409, "/v1/nodes/nope/proxy/x": 404} {
 		if p := problemIn(t, w.ask(t, "GET", path, "")); p.Status != status {
 			t.Errorf("%s: %+v", path, p)
 		}
 	}
+
 	cookie := rest.CookieName + "=" + w.login(t, "admin", adminPassword)
-	for name, header := range map[string][]string{"a form": {"POST", "", ""}, "a WebSocket": {"GET", "Upgrade", "websocket"}} {
-		rec := w.ask(t, header[0], "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookie, "Sec-Fetch-Site", "cross-site", "Upgrade", header[2])
+	for name, header := range map[string][]string{
+		"a form":      {"POST", "", ""},
+		"a WebSocket": {"GET", "Upgrade", "websocket"},
+	} {
+		rec := w.ask(t, header[0], "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie",
+			cookie, "Sec-Fetch-Site", "cross-site", "Upgrade", header[2])
 		if rec.Code != 403 {
 			t.Errorf("%s from another origin: %d", name, rec.Code)
 		}
@@ -125,7 +149,13 @@ func (w *world) sockets(t *testing.T) func(path, token string) *apitest.Socket {
 	front, client := w.front(t)
 	return func(path, token string) *apitest.Socket {
 		t.Helper()
-		return apitest.OpenSocket(t, front.Listener.Addr().String(), client.Transport.(*http.Transport).TLSClientConfig, path, token)
+		return apitest.OpenSocket(
+			t,
+			front.Listener.Addr().String(),
+			client.Transport.(*http.Transport).TLSClientConfig,
+			path,
+			token,
+		)
 	}
 }
 
@@ -133,9 +163,11 @@ func (w *world) sockets(t *testing.T) func(path, token string) *apitest.Socket {
 // right to them.
 func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 	w, _ := sesamWorld(t, apitest.Echo)
-	w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"accounts":[{"group":"Backup users","user":"starter","password":"pass"}]}`)
+	w.want(t, 200, "PATCH", "/v1/nodes/sesam-1",
+		`{"accounts":[{"group":"Backup users","user":"starter","password":"pass"}]}`)
 	open := w.sockets(t)
 	mine := open(proxied, w.token)
+
 	ended := make(map[string]*apitest.Socket)
 	for who, end := range map[string]func(token string) fsm.Command{
 		"removed":  func(string) fsm.Command { return &accesscmd.RemoveUser{ID: "removed"} },
@@ -147,7 +179,13 @@ func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 		"revoked":    func(token string) fsm.Command { return &tokencmd.RevokeToken{ID: token} },
 		"logged-out": func(token string) fsm.Command { return &tokencmd.EndSession{ID: token} },
 	} {
-		w.Must(t, "system:test", &accesscmd.CreateUser{ID: who, Name: who, Groups: []string{access.Administrators}, Password: adminHash()})
+		w.Must(t, "system:test", &accesscmd.CreateUser{
+			ID:       who,
+			Name:     who,
+			Groups:   []string{access.Administrators},
+			Password: adminHash(),
+		})
+
 		secret, by := w.speaksFor(t, who), "user:admin"
 		if who == "logged-out" {
 			secret, by = w.login(t, who, adminPassword), "user:"+who
@@ -156,13 +194,16 @@ func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		ended[who] = open(proxied, secret)
 		ended[who].Works(t, who)
 		w.Must(t, by, end(token.ID))
 	}
+
 	for who, s := range ended {
 		s.Ends(t, who)
 	}
+
 	mine.Works(t, "a user who keeps the right")
 	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "v1"})
 	mine.Ends(t, "the server is removed")
@@ -179,9 +220,12 @@ func TestUpgradedConnectionsEndWithTheSession(t *testing.T) {
 // The base address that the API returns must be a valid URL for any server name.
 func TestBaseAddressIsValidURL(t *testing.T) {
 	w, _ := sesamWorld(t, nil)
-	w.AddSesam(t, w.key, "v9", "Büro 2", func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(http.StatusTeapot) })
+	w.AddSesam(t, w.key, "v9", "Büro 2", func(rw http.ResponseWriter, _ *http.Request) {
+		rw.WriteHeader(http.StatusTeapot)
+	})
 	ways := w.want(t, 200, "GET", "/v1/nodes/v9", "")["server"].(map[string]any)["ways"].([]any)
 	at, _ := ways[0].(map[string]any)["at"].([]any)[0].(string)
+
 	u, err := url.Parse(at)
 	if err != nil || u.String() != at {
 		t.Fatalf("%q is not a valid URL: %v", at, err)
@@ -194,19 +238,36 @@ func TestBaseAddressIsValidURL(t *testing.T) {
 // A port that a manager could not open is shown by the server and by an alert.
 func TestClosedPortsAreShown(t *testing.T) {
 	w, _ := sesamWorld(t, nil)
-	w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}}})
+	w.Must(t, "user:admin", &sesamcmd.UpdateServer{
+		ID:        "v1",
+		Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}},
+	})
+
 	shown := func() string {
 		out := w.want(t, 200, "GET", "/v1/nodes/sesam-1", "")
 		return fmt.Sprint(out["server"].(map[string]any)["ways"], w.ask(t, "GET", "/v1/alerts", "").Body)
 	}
-	w.Must(t, "node:m1", &sesamcmd.ReportEntrances{ID: "m1", Closed: map[int]string{18401: "another program listens at it"}})
-	for _, want := range []string{"manager-1:another program listens at it", "Port 18401 is not open there: another program listens at it"} {
+
+	w.Must(t, "node:m1", &sesamcmd.ReportEntrances{
+		ID:     "m1",
+		Closed: map[int]string{18401: "another program listens at it"},
+	})
+
+	for _, want := range []string{
+		"manager-1:another program listens at it",
+		"Port 18401 is not open there: another program listens at it",
+	} {
 		if got := shown(); !strings.Contains(got, want) {
 			t.Errorf("%q is missing: %s", want, got)
 		}
 	}
+
 	w.Must(t, "node:m1", &sesamcmd.ReportEntrances{ID: "m1"})
-	for _, address := range []string{"https://127.0.0.1:7443/sesam/sesam-1", "https://127.0.0.1:18401", "127.0.0.1:21000"} {
+	for _, address := range []string{
+		"https://127.0.0.1:7443/sesam/sesam-1",
+		"https://127.0.0.1:18401",
+		"127.0.0.1:21000",
+	} {
 		got := shown()
 		if !strings.Contains(got, address) || strings.Contains(got, "another program") {
 			t.Errorf("%s is missing, or a port still counts as closed: %s", address, got)
@@ -221,9 +282,14 @@ func TestTunnelsAreShown(t *testing.T) {
 	if n := w.want(t, 200, "GET", "/v1/nodes/near-1", ""); fmt.Sprint(n["tunnels"]) != "[backup-1]" {
 		t.Errorf("the node's tunnels: %v", n["tunnels"])
 	}
+
 	page := w.ask(t, "GET", "/metrics", "").Body.String()
-	for _, line := range []string{`bcm_tunnel_open{node="backup-1"} 1`, `bcm_tunnel_streams{node="backup-1"} 3`,
-		`bcm_tunnel_bytes_total{direction="to",node="backup-1"} 10`, `bcm_tunnel_bytes_total{direction="from",node="backup-1"} 20`} {
+	for _, line := range []string{
+		`bcm_tunnel_open{node="backup-1"} 1`,
+		`bcm_tunnel_streams{node="backup-1"} 3`,
+		`bcm_tunnel_bytes_total{direction="to",node="backup-1"} 10`,
+		`bcm_tunnel_bytes_total{direction="from",node="backup-1"} 20`,
+	} {
 		if !strings.Contains(page, line) {
 			t.Errorf("the metrics lack %s", line)
 		}
@@ -250,7 +316,9 @@ func TestInvalidEntrances(t *testing.T) {
 			t.Errorf("%s: %+v", name, p)
 		}
 	}
-	out := w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"sni":"sesam-1.example.org","entrances":[{"listen":18401},{"listen":21000,"to":11000}]}`)
+
+	out := w.want(t, 200, "PATCH", "/v1/nodes/sesam-1",
+		`{"sni":"sesam-1.example.org","entrances":[{"listen":18401},{"listen":21000,"to":11000}]}`)
 	s := fmt.Sprint(out["server"])
 	if !strings.Contains(s, "sesam-1.example.org") || !strings.Contains(s, "listen.sesam") {
 		t.Error(s)

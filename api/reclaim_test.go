@@ -25,7 +25,12 @@ func leaveOldCopy(t *testing.T, w *world) {
 	t.Helper()
 
 	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
-	w.Must(t, "node:s9", &gridcmd.ReportNode{ID: "s9", Understands: fsm.Version, Capacity: fsm.Capacity{Total: 100, Free: 4}})
+	w.Must(t, "node:s9", &gridcmd.ReportNode{
+		ID:          "s9",
+		Understands: fsm.Version,
+		Capacity:    fsm.Capacity{Total: 100, Free: 4},
+	})
+
 	reportUsage(t, w, "s9", usage.Report{Bytes: 62e6})
 	reportUsage(t, w, "n2", usage.Report{Bytes: 62e6})
 }
@@ -41,6 +46,7 @@ func spaceScenes() []scene {
 			}
 		}
 	}
+
 	released := func(t *testing.T, w *world) {
 		leaveOldCopy(t, w)
 		w.Must(t, "user:admin", &catalogcmd.ReleaseCopies{Storage: "s9", Repositories: []string{"r1"}})
@@ -49,6 +55,7 @@ func spaceScenes() []scene {
 		countdown := usage.Countdown{Release: v.UsageOf("r1", "s9").Release, Until: v.At.Add(72 * time.Hour)}
 		reportUsage(t, w, "s9", usage.Report{Bytes: 62e6, Countdown: countdown})
 	}
+
 	full := []string{"quota_full"}
 	nearly := []string{"quota_nearly_full"}
 
@@ -57,7 +64,9 @@ func spaceScenes() []scene {
 		{"a full storage will delete an old copy", []string{"storage_nearly_full"}, released},
 		{"the state is older than a move", []string{"data_moved"}, func(t *testing.T, w *world) {
 			w.Must(t, "user:admin", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
-			w.Must(t, "node:n2", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r1", Purged: fsm.Fence{Index: 900}}}})
+			w.Must(t, "node:n2", &catalogcmd.ReportUsage{
+				Reports: []usage.Report{{Repository: "r1", Purged: fsm.Fence{Index: 900}}},
+			})
 		}},
 		{"a quota is exceeded", full, quota(usage.Report{Bytes: 550e3, Deleted: 100e3})},
 		{"a blob did not fit", full, quota(usage.Report{Bytes: 4e3, Refusal: usage.Refusal{Quota: 600e3}})},
@@ -90,7 +99,8 @@ func TestReclaim(t *testing.T) {
 	} {
 		got := w.ask(t, step.method, step.path, step.body)
 		if got.Code != step.status || !strings.Contains(got.Body.String(), step.want) {
-			t.Errorf("%s %s: got %d %s, want %d with %s", step.path, step.body, got.Code, got.Body, step.status, step.want)
+			t.Errorf("%s %s: got %d %s, want %d with %s",
+				step.path, step.body, got.Code, got.Body, step.status, step.want)
 		}
 	}
 }

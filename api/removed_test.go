@@ -37,7 +37,13 @@ func TestListsKeepNamesOfRemovedObjects(t *testing.T) {
 	check("with a new task of that name")
 
 	w.want(t, 204, "DELETE", "/v1/tasks/files", "")
-	w.Must(t, "user:admin", &catalogcmd.DeleteBackup{ID: "b1", Job: "f1"}, &catalogcmd.DeleteBackup{ID: "b2", Job: "f2"})
+	w.Must(
+		t,
+		"user:admin",
+		&catalogcmd.DeleteBackup{ID: "b1", Job: "f1"},
+		&catalogcmd.DeleteBackup{ID: "b2", Job: "f2"},
+	)
+
 	w.want(t, 204, "DELETE", "/v1/clients/c1", "")
 	check("without the client")
 }

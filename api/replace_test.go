@@ -24,6 +24,7 @@ func TestReplaceLostManager(t *testing.T) {
 			t.Errorf("%s: %+v", name, p)
 		}
 	}
+
 	refused("manager-9", "is online")
 	refused("storage-1", "not a manager")
 	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "m9", From: grid.Online, To: grid.Offline})
@@ -36,6 +37,7 @@ func TestReplaceLostManager(t *testing.T) {
 	n := newNewcomer(t, w.joinToken(t, "1", `["cluster-manager"]`), "m10", grid.RoleManager)
 	n.Node.Name = "manager-9"
 	w.want(t, 200, "POST", "/v1/join", n.body(t))
+
 	if _, ok := w.State.Now().Nodes.Get("m9"); ok {
 		t.Error("the lost manager is still there")
 	}

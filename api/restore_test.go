@@ -13,11 +13,21 @@ import (
 func TestRestoreOfSeveralPaths(t *testing.T) {
 	w := newGrownWorld(t)
 	for body, want := range map[string]fsm.Restore{
-		`{"paths":["/a/b","/a/c/d","/a/b/x"],"node":"backup-1","target":"/t","overwrite":"beside","dry_run":true}`: {Path: "/a",
-			Only: []string{"b", "c/d"}, Target: "/t", Overwrite: fsm.Beside, DryRun: true},
-		`{"paths":["a/b/"],"origin":true}`:                       {Path: "/a/b", Origin: true, Overwrite: fsm.Never},
-		`{"paths":["/a","/"],"node":"backup-1","target":"/t"}`:   {Path: "/", Target: "/t", Overwrite: fsm.Never},
-		`{"paths":["/ab","/a"],"node":"backup-1","target":"/t"}`: {Path: "/", Only: []string{"a", "ab"}, Target: "/t", Overwrite: fsm.Never},
+		`{"paths":["/a/b","/a/c/d","/a/b/x"],"node":"backup-1","target":"/t","overwrite":"beside","dry_run":true}`: {
+			Path:      "/a",
+			Only:      []string{"b", "c/d"},
+			Target:    "/t",
+			Overwrite: fsm.Beside,
+			DryRun:    true,
+		},
+		`{"paths":["a/b/"],"origin":true}`:                     {Path: "/a/b", Origin: true, Overwrite: fsm.Never},
+		`{"paths":["/a","/"],"node":"backup-1","target":"/t"}`: {Path: "/", Target: "/t", Overwrite: fsm.Never},
+		`{"paths":["/ab","/a"],"node":"backup-1","target":"/t"}`: {
+			Path:      "/",
+			Only:      []string{"a", "ab"},
+			Target:    "/t",
+			Overwrite: fsm.Never,
+		},
 	} {
 		rec := w.ask(t, "POST", "/v1/backups/b1/restore", body)
 		var shown backupapi.Job
@@ -25,6 +35,7 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 		if err != nil || rec.Code != 202 {
 			t.Fatalf("%s: %d %s", body, rec.Code, rec.Body)
 		}
+
 		j, _ := w.State.Now().Jobs.Get(shown.ID)
 		got := j.Restore
 		got.At = 0
@@ -32,7 +43,11 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 		if a != b || j.Wish != "n1" {
 			t.Errorf("%s: %s on %s, want %s", body, a, j.Wish, b)
 		}
-		if (shown.Note != "") != want.DryRun || len(shown.Paths) != len(want.Only) || shown.DryRun != want.DryRun || shown.Origin != want.Origin {
+
+		if (shown.Note != "") != want.DryRun ||
+			len(shown.Paths) != len(want.Only) ||
+			shown.DryRun != want.DryRun ||
+			shown.Origin != want.Origin {
 			t.Errorf("%s is shown as %+v", body, shown)
 		}
 	}
@@ -43,7 +58,11 @@ func TestRestoreOwners(t *testing.T) {
 	w := newGrownWorld(t)
 	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	for path, what := range map[string]string{"/v1/backups/b1/restore": "", "/v1/repositories/c1/restore": `"snapshot":"snap-0",`} {
+
+	for path, what := range map[string]string{
+		"/v1/backups/b1/restore":      "",
+		"/v1/repositories/c1/restore": `"snapshot":"snap-0",`,
+	} {
 		body := func(owners string) string {
 			return `{` + what + `"node":"backup-1","target":"/t","owners":"` + owners + `"}`
 		}
@@ -52,6 +71,7 @@ func TestRestoreOwners(t *testing.T) {
 				t.Errorf("%s by %s: %v", path, owners, out)
 			}
 		}
+
 		w.want(t, 422, "POST", path, body("nobody"))
 	}
 }
@@ -59,6 +79,7 @@ func TestRestoreOwners(t *testing.T) {
 func TestBadRestores(t *testing.T) {
 	w := newGrownWorld(t)
 	before := w.State.Now().Jobs.Len()
+
 	for body, field := range map[string]string{
 		`{"paths":["/a","../b"],"node":"backup-1","target":"/t"}`:           "paths",
 		`{"paths":["/a",""],"node":"backup-1","target":"/t"}`:               "paths",
@@ -78,6 +99,7 @@ func TestBadRestores(t *testing.T) {
 			t.Errorf("%.80s: %+v", body, p)
 		}
 	}
+
 	if after := w.State.Now().Jobs.Len(); after != before {
 		t.Error("an invalid request created a job")
 	}
@@ -93,6 +115,7 @@ func TestExactRestoresAndLongPaths(t *testing.T) {
 	if got["exact"] != true || got["overwrite"] != "always" {
 		t.Errorf("got %v, want an exact restore that overwrites", got)
 	}
+
 	w.want(t, 422, "POST", route, `{"origin":true,"exact":true,"overwrite":"never"}`)
 	w.want(t, 422, "POST", route, `{"node":"backup-1","target":"/srv/..","exact":true}`)
 	w.want(t, 202, "POST", route, `{"origin":true,"path":"`+strings.Repeat("/long", 1100)+`"}`)

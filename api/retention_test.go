@@ -11,7 +11,12 @@ import (
 // or another. It changes nothing.
 func TestPreviewRetention(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2"}})
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+		ID:      "b2",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2"},
+	})
+
 	rows := rowsOf(w.State.Now())
 	preview := func(body string) (kept, gone float64, reasons []any) {
 		t.Helper()
@@ -20,8 +25,10 @@ func TestPreviewRetention(t *testing.T) {
 		if len(items) != 2 || items[0].(map[string]any)["backup"] != "b2" {
 			t.Fatalf("%v", items)
 		}
+
 		return out["kept"].(float64), out["gone"].(float64), items[0].(map[string]any)["reasons"].([]any)
 	}
+
 	kept, gone, reasons := preview("")
 	if kept != 2 || gone != 0 || reasons[1] != "daily 1 of 7" {
 		t.Errorf("the task's own policy: %v kept, %v deleted, %v", kept, gone, reasons)
@@ -30,6 +37,7 @@ func TestPreviewRetention(t *testing.T) {
 	if kept != 2 || gone != 0 || reasons[0] != "last 1 of 2" {
 		t.Errorf("another policy: %v kept, %v deleted, %v", kept, gone, reasons)
 	}
+
 	kept, gone, _ = preview(`{"retention":{}}`)
 	if kept != 2 || gone != 0 {
 		t.Errorf("no policy: %v kept, %v deleted", kept, gone)
@@ -42,11 +50,13 @@ func TestPreviewRetention(t *testing.T) {
 // A backup that is pinned or on hold can't be deleted, and the error says why.
 func TestProtectedBackupsAreNotDeleted(t *testing.T) {
 	w := newGrownWorld(t)
-	out := w.want(t, 200, "PATCH", "/v1/backups/b1", `{"pinned":true,"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`)
+	out := w.want(t, 200, "PATCH", "/v1/backups/b1",
+		`{"pinned":true,"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`)
 	hold := out["hold"].(map[string]any)
 	if out["pinned"] != true || hold["by"] != "user:admin" {
 		t.Errorf("%v", out)
 	}
+
 	refused := func(says string) {
 		t.Helper()
 		p := problemIn(t, w.ask(t, "DELETE", "/v1/backups/b1", ""))
@@ -54,10 +64,12 @@ func TestProtectedBackupsAreNotDeleted(t *testing.T) {
 			t.Errorf("%d %s, not one that says %q", p.Status, p.Detail, says)
 		}
 	}
+
 	refused("backup b1 is pinned: it cannot be deleted")
 	w.want(t, 200, "PATCH", "/v1/backups/b1", `{"pinned":false}`)
 	refused("backup b1 is on hold until 2027-01-01T00:00:00Z by user:admin (audit): it cannot be deleted")
 	w.want(t, 200, "PATCH", "/v1/backups/b1", `{"hold":{}}`)
+
 	if rec := w.ask(t, "DELETE", "/v1/backups/b1", ""); rec.Code != 204 {
 		t.Errorf("%d %s", rec.Code, rec.Body)
 	}

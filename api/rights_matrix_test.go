@@ -66,7 +66,13 @@ func (m *matrix) member(t *testing.T, name string, groups ...string) identity {
 
 	m.users++
 	id := fmt.Sprint("caller-", m.users)
-	m.Must(t, "system:test", &accesscmd.CreateUser{ID: id, Name: id, Groups: groups, Password: apitest.AdminHash()})
+	m.Must(t, "system:test", &accesscmd.CreateUser{
+		ID:       id,
+		Name:     id,
+		Groups:   groups,
+		Password: apitest.AdminHash(),
+	})
+
 	u, _ := m.view().Users.Get(id)
 
 	return identity{name: name, header: "Bearer " + m.speaksFor(t, id), access: m.view().Access(u)}
@@ -77,7 +83,12 @@ func (m *matrix) holder(t *testing.T, name string, rights []access.Right) identi
 	t.Helper()
 
 	id := fmt.Sprint("rights-", m.users)
-	m.Must(t, "user:admin", &accesscmd.CreateGroup{ID: id, Name: id, Rights: rights, Rank: 100})
+	m.Must(t, "user:admin", &accesscmd.CreateGroup{
+		ID:     id,
+		Name:   id,
+		Rights: rights,
+		Rank:   100,
+	})
 
 	return m.member(t, name, id)
 }
@@ -108,6 +119,7 @@ func (m *matrix) send(t *testing.T, who identity, q asked) (rec *httptest.Respon
 			effects = append(effects, e.Action)
 		}
 	}
+
 	if rowsOf(m.view()) != rowsOf(before) {
 		effects = append(effects, "changed rows")
 	}
@@ -131,7 +143,9 @@ func (m *matrix) checkRefused(t *testing.T, who identity, q asked, missing []acc
 		return strings.Contains(rec.Body.String(), "the right "+string(r))
 	})
 
-	onlyReads := !slices.ContainsFunc(missing, func(r access.Right) bool { return !strings.HasSuffix(string(r), ":read") })
+	onlyReads := !slices.ContainsFunc(missing, func(r access.Right) bool {
+		return !strings.HasSuffix(string(r), ":read")
+	})
 
 	switch {
 	case rec.Code == http.StatusNotFound && onlyReads && q.id == "silenceAlert": // the caller can't see the alert
@@ -225,6 +239,7 @@ func TestRightsFollowEffects(t *testing.T) {
 	for _, w := range ways {
 		m.exactly(t, w.needs) // only accounts that are older than a request can grant it
 	}
+
 	m.furnish(t)
 
 	for _, w := range ways {
@@ -261,6 +276,7 @@ func TestRightsCoverAllRoutes(t *testing.T) {
 	for _, q := range goldenRequests() {
 		tried[q.id] = listed[q.id] != access.Self
 	}
+
 	for _, way := range allWays(t, w.view()) {
 		tried[way.id] = true
 	}

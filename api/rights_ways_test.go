@@ -44,7 +44,13 @@ func (w *world) addManagers(t *testing.T) {
 	}
 
 	for _, n := range []string{"2", "3"} {
-		member := backend.Member{ID: "m" + n, Name: "manager-" + n, Voter: true, Healthy: true}
+		member := backend.Member{
+			ID:      "m" + n,
+			Name:    "manager-" + n,
+			Voter:   true,
+			Healthy: true,
+		}
+
 		w.Admit(t, member.ID, member.Name, grid.RoleManager)
 		w.status.Members = append(w.status.Members, member)
 	}
@@ -59,7 +65,12 @@ func (m *matrix) furnish(t *testing.T) {
 	m.api.Contents = func(*fsm.View) (kit.Contents, error) { return kit.Contents{}, nil }
 
 	m.addManagers(t)
-	m.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Understands: fsm.Version, Addresses: grid.Addresses{API: "m1:7443"}})
+	m.Must(t, "node:m1", &gridcmd.ReportNode{
+		ID:          "m1",
+		Understands: fsm.Version,
+		Addresses:   grid.Addresses{API: "m1:7443"},
+	})
+
 	m.Admit(t, "n4", "backup-2", grid.RoleBackupManager)
 	a, _ := m.view().Assignments.Get("cl1")
 	m.Must(t, "plan:assign", &catalogcmd.PutAssignment{
@@ -70,11 +81,15 @@ func (m *matrix) furnish(t *testing.T) {
 	})
 
 	stats := fsm.Stats{Files: 1, Bytes: 1} // suspicious
-	m.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{
-		Status:   fsm.Succeeded,
-		Snapshot: "snap-2",
-		Stats:    stats,
-	}})
+	m.Must(t, "node:n1", &catalogcmd.FinishBackup{
+		ID:      "b2",
+		Attempt: 1,
+		Outcome: fsm.Outcome{
+			Status:   fsm.Succeeded,
+			Snapshot: "snap-2",
+			Stats:    stats,
+		},
+	})
 
 	m.Must(t, "user:admin",
 		&catalogcmd.ProtectBackup{ID: "b1", Pinned: new(true)},
@@ -104,6 +119,7 @@ func backupWays() []way {
 		run    = "POST /v1/backups "
 		source = run + `{"client":"c1","source":`
 	)
+
 	write := []access.Right{access.BackupsRun, access.DataWrite}
 
 	return []way{
@@ -114,7 +130,8 @@ func backupWays() []way {
 		newWay("rerunBackup", "task", "POST /v1/backups/b4/rerun", access.BackupsRun),
 		newWay("rerunBackup", "source", "POST /v1/backups/b3/rerun", write...),
 		newWay("acceptBackup", "suspicious", "POST /v1/backups/b2/accept", access.DataWrite),
-		newWay("protectBackup", "unpin", `PATCH /v1/backups/b1 {"pinned":false}`, access.DataWrite, access.BackupsDelete),
+		newWay("protectBackup", "unpin", `PATCH /v1/backups/b1 {"pinned":false}`, access.DataWrite,
+			access.BackupsDelete),
 		newWay("copyRepository", "trim", `POST /v1/repositories/c1/copy {"trim":true}`, access.DataWrite),
 		newWay("cancelJob", "restore", "POST /v1/jobs/j1/cancel", access.BackupsRead, access.BackupsRestore),
 	}
@@ -122,7 +139,8 @@ func backupWays() []way {
 
 func restoreWays() []way {
 	restore := func(name, body string, more ...access.Right) way {
-		return newWay("restoreBackup", name, "POST /v1/backups/b1/restore "+body, append(more, access.BackupsRestore)...)
+		return newWay("restoreBackup", name, "POST /v1/backups/b1/restore "+body,
+			append(more, access.BackupsRestore)...)
 	}
 
 	return []way{
@@ -170,14 +188,17 @@ func accessWays(t *testing.T, v *fsm.View) []way {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	lock := jsonOf(t, clusterapi.RecoveryKitInput{Recipient: key.Recipient, Identity: key.Identity, Proof: key.Proof()})
 	operator := rightsOfGroup(v, access.Operators)
 
 	return []way{
-		newWay("grantApproval", "only copy", "POST /v1/approvals/storage/grant", access.NodesWrite, access.BackupsDelete),
+		newWay("grantApproval", "only copy", "POST /v1/approvals/storage/grant", access.NodesWrite,
+			access.BackupsDelete),
 		newWay("grantApproval", "setting", "POST /v1/approvals/off/grant", access.ClusterWrite),
 		newWay("denyApproval", "setting", "POST /v1/approvals/off/deny", access.ClusterWrite),
-		newWay("updateUser", "disable", `PATCH /v1/users/ada {"enabled":false}`, append(operator, access.UsersWrite)...),
+		newWay("updateUser", "disable", `PATCH /v1/users/ada {"enabled":false}`,
+			append(operator, access.UsersWrite)...),
 		newWay("updateGroup", "more rights", `PATCH /v1/groups/Helpdesk {"rights":["data:write"]}`,
 			access.GroupsWrite, access.DataWrite, access.BackupsRead, access.BackupsRestore),
 		newWay("saveRecoveryKit", "kit", "POST /v1/cluster/recovery-kit "+lock, access.ClusterWrite),

@@ -28,20 +28,25 @@ func TestEveryRouteHasARight(t *testing.T) {
 		if strings.HasPrefix(r.Path, proxy.Root) {
 			methods = nil // these requests bypass the router
 		}
+
 		for _, m := range methods {
 			rights[m+" "+rest.GinPath(r.Path)] = r.Right
 		}
+
 		if ids[r.ID] {
 			t.Errorf("two routes have the operation id %s", r.ID)
 		}
+
 		ids[r.ID] = true
 	}
+
 	served := w.api.Engine.Routes()
 	for _, r := range served {
 		if right := rights[r.Method+" "+r.Path]; !has(known, right) {
 			t.Errorf("%s %s has the unknown right %q", r.Method, r.Path, right)
 		}
 	}
+
 	if len(served) != len(rights) || len(served) < 70 {
 		t.Errorf("%d routes are served, but %d are in the table", len(served), len(rights))
 	}
@@ -53,6 +58,7 @@ func has[T comparable](list []T, v T) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -88,11 +94,26 @@ func strangers(t *testing.T, w *world) []stranger {
 	t.Helper()
 	ended := pki.NewBearer(pki.BearerAPI)
 	revoked := pki.NewBearer(pki.BearerAPI)
-	w.Must(t, "system:test",
-		&tokencmd.CreateToken{ID: "ended", Kind: access.APIToken, Hash: pki.HashSecret(ended), User: "u-ada", TTL: time.Minute},
-		&tokencmd.CreateToken{ID: "revoked", Kind: access.APIToken, Hash: pki.HashSecret(revoked), User: "u-ada"},
+	w.Must(
+		t,
+		"system:test",
+		&tokencmd.CreateToken{
+			ID:   "ended",
+			Kind: access.APIToken,
+			Hash: pki.HashSecret(ended),
+			User: "u-ada",
+			TTL:  time.Minute,
+		},
+		&tokencmd.CreateToken{
+			ID:   "revoked",
+			Kind: access.APIToken,
+			Hash: pki.HashSecret(revoked),
+			User: "u-ada",
+		},
 		&tokencmd.RevokeToken{ID: "revoked"},
-		&accesscmd.CreateUser{ID: "u-nil", Name: "nil", Password: adminHash()})
+		&accesscmd.CreateUser{ID: "u-nil", Name: "nil", Password: adminHash()},
+	)
+
 	all := []stranger{
 		{"without a token", "", 401, fsm.Unauthorized},
 		{"with an unknown token", pki.NewBearer(pki.BearerAPI), 401, fsm.Unauthorized},
@@ -102,6 +123,7 @@ func strangers(t *testing.T, w *world) []stranger {
 		{"with a disabled user's token", w.speaksFor(t, "u-bob"), 401, fsm.Unauthorized},
 		{"without the right", w.speaksFor(t, "u-nil"), 403, fsm.Denied},
 	}
+
 	w.Tick(2 * time.Minute)
 	return all
 }
@@ -111,8 +133,11 @@ func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 	w := newGrownWorld(t)
 	unwanted := strangers(t, w)
 	before := w.State.Now().Digest()
+
 	for _, r := range w.api.Routes {
-		path := strings.NewReplacer("{backup}", "b1", "{node}", "n1", "{user}", "ada", "{client}", "c1", "{task}", "files").Replace(r.Path)
+		path := strings.NewReplacer("{backup}", "b1", "{node}", "n1", "{user}", "ada", "{client}",
+			"c1", "{task}", "files").Replace(
+			r.Path)
 		for _, s := range unwanted {
 			if r.Right == rest.Anyone || r.Right == access.Self && s.status == 403 {
 				continue
@@ -121,6 +146,7 @@ func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 			if s.token != "" {
 				authorization = "Bearer " + s.token
 			}
+
 			rec := w.ask(t, tried(r), path, "", "Authorization", authorization)
 			got := problemIn(t, rec)
 			if rec.Code != s.status || got.Code != s.code {
@@ -134,6 +160,7 @@ func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 			}
 		}
 	}
+
 	if after := w.State.Now().Digest(); after != before {
 		t.Error("a refused request changed the state")
 	}
@@ -145,16 +172,34 @@ func TestRightOfRouteIsSufficient(t *testing.T) {
 	tokens := make(map[access.Right]string)
 	for i, right := range access.Rights() {
 		name := "only-" + strings.ReplaceAll(string(right), ":", "-")
-		w.Must(t, "user:admin", &accesscmd.CreateGroup{ID: name, Name: name, Rights: []access.Right{right}, Rank: i},
-			&accesscmd.CreateUser{ID: name, Name: name, Groups: []string{name}, Password: adminHash()})
+		w.Must(
+			t,
+			"user:admin",
+			&accesscmd.CreateGroup{
+				ID:     name,
+				Name:   name,
+				Rights: []access.Right{right},
+				Rank:   i,
+			},
+			&accesscmd.CreateUser{
+				ID:       name,
+				Name:     name,
+				Groups:   []string{name},
+				Password: adminHash(),
+			},
+		)
+
 		tokens[right] = w.speaksFor(t, name)
 	}
+
 	for _, r := range w.api.Routes {
 		token, ok := tokens[r.Right]
 		if !ok || r.ID == "stream" || r.ID == "followLog" { // these responses do not end
 			continue
 		}
-		rec := w.ask(t, tried(r), strings.NewReplacer("{", "", "}", "").Replace(r.Path), "", "Authorization", "Bearer "+token)
+
+		rec := w.ask(t, tried(r), strings.NewReplacer("{", "", "}", "").Replace(r.Path), "",
+			"Authorization", "Bearer "+token)
 		if rec.Code == http.StatusForbidden || rec.Code == http.StatusUnauthorized || rec.Code >= 500 {
 			t.Errorf("%s %s with %s: %d %s", r.Method, r.Path, r.Right, rec.Code, rec.Body)
 		}

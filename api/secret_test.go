@@ -12,21 +12,37 @@ func TestSecretsOfCommands(t *testing.T) {
 	w := newWorld(t)
 	const word = "correct horse"
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
+
 	for _, c := range []struct{ method, path, body string }{
-		{method: "POST", path: "/v1/tasks", body: `{"name":"dump","client":"db-1","source":{"command":["pg_dump"],"name":"x"},"command_user":"postgres","secrets":{"PGPASSWORD":"` + word + `"}}`},
+		{
+			method: "POST",
+			path:   "/v1/tasks",
+			body: `{"name":"dump","client":"db-1","source":{"command":["pg_dump"],"name":"x"},` +
+				`"command_user":"postgres","secrets":{"PGPASSWORD":"` +
+				word + `"}}`,
+		},
 		{"PATCH", "/v1/tasks/dump", `{"secrets":{"PGPASSWORD":"` + word + `"}}`},
-		{method: "POST", path: "/v1/backups", body: `{"client":"db-1","source":{"command":["pg_dump"],"name":"x"},"secrets":{"PGPASSWORD":"` + word + `"}}`},
-		{"GET", "/v1/tasks/dump", ""}, {"GET", "/v1/tasks", ""}, {"GET", "/v1/backups", ""},
+		{
+			method: "POST",
+			path:   "/v1/backups",
+			body: `{"client":"db-1","source":{"command":["pg_dump"],"name":"x"},"secrets":{"PGPASSWORD":"` +
+				word + `"}}`,
+		},
+		{"GET", "/v1/tasks/dump", ""},
+		{"GET", "/v1/tasks", ""},
+		{"GET", "/v1/backups", ""},
 	} {
 		answer := w.ask(t, c.method, c.path, c.body)
 		if answer.Code >= 300 || strings.Contains(answer.Body.String(), word) {
 			t.Errorf("%s %s: %d %s", c.method, c.path, answer.Code, answer.Body)
 		}
 	}
+
 	task, ok := w.view().Tasks.Find("dump")
 	if !ok || task.Commands.User != "postgres" || len(task.Commands.Secrets) != 1 {
 		t.Fatalf("%+v", task)
 	}
+
 	secret := task.Commands.Secrets[0]
 	plain, err := pki.Open(w.key, "command/"+secret.ID, secret.Sealed)
 	if err != nil || string(plain) != word {

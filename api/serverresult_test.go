@@ -18,6 +18,7 @@ func TestUnknownResultsOfServers(t *testing.T) {
 		byStatus, _ := backups["by_status"].(map[string]any)
 		return byStatus["succeeded"]
 	}
+
 	before := succeeded()
 
 	task := fsm.Observed{Name: "far", State: "unknown", Facts: fsm.Facts{Enabled: true}}
@@ -27,6 +28,7 @@ func TestUnknownResultsOfServers(t *testing.T) {
 		State:  "unknown",
 		Facts:  fsm.Facts{Comment: "state d"},
 	}
+
 	w.Must(t, "node:"+carrierOf(t, w, "v1"),
 		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{task}},
 		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{result}})

@@ -31,28 +31,39 @@ func TestSession(t *testing.T) {
 	if len(cookies) != 1 || rec.Code != 200 {
 		t.Fatalf("%d %s", rec.Code, rec.Body)
 	}
+
 	c := cookies[0]
-	if c.Name != rest.CookieName || !c.Secure || !c.HttpOnly || c.SameSite != http.SameSiteStrictMode || c.Path != "/" || c.Domain != "" {
+	if c.Name != rest.CookieName ||
+		!c.Secure ||
+		!c.HttpOnly ||
+		c.SameSite != http.SameSiteStrictMode ||
+		c.Path != "/" ||
+		c.Domain != "" {
 		t.Errorf("the cookie is %+v", c)
 	}
+
 	by := []string{"Authorization", "", "Cookie", c.Name + "=" + c.Value}
 	me := w.want(t, 200, "GET", "/v1/me", "", by...)
 	if me["user"].(map[string]any)["name"] != "ada" || me["served_by"] != "manager-1" {
 		t.Errorf("me: %v", me)
 	}
+
 	got := w.ask(t, "POST", "/v1/logout", "", by...)
 	if got.Code != 204 || got.Result().Cookies()[0].MaxAge >= 0 {
 		t.Errorf("logout: status %d, or the cookie was not deleted", got.Code)
 	}
+
 	w.want(t, 401, "GET", "/v1/me", "", by...)
 	if p := problemIn(t, w.ask(t, "POST", "/v1/logout", "")); p.Code != fsm.Conflict {
 		t.Errorf("logging out with an API token: %+v", p)
 	}
+
 	token := w.login(t, "ada", adminPassword)
 	for lived := time.Duration(0); lived < accessapi.SessionLife-time.Minute; lived += 20 * time.Minute {
 		w.want(t, 200, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 		w.Tick(20 * time.Minute)
 	}
+
 	w.Tick(time.Minute)
 	w.want(t, 401, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 }
@@ -61,8 +72,15 @@ func TestSession(t *testing.T) {
 func TestWrongLogins(t *testing.T) {
 	w := newGrownWorld(t)
 	var details []string
-	for _, c := range [][2]string{{"ada", "wrong"}, {"nobody", "wrong"}, {"bob", adminPassword}, {"ada", ""}, {"", ""}, {"u-ada", adminPassword},
-		{"ada", strings.Repeat("x", 5000)}} {
+	for _, c := range [][2]string{
+		{"ada", "wrong"},
+		{"nobody", "wrong"},
+		{"bob", adminPassword},
+		{"ada", ""},
+		{"", ""},
+		{"u-ada", adminPassword},
+		{"ada", strings.Repeat("x", 5000)},
+	} {
 		rec := w.ask(t, "POST", "/v1/login", loginBody(c[0], c[1]), "Authorization", "")
 		p := problemIn(t, rec)
 		if p.Status != 401 || len(rec.Result().Cookies()) > 0 {
@@ -71,6 +89,7 @@ func TestWrongLogins(t *testing.T) {
 			details = append(details, p.Detail)
 		}
 	}
+
 	for _, d := range details {
 		if d != details[0] {
 			t.Errorf("the error messages differ: %q and %q", d, details[0])
@@ -91,7 +110,8 @@ func TestCrossOrigin(t *testing.T) {
 		{"a sister site", "Sec-Fetch-Site", "same-site", 403},
 		{"another origin", "Origin", "https://evil.example", 403},
 	} {
-		rec := w.ask(t, "POST", "/v1/clients", `{"name":"`+c.name+`"}`, "Authorization", "", "Cookie", cookie, c.header, c.value)
+		rec := w.ask(t, "POST", "/v1/clients", `{"name":"`+c.name+`"}`, "Authorization", "",
+			"Cookie", cookie, c.header, c.value)
 		if rec.Code != c.status {
 			t.Errorf("%s: %d %s", c.name, rec.Code, rec.Body)
 		}
@@ -127,6 +147,7 @@ func TestLostRightsApplyImmediately(t *testing.T) {
 		token := w.login(t, "ada", adminPassword)
 		w.want(t, 200, "GET", "/v1/nodes", "", "Authorization", "Bearer "+token)
 		w.Must(t, "user:admin", change)
+
 		rec := w.ask(t, "GET", "/v1/nodes", "", "Authorization", "Bearer "+token)
 		if rec.Code != 401 && rec.Code != 403 {
 			t.Errorf("%s: %d", name, rec.Code)
@@ -137,7 +158,13 @@ func TestLostRightsApplyImmediately(t *testing.T) {
 // The API enforces ranks: users can't grant more rights than they have.
 func TestRanks(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Must(t, "user:admin", &accesscmd.CreateUser{ID: "u-deputy", Name: "deputy", Groups: []string{access.Administrators}, Password: adminHash()})
+	w.Must(t, "user:admin", &accesscmd.CreateUser{
+		ID:       "u-deputy",
+		Name:     "deputy",
+		Groups:   []string{access.Administrators},
+		Password: adminHash(),
+	})
+
 	by := []string{"Authorization", "Bearer " + w.speaksFor(t, "u-deputy")}
 	for path, body := range map[string]string{
 		"/v1/users/ada":    `{"groups":["Superusers"]}`,
@@ -149,6 +176,7 @@ func TestRanks(t *testing.T) {
 			t.Errorf("%s %s: %+v", path, body, p)
 		}
 	}
+
 	w.want(t, 403, "DELETE", "/v1/users/admin", "", by...)
 	w.want(t, 403, "POST", "/v1/api-tokens", `{"user":"admin"}`, by...)
 	w.want(t, 200, "PATCH", "/v1/users/ada", `{"groups":["Administrators"]}`, by...)
@@ -164,6 +192,7 @@ func TestLoginsAreLimited(t *testing.T) {
 	w.want(t, 401, "POST", "/v1/login", loginBody("ghost", strings.Repeat("x", 5000)), spoofed...)
 	w.wait = 1300 * time.Millisecond
 	rec := w.ask(t, "POST", "/v1/login", loginBody("ada", adminPassword), spoofed...)
+
 	p := problemIn(t, rec)
 	if p.Status != 429 || p.Code != fsm.Exhausted || rec.Header().Get("Retry-After") != "2" {
 		t.Errorf("%+v, Retry-After %q", p, rec.Header().Get("Retry-After"))
@@ -172,7 +201,11 @@ func TestLoginsAreLimited(t *testing.T) {
 	if p := problemIn(t, rec); p.Status != 429 {
 		t.Errorf("changing the password: %+v", p)
 	}
-	want := []string{"ada 192.0.2.1 true", "ada 192.0.2.1 false", "ghost 192.0.2.1 false", "ada 192.0.2.1 put off", "admin 192.0.2.1 put off"}
+
+	want := []string{
+		"ada 192.0.2.1 true", "ada 192.0.2.1 false", "ghost 192.0.2.1 false",
+		"ada 192.0.2.1 put off", "admin 192.0.2.1 put off",
+	}
 	if !slices.Equal(w.logins, want) {
 		t.Errorf("wrong login attempts were reported: %q", w.logins)
 	}
@@ -188,38 +221,47 @@ func TestIdleSessionsEnd(t *testing.T) {
 		t.Helper()
 		w.want(t, status, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 	}
+
 	seen := func() (n int) {
 		for s := range w.State.Now().Tokens.By("kind", string(access.Session)) {
 			if s.SeenAt != 0 {
 				n++
 			}
 		}
+
 		return n
 	}
+
 	w.Tick(access.SeeEvery - time.Minute)
 	me(used, 200)
 	if seen() != 0 {
 		t.Error("every request is stored as the last use")
 	}
+
 	w.Tick(10 * time.Minute)
 	stale := w.State.Now().Stale()
 	me(used, 200)
 	<-stale
+
 	if seen() != 1 {
 		t.Error("the last use is not stored")
 	}
+
 	w.Tick(20 * time.Minute)
 	p := problemIn(t, w.ask(t, "GET", "/v1/me", "", "Authorization", "Bearer "+idle))
 	if p.Status != 401 || !strings.Contains(p.Detail, "30 minutes") {
 		t.Errorf("an idle session: %+v", p)
 	}
+
 	w.mu.Lock()
 	w.refuse = fsm.Errorf(fsm.Unavailable, "no leader")
 	w.mu.Unlock()
+
 	for range 5 {
 		me(used, 200) // the session continues even if its use can't be stored
 		w.Tick(access.SessionIdle - time.Minute)
 	}
+
 	w.Tick(2 * time.Minute)
 	me(used, 401)
 	w.want(t, 200, "GET", "/v1/me", "") // API tokens have no idle timeout

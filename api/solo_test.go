@@ -44,8 +44,22 @@ func newSolo() *solo {
 		Cluster:  apitest.NewCluster(),
 		progress: make(map[string]fsm.Progress),
 		changed:  make(chan struct{}),
-		status: backend.Status{Term: 3, Leadership: backend.Leadership{Leader: "m1", LeaderName: "manager-1", LeaderAPI: "127.0.0.1:7443", IsLeader: true,
-			LastContact: 12 * time.Millisecond}, Members: []backend.Member{{ID: "m1", Name: "manager-1", Voter: true, Healthy: true}}},
+		status: backend.Status{
+			Term: 3,
+			Leadership: backend.Leadership{
+				Leader:      "m1",
+				LeaderName:  "manager-1",
+				LeaderAPI:   "127.0.0.1:7443",
+				IsLeader:    true,
+				LastContact: 12 * time.Millisecond,
+			},
+			Members: []backend.Member{{
+				ID:      "m1",
+				Name:    "manager-1",
+				Voter:   true,
+				Healthy: true,
+			}},
+		},
 	}
 }
 
@@ -53,9 +67,11 @@ func (s *solo) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Resul
 	s.mu.Lock()
 	refuse := s.refuse
 	s.mu.Unlock()
+
 	if refuse != nil {
 		return fsm.Result{}, refuse
 	}
+
 	return s.Cluster.Apply(ctx, by, cmd)
 }
 
@@ -83,9 +99,11 @@ func (s *solo) Tunnels(node string) []string { return s.tunnels[node] }
 func (s *solo) SetProgress(all []fsm.Progress) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, p := range all {
 		s.progress[p.Run] = p
 	}
+
 	close(s.changed)
 	s.changed = make(chan struct{})
 }
@@ -100,10 +118,12 @@ func (s *solo) Progress(run string) (fsm.Progress, bool) {
 func (s *solo) Progresses() []fsm.Progress {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	var all []fsm.Progress
 	for _, p := range s.progress {
 		all = append(all, p)
 	}
+
 	return all
 }
 
@@ -119,14 +139,22 @@ func (s *solo) Leadership() backend.Leadership { return s.Status().Leadership }
 func (s *solo) Status() backend.Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	status := s.status
 	status.CommitIndex = s.State.Now().Index
 	status.AppliedIndex = status.CommitIndex
+
 	return status
 }
 
-func (s *solo) TransferLeadership(_ context.Context, to string) error { s.moved = to; return nil }
-func (s *solo) RemoveMember(_ context.Context, id string) error       { s.removed = id; return nil }
+func (s *solo) TransferLeadership(_ context.Context, to string) error {
+	s.moved = to
+	return nil
+}
+func (s *solo) RemoveMember(_ context.Context, id string) error {
+	s.removed = id
+	return nil
+}
 
 func (s *solo) TryLogin(_ context.Context, account, from string) time.Duration {
 	s.mu.Lock()
@@ -134,6 +162,7 @@ func (s *solo) TryLogin(_ context.Context, account, from string) time.Duration {
 	if s.wait > 0 {
 		s.logins = append(s.logins, account+" "+from+" put off")
 	}
+
 	return s.wait
 }
 
@@ -174,8 +203,16 @@ func newWorld(t testing.TB) *world {
 	w := &world{solo: newSolo(), key: pki.Key{1, 2, 3}}
 	w.ca = w.Init(t, w.key)
 	w.token = w.speaksFor(t, "u-admin")
-	w.rebuild(t, rest.Config{Cluster: w.solo, Key: w.key, Name: "manager-1", Version: "test",
-		Now: w.Clock, Files: shelf{}})
+
+	w.rebuild(t, rest.Config{
+		Cluster: w.solo,
+		Key:     w.key,
+		Name:    "manager-1",
+		Version: "test",
+		Now:     w.Clock,
+		Files:   shelf{},
+	})
+
 	return w
 }
 
@@ -186,6 +223,7 @@ func (w *world) rebuild(t testing.TB, cfg rest.Config) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w.api = api
 }
 
@@ -201,7 +239,13 @@ func (w *world) setServers(t testing.TB, s backend.Servers) {
 func (w *world) speaksFor(t testing.TB, user string) string {
 	t.Helper()
 	token := pki.NewBearer(pki.BearerAPI)
-	w.Must(t, "system:test", &tokencmd.CreateToken{ID: pki.NewID(), Kind: access.APIToken, Hash: pki.HashSecret(token), User: user})
+	w.Must(t, "system:test", &tokencmd.CreateToken{
+		ID:   pki.NewID(),
+		Kind: access.APIToken,
+		Hash: pki.HashSecret(token),
+		User: user,
+	})
+
 	return token
 }
 

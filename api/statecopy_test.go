@@ -25,9 +25,17 @@ func upgraded(t *testing.T) *world {
 	if next := w.view().NextVersion(); next != 0 {
 		w.Must(t, "plan:members", &fsm.RaiseVersion{To: next})
 	}
+
 	w.api.Contents = func(v *fsm.View) (kit.Contents, error) {
-		return kit.Contents{Cluster: "grid", CreatedAt: w.Clock(), Index: v.Index, Digest: v.Digest(), Secrets: []byte(`{"cluster_key":"hidden"}`)}, nil
+		return kit.Contents{
+			Cluster:   "grid",
+			CreatedAt: w.Clock(),
+			Index:     v.Index,
+			Digest:    v.Digest(),
+			Secrets:   []byte(`{"cluster_key":"hidden"}`),
+		}, nil
 	}
+
 	return w
 }
 
@@ -39,6 +47,7 @@ func jsonOf(t *testing.T, v any) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return string(data)
 }
 
@@ -48,11 +57,15 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	body := jsonOf(t, clusterapi.RecoveryKitInput{Recipient: key.Recipient, Identity: key.Identity, Proof: key.Proof()})
 	rec := w.ask(t, "POST", "/v1/cluster/recovery-kit", body)
-	if rec.Code != 200 || rec.Header().Get("Content-Type") != rest.BinaryType || bytes.Contains(rec.Body.Bytes(), []byte("hidden")) {
+	if rec.Code != 200 ||
+		rec.Header().Get("Content-Type") != rest.BinaryType ||
+		bytes.Contains(rec.Body.Bytes(), []byte("hidden")) {
 		t.Fatalf("%d %v", rec.Code, rec.Header())
 	}
+
 	f, err := kit.Read(rec.Body)
 	if err != nil {
 		t.Fatal(err)
@@ -62,6 +75,7 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer state.Close()
+
 	v, err := fsm.ReadSnapshot(state)
 	if err != nil || v.Digest() != c.Digest {
 		t.Errorf("the state in the kit: %v", err)
@@ -71,11 +85,18 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 		t.Errorf("the audit trail does not name the user: %s", said)
 	}
 
-	w.Must(t, "system:test", &accesscmd.CreateUser{ID: "u-ada", Name: "ada", Groups: []string{access.Administrators}, Password: adminHash()})
+	w.Must(t, "system:test", &accesscmd.CreateUser{
+		ID:       "u-ada",
+		Name:     "ada",
+		Groups:   []string{access.Administrators},
+		Password: adminHash(),
+	})
+
 	ada := "Bearer " + w.speaksFor(t, "u-ada")
 	if rec := w.ask(t, "POST", "/v1/cluster/recovery-kit", body, "Authorization", ada); rec.Code != 403 {
 		t.Errorf("an administrator without the right gets status %d, want 403", rec.Code)
 	}
+
 	open := jsonOf(t, clusterapi.RecoveryKitInput{Recipient: key.Recipient, Identity: []byte(key.Secret())})
 	rec = w.ask(t, "POST", "/v1/cluster/recovery-kit", open)
 	if rec.Code != 422 && rec.Code != 400 {
@@ -92,25 +113,35 @@ func TestStateCopiesAreShown(t *testing.T) {
 			t.Errorf("the alerts lack %q: %s", want, said)
 		}
 	}
+
 	status := func(want string) map[string]any {
 		t.Helper()
 		got := w.want(t, 200, "GET", path, "")
 		if got["status"] != want {
 			t.Errorf("%v, want status %s", got, want)
 		}
+
 		return got
 	}
+
 	status("off")
 	alerts("no_state_copies")
 	key, err := kit.NewKey(kitPhrase)
 	if err != nil {
 		t.Fatal(err)
 	}
-	input := clusterapi.StateKeyInput{Recipient: key.Recipient, Identity: key.Identity, Secret: "AGE-SECRET-KEY-1NONSENSE"}
+
+	input := clusterapi.StateKeyInput{
+		Recipient: key.Recipient,
+		Identity:  key.Identity,
+		Secret:    "AGE-SECRET-KEY-1NONSENSE",
+	}
+
 	rec := w.ask(t, "PATCH", path, jsonOf(t, clusterapi.StateCopiesChange{Key: &input}))
 	if rec.Code < 400 || strings.Contains(rec.Body.String(), "NONSENSE") {
 		t.Errorf("an invalid private key gets status %d: %s", rec.Code, rec.Body)
 	}
+
 	input.Secret = key.Secret()
 	every := "2h"
 	got := w.want(t, 200, "PATCH", path, jsonOf(t, clusterapi.StateCopiesChange{Key: &input, Every: &every}))
@@ -120,18 +151,37 @@ func TestStateCopiesAreShown(t *testing.T) {
 	if strings.Contains(string(w.view().Setting(fsm.StateCopiesSetting)), "AGE-SECRET") {
 		t.Error("the private key is stored unencrypted")
 	}
-	w.Must(t, "system:state", &clustercmd.RecordStateCopy{Recipient: key.Recipient, Copy: &fsm.StateCopy{Name: "c1", Bytes: 5, Storages: []string{"m1"}}})
-	w.Must(t, "system:state", &clustercmd.RecordRehearsal{Recipient: key.Recipient, Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
+
+	w.Must(t, "system:state", &clustercmd.RecordStateCopy{
+		Recipient: key.Recipient,
+		Copy:      &fsm.StateCopy{Name: "c1", Bytes: 5, Storages: []string{"m1"}},
+	})
+
+	w.Must(t, "system:state", &clustercmd.RecordRehearsal{
+		Recipient: key.Recipient,
+		Rehearsal: fsm.StateRehearsal{Copy: "c1"},
+	})
+
 	status("good")
-	w.Must(t, "system:state", &clustercmd.RecordRehearsal{Recipient: key.Recipient, Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: "it is broken"}})
+	w.Must(t, "system:state", &clustercmd.RecordRehearsal{
+		Recipient: key.Recipient,
+		Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: "it is broken"},
+	})
+
 	status("failing")
 	alerts("rehearsal_failed")
 	metrics := w.ask(t, "GET", "/metrics", "").Body.String()
-	for _, want := range []string{"bcm_state_copies_enabled 1", "bcm_state_copy_bytes 5", "bcm_rehearsal_failures 1", "bcm_state_copy_overdue_timestamp_seconds "} {
+	for _, want := range []string{
+		"bcm_state_copies_enabled 1",
+		"bcm_state_copy_bytes 5",
+		"bcm_rehearsal_failures 1",
+		"bcm_state_copy_overdue_timestamp_seconds ",
+	} {
 		if !strings.Contains(metrics, want) {
 			t.Errorf("the metrics lack %s", want)
 		}
 	}
+
 	w.Tick(7 * time.Hour)
 	alerts("state_copy_overdue")
 }

@@ -53,16 +53,26 @@ func (w *world) listen(t *testing.T, query string, headers ...string) *listener 
 	ctx, cancel := context.WithCancel(t.Context())
 	r := httptest.NewRequestWithContext(ctx, "GET", "/v1/stream"+query, nil)
 	r.Header.Set("Authorization", "Bearer "+w.token)
+
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
+
 	from, to := io.Pipe()
-	l := &listener{t: t, close: cancel, events: make(chan told, 1000), beats: make(chan string, 1000), done: make(chan struct{})}
+	l := &listener{
+		t:      t,
+		close:  cancel,
+		events: make(chan told, 1000),
+		beats:  make(chan string, 1000),
+		done:   make(chan struct{}),
+	}
+
 	go func() {
 		w.api.Handler().ServeHTTP(&tap{make(http.Header), 200, to}, r)
 		to.Close()
 		close(l.done)
 	}()
+
 	go l.read(from)
 	t.Cleanup(cancel)
 	return l
@@ -108,6 +118,7 @@ func (l *listener) all() (events []told, short string) {
 			} else if e.name != "" {
 				names = append(names, e.name)
 			}
+
 			continue
 		default:
 			return events, strings.Join(names, ", ")
@@ -122,6 +133,7 @@ func lastID(events []told) string {
 			id = e.id
 		}
 	}
+
 	return id
 }
 
@@ -132,10 +144,12 @@ func TestStreamSendsChanges(t *testing.T) {
 		if _, got := l.all(); got != "ready, progress b2" {
 			t.Fatalf("first events: %s", got)
 		}
+
 		w.want(t, 200, "PATCH", "/v1/users/ada", `{"email":"x@y.z"}`)
 		w.want(t, 200, "PATCH", "/v1/users/ada", `{"email":"a@b.c"}`)
 		w.want(t, 201, "POST", "/v1/clients", `{"name":"not a topic"}`)
 		w.want(t, 204, "DELETE", "/v1/users/bob", "")
+
 		events, got := l.all()
 		if got != "users u-ada, removed u-bob" {
 			t.Errorf("events: %s", got)
@@ -147,12 +161,33 @@ func TestStreamSendsChanges(t *testing.T) {
 		if index := strconv.FormatUint(w.State.Now().Index, 10); lastID(events) != index {
 			t.Errorf("the last event id is %s, but the index is %s", lastID(events), index)
 		}
-		w.SetProgress([]fsm.Progress{{Run: "b2", Attempt: 1, Phase: "upload", Files: 15, ETA: 3}})
-		w.SetProgress([]fsm.Progress{{Run: "b2", Attempt: 1, Phase: "upload", Files: 16, ETA: 2}, {Run: "b1", Attempt: 1}})
+
+		w.SetProgress([]fsm.Progress{{
+			Run:     "b2",
+			Attempt: 1,
+			Phase:   "upload",
+			Files:   15,
+			ETA:     3,
+		}})
+
+		w.SetProgress([]fsm.Progress{
+			{
+				Run:     "b2",
+				Attempt: 1,
+				Phase:   "upload",
+				Files:   16,
+				ETA:     2,
+			},
+			{Run: "b1", Attempt: 1},
+		})
+
 		events, got = l.all()
-		if got != "progress b2" || events[0].data["progress"].(map[string]any)["eta"] != "2s" || events[0].data["topic"] != "backups" {
+		if got != "progress b2" ||
+			events[0].data["progress"].(map[string]any)["eta"] != "2s" ||
+			events[0].data["topic"] != "backups" {
 			t.Errorf("events: %s %v", got, events)
 		}
+
 		l.close()
 		<-l.done
 	})
@@ -165,8 +200,10 @@ func TestStreamSendsServerBackups(t *testing.T) {
 		w.serve(t, "v1", "sesam-1")
 		l := w.listen(t, "?topics=backups")
 		l.all()
-		made := w.want(t, 201, "POST", "/v1/backups", mustJSON(t, map[string]string{"task": sesamstate.RemoteObjectID("v1", fsm.ServerTask, "nightly")}))
+		made := w.want(t, 201, "POST", "/v1/backups",
+			mustJSON(t, map[string]string{"task": sesamstate.RemoteObjectID("v1", fsm.ServerTask, "nightly")}))
 		id, _ := made["id"].(string)
+
 		events, got := l.all()
 		if got != "backups "+id {
 			t.Fatalf("events: %s", got)
@@ -174,6 +211,7 @@ func TestStreamSendsServerBackups(t *testing.T) {
 		if a, b := mustJSON(t, events[0].data), mustJSON(t, w.want(t, 200, "GET", "/v1/backups/"+id, "")); a != b {
 			t.Errorf("the stream sends %s, but the API returns %s", a, b)
 		}
+
 		l.close()
 		<-l.done
 	})
@@ -185,6 +223,7 @@ func mustJSON(t *testing.T, v any) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return string(data)
 }
 
@@ -194,15 +233,22 @@ func TestStreamResumes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newGrownWorld(t)
 		from := strconv.FormatUint(w.State.Now().Index, 10)
+
 		// Create three users at one index, then one more.
 		var entries []fsm.Entry
 		for _, name := range []string{"x1", "x2", "x3"} {
-			e, err := machine.NewEntry(t.Context(), "system:test", &accesscmd.CreateUser{ID: name, Name: name, Password: adminHash()})
+			e, err := machine.NewEntry(t.Context(), "system:test", &accesscmd.CreateUser{
+				ID:       name,
+				Name:     name,
+				Password: adminHash(),
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			entries = append(entries, e)
 		}
+
 		w.Replay(t, entries...)
 		w.Must(t, "system:test", &accesscmd.CreateUser{ID: "x4", Name: "x4", Password: adminHash()})
 		w.want(t, 204, "DELETE", "/v1/users/x1", "")
@@ -212,11 +258,13 @@ func TestStreamResumes(t *testing.T) {
 		if got != "users x2, users x3, users x4, removed x1" {
 			t.Fatalf("events: %s", got)
 		}
+
 		for cut := range events {
 			id := lastID(events[:cut+1])
 			if id == "" {
 				id = from
 			}
+
 			rest, _ := w.listen(t, "?topics=users", "Last-Event-ID", id).all()
 			seen := make(map[string]bool)
 			for _, e := range append(events[:cut+1:cut+1], rest...) {
@@ -224,11 +272,16 @@ func TestStreamResumes(t *testing.T) {
 					seen[e.name+e.data["id"].(string)] = true
 				}
 			}
+
 			if len(seen) != 4 {
 				t.Errorf("cut after event %d and resumed at %s: events only for %v", cut, id, seen)
 			}
 		}
-		for query, want := range map[string]string{"?topics=users&index=99999": "reset", "?topics=users&index=" + lastID(events): ""} {
+
+		for query, want := range map[string]string{
+			"?topics=users&index=99999":             "reset",
+			"?topics=users&index=" + lastID(events): "",
+		} {
 			if _, got := w.listen(t, query).all(); got != want {
 				t.Errorf("%s: %q", query, got)
 			}
@@ -244,10 +297,12 @@ func TestStreamSendsClusterStatus(t *testing.T) {
 		if got != "ready, cluster grid" || events[1].data["leader"] != "manager-1" {
 			t.Errorf("events: %s", got)
 		}
+
 		w.mu.Lock()
 		w.status.LeaderName, w.status.Term = "manager-2", 4
 		w.mu.Unlock()
 		time.Sleep(2 * clusterapi.ClusterLook)
+
 		events, got = l.all()
 		if got != "cluster grid" || events[0].data["term"] != 4.0 {
 			t.Errorf("events after a change of the leader: %s", got)
@@ -255,6 +310,7 @@ func TestStreamSendsClusterStatus(t *testing.T) {
 		if len(l.beats) > 0 {
 			t.Error("the heartbeat came too early")
 		}
+
 		time.Sleep(2 * clusterapi.Heartbeat)
 		if synctest.Wait(); len(l.beats) == 0 {
 			t.Error("there was no heartbeat")
@@ -269,7 +325,10 @@ func TestStreamEnds(t *testing.T) {
 		"less rights": func(w *world) {
 			w.Must(t, "user:admin", &accesscmd.UpdateUser{ID: "u-ada", Groups: &[]string{access.BackupUsers}})
 		},
-		"shutdown": func(w *world) { w.api.Close(); w.api.Close() },
+		"shutdown": func(w *world) {
+			w.api.Close()
+			w.api.Close()
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -279,6 +338,7 @@ func TestStreamEnds(t *testing.T) {
 				end(w)
 				time.Sleep(2 * time.Second)
 				synctest.Wait()
+
 				select {
 				case <-l.done:
 				default:
@@ -293,21 +353,35 @@ func TestStreamEnds(t *testing.T) {
 // refused. Without named topics, the others are left out.
 func TestTopicsNeedTheirRights(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Must(t, "user:admin", &accesscmd.CreateUser{ID: "u-run", Name: "run", Groups: []string{access.BackupUsers}, Password: adminHash()})
+	w.Must(t, "user:admin", &accesscmd.CreateUser{
+		ID:       "u-run",
+		Name:     "run",
+		Groups:   []string{access.BackupUsers},
+		Password: adminHash(),
+	})
+
 	token := "Bearer " + w.speaksFor(t, "u-run")
 	p := problemIn(t, w.ask(t, "GET", "/v1/stream?topics=backups,users", "", "Authorization", token))
 	if p.Status != 403 || !strings.Contains(p.Detail, "users:read on users") {
 		t.Errorf("%+v", p)
 	}
+
 	synctest.Test(t, func(t *testing.T) {
 		w := newGrownWorld(t)
-		w.Must(t, "user:admin", &accesscmd.CreateUser{ID: "u-run", Name: "run", Groups: []string{access.BackupUsers}, Password: adminHash()})
+		w.Must(t, "user:admin", &accesscmd.CreateUser{
+			ID:       "u-run",
+			Name:     "run",
+			Groups:   []string{access.BackupUsers},
+			Password: adminHash(),
+		})
+
 		l := w.listen(t, "?index=1", "Authorization", "Bearer "+w.speaksFor(t, "u-run"))
 		events, _ := l.all()
 		seen := make(map[string]bool)
 		for _, e := range events {
 			seen[e.name] = true
 		}
+
 		if !seen["backups"] || !seen["nodes"] || seen["users"] || seen["events"] || seen["certificates"] {
 			t.Errorf("events of the topics %v", seen)
 		}

@@ -24,14 +24,31 @@ func (w *world) warned(t *testing.T, id string, listed, more int) (texts []strin
 		all = append(all, warninglist.Warning{Path: fmt.Sprintf("srv/%04d", i), Reason: "no room: quota"})
 		texts = append(texts, all[i].Path+": "+all[i].Reason)
 	}
+
 	list, err := warninglist.Pack(all)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	list.More = int64(more)
-	w.job(t, id, &jobcmd.CreateJob{Kind: catalog.RestoreJob, Node: "backup-1", Restore: fsm.Restore{Path: "/", Target: "/srv/restore"}})
-	w.Must(t, "node:n1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room",
-		Stats: fsm.Stats{Warnings: int64(listed + more)}, Warnings: texts[:min(50, len(texts))], AllWarnings: &list}})
+	w.job(t, id, &jobcmd.CreateJob{
+		Kind:    catalog.RestoreJob,
+		Node:    "backup-1",
+		Restore: fsm.Restore{Path: "/", Target: "/srv/restore"},
+	})
+
+	w.Must(t, "node:n1", &jobcmd.FinishJob{
+		ID:      id,
+		Attempt: 1,
+		Outcome: fsm.Outcome{
+			Status:      fsm.Failed,
+			Error:       "no room",
+			Stats:       fsm.Stats{Warnings: int64(listed + more)},
+			Warnings:    texts[:min(50, len(texts))],
+			AllWarnings: &list,
+		},
+	})
+
 	return texts
 }
 
@@ -51,11 +68,14 @@ func TestAllWarningsOfAJob(t *testing.T) {
 		if err != nil || rec.Code != 200 || page.Total != 301 || page.More != 7 || page.Node != "backup-1" {
 			t.Fatalf("%d %s", rec.Code, rec.Body)
 		}
+
 		for _, one := range page.Items {
 			got = append(got, one.Path+": "+one.Reason)
 		}
+
 		next, pages = page.Next, pages+1
 	}
+
 	if !slices.Equal(got, want) || pages != 4 {
 		t.Errorf("wrong list: %d warnings on %d pages, want 301 on 4", len(got), pages)
 	}
@@ -65,13 +85,17 @@ func TestAllWarningsOfAJob(t *testing.T) {
 	if strings.Count(first, "quota") != 50 || !strings.Contains(first, "258 more warnings are in the list of all") {
 		t.Errorf("the short log: %s", first)
 	}
+
 	all := log("?all")
-	if strings.Count(all, "quota") != 301 || !strings.Contains(all, "7 warnings are not kept here; the log of node backup-1 has them") {
+	if strings.Count(all, "quota") != 301 ||
+		!strings.Contains(all, "7 warnings are not kept here; the log of node backup-1 has them") {
 		t.Errorf("the complete log: %s", all)
 	}
+
 	for query, status := range map[string]int{"?limit=0": 422, "?limit=x": 422, "?next=x": 422, "?next=MC8xMDA": 422} {
 		w.want(t, status, "GET", "/v1/jobs/r/warnings"+query, "")
 	}
+
 	w.want(t, 404, "GET", "/v1/jobs/nope/warnings", "")
 	w.want(t, 404, "GET", "/v1/backups/nope/warnings", "")
 	w.want(t, 422, "GET", "/v1/jobs/r/log?all=maybe", "")
@@ -80,8 +104,17 @@ func TestAllWarningsOfAJob(t *testing.T) {
 // Runs of older versions have no stored list. The API returns their first warnings.
 func TestWarningsWithoutAList(t *testing.T) {
 	w := newGrownWorld(t)
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Stats: fsm.Stats{Files: 1, Warnings: 4},
-		Warnings: []string{"/srv/a: gone: quite", "/srv/b: denied"}}})
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+		ID:      "b2",
+		Attempt: 1,
+		Outcome: fsm.Outcome{
+			Status:   fsm.Warning,
+			Snapshot: "s",
+			Stats:    fsm.Stats{Files: 1, Warnings: 4},
+			Warnings: []string{"/srv/a: gone: quite", "/srv/b: denied"},
+		},
+	})
+
 	out := w.want(t, 200, "GET", "/v1/backups/b2/warnings", "")
 	got := fmt.Sprint(out["items"], out["total"], out["more"])
 	if got != "[map[path:/srv/a reason:gone: quite] map[path:/srv/b reason:denied]] 2 2" {

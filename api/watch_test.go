@@ -104,8 +104,8 @@ func isClosed(done <-chan struct{}) bool {
 	}
 }
 
-// newWatchedWorld returns a grown world with huge files, a log, and a group with all rights to which
-// access lists apply.
+// newWatchedWorld returns a grown world with huge files, a log, and a group with all rights to
+// which access lists apply.
 func newWatchedWorld(t *testing.T) *world {
 	t.Helper()
 
@@ -113,7 +113,12 @@ func newWatchedWorld(t *testing.T) *world {
 	w.api.Files = hugeShelf{}
 	w.api.Log = hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard})
 	w.Must(t, "user:admin",
-		&accesscmd.CreateGroup{ID: "all", Name: "all", Rank: access.Unbarred - 1, Rights: []access.Right{access.All}})
+		&accesscmd.CreateGroup{
+			ID:     "all",
+			Name:   "all",
+			Rank:   access.Unbarred - 1,
+			Rights: []access.Right{access.All},
+		})
 
 	return w
 }
@@ -123,9 +128,22 @@ func (w *world) newSession(t *testing.T, id string) string {
 	t.Helper()
 
 	token := pki.NewBearer(pki.BearerSession)
-	w.Must(t, "system:test",
-		&accesscmd.CreateUser{ID: id, Name: id, Groups: []string{"all"}, Password: adminHash()},
-		&tokencmd.CreateSession{ID: id, User: id, Hash: pki.HashSecret(token), TTL: time.Hour})
+	w.Must(
+		t,
+		"system:test",
+		&accesscmd.CreateUser{
+			ID:       id,
+			Name:     id,
+			Groups:   []string{"all"},
+			Password: adminHash(),
+		},
+		&tokencmd.CreateSession{
+			ID:   id,
+			User: id,
+			Hash: pki.HashSecret(token),
+			TTL:  time.Hour,
+		},
+	)
 
 	return token
 }
@@ -288,7 +306,8 @@ func TestStalledConnectionsEndWithTheRight(t *testing.T) {
 	}
 }
 
-// download begins a download over a real connection. The channel is closed when the handler has returned.
+// download begins a download over a real connection. The channel is closed when the handler has
+// returned.
 func (w *world) download(t *testing.T, protocol, path, token string) (*http.Response, <-chan struct{}) {
 	t.Helper()
 
@@ -297,6 +316,7 @@ func (w *world) download(t *testing.T, protocol, path, token string) (*http.Resp
 		defer close(done)
 		w.api.Handler().ServeHTTP(rw, r)
 	}))
+
 	front.EnableHTTP2 = strings.HasPrefix(protocol, "HTTP/2")
 	front.StartTLS()
 	t.Cleanup(front.Close)
@@ -305,6 +325,7 @@ func (w *world) download(t *testing.T, protocol, path, token string) (*http.Resp
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	r.Header.Set("Authorization", "Bearer "+token)
 
 	resp, err := front.Client().Do(r)

@@ -30,9 +30,13 @@ func TestRepeatedRequest(t *testing.T) {
 			first := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine-1")
 			rows := rowsOf(w.State.Now())
 			again := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine-1")
-			if first.Code != again.Code || first.Body.String() != again.Body.String() || first.Header().Get("Location") != again.Header().Get("Location") {
-				t.Errorf("first response: %d %s\nsecond response: %d %s", first.Code, first.Body, again.Code, again.Body)
+			if first.Code != again.Code ||
+				first.Body.String() != again.Body.String() ||
+				first.Header().Get("Location") != again.Header().Get("Location") {
+				t.Errorf("first response: %d %s\nsecond response: %d %s",
+					first.Code, first.Body, again.Code, again.Body)
 			}
+
 			if got := rowsOf(w.State.Now()); got != rows {
 				t.Errorf("the repeated request changed the state from %v to %v", rows, got)
 			}
@@ -46,6 +50,7 @@ func TestRepeatedRequest(t *testing.T) {
 func TestReusedRequestID(t *testing.T) {
 	w := newGrownWorld(t)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"c8","labels":{"a":"1","b":"2"}}`, rest.RequestHeader, "mine")
+
 	// The same request in another notation.
 	w.want(t, 201, "POST", "/v1/clients", `{ "labels": {"b":"2", "a":"1"}, "name":"c8" }`, rest.RequestHeader, "mine")
 	for name, path := range map[string]string{"c9": "/v1/clients", "c8": "/v1/groups"} {
@@ -54,8 +59,10 @@ func TestReusedRequestID(t *testing.T) {
 			t.Errorf("%s at %s: %d %s %s", name, path, p.Status, p.Code, p.Detail)
 		}
 	}
+
 	// Request ids of different users are independent.
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c9"}`, rest.RequestHeader, "mine", "Authorization", "Bearer "+w.speaksFor(t, "u-ada"))
+	w.want(t, 201, "POST", "/v1/clients", `{"name":"c9"}`, rest.RequestHeader, "mine",
+		"Authorization", "Bearer "+w.speaksFor(t, "u-ada"))
 	p := problemIn(t, w.ask(t, "GET", "/v1/me", "", rest.RequestHeader, "two words"))
 	if p.Code != fsm.Invalid || strings.Contains(p.RequestID, " ") {
 		t.Errorf("a request id with a space: %+v", p)
@@ -77,6 +84,7 @@ func TestIfMatch(t *testing.T) {
 	w := newGrownWorld(t)
 	tag := w.ask(t, "GET", "/v1/users/ada", "").Header().Get("ETag")
 	w.want(t, 200, "PATCH", "/v1/users/ada", `{"email":"a@b.c"}`, "If-Match", tag)
+
 	for _, stale := range []string{tag, `"99999"`, "nonsense"} {
 		for _, q := range [][3]string{{"PATCH", "/v1/users/ada", `{"email":""}`}, {"DELETE", "/v1/users/ada", ""}} {
 			p := problemIn(t, w.ask(t, q[0], q[1], q[2], "If-Match", stale))
@@ -85,6 +93,7 @@ func TestIfMatch(t *testing.T) {
 			}
 		}
 	}
+
 	w.want(t, 200, "PATCH", "/v1/users/ada", `{"email":""}`, "If-Match", "*")
 	tag = w.ask(t, "GET", "/v1/users/ada", "").Header().Get("ETag")
 	w.want(t, 204, "DELETE", "/v1/users/ada", "", "If-Match", tag)
@@ -100,11 +109,13 @@ func TestWaitForNewerIndex(t *testing.T) {
 		if got != at || time.Since(begin) != 30*time.Second {
 			t.Errorf("without a change: index %s after %v", got, time.Since(begin))
 		}
+
 		begin = time.Now()
 		go func() {
 			time.Sleep(time.Second)
 			w.Must(t, "system:test", &accesscmd.CreateUser{ID: "u9", Name: "nine", Password: adminHash()})
 		}()
+
 		rec := w.ask(t, "GET", "/v1/users?wait=30s&index="+at, "")
 		if !strings.Contains(rec.Body.String(), "nine") || time.Since(begin) != time.Second {
 			t.Errorf("with a new user: %s after %v", rec.Body, time.Since(begin))
@@ -141,6 +152,7 @@ func TestUnknownTokenWithoutALeader(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w.api = api
 	if rec := w.ask(t, "GET", "/v1/me", ""); rec.Code != 200 {
 		t.Errorf("known token: %d", rec.Code)
@@ -158,26 +170,35 @@ func TestConsistent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w.api = api
-	for query, want := range map[string]bool{"": false, "?consistent": true, "?consistent=true": true, "?consistent=false": false} {
+	for query, want := range map[string]bool{
+		"":                  false,
+		"?consistent":       true,
+		"?consistent=true":  true,
+		"?consistent=false": false,
+	} {
 		seen.asked = nil
 		w.want(t, 200, "GET", "/v1/users"+query, "")
 		if got := seen.asked[len(seen.asked)-1].IsLinearizable(); got != want {
 			t.Errorf("%q: the view is linearizable: %v", query, got)
 		}
 	}
+
 	// Another manager may know a token that is unknown here. The number of such lookups for
 	// unauthenticated clients is limited.
 	seen.asked = nil
 	for range 100 {
 		w.want(t, 401, "GET", "/v1/me", "", "Authorization", "Bearer bcmt_nobody")
 	}
+
 	linearizable := 0
 	for _, f := range seen.asked {
 		if f.IsLinearizable() {
 			linearizable++
 		}
 	}
+
 	if linearizable == 0 || linearizable > 20 {
 		t.Errorf("100 unknown tokens were looked up %d times", linearizable)
 	}
@@ -191,6 +212,7 @@ func TestRedirect(t *testing.T) {
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"c2"}`)
 	w.want(t, 201, "POST", "/v1/clients?redirect=false", `{"name":"c4"}`)
 	rec := w.ask(t, "POST", "/v1/clients?redirect", `{"name":"c3"}`)
+
 	to := rec.Header().Get("Location")
 	if rec.Code != 307 || to != "https://10.0.0.9:7443/v1/clients?redirect" {
 		t.Errorf("%d %s", rec.Code, to)
@@ -198,6 +220,7 @@ func TestRedirect(t *testing.T) {
 	if _, ok := w.State.Now().Clients.Find("c3"); ok {
 		t.Error("the redirected request was also carried out")
 	}
+
 	w.want(t, 401, "POST", "/v1/clients?redirect", `{"name":"c3"}`, "Authorization", "")
 	w.status.LeaderAPI = ""
 	p := problemIn(t, w.ask(t, "POST", "/v1/clients?redirect", `{"name":"c3"}`))
@@ -210,24 +233,40 @@ func TestRedirect(t *testing.T) {
 func TestStatusOfErrors(t *testing.T) {
 	w := newWorld(t)
 	for code, status := range map[fsm.Code]int{
-		fsm.Invalid: 422, fsm.NotFound: 404, fsm.Conflict: 409, fsm.Precondition: 412, fsm.Denied: 403, fsm.Unauthorized: 401,
-		fsm.Mismatch: 422, fsm.Unavailable: 503, fsm.NoRoom: 507, fsm.OutcomeUnknown: 504, fsm.Exhausted: 429, fsm.Internal: 500,
+		fsm.Invalid:        422,
+		fsm.NotFound:       404,
+		fsm.Conflict:       409,
+		fsm.Precondition:   412,
+		fsm.Denied:         403,
+		fsm.Unauthorized:   401,
+		fsm.Mismatch:       422,
+		fsm.Unavailable:    503,
+		fsm.NoRoom:         507,
+		fsm.OutcomeUnknown: 504,
+		fsm.Exhausted:      429,
+		fsm.Internal:       500,
 	} {
 		w.refuse = fsm.Errorf(code, "as the cluster says")
 		rec := w.ask(t, "POST", "/v1/clients", `{"name":"c1"}`)
 		p := problemIn(t, rec)
-		if p.Status != status || p.Code != code || p.Detail != "as the cluster says" || p.Type != "urn:bcm:problem:"+string(code) {
+		if p.Status != status ||
+			p.Code != code ||
+			p.Detail != "as the cluster says" ||
+			p.Type != "urn:bcm:problem:"+string(code) {
 			t.Errorf("%s: %+v", code, p)
 		}
+
 		again := rec.Header().Get("Retry-After")
 		if (again != "") != (status == 503 || status == 429 || status == 504) {
 			t.Errorf("%s: Retry-After is %q", code, again)
 		}
 	}
+
 	w.refuse = context.DeadlineExceeded
 	if p := problemIn(t, w.ask(t, "POST", "/v1/clients", `{"name":"c1"}`)); p.Status != 503 {
 		t.Errorf("timeout: %+v", p)
 	}
+
 	w.refuse = errString("disk secrets/4711 is on fire")
 	p := problemIn(t, w.ask(t, "POST", "/v1/clients", `{"name":"c1"}`))
 	if p.Status != 500 || strings.Contains(p.Detail, "4711") {

@@ -1,2 +1,3 @@
-// Package bytesize formats sizes for people, so that alerts and the command line use the same units.
+// Package bytesize formats sizes for people, so that alerts and the command line use the same
+// units.
 package bytesize

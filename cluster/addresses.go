@@ -29,6 +29,7 @@ func (n *Node) addresses(id string) []string {
 	if m, ok := n.state.Now().Nodes.Get(id); ok {
 		all = append(all, m.Addresses.Member)
 	}
+
 	all = append(all, n.gossip.Member(id))
 	var addrs []string
 	for _, addr := range all {
@@ -36,6 +37,7 @@ func (n *Node) addresses(id string) []string {
 			addrs = append(addrs, addr)
 		}
 	}
+
 	return addrs
 }
 
@@ -44,8 +46,10 @@ func (n *Node) addresses(id string) []string {
 func (n *Node) exchangeAddresses(ctx context.Context) {
 	tick := time.NewTicker(exchangeEvery)
 	defer tick.Stop()
+
 	var calls sync.WaitGroup
 	defer calls.Wait()
+
 	a := exchangeTimes{answered: map[string]time.Time{}, busy: map[string]bool{}}
 	began := time.Now()
 	for {
@@ -58,12 +62,14 @@ func (n *Node) exchangeAddresses(ctx context.Context) {
 			_, alive := n.soft.Alive(id, time.Now())
 			missed = missed || !alive && time.Since(began) > missingAfter
 		}
+
 		if (missed || len(others) == 0 && n.leaderID() == "") && n.cfg.Find != nil && a.due("") {
 			calls.Go(func() {
 				n.search(ctx, n.cfg.Find(ctx))
 				a.end("", true)
 			})
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -76,16 +82,22 @@ func (n *Node) exchangeAddresses(ctx context.Context) {
 func (n *Node) exchangeWith(ctx context.Context, id string) bool {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
+
 	var theirs transport.AddressExchange
 	if err := n.calls.short.Post(ctx, id, pathAddresses, n.addressBook.Message(), &theirs); err != nil {
 		n.log.Debug("addresses not exchanged with a manager", "id", id, "error", err)
 		return false
 	}
+
 	n.addressBook.Merge(id, theirs)
 	return true
 }
 
-func (n *Node) handleAddresses(_ context.Context, from rpc.Peer, m transport.AddressExchange) (transport.AddressExchange, error) {
+func (n *Node) handleAddresses(
+	_ context.Context,
+	from rpc.Peer,
+	m transport.AddressExchange,
+) (transport.AddressExchange, error) {
 	n.addressBook.Merge(from.ID, m)
 	return n.addressBook.Message(), nil
 }
@@ -94,6 +106,7 @@ func (n *Node) handleAddresses(_ context.Context, from rpc.Peer, m transport.Add
 func (n *Node) search(ctx context.Context, addresses []string) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
+
 	var calls sync.WaitGroup
 	for _, addr := range addresses {
 		calls.Go(func() {
@@ -107,6 +120,7 @@ func (n *Node) search(ctx context.Context, addresses []string) {
 			}
 		})
 	}
+
 	calls.Wait()
 }
 
@@ -122,9 +136,11 @@ type exchangeTimes struct {
 func (a *exchangeTimes) due(id string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if a.busy[id] || time.Since(a.answered[id]) < exchangeAgain {
 		return false
 	}
+
 	a.busy[id] = true
 	return true
 }

@@ -33,8 +33,10 @@ func (n *Node) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Resul
 	if err != nil {
 		return fsm.Result{}, err
 	}
+
 	ctx, cancel := n.bounded(ctx)
 	defer cancel()
+
 	return n.deliver(ctx, e)
 }
 
@@ -45,6 +47,7 @@ func (n *Node) Report(ctx context.Context, node string, cmd fsm.Command) error {
 	if machine.IsReported(v, node, cmd) {
 		return nil
 	}
+
 	machine.Reduce(v, cmd)
 	_, err := n.Apply(ctx, "node:"+node, cmd)
 	return err
@@ -56,6 +59,7 @@ func (n *Node) deliver(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 	if err := n.store.Room(); err != nil {
 		return fsm.Result{}, err // another member could apply it, but this one would never see the change
 	}
+
 	retry, unknown := firstRetry, false
 	for {
 		changed := n.leader.changed()
@@ -67,6 +71,7 @@ func (n *Node) deliver(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 			}
 			return result, err
 		}
+
 		unknown = unknown || m.Unknown
 		if lost := n.noMajority(); lost != nil {
 			if unknown {
@@ -74,10 +79,12 @@ func (n *Node) deliver(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 			}
 			return result, lost
 		}
+
 		if ctx.Err() == nil && (!unknown || e.ID != "") {
 			pause(ctx, changed, time.Now().Add(retry))
 			retry = min(2*retry, maxRetry)
 		}
+
 		if ctx.Err() != nil || n.closed() || unknown && e.ID == "" {
 			return fsm.Result{}, (&rpc.LeaderError{Cause: m.Cause, Unknown: unknown}).Final()
 		}
@@ -89,6 +96,7 @@ func (n *Node) try(ctx context.Context, e *fsm.Entry) (fsm.Result, error) {
 	if n.raft.State() == raft.Leader {
 		return n.propose(ctx, *e)
 	}
+
 	leader := n.leaderID()
 	if leader == "" || leader == n.cfg.ID {
 		return fsm.Result{}, &rpc.LeaderError{Cause: raft.ErrNotLeader}
@@ -96,6 +104,7 @@ func (n *Node) try(ctx context.Context, e *fsm.Entry) (fsm.Result, error) {
 	if err := checkSize(*e); err != nil {
 		return fsm.Result{}, err
 	}
+
 	addRequestID(e)
 	return n.forwards.do(ctx, *e)
 }
@@ -111,9 +120,11 @@ func (n *Node) whileLeads(ctx context.Context, leader string) (context.Context, 
 			if now != "" && now != leader {
 				cancel()
 			}
+
 			pause(ctx, changed, time.Time{})
 		}
 	}()
+
 	return ctx, cancel
 }
 
@@ -142,12 +153,14 @@ func (n *Node) proposeBatch(_ context.Context, batch []*proposal) {
 		entries[i] = p.entry
 		entries[i].At = n.stamped
 	}
+
 	data, err := fsm.EncodeBatch(entries)
 	if err != nil {
 		n.batches.free()
 		refuse(batch, fsm.Errorf(fsm.Internal, "entries cannot be encoded: %v", err))
 		return
 	}
+
 	future := n.raft.Apply(data, n.cfg.Timeout)
 	go func() {
 		err := future.Error()
@@ -156,6 +169,7 @@ func (n *Node) proposeBatch(_ context.Context, batch []*proposal) {
 			refuse(batch, applyError(err))
 			return
 		}
+
 		switch r := future.Response().(type) {
 		case machine.Outcomes:
 			for i, p := range batch {
@@ -178,6 +192,7 @@ func addRequestID(e *fsm.Entry) {
 	if e.ID != "" || class == "node" || class == "plan" {
 		return
 	}
+
 	sum := sha256.Sum256(append([]byte(e.Kind), e.Body...))
 	e.ID, e.Sum = pki.NewID(), sum[:16]
 }
@@ -194,14 +209,17 @@ func (n *Node) acceptable(e fsm.Entry) error {
 	if !machine.Known(e.Kind) {
 		return fsm.Errorf(fsm.Invalid, "the leader does not know changes of kind %q; upgrade it", e.Kind)
 	}
+
 	cmd, err := readable(e)
 	if err != nil {
 		return err
 	}
+
 	v := n.state.Now()
 	if err := machine.Permits(v, cmd); err != nil {
 		return err
 	}
+
 	return machine.CheckName(v, cmd)
 }
 
@@ -220,14 +238,17 @@ func readable(e fsm.Entry) (fsm.Command, error) {
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "%s cannot be encoded: %v", e.Kind, err)
 	}
+
 	back, err := fsm.DecodeBatch(data)
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "%s: %v", e.Kind, err)
 	}
+
 	cmd, err := machine.DecodeCommand(back[0])
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "%v", err)
 	}
+
 	return cmd, nil
 }
 

@@ -40,7 +40,12 @@ type answer struct {
 }
 
 func newBatches(done <-chan struct{}, atOnce int, send func(context.Context, []*proposal)) *batches {
-	return &batches{in: make(chan *proposal, queued), slot: make(chan struct{}, atOnce), done: done, send: send}
+	return &batches{
+		in:   make(chan *proposal, queued),
+		slot: make(chan struct{}, atOnce),
+		done: done,
+		send: send,
+	}
 }
 
 // put queues an entry. The entries of one caller keep their order.
@@ -92,11 +97,13 @@ func (b *batches) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+
 		batch, ok := b.fill(ctx, batch)
 		if !ok {
 			refuse(batch, &rpc.LeaderError{Cause: raft.ErrRaftShutdown})
 			return
 		}
+
 		b.send(ctx, batch)
 	}
 }
@@ -109,6 +116,7 @@ func (b *batches) fill(ctx context.Context, batch []*proposal) ([]*proposal, boo
 		if size >= maxBatch {
 			more = nil
 		}
+
 		select {
 		case p := <-more:
 			batch, size = append(batch, p), size+p.size()
@@ -130,6 +138,7 @@ func (b *batches) drain(batch []*proposal, size int) []*proposal {
 			return batch
 		}
 	}
+
 	return batch
 }
 
@@ -142,6 +151,7 @@ func (b *batches) hold(ctx context.Context) (release func(), err error) {
 			b.free()
 		}
 	}
+
 	for held < cap(b.slot) {
 		select {
 		case b.slot <- struct{}{}:
@@ -151,6 +161,7 @@ func (b *batches) hold(ctx context.Context) (release func(), err error) {
 			return nil, ctx.Err()
 		}
 	}
+
 	return release, nil
 }
 

@@ -82,8 +82,10 @@ func (n *Node) serveCalls(ctx context.Context) error {
 		MaxHeaderBytes:    16 << 10,
 		ErrorLog:          n.log.Named("calls").StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}
+
 	stop := context.AfterFunc(ctx, func() { server.Close() })
 	defer stop()
+
 	err := server.Serve(transport.OverTLS(server, n.port.Listener(transport.ALPNRPC)))
 	closeErr := server.Close()
 	select {
@@ -112,6 +114,7 @@ func (n *Node) handler() http.Handler {
 	mux.HandleFunc("POST "+pathProbe, rpc.Handle(n.log, n.handleProbe))
 	mux.HandleFunc("POST "+pathUnlock, rpc.Handle(n.log, n.handleUnlock))
 	mux.HandleFunc("POST "+passwordreset.Path, rpc.Handle(n.log, n.handlePassword))
+
 	return mux
 }
 
@@ -121,10 +124,12 @@ func (n *Node) leadsFor(from rpc.Peer) error {
 	if n.raft.State() != raft.Leader {
 		return &rpc.LeaderError{Cause: raft.ErrNotLeader}
 	}
+
 	err := n.known(from.Identity, from.Certificate)
 	if err != nil && n.leader.ready.Load() != n.raft.CurrentTerm() {
 		return &rpc.LeaderError{Cause: raft.ErrNotLeader} // the state here may not contain the peer yet
 	}
+
 	return err
 }
 

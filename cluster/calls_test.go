@@ -26,23 +26,32 @@ func FuzzCalls(f *testing.F) {
 	state := &tls.ConnectionState{PeerCertificates: []*x509.Certificate{h.Certificate()}}
 	handler := n.handler()
 	paths := []string{pathApply, pathIndex, pathHeartbeat, pathTransfer, pathRemove, pathRestore}
+
 	entry, err := machine.NewEntry(f.Context(), "system:test", &clustercmd.PutSetting{Name: "k", Value: []byte("v")})
 	if err != nil {
 		f.Fatal(err)
 	}
-	for i, in := range []any{entry, nothing{}, heartbeat.Message{Seen: []heartbeat.Contact{{ID: "n", Ago: 3}}, Progress: []fsm.Progress{{Run: "r"}}}, target{"x"}} {
+
+	for i, in := range []any{
+		entry,
+		nothing{},
+		heartbeat.Message{Seen: []heartbeat.Contact{{ID: "n", Ago: 3}}, Progress: []fsm.Progress{{Run: "r"}}},
+		target{"x"},
+	} {
 		data, err := fsm.Encode(in)
 		if err != nil {
 			f.Fatal(err)
 		}
 		f.Add(uint8(i), data)
 	}
+
 	f.Add(uint8(5), []byte("bcm-snapshot-1\n"))
 	entry.Body = []byte{0xa1, 0x64, 'n', 'a', 'm', 'e', 0x07} // {"name": 7}
 	poison, err := fsm.Encode(entry)
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	f.Add(uint8(0), poison)
 	f.Fuzz(func(t *testing.T, which uint8, body []byte) {
 		path := paths[int(which)%len(paths)]
@@ -50,11 +59,13 @@ func FuzzCalls(f *testing.F) {
 		r.TLS = state
 		rec := httptest.NewRecorder()
 		handler.ServeHTTP(rec, r)
+
 		switch rec.Code {
 		case http.StatusOK, rpc.StatusRefused, rpc.StatusMoved, rpc.StatusUnknown:
 		default:
 			t.Errorf("%s answered with status %d", path, rec.Code)
 		}
+
 		if n.closed() {
 			t.Fatalf("after %s the member has stopped", path)
 		}

@@ -39,9 +39,11 @@ type Config struct {
 	LogStore string // [raftstore.WAL] or [raftstore.Bolt]
 	Reserve  int64  // bytes to keep free; with less free space, changes are refused
 
-	Heartbeat   time.Duration // a follower without a message from the leader for so long starts an election
-	Election    time.Duration // a candidate without a majority starts another election after so long
-	LeaderLease time.Duration // a leader that reaches no majority for so long steps down; reads do not rely on it, and short leases end leaderships needlessly on busy machines
+	Heartbeat time.Duration // a follower without a message from the leader for so long starts an election
+	Election  time.Duration // a candidate without a majority starts another election after so long
+	// a leader that reaches no majority for so long steps down; reads do not rely on it, and short
+	// leases end leaderships needlessly on busy machines
+	LeaderLease time.Duration
 
 	StableFor   time.Duration // a new manager must keep up for so long before it gets a vote
 	NodeTimeout time.Duration // a node without contact for so long is offline
@@ -96,25 +98,32 @@ func (c Config) Validate() error {
 			errs = append(errs, fmt.Errorf(format, args...))
 		}
 	}
+
 	need(c.DataDir != "", "the data directory is missing")
 	need(c.ID != "" && c.Name != "" && c.Cluster != "", "id, name or cluster is missing")
 	need(c.Identity != nil, "the identity is missing")
-	need(c.LogStore == raftstore.WAL || c.LogStore == raftstore.Bolt, "log store %q is neither %s nor %s", c.LogStore, raftstore.WAL, raftstore.Bolt)
+	need(c.LogStore == raftstore.WAL || c.LogStore == raftstore.Bolt, "log store %q is neither %s nor %s",
+		c.LogStore, raftstore.WAL, raftstore.Bolt)
 	need(len(c.GossipKeys) > 0, "the gossip key is missing")
+
 	for i, k := range c.GossipKeys {
 		need(len(k) == 32, "gossip key %d has %d bytes instead of 32", i+1, len(k))
 	}
+
 	for _, addr := range []string{c.Bind, c.GossipBind} {
 		_, _, err := net.SplitHostPort(addr)
 		need(err == nil, "address to listen on: %v", err)
 	}
+
 	need(c.Heartbeat >= 5*time.Millisecond && c.Election >= 5*time.Millisecond && c.LeaderLease >= 5*time.Millisecond,
 		"heartbeat, election and lease must be at least 5ms")
-	need(c.LeaderLease <= c.Heartbeat, "the leader's lease %v is longer than the heartbeat %v", c.LeaderLease, c.Heartbeat)
+	need(c.LeaderLease <= c.Heartbeat, "the leader's lease %v is longer than the heartbeat %v",
+		c.LeaderLease, c.Heartbeat)
 	need(c.Election >= c.Heartbeat, "the election timeout %v is shorter than the heartbeat %v", c.Election, c.Heartbeat)
 	need(c.NodeTimeout > 0 && c.StableFor >= 0 && c.Timeout > 0, "timeouts must be positive")
 	need(c.SnapshotBytes > 0, "the bytes after which a snapshot is due must be positive")
 	need(c.Reserve >= 0, "the disk reserve must not be negative")
 	need(c.Free != nil, "the function that measures free space is missing")
+
 	return errors.Join(errs...)
 }

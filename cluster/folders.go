@@ -19,7 +19,12 @@ type nodeAnswer struct {
 // ListFolder asks a node to list a folder. It doesn't matter from which manager the node gets its
 // orders. ListFolder waits for the answer until ctx ends.
 func (n *Node) ListFolder(ctx context.Context, node, path string) (fsm.FolderListing, error) {
-	answer, end, err := n.soft.RequestFolder(fsm.FolderRequest{ID: pki.NewID(), Node: node, Manager: n.cfg.ID, Path: path})
+	answer, end, err := n.soft.RequestFolder(fsm.FolderRequest{
+		ID:      pki.NewID(),
+		Node:    node,
+		Manager: n.cfg.ID,
+		Path:    path,
+	})
 	if err != nil {
 		return fsm.FolderListing{}, err
 	}
@@ -40,14 +45,17 @@ func (n *Node) AnswerFolder(ctx context.Context, node string, a fsm.FolderAnswer
 		n.soft.AnswerFolder(node, a)
 		return nil
 	}
+
 	m, ok := n.state.Now().Nodes.Get(a.Manager)
 	if !ok || !m.Has(grid.RoleManager) {
 		return fsm.Errorf(fsm.NotFound, "no manager %q waits for a folder", a.Manager)
 	}
+
 	err := n.calls.short.Post(ctx, a.Manager, pathFolder, nodeAnswer{node, a}, &nothing{})
 	if _, lost := errors.AsType[*rpc.LeaderError](err); lost {
 		return fsm.Errorf(fsm.Unavailable, "the answer can't be passed on: %v", err)
 	}
+
 	return err
 }
 

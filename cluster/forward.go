@@ -43,6 +43,7 @@ func (n *Node) forward(ctx context.Context, batch []*proposal) {
 			refuse(batch, &rpc.LeaderError{Cause: raft.ErrNotLeader})
 			return
 		}
+
 		n.forwardTo(ctx, leader, batch)
 	}()
 }
@@ -52,8 +53,10 @@ func (n *Node) forward(ctx context.Context, batch []*proposal) {
 func (n *Node) forwardTo(ctx context.Context, leader string, batch []*proposal) {
 	asking, stop := n.bounded(ctx)
 	defer stop()
+
 	asking, cancel := n.whileLeads(asking, leader)
 	defer cancel()
+
 	got, err := n.sendAll(asking, leader, batch)
 	m, lost := errors.AsType[*rpc.LeaderError](err)
 	switch {
@@ -74,10 +77,15 @@ func (n *Node) sendAll(ctx context.Context, leader string, batch []*proposal) (g
 			return got, fsm.Errorf(fsm.Internal, "entries cannot be encoded: %v", err)
 		}
 	}
+
 	err = n.calls.changes.Post(ctx, leader, pathEntries, entries, &got)
 	if err == nil && len(got.Each) != len(batch) {
-		err = &rpc.LeaderError{Cause: fmt.Errorf("manager %s answered %d of %d entries", leader, len(got.Each), len(batch)), Unknown: true}
+		err = &rpc.LeaderError{
+			Cause:   fmt.Errorf("manager %s answered %d of %d entries", leader, len(got.Each), len(batch)),
+			Unknown: true,
+		}
 	}
+
 	return got, err
 }
 
@@ -92,9 +100,11 @@ func (n *Node) sendEach(ctx, asking context.Context, leader string, batch []*pro
 				p.answer <- answer{err: err}
 				return
 			}
+
 			n.settle(ctx, leader, []*proposal{p}, appliedAll{[]outcome{{http.StatusOK, got.Result, nil}}, got.Commit})
 		})
 	}
+
 	wg.Wait()
 }
 
@@ -106,12 +116,15 @@ func (n *Node) settle(ctx context.Context, leader string, batch []*proposal, got
 			newest = max(newest, o.Result.Index)
 		}
 	}
+
 	soon, cancel := n.bounded(ctx)
 	defer cancel()
+
 	if _, late := n.waitForIndex(soon, newest, leader, got.Commit); late == nil {
 		answerAll(leader, batch, got, nil)
 		return
 	}
+
 	go func() { // a manager that has just started may lag; other entries must not wait for it
 		ctx, cancel := context.WithTimeout(ctx, longestLag)
 		defer cancel()
@@ -133,6 +146,7 @@ func answerAll(leader string, batch []*proposal, got appliedAll, late error) {
 			err = fsm.Errorf(fsm.OutcomeUnknown, "the change was made at index %d, but cannot be seen here yet; "+
 				"ask again with the same request id", o.Result.Index)
 		}
+
 		p.answer <- answer{o.Result, err}
 	}
 }
@@ -142,8 +156,10 @@ func (n *Node) handleApply(ctx context.Context, from rpc.Peer, e fsm.Entry) (app
 	if err := n.leadsFor(from); err != nil {
 		return applied{}, err
 	}
+
 	ctx, cancel := n.bounded(ctx)
 	defer cancel()
+
 	result, err := n.propose(ctx, e)
 	return applied{result, n.committed()}, err
 }
@@ -154,8 +170,10 @@ func (n *Node) handleEntries(ctx context.Context, from rpc.Peer, entries [][]byt
 	if err := n.leadsFor(from); err != nil {
 		return appliedAll{}, err
 	}
+
 	ctx, cancel := n.bounded(ctx)
 	defer cancel()
+
 	proposals := make([]*proposal, len(entries))
 	errs := make([]error, len(entries))
 	for i, data := range entries {
@@ -164,17 +182,21 @@ func (n *Node) handleEntries(ctx context.Context, from rpc.Peer, entries [][]byt
 			errs[i] = fsm.Errorf(fsm.Invalid, "the entry cannot be read: %v", err)
 			continue
 		}
+
 		proposals[i], errs[i] = n.enqueue(ctx, e)
 	}
+
 	all := appliedAll{Each: make([]outcome, len(entries))}
 	for i, p := range proposals {
 		var result fsm.Result
 		if errs[i] == nil {
 			result, errs[i] = n.batches.wait(ctx, p)
 		}
+
 		status, refusal := rpc.StatusOf(errs[i])
 		all.Each[i] = outcome{status, result, refusal}
 	}
+
 	all.Commit = n.committed()
 	return all, nil
 }

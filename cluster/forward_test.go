@@ -21,8 +21,12 @@ type oldMember struct {
 
 func (o oldMember) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Path == o.unknown {
-		return &http.Response{StatusCode: http.StatusNotFound, Body: io.NopCloser(strings.NewReader("404 page not found"))}, nil
+		return &http.Response{
+			StatusCode: http.StatusNotFound,
+			Body:       io.NopCloser(strings.NewReader("404 page not found")),
+		}, nil
 	}
+
 	return o.RoundTripper.RoundTrip(r)
 }
 
@@ -34,20 +38,27 @@ func TestForwardedEntriesAreAnsweredSeparately(t *testing.T) {
 			client := n.calls.changes.HTTP
 			client.Transport = oldMember{client.Transport, unknown}
 			entry := func(name string) fsm.Entry {
-				e, err := machine.NewEntry(t.Context(), "system:test", &clustercmd.PutSetting{Name: name, Value: []byte("v")})
+				e, err := machine.NewEntry(t.Context(), "system:test", &clustercmd.PutSetting{
+					Name:  name,
+					Value: []byte("v"),
+				})
 				if err != nil {
 					t.Fatal(err)
 				}
+
 				return e
 			}
+
 			newer, poison := entry("x"), entry("x")
 			newer.Kind = "setting.newer"
 			poison.Body = []byte{0xa1, 0x64, 'n', 'a', 'm', 'e', 0x07} // {"name": 7}
 			want := []fsm.Code{"", fsm.Invalid, "", fsm.Invalid, ""}
+
 			var batch []*proposal
 			for _, e := range []fsm.Entry{entry("a"), newer, entry("b"), poison, entry("c")} {
 				batch = append(batch, &proposal{entry: e, answer: make(chan answer, 1)})
 			}
+
 			n.forwardTo(t.Context(), n.cfg.ID, batch)
 			for i, p := range batch {
 				a := <-p.answer
@@ -55,6 +66,7 @@ func TestForwardedEntriesAreAnsweredSeparately(t *testing.T) {
 					t.Errorf("entry %d: %+v, %v", i, a.result, a.err)
 				}
 			}
+
 			for _, name := range []string{"a", "b", "c"} {
 				if string(n.state.Now().Setting(name)) != "v" {
 					t.Errorf("%s was not written", name)
@@ -70,13 +82,18 @@ func TestForwardedEntriesFit(t *testing.T) {
 	var batch []*proposal
 	size := 0
 	for i := 0; size < maxBatch+maxEntry-4096; i++ { // the maximum size of a batch from [batches.fill]
-		e, err := machine.NewEntry(context.Background(), "system:test", &clustercmd.PutSetting{Name: fmt.Sprint("k", i), Value: make([]byte, 60<<10)})
+		e, err := machine.NewEntry(context.Background(), "system:test", &clustercmd.PutSetting{
+			Name:  fmt.Sprint("k", i),
+			Value: make([]byte, 60<<10),
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		p := &proposal{entry: e, answer: make(chan answer, 1)}
 		batch, size = append(batch, p), size+p.size()
 	}
+
 	n.forwardTo(t.Context(), n.cfg.ID, batch)
 	for i, p := range batch {
 		if a := <-p.answer; a.err != nil {

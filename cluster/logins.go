@@ -39,6 +39,7 @@ func (n *Node) TryLogin(ctx context.Context, account, from string) time.Duration
 	if err != nil {
 		return n.logins.Try(who, time.Now())
 	}
+
 	return p.Wait
 }
 
@@ -55,10 +56,15 @@ func (n *Node) RecordLogin(ctx context.Context, account, from string, ok bool) {
 func (n *Node) atLoginCounter(ctx context.Context, path string, in, out any, here func()) error {
 	ctx, cancel := context.WithTimeout(ctx, limitTimeout)
 	defer cancel()
-	err := n.atLeader(ctx, path, in, out, func(context.Context) error { here(); return nil })
+
+	err := n.atLeader(ctx, path, in, out, func(context.Context) error {
+		here()
+		return nil
+	})
 	if err != nil {
 		n.log.Debug("cannot reach the leader; counting logins on this manager", "reason", err)
 	}
+
 	return err
 }
 

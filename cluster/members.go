@@ -20,9 +20,10 @@ const (
 	comparePause  = 100 * time.Millisecond
 	changeTimeout = 10 * time.Second // of one change of raft's configuration
 	settleFor     = 2 * time.Second  // contacts from before a node left may still arrive for so long
-	removalGrace  = 2 * time.Second  // a removed member without heartbeats stays in the group for so long, to learn of its removal
-	removalLimit  = 30 * time.Second // the same for a member with heartbeats that has not applied its removal yet
-	byMembers     = "plan:members"
+	// a removed member without heartbeats stays in the group for so long, to learn of its removal
+	removalGrace = 2 * time.Second
+	removalLimit = 30 * time.Second // the same for a member with heartbeats that has not applied its removal yet
+	byMembers    = "plan:members"
 )
 
 // restartGrace is how long a node that was shut down may stay away before it is offline. It allows
@@ -47,22 +48,36 @@ type removal struct {
 
 // reconcileMembers runs when poked, when the state changes, and every second.
 func (n *Node) reconcileMembers(term context.Context) {
-	k := &reconciler{Node: n, began: time.Now(), keptUp: map[string]time.Time{}, removals: map[string]removal{}}
+	k := &reconciler{
+		Node:     n,
+		began:    time.Now(),
+		keptUp:   map[string]time.Time{},
+		removals: map[string]removal{},
+	}
+
 	for term.Err() == nil {
 		v := n.state.Now()
-		err := n.do(term, byMembers, append(k.statusChanges(v, time.Now()), append(raiseVersion(v), dropAbandoned(v, time.Now())...)...))
+		err := n.do(
+			term,
+			byMembers,
+			append(k.statusChanges(v, time.Now()), append(raiseVersion(v), dropAbandoned(v, time.Now())...)...),
+		)
+
 		if err != nil && term.Err() == nil {
 			n.log.Warn("cannot record the status of nodes or the new version", "error", err)
 			pause(term, nil, time.Now().Add(compareEvery))
 		}
+
 		changed, err := k.changeGroup(term, v)
 		if err != nil && term.Err() == nil {
 			n.log.Warn("cannot change the group of managers; trying again", "error", err)
 		}
+
 		pause(term, nil, time.Now().Add(comparePause))
 		if changed && err == nil {
 			continue
 		}
+
 		pauseStale(term, v, k.poked, time.Now().Add(compareEvery))
 	}
 }
@@ -74,20 +89,30 @@ func (k *reconciler) statusChanges(v *fsm.View, now time.Time) []fsm.Command {
 		if n.Certificate == "" {
 			continue // it has no agent; the node that monitors it reports its status
 		}
+
 		seen := k.soft.LastSeen(n.ID)
 		if n.ID == k.cfg.ID {
 			seen = now
 		}
+
 		to := observed(n, seen, k.began, now, silence(n, k.cfg.NodeTimeout))
 		to, reason := k.diskStatus(n, to, now)
 		if n.Status == grid.Left && to == grid.Offline {
 			seen = leftAt(n, seen)
 			reason = "it was shut down, and is not in maintenance"
 		}
+
 		if to != n.Status {
-			cmds = append(cmds, &gridcmd.MarkNode{ID: n.ID, From: n.Status, To: to, Reason: reason, LastSeen: fsm.At(seen)})
+			cmds = append(cmds, &gridcmd.MarkNode{
+				ID:       n.ID,
+				From:     n.Status,
+				To:       to,
+				Reason:   reason,
+				LastSeen: fsm.At(seen),
+			})
 		}
 	}
+
 	return cmds
 }
 
@@ -122,6 +147,7 @@ func observed(n *grid.Node, seen, began, now time.Time, timeout time.Duration) g
 			return grid.Offline
 		}
 	}
+
 	return n.Status
 }
 
@@ -142,15 +168,18 @@ func (k *reconciler) changeGroup(term context.Context, v *fsm.View) (changed boo
 	if v.Nodes.Len() == 0 {
 		return false, nil // a new cluster without nodes yet
 	}
+
 	f := k.raft.GetConfiguration()
 	if err := f.Error(); err != nil {
 		return false, err
 	}
+
 	servers := f.Configuration().Servers
 	if change := k.next(v, servers, time.Now()); change != nil {
 		k.log.Info("changing the group of managers", "change", change.what, "id", change.id)
 		return true, k.execute(term, change)
 	}
+
 	return false, nil
 }
 
@@ -174,9 +203,11 @@ func (k *reconciler) next(v *fsm.View, servers []raft.Server, now time.Time) *ch
 			voters++
 		}
 	}
+
 	if (k.store.Room() != nil || k.damaged(servers)[k.cfg.ID]) && k.successor(servers, now) != "" {
 		return &change{handOver, k.cfg.ID} // another manager has room on its disk, or an undamaged state
 	}
+
 	for _, s := range servers {
 		id := string(s.ID)
 		n, ok := v.Nodes.Get(id)
@@ -189,8 +220,10 @@ func (k *reconciler) next(v *fsm.View, servers []raft.Server, now time.Time) *ch
 		if !k.removalDelivered(id, v.Index, now) {
 			return nil
 		}
+
 		return &change{removeServer, id}
 	}
+
 	var ready []string
 	for n := range v.Nodes.By("role", grid.RoleManager) {
 		suffrage, ok := in[n.ID]
@@ -202,6 +235,7 @@ func (k *reconciler) next(v *fsm.View, servers []raft.Server, now time.Time) *ch
 			ready = append(ready, n.ID)
 		}
 	}
+
 	return promote(voters, ready)
 }
 
@@ -215,10 +249,12 @@ func (k *reconciler) removalDelivered(id string, index uint64, now time.Time) bo
 		first = removal{now, index}
 		k.removals[id] = first
 	}
+
 	t, alive := k.soft.Alive(id, now)
 	if alive && now.Sub(first.at) < removalLimit {
 		return t.Applied >= first.index
 	}
+
 	return now.Sub(first.at) >= removalGrace
 }
 
@@ -228,9 +264,11 @@ func (k *reconciler) stable(id string, t heartbeat.Peer, alive bool, now time.Ti
 		delete(k.keptUp, id)
 		return false
 	}
+
 	if k.keptUp[id].IsZero() {
 		k.keptUp[id] = now
 	}
+
 	return now.Sub(k.keptUp[id]) >= k.cfg.StableFor
 }
 
@@ -270,14 +308,17 @@ func (n *Node) successor(servers []raft.Server, now time.Time) string {
 			heirs = append(heirs, s)
 		}
 	}
+
 	if len(heirs) == 0 {
 		return ""
 	}
+
 	best := slices.MaxFunc(heirs, func(a, b raft.Server) int {
 		x, _ := n.soft.Alive(string(a.ID), now)
 		y, _ := n.soft.Alive(string(b.ID), now)
 		return cmp.Compare(x.Applied, y.Applied)
 	})
+
 	return string(best.ID)
 }
 
@@ -298,30 +339,40 @@ func (n *Node) mayLead(id string, servers []raft.Server) error {
 		name = m.Name
 	}
 	if n.damaged(servers)[id] {
-		return fsm.Errorf(fsm.Conflict, "%s cannot lead: its state differs from that of the other managers; %s", name, raftstore.JoinAgain)
+		return fsm.Errorf(fsm.Conflict, "%s cannot lead: its state differs from that of the other managers; %s",
+			name, raftstore.JoinAgain)
 	}
+
 	t, alive := n.soft.Alive(id, time.Now())
 	if alive && t.Full {
 		return fsm.Errorf(fsm.Conflict, "%s cannot lead: %s", name, t.Disk.Full)
 	}
+
 	return nil
 }
 
 // diskStatus returns Degraded for a manager whose disk is too full for changes.
-func (k *reconciler) diskStatus(m *grid.Node, status grid.NodeStatus, now time.Time) (to grid.NodeStatus, reason string) {
+func (k *reconciler) diskStatus(
+	m *grid.Node,
+	status grid.NodeStatus,
+	now time.Time,
+) (to grid.NodeStatus, reason string) {
 	if !m.Has(grid.RoleManager) || status != grid.Online && status != grid.Degraded {
 		return status, ""
 	}
+
 	t, alive := k.soft.Alive(m.ID, now)
 	if m.ID == k.cfg.ID {
 		t.Disk, alive = k.store.DiskState(), true
 	}
+
 	switch {
 	case !alive:
 		return status, ""
 	case t.Disk.Full != "":
 		return grid.Degraded, t.Disk.Full
 	}
+
 	return grid.Online, ""
 }
 

@@ -47,6 +47,7 @@ func TestObserved(t *testing.T) {
 		{"left for too long, no contact in this term", grid.Left, time.Time{}, ago(9), ago(150), grid.Offline},
 		{"left for too long, but the term has just begun", grid.Left, time.Time{}, ago(8), long, grid.Left},
 	}
+
 	for _, tt := range tests {
 		n := &grid.Node{Meta: fsm.Meta{UpdatedAt: fsm.At(tt.changed)}, Status: tt.status}
 		if got := observed(n, tt.seen, tt.began, now, 9*time.Second); got != tt.want {
@@ -89,6 +90,7 @@ func TestPromote(t *testing.T) {
 		{2, []string{"c"}, "c"}, {2, nil, ""},
 		{3, []string{"d"}, ""}, {3, []string{"d", "e"}, "d"}, {4, []string{"e"}, "e"},
 	}
+
 	for _, tt := range tests {
 		got := promote(tt.voters, tt.ready)
 		if tt.want == "" && got != nil || tt.want != "" && (got == nil || got.id != tt.want || got.what != addVoter) {
@@ -114,6 +116,7 @@ func TestApplyError(t *testing.T) {
 		{raft.ErrAbortedByRestore, false, notDone},
 		{fsm.Errorf(fsm.NoRoom, "no room"), false, fsm.NoRoom},
 	}
+
 	for _, tt := range tests {
 		err := applyError(tt.err)
 		var m *rpc.LeaderError
@@ -132,13 +135,23 @@ func TestApplyError(t *testing.T) {
 func TestRemovedMemberLearnsOfItsRemoval(t *testing.T) {
 	now := time.Unix(1_000_000, 0)
 	cfg, _ := newTestCluster(t).config(t)
-	store, err := raftstore.Open(raftstore.Config{Dir: cfg.DataDir, Cluster: cfg.Cluster, ID: cfg.ID, Log: cfg.LogStore,
-		Free: func(string) (raftstore.Space, error) { return raftstore.Space{Free: 1 << 40}, nil }}, hclog.NewNullLogger())
+	store, err := raftstore.Open(raftstore.Config{
+		Dir:     cfg.DataDir,
+		Cluster: cfg.Cluster,
+		ID:      cfg.ID,
+		Log:     cfg.LogStore,
+		Free:    func(string) (raftstore.Space, error) { return raftstore.Space{Free: 1 << 40}, nil },
+	}, hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer store.Close()
-	k := &reconciler{Node: &Node{cfg: Config{ID: "m1"}, soft: heartbeat.New(heartbeat.Config{ID: "m1"}), store: store}, removals: map[string]removal{}}
+
+	k := &reconciler{
+		Node:     &Node{cfg: Config{ID: "m1"}, soft: heartbeat.New(heartbeat.Config{ID: "m1"}), store: store},
+		removals: map[string]removal{},
+	}
+
 	v := machine.New(hclog.NewNullLogger()).Now() // without nodes: all others were removed
 	v.Index = 14
 	heard := func(id string, applied uint64) { k.soft.SetPeer(id, heartbeat.Peer{At: now, Applied: applied}) }
@@ -148,6 +161,7 @@ func TestRemovedMemberLearnsOfItsRemoval(t *testing.T) {
 		for _, id := range ids {
 			servers = append(servers, raft.Server{ID: raft.ServerID(id), Suffrage: raft.Voter})
 		}
+
 		got := ""
 		if c := k.next(v, servers, now); c != nil {
 			got = c.what + " " + c.id
@@ -156,6 +170,7 @@ func TestRemovedMemberLearnsOfItsRemoval(t *testing.T) {
 			t.Errorf("%s: %q, want %q", what, got, want)
 		}
 	}
+
 	heard("m2", 13)
 	expect("the removal is not applied yet", "", "m2")
 	now = now.Add(removalGrace)

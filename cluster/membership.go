@@ -47,6 +47,7 @@ func (n *Node) serveMembership(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		go func() {
 			defer conn.Close()
 			if err := n.answerMembership(ctx, conn); err != nil {
@@ -59,21 +60,26 @@ func (n *Node) serveMembership(ctx context.Context) error {
 func (n *Node) answerMembership(ctx context.Context, conn net.Conn) error {
 	ctx, cancel := context.WithTimeout(ctx, membershipTimeout)
 	defer cancel()
+
 	if err := conn.SetDeadline(time.Now().Add(membershipTimeout)); err != nil {
 		return err
 	}
+
 	peer, key, err := keyOf(conn)
 	if err != nil {
 		return err
 	}
+
 	v, err := n.View(ctx, fsm.Linearizable()) // the local state may be outdated
 	if err != nil {
 		return err
 	}
+
 	answer, err := fsm.Encode(membership{isMember(v, peer.ID, key), v.Generation()})
 	if err != nil {
 		return err
 	}
+
 	_, err = conn.Write(answer)
 	return err
 }
@@ -84,11 +90,13 @@ func keyOf(conn net.Conn) (pki.Identity, []byte, error) {
 	if !ok {
 		return pki.Identity{}, nil, fmt.Errorf("connection of type %T", conn)
 	}
+
 	state := c.ConnectionState()
 	peer, err := pki.PeerOf(state)
 	if err != nil {
 		return peer, nil, err
 	}
+
 	return peer, pki.KeyDigest(state.PeerCertificates[0].RawSubjectPublicKeyInfo), nil
 }
 
@@ -99,6 +107,7 @@ func isMember(v *fsm.View, id string, key []byte) bool {
 	if !ok || !m.Has(grid.RoleManager) {
 		return false
 	}
+
 	cert, ok := v.Certificates.Get(m.Certificate)
 	return !ok || len(cert.Key) == 0 || string(cert.Key) == string(key)
 }
@@ -114,21 +123,25 @@ func (n *Node) watchMembership(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
+
 		for _, s := range n.raft.GetConfiguration().Configuration().Servers {
 			id := string(s.ID)
 			_, alive := n.soft.Alive(id, time.Now())
 			if alive || id == n.cfg.ID {
 				continue
 			}
+
 			answer, err := n.askMembership(ctx, id)
 			if err != nil {
 				n.log.Debug("cannot ask a manager whether this one is still a member", "id", id, "error", err)
 				continue
 			}
+
 			if err := n.checkMembership(answer); err != nil {
 				return err
 			}
 		}
+
 		next.Reset(membershipEvery)
 	}
 }
@@ -136,18 +149,22 @@ func (n *Node) watchMembership(ctx context.Context) error {
 func (n *Node) askMembership(ctx context.Context, id string) (membership, error) {
 	ctx, cancel := context.WithTimeout(ctx, membershipTimeout)
 	defer cancel()
+
 	conn, err := n.port.Dial(ctx, id, transport.ALPNStanding)
 	if err != nil {
 		return membership{}, err
 	}
 	defer conn.Close()
+
 	if err := conn.SetDeadline(time.Now().Add(membershipTimeout)); err != nil {
 		return membership{}, err
 	}
+
 	data, err := io.ReadAll(io.LimitReader(conn, maxMembership))
 	if err != nil {
 		return membership{}, err
 	}
+
 	var answer membership
 	return answer, fsm.Decode(data, &answer)
 }
@@ -160,8 +177,11 @@ func (n *Node) checkMembership(answer membership) error {
 	case answer.Member, n.leaderID() != "" && answer.Generation <= mine:
 		return nil
 	case answer.Generation > mine:
-		return fmt.Errorf("%w: the cluster was recovered without it at %s; empty %s and join again (bcm token create --roles %s prints the command)",
-			ErrRemoved, time.Unix(int64(answer.Generation), 0).UTC().Format(time.DateTime+" MST"), n.cfg.DataDir, grid.RoleManager)
+		return fmt.Errorf(
+			"%w: the cluster was recovered without it at %s; "+
+				"empty %s and join again (bcm token create --roles %s prints the command)",
+			ErrRemoved, time.Unix(int64(answer.Generation), 0).UTC().Format(time.DateTime+" MST"),
+			n.cfg.DataDir, grid.RoleManager)
 	default:
 		return fmt.Errorf("%w; remove %s to join again", ErrRemoved, n.cfg.DataDir)
 	}
@@ -180,24 +200,29 @@ func (n *Node) admits(peer pki.Identity, cert *x509.Certificate, alpn string) er
 	case transport.ALPNRenew:
 		return nil // the HTTP handler decides, and can tell the node why it was refused
 	}
+
 	if alpn != transport.ALPNAgent && !isManager(peer) {
 		return fsm.Errorf(fsm.Denied, "%s %s is not a manager and may not use %s", peer.Kind, peer.ID, alpn)
 	}
 	if alpn == transport.ALPNStanding {
 		return nil // removed managers may ask, too
 	}
+
 	v := n.state.Now()
 	if removed(v, peer.ID) {
 		return fsm.Errorf(fsm.Denied, "node %s was removed from the grid", peer.ID)
 	}
+
 	c, ok := v.Certificates.Get(serial(cert))
 	if ok && c.RevokedAt != 0 {
 		return fsm.Errorf(fsm.Denied, "certificate %s of node %s was revoked", serial(cert), peer.ID)
 	}
+
 	member, ok := v.Nodes.Get(peer.ID)
 	if ok && alpn != transport.ALPNAgent && !member.Has(grid.RoleManager) {
 		return fsm.Errorf(fsm.Denied, "node %s is no longer a manager", peer.ID)
 	}
+
 	return nil
 }
 
@@ -207,10 +232,12 @@ func (n *Node) mayTunnel(id, serial string) error {
 	if err := v.Admits(id, serial); err != nil {
 		return err
 	}
+
 	member, _ := v.Nodes.Get(id)
 	if !member.Does(grid.RoleSesam) || !sesamsync.Reaches(v, id) {
 		return fsm.Errorf(fsm.Denied, "no SEP sesam server is reached through node %s", member.Name)
 	}
+
 	return nil
 }
 
@@ -229,11 +256,13 @@ func removed(v *fsm.View, id string) bool {
 	if _, ok := v.Nodes.Get(id); ok {
 		return false
 	}
+
 	for c := range v.Certificates.By("node", id) {
 		if c.RevokedAt != 0 {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -245,11 +274,13 @@ func (n *Node) awaitsRemoval(id string) bool {
 	if _, ok := v.Nodes.Get(id); ok {
 		return false
 	}
+
 	for c := range v.Certificates.By("node", id) {
 		if c.RevokedAt != 0 && time.Since(c.RevokedAt.Time()) < removalLimit {
 			return true
 		}
 	}
+
 	return false
 }
 

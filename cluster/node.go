@@ -76,31 +76,58 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
+
 	cfg.Network = cfg.Network.OrSystem()
-	n := &Node{cfg: cfg, state: state, plans: plans, log: log, leader: newLeadership(),
-		poked: make(chan struct{}, 1), done: make(chan struct{}), gone: make(chan struct{})}
+	n := &Node{
+		cfg:    cfg,
+		state:  state,
+		plans:  plans,
+		log:    log,
+		leader: newLeadership(),
+		poked:  make(chan struct{}, 1),
+		done:   make(chan struct{}),
+		gone:   make(chan struct{}),
+	}
+
 	n.replayed = &replayFSM{FSM: state}
-	n.soft = heartbeat.New(heartbeat.Config{ID: cfg.ID, Now: state.Now, Send: n.sendHeartbeat, News: n.poke, Log: log,
-		Disk: func() raftstore.DiskState { return n.store.DiskState() }})
+	n.soft = heartbeat.New(heartbeat.Config{
+		ID:   cfg.ID,
+		Now:  state.Now,
+		Send: n.sendHeartbeat,
+		News: n.poke,
+		Log:  log,
+		Disk: func() raftstore.DiskState { return n.store.DiskState() },
+	})
+
 	n.orders = newOrderWatch(state.Now)
 	n.logins = loginlimit.New()
 	n.batches, n.forwards = newBatches(n.done, inFlight, n.proposeBatch), newBatches(n.done, calling, n.forward)
 	n.reads = newReads(n.readIndex)
 	n.verifications = newVerifications()
+
 	n.followers = newFollowers(n.termOf)
 	if err := n.open(); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
+
 	return n, nil
 }
 
 // open initialises the parts that hold resources.
 func (n *Node) open() (err error) {
-	n.store, err = raftstore.Open(raftstore.Config{Dir: n.cfg.DataDir, Cluster: n.cfg.Cluster, ID: n.cfg.ID, Log: n.cfg.LogStore,
-		Reserve: n.cfg.Reserve, Free: n.cfg.Free, Fault: n.cfg.Fault}, n.log)
+	n.store, err = raftstore.Open(raftstore.Config{
+		Dir:     n.cfg.DataDir,
+		Cluster: n.cfg.Cluster,
+		ID:      n.cfg.ID,
+		Log:     n.cfg.LogStore,
+		Reserve: n.cfg.Reserve,
+		Free:    n.cfg.Free,
+		Fault:   n.cfg.Fault,
+	}, n.log)
 	if err != nil {
 		return err
 	}
+
 	ln, err := n.cfg.Network.Listen(n.cfg.Bind)
 	if err != nil {
 		return fmt.Errorf("members' port: %w", err)
@@ -108,17 +135,43 @@ func (n *Node) open() (err error) {
 	if n.cfg.Advertise, err = network.Advertised(n.cfg.Advertise, ln.Addr()); err != nil {
 		return errors.Join(fmt.Errorf("members' port: %w", err), ln.Close())
 	}
+
 	n.addressBook = transport.NewAddressBook(n.cfg.ID, n.cfg.Advertise, n.cfg.Managers)
-	n.port = transport.NewPort(transport.Config{Identity: n.cfg.Identity, Network: n.cfg.Network,
-		Admits: n.admits, AwaitsRemoval: n.awaitsRemoval, Removed: func(id string) bool { return removed(n.state.Now(), id) },
-		Addresses: n.addresses, Reached: n.addressBook.SetReached}, ln, n.log.Named("port"))
+	n.port = transport.NewPort(transport.Config{
+		Identity:      n.cfg.Identity,
+		Network:       n.cfg.Network,
+		Admits:        n.admits,
+		AwaitsRemoval: n.awaitsRemoval,
+		Removed:       func(id string) bool { return removed(n.state.Now(), id) },
+		Addresses:     n.addresses,
+		Reached:       n.addressBook.SetReached,
+	}, ln, n.log.Named("port"))
+
 	n.calls = newCalls(n.port)
-	n.gossip, err = gossip.New(gossip.Config{ID: n.cfg.ID, Cluster: n.cfg.Cluster, Bind: n.cfg.GossipBind, Advertise: n.cfg.GossipAdvertise,
-		Keys: n.cfg.GossipKeys, Seeds: n.cfg.Seeds, Network: n.cfg.Network, Now: n.state.Now, Changed: n.poke},
-		gossip.Metadata{Manager: true, Member: n.cfg.Advertise, API: n.cfg.API, Version: fsm.Version}, n.log.Named("gossip"))
+	n.gossip, err = gossip.New(
+		gossip.Config{
+			ID:        n.cfg.ID,
+			Cluster:   n.cfg.Cluster,
+			Bind:      n.cfg.GossipBind,
+			Advertise: n.cfg.GossipAdvertise,
+			Keys:      n.cfg.GossipKeys,
+			Seeds:     n.cfg.Seeds,
+			Network:   n.cfg.Network,
+			Now:       n.state.Now,
+			Changed:   n.poke,
+		},
+		gossip.Metadata{
+			Manager: true,
+			Member:  n.cfg.Advertise,
+			API:     n.cfg.API,
+			Version: fsm.Version,
+		},
+		n.log.Named("gossip"),
+	)
 	if err != nil {
 		return err
 	}
+
 	return n.openRaft()
 }
 
@@ -128,15 +181,28 @@ func (n *Node) open() (err error) {
 func (n *Node) Run(ctx context.Context) error {
 	work, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
+
 	group, work := errgroup.WithContext(work)
 	group.Go(n.port.Serve)
 	group.Go(func() error { return n.serveCalls(work) })
-	for _, part := range []func(context.Context){n.batches.run, n.forwards.run, n.leader.follow(n.raft), n.lead, n.gossip.Run, n.soft.Run, n.orders.run, n.exchangeAddresses, n.auditRefusedLogins, n.compactLog} {
-		group.Go(func() error { part(work); return nil })
+
+	for _, part := range []func(context.Context){
+		n.batches.run, n.forwards.run, n.leader.follow(n.raft), n.lead, n.gossip.Run, n.soft.Run,
+		n.orders.run, n.exchangeAddresses, n.auditRefusedLogins, n.compactLog,
+	} {
+		group.Go(func() error {
+			part(work)
+			return nil
+		})
 	}
+
 	for _, run := range n.cfg.Background {
-		group.Go(func() error { run(work); return nil })
+		group.Go(func() error {
+			run(work)
+			return nil
+		})
 	}
+
 	group.Go(func() error { return n.watch(work) })
 	group.Go(func() error { return n.serveMembership(work) })
 	group.Go(func() error { return n.watchMembership(work) })
@@ -147,9 +213,11 @@ func (n *Node) Run(ctx context.Context) error {
 		case <-work.Done():
 		case <-n.done:
 		}
+
 		stop()
 		return n.Close()
 	})
+
 	return group.Wait()
 }
 
@@ -157,6 +225,7 @@ func (n *Node) Run(ctx context.Context) error {
 func (n *Node) watch(ctx context.Context) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
+
 	var leaderless outage
 	var swept *fsm.View
 	var sweptAt time.Time
@@ -167,16 +236,19 @@ func (n *Node) watch(ctx context.Context) error {
 		case err := <-n.store.Failed():
 			return err
 		case <-tick.C:
-			// Which connections are allowed depends on the state, and for removed managers on the time.
+			// Which connections are allowed depends on the state, and for removed managers on the
+			// time.
 			v := n.state.Now()
 			if v != swept || time.Since(sweptAt) > removalLimit {
 				n.port.Sweep()
 				swept, sweptAt = v, time.Now()
 			}
+
 			leaderless.check(n, time.Now())
 			if err := n.store.RaiseFormat(n.state.Now().Version()); err != nil {
 				return err
 			}
+
 			n.noteApplied()
 			if removed(n.state.Now(), n.cfg.ID) || n.removalReported(time.Now()) {
 				return fmt.Errorf("%w; remove %s to join again", ErrRemoved, n.cfg.DataDir)
@@ -195,6 +267,7 @@ func (n *Node) Close() error {
 		return nil
 	}
 	defer close(n.gone)
+
 	close(n.done)
 	n.verifications.close()
 	var errs []error
@@ -203,6 +276,7 @@ func (n *Node) Close() error {
 		n.port.CloseRaft()
 		errs = append(errs, down.Error())
 	}
+
 	if n.trans != nil {
 		errs = append(errs, n.trans.Close())
 	}
@@ -215,17 +289,19 @@ func (n *Node) Close() error {
 	if n.gossip != nil {
 		errs = append(errs, n.gossip.Close())
 	}
+
 	n.replayed.work.Wait()
 	if n.store != nil {
 		n.noteApplied()
 		errs = append(errs, n.store.Close())
 	}
+
 	return errors.Join(errs...)
 }
 
 // Listener returns the listener for connections that have negotiated a protocol:
-// [transport.ALPNAgent], [transport.ALPNRenew] or [transport.ALPNTunnel]. The node itself serves the others. The listener
-// is closed with the node.
+// [transport.ALPNAgent], [transport.ALPNRenew] or [transport.ALPNTunnel]. The node itself serves
+// the others. The listener is closed with the node.
 func (n *Node) Listener(alpn string) net.Listener { return n.port.Listener(alpn) }
 
 // Address returns the address at which others reach the members' port of this node.
@@ -281,10 +357,17 @@ func isManager(id pki.Identity) bool { return id.Kind == pki.Manager && id.HasRo
 // the first attempt may have been interrupted. The node must be running.
 func (n *Node) Bootstrap(ctx context.Context, first clustercmd.InitCluster) error {
 	if first.Cluster != n.cfg.Cluster || first.Manager.ID != n.cfg.ID {
-		return fsm.Errorf(fsm.Invalid, "cannot create cluster %s with manager %s here: this is manager %s of cluster %s",
+		return fsm.Errorf(fsm.Invalid,
+			"cannot create cluster %s with manager %s here: this is manager %s of cluster %s",
 			first.Cluster, first.Manager.ID, n.cfg.ID, n.cfg.Cluster)
 	}
-	self := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(n.cfg.ID), Address: raft.ServerAddress(n.cfg.ID)}
+
+	self := raft.Server{
+		Suffrage: raft.Voter,
+		ID:       raft.ServerID(n.cfg.ID),
+		Address:  raft.ServerAddress(n.cfg.ID),
+	}
+
 	err := n.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{self}}).Error()
 	if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
 		return err
@@ -292,8 +375,10 @@ func (n *Node) Bootstrap(ctx context.Context, first clustercmd.InitCluster) erro
 	if n.state.Now().Setting(fsm.ClusterID) != nil {
 		return fsm.Errorf(fsm.Conflict, "this member already belongs to a cluster")
 	}
+
 	ctx, cancel := n.bounded(ctx)
 	defer cancel()
+
 	_, err = n.Apply(ctx, "system:bootstrap", &first)
 	return err
 }

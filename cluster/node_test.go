@@ -26,20 +26,26 @@ func TestEntriesAreCoalesced(t *testing.T) {
 	before := n.raft.LastIndex()
 	const writers, each = 64, 10
 	var all sync.WaitGroup
+
 	var failed atomic.Int64
 	for i := range writers {
 		all.Go(func() {
 			for j := range each {
-				_, err := n.Apply(context.Background(), "system:test", &clustercmd.PutSetting{Name: fmt.Sprintf("k.%d.%d", i, j), Value: []byte("v")})
+				_, err := n.Apply(context.Background(), "system:test", &clustercmd.PutSetting{
+					Name:  fmt.Sprintf("k.%d.%d", i, j),
+					Value: []byte("v"),
+				})
 				if err != nil {
 					failed.Add(1)
 				}
 			}
 		})
 	}
+
 	all.Wait()
 	records := n.raft.LastIndex() - before
 	t.Logf("%d entries in %d records", writers*each, records)
+
 	if failed.Load() > 0 || records > writers*each/4 {
 		t.Errorf("%d entries took %d records, %d failed", writers*each, records, failed.Load())
 	}
@@ -57,6 +63,7 @@ func TestTimeNeverGoesBack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	e.At = fsm.At(time.Now().Add(time.Hour))
 	data, err := fsm.EncodeBatch([]fsm.Entry{e})
 	if err != nil {
@@ -65,6 +72,7 @@ func TestTimeNeverGoesBack(t *testing.T) {
 	if err := n.raft.Apply(data, time.Second).Error(); err != nil {
 		t.Fatal(err)
 	}
+
 	result, err := n.Apply(context.Background(), "system:test", put)
 	if err != nil {
 		t.Fatal(err)
@@ -73,6 +81,7 @@ func TestTimeNeverGoesBack(t *testing.T) {
 	if err := n.store.GetLog(result.Index, &log); err != nil {
 		t.Fatal(err)
 	}
+
 	stamped, err := fsm.DecodeBatch(log.Data)
 	if err != nil || len(stamped) != 1 || stamped[0].At < e.At {
 		t.Errorf("the entry has time %v after %v, %v", stamped[0].At, e.At, err)
@@ -81,7 +90,10 @@ func TestTimeNeverGoesBack(t *testing.T) {
 
 func TestApplyRefusesInvalidEntries(t *testing.T) {
 	n, _ := newTestCluster(t).startSingle(t)
-	_, err := n.Apply(context.Background(), "system:test", &clustercmd.PutSetting{Name: "large", Value: make([]byte, maxEntry+1)})
+	_, err := n.Apply(context.Background(), "system:test", &clustercmd.PutSetting{
+		Name:  "large",
+		Value: make([]byte, maxEntry+1),
+	})
 	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("an entry that is too large: %v", err)
 	}
@@ -91,26 +103,40 @@ func TestApplyRefusesInvalidEntries(t *testing.T) {
 	if n.state.Now().Setting("large") != nil {
 		t.Error("the entry that is too large was applied")
 	}
+
 	wrong := fsm.Entry{Kind: "setting.put", By: "system:test", Body: []byte{0xa1, 0x64, 'n', 'a', 'm', 'e', 0x07}}
 	if err := n.acceptable(wrong); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("a body of another kind: %v", err)
 	}
+
 	body := []byte{0xa0}
 	for range 20 {
 		body = append([]byte{0x81}, body...)
 	}
+
 	err = n.acceptable(fsm.Entry{Kind: "setting.put", By: "system:test", Body: body})
 	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("a body that is nested too deeply: %v", err)
 	}
-	_, err = n.Apply(context.Background(), "system:test", &catalogcmd.CreateSchedule{ID: "s1", Name: "nightly", Cron: "0 1 * * *"})
+
+	_, err = n.Apply(context.Background(), "system:test", &catalogcmd.CreateSchedule{
+		ID:   "s1",
+		Name: "nightly",
+		Cron: "0 1 * * *",
+	})
 	if err != nil {
 		t.Errorf("afterwards: %v", err)
 	}
-	_, err = n.Apply(context.Background(), "system:test", &catalogcmd.CreateSchedule{ID: "s2", Name: "Nightly", Cron: "0 1 * * *"})
+
+	_, err = n.Apply(context.Background(), "system:test", &catalogcmd.CreateSchedule{
+		ID:   "s2",
+		Name: "Nightly",
+		Cron: "0 1 * * *",
+	})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a name that looks like another one: %v", err)
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if _, err := n.View(ctx, fsm.AtLeast(1<<40)); fsm.CodeOf(err) != fsm.Unavailable {
@@ -128,6 +154,7 @@ func TestReadsShareOneCall(t *testing.T) {
 		<-answer
 		return uint64(n), nil
 	})
+
 	got := make(chan uint64, 100)
 	read := func() {
 		index, err := r.index(context.Background())
@@ -136,23 +163,32 @@ func TestReadsShareOneCall(t *testing.T) {
 		}
 		got <- index
 	}
+
 	go read()
 	<-begin // the first call is in progress: it is too late to join it
+
 	for range 50 {
 		mine := r.enter()
-		go func() { <-mine.done; got <- mine.index }()
+		go func() {
+			<-mine.done
+			got <- mine.index
+		}()
 	}
+
 	answer <- struct{}{}
 	if first := <-got; first != 1 {
 		t.Errorf("the first reader got the answer of call %d", first)
 	}
+
 	<-begin
 	answer <- struct{}{}
+
 	for range 50 {
 		if index := <-got; index != 2 {
 			t.Errorf("a later reader got the answer of call %d", index)
 		}
 	}
+
 	if asked.Load() != 2 {
 		t.Errorf("%d calls", asked.Load())
 	}
@@ -162,20 +198,25 @@ func TestOrdersOpenPasswords(t *testing.T) {
 	w := newTestCluster(t)
 	n, _ := w.startSingle(t)
 	sealed := pki.Seal(w.key, "repository/r1", []byte("open sesame"))
-	o := fsm.Orders{Items: []fsm.Order{{ID: "a"}, {ID: "b", Repository: &fsm.RepositoryAccess{Namespace: "r1", Sealed: sealed}}}}
+	o := fsm.Orders{
+		Items: []fsm.Order{{ID: "a"}, {ID: "b", Repository: &fsm.RepositoryAccess{Namespace: "r1", Sealed: sealed}}},
+	}
 	if err := n.unseal(o); err != nil {
 		t.Fatal(err)
 	}
+
 	r := o.Items[1].Repository
 	if r.Password != "open sesame" || r.Sealed != nil {
 		t.Errorf("%+v", r)
 	}
+
 	secret := fsm.OpenSecret{Name: "PGPASSWORD", ID: "s1", Sealed: pki.Seal(w.key, "command/s1", []byte("word"))}
 	o.Items[0].Commands = &fsm.CommandAccess{Secrets: []fsm.OpenSecret{secret}}
 	err := n.unseal(o)
 	if err != nil || o.Items[0].Commands.Secrets[0].Value != "word" {
 		t.Errorf("%+v, %v", o.Items[0].Commands, err)
 	}
+
 	o.Items[1].Repository = &fsm.RepositoryAccess{Namespace: "r2", Sealed: sealed}
 	if err := n.unseal(o); !errors.Is(err, pki.ErrSealed) {
 		t.Errorf("a password of another repository: %v", err)
@@ -183,14 +224,26 @@ func TestOrdersOpenPasswords(t *testing.T) {
 }
 
 func TestAddRequestID(t *testing.T) {
-	for by, want := range map[string]bool{"user:ada": true, "system:join": true, "node:n1": false, "plan:place": false} {
+	for by, want := range map[string]bool{
+		"user:ada":    true,
+		"system:join": true,
+		"node:n1":     false,
+		"plan:place":  false,
+	} {
 		e := fsm.Entry{Kind: "k", By: by}
 		addRequestID(&e)
 		if (e.ID != "") != want || (len(e.Sum) > 0) != want {
 			t.Errorf("%s: id %q", by, e.ID)
 		}
 	}
-	e := fsm.Entry{Kind: "k", By: "user:ada", ID: "mine", Sum: []byte("s")}
+
+	e := fsm.Entry{
+		Kind: "k",
+		By:   "user:ada",
+		ID:   "mine",
+		Sum:  []byte("s"),
+	}
+
 	addRequestID(&e)
 	if e.ID != "mine" || string(e.Sum) != "s" {
 		t.Errorf("the given id was replaced: %+v", e)
@@ -207,6 +260,7 @@ func TestNewLeaderRefusesNobodyForGood(t *testing.T) {
 	eventually(t, "it has read its log", func() bool { return fsm.CodeOf(n.leadsFor(stranger)) == fsm.Denied })
 	term := n.leader.ready.Swap(0)
 	defer n.leader.ready.Store(term)
+
 	if _, elsewhere := errors.AsType[*rpc.LeaderError](n.leadsFor(stranger)); !elsewhere {
 		t.Errorf("refused for good: %v", n.leadsFor(stranger))
 	}

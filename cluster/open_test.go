@@ -33,17 +33,68 @@ func TestOpenRefuses(t *testing.T) {
 		want error
 		text string
 	}{
-		{name: "another cluster", do: func(_ *testing.T, cfg *Config) { cfg.Cluster = "other" }, want: raftstore.ErrForeign, text: "belongs to cluster"},
-		{name: "another member", do: func(_ *testing.T, cfg *Config) { cfg.ID = "other" }, want: raftstore.ErrForeign, text: "belongs to member"},
-		{name: "another log format", do: func(_ *testing.T, cfg *Config) { cfg.LogStore = raftstore.Bolt }, want: raftstore.ErrForeign, text: "has a log of type"},
-		{name: "the vote is gone", do: func(t *testing.T, cfg *Config) { remove(t, at(cfg, voteFile)) }, want: raftstore.ErrLogGone, text: voteFile},
-		{name: "the log is gone", do: func(t *testing.T, cfg *Config) { remove(t, at(cfg, walDir)) }, want: raftstore.ErrLogGone, text: walDir},
-		{name: "the segments are gone", do: func(t *testing.T, cfg *Config) { remove(t, at(cfg, walDir, "*.wal")) }, want: raftstore.ErrLogGone, text: walDir},
-		{name: "the list of segments is gone", do: func(t *testing.T, cfg *Config) { remove(t, at(cfg, walDir, walMeta)) }, want: raftstore.ErrLogGone, text: walMeta},
-		{name: "the vote is damaged", do: func(t *testing.T, cfg *Config) { overwrite(t, at(cfg, voteFile), 0) }, want: raftstore.ErrDamaged, text: voteFile},
-		{name: "the log is altered", do: func(t *testing.T, cfg *Config) { overwrite(t, at(cfg, walDir, "*.wal"), 0) }, want: raftstore.ErrDamaged, text: "had reached"},
-		{name: "the metadata is gone", do: func(t *testing.T, cfg *Config) { remove(t, at(cfg, metadataFile)) }, want: raftstore.ErrNoMember, text: metadataFile},
+		{
+			name: "another cluster",
+			do:   func(_ *testing.T, cfg *Config) { cfg.Cluster = "other" },
+			want: raftstore.ErrForeign,
+			text: "belongs to cluster",
+		},
+		{
+			name: "another member",
+			do:   func(_ *testing.T, cfg *Config) { cfg.ID = "other" },
+			want: raftstore.ErrForeign,
+			text: "belongs to member",
+		},
+		{
+			name: "another log format",
+			do:   func(_ *testing.T, cfg *Config) { cfg.LogStore = raftstore.Bolt },
+			want: raftstore.ErrForeign,
+			text: "has a log of type",
+		},
+		{
+			name: "the vote is gone",
+			do:   func(t *testing.T, cfg *Config) { remove(t, at(cfg, voteFile)) },
+			want: raftstore.ErrLogGone,
+			text: voteFile,
+		},
+		{
+			name: "the log is gone",
+			do:   func(t *testing.T, cfg *Config) { remove(t, at(cfg, walDir)) },
+			want: raftstore.ErrLogGone,
+			text: walDir,
+		},
+		{
+			name: "the segments are gone",
+			do:   func(t *testing.T, cfg *Config) { remove(t, at(cfg, walDir, "*.wal")) },
+			want: raftstore.ErrLogGone,
+			text: walDir,
+		},
+		{
+			name: "the list of segments is gone",
+			do:   func(t *testing.T, cfg *Config) { remove(t, at(cfg, walDir, walMeta)) },
+			want: raftstore.ErrLogGone,
+			text: walMeta,
+		},
+		{
+			name: "the vote is damaged",
+			do:   func(t *testing.T, cfg *Config) { overwrite(t, at(cfg, voteFile), 0) },
+			want: raftstore.ErrDamaged,
+			text: voteFile,
+		},
+		{
+			name: "the log is altered",
+			do:   func(t *testing.T, cfg *Config) { overwrite(t, at(cfg, walDir, "*.wal"), 0) },
+			want: raftstore.ErrDamaged,
+			text: "had reached",
+		},
+		{
+			name: "the metadata is gone",
+			do:   func(t *testing.T, cfg *Config) { remove(t, at(cfg, metadataFile)) },
+			want: raftstore.ErrNoMember,
+			text: metadataFile,
+		},
 	}
+
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			w := newTestCluster(t)
@@ -54,6 +105,7 @@ func TestOpenRefuses(t *testing.T) {
 					t.Fatal(err)
 				}
 			})
+
 			tt.do(t, &cfg)
 			n, err := Open(cfg, machine.New(hclog.NewNullLogger()), nil, hclog.NewNullLogger())
 			if err == nil {
@@ -96,6 +148,7 @@ func matches(t *testing.T, pattern string) []string {
 	if err != nil || len(found) == 0 {
 		t.Fatalf("%s: no such files, %v", pattern, err)
 	}
+
 	return found
 }
 
@@ -107,6 +160,7 @@ func TestOpenRefusesDirectoryOrPortInUse(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "in use") {
 		t.Errorf("a directory in use: %v", err)
 	}
+
 	other, _ := w.config(t)
 	other.Bind = n.Address()
 	_, err = Open(other, machine.New(hclog.NewNullLogger()), nil, hclog.NewNullLogger())
@@ -122,6 +176,7 @@ func TestBootstrapOnce(t *testing.T) {
 	if err := n.Bootstrap(t.Context(), first); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("created twice: %v", err)
 	}
+
 	first.Cluster = "other"
 	if err := n.Bootstrap(t.Context(), first); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("created as another cluster: %v", err)
@@ -134,6 +189,7 @@ func TestValidate(t *testing.T) {
 	if err := good.Validate(); err != nil {
 		t.Fatal(err)
 	}
+
 	for text, spoil := range map[string]func(*Config){
 		"data directory":  func(c *Config) { c.DataDir = "" },
 		"id, name":        func(c *Config) { c.Name = "" },

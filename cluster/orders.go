@@ -21,14 +21,17 @@ import (
 func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.Duration) (fsm.Orders, error) {
 	n.Seen(node)
 	defer n.Seen(node)
+
 	end := time.NewTimer(wait)
 	defer end.Stop()
+
 	var last <-chan struct{}
 	var v *fsm.View
 	var o fsm.Orders
 	var version uint64 // without the requests of managers
 	for late := false; ; {
-		wanted := n.soft.RequestsChanged() // this and the next are fetched before the state is read, so that no change is missed
+		// this and the next are fetched before the state is read, so that no change is missed
+		wanted := n.soft.RequestsChanged()
 		examined, changed := n.orders.watch(node)
 		if changed != last {
 			v, last = n.state.Now(), changed
@@ -37,12 +40,15 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 		} else if examined.Epoch() == o.Epoch {
 			o.Index = max(o.Index, examined.Index)
 		}
+
 		o.Version = version
 		n.askForTunnels(&o, v, node)
 		n.askForFolders(&o, node)
+
 		if o.Version != after || late || n.closed() {
 			return o, n.unseal(o)
 		}
+
 		select {
 		case <-changed:
 		case <-wanted:
@@ -63,12 +69,14 @@ func (n *Node) unseal(o fsm.Orders) error {
 				return err
 			}
 		}
+
 		for j := range o.Items[i].Servers {
 			s := &o.Items[i].Servers[j]
 			if err := n.openSecret("server/"+s.ID, &s.Sealed, &s.Password); err != nil {
 				return err
 			}
 		}
+
 		if c := o.Items[i].Commands; c != nil {
 			for j := range c.Secrets {
 				s := &c.Secrets[j]
@@ -77,19 +85,23 @@ func (n *Node) unseal(o fsm.Orders) error {
 				}
 			}
 		}
+
 		if p := o.Items[i].Pair; p != nil {
 			if err := n.openSecret("pair/"+p.ID, &p.Sealed, &p.Key); err != nil {
 				return err
 			}
 		}
+
 		steps := slices.Clone(o.Items[i].Steps) // the original belongs to the state
 		for j := range steps {
 			if err := n.openSecret(steps[j].Place(), &steps[j].Sealed, &steps[j].Secret); err != nil {
 				return err
 			}
 		}
+
 		o.Items[i].Steps = steps
 	}
+
 	return nil
 }
 
@@ -98,10 +110,12 @@ func (n *Node) openSecret(place string, sealed *[]byte, open *string) error {
 	if len(*sealed) == 0 {
 		return nil
 	}
+
 	plain, err := pki.Open(n.cfg.Key, place, *sealed)
 	if err != nil {
 		return fmt.Errorf("%s: %w", place, err)
 	}
+
 	*open, *sealed = string(plain), nil
 	return nil
 }
@@ -112,6 +126,7 @@ func (n *Node) askForTunnels(o *fsm.Orders, v *fsm.View, node string) {
 	if at < 0 {
 		return
 	}
+
 	var all []fsm.Peer
 	var names []string
 	for _, id := range n.soft.TunnelsWanted(node) {
@@ -121,6 +136,7 @@ func (n *Node) askForTunnels(o *fsm.Orders, v *fsm.View, node string) {
 			names = append(names, id, m.Addresses.Member)
 		}
 	}
+
 	o.Items[at].Tunnels = all
 	o.Version = versionWith(o.Version, names)
 }
@@ -132,6 +148,7 @@ func (n *Node) askForFolders(o *fsm.Orders, node string) {
 	for _, r := range o.Folders {
 		ids = append(ids, r.ID)
 	}
+
 	o.Version = versionWith(o.Version, ids)
 }
 
@@ -140,11 +157,13 @@ func versionWith(version uint64, added []string) uint64 {
 	if len(added) == 0 {
 		return version
 	}
+
 	sum := fnv.New64a()
 	_ = binary.Write(sum, binary.BigEndian, version)
 	for _, text := range added {
 		_, _ = sum.Write([]byte(text + "\n"))
 	}
+
 	return sum.Sum64() | 1 // never zero, with which a node asks for an answer at once
 }
 

@@ -25,7 +25,11 @@ type orderWatch struct {
 }
 
 func newOrderWatch(now func() *fsm.View) *orderWatch {
-	return &orderWatch{now: now, examined: now(), waiting: make(map[string]chan struct{})}
+	return &orderWatch{
+		now:      now,
+		examined: now(),
+		waiting:  make(map[string]chan struct{}),
+	}
 }
 
 // watch returns the last examined state, and a channel that is closed when the orders of a node may
@@ -33,11 +37,13 @@ func newOrderWatch(now func() *fsm.View) *orderWatch {
 func (w *orderWatch) watch(node string) (examined *fsm.View, changed <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	c := w.waiting[node]
 	if c == nil {
 		c = make(chan struct{})
 		w.waiting[node] = c
 	}
+
 	return w.examined, c
 }
 
@@ -54,6 +60,7 @@ func (w *orderWatch) examine(v *fsm.View) {
 	changed, all := orderdiff.Changed(w.examined, v) // only this method replaces it
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	w.examined = v
 	if all {
 		for _, c := range w.waiting {
@@ -62,6 +69,7 @@ func (w *orderWatch) examine(v *fsm.View) {
 		clear(w.waiting)
 		return
 	}
+
 	for node := range changed {
 		if c := w.waiting[node]; c != nil {
 			close(c)

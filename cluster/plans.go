@@ -29,11 +29,13 @@ func (n *Node) runPlan(term context.Context, name string, plan Plan) {
 			if term.Err() != nil {
 				return
 			}
+
 			log.Warn("commands of a plan refused; trying again later", "error", err, "after", backoff)
 			pause(term, nil, time.Now().Add(backoff))
 			backoff = min(2*backoff, maxBackoff)
 			continue
 		}
+
 		backoff = firstBackoff
 		pause(term, v.Stale(), next)
 		pause(term, nil, time.Now().Add(planPause))
@@ -52,15 +54,18 @@ func (n *Node) do(ctx context.Context, by string, cmds []fsm.Command) error {
 				asked = append(asked, p)
 			}
 		}
+
 		if err != nil {
 			errs = append(errs, err)
 		}
 	}
+
 	for _, p := range asked {
 		if _, err := n.batches.wait(ctx, p); err != nil {
 			errs = append(errs, err)
 		}
 	}
+
 	return errors.Join(errs...)
 }
 
@@ -72,6 +77,7 @@ func pause(ctx context.Context, wake <-chan struct{}, until time.Time) {
 		defer t.Stop()
 		alarm = t.C
 	}
+
 	select {
 	case <-wake:
 	case <-alarm:

@@ -33,6 +33,7 @@ func connects(t *testing.T, addr string, config *tls.Config, expected bool) bool
 		t.Fatal(err)
 	}
 	defer raw.Close()
+
 	conn := tls.Client(raw, config)
 	if err := conn.HandshakeContext(t.Context()); err != nil {
 		return false
@@ -60,16 +61,26 @@ func TestPortAdmits(t *testing.T) {
 	near, idle := pki.NewID(), pki.NewID()
 	nearHolder := w.admit(t, n, near, grid.RoleSesam)
 	idleHolder := w.admit(t, n, idle, grid.RoleSesam)
-	_, err := n.Apply(t.Context(), "user:admin", &sesamcmd.AddServer{ID: "v1", Name: "sesam-1", Address: "https://sesam-1:11401", Account: "bcm",
-		Password: []byte("sealed"), Fingerprint: strings.Repeat("0", 64), Via: near})
+
+	_, err := n.Apply(t.Context(), "user:admin", &sesamcmd.AddServer{
+		ID:          "v1",
+		Name:        "sesam-1",
+		Address:     "https://sesam-1:11401",
+		Account:     "bcm",
+		Password:    []byte("sealed"),
+		Fingerprint: strings.Repeat("0", 64),
+		Via:         near,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	uncertain, _ := w.holder(t, pki.Agent, pki.NewID(), grid.RoleSesam) // has a certificate, but never joined
 	foreign := newTestCluster(t)                                        // another authority, but the same cluster ID
 	if foreign.ca, err = pki.NewCA(w.id, time.Now()); err != nil {
 		t.Fatal(err)
 	}
+
 	foreign.id = w.id
 	stranger, _ := foreign.holder(t, pki.Manager, manager, grid.RoleManager)
 	noRole, _ := w.holder(t, pki.Manager, pki.NewID(), grid.RoleStorage)
@@ -95,6 +106,7 @@ func TestPortAdmits(t *testing.T) {
 		{"manager", managerHolder, "h2", false},
 		{"manager", managerHolder, "", false},
 	}
+
 	for _, tt := range tests {
 		config := tt.h.ClientTLS(tt.alpn, n.cfg.ID)
 		config.VerifyConnection = nil // the test is about the server's side
@@ -102,6 +114,7 @@ func TestPortAdmits(t *testing.T) {
 			t.Errorf("%s with %q: admitted %v, want %v", tt.name, tt.alpn, got, tt.want)
 		}
 	}
+
 	bare := &tls.Config{InsecureSkipVerify: true, NextProtos: []string{transport.ALPNRaft}}
 	if connects(t, n.Address(), bare, false) {
 		t.Error("a client without a certificate was admitted")
@@ -110,17 +123,22 @@ func TestPortAdmits(t *testing.T) {
 
 // A removed node is refused, and its open connections are closed.
 func TestRemovedNodeIsRefused(t *testing.T) {
-	for role, alpn := range map[string]string{grid.RoleStorage: transport.ALPNAgent, grid.RoleManager: transport.ALPNRaft} {
+	for role, alpn := range map[string]string{
+		grid.RoleStorage: transport.ALPNAgent,
+		grid.RoleManager: transport.ALPNRaft,
+	} {
 		t.Run(role, func(t *testing.T) {
 			w := newTestCluster(t)
 			n, _ := w.startSingle(t)
 			id := pki.NewID()
 			h := w.admit(t, n, id, role)
+
 			raw, err := net.Dial("tcp", n.Address())
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer raw.Close()
+
 			open := tls.Client(raw, h.ClientTLS(alpn, n.cfg.ID))
 			if err := open.Handshake(); err != nil {
 				t.Fatal(err)
@@ -165,22 +183,30 @@ func TestUnknownManagerMayNotForward(t *testing.T) {
 	w := newTestCluster(t)
 	n, _ := w.startSingle(t)
 	h, _ := w.holder(t, pki.Manager, pki.NewID(), grid.RoleManager) // has a certificate, but never joined
-	client := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		d := tls.Dialer{Config: h.ClientTLS(transport.ALPNRPC, n.cfg.ID)}
-		return d.DialContext(ctx, "tcp", n.Address())
-	}}}
+	client := &http.Client{
+		Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			d := tls.Dialer{Config: h.ClientTLS(transport.ALPNRPC, n.cfg.ID)}
+			return d.DialContext(ctx, "tcp", n.Address())
+		}},
+	}
 	defer client.CloseIdleConnections()
+
 	c := &rpc.Client{HTTP: client}
-	e, err := machine.NewEntry(context.Background(), "system:test", &clustercmd.PutSetting{Name: "k", Value: []byte("v")})
+	e, err := machine.NewEntry(context.Background(), "system:test", &clustercmd.PutSetting{
+		Name:  "k",
+		Value: []byte("v"),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	before := n.state.Now().Digest()
 	for path, in := range map[string]any{pathApply: e, pathTransfer: target{n.cfg.ID}, pathRemove: target{n.cfg.ID}} {
 		if err := c.Post(context.Background(), "m", path, in, &nothing{}); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s: %v", path, err)
 		}
 	}
+
 	err = c.Send(context.Background(), "m", pathRestore, strings.NewReader("x"), &nothing{})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("%s: %v", pathRestore, err)

@@ -22,6 +22,7 @@ func (n *Node) verify(ctx context.Context, term uint64) error {
 			return nil
 		}
 	}
+
 	return n.verifyVoters(ctx, term, n.servers())
 }
 
@@ -38,12 +39,14 @@ func (n *Node) servers() []raft.Server {
 func (n *Node) verifyVoters(ctx context.Context, term uint64, servers []raft.Server) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	answers := make(chan bool, len(servers))
 	voters, follow := 0, 0
 	for _, s := range servers {
 		if withoutVote(s) {
 			continue
 		}
+
 		voters++
 		if id := string(s.ID); id == n.cfg.ID {
 			answers <- n.leads(term)
@@ -54,6 +57,7 @@ func (n *Node) verifyVoters(ctx context.Context, term uint64, servers []raft.Ser
 			}()
 		}
 	}
+
 	for range voters {
 		select {
 		case ok := <-answers:
@@ -63,10 +67,12 @@ func (n *Node) verifyVoters(ctx context.Context, term uint64, servers []raft.Ser
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+
 		if follow > voters/2 {
 			return nil
 		}
 	}
+
 	return raft.ErrLeadershipLost
 }
 
@@ -85,11 +91,13 @@ func newFollowers(ask func(id string) (uint64, error)) *followers {
 func (f *followers) of(id string) *reads {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	r, ok := f.reads[id]
 	if !ok {
 		r = newReads(func(context.Context) (uint64, error) { return f.ask(id) })
 		f.reads[id] = r
 	}
+
 	return r
 }
 

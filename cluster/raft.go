@@ -31,6 +31,7 @@ const (
 // openRaft starts raft on the member's files and port.
 func (n *Node) openRaft() (err error) {
 	defer raftstore.RecoverAsDamage(&err, n.cfg.DataDir) // raft panics on logs with gaps
+
 	log := logdedup.NewLogger(n.log.Named("raft"), repeatAfter, "peer", "target", "server-id", "command", "from")
 	n.trans = transport.NewRaft(n.port, n.cfg.ID, n.store.Intercept, log)
 	c := raft.DefaultConfig()
@@ -46,10 +47,12 @@ func (n *Node) openRaft() (err error) {
 	c.PreVoteDisabled = false // a member that was cut off must not raise the term
 	c.ShutdownOnRemove = false
 	c.NoLegacyTelemetry = true
+
 	c.Logger = log
 	if n.raft, err = raft.NewRaft(c, n.replayed, n.store.Log(), n.store, n.store.Snapshots(), n.trans); err != nil {
 		return fmt.Errorf("%w: %w", raftstore.ErrDamaged, err)
 	}
+
 	n.store.RaftStarted()
 	n.replayed.work.Go(n.resume)
 	return nil
@@ -82,6 +85,7 @@ const (
 func (n *Node) compactLog(ctx context.Context) {
 	for ctx.Err() == nil {
 		pause(ctx, nil, time.Now().Add(growthEvery))
+
 		// One reading decides both whether to take a snapshot and how much of the log it may keep.
 		entries, bytes := n.store.Growth()
 		if want := n.snapshotRules(entries, bytes); want != n.raft.ReloadableConfig() {
@@ -89,9 +93,11 @@ func (n *Node) compactLog(ctx context.Context) {
 				n.log.Error("cannot change the snapshot settings of raft", "error", err)
 			}
 		}
+
 		if bytes < n.cfg.SnapshotBytes || ctx.Err() != nil {
 			continue
 		}
+
 		err := n.raft.Snapshot().Error()
 		if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) && !errors.Is(err, raft.ErrRaftShutdown) {
 			n.log.Warn("cannot take a snapshot to compact the log; trying again later", "error", err)
@@ -109,7 +115,10 @@ func (n *Node) snapshotRules(entries, bytes int64) raft.ReloadableConfig {
 	rules.SnapshotThreshold = uint64(times) * n.cfg.SnapshotThreshold
 	rules.TrailingLogs = n.cfg.TrailingLogs
 	if bytes >= n.cfg.SnapshotBytes {
-		rules.TrailingLogs = min(rules.TrailingLogs, uint64(float64(entries)*float64(n.cfg.SnapshotBytes)/float64(bytes)))
+		rules.TrailingLogs = min(rules.TrailingLogs, uint64(
+			float64(entries)*float64(n.cfg.SnapshotBytes)/float64(bytes),
+		))
 	}
+
 	return rules
 }

@@ -19,8 +19,10 @@ func (n *Node) View(ctx context.Context, f fsm.Freshness) (*fsm.View, error) {
 	if index == 0 && !f.IsLinearizable() {
 		return n.state.Now(), nil
 	}
+
 	ctx, cancel := n.bounded(ctx)
 	defer cancel()
+
 	if f.IsLinearizable() {
 		confirmed, err := n.reads.index(ctx)
 		if err != nil {
@@ -28,10 +30,12 @@ func (n *Node) View(ctx context.Context, f fsm.Freshness) (*fsm.View, error) {
 		}
 		index = max(index, confirmed)
 	}
+
 	v, err := n.state.View(ctx, index)
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Unavailable, "%v", err)
 	}
+
 	return v, nil
 }
 
@@ -71,13 +75,16 @@ func (r *reads) index(ctx context.Context) (uint64, error) {
 func (r *reads) enter() *round {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.next == nil {
 		r.next = &round{done: make(chan struct{})}
 	}
+
 	if !r.busy {
 		r.busy = true
 		go r.run()
 	}
+
 	return r.next
 }
 
@@ -88,9 +95,11 @@ func (r *reads) run() {
 		current := r.next
 		r.next, r.busy = nil, current != nil
 		r.mu.Unlock()
+
 		if current == nil {
 			return
 		}
+
 		current.index, current.err = r.ask(context.Background())
 		close(current.done)
 	}
@@ -111,6 +120,7 @@ func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 		if lost := n.noMajority(); lost != nil {
 			return 0, lost
 		}
+
 		pause(ctx, changed, time.Now().Add(retry))
 		retry = min(2*retry, maxRetry)
 		if ctx.Err() != nil || n.closed() {
@@ -123,16 +133,20 @@ func (n *Node) tryIndex(ctx context.Context) (uint64, error) {
 	if n.raft.State() == raft.Leader {
 		return n.confirm(ctx)
 	}
+
 	leader := n.leaderID()
 	if leader == "" || leader == n.cfg.ID {
 		return 0, &rpc.LeaderError{Cause: raft.ErrNotLeader}
 	}
+
 	asking, cancel := n.whileLeads(ctx, leader)
 	defer cancel()
+
 	var at readAt
 	if err := n.calls.changes.Post(asking, leader, pathIndex, nothing{}, &at); err != nil {
 		return 0, err
 	}
+
 	n.learnCommit(ctx, leader, at.Commit)
 	return at.Index, nil
 }
@@ -150,11 +164,13 @@ func (n *Node) confirm(ctx context.Context) (uint64, error) {
 		if n.leader.ready.Load() == term {
 			break
 		}
+
 		pause(ctx, changed, time.Time{})
 		if ctx.Err() != nil {
 			return 0, fsm.Errorf(fsm.Unavailable, "the leader was just elected and is not ready yet; try again")
 		}
 	}
+
 	index := n.state.Now().Index
 	if err := n.verify(ctx, term); err != nil {
 		return 0, &rpc.LeaderError{Cause: err}
@@ -162,6 +178,7 @@ func (n *Node) confirm(ctx context.Context) (uint64, error) {
 	if !n.leads(term) {
 		return 0, &rpc.LeaderError{Cause: raft.ErrLeadershipLost}
 	}
+
 	return index, nil
 }
 
@@ -172,11 +189,13 @@ func (n *Node) verifyAll(ctx context.Context) error {
 	if !n.verifications.begin() {
 		return raft.ErrRaftShutdown
 	}
+
 	answer := make(chan error, 1)
 	go func() {
 		defer n.verifications.end()
 		answer <- n.raft.VerifyLeader().Error()
 	}()
+
 	select {
 	case err := <-answer:
 		return err
@@ -200,9 +219,11 @@ func newVerifications() *verifications { return &verifications{idle: make(chan s
 func (a *verifications) begin() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if a.closed {
 		return false
 	}
+
 	a.count++
 	return true
 }
@@ -211,6 +232,7 @@ func (a *verifications) end() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.count--
+
 	if a.closed && a.count == 0 {
 		close(a.idle)
 	}
@@ -224,6 +246,7 @@ func (a *verifications) close() {
 	if a.count == 0 {
 		close(a.idle)
 	}
+
 	a.mu.Unlock()
 	pause(context.Background(), a.idle, time.Now().Add(verifyGrace))
 }
@@ -245,9 +268,12 @@ type commit struct {
 // committed returns the newest commit if this node leads.
 func (n *Node) committed() commit {
 	v := n.state.Now()
-	if v.Term == 0 || !n.leads(v.Term) { // checked after reading the state, so that the entry belongs to the current term
+
+	// checked after reading the state, so that the entry belongs to the current term
+	if v.Term == 0 || !n.leads(v.Term) {
 		return commit{}
 	}
+
 	return commit{v.Index, v.Term}
 }
 

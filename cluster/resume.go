@@ -31,15 +31,18 @@ func (r *replayFSM) Apply(record *raft.Log) any { return r.ApplyBatch([]*raft.Lo
 func (r *replayFSM) ApplyBatch(records []*raft.Log) []any {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.reached = records[len(records)-1].Index
 	known := 0
 	for known < len(records) && records[known].Index <= r.ahead {
 		known++
 	}
+
 	answers := make([]any, known, len(records)) // nobody waits for these
 	if known == len(records) {
 		return answers
 	}
+
 	return append(answers, r.FSM.ApplyBatch(records[known:])...)
 }
 
@@ -51,6 +54,7 @@ func (r *replayFSM) Snapshot() (raft.FSMSnapshot, error) {
 	if r.reached < r.ahead {
 		return nil, raft.ErrNothingNewToSnapshot
 	}
+
 	return r.FSM.Snapshot()
 }
 
@@ -67,12 +71,14 @@ func (r *replayFSM) Restore(from io.ReadCloser) error {
 func (r *replayFSM) replay(records []*raft.Log) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if len(records) == 0 {
 		return true
 	}
 	if r.reached > r.ahead || records[0].Index <= r.Now().Index {
 		return false
 	}
+
 	r.FSM.ApplyBatch(records)
 	r.ahead = records[len(records)-1].Index
 	return true
@@ -84,6 +90,7 @@ func (n *Node) resume() {
 	if err != nil {
 		return // the member is about to stop
 	}
+
 	for index := n.state.Now().Index + 1; index <= last && !n.closed(); {
 		var records []*raft.Log
 		for ; index <= last && len(records) < maxAppend; index++ {
@@ -92,10 +99,12 @@ func (n *Node) resume() {
 				last = index - 1 // replaced by a snapshot
 				break
 			}
+
 			if record.Type == raft.LogCommand || record.Type == raft.LogConfiguration { // raft passes on the same types
 				records = append(records, &record)
 			}
 		}
+
 		n.store.CountReplayed(records)
 		if !n.replayed.replay(records) {
 			return

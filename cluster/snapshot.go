@@ -34,6 +34,7 @@ func (n *Node) SaveSnapshot(ctx context.Context) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r, w := io.Pipe()
 	go func() { w.CloseWithError(v.WriteSnapshot(w)) }()
 	return r, nil
@@ -49,6 +50,7 @@ func (n *Node) RestoreSnapshot(ctx context.Context, from io.Reader) error {
 		ctx, cancel = context.WithTimeout(ctx, restoreTimeout)
 		defer cancel()
 	}
+
 	var err error
 	switch leader := n.leaderID(); {
 	case n.raft.State() == raft.Leader:
@@ -58,10 +60,12 @@ func (n *Node) RestoreSnapshot(ctx context.Context, from io.Reader) error {
 	default:
 		err = n.calls.changes.Send(ctx, leader, pathRestore, from, &nothing{})
 	}
+
 	var m *rpc.LeaderError
 	if errors.As(err, &m) {
 		return m.Final()
 	}
+
 	return err
 }
 
@@ -70,6 +74,7 @@ func (n *Node) restore(ctx context.Context, from io.Reader) error {
 	if n.state.Now().Version() >= replaceSince {
 		return n.replaceState(ctx, from)
 	}
+
 	data, err := io.ReadAll(io.LimitReader(from, maxSnapshot+1))
 	if err != nil {
 		return fsm.Errorf(fsm.Invalid, "the snapshot cannot be read: %v", err)
@@ -77,6 +82,7 @@ func (n *Node) restore(ctx context.Context, from io.Reader) error {
 	if len(data) > maxSnapshot {
 		return fsm.Errorf(fsm.Invalid, "the snapshot is larger than %d bytes", int64(maxSnapshot))
 	}
+
 	v, err := fsm.ReadSnapshot(bytes.NewReader(data))
 	if err != nil {
 		return fsm.Errorf(fsm.Invalid, "%v", err)
@@ -84,24 +90,37 @@ func (n *Node) restore(ctx context.Context, from io.Reader) error {
 	if got := string(v.Setting(fsm.ClusterID)); got != n.cfg.Cluster {
 		return fsm.Errorf(fsm.Invalid, "the snapshot is of cluster %q, this is %q", got, n.cfg.Cluster)
 	}
+
 	if active := n.state.Now().Version(); v.Version() > active {
-		return fsm.Errorf(fsm.Conflict, "the snapshot has version %d of the stored formats, the managers use %d: upgrade all managers first", v.Version(), active)
+		return fsm.Errorf(fsm.Conflict,
+			"the snapshot has version %d of the stored formats, the managers use %d: upgrade all managers first",
+			v.Version(), active)
 	}
+
 	if err := n.checkManagers(v); err != nil {
 		return err
 	}
+
 	next, err := n.raiseEpoch(data, v)
 	if err != nil {
 		return err
 	}
+
 	var out bytes.Buffer
 	if err := next.WriteSnapshot(&out); err != nil {
 		return err
 	}
-	meta := &raft.SnapshotMeta{Version: raft.SnapshotVersionMax, Index: next.Index, Term: n.raft.CurrentTerm(), Size: int64(out.Len())}
+
+	meta := &raft.SnapshotMeta{
+		Version: raft.SnapshotVersionMax,
+		Index:   next.Index,
+		Term:    n.raft.CurrentTerm(),
+		Size:    int64(out.Len()),
+	}
 	if err := n.raft.Restore(meta, &out, restoreTimeout); err != nil {
 		return applyError(err)
 	}
+
 	_, err = n.state.View(ctx, next.Index)
 	return err
 }
@@ -113,19 +132,25 @@ func (n *Node) checkManagers(v *fsm.View) error {
 	if err := f.Error(); err != nil {
 		return applyError(err)
 	}
+
 	var managers []string
 	for _, s := range f.Configuration().Servers {
 		managers = append(managers, string(s.ID))
 	}
+
 	for m := range n.state.Now().Nodes.By("role", grid.RoleManager) { // also those that are about to join the group
 		managers = append(managers, m.ID)
 	}
+
 	for _, id := range managers {
 		m, ok := v.Nodes.Get(id)
 		if !ok || !m.Has(grid.RoleManager) {
-			return fsm.Errorf(fsm.Conflict, "the snapshot does not contain manager %s, which joined later; remove that manager first", id)
+			return fsm.Errorf(fsm.Conflict,
+				"the snapshot does not contain manager %s, which joined later; remove that manager first",
+				id)
 		}
 	}
+
 	return nil
 }
 
@@ -134,22 +159,32 @@ func (n *Node) checkManagers(v *fsm.View) error {
 func (n *Node) raiseEpoch(data []byte, v *fsm.View) (*fsm.View, error) {
 	now := n.state.Now()
 	epoch := max(v.Epoch(), now.Epoch()) + 1
-	e, err := machine.NewEntry(context.Background(), byRestore, &clustercmd.PutSetting{Name: fsm.RecoveryEpoch,
-		Value: strconv.AppendUint(nil, epoch, 10)})
+	e, err := machine.NewEntry(context.Background(), byRestore, &clustercmd.PutSetting{
+		Name:  fsm.RecoveryEpoch,
+		Value: strconv.AppendUint(nil, epoch, 10),
+	})
 	if err != nil {
 		return nil, err
 	}
+
 	e.At = max(now.At, v.At, fsm.At(time.Now()))
 	record, err := fsm.EncodeBatch([]fsm.Entry{e})
 	if err != nil {
 		return nil, err
 	}
+
 	aside := machine.New(hclog.NewNullLogger())
 	if err := aside.Restore(io.NopCloser(bytes.NewReader(data))); err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "%v", err)
 	}
+
 	index := max(n.raft.LastIndex(), v.Index) + 1
-	answer := aside.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: record})
+	answer := aside.Apply(&raft.Log{
+		Index: index,
+		Type:  raft.LogCommand,
+		Data:  record,
+	})
+
 	outcomes, ok := answer.(machine.Outcomes)
 	if !ok {
 		return nil, fsm.Errorf(fsm.Internal, "the recovery epoch cannot be raised: %v", answer)
@@ -157,6 +192,7 @@ func (n *Node) raiseEpoch(data []byte, v *fsm.View) (*fsm.View, error) {
 	if _, err := outcomes.At(0); err != nil {
 		return nil, err
 	}
+
 	return aside.Now(), nil
 }
 
@@ -169,6 +205,7 @@ func (n *Node) handleRestore(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		err = n.restore(r.Context(), http.MaxBytesReader(w, r.Body, maxSnapshot))
 	}
+
 	rpc.Reply(w, n.log, nothing{}, err)
 }
 
@@ -188,22 +225,26 @@ func (n *Node) replaceState(ctx context.Context, from io.Reader) error {
 	if err != nil {
 		return err
 	}
+
 	upload := pki.NewID()
 	sum := sha256.Sum256(data)
 	if err := n.stage(ctx, upload, data); err != nil {
 		n.dropPieces(ctx, upload)
 		return err
 	}
+
 	// Reading a snapshot takes long. All managers do it before the last entry, so that they do
 	// not block the log.
 	if err := n.state.Staged(ctx, upload); err != nil {
 		n.dropPieces(ctx, upload)
 		return fsm.Errorf(fsm.Invalid, "%v", err)
 	}
+
 	if err := n.applyOnce(ctx, &clustercmd.ReplaceState{Upload: upload, Sum: sum[:]}); err != nil {
 		n.dropPieces(ctx, upload)
 		return err
 	}
+
 	return nil
 }
 
@@ -215,6 +256,7 @@ func (n *Node) pack(from io.Reader) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	most := &io.LimitedReader{R: from, N: maxSnapshot + 1}
 	cluster, version, err := fsm.InspectSnapshot(io.TeeReader(most, w))
 	switch active := n.state.Now().Version(); {
@@ -225,11 +267,15 @@ func (n *Node) pack(from io.Reader) ([]byte, error) {
 	case cluster != n.cfg.Cluster:
 		return nil, fsm.Errorf(fsm.Invalid, "the snapshot is of cluster %q, this is %q", cluster, n.cfg.Cluster)
 	case version > active:
-		return nil, fsm.Errorf(fsm.Conflict, "the snapshot has version %d of the stored formats, the managers use %d: upgrade all managers first", version, active)
+		return nil, fsm.Errorf(fsm.Conflict,
+			"the snapshot has version %d of the stored formats, the managers use %d: upgrade all managers first",
+			version, active)
 	}
+
 	if err := w.Close(); err != nil {
 		return nil, err
 	}
+
 	return packed.Bytes(), nil
 }
 
@@ -238,11 +284,17 @@ func (n *Node) stage(ctx context.Context, upload string, data []byte) error {
 	for i := 0; len(data) > 0; i++ {
 		part := data[:min(len(data), fsm.MaxPiece)]
 		data = data[len(part):]
-		err := n.applyOnce(ctx, &clustercmd.StagePiece{Upload: upload, Number: i, Last: len(data) == 0, Data: part})
+		err := n.applyOnce(ctx, &clustercmd.StagePiece{
+			Upload: upload,
+			Number: i,
+			Last:   len(data) == 0,
+			Data:   part,
+		})
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -272,8 +324,10 @@ func dropAbandoned(v *fsm.View, now time.Time) []fsm.Command {
 			newest = p
 		}
 	}
+
 	if newest == nil || now.Sub(newest.UpdatedAt.Time()) < abandonedAfter {
 		return nil
 	}
+
 	return []fsm.Command{&clustercmd.DropPieces{Upload: newest.Upload()}}
 }

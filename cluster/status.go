@@ -11,11 +11,12 @@ import (
 
 // Leadership says which member leads, as this member sees it.
 type Leadership struct {
-	Leader      string // empty without a leader
-	LeaderName  string
-	LeaderAPI   string        // address of its HTTPS API
-	IsLeader    bool          // this member leads
-	LastContact time.Duration // since the last message from the leader; 0 at the leader itself, negative if there was none
+	Leader     string // empty without a leader
+	LeaderName string
+	LeaderAPI  string // address of its HTTPS API
+	IsLeader   bool   // this member leads
+	// since the last message from the leader; 0 at the leader itself, negative if there was none
+	LastContact time.Duration
 }
 
 // Status is the state of the raft group, as this member sees it.
@@ -49,10 +50,15 @@ type Member struct {
 
 // Leadership returns which member leads. It is cheap enough to be called for each request.
 func (n *Node) Leadership() Leadership {
-	l := Leadership{Leader: n.leaderID(), IsLeader: n.raft.State() == raft.Leader, LastContact: n.lastContact()}
+	l := Leadership{
+		Leader:      n.leaderID(),
+		IsLeader:    n.raft.State() == raft.Leader,
+		LastContact: n.lastContact(),
+	}
 	if m, ok := n.state.Now().Nodes.Get(l.Leader); ok {
 		l.LeaderName, l.LeaderAPI = m.Name, m.Addresses.API
 	}
+
 	return l
 }
 
@@ -67,6 +73,7 @@ func (n *Node) Status() Status {
 		AppliedIndex: v.Index,
 		Members:      n.members(v),
 	}
+
 	voters, healthy := 0, 0
 	for _, m := range s.Members {
 		if m.Voter {
@@ -76,6 +83,7 @@ func (n *Node) Status() Status {
 			}
 		}
 	}
+
 	s.FailureTolerance = max(0, healthy-(voters/2+1))
 	return s
 }
@@ -84,10 +92,12 @@ func (n *Node) lastContact() time.Duration {
 	if n.raft.State() == raft.Leader {
 		return 0
 	}
+
 	last := n.raft.LastContact()
 	if last.IsZero() {
 		return -1
 	}
+
 	return time.Since(last)
 }
 
@@ -96,24 +106,34 @@ func (n *Node) members(v *fsm.View) []Member {
 	if f.Error() != nil {
 		return nil // raft was shut down
 	}
+
 	now := time.Now()
 	damaged := n.damaged(f.Configuration().Servers)
 	var all []Member
 	for _, s := range f.Configuration().Servers {
 		peer, alive := n.soft.Alive(string(s.ID), now)
-		p := Member{ID: string(s.ID), Voter: s.Suffrage == raft.Voter, Healthy: alive && !peer.Unreachable && n.soft.KeepsUp(peer.At, peer.Applied), LastIndex: peer.Applied, Differs: peer.Diverged}
+		p := Member{
+			ID:        string(s.ID),
+			Voter:     s.Suffrage == raft.Voter,
+			Healthy:   alive && !peer.Unreachable && n.soft.KeepsUp(peer.At, peer.Applied),
+			LastIndex: peer.Applied,
+			Differs:   peer.Diverged,
+		}
+
 		if m, ok := v.Nodes.Get(p.ID); ok {
 			p.Name = m.Name
 			p.Address = m.Addresses.Member
 			p.Version = m.Version
 			p.Understands = m.Understands
 		}
+
 		disk := peer.Disk
 		if p.ID == n.cfg.ID {
 			p.Healthy = n.soft.KeepsUp(now, v.Index)
 			p.LastIndex = v.Index
 			disk = n.store.DiskState()
 		}
+
 		p.Damaged = damaged[p.ID]
 		p.Full = disk.Full
 		p.Low = disk.Low
@@ -122,6 +142,7 @@ func (n *Node) members(v *fsm.View) []Member {
 		p.Healthy = p.Healthy && !p.Damaged && p.Full == ""
 		all = append(all, p)
 	}
+
 	return all
 }
 
@@ -138,20 +159,27 @@ func (n *Node) noMajority() *fsm.Error {
 	if since.IsZero() || time.Since(since) < electionFor {
 		return nil
 	}
+
 	reached, away := n.voters()
 	all := len(reached) + len(away)
 	if len(away) == 0 || len(reached) > all/2 {
 		return nil
 	}
-	e := fsm.Errorf(fsm.Unavailable, "no majority of the managers is running, so nothing can be changed: %d of %d cannot be reached (%s). "+
-		"Start them again; if they are gone for good, see bcm manager recover --help on the host of one that is left",
+
+	e := fsm.Errorf(fsm.Unavailable,
+		"no majority of the managers is running, so nothing can be changed: %d of %d cannot be reached (%s). "+
+			"Start them again; if they are gone for good, "+
+			"see bcm manager recover --help on the host of one that is left",
 		len(away), all, strings.Join(away, ", "))
+
 	for _, name := range reached {
 		e.Fields = append(e.Fields, fsm.FieldError{Field: name, Message: "running"})
 	}
+
 	for _, name := range away {
 		e.Fields = append(e.Fields, fsm.FieldError{Field: name, Message: "not reached"})
 	}
+
 	return e
 }
 
@@ -162,11 +190,13 @@ func (n *Node) voters() (reached, away []string) {
 		if withoutVote(s) {
 			continue
 		}
+
 		id := string(s.ID)
 		name := id
 		if m, ok := v.Nodes.Get(id); ok {
 			name = m.Name
 		}
+
 		peer, alive := n.soft.Alive(id, now)
 		if id == n.cfg.ID || alive && !peer.Unreachable {
 			reached = append(reached, name)
@@ -174,6 +204,7 @@ func (n *Node) voters() (reached, away []string) {
 			away = append(away, name)
 		}
 	}
+
 	return reached, away
 }
 
@@ -192,18 +223,24 @@ func (o *outage) check(n *Node, now time.Time) {
 	since := n.leader.missingSince()
 	if since.IsZero() {
 		if !o.since.IsZero() {
-			n.log.Info("the managers have a leader again", "leader", n.Leadership().LeaderName, "after", now.Sub(o.since).Round(time.Second))
+			n.log.Info("the managers have a leader again", "leader", n.Leadership().LeaderName,
+				"after", now.Sub(o.since).Round(time.Second))
 		}
+
 		*o = outage{}
 		return
 	}
+
 	if now.Sub(since) < electionFor || now.Sub(o.logged) < remindEvery {
 		return
 	}
+
 	running, missing := n.voters()
 	if len(running)+len(missing) == 0 {
 		return // not in a group yet
 	}
+
 	o.since, o.logged = since, now
-	n.log.Warn("the managers have no leader: nothing can be changed", "for", now.Sub(since).Round(time.Second), "running", running, "missing", missing)
+	n.log.Warn("the managers have no leader: nothing can be changed", "for",
+		now.Sub(since).Round(time.Second), "running", running, "missing", missing)
 }

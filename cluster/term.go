@@ -40,12 +40,14 @@ func (l *leadership) changed() <-chan struct{} {
 func (l *leadership) wake(leader string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	switch {
 	case leader != "":
 		l.since = time.Time{}
 	case l.since.IsZero():
 		l.since = time.Now()
 	}
+
 	close(l.next)
 	l.next = make(chan struct{})
 }
@@ -61,11 +63,14 @@ func (l *leadership) follow(r *raft.Raft) func(context.Context) {
 			}
 			return false
 		})
+
 		r.RegisterObserver(o)
 		defer r.DeregisterObserver(o)
+
 		for {
 			_, id := r.LeaderWithID()
 			l.wake(string(id))
+
 			select {
 			case <-seen:
 			case <-ctx.Done():
@@ -87,6 +92,7 @@ func (n *Node) lead(ctx context.Context) {
 		if n.raft.State() == raft.Leader {
 			n.serveTerm(ctx, n.raft.CurrentTerm())
 		}
+
 		select {
 		case <-changed:
 		case <-tick.C:
@@ -104,26 +110,32 @@ func (n *Node) serveTerm(ctx context.Context, number uint64) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer end()
+
 	work.Go(func() { n.untilEnd(term, number, end) })
 	if err := n.raft.Barrier(n.cfg.Timeout).Error(); err != nil {
 		n.log.Info("leadership lost before the term began", "term", number, "reason", err)
 		return
 	}
+
 	if !n.leads(number) {
 		return
 	}
+
 	n.leader.ready.Store(number)
 	n.leader.wake(n.cfg.ID)
 	n.log.Info("leading", "term", number)
 	work.Go(func() { n.reconcileMembers(term) })
+
 	if n.plans != nil {
 		for name, plan := range n.plans() {
 			work.Go(func() { n.runPlan(term, name, plan) })
 		}
 	}
+
 	for name, task := range n.cfg.Tasks {
 		work.Go(func() { n.runTask(term, name, task) })
 	}
+
 	<-term.Done()
 	n.log.Info("no longer leading", "term", number)
 }
@@ -138,6 +150,7 @@ func (n *Node) untilEnd(term context.Context, number uint64, end context.CancelF
 			end()
 			return
 		}
+
 		select {
 		case <-changed:
 		case <-tick.C:

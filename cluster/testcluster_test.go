@@ -36,6 +36,7 @@ func newTestCluster(t testing.TB) *testCluster {
 	if w.ca, err = pki.NewCA(w.id, time.Now()); err != nil {
 		t.Fatal(err)
 	}
+
 	return w
 }
 
@@ -44,8 +45,15 @@ func (w *testCluster) holder(t testing.TB, kind pki.Kind, id string, roles ...st
 	t.Helper()
 	h := pkitest.Holder(t, w.ca, time.Now(), kind, id, roles...)
 	cert := h.Certificate()
-	return h, grid.Certificate{Meta: fsm.Meta{ID: serial(cert)}, Node: id, Roles: roles, NotBefore: fsm.At(cert.NotBefore),
-		NotAfter: fsm.At(cert.NotAfter), Key: pki.KeyDigest(cert.RawSubjectPublicKeyInfo)}
+
+	return h, grid.Certificate{
+		Meta:      fsm.Meta{ID: serial(cert)},
+		Node:      id,
+		Roles:     roles,
+		NotBefore: fsm.At(cert.NotBefore),
+		NotAfter:  fsm.At(cert.NotAfter),
+		Key:       pki.KeyDigest(cert.RawSubjectPublicKeyInfo),
+	}
 }
 
 // config returns the configuration of a new member on loopback, with short election timeouts.
@@ -65,19 +73,34 @@ func (w *testCluster) config(t testing.TB) (Config, grid.Certificate) {
 	cfg.LeaderLease = 50 * time.Millisecond
 	cfg.Reserve = 0
 	var cert grid.Certificate
+
 	cfg.Identity, cert = w.holder(t, pki.Manager, cfg.ID, grid.RoleManager)
 	if err := raftstore.Create(cfg.DataDir, raftstore.Metadata{Cluster: w.id, ID: cfg.ID, Name: cfg.Name}); err != nil {
 		t.Fatal(err)
 	}
+
 	return cfg, cert
 }
 
 func (w *testCluster) initCommand(n *Node, cert grid.Certificate) clustercmd.InitCluster {
 	return clustercmd.InitCluster{
-		Cluster: w.id, CACertificate: w.ca.CertPEM(), CAKey: pki.Seal(w.key, "setting/ca.key", w.ca.KeyPEM()),
-		Admin: accesscmd.CreateUser{ID: pki.NewID(), Name: "admin", Groups: []string{"Superusers"}, Password: "none"},
-		Manager: grid.NewNode{ID: n.cfg.ID, Name: n.cfg.Name, Roles: []string{grid.RoleManager}, Version: "test",
-			Understands: fsm.Version, Addresses: grid.Addresses{Member: n.Address(), Gossip: n.GossipAddress()}},
+		Cluster:       w.id,
+		CACertificate: w.ca.CertPEM(),
+		CAKey:         pki.Seal(w.key, "setting/ca.key", w.ca.KeyPEM()),
+		Admin: accesscmd.CreateUser{
+			ID:       pki.NewID(),
+			Name:     "admin",
+			Groups:   []string{"Superusers"},
+			Password: "none",
+		},
+		Manager: grid.NewNode{
+			ID:          n.cfg.ID,
+			Name:        n.cfg.Name,
+			Roles:       []string{grid.RoleManager},
+			Version:     "test",
+			Understands: fsm.Version,
+			Addresses:   grid.Addresses{Member: n.Address(), Gossip: n.GossipAddress()},
+		},
 		Certificate: cert,
 	}
 }
@@ -90,10 +113,12 @@ func (w *testCluster) startSingle(t testing.TB) (*Node, grid.Certificate) {
 	if err := n.Bootstrap(context.Background(), w.initCommand(n, cert)); err != nil {
 		t.Fatal(err)
 	}
+
 	eventually(t, "it is online", func() bool {
 		m, ok := n.state.Now().Nodes.Get(cfg.ID)
 		return ok && m.Status == grid.Online
 	})
+
 	return n, cert
 }
 
@@ -104,6 +129,7 @@ func start(t testing.TB, cfg Config) *Node {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ended := make(chan error, 1)
 	go func() { ended <- n.Run(context.Background()) }()
 	t.Cleanup(func() {
@@ -114,6 +140,7 @@ func start(t testing.TB, cfg Config) *Node {
 			t.Error(err)
 		}
 	})
+
 	return n
 }
 
@@ -122,6 +149,7 @@ func eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	tick := time.NewTicker(2 * time.Millisecond)
 	defer tick.Stop()
+
 	end := time.After(20 * time.Second)
 	for !ok() {
 		select {
@@ -139,18 +167,38 @@ func (w *testCluster) admit(t testing.TB, n *Node, id, role string) *pki.Holder 
 	if role == grid.RoleManager {
 		kind = pki.Manager
 	}
+
 	h, cert := w.holder(t, kind, id, role)
 	token, secret := pki.NewID(), sha256.Sum256([]byte(id))
 	ctx := context.Background()
-	_, err := n.Apply(ctx, "system:test", &tokencmd.CreateToken{ID: token, Kind: access.JoinToken, Hash: secret[:], Roles: []string{grid.RoleManager, grid.RoleBackupManager, grid.RoleStorage, grid.RoleSesam},
-		Uses: 1, TTL: time.Hour})
+	_, err := n.Apply(ctx, "system:test", &tokencmd.CreateToken{
+		ID:    token,
+		Kind:  access.JoinToken,
+		Hash:  secret[:],
+		Roles: []string{grid.RoleManager, grid.RoleBackupManager, grid.RoleStorage, grid.RoleSesam},
+		Uses:  1,
+		TTL:   time.Hour,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = n.Apply(ctx, "system:join", &gridcmd.JoinNode{Token: token, Secret: secret[:], Key: cert.Key, Certificate: cert,
-		Node: grid.NewNode{ID: id, Name: "node-" + id[:6], Roles: []string{role}, Version: "test", Understands: fsm.Version}})
+
+	_, err = n.Apply(ctx, "system:join", &gridcmd.JoinNode{
+		Token:       token,
+		Secret:      secret[:],
+		Key:         cert.Key,
+		Certificate: cert,
+		Node: grid.NewNode{
+			ID:          id,
+			Name:        "node-" + id[:6],
+			Roles:       []string{role},
+			Version:     "test",
+			Understands: fsm.Version,
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return h
 }

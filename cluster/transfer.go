@@ -19,7 +19,9 @@ import (
 // empty, the most suitable one. It returns once the old leader has stepped down. Changes
 // continue a moment later.
 func (n *Node) TransferLeadership(ctx context.Context, to string) error {
-	return n.atLeader(ctx, pathTransfer, target{to}, &nothing{}, func(ctx context.Context) error { return n.transfer(ctx, to) })
+	return n.atLeader(ctx, pathTransfer, target{to}, &nothing{}, func(ctx context.Context) error {
+		return n.transfer(ctx, to)
+	})
 }
 
 // RemoveMember removes a dead manager from the raft group. It stays a node of the grid, and
@@ -46,14 +48,17 @@ func (n *Node) atLeader(ctx context.Context, path string, in, out any, do func(c
 		default:
 			err = n.calls.short.Post(ctx, leader, path, in, out)
 		}
+
 		var m *rpc.LeaderError
 		if !errors.As(err, &m) {
 			return err
 		}
+
 		lost := n.noMajority()
 		if lost != nil && !m.Unknown {
 			return lost
 		}
+
 		pause(ctx, changed, time.Now().Add(retry))
 		retry = min(2*retry, maxRetry)
 		if m.Unknown || ctx.Err() != nil || n.closed() {
@@ -67,25 +72,30 @@ func (n *Node) transfer(ctx context.Context, to string) error {
 	if err := f.Error(); err != nil {
 		return applyError(err)
 	}
+
 	servers := f.Configuration().Servers
 	if to == n.cfg.ID && n.raft.State() == raft.Leader {
 		return nil
 	}
+
 	if to == "" {
 		if to = n.successor(servers, time.Now()); to == "" {
 			return fsm.Errorf(fsm.Conflict, "no other manager can lead at the moment")
 		}
 	}
+
 	voter := false
 	for _, s := range servers {
 		voter = voter || string(s.ID) == to && s.Suffrage == raft.Voter
 	}
+
 	if !voter {
 		return fsm.Errorf(fsm.Invalid, "%s is not a voting manager", to)
 	}
 	if err := n.mayLead(to, servers); err != nil {
 		return err
 	}
+
 	return handOverError(n.handOver(ctx, to))
 }
 
@@ -94,13 +104,16 @@ func (n *Node) removeDead(id string) error {
 	if err := f.Error(); err != nil {
 		return applyError(err)
 	}
+
 	member := false
 	for _, s := range f.Configuration().Servers {
 		member = member || string(s.ID) == id
 	}
+
 	if !member {
 		return fsm.Errorf(fsm.NotFound, "no member %q in the raft group", id)
 	}
+
 	_, alive := n.soft.Alive(id, time.Now())
 	if alive || id == n.cfg.ID {
 		return fsm.Errorf(fsm.Conflict, "member %s is alive; stop it first, or remove its node from the grid", id)
@@ -108,6 +121,7 @@ func (n *Node) removeDead(id string) error {
 	if err := n.raft.RemoveServer(raft.ServerID(id), 0, changeTimeout).Error(); err != nil {
 		return applyError(err)
 	}
+
 	return nil
 }
 
@@ -135,6 +149,7 @@ const (
 func (n *Node) leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), leaveWithin)
 	defer cancel()
+
 	go n.cancelWithoutMajority(ctx, cancel)
 	n.recordRefused(ctx)
 	if n.raft.State() == raft.Leader {
@@ -144,11 +159,13 @@ func (n *Node) leave() {
 		}
 		cancel()
 	}
+
 	if _, ok := n.state.Now().Nodes.Get(n.cfg.ID); ok {
 		if _, err := n.Apply(ctx, "node:"+n.cfg.ID, &gridcmd.LeaveNode{ID: n.cfg.ID}); err != nil {
 			n.log.Info("leaving without recording it in the state", "reason", err)
 		}
 	}
+
 	if err := n.gossip.Leave(); err != nil {
 		n.log.Debug("leaving without telling the gossip ring", "reason", err)
 	}
@@ -163,15 +180,18 @@ func (n *Node) cancelWithoutMajority(farewell context.Context, cancel context.Ca
 			if !m.Voter {
 				continue
 			}
+
 			voters++
 			peer, alive := n.soft.Alive(m.ID, time.Now())
 			if m.ID == n.cfg.ID || alive && !peer.Unreachable {
 				there++
 			}
 		}
+
 		if there <= voters/2 {
 			cancel()
 		}
+
 		pause(farewell, nil, time.Now().Add(heartbeat.Every/4))
 	}
 }
@@ -192,20 +212,24 @@ func (n *Node) handOver(ctx context.Context, to string) error {
 		return errHandingOver
 	}
 	defer n.handOverMu.Unlock()
+
 	ctx, cancel := context.WithTimeout(ctx, handOverFor)
 	defer cancel()
+
 	term := n.raft.CurrentTerm()
 	release, err := n.batches.hold(ctx)
 	if err != nil {
 		return errors.New("the changes in progress were not committed in time")
 	}
 	defer release()
+
 	if err := n.awaitLog(ctx, to, term); err != nil {
 		return err
 	}
 	if err := within(ctx, func() error { return n.trans.StartElection(to, n.cfg.ID) }); err != nil {
 		return fmt.Errorf("manager %s did not answer: %w", to, err)
 	}
+
 	for {
 		changed := n.leader.changed()
 		if !n.leads(term) {
@@ -214,6 +238,7 @@ func (n *Node) handOver(ctx context.Context, to string) error {
 		if ctx.Err() != nil {
 			return fmt.Errorf("manager %s was not elected in time", to)
 		}
+
 		pause(ctx, changed, time.Now().Add(maxRetry))
 	}
 }
@@ -223,7 +248,10 @@ func (n *Node) handOver(ctx context.Context, to string) error {
 func (n *Node) awaitLog(ctx context.Context, id string, term uint64) error {
 	for retry := firstRetry; ; retry = min(2*retry, maxRetry) {
 		var answer transport.FollowerReply
-		err := within(ctx, func() (err error) { answer, err = n.raftHeartbeat(id, term); return err })
+		err := within(ctx, func() (err error) {
+			answer, err = n.raftHeartbeat(id, term)
+			return err
+		})
 		switch {
 		case err != nil:
 			return fmt.Errorf("manager %s did not answer: %w", id, err)
@@ -232,6 +260,7 @@ func (n *Node) awaitLog(ctx context.Context, id string, term uint64) error {
 		case answer.Last >= n.raft.LastIndex():
 			return nil
 		}
+
 		pause(ctx, nil, time.Now().Add(retry))
 		if ctx.Err() != nil {
 			return fmt.Errorf("manager %s is too far behind, at entry %d of %d", id, answer.Last, n.raft.LastIndex())
@@ -243,6 +272,7 @@ func (n *Node) awaitLog(ctx context.Context, id string, term uint64) error {
 func within(ctx context.Context, call func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- call() }()
+
 	select {
 	case err := <-done:
 		return err

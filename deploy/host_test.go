@@ -53,6 +53,7 @@ func newHosts(t *testing.T, names ...string) map[string]*host {
 	for _, name := range names {
 		hosts[name] = newHost(t, prefix+name, name, addresses)
 	}
+
 	return hosts
 }
 
@@ -63,13 +64,19 @@ func newNetwork(t *testing.T, names ...string) (prefix, addresses string) {
 	if os.Getuid() != 0 {
 		t.Skip("SKIPPED: only root can make network namespaces")
 	}
+
 	for _, tool := range []string{"ip", "unshare", "nsenter", "script", "apt-get", "make"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("SKIPPED: %s was not found", tool)
 		}
 	}
+
 	prefix = fmt.Sprintf("bcm-%08x-", rand.Uint32())
-	network := fmt.Sprintf("set -e\nip netns add %[1]sswitch\nip -n %[1]sswitch link add br0 type bridge\nip -n %[1]sswitch link set br0 up\n", prefix)
+	network := fmt.Sprintf(
+		"set -e\nip netns add %[1]sswitch\nip -n %[1]sswitch link add br0 type bridge\n"+
+			"ip -n %[1]sswitch link set br0 up\n",
+		prefix)
+
 	addresses = "127.0.0.1 localhost\n"
 	for i, name := range names {
 		addresses += fmt.Sprintf("10.20.30.%d %s\n", i+1, name)
@@ -81,24 +88,29 @@ ip -n %[1]s%[2]s link set eth0 up
 ip -n %[1]s%[2]s link set lo up
 `, prefix, name, i+1)
 	}
+
 	t.Cleanup(func() {
 		for _, name := range append(names, "switch") {
 			_ = exec.Command("ip", "netns", "delete", prefix+name).Run() // it may not exist
 		}
 	})
+
 	if out, err := exec.CommandContext(t.Context(), "sh", "-c", network).CombinedOutput(); err != nil {
 		t.Skipf("SKIPPED: network namespaces don't work here: %v: %s", err, out)
 	}
+
 	return prefix, addresses
 }
 
 func newHost(t *testing.T, namespace, name, addresses string) *host {
 	t.Helper()
-	first := exec.Command("ip", "netns", "exec", namespace, "unshare", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child",
+	first := exec.Command("ip", "netns", "exec", namespace, "unshare", "--mount", "--uts", "--ipc",
+		"--pid", "--fork", "--kill-child",
 		"sh", "-ec", setUp, "sh", t.TempDir(), name, addresses)
 	first.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	var problems strings.Builder
 	first.Stderr = &problems
+
 	out, err := first.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -106,23 +118,28 @@ func newHost(t *testing.T, namespace, name, addresses string) *host {
 	if err := first.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(func() {
 		_ = first.Process.Kill() // with all processes of the host
 		_ = first.Wait()
 	})
+
 	line, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil {
 		_ = first.Wait()
 		t.Skipf("SKIPPED: overlay file systems or other namespaces don't work here: %s", problems.String())
 	}
+
 	h := &host{t: t, name: name, pid: strings.TrimSpace(line)}
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, program := range []string{"systemctl", "journalctl"} {
 		h.copy(self, "/usr/bin/"+program)
 	}
+
 	return h
 }
 
@@ -137,6 +154,7 @@ func (h *host) copy(from, to string) {
 		h.t.Fatal(err)
 	}
 	defer in.Close()
+
 	err = os.Remove(h.path(to))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		h.t.Fatal(err)
@@ -145,6 +163,7 @@ func (h *host) copy(from, to string) {
 	if err != nil {
 		h.t.Fatal(err)
 	}
+
 	_, err = io.Copy(out, in)
 	if err := errors.Join(err, out.Close()); err != nil {
 		h.t.Fatal(err)
@@ -159,19 +178,37 @@ const stepLimit = 5 * time.Minute
 func (h *host) run(commands, typed string, env ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(h.t.Context(), stepLimit)
 	defer cancel()
-	shell := []string{"--target", h.pid, "--mount", "--net", "--uts", "--ipc", "--pid", "--root", "--wd=/proc/" + h.pid + "/root/root", "sh", "-ec", commands}
-	if typed != "" {
-		shell = append(shell[:len(shell)-3], "script", "--quiet", "--return", "--command", "set -e\n"+commands, "/dev/null")
+
+	shell := []string{
+		"--target",
+		h.pid,
+		"--mount",
+		"--net",
+		"--uts",
+		"--ipc",
+		"--pid",
+		"--root",
+		"--wd=/proc/" + h.pid + "/root/root",
+		"sh",
+		"-ec",
+		commands,
 	}
+	if typed != "" {
+		shell = append(shell[:len(shell)-3], "script", "--quiet", "--return", "--command",
+			"set -e\n"+commands, "/dev/null")
+	}
+
 	cmd := exec.CommandContext(ctx, "nsenter", shell...)
 	cmd.Env = append([]string{"HOME=/root", "TERM=dumb", "SHELL=/bin/sh", "DEBIAN_FRONTEND=noninteractive",
 		"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}, env...)
 	cmd.Stdin = strings.NewReader(typed)
 	cmd.WaitDelay = time.Second // services that the commands start may keep the output open
+
 	out, err := cmd.CombinedOutput()
 	if errors.Is(err, exec.ErrWaitDelay) {
 		err = nil
 	}
+
 	h.t.Logf("%s# %s\n%s", h.name, strings.TrimSpace(commands), out)
 	return string(out), err
 }
@@ -183,5 +220,6 @@ func (h *host) must(commands string, env ...string) string {
 	if err != nil {
 		h.t.Fatalf("on %s, %v: %s\n%s", h.name, err, commands, out)
 	}
+
 	return out
 }

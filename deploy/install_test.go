@@ -44,7 +44,9 @@ var makePackage = sync.OnceValues(func() ([]byte, error) {
 
 // buildEnv returns the environment without the variables by which make talks to a make above it.
 func buildEnv() []string {
-	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "MAKE") || strings.HasPrefix(v, "MFLAGS") })
+	return slices.DeleteFunc(os.Environ(), func(v string) bool {
+		return strings.HasPrefix(v, "MAKE") || strings.HasPrefix(v, "MFLAGS")
+	})
 }
 
 var (
@@ -72,10 +74,12 @@ func (m *manual) do(on, commands string) {
 			names = append(names, name)
 		}
 	}
+
 	typed := ""
 	if strings.Contains(commands, "bcm login") {
 		typed = m.password + "\n"
 	}
+
 	commands = strings.ReplaceAll(commands, "TOKEN", m.token)
 	var group sync.WaitGroup
 	outputs := make([]string, len(names))
@@ -87,12 +91,14 @@ func (m *manual) do(on, commands string) {
 		}
 		group.Go(func() { outputs[i], errs[i] = h.run(commands, typed) })
 	}
+
 	group.Wait()
 	for i, err := range errs {
 		if err != nil {
 			m.t.Fatalf("on %s: %v\n%s", names[i], err, outputs[i])
 		}
 	}
+
 	m.output = outputs[0]
 	if found := password.FindStringSubmatch(m.output); found != nil {
 		m.password = found[1]
@@ -111,34 +117,41 @@ func TestManual(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	names := []string{"manager-1", "manager-2", "manager-3", "storage-1", "storage-2"}
 	for i := range clients {
 		names = append(names, fmt.Sprintf("web-%d", i+1))
 	}
+
 	m := &manual{t: t, hosts: newHosts(t, names...)}
 	built := buildPackage(t)
 	for _, h := range m.hosts {
 		h.copy(built, "/root/"+filepath.Base(built))
 	}
+
 	all := blocks.FindAllStringSubmatch(string(page), -1)
 	if len(all) < 8 {
 		t.Fatalf("the page has only %d blocks of commands for a host", len(all))
 	}
+
 	equal := false
 	for _, b := range all {
 		m.do(b[1], b[2])
 		equal = equal || strings.HasSuffix(strings.TrimSpace(m.output), "equal")
 	}
+
 	if !equal {
 		t.Error("the restored files differ")
 	}
 	if nodes := m.hosts["manager-1"].must("bcm node list"); strings.Count(nodes, "online") != 6 {
 		t.Errorf("not all nodes are online:\n%s", nodes)
 	}
+
 	user := m.hosts["storage-1"].must("ps -o user= -p $(cat /run/services/bcm-agent.pid)")
 	if strings.TrimSpace(user) != "bcm" {
 		t.Errorf("a storage runs as %s", user)
 	}
+
 	t.Run("clients", func(t *testing.T) { testClients(t, m.hosts) })
 	t.Run("mail", func(t *testing.T) { testMail(t, m.hosts) })
 	t.Run("upgrade", func(t *testing.T) { testUpgrade(t, m.hosts["manager-1"]) })
@@ -156,6 +169,7 @@ func backUp(manager, client *host) (string, error) {
 	if err == nil {
 		return id, nil
 	}
+
 	_, shown := manager.run("bcm backup show "+strings.TrimSpace(id)+"; bcm node show "+client.name, "")
 	_, logged := client.run("journalctl -u bcm-agent", "")
 	return "", errors.Join(err, shown, logged)
@@ -177,16 +191,22 @@ func testClients(t *testing.T, hosts map[string]*host) {
 			}
 		})
 	}
+
 	group.Wait()
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
+
 	hosts["web-7"].must("rm /etc/precious")
 	manager.must("bcm backup restore " + strings.TrimSpace(backups[6]) + " --origin --path /etc/precious")
 	if got := hosts["web-7"].must("cat /etc/precious"); got != "of web-7\n" {
 		t.Errorf("the restored file has %q", got)
 	}
-	out, err := hosts["web-7"].run("bcm agent --service --roles backup-client --join "+joinToken.FindString(manager.must("bcm client enroll web-99")), "")
+
+	out, err := hosts["web-7"].run(
+		"bcm agent --service --roles backup-client --join "+
+			joinToken.FindString(manager.must("bcm client enroll web-99")),
+		"")
 	if err == nil || !strings.Contains(out, "is node web-7 of the grid already") {
 		t.Errorf("a machine that is enrolled twice: %v, %s", err, out)
 	}
@@ -203,6 +223,7 @@ func testUpgrade(t *testing.T, h *host) {
 	if manager < 0 || agent < manager {
 		t.Errorf("the services were not restarted in order:\n%s", out)
 	}
+
 	after := h.must("cat /run/services/*.pid /etc/bcm/*.yaml")
 	_, config, _ := strings.Cut(before, "#")
 	if after == before || !strings.HasSuffix(after, config) {
@@ -217,6 +238,7 @@ func testRefusedUpgrade(t *testing.T, h *host) {
 	if !strings.Contains(out, "nonsense") || !strings.Contains(out, "systemctl restart bcm-agent") {
 		t.Errorf("the output doesn't say what is wrong:\n%s", out)
 	}
+
 	after := h.must("systemctl is-active bcm-agent >&2; cat /run/services/bcm-agent.pid")
 	if !strings.HasSuffix(after, before) {
 		t.Errorf("the service was restarted: %s, before %s", after, before)
@@ -244,6 +266,7 @@ func TestInstallFromClone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, needed := range []string{"GOROOT", "GOMODCACHE"} {
 		dir, err := exec.CommandContext(t.Context(), "go", "env", needed).Output()
 		if err != nil {
@@ -254,12 +277,15 @@ func TestInstallFromClone(t *testing.T) {
 			t.Skipf("SKIPPED: the host doesn't see %s, because it is below /tmp or on another file system", needed)
 		}
 	}
+
 	// The host doesn't see this directory if it is below /tmp.
-	clone := exec.CommandContext(t.Context(), "sh", "-ec", `git -c safe.directory=* clone --quiet --bare --no-local "$1" "$2" && cp -r "$2" "$3"`, "sh",
+	clone := exec.CommandContext(t.Context(), "sh", "-ec",
+		`git -c safe.directory=* clone --quiet --bare --no-local "$1" "$2" && cp -r "$2" "$3"`, "sh",
 		source, filepath.Join(t.TempDir(), "bcm.git"), h.path("/srv"))
 	if out, err := clone.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+
 	env := append(buildEnv(), "TMPDIR=/tmp") // the host has its own
 	h.must("git clone --quiet file:///srv/bcm.git bcm && make -C bcm install HAVE_NPM= && rm -rf bcm", env...)
 	startNodes(t, h)
@@ -278,10 +304,12 @@ systemctl enable --now bcm-manager`)
 	if found == nil {
 		t.Fatal("the manager printed no password")
 	}
+
 	out, err := h.run("bcm login admin --addr https://host-1:7443 --cacert /var/lib/bcm/identity/ca.pem", found[1]+"\n")
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+
 	h.must(`cat >>/etc/bcm/agent.yaml <<END
 name: backup-1
 roles: [backup-manager, backup-storage]

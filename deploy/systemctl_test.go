@@ -32,6 +32,7 @@ func TestMain(m *testing.M) {
 	default:
 		os.Exit(m.Run())
 	}
+
 	if err != nil {
 		fmt.Fprintln(os.Stderr, filepath.Base(os.Args[0])+":", err)
 		os.Exit(1)
@@ -59,14 +60,17 @@ func loadService(name string) (service, error) {
 			files = append(files, found...)
 		}
 	}
+
 	if len(files) == 0 {
 		return s, fmt.Errorf("unit %s.service not found", s.name)
 	}
+
 	for _, file := range files {
 		data, err := os.ReadFile(file)
 		if err != nil {
 			return s, err
 		}
+
 		for line := range strings.Lines(string(data)) {
 			key, value, ok := strings.Cut(strings.TrimSpace(line), "=")
 			if ok && !strings.HasPrefix(key, "#") {
@@ -74,6 +78,7 @@ func loadService(name string) (service, error) {
 			}
 		}
 	}
+
 	return s, nil
 }
 
@@ -88,15 +93,18 @@ func systemctl(args []string) error {
 			names = append(names, arg)
 		}
 	}
+
 	if len(names) == 0 {
 		return errors.New("no command")
 	}
+
 	verb, now := names[0], slices.Contains(flags, "--now")
 	for _, name := range names[1:] {
 		s, err := loadService(name)
 		if err != nil {
 			return err
 		}
+
 		switch {
 		case verb == "start" || verb == "enable" && now:
 			err = s.start()
@@ -114,10 +122,12 @@ func systemctl(args []string) error {
 		case verb != "enable" && verb != "disable":
 			err = fmt.Errorf("unknown command %s", verb)
 		}
+
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 	}
+
 	return nil
 }
 
@@ -131,6 +141,7 @@ func (s service) process() int {
 	if err != nil || hasEnded(pid) {
 		return 0
 	}
+
 	return pid
 }
 
@@ -159,11 +170,13 @@ func (s service) start() error {
 	if err != nil {
 		return err
 	}
+
 	uid, errUID := strconv.Atoi(who.Uid)
 	gid, errGID := strconv.Atoi(who.Gid)
 	if err := errors.Join(errUID, errGID, os.MkdirAll(serviceDir, 0o755), s.stateDirectory(uid, gid)); err != nil {
 		return err
 	}
+
 	err = os.Remove(s.file("notify"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -172,32 +185,49 @@ func (s service) start() error {
 	if err != nil {
 		return err
 	}
+
 	log, err := os.OpenFile(s.file("log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
+
 	words := strings.Fields(s.settings["ExecStart"])
 	cmd := exec.Command(words[0], words[1:]...)
 	cmd.Dir = "/"
 	cmd.Stdout = log
 	cmd.Stderr = log
-	cmd.Env = []string{"NOTIFY_SOCKET=" + s.file("notify"), "HOME=" + who.HomeDir, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"}
+
+	cmd.Env = []string{
+		"NOTIFY_SOCKET=" + s.file("notify"),
+		"HOME=" + who.HomeDir,
+		"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin",
+	}
+
 	cmd.Env = append(cmd.Env, "BCM_NOTIFICATIONS_DELAY=1s", "BCM_NOTIFICATIONS_CHECK_EVERY=1s")
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
+	cmd.SysProcAttr = &syscall.SysProcAttr{
+		Setsid:     true,
+		Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)},
+	}
 	if err := errors.Join(os.Chmod(s.file("notify"), 0o666), cmd.Start()); err != nil {
 		return err
 	}
 	if err := os.WriteFile(s.file("pid"), []byte(strconv.Itoa(cmd.Process.Pid)), 0o600); err != nil {
 		return err
 	}
+
 	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait(); notes.Close() }()
+	go func() {
+		ended <- cmd.Wait()
+		notes.Close()
+	}()
+
 	for buffer := make([]byte, 4096); ; {
 		n, err := notes.Read(buffer)
 		if err != nil {
 			out, _ := os.ReadFile(s.file("log"))
 			return fmt.Errorf("the service ended: %w\n%s", <-ended, out[max(0, len(out)-2000):])
 		}
+
 		if strings.Contains(string(buffer[:n]), "READY=1") {
 			return nil
 		}
@@ -213,6 +243,7 @@ func (s service) stateDirectory(uid, gid int) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
+
 	return filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		return errors.Join(err, os.Lchown(path, uid, gid))
 	})
@@ -248,6 +279,7 @@ func journalctl(args []string) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = os.Stdout.Write(data)
 	return err
 }

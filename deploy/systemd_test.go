@@ -51,6 +51,7 @@ func newBootedHost(t *testing.T) *bootedHost {
 	if _, err := exec.LookPath("systemd-nspawn"); err != nil {
 		t.Skip("SKIPPED: systemd-nspawn was not found (package systemd-container)")
 	}
+
 	prefix, addresses := newNetwork(t, "host-1")
 	machine := prefix + "host-1"
 	socket := filepath.Join(t.TempDir(), "notify")
@@ -58,30 +59,42 @@ func newBootedHost(t *testing.T) *bootedHost {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, stop := context.WithCancel(t.Context())
-	container := exec.CommandContext(ctx, "unshare", "--mount", "sh", "-ec", boot, "sh", t.TempDir(), machine, addresses)
+	container := exec.CommandContext(ctx, "unshare", "--mount", "sh", "-ec", boot, "sh", t.TempDir(),
+		machine, addresses)
 	container.Env = append(os.Environ(), "NOTIFY_SOCKET="+socket)
 	container.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	container.Cancel = func() error { return syscall.Kill(-container.Process.Pid, syscall.SIGTERM) }
 	container.WaitDelay = 30 * time.Second
 	var problems strings.Builder
+
 	container.Stdout, container.Stderr = &problems, &problems
 	if err := container.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	ended := make(chan struct{})
-	go func() { _ = container.Wait(); notes.Close(); close(ended) }()
+	go func() {
+		_ = container.Wait()
+		notes.Close()
+		close(ended)
+	}()
+
 	t.Cleanup(func() {
 		stop()
 		<-ended
-		_ = exec.Command("sh", "-c", `find /sys/fs/cgroup -depth -type d -path "*/$1*" -exec rmdir {} +`, "sh", machine).Run()
+		_ = exec.Command("sh", "-c",
+			`find /sys/fs/cgroup -depth -type d -path "*/$1*" -exec rmdir {} +`, "sh", machine).Run()
 	})
+
 	h := &bootedHost{host{t: t, name: "host-1"}, notes}
 	if err := h.booted(); err != nil {
 		stop()
 		<-ended
 		t.Skipf("SKIPPED: systemd does not start in a container here: %v: %s", err, problems.String())
 	}
+
 	return h
 }
 
@@ -93,6 +106,7 @@ func (h *bootedHost) booted() error {
 	if err := h.notes.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
 		return err
 	}
+
 	for buffer := make([]byte, 4096); ; {
 		n, err := h.notes.Read(buffer)
 		if err != nil {
@@ -115,22 +129,38 @@ func TestSystemd(t *testing.T) {
 	built := buildPackage(t)
 	h.copy(built, "/root/"+filepath.Base(built))
 	h.must("apt-get install -y ./bcm_*.deb")
+
 	if out := h.must("systemd-analyze verify bcm-manager.service bcm-agent.service 2>&1"); out != "" {
 		t.Errorf("systemd warns about the units:\n%s", out)
 	}
+
 	startNodes(t, &h.host)
 	for _, c := range []struct{ name, commands, want string }{
-		{name: "reload", commands: "systemctl reload bcm-manager bcm-agent; journalctl --sync; journalctl -u bcm-manager -u bcm-agent | grep -c 'configuration reloaded'", want: "2\n"},
+		{
+			name: "reload",
+			commands: "systemctl reload bcm-manager bcm-agent; journalctl --sync; " +
+				"journalctl -u bcm-manager -u bcm-agent | grep -c 'configuration reloaded'",
+			want: "2\n",
+		},
 		{"crash", `for unit in bcm-manager bcm-agent; do
 	kill -QUIT $(systemctl show -P MainPID $unit)
 	until [ "$(systemctl show -P NRestarts -P ActiveState $unit | xargs)" = "1 active" ]; do sleep 0.1; done
 done`, ""},
-		{name: "port below 1024", commands: useDropIn("bcm-manager", "low-ports") + `sed -i.before 's/api: ":7443"/api: ":443"/' /etc/bcm/bcm.yaml
+		{
+			name: "port below 1024",
+			commands: useDropIn("bcm-manager", "low-ports") +
+				`sed -i.before 's/api: ":7443"/api: ":443"/' /etc/bcm/bcm.yaml
 systemctl restart bcm-manager
 mv /etc/bcm/bcm.yaml.before /etc/bcm/bcm.yaml
-systemctl restart bcm-manager`, want: ""},
-		{"commands", `useradd --create-home eva
-bcm backup files $(bcm backup run --client host-1 --shell 'id -un; echo ~' --file who --command-user eva --wait --quiet) /who --get -`, "eva\n/home/eva\n"},
+systemctl restart bcm-manager`,
+			want: "",
+		},
+		{
+			"commands",
+			`useradd --create-home eva
+bcm backup files $(bcm backup run --client host-1 --shell 'id -un; echo ~' --file who --command-user eva --wait --quiet) /who --get -`,
+			"eva\n/home/eva\n",
+		},
 		{"agent without commands", useDropIn("bcm-agent", "no-commands") + `systemctl restart bcm-agent
 echo private >/home/eva/file; chmod 0 /home/eva/file; chown eva: /home/eva/file
 backup=$(bcm backup run --client host-1 --path /home --wait --quiet)
@@ -145,7 +175,10 @@ sed -i /nonsense/d /etc/bcm/agent.yaml`, "failed\nunknown key \"nonsense\"\n"},
 		{"refused join token", `rm -r /var/lib/bcm-agent/*
 ! systemctl restart bcm-agent 2>/dev/null
 systemctl is-failed bcm-agent`, "failed\n"},
-		{name: "storage without rights, upgraded while it waits for the manager", commands: useDropIn("bcm-agent", "storage-only") + `cat /usr/share/bcm/agent.yaml - >/etc/bcm/agent.yaml <<END
+		{
+			name: "storage without rights, upgraded while it waits for the manager",
+			commands: useDropIn("bcm-agent", "storage-only") +
+				`cat /usr/share/bcm/agent.yaml - >/etc/bcm/agent.yaml <<END
 name: storage-1
 roles: [backup-storage]
 join: [$(bcm token create --roles backup-storage --quiet), host-1:7443]
@@ -157,21 +190,26 @@ apt-get install --reinstall -y ./bcm_*.deb >upgrade.log 2>&1 && grep -c bcm-agen
 	{ tail -n 5 upgrade.log; journalctl -u bcm-agent -n 10; exit 1; }
 systemctl start bcm-manager
 systemctl restart bcm-agent
-stat -c %U /var/lib/bcm-agent/storage/blobs`, want: "1\nbcm\n"},
+stat -c %U /var/lib/bcm-agent/storage/blobs`,
+			want: "1\nbcm\n",
+		},
 	} {
 		if got := h.must(c.commands); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
+
 	_, _ = h.run("systemctl reboot", "") // may end with the host
 	if err := h.booted(); err != nil {
 		t.Fatalf("after a reboot: %v", err)
 	}
+
 	h.must("systemctl is-active bcm-manager bcm-agent")
 }
 
 // useDropIn returns the commands of the manual for optional settings of a unit, without a restart.
 func useDropIn(unit, name string) string {
 	dir := unit + ".service.d/"
-	return "install -D -m 644 -t /etc/systemd/system/" + dir + " /usr/share/bcm/systemd/" + dir + name + ".conf\nsystemctl daemon-reload\n"
+	return "install -D -m 644 -t /etc/systemd/system/" + dir + " /usr/share/bcm/systemd/" + dir +
+		name + ".conf\nsystemctl daemon-reload\n"
 }

@@ -44,6 +44,7 @@ func TestPackageVersionsAscend(t *testing.T) {
 		if err := exec.Command("dpkg", "--compare-versions", got, "gt", previous).Run(); err != nil {
 			t.Errorf("dpkg sorts %s before %s (%v), want after it", got, previous, err)
 		}
+
 		previous = got
 	}
 }

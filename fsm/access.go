@@ -12,12 +12,14 @@ func (t *Tables) Access(u *access.User) access.Access {
 	if !u.Enabled {
 		return a
 	}
+
 	a.Rights = []access.Right{access.Self}
 	for _, name := range u.Groups {
 		g, ok := t.Groups.Find(name)
 		if !ok {
 			continue
 		}
+
 		a.Rank = max(a.Rank, g.Rank)
 		for _, r := range g.Rights {
 			if !slices.Contains(a.Rights, r) {
@@ -25,5 +27,6 @@ func (t *Tables) Access(u *access.User) access.Access {
 			}
 		}
 	}
+
 	return a
 }

@@ -15,7 +15,12 @@ import (
 // RecordEntry writes the audit rows of an entry. Their ids have the order of the entries.
 func (tx *Tx) RecordEntry(e Entry, refused *Error) {
 	row := &audit.Event{
-		Meta:    Meta{ID: fmt.Sprintf("%016x-%05x", tx.Index, tx.Seq), CreatedAt: tx.At, UpdatedAt: tx.At, Index: tx.Index},
+		Meta: Meta{
+			ID:        fmt.Sprintf("%016x-%05x", tx.Index, tx.Seq),
+			CreatedAt: tx.At,
+			UpdatedAt: tx.At,
+			Index:     tx.Index,
+		},
 		By:      e.By,
 		Action:  e.Kind,
 		Object:  tx.Object,
@@ -25,6 +30,7 @@ func (tx *Tx) RecordEntry(e Entry, refused *Error) {
 	if refused != nil {
 		row.Result, row.Detail = refused.Code, refused.Message
 	}
+
 	tx.AppendEvent(row)
 	for i, n := range tx.Notes {
 		more := *row
@@ -44,16 +50,19 @@ func (tx *Tx) AppendEvent(row *audit.Event) {
 		row.Trail = trailOf(row.By)
 		last = tx.lastEvent(row.Trail)
 	}
+
 	var before []byte
 	if last != nil {
 		before = last.Chain
 	}
+
 	row.Chain = row.ChainHash(before)
 	tx.Events.Set(row)
 	if tx.Version() >= trailsSince {
 		tx.trimEvents(newest)
 		return
 	}
+
 	for tx.Events.Len() > audit.KeepEvents {
 		tx.Events.Delete(tx.Events.First().ID)
 	}
@@ -69,9 +78,11 @@ func (v *View) VerifyChain() (rows int, broken string) {
 		if last != nil && !bytes.Equal(e.ChainHash(last), e.Chain) {
 			return rows, e.ID
 		}
+
 		before[e.Trail] = e.Chain
 		rows++
 	}
+
 	return rows, ""
 }
 
@@ -102,6 +113,7 @@ func (t *Tables) lastEvent(trail audit.Trail) (last *audit.Event) {
 		}
 		break
 	}
+
 	return last
 }
 
@@ -120,10 +132,12 @@ func (tx *Tx) trimEvents(before *audit.Event) {
 	if before == nil || before.Index/audit.TrimEvery == tx.Index/audit.TrimEvery {
 		return
 	}
+
 	people := tx.CountEvents(audit.PeopleTrail)
 	grid := tx.CountEvents(audit.GridTrail)
 	mixed := tx.CountEvents(audit.MixedTrail)
 	expired := tx.At.Add(-tx.AuditRule().Keep)
+
 	// The rows of the mixed part share one chain, so only the oldest one can be dropped. A
 	// row of a node may have to wait for an older one of a person.
 	for e := tx.firstEvent(audit.MixedTrail); e != nil; e = tx.firstEvent(audit.MixedTrail) {
@@ -131,13 +145,17 @@ func (tx *Tx) trimEvents(before *audit.Event) {
 			trailOf(e.By) == audit.PeopleTrail && e.CreatedAt > expired && mixed+people <= audit.KeepActions {
 			break
 		}
+
 		tx.Events.Delete(e.ID)
 		mixed--
 	}
+
 	for ; grid > audit.KeepEvents; grid-- {
 		tx.Events.Delete(tx.firstEvent(audit.GridTrail).ID)
 	}
-	for e := tx.firstEvent(audit.PeopleTrail); e != nil && (people > audit.KeepActions || e.CreatedAt <= expired); e = tx.firstEvent(audit.PeopleTrail) {
+
+	for e := tx.firstEvent(audit.PeopleTrail); e != nil &&
+		(people > audit.KeepActions || e.CreatedAt <= expired); e = tx.firstEvent(audit.PeopleTrail) {
 		tx.Events.Delete(e.ID)
 		people--
 	}
@@ -150,6 +168,7 @@ func (v *View) Reach() (people, grid audit.Reach) {
 		all := v.reachOf(v.firstEvent(audit.MixedTrail), v.Events.Len() >= audit.KeepEvents)
 		return all, all
 	}
+
 	mixed := v.CountEvents(audit.MixedTrail)
 	first := v.firstEvent(audit.MixedTrail)
 	for _, part := range []struct {
@@ -161,11 +180,15 @@ func (v *View) Reach() (people, grid audit.Reach) {
 		if oldest == nil || n >= part.most { // rows between the mixed part and this one have been dropped
 			oldest = v.firstEvent(part.trail)
 		}
+
 		*part.reach = v.reachOf(oldest, n+mixed >= part.most)
-		if oldest != nil && part.trail == audit.PeopleTrail && v.At.Sub(oldest.CreatedAt) >= v.AuditRule().Keep-setting.Day {
+		if oldest != nil &&
+			part.trail == audit.PeopleTrail &&
+			v.At.Sub(oldest.CreatedAt) >= v.AuditRule().Keep-setting.Day {
 			part.reach.Index = oldest.Index // older rows may have been dropped because of their age
 		}
 	}
+
 	return people, grid
 }
 
@@ -176,6 +199,7 @@ func (v *View) reachOf(oldest *audit.Event, full bool) (r audit.Reach) {
 	if r.Since, r.Full = oldest.CreatedAt, full; full {
 		r.Index = oldest.Index
 	}
+
 	return r
 }
 
@@ -196,6 +220,7 @@ func (tx *Tx) KeepName(o audit.Object) {
 	case catalog.TaskSchema.Name:
 		needed = !tx.Tasks.Has(o.ID) && tx.Backups.Count("task", o.ID) > 0
 	}
+
 	if needed && tx.Version() >= audit.TombstoneSchema.Since {
 		Put(tx, tx.Tombstones, &audit.Tombstone{Meta: Meta{ID: o.Noun + "/" + o.ID}, Object: o})
 	}

@@ -14,11 +14,13 @@ func (v *View) AllDeleted(client string) (at Time) {
 	for range v.Backups.By("restorable", client) {
 		return 0
 	}
+
 	for b := range v.Backups.By("deleted", client) {
 		if b.Was == Succeeded || b.Was == Warning {
 			at = max(at, b.UpdatedAt)
 		}
 	}
+
 	return at
 }
 
@@ -31,6 +33,7 @@ func (t *Tables) Successor(r *catalog.Repository) string {
 			return id
 		}
 	}
+
 	return ""
 }
 
@@ -41,10 +44,12 @@ func (t *Tables) Complete(r *catalog.Repository, storage string) bool {
 	if !there || len(r.Storages) == 0 || r.Storages[0] == storage {
 		return there && len(r.Storages) > 0
 	}
+
 	main, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
 	if !ok || main.ChangedAt == 0 {
 		return slices.Contains(r.Storages, storage) // nothing is stored yet
 	}
+
 	h, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
 	return ok && h.AsOf > main.ChangedAt && h.Lost == 0
 }
@@ -67,6 +72,7 @@ func (t *Tables) EnrolledClient(repository string) *catalog.Client {
 			return c
 		}
 	}
+
 	return nil
 }
 
@@ -123,6 +129,7 @@ func (t *Tables) HasWriter(r *catalog.Repository) bool {
 			return true
 		}
 	}
+
 	return t.Backups.Count("written", r.ID) > 0
 }
 
@@ -145,11 +152,13 @@ func (v *View) Lost(b *catalog.Backup) bool {
 	if b.Status == Deleted || b.Snapshot == "" {
 		return false
 	}
+
 	for h := range v.RepositoryCopies.By("repository", b.Repository) {
 		if b.FinishedAt > h.LostFrom && b.FinishedAt <= h.LostTo {
 			return true
 		}
 	}
+
 	return false
 }
 

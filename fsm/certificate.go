@@ -16,10 +16,12 @@ func (v *View) Admits(node, serial string) error {
 	if _, ok := v.Nodes.Get(node); !ok {
 		return Errorf(Denied, "node %s does not belong to the grid, or was removed from it; %s", node, rejoinHint)
 	}
+
 	c, ok := v.Certificates.Get(serial)
 	if ok && c.RevokedAt != 0 {
 		return Errorf(Denied, "certificate %s of node %s was revoked; %s", serial, node, rejoinHint)
 	}
+
 	return nil
 }
 
@@ -31,6 +33,7 @@ func (v *View) MayRenewLate(node, serial string, key []byte) error {
 	if err := v.Admits(node, serial); err != nil {
 		return err
 	}
+
 	n, _ := v.Nodes.Get(node)
 	last, ok := v.Certificates.Get(n.Certificate)
 	switch {
@@ -39,6 +42,7 @@ func (v *View) MayRenewLate(node, serial string, key []byte) error {
 	case last.RevokedAt != 0:
 		return Errorf(Denied, "certificate %s of node %s was revoked; %s", last.ID, n.Name, rejoinHint)
 	}
+
 	return nil
 }
 
@@ -56,10 +60,15 @@ func (t *Tables) CertificateTarget(id string) (sesamstate.CertificateTarget, err
 	if !ok {
 		return sesamstate.CertificateTarget{}, notFound("node", id)
 	}
+
 	s, ok := t.Servers.Get(id)
 	if !ok && !n.Has(grid.RoleManager) {
-		return sesamstate.CertificateTarget{}, Errorf(Conflict, "node %s is neither a SEP sesam server that was added to the grid nor a manager; it creates its own key and renews its certificate automatically", n.Name)
+		return sesamstate.CertificateTarget{}, Errorf(Conflict,
+			"node %s is neither a SEP sesam server that was added to the grid nor a manager; "+
+				"it creates its own key and renews its certificate automatically",
+			n.Name)
 	}
+
 	return sesamstate.CertificateTarget{Node: n, Server: s}, nil
 }
 
@@ -73,8 +82,10 @@ func (t *Tables) CertificateTargets(wave string) iter.Seq[sesamstate.Certificate
 					return
 				}
 			}
+
 			return
 		}
+
 		for s := range t.Servers.All() {
 			n, ok := t.Nodes.Get(s.ID)
 			if ok && !yield(sesamstate.CertificateTarget{Node: n, Server: s}) {
@@ -102,5 +113,6 @@ func (t *Tables) Certifying(wave string) (n int) {
 			n++
 		}
 	}
+
 	return n
 }

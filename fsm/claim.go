@@ -14,16 +14,24 @@ type ClaimNode struct {
 	ID       string `cbor:"id"`
 	Instance string `cbor:"instance"`
 	Before   string `cbor:"before,omitempty"` // the previous instance with its directory
-	Ended    bool   `cbor:"ended,omitempty"`  // the previous instance has certainly ended: it ran in the same directory, and the host has not been restarted since
-	Place    string `cbor:"place,omitempty"`  // host, address and directory, for people
+	// the previous instance has certainly ended: it ran in the same directory, and the host has not
+	// been restarted since
+	Ended bool   `cbor:"ended,omitempty"`
+	Place string `cbor:"place,omitempty"` // host, address and directory, for people
 }
 
 // Header returns the claim as the value of [grid.InstanceHeader].
 func (c *ClaimNode) Header() string {
-	text, err := json.Marshal(grid.InstanceText{ID: c.Instance, Before: c.Before, Ended: c.Ended, Place: c.Place})
+	text, err := json.Marshal(grid.InstanceText{
+		ID:     c.Instance,
+		Before: c.Before,
+		Ended:  c.Ended,
+		Place:  c.Place,
+	})
 	if err != nil {
 		return ""
 	}
+
 	return string(text)
 }
 
@@ -32,24 +40,36 @@ func (c *ClaimNode) Apply(tx *Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if c.Instance == "" || len(c.Instance) > check.MaxName || len(c.Before) > check.MaxName || len(c.Place) > grid.MaxPlace {
+
+	if c.Instance == "" ||
+		len(c.Instance) > check.MaxName ||
+		len(c.Before) > check.MaxName ||
+		len(c.Place) > grid.MaxPlace {
 		return "", invalidField("instance", "an id is needed, and no text may be too long")
 	}
+
 	next, changed := Claimed(old, c, tx.At)
 	if !changed {
 		return old.ID, nil
 	}
+
 	n := *old
 	n.Instances = next
 	refused := n.CopyOf(c.Instance)
 	if refused != nil && refused.Refused {
 		tx.Detail = fmt.Sprintf("%s runs with a copied directory and is refused", c.Place)
 	}
+
 	Put(tx, tx.Nodes, &n)
 	return n.ID, nil
 }
 
 func Claimed(n *grid.Node, c *ClaimNode, now Time) (next instance.Instances, changed bool) {
-	return n.Instances.Claim(instance.Claim{Instance: c.Instance, Before: c.Before, Ended: c.Ended, Place: c.Place},
+	return n.Instances.Claim(instance.Claim{
+		Instance: c.Instance,
+		Before:   c.Before,
+		Ended:    c.Ended,
+		Place:    c.Place,
+	},
 		n.Status == grid.Left || n.Status == grid.Offline, now)
 }

@@ -57,7 +57,13 @@ func DefineCommand[C any, P interface {
 	*C
 	Command
 }](name string, since int, right access.Right, by string) CommandKind {
-	return CommandKind{Name: name, Since: since, Right: right, Authors: by, New: func() Command { return P(new(C)) }}
+	return CommandKind{
+		Name:    name,
+		Since:   since,
+		Right:   right,
+		Authors: by,
+		New:     func() Command { return P(new(C)) },
+	}
 }
 
 // Routine marks a command that is frequent and only reports a routine status.

@@ -19,6 +19,7 @@ func (t *Tables) NamedObject(noun, ref string) (audit.Object, error) {
 	if o, ok := audit.ObjectIn(t.TableNamed(noun), ref); ok {
 		return o, nil
 	}
+
 	return audit.Object{Noun: noun}, notFound(noun[:len(noun)-1], ref)
 }
 
@@ -31,12 +32,14 @@ func (t *Tables) BlockingACL(u *access.User, objects ...audit.Object) *access.AC
 	if t.ACLs.Len() == 0 || t.Access(u).Rank >= access.Unbarred {
 		return nil
 	}
+
 	for _, o := range objects {
 		a, ok := t.ACL(o)
 		if ok && !a.Allows(u) {
 			return a
 		}
 	}
+
 	return nil
 }
 
@@ -57,6 +60,7 @@ func (tx *Tx) CheckAccess(objects ...audit.Object) error {
 			return tx.DeniedBy(by, a)
 		}
 	}
+
 	return nil
 }
 
@@ -71,11 +75,15 @@ func (t *Tables) GuardsOf(row any) []audit.Object {
 	if m, ok := t.remoteOf(row); ok {
 		return t.guardsOfRemote(m)
 	}
+
 	switch r := row.(type) {
 	case *catalog.Repository:
 		return t.guardsOfRepository(r.ID)
 	case *catalog.Client:
-		return []audit.Object{{Noun: catalog.ClientSchema.Name, ID: r.ID}, {Noun: catalog.RepositorySchema.Name, ID: r.Repository}}
+		return []audit.Object{
+			{Noun: catalog.ClientSchema.Name, ID: r.ID},
+			{Noun: catalog.RepositorySchema.Name, ID: r.Repository},
+		}
 	case *catalog.Task:
 		return append([]audit.Object{{Noun: catalog.TaskSchema.Name, ID: r.ID}}, t.guardsOfClient(r.Client)...)
 	case *catalog.Schedule:
@@ -84,10 +92,12 @@ func (t *Tables) GuardsOf(row any) []audit.Object {
 		if r.Repository == "" { // a server made it
 			return t.guardsOfRun(r.Node, r.Task)
 		}
+
 		all := append(t.guardsOfClient(r.Client), audit.Object{Noun: catalog.RepositorySchema.Name, ID: r.Repository})
 		if r.Task != "" {
 			all = append(all, audit.Object{Noun: catalog.TaskSchema.Name, ID: r.Task})
 		}
+
 		return all
 	case *catalog.Job:
 		return t.guardsOfJob(r)
@@ -104,6 +114,7 @@ func (t *Tables) GuardsOf(row any) []audit.Object {
 		}
 		return t.guardsOfNamed(r.Object)
 	}
+
 	return nil
 }
 
@@ -120,6 +131,7 @@ func (t *Tables) remoteOf(row any) (*sesamstate.RemoteObject, bool) {
 	case *catalog.Schedule:
 		return t.RemoteObjects.Get(r.ID)
 	}
+
 	return nil, false
 }
 
@@ -132,6 +144,7 @@ func (t *Tables) guardsOfRemote(m *sesamstate.RemoteObject) []audit.Object {
 		}
 		return nil
 	}
+
 	switch m.Kind {
 	case ServerACL:
 		return named(m.Name)
@@ -148,6 +161,7 @@ func (t *Tables) guardsOfRemote(m *sesamstate.RemoteObject) []audit.Object {
 	case ServerResult:
 		return t.guardsOfRun(m.Server, m.Parent)
 	}
+
 	return nil
 }
 
@@ -179,6 +193,7 @@ func (t *Tables) Guards(o audit.Object) []audit.Object {
 			return t.GuardsOf(row)
 		}
 	}
+
 	return []audit.Object{o}
 }
 
@@ -224,6 +239,7 @@ func (t *Tables) guardsOfJob(j *catalog.Job) []audit.Object {
 	if j.Backup != "" || j.Snapshot != "" { // of one client, which is not known
 		return t.GuardsWithin(j.Repository)
 	}
+
 	return t.guardsOfRepository(j.Repository)
 }
 
@@ -256,6 +272,7 @@ func (t *Tables) guardsOfNamed(o audit.Object) []audit.Object {
 	default:
 		return nil
 	}
+
 	return t.allGuards()
 }
 

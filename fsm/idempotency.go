@@ -23,6 +23,7 @@ var StoredAnswerSchema = table.Define(table.Schema[StoredAnswer]{
 		if a.Err == nil {
 			return a
 		}
+
 		bare := *a
 		bare.Err = &Error{Code: a.Err.Code}
 		return &bare

@@ -18,6 +18,7 @@ func (t *Tables) OnlyCopies(n *grid.Node) (only []*catalog.Repository) {
 		if !r.Filled || !t.Complete(r, n.ID) && !t.HasCopy(r, n.ID) {
 			continue
 		}
+
 		elsewhere := slices.ContainsFunc(r.Storages, func(id string) bool {
 			other, ok := t.Nodes.Get(id)
 			return ok && id != n.ID && other.Up() && t.Complete(r, id)
@@ -26,6 +27,7 @@ func (t *Tables) OnlyCopies(n *grid.Node) (only []*catalog.Repository) {
 			only = append(only, r)
 		}
 	}
+
 	return only
 }
 
@@ -43,10 +45,12 @@ func (tx *Tx) ReportingNode(id string) (*grid.Node, error) {
 	if !ok {
 		return nil, notFound("node", id)
 	}
+
 	by := tx.AuthorNode()
 	if by != "" && by != id {
 		return nil, Errorf(Denied, "node %s may not act for node %s", by, id)
 	}
+
 	return n, nil
 }
 

@@ -12,6 +12,7 @@ func (t *Tables) Current(n *alerting.Notification) (current []alerting.NotifiedA
 			current = append(current, a)
 		}
 	}
+
 	return current
 }
 

@@ -16,11 +16,13 @@ func OrderKinds(role string) []OrderKind {
 	if role == grid.RoleBackupManager || role == grid.RoleClient {
 		kinds = append(kinds, BackupOrder)
 	}
+
 	for _, r := range catalog.JobKinds {
 		if r.Role == role || role == grid.RoleClient && r.AgentMayRun {
 			kinds = append(kinds, OrderKind(r.Kind))
 		}
 	}
+
 	slices.Sort(kinds)
 	return kinds
 }
@@ -82,15 +84,16 @@ type Order struct {
 	Fence   Fence     `cbor:"fence"`
 	Cancel  bool      `cbor:"cancel,omitempty"`
 
-	Client     string            `cbor:"client,omitempty"` // name
-	Task       string            `cbor:"task,omitempty"`   // name
-	Source     *Source           `cbor:"source,omitempty"`
-	Snapshot   string            `cbor:"snapshot,omitempty"`
-	Restore    *Restore          `cbor:"restore,omitempty"`
-	Percent    int               `cbor:"percent,omitempty"`
-	Expected   []string          `cbor:"expected,omitempty"` // of a verification of a whole repository: the snapshots that it should have
-	Backup     string            `cbor:"backup,omitempty"`   // id, of a drill
-	Files      int               `cbor:"files,omitempty"`    // of a drill
+	Client   string   `cbor:"client,omitempty"` // name
+	Task     string   `cbor:"task,omitempty"`   // name
+	Source   *Source  `cbor:"source,omitempty"`
+	Snapshot string   `cbor:"snapshot,omitempty"`
+	Restore  *Restore `cbor:"restore,omitempty"`
+	Percent  int      `cbor:"percent,omitempty"`
+	// of a verification of a whole repository: the snapshots that it should have
+	Expected   []string          `cbor:"expected,omitempty"`
+	Backup     string            `cbor:"backup,omitempty"` // id, of a drill
+	Files      int               `cbor:"files,omitempty"`  // of a drill
 	Trim       Trim              `cbor:"trim,omitempty"`
 	Repair     bool              `cbor:"repair,omitempty"`
 	Doubted    bool              `cbor:"doubted,omitempty"` // of a copy: see [usage.Copy.Doubted]
@@ -105,8 +108,9 @@ type Order struct {
 	Revision   uint64            `cbor:"revision,omitempty"`
 	Steps      []Step            `cbor:"steps,omitempty"`
 	Launch     *Launch           `cbor:"launch,omitempty"`
-	Pair       *KeyPair          `cbor:"pair,omitempty"`    // of a certify
-	Tunnels    []Peer            `cbor:"tunnels,omitempty"` // of a watch: managers that want a tunnel; added by the manager that sends the order
+	Pair       *KeyPair          `cbor:"pair,omitempty"` // of a certify
+	// of a watch: managers that want a tunnel; added by the manager that sends the order
+	Tunnels []Peer `cbor:"tunnels,omitempty"`
 }
 
 // KeyPair is a certificate with its private key, for the host that serves it.
@@ -140,7 +144,8 @@ type Orders struct {
 
 	Settings *NodeSettings `cbor:"settings,omitempty"` // of the node that asks; nil from older managers
 
-	Folders []FolderRequest `cbor:"folders,omitempty"` // folders that managers want to list; added by the manager that sends the orders
+	// folders that managers want to list; added by the manager that sends the orders
+	Folders []FolderRequest `cbor:"folders,omitempty"`
 }
 
 // At identifies the state that the answer was read from. Another epoch than before means

@@ -61,11 +61,17 @@ type prefetch struct {
 }
 
 func startPrefetch(upload string, all [][]byte) *prefetch {
-	r := &prefetch{upload: upload, pieces: len(all), done: make(chan struct{})}
+	r := &prefetch{
+		upload: upload,
+		pieces: len(all),
+		done:   make(chan struct{}),
+	}
+
 	parts := make([]io.Reader, len(all))
 	for i, data := range all {
 		parts[i] = bytes.NewReader(data)
 	}
+
 	go func() {
 		defer close(r.done)
 		plain, err := gzip.NewReader(io.MultiReader(parts...))
@@ -73,8 +79,10 @@ func startPrefetch(upload string, all [][]byte) *prefetch {
 			r.err = fmt.Errorf("the snapshot is damaged: %w", err)
 			return
 		}
+
 		r.view, r.err = ReadSnapshot(plain)
 	}()
+
 	return r
 }
 
@@ -93,6 +101,7 @@ func (s *State) Staged(ctx context.Context, upload string) error {
 	if r == nil || r.upload != upload {
 		return nil
 	}
+
 	select {
 	case <-r.done:
 		return r.err
@@ -110,6 +119,7 @@ func (tx *Tx) ReplaceTables(v *View) *Tables {
 	for _, t := range tx.List() {
 		t.Touch()
 	}
+
 	tx.At = max(tx.At, v.At)
 	return &was
 }
@@ -126,6 +136,7 @@ func (tx *Tx) DecodeStaged(upload string, pieces [][]byte) (*View, error) {
 	if r == nil || r.pieces != len(pieces) {
 		r = startPrefetch(upload, pieces)
 	}
+
 	<-r.done
 	return r.view, r.err
 }

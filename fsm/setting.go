@@ -93,7 +93,8 @@ func (t *Tables) ApprovalRule() ApprovalRule {
 
 // RenewalRule says how HTTPS certificates are renewed.
 type RenewalRule struct {
-	Percent int `cbor:"percent"` // share of the servers, and of the managers, that are renewed at the same time; at least one is
+	// share of the servers, and of the managers, that are renewed at the same time; at least one is
+	Percent int `cbor:"percent"`
 }
 
 // RenewalRule returns how HTTPS certificates are renewed.
@@ -124,6 +125,7 @@ func (t *Tables) Counter(name string) uint64 {
 	if !ok {
 		return 0
 	}
+
 	n, _ := ParseNumber(s.Value)
 	return n
 }

@@ -18,7 +18,12 @@ type State struct {
 // NewState returns an empty state.
 func NewState() *State {
 	s := &State{Work: NewTables()}
-	s.now.Store(&View{Tables: NewTables(), next: make(chan struct{}), caches: new(sync.Map)})
+	s.now.Store(&View{
+		Tables: NewTables(),
+		next:   make(chan struct{}),
+		caches: new(sync.Map),
+	})
+
 	return s
 }
 
@@ -49,6 +54,7 @@ func (s *State) View(ctx context.Context, index uint64) (*View, error) {
 		if v.Index >= index {
 			return v, nil
 		}
+
 		select {
 		case <-v.next:
 		case <-ctx.Done():
@@ -60,26 +66,48 @@ func (s *State) View(ctx context.Context, index uint64) (*View, error) {
 // Begin starts the changes of one entry. seq is its position in the record of the log at index.
 // Views show the changes after [State.Publish].
 func (s *State) Begin(index uint64, seq int, at Time, by string) *Tx {
-	return &Tx{Tables: s.Work, Index: index, At: at, By: by, prefetch: &s.prefetch, Seq: seq}
+	return &Tx{
+		Tables:   s.Work,
+		Index:    index,
+		At:       at,
+		By:       by,
+		prefetch: &s.prefetch,
+		Seq:      seq,
+	}
 }
 
 // Publish makes the state after the record at index visible, and wakes all who wait for it.
 func (s *State) Publish(index, term uint64, at Time) {
 	old := s.Now()
-	v := &View{Index: index, Term: term, At: at, Tables: s.Work.snapshot(old.Tables), next: make(chan struct{}), caches: old.caches}
+	v := &View{
+		Index:  index,
+		Term:   term,
+		At:     at,
+		Tables: s.Work.snapshot(old.Tables),
+		next:   make(chan struct{}),
+		caches: old.caches,
+	}
 	if v.Replaced() > old.Index {
 		v.caches = new(sync.Map)
 	}
+
 	s.now.Store(v)
 	close(old.next)
 }
 
-// Replace replaces the whole state by a view from [ReadSnapshot], which must not be used afterwards.
+// Replace replaces the whole state by a view from [ReadSnapshot], which must not be used
+// afterwards.
 func (s *State) Replace(v *View) {
 	s.Work = v.Tables
 	old := s.Now()
-	s.now.Store(&View{Index: v.Index, At: v.At, Tables: s.Work.snapshot(NewTables()),
-		next: make(chan struct{}), caches: new(sync.Map)})
+	s.now.Store(&View{
+		Index:  v.Index,
+		At:     v.At,
+		Tables: s.Work.snapshot(NewTables()),
+		next:   make(chan struct{}),
+		caches: new(sync.Map),
+	})
+
 	close(old.next)
 }
 
@@ -95,5 +123,6 @@ func Cache[T any](v *View) *T {
 	if !ok {
 		cache, _ = v.caches.LoadOrStore(key, new(T))
 	}
+
 	return cache.(*T)
 }

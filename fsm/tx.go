@@ -47,6 +47,7 @@ func Put[T any](tx *Tx, t Table[T], row *T) {
 	} else {
 		m.CreatedAt = tx.At
 	}
+
 	t.Set(row)
 	tx.undo = append(tx.undo, func() {
 		if existed {
@@ -55,6 +56,7 @@ func Put[T any](tx *Tx, t Table[T], row *T) {
 			t.Delete(m.ID)
 		}
 	})
+
 	tx.SetObject(t.Name(), m.ID, t.Label(row))
 }
 
@@ -64,6 +66,7 @@ func Drop[T any](tx *Tx, t Table[T], id string) {
 	if old == nil {
 		return
 	}
+
 	tx.undo = append(tx.undo, func() { t.Set(old) })
 	tx.SetObject(t.Name(), id, t.Label(old))
 }
@@ -71,7 +74,11 @@ func Drop[T any](tx *Tx, t Table[T], id string) {
 // SetObject sets the object of the audit row. The first object that a command touches counts.
 func (tx *Tx) SetObject(noun, id, name string) {
 	if tx.Object.ID == "" {
-		tx.Object = audit.Object{Noun: noun, ID: id, Name: name}
+		tx.Object = audit.Object{
+			Noun: noun,
+			ID:   id,
+			Name: name,
+		}
 	}
 }
 
@@ -80,6 +87,7 @@ func (tx *Tx) Rollback() {
 	for _, undo := range slices.Backward(tx.undo) {
 		undo()
 	}
+
 	tx.undo = nil
 	tx.Object = audit.Object{}
 	tx.Detail = ""
@@ -92,6 +100,7 @@ func (tx *Tx) AuthorUser() *access.User {
 	if class != "user" {
 		return nil
 	}
+
 	u, _ := tx.Users.Named(name)
 	return u
 }
@@ -114,6 +123,7 @@ func FindEditable[T any](tx *Tx, t Table[T], noun, id string, ifIndex uint64) (*
 	if err := tx.CheckAccess(tx.GuardsOf(row)...); err != nil {
 		return nil, err
 	}
+
 	return row, CheckUnchanged(t.Meta(row), ifIndex)
 }
 
@@ -130,10 +140,14 @@ func CheckUnchanged(m *Meta, want uint64) error {
 func CheckNameFree[T any](t Table[T], noun, id, name string) error {
 	for row := range t.By(table.NameIndex, name) {
 		if t.Meta(row).ID != id {
-			return &Error{Code: Conflict, Message: noun + " " + name + " exists already",
-				Fields: []FieldError{{Field: "name", Message: "is taken"}}}
+			return &Error{
+				Code:    Conflict,
+				Message: noun + " " + name + " exists already",
+				Fields:  []FieldError{{Field: "name", Message: "is taken"}},
+			}
 		}
 	}
+
 	return nil
 }
 
@@ -146,5 +160,6 @@ func CheckNewID[T any](t Table[T], noun, id string) error {
 	if _, ok := t.Get(id); ok {
 		return Errorf(Conflict, "%s %s exists already", noun, id)
 	}
+
 	return nil
 }

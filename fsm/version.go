@@ -28,6 +28,7 @@ func (t *Tables) Version() int {
 			return int(n)
 		}
 	}
+
 	return FirstVersion
 }
 
@@ -45,6 +46,7 @@ func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
 		return "", Errorf(Conflict, "manager %s understands version %d of the stored formats, not %d; update it first",
 			m.Name, m.Understands, c.To)
 	}
+
 	Put(tx, tx.Settings, &Setting{Meta{ID: VersionSetting}, strconv.AppendInt(nil, int64(c.To), 10)})
 	tx.recoverNames()
 	return VersionSetting, nil
@@ -57,6 +59,7 @@ func (t *Tables) OutdatedManager(version int) *grid.Node {
 			return m
 		}
 	}
+
 	return nil
 }
 
@@ -67,8 +70,10 @@ func (v *View) NextVersion() int {
 	for m := range v.Nodes.By("role", grid.RoleManager) {
 		next = min(next, m.Understands)
 	}
+
 	if next <= v.Version() {
 		return 0
 	}
+
 	return next
 }

@@ -65,6 +65,7 @@ func (t *Tables) List() []table.Any {
 	for i := range all {
 		all[i] = fields.Field(i).Interface().(table.Any)
 	}
+
 	return all
 }
 
@@ -75,6 +76,7 @@ func (t *Tables) TableNamed(noun string) table.Any {
 			return each
 		}
 	}
+
 	return nil
 }
 
@@ -145,13 +147,18 @@ func (v *View) Digest() string {
 			b = binary.BigEndian.AppendUint64(b, n)
 		}
 	}
+
 	return hex.EncodeToString(table.Digest(b))
 }
 
 // WriteSnapshot writes the view in a form that [ReadSnapshot] reads. Equal states give
 // equal bytes.
 func (v *View) WriteSnapshot(w io.Writer) error {
-	return table.WriteSnapshot(w, table.Header{Version: v.Version(), Index: v.Index, At: v.At}, v.Stored())
+	return table.WriteSnapshot(w, table.Header{
+		Version: v.Version(),
+		Index:   v.Index,
+		At:      v.At,
+	}, v.Stored())
 }
 
 // ReadSnapshot reads and verifies a snapshot. The view serves inspection and restoring; no
@@ -162,7 +169,13 @@ func ReadSnapshot(r io.Reader) (*View, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &View{Index: head.Index, At: head.At, Tables: t, next: make(chan struct{})}, nil
+
+	return &View{
+		Index:  head.Index,
+		At:     head.At,
+		Tables: t,
+		next:   make(chan struct{}),
+	}, nil
 }
 
 // InspectSnapshot verifies a snapshot and returns its cluster and the version of its

@@ -29,6 +29,7 @@ func (f File[T]) Read() (T, error) {
 		var none T
 		return none, err
 	}
+
 	return f.Decode(data)
 }
 
@@ -41,6 +42,7 @@ func (f File[T]) Decode(data []byte) (T, error) {
 	if err := json.Unmarshal(data, &v); err != nil {
 		return v, f.damaged(err)
 	}
+
 	return v, nil
 }
 
@@ -53,8 +55,10 @@ func (f File[T]) check(data []byte) error {
 		return f.damaged(err)
 	}
 	if head.Format > f.Format {
-		return fmt.Errorf("%s: %w (it has format %d, this version supports up to %d); install that version", f.Path, ErrNewer, head.Format, f.Format)
+		return fmt.Errorf("%s: %w (it has format %d, this version supports up to %d); install that version",
+			f.Path, ErrNewer, head.Format, f.Format)
 	}
+
 	return nil
 }
 
@@ -69,15 +73,18 @@ func (f File[T]) Write(v T) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	if err == nil {
 		if err := f.check(old); err != nil {
 			return err
 		}
 	}
+
 	data, err := merge(v, old, f.Format)
 	if err != nil {
 		return fmt.Errorf("%s: %w", f.Path, err)
 	}
+
 	return Replace(f.Path, data, f.Mode)
 }
 
@@ -89,20 +96,24 @@ func Replace(path string, data []byte, mode os.FileMode) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = f.Write(data)
 	err = errors.Join(err, f.Chmod(mode), f.Sync(), f.Close())
 	if err == nil {
 		err = os.Rename(f.Name(), path)
 	}
+
 	if err != nil {
 		if gone := os.Remove(f.Name()); !errors.Is(gone, fs.ErrNotExist) {
 			err = errors.Join(err, gone)
 		}
 		return err
 	}
+
 	d, err := os.Open(dir)
 	if err != nil {
 		return err
 	}
+
 	return errors.Join(d.Sync(), d.Close())
 }

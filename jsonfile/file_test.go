@@ -29,6 +29,7 @@ func TestKeysOfNewerVersionsSurvive(t *testing.T) {
 	if _, err := f.Read(); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("without a file: %v", err)
 	}
+
 	put(t, f.Path, `{"format": 2, "name": "a", "gone": "x", "size": 18446744073709551615, "new": {"deep": [1.50]},
 		"inner": {"port": 1, "host": "h"}, "keys": ["AA==", "BB=="],
 		"peers": [{"ID": "1", "Address": "old", "Site": "s"}, {"ID": "2", "Address": "b", "Site": "t"}]}`)
@@ -36,10 +37,12 @@ func TestKeysOfNewerVersionsSurvive(t *testing.T) {
 	if err != nil || v.Size != 1<<64-1 {
 		t.Fatalf("%+v, %v", v, err)
 	}
+
 	v.Name = "b"
 	v.Gone = ""
 	v.Inner.Port = 2
 	v.Peers = []peer{{"3", "c"}, {"1", "new"}}
+
 	v.Keys = v.Keys[:1]
 	if err := f.Write(v); err != nil {
 		t.Fatal(err)
@@ -48,12 +51,17 @@ func TestKeysOfNewerVersionsSurvive(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var got, want any
-	if err := errors.Join(json.Unmarshal(data, &got), json.Unmarshal([]byte(`{"format": 3, "name": "b", "size": 18446744073709551615,
+	if err := errors.Join(
+		json.Unmarshal(data, &got),
+		json.Unmarshal([]byte(`{"format": 3, "name": "b", "size": 18446744073709551615,
 		"new": {"deep": [1.5]}, "inner": {"port": 2, "host": "h"}, "keys": ["AA=="],
-		"peers": [{"ID": "3", "Address": "c"}, {"ID": "1", "Address": "new", "Site": "s"}]}`), &want)); err != nil {
+		"peers": [{"ID": "3", "Address": "c"}, {"ID": "1", "Address": "new", "Site": "s"}]}`), &want),
+	); err != nil {
 		t.Fatal(err)
 	}
+
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("the file became\n%s", data)
 	}
@@ -65,10 +73,11 @@ func TestKeysOfNewerVersionsSurvive(t *testing.T) {
 func TestFilesThatAreRefusedStayAsTheyAre(t *testing.T) {
 	f := File[content]{filepath.Join(t.TempDir(), "x.json"), 0o600, 3}
 	for text, says := range map[string]string{
-		`{"format": 4, "name": "a"}`: "newer version of bcm (it has format 4, this version supports up to 3); install that version",
-		`{"name": `:                  "is damaged",
-		``:                           "is damaged",
-		`[]`:                         "is damaged",
+		`{"format": 4, "name": "a"}`: "newer version of bcm (it has format 4, " +
+			"this version supports up to 3); install that version",
+		`{"name": `: "is damaged",
+		``:          "is damaged",
+		`[]`:        "is damaged",
 	} {
 		put(t, f.Path, text)
 		_, err := f.Read()
@@ -80,6 +89,7 @@ func TestFilesThatAreRefusedStayAsTheyAre(t *testing.T) {
 				t.Errorf("%q: %v", text, err)
 			}
 		}
+
 		data, err := os.ReadFile(f.Path)
 		if err != nil || string(data) != text {
 			t.Errorf("%q became %q, %v", text, data, err)

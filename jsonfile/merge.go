@@ -15,10 +15,12 @@ func merge(v any, old []byte, format int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	fresh, err := decode(data)
 	if err != nil {
 		return nil, err
 	}
+
 	if len(old) > 0 {
 		was, err := decode(old)
 		if err != nil {
@@ -26,10 +28,12 @@ func merge(v any, old []byte, format int) ([]byte, error) {
 		}
 		keepUnknown(reflect.TypeOf(v), fresh, was)
 	}
+
 	content, ok := fresh.(map[string]any)
 	if ok && !knows(reflect.TypeOf(v), formatKey) {
 		content[formatKey] = format
 	}
+
 	data, err = json.MarshalIndent(fresh, "", "  ")
 	return append(data, '\n'), err
 }
@@ -47,12 +51,14 @@ func keepUnknown(t reflect.Type, fresh, old any) {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
+
 	switch is := fresh.(type) {
 	case map[string]any:
 		was, ok := old.(map[string]any)
 		if !ok || t.Kind() != reflect.Struct {
 			return
 		}
+
 		for key, value := range was {
 			if f, known := fieldOf(t, key); known {
 				keepUnknown(f.Type, is[key], value)
@@ -65,6 +71,7 @@ func keepUnknown(t reflect.Type, fresh, old any) {
 		if !ok || t.Elem().Kind() != reflect.Struct && t.Elem().Kind() != reflect.Pointer {
 			return
 		}
+
 		for _, element := range is {
 			same := func(other any) bool { return sameFirst(t.Elem(), element, other) }
 			if i := slices.IndexFunc(was, same); i >= 0 {
@@ -79,11 +86,13 @@ func sameFirst(t reflect.Type, a, b any) bool {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
+
 	one, ok := a.(map[string]any)
 	two, both := b.(map[string]any)
 	if !ok || !both || t.Kind() != reflect.Struct || t.NumField() == 0 {
 		return false
 	}
+
 	key := keyOf(t.Field(0))
 	return one[key] != nil && reflect.DeepEqual(one[key], two[key])
 }

@@ -41,11 +41,13 @@ const workFactor = 18
 // finds a kit can try passphrases for years.
 func CheckPassphrase(passphrase string) error {
 	if n := utf8.RuneCountInString(passphrase); n < pki.MinPassword {
-		return fmt.Errorf("the passphrase has %d characters, at least %d are needed; take several words", n, pki.MinPassword)
+		return fmt.Errorf("the passphrase has %d characters, at least %d are needed; take several words",
+			n, pki.MinPassword)
 	}
 	if err := pki.CheckPolicy(passphrase, ""); err != nil {
 		return fmt.Errorf("the passphrase is too easy to guess: %w", err)
 	}
+
 	return nil
 }
 
@@ -57,10 +59,12 @@ func newKey(passphrase string, factor int) (*Key, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r, err := age.NewScryptRecipient(normalise(passphrase))
 	if err != nil {
 		return nil, err
 	}
+
 	r.SetWorkFactor(factor)
 	var sealed bytes.Buffer
 	w, err := age.Encrypt(&sealed, r)
@@ -73,6 +77,7 @@ func newKey(passphrase string, factor int) (*Key, error) {
 	if err := w.Close(); err != nil {
 		return nil, err
 	}
+
 	return &Key{Lock{Recipient: identity.Recipient().String(), Identity: sealed.Bytes()}, identity}, nil
 }
 
@@ -85,12 +90,14 @@ func (l Lock) Check() error {
 	if _, err := age.ParseX25519Recipient(l.Recipient); err != nil {
 		return fmt.Errorf("%w: the public key cannot be read: %w", ErrKey, err)
 	}
+
 	// An attempt with another kind of key only reads the header.
 	none := &otherKind{}
 	_, err := age.Decrypt(bytes.NewReader(l.Identity), none)
 	if err == nil || !none.scrypt {
 		return fmt.Errorf("%w: the private key is not encrypted with a passphrase", ErrKey)
 	}
+
 	return nil
 }
 
@@ -110,6 +117,7 @@ func (l Lock) Open(passphrase string) (*Key, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrPassphrase, err)
 	}
+
 	id.SetMaxWorkFactor(workFactor + 2) // limits the memory that a foreign file can use
 	r, err := age.Decrypt(bytes.NewReader(l.Identity), id)
 	if _, wrong := errors.AsType[*age.NoIdentityMatchError](err); wrong {
@@ -118,10 +126,12 @@ func (l Lock) Open(passphrase string) (*Key, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrKey, err)
 	}
+
 	secret, err := io.ReadAll(io.LimitReader(r, 1<<10))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrKey, err)
 	}
+
 	return l.With(string(secret))
 }
 
@@ -134,6 +144,7 @@ func (l Lock) With(secret string) (*Key, error) {
 	if identity.Recipient().String() != l.Recipient {
 		return nil, fmt.Errorf("%w: the public key belongs to another private key", ErrKey)
 	}
+
 	return &Key{l, identity}, nil
 }
 

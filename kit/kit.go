@@ -70,21 +70,29 @@ func Write(to io.Writer, lock Lock, c Contents, state func(io.Writer) error) err
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrKey, err)
 	}
-	head, err := json.Marshal(Head{Lock: lock, Cluster: c.Cluster, CreatedAt: c.CreatedAt})
+
+	head, err := json.Marshal(Head{
+		Lock:      lock,
+		Cluster:   c.Cluster,
+		CreatedAt: c.CreatedAt,
+	})
 	if err != nil {
 		return err
 	}
 	if _, err := fmt.Fprintf(to, "%s%d\n%s\n", magic, Version, head); err != nil {
 		return err
 	}
+
 	encrypted, err := age.Encrypt(to, recipient)
 	if err != nil {
 		return err
 	}
+
 	compressed, err := zstd.NewWriter(encrypted, zstd.WithEncoderConcurrency(1))
 	if err != nil {
 		return err
 	}
+
 	info, err := json.Marshal(c)
 	if err == nil {
 		_, err = compressed.Write(append(info, '\n'))
@@ -95,6 +103,7 @@ func Write(to io.Writer, lock Lock, c Contents, state func(io.Writer) error) err
 	if err != nil {
 		return errors.Join(err, compressed.Close()) // without its end, the age file is recognised as incomplete
 	}
+
 	return errors.Join(compressed.Close(), encrypted.Close())
 }
 
@@ -111,26 +120,33 @@ func Read(from io.Reader) (*File, error) {
 	if err != nil || string(begin) != magic {
 		return nil, ErrNoKit
 	}
+
 	first, err := lineOf(r)
 	if err != nil {
 		return nil, err
 	}
+
 	version, err := strconv.Atoi(strings.TrimPrefix(string(first), magic))
 	if err != nil || version < 1 {
 		return nil, ErrNoKit
 	}
+
 	if version > Version {
-		return nil, fmt.Errorf("%w: it has format %d, and this version reads up to %d; use the version of bcm that the cluster had",
+		return nil, fmt.Errorf(
+			"%w: it has format %d, and this version reads up to %d; use the version of bcm that the cluster had",
 			ErrNewer, version, Version)
 	}
+
 	head, err := lineOf(r)
 	if err != nil {
 		return nil, err
 	}
+
 	f := &File{rest: r}
 	if err := json.Unmarshal(head, &f.Head); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
+
 	return f, nil
 }
 
@@ -150,16 +166,19 @@ func (f *File) Open(key *Key) (Contents, io.ReadCloser, error) {
 	if err != nil {
 		return c, nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
+
 	compressed, err := zstd.NewReader(encrypted, zstd.WithDecoderConcurrency(1))
 	if err != nil {
 		return c, nil, err
 	}
+
 	r := bufio.NewReaderSize(compressed, 1<<16)
 	state := &state{from: r, close: compressed.Close}
 	info, err := io.ReadAll(io.LimitReader(&untilLine{r}, maxInfo))
 	if err == nil {
 		err = json.Unmarshal(info, &c)
 	}
+
 	switch {
 	case err != nil:
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
@@ -170,6 +189,7 @@ func (f *File) Open(key *Key) (Contents, io.ReadCloser, error) {
 	default:
 		return c, state, nil
 	}
+
 	compressed.Close()
 	return Contents{}, nil, err
 }
@@ -182,16 +202,19 @@ func (u *untilLine) Read(p []byte) (int, error) {
 	if u.r == nil {
 		return 0, io.EOF
 	}
+
 	for n := range p {
 		b, err := u.r.ReadByte()
 		if err != nil {
 			return n, err
 		}
+
 		if p[n] = b; b == '\n' {
 			u.r = nil
 			return n + 1, nil
 		}
 	}
+
 	return len(p), nil
 }
 

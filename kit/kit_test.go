@@ -22,20 +22,33 @@ func keyFor(t *testing.T, passphrase string) *Key {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return k
 }
 
 func contents(k *Key) Contents {
-	return Contents{Cluster: "c1", CreatedAt: time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC), Program: "v1", Index: 42, Digest: "abc",
-		Secrets: json.RawMessage(`{"cluster_key":"c2VjcmV0"}`), Nodes: []Node{{ID: "n1", Name: "manager-1"}}, Proof: k.Proof()}
+	return Contents{
+		Cluster:   "c1",
+		CreatedAt: time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC),
+		Program:   "v1",
+		Index:     42,
+		Digest:    "abc",
+		Secrets:   json.RawMessage(`{"cluster_key":"c2VjcmV0"}`),
+		Nodes:     []Node{{ID: "n1", Name: "manager-1"}},
+		Proof:     k.Proof(),
+	}
 }
 
 func write(t *testing.T, k *Key, c Contents, state []byte) []byte {
 	t.Helper()
 	var out bytes.Buffer
-	if err := Write(&out, k.Lock, c, func(w io.Writer) error { _, err := w.Write(state); return err }); err != nil {
+	if err := Write(&out, k.Lock, c, func(w io.Writer) error {
+		_, err := w.Write(state)
+		return err
+	}); err != nil {
 		t.Fatal(err)
 	}
+
 	return out.Bytes()
 }
 
@@ -49,11 +62,13 @@ func open(data []byte, passphrase string) (c Contents, state []byte, err error) 
 	if err != nil {
 		return c, nil, err
 	}
+
 	c, r, err := f.Open(key)
 	if err != nil {
 		return c, nil, err
 	}
 	defer r.Close()
+
 	state, err = io.ReadAll(r)
 	return c, state, err
 }
@@ -65,6 +80,7 @@ func TestKitOpensWithItsPassphrase(t *testing.T) {
 		for i := range want {
 			want[i] = byte(rand.IntN(20))
 		}
+
 		data := write(t, k, contents(k), want)
 		c, got, err := open(data, "Mu\u0308llers Ka\u0308sekuchen")
 		if err != nil || !bytes.Equal(got, want) {
@@ -87,10 +103,12 @@ func TestBadKitsAreRefused(t *testing.T) {
 		data[at] ^= 1
 		return data
 	}
+
 	forged := contents(k)
 	forged.Proof = keyFor(t, phrase).Proof()
 	other := contents(k)
 	other.Cluster = "c2"
+
 	foreign := bytes.Replace(write(t, k, other, nil), []byte(`"cluster":"c2"`), []byte(`"cluster":"c1"`), 1)
 	for name, c := range map[string]struct {
 		data   []byte
@@ -139,11 +157,13 @@ func TestLockIsChecked(t *testing.T) {
 	if err := k.Check(); err != nil {
 		t.Error(err)
 	}
+
 	var open bytes.Buffer // a private key that needs no passphrase but another key
 	w, err := age.Encrypt(&open, other.identity.Recipient())
 	if err != nil || w.Close() != nil {
 		t.Fatal(err)
 	}
+
 	for name, l := range map[string]Lock{
 		"no public key":  {"", k.Identity},
 		"no private key": {k.Recipient, nil},
@@ -154,6 +174,7 @@ func TestLockIsChecked(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+
 	if _, err := (Lock{k.Recipient, other.Identity}).Open(phrase); !errors.Is(err, ErrKey) {
 		t.Errorf("a public and a private key that do not match: %v", err)
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/nicholas-fedor/shoutrrr/pkg/router"
 )
 
-// sendChat sends a message to a chat service, given as a URL of the shoutrrr library. If the URL names
-// several chats, each gets the message by itself; only limits them unless it is empty.
+// sendChat sends a message to a chat service, given as a URL of the shoutrrr library. If the URL
+// names several chats, each gets the message by itself; only limits them unless it is empty.
 func sendChat(ctx context.Context, address string, only []string, m Message) error {
 	u, err := parseChatURL(address)
 	if err != nil {
@@ -55,6 +55,7 @@ func parseChatURL(address string) (*url.URL, error) {
 	if err != nil {
 		return nil, errors.New("the URL of the chat service: failed to parse URL")
 	}
+
 	if u.Scheme == "http" || u.Scheme == "https" {
 		form := cmp.Or(chatForm(u), "ntfy://HOST/TOPIC")
 		return nil, fmt.Errorf("the URL of a chat service must begin with the name of the service, as in %s", form)

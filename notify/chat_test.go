@@ -42,6 +42,7 @@ func TestLargeMessageToOwnNtfy(t *testing.T) {
 		}
 		fmt.Fprint(w, "{}")
 	}))
+
 	service.Config.ErrorLog = log.New(io.Discard, "", 0)
 	service.StartTLS()
 	defer service.Close()
@@ -95,6 +96,7 @@ func TestEachChatGetsItsOwnURL(t *testing.T) {
 		for _, chat := range chatsOf(u) {
 			got = append(got, toChat(u, chat).RawQuery)
 		}
+
 		if fmt.Sprint(got) != want {
 			t.Errorf("%s: got %v, want %s", address, got, want)
 		}

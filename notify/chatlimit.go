@@ -29,6 +29,7 @@ func (m Message) shorter() (Message, bool) {
 	if len(m.Text) < 2*least {
 		return m, false
 	}
+
 	m.Text = shorten(m.Text, len(m.Text)/2)
 
 	return m, true

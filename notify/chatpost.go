@@ -42,6 +42,7 @@ func postChat(ctx context.Context, u *url.URL, m Message) error {
 		if answer.retryAfter <= 0 || answer.retryAfter > shortPause || pauses == maxShortPauses {
 			return refusal
 		}
+
 		pauses++
 
 		select {
@@ -93,14 +94,15 @@ func chatOptions(u *url.URL) []string {
 	return map[string][]string{"telegram": {"chats", "channels"}, "matrix": {"rooms", "room"}}[serviceOf(u)]
 }
 
-// chatsOf returns the chats that a URL lists, sorted. The library would give up at the first one that
-// fails, or repeat the message to all.
+// chatsOf returns the chats that a URL lists, sorted. The library would give up at the first one
+// that fails, or repeat the message to all.
 func chatsOf(u *url.URL) (chats []string) {
 	for key, values := range u.Query() {
 		if slices.Contains(chatOptions(u), strings.ToLower(key)) {
 			chats = append(chats, strings.FieldsFunc(values[0], func(r rune) bool { return r == ',' || r == ' ' })...)
 		}
 	}
+
 	slices.Sort(chats)
 
 	return slices.Compact(chats)
@@ -116,6 +118,7 @@ func toChat(u *url.URL, chat string) *url.URL {
 			query.Del(key)
 		}
 	}
+
 	query.Set(options[0], chat)
 
 	one := *u

@@ -45,25 +45,30 @@ func (w *watch) update(v *fsm.View, alerts []Alert, now time.Time) (settled []Al
 		if !ok {
 			since = now
 		}
+
 		seen[a.ID] = since
 		if w.settled(&a, since, now) {
 			settled = append(settled, a)
 		}
 	}
+
 	gone := make(map[string]time.Time)
 	for known := range v.KnownAlerts.All() {
 		if _, exists := seen[known.ID]; exists {
 			continue
 		}
+
 		since, ok := w.gone[known.ID]
 		if !ok {
 			since = now
 		}
+
 		gone[known.ID] = since
 		if now.Sub(since) >= w.timing.Delay {
 			ended = append(ended, known.ID)
 		}
 	}
+
 	w.seen, w.gone = seen, gone
 	return settled, ended
 }
@@ -109,6 +114,7 @@ func (w *watch) due(v *fsm.View, now time.Time) map[string][]*alerting.Notificat
 			tried[one.ID] = now
 		}
 	}
+
 	w.tried = tried
 
 	return due
@@ -119,11 +125,17 @@ func (w *watch) due(v *fsm.View, now time.Time) map[string][]*alerting.Notificat
 const maxChange = 1 << 20
 
 // decide returns the changes that queue notifications and forget alerts that have ended.
-func (n *Notifier) decide(v *fsm.View, settled []Alert, ended []string, now time.Time) (all []*notifycmd.QueueNotifications) {
+func (n *Notifier) decide(
+	v *fsm.View,
+	settled []Alert,
+	ended []string,
+	now time.Time,
+) (all []*notifycmd.QueueNotifications) {
 	newID := n.cfg.NewID
 	if len(ended) > 0 {
 		all = endAlerts(v, ended, newID)
 	}
+
 	for r := range v.Receivers.All() {
 		if !r.Enabled || !awake(&r.Rule, now) {
 			continue
@@ -132,9 +144,15 @@ func (n *Notifier) decide(v *fsm.View, settled []Alert, ended []string, now time
 		untold := untoldFor(v, r, settled, now)
 		untold = untold[:fitting(untold)]
 		if len(untold) > 0 && n.mayTell(v, r, untold, now) {
-			all = append(all, queueOne(alerting.NewNotification{ID: newID(), Receiver: r.ID, Type: alerting.AlertNotification, Alerts: untold}))
+			all = append(all, queueOne(alerting.NewNotification{
+				ID:       newID(),
+				Receiver: r.ID,
+				Type:     alerting.AlertNotification,
+				Alerts:   untold,
+			}))
 		}
 	}
+
 	return all
 }
 
@@ -143,8 +161,8 @@ func queueOne(n alerting.NewNotification) *notifycmd.QueueNotifications {
 	return &notifycmd.QueueNotifications{Items: []alerting.NewNotification{n}}
 }
 
-// endAlerts returns the changes that forget ended alerts and tell everybody who knows of them. A change
-// that would be too large is divided.
+// endAlerts returns the changes that forget ended alerts and tell everybody who knows of them. A
+// change that would be too large is divided.
 func endAlerts(v *fsm.View, ended []string, newID func() string) []*notifycmd.QueueNotifications {
 	q := &notifycmd.QueueNotifications{Ended: ended}
 	size := 0
@@ -152,14 +170,23 @@ func endAlerts(v *fsm.View, ended []string, newID func() string) []*notifycmd.Qu
 		if !r.Enabled {
 			continue
 		}
+
 		if solved := solvedFor(v, r, ended); len(solved) > 0 {
-			q.Items = append(q.Items, alerting.NewNotification{ID: newID(), Receiver: r.ID, Type: alerting.ResolvedNotification, Alerts: solved})
+			q.Items = append(q.Items, alerting.NewNotification{
+				ID:       newID(),
+				Receiver: r.ID,
+				Type:     alerting.ResolvedNotification,
+				Alerts:   solved,
+			})
+
 			size += sizeOf(solved...)
 		}
 	}
+
 	if size <= maxChange || len(ended) == 1 {
 		return []*notifycmd.QueueNotifications{q}
 	}
+
 	half := len(ended) / 2
 	return append(endAlerts(v, ended[:half], newID), endAlerts(v, ended[half:], newID)...)
 }
@@ -173,6 +200,7 @@ func fitting(alerts []alerting.NotifiedAlert) int {
 			return i
 		}
 	}
+
 	return len(alerts)
 }
 
@@ -192,8 +220,15 @@ func untoldFor(v *fsm.View, r *alerting.Receiver, settled []Alert, now time.Time
 		if !wants(&r.Rule, &a) || ok && (known.Silent(fsm.At(now)) || slices.Contains(known.Told, r.ID)) {
 			continue
 		}
-		untold = append(untold, alerting.NotifiedAlert{ID: a.ID, Severity: a.Severity, Text: a.Text, Since: a.Since})
+
+		untold = append(untold, alerting.NotifiedAlert{
+			ID:       a.ID,
+			Severity: a.Severity,
+			Text:     a.Text,
+			Since:    a.Since,
+		})
 	}
+
 	return untold
 }
 
@@ -207,6 +242,7 @@ func solvedFor(v *fsm.View, r *alerting.Receiver, ended []string) (solved []aler
 			known[id] = a
 		}
 	}
+
 	if len(known) == 0 {
 		return nil
 	}
@@ -231,6 +267,7 @@ func solvedFor(v *fsm.View, r *alerting.Receiver, ended []string) (solved []aler
 			solved = append(solved, a)
 		}
 	}
+
 	return solved
 }
 

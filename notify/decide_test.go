@@ -69,14 +69,17 @@ func TestMassFailureArrivesWithinTwoMinutes(t *testing.T) {
 				g.show(append(g.current(), problem("backup_failed", fmt.Sprint("t", i), receiver.Critical)))
 				time.Sleep(spread / 500)
 			}
+
 			time.Sleep(time.Until(deadline))
 
 			g.mu.Lock()
 			defer g.mu.Unlock()
+
 			told := 0
 			for _, m := range g.got {
 				told += len(m.Alerts)
 			}
+
 			if told != 500 || len(g.got) > 3 {
 				t.Errorf("within %v: got %d alerts in %d messages, want 500 in at most 3", spread, told, len(g.got))
 			}
@@ -104,6 +107,7 @@ func TestTimesAreInTheZoneOfTheReceiver(t *testing.T) {
 
 		g.mu.Lock()
 		defer g.mu.Unlock()
+
 		if len(g.got) != 3 {
 			t.Fatalf("got %+v, want an alert, a report and a solution", g.got)
 		}
@@ -128,6 +132,7 @@ func TestMissingLeaderIsReported(t *testing.T) {
 			if down.Load() {
 				return errors.New("connection refused")
 			}
+
 			g.arrive(to.To[0], m)
 
 			return nil
@@ -137,6 +142,7 @@ func TestMissingLeaderIsReported(t *testing.T) {
 		var running sync.WaitGroup
 		defer running.Wait()
 		defer cancel()
+
 		for _, reporter := range []bool{true, false} {
 			quorum := func() Quorum { return Quorum{HasLeader: !leaderless.Load(), Reporter: reporter} }
 			running.Go(func() { g.notifier().WatchLeader(ctx, quorum) })

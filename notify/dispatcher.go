@@ -26,7 +26,8 @@ type dispatcher struct {
 	paused map[string]pause // by receiver
 }
 
-// pause is a time without messages that a webhook or chat service has asked for. Changing the receiver ends it.
+// pause is a time without messages that a webhook or chat service has asked for. Changing the
+// receiver ends it.
 type pause struct {
 	until     time.Time
 	updatedAt fsm.Time // of the receiver
@@ -49,6 +50,7 @@ func (d *dispatcher) start(term context.Context, v *fsm.View, r *alerting.Receiv
 	if p.updatedAt == r.UpdatedAt && time.Now().Before(p.until) {
 		return
 	}
+
 	delete(d.paused, r.ID)
 	d.busy[r.ID] = true
 
@@ -66,7 +68,12 @@ func (d *dispatcher) start(term context.Context, v *fsm.View, r *alerting.Receiv
 }
 
 // deliver delivers notifications, oldest first, until an error that concerns the whole receiver.
-func (d *dispatcher) deliver(term context.Context, v *fsm.View, r *alerting.Receiver, queue []*alerting.Notification) error {
+func (d *dispatcher) deliver(
+	term context.Context,
+	v *fsm.View,
+	r *alerting.Receiver,
+	queue []*alerting.Notification,
+) error {
 	slices.SortFunc(queue, func(a, b *alerting.Notification) int { return cmp.Compare(a.CreatedAt, b.CreatedAt) })
 
 	// A running delivery outlasts the term, because the next leader would repeat it.
@@ -80,6 +87,7 @@ func (d *dispatcher) deliver(term context.Context, v *fsm.View, r *alerting.Rece
 		if err := term.Err(); err != nil {
 			return err
 		}
+
 		m, ok := messageOf(v, r, n)
 		if !ok {
 			continue // the state withdraws it
@@ -112,6 +120,7 @@ func (d *dispatcher) send(ctx context.Context, t Target, pending []string, m Mes
 	if len(t.recipients()) > 0 && len(pending) == 0 {
 		return nil // the refused ones were removed from the receiver
 	}
+
 	t.To = pending
 
 	return d.cfg.Send(ctx, t, m)

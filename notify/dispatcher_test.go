@@ -56,6 +56,7 @@ func TestRefusedAddressesAreRetriedAlone(t *testing.T) {
 		end()
 
 		defer g.lead()()
+
 		down.Store(true)
 		g.expect(2 * time.Hour)
 		down.Store(false)
@@ -77,6 +78,7 @@ func TestSlowReceiverDelaysNoOthers(t *testing.T) {
 			if name == "slow" {
 				time.Sleep(9 * time.Minute)
 			}
+
 			g.arrive(name, m)
 
 			return nil

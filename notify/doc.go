@@ -10,5 +10,6 @@
 // of the minutes after a notification, share one notification: a storage that fails causes one
 // message and not one for each client.
 //
-// Without a leader, one of the remaining managers reports that by itself, see [Notifier.WatchLeader].
+// Without a leader, one of the remaining managers reports that by itself, see
+// [Notifier.WatchLeader].
 package notify

@@ -72,6 +72,7 @@ func (i *item) Colour() template.CSS {
 	case receiver.Notice:
 		return "#1565c0"
 	}
+
 	return "#6b7280"
 }
 
@@ -82,11 +83,13 @@ func letterOf(m Message) letter {
 	if first, size := utf8.DecodeRuneInString(l.Title); size > 0 {
 		l.Title = string(unicode.ToUpper(first)) + l.Title[size:]
 	}
+
 	last := new(block)
 	begin := func() {
 		last = new(block)
 		l.Blocks = append(l.Blocks, last)
 	}
+
 	lines := strings.Split(strings.TrimSpace(m.Text), "\n")
 	for i, line := range lines {
 		text, listed := strings.CutPrefix(line, "- ")
@@ -112,6 +115,7 @@ func letterOf(m Message) letter {
 			last.Text += "\n" + line
 		}
 	}
+
 	return l
 }
 

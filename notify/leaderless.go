@@ -47,6 +47,7 @@ func (n *Notifier) WatchLeader(ctx context.Context, quorum func() Quorum) {
 			if solved != nil {
 				close(solved)
 			}
+
 			waited, solved = 0, nil
 
 			continue
@@ -73,8 +74,8 @@ func (n *Notifier) WatchLeader(ctx context.Context, quorum func() Quorum) {
 	}
 }
 
-// leaderlessAlert returns the alert of a manager that has no leader. It can't know whether the others
-// are down or only out of its reach.
+// leaderlessAlert returns the alert of a manager that has no leader. It can't know whether the
+// others are down or only out of its reach.
 func leaderlessAlert(v *fsm.View, manager string, since time.Time) Alert {
 	const text = "%s has had no leader since %s. Unless only this manager is cut off, no new backups start " +
 		"and no other alerts are sent. Check the network, and start the missing managers: systemctl start bcm-manager"
@@ -89,7 +90,13 @@ func leaderlessAlert(v *fsm.View, manager string, since time.Time) Alert {
 }
 
 // tellDirectly tells a receiver about an alert, and again when its problem is solved.
-func (n *Notifier) tellDirectly(ctx context.Context, v *fsm.View, r *alerting.Receiver, a Alert, solved <-chan struct{}) {
+func (n *Notifier) tellDirectly(
+	ctx context.Context,
+	v *fsm.View,
+	r *alerting.Receiver,
+	a Alert,
+	solved <-chan struct{},
+) {
 	t, err := TargetOf(v, r, n.cfg.Open)
 	if err != nil {
 		n.cfg.Log.Warn("notification not delivered", "receiver", r.Name, "error", err)
@@ -98,9 +105,14 @@ func (n *Notifier) tellDirectly(ctx context.Context, v *fsm.View, r *alerting.Re
 
 	message := func(kind alerting.NotificationType) Message {
 		return render(v, alerting.Notification{
-			Meta:   fsm.Meta{ID: n.cfg.NewID(), CreatedAt: fsm.At(time.Now())},
-			Type:   kind,
-			Alerts: []alerting.NotifiedAlert{{ID: a.ID, Severity: a.Severity, Text: a.Text, Since: a.Since}},
+			Meta: fsm.Meta{ID: n.cfg.NewID(), CreatedAt: fsm.At(time.Now())},
+			Type: kind,
+			Alerts: []alerting.NotifiedAlert{{
+				ID:       a.ID,
+				Severity: a.Severity,
+				Text:     a.Text,
+				Since:    a.Since,
+			}},
 		}, zoneOf(&r.Rule))
 	}
 
@@ -116,16 +128,24 @@ func (n *Notifier) tellDirectly(ctx context.Context, v *fsm.View, r *alerting.Re
 
 	ctx, cancel := context.WithTimeout(ctx, alerting.GiveUpAfter)
 	defer cancel()
+
 	n.keepSending(ctx, r, &t, message(alerting.ResolvedNotification), nil)
 }
 
-// keepSending sends a message until all recipients have it, or until stop is closed. It reports whether
-// anybody got it, and removes the others from the target.
-func (n *Notifier) keepSending(ctx context.Context, r *alerting.Receiver, t *Target, m Message, stop <-chan struct{}) bool {
+// keepSending sends a message until all recipients have it, or until stop is closed. It reports
+// whether anybody got it, and removes the others from the target.
+func (n *Notifier) keepSending(
+	ctx context.Context,
+	r *alerting.Receiver,
+	t *Target,
+	m Message,
+	stop <-chan struct{},
+) bool {
 	pending := *t
 	if len(pending.To) == 0 {
 		pending.To = t.recipients()
 	}
+
 	all := pending.To
 
 	for pause := leaderlessRetry; ; {

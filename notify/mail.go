@@ -99,6 +99,7 @@ func (s *MailServer) sendTogether(ctx context.Context, to []string, m Message) e
 			failed.add(err, to[i:]...)
 			break
 		}
+
 		if err != nil {
 			failed.add(err, address)
 		}
@@ -107,13 +108,14 @@ func (s *MailServer) sendTogether(ctx context.Context, to []string, m Message) e
 	return failed.orNil()
 }
 
-// transact sends one e-mail, and shortens it until the server accepts its size. began reports whether
-// the server accepted the sender, so that an error may be due to a recipient.
+// transact sends one e-mail, and shortens it until the server accepts its size. began reports
+// whether the server accepted the sender, so that an error may be due to a recipient.
 func (s *MailServer) transact(ctx context.Context, to []string, m Message) (began bool, err error) {
 	err = s.session(ctx, func(c *smtp.Client) error {
 		if err := s.begin(c, to); err != nil {
 			return err
 		}
+
 		began = true
 
 		return s.submit(c, to, m)
@@ -163,6 +165,7 @@ func (s *MailServer) submit(c *smtp.Client, to []string, m Message) error {
 		if !ok {
 			return err
 		}
+
 		refused.add(err, address)
 
 		if answer.Code == tooManyRecipients {

@@ -47,6 +47,7 @@ func (s *oddServer) serve(conn net.Conn) {
 		if line, err = c.ReadLine(); err != nil {
 			return
 		}
+
 		answer = cmp.Or(s.answers[line], "250 ok")
 
 		switch verb, rest, _ := strings.Cut(line, " "); {
@@ -72,10 +73,12 @@ func (s *oddServer) receive(c *textproto.Conn, to []string) (answer string) {
 	if s.maxSize > 0 && len(text) > s.maxSize {
 		return "552 too large"
 	}
+
 	time.Sleep(s.scan)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.got, s.text = append(s.got, to...), string(text)
 
 	return "250 queued"
@@ -94,6 +97,7 @@ func (s *oddServer) start(t *testing.T) MailServer {
 			s.serve(conn)
 		}
 	})
+
 	t.Cleanup(func() {
 		_ = l.Close()
 		running.Wait()
@@ -127,6 +131,7 @@ func TestReachableAddressesGetMailOnce(t *testing.T) {
 			refused := new(recipientsError)
 			m := TestMessage("n1", "grid", time.Now())
 			m.Text = strings.Repeat("- critical: a backup failed\n", 100)
+
 			err := Send(t.Context(), target, m)
 			if err != nil && !errors.As(err, &refused) {
 				t.Fatal(err)
@@ -134,6 +139,7 @@ func TestReachableAddressesGetMailOnce(t *testing.T) {
 
 			c.server.mu.Lock()
 			defer c.server.mu.Unlock()
+
 			if got := fmt.Sprint(c.server.got, refused.addresses); got != c.want {
 				t.Errorf("got %s (%v), want %s", got, err, c.want)
 			}

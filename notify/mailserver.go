@@ -52,10 +52,12 @@ func (s *MailServer) client(ctx context.Context) (*mail.Client, error) {
 	if s.Address == "" {
 		return nil, errors.New("no mail server is set: set one with bcm mail-server set")
 	}
+
 	host, port, err := net.SplitHostPort(s.Address)
 	if err != nil {
 		return nil, fmt.Errorf("the address of the mail server must have the form host:port: %w", err)
 	}
+
 	number, err := strconv.ParseUint(port, 10, 16)
 	if err != nil {
 		return nil, fmt.Errorf("the port of the mail server must be a number: %q", port)
@@ -64,7 +66,13 @@ func (s *MailServer) client(ctx context.Context) (*mail.Client, error) {
 		return nil, errors.New("a mail server with a user needs an encrypted connection, " +
 			"because others could read the password: choose starttls or tls")
 	}
-	options := []mail.Option{mail.WithTimeout(sendLimit), mail.WithPort(int(number)), mail.WithTLSPolicy(mail.TLSMandatory)}
+
+	options := []mail.Option{
+		mail.WithTimeout(sendLimit),
+		mail.WithPort(int(number)),
+		mail.WithTLSPolicy(mail.TLSMandatory),
+	}
+
 	switch s.Security {
 	case receiver.ImplicitTLS:
 		options = append(options, mail.WithSSL())
@@ -72,6 +80,7 @@ func (s *MailServer) client(ctx context.Context) (*mail.Client, error) {
 		options = append(options, mail.WithTLSPolicy(mail.NoTLS))
 	case receiver.StartTLS:
 	}
+
 	trust := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}
 	if len(s.CA) > 0 {
 		trust.RootCAs = x509.NewCertPool()
@@ -84,6 +93,7 @@ func (s *MailServer) client(ctx context.Context) (*mail.Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the name of this host: %w", err)
 	}
+
 	options = append(options,
 		mail.WithTLSConfig(trust),
 		mail.WithHELO(heloName(hostname, s.senderAddress())),
@@ -107,6 +117,7 @@ func (s *MailServer) dialFunc(session context.Context, trust *tls.Config) mail.D
 		if err != nil {
 			return nil, err
 		}
+
 		context.AfterFunc(session, func() { _ = conn.Close() })
 
 		if s.Security == receiver.ImplicitTLS {
@@ -145,6 +156,7 @@ func (s *MailServer) session(ctx context.Context, use func(*smtp.Client) error) 
 	if err != nil {
 		return err
 	}
+
 	c, err := client.DialToSMTPClientWithContext(ctx)
 	if err != nil {
 		return s.explain(cmp.Or(ctx.Err(), err))

@@ -25,8 +25,14 @@ type Message struct {
 
 // TestMessage returns the message that tests a receiver.
 func TestMessage(id, cluster string, now time.Time) Message {
-	return Message{ID: id, Cluster: cluster, Type: "test", At: now, Subject: "bcm: test message",
-		Text: "This message tests a receiver of the backup cluster. Alerts will arrive in the same way."}
+	return Message{
+		ID:      id,
+		Cluster: cluster,
+		Type:    "test",
+		At:      now,
+		Subject: "bcm: test message",
+		Text:    "This message tests a receiver of the backup cluster. Alerts will arrive in the same way.",
+	}
 }
 
 // messageOf returns the message of a notification; false if all its alerts have ended before
@@ -106,7 +112,11 @@ func Subject(n *alerting.Notification) string {
 		return "bcm: solved: " + summary(n.Alerts)
 	case alerting.AlertNotification:
 	}
-	worst := slices.MinFunc(n.Alerts, func(a, b alerting.NotifiedAlert) int { return cmp.Compare(a.Severity.Rank(), b.Severity.Rank()) })
+
+	worst := slices.MinFunc(n.Alerts, func(a, b alerting.NotifiedAlert) int {
+		return cmp.Compare(a.Severity.Rank(), b.Severity.Rank())
+	})
+
 	return fmt.Sprintf("bcm: %s: %s", worst.Severity, summary(n.Alerts))
 }
 
@@ -124,6 +134,7 @@ func summary(alerts []alerting.NotifiedAlert) string {
 	if more := len(alerts) - 1; more > 0 {
 		first += fmt.Sprintf(" (and %d more)", more)
 	}
+
 	return first
 }
 

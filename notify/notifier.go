@@ -50,8 +50,13 @@ const (
 func (n *Notifier) Run(term context.Context) error {
 	tick := time.NewTicker(n.cfg.Timing.CheckEvery)
 	defer tick.Stop()
+
 	w := &watch{timing: n.cfg.Timing}
-	d := &dispatcher{cfg: n.cfg, busy: make(map[string]bool), paused: make(map[string]pause)}
+	d := &dispatcher{
+		cfg:    n.cfg,
+		busy:   make(map[string]bool),
+		paused: make(map[string]pause),
+	}
 	defer d.running.Wait()
 
 	for {
@@ -60,6 +65,7 @@ func (n *Notifier) Run(term context.Context) error {
 		case <-term.Done():
 			return nil
 		}
+
 		err := n.look(term, w, d)
 		if err != nil && term.Err() == nil {
 			return err
@@ -77,14 +83,17 @@ func (n *Notifier) look(ctx context.Context, w *watch, d *dispatcher) error {
 	if v.Version() < since || v.Receivers.Len() == 0 && v.KnownAlerts.Len() == 0 {
 		return nil
 	}
+
 	alerts, err := n.cfg.Alerts(v)
 	if err != nil {
 		return fmt.Errorf("current alerts: %w", err)
 	}
+
 	now := time.Now()
 	settled, ended := w.update(v, alerts, now)
 	ended = slices.DeleteFunc(ended, func(id string) bool { return beingTold(v, id, busy) })
 	changes := n.decide(v, settled, ended, now)
+
 	text := sync.OnceValues(func() (string, error) {
 		clients, err := n.cfg.Protection(v)
 		return report(v, clients, alerts, now), err
@@ -93,12 +102,20 @@ func (n *Notifier) look(ctx context.Context, w *watch, d *dispatcher) error {
 		if !r.Enabled || !reportDue(r, now) {
 			continue
 		}
+
 		daily, err := text()
 		if err != nil {
 			return fmt.Errorf("daily report: %w", err)
 		}
-		changes = append(changes, queueOne(alerting.NewNotification{ID: n.cfg.NewID(), Receiver: r.ID, Type: alerting.ReportNotification, Report: daily}))
+
+		changes = append(changes, queueOne(alerting.NewNotification{
+			ID:       n.cfg.NewID(),
+			Receiver: r.ID,
+			Type:     alerting.ReportNotification,
+			Report:   daily,
+		}))
 	}
+
 	for _, q := range changes {
 		result, err := n.cfg.Cluster.Apply(ctx, by, q)
 		if err != nil {
@@ -108,12 +125,14 @@ func (n *Notifier) look(ctx context.Context, w *watch, d *dispatcher) error {
 			return err
 		}
 	}
+
 	for id, queue := range w.due(v, now) {
 		r, ok := v.Receivers.Get(id)
 		if ok && r.Enabled && !busy[id] {
 			d.start(ctx, v, r, queue)
 		}
 	}
+
 	return nil
 }
 
@@ -128,18 +147,24 @@ func beingTold(v *fsm.View, alert string, busy map[string]bool) bool {
 }
 
 // TargetOf returns where the messages of a receiver go. open decrypts a secret of the state.
-func TargetOf(v *fsm.View, r *alerting.Receiver, open func(sealed []byte, place string) (string, error)) (t Target, err error) {
+func TargetOf(
+	v *fsm.View,
+	r *alerting.Receiver,
+	open func(sealed []byte, place string) (string, error),
+) (t Target, err error) {
 	t = Target{Type: r.Type, To: r.To}
 	if r.Type == receiver.Email {
 		t.Mail, err = MailServerOf(v, open)
 		return t, err
 	}
+
 	if t.URL, err = open(r.Sealed, "receiver/"+r.ID); err != nil {
 		return t, err
 	}
 	if len(r.Key) > 0 {
 		t.Key, err = open(r.Key, "receiver/"+r.ID)
 	}
+
 	return t, err
 }
 

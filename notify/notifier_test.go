@@ -47,6 +47,7 @@ func newGrid(t *testing.T) *grid {
 	g.Init(t, pki.Key{})
 	g.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	g.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+
 	return g
 }
 
@@ -58,6 +59,7 @@ func (g *grid) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Resul
 	if err != nil || len(body) > 2<<20 {
 		return fsm.Result{}, fmt.Errorf("a change of %d bytes is too large (%w)", len(body), err)
 	}
+
 	g.Tick(time.Since(g.Clock()))
 	return g.Cluster.Apply(ctx, by, cmd)
 }
@@ -66,7 +68,15 @@ func (g *grid) receiver(id string, rule receiver.Rule) {
 	g.t.Helper()
 	rule.Severity = cmp.Or(rule.Severity, receiver.Warning)
 	g.Tick(time.Since(g.Clock()))
-	g.Must(g.t, "user:admin", &notifycmd.PutReceiver{ID: id, New: true, Name: id, Enabled: true, Type: receiver.Email, To: []string{id + "@example.org"}, Rule: rule})
+	g.Must(g.t, "user:admin", &notifycmd.PutReceiver{
+		ID:      id,
+		New:     true,
+		Name:    id,
+		Enabled: true,
+		Type:    receiver.Email,
+		To:      []string{id + "@example.org"},
+		Rule:    rule,
+	})
 }
 
 // always is the rule of a receiver without a daily report.
@@ -74,8 +84,12 @@ var always = receiver.Rule{Report: -1, Zone: "UTC"}
 
 // notifier returns a notifier for the grid.
 func (g *grid) notifier() *Notifier {
-	return New(Config{Cluster: g, Log: hclog.NewNullLogger(), NewID: pki.NewID, Timing: g.timing,
-		Alerts: func(*fsm.View) ([]Alert, error) { return g.current(), nil },
+	return New(Config{
+		Cluster: g,
+		Log:     hclog.NewNullLogger(),
+		NewID:   pki.NewID,
+		Timing:  g.timing,
+		Alerts:  func(*fsm.View) ([]Alert, error) { return g.current(), nil },
 		Protection: func(*fsm.View) (Protection, error) {
 			return Protection{Clients: 3, Problems: []string{"web-1: No task backs it up."}}, nil
 		},
@@ -84,15 +98,19 @@ func (g *grid) notifier() *Notifier {
 			if g.send != nil {
 				return g.send(t, m)
 			}
+
 			g.mu.Lock()
 			defer g.mu.Unlock()
+
 			if g.down {
 				return errors.New("connection refused")
 			}
+
 			m.Subject = t.To[0] + " " + m.Subject
 			g.got = append(g.got, m)
 			return nil
-		}})
+		},
+	})
 }
 
 // lead runs a notifier until the returned function ends its term.
@@ -106,18 +124,25 @@ func (g *grid) lead() (end func()) {
 				time.Sleep(time.Second) // like the cluster
 			}
 		}
+
 		ended <- nil
 	}()
-	return func() { cancel(); <-ended }
+
+	return func() {
+		cancel()
+		<-ended
+	}
 }
 
 // subjects returns the subjects of all messages since the last call.
 func (g *grid) subjects() (all []string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	for _, m := range g.got {
 		all = append(all, m.Subject)
 	}
+
 	g.got = nil
 	slices.Sort(all)
 	return all
@@ -146,7 +171,12 @@ func (g *grid) expect(after time.Duration, want ...string) {
 }
 
 func problem(kind, name string, severity receiver.Severity) Alert {
-	return Alert{ID: alerting.AlertID(kind, "nodes", name), Kind: kind, Severity: severity, Text: name + " is offline. Start its agent"}
+	return Alert{
+		ID:       alerting.AlertID(kind, "nodes", name),
+		Kind:     kind,
+		Severity: severity,
+		Text:     name + " is offline. Start its agent",
+	}
 }
 
 func TestNotifications(t *testing.T) {
@@ -163,6 +193,7 @@ func TestNotifications(t *testing.T) {
 		for i := range 9 {
 			g.show(append(g.current(), problem("node_offline", fmt.Sprint("s", i), receiver.Critical)))
 		}
+
 		g.expect(time.Minute, "ops@example.org bcm: critical: s0 is offline (and 8 more)")
 		late := problem("backup_failed", "late", receiver.Critical)
 		g.show(append(g.current(), late, problem("hint", "h", receiver.Notice)))
@@ -174,6 +205,7 @@ func TestNotifications(t *testing.T) {
 		g.expect(time.Minute, "ops@example.org bcm: solved: s0 is offline")
 		g.show(nil)
 		g.expect(time.Minute, "ops@example.org bcm: solved: late is offline (and 8 more)")
+
 		if n := g.State.Now().KnownAlerts.Len(); n != 0 {
 			t.Errorf("%d alerts are still known", n)
 		}
@@ -189,6 +221,7 @@ func TestConfiguredTiming(t *testing.T) {
 			CheckEvery:  100 * time.Millisecond,
 			RetryWithin: 5 * time.Second,
 		}
+
 		g.receiver("ops", always)
 		defer g.lead()()
 
@@ -205,6 +238,7 @@ func TestConfiguredTiming(t *testing.T) {
 			defer g.mu.Unlock()
 			g.down = down
 		}
+
 		setDown(true)
 		g.show(g.current()[1:])
 		g.expect(3 * time.Second)
@@ -224,28 +258,36 @@ func TestThousandsOfAlerts(t *testing.T) {
 			g.receiver(fmt.Sprint("r", i), always)
 		}
 		defer g.lead()()
+
 		var all []Alert
 		for i := range alerts {
 			all = append(all, problem("node_offline", fmt.Sprint("s", i, strings.Repeat("-", 200)), receiver.Critical))
 		}
+
 		arrived := func(kind alerting.NotificationType) {
 			t.Helper()
 			count := make(map[string]int)
 			g.mu.Lock()
 			defer g.mu.Unlock()
+
 			for _, m := range g.got {
 				if m.Type != string(kind) {
 					t.Errorf("got a message of type %s", m.Type)
 				}
+
 				for _, a := range m.Alerts {
 					count[a.ID]++
 				}
 			}
+
 			if len(count) != alerts || slices.Max(slices.Collect(maps.Values(count))) != receivers {
-				t.Errorf("%s: %d alerts arrived in %d messages, want %d at each of %d receivers", kind, len(count), len(g.got), alerts, receivers)
+				t.Errorf("%s: %d alerts arrived in %d messages, want %d at each of %d receivers",
+					kind, len(count), len(g.got), alerts, receivers)
 			}
+
 			g.got = nil
 		}
+
 		g.show(all)
 		time.Sleep(30 * time.Minute)
 		arrived(alerting.AlertNotification)
@@ -258,8 +300,14 @@ func TestThousandsOfAlerts(t *testing.T) {
 func TestHoursOfReceiver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGrid(t) // it is noon
-		g.receiver("night", receiver.Rule{Report: -1, Zone: "UTC", From: 22 * 60, To: 6 * 60})
+		g.receiver("night", receiver.Rule{
+			Report: -1,
+			Zone:   "UTC",
+			From:   22 * 60,
+			To:     6 * 60,
+		})
 		defer g.lead()()
+
 		g.show([]Alert{problem("node_offline", "s1", receiver.Critical)})
 		g.expect(9 * time.Hour)
 		g.expect(2*time.Hour, "night@example.org bcm: critical: s1 is offline")
@@ -271,9 +319,20 @@ func TestSilencedAlert(t *testing.T) {
 		g := newGrid(t)
 		g.receiver("ops", always)
 		defer g.lead()()
-		g.show([]Alert{problem("node_offline", "s1", receiver.Critical), problem("node_offline", "s2", receiver.Critical)})
+
+		g.show([]Alert{
+			problem("node_offline", "s1", receiver.Critical),
+			problem("node_offline", "s2", receiver.Critical),
+		})
+
 		g.Tick(time.Since(g.Clock()))
-		g.Must(t, "user:admin", &notifycmd.SilenceAlert{Alert: g.current()[0].ID}, &notifycmd.SilenceAlert{Alert: g.current()[1].ID, Until: fsm.At(time.Now().Add(time.Hour))})
+		g.Must(
+			t,
+			"user:admin",
+			&notifycmd.SilenceAlert{Alert: g.current()[0].ID},
+			&notifycmd.SilenceAlert{Alert: g.current()[1].ID, Until: fsm.At(time.Now().Add(time.Hour))},
+		)
+
 		g.expect(50 * time.Minute)
 		g.expect(20*time.Minute, "ops@example.org bcm: critical: s2 is offline")
 		g.show(nil)
@@ -287,10 +346,16 @@ func TestReceiverIsDown(t *testing.T) {
 		g.receiver("ops", always)
 		end := g.lead()
 		g.down = true
-		g.show([]Alert{problem("node_offline", "s1", receiver.Critical), problem("node_offline", "s2", receiver.Critical)})
+
+		g.show([]Alert{
+			problem("node_offline", "s1", receiver.Critical),
+			problem("node_offline", "s2", receiver.Critical),
+		})
+
 		g.expect(6 * time.Hour)
 		end()
 		defer g.lead()() // the next leader goes on
+
 		g.show(g.current()[1:])
 		time.Sleep(time.Minute)
 		g.mu.Lock()
@@ -316,13 +381,17 @@ func TestDailyReport(t *testing.T) {
 		g := newGrid(t) // it is noon
 		g.receiver("boss", receiver.Rule{Severity: receiver.Critical, Report: 7 * 60, Zone: "Europe/Berlin"})
 		defer g.lead()()
+
 		g.show([]Alert{problem("storage_fills_up", "s1", receiver.Warning)})
 		g.expect(17 * time.Hour)
 		time.Sleep(time.Hour + time.Minute) // 07:01 in Berlin
 		g.mu.Lock()
-		if len(g.got) != 1 || !strings.Contains(g.got[0].Text, "\n\nNearly full:\n- s1 is offline. Start its agent\n\nBackups in") {
+
+		if len(g.got) != 1 ||
+			!strings.Contains(g.got[0].Text, "\n\nNearly full:\n- s1 is offline. Start its agent\n\nBackups in") {
 			t.Errorf("got %+v", g.got)
 		}
+
 		g.mu.Unlock()
 		g.expect(0, "boss@example.org bcm: daily report: 1 of 3 clients needs attention, 0 backups failed")
 		g.expect(23 * time.Hour)
@@ -337,6 +406,7 @@ func TestLostLeaders(t *testing.T) {
 		g := newGrid(t)
 		g.receiver("ops", always)
 		rnd := rand.New(rand.NewPCG(1, 2)) //nolint:gosec // a repeatable test
+
 		end, lost := g.lead(), 0
 		for i := range alerts {
 			g.show(append(g.current(), problem("node_offline", fmt.Sprint("s", i), receiver.Critical)))
@@ -350,6 +420,7 @@ func TestLostLeaders(t *testing.T) {
 				lost++
 			}
 		}
+
 		time.Sleep(10 * time.Minute)
 		end()
 		count := make(map[string]int)
@@ -358,10 +429,12 @@ func TestLostLeaders(t *testing.T) {
 				count[a.ID]++
 			}
 		}
+
 		twice := 0
 		for _, n := range count {
 			twice += n - 1
 		}
+
 		if len(count) != alerts || twice > alerts/100 || lost != 3 {
 			t.Errorf("%d of %d alerts arrived, %d of them twice, with %d lost leaders", len(count), alerts, twice, lost)
 		}

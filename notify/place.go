@@ -10,8 +10,8 @@ import (
 	"bcm/fsm/receiver"
 )
 
-// Addresses returns the plain addresses in entries as people write them: with names, with spaces, or
-// several in one. It keeps an entry that it can't read, which [Target.Place] then refuses.
+// Addresses returns the plain addresses in entries as people write them: with names, with spaces,
+// or several in one. It keeps an entry that it can't read, which [Target.Place] then refuses.
 func Addresses(entries []string) (all []string) {
 	for _, entry := range entries {
 		list, err := mail.ParseAddressList(entry)
@@ -26,6 +26,7 @@ func Addresses(entries []string) (all []string) {
 			all = append(all, one.Address)
 		}
 	}
+
 	slices.Sort(all)
 
 	return slices.Compact(all)
@@ -49,9 +50,11 @@ func (t Target) Place() (string, error) {
 			return "", errcode.InvalidField("to", "%q is not an e-mail address, such as ops@example.org", address)
 		}
 	}
+
 	if t.URL == "" {
 		return "", nil // the state says whether it needs one
 	}
+
 	u, err := url.Parse(t.URL)
 	switch {
 	case err != nil || u.Scheme == "" || u.User == nil && strings.Contains(u.Fragment, "@"):
@@ -64,5 +67,6 @@ func (t Target) Place() (string, error) {
 	case t.Type == receiver.Chat:
 		return u.Scheme + "://…", nil
 	}
+
 	return u.Scheme + "://" + u.Host + "/…", nil
 }

@@ -50,6 +50,7 @@ func report(v *fsm.View, clients Protection, alerts []Alert, now time.Time) stri
 			others = append(others, a.Text)
 		}
 	}
+
 	var b strings.Builder
 	fmt.Fprintf(&b, "bcm: daily report: %s, %s failed\n\n", clients.summary(), fsm.Plural(counts[fsm.Failed], "backup"))
 	section(&b, "Clients that need attention", clients.Problems)
@@ -57,7 +58,9 @@ func report(v *fsm.View, clients Protection, alerts []Alert, now time.Time) stri
 	section(&b, "Other alerts", others)
 	section(&b, "Failed backups", failed)
 	blank(&b)
-	fmt.Fprintf(&b, "Backups in the last 24 hours: %d succeeded, %d with warnings, %d failed.\n", counts[fsm.Succeeded], counts[fsm.Warning], counts[fsm.Failed])
+	fmt.Fprintf(&b, "Backups in the last 24 hours: %d succeeded, %d with warnings, %d failed.\n",
+		counts[fsm.Succeeded], counts[fsm.Warning], counts[fsm.Failed])
+
 	return b.String()
 }
 
@@ -68,11 +71,14 @@ func section(b *strings.Builder, title string, lines []string) {
 	if len(lines) == 0 {
 		return
 	}
+
 	blank(b)
 	fmt.Fprintf(b, "%s:\n", title)
+
 	for _, line := range lines[:min(len(lines), maxListed)] {
 		fmt.Fprintf(b, "- %s\n", line)
 	}
+
 	if more := len(lines) - maxListed; more > 0 {
 		fmt.Fprintf(b, "- and %d more\n", more)
 	}
@@ -95,15 +101,18 @@ func lastDay(v *fsm.View, now time.Time) (counts results, failed []string) {
 		if b.UpdatedAt < begin {
 			break
 		}
+
 		result := b.Result()
 		if b.FinishedAt < begin || result != fsm.Succeeded && result != fsm.Warning && result != fsm.Failed {
 			continue
 		}
+
 		counts[result]++
 		if result == fsm.Failed {
 			failed = append(failed, fmt.Sprintf("%s: %s", nameOf(v, b), b.Error))
 		}
 	}
+
 	return counts, failed
 }
 
@@ -115,5 +124,6 @@ func nameOf(v *fsm.View, b *catalog.Backup) string {
 	if c, ok := v.Clients.Get(b.Client); ok {
 		return c.Name
 	}
+
 	return b.ID
 }

@@ -30,6 +30,7 @@ func awake(r *receiver.Rule, now time.Time) bool {
 	case r.From > r.To && minute < r.From:
 		return false
 	}
+
 	return len(r.Days) == 0 || slices.Contains(r.Days, day)
 }
 
@@ -38,8 +39,11 @@ func reportDue(r *alerting.Receiver, now time.Time) bool {
 	if r.Rule.Report < 0 {
 		return false
 	}
+
 	local := now.In(zoneOf(&r.Rule))
-	due := time.Date(local.Year(), local.Month(), local.Day(), r.Rule.Report/60, r.Rule.Report%60, 0, 0, local.Location())
+	due := time.Date(local.Year(), local.Month(), local.Day(), r.Rule.Report/60, r.Rule.Report%60, 0,
+		0, local.Location())
+
 	return !due.After(now) && r.ReportedAt < fsm.At(due)
 }
 

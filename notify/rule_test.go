@@ -56,6 +56,7 @@ func TestWants(t *testing.T) {
 				got += " " + string(severity)
 			}
 		}
+
 		if got != "" {
 			got = got[1:]
 		}

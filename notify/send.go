@@ -25,7 +25,8 @@ type Target struct {
 	Key  string     // signs the messages to a webhook
 }
 
-// recipients returns the e-mail addresses or the chats that get a message independently of each other.
+// recipients returns the e-mail addresses or the chats that get a message independently of each
+// other.
 func (t Target) recipients() []string {
 	if t.Type != receiver.Chat {
 		return t.To
@@ -39,7 +40,8 @@ func (t Target) recipients() []string {
 	return chatsOf(u)
 }
 
-// sendLimit bounds a request to a webhook or chat service, and each step before the content of an e-mail.
+// sendLimit bounds a request to a webhook or chat service, and each step before the content of an
+// e-mail.
 const sendLimit = 30 * time.Second
 
 // Send delivers a message.
@@ -54,6 +56,7 @@ func Send(ctx context.Context, t Target, m Message) error {
 	case receiver.Chat:
 		return sendChat(ctx, t.URL, t.To, m)
 	}
+
 	return fmt.Errorf("unknown type of receiver %q", t.Type)
 }
 

@@ -49,14 +49,23 @@ func newMailbox(t *testing.T, security receiver.Security) *mailbox {
 	web.StartTLS()
 	certificate := web.TLS.Certificates[0]
 	web.Close()
-	m := &mailbox{got: make(chan *mail.Message, 10), ca: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Certificate[0]})}
-	server := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return &mailSession{box: m}, nil }))
+
+	m := &mailbox{
+		got: make(chan *mail.Message, 10),
+		ca:  pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Certificate[0]}),
+	}
+
+	server := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) {
+		return &mailSession{box: m}, nil
+	}))
 	server.ErrorLog = discard{}
 	server.TLSConfig = &tls.Config{Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS12}
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	m.address = l.Addr().String()
 	switch security {
 	case receiver.ImplicitTLS:
@@ -65,12 +74,14 @@ func newMailbox(t *testing.T, security receiver.Security) *mailbox {
 		server.TLSConfig, m.open = nil, true
 	case receiver.StartTLS:
 	}
+
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(l) }()
 	t.Cleanup(func() {
 		_ = server.Close()
 		<-ended
 	})
+
 	return m
 }
 
@@ -114,6 +125,7 @@ func (s *mailSession) Data(r io.Reader) error {
 	if err != nil {
 		return err
 	}
+
 	m.Body = strings.NewReader(string(body))
 	s.box.got <- m
 	return nil
@@ -126,37 +138,64 @@ func TestMail(t *testing.T) {
 	for _, security := range receiver.Securities() {
 		t.Run(string(security), func(t *testing.T) {
 			box := newMailbox(t, security)
-			good := MailServer{MailServer: receiver.MailServer{Address: box.address, Security: security, User: mailUser, From: "bcm@example.org", CA: box.ca}, Password: mailPassword}
+			good := MailServer{
+				MailServer: receiver.MailServer{
+					Address:  box.address,
+					Security: security,
+					User:     mailUser,
+					From:     "bcm@example.org",
+					CA:       box.ca,
+				},
+				Password: mailPassword,
+			}
 			if security == receiver.NoTLS {
 				good.User = ""
 			}
+
 			m := TestMessage("n1", "grid", time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
-			err := Send(t.Context(), Target{Type: receiver.Email, To: []string{"ops@example.org", "boss@example.org"}, Mail: good}, m)
+			err := Send(
+				t.Context(),
+				Target{Type: receiver.Email, To: []string{"ops@example.org", "boss@example.org"}, Mail: good},
+				m,
+			)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			got := <-box.got
-			for header, want := range map[string]string{"Subject": m.Subject, "From": "<bcm@example.org>", "To": "<ops@example.org>, <boss@example.org>",
-				"Message-Id": "<n1@grid.bcm>", "Date": "Sun, 01 Mar 2026 12:00:00 +0000", "Auto-Submitted": "auto-generated"} {
+			for header, want := range map[string]string{
+				"Subject":        m.Subject,
+				"From":           "<bcm@example.org>",
+				"To":             "<ops@example.org>, <boss@example.org>",
+				"Message-Id":     "<n1@grid.bcm>",
+				"Date":           "Sun, 01 Mar 2026 12:00:00 +0000",
+				"Auto-Submitted": "auto-generated",
+			} {
 				if is := got.Header.Get(header); is != want {
 					t.Errorf("%s: %q, want %q", header, is, want)
 				}
 			}
+
 			kind, parameters, err := mime.ParseMediaType(got.Header.Get("Content-Type"))
 			if err != nil || kind != "multipart/alternative" {
 				t.Fatalf("%s, %v", kind, err)
 			}
+
 			parts := multipart.NewReader(got.Body, parameters["boundary"])
 			for _, kind := range []string{"text/plain", "text/html"} { // the last part is the preferred one
 				part, err := parts.NextPart()
 				if err != nil {
 					t.Fatal(err)
 				}
+
 				body, err := io.ReadAll(part)
-				if err != nil || !strings.HasPrefix(part.Header.Get("Content-Type"), kind) || !strings.Contains(string(body), "tests a receiver") {
+				if err != nil ||
+					!strings.HasPrefix(part.Header.Get("Content-Type"), kind) ||
+					!strings.Contains(string(body), "tests a receiver") {
 					t.Errorf("%v %q, %v", part.Header, body, err)
 				}
 			}
+
 			if err := good.Check(t.Context()); err != nil {
 				t.Error(err)
 			}
@@ -167,7 +206,17 @@ func TestMail(t *testing.T) {
 func TestWrongMailServer(t *testing.T) {
 	box := newMailbox(t, receiver.StartTLS)
 	closed := newMailbox(t, receiver.NoTLS)
-	good := MailServer{MailServer: receiver.MailServer{Address: box.address, Security: receiver.StartTLS, User: mailUser, From: "bcm@example.org", CA: box.ca}, Password: mailPassword}
+	good := MailServer{
+		MailServer: receiver.MailServer{
+			Address:  box.address,
+			Security: receiver.StartTLS,
+			User:     mailUser,
+			From:     "bcm@example.org",
+			CA:       box.ca,
+		},
+		Password: mailPassword,
+	}
+
 	for name, c := range map[string]struct {
 		change func(s *MailServer)
 		want   string
@@ -197,6 +246,7 @@ func TestWebhook(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var got webhookBody
 	status := http.StatusNoContent
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -204,17 +254,33 @@ func TestWebhook(t *testing.T) {
 		if err = errors.Join(err, verifier.Verify(body, r.Header), json.Unmarshal(body, &got)); err != nil {
 			t.Error(err)
 		}
+
 		w.Header().Set("Location", "/elsewhere")
 		w.WriteHeader(status)
 	}))
 	defer hook.Close()
-	m := Message{ID: "n1", Cluster: "grid", Type: "alert", Subject: "s", Text: "t", At: time.Now(),
-		Alerts: []alerting.NotifiedAlert{{ID: "a", Severity: receiver.Critical, Text: "x", Since: fsm.At(time.Now())}}}
+
+	m := Message{
+		ID:      "n1",
+		Cluster: "grid",
+		Type:    "alert",
+		Subject: "s",
+		Text:    "t",
+		At:      time.Now(),
+		Alerts: []alerting.NotifiedAlert{{
+			ID:       "a",
+			Severity: receiver.Critical,
+			Text:     "x",
+			Since:    fsm.At(time.Now()),
+		}},
+	}
+
 	target := Target{Type: receiver.Webhook, URL: hook.URL, Key: key}
 	err = Send(t.Context(), target, m)
 	if err != nil || got.Type != "alert" || len(got.Data.Alerts) != 1 || got.Data.Alerts[0].Since == nil {
 		t.Errorf("%+v, %v", got, err)
 	}
+
 	for _, status = range []int{http.StatusFound, http.StatusForbidden, http.StatusBadGateway} {
 		err := Send(t.Context(), target, m)
 		if err == nil || !strings.Contains(err.Error(), http.StatusText(status)) {
@@ -226,12 +292,16 @@ func TestWebhook(t *testing.T) {
 // Errors of receivers are shown in lists, and their URLs contain secrets.
 func TestErrorsHaveNoSecrets(t *testing.T) {
 	closed := "http://" + testenv.ReserveAddress(t)
-	for kind, url := range map[receiver.Type]string{receiver.Webhook: closed + "/secret?token=secret", receiver.Chat: "generic+" + closed + "/secret?token=secret"} {
+	for kind, url := range map[receiver.Type]string{
+		receiver.Webhook: closed + "/secret?token=secret",
+		receiver.Chat:    "generic+" + closed + "/secret?token=secret",
+	} {
 		err := Send(t.Context(), Target{Type: kind, URL: url, Key: NewKey()}, TestMessage("n1", "grid", time.Now()))
 		if err == nil || strings.Contains(err.Error(), "secret") || !strings.Contains(err.Error(), "refused") {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}
+
 	for url, want := range map[string]string{
 		"telegram://secret@telegram": "telegram: invalid telegram token",
 		"slack://hook:secret":        "failed to parse URL",
@@ -254,6 +324,7 @@ func TestChat(t *testing.T) {
 		got <- string(body)
 	}))
 	defer service.Close()
+
 	url := "generic+" + service.URL + "/hook"
 	err := Send(t.Context(), Target{Type: receiver.Chat, URL: url}, TestMessage("n1", "grid", time.Now()))
 	if err != nil {
@@ -321,6 +392,7 @@ func TestWebhookWithLimitGetsEachAlertOnce(t *testing.T) {
 		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 20_000)).Decode(&body); err != nil {
 			w.WriteHeader(http.StatusRequestEntityTooLarge)
 		}
+
 		for _, a := range body.Data.Alerts {
 			ids <- a.ID
 		}
@@ -331,6 +403,7 @@ func TestWebhookWithLimitGetsEachAlertOnce(t *testing.T) {
 	for i := range alerts {
 		alerts[i] = alerting.NotifiedAlert{ID: strconv.Itoa(i), Severity: receiver.Critical, Text: "a backup failed"}
 	}
+
 	m := Message{ID: "n1", Type: "alert"}.about(alerts)
 	if err := Send(t.Context(), Target{Type: receiver.Webhook, URL: hook.URL, Key: NewKey()}, m); err != nil {
 		t.Fatal(err)
@@ -339,6 +412,7 @@ func TestWebhookWithLimitGetsEachAlertOnce(t *testing.T) {
 	if len(ids) != len(alerts) {
 		t.Fatalf("got %d alerts, want %d", len(ids), len(alerts))
 	}
+
 	for _, want := range alerts {
 		if got := <-ids; got != want.ID {
 			t.Fatalf("got the alert %s, want %s", got, want.ID)

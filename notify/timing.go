@@ -28,8 +28,8 @@ func DefaultTiming() Timing {
 	}
 }
 
-// rebootTime is how long a node may be away before anybody is told. The leader gives a node that was
-// shut down the same time.
+// rebootTime is how long a node may be away before anybody is told. The leader gives a node that
+// was shut down the same time.
 const rebootTime = 150 * time.Second
 
 // allowsReboots reports whether outages wait for a reboot. They don't if the operator has asked for

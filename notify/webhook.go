@@ -48,52 +48,77 @@ func NewKey() string {
 
 // sendWebhook posts a message as JSON, signed as Standard Webhooks defines it.
 func sendWebhook(ctx context.Context, url, key string, m Message) error {
-	data := webhookData{Cluster: m.Cluster, Subject: m.Subject, Text: m.Text, Alerts: []webhookAlert{}}
+	data := webhookData{
+		Cluster: m.Cluster,
+		Subject: m.Subject,
+		Text:    m.Text,
+		Alerts:  []webhookAlert{},
+	}
+
 	for _, a := range m.Alerts {
-		alert := webhookAlert{ID: a.ID, Severity: a.Severity, Text: a.Text}
+		alert := webhookAlert{
+			ID:       a.ID,
+			Severity: a.Severity,
+			Text:     a.Text,
+		}
+
 		if a.Since != 0 {
 			since := a.Since.Time()
 			alert.Since = &since
 		}
+
 		data.Alerts = append(data.Alerts, alert)
 	}
-	body, err := json.Marshal(webhookBody{Type: m.Type, Timestamp: m.At.UTC(), Data: data})
+
+	body, err := json.Marshal(webhookBody{
+		Type:      m.Type,
+		Timestamp: m.At.UTC(),
+		Data:      data,
+	})
 	if err != nil {
 		return err
 	}
+
 	signer, err := standardwebhooks.NewWebhook(key)
 	if err != nil {
 		return err
 	}
+
 	now := time.Now()
 	signature, err := signer.Sign(m.ID, now, body)
 	if err != nil {
 		return err
 	}
+
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
 		return fmt.Errorf("the URL of the webhook: %w", withoutURL(err))
 	}
+
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set(standardwebhooks.HeaderWebhookID, m.ID)
 	request.Header.Set(standardwebhooks.HeaderWebhookTimestamp, fmt.Sprint(now.Unix()))
 	request.Header.Set(standardwebhooks.HeaderWebhookSignature, signature)
+
 	answer, err := httpClient(nil).Do(request)
 	if err != nil {
 		return err
 	}
 	defer answer.Body.Close()
+
 	if answer.StatusCode == http.StatusRequestEntityTooLarge {
 		return sendSmaller(ctx, url, key, m, refusalOf(answer))
 	}
 	if answer.StatusCode/100 != 2 {
 		return refusalOf(answer)
 	}
+
 	return nil
 }
 
-// sendSmaller divides a message that is too large for a webhook, or shortens it if it has no list of
-// alerts. The parts have the same ids at each attempt, so that the webhook can detect repetitions.
+// sendSmaller divides a message that is too large for a webhook, or shortens it if it has no list
+// of alerts. The parts have the same ids at each attempt, so that the webhook can detect
+// repetitions.
 func sendSmaller(ctx context.Context, url, key string, m Message, refusal error) error {
 	if len(m.Alerts) < 2 {
 		short, ok := m.shorter()
@@ -139,6 +164,7 @@ func refusalOf(answer *http.Response) *webhookError {
 		e.text += fmt.Sprintf("; use the URL that it redirects to, %s://%s/…", to.Scheme, to.Host)
 		return e // the body repeats the URL with its secrets
 	}
+
 	if said = bytes.TrimSpace(said); len(said) > 0 {
 		e.text += ": " + string(said)
 	}

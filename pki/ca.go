@@ -39,10 +39,12 @@ func NewCA(cluster string, now time.Time) (*CA, error) {
 	if !validName(cluster) {
 		return nil, fmt.Errorf("%w: cluster id %q", ErrIdentity, cluster)
 	}
+
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("generate the key of the authority: %w", err)
 	}
+
 	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: "bcm " + cluster},
 		URIs:                  []*url.URL{clusterURI(cluster)},
@@ -53,14 +55,17 @@ func NewCA(cluster string, now time.Time) (*CA, error) {
 		IsCA:                  true,
 		MaxPathLenZero:        true, // it signs nodes, but no other authorities
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return nil, fmt.Errorf("create the certificate of the authority: %w", err)
 	}
+
 	keyPEM, err := encodeKey(key)
 	if err != nil {
 		return nil, err
 	}
+
 	return ParseCA(encodeCert(der), keyPEM)
 }
 
@@ -72,27 +77,38 @@ func ParseCA(certPEM, keyPEM []byte) (*CA, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	key, err := parseKey(keyPEM)
 	if err != nil {
 		return nil, err
 	}
-	ca := &CA{bundle: bundle, key: key, keyPEM: slices.Clone(keyPEM)}
+
+	ca := &CA{
+		bundle: bundle,
+		key:    key,
+		keyPEM: slices.Clone(keyPEM),
+	}
+
 	for _, cert := range bundle {
 		cluster, err := clusterOf(cert)
 		if err != nil {
 			return nil, err
 		}
 		if ca.cluster != "" && ca.cluster != cluster {
-			return nil, fmt.Errorf("%w: the bundle has certificates of two clusters, %q and %q", ErrIdentity, ca.cluster, cluster)
+			return nil, fmt.Errorf("%w: the bundle has certificates of two clusters, %q and %q",
+				ErrIdentity, ca.cluster, cluster)
 		}
+
 		ca.cluster = cluster
 		if ca.signer == nil && key.PublicKey.Equal(cert.PublicKey) {
 			ca.signer = cert
 		}
 	}
+
 	if ca.signer == nil {
 		return nil, fmt.Errorf("%w: the key belongs to no certificate of the authority", ErrKey)
 	}
+
 	return ca, nil
 }
 
@@ -118,17 +134,26 @@ func (ca *CA) Format(out fmt.State, _ rune) {
 // from id and from hosts, the DNS names and IP addresses under which the node serves HTTPS. The
 // certificate is valid from [Backdate] before now until life after now, but no longer than the
 // authority. The error wraps [ErrKey] or [ErrIdentity].
-func (ca *CA) Sign(csrPEM []byte, id Identity, hosts []string, now time.Time, life time.Duration) (certPEM []byte, err error) {
+func (ca *CA) Sign(
+	csrPEM []byte,
+	id Identity,
+	hosts []string,
+	now time.Time,
+	life time.Duration,
+) (certPEM []byte, err error) {
 	if err := id.Check(); err != nil {
 		return nil, err
 	}
 	if id.Cluster != ca.cluster {
-		return nil, fmt.Errorf("%w: cluster %q does not match the authority's cluster %q", ErrIdentity, id.Cluster, ca.cluster)
+		return nil, fmt.Errorf("%w: cluster %q does not match the authority's cluster %q",
+			ErrIdentity, id.Cluster, ca.cluster)
 	}
+
 	key, err := parseCSR(csrPEM)
 	if err != nil {
 		return nil, err
 	}
+
 	template := &x509.Certificate{
 		Subject:     pkix.Name{CommonName: id.ID}, // shown to people only
 		URIs:        id.URIs(),
@@ -142,26 +167,37 @@ func (ca *CA) Sign(csrPEM []byte, id Identity, hosts []string, now time.Time, li
 	if err := addHosts(template, hosts); err != nil {
 		return nil, err
 	}
+
 	der, err := ca.issue(template, key, now, life)
 	if err != nil {
 		return nil, err
 	}
+
 	return encodeCert(der), nil
 }
 
 // issue signs a certificate, which ends no later than the authority.
-func (ca *CA) issue(template *x509.Certificate, key crypto.PublicKey, now time.Time, life time.Duration) ([]byte, error) {
+func (ca *CA) issue(
+	template *x509.Certificate,
+	key crypto.PublicKey,
+	now time.Time,
+	life time.Duration,
+) ([]byte, error) {
 	if life <= 0 || now.Before(ca.signer.NotBefore) || !now.Before(ca.signer.NotAfter) {
-		return nil, fmt.Errorf("%w: cannot issue a certificate for %v from %v; the authority is valid from %v to %v", ErrKey,
+		return nil, fmt.Errorf("%w: cannot issue a certificate for %v from %v; the authority is valid from %v to %v",
+			ErrKey,
 			life, now.UTC(), ca.signer.NotBefore, ca.signer.NotAfter)
 	}
+
 	if template.NotAfter.After(ca.signer.NotAfter) {
 		template.NotAfter = ca.signer.NotAfter
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, ca.signer, key, ca.key)
 	if err != nil {
 		return nil, fmt.Errorf("sign certificate of %s: %w", template.Subject.CommonName, err)
 	}
+
 	return der, nil
 }
 
@@ -192,6 +228,7 @@ func addHosts(template *x509.Certificate, hosts []string) error {
 			}
 			continue
 		}
+
 		name := strings.ToLower(host)
 		if !validHost(name) {
 			return fmt.Errorf("%w: %q is neither a DNS name nor an IP address", ErrIdentity, host)
@@ -200,6 +237,7 @@ func addHosts(template *x509.Certificate, hosts []string) error {
 			template.DNSNames = append(template.DNSNames, name)
 		}
 	}
+
 	return nil
 }
 
@@ -212,11 +250,13 @@ func validHost(name string) bool {
 	if len(name) > 253 {
 		return false
 	}
+
 	for label := range strings.SplitSeq(name, ".") {
 		if !validName(strings.ReplaceAll(label, "_", "-")) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -230,6 +270,7 @@ func clusterOf(cert *x509.Certificate) (string, error) {
 			return cluster, nil
 		}
 	}
+
 	return "", fmt.Errorf("%w: the certificate %q of the authority contains no cluster id", ErrIdentity, cert.Subject)
 }
 
@@ -238,6 +279,7 @@ func parseBundle(bundlePEM []byte) ([]*x509.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	bundle := make([]*x509.Certificate, 0, len(blocks))
 	for _, der := range blocks {
 		cert, err := x509.ParseCertificate(der)
@@ -247,8 +289,10 @@ func parseBundle(bundlePEM []byte) ([]*x509.Certificate, error) {
 		if !isAuthority(cert) {
 			return nil, fmt.Errorf("%w: %q in the bundle is not the certificate of an authority", ErrKey, cert.Subject)
 		}
+
 		bundle = append(bundle, cert)
 	}
+
 	return bundle, nil
 }
 

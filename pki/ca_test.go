@@ -23,18 +23,33 @@ func TestSign(t *testing.T) {
 	now := time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
 	ca := must[*CA](t)(NewCA("c1", now))
 	ca = must[*CA](t)(ParseCA(ca.CertPEM(), ca.KeyPEM())) // as after a restart
-	id := Identity{Cluster: "c1", Kind: Manager, ID: "n1", Roles: []string{"cluster-manager", "backup-storage"}}
+	id := Identity{
+		Cluster: "c1",
+		Kind:    Manager,
+		ID:      "n1",
+		Roles:   []string{"cluster-manager", "backup-storage"},
+	}
 
 	// The names in the request must be ignored.
 	key := must[*ecdsa.PrivateKey](t)(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	csr := must[[]byte](t)(x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{
-		URIs: uris(t, "bcm://c1/manager/boss"), DNSNames: []string{"forged.example"},
+		URIs:     uris(t, "bcm://c1/manager/boss"),
+		DNSNames: []string{"forged.example"},
 	}, key))
+
 	csrPEM := pem.EncodeToMemory(&pem.Block{Type: pemCSR, Bytes: csr})
 	sign := func() *x509.Certificate {
-		certPEM := must[[]byte](t)(ca.Sign(csrPEM, id, []string{"Grid.example", "10.0.0.1", "::1", "grid.example"}, now, ManagerLife))
+		certPEM := must[[]byte](t)(ca.Sign(
+			csrPEM,
+			id,
+			[]string{"Grid.example", "10.0.0.1", "::1", "grid.example"},
+			now,
+			ManagerLife,
+		))
+
 		return must[*x509.Certificate](t)(x509.ParseCertificate(must[[]byte](t)(onePEM(certPEM, pemCert))))
 	}
+
 	cert := sign()
 
 	if got := must[Identity](t)(IdentityOf(cert)); !reflect.DeepEqual(got, id) {
@@ -52,12 +67,15 @@ func TestSign(t *testing.T) {
 	if cert.IsCA || !key.PublicKey.Equal(cert.PublicKey) {
 		t.Error("the certificate is an authority's, or has another key")
 	}
+
 	other := sign()
 	if cert.SerialNumber.Cmp(other.SerialNumber) == 0 || cert.SerialNumber.BitLen() < 100 {
 		t.Errorf("serials %v and %v are not random", cert.SerialNumber, other.SerialNumber)
 	}
+
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca.CertPEM())
+
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth} {
 		_, err := cert.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage}})
 		if err != nil {
@@ -72,11 +90,13 @@ func TestSignRefusesRequests(t *testing.T) {
 		der := must[[]byte](t)(x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, key))
 		return pem.EncodeToMemory(&pem.Block{Type: pemCSR, Bytes: der})
 	}
+
 	good := must[[]byte](t)(NewCSR(must[[]byte](t)(NewKey())))
 	_, ed, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	// Change the signature at the end of the request.
 	stolen := must[[]byte](t)(onePEM(good, pemCSR))
 	stolen[len(stolen)-3] ^= 1
@@ -113,13 +133,23 @@ func TestSignRefusesNames(t *testing.T) {
 		"id with a slash":          {Identity{Cluster: "c1", Kind: Agent, ID: "a/b"}, "h"},
 		"id that would be escaped": {Identity{Cluster: "c1", Kind: Agent, ID: "a b"}, "h"},
 		"id too long":              {Identity{Cluster: "c1", Kind: Agent, ID: strings.Repeat("a", 64)}, "h"},
-		"role twice":               {Identity{Cluster: "c1", Kind: Agent, ID: "n1", Roles: []string{"r", "r"}}, "h"},
-		"role with a query":        {Identity{Cluster: "c1", Kind: Agent, ID: "n1", Roles: []string{"r?x"}}, "h"},
-		"wildcard host":            {Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, "*.example"},
-		"empty host":               {Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, ""},
-		"host with port":           {Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, "grid.example:7443"},
-		"host with a final dot":    {Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, "grid.example."},
-		"host too long":            {Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, strings.Repeat("a.", 127) + "a"},
+		"role twice": {Identity{
+			Cluster: "c1",
+			Kind:    Agent,
+			ID:      "n1",
+			Roles:   []string{"r", "r"},
+		}, "h"},
+		"role with a query": {Identity{
+			Cluster: "c1",
+			Kind:    Agent,
+			ID:      "n1",
+			Roles:   []string{"r?x"},
+		}, "h"},
+		"wildcard host":         {Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, "*.example"},
+		"empty host":            {Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, ""},
+		"host with port":        {Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, "grid.example:7443"},
+		"host with a final dot": {Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, "grid.example."},
+		"host too long":         {Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, strings.Repeat("a.", 127) + "a"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cert, err := ca.Sign(csr, c.id, []string{c.host}, time.Now(), AgentLife)
@@ -158,6 +188,7 @@ func TestCertificateEndsWithItsAuthority(t *testing.T) {
 	key := must[[]byte](t)(NewKey())
 	cert := must[[]byte](t)(ca.Sign(must[[]byte](t)(NewCSR(key)), Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, nil,
 		now.Add(caLife-time.Hour), AgentLife))
+
 	var h Holder
 	if err := h.Set(cert, key, ca.CertPEM()); err != nil {
 		t.Fatal(err)
@@ -173,26 +204,36 @@ func TestParseCARefuses(t *testing.T) {
 	other := newCA(t, "c2")
 	join := func(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
 	leaf := forge(t, ca.signer, ca.key, func(*x509.Certificate) {})
+
 	nameless := forge(t, nil, nil, func(c *x509.Certificate) {
 		c.IsCA = true
 		c.KeyUsage = x509.KeyUsageCertSign
 		c.URIs = nil
 	})
+
 	damaged := bytes.Replace(ca.CertPEM(), []byte("-----END"), []byte("-----FIN"), 1)
 	for name, c := range map[string]struct {
 		cert, key []byte
 		want      error
 	}{
-		"key of another":         {ca.CertPEM(), twin.KeyPEM(), ErrKey},
-		"two clusters":           {join(ca.CertPEM(), other.CertPEM()), ca.KeyPEM(), ErrIdentity},
-		"a node in the bundle":   {join(ca.CertPEM(), encodeCert(leaf.Certificate[0])), ca.KeyPEM(), ErrKey},
-		"names no cluster":       {join(ca.CertPEM(), encodeCert(nameless.Certificate[0])), ca.KeyPEM(), ErrIdentity},
-		"key in the bundle":      {join(ca.CertPEM(), ca.KeyPEM()), ca.KeyPEM(), ErrKey},
-		"damaged block":          {join(ca.CertPEM(), damaged), ca.KeyPEM(), ErrKey},
-		"garbage certificate":    {cert: pem.EncodeToMemory(&pem.Block{Type: pemCert, Bytes: []byte("x")}), key: ca.KeyPEM(), want: ErrKey},
-		"no bundle":              {nil, ca.KeyPEM(), ErrKey},
-		"no key":                 {ca.CertPEM(), nil, ErrKey},
-		"garbage instead of key": {cert: ca.CertPEM(), key: pem.EncodeToMemory(&pem.Block{Type: pemKey, Bytes: []byte("x")}), want: ErrKey},
+		"key of another":       {ca.CertPEM(), twin.KeyPEM(), ErrKey},
+		"two clusters":         {join(ca.CertPEM(), other.CertPEM()), ca.KeyPEM(), ErrIdentity},
+		"a node in the bundle": {join(ca.CertPEM(), encodeCert(leaf.Certificate[0])), ca.KeyPEM(), ErrKey},
+		"names no cluster":     {join(ca.CertPEM(), encodeCert(nameless.Certificate[0])), ca.KeyPEM(), ErrIdentity},
+		"key in the bundle":    {join(ca.CertPEM(), ca.KeyPEM()), ca.KeyPEM(), ErrKey},
+		"damaged block":        {join(ca.CertPEM(), damaged), ca.KeyPEM(), ErrKey},
+		"garbage certificate": {
+			cert: pem.EncodeToMemory(&pem.Block{Type: pemCert, Bytes: []byte("x")}),
+			key:  ca.KeyPEM(),
+			want: ErrKey,
+		},
+		"no bundle": {nil, ca.KeyPEM(), ErrKey},
+		"no key":    {ca.CertPEM(), nil, ErrKey},
+		"garbage instead of key": {
+			cert: ca.CertPEM(),
+			key:  pem.EncodeToMemory(&pem.Block{Type: pemKey, Bytes: []byte("x")}),
+			want: ErrKey,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := ParseCA(c.cert, c.key)
@@ -201,6 +242,7 @@ func TestParseCARefuses(t *testing.T) {
 			}
 		})
 	}
+
 	both := must[*CA](t)(ParseCA(join(twin.CertPEM(), ca.CertPEM()), ca.KeyPEM()))
 	if !both.signer.Equal(ca.signer) {
 		t.Error("with two certificates in the bundle, the authority signs with the wrong one")
@@ -241,7 +283,9 @@ func TestSecretsDoNotPrint(t *testing.T) {
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%X", "%d"} {
 		out := fmt.Sprintf(verb+" "+verb, ca, key)
 		for _, secret := range [][]byte{ca.KeyPEM()[40:80], key[:]} {
-			for _, form := range []string{string(secret), numbers(secret), fmt.Sprintf("%x", secret), fmt.Sprintf("%X", secret)} {
+			for _, form := range []string{
+				string(secret), numbers(secret), fmt.Sprintf("%x", secret), fmt.Sprintf("%X", secret),
+			} {
 				if strings.Contains(out, form) {
 					t.Errorf("%s prints a key: %s", verb, out)
 				}

@@ -18,7 +18,14 @@ func Example() {
 		fmt.Println(err)
 		return
 	}
-	manager, err := admit(ca, pki.Identity{Cluster: "c1", Kind: pki.Manager, ID: "n1", Roles: []string{"cluster-manager"}}, now)
+
+	manager, err := admit(ca, pki.Identity{
+		Cluster: "c1",
+		Kind:    pki.Manager,
+		ID:      "n1",
+		Roles:   []string{"cluster-manager"},
+	}, now)
+
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -34,8 +41,15 @@ func Example() {
 		fmt.Println(err)
 		return
 	}
+
 	fmt.Println("token accepted:", pki.EqualHash(shown.Hash(), kept))
-	agent, err := admit(ca, pki.Identity{Cluster: "c1", Kind: pki.Agent, ID: "n2", Roles: []string{"backup-manager"}}, now)
+	agent, err := admit(ca, pki.Identity{
+		Cluster: "c1",
+		Kind:    pki.Agent,
+		ID:      "n2",
+		Roles:   []string{"backup-manager"},
+	}, now)
+
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -45,20 +59,24 @@ func Example() {
 	server := tls.Server(there, manager.ServerTLS("bcm-agent/1"))
 	done := make(chan error, 1)
 	go func() { done <- server.Handshake() }()
+
 	client := tls.Client(here, agent.ClientTLS("bcm-agent/1", "n1"))
 	if err := client.Handshake(); err != nil {
 		fmt.Println(err)
 		return
 	}
+
 	if err := <-done; err != nil {
 		fmt.Println(err)
 		return
 	}
+
 	peer, err := pki.PeerOf(server.ConnectionState())
 	if err != nil {
 		fmt.Println(err)
 		return
 	}
+
 	fmt.Printf("the manager sees %s %s of cluster %s, which may be %v\n", peer.Kind, peer.ID, peer.Cluster, peer.Roles)
 	// Output:
 	// token accepted: true
@@ -74,10 +92,12 @@ func admit(ca *pki.CA, id pki.Identity, now time.Time) (*pki.Holder, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	cert, err := ca.Sign(csr, id, nil, now, pki.AgentLife)
 	if err != nil {
 		return nil, err
 	}
+
 	node := &pki.Holder{}
 	return node, node.Set(cert, key, ca.CertPEM())
 }

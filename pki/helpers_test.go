@@ -34,7 +34,13 @@ func newCA(t testing.TB, cluster string) *CA {
 func holderOf(t testing.TB, ca *CA, kind Kind, id string) *Holder {
 	t.Helper()
 	h := &Holder{}
-	renew(t, h, ca, Identity{Cluster: ca.Cluster(), Kind: kind, ID: id, Roles: []string{"backup-manager"}}, time.Now())
+	renew(t, h, ca, Identity{
+		Cluster: ca.Cluster(),
+		Kind:    kind,
+		ID:      id,
+		Roles:   []string{"backup-manager"},
+	}, time.Now())
+
 	return h
 }
 
@@ -51,7 +57,12 @@ func renew(t testing.TB, h *Holder, ca *CA, id Identity, at time.Time) {
 
 // forge creates a certificate with the authority's key or another one, without the checks of
 // [CA.Sign].
-func forge(t testing.TB, parent *x509.Certificate, signer *ecdsa.PrivateKey, change func(*x509.Certificate)) tls.Certificate {
+func forge(
+	t testing.TB,
+	parent *x509.Certificate,
+	signer *ecdsa.PrivateKey,
+	change func(*x509.Certificate),
+) tls.Certificate {
 	t.Helper()
 	key := must[*ecdsa.PrivateKey](t)(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	template := &x509.Certificate{
@@ -62,10 +73,12 @@ func forge(t testing.TB, parent *x509.Certificate, signer *ecdsa.PrivateKey, cha
 		BasicConstraintsValid: true,
 		URIs:                  []*url.URL{uri(t, "bcm://c1/manager/n1")},
 	}
+
 	change(template)
 	if parent == nil {
 		parent, signer = template, key
 	}
+
 	der := must[[]byte](t)(x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer))
 	leaf := must[*x509.Certificate](t)(x509.ParseCertificate(der))
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}
@@ -82,6 +95,7 @@ func uris(t testing.TB, all ...string) []*url.URL {
 	for _, s := range all {
 		out = append(out, uri(t, s))
 	}
+
 	return out
 }
 
@@ -97,6 +111,7 @@ func connect(t testing.TB, server, client *tls.Config) (atServer, atClient end) 
 	t.Helper()
 	ln := must[net.Listener](t)(net.Listen("tcp", "127.0.0.1:0"))
 	defer func() { _ = ln.Close() }()
+
 	done := make(chan end, 1)
 	go func() {
 		conn, err := ln.Accept()
@@ -104,8 +119,10 @@ func connect(t testing.TB, server, client *tls.Config) (atServer, atClient end) 
 			done <- end{err: err}
 			return
 		}
+
 		done <- talk(tls.Server(conn, server))
 	}()
+
 	conn := must[net.Conn](t)(net.Dial("tcp", ln.Addr().String()))
 	atClient = talk(tls.Client(conn, client))
 	return <-done, atClient
@@ -113,6 +130,7 @@ func connect(t testing.TB, server, client *tls.Config) (atServer, atClient end) 
 
 func talk(conn *tls.Conn) end {
 	defer func() { _ = conn.Close() }()
+
 	if err := conn.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
 		return end{err: err}
 	}
@@ -122,6 +140,7 @@ func talk(conn *tls.Conn) end {
 	if _, err := conn.Write([]byte("x")); err != nil {
 		return end{err: err}
 	}
+
 	_, err := io.ReadFull(conn, make([]byte, 1))
 	return end{state: conn.ConnectionState(), err: err}
 }

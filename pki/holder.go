@@ -49,12 +49,15 @@ func (h *Holder) Set(certPEM, keyPEM, bundlePEM []byte) error {
 	if err != nil {
 		return err
 	}
+
 	for {
 		now := h.held.Load()
 		if now != nil && (now.id.Cluster != next.id.Cluster || now.id.Kind != next.id.Kind || now.id.ID != next.id.ID) {
-			return fmt.Errorf("%w: the certificate of %s %s in cluster %s cannot replace that of %s %s in cluster %s", ErrIdentity,
+			return fmt.Errorf("%w: the certificate of %s %s in cluster %s cannot replace that of %s %s in cluster %s",
+				ErrIdentity,
 				next.id.Kind, next.id.ID, next.id.Cluster, now.id.Kind, now.id.ID, now.id.Cluster)
 		}
+
 		if h.held.CompareAndSwap(now, next) {
 			return nil
 		}
@@ -66,10 +69,12 @@ func newHeld(certPEM, keyPEM, bundlePEM []byte) (*held, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	leaf, err := x509.ParseCertificate(der)
 	if err != nil {
 		return nil, fmt.Errorf("%w: certificate: %w", ErrKey, err)
 	}
+
 	key, err := parseKey(keyPEM)
 	if err != nil {
 		return nil, err
@@ -77,20 +82,34 @@ func newHeld(certPEM, keyPEM, bundlePEM []byte) (*held, error) {
 	if !key.PublicKey.Equal(leaf.PublicKey) {
 		return nil, fmt.Errorf("%w: the certificate and the private key do not match", ErrKey)
 	}
+
 	bundle, err := parseBundle(bundlePEM)
 	if err != nil {
 		return nil, err
 	}
+
 	id, err := IdentityOf(leaf)
 	if err != nil {
 		return nil, err
 	}
+
 	roots := poolOf(bundle)
 	if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: leaf.NotAfter}); err != nil {
 		return nil, fmt.Errorf("%w: certificate: %w", ErrKey, err)
 	}
-	cert := tls.Certificate{Certificate: [][]byte{leaf.Raw}, PrivateKey: key, Leaf: leaf}
-	return &held{id: id, cert: cert, bundle: bundle, roots: roots}, nil
+
+	cert := tls.Certificate{
+		Certificate: [][]byte{leaf.Raw},
+		PrivateKey:  key,
+		Leaf:        leaf,
+	}
+
+	return &held{
+		id:     id,
+		cert:   cert,
+		bundle: bundle,
+		roots:  roots,
+	}, nil
 }
 
 // Certificate returns the current certificate, or nil if there is none. It must not be modified.
@@ -113,6 +132,7 @@ func (h *Holder) Identity() Identity {
 	if now == nil {
 		return Identity{}
 	}
+
 	id := now.id
 	id.Roles = slices.Clone(id.Roles)
 	return id
@@ -132,10 +152,11 @@ func (h *Holder) Bundle() []byte {
 // protocol, based on [PeerOf] and the negotiated protocol.
 func (h *Holder) ServerTLS(alpn ...string) *tls.Config {
 	return &tls.Config{
-		MinVersion:             tls.VersionTLS13,
-		NextProtos:             alpn,
-		ClientAuth:             tls.RequireAnyClientCert, // VerifyConnection verifies it with the current bundle
-		SessionTicketsDisabled: true,                     // a resumed session would skip the verification with the current bundle
+		MinVersion: tls.VersionTLS13,
+		NextProtos: alpn,
+		ClientAuth: tls.RequireAnyClientCert, // VerifyConnection verifies it with the current bundle
+		// a resumed session would skip the verification with the current bundle
+		SessionTicketsDisabled: true,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 			return h.shown()
 		},
@@ -160,6 +181,7 @@ func (h *Holder) RenewalTLS(alpn string) *tls.Config {
 		}
 		return checkProtocol(state, true)
 	}
+
 	return cfg
 }
 
@@ -172,6 +194,7 @@ func nearestMoment(leaf *x509.Certificate) time.Time {
 	case now.After(leaf.NotAfter):
 		return leaf.NotAfter
 	}
+
 	return now
 }
 
@@ -199,12 +222,14 @@ func (h *Holder) ClientTLS(alpn string, expectID string) *tls.Config {
 			if expectID != "" && id.ID != expectID {
 				return fmt.Errorf("%w: it is %s %s, not %s", ErrPeer, id.Kind, id.ID, expectID)
 			}
+
 			return checkProtocol(state, alpn != "")
 		},
 	}
 	if alpn != "" {
 		cfg.NextProtos = []string{alpn}
 	}
+
 	return cfg
 }
 
@@ -226,15 +251,18 @@ func (h *Holder) HTTPSTLS(other func(*tls.ClientHelloInfo) *tls.Certificate) *tl
 					return cert, nil
 				}
 			}
+
 			now := h.held.Load()
 			if now == nil {
 				return nil, ErrNoIdentity
 			}
+
 			cert := now.cert
 			cert.Certificate = slices.Clone(cert.Certificate)
 			for _, ca := range now.bundle {
 				cert.Certificate = append(cert.Certificate, ca.Raw)
 			}
+
 			return &cert, nil
 		},
 	}
@@ -254,25 +282,33 @@ func (h *Holder) verify(state tls.ConnectionState, usage x509.ExtKeyUsage) (Iden
 	if err != nil {
 		return Identity{}, err
 	}
+
 	if h.Verify != nil {
 		if err := h.Verify(id, state.PeerCertificates[0]); err != nil {
 			return Identity{}, fmt.Errorf("%s %s: %w", id.Kind, id.ID, err)
 		}
 	}
+
 	return id, nil
 }
 
 // identify returns the identity of a peer from this cluster. Its certificate must be valid at
 // the time that at returns.
-func (h *Holder) identify(state tls.ConnectionState, usage x509.ExtKeyUsage, at func(*x509.Certificate) time.Time) (Identity, error) {
+func (h *Holder) identify(
+	state tls.ConnectionState,
+	usage x509.ExtKeyUsage,
+	at func(*x509.Certificate) time.Time,
+) (Identity, error) {
 	now := h.held.Load()
 	if now == nil {
 		return Identity{}, ErrNoIdentity
 	}
+
 	id, err := PeerOf(state)
 	if err != nil {
 		return Identity{}, err
 	}
+
 	leaf := state.PeerCertificates[0]
 	if err := verifyLeaf(leaf, now.roots, usage, at(leaf)); err != nil {
 		return Identity{}, err
@@ -280,14 +316,20 @@ func (h *Holder) identify(state tls.ConnectionState, usage x509.ExtKeyUsage, at 
 	if id.Cluster != now.id.Cluster {
 		return Identity{}, fmt.Errorf("%w: the peer belongs to cluster %s, not %s", ErrPeer, id.Cluster, now.id.Cluster)
 	}
+
 	return id, nil
 }
 
 func verifyLeaf(leaf *x509.Certificate, roots *x509.CertPool, usage x509.ExtKeyUsage, at time.Time) error {
-	_, err := leaf.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: at})
+	_, err := leaf.Verify(x509.VerifyOptions{
+		Roots:       roots,
+		KeyUsages:   []x509.ExtKeyUsage{usage},
+		CurrentTime: at,
+	})
 	if err != nil {
 		return fmt.Errorf("%w: invalid certificate: %w", ErrPeer, err)
 	}
+
 	return nil
 }
 

@@ -38,6 +38,7 @@ func TestHandshake(t *testing.T) {
 			if atServer.err != nil || atClient.err != nil {
 				t.Fatalf("server: %v, client: %v", atServer.err, atClient.err)
 			}
+
 			for _, end := range []struct {
 				at   tls.ConnectionState
 				peer *Holder
@@ -48,7 +49,8 @@ func TestHandshake(t *testing.T) {
 					t.Errorf("peer is %+v, want %+v", id, want)
 				}
 				if end.at.Version != tls.VersionTLS13 || end.at.NegotiatedProtocol != c.alpn || end.at.DidResume {
-					t.Errorf("version %x, protocol %q, resumed %v", end.at.Version, end.at.NegotiatedProtocol, end.at.DidResume)
+					t.Errorf("version %x, protocol %q, resumed %v",
+						end.at.Version, end.at.NegotiatedProtocol, end.at.DidResume)
 				}
 			}
 		})
@@ -63,15 +65,18 @@ func invalidCerts(t *testing.T, ca *CA) map[string]tls.Certificate {
 	names := func(all ...string) tls.Certificate {
 		return forgery(func(c *x509.Certificate) { c.URIs = uris(t, all...) })
 	}
+
 	out := map[string]tls.Certificate{
 		"foreign authority, same cluster id": forge(t, twin.signer, twin.key, func(*x509.Certificate) {}),
-		"foreign authority of another":       forge(t, other.signer, other.key, func(c *x509.Certificate) { c.URIs = uris(t, "bcm://c2/manager/n1") }),
-		"signed by itself":                   forge(t, nil, nil, func(*x509.Certificate) {}),
-		"cluster of another":                 names("bcm://c2/manager/n1"),
-		"no URI":                             names(),
-		"two nodes":                          names("bcm://c1/manager/n1", "bcm://c1/agent/n2"),
-		"role of another cluster":            names("bcm://c1/manager/n1", "bcm://c2/role/r"),
-		"other scheme":                       names("spiffe://c1/manager/n1"),
+		"foreign authority of another": forge(t, other.signer, other.key, func(c *x509.Certificate) {
+			c.URIs = uris(t, "bcm://c2/manager/n1")
+		}),
+		"signed by itself":        forge(t, nil, nil, func(*x509.Certificate) {}),
+		"cluster of another":      names("bcm://c2/manager/n1"),
+		"no URI":                  names(),
+		"two nodes":               names("bcm://c1/manager/n1", "bcm://c1/agent/n2"),
+		"role of another cluster": names("bcm://c1/manager/n1", "bcm://c2/role/r"),
+		"other scheme":            names("spiffe://c1/manager/n1"),
 		"expired": forgery(func(c *x509.Certificate) {
 			c.NotBefore = time.Now().Add(-2 * time.Minute)
 			c.NotAfter = time.Now().Add(-time.Minute)
@@ -82,14 +87,17 @@ func invalidCerts(t *testing.T, ca *CA) map[string]tls.Certificate {
 		}),
 		"the authority itself": {Certificate: [][]byte{ca.signer.Raw}, PrivateKey: ca.key},
 	}
+
 	// A node that acts as an authority and sends its own certificate along.
 	nodeKey, ok := node.PrivateKey.(*ecdsa.PrivateKey)
 	if !ok {
 		t.Fatal("forge made another kind of key")
 	}
+
 	child := forge(t, node.Leaf, nodeKey, func(*x509.Certificate) {})
 	child.Certificate = append(child.Certificate, node.Leaf.Raw)
 	out["signed by a node"] = child
+
 	return out
 }
 
@@ -99,7 +107,9 @@ func TestServerRefusesStrangers(t *testing.T) {
 	for name, cert := range invalidCerts(t, ca) {
 		t.Run(name, func(t *testing.T) {
 			atServer, atClient := connect(t, server.ServerTLS(alpn), &tls.Config{
-				InsecureSkipVerify: true, NextProtos: []string{alpn}, Certificates: []tls.Certificate{cert},
+				InsecureSkipVerify: true,
+				NextProtos:         []string{alpn},
+				Certificates:       []tls.Certificate{cert},
 			})
 			if !errors.Is(atServer.err, ErrPeer) && !errors.Is(atServer.err, ErrIdentity) {
 				t.Errorf("server: %v", atServer.err)
@@ -117,7 +127,9 @@ func TestClientRefusesStrangers(t *testing.T) {
 	for name, cert := range invalidCerts(t, ca) {
 		t.Run(name, func(t *testing.T) {
 			atServer, atClient := connect(t, &tls.Config{
-				NextProtos: []string{alpn}, Certificates: []tls.Certificate{cert}, ClientAuth: tls.RequestClientCert,
+				NextProtos:   []string{alpn},
+				Certificates: []tls.Certificate{cert},
+				ClientAuth:   tls.RequestClientCert,
 			}, client.ClientTLS(alpn, "n1"))
 			if !errors.Is(atClient.err, ErrPeer) && !errors.Is(atClient.err, ErrIdentity) {
 				t.Errorf("client: %v", atClient.err)
@@ -138,14 +150,18 @@ func TestServerRefusesConnections(t *testing.T) {
 		change(cfg)
 		return cfg
 	}
+
 	for name, c := range map[string]struct {
 		client *tls.Config
 		want   error // nil for errors of the TLS package, which have no names
 	}{
-		"TLS 1.2": {client: with(func(c *tls.Config) {
-			c.MinVersion = tls.VersionTLS12
-			c.MaxVersion = tls.VersionTLS12
-		}), want: nil},
+		"TLS 1.2": {
+			client: with(func(c *tls.Config) {
+				c.MinVersion = tls.VersionTLS12
+				c.MaxVersion = tls.VersionTLS12
+			}),
+			want: nil,
+		},
 		"no certificate": {with(func(c *tls.Config) { c.GetClientCertificate = nil }), nil},
 		"other protocol": {with(func(c *tls.Config) { c.NextProtos = []string{"other/1"} }), nil},
 		"no protocol":    {with(func(c *tls.Config) { c.NextProtos, c.VerifyConnection = nil, nil }), ErrPeer},
@@ -166,6 +182,7 @@ func TestClientRefusesConnections(t *testing.T) {
 	client := holderOf(t, ca, Agent, "n3")
 	old := manager.ServerTLS(alpn)
 	old.MinVersion = tls.VersionTLS12
+
 	old.MaxVersion = tls.VersionTLS12
 	for name, c := range map[string]struct {
 		server *tls.Config
@@ -196,6 +213,7 @@ func TestVerifyHasTheLastWord(t *testing.T) {
 		}
 		return nil
 	}
+
 	n1 := holderOf(t, ca, Manager, "n1")
 	n2 := holderOf(t, ca, Manager, "n2")
 	n1.Verify = judge
@@ -222,15 +240,18 @@ func TestRenewalNeedsNoRestart(t *testing.T) {
 	if atServer, _ := connect(t, serverTLS, clientTLS); !errors.Is(atServer.err, ErrPeer) {
 		t.Fatalf("an expired client: %v", atServer.err)
 	}
+
 	renew(t, client, ca, client.Identity(), time.Now())
 	renew(t, server, ca, server.Identity(), time.Now())
 	atServer, atClient := connect(t, serverTLS, clientTLS)
 	if atServer.err != nil || atClient.err != nil {
 		t.Fatalf("after renewal, server: %v, client: %v", atServer.err, atClient.err)
 	}
-	if !atClient.state.PeerCertificates[0].Equal(server.Certificate()) || !atServer.state.PeerCertificates[0].Equal(client.Certificate()) {
+	if !atClient.state.PeerCertificates[0].Equal(server.Certificate()) ||
+		!atServer.state.PeerCertificates[0].Equal(client.Certificate()) {
 		t.Error("a side did not use its new certificate")
 	}
+
 	_, atClient = connect(t, https, PinnedTLS(ca.Pin(), nil))
 	if atClient.err != nil ||
 		!atClient.state.PeerCertificates[0].Equal(server.Certificate()) {
@@ -244,19 +265,29 @@ func TestSetRefuses(t *testing.T) {
 	if h.Certificate() != nil || h.Bundle() != nil || h.Identity().ID != "" {
 		t.Error("a new holder has a certificate")
 	}
+
 	atServer, _ := connect(t, h.ServerTLS(), holderOf(t, ca, Agent, "n2").ClientTLS("", ""))
 	if !errors.Is(atServer.err, ErrNoIdentity) {
 		t.Errorf("a handshake without a certificate: %v", atServer.err)
 	}
+
 	key := must[[]byte](t)(NewKey())
 	otherKey := must[[]byte](t)(NewKey())
 	sign := func(ca *CA, kind Kind, id string) []byte {
-		return must[[]byte](t)(ca.Sign(must[[]byte](t)(NewCSR(key)), Identity{Cluster: "c1", Kind: kind, ID: id}, nil, time.Now(), AgentLife))
+		return must[[]byte](t)(ca.Sign(
+			must[[]byte](t)(NewCSR(key)),
+			Identity{Cluster: "c1", Kind: kind, ID: id},
+			nil,
+			time.Now(),
+			AgentLife,
+		))
 	}
+
 	cert := sign(ca, Agent, "n1")
 	if err := h.Set(cert, key, ca.CertPEM()); err != nil {
 		t.Fatal(err)
 	}
+
 	held := h.Certificate()
 	for name, c := range map[string]struct {
 		cert, key, bundle []byte
@@ -289,6 +320,7 @@ func TestHTTPS(t *testing.T) {
 	server := holderOf(t, ca, Manager, "n1")
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(server.Bundle())
+
 	unasked := func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		t.Error("the server asked for a client certificate")
 		return &tls.Certificate{}, nil
@@ -297,9 +329,25 @@ func TestHTTPS(t *testing.T) {
 		client *tls.Config
 		ok     bool
 	}{
-		"TLS 1.3":      {&tls.Config{RootCAs: roots, ServerName: "grid.example", GetClientCertificate: unasked}, true},
-		"TLS 1.2":      {client: &tls.Config{RootCAs: roots, ServerName: "127.0.0.1", MaxVersion: tls.VersionTLS12, GetClientCertificate: unasked}, ok: true},
-		"TLS 1.1":      {client: &tls.Config{RootCAs: roots, ServerName: "127.0.0.1", MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}, ok: false},
+		"TLS 1.3": {&tls.Config{RootCAs: roots, ServerName: "grid.example", GetClientCertificate: unasked}, true},
+		"TLS 1.2": {
+			client: &tls.Config{
+				RootCAs:              roots,
+				ServerName:           "127.0.0.1",
+				MaxVersion:           tls.VersionTLS12,
+				GetClientCertificate: unasked,
+			},
+			ok: true,
+		},
+		"TLS 1.1": {
+			client: &tls.Config{
+				RootCAs:    roots,
+				ServerName: "127.0.0.1",
+				MinVersion: tls.VersionTLS10,
+				MaxVersion: tls.VersionTLS11,
+			},
+			ok: false,
+		},
 		"another host": {&tls.Config{RootCAs: roots, ServerName: "other.example"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -333,17 +381,24 @@ func TestHTTPProtocols(t *testing.T) {
 			web := &http.Server{
 				TLSConfig:         c.server,
 				ReadHeaderTimeout: time.Minute,
-				Handler:           http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = w.Write([]byte(r.Proto)) }),
+				Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+					_, _ = w.Write([]byte(r.Proto))
+				}),
 			}
+
 			done := make(chan error, 1)
 			go func() { done <- web.ServeTLS(ln, "", "") }()
-			dialler := &http.Client{Transport: &http.Transport{TLSClientConfig: c.client, ForceAttemptHTTP2: c.want == "HTTP/2.0"}}
+			dialler := &http.Client{
+				Transport: &http.Transport{TLSClientConfig: c.client, ForceAttemptHTTP2: c.want == "HTTP/2.0"},
+			}
 			res := must[*http.Response](t)(dialler.Get("https://" + ln.Addr().String()))
 			said := must[[]byte](t)(io.ReadAll(res.Body))
 			_ = res.Body.Close()
+
 			if string(said) != c.want {
 				t.Errorf("the protocol is %s, want %s", said, c.want)
 			}
+
 			dialler.CloseIdleConnections()
 			if err := web.Close(); err != nil {
 				t.Error(err)
@@ -371,6 +426,7 @@ func TestHolderIsConcurrent(t *testing.T) {
 			}
 		})
 	}
+
 	all.Wait()
 }
 
@@ -389,11 +445,13 @@ func TestRenewalTLS(t *testing.T) {
 		if atServer.err != nil || atClient.err != nil {
 			t.Errorf("%s: %v, %v", name, atServer.err, atClient.err)
 		}
+
 		atServer, _ = connect(t, manager.ServerTLS(alpn), node.ClientTLS(alpn, "m1"))
 		if (atServer.err == nil) != (name == "valid") {
 			t.Errorf("%s, for another protocol: %v", name, atServer.err)
 		}
 	}
+
 	stranger := &Holder{}
 	renew(t, stranger, newCA(t, "c1"), id, time.Now().AddDate(0, 0, -5))
 	if atServer, _ := connect(t, manager.RenewalTLS(alpn), stranger.ClientTLS(alpn, "")); atServer.err == nil {

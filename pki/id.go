@@ -38,11 +38,13 @@ func validName(s string) bool {
 	if s == "" || len(s) > 63 || s[0] == '-' {
 		return false
 	}
+
 	for i := range len(s) {
 		c := s[i]
 		if (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '-' {
 			return false
 		}
 	}
+
 	return true
 }

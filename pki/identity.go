@@ -48,6 +48,7 @@ func (id Identity) URIs() []*url.URL {
 	for _, role := range id.Roles {
 		uris = append(uris, identityURI(id.Cluster, uriRole, role))
 	}
+
 	return uris
 }
 
@@ -64,6 +65,7 @@ func (id Identity) Check() error {
 	if !validName(id.ID) {
 		return fmt.Errorf("%w: invalid node id %q", ErrIdentity, id.ID)
 	}
+
 	for i, role := range id.Roles {
 		if !validName(role) {
 			return fmt.Errorf("%w: invalid role %q", ErrIdentity, role)
@@ -72,6 +74,7 @@ func (id Identity) Check() error {
 			return fmt.Errorf("%w: duplicate role %q", ErrIdentity, role)
 		}
 	}
+
 	return nil
 }
 
@@ -89,6 +92,7 @@ func IdentityOf(cert *x509.Certificate) (Identity, error) {
 		if id.Cluster != "" && id.Cluster != cluster {
 			return Identity{}, fmt.Errorf("%w: URIs of two clusters, %q and %q", ErrIdentity, id.Cluster, cluster)
 		}
+
 		id.Cluster = cluster
 		switch {
 		case what == uriRole:
@@ -99,12 +103,14 @@ func IdentityOf(cert *x509.Certificate) (Identity, error) {
 			id.Kind, id.ID = Kind(what), name
 		}
 	}
+
 	if id.ID == "" {
 		return Identity{}, fmt.Errorf("%w: no URI contains a node", ErrIdentity)
 	}
 	if err := id.Check(); err != nil {
 		return Identity{}, err
 	}
+
 	return id, nil
 }
 
@@ -118,7 +124,11 @@ func PeerOf(state tls.ConnectionState) (Identity, error) {
 }
 
 func identityURI(cluster, what, name string) *url.URL {
-	return &url.URL{Scheme: uriScheme, Host: cluster, Path: "/" + what + "/" + name}
+	return &url.URL{
+		Scheme: uriScheme,
+		Host:   cluster,
+		Path:   "/" + what + "/" + name,
+	}
 }
 
 // splitURI splits a URI of the form bcm://cluster/what/name. The parts are names, which never
@@ -130,5 +140,6 @@ func splitURI(uri *url.URL) (cluster, what, name string, err error) {
 	if !ok || len(parts) != 3 || !validName(parts[0]) || !validName(parts[1]) || !validName(parts[2]) {
 		return "", "", "", fmt.Errorf("%w: invalid URI %q", ErrIdentity, whole)
 	}
+
 	return parts[0], parts[1], parts[2], nil
 }

@@ -20,7 +20,12 @@ func TestIdentityOf(t *testing.T) {
 		},
 		"roles in order, wherever the node's URI is": {
 			[]string{"bcm://c1/role/b", "bcm://c1/manager/n1", "bcm://c1/role/a"},
-			Identity{Cluster: "c1", Kind: Manager, ID: "n1", Roles: []string{"b", "a"}},
+			Identity{
+				Cluster: "c1",
+				Kind:    Manager,
+				ID:      "n1",
+				Roles:   []string{"b", "a"},
+			},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -69,6 +74,7 @@ func TestIdentityOfRefuses(t *testing.T) {
 			}
 		})
 	}
+
 	if _, err := PeerOf(tls.ConnectionState{}); !errors.Is(err, ErrIdentity) {
 		t.Errorf("a peer without a certificate: %v", err)
 	}
@@ -93,19 +99,23 @@ func FuzzIdentityOf(f *testing.F) {
 				cert.URIs = append(cert.URIs, u)
 			}
 		}
+
 		id, err := IdentityOf(cert)
 		if err != nil {
 			return
 		}
+
 		written := make(map[string]bool)
 		for _, u := range id.URIs() {
 			written[u.String()] = true
 		}
+
 		for _, u := range cert.URIs {
 			if !written[u.String()] {
 				t.Errorf("%q was read as %+v", u, id)
 			}
 		}
+
 		if len(written) != len(cert.URIs) {
 			t.Errorf("%d URIs were read as %d", len(cert.URIs), len(written))
 		}

@@ -52,14 +52,21 @@ func NewCSR(keyPEM []byte, hosts ...string) (csrPEM []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var names x509.Certificate
 	if err := addHosts(&names, hosts); err != nil {
 		return nil, err
 	}
-	der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: names.DNSNames, IPAddresses: names.IPAddresses}, key)
+
+	der, err := x509.CreateCertificateRequest(
+		rand.Reader,
+		&x509.CertificateRequest{DNSNames: names.DNSNames, IPAddresses: names.IPAddresses},
+		key,
+	)
 	if err != nil {
 		return nil, fmt.Errorf("create certificate request: %w", err)
 	}
+
 	return pem.EncodeToMemory(&pem.Block{Type: pemCSR, Bytes: der}), nil
 }
 
@@ -70,10 +77,12 @@ func RequestedHosts(csrPEM []byte) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	csr, err := x509.ParseCertificateRequest(der)
 	if err != nil {
 		return nil, fmt.Errorf("%w: certificate request: %w", ErrKey, err)
 	}
+
 	return hostsIn(&x509.Certificate{DNSNames: csr.DNSNames, IPAddresses: csr.IPAddresses}), nil
 }
 
@@ -99,14 +108,17 @@ func parseKey(keyPEM []byte) (*ecdsa.PrivateKey, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	parsed, err := x509.ParsePKCS8PrivateKey(der)
 	if err != nil {
 		return nil, fmt.Errorf("%w: private key: %w", ErrKey, err)
 	}
+
 	key, ok := parsed.(*ecdsa.PrivateKey)
 	if !ok || key.Curve != elliptic.P256() {
 		return nil, fmt.Errorf("%w: the private key is not ECDSA on P-256", ErrKey)
 	}
+
 	return key, nil
 }
 
@@ -115,10 +127,12 @@ func parseCSR(csrPEM []byte) (*ecdsa.PublicKey, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	csr, err := x509.ParseCertificateRequest(der)
 	if err != nil {
 		return nil, fmt.Errorf("%w: certificate request: %w", ErrKey, err)
 	}
+
 	key, ok := csr.PublicKey.(*ecdsa.PublicKey)
 	if !ok || key.Curve != elliptic.P256() {
 		return nil, fmt.Errorf("%w: the requested key is not ECDSA on P-256", ErrKey)
@@ -126,6 +140,7 @@ func parseCSR(csrPEM []byte) (*ecdsa.PublicKey, error) {
 	if err := csr.CheckSignature(); err != nil {
 		return nil, fmt.Errorf("%w: certificate request: %w", ErrKey, err)
 	}
+
 	return key, nil
 }
 
@@ -138,6 +153,7 @@ func onePEM(text []byte, kind string) ([]byte, error) {
 	if len(blocks) != 1 {
 		return nil, fmt.Errorf("%w: %d PEM blocks %q instead of one", ErrKey, len(blocks), kind)
 	}
+
 	return blocks[0], nil
 }
 
@@ -147,6 +163,7 @@ func onePEM(text []byte, kind string) ([]byte, error) {
 func allPEM(text []byte, kind string) ([][]byte, error) {
 	var blocks [][]byte
 	begins := bytes.Count(text, []byte("-----BEGIN "))
+
 	for {
 		block, rest := pem.Decode(text)
 		if block == nil {
@@ -155,14 +172,17 @@ func allPEM(text []byte, kind string) ([][]byte, error) {
 		if block.Type != kind {
 			return nil, fmt.Errorf("%w: PEM block %q instead of %q", ErrKey, block.Type, kind)
 		}
+
 		blocks = append(blocks, block.Bytes)
 		text = rest
 	}
+
 	if len(blocks) == 0 {
 		return nil, fmt.Errorf("%w: no PEM block %q", ErrKey, kind)
 	}
 	if len(blocks) != begins {
 		return nil, fmt.Errorf("%w: %d of %d PEM blocks %q are damaged", ErrKey, begins-len(blocks), begins, kind)
 	}
+
 	return blocks, nil
 }

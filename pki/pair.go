@@ -81,6 +81,7 @@ func (ca *CA) NewPair(hosts []string, now time.Time, life time.Duration) (Pair, 
 	if err != nil {
 		return Pair{}, fmt.Errorf("generate key: %w", err)
 	}
+
 	template := &x509.Certificate{
 		NotBefore:             now.Add(-Backdate),
 		NotAfter:              now.Add(life),
@@ -94,23 +95,32 @@ func (ca *CA) NewPair(hosts []string, now time.Time, life time.Duration) (Pair, 
 	if len(hosts) == 0 {
 		return Pair{}, fmt.Errorf("%w: the certificate needs at least one name or address", ErrIdentity)
 	}
+
 	template.Subject = pkix.Name{CommonName: hosts[0]} // shown to people only
 	if len(hosts[0]) > 64 {
 		template.Subject = pkix.Name{}
 	}
+
 	der, err := ca.issue(template, key.Public(), now, life)
 	if err != nil {
 		return Pair{}, err
 	}
+
 	keyPEM, err := encodeKey(key)
 	if err != nil {
 		return Pair{}, err
 	}
+
 	leaf, err := x509.ParseCertificate(der)
 	if err != nil {
 		return Pair{}, fmt.Errorf("%w: %w", ErrKey, err)
 	}
-	return Pair{Leaf: leaf, CertPEM: encodeCert(der), keyPEM: keyPEM}, nil
+
+	return Pair{
+		Leaf:    leaf,
+		CertPEM: encodeCert(der),
+		keyPEM:  keyPEM,
+	}, nil
 }
 
 // ParsePair reads an imported pair for a server that is reached under host. If host is empty,
@@ -126,10 +136,12 @@ func ParsePair(certPEM, keyPEM []byte, host string, now time.Time) (Pair, error)
 	if err := checkLeaf(chain, host, now); err != nil {
 		return Pair{}, err
 	}
+
 	p := Pair{Leaf: chain[0], CertPEM: encodeBundle(chain)}
 	if p.keyPEM, err = keyOfLeaf(p.Leaf, keyPEM); err != nil {
 		return Pair{}, err
 	}
+
 	return p, nil
 }
 
@@ -156,24 +168,31 @@ func checkLeaf(chain []*x509.Certificate, host string, now time.Time) error {
 		return fmt.Errorf("%w: it contains only certificates of authorities, such as %s; add the server's own",
 			ErrChain, leaf.Subject)
 	}
+
 	for i, cert := range chain {
 		if now.After(cert.NotAfter) {
-			return fmt.Errorf("%w: certificate %d (%s) expired at %s", ErrChain, i+1, cert.Subject, cert.NotAfter.UTC().Format(time.RFC3339))
+			return fmt.Errorf("%w: certificate %d (%s) expired at %s",
+				ErrChain, i+1, cert.Subject, cert.NotAfter.UTC().Format(time.RFC3339))
 		}
 		if now.Before(cert.NotBefore) {
-			return fmt.Errorf("%w: certificate %d (%s) becomes valid only at %s", ErrChain, i+1, cert.Subject, cert.NotBefore.UTC().Format(time.RFC3339))
+			return fmt.Errorf("%w: certificate %d (%s) becomes valid only at %s",
+				ErrChain, i+1, cert.Subject, cert.NotBefore.UTC().Format(time.RFC3339))
 		}
 	}
+
 	if host == "" && len(hostsIn(leaf)) > 0 { // a wildcard matches names below it
 		host = strings.Replace(hostsIn(leaf)[0], "*.", "x.", 1)
 	}
 	if err := leaf.VerifyHostname(host); err != nil {
-		return fmt.Errorf("%w: it is valid for %s, but the server is reached as %s", ErrChain, orNothing(strings.Join(hostsIn(leaf), ", ")), host)
+		return fmt.Errorf("%w: it is valid for %s, but the server is reached as %s",
+			ErrChain, orNothing(strings.Join(hostsIn(leaf), ", ")), host)
 	}
+
 	serves := func(u x509.ExtKeyUsage) bool { return u == x509.ExtKeyUsageServerAuth || u == x509.ExtKeyUsageAny }
 	if len(leaf.ExtKeyUsage)+len(leaf.UnknownExtKeyUsage) > 0 && !slices.ContainsFunc(leaf.ExtKeyUsage, serves) {
 		return fmt.Errorf("%w: its extended key usage does not allow use by a server", ErrChain)
 	}
+
 	return nil
 }
 
@@ -196,22 +215,27 @@ func keyOfLeaf(leaf *x509.Certificate, keyPEM []byte) ([]byte, error) {
 			keys = append(keys, block)
 		}
 	}
+
 	switch {
 	case len(keys) == 0:
 		return nil, fmt.Errorf("%w: it contains no PEM block of a private key", ErrPairKey)
 	case len(keys) > 1:
 		return nil, fmt.Errorf("%w: it contains %d private keys instead of one", ErrPairKey, len(keys))
 	case strings.HasPrefix(keys[0].Type, "ENCRYPTED") || keys[0].Headers["DEK-Info"] != "":
-		return nil, fmt.Errorf("%w: it is protected by a passphrase; remove that first: openssl pkey -in FILE", ErrPairKey)
+		return nil, fmt.Errorf("%w: it is protected by a passphrase; remove that first: openssl pkey -in FILE",
+			ErrPairKey)
 	}
+
 	key := readKey(keys[0].Bytes)
 	if key == nil {
 		return nil, fmt.Errorf("%w: it is neither in PKCS #8 nor in PKCS #1 or SEC 1 format", ErrPairKey)
 	}
+
 	public, ok := key.Public().(interface{ Equal(x crypto.PublicKey) bool })
 	if !ok || !public.Equal(leaf.PublicKey) {
 		return nil, fmt.Errorf("%w: it does not belong to the certificate of %s", ErrPairKey, leaf.Subject)
 	}
+
 	return pem.EncodeToMemory(keys[0]), nil
 }
 
@@ -221,11 +245,13 @@ func readKey(der []byte) crypto.Signer {
 		signer, _ := key.(crypto.Signer)
 		return signer
 	}
+
 	if key, err := x509.ParsePKCS1PrivateKey(der); err == nil {
 		return key
 	}
 	if key, err := x509.ParseECPrivateKey(der); err == nil {
 		return key
 	}
+
 	return nil
 }

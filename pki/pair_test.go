@@ -31,30 +31,43 @@ func TestNewPair(t *testing.T) {
 			t.Errorf("%s: %v, %v", host, server.err, client.err)
 		}
 	}
+
 	if _, err := IdentityOf(p.Leaf); !errors.Is(err, ErrIdentity) {
 		t.Errorf("it contains a node: %v", err)
 	}
+
 	holder := holderOf(t, ca, Manager, "m1")
-	_, client := connect(t, holder.ServerTLS(), &tls.Config{Certificates: []tls.Certificate{cert}, InsecureSkipVerify: true, MinVersion: tls.VersionTLS13})
+	_, client := connect(t, holder.ServerTLS(), &tls.Config{
+		Certificates:       []tls.Certificate{cert},
+		InsecureSkipVerify: true,
+		MinVersion:         tls.VersionTLS13,
+	})
 	if client.err == nil {
 		t.Error("it is accepted as a member's certificate")
 	}
+
 	shown := fmt.Sprintf("%v %+v %s", p, p, p)
 	if strings.Contains(shown, "PRIVATE") || len(shown) > 200 {
 		t.Errorf("it prints %q", shown)
 	}
+
 	again := must[Pair](t)(ParsePair(p.CertPEM, p.KeyPEM(), "sesam-1.example", time.Now()))
-	if again.Fingerprint() != p.Fingerprint() || len(p.Fingerprint()) != 64 || !bytes.Equal(again.KeyPEM(), p.KeyPEM()) {
+	if again.Fingerprint() != p.Fingerprint() ||
+		len(p.Fingerprint()) != 64 ||
+		!bytes.Equal(again.KeyPEM(), p.KeyPEM()) {
 		t.Error("the parsed pair is different")
 	}
+
 	if hosts := must[[]string](t)(CertHosts(p.CertPEM)); strings.Join(hosts, " ") != "sesam-1.example 10.0.0.7" {
 		t.Errorf("hosts %q", hosts)
 	}
+
 	for _, hosts := range [][]string{nil, {"*.example"}, {"a b"}} {
 		if _, err := ca.NewPair(hosts, time.Now(), HTTPSLife); !errors.Is(err, ErrIdentity) {
 			t.Errorf("%q: %v", hosts, err)
 		}
 	}
+
 	if _, err := ca.NewPair([]string{"x"}, time.Now().AddDate(20, 0, 0), HTTPSLife); !errors.Is(err, ErrKey) {
 		t.Errorf("after the end of the authority: %v", err)
 	}
@@ -72,29 +85,41 @@ func newImportedChain(t testing.TB, change func(*x509.Certificate)) importedChai
 	var b importedChain
 	var above *x509.Certificate
 	var signer *ecdsa.PrivateKey
+
 	make1 := func(name string, isCA bool, with func(*x509.Certificate)) string {
 		key := must[*ecdsa.PrivateKey](t)(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-		cert := &x509.Certificate{Subject: pkix.Name{CommonName: name}, SerialNumber: big.NewInt(7), NotBefore: time.Now().Add(-time.Hour),
-			NotAfter: time.Now().Add(24 * time.Hour), IsCA: isCA, BasicConstraintsValid: true}
+		cert := &x509.Certificate{
+			Subject:               pkix.Name{CommonName: name},
+			SerialNumber:          big.NewInt(7),
+			NotBefore:             time.Now().Add(-time.Hour),
+			NotAfter:              time.Now().Add(24 * time.Hour),
+			IsCA:                  isCA,
+			BasicConstraintsValid: true,
+		}
 		if isCA {
 			cert.KeyUsage = x509.KeyUsageCertSign
 		}
+
 		with(cert)
 		parent, by := above, signer
 		if parent == nil {
 			parent, by = cert, key
 		}
+
 		der := must[[]byte](t)(x509.CreateCertificate(rand.Reader, cert, parent, key.Public(), by))
 		above = must[*x509.Certificate](t)(x509.ParseCertificate(der))
 		signer = key
+
 		return string(encodeCert(der))
 	}
+
 	none := func(*x509.Certificate) {}
 	b.root, b.middle = make1("root", true, none), make1("middle", true, none)
 	b.leaf = make1("sesam-1", false, func(c *x509.Certificate) {
 		c.DNSNames = []string{"sesam-1"}
 		change(c)
 	})
+
 	b.key = string(must[[]byte](t)(encodeKey(signer)))
 	b.signer = signer
 	return b
@@ -108,15 +133,19 @@ func TestParsePair(t *testing.T) {
 		"whole":          {good.leaf + good.middle + good.root, good.key},
 		"without a root": {good.leaf + good.middle, good.key},
 		"alone":          {good.leaf, good.key},
-		"SEC 1":          {good.leaf, params + string(pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: sec1}))},
-		"in one file":    {good.key + good.leaf + good.middle, good.key + good.leaf},
-		"with text":      {"the server's:\n" + good.leaf, "its key:\n" + good.key},
+		"SEC 1": {
+			good.leaf,
+			params + string(pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: sec1})),
+		},
+		"in one file": {good.key + good.leaf + good.middle, good.key + good.leaf},
+		"with text":   {"the server's:\n" + good.leaf, "its key:\n" + good.key},
 	} {
 		p, err := ParsePair([]byte(c[0]), []byte(c[1]), "sesam-1", time.Now())
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
+
 		if _, err := tls.X509KeyPair(p.CertPEM, p.KeyPEM()); err != nil {
 			t.Errorf("%s cannot be served: %v", name, err)
 		}
@@ -129,20 +158,28 @@ func TestParsePairRefuses(t *testing.T) {
 	early := newImportedChain(t, func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Hour) })
 	named := newImportedChain(t, func(c *x509.Certificate) { c.DNSNames = []string{"sesam-2", "sesam-3"} })
 	nameless := newImportedChain(t, func(c *x509.Certificate) { c.DNSNames = nil })
-	client := newImportedChain(t, func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth} })
+	client := newImportedChain(t, func(c *x509.Certificate) {
+		c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
+	})
 	locked := strings.ReplaceAll(good.key, "PRIVATE KEY", "ENCRYPTED PRIVATE KEY")
+
 	cut := good.leaf[:len(good.leaf)/2]
 	for name, c := range map[string]struct {
 		cert, key string
 		is        error
 		says      string
 	}{
-		"nothing":                  {"", "", ErrChain, "no PEM block"},
-		"garbage":                  {"garbage", good.key, ErrChain, "no PEM block"},
-		"cut":                      {cut, good.key, ErrChain, "no PEM block"},
-		"cut in the chain":         {good.leaf + cut, good.key, ErrChain, "damaged"},
-		"a key instead":            {good.key, good.key, ErrChain, "PRIVATE KEY"},
-		"odd content":              {cert: "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", key: good.key, is: ErrChain, says: "cannot be read"},
+		"nothing":          {"", "", ErrChain, "no PEM block"},
+		"garbage":          {"garbage", good.key, ErrChain, "no PEM block"},
+		"cut":              {cut, good.key, ErrChain, "no PEM block"},
+		"cut in the chain": {good.leaf + cut, good.key, ErrChain, "damaged"},
+		"a key instead":    {good.key, good.key, ErrChain, "PRIVATE KEY"},
+		"odd content": {
+			cert: "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n",
+			key:  good.key,
+			is:   ErrChain,
+			says: "cannot be read",
+		},
 		"a gap":                    {good.leaf + good.root, good.key, ErrChain, "issued by CN=middle; add the missing"},
 		"of another authority":     {good.leaf + other.middle, good.key, ErrChain, "not part of the chain"},
 		"two servers":              {good.leaf + other.leaf + good.middle, good.key, ErrChain, "not part of the chain"},
@@ -157,7 +194,12 @@ func TestParsePairRefuses(t *testing.T) {
 		"no key":                   {good.leaf, good.leaf, ErrPairKey, "no PEM block"},
 		"two keys":                 {good.leaf, good.key + other.key, ErrPairKey, "2 private keys"},
 		"a key under a passphrase": {good.leaf, locked, ErrPairKey, "passphrase"},
-		"an odd key":               {cert: good.leaf, key: "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n", is: ErrPairKey, says: "neither"},
+		"an odd key": {
+			cert: good.leaf,
+			key:  "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n",
+			is:   ErrPairKey,
+			says: "neither",
+		},
 	} {
 		_, err := ParsePair([]byte(c.cert), []byte(c.key), "sesam-1", time.Now())
 		if !errors.Is(err, c.is) || !strings.Contains(err.Error(), c.says) {

@@ -49,7 +49,13 @@ const (
 // HashPassword returns the argon2id hash of a password with a new random salt. It takes 19 MiB
 // and tens of milliseconds, so the caller must limit the number of concurrent calls.
 func HashPassword(password string) string {
-	h := phc{memory: argonMemory, passes: argonPasses, lanes: argonLanes, salt: make([]byte, argonSalt)}
+	h := phc{
+		memory: argonMemory,
+		passes: argonPasses,
+		lanes:  argonLanes,
+		salt:   make([]byte, argonSalt),
+	}
+
 	mustRead(h.salt)
 	h.key = h.derive(password, argonKey)
 	return h.String()
@@ -63,10 +69,12 @@ func CheckPassword(hash, password string) (ok bool, rehash bool, err error) {
 	if err != nil {
 		return false, false, err
 	}
+
 	key := h.derive(password, len(h.key))
 	ok = subtle.ConstantTimeCompare(key, h.key) == 1
 	rehash = h.memory != argonMemory || h.passes != argonPasses || h.lanes != argonLanes ||
 		len(h.salt) != argonSalt || len(h.key) != argonKey
+
 	return ok, rehash, nil
 }
 
@@ -86,6 +94,7 @@ func parsePHC(s string) (phc, error) {
 	if len(s) > maxPHC {
 		return phc{}, fmt.Errorf("%w: it is longer than %d characters", ErrHash, maxPHC)
 	}
+
 	parts := strings.Split(s, "$")
 	if len(parts) != 6 || parts[0] != "" || parts[1] != "argon2id" {
 		return phc{}, fmt.Errorf("%w: it is not argon2id in PHC format", ErrHash)
@@ -93,6 +102,7 @@ func parsePHC(s string) (phc, error) {
 	if parts[2] != "v="+strconv.Itoa(argon2.Version) {
 		return phc{}, fmt.Errorf("%w: it does not use argon2 version %d", ErrHash, argon2.Version)
 	}
+
 	h, err := parseCost(parts[3])
 	if err != nil {
 		return phc{}, err
@@ -106,6 +116,7 @@ func parsePHC(s string) (phc, error) {
 	if h.String() != s {
 		return phc{}, fmt.Errorf("%w: it is not in canonical form", ErrHash)
 	}
+
 	return h, nil
 }
 
@@ -114,23 +125,33 @@ func parseCost(s string) (phc, error) {
 	if len(fields) != 3 {
 		return phc{}, fmt.Errorf("%w: its parameters must be m, t and p", ErrHash)
 	}
+
 	limits := [3]struct {
 		name     string
 		min, max uint64
 	}{{"m=", 8, maxMemory}, {"t=", 1, maxPasses}, {"p=", 1, maxLanes}}
+
 	var values [3]uint64
 	for i, limit := range limits {
 		digits, ok := strings.CutPrefix(fields[i], limit.name)
 		n, err := strconv.ParseUint(digits, 10, 32)
 		if !ok || err != nil || n < limit.min || n > limit.max {
-			return phc{}, fmt.Errorf("%w: parameter %d must be %s%d to %d", ErrHash, i+1, limit.name, limit.min, limit.max)
+			return phc{}, fmt.Errorf("%w: parameter %d must be %s%d to %d",
+				ErrHash, i+1, limit.name, limit.min, limit.max)
 		}
+
 		values[i] = n
 	}
-	h := phc{memory: uint32(values[0]), passes: uint32(values[1]), lanes: uint8(values[2])}
+
+	h := phc{
+		memory: uint32(values[0]),
+		passes: uint32(values[1]),
+		lanes:  uint8(values[2]),
+	}
 	if h.memory < 8*uint32(h.lanes) {
 		return phc{}, fmt.Errorf("%w: %d KiB of memory are not enough for %d lanes", ErrHash, h.memory, h.lanes)
 	}
+
 	return h, nil
 }
 

@@ -18,6 +18,7 @@ func TestPassword(t *testing.T) {
 	if hash == HashPassword("correct horse battery") {
 		t.Error("the same salt twice")
 	}
+
 	for name, c := range map[string]struct {
 		hash, password string
 		ok, rehash     bool
@@ -43,7 +44,13 @@ func TestPasswordParameters(t *testing.T) {
 		"lanes":  func(h *phc) { h.lanes++ },
 		"salt":   func(h *phc) { h.salt = append([]byte("x"), h.salt...) },
 	} {
-		h := phc{memory: 64, passes: 1, lanes: 1, salt: []byte("saltsalt")}
+		h := phc{
+			memory: 64,
+			passes: 1,
+			lanes:  1,
+			salt:   []byte("saltsalt"),
+		}
+
 		h.key = h.derive("secret", 32)
 		change(&h)
 		ok, _, err := CheckPassword(h.String(), "secret")
@@ -59,6 +66,7 @@ func TestCheckPasswordRefuses(t *testing.T) {
 	if _, err := parsePHC(good); err != nil {
 		t.Fatal(err)
 	}
+
 	replace := func(old, new string) string { return strings.Replace(good, old, new, 1) }
 	for name, hash := range map[string]string{
 		"empty":               "",
@@ -122,6 +130,7 @@ func TestCheckPolicy(t *testing.T) {
 			t.Errorf("%q for %q: %v", password, user, err)
 		}
 	}
+
 	for name, c := range map[string]struct{ password, user, says string }{
 		"empty":                 {"", "ada", "0 characters"},
 		"short":                 {"elevenchars", "ada", "11 characters"},
@@ -152,9 +161,17 @@ func TestCheckPolicy(t *testing.T) {
 }
 
 func FuzzParsePHC(f *testing.F) {
-	for _, seed := range []string{"", "$", "$$$$$", reference, HashPassword("x"), "$argon2id$v=19$m=4294967295,t=1,p=1$AAAA$AAAA"} {
+	for _, seed := range []string{
+		"",
+		"$",
+		"$$$$$",
+		reference,
+		HashPassword("x"),
+		"$argon2id$v=19$m=4294967295,t=1,p=1$AAAA$AAAA",
+	} {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, in string) {
 		h, err := parsePHC(in)
 		if err != nil {
@@ -163,10 +180,17 @@ func FuzzParsePHC(f *testing.F) {
 			}
 			return
 		}
+
 		if h.String() != in {
 			t.Errorf("%q was read as %q", in, h)
 		}
-		if h.memory > maxMemory || h.passes > maxPasses || h.lanes > maxLanes || h.memory < 8*uint32(h.lanes) || h.passes == 0 || h.lanes == 0 {
+
+		if h.memory > maxMemory ||
+			h.passes > maxPasses ||
+			h.lanes > maxLanes ||
+			h.memory < 8*uint32(h.lanes) ||
+			h.passes == 0 ||
+			h.lanes == 0 {
 			t.Errorf("%q is out of bounds", in)
 		}
 	})

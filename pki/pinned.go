@@ -35,6 +35,7 @@ func PinnedTLS(pin string, got func(bundlePEM []byte)) *tls.Config {
 			if got != nil {
 				got(encodeBundle(bundle))
 			}
+
 			return nil
 		},
 	}
@@ -44,23 +45,28 @@ func verifyPinned(state tls.ConnectionState, pin string) ([]*x509.Certificate, e
 	if len(state.PeerCertificates) < 2 {
 		return nil, fmt.Errorf("%w: it sent no certificate of an authority", ErrPin)
 	}
+
 	bundle := state.PeerCertificates[1:]
 	if shown := pinOf(bundle); shown != pin {
 		return nil, fmt.Errorf("%w: its digest is %s, but the pin is %s", ErrPin, shown, pin)
 	}
+
 	id, err := PeerOf(state)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, ca := range bundle {
 		cluster, err := clusterOf(ca)
 		if err != nil {
 			return nil, err
 		}
 		if cluster != id.Cluster || !isAuthority(ca) {
-			return nil, fmt.Errorf("%w: %q is not the certificate of an authority of cluster %s", ErrPin, ca.Subject, id.Cluster)
+			return nil, fmt.Errorf("%w: %q is not the certificate of an authority of cluster %s",
+				ErrPin, ca.Subject, id.Cluster)
 		}
 	}
+
 	err = verifyLeaf(state.PeerCertificates[0], poolOf(bundle), x509.ExtKeyUsageServerAuth, time.Now())
 	if err != nil {
 		return nil, err
@@ -68,5 +74,6 @@ func verifyPinned(state tls.ConnectionState, pin string) ([]*x509.Certificate, e
 	if id.Kind != Manager {
 		return nil, fmt.Errorf("%w: %s %s is not a manager", ErrPeer, id.Kind, id.ID)
 	}
+
 	return bundle, nil
 }

@@ -18,13 +18,25 @@ func TestPinned(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			key := must[[]byte](t)(NewKey())
-			cert := must[[]byte](t)(ca.Sign(must[[]byte](t)(NewCSR(key)), Identity{Cluster: "c1", Kind: Manager, ID: "n1"}, nil, time.Now(), ManagerLife))
+			cert := must[[]byte](t)(ca.Sign(
+				must[[]byte](t)(NewCSR(key)),
+				Identity{Cluster: "c1", Kind: Manager, ID: "n1"},
+				nil,
+				time.Now(),
+				ManagerLife,
+			))
+
 			var server Holder
 			if err := server.Set(cert, key, bundle); err != nil {
 				t.Fatal(err)
 			}
+
 			var got []byte
-			_, atClient := connect(t, server.HTTPSTLS(nil), PinnedTLS(must[string](t)(Pin(bundle)), func(b []byte) { got = b }))
+			_, atClient := connect(
+				t,
+				server.HTTPSTLS(nil),
+				PinnedTLS(must[string](t)(Pin(bundle)), func(b []byte) { got = b }),
+			)
 			if atClient.err != nil || string(got) != string(bundle) {
 				t.Errorf("error %v, got %d of %d bytes of bundle", atClient.err, len(got), len(bundle))
 			}
@@ -42,16 +54,20 @@ func TestPinnedRefuses(t *testing.T) {
 		}
 		return leaf
 	}
+
 	by := func(signer *CA, all ...string) tls.Certificate {
 		return forge(t, signer.signer, signer.key, func(c *x509.Certificate) { c.URIs = uris(t, all...) })
 	}
 	manager := "bcm://c1/manager/n1"
+
 	expired := forge(t, ca.signer, ca.key, func(c *x509.Certificate) {
 		c.NotBefore = time.Now().Add(-2 * time.Minute)
 		c.NotAfter = time.Now().Add(-time.Minute)
 	})
+
 	member := by(ca, manager)
 	thief := chain(tls.Certificate{Certificate: slices.Clone(member.Certificate), PrivateKey: mitm.key}, ca.signer)
+
 	for name, c := range map[string]struct {
 		shown tls.Certificate
 		pin   string
@@ -61,20 +77,36 @@ func TestPinnedRefuses(t *testing.T) {
 		"his certificate, our authority":  {chain(by(mitm, manager), ca.signer), ca.Pin(), ErrPeer},
 		"his authority slipped in behind": {chain(by(mitm, manager), ca.signer, mitm.signer), ca.Pin(), ErrPin},
 		"his authority slipped in before": {chain(by(mitm, manager), mitm.signer, ca.signer), ca.Pin(), ErrPin},
-		"our authority alone":             {shown: tls.Certificate{Certificate: [][]byte{ca.signer.Raw}, PrivateKey: ca.key}, pin: ca.Pin(), want: ErrPin},
-		"no authority":                    {member, ca.Pin(), ErrPin},
-		"an agent in the middle":          {chain(by(ca, "bcm://c1/agent/n1"), ca.signer), ca.Pin(), ErrPeer},
-		"an old manager":                  {chain(expired, ca.signer), ca.Pin(), ErrPeer},
-		"two nodes":                       {shown: chain(by(ca, manager, "bcm://c1/manager/n2"), ca.signer), pin: ca.Pin(), want: ErrIdentity},
-		"a manager of another cluster":    {chain(by(ca, "bcm://c2/manager/n1"), ca.signer), ca.Pin(), ErrPin},
-		"pin of a node's certificate":     {shown: chain(by(ca, manager), member.Leaf), pin: pinOf([]*x509.Certificate{member.Leaf}), want: ErrIdentity},
-		"another cluster's token":         {chain(by(ca, manager), ca.signer), other.Pin(), ErrPin},
-		"no pin":                          {chain(by(ca, manager), ca.signer), "", ErrPin},
-		"a pin in upper case":             {chain(by(ca, manager), ca.signer), strings.ToUpper(ca.Pin()), ErrPin},
+		"our authority alone": {
+			shown: tls.Certificate{Certificate: [][]byte{ca.signer.Raw}, PrivateKey: ca.key},
+			pin:   ca.Pin(),
+			want:  ErrPin,
+		},
+		"no authority":           {member, ca.Pin(), ErrPin},
+		"an agent in the middle": {chain(by(ca, "bcm://c1/agent/n1"), ca.signer), ca.Pin(), ErrPeer},
+		"an old manager":         {chain(expired, ca.signer), ca.Pin(), ErrPeer},
+		"two nodes": {
+			shown: chain(by(ca, manager, "bcm://c1/manager/n2"), ca.signer),
+			pin:   ca.Pin(),
+			want:  ErrIdentity,
+		},
+		"a manager of another cluster": {chain(by(ca, "bcm://c2/manager/n1"), ca.signer), ca.Pin(), ErrPin},
+		"pin of a node's certificate": {
+			shown: chain(by(ca, manager), member.Leaf),
+			pin:   pinOf([]*x509.Certificate{member.Leaf}),
+			want:  ErrIdentity,
+		},
+		"another cluster's token": {chain(by(ca, manager), ca.signer), other.Pin(), ErrPin},
+		"no pin":                  {chain(by(ca, manager), ca.signer), "", ErrPin},
+		"a pin in upper case":     {chain(by(ca, manager), ca.signer), strings.ToUpper(ca.Pin()), ErrPin},
 	} {
 		t.Run(name, func(t *testing.T) {
 			called := false
-			_, atClient := connect(t, &tls.Config{Certificates: []tls.Certificate{c.shown}}, PinnedTLS(c.pin, func([]byte) { called = true }))
+			_, atClient := connect(
+				t,
+				&tls.Config{Certificates: []tls.Certificate{c.shown}},
+				PinnedTLS(c.pin, func([]byte) { called = true }),
+			)
 			if !errors.Is(atClient.err, c.want) {
 				t.Errorf("client: %v, want %v", atClient.err, c.want)
 			}
@@ -83,6 +115,7 @@ func TestPinnedRefuses(t *testing.T) {
 			}
 		})
 	}
+
 	// Our certificates are public, so anybody can send them. The handshake needs the key, too.
 	_, atClient := connect(t, &tls.Config{Certificates: []tls.Certificate{thief}}, PinnedTLS(ca.Pin(), nil))
 	if atClient.err == nil {

@@ -39,6 +39,7 @@ func CheckPolicy(password, username string) error {
 	if len(password) > maxPassword {
 		return fmt.Errorf("%w: it is longer than %d bytes", ErrWeak, maxPassword)
 	}
+
 	lower := strings.ToLower(password)
 	name := strings.ToLower(strings.TrimSpace(username))
 	if name != "" && strings.Contains(lower, name) &&
@@ -51,6 +52,7 @@ func CheckPolicy(password, username string) error {
 	if wellKnown(lower) {
 		return fmt.Errorf("%w: it is one of the first that attackers try", ErrWeak)
 	}
+
 	return nil
 }
 
@@ -64,16 +66,31 @@ func distinct(s string) int {
 
 // runs returns sequences that are easy to type.
 func runs() []string {
-	return []string{"abcdefghijklmnopqrstuvwxyz", "01234567890", "09876543210", "qwertyuiop", "qwertzuiop", "azertyuiop",
-		"asdfghjkl", "zxcvbnm", "yxcvbnm", "1qaz2wsx3edc4rfv5tgb", "1q2w3e4r5t6z7u8i", "1q2w3e4r5t6y7u8i"}
+	return []string{
+		"abcdefghijklmnopqrstuvwxyz",
+		"01234567890",
+		"09876543210",
+		"qwertyuiop",
+		"qwertzuiop",
+		"azertyuiop",
+		"asdfghjkl",
+		"zxcvbnm",
+		"yxcvbnm",
+		"1qaz2wsx3edc4rfv5tgb",
+		"1q2w3e4r5t6z7u8i",
+		"1q2w3e4r5t6y7u8i",
+	}
 }
 
 // words returns common parts of passwords for products like this one. Longer words come before
 // those that they contain.
 func words() []string {
-	return []string{"administrator", "superuser", "password", "passwort", "kennwort", "willkommen", "welcome", "changeme",
-		"letmein", "iloveyou", "operator", "sunshine", "princess", "football", "default", "restore", "cluster", "manager",
-		"backup", "secret", "geheim", "dragon", "monkey", "master", "sesam", "admin", "login"}
+	return []string{
+		"administrator", "superuser", "password", "passwort", "kennwort", "willkommen", "welcome", "changeme",
+		"letmein", "iloveyou", "operator", "sunshine", "princess", "football", "default", "restore",
+		"cluster", "manager",
+		"backup", "secret", "geheim", "dragon", "monkey", "master", "sesam", "admin", "login",
+	}
 }
 
 // wellKnown reports whether too little of a password, given in lower case, remains without
@@ -88,6 +105,7 @@ func leftOver(s string) int {
 	for _, word := range words() {
 		s = strings.ReplaceAll(s, word, "")
 	}
+
 	for _, run := range runs() {
 		for size := len(run); size >= minRun; size-- {
 			for at := 0; at+size <= len(run); at++ {
@@ -95,5 +113,6 @@ func leftOver(s string) int {
 			}
 		}
 	}
+
 	return utf8.RuneCountInString(s)
 }

@@ -37,10 +37,12 @@ func Open(key Key, aad string, sealed []byte) ([]byte, error) {
 	if sealed[0] != sealV1 {
 		return nil, fmt.Errorf("%w: version %d is unknown", ErrSealed, sealed[0])
 	}
+
 	plain, err := sealer(key).Open(nil, nil, sealed[1:], place(aad))
 	if err != nil {
 		return nil, fmt.Errorf("%w: wrong key, wrong context or damaged", ErrSealed)
 	}
+
 	return plain, nil
 }
 
@@ -53,9 +55,11 @@ func sealer(key Key) cipher.AEAD {
 	if err != nil {
 		panic(err)
 	}
+
 	aead, err := cipher.NewGCMWithRandomNonce(block)
 	if err != nil {
 		panic(err)
 	}
+
 	return aead
 }

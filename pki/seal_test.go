@@ -46,11 +46,13 @@ func TestOpenRefuses(t *testing.T) {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
+
 	for i := range sealed {
 		got, err := Open(key, "repository/r1", sealed[:i])
 		if !errors.Is(err, ErrSealed) || got != nil {
 			t.Errorf("cut to %d bytes: %q, %v", i, got, err)
 		}
+
 		for bit := range 8 {
 			changed := slices.Clone(sealed)
 			changed[i] ^= 1 << bit
@@ -68,6 +70,7 @@ func TestOpenOld(t *testing.T) {
 	for i := range key {
 		key[i] = byte(i)
 	}
+
 	old := must[[]byte](t)(hex.DecodeString("01d43d0afd99a2d308e8db3c16b895d364158720cdbbef2e07c31b82dbbdd37fe47b0e"))
 	got, err := Open(key, "repository/r1", old)
 	if err != nil || string(got) != "hidden" {

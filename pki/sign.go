@@ -22,10 +22,12 @@ func (h *Holder) Sign(text []byte) (signature, certificate []byte, err error) {
 	if now == nil {
 		return nil, nil, ErrNoIdentity
 	}
+
 	key, ok := now.cert.PrivateKey.(crypto.Signer)
 	if !ok {
 		return nil, nil, fmt.Errorf("%w: it cannot sign", ErrKey)
 	}
+
 	sum := sha256.Sum256(text)
 	signature, err = key.Sign(rand.Reader, sum[:], crypto.SHA256)
 	return signature, now.cert.Leaf.Raw, err
@@ -38,19 +40,27 @@ func Signer(bundlePEM, certificate, text, signature []byte, at time.Time) (Ident
 	if err != nil {
 		return Identity{}, fmt.Errorf("%w: %w", ErrSignature, err)
 	}
+
 	leaf, err := x509.ParseCertificate(certificate)
 	if err != nil {
 		return Identity{}, fmt.Errorf("%w: certificate: %w", ErrSignature, err)
 	}
+
 	usages := []x509.ExtKeyUsage{x509.ExtKeyUsageAny}
-	_, err = leaf.Verify(x509.VerifyOptions{Roots: poolOf(bundle), CurrentTime: at, KeyUsages: usages})
+	_, err = leaf.Verify(x509.VerifyOptions{
+		Roots:       poolOf(bundle),
+		CurrentTime: at,
+		KeyUsages:   usages,
+	})
 	if err != nil {
 		return Identity{}, fmt.Errorf("%w: certificate: %w", ErrSignature, err)
 	}
+
 	key, ok := leaf.PublicKey.(*ecdsa.PublicKey)
 	sum := sha256.Sum256(text)
 	if !ok || !ecdsa.VerifyASN1(key, sum[:], signature) {
 		return Identity{}, fmt.Errorf("%w: it does not match the text", ErrSignature)
 	}
+
 	return IdentityOf(leaf)
 }

@@ -14,6 +14,7 @@ func TestSignedText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	other, err := NewCA("grid", now)
 	if err != nil {
 		t.Fatal(err)
@@ -22,6 +23,7 @@ func TestSignedText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	csr, err := NewCSR(key)
 	if err != nil {
 		t.Fatal(err)
@@ -30,6 +32,7 @@ func TestSignedText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var h Holder
 	if _, _, err := h.Sign([]byte("x")); !errors.Is(err, ErrNoIdentity) {
 		t.Errorf("signing without a certificate: %v", err)
@@ -37,6 +40,7 @@ func TestSignedText(t *testing.T) {
 	if err := h.Set(cert, key, ca.CertPEM()); err != nil {
 		t.Fatal(err)
 	}
+
 	sig, der, err := h.Sign([]byte("text"))
 	if err != nil {
 		t.Fatal(err)
@@ -45,16 +49,32 @@ func TestSignedText(t *testing.T) {
 	if err != nil || who.ID != "n1" {
 		t.Errorf("%+v, %v", who, err)
 	}
+
 	for name, check := range map[string]func() error{
-		"another text":      func() error { _, err := Signer(ca.CertPEM(), der, []byte("texts"), sig, now); return err },
-		"another authority": func() error { _, err := Signer(other.CertPEM(), der, []byte("text"), sig, now); return err },
+		"another text": func() error {
+			_, err := Signer(ca.CertPEM(), der, []byte("texts"), sig, now)
+			return err
+		},
+		"another authority": func() error {
+			_, err := Signer(other.CertPEM(), der, []byte("text"), sig, now)
+			return err
+		},
 		"another time": func() error {
 			_, err := Signer(ca.CertPEM(), der, []byte("text"), sig, now.Add(2*time.Hour))
 			return err
 		},
-		"no certificate": func() error { _, err := Signer(ca.CertPEM(), nil, []byte("text"), sig, now); return err },
-		"no signature":   func() error { _, err := Signer(ca.CertPEM(), der, []byte("text"), nil, now); return err },
-		"no authority":   func() error { _, err := Signer(nil, der, []byte("text"), sig, now); return err },
+		"no certificate": func() error {
+			_, err := Signer(ca.CertPEM(), nil, []byte("text"), sig, now)
+			return err
+		},
+		"no signature": func() error {
+			_, err := Signer(ca.CertPEM(), der, []byte("text"), nil, now)
+			return err
+		},
+		"no authority": func() error {
+			_, err := Signer(nil, der, []byte("text"), sig, now)
+			return err
+		},
 	} {
 		if err := check(); !errors.Is(err, ErrSignature) {
 			t.Errorf("%s: %v", name, err)

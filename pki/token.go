@@ -35,7 +35,12 @@ type Token struct {
 // NewToken returns a token with a new id and secret.
 func NewToken(manager bool, pin string) Token {
 	secret := NewSecret()
-	return Token{Manager: manager, ID: NewID(), Secret: text.EncodeToString(secret[:]), Pin: pin}
+	return Token{
+		Manager: manager,
+		ID:      NewID(),
+		Secret:  text.EncodeToString(secret[:]),
+		Pin:     pin,
+	}
 }
 
 // ParseToken reads the text of a token, and ignores space around it. Each token has exactly one
@@ -46,11 +51,19 @@ func ParseToken(s string) (Token, error) {
 	if !ok {
 		return Token{}, fmt.Errorf("%w: it does not begin with %q", ErrToken, TokenPrefix)
 	}
+
 	parts := strings.Split(rest, "-")
 	if len(parts) != 4 {
 		return Token{}, fmt.Errorf("%w: it has %d parts instead of 5; was it copied whole?", ErrToken, 1+len(parts))
 	}
-	t := Token{Manager: parts[0] == "m", ID: parts[1], Secret: parts[2], Pin: parts[3]}
+
+	t := Token{
+		Manager: parts[0] == "m",
+		ID:      parts[1],
+		Secret:  parts[2],
+		Pin:     parts[3],
+	}
+
 	if parts[0] != "m" && parts[0] != "a" {
 		return Token{}, fmt.Errorf("%w: its second part is neither a (agent) nor m (manager)", ErrToken)
 	}
@@ -60,10 +73,12 @@ func ParseToken(s string) (Token, error) {
 	if !isText(t.Secret, secretBytes) {
 		return Token{}, fmt.Errorf("%w: its secret is damaged; was it copied whole, in lower case?", ErrToken)
 	}
+
 	digest, err := hex.DecodeString(t.Pin)
 	if err != nil || len(digest) != sha256.Size || strings.ToLower(t.Pin) != t.Pin {
 		return Token{}, fmt.Errorf("%w: its pin is damaged; was it copied whole, in lower case?", ErrToken)
 	}
+
 	return t, nil
 }
 

@@ -17,6 +17,7 @@ func TestTokenRoundTrip(t *testing.T) {
 		if !form.MatchString(token.String()) {
 			t.Errorf("token %s", token)
 		}
+
 		got, err := ParseToken(" " + token.String() + "\n")
 		if err != nil || got != token || got.Manager != manager {
 			t.Errorf("read back %+v, %v, want %+v", got, err, token)
@@ -83,8 +84,10 @@ func TestRandomTexts(t *testing.T) {
 		if seen[id] || seen[bearer] {
 			t.Fatal("the same twice")
 		}
+
 		seen[id], seen[bearer] = true, true
 	}
+
 	one, two := NewSecret(), NewSecret()
 	if one == two || !strings.HasPrefix(NewBearer(BearerSession), "bcms_") {
 		t.Error("the same secret twice, or a session without its prefix")
@@ -111,9 +114,12 @@ func TestEqualHash(t *testing.T) {
 
 func FuzzParseToken(f *testing.F) {
 	good := NewToken(true, samplePin).String()
-	for _, seed := range []string{"", "bcm1-", good, good[:40], strings.ToUpper(good), "bcm1-a---", good + "-", " " + good + "\t"} {
+	for _, seed := range []string{
+		"", "bcm1-", good, good[:40], strings.ToUpper(good), "bcm1-a---", good + "-", " " + good + "\t",
+	} {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, in string) {
 		token, err := ParseToken(in)
 		if err != nil {
@@ -122,6 +128,7 @@ func FuzzParseToken(f *testing.F) {
 			}
 			return
 		}
+
 		if token.String() != strings.TrimSpace(in) {
 			t.Errorf("%q was read as %q", in, token)
 		}

@@ -11,6 +11,7 @@ func Distance(a, b string) int {
 	for j := range last {
 		last[j] = j
 	}
+
 	for i := range len(a) {
 		row := make([]int, len(b)+1)
 		row[0] = i + 1
@@ -19,12 +20,15 @@ func Distance(a, b string) int {
 			if a[i] == b[j] {
 				cost = 0
 			}
+
 			row[j+1] = min(last[j+1]+1, row[j]+1, last[j]+cost)
 			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
 				row[j+1] = min(row[j+1], before[j-1]+1)
 			}
 		}
+
 		before, last = last, row
 	}
+
 	return last[len(b)]
 }

@@ -78,7 +78,8 @@ type listener struct {
 // Close returns when the port refuses connections, also if another goroutine is closing it.
 func (l listener) Close() error { return l.stop() }
 
-// shutDown stops all copies of the socket. It closes l first, so that Accept returns [net.ErrClosed].
+// shutDown stops all copies of the socket. It closes l first, so that Accept returns
+// [net.ErrClosed].
 func shutDown(l *net.TCPListener) error {
 	socket, err := l.File()
 	if err != nil {

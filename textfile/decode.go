@@ -35,6 +35,7 @@ func ReadFrom(r io.Reader, name string, most int64) ([]byte, error) {
 	if data, err = Decode(data); err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
+
 	return data, nil
 }
 
@@ -46,6 +47,7 @@ func raw(r io.Reader, name string, most int64) ([]byte, error) {
 	if int64(len(data)) > most {
 		return nil, fmt.Errorf("%s has more than %d bytes", name, most)
 	}
+
 	return data, nil
 }
 
@@ -59,28 +61,35 @@ func isUTF16(data []byte) bool {
 // UTF-8, UTF-16 with a byte-order mark, and Windows-1252 if no other code page is plausible.
 func Decode(data []byte) ([]byte, error) {
 	if bytes.HasPrefix(data, []byte("PK\x03\x04")) { // ZIP, the container of .xlsx, .docx and .odt
-		return nil, errors.New(`this is a spreadsheet, a document or an archive; save a table as "CSV UTF-8", and other text as a plain text file`)
+		return nil, errors.New(`this is a spreadsheet, a document or an archive; ` +
+			`save a table as "CSV UTF-8", and other text as a plain text file`)
 	}
+
 	text, _, err := transform.Bytes(utf.BOMOverride(transform.Nop), data)
 	if err != nil {
 		return nil, err
 	}
+
 	at := bytes.IndexRune(text, utf8.RuneError)
 	if at >= 0 && isUTF16(data) {
 		return nil, fmt.Errorf("line %d: the UTF-16 text is damaged; save the file as UTF-8", lineOf(text, at))
 	}
 	if at := bytes.IndexByte(text, 0); at >= 0 {
-		return nil, fmt.Errorf("line %d: there is a NUL character, which text does not have; save the file as UTF-8", lineOf(text, at))
+		return nil, fmt.Errorf("line %d: there is a NUL character, which text does not have; save the file as UTF-8",
+			lineOf(text, at))
 	}
+
 	if !utf8.Valid(text) {
 		if text, err = western(text); err != nil {
 			return nil, err
 		}
 	}
+
 	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
 	if !bytes.Contains(text, []byte("\n")) {
 		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n")) // line endings of the classic Mac OS
 	}
+
 	// Concatenated files have byte-order marks at the beginning of later lines, too.
 	text = bytes.TrimPrefix(text, []byte(byteOrderMark))
 	return bytes.ReplaceAll(text, []byte("\n"+byteOrderMark), []byte("\n")), nil
@@ -96,20 +105,28 @@ const sure = "ÄÖÜäöüßÉé"
 // western decodes text that is certainly Windows-1252, and returns an error for any other.
 func western(text []byte) ([]byte, error) {
 	rows := bytes.Split(text, []byte("\n"))
-	mixed := slices.ContainsFunc(rows, func(row []byte) bool { return utf8.Valid(row) && utf8.RuneCount(row) < len(row) })
+	mixed := slices.ContainsFunc(rows, func(row []byte) bool {
+		return utf8.Valid(row) && utf8.RuneCount(row) < len(row)
+	})
+
 	decoder := charmap.Windows1252.NewDecoder()
 	for i, row := range rows {
 		if utf8.Valid(row) {
 			continue
 		}
+
 		decoded, err := decoder.Bytes(row)
 		if err != nil {
 			return nil, err
 		}
+
 		if mixed || slices.ContainsFunc(words(decoded), isForeign) {
-			return nil, fmt.Errorf("line %d: some characters are not in UTF-8; save the file as UTF-8 (of a table: \"CSV UTF-8\")", i+1)
+			return nil, fmt.Errorf(
+				"line %d: some characters are not in UTF-8; save the file as UTF-8 (of a table: \"CSV UTF-8\")",
+				i+1)
 		}
 	}
+
 	return decoder.Bytes(text)
 }
 
@@ -146,10 +163,12 @@ func FirstLine(r io.Reader, name string) (string, error) {
 			return "", fmt.Errorf("reading %s: %w", name, err)
 		}
 	}
+
 	text, err := Decode(data)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", name, err)
 	}
+
 	line, _, _ := strings.Cut(string(text), "\n")
 	switch {
 	case line == "":
@@ -157,5 +176,6 @@ func FirstLine(r io.Reader, name string) (string, error) {
 	case len(line) > maxLine:
 		return "", fmt.Errorf("%s: the first line has more than %d bytes", name, maxLine)
 	}
+
 	return line, nil
 }

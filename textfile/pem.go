@@ -33,19 +33,24 @@ func ReadPEMFrom(r io.Reader, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	format, convert := otherFormat(data)
 	if format == "" {
 		if data, err = Decode(data); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
+
 		if bytes.Contains(data, []byte("-----BEGIN PKCS7-----")) {
 			format = "a PKCS #7 file"
 			convert = "openssl pkcs7 -print_certs -in FILE -out cert.pem"
 		}
 	}
+
 	if format != "" {
-		return nil, fmt.Errorf("%s is %s, not PEM; convert it: %s", name, format, strings.ReplaceAll(convert, "FILE", ShellWord(name)))
+		return nil, fmt.Errorf("%s is %s, not PEM; convert it: %s",
+			name, format, strings.ReplaceAll(convert, "FILE", ShellWord(name)))
 	}
+
 	return Unindent(data), nil
 }
 
@@ -90,20 +95,27 @@ func otherFormat(data []byte) (format, convert string) {
 			Data      []byte
 		}
 	)
-	is := func(to any) bool { _, err := asn1.Unmarshal(data, to); return err == nil }
+
+	is := func(to any) bool {
+		_, err := asn1.Unmarshal(data, to)
+		return err == nil
+	}
 	if len(data) == 0 || data[0] != 0x30 || !is(&content) {
 		return "", ""
 	}
+
 	switch _, err := x509.ParseCertificates(data); {
 	case err == nil:
 		return "a certificate in DER", "openssl x509 -inform der -in FILE -out cert.pem"
 	case is(&versioned) && versioned.Version == 3:
-		return "a PKCS #12 (PFX) file", "openssl pkcs12 -in FILE -nokeys -out cert.pem, and openssl pkcs12 -in FILE -nocerts -nodes -out key.pem"
+		return "a PKCS #12 (PFX) file", "openssl pkcs12 -in FILE -nokeys -out cert.pem, " +
+			"and openssl pkcs12 -in FILE -nocerts -nodes -out key.pem"
 	case is(&signed):
 		return "a PKCS #7 file", "openssl pkcs7 -inform der -print_certs -in FILE -out cert.pem"
 	case is(&versioned) && versioned.Version <= 1, is(&encrypted):
 		return "a private key in DER", "openssl pkey -inform der -in FILE -out key.pem"
 	}
+
 	return "a file in DER", "openssl x509 -inform der -in FILE -out cert.pem"
 }
 

@@ -23,13 +23,19 @@ func certificate(t *testing.T) (cert, key []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "test"}, NotAfter: time.Now().Add(time.Hour)}
+
+	template := &x509.Certificate{
+		SerialNumber: big.NewInt(1),
+		Subject:      pkix.Name{CommonName: "test"},
+		NotAfter:     time.Now().Add(time.Hour),
+	}
 	if cert, err = x509.CreateCertificate(rand.Reader, template, template, private.Public(), private); err != nil {
 		t.Fatal(err)
 	}
 	if key, err = x509.MarshalPKCS8PrivateKey(private); err != nil {
 		t.Fatal(err)
 	}
+
 	return cert, key
 }
 
@@ -39,8 +45,12 @@ func TestReadPEM(t *testing.T) {
 	text := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
 	indented := "    " + strings.ReplaceAll(text, "\n", "  \n    ")
 	for name, saved := range map[string]string{
-		"plain": text, "of Windows": "\uFEFF" + strings.ReplaceAll(text, "\n", "\r\n"), "UTF-16": in(t, littleEndian, text),
-		"with a heading": "Bag Attributes\n    friendlyName: Büro\n" + text, "indented": indented, "without the last newline": strings.TrimSpace(text),
+		"plain":                    text,
+		"of Windows":               "\uFEFF" + strings.ReplaceAll(text, "\n", "\r\n"),
+		"UTF-16":                   in(t, littleEndian, text),
+		"with a heading":           "Bag Attributes\n    friendlyName: Büro\n" + text,
+		"indented":                 indented,
+		"without the last newline": strings.TrimSpace(text),
 	} {
 		got, err := ReadPEMFrom(strings.NewReader(saved), "f")
 		block, _ := pem.Decode(got)
@@ -84,6 +94,7 @@ func TestOtherFormats(t *testing.T) {
 	if err != nil {
 		t.Skip("openssl is not installed")
 	}
+
 	dir := t.TempDir()
 	run := func(command string) {
 		t.Helper()
@@ -94,6 +105,7 @@ func TestOtherFormats(t *testing.T) {
 			t.Fatalf("%s: %v\n%s", command, err, out)
 		}
 	}
+
 	der, key := certificate(t)
 	write := func(name string, data []byte) {
 		t.Helper()
@@ -101,14 +113,21 @@ func TestOtherFormats(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	write("a b.cer", der)
 	write("key.der", key)
 	write("c.pem", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
 	write("k.pem", pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))
 	run("openssl pkcs12 -export -in c.pem -inkey k.pem -passout pass: -out both.pfx")
-	run("openssl crl2pkcs7 -nocrl -certfile c.pem -outform der -out chain.p7b; openssl crl2pkcs7 -nocrl -certfile c.pem -out text.p7b")
+	run("openssl crl2pkcs7 -nocrl -certfile c.pem -outform der -out chain.p7b; " +
+		"openssl crl2pkcs7 -nocrl -certfile c.pem -out text.p7b")
+
 	for name, makes := range map[string]string{
-		"a b.cer": "cert.pem", "key.der": "key.pem", "both.pfx": "cert.pem key.pem", "chain.p7b": "cert.pem", "text.p7b": "cert.pem",
+		"a b.cer":   "cert.pem",
+		"key.der":   "key.pem",
+		"both.pfx":  "cert.pem key.pem",
+		"chain.p7b": "cert.pem",
+		"text.p7b":  "cert.pem",
 	} {
 		file := filepath.Join(dir, name)
 		_, err := ReadPEM(file)
@@ -116,18 +135,22 @@ func TestOtherFormats(t *testing.T) {
 			t.Errorf("%s was accepted", name)
 			continue
 		}
+
 		_, command, _ := strings.Cut(err.Error(), "convert it: ")
 		command = strings.ReplaceAll(command, ", and ", "\n")
 		run(strings.ReplaceAll(command, "pkcs12", "pkcs12 -passin pass:"))
+
 		for made := range strings.FieldsSeq(makes) {
 			text, err := ReadPEM(filepath.Join(dir, made))
 			block, _ := pem.Decode(text)
 			if err != nil || block == nil || string(block.Bytes) != string(der) && string(block.Bytes) != string(key) {
 				t.Errorf("%s: %s: %v\n%s", name, made, err, text)
 			}
+
 			os.Remove(filepath.Join(dir, made))
 		}
 	}
+
 	odd, err := asn1.Marshal(struct{ A int }{7})
 	if err != nil {
 		t.Fatal(err)

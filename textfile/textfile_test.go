@@ -20,6 +20,7 @@ func in(t *testing.T, e encoding.Encoding, text string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return out
 }
 
@@ -30,11 +31,23 @@ var (
 
 // Decode returns the same text regardless of how an editor saved it.
 func TestDecode(t *testing.T) {
-	for _, text := range []string{"", "a", "name: Büro\nsite: Größe\n", "one\n\ntwo  \n", "Öl, Süß", "Käthe Köhler-Müßig\nÄpfel\n"} {
+	for _, text := range []string{
+		"",
+		"a",
+		"name: Büro\nsite: Größe\n",
+		"one\n\ntwo  \n",
+		"Öl, Süß",
+		"Käthe Köhler-Müßig\nÄpfel\n",
+	} {
 		windows := strings.ReplaceAll(text, "\n", "\r\n")
 		for name, saved := range map[string]string{
-			"UTF-8": text, "UTF-8 of Windows": "\uFEFF" + windows, "CRLF": windows, "CR": strings.ReplaceAll(text, "\n", "\r"),
-			"UTF-16 LE": in(t, littleEndian, windows), "UTF-16 BE": in(t, bigEndian, text), "Windows-1252": in(t, charmap.Windows1252, windows),
+			"UTF-8":            text,
+			"UTF-8 of Windows": "\uFEFF" + windows,
+			"CRLF":             windows,
+			"CR":               strings.ReplaceAll(text, "\n", "\r"),
+			"UTF-16 LE":        in(t, littleEndian, windows),
+			"UTF-16 BE":        in(t, bigEndian, text),
+			"Windows-1252":     in(t, charmap.Windows1252, windows),
 		} {
 			got, err := Decode([]byte(saved))
 			if err != nil || string(got) != text {
@@ -42,6 +55,7 @@ func TestDecode(t *testing.T) {
 			}
 		}
 	}
+
 	got, err := Decode([]byte("\uFEFFone\r\n\uFEFFtwo"))
 	if err != nil || string(got) != "one\ntwo" {
 		t.Errorf("joined files: %q, %v", got, err)
@@ -85,17 +99,20 @@ func TestFirstLine(t *testing.T) {
 			t.Errorf("%q: %q, %v", text, got, err)
 		}
 	}
+
 	r, w := io.Pipe() // stays open
 	go w.Write([]byte("secret\n"))
 	got, err := FirstLine(r, "f")
 	if err != nil || got != "secret" {
 		t.Errorf("%q, %v", got, err)
 	}
+
 	for _, empty := range []string{"", "\n", "\r\nsecret", "\uFEFF"} {
 		if got, err := FirstLine(strings.NewReader(empty), "f"); !errors.Is(err, ErrEmpty) {
 			t.Errorf("%q: %q, %v", empty, got, err)
 		}
 	}
+
 	if _, err := FirstLine(strings.NewReader(strings.Repeat("x", 5000)), "f"); err == nil {
 		t.Error("a line of 5000 bytes was accepted")
 	}
@@ -110,6 +127,7 @@ func TestReadBounds(t *testing.T) {
 	if err != nil || string(got) != "12345" {
 		t.Errorf("%q, %v", got, err)
 	}
+
 	_, err = Read(file, 4)
 	if err == nil || !strings.Contains(err.Error(), file) {
 		t.Error(err)

@@ -21,6 +21,7 @@ func console() (fs.FS, error) {
 	if _, err := fs.Stat(dist, page); err == nil {
 		return dist, nil
 	}
+
 	return fs.Sub(fallback, "fallback")
 }
 

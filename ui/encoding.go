@@ -22,6 +22,7 @@ func choose(accept string, have []string) string {
 			best, top = name, w
 		}
 	}
+
 	return best
 }
 
@@ -40,6 +41,7 @@ func (a accepted) of(name string) float64 {
 	if name == identity {
 		return 0.0001
 	}
+
 	return 0
 }
 
@@ -56,8 +58,10 @@ func parseAccept(header string) accepted {
 		if name == "x-gzip" {
 			name = "gzip"
 		}
+
 		weights[name] = weight(params)
 	}
+
 	return weights
 }
 
@@ -68,11 +72,14 @@ func weight(params string) float64 {
 		if !strings.EqualFold(strings.TrimSpace(key), "q") {
 			continue
 		}
+
 		w, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
 		if err != nil || w < 0 || w > 1 {
 			return 0
 		}
+
 		return w
 	}
+
 	return 1
 }

@@ -33,27 +33,37 @@ func readFiles(tree fs.FS) (map[string]*file, error) {
 		if err != nil || entry.IsDir() || strings.HasPrefix(entry.Name(), ".") {
 			return err
 		}
+
 		body, err := fs.ReadFile(tree, name)
 		if err != nil {
 			return err
 		}
+
 		plain, encoding := split(name)
 		f := files[plain]
 		if f == nil {
-			f = &file{kind: kind(plain), forms: map[string][]byte{}, tags: map[string]string{}}
+			f = &file{
+				kind:  kind(plain),
+				forms: map[string][]byte{},
+				tags:  map[string]string{},
+			}
+
 			files[plain] = f
 		}
+
 		f.add(encoding, body)
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	for name, f := range files {
 		if err := f.complete(); err != nil {
 			return nil, fmt.Errorf("console file %s: %w", name, err)
 		}
 	}
+
 	return files, nil
 }
 
@@ -65,6 +75,7 @@ func split(name string) (plain, encoding string) {
 	if p, ok := strings.CutSuffix(name, ".gz"); ok {
 		return p, "gzip"
 	}
+
 	return name, identity
 }
 
@@ -83,10 +94,12 @@ func (f *file) complete() error {
 	if _, ok := f.forms[identity]; ok {
 		return nil
 	}
+
 	packed, ok := f.forms["gzip"]
 	if !ok {
 		return fmt.Errorf("there is neither a plain nor a gzip form")
 	}
+
 	f.tags[identity] = etag(packed, "-plain")
 	return nil
 }
@@ -97,10 +110,12 @@ func (f *file) body(encoding string) ([]byte, error) {
 	if body, ok := f.forms[encoding]; ok {
 		return body, nil
 	}
+
 	unpack, err := gzip.NewReader(bytes.NewReader(f.forms["gzip"]))
 	if err != nil {
 		return nil, err
 	}
+
 	return io.ReadAll(unpack)
 }
 
@@ -128,8 +143,10 @@ func kind(name string) string {
 	case ".json":
 		return "application/json"
 	}
+
 	if t := mime.TypeByExtension(path.Ext(name)); t != "" {
 		return t
 	}
+
 	return "application/octet-stream"
 }

@@ -21,8 +21,8 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-%
 	"img-src 'self' data:; font-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
 
-// prefixHeader names the request header with the path below which a reverse proxy serves the console,
-// such as /backup. The caller has checked it.
+// prefixHeader names the request header with the path below which a reverse proxy serves the
+// console, such as /backup. The caller has checked it.
 const prefixHeader = "X-Forwarded-Prefix"
 
 // Handler returns a handler that serves the console. It answers GET and HEAD for the console's
@@ -37,10 +37,12 @@ func Handler() http.Handler {
 	if err != nil {
 		panic(fmt.Sprintf("ui: embedded console: %v", err))
 	}
+
 	files, err := readFiles(tree)
 	if err != nil {
 		panic(fmt.Sprintf("ui: embedded console: %v", err))
 	}
+
 	return &site{files: files}
 }
 
@@ -57,6 +59,7 @@ func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "method not allowed", http.StatusMethodNotAllowed)
 		return
 	}
+
 	name := strings.TrimPrefix(path.Clean("/"+r.URL.Path), "/")
 	f, found := s.files[name]
 	switch {
@@ -87,10 +90,12 @@ func (s *site) servePage(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the page cannot be read", http.StatusInternalServerError)
 		return
 	}
+
 	h := w.Header()
 	h.Set("Content-Security-Policy", fmt.Sprintf(policy, nonce))
 	h.Set("Cache-Control", "no-store")
 	body = bytes.ReplaceAll(body, []byte(nonceMark), []byte(nonce))
+
 	// The page is served for paths of any depth, so its links must not be relative.
 	body = bytes.ReplaceAll(body, []byte(`="./`), []byte(`="`+r.Header.Get(prefixHeader)+"/"))
 	send(w, r, s.files[page].kind, body)
@@ -107,22 +112,27 @@ func serveFile(w http.ResponseWriter, r *http.Request, f *file, immutable bool) 
 	} else {
 		h.Set("Cache-Control", "no-cache")
 	}
+
 	if len(f.names) > 0 {
 		h.Set("Vary", "Accept-Encoding")
 	}
+
 	h.Set("ETag", f.tags[encoding])
 	if matches(r.Header.Get("If-None-Match"), f.tags[encoding]) {
 		w.WriteHeader(http.StatusNotModified)
 		return
 	}
+
 	body, err := f.body(encoding)
 	if err != nil {
 		http.Error(w, "the file cannot be read", http.StatusInternalServerError)
 		return
 	}
+
 	if encoding != identity {
 		h.Set("Content-Encoding", encoding)
 	}
+
 	send(w, r, f.kind, body)
 }
 
@@ -135,6 +145,7 @@ func matches(header, tag string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -143,6 +154,7 @@ func send(w http.ResponseWriter, r *http.Request, kind string, body []byte) {
 	h.Set("Content-Type", kind)
 	h.Set("Content-Length", strconv.Itoa(len(body)))
 	w.WriteHeader(http.StatusOK)
+
 	if r.Method != http.MethodHead {
 		_, _ = w.Write(body) // an error means that the client disconnected
 	}

@@ -23,14 +23,17 @@ func packed(t *testing.T, text string) []byte {
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	return buf.Bytes()
 }
 
 func testSite(t *testing.T) *site {
 	t.Helper()
 	files, err := readFiles(fstest.MapFS{
-		".gitkeep":             {},
-		"index.html":           {Data: []byte(`<html><script nonce="BCM_NONCE" src="./assets/a-1.js"></script></html>`)},
+		".gitkeep": {},
+		"index.html": {
+			Data: []byte(`<html><script nonce="BCM_NONCE" src="./assets/a-1.js"></script></html>`),
+		},
 		"theme.js":             {Data: []byte("theme")},
 		"assets/a-1.js.gz":     {Data: packed(t, script)},
 		"assets/a-1.js.br":     {Data: []byte("pretend this is brotli")},
@@ -39,6 +42,7 @@ func testSite(t *testing.T) *site {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return &site{files: files}
 }
 
@@ -48,6 +52,7 @@ func get(t *testing.T, h http.Handler, path string, headers ...string) *httptest
 	for i := 0; i+1 < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
+
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, r)
 	return w
@@ -97,8 +102,10 @@ func TestNonce(t *testing.T) {
 		if !strings.Contains(w.Body.String(), `nonce="`+nonce+`"`) || strings.Contains(w.Body.String(), nonceMark) {
 			t.Fatalf("the page does not contain the nonce of its policy: %s", w.Body)
 		}
+
 		seen[nonce] = true
 	}
+
 	if len(seen) != 2 {
 		t.Fatal("two responses have the same nonce")
 	}
@@ -133,17 +140,20 @@ func TestEncodings(t *testing.T) {
 		if want == "" && w.Body.String() != script {
 			t.Errorf("the uncompressed file is %q", w.Body)
 		}
+
 		tag := w.Header().Get("ETag")
 		other, taken := tags[tag]
 		if taken && other != want {
 			t.Errorf("%q and %q have the same ETag %s", other, want, tag)
 		}
+
 		tags[tag] = want
 		again := get(t, s, "/assets/a-1.js", "Accept-Encoding", accept, "If-None-Match", `"x", W/`+tag)
 		if again.Code != http.StatusNotModified || again.Body.Len() != 0 {
 			t.Errorf("Accept-Encoding %q: status %d for a matching ETag, want 304", accept, again.Code)
 		}
 	}
+
 	if len(tags) != 3 {
 		t.Errorf("%d ETags for three encodings", len(tags))
 	}
@@ -171,6 +181,7 @@ func TestChoose(t *testing.T) {
 			t.Errorf("choose(%q) = %q, want %q", c.accept, got, c.want)
 		}
 	}
+
 	if got := choose("br, gzip", nil); got != identity {
 		t.Errorf("a file without compressed forms is sent as %q", got)
 	}
@@ -180,9 +191,11 @@ func TestMethods(t *testing.T) {
 	s := testSite(t)
 	w := httptest.NewRecorder()
 	s.ServeHTTP(w, httptest.NewRequest(http.MethodHead, "/theme.js", nil))
+
 	if w.Code != 200 || w.Body.Len() != 0 || w.Header().Get("Content-Length") != "5" {
 		t.Errorf("HEAD: %d, %d bytes, length %q", w.Code, w.Body.Len(), w.Header().Get("Content-Length"))
 	}
+
 	w = httptest.NewRecorder()
 	s.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/", nil))
 	if w.Code != http.StatusMethodNotAllowed || w.Header().Get("Allow") != "GET, HEAD" {
@@ -205,11 +218,13 @@ func TestFallbackPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := &site{files: files}
 	w := get(t, s, "/nodes")
 	if w.Code != 200 || !strings.Contains(w.Body.String(), "make build") {
 		t.Fatalf("the fallback page does not say how to get the console: %d %s", w.Code, w.Body)
 	}
+
 	w = get(t, s, "/fallback.css")
 	if w.Code != 200 || !strings.HasPrefix(w.Header().Get("Content-Type"), "text/css") {
 		t.Fatalf("fallback.css: %d %s", w.Code, w.Header().Get("Content-Type"))

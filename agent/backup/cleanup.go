@@ -44,6 +44,7 @@ func (r *Role) CleanUp(ctx context.Context, o fsm.Order) *result.Cleanup {
 	for _, s := range h.runner.Secrets {
 		missing = append(missing, s.Name)
 	}
+
 	h.runner.Secrets = nil
 
 	cleaned := h.cleanUp(ctx, fsm.Interrupted)

@@ -55,6 +55,7 @@ func TestPostRunsAfterPanic(t *testing.T) {
 
 func TestSlowPostOfWithdrawnBackup(t *testing.T) {
 	t.Parallel()
+
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(agent.ErrWithdrawn)
 
@@ -70,6 +71,7 @@ func TestMaxRuntimeWithoutManagers(t *testing.T) {
 			<-ctx.Done()
 			return backup.ErrCanceled
 		})
+
 		want := "longer than 1h"
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -101,6 +103,7 @@ func TestCleanupAfterRestartHasNoSecrets(t *testing.T) {
 		Commands:   &fsm.CommandAccess{Secrets: []fsm.OpenSecret{{Name: "TOKEN", Value: "sesame"}}},
 		Repository: &fsm.RepositoryAccess{Password: "sesame"},
 	})
+
 	data, err := fsm.Encode(kept)
 	if err != nil || bytes.Contains(data, []byte("sesame")) {
 		t.Errorf("got %q (%v), want no secret", data, err)

@@ -38,16 +38,26 @@ type Command struct {
 func newCommand(ctx context.Context, words []string) (*Command, error) {
 	program, err := exec.LookPath(words[0])
 	if err != nil && len(words) == 1 && strings.ContainsAny(words[0], " \t\n") {
-		return nil, fmt.Errorf("there is no program %q: to run a whole command line, use --shell, or in a hook the three words sh, -c and the line", bounded(words[0]))
+		return nil, fmt.Errorf(
+			"there is no program %q: to run a whole command line, use --shell, "+
+				"or in a hook the three words sh, -c and the line",
+			bounded(words[0]))
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	cmd := exec.CommandContext(ctx, program, words[1:]...)
 	cmd.Args[0] = words[0]
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	return &Command{Cmd: cmd, Name: filepath.Base(words[0]), exited: make(chan struct{})}, nil
+
+	return &Command{
+		Cmd:    cmd,
+		Name:   filepath.Base(words[0]),
+		exited: make(chan struct{}),
+	}, nil
 }
 
 // checkedPipes is put before scripts for shells other than bash. Without pipefail, half a dump
@@ -84,6 +94,7 @@ func (c *Command) Start() error {
 	if err := c.Cmd.Start(); err != nil {
 		return explain(err, c.Path, c.user)
 	}
+
 	return nil
 }
 
@@ -114,6 +125,7 @@ func (c *Command) Wait() error {
 	if err != nil && c.ProcessState.ExitCode() == notFound && isCRLF(c.Path) {
 		return fmt.Errorf("%w: %w", err, errCRLF(c.Path))
 	}
+
 	return err
 }
 

@@ -34,6 +34,7 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 	if err := os.MkdirAll(r.scratch, 0o700); err != nil {
 		return out, fmt.Errorf("%w: %w", ErrTarget, err)
 	}
+
 	dir, err := os.MkdirTemp(r.scratch, "drill-")
 	if err != nil {
 		return out, fmt.Errorf("%w: %w", ErrTarget, err)
@@ -41,24 +42,51 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
 	begun := time.Now()
-	d := &drill{engine: r.engine, repo: repo, snapshot: SnapshotID(o.Snapshot), dir: dir, most: maxDrill, seen: make(map[string][]Entry)}
+	d := &drill{
+		engine:   r.engine,
+		repo:     repo,
+		snapshot: SnapshotID(o.Snapshot),
+		dir:      dir,
+		most:     maxDrill,
+		seen:     make(map[string][]Entry),
+	}
+
 	d.meter = NewMeter("drill", ev)
 	defer d.meter.Stop()
+
 	if err := d.run(ctx, o.ID, o.Files); err != nil {
 		return out, err
 	}
-	report := fsm.Report{Job: o.ID, Backup: o.Backup, Snapshot: o.Snapshot, Node: r.identity.Identity().ID, At: fsm.At(time.Now()),
-		Took: time.Since(begun), Files: d.files, Bytes: d.bytes, Mismatches: int64(len(d.wrong))}
+
+	report := fsm.Report{
+		Job:        o.ID,
+		Backup:     o.Backup,
+		Snapshot:   o.Snapshot,
+		Node:       r.identity.Identity().ID,
+		At:         fsm.At(time.Now()),
+		Took:       time.Since(begun),
+		Files:      d.files,
+		Bytes:      d.bytes,
+		Mismatches: int64(len(d.wrong)),
+	}
 	if report.Signature, report.Certificate, err = r.identity.Sign(report.Signed()); err != nil {
 		return out, err
 	}
+
 	out.Report = &report
-	out.Stats = fsm.Stats{Files: d.files, Bytes: d.bytes, Warnings: int64(len(d.wrong))}
+	out.Stats = fsm.Stats{
+		Files:    d.files,
+		Bytes:    d.bytes,
+		Warnings: int64(len(d.wrong)),
+	}
+
 	out.Warnings = warningTexts(d.wrong)
 	r.list(&out, d.wrong)
 	if len(d.wrong) > 0 {
-		err = fmt.Errorf("%w: %d of %d files were not restored correctly, the first: %s", ErrCorrupt, len(d.wrong), d.files+int64(len(d.wrong)), d.wrong[0])
+		err = fmt.Errorf("%w: %d of %d files were not restored correctly, the first: %s",
+			ErrCorrupt, len(d.wrong), d.files+int64(len(d.wrong)), d.wrong[0])
 	}
+
 	return out, err
 }
 
@@ -83,6 +111,7 @@ func (d *drill) run(ctx context.Context, id string, wanted int) error {
 	if err != nil {
 		return err
 	}
+
 	left := d.most
 	for i, rank := range draws(id, total, wanted) {
 		name, entry, err := d.find(ctx, rank)
@@ -92,20 +121,25 @@ func (d *drill) run(ctx context.Context, id string, wanted int) error {
 		if name == "" || entry.Size > left {
 			continue
 		}
+
 		left -= entry.Size
 		d.meter.AddTotal(1, entry.Size)
 		d.meter.Item(name)
+
 		if err := d.try(ctx, name, filepath.Join(d.dir, fmt.Sprint(i))); err != nil {
 			return err
 		}
+
 		d.meter.Done(1, entry.Size)
 		if d.files+int64(len(d.wrong)) == int64(wanted) {
 			break
 		}
 	}
+
 	if total > 0 && d.files == 0 && len(d.wrong) == 0 {
 		return fmt.Errorf("%w: no file is small enough for a drill, which restores %d bytes at most", ErrTarget, d.most)
 	}
+
 	return nil
 }
 
@@ -116,15 +150,18 @@ func draws(id string, total int64, wanted int) []int64 {
 	dice := rand.New(rand.NewPCG(binary.BigEndian.Uint64(seed[:]), binary.BigEndian.Uint64(seed[8:])))
 	most := min(int64(wanted)*4, total)
 	drawn := make(map[int64]bool, most)
+
 	list := make([]int64, 0, most)
 	for int64(len(list)) < most {
 		n := dice.Int64N(total)
 		for drawn[n] { // take the next free one; this is quick, as either few numbers or all are drawn
 			n = (n + 1) % total
 		}
+
 		drawn[n] = true
 		list = append(list, n)
 	}
+
 	return list
 }
 
@@ -132,10 +169,12 @@ func (d *drill) list(ctx context.Context, dir string) ([]Entry, error) {
 	if entries, ok := d.seen[dir]; ok {
 		return entries, nil
 	}
+
 	entries, err := d.engine.Browse(ctx, d.repo, d.snapshot, dir)
 	if err == nil {
 		d.seen[dir] = entries
 	}
+
 	return entries, err
 }
 
@@ -147,6 +186,7 @@ func weight(e Entry) int64 {
 	case e.Mode.IsRegular():
 		return 1
 	}
+
 	return 0
 }
 
@@ -169,6 +209,7 @@ descend:
 		if err != nil {
 			return "", Entry{}, err
 		}
+
 		for _, e := range entries {
 			n := weight(e)
 			switch {
@@ -181,6 +222,7 @@ descend:
 				return path.Join(dir, e.Name), e, nil
 			}
 		}
+
 		return "", Entry{}, nil
 	}
 }
@@ -188,18 +230,26 @@ descend:
 // try restores one file and compares it. A damaged or different file is added to d.wrong; an
 // error means that the comparison wasn't possible.
 func (d *drill) try(ctx context.Context, name, to string) error {
-	_, err := d.engine.Restore(ctx, d.repo, d.snapshot, name, Target{Dir: to, Overwrite: fsm.Never, Scratch: true}, nil)
+	_, err := d.engine.Restore(ctx, d.repo, d.snapshot, name, Target{
+		Dir:       to,
+		Overwrite: fsm.Never,
+		Scratch:   true,
+	}, nil)
+
 	if errors.Is(err, ErrCorrupt) {
 		d.wrong = append(d.wrong, Warning{Path: name, Reason: err.Error()})
 		return nil
 	}
+
 	if err != nil {
 		return err
 	}
+
 	restored, size, err := sumOfOnly(to)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrTarget, err)
 	}
+
 	stored, err := d.stored(ctx, name)
 	switch {
 	case errors.Is(err, ErrCorrupt):
@@ -207,11 +257,15 @@ func (d *drill) try(ctx context.Context, name, to string) error {
 	case err != nil:
 		return err
 	case !bytes.Equal(restored, stored):
-		d.wrong = append(d.wrong, Warning{Path: name, Reason: "the restored file differs from the one in the repository"})
+		d.wrong = append(d.wrong, Warning{
+			Path:   name,
+			Reason: "the restored file differs from the one in the repository",
+		})
 	default:
 		d.files++
 		d.bytes += size
 	}
+
 	return os.RemoveAll(to)
 }
 
@@ -223,6 +277,7 @@ func (d *drill) stored(ctx context.Context, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	sum := sha256.New()
 	_, err = io.Copy(sum, f)
 	return sum.Sum(nil), errors.Join(err, f.Close())
@@ -238,10 +293,12 @@ func sumOfOnly(dir string) (sum []byte, size int64, err error) {
 	if len(entries) != 1 {
 		return nil, 0, fmt.Errorf("%d files were restored instead of one", len(entries))
 	}
+
 	f, err := os.Open(filepath.Join(dir, entries[0].Name()))
 	if err != nil {
 		return nil, 0, err
 	}
+
 	h := sha256.New()
 	size, err = io.Copy(h, f)
 	return h.Sum(nil), size, errors.Join(err, f.Close())

@@ -24,15 +24,20 @@ func makeTree(t *testing.T, files int) string {
 	dir := t.TempDir()
 	for i := range files {
 		path := filepath.Join(dir, strings.Repeat("d/", i%4), fmt.Sprint("f", i))
-		err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(fmt.Sprint("content ", i)), 0o600))
+		err := errors.Join(
+			os.MkdirAll(filepath.Dir(path), 0o755),
+			os.WriteFile(path, []byte(fmt.Sprint("content ", i)), 0o600),
+		)
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	err := errors.Join(os.Mkdir(filepath.Join(dir, "empty"), 0o755), os.Symlink("f0", filepath.Join(dir, "link")))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return dir
 }
 
@@ -43,12 +48,24 @@ type spyEngine struct {
 	lie      func(path string) bool
 }
 
-func (s *spyEngine) Restore(ctx context.Context, r backup.Repo, id backup.SnapshotID, path string, to backup.Target, ev backup.Events) (backup.RestoreStats, error) {
+func (s *spyEngine) Restore(
+	ctx context.Context,
+	r backup.Repo,
+	id backup.SnapshotID,
+	path string,
+	to backup.Target,
+	ev backup.Events,
+) (backup.RestoreStats, error) {
 	s.restored = append(s.restored, path)
 	return s.Engine.Restore(ctx, r, id, path, to, ev)
 }
 
-func (s *spyEngine) Open(ctx context.Context, r backup.Repo, id backup.SnapshotID, path string) (io.ReadSeekCloser, error) {
+func (s *spyEngine) Open(
+	ctx context.Context,
+	r backup.Repo,
+	id backup.SnapshotID,
+	path string,
+) (io.ReadSeekCloser, error) {
 	if s.lie != nil && s.lie(path) {
 		return another{strings.NewReader("another")}, nil
 	}
@@ -70,15 +87,25 @@ func newDrillRig(t *testing.T, files int) *drillRig {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	d.engine.Engine = d.real
 	if err := os.MkdirAll(filepath.Join(d.scratch, "left by a process that was killed"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	d.role = backup.New(backup.Config{Engine: d.engine, Identity: d.Holder("n1"), CacheDir: t.TempDir(), Scratch: d.scratch, Log: hclog.NewNullLogger()})
+
+	d.role = backup.New(backup.Config{
+		Engine:   d.engine,
+		Identity: d.Holder("n1"),
+		CacheDir: t.TempDir(),
+		Scratch:  d.scratch,
+		Log:      hclog.NewNullLogger(),
+	})
+
 	d.order = d.rig.order(fsm.DrillOrder, "j1")
 	d.order.Snapshot = stored.Snapshot
 	d.order.Backup = "b1"
 	d.order.Files = 5
+
 	return d
 }
 
@@ -90,6 +117,7 @@ func (d *drillRig) do(t *testing.T) (fsm.Outcome, error) {
 	if readErr != nil || len(left) != 0 {
 		t.Errorf("left in the scratch directory: %v, %v", left, readErr)
 	}
+
 	return out, err
 }
 
@@ -97,9 +125,15 @@ func TestDrill(t *testing.T) {
 	d := newDrillRig(t, 30)
 	out, err := d.do(t)
 	r := out.Report
-	if err != nil || r == nil || r.Files != 5 || r.Bytes != out.Stats.Bytes || r.Bytes < 5*int64(len("content 0")) || r.Mismatches != 0 {
+	if err != nil ||
+		r == nil ||
+		r.Files != 5 ||
+		r.Bytes != out.Stats.Bytes ||
+		r.Bytes < 5*int64(len("content 0")) ||
+		r.Mismatches != 0 {
 		t.Fatalf("%+v, %v", out, err)
 	}
+
 	if r.Job != "j1" || r.Backup != "b1" || r.Node != "n1" || r.Took <= 0 || r.At == 0 {
 		t.Errorf("%+v", r)
 	}
@@ -107,17 +141,20 @@ func TestDrill(t *testing.T) {
 	if err != nil || who.ID != "n1" {
 		t.Errorf("signed by %+v, %v", who, err)
 	}
+
 	forged := *r
 	forged.Files = 50
 	_, err = pki.Signer(d.Holder("n1").Bundle(), r.Certificate, forged.Signed(), r.Signature, r.At.Time())
 	if !errors.Is(err, pki.ErrSignature) {
 		t.Errorf("a forged report: %v", err)
 	}
+
 	first := slices.Clone(d.engine.restored)
 	_, err = d.do(t)
 	if err != nil || !slices.Equal(first, d.engine.restored) {
 		t.Errorf("the same drill restored %v and then %v", first, d.engine.restored)
 	}
+
 	d.order.ID = "j2"
 	_, err = d.do(t)
 	if err != nil || slices.Equal(first, d.engine.restored) {
@@ -137,9 +174,14 @@ func TestDrillFindsDifferences(t *testing.T) {
 	d := newDrillRig(t, 5)
 	d.engine.lie = func(path string) bool { return strings.HasSuffix(path, "/f3") }
 	out, err := d.do(t)
-	if !errors.Is(err, backup.ErrCorrupt) || out.Report == nil || out.Report.Files != 4 || out.Report.Mismatches != 1 || out.Report.Proves() {
+	if !errors.Is(err, backup.ErrCorrupt) ||
+		out.Report == nil ||
+		out.Report.Files != 4 ||
+		out.Report.Mismatches != 1 ||
+		out.Report.Proves() {
 		t.Fatalf("%+v, %v", out.Report, err)
 	}
+
 	if len(out.Warnings) != 1 || !strings.Contains(out.Warnings[0], "/f3: ") {
 		t.Errorf("%v", out.Warnings)
 	}
@@ -151,6 +193,7 @@ func TestDrillNeedsScratchDirectoryAndSnapshot(t *testing.T) {
 	if _, err := d.role.Do(t.Context(), d.order, func(fsm.Progress) {}); err == nil {
 		t.Error("a drill without a snapshot succeeded")
 	}
+
 	role := backup.New(backup.Config{Engine: d.engine, Identity: d.Holder("n1"), Log: hclog.NewNullLogger()})
 	d.order.Snapshot = "x"
 	if _, err := role.Do(t.Context(), d.order, func(fsm.Progress) {}); !errors.Is(err, backup.ErrTarget) {

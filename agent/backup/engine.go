@@ -93,12 +93,14 @@ type Engine interface {
 // Repo says how to access a repository.
 type Repo struct {
 	Namespace string
-	URLs      []string     // of one storage node; the next one is tried if one doesn't answer
-	HTTP      *http.Client // authenticates this node and verifies the storage's certificate; use the same client for every call
-	Password  string
-	CacheDir  string    // cache directory shared by all repositories; empty disables the cache
-	Fence     Fence     // of the order being executed; zero if there is none
-	AsOf      time.Time // if set, the repository is read as it was at this time
+	URLs      []string // of one storage node; the next one is tried if one doesn't answer
+	// authenticates this node and verifies the storage's certificate; use the same client for every
+	// call
+	HTTP     *http.Client
+	Password string
+	CacheDir string    // cache directory shared by all repositories; empty disables the cache
+	Fence    Fence     // of the order being executed; zero if there is none
+	AsOf     time.Time // if set, the repository is read as it was at this time
 }
 
 // Format prints the repository without its password.
@@ -153,7 +155,9 @@ type Snapshot struct {
 	Missing      int // source paths that didn't exist; set only in the result of Backup
 	WarningCount int64
 	Warnings     []Warning // limited in number
-	Notes        []string  // files left out on purpose, and what a command wrote to stderr; set only in the result of Backup
+	// files left out on purpose, and what a command wrote to stderr; set only in the result of
+	// Backup
+	Notes []string
 }
 
 // Warning says what was left out of a backup and why, or reports another problem, like data

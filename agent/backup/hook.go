@@ -29,6 +29,7 @@ func hooksOf(o fsm.Order) *hooks {
 	if h.conduct.HookLimit == 0 {
 		h.conduct.HookLimit = fsm.DefaultHookLimit
 	}
+
 	return h
 }
 
@@ -62,6 +63,7 @@ func (h *hooks) after(ctx context.Context, out *fsm.Outcome, failure error) (fai
 		out.Warnings = append(out.Warnings, warningTexts([]Warning{*failed})...)
 		out.Stats.Warnings++
 	}
+
 	out.Log = append(out.Log, h.log...)
 	return failed
 }
@@ -82,13 +84,16 @@ func (h *hooks) run(ctx context.Context, what string, command []string, status f
 	if len(command) == 0 {
 		return nil
 	}
+
 	limit := h.conduct.HookLimit
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("it took longer than %s and was killed", limit))
 	defer cancel()
+
 	cmd, err := h.runner.Command(ctx, command)
 	if err != nil {
 		return fmt.Errorf("%s: %w", what, err)
 	}
+
 	cmd.Env = append(cmd.Env, "BCM_BACKUP="+h.order.ID, "BCM_TASK="+h.order.Task, "BCM_CLIENT="+h.order.Client,
 		"BCM_ATTEMPT="+strconv.Itoa(int(h.order.Attempt)), "BCM_STATUS="+string(status))
 	stdout, stderr := h.runner.Tail(), h.runner.Tail()
@@ -96,15 +101,18 @@ func (h *hooks) run(ctx context.Context, what string, command []string, status f
 	begin := time.Now()
 	err = cmd.Run()
 	h.note(what, cmd, time.Since(begin).Round(time.Millisecond), err, stdout, stderr)
+
 	switch {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
 	}
+
 	if reason := reasonIn(stdout.lines(), stderr.lines()); reason != "" {
 		return fmt.Errorf("%s, %s: %w: %s", what, cmd.Name, err, reason)
 	}
+
 	return fmt.Errorf("%s, %s: %w", what, cmd.Name, err)
 }
 
@@ -114,6 +122,7 @@ func (h *hooks) note(what string, cmd *Command, took time.Duration, err error, s
 	if err != nil {
 		end = err.Error()
 	}
+
 	h.log = append(h.log, fmt.Sprintf("%s, %s, %s after %s", what, cmd.Name, end, took))
 	h.log = append(h.log, cmd.Lines(said...)...)
 }

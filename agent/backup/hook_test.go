@@ -17,17 +17,27 @@ func script(text, file string) []string { return []string{"sh", "-c", text, "sh"
 
 // hooked makes a backup with commands before and after it, and returns what they wrote to the
 // file.
-func hooked(ctx context.Context, t *testing.T, r *rig, change func(o *fsm.Order, c *fsm.TaskOptions, file string)) (fsm.Outcome, string, error) {
+func hooked(
+	ctx context.Context,
+	t *testing.T,
+	r *rig,
+	change func(o *fsm.Order, c *fsm.TaskOptions, file string),
+) (fsm.Outcome, string, error) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "said")
 	o := r.backupOf("b1", tree(t))
-	o.Conduct = &fsm.TaskOptions{Pre: script(`echo "before $BCM_TASK" >> "$1"`, file), Post: script(`echo "after $BCM_STATUS" >> "$1"`, file)}
+	o.Conduct = &fsm.TaskOptions{
+		Pre:  script(`echo "before $BCM_TASK" >> "$1"`, file),
+		Post: script(`echo "after $BCM_STATUS" >> "$1"`, file),
+	}
+
 	change(&o, o.Conduct, file)
 	out, err := r.role.Do(ctx, o, func(fsm.Progress) {})
 	said, readErr := os.ReadFile(file)
 	if readErr != nil && !os.IsNotExist(readErr) {
 		t.Fatal(readErr)
 	}
+
 	return out, string(said), err
 }
 
@@ -42,22 +52,55 @@ func TestCommandsBeforeAndAfter(t *testing.T) {
 		warning string // part of the warning
 		log     string // part of the log
 	}{
-		{name: "both", change: func(*fsm.Order, *fsm.TaskOptions, string) {}, said: "before b1\nafter succeeded\n", stored: true, fails: "", warning: "", log: "before the backup, sh, succeeded"},
+		{
+			name:    "both",
+			change:  func(*fsm.Order, *fsm.TaskOptions, string) {},
+			said:    "before b1\nafter succeeded\n",
+			stored:  true,
+			fails:   "",
+			warning: "",
+			log:     "before the backup, sh, succeeded",
+		},
 		{"output is kept", func(_ *fsm.Order, c *fsm.TaskOptions, _ string) {
 			c.Pre = []string{"sh", "-c", "echo one; echo two >&2"}
 		},
 			"after succeeded\n", true, "", "", "sh: two"},
-		{name: "before fails", change: func(_ *fsm.Order, c *fsm.TaskOptions, file string) { c.Pre = script("echo locked >&2; exit 3", file) },
-			said: "after failed\n", stored: false, fails: "exit status 3: locked", warning: "", log: "sh: locked"},
-		{name: "before doesn't exist", change: func(_ *fsm.Order, c *fsm.TaskOptions, _ string) { c.Pre = []string{"/no/such/program"} },
-			said: "after failed\n", stored: false, fails: "/no/such/program", warning: "", log: ""},
+		{
+			name: "before fails",
+			change: func(_ *fsm.Order, c *fsm.TaskOptions, file string) {
+				c.Pre = script("echo locked >&2; exit 3", file)
+			},
+			said:    "after failed\n",
+			stored:  false,
+			fails:   "exit status 3: locked",
+			warning: "",
+			log:     "sh: locked",
+		},
+		{
+			name:    "before doesn't exist",
+			change:  func(_ *fsm.Order, c *fsm.TaskOptions, _ string) { c.Pre = []string{"/no/such/program"} },
+			said:    "after failed\n",
+			stored:  false,
+			fails:   "/no/such/program",
+			warning: "",
+			log:     "",
+		},
 		{"before takes too long", func(_ *fsm.Order, c *fsm.TaskOptions, file string) {
 			c.Pre = script("sleep 60 & wait", file)
 			c.Post = nil
 			c.HookLimit = 100 * time.Millisecond
 		}, "", false, "longer than 100ms", "", ""},
-		{name: "after fails", change: func(_ *fsm.Order, c *fsm.TaskOptions, file string) { c.Post = script("echo cannot thaw; exit 1", file) },
-			said: "before b1\n", stored: true, fails: "", warning: "cannot thaw", log: "exit status 1"},
+		{
+			name: "after fails",
+			change: func(_ *fsm.Order, c *fsm.TaskOptions, file string) {
+				c.Post = script("echo cannot thaw; exit 1", file)
+			},
+			said:    "before b1\n",
+			stored:  true,
+			fails:   "",
+			warning: "cannot thaw",
+			log:     "exit status 1",
+		},
 		{"after runs when the backup fails", func(o *fsm.Order, _ *fsm.TaskOptions, _ string) {
 			o.Source = &fsm.Source{Paths: []string{"/no/such/dir"}}
 		},
@@ -71,6 +114,7 @@ func TestCommandsBeforeAndAfter(t *testing.T) {
 			if said != c.said || (out.Snapshot != "") != c.stored {
 				t.Errorf("the commands wrote %q, expected %q; stored %q", said, c.said, out.Snapshot)
 			}
+
 			got := strings.Join(out.Warnings, "\n")
 			if (got != "") != (c.warning != "") || !strings.Contains(got, c.warning) {
 				t.Errorf("warnings %q, wanted %q", got, c.warning)
@@ -92,6 +136,7 @@ func TestCommandsOfACancelledBackup(t *testing.T) {
 		if err := mkfifo(fifo); err != nil {
 			t.Fatal(err)
 		}
+
 		c.Pre = script(`echo x > "$1"; sleep 60 & wait`, fifo)
 		go func() {
 			_, _ = os.ReadFile(fifo) // until the command has started

@@ -16,9 +16,11 @@ func MatchName(wanted string) (func(name string) bool, error) {
 	if wanted == "" {
 		return nil, fmt.Errorf("%w: nothing to look for", ErrQuery)
 	}
+
 	wanted = folded(wanted)
 	_, err := path.Match(wanted, "")
 	isPattern := err == nil && strings.ContainsAny(wanted, "*?[")
+
 	return func(name string) bool {
 		name = folded(name)
 		if strings.Contains(name, wanted) { // the brackets may also be part of the name
@@ -27,6 +29,7 @@ func MatchName(wanted string) (func(name string) bool, error) {
 		if !isPattern {
 			return false
 		}
+
 		ok, err := path.Match(wanted, name)
 		return ok && err == nil
 	}, nil
@@ -42,10 +45,13 @@ func folded(name string) string {
 			if r == utf8.RuneError && size == 1 {
 				r = rune(name[0])
 			}
+
 			b.WriteRune(r)
 			name = name[size:]
 		}
+
 		name = b.String()
 	}
+
 	return strings.ToLower(norm.NFC.String(name))
 }

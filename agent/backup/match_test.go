@@ -31,6 +31,7 @@ func TestMatchName(t *testing.T) {
 			t.Errorf("%q in %q: %v, not %v", c.wanted, c.name, !c.found, c.found)
 		}
 	}
+
 	if _, err := MatchName(""); !errors.Is(err, ErrQuery) {
 		t.Error(err)
 	}

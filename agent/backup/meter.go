@@ -30,17 +30,25 @@ func NewMeter(phase string, ev Events) *Meter {
 	m := &Meter{ev: ev, stop: make(chan struct{})}
 	m.Phase(phase)
 	m.Item("")
+
 	if ev != nil {
 		m.stopped.Go(m.tell)
 	}
+
 	return m
 }
 
 // Done adds processed files and bytes.
-func (m *Meter) Done(files, bytes int64) { m.files.Add(files); m.bytes.Add(bytes) }
+func (m *Meter) Done(files, bytes int64) {
+	m.files.Add(files)
+	m.bytes.Add(bytes)
+}
 
 // Cached adds a processed file that is unchanged since the previous snapshot.
-func (m *Meter) Cached(bytes int64) { m.cached.Add(1); m.Done(1, bytes) }
+func (m *Meter) Cached(bytes int64) {
+	m.cached.Add(1)
+	m.Done(1, bytes)
+}
 
 // Uploaded adds bytes sent to the storage.
 func (m *Meter) Uploaded(bytes int64) { m.uploaded.Add(bytes) }
@@ -49,10 +57,16 @@ func (m *Meter) Uploaded(bytes int64) { m.uploaded.Add(bytes) }
 func (m *Meter) Error() { m.errors.Add(1) }
 
 // Total sets the expected number of files and bytes.
-func (m *Meter) Total(files, bytes int64) { m.totalFiles.Store(files); m.totalBytes.Store(bytes) }
+func (m *Meter) Total(files, bytes int64) {
+	m.totalFiles.Store(files)
+	m.totalBytes.Store(bytes)
+}
 
 // AddTotal adds to the expected number of files and bytes.
-func (m *Meter) AddTotal(files, bytes int64) { m.totalFiles.Add(files); m.totalBytes.Add(bytes) }
+func (m *Meter) AddTotal(files, bytes int64) {
+	m.totalFiles.Add(files)
+	m.totalBytes.Add(bytes)
+}
 
 // Phase sets the current phase.
 func (m *Meter) Phase(name string) { m.phase.Store(&name) }
@@ -90,10 +104,15 @@ func (m *Meter) tell() {
 
 func (m *Meter) event() Event {
 	e := Event{
-		Phase: *m.phase.Load(), Item: *m.item.Load(),
-		Files: m.files.Load(), Bytes: m.bytes.Load(),
-		TotalFiles: m.totalFiles.Load(), TotalBytes: m.totalBytes.Load(),
-		Cached: m.cached.Load(), Uploaded: m.uploaded.Load(), Errors: int(m.errors.Load()),
+		Phase:      *m.phase.Load(),
+		Item:       *m.item.Load(),
+		Files:      m.files.Load(),
+		Bytes:      m.bytes.Load(),
+		TotalFiles: m.totalFiles.Load(),
+		TotalBytes: m.totalBytes.Load(),
+		Cached:     m.cached.Load(),
+		Uploaded:   m.uploaded.Load(),
+		Errors:     int(m.errors.Load()),
 	}
 	if e.TotalFiles > 0 { // the total may be estimated too low
 		e.TotalFiles = max(e.TotalFiles, e.Files)
@@ -101,5 +120,6 @@ func (m *Meter) event() Event {
 	if e.TotalBytes > 0 {
 		e.TotalBytes = max(e.TotalBytes, e.Bytes)
 	}
+
 	return e
 }

@@ -12,26 +12,41 @@ func TestMeterReportsRegularly(t *testing.T) {
 		var events []Event
 		m := NewMeter("upload", func(e Event) { events = append(events, e) })
 		m.Total(100, 10_000)
+
 		for range 50 { // every 200 ms two files of 200 bytes in many calls: ten files per second
 			var all sync.WaitGroup
 			for range 2 {
-				all.Go(func() { m.Item("a"); m.Done(0, 100); m.Done(0, 100); m.Done(1, 0) })
+				all.Go(func() {
+					m.Item("a")
+					m.Done(0, 100)
+					m.Done(0, 100)
+					m.Done(1, 0)
+				})
 			}
+
 			all.Wait()
 			time.Sleep(200 * time.Millisecond)
 			if m.files.Load() == 50 {
 				break
 			}
 		}
+
 		m.Error()
 		m.Stop()
 		m.Done(1, 1)
 		synctest.Wait()
+
 		if len(events) != 10 && len(events) != 11 { // 5 s with two events per second, and the last one
 			t.Fatalf("%d events", len(events))
 		}
+
 		last := events[len(events)-1]
-		if last.Files != 50 || last.Bytes != 10_000 || last.TotalFiles != 100 || last.Errors != 1 || last.Item != "a" || last.Phase != "upload" {
+		if last.Files != 50 ||
+			last.Bytes != 10_000 ||
+			last.TotalFiles != 100 ||
+			last.Errors != 1 ||
+			last.Item != "a" ||
+			last.Phase != "upload" {
 			t.Errorf("the last event: %+v", last)
 		}
 	})
@@ -49,6 +64,7 @@ func TestMeterWithLowEstimate(t *testing.T) {
 	m.Item("")
 	m.Total(10, 100)
 	m.Done(12, 300)
+
 	e := m.event()
 	if e.TotalFiles != 12 || e.TotalBytes != 300 {
 		t.Errorf("%+v", e)

@@ -20,7 +20,11 @@ func (all Origins) Of(at string) Origin {
 	for _, o := range all {
 		rest, ok := strings.CutPrefix(at+"/", strings.TrimSuffix(o.Path, "/")+"/")
 		if ok {
-			return Origin{Path: at, Original: path.Join(o.Original, rest), Source: o.Source}
+			return Origin{
+				Path:     at,
+				Original: path.Join(o.Original, rest),
+				Source:   o.Source,
+			}
 		}
 	}
 

@@ -34,13 +34,18 @@ func (r Reach) Repo(a fsm.RepositoryAccess) (Repo, error) {
 	if len(a.Storages) == 0 || a.Storages[0].Address == "" || a.Storages[0].ID == "" {
 		return Repo{}, fmt.Errorf("repository %s: %w", a.Namespace, errNowhere)
 	}
+
 	at := a.Storages[0]
 	repo := Repo{
-		Namespace: a.Namespace, URLs: []string{"https://" + at.Address}, HTTP: r.peers.Client(at.ID),
-		Password: a.Password, CacheDir: r.cacheDir,
+		Namespace: a.Namespace,
+		URLs:      []string{"https://" + at.Address},
+		HTTP:      r.peers.Client(at.ID),
+		Password:  a.Password,
+		CacheDir:  r.cacheDir,
 	}
 	if !a.AsOf.IsZero() {
 		repo.AsOf = a.AsOf.Time()
 	}
+
 	return repo, nil
 }

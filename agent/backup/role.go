@@ -55,13 +55,24 @@ var _ agent.Role = (*Role)(nil)
 
 // New returns the role and removes what an earlier process left in the scratch directory.
 func New(cfg Config) *Role {
-	r := &Role{name: cmp.Or(cfg.Role, grid.RoleBackupManager), node: cfg.Node, engine: cfg.Engine, identity: cfg.Identity, reach: NewReach(cfg.Identity, cfg.CacheDir), scratch: cfg.Scratch, recheck: cfg.Recheck, log: cfg.Log}
+	r := &Role{
+		name:     cmp.Or(cfg.Role, grid.RoleBackupManager),
+		node:     cfg.Node,
+		engine:   cfg.Engine,
+		identity: cfg.Identity,
+		reach:    NewReach(cfg.Identity, cfg.CacheDir),
+		scratch:  cfg.Scratch,
+		recheck:  cfg.Recheck,
+		log:      cfg.Log,
+	}
+
 	r.confinement.Folders = cfg.RestoreFolders
 	if r.scratch != "" {
 		if err := os.RemoveAll(r.scratch); err != nil { // left by a process that was killed
 			r.log.Warn("can't remove the samples of earlier restore drills", "error", err)
 		}
 	}
+
 	return r
 }
 
@@ -80,10 +91,12 @@ func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress))
 	if o.Repository == nil {
 		return fsm.Outcome{}, fmt.Errorf("%w: no repository", errOrder)
 	}
+
 	repo, err := r.reach.Repo(*o.Repository)
 	if err != nil {
 		return fsm.Outcome{}, err
 	}
+
 	repo.Fence = o.Fence
 	out, err := do(ctx, repo, o, func(e Event) { progress(progressOf(e)) })
 	return out, OnNode(err, r.node)
@@ -97,6 +110,7 @@ func (r *Role) backup(ctx context.Context, repo Repo, o fsm.Order, ev Events) (f
 		r.warner(o)(*failure)
 		all = append(all, *failure)
 	}
+
 	r.list(&out, all)
 	return out, err
 }
@@ -105,8 +119,8 @@ func (r *Role) backup(ctx context.Context, repo Repo, o fsm.Order, ev Events) (f
 // earlier, unless the node is cut off from them.
 const overtime = 10 * time.Second
 
-// prepareAndStore runs the command before the backup, and then the backup. A panic becomes an error,
-// so that the command after the backup still runs.
+// prepareAndStore runs the command before the backup, and then the backup. A panic becomes an
+// error, so that the command after the backup still runs.
 func (r *Role) prepareAndStore(
 	ctx context.Context, repo Repo, h *hooks, ev Events,
 ) (out fsm.Outcome, all []Warning, err error) {
@@ -135,14 +149,26 @@ func (r *Role) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fs
 	if o.Source == nil {
 		return fsm.Outcome{}, nil, fmt.Errorf("%w: no source", errOrder)
 	}
-	opt := BackupOptions{Client: o.Client, Task: o.Task, Run: o.ID, Attempt: o.Attempt, Fence: o.Fence,
-		Full: o.Level == fsm.Full, Recheck: r.recheck, Commands: runnerOf(o), Warn: r.warner(o)}
+
+	opt := BackupOptions{
+		Client:   o.Client,
+		Task:     o.Task,
+		Run:      o.ID,
+		Attempt:  o.Attempt,
+		Fence:    o.Fence,
+		Full:     o.Level == fsm.Full,
+		Recheck:  r.recheck,
+		Commands: runnerOf(o),
+		Warn:     r.warner(o),
+	}
+
 	if o.Conduct != nil {
 		var err error
 		if opt.Throttle, err = NewThrottle(o.Conduct.Bandwidth); err != nil {
 			return fsm.Outcome{}, nil, err
 		}
 	}
+
 	snap, err := r.engine.Backup(ctx, repo, *o.Source, opt, ev)
 	if errors.Is(err, ErrNoRepository) {
 		r.log.Info("creating the repository", "namespace", repo.Namespace, "run", o.ID)
@@ -151,15 +177,23 @@ func (r *Role) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fs
 			snap, err = r.engine.Backup(ctx, repo, *o.Source, opt, ev)
 		}
 	}
+
 	out := fsm.Outcome{
 		Stats: fsm.Stats{
-			Files: snap.Files, Bytes: snap.Bytes, NewFiles: snap.NewFiles, NewBytes: snap.NewBytes, Warnings: snap.WarningCount,
+			Files:    snap.Files,
+			Bytes:    snap.Bytes,
+			NewFiles: snap.NewFiles,
+			NewBytes: snap.NewBytes,
+			Warnings: snap.WarningCount,
 		},
-		Warnings: warningTexts(snap.Warnings), Missing: snap.Missing, Log: snap.Notes,
+		Warnings: warningTexts(snap.Warnings),
+		Missing:  snap.Missing,
+		Log:      snap.Notes,
 	}
 	if err == nil {
 		out.Snapshot = string(snap.ID)
 	}
+
 	return out, snap.Warnings, err
 }
 
@@ -168,17 +202,34 @@ func (r *Role) restore(ctx context.Context, repo Repo, o fsm.Order, ev Events) (
 	if o.Restore == nil || o.Snapshot == "" {
 		return fsm.Outcome{}, fmt.Errorf("%w: no snapshot to restore", errOrder)
 	}
-	target := Target{Dir: o.Restore.Target, Origin: o.Restore.Origin, Only: o.Restore.Only, Overwrite: o.Restore.Overwrite,
-		Stamp: o.Restore.At.Time().UTC().Format("20060102T150405Z"), OwnersByName: o.Restore.Owners == fsm.OwnersByName,
-		Exact: o.Restore.Exact, DryRun: o.Restore.DryRun, Warn: r.warner(o)}
+
+	target := Target{
+		Dir:          o.Restore.Target,
+		Origin:       o.Restore.Origin,
+		Only:         o.Restore.Only,
+		Overwrite:    o.Restore.Overwrite,
+		Stamp:        o.Restore.At.Time().UTC().Format("20060102T150405Z"),
+		OwnersByName: o.Restore.Owners == fsm.OwnersByName,
+		Exact:        o.Restore.Exact,
+		DryRun:       o.Restore.DryRun,
+		Warn:         r.warner(o),
+	}
 	if o.Restore.Confined {
 		target.Confinement = &r.confinement
 	}
+
 	stats, err := r.engine.Restore(ctx, repo, SnapshotID(o.Snapshot), o.Restore.Path, target, ev)
 	out := fsm.Outcome{
-		Stats:    fsm.Stats{Files: stats.Files, Bytes: stats.Bytes, Warnings: stats.ProblemCount, Skipped: stats.Skipped},
-		Warnings: warningTexts(stats.Problems), Changes: stats.Changes,
+		Stats: fsm.Stats{
+			Files:    stats.Files,
+			Bytes:    stats.Bytes,
+			Warnings: stats.ProblemCount,
+			Skipped:  stats.Skipped,
+		},
+		Warnings: warningTexts(stats.Problems),
+		Changes:  stats.Changes,
 	}
+
 	r.list(&out, stats.Problems)
 	return out, err
 }
@@ -189,19 +240,28 @@ func (r *Role) verify(ctx context.Context, repo Repo, o fsm.Order, ev Events) (f
 	if o.Snapshot != "" {
 		opt.Snapshots = []SnapshotID{SnapshotID(o.Snapshot)}
 	}
+
 	opt.Expected = expectedBy(o)
 	report, err := r.engine.Verify(ctx, repo, opt, ev)
 	if errors.Is(err, ErrNoRepository) {
 		report.Hit = opt.Expected
 	}
+
 	var hit []string
 	for _, id := range report.Hit {
 		hit = append(hit, string(id))
 	}
+
 	out := fsm.Outcome{
-		Stats:    fsm.Stats{Files: report.Files, Bytes: report.ReadBytes, Warnings: report.ProblemCount},
-		Warnings: warningTexts(report.Problems), Hit: hit,
+		Stats: fsm.Stats{
+			Files:    report.Files,
+			Bytes:    report.ReadBytes,
+			Warnings: report.ProblemCount,
+		},
+		Warnings: warningTexts(report.Problems),
+		Hit:      hit,
 	}
+
 	r.list(&out, report.Problems)
 	return out, err
 }
@@ -212,11 +272,13 @@ func (r *Role) forget(ctx context.Context, repo Repo, o fsm.Order, _ Events) (fs
 	if o.Snapshot == "" {
 		return fsm.Outcome{}, fmt.Errorf("%w: no snapshot to forget", errOrder)
 	}
+
 	_, err := r.engine.Forget(ctx, repo, Retention{}, SnapshotID(o.Snapshot))
 	if errors.Is(err, ErrNoRepository) {
 		r.log.Warn("nothing to forget: there is no repository", "namespace", repo.Namespace, "run", o.ID)
 		return fsm.Outcome{}, nil
 	}
+
 	return fsm.Outcome{}, err
 }
 
@@ -236,6 +298,7 @@ func (r *Role) prune(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fs
 		r.log.Warn("nothing to prune: there is no repository", "namespace", repo.Namespace, "run", o.ID)
 		err = nil
 	}
+
 	return fsm.Outcome{Stats: fsm.Stats{Deleted: stats.Deleted, Young: stats.Young}}, err
 }
 
@@ -254,7 +317,13 @@ func (l orderLease) Check() error {
 
 func progressOf(e Event) fsm.Progress {
 	return fsm.Progress{
-		Phase: e.Phase, Files: e.Files, Bytes: e.Bytes, TotalFiles: e.TotalFiles, TotalBytes: e.TotalBytes,
-		Uploaded: e.Uploaded, Errors: int64(e.Errors), Item: strings.ToValidUTF8(e.Item, "\uFFFD"),
+		Phase:      e.Phase,
+		Files:      e.Files,
+		Bytes:      e.Bytes,
+		TotalFiles: e.TotalFiles,
+		TotalBytes: e.TotalBytes,
+		Uploaded:   e.Uploaded,
+		Errors:     int64(e.Errors),
+		Item:       strings.ToValidUTF8(e.Item, "\uFFFD"),
 	}
 }

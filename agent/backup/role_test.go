@@ -35,21 +35,38 @@ func newRig(t *testing.T) *rig {
 	r := &rig{Storage: storagetest.Start(t, storage.Options{})}
 	r.Allow("n1", "ns", storage.Read|storage.Write)
 	engine := kopia.New(kopia.Options{})
+
 	t.Cleanup(func() {
 		if err := engine.Close(); err != nil {
 			t.Error(err)
 		}
 	})
+
 	r.real = engine
-	r.role = backup.New(backup.Config{Engine: engine, Identity: r.Holder("n1"), CacheDir: t.TempDir(), Log: hclog.NewNullLogger()})
+	r.role = backup.New(backup.Config{
+		Engine:   engine,
+		Identity: r.Holder("n1"),
+		CacheDir: t.TempDir(),
+		Log:      hclog.NewNullLogger(),
+	})
+
 	return r
 }
 
 func (r *rig) order(kind fsm.OrderKind, id string) fsm.Order {
 	return fsm.Order{
-		ID: id, Kind: kind, Role: grid.RoleBackupManager, Attempt: 1, Fence: fsm.Fence{Index: 1}, Client: "c1", Task: id,
-		Repository: &fsm.RepositoryAccess{Namespace: "ns", Password: "secret",
-			Storages: []fsm.Peer{{ID: storagetest.ID, Address: strings.TrimPrefix(r.URL, "https://")}}},
+		ID:      id,
+		Kind:    kind,
+		Role:    grid.RoleBackupManager,
+		Attempt: 1,
+		Fence:   fsm.Fence{Index: 1},
+		Client:  "c1",
+		Task:    id,
+		Repository: &fsm.RepositoryAccess{
+			Namespace: "ns",
+			Password:  "secret",
+			Storages:  []fsm.Peer{{ID: storagetest.ID, Address: strings.TrimPrefix(r.URL, "https://")}},
+		},
 	}
 }
 
@@ -64,11 +81,15 @@ func tree(t *testing.T) string {
 	dir := t.TempDir()
 	for _, name := range []string{"a", "b/c"} {
 		path := filepath.Join(dir, name)
-		err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte("content of "+name), 0o600))
+		err := errors.Join(
+			os.MkdirAll(filepath.Dir(path), 0o755),
+			os.WriteFile(path, []byte("content of "+name), 0o600),
+		)
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	return dir
 }
 
@@ -76,8 +97,9 @@ func TestRoleContract(t *testing.T) {
 	roletest.Run(t, func(t *testing.T) roletest.Subject {
 		r := newRig(t)
 		return roletest.Subject{
-			Role: r.role, Progress: true,
-			Order: func(t *testing.T, id string) fsm.Order { return r.backupOf(id, tree(t)) },
+			Role:     r.role,
+			Progress: true,
+			Order:    func(t *testing.T, id string) fsm.Order { return r.backupOf(id, tree(t)) },
 			Long: func(_ *testing.T, id string) fsm.Order {
 				o := r.order(fsm.BackupOrder, id)
 				o.Source = &fsm.Source{Command: []string{"sleep", "60"}, Name: "nothing"}
@@ -93,25 +115,36 @@ func TestRoleOrders(t *testing.T) {
 		return r.role.Do(t.Context(), o, func(fsm.Progress) {})
 	}
 	dir := tree(t)
+
 	stored, err := do(r.backupOf("b1", dir))
-	if err != nil || stored.Snapshot == "" || stored.Stats.Files != 2 || stored.Stats.Bytes != 26 || stored.Stats.NewFiles != 2 || stored.Stats.NewBytes == 0 || len(stored.Warnings) != 0 {
+	if err != nil ||
+		stored.Snapshot == "" ||
+		stored.Stats.Files != 2 ||
+		stored.Stats.Bytes != 26 ||
+		stored.Stats.NewFiles != 2 ||
+		stored.Stats.NewBytes == 0 ||
+		len(stored.Warnings) != 0 {
 		t.Fatalf("backup: %+v, %v", stored, err)
 	}
+
 	restore := r.order(fsm.RestoreOrder, "j1")
 	target := filepath.Join(t.TempDir(), "there")
 	restore.Snapshot = stored.Snapshot
 	restore.Restore = &fsm.Restore{Path: "/b", Target: target, Overwrite: fsm.Never}
 	out, err := do(restore)
+
 	got, readErr := os.ReadFile(filepath.Join(target, "c"))
 	if err != nil || readErr != nil || string(got) != "content of b/c" || out.Stats.Files != 1 {
 		t.Errorf("restore: %+v, %v, %q, %v", out, err, got, readErr)
 	}
+
 	verify := r.order(fsm.VerifyOrder, "j2")
 	verify.Snapshot, verify.Percent = stored.Snapshot, 100
 	out, err = do(verify)
 	if err != nil || out.Stats.Files != 2 || out.Stats.Bytes != 26 {
 		t.Errorf("verify: %+v, %v", out, err)
 	}
+
 	forget := r.order(fsm.ForgetOrder, "j3")
 	forget.Snapshot = stored.Snapshot
 	for range 2 { // the second time, the snapshot is gone already
@@ -119,11 +152,18 @@ func TestRoleOrders(t *testing.T) {
 			t.Errorf("forget: %+v, %v", out, err)
 		}
 	}
+
 	if _, err = do(verify); !errors.Is(err, backup.ErrNotFound) {
 		t.Errorf("verify a deleted snapshot: %v", err)
 	}
+
 	other := forget
-	other.Repository = &fsm.RepositoryAccess{Namespace: "empty", Password: "secret", Storages: forget.Repository.Storages}
+	other.Repository = &fsm.RepositoryAccess{
+		Namespace: "empty",
+		Password:  "secret",
+		Storages:  forget.Repository.Storages,
+	}
+
 	r.Allow("n1", "empty", storage.Read|storage.Write)
 	if out, err = do(other); err != nil {
 		t.Errorf("forget without a repository: %+v, %v", out, err)
@@ -133,9 +173,15 @@ func TestRoleOrders(t *testing.T) {
 func TestRoleReportsMissingPaths(t *testing.T) {
 	r := newRig(t)
 	out, err := r.role.Do(t.Context(), r.backupOf("b1", tree(t), "/no/such/place"), func(fsm.Progress) {})
-	if err != nil || out.Snapshot == "" || out.Stats.Warnings != 1 || out.Missing != 1 || len(out.Warnings) != 1 || !strings.HasPrefix(out.Warnings[0], "/no/such/place: ") {
+	if err != nil ||
+		out.Snapshot == "" ||
+		out.Stats.Warnings != 1 ||
+		out.Missing != 1 ||
+		len(out.Warnings) != 1 ||
+		!strings.HasPrefix(out.Warnings[0], "/no/such/place: ") {
 		t.Errorf("%+v, %v", out, err)
 	}
+
 	out, err = r.role.Do(t.Context(), r.backupOf("b2", "/no/such/place"), func(fsm.Progress) {})
 	if !errors.Is(err, backup.ErrSource) || out.Snapshot != "" {
 		t.Errorf("%+v, %v", out, err)
@@ -145,11 +191,14 @@ func TestRoleReportsMissingPaths(t *testing.T) {
 func TestInvalidOrders(t *testing.T) {
 	r := newRig(t)
 	for name, change := range map[string]func(*fsm.Order){
-		"no password":       func(o *fsm.Order) { o.Repository.Password = "" },
-		"no storage":        func(o *fsm.Order) { o.Repository.Storages = nil },
-		"no address":        func(o *fsm.Order) { o.Repository.Storages[0].Address = "" },
-		"no source":         func(o *fsm.Order) { o.Source = nil },
-		"no snapshot":       func(o *fsm.Order) { o.Kind = fsm.RestoreOrder; o.Restore = &fsm.Restore{Target: "/x"} },
+		"no password": func(o *fsm.Order) { o.Repository.Password = "" },
+		"no storage":  func(o *fsm.Order) { o.Repository.Storages = nil },
+		"no address":  func(o *fsm.Order) { o.Repository.Storages[0].Address = "" },
+		"no source":   func(o *fsm.Order) { o.Source = nil },
+		"no snapshot": func(o *fsm.Order) {
+			o.Kind = fsm.RestoreOrder
+			o.Restore = &fsm.Restore{Target: "/x"}
+		},
 		"nothing to verify": func(o *fsm.Order) { o.Kind = fsm.VerifyOrder },
 		"nothing to forget": func(o *fsm.Order) { o.Kind = fsm.ForgetOrder },
 	} {
@@ -170,17 +219,20 @@ func TestStorageLearnsOfOrderLate(t *testing.T) {
 	o.Fence = fsm.Fence{Index: 3}
 	refused := make(chan struct{})
 	once := sync.OnceFunc(func() { close(refused) })
+
 	r.Wrap(func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 			next.ServeHTTP(w, req)
 			once()
 		})
 	})
+
 	done := make(chan error, 1)
 	go func() {
 		_, err := r.role.Do(t.Context(), o, func(fsm.Progress) {})
 		done <- err
 	}()
+
 	<-refused
 	r.Allow("n1", "ns", storage.Read|storage.Write)
 	if err := <-done; err != nil {
@@ -195,10 +247,12 @@ func TestStorageIdentityIsChecked(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	o.Source.Paths = []string{t.TempDir()}
 	done := make(chan error, 1)
+
 	go func() {
 		_, err := r.role.Do(ctx, o, func(fsm.Progress) {})
 		done <- err
 	}()
+
 	time.AfterFunc(300*time.Millisecond, func() { cancel(agent.ErrCancelled) })
 	if err := <-done; !errors.Is(err, backup.ErrCanceled) {
 		t.Errorf("%v", err)

@@ -51,9 +51,11 @@ func (r Runner) equip(cmd *exec.Cmd) error {
 			return err
 		}
 	}
+
 	for _, s := range r.Secrets {
 		cmd.Env = append(cmd.Env, s.Name+"="+s.Value)
 	}
+
 	return nil
 }
 
@@ -67,10 +69,12 @@ func (r Runner) become(cmd *exec.Cmd) error {
 	if err != nil {
 		return fmt.Errorf("user %s: %w", r.User, err)
 	}
+
 	id, err := strconv.ParseUint(u.Uid, 10, 32)
 	if err != nil {
 		return fmt.Errorf("user %s: %w", r.User, err)
 	}
+
 	if own := os.Geteuid(); int(id) != own {
 		// Only root loses all its capabilities when it switches to another user.
 		if own != 0 {
@@ -80,11 +84,13 @@ func (r Runner) become(cmd *exec.Cmd) error {
 			return fmt.Errorf("user %s: %w", r.User, err)
 		}
 	}
+
 	cmd.Dir = "/"
 	home, err := os.Stat(u.HomeDir)
 	if err == nil && home.IsDir() {
 		cmd.Dir = u.HomeDir
 	}
+
 	cmd.Env = []string{"HOME=" + u.HomeDir, "USER=" + u.Username, "LOGNAME=" + u.Username}
 	for _, v := range os.Environ() {
 		name, _, _ := strings.Cut(v, "=")
@@ -92,6 +98,7 @@ func (r Runner) become(cmd *exec.Cmd) error {
 			cmd.Env = append(cmd.Env, v)
 		}
 	}
+
 	return nil
 }
 
@@ -100,11 +107,13 @@ func credentialOf(u *user.User, id uint32) (*syscall.Credential, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c := &syscall.Credential{Uid: id, Gid: uint32(gid)}
 	groups, err := account.GroupIDs(u)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, g := range groups {
 		n, err := strconv.ParseUint(g, 10, 32)
 		if err != nil {
@@ -112,6 +121,7 @@ func credentialOf(u *user.User, id uint32) (*syscall.Credential, error) {
 		}
 		c.Groups = append(c.Groups, uint32(n))
 	}
+
 	return c, nil
 }
 
@@ -121,6 +131,7 @@ func (r Runner) Command(ctx context.Context, words []string) (*Command, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	cmd.user = r.User
 	return cmd, r.equip(cmd.Cmd)
 }
@@ -133,6 +144,7 @@ func (r Runner) Script(ctx context.Context, script string) (*Command, error) {
 	if _, err := exec.LookPath(words[0]); err != nil {
 		words = []string{"sh", "-c", checkedPipes + script}
 	}
+
 	return r.Command(ctx, words)
 }
 
@@ -145,12 +157,16 @@ func explain(err error, program, user string) error {
 	case errors.Is(err, os.ErrNotExist) && isScript:
 		return fmt.Errorf("%s can't run: its interpreter %s does not exist", program, strings.TrimSpace(interpreter))
 	case errors.Is(err, syscall.ENOEXEC):
-		return fmt.Errorf("%s is not a program for this machine, or it is a script without a first line like #!/bin/sh", program)
+		return fmt.Errorf("%s is not a program for this machine, or it is a script without a first line like #!/bin/sh",
+			program)
 	case errors.Is(err, syscall.EPERM) && user != "":
-		return fmt.Errorf("the agent may not run commands as user %s: it needs the capabilities CAP_SETUID and CAP_SETGID", user)
+		return fmt.Errorf(
+			"the agent may not run commands as user %s: it needs the capabilities CAP_SETUID and CAP_SETGID",
+			user)
 	case errors.Is(err, os.ErrPermission) && user != "":
 		return fmt.Errorf("user %s may not run %s", user, program)
 	}
+
 	return err
 }
 
@@ -161,7 +177,9 @@ func isCRLF(program string) bool {
 }
 
 func errCRLF(program string) error {
-	return fmt.Errorf("%s has Windows line endings (CRLF), so its interpreter is not found; convert it: sed -i 's/\\r$//' %s", program, program)
+	return fmt.Errorf(
+		"%s has Windows line endings (CRLF), so its interpreter is not found; convert it: sed -i 's/\\r$//' %s",
+		program, program)
 }
 
 // firstLine returns the first line of a file, or "" if it can't be read.
@@ -171,8 +189,10 @@ func firstLine(name string) string {
 		return ""
 	}
 	defer f.Close()
+
 	head := make([]byte, 256)
 	n, _ := f.Read(head) // the first bytes are enough for a hint
 	line, _, _ := strings.Cut(string(head[:n]), "\n")
+
 	return line
 }

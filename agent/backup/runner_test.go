@@ -19,11 +19,13 @@ func say(t *testing.T, r backup.Runner, script string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	said := r.Tail()
 	cmd.Stdout, cmd.Stderr = said, said
 	if err := cmd.Run(); err != nil {
 		t.Errorf("%s: %v", script, err)
 	}
+
 	return strings.TrimSpace(said.String())
 }
 
@@ -36,15 +38,19 @@ func TestCommandUser(t *testing.T) {
 		}
 		t.Skip("SKIPPED: only root can run commands as other users")
 	}
+
 	t.Setenv("AGENT_TOKEN", "of the agent")
 	r := backup.Runner{User: "nobody", Secrets: []fsm.OpenSecret{{Name: "WORD", Value: "x1"}}}
-	got := say(t, r, `id -un; id -Gn; echo "$USER $PWD ${AGENT_TOKEN-none} ${#WORD}"; grep -c 'Cap[IPEA].*0000000000000000' /proc/self/status`)
+	got := say(t, r,
+		`id -un; id -Gn; echo "$USER $PWD ${AGENT_TOKEN-none} ${#WORD}"; `+
+			`grep -c 'Cap[IPEA].*0000000000000000' /proc/self/status`)
 	if got != "nobody\nnogroup\nnobody / none 2\n4" {
 		t.Errorf("%q", got)
 	}
 	if got := say(t, r, "echo out >/dev/stdout; echo err >/dev/stderr"); got != "out\nerr" {
 		t.Errorf("output through /dev: %q", got)
 	}
+
 	_, err := (backup.Runner{User: "no-such-user"}).Script(t.Context(), "id")
 	if err == nil || !strings.Contains(err.Error(), "no user no-such-user") {
 		t.Errorf("an unknown user: %v", err)
@@ -68,6 +74,7 @@ func TestStartErrors(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		cmd, err := backup.Runner{}.Command(t.Context(), []string{file})
 		if err == nil {
 			err = cmd.Run()
@@ -82,15 +89,29 @@ func TestStartErrors(t *testing.T) {
 // secret was cut off.
 func TestTailHidesSecrets(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 7))
-	r := backup.Runner{Secrets: []fsm.OpenSecret{{Name: "A", Value: "0123456789"}, {Name: "B", Value: "56789"}, {Name: "C", Value: "first line\nsecond line\n"}}}
+	r := backup.Runner{
+		Secrets: []fsm.OpenSecret{
+			{Name: "A", Value: "0123456789"},
+			{Name: "B", Value: "56789"},
+			{Name: "C", Value: "first line\nsecond line\n"},
+		},
+	}
 	if shown := fmt.Sprintf("%v %+v %s", r, r, r); strings.Contains(shown, "56789") {
 		t.Errorf("printed as %s", shown)
 	}
+
 	for range 300 {
 		tail, text := r.Tail(), ""
 		for range random.IntN(400) {
-			text += []string{"0123456789", "56789", "second line\n", "x", strings.Repeat("y", random.IntN(30))}[random.IntN(5)]
+			text += []string{
+				"0123456789",
+				"56789",
+				"second line\n",
+				"x",
+				strings.Repeat("y", random.IntN(30)),
+			}[random.IntN(5)]
 		}
+
 		for rest := text; rest != ""; {
 			n := min(len(rest), 1+random.IntN(100))
 			if _, err := tail.Write([]byte(rest[:n])); err != nil {
@@ -98,6 +119,7 @@ func TestTailHidesSecrets(t *testing.T) {
 			}
 			rest = rest[n:]
 		}
+
 		kept := tail.String()
 		if strings.ContainsAny(kept, "0123456789") || strings.Contains(kept, "line") || text != "" && kept == "" {
 			t.Fatalf("%q was kept as %q", text, kept)

@@ -28,16 +28,20 @@ func (t *Tail) hide(secret string) {
 			t.longest = max(t.longest, len(line))
 		}
 	}
-	slices.SortFunc(t.secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) }) // longest first: one secret may contain another
+
+	// longest first: one secret may contain another
+	slices.SortFunc(t.secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
 }
 
 // Write appends p and drops old bytes from the start.
 func (t *Tail) Write(p []byte) (int, error) {
 	t.last = append(t.last, p...)
+
 	// Keep some bytes before the returned text, in case a secret begins there.
 	if over := len(t.last) - maxTail - t.longest; over > 0 {
 		t.last = append(t.last[:0], t.last[over:]...)
 	}
+
 	return len(p), nil
 }
 
@@ -47,10 +51,12 @@ func (t *Tail) String() string {
 	for _, s := range t.secrets { // the replacement has the same length, so the cut below stays correct
 		text = bytes.ReplaceAll(text, []byte(s), bytes.Repeat([]byte{masked}, len(s)))
 	}
+
 	text = text[max(len(text)-maxTail, 0):]
 	if len(t.secrets) == 0 {
 		return string(text)
 	}
+
 	var out strings.Builder
 	for i, c := range text {
 		switch {
@@ -60,6 +66,7 @@ func (t *Tail) String() string {
 			out.WriteString("***")
 		}
 	}
+
 	return out.String()
 }
 

@@ -29,6 +29,7 @@ func NewThrottle(limits []fsm.Bandwidth) (*Throttle, error) {
 	if len(limits) == 0 {
 		return nil, nil //nolint:nilnil // no limit
 	}
+
 	t := &Throttle{limits: limits}
 	for _, l := range limits {
 		zone, err := calendar.ZoneNamed(l.Zone)
@@ -37,6 +38,7 @@ func NewThrottle(limits []fsm.Bandwidth) (*Throttle, error) {
 		}
 		t.zones = append(t.zones, zone)
 	}
+
 	return t, nil
 }
 
@@ -45,14 +47,17 @@ func (t *Throttle) Take(ctx context.Context, limit int) (int, error) {
 	if t == nil {
 		return limit, ctx.Err()
 	}
+
 	bucket := t.now()
 	if bucket == nil {
 		return limit, ctx.Err()
 	}
+
 	n := min(limit, bucket.Burst())
 	if err := bucket.WaitN(ctx, n); err != nil {
 		return 0, err
 	}
+
 	return n, nil
 }
 
@@ -66,10 +71,12 @@ const (
 func (t *Throttle) now() *rate.Limiter {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	now := time.Now()
 	if now.Before(t.changes) {
 		return t.bucket
 	}
+
 	least, rest := int64(0), time.Hour // at most an hour, in case the clock is changed
 	for i := range t.limits {
 		bytes, stays := t.limits[i].At(now, t.zones[i])
@@ -78,6 +85,7 @@ func (t *Throttle) now() *rate.Limiter {
 			least = bytes
 		}
 	}
+
 	t.changes = now.Add(rest)
 	burst := int(min(max(least/bucketsPerSecond, 1), maxBurst))
 	switch {
@@ -86,5 +94,6 @@ func (t *Throttle) now() *rate.Limiter {
 	case t.bucket == nil || t.bucket.Limit() != rate.Limit(least):
 		t.bucket = rate.NewLimiter(rate.Limit(least), burst)
 	}
+
 	return t.bucket
 }

@@ -17,6 +17,7 @@ import (
 func send(t *testing.T, throttle *backup.Throttle, bytes int) time.Duration {
 	t.Helper()
 	begin := time.Now()
+
 	for bytes > 0 {
 		n, err := throttle.Take(t.Context(), min(bytes, 32<<10))
 		if err != nil {
@@ -24,6 +25,7 @@ func send(t *testing.T, throttle *backup.Throttle, bytes int) time.Duration {
 		}
 		bytes -= n
 	}
+
 	return time.Since(begin)
 }
 
@@ -33,6 +35,7 @@ func throttle(t *testing.T, limits ...fsm.Bandwidth) *backup.Throttle {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return th
 }
 
@@ -48,16 +51,24 @@ func TestThrottle(t *testing.T) {
 		if took < 9*time.Second || took > 10*time.Second {
 			t.Errorf("100 MiB at 10 MiB a second took %v", took)
 		}
-		day := throttle(t, fsm.Bandwidth{Rate: mib, From: "08:00", To: "18:00"}, fsm.Bandwidth{Rate: 4 * mib, From: "18:00", To: "22:00", Zone: "UTC"})
+
+		day := throttle(t, fsm.Bandwidth{Rate: mib, From: "08:00", To: "18:00"}, fsm.Bandwidth{
+			Rate: 4 * mib,
+			From: "18:00",
+			To:   "22:00",
+			Zone: "UTC",
+		})
 		if took := send(t, day, 1000*mib); took != 0 {
 			t.Errorf("at night it took %v", took)
 		}
+
 		midnight := time.Now().UTC().Truncate(24 * time.Hour)
 		time.Sleep(time.Until(midnight.Add(18*time.Hour - 10*time.Second)))
 		took = send(t, day, 10*mib)
 		if took < 9*time.Second || took > 10*time.Second {
 			t.Errorf("by day 10 MiB took %v", took)
 		}
+
 		took = send(t, day, 40*mib)
 		if took < 9*time.Second || took > 12*time.Second {
 			t.Errorf("in the evening 40 MiB took %v", took)
@@ -82,9 +93,11 @@ func TestBackupIsThrottled(t *testing.T) {
 	dir := t.TempDir()
 	data := make([]byte, 1<<20)
 	_, _ = rand.Read(data) // never fails
+
 	if err := os.WriteFile(filepath.Join(dir, "f"), data, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	o := r.backupOf("b1", dir)
 	o.Conduct = &fsm.TaskOptions{Bandwidth: []fsm.Bandwidth{{Rate: 512 << 10}}}
 	begin := time.Now()

@@ -26,6 +26,7 @@ func warningTexts(all []Warning) []string {
 		}
 		words = append(words, bounded(w.String()))
 	}
+
 	return words
 }
 
@@ -39,7 +40,8 @@ func bounded(text string) string {
 // once.
 func (r *Role) warner(o fsm.Order) func(Warning) {
 	return func(w Warning) {
-		r.log.Info("warning of a run", "kind", o.Kind, "run", o.ID, "attempt", o.Attempt, "path", w.Path, "reason", w.Reason)
+		r.log.Info("warning of a run", "kind", o.Kind, "run", o.ID, "attempt", o.Attempt, "path",
+			w.Path, "reason", w.Reason)
 	}
 }
 
@@ -48,6 +50,7 @@ func (r *Role) list(out *fsm.Outcome, all []Warning) {
 	if len(all) == 0 {
 		return
 	}
+
 	paths := make([]warninglist.Warning, len(all))
 	var missing []string
 	for i, w := range all {
@@ -56,11 +59,13 @@ func (r *Role) list(out *fsm.Outcome, all []Warning) {
 			missing = append(missing, bounded(w.Path))
 		}
 	}
+
 	packed, err := warninglist.Pack(paths)
 	if err != nil {
 		r.log.Error("the list of warnings can't be compressed", "error", err)
 		return
 	}
+
 	packed.More = max(packed.More, out.Stats.Warnings-packed.Count)
 	packed.Missing = int64(len(missing))
 	packed.Paths = missing[:min(len(missing), maxMissing)]

@@ -21,7 +21,13 @@ import (
 func TestAllWarningsAreReported(t *testing.T) {
 	r := newRig(t)
 	var log bytes.Buffer
-	r.role = backup.New(backup.Config{Engine: r.real, Identity: r.Holder("n1"), CacheDir: t.TempDir(), Log: hclog.New(&hclog.LoggerOptions{Output: &log})})
+	r.role = backup.New(backup.Config{
+		Engine:   r.real,
+		Identity: r.Holder("n1"),
+		CacheDir: t.TempDir(),
+		Log:      hclog.New(&hclog.LoggerOptions{Output: &log}),
+	})
+
 	do := func(o fsm.Order) (fsm.Outcome, error) { return r.role.Do(t.Context(), o, func(fsm.Progress) {}) }
 	const files = 70 // more than the outcome contains as text
 	source, target := t.TempDir(), t.TempDir()
@@ -36,11 +42,16 @@ func TestAllWarningsAreReported(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	gone := filepath.Join(t.TempDir(), "gone")
 	stored, err := do(r.backupOf("b1", source, gone))
-	if err != nil || stored.AllWarnings == nil || stored.AllWarnings.Missing != 1 || !slices.Equal(stored.AllWarnings.Paths, []string{gone}) {
+	if err != nil ||
+		stored.AllWarnings == nil ||
+		stored.AllWarnings.Missing != 1 ||
+		!slices.Equal(stored.AllWarnings.Paths, []string{gone}) {
 		t.Fatalf("%+v, %+v, %v", stored, stored.AllWarnings, err)
 	}
+
 	restore := r.order(fsm.RestoreOrder, "j1")
 	restore.Snapshot = stored.Snapshot
 	restore.Restore = &fsm.Restore{Path: "/" + filepath.Base(source), Target: target, Overwrite: fsm.Always}
@@ -51,10 +62,12 @@ func TestAllWarningsAreReported(t *testing.T) {
 	if !regexp.MustCompile(`the first: file-\d\d: something else is in the way`).MatchString(err.Error()) {
 		t.Errorf("the restore failed with %q", err)
 	}
+
 	all, err := out.AllWarnings.Warnings()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var got []string
 	for _, w := range all {
 		got = append(got, w.Path)
@@ -62,6 +75,7 @@ func TestAllWarningsAreReported(t *testing.T) {
 			t.Errorf("the log does not have %q", line)
 		}
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("%d of %d files are listed: %q", len(got), files, got)
 	}

@@ -14,8 +14,8 @@ import (
 // maxTarget is the length up to which targets of links are listed.
 const maxTarget = 1024
 
-// describe describes an entry of a directory without opening it: a pipe would block, and a device could
-// do anything. The type is empty if there is no such entry.
+// describe describes an entry of a directory without opening it: a pipe would block, and a device
+// could do anything. The type is empty if there is no such entry.
 func describe(dir *os.File, name string) (e fsm.FolderEntry) {
 	raw, err := dir.SyscallConn()
 	if err == nil {
@@ -24,6 +24,7 @@ func describe(dir *os.File, name string) (e fsm.FolderEntry) {
 	if err != nil {
 		e.Type, e.Problem = folder.Other, reasonOf(err)
 	}
+
 	return e
 }
 
@@ -36,6 +37,7 @@ func describeAt(dir int, name string) (e fsm.FolderEntry) {
 	if err != nil {
 		return fsm.FolderEntry{Type: folder.Other, Problem: reasonOf(err)}
 	}
+
 	e.Modified = fsm.Time(unix.TimespecToNsec(st.Mtim))
 	access := uint32(unix.R_OK)
 	switch st.Mode & unix.S_IFMT {
@@ -51,11 +53,13 @@ func describeAt(dir int, name string) (e fsm.FolderEntry) {
 		e.Type = folder.Other
 		return e
 	}
+
 	if err := unix.Faccessat(dir, name, access, unix.AT_EACCESS|unix.AT_SYMLINK_NOFOLLOW); err != nil {
 		e.Problem = reasonOf(err)
 	} else if e.Type == folder.Directory && isOwn(dir, name) {
 		e.Problem = reasonOwn
 	}
+
 	return e
 }
 
@@ -66,6 +70,7 @@ func targetOf(dir int, name string) string {
 	if err != nil || n > maxTarget {
 		return ""
 	}
+
 	return strings.ToValidUTF8(string(buf[:n]), "\uFFFD")
 }
 
@@ -86,5 +91,6 @@ func reasonOf(err error) string {
 	case errno == unix.EACCES || errno == unix.EPERM:
 		return "permission denied"
 	}
+
 	return errno.Error()
 }

@@ -1,3 +1,3 @@
-// Package folders lists folders of this host for people who choose what to back up. It never waits long:
-// a file system whose server is down does not stop it.
+// Package folders lists folders of this host for people who choose what to back up. It never waits
+// long: a file system whose server is down does not stop it.
 package folders

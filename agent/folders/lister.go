@@ -40,14 +40,16 @@ type Lister struct {
 // New returns a Lister.
 func New() *Lister { return &Lister{make(chan struct{}, maxWaiting)} }
 
-// List describes what is at a path, and lists its entries if it is a folder. It follows links in the
-// path and names the real one, but follows no links in the folder.
+// List describes what is at a path, and lists its entries if it is a folder. It follows links in
+// the path and names the real one, but follows no links in the folder.
 func (l *Lister) List(ctx context.Context, path string) fsm.FolderListing {
 	if !filepath.IsAbs(path) || strings.ContainsRune(path, 0) {
 		return failed("the path must begin with /")
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, folderTimeout)
 	defer cancel()
+
 	path = filepath.Clean(path)
 	found, err := within(ctx, l, func() opened { return open(path) })
 	if err != nil {
@@ -57,17 +59,20 @@ func (l *Lister) List(ctx context.Context, path string) fsm.FolderListing {
 		return found.FolderListing
 	}
 	defer found.dir.Close()
+
 	for _, name := range found.names {
 		e, listed := l.entry(ctx, found.dir, name)
 		if ctx.Err() != nil {
 			break // the total says that there are more
 		}
+
 		if listed {
 			found.Entries = append(found.Entries, e)
 		} else {
 			found.Total-- // deleted in the meantime
 		}
 	}
+
 	return found.FolderListing
 }
 
@@ -79,28 +84,32 @@ func failed(reason string) fsm.FolderListing {
 func (l *Lister) entry(ctx context.Context, dir *os.File, name os.DirEntry) (fsm.FolderEntry, bool) {
 	ctx, cancel := context.WithTimeout(ctx, entryTimeout)
 	defer cancel()
+
 	e, err := within(ctx, l, func() fsm.FolderEntry { return describe(dir, name.Name()) })
 	if err != nil { // something is mounted here
 		e = fsm.FolderEntry{Type: folder.Directory, Problem: err.Error()}
 	}
+
 	e.Name = strings.ToValidUTF8(name.Name(), "\uFFFD")
 	e.Garbled = !utf8.ValidString(name.Name())
 	return e, e.Type != ""
 }
 
-// within returns the result of do, which may wait for a file system that does not respond. If ctx ends
-// before, do continues in the background, and within returns errSilent.
+// within returns the result of do, which may wait for a file system that does not respond. If ctx
+// ends before, do continues in the background, and within returns errSilent.
 func within[T any](ctx context.Context, l *Lister, do func() T) (out T, err error) {
 	select {
 	case l.waiting <- struct{}{}:
 	case <-ctx.Done():
 		return out, errSilent
 	}
+
 	done := make(chan T, 1)
 	go func() {
 		defer func() { <-l.waiting }()
 		done <- do()
 	}()
+
 	select {
 	case out = <-done:
 		return out, nil

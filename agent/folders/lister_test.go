@@ -41,6 +41,7 @@ func summary(e fsm.FolderEntry) string {
 	if e.Problem != "" {
 		parts = append(parts, "("+e.Problem+")")
 	}
+
 	return strings.Join(parts, " ")
 }
 
@@ -59,9 +60,11 @@ func asNobody(t *testing.T, do func()) {
 		do()
 		return
 	}
+
 	const nobody = 65534
 	must(t, syscall.Setresuid(-1, nobody, -1))
 	defer func() { must(t, syscall.Setresuid(-1, 0, -1)) }()
+
 	do()
 }
 
@@ -80,9 +83,13 @@ func TestList(t *testing.T) {
 	for _, name := range []string{"web", "private", "storage", "storage/blobs", "caf\xe9"} {
 		must(t, os.Mkdir(in(name), 0o755))
 	}
-	for _, name := range []string{"a.txt", "secret", "storage/format", "storage/lock", "private/inside", "web/index.html"} {
+
+	for _, name := range []string{
+		"a.txt", "secret", "storage/format", "storage/lock", "private/inside", "web/index.html",
+	} {
 		must(t, os.WriteFile(in(name), []byte("hello"), 0o644))
 	}
+
 	must(t, os.Chmod(in("private"), 0), os.Chmod(in("secret"), 0), os.Symlink("web", in("www")),
 		unix.Mkfifo(in("pipe"), 0o644), os.Symlink("nowhere", in("broken")))
 	l, ctx := New(), t.Context()
@@ -96,10 +103,12 @@ symlink "broken" -> nowhere
 other "pipe"
 file "secret" 5 (permission denied)
 symlink "www" -> web`
+
 		got := l.List(ctx, dir+"/")
 		if summaries(got) != want || got.Total != 9 || got.Self.Type != folder.Directory || got.Self.Modified == 0 {
 			t.Errorf("%+v\n%s", got.Self, summaries(got))
 		}
+
 		for path, want := range map[string]string{
 			in("private"):        `directory "" (permission denied)`,
 			in("private/inside"): ` "" (permission denied)`,
@@ -116,16 +125,19 @@ symlink "www" -> web`
 				t.Errorf("%q: %s, %+v", path, summary(got.Self), got)
 			}
 		}
+
 		for _, path := range []string{in("nothing"), in("broken"), in("a.txt/below")} {
 			if got := l.List(ctx, path); !got.Missing {
 				t.Errorf("%s exists: %+v", path, got)
 			}
 		}
+
 		got = l.List(ctx, in("www"))
 		if summary(got.Self) != `directory "" -> `+in("web") || summaries(got) != `file "index.html" 5` {
 			t.Errorf("through a link: %s\n%s", summary(got.Self), summaries(got))
 		}
 	})
+
 	got := l.List(ctx, "/")
 	if got.Self.Type != folder.Directory || got.Self.Problem != "" || len(got.Entries) == 0 {
 		t.Errorf("/: %+v", got)
@@ -137,9 +149,13 @@ func TestLargeFolderIsCut(t *testing.T) {
 	for i := range maxEntries + 500 {
 		must(t, os.WriteFile(filepath.Join(dir, fmt.Sprintf("%06d", i)), nil, 0o600))
 	}
+
 	must(t, os.Mkdir(filepath.Join(dir, "zoo"), 0o700))
 	got := New().List(t.Context(), dir)
-	if got.Total != maxEntries+501 || len(got.Entries) != maxEntries || got.Entries[0].Name != "zoo" || got.Entries[1].Name != "000000" {
+	if got.Total != maxEntries+501 ||
+		len(got.Entries) != maxEntries ||
+		got.Entries[0].Name != "zoo" ||
+		got.Entries[1].Name != "000000" {
 		t.Errorf("%d of %d entries, first %+v", len(got.Entries), got.Total, got.Entries[:2])
 	}
 }
@@ -155,6 +171,7 @@ func mountDead(t *testing.T, at string) {
 	if err != nil {
 		t.Skipf("/dev/fuse: %v", err)
 	}
+
 	options := fmt.Sprintf("fd=%d,rootmode=40755,user_id=0,group_id=0,allow_other", server)
 	if err := unix.Mount("dead", at, "fuse", unix.MS_NOSUID|unix.MS_NODEV, options); err != nil {
 		unix.Close(server)
@@ -171,24 +188,29 @@ func TestDeadFileSystem(t *testing.T) {
 	mountDead(t, dead)
 	l := New()
 	began := time.Now()
+
 	got := l.List(t.Context(), dir)
 	if summaries(got) != `directory "dead" (`+reasonSilent+`)`+"\n"+`directory "fine"` {
 		t.Errorf("the folder with the mount point:\n%s", summaries(got))
 	}
+
 	for _, path := range []string{dead, filepath.Join(dead, "below")} {
 		got := l.List(t.Context(), path)
 		if got.Self.Problem != reasonSilent || got.Missing {
 			t.Errorf("%s: %+v", path, got)
 		}
 	}
+
 	if took := time.Since(began); took > 3*folderTimeout {
 		t.Errorf("it took %v", took)
 	}
+
 	for range 3 * maxWaiting { // more requests than may wait at once
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 		l.List(ctx, dead)
 		cancel()
 	}
+
 	if n := len(l.waiting); n != maxWaiting {
 		t.Errorf("%d calls wait, want %d", n, maxWaiting)
 	}

@@ -32,55 +32,67 @@ func open(path string) (o opened) {
 		o.Missing = true
 		return o
 	}
+
 	if err != nil {
 		o.Self.Problem = reasonOf(err)
 		return o
 	}
+
 	parent, err := openParent(real)
 	if err != nil {
 		o.Self.Problem = reasonOf(err)
 		return o
 	}
 	defer parent.Close()
+
 	name := filepath.Base(real)
 	if real == "/" {
 		name = "."
 	}
+
 	o.Self = describe(parent, name)
 	if real != path {
 		o.Self.Target = strings.ToValidUTF8(real, "\uFFFD")
 	}
+
 	if o.Self.Type != folder.Directory || o.Self.Problem != "" {
 		o.Missing = o.Self.Type == ""
 		return o
 	}
+
 	if err := o.read(parent, name); err != nil {
 		o.Self.Problem = reasonOf(err)
 	}
+
 	return o
 }
 
-// openParent opens the parent directory of a path without links. It opens each directory relative to
-// the one above, so that nobody can replace one by a link meanwhile.
+// openParent opens the parent directory of a path without links. It opens each directory relative
+// to the one above, so that nobody can replace one by a link meanwhile.
 func openParent(real string) (*os.File, error) {
 	dir, err := openAt(unix.AT_FDCWD, "/", unix.O_PATH)
 	if err != nil {
 		return nil, err
 	}
+
 	for name := range strings.SplitSeq(filepath.Dir(real)[1:], "/") {
 		if name == "" {
 			break
 		}
+
 		next, err := openAt(int(dir.Fd()), name, unix.O_PATH)
 		if err == nil && isOwn(int(next.Fd()), ".") {
 			err = errors.Join(errors.New(reasonOwn), next.Close())
 		}
+
 		dir.Close()
 		if err != nil {
 			return nil, err
 		}
+
 		dir = next
 	}
+
 	return dir, nil
 }
 
@@ -89,7 +101,9 @@ func openAt(in int, name string, flags int) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return os.NewFile(uintptr(fd), fmt.Sprintf("/proc/self/fd/%d", fd)), nil // ReadDir needs a path on some file systems
+
+	// ReadDir needs a path on some file systems
+	return os.NewFile(uintptr(fd), fmt.Sprintf("/proc/self/fd/%d", fd)), nil
 }
 
 // read opens the folder and reads the names in it.
@@ -98,10 +112,12 @@ func (o *opened) read(parent *os.File, name string) error {
 	if err != nil {
 		return err
 	}
+
 	for o.Total < maxNames {
 		some, err := dir.ReadDir(4096)
 		o.names = append(o.names, some...)
 		o.Total += len(some)
+
 		if errors.Is(err, io.EOF) {
 			break
 		}
@@ -109,11 +125,13 @@ func (o *opened) read(parent *os.File, name string) error {
 			return errors.Join(err, dir.Close())
 		}
 	}
+
 	slices.SortFunc(o.names, func(a, b os.DirEntry) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Name(), b.Name()))
 	})
 	o.names = slices.Clone(o.names[:min(len(o.names), maxEntries)])
 	o.dir = dir
+
 	return nil
 }
 

@@ -81,8 +81,17 @@ func NewAuthority(cfg AuthorityConfig) (*Authority, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	return &Authority{cfg, &http.Client{Timeout: requestTimeout, Transport: &http.Transport{
-		Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots}}}}, nil
+
+	return &Authority{
+		cfg,
+		&http.Client{
+			Timeout: requestTimeout,
+			Transport: &http.Transport{
+				Proxy:           http.ProxyFromEnvironment,
+				TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots},
+			},
+		},
+	}, nil
 }
 
 // Run requests the next certificate whenever one is due. It is a task of the leader: it returns
@@ -94,19 +103,24 @@ func (a *Authority) Run(term context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		is := v.ACME()
 		var due time.Time
 		if is.Wants(a.cfg.Directory, a.cfg.Domains) {
 			due = is.DueAt().Time()
 		}
+
 		if left := due.Sub(a.cfg.Now()); left > 0 {
 			wait(term, min(left, maxSleep))
 			continue
 		}
+
 		if err := a.ask(term, is); err != nil {
-			return fmt.Errorf("could not get a certificate for %s from the external authority %s: %w", strings.Join(a.cfg.Domains, ", "), a.cfg.Directory, err)
+			return fmt.Errorf("could not get a certificate for %s from the external authority %s: %w",
+				strings.Join(a.cfg.Domains, ", "), a.cfg.Directory, err)
 		}
 	}
+
 	return nil
 }
 
@@ -125,18 +139,22 @@ func (a *Authority) ask(term context.Context, is grid.ACME) error {
 	if err := a.record(term, &certcmd.RecordACME{Begun: true}); err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(term, attemptTimeout)
 	defer cancel()
+
 	cert, err := a.obtain(ctx, is)
 	if err == nil {
 		return a.record(term, &certcmd.RecordACME{Certificate: cert})
 	}
+
 	failed := &certcmd.RecordACME{Error: err.Error()}
 	if e, ok := errors.AsType[*acme.Error](err); ok {
 		if pause, limited := acme.RateLimit(e); limited {
 			failed.NotBefore = fsm.At(a.cfg.Now().Add(pause))
 		}
 	}
+
 	return errors.Join(err, a.record(term, failed))
 }
 
@@ -152,10 +170,12 @@ func (a *Authority) account(ctx context.Context, is grid.ACME) (*acme.Client, er
 	if err != nil {
 		return nil, err
 	}
+
 	if key == nil {
 		if key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
 			return nil, err
 		}
+
 		der, err := x509.MarshalPKCS8PrivateKey(key)
 		if err != nil {
 			return nil, err
@@ -164,15 +184,18 @@ func (a *Authority) account(ctx context.Context, is grid.ACME) (*acme.Client, er
 			return nil, err
 		}
 	}
+
 	c := a.client(key)
 	who := &acme.Account{}
 	if a.cfg.Email != "" {
 		who.Contact = []string{"mailto:" + a.cfg.Email}
 	}
+
 	_, err = c.Register(ctx, who, acme.AcceptTOS)
 	if err != nil && !errors.Is(err, acme.ErrAccountAlreadyExists) {
 		return nil, fmt.Errorf("registering the account: %w", err)
 	}
+
 	return c, nil
 }
 
@@ -184,23 +207,31 @@ func (a *Authority) accountKey(is grid.ACME) (crypto.Signer, error) {
 	if is.Directory != a.cfg.Directory || len(is.Account) == 0 {
 		return nil, nil
 	}
+
 	der, err := pki.Open(a.cfg.Key, accountPlace, is.Account)
 	if err != nil {
 		return nil, fmt.Errorf("decrypting the key of the account: %w", err)
 	}
+
 	key, err := x509.ParsePKCS8PrivateKey(der)
 	if err != nil {
 		return nil, fmt.Errorf("parsing the key of the account: %w", err)
 	}
+
 	signer, ok := key.(crypto.Signer)
 	if !ok {
 		return nil, fmt.Errorf("the key of the account has the unsupported type %T", key)
 	}
+
 	return signer, nil
 }
 
 func (a *Authority) client(key crypto.Signer) *acme.Client {
-	return &acme.Client{Key: key, HTTPClient: a.http, DirectoryURL: a.cfg.Directory, UserAgent: "bcm",
+	return &acme.Client{
+		Key:          key,
+		HTTPClient:   a.http,
+		DirectoryURL: a.cfg.Directory,
+		UserAgent:    "bcm",
 		RetryBackoff: func(n int, _ *http.Request, resp *http.Response) time.Duration {
 			switch {
 			case resp != nil && resp.StatusCode == http.StatusBadRequest && n <= maxNonceRetries:
@@ -208,6 +239,8 @@ func (a *Authority) client(key crypto.Signer) *acme.Client {
 			case n > maxRetries || resp != nil && resp.StatusCode == http.StatusTooManyRequests:
 				return 0 // don't retry
 			}
+
 			return retryPause
-		}}
+		},
+	}
 }

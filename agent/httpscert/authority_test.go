@@ -38,10 +38,12 @@ func TestMain(m *testing.M) {
 			panic(err)
 		}
 	}
+
 	flag.Parse()
 	if err := flag.Set("test.parallel", "8"); err != nil { // they mostly wait
 		panic(err)
 	}
+
 	os.Exit(m.Run())
 }
 
@@ -56,20 +58,25 @@ func newACMEServer(t *testing.T, httpPort, tlsPort int) *acmeServer {
 	t.Helper()
 	quiet := log.New(io.Discard, "", 0)
 	store := db.NewMemoryStore()
-	signer := ca.New(quiet, store, "", "ecdsa", 0, 1, map[string]ca.Profile{"default": {ValidityPeriod: uint64((90 * 24 * time.Hour).Seconds())}})
+	signer := ca.New(quiet, store, "", "ecdsa", 0, 1, map[string]ca.Profile{
+		"default": {ValidityPeriod: uint64((90 * 24 * time.Hour).Seconds())},
+	})
 	looker := va.New(quiet, httpPort, tlsPort, false, nameServer(t), store)
 	front := wfe.New(quiet, store, looker, signer, nil, false, false, 0, 0)
 	handler := front.Handler()
 	e := new(acmeServer)
+
 	e.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		e.asked.Add(1)
 		if e.down.Load() {
 			http.Error(w, "down", http.StatusServiceUnavailable)
 			return
 		}
+
 		handler.ServeHTTP(w, r)
 	}))
 	t.Cleanup(e.Close)
+
 	return e
 }
 
@@ -78,18 +85,32 @@ func nameServer(t *testing.T) string {
 	t.Helper()
 	conn, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
-	s := &dns.Server{Listener: conn, Handler: dns.HandlerFunc(func(w dns.ResponseWriter, q *dns.Msg) {
-		m := new(dns.Msg).SetReply(q)
-		if q.Question[0].Qtype == dns.TypeA {
-			m.Answer = []dns.RR{&dns.A{Hdr: dns.RR_Header{Name: q.Question[0].Name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 1}, A: net.IPv4(127, 0, 0, 1)}}
-		}
-		_ = w.WriteMsg(m)
-	})}
+	s := &dns.Server{
+		Listener: conn,
+		Handler: dns.HandlerFunc(func(w dns.ResponseWriter, q *dns.Msg) {
+			m := new(dns.Msg).SetReply(q)
+			if q.Question[0].Qtype == dns.TypeA {
+				m.Answer = []dns.RR{&dns.A{
+					Hdr: dns.RR_Header{
+						Name:   q.Question[0].Name,
+						Rrtype: dns.TypeA,
+						Class:  dns.ClassINET,
+						Ttl:    1,
+					},
+					A: net.IPv4(127, 0, 0, 1),
+				}}
+			}
+
+			_ = w.WriteMsg(m)
+		}),
+	}
+
 	begun := make(chan struct{})
 	s.NotifyStartedFunc = func() { close(begun) }
 	go func() { _ = s.ActivateAndServe() }()
 	<-begun
 	t.Cleanup(func() { _ = s.Shutdown() })
+
 	return conn.Addr().String()
 }
 
@@ -117,6 +138,7 @@ func (c *managers) until(what string, is func(grid.ACME) bool) grid.ACME {
 		if is(a) {
 			return a
 		}
+
 		select {
 		case <-v.Stale():
 		case <-limit.C:
@@ -129,8 +151,15 @@ func (c *managers) until(what string, is func(grid.ACME) bool) grid.ACME {
 func lead(a *httpscert.Authority) (end func()) {
 	term, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
-	go func() { defer close(done); _ = a.Run(term) }() // failures are in the state, too
-	return func() { cancel(); <-done }
+	go func() {
+		defer close(done)
+		_ = a.Run(term)
+	}() // failures are in the state, too
+
+	return func() {
+		cancel()
+		<-done
+	}
 }
 
 func signed(a grid.ACME) bool { return a.Certificate != nil }
@@ -148,25 +177,56 @@ func testAuthority(t *testing.T, challenge string) (*managers, *acmeServer, func
 	plain, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
 	quiet := hclog.NewNullLogger().StandardLogger(nil)
-	web := &http.Server{ErrorLog: quiet, ReadHeaderTimeout: time.Minute, TLSConfig: &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1", httpscert.ACMEProtocol},
-		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			if cert := answers.Load().Answer(hello); cert != nil {
-				return cert, nil
-			}
-			return nil, fmt.Errorf("nothing for %s", hello.ServerName)
-		}}}
+
+	web := &http.Server{
+		ErrorLog:          quiet,
+		ReadHeaderTimeout: time.Minute,
+		TLSConfig: &tls.Config{
+			MinVersion: tls.VersionTLS12,
+			NextProtos: []string{"http/1.1", httpscert.ACMEProtocol},
+			GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+				if cert := answers.Load().Answer(hello); cert != nil {
+					return cert, nil
+				}
+				return nil, fmt.Errorf("nothing for %s", hello.ServerName)
+			},
+		},
+	}
+
 	go func() { _ = web.ServeTLS(secure, "", "") }()
-	open := &http.Server{ErrorLog: quiet, ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { answers.Load().Handler().ServeHTTP(w, r) })}
+	open := &http.Server{
+		ErrorLog:          quiet,
+		ReadHeaderTimeout: time.Minute,
+		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			answers.Load().Handler().ServeHTTP(w, r)
+		}),
+	}
+
 	go func() { _ = open.Serve(plain) }()
-	t.Cleanup(func() { web.Close(); open.Close() })
+	t.Cleanup(func() {
+		web.Close()
+		open.Close()
+	})
+
 	e := newACMEServer(t, port(plain), port(secure))
 	root := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: e.Certificate().Raw})
 	newAuthority := func(key pki.Key) *httpscert.Authority {
-		a, err := httpscert.NewAuthority(httpscert.AuthorityConfig{Directory: e.URL + wfe.DirectoryPath, Email: "ops@example.org", Domains: domains, Challenge: challenge,
-			CA: root, Cluster: c, Key: key, Now: c.Clock, Log: hclog.NewNullLogger()})
+		a, err := httpscert.NewAuthority(httpscert.AuthorityConfig{
+			Directory: e.URL + wfe.DirectoryPath,
+			Email:     "ops@example.org",
+			Domains:   domains,
+			Challenge: challenge,
+			CA:        root,
+			Cluster:   c,
+			Key:       key,
+			Now:       c.Clock,
+			Log:       hclog.NewNullLogger(),
+		})
+
 		check(t, err)
 		return a
 	}
+
 	answers.Store(newAuthority(pki.Key{7}))
 	return c, e, newAuthority
 }
@@ -176,6 +236,7 @@ func TestAuthorityIssuesCertificate(t *testing.T) {
 	for _, challenge := range []string{httpscert.TLSALPN01, httpscert.HTTP01} {
 		t.Run(challenge, func(t *testing.T) {
 			t.Parallel()
+
 			c, e, newAuthority := testAuthority(t, challenge)
 			end := lead(newAuthority(pki.Key{7}))
 			is := c.until("it is signed", signed)
@@ -183,20 +244,24 @@ func TestAuthorityIssuesCertificate(t *testing.T) {
 			check(t, err)
 			pair, err := tls.X509KeyPair(is.Certificate.PEM, key)
 			check(t, err)
+
 			for _, domain := range domains {
 				if err := pair.Leaf.VerifyHostname(domain); err != nil {
 					t.Error(err)
 				}
 			}
+
 			if len(pair.Certificate) < 2 {
 				t.Error("the chain is missing")
 			}
 			if strings.Contains(string(is.Account), "PRIVATE") || len(is.Account) == 0 || len(is.Tokens) > 0 {
 				t.Errorf("state after the order: %+v", is)
 			}
-			if pki.Fingerprint(pair.Leaf) != is.Certificate.Fingerprint || is.Certificate.NotAfter != fsm.At(pair.Leaf.NotAfter) {
+			if pki.Fingerprint(pair.Leaf) != is.Certificate.Fingerprint ||
+				is.Certificate.NotAfter != fsm.At(pair.Leaf.NotAfter) {
 				t.Errorf("recorded as %+v", is.Certificate)
 			}
+
 			end()
 
 			// The next leader uses the same account and sends no request before the renewal is
@@ -205,13 +270,16 @@ func TestAuthorityIssuesCertificate(t *testing.T) {
 			end = lead(newAuthority(pki.Key{7}))
 			c.Tick(time.Hour)
 			end()
+
 			if n := e.asked.Load(); n != asked {
 				t.Errorf("%d requests before the renewal is due", n-asked)
 			}
+
 			c.Tick(61 * 24 * time.Hour)
 			end = lead(newAuthority(pki.Key{7}))
 			next := c.until("it is renewed", func(a grid.ACME) bool { return a.Certificate.ID != is.Certificate.ID })
 			end()
+
 			if string(next.Account) != string(is.Account) || next.Failures != 0 {
 				t.Errorf("renewed: %+v", next)
 			}
@@ -222,6 +290,7 @@ func TestAuthorityIssuesCertificate(t *testing.T) {
 // After failures the authority is asked at growing intervals, whoever leads.
 func TestAuthorityIsDown(t *testing.T) {
 	t.Parallel()
+
 	c, e, newAuthority := testAuthority(t, httpscert.TLSALPN01)
 	end := lead(newAuthority(pki.Key{7}))
 	first := c.until("it is signed", signed)
@@ -232,15 +301,21 @@ func TestAuthorityIsDown(t *testing.T) {
 	end = lead(newAuthority(pki.Key{7}))
 	is := c.until("it fails", func(a grid.ACME) bool { return a.Failures == 1 })
 	end()
-	if is.Certificate.ID != first.Certificate.ID || is.Error == "" || is.RetryAt.Time().Before(c.Clock().Add(10*time.Minute)) {
+
+	if is.Certificate.ID != first.Certificate.ID ||
+		is.Error == "" ||
+		is.RetryAt.Time().Before(c.Clock().Add(10*time.Minute)) {
 		t.Errorf("after a failure: %+v", is)
 	}
+
 	for range 5 { // several changes of the leader
 		lead(newAuthority(pki.Key{7}))()
 	}
+
 	if n := e.asked.Load() - asked; n > 5 {
 		t.Errorf("%d requests", n)
 	}
+
 	c.Tick(time.Hour)
 	end = lead(newAuthority(pki.Key{7}))
 	c.until("it fails again", func(a grid.ACME) bool { return a.Failures == 2 })
@@ -248,8 +323,11 @@ func TestAuthorityIsDown(t *testing.T) {
 	e.down.Store(false)
 	c.Tick(24 * time.Hour)
 	end = lead(newAuthority(pki.Key{7}))
-	is = c.until("it is up again", func(a grid.ACME) bool { return a.Failures == 0 && a.Certificate.ID != first.Certificate.ID })
+	is = c.until("it is up again", func(a grid.ACME) bool {
+		return a.Failures == 0 && a.Certificate.ID != first.Certificate.ID
+	})
 	end()
+
 	if is.Error != "" {
 		t.Errorf("afterwards: %+v", is)
 	}
@@ -258,15 +336,21 @@ func TestAuthorityIsDown(t *testing.T) {
 // If no manager answers the challenge, the authority's error is recorded.
 func TestAuthorityGetsNoAnswer(t *testing.T) {
 	t.Parallel()
+
 	c, _, newAuthority := testAuthority(t, httpscert.TLSALPN01)
 	end := lead(newAuthority(pki.Key{8})) // the answering manager has another key and can't decrypt the account's
 	is := c.until("it fails", func(a grid.ACME) bool { return a.Failures == 1 })
 	end()
+
 	if is.Certificate != nil || is.Error == "" {
 		t.Errorf("%+v", is)
 	}
+
 	a := newAuthority(pki.Key{7})
-	for _, hello := range []*tls.ClientHelloInfo{{ServerName: domains[0]}, {ServerName: domains[0], SupportedProtos: []string{"h2", httpscert.ACMEProtocol}}} {
+	for _, hello := range []*tls.ClientHelloInfo{
+		{ServerName: domains[0]},
+		{ServerName: domains[0], SupportedProtos: []string{"h2", httpscert.ACMEProtocol}},
+	} {
 		if a.Answer(hello) != nil {
 			t.Errorf("the response to %+v is a certificate", hello)
 		}
@@ -289,10 +373,12 @@ func TestHTTPHandler(t *testing.T) {
 		r := httptest.NewRequest(c.method, "http://"+c.host+c.path, nil)
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, r)
+
 		if w.Code != c.status || w.Header().Get("Location") != c.to {
 			t.Errorf("%+v: %d to %q", c, w.Code, w.Header().Get("Location"))
 		}
 	}
+
 	if _, err := httpscert.NewAuthority(httpscert.AuthorityConfig{CA: []byte("garbage")}); err == nil {
 		t.Error("an invalid CA certificate was accepted")
 	}

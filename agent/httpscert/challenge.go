@@ -27,21 +27,25 @@ func (a *Authority) Answer(hello *tls.ClientHelloInfo) *tls.Certificate {
 	if a.cfg.Challenge != TLSALPN01 || !slices.Equal(hello.SupportedProtos, []string{acme.ALPNProto}) {
 		return nil
 	}
+
 	domain := strings.ToLower(hello.ServerName)
 	is, token := a.token(hello.Context(), func(is grid.ACME) string { return is.Tokens[domain] })
 	if token == "" {
 		return nil
 	}
+
 	key, err := a.accountKey(is)
 	if err != nil || key == nil {
 		a.cfg.Log.Warn("could not respond to the external authority", "domain", domain, "error", err)
 		return nil
 	}
+
 	cert, err := a.client(key).TLSALPN01ChallengeCert(token, domain)
 	if err != nil {
 		a.cfg.Log.Warn("could not respond to the external authority", "domain", domain, "error", err)
 		return nil
 	}
+
 	return &cert
 }
 
@@ -54,11 +58,13 @@ func (a *Authority) token(ctx context.Context, find func(grid.ACME) string) (gri
 		if err != nil {
 			return grid.ACME{}, ""
 		}
+
 		is := v.ACME()
 		token := find(is)
 		if token != "" && is.Directory == a.cfg.Directory {
 			return is, token
 		}
+
 		select {
 		case <-v.Stale():
 		case <-ctx.Done():
@@ -79,31 +85,41 @@ func (a *Authority) Handler() http.Handler {
 					return token
 				}
 			}
+
 			return ""
 		})
+
 		key, err := a.accountKey(is)
 		if token == "" || err != nil || key == nil {
 			http.NotFound(w, r)
 			return
 		}
+
 		answer, err := a.client(key).HTTP01ChallengeResponse(token)
 		if err != nil {
 			http.Error(w, "no answer", http.StatusInternalServerError)
 			return
 		}
+
 		w.Header().Set("Content-Type", "application/octet-stream")
 		_, _ = io.WriteString(w, answer)
 	})
+
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		host := r.Host
 		if name, _, err := net.SplitHostPort(host); err == nil {
 			host = name
 		}
-		if !slices.Contains(a.cfg.Domains, strings.ToLower(host)) || r.Method != http.MethodGet && r.Method != http.MethodHead {
+
+		if !slices.Contains(a.cfg.Domains, strings.ToLower(host)) ||
+			r.Method != http.MethodGet && r.Method != http.MethodHead {
 			http.Error(w, "use HTTPS", http.StatusBadRequest)
 			return
 		}
-		http.Redirect(w, r, "https://"+host+r.URL.RequestURI(), http.StatusMovedPermanently) //nolint:gosec // only to a configured domain, on its default port
+
+		http.Redirect(w, r, "https://"+host+r.URL.RequestURI(),
+			http.StatusMovedPermanently) //nolint:gosec // only to a configured domain, on its default port
 	})
+
 	return mux
 }

@@ -64,10 +64,12 @@ func Open(cfg Config) (*Front, error) {
 	if err != nil {
 		return f, err
 	}
+
 	p, err := parse(text)
 	if err != nil {
 		return f, fmt.Errorf("%s: %w", f.path(currentFile), err)
 	}
+
 	f.current.Store(p)
 	return f, nil
 }
@@ -78,10 +80,12 @@ func parse(text []byte) (*pair, error) {
 	if len(text) > maxPair {
 		return nil, fmt.Errorf("the certificate and its key have %d bytes, the limit is %d", len(text), maxPair)
 	}
+
 	cert, err := tls.X509KeyPair(text, text)
 	if err != nil {
 		return nil, fmt.Errorf("the certificate and its key cannot be used: %w", err)
 	}
+
 	return &pair{cert, cert.Leaf, text}, nil
 }
 
@@ -105,6 +109,7 @@ func (f *Front) validFor(leaf *x509.Certificate, hello *tls.ClientHelloInfo) boo
 	if net.ParseIP(f.cfg.Advertise) != nil && leaf.VerifyHostname(f.cfg.Advertise) == nil {
 		return true
 	}
+
 	host, _, err := net.SplitHostPort(hello.Conn.LocalAddr().String())
 	return err == nil && leaf.VerifyHostname(host) == nil
 }
@@ -116,19 +121,23 @@ func (f *Front) Install(ctx context.Context, p *fsm.KeyPair, progress func(fsm.P
 	if err != nil {
 		return err
 	}
+
 	select {
 	case f.installing <- struct{}{}:
 		defer func() { <-f.installing }()
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+
 	was := f.current.Load()
 	progress(fsm.Progress{Phase: "install", Item: currentFile})
 	f.current.Store(next)
 	progress(fsm.Progress{Phase: "check", Item: f.cfg.Dial})
+
 	if err = f.checkPort(ctx, next.leaf); err == nil {
 		err = f.save(next)
 	}
+
 	if err != nil {
 		f.current.Store(was)
 		if was == nil {
@@ -136,6 +145,7 @@ func (f *Front) Install(ctx context.Context, p *fsm.KeyPair, progress func(fsm.P
 		}
 		return fmt.Errorf("%w; the port continues with the previous certificate, %s", err, pki.Fingerprint(was.leaf))
 	}
+
 	return nil
 }
 
@@ -144,9 +154,11 @@ func (f *Front) save(next *pair) error {
 	if err := os.MkdirAll(f.cfg.Dir, 0o700); err != nil {
 		return err
 	}
+
 	old, err := os.ReadFile(f.path(currentFile))
 	switch {
-	case errors.Is(err, fs.ErrNotExist) || err == nil && string(old) == string(next.pem): // the same certificate remains from an interrupted attempt
+	// the same certificate remains from an interrupted attempt
+	case errors.Is(err, fs.ErrNotExist) || err == nil && string(old) == string(next.pem):
 	case err != nil:
 		return err
 	default:
@@ -154,6 +166,7 @@ func (f *Front) save(next *pair) error {
 			return fmt.Errorf("the previous certificate cannot be backed up: %w", err)
 		}
 	}
+
 	return agent.WriteFile(f.path(currentFile), next.pem, 0o600)
 }
 
@@ -163,23 +176,33 @@ func (f *Front) checkPort(ctx context.Context, want *x509.Certificate) error {
 	if patience == 0 {
 		patience = presentTimeout
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+
 	// The handshake proves that the port has the key. Whether clients trust the issuer doesn't
 	// matter here.
-	d := tls.Dialer{Config: &tls.Config{MinVersion: tls.VersionTLS12, ServerName: nameFor(want), InsecureSkipVerify: true}} //nolint:gosec // the certificate is compared below
+	d := tls.Dialer{Config: &tls.Config{
+		MinVersion:         tls.VersionTLS12,
+		ServerName:         nameFor(want),
+		InsecureSkipVerify: true,
+	}} //nolint:gosec // the certificate is compared below
+
 	conn, err := d.DialContext(ctx, "tcp", f.cfg.Dial)
 	if err != nil {
 		return fmt.Errorf("the manager's port does not present the certificate: %w", err)
 	}
 	defer conn.Close()
+
 	secure, ok := conn.(*tls.Conn)
 	if !ok || len(secure.ConnectionState().PeerCertificates) == 0 {
 		return errors.New("the manager's port presents no certificate")
 	}
 	if got := secure.ConnectionState().PeerCertificates[0]; !got.Equal(want) {
-		return fmt.Errorf("the manager's port presents the certificate %s of %s instead of %s", pki.Fingerprint(got), got.Subject, pki.Fingerprint(want))
+		return fmt.Errorf("the manager's port presents the certificate %s of %s instead of %s",
+			pki.Fingerprint(got), got.Subject, pki.Fingerprint(want))
 	}
+
 	return nil
 }
 
@@ -191,5 +214,6 @@ func nameFor(cert *x509.Certificate) string {
 	if len(cert.IPAddresses) > 0 {
 		return cert.IPAddresses[0].String()
 	}
+
 	return ""
 }

@@ -42,9 +42,23 @@ func newPort(t *testing.T) *port {
 	t.Helper()
 	ca, err := pki.NewCA("cl", time.Now())
 	check(t, err)
-	p := &port{t: t, ca: ca, holder: new(pki.Holder), dir: filepath.Join(t.TempDir(), "https"), hang: make(chan struct{})}
+	p := &port{
+		t:      t,
+		ca:     ca,
+		holder: new(pki.Holder),
+		dir:    filepath.Join(t.TempDir(), "https"),
+		hang:   make(chan struct{}),
+	}
+
 	key, csr := pkitest.Request(t)
-	cert, err := ca.Sign(csr, pki.Identity{Cluster: "cl", Kind: pki.Manager, ID: "m1"}, []string{"manager-1", "127.0.0.1"}, time.Now(), pki.ManagerLife)
+	cert, err := ca.Sign(
+		csr,
+		pki.Identity{Cluster: "cl", Kind: pki.Manager, ID: "m1"},
+		[]string{"manager-1", "127.0.0.1"},
+		time.Now(),
+		pki.ManagerLife,
+	)
+
 	check(t, err)
 	check(t, p.holder.Set(cert, key, ca.CertPEM()))
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -52,14 +66,24 @@ func newPort(t *testing.T) *port {
 	p.addr = l.Addr().String()
 	check(t, p.reopen())
 	quiet := hclog.NewNullLogger().StandardLogger(nil)
-	s := &http.Server{ErrorLog: quiet, ReadHeaderTimeout: time.Minute, TLSConfig: p.holder.HTTPSTLS(func(hello *tls.ClientHelloInfo) *tls.Certificate {
-		if hello.ServerName == "hang.example" {
-			<-p.hang
-		}
-		return p.front.Certificate(hello)
-	})}
+
+	s := &http.Server{
+		ErrorLog:          quiet,
+		ReadHeaderTimeout: time.Minute,
+		TLSConfig: p.holder.HTTPSTLS(func(hello *tls.ClientHelloInfo) *tls.Certificate {
+			if hello.ServerName == "hang.example" {
+				<-p.hang
+			}
+			return p.front.Certificate(hello)
+		}),
+	}
+
 	go func() { _ = s.ServeTLS(l, "", "") }()
-	t.Cleanup(func() { close(p.hang); s.Close() })
+	t.Cleanup(func() {
+		close(p.hang)
+		s.Close()
+	})
+
 	return p
 }
 
@@ -72,7 +96,10 @@ func (p *port) reopen() (err error) {
 // presentedFor returns the fingerprint of the certificate presented for a server name.
 func (p *port) presentedFor(name string) string {
 	p.t.Helper()
-	return p.presentedTo(&tls.Config{ServerName: name, InsecureSkipVerify: true}) //nolint:gosec // the test compares the certificate itself
+	return p.presentedTo(&tls.Config{
+		ServerName:         name,
+		InsecureSkipVerify: true,
+	}) //nolint:gosec // the test compares the certificate itself
 }
 
 func (p *port) presentedTo(c *tls.Config) string {
@@ -90,7 +117,13 @@ func (p *port) issued(life time.Duration, hosts ...string) *fsm.KeyPair {
 	p.t.Helper()
 	made, err := p.ca.NewPair(hosts, time.Now(), life)
 	check(p.t, err)
-	return &fsm.KeyPair{ID: "p", Fingerprint: made.Fingerprint(), Certificate: made.CertPEM, Key: string(made.KeyPEM())}
+
+	return &fsm.KeyPair{
+		ID:          "p",
+		Fingerprint: made.Fingerprint(),
+		Certificate: made.CertPEM,
+		Key:         string(made.KeyPEM()),
+	}
 }
 
 func (p *port) install(pair *fsm.KeyPair) error {
@@ -110,13 +143,21 @@ func TestCertificateSelection(t *testing.T) {
 	if p.presentedFor("backup.example.org") != p.own() {
 		t.Fatal("the manager does not present its own certificate at first")
 	}
+
 	check(t, p.install(pair))
-	for name, want := range map[string]string{"backup.example.org": pair.Fingerprint, "backup.example.net": pair.Fingerprint,
-		"manager-1": p.own(), "127.0.0.1": p.own(), "other.example.org": p.own(), pki.MemberName: p.own()} {
+	for name, want := range map[string]string{
+		"backup.example.org": pair.Fingerprint,
+		"backup.example.net": pair.Fingerprint,
+		"manager-1":          p.own(),
+		"127.0.0.1":          p.own(),
+		"other.example.org":  p.own(),
+		pki.MemberName:       p.own(),
+	} {
 		if got := p.presentedFor(name); got != want {
 			t.Errorf("%s gets the certificate %s", name, got)
 		}
 	}
+
 	pin, err := pki.Pin(p.ca.CertPEM())
 	check(t, err)
 	if p.presentedTo(pki.PinnedTLS(pin, nil)) != p.own() { // and accepts it
@@ -131,6 +172,7 @@ func TestCertificateSelection(t *testing.T) {
 	if p.presentedFor("127.0.0.1") != byAddress.Fingerprint || p.presentedFor("backup.example.org") != p.own() {
 		t.Error("a certificate for the address of the port is not used")
 	}
+
 	translated := p.issued(time.Hour, "192.0.2.1")
 	check(t, p.install(translated))
 	if p.presentedFor("127.0.0.1") != translated.Fingerprint {
@@ -143,13 +185,23 @@ func unusable(t *testing.T) *fsm.KeyPair {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P224(), rand.Reader)
 	check(t, err)
-	c := &x509.Certificate{SerialNumber: big.NewInt(7), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), DNSNames: []string{"backup.example.org"}}
+	c := &x509.Certificate{
+		SerialNumber: big.NewInt(7),
+		NotBefore:    time.Now().Add(-time.Hour),
+		NotAfter:     time.Now().Add(time.Hour),
+		DNSNames:     []string{"backup.example.org"},
+	}
+
 	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
 	check(t, err)
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	check(t, err)
-	return &fsm.KeyPair{ID: "bad", Certificate: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
-		Key: string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}))}
+
+	return &fsm.KeyPair{
+		ID:          "bad",
+		Certificate: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
+		Key:         string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})),
+	}
 }
 
 func TestFailedInstallation(t *testing.T) {
@@ -158,6 +210,7 @@ func TestFailedInstallation(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "own certificate") {
 		t.Errorf("a certificate that clients refuse: %v", err)
 	}
+
 	first := p.issued(time.Hour, "backup.example.org")
 	second := p.issued(time.Hour, "backup.example.org")
 	check(t, p.install(first))
@@ -168,10 +221,12 @@ func TestFailedInstallation(t *testing.T) {
 	if got := p.presentedFor("backup.example.org"); got != first.Fingerprint {
 		t.Errorf("the port presents %s", got)
 	}
+
 	away := p.issued(time.Hour, "203.0.113.9") // not an address of this manager
 	if err := p.install(away); err == nil {
 		t.Error("a certificate that no client can get was installed")
 	}
+
 	swapped := *second
 	swapped.Key = first.Key
 	err = p.install(&swapped)
@@ -183,17 +238,21 @@ func TestFailedInstallation(t *testing.T) {
 	if got := p.presentedFor("backup.example.org"); got != first.Fingerprint {
 		t.Errorf("after a restart the port presents %s", got)
 	}
+
 	check(t, p.install(second))
 	check(t, p.install(second)) // repeated because the result was not reported
 	check(t, p.reopen())
+
 	if got := p.presentedFor("backup.example.org"); got != second.Fingerprint {
 		t.Errorf("after a restart with the next certificate the port presents %s", got)
 	}
+
 	previous, err := os.ReadFile(filepath.Join(p.dir, "previous.pem"))
 	check(t, err)
 	if !strings.HasPrefix(string(previous), strings.TrimSpace(string(first.Certificate))) {
 		t.Error("the previous certificate was not backed up")
 	}
+
 	for _, name := range []string{"current.pem", "previous.pem"} {
 		info, err := os.Stat(filepath.Join(p.dir, name))
 		if err != nil || info.Mode().Perm() != 0o600 {
@@ -206,11 +265,13 @@ func TestFailedInstallation(t *testing.T) {
 	if err == nil || p.front == nil || p.presentedFor("backup.example.org") != p.own() {
 		t.Errorf("a damaged file: %v", err)
 	}
+
 	check(t, p.install(second))
 }
 
 func TestExpiredCertificateIsNotUsed(t *testing.T) {
 	t.Parallel()
+
 	p := newPort(t)
 	soon := p.issued(2*time.Second, "backup.example.org")
 	check(t, p.install(soon))
@@ -228,11 +289,24 @@ func TestRole(t *testing.T) {
 		p := newPort(t)
 		order := func(host string) func(*testing.T, string) fsm.Order {
 			return func(_ *testing.T, id string) fsm.Order {
-				return fsm.Order{ID: id, Kind: fsm.CertifyOrder, Role: grid.RoleManager, Attempt: 1, Pair: p.issued(time.Hour, host)}
+				return fsm.Order{
+					ID:      id,
+					Kind:    fsm.CertifyOrder,
+					Role:    grid.RoleManager,
+					Attempt: 1,
+					Pair:    p.issued(time.Hour, host),
+				}
 			}
 		}
-		return roletest.Subject{Role: httpscert.NewRole(p.front), Order: order("backup.example.org"), Long: order("hang.example"), Progress: true}
+
+		return roletest.Subject{
+			Role:     httpscert.NewRole(p.front),
+			Order:    order("backup.example.org"),
+			Long:     order("hang.example"),
+			Progress: true,
+		}
 	})
+
 	_, err := httpscert.NewRole(new(httpscert.Front)).Do(context.Background(), fsm.Order{Kind: fsm.CertifyOrder}, nil)
 	if err == nil {
 		t.Error("an order without a certificate was accepted")

@@ -24,6 +24,7 @@ func (a *Authority) obtain(ctx context.Context, is grid.ACME) (*grid.Certificate
 	if err != nil {
 		return nil, err
 	}
+
 	order, err := c.AuthorizeOrder(ctx, acme.DomainIDs(a.cfg.Domains...))
 	if err != nil {
 		return nil, err
@@ -34,23 +35,27 @@ func (a *Authority) obtain(ctx context.Context, is grid.ACME) (*grid.Certificate
 	if _, err := c.WaitOrder(ctx, order.URI); err != nil {
 		return nil, err
 	}
+
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
 	}
+
 	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: a.cfg.Domains}, key)
 	if err != nil {
 		return nil, err
 	}
+
 	chain, _, err := c.CreateCertFromOrder(ctx, order, csr, true)
 	if err != nil {
 		return nil, err
 	}
+
 	return a.sealed(chain, key)
 }
 
-// completeChallenges completes the authority's challenges for the domains. The tokens are replicated first,
-// so that every manager can answer.
+// completeChallenges completes the authority's challenges for the domains. The tokens are
+// replicated first, so that every manager can answer.
 func (a *Authority) completeChallenges(ctx context.Context, c *acme.Client, order *acme.Order) error {
 	tokens := make(map[string]string)
 	asked := make(map[string]*acme.Challenge) // by URL of the authorisation
@@ -62,32 +67,38 @@ func (a *Authority) completeChallenges(ctx context.Context, c *acme.Client, orde
 		if z.Status == acme.StatusValid {
 			continue
 		}
+
 		for _, challenge := range z.Challenges {
 			if challenge.Type == a.cfg.Challenge {
 				asked[url] = challenge
 				tokens[z.Identifier.Value] = challenge.Token
 			}
 		}
+
 		if asked[url] == nil {
 			return fmt.Errorf("the authority does not offer %s for %s", a.cfg.Challenge, z.Identifier.Value)
 		}
 	}
+
 	if len(asked) == 0 {
 		return nil
 	}
 	if err := a.record(ctx, &certcmd.RecordACME{Tokens: tokens}); err != nil {
 		return err
 	}
+
 	for _, challenge := range asked {
 		if _, err := c.Accept(ctx, challenge); err != nil {
 			return err
 		}
 	}
+
 	for url := range asked {
 		if _, err := c.WaitAuthorization(ctx, url); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -101,15 +112,30 @@ func (a *Authority) sealed(chain [][]byte, key *ecdsa.PrivateKey) (*grid.Certifi
 	for _, der := range chain {
 		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
 	}
+
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		return nil, err
 	}
-	p, err := pki.ParsePair(text, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), a.cfg.Domains[0], a.cfg.Now().Add(clockSkew))
+
+	p, err := pki.ParsePair(
+		text,
+		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}),
+		a.cfg.Domains[0],
+		a.cfg.Now().Add(clockSkew),
+	)
 	if err != nil {
 		return nil, err
 	}
+
 	id := pki.NewID()
-	return &grid.Certificate{Meta: fsm.Meta{ID: id}, PEM: p.CertPEM, Sealed: pki.Seal(a.cfg.Key, "acme/"+id, p.KeyPEM()), Key: pki.KeyDigest(p.Leaf.RawSubjectPublicKeyInfo),
-		Fingerprint: p.Fingerprint(), NotBefore: fsm.At(p.Leaf.NotBefore), NotAfter: fsm.At(p.Leaf.NotAfter)}, nil
+	return &grid.Certificate{
+		Meta:        fsm.Meta{ID: id},
+		PEM:         p.CertPEM,
+		Sealed:      pki.Seal(a.cfg.Key, "acme/"+id, p.KeyPEM()),
+		Key:         pki.KeyDigest(p.Leaf.RawSubjectPublicKeyInfo),
+		Fingerprint: p.Fingerprint(),
+		NotBefore:   fsm.At(p.Leaf.NotBefore),
+		NotAfter:    fsm.At(p.Leaf.NotAfter),
+	}, nil
 }

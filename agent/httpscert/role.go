@@ -23,7 +23,10 @@ func (r *Role) Name() string { return grid.RoleManager }
 // Do installs a certificate.
 func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
 	if o.Kind != fsm.CertifyOrder || o.Pair == nil || len(o.Servers) > 0 {
-		return fsm.Outcome{}, fmt.Errorf("the role of a manager does not support orders of kind %q, or the order is incomplete", o.Kind)
+		return fsm.Outcome{}, fmt.Errorf(
+			"the role of a manager does not support orders of kind %q, or the order is incomplete",
+			o.Kind)
 	}
+
 	return fsm.Outcome{}, r.front.Install(ctx, o.Pair, progress)
 }

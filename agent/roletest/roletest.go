@@ -79,12 +79,14 @@ func do(ctx context.Context, t *testing.T, r agent.Role, o fsm.Order) (fsm.Outco
 	l := &teller{}
 	out, err := r.Do(ctx, o, l.tell)
 	l.end()
+
 	if !slices.Contains([]fsm.Status{"", fsm.Succeeded, fsm.Warning, fsm.Failed, fsm.Cancelled}, out.Status) {
 		t.Errorf("status %q is not a final status", out.Status)
 	}
 	if err != nil && (out.Status == fsm.Succeeded || out.Status == fsm.Warning) {
 		t.Errorf("status %q with the error %v", out.Status, err)
 	}
+
 	t.Cleanup(func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -92,6 +94,7 @@ func do(ctx context.Context, t *testing.T, r agent.Role, o fsm.Order) (fsm.Outco
 			t.Errorf("order %s: %d progress calls after Do returned", o.ID, l.late)
 		}
 	})
+
 	return out, l.all, err
 }
 
@@ -108,6 +111,7 @@ func testSuccess(t *testing.T, s Subject) {
 	if s.Progress && len(progress) == 0 {
 		t.Error("the role reported no progress")
 	}
+
 	var last fsm.Progress
 	for _, p := range progress {
 		if p.Files < 0 || p.Bytes < 0 || p.Bytes < last.Bytes && p.Phase == last.Phase {
@@ -116,6 +120,7 @@ func testSuccess(t *testing.T, s Subject) {
 		if p.TotalBytes > 0 && p.Bytes > p.TotalBytes {
 			t.Errorf("more than the total: %+v", p)
 		}
+
 		last = p
 	}
 }
@@ -129,6 +134,7 @@ func testTwoAtOnce(t *testing.T, s Subject) {
 			succeeded(t, out, err)
 		})
 	}
+
 	group.Wait()
 }
 
@@ -152,6 +158,7 @@ func testEndedInTheMiddle(t *testing.T, s Subject) {
 	ended := make(chan error, 1)
 	begun := make(chan struct{})
 	tell := sync.OnceFunc(func() { close(begun) })
+
 	go func() {
 		out, err := s.Role.Do(ctx, o, func(fsm.Progress) { tell() })
 		if err == nil && out.Status != fsm.Cancelled {
@@ -159,14 +166,18 @@ func testEndedInTheMiddle(t *testing.T, s Subject) {
 		} else {
 			err = nil
 		}
+
 		ended <- err
 	}()
+
 	wait := time.NewTimer(3 * time.Second) // a role may report no progress
 	defer wait.Stop()
+
 	select {
 	case <-begun:
 	case <-wait.C:
 	}
+
 	cancel(agent.ErrCancelled)
 	select {
 	case err := <-ended:
@@ -176,6 +187,7 @@ func testEndedInTheMiddle(t *testing.T, s Subject) {
 	case <-time.After(patience):
 		t.Fatal("the role does not stop")
 	}
+
 	out, _, err := do(t.Context(), t, s.Role, s.Order(t, "roletest-2"))
 	succeeded(t, out, err)
 }
@@ -193,7 +205,12 @@ func testUnknownKind(t *testing.T, s Subject) {
 // form that this version doesn't know.
 func testBareOrder(t *testing.T, s Subject) {
 	for _, kind := range []fsm.OrderKind{fsm.BackupOrder, fsm.RestoreOrder, fsm.VerifyOrder, fsm.ForgetOrder} {
-		out, _, err := do(t.Context(), t, s.Role, fsm.Order{ID: "roletest-" + string(kind), Kind: kind, Role: s.Role.Name(), Attempt: 1})
+		out, _, err := do(t.Context(), t, s.Role, fsm.Order{
+			ID:      "roletest-" + string(kind),
+			Kind:    kind,
+			Role:    s.Role.Name(),
+			Attempt: 1,
+		})
 		if err == nil && out.Status != fsm.Failed {
 			t.Errorf("%s: the role accepted it: %+v", kind, out)
 		}

@@ -17,7 +17,11 @@ import (
 var aclKinds = []struct {
 	noun, origin string
 	kind         fsm.RemoteKind
-}{{"clients", "Clients", fsm.ServerClient}, {"tasks", "Tasks", fsm.ServerTask}, {"schedules", "Schedules", fsm.ServerSchedule}}
+}{
+	{"clients", "Clients", fsm.ServerClient},
+	{"tasks", "Tasks", fsm.ServerTask},
+	{"schedules", "Schedules", fsm.ServerSchedule},
+}
 
 // subjectKinds maps the types of subjects on access lists to kinds.
 var subjectKinds = map[string]fsm.RemoteKind{"GROUP": fsm.ServerGroup, "USER": fsm.ServerUser}
@@ -47,12 +51,15 @@ func accessLists(ctx context.Context, c *client, s *serverState) ([]fsm.Observed
 	if err := c.each(ctx, v2+"acls", nil, func(o object) { list = append(list, o) }); err != nil {
 		return nil, err
 	}
+
 	s.limit()
 	names := make(map[string]byID)
 	who := map[string]byID{"GROUP": index(s, fsm.ServerGroup), "USER": index(s, fsm.ServerUser)}
+
 	for _, g := range aclKinds {
 		names[g.noun] = keys(s, g.kind)
 	}
+
 	var all []fsm.Observed
 	for _, o := range list {
 		noun := nounOf(o.text("origin"))
@@ -60,14 +67,21 @@ func accessLists(ctx context.Context, c *client, s *serverState) ([]fsm.Observed
 		switch {
 		case noun == "" || len(noun) > maxNoun:
 		case names[noun] == nil && len(s.lacks) < maxLacks:
-			s.lacks[sesamstate.CanList(noun)] = fmt.Sprintf("the cluster does not manage access lists of %s: those on the server stay unchanged", strings.ReplaceAll(noun, "-", " "))
+			s.lacks[sesamstate.CanList(noun)] = fmt.Sprintf(
+				"the cluster does not manage access lists of %s: those on the server stay unchanged",
+				strings.ReplaceAll(noun, "-", " "))
 		case o.text("object") == allObjects:
-			s.lacks[sesamstate.CanList("defaults")] = "the cluster does not manage default access lists: those on the server stay unchanged"
+			s.lacks[sesamstate.CanList("defaults")] = "the cluster does not manage default access " +
+				"lists: those on the server stay unchanged"
 		case name != "":
-			all = append(all, o.complete(fsm.Observed{Name: noun + "/" + name, Remote: o.text("id"),
-				Facts: fsm.Facts{Enabled: true, Rights: rightsOf(o.text("value"), who)}}))
+			all = append(all, o.complete(fsm.Observed{
+				Name:   noun + "/" + name,
+				Remote: o.text("id"),
+				Facts:  fsm.Facts{Enabled: true, Rights: rightsOf(o.text("value"), who)},
+			}))
 		}
 	}
+
 	return all, nil
 }
 
@@ -81,6 +95,7 @@ func nounOf(origin string) string {
 		}
 		b.WriteRune(r)
 	}
+
 	return strings.ToLower(b.String())
 }
 
@@ -91,6 +106,7 @@ func (s *serverState) limit() {
 	if err != nil || n >= 5 {
 		return
 	}
+
 	for _, noun := range []string{"tasks", "schedules"} {
 		s.lacks[sesamstate.CanList(noun)] = "release " + s.release + " has access lists of clients and locations only"
 	}
@@ -114,6 +130,7 @@ func keys(s *serverState, k fsm.RemoteKind) byID {
 		o := &s.objects[k][i]
 		names[keyOf(o)] = o.Name
 	}
+
 	return names
 }
 
@@ -127,6 +144,7 @@ func keyOf(o *fsm.Observed) string {
 	if err == nil && textOf(shown.ID) != "" {
 		return textOf(shown.ID)
 	}
+
 	return o.Remote
 }
 
@@ -144,18 +162,22 @@ func rightsOf(text string, who map[string]byID) []string {
 	if json.Unmarshal([]byte(text), &entries) != nil {
 		return []string{"unreadable"}
 	}
+
 	var rights []string
 	for _, e := range entries {
 		name := who[e.Type][e.ID.String()]
 		if name == "" {
 			name = "#" + e.ID.String()
 		}
+
 		right := e.Type + "/" + name
 		if len(e.Permissions) != 1 || e.Permissions["allow"] != fullPermission {
 			right += fmt.Sprintf(" allow=%s deny=%s", e.Permissions["allow"], e.Permissions["deny"])
 		}
+
 		rights = append(rights, right)
 	}
+
 	slices.Sort(rights)
 	return slices.Compact(rights)
 }
@@ -173,8 +195,10 @@ func (n *names) listFor(list string) (object, origin string, err error) {
 		if n.daoSuffix {
 			return object, g.origin + daoSuffix, nil
 		}
+
 		return object, g.origin, nil
 	}
+
 	return "", "", fmt.Errorf("access lists of %s can't be written", noun)
 }
 
@@ -185,6 +209,7 @@ func (n *names) value(s *fsm.Step) (string, error) {
 	if json.Unmarshal([]byte(n.values[s.Name]), &old) != nil {
 		old = nil // unreadable, so nothing of it can be kept
 	}
+
 	entries := []map[string]any{}
 	for _, right := range s.Facts.Rights {
 		typ, name, _ := strings.Cut(right, "/")
@@ -195,9 +220,11 @@ func (n *names) value(s *fsm.Step) (string, error) {
 				e = o
 			}
 		}
+
 		e["permissions"] = map[string]string{"allow": fullPermission}
 		entries = append(entries, e)
 	}
+
 	text, err := json.Marshal(entries)
 	return string(text), err
 }

@@ -25,6 +25,7 @@ func readWhole(resp *http.Response) (value, error) {
 	if len(data) > maxAnswer {
 		return value{}, errTooLarge
 	}
+
 	return parseResponse(resp, data)
 }
 
@@ -44,6 +45,7 @@ func (c *client) each(ctx context.Context, path string, filter any, take func(ob
 		}
 		return value{}, readList(resp.Body, take)
 	})
+
 	return err
 }
 
@@ -59,6 +61,7 @@ func readList(from io.Reader, take func(object)) error {
 	case begin != json.Delim('['):
 		return fmt.Errorf("%w: the response is not a list", ErrProtocol)
 	}
+
 	for list.More() {
 		var one any
 		if err := list.Decode(&one); err != nil {
@@ -67,11 +70,14 @@ func readList(from io.Reader, take func(object)) error {
 		if o, ok := one.(map[string]any); ok {
 			take(o)
 		}
+
 		in.N = maxAnswer
 	}
+
 	if _, err := list.Token(); err != nil {
 		return listError(in, err)
 	}
+
 	return nil
 }
 
@@ -84,6 +90,7 @@ func listError(in *io.LimitedReader, err error) error {
 	case fakeServer, errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return fmt.Errorf("%w: the response is not a complete list: %w", ErrProtocol, err)
 	}
+
 	return cutOffError(err)
 }
 
@@ -93,24 +100,33 @@ func parseResponse(resp *http.Response, data []byte) (value, error) {
 	err := json.Unmarshal(data, &v.any)
 	switch {
 	case resp.StatusCode >= 300 && resp.StatusCode < 400:
-		return v, fmt.Errorf("%w: it redirects (status %d to %q), and redirects are not followed", ErrProtocol, resp.StatusCode, resp.Header.Get("Location"))
+		return v, fmt.Errorf("%w: it redirects (status %d to %q), and redirects are not followed",
+			ErrProtocol, resp.StatusCode, resp.Header.Get("Location"))
 	case resp.StatusCode == http.StatusUnauthorized:
 		return v, errSession
-	case err != nil && resp.StatusCode == http.StatusNotFound, resp.StatusCode == http.StatusMethodNotAllowed && v.object().text("type") != "NOT_EDITABLE":
+	case err != nil && resp.StatusCode == http.StatusNotFound,
+		resp.StatusCode == http.StatusMethodNotAllowed && v.object().text("type") != "NOT_EDITABLE":
 		return v, ErrMissing
 	case err != nil:
 		return v, fmt.Errorf("%w: status %d, %s", ErrProtocol, resp.StatusCode, excerpt(data))
 	case resp.StatusCode < 300:
 		return v, nil
 	}
+
 	o := v.object()
-	r := &Refusal{Status: resp.StatusCode, Code: o.text("error"), Message: o.text("message")}
+	r := &Refusal{
+		Status:  resp.StatusCode,
+		Code:    o.text("error"),
+		Message: o.text("message"),
+	}
+
 	switch {
 	case resp.StatusCode == http.StatusForbidden:
 		return v, fmt.Errorf("%w: %w", ErrDenied, r)
 	case resp.StatusCode == http.StatusNotFound && r.Code == "CLIENT_ERROR_NOT_FOUND":
 		return v, ErrMissing
 	}
+
 	return v, r
 }
 

@@ -34,10 +34,12 @@ func newFakeServer(t *testing.T, login, answer http.HandlerFunc) *fakeServer {
 			login(w, r)
 			return
 		}
+
 		o.calls.Add(1)
 		answer(w, r)
 	}))
 	t.Cleanup(o.Close)
+
 	return o
 }
 
@@ -47,7 +49,14 @@ func letIn(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"sessionId"
 func (o *fakeServer) add(c *cluster) {
 	c.t.Helper()
 	sum := sha256.Sum256(o.Certificate().Raw)
-	c.do("user:chief", &sesamcmd.AddServer{ID: "v1", Name: "v1", Address: o.URL, Account: "bcm", Password: c.seal("sesam"), Fingerprint: hex.EncodeToString(sum[:])})
+	c.do("user:chief", &sesamcmd.AddServer{
+		ID:          "v1",
+		Name:        "v1",
+		Address:     o.URL,
+		Account:     "bcm",
+		Password:    c.seal("sesam"),
+		Fingerprint: hex.EncodeToString(sum[:]),
+	})
 }
 
 // failing waits until the cluster reports an error of the server and returns it.
@@ -58,23 +67,30 @@ func (c *cluster) failing() (reason string) {
 		reason = s.Error
 		return reason != ""
 	})
+
 	n, _ := c.view().Nodes.Get("v1")
 	if n.Status != grid.Offline || n.Reason != reason {
 		c.t.Errorf("the node is %s, %q", n.Status, n.Reason)
 	}
+
 	return reason
 }
 
 func TestUnexpectedResponses(t *testing.T) {
 	t.Parallel()
-	elsewhere := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a redirect was followed") }))
+
+	elsewhere := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		t.Error("a redirect was followed")
+	}))
 	t.Cleanup(elsewhere.Close)
+
 	text := func(status int, body string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(status)
 			fmt.Fprint(w, body)
 		}
 	}
+
 	for name, x := range map[string]struct {
 		answer http.HandlerFunc
 		says   string
@@ -85,7 +101,11 @@ func TestUnexpectedResponses(t *testing.T) {
 		"a far redirect": {func(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, elsewhere.URL, http.StatusFound)
 		}, "redirects are not followed"},
-		"its own error": {answer: text(500, `{"error":"server.busy","message":"come back later","parameter":null,"type":"X","url":""}`), says: "come back later"},
+		"its own error": {
+			answer: text(500,
+				`{"error":"server.busy","message":"come back later","parameter":null,"type":"X","url":""}`),
+			says: "come back later",
+		},
 		"hanging up": {func(w http.ResponseWriter, _ *http.Request) {
 			conn, _, err := http.NewResponseController(w).Hijack()
 			if err == nil {
@@ -112,16 +132,25 @@ func TestRefusedLoginIsNotRepeated(t *testing.T) {
 	}{
 		"a wrong password": {func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(401)
-			fmt.Fprint(w, `{"error":"CLIENT_ERROR_UNAUTHORIZED","message":"no such password","parameter":null,"type":"X","url":""}`)
+			fmt.Fprint(w,
+				`{"error":"CLIENT_ERROR_UNAUTHORIZED","message":"no such `+
+					`password","parameter":null,"type":"X","url":""}`)
 		}, "no such password"},
-		"no reason":           {login: func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(401) }, says: "its name or password is wrong"},
-		"no session":          {login: func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"mfa":"required"}`) }, says: "the response has no session; does the account need a second factor?"},
+		"no reason": {
+			login: func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(401) },
+			says:  "its name or password is wrong",
+		},
+		"no session": {
+			login: func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"mfa":"required"}`) },
+			says:  "the response has no session; does the account need a second factor?",
+		},
 		"a session that ends": {letIn, "the session has expired"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t)
 			o := newFakeServer(t, x.login, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(401) })
 			o.add(c)
+
 			if reason := c.failing(); reason != "the server refuses the account's login: "+x.says {
 				t.Errorf("the error is %q", reason)
 			}
@@ -129,12 +158,14 @@ func TestRefusedLoginIsNotRepeated(t *testing.T) {
 			if before > 2 {
 				t.Errorf("%d logins", before)
 			}
+
 			// A password set by a user is tried at once, even the same one, because the account
 			// may have been fixed on the server. This also gives the watch time for a wrong
 			// extra login.
 			same := c.seal("sesam")
 			c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Password: &same})
 			c.until("the password is tried again", func(*fsm.View) bool { return o.logins.Load() > before })
+
 			if got := o.logins.Load(); got > before+2 {
 				t.Errorf("%d logins after the change, %d before", got, before)
 			}
@@ -144,9 +175,18 @@ func TestRefusedLoginIsNotRepeated(t *testing.T) {
 
 func TestChangedCertificateIsNotTrusted(t *testing.T) {
 	t.Parallel()
+
 	c := newCluster(t)
 	o := newFakeServer(t, letIn, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "[]") })
-	c.do("user:chief", &sesamcmd.AddServer{ID: "v1", Name: "v1", Address: o.URL, Account: "bcm", Password: c.seal("sesam"), Fingerprint: strings.Repeat("ab", 32)})
+	c.do("user:chief", &sesamcmd.AddServer{
+		ID:          "v1",
+		Name:        "v1",
+		Address:     o.URL,
+		Account:     "bcm",
+		Password:    c.seal("sesam"),
+		Fingerprint: strings.Repeat("ab", 32),
+	})
+
 	if reason := c.failing(); !strings.Contains(reason, "another certificate") {
 		t.Errorf("the error is %q", reason)
 	}
@@ -157,6 +197,7 @@ func TestChangedCertificateIsNotTrusted(t *testing.T) {
 
 func TestUnknownReleasesAndNames(t *testing.T) {
 	t.Parallel()
+
 	c := newCluster(t)
 	newFakeServer(t, letIn, func(w http.ResponseWriter, r *http.Request) {
 		switch {
@@ -168,10 +209,18 @@ func TestUnknownReleasesAndNames(t *testing.T) {
 			fmt.Fprint(w, "[]")
 		}
 	}).add(c)
-	c.until("it is online", func(v *fsm.View) bool { n, _ := v.Nodes.Get("v1"); return n.Status == grid.Online })
+
+	c.until("it is online", func(v *fsm.View) bool {
+		n, _ := v.Nodes.Get("v1")
+		return n.Status == grid.Online
+	})
+
 	n, _ := c.view().Nodes.Get("v1")
 	m, ok := c.view().RemoteObject("v1", fsm.ServerClient, "a/b?c#d%20 é")
-	if n.Version != "99.0-next" || !ok || m.Remote != "1" || len(sesamsync.RemoteObjectsOf(c.view().Tables, "v1", fsm.ServerClient)) != 2 {
+	if n.Version != "99.0-next" ||
+		!ok ||
+		m.Remote != "1" ||
+		len(sesamsync.RemoteObjectsOf(c.view().Tables, "v1", fsm.ServerClient)) != 2 {
 		t.Errorf("%q, %+v", n.Version, m)
 	}
 }
@@ -179,13 +228,15 @@ func TestUnknownReleasesAndNames(t *testing.T) {
 // Old servers lack some features; some servers report who has changed an object.
 func TestOldServersAndAuthors(t *testing.T) {
 	t.Parallel()
+
 	c := newCluster(t)
 	newFakeServer(t, letIn, func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case strings.HasSuffix(r.URL.Path, "/server/info"):
 			fmt.Fprint(w, `{"release":"4.4.3.84"}`)
 		case strings.HasSuffix(r.URL.Path, "/users"):
-			fmt.Fprint(w, `[{"id":1,"name":"a","mtime":1585004400000,"modifiedBy":"ada"},{"id":2,"name":"b","mtime":"2020-03-23T23:00:00Z","changedBy":{"name":"bob"}},
+			fmt.Fprint(w,
+				`[{"id":1,"name":"a","mtime":1585004400000,"modifiedBy":"ada"},{"id":2,"name":"b","mtime":"2020-03-23T23:00:00Z","changedBy":{"name":"bob"}},
 				{"id":3,"name":"c","mtime":"yesterday"},{"id":4,"name":"d","mtime":9e30}]`)
 		case strings.Contains(r.URL.Path, "externalgroups"), strings.Contains(r.URL.Path, "credentials"):
 			w.WriteHeader(http.StatusNotFound)
@@ -194,14 +245,30 @@ func TestOldServersAndAuthors(t *testing.T) {
 			fmt.Fprint(w, "[]")
 		}
 	}).add(c)
-	c.until("it is online", func(v *fsm.View) bool { n, _ := v.Nodes.Get("v1"); return n.Status == grid.Online })
+
+	c.until("it is online", func(v *fsm.View) bool {
+		n, _ := v.Nodes.Get("v1")
+		return n.Status == grid.Online
+	})
+
 	sv, _ := c.view().Servers.Get("v1")
-	for _, what := range []string{sesamstate.CanExternalGroups, sesamstate.CanCredentials, sesamstate.CanList("tasks"), sesamstate.CanList("schedules")} {
+	for _, what := range []string{
+		sesamstate.CanExternalGroups,
+		sesamstate.CanCredentials,
+		sesamstate.CanList("tasks"),
+		sesamstate.CanList("schedules"),
+	} {
 		if sv.Lacks[what] == "" {
 			t.Errorf("the missing capability %s is not reported: %v", what, sv.Lacks)
 		}
 	}
-	for name, want := range map[string]string{"a": "2020-03-23 23:00 ada", "b": "2020-03-23 23:00 bob", "c": " ", "d": " "} {
+
+	for name, want := range map[string]string{
+		"a": "2020-03-23 23:00 ada",
+		"b": "2020-03-23 23:00 bob",
+		"c": " ",
+		"d": " ",
+	} {
 		m, _ := c.view().RemoteObject("v1", fsm.ServerUser, name)
 		got := " "
 		if m.Changed != 0 {
@@ -215,6 +282,7 @@ func TestOldServersAndAuthors(t *testing.T) {
 
 func TestProbeRefuses(t *testing.T) {
 	t.Parallel()
+
 	plain := httptest.NewServer(http.NotFoundHandler())
 	gone := "https://" + testenv.ReserveAddress(t)
 	t.Cleanup(plain.Close)
@@ -233,8 +301,12 @@ func TestProbeRefuses(t *testing.T) {
 func TestTasksWithoutEvents(t *testing.T) {
 	t.Parallel()
 	for events, want := range map[string]string{
-		`<html>`: "[]", `"none"`: "[]", `{"error":"x"}`: "[]", `[7,{"object":"t"},{"scheduleName":"s"},{"object":{},"scheduleName":"s"}]`: "[]",
-		`[{"object":"t","scheduleName":"off","exec":"false"},{"object":"g","scheduleName":"z"},{"object":"t","scheduleName":"a"},{"object":"t","scheduleName":"z"}]`: "[a z]",
+		`<html>`:        "[]",
+		`"none"`:        "[]",
+		`{"error":"x"}`: "[]",
+		`[7,{"object":"t"},{"scheduleName":"s"},{"object":{},"scheduleName":"s"}]`: "[]",
+		`[{"object":"t","scheduleName":"off","exec":"false"},{"object":"g","scheduleName":"z"},` +
+			`{"object":"t","scheduleName":"a"},{"object":"t","scheduleName":"z"}]`: "[a z]",
 	} {
 		c := newCluster(t)
 		newFakeServer(t, letIn, func(w http.ResponseWriter, r *http.Request) {
@@ -249,7 +321,11 @@ func TestTasksWithoutEvents(t *testing.T) {
 				fmt.Fprint(w, "[]")
 			}
 		}).add(c)
-		c.until("its task is read", func(v *fsm.View) bool { return len(sesamsync.RemoteObjectsOf(v.Tables, "v1", fsm.ServerTask)) == 1 })
+
+		c.until("its task is read", func(v *fsm.View) bool {
+			return len(sesamsync.RemoteObjectsOf(v.Tables, "v1", fsm.ServerTask)) == 1
+		})
+
 		if m, _ := c.view().RemoteObject("v1", fsm.ServerTask, "t"); fmt.Sprint(m.Schedules) != want {
 			t.Errorf("%s: %v, want %s", events, m.Schedules, want)
 		}

@@ -43,7 +43,11 @@ const (
 // NewCarrier returns a Carrier for the manager with the id self. It connects through another
 // node to servers that only that node can reach.
 func NewCarrier(self string, through Through) *Carrier {
-	return &Carrier{self: self, through: through, lines: make(map[lineID]*line)}
+	return &Carrier{
+		self:    self,
+		through: through,
+		lines:   make(map[lineID]*line),
+	}
 }
 
 // To returns a transport that forwards requests unchanged. It uses the address and fingerprint
@@ -63,6 +67,7 @@ func (c *Carrier) As(access fsm.ServerAccess) http.RoundTripper { return c.line(
 func (c *Carrier) line(access fsm.ServerAccess) *line {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	id := lineID{access.ID, access.Account}
 	l := c.lines[id]
 	if l == nil || !sameAccess(l.access, access) {
@@ -70,12 +75,17 @@ func (c *Carrier) line(access fsm.ServerAccess) *line {
 			l.transport.shutdown()
 			go l.logout()
 		}
-		dialServer := func(ctx context.Context, _, address string) (net.Conn, error) { return c.Dial(ctx, access, address) }
+
+		dialServer := func(ctx context.Context, _, address string) (net.Conn, error) {
+			return c.Dial(ctx, access, address)
+		}
 		t := Transport(access.Fingerprint)
+
 		t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := dialServer(ctx, network, address)
 			return ignoreWriteErrors{conn}, err
 		}
+
 		t.ResponseHeaderTimeout = responseTimeout
 		t.MaxConnsPerHost = 0
 		t.MaxIdleConnsPerHost = maxIdle
@@ -84,6 +94,7 @@ func (c *Carrier) line(access fsm.ServerAccess) *line {
 		l = &line{client: newClient(access, dialServer), transport: &directTransport{Transport: t}}
 		c.lines[id] = l
 	}
+
 	return l
 }
 
@@ -93,17 +104,19 @@ func (c *Carrier) Dial(ctx context.Context, access fsm.ServerAccess, address str
 	if access.Via == "" || access.Via == c.self {
 		return dialServer(ctx, "tcp", address)
 	}
+
 	host, port, err := split(address)
 	own, _, ownErr := split(hostOf(access))
 	if err != nil || ownErr != nil || host != own {
 		return nil, fmt.Errorf("%s is not on the host of the server: %w", address, errors.Join(err, ownErr))
 	}
+
 	return c.through.Dial(ctx, access.Via, access.ID, port)
 }
 
-// ignoreWriteErrors is a connection that hides write errors. A server may respond to a large request
-// and stop reading it. Without this, http.Transport would discard the response when it can't
-// send the rest.
+// ignoreWriteErrors is a connection that hides write errors. A server may respond to a large
+// request and stop reading it. Without this, http.Transport would discard the response when it
+// can't send the rest.
 type ignoreWriteErrors struct{ net.Conn }
 
 // Write reports success unless the connection was closed locally; reading shows what the server
@@ -121,6 +134,7 @@ func (c *Carrier) Close(ctx context.Context) {
 	all := c.lines
 	c.lines = make(map[lineID]*line)
 	c.mu.Unlock()
+
 	for _, l := range all {
 		l.close(ctx)
 		l.transport.shutdown()
@@ -146,31 +160,37 @@ func (l *line) logout() {
 func (l *line) RoundTrip(req *http.Request) (*http.Response, error) {
 	l.busy.RLock()
 	defer l.busy.RUnlock()
+
 	body, err := repeatable(req)
 	if err != nil {
 		return nil, err
 	}
+
 	if body == nil && req.Body != nil { // the body can't be repeated, so make sure first that the session is valid
 		_, err := l.get(req.Context(), v2+"server/info")
 		if errors.Is(err, ErrLogin) || errors.Is(err, ErrUnreachable) {
 			return nil, err
 		}
 	}
+
 	for readAgain := false; ; readAgain = true {
 		session, err := l.login(req.Context())
 		if err != nil {
 			return nil, err
 		}
+
 		out := req.Clone(req.Context())
 		out.Header.Set(sessionHeader, session)
 		if body != nil {
 			out.Body = io.NopCloser(bytes.NewReader(body))
 			out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 		}
+
 		resp, err := l.transport.RoundTrip(out)
 		if err != nil || resp.StatusCode != http.StatusUnauthorized {
 			return resp, err
 		}
+
 		resp.Body.Close()
 		l.forget(session)
 		if readAgain || body == nil && req.Body != nil {
@@ -189,9 +209,11 @@ func repeatable(req *http.Request) ([]byte, error) {
 		return nil, nil
 	}
 	defer req.Body.Close()
+
 	data := make([]byte, req.ContentLength)
 	if _, err := io.ReadFull(req.Body, data); err != nil {
 		return nil, fmt.Errorf("the request body is incomplete: %w", err)
 	}
+
 	return data, nil
 }

@@ -31,8 +31,21 @@ func newForwardTest(t *testing.T, args ...string) *forwardTest {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &forwardTest{server: s, Carrier: sesam.NewCarrier("m1", nil), access: fsm.ServerAccess{ID: "v1", Name: "v1", Address: s.URL, Account: "Administrator", Password: "sesam", Fingerprint: cert.Fingerprint}}
+
+	c := &forwardTest{
+		server:  s,
+		Carrier: sesam.NewCarrier("m1", nil),
+		access: fsm.ServerAccess{
+			ID:          "v1",
+			Name:        "v1",
+			Address:     s.URL,
+			Account:     "Administrator",
+			Password:    "sesam",
+			Fingerprint: cert.Fingerprint,
+		},
+	}
 	t.Cleanup(func() { c.Close(context.Background()) })
+
 	return c
 }
 
@@ -43,11 +56,13 @@ func (c *forwardTest) ask(by http.RoundTripper, method, path string, body io.Rea
 	if err != nil {
 		c.t.Fatal(err)
 	}
+
 	resp, err := by.RoundTrip(req)
 	if err != nil {
 		return 0, "", err
 	}
 	defer resp.Body.Close()
+
 	data, err := io.ReadAll(resp.Body)
 	return resp.StatusCode, string(data), err
 }
@@ -67,26 +82,34 @@ func TestForwardWithAccount(t *testing.T) {
 			if err != nil || status != http.StatusUnauthorized {
 				t.Errorf("without a session: %d %v", status, err)
 			}
+
 			status, body, err := c.ask(c.As(c.access), "GET", "/sep/api/v2/clients", nil)
 			if err != nil || status != 200 || !strings.HasPrefix(body, "[") {
 				t.Fatalf("%d %s %v", status, body, err)
 			}
+
 			for range 5 {
 				_, _, _ = c.ask(c.As(c.access), "GET", "/sep/api/v2/clients", nil)
 			}
+
 			if n := c.control("GET", "status", nil)["sessions"]; n != 1.0 {
 				t.Errorf("%v sessions", n)
 			}
+
 			c.control("POST", "sessions/expire", map[string]any{"user": "Administrator"})
-			status, body, err = c.ask(c.As(c.access), "POST", "/sep/api/v2/clients/create", strings.NewReader(`{"name":"after-the-end"}`))
+			status, body, err = c.ask(c.As(c.access), "POST", "/sep/api/v2/clients/create",
+				strings.NewReader(`{"name":"after-the-end"}`))
 			if err != nil || status >= 300 || !strings.Contains(body, "after-the-end") {
 				t.Errorf("after the session expired: %d %s %v", status, body, err)
 			}
+
 			c.control("POST", "sessions/expire", map[string]any{"user": "Administrator"})
-			status, body, err = c.ask(c.As(c.access), "POST", "/sep/api/v2/clients/create", io.MultiReader(strings.NewReader(`{"name":"of-no-known-length"}`)))
+			status, body, err = c.ask(c.As(c.access), "POST", "/sep/api/v2/clients/create",
+				io.MultiReader(strings.NewReader(`{"name":"of-no-known-length"}`)))
 			if err != nil || status >= 300 || !strings.Contains(body, "of-no-known-length") {
 				t.Errorf("a body that can't be repeated, after the session expired: %d %s %v", status, body, err)
 			}
+
 			c.Close(t.Context())
 			if n := c.control("GET", "status", nil)["sessions"]; n != 0.0 {
 				t.Errorf("%v sessions were left open", n)
@@ -105,11 +128,13 @@ func (c *forwardTest) logins() int {
 			n++
 		}
 	}
+
 	return n
 }
 
 func TestForwardWithRefusedAccount(t *testing.T) {
 	t.Parallel()
+
 	c := newForwardTest(t)
 	wrong := c.access
 	wrong.Password = "wrong"
@@ -122,6 +147,7 @@ func TestForwardWithRefusedAccount(t *testing.T) {
 			t.Errorf("a wrong password and a body that can't be repeated: %v", err)
 		}
 	}
+
 	if n := c.logins(); n != 1 {
 		t.Errorf("%d logins", n)
 	}
@@ -135,6 +161,7 @@ func TestForwardWithRefusedAccount(t *testing.T) {
 // ended.
 func TestReplacedSessionIsClosed(t *testing.T) {
 	t.Parallel()
+
 	waits := make(chan struct{})
 	goOn := make(chan struct{})
 	left := make(chan struct{})
@@ -151,9 +178,22 @@ func TestReplacedSessionIsClosed(t *testing.T) {
 			}
 			close(left)
 		}
+
 		_, _ = io.WriteString(rw, "[]")
 	})
-	c := &forwardTest{server: &server{t: t}, Carrier: sesam.NewCarrier("m1", nil), access: fsm.ServerAccess{ID: "v1", Address: s.URL, Account: "a", Password: "old", Fingerprint: pki.Fingerprint(s.Certificate())}}
+
+	c := &forwardTest{
+		server:  &server{t: t},
+		Carrier: sesam.NewCarrier("m1", nil),
+		access: fsm.ServerAccess{
+			ID:          "v1",
+			Address:     s.URL,
+			Account:     "a",
+			Password:    "old",
+			Fingerprint: pki.Fingerprint(s.Certificate()),
+		},
+	}
+
 	var slow sync.WaitGroup
 	slow.Go(func() {
 		status, _, err := c.ask(c.As(c.access), "GET", "/slow", nil)
@@ -161,6 +201,7 @@ func TestReplacedSessionIsClosed(t *testing.T) {
 			t.Errorf("the earlier request: %d %v", status, err)
 		}
 	})
+
 	<-waits
 	other := c.access
 	other.Password, other.Said = "new", 1
@@ -168,8 +209,10 @@ func TestReplacedSessionIsClosed(t *testing.T) {
 	if err != nil || status != 200 {
 		t.Errorf("in the new session: %d %v", status, err)
 	}
+
 	close(goOn)
 	slow.Wait()
+
 	select {
 	case <-left:
 	case <-time.After(time.Minute):
@@ -180,6 +223,7 @@ func TestReplacedSessionIsClosed(t *testing.T) {
 // A server that rejects every session isn't asked again and again.
 func TestRejectedSession(t *testing.T) {
 	t.Parallel()
+
 	asked := 0
 	s := httptest.NewTLSServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		if asked++; strings.HasSuffix(r.URL.Path, "/auth/login") {
@@ -189,12 +233,25 @@ func TestRejectedSession(t *testing.T) {
 		rw.WriteHeader(http.StatusUnauthorized)
 	}))
 	defer s.Close()
+
 	cert, err := sesam.Probe(t.Context(), s.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	asked = 0 // don't count the request of Probe
-	c := &forwardTest{server: &server{t: t}, Carrier: sesam.NewCarrier("m1", nil), access: fsm.ServerAccess{ID: "v1", Address: s.URL, Account: "a", Password: "p", Fingerprint: cert.Fingerprint}}
+	c := &forwardTest{
+		server:  &server{t: t},
+		Carrier: sesam.NewCarrier("m1", nil),
+		access: fsm.ServerAccess{
+			ID:          "v1",
+			Address:     s.URL,
+			Account:     "a",
+			Password:    "p",
+			Fingerprint: cert.Fingerprint,
+		},
+	}
+
 	_, _, err = c.ask(c.As(c.access), "POST", "/sep/api/v2/x", bytes.NewReader([]byte("{}")))
 	if !errors.Is(err, sesam.ErrLogin) || asked != 4 {
 		t.Errorf("%v after %d requests", err, asked)
@@ -204,11 +261,27 @@ func TestRejectedSession(t *testing.T) {
 // Requests go only to a server with the trusted certificate.
 func TestForwardOnlyToTrustedServer(t *testing.T) {
 	t.Parallel()
+
 	asked := false
 	s := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = true }))
 	defer s.Close()
-	c := &forwardTest{server: &server{t: t}, Carrier: sesam.NewCarrier("m1", nil), access: fsm.ServerAccess{ID: "v1", Address: s.URL, Account: "a", Password: "p", Fingerprint: strings.Repeat("0", 64)}}
-	for name, by := range map[string]http.RoundTripper{"unchanged": c.To(c.access), "under the account": c.As(c.access)} {
+
+	c := &forwardTest{
+		server:  &server{t: t},
+		Carrier: sesam.NewCarrier("m1", nil),
+		access: fsm.ServerAccess{
+			ID:          "v1",
+			Address:     s.URL,
+			Account:     "a",
+			Password:    "p",
+			Fingerprint: strings.Repeat("0", 64),
+		},
+	}
+
+	for name, by := range map[string]http.RoundTripper{
+		"unchanged":         c.To(c.access),
+		"under the account": c.As(c.access),
+	} {
 		_, _, err := c.ask(by, "GET", "/x", nil)
 		if !errors.Is(err, sesam.ErrFingerprint) || asked {
 			t.Errorf("another certificate, %s: %v", name, err)

@@ -12,22 +12,33 @@ import (
 
 func TestCheckLogin(t *testing.T) {
 	t.Parallel()
+
 	s := startServer(t)
 	cert, err := sesam.Probe(t.Context(), s.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	nobody := "https://" + testenv.ReserveAddress(t)
-	right := fsm.ServerAccess{Address: s.URL, Account: "Administrator", Password: "sesam", Fingerprint: cert.Fingerprint}
+	right := fsm.ServerAccess{
+		Address:     s.URL,
+		Account:     "Administrator",
+		Password:    "sesam",
+		Fingerprint: cert.Fingerprint,
+	}
+
 	for name, c := range map[string]struct {
 		change func(to *fsm.ServerAccess)
 		want   error
 	}{
-		"right":               {func(*fsm.ServerAccess) {}, nil},
-		"wrong password":      {func(to *fsm.ServerAccess) { to.Password = "wrong" }, sesam.ErrLogin},
-		"unknown account":     {func(to *fsm.ServerAccess) { to.Account = "nobody" }, sesam.ErrLogin},
-		"another certificate": {change: func(to *fsm.ServerAccess) { to.Fingerprint = strings.Repeat("ab", 32) }, want: sesam.ErrFingerprint},
-		"nothing listens":     {func(to *fsm.ServerAccess) { to.Address = nobody }, sesam.ErrUnreachable},
+		"right":           {func(*fsm.ServerAccess) {}, nil},
+		"wrong password":  {func(to *fsm.ServerAccess) { to.Password = "wrong" }, sesam.ErrLogin},
+		"unknown account": {func(to *fsm.ServerAccess) { to.Account = "nobody" }, sesam.ErrLogin},
+		"another certificate": {
+			change: func(to *fsm.ServerAccess) { to.Fingerprint = strings.Repeat("ab", 32) },
+			want:   sesam.ErrFingerprint,
+		},
+		"nothing listens": {func(to *fsm.ServerAccess) { to.Address = nobody }, sesam.ErrUnreachable},
 	} {
 		to := right
 		c.change(&to)

@@ -43,17 +43,22 @@ type client struct {
 }
 
 // newClient returns a client that connects with the given function, or directly if it is nil.
-func newClient(access fsm.ServerAccess, by func(ctx context.Context, network, address string) (net.Conn, error)) *client {
+func newClient(
+	access fsm.ServerAccess,
+	by func(ctx context.Context, network, address string) (net.Conn, error),
+) *client {
 	c := &client{access: access, turn: make(chan struct{}, 1)}
 	t := transport(c.trusts)
 	if by != nil {
 		t.DialContext = by
 	}
+
 	c.http = &http.Client{
 		Transport:     t,
 		Timeout:       2 * answerTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
+
 	return c
 }
 
@@ -68,10 +73,13 @@ func (c *client) close(ctx context.Context) {
 	if c.begin(ctx) == nil { // otherwise a login is in progress
 		defer c.end()
 	}
+
 	if session := c.current(); session != "" {
 		c.forget(session)
-		_, _ = c.send(ctx, http.MethodGet, v2+"auth/logout", nil, session, readWhole) // on failure the session expires by itself
+		// on failure the session expires by itself
+		_, _ = c.send(ctx, http.MethodGet, v2+"auth/logout", nil, session, readWhole)
 	}
+
 	c.http.CloseIdleConnections()
 }
 
@@ -96,15 +104,18 @@ func (c *client) call(ctx context.Context, path string, body any, read responseR
 		}
 		method = http.MethodPost
 	}
+
 	for readAgain := false; ; readAgain = true {
 		session, err := c.login(ctx)
 		if err != nil {
 			return value{}, err
 		}
+
 		v, err := c.send(ctx, method, path, data, session, read)
 		if !errors.Is(err, errSession) || readAgain {
 			return v, err
 		}
+
 		c.forget(session)
 	}
 }
@@ -147,33 +158,44 @@ func (c *client) login(ctx context.Context) (string, error) {
 	if session := c.current(); session != "" {
 		return session, nil
 	}
+
 	came := time.Now()
 	if err := c.begin(ctx); err != nil {
 		return "", err
 	}
 	defer c.end()
+
 	if session := c.current(); session != "" {
 		return session, nil
 	}
-	if c.failure != nil && (c.failedAt.After(came) || errors.Is(c.failure, ErrLogin) && time.Since(c.failedAt) < loginRetryAfter) {
+	if c.failure != nil &&
+		(c.failedAt.After(came) || errors.Is(c.failure, ErrLogin) && time.Since(c.failedAt) < loginRetryAfter) {
 		return "", c.failure
 	}
+
 	session, err := c.open(ctx)
 	if ctx.Err() == nil || errors.Is(err, ErrLogin) { // a cancelled call says nothing about the server
 		c.failure, c.failedAt = err, time.Now()
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.session = session
 	return session, err
 }
 
 // open requests a session.
 func (c *client) open(ctx context.Context) (string, error) {
-	body, err := json.Marshal(map[string]string{"username": c.access.Account, "secret": c.access.Password, "type": "CLASSIC"})
+	body, err := json.Marshal(map[string]string{
+		"username": c.access.Account,
+		"secret":   c.access.Password,
+		"type":     "CLASSIC",
+	})
 	if err != nil {
 		return "", err
 	}
+
 	v, err := c.send(ctx, http.MethodPost, v2+"auth/login", body, "", readWhole)
 	if errors.Is(err, errSession) {
 		return "", fmt.Errorf("%w: %s", ErrLogin, cmp.Or(v.object().text("message"), "its name or password is wrong"))
@@ -181,6 +203,7 @@ func (c *client) open(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	session, ok := v.any.(string) // releases up to 5.1
 	if !ok {
 		session = v.object().text("sessionId")
@@ -188,24 +211,34 @@ func (c *client) open(ctx context.Context) (string, error) {
 	if session == "" {
 		return "", fmt.Errorf("%w: the response has no session; does the account need a second factor?", ErrLogin)
 	}
+
 	return session, nil
 }
 
 // send sends one request and reads the response.
-func (c *client) send(ctx context.Context, method, path string, body []byte, session string, read responseReader) (value, error) {
+func (c *client) send(
+	ctx context.Context,
+	method, path string,
+	body []byte,
+	session string,
+	read responseReader,
+) (value, error) {
 	var in io.Reader
 	if body != nil {
 		in = bytes.NewReader(body)
 	}
+
 	req, err := http.NewRequestWithContext(ctx, method, c.access.Address+path, in)
 	if err != nil {
 		return value{}, err
 	}
+
 	req.Header.Set("Accept", "application/json")
 	req.Header.Set("Content-Type", "application/json;charset=UTF-8")
 	if session != "" {
 		req.Header.Set(sessionHeader, session)
 	}
+
 	resp, err := c.http.Do(req)
 	if err != nil {
 		if of, ok := errors.AsType[*url.Error](err); ok {
@@ -214,8 +247,10 @@ func (c *client) send(ctx context.Context, method, path string, body []byte, ses
 		if errors.Is(err, ErrFingerprint) {
 			return value{}, err
 		}
+
 		return value{}, unreachable(err)
 	}
 	defer resp.Body.Close()
+
 	return read(resp)
 }

@@ -56,23 +56,33 @@ func (w *directConn) ask(req *http.Request, patience time.Duration) (*http.Respo
 	if err := w.out.Flush(); err != nil {
 		return nil, err
 	}
+
 	if _, err := w.in.Peek(1); isTimeout(err) {
 		return nil, err
 	} else if err != nil {
 		return nil, fmt.Errorf("%w: %w", errSilent, err)
 	}
+
 	resp, err := w.head(req)
 	if err != nil {
 		return nil, err
 	}
-	if resp.StatusCode == http.StatusRequestTimeout && !w.idleSince.IsZero() { // some servers send this before they close an idle connection
+	// some servers send this before they close an idle connection
+	if resp.StatusCode == http.StatusRequestTimeout && !w.idleSince.IsZero() {
 		return nil, fmt.Errorf("%w: it closed an idle connection", errSilent)
 	}
+
 	w.left = math.MaxInt64
 	if resp.ContentLength < 0 || resp.ContentLength > int64(w.in.Buffered()) {
 		w.watchCancel(time.Time{})
 	}
-	resp.Body = &reply{ReadCloser: resp.Body, directConn: w, last: resp.Close || resp.StatusCode == http.StatusSwitchingProtocols}
+
+	resp.Body = &reply{
+		ReadCloser: resp.Body,
+		directConn: w,
+		last:       resp.Close || resp.StatusCode == http.StatusSwitchingProtocols,
+	}
+
 	return resp, nil
 }
 
@@ -91,11 +101,13 @@ func (w *directConn) Read(p []byte) (int, error) {
 	if w.left <= 0 {
 		return 0, fmt.Errorf("the head of the answer is larger than %d bytes", maxHead)
 	}
+
 	n, err := w.Conn.Read(p[:min(int64(len(p)), w.left)])
 	if n == 0 && w.stop == nil && isTimeout(err) {
 		w.watchCancel(time.Now().Add(w.patience))
 		n, err = w.Conn.Read(p[:min(int64(len(p)), w.left)])
 	}
+
 	w.left -= int64(n)
 	return n, err
 }
@@ -139,6 +151,7 @@ func (w *directConn) release(last bool) {
 		w.end()
 		return
 	}
+
 	w.ctx = nil
 	w.pool.keep(w)
 }
@@ -156,6 +169,7 @@ func (r *reply) Read(p []byte) (int, error) {
 		r.directConn.release(r.last)
 		r.directConn = nil
 	}
+
 	return n, err
 }
 
@@ -168,5 +182,6 @@ func (r *reply) Close() error {
 	if r.directConn.stop != nil {
 		r.directConn.stop()
 	}
+
 	return r.directConn.Close()
 }

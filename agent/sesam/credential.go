@@ -10,12 +10,24 @@ import (
 // aren't managed by the cluster. Secrets are never read.
 func credentials(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, error) {
 	return c.observe(ctx, "credentials", nil, func(o object) fsm.Observed {
-		d := fsm.Directory{Type: fsm.DirectoryType(o.text("type")), URL: o.text("path"), Domain: o.text("hostName"), UserBase: o.text("accessName"),
-			Base: o.text("publicKey"), Manager: o.text("osAccessName"), Rank: int(o.number("rank"))}
+		d := fsm.Directory{
+			Type:     fsm.DirectoryType(o.text("type")),
+			URL:      o.text("path"),
+			Domain:   o.text("hostName"),
+			UserBase: o.text("accessName"),
+			Base:     o.text("publicKey"),
+			Manager:  o.text("osAccessName"),
+			Rank:     int(o.number("rank")),
+		}
 		if d.Type != fsm.LDAP && d.Type != fsm.ActiveDirectory {
 			return fsm.Observed{}
 		}
-		return fsm.Observed{Name: o.text("name"), Remote: o.text("id"), Facts: fsm.Facts{Enabled: o.boolean("enabled", true), Directory: &d}}
+
+		return fsm.Observed{
+			Name:   o.text("name"),
+			Remote: o.text("id"),
+			Facts:  fsm.Facts{Enabled: o.boolean("enabled", true), Directory: &d},
+		}
 	})
 }
 
@@ -30,6 +42,7 @@ func toCredential(b map[string]any, s *fsm.Step) {
 	b["hostName"] = d.Domain
 	b["accessName"] = d.UserBase
 	b["publicKey"] = d.Base
+
 	b["osAccessName"] = d.Manager
 	if s.Secret != "" {
 		b["secret"] = s.Secret

@@ -29,23 +29,33 @@ func (s *server) external(name string) (found *externalGroup, gives []string) {
 	s.t.Helper()
 	var all []externalGroup
 	s.call(http.MethodGet, "/sep/api/v2/externalgroups", nil, &all)
+
 	for i := range all {
 		if all[i].ExternalID != name {
 			continue
 		}
+
 		found = &all[i]
 		var answer json.RawMessage
-		if s.call(http.MethodGet, fmt.Sprintf("/sep/api/v2/externalgroups/%d/groups", found.ID), nil, &answer) == http.StatusNotFound {
+		if s.call(
+			http.MethodGet,
+			fmt.Sprintf("/sep/api/v2/externalgroups/%d/groups", found.ID),
+			nil,
+			&answer,
+		) == http.StatusNotFound {
 			return nil, nil // removed just now
 		}
+
 		var groups []struct{ Name string }
 		if err := json.Unmarshal(answer, &groups); err != nil {
 			s.t.Fatalf("groups of %s: %s", name, answer)
 		}
+
 		for _, g := range groups {
 			gives = append(gives, g.Name)
 		}
 	}
+
 	slices.Sort(gives)
 	return found, gives
 }
@@ -56,13 +66,22 @@ func TestExternalGroupsAreSynced(t *testing.T) {
 		t.Run(release, func(t *testing.T) {
 			c, s := newCluster(t), startServer(t, "--release", release)
 			var theirs externalGroup
-			s.call(http.MethodPost, "/sep/api/v2/externalgroups/create", map[string]any{"externalId": "theirs", "enabled": true}, &theirs)
-			s.call(http.MethodPost, fmt.Sprintf("/sep/api/v2/externalgroups/%d/groups", theirs.ID), [][]string{{"BACKUP", "RESTORE"}}, nil)
+			s.call(http.MethodPost, "/sep/api/v2/externalgroups/create",
+				map[string]any{"externalId": "theirs", "enabled": true}, &theirs)
+
+			s.call(
+				http.MethodPost,
+				fmt.Sprintf("/sep/api/v2/externalgroups/%d/groups", theirs.ID),
+				[][]string{{"BACKUP", "RESTORE"}},
+				nil,
+			)
+
 			c.add("v1", s)
 			c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift", External: []string{"CN=Ops,DC=x"}})
 			c.do("user:chief", &accesscmd.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x"}})
 			c.manage("v1", func(u *sesamcmd.UpdateServer) { u.TakeOver = true })
 			c.inSync("v1")
+
 			ops, gives := s.external("CN=Ops,DC=x")
 			if ops == nil || !ops.Enabled || !slices.Equal(gives, []string{"Night shift", "OPERATOR"}) {
 				t.Fatalf("created: %+v with %q", ops, gives)
@@ -70,16 +89,32 @@ func TestExternalGroupsAreSynced(t *testing.T) {
 			if _, gives := s.external("theirs"); !slices.Equal(gives, []string{"BACKUP", "RESTORE"}) {
 				t.Errorf("after the takeover: %q", gives)
 			}
-			s.call(http.MethodPost, fmt.Sprintf("/sep/api/v2/externalgroups/%d/groups", theirs.ID), [][]string{{"SUPERUSER"}}, nil)
+
+			s.call(
+				http.MethodPost,
+				fmt.Sprintf("/sep/api/v2/externalgroups/%d/groups", theirs.ID),
+				[][]string{{"SUPERUSER"}},
+				nil,
+			)
+
 			c.until("its groups are repaired", func(*fsm.View) bool {
 				_, gives := s.external("theirs")
 				return slices.Equal(gives, []string{"BACKUP", "RESTORE"})
 			})
-			s.call(http.MethodPost, "/sep/api/v2/externalgroups/create", map[string]any{"externalId": "intruders", "enabled": true}, nil)
-			c.until("a group created on the server is disabled", func(*fsm.View) bool { g, _ := s.external("intruders"); return g != nil && !g.Enabled })
+
+			s.call(http.MethodPost, "/sep/api/v2/externalgroups/create",
+				map[string]any{"externalId": "intruders", "enabled": true}, nil)
+			c.until("a group created on the server is disabled", func(*fsm.View) bool {
+				g, _ := s.external("intruders")
+				return g != nil && !g.Enabled
+			})
+
 			c.do("user:chief", &accesscmd.UpdateGroup{ID: "operators", External: &[]string{}})
 			c.do("user:chief", &accesscmd.UpdateGroup{ID: "g1", External: &[]string{}})
-			c.until("a removed group is removed there", func(*fsm.View) bool { g, _ := s.external("CN=Ops,DC=x"); return g == nil })
+			c.until("a removed group is removed there", func(*fsm.View) bool {
+				g, _ := s.external("CN=Ops,DC=x")
+				return g == nil
+			})
 		})
 	}
 }
@@ -97,11 +132,13 @@ func (s *server) credential(name string) *credential {
 	s.t.Helper()
 	var all []credential
 	s.call(http.MethodGet, "/sep/api/v2/credentials", nil, &all)
+
 	for i := range all {
 		if all[i].Name == name {
 			return &all[i]
 		}
 	}
+
 	return nil
 }
 
@@ -111,46 +148,75 @@ func TestCredentialsAreSynced(t *testing.T) {
 	for _, release := range []string{"5.1", "5.2"} {
 		t.Run(release, func(t *testing.T) {
 			c, s := newCluster(t), startServer(t, "--release", release)
-			s.call(http.MethodPost, "/sep/api/v2/credentials/create", map[string]any{"name": "store", "type": "AWS S3", "secret": "theirs"}, nil)
+			s.call(http.MethodPost, "/sep/api/v2/credentials/create",
+				map[string]any{"name": "store", "type": "AWS S3", "secret": "theirs"}, nil)
 			c.add("v1", s)
 			c.manage("v1", nil)
 			c.inSync("v1")
-			c.do("user:chief", &sesamcmd.CreateCredential{ID: "cr1", Name: "ldap", Sealed: c.seal("open sesame"),
-				Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap:636", UserBase: "ou=people", Base: "ou=groups", Manager: "cn=bcm", Rank: 2}})
+
+			c.do("user:chief", &sesamcmd.CreateCredential{
+				ID:     "cr1",
+				Name:   "ldap",
+				Sealed: c.seal("open sesame"),
+				Directory: fsm.Directory{
+					Type:     fsm.LDAP,
+					URL:      "ldaps://ldap:636",
+					UserBase: "ou=people",
+					Base:     "ou=groups",
+					Manager:  "cn=bcm",
+					Rank:     2,
+				},
+			})
+
 			c.inSync("v1")
 			if s.credential("ldap") != nil {
 				t.Fatal("it was written to a server that should not have it")
 			}
+
 			c.do("user:chief", &sesamcmd.UpdateCredential{ID: "cr1", Servers: &[]string{"*"}})
 			c.inSync("v1")
 			got := s.credential("ldap")
-			if got == nil || got.Type != "LDAP" || got.Path != "ldaps://ldap:636" || got.AccessName != "ou=people" || got.PublicKey != "ou=groups" ||
-				got.OSAccessName != "cn=bcm" || got.Rank != 2 || !got.Enabled {
+			if got == nil ||
+				got.Type != "LDAP" ||
+				got.Path != "ldaps://ldap:636" ||
+				got.AccessName != "ou=people" ||
+				got.PublicKey != "ou=groups" ||
+				got.OSAccessName != "cn=bcm" ||
+				got.Rank != 2 ||
+				!got.Enabled {
 				t.Fatalf("on the server: %+v", got)
 			}
+
 			first, _ := c.view().Credentials.Get("cr1")
 			sv, _ := c.view().Servers.Get("v1")
 			if sv.Secrets["cr1"] != first.Version {
 				t.Errorf("its secret was not written: %v", sv.Secrets)
 			}
-			s.call(http.MethodPost, "/sep/api/v2/credentials/update", map[string]any{"id": got.ID, "enabled": false, "storeName": "(a=b)"}, nil)
+
+			s.call(http.MethodPost, "/sep/api/v2/credentials/update",
+				map[string]any{"id": got.ID, "enabled": false, "storeName": "(a=b)"}, nil)
 			c.until("drift is repaired", func(*fsm.View) bool { return s.credential("ldap").Enabled })
+
 			if s.credential("ldap").StoreName != "(a=b)" {
 				t.Error("a member unknown to the cluster was changed")
 			}
+
 			c.do("user:chief", &sesamcmd.UpdateCredential{ID: "cr1", Sealed: c.seal("another")})
 			c.until("a new secret is written", func(v *fsm.View) bool {
 				row, _ := v.Credentials.Get("cr1")
 				sv, _ := v.Servers.Get("v1")
 				return row.Version != first.Version && sv.Secrets["cr1"] == row.Version
 			})
+
 			c.inSync("v1")
 			mtime := s.credential("ldap").Mtime
 			c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Other"}) // triggers a comparison
 			c.inSync("v1")
+
 			if s.credential("ldap").Mtime != mtime {
 				t.Error("it was written again without a change")
 			}
+
 			c.do("user:chief", &sesamcmd.RemoveCredential{ID: "cr1"})
 			c.until("it is removed there", func(*fsm.View) bool { return s.credential("ldap") == nil })
 			if s.credential("store") == nil {
@@ -180,43 +246,75 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 		t.Run(release, func(t *testing.T) {
 			c, s := newCluster(t), startServer(t, "--release", release)
 			s.call(http.MethodPost, "/sep/api/v2/clients/create", map[string]any{"name": "web"}, nil)
-			s.call(http.MethodPost, "/sep/api/v2/backups/createTask", map[string]any{"name": "files", "client": "web", "source": "/srv"}, nil)
+			s.call(http.MethodPost, "/sep/api/v2/backups/createTask",
+				map[string]any{"name": "files", "client": "web", "source": "/srv"}, nil)
 			s.call(http.MethodPost, "/sep/api/v2/schedules/create", map[string]any{"name": "nightly"}, nil)
-			s.call(http.MethodPost, "/sep/api/v2/acls/create", map[string]any{"object": "0", "origin": "Locations", "value": "[]"}, nil)
+			s.call(http.MethodPost, "/sep/api/v2/acls/create",
+				map[string]any{"object": "0", "origin": "Locations", "value": "[]"}, nil)
+
 			s.call(http.MethodPost, "/sep/api/v2/acls/create", map[string]any{"object": "1", "origin": "ClientsDao",
-				"value": `[{"id":2,"type":"GROUP","permissions":{"allow":"f---"},"note":"keep me"},{"id":3,"type":"GROUP","permissions":{"deny":"f---"}}]`}, nil)
+				"value": `[{"id":2,"type":"GROUP","permissions":{"allow":"f---"},"note":"keep ` +
+					`me"},{"id":3,"type":"GROUP","permissions":{"deny":"f---"}}]`},
+				nil)
+
 			c.add("v1", s)
 			sv, _ := c.view().Servers.Get("v1")
 			if !strings.Contains(sv.Lacks[sesamstate.CanList("locations")], "stay unchanged") {
 				t.Errorf("the missing capability is not reported: %v", sv.Lacks)
 			}
-			c.do("user:chief", &catalogcmd.CreateClient{ID: "c1", Name: "web", Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}})
+
+			c.do("user:chief", &catalogcmd.CreateClient{
+				ID:         "c1",
+				Name:       "web",
+				Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")},
+			})
+
 			c.do("user:chief", &catalogcmd.CreateSchedule{ID: "s1", Name: "nightly", Cron: "@daily"})
-			c.do("user:chief", &catalogcmd.CreateTask{ID: "t1", Name: "files", Client: "web", Source: fsm.Source{Paths: []string{"/srv"}}})
+			c.do("user:chief", &catalogcmd.CreateTask{
+				ID:     "t1",
+				Name:   "files",
+				Client: "web",
+				Source: fsm.Source{Paths: []string{"/srv"}},
+			})
+
 			c.user("ada", horse, access.RestoreUsers)
-			c.do("user:chief", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ada"}, Groups: []string{access.Operators}})
+			c.do("user:chief", &accesscmd.PutACL{
+				Noun:   "clients",
+				Object: "web",
+				Users:  []string{"ada"},
+				Groups: []string{access.Operators},
+			})
+
 			c.do("user:chief", &accesscmd.PutACL{Noun: "tasks", Object: "files", Groups: []string{access.BackupUsers}})
 			c.do("user:chief", &accesscmd.PutACL{Noun: "schedules", Object: "nightly", Users: []string{"ada"}})
 			c.do("user:chief", &accesscmd.PutACL{Noun: "repositories", Object: "r1"})
 			c.manage("v1", nil)
 			c.inSync("v1")
+
 			byOrigin := make(map[string]list)
 			for _, l := range s.lists() {
 				byOrigin[l.Origin] = l
 			}
+
 			if len(byOrigin) != 4 || byOrigin["Locations"].Value != "[]" {
 				t.Fatalf("%+v", byOrigin)
 			}
+
 			l := byOrigin["ClientsDao"]
-			if !strings.Contains(l.Value, "keep me") || strings.Contains(l.Value, "deny") || !strings.Contains(l.Value, `"USER"`) {
+			if !strings.Contains(l.Value, "keep me") ||
+				strings.Contains(l.Value, "deny") ||
+				!strings.Contains(l.Value, `"USER"`) {
 				t.Errorf("client: %+v", l)
 			}
-			for origin, typ := range map[string]string{"TasksDao": "GROUP", "SchedulesDao": "USER"} { // in the server's spelling
+
+			// in the server's spelling
+			for origin, typ := range map[string]string{"TasksDao": "GROUP", "SchedulesDao": "USER"} {
 				l := byOrigin[origin]
 				if !strings.Contains(l.Value, typ) || !strings.Contains(l.Value, `"f---"`) {
 					t.Errorf("%s: %+v", origin, l)
 				}
 			}
+
 			c.do("user:chief", &accesscmd.RemoveACL{Noun: "tasks", Object: "files"})
 			c.until("it is removed there", func(*fsm.View) bool { return len(s.lists()) == 3 })
 		})
@@ -227,29 +325,39 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 // so.
 func TestConflictShowsTimeOfChange(t *testing.T) {
 	t.Parallel()
+
 	c, s := newCluster(t), startServer(t)
 	c.user("ada", horse, access.Operators)
 	c.add("v1", s)
 	only := sesamstate.ReportOnly
 	c.manage("v1", func(u *sesamcmd.UpdateServer) { u.Policy = &only })
 	c.inSync("v1")
+
 	before, _ := c.view().RemoteObject("v1", fsm.ServerUser, "ada")
 	if before.ChangedBy != access.OriginCluster {
 		t.Errorf("an object written by the cluster was changed by %q", before.ChangedBy)
 	}
+
 	s.call(http.MethodPost, "/sep/api/v2/users/update", map[string]any{"id": s.user("ada").ID, "enabled": false}, nil)
-	c.until("a conflict is shown", func(v *fsm.View) bool { return sesamsync.SyncConflict(v.Tables, fsm.ServerUser, "ada") != nil })
+	c.until("a conflict is shown", func(v *fsm.View) bool {
+		return sesamsync.SyncConflict(v.Tables, fsm.ServerUser, "ada") != nil
+	})
+
 	side := sesamsync.SyncConflict(c.view().Tables, fsm.ServerUser, "ada").Sides[1]
 	if side.Changed <= before.Changed || side.Changed == 0 || side.ChangedBy != "" {
 		t.Errorf("changed at %v by %q, before at %v", side.Changed, side.ChangedBy, before.Changed)
 	}
+
 	c.do("user:chief", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Take: access.OriginCluster})
 	c.until("the one object is repaired", func(*fsm.View) bool { return s.user("ada").Enabled })
 	c.inSync("v1")
 	s.call(http.MethodPost, "/sep/api/v2/users/update", map[string]any{"id": s.user("ada").ID, "enabled": false}, nil)
-	c.until("it differs again", func(v *fsm.View) bool { return sesamsync.SyncConflict(v.Tables, fsm.ServerUser, "ada") != nil })
+	c.until("it differs again", func(v *fsm.View) bool {
+		return sesamsync.SyncConflict(v.Tables, fsm.ServerUser, "ada") != nil
+	})
 	c.do("user:chief", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Take: "v1"})
 	c.inSync("v1")
+
 	u, _ := c.view().Users.Get("u-ada")
 	if u.Enabled || s.user("ada").Enabled {
 		t.Error("the cluster did not adopt the server's state")

@@ -43,6 +43,7 @@ func (s *stoppedConn) Write(p []byte) (int, error) {
 		_ = s.Conn.(*net.TCPConn).CloseWrite()
 		return 0, syscall.EPIPE
 	}
+
 	return s.Conn.Write(p)
 }
 
@@ -50,6 +51,7 @@ func (s *stoppedConn) Write(p []byte) (int, error) {
 // than the write error.
 func TestResponseBeforeEndOfRequest(t *testing.T) {
 	t.Parallel()
+
 	way := &stoppedReader{full: make(chan struct{})}
 	s := newFakeServer(t, letIn, func(rw http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {
@@ -58,9 +60,20 @@ func TestResponseBeforeEndOfRequest(t *testing.T) {
 			_, _ = io.WriteString(rw, "too large")
 		}
 	})
+
 	way.at = s.Listener.Addr().String()
 	sum := sha256.Sum256(s.Certificate().Raw)
-	c := &forwardTest{server: &server{t: t}, Carrier: sesam.NewCarrier("m1", way), access: fsm.ServerAccess{ID: "v1", Address: s.URL, Via: "n1", Fingerprint: hex.EncodeToString(sum[:])}}
+	c := &forwardTest{
+		server:  &server{t: t},
+		Carrier: sesam.NewCarrier("m1", way),
+		access: fsm.ServerAccess{
+			ID:          "v1",
+			Address:     s.URL,
+			Via:         "n1",
+			Fingerprint: hex.EncodeToString(sum[:]),
+		},
+	}
+
 	body := io.MultiReader(strings.NewReader(strings.Repeat("x", 16*firstPart)))
 	status, answer, err := c.ask(c.To(c.access), "POST", "/x", body)
 	if err != nil || status != http.StatusRequestEntityTooLarge || answer != "too large" {

@@ -38,9 +38,11 @@ func unreachable(err error) error {
 	} else if errors.Is(err, syscall.ECONNREFUSED) {
 		why = "nothing listens on this port"
 	}
+
 	if why == "" {
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
+
 	return fmt.Errorf("%w: %s", ErrUnreachable, why)
 }
 

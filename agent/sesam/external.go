@@ -11,11 +11,16 @@ import (
 // mappings are requested one by one, because their form in a list isn't known.
 func externalGroups(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, error) {
 	all, err := c.observe(ctx, "externalgroups", nil, func(o object) fsm.Observed {
-		return fsm.Observed{Name: o.text("externalId"), Remote: o.text("id"), Facts: fsm.Facts{Enabled: o.boolean("enabled", true)}}
+		return fsm.Observed{
+			Name:   o.text("externalId"),
+			Remote: o.text("id"),
+			Facts:  fsm.Facts{Enabled: o.boolean("enabled", true)},
+		}
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	for i := range all {
 		v, err := c.get(ctx, v2+"externalgroups/"+all[i].Remote+"/groups")
 		if absent(err) {
@@ -24,8 +29,10 @@ func externalGroups(ctx context.Context, c *client, _ *serverState) ([]fsm.Obser
 		if err != nil {
 			return nil, fmt.Errorf("groups of %s: %w", all[i].Name, err)
 		}
+
 		all[i].Facts.Groups = object{"groups": v.any}.names("groups")
 	}
+
 	return all, nil
 }
 

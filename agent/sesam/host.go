@@ -45,12 +45,16 @@ const (
 // lacks returns why no certificate can be installed, "" if it is possible.
 func (h *Host) lacks() string {
 	if h.IniDir == "" {
-		return "the node that manages the server does not know its directory: set sesam.ini_dir in the configuration of an agent on the server's host"
+		return "the node that manages the server does not know its directory: " +
+			"set sesam.ini_dir in the configuration of an agent on the server's host"
 	}
+
 	info, err := os.Stat(h.IniDir)
 	if err != nil || !info.IsDir() {
-		return fmt.Sprintf("sesam.ini_dir in the agent's configuration is %s, which is not a directory on its host", h.IniDir)
+		return fmt.Sprintf("sesam.ini_dir in the agent's configuration is %s, which is not a directory on its host",
+			h.IniDir)
 	}
+
 	return ""
 }
 
@@ -63,19 +67,27 @@ func (r *Role) certify(ctx context.Context, o fsm.Order, progress func(fsm.Progr
 	if o.Pair == nil {
 		return fsm.Outcome{}, errors.New("the order names no certificate to install")
 	}
+
 	r.installing.Lock() // there is only one directory
 	defer r.installing.Unlock()
+
 	r.mu.Lock()
 	w := r.watchOf(o.Servers[0])
 	r.mu.Unlock()
 	w.next.Store(&o.Pair.Fingerprint)
+
 	if err := r.cfg.Host.install(ctx, o.Servers[0].Address, o.Pair, progress); err != nil {
 		w.next.Store(nil)
 		return fsm.Outcome{}, err
 	}
+
 	if err := r.cfg.Host.finishBackup(); err != nil { // the new certificate is in use all the same
-		return fsm.Outcome{Status: fsm.Warning, Warnings: []string{"the previous certificate could not be backed up:  " + err.Error()}}, nil
+		return fsm.Outcome{
+			Status:   fsm.Warning,
+			Warnings: []string{"the previous certificate could not be backed up:  " + err.Error()},
+		}, nil
 	}
+
 	return fsm.Outcome{}, nil
 }
 
@@ -85,27 +97,34 @@ func (h *Host) install(ctx context.Context, address string, p *fsm.KeyPair, prog
 	if _, err := tls.X509KeyPair(p.Certificate, []byte(p.Key)); err != nil {
 		return fmt.Errorf("the certificate and its key do not match: %w", err)
 	}
+
 	was, err := Probe(ctx, address)
 	if err != nil {
 		return fmt.Errorf("nothing was installed: %w", err)
 	}
+
 	progress(fsm.Progress{Phase: "install", Item: certFile})
 	if err := h.backUpFiles(); err != nil {
 		return fmt.Errorf("nothing was installed: the old certificate cannot be backed up: %w", err)
 	}
+
 	err = errors.Join(h.write(keyFile, []byte(p.Key)), h.write(certFile, p.Certificate))
 	if err == nil {
 		err = h.reload(ctx)
 	}
+
 	if err == nil {
 		progress(fsm.Progress{Phase: "check", Item: address})
 		err = h.awaitCertificate(ctx, address, p.Fingerprint)
 	}
+
 	if err == nil {
 		return nil
 	}
+
 	back, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTimeout)
 	defer cancel()
+
 	return fmt.Errorf("%w; %s", err, h.undo(back, address, was.Fingerprint))
 }
 
@@ -122,16 +141,19 @@ func (h *Host) write(name string, data []byte) error {
 	return h.chownToServer(path)
 }
 
-// chownToServer changes the owner of a file to that of the directory "ini", as which the server runs.
+// chownToServer changes the owner of a file to that of the directory "ini", as which the server
+// runs.
 func (h *Host) chownToServer(path string) error {
 	info, err := os.Stat(h.IniDir)
 	if err != nil {
 		return err
 	}
+
 	owner, ok := info.Sys().(*syscall.Stat_t)
 	if ok && int(owner.Uid) != os.Getuid() {
 		return os.Chown(path, int(owner.Uid), int(owner.Gid))
 	}
+
 	return nil
 }
 
@@ -149,6 +171,7 @@ func (h *Host) backUpFiles() error {
 	if _, err := os.Stat(h.path(beforeDir)); err == nil {
 		return nil
 	}
+
 	dir, err := os.MkdirTemp(h.path(), "."+beforeDir+"-*")
 	if err != nil {
 		return err
@@ -156,6 +179,7 @@ func (h *Host) backUpFiles() error {
 	if err := h.copyTo(filepath.Base(dir)); err != nil {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
+
 	return os.Rename(dir, h.path(beforeDir))
 }
 
@@ -174,6 +198,7 @@ func (h *Host) copyTo(dir string) error {
 			return err
 		}
 	}
+
 	return h.chownToServer(h.path(dir))
 }
 
@@ -187,6 +212,7 @@ func (h *Host) finishBackup() error {
 	if err != nil {
 		err = errors.Join(err, os.RemoveAll(h.path(beforeDir)))
 	}
+
 	return err
 }
 
@@ -194,12 +220,14 @@ func (h *Host) finishBackup() error {
 func (h *Host) reload(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, reloadTimeout)
 	defer cancel()
+
 	cmd := exec.CommandContext(ctx, h.Reload[0], h.Reload[1:]...)
 	cmd.WaitDelay = time.Second // a server started by the command may keep its output open for ever
 	out, err := cmd.CombinedOutput()
 	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
 		return fmt.Errorf("the server was not reloaded: %s: %w: %s", strings.Join(h.Reload, " "), err, excerpt(out))
 	}
+
 	return nil
 }
 
@@ -209,9 +237,11 @@ func (h *Host) awaitCertificate(ctx context.Context, address, fingerprint string
 	if patience == 0 {
 		patience = presentTimeout
 	}
+
 	end := time.Now().Add(patience)
 	readAgain := time.NewTicker(presentInterval)
 	defer readAgain.Stop()
+
 	for {
 		is, err := Probe(ctx, address)
 		if err == nil && is.Fingerprint == fingerprint {
@@ -223,6 +253,7 @@ func (h *Host) awaitCertificate(ctx context.Context, address, fingerprint string
 		if time.Now().After(end) {
 			return fmt.Errorf("the server did not present the certificate %s within %s: %w", fingerprint, patience, err)
 		}
+
 		select {
 		case <-readAgain.C:
 		case <-ctx.Done():
@@ -239,6 +270,7 @@ func (h *Host) undo(ctx context.Context, address, was string) string {
 	if err != nil {
 		return fmt.Sprintf("the old certificate could not be restored and is in %s: %v", h.path(beforeDir), err)
 	}
+
 	is, err := Probe(ctx, address)
 	if !had && err == nil && is.Fingerprint == was {
 		return "the new certificate was removed, and the server continues with its own one"
@@ -246,6 +278,7 @@ func (h *Host) undo(ctx context.Context, address, was string) string {
 	if err := errors.Join(h.reload(ctx), h.awaitCertificate(ctx, address, was)); err != nil {
 		return fmt.Sprintf("the old certificate was restored, but %v", err)
 	}
+
 	return "the old certificate was restored and is in use"
 }
 
@@ -261,9 +294,11 @@ func (h *Host) restoreFiles() (had bool, err error) {
 		case err == nil:
 			had, err = true, h.write(name, data)
 		}
+
 		if err != nil {
 			return had, err
 		}
 	}
+
 	return had, os.RemoveAll(h.path(beforeDir))
 }

@@ -28,14 +28,21 @@ func startOnHost(t *testing.T, change func(*sesam.Host)) (*cluster, *server, ses
 	ini := t.TempDir()
 	s := startServer(t, "--ini-dir", ini)
 	at := slices.Index(s.args, "--data-dir")
-	host := sesam.Host{IniDir: ini, Reload: []string{s.args[0], "reload", "--data-dir", s.args[at+1]}, Patience: 10 * time.Second}
+
+	host := sesam.Host{
+		IniDir:   ini,
+		Reload:   []string{s.args[0], "reload", "--data-dir", s.args[at+1]},
+		Patience: 10 * time.Second,
+	}
 	if change != nil {
 		change(&host)
 	}
+
 	c := newClusterOn(t, host)
 	c.add("v1", s)
 	via := "m1"
 	c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Via: &via})
+
 	return c, s, host
 }
 
@@ -46,13 +53,26 @@ func (c *cluster) issue(ca *pki.CA, id string) (pki.Pair, *catalog.Job) {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	c.do("user:chief", &certcmd.InstallKeyPair{Job: "job-" + id, Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: "v1",
-		NotBefore: fsm.At(p.Leaf.NotBefore), NotAfter: fsm.At(p.Leaf.NotAfter), PEM: p.CertPEM, Sealed: c.seal(string(p.KeyPEM())), Fingerprint: p.Fingerprint()}})
+
+	c.do("user:chief", &certcmd.InstallKeyPair{
+		Job: "job-" + id,
+		Certificate: grid.Certificate{
+			Meta:        fsm.Meta{ID: id},
+			Node:        "v1",
+			NotBefore:   fsm.At(p.Leaf.NotBefore),
+			NotAfter:    fsm.At(p.Leaf.NotAfter),
+			PEM:         p.CertPEM,
+			Sealed:      c.seal(string(p.KeyPEM())),
+			Fingerprint: p.Fingerprint(),
+		},
+	})
+
 	var job *catalog.Job
 	c.until("the order for "+id+" ends", func(v *fsm.View) bool {
 		job, _ = v.Jobs.Get("job-" + id)
 		return job.Status.Ended()
 	})
+
 	return p, job
 }
 
@@ -62,6 +82,7 @@ func newCA(t *testing.T) *pki.CA {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return ca
 }
 
@@ -76,6 +97,7 @@ func (c *cluster) offline(stop <-chan struct{}) <-chan int {
 			if ok && node.Status == grid.Offline {
 				n++
 			}
+
 			select {
 			case <-v.Stale():
 			case <-stop:
@@ -84,15 +106,18 @@ func (c *cluster) offline(stop <-chan struct{}) <-chan int {
 			}
 		}
 	}()
+
 	return count
 }
 
 func TestCertificateInstallation(t *testing.T) {
 	t.Parallel()
+
 	c, s, host := startOnHost(t, nil)
 	ca := newCA(t)
 	stop := make(chan struct{})
 	away := c.offline(stop)
+
 	for _, id := range []string{"p1", "p2"} {
 		p, job := c.issue(ca, id)
 		if job.Status != fsm.Succeeded {
@@ -101,21 +126,31 @@ func TestCertificateInstallation(t *testing.T) {
 		if got := c.fingerprint(s); got != p.Fingerprint() {
 			t.Errorf("%s: the server presents %s, want %s", id, got, p.Fingerprint())
 		}
+
 		server, _ := c.view().Servers.Get("v1")
 		if server.Fingerprint != p.Fingerprint() || server.Pair.Certificate != id {
 			t.Errorf("%s: the cluster has %s, %+v", id, server.Fingerprint, server.Pair)
 		}
 	}
+
 	s.call("POST", "/sep/api/v2/clients/create", map[string]any{"name": "after"}, nil)
 	c.until("the server is still monitored", func(v *fsm.View) bool {
 		_, ok := v.RemoteObject("v1", fsm.ServerClient, "after")
 		return ok
 	})
+
 	close(stop)
 	if n := <-away; n > 0 {
 		t.Errorf("the server was offline %d times", n)
 	}
-	for name, want := range map[string]int{"sesam.https.crt": 1, "sesam.https.key": 1, "bcm-previous/sesam.https.crt": 1, "bcm-previous/sesam.https.key": 1, "bcm-before": 0} {
+
+	for name, want := range map[string]int{
+		"sesam.https.crt":              1,
+		"sesam.https.key":              1,
+		"bcm-previous/sesam.https.crt": 1,
+		"bcm-previous/sesam.https.key": 1,
+		"bcm-before":                   0,
+	} {
 		info, err := os.Stat(filepath.Join(host.IniDir, "ssl", name))
 		if want == 0 {
 			if !errors.Is(err, fs.ErrNotExist) {
@@ -123,10 +158,12 @@ func TestCertificateInstallation(t *testing.T) {
 			}
 			continue
 		}
+
 		if err != nil || info.Mode() != 0o600 {
 			t.Errorf("%s: %v, %v", name, info, err)
 		}
 	}
+
 	s.kill()
 	_, job := c.issue(ca, "p3")
 	if job.Status != fsm.Failed || !strings.Contains(job.Error, "nothing was installed") {
@@ -138,16 +175,20 @@ func TestCertificateInstallation(t *testing.T) {
 // not it had a certificate in its directory.
 func TestCertificateRollback(t *testing.T) {
 	t.Parallel()
+
 	var lame bool
 	dir := t.TempDir()
 	switchable := filepath.Join(dir, "reload")
 	c, s, host := startOnHost(t, func(h *sesam.Host) {
-		script := fmt.Sprintf("#!/bin/sh\ntest -e %q && exit 0\nexec %s\n", filepath.Join(dir, "lame"), strings.Join(h.Reload, " "))
+		script := fmt.Sprintf("#!/bin/sh\ntest -e %q && exit 0\nexec %s\n",
+			filepath.Join(dir, "lame"), strings.Join(h.Reload, " "))
 		if err := os.WriteFile(switchable, []byte(script), 0o700); err != nil {
 			t.Fatal(err)
 		}
+
 		h.Reload, h.Patience = []string{switchable}, time.Second
 	})
+
 	toggle := func() {
 		if lame = !lame; lame {
 			if err := os.WriteFile(filepath.Join(dir, "lame"), nil, 0o600); err != nil {
@@ -157,12 +198,16 @@ func TestCertificateRollback(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	ca, self := newCA(t), c.fingerprint(s)
 	toggle()
 	_, job := c.issue(ca, "p1")
-	if job.Status != fsm.Failed || !strings.Contains(job.Error, "did not present") || !strings.Contains(job.Error, "continues with its own") {
+	if job.Status != fsm.Failed ||
+		!strings.Contains(job.Error, "did not present") ||
+		!strings.Contains(job.Error, "continues with its own") {
 		t.Fatalf("%s: %s", job.Status, job.Error)
 	}
+
 	left, err := os.ReadDir(filepath.Join(host.IniDir, "ssl"))
 	if err != nil || len(left) > 0 {
 		t.Errorf("left over: %v, %v", left, err)
@@ -170,16 +215,19 @@ func TestCertificateRollback(t *testing.T) {
 	if got := c.fingerprint(s); got != self {
 		t.Errorf("the server presents %s, want its own %s", got, self)
 	}
+
 	toggle()
 	good, job := c.issue(ca, "p2")
 	if job.Status != fsm.Succeeded {
 		t.Fatal(job.Error)
 	}
+
 	toggle()
 	_, job = c.issue(ca, "p3")
 	if job.Status != fsm.Failed || !strings.Contains(job.Error, "was restored and is in use") {
 		t.Errorf("%s: %s", job.Status, job.Error)
 	}
+
 	data, err := os.ReadFile(filepath.Join(host.IniDir, "ssl", "sesam.https.crt"))
 	if err != nil || string(data) != string(good.CertPEM) {
 		t.Errorf("the certificate file was not restored: %v", err)
@@ -188,6 +236,7 @@ func TestCertificateRollback(t *testing.T) {
 	if c.fingerprint(s) != good.Fingerprint() || server.Fingerprint != good.Fingerprint() || server.Pair.Failures != 1 {
 		t.Errorf("the cluster has %s, %+v", server.Fingerprint, server.Pair)
 	}
+
 	toggle()
 	if _, job = c.issue(ca, "p4"); job.Status != fsm.Succeeded {
 		t.Errorf("the next certificate: %s", job.Error)
@@ -197,22 +246,29 @@ func TestCertificateRollback(t *testing.T) {
 // Files left by an interrupted attempt aren't taken for the previous certificate.
 func TestCertificateInstallationAfterCrash(t *testing.T) {
 	t.Parallel()
+
 	c, s, host := startOnHost(t, nil)
 	ca := newCA(t)
 	first, job := c.issue(ca, "p1")
 	if job.Status != fsm.Succeeded {
 		t.Fatal(job.Error)
 	}
+
 	ssl := filepath.Join(host.IniDir, "ssl")
 	for from, to := range map[string]string{"sesam.https.crt": "bcm-before", "sesam.https.key": "bcm-before"} {
 		data, err := os.ReadFile(filepath.Join(ssl, from))
 		if err == nil {
-			err = errors.Join(os.MkdirAll(filepath.Join(ssl, to), 0o700), os.WriteFile(filepath.Join(ssl, to, from), data, 0o600))
+			err = errors.Join(
+				os.MkdirAll(filepath.Join(ssl, to), 0o700),
+				os.WriteFile(filepath.Join(ssl, to, from), data, 0o600),
+			)
 		}
+
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if err := os.WriteFile(filepath.Join(ssl, "sesam.https.key"), []byte("half"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -220,6 +276,7 @@ func TestCertificateInstallationAfterCrash(t *testing.T) {
 	if job.Status != fsm.Succeeded || c.fingerprint(s) != second.Fingerprint() {
 		t.Fatalf("%s: %s", job.Status, job.Error)
 	}
+
 	data, err := os.ReadFile(filepath.Join(ssl, "bcm-previous", "sesam.https.crt"))
 	if err != nil || string(data) != string(first.CertPEM) {
 		t.Errorf("the backup is not the previous certificate: %v", err)
@@ -230,15 +287,18 @@ func TestCertificateInstallationAfterCrash(t *testing.T) {
 // belongs to the server's user, as which a later agent may run.
 func TestCertificateBackup(t *testing.T) {
 	t.Parallel()
+
 	c, s, host := startOnHost(t, func(h *sesam.Host) {
 		if os.Getuid() == 0 {
 			if err := os.Chown(h.IniDir, 65534, 65534); err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		before := filepath.Join(h.IniDir, "ssl", "bcm-before") // empty the first time; the command below removes it
 		h.Reload = []string{"sh", "-c", fmt.Sprintf("rmdir %q; exec %s", before, strings.Join(h.Reload, " "))}
 	})
+
 	ca := newCA(t)
 	for i, want := range []fsm.Status{fsm.Warning, fsm.Succeeded} {
 		p, job := c.issue(ca, fmt.Sprint("p", i))
@@ -247,6 +307,7 @@ func TestCertificateBackup(t *testing.T) {
 			t.Errorf("%d: %s %s, the cluster has %s", i, job.Status, job.Error, server.Fingerprint)
 		}
 	}
+
 	owner := func(name ...string) uint32 {
 		info, err := os.Stat(filepath.Join(append([]string{host.IniDir}, name...)...))
 		if err != nil {
@@ -254,6 +315,7 @@ func TestCertificateBackup(t *testing.T) {
 		}
 		return info.Sys().(*syscall.Stat_t).Uid
 	}
+
 	for _, name := range []string{"", "sesam.https.crt", "sesam.https.key"} {
 		if is := owner("ssl", "bcm-previous", name); is != owner() {
 			t.Errorf("bcm-previous/%s belongs to %d", name, is)
@@ -264,7 +326,9 @@ func TestCertificateBackup(t *testing.T) {
 // A reload command may start a server that keeps the command's output open.
 func TestReloadWithBackgroundProcess(t *testing.T) {
 	t.Parallel()
-	c, _, _ := startOnHost(t, func(h *sesam.Host) { h.Reload = []string{"sh", "-c", "sleep 60 & exec " + strings.Join(h.Reload, " ")} })
+	c, _, _ := startOnHost(t, func(h *sesam.Host) {
+		h.Reload = []string{"sh", "-c", "sleep 60 & exec " + strings.Join(h.Reload, " ")}
+	})
 	if _, job := c.issue(newCA(t), "p1"); job.Status != fsm.Succeeded {
 		t.Errorf("%s: %s", job.Status, job.Error)
 	}
@@ -287,13 +351,17 @@ func TestCertificateInstallationErrors(t *testing.T) {
 			}
 		})
 	}
+
 	for name, c := range map[string]struct{ reload, says string }{
 		"no such command":      {"/no/such/command", "not reloaded"},
 		"a command that fails": {"false", "exit status 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cl, s, host := startOnHost(t, func(h *sesam.Host) { h.Reload, h.Patience = []string{c.reload}, time.Second })
+			cl, s, host := startOnHost(t, func(h *sesam.Host) {
+				h.Reload, h.Patience = []string{c.reload}, time.Second
+			})
 			self := cl.fingerprint(s)
+
 			_, job := cl.issue(newCA(t), "p1")
 			if job.Status != fsm.Failed || !strings.Contains(job.Error, c.says) {
 				t.Errorf("%s: %s", job.Status, job.Error)

@@ -67,7 +67,12 @@ func (c *client) start(ctx context.Context, l *catalog.Launch) (*startedBackup, 
 	if list, _ := answer.any.([]any); len(list) == 1 {
 		answer = value{list[0]}
 	}
-	return &startedBackup{task: l.Task, before: before, named: answer.object().text("savesetId")}, nil
+
+	return &startedBackup{
+		task:   l.Task,
+		before: before,
+		named:  answer.object().text("savesetId"),
+	}, nil
 }
 
 // find returns the result of the backup, or nil if it isn't among the results. A schedule may
@@ -96,6 +101,7 @@ func (s *startedBackup) find(results map[string]object) object {
 			return cmp.Or(byStart, cmp.Compare(a, b))
 		})
 	}
+
 	return results[s.id]
 }
 
@@ -108,6 +114,7 @@ func (c *client) resultsOf(ctx context.Context, task string) (map[string]object,
 			found[id] = o
 		}
 	})
+
 	return found, err
 }
 
@@ -140,10 +147,15 @@ func (c *client) follow(
 				break
 			}
 
-			now := fsm.Progress{Phase: reportedState(result), Bytes: result.number("dataSize"), Item: backup.id}
+			now := fsm.Progress{
+				Phase: reportedState(result),
+				Bytes: result.number("dataSize"),
+				Item:  backup.id,
+			}
 			if now != last {
 				last, changed = now, time.Now()
 			}
+
 			progress(now)
 
 			if hasEnded(result, time.Since(changed)) {
@@ -188,5 +200,6 @@ func launchOutcome(result object) fsm.Outcome {
 	if status == fsm.Failed || status == fsm.Cancelled {
 		out.Error = out.Warnings[0]
 	}
+
 	return out
 }

@@ -77,6 +77,7 @@ func TestFollowEnds(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
+
 				server.of["backups/find"] = "[" + c.results + "]"
 
 				begun := time.Now()

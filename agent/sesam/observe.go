@@ -27,17 +27,23 @@ func (c *client) readState(ctx context.Context) (*serverState, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s.release = info.object().text("release")
 	s.zone = info.object().text("timezone")
 	if _, err := c.get(ctx, extension+"cluster-mode"); err != nil {
-		s.lacks[sesamstate.CanClusterMode] = "the server has no cluster mode: only the cluster records that it is managed"
+		s.lacks[sesamstate.CanClusterMode] = "the server has no cluster mode: " +
+			"only the cluster records that it is managed"
 	}
-	for _, k := range []fsm.RemoteKind{fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal, fsm.ServerCredential, fsm.ServerClient,
-		fsm.ServerTask, fsm.ServerSchedule, fsm.ServerDatastore, fsm.ServerResult, fsm.ServerACL} {
+
+	for _, k := range []fsm.RemoteKind{
+		fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal, fsm.ServerCredential, fsm.ServerClient,
+		fsm.ServerTask, fsm.ServerSchedule, fsm.ServerDatastore, fsm.ServerResult, fsm.ServerACL,
+	} {
 		if err := c.readKind(ctx, s, k); err != nil {
 			return nil, fmt.Errorf("%ss: %w", k, err)
 		}
 	}
+
 	return s, nil
 }
 
@@ -47,6 +53,7 @@ func (c *client) readKind(ctx context.Context, s *serverState, k fsm.RemoteKind)
 	if errors.Is(err, errTooEarly) {
 		return nil
 	}
+
 	lacking := capability[k]
 	if errors.Is(err, ErrMissing) || errors.Is(err, ErrDenied) {
 		if lacking != "" {
@@ -54,12 +61,14 @@ func (c *client) readKind(ctx context.Context, s *serverState, k fsm.RemoteKind)
 		}
 		return nil
 	}
+
 	if err != nil {
 		return err
 	}
 	if found == nil {
 		found = []fsm.Observed{}
 	}
+
 	slices.SortFunc(found, func(a, b fsm.Observed) int { return strings.Compare(a.Name, b.Name) })
 	s.objects[k] = slices.CompactFunc(found, func(a, b fsm.Observed) bool { return a.Name == b.Name })
 	return nil
@@ -68,7 +77,10 @@ func (c *client) readKind(ctx context.Context, s *serverState, k fsm.RemoteKind)
 // capability maps a kind of object to the capability that is missing if a server doesn't list
 // it.
 var capability = map[fsm.RemoteKind]string{
-	fsm.ServerUser: sesamstate.CanUsers, fsm.ServerGroup: sesamstate.CanGroups, fsm.ServerACL: sesamstate.CanACLs, fsm.ServerExternal: sesamstate.CanExternalGroups,
+	fsm.ServerUser:       sesamstate.CanUsers,
+	fsm.ServerGroup:      sesamstate.CanGroups,
+	fsm.ServerACL:        sesamstate.CanACLs,
+	fsm.ServerExternal:   sesamstate.CanExternalGroups,
 	fsm.ServerCredential: sesamstate.CanCredentials,
 }
 
@@ -79,20 +91,40 @@ type reader = func(ctx context.Context, c *client, s *serverState) ([]fsm.Observ
 // undocumented ones aren't relied on.
 var readers = map[fsm.RemoteKind]reader{
 	fsm.ServerGroup: listed("groups", func(o object) fsm.Observed {
-		return fsm.Observed{Name: o.text("name"), Remote: o.text("id"), Facts: fsm.Facts{Enabled: o.boolean("enabled", true), Comment: o.text("usercomment")}}
+		return fsm.Observed{
+			Name:   o.text("name"),
+			Remote: o.text("id"),
+			Facts:  fsm.Facts{Enabled: o.boolean("enabled", true), Comment: o.text("usercomment")},
+		}
 	}),
 	fsm.ServerUser: listed("users", func(o object) fsm.Observed {
-		return fsm.Observed{Name: o.text("name"), Remote: o.text("id"),
-			Facts: fsm.Facts{Enabled: o.boolean("enabled", true), Comment: o.text("usercomment"), Groups: o.names("groups")}}
+		return fsm.Observed{
+			Name:   o.text("name"),
+			Remote: o.text("id"),
+			Facts: fsm.Facts{
+				Enabled: o.boolean("enabled", true),
+				Comment: o.text("usercomment"),
+				Groups:  o.names("groups"),
+			},
+		}
 	}),
 	fsm.ServerClient: listed("clients", func(o object) fsm.Observed {
-		return fsm.Observed{Name: o.text("name"), Remote: o.text("id"), Parent: o.name("location"),
-			Facts: fsm.Facts{Enabled: o.boolean("permit", true), Comment: o.text("usercomment")}}
+		return fsm.Observed{
+			Name:   o.text("name"),
+			Remote: o.text("id"),
+			Parent: o.name("location"),
+			Facts:  fsm.Facts{Enabled: o.boolean("permit", true), Comment: o.text("usercomment")},
+		}
 	}),
 	fsm.ServerTask:     tasks,
 	fsm.ServerSchedule: schedules,
 	fsm.ServerDatastore: listed("datastores", func(o object) fsm.Observed {
-		return fsm.Observed{Name: o.text("name"), Remote: o.text("name"), State: o.text("status"), Facts: fsm.Facts{Enabled: true, Comment: o.text("usercomment")}}
+		return fsm.Observed{
+			Name:   o.text("name"),
+			Remote: o.text("name"),
+			State:  o.text("status"),
+			Facts:  fsm.Facts{Enabled: true, Comment: o.text("usercomment")},
+		}
 	}),
 	fsm.ServerResult:     results,
 	fsm.ServerExternal:   externalGroups,
@@ -108,11 +140,17 @@ func listed(resource string, read func(o object) fsm.Observed) reader {
 }
 
 // observe reads a list and skips objects for which read returns no name.
-func (c *client) observe(ctx context.Context, resource string, filter any, read func(o object) fsm.Observed) (all []fsm.Observed, err error) {
+func (c *client) observe(
+	ctx context.Context,
+	resource string,
+	filter any,
+	read func(o object) fsm.Observed,
+) (all []fsm.Observed, err error) {
 	err = c.each(ctx, v2+resource, filter, func(o object) {
 		if one := read(o); one.Name != "" {
 			all = append(all, o.complete(one))
 		}
 	})
+
 	return all, err
 }

@@ -18,9 +18,11 @@ func (r *Role) reach(ctx context.Context, server string, port uint16) (net.Conn,
 	r.mu.Lock()
 	w := r.watches[server]
 	r.mu.Unlock()
+
 	if w == nil || w.access.Via != r.cfg.Node {
 		return nil, fmt.Errorf("server %s is not reached through this node", server)
 	}
+
 	host, own, err := split(hostOf(w.access))
 	if err != nil {
 		return nil, err
@@ -28,6 +30,7 @@ func (r *Role) reach(ctx context.Context, server string, port uint16) (net.Conn,
 	if port != own && !slices.Contains(remote.DataPorts(), int(port)) {
 		return nil, fmt.Errorf("port %d does not belong to server %s", port, w.access.Name)
 	}
+
 	return dialServer(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(int(port))))
 }
 
@@ -43,6 +46,7 @@ func split(address string) (host string, port uint16, err error) {
 	if err != nil {
 		return "", 0, err
 	}
+
 	n, err := strconv.ParseUint(text, 10, 16)
 	return host, uint16(n), err
 }

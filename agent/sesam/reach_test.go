@@ -23,7 +23,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// handshakeListener is a listener that completes the TLS handshake in Accept, like a manager's port.
+// handshakeListener is a listener that completes the TLS handshake in Accept, like a manager's
+// port.
 type handshakeListener struct{ net.Listener }
 
 func (g handshakeListener) Accept() (net.Conn, error) {
@@ -40,37 +41,61 @@ func throughNode(t *testing.T, servers ...fsm.ServerAccess) *tunnel.Hub {
 	t.Helper()
 	shown := httptest.NewTLSServer(nil)
 	shown.Close()
-	ln, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: shown.TLS.Certificates, MinVersion: tls.VersionTLS13})
+	ln, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{
+		Certificates: shown.TLS.Certificates,
+		MinVersion:   tls.VersionTLS13,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	hub := tunnel.NewHub(tunnel.HubConfig{Peer: func(tls.ConnectionState) (string, error) { return "n1", nil },
-		Tell: func(map[string]bool) {}, Log: hclog.NewNullLogger()})
+
+	hub := tunnel.NewHub(tunnel.HubConfig{
+		Peer: func(tls.ConnectionState) (string, error) { return "n1", nil },
+		Tell: func(map[string]bool) {},
+		Log:  hclog.NewNullLogger(),
+	})
+
 	served := make(chan error, 1)
 	go func() { served <- hub.Serve(handshakeListener{ln}) }()
-	role := sesam.New(sesam.Config{Report: func(context.Context, fsm.Command) error { return nil }, Log: hclog.NewNullLogger(), Pace: time.Hour,
-		Node: "n1", Call: func(ctx context.Context, m fsm.Peer) (net.Conn, error) {
+	role := sesam.New(sesam.Config{
+		Report: func(context.Context, fsm.Command) error { return nil },
+		Log:    hclog.NewNullLogger(),
+		Pace:   time.Hour,
+		Node:   "n1",
+		Call: func(ctx context.Context, m fsm.Peer) (net.Conn, error) {
 			d := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // the test's own manager
 			return d.DialContext(ctx, "tcp", m.Address)
-		}})
-	role.Keep(fsm.Order{ID: "watch", Kind: fsm.WatchOrder, Servers: servers, Tunnels: []fsm.Peer{{ID: "m1", Address: ln.Addr().String()}}}, fsm.Fence{})
+		},
+	})
+
+	role.Keep(fsm.Order{
+		ID:      "watch",
+		Kind:    fsm.WatchOrder,
+		Servers: servers,
+		Tunnels: []fsm.Peer{{ID: "m1", Address: ln.Addr().String()}},
+	}, fsm.Fence{})
+
 	t.Cleanup(func() {
 		role.Close()
 		hub.Close()
 		ln.Close()
+
 		if err := <-served; err != nil {
 			t.Error(err)
 		}
 	})
+
 	return hub
 }
 
 func TestForwardThroughNode(t *testing.T) {
 	t.Parallel()
+
 	c := newForwardTest(t)
 	c.access.Via = "n1"
 	hub := throughNode(t, c.access)
 	c.Carrier = sesam.NewCarrier("m1", hub)
+
 	status, _, err := c.ask(c.To(c.access), "GET", "/sep/api/v2/clients", nil)
 	if err != nil || status != http.StatusUnauthorized {
 		t.Errorf("unchanged: %d %v", status, err)
@@ -79,15 +104,20 @@ func TestForwardThroughNode(t *testing.T) {
 	if err != nil || status != 200 || !strings.HasPrefix(body, "[") {
 		t.Errorf("under the account: %d %s %v", status, body, err)
 	}
+
 	s := hub.Stats()
-	if len(s) != 1 || s[0].Streams != 3 || s[0].From == 0 { // one unchanged, one in the account's session, one for the login
+
+	// one unchanged, one in the account's session, one for the login
+	if len(s) != 1 || s[0].Streams != 3 || s[0].From == 0 {
 		t.Errorf("streams in the tunnel: %+v", s)
 	}
+
 	wrong := c.access
 	wrong.Fingerprint = strings.Repeat("0", 64)
 	if _, _, err := c.ask(c.To(wrong), "GET", "/x", nil); !errors.Is(err, sesam.ErrFingerprint) {
 		t.Errorf("another certificate: %v", err)
 	}
+
 	here := c.access
 	here.Via = "m1" // the manager itself reaches the server
 	status, _, err = c.ask(c.To(here), "GET", "/sep/api/v2/clients", nil)
@@ -99,17 +129,20 @@ func TestForwardThroughNode(t *testing.T) {
 // A node connects only to the servers in its own orders, whatever a manager requests.
 func TestNodeConnectsOnlyToItsServers(t *testing.T) {
 	t.Parallel()
+
 	c := newForwardTest(t)
 	c.access.Via = "n1"
 	u, err := url.Parse(c.access.Address)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	others := c.access
 	others.ID, others.Via = "v2", "n2"
 	c.Carrier = sesam.NewCarrier("m1", throughNode(t, c.access, others))
 	others.Via = "n1" // as a faulty manager might claim
 	unknown := others
+
 	unknown.ID = "v9"
 	for _, tt := range []struct {
 		to            fsm.ServerAccess
@@ -135,6 +168,7 @@ func TestNodeConnectsOnlyToItsServers(t *testing.T) {
 // do directly.
 func TestForwardStreamsThroughNode(t *testing.T) {
 	t.Parallel()
+
 	const size = 16 << 20
 	s := httptest.NewTLSServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		control := http.NewResponseController(rw)
@@ -143,42 +177,58 @@ func TestForwardStreamsThroughNode(t *testing.T) {
 			_, _ = io.Copy(rw, r.Body)
 			return
 		}
+
 		conn, buffered, err := control.Hijack()
 		if err != nil {
 			return
 		}
 		defer conn.Close()
+
 		_, _ = io.WriteString(conn, "HTTP/1.1 101 Switching Protocols\r\nUpgrade: echo\r\nConnection: Upgrade\r\n\r\n")
 		_, _ = io.Copy(conn, buffered)
 	}))
 	defer s.Close()
+
 	cert, err := sesam.Probe(t.Context(), s.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
-	access := fsm.ServerAccess{ID: "v1", Address: s.URL, Fingerprint: cert.Fingerprint, Via: "n1"}
+
+	access := fsm.ServerAccess{
+		ID:          "v1",
+		Address:     s.URL,
+		Fingerprint: cert.Fingerprint,
+		Via:         "n1",
+	}
+
 	carrier := sesam.NewCarrier("m1", throughNode(t, access))
 	defer carrier.Close(t.Context())
+
 	send := func(body io.Reader, headers ...string) *http.Response {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, s.URL+"/x", body)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for i := 0; i < len(headers); i += 2 {
 			req.Header.Set(headers[i], headers[i+1])
 		}
+
 		resp, err := carrier.To(access).RoundTrip(req)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		return resp
 	}
+
 	noise := func() io.Reader { return io.LimitReader(rand.NewChaCha8([32]byte{1}), size) }
 	resp := send(noise())
 	sent, got := sha256.New(), sha256.New()
 	_, err = io.Copy(got, resp.Body)
 	_, sentErr := io.Copy(sent, noise())
 	resp.Body.Close()
+
 	if err != nil || sentErr != nil || !bytes.Equal(sent.Sum(nil), got.Sum(nil)) {
 		t.Errorf("the response differs from the request: %v %v", err, sentErr)
 	}
@@ -189,10 +239,12 @@ func TestForwardStreamsThroughNode(t *testing.T) {
 		t.Fatalf("status %d, body of type %T", resp.StatusCode, resp.Body)
 	}
 	defer conn.Close()
+
 	for _, word := range []string{"one", "two"} {
 		if _, err := io.WriteString(conn, word); err != nil {
 			t.Fatal(err)
 		}
+
 		back := make([]byte, len(word))
 		_, err := io.ReadFull(conn, back)
 		if err != nil || string(back) != word {

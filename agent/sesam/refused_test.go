@@ -16,7 +16,11 @@ import (
 // refuses makes the server refuse all calls to a path.
 func (s *server) refuses(path string) {
 	s.t.Helper()
-	fault := map[string]any{"error_rate": 1, "error_status": http.StatusBadRequest, "paths": []string{"/sep/api/v2/" + path}}
+	fault := map[string]any{
+		"error_rate":   1,
+		"error_status": http.StatusBadRequest,
+		"paths":        []string{"/sep/api/v2/" + path},
+	}
 	if code := s.call(http.MethodPut, "/sesamsim/v1/faults", fault, nil); code != http.StatusOK {
 		s.t.Fatalf("faults: %d", code)
 	}
@@ -29,10 +33,12 @@ func (s *server) in(name string, groups ...string) bool {
 	if u == nil || !u.Enabled {
 		return false
 	}
+
 	var has []string
 	for _, g := range u.Groups {
 		has = append(has, g.Name)
 	}
+
 	slices.Sort(has)
 	return slices.Equal(has, groups)
 }
@@ -63,7 +69,12 @@ func TestRevocationDespiteRefusal(t *testing.T) {
 		}, func(s *server) bool { return !s.user("eve").Enabled && !s.letsIn("eve", horse) }},
 		"fewer rights, with a weak password": {"", func(c *cluster) {
 			hash := "other"
-			c.do("user:chief", &accesscmd.UpdateUser{ID: "u-eve", Password: &hash, Secret: c.seal("simple"), Groups: &[]string{access.BackupUsers, access.RestoreUsers}})
+			c.do("user:chief", &accesscmd.UpdateUser{
+				ID:       "u-eve",
+				Password: &hash,
+				Secret:   c.seal("simple"),
+				Groups:   &[]string{access.BackupUsers, access.RestoreUsers},
+			})
 		}, func(s *server) bool { return s.in("eve", "BACKUP") }},
 		"disabled, in a refused group": {"groups/create", func(c *cluster) {
 			c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift"})
@@ -75,15 +86,18 @@ func TestRevocationDespiteRefusal(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+
 			c := newCluster(t)
 			s := startServer(t, "--password-policy=complex")
 			c.user("eve", horse, access.Operators, access.BackupUsers)
 			c.add("v1", s)
 			c.manage("v1", nil)
 			c.inSync("v1")
+
 			if x.refuse != "" {
 				s.refuses(x.refuse)
 			}
+
 			x.change(c)
 			c.until("the right is revoked", func(*fsm.View) bool { return x.done(s) })
 			c.refusedOf("eve")
@@ -94,6 +108,7 @@ func TestRevocationDespiteRefusal(t *testing.T) {
 // If a server refuses a group, its members and access lists are written without it.
 func TestRefusedGroupIsSkipped(t *testing.T) {
 	t.Parallel()
+
 	c, s := newCluster(t), startServer(t)
 	s.call(http.MethodPost, "/sep/api/v2/clients/create", map[string]any{"name": "web"}, nil)
 	c.add("v1", s)
@@ -102,17 +117,34 @@ func TestRefusedGroupIsSkipped(t *testing.T) {
 	s.refuses("groups/create")
 	c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift", External: []string{"CN=Night,DC=x"}})
 	c.do("user:chief", &accesscmd.UpdateGroup{ID: "operators", External: &[]string{"CN=Night,DC=x"}})
-	c.do("user:chief", &catalogcmd.CreateClient{ID: "c1", Name: "web", Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}})
+
+	c.do("user:chief", &catalogcmd.CreateClient{
+		ID:         "c1",
+		Name:       "web",
+		Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")},
+	})
+
 	c.user("eve", horse, access.Operators, "Night shift")
-	c.do("user:chief", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"eve"}, Groups: []string{"Night shift"}})
+	c.do("user:chief", &accesscmd.PutACL{
+		Noun:   "clients",
+		Object: "web",
+		Users:  []string{"eve"},
+		Groups: []string{"Night shift"},
+	})
+
 	c.until("everything else is written", func(*fsm.View) bool {
 		_, gives := s.external("CN=Night,DC=x")
 		lists := s.lists()
-		return s.in("eve", "OPERATOR") && slices.Equal(gives, []string{"OPERATOR"}) && len(lists) == 1 && strings.Contains(lists[0].Value, `"USER"`)
+		return s.in("eve", "OPERATOR") &&
+			slices.Equal(gives, []string{"OPERATOR"}) &&
+			len(lists) == 1 &&
+			strings.Contains(lists[0].Value, `"USER"`)
 	})
+
 	c.refusedOf("eve")
 	s.call(http.MethodPut, "/sesamsim/v1/faults", map[string]any{}, nil)
 	c.inSync("v1")
+
 	if !s.in("eve", "Night shift", "OPERATOR") || !s.letsIn("eve", horse) {
 		t.Errorf("after the group was created: %+v", s.user("eve"))
 	}

@@ -33,6 +33,7 @@ func results(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, er
 	if begun.Before(c.readResultsAfter) {
 		return nil, errTooEarly
 	}
+
 	var all []fsm.Observed
 	var idleSince fsm.Time // older results can't be among the newest
 	err := c.each(ctx, v2+"backups", nil, func(o object) {
@@ -40,6 +41,7 @@ func results(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, er
 		if r.Name == "" || r.At < idleSince {
 			return
 		}
+
 		if all = append(all, o.complete(r)); len(all) == 2*maxResults {
 			all = newest(all)
 			idleSince = all[len(all)-1].At
@@ -51,6 +53,7 @@ func results(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, er
 	if rest := pauseAfter(begun); rest > readInterval {
 		c.readResultsAfter = time.Now().Add(rest)
 	}
+
 	return newest(all), nil
 }
 
@@ -67,6 +70,7 @@ func observedResult(o object) fsm.Observed {
 	if statusOf(o) == unknownState {
 		r.Facts.Comment = unconfirmed(o)
 	}
+
 	return r
 }
 
@@ -80,6 +84,8 @@ func unconfirmed(result object) string {
 }
 
 func newest(all []fsm.Observed) []fsm.Observed {
-	slices.SortFunc(all, func(a, b fsm.Observed) int { return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(b.Name, a.Name)) })
+	slices.SortFunc(all, func(a, b fsm.Observed) int {
+		return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(b.Name, a.Name))
+	})
 	return all[:min(len(all), maxResults)]
 }

@@ -29,8 +29,10 @@ func (a *answers) RoundTrip(r *http.Request) (*http.Response, error) {
 		if a.err != nil {
 			return nil, a.err
 		}
+
 		body = a.of[strings.TrimPrefix(r.URL.Path, v2)]
 	}
+
 	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(body)), Request: r}, nil
 }
 
@@ -47,19 +49,24 @@ func TestManyResults(t *testing.T) {
 		const many = 10_007
 		var list []string
 		for i := range many {
-			list = append(list, fmt.Sprintf(`{"savesetId":"S%05d","task":"mail","state":"SUCCESSFUL","startTime":%d}`, i, 1_700_000_000_000+(i*4_099)%many)) // unsorted
+			// unsorted
+			list = append(list, fmt.Sprintf(`{"savesetId":"S%05d","task":"mail","state":"SUCCESSFUL","startTime":%d}`,
+				i, 1_700_000_000_000+(i*4_099)%many))
 		}
+
 		a := &answers{took: 3 * time.Second, of: map[string]string{"backups": "[" + strings.Join(list, ",") + "]"}}
 		c := a.client()
 		found, err := results(t.Context(), c, nil)
 		if err != nil || len(found) != maxResults {
 			t.Fatalf("%d results, %v", len(found), err)
 		}
+
 		for i, r := range found {
 			if want := fsm.Time(1_700_000_000_000+many-1-i) * 1_000_000; r.At != want {
 				t.Fatalf("result %d is of %d, want %d", i, r.At, want)
 			}
 		}
+
 		for range 12 {
 			time.Sleep(readInterval)
 			_, err := results(t.Context(), c, nil)
@@ -67,20 +74,25 @@ func TestManyResults(t *testing.T) {
 				t.Error(err)
 			}
 		}
+
 		if a.asked != 2 {
 			t.Errorf("read %d times in a minute", a.asked)
 		}
+
 		a.err = io.ErrUnexpectedEOF
 		time.Sleep(time.Minute)
 		if _, err := results(t.Context(), c, nil); !errors.Is(err, ErrUnreachable) {
 			t.Errorf("with the server gone: %v", err)
 		}
+
 		a.err = nil
 		if _, err := results(t.Context(), c, nil); err != nil {
 			t.Errorf("with the server back: %v", err)
 		}
+
 		a.took = 200 * time.Millisecond
 		time.Sleep(time.Minute)
+
 		for range 3 {
 			if _, err := results(t.Context(), c, nil); err != nil {
 				t.Errorf("a fast server: %v", err)
@@ -92,9 +104,15 @@ func TestManyResults(t *testing.T) {
 // Responses that aren't complete lists cause an error.
 func TestInvalidLists(t *testing.T) {
 	for body, want := range map[string]string{
-		`null`: "", `[]`: "", `[1, {"name":"a"}, null, {"name":"b"}]`: "ab",
-		`{}`: "is not a list", `<html>`: "not a complete list", ``: "not a complete list", `[{"name":"a"}`: "not a complete list",
-		`[{"name":"a"} "b"]`: "not a complete list", `"x"`: "is not a list",
+		`null`:                                  "",
+		`[]`:                                    "",
+		`[1, {"name":"a"}, null, {"name":"b"}]`: "ab",
+		`{}`:                                    "is not a list",
+		`<html>`:                                "not a complete list",
+		``:                                      "not a complete list",
+		`[{"name":"a"}`:                         "not a complete list",
+		`[{"name":"a"} "b"]`:                    "not a complete list",
+		`"x"`:                                   "is not a list",
 		`["` + strings.Repeat("x", maxAnswer) + `"]`: "larger than 64 MiB",
 	} {
 		var names string

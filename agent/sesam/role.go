@@ -57,10 +57,21 @@ func New(cfg Config) *Role {
 	if cfg.Pace == 0 {
 		cfg.Pace = readInterval
 	}
-	r := &Role{cfg: cfg, watches: make(map[string]*watched), revisions: make(map[string]uint64)}
-	if cfg.Call != nil {
-		r.tunnels = tunnel.NewOpener(tunnel.OpenerConfig{Call: cfg.Call, Reach: r.reach, Log: cfg.Log.Named("tunnel")})
+
+	r := &Role{
+		cfg:       cfg,
+		watches:   make(map[string]*watched),
+		revisions: make(map[string]uint64),
 	}
+
+	if cfg.Call != nil {
+		r.tunnels = tunnel.NewOpener(tunnel.OpenerConfig{
+			Call:  cfg.Call,
+			Reach: r.reach,
+			Log:   cfg.Log.Named("tunnel"),
+		})
+	}
+
 	return r
 }
 
@@ -74,8 +85,10 @@ func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 	if r.tunnels != nil {
 		defer r.tunnels.Keep(o.Tunnels)
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.enterEpoch(at.Epoch)
 	wanted := make(map[string]bool, len(o.Servers))
 	for _, access := range o.Servers {
@@ -85,6 +98,7 @@ func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 			r.begin(access)
 		}
 	}
+
 	for id, w := range r.watches {
 		if !wanted[id] {
 			w.stop()
@@ -98,17 +112,24 @@ func (r *Role) enterEpoch(epoch uint64) {
 	if epoch == r.epoch {
 		return
 	}
+
 	for id, w := range r.watches {
 		w.stop()
 		delete(r.watches, id)
 	}
+
 	r.epoch, r.revisions = epoch, make(map[string]uint64)
 }
 
 // sameAccess reports whether the access settings are the same.
 func sameAccess(a, b fsm.ServerAccess) bool {
-	return a.Name == b.Name && a.Address == b.Address && a.Account == b.Account && a.Password == b.Password && a.Fingerprint == b.Fingerprint &&
-		a.Via == b.Via && a.Said == b.Said
+	return a.Name == b.Name &&
+		a.Address == b.Address &&
+		a.Account == b.Account &&
+		a.Password == b.Password &&
+		a.Fingerprint == b.Fingerprint &&
+		a.Via == b.Via &&
+		a.Said == b.Said
 }
 
 // begin starts a watch for a server and stops the previous one.
@@ -116,10 +137,12 @@ func (r *Role) begin(access fsm.ServerAccess) *watch {
 	if old := r.watches[access.ID]; old != nil {
 		old.stop()
 	}
+
 	ctx, stop := context.WithCancel(context.Background())
 	w := newWatch(access, r.cfg)
 	r.watches[access.ID] = &watched{w, stop}
 	go w.run(ctx)
+
 	return w
 }
 
@@ -128,13 +151,16 @@ func (r *Role) Close() {
 	if r.tunnels != nil {
 		r.tunnels.Close()
 	}
+
 	r.mu.Lock()
 	all := r.watches
 	r.watches = make(map[string]*watched)
 	r.mu.Unlock()
+
 	for _, w := range all {
 		w.stop()
 	}
+
 	for _, w := range all {
 		<-w.done
 	}
@@ -151,7 +177,10 @@ func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress))
 	case o.Kind == fsm.CertifyOrder:
 		return r.certify(ctx, o, progress)
 	}
-	return fsm.Outcome{}, fmt.Errorf("the role sesam-server does not support orders of kind %q, or the order is incomplete", o.Kind)
+
+	return fsm.Outcome{}, fmt.Errorf(
+		"the role sesam-server does not support orders of kind %q, or the order is incomplete",
+		o.Kind)
 }
 
 // sync carries out the steps of an order. If steps fail, the others are still tried, and the
@@ -161,33 +190,45 @@ func (r *Role) sync(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 	if err != nil {
 		return fsm.Outcome{}, err
 	}
+
 	n, err := w.namesOf(ctx, o.Steps)
 	if err != nil {
 		return fsm.Outcome{}, err
 	}
+
 	var begun atomic.Int64
 	errs, responds := w.carryOut(ctx, n, o.Steps, func(s *fsm.Step) {
-		progress(fsm.Progress{Phase: "sync", Files: begun.Add(1) - 1, TotalFiles: int64(len(o.Steps)), Item: s.Name})
+		progress(fsm.Progress{
+			Phase:      "sync",
+			Files:      begun.Add(1) - 1,
+			TotalFiles: int64(len(o.Steps)),
+			Item:       s.Name,
+		})
 	})
+
 	if ctx.Err() != nil {
 		return fsm.Outcome{}, context.Cause(ctx)
 	}
+
 	w.readAgain(ctx)
 	return outcomeOf(o.Steps, errs, responds)
 }
 
-// claimRevision returns the watch of the order's server. It refuses a revision lower than one already
-// started.
+// claimRevision returns the watch of the order's server. It refuses a revision lower than one
+// already started.
 func (r *Role) claimRevision(o fsm.Order) (*watch, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	access := o.Servers[0]
 	if o.Fence.Epoch > r.epoch { // the standing order of the new epoch arrives later
 		r.enterEpoch(o.Fence.Epoch)
 	}
 	if o.Revision < r.revisions[access.ID] {
-		return nil, fmt.Errorf("revision %d is outdated: the server already has revision %d", o.Revision, r.revisions[access.ID])
+		return nil, fmt.Errorf("revision %d is outdated: the server already has revision %d",
+			o.Revision, r.revisions[access.ID])
 	}
+
 	r.revisions[access.ID] = o.Revision
 	return r.watchOf(access), nil
 }

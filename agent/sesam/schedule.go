@@ -13,8 +13,13 @@ import (
 // schedules reads the server's schedules.
 func schedules(ctx context.Context, c *client, s *serverState) ([]fsm.Observed, error) {
 	return c.observe(ctx, "schedules", nil, func(o object) fsm.Observed {
-		return fsm.Observed{Name: o.text("name"), Remote: o.text("name"), Calendar: calendar(o), Zone: s.zone,
-			Facts: fsm.Facts{Enabled: o.boolean("exec", true), Comment: o.text("usercomment")}}
+		return fsm.Observed{
+			Name:     o.text("name"),
+			Remote:   o.text("name"),
+			Calendar: calendar(o),
+			Zone:     s.zone,
+			Facts:    fsm.Facts{Enabled: o.boolean("exec", true), Comment: o.text("usercomment")},
+		}
 	})
 }
 
@@ -24,6 +29,7 @@ func tasks(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, erro
 	if err != nil {
 		return nil, err
 	}
+
 	return c.observe(ctx, "backups/findTasks", struct{}{}, func(o object) fsm.Observed {
 		by := slices.Concat(starts[o.text("name")], starts[o.text("groupName")])
 		slices.Sort(by)
@@ -49,17 +55,21 @@ func (c *client) starts(ctx context.Context) (map[string][]string, error) {
 			starts[what] = append(starts[what], schedule)
 		}
 	})
+
 	switch {
 	case errors.Is(err, ErrUnreachable) || ctx.Err() != nil:
 		return nil, err
 	case err != nil:
 		clear(starts)
 	}
+
 	return starts, nil
 }
 
 // weekdays maps the members of a schedule to days.
-var weekdays = []struct{ member, day string }{{"mo", "mon"}, {"tu", "tue"}, {"we", "wed"}, {"th", "thu"}, {"fr", "fri"}, {"sa", "sat"}, {"su", "sun"}}
+var weekdays = []struct{ member, day string }{
+	{"mo", "mon"}, {"tu", "tue"}, {"we", "wed"}, {"th", "thu"}, {"fr", "fri"}, {"sa", "sat"}, {"su", "sun"},
+}
 
 // calendar returns the weekdays and the time at which a schedule starts. It returns nil for
 // schedules with other or several periods, because too little is known about them.
@@ -70,14 +80,17 @@ func calendar(o object) []fsm.Rule {
 		o.boolean("absFlag", false) || o.boolean("cycFlag", false) || at < 0 || at >= 24*time.Hour {
 		return nil
 	}
+
 	var on []string
 	for _, d := range weekdays {
 		if o.boolean(d.member, false) {
 			on = append(on, d.day)
 		}
 	}
+
 	if len(on) == 0 {
 		return nil
 	}
+
 	return []fsm.Rule{{Weekdays: on, At: []string{fmt.Sprintf("%02d:%02d", int(at.Hours()), int(at.Minutes())%60)}}}
 }

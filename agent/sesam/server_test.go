@@ -27,8 +27,18 @@ type server struct {
 func startServer(t *testing.T, args ...string) *server {
 	t.Helper()
 	path := testenv.Program(t, "sesamsim")
-	s := &server{t: t, args: append([]string{path, "--listen", testenv.ReserveAddress(t), "--data-dir", t.TempDir(), "--control", "--log-level", "error"}, args...),
-		http: &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}} //nolint:gosec // the test server is self-signed
+	s := &server{
+		t: t,
+		args: append(
+			[]string{
+				path, "--listen", testenv.ReserveAddress(t), "--data-dir", t.TempDir(), "--control",
+				"--log-level", "error",
+			},
+			args...,
+		),
+		http: &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}},
+	} //nolint:gosec // the test server is self-signed
+
 	s.start()
 	return s
 }
@@ -41,15 +51,18 @@ func (s *server) start() {
 	if err != nil {
 		s.t.Fatal(err)
 	}
+
 	s.cmd.Stderr = os.Stderr
 	if err := s.cmd.Start(); err != nil {
 		s.t.Fatal(err)
 	}
+
 	s.t.Cleanup(s.kill)
 	var ready struct{ URL string }
 	if err := json.NewDecoder(out).Decode(&ready); err != nil {
 		s.t.Fatal(err)
 	}
+
 	s.URL = ready.URL
 }
 
@@ -65,25 +78,30 @@ func (s *server) call(method, path string, in, out any) int {
 	if err != nil {
 		s.t.Fatal(err)
 	}
+
 	req, err := http.NewRequestWithContext(s.t.Context(), method, s.URL+path, bytes.NewReader(body))
 	if err != nil {
 		s.t.Fatal(err)
 	}
+
 	req.SetBasicAuth("Administrator", "sesam")
 	resp, err := s.http.Do(req)
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	defer resp.Body.Close()
+
 	data, err := io.ReadAll(resp.Body)
 	if err != nil {
 		s.t.Fatal(err)
 	}
+
 	if out != nil {
 		if err := json.Unmarshal(data, out); err != nil {
 			s.t.Fatalf("%s %s: %s", method, path, data)
 		}
 	}
+
 	return resp.StatusCode
 }
 
@@ -108,6 +126,7 @@ func (s *server) user(name string) *account {
 			return &a
 		}
 	}
+
 	return nil
 }
 
@@ -118,14 +137,18 @@ func (s *server) letsIn(name, password string) bool {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodPost, s.URL+"/sep/api/v2/auth/login", bytes.NewReader(body))
+
+	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodPost,
+		s.URL+"/sep/api/v2/auth/login", bytes.NewReader(body))
 	if err != nil {
 		s.t.Fatal(err)
 	}
+
 	resp, err := s.http.Do(req)
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	defer resp.Body.Close()
+
 	return resp.StatusCode == http.StatusOK
 }

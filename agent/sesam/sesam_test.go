@@ -35,39 +35,54 @@ func TestServerIsMonitored(t *testing.T) {
 			if err != nil || !strings.HasPrefix(shown.Release, release) {
 				t.Errorf("before it is trusted: %+v, %v", shown, err)
 			}
+
 			c.add("v1", s)
 			v := c.view()
 			if n, _ := v.Nodes.Get("v1"); !strings.HasPrefix(n.Version, release) {
 				t.Errorf("release %q", n.Version)
 			}
-			for _, k := range []fsm.RemoteKind{fsm.ServerUser, fsm.ServerGroup, fsm.ServerClient, fsm.ServerTask, fsm.ServerSchedule, fsm.ServerDatastore} {
+
+			for _, k := range []fsm.RemoteKind{
+				fsm.ServerUser, fsm.ServerGroup, fsm.ServerClient, fsm.ServerTask,
+				fsm.ServerSchedule, fsm.ServerDatastore,
+			} {
 				if len(sesamsync.RemoteObjectsOf(v.Tables, "v1", k)) == 0 {
 					t.Errorf("no %s was read", k)
 				}
 			}
+
 			for _, m := range sesamsync.RemoteObjectsOf(v.Tables, "v1", fsm.ServerUser) {
 				if strings.Contains(string(m.Doc), "password") || strings.Contains(string(m.Doc), "hash") {
 					t.Errorf("the state has a secret: %s", m.Doc)
 				}
 			}
+
 			m, _ := v.RemoteObject("v1", fsm.ServerSchedule, "WEEKLY-FULL")
 			if m == nil || m.Zone != "Europe/Berlin" ||
 				!reflect.DeepEqual(m.Calendar, []fsm.Rule{{Weekdays: []string{"sat"}, At: []string{"17:00"}}}) {
 				t.Errorf("start times: %+v", m)
 			}
-			for task, want := range map[string]string{"mail": "[WEEKLY-FULL]", "db-dump": "[DAILY-INCR]"} { // the second through its group
+
+			// the second through its group
+			for task, want := range map[string]string{"mail": "[WEEKLY-FULL]", "db-dump": "[DAILY-INCR]"} {
 				m, _ := v.RemoteObject("v1", fsm.ServerTask, task)
 				if m == nil || fmt.Sprint(m.Schedules) != want {
 					t.Errorf("schedules of %s: %+v", task, m)
 				}
 			}
+
 			before := len(sesamsync.RemoteObjectsOf(v.Tables, "v1", fsm.ServerClient))
 			s.call(http.MethodPost, "/sep/api/v2/clients/create", map[string]any{"name": "new-client"}, nil)
 			c.until("a new client is seen", func(v *fsm.View) bool {
 				return len(sesamsync.RemoteObjectsOf(v.Tables, "v1", fsm.ServerClient)) == before+1
 			})
 			s.kill()
-			c.until("the server is offline", func(v *fsm.View) bool { n, _ := v.Nodes.Get("v1"); return n.Status == grid.Offline })
+
+			c.until("the server is offline", func(v *fsm.View) bool {
+				n, _ := v.Nodes.Get("v1")
+				return n.Status == grid.Offline
+			})
+
 			if len(sesamsync.RemoteObjectsOf(c.view().Tables, "v1", fsm.ServerClient)) != before+1 {
 				t.Error("its objects were removed")
 			}
@@ -77,12 +92,14 @@ func TestServerIsMonitored(t *testing.T) {
 
 func TestManagedServerFollows(t *testing.T) {
 	t.Parallel()
+
 	c, s := newCluster(t), startServer(t)
 	c.add("v1", s)
 	c.manage("v1", nil)
 	c.inSync("v1")
 	c.user("ada", horse, access.Operators)
 	c.inSync("v1")
+
 	u := s.user("ada")
 	if u == nil || !u.Enabled || len(u.Groups) != 1 || u.Groups[0].Name != "OPERATOR" || !s.letsIn("ada", horse) {
 		t.Fatalf("on the server: %+v", u)
@@ -90,16 +107,25 @@ func TestManagedServerFollows(t *testing.T) {
 	if c.view().Passwords.Len() > 0 {
 		t.Error("the password is still stored")
 	}
+
 	hash := "other"
 	c.do("user:chief", &accesscmd.UpdateUser{ID: "u-ada", Password: &hash, Secret: c.seal(staple)})
 	c.until("the new password is there", func(v *fsm.View) bool { return v.Passwords.Len() == 0 })
+
 	if s.letsIn("ada", horse) || !s.letsIn("ada", staple) {
 		t.Error("the password was not changed")
 	}
+
 	s.call(http.MethodPost, "/sep/api/v2/users/update", map[string]any{"id": s.user("ada").ID, "enabled": false}, nil)
 	c.until("drift is repaired", func(*fsm.View) bool { return s.user("ada").Enabled })
-	s.call(http.MethodPost, "/sep/api/v2/users/create", map[string]any{"name": "intruder", "enabled": true, "password": "Evil-Evil-9"}, nil)
-	c.until("a user created on the server is disabled", func(*fsm.View) bool { u := s.user("intruder"); return u != nil && !u.Enabled })
+	s.call(http.MethodPost, "/sep/api/v2/users/create",
+		map[string]any{"name": "intruder", "enabled": true, "password": "Evil-Evil-9"}, nil)
+
+	c.until("a user created on the server is disabled", func(*fsm.View) bool {
+		u := s.user("intruder")
+		return u != nil && !u.Enabled
+	})
+
 	c.do("user:chief", &accesscmd.RemoveUser{ID: "u-ada"})
 	c.until("a removed user is removed there", func(*fsm.View) bool { return s.user("ada") == nil })
 	u = s.user("Administrator")
@@ -110,6 +136,7 @@ func TestManagedServerFollows(t *testing.T) {
 
 func TestStandaloneServerIsLeftAlone(t *testing.T) {
 	t.Parallel()
+
 	c, s := newCluster(t), startServer(t)
 	c.add("v1", s)
 	c.manage("v1", nil)
@@ -118,10 +145,16 @@ func TestStandaloneServerIsLeftAlone(t *testing.T) {
 	c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Mode: &alone})
 	c.user("bob", horse, access.Operators)
 	s.call(http.MethodPost, "/sep/api/v2/clients/create", map[string]any{"name": "later"}, nil)
-	c.until("it is still monitored", func(v *fsm.View) bool { _, ok := v.RemoteObject("v1", fsm.ServerClient, "later"); return ok })
+
+	c.until("it is still monitored", func(v *fsm.View) bool {
+		_, ok := v.RemoteObject("v1", fsm.ServerClient, "later")
+		return ok
+	})
+
 	if s.user("bob") != nil {
 		t.Error("a user was created on a standalone server")
 	}
+
 	c.manage("v1", nil)
 	c.inSync("v1")
 	if s.user("bob") == nil {
@@ -131,6 +164,7 @@ func TestStandaloneServerIsLeftAlone(t *testing.T) {
 
 func TestDriftIsReported(t *testing.T) {
 	t.Parallel()
+
 	c, s := newCluster(t), startServer(t)
 	c.add("v1", s)
 	only := sesamstate.ReportOnly
@@ -138,12 +172,18 @@ func TestDriftIsReported(t *testing.T) {
 	c.manage("v1", func(u *sesamcmd.UpdateServer) { u.Policy = &only })
 	c.inSync("v1")
 	s.call(http.MethodPost, "/sep/api/v2/users/update", map[string]any{"id": s.user("ada").ID, "enabled": false}, nil)
-	c.until("drift is reported", func(v *fsm.View) bool { sv, _ := v.Servers.Get("v1"); return len(sv.Sync.Drift) == 1 })
+
+	c.until("drift is reported", func(v *fsm.View) bool {
+		sv, _ := v.Servers.Get("v1")
+		return len(sv.Sync.Drift) == 1
+	})
+
 	c.user("bob", horse, access.Operators)
 	c.until("the cluster's own changes arrive", func(*fsm.View) bool { return s.user("bob") != nil })
 	if s.user("ada").Enabled {
 		t.Error("drift was repaired although it should only be reported")
 	}
+
 	c.do("user:chief", &sesamcmd.RetrySync{IDs: []string{"v1"}})
 	c.until("it is repaired when a user asks for it", func(*fsm.View) bool { return s.user("ada").Enabled })
 }
@@ -152,31 +192,37 @@ func TestDriftIsReported(t *testing.T) {
 // go back to what the older state wants.
 func TestServerFollowsARestoredState(t *testing.T) {
 	t.Parallel()
+
 	c, s := newCluster(t), startServer(t)
 	c.user("ada", horse, access.Operators)
 	c.add("v1", s)
 	c.manage("v1", nil)
 	c.inSync("v1")
+
 	var old bytes.Buffer
 	if err := c.view().WriteSnapshot(&old); err != nil {
 		t.Fatal(err)
 	}
+
 	c.user("late", horse, access.Operators)
 	c.inSync("v1")
 	if !s.letsIn("late", horse) {
 		t.Fatal("the server does not know a new user")
 	}
+
 	c.restore(&old)
 	c.until("the server follows", func(*fsm.View) bool {
 		late := s.user("late")
 		return late == nil || !late.Enabled
 	})
+
 	c.inSync("v1")
 }
 
 // A password that a server refuses doesn't block the others.
 func TestRefusedPasswordBlocksNoOther(t *testing.T) {
 	t.Parallel()
+
 	c := newCluster(t)
 	s := startServer(t, "--password-policy=complex")
 	c.add("v1", s)
@@ -184,11 +230,16 @@ func TestRefusedPasswordBlocksNoOther(t *testing.T) {
 	c.inSync("v1")
 	c.user("weak", "simple", access.Operators)
 	c.user("strong", horse, access.Operators)
+
 	c.until("one password waits", func(v *fsm.View) bool {
 		sv, _ := v.Servers.Get("v1")
 		_, waits := v.Passwords.Get("u-weak")
-		return waits && v.Passwords.Len() == 1 && len(sv.Sync.Refused) == 1 && strings.Contains(sv.Sync.Error, "user weak")
+		return waits &&
+			v.Passwords.Len() == 1 &&
+			len(sv.Sync.Refused) == 1 &&
+			strings.Contains(sv.Sync.Error, "user weak")
 	})
+
 	if !s.letsIn("strong", horse) {
 		t.Error("the other password was not set")
 	}
@@ -203,15 +254,18 @@ func TestFailingCallBlocksNoOther(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+
 			c, s := newCluster(t), startServer(t)
 			c.user("leaver", horse, access.Operators)
 			c.add("v1", s)
 			c.manage("v1", nil)
 			c.inSync("v1")
+
 			fault["paths"] = []string{"/sep/api/v2/groups/create"}
 			if code := s.call(http.MethodPut, "/sesamsim/v1/faults", fault, nil); code != http.StatusOK {
 				t.Fatalf("faults: %d", code)
 			}
+
 			c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift"})
 			c.do("user:chief", &accesscmd.RemoveUser{ID: "u-leaver"})
 			c.until("the removed user is gone", func(*fsm.View) bool { return s.user("leaver") == nil })
@@ -225,49 +279,68 @@ func TestFailingCallBlocksNoOther(t *testing.T) {
 
 func TestAccessListsAreSynced(t *testing.T) {
 	t.Parallel()
+
 	c, s := newCluster(t), startServer(t)
 	s.call(http.MethodPost, "/sep/api/v2/clients/create", map[string]any{"name": "web"}, nil)
 	c.add("v1", s)
-	c.do("user:chief", &catalogcmd.CreateClient{ID: "c1", Name: "web", Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}})
+	c.do("user:chief", &catalogcmd.CreateClient{
+		ID:         "c1",
+		Name:       "web",
+		Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")},
+	})
+
 	c.user("ada", horse, access.RestoreUsers)
-	c.do("user:chief", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ada"}, Groups: []string{access.Operators}})
+	c.do("user:chief", &accesscmd.PutACL{
+		Noun:   "clients",
+		Object: "web",
+		Users:  []string{"ada"},
+		Groups: []string{access.Operators},
+	})
+
 	c.manage("v1", nil)
 	c.inSync("v1")
 	type list struct {
 		ID            int64
 		Object, Value string
 	}
+
 	lists := func() (all []list) {
 		s.call(http.MethodGet, "/sep/api/v2/acls", nil, &all)
 		return all
 	}
+
 	all := lists()
 	if len(all) != 1 || !strings.Contains(all[0].Value, `"f---"`) || strings.Count(all[0].Value, `"type"`) != 2 {
 		t.Fatalf("%+v", all)
 	}
+
 	s.call(http.MethodPost, "/sep/api/v2/acls/update", map[string]any{"id": all[0].ID, "value": "[]"}, nil)
 	c.until("the removed entries are restored", func(*fsm.View) bool {
 		all := lists()
 		return len(all) == 1 && strings.Contains(all[0].Value, `"f---"`)
 	})
+
 	c.do("user:chief", &accesscmd.RemoveACL{Noun: "clients", Object: "web"})
 	c.until("it is gone", func(*fsm.View) bool { return len(lists()) == 0 })
 }
 
 func TestMissingCapabilities(t *testing.T) {
 	t.Parallel()
+
 	c, s := newCluster(t), startServer(t, "--users=false")
 	c.add("v1", s)
 	sv, _ := c.view().Servers.Get("v1")
 	if sv.Lacks[sesamstate.CanUsers] == "" || sv.Lacks[sesamstate.CanGroups] != "" {
 		t.Errorf("lacks %v", sv.Lacks)
 	}
+
 	c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift"})
 	c.user("ada", horse, "Night shift")
 	c.manage("v1", nil)
 	c.inSync("v1")
 	var groups []struct{ Name string }
 	s.call(http.MethodGet, "/sep/api/v2/groups", nil, &groups)
+
 	if len(groups) != 6 || groups[5].Name != "Night shift" {
 		t.Errorf("groups %+v", groups)
 	}
@@ -276,26 +349,32 @@ func TestMissingCapabilities(t *testing.T) {
 // A server that sometimes fails and is killed ends up with everything exactly once.
 func TestFaultyServerComesInStep(t *testing.T) {
 	t.Parallel()
+
 	c, s := newCluster(t), startServer(t)
 	c.add("v1", s)
 	c.manage("v1", nil)
 	c.inSync("v1")
+
 	code := s.call(http.MethodPut, "/sesamsim/v1/faults", map[string]any{"error_rate": 0.1}, nil)
 	if code != http.StatusOK {
 		t.Fatalf("faults: %d", code)
 	}
+
 	for i := range 8 {
 		c.user(fmt.Sprint("a", i), horse, access.BackupUsers)
 	}
+
 	s.kill()
 	s.start()
 	cert := c.fingerprint(s)
 	c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Fingerprint: &cert}) // it generated a new one when it started
 	c.inSync("v1")
+
 	seen := make(map[string]int)
 	for _, a := range s.accounts() {
 		seen[a.Name]++
 	}
+
 	for i := range 8 {
 		name := fmt.Sprint("a", i)
 		if seen[name] != 1 || !s.letsIn(name, horse) {
@@ -306,24 +385,33 @@ func TestFaultyServerComesInStep(t *testing.T) {
 
 func TestLaunch(t *testing.T) {
 	t.Parallel()
+
 	c, s := newCluster(t), startServer(t, "--demo")
 	c.add("v1", s)
 	tasks := sesamsync.RemoteObjectsOf(c.view().Tables, "v1", fsm.ServerTask)
-	s.call(http.MethodPut, "/sesamsim/v1/runs", map[string]any{"queue_time": "50ms", "run_time": "200ms", "next": []string{"SUCCESSFUL", "ERROR"}}, nil)
+	s.call(http.MethodPut, "/sesamsim/v1/runs",
+		map[string]any{"queue_time": "50ms", "run_time": "200ms", "next": []string{"SUCCESSFUL", "ERROR"}}, nil)
+
 	for i, end := range []fsm.Status{fsm.Succeeded, fsm.Failed} {
 		id := fmt.Sprint("l", i)
 		c.do("user:chief", &sesamcmd.CreateLaunch{ID: id, Server: "v1", Task: tasks[0].Name})
-		c.until("it has ended", func(v *fsm.View) bool { j, _ := v.Jobs.Get(id); return j.Status.Ended() })
+		c.until("it has ended", func(v *fsm.View) bool {
+			j, _ := v.Jobs.Get(id)
+			return j.Status.Ended()
+		})
+
 		if j, _ := c.view().Jobs.Get(id); j.Status != end {
 			t.Errorf("launch %d is %s: %s", i, j.Status, j.Error)
 		}
 	}
+
 	results := 0
 	for _, m := range sesamsync.RemoteObjectsOf(c.view().Tables, "v1", fsm.ServerResult) {
 		if m.Parent == tasks[0].Name {
 			results++
 		}
 	}
+
 	if results < 2 {
 		t.Errorf("%d results were read", results)
 	}
@@ -333,19 +421,29 @@ func TestLaunch(t *testing.T) {
 // dropped.
 func TestLargeReportsAreSplit(t *testing.T) {
 	t.Parallel()
+
 	c, s := newCluster(t), startServer(t)
 	const many = 450
 	for i := range many {
-		s.call(http.MethodPost, "/sep/api/v2/clients/create", map[string]any{"name": fmt.Sprintf("client-%03d", i)}, nil)
+		s.call(http.MethodPost, "/sep/api/v2/clients/create",
+			map[string]any{"name": fmt.Sprintf("client-%03d", i)}, nil)
 	}
+
 	clients := func(v *fsm.View) int { return len(sesamsync.RemoteObjectsOf(v.Tables, "v1", fsm.ServerClient)) }
 	c.add("v1", s)
 	all := clients(c.view())
 	if all < many {
 		t.Fatalf("%d of %d were read", all, many)
 	}
-	c.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "ghost"}}})
-	address := strings.Replace(s.URL, "127.0.0.1", "localhost", 1) // with changed access settings it is read again from scratch
+
+	c.do("node:m1", &sesamcmd.ObserveObjects{
+		Server:  "v1",
+		Kind:    fsm.ServerClient,
+		Objects: []fsm.Observed{{Name: "ghost"}},
+	})
+
+	// with changed access settings it is read again from scratch
+	address := strings.Replace(s.URL, "127.0.0.1", "localhost", 1)
 	c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Address: &address})
 	c.until("only the object that no longer exists is dropped", func(v *fsm.View) bool {
 		_, ghost := v.RemoteObject("v1", fsm.ServerClient, "ghost")
@@ -357,11 +455,14 @@ func TestLargeReportsAreSplit(t *testing.T) {
 // unknown.
 func TestTakeOverIncludesNewUsers(t *testing.T) {
 	t.Parallel()
+
 	c, s := newCluster(t), startServer(t)
 	c.add("v1", s)
-	s.call(http.MethodPost, "/sep/api/v2/users/create", map[string]any{"name": "late", "enabled": true, "password": horse}, nil)
+	s.call(http.MethodPost, "/sep/api/v2/users/create",
+		map[string]any{"name": "late", "enabled": true, "password": horse}, nil)
 	c.manage("v1", func(u *sesamcmd.UpdateServer) { u.TakeOver = true })
 	c.inSync("v1")
+
 	late, ok := c.view().Users.Named("late")
 	if !ok || !late.Enabled || !s.user("late").Enabled {
 		t.Errorf("in the cluster: %v %+v; on the server: %+v", ok, late, s.user("late"))

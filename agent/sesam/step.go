@@ -24,24 +24,33 @@ type names struct {
 // namesOf reads the ids that the steps need. They differ between servers and may have changed
 // idleSince the order was created.
 func (c *client) namesOf(ctx context.Context, steps []fsm.Step) (*names, error) {
-	n := &names{ids: make(map[fsm.RemoteKind]map[string]string), keys: make(map[fsm.RemoteKind]map[string]string), values: make(map[string]string)}
+	n := &names{
+		ids:    make(map[fsm.RemoteKind]map[string]string),
+		keys:   make(map[fsm.RemoteKind]map[string]string),
+		values: make(map[string]string),
+	}
+
 	kinds := []fsm.RemoteKind{fsm.ServerGroup, fsm.ServerUser}
 	for _, k := range []fsm.RemoteKind{fsm.ServerExternal, fsm.ServerCredential, fsm.ServerACL} {
 		if !slices.ContainsFunc(steps, func(s fsm.Step) bool { return s.Kind == k }) {
 			continue
 		}
+
 		if k == fsm.ServerACL {
 			for _, g := range aclKinds {
 				kinds = append(kinds, g.kind)
 			}
 		}
+
 		kinds = append(kinds, k)
 	}
+
 	s := &serverState{lacks: make(map[string]string), objects: make(map[fsm.RemoteKind][]fsm.Observed)}
 	for _, k := range kinds {
 		if err := c.readKind(ctx, s, k); err != nil {
 			return nil, fmt.Errorf("%ss: %w", k, err)
 		}
+
 		n.ids[k] = make(map[string]string)
 		n.keys[k] = make(map[string]string)
 		for i := range s.objects[k] {
@@ -49,12 +58,14 @@ func (c *client) namesOf(ctx context.Context, steps []fsm.Step) (*names, error) 
 			n.ids[k][o.Name], n.keys[k][o.Name] = o.Remote, keyOf(o)
 		}
 	}
+
 	for _, o := range s.objects[fsm.ServerACL] {
 		var shown struct{ Origin, Value string }
 		if json.Unmarshal(o.Doc, &shown) == nil {
 			n.values[o.Name], n.daoSuffix = shown.Value, n.daoSuffix || strings.HasSuffix(shown.Origin, daoSuffix)
 		}
 	}
+
 	return n, nil
 }
 
@@ -70,6 +81,7 @@ func (c *client) do(ctx context.Context, n *names, wanted *fsm.Step) (string, er
 			err = errors.Join(err, c.change(ctx, n, less, id))
 		}
 	}
+
 	return id, errors.Join(err, lacking)
 }
 
@@ -84,8 +96,12 @@ func (n *names) possible(s *fsm.Step) (*fsm.Step, error) {
 		lacking = append(lacking, string(kind)+" "+name)
 		return true
 	}
+
 	p := *s
-	p.Facts.Groups = slices.DeleteFunc(slices.Clone(s.Facts.Groups), func(name string) bool { return lacks(fsm.ServerGroup, name) })
+	p.Facts.Groups = slices.DeleteFunc(slices.Clone(s.Facts.Groups), func(name string) bool {
+		return lacks(fsm.ServerGroup, name)
+	})
+
 	p.Facts.Rights = slices.DeleteFunc(slices.Clone(s.Facts.Rights), func(right string) bool {
 		typ, name, _ := strings.Cut(right, "/")
 		return lacks(subjectKinds[typ], name)
@@ -93,6 +109,7 @@ func (n *names) possible(s *fsm.Step) (*fsm.Step, error) {
 	if len(lacking) > 0 {
 		return &p, fmt.Errorf("the server has no %s", strings.Join(lacking, ", "))
 	}
+
 	return &p, nil
 }
 
@@ -103,12 +120,22 @@ func revocationOf(s *fsm.Step) *fsm.Step {
 	if s.Kind != fsm.ServerUser || s.Was == nil {
 		return nil
 	}
-	less := &fsm.Step{Do: fsm.ChangeStep, Kind: s.Kind, Name: s.Name, Facts: *s.Was}
+
+	less := &fsm.Step{
+		Do:    fsm.ChangeStep,
+		Kind:  s.Kind,
+		Name:  s.Name,
+		Facts: *s.Was,
+	}
+
 	less.Facts.Enabled = s.Was.Enabled && s.Facts.Enabled
-	less.Facts.Groups = slices.DeleteFunc(slices.Clone(s.Was.Groups), func(g string) bool { return !slices.Contains(s.Facts.Groups, g) })
+	less.Facts.Groups = slices.DeleteFunc(slices.Clone(s.Was.Groups), func(g string) bool {
+		return !slices.Contains(s.Facts.Groups, g)
+	})
 	if less.Facts.Enabled == s.Was.Enabled && len(less.Facts.Groups) == len(s.Was.Groups) {
 		return nil
 	}
+
 	return less
 }
 
@@ -129,9 +156,11 @@ func (c *client) try(ctx context.Context, n *names, s *fsm.Step) (id string, err
 	default:
 		err = c.change(ctx, n, s, id)
 	}
+
 	if err == nil && s.Kind == fsm.ServerExternal {
 		err = c.setGroups(ctx, s, id)
 	}
+
 	return id, err
 }
 
@@ -149,6 +178,7 @@ func (c *client) create(ctx context.Context, n *names, s *fsm.Step) (id string, 
 	if err != nil {
 		return "", err
 	}
+
 	switch s.Kind {
 	case fsm.ServerGroup:
 		body["name"] = s.Name
@@ -167,10 +197,12 @@ func (c *client) create(ctx context.Context, n *names, s *fsm.Step) (id string, 
 			return "", err
 		}
 	}
+
 	v, err := c.post(ctx, v2+resource[s.Kind]+"/create", body)
 	if duplicate(err) {
 		return "", fmt.Errorf("%s %s was created by somebody else in the meantime: %w", s.Kind, s.Name, err)
 	}
+
 	return v.object().text("id"), err
 }
 
@@ -179,6 +211,7 @@ func (c *client) change(ctx context.Context, n *names, s *fsm.Step, id string) e
 	if err != nil {
 		return err
 	}
+
 	body["id"] = json.Number(id)
 	_, err = c.post(ctx, v2+resource[s.Kind]+"/update", body)
 	return err
@@ -200,6 +233,7 @@ func body(n *names, s *fsm.Step) (map[string]any, error) {
 		for _, name := range s.Facts.Groups {
 			groups = append(groups, json.Number(n.ids[fsm.ServerGroup][name]))
 		}
+
 		b["groups"] = groups
 		if s.Secret != "" {
 			b["password"] = s.Secret
@@ -218,6 +252,7 @@ func body(n *names, s *fsm.Step) (map[string]any, error) {
 	default:
 		return nil, errors.New("objects of the kind " + strconv.Quote(string(s.Kind)) + " can't be written")
 	}
+
 	return b, nil
 }
 

@@ -32,21 +32,26 @@ func (c *client) carryOut(ctx context.Context, n *names, steps []fsm.Step, begin
 		end := first + independent(steps[first:])
 		var tries errgroup.Group
 		tries.SetLimit(stepsAtOnce)
+
 		for i := first; i < end; i++ {
 			tries.Go(func() error {
 				defer panics.Recover(func(err error) { errs[i] = err })
+
 				if unusable.Load() || ctx.Err() != nil {
 					errs[i] = errUntried
 					return errUntried
 				}
+
 				begin(&steps[i])
 				ids[i], errs[i] = c.do(ctx, n, &steps[i])
 				if isUnusable(errs[i]) && !c.isResponding(ctx) {
 					unusable.Store(true)
 				}
+
 				return errs[i]
 			})
 		}
+
 		_ = tries.Wait() // errs has all errors
 		for ; first < end; first++ {
 			s := &steps[first]
@@ -55,11 +60,12 @@ func (c *client) carryOut(ctx context.Context, n *names, steps []fsm.Step, begin
 			}
 		}
 	}
+
 	return errs, !unusable.Load()
 }
 
-// isResponding reports whether the server still responds after a failed call, so that only that call
-// is the problem.
+// isResponding reports whether the server still responds after a failed call, so that only that
+// call is the problem.
 func (c *client) isResponding(ctx context.Context) bool {
 	ctx, stop := context.WithTimeout(ctx, checkTimeout)
 	defer stop()
@@ -78,12 +84,14 @@ func outcomeOf(steps []fsm.Step, errs []error, responds bool) (fsm.Outcome, erro
 			out.Stats.Files++
 			continue
 		}
+
 		out.Undone = append(out.Undone, int32(i))
 		if s := &steps[i]; !errors.Is(err, errUntried) {
 			failed = append(failed, fmt.Errorf("%s %s %s: %w", s.Do, s.Kind, s.Name, err))
 			out.Warnings = append(out.Warnings, failed[len(failed)-1].Error())
 		}
 	}
+
 	return out, errors.Join(failed...)
 }
 
@@ -96,10 +104,14 @@ func independent(steps []fsm.Step) int {
 	for n < len(steps) && steps[n].Kind == steps[0].Kind && clears(steps[n]) == clears(steps[0]) {
 		n++
 	}
+
 	return n
 }
 
 // isUnusable reports whether an error means that further calls would fail, too.
 func isUnusable(err error) bool {
-	return errors.Is(err, ErrUnreachable) || errors.Is(err, ErrLogin) || errors.Is(err, ErrFingerprint) || errors.Is(err, ErrProtocol)
+	return errors.Is(err, ErrUnreachable) ||
+		errors.Is(err, ErrLogin) ||
+		errors.Is(err, ErrFingerprint) ||
+		errors.Is(err, ErrProtocol)
 }

@@ -40,7 +40,10 @@ func (p *pipes) Accept() (net.Conn, error) {
 	}
 }
 
-func (p *pipes) Close() error   { close(p.closed); return nil }
+func (p *pipes) Close() error {
+	close(p.closed)
+	return nil
+}
 func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
 // A response must start within a minute but may take any time to end. An idle connection is
@@ -52,34 +55,51 @@ func TestResponseTimeouts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var open atomic.Int64
 		p := &pipes{make(chan net.Conn), make(chan struct{})}
-		s := &http.Server{Handler: http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
-			wait, err := time.ParseDuration(r.URL.Query().Get("first"))
-			if err != nil {
-				t.Error(err)
-			}
-			time.Sleep(wait)
-			_, _ = io.WriteString(rw, "a")
-			_ = http.NewResponseController(rw).Flush()
-			if r.URL.Query().Has("second") {
-				time.Sleep(time.Hour)
-			}
-			_, _ = io.WriteString(rw, "b")
-		}), ConnState: func(_ net.Conn, state http.ConnState) {
-			switch state {
-			case http.StateNew:
-				open.Add(1)
-			case http.StateClosed:
-				open.Add(-1)
-			}
-		}, ReadHeaderTimeout: time.Hour}
+		s := &http.Server{
+			Handler: http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
+				wait, err := time.ParseDuration(r.URL.Query().Get("first"))
+				if err != nil {
+					t.Error(err)
+				}
+
+				time.Sleep(wait)
+				_, _ = io.WriteString(rw, "a")
+				_ = http.NewResponseController(rw).Flush()
+
+				if r.URL.Query().Has("second") {
+					time.Sleep(time.Hour)
+				}
+
+				_, _ = io.WriteString(rw, "b")
+			}),
+			ConnState: func(_ net.Conn, state http.ConnState) {
+				switch state {
+				case http.StateNew:
+					open.Add(1)
+				case http.StateClosed:
+					open.Add(-1)
+				}
+			},
+			ReadHeaderTimeout: time.Hour,
+		}
+
 		config := shown.TLS.Clone()
-		config.SessionTicketsDisabled = true // a pipe has no buffer, and the client doesn't read tickets while it writes the request
+
+		// a pipe has no buffer, and the client doesn't read tickets while it writes the request
+		config.SessionTicketsDisabled = true
 		go func() { _ = s.Serve(tls.NewListener(p, config)) }()
 		defer s.Close()
 
 		c := sesam.NewCarrier("m1", p)
 		defer c.Close(t.Context())
-		by := c.To(fsm.ServerAccess{ID: "v1", Address: "https://v1:443", Via: "n1", Fingerprint: pki.Fingerprint(shown.Certificate())})
+
+		by := c.To(fsm.ServerAccess{
+			ID:          "v1",
+			Address:     "https://v1:443",
+			Via:         "n1",
+			Fingerprint: pki.Fingerprint(shown.Certificate()),
+		})
+
 		ask := func(query string) (string, error) {
 			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://v1:443/?"+query, nil)
 			if err != nil {
@@ -90,25 +110,30 @@ func TestResponseTimeouts(t *testing.T) {
 				return "", err
 			}
 			defer resp.Body.Close()
+
 			body, err := io.ReadAll(resp.Body)
 			return string(body), err
 		}
+
 		for _, query := range []string{"first=0s", "first=99ms", "first=101ms", "first=59s", "first=59s&second"} {
 			body, err := ask(query)
 			if err != nil || body != "ab" {
 				t.Errorf("%s: %q %v", query, body, err)
 			}
 		}
+
 		begin := time.Now()
 		_, err := ask("first=2h")
 		late, ok := errors.AsType[net.Error](err)
 		if !ok || !late.Timeout() || time.Since(begin) > 61*time.Second {
 			t.Errorf("a response that does not start: %v after %v", err, time.Since(begin))
 		}
+
 		body, err := ask("first=0s")
 		if err != nil || body != "ab" {
 			t.Errorf("after the timeout: %q %v", body, err)
 		}
+
 		time.Sleep(3 * time.Hour)
 		synctest.Wait()
 		if n := open.Load(); n != 0 {
@@ -136,18 +161,24 @@ func TestConcurrentLogins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := sesam.NewCarrier("m1", unreachableHost{})
 		defer c.Close(t.Context())
+
 		by := c.As(fsm.ServerAccess{ID: "v1", Address: "https://v1:443", Via: "n1"})
 		begin := time.Now()
 		var all sync.WaitGroup
 		for i := range 20 {
 			all.Go(func() {
-				ctx, cancel := context.WithTimeout(t.Context(), map[bool]time.Duration{true: time.Second, false: time.Minute}[i%2 == 0])
+				ctx, cancel := context.WithTimeout(
+					t.Context(),
+					map[bool]time.Duration{true: time.Second, false: time.Minute}[i%2 == 0],
+				)
 				defer cancel()
+
 				req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://v1:443/", nil)
 				if err != nil {
 					t.Error(err)
 					return
 				}
+
 				resp, err := by.RoundTrip(req)
 				if err == nil {
 					resp.Body.Close()
@@ -158,6 +189,7 @@ func TestConcurrentLogins(t *testing.T) {
 				}
 			})
 		}
+
 		all.Wait()
 	})
 }

@@ -12,9 +12,9 @@ import (
 	"time"
 )
 
-// directTransport sends requests that only read, and reads and writes the connection in the caller's
-// goroutine. http.Transport passes each request and response between goroutines, which costs a
-// fifth of the time of a small request. Requests with a body and upgrades use the embedded
+// directTransport sends requests that only read, and reads and writes the connection in the
+// caller's goroutine. http.Transport passes each request and response between goroutines, which
+// costs a fifth of the time of a small request. Requests with a body and upgrades use the embedded
 // http.Transport, which also has the settings for connections.
 type directTransport struct {
 	*http.Transport
@@ -35,6 +35,7 @@ func (s *directTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if !reads || req.Body != nil && req.Body != http.NoBody || req.Header["Upgrade"] != nil {
 		return s.Transport.RoundTrip(req)
 	}
+
 	for {
 		w := s.take()
 		kept := w != nil
@@ -44,10 +45,12 @@ func (s *directTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 				return nil, err
 			}
 		}
+
 		resp, err := w.ask(req, s.ResponseHeaderTimeout)
 		if err == nil {
 			return resp, nil
 		}
+
 		w.end()
 		if !kept || !errors.Is(err, errSilent) || req.Context().Err() != nil {
 			return nil, err
@@ -60,18 +63,22 @@ func (s *directTransport) open(ctx context.Context, address, host string) (*dire
 	if _, _, err := net.SplitHostPort(address); err != nil {
 		address = net.JoinHostPort(host, "443")
 	}
+
 	conn, err := s.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
+
 	config := s.TLSClientConfig.Clone()
 	config.ServerName = host
 	secure := tls.Client(conn, config)
 	ctx, cancel := context.WithTimeout(ctx, s.TLSHandshakeTimeout)
 	defer cancel()
+
 	if err := secure.HandshakeContext(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("TLS: %w", err), conn.Close())
 	}
+
 	return newDirectConn(secure, s), nil
 }
 
@@ -79,10 +86,12 @@ func (s *directTransport) open(ctx context.Context, address, host string) (*dire
 func (s *directTransport) take() *directConn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	last := len(s.idle) - 1
 	if last < 0 {
 		return nil
 	}
+
 	w := s.idle[last]
 	s.idle = slices.Delete(s.idle, last, last+1)
 	return w
@@ -92,10 +101,12 @@ func (s *directTransport) take() *directConn {
 func (s *directTransport) keep(w *directConn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.closed || len(s.idle) >= s.MaxIdleConnsPerHost {
 		w.end()
 		return
 	}
+
 	w.idleSince = time.Now()
 	s.idle = append(s.idle, w)
 	if !s.pruning {
@@ -108,13 +119,18 @@ func (s *directTransport) keep(w *directConn) {
 func (s *directTransport) prune() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	newResult := slices.IndexFunc(s.idle, func(w *directConn) bool { return time.Since(w.idleSince) < s.IdleConnTimeout })
+
+	newResult := slices.IndexFunc(s.idle, func(w *directConn) bool {
+		return time.Since(w.idleSince) < s.IdleConnTimeout
+	})
 	if newResult < 0 {
 		newResult = len(s.idle)
 	}
+
 	for _, w := range s.idle[:newResult] {
 		w.end()
 	}
+
 	s.idle = slices.Delete(s.idle, 0, newResult)
 	if s.pruning = len(s.idle) > 0; s.pruning {
 		time.AfterFunc(s.IdleConnTimeout-time.Since(s.idle[0].idleSince), s.prune)
@@ -126,9 +142,11 @@ func (s *directTransport) shutdown() {
 	s.CloseIdleConnections()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.closed = true
 	for _, w := range s.idle {
 		w.end()
 	}
+
 	s.idle = nil
 }

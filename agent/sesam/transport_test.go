@@ -33,11 +33,13 @@ func startCountingServer(t *testing.T, handler http.HandlerFunc) *countingServer
 			s.conns.Add(1)
 		}
 	}
+
 	s.StartTLS()
 	t.Cleanup(s.Close)
 	c := sesam.NewCarrier("m1", nil)
 	t.Cleanup(func() { c.Close(context.Background()) })
 	s.by = c.To(fsm.ServerAccess{ID: "v1", Address: s.URL, Fingerprint: pki.Fingerprint(s.Certificate())})
+
 	return s
 }
 
@@ -57,10 +59,12 @@ func (s *countingServer) whole(t *testing.T, method, path string) (int, string) 
 		t.Fatalf("%s %s: %v", method, path, err)
 	}
 	defer resp.Body.Close()
+
 	body, err := io.ReadAll(resp.Body)
 	if err != nil {
 		t.Fatalf("%s %s: %v", method, path, err)
 	}
+
 	return resp.StatusCode, string(body)
 }
 
@@ -68,6 +72,7 @@ func (s *countingServer) whole(t *testing.T, method, path string) (int, string) 
 // own response.
 func TestConnectionsAreReused(t *testing.T) {
 	t.Parallel()
+
 	long := strings.Repeat("long", 64<<10)
 	s := startCountingServer(t, func(rw http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
@@ -87,13 +92,21 @@ func TestConnectionsAreReused(t *testing.T) {
 			_, _ = io.WriteString(rw, r.URL.Path)
 		}
 	})
+
 	for range 2 {
-		for path, want := range map[string]string{"/a": "/a", "/long": long, "/parts": "abc", "/hints": "after hints", "/b": "/b"} {
+		for path, want := range map[string]string{
+			"/a":     "/a",
+			"/long":  long,
+			"/parts": "abc",
+			"/hints": "after hints",
+			"/b":     "/b",
+		} {
 			status, body := s.whole(t, "GET", path)
 			if status != 200 || body != want {
 				t.Errorf("%s: %d %.20q", path, status, body)
 			}
 		}
+
 		status, body := s.whole(t, "GET", "/none")
 		if status != 204 || body != "" {
 			t.Errorf("%d %q", status, body)
@@ -103,6 +116,7 @@ func TestConnectionsAreReused(t *testing.T) {
 			t.Errorf("%d %q", status, body)
 		}
 	}
+
 	if n := s.conns.Load(); n != 1 {
 		t.Errorf("%d connections", n)
 	}
@@ -112,6 +126,7 @@ func TestConnectionsAreReused(t *testing.T) {
 // connection without a response, the request fails.
 func TestClosedConnections(t *testing.T) {
 	t.Parallel()
+
 	var rude atomic.Bool
 	s := startCountingServer(t, func(rw http.ResponseWriter, _ *http.Request) {
 		if rude.Load() {
@@ -119,24 +134,29 @@ func TestClosedConnections(t *testing.T) {
 		}
 		_, _ = io.WriteString(rw, "ok")
 	})
+
 	s.Config.ErrorLog = nil
 	for size := range 4 {
 		req, err := http.NewRequestWithContext(t.Context(), "GET", s.URL, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		req.Header.Set("Cookie", strings.Repeat("x", size<<15)) // sent in one or several writes
 		resp, err := s.by.RoundTrip(req)
 		if err != nil {
 			t.Fatalf("a header of %d bytes: %v", size<<15, err)
 		}
+
 		body, err := io.ReadAll(resp.Body)
 		resp.Body.Close()
 		if err != nil || string(body) != "ok" {
 			t.Errorf("a header of %d bytes: %q %v", size<<15, body, err)
 		}
+
 		s.CloseClientConnections()
 	}
+
 	rude.Store(true)
 	before := s.conns.Load()
 	_, err := s.get(t.Context(), "GET", "/")
@@ -152,6 +172,7 @@ func TestClosedConnections(t *testing.T) {
 // the next request. On a new connection it is.
 func TestRequestTimeoutOnIdleConnection(t *testing.T) {
 	t.Parallel()
+
 	idle := make(chan struct{})
 	said := make(chan error)
 	end := make(chan struct{})
@@ -160,23 +181,28 @@ func TestRequestTimeoutOnIdleConnection(t *testing.T) {
 			rw.WriteHeader(http.StatusRequestTimeout)
 			return
 		}
+
 		conn, _, err := http.NewResponseController(rw).Hijack()
 		if err != nil {
 			t.Error(err)
 			return
 		}
 		defer conn.Close()
+
 		_, err = io.WriteString(conn, "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok")
 		<-idle
-		_, more := io.WriteString(conn, "HTTP/1.1 408 Request Timeout\r\nContent-Length: 8\r\nConnection: close\r\n\r\nfarewell")
+		_, more := io.WriteString(conn,
+			"HTTP/1.1 408 Request Timeout\r\nContent-Length: 8\r\nConnection: close\r\n\r\nfarewell")
 		said <- errors.Join(err, more)
 		<-end
 	})
 	defer close(end)
+
 	status, body := s.whole(t, "GET", "/first")
 	if status != 200 || body != "ok" {
 		t.Errorf("%d %q", status, body)
 	}
+
 	close(idle)
 	if err := <-said; err != nil {
 		t.Fatal(err)
@@ -191,6 +217,7 @@ func TestRequestTimeoutOnIdleConnection(t *testing.T) {
 // the middle of it.
 func TestCancelledRequests(t *testing.T) {
 	t.Parallel()
+
 	come := make(chan context.CancelFunc, 1)
 	ended := make(chan string, 1)
 	s := startCountingServer(t, func(rw http.ResponseWriter, r *http.Request) {
@@ -198,10 +225,12 @@ func TestCancelledRequests(t *testing.T) {
 			_, _ = io.WriteString(rw, "begun")
 			_ = http.NewResponseController(rw).Flush()
 		}
+
 		(<-come)()
 		<-r.Context().Done()
 		ended <- r.URL.Path
 	})
+
 	for _, path := range []string{"/before", "/middle"} {
 		ctx, cancel := context.WithCancel(t.Context())
 		come <- cancel
@@ -210,6 +239,7 @@ func TestCancelledRequests(t *testing.T) {
 			_, err = io.ReadAll(resp.Body)
 			resp.Body.Close()
 		}
+
 		if err == nil {
 			t.Errorf("%s: there was a response", path)
 		}
@@ -229,11 +259,13 @@ func TestHugeHeaderIsRefused(t *testing.T) {
 			return
 		}
 		defer conn.Close()
+
 		_, err = io.WriteString(conn, "HTTP/1.1 200 OK\r\n")
 		for i := 0; err == nil; i++ {
 			_, err = fmt.Fprintf(conn, "X-%d: %s\r\n", i, strings.Repeat("x", 1000))
 		}
 	})
+
 	_, err := s.get(t.Context(), "GET", "/")
 	if err == nil || !strings.Contains(err.Error(), "too large") && !strings.Contains(err.Error(), "larger than") {
 		t.Errorf("%v", err)
@@ -243,6 +275,7 @@ func TestHugeHeaderIsRefused(t *testing.T) {
 // Concurrent requests get their own responses, even if some are cancelled.
 func TestResponsesAreNotMixedUp(t *testing.T) {
 	t.Parallel()
+
 	s := startCountingServer(t, func(rw http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(rw, r.URL.Path) })
 	var all sync.WaitGroup
 	for i := range 16 {
@@ -253,6 +286,7 @@ func TestResponsesAreNotMixedUp(t *testing.T) {
 				if n%5 == 0 {
 					go cancel()
 				}
+
 				resp, err := s.get(ctx, "GET", path)
 				if err == nil {
 					var body []byte
@@ -260,14 +294,18 @@ func TestResponsesAreNotMixedUp(t *testing.T) {
 					if err == nil && string(body) != path {
 						t.Errorf("%s got the response of %s", path, body)
 					}
+
 					resp.Body.Close()
 				}
+
 				if err != nil && ctx.Err() == nil && !errors.Is(err, context.Canceled) {
 					t.Errorf("%s: %v", path, err)
 				}
+
 				cancel()
 			}
 		})
 	}
+
 	all.Wait()
 }

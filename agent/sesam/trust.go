@@ -46,9 +46,14 @@ func dialServer(ctx context.Context, network, address string) (net.Conn, error) 
 	if err != nil {
 		return nil, err
 	}
+
 	named, err := netip.ParseAddr(host)
 	local := host == "localhost" || err == nil && named.Unmap().IsLoopback()
-	d := net.Dialer{Timeout: dialTimeout, Control: func(_, to string, _ syscall.RawConn) error { return checkAddress(to, local) }}
+	d := net.Dialer{
+		Timeout: dialTimeout,
+		Control: func(_, to string, _ syscall.RawConn) error { return checkAddress(to, local) },
+	}
+
 	return d.DialContext(ctx, network, address)
 }
 
@@ -96,27 +101,43 @@ func Probe(ctx context.Context, address string) (Certificate, error) {
 	if err != nil || u.Port() == "" || address != "https://"+u.Host {
 		return Certificate{}, fmt.Errorf("%q is not of the form https://host:port", address)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 2*dialTimeout)
 	defer cancel()
+
 	conn, err := dialServer(ctx, "tcp", u.Host)
 	if err != nil {
 		return Certificate{}, unreachable(err)
 	}
 	defer conn.Close()
-	secure := tls.Client(conn, &tls.Config{MinVersion: tls.VersionTLS12, ServerName: u.Hostname(), InsecureSkipVerify: true}) //nolint:gosec // a user is asked whether to trust the certificate
+
+	secure := tls.Client(conn, &tls.Config{
+		MinVersion:         tls.VersionTLS12,
+		ServerName:         u.Hostname(),
+		InsecureSkipVerify: true,
+	}) //nolint:gosec // a user is asked whether to trust the certificate
 	if err := secure.HandshakeContext(ctx); err != nil {
 		return Certificate{}, unreachable(err)
 	}
 	if len(secure.ConnectionState().PeerCertificates) == 0 {
 		return Certificate{}, errors.New("the server presents no certificate")
 	}
+
 	cert := secure.ConnectionState().PeerCertificates[0]
-	shown := Certificate{Fingerprint: pki.Fingerprint(cert), Subject: cert.Subject.String(), Issuer: cert.Issuer.String(), NotAfter: cert.NotAfter}
+	shown := Certificate{
+		Fingerprint: pki.Fingerprint(cert),
+		Subject:     cert.Subject.String(),
+		Issuer:      cert.Issuer.String(),
+		NotAfter:    cert.NotAfter,
+	}
+
 	stranger := newClient(fsm.ServerAccess{Address: "https://" + u.Host, Fingerprint: shown.Fingerprint}, nil)
 	defer stranger.http.CloseIdleConnections()
+
 	info, err := stranger.send(ctx, http.MethodGet, v1+"server/getInfo", nil, "", readWhole)
 	if err == nil { // not all servers answer without a login
 		shown.Release = info.object().text("release")
 	}
+
 	return shown, nil
 }

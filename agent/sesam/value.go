@@ -35,6 +35,7 @@ func textOf(v any) string {
 	case bool:
 		return strconv.FormatBool(v)
 	}
+
 	return ""
 }
 
@@ -47,6 +48,7 @@ func (o object) boolean(name string, missing bool) bool {
 	case "false", "0":
 		return false
 	}
+
 	return missing
 }
 
@@ -81,6 +83,7 @@ func (o object) names(member string) []string {
 			names = append(names, name)
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -101,6 +104,7 @@ func (o object) changed() (at fsm.Time, by string) {
 	} else if t, err := time.Parse(time.RFC3339, o.text("mtime")); err == nil {
 		at = fsm.At(t)
 	}
+
 	for _, name := range []string{"modifiedBy", "lastModifiedBy", "changedBy", "muser"} {
 		if by = o.text(name); by == "" {
 			by = o.inner(name).text("name")
@@ -109,6 +113,7 @@ func (o object) changed() (at fsm.Time, by string) {
 			break
 		}
 	}
+
 	return at, by[:min(len(by), maxAuthor)]
 }
 
@@ -141,10 +146,13 @@ func withoutSecrets(v any) any {
 	case map[string]any:
 		open := make(map[string]any, len(v))
 		for name, in := range v {
-			if !slices.ContainsFunc(secretNames, func(s string) bool { return strings.Contains(strings.ToLower(name), s) }) {
+			if !slices.ContainsFunc(secretNames, func(s string) bool {
+				return strings.Contains(strings.ToLower(name), s)
+			}) {
 				open[name] = withoutSecrets(in)
 			}
 		}
+
 		return open
 	case []any:
 		open := make([]any, len(v))
@@ -153,5 +161,6 @@ func withoutSecrets(v any) any {
 		}
 		return open
 	}
+
 	return v
 }

@@ -34,14 +34,20 @@ type watch struct {
 }
 
 func newWatch(access fsm.ServerAccess, cfg Config) *watch {
-	return &watch{client: newClient(access, nil), cfg: cfg, now: make(chan chan struct{}),
-		done: make(chan struct{}), objects: make(map[fsm.RemoteKind]map[string]*fsm.Observed)}
+	return &watch{
+		client:  newClient(access, nil),
+		cfg:     cfg,
+		now:     make(chan chan struct{}),
+		done:    make(chan struct{}),
+		objects: make(map[fsm.RemoteKind]map[string]*fsm.Observed),
+	}
 }
 
 // run reads the server's state repeatedly until ctx ends.
 func (w *watch) run(ctx context.Context) {
 	defer close(w.done)
 	defer w.close(context.WithoutCancel(ctx))
+
 	failures := 0
 	var asked chan struct{}
 	for {
@@ -49,14 +55,17 @@ func (w *watch) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
+
 		if err = w.report(ctx, s, err); err != nil {
 			failures++
 		} else {
 			failures = 0
 		}
+
 		if asked != nil {
 			close(asked)
 		}
+
 		pause := w.cfg.Pace
 		switch {
 		case errors.Is(err, ErrLogin):
@@ -64,6 +73,7 @@ func (w *watch) run(ctx context.Context) {
 		case failures > 0:
 			pause = min(minRetry<<min(failures-1, 8), maxRetry)
 		}
+
 		t := time.NewTimer(pause)
 		select {
 		case <-t.C:
@@ -87,6 +97,7 @@ func (w *watch) readAgain(ctx context.Context) {
 	case <-ctx.Done():
 		return
 	}
+
 	select {
 	case <-end:
 	case <-w.done:
@@ -105,18 +116,23 @@ func (w *watch) report(ctx context.Context, s *serverState, failure error) error
 		if why := w.cfg.Host.lacks(); why != "" {
 			state.Lacks[sesamstate.CanCertificates] = why
 		}
+
 		if err := w.reportObjects(ctx, s); err != nil {
 			w.forget(err)
 			return err
 		}
 	}
-	if w.reported == nil || w.reported.Error != state.Error || failure == nil && (w.reported.Release != state.Release || !maps.Equal(w.reported.Lacks, state.Lacks)) {
+
+	if w.reported == nil ||
+		w.reported.Error != state.Error ||
+		failure == nil && (w.reported.Release != state.Release || !maps.Equal(w.reported.Lacks, state.Lacks)) {
 		if err := w.cfg.Report(ctx, state); err != nil {
 			w.forget(err)
 			return err
 		}
 		w.reported = state
 	}
+
 	return failure
 }
 
@@ -139,6 +155,7 @@ func (w *watch) reportObjects(ctx context.Context, s *serverState) error {
 		if !ok {
 			continue
 		}
+
 		was, first := w.objects[k], w.objects[k] == nil
 		is := make(map[string]*fsm.Observed, len(found))
 		cmd := sesamcmd.ObserveObjects{Server: w.access.ID, Kind: k}
@@ -149,16 +166,20 @@ func (w *watch) reportObjects(ctx context.Context, s *serverState) error {
 				cmd.Objects = append(cmd.Objects, *o)
 			}
 		}
+
 		for name := range was {
 			if is[name] == nil {
 				cmd.Gone = append(cmd.Gone, name)
 			}
 		}
+
 		if err := w.send(ctx, cmd, first); err != nil {
 			return err
 		}
+
 		w.objects[k] = is
 	}
+
 	return nil
 }
 
@@ -169,6 +190,7 @@ func (w *watch) send(ctx context.Context, cmd sesamcmd.ObserveObjects, first boo
 	if !first && len(cmd.Objects)+len(cmd.Gone) == 0 {
 		return nil
 	}
+
 	for objects, gone := cmd.Objects, cmd.Gone; ; cmd.Whole, cmd.Keep = false, nil {
 		cmd.Objects, objects = portion(objects, maxReported)
 		cmd.Gone, gone = portion(gone, maxReported)
@@ -178,8 +200,10 @@ func (w *watch) send(ctx context.Context, cmd sesamcmd.ObserveObjects, first boo
 			for i := range objects {
 				names[i] = objects[i].Name
 			}
+
 			cmd.Keep, _ = portion(names, maxKeep)
 		}
+
 		part := cmd
 		err := w.cfg.Report(ctx, &part)
 		if err != nil || len(objects)+len(gone) == 0 {
@@ -200,8 +224,10 @@ func portion[T any](all []T, room int) (part, rest []T) {
 		if left -= len(data); left < 0 {
 			return part, all[i:]
 		}
+
 		part = append(part, all[i])
 	}
+
 	return part, nil
 }
 

@@ -32,20 +32,30 @@ func TestReportsFitIntoLogEntries(t *testing.T) {
 				if o.Whole {
 					clear(known)
 				}
+
 				for i := range o.Objects {
 					known[o.Objects[i].Name] = true
 				}
+
 				for _, name := range o.Gone {
 					delete(known, name)
 				}
+
 				return nil
 			}})
+
 			found := []fsm.Observed{{Name: "a whole book", Facts: fsm.Facts{Comment: strings.Repeat("x", maxEntry)}}}
 			for i := range c.count {
-				found = append(found, fsm.Observed{Name: fmt.Sprintf("%0*d", c.name, i), Facts: fsm.Facts{Comment: strings.Repeat("x", c.comment)}})
+				found = append(found, fsm.Observed{
+					Name:  fmt.Sprintf("%0*d", c.name, i),
+					Facts: fsm.Facts{Comment: strings.Repeat("x", c.comment)},
+				})
 			}
+
 			for _, is := range [][]fsm.Observed{found, nil} {
-				err := w.reportObjects(t.Context(), &serverState{objects: map[fsm.RemoteKind][]fsm.Observed{fsm.ServerClient: is}})
+				err := w.reportObjects(t.Context(), &serverState{
+					objects: map[fsm.RemoteKind][]fsm.Observed{fsm.ServerClient: is},
+				})
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -50,25 +50,47 @@ func newCluster(t *testing.T) *cluster {
 // newClusterOn returns a cluster whose manager runs on the host of a server.
 func newClusterOn(t *testing.T, host sesam.Host) *cluster {
 	t.Helper()
-	c := &cluster{t: t, state: machine.New(hclog.NewNullLogger()), secrets: make(map[string]string), begun: make(map[string]bool)}
-	c.role = sesam.New(sesam.Config{Log: hclog.NewNullLogger(), Pace: 50 * time.Millisecond, Host: host, Report: func(_ context.Context, cmd fsm.Command) error {
-		_, err := c.try("node:m1", cmd)
-		return err
-	}})
-	c.do("system:init", &clustercmd.InitCluster{Cluster: "cl",
-		Admin:       accesscmd.CreateUser{ID: "u-root", Name: "chief", Groups: []string{access.Superusers}, Password: "hash"},
+	c := &cluster{
+		t:       t,
+		state:   machine.New(hclog.NewNullLogger()),
+		secrets: make(map[string]string),
+		begun:   make(map[string]bool),
+	}
+
+	c.role = sesam.New(sesam.Config{
+		Log:  hclog.NewNullLogger(),
+		Pace: 50 * time.Millisecond,
+		Host: host,
+		Report: func(_ context.Context, cmd fsm.Command) error {
+			_, err := c.try("node:m1", cmd)
+			return err
+		},
+	})
+
+	c.do("system:init", &clustercmd.InitCluster{
+		Cluster: "cl",
+		Admin: accesscmd.CreateUser{
+			ID:       "u-root",
+			Name:     "chief",
+			Groups:   []string{access.Superusers},
+			Password: "hash",
+		},
 		Manager:     grid.NewNode{ID: "m1", Name: "manager-1", Roles: []string{grid.RoleManager}},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}}})
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}},
+	})
+
 	c.do("plan:members", &gridcmd.MarkNode{ID: "m1", From: grid.Joining, To: grid.Online})
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go c.lead(ctx, done)
+
 	t.Cleanup(func() {
 		stop()
 		<-done
 		c.work.Wait()
 		c.role.Close()
 	})
+
 	return c
 }
 
@@ -79,14 +101,17 @@ func (c *cluster) try(by string, cmd fsm.Command) (fsm.Result, error) {
 	if err != nil {
 		return fsm.Result{}, err
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.index++
 	e.At = fsm.At(time.Now())
 	answers, err := c.state.Replay(c.index, e)
 	if err != nil {
 		return fsm.Result{}, err
 	}
+
 	return answers.At(0)
 }
 
@@ -103,10 +128,15 @@ func (c *cluster) restore(old io.Reader) {
 	c.mu.Lock()
 	err := c.state.Restore(io.NopCloser(old))
 	c.mu.Unlock()
+
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	c.do("system:restore", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: strconv.AppendUint(nil, c.view().Epoch()+1, 10)})
+
+	c.do("system:restore", &clustercmd.PutSetting{
+		Name:  fsm.RecoveryEpoch,
+		Value: strconv.AppendUint(nil, c.view().Epoch()+1, 10),
+	})
 }
 
 // lead carries out the plan and hands out the orders until ctx ends.
@@ -120,17 +150,20 @@ func (c *cluster) lead(ctx context.Context, done chan struct{}) {
 		for _, cmd := range append(cmds, certify...) {
 			_, _ = c.try("plan:sync", cmd) // a refused command is planned again
 		}
+
 		c.hand(ctx, dispatch.Orders(v, "m1"))
 		wait := time.Second
 		if !next.IsZero() {
 			wait = max(time.Millisecond, min(wait, time.Until(next)))
 		}
+
 		t := time.NewTimer(wait)
 		select {
 		case <-v.Stale():
 		case <-t.C:
 		case <-ctx.Done():
 		}
+
 		t.Stop()
 	}
 }
@@ -140,10 +173,12 @@ func (c *cluster) hand(ctx context.Context, o fsm.Orders) {
 		for i := range order.Servers {
 			order.Servers[i].Password = c.open(order.Servers[i].Sealed)
 		}
+
 		if order.Kind.Standing() {
 			c.role.Keep(order, o.At())
 			continue
 		}
+
 		id := fmt.Sprint(order.ID, order.Attempt)
 		if c.begun[id] {
 			continue
@@ -152,10 +187,12 @@ func (c *cluster) hand(ctx context.Context, o fsm.Orders) {
 		if p := order.Pair; p != nil {
 			p.Key = c.open(p.Sealed)
 		}
+
 		order.Steps = slices.Clone(order.Steps)
 		for i := range order.Steps {
 			order.Steps[i].Secret = c.open(order.Steps[i].Sealed)
 		}
+
 		c.work.Go(func() {
 			out, err := c.role.Do(ctx, order, func(fsm.Progress) {})
 			switch {
@@ -164,6 +201,7 @@ func (c *cluster) hand(ctx context.Context, o fsm.Orders) {
 			case out.Status == "":
 				out.Status = fsm.Succeeded
 			}
+
 			_, _ = c.try("node:m1", &jobcmd.FinishJob{ID: order.ID, Attempt: order.Attempt, Outcome: out})
 		})
 	}
@@ -189,13 +227,16 @@ func (c *cluster) until(what string, ok func(v *fsm.View) bool) {
 	c.t.Helper()
 	limit := time.NewTimer(time.Minute)
 	defer limit.Stop()
+
 	again := time.NewTicker(20 * time.Millisecond)
 	defer again.Stop()
+
 	for {
 		v := c.view()
 		if ok(v) {
 			return
 		}
+
 		select {
 		case <-v.Stale():
 		case <-again.C: // ok may depend on the server's state
@@ -215,13 +256,22 @@ func (c *cluster) fingerprint(s *server) string {
 	if err != nil {
 		c.t.Fatal(err)
 	}
+
 	return cert.Fingerprint
 }
 
 // add registers a server and waits until it has been read.
 func (c *cluster) add(id string, s *server) {
 	c.t.Helper()
-	c.do("user:chief", &sesamcmd.AddServer{ID: id, Name: id, Address: s.URL, Account: "Administrator", Password: c.seal("sesam"), Fingerprint: c.fingerprint(s)})
+	c.do("user:chief", &sesamcmd.AddServer{
+		ID:          id,
+		Name:        id,
+		Address:     s.URL,
+		Account:     "Administrator",
+		Password:    c.seal("sesam"),
+		Fingerprint: c.fingerprint(s),
+	})
+
 	c.until(id+" is seen", func(v *fsm.View) bool {
 		n, ok := v.Nodes.Get(id)
 		return ok && n.Status == grid.Online
@@ -236,6 +286,7 @@ func (c *cluster) manage(id string, change func(*sesamcmd.UpdateServer)) {
 	if change != nil {
 		change(cmd)
 	}
+
 	c.do("user:chief", cmd)
 }
 
@@ -244,11 +295,21 @@ func (c *cluster) inSync(id string) {
 	c.t.Helper()
 	c.until(id+" is in sync", func(v *fsm.View) bool {
 		s, ok := v.Servers.Get(id)
-		return ok && s.Sync.At != 0 && s.Sync.Reached == sesamsync.Revision(v.Tables) && len(sesamsync.Differences(v, s)) == 0 && v.Jobs.Count("sync", id) == 0
+		return ok &&
+			s.Sync.At != 0 &&
+			s.Sync.Reached == sesamsync.Revision(v.Tables) &&
+			len(sesamsync.Differences(v, s)) == 0 &&
+			v.Jobs.Count("sync", id) == 0
 	})
 }
 
 func (c *cluster) user(name, password string, groups ...string) {
 	c.t.Helper()
-	c.do("user:chief", &accesscmd.CreateUser{ID: "u-" + name, Name: name, Groups: groups, Password: "hash", Secret: c.seal(password)})
+	c.do("user:chief", &accesscmd.CreateUser{
+		ID:       "u-" + name,
+		Name:     name,
+		Groups:   groups,
+		Password: "hash",
+		Secret:   c.seal(password),
+	})
 }

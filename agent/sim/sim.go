@@ -29,8 +29,15 @@ type Config struct {
 // DefaultConfig returns the parameters of small backups on a network of average speed.
 func DefaultConfig() Config {
 	return Config{
-		Seed: 1, Speed: 100 << 20, Size: 500 << 20, Spread: 0.5, FileSize: 100 << 10,
-		Failures: 0.01, Warnings: 0.03, Step: 500 * time.Millisecond, Capacity: 10 << 40,
+		Seed:     1,
+		Speed:    100 << 20,
+		Size:     500 << 20,
+		Spread:   0.5,
+		FileSize: 100 << 10,
+		Failures: 0.01,
+		Warnings: 0.03,
+		Step:     500 * time.Millisecond,
+		Capacity: 10 << 40,
 	}
 }
 
@@ -39,11 +46,13 @@ func (c Config) Validate() error {
 	if c.Speed <= 0 || c.Size <= 0 || c.FileSize <= 0 || c.Step <= 0 || c.Capacity <= 0 {
 		return errors.New("the simulation's speed, sizes, step and capacity must be greater than 0")
 	}
+
 	for _, share := range []float64{c.Failures, c.Warnings, c.Spread} {
 		if !(share >= 0 && share <= 1) {
 			return errors.New("the simulation's shares of failures and warnings and its spread must be between 0 and 1")
 		}
 	}
+
 	return nil
 }
 
@@ -67,10 +76,12 @@ func (b *Backup) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 	if err := check(o); err != nil {
 		return fsm.Outcome{}, err
 	}
+
 	dice := b.dice(o)
 	bytes, phase := b.extent(o, dice)
 	total := fsm.Progress{TotalBytes: bytes, TotalFiles: 1 + bytes/b.cfg.FileSize}
 	end := bytes
+
 	fails := dice.Float64() < b.cfg.Failures
 	if fails {
 		end = dice.Int64N(bytes)
@@ -78,12 +89,14 @@ func (b *Backup) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 	if err := b.move(ctx, phase, end, total, progress); err != nil {
 		return fsm.Outcome{}, err
 	}
+
 	out := fsm.Outcome{Stats: fsm.Stats{Files: total.TotalFiles, Bytes: bytes}}
 	if fails {
 		out.Stats.Files = total.TotalFiles * end / bytes
 		out.Stats.Bytes = end
 		return out, fmt.Errorf("%w after %d of %d bytes", errWork, end, bytes)
 	}
+
 	if o.Kind == fsm.BackupOrder {
 		out.Snapshot = fmt.Sprintf("sim-%016x", dice.Uint64())
 		out.Stats.NewBytes = bytes / 20
@@ -93,6 +106,7 @@ func (b *Backup) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 			out.Stats.Warnings = 1
 		}
 	}
+
 	return out, nil
 }
 
@@ -107,10 +121,12 @@ func check(o fsm.Order) error {
 	case (o.Kind == fsm.RestoreOrder || o.Kind == fsm.ForgetOrder) && o.Snapshot == "":
 		return errors.New("the order names no snapshot")
 	}
+
 	switch o.Kind {
 	case fsm.BackupOrder, fsm.RestoreOrder, fsm.VerifyOrder, fsm.ForgetOrder, fsm.PruneOrder, fsm.DrillOrder:
 		return nil
 	}
+
 	return fmt.Errorf("an order of unknown kind %q", o.Kind)
 }
 
@@ -127,6 +143,7 @@ func (b *Backup) extent(o fsm.Order, dice *rand.Rand) (int64, string) {
 	case fsm.PruneOrder:
 		return 1, "prune"
 	}
+
 	return bytes, "upload"
 }
 
@@ -141,12 +158,15 @@ func (b *Backup) move(ctx context.Context, phase string, end int64, p fsm.Progre
 		if passed >= took {
 			p.Bytes = end
 		}
+
 		p.Files = p.TotalFiles * p.Bytes / p.TotalBytes
 		p.Uploaded = p.Bytes / 20
 		progress(p)
+
 		if p.Bytes >= end {
 			return nil
 		}
+
 		wake := time.NewTimer(min(b.cfg.Step, took-passed))
 		select {
 		case <-wake.C:
@@ -154,6 +174,7 @@ func (b *Backup) move(ctx context.Context, phase string, end int64, p fsm.Progre
 			wake.Stop()
 		}
 	}
+
 	return ctx.Err()
 }
 
@@ -192,6 +213,7 @@ func (s *Storage) Do(_ context.Context, o fsm.Order, _ func(fsm.Progress)) (fsm.
 func (s *Storage) Keep(o fsm.Order, _ fsm.Fence) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.grow(time.Now())
 	s.writers = 0
 	for _, g := range o.Grants {
@@ -215,5 +237,10 @@ func (s *Storage) Usage() fsm.Capacity {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.grow(time.Now())
-	return fsm.Capacity{Total: s.cfg.Capacity, Used: s.used, Free: s.cfg.Capacity - s.used}
+
+	return fsm.Capacity{
+		Total: s.cfg.Capacity,
+		Used:  s.used,
+		Free:  s.cfg.Capacity - s.used,
+	}
 }

@@ -13,9 +13,14 @@ import (
 )
 
 func order(_ *testing.T, id string) fsm.Order {
-	return fsm.Order{ID: id, Kind: fsm.BackupOrder, Role: grid.RoleBackupManager, Attempt: 1,
+	return fsm.Order{
+		ID:         id,
+		Kind:       fsm.BackupOrder,
+		Role:       grid.RoleBackupManager,
+		Attempt:    1,
 		Source:     &fsm.Source{Paths: []string{"/srv"}},
-		Repository: &fsm.RepositoryAccess{Namespace: "r1", Storages: []fsm.Peer{{ID: "s1", Address: "s1:7446"}}}}
+		Repository: &fsm.RepositoryAccess{Namespace: "r1", Storages: []fsm.Peer{{ID: "s1", Address: "s1:7446"}}},
+	}
 }
 
 var _ agent.Keeper = (*Storage)(nil)
@@ -32,7 +37,13 @@ func TestContract(t *testing.T) {
 			o.Percent = 100_000
 			return o
 		}
-		return roletest.Subject{Role: NewBackup(grid.RoleBackupManager, cfg), Order: order, Long: long, Progress: true}
+
+		return roletest.Subject{
+			Role:     NewBackup(grid.RoleBackupManager, cfg),
+			Order:    order,
+			Long:     long,
+			Progress: true,
+		}
 	})
 }
 
@@ -47,8 +58,10 @@ func TestDeterministic(t *testing.T) {
 			out, err = NewBackup(grid.RoleBackupManager, cfg).Do(t.Context(), order(t, id), func(fsm.Progress) {})
 			failed = err != nil
 		})
+
 		return out, failed
 	}
+
 	fails, differ := 0, 0
 	for i := range 100 {
 		id := string(rune('a' + i))
@@ -64,6 +77,7 @@ func TestDeterministic(t *testing.T) {
 			fails++
 		}
 	}
+
 	if fails < 15 || fails > 45 {
 		t.Errorf("%d of 100 failed, 30 should", fails)
 	}
@@ -81,6 +95,7 @@ func TestSpeed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		took := time.Since(begin).Seconds()
 		want := float64(out.Stats.Bytes) / float64(cfg.Speed)
 		if took < want-0.001 || took > want+0.001 {
@@ -101,6 +116,7 @@ func TestSpread(t *testing.T) {
 			bytes, _ := b.extent(o, b.dice(o))
 			least, most = min(least, bytes), max(most, bytes)
 		}
+
 		wide := int64(spread * float64(cfg.Size))
 		if least < cfg.Size-wide || most > cfg.Size+wide || most-least < wide {
 			t.Errorf("with a spread of %v, from %d to %d", spread, least, most)
@@ -128,6 +144,7 @@ func TestStorageFills(t *testing.T) {
 		if u := s.Usage(); u.Used != 0 {
 			t.Errorf("used %d without a writer", u.Used)
 		}
+
 		s.Keep(fsm.Order{Grants: []fsm.Grant{{May: []fsm.Permission{fsm.MayRead, fsm.MayWrite}}}}, fsm.Fence{})
 		time.Sleep(time.Minute)
 		u := s.Usage()

@@ -27,20 +27,25 @@ const copiesWanted = 2
 func (k *Keeper) copy(term context.Context, v *fsm.View, s fsm.StateCopies) (fsm.Command, error) {
 	ctx, cancel := context.WithTimeout(term, copyLimit)
 	defer cancel()
+
 	note := &clustercmd.RecordStateCopy{Recipient: s.Key.Recipient}
 	file, made, err := k.write(v, s)
 	if err == nil {
 		defer k.remove(file.path)
 		made.Storages, err = k.send(ctx, v, s, file, made.Name)
 	}
+
 	if len(made.Storages) > 0 {
 		note.Copy = &made
-		k.cfg.Log.Info("the state was copied to storages", "copy", made.Name, "bytes", made.Bytes, "storages", len(made.Storages))
+		k.cfg.Log.Info("the state was copied to storages", "copy", made.Name, "bytes", made.Bytes,
+			"storages", len(made.Storages))
 		k.prune(ctx, v, s, made)
 	}
+
 	if err != nil {
 		note.Error = err.Error()
 	}
+
 	return note, err
 }
 
@@ -49,31 +54,37 @@ func (k *Keeper) write(v *fsm.View, s fsm.StateCopies) (file body, made fsm.Stat
 	if err := k.checkSpace(2 * s.Copy.Bytes); err != nil {
 		return file, made, err
 	}
+
 	key, err := k.key(s)
 	if err != nil {
 		return file, made, err
 	}
+
 	c, err := k.cfg.Contents(v)
 	if err != nil {
 		return file, made, err
 	}
+
 	c.Proof = key.Proof()
 	made = fsm.StateCopy{Name: nameOf(c.CreatedAt, c.Index), Index: c.Index}
 	f, err := os.CreateTemp(k.cfg.Dir, "copy-*")
 	if err != nil {
 		return file, made, err
 	}
+
 	err = kit.Write(f, key.Lock, c, func(w io.Writer) error {
 		count := &counter{Writer: w}
 		defer func() { made.State = count.n }()
 		return v.WriteSnapshot(count)
 	})
+
 	if info, errStat := f.Stat(); errStat == nil {
 		made.Bytes = info.Size()
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
 		return file, made, errors.Join(err, os.Remove(f.Name()))
 	}
+
 	return body{f.Name(), int(made.Bytes)}, made, nil
 }
 
@@ -88,30 +99,44 @@ func (k *Keeper) key(s fsm.StateCopies) (*kit.Key, error) {
 
 // send stores a copy on copiesWanted storages. It returns those that have it, and an error if
 // online are too few.
-func (k *Keeper) send(ctx context.Context, v *fsm.View, s fsm.StateCopies, file body, name string) (at []string, err error) {
+func (k *Keeper) send(
+	ctx context.Context,
+	v *fsm.View,
+	s fsm.StateCopies,
+	file body,
+	name string,
+) (at []string, err error) {
 	const mostTries = 2 * copiesWanted
 	all, online := storagesOf(v)
 	if len(all) == 0 {
 		return nil, errors.New("the grid has no storage; copies of the state need at least one, preferably two")
 	}
+
 	var errs []error
 	for _, n := range rank(online, s.Copy.Storages)[:min(len(online), mostTries)] {
 		ctx, c, err := k.client(ctx, v, n)
 		if err == nil {
 			_, err = c.Put(ctx, name, file, false)
 		}
+
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", n.Name, err))
 			continue
 		}
+
 		if at = append(at, n.ID); len(at) == copiesWanted {
 			return at, nil
 		}
 	}
+
 	if want := min(copiesWanted, len(all)); len(at) < want {
-		errs = append([]error{fmt.Errorf("%d of %d storages have the copy; %d are online", len(at), want, len(online))}, errs...)
+		errs = append(
+			[]error{fmt.Errorf("%d of %d storages have the copy; %d are online", len(at), want, len(online))},
+			errs...,
+		)
 		return at, errors.Join(errs...)
 	}
+
 	return at, nil
 }
 
@@ -121,11 +146,13 @@ func storagesOf(v *fsm.View) (all, online []*grid.Node) {
 		if n.Mode != grid.Active || n.Status == grid.Left || n.Addresses.Storage == "" {
 			continue
 		}
+
 		all = append(all, n)
 		if n.Up() {
 			online = append(online, n)
 		}
 	}
+
 	return all, online
 }
 
@@ -136,6 +163,7 @@ func rank(nodes []*grid.Node, last []string) []*grid.Node {
 	rest := slices.Clone(nodes)
 	ranked := make([]*grid.Node, 0, len(nodes))
 	sites := make(map[string]bool)
+
 	points := func(n *grid.Node) (p int) {
 		if n.Capacity.Free >= n.Capacity.Total/nearlyFull {
 			p += 4
@@ -146,14 +174,17 @@ func rank(nodes []*grid.Node, last []string) []*grid.Node {
 		if slices.Contains(last, n.ID) {
 			p++
 		}
+
 		return p
 	}
+
 	for len(rest) > 0 {
 		best := slices.MaxFunc(rest, func(a, b *grid.Node) int { return points(a) - points(b) }) // the first of equals
 		sites[best.Site] = true
 		ranked = append(ranked, best)
 		rest = slices.DeleteFunc(rest, func(n *grid.Node) bool { return n == best })
 	}
+
 	return ranked
 }
 
@@ -166,6 +197,7 @@ func (k *Keeper) prune(ctx context.Context, v *fsm.View, s fsm.StateCopies, newe
 		if err != nil {
 			continue
 		}
+
 		err = k.pruneAt(ctx, c, s, slices.Contains(newest.Storages, n.ID))
 		if err != nil && !errors.Is(err, blob.ErrYoung) && ctx.Err() == nil {
 			k.cfg.Log.Warn("old copies of the state can't be deleted", "storage", n.Name, "error", err)
@@ -178,6 +210,7 @@ func (k *Keeper) pruneAt(ctx context.Context, c *blob.Client, s fsm.StateCopies,
 	if err != nil {
 		return err
 	}
+
 	var names []string
 	var errs []error
 	for _, info := range all {
@@ -187,9 +220,11 @@ func (k *Keeper) pruneAt(ctx context.Context, c *blob.Client, s fsm.StateCopies,
 		}
 		names = append(names, info.Name)
 	}
+
 	for _, name := range expired(names, s, current, time.Now()) {
 		errs = append(errs, c.Delete(ctx, name))
 	}
+
 	return errors.Join(errs...)
 }
 
@@ -223,6 +258,7 @@ func expired(names []string, s fsm.StateCopies, current bool, now time.Time) (ol
 		if !ok {
 			continue // not a copy of the state
 		}
+
 		day := at.Format(time.DateOnly)
 		switch {
 		case !current && now.Sub(at) > time.Duration(s.KeepDaily+1)*24*time.Hour:
@@ -236,6 +272,7 @@ func expired(names []string, s fsm.StateCopies, current bool, now time.Time) (ol
 			old = append(old, name)
 		}
 	}
+
 	return old
 }
 

@@ -49,6 +49,7 @@ func New(cfg Config) *Keeper {
 	if cfg.Wait == 0 {
 		cfg.Wait = time.Minute
 	}
+
 	k := &Keeper{cfg}
 	k.remove(cfg.Dir)
 	return k
@@ -56,8 +57,8 @@ func New(cfg Config) *Keeper {
 
 const (
 	by = "system:state"
-	// minInterval is the minimum interval between two checks, because a busy log changes the state all
-	// the time.
+	// minInterval is the minimum interval between two checks, because a busy log changes the state
+	// all the time.
 	minInterval = time.Second
 	// maxInterval is the maximum interval, because clocks can change.
 	maxInterval = 10 * time.Minute
@@ -76,10 +77,12 @@ func (k *Keeper) Run(term context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		next := k.step(term, v, time.Now())
 		pause(term, v.Stale(), next)
 		pause(term, nil, minInterval)
 	}
+
 	return nil
 }
 
@@ -90,15 +93,28 @@ func (k *Keeper) step(term context.Context, v *fsm.View, now time.Time) time.Dur
 		due func() (fsm.Time, bool)
 		do  func(context.Context, *fsm.View, fsm.StateCopies) (fsm.Command, error)
 		say string
-	}{{due: s.CopyDueAt, do: k.copy, say: "the state was not copied to the storages"}, {due: s.RehearsalDueAt, do: k.rehearse, say: "the rehearsal of a recovery failed"}} {
+	}{
+		{
+			due: s.CopyDueAt,
+			do:  k.copy,
+			say: "the state was not copied to the storages",
+		},
+		{
+			due: s.RehearsalDueAt,
+			do:  k.rehearse,
+			say: "the rehearsal of a recovery failed",
+		},
+	} {
 		at, ok := one.due()
 		if !ok {
 			continue
 		}
+
 		if left := at.Time().Sub(now); left > 0 {
 			next = min(next, left)
 			continue
 		}
+
 		note, err := one.do(term, v, s)
 		if term.Err() != nil {
 			return 0 // the next leader starts again
@@ -106,9 +122,11 @@ func (k *Keeper) step(term context.Context, v *fsm.View, now time.Time) time.Dur
 		if err != nil {
 			k.cfg.Log.Warn(one.say, "error", err)
 		}
+
 		k.record(term, note)
 		return 0
 	}
+
 	return next
 }
 
@@ -120,10 +138,12 @@ func (k *Keeper) record(term context.Context, note fsm.Command) {
 		if err == nil || term.Err() != nil {
 			return
 		}
+
 		k.cfg.Log.Warn("the result of work on copies of the state can't be recorded", "error", err)
 		if fsm.CodeOf(err) == fsm.Conflict { // the passphrase was changed meanwhile
 			return
 		}
+
 		pause(term, nil, recordRetry)
 	}
 }
@@ -142,13 +162,16 @@ func (k *Keeper) checkSpace(need int64) error {
 	if err := os.MkdirAll(k.cfg.Dir, 0o700); err != nil {
 		return err
 	}
+
 	free, err := k.cfg.Free()
 	if err != nil {
 		return err
 	}
 	if need += 16 * mega; free < need {
-		return fmt.Errorf("the leader's disk has too little free space: %d MB are needed, %d MB are free", need/mega, max(free, 0)/mega)
+		return fmt.Errorf("the leader's disk has too little free space: %d MB are needed, %d MB are free",
+			need/mega, max(free, 0)/mega)
 	}
+
 	return nil
 }
 
@@ -161,6 +184,7 @@ func (k *Keeper) client(ctx context.Context, v *fsm.View, n *grid.Node) (context
 	if row, ok := v.Settings.Get(fsm.StateCopiesSetting); ok {
 		fence.Index = row.Index
 	}
+
 	return blob.WithFence(ctx, fence), c, err
 }
 

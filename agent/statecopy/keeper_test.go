@@ -29,6 +29,7 @@ func openCopy(t *testing.T, path string) *fsm.View {
 		t.Fatal(err)
 	}
 	defer f.Close()
+
 	locked, err := kit.Read(f)
 	if err != nil {
 		t.Fatal(err)
@@ -37,15 +38,18 @@ func openCopy(t *testing.T, path string) *fsm.View {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c, state, err := locked.Open(key)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer state.Close()
+
 	v, err := fsm.ReadSnapshot(state)
 	if err != nil || v.Digest() != c.Digest {
 		t.Fatalf("the state in the copy: %v", err)
 	}
+
 	return v
 }
 
@@ -55,11 +59,16 @@ func TestCopyGoesToTwoSites(t *testing.T) {
 	if s.Copy.Name != "" || s.Copying.Failures > 0 {
 		t.Fatalf("without a passphrase: %+v", s)
 	}
+
 	w.setPassphrase()
 	s = w.step()
-	if !slices.Equal(s.Copy.Storages, []string{"s2", "s3"}) || s.Copying.Error != "" || s.Copy.Bytes == 0 || s.Copy.State == 0 {
+	if !slices.Equal(s.Copy.Storages, []string{"s2", "s3"}) ||
+		s.Copying.Error != "" ||
+		s.Copy.Bytes == 0 ||
+		s.Copy.State == 0 {
 		t.Fatalf("%+v", s)
 	}
+
 	for _, i := range []int{1, 2} {
 		paths, err := filepath.Glob(filepath.Join(w.storages[i].Dir, "blobs", fsm.StateNamespace, "??", "*"))
 		if err != nil || len(paths) != 1 || filepath.Base(paths[0]) != s.Copy.Name {
@@ -69,6 +78,7 @@ func TestCopyGoesToTwoSites(t *testing.T) {
 			t.Errorf("the copy has index %d, want %d", v.Index, s.Copy.Index)
 		}
 	}
+
 	left, err := os.ReadDir(w.keeper.cfg.Dir)
 	if err != nil || len(left) > 0 {
 		t.Errorf("left over: %v, %v", left, err)
@@ -82,6 +92,7 @@ func TestTemporaryFilesAreDeletedAtStart(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(dir, "rehearsal-1", "manager"), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	New(Config{Dir: dir, Log: hclog.NewNullLogger()})
 	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the directory still exists: %v", err)
@@ -93,10 +104,13 @@ func TestCopyWithFailedStorages(t *testing.T) {
 	w.setPassphrase()
 	w.do("user:root", &clustercmd.ChangeStateCopies{RehearseEvery: new(time.Duration)})
 	w.storages[0].Kill()
+
 	s := w.step()
-	if !slices.Equal(s.Copy.Storages, []string{"s2"}) || !strings.Contains(s.Copying.Error, "1 of 2 storages have the copy") {
+	if !slices.Equal(s.Copy.Storages, []string{"s2"}) ||
+		!strings.Contains(s.Copying.Error, "1 of 2 storages have the copy") {
 		t.Fatalf("with one storage: %+v", s)
 	}
+
 	w.storages[1].Kill()
 	w.advance(time.Hour)
 	first := s.Copy
@@ -104,11 +118,13 @@ func TestCopyWithFailedStorages(t *testing.T) {
 	if s.Copy.Name != first.Name || s.Copying.Failures != 1 || s.Copying.RetryAt.Time() != w.now.Add(time.Minute) {
 		t.Fatalf("without a storage: %+v", s)
 	}
+
 	w.storages[0].Resume()
 	w.storages[1].Resume()
 	if w.step().Copying.Failures != 1 {
 		t.Error("tried again at once")
 	}
+
 	w.advance(time.Minute)
 	s = w.step()
 	if len(s.Copy.Storages) != 2 || s.Copying != (setting.Attempts{}) {
@@ -122,6 +138,7 @@ func TestCopyErrors(t *testing.T) {
 	if s := w.step(); !strings.Contains(s.Copying.Error, "the grid has no storage") {
 		t.Errorf("%+v", s.Copying)
 	}
+
 	w = newFixture(t, "")
 	w.setPassphrase()
 	w.free = 1 << 20
@@ -150,6 +167,7 @@ func TestRecordingIsRetried(t *testing.T) {
 		w.setPassphrase()
 		w.keeper.cfg.Cluster = &refusingCluster{w, 3}
 		began := time.Now()
+
 		s := w.step()
 		if s.Copying.Failures != 1 || time.Since(began) < 3*time.Minute {
 			t.Errorf("%+v after %v", s.Copying, time.Since(began))
@@ -162,20 +180,24 @@ func TestRehearsal(t *testing.T) {
 	w.setPassphrase()
 	made := w.step().Copy
 	var dirs []string
+
 	w.recover = func(_ context.Context, file string, key *kit.Key, dir string) error {
 		dirs = append(dirs, filepath.Dir(dir))
 		openCopy(t, file)
 		return os.MkdirAll(dir, 0o700)
 	}
+
 	s := w.step()
 	r := s.Rehearsal
 	if r.Error != "" || r.Copy != made.Name || s.Rehearsed.Time() != w.now || len(dirs) != 1 {
 		t.Fatalf("%+v", s)
 	}
+
 	w.recover = func(context.Context, string, *kit.Key, string) error { return errors.New("it is broken") }
 	w.advance(7 * 24 * time.Hour)
 	w.step() // makes a copy
 	before := s.Rehearsal.Storage
+
 	s = w.step()
 	if s.Rehearsal.Error != "it is broken" || s.Trying.Failures != 1 || s.Rehearsal.Storage == before {
 		t.Errorf("with a broken copy on the other storage: %+v", s)
@@ -192,10 +214,12 @@ func TestRehearsalFindsWrongKey(t *testing.T) {
 	w.step()
 	w.recover = func(context.Context, string, *kit.Key, string) error { return nil }
 	s := w.state.Now().StateCopies()
+
 	s.Key.Identity = append(slices.Clone(s.Key.Identity), 0)
 	if _, err := w.keeper.recover(t.Context(), w.state.Now(), s); !errors.Is(err, kit.ErrDamaged) {
 		t.Errorf("%v", err)
 	}
+
 	w.storages[0].Kill()
 	if s := w.step(); !strings.Contains(s.Trying.Error, "no storage returned the copy") {
 		t.Errorf("%+v", s.Trying)
@@ -208,6 +232,7 @@ func TestOldCopiesAreDeleted(t *testing.T) {
 	for h := range 40 * 24 {
 		names = append(names, nameOf(now.Add(-time.Duration(h)*time.Hour), uint64(10_000-h)))
 	}
+
 	names = append(names, "of somebody else")
 	s := fsm.StateCopies{KeepLast: 24, KeepDaily: 30}
 	kept := func(current bool, now time.Time) (kept []string) {
@@ -217,21 +242,26 @@ func TestOldCopiesAreDeleted(t *testing.T) {
 				kept = append(kept, name)
 			}
 		}
+
 		if slices.Contains(old, "of somebody else") {
 			t.Error("an unknown file is deleted")
 		}
+
 		return kept
 	}
+
 	got := kept(true, now)
 	if len(got) != 24+29 || !slices.Equal(got[:24], names[:24]) {
 		t.Errorf("%d copies are kept", len(got))
 	}
+
 	for i, name := range got[24:] {
 		want := fmt.Sprintf("202603%02dT2330", 30-i)
 		if !strings.HasPrefix(name, want) && i < 29 {
 			t.Errorf("%s is kept for the day %s", name, want)
 		}
 	}
+
 	if got := kept(true, now.AddDate(1, 0, 0)); len(got) != 24+29 {
 		t.Errorf("after a year without copies %d are kept", len(got))
 	}

@@ -21,15 +21,22 @@ import (
 func (k *Keeper) rehearse(term context.Context, v *fsm.View, s fsm.StateCopies) (fsm.Command, error) {
 	ctx, cancel := context.WithTimeout(term, rehearsalLimit)
 	defer cancel()
-	note := &clustercmd.RecordRehearsal{Recipient: s.Key.Recipient, Rehearsal: fsm.StateRehearsal{Copy: s.Copy.Name, CopyAt: s.Copy.At}}
+
+	note := &clustercmd.RecordRehearsal{
+		Recipient: s.Key.Recipient,
+		Rehearsal: fsm.StateRehearsal{Copy: s.Copy.Name, CopyAt: s.Copy.At},
+	}
+
 	err := k.checkSpace(s.Copy.Bytes + 2*s.Copy.State)
 	if err == nil {
 		note.Rehearsal.Storage, err = k.recover(ctx, v, s)
 	}
+
 	if err != nil {
 		note.Rehearsal.Error = err.Error()
 		return note, err
 	}
+
 	k.cfg.Log.Info("recovery rehearsed", "copy", s.Copy.Name)
 	return note, nil
 }
@@ -39,11 +46,13 @@ func (k *Keeper) recover(ctx context.Context, v *fsm.View, s fsm.StateCopies) (s
 	if err != nil {
 		return "", err
 	}
+
 	dir, err := os.MkdirTemp(k.cfg.Dir, "rehearsal-*")
 	if err != nil {
 		return "", err
 	}
 	defer k.remove(dir)
+
 	file := filepath.Join(dir, "copy")
 	if storage, err = k.fetch(ctx, v, s, file); err != nil {
 		return "", err
@@ -51,6 +60,7 @@ func (k *Keeper) recover(ctx context.Context, v *fsm.View, s fsm.StateCopies) (s
 	if err := sameKey(file, key.Lock); err != nil {
 		return storage, err
 	}
+
 	return storage, k.cfg.Recover(ctx, file, key, filepath.Join(dir, "manager"))
 }
 
@@ -66,13 +76,16 @@ func (k *Keeper) fetch(ctx context.Context, v *fsm.View, s fsm.StateCopies, file
 		case b:
 			return -1
 		}
+
 		return 0
 	})
+
 	for _, id := range ids {
 		n, ok := v.Nodes.Get(id)
 		if !ok {
 			continue
 		}
+
 		ctx, c, err := k.client(ctx, v, n)
 		if err == nil {
 			err = fetchFrom(ctx, c, s.Copy.Name, file)
@@ -80,8 +93,10 @@ func (k *Keeper) fetch(ctx context.Context, v *fsm.View, s fsm.StateCopies, file
 		if err == nil {
 			return id, nil
 		}
+
 		errs = append(errs, fmt.Errorf("%s: %w", n.Name, err))
 	}
+
 	return "", errors.Join(append([]error{fmt.Errorf("no storage returned the copy %s", s.Copy.Name)}, errs...)...)
 }
 
@@ -91,6 +106,7 @@ func fetchFrom(ctx context.Context, c *blob.Client, name, file string) error {
 		if err != nil {
 			return err
 		}
+
 		_, err = io.Copy(f, from)
 		return errors.Join(err, f.Close())
 	})
@@ -104,6 +120,7 @@ func sameKey(file string, lock kit.Lock) error {
 		return err
 	}
 	defer f.Close()
+
 	copied, err := kit.Read(f)
 	if err != nil {
 		return err
@@ -111,5 +128,6 @@ func sameKey(file string, lock kit.Lock) error {
 	if copied.Recipient != lock.Recipient || !bytes.Equal(copied.Identity, lock.Identity) {
 		return fmt.Errorf("%w: its key is not the one created for the passphrase", kit.ErrDamaged)
 	}
+
 	return nil
 }

@@ -49,14 +49,38 @@ func newFixture(t *testing.T, sites ...string) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &fixture{t: t, state: machine.New(hclog.NewNullLogger()), now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), kit: key, free: 1 << 40}
-	w.do("system:init", &clustercmd.InitCluster{Cluster: "cl", CACertificate: []byte("ca"), CAKey: []byte("sealed"),
-		Admin:       accesscmd.CreateUser{ID: "root", Name: "root", Groups: []string{access.Superusers}, Password: "hash"},
-		Manager:     grid.NewNode{ID: "m1", Name: "m1", Roles: []string{grid.RoleManager}, Understands: fsm.Version},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}, NotAfter: fsm.At(w.now.Add(time.Hour))}})
+
+	w := &fixture{
+		t:     t,
+		state: machine.New(hclog.NewNullLogger()),
+		now:   time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC),
+		kit:   key,
+		free:  1 << 40,
+	}
+
+	w.do("system:init", &clustercmd.InitCluster{
+		Cluster:       "cl",
+		CACertificate: []byte("ca"),
+		CAKey:         []byte("sealed"),
+		Admin: accesscmd.CreateUser{
+			ID:       "root",
+			Name:     "root",
+			Groups:   []string{access.Superusers},
+			Password: "hash",
+		},
+		Manager: grid.NewNode{
+			ID:          "m1",
+			Name:        "m1",
+			Roles:       []string{grid.RoleManager},
+			Understands: fsm.Version,
+		},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}, NotAfter: fsm.At(w.now.Add(time.Hour))},
+	})
+
 	if next := w.state.Now().NextVersion(); next != 0 {
 		w.do("plan:members", &fsm.RaiseVersion{To: next})
 	}
+
 	for i, site := range sites {
 		id := "s" + string(rune('1'+i))
 		var s *storagetest.Storage
@@ -66,31 +90,71 @@ func newFixture(t *testing.T, sites ...string) *fixture {
 		} else {
 			s = w.storages[0].Beside(id, storage.Options{MinAge: time.Nanosecond})
 		}
+
 		s.Allow("m1", fsm.StateNamespace, storage.Read|storage.Write|storage.Delete)
 		w.storages = append(w.storages, s)
-		w.do("system:test", &tokencmd.CreateToken{ID: "t-" + id, Kind: access.JoinToken, Hash: []byte(id), Roles: []string{grid.RoleStorage}, Uses: 1, TTL: time.Hour})
-		w.do("system:join", &gridcmd.JoinNode{Token: "t-" + id, Secret: []byte(id), Key: []byte("key of " + id),
-			Node: grid.NewNode{ID: id, Name: id, Site: site, Roles: []string{grid.RoleStorage}, Understands: fsm.Version,
-				Addresses: grid.Addresses{Storage: strings.TrimPrefix(s.URL, "https://")}},
-			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}, NotAfter: fsm.At(w.now.Add(time.Hour))}})
-		w.do("plan:members", &gridcmd.MarkNode{ID: id, From: grid.Joining, To: grid.Online, LastSeen: fsm.At(w.now)})
+		w.do("system:test", &tokencmd.CreateToken{
+			ID:    "t-" + id,
+			Kind:  access.JoinToken,
+			Hash:  []byte(id),
+			Roles: []string{grid.RoleStorage},
+			Uses:  1,
+			TTL:   time.Hour,
+		})
+
+		w.do("system:join", &gridcmd.JoinNode{
+			Token:  "t-" + id,
+			Secret: []byte(id),
+			Key:    []byte("key of " + id),
+			Node: grid.NewNode{
+				ID:          id,
+				Name:        id,
+				Site:        site,
+				Roles:       []string{grid.RoleStorage},
+				Understands: fsm.Version,
+				Addresses:   grid.Addresses{Storage: strings.TrimPrefix(s.URL, "https://")},
+			},
+			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}, NotAfter: fsm.At(w.now.Add(time.Hour))},
+		})
+
+		w.do("plan:members", &gridcmd.MarkNode{
+			ID:       id,
+			From:     grid.Joining,
+			To:       grid.Online,
+			LastSeen: fsm.At(w.now),
+		})
 	}
+
 	holder := &pki.Holder{}
 	if len(w.storages) > 0 {
 		holder = w.storages[0].Holder("m1")
 	}
+
 	w.keeper = New(Config{
-		Cluster: w, Key: pki.Key{1}, Peers: agent.NewPeers(holder), Dir: t.TempDir(), Contents: w.contents, Wait: 2 * time.Second,
+		Cluster:  w,
+		Key:      pki.Key{1},
+		Peers:    agent.NewPeers(holder),
+		Dir:      t.TempDir(),
+		Contents: w.contents,
+		Wait:     2 * time.Second,
 		Recover: func(ctx context.Context, file string, key *kit.Key, dir string) error {
 			return w.recover(ctx, file, key, dir)
 		},
-		Free: func() (int64, error) { return w.free, nil }, Log: hclog.NewNullLogger(),
+		Free: func() (int64, error) { return w.free, nil },
+		Log:  hclog.NewNullLogger(),
 	})
+
 	return w
 }
 
 func (w *fixture) contents(v *fsm.View) (kit.Contents, error) {
-	return kit.Contents{Cluster: "cl", CreatedAt: w.now, Index: v.Index, Digest: v.Digest(), Secrets: []byte(`{}`)}, nil
+	return kit.Contents{
+		Cluster:   "cl",
+		CreatedAt: w.now,
+		Index:     v.Index,
+		Digest:    v.Digest(),
+		Secrets:   []byte(`{}`),
+	}, nil
 }
 
 // View returns the current state.
@@ -102,12 +166,14 @@ func (w *fixture) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Re
 	if err != nil {
 		return fsm.Result{}, err
 	}
+
 	e.At = fsm.At(w.now)
 	w.index++
 	answers, err := w.state.Replay(w.index, e)
 	if err != nil {
 		return fsm.Result{}, err
 	}
+
 	return answers.At(0)
 }
 
@@ -121,8 +187,11 @@ func (w *fixture) do(by string, cmd fsm.Command) {
 // setPassphrase sets the passphrase.
 func (w *fixture) setPassphrase() {
 	w.t.Helper()
-	w.do("user:root", &clustercmd.ChangeStateCopies{Key: &fsm.StateKey{Recipient: w.kit.Recipient, Identity: w.kit.Identity,
-		Secret: pki.Seal(pki.Key{1}, fsm.StateKeyPlace, []byte(w.kit.Secret()))}})
+	w.do("user:root", &clustercmd.ChangeStateCopies{Key: &fsm.StateKey{
+		Recipient: w.kit.Recipient,
+		Identity:  w.kit.Identity,
+		Secret:    pki.Seal(pki.Key{1}, fsm.StateKeyPlace, []byte(w.kit.Secret())),
+	}})
 }
 
 // step lets the keeper do one task and returns the resulting state.

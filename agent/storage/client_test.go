@@ -17,7 +17,11 @@ import (
 
 func TestClientAgainstServer(t *testing.T) {
 	w := newTestCluster(t, Config{}, Options{})
-	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write}, Grant{Peer: "gc", Namespace: "ns", Rights: Read | Write | Delete})
+	w.setGrants(
+		Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write},
+		Grant{Peer: "gc", Namespace: "ns", Rights: Read | Write | Delete},
+	)
+
 	c, ctx := w.client("n1", "ns", blob.Options{}), t.Context()
 	check := func(what string, err, want error) {
 		t.Helper()
@@ -25,24 +29,30 @@ func TestClientAgainstServer(t *testing.T) {
 			t.Errorf("%s: %v, want %v", what, err, want)
 		}
 	}
+
 	info, err := c.Put(ctx, "p1", bodyOf("hello world"), false)
 	check("store", err, nil)
 	again, err := c.Put(ctx, "p1", bodyOf("hello world"), false)
 	check("store the same", err, nil)
+
 	if !again.Created.Equal(info.Created) || again.Size != 11 {
 		t.Errorf("stored %v, then %v", info, again)
 	}
+
 	_, err = c.Put(ctx, "p1", bodyOf("other"), false)
 	check("overwrite", err, blob.ErrExists)
 	_, err = c.Put(ctx, "p1", bodyOf("other"), true)
 	check("replace a pack", err, blob.ErrExists)
 	stat, err := c.Stat(ctx, "p1")
 	check("look", err, nil)
+
 	if stat.Size != 11 || !stat.Created.Equal(info.Created) || stat.Sum != info.Sum {
 		t.Errorf("stored %v, there is %v", info, stat)
 	}
+
 	_, err = c.Stat(ctx, "p2")
 	check("look at nothing", err, blob.ErrMissing)
+
 	for _, r := range []struct {
 		offset, length int64
 		text           string
@@ -54,15 +64,18 @@ func TestClientAgainstServer(t *testing.T) {
 		got := bodyOf("left over")
 		err := c.Get(ctx, "p1", r.offset, r.length, got)
 		check(fmt.Sprint("read ", r.offset, r.length), err, r.err)
+
 		if err == nil && got.String() != r.text {
 			t.Errorf("read %d+%d: %q", r.offset, r.length, got)
 		}
 	}
+
 	check("read nothing", c.Get(ctx, "p2", 0, -1, bodyOf("")), blob.ErrMissing)
 	n, err := c.GetUpTo(ctx, "p1", 6, 100, bodyOf(""))
 	if err != nil || n != 5 {
 		t.Errorf("read up to: %d, %v", n, err)
 	}
+
 	check("delete", c.Delete(ctx, "p1"), blob.ErrForbidden)
 	check("bad name", c.Delete(ctx, "../x"), blob.ErrInvalid)
 	_, err = c.Put(ctx, "s1", bodyOf(""), false)
@@ -71,10 +84,12 @@ func TestClientAgainstServer(t *testing.T) {
 	check("take it away again", c.Delete(ctx, "s1"), nil)
 	gc := w.client("gc", "ns", blob.Options{})
 	check("delete a young one", gc.Delete(ctx, "p1"), blob.ErrYoung)
+
 	for _, text := range []string{"one", "two"} {
 		_, err = gc.Put(ctx, "kopia.maintenance", bodyOf(text), true)
 		check("replace", err, nil)
 	}
+
 	if got := content(t, w.store, "ns", "kopia.maintenance"); string(got) != "two" {
 		t.Errorf("replaced: %q", got)
 	}
@@ -85,25 +100,30 @@ func TestClientWaitsForTheStorage(t *testing.T) {
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write})
 	stop := w.serve(testenv.Listen(t, testenv.ReserveAddress(t)))
 	addr := strings.TrimPrefix(w.url, "https://")
+
 	c := w.client("n1", "ns", blob.Options{Wait: time.Minute})
 	if _, err := c.Put(t.Context(), "p1", bodyOf("one"), false); err != nil {
 		t.Fatal(err)
 	}
+
 	stop()
 	done := make(chan error, 1)
 	go func() {
 		_, err := c.Put(t.Context(), "p2", bodyOf("two"), false)
 		done <- err
 	}()
+
 	err := w.client("n1", "ns", blob.Options{}).Get(t.Context(), "p1", 0, -1, bodyOf(""))
 	if !errors.Is(err, blob.ErrUnavailable) {
 		t.Errorf("a client with a short limit: %v", err)
 	}
+
 	select {
 	case err := <-done:
 		t.Fatalf("while the storage is down: %v", err)
 	default:
 	}
+
 	w.serve(testenv.Listen(t, addr))
 	if err := <-done; err != nil {
 		t.Errorf("after it came back: %v", err)
@@ -135,6 +155,7 @@ func TestClientEndsWithItsContext(t *testing.T) {
 	go func() { done <- c.Get(ctx, "p1", 0, -1, bodyOf("")) }()
 	cause := errors.New("enough")
 	cancel(cause)
+
 	if err := <-done; !errors.Is(err, cause) {
 		t.Errorf("%v", err)
 	}
@@ -143,28 +164,42 @@ func TestClientEndsWithItsContext(t *testing.T) {
 func TestClientRetriesCutConnections(t *testing.T) {
 	w := newTestCluster(t, Config{}, Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write})
+
 	for i := range 100 {
 		mustPut(t, w.store, "ns", fmt.Sprintf("p%d", i), []byte(strings.Repeat("data", 1000)))
 	}
+
 	var proxy *connCutter
 	tr := w.httpClient("n1").Transport.(*http.Transport)
 	tr.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
 		conn, err := (&net.Dialer{}).DialContext(ctx, network, addr)
 		return proxy.wrap(conn), err
 	}
+
 	tr.DisableKeepAlives = true
-	c, err := blob.NewClient(&http.Client{Transport: tr}, []string{w.url}, "ns", blob.Options{MinBackoff: time.Millisecond, Wait: time.Minute})
+	c, err := blob.NewClient(
+		&http.Client{Transport: tr},
+		[]string{w.url},
+		"ns",
+		blob.Options{MinBackoff: time.Millisecond, Wait: time.Minute},
+	)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for name, do := range map[string]func() error{
 		"listing": func() error {
 			n := 0
-			err := c.List(t.Context(), "", func(blob.Info) error { n++; return nil })
+			err := c.List(t.Context(), "", func(blob.Info) error {
+				n++
+				return nil
+			})
+
 			all, listErr := w.store.List("ns", "", time.Time{})
 			if listErr != nil || n != len(all) {
 				t.Errorf("%d blobs of %d are listed, %v", n, len(all), listErr)
 			}
+
 			return err
 		},
 		"blob": func() error {
@@ -173,6 +208,7 @@ func TestClientRetriesCutConnections(t *testing.T) {
 			if got.Len() != 4000 {
 				t.Errorf("%d bytes", got.Len())
 			}
+
 			return err
 		},
 		"lost answer": func() error {
@@ -194,6 +230,7 @@ func (c *connCutter) wrap(conn net.Conn) net.Conn {
 	if len(c.cuts) == 0 {
 		return conn
 	}
+
 	n := c.cuts[0]
 	c.cuts = c.cuts[1:]
 	return &cutConn{conn, n}
@@ -208,6 +245,7 @@ func (c *cutConn) Read(p []byte) (int, error) {
 	if c.left <= 0 {
 		return 0, errors.Join(io.ErrUnexpectedEOF, c.Close())
 	}
+
 	n, err := c.Conn.Read(p[:min(len(p), c.left)])
 	c.left -= n
 	return n, err

@@ -50,7 +50,11 @@ type period struct{ from, to int64 }
 // newClock returns the clock of the store in dir.
 func newClock(dir string, hostNow func() time.Time, passed func() time.Duration, log hclog.Logger) *clock {
 	return &clock{
-		hostNow: hostNow, passed: passed, path: filepath.Join(dir, "clock"), log: log, began: hostNow().Round(0).Add(-passed()),
+		hostNow: hostNow,
+		passed:  passed,
+		path:    filepath.Join(dir, "clock"),
+		log:     log,
+		began:   hostNow().Round(0).Add(-passed()),
 	}
 }
 
@@ -70,6 +74,7 @@ func (c *clock) open(newest time.Time) error {
 	if ignoreMissing(err) != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	last := newest
 	var since, until, noted int64
 	text := bytes.NewReader(data)
@@ -85,14 +90,19 @@ func (c *clock) open(newest time.Time) error {
 			c.earlier = append(c.earlier, p)
 		}
 	}
+
 	now := c.now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	away := now.Sub(last)
 	if !last.IsZero() && (away < -maxClockDrift || away > maxClosed) {
-		c.log.Info("the storage was off for long or this host's clock was changed: blobs don't age by the difference", "difference", away)
+		c.log.Info(
+			"the storage was off for long or this host's clock was changed: blobs don't age by the difference",
+			"difference", away)
 		c.set(now, last)
 	}
+
 	return nil
 }
 
@@ -100,6 +110,7 @@ func (c *clock) open(newest time.Time) error {
 func (c *clock) now() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	now := c.began.Add(c.passed())
 	hostNow := c.hostNow().Round(0)
 	if off := hostNow.Sub(now); off.Abs() > maxClockDrift {
@@ -108,6 +119,7 @@ func (c *clock) now() time.Time {
 		c.set(hostNow, now)
 		return hostNow
 	}
+
 	return now
 }
 
@@ -135,17 +147,21 @@ func (c *clock) write(now time.Time) error {
 	for _, p := range c.earlier {
 		text = fmt.Appendf(text, "%d %d\n", p.from, p.to)
 	}
-	return ignoreMissing(agent.WriteFile(c.path, text, 0o600)) // the directory may have been removed, as at the end of a test
+
+	// the directory may have been removed, as at the end of a test
+	return ignoreMissing(agent.WriteFile(c.path, text, 0o600))
 }
 
 // age returns the least time that can have passed since at.
 func (c *clock) age(now time.Time, at int64) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	end := now.UnixNano()
 	if at >= c.since && (at <= end || at > c.until) {
 		return time.Duration(end - at)
 	}
+
 	age := end - c.since
 	for _, p := range slices.Backward(c.earlier) {
 		if at >= p.from { // it may be later than p.to, as a crashed process didn't record its end
@@ -153,6 +169,7 @@ func (c *clock) age(now time.Time, at int64) time.Duration {
 		}
 		age += p.to - p.from
 	}
+
 	return time.Duration(age)
 }
 
@@ -166,5 +183,6 @@ func (s *Store) openClock() error {
 			}
 		}
 	}
+
 	return errors.Join(s.clock.open(newest), s.clock.note())
 }

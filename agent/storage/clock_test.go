@@ -22,7 +22,12 @@ type host struct {
 func (h *host) start() {
 	h.t.Helper()
 	h.up = h.truth
-	h.clock = newClock(h.dir, func() time.Time { return h.truth.Add(h.off) }, func() time.Duration { return h.truth.Sub(h.up) }, hclog.NewNullLogger())
+	h.clock = newClock(
+		h.dir,
+		func() time.Time { return h.truth.Add(h.off) },
+		func() time.Duration { return h.truth.Sub(h.up) },
+		hclog.NewNullLogger(),
+	)
 	if err := h.clock.open(time.Time{}); err != nil {
 		h.t.Fatal(err)
 	}
@@ -39,6 +44,7 @@ func TestClockChanges(t *testing.T) {
 			stamp int64
 			at    time.Time
 		}
+
 		var all []stored
 		var did []string
 		tell := func(what string, d time.Duration) { did = append(did, fmt.Sprint(what, " ", d.Round(time.Minute))) }
@@ -51,6 +57,7 @@ func TestClockChanges(t *testing.T) {
 				}
 			}
 		}
+
 		h.start()
 		for range 40 {
 			wait := time.Duration(random.Int64N(int64(50 * time.Minute)))
@@ -66,6 +73,7 @@ func TestClockChanges(t *testing.T) {
 				if by < 0 || by > maxClosed {
 					h.off += by // a smaller lead looks the same as having been off
 				}
+
 				h.truth = h.truth.Add(wait)
 				h.start()
 				tell("off for some time, then ahead by", h.off)
@@ -73,17 +81,21 @@ func TestClockChanges(t *testing.T) {
 				h.truth = h.truth.Add(wait)
 				tell("passed", wait)
 			}
+
 			check()
 			if err := h.clock.note(); err != nil { // done every hour
 				t.Fatal(err)
 			}
+
 			now := h.clock.now()
 			all = append(all, stored{now.UnixNano(), h.truth})
 		}
+
 		h.off = 0
 		if off := h.clock.now().Sub(h.truth).Abs(); off > maxClockDrift {
 			t.Fatalf("seed %d: %v wrong after %q", seed, off, did)
 		}
+
 		old := map[int64]bool{}
 		for range 2 { // a blob dated into this period by a wrong clock starts to age only then
 			h.truth = h.truth.Add(least + maxClockDrift)
@@ -91,6 +103,7 @@ func TestClockChanges(t *testing.T) {
 				old[b.stamp] = old[b.stamp] || h.clock.age(h.clock.now(), b.stamp) >= least
 			}
 		}
+
 		for _, b := range all {
 			if !old[b.stamp] {
 				t.Fatalf("seed %d: a blob stored %v ago can't be deleted after %q", seed, h.truth.Sub(b.at), did)
@@ -110,10 +123,12 @@ func TestStorageIsOffAtNight(t *testing.T) {
 		if err := h.clock.note(); err != nil {
 			t.Fatal(err)
 		}
+
 		last := h.clock.now().Add(time.Minute).UnixNano() // before a crash
 		if age := h.clock.age(h.clock.now(), stored); age != days*on {
 			t.Errorf("day %d: a blob is %v old after %v", days, age, days*on)
 		}
+
 		h.truth = h.truth.Add(day - on)
 		h.start()
 		if age := h.clock.age(h.clock.now(), last); age != 0 {

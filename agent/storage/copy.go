@@ -55,10 +55,12 @@ func (c *copyRun) run(ctx context.Context) error {
 	if err := c.checkSameRepository(ctx); err != nil {
 		return err
 	}
+
 	theirs, err := c.source.ListAll(ctx)
 	if err != nil {
 		return err
 	}
+
 	wanted, differing, err := c.compare(theirs)
 	if err != nil {
 		return err
@@ -75,6 +77,7 @@ func (c *copyRun) run(ctx context.Context) error {
 	if c.repair {
 		return nil
 	}
+
 	return c.prune(ctx, theirs)
 }
 
@@ -110,14 +113,17 @@ func (c *copyRun) compare(theirs []blob.Info) (wanted, differing []blob.Info, er
 	if err != nil {
 		return nil, nil, err
 	}
+
 	have := make(map[string]blob.Info, len(mine))
 	for _, info := range mine {
 		have[info.Name] = info
 	}
+
 	lost := make(map[string]bool)
 	for _, name := range c.store.Lost(c.ns) {
 		lost[name] = true
 	}
+
 	for _, info := range theirs {
 		is, here := have[info.Name]
 		switch {
@@ -130,6 +136,7 @@ func (c *copyRun) compare(theirs []blob.Info) (wanted, differing []blob.Info, er
 			c.done.TotalBytes += info.Size
 		}
 	}
+
 	slices.SortStableFunc(wanted, func(a, b blob.Info) int { return cmp.Compare(rank(a.Name), rank(b.Name)) })
 	return wanted, differing, nil
 }
@@ -145,16 +152,19 @@ func rank(name string) int {
 func (c *copyRun) fetchAll(ctx context.Context, wanted []blob.Info) error {
 	group, inner := errgroup.WithContext(ctx)
 	group.SetLimit(fetchers)
+
 	for _, info := range wanted {
 		if inner.Err() != nil {
 			break
 		}
+
 		group.Go(func() (err error) {
 			defer panics.Recover(func(caught error) { err = caught })
 
 			return c.fetch(inner, info.Name, false)
 		})
 	}
+
 	return errors.Join(group.Wait(), context.Cause(ctx))
 }
 
@@ -164,15 +174,25 @@ func (c *copyRun) fetch(ctx context.Context, name string, replace bool) error {
 	var size int64
 	err := c.source.Fetch(ctx, name, func(info blob.Info, body io.Reader) error {
 		size = info.Size
-		_, err := c.store.Put(Offer{Namespace: c.ns, Name: name, Size: info.Size, Sum: info.Sum, Created: info.Created,
-			Quota: c.quota, Replace: replace}, c.throttle.reader(ctx, body))
+		_, err := c.store.Put(Offer{
+			Namespace: c.ns,
+			Name:      name,
+			Size:      info.Size,
+			Sum:       info.Sum,
+			Created:   info.Created,
+			Quota:     c.quota,
+			Replace:   replace,
+		}, c.throttle.reader(ctx, body))
 		if errors.Is(err, errChecksum) {
 			return fmt.Errorf("%w: %w", blob.ErrDamaged, err)
 		}
+
 		return err
 	})
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	switch {
 	case errors.Is(err, blob.ErrDamaged):
 		c.report.Refused++
@@ -183,11 +203,13 @@ func (c *copyRun) fetch(ctx context.Context, name string, replace bool) error {
 	case err != nil:
 		return err
 	}
+
 	c.done.Phase, c.done.Item = "copy", name
 	c.done.Files++
 	c.done.Bytes += size
 	c.done.Uploaded += size
 	c.progress(c.done)
+
 	return nil
 }
 
@@ -203,6 +225,7 @@ func (c *copyRun) settle(ctx context.Context, differing []blob.Info) error {
 		if err != nil {
 			return err
 		}
+
 		mine, err := stat(c.store, c.ns, info.Name)
 		switch {
 		case isLost(err):
@@ -219,6 +242,7 @@ func (c *copyRun) settle(ctx context.Context, differing []blob.Info) error {
 			c.tell(info.Name, "the source has different content under this name; the content here is kept")
 		}
 	}
+
 	return nil
 }
 
@@ -235,10 +259,12 @@ func (c *copyRun) prune(ctx context.Context, theirs []blob.Info) error {
 	for _, info := range theirs {
 		there[info.Name] = true
 	}
+
 	mine, err := c.store.List(c.ns, "", time.Time{})
 	if err != nil {
 		return err
 	}
+
 	if c.trim != catalog.TrimNone && len(theirs) > 0 {
 		// Lost blobs that the source doesn't have or miss either were pruned or given up there.
 		gone := slices.DeleteFunc(c.store.Lost(c.ns), func(name string) bool { return there[name] })
@@ -246,6 +272,7 @@ func (c *copyRun) prune(ctx context.Context, theirs []blob.Info) error {
 			return err
 		}
 	}
+
 	var extra []blob.Info
 	var all, bytes int64
 	for _, info := range mine {
@@ -255,20 +282,29 @@ func (c *copyRun) prune(ctx context.Context, theirs []blob.Info) error {
 			bytes += info.Size
 		}
 	}
+
 	c.report.Extra = int64(len(extra))
 	if c.trim == catalog.TrimNone || len(extra) == 0 {
 		return nil
 	}
+
 	if c.trim == catalog.TrimBounded && (bytes > all/trimShare || len(theirs) == 0) {
-		c.tell(c.ns, fmt.Sprintf("the source has lost or pruned %d blobs with %d of %d bytes; they are kept here until a user confirms their removal",
+		c.tell(c.ns, fmt.Sprintf(
+			"the source has lost or pruned %d blobs with %d of %d bytes; "+
+				"they are kept here until a user confirms their removal",
 			len(extra), bytes, all))
 		return nil
 	}
+
 	kind, left := depletedKind(mine, extra)
 	if c.trim == catalog.TrimBounded && kind != "" {
-		c.tell(c.ns, fmt.Sprintf("the source has lost or pruned nearly all %s blobs, %d bytes would be left; they are kept here until a user confirms their removal", kind, left))
+		c.tell(c.ns, fmt.Sprintf(
+			"the source has lost or pruned nearly all %s blobs, %d bytes would be left; "+
+				"they are kept here until a user confirms their removal",
+			kind, left))
 		return nil
 	}
+
 	for _, info := range extra {
 		err := c.store.Delete(c.ns, info.Name, false)
 		if errors.Is(err, blob.ErrYoung) || errors.Is(err, blob.ErrMissing) {
@@ -277,9 +313,11 @@ func (c *copyRun) prune(ctx context.Context, theirs []blob.Info) error {
 		if err != nil {
 			return err
 		}
+
 		c.report.Trimmed++
 		c.report.Extra--
 	}
+
 	return nil
 }
 
@@ -292,14 +330,17 @@ func depletedKind(all, without []blob.Info) (kind string, left int64) {
 		before[kindOf(info.Name)] += info.Size
 		stays[kindOf(info.Name)] += info.Size
 	}
+
 	for _, info := range without {
 		stays[kindOf(info.Name)] -= info.Size
 	}
+
 	for _, kind := range []string{"data", "directory", "index"} {
 		if stays[kind] < before[kind]/stayShare || before[kind] > 0 && stays[kind] == 0 {
 			return kind, stays[kind]
 		}
 	}
+
 	return "", 0
 }
 
@@ -313,5 +354,6 @@ func kindOf(name string) string {
 	case 'x', 'n', 'm':
 		return "index"
 	}
+
 	return ""
 }

@@ -29,18 +29,26 @@ func twoStorages(t *testing.T, opt storage.Options) (a, b *storagetest.Storage) 
 	opt.MinAge = time.Nanosecond
 	a = storagetest.Start(t, opt)
 	b = a.Beside("storage2", opt)
+
 	for i := range 8 {
 		put(t, a, fmt.Sprint("p", i), bytes.Repeat([]byte{byte(i)}, 10_000))
 	}
+
 	put(t, a, "kopia.repository", []byte("format"))
 	put(t, a, "x1", []byte("index"))
 	put(t, a, "session", []byte("a mark"))
+
 	return a, b
 }
 
 func put(t *testing.T, s *storagetest.Storage, name string, data []byte) {
 	t.Helper()
-	_, err := s.Store.Put(storage.Offer{Namespace: ns, Name: name, Size: int64(len(data)), Sum: sha256.Sum256(data)}, bytes.NewReader(data))
+	_, err := s.Store.Put(storage.Offer{
+		Namespace: ns,
+		Name:      name,
+		Size:      int64(len(data)),
+		Sum:       sha256.Sum256(data),
+	}, bytes.NewReader(data))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,6 +61,7 @@ func all(t *testing.T, s *storagetest.Storage, asOf time.Time) map[string]string
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	found := map[string]string{}
 	for _, info := range list {
 		r, err := s.Store.GetAsOf(ns, info.Name, asOf)
@@ -63,8 +72,10 @@ func all(t *testing.T, s *storagetest.Storage, asOf time.Time) map[string]string
 		if err := errors.Join(err, r.Close()); err != nil {
 			t.Fatal(err)
 		}
+
 		found[info.Name] = fmt.Sprintf("%d %x", r.Created.UnixNano(), data)
 	}
+
 	return found
 }
 
@@ -75,6 +86,7 @@ func same(t *testing.T, what string, want, got map[string]string) {
 			t.Errorf("%s: %s is missing or different", what, name)
 		}
 	}
+
 	for name := range got {
 		if _, ok := want[name]; !ok {
 			t.Errorf("%s: %s should not exist", what, name)
@@ -89,6 +101,7 @@ func file(t *testing.T, s *storagetest.Storage, name string) string {
 	if err != nil || len(found) != 1 {
 		t.Fatalf("%s: %v %v", name, found, err)
 	}
+
 	return found[0]
 }
 
@@ -100,6 +113,7 @@ func flip(t *testing.T, s *storagetest.Storage, name string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	data[len(data)-1] ^= 1
 	if err := os.WriteFile(path, data, 0o600); err != nil {
 		t.Fatal(err)
@@ -112,6 +126,7 @@ func TestCopyKeepsTimes(t *testing.T) {
 	if err != nil || out.Copy.Blobs != 10 || out.Stats.Files != 10 || len(out.Warnings) > 0 {
 		t.Fatalf("%+v %+v %v", out, out.Copy, err)
 	}
+
 	want := all(t, a, time.Time{})
 	delete(want, "session")
 	same(t, "the copy", want, all(t, b, time.Time{}))
@@ -122,6 +137,7 @@ func TestCopyKeepsTimes(t *testing.T) {
 	if err != nil || out.Stats.Files != 1 {
 		t.Fatalf("the second copy fetched %d blobs: %v", out.Stats.Files, err)
 	}
+
 	same(t, "the copy as of before", want, all(t, b, middle))
 	out, err = b.Copy(t.Context(), a, ns)
 	if err != nil || out.Stats.Files != 0 || out.Copy.Blobs != 11 {
@@ -131,7 +147,10 @@ func TestCopyKeepsTimes(t *testing.T) {
 
 func TestCopyNeedsTheRightToRead(t *testing.T) {
 	a, b := twoStorages(t, storage.Options{})
-	_, err := b.Copy(t.Context(), a, ns, func(*fsm.Order) { a.Allow(b.ID, ns, 0); a.Allow("other", ns, storage.Read) })
+	_, err := b.Copy(t.Context(), a, ns, func(*fsm.Order) {
+		a.Allow(b.ID, ns, 0)
+		a.Allow("other", ns, storage.Read)
+	})
 	if !errors.Is(err, blob.ErrForbidden) {
 		t.Errorf("without a grant: %v", err)
 	}
@@ -155,9 +174,11 @@ func TestCopyResumes(t *testing.T) {
 			h.ServeHTTP(w, r)
 		})
 	})
+
 	if _, err := b.Copy(ctx, a, ns); !errors.Is(err, stop) {
 		t.Fatalf("a copy that was cancelled: %v", err)
 	}
+
 	here := len(all(t, b, time.Time{}))
 	a.Wrap(nil)
 	b.Reopen() // like a crash
@@ -182,15 +203,18 @@ func TestCopyFromDamagedSource(t *testing.T) {
 	if _, err := b.Copy(t.Context(), a, ns); err != nil {
 		t.Fatal(err)
 	}
+
 	want := all(t, b, time.Time{})
 	if err := a.Store.Delete(ns, "kopia.repository", false); err != nil {
 		t.Fatal(err)
 	}
+
 	put(t, a, "kopia.repository", []byte("another key"))
 	out, err = b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimAll })
 	if err != nil || out.Copy.Differ != 1 || len(out.Warnings) != 1 {
 		t.Errorf("a source with other bytes: %+v %v", out.Copy, err)
 	}
+
 	same(t, "the copy", want, all(t, b, time.Time{}))
 }
 
@@ -199,8 +223,10 @@ func TestCopyTrim(t *testing.T) {
 	if _, err := b.Copy(t.Context(), a, ns); err != nil {
 		t.Fatal(err)
 	}
+
 	whole := all(t, b, time.Time{})
 	before := time.Now()
+
 	for i, trim := range []catalog.Trim{catalog.TrimNone, catalog.TrimBounded} {
 		err := a.Store.Delete(ns, "p0", false)
 		if i == 0 && err != nil {
@@ -211,11 +237,13 @@ func TestCopyTrim(t *testing.T) {
 			t.Errorf("trim %q: %+v %v", trim, out.Copy, err)
 		}
 	}
+
 	for i := 1; i < 6; i++ { // more than a prune removes
 		if err := a.Store.Delete(ns, fmt.Sprint("p", i), false); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimBounded })
 	if err != nil || out.Copy.Trimmed != 0 || out.Copy.Extra != 5 || len(out.Warnings) != 1 {
 		t.Errorf("a source that lost most: %+v %v", out.Copy, err)
@@ -224,6 +252,7 @@ func TestCopyTrim(t *testing.T) {
 	if err != nil || out.Copy.Trimmed != 5 {
 		t.Errorf("confirmed by a user: %+v %v", out.Copy, err)
 	}
+
 	same(t, "what was trimmed, as of before", whole, all(t, b, before))
 }
 
@@ -234,19 +263,26 @@ func TestCopyKeepsSomeOfEachKind(t *testing.T) {
 		put(t, a, "q1", bytes.Repeat([]byte("d"), 300))
 		put(t, a, "q2", bytes.Repeat([]byte("d"), 90))
 		put(t, a, "x2", bytes.Repeat([]byte("i"), 40))
+
 		if _, err := b.Copy(t.Context(), a, ns); err != nil {
 			t.Fatal(err)
 		}
+
 		for _, name := range goes {
 			if err := a.Store.Delete(ns, name, false); err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		bounded := func(o *fsm.Order) { o.Trim = catalog.TrimBounded }
 		out, err := b.Copy(t.Context(), a, ns, bounded)
-		if err != nil || out.Copy.Trimmed != 0 || int(out.Copy.Extra) != len(goes) || len(goes) > 0 && !strings.Contains(out.Warnings[0], kind+" blobs") {
+		if err != nil ||
+			out.Copy.Trimmed != 0 ||
+			int(out.Copy.Extra) != len(goes) ||
+			len(goes) > 0 && !strings.Contains(out.Warnings[0], kind+" blobs") {
 			t.Errorf("%s: %+v %q %v", kind, out.Copy, out.Warnings, err)
 		}
+
 		put(t, a, "x3", bytes.Repeat([]byte("i"), 45)) // replaces two
 		put(t, a, "q3", bytes.Repeat([]byte("d"), 300))
 		out, err = b.Copy(t.Context(), a, ns, bounded)
@@ -261,6 +297,7 @@ func TestCopyToFullDisk(t *testing.T) {
 	b.Allow("m1", ns, storage.Read)
 	b.Quota(ns, 1)
 	b.Store = reopened(t, b, storage.Options{KeepFree: 1 << 60})
+
 	out, err := b.Copy(t.Context(), a, ns)
 	if !errors.Is(err, blob.ErrNoRoom) || out.Copy.Blobs != 0 {
 		t.Errorf("a full disk: %+v %v", out.Copy, err)
@@ -274,11 +311,13 @@ func reopened(t *testing.T, s *storagetest.Storage, opt storage.Options) *storag
 	if err := s.Store.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	store, err := storage.Open(s.Dir, opt, quiet())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = store.Close() })
+
 	return store
 }
 

@@ -16,9 +16,11 @@ func (s *Store) forget(ns, name string) error {
 	sp := s.spaces[ns]
 	lost := sp != nil && sp.lost[name] != ""
 	s.mu.RUnlock()
+
 	if !lost {
 		return fmt.Errorf("%w: %s", blob.ErrMissing, name)
 	}
+
 	if _, err := os.Lstat(s.path(ns, name)); err == nil {
 		if err := s.quarantine(ns, s.path(ns, name)); err != nil {
 			return err
@@ -26,12 +28,15 @@ func (s *Store) forget(ns, name string) error {
 	} else if ignoreMissing(err) != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	s.ledger.note('-', ns, name)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	sp.removeDamagedFile(name)
 	delete(sp.lost, name)
 	s.log.Warn("gave up a lost blob", "namespace", ns, "blob", name)
+
 	return nil
 }
 
@@ -43,6 +48,7 @@ func (s *Store) GiveUp(ctx context.Context, ns string, names []string, t Throttl
 		if err := sc.check(ctx, name); err != nil {
 			return n, err
 		}
+
 		gone, err := s.giveUp(ns, name)
 		if err != nil {
 			return n, fmt.Errorf("give up blob %s: %w", name, err)
@@ -51,6 +57,7 @@ func (s *Store) GiveUp(ctx context.Context, ns string, names []string, t Throttl
 			n++
 		}
 	}
+
 	return n, nil
 }
 
@@ -59,8 +66,10 @@ func (s *Store) giveUp(ns, name string) (bool, error) {
 	lock := s.commit(ns, name)
 	lock.Lock()
 	defer lock.Unlock()
+
 	if _, back := s.lookup(ns, name); back {
 		return false, nil
 	}
+
 	return true, s.forget(ns, name)
 }

@@ -25,6 +25,7 @@ func checkLost(t *testing.T, s *storagetest.Storage, names ...string) {
 		if err != nil || !slices.Equal(lost, names) || u.Lost != len(names) || u.Damaged != 0 {
 			t.Errorf("%v is lost, want %v: %+v %v", lost, names, u, err)
 		}
+
 		s.Reopen()
 	}
 }
@@ -35,26 +36,38 @@ func TestGiveUp(t *testing.T) {
 	if _, err := b.Copy(t.Context(), a, ns); err != nil {
 		t.Fatal(err)
 	}
+
 	back, err := os.ReadFile(file(t, a, "p5"))
 	place := file(t, a, "p5")
-	err = errors.Join(err, os.Remove(file(t, a, "p4")), os.Remove(place), os.Remove(file(t, b, "p4")), os.Truncate(file(t, a, "p2"), 3))
+	err = errors.Join(err, os.Remove(file(t, a, "p4")), os.Remove(place),
+		os.Remove(file(t, b, "p4")), os.Truncate(file(t, a, "p2"), 3))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	a.Reopen()
 	b.Reopen()
 	trim := func(o *fsm.Order) { o.Trim = catalog.TrimBounded }
 	if _, err := b.Copy(t.Context(), a, ns, trim); err != nil {
 		t.Fatal(err)
 	}
+
 	checkLost(t, b, "p4")
 	if err := os.WriteFile(place, back, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := a.Do(t.Context(), fsm.Order{ID: "one", Kind: fsm.ScrubOrder, Role: grid.RoleStorage, GiveUp: true, Repository: &fsm.RepositoryAccess{Namespace: ns}})
+
+	out, err := a.Do(t.Context(), fsm.Order{
+		ID:         "one",
+		Kind:       fsm.ScrubOrder,
+		Role:       grid.RoleStorage,
+		GiveUp:     true,
+		Repository: &fsm.RepositoryAccess{Namespace: ns},
+	})
 	if err != nil || out.Stats.Deleted != 2 || out.Copy.Lost != 0 {
 		t.Fatalf("%+v %+v %v", out.Stats, out.Copy, err)
 	}
+
 	checkLost(t, a)
 	if _, err := a.Store.Stat(ns, "p5"); err != nil {
 		t.Errorf("a restored blob: %v", err)
@@ -65,10 +78,12 @@ func TestGiveUp(t *testing.T) {
 	if _, err := b.Copy(t.Context(), a, ns); err != nil {
 		t.Fatal(err)
 	}
+
 	checkLost(t, b, "p4") // without a trim the copy keeps expecting it
 	if _, err := b.Copy(t.Context(), a, ns, trim); err != nil {
 		t.Fatal(err)
 	}
+
 	checkLost(t, b)
 }
 
@@ -78,6 +93,7 @@ func TestDeleteLostBlob(t *testing.T) {
 	if err := errors.Join(os.Remove(file(t, a, "p4")), os.Truncate(file(t, a, "p2"), 3)); err != nil {
 		t.Fatal(err)
 	}
+
 	a.Reopen()
 	for _, name := range []string{"p4", "p2"} {
 		if err := a.Store.Delete(ns, name, false); err != nil {
@@ -87,9 +103,11 @@ func TestDeleteLostBlob(t *testing.T) {
 			t.Errorf("%s again: %v", name, err)
 		}
 	}
+
 	if err := a.Store.Delete(ns, "never", false); !errors.Is(err, blob.ErrMissing) {
 		t.Errorf("a blob that never existed: %v", err)
 	}
+
 	checkLost(t, a)
 }
 
@@ -106,14 +124,17 @@ func TestGiveUpStopsOnFailingDisk(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if _, err := a.Scrub(t.Context(), ns, "one"); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, place := range places {
 		if err := os.Mkdir(place, 0o700); err != nil { // it can be opened, but not read
 			t.Fatal(err)
 		}
 	}
+
 	n, err := a.Store.GiveUp(t.Context(), ns, a.Store.Lost(ns), storage.Throttle{})
 	left := a.Store.Lost(ns)
 	if err == nil || n != 16 || len(left) != unreadable-16 {

@@ -28,13 +28,16 @@ func checkFormat(dir string) error {
 	if ignoreMissing(err) != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	first, _, _ := strings.Cut(string(data), "\n")
 	if version, ok := strings.CutPrefix(first, formatMark); ok {
 		return checkVersion(path, version, formatVersion)
 	}
 	if err == nil && strings.Trim(first, "\x00") != "" {
-		return fmt.Errorf("storage: %s does not contain the version of the store; it should read %q", path, formatMark+strconv.Itoa(formatVersion))
+		return fmt.Errorf("storage: %s does not contain the version of the store; it should read %q",
+			path, formatMark+strconv.Itoa(formatVersion))
 	}
+
 	return agent.WriteFile(path, fmt.Appendf(nil, "%s%d\n", formatMark, formatVersion), 0o600)
 }
 
@@ -44,8 +47,13 @@ func checkVersion(path, version string, known int) error {
 	if err != nil || n < 1 {
 		return fmt.Errorf("storage: %s: %q is not a version", path, version)
 	}
+
 	if n > known {
-		return fmt.Errorf("storage: %s %w (version %d, this program supports up to %d); install that version of bcm. Nothing was changed", path, errNewer, n, known)
+		return fmt.Errorf(
+			"storage: %s %w (version %d, this program supports up to %d); "+
+				"install that version of bcm. Nothing was changed",
+			path, errNewer, n, known)
 	}
+
 	return nil
 }

@@ -28,6 +28,7 @@ func TestTruncatedLedger(t *testing.T) {
 			s := openStore(t, dir, Options{})
 			mustPut(t, s, "ns", "p1", []byte("data"))
 			mustPut(t, s, "ns", "p2", []byte("data"))
+
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -35,15 +36,18 @@ func TestTruncatedLedger(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			_, err = f.WriteString(tail)
 			if err := errors.Join(err, f.Close(), os.Remove(s.path("ns", "p1"))); err != nil {
 				t.Fatal(err)
 			}
+
 			s = openStore(t, dir, Options{})
 			lost := s.Lost("ns")
 			if len(lost) != 1 || lost[0] != "p1" {
 				t.Errorf("%q are lost, want only p1", lost)
 			}
+
 			u, err := s.Usage()
 			if err != nil || u.Lost != 1 {
 				t.Errorf("usage %+v, %v", u, err)
@@ -58,6 +62,7 @@ func TestStoreWithoutVersionIsOpened(t *testing.T) {
 	dir := t.TempDir()
 	s := openStore(t, dir, Options{})
 	mustPut(t, s, "ns", "p1", []byte("data"))
+
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -65,15 +70,21 @@ func TestStoreWithoutVersionIsOpened(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	first, rest, _ := strings.Cut(string(ledger), "\n")
 	ns, name, _ := strings.Cut(first[1:], "/")
 	if first != "#bcm-ledger 1" || checkNames(ns, name) == nil {
 		t.Errorf("the first line of the ledger is %q", first)
 	}
-	err = errors.Join(os.Remove(filepath.Join(dir, "format")), os.WriteFile(filepath.Join(dir, "ledger"), []byte(rest), 0o600))
+
+	err = errors.Join(
+		os.Remove(filepath.Join(dir, "format")),
+		os.WriteFile(filepath.Join(dir, "ledger"), []byte(rest), 0o600),
+	)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s = openStore(t, dir, Options{})
 	if !bytes.Equal(content(t, s, "ns", "p1"), []byte("data")) || len(s.Lost("ns")) > 0 {
 		t.Error("the blob has changed")
@@ -97,10 +108,12 @@ func TestStoreOfNewerVersionIsRefused(t *testing.T) {
 			if err != nil {
 				return err
 			}
+
 			data[7] = '2'
 			return os.WriteFile(s.path("ns", "p1"), data, 0o600)
 		},
 	}
+
 	for name, write := range newer {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -110,6 +123,7 @@ func TestStoreOfNewerVersionIsRefused(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			before := all(t, dir)
 			_, err = Open(dir, Options{}, hclog.NewNullLogger())
 			if !errors.Is(err, errNewer) || !strings.Contains(err.Error(), "newer version of bcm") {
@@ -130,6 +144,7 @@ func all(t *testing.T, dir string) string {
 		if err != nil || d.IsDir() {
 			return err
 		}
+
 		data, err := os.ReadFile(path)
 		text.WriteString(path + " " + string(data) + "\n")
 		return err
@@ -137,5 +152,6 @@ func all(t *testing.T, dir string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return text.String()
 }

@@ -70,7 +70,13 @@ func (c *confirmed) of(peer, ns string) (grant Grant, known bool) {
 // Set replaces the table by one confirmed at the given time. The caller makes sure that it is
 // the current one: after a recovery of the cluster its version may be smaller.
 func (g *Grants) Set(t Table, at time.Time) {
-	next := &confirmed{version: t.Version, at: at, grants: map[grantee]Grant{}, quotas: map[string]int64{}}
+	next := &confirmed{
+		version: t.Version,
+		at:      at,
+		grants:  map[grantee]Grant{},
+		quotas:  map[string]int64{},
+	}
+
 	for _, grant := range t.Grants {
 		key := grantee{grant.Peer, grant.Namespace}
 		held := next.grants[key]
@@ -78,11 +84,14 @@ func (g *Grants) Set(t Table, at time.Time) {
 		if grant.Fence.Less(held.Fence) {
 			grant.Fence = held.Fence
 		}
+
 		next.grants[key] = grant
 	}
+
 	for ns, quota := range t.Quotas {
 		next.quotas[ns] = quota
 	}
+
 	g.now.Store(next)
 }
 
@@ -93,6 +102,7 @@ func (g *Grants) Confirm(version blob.Fence, at time.Time) {
 	if now == nil {
 		return
 	}
+
 	next := *now
 	next.version, next.at = version, at
 	g.now.Store(&next)
@@ -110,7 +120,13 @@ const (
 // decide checks whether the peer has the needed rights, for a request under the given fence. If
 // a newer table could allow the request, the verdict is unsure rather than a refusal, because a
 // node may learn of its order before the storage does.
-func (g *Grants) decide(peer, ns string, need Rights, fence blob.Fence, stale time.Duration, now time.Time) (verdict, string) {
+func (g *Grants) decide(
+	peer, ns string,
+	need Rights,
+	fence blob.Fence,
+	stale time.Duration,
+	now time.Time,
+) (verdict, string) {
 	table := g.now.Load()
 	switch {
 	case table == nil:
@@ -118,6 +134,7 @@ func (g *Grants) decide(peer, ns string, need Rights, fence blob.Fence, stale ti
 	case now.Sub(table.at) > stale:
 		return unsure, "this storage has had no contact with the cluster since " + table.at.UTC().Format(time.RFC3339)
 	}
+
 	grant, known := table.of(peer, ns)
 	switch {
 	case known && fence != (blob.Fence{}) && fence.Less(grant.Fence):
@@ -138,10 +155,12 @@ func (g *Grants) quota(ns string, rights Rights) int64 {
 	if table == nil || table.quotas[ns] <= 0 {
 		return 0
 	}
+
 	quota := table.quotas[ns]
 	if rights.has(Delete) {
 		quota += quota/20 + 64<<20
 	}
+
 	return quota
 }
 

@@ -20,6 +20,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, c call) {
 	if !ok {
 		return
 	}
+
 	b, err := s.cfg.Store.GetAsOf(c.ns, c.name, asOf)
 	if err != nil {
 		s.fail(w, c, err, blob.Info{})
@@ -30,6 +31,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, c call) {
 			s.cfg.Log.Error("could not close a blob", "blob", c.name, "error", err)
 		}
 	}()
+
 	describe(w, b.Info)
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Cache-Control", "no-store")
@@ -39,7 +41,12 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, c call) {
 // put stores a blob.
 func (s *Server) put(w http.ResponseWriter, r *http.Request, c call) {
 	exclusive := r.Header.Get("If-None-Match") != ""
-	offer := Offer{Namespace: c.ns, Name: c.name, Size: r.ContentLength}
+	offer := Offer{
+		Namespace: c.ns,
+		Name:      c.name,
+		Size:      r.ContentLength,
+	}
+
 	switch {
 	case exclusive && r.Header.Get("If-None-Match") != "*":
 		s.refuse(w, http.StatusBadRequest, blob.CodeInvalid, "If-None-Match can only be *")
@@ -48,27 +55,33 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, c call) {
 		s.refuse(w, http.StatusLengthRequired, blob.CodeInvalid, "Content-Length is required")
 		return
 	case r.ContentLength > s.cfg.MaxBlob:
-		s.refuse(w, http.StatusRequestEntityTooLarge, blob.CodeInvalid, "a blob may have at most "+strconv.FormatInt(s.cfg.MaxBlob, 10)+" bytes")
+		s.refuse(w, http.StatusRequestEntityTooLarge, blob.CodeInvalid,
+			"a blob may have at most "+strconv.FormatInt(s.cfg.MaxBlob, 10)+" bytes")
 		return
 	}
+
 	n, err := hex.Decode(offer.Sum[:], []byte(fixed(r.Header.Get(blob.HeaderSum), 64)))
 	if err != nil || n != 32 {
 		s.refuse(w, http.StatusBadRequest, blob.CodeInvalid, blob.HeaderSum+" is required: 64 hexadecimal digits")
 		return
 	}
+
 	rights := s.cfg.Grants.rights(c.peer, c.ns)
 	offer.Quota = s.cfg.Grants.quota(c.ns, rights)
 	offer.Replace = !exclusive && rights.has(Delete) && blob.Replaceable(c.name)
 	info, err := s.cfg.Store.Put(offer, &deadlineReader{r.Body, w, s})
 	s.extendDeadline(w) // receiving and syncing may have used up the deadline
+
 	if err != nil {
 		if errors.Is(err, blob.ErrExists) && exclusive {
 			s.exists(w, http.StatusPreconditionFailed, info)
 			return
 		}
+
 		s.fail(w, c, err, info)
 		return
 	}
+
 	describe(w, info)
 	w.WriteHeader(http.StatusCreated)
 }
@@ -80,10 +93,12 @@ func (s *Server) delete(w http.ResponseWriter, _ *http.Request, c call) {
 	if !mark && !s.admit(w, c, Delete) {
 		return
 	}
+
 	if err := s.cfg.Store.Delete(c.ns, c.name, mark); err != nil {
 		s.fail(w, c, err, blob.Info{})
 		return
 	}
+
 	w.WriteHeader(http.StatusNoContent)
 }
 
@@ -94,11 +109,13 @@ func (s *Server) asOf(w http.ResponseWriter, r *http.Request) (asOf time.Time, o
 	if text == "" {
 		return time.Time{}, true
 	}
+
 	asOf, err := time.Parse(time.RFC3339Nano, text)
 	if err != nil {
 		s.refuse(w, http.StatusBadRequest, blob.CodeInvalid, "as_of must be a time in the format of RFC 3339")
 		return time.Time{}, false
 	}
+
 	return asOf, true
 }
 
@@ -109,20 +126,27 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c call) {
 	if !ok {
 		return
 	}
+
 	all, err := s.cfg.Store.List(c.ns, query.Get("prefix"), asOf)
 	if err != nil {
 		s.fail(w, c, err, blob.Info{})
 		return
 	}
+
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Cache-Control", "no-store")
 	out := bufio.NewWriterSize(&deadlineWriter{w, s, new(atomic.Int64)}, 64<<10)
 	enc := json.NewEncoder(out)
 	for _, info := range all {
-		if enc.Encode(blob.Line{Name: info.Name, Size: info.Size, Created: info.Created.UnixNano()}) != nil {
+		if enc.Encode(blob.Line{
+			Name:    info.Name,
+			Size:    info.Size,
+			Created: info.Created.UnixNano(),
+		}) != nil {
 			return // disconnected; a client discards a list without its end mark
 		}
 	}
+
 	n := len(all)
 	if query.Has("lost") {
 		for _, name := range s.cfg.Store.Lost(c.ns) {
@@ -132,6 +156,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c call) {
 			n++
 		}
 	}
+
 	if enc.Encode(blob.Line{End: true, Count: n}) == nil {
 		_ = out.Flush() // likewise
 	}

@@ -33,6 +33,7 @@ func (h head) encode() []byte {
 	binary.BigEndian.PutUint64(b[16:], uint64(h.size))
 	copy(b[24:], h.sum[:])
 	binary.BigEndian.PutUint32(b[56:], crc32.Checksum(b[:56], crc32.MakeTable(crc32.Castagnoli)))
+
 	return b
 }
 
@@ -46,6 +47,7 @@ func readHead(r io.Reader, fileSize int64) (head, error) {
 		}
 		return head{}, err
 	}
+
 	if bytes.Equal(b[:7], headMagic[:7]) && b[7] > headMagic[7] && b[7] <= '9' {
 		return head{}, errNewer // a newer version can read it, so it must not go to the quarantine
 	}
@@ -55,13 +57,17 @@ func readHead(r io.Reader, fileSize int64) (head, error) {
 	if crc32.Checksum(b[:56], crc32.MakeTable(crc32.Castagnoli)) != binary.BigEndian.Uint32(b[56:]) {
 		return head{}, fmt.Errorf("%w: the header has a wrong checksum", errDamaged)
 	}
+
 	h := head{
 		created: time.Unix(0, int64(binary.BigEndian.Uint64(b[8:]))),
 		size:    int64(binary.BigEndian.Uint64(b[16:])),
 	}
+
 	copy(h.sum[:], b[24:])
 	if h.size < 0 || fileSize != headSize+h.size {
-		return head{}, fmt.Errorf("%w: the file has %d bytes of content, its header says %d", errDamaged, fileSize-headSize, h.size)
+		return head{}, fmt.Errorf("%w: the file has %d bytes of content, its header says %d",
+			errDamaged, fileSize-headSize, h.size)
 	}
+
 	return h, nil
 }

@@ -14,8 +14,8 @@ import (
 const (
 	// tidyEvery is how often a [Housekeeper] looks at the store.
 	tidyEvery = 5 * time.Second
-	// reportEvery is the minimum time between two reports of changed sizes, because each is an entry
-	// in the replicated log. It is also the pause after a failure.
+	// reportEvery is the minimum time between two reports of changed sizes, because each is an
+	// entry in the replicated log. It is also the pause after a failure.
 	reportEvery = 30 * time.Second
 )
 
@@ -88,6 +88,7 @@ func (h *Housekeeper) Run(ctx context.Context) error {
 				pause = reportEvery
 			}
 		}
+
 		timer.Reset(pause)
 	}
 }
@@ -129,11 +130,13 @@ func (h *Housekeeper) purgeDue(ctx context.Context, items []usage.Release) {
 		if err == nil {
 			err = h.store.purge(ns)
 		}
+
 		if err != nil {
 			h.store.log.Warn("old copy not deleted", "namespace", ns, "error", err)
 			h.failedAt[ns] = time.Now()
 			continue
 		}
+
 		h.store.log.Info("old copy deleted", "namespace", ns, "bytes", stored.Used)
 	}
 

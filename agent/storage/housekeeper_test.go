@@ -32,7 +32,13 @@ type keptStore struct {
 
 func newKeptStore(t *testing.T, opt Options) *keptStore {
 	opt.Clock = time.Now
-	k := &keptStore{t: t, dir: t.TempDir(), opt: opt, known: map[string]usage.Report{}}
+	k := &keptStore{
+		t:     t,
+		dir:   t.TempDir(),
+		opt:   opt,
+		known: map[string]usage.Report{},
+	}
+
 	k.start()
 
 	return k
@@ -45,7 +51,11 @@ func (k *keptStore) start() {
 	ctx, cancel := context.WithCancel(k.t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { _ = k.keeper.Run(ctx) })
-	k.stop = func() { cancel(); running.Wait() }
+	k.stop = func() {
+		cancel()
+		running.Wait()
+	}
+
 	k.t.Cleanup(k.stop)
 }
 
@@ -64,6 +74,7 @@ func (k *keptStore) apply(_ context.Context, cmd fsm.Command) error {
 	if k.refuse {
 		return errors.New("refused")
 	}
+
 	if c, ok := cmd.(*catalogcmd.ReportUsage); ok {
 		k.entries++
 		for _, r := range c.Reports {
@@ -89,15 +100,22 @@ func TestOldCopyIsKeptForItsTime(t *testing.T) {
 		event  func(k *keptStore)
 		want   int // minutes
 	}{
-		"nothing":         {1, func(*keptStore) {}, 10},
-		"young blobs":     {20 * time.Minute, func(*keptStore) {}, 20},
-		"restart":         {1, func(k *keptStore) { k.restart(); k.order(1, true) }, 10},
+		"nothing":     {1, func(*keptStore) {}, 10},
+		"young blobs": {20 * time.Minute, func(*keptStore) {}, 20},
+		"restart": {1, func(k *keptStore) {
+			k.restart()
+			k.order(1, true)
+		}, 10},
 		"no orders":       {1, (*keptStore).restart, never},
 		"new blob":        {1, func(k *keptStore) { mustPut(k.t, k.store, "old", "p2", []byte("new")) }, 15},
 		"another release": {1, func(k *keptStore) { k.order(2, true) }, 15},
 		"still needed":    {1, func(k *keptStore) { k.order(1, false) }, never},
 		"moved back":      {1, func(k *keptStore) { k.keeper.follow(nil, 0) }, never},
-		"outdated order":  {1, func(k *keptStore) { k.mu.Lock(); k.refuse = true; k.mu.Unlock() }, never},
+		"outdated order": {1, func(k *keptStore) {
+			k.mu.Lock()
+			k.refuse = true
+			k.mu.Unlock()
+		}, never},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -119,6 +137,7 @@ func TestOldCopyIsKeptForItsTime(t *testing.T) {
 					}
 					time.Sleep(time.Minute)
 				}
+
 				if got != c.want {
 					t.Errorf("kept for %d minutes, want %d", got, c.want)
 				}
@@ -149,6 +168,7 @@ func TestSizesAreReportedSoonButRarely(t *testing.T) {
 			if got != 60 || k.entries < least || k.entries > most {
 				t.Errorf("%s: %d bytes in %d reports, want 60 in %d to %d", when, got, k.entries, least, most)
 			}
+
 			k.entries = 0
 		}
 
@@ -156,6 +176,7 @@ func TestSizesAreReportedSoonButRarely(t *testing.T) {
 			time.Sleep(4 * time.Second)
 			mustPut(t, k.store, "ns", fmt.Sprint("p", i), []byte("ab"))
 		}
+
 		time.Sleep(40 * time.Second)
 		expect("after a backup of two minutes", 1, 5)
 

@@ -23,6 +23,7 @@ func inodesOf(dir string) (Inodes, error) {
 	if st.Files == 0 {
 		return Inodes{}, nil
 	}
+
 	return Inodes{int64(st.Files), int64(st.Ffree)}, nil
 }
 
@@ -35,6 +36,11 @@ func (s *Store) checkInodes() error {
 	if err != nil || is.Total == 0 || is.Free > minFreeInodes {
 		return err
 	}
-	return &noRoom{blob.CodeFull, fmt.Sprintf("the storage's file system has %d free inodes left of %d (see df -i), though it may have free bytes",
-		is.Free, is.Total)}
+
+	return &noRoom{
+		blob.CodeFull,
+		fmt.Sprintf(
+			"the storage's file system has %d free inodes left of %d (see df -i), though it may have free bytes",
+			is.Free, is.Total),
+	}
 }

@@ -22,6 +22,7 @@ func TestStoreWithoutInodes(t *testing.T) {
 	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
 	s := openStore(t, filepath.Join(dir, "store"), Options{})
 	mustPut(t, s, "ns", "first", []byte("x"))
+
 	for i := 0; ; i++ {
 		is, err := s.Inodes()
 		if err != nil || is.Total != 300 {
@@ -34,6 +35,7 @@ func TestStoreWithoutInodes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	err := put(s, "ns", "second", []byte("x"))
 	if !errors.Is(err, blob.ErrNoRoom) || !strings.Contains(err.Error(), "free inodes") {
 		t.Errorf("without a free inode: %v", err)
@@ -41,5 +43,6 @@ func TestStoreWithoutInodes(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, "0")); err != nil {
 		t.Fatal(err)
 	}
+
 	mustPut(t, s, "ns", "second", []byte("x"))
 }

@@ -44,6 +44,7 @@ func readLedger(path string) (names map[blobKey]bool, err error) {
 		return nil, fmt.Errorf("storage: %w", err)
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
+
 	for lines := bufio.NewReaderSize(f, 64<<10); ; {
 		text, err := lines.ReadString('\n')
 		if errors.Is(err, io.EOF) {
@@ -52,6 +53,7 @@ func readLedger(path string) (names map[blobKey]bool, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("storage: %w", err)
 		}
+
 		text = strings.TrimSuffix(text, "\n")
 		if version, ok := strings.CutPrefix(text, ledgerMark); ok {
 			if err := checkVersion(path, version, ledgerVersion); err != nil {
@@ -59,6 +61,7 @@ func readLedger(path string) (names map[blobKey]bool, err error) {
 			}
 			continue
 		}
+
 		sign, ns, name := parseLine(text)
 		switch sign {
 		case '+':
@@ -74,10 +77,12 @@ func parseLine(text string) (sign byte, ns, name string) {
 	if text == "" {
 		return 0, "", ""
 	}
+
 	ns, name, _ = strings.Cut(text[1:], "/")
 	if checkNames(ns, name) != nil {
 		return 0, "", ""
 	}
+
 	return text[0], ns, name
 }
 
@@ -88,6 +93,7 @@ func newLedger(path string, names map[blobKey]bool) (*ledger, error) {
 	if err != nil {
 		return nil, fmt.Errorf("storage: %w", err)
 	}
+
 	out := bufio.NewWriter(f)
 	_, err = fmt.Fprintf(out, "%s%d\n", ledgerMark, ledgerVersion)
 	for k := range names {
@@ -96,6 +102,7 @@ func newLedger(path string, names map[blobKey]bool) (*ledger, error) {
 		}
 		_, err = fmt.Fprintf(out, "+%s/%s\n", k.ns, k.name)
 	}
+
 	err = errors.Join(err, out.Flush(), f.Sync())
 	if err == nil {
 		err = errors.Join(os.Rename(next, path), syncDir(filepath.Dir(path)))
@@ -103,6 +110,7 @@ func newLedger(path string, names map[blobKey]bool) (*ledger, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("storage: %w", err), f.Close())
 	}
+
 	return &ledger{file: f}, nil
 }
 
@@ -111,8 +119,10 @@ func (l *ledger) note(sign byte, ns, name string) {
 	if blob.Ephemeral(name) {
 		return
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	_, err := l.file.WriteString(string(sign) + ns + "/" + name + "\n")
 	if err != nil && l.done == nil {
 		l.done = err

@@ -23,6 +23,7 @@ func (s *Store) load() error {
 	if err := s.loadBlobs(); err != nil {
 		return err
 	}
+
 	for k := range names {
 		sp := s.space(k.ns)
 		_, there := sp.blobs[k.name]
@@ -31,6 +32,7 @@ func (s *Store) load() error {
 			sp.lost[k.name] = "missing"
 		}
 	}
+
 	clear(names)
 	for ns, sp := range s.spaces {
 		for name := range sp.blobs {
@@ -38,10 +40,12 @@ func (s *Store) load() error {
 				names[blobKey{ns, name}] = true
 			}
 		}
+
 		for name := range sp.lost {
 			names[blobKey{ns, name}] = true
 		}
 	}
+
 	s.ledger, err = newLedger(s.ledgerPath(), names)
 	return err
 }
@@ -53,8 +57,10 @@ func (s *Store) loadBlobs() error {
 	if err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	var group errgroup.Group
 	group.SetLimit(loaders)
+
 	for _, ns := range names {
 		if blob.CheckNamespace(ns.Name()) != nil || !ns.IsDir() {
 			s.log.Warn("ignoring a file that is not a namespace", "name", ns.Name())
@@ -62,15 +68,18 @@ func (s *Store) loadBlobs() error {
 		}
 		s.space(ns.Name())
 	}
+
 	for name := range s.spaces {
 		shards, err := os.ReadDir(filepath.Join(s.blobsDir(), name))
 		if err != nil {
 			return fmt.Errorf("storage: %w", err)
 		}
+
 		for _, shard := range shards {
 			group.Go(func() error { return s.loadShard(name, filepath.Join(s.blobsDir(), name, shard.Name())) })
 		}
 	}
+
 	return group.Wait()
 }
 
@@ -79,6 +88,7 @@ func (s *Store) loadShard(ns, dir string) error {
 	if err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	for _, file := range files {
 		path := filepath.Join(dir, file.Name())
 		h, err := s.loadOne(ns, path)
@@ -87,6 +97,7 @@ func (s *Store) loadShard(ns, dir string) error {
 		} else if err != nil {
 			return fmt.Errorf("storage: %s: %w", path, err)
 		}
+
 		s.mu.Lock()
 		if err != nil {
 			s.spaces[ns].damaged++
@@ -96,16 +107,18 @@ func (s *Store) loadShard(ns, dir string) error {
 		} else {
 			s.spaces[ns].add(file.Name(), h)
 		}
+
 		s.mu.Unlock()
 	}
+
 	return nil
 }
 
 // inPlace is the reason of a lost blob whose damaged file is still at its path.
 const inPlace = "damaged"
 
-// removeDamagedFile updates the count of damaged files when one leaves its path. The caller holds the
-// store's lock.
+// removeDamagedFile updates the count of damaged files when one leaves its path. The caller holds
+// the store's lock.
 func (sp *space) removeDamagedFile(name string) {
 	if sp.lost[name] == inPlace {
 		sp.damaged = max(0, sp.damaged-1)

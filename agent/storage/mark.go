@@ -38,15 +38,18 @@ func (s *Store) loadMark() error {
 	if ignoreMissing(err) != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	found, bad := strconv.ParseInt(strings.TrimSpace(string(data)), 10, 64)
 	if err == nil && (bad != nil || found <= 0) {
 		s.log.Warn("the storage's mark file is unreadable and was replaced", "file", s.markPath())
 		found = s.now().UnixNano()
 	}
+
 	if found > 0 {
 		s.marks.mark.Found = time.Unix(0, found)
 		s.marks.mark.Last = s.marks.mark.Found
 	}
+
 	s.marks.mark.Began, err = s.nextMark()
 	return err
 }
@@ -60,6 +63,7 @@ func (s *Store) nextMark() (time.Time, error) {
 	if err := agent.WriteFile(s.markPath(), fmt.Appendf(nil, "%d\n", next.UnixNano()), 0o600); err != nil {
 		return time.Time{}, fmt.Errorf("storage: %w", err)
 	}
+
 	s.marks.mark.Last = next
 	return next, nil
 }
@@ -69,6 +73,7 @@ func (s *Store) nextMark() (time.Time, error) {
 func (s *Store) Mark() (Mark, error) {
 	s.marks.mu.Lock()
 	defer s.marks.mu.Unlock()
+
 	var err error
 	uploads := s.uploads.Load()
 	if uploads != s.marks.done || s.marks.more {
@@ -76,6 +81,7 @@ func (s *Store) Mark() (Mark, error) {
 			s.marks.done, s.marks.more = uploads, uploads != s.marks.done
 		}
 	}
+
 	return s.marks.mark, err
 }
 
@@ -83,9 +89,11 @@ func (s *Store) Mark() (Mark, error) {
 func (s *Store) closeMark() error {
 	s.marks.mu.Lock()
 	defer s.marks.mu.Unlock()
+
 	_, err := s.nextMark()
 	if errors.Is(err, os.ErrNotExist) {
 		return nil // the directory was removed, as at the end of a test
 	}
+
 	return err
 }

@@ -13,10 +13,16 @@ func OpenFile(path string) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	info, err := f.Stat()
 	if err == nil && info.IsDir() {
-		err = &fs.PathError{Op: "read", Path: path, Err: errors.New("is a directory")}
+		err = &fs.PathError{
+			Op:   "read",
+			Path: path,
+			Err:  errors.New("is a directory"),
+		}
 	}
+
 	if err == nil {
 		begin := make([]byte, len(headMagic))
 		_, errRead := io.ReadFull(f, begin)
@@ -26,8 +32,10 @@ func OpenFile(path string) (io.ReadCloser, error) {
 			_, err = readHead(f, info.Size())
 		}
 	}
+
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
+
 	return f, nil
 }

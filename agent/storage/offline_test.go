@@ -19,18 +19,26 @@ func TestOpenFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	data := []byte("the content")
-	_, err = store.Put(storage.Offer{Namespace: "ns", Name: "b1", Size: int64(len(data)), Sum: sha256.Sum256(data)}, bytes.NewReader(data))
+	_, err = store.Put(storage.Offer{
+		Namespace: "ns",
+		Name:      "b1",
+		Size:      int64(len(data)),
+		Sum:       sha256.Sum256(data),
+	}, bytes.NewReader(data))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := store.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	paths, err := filepath.Glob(filepath.Join(dir, "blobs/ns/??/b1"))
 	if err != nil || len(paths) != 1 {
 		t.Fatalf("%q, %v", paths, err)
 	}
+
 	read := func(path string) string {
 		t.Helper()
 		r, err := storage.OpenFile(path)
@@ -38,15 +46,18 @@ func TestOpenFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer r.Close()
+
 		data, err := io.ReadAll(r)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		return string(data)
 	}
 	if got := read(paths[0]); got != "the content" {
 		t.Errorf("the blob is %q", got)
 	}
+
 	for _, content := range []string{"", "short", "any other file"} {
 		path := filepath.Join(t.TempDir(), "other")
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
@@ -56,6 +67,7 @@ func TestOpenFile(t *testing.T) {
 			t.Errorf("%q is read as %q", content, got)
 		}
 	}
+
 	if err := os.Truncate(paths[0], 70); err != nil {
 		t.Fatal(err)
 	}

@@ -45,23 +45,32 @@ func (s *Store) Put(o Offer, body io.Reader) (blob.Info, error) {
 	if info, err := s.absent(o); err != nil {
 		return info, err
 	}
+
 	free, err := s.reserve(o)
 	if err != nil {
 		return blob.Info{}, err
 	}
 	defer free()
-	h := head{size: o.Size, sum: o.Sum, created: o.Created}
+
+	h := head{
+		size:    o.Size,
+		sum:     o.Sum,
+		created: o.Created,
+	}
 	if h.created.IsZero() {
 		h.created = s.now()
 	}
+
 	tmp, err := s.receive(h, body)
 	if err != nil {
 		return blob.Info{}, diskFullError(err)
 	}
+
 	info, err := s.publish(o, h, tmp)
 	if err != nil {
 		return info, diskFullError(errors.Join(err, ignoreMissing(os.Remove(tmp))))
 	}
+
 	return info, nil
 }
 
@@ -71,6 +80,7 @@ func (s *Store) absent(o Offer) (blob.Info, error) {
 	if !taken || o.Replace {
 		return blob.Info{}, nil
 	}
+
 	info, err := s.Stat(o.Namespace, o.Name)
 	if errors.Is(err, blob.ErrMissing) {
 		return blob.Info{}, nil // deleted meanwhile
@@ -78,6 +88,7 @@ func (s *Store) absent(o Offer) (blob.Info, error) {
 	if err != nil {
 		return blob.Info{}, err
 	}
+
 	return info, fmt.Errorf("%w: %s", blob.ErrExists, o.Name)
 }
 
@@ -90,17 +101,28 @@ func (s *Store) reserve(o Offer) (free func(), err error) {
 	if err := s.checkInodes(); err != nil {
 		return nil, err
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	sp := s.spaceLocked(o.Namespace)
 	would := sp.used + sp.deletedBytes + sp.reserved + o.Size
 	if o.Quota > 0 && would > o.Quota {
 		sp.refusal = usage.Refusal{Quota: o.Quota, At: fsm.At(s.now())}
-		return nil, &noRoom{code: blob.CodeQuota, detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, would, o.Quota)}
+		return nil, &noRoom{
+			code:   blob.CodeQuota,
+			detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, would, o.Quota),
+		}
 	}
+
 	if need := s.reserved + o.Size + headSize; avail-need < s.opt.KeepFree {
-		return nil, &noRoom{code: blob.CodeFull, detail: fmt.Sprintf("the disk has %d free bytes; %d must stay free and %d are needed", avail, s.opt.KeepFree, need)}
+		return nil, &noRoom{
+			code: blob.CodeFull,
+			detail: fmt.Sprintf("the disk has %d free bytes; %d must stay free and %d are needed",
+				avail, s.opt.KeepFree, need),
+		}
 	}
+
 	sp.reserved += o.Size
 	s.reserved += o.Size
 	return func() {
@@ -124,6 +146,7 @@ func (s *Store) receive(h head, body io.Reader) (path string, err error) {
 			err = errors.Join(err, ignoreMissing(os.Remove(f.Name())))
 		}
 	}()
+
 	out := s.disk(f)
 	if _, err := out.Write(h.encode()); err != nil {
 		return "", fmt.Errorf("storage: %w", err)
@@ -134,6 +157,7 @@ func (s *Store) receive(h head, body io.Reader) (path string, err error) {
 	if err := f.Sync(); err != nil {
 		return "", fmt.Errorf("storage: %w", err)
 	}
+
 	return f.Name(), nil
 }
 
@@ -157,6 +181,7 @@ func copyChecked(out io.Writer, body io.Reader, h head, sum hash.Hash) error {
 	if [32]byte(sum.Sum(nil)) != h.sum {
 		return errChecksum
 	}
+
 	return nil
 }
 
@@ -166,6 +191,7 @@ func (s *Store) publish(o Offer, h head, tmp string) (blob.Info, error) {
 	lock := s.commit(o.Namespace, o.Name)
 	lock.Lock()
 	defer lock.Unlock()
+
 	if info, err := s.absent(o); err != nil {
 		return info, err
 	}
@@ -173,6 +199,7 @@ func (s *Store) publish(o Offer, h head, tmp string) (blob.Info, error) {
 	if err := s.dropRelease(o.Namespace); err != nil {
 		return blob.Info{}, err
 	}
+
 	dir := s.shard(o.Namespace, o.Name)
 	if err := makeDir(dir); err != nil {
 		return blob.Info{}, err
@@ -186,14 +213,22 @@ func (s *Store) publish(o Offer, h head, tmp string) (blob.Info, error) {
 	if err := syncDir(dir); err != nil {
 		return blob.Info{}, err
 	}
+
 	s.ledger.note('+', o.Namespace, o.Name)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.spaces[o.Namespace].add(o.Name, h)
 	if !blob.Ephemeral(o.Name) {
 		s.uploads.Add(1)
 	}
-	return blob.Info{Name: o.Name, Size: h.size, Created: h.created, Sum: h.sum}, nil
+
+	return blob.Info{
+		Name:    o.Name,
+		Size:    h.size,
+		Created: h.created,
+		Sum:     h.sum,
+	}, nil
 }
 
 // Delete deletes a blob. The error wraps [blob.ErrYoung] if the blob hasn't reached the minimum
@@ -203,24 +238,31 @@ func (s *Store) Delete(ns, name string, anyAge bool) error {
 	if err := checkNames(ns, name); err != nil {
 		return err
 	}
+
 	lock := s.commit(ns, name)
 	lock.Lock()
 	defer lock.Unlock()
+
 	e, ok := s.lookup(ns, name)
 	if !ok {
 		return s.forget(ns, name)
 	}
+
 	age := s.clock.age(s.now(), e.created)
 	if age < s.opt.MinAge && !anyAge {
-		return fmt.Errorf("%w: %s is %v old and can be deleted when it is %v old", blob.ErrYoung, name, age.Round(time.Second), s.opt.MinAge)
+		return fmt.Errorf("%w: %s is %v old and can be deleted when it is %v old",
+			blob.ErrYoung, name, age.Round(time.Second), s.opt.MinAge)
 	}
+
 	s.ledger.note('-', ns, name)
 	if err := s.discard(ns, name, e, anyAge); err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	s.mu.Lock()
 	s.spaces[ns].remove(name)
 	s.mu.Unlock()
+
 	return syncDir(s.shard(ns, name))
 }
 
@@ -232,6 +274,7 @@ func makeDir(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	ns := filepath.Dir(dir)
 	return errors.Join(syncDir(ns), syncDir(filepath.Dir(ns)))
 }

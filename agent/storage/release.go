@@ -43,6 +43,7 @@ func (s *Store) loadReleases() error {
 			s.log.Warn("ignoring an unreadable release; its countdown starts again", "namespace", ns)
 			continue
 		}
+
 		sp.release = r
 	}
 
@@ -83,6 +84,7 @@ func (s *Store) startCountdown(ns string, fence fsm.Fence) error {
 	if err := blob.CheckNamespace(ns); err != nil {
 		return err
 	}
+
 	r := s.releaseOf(ns)
 	if r != nil && r.fence() == fence {
 		return nil
@@ -91,12 +93,18 @@ func (s *Store) startCountdown(ns string, fence fsm.Fence) error {
 	thaw := s.freeze()
 	defer thaw()
 
-	r = &release{Epoch: fence.Epoch, Index: fence.Index, At: s.now().UnixNano()}
+	r = &release{
+		Epoch: fence.Epoch,
+		Index: fence.Index,
+		At:    s.now().UnixNano(),
+	}
+
 	s.mu.Lock()
 	sp := s.spaceLocked(ns)
 	for _, e := range sp.blobs {
 		r.Newest = max(r.Newest, e.created)
 	}
+
 	sp.release = r // even if the disk is too full for the file
 	s.mu.Unlock()
 
@@ -122,7 +130,11 @@ func (s *Store) countdown(r *release, now time.Time) usage.Countdown {
 		left = max(left, s.opt.MinAge-s.clock.age(now, r.Newest))
 	}
 
-	return usage.Countdown{Release: r.fence(), Until: fsm.At(now.Add(left).Truncate(time.Second)), Due: left <= 0}
+	return usage.Countdown{
+		Release: r.fence(),
+		Until:   fsm.At(now.Add(left).Truncate(time.Second)),
+		Due:     left <= 0,
+	}
 }
 
 // retain takes back the release of a namespace. When it returns, the namespace is either purged
@@ -146,6 +158,7 @@ func (s *Store) dropRelease(ns string) error {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.spaces[ns].release = nil
 
 	return nil
@@ -156,6 +169,7 @@ func (s *Store) purge(ns string) error {
 	if err := os.RemoveAll(s.purgedDir()); err != nil {
 		return err
 	}
+
 	r := s.releaseOf(ns)
 	if err := s.detach(ns); err != nil {
 		return err
@@ -188,9 +202,11 @@ func (s *Store) detach(ns string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, b := range blobs {
 		s.ledger.note('-', ns, b.Name)
 	}
+
 	for _, name := range s.Lost(ns) {
 		s.ledger.note('-', ns, name)
 	}
@@ -228,6 +244,7 @@ func (s *Store) loadTombstones() error {
 			s.log.Warn("ignoring a file that is not a tombstone", "file", file.Name())
 			continue
 		}
+
 		s.space(file.Name()).tombstone = r.fence()
 	}
 

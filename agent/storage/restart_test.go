@@ -36,12 +36,14 @@ func storeForever(dir string) {
 		fmt.Println(err)
 		os.Exit(1)
 	}
+
 	for i := 0; ; i++ {
 		name := fmt.Sprintf("p%06d", i)
 		if err := put(s, "ns", name, bytes.Repeat([]byte(name), 20_000)); err != nil {
 			fmt.Println(err)
 			os.Exit(1)
 		}
+
 		fmt.Println(name)
 	}
 }
@@ -58,6 +60,7 @@ func TestStoreSurvivesKill(t *testing.T) {
 		if err := child.Start(); err != nil {
 			t.Fatal(err)
 		}
+
 		var acknowledged []string
 		for lines := bufio.NewScanner(out); lines.Scan(); {
 			acknowledged = append(acknowledged, lines.Text())
@@ -67,6 +70,7 @@ func TestStoreSurvivesKill(t *testing.T) {
 				}
 			}
 		}
+
 		_ = child.Wait() // killed, so the error is expected
 		s := openStore(t, filepath.Join(dir, fmt.Sprint(round)), Options{})
 		for _, name := range acknowledged {
@@ -74,16 +78,19 @@ func TestStoreSurvivesKill(t *testing.T) {
 				t.Errorf("%s was acknowledged but is damaged", name)
 			}
 		}
+
 		all, err := s.List("ns", "", time.Time{})
 		if err != nil || len(all) < len(acknowledged) {
 			t.Errorf("%d listed, %d acknowledged, %v", len(all), len(acknowledged), err)
 		}
+
 		for _, info := range all {
 			stat, err := s.Stat("ns", info.Name)
 			if err != nil || sha256.Sum256(content(t, s, "ns", info.Name)) != stat.Sum {
 				t.Errorf("%s is listed but damaged: %v", info.Name, err)
 			}
 		}
+
 		if left := files(t, filepath.Join(s.dir, "tmp")); len(left) > 0 {
 			t.Errorf("temporary files left by the crash: %v", left)
 		}
@@ -111,24 +118,28 @@ func TestStoreHidesDamagedBlobs(t *testing.T) {
 			if err != nil {
 				return err
 			}
+
 			_, err = f.WriteAt([]byte{0xff}, 12)
 			return errors.Join(err, f.Close())
 		},
 		"foreign":  func(p string) error { return os.WriteFile(p, data, 0o600) },
 		"misnamed": func(p string) error { return os.Rename(p, p+"x") },
 	}
+
 	for name, spoil := range damage {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			s := openStore(t, dir, Options{})
 			mustPut(t, s, "ns", "p1", data)
 			mustPut(t, s, "ns", "p2", data)
+
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
 			if err := spoil(s.path("ns", "p1")); err != nil {
 				t.Fatal(err)
 			}
+
 			s = openStore(t, dir, Options{})
 			all, err := s.List("ns", "", time.Time{})
 			if err != nil || len(all) != 1 || all[0].Name != "p2" {
@@ -137,10 +148,12 @@ func TestStoreHidesDamagedBlobs(t *testing.T) {
 			if _, err := s.Get("ns", "p1"); !errors.Is(err, blob.ErrMissing) {
 				t.Errorf("read: %v", err)
 			}
+
 			u, err := s.Usage()
 			if err != nil || u.Damaged != 1 {
 				t.Errorf("usage %+v, %v", u, err)
 			}
+
 			mustPut(t, s, "ns", "p1", data) // it can be stored again
 		})
 	}

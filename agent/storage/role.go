@@ -52,7 +52,12 @@ func New(cfg RoleConfig) *Role {
 	if cfg.Log == nil {
 		cfg.Log = hclog.NewNullLogger()
 	}
-	return &Role{cfg: cfg, scrub: newThrottle(cfg.Rates.Scrub), copy: newThrottle(cfg.Rates.Copy)}
+
+	return &Role{
+		cfg:   cfg,
+		scrub: newThrottle(cfg.Rates.Scrub),
+		copy:  newThrottle(cfg.Rates.Copy),
+	}
 }
 
 // Name returns the role's name.
@@ -66,13 +71,16 @@ func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress))
 	if o.Repository == nil {
 		return fsm.Outcome{}, fmt.Errorf("%w: it names no repository", errOrder)
 	}
+
 	out, do := fsm.Outcome{}, r.doScrub
 	if o.Kind == fsm.CopyOrder {
 		do = r.doCopy
 	}
+
 	report, err := do(ctx, o, &out, progress)
 	r.count(o.Repository.Namespace, &report)
 	out.Copy = &report
+
 	return out, err
 }
 
@@ -85,26 +93,51 @@ func (r *Role) count(ns string, report *fsm.CopyReport) {
 }
 
 // doScrub scrubs a namespace, or gives up its lost blobs if the order says so.
-func (r *Role) doScrub(ctx context.Context, o fsm.Order, out *fsm.Outcome, progress func(fsm.Progress)) (fsm.CopyReport, error) {
+func (r *Role) doScrub(
+	ctx context.Context,
+	o fsm.Order,
+	out *fsm.Outcome,
+	progress func(fsm.Progress),
+) (fsm.CopyReport, error) {
 	if o.GiveUp {
 		n, err := r.cfg.Store.GiveUp(ctx, o.Repository.Namespace, r.cfg.Store.Lost(o.Repository.Namespace), r.scrub)
 		out.Stats = fsm.Stats{Deleted: n}
 		return fsm.CopyReport{}, err
 	}
+
 	found, err := r.cfg.Store.Scrub(ctx, o.Repository.Namespace, o.ID, r.scrub, func(done, all ScrubReport) {
-		progress(fsm.Progress{Phase: "scrub", Files: done.Blobs + done.Found, Bytes: done.Bytes, TotalFiles: all.Blobs, TotalBytes: all.Bytes, Errors: done.Found})
+		progress(fsm.Progress{
+			Phase:      "scrub",
+			Files:      done.Blobs + done.Found,
+			Bytes:      done.Bytes,
+			TotalFiles: all.Blobs,
+			TotalBytes: all.Bytes,
+			Errors:     done.Found,
+		})
 	})
-	out.Stats = fsm.Stats{Files: found.Blobs, Bytes: found.Bytes, Warnings: found.Found + found.Strays}
+
+	out.Stats = fsm.Stats{
+		Files:    found.Blobs,
+		Bytes:    found.Bytes,
+		Warnings: found.Found + found.Strays,
+	}
+
 	out.Warnings = found.Problem
 	return fsm.CopyReport{Found: found.Found}, err
 }
 
 // doCopy copies a namespace from another storage.
-func (r *Role) doCopy(ctx context.Context, o fsm.Order, out *fsm.Outcome, progress func(fsm.Progress)) (fsm.CopyReport, error) {
+func (r *Role) doCopy(
+	ctx context.Context,
+	o fsm.Order,
+	out *fsm.Outcome,
+	progress func(fsm.Progress),
+) (fsm.CopyReport, error) {
 	at := o.Repository.Storages
 	if len(at) == 0 || at[0].ID == "" || at[0].Address == "" || r.cfg.Peers == nil {
 		return fsm.CopyReport{}, fmt.Errorf("%w: it names no storage to copy from", errOrder)
 	}
+
 	ns := o.Repository.Namespace
 	if h := r.cfg.Housekeeper; h != nil {
 		// The repository may have moved back. Blobs that the copy finds here must stay.
@@ -112,19 +145,39 @@ func (r *Role) doCopy(ctx context.Context, o fsm.Order, out *fsm.Outcome, progre
 			return fsm.CopyReport{}, err
 		}
 	}
+
 	source, err := blob.NewClient(r.cfg.Peers.Client(at[0].ID), []string{"https://" + at[0].Address}, ns,
 		blob.Options{Wait: r.cfg.Wait, Log: r.cfg.Log.With("run", o.ID)})
 	if err != nil {
 		return fsm.CopyReport{}, err
 	}
-	c := &copyRun{store: r.cfg.Store, source: source, ns: ns, repair: o.Repair, trim: o.Trim, throttle: r.copy,
-		quota: r.cfg.Grants.quota(ns, Delete), progress: progress, doubted: o.Doubted}
+
+	c := &copyRun{
+		store:    r.cfg.Store,
+		source:   source,
+		ns:       ns,
+		repair:   o.Repair,
+		trim:     o.Trim,
+		throttle: r.copy,
+		quota:    r.cfg.Grants.quota(ns, Delete),
+		progress: progress,
+		doubted:  o.Doubted,
+	}
+
 	err = c.run(blob.WithFence(ctx, blob.Fence(o.Fence)))
 	left := r.cfg.Store.Lost(ns)
 	if err == nil && o.Repair && len(left) > 0 {
 		c.tell(ns, fmt.Sprintf("%d blobs are lost here, and the source does not have them either", len(left)))
 	}
-	out.Stats = fsm.Stats{Files: c.done.Files, Bytes: c.done.Bytes, NewFiles: c.done.Files, NewBytes: c.done.Bytes, Warnings: int64(len(c.problems))}
+
+	out.Stats = fsm.Stats{
+		Files:    c.done.Files,
+		Bytes:    c.done.Bytes,
+		NewFiles: c.done.Files,
+		NewBytes: c.done.Bytes,
+		Warnings: int64(len(c.problems)),
+	}
+
 	out.Warnings = c.problems
 	return c.report, err
 }
@@ -143,6 +196,7 @@ func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 		r.cfg.Grants.Confirm(blob.Fence(at), time.Now())
 		return
 	}
+
 	r.held, r.kept = o.Grants, true
 	t := Table{Version: blob.Fence(at), Quotas: map[string]int64{}}
 	for _, g := range o.Grants {
@@ -151,11 +205,18 @@ func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 		if h != nil && h.store.purgedAfter(g.Namespace, g.Since) {
 			rights &= Read
 		}
-		t.Grants = append(t.Grants, Grant{Peer: g.Peer, Namespace: g.Namespace, Rights: rights, Fence: blob.Fence(g.Fence)})
+
+		t.Grants = append(t.Grants, Grant{
+			Peer:      g.Peer,
+			Namespace: g.Namespace,
+			Rights:    rights,
+			Fence:     blob.Fence(g.Fence),
+		})
 		if g.Quota > 0 {
 			t.Quotas[g.Namespace] = g.Quota
 		}
 	}
+
 	r.cfg.Grants.Set(t, time.Now())
 }
 
@@ -171,5 +232,6 @@ func rightsOf(may []fsm.Permission) (rights Rights) {
 			rights |= Delete
 		}
 	}
+
 	return rights
 }

@@ -53,11 +53,17 @@ type scrubRun struct {
 }
 
 // Scrub implements [Backend]. Damaged files move to the quarantine.
-func (s *Store) Scrub(ctx context.Context, ns, run string, t Throttle, progress func(done, all ScrubReport)) (ScrubReport, error) {
+func (s *Store) Scrub(
+	ctx context.Context,
+	ns, run string,
+	t Throttle,
+	progress func(done, all ScrubReport),
+) (ScrubReport, error) {
 	sc := &scrubRun{store: s, ns: ns, throttle: t}
 	if err := sc.resume(run); err != nil {
 		return ScrubReport{}, err
 	}
+
 	names, all := sc.plan()
 	for _, name := range names {
 		if name <= sc.After {
@@ -66,6 +72,7 @@ func (s *Store) Scrub(ctx context.Context, ns, run string, t Throttle, progress 
 		if err := sc.check(ctx, name); err != nil {
 			return sc.Report, errors.Join(err, sc.save())
 		}
+
 		sc.After = name
 		progress(sc.Report, all)
 		if time.Since(sc.saved) > 10*time.Second {
@@ -74,10 +81,12 @@ func (s *Store) Scrub(ctx context.Context, ns, run string, t Throttle, progress 
 			}
 		}
 	}
+
 	err := sc.strays()
 	if err == nil {
 		err = ignoreMissing(os.Remove(sc.path()))
 	}
+
 	return sc.Report, err
 }
 
@@ -89,15 +98,18 @@ func (sc *scrubRun) resume(run string) error {
 	if err := blob.CheckNamespace(sc.ns); err != nil {
 		return err
 	}
+
 	data, err := os.ReadFile(sc.path())
 	if ignoreMissing(err) != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	if err != nil || json.Unmarshal(data, sc) != nil || sc.Run != run {
 		sc.Run = run
 		sc.After = ""
 		sc.Report = ScrubReport{}
 	}
+
 	return nil
 }
 
@@ -107,6 +119,7 @@ func (sc *scrubRun) save() error {
 	if err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	return os.WriteFile(sc.path(), data, 0o600)
 }
 
@@ -115,19 +128,23 @@ func (sc *scrubRun) plan() (names []string, all ScrubReport) {
 	s := sc.store
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	sp := s.spaces[sc.ns]
 	if sp == nil {
 		return nil, all
 	}
+
 	for name, e := range sp.blobs {
 		if !blob.Ephemeral(name) {
 			names = append(names, name)
 			all.Bytes += e.size
 		}
 	}
+
 	for name := range sp.lost {
 		names = append(names, name)
 	}
+
 	slices.Sort(names)
 	all.Blobs = int64(len(names))
 	return names, all
@@ -141,6 +158,7 @@ func (sc *scrubRun) check(ctx context.Context, name string) error {
 		why, err = sc.read(ctx, f)
 		defer func() { _ = f.Close() }() // only read
 	}
+
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
@@ -154,15 +172,18 @@ func (sc *scrubRun) check(ctx context.Context, name string) error {
 		}
 		why = "cannot be read: " + err.Error()
 	}
+
 	if why == "" {
 		sc.Report.Blobs++
 		return sc.markFound(f, name)
 	}
+
 	found, err := sc.markLost(f, name, why)
 	if found {
 		sc.Report.Found++
 		sc.Report.tell(name, why)
 	}
+
 	return err
 }
 
@@ -175,12 +196,15 @@ func (sc *scrubRun) read(ctx context.Context, f *os.File) (why string, err error
 	if err != nil {
 		return "", err
 	}
+
 	sum := sha256.New()
 	n, err := io.Copy(sum, sc.throttle.reader(ctx, f))
 	sc.Report.Bytes += n
+
 	if err == nil && [32]byte(sum.Sum(nil)) != h.sum {
 		why = "the content does not match the checksum"
 	}
+
 	return why, err
 }
 
@@ -191,6 +215,7 @@ func (sc *scrubRun) markLost(f *os.File, name, why string) (found bool, err erro
 	lock := s.commit(sc.ns, name)
 	lock.Lock()
 	defer lock.Unlock()
+
 	path := s.path(sc.ns, name)
 	now, err := os.Stat(path)
 	switch {
@@ -203,14 +228,17 @@ func (sc *scrubRun) markLost(f *os.File, name, why string) (found bool, err erro
 				return false, err
 			}
 		}
+
 		if err := s.quarantine(sc.ns, path); err != nil {
 			return true, err
 		}
 	case !errors.Is(err, os.ErrNotExist):
 		return true, fmt.Errorf("storage: %w", err)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	sp := s.spaces[sc.ns]
 	_, listed := sp.blobs[name]
 	if !listed && sp.lost[name] == "" {
@@ -219,9 +247,11 @@ func (sc *scrubRun) markLost(f *os.File, name, why string) (found bool, err erro
 	if listed {
 		sp.remove(name)
 	}
+
 	sp.removeDamagedFile(name)
 	sp.lost[name] = why
 	s.log.Error("blob lost", "namespace", sc.ns, "blob", name, "reason", why)
+
 	return true, nil
 }
 
@@ -231,21 +261,27 @@ func (sc *scrubRun) markFound(f *os.File, name string) error {
 	if _, listed := s.lookup(sc.ns, name); listed {
 		return nil
 	}
+
 	lock := s.commit(sc.ns, name)
 	lock.Lock()
 	defer lock.Unlock()
+
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	h, err := s.headOf(f)
 	if err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.spaces[sc.ns].lost[name] != "" {
 		s.spaces[sc.ns].add(name, h)
 	}
+
 	return nil
 }
 
@@ -256,23 +292,28 @@ func (sc *scrubRun) strays() error {
 	if ignoreMissing(err) != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	for _, shard := range shards {
 		dir := filepath.Join(s.blobsDir(), sc.ns, shard.Name())
 		files, err := os.ReadDir(dir)
 		if err != nil {
 			return fmt.Errorf("storage: %w", err)
 		}
+
 		for _, file := range files {
 			if err := sc.stray(filepath.Join(dir, file.Name())); err != nil {
 				return err
 			}
 		}
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if sp := s.spaces[sc.ns]; sp != nil {
 		sp.damaged = 0
 	}
+
 	return nil
 }
 
@@ -282,6 +323,7 @@ func (sc *scrubRun) stray(path string) error {
 	lock := s.commit(sc.ns, name)
 	lock.Lock()
 	defer lock.Unlock()
+
 	_, listed := s.lookup(sc.ns, name)
 	if listed && s.path(sc.ns, name) == path {
 		return nil
@@ -289,6 +331,7 @@ func (sc *scrubRun) stray(path string) error {
 	if _, err := os.Stat(path); err != nil {
 		return ignoreMissing(err)
 	}
+
 	sc.Report.Strays++
 	sc.Report.tell(name, "is not a blob")
 	return s.quarantine(sc.ns, path)
@@ -300,9 +343,11 @@ func (s *Store) quarantine(ns, path string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	to := filepath.Join(dir, filepath.Base(path)+"~"+strconv.FormatInt(s.now().UnixNano(), 10))
 	if err := os.Rename(path, to); err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	return errors.Join(syncDir(dir), syncDir(filepath.Dir(path)))
 }

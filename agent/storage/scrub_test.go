@@ -32,13 +32,18 @@ func TestScrubAndRepair(t *testing.T) {
 			if _, err := b.Copy(t.Context(), a, ns); err != nil {
 				t.Fatal(err)
 			}
+
 			whole := all(t, a, time.Time{})
 			flip(t, a, "p1")
 			if err := errors.Join(
-				os.Truncate(file(t, a, "p2"), 100), os.Truncate(file(t, a, "p3"), 3),
-				os.Remove(file(t, a, "p4")), os.Rename(file(t, a, "x1"), filepath.Join(filepath.Dir(file(t, a, "p5")), "stray"))); err != nil {
+				os.Truncate(file(t, a, "p2"), 100),
+				os.Truncate(file(t, a, "p3"), 3),
+				os.Remove(file(t, a, "p4")),
+				os.Rename(file(t, a, "x1"), filepath.Join(filepath.Dir(file(t, a, "p5")), "stray")),
+			); err != nil {
 				t.Fatal(err)
 			}
+
 			if restart {
 				a.Reopen()
 			}
@@ -55,6 +60,7 @@ func TestScrubAndRepair(t *testing.T) {
 			if restart {
 				a.Reopen()
 			}
+
 			u, err := a.Store.Usage()
 			if err != nil || u.Lost != 5 || u.Damaged != 0 {
 				t.Errorf("usage %+v %v", u, err)
@@ -63,6 +69,7 @@ func TestScrubAndRepair(t *testing.T) {
 			if err != nil || out.Copy.Lost != 0 || out.Stats.Files != 5 {
 				t.Fatalf("the repair: %+v %v", out.Copy, err)
 			}
+
 			same(t, "after the repair", whole, all(t, a, time.Time{}))
 			out, err = a.Scrub(t.Context(), ns, "two")
 			if err != nil || out.Copy.Found != 0 || len(out.Warnings) > 0 {
@@ -81,7 +88,9 @@ func TestRepairIgnoresPrunedBlobs(t *testing.T) {
 	if err := errors.Join(a.Store.Delete(ns, "p0", false), os.Remove(file(t, a, "p4"))); err != nil {
 		t.Fatal(err)
 	}
+
 	a.Reopen()
+
 	// Blobs that the source has lost aren't trimmed from the copy.
 	out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimAll })
 	if err != nil || out.Copy.Trimmed != 1 {
@@ -106,10 +115,15 @@ func TestRepairWithoutIntactSource(t *testing.T) {
 	if _, err := a.Scrub(t.Context(), ns, "one"); err != nil {
 		t.Fatal(err)
 	}
+
 	out, err := a.Copy(t.Context(), b, ns, func(o *fsm.Order) { o.Repair = true })
-	if err != nil || out.Copy.Lost != 1 || len(out.Warnings) != 1 || !strings.Contains(out.Warnings[0], "1 blobs are lost") {
+	if err != nil ||
+		out.Copy.Lost != 1 ||
+		len(out.Warnings) != 1 ||
+		!strings.Contains(out.Warnings[0], "1 blobs are lost") {
 		t.Errorf("%+v %v %v", out.Copy, out.Warnings, err)
 	}
+
 	put(t, a, "p4", []byte("stored anew"))
 	if lost := a.Store.Lost(ns); len(lost) != 0 {
 		t.Errorf("a blob that was stored again still counts as lost: %v", lost)
@@ -121,14 +135,21 @@ func TestScrubResumes(t *testing.T) {
 	a, _ := twoStorages(t, storage.Options{})
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("enough"))
+
 	if _, err := a.Scrub(ctx, ns, "one"); err == nil {
 		t.Fatal("a cancelled scrub succeeded")
 	}
+
 	state := filepath.Join(a.Dir, "scrub-"+ns+".json")
-	err := os.WriteFile(state, []byte(`{"run":"one","after":"p5","report":{"blobs":7,"bytes":60006,"found":1,"problem":["p2: missing"]}}`), 0o600)
+	err := os.WriteFile(
+		state,
+		[]byte(`{"run":"one","after":"p5","report":{"blobs":7,"bytes":60006,"found":1,"problem":["p2: missing"]}}`),
+		0o600,
+	)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	a.Reopen()
 	out, err := a.Scrub(t.Context(), ns, "one")
 	if err != nil || out.Stats.Files != 10 || out.Copy.Found != 1 || len(out.Warnings) != 1 {
@@ -140,6 +161,7 @@ func TestScrubResumes(t *testing.T) {
 	if err := os.WriteFile(state, []byte(`{"run":"other","after":"p5"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	out, err = a.Scrub(t.Context(), ns, "two")
 	if err != nil || out.Stats.Files != 10 {
 		t.Errorf("another run did not start from the beginning: %+v %v", out.Stats, err)
@@ -153,12 +175,20 @@ func TestReplacedBlobsAreKept(t *testing.T) {
 	opt := storage.Options{KeepDeleted: time.Hour, Clock: func() time.Time { return now }}
 	s := storagetest.Start(t, opt)
 	const note = "kopia.maintenance"
+
 	write := func(text string) {
-		offer := storage.Offer{Namespace: ns, Name: note, Size: int64(len(text)), Sum: sha256.Sum256([]byte(text)), Replace: true}
+		offer := storage.Offer{
+			Namespace: ns,
+			Name:      note,
+			Size:      int64(len(text)),
+			Sum:       sha256.Sum256([]byte(text)),
+			Replace:   true,
+		}
 		if _, err := s.Store.Put(offer, strings.NewReader(text)); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	text := func(asOf time.Time) string {
 		r, err := s.Store.GetAsOf(ns, note, asOf)
 		if err != nil {
@@ -168,14 +198,17 @@ func TestReplacedBlobsAreKept(t *testing.T) {
 		if err := errors.Join(err, r.Close()); err != nil {
 			t.Fatal(err)
 		}
+
 		return string(data)
 	}
+
 	var at []time.Time
 	for _, version := range []string{"one", "two", "three"} {
 		write(version)
 		at = append(at, now)
 		now = now.Add(time.Minute)
 	}
+
 	for range 2 { // again after a restart
 		got := text(time.Time{}) + " " + text(at[0]) + " " + text(at[1]) + " " + text(at[2])
 		if got != "three one two three" {
@@ -185,8 +218,10 @@ func TestReplacedBlobsAreKept(t *testing.T) {
 		if err != nil || u.Used != 11 || u.Namespaces[0].Deleted != 6 || u.Lost != 0 {
 			t.Errorf("%+v %v", u, err)
 		}
+
 		s.Reopen()
 	}
+
 	now = at[2].Add(time.Hour)
 	n, err := s.Store.Reap()
 	if n != 2 || err != nil || text(time.Time{}) != "three" {
@@ -199,11 +234,13 @@ func TestDeletedBlobsAreKept(t *testing.T) {
 	put(t, s, "p1", []byte("old"))
 	put(t, s, "kopia.repository", []byte("the key"))
 	whole, before := all(t, s, time.Time{}), time.Now()
+
 	for _, name := range []string{"p1", "kopia.repository"} {
 		if err := s.Store.Delete(ns, name, false); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	put(t, s, "kopia.repository", []byte("another key"))
 	for range 2 {
 		same(t, "as of before", whole, all(t, s, before))
@@ -211,6 +248,7 @@ func TestDeletedBlobsAreKept(t *testing.T) {
 		if len(now) != 1 || now["kopia.repository"] == whole["kopia.repository"] {
 			t.Errorf("now: %v", now)
 		}
+
 		u, err := s.Store.Usage()
 		if err != nil || u.Used != 21 || u.Namespaces[0].Deleted != 10 || u.Lost != 0 {
 			t.Errorf("usage %+v %v", u, err)
@@ -219,17 +257,26 @@ func TestDeletedBlobsAreKept(t *testing.T) {
 		if n != 0 || err != nil {
 			t.Errorf("removed %d too early: %v", n, err)
 		}
+
 		s.Reopen()
 	}
-	offer := storage.Offer{Namespace: ns, Name: "p2", Size: 1, Quota: 21}
+
+	offer := storage.Offer{
+		Namespace: ns,
+		Name:      "p2",
+		Size:      1,
+		Quota:     21,
+	}
 	if _, err := s.Store.Put(offer, strings.NewReader("x")); !errors.Is(err, blob.ErrNoRoom) {
 		t.Errorf("deleting a blob freed its space at once: %v", err)
 	}
+
 	store := reopened(t, s, storage.Options{KeepDeleted: time.Nanosecond})
 	n, err := store.Reap()
 	if n != 2 || err != nil {
 		t.Errorf("removed %d, %v", n, err)
 	}
+
 	u, err := store.Usage()
 	if err != nil || u.Used != 11 {
 		t.Errorf("usage afterwards %+v %v", u, err)

@@ -48,12 +48,15 @@ func NewServer(cfg Config) *Server {
 			*d = def
 		}
 	}
+
 	set(&cfg.Stale, 10*time.Minute)
 	set(&cfg.Stall, time.Minute)
 	set(&cfg.Drain, 30*time.Second)
+
 	if cfg.MaxBlob == 0 {
 		cfg.MaxBlob = 1 << 30
 	}
+
 	s := &Server{cfg: cfg, mux: http.NewServeMux()}
 	s.mux.HandleFunc("GET /v1/{ns}/{$}", s.handle(Read, s.list))
 	s.mux.HandleFunc("GET /v1/{ns}/{blob}", s.handle(Read, s.get)) // and HEAD
@@ -62,6 +65,7 @@ func NewServer(cfg Config) *Server {
 	s.mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		s.refuse(w, http.StatusNotFound, blob.CodeInvalid, "no such route")
 	})
+
 	return s
 }
 
@@ -75,6 +79,7 @@ func (s *Server) Serve(ctx context.Context, ln net.Listener, conf *tls.Config) e
 	if conf == nil {
 		panic("storage: no TLS configuration")
 	}
+
 	conf = conf.Clone()
 	conf.NextProtos = []string{"http/1.1"} // one transfer per connection: HTTP/2 would add a second flow control
 	srv := &http.Server{
@@ -84,15 +89,19 @@ func (s *Server) Serve(ctx context.Context, ln net.Listener, conf *tls.Config) e
 		MaxHeaderBytes:    16 << 10,
 		ErrorLog:          s.cfg.Log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}
+
 	ended := make(chan error, 1)
 	go func() { ended <- srv.Serve(tls.NewListener(ln, conf)) }()
+
 	select {
 	case err := <-ended:
 		return err
 	case <-ctx.Done():
 	}
+
 	drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.Drain)
 	defer cancel()
+
 	err := srv.Shutdown(drain)
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = srv.Close() // interrupted uploads were not acknowledged, so clients repeat them
@@ -100,6 +109,7 @@ func (s *Server) Serve(ctx context.Context, ln net.Listener, conf *tls.Config) e
 	if serve := <-ended; !errors.Is(serve, http.ErrServerClosed) {
 		err = errors.Join(err, serve)
 	}
+
 	return err
 }
 
@@ -126,11 +136,13 @@ func (s *Server) handle(need Rights, do func(http.ResponseWriter, *http.Request,
 			s.refuse(w, http.StatusForbidden, blob.CodeForbidden, "no TLS")
 			return
 		}
+
 		peer, err := s.cfg.Peer(*r.TLS)
 		if err != nil {
 			s.refuse(w, http.StatusForbidden, blob.CodeForbidden, err.Error())
 			return
 		}
+
 		c.peer = peer
 		if text := r.Header.Get(blob.HeaderFence); text != "" {
 			if c.fence, err = blob.ParseFence(text); err != nil {
@@ -138,10 +150,12 @@ func (s *Server) handle(need Rights, do func(http.ResponseWriter, *http.Request,
 				return
 			}
 		}
+
 		if err := blob.CheckNamespace(c.ns); err != nil {
 			s.refuse(w, http.StatusBadRequest, blob.CodeInvalid, err.Error())
 			return
 		}
+
 		if s.admit(w, c, need) {
 			do(w, r, c)
 		}
@@ -160,6 +174,7 @@ func (s *Server) admit(w http.ResponseWriter, c call, need Rights) bool {
 		s.cfg.Log.Warn("request refused", "peer", c.peer, "namespace", c.ns, "blob", c.name, "reason", why)
 		s.refuse(w, http.StatusForbidden, blob.CodeForbidden, why)
 	}
+
 	return false
 }
 
@@ -170,10 +185,12 @@ func (s *Server) refuse(w http.ResponseWriter, status int, code, detail string) 
 	} else {
 		s.traffic.Refused.Add(1)
 	}
+
 	w.Header().Set(blob.HeaderError, code)
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.WriteHeader(status)
+
 	// Errors don't matter here: the peer may have disconnected.
 	_, _ = w.Write([]byte(detail))
 }

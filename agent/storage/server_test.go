@@ -30,6 +30,7 @@ func TestServerProtocol(t *testing.T) {
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write})
 	hc := w.httpClient("n1")
 	sum := sumOf("hello world")
+
 	long := strings.Repeat("p", 201)
 	for _, c := range []struct {
 		name, method, path, body string
@@ -39,19 +40,55 @@ func TestServerProtocol(t *testing.T) {
 	}{
 		{"store", "PUT", "/v1/ns/p1", "hello world", []string{blob.HeaderSum, sum, "If-None-Match", "*"}, 201, "", ""},
 		{"store nothing", "PUT", "/v1/ns/p0", "", []string{blob.HeaderSum, sumOf("")}, 201, "", ""},
-		{name: "store again", method: "PUT", path: "/v1/ns/p1", body: "hello world", headers: []string{blob.HeaderSum, sum, "If-None-Match", "*"}, status: 412, code: "exists", want: "blob p1 exists"},
-		{name: "overwrite", method: "PUT", path: "/v1/ns/p1", body: "other", headers: []string{blob.HeaderSum, sumOf("other")}, status: 409, code: "exists", want: "blob p1 exists"},
+		{
+			name:    "store again",
+			method:  "PUT",
+			path:    "/v1/ns/p1",
+			body:    "hello world",
+			headers: []string{blob.HeaderSum, sum, "If-None-Match", "*"},
+			status:  412,
+			code:    "exists",
+			want:    "blob p1 exists",
+		},
+		{
+			name:    "overwrite",
+			method:  "PUT",
+			path:    "/v1/ns/p1",
+			body:    "other",
+			headers: []string{blob.HeaderSum, sumOf("other")},
+			status:  409,
+			code:    "exists",
+			want:    "blob p1 exists",
+		},
 		{"read", "GET", "/v1/ns/p1", "", nil, 200, "", "hello world"},
 		{"read nothing", "GET", "/v1/ns/p0", "", nil, 200, "", ""},
 		{"range", "GET", "/v1/ns/p1", "", []string{"Range", "bytes=6-8"}, 206, "", "wor"},
 		{"range to the end", "GET", "/v1/ns/p1", "", []string{"Range", "bytes=6-100"}, 206, "", "world"},
-		{name: "range outside", method: "GET", path: "/v1/ns/p1", body: "", headers: []string{"Range", "bytes=60-100"}, status: 416, code: "", want: "invalid range: failed to overlap\n"},
+		{
+			name:    "range outside",
+			method:  "GET",
+			path:    "/v1/ns/p1",
+			body:    "",
+			headers: []string{"Range", "bytes=60-100"},
+			status:  416,
+			code:    "",
+			want:    "invalid range: failed to overlap\n",
+		},
 		{"missing", "GET", "/v1/ns/p2", "", nil, 404, "missing", "no such blob: p2"},
 		{"no checksum", "PUT", "/v1/ns/p2", "x", nil, 400, "invalid", ""},
 		{"half a checksum", "PUT", "/v1/ns/p2", "x", []string{blob.HeaderSum, sum[:32]}, 400, "invalid", ""},
 		{"long checksum", "PUT", "/v1/ns/p2", "x", []string{blob.HeaderSum, sum + "00"}, 400, "invalid", ""},
 		{"wrong checksum", "PUT", "/v1/ns/p2", "x", []string{blob.HeaderSum, sum}, 400, "checksum", ""},
-		{name: "condition", method: "PUT", path: "/v1/ns/p2", body: "x", headers: []string{blob.HeaderSum, sumOf("x"), "If-None-Match", `"a"`}, status: 400, code: "invalid", want: ""},
+		{
+			name:    "condition",
+			method:  "PUT",
+			path:    "/v1/ns/p2",
+			body:    "x",
+			headers: []string{blob.HeaderSum, sumOf("x"), "If-None-Match", `"a"`},
+			status:  400,
+			code:    "invalid",
+			want:    "",
+		},
 		{"long name", "PUT", "/v1/ns/" + long, "x", []string{blob.HeaderSum, sumOf("x")}, 400, "invalid", ""},
 		{"escape", "PUT", "/v1/ns/..%2f..%2fetc", "x", []string{blob.HeaderSum, sumOf("x")}, 400, "invalid", ""},
 		{"escape read", "GET", "/v1/ns/..%2fns2%2fp", "", nil, 400, "invalid", ""},
@@ -69,6 +106,7 @@ func TestServerProtocol(t *testing.T) {
 			t.Errorf("%s: %d %q %q, want %d %q %q", c.name, status, code, body, c.status, c.code, c.want)
 		}
 	}
+
 	got := w.server.Traffic()
 	if got.In.Load() < 11 || got.Out.Load() < 33 || got.Refused.Load() < 10 {
 		t.Errorf("traffic: %d in, %d out, %d refused", got.In.Load(), got.Out.Load(), got.Refused.Load())
@@ -83,13 +121,18 @@ func TestServerHead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	resp, err := w.httpClient("n1").Head(w.url + "/v1/ns/p1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
+
 	created, err := strconv.ParseInt(resp.Header.Get(blob.HeaderCreated), 10, 64)
-	if err != nil || created != want.Created.UnixNano() || resp.ContentLength != 5 || resp.Header.Get(blob.HeaderSum) != sumOf("hello") {
+	if err != nil ||
+		created != want.Created.UnixNano() ||
+		resp.ContentLength != 5 ||
+		resp.Header.Get(blob.HeaderSum) != sumOf("hello") {
 		t.Errorf("%v, %v", resp.Header, err)
 	}
 }
@@ -97,9 +140,11 @@ func TestServerHead(t *testing.T) {
 func TestServerList(t *testing.T) {
 	w := newTestCluster(t, Config{}, Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read})
+
 	for i := range 10 {
 		mustPut(t, w.store, "ns", fmt.Sprintf("p%04d", i), nil)
 	}
+
 	mustPut(t, w.store, "ns", "q", []byte("data"))
 	var rest sync.WaitGroup // waiting for the disk in parallel is faster
 	for worker := range 30 {
@@ -111,11 +156,13 @@ func TestServerList(t *testing.T) {
 			}
 		})
 	}
+
 	rest.Wait()
 	tenth, err := w.store.Stat("ns", "p0009")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for query, want := range map[string]int{
 		"":          3001,
 		"?prefix=q": 1,
@@ -131,12 +178,14 @@ func TestServerList(t *testing.T) {
 			}
 			continue
 		}
+
 		lines := strings.Split(strings.TrimSpace(string(body)), "\n")
 		end := fmt.Sprintf(`{"end":true,"count":%d}`, want)
 		if want == 0 && lines[0] != `{"end":true}` || want > 0 && (lines[len(lines)-1] != end || len(lines) != want+1) {
 			t.Errorf("%s: %d lines, the last %s", query, len(lines), lines[len(lines)-1])
 		}
 	}
+
 	seen := 0
 	err = w.client("n1", "ns", blob.Options{AsOf: tenth.Created}).List(t.Context(), "", func(info blob.Info) error {
 		seen++
@@ -154,6 +203,7 @@ func TestServerAccess(t *testing.T) {
 		status       int
 		code         string
 	}
+
 	stored := []string{blob.HeaderSum, sumOf("")}
 	read := try{"GET", "/v1/ns/p1", nil, 200, ""}
 	write := try{"PUT", "/v1/ns/new", stored, 201, ""}
@@ -161,12 +211,18 @@ func TestServerAccess(t *testing.T) {
 	mark := try{"DELETE", "/v1/ns/s1", nil, 204, ""}
 	del := try{"DELETE", "/v1/ns/p1", nil, 204, ""}
 	replace := try{"PUT", "/v1/ns/kopia.maintenance", stored, 201, ""}
-	no := func(t try, status int, code string) try { t.status, t.code = status, code; return t }
+
+	no := func(t try, status int, code string) try {
+		t.status, t.code = status, code
+		return t
+	}
+
 	refused := func(t try) try { return no(t, 403, "forbidden") }
 	fenced := func(t try, fence string) try {
 		t.headers = append([]string{blob.HeaderFence, fence}, t.headers...)
 		return t
 	}
+
 	now := time.Now()
 	for name, c := range map[string]struct {
 		grants Table
@@ -174,40 +230,116 @@ func TestServerAccess(t *testing.T) {
 		tries  []try
 	}{
 		"no table yet": {Table{}, time.Time{}, []try{no(read, 503, "stale"), no(write, 503, "stale")}},
-		"no grant":     {grants: Table{Version: blob.Fence{Index: 5}}, at: now, tries: []try{refused(read), refused(write), refused(list), refused(mark), refused(del)}},
-		"read": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read}}}, at: now,
-			tries: []try{read, list, refused(write), refused(mark), refused(del), refused(replace)}},
-		"write": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write}}}, at: now,
-			tries: []try{read, list, write, mark, refused(del), no(replace, 409, "exists")}},
-		"delete": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write | Delete}}}, at: now,
-			tries: []try{read, list, write, mark, replace, del}},
-		"two grants": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read}, {Peer: "n1", Namespace: "ns", Rights: Write}}}, at: now,
-			tries: []try{read, write, refused(del)}},
-		"another node's": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n2", Namespace: "ns", Rights: Read | Write | Delete}}}, at: now,
-			tries: []try{refused(read), refused(write), refused(list)}},
-		"another namespace": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns2", Rights: Read | Write | Delete}}}, at: now,
-			tries: []try{refused(read), refused(write), refused(list), refused(del)}},
-		"unconfirmed for long": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write}}}, at: now.Add(-11 * time.Minute),
-			tries: []try{no(read, 503, "stale"), no(write, 503, "stale")}},
+		"no grant": {
+			grants: Table{Version: blob.Fence{Index: 5}},
+			at:     now,
+			tries:  []try{refused(read), refused(write), refused(list), refused(mark), refused(del)},
+		},
+		"read": {
+			grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read}}},
+			at:     now,
+			tries:  []try{read, list, refused(write), refused(mark), refused(del), refused(replace)},
+		},
+		"write": {
+			grants: Table{
+				Version: blob.Fence{Index: 5},
+				Grants:  []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write}},
+			},
+			at:    now,
+			tries: []try{read, list, write, mark, refused(del), no(replace, 409, "exists")},
+		},
+		"delete": {
+			grants: Table{
+				Version: blob.Fence{Index: 5},
+				Grants:  []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write | Delete}},
+			},
+			at:    now,
+			tries: []try{read, list, write, mark, replace, del},
+		},
+		"two grants": {
+			grants: Table{
+				Version: blob.Fence{Index: 5},
+				Grants: []Grant{
+					{Peer: "n1", Namespace: "ns", Rights: Read},
+					{Peer: "n1", Namespace: "ns", Rights: Write},
+				},
+			},
+			at:    now,
+			tries: []try{read, write, refused(del)},
+		},
+		"another node's": {
+			grants: Table{
+				Version: blob.Fence{Index: 5},
+				Grants:  []Grant{{Peer: "n2", Namespace: "ns", Rights: Read | Write | Delete}},
+			},
+			at:    now,
+			tries: []try{refused(read), refused(write), refused(list)},
+		},
+		"another namespace": {
+			grants: Table{
+				Version: blob.Fence{Index: 5},
+				Grants:  []Grant{{Peer: "n1", Namespace: "ns2", Rights: Read | Write | Delete}},
+			},
+			at:    now,
+			tries: []try{refused(read), refused(write), refused(list), refused(del)},
+		},
+		"unconfirmed for long": {
+			grants: Table{
+				Version: blob.Fence{Index: 5},
+				Grants:  []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write}},
+			},
+			at:    now.Add(-11 * time.Minute),
+			tries: []try{no(read, 503, "stale"), no(write, 503, "stale")},
+		},
 		"order not known yet": {Table{Version: blob.Fence{Index: 5}}, now, []try{
 			no(fenced(write, "0.6"), 503, "stale"), refused(fenced(write, "0.5"))}},
 		"order of a recovered cluster": {Table{Version: blob.Fence{Epoch: 1, Index: 5}}, now, []try{
 			no(fenced(write, "2.3"), 503, "stale"), refused(fenced(write, "1.5")), refused(fenced(write, "0.9"))}},
-		"order after this one": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write, Fence: blob.Fence{Epoch: 1, Index: 4}}}}, at: now, tries: []try{
-			refused(fenced(write, "1.3")), refused(fenced(read, "0.9")), fenced(read, "1.4"), fenced(write, "1.5")}},
-		"quota": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write}}, Quotas: map[string]int64{"ns": 4}}, at: now, tries: []try{
-			no(try{"PUT", "/v1/ns/p9", []string{blob.HeaderSum, sumOf("data")}, 0, ""}, 507, "quota"), write}},
-		"quota with the right to delete": {grants: Table{Version: blob.Fence{Index: 5}, Grants: []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write | Delete}}, Quotas: map[string]int64{"ns": 4}}, at: now, tries: []try{
-			{"PUT", "/v1/ns/p9", []string{blob.HeaderSum, sumOf("data")}, 201, ""}}},
+		"order after this one": {
+			grants: Table{
+				Version: blob.Fence{Index: 5},
+				Grants: []Grant{{
+					Peer:      "n1",
+					Namespace: "ns",
+					Rights:    Read | Write,
+					Fence:     blob.Fence{Epoch: 1, Index: 4},
+				}},
+			},
+			at: now,
+			tries: []try{
+				refused(fenced(write, "1.3")), refused(fenced(read, "0.9")), fenced(read, "1.4"), fenced(write, "1.5")},
+		},
+		"quota": {
+			grants: Table{
+				Version: blob.Fence{Index: 5},
+				Grants:  []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write}},
+				Quotas:  map[string]int64{"ns": 4},
+			},
+			at: now,
+			tries: []try{
+				no(try{"PUT", "/v1/ns/p9", []string{blob.HeaderSum, sumOf("data")}, 0, ""}, 507, "quota"), write},
+		},
+		"quota with the right to delete": {
+			grants: Table{
+				Version: blob.Fence{Index: 5},
+				Grants:  []Grant{{Peer: "n1", Namespace: "ns", Rights: Read | Write | Delete}},
+				Quotas:  map[string]int64{"ns": 4},
+			},
+			at: now,
+			tries: []try{
+				{"PUT", "/v1/ns/p9", []string{blob.HeaderSum, sumOf("data")}, 201, ""}},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestCluster(t, Config{}, Options{MinAge: time.Nanosecond})
 			for _, blob := range []string{"p1", "s1", "kopia.maintenance"} {
 				mustPut(t, w.store, "ns", blob, []byte("x"))
 			}
+
 			if !c.at.IsZero() {
 				w.grants.Set(c.grants, c.at)
 			}
+
 			hc := w.httpClient("n1")
 			for _, try := range c.tries {
 				body := ""
@@ -216,7 +348,8 @@ func TestServerAccess(t *testing.T) {
 				}
 				status, code, text := w.ask(hc, try.method, try.path, []byte(body), try.headers...)
 				if status != try.status || code != try.code {
-					t.Errorf("%s %s %v: %d %q %s, want %d %q", try.method, try.path, try.headers, status, code, text, try.status, try.code)
+					t.Errorf("%s %s %v: %d %q %s, want %d %q",
+						try.method, try.path, try.headers, status, code, text, try.status, try.code)
 				}
 			}
 		})
@@ -234,6 +367,7 @@ func TestGrants(t *testing.T) {
 	if decide(now) != unsure {
 		t.Error("a missing table was confirmed")
 	}
+
 	mine := []Grant{{Peer: "n1", Namespace: "ns", Rights: Read}}
 	g.Set(Table{Version: blob.Fence{Index: 5}, Grants: mine}, now)
 	if decide(now) != allowed {
@@ -242,15 +376,19 @@ func TestGrants(t *testing.T) {
 	if decide(now.Add(2*time.Minute)) != unsure {
 		t.Error("an old confirmation was accepted")
 	}
+
 	g.Confirm(blob.Fence{Index: 7}, now.Add(90*time.Second))
 	if decide(now.Add(2*time.Minute)) != allowed {
 		t.Error("the confirmation had no effect")
 	}
+
 	g.Set(Table{Version: blob.Fence{Index: 8}}, now.Add(2*time.Minute))
 	if decide(now.Add(2*time.Minute)) != refusedRight {
 		t.Error("the revocation had no effect")
 	}
-	g.Set(Table{Version: blob.Fence{Index: 3}, Grants: mine}, now.Add(3*time.Minute)) // the cluster was restored from a snapshot
+
+	// the cluster was restored from a snapshot
+	g.Set(Table{Version: blob.Fence{Index: 3}, Grants: mine}, now.Add(3*time.Minute))
 	if decide(now.Add(3*time.Minute)) != allowed {
 		t.Error("the grants of a restored cluster have no effect")
 	}
@@ -270,8 +408,10 @@ func TestServerRefusesUnknownPeers(t *testing.T) {
 			t.Errorf("%s: %s", name, resp.Status)
 			_ = resp.Body.Close()
 		}
+
 		tr.CloseIdleConnections()
 	}
+
 	w.grants.Set(Table{Version: blob.Fence{Index: 11}}, time.Now())
 	if status, _, _ := w.ask(w.httpClient("n1"), "GET", "/v1/ns/", nil); status != 403 {
 		t.Errorf("a revoked node: %d", status)
@@ -284,10 +424,12 @@ func TestServerShutdown(t *testing.T) {
 	stop := w.serve(testenv.Listen(t, testenv.ReserveAddress(t)))
 	data := strings.Repeat("x", 1<<20)
 	body, feed := io.Pipe()
+
 	req, err := http.NewRequest("PUT", w.url+"/v1/ns/p1", body)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	req.ContentLength = int64(len(data))
 	req.Header.Set(blob.HeaderSum, sumOf(data))
 	status := make(chan int, 1)
@@ -298,18 +440,26 @@ func TestServerShutdown(t *testing.T) {
 			status <- 0
 			return
 		}
+
 		_ = resp.Body.Close()
 		status <- resp.StatusCode
 	}()
+
 	in := bufio.NewWriter(feed)
 	if _, err := in.WriteString(data[:1<<19]); err != nil {
 		t.Fatal(err)
 	}
+
 	for w.server.Traffic().In.Load() == 0 { // until the upload has started
 		runtime.Gosched()
 	}
+
 	ended := make(chan struct{})
-	go func() { stop(); close(ended) }()
+	go func() {
+		stop()
+		close(ended)
+	}()
+
 	if _, err := in.WriteString(data[1<<19:]); err != nil {
 		t.Fatal(err)
 	}
@@ -319,6 +469,7 @@ func TestServerShutdown(t *testing.T) {
 	if got := <-status; got != 201 {
 		t.Errorf("the request in progress: %d", got)
 	}
+
 	<-ended
 	if resp, err := w.httpClient("n1").Get(w.url + "/v1/ns/p1"); err == nil {
 		t.Errorf("the server still answers: %s", resp.Status)
@@ -331,10 +482,12 @@ func TestServerStalledUpload(t *testing.T) {
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write})
 	body, feed := io.Pipe()
 	t.Cleanup(func() { _ = feed.Close() })
+
 	req, err := http.NewRequest("PUT", w.url+"/v1/ns/p1", body)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	req.ContentLength = 1 << 20
 	req.Header.Set(blob.HeaderSum, sumOf(""))
 	if resp, err := w.httpClient("n1").Do(req); err == nil {
@@ -343,6 +496,7 @@ func TestServerStalledUpload(t *testing.T) {
 		}
 		_ = resp.Body.Close()
 	}
+
 	u, err := w.store.Usage()
 	if err != nil || len(u.Namespaces) != 1 || u.Namespaces[0].Reserved != 0 || u.Namespaces[0].Blobs != 0 {
 		t.Errorf("the space was not released: %+v, %v", u, err)

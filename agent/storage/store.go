@@ -88,11 +88,16 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 	if opt.MinAge == 0 {
 		opt.MinAge = time.Hour
 	}
+
 	s := &Store{
-		dir: dir, opt: opt, log: log,
-		disk: func(w io.Writer) io.Writer { return w }, inodes: inodesOf,
+		dir:    dir,
+		opt:    opt,
+		log:    log,
+		disk:   func(w io.Writer) io.Writer { return w },
+		inodes: inodesOf,
 		spaces: map[string]*space{},
 	}
+
 	hostNow, passed := hostClock(opt.Clock)
 	s.clock = newClock(dir, hostNow, passed, log)
 	s.now = s.clock.now
@@ -100,6 +105,7 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 	if s.lock, err = agent.LockDir(dir); err != nil {
 		return nil, fmt.Errorf("storage: %w", err)
 	}
+
 	steps := []func() error{
 		s.makeDirs, s.load, s.loadTrash, s.loadTombstones, s.loadReleases,
 		s.loadSamples, s.openClock, s.emptyTmp, s.loadMark,
@@ -109,6 +115,7 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 			return nil, errors.Join(err, s.lock.Unlock())
 		}
 	}
+
 	return s, nil
 }
 
@@ -117,11 +124,13 @@ func (s *Store) makeDirs() error {
 	if err := checkFormat(s.dir); err != nil {
 		return err
 	}
+
 	for _, d := range []string{s.tmpDir(), s.blobsDir(), s.trashDir()} {
 		if err := os.MkdirAll(d, 0o700); err != nil {
 			return fmt.Errorf("storage: %w", err)
 		}
 	}
+
 	return nil
 }
 
@@ -153,14 +162,17 @@ func (s *Store) emptyTmp() error {
 	if err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	for _, f := range left {
 		if err := os.Remove(filepath.Join(s.tmpDir(), f.Name())); err != nil {
 			return fmt.Errorf("storage: %w", err)
 		}
 	}
+
 	if len(left) > 0 {
 		s.log.Info("removed interrupted uploads", "files", len(left))
 	}
+
 	return nil
 }
 
@@ -168,10 +180,12 @@ func (s *Store) emptyTmp() error {
 func (s *Store) lookup(ns, name string) (entry, bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	sp := s.spaces[ns]
 	if sp == nil {
 		return entry{}, false
 	}
+
 	e, ok := sp.blobs[name]
 	return e, ok
 }
@@ -186,10 +200,12 @@ func (s *Store) GetAsOf(ns, name string, asOf time.Time) (*Reader, error) {
 	if err := checkNames(ns, name); err != nil {
 		return nil, err
 	}
+
 	path := s.pathAsOf(ns, name, asOf)
 	if path == "" {
 		return nil, fmt.Errorf("%w: %s", blob.ErrMissing, name)
 	}
+
 	f, err := os.Open(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("%w: %s", blob.ErrMissing, name)
@@ -197,13 +213,20 @@ func (s *Store) GetAsOf(ns, name string, asOf time.Time) (*Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("storage: %w", err)
 	}
+
 	h, err := s.headOf(f)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("storage: blob %s: %w", name, err), f.Close())
 	}
+
 	return &Reader{
 		ReadSeekCloser: blobFile{io.NewSectionReader(f, headSize, h.size), f},
-		Info:           blob.Info{Name: name, Size: h.size, Created: h.created, Sum: h.sum},
+		Info: blob.Info{
+			Name:    name,
+			Size:    h.size,
+			Created: h.created,
+			Sum:     h.sum,
+		},
 	}, nil
 }
 
@@ -244,6 +267,7 @@ func (s *Store) spaceLocked(ns string) *space {
 		sp = &space{blobs: map[string]entry{}, lost: map[string]string{}}
 		s.spaces[ns] = sp
 	}
+
 	return sp
 }
 

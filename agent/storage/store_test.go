@@ -30,11 +30,17 @@ func openStore(t testing.TB, dir string, opt Options) *Store {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = s.Close() })
+
 	return s
 }
 
 func offer(ns, name string, data []byte) Offer {
-	return Offer{Namespace: ns, Name: name, Size: int64(len(data)), Sum: sha256.Sum256(data)}
+	return Offer{
+		Namespace: ns,
+		Name:      name,
+		Size:      int64(len(data)),
+		Sum:       sha256.Sum256(data),
+	}
 }
 
 func put(s *Store, ns, name string, data []byte) error {
@@ -56,10 +62,12 @@ func content(t testing.TB, s *Store, ns, name string) []byte {
 		t.Fatal(err)
 	}
 	defer r.Close()
+
 	data, err := io.ReadAll(r)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return data
 }
 
@@ -68,14 +76,18 @@ func files(t testing.TB, dir string) []string {
 	t.Helper()
 	var all []string
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.Type().IsRegular() && !slices.Contains([]string{"lock", "ledger", "samples", "format", "mark", "clock"}, d.Name()) {
+		if err == nil &&
+			d.Type().IsRegular() &&
+			!slices.Contains([]string{"lock", "ledger", "samples", "format", "mark", "clock"}, d.Name()) {
 			all = append(all, path)
 		}
+
 		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return all
 }
 
@@ -86,6 +98,7 @@ func TestStoreKeepsAcknowledgedBlobs(t *testing.T) {
 	for name, data := range want {
 		mustPut(t, s, "ns1", name, data)
 	}
+
 	mustPut(t, s, "ns2", "p1", []byte("another"))
 	before, err := s.Stat("ns1", "p1")
 	if err != nil {
@@ -94,6 +107,7 @@ func TestStoreKeepsAcknowledgedBlobs(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	// Time and size must come from the header, so that copying and touching the files changes
 	// nothing.
 	for _, f := range files(t, dir) {
@@ -101,12 +115,14 @@ func TestStoreKeepsAcknowledgedBlobs(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	s = openStore(t, dir, Options{})
 	for name, data := range want {
 		if got := content(t, s, "ns1", name); !bytes.Equal(got, data) {
 			t.Errorf("%s: %d bytes after a restart, stored %d", name, len(got), len(data))
 		}
 	}
+
 	after, err := s.Stat("ns1", "p1")
 	if err != nil || !after.Created.Equal(before.Created) || after.Sum != before.Sum {
 		t.Errorf("after a restart %v, %v; before %v", after, err, before)
@@ -114,8 +130,13 @@ func TestStoreKeepsAcknowledgedBlobs(t *testing.T) {
 	if got := content(t, s, "ns2", "p1"); string(got) != "another" {
 		t.Errorf("another namespace has %q", got)
 	}
+
 	u, err := s.Usage()
-	if err != nil || len(u.Namespaces) != 2 || u.Namespaces[0].Blobs != 3 || u.Namespaces[0].Used != 1<<20+3 || u.Used != 1<<20+10 {
+	if err != nil ||
+		len(u.Namespaces) != 2 ||
+		u.Namespaces[0].Blobs != 3 ||
+		u.Namespaces[0].Used != 1<<20+3 ||
+		u.Used != 1<<20+10 {
 		t.Errorf("usage %+v, %v", u, err)
 	}
 }
@@ -129,6 +150,7 @@ func TestStoreRefuses(t *testing.T) {
 	short := offer("ns", "p3", []byte("data"))
 	short.Size = 10
 	negative := offer("ns", "p4", nil)
+
 	negative.Size = -1
 	for name, c := range map[string]struct {
 		offer Offer
@@ -150,6 +172,7 @@ func TestStoreRefuses(t *testing.T) {
 			t.Errorf("%s: %v, want %v", name, err, c.want)
 		}
 	}
+
 	if got := files(t, dir); len(got) != 1 {
 		t.Errorf("refused blobs left files: %v", got)
 	}
@@ -163,11 +186,13 @@ func TestStoreConcurrentPutsOfOneName(t *testing.T) {
 	var wins atomic.Int32
 	var won []byte
 	var all sync.WaitGroup
+
 	start := make(chan struct{})
 	for i := range 16 {
 		all.Go(func() {
 			data := bytes.Repeat([]byte{byte(i)}, 1<<16)
 			<-start
+
 			switch err := put(s, "ns", "p", data); {
 			case err == nil:
 				wins.Add(1)
@@ -177,6 +202,7 @@ func TestStoreConcurrentPutsOfOneName(t *testing.T) {
 			}
 		})
 	}
+
 	close(start)
 	all.Wait()
 	if wins.Load() != 1 || !bytes.Equal(content(t, s, "ns", "p"), won) {
@@ -194,15 +220,22 @@ func TestStoreReservesSpaceBeforeReading(t *testing.T) {
 	first := offer("ns", "p1", make([]byte, 600))
 	first.Quota = 1000
 	done := make(chan error, 1)
-	go func() { _, err := s.Put(first, read); done <- err }()
+
+	go func() {
+		_, err := s.Put(first, read)
+		done <- err
+	}()
+
 	if _, err := write.Write(make([]byte, 1)); err != nil { // the first upload has reserved its space now
 		t.Fatal(err)
 	}
+
 	second := offer("ns", "p2", make([]byte, 301))
 	second.Quota = 1000
 	if _, err := s.Put(second, unreadableBody{t}); !errors.Is(err, blob.ErrNoRoom) {
 		t.Errorf("over the quota because of an upload in progress: %v", err)
 	}
+
 	elsewhere := offer("other", "p2", make([]byte, 301))
 	elsewhere.Quota = 1000
 	if _, err := s.Put(elsewhere, bytes.NewReader(make([]byte, 301))); err != nil {
@@ -217,6 +250,7 @@ func TestStoreReservesSpaceBeforeReading(t *testing.T) {
 	if _, err := s.Put(second, bytes.NewReader(make([]byte, 301))); err != nil {
 		t.Errorf("the space of a failed upload was not released: %v", err)
 	}
+
 	u, err := s.Usage()
 	if err != nil || u.Namespaces[0].Reserved != 0 || u.Namespaces[0].Used != 401 {
 		t.Errorf("usage %+v, %v", u, err)
@@ -249,6 +283,7 @@ func TestStoreWriteErrors(t *testing.T) {
 			if left := files(t, dir); len(left) > 0 {
 				t.Errorf("left over: %v", left)
 			}
+
 			s.disk = func(w io.Writer) io.Writer { return w }
 			mustPut(t, s, "ns", "p", make([]byte, 1<<20))
 		})
@@ -277,6 +312,7 @@ func TestStoreRealFullDisk(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
 	s := openStore(t, dir, Options{})
+
 	s.disk = func(w io.Writer) io.Writer { // another program fills the disk after space was reserved
 		if err := os.WriteFile(filepath.Join(dir, "other"), make([]byte, 3<<20), 0o600); err != nil {
 			t.Error(err)
@@ -286,6 +322,7 @@ func TestStoreRealFullDisk(t *testing.T) {
 	if err := put(s, "ns", "p1", make([]byte, 2<<20)); !errors.Is(err, blob.ErrNoRoom) {
 		t.Errorf("on a full disk: %v", err)
 	}
+
 	s.disk = func(w io.Writer) io.Writer { return w }
 	o := offer("ns", "p1", make([]byte, 2<<20))
 	if _, err := s.Put(o, unreadableBody{t}); !errors.Is(err, blob.ErrNoRoom) {
@@ -297,6 +334,7 @@ func TestStoreRealFullDisk(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, "other")); err != nil {
 		t.Fatal(err)
 	}
+
 	mustPut(t, s, "ns", "p1", make([]byte, 2<<20))
 }
 
@@ -317,13 +355,16 @@ func TestStoreMinimumAge(t *testing.T) {
 	s.now = func() time.Time { return now }
 	mustPut(t, s, "ns", "p1", []byte("data"))
 	now = now.Add(59 * time.Minute)
+
 	if err := s.Delete("ns", "p1", false); !errors.Is(err, blob.ErrYoung) {
 		t.Errorf("below the minimum age: %v", err)
 	}
+
 	mustPut(t, s, "ns", "s1", nil)
 	if err := s.Delete("ns", "s1", true); err != nil {
 		t.Errorf("a blob that may be deleted at any age: %v", err)
 	}
+
 	now = now.Add(time.Minute)
 	if err := s.Delete("ns", "p1", false); err != nil {
 		t.Errorf("at the minimum age: %v", err)
@@ -348,6 +389,7 @@ func TestStoreListAsOf(t *testing.T) {
 		mustPut(t, s, "ns", fmt.Sprintf("q%d", i), nil)
 		now = now.Add(time.Second)
 	}
+
 	for _, c := range []struct {
 		prefix string
 		asOf   time.Time
@@ -364,14 +406,17 @@ func TestStoreListAsOf(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var names []string
 		for _, info := range all {
 			names = append(names, info.Name)
 		}
+
 		if got := strings.Join(names, " "); got != c.want {
 			t.Errorf("prefix %q as of %v: %q, want %q", c.prefix, c.asOf, got, c.want)
 		}
 	}
+
 	all, err := s.List("nothing", "", time.Time{})
 	if err != nil || len(all) != 0 {
 		t.Errorf("a namespace that does not exist: %v, %v", all, err)

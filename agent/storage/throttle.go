@@ -36,11 +36,13 @@ func (t *throttled) Read(p []byte) (int, error) {
 	if t.ctx.Err() != nil {
 		return 0, context.Cause(t.ctx)
 	}
+
 	n, err := t.r.Read(p[:min(len(p), burst)])
 	if n > 0 && t.limit != nil {
 		if wait := t.limit.WaitN(t.ctx, n); wait != nil {
 			return n, wait
 		}
 	}
+
 	return n, err
 }

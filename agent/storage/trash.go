@@ -35,6 +35,7 @@ func (s *Store) discard(ns, name string, e entry, atOnce bool) error {
 	if atOnce || s.opt.KeepDeleted <= 0 {
 		return ignoreMissing(os.Remove(s.path(ns, name)))
 	}
+
 	g := deletedBlob{e, s.now().UnixNano()}
 	to := s.trashPath(ns, name, g.at)
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
@@ -46,8 +47,10 @@ func (s *Store) discard(ns, name string, e entry, atOnce bool) error {
 	if err := syncDir(filepath.Dir(to)); err != nil {
 		return err
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.spaces[ns].addDeleted(name, g)
 	return nil
 }
@@ -60,11 +63,13 @@ func (s *Store) keepReplaced(ns, name string) error {
 	if !ok || s.opt.KeepDeleted <= 0 {
 		return nil
 	}
+
 	g := deletedBlob{e, s.now().UnixNano()}
 	to := s.trashPath(ns, name, g.at)
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
+
 	err := os.Link(s.path(ns, name), to)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrExist) {
 		return nil // the blob is lost, or was replaced twice within a nanosecond
@@ -72,8 +77,10 @@ func (s *Store) keepReplaced(ns, name string) error {
 	if err := errors.Join(err, syncDir(filepath.Dir(to))); err != nil {
 		return err
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.spaces[ns].addDeleted(name, g)
 	return nil
 }
@@ -93,26 +100,33 @@ func (s *Store) loadTrash() error {
 	if err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
+
 	for _, ns := range spaces {
 		files, err := os.ReadDir(filepath.Join(s.trashDir(), ns.Name()))
 		if err != nil {
 			return fmt.Errorf("storage: %w", err)
 		}
+
 		for _, file := range files {
 			name, stamp, _ := strings.Cut(file.Name(), "~")
 			at, err := strconv.ParseInt(stamp, 10, 64)
 			if err != nil || checkNames(ns.Name(), name) != nil {
-				s.log.Warn("ignoring a file in the trash that is not a deleted blob", "namespace", ns.Name(), "file", file.Name())
+				s.log.Warn("ignoring a file in the trash that is not a deleted blob", "namespace",
+					ns.Name(), "file", file.Name())
 				continue
 			}
+
 			h, err := s.headAt(s.trashPath(ns.Name(), name, at))
 			if err != nil {
-				s.log.Error("ignoring a damaged file in the trash", "namespace", ns.Name(), "file", file.Name(), "error", err)
+				s.log.Error("ignoring a damaged file in the trash", "namespace", ns.Name(), "file",
+					file.Name(), "error", err)
 				continue
 			}
+
 			s.space(ns.Name()).addDeleted(name, deletedBlob{entry{h.size, h.created.UnixNano()}, at})
 		}
 	}
+
 	return nil
 }
 
@@ -125,6 +139,7 @@ func (s *Store) Reap() (n int, err error) {
 
 	now, due := s.now(), make(map[blobKey][]deletedBlob)
 	s.mu.RLock()
+
 	for ns, sp := range s.spaces {
 		for name, all := range sp.trash {
 			for _, g := range all {
@@ -134,6 +149,7 @@ func (s *Store) Reap() (n int, err error) {
 			}
 		}
 	}
+
 	s.mu.RUnlock()
 	for k, all := range due {
 		for _, g := range all {
@@ -141,10 +157,12 @@ func (s *Store) Reap() (n int, err error) {
 				err = errors.Join(err, fmt.Errorf("storage: %w", e))
 				continue
 			}
+
 			s.removeDeleted(k, g)
 			n++
 		}
 	}
+
 	return n, err
 }
 
@@ -152,11 +170,13 @@ func (s *Store) Reap() (n int, err error) {
 func (s *Store) removeDeleted(k blobKey, g deletedBlob) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	sp := s.spaces[k.ns]
 	sp.trash[k.name] = slices.DeleteFunc(sp.trash[k.name], func(o deletedBlob) bool { return o.at == g.at })
 	if len(sp.trash[k.name]) == 0 {
 		delete(sp.trash, k.name)
 	}
+
 	sp.deletedBytes -= g.size
 }
 
@@ -164,14 +184,17 @@ func (s *Store) removeDeleted(k blobKey, g deletedBlob) {
 func (s *Store) pathAsOf(ns, name string, asOf time.Time) string {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	sp := s.spaces[ns]
 	if sp == nil {
 		return ""
 	}
+
 	e, ok := sp.blobs[name]
 	if ok && (asOf.IsZero() || e.created <= asOf.UnixNano()) {
 		return s.path(ns, name)
 	}
+
 	if !asOf.IsZero() {
 		for _, g := range sp.trash[name] {
 			if g.existedAt(asOf.UnixNano()) {
@@ -179,6 +202,7 @@ func (s *Store) pathAsOf(ns, name string, asOf time.Time) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -190,12 +214,19 @@ func (sp *space) listDeleted(all []blob.Info, prefix string, asOf int64) []blob.
 		if !strings.HasPrefix(name, prefix) || ok && e.created <= asOf {
 			continue
 		}
+
 		for _, g := range deleted {
 			if g.existedAt(asOf) {
-				all = append(all, blob.Info{Name: name, Size: g.size, Created: time.Unix(0, g.created)})
+				all = append(all, blob.Info{
+					Name:    name,
+					Size:    g.size,
+					Created: time.Unix(0, g.created),
+				})
+
 				break
 			}
 		}
 	}
+
 	return all
 }

@@ -41,12 +41,14 @@ func (s *Store) Maintain(ctx context.Context) error {
 		} else if n > 0 {
 			s.log.Info("removed expired deleted blobs", "blobs", n)
 		}
+
 		if err := s.clock.note(); err != nil {
 			s.log.Error("could not record the time", "error", err)
 		}
 		if err := s.takeSample(); err != nil {
 			s.log.Error("could not record the free space", "error", err)
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -61,19 +63,25 @@ func (s *Store) takeSample() error {
 	if err != nil {
 		return err
 	}
+
 	s.mu.RLock()
 	samples := slices.Clone(s.samples)
 	s.mu.RUnlock()
 	now := s.now()
-	samples = slices.DeleteFunc(samples, func(one sample) bool { return now.Sub(one.At) > trendPeriod || one.At.After(now) })
+	samples = slices.DeleteFunc(samples, func(one sample) bool {
+		return now.Sub(one.At) > trendPeriod || one.At.After(now)
+	})
+
 	n := len(samples)
 	if n > 0 && now.Sub(samples[n-1].At) < sampleEvery/2 {
 		return nil
 	}
+
 	samples = append(samples, sample{now, u.Free})
 	s.mu.Lock()
 	s.samples = samples
 	s.mu.Unlock()
+
 	return s.writeSamples(samples) // written without the lock, so that no other call has to wait
 }
 
@@ -88,6 +96,7 @@ func (s *Store) writeSamples(samples []sample) error {
 			return fmt.Errorf("storage: %w", err)
 		}
 	}
+
 	return agent.WriteFile(s.samplesPath(), text.Bytes(), 0o600)
 }
 
@@ -101,32 +110,37 @@ func (s *Store) loadSamples() error {
 		return fmt.Errorf("storage: %w", err)
 	}
 	defer func() { _ = f.Close() }() // only read
+
 	for lines := bufio.NewScanner(f); lines.Scan(); {
 		var one sample
 		if json.Unmarshal(lines.Bytes(), &one) == nil && !one.At.After(s.now()) {
 			s.samples = append(s.samples, one)
 		}
 	}
+
 	return nil
 }
 
-// shrinkRate returns by how many bytes per day the free space shrinks, from a linear regression over
-// the samples. It returns 0 if there are too few or the space doesn't shrink.
+// shrinkRate returns by how many bytes per day the free space shrinks, from a linear regression
+// over the samples. It returns 0 if there are too few or the space doesn't shrink.
 func shrinkRate(samples []sample) int64 {
 	n := len(samples)
 	if n < 3 || samples[n-1].At.Sub(samples[0].At) < minTrend {
 		return 0
 	}
+
 	days := func(one sample) float64 { return one.At.Sub(samples[0].At).Hours() / 24 }
 	var meanX, meanY, above, below float64
 	for _, one := range samples {
 		meanX += days(one) / float64(n)
 		meanY += float64(one.Free) / float64(n)
 	}
+
 	for _, one := range samples {
 		x := days(one) - meanX
 		above += x * (float64(one.Free) - meanY)
 		below += x * x
 	}
+
 	return max(0, int64(-above/below))
 }

@@ -13,6 +13,7 @@ func TestShrinkRate(t *testing.T) {
 		}
 		return all
 	}
+
 	for _, c := range []struct {
 		name    string
 		samples []sample
@@ -44,19 +45,23 @@ func TestSamplesSurviveRestart(t *testing.T) {
 			}
 		}
 	}
+
 	if len(s.samples) != 8 {
 		t.Errorf("%d samples", len(s.samples))
 	}
+
 	for i := range s.samples { // backdate the samples
 		s.samples[i].At = s.samples[i].At.Add(-9 * 24 * time.Hour)
 		s.samples[i].Free = int64(8-i) << 30
 	}
+
 	if err := s.writeSamples(s.samples); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	s = openStore(t, dir, Options{})
 	u, err := s.Usage()
 	if err != nil || u.Grows>>20 != 1024 {

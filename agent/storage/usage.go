@@ -41,13 +41,16 @@ func (s *Store) Usage() (Usage, error) {
 	if err != nil {
 		return Usage{}, err
 	}
+
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	u := Usage{
 		Capacity: capacity,
 		Free:     max(0, avail-s.reserved-s.opt.KeepFree),
 		Grows:    shrinkRate(s.samples),
 	}
+
 	for name, sp := range s.spaces {
 		n := sp.usage(name)
 		u.Used += n.Used
@@ -55,6 +58,7 @@ func (s *Store) Usage() (Usage, error) {
 		u.Damaged += sp.damaged
 		u.Namespaces = append(u.Namespaces, n)
 	}
+
 	slices.SortFunc(u.Namespaces, func(a, b NamespaceUsage) int { return cmp.Compare(a.Namespace, b.Namespace) })
 	return u, nil
 }
@@ -63,15 +67,24 @@ func (s *Store) Usage() (Usage, error) {
 func (s *Store) Stored(ns string) NamespaceUsage {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	sp := s.spaces[ns]
 	if sp == nil {
 		return NamespaceUsage{Namespace: ns}
 	}
+
 	return sp.usage(ns)
 }
 
 func (sp *space) usage(ns string) NamespaceUsage {
-	return NamespaceUsage{Namespace: ns, Blobs: len(sp.blobs), Used: sp.used + sp.deletedBytes, Deleted: sp.deletedBytes, Lost: len(sp.lost), Reserved: sp.reserved}
+	return NamespaceUsage{
+		Namespace: ns,
+		Blobs:     len(sp.blobs),
+		Used:      sp.used + sp.deletedBytes,
+		Deleted:   sp.deletedBytes,
+		Lost:      len(sp.lost),
+		Reserved:  sp.reserved,
+	}
 }
 
 // reports returns the figures of the repositories that wanted selects. It must not use the store.
@@ -104,12 +117,14 @@ func (s *Store) reports(wanted func(usage.Report) bool) (all []usage.Report) {
 func (s *Store) Lost(ns string) []string {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	var names []string
 	if sp := s.spaces[ns]; sp != nil {
 		for name := range sp.lost {
 			names = append(names, name)
 		}
 	}
+
 	slices.Sort(names)
 	return names
 }
@@ -130,18 +145,25 @@ func (s *Store) List(ns, prefix string, asOf time.Time) ([]blob.Info, error) {
 	if err := blob.CheckNamespace(ns); err != nil {
 		return nil, err
 	}
+
 	var all []blob.Info
 	s.mu.RLock()
 	if sp := s.spaces[ns]; sp != nil {
 		for name, e := range sp.blobs {
 			if strings.HasPrefix(name, prefix) && (asOf.IsZero() || e.created <= asOf.UnixNano()) {
-				all = append(all, blob.Info{Name: name, Size: e.size, Created: time.Unix(0, e.created)})
+				all = append(all, blob.Info{
+					Name:    name,
+					Size:    e.size,
+					Created: time.Unix(0, e.created),
+				})
 			}
 		}
+
 		if !asOf.IsZero() {
 			all = sp.listDeleted(all, prefix, asOf.UnixNano())
 		}
 	}
+
 	s.mu.RUnlock()
 	slices.SortFunc(all, func(a, b blob.Info) int { return cmp.Compare(a.Name, b.Name) })
 	return all, nil

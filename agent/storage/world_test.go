@@ -31,7 +31,13 @@ type testCluster struct {
 // newTestCluster starts a storage without any grants.
 func newTestCluster(t *testing.T, cfg Config, opt Options) *testCluster {
 	t.Helper()
-	w := &testCluster{t: t, ca: newCA(t, "c1"), store: openStore(t, t.TempDir(), opt), grants: &Grants{}}
+	w := &testCluster{
+		t:      t,
+		ca:     newCA(t, "c1"),
+		store:  openStore(t, t.TempDir(), opt),
+		grants: &Grants{},
+	}
+
 	cfg.Store = w.store
 	cfg.Grants = w.grants
 	cfg.Log = hclog.NewNullLogger()
@@ -39,6 +45,7 @@ func newTestCluster(t *testing.T, cfg Config, opt Options) *testCluster {
 		id, err := pki.PeerOf(state)
 		return id.ID, err
 	}
+
 	w.server = NewServer(cfg)
 	w.serve(testenv.Listen(t, testenv.ReserveAddress(t)))
 	return w
@@ -51,6 +58,7 @@ func (w *testCluster) serve(ln net.Listener) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- w.server.Serve(ctx, ln, holder(w.t, w.ca, "store1").ServerTLS()) }()
+
 	stop = func() {
 		cancel()
 		err, ok := <-done
@@ -58,6 +66,7 @@ func (w *testCluster) serve(ln net.Listener) (stop func()) {
 			w.t.Errorf("serve: %v", err)
 		}
 	}
+
 	w.t.Cleanup(func() { cancel() })
 	return stop
 }
@@ -68,6 +77,7 @@ func newCA(t *testing.T, cluster string) *pki.CA {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return ca
 }
 
@@ -92,10 +102,12 @@ func (w *testCluster) client(node, ns string, opt blob.Options) *blob.Client {
 	if opt.Wait == 0 {
 		opt.Wait = 100 * time.Millisecond
 	}
+
 	c, err := blob.NewClient(w.httpClient(node), []string{w.url}, ns, opt)
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	return c
 }
 
@@ -111,18 +123,22 @@ func (w *testCluster) ask(hc *http.Client, method, path string, body []byte, hea
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	for i := 0; i < len(headers); i += 2 {
 		req.Header.Set(headers[i], headers[i+1])
 	}
+
 	resp, err := hc.Do(req)
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	defer resp.Body.Close()
+
 	data, err := io.ReadAll(resp.Body)
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	return resp.StatusCode, resp.Header.Get(blob.HeaderError), data
 }
 

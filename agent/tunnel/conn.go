@@ -26,9 +26,13 @@ type traffic struct{ to, from atomic.Int64 }
 func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.Stream.Read(p)
 	c.traffic.from.Add(int64(n))
-	if err != io.EOF && errors.Is(err, io.EOF) { //nolint:errorlint // only a bare EOF is the regular end of the data; a wrapped one means that the tunnel is closed
-		err = fmt.Errorf("%w: the tunnel was closed: %v", io.ErrUnexpectedEOF, err) //nolint:errorlint // it must not look like EOF
+	if err != io.EOF &&
+		errors.Is(err,
+			io.EOF) { //nolint:errorlint // only a bare EOF is the regular end of the data; a wrapped one means that the tunnel is closed
+		err = fmt.Errorf("%w: the tunnel was closed: %v",
+			io.ErrUnexpectedEOF, err) //nolint:errorlint // it must not look like EOF
 	}
+
 	return n, err
 }
 
@@ -54,7 +58,10 @@ type halfCloser interface {
 // join copies data in both directions until both have ended or one has failed.
 func join(a, b halfCloser) {
 	var both sync.WaitGroup
-	abort := sync.OnceFunc(func() { a.Close(); b.Close() })
+	abort := sync.OnceFunc(func() {
+		a.Close()
+		b.Close()
+	})
 	for _, way := range [][2]halfCloser{{a, b}, {b, a}} {
 		both.Go(func() {
 			to, from := way[0], way[1]
@@ -67,6 +74,7 @@ func join(a, b halfCloser) {
 			}
 		})
 	}
+
 	both.Wait()
 	abort()
 }

@@ -80,6 +80,7 @@ func (h *Hub) Serve(l net.Listener) error {
 		if err != nil {
 			return err
 		}
+
 		if err := h.take(raw); err != nil {
 			h.cfg.Log.Debug("tunnel refused", "from", raw.RemoteAddr(), "reason", err)
 			raw.Close()
@@ -94,25 +95,31 @@ func (h *Hub) take(raw net.Conn) error {
 	if !ok {
 		return fmt.Errorf("connection of type %T", raw)
 	}
+
 	node, err := h.cfg.Peer(secure.ConnectionState())
 	if err != nil {
 		return err
 	}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	l := h.links[node]
 	if l == nil || !l.wanted || h.closed {
 		return fmt.Errorf("no tunnel from node %s was requested", node)
 	}
+
 	session, err := yamux.Client(raw, settings(h.cfg.Log), nil)
 	if err != nil {
 		return err
 	}
+
 	if l.session != nil {
 		go closeSession(l.session) // sends a closing message, which may take a while
 	} else {
 		close(l.opened)
 	}
+
 	l.session = session
 	h.tell()
 	h.cfg.Log.Info("tunnel opened", "node", node)
@@ -120,6 +127,7 @@ func (h *Hub) take(raw net.Conn) error {
 		<-session.CloseChan()
 		h.sessionClosed(node, session)
 	}()
+
 	return nil
 }
 
@@ -130,6 +138,7 @@ func (h *Hub) sessionClosed(node string, session *yamux.Session) {
 	if l := h.links[node]; l.session == session {
 		h.clearSession(l)
 	}
+
 	h.cfg.Log.Info("tunnel closed", "node", node)
 }
 
@@ -144,8 +153,13 @@ func (h *Hub) clearSession(l *link) {
 func (h *Hub) Dial(ctx context.Context, node, server string, port uint16) (net.Conn, error) {
 	c, err := h.dial(ctx, node, server, port)
 	if err != nil {
-		return nil, &net.OpError{Op: "dial", Net: "tunnel", Err: err}
+		return nil, &net.OpError{
+			Op:  "dial",
+			Net: "tunnel",
+			Err: err,
+		}
 	}
+
 	return c, nil
 }
 
@@ -154,24 +168,29 @@ func (h *Hub) dial(ctx context.Context, node, server string, port uint16) (_ net
 	if err != nil {
 		return nil, err
 	}
+
 	release := sync.OnceFunc(func() { h.release(node, l) })
 	defer func() {
 		if err != nil {
 			release()
 		}
 	}()
+
 	session, err := h.wait(ctx, l)
 	if err != nil {
 		return nil, err
 	}
+
 	s, err := session.OpenStream(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := requestStream(ctx, s, request{server, port}); err != nil {
 		_ = s.Reset()
 		return nil, err
 	}
+
 	return &conn{s, &l.traffic, release}, nil
 }
 
@@ -179,11 +198,13 @@ func (h *Hub) dial(ctx context.Context, node, server string, port uint16) (_ net
 func requestStream(ctx context.Context, s *yamux.Stream, want request) error {
 	stop := context.AfterFunc(ctx, func() { _ = s.Reset() })
 	defer stop()
+
 	var answer reply
 	err := errors.Join(s.SetDeadline(time.Now().Add(requestTimeout)), writeMessage(s, want))
 	if err == nil {
 		err = readMessage(s, &answer)
 	}
+
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -194,6 +215,7 @@ func requestStream(ctx context.Context, s *yamux.Stream, want request) error {
 	case !stop():
 		return ctx.Err()
 	}
+
 	return s.SetDeadline(time.Time{})
 }
 
@@ -201,26 +223,31 @@ func requestStream(ctx context.Context, s *yamux.Stream, want request) error {
 func (h *Hub) acquire(node string) (*link, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	l := h.links[node]
 	if l == nil {
 		l = &link{opened: make(chan struct{})}
 		h.links[node] = l
 	}
+
 	switch {
 	case h.closed:
 		return nil, net.ErrClosed
 	case l.users >= maxStreams:
 		return nil, fmt.Errorf("the tunnel already has the maximum of %d connections", maxStreams)
 	}
+
 	l.users++
 	if l.idle != nil {
 		l.idle.Stop()
 		l.idle = nil
 	}
+
 	if !l.wanted {
 		l.wanted = true
 		h.tell()
 	}
+
 	return l, nil
 }
 
@@ -233,11 +260,13 @@ func (h *Hub) wait(ctx context.Context, l *link) (*yamux.Session, error) {
 		if l.session != nil && l.session.IsClosed() { // closed, but not handled by lose yet
 			h.clearSession(l)
 		}
+
 		session, opened := l.session, l.opened
 		h.mu.Unlock()
 		if session != nil {
 			return session, nil
 		}
+
 		select {
 		case <-opened:
 		case <-limit.C:
@@ -253,6 +282,7 @@ func (h *Hub) release(node string, l *link) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	l.users--
+
 	if l.users == 0 && !h.closed {
 		l.idle = time.AfterFunc(h.cfg.Idle, func() { h.expire(node, l) })
 	}
@@ -263,14 +293,17 @@ func (h *Hub) release(node string, l *link) {
 func (h *Hub) expire(node string, l *link) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if l.users > 0 || !l.wanted {
 		return
 	}
+
 	l.wanted = false
 	if l.session == nil {
 		h.tell()
 		return
 	}
+
 	h.cfg.Log.Info("closing an unused tunnel", "node", node)
 	go closeSession(l.session) // sends a closing message, which may take a while
 	h.clearSession(l)
@@ -284,6 +317,7 @@ func (h *Hub) tell() {
 			all[node] = l.session != nil
 		}
 	}
+
 	h.cfg.Tell(all)
 }
 
@@ -291,10 +325,18 @@ func (h *Hub) tell() {
 func (h *Hub) Stats() []Stat {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	all := make([]Stat, 0, len(h.links))
 	for node, l := range h.links {
-		all = append(all, Stat{Node: node, Open: l.session != nil, Streams: l.users, To: l.traffic.to.Load(), From: l.traffic.from.Load()})
+		all = append(all, Stat{
+			Node:    node,
+			Open:    l.session != nil,
+			Streams: l.users,
+			To:      l.traffic.to.Load(),
+			From:    l.traffic.from.Load(),
+		})
 	}
+
 	return all
 }
 
@@ -311,8 +353,10 @@ func (h *Hub) Close() {
 			open = append(open, l.session)
 		}
 	}
+
 	h.tell()
 	h.mu.Unlock()
+
 	for _, s := range open {
 		closeSession(s)
 	}

@@ -54,7 +54,12 @@ type target struct {
 // NewOpener returns an Opener without tunnels.
 func NewOpener(cfg OpenerConfig) *Opener {
 	ctx, stop := context.WithCancel(context.Background())
-	return &Opener{cfg: cfg, ctx: ctx, stop: stop, targets: make(map[fsm.Peer]*target)}
+	return &Opener{
+		cfg:     cfg,
+		ctx:     ctx,
+		stop:    stop,
+		targets: make(map[fsm.Peer]*target),
+	}
 }
 
 // Keep sets the managers that need a tunnel. An open tunnel that is no longer needed is closed
@@ -62,9 +67,11 @@ func NewOpener(cfg OpenerConfig) *Opener {
 func (o *Opener) Keep(managers []fsm.Peer) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	if o.ctx.Err() != nil {
 		return
 	}
+
 	for _, m := range managers {
 		if o.targets[m] == nil {
 			l := &target{wanted: true, wake: make(chan struct{}, 1)}
@@ -72,6 +79,7 @@ func (o *Opener) Keep(managers []fsm.Peer) {
 			o.tasks.Go(func() { o.hold(m, l) })
 		}
 	}
+
 	for m, l := range o.targets {
 		if wanted := slices.Contains(managers, m); wanted != l.wanted {
 			l.wanted = wanted
@@ -102,12 +110,14 @@ func (o *Opener) hold(m fsm.Peer, l *target) {
 		if o.ctx.Err() == nil {
 			o.cfg.Log.Debug("no tunnel to a manager", "manager", m.ID, "reason", err)
 		}
+
 		t := time.NewTimer(wait)
 		select {
 		case <-t.C:
 		case <-l.wake:
 		case <-o.ctx.Done():
 		}
+
 		t.Stop()
 	}
 }
@@ -116,9 +126,11 @@ func (o *Opener) hold(m fsm.Peer, l *target) {
 func (o *Opener) stillWanted(m fsm.Peer, l *target) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	if l.wanted && o.ctx.Err() == nil {
 		return true
 	}
+
 	delete(o.targets, m)
 	return false
 }
@@ -127,17 +139,21 @@ func (o *Opener) stillWanted(m fsm.Peer, l *target) bool {
 func (o *Opener) tunnel(m fsm.Peer) error {
 	ctx, cancel := context.WithTimeout(o.ctx, callTimeout)
 	defer cancel()
+
 	raw, err := o.cfg.Call(ctx, m)
 	if err != nil {
 		return err
 	}
+
 	session, err := yamux.Server(raw, settings(o.cfg.Log), nil)
 	if err != nil {
 		return errors.Join(err, raw.Close())
 	}
 	defer context.AfterFunc(o.ctx, func() { closeSession(session) })()
+
 	o.cfg.Log.Info("tunnel opened", "manager", m.ID)
 	defer closeSession(session) // closes the streams; the next tunnel doesn't wait for them
+
 	for {
 		s, err := session.AcceptStream()
 		if err != nil {
@@ -153,6 +169,7 @@ func (o *Opener) serve(s *yamux.Stream) {
 		_ = s.Reset()
 		return
 	}
+
 	to, err := o.reach(s)
 	if err != nil {
 		o.cfg.Log.Debug("could not connect a stream", "reason", err)
@@ -160,12 +177,14 @@ func (o *Opener) serve(s *yamux.Stream) {
 		_ = s.Close() // delivers the reply first
 		return
 	}
+
 	err = errors.Join(writeMessage(s, reply{}), s.SetDeadline(time.Time{}))
 	if err != nil {
 		to.Close()
 		_ = s.Reset()
 		return
 	}
+
 	join(resetOnClose{s}, to)
 }
 
@@ -175,16 +194,20 @@ func (o *Opener) reach(s *yamux.Stream) (halfCloser, error) {
 	if err := readMessage(s, &want); err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithTimeout(o.ctx, requestTimeout)
 	defer cancel()
+
 	to, err := o.cfg.Reach(ctx, want.Server, want.Port)
 	if err != nil {
 		return nil, err
 	}
+
 	h, ok := to.(halfCloser)
 	if !ok {
 		return nil, errors.Join(fmt.Errorf("a connection of type %T has no CloseWrite", to), to.Close())
 	}
+
 	return h, nil
 }
 

@@ -47,6 +47,7 @@ func writeMessage(w io.Writer, message any) error {
 	if len(data) > maxMessage {
 		return errTooLong
 	}
+
 	_, err = w.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(data))), data...))
 	return err
 }
@@ -57,10 +58,12 @@ func readMessage(r io.Reader, message any) error {
 	if _, err := io.ReadFull(r, size[:]); err != nil {
 		return err
 	}
+
 	n := binary.BigEndian.Uint16(size[:])
 	if n > maxMessage {
 		return errTooLong
 	}
+
 	data := make([]byte, n)
 	if _, err := io.ReadFull(r, data); err != nil {
 		return err
@@ -68,6 +71,7 @@ func readMessage(r io.Reader, message any) error {
 	if err := fsm.Decode(data, message); err != nil {
 		return fmt.Errorf("the message cannot be read: %w", err)
 	}
+
 	return nil
 }
 
@@ -82,7 +86,12 @@ func settings(log hclog.Logger) *yamux.Config {
 	c.InitialStreamWindowSize = initialWindow
 	c.MaxStreamWindowSize = maxWindow
 	c.MaxMessageSize, c.ReadBufSize = 2*copyBuffer, copyBuffer
-	c.LogOutput = log.StandardWriter(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug, InferLevelsWithTimestamp: true})
+
+	c.LogOutput = log.StandardWriter(&hclog.StandardLoggerOptions{
+		ForceLevel:               hclog.Debug,
+		InferLevelsWithTimestamp: true,
+	})
+
 	return c
 }
 

@@ -33,6 +33,7 @@ func digest(t testing.TB, r io.Reader) [32]byte {
 	if _, err := io.Copy(sum, r); err != nil {
 		t.Error(err)
 	}
+
 	return [32]byte(sum.Sum(nil))
 }
 
@@ -48,19 +49,23 @@ func TestBothDirections(t *testing.T) {
 				t.Error(err)
 			}
 		}()
+
 		got <- digest(t, c) // until the manager closes its direction
 		<-sent
 	})
+
 	c := dial()
 	var back [32]byte
 	var both sync.WaitGroup
 	both.Go(func() { back = digest(t, c) })
+
 	if _, err := io.Copy(c, noise(1, size)); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.(halfCloser).CloseWrite(); err != nil {
 		t.Fatal(err)
 	}
+
 	both.Wait()
 	if back != digest(t, noise(2, size)) || <-got != digest(t, noise(1, size)) {
 		t.Error("the received data differs")
@@ -76,6 +81,7 @@ func TestResponseAfterHalfClose(t *testing.T) {
 		data, _ := io.ReadAll(c)
 		_, _ = fmt.Fprintf(c, "got %s", data)
 	})
+
 	c := dial()
 	_, _ = io.WriteString(c, "a question")
 	if err := c.(halfCloser).CloseWrite(); err != nil {
@@ -95,13 +101,16 @@ func TestSlowReaderBlocksNoOther(t *testing.T) {
 		if _, err := io.ReadFull(c, kind); err != nil {
 			return
 		}
+
 		if kind[0] == 'e' {
 			echo(c)
 			return
 		}
+
 		_, err := io.Copy(c, noise(1, 1<<40))
 		endless <- err
 	})
+
 	stuck := dial()
 	_, _ = io.WriteString(stuck, "s")
 	var many sync.WaitGroup
@@ -113,11 +122,13 @@ func TestSlowReaderBlocksNoOther(t *testing.T) {
 				_, _ = io.WriteString(c, "e"+text)
 				_ = c.(halfCloser).CloseWrite()
 			}()
+
 			if got := all(t, c); got != text {
 				t.Errorf("%d of %d bytes came back", len(got), len(text))
 			}
 		})
 	}
+
 	many.Wait()
 	stuck.Close()
 	if err := <-endless; err == nil {
@@ -131,6 +142,7 @@ func TestDeadlines(t *testing.T) {
 	if err := c.SetReadDeadline(time.Now().Add(-time.Second)); err != nil {
 		t.Fatal(err)
 	}
+
 	_, err := c.Read(make([]byte, 1))
 	timeout, ok := errors.AsType[net.Error](err)
 	if !ok || !timeout.Timeout() {
@@ -139,6 +151,7 @@ func TestDeadlines(t *testing.T) {
 	if err := c.SetReadDeadline(time.Time{}); err != nil {
 		t.Fatal(err)
 	}
+
 	_, _ = io.WriteString(c, "x")
 	if _, err := io.ReadFull(c, make([]byte, 1)); err != nil {
 		t.Error(err)
@@ -154,6 +167,7 @@ func TestNodeFailure(t *testing.T) {
 	if err == nil || errors.Is(err, io.EOF) {
 		t.Errorf("a connection through a stopped node: %v", err)
 	}
+
 	host, port := w.origin(echo)
 	waiting := make(chan error, 1)
 	go func() { // starts before the node is back
@@ -163,16 +177,19 @@ func TestNodeFailure(t *testing.T) {
 		}
 		waiting <- err
 	}()
+
 	o = w.node("n1", map[string]string{"v2": host})
 	o.Keep([]fsm.Peer{w.peer})
 	if err := <-waiting; err != nil {
 		t.Error(err)
 	}
+
 	old, err := w.hub.Dial(t.Context(), "n1", "v2", port)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer old.Close()
+
 	o.Keep(nil)
 	again := w.node("n1", map[string]string{"v2": host}) // replaces a tunnel whose end nobody has noticed
 	again.Keep([]fsm.Peer{w.peer})
@@ -180,6 +197,7 @@ func TestNodeFailure(t *testing.T) {
 	if err == nil || errors.Is(err, io.EOF) {
 		t.Errorf("through the replaced tunnel: %v", err)
 	}
+
 	if dialled, err := w.hub.Dial(t.Context(), "n1", "v2", port); err != nil {
 		t.Error(err)
 	} else {
@@ -195,13 +213,18 @@ func TestRefusals(t *testing.T) {
 		server string
 		port   uint16
 		want   string
-	}{{server: "v9", port: port, want: "server v9 is not reached through this node"}, {"v1", nobody, "connection refused"}, {strings.Repeat("x", 1<<13), port, "longer"}} {
+	}{
+		{server: "v9", port: port, want: "server v9 is not reached through this node"},
+		{"v1", nobody, "connection refused"},
+		{strings.Repeat("x", 1<<13), port, "longer"},
+	} {
 		_, err := w.hub.Dial(t.Context(), "n1", tt.server, tt.port)
 		op, ok := errors.AsType[*net.OpError](err)
 		if !ok || op.Op != "dial" || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%.9s: %v", tt.server, err)
 		}
 	}
+
 	if s := w.hub.Stats(); s[0].Streams != 0 {
 		t.Errorf("%d streams were left open", s[0].Streams)
 	}
@@ -216,6 +239,7 @@ func TestUnrequestedTunnel(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 		t.Errorf("it was accepted: %v", err)
 	}
@@ -236,9 +260,11 @@ func TestIdleTunnelIsClosed(t *testing.T) {
 		go echo(far)
 		o.Keep([]fsm.Peer{w.peer}) // outdated request, so the Hub refuses the tunnel
 		time.Sleep(10 * time.Second)
+
 		if s := w.hub.Stats(); len(s) != 0 {
 			t.Errorf("%+v", s)
 		}
+
 		begun := time.Now()
 		c, err := w.hub.Dial(t.Context(), "n1", "v1", 1)
 		if err != nil {
@@ -247,28 +273,33 @@ func TestIdleTunnelIsClosed(t *testing.T) {
 		if took := time.Since(begun); took > maxRetry {
 			t.Errorf("opened after %v", took)
 		}
+
 		time.Sleep(time.Hour) // a silent connection still counts as in use
 		wanted, open := w.wanted("n1")
 		if !wanted || !open {
 			t.Errorf("while in use: wanted %v, open %v", wanted, open)
 		}
+
 		c.Close()
 		time.Sleep(time.Minute - time.Second)
 		wanted, open = w.wanted("n1")
 		if !wanted || !open {
 			t.Errorf("before the timeout: wanted %v, open %v", wanted, open)
 		}
+
 		time.Sleep(2 * time.Second)
 		wanted, open = w.wanted("n1")
 		if wanted || open {
 			t.Errorf("after the timeout: wanted %v, open %v", wanted, open)
 		}
+
 		o.Keep(nil)
 		time.Sleep(time.Minute)
 		s := w.hub.Stats()
 		if len(s) != 1 || s[0].Open {
 			t.Errorf("%+v", s)
 		}
+
 		stopAll(t, w, o, p)
 	})
 }
@@ -297,13 +328,16 @@ func TestTunnelTimeout(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "no tunnel within 3s") || time.Since(begun) != openTimeout {
 			t.Errorf("%v after %v", err, time.Since(begun))
 		}
+
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
+
 		begun = time.Now()
 		_, err = w.hub.Dial(ctx, "n1", "v1", 1)
 		if !errors.Is(err, context.DeadlineExceeded) || time.Since(begun) != time.Second {
 			t.Errorf("%v after %v", err, time.Since(begun))
 		}
+
 		p.Close()
 	})
 }
@@ -319,12 +353,15 @@ func TestSilentNode(t *testing.T) {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		}
+
 		o.Keep([]fsm.Peer{w.peer})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
+
 		if _, err := w.hub.Dial(ctx, "n1", "v1", 1); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("%v", err)
 		}
+
 		begun := time.Now()
 		_, err := w.hub.Dial(t.Context(), "n1", "v1", 1)
 		if err == nil || time.Since(begun) > requestTimeout {
@@ -333,6 +370,7 @@ func TestSilentNode(t *testing.T) {
 		if s := w.hub.Stats(); s[0].Streams != 0 {
 			t.Errorf("%d streams were left open", s[0].Streams)
 		}
+
 		stopAll(t, w, o, p)
 	})
 }
@@ -343,6 +381,7 @@ func FuzzReadMessage(f *testing.F) {
 	if err := writeMessage(&b, request{"v1", 11401}); err != nil {
 		f.Fatal(err)
 	}
+
 	f.Add(b.Bytes())
 	f.Add([]byte{0xff, 0xff})
 	f.Add([]byte{0, 1, 0xa1})
@@ -355,10 +394,12 @@ func FuzzReadMessage(f *testing.F) {
 		if read := len(data) - r.Len(); read > 2+maxMessage {
 			t.Errorf("%d bytes were read", read)
 		}
+
 		var b bytes.Buffer
 		if err := writeMessage(&b, got); err != nil {
 			t.Fatal(err)
 		}
+
 		var again request
 		err := readMessage(&b, &again)
 		if err != nil || again != got {
@@ -378,8 +419,10 @@ func BenchmarkStream(b *testing.B) {
 			}
 		}
 	})
+
 	c := dial()
 	b.SetBytes(part)
+
 	for b.Loop() {
 		if _, err := io.CopyN(io.Discard, c, part); err != nil {
 			b.Fatal(err)

@@ -42,6 +42,7 @@ func newFixture(t testing.TB, idle time.Duration, ln net.Listener) *fixture {
 	if w.ca, err = pki.NewCA(pki.NewID(), time.Now()); err != nil {
 		t.Fatal(err)
 	}
+
 	w.dial = func(ctx context.Context, address string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "tcp", address)
 	}
@@ -50,9 +51,18 @@ func newFixture(t testing.TB, idle time.Duration, ln net.Listener) *fixture {
 	} else if ln, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
 		t.Fatal(err)
 	}
+
 	w.peer.Address = ln.Addr().String()
-	w.hub = NewHub(HubConfig{Idle: idle, Tell: w.tell, Log: hclog.NewNullLogger(),
-		Peer: func(s tls.ConnectionState) (string, error) { id, err := pki.PeerOf(s); return id.ID, err }})
+	w.hub = NewHub(HubConfig{
+		Idle: idle,
+		Tell: w.tell,
+		Log:  hclog.NewNullLogger(),
+		Peer: func(s tls.ConnectionState) (string, error) {
+			id, err := pki.PeerOf(s)
+			return id.ID, err
+		},
+	})
+
 	served := make(chan error, 1)
 	config := w.holder(pki.Manager, w.peer.ID, grid.RoleManager).ServerTLS(protocol)
 	go func() { served <- w.hub.Serve(handshakeListener{ln, config}) }()
@@ -63,6 +73,7 @@ func newFixture(t testing.TB, idle time.Duration, ln net.Listener) *fixture {
 			t.Error(err)
 		}
 	})
+
 	return w
 }
 
@@ -82,6 +93,7 @@ func (g handshakeListener) Accept() (net.Conn, error) {
 		if conn.HandshakeContext(context.Background()) == nil {
 			return conn, nil
 		}
+
 		conn.Close()
 	}
 }
@@ -109,17 +121,20 @@ func (w *fixture) holder(kind pki.Kind, id string, roles ...string) *pki.Holder 
 func (w *fixture) node(id string, servers map[string]string) *Opener {
 	w.t.Helper()
 	identity := w.holder(pki.Agent, id, grid.RoleSesam)
-	o := NewOpener(OpenerConfig{Log: hclog.NewNullLogger(),
+	o := NewOpener(OpenerConfig{
+		Log: hclog.NewNullLogger(),
 		Call: func(ctx context.Context, m fsm.Peer) (net.Conn, error) {
 			raw, err := w.dial(ctx, m.Address)
 			if err != nil {
 				return nil, err
 			}
+
 			conn := tls.Client(raw, identity.ClientTLS(protocol, m.ID))
 			if err := conn.HandshakeContext(ctx); err != nil {
 				raw.Close()
 				return nil, err
 			}
+
 			return conn, nil
 		},
 		Reach: func(ctx context.Context, server string, port uint16) (net.Conn, error) {
@@ -128,7 +143,9 @@ func (w *fixture) node(id string, servers map[string]string) *Opener {
 				return nil, fmt.Errorf("server %s is not reached through this node", server)
 			}
 			return new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(int(port))))
-		}})
+		},
+	})
+
 	w.t.Cleanup(o.Close)
 	return o
 }
@@ -140,6 +157,7 @@ func (w *fixture) origin(answer func(net.Conn)) (host string, port uint16) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	var conns sync.WaitGroup
 	conns.Go(func() {
 		for {
@@ -147,17 +165,25 @@ func (w *fixture) origin(answer func(net.Conn)) (host string, port uint16) {
 			if err != nil {
 				return
 			}
+
 			conns.Go(func() {
 				defer c.Close()
 				answer(c)
 			})
 		}
 	})
-	w.t.Cleanup(func() { ln.Close(); w.hub.Close(); conns.Wait() })
+
+	w.t.Cleanup(func() {
+		ln.Close()
+		w.hub.Close()
+		conns.Wait()
+	})
+
 	at, ok := ln.Addr().(*net.TCPAddr)
 	if !ok {
 		w.t.Fatalf("address %v", ln.Addr())
 	}
+
 	return at.IP.String(), uint16(at.Port)
 }
 
@@ -168,6 +194,7 @@ func oneServer(t testing.TB, answer func(net.Conn)) (w *fixture, o *Opener, dial
 	host, port := w.origin(answer)
 	o = w.node("n1", map[string]string{"v1": host})
 	o.Keep([]fsm.Peer{w.peer})
+
 	return w, o, func() net.Conn {
 		t.Helper()
 		c, err := w.hub.Dial(t.Context(), "n1", "v1", port)
@@ -175,6 +202,7 @@ func oneServer(t testing.TB, answer func(net.Conn)) (w *fixture, o *Opener, dial
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { c.Close() })
+
 		return c
 	}
 }
@@ -209,7 +237,10 @@ func (p *pipes) Accept() (net.Conn, error) {
 	}
 }
 
-func (p *pipes) Close() error   { p.once.Do(func() { close(p.done) }); return nil }
+func (p *pipes) Close() error {
+	p.once.Do(func() { close(p.done) })
+	return nil
+}
 func (p *pipes) Addr() net.Addr { return &net.UnixAddr{Name: "pipe"} }
 
 // all reads to the end.
@@ -219,5 +250,6 @@ func all(t testing.TB, r io.Reader) string {
 	if err != nil {
 		t.Error(err)
 	}
+
 	return string(data)
 }

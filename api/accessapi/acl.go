@@ -32,35 +32,52 @@ func aclTable(v *fsm.View) fsm.Table[access.ACL] { return v.ACLs }
 func aclMeta(a *access.ACL) *fsm.Meta            { return &a.Meta }
 
 func showACL(_ *rest.API, v *fsm.View, a *access.ACL) ACL {
-	out := ACL{Meta: rest.MetaOf(&a.Meta), Kind: a.Noun, Object: a.Object, Users: []string{}, Groups: []string{}}
+	out := ACL{
+		Meta:   rest.MetaOf(&a.Meta),
+		Kind:   a.Noun,
+		Object: a.Object,
+		Users:  []string{},
+		Groups: []string{},
+	}
 	if o, err := v.NamedObject(a.Noun, a.Object); err == nil {
 		out.Object = o.Name
 	}
+
 	for _, id := range a.UserIDs {
 		if u, ok := v.Users.Get(id); ok {
 			id = u.Name
 		}
 		out.Users = append(out.Users, id)
 	}
+
 	for _, id := range a.GroupIDs {
 		if g, ok := v.Groups.Get(id); ok {
 			id = g.Name
 		}
 		out.Groups = append(out.Groups, id)
 	}
+
 	return out
 }
 
 // ACLNoun defines access lists.
 func ACLNoun() rest.Noun[access.ACL, ACL] {
 	return rest.Noun[access.ACL, ACL]{
-		Name: "acls", Right: access.GroupsRead, OperationID: "listACLs", Summary: "List access lists",
-		Table: aclTable,
-		Meta:  aclMeta,
-		Show:  showACL,
-		Sort:  "object",
+		Name:        "acls",
+		Right:       access.GroupsRead,
+		OperationID: "listACLs",
+		Summary:     "List access lists",
+		Table:       aclTable,
+		Meta:        aclMeta,
+		Show:        showACL,
+		Sort:        "object",
 		Filters: []listing.Filter[access.ACL]{
-			{Name: "kind", Summary: "Kind of object", Known: access.Listable(), Has: func(a *access.ACL, key string) bool { return a.Noun == key }},
+			{
+				Name:    "kind",
+				Summary: "Kind of object",
+				Known:   access.Listable(),
+				Has:     func(a *access.ACL, key string) bool { return a.Noun == key },
+			},
 		},
 		Orders: []listing.Order[access.ACL]{
 			listing.ByText("object", func(v *fsm.View, a *access.ACL) string { return showACL(nil, v, a).Object }),
@@ -68,9 +85,12 @@ func ACLNoun() rest.Noun[access.ACL, ACL] {
 			listing.ByChange(aclMeta),
 		},
 		Routes: []rest.Route{
-			rest.Get("/v1/acls/{kind}/{object}", access.GroupsRead, "getACL", "Get the access list of an object", rest.Handle(getACL)),
-			rest.Put("/v1/acls/{kind}/{object}", access.GroupsWrite, "putACL", "Set the access list of an object", rest.HandleJSON(putACL)),
-			rest.Delete("/v1/acls/{kind}/{object}", access.GroupsWrite, "removeACL", "Delete the access list of an object; group rights alone then apply to it", rest.NoContent(removeACL)),
+			rest.Get("/v1/acls/{kind}/{object}", access.GroupsRead, "getACL",
+				"Get the access list of an object", rest.Handle(getACL)),
+			rest.Put("/v1/acls/{kind}/{object}", access.GroupsWrite, "putACL",
+				"Set the access list of an object", rest.HandleJSON(putACL)),
+			rest.Delete("/v1/acls/{kind}/{object}", access.GroupsWrite, "removeACL",
+				"Delete the access list of an object; group rights alone then apply to it", rest.NoContent(removeACL)),
 		},
 	}
 }
@@ -84,10 +104,12 @@ func listed(c *rest.Call) (*access.ACL, error) {
 	if err := c.MustSee(c.View.Guards(o)); err != nil {
 		return nil, err
 	}
+
 	a, ok := c.View.ACL(o)
 	if !ok {
 		return nil, fsm.Errorf(fsm.NotFound, "%s/%s has no access list; group rights alone apply to it", o.Noun, o.Name)
 	}
+
 	return a, nil
 }
 
@@ -104,10 +126,18 @@ func putACL(c *rest.Call, in *ACLInput) (ACL, error) {
 	if err != nil {
 		return ACL{}, err
 	}
-	a, err := rest.ApplyAndGet(c, &accesscmd.PutACL{Noun: c.PathParam("kind"), Object: c.PathParam("object"), IfIndex: index, Users: in.Users, Groups: in.Groups}, "access list", aclTable)
+
+	a, err := rest.ApplyAndGet(c, &accesscmd.PutACL{
+		Noun:    c.PathParam("kind"),
+		Object:  c.PathParam("object"),
+		IfIndex: index,
+		Users:   in.Users,
+		Groups:  in.Groups,
+	}, "access list", aclTable)
 	if err != nil {
 		return ACL{}, err
 	}
+
 	return showACL(c.API, c.View, a), nil
 }
 
@@ -116,7 +146,13 @@ func removeACL(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.Apply(&accesscmd.RemoveACL{Noun: c.PathParam("kind"), Object: c.PathParam("object"), IfIndex: index})
+
+	_, err = c.Apply(&accesscmd.RemoveACL{
+		Noun:    c.PathParam("kind"),
+		Object:  c.PathParam("object"),
+		IfIndex: index,
+	})
+
 	return err
 }
 
@@ -137,12 +173,28 @@ const maxObject = 256
 // AccessArea defines the explanation of rights.
 func AccessArea() rest.Area {
 	about := []rest.Param{
-		{Name: "user", Kind: "string", Summary: "User id or name; default: the current user"},
-		{Name: "right", Kind: "string", Summary: "Right to check, such as backups:run"},
-		{Name: "object", Kind: "string", Summary: "Object to check, such as tasks/web; default: any object without an access list"},
+		{
+			Name:    "user",
+			Kind:    "string",
+			Summary: "User id or name; default: the current user",
+		},
+		{
+			Name:    "right",
+			Kind:    "string",
+			Summary: "Right to check, such as backups:run",
+		},
+		{
+			Name:    "object",
+			Kind:    "string",
+			Summary: "Object to check, such as tasks/web; default: any object without an access list",
+		},
 	}
+
 	return rest.Area{
-		rest.Get("/v1/access/explain", access.Self, "explainAccess", "Explain why a user may or may not do something", rest.Handle(explainAccess), about...).Requires("right"),
+		rest.Get("/v1/access/explain", access.Self, "explainAccess",
+			"Explain why a user may or may not do something", rest.Handle(explainAccess), about...).
+			Requires(
+				"right"),
 	}
 }
 
@@ -154,15 +206,18 @@ func explainAccess(c *rest.Call) (Explanation, error) {
 		if err := c.Access.Need(access.UsersRead, "user "+ref); err != nil {
 			return Explanation{}, err
 		}
+
 		var err error
 		if user, err = rest.Find(c.View.Users, "user", ref); err != nil {
 			return Explanation{}, err
 		}
 	}
+
 	right := access.Right(c.Query.Get("right"))
 	object := c.Query.Get("object")
 	if right != access.Self && !slices.Contains(access.Rights(), right) {
-		return Explanation{}, rest.Invalid("right", "%q is not one of %s", right, strings.Join(rest.Strings(access.Rights()), ", "))
+		return Explanation{}, rest.Invalid("right", "%q is not one of %s",
+			right, strings.Join(rest.Strings(access.Rights()), ", "))
 	}
 	if len(object) > maxObject {
 		return Explanation{}, rest.Invalid("object", "must have at most %d bytes", maxObject)
@@ -184,16 +239,26 @@ func (x Explanation) listed(v *fsm.View, u *access.User) Explanation {
 	} else if o, err := v.NamedObject(noun, ref); err == nil {
 		guards = v.Guards(o)
 	}
+
 	a := v.BlockingACL(u, guards...)
 	if a != nil && x.Allowed {
 		x.Allowed = false
 		x.Text += fmt.Sprintf(", but may not: %v", v.DeniedBy(u, a))
 	}
+
 	return x
 }
 
 func explain(v *fsm.View, u *access.User, right access.Right, object string) Explanation {
-	x := Explanation{User: u.Name, Right: string(right), Object: object, Allowed: v.Access(u).May(right), Groups: []string{}, Others: []string{}}
+	x := Explanation{
+		User:    u.Name,
+		Right:   string(right),
+		Object:  object,
+		Allowed: v.Access(u).May(right),
+		Groups:  []string{},
+		Others:  []string{},
+	}
+
 	for g := range v.Groups.All() {
 		switch gives := slices.Contains(g.Rights, access.All) || slices.Contains(g.Rights, right); {
 		case gives && slices.Contains(u.Groups, g.ID):
@@ -202,10 +267,12 @@ func explain(v *fsm.View, u *access.User, right access.Right, object string) Exp
 			x.Others = append(x.Others, g.Name)
 		}
 	}
+
 	what := x.Right
 	if object != "" {
 		what += " on " + object
 	}
+
 	switch {
 	case !u.Enabled:
 		x.Text = fmt.Sprintf("%s may not: the user is disabled", u.Name)
@@ -218,5 +285,6 @@ func explain(v *fsm.View, u *access.User, right access.Right, object string) Exp
 	default:
 		x.Text = fmt.Sprintf("%s lacks the right %s, which %s would give", u.Name, what, strings.Join(x.Others, ", "))
 	}
+
 	return x
 }

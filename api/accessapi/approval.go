@@ -21,28 +21,46 @@ func decisions() []access.Decision {
 // ApprovalNoun defines approval requests.
 func ApprovalNoun(now func() time.Time) rest.Noun[access.Approval, rest.Approval] {
 	return rest.Noun[access.Approval, rest.Approval]{
-		Name: "approvals", Right: access.DataRead, OperationID: "listApprovals", Summary: "List approval requests", Streams: true,
-		Table: approvalTable,
-		Meta:  approvalMeta,
-		Show:  rest.ShowApproval,
-		Sort:  "-created_at",
+		Name:        "approvals",
+		Right:       access.DataRead,
+		OperationID: "listApprovals",
+		Summary:     "List approval requests",
+		Streams:     true,
+		Table:       approvalTable,
+		Meta:        approvalMeta,
+		Show:        rest.ShowApproval,
+		Sort:        "-created_at",
 		Filters: []listing.Filter[access.Approval]{
-			{Name: "status", Summary: "Status of the request", Known: rest.Strings(decisions()),
-				Has: func(a *access.Approval, key string) bool { return string(a.At(fsm.At(now()))) == key }},
-			{Name: "by", Summary: "Requester, such as user:ada", Has: func(a *access.Approval, key string) bool { return a.By == key }},
+			{
+				Name:    "status",
+				Summary: "Status of the request",
+				Known:   rest.Strings(decisions()),
+				Has:     func(a *access.Approval, key string) bool { return string(a.At(fsm.At(now()))) == key },
+			},
+			{
+				Name:    "by",
+				Summary: "Requester, such as user:ada",
+				Has:     func(a *access.Approval, key string) bool { return a.By == key },
+			},
 		},
 		Orders: []listing.Order[access.Approval]{
 			listing.ByCreation(table.CreatedIndex, approvalMeta),
 			listing.ByChange(approvalMeta),
 			listing.ByName("by", func(a *access.Approval) string { return a.By }),
 			listing.ByName("action", func(a *access.Approval) string { return a.Kind }),
-			listing.ByNumber("status", func(a *access.Approval) int64 { return rest.Severity(decisions(), a.At(fsm.At(now()))) }),
+			listing.ByNumber("status", func(a *access.Approval) int64 {
+				return rest.Severity(decisions(), a.At(fsm.At(now())))
+			}),
 			listing.ByTime("expires_at", "", func(a *access.Approval) fsm.Time { return a.ExpiresAt }),
 		},
 		Routes: []rest.Route{
-			rest.Get("/v1/approvals/{approval}", access.DataRead, "getApproval", "Get an approval request", rest.Handle(getApproval)),
-			rest.Post("/v1/approvals/{approval}/grant", access.Self, "grantApproval", "Grant a change requested by another user; needs the right to make the change", rest.Handle(decideApproval(grantApproval))),
-			rest.Post("/v1/approvals/{approval}/deny", access.Self, "denyApproval", "Deny a requested change", rest.Handle(decideApproval(denyApproval))),
+			rest.Get("/v1/approvals/{approval}", access.DataRead, "getApproval",
+				"Get an approval request", rest.Handle(getApproval)),
+			rest.Post("/v1/approvals/{approval}/grant", access.Self, "grantApproval",
+				"Grant a change requested by another user; needs the right to make the change",
+				rest.Handle(decideApproval(grantApproval))),
+			rest.Post("/v1/approvals/{approval}/deny", access.Self, "denyApproval",
+				"Deny a requested change", rest.Handle(decideApproval(denyApproval))),
 		},
 	}
 }
@@ -66,6 +84,7 @@ func decideApproval(decide func(id string) fsm.Command) func(c *rest.Call) (rest
 		if a, err = rest.ApplyAndGet(c, decide(a.ID), "approval", approvalTable); err != nil {
 			return rest.Approval{}, err
 		}
+
 		return rest.ShowApproval(c.API, c.View, a), nil
 	}
 }

@@ -50,9 +50,18 @@ func groupID(g *access.Group) string                 { return g.ID }
 
 func showGroup(_ *rest.API, v *fsm.View, g *access.Group) Group {
 	_, own := v.Groups.Get(g.ID)
-	return Group{Meta: rest.MetaOf(&g.Meta), Name: g.Name, Description: g.Description, Rights: rest.Strings(g.Rights), Rank: g.Rank,
-		Members: v.Users.Count("group", g.ID), Predefined: g.Predefined, External: model.List(g.External),
-		Origins: foreign.Origins(v, fsm.ServerGroup, g.Name, own), Origin: groupOrigin(v, g)}
+	return Group{
+		Meta:        rest.MetaOf(&g.Meta),
+		Name:        g.Name,
+		Description: g.Description,
+		Rights:      rest.Strings(g.Rights),
+		Rank:        g.Rank,
+		Members:     v.Users.Count("group", g.ID),
+		Predefined:  g.Predefined,
+		External:    model.List(g.External),
+		Origins:     foreign.Origins(v, fsm.ServerGroup, g.Name, own),
+		Origin:      groupOrigin(v, g),
+	}
 }
 
 func groupOrigin(v *fsm.View, g *access.Group) rest.Origin {
@@ -65,30 +74,42 @@ func groupOrigin(v *fsm.View, g *access.Group) rest.Origin {
 // GroupNoun defines groups.
 func GroupNoun() rest.Noun[access.Group, Group] {
 	return rest.Noun[access.Group, Group]{
-		Name: "groups", Right: access.GroupsRead, OperationID: "listGroups", Summary: "List groups", Streams: true,
-		Table:   groupTable,
-		Meta:    groupMeta,
-		Show:    showGroup,
-		Foreign: foreign.All(fsm.ServerGroup, foreign.Group),
-		Sort:    "-rank,name",
+		Name:        "groups",
+		Right:       access.GroupsRead,
+		OperationID: "listGroups",
+		Summary:     "List groups",
+		Streams:     true,
+		Table:       groupTable,
+		Meta:        groupMeta,
+		Show:        showGroup,
+		Foreign:     foreign.All(fsm.ServerGroup, foreign.Group),
+		Sort:        "-rank,name",
 		Filters: []listing.Filter[access.Group]{
-			listing.YesNo("predefined", "Only predefined or only custom groups", func(g *access.Group) bool { return g.Predefined }),
+			listing.YesNo("predefined", "Only predefined or only custom groups", func(g *access.Group) bool {
+				return g.Predefined
+			}),
 			rest.ByOrigins(fsm.ServerGroup, func(g *access.Group) (string, string) { return g.ID, g.Name }),
 		},
 		Orders: []listing.Order[access.Group]{
 			listing.ByName("name", func(g *access.Group) string { return g.Name }),
 			listing.ByNumber("rank", func(g *access.Group) int64 { return int64(g.Rank) }),
-			{Name: "members", Key: func(v *fsm.View, g *access.Group) string {
-				return table.TimeKey(fsm.Time(v.Users.Count("group", g.ID)))
-			}},
+			{
+				Name: "members",
+				Key: func(v *fsm.View, g *access.Group) string {
+					return table.TimeKey(fsm.Time(v.Users.Count("group", g.ID)))
+				},
+			},
 			listing.ByCreation("", groupMeta),
 			listing.ByChange(groupMeta),
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/groups", access.GroupsWrite, "createGroup", "Create a group", rest.Create("/v1/groups/", createGroup)),
+			rest.Post("/v1/groups", access.GroupsWrite, "createGroup", "Create a group",
+				rest.Create("/v1/groups/", createGroup)),
 			rest.Get("/v1/groups/{group}", access.GroupsRead, "getGroup", "Get a group", rest.Handle(getGroup)),
-			rest.Patch("/v1/groups/{group}", access.GroupsWrite, "updateGroup", "Update a group", rest.HandleJSON(updateGroup)),
-			rest.Delete("/v1/groups/{group}", access.GroupsWrite, "removeGroup", "Delete a group without members", rest.NoContent(removeGroup)),
+			rest.Patch("/v1/groups/{group}", access.GroupsWrite, "updateGroup", "Update a group",
+				rest.HandleJSON(updateGroup)),
+			rest.Delete("/v1/groups/{group}", access.GroupsWrite, "removeGroup",
+				"Delete a group without members", rest.NoContent(removeGroup)),
 		},
 	}
 }
@@ -105,16 +126,24 @@ func getGroup(c *rest.Call) (Group, error) {
 	if row := rest.SeenOnServer(c, "group", fsm.ServerGroup, foreign.Group); row != nil {
 		return showGroup(c.API, c.View, row), nil
 	}
+
 	g, err := rest.Find(c.View.Groups, "group", c.PathParam("group"))
 	if err != nil {
 		return Group{}, err
 	}
+
 	return showGroup(c.API, c.View, g), nil
 }
 
 func createGroup(c *rest.Call, in *GroupInput) (Group, error) {
-	return groupMade(c, &accesscmd.CreateGroup{ID: pki.NewID(), Name: in.Name, Description: in.Description,
-		Rights: rights(in.Rights), Rank: in.Rank, External: in.External})
+	return groupMade(c, &accesscmd.CreateGroup{
+		ID:          pki.NewID(),
+		Name:        in.Name,
+		Description: in.Description,
+		Rights:      rights(in.Rights),
+		Rank:        in.Rank,
+		External:    in.External,
+	})
 }
 
 func updateGroup(c *rest.Call, in *GroupChange) (Group, error) {
@@ -122,11 +151,21 @@ func updateGroup(c *rest.Call, in *GroupChange) (Group, error) {
 	if err != nil {
 		return Group{}, err
 	}
-	cmd := &accesscmd.UpdateGroup{ID: id, IfIndex: index, Name: in.Name, Description: in.Description, Rank: in.Rank, External: in.External}
+
+	cmd := &accesscmd.UpdateGroup{
+		ID:          id,
+		IfIndex:     index,
+		Name:        in.Name,
+		Description: in.Description,
+		Rank:        in.Rank,
+		External:    in.External,
+	}
+
 	if in.Rights != nil {
 		list := rights(*in.Rights)
 		cmd.Rights = &list
 	}
+
 	return groupMade(c, cmd)
 }
 
@@ -135,6 +174,7 @@ func removeGroup(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = c.Apply(&accesscmd.RemoveGroup{ID: id, IfIndex: index})
 	return err
 }

@@ -58,7 +58,8 @@ func SessionArea() rest.Area {
 		rest.Post("/v1/login", rest.Anyone, "login", "Log in", rest.HandleJSON(login)),
 		rest.Post("/v1/logout", access.Self, "logout", "Log out", rest.NoContent(logout)),
 		rest.Get("/v1/me", access.Self, "getMe", "Get the current user and their rights", rest.Handle(GetMe)),
-		rest.Post("/v1/me/password", access.Self, "changePassword", "Change your password and end your other sessions", rest.NoContentJSON(changePassword)),
+		rest.Post("/v1/me/password", access.Self, "changePassword",
+			"Change your password and end your other sessions", rest.NoContentJSON(changePassword)),
 	}
 }
 
@@ -81,6 +82,7 @@ func login(c *rest.Call, in *Login) (LoggedIn, error) {
 		c.Logger.Info("login refused", "user", in.Name, "from", address)
 		return LoggedIn{}, wrongLogin()
 	}
+
 	c.Metrics.Login("ok")
 	return beginSession(c, user, address)
 }
@@ -91,20 +93,25 @@ func try(c *rest.Call, in *Login) (*access.User, error) {
 	from := ratelimit.Network(c.Gin.ClientIP())
 	if wait := c.Cluster.TryLogin(c.Context(), in.Name, from); wait > 0 {
 		c.Gin.Header("Retry-After", strconv.Itoa(int(math.Ceil(wait.Seconds()))))
-		return nil, fsm.Errorf(fsm.Exhausted, "too many login attempts; wait %v", max(wait.Round(time.Second), time.Second))
+		return nil, fsm.Errorf(fsm.Exhausted, "too many login attempts; wait %v",
+			max(wait.Round(time.Second), time.Second))
 	}
+
 	if len(in.Password) > rest.MaxPassword {
 		c.Cluster.RecordLogin(c.Context(), in.Name, from, false)
 		return nil, nil
 	}
+
 	view, err := c.LatestView(rest.CallTimeout)
 	if err != nil {
 		return nil, err
 	}
+
 	user, err := prove(c, view, in)
 	if err != nil {
 		return nil, err
 	}
+
 	c.Cluster.RecordLogin(c.Context(), in.Name, from, user != nil)
 	return user, nil
 }
@@ -117,12 +124,15 @@ func wrongLogin() error {
 func prove(c *rest.Call, view *fsm.View, in *Login) (*access.User, error) {
 	var user *access.User
 	hash := nobody()
+
 	for u := range view.Users.By(table.NameIndex, in.Name) {
 		user = u
 	}
+
 	if user != nil && user.Password != "" {
 		hash = user.Password
 	}
+
 	var right bool
 	var bad error
 	if err := c.Limits.Hash(c.Context(), func() { right, _, bad = pki.CheckPassword(hash, in.Password) }); err != nil {
@@ -134,44 +144,71 @@ func prove(c *rest.Call, view *fsm.View, in *Login) (*access.User, error) {
 	if user == nil || user.Password == "" || !right || !user.Enabled {
 		return nil, nil
 	}
+
 	return user, nil
 }
 
 func beginSession(c *rest.Call, user *access.User, address string) (LoggedIn, error) {
 	token := pki.NewBearer(pki.BearerSession)
 	result, err := c.ApplyAs("login", &tokencmd.CreateSession{
-		ID: pki.NewID(), User: user.ID, Hash: pki.HashSecret(token), From: address, TTL: SessionLife,
+		ID:   pki.NewID(),
+		User: user.ID,
+		Hash: pki.HashSecret(token),
+		From: address,
+		TTL:  SessionLife,
 	})
 	if err != nil {
 		return LoggedIn{}, err
 	}
+
 	session, err := rest.ChangedObject(c.View.Tokens, "session", result.ID)
 	if err != nil {
 		return LoggedIn{}, err
 	}
+
 	setCookie(c, token, int(SessionLife.Seconds()))
-	return LoggedIn{Token: token, ExpiresAt: session.ExpiresAt.Time(), User: showUser(c.API, c.View, user)}, nil
+	return LoggedIn{
+		Token:     token,
+		ExpiresAt: session.ExpiresAt.Time(),
+		User:      showUser(c.API, c.View, user),
+	}, nil
 }
 
 func setCookie(c *rest.Call, value string, seconds int) {
-	http.SetCookie(c.Gin.Writer, &http.Cookie{Name: rest.CookieName, Value: value, Path: "/", MaxAge: seconds,
-		Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode})
+	http.SetCookie(c.Gin.Writer, &http.Cookie{
+		Name:     rest.CookieName,
+		Value:    value,
+		Path:     "/",
+		MaxAge:   seconds,
+		Secure:   true,
+		HttpOnly: true,
+		SameSite: http.SameSiteStrictMode,
+	})
 }
 
 // logout ends the current session.
 func logout(c *rest.Call) error {
 	if c.Token.Kind != access.Session {
-		return fsm.Errorf(fsm.Conflict, "an API token has no session to log out of; to revoke the token, use DELETE /v1/api-tokens/%s", c.Token.ID)
+		return fsm.Errorf(fsm.Conflict,
+			"an API token has no session to log out of; to revoke the token, use DELETE /v1/api-tokens/%s",
+			c.Token.ID)
 	}
+
 	setCookie(c, "", -1)
 	_, err := c.Apply(&tokencmd.EndSession{ID: c.Token.ID})
 	return err
 }
 
 func GetMe(c *rest.Call) (Me, error) {
-	return Me{User: showUser(c.API, c.View, c.User), Groups: naming.Groups(c.View, c.Access.Groups),
-		Rights: rest.Strings(c.Access.Rights), Rank: c.Access.Rank, ExpiresAt: model.Moment(c.Token.ExpiresAt),
-		ServedBy: c.Name, Version: c.Version}, nil
+	return Me{
+		User:      showUser(c.API, c.View, c.User),
+		Groups:    naming.Groups(c.View, c.Access.Groups),
+		Rights:    rest.Strings(c.Access.Rights),
+		Rank:      c.Access.Rank,
+		ExpiresAt: model.Moment(c.Token.ExpiresAt),
+		ServedBy:  c.Name,
+		Version:   c.Version,
+	}, nil
 }
 
 // changePassword changes the user's own password and ends all other sessions of the user.
@@ -183,11 +220,18 @@ func changePassword(c *rest.Call, in *PasswordChange) error {
 	if user == nil {
 		return rest.Invalid("old_password", "is wrong")
 	}
+
 	hash, err := hashed(c, in.New, c.User.Name)
 	if err != nil {
 		return err
 	}
-	_, err = c.Apply(&accesscmd.ChangePassword{ID: c.User.ID, Password: hash, Session: c.Token.ID,
-		Secret: c.SealUserPassword(c.User.ID, in.New)})
+
+	_, err = c.Apply(&accesscmd.ChangePassword{
+		ID:       c.User.ID,
+		Password: hash,
+		Session:  c.Token.ID,
+		Secret:   c.SealUserPassword(c.User.ID, in.New),
+	})
+
 	return err
 }

@@ -81,18 +81,38 @@ func showJoinToken(_ *rest.API, v *fsm.View, t *access.Token) JoinToken {
 	} else if e != nil {
 		client = naming.Client(v, e.Client)
 	}
-	return JoinToken{Meta: rest.MetaOf(&t.Meta), Name: t.Name, Roles: model.List(t.Roles), Uses: t.Uses, Used: t.Used,
-		ExpiresAt: t.ExpiresAt.Time(), Revoked: t.Revoked, Client: client}
+
+	return JoinToken{
+		Meta:      rest.MetaOf(&t.Meta),
+		Name:      t.Name,
+		Roles:     model.List(t.Roles),
+		Uses:      t.Uses,
+		Used:      t.Used,
+		ExpiresAt: t.ExpiresAt.Time(),
+		Revoked:   t.Revoked,
+		Client:    client,
+	}
 }
 
 func showAPIToken(_ *rest.API, v *fsm.View, t *access.Token) APIToken {
-	return APIToken{Meta: rest.MetaOf(&t.Meta), Name: t.Name, User: naming.User(v, t.User), ExpiresAt: model.Moment(t.ExpiresAt), Revoked: t.Revoked}
+	return APIToken{
+		Meta:      rest.MetaOf(&t.Meta),
+		Name:      t.Name,
+		User:      naming.User(v, t.User),
+		ExpiresAt: model.Moment(t.ExpiresAt),
+		Revoked:   t.Revoked,
+	}
 }
 
 func tokensOf(kind access.TokenKind) func(*rest.Call) ([]listing.Condition[access.Token], error) {
 	return func(*rest.Call) ([]listing.Condition[access.Token], error) {
-		return listing.Only(listing.Filter[access.Token]{Index: "kind", Has: func(t *access.Token, key string) bool { return string(t.Kind) == key }},
-			string(kind)), nil
+		return listing.Only(
+			listing.Filter[access.Token]{
+				Index: "kind",
+				Has:   func(t *access.Token, key string) bool { return string(t.Kind) == key },
+			},
+			string(kind),
+		), nil
 	}
 }
 
@@ -108,23 +128,38 @@ func tokenOrders() []listing.Order[access.Token] {
 func tokenTable(v *fsm.View) fsm.Table[access.Token] { return v.Tokens }
 
 func revokedFilter() listing.Filter[access.Token] {
-	return listing.YesNo("revoked", "Only revoked tokens, or only the others", func(t *access.Token) bool { return t.Revoked })
+	return listing.YesNo("revoked", "Only revoked tokens, or only the others", func(t *access.Token) bool {
+		return t.Revoked
+	})
 }
 
 // JoinTokenNoun defines join tokens.
 func JoinTokenNoun() rest.Noun[access.Token, JoinToken] {
 	return rest.Noun[access.Token, JoinToken]{
-		Name: "join-tokens", Right: access.TokensRead, OperationID: "listJoinTokens", Summary: "List join tokens",
-		Table: tokenTable, Meta: tokenMeta, Show: showJoinToken, Sort: "-created_at",
+		Name:        "join-tokens",
+		Right:       access.TokensRead,
+		OperationID: "listJoinTokens",
+		Summary:     "List join tokens",
+		Table:       tokenTable,
+		Meta:        tokenMeta,
+		Show:        showJoinToken,
+		Sort:        "-created_at",
 		Filters: []listing.Filter[access.Token]{
-			{Name: "role", Summary: "Only tokens that admit nodes with this role", Known: grid.Roles(),
-				Has: func(t *access.Token, key string) bool { return slices.Contains(t.Roles, key) }},
+			{
+				Name:    "role",
+				Summary: "Only tokens that admit nodes with this role",
+				Known:   grid.Roles(),
+				Has:     func(t *access.Token, key string) bool { return slices.Contains(t.Roles, key) },
+			},
 			revokedFilter(),
 		},
-		Orders: tokenOrders(), Within: tokensOf(access.JoinToken),
+		Orders: tokenOrders(),
+		Within: tokensOf(access.JoinToken),
 		Routes: []rest.Route{
-			rest.Post("/v1/join-tokens", access.TokensWrite, "createJoinToken", "Create a join token", rest.Create("/v1/join-tokens/", createJoinToken)),
-			rest.Delete("/v1/join-tokens/{token}", access.TokensWrite, "revokeJoinToken", "Revoke a join token", rest.NoContent(revokeToken(access.JoinToken))),
+			rest.Post("/v1/join-tokens", access.TokensWrite, "createJoinToken",
+				"Create a join token", rest.Create("/v1/join-tokens/", createJoinToken)),
+			rest.Delete("/v1/join-tokens/{token}", access.TokensWrite, "revokeJoinToken",
+				"Revoke a join token", rest.NoContent(revokeToken(access.JoinToken))),
 		},
 	}
 }
@@ -132,10 +167,19 @@ func JoinTokenNoun() rest.Noun[access.Token, JoinToken] {
 // APITokenNoun defines API tokens.
 func APITokenNoun() rest.Noun[access.Token, APIToken] {
 	return rest.Noun[access.Token, APIToken]{
-		Name: "api-tokens", Right: access.TokensRead, OperationID: "listAPITokens", Summary: "List API tokens",
-		Table: tokenTable, Meta: tokenMeta, Show: showAPIToken, Sort: "-created_at",
+		Name:        "api-tokens",
+		Right:       access.TokensRead,
+		OperationID: "listAPITokens",
+		Summary:     "List API tokens",
+		Table:       tokenTable,
+		Meta:        tokenMeta,
+		Show:        showAPIToken,
+		Sort:        "-created_at",
 		Filters: []listing.Filter[access.Token]{
-			{Name: "user", Summary: "Id or name of the token's user", Index: "user",
+			{
+				Name:    "user",
+				Summary: "Id or name of the token's user",
+				Index:   "user",
 				Key: func(v *fsm.View, value string) (string, error) {
 					u, ok := v.Users.Find(value)
 					if !ok {
@@ -143,18 +187,23 @@ func APITokenNoun() rest.Noun[access.Token, APIToken] {
 					}
 					return u.ID, nil
 				},
-				Has: func(t *access.Token, key string) bool { return t.User == key }},
+				Has: func(t *access.Token, key string) bool { return t.User == key },
+			},
 			revokedFilter(),
 		},
-		Orders: append(tokenOrders(), listing.ByText("user", func(v *fsm.View, t *access.Token) string { return naming.User(v, t.User) })),
+		Orders: append(tokenOrders(), listing.ByText("user", func(v *fsm.View, t *access.Token) string {
+			return naming.User(v, t.User)
+		})),
 		Within: tokensOf(access.APIToken),
 		Texts: func(v *fsm.View, q string) func(t *access.Token) bool {
 			users := naming.Matching(v.Users, q, userID, func(u *access.User) string { return u.Name })
 			return func(t *access.Token) bool { return users[t.User] }
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/api-tokens", access.TokensWrite, "createAPIToken", "Create an API token for a user", rest.Create("/v1/api-tokens/", createAPIToken)),
-			rest.Delete("/v1/api-tokens/{token}", access.TokensWrite, "revokeAPIToken", "Revoke an API token", rest.NoContent(revokeToken(access.APIToken))),
+			rest.Post("/v1/api-tokens", access.TokensWrite, "createAPIToken",
+				"Create an API token for a user", rest.Create("/v1/api-tokens/", createAPIToken)),
+			rest.Delete("/v1/api-tokens/{token}", access.TokensWrite, "revokeAPIToken",
+				"Revoke an API token", rest.NoContent(revokeToken(access.APIToken))),
 		},
 	}
 }
@@ -172,11 +221,18 @@ func createJoinToken(c *rest.Call, in *JoinTokenInput) (MadeJoinToken, error) {
 	if err != nil {
 		return MadeJoinToken{}, err
 	}
+
 	uses := 1
 	if in.Uses != nil {
 		uses = *in.Uses
 	}
-	return JoinTokenMade(c, &tokencmd.CreateToken{Name: in.Name, Roles: in.Roles, Uses: uses, TTL: ttl}, "")
+
+	return JoinTokenMade(c, &tokencmd.CreateToken{
+		Name:  in.Name,
+		Roles: in.Roles,
+		Uses:  uses,
+		TTL:   ttl,
+	}, "")
 }
 
 // JoinTokenMade creates a join token. The commands for the new node contain its name, if there is
@@ -188,11 +244,19 @@ func JoinTokenMade(c *rest.Call, cmd *tokencmd.CreateToken, node string) (MadeJo
 	if err != nil {
 		return MadeJoinToken{}, err
 	}
+
 	pin, err := pki.Pin(c.View.Setting(fsm.CACertificate))
 	if err != nil {
 		return MadeJoinToken{}, err
 	}
-	token := pki.Token{Manager: slices.Contains(row.Roles, grid.RoleManager), ID: row.ID, Secret: secretOf(c.API, access.JoinToken, row.ID), Pin: pin}
+
+	token := pki.Token{
+		Manager: slices.Contains(row.Roles, grid.RoleManager),
+		ID:      row.ID,
+		Secret:  secretOf(c.API, access.JoinToken, row.ID),
+		Pin:     pin,
+	}
+
 	out := MadeJoinToken{JoinToken: showJoinToken(c.API, c.View, row), Token: token.String()}
 	out.Command, out.Service = joinCommands(c, row.Roles, token, node)
 	return out, nil
@@ -207,17 +271,22 @@ func joinCommands(c *rest.Call, roles []string, token pki.Token, node string) (c
 			words = append(words, n.Addresses.API)
 		}
 	}
+
 	if len(words) == 1 {
 		words = append(words, c.Gin.Request.Host)
 	}
+
 	if token.Manager {
 		return "bcm manager --join " + strings.Join(words, ","),
-			"echo 'join: [" + strings.Join(words, ", ") + "]' >> /etc/bcm/bcm.yaml && systemctl enable --now bcm-manager"
+			"echo 'join: [" + strings.Join(words, ", ") +
+				"]' >> /etc/bcm/bcm.yaml && systemctl enable --now bcm-manager"
 	}
+
 	does := "--roles " + strings.Join(roles, ",") + " --join " + strings.Join(words, ",")
 	if node != "" {
 		does = "--name " + node + " " + does
 	}
+
 	return "bcm agent " + does, "bcm agent --service " + does
 }
 
@@ -226,6 +295,7 @@ func createAPIToken(c *rest.Call, in *APITokenInput) (MadeAPIToken, error) {
 	if err != nil {
 		return MadeAPIToken{}, err
 	}
+
 	user := ""
 	if in.User != "" {
 		u, ok := c.View.Users.Find(in.User)
@@ -234,13 +304,24 @@ func createAPIToken(c *rest.Call, in *APITokenInput) (MadeAPIToken, error) {
 		}
 		user = u.ID
 	}
+
 	id := pki.NewID()
-	row, err := rest.ApplyAndGet(c, &tokencmd.CreateToken{ID: id, Kind: access.APIToken, Name: in.Name, User: user, TTL: ttl,
-		Hash: pki.HashSecret(pki.BearerAPI + secretOf(c.API, access.APIToken, id))}, "token", tokenTable)
+	row, err := rest.ApplyAndGet(c, &tokencmd.CreateToken{
+		ID:   id,
+		Kind: access.APIToken,
+		Name: in.Name,
+		User: user,
+		TTL:  ttl,
+		Hash: pki.HashSecret(pki.BearerAPI + secretOf(c.API, access.APIToken, id)),
+	}, "token", tokenTable)
 	if err != nil {
 		return MadeAPIToken{}, err
 	}
-	return MadeAPIToken{APIToken: showAPIToken(c.API, c.View, row), Token: pki.BearerAPI + secretOf(c.API, access.APIToken, row.ID)}, nil
+
+	return MadeAPIToken{
+		APIToken: showAPIToken(c.API, c.View, row),
+		Token:    pki.BearerAPI + secretOf(c.API, access.APIToken, row.ID),
+	}, nil
 }
 
 // revokeToken returns a handler that revokes a token of one of the kinds.
@@ -251,6 +332,7 @@ func revokeToken(kinds ...access.TokenKind) func(*rest.Call) error {
 		if !ok || !slices.Contains(kinds, t.Kind) {
 			return fsm.Errorf(fsm.NotFound, "no token %q", id)
 		}
+
 		_, err := c.Apply(&tokencmd.RevokeToken{ID: id})
 		return err
 	}

@@ -56,12 +56,23 @@ func userMeta(u *access.User) *fsm.Meta            { return &u.Meta }
 func userID(u *access.User) string                 { return u.ID }
 
 func showUser(_ *rest.API, v *fsm.View, u *access.User) User {
-	out := User{Meta: rest.MetaOf(&u.Meta), Name: u.Name, FullName: u.FullName, Email: u.Email,
-		Groups: naming.Groups(v, u.Groups), Enabled: u.Enabled, Sync: userSync(v, u), Origins: foreign.Origins(v, fsm.ServerUser, u.Name, ours(v, u.ID)), Origin: userOrigin(v, u)}
+	out := User{
+		Meta:     rest.MetaOf(&u.Meta),
+		Name:     u.Name,
+		FullName: u.FullName,
+		Email:    u.Email,
+		Groups:   naming.Groups(v, u.Groups),
+		Enabled:  u.Enabled,
+		Sync:     userSync(v, u),
+		Origins:  foreign.Origins(v, fsm.ServerUser, u.Name, ours(v, u.ID)),
+		Origin:   userOrigin(v, u),
+	}
+
 	if servers, until := sesamsync.Outdated(v.Tables, u.ID); len(servers) > 0 {
 		out.Waiting = naming.Nodes(v, servers)
 		out.Until = model.Moment(until)
 	}
+
 	return out
 }
 
@@ -79,27 +90,39 @@ func userSync(v *fsm.View, u *access.User) string {
 	case ours(v, u.ID) && v.Servers.Count("mode", string(sesamstate.Managed)) > 0:
 		return rest.SyncInStep
 	}
+
 	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerUser, u.Name) {
 		s, ok := v.Servers.Get(m.Server)
 		if ok && s.Mode == sesamstate.Managed {
 			return rest.SyncInStep
 		}
 	}
+
 	return rest.SyncAlone
 }
 
 // UserNoun defines users.
 func UserNoun() rest.Noun[access.User, User] {
 	return rest.Noun[access.User, User]{
-		Name: "users", Right: access.UsersRead, OperationID: "listUsers", Summary: "List users", Streams: true,
-		Table:   userTable,
-		Meta:    userMeta,
-		Show:    showUser,
-		Foreign: foreign.All(fsm.ServerUser, foreign.User),
-		Sort:    "name",
+		Name:        "users",
+		Right:       access.UsersRead,
+		OperationID: "listUsers",
+		Summary:     "List users",
+		Streams:     true,
+		Table:       userTable,
+		Meta:        userMeta,
+		Show:        showUser,
+		Foreign:     foreign.All(fsm.ServerUser, foreign.User),
+		Sort:        "name",
 		Filters: []listing.Filter[access.User]{
-			listing.YesNo("enabled", "Only enabled or only disabled users", func(u *access.User) bool { return u.Enabled }),
-			{Name: "group", Summary: "Id or name of a group that the user belongs to", Index: "group", Named: true,
+			listing.YesNo("enabled", "Only enabled or only disabled users", func(u *access.User) bool {
+				return u.Enabled
+			}),
+			{
+				Name:    "group",
+				Summary: "Id or name of a group that the user belongs to",
+				Index:   "group",
+				Named:   true,
 				Key: func(v *fsm.View, value string) (string, error) {
 					if g, ok := v.Groups.Find(value); ok {
 						return g.ID, nil
@@ -107,12 +130,18 @@ func UserNoun() rest.Noun[access.User, User] {
 					if foreign.Has(v, fsm.ServerGroup, value) {
 						return value, nil
 					}
+
 					return "", rest.Invalid("group", "no group %q", value)
 				},
-				Has: func(u *access.User, key string) bool { return slices.Contains(u.Groups, key) }},
+				Has: func(u *access.User, key string) bool { return slices.Contains(u.Groups, key) },
+			},
 			rest.ByOrigins(fsm.ServerUser, func(u *access.User) (string, string) { return u.ID, u.Name }),
-			{Name: "sync", Summary: "Sync status of the user on managed SEP sesam servers", Known: []string{rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncAlone},
-				HasIn: func(v *fsm.View, u *access.User, key string) bool { return userSync(v, u) == key }},
+			{
+				Name:    "sync",
+				Summary: "Sync status of the user on managed SEP sesam servers",
+				Known:   []string{rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncAlone},
+				HasIn:   func(v *fsm.View, u *access.User, key string) bool { return userSync(v, u) == key },
+			},
 		},
 		Orders: []listing.Order[access.User]{
 			listing.ByLabel("name", func(u *access.User) string { return u.Name }),
@@ -124,21 +153,31 @@ func UserNoun() rest.Noun[access.User, User] {
 			listing.ByChange(userMeta),
 		},
 		Texts: func(v *fsm.View, q string) func(u *access.User) bool {
-			groups := naming.Matching(v.Groups, q, func(g *access.Group) string { return g.ID }, func(g *access.Group) string { return g.Name })
+			groups := naming.Matching(
+				v.Groups,
+				q,
+				func(g *access.Group) string { return g.ID },
+				func(g *access.Group) string { return g.Name },
+			)
+
 			return func(u *access.User) bool {
 				for _, g := range u.Groups {
 					if groups[g] {
 						return true
 					}
 				}
+
 				return false
 			}
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/users", access.UsersWrite, "createUser", "Create a user", rest.Create("/v1/users/", createUser)),
+			rest.Post("/v1/users", access.UsersWrite, "createUser", "Create a user",
+				rest.Create("/v1/users/", createUser)),
 			rest.Get("/v1/users/{user}", access.UsersRead, "getUser", "Get a user", rest.Handle(getUser)),
-			rest.Patch("/v1/users/{user}", access.UsersWrite, "updateUser", "Update a user", rest.HandleJSON(updateUser)),
-			rest.Delete("/v1/users/{user}", access.UsersWrite, "removeUser", "Delete a user with all sessions and tokens", rest.NoContent(removeUser)),
+			rest.Patch("/v1/users/{user}", access.UsersWrite, "updateUser", "Update a user",
+				rest.HandleJSON(updateUser)),
+			rest.Delete("/v1/users/{user}", access.UsersWrite, "removeUser",
+				"Delete a user with all sessions and tokens", rest.NoContent(removeUser)),
 		},
 	}
 }
@@ -172,10 +211,12 @@ func getUser(c *rest.Call) (User, error) {
 			return showUser(c.API, c.View, u), nil
 		}
 	}
+
 	u, err := rest.Find(c.View.Users, "user", c.PathParam("user"))
 	if err != nil {
 		return User{}, err
 	}
+
 	return showUser(c.API, c.View, u), nil
 }
 
@@ -184,9 +225,18 @@ func createUser(c *rest.Call, in *UserInput) (User, error) {
 	if err != nil {
 		return User{}, err
 	}
+
 	id := pki.NewID()
-	return userMade(c, &accesscmd.CreateUser{ID: id, Name: in.Name, FullName: in.FullName, Email: in.Email,
-		Groups: in.Groups, Disabled: in.Enabled != nil && !*in.Enabled, Password: hash, Secret: c.SealUserPassword(id, in.Password)})
+	return userMade(c, &accesscmd.CreateUser{
+		ID:       id,
+		Name:     in.Name,
+		FullName: in.FullName,
+		Email:    in.Email,
+		Groups:   in.Groups,
+		Disabled: in.Enabled != nil && !*in.Enabled,
+		Password: hash,
+		Secret:   c.SealUserPassword(id, in.Password),
+	})
 }
 
 func updateUser(c *rest.Call, in *UserChange) (User, error) {
@@ -194,15 +244,26 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 	if err != nil {
 		return User{}, err
 	}
-	cmd := &accesscmd.UpdateUser{ID: id, IfIndex: index, FullName: in.FullName, Email: in.Email, Groups: in.Groups, Enabled: in.Enabled}
+
+	cmd := &accesscmd.UpdateUser{
+		ID:       id,
+		IfIndex:  index,
+		FullName: in.FullName,
+		Email:    in.Email,
+		Groups:   in.Groups,
+		Enabled:  in.Enabled,
+	}
+
 	if in.Password != nil {
 		hash, err := hashed(c, *in.Password, naming.User(c.View, id))
 		if err != nil {
 			return User{}, err
 		}
+
 		cmd.Password = &hash
 		cmd.Secret = c.SealUserPassword(id, *in.Password)
 	}
+
 	return userMade(c, cmd)
 }
 
@@ -211,6 +272,7 @@ func removeUser(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = c.Apply(&accesscmd.RemoveUser{ID: id, IfIndex: index})
 	return err
 }
@@ -223,6 +285,7 @@ func hashed(c *rest.Call, password, user string) (string, error) {
 	if err := pki.CheckPolicy(password, user); err != nil {
 		return "", rest.Invalid("password", "%v", err)
 	}
+
 	var hash string
 	err := c.Limits.Hash(c.Context(), func() { hash = pki.HashPassword(password) })
 	return hash, err

@@ -58,6 +58,7 @@ func (a *API) Handler() http.Handler {
 	mux.Handle("POST /v1/agent/progress", handle(a, a.caller, a.progress))
 	mux.Handle("POST /v1/agent/folder", handle(a, a.caller, a.folder))
 	mux.Handle("POST "+renewPath, handle(a, a.caller, a.renew))
+
 	return mux
 }
 
@@ -74,9 +75,14 @@ const (
 
 func (a *API) orders(w http.ResponseWriter, r *http.Request) {
 	wait := min(max(preferredWait(r.Header), usualWait), longestWait)
-	handleWithin(timeout+wait, a, a.caller, func(ctx context.Context, node string, in ordersRequest) (fsm.Orders, error) {
-		return a.Cluster.Orders(ctx, node, in.After, wait)
-	}).ServeHTTP(w, r)
+	handleWithin(
+		timeout+wait,
+		a,
+		a.caller,
+		func(ctx context.Context, node string, in ordersRequest) (fsm.Orders, error) {
+			return a.Cluster.Orders(ctx, node, in.After, wait)
+		},
+	).ServeHTTP(w, r)
 }
 
 // preferredWait returns how long a client is ready to wait for an answer, as in "Prefer: wait=15"
@@ -87,6 +93,7 @@ func preferredWait(h http.Header) time.Duration {
 	if found && err == nil {
 		return time.Duration(n) * time.Second
 	}
+
 	return 0
 }
 
@@ -104,6 +111,7 @@ func (a *API) report(ctx context.Context, node string, in reportRequest) (fsm.Re
 	if _, issues := cmd.(*certcmd.IssueCertificate); issues {
 		return fsm.Result{}, fsm.Errorf(fsm.Denied, "only managers issue certificates; ask for one at %s", renewPath)
 	}
+
 	view, err := a.Cluster.View(ctx, fsm.Local())
 	if err != nil {
 		return fsm.Result{}, err
@@ -111,13 +119,16 @@ func (a *API) report(ctx context.Context, node string, in reportRequest) (fsm.Re
 	if machine.IsReported(view, node, cmd) {
 		return fsm.Result{Index: view.Index}, nil
 	}
+
 	machine.Reduce(view, cmd)
 	if in.Entry.ID != "" {
 		ctx = fsm.WithRequest(ctx, in.Entry.ID, nil)
 	}
+
 	begin := time.Now()
 	result, err := a.Cluster.Apply(ctx, "node:"+node, cmd)
 	a.Applied(cmd, err, time.Since(begin))
+
 	return result, err
 }
 
@@ -127,10 +138,12 @@ func (a *API) progress(ctx context.Context, node string, in []fsm.Progress) (*no
 	if err != nil {
 		return nil, err
 	}
+
 	in = slices.DeleteFunc(in, func(p fsm.Progress) bool { return !view.Runs(node, p.Run) })
 	for i := range in {
 		in[i].Node = node
 	}
+
 	a.Cluster.Seen(node)
 	a.Cluster.SetProgress(in)
 	return nil, nil

@@ -23,10 +23,26 @@ func TestCalls(t *testing.T) {
 	n := w.join(t, "n9", grid.RoleBackupManager)
 	other := w.join(t, "n1", grid.RoleBackupManager)
 	w.join(t, "n2", grid.RoleStorage)
-	w.Must(t, "user:admin", &catalogcmd.CreateClient{ID: "cl1", Name: "c1", Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}})
+
+	w.Must(t, "user:admin", &catalogcmd.CreateClient{
+		ID:         "cl1",
+		Name:       "c1",
+		Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")},
+	})
+
 	for run, node := range map[string]string{"b9": "n9", "b1": "n1"} {
-		w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: run, Client: "c1", Source: &fsm.Source{Paths: []string{"/" + run}}})
-		w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: run, From: fsm.Queued, Node: node, Storages: []string{"n2"}})
+		w.Must(t, "user:admin", &catalogcmd.CreateBackup{
+			ID:     run,
+			Client: "c1",
+			Source: &fsm.Source{Paths: []string{"/" + run}},
+		})
+
+		w.Must(t, "plan:place", &catalogcmd.AssignBackup{
+			ID:       run,
+			From:     fsm.Queued,
+			Node:     node,
+			Storages: []string{"n2"},
+		})
 	}
 
 	var orders fsm.Orders
@@ -34,6 +50,7 @@ func TestCalls(t *testing.T) {
 	if err != nil || len(orders.Items) != 1 || orders.Items[0].ID != "b9" {
 		t.Fatalf("orders: %+v %v", orders, err)
 	}
+
 	report := func(cmd fsm.Command) reportRequest {
 		e, err := machine.NewEntry(t.Context(), "user:admin", cmd) // the author must not count
 		if err != nil {
@@ -41,16 +58,19 @@ func TestCalls(t *testing.T) {
 		}
 		return reportRequest{e}
 	}
+
 	var result fsm.Result
 	_, err = w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b9", Attempt: 1}), &result)
 	if err != nil || result.ID != "b9" {
 		t.Errorf("report: %+v %v", result, err)
 	}
+
 	events := w.State.Now().Events.Len()
 	_, err = w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b9", Attempt: 1}), &result)
 	if err != nil || w.State.Now().Events.Len() != events {
 		t.Errorf("the same report again: %v, %d events after %d", err, w.State.Now().Events.Len(), events)
 	}
+
 	_, err = w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b1", Attempt: 1}), nil)
 	if err == nil || err.Code != fsm.Conflict {
 		t.Errorf("a report on the run of another node: %v", err)
@@ -59,18 +79,29 @@ func TestCalls(t *testing.T) {
 	if err == nil || err.Code != fsm.Denied || status != 403 {
 		t.Errorf("a node that changes a user: %v", err)
 	}
+
 	forged := grid.Certificate{Meta: fsm.Meta{ID: "forged"}, Node: "n9", Roles: []string{grid.RoleManager}}
 	status, err = w.call(t, h, n.cert, "report", report(&certcmd.IssueCertificate{Certificate: forged}), nil)
 	if status != 403 {
 		t.Errorf("a node that issues itself a certificate: %v", err)
 	}
-	status, err = w.call(t, h, n.cert, "progress", []fsm.Progress{{Run: "b9", Node: "n1", Attempt: 1, Files: 3}, {Run: "b1", Attempt: 1, Files: 9}}, nil)
+
+	status, err = w.call(t, h, n.cert, "progress", []fsm.Progress{
+		{
+			Run:     "b9",
+			Node:    "n1",
+			Attempt: 1,
+			Files:   3,
+		},
+		{Run: "b1", Attempt: 1, Files: 9},
+	}, nil)
 	if status != http.StatusNoContent {
 		t.Errorf("progress: %d %v", status, err)
 	}
 	if len(w.runs) != 1 || w.runs[0].Node != "n9" || w.runs[0].Files != 3 || len(w.seen) != 1 || w.seen[0] != "n9" {
 		t.Errorf("the progress is %+v, seen were %v", w.runs, w.seen)
 	}
+
 	var fresh renewResponse
 	if _, err := w.call(t, h, n.cert, "renew", renewRequest{n.csr}, &fresh); err != nil {
 		t.Fatal(err)
@@ -91,6 +122,7 @@ func TestRefusedCalls(t *testing.T) {
 	w := newWorld(t)
 	h := w.api.Handler()
 	n := w.join(t, "n9", grid.RoleBackupManager)
+
 	if status, err := w.call(t, h, nil, "orders", ordersRequest{}, nil); status != 401 {
 		t.Errorf("without a certificate: %d %v", status, err)
 	}
@@ -98,7 +130,14 @@ func TestRefusedCalls(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := foreign.Sign(n.csr, pki.Identity{Cluster: "another", Kind: pki.Agent, ID: "n9"}, nil, w.Clock(), pki.AgentLife)
+
+	text, err := foreign.Sign(
+		n.csr,
+		pki.Identity{Cluster: "another", Kind: pki.Agent, ID: "n9"},
+		nil,
+		w.Clock(),
+		pki.AgentLife,
+	)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,10 +150,12 @@ func TestRefusedCalls(t *testing.T) {
 	if status, err := w.call(t, h, n.cert, "report", reportRequest{fsm.Entry{Kind: "moon.walk"}}, nil); status != 422 {
 		t.Errorf("an unknown kind: %d %v", status, err)
 	}
+
 	w.Must(t, "user:admin", &certcmd.RevokeCertificate{ID: n.cert.SerialNumber.Text(16)})
 	if status, err := w.call(t, h, n.cert, "orders", ordersRequest{}, nil); status != 403 {
 		t.Errorf("with a revoked certificate: %d %v", status, err)
 	}
+
 	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "n9", Force: true})
 	if status, err := w.call(t, h, n.cert, "orders", ordersRequest{}, nil); status != 403 {
 		t.Errorf("of a removed node: %d %v", status, err)

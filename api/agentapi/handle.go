@@ -25,12 +25,21 @@ type nothing struct{}
 
 // handle returns a handler that decodes the request, calls h and encodes the answer. caller
 // authenticates the request and returns the id of the node.
-func handle[I, O any](a *API, caller func(*http.Request) (string, error), h func(ctx context.Context, node string, in I) (O, error)) http.Handler {
+func handle[I, O any](
+	a *API,
+	caller func(*http.Request) (string, error),
+	h func(ctx context.Context, node string, in I) (O, error),
+) http.Handler {
 	return handleWithin(timeout, a, caller, h)
 }
 
 // handleWithin is handle with another limit on the duration of h.
-func handleWithin[I, O any](limit time.Duration, a *API, caller func(*http.Request) (string, error), h func(ctx context.Context, node string, in I) (O, error)) http.Handler {
+func handleWithin[I, O any](
+	limit time.Duration,
+	a *API,
+	caller func(*http.Request) (string, error),
+	h func(ctx context.Context, node string, in I) (O, error),
+) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		out, err := func() (out O, err error) {
 			var in I
@@ -38,6 +47,7 @@ func handleWithin[I, O any](limit time.Duration, a *API, caller func(*http.Reque
 			if err != nil {
 				return out, err
 			}
+
 			data, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRequest))
 			if err != nil {
 				return out, fsm.Errorf(fsm.Invalid, "the body cannot be read, or is larger than %d bytes", maxRequest)
@@ -45,14 +55,19 @@ func handleWithin[I, O any](limit time.Duration, a *API, caller func(*http.Reque
 			if err := fsm.Decode(data, &in); err != nil {
 				return out, fsm.Errorf(fsm.Invalid, "the body cannot be read: %v", err)
 			}
-			_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // the server's deadline would end the connection during a long poll
+
+			// the server's deadline would end the connection during a long poll
+			_ = http.NewResponseController(w).SetReadDeadline(time.Time{})
 			ctx, cancel := context.WithTimeout(r.Context(), limit)
 			defer cancel()
+
 			if err := a.checkInstance(ctx, node, r); err != nil {
 				return out, err
 			}
+
 			return h(ctx, node, in)
 		}()
+
 		a.answer(w, out, err)
 	})
 }
@@ -64,17 +79,20 @@ func (a *API) answer(w http.ResponseWriter, out any, err error) {
 		e := problem.Known(a.Log, "of a node", err)
 		out, status = e, problem.Status(e.Code)
 	}
+
 	empty, ok := out.(*nothing)
 	if ok && empty == nil {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
+
 	data, err := fsm.Encode(out)
 	if err != nil {
 		a.Log.Error("answer to agent not encoded", "error", err)
 		w.WriteHeader(http.StatusInternalServerError)
 		return
 	}
+
 	w.Header().Set("Content-Type", mediaType)
 	w.WriteHeader(status)
 	if _, err := w.Write(data); err != nil {
@@ -87,10 +105,12 @@ func peer(r *http.Request) (pki.Identity, error) {
 	if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
 		return pki.Identity{}, fsm.Errorf(fsm.Unauthorized, "this port is for nodes, with their certificates")
 	}
+
 	id, err := pki.PeerOf(*r.TLS)
 	if err != nil {
 		return pki.Identity{}, fsm.Errorf(fsm.Unauthorized, "%v", err)
 	}
+
 	return id, nil
 }
 
@@ -100,6 +120,7 @@ func (a *API) caller(r *http.Request) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	serial := r.TLS.PeerCertificates[0].SerialNumber.Text(16)
 	v, err := a.Cluster.View(r.Context(), fsm.Local())
 	if err != nil {
@@ -108,12 +129,14 @@ func (a *API) caller(r *http.Request) (string, error) {
 	if admitted(v, id, serial) == nil {
 		return id.ID, nil
 	}
+
 	// The node may have just joined through another manager, or this manager has not caught up
 	// since its start. A refused agent gives up, so only the newest state may refuse it.
 	v, err = a.Cluster.View(r.Context(), fsm.Linearizable())
 	if err != nil {
 		return "", err
 	}
+
 	return id.ID, admitted(v, id, serial)
 }
 
@@ -132,14 +155,17 @@ func (a *API) checkInstance(ctx context.Context, node string, r *http.Request) e
 	if claim.Instance == "" {
 		return nil
 	}
+
 	v, err := a.Cluster.View(ctx, fsm.Local())
 	if err != nil {
 		return err
 	}
+
 	n, ok := v.Nodes.Get(node)
 	if !ok || v.Version() < 2 {
 		return nil
 	}
+
 	if gridcmd.Claim(n, claim, fsm.At(a.Issuer.Now())) {
 		result, err := a.Cluster.Apply(ctx, "node:"+node, claim)
 		if err != nil {
@@ -152,9 +178,11 @@ func (a *API) checkInstance(ctx context.Context, node string, r *http.Request) e
 			return nil
 		}
 	}
+
 	err = n.Refuses(claim.Instance)
 	if fsm.CodeOf(err) == fsm.Denied && !strings.HasSuffix(r.URL.Path, "/orders") {
 		return fsm.Errorf(fsm.Unavailable, "%v", err) // the node keeps its report and sends it again
 	}
+
 	return err
 }

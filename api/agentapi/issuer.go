@@ -43,21 +43,31 @@ func (i Issuer) Sign(v *fsm.View, csr []byte, s Subject) (grid.Certificate, erro
 	if err != nil {
 		return grid.Certificate{}, err
 	}
-	id := pki.Identity{Cluster: string(v.Setting(fsm.ClusterID)), Kind: pki.Agent, ID: s.ID, Roles: slices.Sorted(slices.Values(s.Roles))}
+
+	id := pki.Identity{
+		Cluster: string(v.Setting(fsm.ClusterID)),
+		Kind:    pki.Agent,
+		ID:      s.ID,
+		Roles:   slices.Sorted(slices.Values(s.Roles)),
+	}
+
 	hosts, life := s.Hosts, pki.AgentLife
 	if slices.Contains(s.Roles, grid.RoleManager) {
 		requested, err := pki.RequestedHosts(csr)
 		if err != nil {
 			return grid.Certificate{}, fsm.Errorf(fsm.Invalid, "no certificate can be made of this: %v", err)
 		}
+
 		id.Kind = pki.Manager
 		life = pki.ManagerLife
 		hosts = slices.Concat(hosts, requested)
 	}
+
 	signed, err := ca.Sign(csr, id, hosts, i.Now(), life)
 	if err != nil {
 		return grid.Certificate{}, fsm.Errorf(fsm.Invalid, "no certificate can be made of this: %v", err)
 	}
+
 	return CertificateRow(signed, id.ID, id.Roles)
 }
 
@@ -67,12 +77,14 @@ func Hosts(roles []string, at grid.Addresses) []string {
 	if !slices.Contains(roles, grid.RoleManager) {
 		return nil
 	}
+
 	hosts := []string{"localhost", "127.0.0.1", "::1"}
 	for _, address := range []string{at.API, at.Member} {
 		if host, _, err := net.SplitHostPort(address); err == nil {
 			hosts = append(hosts, host)
 		}
 	}
+
 	slices.Sort(hosts)
 	return slices.Compact(hosts)
 }
@@ -83,10 +95,12 @@ func KeyDigest(csr []byte) ([]byte, error) {
 	if block == nil {
 		return nil, errors.New("is not PEM")
 	}
+
 	request, err := x509.ParseCertificateRequest(block.Bytes)
 	if err != nil {
 		return nil, errors.New("is no request for a certificate")
 	}
+
 	return pki.KeyDigest(request.RawSubjectPublicKeyInfo), nil
 }
 
@@ -96,10 +110,19 @@ func CertificateRow(signed []byte, node string, roles []string) (grid.Certificat
 	if block == nil {
 		return grid.Certificate{}, errors.New("the signed certificate is not PEM")
 	}
+
 	cert, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
 		return grid.Certificate{}, err
 	}
-	return grid.Certificate{Meta: fsm.Meta{ID: cert.SerialNumber.Text(16)}, Node: node, Roles: roles,
-		NotBefore: fsm.At(cert.NotBefore), NotAfter: fsm.At(cert.NotAfter), Key: pki.KeyDigest(cert.RawSubjectPublicKeyInfo), PEM: signed}, nil
+
+	return grid.Certificate{
+		Meta:      fsm.Meta{ID: cert.SerialNumber.Text(16)},
+		Node:      node,
+		Roles:     roles,
+		NotBefore: fsm.At(cert.NotBefore),
+		NotAfter:  fsm.At(cert.NotAfter),
+		Key:       pki.KeyDigest(cert.RawSubjectPublicKeyInfo),
+		PEM:       signed,
+	}, nil
 }

@@ -36,15 +36,22 @@ func (a *API) renew(ctx context.Context, node string, in renewRequest) (renewRes
 func (a *API) issue(ctx context.Context, v *fsm.View, by, node string, csr []byte) (renewResponse, error) {
 	n, ok := v.Nodes.Get(node)
 	if !ok {
-		return renewResponse{}, fsm.Errorf(fsm.Denied, "node %s does not belong to the grid, or was removed from it", node)
+		return renewResponse{}, fsm.Errorf(fsm.Denied, "node %s does not belong to the grid, or was removed from it",
+			node)
 	}
-	row, err := a.Issuer.Sign(v, csr, Subject{ID: n.ID, Roles: n.Allowed, Hosts: Hosts(n.Roles, n.Addresses)})
+
+	row, err := a.Issuer.Sign(v, csr, Subject{
+		ID:    n.ID,
+		Roles: n.Allowed,
+		Hosts: Hosts(n.Roles, n.Addresses),
+	})
 	if err != nil {
 		return renewResponse{}, err
 	}
 	if _, err := a.Cluster.Apply(ctx, by, &certcmd.IssueCertificate{Certificate: row}); err != nil {
 		return renewResponse{}, err
 	}
+
 	return renewResponse{row.PEM, v.Setting(fsm.CACertificate)}, nil
 }
 
@@ -61,10 +68,12 @@ func (a *API) LateRenewals() http.Handler {
 			id, err := peer(r)
 			return id.ID, err
 		}
+
 		handle(a, caller, func(ctx context.Context, node string, in renewRequest) (renewResponse, error) {
 			return a.renewLate(ctx, node, r.TLS.PeerCertificates[0], in.CSR)
 		}).ServeHTTP(w, r)
 	})
+
 	return mux
 }
 
@@ -75,6 +84,7 @@ func (a *API) renewLate(ctx context.Context, node string, old *x509.Certificate,
 	if err != nil {
 		return renewResponse{}, err
 	}
+
 	key, err := KeyDigest(csr)
 	if err != nil {
 		return renewResponse{}, fsm.Errorf(fsm.Invalid, "the request %v", err)
@@ -82,16 +92,22 @@ func (a *API) renewLate(ctx context.Context, node string, old *x509.Certificate,
 	if !bytes.Equal(key, pki.KeyDigest(old.RawSubjectPublicKeyInfo)) {
 		return renewResponse{}, fsm.Errorf(fsm.Denied, "an expired certificate is only renewed for its own key")
 	}
+
 	if a.Late > 0 && a.Issuer.Now().Sub(old.NotAfter) > a.Late {
-		return renewResponse{}, fsm.Errorf(fsm.Denied, "the certificate expired at %s, and can only be renewed until %v after its end; "+
-			"start the node with --join and a new token: bcm token create", old.NotAfter.UTC().Format(time.RFC3339), a.Late)
+		return renewResponse{}, fsm.Errorf(fsm.Denied,
+			"the certificate expired at %s, and can only be renewed until %v after its end; "+
+				"start the node with --join and a new token: bcm token create",
+			old.NotAfter.UTC().Format(time.RFC3339), a.Late)
 	}
+
 	if err := v.MayRenewLate(node, old.SerialNumber.Text(16), key); err != nil {
 		return renewResponse{}, err
 	}
+
 	out, err := a.issue(ctx, v, lateRenewal, node, csr)
 	if err == nil {
 		a.Log.Info("expired certificate renewed", "node", node, "expired", old.NotAfter.UTC())
 	}
+
 	return out, err
 }

@@ -25,16 +25,19 @@ func TestLateRenewal(t *testing.T) {
 		_, refused = w.call(t, w.api.LateRenewals(), n.cert, "renew", renewRequest{csr}, &out)
 		return out, refused
 	}
+
 	w.Tick(14 * 24 * time.Hour)
 	got, refused := renew(n.csr)
 	if refused != nil {
 		t.Fatal(refused)
 	}
+
 	next := pkitest.Leaf(t, got.Certificate)
 	id, err := pki.IdentityOf(next)
 	if err != nil || id.ID != "n9" || !next.NotAfter.After(w.Clock()) {
 		t.Errorf("renewed as %+v until %v, %v", id, next.NotAfter, err)
 	}
+
 	recorded := func(e *audit.Event) bool { return e.Action == "certificate.issue" && e.By == lateRenewal }
 	if !slices.ContainsFunc(slices.Collect(w.State.Now().Events.All()), recorded) {
 		t.Error("the audit trail does not have it")
@@ -50,6 +53,7 @@ func TestLateRenewal(t *testing.T) {
 			t.Errorf("%s: %v", name, refused)
 		}
 	}
+
 	_, other := pkitest.Request(t)
 	denied("for another key", other, "its own key")
 	w.api.Late = 7 * 24 * time.Hour

@@ -37,8 +37,14 @@ func newWorld(t testing.TB) *world {
 	w := &world{Cluster: apitest.NewCluster()}
 	key := pki.Key{1, 2, 3}
 	w.Init(t, key)
-	w.api = New(Config{Cluster: w, Issuer: Issuer{Key: key, Now: w.Clock}, Log: hclog.NewNullLogger(),
-		Applied: func(fsm.Command, error, time.Duration) {}})
+
+	w.api = New(Config{
+		Cluster: w,
+		Issuer:  Issuer{Key: key, Now: w.Clock},
+		Log:     hclog.NewNullLogger(),
+		Applied: func(fsm.Command, error, time.Duration) {},
+	})
+
 	return w
 }
 
@@ -69,7 +75,15 @@ func (w *world) join(t testing.TB, id string, roles ...string) node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.Join(t, grid.NewNode{ID: id, Name: "name of " + id, Roles: roles, Version: "test", Understands: fsm.Version}, row)
+
+	w.Join(t, grid.NewNode{
+		ID:          id,
+		Name:        "name of " + id,
+		Roles:       roles,
+		Version:     "test",
+		Understands: fsm.Version,
+	}, row)
+
 	return node{csr, pkitest.Leaf(t, row.PEM)}
 }
 
@@ -81,11 +95,13 @@ func (w *world) call(t testing.TB, h http.Handler, cert *x509.Certificate, path 
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	r := httptest.NewRequestWithContext(t.Context(), "POST", "/v1/agent/"+path, bytes.NewReader(data))
 	r.TLS = nil
 	if cert != nil {
 		r.TLS = &tls.ConnectionState{PeerCertificates: []*x509.Certificate{cert}}
 	}
+
 	rec := httptest.NewRecorder()
 	h.ServeHTTP(rec, r)
 	if rec.Code >= 300 {
@@ -95,10 +111,12 @@ func (w *world) call(t testing.TB, h http.Handler, cert *x509.Certificate, path 
 		}
 		return rec.Code, e
 	}
+
 	if out != nil {
 		if err := fsm.Decode(rec.Body.Bytes(), out); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	return rec.Code, nil
 }

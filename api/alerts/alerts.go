@@ -110,36 +110,45 @@ func Of(in Input) (Alerts, error) {
 		a.ofCluster()
 		a.ofNotifications()
 	}
+
 	if a.Access.May(access.NodesRead) {
 		for n := range a.View.Nodes.All() {
 			a.ofNode(n)
 		}
 		a.ofServers()
 	}
+
 	if a.Access.May(access.UsersRead) {
 		a.ofConflicts()
 	}
+
 	if a.Access.May(access.DataRead) {
 		a.ofCopies()
 		a.ofApprovals()
 	}
+
 	if a.Access.May(access.BackupsRead) {
 		last, err := a.Results()
 		if err != nil {
 			return Alerts{}, err
 		}
+
 		a.ofClients(last)
 		a.ofTaskNodes()
 		a.ofServerTasks()
 		a.ofDamage(last)
 		a.ofDrills(last)
 	}
+
 	for i := range a.items {
 		a.items[i].Silence = a.silenceOf(a.items[i].ID)
 	}
+
 	slices.SortStableFunc(a.items, func(a, b Alert) int {
-		return cmp.Or(cmp.Compare(a.order(), b.order()), cmp.Compare(rank(a), rank(b)), strings.Compare(a.Kind, b.Kind), strings.Compare(a.Object.Name, b.Object.Name))
+		return cmp.Or(cmp.Compare(a.order(), b.order()), cmp.Compare(rank(a), rank(b)),
+			strings.Compare(a.Kind, b.Kind), strings.Compare(a.Object.Name, b.Object.Name))
 	})
+
 	return Alerts{Items: a.items, Total: len(a.items)}, nil
 }
 
@@ -149,10 +158,12 @@ func (a *collector) silenceOf(id string) *Silence {
 	if !ok || !known.Silent(fsm.At(a.Now)) {
 		return nil
 	}
+
 	s := &Silence{By: known.Silence.By, Reason: known.Silence.Reason}
 	if known.Silence.Until != 0 {
 		until := known.Silence.Until.Time()
 		s.Until = &until
 	}
+
 	return s
 }

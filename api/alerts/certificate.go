@@ -24,7 +24,13 @@ const (
 
 // ofMemberCertificate reports a member's certificate that has expired or was not renewed.
 func (a *collector) ofMemberCertificate(n *grid.Node, node naming.Object) {
-	p := problem{object: node, impact: AtRisk, next: "Its log says why. Restart it to renew the certificate", command: "systemctl restart " + unitOf(n)}
+	p := problem{
+		object:  node,
+		impact:  AtRisk,
+		next:    "Its log says why. Restart it to renew the certificate",
+		command: "systemctl restart " + unitOf(n),
+	}
+
 	a.ofCertificate(p, n.NotAfter, endsSoon, n.Name+" loses its connection to the grid", "Its certificate")
 }
 
@@ -42,7 +48,8 @@ func (a *collector) ofHTTPSCertificate(node naming.Object, ends fsm.Time) {
 	a.ofCertificate(p, ends, soon, "Browsers and programs refuse to connect to "+node.Name, "Its HTTPS certificate")
 }
 
-// installedCertificate returns the HTTPS certificate that the cluster has installed on a node, or nil.
+// installedCertificate returns the HTTPS certificate that the cluster has installed on a node, or
+// nil.
 func (a *collector) installedCertificate(node string) *grid.Certificate {
 	target, err := a.View.CertificateTarget(node)
 	if err != nil {
@@ -54,8 +61,8 @@ func (a *collector) installedCertificate(node string) *grid.Certificate {
 	return installed
 }
 
-// adviseReplacement sets the next step of a problem: getting a certificate from the same source as c,
-// which may be nil. Clients would not trust one from another source.
+// adviseReplacement sets the next step of a problem: getting a certificate from the same source as
+// c, which may be nil. Clients would not trust one from another source.
 func (a *collector) adviseReplacement(p *problem, c *grid.Certificate) {
 	name := word(p.object.Name)
 
@@ -92,6 +99,7 @@ func (a *collector) ofCertificate(p problem, ends fsm.Time, soon time.Duration, 
 		p.harm = harm + " at " + a.at(ends)
 		p.cause = what + " expires then, and was not renewed"
 	}
+
 	a.add(p)
 }
 

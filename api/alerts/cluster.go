@@ -21,13 +21,23 @@ func (a *collector) ofCluster() {
 	cluster := naming.Object{Kind: "cluster", ID: string(a.View.Setting(fsm.ClusterID))}
 	a.ofACME(cluster)
 	a.ofStateCopies(cluster)
+
 	ahead := a.View.At.Time().Sub(a.Now)
 	if a.View.At != 0 && ahead > mostAhead {
-		a.add(problem{severity: critical, kind: "clock_ahead", impact: AtRisk, object: cluster,
-			harm:  "Schedules may skip backups for the next " + fsm.Plural(int(ahead.Minutes())+1, "minute"),
-			cause: fmt.Sprintf("The cluster's time is ahead of the clock of %s, because a manager led with a wrong clock", a.Manager),
-			next:  "Correct the clocks of all managers. Run important tasks by hand until this alert is gone", command: "bcm task run TASK"})
+		a.add(problem{
+			severity: critical,
+			kind:     "clock_ahead",
+			impact:   AtRisk,
+			object:   cluster,
+			harm:     "Schedules may skip backups for the next " + fsm.Plural(int(ahead.Minutes())+1, "minute"),
+			cause: fmt.Sprintf(
+				"The cluster's time is ahead of the clock of %s, because a manager led with a wrong clock",
+				a.Manager),
+			next:    "Correct the clocks of all managers. Run important tasks by hand until this alert is gone",
+			command: "bcm task run TASK",
+		})
 	}
+
 	explained := a.ofManagers(s.Members)
 	var voters, failed []string
 	for _, m := range s.Members {
@@ -38,12 +48,19 @@ func (a *collector) ofCluster() {
 			failed = append(failed, m.Name)
 		}
 	}
+
 	switch {
 	case s.Leader == "":
-		a.add(problem{severity: critical, kind: "no_leader", impact: AtRisk, object: cluster,
-			harm:  "No new backups start, and nothing can be changed",
-			cause: "The managers have no leader, because most of them are down or can't reach each other",
-			next:  "Start the missing managers", command: "systemctl start bcm-manager"})
+		a.add(problem{
+			severity: critical,
+			kind:     "no_leader",
+			impact:   AtRisk,
+			object:   cluster,
+			harm:     "No new backups start, and nothing can be changed",
+			cause:    "The managers have no leader, because most of them are down or can't reach each other",
+			next:     "Start the missing managers",
+			command:  "systemctl start bcm-manager",
+		})
 	case len(voters) > 1 && s.FailureTolerance == 0 && !explained:
 		since := a.firstOutage(s.Members)
 		a.add(problem{
@@ -59,10 +76,16 @@ func (a *collector) ofCluster() {
 			command:  "systemctl start bcm-manager",
 		})
 	case len(voters) == 1:
-		a.add(problem{severity: warning, kind: "single_manager", impact: AtRisk, object: cluster,
-			harm:  "If " + voters[0] + " fails, no new backups start and nothing can be changed",
-			cause: "It is the only manager",
-			next:  "Add two managers, so that one may fail", command: "bcm token create --roles cluster-manager --uses 2"})
+		a.add(problem{
+			severity: warning,
+			kind:     "single_manager",
+			impact:   AtRisk,
+			object:   cluster,
+			harm:     "If " + voters[0] + " fails, no new backups start and nothing can be changed",
+			cause:    "It is the only manager",
+			next:     "Add two managers, so that one may fail",
+			command:  "bcm token create --roles cluster-manager --uses 2",
+		})
 	}
 }
 
@@ -93,7 +116,12 @@ func whyNoTolerance(voters, failed []string) string {
 func (a *collector) ofManagers(members []backend.Member) (explained bool) {
 	others := false
 	for _, m := range members {
-		p := problem{severity: critical, impact: AtRisk, object: naming.ObjectOf(a.View.Nodes.Name(), m.ID, m.Name)}
+		p := problem{
+			severity: critical,
+			impact:   AtRisk,
+			object:   naming.ObjectOf(a.View.Nodes.Name(), m.ID, m.Name),
+		}
+
 		if m.Damaged {
 			p.kind = "state_differs"
 			p.harm = m.Name + " can't lead and counts as failed"
@@ -102,6 +130,7 @@ func (a *collector) ofManagers(members []backend.Member) (explained bool) {
 			p.command = "bcm node remove " + word(m.Name)
 			a.add(p)
 		}
+
 		if m.Full != "" {
 			p.kind = "manager_disk_full"
 			p.harm = m.Name + " accepts no changes and counts as failed"
@@ -118,16 +147,19 @@ func (a *collector) ofManagers(members []backend.Member) (explained bool) {
 			p.command = ""
 			a.add(p)
 		}
+
 		if m.Voter && !m.Healthy {
 			known := m.Damaged || m.Full != "" || a.plannedAbsence(m.ID)
 			explained = explained || known
 			others = others || !known
 		}
 	}
+
 	return explained && !others
 }
 
-// plannedAbsence reports whether a node is in maintenance, or was shut down and may just be restarting.
+// plannedAbsence reports whether a node is in maintenance, or was shut down and may just be
+// restarting.
 func (a *collector) plannedAbsence(id string) bool {
 	n, ok := a.View.Nodes.Get(id)
 
@@ -147,13 +179,25 @@ func (a *collector) ofACME(cluster naming.Object) {
 	if is.Error == "" || !a.ACME {
 		return
 	}
+
 	harm := "Browsers warn about the certificate of the managers, which use their own"
 	if is.Certificate != nil && is.Certificate.NotAfter.Time().After(a.Now) {
-		harm = "Browsers will warn about the certificate of the managers when it expires at " + a.at(is.Certificate.NotAfter)
+		harm = "Browsers will warn about the certificate of the managers when it expires at " +
+			a.at(is.Certificate.NotAfter)
 	}
-	a.add(problem{severity: warning, kind: "acme_failing", impact: Other, object: cluster, harm: harm,
-		cause: fmt.Sprintf("%s issued no certificate for %s: %s", is.Directory, strings.Join(is.Domains, ", "), is.Error),
-		next:  fmt.Sprintf("Check https.acme in the configuration and the DNS records of the domains. The next attempt is at %s", a.at(is.RetryAt))})
+
+	a.add(problem{
+		severity: warning,
+		kind:     "acme_failing",
+		impact:   Other,
+		object:   cluster,
+		harm:     harm,
+		cause: fmt.Sprintf("%s issued no certificate for %s: %s",
+			is.Directory, strings.Join(is.Domains, ", "), is.Error),
+		next: fmt.Sprintf(
+			"Check https.acme in the configuration and the DNS records of the domains. The next attempt is at %s",
+			a.at(is.RetryAt)),
+	})
 }
 
 // ofApprovals reports changes that need the approval of a second user.
@@ -162,10 +206,18 @@ func (a *collector) ofApprovals() {
 		if row.At(fsm.At(a.Now)) != access.Pending || !a.Sees(row) {
 			continue
 		}
+
 		by := strings.TrimPrefix(row.By, "user:")
-		a.add(problem{severity: warning, kind: "approval_pending", impact: Other, object: naming.ObjectOf(a.View.Approvals.Name(), row.ID, row.Object.Name), since: row.CreatedAt,
-			harm:  "A change that " + by + " requested has not been made yet",
-			cause: "Another user must approve it, because " + row.Reason,
-			next:  "Grant or deny it", command: "bcm approval list"})
+		a.add(problem{
+			severity: warning,
+			kind:     "approval_pending",
+			impact:   Other,
+			object:   naming.ObjectOf(a.View.Approvals.Name(), row.ID, row.Object.Name),
+			since:    row.CreatedAt,
+			harm:     "A change that " + by + " requested has not been made yet",
+			cause:    "Another user must approve it, because " + row.Reason,
+			next:     "Grant or deny it",
+			command:  "bcm approval list",
+		})
 	}
 }

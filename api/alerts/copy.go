@@ -23,12 +23,14 @@ func (a *collector) ofCopies() {
 		if !r.Filled || len(r.Storages) == 0 || !a.Sees(r) {
 			continue
 		}
+
 		repository := naming.ObjectOf(v.Repositories.Name(), r.ID, r.Name)
 		for _, storage := range r.Storages {
 			if h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage)); ok {
 				a.ofCopy(r, h, repository)
 			}
 		}
+
 		a.ofMissing(r, repository)
 		a.ofPutBack(r, repository)
 		a.ofEmptied(r, repository)
@@ -46,26 +48,37 @@ func (a *collector) ofMissing(r *catalog.Repository, repository naming.Object) {
 			there++
 		}
 	}
-	p := problem{severity: warning, impact: AtRisk, object: repository}
+
+	p := problem{
+		severity: warning,
+		impact:   AtRisk,
+		object:   repository,
+	}
+
 	if there < wanted {
 		p.kind = "copy_missing"
-		p.harm = fmt.Sprintf("The data of %s is on %s instead of %d", listed(clients), fsm.Plural(there, "storage"), wanted)
+		p.harm = fmt.Sprintf("The data of %s is on %s instead of %d",
+			listed(clients), fsm.Plural(there, "storage"), wanted)
 		p.cause = "No other storage is suitable"
 		p.next = "Add a storage, or change the client's placement. See what is wrong with each storage"
 		p.command = "bcm client explain " + word(clients[0])
 		a.add(p)
+
 		return
 	}
+
 	for _, storage := range r.Storages[1:] {
 		since := protection.LacksSince(v, r, storage)
 		name := naming.Node(v, storage)
 		if since == 0 || since.Add(protection.Lag) >= fsm.At(a.Now) {
 			continue
 		}
+
 		p.since = since
 		p.next = "Check that all storages of the repository are online and have free space, then copy it"
 		p.command = fmt.Sprintf("bcm repository copy %s --to %s", word(r.Name), word(name))
 		p.action = post("Copy now", access.DataWrite, "/v1/repositories/"+r.ID+"/copy", map[string]any{"to": storage})
+
 		h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
 		if !ok || h.AsOf == 0 {
 			p.kind = "copy_missing"
@@ -73,9 +86,11 @@ func (a *collector) ofMissing(r *catalog.Repository, repository naming.Object) {
 			p.cause = name + " should have one, but has none"
 		} else {
 			p.kind = "copy_behind"
-			p.harm = fmt.Sprintf("If another storage fails, the backups of %s since %s may be lost", listed(clients), a.at(since))
+			p.harm = fmt.Sprintf("If another storage fails, the backups of %s since %s may be lost",
+				listed(clients), a.at(since))
 			p.cause = "The copy on " + name + " lacks them"
 		}
+
 		a.add(p)
 	}
 }
@@ -83,7 +98,13 @@ func (a *collector) ofMissing(r *catalog.Repository, repository naming.Object) {
 func (a *collector) ofCopy(r *catalog.Repository, h *catalog.RepositoryCopy, repository naming.Object) {
 	storage := naming.Node(a.View, h.Storage)
 	clients := listed(a.clientsOf(r))
-	p := problem{severity: warning, impact: AtRisk, object: repository, since: h.TriedAt}
+	p := problem{
+		severity: warning,
+		impact:   AtRisk,
+		object:   repository,
+		since:    h.TriedAt,
+	}
+
 	if h.Failures >= failuresTold {
 		p.kind = "copy_failed"
 		p.harm = fmt.Sprintf("The copy of the data of %s on %s may be outdated or damaged", clients, storage)
@@ -91,19 +112,23 @@ func (a *collector) ofCopy(r *catalog.Repository, h *catalog.RepositoryCopy, rep
 		p.next = "Fix the cause. The grid then tries again by itself"
 		a.add(p)
 	}
+
 	if h.Differ > 0 {
 		p.severity = critical
 		p.kind = "copy_differs"
 		p.harm = fmt.Sprintf("The data of %s may have been tampered with", clients)
-		p.cause = fmt.Sprintf("The content of %s differs between %s and %s", fsm.Plural(int(h.Differ), "blob"), storage, naming.Node(a.View, r.Storages[0]))
+		p.cause = fmt.Sprintf("The content of %s differs between %s and %s",
+			fsm.Plural(int(h.Differ), "blob"), storage, naming.Node(a.View, r.Storages[0]))
 		p.next = "Find out which of the two storages was changed before you restore anything from it"
 		a.add(p)
 	}
+
 	if h.Storage != r.Storages[0] && h.Extra > 0 && h.TrimmedAt != 0 && h.TrimmedAt == h.AsOf {
 		p.severity = warning
 		p.kind = "copy_untrimmed"
 		p.harm = fmt.Sprintf("Data of %s was perhaps deleted by mistake or by an attacker", clients)
-		p.cause = fmt.Sprintf("%s still has %s that %s no longer has", storage, fsm.Plural(int(h.Extra), "blob"), naming.Node(a.View, r.Storages[0]))
+		p.cause = fmt.Sprintf("%s still has %s that %s no longer has",
+			storage, fsm.Plural(int(h.Extra), "blob"), naming.Node(a.View, r.Storages[0]))
 		p.next = "If it was deleted on purpose, delete it there too"
 		p.command = fmt.Sprintf("bcm repository copy %s --to %s --trim", word(r.Name), word(storage))
 		a.add(p)
@@ -117,20 +142,38 @@ func (a *collector) ofPutBack(r *catalog.Repository, repository naming.Object) {
 	storage := naming.Node(a.View, r.Storages[0])
 	clients := listed(a.clientsOf(r))
 	cause := "The disk of " + storage + " was lost or restored from an older image"
+
 	h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
 	if ok && h.Heal != "" && slices.Contains(r.Storages, h.Heal) {
-		a.add(problem{severity: warning, kind: "storage_put_back", impact: AtRisk, object: repository, cause: cause,
-			harm: fmt.Sprintf("%s lacks recent data of %s. It is being fetched from %s", storage, clients, naming.Node(v, h.Heal)),
-			next: "Keep both storages online"})
+		a.add(problem{
+			severity: warning,
+			kind:     "storage_put_back",
+			impact:   AtRisk,
+			object:   repository,
+			cause:    cause,
+			harm: fmt.Sprintf("%s lacks recent data of %s. It is being fetched from %s",
+				storage, clients, naming.Node(v, h.Heal)),
+			next: "Keep both storages online",
+		})
 	}
+
 	if lost := copies.LostBackups(v, r); len(lost) > 0 {
 		last := lost[len(lost)-1]
-		a.add(problem{severity: critical, kind: "backups_lost", impact: Lost, object: repository, since: last.FinishedAt,
-			related: object(v.Backups.Name(), last.ID, r.Name),
-			harm:    fmt.Sprintf("%s of %s can't be restored any more", fsm.Plural(len(lost), "backup"), clients),
-			cause:   fmt.Sprintf("%s, and no other storage has what was stored from %s to %s, such as backup %s", cause, a.at(lost[0].FinishedAt), a.at(last.FinishedAt), last.ID),
-			next:    "Run these backups again, then verify the repository and delete the backups that are reported as damaged", command: "bcm repository verify " + word(r.Name),
-			action: verify(r)})
+		a.add(problem{
+			severity: critical,
+			kind:     "backups_lost",
+			impact:   Lost,
+			object:   repository,
+			since:    last.FinishedAt,
+			related:  object(v.Backups.Name(), last.ID, r.Name),
+			harm:     fmt.Sprintf("%s of %s can't be restored any more", fsm.Plural(len(lost), "backup"), clients),
+			cause: fmt.Sprintf("%s, and no other storage has what was stored from %s to %s, such as backup %s",
+				cause, a.at(lost[0].FinishedAt), a.at(last.FinishedAt), last.ID),
+			next: "Run these backups again, then verify the repository and delete the backups " +
+				"that are reported as damaged",
+			command: "bcm repository verify " + word(r.Name),
+			action:  verify(r),
+		})
 	}
 }
 
@@ -143,14 +186,25 @@ func (a *collector) ofDamage(last stats.Last) {
 		if j == nil || !a.Sees(r) {
 			continue
 		}
+
 		damaged := slices.DeleteFunc(stats.Damaged(v, j), func(b *catalog.Backup) bool { return !a.Sees(b) })
 		if len(damaged) == 0 {
 			continue
 		}
-		a.add(problem{severity: critical, kind: "backups_damaged", impact: Lost, object: naming.ObjectOf(v.Repositories.Name(), r.ID, r.Name), since: j.FinishedAt,
-			related: object(v.Backups.Name(), damaged[0].ID, r.Name),
-			harm:    fmt.Sprintf("%s of %s can't be restored completely", fsm.Plural(len(damaged), "backup"), listed(a.clientsOf(r))),
-			cause:   fmt.Sprintf("A verification found damaged data at %s, for example in %s", a.at(j.FinishedAt), damaged[0].ID),
-			next:    "Restore what is left of them, or delete them, and run new backups. List them", command: "bcm job show " + j.ID})
+
+		a.add(problem{
+			severity: critical,
+			kind:     "backups_damaged",
+			impact:   Lost,
+			object:   naming.ObjectOf(v.Repositories.Name(), r.ID, r.Name),
+			since:    j.FinishedAt,
+			related:  object(v.Backups.Name(), damaged[0].ID, r.Name),
+			harm: fmt.Sprintf("%s of %s can't be restored completely",
+				fsm.Plural(len(damaged), "backup"), listed(a.clientsOf(r))),
+			cause: fmt.Sprintf("A verification found damaged data at %s, for example in %s",
+				a.at(j.FinishedAt), damaged[0].ID),
+			next:    "Restore what is left of them, or delete them, and run new backups. List them",
+			command: "bcm job show " + j.ID,
+		})
 	}
 }

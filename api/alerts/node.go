@@ -16,6 +16,7 @@ func (a *collector) ofNode(n *grid.Node) {
 	if n.Mode == grid.Maintenance {
 		return
 	}
+
 	node := naming.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name)
 	switch {
 	case protection.Missing(n):
@@ -24,10 +25,19 @@ func (a *collector) ofNode(n *grid.Node) {
 		if n.Has(grid.RoleManager) && a.Access.May(access.ClusterRead) {
 			break // [collector.ofManagers] reports it
 		}
-		a.add(problem{severity: warning, kind: "node_degraded", impact: AtRisk, object: node,
-			harm: n.Name + " works only in part", cause: firstUpper(n.Reason),
-			next: "Fix the cause. Its log has details", command: "journalctl -u " + unitOf(n)})
+
+		a.add(problem{
+			severity: warning,
+			kind:     "node_degraded",
+			impact:   AtRisk,
+			object:   node,
+			harm:     n.Name + " works only in part",
+			cause:    firstUpper(n.Reason),
+			next:     "Fix the cause. Its log has details",
+			command:  "journalctl -u " + unitOf(n),
+		})
 	}
+
 	a.ofStorage(n, node)
 	a.ofDirectoryCopies(n, node)
 	if s, ok := a.View.Servers.Get(n.ID); ok {
@@ -36,6 +46,7 @@ func (a *collector) ofNode(n *grid.Node) {
 	} else if n.Status != grid.Left && n.Status != grid.Joining {
 		a.ofMemberCertificate(n, node)
 	}
+
 	a.ofPair(n, node)
 }
 
@@ -66,6 +77,7 @@ func (a *collector) ofOffline(n *grid.Node, node naming.Object) {
 	if p.since == 0 {
 		offline, been = "offline", "is offline"
 	}
+
 	only, newest := a.onlyOn(n)
 	stranded := a.strandedTasks(n)
 	switch {
@@ -102,6 +114,7 @@ func (a *collector) ofOffline(n *grid.Node, node naming.Object) {
 	default:
 		p.harm = n.Name + " " + been
 	}
+
 	a.add(p)
 }
 
@@ -112,6 +125,7 @@ func (a *collector) anyReady(role string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -150,6 +164,7 @@ func (a *collector) strandedTasks(n *grid.Node) (names []string) {
 			names = append(names, "a task")
 		}
 	}
+
 	slices.Sort(names)
 
 	return slices.Compact(names)
@@ -164,6 +179,7 @@ func (a *collector) onlyOn(n *grid.Node) (only, newest []string) {
 			h, copied := a.View.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
 			return ok && id != n.ID && other.Up() && copied && h.AsOf != 0
 		})
+
 		for _, name := range a.clientsOf(r) {
 			if older {
 				newest = append(newest, name)
@@ -172,6 +188,7 @@ func (a *collector) onlyOn(n *grid.Node) (only, newest []string) {
 			}
 		}
 	}
+
 	slices.Sort(only)
 	slices.Sort(newest)
 	return only, newest
@@ -183,14 +200,17 @@ func (a *collector) clientsOf(r *catalog.Repository) (names []string) {
 	if !a.Access.May(access.DataRead) || !a.Sees(r) {
 		return []string{"a client"}
 	}
+
 	for c := range a.View.Clients.By("repository", r.ID) {
 		if a.Sees(c) {
 			names = append(names, c.Name)
 		}
 	}
+
 	if len(names) == 0 {
 		return []string{r.Name}
 	}
+
 	slices.Sort(names)
 	return names
 }
@@ -198,10 +218,17 @@ func (a *collector) clientsOf(r *catalog.Repository) (names []string) {
 // ofDirectoryCopies reports processes that run with a copy of the node's directory.
 func (a *collector) ofDirectoryCopies(n *grid.Node, node naming.Object) {
 	for _, c := range n.Beside(fsm.At(a.Now)) {
-		a.add(problem{severity: critical, kind: "node_copied", impact: AtRisk, object: node, since: c.Since,
-			harm:  n.Name + " runs twice, and the second process is refused",
-			cause: fmt.Sprintf("One runs at %s. The other one runs at %s, with a copy of its directory", n.Instance.Place, c.Place),
+		a.add(problem{
+			severity: critical,
+			kind:     "node_copied",
+			impact:   AtRisk,
+			object:   node,
+			since:    c.Since,
+			harm:     n.Name + " runs twice, and the second process is refused",
+			cause: fmt.Sprintf("One runs at %s. The other one runs at %s, with a copy of its directory",
+				n.Instance.Place, c.Place),
 			next: "If the second one is the copy, stop it, empty its directory, and let it join with its own token. " +
-				"If it is the original, stop the first one; the second one then takes over within minutes"})
+				"If it is the original, stop the first one; the second one then takes over within minutes",
+		})
 	}
 }

@@ -36,6 +36,7 @@ func (a *collector) ofNotifications() {
 			if partial.Is(n.Error) {
 				p.harm = "Some chats of " + p.object.Name + " get no messages about problems"
 			}
+
 			p.cause = because("Notifications have not arrived since "+a.at(n.CreatedAt), n.Error)
 			p.next = "Check the receiver and the mail server, and send a test message"
 			p.command = "bcm receiver test " + word(r.Name)
@@ -52,8 +53,8 @@ func (a *collector) ofNotifications() {
 	}
 }
 
-// oldestUndelivered returns the oldest notification that keeps failing, or nil. It skips e-mails that
-// have reached somebody.
+// oldestUndelivered returns the oldest notification that keeps failing, or nil. It skips e-mails
+// that have reached somebody.
 func (a *collector) oldestUndelivered(r *alerting.Receiver) (oldest *alerting.Notification) {
 	for n := range a.View.Notifications.By("receiver", r.ID) {
 		partlyMailed := len(r.To) > 0 && partial.Is(n.Error)

@@ -35,17 +35,31 @@ type collector struct {
 }
 
 func (a *collector) add(p problem) {
-	alert := Alert{ID: alerting.AlertID(p.kind, p.object.Kind, p.object.ID), Severity: p.severity, Kind: p.kind, Object: p.object,
-		Impact: p.impact, Harm: sentence(p.harm), Cause: sentence(p.cause), NextStep: sentence(p.next), Command: p.command, Related: p.related, Action: p.action}
+	alert := Alert{
+		ID:       alerting.AlertID(p.kind, p.object.Kind, p.object.ID),
+		Severity: p.severity,
+		Kind:     p.kind,
+		Object:   p.object,
+		Impact:   p.impact,
+		Harm:     sentence(p.harm),
+		Cause:    sentence(p.cause),
+		NextStep: sentence(p.next),
+		Command:  p.command,
+		Related:  p.related,
+		Action:   p.action,
+	}
+
 	alert.outage = p.outage
 	if p.since != 0 {
 		at := p.since.Time()
 		alert.Since = &at
 	}
+
 	next := alert.NextStep
 	if p.command != "" {
 		next = strings.TrimSuffix(next, ".") + ": " + p.command
 	}
+
 	alert.Text = strings.TrimSpace(strings.Join(strings.Fields(alert.Harm+" "+alert.Cause+" "+next), " "))
 	a.items = append(a.items, alert)
 }
@@ -73,6 +87,7 @@ func listed(names []string) string {
 	if len(names) < 2 {
 		return strings.Join(names, "")
 	}
+
 	last := len(names) - 1
 	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
@@ -80,10 +95,14 @@ func listed(names []string) string {
 // word returns a name for a command, in quotes if the shell would split it.
 func word(name string) string {
 	if strings.ContainsFunc(name, func(r rune) bool {
-		return !strings.ContainsRune("-_./:@+,=", r) && (r < '0' || r > '9') && (r < 'A' || r > 'Z') && (r < 'a' || r > 'z')
+		return !strings.ContainsRune("-_./:@+,=", r) &&
+			(r < '0' || r > '9') &&
+			(r < 'A' || r > 'Z') &&
+			(r < 'a' || r > 'z')
 	}) {
 		return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
 	}
+
 	return name
 }
 
@@ -97,7 +116,14 @@ func post(label string, right access.Right, path string, body map[string]any) *A
 	if body == nil {
 		body = map[string]any{}
 	}
-	return &Action{Label: label, Method: http.MethodPost, Path: path, Body: body, Right: string(right)}
+
+	return &Action{
+		Label:  label,
+		Method: http.MethodPost,
+		Path:   path,
+		Body:   body,
+		Right:  string(right),
+	}
 }
 
 // runTask returns the action that backs up a task now.

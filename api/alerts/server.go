@@ -24,6 +24,7 @@ func (a *collector) ofServers() {
 		if !ok || n.Mode == grid.Maintenance || !s.Reachable() { // [collector.ofNode] reports an unreachable one
 			continue
 		}
+
 		p := problem{impact: Other, object: naming.ObjectOf(v.Nodes.Name(), n.ID, n.Name)}
 		switch {
 		case s.Sync.Failures > 0:
@@ -56,16 +57,20 @@ func (a *collector) ofConflicts() {
 		kind fsm.RemoteKind
 		name string
 	}
+
 	drifted := make(map[object]bool)
 	for s := range v.Servers.By("mode", string(sesamstate.Managed)) {
 		for _, step := range s.Sync.Drift {
 			drifted[object{step.Kind, step.Name}] = true
 		}
 	}
+
 	for _, c := range sesamsync.SyncConflicts(v.Tables) {
-		if drifted[object{c.Kind, c.Name}] || !a.Sees(&sesamstate.RemoteObject{Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}}) {
+		if drifted[object{c.Kind, c.Name}] ||
+			!a.Sees(&sesamstate.RemoteObject{Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}}) {
 			continue
 		}
+
 		var sides []string
 		for _, s := range c.Sides {
 			side := "the cluster"
@@ -74,11 +79,18 @@ func (a *collector) ofConflicts() {
 			}
 			sides = append(sides, side)
 		}
+
 		kind := strings.ReplaceAll(string(c.Kind), "-", " ")
-		a.add(problem{severity: warning, kind: "sync_conflict", impact: Other, object: naming.ObjectOf(string(c.Kind)+"s", c.Name, c.Name),
-			harm:  fmt.Sprintf("%s %s differs between %s", firstUpper(kind), c.Name, listed(sides)),
-			cause: differs(c.Fields),
-			next:  "Decide which one is right", command: fmt.Sprintf("bcm sync resolve %s %s --take cluster", c.Kind, word(c.Name))})
+		a.add(problem{
+			severity: warning,
+			kind:     "sync_conflict",
+			impact:   Other,
+			object:   naming.ObjectOf(string(c.Kind)+"s", c.Name, c.Name),
+			harm:     fmt.Sprintf("%s %s differs between %s", firstUpper(kind), c.Name, listed(sides)),
+			cause:    differs(c.Fields),
+			next:     "Decide which one is right",
+			command:  fmt.Sprintf("bcm sync resolve %s %s --take cluster", c.Kind, word(c.Name)),
+		})
 	}
 }
 
@@ -98,10 +110,17 @@ func (a *collector) ofEntrances(s *sesamstate.SesamServer, node naming.Object) {
 			if w.Listen != 0 {
 				what = fmt.Sprint("Port ", w.Listen)
 			}
-			a.add(problem{severity: warning, kind: "entrance_closed", impact: AtRisk, object: node,
-				harm:  fmt.Sprintf("Clients of %s can't connect to it through %s", node.Name, manager),
-				cause: what + " is not open there: " + w.Closed[manager],
-				next:  "Fix the cause, or change the entrance", command: "bcm node entrances " + word(node.Name)})
+
+			a.add(problem{
+				severity: warning,
+				kind:     "entrance_closed",
+				impact:   AtRisk,
+				object:   node,
+				harm:     fmt.Sprintf("Clients of %s can't connect to it through %s", node.Name, manager),
+				cause:    what + " is not open there: " + w.Closed[manager],
+				next:     "Fix the cause, or change the entrance",
+				command:  "bcm node entrances " + word(node.Name),
+			})
 		}
 	}
 }
@@ -129,7 +148,8 @@ func (a *collector) ofServerTasks() {
 			cause:    "Its last backup failed",
 			next:     "Look for the cause on the SEP sesam server, then start the task again",
 			command:  fmt.Sprintf("bcm node start %s %s", word(server), word(m.Name)),
-			action:   post("Run task", access.BackupsRun, "/v1/nodes/"+m.Server+"/start", map[string]any{"task": m.Name}),
+			action: post("Run task", access.BackupsRun, "/v1/nodes/"+m.Server+"/start",
+				map[string]any{"task": m.Name}),
 		}
 
 		if status == foreign.Unknown {
@@ -137,6 +157,7 @@ func (a *collector) ofServerTasks() {
 			p.harm = fmt.Sprintf("The newest data of task %s on %s may not be backed up", m.Name, server)
 			p.cause = "The server reports an unknown state for its last backup"
 		}
+
 		a.add(p)
 	}
 }

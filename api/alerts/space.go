@@ -25,6 +25,7 @@ func (a *collector) ofKept(n *grid.Node, node naming.Object, old []copies.OldCop
 			reasons = append(reasons, o.Reason)
 		}
 	}
+
 	if bytes == 0 {
 		return
 	}
@@ -34,10 +35,11 @@ func (a *collector) ofKept(n *grid.Node, node naming.Object, old []copies.OldCop
 		kind:     "old_copies_kept",
 		impact:   Other,
 		object:   node,
-		harm:     fmt.Sprintf("%s keeps %s of repositories that are now on other storages", n.Name, bytesize.Format(bytes)),
-		cause:    "The data is not deleted automatically, because " + strings.Join(reasons, ", or "),
-		next:     "Verify these repositories, then delete the old copies",
-		command:  "bcm node reclaim " + word(n.Name),
+		harm: fmt.Sprintf("%s keeps %s of repositories that are now on other storages",
+			n.Name, bytesize.Format(bytes)),
+		cause:   "The data is not deleted automatically, because " + strings.Join(reasons, ", or "),
+		next:    "Verify these repositories, then delete the old copies",
+		command: "bcm node reclaim " + word(n.Name),
 	})
 }
 
@@ -68,9 +70,11 @@ func (a *collector) ofEmptied(r *catalog.Repository, repository naming.Object) {
 	}
 
 	primary := naming.Node(a.View, r.Storages[0])
-	next := "Start the storage that has the data, or let it join again. If it is lost, move the client to another storage"
+	next := "Start the storage that has the data, or let it join again. " +
+		"If it is lost, move the client to another storage"
 	if storage := placement.MovedTo(a.View, r); storage != "" {
-		next = fmt.Sprintf("Keep %s and %s online until the grid has switched over", primary, naming.Node(a.View, storage))
+		next = fmt.Sprintf("Keep %s and %s online until the grid has switched over",
+			primary, naming.Node(a.View, storage))
 	}
 
 	a.add(problem{

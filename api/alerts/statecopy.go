@@ -9,31 +9,67 @@ import (
 	"bcm/fsm/access"
 )
 
-// StateCopies returns the alerts about copies of the state, most severe first and without an object.
+// StateCopies returns the alerts about copies of the state, most severe first and without an
+// object.
 func StateCopies(s fsm.StateCopies, now time.Time) []Alert {
 	if s.Key == nil {
 		return nil
 	}
+
 	a := new(collector)
 	late := func(at fsm.Time, due bool) bool { return due && at.Time().Before(now) }
 	if late(s.CopyLateAt()) {
-		a.add(problem{severity: critical, kind: "state_copy_overdue", impact: AtRisk, since: s.Copy.At,
-			harm: "A recovery after the loss of all managers would lack recent changes", cause: because("The cluster's state was not copied in time", s.Copying.Error),
-			next: "Check that the storages are online, then copy the state", command: "bcm operator state-copies copy", action: stateCopies("Copy state", "copy")})
+		a.add(problem{
+			severity: critical,
+			kind:     "state_copy_overdue",
+			impact:   AtRisk,
+			since:    s.Copy.At,
+			harm:     "A recovery after the loss of all managers would lack recent changes",
+			cause:    because("The cluster's state was not copied in time", s.Copying.Error),
+			next:     "Check that the storages are online, then copy the state",
+			command:  "bcm operator state-copies copy",
+			action:   stateCopies("Copy state", "copy"),
+		})
 	} else if s.Copying.Error != "" {
-		a.add(problem{severity: warning, kind: "state_copy_failed", impact: AtRisk, since: s.Copy.At,
-			harm: "A recovery after the loss of all managers depends on fewer copies", cause: because("Some storages lack the newest copy of the cluster's state", s.Copying.Error),
-			next: "Check that all storages are online, then copy the state", command: "bcm operator state-copies copy", action: stateCopies("Copy state", "copy")})
+		a.add(problem{
+			severity: warning,
+			kind:     "state_copy_failed",
+			impact:   AtRisk,
+			since:    s.Copy.At,
+			harm:     "A recovery after the loss of all managers depends on fewer copies",
+			cause:    because("Some storages lack the newest copy of the cluster's state", s.Copying.Error),
+			next:     "Check that all storages are online, then copy the state",
+			command:  "bcm operator state-copies copy",
+			action:   stateCopies("Copy state", "copy"),
+		})
 	}
+
 	if s.Trying.Failures > 0 {
-		a.add(problem{severity: critical, kind: "rehearsal_failed", impact: AtRisk, since: s.Rehearsal.At,
-			harm: "A recovery after the loss of all managers may fail", cause: because("The last rehearsal of a recovery failed", s.Trying.Error),
-			next: "Fix the cause, then rehearse it again", command: "bcm operator state-copies rehearse", action: stateCopies("Rehearse recovery", "rehearse")})
+		a.add(problem{
+			severity: critical,
+			kind:     "rehearsal_failed",
+			impact:   AtRisk,
+			since:    s.Rehearsal.At,
+			harm:     "A recovery after the loss of all managers may fail",
+			cause:    because("The last rehearsal of a recovery failed", s.Trying.Error),
+			next:     "Fix the cause, then rehearse it again",
+			command:  "bcm operator state-copies rehearse",
+			action:   stateCopies("Rehearse recovery", "rehearse"),
+		})
 	} else if late(s.RehearsalLateAt()) {
-		a.add(problem{severity: warning, kind: "rehearsal_overdue", impact: AtRisk, since: s.Rehearsed,
-			harm: "A recovery after the loss of all managers may no longer work", cause: "It was not rehearsed in time",
-			next: "Rehearse it", command: "bcm operator state-copies rehearse", action: stateCopies("Rehearse recovery", "rehearse")})
+		a.add(problem{
+			severity: warning,
+			kind:     "rehearsal_overdue",
+			impact:   AtRisk,
+			since:    s.Rehearsed,
+			harm:     "A recovery after the loss of all managers may no longer work",
+			cause:    "It was not rehearsed in time",
+			next:     "Rehearse it",
+			command:  "bcm operator state-copies rehearse",
+			action:   stateCopies("Rehearse recovery", "rehearse"),
+		})
 	}
+
 	return a.items
 }
 
@@ -46,17 +82,31 @@ func because(what, why string) string {
 
 // stateCopies returns the action that requests a copy of the state or a rehearsal.
 func stateCopies(label, what string) *Action {
-	return &Action{Label: label, Method: http.MethodPatch, Path: "/v1/cluster/state-copies", Body: map[string]any{what: true}, Right: string(access.ClusterWrite)}
+	return &Action{
+		Label:  label,
+		Method: http.MethodPatch,
+		Path:   "/v1/cluster/state-copies",
+		Body:   map[string]any{what: true},
+		Right:  string(access.ClusterWrite),
+	}
 }
 
 // ofStateCopies reports problems that would prevent a recovery after the loss of all managers.
 func (a *collector) ofStateCopies(cluster naming.Object) {
 	s := a.View.StateCopies()
 	if s.Key == nil && a.View.Version() >= 2 {
-		a.add(problem{severity: notice, kind: "no_state_copies", impact: AtRisk, object: cluster,
-			harm: "If all managers are lost, the cluster can't be recovered from its storages", cause: "Its state is not copied there, because no passphrase is set",
-			next: "Set a passphrase", command: "bcm operator state-copies set"})
+		a.add(problem{
+			severity: notice,
+			kind:     "no_state_copies",
+			impact:   AtRisk,
+			object:   cluster,
+			harm:     "If all managers are lost, the cluster can't be recovered from its storages",
+			cause:    "Its state is not copied there, because no passphrase is set",
+			next:     "Set a passphrase",
+			command:  "bcm operator state-copies set",
+		})
 	}
+
 	for _, alert := range StateCopies(s, a.Now) {
 		alert.Object = cluster
 		a.items = append(a.items, alert)

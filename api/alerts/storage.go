@@ -28,7 +28,12 @@ func (a *collector) ofStorage(n *grid.Node, node naming.Object) {
 	c, old := n.Capacity, copies.OldOn(a.View, n.ID)
 	a.ofKept(n, node, old)
 
-	p := problem{severity: warning, impact: AtRisk, object: node}
+	p := problem{
+		severity: warning,
+		impact:   AtRisk,
+		object:   node,
+	}
+
 	if c.Total > 0 && float64(c.Free) < nearlyFull*float64(c.Total) {
 		p.kind = "storage_nearly_full"
 		p.harm = n.Name + " will soon store no more backups"
@@ -36,29 +41,35 @@ func (a *collector) ofStorage(n *grid.Node, node naming.Object) {
 		p.next = makeRoom
 		a.add(p)
 	}
+
 	days, ok := c.FullIn()
 	if ok && days < fillsUp {
 		if days < fillsUpSoon {
 			p.severity = critical
 		}
+
 		p.kind = "storage_fills_up"
 		p.harm = fmt.Sprintf("%s will store no more backups in %s", n.Name, fsm.Plural(int(days), "day"))
 		p.cause = "Its disk fills up at the current rate" + a.comingBack(old)
 		p.next = makeRoom
 		a.add(p)
 	}
+
 	if left := c.InodesLeft(); left < nearlyFull {
 		p.severity = warning
 		if left < nearlyFull/10 {
 			p.severity = critical
 		}
+
 		p.kind = "storage_inodes_low"
 		p.harm = n.Name + " will soon store no more backups, even if it has free space"
 		p.cause = fmt.Sprintf("%s has %d free inodes left of %d", n.Name, c.FreeFiles, c.Files)
-		p.next = "Delete small files on its disk, or move the storage to a file system with more inodes. See how many are free"
+		p.next = "Delete small files on its disk, or move the storage to a file system with more " +
+			"inodes. See how many are free"
 		p.command = "df -i"
 		a.add(p)
 	}
+
 	if c.Lost > 0 {
 		a.ofLost(n, node)
 	}
@@ -66,10 +77,19 @@ func (a *collector) ofStorage(n *grid.Node, node naming.Object) {
 
 // ofLost reports damaged or missing blobs of a storage.
 func (a *collector) ofLost(n *grid.Node, node naming.Object) {
-	p := problem{severity: critical, kind: "storage_damaged", impact: Lost, object: node,
-		harm:  fmt.Sprintf("%s has %s, so some backups may not be restorable", n.Name, fsm.Plural(int(n.Capacity.Lost), "damaged or missing blob")),
+	p := problem{
+		severity: critical,
+		kind:     "storage_damaged",
+		impact:   Lost,
+		object:   node,
+		harm: fmt.Sprintf("%s has %s, so some backups may not be restorable",
+			n.Name, fsm.Plural(int(n.Capacity.Lost), "damaged or missing blob")),
 		cause: "Its disk has lost or changed them",
-		next:  "Check the disk. Blobs that another storage has are repaired automatically. Find the affected backups", command: "bcm repository verify REPOSITORY"}
+		next: "Check the disk. Blobs that another storage has are repaired automatically. " +
+			"Find the affected backups",
+		command: "bcm repository verify REPOSITORY",
+	}
+
 	var hit []*catalog.Repository
 	for h := range a.View.RepositoryCopies.By("storage", n.ID) {
 		r, ok := a.View.Repositories.Get(h.Repository)
@@ -77,18 +97,22 @@ func (a *collector) ofLost(n *grid.Node, node naming.Object) {
 			hit = append(hit, r)
 		}
 	}
+
 	if len(hit) > 0 && a.Access.May(access.DataRead) {
 		var names []string
 		for _, r := range hit {
 			names = append(names, r.Name)
 		}
+
 		slices.Sort(names)
 		p.cause += ". They belong to repository " + listed(names)
 	}
+
 	if len(hit) == 1 && a.Access.May(access.DataRead) {
 		p.command = "bcm repository verify " + word(hit[0].Name)
 		p.action = verify(hit[0])
 	}
+
 	a.add(p)
 }
 

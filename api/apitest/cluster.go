@@ -51,16 +51,19 @@ func (c *Cluster) Tick(d time.Duration) {
 func (c *Cluster) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	e, err := machine.NewEntry(ctx, by, cmd)
 	if err != nil {
 		return fsm.Result{}, err
 	}
+
 	c.now = c.now.Add(time.Millisecond)
 	e.At = fsm.At(c.now)
 	outcomes, err := c.State.Replay(c.State.Now().Index+1, e)
 	if err != nil {
 		return fsm.Result{}, err
 	}
+
 	return outcomes.At(0)
 }
 
@@ -89,6 +92,7 @@ func (c *Cluster) Must(t testing.TB, by string, commands ...fsm.Command) (id str
 		}
 		id = result.ID
 	}
+
 	return id
 }
 
@@ -106,32 +110,87 @@ func (c *Cluster) Init(t testing.TB, key pki.Key) *pki.CA {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c.Must(t, "system:bootstrap", &clustercmd.InitCluster{
 		Cluster:       "grid",
 		CACertificate: ca.CertPEM(),
 		CAKey:         pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),
-		Admin:         accesscmd.CreateUser{ID: "u-admin", Name: "admin", Groups: []string{access.Superusers}, Password: AdminHash()},
-		Manager: grid.NewNode{ID: "m1", Name: "manager-1", Roles: []string{grid.RoleManager},
-			Addresses: grid.Addresses{API: "127.0.0.1:7443", Member: "127.0.0.1:7444"}, Version: "test", Understands: fsm.Version},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "c1"}, Roles: []string{grid.RoleManager}, NotAfter: fsm.At(c.Clock().Add(pki.ManagerLife))},
+		Admin: accesscmd.CreateUser{
+			ID:       "u-admin",
+			Name:     "admin",
+			Groups:   []string{access.Superusers},
+			Password: AdminHash(),
+		},
+		Manager: grid.NewNode{
+			ID:          "m1",
+			Name:        "manager-1",
+			Roles:       []string{grid.RoleManager},
+			Addresses:   grid.Addresses{API: "127.0.0.1:7443", Member: "127.0.0.1:7444"},
+			Version:     "test",
+			Understands: fsm.Version,
+		},
+		Certificate: grid.Certificate{
+			Meta:     fsm.Meta{ID: "c1"},
+			Roles:    []string{grid.RoleManager},
+			NotAfter: fsm.At(c.Clock().Add(pki.ManagerLife)),
+		},
 	})
+
 	return ca
 }
 
 // Admit adds a node that is online.
 func (c *Cluster) Admit(t testing.TB, id, name string, roles ...string) {
 	t.Helper()
-	c.Join(t, grid.NewNode{ID: id, Name: name, Roles: roles, Site: "fra1", Labels: map[string]string{"rack": "7"}, Version: "test",
-		Understands: fsm.Version, Addresses: grid.Addresses{Storage: "127.0.0.1:7446"}},
-		grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}, Roles: roles, Key: []byte(id), NotAfter: fsm.At(c.Clock().Add(pki.AgentLife))})
+	c.Join(
+		t,
+		grid.NewNode{
+			ID:          id,
+			Name:        name,
+			Roles:       roles,
+			Site:        "fra1",
+			Labels:      map[string]string{"rack": "7"},
+			Version:     "test",
+			Understands: fsm.Version,
+			Addresses:   grid.Addresses{Storage: "127.0.0.1:7446"},
+		},
+		grid.Certificate{
+			Meta:     fsm.Meta{ID: "cert-" + id},
+			Roles:    roles,
+			Key:      []byte(id),
+			NotAfter: fsm.At(c.Clock().Add(pki.AgentLife)),
+		},
+	)
 }
 
 // Join adds a node that is online, with its certificate.
 func (c *Cluster) Join(t testing.TB, n grid.NewNode, cert grid.Certificate) {
 	t.Helper()
 	secret := pki.HashSecret("join " + n.ID)
-	c.Must(t, "system:test",
-		&tokencmd.CreateToken{ID: "join-" + n.ID, Kind: access.JoinToken, Hash: secret, Roles: n.Roles, Uses: 1, TTL: time.Hour},
-		&gridcmd.JoinNode{Token: "join-" + n.ID, Secret: secret, Key: cert.Key, Certificate: cert, Node: n})
-	c.Must(t, "plan:members", &gridcmd.MarkNode{ID: n.ID, From: grid.Joining, To: grid.Online, LastSeen: fsm.At(c.Clock())})
+	c.Must(
+		t,
+		"system:test",
+		&tokencmd.CreateToken{
+			ID:    "join-" + n.ID,
+			Kind:  access.JoinToken,
+			Hash:  secret,
+			Roles: n.Roles,
+			Uses:  1,
+			TTL:   time.Hour,
+		},
+		&gridcmd.JoinNode{
+			Token:       "join-" + n.ID,
+			Secret:      secret,
+			Key:         cert.Key,
+			Certificate: cert,
+			Node:        n,
+		},
+	)
+
+	c.Must(t, "plan:members", &gridcmd.MarkNode{
+		ID:       n.ID,
+		From:     grid.Joining,
+		To:       grid.Online,
+		LastSeen: fsm.At(c.Clock()),
+	})
 }

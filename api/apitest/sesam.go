@@ -30,8 +30,12 @@ type Servers struct {
 }
 
 func (s *Servers) transport() *http.Transport {
-	return &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // a test's own servers
-		ResponseHeaderTimeout: s.Patience, DisableCompression: true, DisableKeepAlives: true}
+	return &http.Transport{
+		TLSClientConfig:       &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // a test's own servers
+		ResponseHeaderTimeout: s.Patience,
+		DisableCompression:    true,
+		DisableKeepAlives:     true,
+	}
 }
 
 // Dial connects to an address, or to the one that [Servers.Moved] has for it.
@@ -67,8 +71,17 @@ func (c *Cluster) AddSesam(t testing.TB, key pki.Key, id, name string, handler h
 	server.Config.ErrorLog = silent()
 	server.StartTLS()
 	t.Cleanup(server.Close)
-	c.Must(t, "user:admin", &sesamcmd.AddServer{ID: id, Name: name, Address: server.URL, Account: "bcm",
-		Password: pki.Seal(key, "server/"+id, []byte("s3cret")), Fingerprint: Fingerprint, PassThrough: true})
+
+	c.Must(t, "user:admin", &sesamcmd.AddServer{
+		ID:          id,
+		Name:        name,
+		Address:     server.URL,
+		Account:     "bcm",
+		Password:    pki.Seal(key, "server/"+id, []byte("s3cret")),
+		Fingerprint: Fingerprint,
+		PassThrough: true,
+	})
+
 	return server
 }
 
@@ -82,6 +95,7 @@ func Front(t testing.TB, s *http.Server) (*httptest.Server, *http.Client) {
 	t.Cleanup(front.Close)
 	client := front.Client()
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+
 	return front, client
 }
 
@@ -93,7 +107,9 @@ func Echo(rw http.ResponseWriter, r *http.Request) {
 		panic(err)
 	}
 	defer conn.Close()
-	fmt.Fprintf(both, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n\r\n", r.Header.Get("Upgrade"))
+
+	fmt.Fprintf(both, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n\r\n",
+		r.Header.Get("Upgrade"))
 	_ = both.Flush()
 	_, _ = io.Copy(conn, both)
 }
@@ -113,12 +129,16 @@ func OpenSocket(t testing.TB, address string, secure *tls.Config, path, token st
 	}
 	t.Cleanup(func() { conn.Close() })
 	_ = conn.SetDeadline(time.Now().Add(time.Minute))
-	fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nAuthorization: Bearer %s\r\n\r\n", path, token)
+	fmt.Fprintf(conn,
+		"GET %s HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nAuthorization: Bearer %s\r\n\r\n",
+		path, token)
 	s := &Socket{conn, bufio.NewReader(conn)}
+
 	resp, err := http.ReadResponse(s.in, nil)
 	if err != nil || resp.StatusCode != 101 {
 		t.Fatalf("%s: %v %v", path, resp, err)
 	}
+
 	return s
 }
 

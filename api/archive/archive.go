@@ -49,10 +49,12 @@ func (w *Writer) Add(name string, f backend.File, open func() (io.ReadCloser, er
 	if f.Type != "file" {
 		return w.packer.add(name, f, mode, nil)
 	}
+
 	content, err := open()
 	if err != nil {
 		return err
 	}
+
 	return errors.Join(w.packer.add(name, f, mode, content), content.Close())
 }
 
@@ -62,12 +64,14 @@ func modeOf(f backend.File) (fs.FileMode, error) {
 	if err != nil {
 		return 0, fsm.Errorf(fsm.Internal, "%s has an invalid file mode: %q", f.Path, f.Mode)
 	}
+
 	mode := fs.FileMode(bits & 0o777)
 	for i, special := range []fs.FileMode{fs.ModeSticky, fs.ModeSetgid, fs.ModeSetuid} {
 		if bits&(0o1000<<i) != 0 {
 			mode |= special
 		}
 	}
+
 	switch f.Type {
 	case "directory":
 		mode |= fs.ModeDir
@@ -77,6 +81,7 @@ func modeOf(f backend.File) (fs.FileMode, error) {
 	default:
 		return 0, fsm.Errorf(fsm.Unavailable, "%s can't be archived: it is not a file, folder or link", f.Path)
 	}
+
 	return mode, nil
 }
 
@@ -97,15 +102,27 @@ type tarred struct {
 }
 
 func (t *tarred) add(name string, f backend.File, mode fs.FileMode, content io.Reader) error {
-	h := &tar.Header{Name: name, ModTime: f.ModifiedAt, Format: tar.FormatPAX, Mode: int64(mode.Perm())}
-	for bit, special := range map[int64]fs.FileMode{0o1000: fs.ModeSticky, 0o2000: fs.ModeSetgid, 0o4000: fs.ModeSetuid} {
+	h := &tar.Header{
+		Name:    name,
+		ModTime: f.ModifiedAt,
+		Format:  tar.FormatPAX,
+		Mode:    int64(mode.Perm()),
+	}
+
+	for bit, special := range map[int64]fs.FileMode{
+		0o1000: fs.ModeSticky,
+		0o2000: fs.ModeSetgid,
+		0o4000: fs.ModeSetuid,
+	} {
 		if mode&special != 0 {
 			h.Mode |= bit
 		}
 	}
+
 	if _, err := fmt.Sscanf(f.Owner, "%d:%d", &h.Uid, &h.Gid); err != nil {
 		return fsm.Errorf(fsm.Internal, "%s has an invalid owner: %q", f.Path, f.Owner)
 	}
+
 	switch {
 	case mode.IsDir():
 		h.Typeflag, h.Name = tar.TypeDir, name+"/"
@@ -114,10 +131,12 @@ func (t *tarred) add(name string, f backend.File, mode fs.FileMode, content io.R
 	default:
 		h.Typeflag, h.Size = tar.TypeReg, f.Size
 	}
+
 	err := t.WriteHeader(h)
 	if err != nil || content == nil {
 		return err
 	}
+
 	return copyAll(t, f, content)
 }
 
@@ -133,6 +152,7 @@ func zipDate(at time.Time) time.Time {
 	case at.After(last):
 		return last
 	}
+
 	return at
 }
 
@@ -140,11 +160,17 @@ func zipDate(at time.Time) time.Time {
 type zipped struct{ *zip.Writer }
 
 func (z *zipped) add(name string, f backend.File, mode fs.FileMode, content io.Reader) error {
-	h := &zip.FileHeader{Name: name, Modified: zipDate(f.ModifiedAt), Method: zip.Deflate}
+	h := &zip.FileHeader{
+		Name:     name,
+		Modified: zipDate(f.ModifiedAt),
+		Method:   zip.Deflate,
+	}
+
 	if mode.IsDir() {
 		h.Name += "/"
 		h.Method = zip.Store
 	}
+
 	h.SetMode(mode)
 	to, err := z.CreateHeader(h)
 	switch {
@@ -154,5 +180,6 @@ func (z *zipped) add(name string, f backend.File, mode fs.FileMode, content io.R
 		_, err := io.WriteString(to, f.Target)
 		return err
 	}
+
 	return copyAll(to, f, content)
 }

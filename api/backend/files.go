@@ -25,7 +25,12 @@ type Files interface {
 	// Walk visits a path of the backup and everything below it, folders before their contents.
 	// rel is relative to the path, and empty for the path itself. Walk stops at the first
 	// error, including those of visit.
-	Walk(ctx context.Context, s Stored, path string, visit func(rel string, f File, open func() (io.ReadCloser, error)) error) error
+	Walk(
+		ctx context.Context,
+		s Stored,
+		path string,
+		visit func(rel string, f File, open func() (io.ReadCloser, error)) error,
+	) error
 	// Find searches backups for a file name.
 	Find(ctx context.Context, q FileQuery) (FileFindings, error)
 	// History returns the versions of a path across backups of one repository, in the order of

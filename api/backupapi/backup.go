@@ -68,10 +68,12 @@ func showWait(v *fsm.View, w placement.Wait) *Wait {
 	if w.Text == "" {
 		return nil
 	}
+
 	out := &Wait{Text: w.Text, Since: model.Moment(w.Since)}
 	if w.Node != "" {
 		out.Node = naming.Node(v, w.Node)
 	}
+
 	return out
 }
 
@@ -115,46 +117,81 @@ func backupMeta(b *catalog.Backup) *fsm.Meta            { return &b.Meta }
 func backupID(b *catalog.Backup) string                 { return b.ID }
 
 func ShowProgress(p fsm.Progress) *Progress {
-	out := &Progress{Phase: p.Phase, Files: p.Files, Bytes: p.Bytes, TotalFiles: p.TotalFiles, TotalBytes: p.TotalBytes,
-		Uploaded: p.Uploaded, Errors: p.Errors, Rate: p.Rate, Item: p.Item}
+	out := &Progress{
+		Phase:      p.Phase,
+		Files:      p.Files,
+		Bytes:      p.Bytes,
+		TotalFiles: p.TotalFiles,
+		TotalBytes: p.TotalBytes,
+		Uploaded:   p.Uploaded,
+		Errors:     p.Errors,
+		Rate:       p.Rate,
+		Item:       p.Item,
+	}
 	if p.ETA > 0 {
 		out.ETA = (time.Duration(p.ETA) * time.Second).String()
 	}
+
 	return out
 }
 
 func showRun(a *rest.API, v *fsm.View, id string, r *fsm.Run, stats fsm.Stats) Run {
-	out := Run{Status: string(r.Status), Attempt: r.Attempt, Cancelling: r.Cancel && r.Status.Live(),
-		StartedAt: model.Moment(r.StartedAt), FinishedAt: model.Moment(r.FinishedAt), RetryAt: model.Moment(r.RetryAt), Error: rest.NullIfEmpty(r.Error), Stats: Stats(stats)}
+	out := Run{
+		Status:     string(r.Status),
+		Attempt:    r.Attempt,
+		Cancelling: r.Cancel && r.Status.Live(),
+		StartedAt:  model.Moment(r.StartedAt),
+		FinishedAt: model.Moment(r.FinishedAt),
+		RetryAt:    model.Moment(r.RetryAt),
+		Error:      rest.NullIfEmpty(r.Error),
+		Stats:      Stats(stats),
+	}
 	if r.Node != "" {
 		out.Node = naming.Node(v, r.Node)
 	}
+
 	if r.Status.Live() {
 		p, ok := a.Cluster.Progress(id)
 		if ok && p.Attempt == r.Attempt {
 			out.Progress = ShowProgress(p)
 		}
 	}
+
 	return out
 }
 
 func showBackup(a *rest.API, v *fsm.View, b *catalog.Backup) Backup {
-	out := Backup{Meta: rest.MetaOf(&b.Meta), Run: showRun(a, v, b.ID, &b.Run, b.Stats), Client: naming.Client(v, b.Client),
-		Repository: naming.Repository(v, b.Repository), Storages: naming.Nodes(v, b.Storages), Level: string(b.Level), Snapshot: b.Snapshot,
-		Until: model.Moment(b.Until), Priority: b.Priority, Pinned: b.Pinned, Hold: showHold(b.Hold), TestedAt: testedAt(v, b), Lost: v.Lost(b),
-		Anomaly: b.Anomaly,
-		Origin:  rest.Origin{Origin: access.OriginCluster}}
+	out := Backup{
+		Meta:       rest.MetaOf(&b.Meta),
+		Run:        showRun(a, v, b.ID, &b.Run, b.Stats),
+		Client:     naming.Client(v, b.Client),
+		Repository: naming.Repository(v, b.Repository),
+		Storages:   naming.Nodes(v, b.Storages),
+		Level:      string(b.Level),
+		Snapshot:   b.Snapshot,
+		Until:      model.Moment(b.Until),
+		Priority:   b.Priority,
+		Pinned:     b.Pinned,
+		Hold:       showHold(b.Hold),
+		TestedAt:   testedAt(v, b),
+		Lost:       v.Lost(b),
+		Anomaly:    b.Anomaly,
+		Origin:     rest.Origin{Origin: access.OriginCluster},
+	}
+
 	if foreign.MadeOn(b) != "" {
 		showForeignBackup(v, b, &out)
 	} else if b.Status.Waits() {
 		out.WaitsFor = showWait(v, placement.BackupWait(v, b))
 	}
+
 	if b.Task != "" {
 		out.Task = naming.Task(v, b.Task)
 	}
 	if b.Slot != 0 {
 		out.Slot = rest.NullIfEmpty(b.Slot.String())
 	}
+
 	return out
 }
 
@@ -165,11 +202,13 @@ func showForeignBackup(v *fsm.View, b *catalog.Backup, out *Backup) {
 	if !ok {
 		return
 	}
+
 	shown := rest.RemoteDocument(m.Doc)
 	n, ok := shown["dataSize"].(float64)
 	if ok && out.Stats.Bytes == 0 {
 		out.Stats.Bytes = int64(n)
 	}
+
 	ms, ok := shown["stopTime"].(float64)
 	if ok && ms > 0 && out.FinishedAt == nil {
 		out.FinishedAt = model.Moment(fsm.At(time.UnixMilli(int64(ms))))
@@ -184,31 +223,54 @@ func runStatuses() []string {
 // BackupNoun defines backups, including those that SEP sesam servers make for the cluster.
 func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 	return rest.Noun[catalog.Backup, Backup]{
-		Name: "backups", Right: access.BackupsRead, OperationID: "listBackups", Summary: "List backups", Streams: true,
-		Table:   backupTable,
-		Meta:    backupMeta,
-		Show:    showBackup,
-		Sort:    "-created_at",
-		Foreign: foreign.Backups,
+		Name:        "backups",
+		Right:       access.BackupsRead,
+		OperationID: "listBackups",
+		Summary:     "List backups",
+		Streams:     true,
+		Table:       backupTable,
+		Meta:        backupMeta,
+		Show:        showBackup,
+		Sort:        "-created_at",
+		Foreign:     foreign.Backups,
 		Filters: []listing.Filter[catalog.Backup]{
-			{Name: "status", Summary: "Status of the backup", Known: append(runStatuses(), string(foreign.Unknown)), Index: "status",
-				Has: func(b *catalog.Backup, key string) bool { return string(b.Status) == key }},
+			{
+				Name:    "status",
+				Summary: "Status of the backup",
+				Known:   append(runStatuses(), string(foreign.Unknown)),
+				Index:   "status",
+				Has:     func(b *catalog.Backup, key string) bool { return string(b.Status) == key },
+			},
 			rest.ByClient("client", func(b *catalog.Backup, key string) bool { return b.Client == key }),
 			rest.ByTask("task", func(b *catalog.Backup, key string) bool { return b.Task == key }),
 			rest.ByNode("node", func(b *catalog.Backup, key string) bool { return b.Node == key }),
 			rest.ByHome(foreign.MadeOn),
-			listing.YesNo("pinned", "Only pinned or only unpinned backups", func(b *catalog.Backup) bool { return b.Pinned }),
-			{Name: "lost", Summary: "Only backups missing from every storage, or only the others", Known: []string{"true", "false"},
-				HasIn: func(v *fsm.View, b *catalog.Backup, key string) bool { return strconv.FormatBool(v.Lost(b)) == key }},
-			listing.Since("from", "Only backups created at or after this time", func(b *catalog.Backup) fsm.Time { return b.CreatedAt }),
-			listing.Before("to", "Only backups created before this time", func(b *catalog.Backup) fsm.Time { return b.CreatedAt }),
+			listing.YesNo("pinned", "Only pinned or only unpinned backups", func(b *catalog.Backup) bool {
+				return b.Pinned
+			}),
+			{
+				Name:    "lost",
+				Summary: "Only backups missing from every storage, or only the others",
+				Known:   []string{"true", "false"},
+				HasIn: func(v *fsm.View, b *catalog.Backup, key string) bool {
+					return strconv.FormatBool(v.Lost(b)) == key
+				},
+			},
+			listing.Since("from", "Only backups created at or after this time", func(b *catalog.Backup) fsm.Time {
+				return b.CreatedAt
+			}),
+			listing.Before("to", "Only backups created before this time", func(b *catalog.Backup) fsm.Time {
+				return b.CreatedAt
+			}),
 		},
 		Orders: []listing.Order[catalog.Backup]{
 			listing.ByCreation(table.CreatedIndex, backupMeta),
 			listing.ByChange(backupMeta),
 			listing.ByTime("started_at", "", func(b *catalog.Backup) fsm.Time { return b.StartedAt }),
 			listing.ByTime("finished_at", "", func(b *catalog.Backup) fsm.Time { return b.FinishedAt }),
-			listing.ByNumber("status", func(b *catalog.Backup) int64 { return rest.Severity(stats.RunStatuses(), b.Status) }),
+			listing.ByNumber("status", func(b *catalog.Backup) int64 {
+				return rest.Severity(stats.RunStatuses(), b.Status)
+			}),
 			listing.ByText("task", func(v *fsm.View, b *catalog.Backup) string { return naming.Task(v, b.Task) }),
 			listing.ByText("client", func(v *fsm.View, b *catalog.Backup) string { return naming.Client(v, b.Client) }),
 			listing.ByText("node", func(v *fsm.View, b *catalog.Backup) string { return naming.Node(v, b.Node) }),
@@ -219,27 +281,44 @@ func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 			clients := naming.ClientsLike(v, q)
 			tasks := naming.TasksLike(v, q)
 			nodes := naming.NodesLike(v, q)
+
 			return func(b *catalog.Backup) bool {
-				return clients[b.Client] || tasks[b.Task] || nodes[b.Node] || foreign.MadeOn(b) != "" && naming.Contains(q, b.Task, b.Client)
+				return clients[b.Client] ||
+					tasks[b.Task] ||
+					nodes[b.Node] ||
+					foreign.MadeOn(b) != "" && naming.Contains(q, b.Task, b.Client)
 			}
 		},
 		Matches: func(v *fsm.View, q string) map[string]map[string]bool {
-			return map[string]map[string]bool{"client": naming.ClientsLike(v, q), "task": naming.TasksLike(v, q), "node": naming.NodesLike(v, q)}
+			return map[string]map[string]bool{
+				"client": naming.ClientsLike(v, q),
+				"task":   naming.TasksLike(v, q),
+				"node":   naming.NodesLike(v, q),
+			}
 		},
 		Changed: func(v *fsm.View, index uint64) iter.Seq[*catalog.Backup] {
 			return listing.Chain(v.Backups.Since(index), foreign.LaunchedSince(v, index))
 		},
 		Live: func(b *catalog.Backup) bool { return b.Status.Live() },
 		Routes: []rest.Route{
-			rest.Post("/v1/backups", access.BackupsRun, "createBackup", "Run a task, or back up a source without a task", rest.Create("/v1/backups/", createBackup)),
+			rest.Post("/v1/backups", access.BackupsRun, "createBackup",
+				"Run a task, or back up a source without a task", rest.Create("/v1/backups/", createBackup)),
 			rest.Get("/v1/backups/{backup}", access.BackupsRead, "getBackup", "Get a backup", rest.Handle(getBackup)),
-			rest.Get("/v1/backups/{backup}/log", access.BackupsRead, "getBackupLog", "Get the log of a backup", rest.Handle(backupLog), wholeLog()...),
-			rest.Get("/v1/backups/{backup}/warnings", access.BackupsRead, "listBackupWarnings", "List the warnings of a backup", rest.Handle(backupWarnings), rest.PageParams()...),
-			rest.Patch("/v1/backups/{backup}", access.DataWrite, "protectBackup", "Change the pin or hold of a backup; releasing it needs backups:delete", rest.HandleJSON(protectBackup)).Approvable(),
-			rest.Delete("/v1/backups/{backup}", access.BackupsDelete, "deleteBackup", "Delete a backup", rest.NoContent(deleteBackup)).Approvable(),
-			rest.Post("/v1/backups/{backup}/accept", access.DataWrite, "acceptBackup", "Accept a suspicious backup and resume retention", rest.Handle(acceptBackup)),
-			rest.Post("/v1/backups/{backup}/cancel", access.BackupsRun, "cancelBackup", "Cancel a backup", rest.Handle(cancelBackup)),
-			rest.Post("/v1/backups/{backup}/rerun", access.BackupsRun, "rerunBackup", "Repeat a backup that did not succeed", rest.CreateNoBody("/v1/backups/", rerunBackup)),
+			rest.Get("/v1/backups/{backup}/log", access.BackupsRead, "getBackupLog",
+				"Get the log of a backup", rest.Handle(backupLog), wholeLog()...),
+			rest.Get("/v1/backups/{backup}/warnings", access.BackupsRead, "listBackupWarnings",
+				"List the warnings of a backup", rest.Handle(backupWarnings), rest.PageParams()...),
+			rest.Patch("/v1/backups/{backup}", access.DataWrite, "protectBackup",
+				"Change the pin or hold of a backup; releasing it needs backups:delete",
+				rest.HandleJSON(protectBackup)).Approvable(),
+			rest.Delete("/v1/backups/{backup}", access.BackupsDelete, "deleteBackup",
+				"Delete a backup", rest.NoContent(deleteBackup)).Approvable(),
+			rest.Post("/v1/backups/{backup}/accept", access.DataWrite, "acceptBackup",
+				"Accept a suspicious backup and resume retention", rest.Handle(acceptBackup)),
+			rest.Post("/v1/backups/{backup}/cancel", access.BackupsRun, "cancelBackup",
+				"Cancel a backup", rest.Handle(cancelBackup)),
+			rest.Post("/v1/backups/{backup}/rerun", access.BackupsRun, "rerunBackup",
+				"Repeat a backup that did not succeed", rest.CreateNoBody("/v1/backups/", rerunBackup)),
 		},
 	}
 }
@@ -256,10 +335,12 @@ func getBackup(c *rest.Call) (Backup, error) {
 	if b := foreign.Backup(c.View, c.PathParam("backup")); b != nil {
 		return showBackup(c.API, c.View, b), c.MustSee(c.View.GuardsOf(b))
 	}
+
 	b, err := rest.FindVisible(c, c.View.Backups, "backup")
 	if err != nil {
 		return Backup{}, err
 	}
+
 	return showBackup(c.API, c.View, b), nil
 }
 
@@ -269,10 +350,12 @@ func createBackup(c *rest.Call, in *BackupInput) (Backup, error) {
 	if err := in.Source.Check(); err != nil {
 		return Backup{}, err
 	}
+
 	m, err := foreign.FindTask(c.View, in.Task)
 	if err != nil {
 		return Backup{}, err
 	}
+
 	if m != nil {
 		j, err := Launch(c, m.Server, m.Name, in.Level)
 		if err != nil {
@@ -280,12 +363,20 @@ func createBackup(c *rest.Call, in *BackupInput) (Backup, error) {
 		}
 		return showBackup(c.API, c.View, foreign.Launched(c.View, j)), nil
 	}
+
 	commands, err := in.commands(c)
 	if err != nil {
 		return Backup{}, err
 	}
-	return backupMade(c, &catalogcmd.CreateBackup{ID: pki.NewID(), Task: in.Task, Client: in.Client,
-		Source: (*fsm.Source)(in.Source), Commands: commands, Level: fsm.Level(in.Level)})
+
+	return backupMade(c, &catalogcmd.CreateBackup{
+		ID:       pki.NewID(),
+		Task:     in.Task,
+		Client:   in.Client,
+		Source:   (*fsm.Source)(in.Source),
+		Commands: commands,
+		Level:    fsm.Level(in.Level),
+	})
 }
 
 // rerunBackup repeats a backup that failed, was cancelled or ended with warnings.
@@ -294,15 +385,25 @@ func rerunBackup(c *rest.Call) (Backup, error) {
 	if err != nil {
 		return Backup{}, err
 	}
+
 	if !slices.Contains([]fsm.Status{fsm.Failed, fsm.Cancelled, fsm.Warning}, b.Status) {
-		return Backup{}, fsm.Errorf(fsm.Conflict, "backup %s is %s; only backups that failed, were cancelled or ended with warnings can be repeated", b.ID, b.Status)
+		return Backup{}, fsm.Errorf(fsm.Conflict,
+			"backup %s is %s; only backups that failed, were cancelled or ended with warnings can be repeated",
+			b.ID, b.Status)
 	}
-	cmd := &catalogcmd.CreateBackup{ID: pki.NewID(), Task: b.Task, Level: b.Level}
+
+	cmd := &catalogcmd.CreateBackup{
+		ID:    pki.NewID(),
+		Task:  b.Task,
+		Level: b.Level,
+	}
+
 	if b.Task == "" {
 		cmd.Client = b.Client
 		cmd.Source = b.Source
 		cmd.Commands = b.Commands
 	}
+
 	return backupMade(c, cmd)
 }
 
@@ -329,7 +430,13 @@ func deleteBackup(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.Apply(&catalogcmd.DeleteBackup{ID: id, IfIndex: index, Job: pki.NewID()})
+
+	_, err = c.Apply(&catalogcmd.DeleteBackup{
+		ID:      id,
+		IfIndex: index,
+		Job:     pki.NewID(),
+	})
+
 	return err
 }
 
@@ -356,7 +463,12 @@ func showHold(h *catalog.Hold) *Hold {
 	if h == nil {
 		return nil
 	}
-	return &Hold{Until: h.Until.Time(), Reason: h.Reason, By: h.By}
+
+	return &Hold{
+		Until:  h.Until.Time(),
+		Reason: h.Reason,
+		By:     h.By,
+	}
 }
 
 func protectBackup(c *rest.Call, in *BackupChange) (Backup, error) {
@@ -364,7 +476,13 @@ func protectBackup(c *rest.Call, in *BackupChange) (Backup, error) {
 	if err != nil {
 		return Backup{}, err
 	}
-	cmd := &catalogcmd.ProtectBackup{ID: id, IfIndex: index, Pinned: in.Pinned}
+
+	cmd := &catalogcmd.ProtectBackup{
+		ID:      id,
+		IfIndex: index,
+		Pinned:  in.Pinned,
+	}
+
 	if h := in.Hold; h != nil {
 		cmd.Hold = &catalog.Hold{Reason: h.Reason}
 		switch {
@@ -374,5 +492,6 @@ func protectBackup(c *rest.Call, in *BackupChange) (Backup, error) {
 			return Backup{}, rest.Invalid("hold.until", "is required: the time when the hold ends")
 		}
 	}
+
 	return backupMade(c, cmd)
 }

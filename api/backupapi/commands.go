@@ -27,9 +27,15 @@ func SealSecrets(c *rest.Call, values map[string]string) (sealed []fsm.Secret, e
 		if len(value) > maxSecret || strings.ContainsRune(value, 0) {
 			return nil, rest.Invalid("secrets", "%s must have at most %d bytes and no zero bytes", name, maxSecret)
 		}
+
 		id := pki.NewID()
-		sealed = append(sealed, fsm.Secret{Name: name, ID: id, Sealed: c.Seal("command/"+id, value)})
+		sealed = append(sealed, fsm.Secret{
+			Name:   name,
+			ID:     id,
+			Sealed: c.Seal("command/"+id, value),
+		})
 	}
+
 	return sealed, nil
 }
 
@@ -38,10 +44,12 @@ func (in *CommandInput) commands(c *rest.Call) (*fsm.CommandOptions, error) {
 	if in.CommandUser == nil && len(in.Secrets) == 0 {
 		return nil, nil
 	}
+
 	secrets, err := SealSecrets(c, in.Secrets)
 	out := &fsm.CommandOptions{Secrets: secrets}
 	if in.CommandUser != nil {
 		out.User = *in.CommandUser
 	}
+
 	return out, err
 }

@@ -40,9 +40,20 @@ func showReport(v *fsm.View, r *fsm.Report) *DrillReport {
 	if r == nil {
 		return nil
 	}
-	return &DrillReport{Backup: r.Backup, Snapshot: r.Snapshot, Node: naming.Node(v, r.Node), At: r.At.Time(), Seconds: r.Took.Seconds(),
-		Files: r.Files, Bytes: r.Bytes, Mismatches: r.Mismatches, Signature: r.Signature, Certificate: r.Certificate,
-		SignatureValid: stats.Signed(v, r)}
+
+	return &DrillReport{
+		Backup:         r.Backup,
+		Snapshot:       r.Snapshot,
+		Node:           naming.Node(v, r.Node),
+		At:             r.At.Time(),
+		Seconds:        r.Took.Seconds(),
+		Files:          r.Files,
+		Bytes:          r.Bytes,
+		Mismatches:     r.Mismatches,
+		Signature:      r.Signature,
+		Certificate:    r.Certificate,
+		SignatureValid: stats.Signed(v, r),
+	}
 }
 
 // DrillNoun defines restore drills.
@@ -51,11 +62,16 @@ func DrillNoun() rest.Noun[catalog.Job, Job] {
 	n.Name = "drills"
 	n.OperationID = "listDrills"
 	n.Summary = "List restore drills"
+
 	n.Routes = []rest.Route{
-		rest.Post("/v1/backups/{backup}/drill", access.BackupsRun, "drillBackup", "Start a restore drill", rest.StartJobOptionalJSON("/v1/drills/", drillBackup)),
-		rest.Get("/v1/drills/{job}", access.BackupsRead, "getDrill", "Get a restore drill", rest.Handle(getJob(catalog.DrillJob))),
-		rest.Post("/v1/drills/{job}/cancel", access.BackupsRun, "cancelDrill", "Cancel a restore drill", rest.Handle(cancelJob(catalog.DrillJob))),
+		rest.Post("/v1/backups/{backup}/drill", access.BackupsRun, "drillBackup",
+			"Start a restore drill", rest.StartJobOptionalJSON("/v1/drills/", drillBackup)),
+		rest.Get("/v1/drills/{job}", access.BackupsRead, "getDrill", "Get a restore drill",
+			rest.Handle(getJob(catalog.DrillJob))),
+		rest.Post("/v1/drills/{job}/cancel", access.BackupsRun, "cancelDrill",
+			"Cancel a restore drill", rest.Handle(cancelJob(catalog.DrillJob))),
 	}
+
 	return n
 }
 
@@ -64,7 +80,14 @@ func drillBackup(c *rest.Call, in *DrillInput) (Job, error) {
 	if err != nil {
 		return Job{}, err
 	}
-	return jobMade(c, &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.DrillJob, Backup: b.ID, Node: in.Node, Files: in.Files})
+
+	return jobMade(c, &jobcmd.CreateJob{
+		ID:     pki.NewID(),
+		Kind:   catalog.DrillJob,
+		Backup: b.ID,
+		Node:   in.Node,
+		Files:  in.Files,
+	})
 }
 
 // testedAt returns when a restore drill of a backup last succeeded, or nil if none did.
@@ -75,6 +98,7 @@ func testedAt(v *fsm.View, b *catalog.Backup) *time.Time {
 			last = max(last, j.FinishedAt)
 		}
 	}
+
 	return model.Moment(last)
 }
 

@@ -28,12 +28,26 @@ const maxBrowse = 60 * time.Second
 
 // BackupFileArea defines the access to the files of a backup.
 func BackupFileArea() rest.Area {
-	inside := []rest.Param{{Name: "path", Kind: "string", Summary: "Path in the backup or original path on the client; default: /"}}
-	packed := append(inside[:1:1], rest.Param{Name: "format", Kind: "string", Summary: "Archive format: tar.gz or zip; default: tar.gz"})
+	inside := []rest.Param{{
+		Name:    "path",
+		Kind:    "string",
+		Summary: "Path in the backup or original path on the client; default: /",
+	}}
+
+	packed := append(inside[:1:1], rest.Param{
+		Name:    "format",
+		Kind:    "string",
+		Summary: "Archive format: tar.gz or zip; default: tar.gz",
+	})
+
 	return rest.Area{
-		rest.Get("/v1/backups/{backup}/files", access.BackupsRestore, "listFiles", "List a directory in a backup", rest.Handle(listFiles), inside...),
-		rest.Get("/v1/backups/{backup}/files/content", access.BackupsRestore, "getFile", "Download a file from a backup", rest.Raw(rest.BinaryType, sendFile), inside...).Streaming(),
-		rest.Get("/v1/backups/{backup}/files/archive", access.BackupsRestore, "getArchive", "Download a file or folder from a backup as an archive", rest.Raw("application/gzip, application/zip", sendArchive), packed...).Streaming(),
+		rest.Get("/v1/backups/{backup}/files", access.BackupsRestore, "listFiles",
+			"List a directory in a backup", rest.Handle(listFiles), inside...),
+		rest.Get("/v1/backups/{backup}/files/content", access.BackupsRestore, "getFile",
+			"Download a file from a backup", rest.Raw(rest.BinaryType, sendFile), inside...).Streaming(),
+		rest.Get("/v1/backups/{backup}/files/archive", access.BackupsRestore, "getArchive",
+			"Download a file or folder from a backup as an archive",
+			rest.Raw("application/gzip, application/zip", sendArchive), packed...).Streaming(),
 	}
 }
 
@@ -46,7 +60,8 @@ func storedBackup(c *rest.Call) (backend.Stored, error) {
 	return repositoryAccess(c, b)
 }
 
-// repositoryAccess returns a backup with the access to its repository, including the decrypted password.
+// repositoryAccess returns a backup with the access to its repository, including the decrypted
+// password.
 func repositoryAccess(c *rest.Call, b *catalog.Backup) (backend.Stored, error) {
 	c.WhileSeen(b)
 	if b.Snapshot == "" || b.Status == fsm.Deleted {
@@ -55,17 +70,24 @@ func repositoryAccess(c *rest.Call, b *catalog.Backup) (backend.Stored, error) {
 	if c.Files == nil {
 		return backend.Stored{}, fsm.Errorf(fsm.Unavailable, "this manager can't read backups; ask another manager")
 	}
+
 	access := dispatch.AccessOf(c.View, b)
 	if access == nil {
 		return backend.Stored{}, fsm.Errorf(fsm.NotFound, "the repository of backup %s no longer exists", b.ID)
 	}
+
 	password, err := pki.Open(c.Key, "repository/"+b.Repository, access.Sealed)
 	if err != nil {
 		return backend.Stored{}, err
 	}
+
 	open := *access
 	open.Password, open.Sealed = string(password), nil
-	return backend.Stored{Backup: b.ID, Repository: open, Snapshot: b.Snapshot}, nil
+	return backend.Stored{
+		Backup:     b.ID,
+		Repository: open,
+		Snapshot:   b.Snapshot,
+	}, nil
 }
 
 // inside returns the query parameter path, cleaned and absolute within the backup.
@@ -79,11 +101,13 @@ func checkInside(field, p string) error {
 	if strings.ContainsRune(p, 0) {
 		return rest.Invalid(field, "must not contain a zero byte")
 	}
+
 	for part := range strings.SplitSeq(p, "/") {
 		if part == ".." {
 			return rest.Invalid(field, "must not contain ..")
 		}
 	}
+
 	return nil
 }
 
@@ -98,16 +122,20 @@ func directory(c *rest.Call, stored func() (backend.Stored, error)) (rest.List[b
 	if err != nil {
 		return rest.List[backend.File]{}, err
 	}
+
 	s, err := stored()
 	if err != nil {
 		return rest.List[backend.File]{}, err
 	}
+
 	ctx, cancel := context.WithTimeout(c.Context(), maxBrowse)
 	defer cancel()
+
 	files, err := c.Files.List(ctx, s, dir)
 	if err != nil {
 		return rest.List[backend.File]{}, err
 	}
+
 	return rest.List[backend.File]{Items: model.List(files), Total: len(files)}, nil
 }
 
@@ -118,29 +146,37 @@ func sendFile(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+
 	s, err := storedBackup(c)
 	if err != nil {
 		return err
 	}
+
 	content, _, err := c.Files.Open(c.Context(), s, name)
 	if err != nil {
 		return err
 	}
 	defer content.Close()
+
 	c.Gin.Header("Content-Type", "application/octet-stream")
-	c.Gin.Header("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)}))
+	c.Gin.Header("Content-Disposition",
+		mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)}))
 	sum := sha256.Sum256([]byte(s.Snapshot + "\x00" + name)) // the content at a path of a snapshot never changes
 	c.Gin.Header("ETag", fmt.Sprintf(`"%x"`, sum[:12]))
+
 	if strings.Contains(c.Gin.Request.Header.Get("Range"), ",") {
-		// For several ranges, ServeContent starts a goroutine that may still read after content is closed.
+		// For several ranges, ServeContent starts a goroutine that may still read after content is
+		// closed.
 		c.Gin.Request.Header.Del("Range")
 	}
+
 	source := &watched{ReadSeeker: content}
 	http.ServeContent(c.Gin.Writer, c.Gin.Request, "", time.Time{}, source)
 	if source.err != nil {
 		c.Logger.Warn("sending a file of a backup broke off", "backup", s.Backup, "error", source.err)
 		panic(http.ErrAbortHandler) // the client must not take the file for complete
 	}
+
 	return nil
 }
 
@@ -166,6 +202,7 @@ func sendArchive(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+
 	format := c.Query.Get("format")
 	if format == "" {
 		format = "tar.gz"
@@ -173,29 +210,39 @@ func sendArchive(c *rest.Call) error {
 	if archive.Types[format] == "" {
 		return rest.Invalid("format", "%q is not one of tar.gz, zip", format)
 	}
+
 	s, err := storedBackup(c)
 	if err != nil {
 		return err
 	}
+
 	top := path.Base(name)
 	if name == "/" {
 		top = ""
 	}
+
 	var out *archive.Writer
-	err = c.Files.Walk(c.Context(), s, name, func(rel string, f backend.File, open func() (io.ReadCloser, error)) error {
-		if out == nil { // the path exists, so the response can begin
-			beginArchive(c, s, top, format)
-			out = archive.New(format, c.Gin.Writer)
-		}
-		return out.Add(path.Join(top, rel), f, open)
-	})
+	err = c.Files.Walk(
+		c.Context(),
+		s,
+		name,
+		func(rel string, f backend.File, open func() (io.ReadCloser, error)) error {
+			if out == nil { // the path exists, so the response can begin
+				beginArchive(c, s, top, format)
+				out = archive.New(format, c.Gin.Writer)
+			}
+			return out.Add(path.Join(top, rel), f, open)
+		},
+	)
 	if err == nil {
 		err = out.Close()
 	}
+
 	if err != nil && out != nil {
 		c.Logger.Warn("sending an archive of a backup broke off", "backup", s.Backup, "error", err)
 		panic(http.ErrAbortHandler) // the client must not take the archive for complete
 	}
+
 	return err
 }
 
@@ -203,7 +250,9 @@ func beginArchive(c *rest.Call, s backend.Stored, top, format string) {
 	if top == "" {
 		top = s.Backup
 	}
+
 	c.Gin.Header("Content-Type", archive.Types[format])
-	c.Gin.Header("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": top + "." + format}))
+	c.Gin.Header("Content-Disposition",
+		mime.FormatMediaType("attachment", map[string]string{"filename": top + "." + format}))
 	c.Gin.Status(http.StatusOK)
 }

@@ -14,7 +14,8 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// partTime is how long a search in all clients looks for files before it answers with those found so far.
+// partTime is how long a search in all clients looks for files before it answers with those found
+// so far.
 const partTime = 3 * time.Second
 
 // FoundAnywhere is a part of the results of a search in the backups of all clients.
@@ -32,11 +33,13 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 	if err != nil {
 		return FoundAnywhere{}, err
 	}
+
 	q.Within, q.Most = partTime, limit
 	from, to, err := span(c)
 	if err != nil {
 		return FoundAnywhere{}, err
 	}
+
 	now, last, id, err := searchCursor(c.Query.Get("next"), fsm.At(c.Now()))
 	if err != nil {
 		return FoundAnywhere{}, err
@@ -44,6 +47,7 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 	if to == 0 || to > now {
 		to = now // new backups must not change the order of the clients between two parts
 	}
+
 	var rest []storedfiles.Client
 	var out FoundAnywhere
 	for client := range c.View.Clients.All() {
@@ -51,18 +55,27 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 		if len(b.Backups) == 0 {
 			continue
 		}
+
 		out.Clients++
 		if id == "" || b.Compare(last, id) > 0 {
 			rest = append(rest, b)
 		}
 	}
+
 	slices.SortFunc(rest, func(a, b storedfiles.Client) int { return a.Compare(b.Backups[0].StartedAt, b.ID) })
 	open := func(backups []*catalog.Backup) ([]backend.Stored, error) { return openAll(c, backups) }
-	search := storedfiles.Search{Files: c.Files, View: c.View, Open: open, Within: partTime}
+	search := storedfiles.Search{
+		Files:  c.Files,
+		View:   c.View,
+		Open:   open,
+		Within: partTime,
+	}
+
 	done, err := search.Part(c.Context(), rest, q)
 	if err != nil {
 		return FoundAnywhere{}, err
 	}
+
 	out.Items = model.List(search.Found)
 	out.Missed = model.List(search.Missed)
 	out.Searched = out.Clients - len(rest) + done
@@ -70,15 +83,17 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 		b := rest[done-1]
 		out.Next = base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, "%d %d %s", now, b.Backups[0].StartedAt, b.ID))
 	}
+
 	return out, nil
 }
 
-// searchCursor returns what a cursor contains: the time of the first request, and the last client of the
-// part before with the time of its newest backup.
+// searchCursor returns what a cursor contains: the time of the first request, and the last client
+// of the part before with the time of its newest backup.
 func searchCursor(text string, now fsm.Time) (first, last fsm.Time, client string, err error) {
 	if text == "" {
 		return now, 0, "", nil
 	}
+
 	data, err := base64.RawURLEncoding.DecodeString(text)
 	if err == nil {
 		_, err = fmt.Sscanf(string(data), "%d %d %s", &first, &last, &client)
@@ -86,5 +101,6 @@ func searchCursor(text string, now fsm.Time) (first, last fsm.Time, client strin
 	if err != nil {
 		return 0, 0, "", rest.Invalid("next", "is not a cursor of this search; start again without next")
 	}
+
 	return first, last, client, nil
 }

@@ -57,9 +57,22 @@ func jobTable(v *fsm.View) fsm.Table[catalog.Job] { return v.Jobs }
 func jobMeta(j *catalog.Job) *fsm.Meta            { return &j.Meta }
 
 func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
-	out := Job{Meta: rest.MetaOf(&j.Meta), Run: showRun(a, v, j.ID, foreign.RunOf(j), j.Stats), Kind: string(j.Kind), Backup: j.Backup,
-		Repository: naming.Repository(v, j.Repository), By: j.By, Percent: j.Percent, Files: j.Files, Report: showReport(v, j.Report),
-		Snapshot: j.Snapshot, AsOf: model.Moment(j.AsOf), Trim: string(j.Trim), Repair: j.Repair, GiveUp: j.GiveUp}
+	out := Job{
+		Meta:       rest.MetaOf(&j.Meta),
+		Run:        showRun(a, v, j.ID, foreign.RunOf(j), j.Stats),
+		Kind:       string(j.Kind),
+		Backup:     j.Backup,
+		Repository: naming.Repository(v, j.Repository),
+		By:         j.By,
+		Percent:    j.Percent,
+		Files:      j.Files,
+		Report:     showReport(v, j.Report),
+		Snapshot:   j.Snapshot,
+		AsOf:       model.Moment(j.AsOf),
+		Trim:       string(j.Trim),
+		Repair:     j.Repair,
+		GiveUp:     j.GiveUp,
+	}
 	if j.Status.Waits() {
 		out.WaitsFor = showWait(v, placement.JobWait(v, j))
 	}
@@ -81,9 +94,11 @@ func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
 	if j.Wish != "" {
 		out.Wanted = naming.Node(v, j.Wish)
 	}
+
 	for _, b := range stats.Damaged(v, j) {
 		out.Damaged = append(out.Damaged, b.ID)
 	}
+
 	return out
 }
 
@@ -91,7 +106,8 @@ func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
 // be about them.
 func veilJob(c *rest.Call, j *catalog.Job, shown *Job) {
 	if shown.Error != nil && !c.Sees(hiding.ReportOf(c.View, j)) {
-		shown.Error = rest.NullIfEmpty("the details are hidden, because an access list restricts some data in this repository")
+		shown.Error = rest.NullIfEmpty(
+			"the details are hidden, because an access list restricts some data in this repository")
 	}
 
 	shown.Damaged = nil
@@ -106,7 +122,17 @@ func showJob(c *rest.Call, j *catalog.Job) Job { return rest.ShowTo(c, j, ShowJo
 
 // jobKinds lists the kinds of jobs that users can filter by.
 func jobKinds() []string {
-	return rest.Strings([]catalog.JobKind{catalog.RestoreJob, catalog.VerifyJob, catalog.ForgetJob, catalog.PruneJob, catalog.CopyJob, catalog.ScrubJob, catalog.SyncJob, catalog.CertifyJob, catalog.LaunchJob})
+	return rest.Strings([]catalog.JobKind{
+		catalog.RestoreJob,
+		catalog.VerifyJob,
+		catalog.ForgetJob,
+		catalog.PruneJob,
+		catalog.CopyJob,
+		catalog.ScrubJob,
+		catalog.SyncJob,
+		catalog.CertifyJob,
+		catalog.LaunchJob,
+	})
 }
 
 func jobHasKind(j *catalog.Job, key string) bool { return string(j.Kind) == key }
@@ -119,15 +145,30 @@ func JobNoun() rest.Noun[catalog.Job, Job] {
 	n.Summary = "List jobs"
 	n.Streams = false
 	n.Within = nil
+
 	n.Routes = []rest.Route{
 		rest.Get("/v1/jobs/{job}", access.BackupsRead, "getJob", "Get a job", rest.Handle(getJob(""))),
-		rest.Get("/v1/jobs/{job}/log", access.BackupsRead, "getJobLog", "Get the log of a job", rest.Handle(jobLog), wholeLog()...),
-		rest.Get("/v1/jobs/{job}/warnings", access.BackupsRead, "listJobWarnings", "List the warnings of a job", rest.Handle(jobWarnings), rest.PageParams()...),
-		rest.Post("/v1/jobs/{job}/cancel", access.BackupsRead, "cancelJob", "Cancel a job; needs the right to start it", rest.Handle(cancelJob(""))),
+		rest.Get("/v1/jobs/{job}/log", access.BackupsRead, "getJobLog", "Get the log of a job",
+			rest.Handle(jobLog), wholeLog()...),
+		rest.Get("/v1/jobs/{job}/warnings", access.BackupsRead, "listJobWarnings",
+			"List the warnings of a job", rest.Handle(jobWarnings), rest.PageParams()...),
+		rest.Post("/v1/jobs/{job}/cancel", access.BackupsRead, "cancelJob",
+			"Cancel a job; needs the right to start it", rest.Handle(cancelJob(""))),
 	}
-	n.Filters = append(n.Filters,
-		listing.Filter[catalog.Job]{Name: "kind", Summary: "Kind of job", Known: jobKinds(), Index: "kind", Has: jobHasKind},
-		listing.Filter[catalog.Job]{Name: "repository", Summary: "Id or name of the repository", Index: "repository",
+
+	n.Filters = append(
+		n.Filters,
+		listing.Filter[catalog.Job]{
+			Name:    "kind",
+			Summary: "Kind of job",
+			Known:   jobKinds(),
+			Index:   "kind",
+			Has:     jobHasKind,
+		},
+		listing.Filter[catalog.Job]{
+			Name:    "repository",
+			Summary: "Id or name of the repository",
+			Index:   "repository",
 			Key: func(v *fsm.View, value string) (string, error) {
 				r, ok := v.Repositories.Find(value)
 				if !ok {
@@ -135,41 +176,66 @@ func JobNoun() rest.Noun[catalog.Job, Job] {
 				}
 				return r.ID, nil
 			},
-			Has: func(j *catalog.Job, key string) bool { return j.Repository == key }})
-	n.Orders = append(n.Orders, listing.ByText("kind", func(_ *fsm.View, j *catalog.Job) string { return string(j.Kind) }),
-		listing.ByText("repository", func(v *fsm.View, j *catalog.Job) string { return naming.Repository(v, j.Repository) }))
+			Has: func(j *catalog.Job, key string) bool { return j.Repository == key },
+		},
+	)
+
+	n.Orders = append(
+		n.Orders,
+		listing.ByText("kind", func(_ *fsm.View, j *catalog.Job) string { return string(j.Kind) }),
+		listing.ByText("repository", func(v *fsm.View, j *catalog.Job) string {
+			return naming.Repository(v, j.Repository)
+		}),
+	)
+
 	return n
 }
 
 // jobsOf returns the part of the definition that all kinds of jobs share.
 func jobsOf(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
 	return rest.Noun[catalog.Job, Job]{
-		Right: access.BackupsRead, Streams: true,
-		Table:  jobTable,
-		Meta:   jobMeta,
-		Show:   ShowJob,
-		Redact: veilJob,
-		Sort:   "-created_at",
+		Right:   access.BackupsRead,
+		Streams: true,
+		Table:   jobTable,
+		Meta:    jobMeta,
+		Show:    ShowJob,
+		Redact:  veilJob,
+		Sort:    "-created_at",
 		Filters: []listing.Filter[catalog.Job]{
-			{Name: "status", Summary: "Status of the job", Known: runStatuses(), Index: "status",
-				Has: func(j *catalog.Job, key string) bool { return string(j.Status) == key }},
-			{Name: "backup", Summary: "Id of the backup", Index: "backup",
+			{
+				Name:    "status",
+				Summary: "Status of the job",
+				Known:   runStatuses(),
+				Index:   "status",
+				Has:     func(j *catalog.Job, key string) bool { return string(j.Status) == key },
+			},
+			{
+				Name:    "backup",
+				Summary: "Id of the backup",
+				Index:   "backup",
 				Key: func(v *fsm.View, value string) (string, error) {
 					if _, ok := v.Backups.Get(value); !ok {
 						return "", rest.Invalid("backup", "no backup %q", value)
 					}
 					return value, nil
 				},
-				Has: func(j *catalog.Job, key string) bool { return j.Backup == key }},
+				Has: func(j *catalog.Job, key string) bool { return j.Backup == key },
+			},
 			rest.ByNode("", func(j *catalog.Job, key string) bool { return j.Node == key || j.Wish == key }),
-			listing.Since("from", "Only jobs created at or after this time", func(j *catalog.Job) fsm.Time { return j.CreatedAt }),
-			listing.Before("to", "Only jobs created before this time", func(j *catalog.Job) fsm.Time { return j.CreatedAt }),
+			listing.Since("from", "Only jobs created at or after this time", func(j *catalog.Job) fsm.Time {
+				return j.CreatedAt
+			}),
+			listing.Before("to", "Only jobs created before this time", func(j *catalog.Job) fsm.Time {
+				return j.CreatedAt
+			}),
 		},
 		Orders: []listing.Order[catalog.Job]{
 			listing.ByCreation(table.CreatedIndex, jobMeta),
 			listing.ByChange(jobMeta),
 			listing.ByTime("finished_at", "", func(j *catalog.Job) fsm.Time { return j.FinishedAt }),
-			listing.ByNumber("status", func(j *catalog.Job) int64 { return rest.Severity(stats.RunStatuses(), j.Status) }),
+			listing.ByNumber("status", func(j *catalog.Job) int64 {
+				return rest.Severity(stats.RunStatuses(), j.Status)
+			}),
 			listing.ByText("node", func(v *fsm.View, j *catalog.Job) string { return naming.Node(v, j.Node) }),
 		},
 		Texts: func(v *fsm.View, q string) func(j *catalog.Job) bool {
@@ -202,6 +268,7 @@ func jobOf(c *rest.Call, kind catalog.JobKind) (*catalog.Job, error) {
 		}
 		return nil, fsm.Errorf(fsm.NotFound, "no %s %q", kind, id)
 	}
+
 	return j, c.MustSee(c.View.GuardsOf(j))
 }
 
@@ -221,10 +288,12 @@ func cancelJob(kind catalog.JobKind) func(*rest.Call) (Job, error) {
 		if err != nil {
 			return Job{}, err
 		}
+
 		index, err := c.IfMatch()
 		if err != nil {
 			return Job{}, err
 		}
+
 		return jobMade(c, &jobcmd.CancelJob{ID: j.ID, IfIndex: index})
 	}
 }

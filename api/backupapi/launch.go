@@ -10,6 +10,12 @@ import (
 
 // Launch runs a task on its server.
 func Launch(c *rest.Call, server, task, level string) (*catalog.Job, error) {
-	cmd := &sesamcmd.CreateLaunch{ID: pki.NewID(), Server: server, Task: task, Level: fsm.Level(level)}
+	cmd := &sesamcmd.CreateLaunch{
+		ID:     pki.NewID(),
+		Server: server,
+		Task:   task,
+		Level:  fsm.Level(level),
+	}
+
 	return rest.ApplyAndGet(c, cmd, "job", jobTable)
 }

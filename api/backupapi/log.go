@@ -28,7 +28,11 @@ type Lines struct {
 
 // wholeLog returns the parameters of logs.
 func wholeLog() []rest.Param {
-	return []rest.Param{{Name: "all", Kind: "boolean", Summary: "Include all warnings, not only the first ones"}}
+	return []rest.Param{{
+		Name:    "all",
+		Kind:    "boolean",
+		Summary: "Include all warnings, not only the first ones",
+	}}
 }
 
 // Line is one line of a log.
@@ -69,16 +73,19 @@ func logOf(c *rest.Call, noun string, m *fsm.Meta, r *fsm.Run, stats fsm.Stats) 
 	if err != nil {
 		return Lines{}, err
 	}
+
 	l := RunLog{View: c.View, Told: make(map[string]bool)}
 	for e := range c.View.Events.By("object", m.ID) {
 		if e.Object.Noun == noun {
 			l.event(e)
 		}
 	}
+
 	l.Row(m, r)
 	if err := l.warnings(m.ID, r, stats, whole); err != nil {
 		return Lines{}, err
 	}
+
 	slices.SortStableFunc(l.Lines, func(a, b Line) int { return a.At.Compare(b.At) })
 	return Lines{Items: model.List(l.Lines), Total: len(l.Lines)}, nil
 }
@@ -101,6 +108,7 @@ func (l *RunLog) event(e *audit.Event) {
 		l.add(e.CreatedAt, levelWarning, "%s by %s was refused: %s", e.Action, who, e.Detail)
 		return
 	}
+
 	_, done, _ := strings.Cut(e.Action, ".")
 	l.Told[done] = true
 	switch done {
@@ -156,27 +164,33 @@ func (l *RunLog) warnings(id string, r *fsm.Run, stats fsm.Stats, whole bool) er
 			l.add(w.UpdatedAt, levelInfo, "%s", text)
 		}
 	}
+
 	more := stats.Warnings - int64(len(texts))
 	if whole {
 		all, further, err := allWarnings(l.View, id, stats)
 		if err != nil {
 			return err
 		}
+
 		texts, more = nil, further
 		for _, w := range all {
 			texts = append(texts, strings.TrimPrefix(w.Path+": "+w.Reason, ": "))
 		}
 	}
+
 	for _, text := range texts {
 		l.add(r.FinishedAt, levelWarning, "%s", text)
 	}
+
 	switch list, ok := l.View.WarningLists.Get(id); {
 	case more <= 0 || r.FinishedAt == 0:
 	case ok && list.Count > 0 && !whole:
 		l.add(r.FinishedAt, levelWarning, "%d more warnings are in the list of all", more)
 	default:
-		l.add(r.FinishedAt, levelWarning, "%d warnings are not kept here; the log of node %s has them", more, naming.Node(l.View, r.Node))
+		l.add(r.FinishedAt, levelWarning, "%d warnings are not kept here; the log of node %s has them",
+			more, naming.Node(l.View, r.Node))
 	}
+
 	return nil
 }
 
@@ -187,6 +201,7 @@ func levelOf(s fsm.Status) string {
 	case fsm.Warning, fsm.Cancelled, fsm.Interrupted:
 		return levelWarning
 	}
+
 	return levelInfo
 }
 
@@ -225,10 +240,12 @@ func warningsOf(c *rest.Call, id string, r *fsm.Run, stats fsm.Stats) (RunWarnin
 	if err != nil {
 		return RunWarnings{}, err
 	}
+
 	all, more, err := allWarnings(c.View, id, stats)
 	if err != nil {
 		return RunWarnings{}, err
 	}
+
 	begin := 0
 	if next := c.Query.Get("next"); next != "" {
 		text, err := base64.RawURLEncoding.DecodeString(next)
@@ -238,17 +255,20 @@ func warningsOf(c *rest.Call, id string, r *fsm.Run, stats fsm.Stats) (RunWarnin
 			return RunWarnings{}, rest.Invalid("next", "is not a cursor of this list; start again without next")
 		}
 	}
+
 	end := min(begin+limit, len(all))
 	out := RunWarnings{List: rest.List[PathWarning]{Items: []PathWarning{}, Total: len(all)}, More: more}
 	for _, w := range all[begin:end] {
 		out.Items = append(out.Items, PathWarning(w))
 	}
+
 	if end < len(all) {
 		out.Next = base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, "%d/%d", r.Attempt, end))
 	}
 	if r.Node != "" {
 		out.Node = naming.Node(c.View, r.Node)
 	}
+
 	return out, nil
 }
 
@@ -267,9 +287,11 @@ func allWarnings(v *fsm.View, id string, stats fsm.Stats) (all []warninglist.War
 			}
 		}
 	}
+
 	if !listed {
 		return all, max(0, stats.Warnings-int64(len(all))), nil
 	}
+
 	named, err := list.Warnings()
 	return append(all, named...), list.More, err
 }

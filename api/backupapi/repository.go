@@ -44,33 +44,50 @@ func repositoryMeta(r *catalog.Repository) *fsm.Meta            { return &r.Meta
 func repositoryID(r *catalog.Repository) string                 { return r.ID }
 
 func showRepository(_ *rest.API, v *fsm.View, r *catalog.Repository) Repository {
-	out := Repository{Meta: rest.MetaOf(&r.Meta), Name: r.Name, Quota: r.Quota, Storages: naming.Nodes(v, r.Storages),
-		Clients: []string{}, Filled: r.Filled, Copies: []copies.Copy{}, Origin: rest.OriginOf(v, r.ID)}
+	out := Repository{
+		Meta:     rest.MetaOf(&r.Meta),
+		Name:     r.Name,
+		Quota:    r.Quota,
+		Storages: naming.Nodes(v, r.Storages),
+		Clients:  []string{},
+		Filled:   r.Filled,
+		Copies:   []copies.Copy{},
+		Origin:   rest.OriginOf(v, r.ID),
+	}
+
 	out.Used = copies.Used(v, r)
 	out.QuotaFullIn = copies.QuotaFullIn(v, r)
 	out.OldCopies = copies.OldOf(v, r)
 	for c := range v.Clients.By("repository", r.ID) {
 		out.Clients = append(out.Clients, c.Name)
 	}
+
 	for _, id := range r.Storages {
 		out.Copies = append(out.Copies, copies.Of(v, r, id))
 	}
+
 	return out
 }
 
 // RepositoryNoun defines repositories.
 func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
 	return rest.Noun[catalog.Repository, Repository]{
-		Name: "repositories", Right: access.DataRead, OperationID: "listRepositories", Summary: "List repositories", Streams: true,
-		Table:   repositoryTable,
-		Meta:    repositoryMeta,
-		Show:    showRepository,
-		Redact:  veilRepository,
-		Sort:    "name",
-		Foreign: foreign.All(fsm.ServerDatastore, foreign.Repository),
+		Name:        "repositories",
+		Right:       access.DataRead,
+		OperationID: "listRepositories",
+		Summary:     "List repositories",
+		Streams:     true,
+		Table:       repositoryTable,
+		Meta:        repositoryMeta,
+		Show:        showRepository,
+		Redact:      veilRepository,
+		Sort:        "name",
+		Foreign:     foreign.All(fsm.ServerDatastore, foreign.Repository),
 		Filters: []listing.Filter[catalog.Repository]{
 			rest.ByOrigin(repositoryMeta),
-			rest.ByNode("storage", func(r *catalog.Repository, key string) bool { return slices.Contains(r.Storages, key) }),
+			rest.ByNode("storage", func(r *catalog.Repository, key string) bool {
+				return slices.Contains(r.Storages, key)
+			}),
 		},
 		Orders: []listing.Order[catalog.Repository]{
 			listing.ByLabel("name", func(r *catalog.Repository) string { return r.Name }),
@@ -87,15 +104,22 @@ func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
 						return true
 					}
 				}
+
 				return false
 			}
 		},
 		Routes: []rest.Route{
-			rest.Get("/v1/repositories/{repository}", access.DataRead, "getRepository", "Get a repository", rest.Handle(getRepository)),
-			rest.Patch("/v1/repositories/{repository}", access.DataWrite, "updateRepository", "Update a repository", rest.HandleJSON(updateRepository)),
-			rest.Post("/v1/repositories/{repository}/verify", access.BackupsRun, "verifyRepository", "Verify all backups in a repository", rest.StartJobOptionalJSON("/v1/verifications/", verifyRepository)),
-			rest.Post("/v1/repositories/{repository}/scrub", access.DataWrite, "scrubRepository", "Scrub a storage's copy of a repository", rest.StartJobOptionalJSON("/v1/jobs/", scrubRepository)),
-			rest.Post("/v1/repositories/{repository}/copy", access.DataWrite, "copyRepository", "Copy a repository to another storage", rest.StartJobOptionalJSON("/v1/jobs/", copyRepository)),
+			rest.Get("/v1/repositories/{repository}", access.DataRead, "getRepository",
+				"Get a repository", rest.Handle(getRepository)),
+			rest.Patch("/v1/repositories/{repository}", access.DataWrite, "updateRepository",
+				"Update a repository", rest.HandleJSON(updateRepository)),
+			rest.Post("/v1/repositories/{repository}/verify", access.BackupsRun, "verifyRepository",
+				"Verify all backups in a repository",
+				rest.StartJobOptionalJSON("/v1/verifications/", verifyRepository)),
+			rest.Post("/v1/repositories/{repository}/scrub", access.DataWrite, "scrubRepository",
+				"Scrub a storage's copy of a repository", rest.StartJobOptionalJSON("/v1/jobs/", scrubRepository)),
+			rest.Post("/v1/repositories/{repository}/copy", access.DataWrite, "copyRepository",
+				"Copy a repository to another storage", rest.StartJobOptionalJSON("/v1/jobs/", copyRepository)),
 		},
 	}
 }
@@ -118,10 +142,12 @@ func getRepository(c *rest.Call) (Repository, error) {
 	if row := rest.SeenOnServer(c, "repository", fsm.ServerDatastore, foreign.Repository); row != nil {
 		return ShowRepository(c, row), nil
 	}
+
 	r, err := rest.FindVisible(c, c.View.Repositories, "repository")
 	if err != nil {
 		return Repository{}, err
 	}
+
 	return ShowRepository(c, r), nil
 }
 
@@ -130,10 +156,17 @@ func updateRepository(c *rest.Call, in *RepositoryChange) (Repository, error) {
 	if err != nil {
 		return Repository{}, err
 	}
-	r, err := rest.ApplyAndGet(c, &catalogcmd.UpdateRepository{ID: id, IfIndex: index, Name: in.Name, Quota: in.Quota}, "repository", repositoryTable)
+
+	r, err := rest.ApplyAndGet(c, &catalogcmd.UpdateRepository{
+		ID:      id,
+		IfIndex: index,
+		Name:    in.Name,
+		Quota:   in.Quota,
+	}, "repository", repositoryTable)
 	if err != nil {
 		return Repository{}, err
 	}
+
 	return ShowRepository(c, r), nil
 }
 
@@ -155,11 +188,19 @@ func scrubRepository(c *rest.Call, in *ScrubInput) (Job, error) {
 	if err != nil {
 		return Job{}, err
 	}
+
 	storage := in.Storage
 	if storage == "" && len(r.Storages) > 0 {
 		storage = r.Storages[0]
 	}
-	return jobMade(c, &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.ScrubJob, Repository: r.ID, Node: storage, GiveUp: in.GiveUp})
+
+	return jobMade(c, &jobcmd.CreateJob{
+		ID:         pki.NewID(),
+		Kind:       catalog.ScrubJob,
+		Repository: r.ID,
+		Node:       storage,
+		GiveUp:     in.GiveUp,
+	})
 }
 
 func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
@@ -167,19 +208,31 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 	if err != nil {
 		return Job{}, err
 	}
+
 	to, from := in.To, in.From
 	switch {
 	case to == "" && len(r.Storages) == 2:
 		to = r.Storages[1]
 	case to == "" && len(r.Storages) < 2:
-		return Job{}, fsm.Errorf(fsm.Conflict, "repository %s is on only one storage; increase the number of copies of its client first", r.Name)
+		return Job{}, fsm.Errorf(fsm.Conflict,
+			"repository %s is on only one storage; increase the number of copies of its client first",
+			r.Name)
 	case to == "":
 		return Job{}, rest.Invalid("to", "must be one of %v", naming.Nodes(c.View, r.Storages[1:]))
 	}
+
 	if from == "" && len(r.Storages) > 0 {
 		from = r.Storages[0]
 	}
-	job := &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.CopyJob, Repository: r.ID, Node: to, Storage: from}
+
+	job := &jobcmd.CreateJob{
+		ID:         pki.NewID(),
+		Kind:       catalog.CopyJob,
+		Repository: r.ID,
+		Node:       to,
+		Storage:    from,
+	}
+
 	n, ok := c.View.Nodes.Find(to)
 	if ok && len(r.Storages) > 0 && n.ID == r.Storages[0] {
 		job.Repair = true // the primary copy only gets back the blobs that it has lost
@@ -187,5 +240,6 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 	if in.Trim {
 		job.Trim = catalog.TrimAll
 	}
+
 	return jobMade(c, job)
 }

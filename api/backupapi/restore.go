@@ -24,12 +24,18 @@ func (out *Job) showRestore(j *catalog.Job) {
 	out.Overwrite = string(r.Overwrite)
 	out.DryRun = r.DryRun
 	out.Owners = string(r.Owners)
+
 	out.Exact, out.Note = r.Exact, model.RestoreNote(r)
 	for _, p := range r.Only {
 		out.Paths = append(out.Paths, path.Join(r.Path, p))
 	}
+
 	for _, c := range j.Changes {
-		out.Changes = append(out.Changes, Change{Kind: string(c.Kind), Count: c.Count, Paths: model.List(c.Paths)})
+		out.Changes = append(out.Changes, Change{
+			Kind:  string(c.Kind),
+			Count: c.Count,
+			Paths: model.List(c.Paths),
+		})
 	}
 }
 
@@ -39,11 +45,16 @@ func RestoreNoun() rest.Noun[catalog.Job, Job] {
 	n.Name = "restores"
 	n.OperationID = "listRestores"
 	n.Summary = "List restores"
+
 	n.Routes = []rest.Route{
-		rest.Post("/v1/backups/{backup}/restore", access.BackupsRestore, "restoreBackup", "Restore a backup", rest.StartJob("/v1/restores/", restoreBackup)),
-		rest.Get("/v1/restores/{job}", access.BackupsRead, "getRestore", "Get a restore", rest.Handle(getJob(catalog.RestoreJob))),
-		rest.Post("/v1/restores/{job}/cancel", access.BackupsRestore, "cancelRestore", "Cancel a restore", rest.Handle(cancelJob(catalog.RestoreJob))),
+		rest.Post("/v1/backups/{backup}/restore", access.BackupsRestore, "restoreBackup",
+			"Restore a backup", rest.StartJob("/v1/restores/", restoreBackup)),
+		rest.Get("/v1/restores/{job}", access.BackupsRead, "getRestore", "Get a restore",
+			rest.Handle(getJob(catalog.RestoreJob))),
+		rest.Post("/v1/restores/{job}/cancel", access.BackupsRestore, "cancelRestore",
+			"Cancel a restore", rest.Handle(cancelJob(catalog.RestoreJob))),
 	}
+
 	return n
 }
 
@@ -52,6 +63,7 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 	if err != nil {
 		return Job{}, err
 	}
+
 	r := in.Options()
 	if len(in.Paths) > 0 {
 		if in.Path != "" {
@@ -61,12 +73,20 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 			return Job{}, err
 		}
 	}
+
 	if c.Sees(b) && b.Snapshot != "" { // the command refuses all others
 		if in.Node, err = placement.RestoreNode(c.View, b, in.Node, in.Origin); err != nil {
 			return Job{}, err
 		}
 	}
-	return jobMade(c, &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.RestoreJob, Backup: b.ID, Node: in.Node, Restore: r})
+
+	return jobMade(c, &jobcmd.CreateJob{
+		ID:      pki.NewID(),
+		Kind:    catalog.RestoreJob,
+		Backup:  b.ID,
+		Node:    in.Node,
+		Restore: r,
+	})
 }
 
 // chosen checks several paths within a backup, and returns their common folder and the paths
@@ -80,6 +100,7 @@ func chosen(paths []string) (folder string, only []string, err error) {
 			return "", nil, err
 		}
 	}
+
 	folder, only = options.Choose(paths)
 	return folder, only, nil
 }

@@ -32,14 +32,32 @@ type RepositoryRestoreInput struct {
 // SnapshotArea defines the access to snapshots that the cluster may not know.
 func SnapshotArea() rest.Area {
 	past := []rest.Param{
-		{Name: "as_of", Kind: "string", Summary: "Show the state at this time (RFC 3339); default: now"},
-		{Name: "storage", Kind: "string", Summary: "Id or name of the storage to read from; default: any available storage"},
+		{
+			Name:    "as_of",
+			Kind:    "string",
+			Summary: "Show the state at this time (RFC 3339); default: now",
+		},
+		{
+			Name:    "storage",
+			Kind:    "string",
+			Summary: "Id or name of the storage to read from; default: any available storage",
+		},
 	}
-	inside := append(past[:2:2], rest.Param{Name: "path", Kind: "string", Summary: "Path in the snapshot; default: /"})
+
+	inside := append(past[:2:2], rest.Param{
+		Name:    "path",
+		Kind:    "string",
+		Summary: "Path in the snapshot; default: /",
+	})
+
 	return rest.Area{
-		rest.Get("/v1/repositories/{repository}/snapshots", access.BackupsRead, "listSnapshots", "List the snapshots in a repository", rest.Handle(listSnapshots), past...),
-		rest.Get("/v1/repositories/{repository}/snapshots/{snapshot}/files", access.DataWrite, "listSnapshotFiles", "List a directory in a snapshot", rest.Handle(listSnapshotFiles), inside...),
-		rest.Post("/v1/repositories/{repository}/restore", access.BackupsRestore, "restoreRepository", "Restore a snapshot from a repository", rest.StartJob("/v1/restores/", restoreRepository)),
+		rest.Get("/v1/repositories/{repository}/snapshots", access.BackupsRead, "listSnapshots",
+			"List the snapshots in a repository", rest.Handle(listSnapshots), past...),
+		rest.Get("/v1/repositories/{repository}/snapshots/{snapshot}/files", access.DataWrite,
+			"listSnapshotFiles", "List a directory in a snapshot", rest.Handle(listSnapshotFiles), inside...),
+		rest.Post("/v1/repositories/{repository}/restore", access.BackupsRestore,
+			"restoreRepository", "Restore a snapshot from a repository",
+			rest.StartJob("/v1/restores/", restoreRepository)),
 	}
 }
 
@@ -53,8 +71,10 @@ func repositoryStored(c *rest.Call) (backend.Stored, error) {
 		return backend.Stored{}, err
 	}
 	if c.Files == nil {
-		return backend.Stored{}, fsm.Errorf(fsm.Unavailable, "this manager can't read repositories; ask another manager")
+		return backend.Stored{}, fsm.Errorf(fsm.Unavailable,
+			"this manager can't read repositories; ask another manager")
 	}
+
 	storage := ""
 	if ref := c.Query.Get("storage"); ref != "" {
 		n, ok := c.View.Nodes.Find(ref)
@@ -63,21 +83,27 @@ func repositoryStored(c *rest.Call) (backend.Stored, error) {
 		}
 		storage = n.ID
 	}
+
 	access := dispatch.AccessTo(c.View, r.ID, storage)
 	if access == nil || len(access.Storages) == 0 {
 		return backend.Stored{}, fsm.Errorf(fsm.Conflict, "no storage has data of repository %s yet", r.Name)
 	}
+
 	if ref := c.Query.Get("as_of"); ref != "" {
 		at, err := time.Parse(time.RFC3339Nano, ref)
 		if err != nil || at.After(c.Now()) {
-			return backend.Stored{}, rest.Invalid("as_of", "%q is not a time in the past, such as 2026-01-31T18:00:00Z", ref)
+			return backend.Stored{}, rest.Invalid("as_of", "%q is not a time in the past, such as 2026-01-31T18:00:00Z",
+				ref)
 		}
+
 		access.AsOf = fsm.At(at)
 	}
+
 	password, err := pki.Open(c.Key, "repository/"+r.ID, access.Sealed)
 	if err != nil {
 		return backend.Stored{}, err
 	}
+
 	access.Password, access.Sealed = string(password), nil
 	return backend.Stored{Repository: *access}, nil
 }
@@ -88,28 +114,33 @@ func listSnapshots(c *rest.Call) (rest.List[backend.Snapshot], error) {
 	if err != nil {
 		return rest.List[backend.Snapshot]{}, err
 	}
+
 	ctx, cancel := context.WithTimeout(c.Context(), maxBrowse)
 	defer cancel()
+
 	all, err := c.Files.Snapshots(ctx, s)
 	if err != nil {
 		return rest.List[backend.Snapshot]{}, err
 	}
+
 	all = slices.DeleteFunc(all, func(s backend.Snapshot) bool { return !c.Filter().SeesSnapshot(s.Backup, s.Task) })
 	for i := range all {
 		b, ok := c.View.Backups.Get(all[i].Backup)
 		all[i].Known = ok && b.Status != fsm.Deleted && b.Snapshot == all[i].ID
 	}
+
 	return rest.List[backend.Snapshot]{Items: model.List(all), Total: len(all)}, nil
 }
 
-// listSnapshotFiles lists a directory of a snapshot. The snapshot may be of any client that shares the
-// repository, so the route needs the right to change all of them.
+// listSnapshotFiles lists a directory of a snapshot. The snapshot may be of any client that shares
+// the repository, so the route needs the right to change all of them.
 func listSnapshotFiles(c *rest.Call) (rest.List[backend.File], error) {
 	return directory(c, func() (backend.Stored, error) {
 		s, err := repositoryStored(c)
 		if err != nil {
 			return s, err
 		}
+
 		s.Snapshot = c.PathParam("snapshot")
 
 		return s, c.Filter().CheckSnapshot(c.PathParam("repository"), s.Snapshot)
@@ -121,10 +152,24 @@ func restoreRepository(c *rest.Call, in *RepositoryRestoreInput) (Job, error) {
 	if err != nil {
 		return Job{}, err
 	}
-	job := &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.RestoreJob, Repository: r.ID, Snapshot: in.Snapshot, Storage: in.Storage, Node: in.Node,
-		Restore: fsm.Restore{Path: in.Path, Target: in.Target, Overwrite: fsm.Overwrite(in.Overwrite), Owners: fsm.Owners(in.Owners)}}
+
+	job := &jobcmd.CreateJob{
+		ID:         pki.NewID(),
+		Kind:       catalog.RestoreJob,
+		Repository: r.ID,
+		Snapshot:   in.Snapshot,
+		Storage:    in.Storage,
+		Node:       in.Node,
+		Restore: fsm.Restore{
+			Path:      in.Path,
+			Target:    in.Target,
+			Overwrite: fsm.Overwrite(in.Overwrite),
+			Owners:    fsm.Owners(in.Owners),
+		},
+	}
 	if in.AsOf != nil {
 		job.AsOf = fsm.At(*in.AsOf)
 	}
+
 	return jobMade(c, job)
 }

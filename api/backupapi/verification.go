@@ -20,11 +20,16 @@ func VerificationNoun() rest.Noun[catalog.Job, Job] {
 	n.Name = "verifications"
 	n.OperationID = "listVerifications"
 	n.Summary = "List verifications"
+
 	n.Routes = []rest.Route{
-		rest.Post("/v1/backups/{backup}/verify", access.BackupsRun, "verifyBackup", "Verify a backup", rest.StartJobOptionalJSON("/v1/verifications/", verifyBackup)),
-		rest.Get("/v1/verifications/{job}", access.BackupsRead, "getVerification", "Get a verification", rest.Handle(getJob(catalog.VerifyJob))),
-		rest.Post("/v1/verifications/{job}/cancel", access.BackupsRun, "cancelVerification", "Cancel a verification", rest.Handle(cancelJob(catalog.VerifyJob))),
+		rest.Post("/v1/backups/{backup}/verify", access.BackupsRun, "verifyBackup",
+			"Verify a backup", rest.StartJobOptionalJSON("/v1/verifications/", verifyBackup)),
+		rest.Get("/v1/verifications/{job}", access.BackupsRead, "getVerification",
+			"Get a verification", rest.Handle(getJob(catalog.VerifyJob))),
+		rest.Post("/v1/verifications/{job}/cancel", access.BackupsRun, "cancelVerification",
+			"Cancel a verification", rest.Handle(cancelJob(catalog.VerifyJob))),
 	}
+
 	return n
 }
 
@@ -33,11 +38,19 @@ func verifyBackup(c *rest.Call, in *VerificationInput) (Job, error) {
 	if err != nil {
 		return Job{}, err
 	}
+
 	percent := 100
 	if in.Percent != nil {
 		percent = *in.Percent
 	}
-	return jobMade(c, &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.VerifyJob, Backup: b.ID, Node: in.Node, Percent: percent})
+
+	return jobMade(c, &jobcmd.CreateJob{
+		ID:      pki.NewID(),
+		Kind:    catalog.VerifyJob,
+		Backup:  b.ID,
+		Node:    in.Node,
+		Percent: percent,
+	})
 }
 
 // verifyRepository starts a verification of a whole repository, which finds all damaged
@@ -47,9 +60,17 @@ func verifyRepository(c *rest.Call, in *VerificationInput) (Job, error) {
 	if err != nil {
 		return Job{}, err
 	}
-	job := &jobcmd.CreateJob{ID: pki.NewID(), Kind: catalog.VerifyJob, Repository: r.ID, Node: in.Node, Percent: 100}
+
+	job := &jobcmd.CreateJob{
+		ID:         pki.NewID(),
+		Kind:       catalog.VerifyJob,
+		Repository: r.ID,
+		Node:       in.Node,
+		Percent:    100,
+	}
 	if in.Percent != nil {
 		job.Percent = *in.Percent
 	}
+
 	return jobMade(c, job)
 }

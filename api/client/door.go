@@ -72,10 +72,16 @@ type line struct {
 // answers at its address. If learned is not nil, it is called whenever the cluster's list of
 // managers changes.
 func NewDoor(identity *pki.Holder, managers []fsm.Peer, learned func([]fsm.Peer)) *Door {
-	d := &Door{identity: identity, learned: learned, names: map[string]bool{}}
+	d := &Door{
+		identity: identity,
+		learned:  learned,
+		names:    map[string]bool{},
+	}
+
 	managers = slices.Clone(managers)
 	rand.Shuffle(len(managers), func(i, j int) { managers[i], managers[j] = managers[j], managers[i] })
 	d.Add(managers...)
+
 	return d
 }
 
@@ -105,6 +111,7 @@ func (d *Door) speak(protocol string, m fsm.Peer) *http.Client {
 		}
 		return err
 	}
+
 	return &http.Client{
 		Transport: &http.Transport{
 			DialContext:         dialer.DialContext,
@@ -122,8 +129,8 @@ func (d *Door) speak(protocol string, m fsm.Peer) *http.Client {
 // process with a copy of the node's directory. Call it before any other method.
 func (d *Door) SetInstance(claim fsm.ClaimNode) { d.instance = claim.Header() }
 
-// SetWait lets managers hold each request for orders for that long, in whole seconds, instead of the
-// usual three. Call it before any other method.
+// SetWait lets managers hold each request for orders for that long, in whole seconds, instead of
+// the usual three. Call it before any other method.
 func (d *Door) SetWait(wait time.Duration) { d.wait = wait }
 
 // Refresh closes idle connections, so that new ones use the current certificate.
@@ -158,6 +165,7 @@ func (d *Door) Orders(ctx context.Context, _ string, after uint64) (fsm.Orders, 
 	if err := d.call(ctx, doorQuestion+d.wait, ordersPath, question, &orders); err != nil {
 		return fsm.Orders{}, err
 	}
+
 	d.formats.Store(int64(max(orders.Formats, 1))) // older managers don't send it; they have version 1
 	d.learn(orders.Managers)
 	return orders, nil
@@ -172,15 +180,18 @@ func (d *Door) Report(ctx context.Context, node string, cmd fsm.Command) error {
 				return 0, err
 			}
 		}
+
 		return int(d.formats.Load()), nil
 	})
 	if err != nil {
 		return err
 	}
+
 	report := struct {
 		Entry fsm.Entry `cbor:"entry"`
 	}{entry}
 	var result fsm.Result
+
 	return d.call(ctx, doorReport, "report", report, &result)
 }
 
@@ -200,15 +211,23 @@ func (d *Door) call(ctx context.Context, limit time.Duration, path string, in, o
 }
 
 // ask is like call, but uses the HTTP client that by returns for a manager.
-func (d *Door) ask(ctx context.Context, limit time.Duration, path string, in, out any, by func(*line) *http.Client) error {
+func (d *Door) ask(
+	ctx context.Context,
+	limit time.Duration,
+	path string,
+	in, out any,
+	by func(*line) *http.Client,
+) error {
 	body, err := fsm.Encode(in)
 	if err != nil {
 		return err
 	}
+
 	lines := d.all()
 	if len(lines) == 0 {
 		return errNoManagers
 	}
+
 	var errs []error
 	for _, l := range lines {
 		err := l.call(ctx, by(l), limit, path, d.headers(path), body, out)
@@ -216,17 +235,21 @@ func (d *Door) ask(ctx context.Context, limit time.Duration, path string, in, ou
 			d.hear()
 			return nil
 		}
+
 		if ctx.Err() != nil {
 			return err
 		}
+
 		refused := new(fsm.Error)
 		if errors.As(err, &refused) && !refused.Code.NotDone() && !(path == renewal && refused.Code == fsm.Denied) {
 			d.hear()
 			return err
 		}
+
 		d.leave(l)
 		errs = append(errs, fmt.Errorf("manager at %s: %w", l.Address, err))
 	}
+
 	return errors.Join(errs...)
 }
 
@@ -239,23 +262,36 @@ func (d *Door) headers(path string) http.Header {
 	if path == ordersPath && d.wait > 0 {
 		h.Set("Prefer", fmt.Sprintf("wait=%d", d.wait/time.Second))
 	}
+
 	return h
 }
 
 // call sends the request to one manager.
-func (l *line) call(ctx context.Context, by *http.Client, limit time.Duration, path string, headers http.Header, body []byte, out any) error {
+func (l *line) call(
+	ctx context.Context,
+	by *http.Client,
+	limit time.Duration,
+	path string,
+	headers http.Header,
+	body []byte,
+	out any,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+l.Address+"/v1/agent/"+path, bytes.NewReader(body))
+
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost,
+		"https://"+l.Address+"/v1/agent/"+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
+
 	req.Header = headers
 	resp, err := by.Do(req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
+
 	answer, err := io.ReadAll(io.LimitReader(resp.Body, doorAnswer))
 	if err != nil {
 		return err
@@ -266,6 +302,7 @@ func (l *line) call(ctx context.Context, by *http.Client, limit time.Duration, p
 	if out == nil {
 		return nil
 	}
+
 	return fsm.Decode(answer, out)
 }
 
@@ -276,6 +313,7 @@ func refusal(resp *http.Response, body []byte) error {
 	if err != nil || e.Code == "" {
 		return fmt.Errorf("answered %s", resp.Status)
 	}
+
 	return e
 }
 
@@ -284,15 +322,20 @@ func (d *Door) learn(managers []fsm.Peer) {
 	if len(managers) == 0 {
 		return
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	have := make([]fsm.Peer, len(d.lines))
 	for i, l := range d.lines {
 		have[i] = l.Peer
 	}
-	if len(have) == len(managers) && !slices.ContainsFunc(managers, func(m fsm.Peer) bool { return !slices.Contains(have, m) }) {
+
+	if len(have) == len(managers) &&
+		!slices.ContainsFunc(managers, func(m fsm.Peer) bool { return !slices.Contains(have, m) }) {
 		return
 	}
+
 	d.lines = d.merge(managers)
 	if d.learned != nil {
 		d.learned(slices.Clone(managers))
@@ -304,20 +347,26 @@ func (d *Door) learn(managers []fsm.Peer) {
 func (d *Door) merge(managers []fsm.Peer) []*line {
 	var lines []*line
 	for _, l := range d.lines {
-		at := slices.IndexFunc(managers, func(m fsm.Peer) bool { return m.Address == l.Address && (l.ID == "" || l.ID == m.ID) })
+		at := slices.IndexFunc(managers, func(m fsm.Peer) bool {
+			return m.Address == l.Address && (l.ID == "" || l.ID == m.ID)
+		})
 		if at < 0 {
 			l.http.CloseIdleConnections()
 			continue
 		}
+
 		if l.ID == "" {
 			l = d.dial(managers[at])
 		}
+
 		lines = append(lines, l)
 	}
+
 	for _, m := range managers {
 		if !slices.ContainsFunc(lines, func(l *line) bool { return l.Peer == m }) {
 			lines = append(lines, d.dial(m))
 		}
 	}
+
 	return lines
 }

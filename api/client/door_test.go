@@ -49,21 +49,25 @@ func (m *manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusBadRequest)
 		return
 	}
+
 	peer, err := pki.PeerOf(r.Context().Value(connKey{}).(*hidden).ConnectionState())
 	m.mu.Lock()
 	m.asked = append(m.asked, peer.ID+" "+r.URL.Path)
 	m.preferred = r.Header.Get("Prefer")
 	answer := m.answer
 	m.mu.Unlock()
+
 	if err != nil {
 		w.WriteHeader(http.StatusForbidden)
 		return
 	}
+
 	status, out := answer(r.URL.Path, body)
 	data, err := fsm.Encode(out)
 	if err != nil {
 		status = http.StatusInternalServerError
 	}
+
 	w.WriteHeader(status)
 	_, _ = w.Write(data)
 }
@@ -85,6 +89,7 @@ func (h *handshaker) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	h.accepted.Add(1)
 	return &hidden{tls.Server(c, h.conf)}, nil // the first read starts the handshake
 }
@@ -112,10 +117,12 @@ func newGrid(t *testing.T, managers ...string) *testGrid {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	g := &testGrid{ca: ca}
 	for _, id := range managers {
 		g.managers = append(g.managers, g.start(t, pki.Manager, id))
 	}
+
 	return g
 }
 
@@ -127,9 +134,15 @@ func (g *testGrid) start(t *testing.T, kind pki.Kind, id string) *manager {
 	m.say(http.StatusOK, fsm.Orders{Version: 7})
 	conf := g.identity(t, kind, id).ServerTLS("bcm-raft/1", nodeProtocol)
 	quiet := hclog.NewNullLogger().StandardLogger(&hclog.StandardLoggerOptions{})
-	m.server = &http.Server{Handler: m, ErrorLog: quiet, ConnContext: func(ctx context.Context, c net.Conn) context.Context {
-		return context.WithValue(ctx, connKey{}, c)
-	}}
+
+	m.server = &http.Server{
+		Handler:  m,
+		ErrorLog: quiet,
+		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
+			return context.WithValue(ctx, connKey{}, c)
+		},
+	}
+
 	go func() { _ = m.server.Serve(&handshaker{l, conf, &m.accepted}) }()
 	t.Cleanup(func() { _ = m.server.Close() })
 	return m
@@ -152,12 +165,14 @@ func TestDoorStaysWithOneManager(t *testing.T) {
 			t.Fatalf("%+v %v", o, err)
 		}
 	}
+
 	asked := 0
 	for _, m := range g.managers {
 		if m.count() > 0 {
 			asked++
 		}
 	}
+
 	if asked != 1 {
 		t.Errorf("%d managers were called, want 1", asked)
 	}
@@ -172,6 +187,7 @@ func TestDoorWaits(t *testing.T) {
 	if err != nil || g.managers[0].preferred != "wait=15" {
 		t.Errorf("the request for orders prefers %q: %v", g.managers[0].preferred, err)
 	}
+
 	err = d.Progress(t.Context(), "n1", nil)
 	if err != nil || g.managers[0].preferred != "" {
 		t.Errorf("the progress prefers %q: %v", g.managers[0].preferred, err)
@@ -185,12 +201,14 @@ func TestDoorFailsOver(t *testing.T) {
 	if err := g.managers[0].server.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	g.managers[1].say(http.StatusServiceUnavailable, fsm.Errorf(fsm.Unavailable, "no leader"))
 	for range 4 {
 		if err := d.Report(t.Context(), "n1", &catalogcmd.StartBackup{ID: "b1", Attempt: 1}); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if n := g.managers[2].count(); n != 4 {
 		t.Errorf("the working manager was called %d times, want 4", n)
 	}
@@ -203,9 +221,11 @@ func TestDoorFailsOver(t *testing.T) {
 func TestDoorRefusal(t *testing.T) {
 	g := newGrid(t, "m1", "m2")
 	d := NewDoor(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
+
 	for _, m := range g.managers {
 		m.say(http.StatusConflict, fsm.Errorf(fsm.Conflict, "attempt 1 is over"))
 	}
+
 	err := d.Report(t.Context(), "n1", &catalogcmd.StartBackup{ID: "b1", Attempt: 1})
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "attempt 1 is over") {
 		t.Errorf("%v", err)
@@ -223,10 +243,12 @@ func TestDoorSpeaksToOlderManagers(t *testing.T) {
 		d := NewDoor(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
 		var told gridcmd.ReportNode
 		g.managers[0].mu.Lock()
+
 		g.managers[0].answer = func(path string, body []byte) (int, any) {
 			if strings.HasSuffix(path, "/orders") {
 				return http.StatusOK, fsm.Orders{Version: 7, Formats: formats}
 			}
+
 			var in struct {
 				Entry fsm.Entry `cbor:"entry"`
 			}
@@ -237,8 +259,10 @@ func TestDoorSpeaksToOlderManagers(t *testing.T) {
 			if err != nil {
 				t.Error(err)
 			}
+
 			return http.StatusOK, fsm.Result{}
 		}
+
 		g.managers[0].mu.Unlock()
 		cmd := &gridcmd.ReportNode{ID: "n1", Capacity: fsm.Capacity{Total: 9, Files: 5}}
 		if err := d.Report(t.Context(), "n1", cmd); err != nil {
@@ -257,11 +281,13 @@ func TestDoorConnections(t *testing.T) {
 	arrived := make(chan struct{}, 8)
 	free := make(chan struct{})
 	g.managers[0].mu.Lock()
+
 	g.managers[0].answer = func(string, []byte) (int, any) {
 		arrived <- struct{}{}
 		<-free
 		return http.StatusOK, fsm.Result{}
 	}
+
 	g.managers[0].mu.Unlock()
 	var all sync.WaitGroup
 	for range 8 {
@@ -271,9 +297,11 @@ func TestDoorConnections(t *testing.T) {
 			}
 		})
 	}
+
 	for range doorConns {
 		<-arrived
 	}
+
 	close(free)
 	all.Wait()
 	asked, conns := g.managers[0].count(), g.managers[0].accepted.Load()
@@ -287,14 +315,17 @@ func TestDoorLearns(t *testing.T) {
 	var heard [][]fsm.Peer
 	start := []fsm.Peer{{Address: g.managers[0].Address}} // without an id
 	d := NewDoor(g.identity(t, pki.Agent, "n1"), start, func(p []fsm.Peer) { heard = append(heard, p) })
+
 	for _, m := range g.managers {
 		m.say(http.StatusOK, fsm.Orders{Version: 7, Managers: g.peers()})
 	}
+
 	for range 3 {
 		if _, err := d.Orders(t.Context(), "n1", 0); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if len(heard) != 1 || !slices.Equal(heard[0], g.peers()) {
 		t.Errorf("learned managers %v", heard)
 	}
@@ -304,9 +335,11 @@ func TestDoorLearns(t *testing.T) {
 	if _, err := d.Orders(t.Context(), "n1", 0); err != nil {
 		t.Errorf("after the first manager stopped: %v", err)
 	}
+
 	for _, m := range g.managers {
 		m.say(http.StatusOK, fsm.Orders{Version: 8, Managers: g.peers()[1:]})
 	}
+
 	if _, err := d.Orders(t.Context(), "n1", 0); err != nil {
 		t.Fatal(err)
 	}
@@ -329,6 +362,7 @@ func TestDoorTrustsManagersOnly(t *testing.T) {
 			t.Errorf("the call to %s succeeded", name)
 		}
 	}
+
 	if agent.count()+foreign.managers[0].count()+g.managers[0].count() > 0 {
 		t.Error("a request was sent to an untrusted server")
 	}
@@ -340,6 +374,7 @@ func TestDoorBounds(t *testing.T) {
 	if _, err := d.Orders(t.Context(), "n1", 0); !errors.Is(err, errNoManagers) {
 		t.Errorf("without managers: %v", err)
 	}
+
 	d.Add(g.peers()...)
 	ctx, cancel := context.WithCancel(t.Context())
 	g.managers[0].mu.Lock() // it does not answer
@@ -349,15 +384,18 @@ func TestDoorBounds(t *testing.T) {
 			g.managers[0].mu.Unlock()
 		}
 	}()
+
 	ended := make(chan error, 1)
 	go func() {
 		_, err := d.Orders(ctx, "n1", 0)
 		ended <- err
 	}()
+
 	cancel()
 	if err := <-ended; !errors.Is(err, context.Canceled) {
 		t.Errorf("%v", err)
 	}
+
 	g.managers[0].mu.Unlock()
 	released = true
 }

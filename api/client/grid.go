@@ -74,9 +74,11 @@ func New(c Config) (*Grid, error) {
 		}
 		r.to = append(r.to, u)
 	}
+
 	if len(r.to) == 0 {
 		return nil, ErrNoAddress
 	}
+
 	trust := &tls.Config{MinVersion: tls.VersionTLS12}
 	if len(c.CA) > 0 {
 		trust.RootCAs = x509.NewCertPool()
@@ -88,13 +90,16 @@ func New(c Config) (*Grid, error) {
 			return nil, errors.New("the CA is not a certificate in PEM")
 		}
 	}
+
 	if c.Identity != nil {
 		trust.Certificates = []tls.Certificate{*c.Identity}
 	}
+
 	timeout := c.Timeout
 	if timeout == 0 {
 		timeout = answerTimeout
 	}
+
 	r.http = &http.Client{
 		Transport: &http.Transport{
 			Proxy:                 http.ProxyFromEnvironment,
@@ -108,10 +113,12 @@ func New(c Config) (*Grid, error) {
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
+
 	raw, err := NewClientWithResponses(r.to[0].String(), WithHTTPClient(r))
 	if err != nil {
 		return nil, err
 	}
+
 	return &Grid{raw, r}, nil
 }
 
@@ -121,10 +128,16 @@ func baseOf(address string) (*url.URL, error) {
 	if address != "" && !strings.Contains(address, "://") {
 		address = "https://" + address
 	}
+
 	u, err := url.Parse(address)
-	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" {
+	if err != nil ||
+		u.Host == "" ||
+		u.Scheme != "https" && u.Scheme != "http" ||
+		strings.Trim(u.Path, "/") != "" ||
+		u.RawQuery != "" {
 		return nil, fmt.Errorf("%w: %q; one looks like https://host:7443", ErrNoAddress, address)
 	}
+
 	return &url.URL{Scheme: u.Scheme, Host: u.Host}, nil
 }
 
@@ -141,29 +154,48 @@ func (g *Grid) Call(ctx context.Context, method, path string, query url.Values, 
 // Continue resumes an interrupted download at byte from. The response has status 206, or 200
 // if it starts from the beginning, because the manager can't resume it or the content now has
 // another ETag.
-func (g *Grid) Continue(ctx context.Context, path string, query url.Values, from int64, etag string) (*http.Response, error) {
-	return g.call(ctx, http.MethodGet, path, query, nil, http.Header{"Range": {fmt.Sprintf("bytes=%d-", from)}, "If-Range": {etag}})
+func (g *Grid) Continue(
+	ctx context.Context,
+	path string,
+	query url.Values,
+	from int64,
+	etag string,
+) (*http.Response, error) {
+	return g.call(ctx, http.MethodGet, path, query, nil, http.Header{
+		"Range":    {fmt.Sprintf("bytes=%d-", from)},
+		"If-Range": {etag},
+	})
 }
 
-func (g *Grid) call(ctx context.Context, method, path string, query url.Values, body any, headers http.Header) (*http.Response, error) {
+func (g *Grid) call(
+	ctx context.Context,
+	method, path string,
+	query url.Values,
+	body any,
+	headers http.Header,
+) (*http.Response, error) {
 	reader, media, err := content(body)
 	if err != nil {
 		return nil, err
 	}
+
 	u := *g.sender.to[0]
 	target, err := u.Parse(path)
 	if err != nil {
 		return nil, err
 	}
+
 	target.RawQuery = query.Encode()
 	req, err := http.NewRequestWithContext(ctx, method, target.String(), reader)
 	if err != nil {
 		return nil, err
 	}
+
 	maps.Copy(req.Header, headers)
 	if media != "" {
 		req.Header.Set("Content-Type", media)
 	}
+
 	return g.sender.Do(req)
 }
 
@@ -175,14 +207,17 @@ func (g *Grid) Ask(ctx context.Context, method, path string, in, out any) error 
 	if err != nil {
 		return err
 	}
+
 	resp, err := g.Call(ctx, method, path, query, in)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
+
 	if out == nil {
 		return nil
 	}
+
 	return json.NewDecoder(resp.Body).Decode(out)
 }
 
@@ -215,6 +250,7 @@ func (r *sender) Do(req *http.Request) (*http.Response, error) {
 	if req.Method != http.MethodGet && req.Header.Get(requestHeader) == "" {
 		req.Header.Set(requestHeader, pki.NewID())
 	}
+
 	var errs []error
 	first := r.first.Load()
 	for i := range r.to {
@@ -223,22 +259,28 @@ func (r *sender) Do(req *http.Request) (*http.Response, error) {
 		if err != nil {
 			return nil, errors.Join(append(errs, err)...)
 		}
+
 		resp, err := r.http.Do(try)
 		if err == nil {
 			err = refusalOf(resp)
 		}
+
 		if err == nil {
 			r.first.Store(uint32(at))
 			return resp, nil
 		}
+
 		if req.Context().Err() != nil || !elsewhere(err) || req.Body != nil && req.GetBody == nil {
 			return nil, err
 		}
+
 		errs = append(errs, err)
 	}
+
 	if len(errs) == 1 {
 		return nil, errs[0]
 	}
+
 	return nil, errors.Join(errs...)
 }
 
@@ -255,6 +297,7 @@ func (r *sender) aimed(req *http.Request, at int, again bool) (*http.Request, er
 		}
 		try.Body = body
 	}
+
 	return try, nil
 }
 
@@ -273,26 +316,36 @@ func refusalOf(resp *http.Response) error {
 		return nil
 	}
 	defer resp.Body.Close()
+
 	var p struct {
 		Code      fsm.Code         `json:"code"`
 		Detail    string           `json:"detail"`
 		RequestID string           `json:"request_id"`
 		Errors    []fsm.FieldError `json:"errors"`
 	}
+
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxProblem))
 	if err != nil {
 		return err
 	}
+
 	r := &Refusal{Status: resp.StatusCode}
 	if json.Unmarshal(data, &p) != nil || p.Code == "" {
 		r.Text = string(data)
 		r.Err = fsm.Errorf(fsm.Internal, "%s answered %s", resp.Request.URL.Host, resp.Status)
 		return r
 	}
-	r.Err = &fsm.Error{Code: p.Code, Message: p.Detail, Fields: p.Errors}
+
+	r.Err = &fsm.Error{
+		Code:    p.Code,
+		Message: p.Detail,
+		Fields:  p.Errors,
+	}
+
 	r.RequestID = p.RequestID
 	if wait, err := time.ParseDuration(resp.Header.Get("Retry-After") + "s"); err == nil {
 		r.RetryAfter = wait
 	}
+
 	return r
 }

@@ -28,11 +28,13 @@ func gridOf(t *testing.T, token string, handlers ...http.HandlerFunc) *Grid {
 		c.Addresses = append(c.Addresses, s.URL)
 		c.CA = append(c.CA, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})...)
 	}
+
 	g, err := New(c)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(g.Close)
+
 	return g
 }
 
@@ -43,8 +45,11 @@ func refuses(status int, code fsm.Code, asked *atomic.Int32) http.HandlerFunc {
 		w.Header().Set("Content-Type", "application/problem+json")
 		w.Header().Set("Retry-After", "2")
 		w.WriteHeader(status)
-		_ = json.NewEncoder(w).Encode(map[string]any{"code": code, "detail": "as it was", "request_id": "r1", "status": status,
-			"errors": []fsm.FieldError{{Field: "name", Message: "is taken"}}})
+
+		_ = json.NewEncoder(w).Encode(
+			map[string]any{"code": code, "detail": "as it was", "request_id": "r1", "status": status,
+				"errors": []fsm.FieldError{{Field: "name", Message: "is taken"}}},
+		)
 	}
 }
 
@@ -64,6 +69,7 @@ func TestErrorResponse(t *testing.T) {
 	if !ok || e.Code != fsm.Conflict || e.Message != "as it was" || len(e.Fields) != 1 || e.Fields[0].Field != "name" {
 		t.Errorf("%+v", err)
 	}
+
 	r, ok := errors.AsType[*Refusal](err)
 	if !ok || r.Status != 409 || r.RequestID != "r1" || r.RetryAfter.Seconds() != 2 {
 		t.Errorf("%+v", r)
@@ -103,16 +109,27 @@ func TestFailOver(t *testing.T) {
 				w.WriteHeader(http.StatusCreated)
 				_, _ = io.WriteString(w, `{"id":"u1","name":"ada","groups":[],"index":7}`)
 			})
+
 			for range 2 {
-				out, err := g.CreateUserWithResponse(t.Context(), nil, CreateUserJSONRequestBody{Name: "ada", Password: "x"})
+				out, err := g.CreateUserWithResponse(t.Context(), nil, CreateUserJSONRequestBody{
+					Name:     "ada",
+					Password: "x",
+				})
 				if err != nil || out.JSON201 == nil || out.JSON201.Id != "u1" {
 					t.Fatalf("%+v %v", out, err)
 				}
 			}
+
 			if bad.Load() != 1 || good.Load() != 2 {
-				t.Errorf("the failing manager was called %d times, want 1; the working one %d times, want 2", bad.Load(), good.Load())
+				t.Errorf("the failing manager was called %d times, want 1; the working one %d times, want 2",
+					bad.Load(), good.Load())
 			}
-			if !strings.Contains(bodies[0], `"ada"`) || bodies[0] != bodies[1] || ids[0] == "" || ids[0] == ids[1] || tokens[0] != "Bearer secret" {
+
+			if !strings.Contains(bodies[0], `"ada"`) ||
+				bodies[0] != bodies[1] ||
+				ids[0] == "" ||
+				ids[0] == ids[1] ||
+				tokens[0] != "Bearer secret" {
 				t.Errorf("bodies %v, ids %v, tokens %v", bodies, ids, tokens)
 			}
 		})
@@ -125,6 +142,7 @@ func TestRetriesShareRequestID(t *testing.T) {
 		ids <- r.Header.Get("Bcm-Request-Id")
 		panic(http.ErrAbortHandler)
 	}
+
 	g := gridOf(t, "", note, note, note)
 	if _, err := g.Call(t.Context(), http.MethodPost, "/v1/backups", nil, map[string]string{"task": "t1"}); err == nil {
 		t.Fatal("no manager answered, but the call succeeded")
@@ -165,8 +183,15 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 
 func TestAddresses(t *testing.T) {
 	for address, want := range map[string]string{
-		"manager:7443": "https://manager:7443", " https://10.0.0.1:7443/ ": "https://10.0.0.1:7443", "http://[::1]:80": "http://[::1]:80",
-		"": "", "https://": "", "ftp://x": "", "https://x/v1": "", "https://x?y": "", "https://a b": "",
+		"manager:7443":             "https://manager:7443",
+		" https://10.0.0.1:7443/ ": "https://10.0.0.1:7443",
+		"http://[::1]:80":          "http://[::1]:80",
+		"":                         "",
+		"https://":                 "",
+		"ftp://x":                  "",
+		"https://x/v1":             "",
+		"https://x?y":              "",
+		"https://a b":              "",
 	} {
 		u, err := baseOf(address)
 		if err == nil {
@@ -177,6 +202,7 @@ func TestAddresses(t *testing.T) {
 			t.Errorf("%q: %v", address, err)
 		}
 	}
+
 	if _, err := New(Config{}); !errors.Is(err, ErrNoAddress) {
 		t.Errorf("without an address: %v", err)
 	}
@@ -193,6 +219,7 @@ func TestGeneratedCodeIsUpToDate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	dir := t.TempDir()
 	out := filepath.Join(dir, "client.gen.go")
 	elsewhere := filepath.Join(dir, "oapi-codegen.yaml")
@@ -200,6 +227,7 @@ func TestGeneratedCodeIsUpToDate(t *testing.T) {
 	if err := os.WriteFile(elsewhere, []byte(moved), 0o644); err != nil {
 		t.Fatal(err)
 	}
+
 	cmd := exec.CommandContext(t.Context(), "go", "tool", "oapi-codegen", "-config", elsewhere, "openapi.json")
 	if text, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, text)
@@ -208,6 +236,7 @@ func TestGeneratedCodeIsUpToDate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	kept, err := os.ReadFile("client.gen.go")
 	if err != nil {
 		t.Fatal(err)

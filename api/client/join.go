@@ -52,6 +52,7 @@ func (a Admission) Peers() []fsm.Peer {
 			peers = append(peers, fsm.Peer{ID: m.ID, Address: m.Member})
 		}
 	}
+
 	return peers
 }
 
@@ -70,10 +71,12 @@ func SplitJoin(words []string) (token *pki.Token, addresses []string, err error)
 			if token != nil {
 				return nil, nil, fmt.Errorf("%w: more than one join token", ErrJoinWords)
 			}
+
 			t, err := pki.ParseToken(word)
 			if err != nil {
 				return nil, nil, fmt.Errorf("%w: %w", ErrJoinWords, err)
 			}
+
 			token = &t
 		default:
 			address, err := joinAddress(word)
@@ -83,6 +86,7 @@ func SplitJoin(words []string) (token *pki.Token, addresses []string, err error)
 			addresses = append(addresses, address)
 		}
 	}
+
 	return token, addresses, nil
 }
 
@@ -96,11 +100,13 @@ func joinAddress(word string) (string, error) {
 			return word, nil
 		}
 	}
+
 	bare := strings.Trim(word, "[]")
 	ip := net.ParseIP(bare)
 	if bare == "" || ip == nil && strings.ContainsAny(bare, ":/@ ") {
 		return "", fmt.Errorf("%w: %q is neither a join token nor an address such as host:7443", ErrJoinWords, word)
 	}
+
 	return net.JoinHostPort(bare, "7443"), nil
 }
 
@@ -110,7 +116,14 @@ func joinAddress(word string) (string, error) {
 //
 // Repeating a join with the same key is safe: the node is admitted once. Join sends nothing to
 // managers of another cluster than the token's.
-func Join(ctx context.Context, token pki.Token, addresses []string, csr []byte, node fsm.NewNode, refused func(error)) (Admission, error) {
+func Join(
+	ctx context.Context,
+	token pki.Token,
+	addresses []string,
+	csr []byte,
+	node fsm.NewNode,
+	refused func(error),
+) (Admission, error) {
 	wait := joinFirst
 	for {
 		var errs []error
@@ -120,9 +133,11 @@ func Join(ctx context.Context, token pki.Token, addresses []string, csr []byte, 
 			if err == nil {
 				return a, nil
 			}
+
 			errs = append(errs, fmt.Errorf("manager at %s: %w", address, err))
 			final = final && lasting(err)
 		}
+
 		err := errors.Join(errs...)
 		if len(addresses) == 0 {
 			err = fmt.Errorf("%w: no address of a manager", ErrJoinWords)
@@ -133,6 +148,7 @@ func Join(ctx context.Context, token pki.Token, addresses []string, csr []byte, 
 		if refused != nil {
 			refused(err)
 		}
+
 		t := time.NewTimer(wait/2 + rand.N(wait))
 		select {
 		case <-t.C:
@@ -140,6 +156,7 @@ func Join(ctx context.Context, token pki.Token, addresses []string, csr []byte, 
 			t.Stop()
 			return Admission{}, errors.Join(ctx.Err(), err)
 		}
+
 		wait = min(2*wait, joinMost)
 	}
 }
@@ -149,14 +166,17 @@ func lasting(err error) bool {
 	if errors.Is(err, pki.ErrPin) {
 		return true
 	}
+
 	e := new(fsm.Error)
 	if !errors.As(err, &e) {
 		return false
 	}
+
 	switch e.Code {
 	case fsm.Unavailable, fsm.NoRoom, fsm.OutcomeUnknown, fsm.Exhausted, fsm.Internal:
 		return false
 	}
+
 	return true
 }
 
@@ -203,16 +223,32 @@ type joinAnswer struct {
 func joinAt(ctx context.Context, token pki.Token, address string, csr []byte, n fsm.NewNode) (Admission, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinCall)
 	defer cancel()
-	body, err := json.Marshal(joinRequest{token.String(), string(csr), joinNode{
-		ID: n.ID, Name: n.Name, Roles: n.Roles, Site: n.Site, Labels: n.Labels, Addresses: joinAddresses(n.Addresses), Version: n.Version, Understands: n.Understands, Slots: n.Slots, Clock: time.Now().UTC(),
-	}})
+
+	body, err := json.Marshal(joinRequest{
+		token.String(),
+		string(csr),
+		joinNode{
+			ID:          n.ID,
+			Name:        n.Name,
+			Roles:       n.Roles,
+			Site:        n.Site,
+			Labels:      n.Labels,
+			Addresses:   joinAddresses(n.Addresses),
+			Version:     n.Version,
+			Understands: n.Understands,
+			Slots:       n.Slots,
+			Clock:       time.Now().UTC(),
+		},
+	})
 	if err != nil {
 		return Admission{}, err
 	}
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+address+"/v1/join", bytes.NewReader(body))
 	if err != nil {
 		return Admission{}, err
 	}
+
 	req.Header.Set("Content-Type", "application/json")
 	trust := pki.PinnedTLS(token.Pin, nil)
 	trust.NextProtos = []string{"http/1.1"} // HTTP/2 has no advantage for a single request
@@ -222,11 +258,13 @@ func joinAt(ctx context.Context, token pki.Token, address string, csr []byte, n 
 			return http.ErrUseLastResponse // never send the token to another address
 		},
 	}
+
 	resp, err := hc.Do(req)
 	if err != nil {
 		return Admission{}, err
 	}
 	defer resp.Body.Close()
+
 	text, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
 	if err != nil {
 		return Admission{}, err
@@ -234,6 +272,7 @@ func joinAt(ctx context.Context, token pki.Token, address string, csr []byte, n 
 	if resp.StatusCode >= 300 {
 		return Admission{}, joinRefusal(resp, text)
 	}
+
 	return admission(text, token.Pin)
 }
 
@@ -244,11 +283,17 @@ func joinRefusal(resp *http.Response, text []byte) error {
 		Detail string           `json:"detail"`
 		Errors []fsm.FieldError `json:"errors"`
 	}
+
 	err := json.Unmarshal(text, &p)
 	if err != nil || p.Code == "" {
 		return fmt.Errorf("answered %s", resp.Status)
 	}
-	return &fsm.Error{Code: p.Code, Message: p.Detail, Fields: p.Errors}
+
+	return &fsm.Error{
+		Code:    p.Code,
+		Message: p.Detail,
+		Fields:  p.Errors,
+	}
 }
 
 // admission decodes a manager's answer. It returns an error if the CA in it is not the one
@@ -258,6 +303,7 @@ func admission(text []byte, pin string) (Admission, error) {
 	if err := json.Unmarshal(text, &a); err != nil {
 		return Admission{}, fmt.Errorf("an answer that cannot be read: %w", err)
 	}
+
 	shown, err := pki.Pin([]byte(a.CA))
 	if err != nil {
 		return Admission{}, err
@@ -265,6 +311,14 @@ func admission(text []byte, pin string) (Admission, error) {
 	if shown != pin {
 		return Admission{}, fmt.Errorf("%w: the answer has another one", pki.ErrPin)
 	}
-	return Admission{Node: a.Node, Cluster: a.Cluster, Certificate: []byte(a.Certificate), CA: []byte(a.CA),
-		Managers: a.Managers, GossipKey: a.GossipKey, ClusterKey: a.ClusterKey}, nil
+
+	return Admission{
+		Node:        a.Node,
+		Cluster:     a.Cluster,
+		Certificate: []byte(a.Certificate),
+		CA:          []byte(a.CA),
+		Managers:    a.Managers,
+		GossipKey:   a.GossipKey,
+		ClusterKey:  a.ClusterKey,
+	}, nil
 }

@@ -21,12 +21,17 @@ import (
 )
 
 // doorman starts a test server for POST /v1/join with a certificate of the grid.
-func (g *testGrid) doorman(t *testing.T, kind pki.Kind, answer func(n int64, r joinRequest) (int, any)) (address string, asked *atomic.Int64) {
+func (g *testGrid) doorman(
+	t *testing.T,
+	kind pki.Kind,
+	answer func(n int64, r joinRequest) (int, any),
+) (address string, asked *atomic.Int64) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	asked = new(atomic.Int64)
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /v1/join", func(w http.ResponseWriter, r *http.Request) {
@@ -35,12 +40,18 @@ func (g *testGrid) doorman(t *testing.T, kind pki.Kind, answer func(n int64, r j
 			w.WriteHeader(http.StatusBadRequest)
 			return
 		}
+
 		status, out := answer(asked.Add(1), body)
 		w.WriteHeader(status)
 		_ = json.NewEncoder(w).Encode(out)
 	})
-	s := &http.Server{Handler: mux, TLSConfig: g.identity(t, kind, "m1").HTTPSTLS(nil),
-		ErrorLog: hclog.NewNullLogger().StandardLogger(&hclog.StandardLoggerOptions{})}
+
+	s := &http.Server{
+		Handler:   mux,
+		TLSConfig: g.identity(t, kind, "m1").HTTPSTLS(nil),
+		ErrorLog:  hclog.NewNullLogger().StandardLogger(&hclog.StandardLoggerOptions{}),
+	}
+
 	go func() { _ = s.ServeTLS(l, "", "") }()
 	t.Cleanup(func() { _ = s.Close() })
 	return l.Addr().String(), asked
@@ -48,13 +59,26 @@ func (g *testGrid) doorman(t *testing.T, kind pki.Kind, answer func(n int64, r j
 
 func (g *testGrid) admit(t *testing.T) func(int64, joinRequest) (int, any) {
 	return func(_ int64, r joinRequest) (int, any) {
-		id := pki.Identity{Cluster: g.ca.Cluster(), Kind: pki.Agent, ID: r.Node.ID, Roles: r.Node.Roles}
+		id := pki.Identity{
+			Cluster: g.ca.Cluster(),
+			Kind:    pki.Agent,
+			ID:      r.Node.ID,
+			Roles:   r.Node.Roles,
+		}
+
 		cert, err := g.ca.Sign([]byte(r.CSR), id, nil, time.Now(), time.Hour)
 		if err != nil {
 			t.Error(err)
 		}
-		return http.StatusCreated, joinAnswer{Node: r.Node.ID, Cluster: g.ca.Cluster(), Certificate: string(cert),
-			CA: string(g.ca.CertPEM()), GossipKey: []byte("key"), Managers: []Introduced{{ID: "m1", Member: "m1:7444"}}}
+
+		return http.StatusCreated, joinAnswer{
+			Node:        r.Node.ID,
+			Cluster:     g.ca.Cluster(),
+			Certificate: string(cert),
+			CA:          string(g.ca.CertPEM()),
+			GossipKey:   []byte("key"),
+			Managers:    []Introduced{{ID: "m1", Member: "m1:7444"}},
+		}
 	}
 }
 
@@ -68,10 +92,12 @@ func TestJoin(t *testing.T) {
 		}
 		return g.admit(t)(n, r)
 	}
+
 	address, asked := g.doorman(t, pki.Manager, busy)
 	key, csr := pkitest.Request(t)
 	var rounds int
 	managers := []string{testenv.ReserveAddress(t), address}
+
 	a, err := Join(t.Context(), pki.NewToken(false, g.ca.Pin()), managers, csr, newcomer, func(error) { rounds++ })
 	if err != nil {
 		t.Fatal(err)
@@ -79,9 +105,15 @@ func TestJoin(t *testing.T) {
 	if err := new(pki.Holder).Set(a.Certificate, key, a.CA); err != nil {
 		t.Error(err)
 	}
-	if a.Node != "n1" || a.Cluster != "c1" || string(a.GossipKey) != "key" || len(a.Peers()) != 1 || a.Peers()[0].ID != "m1" {
+
+	if a.Node != "n1" ||
+		a.Cluster != "c1" ||
+		string(a.GossipKey) != "key" ||
+		len(a.Peers()) != 1 ||
+		a.Peers()[0].ID != "m1" {
 		t.Errorf("%+v", a)
 	}
+
 	if asked.Load() != 3 || rounds != 2 {
 		t.Errorf("%d requests in %d failed rounds, want 3 in 2", asked.Load(), rounds)
 	}
@@ -101,14 +133,19 @@ func TestJoinRefused(t *testing.T) {
 	token := pki.NewToken(false, g.ca.Pin())
 
 	_, err := Join(t.Context(), token, []string{refuses, other}, csr, newcomer, nil)
-	if fsm.CodeOf(err) != fsm.Unauthorized || !errors.Is(err, pki.ErrPin) || !strings.Contains(err.Error(), "has been used") {
+	if fsm.CodeOf(err) != fsm.Unauthorized ||
+		!errors.Is(err, pki.ErrPin) ||
+		!strings.Contains(err.Error(), "has been used") {
 		t.Errorf("%v", err)
 	}
+
 	if refusals.Load() != 1 || others.Load() != 0 {
 		t.Errorf("%d refusals, want 1; %d requests to another cluster, want 0", refusals.Load(), others.Load())
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+
 	_, err = Join(ctx, token, []string{agent}, csr, newcomer, func(error) { cancel() })
 	if !errors.Is(err, pki.ErrPeer) {
 		t.Errorf("joining at an agent: %v", err)
@@ -128,10 +165,12 @@ func TestSplitJoin(t *testing.T) {
 	if err != nil || got == nil || got.String() != token || strings.Join(addresses, " ") != want {
 		t.Errorf("%v %v %v", got, addresses, err)
 	}
+
 	got, _, err = SplitJoin([]string{"a"})
 	if err != nil || got != nil {
 		t.Errorf("%v %v", got, err)
 	}
+
 	for _, words := range [][]string{
 		{token, token}, {token[:len(token)-3]}, {"http://x/y"}, {"user@host:1"}, {":7443"}, {"host:"}, {"a b"},
 	} {

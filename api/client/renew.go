@@ -24,6 +24,7 @@ func (d *Door) Renew(ctx context.Context, csr []byte) (cert, ca []byte, err erro
 		Certificate []byte `cbor:"certificate"`
 		CA          []byte `cbor:"ca"`
 	}
+
 	by := func(l *line) *http.Client { return l.http }
 	if !d.identity.Valid(time.Now()) {
 		by = func(l *line) *http.Client {
@@ -32,8 +33,10 @@ func (d *Door) Renew(ctx context.Context, csr []byte) (cert, ca []byte, err erro
 			return once
 		}
 	}
+
 	if err := d.ask(ctx, doorReport, renewal, request, &answer, by); err != nil {
 		return nil, nil, err
 	}
+
 	return answer.Certificate, answer.CA, nil
 }

@@ -30,11 +30,13 @@ func TestReleasedGoAPIIsKept(t *testing.T) {
 		}
 		return
 	}
+
 	released.Each(t, func(t *testing.T, version released.Version) {
 		before := strings.Split(strings.TrimSpace(version.GoSurface(t)), "\n")
 		if len(before) < 4000 {
 			t.Fatalf("the released surface has only %d names", len(before))
 		}
+
 		for _, loss := range lostNames(before, now) {
 			t.Error(loss)
 		}
@@ -55,11 +57,13 @@ func lostNames(before, now []string) (losses []string) {
 	for _, name := range now {
 		have[withoutSubpackages(name)] = true
 	}
+
 	for _, name := range before {
 		if !have[withoutSubpackages(name)] {
 			losses = append(losses, "lost or changed: "+name)
 		}
 	}
+
 	return losses
 }
 
@@ -83,12 +87,23 @@ type surfaceReader struct {
 // packages of this module that they mention.
 func goSurface(t *testing.T, root ...string) []string {
 	t.Helper()
-	r := &surfaceReader{t: t, root: filepath.Join(root...), fset: token.NewFileSet(), lines: map[string]bool{}, files: map[string][]*ast.File{}, seen: map[string]bool{}, old: map[string]string{}, moved: map[string]*ast.SelectorExpr{}}
+	r := &surfaceReader{
+		t:     t,
+		root:  filepath.Join(root...),
+		fset:  token.NewFileSet(),
+		lines: map[string]bool{},
+		files: map[string][]*ast.File{},
+		seen:  map[string]bool{},
+		old:   map[string]string{},
+		moved: map[string]*ast.SelectorExpr{},
+	}
+
 	for _, file := range r.parse("client", "api/client") {
 		for _, d := range file.Decls {
 			r.add("client", d, "")
 		}
 	}
+
 	return slices.Sorted(maps.Keys(r.lines))
 }
 
@@ -100,6 +115,7 @@ func (r *surfaceReader) parse(name, dir string) []*ast.File {
 	if err != nil {
 		r.t.Fatal(err)
 	}
+
 	for _, path := range paths {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
@@ -108,8 +124,10 @@ func (r *surfaceReader) parse(name, dir string) []*ast.File {
 		if err != nil {
 			r.t.Fatal(err)
 		}
+
 		r.files[name] = append(r.files[name], file)
 	}
+
 	for _, file := range r.files[name] {
 		ast.Inspect(file, func(n ast.Node) bool {
 			s, ok := n.(*ast.TypeSpec)
@@ -121,17 +139,21 @@ func (r *surfaceReader) parse(name, dir string) []*ast.File {
 					r.moved[name+"."+s.Name.Name] = of
 				}
 			}
+
 			return true
 		})
 	}
+
 	for alias, of := range r.moved {
 		if old, ok := r.old[alias]; ok {
 			r.old[fmt.Sprint(of.X)+"."+of.Sel.Name] = old
 		}
 	}
+
 	for _, file := range r.files[name] {
 		r.restoreNames(name, file)
 	}
+
 	return r.files[name]
 }
 
@@ -147,6 +169,7 @@ func (r *surfaceReader) restoreNames(pkg string, file *ast.File) {
 				n.Name = old
 			}
 		}
+
 		return true
 	})
 }
@@ -199,6 +222,7 @@ func (r *surfaceReader) addType(pkg, name string, of ast.Expr) {
 		r.line(pkg, name, of)
 		return
 	}
+
 	r.lines[pkg+"."+name] = true
 	for _, member := range members.List {
 		for _, n := range member.Names {
@@ -206,6 +230,7 @@ func (r *surfaceReader) addType(pkg, name string, of ast.Expr) {
 				r.line(pkg, name+"."+n.Name, member.Type)
 			}
 		}
+
 		if len(member.Names) == 0 {
 			r.line(pkg, name+" has", member.Type)
 		}
@@ -218,6 +243,7 @@ func (r *surfaceReader) line(pkg, name string, of ast.Node) {
 	if err := printer.Fprint(&text, r.fset, of); err != nil {
 		r.t.Fatal(err)
 	}
+
 	r.lines[pkg+"."+name+" "+strings.Join(strings.Fields(text.String()), " ")] = true
 	ast.Inspect(of, func(n ast.Node) bool {
 		switch n := n.(type) {
@@ -231,13 +257,25 @@ func (r *surfaceReader) line(pkg, name string, of ast.Node) {
 				r.follow(pkg, n.Name)
 			}
 		}
+
 		return true
 	})
 }
 
 // sources are the packages of this module whose types api/client exposes.
-var sources = map[string]string{"fsm": "fsm", "table": "fsm/table", "errcode": "fsm/errcode", "options": "fsm/options", "remote": "fsm/remote",
-	"grant": "fsm/grant", "grid": "fsm/grid", "catalog": "fsm/catalog", "run": "fsm/run", "order": "fsm/order", "pki": "pki"}
+var sources = map[string]string{
+	"fsm":     "fsm",
+	"table":   "fsm/table",
+	"errcode": "fsm/errcode",
+	"options": "fsm/options",
+	"remote":  "fsm/remote",
+	"grant":   "fsm/grant",
+	"grid":    "fsm/grid",
+	"catalog": "fsm/catalog",
+	"run":     "fsm/run",
+	"order":   "fsm/order",
+	"pki":     "pki",
+}
 
 // addAlias lists a type of another package under the name of its alias.
 func (r *surfaceReader) addAlias(pkg string, s *ast.TypeSpec) bool {
@@ -248,15 +286,18 @@ func (r *surfaceReader) addAlias(pkg string, s *ast.TypeSpec) bool {
 	if !ok || !s.Assign.IsValid() {
 		return false
 	}
+
 	from, ok := of.X.(*ast.Ident)
 	if !ok || sources[from.Name] == "" {
 		return false
 	}
+
 	for _, file := range r.parse(from.Name, sources[from.Name]) {
 		for _, d := range file.Decls {
 			r.add(pkg, d, s.Name.Name)
 		}
 	}
+
 	return true
 }
 
@@ -266,6 +307,7 @@ func (r *surfaceReader) follow(pkg, name string) {
 	if !ours || r.seen[pkg+"."+name] {
 		return
 	}
+
 	r.seen[pkg+"."+name] = true
 	for _, file := range r.parse(pkg, dir) {
 		for _, d := range file.Decls {
@@ -285,5 +327,6 @@ func receiverName(f *ast.FuncDecl) string {
 	if name, ok := of.(*ast.Ident); ok {
 		return name.Name
 	}
+
 	return ""
 }

@@ -60,9 +60,24 @@ func certificateTable(v *fsm.View) fsm.Table[grid.Certificate] { return v.Certif
 func certificateMeta(c *grid.Certificate) *fsm.Meta            { return &c.Meta }
 
 func showCertificate(a *rest.API, v *fsm.View, c *grid.Certificate) Certificate {
-	out := Certificate{Meta: rest.MetaOf(&c.Meta), Kind: certificateKind(c), Node: naming.Node(v, c.Node), Roles: model.List(c.Roles), NotBefore: c.NotBefore.Time(),
-		NotAfter: c.NotAfter.Time(), RevokedAt: model.Moment(c.RevokedAt), Current: isCurrent(v, c), PEM: string(c.PEM),
-		Fingerprint: c.Fingerprint, Imported: c.Imported, Directory: c.Directory, RenewAt: model.Moment(c.RenewAt()), InstalledAt: model.Moment(c.InstalledAt), Error: c.Error}
+	out := Certificate{
+		Meta:        rest.MetaOf(&c.Meta),
+		Kind:        certificateKind(c),
+		Node:        naming.Node(v, c.Node),
+		Roles:       model.List(c.Roles),
+		NotBefore:   c.NotBefore.Time(),
+		NotAfter:    c.NotAfter.Time(),
+		RevokedAt:   model.Moment(c.RevokedAt),
+		Current:     isCurrent(v, c),
+		PEM:         string(c.PEM),
+		Fingerprint: c.Fingerprint,
+		Imported:    c.Imported,
+		Directory:   c.Directory,
+		RenewAt:     model.Moment(c.RenewAt()),
+		InstalledAt: model.Moment(c.InstalledAt),
+		Error:       c.Error,
+	}
+
 	out.Warning = httpscert.Warning(v, c)
 
 	switch {
@@ -79,6 +94,7 @@ func showCertificate(a *rest.API, v *fsm.View, c *grid.Certificate) Certificate 
 	default:
 		out.Status = "active"
 	}
+
 	return out
 }
 
@@ -95,6 +111,7 @@ func isCurrent(v *fsm.View, c *grid.Certificate) bool {
 		h, err := v.CertificateTarget(c.Node)
 		return err == nil && h.Pair().Certificate == c.ID
 	}
+
 	n, ok := v.Nodes.Get(c.Node)
 	return ok && n.Certificate == c.ID
 }
@@ -102,15 +119,26 @@ func isCurrent(v *fsm.View, c *grid.Certificate) bool {
 // CertificateNoun defines certificates.
 func CertificateNoun() rest.Noun[grid.Certificate, Certificate] {
 	return rest.Noun[grid.Certificate, Certificate]{
-		Name: "certificates", Right: access.CertificatesRead, OperationID: "listCertificates", Summary: "List certificates", Streams: true,
-		Table: certificateTable,
-		Meta:  certificateMeta,
-		Show:  showCertificate,
-		Sort:  "not_after",
+		Name:        "certificates",
+		Right:       access.CertificatesRead,
+		OperationID: "listCertificates",
+		Summary:     "List certificates",
+		Streams:     true,
+		Table:       certificateTable,
+		Meta:        certificateMeta,
+		Show:        showCertificate,
+		Sort:        "not_after",
 		Filters: []listing.Filter[grid.Certificate]{
 			rest.ByNode("node", func(c *grid.Certificate, key string) bool { return c.Node == key }),
-			{Name: "kind", Summary: "Purpose of the certificate", Known: []string{"member", "https"}, Has: func(c *grid.Certificate, key string) bool { return certificateKind(c) == key }},
-			listing.YesNo("revoked", "Only revoked certificates, or only the others", func(c *grid.Certificate) bool { return c.RevokedAt != 0 }),
+			{
+				Name:    "kind",
+				Summary: "Purpose of the certificate",
+				Known:   []string{"member", "https"},
+				Has:     func(c *grid.Certificate, key string) bool { return certificateKind(c) == key },
+			},
+			listing.YesNo("revoked", "Only revoked certificates, or only the others", func(c *grid.Certificate) bool {
+				return c.RevokedAt != 0
+			}),
 		},
 		Orders: []listing.Order[grid.Certificate]{
 			listing.ByTime("not_after", "not_after", func(c *grid.Certificate) fsm.Time { return c.NotAfter }),
@@ -124,10 +152,16 @@ func CertificateNoun() rest.Noun[grid.Certificate, Certificate] {
 			return func(c *grid.Certificate) bool { return nodes[c.Node] }
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/certificates", access.CertificatesWrite, "createCertificate", "Issue or upload an HTTPS certificate for a SEP sesam server or a manager", rest.Create("/v1/certificates/", createPair)),
-			rest.Get("/v1/certificates/{certificate}", access.CertificatesRead, "getCertificate", "Get a certificate", rest.Handle(getCertificate)),
-			rest.Post("/v1/certificates/{certificate}/rotate", access.CertificatesWrite, "rotateCertificate", "Replace an HTTPS certificate issued by the cluster's CA", rest.CreateNoBody("/v1/certificates/", rotateCertificate)),
-			rest.Post("/v1/certificates/{certificate}/revoke", access.CertificatesWrite, "revokeCertificate", "Revoke a certificate", rest.Handle(revokeCertificate)),
+			rest.Post("/v1/certificates", access.CertificatesWrite, "createCertificate",
+				"Issue or upload an HTTPS certificate for a SEP sesam server or a manager",
+				rest.Create("/v1/certificates/", createPair)),
+			rest.Get("/v1/certificates/{certificate}", access.CertificatesRead, "getCertificate",
+				"Get a certificate", rest.Handle(getCertificate)),
+			rest.Post("/v1/certificates/{certificate}/rotate", access.CertificatesWrite,
+				"rotateCertificate", "Replace an HTTPS certificate issued by the cluster's CA",
+				rest.CreateNoBody("/v1/certificates/", rotateCertificate)),
+			rest.Post("/v1/certificates/{certificate}/revoke", access.CertificatesWrite,
+				"revokeCertificate", "Revoke a certificate", rest.Handle(revokeCertificate)),
 			rest.Get("/v1/ca", rest.Anyone, "getCA", "Get the cluster's CA certificate", rest.Handle(getCA)),
 		},
 	}
@@ -146,6 +180,7 @@ func revokeCertificate(c *rest.Call) (Certificate, error) {
 	if err != nil {
 		return Certificate{}, err
 	}
+
 	cmd := &certcmd.RevokeCertificate{ID: row.ID}
 	if err := c.CheckMajority(cmd); err != nil {
 		return Certificate{}, err
@@ -153,6 +188,7 @@ func revokeCertificate(c *rest.Call) (Certificate, error) {
 	if row, err = rest.ApplyAndGet(c, cmd, "certificate", certificateTable); err != nil {
 		return Certificate{}, err
 	}
+
 	return showCertificate(c.API, c.View, row), nil
 }
 
@@ -165,10 +201,12 @@ func createPair(c *rest.Call, in *PairInput) (Certificate, error) {
 	if err != nil {
 		return Certificate{}, err
 	}
+
 	row := grid.Certificate{Meta: fsm.Meta{ID: pki.NewID()}, Node: h.Node.ID}
 	switch {
 	case (in.Certificate == "") != (in.Key == ""):
-		return Certificate{}, rest.Invalid("key", "your own certificate needs its private key; omit both to have the cluster's CA issue one")
+		return Certificate{}, rest.Invalid("key",
+			"your own certificate needs its private key; omit both to have the cluster's CA issue one")
 	case in.Certificate == "":
 		err = c.HTTPSIssuer.Issue(c.View, &row, append([]string{httpscert.Host(h)}, in.Hosts...))
 	case len(in.Hosts) > 0:
@@ -177,9 +215,11 @@ func createPair(c *rest.Call, in *PairInput) (Certificate, error) {
 		row.Imported = true
 		err = c.HTTPSIssuer.Import(&row, in.Certificate, in.Key, h)
 	}
+
 	if err != nil {
 		return Certificate{}, err
 	}
+
 	return installPair(c, row)
 }
 
@@ -191,29 +231,38 @@ func rotateCertificate(c *rest.Call) (Certificate, error) {
 	case err != nil:
 		return Certificate{}, err
 	case old.Kind != grid.HTTPSCertificate:
-		return Certificate{}, fsm.Errorf(fsm.Conflict, "node %s renews its own certificate automatically; to block the node, revoke the certificate", naming.Node(c.View, old.Node))
+		return Certificate{}, fsm.Errorf(fsm.Conflict,
+			"node %s renews its own certificate automatically; to block the node, revoke the certificate",
+			naming.Node(c.View, old.Node))
 	case old.Directory != "":
 		return Certificate{}, errShared
 	case old.Imported:
-		return Certificate{}, fsm.Errorf(fsm.Conflict, "this certificate of %s was imported and can't be rotated; import a new one, or have one issued", naming.Node(c.View, old.Node))
+		return Certificate{}, fsm.Errorf(fsm.Conflict,
+			"this certificate of %s was imported and can't be rotated; import a new one, or have one issued",
+			naming.Node(c.View, old.Node))
 	}
+
 	row := grid.Certificate{Meta: fsm.Meta{ID: pki.NewID()}, Node: old.Node}
 	if err := c.HTTPSIssuer.Next(c.View, &row, old); err != nil {
 		return Certificate{}, err
 	}
+
 	return installPair(c, row)
 }
 
 func installPair(c *rest.Call, row grid.Certificate) (Certificate, error) {
-	is, err := rest.ApplyAndGet(c, &certcmd.InstallKeyPair{Job: pki.NewID(), Certificate: row}, "certificate", certificateTable)
+	is, err := rest.ApplyAndGet(c, &certcmd.InstallKeyPair{Job: pki.NewID(), Certificate: row},
+		"certificate", certificateTable)
 	if err != nil {
 		return Certificate{}, err
 	}
+
 	return showCertificate(c.API, c.View, is), nil
 }
 
 // errShared refuses to change a certificate that the managers would replace again at once.
-var errShared = fsm.Errorf(fsm.Conflict, "the managers use a certificate from an external authority; remove https.acme from their configuration first")
+var errShared = fsm.Errorf(fsm.Conflict,
+	"the managers use a certificate from an external authority; remove https.acme from their configuration first")
 
 // holderNamed returns the SEP sesam server or manager with that id or name.
 func holderNamed(c *rest.Call, ref string) (sesamstate.CertificateTarget, error) {
@@ -221,6 +270,7 @@ func holderNamed(c *rest.Call, ref string) (sesamstate.CertificateTarget, error)
 	if !ok {
 		return sesamstate.CertificateTarget{}, rest.Invalid("node", "no node %q", ref)
 	}
+
 	h, err := c.View.CertificateTarget(n.ID)
 	switch {
 	case err != nil:
@@ -228,6 +278,7 @@ func holderNamed(c *rest.Call, ref string) (sesamstate.CertificateTarget, error)
 	case h.Server == nil && c.ACME:
 		return h, errShared
 	}
+
 	return h, nil
 }
 
@@ -236,11 +287,17 @@ func getCA(c *rest.Call) (CA, error) {
 	if bundle == nil {
 		return CA{}, fsm.Errorf(fsm.Unavailable, "the cluster is not initialised yet; try again later")
 	}
+
 	pin, err := pki.Pin(bundle)
 	if err != nil {
 		return CA{}, err
 	}
-	return CA{Cluster: string(c.View.Setting(fsm.ClusterID)), PEM: string(bundle), Pin: pin}, nil
+
+	return CA{
+		Cluster: string(c.View.Setting(fsm.ClusterID)),
+		PEM:     string(bundle),
+		Pin:     pin,
+	}, nil
 }
 
 // RenewPair completes the command that renews an HTTPS certificate; see [httpscert.Issuer.Renew].

@@ -52,12 +52,17 @@ func (ClusterArea) Topics() []rest.Topic {
 func (ClusterArea) Operations() []rest.Route {
 	return []rest.Route{
 		rest.Get("/v1/cluster", access.ClusterRead, "getCluster", "Get the cluster status", rest.Handle(getCluster)),
-		rest.Post("/v1/cluster/transfer-leadership", access.ClusterWrite, "transferLeadership", "Transfer leadership to another manager", rest.HandleOptionalJSON(transferLeadership)),
-		rest.Delete("/v1/cluster/members/{member}", access.ClusterWrite, "removeMember", "Remove a manager from the cluster", rest.NoContent(removeMember)),
-		rest.Get("/v1/cluster/snapshot", access.ClusterWrite, "saveSnapshot", "Download a snapshot of the cluster state", rest.Raw(rest.BinaryType, saveSnapshot)).Streaming(),
-		rest.Post("/v1/cluster/snapshot", access.ClusterWrite, "restoreSnapshot", "Replace the cluster state with a snapshot", rest.Raw("", restoreSnapshot)).Streaming(),
+		rest.Post("/v1/cluster/transfer-leadership", access.ClusterWrite, "transferLeadership",
+			"Transfer leadership to another manager", rest.HandleOptionalJSON(transferLeadership)),
+		rest.Delete("/v1/cluster/members/{member}", access.ClusterWrite, "removeMember",
+			"Remove a manager from the cluster", rest.NoContent(removeMember)),
+		rest.Get("/v1/cluster/snapshot", access.ClusterWrite, "saveSnapshot",
+			"Download a snapshot of the cluster state", rest.Raw(rest.BinaryType, saveSnapshot)).Streaming(),
+		rest.Post("/v1/cluster/snapshot", access.ClusterWrite, "restoreSnapshot",
+			"Replace the cluster state with a snapshot", rest.Raw("", restoreSnapshot)).Streaming(),
 		rest.Get("/v1/cluster/gossip", access.ClusterWrite, "getGossip", "Get the gossip key", rest.Handle(getGossip)),
-		rest.Post("/v1/cluster/gossip/rotate", access.ClusterWrite, "rotateGossip", "Rotate the gossip key", rest.Handle(rotateGossip)),
+		rest.Post("/v1/cluster/gossip/rotate", access.ClusterWrite, "rotateGossip",
+			"Rotate the gossip key", rest.Handle(rotateGossip)),
 	}
 }
 
@@ -66,10 +71,22 @@ const clusterTopic = "cluster"
 
 func clusterState(a *rest.API, v *fsm.View) ClusterState {
 	s := a.Cluster.Status()
-	return ClusterState{ID: string(v.Setting(fsm.ClusterID)), Leader: s.LeaderName, LeaderAddress: s.LeaderAPI, Term: s.Term,
-		Members: model.List(s.Members), FailureTolerance: s.FailureTolerance, CommitIndex: s.CommitIndex, AppliedIndex: s.AppliedIndex,
-		LastContact: s.LastContact.Round(time.Millisecond).String(), Digest: v.Digest(), DigestIndex: v.Index,
-		ServedBy: a.Name, Version: a.Version, FormatVersion: v.Version()}
+	return ClusterState{
+		ID:               string(v.Setting(fsm.ClusterID)),
+		Leader:           s.LeaderName,
+		LeaderAddress:    s.LeaderAPI,
+		Term:             s.Term,
+		Members:          model.List(s.Members),
+		FailureTolerance: s.FailureTolerance,
+		CommitIndex:      s.CommitIndex,
+		AppliedIndex:     s.AppliedIndex,
+		LastContact:      s.LastContact.Round(time.Millisecond).String(),
+		Digest:           v.Digest(),
+		DigestIndex:      v.Index,
+		ServedBy:         a.Name,
+		Version:          a.Version,
+		FormatVersion:    v.Version(),
+	}
 }
 
 func getCluster(c *rest.Call) (ClusterState, error) { return clusterState(c.API, c.View), nil }
@@ -81,6 +98,7 @@ func memberNamed(c *rest.Call, ref string) (backend.Member, error) {
 	if i < 0 {
 		return backend.Member{}, fsm.Errorf(fsm.NotFound, "the cluster has no manager %q", ref)
 	}
+
 	return members[i], nil
 }
 
@@ -93,12 +111,14 @@ func transferLeadership(c *rest.Call, in *LeaderInput) (ClusterState, error) {
 		}
 		to = m.ID
 	}
+
 	if err := c.Cluster.TransferLeadership(c.Context(), to); err != nil {
 		return ClusterState{}, err
 	}
 	if _, err := c.Apply(&clustercmd.TransferLeadership{To: to}); err != nil {
 		return ClusterState{}, unrecorded(err, "leadership was transferred")
 	}
+
 	return clusterState(c.API, c.View), nil
 }
 
@@ -113,6 +133,7 @@ func removeMember(c *rest.Call) error {
 	if _, err := c.Apply(&clustercmd.RemoveMember{ID: m.ID}); err != nil {
 		return unrecorded(err, "the manager was removed from the cluster")
 	}
+
 	return nil
 }
 
@@ -131,18 +152,22 @@ func saveSnapshot(c *rest.Call) error {
 		c.Gin.Writer.Header().Set(rest.LeaderHeader, "")
 		r, err = written(c.View), nil
 	}
+
 	if err != nil {
 		return err
 	}
 	defer r.Close()
+
 	name := "bcm-" + strconv.FormatUint(c.View.Index, 10) + ".snapshot"
 	c.Gin.Header("Content-Disposition", `attachment; filename="`+name+`"`)
 	c.Gin.Header("Content-Type", "application/octet-stream")
 	c.Gin.Status(http.StatusOK)
+
 	if _, err := io.Copy(c.Gin.Writer, r); err != nil {
 		c.Logger.Warn("sending a snapshot broke off", "error", err)
 		panic(http.ErrAbortHandler)
 	}
+
 	return nil
 }
 
@@ -170,6 +195,7 @@ func restoreSnapshot(c *rest.Call) error {
 	if _, err := c.ApplyAs("restore", &clustercmd.RestoreSnapshot{User: c.User.Name}); err != nil {
 		return unrecorded(err, "the cluster state was replaced")
 	}
+
 	c.Gin.Status(http.StatusNoContent)
 	c.Gin.Writer.WriteHeaderNow()
 	return nil
@@ -188,8 +214,14 @@ func getGossip(c *rest.Call) (GossipState, error) {
 	if err != nil {
 		return GossipState{}, err
 	}
+
 	ring := c.View.GossipRing()
-	return GossipState{Cluster: string(c.View.Setting(fsm.ClusterID)), Key: key, Changing: ring.Changing(), Version: ring.Version}, nil
+	return GossipState{
+		Cluster:  string(c.View.Setting(fsm.ClusterID)),
+		Key:      key,
+		Changing: ring.Changing(),
+		Version:  ring.Version,
+	}, nil
 }
 
 // rotateGossip starts the change to a new key.
@@ -220,10 +252,12 @@ func NextGossip(a *rest.API, v *fsm.View) *clustercmd.RotateGossip {
 		id := pki.NewID()
 		return fsm.GossipKey{ID: id, Sealed: pki.Seal(a.Key, "gossip/"+id, key)}
 	}
+
 	next := pki.NewSecret()
 	cmd := &clustercmd.RotateGossip{Key: seal(next[:])}
 	if len(v.GossipRing().Keys) == 0 {
 		cmd.Old = seal(a.Cluster.GossipKey())
 	}
+
 	return cmd
 }

@@ -9,7 +9,8 @@ import (
 // DocumentArea defines the documentation of the API.
 func DocumentArea() rest.Area {
 	return rest.Area{
-		rest.Get("/openapi.json", rest.Anyone, "openapi", "Get the OpenAPI document", rest.Raw("application/openapi+json", sendDocument)),
+		rest.Get("/openapi.json", rest.Anyone, "openapi", "Get the OpenAPI document",
+			rest.Raw("application/openapi+json", sendDocument)),
 		rest.Get("/docs", rest.Anyone, "docs", "Show the API documentation", rest.Raw("text/html", sendPage)),
 	}
 }
@@ -19,6 +20,7 @@ func sendDocument(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+
 	c.Gin.Data(http.StatusOK, "application/openapi+json", data)
 	return nil
 }

@@ -52,12 +52,20 @@ const resultOK = "ok"
 func eventMeta(e *audit.Event) *fsm.Meta { return &e.Meta }
 
 func showEvent(_ *rest.API, v *fsm.View, e *audit.Event) Event {
-	return Event{Meta: rest.MetaOf(&e.Meta), By: e.By, Actor: rest.Actor(v, e.By), Action: e.Action,
-		Object: naming.ObjectOf(e.Object.Noun, e.Object.ID, e.Object.Name), Result: resultOf(e), Detail: e.Detail, Request: e.Request}
+	return Event{
+		Meta:    rest.MetaOf(&e.Meta),
+		By:      e.By,
+		Actor:   rest.Actor(v, e.By),
+		Action:  e.Action,
+		Object:  naming.ObjectOf(e.Object.Noun, e.Object.ID, e.Object.Name),
+		Result:  resultOf(e),
+		Detail:  e.Detail,
+		Request: e.Request,
+	}
 }
 
-// loginRefusal is the action of entries about refused logins. Recording them succeeds, but for people
-// the result is that of the login.
+// loginRefusal is the action of entries about refused logins. Recording them succeeds, but for
+// people the result is that of the login.
 var loginRefusal = machine.KindOf(&clustercmd.RefuseLogins{})
 
 func resultOf(e *audit.Event) string {
@@ -67,34 +75,57 @@ func resultOf(e *audit.Event) string {
 	case e.Action == loginRefusal:
 		return string(fsm.Unauthorized)
 	}
+
 	return resultOK
 }
 
 // EventNoun defines events of the audit trail.
 func EventNoun() rest.Noun[audit.Event, Event] {
 	is := func(name, says string, of func(e *audit.Event) string) listing.Filter[audit.Event] {
-		return listing.Filter[audit.Event]{Name: name, Summary: says, Has: func(e *audit.Event, key string) bool { return of(e) == key }}
+		return listing.Filter[audit.Event]{
+			Name:    name,
+			Summary: says,
+			Has:     func(e *audit.Event, key string) bool { return of(e) == key },
+		}
 	}
+
 	return rest.Noun[audit.Event, Event]{
-		Name: "events", Right: access.EventsRead, OperationID: "listEvents", Summary: "List audit events", Streams: true,
-		Table: func(v *fsm.View) fsm.Table[audit.Event] { return v.Events },
-		Meta:  eventMeta,
-		Show:  showEvent,
-		Sort:  "-created_at",
+		Name:        "events",
+		Right:       access.EventsRead,
+		OperationID: "listEvents",
+		Summary:     "List audit events",
+		Streams:     true,
+		Table:       func(v *fsm.View) fsm.Table[audit.Event] { return v.Events },
+		Meta:        eventMeta,
+		Show:        showEvent,
+		Sort:        "-created_at",
 		Filters: []listing.Filter[audit.Event]{
 			is("by", "Author of the change, such as user:ada", func(e *audit.Event) string { return e.By }),
 			is("action", "Action, such as user.create", func(e *audit.Event) string { return e.Action }),
 			is("kind", "Kind of object, such as users", func(e *audit.Event) string { return e.Object.Noun }),
-			{Name: "object", Summary: "Id of the object", Index: "object",
-				Has: func(e *audit.Event, key string) bool { return e.Object.ID == key }},
-			{Name: "result", Summary: "ok or an error code", Known: results(),
-				Has: func(e *audit.Event, key string) bool { return resultOf(e) == key }},
-			listing.Since("from", "Only events at or after this time", func(e *audit.Event) fsm.Time { return e.CreatedAt }),
+			{
+				Name:    "object",
+				Summary: "Id of the object",
+				Index:   "object",
+				Has:     func(e *audit.Event, key string) bool { return e.Object.ID == key },
+			},
+			{
+				Name:    "result",
+				Summary: "ok or an error code",
+				Known:   results(),
+				Has:     func(e *audit.Event, key string) bool { return resultOf(e) == key },
+			},
+			listing.Since("from", "Only events at or after this time", func(e *audit.Event) fsm.Time {
+				return e.CreatedAt
+			}),
 			listing.Before("to", "Only events before this time", func(e *audit.Event) fsm.Time { return e.CreatedAt }),
 		},
 		Orders: []listing.Order[audit.Event]{
-			{Name: "created_at", Index: table.ChangedIndex, // events never change, so their index has the order of creation
-				Key: func(_ *fsm.View, e *audit.Event) string { return table.TimeKey(fsm.Time(e.Index)) }},
+			{
+				Name:  "created_at",
+				Index: table.ChangedIndex, // events never change, so their index has the order of creation
+				Key:   func(_ *fsm.View, e *audit.Event) string { return table.TimeKey(fsm.Time(e.Index)) },
+			},
 			listing.ByName("by", func(e *audit.Event) string { return e.By }),
 			listing.ByName("action", func(e *audit.Event) string { return e.Action }),
 		},
@@ -107,15 +138,20 @@ func EventNoun() rest.Noun[audit.Event, Event] {
 		},
 		Routes: []rest.Route{
 			rest.Get("/v1/events/{event}", access.EventsRead, "getEvent", "Get an audit event", rest.Handle(getEvent)),
-			rest.Get("/v1/events/verify", access.EventsRead, "verifyEvents", "Verify the integrity of the audit trail", rest.Handle(verifyEvents)),
-			rest.Get("/v1/events/reach", access.EventsRead, "getAuditReach", "Get the time range of the audit trail", rest.Handle(auditReach)),
+			rest.Get("/v1/events/verify", access.EventsRead, "verifyEvents",
+				"Verify the integrity of the audit trail", rest.Handle(verifyEvents)),
+			rest.Get("/v1/events/reach", access.EventsRead, "getAuditReach",
+				"Get the time range of the audit trail", rest.Handle(auditReach)),
 		},
 	}
 }
 
 func results() []string {
-	return append([]string{resultOK}, rest.Strings([]fsm.Code{fsm.Invalid, fsm.NotFound, fsm.Conflict, fsm.Precondition, fsm.Denied,
-		fsm.Unauthorized, fsm.Mismatch, fsm.Exhausted, fsm.Internal})...)
+	return append(
+		[]string{resultOK},
+		rest.Strings([]fsm.Code{fsm.Invalid, fsm.NotFound, fsm.Conflict, fsm.Precondition, fsm.Denied,
+			fsm.Unauthorized, fsm.Mismatch, fsm.Exhausted, fsm.Internal})...,
+	)
 }
 
 // NodeEventNoun defines the list of events that a node caused or that affected it.
@@ -125,15 +161,18 @@ func NodeEventNoun() rest.Noun[audit.Event, Event] {
 	n.OperationID = "listNodeEvents"
 	n.Summary = "List the audit events of a node"
 	n.Streams, n.Routes = false, nil
+
 	n.Within = func(c *rest.Call) ([]listing.Condition[audit.Event], error) {
 		node, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
 		if err != nil {
 			return nil, err
 		}
+
 		return listing.Only(listing.Filter[audit.Event]{Has: func(e *audit.Event, id string) bool {
 			return e.Object.ID == id || e.By == "node:"+id
 		}}, node.ID), nil
 	}
+
 	return n
 }
 
@@ -147,7 +186,11 @@ func getEvent(c *rest.Call) (Event, error) {
 
 func verifyEvents(c *rest.Call) (Verified, error) {
 	rows, broken := c.View.VerifyChain()
-	return Verified{Intact: broken == "", Events: rows, Broken: rest.NullIfEmpty(broken)}, nil
+	return Verified{
+		Intact: broken == "",
+		Events: rows,
+		Broken: rest.NullIfEmpty(broken),
+	}, nil
 }
 
 func auditReach(c *rest.Call) (AuditReach, error) {

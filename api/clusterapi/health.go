@@ -19,12 +19,20 @@ const maxSilence = 10 * time.Second
 
 // HealthArea defines what load balancers and monitors ask.
 func HealthArea() rest.Area {
-	verbose := []rest.Param{{Name: "verbose", Kind: "boolean", Summary: "List the individual checks"}}
+	verbose := []rest.Param{{
+		Name:    "verbose",
+		Kind:    "boolean",
+		Summary: "List the individual checks",
+	}}
+
 	return rest.Area{
-		rest.Get("/v1/status/leader", access.ClusterRead, "getLeader", "Get the leader's address", rest.Handle(statusLeader)),
-		rest.Get("/v1/status/peers", access.ClusterRead, "getPeers", "List the addresses of all managers", rest.Handle(statusPeers)),
+		rest.Get("/v1/status/leader", access.ClusterRead, "getLeader", "Get the leader's address",
+			rest.Handle(statusLeader)),
+		rest.Get("/v1/status/peers", access.ClusterRead, "getPeers",
+			"List the addresses of all managers", rest.Handle(statusPeers)),
 		rest.Get("/livez", rest.Anyone, "livez", "Check whether the manager is running", rest.Raw("text/plain", livez)),
-		rest.Get("/readyz", rest.Anyone, "readyz", "Check whether the manager is ready", rest.Raw("text/plain", readyz), verbose...),
+		rest.Get("/readyz", rest.Anyone, "readyz", "Check whether the manager is ready",
+			rest.Raw("text/plain", readyz), verbose...),
 		rest.Get("/metrics", access.ClusterRead, "metrics", "Get Prometheus metrics", rest.Raw("text/plain", scrape)),
 	}
 }
@@ -48,6 +56,7 @@ func ready(a *rest.API, v *fsm.View) []check {
 	s := a.Cluster.Status()
 	heard := s.LastContact >= 0 && s.LastContact <= maxSilence
 	room, full := diskOf(s.Members, a.Name)
+
 	return []check{
 		{"state", len(v.Setting(fsm.ClusterID)) > 0, fmt.Sprintf("index %d", v.Index)},
 		{"leader", s.Leader != "", fmt.Sprintf("term %d", s.Term)},
@@ -68,6 +77,7 @@ func diskOf(members []backend.Member, name string) (ok bool, says string) {
 		}
 		others = others || m.Name != name && m.Healthy
 	}
+
 	return ok || !others, says
 }
 
@@ -78,6 +88,7 @@ func readyz(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+
 	status, text := http.StatusOK, "ok\n"
 	var lines strings.Builder
 	for _, check := range ready(c.API, c.View) {
@@ -87,14 +98,17 @@ func readyz(c *rest.Call) error {
 			status = http.StatusServiceUnavailable
 			text = "not ready; ?verbose says why\n"
 		}
+
 		fmt.Fprintf(&lines, "[%s]%s %s\n", mark, check.name, check.says)
 	}
+
 	if status != http.StatusOK {
 		c.Gin.Header("Retry-After", problem.RetryAfter)
 	}
 	if verbose {
 		text = lines.String()
 	}
+
 	c.Gin.String(status, "%s", text)
 	return nil
 }

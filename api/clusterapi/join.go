@@ -69,6 +69,7 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 	if !c.Limits.Join(c.Gin.ClientIP()) {
 		return Joined{}, fsm.Errorf(fsm.Exhausted, "too many join requests from this address; try again in a moment")
 	}
+
 	token, err := pki.ParseToken(in.Token)
 	if err != nil {
 		return Joined{}, rest.Invalid("token", "%v", err)
@@ -76,29 +77,54 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 	if err := in.Node.check(token, c.Now()); err != nil {
 		return Joined{}, err
 	}
+
 	v, err := knowsToken(c, token)
 	if err != nil {
 		return Joined{}, err
 	}
+
 	lost, err := lostManager(c, v, &in.Node)
 	if err != nil {
 		return Joined{}, err
 	}
+
 	key, err := agentapi.KeyDigest([]byte(in.CSR))
 	if err != nil {
 		return Joined{}, rest.Invalid("csr", "%v", err)
 	}
-	cert, err := c.Issuer.Sign(v, []byte(in.CSR), agentapi.Subject{ID: in.Node.ID, Roles: in.Node.Roles, Hosts: agentapi.Hosts(in.Node.Roles, grid.Addresses(in.Node.Addresses))})
+
+	cert, err := c.Issuer.Sign(v, []byte(in.CSR), agentapi.Subject{
+		ID:    in.Node.ID,
+		Roles: in.Node.Roles,
+		Hosts: agentapi.Hosts(in.Node.Roles, grid.Addresses(in.Node.Addresses)),
+	})
 	if err != nil {
 		return Joined{}, err
 	}
+
 	n := in.Node
-	result, err := c.ApplyAs("join", &gridcmd.JoinNode{Token: token.ID, Secret: token.Hash(), Key: key, Certificate: cert, Replaces: lost,
-		Node: grid.NewNode{ID: n.ID, Name: n.Name, Roles: n.Roles, Site: n.Site, Labels: n.Labels,
-			Addresses: grid.Addresses(n.Addresses), Version: n.Version, Understands: n.Understands, Slots: n.Slots}})
+	result, err := c.ApplyAs("join", &gridcmd.JoinNode{
+		Token:       token.ID,
+		Secret:      token.Hash(),
+		Key:         key,
+		Certificate: cert,
+		Replaces:    lost,
+		Node: grid.NewNode{
+			ID:          n.ID,
+			Name:        n.Name,
+			Roles:       n.Roles,
+			Site:        n.Site,
+			Labels:      n.Labels,
+			Addresses:   grid.Addresses(n.Addresses),
+			Version:     n.Version,
+			Understands: n.Understands,
+			Slots:       n.Slots,
+		},
+	})
 	if err != nil {
 		return Joined{}, err
 	}
+
 	return welcome(c, result.ID)
 }
 
@@ -106,31 +132,36 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 // times that nodes report.
 const maxSkew = 5 * time.Minute
 
-// check returns an error if the token does not allow the roles, an address is invalid, or the node's
-// clock is wrong.
+// check returns an error if the token does not allow the roles, an address is invalid, or the
+// node's clock is wrong.
 func (n *JoinNode) check(token pki.Token, now time.Time) error {
 	if n.Clock != nil && n.Clock.Sub(now).Abs() > maxSkew {
-		return fsm.Errorf(fsm.Invalid, "the clock of this host shows %s, but it is %s; set it, for example with NTP, and join again",
+		return fsm.Errorf(fsm.Invalid,
+			"the clock of this host shows %s, but it is %s; set it, for example with NTP, and join again",
 			n.Clock.UTC().Format(time.DateTime), now.UTC().Format(time.DateTime))
 	}
+
 	if slices.Contains(n.Roles, grid.RoleManager) != token.Manager {
 		return fsm.Errorf(fsm.Denied, "the join token does not allow the roles %v", n.Roles)
 	}
+
 	for field, address := range map[string]string{"api": n.Addresses.API, "member": n.Addresses.Member,
 		"gossip": n.Addresses.Gossip, "storage": n.Addresses.Storage, "metrics": n.Addresses.Metrics} {
 		if address == "" {
 			continue
 		}
+
 		host, port, err := net.SplitHostPort(address)
 		if err != nil || host == "" || port == "" {
 			return rest.Invalid("node.addresses."+field, "%q is not host:port", address)
 		}
 	}
+
 	return nil
 }
 
-// knowsToken returns a view that has the token. If this manager doesn't have it yet, knowsToken waits
-// for the newest state.
+// knowsToken returns a view that has the token. If this manager doesn't have it yet, knowsToken
+// waits for the newest state.
 func knowsToken(c *rest.Call, token pki.Token) (*fsm.View, error) {
 	known := func(v *fsm.View) bool {
 		t, ok := v.Tokens.Get(token.ID)
@@ -139,12 +170,14 @@ func knowsToken(c *rest.Call, token pki.Token) (*fsm.View, error) {
 	if known(c.View) {
 		return c.View, nil
 	}
+
 	if c.Limits.Lookup(c.Gin.ClientIP()) {
 		v, err := c.LatestView(rest.LookupTimeout)
 		if err == nil && known(v) {
 			return v, nil
 		}
 	}
+
 	return nil, fsm.Errorf(fsm.Unauthorized, "this join token is not known here; make a new one: bcm token create")
 }
 
@@ -154,6 +187,7 @@ func welcome(c *rest.Call, serial string) (Joined, error) {
 	if err != nil {
 		return Joined{}, err
 	}
+
 	gossip, err := gossipKey(c.API, c.View)
 	if err != nil {
 		return Joined{}, err
@@ -161,16 +195,31 @@ func welcome(c *rest.Call, serial string) (Joined, error) {
 	if slices.Contains(cert.Roles, grid.RoleClient) {
 		gossip = nil // the agent of a client learns nothing about others
 	}
-	out := Joined{Node: cert.Node, Cluster: string(c.View.Setting(fsm.ClusterID)), Certificate: string(cert.PEM),
-		CA: string(c.View.Setting(fsm.CACertificate)), Managers: []Manager{}, GossipKey: gossip}
+
+	out := Joined{
+		Node:        cert.Node,
+		Cluster:     string(c.View.Setting(fsm.ClusterID)),
+		Certificate: string(cert.PEM),
+		CA:          string(c.View.Setting(fsm.CACertificate)),
+		Managers:    []Manager{},
+		GossipKey:   gossip,
+	}
+
 	for n := range c.View.Nodes.By("role", grid.RoleManager) {
 		if n.ID != cert.Node {
-			out.Managers = append(out.Managers, Manager{ID: n.ID, API: n.Addresses.API, Member: n.Addresses.Member, Gossip: n.Addresses.Gossip})
+			out.Managers = append(out.Managers, Manager{
+				ID:     n.ID,
+				API:    n.Addresses.API,
+				Member: n.Addresses.Member,
+				Gossip: n.Addresses.Gossip,
+			})
 		}
 	}
+
 	if slices.Contains(cert.Roles, grid.RoleManager) {
 		out.ClusterKey = c.Key[:]
 	}
+
 	return out, nil
 }
 
@@ -181,23 +230,32 @@ func lostManager(c *rest.Call, v *fsm.View, n *JoinNode) (id string, err error) 
 	if !slices.Contains(n.Roles, grid.RoleManager) {
 		return "", nil
 	}
+
 	for old := range v.Nodes.By(table.NameIndex, n.Name) {
-		inGroup := slices.ContainsFunc(c.Cluster.Status().Members, func(m backend.Member) bool { return m.ID == old.ID })
+		inGroup := slices.ContainsFunc(c.Cluster.Status().Members, func(m backend.Member) bool {
+			return m.ID == old.ID
+		})
 		switch {
 		case old.ID == n.ID:
 		case !old.Has(grid.RoleManager):
-			return "", fsm.Errorf(fsm.Conflict, "node %s already exists and is not a manager; join with another --name", old.Name)
+			return "", fsm.Errorf(fsm.Conflict, "node %s already exists and is not a manager; join with another --name",
+				old.Name)
 		case old.Up():
-			return "", fsm.Errorf(fsm.Conflict, "manager %s already exists and is %s; join with another --name", old.Name, old.Status)
+			return "", fsm.Errorf(fsm.Conflict, "manager %s already exists and is %s; join with another --name",
+				old.Name, old.Status)
 		case inGroup:
-			return "", fsm.Errorf(fsm.Conflict, "manager %s already exists and is %s; start it with its own data directory, or, if it is lost, "+
-				"remove it from the cluster and join again: bcm operator raft remove-peer %s", old.Name, old.Status, old.Name)
+			return "", fsm.Errorf(fsm.Conflict,
+				"manager %s already exists and is %s; start it with its own data directory, or, if it is lost, "+
+					"remove it from the cluster and join again: bcm operator raft remove-peer %s",
+				old.Name, old.Status, old.Name)
 		case v.Version() < 2:
-			return "", fsm.Errorf(fsm.Conflict, "manager %s already exists and is %s; remove it from the grid and join again: bcm node remove %s",
+			return "", fsm.Errorf(fsm.Conflict,
+				"manager %s already exists and is %s; remove it from the grid and join again: bcm node remove %s",
 				old.Name, old.Status, old.Name)
 		default:
 			return old.ID, nil
 		}
 	}
+
 	return "", nil
 }

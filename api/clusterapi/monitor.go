@@ -24,11 +24,32 @@ const (
 
 // MonitorArea defines the log and the profiles of a manager.
 func MonitorArea() rest.Area {
-	level := []rest.Param{{Name: "level", Kind: "string", Summary: "Lowest log level to include: trace, debug, info, warn or error; default: info"}}
-	sample := []rest.Param{{Name: "of", Kind: "string", Summary: "Profile type: " + strings.Join(profiles(), ", ")}, {Name: "for", Kind: "string", Summary: "Duration of the CPU profile, up to one minute; default: 5s"}}
+	level := []rest.Param{{
+		Name:    "level",
+		Kind:    "string",
+		Summary: "Lowest log level to include: trace, debug, info, warn or error; default: info",
+	}}
+
+	sample := []rest.Param{
+		{
+			Name:    "of",
+			Kind:    "string",
+			Summary: "Profile type: " + strings.Join(profiles(), ", "),
+		},
+		{
+			Name:    "for",
+			Kind:    "string",
+			Summary: "Duration of the CPU profile, up to one minute; default: 5s",
+		},
+	}
+
 	return rest.Area{
-		rest.Get("/v1/cluster/log", access.ClusterWrite, "followLog", "Follow the log of the responding manager", rest.Raw("text/plain", followLog), level...).Streaming(),
-		rest.Get("/v1/cluster/profile", access.ClusterWrite, "getProfile", "Download a pprof profile of the responding manager", rest.Raw(rest.BinaryType, profile), sample...).Streaming().Requires("of"),
+		rest.Get("/v1/cluster/log", access.ClusterWrite, "followLog",
+			"Follow the log of the responding manager", rest.Raw("text/plain", followLog), level...).Streaming(),
+		rest.Get("/v1/cluster/profile", access.ClusterWrite, "getProfile",
+			"Download a pprof profile of the responding manager", rest.Raw(rest.BinaryType, profile),
+			sample...).Streaming().Requires(
+			"of"),
 	}
 }
 
@@ -45,6 +66,7 @@ func (l *logLines) Write(p []byte) (int, error) {
 	default:
 		l.missed.Add(1)
 	}
+
 	return len(p), nil
 }
 
@@ -56,14 +78,17 @@ func followLog(c *rest.Call) error {
 			return rest.Invalid("level", "%q is not one of trace, debug, info, warn, error", name)
 		}
 	}
+
 	log, ok := c.Log.(hclog.InterceptLogger)
 	if !ok {
 		return fsm.Errorf(fsm.Unavailable, "this manager can't stream its log")
 	}
+
 	l := &logLines{lines: make(chan []byte, keptLines)}
 	sink := hclog.NewSinkAdapter(&hclog.LoggerOptions{Level: level, Output: l})
 	log.RegisterSink(sink)
 	defer log.DeregisterSink(sink)
+
 	c.Gin.Header("Content-Type", "text/plain; charset=utf-8")
 	c.Gin.Header("X-Accel-Buffering", "no")
 	c.Gin.Status(http.StatusOK)
@@ -72,6 +97,7 @@ func followLog(c *rest.Call) error {
 		if err := control.Flush(); err != nil {
 			return nil //nolint:nilerr // the client has disconnected
 		}
+
 		select {
 		case line := <-l.lines:
 			_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // test servers don't support deadlines
@@ -98,6 +124,7 @@ func profile(c *rest.Call) error {
 	if !slices.Contains(profiles(), kind) {
 		return rest.Invalid("of", "%q is not one of %s", kind, strings.Join(profiles(), ", "))
 	}
+
 	span := 5 * time.Second
 	if s := c.Query.Get("for"); s != "" {
 		var err error
@@ -106,6 +133,7 @@ func profile(c *rest.Call) error {
 			return rest.Invalid("for", "%q is not a duration up to %v", s, mostSample)
 		}
 	}
+
 	c.Gin.Header("Content-Type", rest.BinaryType)
 	if kind != "cpu" {
 		text := 0
@@ -113,18 +141,23 @@ func profile(c *rest.Call) error {
 			text = 1
 			c.Gin.Header("Content-Type", "text/plain; charset=utf-8")
 		}
+
 		return pprof.Lookup(kind).WriteTo(c.Gin.Writer, text)
 	}
+
 	if err := pprof.StartCPUProfile(c.Gin.Writer); err != nil {
 		return fsm.Errorf(fsm.Conflict, "another profile of this manager is already running; try again later: %v", err)
 	}
 	defer pprof.StopCPUProfile()
+
 	end := time.NewTimer(span)
 	defer end.Stop()
+
 	select {
 	case <-end.C:
 	case <-c.Context().Done():
 	case <-c.Closed:
 	}
+
 	return nil
 }

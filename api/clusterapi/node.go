@@ -77,14 +77,29 @@ func nodeID(n *grid.Node) string                 { return n.ID }
 func showNode(a *rest.API, v *fsm.View, n *grid.Node) Node {
 	mode, server := sesamapi.ShowServer(v, n.ID)
 	return Node{
-		ClusterMode: mode, Server: server, Tunnels: naming.Nodes(v, a.Cluster.Tunnels(n.ID)),
-		Meta: rest.MetaOf(&n.Meta), Name: n.Name, Roles: model.List(n.Roles), Allowed: model.List(n.Allowed),
-		Status: string(n.Status), Reason: cmp.Or(n.Reason, placement.Stuck(v, n)), Mode: string(n.Mode), Drained: v.Drained(n), Site: n.Site, Labels: model.Labels(n.Labels),
-		Address: n.Address(), Addresses: Addresses(n.Addresses), Version: n.Version, LastSeen: model.Moment(n.LastSeen),
-		Capacity: model.CapacityOf(n.Capacity), Slots: n.Slots, Parallel: n.Parallel,
-		Running:   v.Backups.Count("active", n.ID) + v.Jobs.Count("active", n.ID),
-		NotAfter:  model.Moment(n.NotAfter),
-		OldCopies: copies.OldOn(v, n.ID),
+		ClusterMode: mode,
+		Server:      server,
+		Tunnels:     naming.Nodes(v, a.Cluster.Tunnels(n.ID)),
+		Meta:        rest.MetaOf(&n.Meta),
+		Name:        n.Name,
+		Roles:       model.List(n.Roles),
+		Allowed:     model.List(n.Allowed),
+		Status:      string(n.Status),
+		Reason:      cmp.Or(n.Reason, placement.Stuck(v, n)),
+		Mode:        string(n.Mode),
+		Drained:     v.Drained(n),
+		Site:        n.Site,
+		Labels:      model.Labels(n.Labels),
+		Address:     n.Address(),
+		Addresses:   Addresses(n.Addresses),
+		Version:     n.Version,
+		LastSeen:    model.Moment(n.LastSeen),
+		Capacity:    model.CapacityOf(n.Capacity),
+		Slots:       n.Slots,
+		Parallel:    n.Parallel,
+		Running:     v.Backups.Count("active", n.ID) + v.Jobs.Count("active", n.ID),
+		NotAfter:    model.Moment(n.NotAfter),
+		OldCopies:   copies.OldOn(v, n.ID),
 	}
 }
 
@@ -94,25 +109,55 @@ func nodeStatuses() []string {
 
 // NodeNoun defines nodes.
 func NodeNoun() rest.Noun[grid.Node, Node] {
-	force := rest.Param{Name: "force", Kind: "boolean", Summary: "Remove the node even if it is online, holds the only complete copy of data, or is the only connection to a SEP sesam server"}
+	force := rest.Param{
+		Name: "force",
+		Kind: "boolean",
+		Summary: "Remove the node even if it is online, holds the only complete copy of data, " +
+			"or is the only connection to a SEP sesam server",
+	}
+
 	return rest.Noun[grid.Node, Node]{
-		Name: "nodes", Right: access.NodesRead, OperationID: "listNodes", Summary: "List nodes", Streams: true,
-		Table: nodeTable,
-		Meta:  nodeMeta,
-		Show:  showNode,
-		Sort:  "name",
+		Name:        "nodes",
+		Right:       access.NodesRead,
+		OperationID: "listNodes",
+		Summary:     "List nodes",
+		Streams:     true,
+		Table:       nodeTable,
+		Meta:        nodeMeta,
+		Show:        showNode,
+		Sort:        "name",
 		Filters: []listing.Filter[grid.Node]{
-			{Name: "status", Summary: "Observed status of the node", Known: nodeStatuses(), Index: "status",
-				Has: func(n *grid.Node, key string) bool { return string(n.Status) == key }},
-			{Name: "role", Summary: "Role of the node", Known: grid.Roles(), Index: "role",
-				Has: func(n *grid.Node, key string) bool { return n.Has(key) }},
-			{Name: "mode", Summary: "Requested mode of the node", Known: rest.Strings([]grid.NodeMode{grid.Active, grid.Draining, grid.Maintenance}),
-				Has: func(n *grid.Node, key string) bool { return string(n.Mode) == key }},
-			{Name: "site", Summary: "Site of the node", Has: func(n *grid.Node, key string) bool { return n.Site == key }},
+			{
+				Name:    "status",
+				Summary: "Observed status of the node",
+				Known:   nodeStatuses(),
+				Index:   "status",
+				Has:     func(n *grid.Node, key string) bool { return string(n.Status) == key },
+			},
+			{
+				Name:    "role",
+				Summary: "Role of the node",
+				Known:   grid.Roles(),
+				Index:   "role",
+				Has:     func(n *grid.Node, key string) bool { return n.Has(key) },
+			},
+			{
+				Name:    "mode",
+				Summary: "Requested mode of the node",
+				Known:   rest.Strings([]grid.NodeMode{grid.Active, grid.Draining, grid.Maintenance}),
+				Has:     func(n *grid.Node, key string) bool { return string(n.Mode) == key },
+			},
+			{
+				Name:    "site",
+				Summary: "Site of the node",
+				Has:     func(n *grid.Node, key string) bool { return n.Site == key },
+			},
 		},
 		Orders: []listing.Order[grid.Node]{
 			listing.ByName("name", func(n *grid.Node) string { return n.Name }),
-			listing.ByNumber("status", func(n *grid.Node) int64 { return rest.Severity(stats.NodeStatuses(), n.Status) }),
+			listing.ByNumber("status", func(n *grid.Node) int64 {
+				return rest.Severity(stats.NodeStatuses(), n.Status)
+			}),
 			listing.ByName("mode", func(n *grid.Node) string { return string(n.Mode) }),
 			listing.ByName("site", func(n *grid.Node) string { return n.Site }),
 			listing.ByName("address", func(n *grid.Node) string { return n.Address() }),
@@ -125,13 +170,19 @@ func NodeNoun() rest.Noun[grid.Node, Node] {
 		},
 		Routes: []rest.Route{
 			rest.Get("/v1/nodes/{node}", access.NodesRead, "getNode", "Get a node", rest.Handle(getNode)),
-			rest.Patch("/v1/nodes/{node}", access.NodesWrite, "updateNode", "Update a node", rest.HandleJSON(updateNode)),
-			rest.Delete("/v1/nodes/{node}", access.NodesWrite, "removeNode", "Remove a node permanently", rest.NoContent(removeNode), force).Approvable(),
+			rest.Patch("/v1/nodes/{node}", access.NodesWrite, "updateNode", "Update a node",
+				rest.HandleJSON(updateNode)),
+			rest.Delete("/v1/nodes/{node}", access.NodesWrite, "removeNode",
+				"Remove a node permanently", rest.NoContent(removeNode), force).Approvable(),
 			rest.Post("/v1/nodes/{node}/drain", access.NodesWrite, "drainNode", "Drain a node", rest.Handle(drainNode)),
-			rest.Post("/v1/nodes/{node}/reclaim", access.DataWrite, "reclaimNode", "Delete the old copies that a storage keeps",
+			rest.Post("/v1/nodes/{node}/reclaim", access.DataWrite, "reclaimNode",
+				"Delete the old copies that a storage keeps",
 				rest.HandleJSON(backupapi.ReclaimNode)).Approvable(),
-			rest.Get("/v1/nodes/{node}/files", access.DataWrite, "listNodeFiles", "List a folder on a node, as its agent sees it now", rest.Handle(taskapi.NodeFolder), taskapi.FolderParam()),
-			rest.Get("/v1/nodes/{node}/impact", access.DataRead, "getNodeImpact", "Show what would fail or be lost without a node", rest.Handle(nodeImpact)),
+			rest.Get("/v1/nodes/{node}/files", access.DataWrite, "listNodeFiles",
+				"List a folder on a node, as its agent sees it now", rest.Handle(taskapi.NodeFolder),
+				taskapi.FolderParam()),
+			rest.Get("/v1/nodes/{node}/impact", access.DataRead, "getNodeImpact",
+				"Show what would fail or be lost without a node", rest.Handle(nodeImpact)),
 		},
 	}
 }
@@ -155,12 +206,19 @@ func getNode(c *rest.Call) (Node, error) {
 func updateNode(c *rest.Call, in *NodeChange) (Node, error) {
 	if in.any() {
 		if in.Mode != nil || in.Roles != nil || in.Site != nil || in.Labels != nil || in.Parallel != nil {
-			return Node{}, rest.Invalid("mode", "can't be changed together with the server's connection settings; send two requests")
+			return Node{}, rest.Invalid("mode",
+				"can't be changed together with the server's connection settings; send two requests")
 		}
 		return updateServer(c, &in.ServerChange)
 	}
-	return changeNode(c, &gridcmd.UpdateNode{Mode: rest.Cast[grid.NodeMode](in.Mode), Roles: (*grid.RoleNames)(in.Roles), Site: in.Site, Labels: in.Labels,
-		Parallel: in.Parallel})
+
+	return changeNode(c, &gridcmd.UpdateNode{
+		Mode:     rest.Cast[grid.NodeMode](in.Mode),
+		Roles:    (*grid.RoleNames)(in.Roles),
+		Site:     in.Site,
+		Labels:   in.Labels,
+		Parallel: in.Parallel,
+	})
 }
 
 // drainNode drains a node: it finishes its current runs and gets no new ones.
@@ -174,6 +232,7 @@ func changeNode(c *rest.Call, cmd *gridcmd.UpdateNode) (Node, error) {
 	if err != nil {
 		return Node{}, err
 	}
+
 	cmd.ID, cmd.IfIndex = id, index
 	return nodeMade(c, cmd)
 }
@@ -183,14 +242,21 @@ func removeNode(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+
 	id, index, err := rest.ChangeTarget(c, c.View.Nodes, "node", nodeID)
 	if err != nil {
 		return err
 	}
-	cmd := &gridcmd.RemoveNode{ID: id, IfIndex: index, Force: force}
+
+	cmd := &gridcmd.RemoveNode{
+		ID:      id,
+		IfIndex: index,
+		Force:   force,
+	}
 	if err := c.CheckMajority(cmd); err != nil {
 		return err
 	}
+
 	_, err = c.Apply(cmd)
 	return err
 }
@@ -218,6 +284,7 @@ func nodeImpact(c *rest.Call) (Impact, error) {
 	if err != nil {
 		return Impact{}, err
 	}
+
 	names := func(ids []string) []string {
 		names := make([]string, 0, len(ids))
 		for _, client := range rest.Visible(c, c.View.Clients, ids) {
@@ -225,20 +292,37 @@ func nodeImpact(c *rest.Call) (Impact, error) {
 		}
 		return names
 	}
+
 	i := placement.ImpactOf(c.View, n)
-	out := Impact{Node: n.Name, Clients: names(i.Clients), WithoutRunner: names(i.Stranded), Waiting: names(i.Waiting),
-		OnlyCopies: []OnlyCopies{}, Backups: []string{}, Jobs: []string{}, Servers: []string{}}
-	for _, r := range rest.Visible(c, c.View.Repositories, i.Only) {
-		out.OnlyCopies = append(out.OnlyCopies, OnlyCopies{Repository: r.Name, Clients: backupapi.ShowRepository(c, r).Clients})
+	out := Impact{
+		Node:          n.Name,
+		Clients:       names(i.Clients),
+		WithoutRunner: names(i.Stranded),
+		Waiting:       names(i.Waiting),
+		OnlyCopies:    []OnlyCopies{},
+		Backups:       []string{},
+		Jobs:          []string{},
+		Servers:       []string{},
 	}
+
+	for _, r := range rest.Visible(c, c.View.Repositories, i.Only) {
+		out.OnlyCopies = append(out.OnlyCopies, OnlyCopies{
+			Repository: r.Name,
+			Clients:    backupapi.ShowRepository(c, r).Clients,
+		})
+	}
+
 	for _, b := range rest.Visible(c, c.View.Backups, i.Backups) {
 		out.Backups = append(out.Backups, b.ID)
 	}
+
 	for _, j := range rest.Visible(c, c.View.Jobs, i.Jobs) {
 		out.Jobs = append(out.Jobs, j.ID)
 	}
+
 	for _, id := range i.Servers {
 		out.Servers = append(out.Servers, naming.Node(c.View, id))
 	}
+
 	return out, nil
 }

@@ -15,16 +15,22 @@ import (
 func OverviewArea() rest.Area {
 	return rest.Area{
 		rest.Get("/v1/stats", access.ClusterRead, "getStats", "Get the overview statistics", rest.Handle(getStats)),
-		rest.Get("/v1/protection", access.BackupsRead, "listProtection", "List how well each client is protected, worst first", taskapi.ListProtection),
+		rest.Get("/v1/protection", access.BackupsRead, "listProtection",
+			"List how well each client is protected, worst first", taskapi.ListProtection),
 		rest.Get("/v1/alerts", access.Self, "listAlerts", "List current alerts", rest.Handle(ListAlerts)),
 	}
 }
 
 func getStats(c *rest.Call) (stats.GridStats, error) {
-	in := stats.Input{View: c.View, Status: c.Cluster.Status(), Now: c.Now()}
+	in := stats.Input{
+		View:   c.View,
+		Status: c.Cluster.Status(),
+		Now:    c.Now(),
+	}
 	if c.MayBeBarred() {
 		in.Sees = c.Sees
 	}
+
 	return stats.Of(in), nil
 }
 

@@ -52,9 +52,12 @@ func (s *ServerChange) any() bool { return *s != ServerChange{} }
 // ServerArea defines what SEP sesam servers have beyond other nodes.
 func ServerArea() rest.Area {
 	return rest.Area{
-		rest.Post("/v1/nodes", access.NodesWrite, "addNode", "Add a SEP sesam server", rest.Create("/v1/nodes/", addNode)),
-		rest.Post("/v1/nodes/probe", access.NodesWrite, "probeServer", "Get the certificate that a SEP sesam server presents", rest.HandleJSON(probeServer)),
-		rest.Post("/v1/nodes/{node}/start", access.BackupsRun, "startTask", "Start a task on a SEP sesam server", rest.StartJob("/v1/jobs/", sesamapi.StartTask)),
+		rest.Post("/v1/nodes", access.NodesWrite, "addNode", "Add a SEP sesam server",
+			rest.Create("/v1/nodes/", addNode)),
+		rest.Post("/v1/nodes/probe", access.NodesWrite, "probeServer",
+			"Get the certificate that a SEP sesam server presents", rest.HandleJSON(probeServer)),
+		rest.Post("/v1/nodes/{node}/start", access.BackupsRun, "startTask",
+			"Start a task on a SEP sesam server", rest.StartJob("/v1/jobs/", sesamapi.StartTask)),
 	}
 }
 
@@ -62,20 +65,40 @@ func ServerArea() rest.Area {
 // certificate first: without a fingerprint, the error contains the one of the server.
 func addNode(c *rest.Call, in *ServerInput) (Node, error) {
 	if !slices.Equal(in.Roles, []string{grid.RoleSesam}) {
-		return Node{}, rest.Invalid("roles", "only nodes with the role %s can be added; other nodes join with a token", grid.RoleSesam)
+		return Node{}, rest.Invalid("roles", "only nodes with the role %s can be added; other nodes join with a token",
+			grid.RoleSesam)
 	}
 	if in.Fingerprint == "" {
 		return Node{}, untrusted(c, in.Address)
 	}
-	if c.Servers != nil && in.Via == "" && in.Password != "" { // a node given by via connects only to servers that it knows
-		to := fsm.ServerAccess{Name: in.Name, Address: in.Address, Account: in.User, Password: in.Password, Fingerprint: in.Fingerprint}
+
+	// a node given by via connects only to servers that it knows
+	if c.Servers != nil && in.Via == "" && in.Password != "" {
+		to := fsm.ServerAccess{
+			Name:        in.Name,
+			Address:     in.Address,
+			Account:     in.User,
+			Password:    in.Password,
+			Fingerprint: in.Fingerprint,
+		}
 		if err := c.Servers.CheckLogin(c.Context(), to); err != nil {
 			return Node{}, err
 		}
 	}
+
 	id := pki.NewID()
-	return nodeMade(c, &sesamcmd.AddServer{ID: id, Name: in.Name, Address: in.Address, Account: in.User, Password: c.Seal("server/"+id, in.Password),
-		Fingerprint: in.Fingerprint, Via: in.Via, Site: in.Site, Labels: in.Labels, PassThrough: in.PassThrough})
+	return nodeMade(c, &sesamcmd.AddServer{
+		ID:          id,
+		Name:        in.Name,
+		Address:     in.Address,
+		Account:     in.User,
+		Password:    c.Seal("server/"+id, in.Password),
+		Fingerprint: in.Fingerprint,
+		Via:         in.Via,
+		Site:        in.Site,
+		Labels:      in.Labels,
+		PassThrough: in.PassThrough,
+	})
 }
 
 // ProbeInput selects a server whose certificate is requested.
@@ -86,12 +109,15 @@ type ProbeInput struct {
 // probeServer returns the certificate of a server. It sends the server no request.
 func probeServer(c *rest.Call, in *ProbeInput) (backend.ServerCertificate, error) {
 	if c.Servers == nil {
-		return backend.ServerCertificate{}, fsm.Errorf(fsm.Unavailable, "this manager can't connect to SEP sesam servers")
+		return backend.ServerCertificate{}, fsm.Errorf(fsm.Unavailable,
+			"this manager can't connect to SEP sesam servers")
 	}
+
 	cert, err := c.Servers.Probe(c.Context(), in.Address)
 	if err != nil {
 		return backend.ServerCertificate{}, rest.Invalid("address", "%v", err)
 	}
+
 	return cert, nil
 }
 
@@ -104,7 +130,9 @@ func untrusted(c *rest.Call, address string) error {
 	if err != nil {
 		return err
 	}
-	return rest.Invalid("fingerprint", "the server presents a certificate for %s, issued by %s, that expires at %s; to trust it, send fingerprint %s",
+
+	return rest.Invalid("fingerprint",
+		"the server presents a certificate for %s, issued by %s, that expires at %s; to trust it, send fingerprint %s",
 		cert.Subject, cert.Issuer, cert.NotAfter.UTC().Format(time.RFC3339), cert.Fingerprint)
 }
 
@@ -113,15 +141,30 @@ func updateServer(c *rest.Call, in *ServerChange) (Node, error) {
 	if err != nil {
 		return Node{}, err
 	}
-	cmd := &sesamcmd.UpdateServer{ID: id, IfIndex: index, Address: in.Address, Account: in.User, Fingerprint: in.Fingerprint, Via: in.Via,
-		Mode: rest.Cast[sesamstate.ClusterMode](in.ClusterMode), Policy: rest.Cast[sesamstate.DriftPolicy](in.DriftPolicy), PassThrough: in.PassThrough,
-		TakeOver: in.TakeOver != nil && *in.TakeOver, SNI: in.SNI, Entrances: sesamapi.EntrancesOf(in.Entrances)}
+
+	cmd := &sesamcmd.UpdateServer{
+		ID:          id,
+		IfIndex:     index,
+		Address:     in.Address,
+		Account:     in.User,
+		Fingerprint: in.Fingerprint,
+		Via:         in.Via,
+		Mode:        rest.Cast[sesamstate.ClusterMode](in.ClusterMode),
+		Policy:      rest.Cast[sesamstate.DriftPolicy](in.DriftPolicy),
+		PassThrough: in.PassThrough,
+		TakeOver:    in.TakeOver != nil && *in.TakeOver,
+		SNI:         in.SNI,
+		Entrances:   sesamapi.EntrancesOf(in.Entrances),
+	}
+
 	if in.Password != nil {
 		sealed := c.Seal("server/"+id, *in.Password)
 		cmd.Password = &sealed
 	}
+
 	if cmd.Accounts, err = sesamapi.Accounts(c, id, in.Accounts); err != nil {
 		return Node{}, err
 	}
+
 	return nodeMade(c, cmd)
 }

@@ -78,16 +78,24 @@ type AuditChange struct {
 // SettingArea defines the settings of the cluster.
 func SettingArea() rest.Area {
 	return rest.Area{
-		rest.Get("/v1/settings", access.ClusterRead, "getSettings", "Get the cluster settings", rest.Handle(getSettings)),
-		rest.Patch("/v1/settings", access.ClusterWrite, "changeSettings", "Update the cluster settings", rest.HandleJSON(changeSettings)).Approvable(),
+		rest.Get("/v1/settings", access.ClusterRead, "getSettings", "Get the cluster settings",
+			rest.Handle(getSettings)),
+		rest.Patch("/v1/settings", access.ClusterWrite, "changeSettings",
+			"Update the cluster settings", rest.HandleJSON(changeSettings)).Approvable(),
 	}
 }
 
 func showSettings(v *fsm.View) Settings {
 	u := v.Maintenance()
 	return Settings{
-		Maintenance: MaintenanceSettings{PruneEvery: u.PruneEvery.String(), VerifyEvery: u.VerifyEvery.String(),
-			VerifyPercent: u.VerifyPercent, DrillEvery: u.DrillEvery.String(), DrillFiles: u.DrillFiles, ScrubEvery: u.ScrubEvery.String()},
+		Maintenance: MaintenanceSettings{
+			PruneEvery:    u.PruneEvery.String(),
+			VerifyEvery:   u.VerifyEvery.String(),
+			VerifyPercent: u.VerifyPercent,
+			DrillEvery:    u.DrillEvery.String(),
+			DrillFiles:    u.DrillFiles,
+			ScrubEvery:    u.ScrubEvery.String(),
+		},
 		Approval: ApprovalSettings{Required: v.ApprovalRule().Required},
 		Renewal:  RenewalSettings{Percent: v.RenewalRule().Percent},
 		Audit:    AuditSettings{Keep: v.AuditRule().Keep.String()},
@@ -106,25 +114,48 @@ func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
 			text *string
 			to   **time.Duration
 		}{
-			{name: "prune_every", text: m.PruneEvery, to: &cmd.Upkeep.PruneEvery}, {name: "verify_every", text: m.VerifyEvery, to: &cmd.Upkeep.VerifyEvery},
-			{name: "drill_every", text: m.DrillEvery, to: &cmd.Upkeep.DrillEvery}, {name: "scrub_every", text: m.ScrubEvery, to: &cmd.Upkeep.ScrubEvery},
+			{
+				name: "prune_every",
+				text: m.PruneEvery,
+				to:   &cmd.Upkeep.PruneEvery,
+			},
+			{
+				name: "verify_every",
+				text: m.VerifyEvery,
+				to:   &cmd.Upkeep.VerifyEvery,
+			},
+			{
+				name: "drill_every",
+				text: m.DrillEvery,
+				to:   &cmd.Upkeep.DrillEvery,
+			},
+			{
+				name: "scrub_every",
+				text: m.ScrubEvery,
+				to:   &cmd.Upkeep.ScrubEvery,
+			},
 		} {
 			if every.text == nil {
 				continue
 			}
+
 			d, err := time.ParseDuration(*every.text)
 			if err != nil {
-				return Settings{}, rest.Invalid("maintenance."+every.name, "%q is not a duration, such as 24h or 0", *every.text)
+				return Settings{}, rest.Invalid("maintenance."+every.name, "%q is not a duration, such as 24h or 0",
+					*every.text)
 			}
+
 			*every.to = &d
 		}
 	}
+
 	if in.Approval != nil {
 		cmd.Approval = in.Approval.Required
 	}
 	if in.Renewal != nil {
 		cmd.Renew = in.Renewal.Percent
 	}
+
 	if in.Audit != nil && in.Audit.Keep != nil {
 		d, err := time.ParseDuration(*in.Audit.Keep)
 		if err != nil {
@@ -132,8 +163,10 @@ func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
 		}
 		cmd.Audit = &d
 	}
+
 	if _, err := c.Apply(&cmd); err != nil {
 		return Settings{}, err
 	}
+
 	return showSettings(c.View), nil
 }

@@ -59,7 +59,8 @@ type StateRehearsal struct {
 	Error    string    `json:"error,omitempty"`
 }
 
-// StateCopiesChange changes how copies of the state are made and kept. Absent fields stay as they are.
+// StateCopiesChange changes how copies of the state are made and kept. Absent fields stay as they
+// are.
 type StateCopiesChange struct {
 	Key           *StateKeyInput `json:"key,omitempty" doc:"Key pair that encrypts the copies from now on"`
 	Off           bool           `json:"off,omitempty" doc:"Delete the key and make no more copies; existing copies stay"`
@@ -89,9 +90,12 @@ type RecoveryKitInput struct {
 // StateCopyArea defines what a recovery needs after the loss of all managers.
 func StateCopyArea() rest.Area {
 	return rest.Area{
-		rest.Post("/v1/cluster/recovery-kit", access.ClusterWrite, "saveRecoveryKit", "Create an encrypted recovery kit", given("bcm.kit", saveRecoveryKit)),
-		rest.Get("/v1/cluster/state-copies", access.ClusterRead, "getStateCopies", "Get the settings and status of state copies", rest.Handle(getStateCopies)),
-		rest.Patch("/v1/cluster/state-copies", access.ClusterWrite, "changeStateCopies", "Update the settings of state copies", rest.HandleJSON(changeStateCopies)),
+		rest.Post("/v1/cluster/recovery-kit", access.ClusterWrite, "saveRecoveryKit",
+			"Create an encrypted recovery kit", given("bcm.kit", saveRecoveryKit)),
+		rest.Get("/v1/cluster/state-copies", access.ClusterRead, "getStateCopies",
+			"Get the settings and status of state copies", rest.Handle(getStateCopies)),
+		rest.Patch("/v1/cluster/state-copies", access.ClusterWrite, "changeStateCopies",
+			"Update the settings of state copies", rest.HandleJSON(changeStateCopies)),
 	}
 }
 
@@ -104,25 +108,50 @@ const (
 
 func showStateCopies(v *fsm.View, now time.Time) StateCopies {
 	s := v.StateCopies()
-	out := StateCopies{Status: copiesGood, Every: s.Every.String(), KeepLast: s.KeepLast, KeepDaily: s.KeepDaily,
-		RehearseEvery: s.RehearseEvery.String(), RehearsedAt: model.Moment(s.Rehearsed), CopyError: s.Copying.Error,
-		CopyWanted: s.Copying.Wanted && s.Copying.Failures == 0, RehearsalWanted: s.Trying.Wanted && s.Trying.Failures == 0}
+	out := StateCopies{
+		Status:          copiesGood,
+		Every:           s.Every.String(),
+		KeepLast:        s.KeepLast,
+		KeepDaily:       s.KeepDaily,
+		RehearseEvery:   s.RehearseEvery.String(),
+		RehearsedAt:     model.Moment(s.Rehearsed),
+		CopyError:       s.Copying.Error,
+		CopyWanted:      s.Copying.Wanted && s.Copying.Failures == 0,
+		RehearsalWanted: s.Trying.Wanted && s.Trying.Failures == 0,
+	}
+
 	if c := s.Copy; c.Name != "" {
-		out.Newest = &StateCopy{Name: c.Name, StoredAt: c.At.Time(), Index: c.Index, Bytes: c.Bytes, Storages: []string{}}
+		out.Newest = &StateCopy{
+			Name:     c.Name,
+			StoredAt: c.At.Time(),
+			Index:    c.Index,
+			Bytes:    c.Bytes,
+			Storages: []string{},
+		}
+
 		for _, id := range c.Storages {
 			out.Newest.Storages = append(out.Newest.Storages, naming.Node(v, id))
 		}
 	}
+
 	if r := s.Rehearsal; r.At != 0 {
-		out.Rehearsal = &StateRehearsal{At: r.At.Time(), OK: r.Error == "", Copy: r.Copy, StoredAt: r.CopyAt.Time(), Error: r.Error}
+		out.Rehearsal = &StateRehearsal{
+			At:       r.At.Time(),
+			OK:       r.Error == "",
+			Copy:     r.Copy,
+			StoredAt: r.CopyAt.Time(),
+			Error:    r.Error,
+		}
 		if r.Storage != "" {
 			out.Rehearsal.Storage = naming.Node(v, r.Storage)
 		}
 	}
+
 	if s.Key == nil {
 		out.Status = copiesOff
 		return out
 	}
+
 	out.PassphraseAt = model.Moment(s.Key.Since)
 	if at, ok := s.CopyDueAt(); ok {
 		out.NextAt = model.Moment(max(at, s.Key.Since))
@@ -130,18 +159,27 @@ func showStateCopies(v *fsm.View, now time.Time) StateCopies {
 	if at, ok := s.RehearsalDueAt(); ok {
 		out.NextRehearsal = model.Moment(max(at, s.Key.Since))
 	}
+
 	if problems := alerts.StateCopies(s, now); len(problems) > 0 {
 		out.Status, out.Problem = copiesFailing, problems[0].Text
 	} else if s.Copy.At < s.Key.Since || s.Rehearsed == 0 && s.RehearseEvery != 0 {
 		out.Status = copiesWaiting
 	}
+
 	return out
 }
 
 func getStateCopies(c *rest.Call) (StateCopies, error) { return showStateCopies(c.View, c.Now()), nil }
 
 func changeStateCopies(c *rest.Call, in *StateCopiesChange) (StateCopies, error) {
-	cmd := clustercmd.ChangeStateCopies{Off: in.Off, KeepLast: in.KeepLast, KeepDaily: in.KeepDaily, Copy: in.Copy, Rehearse: in.Rehearse}
+	cmd := clustercmd.ChangeStateCopies{
+		Off:       in.Off,
+		KeepLast:  in.KeepLast,
+		KeepDaily: in.KeepDaily,
+		Copy:      in.Copy,
+		Rehearse:  in.Rehearse,
+	}
+
 	for _, every := range []struct {
 		name string
 		text *string
@@ -150,12 +188,15 @@ func changeStateCopies(c *rest.Call, in *StateCopiesChange) (StateCopies, error)
 		if every.text == nil {
 			continue
 		}
+
 		d, err := time.ParseDuration(*every.text)
 		if err != nil {
 			return StateCopies{}, rest.Invalid(every.name, "%q is not a duration, such as 1h or 0", *every.text)
 		}
+
 		*every.to = &d
 	}
+
 	if in.Key != nil {
 		lock := kit.Lock{Recipient: in.Key.Recipient, Identity: in.Key.Identity}
 		if err := lock.Check(); err != nil {
@@ -164,11 +205,18 @@ func changeStateCopies(c *rest.Call, in *StateCopiesChange) (StateCopies, error)
 		if _, err := lock.With(in.Key.Secret); err != nil {
 			return StateCopies{}, rest.Invalid("key.secret", "%v", err)
 		}
-		cmd.Key = &fsm.StateKey{Recipient: lock.Recipient, Identity: lock.Identity, Secret: pki.Seal(c.Key, fsm.StateKeyPlace, []byte(in.Key.Secret))}
+
+		cmd.Key = &fsm.StateKey{
+			Recipient: lock.Recipient,
+			Identity:  lock.Identity,
+			Secret:    pki.Seal(c.Key, fsm.StateKeyPlace, []byte(in.Key.Secret)),
+		}
 	}
+
 	if _, err := c.Apply(&cmd); err != nil {
 		return StateCopies{}, err
 	}
+
 	return showStateCopies(c.View, c.Now()), nil
 }
 
@@ -178,22 +226,27 @@ func saveRecoveryKit(c *rest.Call, in *RecoveryKitInput) (func(io.Writer) error,
 	if c.Contents == nil {
 		return nil, fsm.Errorf(fsm.Unavailable, "this manager can't create recovery kits; ask another manager")
 	}
+
 	lock := kit.Lock{Recipient: in.Recipient, Identity: in.Identity}
 	if err := lock.Check(); err != nil {
 		return nil, rest.Invalid("identity", "%v", err)
 	}
+
 	v, err := c.Cluster.View(c.Context(), fsm.Linearizable())
 	if err != nil {
 		return nil, err
 	}
+
 	contents, err := c.Contents(v)
 	if err != nil {
 		return nil, err
 	}
+
 	contents.Proof = in.Proof
 	if _, err := c.Apply(&clustercmd.SaveRecoveryKit{Index: v.Index}); err != nil {
 		return nil, err
 	}
+
 	return func(to io.Writer) error { return kit.Write(to, lock, contents, v.WriteSnapshot) }, nil
 }
 
@@ -209,10 +262,12 @@ func given[I any](name string, h func(c *rest.Call, in *I) (func(io.Writer) erro
 			if err != nil {
 				return nil, c.Refusal(err)
 			}
+
 			return &huma.StreamResponse{Body: func(out huma.Context) {
 				out.SetHeader("Content-Disposition", `attachment; filename="`+name+`"`)
 				out.SetHeader("Content-Type", rest.BinaryType)
 				out.SetStatus(http.StatusOK)
+
 				if err := write(out.BodyWriter()); err != nil {
 					c.Logger.Warn("sending a file broke off", "file", name, "error", err)
 					panic(http.ErrAbortHandler)

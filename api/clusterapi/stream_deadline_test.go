@@ -16,6 +16,7 @@ func TestStreamClearsWriteDeadline(t *testing.T) {
 	g, _ := gin.CreateTestContext(w)
 	f := &feed{Call: &rest.Call{Gin: g}}
 	f.event("ready", 7, Position{7})
+
 	if !f.flush() {
 		t.Fatal("the event could not be sent")
 	}

@@ -33,6 +33,7 @@ func Of(v *fsm.View, r *catalog.Repository, storage string) Copy {
 		out.ScrubbedAt = model.Moment(h.ScrubbedAt)
 		out.Lost = h.Lost
 		out.Differ = h.Differ
+
 		out.Extra = h.Extra
 		if h.Error != "" {
 			out.Error = &h.Error
@@ -53,6 +54,7 @@ func copyState(v *fsm.View, r *catalog.Repository, storage string) string {
 	if _, there := v.Nodes.Get(storage); !there {
 		return "gone"
 	}
+
 	switch {
 	case known && h.Lost > 0:
 		return "damaged"
@@ -61,14 +63,17 @@ func copyState(v *fsm.View, r *catalog.Repository, storage string) string {
 	case v.Complete(r, storage):
 		return "whole"
 	}
+
 	for j := range v.Jobs.By("active", storage) {
 		if j.Kind == catalog.CopyJob && j.Repository == r.ID {
 			return "copying"
 		}
 	}
+
 	if known && h.AsOf != 0 {
 		return "behind"
 	}
+
 	return "empty"
 }
 

@@ -13,6 +13,7 @@ func LostBackups(v *fsm.View, r *catalog.Repository) (lost []*catalog.Backup) {
 	if !hasLost(v, r) {
 		return nil
 	}
+
 	for c := range v.Clients.By("repository", r.ID) {
 		for b := range v.Backups.By("client", c.ID) {
 			if b.Repository == r.ID && v.Lost(b) {
@@ -20,6 +21,7 @@ func LostBackups(v *fsm.View, r *catalog.Repository) (lost []*catalog.Backup) {
 			}
 		}
 	}
+
 	slices.SortFunc(lost, func(a, b *catalog.Backup) int { return cmp.Compare(a.FinishedAt, b.FinishedAt) })
 	return lost
 }
@@ -30,5 +32,6 @@ func hasLost(v *fsm.View, r *catalog.Repository) bool {
 			return true
 		}
 	}
+
 	return false
 }

@@ -83,7 +83,11 @@ func KeptOn(v *fsm.View, storage string) (ids []string) {
 }
 
 func showOld(v *fsm.View, u *catalog.Usage) OldCopies {
-	out := OldCopies{Storage: naming.Node(v, u.Storage), Count: 1, Bytes: u.Used()}
+	out := OldCopies{
+		Storage: naming.Node(v, u.Storage),
+		Count:   1,
+		Bytes:   u.Used(),
+	}
 
 	if !u.Released(v.Epoch()) {
 		out.State, out.Reason = Kept, whyKept[u.WhyKept(v.Epoch())]

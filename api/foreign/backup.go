@@ -22,12 +22,14 @@ func Backups(v *fsm.View) iter.Seq[*catalog.Backup] {
 			if !yield(Launched(v, j)) {
 				return
 			}
+
 			if j.Snapshot != "" {
 				launched[sesamstate.RemoteObjectID(j.Server, fsm.ServerResult, j.Snapshot)] = true
 			} else if !j.Status.Ended() {
 				launched[sesamstate.RemoteObjectID(j.Server, fsm.ServerTask, j.Launch.Task)] = true
 			}
 		}
+
 		for m := range v.RemoteObjects.By("kind", string(fsm.ServerResult)) {
 			status := fsm.Status(m.State)
 			unfinished := status.Live() || status.Waits()
@@ -41,21 +43,40 @@ func Backups(v *fsm.View) iter.Seq[*catalog.Backup] {
 
 // resultBackup converts a server's result to a backup without its size and end.
 func resultBackup(v *fsm.View, m *sesamstate.RemoteObject) *catalog.Backup {
-	b := &catalog.Backup{Meta: m.Meta, Run: fsm.Run{Status: fsm.Status(m.State), Attempt: 1, Node: m.Server, StartedAt: m.At},
-		Task: m.Parent, Client: clientOfTask(v, m.Server, m.Parent), Snapshot: m.Name}
+	b := &catalog.Backup{
+		Meta: m.Meta,
+		Run: fsm.Run{
+			Status:    fsm.Status(m.State),
+			Attempt:   1,
+			Node:      m.Server,
+			StartedAt: m.At,
+		},
+		Task:     m.Parent,
+		Client:   clientOfTask(v, m.Server, m.Parent),
+		Snapshot: m.Name,
+	}
 	if m.At != 0 {
 		b.CreatedAt = m.At
 	}
 	if b.Status == fsm.Failed || b.Status == fsm.Cancelled || b.Status == Unknown {
 		b.Error = m.Facts.Comment
 	}
+
 	return b
 }
 
 // Launched converts a launch of a server's task to a backup.
 func Launched(v *fsm.View, j *catalog.Job) *catalog.Backup {
-	b := &catalog.Backup{Meta: j.Meta, Run: *RunOf(j), Task: j.Launch.Task, Client: clientOfTask(v, j.Server, j.Launch.Task), Level: j.Launch.Level,
-		Snapshot: j.Snapshot, Stats: j.Stats}
+	b := &catalog.Backup{
+		Meta:     j.Meta,
+		Run:      *RunOf(j),
+		Task:     j.Launch.Task,
+		Client:   clientOfTask(v, j.Server, j.Launch.Task),
+		Level:    j.Launch.Level,
+		Snapshot: j.Snapshot,
+		Stats:    j.Stats,
+	}
+
 	b.Node = j.Server
 	return b
 }
@@ -77,6 +98,7 @@ func RunOf(j *catalog.Job) *fsm.Run {
 	if j.Launch == nil || j.Status != fsm.Succeeded {
 		return &j.Run
 	}
+
 	run := j.Run
 	run.Error = ""
 	return &run
@@ -93,6 +115,7 @@ func clientOfTask(v *fsm.View, server, task string) string {
 	if c, ok := v.Clients.Find(m.Parent); ok {
 		return c.ID
 	}
+
 	return m.Parent
 }
 
@@ -111,9 +134,11 @@ func Backup(v *fsm.View, id string) *catalog.Backup {
 	if ok && j.Kind == catalog.LaunchJob {
 		return Launched(v, j)
 	}
+
 	m, ok := v.RemoteObjects.Get(id)
 	if ok && m.Kind == fsm.ServerResult {
 		return resultBackup(v, m)
 	}
+
 	return nil
 }

@@ -16,7 +16,10 @@ import (
 )
 
 // All returns the objects of one kind on all servers, converted to rows of the cluster.
-func All[T any](kind fsm.RemoteKind, row func(v *fsm.View, m *sesamstate.RemoteObject) *T) func(v *fsm.View) iter.Seq[*T] {
+func All[T any](
+	kind fsm.RemoteKind,
+	row func(v *fsm.View, m *sesamstate.RemoteObject) *T,
+) func(v *fsm.View) iter.Seq[*T] {
 	return func(v *fsm.View) iter.Seq[*T] {
 		return func(yield func(*T) bool) {
 			for m := range v.RemoteObjects.By("kind", string(kind)) {
@@ -36,7 +39,13 @@ func Client(_ *fsm.View, m *sesamstate.RemoteObject) *catalog.Client {
 
 // Task converts a task of a server.
 func Task(v *fsm.View, m *sesamstate.RemoteObject) *catalog.Task {
-	return &catalog.Task{Meta: m.Meta, Name: m.Name, Client: m.Parent, Schedule: nextOf(v, m), Enabled: m.Facts.Enabled}
+	return &catalog.Task{
+		Meta:     m.Meta,
+		Name:     m.Name,
+		Client:   m.Parent,
+		Schedule: nextOf(v, m),
+		Enabled:  m.Facts.Enabled,
+	}
 }
 
 // nextOf returns the schedule that starts a server's task next. On servers, a task may have
@@ -45,6 +54,7 @@ func nextOf(v *fsm.View, task *sesamstate.RemoteObject) (name string) {
 	if len(task.Schedules) == 1 {
 		return task.Schedules[0]
 	}
+
 	var soonest time.Time
 	for _, schedule := range task.Schedules {
 		var at time.Time
@@ -53,21 +63,34 @@ func nextOf(v *fsm.View, task *sesamstate.RemoteObject) (name string) {
 				at = *next
 			}
 		}
+
 		if name == "" || !at.IsZero() && (soonest.IsZero() || at.Before(soonest)) {
 			name, soonest = schedule, at
 		}
 	}
+
 	return name
 }
 
 // Schedule converts a schedule of a server.
 func Schedule(_ *fsm.View, m *sesamstate.RemoteObject) *catalog.Schedule {
-	return &catalog.Schedule{Meta: m.Meta, Name: m.Name, Enabled: m.Facts.Enabled, Calendar: m.Calendar, Zone: m.Zone}
+	return &catalog.Schedule{
+		Meta:     m.Meta,
+		Name:     m.Name,
+		Enabled:  m.Facts.Enabled,
+		Calendar: m.Calendar,
+		Zone:     m.Zone,
+	}
 }
 
 // Repository shows a server's datastore as a repository.
 func Repository(_ *fsm.View, m *sesamstate.RemoteObject) *catalog.Repository {
-	return &catalog.Repository{Meta: m.Meta, Name: m.Name, Storages: []string{m.Server}, Filled: true}
+	return &catalog.Repository{
+		Meta:     m.Meta,
+		Name:     m.Name,
+		Storages: []string{m.Server},
+		Filled:   true,
+	}
 }
 
 // User converts a user of a server. It returns nil for users that the cluster has too,
@@ -77,7 +100,15 @@ func User(v *fsm.View, m *sesamstate.RemoteObject) *access.User {
 	if known || firstSeen(v, fsm.ServerUser, m) != m.Server {
 		return nil
 	}
-	return &access.User{Meta: m.Meta, Name: m.Name, FullName: m.Facts.Comment, Groups: m.Facts.Groups, Enabled: m.Facts.Enabled, Origin: naming.Node(v, m.Server)}
+
+	return &access.User{
+		Meta:     m.Meta,
+		Name:     m.Name,
+		FullName: m.Facts.Comment,
+		Groups:   m.Facts.Groups,
+		Enabled:  m.Facts.Enabled,
+		Origin:   naming.Node(v, m.Server),
+	}
 }
 
 // Group converts a group of a server. It leaves out the same ones as [User].
@@ -86,7 +117,13 @@ func Group(v *fsm.View, m *sesamstate.RemoteObject) *access.Group {
 	if known || firstSeen(v, fsm.ServerGroup, m) != m.Server {
 		return nil
 	}
-	return &access.Group{Meta: m.Meta, Name: m.Name, Description: m.Facts.Comment, Origin: naming.Node(v, m.Server)}
+
+	return &access.Group{
+		Meta:        m.Meta,
+		Name:        m.Name,
+		Description: m.Facts.Comment,
+		Origin:      naming.Node(v, m.Server),
+	}
 }
 
 // firstSeen returns the first server, by id, that has an object of this name.
@@ -104,10 +141,12 @@ func Origins(v *fsm.View, kind fsm.RemoteKind, name string, ours bool) []string 
 	for m := range sesamsync.RemoteObjectsNamed(v.Tables, kind, name) {
 		origins = append(origins, naming.Node(v, m.Server))
 	}
+
 	slices.Sort(origins)
 	if ours {
 		origins = slices.Insert(origins, 0, access.OriginCluster)
 	}
+
 	return origins
 }
 
@@ -125,24 +164,29 @@ func FindTask(v *fsm.View, ref string) (*sesamstate.RemoteObject, error) {
 	if _, ours := v.Tasks.Find(ref); ours {
 		return nil, nil
 	}
+
 	m, ok := v.RemoteObjects.Get(ref)
 	if ok && m.Kind == fsm.ServerTask {
 		return m, nil
 	}
+
 	var found []*sesamstate.RemoteObject
 	var names []string
 	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerTask, ref) {
 		found = append(found, m)
 		names = append(names, naming.Node(v, m.Server))
 	}
+
 	switch len(found) {
 	case 0:
 		return nil, nil
 	case 1:
 		return found[0], nil
 	}
+
 	slices.Sort(names)
-	return nil, fsm.Errorf(fsm.Conflict, "the servers %s each have a task %q; use the id of the task instead", strings.Join(names, ", "), ref)
+	return nil, fsm.Errorf(fsm.Conflict, "the servers %s each have a task %q; use the id of the task instead",
+		strings.Join(names, ", "), ref)
 }
 
 // Has reports whether a server has an object of that name.

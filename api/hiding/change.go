@@ -18,9 +18,9 @@ import (
 	"bcm/fsm/sesamstate"
 )
 
-// CheckChange returns an error if a command would change or use a hidden object by way of another one,
-// or would give the user the access of somebody who is on a list. Direct changes of hidden objects
-// are refused by the state.
+// CheckChange returns an error if a command would change or use a hidden object by way of another
+// one, or would give the user the access of somebody who is on a list. Direct changes of hidden
+// objects are refused by the state.
 func (f *Filter) CheckChange(cmd fsm.Command) error {
 	if !f.HidesAnything() {
 		return nil
@@ -80,7 +80,8 @@ func (f *Filter) checkRemoval(node string) error {
 	return f.Check(n)
 }
 
-// checkList refuses to change the access list of an object that is hidden by the list of another one.
+// checkList refuses to change the access list of an object that is hidden by the list of another
+// one.
 func (f *Filter) checkList(noun, ref string) error {
 	o, err := f.view.NamedObject(noun, ref)
 	if err == nil && f.Sees(Guards{o}) {
@@ -116,10 +117,12 @@ func (f *Filter) checkSchedule(task string, schedule *string) error {
 	if schedule == nil {
 		return nil
 	}
+
 	s, ok := f.view.Schedules.Find(*schedule)
 	if !ok {
 		return nil
 	}
+
 	t, ok := f.view.Tasks.Get(task)
 	if ok && t.Schedule == s.ID {
 		return nil
@@ -159,6 +162,7 @@ func (f *Filter) checkUser(c *accesscmd.UpdateUser) error {
 			return err
 		}
 	}
+
 	if c.Password != nil {
 		return f.checkActingAs(u, "set the password of")
 	}

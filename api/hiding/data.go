@@ -18,8 +18,8 @@ func AllData(v *fsm.View, repository string) Guards {
 	return guards
 }
 
-// ReportOf returns the guards of a job's log and error, beside those of the job. The verification of a
-// whole repository reports on the files of all tasks in it.
+// ReportOf returns the guards of a job's log and error, beside those of the job. The verification
+// of a whole repository reports on the files of all tasks in it.
 func ReportOf(v *fsm.View, j *catalog.Job) Guards {
 	if j.Kind != catalog.VerifyJob || j.Backup != "" {
 		return nil
@@ -28,7 +28,8 @@ func ReportOf(v *fsm.View, j *catalog.Job) Guards {
 	return AllData(v, j.Repository)
 }
 
-// Finds reports whether a search may return a row. A search must not match a text that the user can't read.
+// Finds reports whether a search may return a row. A search must not match a text that the user
+// can't read.
 func (f *Filter) Finds(row any) bool {
 	j, ok := row.(*catalog.Job)
 	if ok && j.Error != "" {
@@ -38,8 +39,8 @@ func (f *Filter) Finds(row any) bool {
 	return f.Sees(row)
 }
 
-// CheckSnapshot returns an error if the user may not read a snapshot in the repository with an id or
-// a name. A snapshot without a backup may belong to any task of the repository.
+// CheckSnapshot returns an error if the user may not read a snapshot in the repository with an id
+// or a name. A snapshot without a backup may belong to any task of the repository.
 func (f *Filter) CheckSnapshot(repository, snapshot string) error {
 	r, ok := f.view.Repositories.Find(repository)
 	if !ok || !f.HidesAnything() {
@@ -63,6 +64,7 @@ func (f *Filter) SeesSnapshot(backup, task string) bool {
 	if b, ok := f.view.Backups.Get(backup); ok {
 		return f.Sees(b)
 	}
+
 	t, ok := f.view.Tasks.Named(task)
 
 	return !ok || f.Sees(t)

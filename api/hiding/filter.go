@@ -24,7 +24,11 @@ type Filter struct {
 
 // For returns the filter for a user.
 func For(v *fsm.View, u *access.User) *Filter {
-	return &Filter{view: v, user: u, exempt: v.ACLs.Len() == 0 || v.Access(u).Rank >= access.Unbarred}
+	return &Filter{
+		view:   v,
+		user:   u,
+		exempt: v.ACLs.Len() == 0 || v.Access(u).Rank >= access.Unbarred,
+	}
 }
 
 // Is reports whether the filter is the one for this state and user.
@@ -73,7 +77,8 @@ func (f *Filter) Check(row any) error {
 		return f.view.DeniedBy(f.user, list)
 	}
 
-	return fsm.Errorf(fsm.Denied, "user %s is not on the access list of an object that this one belongs to", f.user.Name)
+	return fsm.Errorf(fsm.Denied, "user %s is not on the access list of an object that this one belongs to",
+		f.user.Name)
 }
 
 func (f *Filter) blockingList(row any) *access.ACL {
@@ -88,8 +93,8 @@ func (f *Filter) blockingList(row any) *access.ACL {
 	return f.view.BlockingACL(f.user, guards...)
 }
 
-// SeesObject reports whether the user may see an object that a row refers to. If the object is gone,
-// its access list is unknown, and so all lists apply.
+// SeesObject reports whether the user may see an object that a row refers to. If the object is
+// gone, its access list is unknown, and so all lists apply.
 func (f *Filter) SeesObject(noun, id string) bool {
 	if !f.HidesAnything() {
 		return true
@@ -122,7 +127,8 @@ func objectOfAlert(alert string) (noun, id string) {
 	return noun, id
 }
 
-// seesNode reports whether the user may see a node. The agent of a client is hidden with the client.
+// seesNode reports whether the user may see a node. The agent of a client is hidden with the
+// client.
 func (f *Filter) seesNode(id string) bool {
 	if !f.HidesAnything() {
 		return true
@@ -174,8 +180,8 @@ func (f *Filter) seesToken(t *access.Token) bool {
 	}
 }
 
-// Find returns the row of a table with an id or a name. It returns nil if there is none, or if access
-// lists never hide rows of this table.
+// Find returns the row of a table with an id or a name. It returns nil if there is none, or if
+// access lists never hide rows of this table.
 func Find(v *fsm.View, noun, ref string) any {
 	if row, ok := v.RemoteObjects.Get(ref); ok {
 		return row

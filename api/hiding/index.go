@@ -24,7 +24,12 @@ func (f *Filter) hidden() *index {
 		return f.index
 	}
 
-	f.index = &index{agents: map[string]bool{}, removedAgents: map[string]bool{}, names: map[name]bool{}}
+	f.index = &index{
+		agents:        map[string]bool{},
+		removedAgents: map[string]bool{},
+		names:         map[name]bool{},
+	}
+
 	for list := range f.view.ACLs.All() {
 		if f.view.BlockingACL(f.user, audit.Object{Noun: list.Noun, ID: list.Object}) != nil {
 			f.index.lists = append(f.index.lists, list)
@@ -60,10 +65,12 @@ func (f *Filter) addClient(c *catalog.Client) {
 	for t := range v.Tasks.By("client", c.ID) {
 		f.index.add(v.Tasks.Name(), t.Name)
 	}
+
 	r, ok := v.Repositories.Get(c.Repository)
 	if ok && f.blockingList(r) != nil {
 		f.index.add(v.Repositories.Name(), r.Name)
 	}
+
 	if c.Node != "" {
 		f.index.agents[c.Node] = true
 		f.index.add(v.Nodes.Name(), audit.NameOf(v.Tombstones, v.Nodes, c.Node))

@@ -47,6 +47,7 @@ func (f *Filter) seesEvent(e *audit.Event) bool {
 	if !f.HidesAnything() {
 		return true
 	}
+
 	node, ok := strings.CutPrefix(e.By, "node:")
 	if ok && !f.seesNode(node) {
 		return false

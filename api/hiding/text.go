@@ -13,9 +13,9 @@ import (
 // reference matches the words with which messages introduce a name: "client " or "clients/".
 var reference = regexp.MustCompile(`\b(client|task|schedule|repositor|node)(?:y | |s/|ies/)`)
 
-// Redact replaces "client NAME" by "a hidden client" in a message, and likewise for the other nouns. Names
-// that the user has sent in the request stay. Words without such a noun before them stay, too,
-// because a task may be called "backup" or "files".
+// Redact replaces "client NAME" by "a hidden client" in a message, and likewise for the other
+// nouns. Names that the user has sent in the request stay. Words without such a noun before them
+// stay, too, because a task may be called "backup" or "files".
 func (f *Filter) Redact(message, request string) string {
 	if !f.HidesAnything() {
 		return message
@@ -105,8 +105,8 @@ func beginsWord(text string, at int) bool {
 	return !inWord(before) && before != '.'
 }
 
-// endsWord reports whether a word ends at a position. A dot only ends it at the end of a sentence, so
-// that web is not found in web.example.org.
+// endsWord reports whether a word ends at a position. A dot only ends it at the end of a sentence,
+// so that web is not found in web.example.org.
 func endsWord(text string, at int) bool {
 	next, _ := utf8.DecodeRuneInString(strings.TrimPrefix(text[at:], "."))
 

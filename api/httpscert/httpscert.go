@@ -28,6 +28,7 @@ func Host(h sesamstate.CertificateTarget) string {
 	if host, _, err := net.SplitHostPort(address); err == nil {
 		address = host
 	}
+
 	return strings.TrimSuffix(strings.Trim(address, "[]"), ".")
 }
 
@@ -36,8 +37,13 @@ func Host(h sesamstate.CertificateTarget) string {
 // external authority. If that fails, Renew returns a command that postpones the renewal.
 func (i Issuer) Renew(v *fsm.View, cmd *certcmd.InstallKeyPair) fsm.Command {
 	if err := i.complete(v, cmd); err != nil {
-		return &certcmd.PostponeKeyPair{Node: cmd.Certificate.Node, Renews: cmd.Renews, Error: "none could be made: " + err.Error()}
+		return &certcmd.PostponeKeyPair{
+			Node:   cmd.Certificate.Node,
+			Renews: cmd.Renews,
+			Error:  "none could be made: " + err.Error(),
+		}
 	}
+
 	return cmd
 }
 
@@ -45,10 +51,12 @@ func (i Issuer) complete(v *fsm.View, cmd *certcmd.InstallKeyPair) error {
 	if cmd.Certificate.Directory != "" {
 		return i.share(v, &cmd.Certificate)
 	}
+
 	old, ok := v.Certificates.Find(cmd.Renews)
 	if !ok {
 		return fsm.Errorf(fsm.NotFound, "no certificate %q", cmd.Renews)
 	}
+
 	return i.Next(v, &cmd.Certificate, old)
 }
 
@@ -58,16 +66,19 @@ func (i Issuer) share(v *fsm.View, row *grid.Certificate) error {
 	if shared == nil {
 		return fsm.Errorf(fsm.Conflict, "no external authority has issued a certificate yet")
 	}
+
 	key, err := pki.Open(i.Key, "acme/"+shared.ID, shared.Sealed)
 	if err != nil {
 		return err
 	}
+
 	own := row.Meta
 	node := row.Node
 	*row = *shared
 	row.Meta = own
 	row.Node = node
 	row.Sealed = pki.Seal(i.Key, "pair/"+own.ID, key)
+
 	return nil
 }
 
@@ -81,6 +92,7 @@ func (i Issuer) Next(v *fsm.View, row, old *grid.Certificate) error {
 	if h, err := v.CertificateTarget(row.Node); err == nil {
 		hosts = append([]string{Host(h)}, hosts...)
 	}
+
 	return i.Issue(v, row, hosts)
 }
 
@@ -90,6 +102,7 @@ func (i Issuer) Issue(v *fsm.View, row *grid.Certificate, hosts []string) error 
 	if err != nil {
 		return err
 	}
+
 	p, err := ca.NewPair(hosts, i.Now(), pki.HTTPSLife)
 	if errors.Is(err, pki.ErrIdentity) {
 		return problem.Invalid("hosts", "%v", err)
@@ -97,6 +110,7 @@ func (i Issuer) Issue(v *fsm.View, row *grid.Certificate, hosts []string) error 
 	if err != nil {
 		return err
 	}
+
 	i.seal(row, p)
 	return nil
 }
@@ -110,6 +124,7 @@ func (i Issuer) Import(row *grid.Certificate, certificate, key string, h sesamst
 	if h.Server == nil && pki.NamesHost([]byte(certificate)) {
 		host = ""
 	}
+
 	p, err := pki.ParsePair([]byte(certificate), []byte(key), host, i.Now())
 	switch {
 	case errors.Is(err, pki.ErrChain):
@@ -119,6 +134,7 @@ func (i Issuer) Import(row *grid.Certificate, certificate, key string, h sesamst
 	case err != nil:
 		return err
 	}
+
 	i.seal(row, p)
 	return nil
 }

@@ -16,8 +16,8 @@ type cursor struct {
 	Keys [][]byte `cbor:"k"`
 	ID   string   `cbor:"i"`
 
-	// Total is the number of rows on all pages, as counted for the first one. Counting them again for
-	// each page may take longer than the page.
+	// Total is the number of rows on all pages, as counted for the first one. Counting them again
+	// for each page may take longer than the page.
 	Total int `cbor:"t,omitempty"`
 }
 
@@ -40,20 +40,27 @@ func readCursor(s, sort string, fields int) (*cursor, error) {
 	if c.Sort != sort || len(c.Keys) != fields {
 		return nil, problem.Invalid("next", "this cursor belongs to a listing sorted by %s", c.Sort)
 	}
+
 	return &c, nil
 }
 
 // cursorOf returns the position of a row.
 func (q *Query[T]) cursorOf(row *T) *cursor {
-	c := &cursor{Sort: q.sorting, ID: q.meta(row).ID, Keys: make([][]byte, len(q.sort))}
+	c := &cursor{
+		Sort: q.sorting,
+		ID:   q.meta(row).ID,
+		Keys: make([][]byte, len(q.sort)),
+	}
+
 	for i, s := range q.sort {
 		c.Keys[i] = []byte(s.Key(q.view, row))
 	}
+
 	return c
 }
 
-// compare orders two positions. Rows with equal keys are ordered by their ids, in the direction of the
-// last field, as in a walk over an index.
+// compare orders two positions. Rows with equal keys are ordered by their ids, in the direction of
+// the last field, as in a walk over an index.
 func (q *Query[T]) compare(a, b *cursor) int {
 	descending := false
 	for i := range q.sort {
@@ -62,6 +69,7 @@ func (q *Query[T]) compare(a, b *cursor) int {
 			return direct(c, descending)
 		}
 	}
+
 	return direct(cmp.Compare(a.ID, b.ID), descending)
 }
 

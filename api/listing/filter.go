@@ -22,8 +22,9 @@ type Filter[T any] struct {
 	Known   []string // all valid values; nil if there is no fixed set
 	Index   string   // an index of the table with the same keys; "" if there is none
 
-	// Named is set if rows of SEP sesam servers have the name of the object as their key. A name stands
-	// for the cluster's object, and together with a filter for the origin also for those of servers.
+	// Named is set if rows of SEP sesam servers have the name of the object as their key. A name
+	// stands for the cluster's object, and together with a filter for the origin also for those of
+	// servers.
 	Named bool
 	// Key converts a value to the key that Has gets; nil if they are the same.
 	Key func(v *fsm.View, value string) (string, error)
@@ -64,17 +65,28 @@ func (f *Filter[T]) read(v *fsm.View, value string) (string, error) {
 	if f.Key == nil {
 		return value, nil
 	}
+
 	return f.Key(v, value)
 }
 
 // Since returns a filter for rows at or after a time.
 func Since[T any](name, says string, at func(*T) fsm.Time) Filter[T] {
-	return Filter[T]{Name: name, Summary: says, Key: timeKey(name), Has: func(row *T, key string) bool { return table.TimeKey(at(row)) >= key }}
+	return Filter[T]{
+		Name:    name,
+		Summary: says,
+		Key:     timeKey(name),
+		Has:     func(row *T, key string) bool { return table.TimeKey(at(row)) >= key },
+	}
 }
 
 // Before returns a filter for rows before a time.
 func Before[T any](name, says string, at func(*T) fsm.Time) Filter[T] {
-	return Filter[T]{Name: name, Summary: says, Key: timeKey(name), Has: func(row *T, key string) bool { return table.TimeKey(at(row)) < key }}
+	return Filter[T]{
+		Name:    name,
+		Summary: says,
+		Key:     timeKey(name),
+		Has:     func(row *T, key string) bool { return table.TimeKey(at(row)) < key },
+	}
 }
 
 func timeKey(name string) func(*fsm.View, string) (string, error) {
@@ -89,6 +101,10 @@ func timeKey(name string) func(*fsm.View, string) (string, error) {
 
 // YesNo returns a filter with the values true and false.
 func YesNo[T any](name, says string, is func(*T) bool) Filter[T] {
-	return Filter[T]{Name: name, Summary: says, Known: []string{"true", "false"},
-		Has: func(row *T, key string) bool { return strconv.FormatBool(is(row)) == key }}
+	return Filter[T]{
+		Name:    name,
+		Summary: says,
+		Known:   []string{"true", "false"},
+		Has:     func(row *T, key string) bool { return strconv.FormatBool(is(row)) == key },
+	}
 }

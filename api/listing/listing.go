@@ -28,8 +28,8 @@ type Listing[T any] struct {
 
 	// Texts returns a search in the texts that a row shows of other rows; may be nil.
 	Texts func(v *fsm.View, q string) func(row *T) bool
-	// Found returns the keys of indexes under which Texts finds rows, so that a search need not look
-	// at every row of a large table; may be nil.
+	// Found returns the keys of indexes under which Texts finds rows, so that a search need not
+	// look at every row of a large table; may be nil.
 	Found func(v *fsm.View, q string) map[string]map[string]bool
 	// Foreign returns rows that are not in the table; may be nil.
 	Foreign func(v *fsm.View) iter.Seq[*T]
@@ -48,9 +48,15 @@ func (l *Listing[T]) Params() []Param {
 		{"q", "string", "Returns only objects whose id, name or other texts contain this, regardless of case"},
 		{"sort", "string", "Fields to sort by, separated by commas; - before a field sorts it in descending order: " +
 			strings.Join(l.sortable(), ", ") + ". Default: " + l.Sort},
-		{Name: "limit", Kind: "integer", Summary: "Maximum number of objects on a page, up to " + strconv.Itoa(maxLimit) + "; default: " + strconv.Itoa(defaultLimit)},
+		{
+			Name: "limit",
+			Kind: "integer",
+			Summary: "Maximum number of objects on a page, up to " + strconv.Itoa(maxLimit) +
+				"; default: " + strconv.Itoa(defaultLimit),
+		},
 		{"next", "string", "Continues a list: the value of next in the previous page"},
 	}
+
 	for _, f := range l.Filters {
 		says := f.Summary
 		if len(f.Known) > 0 {
@@ -58,6 +64,7 @@ func (l *Listing[T]) Params() []Param {
 		}
 		params = append(params, Param{f.Name, "array", says})
 	}
+
 	return params
 }
 
@@ -72,8 +79,14 @@ func (l *Listing[T]) sortable() []string {
 
 // Read reads the query parameters of a request. within are conditions that all rows must meet.
 func (l *Listing[T]) Read(v *fsm.View, params url.Values, within []Condition[T]) (*Query[T], error) {
-	q := &Query[T]{view: v, table: l.Table(v), meta: l.Meta,
-		text: strings.ToLower(params.Get("q")), sorting: cmp.Or(params.Get("sort"), l.Sort)}
+	q := &Query[T]{
+		view:    v,
+		table:   l.Table(v),
+		meta:    l.Meta,
+		text:    strings.ToLower(params.Get("q")),
+		sorting: cmp.Or(params.Get("sort"), l.Sort),
+	}
+
 	var err error
 	if q.conditions, err = l.conditions(v, params, within); err != nil {
 		return nil, err
@@ -84,11 +97,13 @@ func (l *Listing[T]) Read(v *fsm.View, params url.Values, within []Condition[T])
 	if q.limit, err = Limit(params); err != nil {
 		return nil, err
 	}
+
 	if s := params.Get("next"); s != "" {
 		if q.from, err = readCursor(s, q.sorting, len(q.sort)); err != nil {
 			return nil, err
 		}
 	}
+
 	if l.Foreign != nil {
 		q.foreign = slices.Collect(l.Foreign(v))
 	}
@@ -98,6 +113,7 @@ func (l *Listing[T]) Read(v *fsm.View, params url.Values, within []Condition[T])
 	if q.text != "" && l.Found != nil && q.table.Len() > FewRows {
 		q.search(l.Found(v, q.text))
 	}
+
 	return q, nil
 }
 
@@ -107,10 +123,12 @@ func Limit(params url.Values) (int, error) {
 	if s == "" {
 		return defaultLimit, nil
 	}
+
 	n, err := strconv.Atoi(s)
 	if err != nil || n < 1 || n > maxLimit {
 		return 0, problem.Invalid("limit", "%q is not a number from 1 to %d", s, maxLimit)
 	}
+
 	return n, nil
 }
 
@@ -121,24 +139,29 @@ func (l *Listing[T]) conditions(v *fsm.View, params url.Values, all []Condition[
 		if len(values) == 0 {
 			continue
 		}
+
 		c := Condition[T]{Filter: f}
 		if f.HasIn != nil {
 			c.Has = func(row *T, key string) bool { return f.HasIn(v, row, key) }
 		}
+
 		for _, value := range values {
 			keys, err := f.keys(v, value)
 			if err != nil {
 				return nil, err
 			}
+
 			c.Keys = append(c.Keys, keys...)
 			if f.Named && params.Has(OriginFilter) {
 				c.Keys = append(c.Keys, value)
 			}
 		}
+
 		slices.Sort(c.Keys)
 		c.Keys = slices.Compact(c.Keys)
 		all = append(all, c)
 	}
+
 	return all, nil
 }
 
@@ -149,9 +172,12 @@ func (l *Listing[T]) sort(text string) ([]sortField[T], error) {
 		name, descending := strings.CutPrefix(strings.TrimSpace(field), "-")
 		i := slices.IndexFunc(l.Orders, func(o Order[T]) bool { return o.Name == name })
 		if i < 0 {
-			return nil, problem.Invalid("sort", "no such field %q; there are %s", name, strings.Join(l.sortable(), ", "))
+			return nil, problem.Invalid("sort", "no such field %q; there are %s",
+				name, strings.Join(l.sortable(), ", "))
 		}
+
 		sort = append(sort, sortField[T]{l.Orders[i], descending})
 	}
+
 	return sort, nil
 }

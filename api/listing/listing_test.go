@@ -28,14 +28,21 @@ func backups() *Listing[catalog.Backup] {
 				ids[c.ID] = true
 			}
 		}
+
 		return ids
 	}
+
 	return &Listing[catalog.Backup]{
 		Table: func(v *fsm.View) fsm.Table[catalog.Backup] { return v.Backups },
 		Meta:  meta,
 		Sort:  "-created_at",
 		Filters: []Filter[catalog.Backup]{
-			{Name: "status", Known: []string{"queued", "cancelled"}, Index: "status", Has: func(b *catalog.Backup, key string) bool { return string(b.Status) == key }},
+			{
+				Name:  "status",
+				Known: []string{"queued", "cancelled"},
+				Index: "status",
+				Has:   func(b *catalog.Backup, key string) bool { return string(b.Status) == key },
+			},
 			{Name: "client", Index: "client", Has: func(b *catalog.Backup, key string) bool { return b.Client == key }},
 			Since("from", "", func(b *catalog.Backup) fsm.Time { return b.CreatedAt }),
 			Before("to", "", func(b *catalog.Backup) fsm.Time { return b.CreatedAt }),
@@ -62,26 +69,40 @@ func full(t testing.TB, n int) *apitest.Cluster {
 	t.Helper()
 	c := apitest.NewCluster()
 	c.Init(t, pki.Key{})
+
 	for i := range 4 {
 		id := fmt.Sprintf("cl%d", i)
-		c.Must(t, "system:test", &catalogcmd.CreateClient{ID: id, Name: "client " + id, Repository: catalog.NewRepository{ID: "r" + id, Password: []byte("x")}})
+		c.Must(t, "system:test", &catalogcmd.CreateClient{
+			ID:         id,
+			Name:       "client " + id,
+			Repository: catalog.NewRepository{ID: "r" + id, Password: []byte("x")},
+		})
 	}
+
 	var entries []fsm.Entry
 	add := func(cmd fsm.Command) {
 		e, err := machine.NewEntry(t.Context(), "user:admin", cmd)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		e.At = fsm.At(c.Clock().Add(time.Duration(len(entries)/40) * time.Second))
 		entries = append(entries, e)
 	}
+
 	for i := range n {
 		id := fmt.Sprintf("b%06d", (i*7919)%1_000_003)
-		add(&catalogcmd.CreateBackup{ID: id, Client: fmt.Sprintf("cl%d", i%4), Source: &fsm.Source{Paths: []string{"/srv"}}})
+		add(&catalogcmd.CreateBackup{
+			ID:     id,
+			Client: fmt.Sprintf("cl%d", i%4),
+			Source: &fsm.Source{Paths: []string{"/srv"}},
+		})
+
 		if i%3 == 0 {
 			add(&catalogcmd.CancelBackup{ID: id})
 		}
 	}
+
 	c.Replay(t, entries...)
 	return c
 }
@@ -93,10 +114,12 @@ func get(t testing.TB, v *fsm.View, query url.Values) (ids []string, total int, 
 	if err != nil {
 		t.Fatalf("%v: %v", query, err)
 	}
+
 	rows, total, next := q.Page()
 	for _, b := range rows {
 		ids = append(ids, b.ID)
 	}
+
 	return ids, total, next
 }
 
@@ -110,6 +133,7 @@ func all(t testing.TB, c *apitest.Cluster, query url.Values, between func()) (id
 			query.Del("next")
 			return ids
 		}
+
 		if query.Set("next", next); between != nil {
 			between()
 		}
@@ -138,6 +162,7 @@ func TestPagesAgreeWithAPlainLoop(t *testing.T) {
 		if strings.Contains(c.query, "status") {
 			cluster, limit = small, "70"
 		}
+
 		v := cluster.State.Now()
 		for _, sort := range []string{"created_at", "-created_at", "client,-status", "-updated_at"} {
 			var want []string
@@ -146,20 +171,24 @@ func TestPagesAgreeWithAPlainLoop(t *testing.T) {
 					want = append(want, b.ID)
 				}
 			}
+
 			query, err := url.ParseQuery(c.query)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			query.Set("sort", sort)
 			query.Set("limit", limit)
 			got := all(t, cluster, query, nil)
 			if !inOrder(v, got, sort) {
 				t.Errorf("%v: not in order", query)
 			}
+
 			query.Set("limit", "1")
 			if _, total, _ := get(t, v, query); total != len(want) {
 				t.Errorf("%v: total %d, want %d", query, total, len(want))
 			}
+
 			slices.Sort(got)
 			slices.Sort(want)
 			if !slices.Equal(got, want) {
@@ -181,6 +210,7 @@ func inOrder(v *fsm.View, ids []string, sort string) bool {
 			return b.Client
 		}
 	}
+
 	return slices.IsSortedFunc(ids, func(a, b string) int {
 		if strings.HasPrefix(sort, "-") {
 			a, b = b, a
@@ -198,24 +228,31 @@ func TestCursorsWhileRowsAreAdded(t *testing.T) {
 			for b := range c.State.Now().Backups.All() {
 				stay = append(stay, b.ID)
 			}
+
 			before := added
 			query := url.Values{"sort": {sort}, "limit": {fmt.Sprint(min(maxLimit, 1+n/5))}}
 			got := all(t, c, query, func() {
 				for range 5 {
 					added++
-					c.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: fmt.Sprintf("a-new-%d", added), Client: fmt.Sprintf("cl%d", rand.N(4)),
-						Source: &fsm.Source{Paths: []string{"/srv"}}})
+					c.Must(t, "user:admin", &catalogcmd.CreateBackup{
+						ID:     fmt.Sprintf("a-new-%d", added),
+						Client: fmt.Sprintf("cl%d", rand.N(4)),
+						Source: &fsm.Source{Paths: []string{"/srv"}},
+					})
 				}
 			})
+
 			seen := make(map[string]int)
 			for _, id := range got {
 				seen[id]++
 			}
+
 			for _, id := range stay {
 				if seen[id] != 1 {
 					t.Fatalf("%d rows sorted by %s: %s appears %d times", n, sort, id, seen[id])
 				}
 			}
+
 			if added-before < 15 {
 				t.Fatalf("only %d rows were added", added-before)
 			}
@@ -227,10 +264,11 @@ func TestBadQueries(t *testing.T) {
 	v := full(t, 3).State.Now()
 	_, _, next := get(t, v, url.Values{"limit": {"1"}})
 	for query, want := range map[string]string{
-		"status=asleep":                "status: \"asleep\" is not one of queued, cancelled",
-		"pinned=maybe":                 "pinned: \"maybe\" is not one of true, false",
-		"from=yesterday":               "from: \"yesterday\" is not a time",
-		"sort=colour":                  "sort: no such field \"colour\"; there are created_at, updated_at, client, status",
+		"status=asleep":  "status: \"asleep\" is not one of queued, cancelled",
+		"pinned=maybe":   "pinned: \"maybe\" is not one of true, false",
+		"from=yesterday": "from: \"yesterday\" is not a time",
+		"sort=colour": "sort: no such field \"colour\"; " +
+			"there are created_at, updated_at, client, status",
 		"limit=0":                      "limit: \"0\" is not a number from 1 to 1000",
 		"limit=1001":                   "limit",
 		"next=x":                       "next: this is no cursor",
@@ -253,6 +291,7 @@ func FuzzCursor(f *testing.F) {
 	_, _, next := get(f, v, url.Values{"limit": {"1"}})
 	f.Add(next)
 	f.Add("")
+
 	f.Fuzz(func(t *testing.T, s string) {
 		q, err := backups().Read(v, url.Values{"next": {s}}, nil)
 		if err != nil {
@@ -261,6 +300,7 @@ func FuzzCursor(f *testing.F) {
 			}
 			return
 		}
+
 		q.Page()
 	})
 }

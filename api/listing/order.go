@@ -26,7 +26,11 @@ func ByLabel[T any](field string, name func(*T) string) Order[T] {
 
 // ByTime sorts by a time. index is an index of the table, or "".
 func ByTime[T any](field, index string, at func(*T) fsm.Time) Order[T] {
-	return Order[T]{Name: field, Index: index, Key: func(_ *fsm.View, row *T) string { return table.TimeKey(at(row)) }}
+	return Order[T]{
+		Name:  field,
+		Index: index,
+		Key:   func(_ *fsm.View, row *T) string { return table.TimeKey(at(row)) },
+	}
 }
 
 // ByNumber sorts by a number, which must not be negative.
@@ -51,6 +55,9 @@ func ByCreation[T any](index string, meta func(*T) *fsm.Meta) Order[T] {
 
 // ByChange sorts by the last change.
 func ByChange[T any](meta func(*T) *fsm.Meta) Order[T] {
-	return Order[T]{Name: "updated_at", Index: table.ChangedIndex,
-		Key: func(_ *fsm.View, row *T) string { return table.TimeKey(fsm.Time(meta(row).Index)) }}
+	return Order[T]{
+		Name:  "updated_at",
+		Index: table.ChangedIndex,
+		Key:   func(_ *fsm.View, row *T) string { return table.TimeKey(fsm.Time(meta(row).Index)) },
+	}
 }

@@ -9,8 +9,8 @@ import (
 	"bcm/fsm/table"
 )
 
-// FewRows is the number of rows up to which a page sorts all of them. For more rows it walks over an
-// index that has them in order.
+// FewRows is the number of rows up to which a page sorts all of them. For more rows it walks over
+// an index that has them in order.
 const FewRows = 4096
 
 // Query is one request for a page.
@@ -35,8 +35,8 @@ type sortField[T any] struct {
 	descending bool
 }
 
-// Page returns the rows of the page, the number of rows on all pages, and the cursor of the next page,
-// which is "" on the last one.
+// Page returns the rows of the page, the number of rows on all pages, and the cursor of the next
+// page, which is "" on the last one.
 func (q *Query[T]) Page() (rows []*T, total int, next string) {
 	best, count := q.narrowest()
 	few := count <= FewRows || q.hits != nil && len(q.hits) <= FewRows
@@ -51,12 +51,14 @@ func (q *Query[T]) Page() (rows []*T, total int, next string) {
 	} else {
 		rows, total = q.arrange(Chain(q.matchingOwn(best, count), q.matchingForeign()))
 	}
+
 	if len(rows) > q.limit {
 		rows = rows[:q.limit]
 		last := q.cursorOf(rows[q.limit-1])
 		last.Total = total
 		next = last.String()
 	}
+
 	return rows, total, next
 }
 
@@ -68,12 +70,14 @@ func (q *Query[T]) matches(row *T, foreign bool) bool {
 			return false
 		}
 	}
+
 	if q.hits != nil && q.hits[row] {
 		return true
 	}
 	if q.hits != nil && !foreign {
 		return false
 	}
+
 	return q.text == "" || q.table.Matches(row, q.text) || q.texts != nil && q.texts(row)
 }
 
@@ -85,14 +89,17 @@ func (q *Query[T]) narrowest() (best *Condition[T], count int) {
 		if c.Index == "" {
 			continue
 		}
+
 		n := 0
 		for _, key := range c.Keys {
 			n += q.table.Count(c.Index, key)
 		}
+
 		if n <= count {
 			best, count = c, n
 		}
 	}
+
 	return best, count
 }
 
@@ -135,6 +142,7 @@ func (q *Query[T]) candidates(best *Condition[T], count int) iter.Seq[*T] {
 	if best == nil {
 		return q.table.All()
 	}
+
 	return func(yield func(*T) bool) {
 		seen := make(map[*T]bool)
 		for _, key := range best.Keys {
@@ -145,6 +153,7 @@ func (q *Query[T]) candidates(best *Condition[T], count int) iter.Seq[*T] {
 					}
 					seen[row] = true
 				}
+
 				if !yield(row) {
 					return
 				}
@@ -159,6 +168,7 @@ func (q *Query[T]) walk() []*T {
 	if q.from != nil {
 		from = &table.Position{Key: string(q.from.Keys[0]), ID: q.from.ID}
 	}
+
 	var rows []*T
 	for _, row := range q.table.Walk(q.sort[0].Index, q.sort[0].descending, from) {
 		if !q.matches(row, false) {
@@ -168,18 +178,22 @@ func (q *Query[T]) walk() []*T {
 			break
 		}
 	}
+
 	return rows
 }
 
-// count returns the number of matching rows in the table. If an index knows it, count looks at no row.
+// count returns the number of matching rows in the table. If an index knows it, count looks at no
+// row.
 func (q *Query[T]) count(best *Condition[T], count int) int {
 	if q.text == "" && (len(q.conditions) == 0 || len(q.conditions) == 1 && best != nil && len(best.Keys) == 1) {
 		return count
 	}
+
 	n := 0
 	for range q.matchingOwn(best, count) {
 		n++
 	}
+
 	return n
 }
 
@@ -189,11 +203,13 @@ func (q *Query[T]) arrange(all iter.Seq[*T]) (rows []*T, total int) {
 		cursor
 		row *T
 	}
+
 	var found []sortable
 	sort := func() {
 		slices.SortFunc(found, func(a, b sortable) int { return q.compare(&a.cursor, &b.cursor) })
 		found = found[:min(len(found), q.limit+1)]
 	}
+
 	most := 8 * (q.limit + 1) // sorting in parts keeps the memory for a long list small
 	for row := range all {
 		total++
@@ -204,19 +220,21 @@ func (q *Query[T]) arrange(all iter.Seq[*T]) (rows []*T, total int) {
 			}
 		}
 	}
+
 	sort()
 	for _, s := range found {
 		rows = append(rows, s.row)
 	}
+
 	return rows, total
 }
 
-// maxShare limits the hits that a search remembers to this part of the table. Above that, looking at each
-// row is as fast.
+// maxShare limits the hits that a search remembers to this part of the table. Above that, looking
+// at each row is as fast.
 const maxShare = 8
 
-// search finds the matching rows of a large table by the table's search and by keys of indexes, unless
-// there are very many.
+// search finds the matching rows of a large table by the table's search and by keys of indexes,
+// unless there are very many.
 func (q *Query[T]) search(keys map[string]map[string]bool) {
 	most := max(q.table.Len()/maxShare, FewRows)
 	hits := make(map[*T]bool)
@@ -225,15 +243,18 @@ func (q *Query[T]) search(keys map[string]map[string]bool) {
 			if len(hits)+q.table.Count(index, key) > most {
 				return
 			}
+
 			for row := range q.table.By(index, key) {
 				hits[row] = true
 			}
 		}
 	}
+
 	for row := range q.table.Search(q.text) {
 		if hits[row] = true; len(hits) > most {
 			return
 		}
 	}
+
 	q.hits = hits
 }

@@ -20,7 +20,10 @@ const scrubbedLately = 14 * 24 * time.Hour
 // wellKept reports whether a storage's copy of a repository is complete, undamaged and
 // recently scrubbed.
 func wellKept(v *fsm.View, r *catalog.Repository, h *catalog.RepositoryCopy) bool {
-	return h.Lost == 0 && h.Failures == 0 && v.Complete(r, h.Storage) && (h.ScrubbedAt == 0 || v.At.Sub(h.ScrubbedAt) < scrubbedLately)
+	return h.Lost == 0 &&
+		h.Failures == 0 &&
+		v.Complete(r, h.Storage) &&
+		(h.ScrubbedAt == 0 || v.At.Sub(h.ScrubbedAt) < scrubbedLately)
 }
 
 // copies sends the metrics of the copies of repositories.
@@ -28,24 +31,34 @@ func (s *stateCollector) copies(put putter, v *fsm.View) {
 	all := v.Repositories.Len() <= fewRepositories
 	for r := range v.Repositories.All() {
 		if r.Filled && (all || wholeCopies(v, r) < v.WantedCopies(r.ID)) {
-			put("bcm_repository_copies_wanted", "Number of storages that should have a copy of a repository.", float64(v.WantedCopies(r.ID)), "repository", r.Name)
-			put("bcm_repository_copies_whole", "Number of storages with a complete copy of a repository.", float64(wholeCopies(v, r)), "repository", r.Name)
+			put("bcm_repository_copies_wanted",
+				"Number of storages that should have a copy of a repository.",
+				float64(v.WantedCopies(r.ID)), "repository", r.Name)
+			put("bcm_repository_copies_whole",
+				"Number of storages with a complete copy of a repository.",
+				float64(wholeCopies(v, r)), "repository", r.Name)
 		}
 	}
+
 	for h := range v.RepositoryCopies.All() {
 		r, ok := v.Repositories.Get(h.Repository)
 		if !ok || !slices.Contains(r.Storages, h.Storage) || !all && wellKept(v, r, h) {
 			continue
 		}
+
 		labels := []string{"repository", r.Name, "node", naming.Node(v, h.Storage)}
-		put("bcm_copy_whole", "1 if a storage has a complete copy of a repository.", bit(v.Complete(r, h.Storage)), labels...)
+		put("bcm_copy_whole", "1 if a storage has a complete copy of a repository.",
+			bit(v.Complete(r, h.Storage)), labels...)
 		put("bcm_copy_lost_blobs", "Blobs of a repository that a storage has lost.", float64(h.Lost), labels...)
 		put("bcm_copy_failures", "Consecutive failures of copies and scrubs.", float64(h.Failures), labels...)
+
 		if h.AsOf != 0 {
-			put("bcm_copy_as_of_timestamp_seconds", "A storage's copy contains everything that was stored before this time.", seconds(h.AsOf), labels...)
+			put("bcm_copy_as_of_timestamp_seconds",
+				"A storage's copy contains everything that was stored before this time.", seconds(h.AsOf), labels...)
 		}
 		if h.ScrubbedAt != 0 {
-			put("bcm_storage_scrubbed_timestamp_seconds", "When a storage last checked all its data of a repository.", seconds(h.ScrubbedAt), labels...)
+			put("bcm_storage_scrubbed_timestamp_seconds",
+				"When a storage last checked all its data of a repository.", seconds(h.ScrubbedAt), labels...)
 		}
 	}
 }
@@ -65,20 +78,27 @@ func (s *stateCollector) stateCopies(put putter, v *fsm.View) {
 	if c.Key == nil {
 		return
 	}
+
 	seconds := func(t fsm.Time) float64 { return float64(t.Time().UnixMilli()) / 1000 }
 	if c.Copy.At != 0 {
-		put("bcm_state_copy_timestamp_seconds", "When the cluster's state was last copied to a storage.", seconds(c.Copy.At))
+		put("bcm_state_copy_timestamp_seconds",
+			"When the cluster's state was last copied to a storage.", seconds(c.Copy.At))
 		put("bcm_state_copy_bytes", "Size of the newest copy of the cluster's state.", float64(c.Copy.Bytes))
-		put("bcm_state_copy_storages", "Number of storages with the newest copy of the cluster's state.", float64(len(c.Copy.Storages)))
+		put("bcm_state_copy_storages",
+			"Number of storages with the newest copy of the cluster's state.", float64(len(c.Copy.Storages)))
 	}
+
 	if at, ok := c.CopyLateAt(); ok {
-		put("bcm_state_copy_overdue_timestamp_seconds", "When the next copy of the cluster's state becomes overdue.", seconds(at))
+		put("bcm_state_copy_overdue_timestamp_seconds",
+			"When the next copy of the cluster's state becomes overdue.", seconds(at))
 	}
 	if c.Rehearsed != 0 {
 		put("bcm_rehearsal_timestamp_seconds", "When a rehearsal of a recovery last succeeded.", seconds(c.Rehearsed))
 	}
+
 	put("bcm_rehearsal_failures", "Consecutive failures to rehearse a recovery.", float64(c.Trying.Failures))
 	if at, ok := c.RehearsalLateAt(); ok {
-		put("bcm_rehearsal_overdue_timestamp_seconds", "When the next rehearsal of a recovery becomes overdue.", seconds(at))
+		put("bcm_rehearsal_overdue_timestamp_seconds",
+			"When the next rehearsal of a recovery becomes overdue.", seconds(at))
 	}
 }

@@ -46,24 +46,48 @@ func New(cfg Config) *Metrics {
 	m := &Metrics{
 		Registry: prometheus.NewRegistry(),
 		Results:  stats.NewResults(cfg.Cluster, ended.count),
-		requests: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "bcm_http_requests_total",
-			Help: "Finished HTTP requests."}, []string{"method", "route", "code"}),
-		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "bcm_http_request_duration_seconds",
-			Help: "Duration of HTTP requests, without streams.", Buckets: prometheus.ExponentialBuckets(0.001, 2.5, 11)},
+		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "bcm_http_requests_total",
+			Help: "Finished HTTP requests.",
+		}, []string{"method", "route", "code"}),
+		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+			Name:    "bcm_http_request_duration_seconds",
+			Help:    "Duration of HTTP requests, without streams.",
+			Buckets: prometheus.ExponentialBuckets(0.001, 2.5, 11),
+		},
 			[]string{"route"}),
-		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{Name: "bcm_http_requests_in_flight",
-			Help: "HTTP requests in progress, including streams."}),
-		applies: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "bcm_applies_total",
-			Help: "Changes requested at this manager, by kind and result."}, []string{"kind", "code"}),
-		commit: prometheus.NewHistogram(prometheus.HistogramOpts{Name: "bcm_raft_commit_duration_seconds",
+		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "bcm_http_requests_in_flight",
+			Help: "HTTP requests in progress, including streams.",
+		}),
+		applies: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "bcm_applies_total",
+			Help: "Changes requested at this manager, by kind and result.",
+		}, []string{"kind", "code"}),
+		commit: prometheus.NewHistogram(prometheus.HistogramOpts{
+			Name:    "bcm_raft_commit_duration_seconds",
 			Help:    "Time from the request for a change until it is visible at this manager.",
-			Buckets: prometheus.ExponentialBuckets(0.0005, 2, 14)}),
-		logins: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "bcm_logins_total",
-			Help: "Login attempts by outcome: ok, refused or limited."}, []string{"outcome"}),
+			Buckets: prometheus.ExponentialBuckets(0.0005, 2, 14),
+		}),
+		logins: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "bcm_logins_total",
+			Help: "Login attempts by outcome: ok, refused or limited.",
+		}, []string{"outcome"}),
 	}
+
 	startAtZero(m.logins, "ok", "refused", "limited")
-	m.Registry.MustRegister(m.requests, m.duration, m.inFlight, m.applies, m.commit, m.logins, &stateCollector{cfg, m.Results, ended},
-		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	m.Registry.MustRegister(
+		m.requests,
+		m.duration,
+		m.inFlight,
+		m.applies,
+		m.commit,
+		m.logins,
+		&stateCollector{cfg, m.Results, ended},
+		collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
+	)
+
 	return m
 }
 
@@ -82,6 +106,7 @@ func (m *Metrics) Applied(cmd fsm.Command, err error, took time.Duration) {
 		code = "ok"
 		m.commit.Observe(took.Seconds())
 	}
+
 	m.applies.WithLabelValues(machine.KindOf(cmd), code).Inc()
 }
 
@@ -95,6 +120,7 @@ func (m *Metrics) Request(method string) (done func(route string, status int)) {
 		if route == "" {
 			route = "other"
 		}
+
 		m.requests.WithLabelValues(methodLabel(method), route, strconv.Itoa(status)).Inc()
 		if route != "/v1/stream" && !strings.HasSuffix(route, "/*path") {
 			m.duration.WithLabelValues(route).Observe(time.Since(begin).Seconds())
@@ -105,9 +131,11 @@ func (m *Metrics) Request(method string) (done func(route string, status int)) {
 // methodLabel returns the method for a label. Clients could otherwise create any number of labels.
 func methodLabel(method string) string {
 	switch method {
-	case http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions:
+	case http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch,
+		http.MethodDelete, http.MethodOptions:
 		return method
 	}
+
 	return "other"
 }
 
@@ -121,15 +149,25 @@ type ended struct {
 
 func newEnded() *ended {
 	e := &ended{
-		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "bcm_backup_duration_seconds",
-			Help: "Duration of backups.", Buckets: prometheus.ExponentialBuckets(1, 4, 9)}, []string{"status"}),
-		read: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "bcm_backup_read_bytes_total",
-			Help: "Amount of data that finished backups have read."}, []string{"client"}),
-		written: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "bcm_backup_written_bytes_total",
-			Help: "Amount of data that finished backups have added to storages."}, []string{"client"}),
-		finished: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "bcm_backups_finished_total",
-			Help: "Finished backups."}, []string{"status"}),
+		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+			Name:    "bcm_backup_duration_seconds",
+			Help:    "Duration of backups.",
+			Buckets: prometheus.ExponentialBuckets(1, 4, 9),
+		}, []string{"status"}),
+		read: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "bcm_backup_read_bytes_total",
+			Help: "Amount of data that finished backups have read.",
+		}, []string{"client"}),
+		written: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "bcm_backup_written_bytes_total",
+			Help: "Amount of data that finished backups have added to storages.",
+		}, []string{"client"}),
+		finished: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "bcm_backups_finished_total",
+			Help: "Finished backups.",
+		}, []string{"status"}),
 	}
+
 	startAtZero(e.finished, string(fsm.Succeeded), string(fsm.Warning), string(fsm.Failed), string(fsm.Cancelled))
 	return e
 }
@@ -148,6 +186,7 @@ func (e *ended) count(v *fsm.View, b *catalog.Backup) {
 	if b.StartedAt != 0 {
 		e.duration.WithLabelValues(result).Observe(b.FinishedAt.Sub(b.StartedAt).Seconds())
 	}
+
 	client := naming.Client(v, b.Client)
 	e.read.WithLabelValues(client).Add(float64(b.Stats.Bytes))
 	e.written.WithLabelValues(client).Add(float64(b.Stats.NewBytes))

@@ -32,8 +32,10 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 		s.Log.Warn("metrics not collected: no state", "error", err)
 		return
 	}
+
 	put := gauges(ch)
-	put("bcm_build_info", "The version of the program; the value is always 1.", 1, "version", s.Version, "go", runtime.Version())
+	put("bcm_build_info", "The version of the program; the value is always 1.", 1, "version",
+		s.Version, "go", runtime.Version())
 	s.group(put, v)
 	s.acme(put, v)
 	s.stateCopies(put, v)
@@ -57,6 +59,7 @@ func metricsOf(ch chan<- prometheus.Metric, kind prometheus.ValueType) putter {
 			names = append(names, labels[i])
 			values = append(values, labels[i+1])
 		}
+
 		ch <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, names, nil), kind, value, values...)
 	}
 }
@@ -69,30 +72,48 @@ func (s *stateCollector) group(put putter, v *fsm.View) {
 	put("bcm_raft_term", "Current raft term.", float64(st.Term))
 	put("bcm_raft_commit_index", "Last committed index that this manager knows.", float64(st.CommitIndex))
 	put("bcm_raft_applied_index", "Last applied index of this manager.", float64(v.Index))
-	put("bcm_raft_last_contact_seconds", "Time since the last contact with the leader; -1 if there was none.", st.LastContact.Seconds())
-	put("bcm_raft_failure_tolerance", "Number of managers that may fail now without an interruption.", float64(st.FailureTolerance))
+	put("bcm_raft_last_contact_seconds",
+		"Time since the last contact with the leader; -1 if there was none.", st.LastContact.Seconds())
+	put("bcm_raft_failure_tolerance",
+		"Number of managers that may fail now without an interruption.", float64(st.FailureTolerance))
+
 	voters := 0
 	for _, m := range st.Members {
 		voters += int(bit(m.Voter))
-		put("bcm_raft_member_healthy", "1 for a manager that is reachable and up to date.", bit(m.Healthy), "manager", m.Name)
-		put("bcm_raft_member_damaged", "1 for a manager whose state differs from that of the majority.", bit(m.Damaged), "manager", m.Name)
-		put("bcm_manager_disk_full", "1 for a manager that accepts no changes because its disk is full or has no free inodes.", bit(m.Full != ""), "manager", m.Name)
-		put("bcm_manager_disk_low", "1 for a manager whose disk will soon be full.", bit(m.Low != ""), "manager", m.Name)
-		put("bcm_manager_disk_free_bytes", "Free space on the disk of a manager's data directory.", float64(m.FreeBytes), "manager", m.Name)
-		put("bcm_manager_disk_free_inodes", "Free inodes of the disk of a manager's data directory.", float64(m.FreeFiles), "manager", m.Name)
-		put("bcm_raft_member_differs", "1 for a manager whose state differs from this manager's at the same index.", bit(m.Differs), "manager", m.Name)
+		put("bcm_raft_member_healthy", "1 for a manager that is reachable and up to date.",
+			bit(m.Healthy), "manager", m.Name)
+		put("bcm_raft_member_damaged",
+			"1 for a manager whose state differs from that of the majority.", bit(m.Damaged), "manager", m.Name)
+		put("bcm_manager_disk_full",
+			"1 for a manager that accepts no changes because its disk is full or has no free inodes.",
+			bit(m.Full != ""), "manager", m.Name)
+		put("bcm_manager_disk_low", "1 for a manager whose disk will soon be full.",
+			bit(m.Low != ""), "manager", m.Name)
+		put("bcm_manager_disk_free_bytes", "Free space on the disk of a manager's data directory.",
+			float64(m.FreeBytes), "manager", m.Name)
+		put("bcm_manager_disk_free_inodes", "Free inodes of the disk of a manager's data directory.",
+			float64(m.FreeFiles), "manager", m.Name)
+		put("bcm_raft_member_differs",
+			"1 for a manager whose state differs from this manager's at the same index.",
+			bit(m.Differs), "manager", m.Name)
 	}
+
 	put("bcm_raft_voters", "Number of voting managers.", float64(voters))
 	put("bcm_format_version", "Version of the stored formats that is in use.", float64(v.Version()))
+
 	for m := range v.Nodes.By("role", grid.RoleManager) {
-		put("bcm_format_version_understood", "Newest version of the stored formats that a manager supports.", float64(m.Understands), "manager", m.Name)
+		put("bcm_format_version_understood",
+			"Newest version of the stored formats that a manager supports.", float64(m.Understands), "manager", m.Name)
 	}
 }
 
-// acme sends the metrics of the external authority that signs the managers' HTTPS certificate, if any.
+// acme sends the metrics of the external authority that signs the managers' HTTPS certificate, if
+// any.
 func (s *stateCollector) acme(put putter, v *fsm.View) {
 	is := v.ACME()
-	put("bcm_acme_failures", "Consecutive failures to get the managers' next HTTPS certificate from an external authority.", float64(is.Failures))
+	put("bcm_acme_failures",
+		"Consecutive failures to get the managers' next HTTPS certificate from an external authority.",
+		float64(is.Failures))
 }
 
 // nodes sends the metrics of nodes, their certificates and storages.
@@ -104,54 +125,79 @@ func (s *stateCollector) nodes(put putter, v *fsm.View) {
 			count[key{role, string(status)}] = 0
 		}
 	}
+
 	for n := range v.Nodes.All() {
 		for _, role := range n.Roles {
 			count[key{role, string(n.Status)}]++
 		}
+
 		if n.NotAfter != 0 {
 			kind := "member"
 			if _, ok := v.Servers.Get(n.ID); ok {
 				kind = string(grid.HTTPSCertificate)
 			}
-			put("bcm_certificate_not_after_timestamp_seconds", "When a certificate of a node expires.", seconds(n.NotAfter), "node", n.Name, "kind", kind)
+
+			put("bcm_certificate_not_after_timestamp_seconds",
+				"When a certificate of a node expires.", seconds(n.NotAfter), "node", n.Name, "kind", kind)
 		}
+
 		if h, err := v.CertificateTarget(n.ID); err == nil {
-			put("bcm_certificate_install_failures", "Consecutive failures to install the next HTTPS certificate of a SEP sesam server or a manager.",
+			put("bcm_certificate_install_failures",
+				"Consecutive failures to install the next HTTPS certificate of a SEP sesam server or a manager.",
 				float64(h.Pair().Failures), "node", n.Name)
 			c, ok := v.Certificates.Get(h.Pair().Certificate)
 			if ok {
-				put("bcm_certificate_not_before_timestamp_seconds", "When the HTTPS certificate of a node became valid.",
+				put("bcm_certificate_not_before_timestamp_seconds",
+					"When the HTTPS certificate of a node became valid.",
 					seconds(c.NotBefore), "node", n.Name, "kind", string(grid.HTTPSCertificate))
 			}
+
 			if ok && h.Server == nil {
-				put("bcm_certificate_not_after_timestamp_seconds", "When a certificate of a node expires.", seconds(c.NotAfter), "node", n.Name, "kind", string(grid.HTTPSCertificate))
+				put("bcm_certificate_not_after_timestamp_seconds",
+					"When a certificate of a node expires.", seconds(c.NotAfter), "node", n.Name,
+					"kind", string(grid.HTTPSCertificate))
 			}
 		}
+
 		put("bcm_node_up", "1 for a node that is online.", bit(n.Up()),
 			"node", n.Name, "mode", string(n.Mode))
 		if n.Has(grid.RoleStorage) {
 			put("bcm_storage_used_bytes", "Size of all data on a storage.", float64(n.Capacity.Used), "node", n.Name)
 			put("bcm_storage_capacity_bytes", "Size of a storage's disk.", float64(n.Capacity.Total), "node", n.Name)
-			put("bcm_storage_free_bytes", "Free space of a storage for backups.", float64(n.Capacity.Free), "node", n.Name)
+			put("bcm_storage_free_bytes", "Free space of a storage for backups.",
+				float64(n.Capacity.Free), "node", n.Name)
+
 			if n.Capacity.Files > 0 {
-				put("bcm_storage_inodes", "Inodes of a storage's file system.", float64(n.Capacity.Files), "node", n.Name)
-				put("bcm_storage_free_inodes", "Free inodes of a storage's file system.", float64(n.Capacity.FreeFiles), "node", n.Name)
+				put("bcm_storage_inodes", "Inodes of a storage's file system.",
+					float64(n.Capacity.Files), "node", n.Name)
+				put("bcm_storage_free_inodes", "Free inodes of a storage's file system.",
+					float64(n.Capacity.FreeFiles), "node", n.Name)
 			}
-			put("bcm_storage_growth_bytes_per_day", "Recent decrease of a storage's free space per day.", float64(n.Capacity.Grows), "node", n.Name)
-			put("bcm_storage_lost_blobs", "Blobs that are damaged or missing.", float64(n.Capacity.Lost), "node", n.Name)
+
+			put("bcm_storage_growth_bytes_per_day",
+				"Recent decrease of a storage's free space per day.", float64(n.Capacity.Grows), "node", n.Name)
+			put("bcm_storage_lost_blobs", "Blobs that are damaged or missing.",
+				float64(n.Capacity.Lost), "node", n.Name)
 		}
 	}
+
 	for k, n := range count {
 		put("bcm_nodes", "Nodes by role and status.", float64(n), "role", k.role, "status", k.status)
 	}
+
 	for srv := range v.Servers.By("mode", string(sesamstate.Managed)) {
 		name := naming.Node(v, srv.ID)
-		put("bcm_sync_drift", "Objects of a managed SEP sesam server that differ from the cluster's configuration.", float64(len(sesamsync.Differences(v, srv))), "node", name)
-		put("bcm_sync_failures", "Consecutive failures to synchronise a managed SEP sesam server.", float64(srv.Sync.Failures), "node", name)
+		put("bcm_sync_drift",
+			"Objects of a managed SEP sesam server that differ from the cluster's configuration.",
+			float64(len(sesamsync.Differences(v, srv))), "node", name)
+		put("bcm_sync_failures", "Consecutive failures to synchronise a managed SEP sesam server.",
+			float64(srv.Sync.Failures), "node", name)
 	}
+
 	for r := range v.Repositories.All() {
 		if r.Quota > 0 {
-			put("bcm_repository_quota_bytes", "Maximum size of a repository on each storage.", float64(r.Quota), "repository", r.Name)
+			put("bcm_repository_quota_bytes", "Maximum size of a repository on each storage.",
+				float64(r.Quota), "repository", r.Name)
 		}
 	}
 }
@@ -161,10 +207,13 @@ func (s *stateCollector) backups(put putter, v *fsm.View) {
 	for _, known := range stats.RunStatuses() {
 		status := string(known)
 		put("bcm_backups", "Backups by status.", float64(v.Backups.Count("status", status)), "status", status)
-		put("bcm_jobs", "Jobs, such as restores and verifications, by status.", float64(v.Jobs.Count("status", status)), "status", status)
+		put("bcm_jobs", "Jobs, such as restores and verifications, by status.",
+			float64(v.Jobs.Count("status", status)), "status", status)
 	}
+
 	waiting := v.Backups.Count("status", string(fsm.Queued)) + v.Backups.Count("status", string(fsm.Interrupted))
 	put("bcm_backup_queue_length", "Backups that are waiting for a node.", float64(waiting))
+
 	for noun, n := range map[string]int{"users": v.Users.Len(), "groups": v.Groups.Len(), "clients": v.Clients.Len(),
 		"tasks": v.Tasks.Len(), "backups": v.Backups.Len(), "events": v.Events.Len(), "tokens": v.Tokens.Len()} {
 		put("bcm_objects", "Number of objects, by type.", float64(n), "noun", noun)
@@ -178,21 +227,32 @@ func (s *stateCollector) tasks(put putter) {
 		s.Log.Warn("metrics not collected: no state", "error", err)
 		return
 	}
+
 	labels := func(k stats.Task) []string {
 		return []string{"client", naming.Client(last.View, k.Client), "task", naming.Task(last.View, k.ID)}
 	}
 	for k, at := range last.Succeeded {
-		put("bcm_backup_last_success_timestamp_seconds", "When a backup of a task last succeeded.", seconds(at), labels(k)...)
+		put("bcm_backup_last_success_timestamp_seconds", "When a backup of a task last succeeded.",
+			seconds(at), labels(k)...)
 	}
-	for _, c := range protection.Of(protection.Input{View: last.View, Now: last.View.At.Time(), Last: last}) {
+
+	for _, c := range protection.Of(protection.Input{
+		View: last.View,
+		Now:  last.View.At.Time(),
+		Last: last,
+	}) {
 		for _, t := range c.Tasks {
 			if t.TooOldAt != 0 {
-				put("bcm_backup_overdue_timestamp_seconds", "From when on the newest good backup of a task is too old, or its first one is overdue.", seconds(t.TooOldAt), "client", c.Client.Name, "task", t.Task.Name)
+				put("bcm_backup_overdue_timestamp_seconds",
+					"From when on the newest good backup of a task is too old, or its first one is overdue.",
+					seconds(t.TooOldAt), "client", c.Client.Name, "task", t.Task.Name)
 			}
 		}
 	}
+
 	for k, at := range last.Proved {
-		put("bcm_backup_last_restore_test_timestamp_seconds", "When a restore drill of a task last succeeded.", seconds(at), labels(k)...)
+		put("bcm_backup_last_restore_test_timestamp_seconds",
+			"When a restore drill of a task last succeeded.", seconds(at), labels(k)...)
 	}
 }
 
@@ -211,11 +271,17 @@ func (s *stateCollector) tunnels(put, count putter, v *fsm.View) {
 	if s.Servers == nil {
 		return
 	}
+
 	for _, t := range s.Servers.Tunnels() {
 		node := naming.Node(v, t.Node)
 		put("bcm_tunnel_open", "1 while the node has a tunnel to this manager.", bit(t.Open), "node", node)
-		put("bcm_tunnel_streams", "Connections through the tunnel, including waiting ones.", float64(t.Streams), "node", node)
-		count("bcm_tunnel_bytes_total", "Bytes through the tunnel; direction is to or from the servers.", float64(t.To), "node", node, "direction", "to")
-		count("bcm_tunnel_bytes_total", "Bytes through the tunnel; direction is to or from the servers.", float64(t.From), "node", node, "direction", "from")
+		put("bcm_tunnel_streams", "Connections through the tunnel, including waiting ones.",
+			float64(t.Streams), "node", node)
+		count("bcm_tunnel_bytes_total",
+			"Bytes through the tunnel; direction is to or from the servers.", float64(t.To), "node",
+			node, "direction", "to")
+		count("bcm_tunnel_bytes_total",
+			"Bytes through the tunnel; direction is to or from the servers.", float64(t.From),
+			"node", node, "direction", "from")
 	}
 }

@@ -17,9 +17,18 @@ type Capacity struct {
 
 // CapacityOf converts the capacity that a node has reported.
 func CapacityOf(c fsm.Capacity) Capacity {
-	out := Capacity{Total: c.Total, Used: c.Used, Free: c.Free, Grows: c.Grows, Lost: c.Lost, Files: c.Files, FreeFiles: c.FreeFiles}
+	out := Capacity{
+		Total:     c.Total,
+		Used:      c.Used,
+		Free:      c.Free,
+		Grows:     c.Grows,
+		Lost:      c.Lost,
+		Files:     c.Files,
+		FreeFiles: c.FreeFiles,
+	}
 	if days, ok := c.FullIn(); ok {
 		out.Full = max(1, days)
 	}
+
 	return out
 }

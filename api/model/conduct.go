@@ -33,18 +33,31 @@ type Bandwidth struct {
 
 // ShowConduct returns the options of a task's backups.
 func ShowConduct(c *fsm.TaskOptions) Conduct {
-	out := Conduct{Labels: Labels(c.Labels), Priority: c.Priority, MaxRuntime: Span(c.MaxRuntime),
-		Retry: Retry{c.Retry.Attempts, Span(c.Retry.Pause)}, Bandwidth: []Bandwidth{},
-		Pre: List(c.Pre), Post: List(c.Post), CommandTimeout: Span(c.HookLimit),
-		CommandUser: c.Commands.User, Secrets: []string{}, MaxAge: Span(c.MaxAge)}
+	out := Conduct{
+		Labels:         Labels(c.Labels),
+		Priority:       c.Priority,
+		MaxRuntime:     Span(c.MaxRuntime),
+		Retry:          Retry{c.Retry.Attempts, Span(c.Retry.Pause)},
+		Bandwidth:      []Bandwidth{},
+		Pre:            List(c.Pre),
+		Post:           List(c.Post),
+		CommandTimeout: Span(c.HookLimit),
+		CommandUser:    c.Commands.User,
+		Secrets:        []string{},
+		MaxAge:         Span(c.MaxAge),
+	}
+
 	for _, s := range c.Commands.Secrets {
 		out.Secrets = append(out.Secrets, s.Name)
 	}
+
 	for _, b := range c.Bandwidth {
 		out.Bandwidth = append(out.Bandwidth, Bandwidth(b))
 	}
+
 	if c.HookLimit == 0 && len(c.Pre)+len(c.Post) > 0 {
 		out.CommandTimeout = fsm.DefaultHookLimit.String()
 	}
+
 	return out
 }

@@ -46,14 +46,14 @@ const (
 	nightlyJitter = 2 * time.Hour
 )
 
-// temporary lists what a backup of a whole machine leaves out. Kernel file systems such as /proc and
-// the data of nodes are always left out.
+// temporary lists what a backup of a whole machine leaves out. Kernel file systems such as /proc
+// and the data of nodes are always left out.
 func temporary() []string {
 	return []string{"/run/*", "/tmp/*", "/var/tmp/*", "/var/cache/*", "/swapfile", "/swap.img", "/lost+found"}
 }
 
-// AddTask adds the task to the enrolment of a client, with the defaults for absent fields. version is
-// the active version of the stored formats.
+// AddTask adds the task to the enrolment of a client, with the defaults for absent fields. version
+// is the active version of the stored formats.
 func (in *EnrolmentInput) AddTask(e *catalog.Enrolment, client string, version int) error {
 	t := cmp.Or(in.Task, &EnrolmentTask{})
 	source := t.source(version)
@@ -72,12 +72,16 @@ func (in *EnrolmentInput) AddTask(e *catalog.Enrolment, client string, version i
 	}
 
 	e.Task = &catalog.NewTask{
-		ID:        pki.NewID(),
-		Name:      cmp.Or(t.Name, client),
-		Client:    e.Client,
-		Source:    fsm.Source(source),
-		Schedule:  cmp.Or(t.Schedule, nightly),
-		Retention: fsm.Retention(*cmp.Or(t.Retention, &Retention{Daily: 14, Weekly: 8, Monthly: 12})),
+		ID:       pki.NewID(),
+		Name:     cmp.Or(t.Name, client),
+		Client:   e.Client,
+		Source:   fsm.Source(source),
+		Schedule: cmp.Or(t.Schedule, nightly),
+		Retention: fsm.Retention(*cmp.Or(t.Retention, &Retention{
+			Daily:   14,
+			Weekly:  8,
+			Monthly: 12,
+		})),
 	}
 	if e.New != nil {
 		e.Task.Client = e.New.ID
@@ -88,7 +92,12 @@ func (in *EnrolmentInput) AddTask(e *catalog.Enrolment, client string, version i
 
 // source returns what the task backs up.
 func (t *EnrolmentTask) source(version int) Source {
-	s := Source{Paths: t.Paths, Exclude: t.Exclude, OneFileSystem: t.OneFileSystem}
+	s := Source{
+		Paths:         t.Paths,
+		Exclude:       t.Exclude,
+		OneFileSystem: t.OneFileSystem,
+	}
+
 	if len(s.Paths) == 0 {
 		s.Paths = []string{"/"}
 		s.Exclude = append(temporary(), s.Exclude...)

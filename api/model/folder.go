@@ -31,6 +31,15 @@ func ShowFolderEntry(e fsm.FolderEntry, at string) FolderEntry {
 	if e.Garbled {
 		at = ""
 	}
-	return FolderEntry{Name: e.Name, Path: at, Type: e.Type, Size: e.Size, ModifiedAt: Moment(e.Modified), Target: e.Target,
-		Readable: e.Problem == "", Problem: e.Problem}
+
+	return FolderEntry{
+		Name:       e.Name,
+		Path:       at,
+		Type:       e.Type,
+		Size:       e.Size,
+		ModifiedAt: Moment(e.Modified),
+		Target:     e.Target,
+		Readable:   e.Problem == "",
+		Problem:    e.Problem,
+	}
 }

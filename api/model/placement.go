@@ -30,7 +30,11 @@ type ConstraintChange struct {
 
 // ShowPlacement returns the placement of a client.
 func ShowPlacement(p *fsm.Placement) Placement {
-	return Placement{Managers: showConstraint(&p.Managers), Storages: showConstraint(&p.Storages), Spread: p.Spread}
+	return Placement{
+		Managers: showConstraint(&p.Managers),
+		Storages: showConstraint(&p.Storages),
+		Spread:   p.Spread,
+	}
 }
 
 func showConstraint(c *fsm.Constraint) Constraint {
@@ -39,5 +43,9 @@ func showConstraint(c *fsm.Constraint) Constraint {
 
 // Command returns the change as commands have it.
 func (p *PlacementChange) Command() fsm.PlacementChange {
-	return fsm.PlacementChange{Managers: fsm.ConstraintChange(p.Managers), Storages: fsm.ConstraintChange(p.Storages), Spread: p.Spread}
+	return fsm.PlacementChange{
+		Managers: fsm.ConstraintChange(p.Managers),
+		Storages: fsm.ConstraintChange(p.Storages),
+		Spread:   p.Spread,
+	}
 }

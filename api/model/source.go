@@ -25,11 +25,13 @@ func (s *Source) Check() error {
 	if s == nil {
 		return nil
 	}
+
 	for _, rule := range s.Exclude {
 		if _, err := path.Match(rule, ""); err != nil {
 			return problem.Invalid("source.exclude",
 				"%q is not a valid pattern: close each [ with ], or write \\[ for a literal bracket", rule)
 		}
 	}
+
 	return nil
 }

@@ -16,6 +16,7 @@ func Matching[T any](t fsm.Table[T], q string, id, name func(*T) string) map[str
 			ids[id(row)] = true
 		}
 	}
+
 	return ids
 }
 

@@ -38,32 +38,52 @@ func notificationMeta(n *alerting.Notification) *fsm.Meta { return &n.Meta }
 // NotificationNoun defines the notifications that were queued for receivers.
 func NotificationNoun() rest.Noun[alerting.Notification, Notification] {
 	return rest.Noun[alerting.Notification, Notification]{
-		Name: "notifications", Right: access.ClusterRead, OperationID: "listNotifications", Summary: "List the notifications of the last weeks with their delivery",
-		Table: func(v *fsm.View) fsm.Table[alerting.Notification] { return v.Notifications },
-		Meta:  notificationMeta,
-		Show:  showNotification,
-		Sort:  "-created_at",
+		Name:        "notifications",
+		Right:       access.ClusterRead,
+		OperationID: "listNotifications",
+		Summary:     "List the notifications of the last weeks with their delivery",
+		Table:       func(v *fsm.View) fsm.Table[alerting.Notification] { return v.Notifications },
+		Meta:        notificationMeta,
+		Show:        showNotification,
+		Sort:        "-created_at",
 		Filters: []listing.Filter[alerting.Notification]{
-			{Name: "status", Summary: "Status of the delivery", Known: rest.Strings(alerting.NotificationStatuses()),
-				Has: func(n *alerting.Notification, key string) bool { return string(n.Status) == key }},
-			{Name: "receiver", Summary: "Id or name of the receiver", Index: "receiver", Has: func(n *alerting.Notification, key string) bool { return n.Receiver == key },
+			{
+				Name:    "status",
+				Summary: "Status of the delivery",
+				Known:   rest.Strings(alerting.NotificationStatuses()),
+				Has:     func(n *alerting.Notification, key string) bool { return string(n.Status) == key },
+			},
+			{
+				Name:    "receiver",
+				Summary: "Id or name of the receiver",
+				Index:   "receiver",
+				Has:     func(n *alerting.Notification, key string) bool { return n.Receiver == key },
 				Key: func(v *fsm.View, value string) (string, error) {
 					if r, ok := v.Receivers.Find(value); ok {
 						return r.ID, nil
 					}
 					return "", rest.Invalid("receiver", "no receiver %q", value)
-				}},
+				},
+			},
 		},
 		Orders: []listing.Order[alerting.Notification]{listing.ByCreation("created", notificationMeta)},
 	}
 }
 
 func showNotification(_ *rest.API, v *fsm.View, n *alerting.Notification) Notification {
-	out := Notification{Meta: rest.MetaOf(&n.Meta), Receiver: n.Receiver, Type: string(n.Type), Status: string(n.Status), Subject: notify.Subject(n),
-		Attempts: n.Failures, Error: n.Error}
+	out := Notification{
+		Meta:     rest.MetaOf(&n.Meta),
+		Receiver: n.Receiver,
+		Type:     string(n.Type),
+		Status:   string(n.Status),
+		Subject:  notify.Subject(n),
+		Attempts: n.Failures,
+		Error:    n.Error,
+	}
 	if r, ok := v.Receivers.Get(n.Receiver); ok {
 		out.Receiver = r.Name
 	}
+
 	switch n.Status {
 	case alerting.NotificationQueued:
 		out.RetryAt = model.Moment(n.RetryAt)
@@ -71,6 +91,7 @@ func showNotification(_ *rest.API, v *fsm.View, n *alerting.Notification) Notifi
 		out.ArrivedAt = model.Moment(n.EndedAt)
 	case alerting.NotificationFailed, alerting.NotificationWithdrawn:
 	}
+
 	return out
 }
 
@@ -93,39 +114,68 @@ type MailServerInput struct {
 
 // MailServerArea defines the mail server.
 func MailServerArea() rest.Area {
-	untested := rest.Param{Name: "untested", Kind: "boolean", Summary: "Save the mail server without connecting to it first"}
+	untested := rest.Param{
+		Name:    "untested",
+		Kind:    "boolean",
+		Summary: "Save the mail server without connecting to it first",
+	}
+
 	return rest.Area{
-		rest.Get("/v1/mail-server", access.ClusterRead, "getMailServer", "Get the mail server", rest.Handle(getMailServer)),
-		rest.Put("/v1/mail-server", access.ClusterWrite, "setMailServer", "Set the mail server, after connecting to it", rest.HandleJSON(setMailServer)).With(untested),
-		rest.Delete("/v1/mail-server", access.ClusterWrite, "removeMailServer", "Remove the mail server", rest.NoContent(removeMailServer)),
-		rest.Get("/v1/alert-types", access.Self, "listAlertTypes", "List the types of alerts", rest.Handle(listAlertTypes)),
-		rest.Put("/v1/alerts/{alert}/silence", access.BackupsRun, "silenceAlert", "Stop notifications about an alert", rest.HandleJSON(silenceAlert)),
-		rest.Delete("/v1/alerts/{alert}/silence", access.BackupsRun, "endSilence", "Start notifications about an alert again", rest.NoContent(endSilence)),
+		rest.Get("/v1/mail-server", access.ClusterRead, "getMailServer", "Get the mail server",
+			rest.Handle(getMailServer)),
+		rest.Put("/v1/mail-server", access.ClusterWrite, "setMailServer",
+			"Set the mail server, after connecting to it", rest.HandleJSON(setMailServer)).With(
+			untested),
+		rest.Delete("/v1/mail-server", access.ClusterWrite, "removeMailServer",
+			"Remove the mail server", rest.NoContent(removeMailServer)),
+		rest.Get("/v1/alert-types", access.Self, "listAlertTypes", "List the types of alerts",
+			rest.Handle(listAlertTypes)),
+		rest.Put("/v1/alerts/{alert}/silence", access.BackupsRun, "silenceAlert",
+			"Stop notifications about an alert", rest.HandleJSON(silenceAlert)),
+		rest.Delete("/v1/alerts/{alert}/silence", access.BackupsRun, "endSilence",
+			"Start notifications about an alert again", rest.NoContent(endSilence)),
 	}
 }
 
 func getMailServer(c *rest.Call) (MailServer, error) {
 	s, _ := c.View.MailServer()
-	return MailServer{Address: s.Address, Security: string(s.Security), User: s.User, From: s.From, CA: string(s.CA)}, nil
+	return MailServer{
+		Address:  s.Address,
+		Security: string(s.Security),
+		User:     s.User,
+		From:     s.From,
+		CA:       string(s.CA),
+	}, nil
 }
 
 func setMailServer(c *rest.Call, in *MailServerInput) (MailServer, error) {
 	if in.Address == "" {
 		return MailServer{}, rest.Invalid("address", "is required, such as mail.example.org:587")
 	}
+
 	from, err := senderOf(c.View, in.From)
 	if err != nil {
 		return MailServer{}, err
 	}
+
 	in.From = from
 	if in.Security == "" {
 		in.Security = string(notify.DefaultSecurity(in.Address))
 	}
+
 	server, err := notify.MailServerOf(c.View, c.Open)
 	if err != nil {
 		return MailServer{}, err
 	}
-	server.MailServer = receiver.MailServer{Address: in.Address, Security: receiver.Security(in.Security), User: in.User, From: in.From, CA: []byte(in.CA)}
+
+	server.MailServer = receiver.MailServer{
+		Address:  in.Address,
+		Security: receiver.Security(in.Security),
+		User:     in.User,
+		From:     in.From,
+		CA:       []byte(in.CA),
+	}
+
 	assign(&server.Password, in.Password)
 	untested, err := c.BoolParam("untested")
 	if err != nil {
@@ -138,6 +188,7 @@ func setMailServer(c *rest.Call, in *MailServerInput) (MailServer, error) {
 			return MailServer{}, rest.Invalid("address", "%v", err)
 		}
 	}
+
 	server.Sealed = c.Seal(alerting.MailServerSetting, server.Password)
 	if _, err := c.Apply(&notifycmd.SetMailServer{Server: server.MailServer}); err != nil {
 		return MailServer{}, err
@@ -202,7 +253,11 @@ type AlertType struct {
 func listAlertTypes(*rest.Call) (AlertTypes, error) {
 	var items []AlertType
 	for _, t := range alerttype.All() {
-		items = append(items, AlertType{Name: t.Name, Meaning: t.Meaning, Remedy: t.Remedy})
+		items = append(items, AlertType{
+			Name:    t.Name,
+			Meaning: t.Meaning,
+			Remedy:  t.Remedy,
+		})
 	}
 
 	return AlertTypes{Items: items, Total: len(items)}, nil
@@ -230,6 +285,7 @@ func silenceAlert(c *rest.Call, in *SilenceInput) (alerts.Alert, error) {
 	if _, err := c.Apply(cmd); err != nil {
 		return alerts.Alert{}, err
 	}
+
 	return currentAlert(c, cmd.Alert)
 }
 
@@ -239,6 +295,7 @@ func endSilence(c *rest.Call) error {
 	if !ok || known.Silence == nil {
 		return fsm.Errorf(fsm.NotFound, "alert %q is not silenced", id)
 	}
+
 	_, err := c.Apply(&notifycmd.SilenceAlert{Alert: id, End: true})
 	return err
 }
@@ -249,29 +306,48 @@ func currentAlert(c *rest.Call, id string) (alerts.Alert, error) {
 	if err != nil {
 		return alerts.Alert{}, err
 	}
+
 	for _, a := range all.Items {
 		if a.ID == id {
 			return a, nil
 		}
 	}
+
 	return alerts.Alert{}, fsm.Errorf(fsm.NotFound, "no alert %q; GET /v1/alerts lists the current ones", id)
 }
 
 // CurrentAlerts returns all current alerts, for notifications.
 func CurrentAlerts(a *rest.API, v *fsm.View) ([]notify.Alert, error) {
-	all, err := alerts.Of(alerts.Input{View: v, Now: a.Now(), Manager: a.Name, ACME: a.ACME, Status: a.Cluster.Status,
-		Results: a.Metrics.Results.Read, Access: access.Access{Rights: []access.Right{access.All}}, Sees: func(any) bool { return true }})
+	all, err := alerts.Of(alerts.Input{
+		View:    v,
+		Now:     a.Now(),
+		Manager: a.Name,
+		ACME:    a.ACME,
+		Status:  a.Cluster.Status,
+		Results: a.Metrics.Results.Read,
+		Access:  access.Access{Rights: []access.Right{access.All}},
+		Sees:    func(any) bool { return true },
+	})
 	if err != nil {
 		return nil, err
 	}
+
 	out := make([]notify.Alert, 0, len(all.Items))
 	for _, one := range all.Items {
-		alert := notify.Alert{ID: one.ID, Kind: one.Kind, Severity: receiver.Severity(one.Severity), Text: one.Text}
+		alert := notify.Alert{
+			ID:       one.ID,
+			Kind:     one.Kind,
+			Severity: receiver.Severity(one.Severity),
+			Text:     one.Text,
+		}
+
 		alert.Outage = one.Outage()
 		if one.Since != nil {
 			alert.Since = fsm.At(*one.Since)
 		}
+
 		out = append(out, alert)
 	}
+
 	return out, nil
 }

@@ -80,17 +80,31 @@ func receiverID(r *alerting.Receiver) string                 { return r.ID }
 
 // ReceiverNoun defines the receivers of notifications.
 func ReceiverNoun() rest.Noun[alerting.Receiver, Receiver] {
-	untested := rest.Param{Name: "untested", Kind: "boolean", Summary: "Save the receiver without sending a test message first"}
+	untested := rest.Param{
+		Name:    "untested",
+		Kind:    "boolean",
+		Summary: "Save the receiver without sending a test message first",
+	}
+
 	return rest.Noun[alerting.Receiver, Receiver]{
-		Name: "receivers", Right: access.ClusterRead, OperationID: "listReceivers", Summary: "List the receivers of notifications",
-		Table: receiverTable,
-		Meta:  receiverMeta,
-		Show:  showReceiver,
-		Sort:  "name",
+		Name:        "receivers",
+		Right:       access.ClusterRead,
+		OperationID: "listReceivers",
+		Summary:     "List the receivers of notifications",
+		Table:       receiverTable,
+		Meta:        receiverMeta,
+		Show:        showReceiver,
+		Sort:        "name",
 		Filters: []listing.Filter[alerting.Receiver]{
-			{Name: "type", Summary: "Type of receiver", Known: rest.Strings(receiver.Types()),
-				Has: func(r *alerting.Receiver, key string) bool { return string(r.Type) == key }},
-			listing.YesNo("enabled", "Only enabled or only disabled receivers", func(r *alerting.Receiver) bool { return r.Enabled }),
+			{
+				Name:    "type",
+				Summary: "Type of receiver",
+				Known:   rest.Strings(receiver.Types()),
+				Has:     func(r *alerting.Receiver, key string) bool { return string(r.Type) == key },
+			},
+			listing.YesNo("enabled", "Only enabled or only disabled receivers", func(r *alerting.Receiver) bool {
+				return r.Enabled
+			}),
 		},
 		Orders: []listing.Order[alerting.Receiver]{
 			listing.ByName("name", func(r *alerting.Receiver) string { return r.Name }),
@@ -98,30 +112,54 @@ func ReceiverNoun() rest.Noun[alerting.Receiver, Receiver] {
 			listing.ByChange(receiverMeta),
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/receivers", access.ClusterWrite, "createReceiver", "Create a receiver, after sending it a test message", rest.Create("/v1/receivers/", createReceiver), untested),
-			rest.Get("/v1/receivers/{receiver}", access.ClusterRead, "getReceiver", "Get a receiver", rest.Handle(getReceiver)),
-			rest.Patch("/v1/receivers/{receiver}", access.ClusterWrite, "updateReceiver", "Update a receiver, after sending a test message to a new address", rest.HandleJSON(updateReceiver)).With(untested),
-			rest.Delete("/v1/receivers/{receiver}", access.ClusterWrite, "removeReceiver", "Delete a receiver", rest.NoContent(removeReceiver)),
-			rest.Post("/v1/receivers/{receiver}/test", access.ClusterWrite, "testReceiver", "Send a test message to a receiver", rest.NoContent(testReceiver)),
+			rest.Post("/v1/receivers", access.ClusterWrite, "createReceiver",
+				"Create a receiver, after sending it a test message",
+				rest.Create("/v1/receivers/", createReceiver), untested),
+			rest.Get("/v1/receivers/{receiver}", access.ClusterRead, "getReceiver", "Get a receiver",
+				rest.Handle(getReceiver)),
+			rest.Patch("/v1/receivers/{receiver}", access.ClusterWrite, "updateReceiver",
+				"Update a receiver, after sending a test message to a new address", rest.HandleJSON(updateReceiver)).
+				With(
+					untested),
+			rest.Delete("/v1/receivers/{receiver}", access.ClusterWrite, "removeReceiver",
+				"Delete a receiver", rest.NoContent(removeReceiver)),
+			rest.Post("/v1/receivers/{receiver}/test", access.ClusterWrite, "testReceiver",
+				"Send a test message to a receiver", rest.NoContent(testReceiver)),
 		},
 	}
 }
 
 func showReceiver(_ *rest.API, _ *fsm.View, r *alerting.Receiver) Receiver {
-	return Receiver{Meta: rest.MetaOf(&r.Meta), Name: r.Name, Enabled: r.Enabled, Type: string(r.Type), To: model.List(r.To), URL: r.Place, ReceiverRule: showReceiverRule(&r.Rule)}
+	return Receiver{
+		Meta:         rest.MetaOf(&r.Meta),
+		Name:         r.Name,
+		Enabled:      r.Enabled,
+		Type:         string(r.Type),
+		To:           model.List(r.To),
+		URL:          r.Place,
+		ReceiverRule: showReceiverRule(&r.Rule),
+	}
 }
 
 func showReceiverRule(r *receiver.Rule) ReceiverRule {
-	out := ReceiverRule{Severity: string(r.Severity), Alerts: model.List(r.Alerts), Weekdays: []string{}, Zone: r.Zone}
+	out := ReceiverRule{
+		Severity: string(r.Severity),
+		Alerts:   model.List(r.Alerts),
+		Weekdays: []string{},
+		Zone:     r.Zone,
+	}
+
 	for _, day := range r.Days {
 		out.Weekdays = append(out.Weekdays, calendar.Weekdays()[day])
 	}
+
 	if r.From != r.To {
 		out.Hours = timeOfDay(r.From) + "-" + timeOfDay(r.To)
 	}
 	if r.Report >= 0 {
 		out.ReportAt = timeOfDay(r.Report)
 	}
+
 	return out
 }
 
@@ -132,16 +170,24 @@ func minuteOfDay(field, text string) (int, error) {
 	if text = strings.TrimSpace(text); text == "24:00" {
 		return receiver.MinutesOfDay, nil
 	}
+
 	at, err := time.Parse("15:04", text)
 	if err != nil {
 		return 0, rest.Invalid(field, "%q is not a time of day, such as 08:00", text)
 	}
+
 	return at.Hour()*60 + at.Minute(), nil
 }
 
 // stored checks a rule and returns it as the state has it.
 func (r *ReceiverRule) stored() (receiver.Rule, error) {
-	out := receiver.Rule{Severity: receiver.Severity(r.Severity), Alerts: r.Alerts, Report: -1, Zone: r.Zone}
+	out := receiver.Rule{
+		Severity: receiver.Severity(r.Severity),
+		Alerts:   r.Alerts,
+		Report:   -1,
+		Zone:     r.Zone,
+	}
+
 	weekdays := calendar.Weekdays()
 	for _, name := range r.Weekdays {
 		day := slices.Index(weekdays, strings.ToLower(name))
@@ -150,6 +196,7 @@ func (r *ReceiverRule) stored() (receiver.Rule, error) {
 		}
 		out.Days = append(out.Days, day)
 	}
+
 	var err error
 	if r.Hours != "" {
 		from, to, ok := strings.Cut(r.Hours, "-")
@@ -163,14 +210,17 @@ func (r *ReceiverRule) stored() (receiver.Rule, error) {
 			return out, err
 		}
 	}
+
 	if r.ReportAt != "" {
 		if out.Report, err = minuteOfDay("report_at", r.ReportAt); err != nil {
 			return out, err
 		}
 	}
+
 	if err := timetable.CheckZone(r.Zone); err != nil {
 		return out, err
 	}
+
 	return out, out.Check()
 }
 
@@ -183,19 +233,40 @@ func getReceiver(c *rest.Call) (Receiver, error) {
 }
 
 func createReceiver(c *rest.Call, in *ReceiverInput) (Receiver, error) {
-	rule := ReceiverRule{Severity: in.Severity, Alerts: in.Alerts, Weekdays: in.Weekdays, Hours: in.Hours, ReportAt: in.ReportAt, Zone: in.Zone}
+	rule := ReceiverRule{
+		Severity: in.Severity,
+		Alerts:   in.Alerts,
+		Weekdays: in.Weekdays,
+		Hours:    in.Hours,
+		ReportAt: in.ReportAt,
+		Zone:     in.Zone,
+	}
 	if rule.Severity == "" {
 		rule.Severity = string(receiver.Warning)
 	}
 	if rule.Zone == "" {
 		rule.Zone = "UTC"
 	}
+
 	in.To = notify.Addresses(in.To)
-	cmd := &notifycmd.PutReceiver{ID: pki.NewID(), New: true, Name: in.Name, Enabled: in.Enabled == nil || *in.Enabled, Type: receiver.Type(in.Type), To: in.To}
-	target := notify.Target{Type: cmd.Type, To: in.To, URL: in.URL}
+	cmd := &notifycmd.PutReceiver{
+		ID:      pki.NewID(),
+		New:     true,
+		Name:    in.Name,
+		Enabled: in.Enabled == nil || *in.Enabled,
+		Type:    receiver.Type(in.Type),
+		To:      in.To,
+	}
+
+	target := notify.Target{
+		Type: cmd.Type,
+		To:   in.To,
+		URL:  in.URL,
+	}
 	if cmd.Type == receiver.Webhook {
 		target.Key = notify.NewKey()
 	}
+
 	made, err := putReceiver(c, cmd, rule, target, true)
 	made.Key = target.Key
 	return made, err
@@ -206,15 +277,25 @@ func updateReceiver(c *rest.Call, in *ReceiverChange) (Receiver, error) {
 	if err != nil {
 		return Receiver{}, err
 	}
+
 	old, err := rest.Find(c.View.Receivers, "receiver", id)
 	if err != nil {
 		return Receiver{}, err
 	}
+
 	to, err := notify.TargetOf(c.View, old, c.Open)
 	if err != nil {
 		return Receiver{}, err
 	}
-	cmd := &notifycmd.PutReceiver{ID: id, IfIndex: index, Name: old.Name, Enabled: old.Enabled, Type: old.Type}
+
+	cmd := &notifycmd.PutReceiver{
+		ID:      id,
+		IfIndex: index,
+		Name:    old.Name,
+		Enabled: old.Enabled,
+		Type:    old.Type,
+	}
+
 	rule := showReceiverRule(&old.Rule)
 	assign(&cmd.Name, in.Name)
 	assign(&cmd.Enabled, in.Enabled)
@@ -228,6 +309,7 @@ func updateReceiver(c *rest.Call, in *ReceiverChange) (Receiver, error) {
 	assign(&rule.Zone, in.Zone)
 	to.To = notify.Addresses(to.To)
 	cmd.To = to.To
+
 	return putReceiver(c, cmd, rule, to, in.URL != nil || !slices.Equal(to.To, old.To))
 }
 
@@ -240,11 +322,18 @@ func assign[T any](to, from *T) {
 
 // putReceiver checks and saves a receiver. If it is to be tested, it is saved only after a test
 // message has been delivered.
-func putReceiver(c *rest.Call, cmd *notifycmd.PutReceiver, rule ReceiverRule, to notify.Target, test bool) (Receiver, error) {
+func putReceiver(
+	c *rest.Call,
+	cmd *notifycmd.PutReceiver,
+	rule ReceiverRule,
+	to notify.Target,
+	test bool,
+) (Receiver, error) {
 	var stored []string
 	if old, ok := c.View.Receivers.Get(cmd.ID); ok {
 		stored = old.Rule.Alerts
 	}
+
 	err := alerttype.Check(rule.Alerts, stored)
 	if err != nil {
 		return Receiver{}, rest.Invalid("alerts", "%v", err)
@@ -256,11 +345,13 @@ func putReceiver(c *rest.Call, cmd *notifycmd.PutReceiver, rule ReceiverRule, to
 	if cmd.Place, err = to.Place(); err != nil {
 		return Receiver{}, err
 	}
+
 	if test && to.Type == receiver.Chat && to.URL != "" {
 		if err := notify.CheckChatURL(to.URL); err != nil {
 			return Receiver{}, err
 		}
 	}
+
 	cmd.Sealed = c.Seal("receiver/"+cmd.ID, to.URL)
 	cmd.Key = c.Seal("receiver/"+cmd.ID, to.Key)
 	untested, err := c.BoolParam("untested")
@@ -274,6 +365,7 @@ func putReceiver(c *rest.Call, cmd *notifycmd.PutReceiver, rule ReceiverRule, to
 			return Receiver{}, err
 		}
 	}
+
 	r, err := rest.ApplyAndGet(c, cmd, "receiver", receiverTable)
 	if err != nil {
 		return Receiver{}, err
@@ -295,6 +387,7 @@ func sendTest(c *rest.Call, to notify.Target) (warnings []string, err error) {
 		if server.Address == "" {
 			return nil, fsm.Errorf(fsm.Conflict, "no mail server is set; set one first (bcm mail-server set)")
 		}
+
 		to.Mail = server
 	}
 
@@ -317,10 +410,12 @@ func testReceiver(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+
 	to, err := notify.TargetOf(c.View, r, c.Open)
 	if err != nil {
 		return err
 	}
+
 	_, err = sendTest(c, to)
 
 	return err
@@ -331,6 +426,7 @@ func removeReceiver(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = c.Apply(&notifycmd.RemoveReceiver{ID: id, IfIndex: index})
 	return err
 }

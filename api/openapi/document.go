@@ -23,15 +23,28 @@ func New(version, cookie string) *Document {
 	if version == "" {
 		version = "dev"
 	}
+
 	return &Document{doc: &huma.OpenAPI{
 		OpenAPI: "3.1.0",
-		Info: &huma.Info{Title: "Backup Cluster Manager", Version: version,
-			Description: "Controls a grid of backup nodes. Send requests to any manager."},
+		Info: &huma.Info{
+			Title:       "Backup Cluster Manager",
+			Version:     version,
+			Description: "Controls a grid of backup nodes. Send requests to any manager.",
+		},
 		Components: &huma.Components{
 			Schemas: huma.NewMapRegistry("#/components/schemas/", huma.DefaultSchemaNamer),
 			SecuritySchemes: map[string]*huma.SecurityScheme{
-				"bearer": {Type: "http", Scheme: "bearer", Description: "Token of a session, or API token"},
-				"cookie": {Type: "apiKey", In: "cookie", Name: cookie, Description: "The console's session"},
+				"bearer": {
+					Type:        "http",
+					Scheme:      "bearer",
+					Description: "Token of a session, or API token",
+				},
+				"cookie": {
+					Type:        "apiKey",
+					In:          "cookie",
+					Name:        cookie,
+					Description: "The console's session",
+				},
 			},
 		},
 	}}
@@ -41,8 +54,11 @@ func New(version, cookie string) *Document {
 // links to schemas in responses.
 func (d *Document) Config(transformers ...huma.Transformer) huma.Config {
 	return huma.Config{
-		OpenAPI:       d.doc,
-		Formats:       map[string]huma.Format{"application/json": huma.DefaultJSONFormat, "json": huma.DefaultJSONFormat},
+		OpenAPI: d.doc,
+		Formats: map[string]huma.Format{
+			"application/json": huma.DefaultJSONFormat,
+			"json":             huma.DefaultJSONFormat,
+		},
 		DefaultFormat: "application/json",
 		Transformers:  transformers,
 	}
@@ -51,7 +67,8 @@ func (d *Document) Config(transformers ...huma.Transformer) huma.Config {
 // Add adds an operation that huma does not register itself.
 func (d *Document) Add(op *huma.Operation) { d.doc.AddOperation(op) }
 
-// Operation describes a route. The caller registers the operation with huma, or calls [Document.Add].
+// Operation describes a route. The caller registers the operation with huma, or calls
+// [Document.Add].
 func (d *Document) Operation(r Route, status int) huma.Operation {
 	d.routes = append(d.routes, r)
 	op := huma.Operation{
@@ -68,27 +85,42 @@ func (d *Document) Operation(r Route, status int) huma.Operation {
 		BodyReadTimeout:    -1,
 		SkipValidateParams: true,
 	}
+
 	if r.Right != Anyone {
 		op.Security = []map[string][]string{{"bearer": {}}, {"cookie": {}}}
 		op.Description = fmt.Sprintf("Needs the right %s.", r.Right)
 	}
+
 	for _, part := range strings.Split(r.Path, "/") {
 		if name, ok := strings.CutPrefix(part, "{"); ok {
-			op.Parameters = append(op.Parameters, &huma.Param{Name: strings.TrimSuffix(name, "}"), In: "path", Required: true,
-				Description: "Id or name", Schema: &huma.Schema{Type: huma.TypeString}})
+			op.Parameters = append(op.Parameters, &huma.Param{
+				Name:        strings.TrimSuffix(name, "}"),
+				In:          "path",
+				Required:    true,
+				Description: "Id or name",
+				Schema:      &huma.Schema{Type: huma.TypeString},
+			})
 		}
 	}
+
 	op.Parameters = append(op.Parameters, queryParams(r)...)
 	if r.Documented() != http.MethodGet {
 		op.Parameters = append(op.Parameters,
-			header(problem.RequestHeader, "Id of the request. Repeating the request with the same id has no further effect"),
+			header(problem.RequestHeader,
+				"Id of the request. Repeating the request with the same id has no further effect"),
 			header("If-Match", "Refuse the request if the object no longer has this ETag"))
 	}
+
 	return op
 }
 
 func header(name, says string) *huma.Param {
-	return &huma.Param{Name: name, In: "header", Description: says, Schema: &huma.Schema{Type: huma.TypeString}}
+	return &huma.Param{
+		Name:        name,
+		In:          "header",
+		Description: says,
+		Schema:      &huma.Schema{Type: huma.TypeString},
+	}
 }
 
 // queryParams documents the query parameters of a route. It omits common parameters that have
@@ -101,23 +133,36 @@ func queryParams(r Route) []*huma.Param {
 			p.Name == "redirect" && r.Method == http.MethodGet {
 			continue
 		}
+
 		schema := &huma.Schema{Type: p.Kind}
-		param := &huma.Param{Name: p.Name, In: "query", Description: p.Summary, Schema: schema, Required: r.Required == p.Name}
+		param := &huma.Param{
+			Name:        p.Name,
+			In:          "query",
+			Description: p.Summary,
+			Schema:      schema,
+			Required:    r.Required == p.Name,
+		}
+
 		if p.Kind == huma.TypeArray {
 			explode := true
 			schema.Items = &huma.Schema{Type: huma.TypeString}
 			param.Explode = &explode
 		}
+
 		params = append(params, param)
 	}
+
 	return params
 }
 
 // problems documents the error response.
 func (d *Document) problems() *huma.Response {
-	return &huma.Response{Description: "Error", Content: map[string]*huma.MediaType{
-		problem.MediaType: {Schema: d.Schema(reflect.TypeFor[problem.Problem]())},
-	}}
+	return &huma.Response{
+		Description: "Error",
+		Content: map[string]*huma.MediaType{
+			problem.MediaType: {Schema: d.Schema(reflect.TypeFor[problem.Problem]())},
+		},
+	}
 }
 
 // Schema returns a reference to the schema of a named type.
@@ -131,10 +176,12 @@ func (d *Document) JSON() ([]byte, error) {
 	components := *doc.Components
 	components.Schemas = d.publish()
 	doc.Components = &components
+
 	data, err := json.MarshalIndent(&doc, "", " ")
 	if err != nil {
 		return nil, err
 	}
+
 	return append(data, '\n'), nil
 }
 
@@ -144,6 +191,7 @@ func (d *Document) operation(r Route) *huma.Operation {
 	if item == nil {
 		return nil
 	}
+
 	return map[string]*huma.Operation{http.MethodGet: item.Get, http.MethodPost: item.Post, http.MethodPut: item.Put,
 		http.MethodPatch: item.Patch, http.MethodDelete: item.Delete}[r.Documented()]
 }

@@ -51,15 +51,25 @@ func (d *Document) Page(to io.Writer) error {
 		if op == nil {
 			continue
 		}
-		one := row{Method: r.Method, Path: r.Path, Says: r.Summary, Right: string(r.Right),
-			Status: strconv.Itoa(op.DefaultStatus), Params: op.Parameters}
+
+		one := row{
+			Method: r.Method,
+			Path:   r.Path,
+			Says:   r.Summary,
+			Right:  string(r.Right),
+			Status: strconv.Itoa(op.DefaultStatus),
+			Params: op.Parameters,
+		}
+
 		if op.RequestBody != nil && op.RequestBody.Content["application/json"] != nil {
 			if s := d.resolve(op.RequestBody.Content["application/json"].Schema); s != nil {
 				one.Fields = slices.Sorted(maps.Keys(s.Properties))
 			}
 		}
+
 		rows = append(rows, one)
 	}
+
 	return pageTemplate().Execute(to, rows)
 }
 

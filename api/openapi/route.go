@@ -39,7 +39,8 @@ func (r Route) tag() string {
 	return strings.TrimPrefix(area, "/")
 }
 
-// Documented returns the method of a route in the document, which can't express all methods at once.
+// Documented returns the method of a route in the document, which can't express all methods at
+// once.
 func (r Route) Documented() string {
 	if r.Method == AnyMethod {
 		return http.MethodGet
@@ -57,8 +58,8 @@ func common() []Param {
 	}
 }
 
-// Query returns all query parameters. Routes without authentication don't have the common ones: long
-// polls and consistent reads use resources of the managers.
+// Query returns all query parameters. Routes without authentication don't have the common ones:
+// long polls and consistent reads use resources of the managers.
 func (r Route) Query() []Param {
 	if r.Right == Anyone || r.Method == AnyMethod {
 		return r.Params

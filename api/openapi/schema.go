@@ -28,11 +28,13 @@ func (d *Document) publish() published {
 			out.take(answer.Content, true)
 		}
 	}
+
 	for _, r := range d.routes {
 		if op := d.operation(r); op.RequestBody != nil {
 			out.take(op.RequestBody.Content, false)
 		}
 	}
+
 	return out
 }
 
@@ -47,16 +49,19 @@ func (p published) add(s *huma.Schema, grows bool) {
 	if s == nil {
 		return
 	}
+
 	name := s.Ref[strings.LastIndex(s.Ref, "/")+1:]
 	if name != "" && p.schemas[name] == nil {
 		shown := *p.SchemaFromRef(s.Ref)
 		if shown.AdditionalProperties == false && grows {
 			shown.AdditionalProperties = nil
 		}
+
 		shown.Properties = nullable(p.TypeFromRef(s.Ref), shown.Properties)
 		p.schemas[name] = &shown
 		p.add(&shown, grows)
 	}
+
 	for _, part := range parts(s) {
 		p.add(part, grows)
 	}
@@ -68,18 +73,22 @@ func nullable(t reflect.Type, properties map[string]*huma.Schema) map[string]*hu
 	if t == nil || t.Kind() != reflect.Struct {
 		return properties
 	}
+
 	out := map[string]*huma.Schema{}
 	for name, p := range properties {
 		out[name] = p
 	}
+
 	for _, f := range reflect.VisibleFields(t) {
 		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
 		p := out[name]
 		if p == nil || p.Ref == "" || f.Type.Kind() != reflect.Pointer || strings.Contains(options, "omitempty") {
 			continue
 		}
+
 		out[name] = &huma.Schema{Description: p.Description, OneOf: []*huma.Schema{{Ref: p.Ref}, {Type: "null"}}}
 	}
+
 	return out
 }
 
@@ -89,12 +98,14 @@ func parts(s *huma.Schema) []*huma.Schema {
 	for _, p := range s.Properties {
 		out = append(out, p)
 	}
+
 	if more, ok := s.AdditionalProperties.(*huma.Schema); ok {
 		out = append(out, more)
 	}
 	if s.Items != nil {
 		out = append(out, s.Items)
 	}
+
 	return append(out, s.OneOf...)
 }
 
@@ -110,6 +121,7 @@ func settle(s *huma.Schema) {
 	if s.Type == huma.TypeArray {
 		s.Nullable = false
 	}
+
 	for _, p := range parts(s) {
 		settle(p)
 	}
@@ -126,38 +138,48 @@ func Content(kinds string) map[string]*huma.MediaType {
 			out[kind] = &huma.MediaType{Schema: &huma.Schema{Type: huma.TypeString}}
 		}
 	}
+
 	return out
 }
 
-// UnknownField reports whether a field in the body of an operation is not in its schema. If so, it also
-// returns the fields that the schema has there.
+// UnknownField reports whether a field in the body of an operation is not in its schema. If so, it
+// also returns the fields that the schema has there.
 func (d *Document) UnknownField(op *huma.Operation, location string) (known []string, unknown bool) {
 	parts := strings.Split(location, ".")
 	if op == nil || op.RequestBody == nil || len(parts) < 2 || parts[0] != "body" {
 		return nil, false
 	}
+
 	media := op.RequestBody.Content["application/json"]
 	if media == nil {
 		return nil, false
 	}
+
 	schema := d.resolve(media.Schema)
 	for _, part := range parts[1 : len(parts)-1] {
 		name, _, inArray := strings.Cut(part, "[")
 		if schema == nil || schema.Properties[name] == nil {
 			return nil, false
 		}
+
 		schema = d.resolve(schema.Properties[name])
 		if inArray && schema != nil {
 			schema = d.resolve(schema.Items)
 		}
 	}
+
 	last := parts[len(parts)-1]
-	if schema == nil || schema.Properties == nil || schema.AdditionalProperties != false || schema.Properties[last] != nil {
+	if schema == nil ||
+		schema.Properties == nil ||
+		schema.AdditionalProperties != false ||
+		schema.Properties[last] != nil {
 		return nil, false
 	}
+
 	for name := range schema.Properties {
 		known = append(known, name)
 	}
+
 	slices.Sort(known)
 	return known, true
 }

@@ -13,8 +13,9 @@ const (
 	NoSuchMethod     fsm.Code = "method_not_allowed" // 405
 	TooLarge         fsm.Code = "too_large"          // 413
 	UnsupportedMedia fsm.Code = "unsupported_media"  // 415: the body is not application/json
-	BadGateway       fsm.Code = "bad_gateway"        // 502: a SEP sesam server can't be reached, or its answer can't be passed on
-	GatewayTimeout   fsm.Code = "gateway_timeout"    // 504: a node or a SEP sesam server did not answer in time
+	// 502: a SEP sesam server can't be reached, or its answer can't be passed on
+	BadGateway     fsm.Code = "bad_gateway"
+	GatewayTimeout fsm.Code = "gateway_timeout" // 504: a node or a SEP sesam server did not answer in time
 )
 
 // Status returns the HTTP status for a code.
@@ -58,7 +59,11 @@ func Status(code fsm.Code) int {
 // Invalid returns the error for one bad field or parameter.
 func Invalid(field, format string, args ...any) *fsm.Error {
 	msg := fmt.Sprintf(format, args...)
-	return &fsm.Error{Code: fsm.Invalid, Message: field + ": " + msg, Fields: []fsm.FieldError{{Field: field, Message: msg}}}
+	return &fsm.Error{
+		Code:    fsm.Invalid,
+		Message: field + ": " + msg,
+		Fields:  []fsm.FieldError{{Field: field, Message: msg}},
+	}
 }
 
 // NoPath returns the error for a path that the API does not have.

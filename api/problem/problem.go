@@ -69,6 +69,7 @@ func Known(log hclog.Logger, requestID string, err error) *fsm.Error {
 	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return fsm.Errorf(fsm.Unavailable, "there was no answer in time; ask again")
 	}
+
 	log.Error("request failed", "request", requestID, "error", err)
 	return fsm.Errorf(fsm.Internal, "a fault in the manager; its log says more under request %s", requestID)
 }
@@ -96,11 +97,13 @@ func Write(log hclog.Logger, w http.ResponseWriter, err error) {
 		id = pki.NewID()
 		w.Header().Set(RequestHeader, id)
 	}
+
 	p := Of(log, id, err)
 	body, err := json.Marshal(p)
 	if err != nil {
 		panic(err) // impossible: only numbers and strings
 	}
+
 	p.SetHeaders(w.Header())
 	w.Header().Set("Content-Type", MediaType)
 	w.WriteHeader(p.Status)

@@ -17,6 +17,7 @@ func LacksSince(v *fsm.View, r *catalog.Repository, storage string) fsm.Time {
 	if v.Complete(r, storage) {
 		return 0
 	}
+
 	h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
 	if !ok || h.AsOf == 0 {
 		return r.UpdatedAt // when the storage was chosen
@@ -24,6 +25,7 @@ func LacksSince(v *fsm.View, r *catalog.Repository, storage string) fsm.Time {
 	if h.Lost > 0 {
 		return h.AsOf
 	}
+
 	var first fsm.Time // end of the first backup that the copy lacks
 	for c := range v.Clients.By("repository", r.ID) {
 		for b := range v.Backups.By("restorable", c.ID) {
@@ -32,6 +34,7 @@ func LacksSince(v *fsm.View, r *catalog.Repository, storage string) fsm.Time {
 			}
 		}
 	}
+
 	return first
 }
 
@@ -54,9 +57,11 @@ func (j *judge) copies(c *Client, r *catalog.Repository) {
 			c.Copies++
 		}
 	}
+
 	switch {
 	case c.Copies == 0 && len(offline) > 0:
-		c.worsen(Unprotected, fmt.Sprintf("Its data can't be restored now, because %s is offline.", strings.Join(offline, " and ")))
+		c.worsen(Unprotected, fmt.Sprintf("Its data can't be restored now, because %s is offline.",
+			strings.Join(offline, " and ")))
 	case c.Copies == 0:
 		c.worsen(Unprotected, "No storage has a current copy of its data.")
 	case c.Copies+pending < c.Wanted:

@@ -16,13 +16,14 @@ type BackupFailure struct {
 	Error  string    `json:"error"`
 }
 
-// newestBackupAt returns the end of the newest good backup of any of the client's tasks. If they have
-// none, its other backups count. It returns 0 if nothing can be restored.
+// newestBackupAt returns the end of the newest good backup of any of the client's tasks. If they
+// have none, its other backups count. It returns 0 if nothing can be restored.
 func (p *Client) newestBackupAt(in Input) fsm.Time {
 	var newest fsm.Time
 	for i := range p.Tasks {
 		newest = max(newest, p.Tasks[i].BackedUpAt())
 	}
+
 	if newest != 0 {
 		return newest
 	}

@@ -12,8 +12,8 @@ import (
 // schedule, it is too old as soon as the second slot has passed.
 const grace = 24 * time.Hour
 
-// limit finds out when backups of a schedule are too old. Most tasks of a schedule ended between the
-// same two slots, so it remembers the last answer.
+// limit finds out when backups of a schedule are too old. Most tasks of a schedule ended between
+// the same two slots, so it remembers the last answer.
 type limit struct {
 	next        func(time.Time) *time.Time
 	from, first time.Time // there is no slot between them
@@ -25,26 +25,32 @@ func (l *limit) after(ended time.Time) fsm.Time {
 	if !ended.Before(l.from) && ended.Before(l.first) {
 		return l.tooOld
 	}
+
 	first := l.next(ended)
 	if first == nil {
 		return 0
 	}
+
 	end := first.Add(grace)
 	second := l.next(*first)
 	if second != nil && second.Before(end) {
 		end = *second
 	}
+
 	l.from = ended
 	l.first = *first
 	l.tooOld = fsm.At(end)
+
 	return l.tooOld
 }
 
-// tooOldAt returns when a backup of a task that ended at a time is too old, or 0 if there is no limit.
+// tooOldAt returns when a backup of a task that ended at a time is too old, or 0 if there is no
+// limit.
 func (j *judge) tooOldAt(t *catalog.Task, ended fsm.Time) fsm.Time {
 	if t.MaxAge > 0 {
 		return ended.Add(t.MaxAge)
 	}
+
 	l := j.limits[t.Schedule]
 	if l == nil {
 		l = &limit{next: func(time.Time) *time.Time { return nil }}
@@ -53,5 +59,6 @@ func (j *judge) tooOldAt(t *catalog.Task, ended fsm.Time) fsm.Time {
 		}
 		j.limits[t.Schedule] = l
 	}
+
 	return l.after(ended.Time())
 }

@@ -39,25 +39,44 @@ type TaskProtection struct {
 
 // Show returns the protection of a client as the API shows it.
 func (p *Client) Show(in Input) ClientProtection {
-	out := ClientProtection{ID: p.Client.ID, Client: p.Client.Name, Status: string(p.Status), Reason: p.Reason,
-		BackedUpAt: model.Moment(p.BackedUpAt), Copies: p.Copies, CopiesWanted: p.Wanted, Tasks: []TaskProtection{}}
+	out := ClientProtection{
+		ID:           p.Client.ID,
+		Client:       p.Client.Name,
+		Status:       string(p.Status),
+		Reason:       p.Reason,
+		BackedUpAt:   model.Moment(p.BackedUpAt),
+		Copies:       p.Copies,
+		CopiesWanted: p.Wanted,
+		Tasks:        []TaskProtection{},
+	}
+
 	out.NewestBackupAt = model.Moment(p.newestBackupAt(in))
 	out.Failure = p.lastFailure(in.Last)
 	if p.QuotaFull {
 		out.OverQuota = p.Client.Repository
 	}
+
 	for i := range p.Tasks {
 		t := &p.Tasks[i]
-		one := TaskProtection{Task: t.Task.Name, Status: string(t.Status), BackedUpAt: model.Moment(t.BackedUpAt()), TooOldAt: model.Moment(t.TooOldAt), DrilledAt: model.Moment(t.ProvedAt)}
+		one := TaskProtection{
+			Task:       t.Task.Name,
+			Status:     string(t.Status),
+			BackedUpAt: model.Moment(t.BackedUpAt()),
+			TooOldAt:   model.Moment(t.TooOldAt),
+			DrilledAt:  model.Moment(t.ProvedAt),
+		}
 		if i == 0 {
 			out.DrilledAt = one.DrilledAt
 		}
+
 		out.DrilledAt = earlier(out.DrilledAt, one.DrilledAt)
 		if out.TooOldAt == nil || one.TooOldAt != nil && one.TooOldAt.Before(*out.TooOldAt) {
 			out.TooOldAt = one.TooOldAt
 		}
+
 		out.Tasks = append(out.Tasks, one)
 	}
+
 	return out
 }
 
@@ -69,6 +88,7 @@ func earlier(a, b *time.Time) *time.Time {
 	if b.Before(*a) {
 		return b
 	}
+
 	return a
 }
 
@@ -78,17 +98,26 @@ func Listing(in Input, by map[string]*Client) *listing.Listing[catalog.Client] {
 	for _, s := range Statuses() {
 		known = append(known, string(s))
 	}
+
 	return &listing.Listing[catalog.Client]{
-		Table: func(v *fsm.View) fsm.Table[catalog.Client] { return v.Clients }, Meta: func(c *catalog.Client) *fsm.Meta { return &c.Meta }, Sort: "status,backed_up_at",
+		Table: func(v *fsm.View) fsm.Table[catalog.Client] { return v.Clients },
+		Meta:  func(c *catalog.Client) *fsm.Meta { return &c.Meta },
+		Sort:  "status,backed_up_at",
 		Filters: []listing.Filter[catalog.Client]{
-			{Name: "status", Summary: "Status of the protection", Known: known,
-				Has: func(c *catalog.Client, key string) bool { return string(by[c.ID].Status) == key }},
+			{
+				Name:    "status",
+				Summary: "Status of the protection",
+				Known:   known,
+				Has:     func(c *catalog.Client, key string) bool { return string(by[c.ID].Status) == key },
+			},
 		},
 		Orders: []listing.Order[catalog.Client]{
 			listing.ByNumber("status", func(c *catalog.Client) int64 { return int64(by[c.ID].Status.Rank()) }),
 			listing.ByName("client", func(c *catalog.Client) string { return c.Name }),
 			listing.ByTime("backed_up_at", "", func(c *catalog.Client) fsm.Time { return by[c.ID].BackedUpAt }),
-			listing.ByTime("newest_backup_at", "", func(c *catalog.Client) fsm.Time { return by[c.ID].newestBackupAt(in) }),
+			listing.ByTime("newest_backup_at", "", func(c *catalog.Client) fsm.Time {
+				return by[c.ID].newestBackupAt(in)
+			}),
 		},
 	}
 }

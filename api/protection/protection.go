@@ -90,42 +90,57 @@ type judge struct {
 // are not included.
 func Of(in Input) []Client {
 	v := in.View
-	j := &judge{Input: in, limits: make(map[string]*limit), damaged: make(map[string]bool)}
+	j := &judge{
+		Input:   in,
+		limits:  make(map[string]*limit),
+		damaged: make(map[string]bool),
+	}
+
 	for _, job := range in.Last.Verified {
 		for _, b := range stats.Damaged(v, job) {
 			j.damaged[b.ID] = true
 		}
 	}
+
 	all := make([]Client, 0, v.Clients.Len())
 	for c := range v.Clients.All() {
 		if in.Sees == nil || in.Sees(c) {
 			all = append(all, j.client(c))
 		}
 	}
+
 	return all
 }
 
 func (j *judge) client(c *catalog.Client) Client {
-	out := Client{Client: c, Status: Protected, Wanted: c.WantedCopies()}
+	out := Client{
+		Client: c,
+		Status: Protected,
+		Wanted: c.WantedCopies(),
+	}
 	if r, ok := j.View.Repositories.Get(c.Repository); ok {
 		out.QuotaFull = copies.QuotaFull(j.View, r)
 	}
 	if j.View.AllDeleted(c.ID) != 0 {
 		out.worsen(Unprotected, "All its backups were deleted.")
 	}
+
 	disabled := ""
 	for t := range j.View.Tasks.By("client", c.ID) {
 		if j.Sees != nil && !j.Sees(t) {
 			continue
 		}
+
 		if !t.Enabled {
 			disabled = t.Name
 			continue
 		}
+
 		task := j.task(t)
 		out.Tasks = append(out.Tasks, task)
 		out.worsen(task.Status, task.Reason)
 	}
+
 	slices.SortFunc(out.Tasks, func(a, b Task) int { return strings.Compare(a.Task.Name, b.Task.Name) })
 	if len(out.Tasks) == 0 {
 		j.withoutTask(&out, disabled)
@@ -133,10 +148,12 @@ func (j *judge) client(c *catalog.Client) Client {
 		oldest := slices.MinFunc(out.Tasks, func(a, b Task) int { return cmp.Compare(a.BackedUpAt(), b.BackedUpAt()) })
 		out.BackedUpAt = oldest.BackedUpAt()
 	}
+
 	r, ok := j.View.Repositories.Get(c.Repository)
 	if ok && r.Filled {
 		j.copies(&out, r)
 	}
+
 	return out
 }
 
@@ -147,33 +164,43 @@ func (c *Client) worsen(s Status, reason string) {
 	}
 }
 
-// withoutTask judges a client that no enabled task backs up. disabled is the name of a disabled one.
+// withoutTask judges a client that no enabled task backs up. disabled is the name of a disabled
+// one.
 func (j *judge) withoutTask(c *Client, disabled string) {
 	reason := "No task backs it up"
 	if disabled != "" {
 		reason += ", because " + disabled + " is disabled"
 	}
+
 	for b := range j.View.Backups.By("restorable", c.Client.ID) {
 		if !j.damaged[b.ID] && !j.View.Lost(b) {
 			c.BackedUpAt = max(c.BackedUpAt, b.FinishedAt)
 		}
 	}
+
 	if c.BackedUpAt == 0 {
 		c.worsen(Unprotected, reason+".")
 		return
 	}
+
 	c.worsen(Unscheduled, reason+". Its newest backup is from "+Moment(c.BackedUpAt)+".")
 }
 
 // task judges an enabled task.
 func (j *judge) task(t *catalog.Task) Task {
-	out := Task{Task: t, Status: Protected, Newest: j.newest(t)}
+	out := Task{
+		Task:   t,
+		Status: Protected,
+		Newest: j.newest(t),
+	}
+
 	key := stats.Task{Client: t.Client, ID: t.ID}
 	out.ProvedAt = j.Last.Proved[key]
 	from := t.CreatedAt
 	if out.Newest != nil {
 		from = out.Newest.FinishedAt
 	}
+
 	out.TooOldAt = j.tooOldAt(t, from)
 	late := out.TooOldAt != 0 && out.TooOldAt <= fsm.At(j.Now)
 	drill := j.Last.Drills[key]
@@ -183,16 +210,19 @@ func (j *judge) task(t *catalog.Task) Task {
 		out.Reason = t.Name + " has no backup yet, and no schedule starts it."
 	case out.Newest == nil && late:
 		out.Status = Unprotected
-		out.Reason = fmt.Sprintf("%s has no backup that can be restored. One was due by %s.", t.Name, Moment(out.TooOldAt))
+		out.Reason = fmt.Sprintf("%s has no backup that can be restored. One was due by %s.",
+			t.Name, Moment(out.TooOldAt))
 	case out.Newest == nil && j.Last.Backups[t.ID] != nil && j.Last.Backups[t.ID].Status == fsm.Failed:
 		out.Status = Unprotected
-		out.Reason = fmt.Sprintf("%s has no backup yet: the last attempt failed at %s.", t.Name, Moment(j.Last.Backups[t.ID].FinishedAt))
+		out.Reason = fmt.Sprintf("%s has no backup yet: the last attempt failed at %s.",
+			t.Name, Moment(j.Last.Backups[t.ID].FinishedAt))
 	case out.Newest == nil:
 		out.Status = New
 		out.Reason = fmt.Sprintf("The first backup of %s is due by %s.", t.Name, Moment(out.TooOldAt))
 	case late:
 		out.Status = Overdue
-		out.Reason = fmt.Sprintf("The newest good backup of %s is from %s. A newer one was due by %s.", t.Name, Moment(from), Moment(out.TooOldAt))
+		out.Reason = fmt.Sprintf("The newest good backup of %s is from %s. A newer one was due by %s.",
+			t.Name, Moment(from), Moment(out.TooOldAt))
 	case drill != nil && drill.Status == fsm.Failed:
 		out.Status = AtRisk
 		out.Reason = "The last restore drill of " + t.Name + " failed."
@@ -200,6 +230,7 @@ func (j *judge) task(t *catalog.Task) Task {
 		out.Status = Unscheduled
 		out.Reason = "No schedule starts " + t.Name + "."
 	}
+
 	return out
 }
 
@@ -209,14 +240,16 @@ func (j *judge) newest(t *catalog.Task) *catalog.Backup {
 	if b == nil || !j.damaged[b.ID] && !j.View.Lost(b) {
 		return b
 	}
+
 	for _, older := range j.View.GoodBackups(t.ID) { // without lost ones
 		if !j.damaged[older.ID] {
 			return older
 		}
 	}
+
 	return nil
 }
 
-// Moment formats a time for a text. The console and notifications recognise this form and convert it
-// to the reader's time zone, which needs the date.
+// Moment formats a time for a text. The console and notifications recognise this form and convert
+// it to the reader's time zone, which needs the date.
 func Moment(t fsm.Time) string { return t.Time().UTC().Format("2006-01-02 15:04 UTC") }

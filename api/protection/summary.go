@@ -9,9 +9,11 @@ func Count(all []Client) Summary {
 	for _, s := range Statuses() {
 		out[s] = 0
 	}
+
 	for i := range all {
 		out[all[i].Status]++
 	}
+
 	return out
 }
 
@@ -22,6 +24,7 @@ func (s Summary) Fine() (n int) {
 			n += clients
 		}
 	}
+
 	return n
 }
 

@@ -39,6 +39,7 @@ func (d *destinations) get(v *fsm.View, name string) *destination {
 	if d.view != v {
 		d.view, d.byName = v, make(map[string]*destination)
 	}
+
 	return d.byName[name]
 }
 
@@ -55,19 +56,28 @@ func (p *Proxy) destination(v *fsm.View, name string) (*destination, error) {
 	if to := p.destinations.get(v, name); to != nil {
 		return to, nil
 	}
+
 	n, ok := v.Nodes.Find(name)
 	if !ok {
 		return nil, fsm.Errorf(fsm.NotFound, "no node %q", name)
 	}
+
 	s, ok := v.Servers.Get(n.ID)
 	if !ok {
 		return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server that was added to the grid", n.Name)
 	}
-	to := &destination{node: n, access: dispatch.ServerAccess(v, s), host: strings.TrimPrefix(s.Address, "https://"), passThrough: s.PassThrough,
-		pseudonym: "bcm-" + string(v.Setting(fsm.ClusterID))}
+
+	to := &destination{
+		node:        n,
+		access:      dispatch.ServerAccess(v, s),
+		host:        strings.TrimPrefix(s.Address, "https://"),
+		passThrough: s.PassThrough,
+		pseudonym:   "bcm-" + string(v.Setting(fsm.ClusterID)),
+	}
 	if to.through, to.unavailable = p.reachable(v, n, s); to.unavailable == nil {
 		to.plain = p.Servers.Plain(to.access)
 	}
+
 	p.destinations.put(v, name, to)
 	return to, nil
 }
@@ -78,13 +88,16 @@ func (p *Proxy) reachable(v *fsm.View, n *grid.Node, s *sesamstate.SesamServer) 
 	if p.Servers == nil {
 		return "", fsm.Errorf(fsm.Unavailable, "this manager does not forward requests to servers; ask another one")
 	}
+
 	via, ok := v.Nodes.Get(s.Via)
 	switch {
 	case !ok:
 		return "", nil
 	case !via.Up():
-		return "", fsm.Errorf(problem.BadGateway, "server %s can only be reached through node %s, which is %s", n.Name, via.Name, via.Status)
+		return "", fsm.Errorf(problem.BadGateway, "server %s can only be reached through node %s, which is %s",
+			n.Name, via.Name, via.Status)
 	}
+
 	return " through node " + via.Name, nil
 }
 
@@ -98,21 +111,32 @@ func (q *Request) find() error {
 		}
 		name = s.ID
 	}
+
 	to, err := q.Proxy.destination(q.view, name)
-	if q.kind != KindUser && (err != nil || !to.passThrough) { // the same error for both, which does not tell strangers which servers exist
-		return fsm.Errorf(fsm.NotFound, "there is no SEP sesam server %[1]q with pass-through; to turn it on: bcm node entrances %[1]s --passthrough", q.name)
+
+	// the same error for both, which does not tell strangers which servers exist
+	if q.kind != KindUser && (err != nil || !to.passThrough) {
+		return fsm.Errorf(fsm.NotFound,
+			"there is no SEP sesam server %[1]q with pass-through; "+
+				"to turn it on: bcm node entrances %[1]s --passthrough",
+			q.name)
 	}
+
 	if err != nil {
 		return err
 	}
 	if to.unavailable != nil {
 		return to.unavailable
 	}
+
 	for _, via := range q.r.Header["Via"] {
 		if strings.Contains(via, to.pseudonym) {
-			return fsm.Errorf(problem.BadGateway, "the request has come through this cluster before: the address of server %s leads back to it", to.node.Name)
+			return fsm.Errorf(problem.BadGateway,
+				"the request has come through this cluster before: the address of server %s leads back to it",
+				to.node.Name)
 		}
 	}
+
 	q.destination = to
 	return nil
 }

@@ -22,8 +22,10 @@ import (
 type EntranceConfig struct {
 	ID     string                                                    // of the manager's node
 	Listen func(ctx context.Context, port int) (net.Listener, error) // opens a port
-	Shared net.Listener                                              // the port where the TLS server name (SNI) selects the server; nil if there is none
-	Retry  time.Duration                                             // until the next attempt after a port could not be opened
+	// the port where the TLS server name (SNI) selects the server; nil if there is none
+	Shared net.Listener
+	// until the next attempt after a port could not be opened
+	Retry time.Duration
 }
 
 const (
@@ -67,27 +69,37 @@ type listeners struct {
 // Followers relay connections, too: raw TCP connections have no authenticated user and can't be
 // redirected to the leader.
 func (p *Proxy) Entrances(ctx context.Context, cfg EntranceConfig) error {
-	l := &listeners{Proxy: p, cfg: cfg, log: p.Log.Named("entrance"), open: make(map[opening]listener)}
+	l := &listeners{
+		Proxy: p,
+		cfg:   cfg,
+		log:   p.Log.Named("entrance"),
+		open:  make(map[opening]listener),
+	}
 	defer l.end()
+
 	if cfg.Shared != nil {
 		l.running.Go(func() { l.accept(ctx, cfg.Shared, func(conn net.Conn) { l.relayByName(ctx, conn) }) })
 	}
+
 	pace := rate.NewLimiter(updatesPerSecond, 1)
 	for pace.Wait(ctx) == nil {
 		v, closed, err := l.update(ctx)
 		if err != nil {
 			return err
 		}
+
 		var retry <-chan time.Time
 		if !l.report(ctx, v, closed) || len(closed) > 0 {
 			retry = time.After(cfg.Retry)
 		}
+
 		select {
 		case <-v.Stale():
 		case <-retry:
 		case <-ctx.Done():
 		}
 	}
+
 	return nil
 }
 
@@ -96,10 +108,12 @@ func (l *listeners) end() {
 	if l.cfg.Shared != nil {
 		_ = l.cfg.Shared.Close()
 	}
+
 	l.mu.Lock()
 	for _, it := range l.open {
 		it.close()
 	}
+
 	l.open = nil
 	l.mu.Unlock()
 	l.running.Wait()
@@ -112,13 +126,25 @@ func openings(v *fsm.View) map[opening]bool {
 		if !s.PassThrough {
 			continue
 		}
+
 		if s.SNI != "" {
-			all[opening{server: s.ID, kind: KindSNI, name: s.SNI}] = true
+			all[opening{
+				server: s.ID,
+				kind:   KindSNI,
+				name:   s.SNI,
+			}] = true
 		}
+
 		for _, port := range s.Entrances {
-			all[opening{server: s.ID, kind: KindOf(port), listen: port.Listen, to: port.To}] = true
+			all[opening{
+				server: s.ID,
+				kind:   KindOf(port),
+				listen: port.Listen,
+				to:     port.To,
+			}] = true
 		}
 	}
+
 	return all
 }
 
@@ -127,13 +153,16 @@ func openings(v *fsm.View) map[opening]bool {
 func (l *listeners) update(ctx context.Context) (v *fsm.View, closed map[int]string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.open == nil {
 		return nil, nil, net.ErrClosed
 	}
+
 	v, err = l.Cluster.View(ctx, fsm.Local())
 	if err != nil { // read under the lock, so that no older state is applied after a newer one
 		return nil, nil, err
 	}
+
 	wanted := openings(v)
 	for o, it := range l.open {
 		if !wanted[o] {
@@ -141,18 +170,22 @@ func (l *listeners) update(ctx context.Context) (v *fsm.View, closed map[int]str
 			delete(l.open, o)
 		}
 	}
+
 	closed = make(map[int]string)
 	for o := range wanted {
 		if _, ok := l.open[o]; ok {
 			continue
 		}
+
 		it, err := l.listen(ctx, o)
 		if err != nil {
 			closed[o.listen] = whyClosed(err)
 			continue
 		}
+
 		l.open[o] = it
 	}
+
 	return v, closed, nil
 }
 
@@ -163,15 +196,18 @@ func (l *listeners) listen(ctx context.Context, o opening) (listener, error) {
 	if o.listen == 0 {
 		return it, nil
 	}
+
 	port, err := l.cfg.Listen(ctx, o.listen)
 	if err != nil {
 		cut()
 		return it, err
 	}
+
 	it.close = func() {
 		cut()
 		_ = port.Close()
 	}
+
 	l.running.Go(func() { l.accept(ctx, port, it.relay) })
 	l.log.Info("port opened for the clients of a SEP sesam server", "server", o.server, "port", o.listen, "to", o.to)
 	return it, nil
@@ -196,12 +232,15 @@ func (l *listeners) report(ctx context.Context, v *fsm.View, closed map[int]stri
 	if ok && maps.Equal(n.Closed, closed) {
 		return true
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
+
 	_, err := l.Cluster.Apply(ctx, "node:"+l.cfg.ID, &sesamcmd.ReportEntrances{ID: l.cfg.ID, Closed: closed})
 	if err != nil {
 		l.log.Debug("closed ports not reported", "ports", closed, "error", err)
 	}
+
 	return err == nil
 }
 
@@ -237,6 +276,7 @@ func (l *listeners) relayByName(ctx context.Context, conn net.Conn) {
 	it, whole, err := l.requested(ctx, staying, conn)
 	stayed := stop()
 	leave()
+
 	switch {
 	case !stayed:
 		l.metrics.connection(KindSNI, "", resultRefused)
@@ -257,6 +297,7 @@ func (l *listeners) requested(ctx, staying context.Context, conn net.Conn) (it l
 	if err != nil {
 		return it, nil, err
 	}
+
 	it, ok := l.named(name)
 	if ok {
 		return it, whole, nil
@@ -270,6 +311,7 @@ func (l *listeners) requested(ctx, staying context.Context, conn net.Conn) (it l
 	if it, ok = l.named(name); !ok {
 		err = fmt.Errorf("no server is called %q", name)
 	}
+
 	return it, whole, err
 }
 
@@ -282,5 +324,6 @@ func (l *listeners) named(name string) (listener, bool) {
 			return it, true
 		}
 	}
+
 	return listener{}, false
 }

@@ -36,6 +36,7 @@ func (p *ports) moves() {
 func (p *ports) listen(_ context.Context, port int) (net.Listener, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.taken[port] {
 		return nil, fmt.Errorf("listen: %w", syscall.EADDRINUSE)
 	}
@@ -43,16 +44,20 @@ func (p *ports) listen(_ context.Context, port int) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	p.open[port] = l
 	p.moves()
-	return &listening{Listener: l, closed: func() {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		if p.open[port] == l {
-			delete(p.open, port)
-			p.moves()
-		}
-	}}, nil
+	return &listening{
+		Listener: l,
+		closed: func() {
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			if p.open[port] == l {
+				delete(p.open, port)
+				p.moves()
+			}
+		},
+	}, nil
 }
 
 // listening calls closed when it is closed.
@@ -73,6 +78,7 @@ func (p *ports) at(port int) string {
 	if l := p.open[port]; l != nil {
 		return l.Addr().String()
 	}
+
 	return ""
 }
 
@@ -80,19 +86,33 @@ func (p *ports) at(port int) string {
 // taken. shared is the address where the server name selects the server.
 func (w *world) open(t *testing.T, taken ...int) (p *ports, shared string) {
 	t.Helper()
-	p = &ports{open: make(map[int]net.Listener), taken: make(map[int]bool), moved: make(chan struct{}), w: w}
+	p = &ports{
+		open:  make(map[int]net.Listener),
+		taken: make(map[int]bool),
+		moved: make(chan struct{}),
+		w:     w,
+	}
+
 	for _, port := range taken {
 		p.taken[port] = true
 	}
+
 	named, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, end := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() {
-		ended <- w.proxy.Entrances(ctx, EntranceConfig{ID: "m1", Listen: p.listen, Shared: named, Retry: time.Millisecond})
+		ended <- w.proxy.Entrances(ctx, EntranceConfig{
+			ID:     "m1",
+			Listen: p.listen,
+			Shared: named,
+			Retry:  time.Millisecond,
+		})
 	}()
+
 	p.end = sync.OnceFunc(func() {
 		end()
 		if err := <-ended; err != nil {
@@ -103,6 +123,7 @@ func (w *world) open(t *testing.T, taken ...int) (p *ports, shared string) {
 		}
 	})
 	t.Cleanup(p.end)
+
 	return p, named.Addr().String()
 }
 
@@ -115,9 +136,11 @@ func (p *ports) becomes(t *testing.T, what string, so func() bool) {
 		p.mu.Lock()
 		moved := p.moved
 		p.mu.Unlock()
+
 		if so() {
 			return
 		}
+
 		select {
 		case <-stale:
 		case <-moved:
@@ -134,21 +157,28 @@ func TestEntrancesFollowTheState(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer echo.Close()
+
 	go func() {
 		for {
 			conn, err := echo.Accept()
 			if err != nil {
 				return
 			}
+
 			go func() {
 				_, _ = io.Copy(conn, conn)
 				conn.Close()
 			}()
 		}
 	}()
+
 	w, server := newWorld(t, nil)
-	w.servers.Moved = map[string]string{"127.0.0.1:11000": echo.Addr().String(), "127.0.0.1:11001": echo.Addr().String(),
-		strings.TrimPrefix(server.URL, "https://"): echo.Addr().String()}
+	w.servers.Moved = map[string]string{
+		"127.0.0.1:11000":                          echo.Addr().String(),
+		"127.0.0.1:11001":                          echo.Addr().String(),
+		strings.TrimPrefix(server.URL, "https://"): echo.Addr().String(),
+	}
+
 	p, _ := w.open(t)
 	dial := func(port int) (*bufio.Reader, net.Conn) {
 		p.becomes(t, fmt.Sprint("port ", port, " is open"), func() bool { return p.at(port) != "" })
@@ -157,8 +187,10 @@ func TestEntrancesFollowTheState(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { conn.Close() })
+
 		return bufio.NewReader(conn), conn
 	}
+
 	says := func(in *bufio.Reader, conn net.Conn) error {
 		if _, err := fmt.Fprintln(conn, "word"); err != nil {
 			return err
@@ -166,20 +198,24 @@ func TestEntrancesFollowTheState(t *testing.T) {
 		_, err := in.ReadString('\n')
 		return err
 	}
+
 	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 1, To: 11000}, {Listen: 2, To: 11001}}})
 	one, oneConn := dial(1)
 	two, twoConn := dial(2)
+
 	if err := says(one, oneConn); err != nil {
 		t.Fatal(err)
 	}
 	if err := says(two, twoConn); err != nil {
 		t.Fatal(err)
 	}
+
 	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2, To: 11001}, {Listen: 3}}})
 	three, threeConn := dial(3)
 	if err := says(three, threeConn); err != nil {
 		t.Fatal(err)
 	}
+
 	_, err = one.ReadByte()
 	if err == nil || p.at(1) != "" {
 		t.Errorf("the connection of a removed port: %v, at %q", err, p.at(1))
@@ -187,10 +223,12 @@ func TestEntrancesFollowTheState(t *testing.T) {
 	if err := says(two, twoConn); err != nil {
 		t.Errorf("a connection of another port: %v", err)
 	}
+
 	w.update(t, &sesamcmd.UpdateServer{PassThrough: new(false)})
 	if _, err := two.ReadByte(); err == nil {
 		t.Error("the connection stays open without passthrough")
 	}
+
 	p.becomes(t, "all are closed", func() bool { return p.at(2)+p.at(3) == "" })
 	w.update(t, &sesamcmd.UpdateServer{PassThrough: new(true)})
 	p.becomes(t, "all are open again", func() bool { return p.at(2) != "" && p.at(3) != "" })
@@ -203,10 +241,12 @@ func TestPortsThatAreTaken(t *testing.T) {
 	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}}})
 	p, _ := w.open(t, 18401)
 	p.becomes(t, "the other port is open", func() bool { return p.at(21000) != "" })
+
 	reported := func() string {
 		n, _ := w.State.Now().Nodes.Get("m1")
 		return fmt.Sprint(n.Closed)
 	}
+
 	p.becomes(t, "it is reported", func() bool { return reported() == "map[18401:another program listens at it]" })
 	p.mu.Lock()
 	p.taken = nil

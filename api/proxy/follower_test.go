@@ -18,9 +18,11 @@ func TestPassThroughAtFollower(t *testing.T) {
 			rw.Header().Set("WWW-Authenticate", "Basic")
 			rw.WriteHeader(http.StatusUnauthorized)
 		}
+
 		body, _ := io.ReadAll(r.Body)
 		_, _ = io.WriteString(rw, r.Header.Get("Authorization")+string(body))
 	})
+
 	w.leader = "leader:7443"
 
 	const list, login = "/sesam/sesam-1/sep/api/v2/clients", "/sesam/sesam-1/sep/api/v2/auth/login"
@@ -65,6 +67,7 @@ func (c laggingCluster) View(ctx context.Context, f fsm.Freshness) (*fsm.View, e
 	case c.isolated:
 		return nil, fsm.Errorf(fsm.Unavailable, "no leader")
 	}
+
 	return c.Cluster.View(ctx, f)
 }
 

@@ -19,8 +19,17 @@ var identifying = map[string]bool{"Authorization": true, "Cookie": true, "Origin
 
 // originWide are the response headers that apply to the whole origin, which the server shares
 // with the console.
-var originWide = []string{"Strict-Transport-Security", "Clear-Site-Data", "Service-Worker-Allowed", "Alt-Svc", "Public-Key-Pins",
-	"Nel", "Report-To", "Reporting-Endpoints", "Refresh"}
+var originWide = []string{
+	"Strict-Transport-Security",
+	"Clear-Site-Data",
+	"Service-Worker-Allowed",
+	"Alt-Svc",
+	"Public-Key-Pins",
+	"Nel",
+	"Report-To",
+	"Reporting-Endpoints",
+	"Refresh",
+}
 
 // cleanRequest removes the headers that the server must not see: credentials of the cluster
 // and, if the request uses an account of the cluster, everything that identifies the user.
@@ -30,11 +39,13 @@ func (q *Request) cleanRequest(h http.Header) {
 			delete(h, name)
 		}
 	}
+
 	delete(h, "X-Real-Ip")
 	delete(h, "X-Forwarded-Prefix")
 	if q.kind == KindUser {
 		return
 	}
+
 	_, token, _ := strings.Cut(h.Get("Authorization"), " ")
 	if strings.HasPrefix(token, pki.BearerAPI) || strings.HasPrefix(token, pki.BearerSession) {
 		h.Del("Authorization")
@@ -42,6 +53,7 @@ func (q *Request) cleanRequest(h http.Header) {
 	if h["Cookie"] == nil {
 		return
 	}
+
 	var kept []string
 	for part := range strings.SplitSeq(strings.Join(h["Cookie"], ";"), ";") {
 		name, _, _ := strings.Cut(part, "=")
@@ -49,6 +61,7 @@ func (q *Request) cleanRequest(h http.Header) {
 			kept = append(kept, strings.TrimSpace(part))
 		}
 	}
+
 	if h.Del("Cookie"); len(kept) > 0 {
 		h.Set("Cookie", strings.Join(kept, "; "))
 	}
@@ -60,17 +73,21 @@ func (q *Request) cleanResponse(h http.Header) {
 	for _, name := range originWide {
 		delete(h, name)
 	}
+
 	for name := range h {
-		if strings.HasPrefix(name, "Bcm-") || q.kind == KindUser && (strings.HasPrefix(name, "Access-Control-") || name == "Set-Cookie" ||
-			name == "Www-Authenticate" || identifying[name]) {
+		if strings.HasPrefix(name, "Bcm-") ||
+			q.kind == KindUser && (strings.HasPrefix(name, "Access-Control-") || name == "Set-Cookie" ||
+				name == "Www-Authenticate" || identifying[name]) {
 			delete(h, name)
 		}
 	}
+
 	q.scopeCookies(h)
 	ours := q.w.Header()
 	for name := range h {
 		delete(ours, name) // the server's header replaces ours
 	}
+
 	ours["Content-Security-Policy"] = []string{sandbox} // browsers enforce the server's policy, too
 	if q.kind == KindUser {
 		ours.Set("Cache-Control", "no-store")
@@ -84,8 +101,10 @@ func (q *Request) scopeCookies(h http.Header) {
 	if h["Set-Cookie"] == nil {
 		return
 	}
+
 	cookies := (&http.Response{Header: h}).Cookies()
 	h.Del("Set-Cookie")
+
 	for _, c := range cookies {
 		if strings.HasPrefix(c.Name, "__Host-") || strings.HasPrefix(c.Name, "__Secure-") && !c.Secure {
 			continue
@@ -93,6 +112,7 @@ func (q *Request) scopeCookies(h http.Header) {
 		if c.Domain = ""; !strings.HasPrefix(c.Path, "/") {
 			c.Path = "/"
 		}
+
 		c.Path = q.prefix + c.Path
 		if text := c.String(); text != "" {
 			h.Add("Set-Cookie", text)

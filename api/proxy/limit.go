@@ -25,12 +25,17 @@ func newLimit() *limit { return &limit{busy: make(map[string]int)} }
 func (l *limit) enter(server, client string) (leave func(), err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	switch {
 	case l.busy[server] >= maxPerServer:
-		return nil, fsm.Errorf(fsm.Exhausted, "%d requests to this server are under way; ask again in a moment", maxPerServer)
+		return nil, fsm.Errorf(fsm.Exhausted, "%d requests to this server are under way; ask again in a moment",
+			maxPerServer)
 	case l.busy[client] >= maxPerClient:
-		return nil, fsm.Errorf(fsm.Exhausted, "%d requests of yours to this server are under way; ask again in a moment", maxPerClient)
+		return nil, fsm.Errorf(fsm.Exhausted,
+			"%d requests of yours to this server are under way; ask again in a moment",
+			maxPerClient)
 	}
+
 	l.busy[server]++
 	l.busy[client]++
 	return func() {

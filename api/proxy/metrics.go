@@ -35,21 +35,36 @@ type metrics struct {
 
 func newMetrics(registry prometheus.Registerer) *metrics {
 	m := &metrics{
-		requests: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "bcm_proxy_requests_total",
-			Help: "Requests forwarded to SEP sesam servers, by status of the response. way is proxy, passthrough or client; node is empty if the request named no known server."}, []string{"way", "node", "code"}),
-		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "bcm_proxy_request_duration_seconds",
+		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "bcm_proxy_requests_total",
+			Help: "Requests forwarded to SEP sesam servers, by status of the response. " +
+				"way is proxy, passthrough or client; node is empty if the request named no known server.",
+		}, []string{"way", "node", "code"}),
+		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+			Name:    "bcm_proxy_request_duration_seconds",
 			Help:    "Duration of requests to SEP sesam servers.",
-			Buckets: prometheus.ExponentialBuckets(0.001, 2.5, 14)}, []string{"way"}),
-		bytes: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "bcm_proxy_bytes_total",
-			Help: "Forwarded bytes; direction is to or from the server."}, []string{"way", "node", "direction"}),
-		inFlight: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "bcm_proxy_requests_in_flight",
-			Help: "Requests to SEP sesam servers in progress, including open connections."}, []string{"way", "node"}),
-		connections: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "bcm_proxy_connections_total",
-			Help: "Connections at entrances by result: carried, refused (too many), unreachable or unknown; way is port, sni or data."}, []string{"way", "node", "result"}),
-		open: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "bcm_proxy_connections_open",
-			Help: "Open connections at entrances."}, []string{"way", "node"}),
+			Buckets: prometheus.ExponentialBuckets(0.001, 2.5, 14),
+		}, []string{"way"}),
+		bytes: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "bcm_proxy_bytes_total",
+			Help: "Forwarded bytes; direction is to or from the server.",
+		}, []string{"way", "node", "direction"}),
+		inFlight: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "bcm_proxy_requests_in_flight",
+			Help: "Requests to SEP sesam servers in progress, including open connections.",
+		}, []string{"way", "node"}),
+		connections: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "bcm_proxy_connections_total",
+			Help: "Connections at entrances by result: carried, refused (too many), " +
+				"unreachable or unknown; way is port, sni or data.",
+		}, []string{"way", "node", "result"}),
+		open: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "bcm_proxy_connections_open",
+			Help: "Open connections at entrances.",
+		}, []string{"way", "node"}),
 		known: make(map[[2]string]*counters),
 	}
+
 	registry.MustRegister(m.requests, m.duration, m.bytes, m.inFlight, m.connections, m.open)
 	return m
 }
@@ -68,6 +83,7 @@ type counters struct {
 func (m *metrics) counters(kind, node string) *counters {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	key := [2]string{kind, node}
 	c := m.known[key]
 	if c == nil {
@@ -79,8 +95,10 @@ func (m *metrics) counters(kind, node string) *counters {
 			from:  m.bytes.WithLabelValues(kind, node, "from"),
 			now:   m.inFlight.WithLabelValues(kind, node),
 		}
+
 		m.known[key] = c
 	}
+
 	return c
 }
 
@@ -92,6 +110,7 @@ func (c *counters) finished(status int, took time.Duration, to, from int64) {
 	} else {
 		c.total.WithLabelValues(strconv.Itoa(status)).Inc()
 	}
+
 	c.took.Observe(took.Seconds())
 	c.to.Add(float64(to))
 	c.from.Add(float64(from))

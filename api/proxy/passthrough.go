@@ -23,7 +23,10 @@ const (
 
 // Methods returns the HTTP methods that the proxy supports.
 func Methods() []string {
-	return []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions}
+	return []string{
+		http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch,
+		http.MethodDelete, http.MethodOptions,
+	}
 }
 
 // ServeHTTP forwards the requests below [Root]. They come from the servers' own clients, which
@@ -43,10 +46,12 @@ func (p *Proxy) recover(r *http.Request) {
 	if cause == nil {
 		return
 	}
+
 	err, ok := cause.(error)
 	if !ok || !errors.Is(err, http.ErrAbortHandler) {
 		p.Log.Error("request failed", "path", r.URL.Path, "error", cause, "stack", string(debug.Stack()))
 	}
+
 	panic(http.ErrAbortHandler)
 }
 
@@ -55,19 +60,31 @@ func (p *Proxy) passThrough(w http.ResponseWriter, r *http.Request) error {
 		w.Header().Set("Allow", strings.Join(Methods(), ", "))
 		return problem.NoMethod(w, r)
 	}
+
 	name, _, below := strings.Cut(r.URL.Path[len(Root):], "/")
 	if name == "" || !below {
 		return problem.NoPath(r)
 	}
+
 	view, err := p.Cluster.View(r.Context(), fsm.Local())
 	if err != nil {
 		return err
 	}
+
 	from, _, err := net.SplitHostPort(r.RemoteAddr)
 	if err != nil {
 		return err
 	}
-	q := &Request{Proxy: p, w: w, r: r, from: from, view: view, kind: KindPassThrough}
+
+	q := &Request{
+		Proxy: p,
+		w:     w,
+		r:     r,
+		from:  from,
+		view:  view,
+		kind:  KindPassThrough,
+	}
+
 	route := NodeRoute
 	if strings.HasPrefix(r.URL.Path, Root+"-/") {
 		q.kind, route = KindClient, ClientRoute
@@ -75,14 +92,17 @@ func (p *Proxy) passThrough(w http.ResponseWriter, r *http.Request) error {
 	if err := q.split(route); err != nil {
 		return err
 	}
+
 	if !q.staysHere() {
 		redirected, err := p.Redirect(w, r)
 		if redirected || err != nil {
 			return err
 		}
 	}
+
 	if err := q.findFresh(); err != nil {
 		return err
 	}
+
 	return q.send(q.plain, ratelimit.Network(from))
 }

@@ -16,20 +16,24 @@ func (q *Request) split(route string) error {
 	if q.r.URL.Host != "" || q.r.URL.Opaque != "" {
 		return problem.Invalid("path", "must be a path; which server it is for says the name in it, and no host")
 	}
+
 	before, after, _ := strings.Cut(route, "{")
 	_, after, _ = strings.Cut(after, "}")
 	between := strings.TrimSuffix(after, "{path}")
 	received := q.r.URL.EscapedPath()
 	rest, plain := strings.CutPrefix(received, before)
 	escaped, _, _ := strings.Cut(rest, "/")
+
 	name, err := url.PathUnescape(escaped)
 	if err != nil || !plain || !strings.HasPrefix(rest[len(escaped):], between) {
 		return problem.Invalid("path", "must be of the form %s, written plainly", route)
 	}
+
 	begin := len(before) + len(escaped) + len(between) - 1
 	q.name = name
 	q.prefix = received[:begin]
 	q.path = received[begin:]
+
 	return checkPath(q.path)
 }
 
@@ -52,6 +56,7 @@ func checkPath(path string) error {
 		if strings.Contains(plain, "://") {
 			return problem.Invalid("path", "must not contain an address")
 		}
+
 		for segment := range strings.FieldsFuncSeq(plain, func(r rune) bool { return r == '/' || r == '\\' }) {
 			segment, _, _ = strings.Cut(segment, ";") // some servers cut off path parameters
 			segment = strings.TrimSpace(segment)
@@ -59,12 +64,15 @@ func checkPath(path string) error {
 				return problem.Invalid("path", "must not contain . or .. as a part, encoded or not")
 			}
 		}
+
 		next := decode(plain)
 		if next == plain {
 			return nil
 		}
+
 		plain = next
 	}
+
 	return problem.Invalid("path", "is encoded too many times")
 }
 
@@ -79,6 +87,7 @@ func decode(path string) string {
 		}
 		parts[i] = part
 	}
+
 	return strings.Join(parts, "")
 }
 
@@ -94,7 +103,9 @@ func (q *Request) relocate(resp *http.Response) error {
 	if resp.StatusCode < 300 || resp.StatusCode > 399 {
 		return nil
 	}
-	return fsm.Errorf(problem.BadGateway, "server %s redirects to an address outside of itself, which is not passed on", q.node.Name)
+
+	return fsm.Errorf(problem.BadGateway, "server %s redirects to an address outside of itself, which is not passed on",
+		q.node.Name)
 }
 
 // relocateHeader rewrites one header. If it leads away from the server, relocateHeader removes
@@ -104,16 +115,25 @@ func (q *Request) relocateHeader(resp *http.Response, name string) bool {
 	if location == "" {
 		return true
 	}
+
 	to, err := resp.Request.URL.Parse(location)
 	if err != nil || !q.isServer(to) {
 		resp.Header.Del(name)
 		return false
 	}
-	tail := url.URL{RawQuery: to.RawQuery, ForceQuery: to.ForceQuery, Fragment: to.Fragment, RawFragment: to.RawFragment}
+
+	tail := url.URL{
+		RawQuery:    to.RawQuery,
+		ForceQuery:  to.ForceQuery,
+		Fragment:    to.Fragment,
+		RawFragment: to.RawFragment,
+	}
+
 	path := to.EscapedPath()
 	if !strings.HasPrefix(path, "/") {
 		path = "/" + path
 	}
+
 	resp.Header.Set(name, q.prefix+path+tail.String())
 	return true
 }

@@ -15,35 +15,66 @@ func elsewhere(t *testing.T) string {
 		t.Errorf("another server was asked for %s", r.RequestURI)
 	}))
 	t.Cleanup(other.Close)
+
 	return strings.TrimPrefix(other.URL, "https://")
 }
 
 // No spelling of a path leads out of its directory or to another host.
 func TestPathsThatLeadElsewhere(t *testing.T) {
-	w, _ := newWorld(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the server was asked for %s", r.RequestURI) })
+	w, _ := newWorld(t, func(_ http.ResponseWriter, r *http.Request) {
+		t.Errorf("the server was asked for %s", r.RequestURI)
+	})
 	other := elsewhere(t)
 	for _, bad := range []string{
-		"/../x", "/a/../../x", "/./x", "/a/%2e%2e/x", "/a/%2E./x", "/a/.%2e%2fx", "/a/..%2fx", "/a%2f..%2fx", "/a/..%5cx", "/a\\..\\x", "/%252e%252e/x",
-		"/a/%25252e%25252e/x", "/a/..;/x", "/a/..;x=1/y", "/a/%2e%2e%3b/x", "/a/..%20/x", "//" + other + "/x", "/%2f/" + other + "/..", "/\\" + other,
-		"/http://" + other + "/x", "/https%3a%2f%2f" + other + "/", "/a%00b", "/a%0d%0aHost:%20" + other, "/a%2525252525252fx",
-		"/%252e%252e/x%25zz", "/a%25zz%252f%252e%252e%252fx", "/%2525zz/%25252e%25252e/x",
+		"/../x",
+		"/a/../../x",
+		"/./x",
+		"/a/%2e%2e/x",
+		"/a/%2E./x",
+		"/a/.%2e%2fx",
+		"/a/..%2fx",
+		"/a%2f..%2fx",
+		"/a/..%5cx",
+		"/a\\..\\x",
+		"/%252e%252e/x",
+		"/a/%25252e%25252e/x",
+		"/a/..;/x",
+		"/a/..;x=1/y",
+		"/a/%2e%2e%3b/x",
+		"/a/..%20/x",
+		"//" + other + "/x",
+		"/%2f/" + other + "/..",
+		"/\\" + other,
+		"/http://" + other + "/x",
+		"/https%3a%2f%2f" + other + "/",
+		"/a%00b",
+		"/a%0d%0aHost:%20" + other,
+		"/a%2525252525252fx",
+		"/%252e%252e/x%25zz",
+		"/a%25zz%252f%252e%252e%252fx",
+		"/%2525zz/%25252e%25252e/x",
 	} {
 		for _, path := range paths {
 			r := httptest.NewRequestWithContext(t.Context(), "GET", "/", nil)
 			r.URL.Path, r.URL.RawPath = unescaped(path+bad), path+bad
 			rec := httptest.NewRecorder()
 			w.ServeHTTP(rec, r)
+
 			if rec.Code != 422 && rec.Code != 404 {
 				t.Errorf("%s%s: %d %s", path, bad, rec.Code, rec.Body)
 			}
 		}
 	}
-	for _, node := range []string{other, "sesam-1@" + other, "sesam-1:443", "sesam-1%2f..%2fx", "%73esam-1.", "..", "%2e%2e"} {
+
+	for _, node := range []string{
+		other, "sesam-1@" + other, "sesam-1:443", "sesam-1%2f..%2fx", "%73esam-1.", "..", "%2e%2e",
+	} {
 		rec := w.ask(t, "GET", "/sesam/"+node+"/x", "")
 		if rec.Code != 404 && rec.Code != 422 {
 			t.Errorf("node %s: %d", node, rec.Code)
 		}
 	}
+
 	if rec := w.ask(t, "GET", "https://"+other+"/sesam/sesam-1/x", ""); rec.Code != 422 {
 		t.Errorf("another host: %d", rec.Code)
 	}
@@ -61,7 +92,20 @@ func unescaped(s string) string {
 func TestPathsArriveUnchanged(t *testing.T) {
 	var got string
 	w, _ := newWorld(t, func(_ http.ResponseWriter, r *http.Request) { got = r.RequestURI })
-	for _, good := range []string{"/", "/sep/api/", "/sep/api/v2/mediapools/a%2Fb", "/a%20b", "/a;v=1", "/...", "/a..b", "/%C3%A9", "/a+b", "/a//b", "/100%25", "/100%25/%2541%25zz"} {
+	for _, good := range []string{
+		"/",
+		"/sep/api/",
+		"/sep/api/v2/mediapools/a%2Fb",
+		"/a%20b",
+		"/a;v=1",
+		"/...",
+		"/a..b",
+		"/%C3%A9",
+		"/a+b",
+		"/a//b",
+		"/100%25",
+		"/100%25/%2541%25zz",
+	} {
 		for _, path := range []string{"/sesam/sesam-1", "/sesam/%73esam-1", "/v1/nodes/v1/proxy"} {
 			got = ""
 			rec := w.ask(t, "GET", path+good, "")
@@ -80,6 +124,7 @@ func TestRedirectsStayWithTheServer(t *testing.T) {
 		rw.WriteHeader(status)
 		_, _ = io.WriteString(rw, "body")
 	})
+
 	host, other := strings.TrimPrefix(server.URL, "https://"), elsewhere(t)
 	for _, c := range []struct {
 		status   int

@@ -35,11 +35,13 @@ func (p *pending) enter(ctx context.Context, network string) (staying context.Co
 	c := &waiting{network, drop}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.all = append(p.all, c)
 	p.number[network]++
 	if len(p.all) > p.places {
 		p.remove(p.oldest())
 	}
+
 	return ctx, func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -54,6 +56,7 @@ func (p *pending) oldest() (c *waiting) {
 			c = other
 		}
 	}
+
 	return c
 }
 
@@ -62,9 +65,11 @@ func (p *pending) remove(c *waiting) {
 	if at < 0 {
 		return // it was dropped before
 	}
+
 	p.all = slices.Delete(p.all, at, at+1)
 	if p.number[c.network]--; p.number[c.network] == 0 {
 		delete(p.number, c.network)
 	}
+
 	c.drop()
 }

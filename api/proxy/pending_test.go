@@ -24,11 +24,14 @@ func TestPending(t *testing.T) {
 				t.Errorf("%s enters: %s is dropped: %v", step.enters, name, dropped)
 			}
 		}
+
 		delete(in, step.dropped)
 	}
+
 	for name := range leave { // also of those that were dropped
 		leave[name]()
 	}
+
 	if len(p.all) > 0 || len(p.number) > 0 {
 		t.Errorf("left behind: %v %v", p.all, p.number)
 	}
@@ -40,14 +43,20 @@ func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
 	w.proxy.pending.places = 1
 	silent, _ := w.proxy.pending.enter(t.Context(), "127.0.0.1")
 	p, shared := w.open(t)
-	conn, err := tls.Dial("tcp", shared, &tls.Config{InsecureSkipVerify: true, ServerName: "sesam-1"}) //nolint:noctx,gosec // a test's
+
+	conn, err := tls.Dial("tcp", shared, &tls.Config{
+		InsecureSkipVerify: true,
+		ServerName:         "sesam-1",
+	}) //nolint:noctx,gosec // a test's
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	conn.Close()
 	if silent.Err() == nil {
 		t.Error("the silent connection was not dropped")
 	}
+
 	p.end()
 }
 
@@ -60,9 +69,11 @@ func TestDroppedConnectionsAreClosed(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	if _, err := conn.Read(make([]byte, 1)); err == nil {
 		t.Error("a silent connection gets an answer")
 	}
+
 	p.end()
 	w.counted(t, `connections_total{node="",result="refused",way="sni"}`)
 }

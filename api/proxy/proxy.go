@@ -70,6 +70,7 @@ func New(cfg Config) (*Proxy, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return &Proxy{
 		Config:      cfg,
 		metrics:     newMetrics(cfg.Metrics),

@@ -43,16 +43,20 @@ func (q *Request) send(to http.RoundTripper, who string) error {
 		return nil
 	}
 	defer leave()
+
 	begin := time.Now()
 	w, r, body := stream(q.w, q.r)
 	defer body.release()
+
 	q.w, q.body = w, body
 	counters.now.Inc()
 	defer func() { counters.finished(q.status, time.Since(begin), body.n.Load(), w.n) }()
+
 	if isRead(r) && r.ContentLength == 0 {
 		q.roundTrip(w, to)
 		return nil
 	}
+
 	(&httputil.ReverseProxy{
 		Rewrite:        func(p *httputil.ProxyRequest) { q.rewrite(p.Out) },
 		Transport:      to,
@@ -61,6 +65,7 @@ func (q *Request) send(to http.RoundTripper, who string) error {
 		BufferPool:     q.buffers,
 		ErrorLog:       q.debug,
 	}).ServeHTTP(w, r)
+
 	return nil
 }
 
@@ -70,15 +75,26 @@ func (q *Request) rewrite(out *http.Request) {
 	if err != nil { // impossible: split has decoded the path before
 		path = q.path
 	}
-	out.URL = &url.URL{Scheme: "https", Host: q.host, Path: path, RawPath: q.path, RawQuery: q.r.URL.RawQuery, ForceQuery: q.r.URL.ForceQuery}
+
+	out.URL = &url.URL{
+		Scheme:     "https",
+		Host:       q.host,
+		Path:       path,
+		RawPath:    q.path,
+		RawQuery:   q.r.URL.RawQuery,
+		ForceQuery: q.r.URL.ForceQuery,
+	}
+
 	out.Host = q.host
 	h := out.Header
 	q.cleanRequest(h)
+
 	if q.kind != KindUser {
 		if h.Get("Origin") == "https://"+q.r.Host {
 			h.Set("Origin", q.access.Address)
 		}
 	}
+
 	h["X-Forwarded-For"] = []string{q.from}
 	h["Via"] = append(h["Via"], "1.1 "+q.pseudonym)
 }
@@ -88,12 +104,15 @@ func (q *Request) modifyResponse(resp *http.Response) error {
 	if err := q.relocate(resp); err != nil {
 		return err
 	}
+
 	q.status = resp.StatusCode
 	q.rememberSession(resp)
 	q.cleanResponse(resp.Header)
+
 	if resp.StatusCode == http.StatusSwitchingProtocols {
 		q.endWithRight(resp)
 	}
+
 	return nil
 }
 
@@ -113,15 +132,19 @@ func (q *Request) failure(err error) error {
 	if q.body.failed.Load() {
 		return fsm.Errorf(problem.Unreadable, "the body did not arrive whole")
 	}
+
 	reason := ""
 	if q.kind == KindUser { // the text may contain the server's address, which only users may know
 		reason = ": " + err.Error()
 	}
+
 	dial, ok := errors.AsType[*net.OpError](err)
 	connected := !ok || dial.Op != "dial"
 	timeout, ok := errors.AsType[net.Error](err)
 	if ok && timeout.Timeout() && connected {
-		return fsm.Errorf(problem.GatewayTimeout, "server %s did not answer in time%s%s", q.node.Name, q.through, reason)
+		return fsm.Errorf(problem.GatewayTimeout, "server %s did not answer in time%s%s",
+			q.node.Name, q.through, reason)
 	}
+
 	return fsm.Errorf(problem.BadGateway, "server %s cannot be reached%s%s", q.node.Name, q.through, reason)
 }

@@ -26,25 +26,42 @@ func TestPassThroughChangesNothing(t *testing.T) {
 		rw.WriteHeader(http.StatusTeapot)
 		_, _ = io.WriteString(rw, "null")
 	})
-	rec := w.ask(t, "POST", "/sesam/sesam-1/sep/api/v2/locations/find/?a=1;b&c=%zz", `{"name":"*"}`, "Content-Type", "application/json",
+
+	rec := w.ask(t, "POST", "/sesam/sesam-1/sep/api/v2/locations/find/?a=1;b&c=%zz",
+		`{"name":"*"}`, "Content-Type", "application/json",
 		"Authorization", "Basic QWRt", "X-SEP-Session", "mine", "X-Sesam-Dateformat", "yyyy", "Bcm-Mine", "secret",
 		"Cookie", "theirs=\"a b\"; __Host-bcm=secret; x=y", "X-Forwarded-Host", "evil", "Forwarded", "host=evil")
 	if rec.Code != http.StatusTeapot || rec.Body.String() != "null" || rec.Header().Get("X-Theirs") != "yes" {
 		t.Fatalf("the answer: %d %s %v", rec.Code, rec.Body, rec.Header())
 	}
-	if got.RequestURI != "/sep/api/v2/locations/find/?a=1;b&c=%zz" || got.Method != "POST" || body != `{"name":"*"}` || got.Host != strings.TrimPrefix(server.URL, "https://") {
+
+	if got.RequestURI != "/sep/api/v2/locations/find/?a=1;b&c=%zz" ||
+		got.Method != "POST" ||
+		body != `{"name":"*"}` ||
+		got.Host != strings.TrimPrefix(server.URL, "https://") {
 		t.Errorf("%s %s %s %q", got.Method, got.Host, got.RequestURI, body)
 	}
-	for name, want := range map[string]string{"Authorization": "Basic QWRt", "X-SEP-Session": "mine", "X-Sesam-Dateformat": "yyyy",
-		"Content-Type": "application/json", "Cookie": "theirs=\"a b\"; x=y", "X-Forwarded-Host": "", "Forwarded": "", "X-Forwarded-For": "192.0.2.1"} {
+
+	for name, want := range map[string]string{
+		"Authorization":      "Basic QWRt",
+		"X-SEP-Session":      "mine",
+		"X-Sesam-Dateformat": "yyyy",
+		"Content-Type":       "application/json",
+		"Cookie":             "theirs=\"a b\"; x=y",
+		"X-Forwarded-Host":   "",
+		"Forwarded":          "",
+		"X-Forwarded-For":    "192.0.2.1",
+	} {
 		if have := got.Header.Get(name); have != want {
 			t.Errorf("%s: %q", name, have)
 		}
 	}
+
 	all := fmt.Sprint(got.Header)
 	if strings.Contains(all, "secret") || strings.Contains(all, "Bcm-Mine") {
 		t.Errorf("the server gets the header %s", all)
 	}
+
 	w.ask(t, "GET", "/sesam/v1/sep/api/x%20y", "", "Authorization", "Bearer "+pki.NewBearer(pki.BearerAPI))
 	if got.Header.Get("Authorization") != "" || got.RequestURI != "/sep/api/x%20y" {
 		t.Errorf("a token of the cluster: %q %s", got.Header.Get("Authorization"), got.RequestURI)
@@ -52,7 +69,9 @@ func TestPassThroughChangesNothing(t *testing.T) {
 	if len(w.servers.Accounts) > 0 {
 		t.Error("the cluster's account was used")
 	}
-	w.counted(t, `requests_total{code="418",node="sesam-1",way="passthrough"} 2`, `bytes_total{direction="from",node="sesam-1",way="passthrough"} 8`)
+
+	w.counted(t, `requests_total{code="418",node="sesam-1",way="passthrough"} 2`,
+		`bytes_total{direction="from",node="sesam-1",way="passthrough"} 8`)
 }
 
 func TestPassThroughIsOffByDefault(t *testing.T) {
@@ -66,6 +85,7 @@ func TestPassThroughIsOffByDefault(t *testing.T) {
 		}
 		texts[strings.ReplaceAll(p.Detail, node, "")] = true
 	}
+
 	if len(texts) != 1 {
 		t.Errorf("the answers tell which nodes exist: %v", texts)
 	}
@@ -78,12 +98,15 @@ func TestPassThroughRefuses(t *testing.T) {
 			t.Errorf("%s: %+v", path, p)
 		}
 	}
+
 	rec := w.ask(t, "PROPFIND", "/sesam/sesam-1/x", "")
 	p := refusal(t, rec)
 	if p.Status != 405 || !strings.Contains(rec.Header().Get("Allow"), "GET") {
 		t.Errorf("%+v %v", p, rec.Header())
 	}
-	w.counted(t, `requests_total{code="404",node="",way="passthrough"} 2`, `requests_total{code="405",node="",way="passthrough"} 1`)
+
+	w.counted(t, `requests_total{code="404",node="",way="passthrough"} 2`,
+		`requests_total{code="405",node="",way="passthrough"} 1`)
 }
 
 // The cache of destinations must not outlive the state that it was made from.
@@ -92,6 +115,7 @@ func TestDestinationsFollowTheState(t *testing.T) {
 	w, server := newWorld(t, func(http.ResponseWriter, *http.Request) { asked = "the old one" })
 	other := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = "the new one" }))
 	defer other.Close()
+
 	for _, c := range []struct {
 		change sesamcmd.UpdateServer
 		status int
@@ -132,30 +156,42 @@ func TestFailuresOfTheServer(t *testing.T) {
 		}
 	})
 	defer close(release)
+
 	front, client := w.serve(t)
 	rec := w.ask(t, "GET", "/sesam/sesam-1/html", "")
-	if rec.Code != 200 || !strings.HasPrefix(rec.Header().Get("Content-Security-Policy"), "sandbox") || rec.Header().Get("Clear-Site-Data") != "" ||
-		rec.Header().Get("Strict-Transport-Security") != "" || fmt.Sprint(rec.Header()["Set-Cookie"]) != "[id=7; Path=/sesam/sesam-1/sep]" {
+	if rec.Code != 200 ||
+		!strings.HasPrefix(rec.Header().Get("Content-Security-Policy"), "sandbox") ||
+		rec.Header().Get("Clear-Site-Data") != "" ||
+		rec.Header().Get("Strict-Transport-Security") != "" ||
+		fmt.Sprint(rec.Header()["Set-Cookie"]) != "[id=7; Path=/sesam/sesam-1/sep]" {
 		t.Errorf("a page: %d %v", rec.Code, rec.Header())
 	}
+
 	if resp, err := client.Get(front.URL + "/sesam/sesam-1/truncated"); err == nil {
 		if data, err := io.ReadAll(resp.Body); err == nil {
 			t.Errorf("half an answer looks complete: %q", data)
 		}
 		resp.Body.Close()
 	}
+
 	w.servers.Patience = time.Millisecond
 	p := refusal(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/slow", ""))
 	if p.Status != 504 || p.Code != problem.GatewayTimeout || !strings.Contains(p.Detail, "sesam-1") {
 		t.Errorf("slow: %+v", p)
 	}
+
 	server.CloseClientConnections()
 	server.Listener.Close()
 	begin := time.Now()
 	p = refusal(t, w.ask(t, "GET", "/sesam/sesam-1/x", ""))
-	if p.Status != 502 || p.Code != problem.BadGateway || !strings.Contains(p.Detail, "sesam-1") || strings.Contains(p.Detail, "127.0.0.1") || time.Since(begin) > 5*time.Second {
+	if p.Status != 502 ||
+		p.Code != problem.BadGateway ||
+		!strings.Contains(p.Detail, "sesam-1") ||
+		strings.Contains(p.Detail, "127.0.0.1") ||
+		time.Since(begin) > 5*time.Second {
 		t.Errorf("stopped: %+v after %v", p, time.Since(begin))
 	}
+
 	p = refusal(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", ""))
 	if p.Status != 502 || !strings.Contains(p.Detail, "refused") {
 		t.Errorf("stopped, for a user: %+v", p)
@@ -168,17 +204,21 @@ func TestServersBehindANode(t *testing.T) {
 	w.Admit(t, "n7", "near-1", grid.RoleSesam)
 	w.update(t, &sesamcmd.UpdateServer{Via: new("near-1")})
 	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n7", From: grid.Online, To: grid.Offline})
+
 	for _, path := range paths {
 		p := refusal(t, w.ask(t, "GET", path+"/", ""))
-		if p.Status != 502 || !strings.Contains(p.Detail, "server sesam-1 can only be reached through node near-1, which is offline") {
+		if p.Status != 502 ||
+			!strings.Contains(p.Detail, "server sesam-1 can only be reached through node near-1, which is offline") {
 			t.Errorf("%s while the node is offline: %+v", path, p)
 		}
 	}
+
 	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n7", From: grid.Offline, To: grid.Online})
 	rec := w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/", "")
 	if rec.Code != 200 || asked != 1 || len(w.servers.Accounts) != 1 || w.servers.Accounts[0].Via != "n7" {
 		t.Errorf("%d, asked %d times, by %+v", rec.Code, asked, w.servers.Accounts)
 	}
+
 	server.Close()
 	for _, path := range paths {
 		p := refusal(t, w.ask(t, "GET", path+"/", ""))
@@ -199,6 +239,7 @@ func TestTooManyRequests(t *testing.T) {
 			t.Cleanup(leave)
 		}
 	}
+
 	for _, path := range paths {
 		rec := w.ask(t, "GET", path+"/x", "")
 		p := refusal(t, rec)
@@ -206,5 +247,7 @@ func TestTooManyRequests(t *testing.T) {
 			t.Errorf("%s: %+v", path, p)
 		}
 	}
-	w.counted(t, `requests_total{code="429",node="sesam-1",way="proxy"} 1`, `requests_total{code="429",node="sesam-1",way="passthrough"} 1`)
+
+	w.counted(t, `requests_total{code="429",node="sesam-1",way="proxy"} 1`,
+		`requests_total{code="429",node="sesam-1",way="passthrough"} 1`)
 }

@@ -18,10 +18,12 @@ func (q *Request) roundTrip(w *streamWriter, to http.RoundTripper) {
 	for _, name := range forwarded {
 		delete(out.Header, name)
 	}
+
 	removeHopByHop(out.Header)
 	if out.Header["User-Agent"] == nil {
 		out.Header["User-Agent"] = []string{""} // keeps the transport from adding its own
 	}
+
 	q.rewrite(out)
 	resp, err := to.RoundTrip(out)
 	if err != nil {
@@ -29,19 +31,23 @@ func (q *Request) roundTrip(w *streamWriter, to http.RoundTripper) {
 		return
 	}
 	defer resp.Body.Close()
+
 	removeHopByHop(resp.Header)
 	if err := q.modifyResponse(resp); err != nil {
 		q.fail(err)
 		return
 	}
+
 	h := w.Header()
 	for name, values := range resp.Header {
 		h[name] = values
 	}
+
 	w.WriteHeader(resp.StatusCode)
 	if err := q.copyBody(w, resp); err != nil {
 		panic(http.ErrAbortHandler) // the client must notice that the answer is incomplete
 	}
+
 	for name, values := range resp.Trailer {
 		h[http.TrailerPrefix+name] = values
 	}
@@ -56,6 +62,7 @@ func (q *Request) copyBody(w *streamWriter, resp *http.Response) error {
 			return err
 		}
 	}
+
 	buffer := q.buffers.Get()
 	defer q.buffers.Put(buffer)
 	for {
@@ -64,12 +71,14 @@ func (q *Request) copyBody(w *streamWriter, resp *http.Response) error {
 			if _, err := w.Write(buffer[:n]); err != nil {
 				return err
 			}
+
 			if resp.ContentLength < 0 {
 				if err := w.control.Flush(); err != nil {
 					return err
 				}
 			}
 		}
+
 		if errors.Is(end, io.EOF) {
 			return nil
 		}
@@ -83,8 +92,10 @@ func (q *Request) copyBody(w *streamWriter, resp *http.Response) error {
 var forwarded = []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"}
 
 // hopByHop are the headers that apply to a single connection (RFC 9110, section 7.6.1).
-var hopByHop = []string{"Connection", "Proxy-Connection", "Keep-Alive", "Proxy-Authenticate", "Proxy-Authorization", "Te", "Trailer",
-	"Transfer-Encoding", "Upgrade"}
+var hopByHop = []string{
+	"Connection", "Proxy-Connection", "Keep-Alive", "Proxy-Authenticate", "Proxy-Authorization", "Te", "Trailer",
+	"Transfer-Encoding", "Upgrade",
+}
 
 // removeHopByHop removes the hop-by-hop headers, and those that Connection lists.
 func removeHopByHop(h http.Header) {
@@ -93,6 +104,7 @@ func removeHopByHop(h http.Header) {
 			h.Del(strings.TrimSpace(name))
 		}
 	}
+
 	for _, name := range hopByHop {
 		delete(h, name)
 	}

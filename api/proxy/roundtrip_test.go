@@ -15,10 +15,17 @@ import (
 // ways must give the same result on both sides.
 func TestRoundTripDoesWhatTheLibraryDoes(t *testing.T) {
 	answers := map[string]http.Header{
-		"plain":    {"X-A": {"1", "2"}, "Content-Type": {"application/json"}, "Set-Cookie": {"id=7; Path=/sep"}},
-		"hops":     {"Connection": {"X-Own, close"}, "X-Own": {"1"}, "Keep-Alive": {"timeout=5"}, "Proxy-Authenticate": {"Basic"}, "Upgrade": {"h2c"}},
+		"plain": {"X-A": {"1", "2"}, "Content-Type": {"application/json"}, "Set-Cookie": {"id=7; Path=/sep"}},
+		"hops": {
+			"Connection":         {"X-Own, close"},
+			"X-Own":              {"1"},
+			"Keep-Alive":         {"timeout=5"},
+			"Proxy-Authenticate": {"Basic"},
+			"Upgrade":            {"h2c"},
+		},
 		"trailers": {"Trailer": {"X-Sum"}},
 	}
+
 	var got http.Header
 	var target string
 	w, _ := newWorld(t, func(rw http.ResponseWriter, r *http.Request) {
@@ -27,31 +34,56 @@ func TestRoundTripDoesWhatTheLibraryDoes(t *testing.T) {
 		maps.Copy(rw.Header(), answers[name])
 		rw.WriteHeader(http.StatusAccepted)
 		_, _ = io.WriteString(rw, "answer")
+
 		if name == "trailers" {
 			rw.Header().Set("X-Sum", "42")
 		}
 	})
+
 	front, client := w.serve(t)
 	ask := func(method, path string, body io.Reader, header http.Header) string {
 		req, err := http.NewRequestWithContext(t.Context(), method, front.URL+path, body)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		req.Header = header.Clone()
 		resp, err := client.Do(req)
 		if err != nil {
 			t.Fatalf("%s %s: %v", method, path, err)
 		}
 		defer resp.Body.Close()
+
 		data, err := io.ReadAll(resp.Body)
 		resp.Header.Del("Date")
 		return fmt.Sprint(resp.StatusCode, resp.Header, resp.Trailer, string(data), err, " of ", target, got)
 	}
+
 	for _, header := range []http.Header{
 		{},
-		{"User-Agent": {"sepuiclient"}, "Accept": {"a/b", "c/d"}, "X-Sep-Session": {"mine"}, "Via": {"1.0 other"}, "Origin": {front.URL}},
-		{"Connection": {"X-Mine, keep-alive"}, "X-Mine": {"1"}, "Te": {"gzip"}, "Keep-Alive": {"1"}, "Proxy-Authorization": {"Basic x"}, "Proxy-Connection": {"x"}},
-		{"Forwarded": {"for=evil"}, "X-Forwarded-For": {"evil"}, "X-Forwarded-Host": {"evil"}, "X-Forwarded-Proto": {"evil"}, "X-Real-Ip": {"evil"}, "Bcm-X": {"1"}},
+		{
+			"User-Agent":    {"sepuiclient"},
+			"Accept":        {"a/b", "c/d"},
+			"X-Sep-Session": {"mine"},
+			"Via":           {"1.0 other"},
+			"Origin":        {front.URL},
+		},
+		{
+			"Connection":          {"X-Mine, keep-alive"},
+			"X-Mine":              {"1"},
+			"Te":                  {"gzip"},
+			"Keep-Alive":          {"1"},
+			"Proxy-Authorization": {"Basic x"},
+			"Proxy-Connection":    {"x"},
+		},
+		{
+			"Forwarded":         {"for=evil"},
+			"X-Forwarded-For":   {"evil"},
+			"X-Forwarded-Host":  {"evil"},
+			"X-Forwarded-Proto": {"evil"},
+			"X-Real-Ip":         {"evil"},
+			"Bcm-X":             {"1"},
+		},
 	} {
 		for name := range answers {
 			for _, method := range []string{"GET", "OPTIONS"} {
@@ -78,11 +110,14 @@ func TestAnswersBeforeTheEndOfTheRequest(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer conn.Close()
+
 		in := bufio.NewReader(conn)
-		_, err = io.WriteString(conn, "POST /sesam/sesam-1/x HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n")
+		_, err = io.WriteString(conn,
+			"POST /sesam/sesam-1/x HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n")
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		resp, err := http.ReadResponse(in, nil)
 		if err != nil || resp.StatusCode != want {
 			t.Fatalf("%v instead of %d: %v", resp, want, err)
@@ -93,10 +128,12 @@ func TestAnswersBeforeTheEndOfTheRequest(t *testing.T) {
 		if _, err := io.ReadAll(resp.Body); err != nil {
 			t.Error(err)
 		}
+
 		next, err := http.ReadResponse(in, nil)
 		if !resp.Close && (err != nil || next.StatusCode != 200) {
 			t.Errorf("the next request: %+v %v", next, err)
 		}
+
 		server.Close()
 	}
 }
@@ -112,12 +149,14 @@ func TestEventStreamsAreNotDelayed(t *testing.T) {
 			_ = http.NewResponseController(rw).Flush()
 		}
 	})
+
 	front, client := w.serve(t)
 	resp, err := client.Get(front.URL + "/sesam/sesam-1/events")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
+
 	for _, part := range []string{"data: 1\n\n", "data: 2\n\n"} {
 		more <- part
 		buffer := make([]byte, len(part))
@@ -126,6 +165,7 @@ func TestEventStreamsAreNotDelayed(t *testing.T) {
 			t.Errorf("%q %v", buffer, err)
 		}
 	}
+
 	close(more)
 	rest, err := io.ReadAll(resp.Body)
 	if err != nil || len(rest) > 0 {

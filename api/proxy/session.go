@@ -59,10 +59,12 @@ func (s *sessions) server(client, id string) string {
 	if id == "" {
 		return ""
 	}
+
 	known, ok := s.cache.Get(sessionKey(client, id))
 	if !ok || s.now().After(known.expires) {
 		return ""
 	}
+
 	return known.server
 }
 
@@ -84,21 +86,27 @@ func (q *Request) responsible() (*sesamstate.SesamServer, error) {
 			return s, nil
 		}
 	}
+
 	all := placement.Responsible(q.view, client)
 	switch len(all) {
 	case 0:
-		return nil, fsm.Errorf(fsm.NotFound, "no SEP sesam server with pass-through is responsible for client %q", client)
+		return nil, fsm.Errorf(fsm.NotFound, "no SEP sesam server with pass-through is responsible for client %q",
+			client)
 	case 1:
 		return all[0], nil
 	}
+
 	var names []string
 	for _, s := range all {
 		if n, ok := q.view.Nodes.Get(s.ID); ok {
 			names = append(names, n.Name)
 		}
 	}
+
 	slices.Sort(names)
-	return nil, fsm.Errorf(fsm.Conflict, "several SEP sesam servers know a client %q: %s; assign the client of that name in the grid to one of them", client, strings.Join(names, ", "))
+	return nil, fsm.Errorf(fsm.Conflict,
+		"several SEP sesam servers know a client %q: %s; assign the client of that name in the grid to one of them",
+		client, strings.Join(names, ", "))
 }
 
 // rememberSession notes the session that the server has just opened or accepted.
@@ -121,23 +129,28 @@ func (q *Request) openedSession(resp *http.Response) string {
 	if !q.isLogin() || resp.Header.Get("Content-Encoding") != "" {
 		return ""
 	}
+
 	head, err := io.ReadAll(io.LimitReader(resp.Body, maxLogin))
 	resp.Body = struct {
 		io.Reader
 		io.Closer
 	}{io.MultiReader(bytes.NewReader(head), resp.Body), resp.Body}
+
 	if err != nil {
 		return "" // reading the rest of the body reports the error
 	}
+
 	var id string // releases before 5.2 answer with a string
 	if json.Unmarshal(head, &id) == nil {
 		return id
 	}
+
 	var object struct {
 		Session string `json:"sessionId"`
 	}
 	if json.Unmarshal(head, &object) != nil {
 		return ""
 	}
+
 	return object.Session
 }

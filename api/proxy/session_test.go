@@ -27,6 +27,7 @@ func sesam(name string) http.HandlerFunc {
 			id := fmt.Sprintf("%s-%d", name, len(users))
 			user, _ := io.ReadAll(r.Body)
 			users[id] = string(user)
+
 			if name == "sesam-1" {
 				fmt.Fprintf(rw, "%q", id) // as releases before 5.2 answer
 			} else {
@@ -46,15 +47,23 @@ func newPair(t *testing.T, clients [2][]string) *world {
 	w, _ := newWorld(t, sesam("sesam-1"))
 	w.AddSesam(t, w.key, "v2", "sesam-2", sesam("sesam-2"))
 	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
+
 	for i, names := range clients {
 		id := fmt.Sprint("v", i+1)
 		var all []fsm.Observed
 		for _, name := range names {
 			all = append(all, fsm.Observed{Name: name})
 		}
+
 		w.Must(t, "plan:sync", &sesamcmd.CarryServer{ID: id, To: "n1"})
-		w.Must(t, "node:n1", &sesamcmd.ObserveObjects{Server: id, Kind: fsm.ServerClient, Whole: true, Objects: all})
+		w.Must(t, "node:n1", &sesamcmd.ObserveObjects{
+			Server:  id,
+			Kind:    fsm.ServerClient,
+			Whole:   true,
+			Objects: all,
+		})
 	}
+
 	return w
 }
 
@@ -64,6 +73,7 @@ func (w *world) login(t *testing.T, client, user string) (session string) {
 	if rec.Code != 200 {
 		t.Fatalf("login as %s: %d %s", user, rec.Code, rec.Body)
 	}
+
 	return strings.Trim(strings.TrimPrefix(rec.Body.String(), `{"sessionId":`), `"}`)
 }
 
@@ -79,10 +89,12 @@ func TestClientsReachTheResponsibleServer(t *testing.T) {
 	if got := answer("db%201", w.login(t, "db%201", "bob")); got != "200 bob of sesam-2" {
 		t.Error(got)
 	}
+
 	p := refusal(t, w.ask(t, "GET", "/sesam/-/both/x", ""))
 	if p.Status != 409 || !strings.Contains(p.Detail, "sesam-1, sesam-2") {
 		t.Errorf("a client that two servers know: %+v", p)
 	}
+
 	for _, unknown := range []string{"nobody", "..", "%2e%2e", "web%2f..", "-"} {
 		rec := w.ask(t, "GET", "/sesam/-/"+unknown+"/x", "")
 		if rec.Code != 404 && rec.Code != 422 {
@@ -92,24 +104,40 @@ func TestClientsReachTheResponsibleServer(t *testing.T) {
 
 	// Sessions stay at the server that opened them. New ones are opened at the new server.
 	old := w.login(t, "c1", "ada")
-	w.Must(t, "user:admin", &catalogcmd.CreateClient{ID: "cl1", Name: "c1", Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}},
-		&catalogcmd.AssignServer{Client: "cl1", Server: "sesam-2"})
-	for session, want := range map[string]string{old: "200 ada of sesam-1", w.login(t, "c1", "bob"): "200 bob of sesam-2"} {
+	w.Must(
+		t,
+		"user:admin",
+		&catalogcmd.CreateClient{
+			ID:         "cl1",
+			Name:       "c1",
+			Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")},
+		},
+		&catalogcmd.AssignServer{Client: "cl1", Server: "sesam-2"},
+	)
+
+	for session, want := range map[string]string{
+		old:                     "200 ada of sesam-1",
+		w.login(t, "c1", "bob"): "200 bob of sesam-2",
+	} {
 		if got := answer("c1", session); got != want {
 			t.Errorf("%s: %s, not %s", session, got, want)
 		}
 	}
+
 	if got := answer("web", "sesam-2-0"); !strings.HasPrefix(got, "401") {
 		t.Errorf("a session of another client: %s", got)
 	}
+
 	w.proxy.sessions.cache.Purge() // as after a change of leader
 	if got := answer("c1", old); !strings.HasPrefix(got, "401") {
 		t.Errorf("a forgotten session: %s", got)
 	}
+
 	w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v2", PassThrough: new(false)})
 	if got := answer("c1", "x"); !strings.HasPrefix(got, "404") {
 		t.Errorf("a server without passthrough: %s", got)
 	}
+
 	w.counted(t, `requests_total{code="200",node="sesam-2",way="client"}`)
 }
 
@@ -117,9 +145,11 @@ func TestSessionsExpire(t *testing.T) {
 	w := newPair(t, [2][]string{{"c1"}, nil})
 	w.proxy.sessions.remember("c1", "s", "v1")
 	w.Tick(sessionExpiry)
+
 	if got := w.proxy.sessions.server("c1", "s"); got != "v1" {
 		t.Errorf("too early: %q", got)
 	}
+
 	w.Tick(1)
 	if got := w.proxy.sessions.server("c1", "s"); got != "" {
 		t.Errorf("too late: %q", got)
@@ -131,6 +161,7 @@ func TestSessionsOfClientsDoNotMix(t *testing.T) {
 	for i := range 30 {
 		names[i%2] = append(names[i%2], fmt.Sprint("client-", i))
 	}
+
 	w := newPair(t, names)
 	front, client := w.serve(t)
 	client.Transport.(*http.Transport).MaxIdleConnsPerHost = 30
@@ -140,6 +171,7 @@ func TestSessionsOfClientsDoNotMix(t *testing.T) {
 			t.Error(err)
 			return ""
 		}
+
 		req.Header.Set("X-SEP-Session", session)
 		resp, err := client.Do(req)
 		if err != nil {
@@ -147,17 +179,21 @@ func TestSessionsOfClientsDoNotMix(t *testing.T) {
 			return ""
 		}
 		defer resp.Body.Close()
+
 		data, err := io.ReadAll(resp.Body)
 		if err != nil || resp.StatusCode != 200 {
 			t.Errorf("%s: %d %s %v", path, resp.StatusCode, data, err)
 		}
+
 		return string(data)
 	}
+
 	var all sync.WaitGroup
 	for i := range 30 {
 		all.Go(func() {
 			base := fmt.Sprintf("/sesam/-/client-%d/sep/api/v2/", i)
-			session := strings.Trim(strings.TrimPrefix(ask("POST", base+"auth/login", "", fmt.Sprint("user-", i)), `{"sessionId":`), `"}`)
+			session := strings.Trim(
+				strings.TrimPrefix(ask("POST", base+"auth/login", "", fmt.Sprint("user-", i)), `{"sessionId":`), `"}`)
 			for range 4 {
 				got, want := ask("GET", base+"clients", session, ""), fmt.Sprintf("user-%d of sesam-%d", i, 1+i%2)
 				if got != want {
@@ -166,5 +202,6 @@ func TestSessionsOfClientsDoNotMix(t *testing.T) {
 			}
 		})
 	}
+
 	all.Wait()
 }

@@ -23,6 +23,7 @@ func serverName(conn net.Conn) (name string, whole net.Conn, err error) {
 	if err := conn.SetReadDeadline(time.Now().Add(helloTimeout)); err != nil {
 		return "", nil, err
 	}
+
 	var seen bytes.Buffer
 	found := false
 	err = tls.Server(readOnly{conn, io.TeeReader(conn, &seen)}, &tls.Config{
@@ -34,6 +35,7 @@ func serverName(conn net.Conn) (name string, whole net.Conn, err error) {
 	if !found {
 		return "", nil, err
 	}
+
 	return name, &replayed{conn, io.MultiReader(&seen, conn)}, conn.SetReadDeadline(time.Time{})
 }
 

@@ -53,9 +53,11 @@ func (b *streamBody) Read(p []byte) (int, error) {
 	b.n.Add(int64(n))
 	ended := errors.Is(err, io.EOF)
 	b.failed.Store(err != nil && !ended)
+
 	if ended {
 		b.more.Store(false)
 	}
+
 	return n, err
 }
 
@@ -88,10 +90,12 @@ func (w *streamWriter) Write(p []byte) (int, error) {
 		w.n += int64(n)
 		return n, err
 	}
+
 	_ = w.control.SetWriteDeadline(time.Now().Add(idleTimeout))
 	n, err := w.ResponseWriter.Write(p)
 	_ = w.control.SetWriteDeadline(time.Time{}) // the server may pause before the next part
 	w.n += int64(n)
+
 	return n, err
 }
 
@@ -104,15 +108,22 @@ func (w *streamWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 func stream(to http.ResponseWriter, r *http.Request) (*streamWriter, *http.Request, *streamBody) {
 	control := http.NewResponseController(to)
 	body := &streamBody{ReadCloser: r.Body, control: control}
-	w := &streamWriter{ResponseWriter: to, control: control, body: body}
+	w := &streamWriter{
+		ResponseWriter: to,
+		control:        control,
+		body:           body,
+	}
+
 	if r.ContentLength == 0 {
 		body.setDeadline(time.Time{})
 		return w, r, body
 	}
+
 	_ = control.EnableFullDuplex() // HTTP/2 always is, and returns an error
 	body.more.Store(r.ProtoMajor == 1)
 	r = r.WithContext(r.Context())
 	r.Body = body
+
 	return w, r, body
 }
 

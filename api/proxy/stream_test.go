@@ -23,10 +23,12 @@ func TestDeadlinesOfStreams(t *testing.T) {
 	if _, err := io.Copy(out, r.Body); err != nil {
 		t.Fatal(err)
 	}
+
 	for name, deadlines := range map[string][]time.Time{"reading": rec.Reads, "writing": rec.Writes} {
 		if len(deadlines) < 4 || len(deadlines)%2 != 0 {
 			t.Errorf("%s: %v", name, deadlines)
 		}
+
 		for i, at := range deadlines {
 			set := i%2 == 0
 			if set == at.IsZero() || set && time.Until(at) > idleTimeout {
@@ -34,13 +36,16 @@ func TestDeadlinesOfStreams(t *testing.T) {
 			}
 		}
 	}
+
 	if out.n != 4*unflushed || body.n.Load() != 4*unflushed || body.failed.Load() {
 		t.Errorf("counted %d and %d", out.n, body.n.Load())
 	}
+
 	before := len(rec.Reads)
 	if err := body.Close(); err != nil {
 		t.Error(err)
 	}
+
 	_, _ = body.Read(make([]byte, 1))
 	if len(rec.Reads) != before {
 		t.Error("a closed body sets a deadline for the next request on its connection")
@@ -55,6 +60,7 @@ func TestReleasedBodiesSetNoDeadlines(t *testing.T) {
 	in.ProtoMajor = 2
 	_, r, body := stream(rec, in)
 	body.release()
+
 	_, err := io.Copy(io.Discard, r.Body)
 	if err != nil || len(rec.Reads) > 0 {
 		t.Errorf("%v, deadlines %v", err, rec.Reads)
@@ -69,6 +75,7 @@ func TestLargeBodiesInBothDirections(t *testing.T) {
 			t.Error(err)
 		}
 	})
+
 	front, client := w.serve(t)
 	for _, path := range paths {
 		sent, got := sha256.New(), sha256.New()
@@ -77,10 +84,12 @@ func TestLargeBodiesInBothDirections(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		resp, err := client.Do(req)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		n, err := io.Copy(got, resp.Body)
 		resp.Body.Close()
 		if err != nil || n != size || fmt.Sprint(sent.Sum(nil)) != fmt.Sprint(got.Sum(nil)) {

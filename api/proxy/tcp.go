@@ -29,15 +29,18 @@ func (l *listeners) relay(ctx context.Context, o opening, client net.Conn) {
 	if err != nil {
 		return
 	}
+
 	n, found := v.Nodes.Get(o.server)
 	s, ok := v.Servers.Get(o.server)
 	if !found || !ok || !s.PassThrough { // the state has changed, and the opening is about to be closed
 		return
 	}
+
 	if _, err := l.reachable(v, n, s); err != nil {
 		l.metrics.connection(o.kind, n.Name, resultUnreachable)
 		return
 	}
+
 	network := ratelimit.Network(hostOf(client.RemoteAddr()))
 	leave, err := l.connections.enter(n.ID, n.ID+" "+network)
 	if err != nil {
@@ -46,6 +49,7 @@ func (l *listeners) relay(ctx context.Context, o opening, client net.Conn) {
 		return
 	}
 	defer leave()
+
 	server, err := l.dial(ctx, dispatch.ServerAccess(v, s), o.to)
 	if err != nil {
 		l.log.Debug("connection to server failed", "server", n.Name, "error", err)
@@ -53,9 +57,11 @@ func (l *listeners) relay(ctx context.Context, o opening, client net.Conn) {
 		return
 	}
 	defer server.Close()
+
 	l.metrics.connection(o.kind, n.Name, resultCarried)
 	to, from, closed := l.metrics.opened(o.kind, n.Name)
 	defer closed()
+
 	l.join(ctx, client, server, to, from)
 }
 
@@ -65,6 +71,7 @@ func (p *Proxy) dial(ctx context.Context, access fsm.ServerAccess, port int) (ne
 	if err != nil {
 		return nil, err
 	}
+
 	to := u.Port()
 	switch {
 	case port != 0:
@@ -72,6 +79,7 @@ func (p *Proxy) dial(ctx context.Context, access fsm.ServerAccess, port int) (ne
 	case to == "":
 		to = "443"
 	}
+
 	return p.Servers.Dial(ctx, access, net.JoinHostPort(u.Hostname(), to))
 }
 
@@ -80,12 +88,15 @@ func (p *Proxy) dial(ctx context.Context, access fsm.ServerAccess, port int) (ne
 func (p *Proxy) join(ctx context.Context, client, server net.Conn, to, from prometheus.Counter) {
 	ctx, cut := context.WithCancel(ctx)
 	defer cut()
+
 	context.AfterFunc(ctx, func() {
 		_ = client.Close()
 		_ = server.Close()
 	})
+
 	idle := time.AfterFunc(connectionIdle, cut)
 	defer idle.Stop()
+
 	copyTo := func(to, from net.Conn, count prometheus.Counter) {
 		buffer := p.buffers.Get()
 		defer p.buffers.Put(buffer)
@@ -99,6 +110,7 @@ func (p *Proxy) join(ctx context.Context, client, server net.Conn, to, from prom
 					return
 				}
 			}
+
 			if err != nil {
 				if !errors.Is(err, io.EOF) || closeWrite(to) != nil {
 					cut()
@@ -107,6 +119,7 @@ func (p *Proxy) join(ctx context.Context, client, server net.Conn, to, from prom
 			}
 		}
 	}
+
 	var back sync.WaitGroup
 	back.Go(func() { copyTo(client, server, from) })
 	copyTo(server, client, to)

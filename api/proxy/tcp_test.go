@@ -29,61 +29,77 @@ func TestBytesAreRelayedUnchanged(t *testing.T) {
 			apitest.Echo(rw, r)
 			return
 		}
+
 		_ = http.NewResponseController(rw).EnableFullDuplex()
 		if _, err := io.Copy(rw, r.Body); err != nil {
 			t.Error(err)
 		}
 	})
+
 	w.update(t, &sesamcmd.UpdateServer{SNI: new("sesam-1.example.org"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
 	p, shared := w.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(18401) != "" })
+
 	for kind, at := range map[string]string{KindPort: p.at(18401), KindSNI: shared} {
 		seen := make(map[string]bool)
 		var mu sync.Mutex
-		secure := &tls.Config{InsecureSkipVerify: true, ServerName: "Sesam-1.example.org", //nolint:gosec // VerifyConnection looks at it
+		secure := &tls.Config{
+			InsecureSkipVerify: true,
+			ServerName:         "Sesam-1.example.org", //nolint:gosec // VerifyConnection looks at it
 			VerifyConnection: func(s tls.ConnectionState) error {
 				mu.Lock()
 				defer mu.Unlock()
 				seen[string(s.PeerCertificates[0].Raw)] = true
 				return nil
-			}}
+			},
+		}
+
 		client := &http.Client{Transport: &http.Transport{TLSClientConfig: secure}}
 		sent, got := sha256.New(), sha256.New()
-		req, err := http.NewRequestWithContext(t.Context(), "POST", "https://"+at+"/echo", io.TeeReader(io.LimitReader(new(apitest.Pattern), size), sent))
+		req, err := http.NewRequestWithContext(t.Context(), "POST", "https://"+at+"/echo",
+			io.TeeReader(io.LimitReader(new(apitest.Pattern), size), sent))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		resp, err := client.Do(req)
 		if err != nil {
 			t.Fatalf("%s: %v", kind, err)
 		}
+
 		n, err := io.Copy(got, resp.Body)
 		resp.Body.Close()
 		if err != nil || n != size || !bytes.Equal(sent.Sum(nil), got.Sum(nil)) {
 			t.Errorf("%s: %d of %d bytes came back: %v", kind, n, size, err)
 		}
+
 		client.CloseIdleConnections()
 		conn, err := tls.Dial("tcp", at, secure) //nolint:noctx // a test's
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		fmt.Fprint(conn, "GET /ws HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\nword\n")
 		in := bufio.NewReader(conn)
 		resp, err = http.ReadResponse(in, nil)
 		if err != nil || resp.StatusCode != 101 {
 			t.Errorf("%s: %v %v", kind, resp, err)
 		}
+
 		line, err := in.ReadString('\n')
 		if err != nil || line != "word\n" {
 			t.Errorf("%s: %q %v", kind, line, err)
 		}
+
 		conn.Close()
 		if len(seen) != 1 || !seen[string(server.Certificate().Raw)] {
 			t.Errorf("%s: not the certificate of the server, or others too", kind)
 		}
 	}
+
 	p.end()
-	w.counted(t, `connections_total{node="sesam-1",result="carried",way="port"} 2`, `connections_total{node="sesam-1",result="carried",way="sni"} 2`,
+	w.counted(t, `connections_total{node="sesam-1",result="carried",way="port"} 2`,
+		`connections_total{node="sesam-1",result="carried",way="sni"} 2`,
 		`connections_open{node="sesam-1",way="port"} 0`, `bytes_total{direction="from",node="sesam-1",way="sni"}`)
 }
 
@@ -94,22 +110,30 @@ func TestNewNamesWorkAtOnce(t *testing.T) {
 	for i := range 2 * updatesPerSecond {
 		name := fmt.Sprintf("name-%d.example.org", i)
 		w.update(t, &sesamcmd.UpdateServer{SNI: &name})
-		conn, err := tls.Dial("tcp", shared, &tls.Config{InsecureSkipVerify: true, ServerName: name}) //nolint:noctx,gosec // a test's
+		conn, err := tls.Dial("tcp", shared, &tls.Config{
+			InsecureSkipVerify: true,
+			ServerName:         name,
+		}) //nolint:noctx,gosec // a test's
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
+
 		conn.Close()
 	}
 }
 
 func TestPortsRelayPlainHTTP(t *testing.T) {
-	plain := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, _ *http.Request) { fmt.Fprint(rw, "in clear") }))
+	plain := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(rw, "in clear")
+	}))
 	defer plain.Close()
+
 	w, server := newWorld(t, nil)
 	w.servers.Moved = map[string]string{strings.TrimPrefix(server.URL, "https://"): plain.Listener.Addr().String()}
 	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}}})
 	p, _ := w.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(18401) != "" })
+
 	req, err := http.NewRequestWithContext(t.Context(), "GET", "http://"+p.at(18401)+"/", nil)
 	if err != nil {
 		t.Fatal(err)
@@ -119,6 +143,7 @@ func TestPortsRelayPlainHTTP(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
+
 	data, err := io.ReadAll(resp.Body)
 	if err != nil || string(data) != "in clear" {
 		t.Errorf("%q %v", data, err)
@@ -132,6 +157,7 @@ func TestDataPorts(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer data.Close()
+
 	go func() {
 		for {
 			conn, err := data.Accept()
@@ -142,25 +168,30 @@ func TestDataPorts(t *testing.T) {
 			if err == nil {
 				fmt.Fprintf(conn, "%d bytes are stored", len(all))
 			}
+
 			conn.Close()
 		}
 	}()
+
 	w, _ := newWorld(t, nil)
 	w.servers.Moved = map[string]string{"127.0.0.1:11000": data.Addr().String()}
 	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 21000, To: 11000}}})
 	p, _ := w.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(21000) != "" })
+
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", p.at(21000))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	if _, err := conn.Write(make([]byte, 1<<20)); err != nil {
 		t.Fatal(err)
 	}
 	if err := closeWrite(conn); err != nil {
 		t.Fatal(err)
 	}
+
 	answer, err := io.ReadAll(conn)
 	if err != nil || string(answer) != "1048576 bytes are stored" {
 		t.Errorf("%q %v", answer, err)
@@ -172,6 +203,7 @@ func TestRefusedConnectionsAreClosed(t *testing.T) {
 	w.update(t, &sesamcmd.UpdateServer{SNI: new("sesam-1"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
 	p, shared := w.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(18401) != "" })
+
 	refused := func(at, says string) {
 		t.Helper()
 		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", at)
@@ -179,12 +211,14 @@ func TestRefusedConnectionsAreClosed(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer conn.Close()
+
 		_, _ = io.WriteString(conn, says)
 		n, err := conn.Read(make([]byte, 1))
 		if n > 0 || err == nil {
 			t.Errorf("%q is answered", says)
 		}
 	}
+
 	var leave []func()
 	for range maxPerClient {
 		out, err := w.proxy.connections.enter("v1", "v1 127.0.0.1")
@@ -193,10 +227,12 @@ func TestRefusedConnectionsAreClosed(t *testing.T) {
 		}
 		leave = append(leave, out)
 	}
+
 	refused(p.at(18401), "too many")
 	for _, out := range leave {
 		out()
 	}
+
 	server.Listener.Close()
 	refused(p.at(18401), "the server is stopped")
 	refused(shared, "GET / HTTP/1.1\r\n\r\n")
@@ -205,35 +241,48 @@ func TestRefusedConnectionsAreClosed(t *testing.T) {
 		conn.Close()
 		t.Error("a name that nobody has is answered")
 	}
-	w.counted(t, `connections_total{node="sesam-1",result="refused",way="port"} 1`, `connections_total{node="sesam-1",result="unreachable",way="port"} 1`, `connections_total{node="",result="unknown",way="sni"} 2`)
+
+	w.counted(t, `connections_total{node="sesam-1",result="refused",way="port"} 1`,
+		`connections_total{node="sesam-1",result="unreachable",way="port"} 1`,
+		`connections_total{node="",result="unknown",way="sni"} 2`)
 }
 
 // For any input from a client, serverName returns a connection that still delivers all of it.
 func FuzzServerName(f *testing.F) {
 	here, there := net.Pipe()
 	go func() {
-		_ = tls.Client(there, &tls.Config{ServerName: "sesam-1", RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}).HandshakeContext(context.Background())
+		_ = tls.Client(there, &tls.Config{
+			ServerName: "sesam-1",
+			RootCAs:    x509.NewCertPool(),
+			MinVersion: tls.VersionTLS12,
+		}).
+			HandshakeContext(context.Background())
 	}()
+
 	hello := make([]byte, 4<<10)
 	n, err := here.Read(hello)
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	here.Close()
 	f.Add(hello[:n])
 	f.Add([]byte("GET / HTTP/1.1\r\n\r\n"))
 	f.Add([]byte{0x16, 3, 1, 0xff, 0xff})
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		near, far := net.Pipe()
 		go func() {
 			_, _ = far.Write(data)
 			far.Close()
 		}()
+
 		_, whole, err := serverName(near)
 		if err != nil {
 			near.Close()
 			return
 		}
+
 		if got, _ := io.ReadAll(whole); !bytes.Equal(got, data) {
 			t.Errorf("%x of %x is passed on", got, data)
 		}

@@ -57,6 +57,7 @@ func (q *Request) Check(v *fsm.View) error {
 	if err != nil {
 		return err
 	}
+
 	now, err := sesamsync.AccountOf(v.Tables, s, access)
 	if err != nil {
 		return err

@@ -14,13 +14,16 @@ func TestUpgradedConnections(t *testing.T) {
 	w, _ := newWorld(t, apitest.Echo)
 	front, client := w.serve(t)
 	open := func(path string) *apitest.Socket {
-		return apitest.OpenSocket(t, front.Listener.Addr().String(), client.Transport.(*http.Transport).TLSClientConfig, path+"/ws", "")
+		return apitest.OpenSocket(t, front.Listener.Addr().String(),
+			client.Transport.(*http.Transport).TLSClientConfig, path+"/ws", "")
 	}
+
 	ofClient, ofUser := open(paths[0]), open(paths[1])
 	for _, s := range []*apitest.Socket{ofClient, ofUser} {
 		s.Works(t, "one")
 		s.Works(t, "two")
 	}
+
 	w.update(t, &sesamcmd.UpdateServer{PassThrough: new(false)})
 	ofClient.Ends(t, "passthrough is turned off")
 	ofUser.Works(t, "a user doesn't need passthrough")
@@ -32,7 +35,9 @@ func TestConnectionsByNameEndWithTheServer(t *testing.T) {
 	w, _ := newWorld(t, apitest.Echo)
 	w.update(t, &sesamcmd.UpdateServer{SNI: new("sesam-1.example.org")})
 	_, shared := w.open(t)
-	s := apitest.OpenSocket(t, shared, &tls.Config{InsecureSkipVerify: true, ServerName: "sesam-1.example.org"}, "/ws", "") //nolint:gosec // a test's own server
+	s := apitest.OpenSocket(t, shared,
+		&tls.Config{InsecureSkipVerify: true, ServerName: "sesam-1.example.org"}, "/ws",
+		"") //nolint:gosec // a test's own server
 	s.Works(t, "at first")
 	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "v1"})
 	s.Ends(t, "the server is removed")

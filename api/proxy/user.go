@@ -24,29 +24,50 @@ type User interface {
 
 // Prepare finds the server and the account for a request of a user. route is the pattern
 // of the path, for example /v1/nodes/{node}/proxy/{path}, and from the client's IP address.
-func (p *Proxy) Prepare(w http.ResponseWriter, r *http.Request, route, from string, v *fsm.View, user User) (*Request, error) {
-	q := &Request{Proxy: p, w: w, r: r, from: from, view: v, kind: KindUser, user: user}
+func (p *Proxy) Prepare(
+	w http.ResponseWriter,
+	r *http.Request,
+	route, from string,
+	v *fsm.View,
+	user User,
+) (*Request, error) {
+	q := &Request{
+		Proxy: p,
+		w:     w,
+		r:     r,
+		from:  from,
+		view:  v,
+		kind:  KindUser,
+		user:  user,
+	}
 	if err := q.split(route); err != nil {
 		return nil, err
 	}
 	if err := q.find(); err != nil {
 		return nil, err
 	}
+
 	s, ok := v.Servers.Get(q.node.ID)
 	if !ok {
 		return nil, fsm.Errorf(fsm.NotFound, "server %s is gone", q.node.Name)
 	}
+
 	account, err := sesamsync.AccountOf(v.Tables, s, user.Access())
 	if err != nil {
 		return nil, err
 	}
+
 	q.account = &account
 	return q, nil
 }
 
 // Event returns the command that records the request in the audit trail.
 func (q *Request) Event() fsm.Command {
-	return &clustercmd.CallServer{ID: q.node.ID, Method: q.r.Method, Path: q.path}
+	return &clustercmd.CallServer{
+		ID:     q.node.ID,
+		Method: q.r.Method,
+		Path:   q.path,
+	}
 }
 
 // Send sends a prepared request to the server and answers the client.
@@ -56,16 +77,19 @@ func (q *Request) Send() error {
 	if err != nil {
 		return err
 	}
+
 	access.Account = q.account.Account
 	access.Password = string(password)
 	access.Said = q.account.Said
+
 	return q.send(q.Servers.Account(access), q.user.Name())
 }
 
 // changing matches the paths of GET requests that change a server. The older API of SEP
 // sesam deletes objects by GET, and a logout would end the session that all users of an
 // account share. The verb can precede or follow the object, and can have parameters.
-var changing = regexp.MustCompile(`/(create|update|delete|remove|forceRemove|start|stop|cancel|execute|reset|logout)([A-Z;/]|$)`)
+var changing = regexp.MustCompile(
+	`/(create|update|delete|remove|forceRemove|start|stop|cancel|execute|reset|logout)([A-Z;/]|$)`)
 
 // Changes reports whether a request may change something on a server.
 func Changes(r *http.Request) bool { return !isRead(r) || changing.MatchString(r.URL.Path) }

@@ -26,14 +26,22 @@ func Ways(v *fsm.View, s *sesamstate.SesamServer) []Way {
 	if !s.PassThrough {
 		return ways
 	}
+
 	var managers []*grid.Node
 	for m := range v.Nodes.By("role", grid.RoleManager) {
 		if m.Status != grid.Left {
 			managers = append(managers, m)
 		}
 	}
+
 	add := func(way string, listen int, at func(m *grid.Node) (address, closed string)) {
-		w := Way{Way: way, Listen: listen, At: []string{}, Closed: map[string]string{}}
+		w := Way{
+			Way:    way,
+			Listen: listen,
+			At:     []string{},
+			Closed: map[string]string{},
+		}
+
 		for _, m := range managers {
 			address, closed := at(m)
 			if closed != "" {
@@ -42,11 +50,14 @@ func Ways(v *fsm.View, s *sesamstate.SesamServer) []Way {
 				w.At = append(w.At, address)
 			}
 		}
+
 		ways = append(ways, w)
 	}
+
 	add(KindPassThrough, 0, func(m *grid.Node) (string, string) {
 		return "https://" + m.Addresses.API + Root + url.PathEscape(naming.Node(v, s.ID)), ""
 	})
+
 	if s.SNI != "" {
 		add(KindSNI, 0, func(m *grid.Node) (string, string) {
 			_, port, err := net.SplitHostPort(m.Addresses.Sesam)
@@ -56,11 +67,13 @@ func Ways(v *fsm.View, s *sesamstate.SesamServer) []Way {
 			return "https://" + net.JoinHostPort(s.SNI, port), ""
 		})
 	}
+
 	for _, e := range s.Entrances {
 		way, scheme := KindOf(e), ""
 		if way == KindPort {
 			scheme = "https://"
 		}
+
 		add(way, e.Listen, func(m *grid.Node) (string, string) {
 			host, _, err := net.SplitHostPort(m.Addresses.API)
 			if err != nil {
@@ -69,5 +82,6 @@ func Ways(v *fsm.View, s *sesamstate.SesamServer) []Way {
 			return scheme + net.JoinHostPort(host, strconv.Itoa(e.Listen)), m.Closed[e.Listen]
 		})
 	}
+
 	return ways
 }

@@ -33,14 +33,31 @@ type world struct {
 // newWorld returns a world in which handler plays the server.
 func newWorld(t testing.TB, handler http.HandlerFunc) (*world, *httptest.Server) {
 	t.Helper()
-	w := &world{Cluster: apitest.NewCluster(), key: pki.Key{1, 2, 3}, servers: new(apitest.Servers), registry: prometheus.NewRegistry(), closed: make(chan struct{})}
+	w := &world{
+		Cluster:  apitest.NewCluster(),
+		key:      pki.Key{1, 2, 3},
+		servers:  new(apitest.Servers),
+		registry: prometheus.NewRegistry(),
+		closed:   make(chan struct{}),
+	}
+
 	w.Init(t, w.key)
 	var err error
-	w.proxy, err = New(Config{Cluster: w.Cluster, Servers: w.servers, Redirect: w.redirect, Key: w.key, Cookie: "__Host-bcm",
-		Metrics: w.registry, Closed: w.closed, Now: w.Clock, Log: hclog.NewNullLogger()})
+	w.proxy, err = New(Config{
+		Cluster:  w.Cluster,
+		Servers:  w.servers,
+		Redirect: w.redirect,
+		Key:      w.key,
+		Cookie:   "__Host-bcm",
+		Metrics:  w.registry,
+		Closed:   w.closed,
+		Now:      w.Clock,
+		Log:      hclog.NewNullLogger(),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return w, w.AddSesam(t, w.key, "v1", "sesam-1", handler)
 }
 
@@ -98,6 +115,7 @@ func (w *world) ask(t testing.TB, method, path, body string, headers ...string) 
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
+
 	rec := httptest.NewRecorder()
 	w.ServeHTTP(rec, r)
 	return rec
@@ -110,6 +128,7 @@ func refusal(t testing.TB, rec *httptest.ResponseRecorder) (p problem.Problem) {
 	if err != nil || p.Status != rec.Code || rec.Header().Get("Content-Type") != problem.MediaType {
 		t.Errorf("no problem: %d %q %v", rec.Code, rec.Body, err)
 	}
+
 	return p
 }
 
@@ -124,6 +143,7 @@ func (w *world) counted(t testing.TB, lines ...string) {
 	t.Helper()
 	rec := httptest.NewRecorder()
 	promhttp.HandlerFor(w.registry, promhttp.HandlerOpts{}).ServeHTTP(rec, httptest.NewRequest("GET", "/metrics", nil))
+
 	for _, line := range lines {
 		if !strings.Contains(rec.Body.String(), "\nbcm_proxy_"+line) {
 			t.Errorf("not counted: %s", line)

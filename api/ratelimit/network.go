@@ -12,9 +12,11 @@ func Network(address string) string {
 	if ip = ip.Unmap(); ip.Is4() {
 		return ip.String()
 	}
+
 	prefix, err := ip.Prefix(64)
 	if err != nil {
 		return address
 	}
+
 	return prefix.String()
 }

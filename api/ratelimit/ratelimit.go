@@ -51,12 +51,14 @@ func (l *Limits) Hash(ctx context.Context, do func()) error {
 	default:
 		return fsm.Errorf(fsm.Exhausted, "too many passwords are being checked; ask again in a moment")
 	}
+
 	select {
 	case l.hashes <- struct{}{}:
 		defer func() { <-l.hashes }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+
 	do()
 	return nil
 }
@@ -86,5 +88,6 @@ func limiter(all map[string]*rate.Limiter, key string, perSecond rate.Limit, bur
 		l = rate.NewLimiter(perSecond, burst)
 		all[key] = l
 	}
+
 	return l
 }

@@ -18,14 +18,19 @@ func TestHashesAreBounded(t *testing.T) {
 		release := make(chan struct{})
 		var running atomic.Int32
 		var wg sync.WaitGroup
+
 		parallel := cap(l.hashes)
 		for range parallel + queuedHashes {
 			wg.Go(func() {
-				if err := l.Hash(t.Context(), func() { running.Add(1); <-release }); err != nil {
+				if err := l.Hash(t.Context(), func() {
+					running.Add(1)
+					<-release
+				}); err != nil {
 					t.Error(err)
 				}
 			})
 		}
+
 		synctest.Wait()
 		if n := running.Load(); int(n) != parallel {
 			t.Errorf("%d hashes run at the same time, want %d", n, parallel)
@@ -33,12 +38,15 @@ func TestHashesAreBounded(t *testing.T) {
 		if err := l.Hash(t.Context(), func() {}); fsm.CodeOf(err) != fsm.Exhausted {
 			t.Errorf("with a full queue: %v", err)
 		}
+
 		close(release)
 		wg.Wait()
 		ctx, cancel := context.WithCancel(t.Context())
+
 		for range parallel {
 			l.hashes <- struct{}{}
 		}
+
 		cancel()
 		if err := l.Hash(ctx, func() { t.Error("the password was hashed") }); err == nil {
 			t.Error("no error for a client that has disconnected")
@@ -56,6 +64,7 @@ func TestNetworksAreLimitedSeparately(t *testing.T) {
 				allowed++
 			}
 		}
+
 		if allowed == 0 || allowed == 1000 {
 			t.Errorf("%s: %d of 1000 are allowed", name, allowed)
 		}
@@ -63,6 +72,7 @@ func TestNetworksAreLimitedSeparately(t *testing.T) {
 			t.Errorf("%s: one client uses up the limit of others", name)
 		}
 	}
+
 	now = now.Add(time.Minute)
 	if !l.Lookup("2001:db8::1") || !l.Join("2001:db8::1") {
 		t.Error("a limit does not end")
@@ -71,9 +81,13 @@ func TestNetworksAreLimitedSeparately(t *testing.T) {
 
 func TestNetwork(t *testing.T) {
 	for address, want := range map[string]string{
-		"192.0.2.7": "192.0.2.7", "::ffff:192.0.2.7": "192.0.2.7",
-		"2001:db8:1:2:3:4:5:6": "2001:db8:1:2::/64", "2001:db8:1:2::9": "2001:db8:1:2::/64", "fe80::1%eth0": "fe80::/64",
-		"pipe": "pipe", "": "",
+		"192.0.2.7":            "192.0.2.7",
+		"::ffff:192.0.2.7":     "192.0.2.7",
+		"2001:db8:1:2:3:4:5:6": "2001:db8:1:2::/64",
+		"2001:db8:1:2::9":      "2001:db8:1:2::/64",
+		"fe80::1%eth0":         "fe80::/64",
+		"pipe":                 "pipe",
+		"":                     "",
 	} {
 		if got := Network(address); got != want {
 			t.Errorf("Network(%q) = %q, want %q", address, got, want)

@@ -34,12 +34,14 @@ func (p *sessionActivity) last(t *access.Token) fsm.Time {
 func (p *sessionActivity) use(t *access.Token, now fsm.Time) (record bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	u, known := p.used[t.ID]
 	record = now.Sub(max(t.LastUse(), u.recorded)) >= access.SeeEvery
 	u.at = now
 	if record {
 		u.recorded = now
 	}
+
 	p.used[t.ID] = u
 	if !known && len(p.used)%256 == 0 {
 		for id, u := range p.used {
@@ -48,21 +50,25 @@ func (p *sessionActivity) use(t *access.Token, now fsm.Time) (record bool) {
 			}
 		}
 	}
+
 	return record
 }
 
-// bearer returns the token with a hash, and its user. It returns an error for a session that was not
-// used for too long.
+// bearer returns the token with a hash, and its user. It returns an error for a session that was
+// not used for too long.
 func (a *API) bearer(v *fsm.View, hash []byte) (*access.Token, *access.User, error) {
 	now := fsm.At(a.Now())
 	t, u, err := tokencmd.Bearer(v, hash, now)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	if t.Kind == access.Session && now.Sub(a.activity.last(t)) >= access.SessionIdle {
-		return nil, nil, fsm.Errorf(fsm.Unauthorized, "the session expired after %.0f minutes without activity; log in again",
+		return nil, nil, fsm.Errorf(fsm.Unauthorized,
+			"the session expired after %.0f minutes without activity; log in again",
 			access.SessionIdle.Minutes())
 	}
+
 	return t, u, nil
 }
 
@@ -71,6 +77,7 @@ func (a *API) markUsed(t *access.Token) {
 	if t.Kind != access.Session || !a.activity.use(t, fsm.At(a.Now())) {
 		return
 	}
+
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), CallTimeout)
 		defer cancel()

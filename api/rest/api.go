@@ -99,6 +99,7 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 	if cfg.Log == nil {
 		cfg.Log = hclog.NewNullLogger()
 	}
+
 	a := &API{
 		Config:      cfg,
 		Logger:      cfg.Log.Named("api"),
@@ -108,18 +109,33 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 		OpenStreams: make(chan struct{}, MaxStreams),
 		Closed:      make(chan struct{}),
 	}
+
 	a.close = sync.OnceFunc(func() { close(a.Closed) })
-	a.Metrics = metrics.New(metrics.Config{Cluster: cfg.Cluster, Servers: cfg.Servers, Version: cfg.Version, Log: a.Logger})
+	a.Metrics = metrics.New(metrics.Config{
+		Cluster: cfg.Cluster,
+		Servers: cfg.Servers,
+		Version: cfg.Version,
+		Log:     a.Logger,
+	})
+
 	a.Issuer = agentapi.Issuer{Key: cfg.Key, Now: cfg.Now}
 	a.HTTPSIssuer = httpscert.Issuer{Issuer: a.Issuer}
-	a.agents = agentapi.New(agentapi.Config{Cluster: cfg.Cluster, Issuer: a.Issuer, Late: cfg.Late, Log: a.Logger, Applied: a.Metrics.Applied})
+	a.agents = agentapi.New(agentapi.Config{
+		Cluster: cfg.Cluster,
+		Issuer:  a.Issuer,
+		Late:    cfg.Late,
+		Log:     a.Logger,
+		Applied: a.Metrics.Applied,
+	})
 	if err := a.openProxy(); err != nil {
 		return nil, err
 	}
+
 	engine, err := newEngine(a)
 	if err != nil {
 		return nil, err
 	}
+
 	a.Engine = engine
 	a.Document = openapi.New(cfg.Version, CookieName)
 	a.Huma = huma.NewAPI(a.Document.Config(a.convertError), humaAdapter{a})
@@ -127,12 +143,15 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 		a.Routes = append(a.Routes, n.Operations()...)
 		a.topics = append(a.topics, n.Topics()...)
 	}
+
 	if err := CheckTable(a.Routes); err != nil {
 		return nil, err
 	}
+
 	for _, r := range a.Routes {
 		r.bind(a, r)
 	}
+
 	a.Document.Finish()
 	return a, nil
 }
@@ -144,6 +163,7 @@ func CheckTable(table []Route) error {
 			return fmt.Errorf("api: route %s %s has no right declared", r.Method, r.Path)
 		}
 	}
+
 	return nil
 }
 
@@ -155,12 +175,14 @@ func newEngine(a *API) (*gin.Engine, error) {
 	if err := engine.SetTrustedProxies(nil); err != nil {
 		return nil, err
 	}
+
 	engine.HandleMethodNotAllowed = true
 	engine.RedirectTrailingSlash = false
 	engine.ContextWithFallback = true
 	engine.Use(a.recover, a.measure, a.identify)
 	engine.NoRoute(a.notFound)
 	engine.NoMethod(func(g *gin.Context) { a.refuse(g, problem.NoMethod(g.Writer, g.Request)) })
+
 	return engine, nil
 }
 
@@ -173,6 +195,7 @@ func (a *API) Handler() http.Handler {
 		}
 		a.Engine.ServeHTTP(w, r)
 	})
+
 	return a.Proxies.Handler(CookieName, h, func(w http.ResponseWriter, err error) { problem.Write(a.Logger, w, err) })
 }
 
@@ -184,11 +207,12 @@ func (a *API) Agents() *agentapi.API { return a.agents }
 func (a *API) Close() { a.close() }
 
 // idleTimeout is how long an unused connection stays open. Reverse proxies must close theirs first
-// (nginx does after one minute, Caddy after two), or a request may meet a closing connection and fail.
+// (nginx does after one minute, Caddy after two), or a request may meet a closing connection and
+// fail.
 const idleTimeout = 3 * time.Minute
 
-// Server returns an HTTP server for h with timeouts against slow clients. The caller provides the TLS
-// listener.
+// Server returns an HTTP server for h with timeouts against slow clients. The caller provides the
+// TLS listener.
 func Server(h http.Handler) *http.Server {
 	return &http.Server{
 		Handler:           h,

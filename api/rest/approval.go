@@ -48,23 +48,35 @@ func (c *Call) askApproval(cmd fsm.Command) error {
 		sum := sha256.Sum256([]byte(c.User.ID + "\x00" + c.requestID()))
 		id = hex.EncodeToString(sum[:16])
 	}
+
 	ask, err := machine.NewApproval(id, cmd)
 	if err != nil {
 		return err
 	}
+
 	result, err := c.ApplyBy(c.Context(), "user:"+c.User.Name, ask)
 	if err != nil {
 		return err
 	}
+
 	row, err := ChangedObject(c.View.Approvals, "approval", result.ID)
 	if err != nil {
 		return err
 	}
+
 	return &pendingApproval{ShowApproval(c.API, c.View, row)}
 }
 
 func ShowApproval(api *API, _ *fsm.View, a *access.Approval) Approval {
-	return Approval{Meta: MetaOf(&a.Meta), By: a.By, Action: a.Kind, Object: naming.ObjectOf(a.Object.Noun, a.Object.ID, a.Object.Name),
-		Reason: a.Reason, Status: string(a.At(fsm.At(api.Now()))), ExpiresAt: a.ExpiresAt.Time(),
-		DecidedBy: a.DecidedBy, DecidedAt: model.Moment(a.DecidedAt)}
+	return Approval{
+		Meta:      MetaOf(&a.Meta),
+		By:        a.By,
+		Action:    a.Kind,
+		Object:    naming.ObjectOf(a.Object.Noun, a.Object.ID, a.Object.Name),
+		Reason:    a.Reason,
+		Status:    string(a.At(fsm.At(api.Now()))),
+		ExpiresAt: a.ExpiresAt.Time(),
+		DecidedBy: a.DecidedBy,
+		DecidedAt: model.Moment(a.DecidedAt),
+	}
 }

@@ -62,14 +62,17 @@ func (c *Call) loadView() error {
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(c.Context(), CallTimeout)
 	defer cancel()
+
 	if c.View, err = c.Cluster.View(ctx, freshness); err != nil {
 		return err
 	}
 	if err := c.admit(); err != nil {
 		return err
 	}
+
 	if wait > 0 {
 		if err := c.await(index, wait); err != nil {
 			return err
@@ -78,11 +81,13 @@ func (c *Call) loadView() error {
 			return err
 		}
 	}
+
 	status := c.Cluster.Leadership()
 	h := c.Gin.Writer.Header()
 	h.Set(LeaderHeader, status.LeaderName)
 	h.Set(contactHeader, status.LastContact.Round(time.Millisecond).String())
 	c.setIndexHeader()
+
 	return nil
 }
 
@@ -97,6 +102,7 @@ func (c *Call) freshness() (f fsm.Freshness, index uint64, wait time.Duration, e
 			return f, 0, 0, Invalid("index", "%q is not a number", s)
 		}
 	}
+
 	if s := c.Query.Get("wait"); s != "" {
 		wait, err = time.ParseDuration(s)
 		if err != nil || wait < 0 || wait > maxWait {
@@ -106,10 +112,12 @@ func (c *Call) freshness() (f fsm.Freshness, index uint64, wait time.Duration, e
 			return f, 0, 0, Invalid("wait", "requires the parameter index: the request waits for a later index")
 		}
 	}
+
 	consistent, err := c.BoolParam("consistent")
 	if consistent {
 		return fsm.Linearizable(), index, wait, err
 	}
+
 	return fsm.AtLeast(c.minIndex), index, wait, err
 }
 
@@ -125,17 +133,20 @@ func (c *Call) await(index uint64, wait time.Duration) error {
 		case <-c.Context().Done():
 			return c.Context().Err()
 		}
+
 		view, err := c.Cluster.View(c.Context(), fsm.Local())
 		if err != nil {
 			return err
 		}
+
 		c.View = view
 	}
+
 	return nil
 }
 
-// redirected handles ?redirect: a follower answers with the leader's address instead of forwarding a
-// change. It returns true if it has answered.
+// redirected handles ?redirect: a follower answers with the leader's address instead of forwarding
+// a change. It returns true if it has answered.
 func (c *Call) redirected() bool {
 	wished, err := c.BoolParam("redirect")
 	status := c.Cluster.Leadership()
@@ -148,6 +159,7 @@ func (c *Call) redirected() bool {
 	if err != nil {
 		c.refuse(c.Gin, err)
 	}
+
 	c.Gin.Abort()
 	return true
 }
@@ -163,15 +175,17 @@ func (c *Call) Apply(cmd fsm.Command) (fsm.Result, error) {
 	if c.HasClientRequestID() {
 		ctx = fsm.WithRequest(ctx, c.requestID(), c.fingerprint())
 	}
+
 	result, err := c.ApplyBy(ctx, "user:"+c.User.Name, cmd)
 	if fsm.CodeOf(err) == fsm.ApprovalRequired {
 		return result, c.askApproval(cmd)
 	}
+
 	return result, err
 }
 
-// ApplyAs makes a change as a part of the system, for a client that is not logged in. It ignores the
-// request's id: two such clients could choose the same one.
+// ApplyAs makes a change as a part of the system, for a client that is not logged in. It ignores
+// the request's id: two such clients could choose the same one.
 func (c *Call) ApplyAs(system string, cmd fsm.Command) (fsm.Result, error) {
 	return c.ApplyBy(c.Context(), "system:"+system, cmd)
 }
@@ -179,15 +193,18 @@ func (c *Call) ApplyAs(system string, cmd fsm.Command) (fsm.Result, error) {
 func (c *Call) ApplyBy(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
+
 	begin := time.Now()
 	result, err := c.Cluster.Apply(ctx, by, cmd)
 	c.Metrics.Applied(cmd, err, time.Since(begin))
+
 	if err != nil {
 		return result, err
 	}
 	if c.View, err = c.Cluster.View(ctx, fsm.AtLeast(result.Index)); err != nil {
 		return result, err
 	}
+
 	c.setIndexHeader()
 	return result, nil
 }
@@ -211,8 +228,11 @@ func (c *Call) fingerprint() []byte {
 			query[name] = values
 		}
 	}
-	text := strings.Join([]string{r.Method, r.URL.Path, query.Encode(), r.Header.Get("If-Match"), withoutSecrets(c.body)}, "\x00")
+
+	text := strings.Join(
+		[]string{r.Method, r.URL.Path, query.Encode(), r.Header.Get("If-Match"), withoutSecrets(c.body)}, "\x00")
 	sum := sha256.Sum256([]byte(text))
+
 	return sum[:16]
 }
 
@@ -222,10 +242,13 @@ func (c *Call) IfMatch() (uint64, error) {
 	if tag == "" || tag == "*" {
 		return 0, nil
 	}
+
 	index, err := strconv.ParseUint(strings.Trim(strings.TrimPrefix(tag, "W/"), `"`), 10, 64)
 	if err != nil || index == 0 {
-		return 0, fsm.Errorf(fsm.Precondition, "If-Match: %s is not a valid ETag of this object; read the object again", tag)
+		return 0, fsm.Errorf(fsm.Precondition, "If-Match: %s is not a valid ETag of this object; read the object again",
+			tag)
 	}
+
 	return index, nil
 }
 
@@ -238,15 +261,16 @@ func Find[T any](t fsm.Table[T], noun, ref string) (*T, error) {
 	return row, nil
 }
 
-// ChangeTarget returns the id and the expected index of the object that a request changes. A retried request
-// may name an object that its first attempt has removed; then target returns the name, and the cluster
-// returns the remembered result.
+// ChangeTarget returns the id and the expected index of the object that a request changes. A
+// retried request may name an object that its first attempt has removed; then target returns the
+// name, and the cluster returns the remembered result.
 func ChangeTarget[T any](c *Call, t fsm.Table[T], noun string, id func(*T) string) (string, uint64, error) {
 	ref := c.PathParam(noun)
 	index, err := c.IfMatch()
 	if err != nil {
 		return "", 0, err
 	}
+
 	row, err := Find(t, noun, ref)
 	if err != nil {
 		if c.HasClientRequestID() {
@@ -254,6 +278,7 @@ func ChangeTarget[T any](c *Call, t fsm.Table[T], noun string, id func(*T) strin
 		}
 		return "", 0, err
 	}
+
 	return id(row), index, nil
 }
 
@@ -280,6 +305,7 @@ func (c *Call) BoolParam(name string) (bool, error) {
 	if !c.Query.Has(name) {
 		return false, nil
 	}
+
 	switch value := c.Query.Get(name); value {
 	case "", "true", "1":
 		return true, nil
@@ -290,21 +316,24 @@ func (c *Call) BoolParam(name string) (bool, error) {
 	}
 }
 
-// withoutSecrets returns a JSON body in a normalised form, with empty values for secrets. It returns
-// an empty string for invalid JSON, which the API refuses anyway.
+// withoutSecrets returns a JSON body in a normalised form, with empty values for secrets. It
+// returns an empty string for invalid JSON, which the API refuses anyway.
 func withoutSecrets(body []byte) string {
 	if len(body) == 0 {
 		return ""
 	}
+
 	var v any
 	if json.Unmarshal(body, &v) != nil {
 		return ""
 	}
+
 	removeSecrets(v)
 	out, err := json.Marshal(v) // sorts the keys
 	if err != nil {
 		return ""
 	}
+
 	return string(out)
 }
 
@@ -333,5 +362,6 @@ func isSecretField(name string) bool {
 			return true
 		}
 	}
+
 	return false
 }

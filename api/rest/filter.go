@@ -14,33 +14,50 @@ import (
 // its id or name finds them.
 
 func ByNode[T any](index string, has func(row *T, key string) bool) listing.Filter[T] {
-	return listing.Filter[T]{Name: "node", Summary: "Id or name of the node", Index: index, Has: has,
-		IDs: func(v *fsm.View, value string) []string { return naming.IDs(v, v.Nodes, value) },
+	return listing.Filter[T]{
+		Name:    "node",
+		Summary: "Id or name of the node",
+		Index:   index,
+		Has:     has,
+		IDs:     func(v *fsm.View, value string) []string { return naming.IDs(v, v.Nodes, value) },
 		Key: func(_ *fsm.View, value string) (string, error) {
 			return "", Invalid("node", "no node %q", value)
-		}}
+		},
+	}
 }
 
 func ByClient[T any](index string, has func(row *T, key string) bool) listing.Filter[T] {
-	return listing.Filter[T]{Name: "client", Summary: "Id or name of the client", Index: index, Named: true, Has: has,
-		IDs: func(v *fsm.View, value string) []string { return naming.IDs(v, v.Clients, value) },
+	return listing.Filter[T]{
+		Name:    "client",
+		Summary: "Id or name of the client",
+		Index:   index,
+		Named:   true,
+		Has:     has,
+		IDs:     func(v *fsm.View, value string) []string { return naming.IDs(v, v.Clients, value) },
 		Key: func(v *fsm.View, value string) (string, error) {
 			if v.Backups.Count("client", value) > 0 || foreign.Has(v, fsm.ServerClient, value) {
 				return value, nil
 			}
 			return "", Invalid("client", "no client %q", value)
-		}}
+		},
+	}
 }
 
 func ByTask[T any](index string, has func(row *T, key string) bool) listing.Filter[T] {
-	return listing.Filter[T]{Name: "task", Summary: "Id or name of the task", Index: index, Named: true, Has: has,
-		IDs: func(v *fsm.View, value string) []string { return naming.IDs(v, v.Tasks, value) },
+	return listing.Filter[T]{
+		Name:    "task",
+		Summary: "Id or name of the task",
+		Index:   index,
+		Named:   true,
+		Has:     has,
+		IDs:     func(v *fsm.View, value string) []string { return naming.IDs(v, v.Tasks, value) },
 		Key: func(v *fsm.View, value string) (string, error) {
 			if v.Backups.Count("task", value) > 0 || foreign.Has(v, fsm.ServerTask, value) {
 				return value, nil
 			}
 			return "", Invalid("task", "no task %q", value)
-		}}
+		},
+	}
 }
 
 // Severity returns the rank of a status in a list that begins with the most severe one. Unknown
@@ -59,22 +76,31 @@ func ByOrigin[T any](meta func(*T) *fsm.Meta) listing.Filter[T] {
 
 // ByOrigins is byOrigin for users and groups, of which lists show one row for all servers.
 func ByOrigins[T any](kind fsm.RemoteKind, naming func(*T) (id, name string)) listing.Filter[T] {
-	return listing.Filter[T]{Name: listing.OriginFilter, Summary: originSays, Key: originKey,
+	return listing.Filter[T]{
+		Name:    listing.OriginFilter,
+		Summary: originSays,
+		Key:     originKey,
 		HasIn: func(v *fsm.View, row *T, key string) bool {
 			id, name := naming(row)
 			if key == "" || foreign.ServerOf(id) == "" {
 				return key == foreign.ServerOf(id)
 			}
+
 			_, ok := v.RemoteObject(key, kind, name)
 			return ok
-		}}
+		},
+	}
 }
 
 // ByHome is byOrigin for rows whose id does not contain the server. The function home returns
 // the server's id, or "" for an object of the cluster.
 func ByHome[T any](home func(*T) string) listing.Filter[T] {
-	return listing.Filter[T]{Name: listing.OriginFilter, Summary: originSays, Key: originKey,
-		Has: func(row *T, key string) bool { return home(row) == key }}
+	return listing.Filter[T]{
+		Name:    listing.OriginFilter,
+		Summary: originSays,
+		Key:     originKey,
+		Has:     func(row *T, key string) bool { return home(row) == key },
+	}
 }
 
 const originSays = "Origin: cluster, or the id or name of a SEP sesam server"
@@ -84,10 +110,12 @@ func originKey(v *fsm.View, value string) (string, error) {
 	if value == access.OriginCluster {
 		return "", nil
 	}
+
 	if n, ok := v.Nodes.Find(value); ok {
 		if _, ok := v.Servers.Get(n.ID); ok {
 			return n.ID, nil
 		}
 	}
+
 	return "", Invalid("origin", "%q is neither cluster nor a SEP sesam server", value)
 }

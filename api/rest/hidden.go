@@ -52,7 +52,8 @@ var pathNouns = map[string]string{
 }
 
 // checkPath refuses a request whose path names a hidden object, whatever its handler does. It
-// leaves changes to the state where that can refuse them, because the audit trail then records them.
+// leaves changes to the state where that can refuse them, because the audit trail then records
+// them.
 func (c *Call) checkPath() error {
 	for _, p := range c.Gin.Params {
 		if c.Route.Method != http.MethodGet && p.Key != "node" && p.Key != "certificate" {
@@ -86,6 +87,7 @@ func (c *Call) RequestText() string {
 	for _, p := range c.Gin.Params {
 		parts = append(parts, p.Value)
 	}
+
 	for _, values := range c.Query {
 		parts = append(parts, values...)
 	}
@@ -93,8 +95,8 @@ func (c *Call) RequestText() string {
 	return strings.Join(parts, "\n")
 }
 
-// FindVisible returns the row that the request path names. It returns an error if an access list hides
-// the row from the user.
+// FindVisible returns the row that the request path names. It returns an error if an access list
+// hides the row from the user.
 func FindVisible[T any](c *Call, t fsm.Table[T], noun string) (*T, error) {
 	row, err := Find(t, noun, c.PathParam(noun))
 	if err != nil {

@@ -10,8 +10,19 @@ import (
 
 // openProxy makes the proxy to SEP sesam servers.
 func (a *API) openProxy() (err error) {
-	a.SesamProxy, err = proxy.New(proxy.Config{Cluster: a.Cluster, Servers: a.Servers, Redirect: a.toLeader, Name: a.Name, Key: a.Key, Cookie: CookieName,
-		Metrics: a.Metrics.Registry, Closed: a.Closed, Now: a.Now, Log: a.Logger})
+	a.SesamProxy, err = proxy.New(proxy.Config{
+		Cluster:  a.Cluster,
+		Servers:  a.Servers,
+		Redirect: a.toLeader,
+		Name:     a.Name,
+		Key:      a.Key,
+		Cookie:   CookieName,
+		Metrics:  a.Metrics.Registry,
+		Closed:   a.Closed,
+		Now:      a.Now,
+		Log:      a.Logger,
+	})
+
 	return err
 }
 
@@ -42,6 +53,7 @@ func (c *Call) OnLeader(do func() error) error {
 	case !byCookie(c.Gin.Request) || c.Managers == nil:
 		return redirect(c.Gin.Writer, c.Gin.Request, status)
 	}
+
 	c.forward(status)
 	return nil
 }
@@ -53,9 +65,11 @@ func redirect(w http.ResponseWriter, r *http.Request, l backend.Leadership) erro
 	if l.LeaderAPI == "" {
 		return ErrNoLeader
 	}
+
 	to := *r.URL
 	to.Scheme, to.Host = "https", l.LeaderAPI
 	http.Redirect(w, r, to.String(), http.StatusTemporaryRedirect)
+
 	return nil
 }
 
@@ -64,5 +78,9 @@ func byCookie(r *http.Request) bool { return r.Header.Get("Authorization") == ""
 
 // forward lets the leader answer the request.
 func (c *Call) forward(status backend.Leadership) {
-	c.SesamProxy.Forward(c.Gin.Writer, c.Gin.Request, proxy.Leader{Name: status.LeaderName, Address: status.LeaderAPI, Transport: c.Managers(status.Leader)})
+	c.SesamProxy.Forward(c.Gin.Writer, c.Gin.Request, proxy.Leader{
+		Name:      status.LeaderName,
+		Address:   status.LeaderAPI,
+		Transport: c.Managers(status.Leader),
+	})
 }

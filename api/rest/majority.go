@@ -6,8 +6,8 @@ import (
 	"bcm/fsm/command/clustercmd"
 )
 
-// CheckMajority returns an error if a command would cost the cluster its majority. The command checks
-// the same, but the state learns of a failed manager later than the raft group does.
+// CheckMajority returns an error if a command would cost the cluster its majority. The command
+// checks the same, but the state learns of a failed manager later than the raft group does.
 func (c *Call) CheckMajority(cmd fsm.Command) error {
 	if !c.Access.May(access.ClusterWrite) {
 		return nil // the command is refused with the missing right

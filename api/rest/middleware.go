@@ -55,15 +55,18 @@ func (a *API) recover(g *gin.Context) {
 		if p == nil {
 			return
 		}
+
 		err, ok := p.(error)
 		if ok && errors.Is(err, http.ErrAbortHandler) {
 			panic(p) // a handler closes the connection on purpose
 		}
+
 		err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
 		if !g.Writer.Written() {
 			a.refuse(g, err)
 			return
 		}
+
 		a.Logger.Error("request failed after its answer had begun", "error", err)
 		panic(http.ErrAbortHandler)
 	}()
@@ -85,12 +88,15 @@ func (a *API) identify(g *gin.Context) {
 		id = pki.NewID()
 		g.Request.Header.Set(RequestHeader, id)
 	}
+
 	h := g.Writer.Header()
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "no-referrer")
+
 	if host, _, _ := strings.Cut(g.Request.Host, ":"); host != "localhost" {
 		h.Set("Strict-Transport-Security", "max-age=31536000")
 	}
+
 	h.Set(ServedHeader, a.Name)
 	if chosen && !printable(id) {
 		id = pki.NewID()
@@ -99,6 +105,7 @@ func (a *API) identify(g *gin.Context) {
 		a.refuse(g, Invalid(RequestHeader, "must have 1 to %d printable characters without spaces", maxRequestID))
 		return
 	}
+
 	h.Set(RequestHeader, id)
 	g.Set(clientRequestIDKey, chosen)
 	g.Next()
@@ -119,6 +126,7 @@ func (a *API) notFound(g *gin.Context) {
 		a.refuse(g, problem.NoPath(g.Request))
 		return
 	}
+
 	g.Status(http.StatusOK) // gin had set 404; the console decides
 	a.Console.ServeHTTP(g.Writer, g.Request)
 }
@@ -130,13 +138,21 @@ func (a *API) authorize(r Route) gin.HandlerFunc {
 	for _, p := range r.Query() {
 		known = append(known, p.Name)
 	}
+
 	slices.Sort(known)
 	return func(g *gin.Context) {
 		if h := g.Writer.Header(); r.Method != openapi.AnyMethod {
 			h.Set("Cache-Control", "no-store")
 			h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
 		}
-		c := &Call{API: a, Gin: g, Route: r, Query: g.Request.URL.Query()}
+
+		c := &Call{
+			API:   a,
+			Gin:   g,
+			Route: r,
+			Query: g.Request.URL.Query(),
+		}
+
 		g.Request = g.Request.WithContext(withCall(g.Request.Context(), c))
 		defer c.endWatch()
 
@@ -144,9 +160,11 @@ func (a *API) authorize(r Route) gin.HandlerFunc {
 			a.refuse(g, err)
 			return
 		}
+
 		if r.Method != openapi.AnyMethod && c.redirected() {
 			return
 		}
+
 		g.Next()
 	}
 }
@@ -169,6 +187,7 @@ func (c *Call) check(known []string) error {
 	if err := c.readBody(); err != nil {
 		return err
 	}
+
 	return c.loadView()
 }
 
@@ -184,6 +203,7 @@ func (c *Call) checkProxied() error {
 	if err := c.authenticate(); err != nil {
 		return err
 	}
+
 	var err error
 	c.View, err = c.Cluster.View(c.Context(), fsm.AtLeast(c.minIndex))
 	return err
@@ -205,13 +225,16 @@ func checkQuery(query url.Values, known []string) error {
 			unknown = append(unknown, name)
 		}
 	}
+
 	if len(unknown) == 0 {
 		return nil
 	}
+
 	slices.Sort(unknown)
 	if len(known) == 0 {
 		return Invalid(unknown[0], "unknown parameter; this path has no parameters")
 	}
+
 	return Invalid(unknown[0], "unknown parameter; the parameters are %s", strings.Join(known, ", "))
 }
 
@@ -220,14 +243,17 @@ func (c *Call) authenticate() error {
 	if c.Route.Right == Anyone {
 		return nil
 	}
+
 	secret, err := bearer(c.Gin.Request)
 	if err != nil {
 		return err
 	}
+
 	view, err := c.API.Cluster.View(c.Context(), fsm.Local())
 	if err != nil {
 		return err
 	}
+
 	hash := pki.HashSecret(secret)
 	token, user, err := c.bearer(view, hash)
 	if err != nil && c.Limits.Lookup(c.Gin.ClientIP()) {
@@ -235,14 +261,18 @@ func (c *Call) authenticate() error {
 		// start. Only the newest state may refuse it.
 		fresh, late := c.LatestView(LookupTimeout)
 		if late != nil {
-			return fsm.Errorf(fsm.Unavailable, "the token can't be checked, because this manager can't reach the leader; try again")
+			return fsm.Errorf(fsm.Unavailable,
+				"the token can't be checked, because this manager can't reach the leader; try again")
 		}
+
 		view, c.minIndex = fresh, fresh.Index
 		token, user, err = c.bearer(view, hash)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	c.markUsed(token)
 	c.Token = token
 	c.User = user
@@ -250,18 +280,20 @@ func (c *Call) authenticate() error {
 	if err := c.Access.Need(c.Route.Right, ""); err != nil {
 		return err
 	}
+
 	c.startWatch()
 
 	return nil
 }
 
-// Recheck authenticates the client again in a newer state, and checks the right to the route. A request
-// can outlast the session or the right.
+// Recheck authenticates the client again in a newer state, and checks the right to the route. A
+// request can outlast the session or the right.
 func (c *Call) Recheck(v *fsm.View) (*access.User, access.Access, error) {
 	_, user, err := c.bearer(v, c.Token.Hash)
 	if err != nil {
 		return nil, access.Access{}, err
 	}
+
 	access := v.Access(user)
 	return user, access, access.Need(c.Route.Right, "")
 }
@@ -275,10 +307,12 @@ func bearer(r *http.Request) (string, error) {
 		}
 		return strings.TrimSpace(secret), nil
 	}
+
 	cookie, err := r.Cookie(CookieName)
 	if err == nil && cookie.Value != "" {
 		return cookie.Value, nil
 	}
+
 	return "", fsm.Errorf(fsm.Unauthorized, "log in first: POST /v1/login, or send Authorization: Bearer TOKEN")
 }
 
@@ -294,28 +328,34 @@ func (c *Call) readBody() error {
 			}
 			return fsm.Errorf(problem.Unreadable, "the request body is incomplete; send it again")
 		}
+
 		if err := checkMedia(r, data); err != nil {
 			return err
 		}
+
 		c.body = data
 		r.Body = io.NopCloser(bytes.NewReader(data))
 	}
-	_ = http.NewResponseController(c.Gin.Writer).SetReadDeadline(time.Time{}) // fails only in tests, which have no timeout
+
+	// fails only in tests, which have no timeout
+	_ = http.NewResponseController(c.Gin.Writer).SetReadDeadline(time.Time{})
 	return nil
 }
 
-// checkMedia refuses bodies of another type than JSON. It removes capital letters and parameters from
-// the type, because huma does not accept them.
+// checkMedia refuses bodies of another type than JSON. It removes capital letters and parameters
+// from the type, because huma does not accept them.
 func checkMedia(r *http.Request, body []byte) error {
 	const wanted = "application/json"
 	kind := r.Header.Get("Content-Type")
 	if len(body) == 0 || kind == "" {
 		return nil
 	}
+
 	media, _, err := mime.ParseMediaType(kind)
 	if err != nil || media != wanted {
 		return fsm.Errorf(problem.UnsupportedMedia, "the body has the content type %q; send %s", kind, wanted)
 	}
+
 	r.Header.Set("Content-Type", wanted)
 	return nil
 }

@@ -48,7 +48,8 @@ type Noun[T, D any] struct {
 	Redact func(c *Call, row *T, shown *D)
 	// Within returns conditions that all rows must meet because of the path; may be nil.
 	Within func(c *Call) ([]listing.Condition[T], error)
-	// Changed returns the rows that have changed after an index; nil means all such rows of the table.
+	// Changed returns the rows that have changed after an index; nil means all such rows of the
+	// table.
 	Changed func(v *fsm.View, index uint64) iter.Seq[*T]
 	// Live reports whether a row is a run in progress; nil if the objects are no runs.
 	Live func(row *T) bool
@@ -67,11 +68,21 @@ func (n Noun[T, D]) Operations() []Route {
 
 // list binds the list to its route.
 func (n Noun[T, D]) list(a *API, r Route) {
-	rows := listing.Listing[T]{Table: n.Table, Meta: n.Meta, Filters: n.Filters, Orders: n.Orders, Sort: n.Sort,
-		Texts: n.Texts, Found: n.Matches, Foreign: n.Foreign}
+	rows := listing.Listing[T]{
+		Table:   n.Table,
+		Meta:    n.Meta,
+		Filters: n.Filters,
+		Orders:  n.Orders,
+		Sort:    n.Sort,
+		Texts:   n.Texts,
+		Found:   n.Matches,
+		Foreign: n.Foreign,
+	}
+
 	for _, p := range rows.Params() {
 		r = r.With(Param(p))
 	}
+
 	Handle(func(c *Call) (List[D], error) { return n.page(c, &rows) })(a, r)
 }
 
@@ -84,15 +95,23 @@ func (n Noun[T, D]) page(c *Call, rows *listing.Listing[T]) (List[D], error) {
 			return List[D]{}, err
 		}
 	}
+
 	q, err := rows.Read(c.View, c.Query, append(within, Unhidden[T](c)...))
 	if err != nil {
 		return List[D]{}, err
 	}
+
 	found, total, next := q.Page()
-	page := List[D]{Items: make([]D, 0, len(found)), Total: total, Next: next}
+	page := List[D]{
+		Items: make([]D, 0, len(found)),
+		Total: total,
+		Next:  next,
+	}
+
 	for _, row := range found {
 		page.Items = append(page.Items, ShowTo(c, row, n.Show, n.Redact))
 	}
+
 	return page, nil
 }
 
@@ -127,19 +146,27 @@ func (n Noun[T, D]) Topics() []Topic {
 	if !n.Streams {
 		return nil
 	}
+
 	changed := n.Changed
 	if changed == nil {
 		changed = func(v *fsm.View, index uint64) iter.Seq[*T] { return n.Table(v).Since(index) }
 	}
-	t := Topic{Name: n.Name, Right: n.Right, Changes: func(c *Call, index uint64) []Change {
-		var all []Change
-		for row := range changed(c.View, index) {
-			if c.Sees(row) {
-				all = append(all, Change{n.Meta(row).Index, n.Name, ShowTo(c, row, n.Show, n.Redact)})
+
+	t := Topic{
+		Name:  n.Name,
+		Right: n.Right,
+		Changes: func(c *Call, index uint64) []Change {
+			var all []Change
+			for row := range changed(c.View, index) {
+				if c.Sees(row) {
+					all = append(all, Change{n.Meta(row).Index, n.Name, ShowTo(c, row, n.Show, n.Redact)})
+				}
 			}
-		}
-		return all
-	}}
+
+			return all
+		},
+	}
+
 	if n.Live != nil {
 		t.LiveRun = func(v *fsm.View, id string) any {
 			row, ok := n.Table(v).Get(id)
@@ -149,6 +176,7 @@ func (n Noun[T, D]) Topics() []Topic {
 			return nil
 		}
 	}
+
 	return []Topic{t}
 }
 
@@ -171,11 +199,14 @@ func (c *Call) WantedTopics() ([]Topic, error) {
 			}
 		}
 	}
+
 	for _, name := range wanted {
 		if !slices.Contains(c.TopicNames(), name) {
-			return nil, Invalid("topics", "unknown topic %q; the topics are %s", name, strings.Join(c.TopicNames(), ", "))
+			return nil, Invalid("topics", "unknown topic %q; the topics are %s",
+				name, strings.Join(c.TopicNames(), ", "))
 		}
 	}
+
 	var chosen []Topic
 	for _, t := range c.topics {
 		if len(wanted) > 0 && !slices.Contains(wanted, t.Name) || len(wanted) == 0 && !c.Access.May(t.Right) {
@@ -184,7 +215,9 @@ func (c *Call) WantedTopics() ([]Topic, error) {
 		if err := c.Access.Need(t.Right, t.Name); err != nil {
 			return nil, err
 		}
+
 		chosen = append(chosen, t)
 	}
+
 	return chosen, nil
 }

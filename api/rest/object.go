@@ -40,7 +40,12 @@ func (m Meta) meta() Meta   { return m }
 func (m Meta) etag() string { return `"` + strconv.FormatUint(m.Index, 10) + `"` }
 
 func MetaOf(m *fsm.Meta) Meta {
-	return Meta{ID: m.ID, CreatedAt: m.CreatedAt.Time(), UpdatedAt: m.UpdatedAt.Time(), Index: m.Index}
+	return Meta{
+		ID:        m.ID,
+		CreatedAt: m.CreatedAt.Time(),
+		UpdatedAt: m.UpdatedAt.Time(),
+		Index:     m.Index,
+	}
 }
 
 // NullIfEmpty converts a string for JSON; the empty string becomes null.
@@ -88,22 +93,33 @@ func OriginOf(v *fsm.View, id string) Origin {
 
 // SeenOn returns the origin of an object that was found on a server.
 func SeenOn(v *fsm.View, server string, at fsm.Time) Origin {
-	return Origin{Origin: naming.Node(v, server), SeenAt: model.Moment(at), Stale: IsStale(v, server)}
+	return Origin{
+		Origin: naming.Node(v, server),
+		SeenAt: model.Moment(at),
+		Stale:  IsStale(v, server),
+	}
 }
 
 // SeenOnServer returns the object of a server that the path names by id, or nil if there is
 // none. Users and groups, which lists show only once, can also be named by name.
-func SeenOnServer[T any](c *Call, param string, kind fsm.RemoteKind, row func(v *fsm.View, m *sesamstate.RemoteObject) *T) *T {
+func SeenOnServer[T any](
+	c *Call,
+	param string,
+	kind fsm.RemoteKind,
+	row func(v *fsm.View, m *sesamstate.RemoteObject) *T,
+) *T {
 	ref := c.PathParam(param)
 	m, ok := c.View.RemoteObjects.Get(ref)
 	if ok && m.Kind == kind {
 		return row(c.View, m)
 	}
+
 	if kind == fsm.ServerUser || kind == fsm.ServerGroup {
 		for m := range sesamsync.RemoteObjectsNamed(c.View.Tables, kind, ref) {
 			return row(c.View, m)
 		}
 	}
+
 	return nil
 }
 
@@ -123,7 +139,8 @@ const (
 	SyncInStep  = "in-step"
 )
 
-// RemoteDocument parses the JSON of an object on a server. It returns an empty map for invalid JSON.
+// RemoteDocument parses the JSON of an object on a server. It returns an empty map for invalid
+// JSON.
 func RemoteDocument(doc []byte) map[string]any {
 	var out map[string]any
 	if json.Unmarshal(doc, &out) != nil {
@@ -137,10 +154,12 @@ func ParseDuration(field, s string, otherwise time.Duration) (time.Duration, err
 	if s == "" {
 		return otherwise, nil
 	}
+
 	d, err := time.ParseDuration(s)
 	if err != nil || d < 0 {
 		return 0, Invalid(field, "%q is not a duration such as 90m or 24h", s)
 	}
+
 	return d, nil
 }
 

@@ -23,13 +23,14 @@ func Invalid(field, format string, args ...any) *fsm.Error {
 	return problem.Invalid(field, format, args...)
 }
 
-// convertError converts huma's error for an invalid body to a problem. It leaves out the values, which huma's
-// details repeat, because they may be secrets.
+// convertError converts huma's error for an invalid body to a problem. It leaves out the values,
+// which huma's details repeat, because they may be secrets.
 func (a *API) convertError(ctx huma.Context, _ string, v any) (any, error) {
 	m, ok := v.(*huma.ErrorModel)
 	if !ok {
 		return v, nil
 	}
+
 	e := &fsm.Error{Code: fsm.Internal, Message: m.Detail}
 	switch m.Status {
 	case http.StatusBadRequest:
@@ -39,18 +40,22 @@ func (a *API) convertError(ctx huma.Context, _ string, v any) (any, error) {
 		e.Code = fsm.Invalid
 		e.Message = "the body has invalid fields"
 	}
+
 	var says []string
 	for _, d := range m.Errors {
 		f := fsm.FieldError{Field: strings.TrimPrefix(d.Location, "body."), Message: d.Message}
 		if known, unknown := a.Document.UnknownField(ctx.Operation(), d.Location); unknown {
 			f.Message = "unknown field; the fields are " + strings.Join(known, ", ")
 		}
+
 		e.Fields = append(e.Fields, f)
 		says = append(says, f.Field+": "+f.Message)
 	}
+
 	slices.Sort(says)
 	if len(says) > 0 {
 		e.Message += ": " + strings.Join(says, "; ")
 	}
+
 	return problem.Of(a.Logger, ctx.Header(RequestHeader), e), nil
 }

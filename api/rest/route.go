@@ -39,7 +39,17 @@ type Route struct {
 type Param struct{ Name, Kind, Summary string }
 
 func newRoute(method, path string, right access.Right, id, says string, bind func(*API, Route), params []Param) Route {
-	r := Route{Route: openapi.Route{Method: method, Path: path, Right: right, ID: id, Summary: says}, bind: bind}
+	r := Route{
+		Route: openapi.Route{
+			Method:  method,
+			Path:    path,
+			Right:   right,
+			ID:      id,
+			Summary: says,
+		},
+		bind: bind,
+	}
+
 	return r.With(params...)
 }
 
@@ -103,10 +113,14 @@ func (a *API) Operation(r Route, status int) huma.Operation {
 	op := a.Document.Operation(r.Route, status)
 	op.Metadata = map[string]any{routeKey: r}
 	if r.approval {
-		op.Responses["202"] = &huma.Response{Description: "Nothing has changed yet: another user must grant the request", Content: map[string]*huma.MediaType{
-			"application/json": {Schema: a.Document.Schema(reflect.TypeFor[Approval]())},
-		}}
+		op.Responses["202"] = &huma.Response{
+			Description: "Nothing has changed yet: another user must grant the request",
+			Content: map[string]*huma.MediaType{
+				"application/json": {Schema: a.Document.Schema(reflect.TypeFor[Approval]())},
+			},
+		}
 	}
+
 	return op
 }
 
@@ -140,6 +154,7 @@ func (r Route) Methods() []string {
 	case r.Method == http.MethodGet && !r.Stream:
 		return []string{http.MethodGet, http.MethodHead}
 	}
+
 	return []string{r.Method}
 }
 
@@ -202,7 +217,9 @@ func StartJob[I, O any](base string, h func(c *Call, in *I) (O, error)) func(*AP
 
 // StartJobOptionalJSON is begin for an optional body.
 func StartJobOptionalJSON[I, O any](base string, h func(c *Call, in *I) (O, error)) func(*API, Route) {
-	return bindJSON(http.StatusAccepted, base, func(c *Call, in *optionalBody[I]) (O, error) { return h(c, in.given()) })
+	return bindJSON(http.StatusAccepted, base, func(c *Call, in *optionalBody[I]) (O, error) {
+		return h(c, in.given())
+	})
 }
 
 // NoContent binds a handler whose answer has no body.
@@ -227,21 +244,26 @@ func bindNoContent[I any](h func(c *Call, in *I) error) func(*API, Route) {
 	}
 }
 
-// Raw binds a handler that writes the answer itself. kind lists its media types, separated by ", "; it is
-// "" for an answer without a body.
+// Raw binds a handler that writes the answer itself. kind lists its media types, separated by ", ";
+// it is "" for an answer without a body.
 func Raw(kind string, h func(c *Call) error) func(*API, Route) {
 	return func(a *API, r Route) {
 		status := http.StatusOK
 		if kind == "" {
 			status = http.StatusNoContent
 		}
+
 		op := a.Operation(r, status)
 		op.Responses[strconv.Itoa(status)] = &huma.Response{Description: r.Summary, Content: openapi.Content(kind)}
 		if r.Stream && r.Method == http.MethodPost {
-			op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{
-				"application/octet-stream": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}},
-			}}
+			op.RequestBody = &huma.RequestBody{
+				Required: true,
+				Content: map[string]*huma.MediaType{
+					"application/octet-stream": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}},
+				},
+			}
 		}
+
 		a.Document.Add(&op)
 		humaAdapter{a}.Handle(&op, func(ctx huma.Context) {
 			c := CallOf(ctx.Context())
@@ -255,7 +277,8 @@ func Raw(kind string, h func(c *Call) error) func(*API, Route) {
 // DocumentOnly documents a route that [proxy.Proxy.ServeHTTP] serves instead of the router.
 func DocumentOnly(a *API, r Route) {
 	op := a.Operation(r, http.StatusOK)
-	op.Description = strings.TrimSpace(op.Description + " Accepts all methods. Query and body go to the server unchanged, and the response is the server's.")
+	op.Description = strings.TrimSpace(op.Description +
+		" Accepts all methods. Query and body go to the server unchanged, and the response is the server's.")
 	a.Document.Add(&op)
 }
 
@@ -283,6 +306,7 @@ func bindJSON[I, O any](status int, base string, h func(c *Call, in *I) (O, erro
 			if err != nil {
 				return nil, c.Refusal(err)
 			}
+
 			c.describe(any(out), base)
 			return &jsonAnswer[O]{out}, nil
 		})
@@ -296,6 +320,7 @@ func (c *Call) Refusal(err error) error {
 		c.Gin.Header("Location", "/v1/approvals/"+w.ID)
 		return w
 	}
+
 	p := problem.Of(c.Logger, c.requestID(), c.redacted(err))
 	p.SetHeaders(c.Gin.Writer.Header())
 	return p
@@ -310,6 +335,7 @@ func (c *Call) describe(out any, base string) {
 		}
 		return
 	}
+
 	c.Gin.Header("ETag", object.meta().etag())
 	if base != "" {
 		c.Gin.Header("Location", base+object.meta().ID)

@@ -16,8 +16,8 @@ func (c *Call) Seal(place, secret string) []byte {
 	return pki.Seal(c.Key, place, []byte(secret))
 }
 
-// SealUserPassword encrypts a user's new password for SEP sesam servers, if there are any. The state
-// keeps it only until all of them have it.
+// SealUserPassword encrypts a user's new password for SEP sesam servers, if there are any. The
+// state keeps it only until all of them have it.
 func (c *Call) SealUserPassword(user, password string) []byte {
 	if c.View.Servers.Len() == 0 {
 		return nil

@@ -51,8 +51,8 @@ func (c *Call) endWatch() {
 	}
 }
 
-// stillAllowed checks the call against the newest state. It runs beside the handler, and so must not
-// use the fields of the call that the handler changes.
+// stillAllowed checks the call against the newest state. It runs beside the handler, and so must
+// not use the fields of the call that the handler changes.
 func (c *Call) stillAllowed(active bool) error {
 	ctx, cancel := context.WithTimeout(context.Background(), CallTimeout)
 	defer cancel()
@@ -61,12 +61,14 @@ func (c *Call) stillAllowed(active bool) error {
 	if err != nil {
 		return err
 	}
+
 	user, _, err := c.Recheck(v)
 	if err != nil {
 		return err
 	}
 
-	// A long download keeps its session alive. The event stream doesn't: every open console has one.
+	// A long download keeps its session alive. The event stream doesn't: every open console has
+	// one.
 	if active && c.Route.Path != StreamPath {
 		c.markUsed(c.Token)
 	}
@@ -126,8 +128,8 @@ func (c *Call) WhileAllowed(right access.Right) {
 	})
 }
 
-// admit checks the user's right to the route and to the objects in the path, in the view of the call.
-// The right may be gone since the authentication if the body came slowly, or after a wait.
+// admit checks the user's right to the route and to the objects in the path, in the view of the
+// call. The right may be gone since the authentication if the body came slowly, or after a wait.
 func (c *Call) admit() error {
 	if c.Token == nil {
 		return nil
@@ -137,6 +139,7 @@ func (c *Call) admit() error {
 	if err != nil {
 		return err
 	}
+
 	c.User, c.Access = user, access
 
 	return c.checkPath()

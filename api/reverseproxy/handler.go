@@ -8,9 +8,9 @@ import (
 // Handler returns a handler that passes requests to next as if there were no proxy. fail answers
 // requests with invalid headers of a trusted proxy.
 //
-// cookie is the name of the session cookie, which begins with __Host-. Below a public path, browsers
-// know it under another name and send it only to this path. So other programs on the host don't get
-// it, and two grids can share a host.
+// cookie is the name of the session cookie, which begins with __Host-. Below a public path,
+// browsers know it under another name and send it only to this path. So other programs on the host
+// don't get it, and two grids can share a host.
 func (t *Trust) Handler(cookie string, next http.Handler, fail func(http.ResponseWriter, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		peer, err := parseIP(r.RemoteAddr)
@@ -19,20 +19,29 @@ func (t *Trust) Handler(cookie string, next http.Handler, fail func(http.Respons
 			next.ServeHTTP(w, r)
 			return
 		}
+
 		plain := strings.EqualFold(first(r.Header, "X-Forwarded-Proto"), "http")
 		r, prefix, err := t.original(r, peer)
 		if err != nil {
 			fail(w, err)
 			return
 		}
+
 		if prefix != "" {
 			renameCookie(r.Header, cookie)
 		}
+
 		if prefix == "" && !plain {
 			next.ServeHTTP(w, r)
 			return
 		}
-		out := &writer{ResponseWriter: w, prefix: prefix, plain: plain}
+
+		out := &writer{
+			ResponseWriter: w,
+			prefix:         prefix,
+			plain:          plain,
+		}
+
 		next.ServeHTTP(out, r)
 		out.finish()
 	})
@@ -44,6 +53,7 @@ func renameCookie(h http.Header, name string) {
 	if len(h["Cookie"]) == 0 {
 		return
 	}
+
 	public := onePath + strings.TrimPrefix(name, wholeHost)
 	var kept []string
 	for part := range strings.SplitSeq(strings.Join(h["Cookie"], ";"), ";") {
@@ -57,6 +67,7 @@ func renameCookie(h http.Header, name string) {
 			kept = append(kept, part)
 		}
 	}
+
 	if h.Del("Cookie"); len(kept) > 0 {
 		h.Set("Cookie", strings.Join(kept, "; "))
 	}

@@ -10,12 +10,12 @@ import (
 	"bcm/fsm"
 )
 
-// PrefixHeader names the request header with the path below which a proxy serves the console, such as
-// /backup. Handlers behind [Trust.Handler] get it only from trusted proxies.
+// PrefixHeader names the request header with the path below which a proxy serves the console, such
+// as /backup. Handlers behind [Trust.Handler] get it only from trusted proxies.
 const PrefixHeader = "X-Forwarded-Prefix"
 
-// client returns the address from which the first proxy was reached: the last one in X-Forwarded-For
-// that does not belong to a trusted proxy. Anyone can send the addresses before it.
+// client returns the address from which the first proxy was reached: the last one in
+// X-Forwarded-For that does not belong to a trusted proxy. Anyone can send the addresses before it.
 func (t *Trust) client(peer netip.Addr, h http.Header) netip.Addr {
 	hops := strings.Split(strings.Join(h.Values("X-Forwarded-For"), ","), ",")
 	for _, hop := range slices.Backward(hops) {
@@ -27,11 +27,12 @@ func (t *Trust) client(peer netip.Addr, h http.Header) netip.Addr {
 			return ip
 		}
 	}
+
 	return peer
 }
 
-// original returns the request as the client sent it to the first proxy, without the public path, and
-// this path. peer is the proxy.
+// original returns the request as the client sent it to the first proxy, without the public path,
+// and this path. peer is the proxy.
 func (t *Trust) original(r *http.Request, peer netip.Addr) (*http.Request, string, error) {
 	out := r.WithContext(r.Context())
 	out.Header = r.Header.Clone()
@@ -39,43 +40,54 @@ func (t *Trust) original(r *http.Request, peer netip.Addr) (*http.Request, strin
 	if host := first(r.Header, "X-Forwarded-Host"); host != "" {
 		u, err := url.Parse("//" + host)
 		if err != nil || u.Host != host {
-			return nil, "", fsm.Errorf(fsm.Invalid, "the reverse proxy sent X-Forwarded-Host: %q, which is not a host; correct its configuration", host)
+			return nil, "", fsm.Errorf(fsm.Invalid,
+				"the reverse proxy sent X-Forwarded-Host: %q, which is not a host; correct its configuration",
+				host)
 		}
+
 		out.Host = host
 	}
+
 	prefix, err := parsePath(first(r.Header, PrefixHeader))
 	if err != nil {
-		return nil, "", fsm.Errorf(fsm.Invalid, "the reverse proxy sent %s: %v; correct its configuration", PrefixHeader, err)
+		return nil, "", fsm.Errorf(fsm.Invalid, "the reverse proxy sent %s: %v; correct its configuration",
+			PrefixHeader, err)
 	}
 	if prefix == "" && t.path != "" {
 		prefix = t.removePath(out)
 	}
+
 	for _, name := range []string{"X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", PrefixHeader} {
 		out.Header.Del(name)
 	}
+
 	if prefix != "" {
 		out.Header.Set(PrefixHeader, prefix)
 	}
+
 	return out, prefix, nil
 }
 
-// removePath removes the configured path from a request, and returns it. A request for another path has
-// not come through the console's address; removePath returns "" for it.
+// removePath removes the configured path from a request, and returns it. A request for another path
+// has not come through the console's address; removePath returns "" for it.
 func (t *Trust) removePath(r *http.Request) string {
 	rest, ok := strings.CutPrefix(r.URL.Path, t.path)
 	if !ok || rest != "" && rest[0] != '/' {
 		return ""
 	}
+
 	u := *r.URL
 	u.Path = "/" + strings.TrimPrefix(rest, "/")
 	if u.RawPath != "" {
 		u.RawPath = "/" + strings.TrimPrefix(strings.TrimPrefix(u.RawPath, t.path), "/")
 	}
+
 	r.URL = &u
 	return t.path
 }
 
-// first returns the first value of a header. If there are several proxies, the first one has set it.
+// first returns the first value of a header. If there are several proxies, the first one has set
+// it.
 func first(h http.Header, name string) string {
 	value, _, _ := strings.Cut(h.Get(name), ",")
 	return strings.TrimSpace(value)

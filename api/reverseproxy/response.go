@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Cookies with the prefix __Host- are valid for the whole host, and those with __Secure- may be limited
-// to a path.
+// Cookies with the prefix __Host- are valid for the whole host, and those with __Secure- may be
+// limited to a path.
 const (
 	wholeHost = "__Host-"
 	onePath   = "__Secure-"
@@ -27,6 +27,7 @@ func (w *writer) finish() {
 	if w.finished {
 		return
 	}
+
 	w.finished = true
 	h := w.Header()
 	if w.prefix != "" || w.plain {
@@ -35,12 +36,14 @@ func (w *writer) finish() {
 	if w.prefix == "" {
 		return
 	}
+
 	for _, name := range []string{"Location", "Content-Location"} {
 		to := h.Get(name)
 		if strings.HasPrefix(to, "/") && !strings.HasPrefix(to, "//") {
 			h.Set(name, w.prefix+to)
 		}
 	}
+
 	cookies := h["Set-Cookie"]
 	for i, line := range cookies {
 		c, err := http.ParseSetCookie(line)

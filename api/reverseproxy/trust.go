@@ -14,18 +14,22 @@ type Trust struct {
 	path    string // below which they serve the console, if they don't remove it from requests
 }
 
-// New returns the trust in proxies, which are IP addresses or networks. path is the path below which
-// they serve the console if they pass it on unchanged; it is empty if they serve it at the root or
-// remove the path themselves.
+// New returns the trust in proxies, which are IP addresses or networks. path is the path below
+// which they serve the console if they pass it on unchanged; it is empty if they serve it at the
+// root or remove the path themselves.
 func New(proxies []string, path string) (*Trust, error) {
 	t := &Trust{}
 	for _, text := range proxies {
 		network, err := parseNetwork(text)
 		if err != nil {
-			return nil, fmt.Errorf("trusted_proxies: %q is not an IP address or network, such as 10.0.0.5 or 10.0.0.0/24", text)
+			return nil, fmt.Errorf(
+				"trusted_proxies: %q is not an IP address or network, such as 10.0.0.5 or 10.0.0.0/24",
+				text)
 		}
+
 		t.proxies = append(t.proxies, network)
 	}
+
 	var err error
 	if t.path, err = parsePath(path); err != nil {
 		return nil, fmt.Errorf("path_prefix: %w", err)
@@ -33,6 +37,7 @@ func New(proxies []string, path string) (*Trust, error) {
 	if t.path != "" && len(proxies) == 0 {
 		return nil, fmt.Errorf("path_prefix: it applies only to trusted proxies; list them in trusted_proxies")
 	}
+
 	return t, nil
 }
 
@@ -41,10 +46,12 @@ func parseNetwork(text string) (netip.Prefix, error) {
 		network, err := netip.ParsePrefix(text)
 		return network.Masked(), err
 	}
+
 	ip, err := netip.ParseAddr(text)
 	if err != nil {
 		return netip.Prefix{}, err
 	}
+
 	ip = ip.Unmap().WithZone("")
 	return netip.PrefixFrom(ip, ip.BitLen()), nil
 }
@@ -72,6 +79,7 @@ func parseIP(text string) (netip.Addr, error) {
 	if with, err := netip.ParseAddrPort(text); err == nil {
 		return with.Addr().Unmap().WithZone(""), nil
 	}
+
 	ip, err := netip.ParseAddr(strings.Trim(text, "[]"))
 	return ip.Unmap().WithZone(""), err
 }

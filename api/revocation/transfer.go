@@ -25,6 +25,7 @@ func (w *Watch) pass(write func() error) error {
 
 		return w.reason
 	}
+
 	w.begun, w.active = true, true
 	w.writes++
 	w.mu.Unlock()
@@ -108,7 +109,8 @@ func (b *body) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// countRead notes the begin or the end of a read. It returns an error if the request has been revoked.
+// countRead notes the begin or the end of a read. It returns an error if the request has been
+// revoked.
 func (w *Watch) countRead(change int) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -15,8 +15,8 @@ import (
 // would not be enough, because tokens also expire.
 const Interval = 250 * time.Millisecond
 
-// Check returns an error if the request is no longer allowed. active reports whether the request has
-// transferred data since the last check. A Check runs beside the handler.
+// Check returns an error if the request is no longer allowed. active reports whether the request
+// has transferred data since the last check. A Check runs beside the handler.
 type Check func(active bool) error
 
 // Watch checks the right to one request until the request ends. After a failed check it cancels the
@@ -54,11 +54,16 @@ func Start(g *gin.Context, check Check) *Watch {
 	g.Writer = &writer{g.Writer, w}
 	g.Request = g.Request.WithContext(ctx)
 	if g.Request.ContentLength != 0 {
-		g.Request.Body = &body{ReadCloser: g.Request.Body, watch: w, left: g.Request.ContentLength}
+		g.Request.Body = &body{
+			ReadCloser: g.Request.Body,
+			watch:      w,
+			left:       g.Request.ContentLength,
+		}
 	}
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	w.timer = time.AfterFunc(Interval, w.tick)
 
 	return w
@@ -102,9 +107,11 @@ func (w *Watch) revoke(reason error) {
 		reset(w.hijacked)
 		return
 	}
+
 	if w.reads > 0 {
 		_ = w.control.SetReadDeadline(past())
 	}
+
 	if w.writes > 0 {
 		w.cut = true
 		_ = w.control.SetWriteDeadline(past())
@@ -152,6 +159,7 @@ func (w *Watch) resetHeader() {
 			delete(h, name)
 		}
 	}
+
 	h.Del("ETag")
 	h.Del("Retry-After")
 

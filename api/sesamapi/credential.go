@@ -71,23 +71,41 @@ func credentialMeta(r *sesamstate.Credential) *fsm.Meta            { return &r.M
 func credentialID(r *sesamstate.Credential) string                 { return r.ID }
 
 func showDirectory(d *fsm.Directory) Directory {
-	return Directory{Type: string(d.Type), URL: d.URL, Domain: d.Domain, UserBase: d.UserBase, Base: d.Base, Manager: d.Manager, Rank: d.Rank}
+	return Directory{
+		Type:     string(d.Type),
+		URL:      d.URL,
+		Domain:   d.Domain,
+		UserBase: d.UserBase,
+		Base:     d.Base,
+		Manager:  d.Manager,
+		Rank:     d.Rank,
+	}
 }
 
 func showCredential(_ *rest.API, v *fsm.View, r *sesamstate.Credential) Credential {
-	out := Credential{Meta: rest.MetaOf(&r.Meta), Name: r.Name, Enabled: r.Enabled, Directory: showDirectory(&r.Directory),
-		Servers: []string{}, HasSecret: len(r.Sealed) > 0, Waiting: []string{}}
+	out := Credential{
+		Meta:      rest.MetaOf(&r.Meta),
+		Name:      r.Name,
+		Enabled:   r.Enabled,
+		Directory: showDirectory(&r.Directory),
+		Servers:   []string{},
+		HasSecret: len(r.Sealed) > 0,
+		Waiting:   []string{},
+	}
+
 	for _, id := range r.Servers {
 		if id != sesamstate.AllServers {
 			id = naming.Node(v, id)
 		}
 		out.Servers = append(out.Servers, id)
 	}
+
 	for s := range v.Servers.By("mode", string(sesamstate.Managed)) {
 		if r.Owed(s) {
 			out.Waiting = append(out.Waiting, naming.Node(v, s.ID))
 		}
 	}
+
 	slices.Sort(out.Servers)
 	slices.Sort(out.Waiting)
 	return out
@@ -96,15 +114,24 @@ func showCredential(_ *rest.API, v *fsm.View, r *sesamstate.Credential) Credenti
 // CredentialNoun defines directory credentials.
 func CredentialNoun() rest.Noun[sesamstate.Credential, Credential] {
 	return rest.Noun[sesamstate.Credential, Credential]{
-		Name: "credentials", Right: access.UsersRead, OperationID: "listCredentials", Summary: "List directory credentials",
-		Table: credentialTable,
-		Meta:  credentialMeta,
-		Show:  showCredential,
-		Sort:  "rank,name",
+		Name:        "credentials",
+		Right:       access.UsersRead,
+		OperationID: "listCredentials",
+		Summary:     "List directory credentials",
+		Table:       credentialTable,
+		Meta:        credentialMeta,
+		Show:        showCredential,
+		Sort:        "rank,name",
 		Filters: []listing.Filter[sesamstate.Credential]{
-			{Name: "type", Summary: "Type of directory", Known: rest.Strings(remote.DirectoryTypes()),
-				Has: func(r *sesamstate.Credential, key string) bool { return string(r.Directory.Type) == key }},
-			listing.YesNo("enabled", "Only enabled or only disabled credentials", func(r *sesamstate.Credential) bool { return r.Enabled }),
+			{
+				Name:    "type",
+				Summary: "Type of directory",
+				Known:   rest.Strings(remote.DirectoryTypes()),
+				Has:     func(r *sesamstate.Credential, key string) bool { return string(r.Directory.Type) == key },
+			},
+			listing.YesNo("enabled", "Only enabled or only disabled credentials", func(r *sesamstate.Credential) bool {
+				return r.Enabled
+			}),
 		},
 		Orders: []listing.Order[sesamstate.Credential]{
 			listing.ByName("name", func(r *sesamstate.Credential) string { return r.Name }),
@@ -114,10 +141,14 @@ func CredentialNoun() rest.Noun[sesamstate.Credential, Credential] {
 			listing.ByChange(credentialMeta),
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/credentials", access.UsersWrite, "createCredential", "Create a directory credential", rest.Create("/v1/credentials/", createCredential)),
-			rest.Get("/v1/credentials/{credential}", access.UsersRead, "getCredential", "Get a directory credential", rest.Handle(getCredential)),
-			rest.Patch("/v1/credentials/{credential}", access.UsersWrite, "updateCredential", "Update a directory credential", rest.HandleJSON(updateCredential)),
-			rest.Delete("/v1/credentials/{credential}", access.UsersWrite, "removeCredential", "Delete a directory credential from the cluster and its servers", rest.NoContent(removeCredential)),
+			rest.Post("/v1/credentials", access.UsersWrite, "createCredential",
+				"Create a directory credential", rest.Create("/v1/credentials/", createCredential)),
+			rest.Get("/v1/credentials/{credential}", access.UsersRead, "getCredential",
+				"Get a directory credential", rest.Handle(getCredential)),
+			rest.Patch("/v1/credentials/{credential}", access.UsersWrite, "updateCredential",
+				"Update a directory credential", rest.HandleJSON(updateCredential)),
+			rest.Delete("/v1/credentials/{credential}", access.UsersWrite, "removeCredential",
+				"Delete a directory credential from the cluster and its servers", rest.NoContent(removeCredential)),
 		},
 	}
 }
@@ -152,9 +183,23 @@ func createCredential(c *rest.Call, in *CredentialInput) (Credential, error) {
 	if err != nil {
 		return Credential{}, err
 	}
-	return credentialMade(c, &sesamcmd.CreateCredential{ID: id, Name: in.Name, Disabled: in.Enabled != nil && !*in.Enabled, Servers: in.Servers, Sealed: sealed,
-		Directory: fsm.Directory{Type: fsm.DirectoryType(in.Type), URL: in.URL, Domain: in.Domain, UserBase: in.UserBase, Base: in.Base,
-			Manager: in.Manager, Rank: in.Rank}})
+
+	return credentialMade(c, &sesamcmd.CreateCredential{
+		ID:       id,
+		Name:     in.Name,
+		Disabled: in.Enabled != nil && !*in.Enabled,
+		Servers:  in.Servers,
+		Sealed:   sealed,
+		Directory: fsm.Directory{
+			Type:     fsm.DirectoryType(in.Type),
+			URL:      in.URL,
+			Domain:   in.Domain,
+			UserBase: in.UserBase,
+			Base:     in.Base,
+			Manager:  in.Manager,
+			Rank:     in.Rank,
+		},
+	})
 }
 
 func updateCredential(c *rest.Call, in *CredentialChange) (Credential, error) {
@@ -162,16 +207,32 @@ func updateCredential(c *rest.Call, in *CredentialChange) (Credential, error) {
 	if err != nil {
 		return Credential{}, err
 	}
-	cmd := &sesamcmd.UpdateCredential{ID: id, IfIndex: index, Name: in.Name, Enabled: in.Enabled, Type: rest.Cast[fsm.DirectoryType](in.Type), URL: in.URL,
-		Domain: in.Domain, UserBase: in.UserBase, Base: in.Base, Manager: in.Manager, Rank: in.Rank, Servers: in.Servers}
+
+	cmd := &sesamcmd.UpdateCredential{
+		ID:       id,
+		IfIndex:  index,
+		Name:     in.Name,
+		Enabled:  in.Enabled,
+		Type:     rest.Cast[fsm.DirectoryType](in.Type),
+		URL:      in.URL,
+		Domain:   in.Domain,
+		UserBase: in.UserBase,
+		Base:     in.Base,
+		Manager:  in.Manager,
+		Rank:     in.Rank,
+		Servers:  in.Servers,
+	}
+
 	if in.Secret != nil {
 		if *in.Secret == "" {
-			return Credential{}, rest.Invalid("secret", "can't be empty, because servers may use it; omit the field or send a new secret")
+			return Credential{}, rest.Invalid("secret",
+				"can't be empty, because servers may use it; omit the field or send a new secret")
 		}
 		if cmd.Sealed, err = credentialSecret(c, id, *in.Secret); err != nil {
 			return Credential{}, err
 		}
 	}
+
 	return credentialMade(c, cmd)
 }
 
@@ -180,6 +241,7 @@ func removeCredential(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = c.Apply(&sesamcmd.RemoveCredential{ID: id, IfIndex: index})
 	return err
 }

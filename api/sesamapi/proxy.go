@@ -10,9 +10,14 @@ import (
 // ProxyArea defines the routes through which requests reach SEP sesam servers.
 func ProxyArea() rest.Area {
 	return rest.Area{
-		rest.ProxyRoute("/v1/nodes/{node}/proxy/{path}", access.NodesRead, "proxyNode", "Call the API of a SEP sesam server as your group's account, or as the cluster's account with nodes:write and users:write", rest.Forward(proxyToServer)),
-		rest.ProxyRoute(proxy.NodeRoute, rest.Anyone, "passThrough", "Forward requests of a SEP sesam server's own clients", rest.DocumentOnly),
-		rest.ProxyRoute(proxy.ClientRoute, rest.Anyone, "passClient", "Forward a SEP sesam client to its assigned server", rest.DocumentOnly),
+		rest.ProxyRoute("/v1/nodes/{node}/proxy/{path}", access.NodesRead, "proxyNode",
+			"Call the API of a SEP sesam server as your group's account, "+
+				"or as the cluster's account with nodes:write and users:write",
+			rest.Forward(proxyToServer)),
+		rest.ProxyRoute(proxy.NodeRoute, rest.Anyone, "passThrough",
+			"Forward requests of a SEP sesam server's own clients", rest.DocumentOnly),
+		rest.ProxyRoute(proxy.ClientRoute, rest.Anyone, "passClient",
+			"Forward a SEP sesam client to its assigned server", rest.DocumentOnly),
 	}
 }
 
@@ -22,6 +27,7 @@ func proxyToServer(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+
 	c.While(r.Check)
 
 	return c.OnLeader(func() error {
@@ -30,6 +36,7 @@ func proxyToServer(c *rest.Call) error {
 				return err
 			}
 		}
+
 		return r.Send()
 	})
 }

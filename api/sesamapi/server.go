@@ -32,15 +32,28 @@ func ShowServer(v *fsm.View, id string) (*string, *SesamServer) {
 	if !ok {
 		return nil, nil
 	}
+
 	mode := string(s.Mode)
-	out := &SesamServer{Address: s.Address, User: s.Account, Fingerprint: s.Fingerprint, DriftPolicy: string(s.Policy), PassThrough: s.PassThrough,
-		SNI: s.SNI, Accounts: showAccounts(v, s), Entrances: showEntrances(s), Ways: proxy.Ways(v, s), Error: s.Error, Lacks: model.Labels(s.Lacks)}
+	out := &SesamServer{
+		Address:     s.Address,
+		User:        s.Account,
+		Fingerprint: s.Fingerprint,
+		DriftPolicy: string(s.Policy),
+		PassThrough: s.PassThrough,
+		SNI:         s.SNI,
+		Accounts:    showAccounts(v, s),
+		Entrances:   showEntrances(s),
+		Ways:        proxy.Ways(v, s),
+		Error:       s.Error,
+		Lacks:       model.Labels(s.Lacks),
+	}
 	if s.Via != "" {
 		out.Via = naming.Node(v, s.Via)
 	}
 	if s.Carrier != "" {
 		out.Carrier = naming.Node(v, s.Carrier)
 	}
+
 	return &mode, out
 }
 
@@ -56,10 +69,12 @@ func StartTask(c *rest.Call, in *LaunchInput) (backupapi.Job, error) {
 	if err != nil {
 		return backupapi.Job{}, err
 	}
+
 	j, err := backupapi.Launch(c, s.ID, in.Task, in.Level)
 	if err != nil {
 		return backupapi.Job{}, err
 	}
+
 	return backupapi.ShowJob(c.API, c.View, j), nil
 }
 
@@ -82,32 +97,37 @@ func showAccounts(v *fsm.View, s *sesamstate.SesamServer) []GroupAccount {
 			all = append(all, GroupAccount{Group: g.Name, User: a.Account})
 		}
 	}
+
 	return all
 }
 
-// Accounts converts a change of accounts for a command; nil means no change. Each password is sealed
-// for one group on one server. Groups that share an account get the same password, so that they also
-// share its session.
+// Accounts converts a change of accounts for a command; nil means no change. Each password is
+// sealed for one group on one server. Groups that share an account get the same password, so that
+// they also share its session.
 func Accounts(c *rest.Call, server string, in *[]GroupAccountInput) (*[]sesamstate.GroupAccount, error) {
 	if in == nil {
 		return nil, nil
 	}
+
 	passwords := make(map[string]string) // by account
 	for _, a := range *in {
 		if a.Password != "" {
 			passwords[a.User] = a.Password
 		}
 	}
+
 	all := []sesamstate.GroupAccount{}
 	for _, a := range *in {
 		g, ok := c.View.Groups.Find(a.Group)
 		if !ok {
 			return nil, rest.Invalid("accounts", "no group %q", a.Group)
 		}
+
 		made := sesamstate.GroupAccount{Group: g.ID, Account: a.User}
 		made.Password = c.Seal(made.Place(server), passwords[a.User])
 		all = append(all, made)
 	}
+
 	return &all, nil
 }
 
@@ -130,9 +150,11 @@ func EntrancesOf(in *[]Entrance) *[]fsm.Entrance {
 	if in == nil {
 		return nil
 	}
+
 	out := make([]fsm.Entrance, 0, len(*in))
 	for _, e := range *in {
 		out = append(out, fsm.Entrance(e))
 	}
+
 	return &out
 }

@@ -30,20 +30,36 @@ type ServerObject struct {
 }
 
 func showServerObject(_ *rest.API, v *fsm.View, m *sesamstate.RemoteObject) ServerObject {
-	out := ServerObject{Meta: rest.MetaOf(&m.Meta), Kind: string(m.Kind), Name: m.Name, Remote: m.Remote, Status: m.State, Parent: m.Parent,
-		At: model.Moment(m.At), Enabled: m.Facts.Enabled, Groups: model.List(m.Facts.Groups), Rights: model.List(m.Facts.Rights), Comment: m.Facts.Comment,
-		Stale: rest.IsStale(v, m.Server), Shown: rest.RemoteDocument(m.Doc)}
+	out := ServerObject{
+		Meta:    rest.MetaOf(&m.Meta),
+		Kind:    string(m.Kind),
+		Name:    m.Name,
+		Remote:  m.Remote,
+		Status:  m.State,
+		Parent:  m.Parent,
+		At:      model.Moment(m.At),
+		Enabled: m.Facts.Enabled,
+		Groups:  model.List(m.Facts.Groups),
+		Rights:  model.List(m.Facts.Rights),
+		Comment: m.Facts.Comment,
+		Stale:   rest.IsStale(v, m.Server),
+		Shown:   rest.RemoteDocument(m.Doc),
+	}
+
 	return out
 }
 
 // ServerObjectNoun defines the list of objects last seen on a SEP sesam server.
 func ServerObjectNoun() rest.Noun[sesamstate.RemoteObject, ServerObject] {
 	return rest.Noun[sesamstate.RemoteObject, ServerObject]{
-		Name: "nodes/{node}/objects", Right: access.DataRead, OperationID: "listNodeObjects", Summary: "List the objects last seen on a SEP sesam server",
-		Table: func(v *fsm.View) fsm.Table[sesamstate.RemoteObject] { return v.RemoteObjects },
-		Meta:  remoteMeta,
-		Show:  showServerObject,
-		Sort:  "name",
+		Name:        "nodes/{node}/objects",
+		Right:       access.DataRead,
+		OperationID: "listNodeObjects",
+		Summary:     "List the objects last seen on a SEP sesam server",
+		Table:       func(v *fsm.View) fsm.Table[sesamstate.RemoteObject] { return v.RemoteObjects },
+		Meta:        remoteMeta,
+		Show:        showServerObject,
+		Sort:        "name",
 		Within: func(c *rest.Call) ([]listing.Condition[sesamstate.RemoteObject], error) {
 			n, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
 			if err != nil {
@@ -52,12 +68,31 @@ func ServerObjectNoun() rest.Noun[sesamstate.RemoteObject, ServerObject] {
 			if _, ok := c.View.Servers.Get(n.ID); !ok {
 				return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server", n.Name)
 			}
-			return listing.Only(listing.Filter[sesamstate.RemoteObject]{Index: "server", Has: func(m *sesamstate.RemoteObject, key string) bool { return m.Server == key }}, n.ID), nil
+
+			return listing.Only(
+				listing.Filter[sesamstate.RemoteObject]{
+					Index: "server",
+					Has:   func(m *sesamstate.RemoteObject, key string) bool { return m.Server == key },
+				},
+				n.ID,
+			), nil
 		},
 		Filters: []listing.Filter[sesamstate.RemoteObject]{
-			{Name: "kind", Summary: "Kind of object", Known: rest.Strings(remote.ObjectKinds()), Index: "kind", Has: func(m *sesamstate.RemoteObject, key string) bool { return string(m.Kind) == key }},
-			{Name: "status", Summary: "Status of the object, with the cluster's status names", Has: func(m *sesamstate.RemoteObject, key string) bool { return m.State == key }},
-			listing.YesNo("enabled", "Only enabled or only disabled objects", func(m *sesamstate.RemoteObject) bool { return m.Facts.Enabled }),
+			{
+				Name:    "kind",
+				Summary: "Kind of object",
+				Known:   rest.Strings(remote.ObjectKinds()),
+				Index:   "kind",
+				Has:     func(m *sesamstate.RemoteObject, key string) bool { return string(m.Kind) == key },
+			},
+			{
+				Name:    "status",
+				Summary: "Status of the object, with the cluster's status names",
+				Has:     func(m *sesamstate.RemoteObject, key string) bool { return m.State == key },
+			},
+			listing.YesNo("enabled", "Only enabled or only disabled objects", func(m *sesamstate.RemoteObject) bool {
+				return m.Facts.Enabled
+			}),
 		},
 		Orders: []listing.Order[sesamstate.RemoteObject]{
 			listing.ByName("name", func(m *sesamstate.RemoteObject) string { return m.Name }),

@@ -101,36 +101,55 @@ func syncStatus(v *fsm.View, s *sesamstate.SesamServer) string {
 	case !s.Sync.Compared(sesamsync.Revision(v.Tables)) || v.Jobs.Count("sync", s.ID) > 0:
 		return rest.SyncBusy
 	}
+
 	return rest.SyncInStep
 }
 
 func serverMeta(s *sesamstate.SesamServer) *fsm.Meta { return &s.Meta }
 
 func showSync(_ *rest.API, v *fsm.View, s *sesamstate.SesamServer) SyncState {
-	out := SyncState{Meta: rest.MetaOf(&s.Meta), Node: naming.Node(v, s.ID), Mode: string(s.Mode), Status: syncStatus(v, s), Reached: s.Sync.Reached,
-		At: model.Moment(s.Sync.At), Error: s.Sync.Error, RetryAt: model.Moment(s.Sync.RetryAt)}
+	out := SyncState{
+		Meta:    rest.MetaOf(&s.Meta),
+		Node:    naming.Node(v, s.ID),
+		Mode:    string(s.Mode),
+		Status:  syncStatus(v, s),
+		Reached: s.Sync.Reached,
+		At:      model.Moment(s.Sync.At),
+		Error:   s.Sync.Error,
+		RetryAt: model.Moment(s.Sync.RetryAt),
+	}
 	if s.Error != "" {
 		out.Error = s.Error
 	}
+
 	if s.Mode == sesamstate.Managed {
 		out.Wanted = sesamsync.Revision(v.Tables)
 		out.Drift = len(sesamsync.Differences(v, s))
 		out.Waiting = v.Passwords.Count("waiting", s.ID)
 	}
+
 	return out
 }
 
 // SyncNoun defines the synchronisation of SEP sesam servers.
 func SyncNoun() rest.Noun[sesamstate.SesamServer, SyncState] {
 	return rest.Noun[sesamstate.SesamServer, SyncState]{
-		Name: "sync", Right: access.NodesRead, OperationID: "listSync", Summary: "List the sync status of SEP sesam servers",
-		Table: func(v *fsm.View) fsm.Table[sesamstate.SesamServer] { return v.Servers },
-		Meta:  serverMeta,
-		Show:  showSync,
-		Sort:  "node",
+		Name:        "sync",
+		Right:       access.NodesRead,
+		OperationID: "listSync",
+		Summary:     "List the sync status of SEP sesam servers",
+		Table:       func(v *fsm.View) fsm.Table[sesamstate.SesamServer] { return v.Servers },
+		Meta:        serverMeta,
+		Show:        showSync,
+		Sort:        "node",
 		Filters: []listing.Filter[sesamstate.SesamServer]{
-			{Name: "cluster_mode", Summary: "Standalone servers keep their own configuration; the cluster configures managed ones", Known: rest.Strings([]sesamstate.ClusterMode{sesamstate.Standalone, sesamstate.Managed}), Index: "mode",
-				Has: func(s *sesamstate.SesamServer, key string) bool { return string(s.Mode) == key }},
+			{
+				Name:    "cluster_mode",
+				Summary: "Standalone servers keep their own configuration; the cluster configures managed ones",
+				Known:   rest.Strings([]sesamstate.ClusterMode{sesamstate.Standalone, sesamstate.Managed}),
+				Index:   "mode",
+				Has:     func(s *sesamstate.SesamServer, key string) bool { return string(s.Mode) == key },
+			},
 		},
 		Orders: []listing.Order[sesamstate.SesamServer]{
 			listing.ByText("node", func(v *fsm.View, s *sesamstate.SesamServer) string { return naming.Node(v, s.ID) }),
@@ -138,14 +157,19 @@ func SyncNoun() rest.Noun[sesamstate.SesamServer, SyncState] {
 			listing.ByChange(serverMeta),
 		},
 		Texts: func(v *fsm.View, q string) func(*sesamstate.SesamServer) bool {
-			names := naming.Matching(v.Nodes, q, func(n *grid.Node) string { return n.ID }, func(n *grid.Node) string { return n.Name })
+			names := naming.Matching(v.Nodes, q, func(n *grid.Node) string { return n.ID }, func(n *grid.Node) string {
+				return n.Name
+			})
 			return func(s *sesamstate.SesamServer) bool { return names[s.ID] }
 		},
 		Routes: []rest.Route{
 			rest.Post("/v1/sync", access.UsersWrite, "runSync", "Sync managed servers now", rest.HandleJSON(runSync)),
-			rest.Get("/v1/sync/{node}/diff", access.UsersRead, "getSyncDiff", "Compare a server with the cluster's configuration", rest.Handle(syncDiff)),
-			rest.Get("/v1/sync/conflicts", access.UsersRead, "listConflicts", "List sync conflicts", rest.Handle(listConflicts)),
-			rest.Post("/v1/sync/conflicts/resolve", access.UsersWrite, "resolveConflict", "Resolve a sync conflict", rest.HandleJSON(resolveConflict)),
+			rest.Get("/v1/sync/{node}/diff", access.UsersRead, "getSyncDiff",
+				"Compare a server with the cluster's configuration", rest.Handle(syncDiff)),
+			rest.Get("/v1/sync/conflicts", access.UsersRead, "listConflicts", "List sync conflicts",
+				rest.Handle(listConflicts)),
+			rest.Post("/v1/sync/conflicts/resolve", access.UsersWrite, "resolveConflict",
+				"Resolve a sync conflict", rest.HandleJSON(resolveConflict)),
 		},
 	}
 }
@@ -153,23 +177,43 @@ func SyncNoun() rest.Noun[sesamstate.SesamServer, SyncState] {
 // diffOf returns the differences between a server and the cluster that the user may see.
 func diffOf(c *rest.Call, s *sesamstate.SesamServer) SyncDiff {
 	v := c.View
-	out := SyncDiff{Node: naming.Node(v, s.ID), Mode: string(s.Mode), Revision: sesamsync.Revision(v.Tables), Steps: []SyncStep{}, TakeOver: []string{}, Stale: !s.Reachable()}
+	out := SyncDiff{
+		Node:     naming.Node(v, s.ID),
+		Mode:     string(s.Mode),
+		Revision: sesamsync.Revision(v.Tables),
+		Steps:    []SyncStep{},
+		TakeOver: []string{},
+		Stale:    !s.Reachable(),
+	}
+
 	for _, step := range sesamsync.Differences(v, s) {
 		if !seesNamed(c, step.Kind, step.Name) {
 			continue
 		}
-		one := SyncStep{Do: string(step.Do), Kind: string(step.Kind), Name: step.Name, Fields: model.List(step.Fields), Found: showFacts(step.Was), Refused: step.Refused}
+
+		one := SyncStep{
+			Do:      string(step.Do),
+			Kind:    string(step.Kind),
+			Name:    step.Name,
+			Fields:  model.List(step.Fields),
+			Found:   showFacts(step.Was),
+			Refused: step.Refused,
+		}
+
 		if m, ok := v.RemoteObject(s.ID, step.Kind, step.Name); ok {
 			one.ChangedThere = changedThere(m.Changed, m.ChangedBy)
 			if step.Do == fsm.DisableStep && sesamsync.Takeable(v.Tables, s, m) {
 				out.TakeOver = append(out.TakeOver, string(step.Kind)+"/"+step.Name)
 			}
 		}
+
 		if step.Do != fsm.RemoveStep {
 			one.Wanted = showFacts(&step.Facts)
 		}
+
 		out.Steps = append(out.Steps, one)
 	}
+
 	return out
 }
 
@@ -177,11 +221,19 @@ func showFacts(f *fsm.Facts) *SyncFact {
 	if f == nil {
 		return nil
 	}
-	out := &SyncFact{Enabled: f.Enabled, Groups: model.List(f.Groups), Comment: f.Comment, Rights: model.List(f.Rights)}
+
+	out := &SyncFact{
+		Enabled: f.Enabled,
+		Groups:  model.List(f.Groups),
+		Comment: f.Comment,
+		Rights:  model.List(f.Rights),
+	}
+
 	if f.Directory != nil {
 		d := showDirectory(f.Directory)
 		out.Directory = &d
 	}
+
 	return out
 }
 
@@ -190,10 +242,12 @@ func serverOf(c *rest.Call, ref string) (*sesamstate.SesamServer, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s, ok := c.View.Servers.Get(n.ID)
 	if !ok {
 		return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server", n.Name)
 	}
+
 	return s, nil
 }
 
@@ -216,28 +270,36 @@ func runSync(c *rest.Call, in *SyncInput) (SyncAnswer, error) {
 			return out, err
 		}
 		if s.Mode != sesamstate.Managed && !in.DryRun {
-			return out, fsm.Errorf(fsm.Conflict, "server %s is standalone; change its mode to managed first", naming.Node(c.View, s.ID))
+			return out, fsm.Errorf(fsm.Conflict, "server %s is standalone; change its mode to managed first",
+				naming.Node(c.View, s.ID))
 		}
+
 		all = append(all, s)
 	}
+
 	if len(in.Nodes) == 0 {
 		for s := range c.View.Servers.By("mode", string(sesamstate.Managed)) {
 			all = append(all, s)
 		}
 	}
+
 	for _, s := range all {
 		out.Diffs = append(out.Diffs, diffOf(c, s))
 	}
+
 	if in.DryRun {
 		return out, nil
 	}
+
 	var ids []string
 	for _, s := range all {
 		ids = append(ids, s.ID)
 	}
+
 	if len(ids) == 0 {
 		return out, nil
 	}
+
 	_, err := c.Apply(&sesamcmd.RetrySync{IDs: ids})
 	return out, err
 }
@@ -289,6 +351,7 @@ func conflicts(c *rest.Call) []Conflict {
 			all = append(all, showConflict(c.View, d))
 		}
 	}
+
 	return all
 }
 
@@ -299,14 +362,26 @@ func seesNamed(c *rest.Call, kind fsm.RemoteKind, name string) bool {
 }
 
 func showConflict(v *fsm.View, d *sesamstate.SyncConflict) Conflict {
-	out := Conflict{Kind: string(d.Kind), Name: d.Name, Fields: model.List(d.Fields), Index: d.Index}
+	out := Conflict{
+		Kind:   string(d.Kind),
+		Name:   d.Name,
+		Fields: model.List(d.Fields),
+		Index:  d.Index,
+	}
+
 	for _, s := range d.Sides {
-		side := ConflictSide{Origin: s.Origin, Facts: showFacts(s.Facts), ChangedThere: changedThere(s.Changed, s.ChangedBy)}
+		side := ConflictSide{
+			Origin:       s.Origin,
+			Facts:        showFacts(s.Facts),
+			ChangedThere: changedThere(s.Changed, s.ChangedBy),
+		}
 		if s.Origin != access.OriginCluster {
 			side.Origin = naming.Node(v, s.Origin)
 		}
+
 		out.Sides = append(out.Sides, side)
 	}
+
 	return out
 }
 
@@ -316,9 +391,20 @@ func listConflicts(c *rest.Call) (Conflicts, error) {
 }
 
 func resolveConflict(c *rest.Call, in *ConflictDecision) (ConflictAnswer, error) {
-	_, err := c.Apply(&sesamcmd.ResolveConflict{Kind: fsm.RemoteKind(in.Kind), Name: in.Name, Take: in.Take, Index: in.Index})
+	_, err := c.Apply(&sesamcmd.ResolveConflict{
+		Kind:  fsm.RemoteKind(in.Kind),
+		Name:  in.Name,
+		Take:  in.Take,
+		Index: in.Index,
+	})
 	if err != nil {
 		return ConflictAnswer{}, err
 	}
-	return ConflictAnswer{Kind: in.Kind, Name: in.Name, Taken: in.Take, Left: len(conflicts(c))}, nil
+
+	return ConflictAnswer{
+		Kind:  in.Kind,
+		Name:  in.Name,
+		Taken: in.Take,
+		Left:  len(conflicts(c)),
+	}, nil
 }

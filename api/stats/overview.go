@@ -111,28 +111,47 @@ func Of(in Input) GridStats {
 	sees := in.seesBackups()
 	servers := slices.Collect(foreign.Backups(v))
 	spans, day := timeline(v, servers, in.Now, sees)
+
 	out := GridStats{
-		Nodes:   NodeStats{ByStatus: make(map[string]int), ByRole: make(map[string]int), Cells: cells(in.nodes())},
-		Backups: BackupStats{ByStatus: in.tally(servers, sees), LastDay: day, Timeline: spans},
+		Nodes: NodeStats{
+			ByStatus: make(map[string]int),
+			ByRole:   make(map[string]int),
+			Cells:    cells(in.nodes()),
+		},
+		Backups: BackupStats{
+			ByStatus: in.tally(servers, sees),
+			LastDay:  day,
+			Timeline: spans,
+		},
 		Storage: StorageStats{Sites: storageBySite(v)},
 		Clients: count(in, v.Clients, foreign.All(fsm.ServerClient, foreign.Client)),
 		Tasks:   count(in, v.Tasks, foreign.All(fsm.ServerTask, foreign.Task)),
 		Users:   count(in, v.Users, foreign.All(fsm.ServerUser, foreign.User)),
-		Cluster: ClusterStats{Leader: s.LeaderName, Term: s.Term, FailureTolerance: s.FailureTolerance, Managers: len(s.Members)},
+		Cluster: ClusterStats{
+			Leader:           s.LeaderName,
+			Term:             s.Term,
+			FailureTolerance: s.FailureTolerance,
+			Managers:         len(s.Members),
+		},
 	}
+
 	for n := range in.nodes() {
 		out.Nodes.Total++
 		out.Nodes.ByStatus[string(n.Status)]++
+
 		for _, r := range n.Roles {
 			out.Nodes.ByRole[r]++
 		}
+
 		out.Storage.Used += n.Capacity.Used
 		out.Storage.Capacity += n.Capacity.Total
 		out.Storage.Free += n.Capacity.Free
 	}
+
 	for _, n := range out.Backups.ByStatus {
 		out.Backups.Total += n
 	}
+
 	out.Backups.Running = out.Backups.ByStatus[string(fsm.Running)] + out.Backups.ByStatus[string(fsm.Assigned)]
 	out.Backups.Queued = out.Backups.ByStatus[string(fsm.Queued)] + out.Backups.ByStatus[string(fsm.Interrupted)]
 	return out
@@ -161,12 +180,14 @@ func count[T any](in Input, table fsm.Table[T], servers func(*fsm.View) iter.Seq
 		}
 		return n
 	}
+
 	n := 0
 	for row := range listing.Chain(table.All(), servers(in.View)) {
 		if in.Sees(row) {
 			n++
 		}
 	}
+
 	return n
 }
 
@@ -184,11 +205,13 @@ func (in Input) tally(servers []*catalog.Backup, sees func(*catalog.Backup) bool
 			}
 		}
 	}
+
 	for b := range all {
 		if sees(b) {
 			byStatus[string(b.Status)]++
 		}
 	}
+
 	return byStatus
 }
 
@@ -198,15 +221,23 @@ func (in Input) seesBackups() func(*catalog.Backup) bool {
 	if in.Sees == nil {
 		return func(*catalog.Backup) bool { return true }
 	}
+
 	type behind struct{ client, task, repository, server string }
 	known := make(map[behind]bool)
 	return func(b *catalog.Backup) bool {
-		k := behind{client: b.Client, task: b.Task, repository: b.Repository, server: foreign.MadeOn(b)}
+		k := behind{
+			client:     b.Client,
+			task:       b.Task,
+			repository: b.Repository,
+			server:     foreign.MadeOn(b),
+		}
+
 		sees, ok := known[k]
 		if !ok {
 			sees = in.Sees(b)
 			known[k] = sees
 		}
+
 		return sees
 	}
 }
@@ -219,18 +250,27 @@ func cells(nodes iter.Seq[*grid.Node]) []NodeCell {
 		if n.Status == grid.Online && n.Mode == grid.Draining {
 			status = string(grid.Draining)
 		}
+
 		for _, role := range n.Roles {
-			counts[NodeCell{Site: n.Site, Role: role, Status: status}]++
+			counts[NodeCell{
+				Site:   n.Site,
+				Role:   role,
+				Status: status,
+			}]++
 		}
 	}
+
 	out := make([]NodeCell, 0, len(counts))
 	for cell, n := range counts {
 		cell.Nodes = n
 		out = append(out, cell)
 	}
+
 	slices.SortFunc(out, func(a, b NodeCell) int {
-		return cmp.Or(strings.Compare(a.Site, b.Site), strings.Compare(a.Role, b.Role), strings.Compare(a.Status, b.Status))
+		return cmp.Or(strings.Compare(a.Site, b.Site), strings.Compare(a.Role, b.Role),
+			strings.Compare(a.Status, b.Status))
 	})
+
 	return out
 }
 
@@ -241,13 +281,20 @@ func storageBySite(v *fsm.View) []SiteStorage {
 		if n.Capacity.Total == 0 {
 			continue
 		}
+
 		s := sums[n.Site]
-		sums[n.Site] = SiteStorage{Site: n.Site, Used: s.Used + n.Capacity.Used, Capacity: s.Capacity + n.Capacity.Total}
+		sums[n.Site] = SiteStorage{
+			Site:     n.Site,
+			Used:     s.Used + n.Capacity.Used,
+			Capacity: s.Capacity + n.Capacity.Total,
+		}
 	}
+
 	out := make([]SiteStorage, 0, len(sums))
 	for _, s := range sums {
 		out = append(out, s)
 	}
+
 	slices.SortFunc(out, func(a, b SiteStorage) int { return strings.Compare(a.Site, b.Site) })
 	return out
 }
@@ -255,7 +302,12 @@ func storageBySite(v *fsm.View) []SiteStorage {
 // timeline counts the backups that ended in the last 24 hours, per span and in total. Deleted
 // backups are included. Spans start at full and half hours, and the last one is still in
 // progress. Backups that a SEP sesam server started itself count by their start time.
-func timeline(v *fsm.View, servers []*catalog.Backup, now time.Time, sees func(*catalog.Backup) bool) ([]SpanStats, DayStats) {
+func timeline(
+	v *fsm.View,
+	servers []*catalog.Backup,
+	now time.Time,
+	sees func(*catalog.Backup) bool,
+) ([]SpanStats, DayStats) {
 	var day DayStats
 	begin := now.Add(-24 * time.Hour)
 	first := begin.UTC().Truncate(SpanLength)
@@ -263,10 +315,12 @@ func timeline(v *fsm.View, servers []*catalog.Backup, now time.Time, sees func(*
 	for i := range spans {
 		spans[i].From = first.Add(time.Duration(i) * SpanLength)
 	}
+
 	add := func(b *catalog.Backup, at fsm.Time) {
 		if at < fsm.At(begin) || !sees(b) {
 			return
 		}
+
 		i := int(at.Time().Sub(first) / SpanLength)
 		span := &spans[min(i, len(spans)-1)] // the clock of a node may be slightly ahead
 		switch b.Result() {
@@ -277,21 +331,26 @@ func timeline(v *fsm.View, servers []*catalog.Backup, now time.Time, sees func(*
 		case fsm.Failed:
 			span.Failed++
 		}
+
 		day.Bytes += b.Stats.Bytes
 	}
+
 	for _, b := range v.Backups.Walk(table.ChangedIndex, true, nil) {
 		if b.UpdatedAt < fsm.At(begin) {
 			break
 		}
 		add(b, b.FinishedAt)
 	}
+
 	for _, b := range servers {
 		add(b, cmp.Or(b.FinishedAt, b.StartedAt))
 	}
+
 	for _, span := range spans {
 		day.Succeeded += span.Succeeded
 		day.Warning += span.Warning
 		day.Failed += span.Failed
 	}
+
 	return spans, day
 }

@@ -44,18 +44,29 @@ type Task struct{ Client, ID string }
 // NewResults returns results that call ended for each backup that ends after the first call of
 // [Results.Read].
 func NewResults(cluster backend.Cluster, ended func(v *fsm.View, b *catalog.Backup)) *Results {
-	return &Results{cluster: cluster, ended: ended, last: noResults()}
+	return &Results{
+		cluster: cluster,
+		ended:   ended,
+		last:    noResults(),
+	}
 }
 
 func noResults() Last {
-	return Last{Backups: make(map[string]*catalog.Backup), Succeeded: make(map[Task]fsm.Time),
-		Drills: make(map[Task]*catalog.Job), Proved: make(map[Task]fsm.Time), Good: make(map[string]*catalog.Backup), Verified: make(map[string]*catalog.Job)}
+	return Last{
+		Backups:   make(map[string]*catalog.Backup),
+		Succeeded: make(map[Task]fsm.Time),
+		Drills:    make(map[Task]*catalog.Job),
+		Proved:    make(map[Task]fsm.Time),
+		Good:      make(map[string]*catalog.Backup),
+		Verified:  make(map[string]*catalog.Job),
+	}
 }
 
 // Read returns the last results in the newest state that this manager has.
 func (r *Results) Read() (Last, error) {
 	r.mu.Lock() // before the view is taken, so that no older view is read after a newer one
 	defer r.mu.Unlock()
+
 	v, err := r.cluster.View(context.Background(), fsm.Local())
 	if err != nil {
 		return Last{}, err
@@ -66,17 +77,27 @@ func (r *Results) Read() (Last, error) {
 	if v.Index < r.at || r.at < v.Replaced() { // a snapshot was restored
 		r.at, r.last = 0, noResults()
 	}
+
 	for b := range v.Backups.Since(r.at) {
 		r.see(v, b)
 	}
+
 	for j := range v.Jobs.Since(r.at) {
 		r.seeDrill(v, j)
 		r.seeVerification(j)
 	}
+
 	r.at, r.counted = v.Index, r.newest
 	r.last.forget(v)
-	return Last{View: v, Backups: maps.Clone(r.last.Backups), Succeeded: maps.Clone(r.last.Succeeded), Drills: maps.Clone(r.last.Drills), Proved: maps.Clone(r.last.Proved),
-		Good: maps.Clone(r.last.Good), Verified: maps.Clone(r.last.Verified)}, nil
+	return Last{
+		View:      v,
+		Backups:   maps.Clone(r.last.Backups),
+		Succeeded: maps.Clone(r.last.Succeeded),
+		Drills:    maps.Clone(r.last.Drills),
+		Proved:    maps.Clone(r.last.Proved),
+		Good:      maps.Clone(r.last.Good),
+		Verified:  maps.Clone(r.last.Verified),
+	}, nil
 }
 
 // forget removes the results of tasks that no longer exist.
@@ -86,6 +107,7 @@ func (l *Last) forget(v *fsm.View) {
 		_, task := v.Tasks.Get(k.ID)
 		return !client || !task
 	}
+
 	maps.DeleteFunc(l.Succeeded, func(k Task, _ fsm.Time) bool { return gone(k) })
 	maps.DeleteFunc(l.Drills, func(k Task, _ *catalog.Job) bool { return gone(k) })
 	maps.DeleteFunc(l.Proved, func(k Task, _ fsm.Time) bool { return gone(k) })
@@ -93,6 +115,7 @@ func (l *Last) forget(v *fsm.View) {
 		_, ok := v.Tasks.Get(task)
 		return !ok
 	}
+
 	maps.DeleteFunc(l.Backups, unknown)
 	maps.DeleteFunc(l.Good, unknown)
 	maps.DeleteFunc(l.Verified, func(_ string, j *catalog.Job) bool {
@@ -108,6 +131,7 @@ func (r *Results) see(v *fsm.View, b *catalog.Backup) {
 	if good && b.Task != "" && b.FinishedAt > r.last.Succeeded[k] {
 		r.last.Succeeded[k] = b.FinishedAt
 	}
+
 	r.latest(b)
 	r.newestGood(v, b)
 	r.newest = max(r.newest, b.FinishedAt)
@@ -151,6 +175,7 @@ func (r *Results) seeDrill(v *fsm.View, j *catalog.Job) {
 	if j.Kind != catalog.DrillJob || !j.Status.Ended() || j.Status == fsm.Cancelled || !ok || b.Task == "" {
 		return
 	}
+
 	k := Task{b.Client, b.Task}
 	before := r.last.Drills[k]
 	if before == nil || before.FinishedAt <= j.FinishedAt {
@@ -166,6 +191,7 @@ func (r *Results) seeVerification(j *catalog.Job) {
 	if j.Kind != catalog.VerifyJob || j.Backup != "" || j.Status != fsm.Succeeded && j.Status != fsm.Failed {
 		return
 	}
+
 	before := r.last.Verified[j.Repository]
 	if before == nil || before.FinishedAt <= j.FinishedAt {
 		r.last.Verified[j.Repository] = j
@@ -183,10 +209,12 @@ func Damaged(v *fsm.View, j *catalog.Job) (all []*catalog.Backup) {
 	if len(j.Hit) == 0 {
 		return nil
 	}
+
 	hit := make(map[string]bool, len(j.Hit))
 	for _, snapshot := range j.Hit {
 		hit[snapshot] = true
 	}
+
 	for c := range v.Clients.By("repository", j.Repository) {
 		for b := range v.Backups.By("client", c.ID) {
 			if b.Snapshot != "" && b.Status != fsm.Deleted && hit[b.Snapshot] {
@@ -194,6 +222,7 @@ func Damaged(v *fsm.View, j *catalog.Job) (all []*catalog.Backup) {
 			}
 		}
 	}
+
 	slices.SortFunc(all, func(a, b *catalog.Backup) int { return strings.Compare(a.ID, b.ID) })
 	return all
 }

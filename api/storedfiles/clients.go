@@ -24,8 +24,8 @@ type Client struct {
 	Backups []*catalog.Backup
 }
 
-// Compare compares the place of the client in a search with that of another one, whose newest backup began
-// at a time. Those with newer backups come first.
+// Compare compares the place of the client in a search with that of another one, whose newest
+// backup began at a time. Those with newer backups come first.
 func (c Client) Compare(at fsm.Time, id string) int {
 	return cmp.Or(cmp.Compare(at, c.Backups[0].StartedAt), cmp.Compare(c.ID, id))
 }
@@ -49,6 +49,7 @@ func (s *Search) Part(ctx context.Context, clients []Client, q backend.FileQuery
 		if s.offline(c) != nil {
 			continue // it is reported below
 		}
+
 		one := q
 		if one.In, err = s.Open(c.Backups); err != nil {
 			return 0, err
@@ -57,11 +58,13 @@ func (s *Search) Part(ctx context.Context, clients []Client, q backend.FileQuery
 			break
 		}
 	}
+
 	results := queries(ctx, s.Files, all, s.Within)
 	done = len(clients)
 	if len(results) < len(all) || len(all) == maxPart {
 		done = at[max(len(results)-1, 0)] + 1
 	}
+
 	n := 0
 	for i, c := range clients[:done] {
 		if n < len(results) && at[n] == i {
@@ -69,13 +72,16 @@ func (s *Search) Part(ctx context.Context, clients []Client, q backend.FileQuery
 			n++
 			continue
 		}
+
 		s.Missed = append(s.Missed, *s.offline(c))
 	}
+
 	slices.SortStableFunc(s.Found, func(a, b backend.ClientFile) int { return b.StartedAt.Compare(a.StartedAt) })
 	return done, ctx.Err()
 }
 
-// offline returns why the backups of a client can't be read, or nil if a storage with its data is online.
+// offline returns why the backups of a client can't be read, or nil if a storage with its data is
+// online.
 func (s *Search) offline(c Client) *backend.MissedClient {
 	r, ok := s.View.Repositories.Get(c.Repository)
 	if !ok {
@@ -92,6 +98,7 @@ func (s *Search) offline(c Client) *backend.MissedClient {
 		if n.Up() {
 			return nil
 		}
+
 		missed.Unavailable = append(missed.Unavailable, n.Name)
 	}
 
@@ -107,6 +114,7 @@ func (s *Search) add(c Client, r result, most int) {
 	for _, b := range c.Backups {
 		by[b.ID] = b
 	}
+
 	for _, f := range r.Found {
 		f.StartedAt = by[f.Backup].StartedAt.Time()
 		if task := by[f.Backup].Task; task != "" {
@@ -114,6 +122,7 @@ func (s *Search) add(c Client, r result, most int) {
 		}
 		s.Found = append(s.Found, backend.ClientFile{FoundFile: f, Client: c.Name})
 	}
+
 	reason := ""
 	switch {
 	case r.Err != nil:
@@ -121,8 +130,10 @@ func (s *Search) add(c Client, r result, most int) {
 	case r.Partial && len(r.Found) >= most:
 		reason = fmt.Sprintf("it has more than %d matches; search this client alone", most)
 	case r.Partial:
-		reason = fmt.Sprintf("only %d of its %d backups were searched in time; search this client alone", r.Searched, len(c.Backups))
+		reason = fmt.Sprintf("only %d of its %d backups were searched in time; search this client alone",
+			r.Searched, len(c.Backups))
 	}
+
 	if reason != "" {
 		s.Missed = append(s.Missed, backend.MissedClient{Client: c.Name, Reason: reason})
 	}

@@ -1,3 +1,3 @@
-// Package storedfiles reads stored backups for the API. If the storage with the data is offline, it fails
-// within seconds and says so, instead of waiting until the storage returns.
+// Package storedfiles reads stored backups for the API. If the storage with the data is offline, it
+// fails within seconds and says so, instead of waiting until the storage returns.
 package storedfiles

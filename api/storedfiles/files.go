@@ -59,13 +59,23 @@ func (f *Files) History(ctx context.Context, in []backend.Stored, path string) (
 }
 
 // Walk implements [backend.Files]. Once the storage has answered, Walk waits for it longer.
-func (f *Files) Walk(ctx context.Context, s backend.Stored, path string, visit func(string, backend.File, func() (io.ReadCloser, error)) error) error {
+func (f *Files) Walk(
+	ctx context.Context,
+	s backend.Stored,
+	path string,
+	visit func(string, backend.File, func() (io.ReadCloser, error)) error,
+) error {
 	r := f.begin(ctx, s)
 	defer r.end()
-	return r.explain(f.files.Walk(r, s, path, func(rel string, file backend.File, open func() (io.ReadCloser, error)) error {
-		r.answered()
-		return visit(rel, file, open)
-	}))
+	return r.explain(f.files.Walk(
+		r,
+		s,
+		path,
+		func(rel string, file backend.File, open func() (io.ReadCloser, error)) error {
+			r.answered()
+			return visit(rel, file, open)
+		},
+	))
 }
 
 // Open implements [backend.Files]. Once the storage has answered, reading waits for it longer.
@@ -76,6 +86,7 @@ func (f *Files) Open(ctx context.Context, s backend.Stored, path string) (io.Rea
 		defer r.end()
 		return nil, file, r.explain(err)
 	}
+
 	r.answered()
 	return &opened{content, r}, file, nil
 }

@@ -39,7 +39,12 @@ func (s slow) List(ctx context.Context, _ backend.Stored, _ string) ([]backend.F
 	return []backend.File{{Name: "a"}}, s.wait(ctx)
 }
 
-func (s slow) Walk(ctx context.Context, _ backend.Stored, _ string, visit func(string, backend.File, func() (io.ReadCloser, error)) error) error {
+func (s slow) Walk(
+	ctx context.Context,
+	_ backend.Stored,
+	_ string,
+	visit func(string, backend.File, func() (io.ReadCloser, error)) error,
+) error {
 	if err := visit("", backend.File{}, nil); err != nil {
 		return err
 	}
@@ -54,41 +59,85 @@ func TestOfflineStorages(t *testing.T) {
 		want    string        // the error
 		within  time.Duration
 	}{
-		"online and slow":            {after: 30 * time.Second, within: 30 * time.Second},
-		"offline, but it answers":    {offline: []string{"s1", "s2"}, after: time.Second, within: time.Second},
-		"offline":                    {offline: []string{"s1", "s2"}, after: time.Hour, want: "all storages with the data of web-1 are unavailable: storage-1, storage-2; start", within: 5 * time.Second},
-		"it goes offline meanwhile":  {dies: true, after: time.Hour, want: "try again to read another copy", within: 15 * time.Second},
-		"the other one is off, too":  {dies: true, offline: []string{"s2"}, after: time.Hour, want: "all storages", within: 15 * time.Second},
-		"it is the only one with it": {offline: []string{"s1"}, after: time.Hour, want: "storage-1, which has the data of web-1, is offline, last seen ", within: 5 * time.Second},
+		"online and slow":         {after: 30 * time.Second, within: 30 * time.Second},
+		"offline, but it answers": {offline: []string{"s1", "s2"}, after: time.Second, within: time.Second},
+		"offline": {
+			offline: []string{"s1", "s2"},
+			after:   time.Hour,
+			want:    "all storages with the data of web-1 are unavailable: storage-1, storage-2; start",
+			within:  5 * time.Second,
+		},
+		"it goes offline meanwhile": {
+			dies:   true,
+			after:  time.Hour,
+			want:   "try again to read another copy",
+			within: 15 * time.Second,
+		},
+		"the other one is off, too": {
+			dies:    true,
+			offline: []string{"s2"},
+			after:   time.Hour,
+			want:    "all storages",
+			within:  15 * time.Second,
+		},
+		"it is the only one with it": {
+			offline: []string{"s1"},
+			after:   time.Hour,
+			want:    "storage-1, which has the data of web-1, is offline, last seen ",
+			within:  5 * time.Second,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				cluster := apitest.NewCluster()
 				cluster.Init(t, pki.Key{1})
-				s := backend.Stored{Backup: "b1", Repository: fsm.RepositoryAccess{Storages: []fsm.Peer{{ID: "s1"}, {ID: "s2"}}}}
+				s := backend.Stored{
+					Backup:     "b1",
+					Repository: fsm.RepositoryAccess{Storages: []fsm.Peer{{ID: "s1"}, {ID: "s2"}}},
+				}
 				if strings.Contains(name, "only one") {
 					s.Repository.Storages = s.Repository.Storages[:1]
 				}
+
 				cluster.Admit(t, "s1", "storage-1", grid.RoleStorage)
 				cluster.Admit(t, "s2", "storage-2", grid.RoleStorage)
-				cluster.Must(t, "user:admin", &catalogcmd.CreateClient{ID: "c1", Name: "web-1", Repository: catalog.NewRepository{ID: "r1", Password: []byte("x")}},
-					&catalogcmd.CreateBackup{ID: "b1", Client: "web-1", Source: &fsm.Source{Paths: []string{"/"}}})
+				cluster.Must(
+					t,
+					"user:admin",
+					&catalogcmd.CreateClient{
+						ID:         "c1",
+						Name:       "web-1",
+						Repository: catalog.NewRepository{ID: "r1", Password: []byte("x")},
+					},
+					&catalogcmd.CreateBackup{ID: "b1", Client: "web-1", Source: &fsm.Source{Paths: []string{"/"}}},
+				)
+
 				mark := func(id string) {
-					cluster.Must(t, "plan:members", &gridcmd.MarkNode{ID: id, From: grid.Online, To: grid.Offline, LastSeen: fsm.At(cluster.Clock())})
+					cluster.Must(t, "plan:members", &gridcmd.MarkNode{
+						ID:       id,
+						From:     grid.Online,
+						To:       grid.Offline,
+						LastSeen: fsm.At(cluster.Clock()),
+					})
 				}
+
 				for _, id := range c.offline {
 					mark(id)
 				}
+
 				if c.dies {
 					time.AfterFunc(9*time.Second, func() { mark("s1") })
 				}
+
 				files := storedfiles.New(slow{after: c.after}, cluster, cluster.Clock)
 				began := time.Now()
 				_, err := files.List(t.Context(), s, "/")
+
 				if took := time.Since(began); took > c.within {
 					t.Errorf("the answer took %v", took)
 				}
-				if c.want == "" && err != nil || c.want != "" && (fsm.CodeOf(err) != fsm.Unavailable || !strings.Contains(err.Error(), c.want)) {
+				if c.want == "" && err != nil ||
+					c.want != "" && (fsm.CodeOf(err) != fsm.Unavailable || !strings.Contains(err.Error(), c.want)) {
 					t.Errorf("the error is %v, want %q", err, c.want)
 				}
 			})
@@ -103,6 +152,7 @@ func TestDownloadsWaitForStorages(t *testing.T) {
 		cluster.Init(t, pki.Key{1})
 		files := storedfiles.New(slow{after: time.Minute}, cluster, cluster.Clock)
 		s := backend.Stored{Repository: fsm.RepositoryAccess{Storages: []fsm.Peer{{ID: "gone"}}}}
+
 		visit := func(string, backend.File, func() (io.ReadCloser, error)) error { return nil }
 		if err := files.Walk(t.Context(), s, "/", visit); err != nil {
 			t.Error(err)

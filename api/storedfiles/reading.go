@@ -22,14 +22,15 @@ type reading struct {
 	answered context.CancelFunc // ends the watch over the storage
 }
 
-// begin returns the context for an access. It ends with the reason when the storage is offline and does
-// not answer.
+// begin returns the context for an access. It ends with the reason when the storage is offline and
+// does not answer.
 func (f *Files) begin(ctx context.Context, s backend.Stored) *reading {
 	r := &reading{answered: func() {}}
 	r.Context, r.cancel = context.WithCancelCause(ctx)
 	if len(s.Repository.Storages) == 0 {
 		return r
 	}
+
 	var watch context.Context
 	watch, r.answered = context.WithCancel(r.Context)
 	go func() {
@@ -37,11 +38,15 @@ func (f *Files) begin(ctx context.Context, s backend.Stored) *reading {
 			r.cancel(why)
 		}
 	}()
+
 	return r
 }
 
 // end releases the context.
-func (r *reading) end() { r.answered(); r.cancel(nil) }
+func (r *reading) end() {
+	r.answered()
+	r.cancel(nil)
+}
 
 // explain returns the reason for which the access was given up, or else err.
 func (r *reading) explain(err error) error {
@@ -52,8 +57,8 @@ func (r *reading) explain(err error) error {
 	return err
 }
 
-// offline waits until the storage has been offline for a while, and returns an error that says so. It
-// returns nil when ctx ends.
+// offline waits until the storage has been offline for a while, and returns an error that says so.
+// It returns nil when ctx ends.
 func (f *Files) offline(ctx context.Context, s backend.Stored) error {
 	var late <-chan time.Time
 	for {
@@ -61,12 +66,14 @@ func (f *Files) offline(ctx context.Context, s backend.Stored) error {
 		if err != nil {
 			return nil //nolint:nilerr // only ctx can end it, and the reader returns that error
 		}
+
 		n, ok := v.Nodes.Get(s.Repository.Storages[0].ID)
 		if ok && n.Up() {
 			late = nil
 		} else if late == nil {
 			late = time.After(grace)
 		}
+
 		select {
 		case <-late:
 			return f.unavailable(v, s)
@@ -77,24 +84,28 @@ func (f *Files) offline(ctx context.Context, s backend.Stored) error {
 	}
 }
 
-// unavailable returns the error for a backup whose storages are all offline, or whose storage has just
-// gone offline.
+// unavailable returns the error for a backup whose storages are all offline, or whose storage has
+// just gone offline.
 func (f *Files) unavailable(v *fsm.View, s backend.Stored) error {
 	what := "this repository"
 	if b, ok := v.Backups.Get(s.Backup); ok {
 		what = placement.DataOf(v, b)
 	}
+
 	var storages []string
 	for _, at := range s.Repository.Storages {
 		storages = append(storages, at.ID)
 	}
+
 	w := placement.Unreadable(v, what, storages)
 	if w.Text == "" {
 		return fsm.Errorf(fsm.Unavailable, "the storage went offline; try again to read another copy")
 	}
+
 	seen := ""
 	if w.Since != 0 {
 		seen = fmt.Sprintf(", last seen %v ago", max(f.now().Sub(w.Since.Time()).Round(time.Second), 0))
 	}
+
 	return fsm.Errorf(fsm.Unavailable, "%s%s; start it, then try again", w.Text, seen)
 }

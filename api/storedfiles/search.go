@@ -8,7 +8,8 @@ import (
 	"bcm/api/backend"
 )
 
-// parallel is how many repositories a search reads at the same time. A manager keeps only a few open.
+// parallel is how many repositories a search reads at the same time. A manager keeps only a few
+// open.
 const parallel = 3
 
 // result is the result of one query.
@@ -17,8 +18,8 @@ type result struct {
 	Err error
 }
 
-// queries runs queries in different repositories, in their order and a few at a time. It begins no more of
-// them after a while, and returns the results of all that it has begun.
+// queries runs queries in different repositories, in their order and a few at a time. It begins no
+// more of them after a while, and returns the results of all that it has begun.
 func queries(ctx context.Context, files backend.Files, all []backend.FileQuery, within time.Duration) []result {
 	results := make([]result, len(all))
 	next, until := 0, time.Now().Add(within)
@@ -26,12 +27,15 @@ func queries(ctx context.Context, files backend.Files, all []backend.FileQuery, 
 	take := func() (int, bool) {
 		mu.Lock()
 		defer mu.Unlock()
+
 		if next == len(all) || ctx.Err() != nil || next > 0 && time.Now().After(until) {
 			return 0, false
 		}
+
 		next++
 		return next - 1, true
 	}
+
 	var workers sync.WaitGroup
 	for range min(parallel, len(all)) {
 		workers.Go(func() {
@@ -40,6 +44,7 @@ func queries(ctx context.Context, files backend.Files, all []backend.FileQuery, 
 			}
 		})
 	}
+
 	workers.Wait()
 	return results[:next]
 }

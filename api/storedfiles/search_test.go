@@ -39,12 +39,14 @@ func TestSearchStopsInTime(t *testing.T) {
 			for i, n := range c.seconds {
 				all[i].Most = n
 			}
+
 			began := time.Now()
 			results := queries(t.Context(), library{}, all, 3500*time.Millisecond)
 			took := time.Since(began)
 			if len(results) != c.begun || took != c.took {
 				t.Errorf("%v: %d results after %v, want %d after %v", c.seconds, len(results), took, c.begun, c.took)
 			}
+
 			for i, r := range results {
 				if r.Searched != c.seconds[i] || r.Err != nil {
 					t.Errorf("%v: result %d is %+v", c.seconds, i, r)
@@ -52,6 +54,7 @@ func TestSearchStopsInTime(t *testing.T) {
 			}
 		})
 	}
+
 	r := queries(t.Context(), library{}, []backend.FileQuery{{Name: "broken"}}, time.Second)
 	if len(r) != 1 || r[0].Err == nil {
 		t.Errorf("a damaged repository: %+v", r)

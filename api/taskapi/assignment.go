@@ -43,8 +43,14 @@ type AssignedNode struct {
 func assignmentMeta(a *catalog.Assignment) *fsm.Meta { return &a.Meta }
 
 func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment {
-	out := Assignment{Meta: rest.MetaOf(&a.Meta), Client: naming.Client(v, a.ID), Managers: naming.Nodes(v, a.Managers),
-		Storages: naming.Nodes(v, a.Storages), Nodes: []AssignedNode{}}
+	out := Assignment{
+		Meta:     rest.MetaOf(&a.Meta),
+		Client:   naming.Client(v, a.ID),
+		Managers: naming.Nodes(v, a.Managers),
+		Storages: naming.Nodes(v, a.Storages),
+		Nodes:    []AssignedNode{},
+	}
+
 	for place, id := range a.Managers {
 		role := grid.RoleBackupManager
 		if n, ok := v.Nodes.Get(id); ok {
@@ -52,13 +58,16 @@ func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment 
 		}
 		out.Nodes = append(out.Nodes, assignedNode(v, id, role, place))
 	}
+
 	if a.Server != "" {
 		out.Server = naming.Node(v, a.Server)
 	}
+
 	c, ok := v.Clients.Get(a.ID)
 	if !ok {
 		return out
 	}
+
 	out.Repository = naming.Repository(v, c.Repository)
 	out.Copies = v.WantedCopies(c.Repository)
 	r, ok := v.Repositories.Get(c.Repository)
@@ -68,29 +77,42 @@ func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment 
 		if n.Complete = &complete; complete {
 			out.Complete++
 		}
+
 		out.Nodes = append(out.Nodes, n)
 	}
+
 	return out
 }
 
 func assignedNode(v *fsm.View, id, role string, place int) AssignedNode {
-	out := AssignedNode{Node: id, Role: role, As: placement.AsOf(role, place), Status: "removed"}
+	out := AssignedNode{
+		Node:   id,
+		Role:   role,
+		As:     placement.AsOf(role, place),
+		Status: "removed",
+	}
+
 	if n, ok := v.Nodes.Get(id); ok {
 		out.Node = n.Name
 		out.Status = string(n.Status)
 		out.Mode = string(n.Mode)
 	}
+
 	return out
 }
 
 // AssignmentNoun defines assignments.
 func AssignmentNoun() rest.Noun[catalog.Assignment, Assignment] {
 	return rest.Noun[catalog.Assignment, Assignment]{
-		Name: "assignments", Right: access.DataRead, OperationID: "listAssignments", Summary: "List which nodes are responsible for which clients", Streams: true,
-		Table: func(v *fsm.View) fsm.Table[catalog.Assignment] { return v.Assignments },
-		Meta:  assignmentMeta,
-		Show:  showAssignment,
-		Sort:  "client",
+		Name:        "assignments",
+		Right:       access.DataRead,
+		OperationID: "listAssignments",
+		Summary:     "List which nodes are responsible for which clients",
+		Streams:     true,
+		Table:       func(v *fsm.View) fsm.Table[catalog.Assignment] { return v.Assignments },
+		Meta:        assignmentMeta,
+		Show:        showAssignment,
+		Sort:        "client",
 		Filters: []listing.Filter[catalog.Assignment]{
 			rest.ByClient("", func(a *catalog.Assignment, key string) bool { return a.ID == key }),
 			rest.ByNode("node", func(a *catalog.Assignment, key string) bool {
@@ -111,12 +133,15 @@ func AssignmentNoun() rest.Noun[catalog.Assignment, Assignment] {
 						return true
 					}
 				}
+
 				return clients[a.ID]
 			}
 		},
 		Routes: []rest.Route{
-			rest.Put("/v1/assignments/{client}", access.DataWrite, "assignServer", "Assign a client to a SEP sesam server", rest.HandleJSON(assignServer)),
-			rest.Post("/v1/assignments/explain", access.DataRead, "explainAssignment", "Explain which nodes are responsible for a client", rest.HandleJSON(explainAssignment)),
+			rest.Put("/v1/assignments/{client}", access.DataWrite, "assignServer",
+				"Assign a client to a SEP sesam server", rest.HandleJSON(assignServer)),
+			rest.Post("/v1/assignments/explain", access.DataRead, "explainAssignment",
+				"Explain which nodes are responsible for a client", rest.HandleJSON(explainAssignment)),
 		},
 	}
 }
@@ -132,19 +157,24 @@ func assignServer(c *rest.Call, in *ServerAssignment) (Assignment, error) {
 	client, err := rest.FindVisible(c, c.View.Clients, "client")
 	if name := c.PathParam("client"); fsm.CodeOf(err) == fsm.NotFound {
 		for range sesamsync.RemoteObjectsNamed(c.View.Tables, fsm.ServerClient, name) {
-			return Assignment{}, fsm.Errorf(fsm.NotFound, "client %q exists only on SEP sesam servers; create a client with this name in the grid first", name)
+			return Assignment{}, fsm.Errorf(fsm.NotFound,
+				"client %q exists only on SEP sesam servers; create a client with this name in the grid first",
+				name)
 		}
 	}
+
 	if err != nil {
 		return Assignment{}, err
 	}
 	if _, err := c.Apply(&catalogcmd.AssignServer{Client: client.ID, Server: in.Server}); err != nil {
 		return Assignment{}, err
 	}
+
 	a, ok := c.View.Assignments.Get(client.ID)
 	if !ok {
 		a = &catalog.Assignment{Meta: fsm.Meta{ID: client.ID}}
 	}
+
 	return showAssignment(c.API, c.View, a), nil
 }
 
@@ -179,11 +209,24 @@ func explainAssignment(c *rest.Call, in *ExplainInput) (PlacementExplanation, er
 	if err := c.MustSee(c.View.GuardsOf(client)); err != nil {
 		return PlacementExplanation{}, err
 	}
-	out := PlacementExplanation{Client: client.Name, Copies: c.View.WantedCopies(client.Repository),
-		Placement: model.ShowPlacement(&client.Placement), Nodes: []Verdict{}}
-	for _, v := range placement.New(c.View, time.Now()).Explain(client) {
-		out.Nodes = append(out.Nodes, Verdict{Node: naming.Node(c.View, v.Node), Role: v.Role, Chosen: v.As != "",
-			As: v.As, Reason: v.Reason, Detail: v.Detail})
+
+	out := PlacementExplanation{
+		Client:    client.Name,
+		Copies:    c.View.WantedCopies(client.Repository),
+		Placement: model.ShowPlacement(&client.Placement),
+		Nodes:     []Verdict{},
 	}
+
+	for _, v := range placement.New(c.View, time.Now()).Explain(client) {
+		out.Nodes = append(out.Nodes, Verdict{
+			Node:   naming.Node(c.View, v.Node),
+			Role:   v.Role,
+			Chosen: v.As != "",
+			As:     v.As,
+			Reason: v.Reason,
+			Detail: v.Detail,
+		})
+	}
+
 	return out, nil
 }

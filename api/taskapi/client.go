@@ -61,22 +61,39 @@ func showClient(_ *rest.API, v *fsm.View, c *catalog.Client) Client {
 	if c.Node != "" {
 		node = naming.Node(v, c.Node)
 	}
-	return Client{Meta: rest.MetaOf(&c.Meta), Name: c.Name, Address: c.Address, Labels: model.Labels(c.Labels),
-		Repository: naming.Repository(v, c.Repository), Copies: c.WantedCopies(), Placement: model.ShowPlacement(&c.Placement),
-		Parallel: c.Parallel, Node: node, Origin: rest.OriginOf(v, c.ID)}
+
+	return Client{
+		Meta:       rest.MetaOf(&c.Meta),
+		Name:       c.Name,
+		Address:    c.Address,
+		Labels:     model.Labels(c.Labels),
+		Repository: naming.Repository(v, c.Repository),
+		Copies:     c.WantedCopies(),
+		Placement:  model.ShowPlacement(&c.Placement),
+		Parallel:   c.Parallel,
+		Node:       node,
+		Origin:     rest.OriginOf(v, c.ID),
+	}
 }
 
 // ClientNoun defines clients.
 func ClientNoun() rest.Noun[catalog.Client, Client] {
 	return rest.Noun[catalog.Client, Client]{
-		Name: "clients", Right: access.DataRead, OperationID: "listClients", Summary: "List clients", Streams: true,
-		Table:   clientTable,
-		Meta:    clientMeta,
-		Show:    showClient,
-		Sort:    "name",
-		Foreign: foreign.All(fsm.ServerClient, foreign.Client),
+		Name:        "clients",
+		Right:       access.DataRead,
+		OperationID: "listClients",
+		Summary:     "List clients",
+		Streams:     true,
+		Table:       clientTable,
+		Meta:        clientMeta,
+		Show:        showClient,
+		Sort:        "name",
+		Foreign:     foreign.All(fsm.ServerClient, foreign.Client),
 		Filters: []listing.Filter[catalog.Client]{
-			{Name: "repository", Summary: "Id or name of the repository", Index: "repository",
+			{
+				Name:    "repository",
+				Summary: "Id or name of the repository",
+				Index:   "repository",
 				Key: func(v *fsm.View, value string) (string, error) {
 					r, ok := v.Repositories.Find(value)
 					if !ok {
@@ -84,7 +101,8 @@ func ClientNoun() rest.Noun[catalog.Client, Client] {
 					}
 					return r.ID, nil
 				},
-				Has: func(c *catalog.Client, key string) bool { return c.Repository == key }},
+				Has: func(c *catalog.Client, key string) bool { return c.Repository == key },
+			},
 			rest.ByOrigin(clientMeta),
 		},
 		Orders: []listing.Order[catalog.Client]{
@@ -94,12 +112,18 @@ func ClientNoun() rest.Noun[catalog.Client, Client] {
 			listing.ByChange(clientMeta),
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/clients", access.DataWrite, "createClient", "Create a client", rest.Create("/v1/clients/", createClient)),
+			rest.Post("/v1/clients", access.DataWrite, "createClient", "Create a client",
+				rest.Create("/v1/clients/", createClient)),
 			rest.Get("/v1/clients/{client}", access.DataRead, "getClient", "Get a client", rest.Handle(getClient)),
-			rest.Get("/v1/clients/{client}/folder", access.DataWrite, "listClientFolder", "List a folder on the node that reads the client's files, as it is now", rest.Handle(clientFolder), FolderParam()),
-			rest.Patch("/v1/clients/{client}", access.DataWrite, "updateClient", "Update a client", rest.HandleJSON(updateClient)),
-			rest.Delete("/v1/clients/{client}", access.DataWrite, "removeClient", "Delete a client without tasks and backups", rest.NoContent(removeClient)).Approvable(),
-			rest.Post("/v1/clients/{client}/enroll", access.TokensWrite, "enrollClient", "Create a join token for the client's own agent", rest.Create("/v1/join-tokens/", enrollClient)),
+			rest.Get("/v1/clients/{client}/folder", access.DataWrite, "listClientFolder",
+				"List a folder on the node that reads the client's files, as it is now",
+				rest.Handle(clientFolder), FolderParam()),
+			rest.Patch("/v1/clients/{client}", access.DataWrite, "updateClient", "Update a client",
+				rest.HandleJSON(updateClient)),
+			rest.Delete("/v1/clients/{client}", access.DataWrite, "removeClient",
+				"Delete a client without tasks and backups", rest.NoContent(removeClient)).Approvable(),
+			rest.Post("/v1/clients/{client}/enroll", access.TokensWrite, "enrollClient",
+				"Create a join token for the client's own agent", rest.Create("/v1/join-tokens/", enrollClient)),
 		},
 	}
 }
@@ -116,10 +140,12 @@ func getClient(c *rest.Call) (Client, error) {
 	if row := rest.SeenOnServer(c, "client", fsm.ServerClient, foreign.Client); row != nil {
 		return showClient(c.API, c.View, row), c.MustSee(c.View.GuardsOf(row))
 	}
+
 	row, err := rest.FindVisible(c, c.View.Clients, "client")
 	if err != nil {
 		return Client{}, err
 	}
+
 	return showClient(c.API, c.View, row), nil
 }
 
@@ -136,17 +162,29 @@ func newClient(c *rest.Call, in *ClientInput) (*catalog.NewClient, error) {
 	if in.Repository != "" && in.Quota != 0 {
 		return nil, rest.Invalid("quota", "must be set on the repository: PATCH /v1/repositories/%s", in.Repository)
 	}
-	cmd := &catalog.NewClient{ID: pki.NewID(), Name: in.Name, Address: in.Address, Labels: in.Labels, Share: in.Repository,
-		Parallel: in.Parallel}
+
+	cmd := &catalog.NewClient{
+		ID:       pki.NewID(),
+		Name:     in.Name,
+		Address:  in.Address,
+		Labels:   in.Labels,
+		Share:    in.Repository,
+		Parallel: in.Parallel,
+	}
 	if err := in.wishes(cmd); err != nil {
 		return nil, err
 	}
+
 	if in.Repository == "" {
 		id := pki.NewID()
 		password := pki.NewBearer("")
-		cmd.Repository = catalog.NewRepository{ID: id, Quota: in.Quota,
-			Password: pki.Seal(c.Key, "repository/"+id, []byte(password))}
+		cmd.Repository = catalog.NewRepository{
+			ID:       id,
+			Quota:    in.Quota,
+			Password: pki.Seal(c.Key, "repository/"+id, []byte(password)),
+		}
 	}
+
 	return cmd, nil
 }
 
@@ -158,11 +196,25 @@ func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
 	if err := checkCopies(in.Copies); err != nil {
 		return Client{}, err
 	}
+
 	if in.Node != nil && *in.Node != "" {
-		return Client{}, rest.Invalid("node", "can only be set to empty; to give the client an agent of its own, enrol its machine: POST /v1/clients/%s/enroll", c.PathParam("client"))
+		return Client{}, rest.Invalid("node",
+			"can only be set to empty; to give the client an agent of its own, enrol its machine: "+
+				"POST /v1/clients/%s/enroll",
+			c.PathParam("client"))
 	}
-	return clientMade(c, &catalogcmd.UpdateClient{ID: id, IfIndex: index, Detach: in.Node != nil, Name: in.Name, Address: in.Address, Labels: in.Labels,
-		Copies: in.Copies, Placement: in.Placement.Command(), Parallel: in.Parallel})
+
+	return clientMade(c, &catalogcmd.UpdateClient{
+		ID:        id,
+		IfIndex:   index,
+		Detach:    in.Node != nil,
+		Name:      in.Name,
+		Address:   in.Address,
+		Labels:    in.Labels,
+		Copies:    in.Copies,
+		Placement: in.Placement.Command(),
+		Parallel:  in.Parallel,
+	})
 }
 
 func removeClient(c *rest.Call) error {
@@ -170,6 +222,7 @@ func removeClient(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = c.Apply(&catalogcmd.RemoveClient{ID: id, IfIndex: index})
 	return err
 }
@@ -191,6 +244,7 @@ func (in *ClientInput) wishes(cmd *catalog.NewClient) error {
 	if in.Copies != nil {
 		cmd.Copies = *in.Copies
 	}
+
 	change := in.Placement.Command()
 	cmd.Placement = change.Of(fsm.Placement{})
 	return nil

@@ -21,22 +21,39 @@ func enrollClient(c *rest.Call, in *model.EnrolmentInput) (accessapi.MadeJoinTok
 	if in.NoTask && in.Task != nil {
 		return accessapi.MadeJoinToken{}, rest.Invalid("task", "must be absent with no_task")
 	}
+
 	name, e := c.PathParam("client"), &catalog.Enrolment{}
 	row, exists := c.View.Clients.Find(name)
 	if exists {
 		name, e.Client = row.Name, row.ID
 		if in.Address != "" || len(in.Labels) > 0 || in.Copies != nil || in.Placement != (model.PlacementChange{}) {
-			return accessapi.MadeJoinToken{}, fsm.Errorf(fsm.Conflict, "client %s exists already and keeps its settings; change them with PATCH /v1/clients/%s", name, name)
+			return accessapi.MadeJoinToken{}, fsm.Errorf(fsm.Conflict,
+				"client %s exists already and keeps its settings; change them with PATCH /v1/clients/%s",
+				name, name)
 		}
-	} else if e.New, err = newClient(c, &ClientInput{Name: name, Address: in.Address, Labels: in.Labels, Copies: in.Copies, Placement: in.Placement}); err != nil {
+	} else if e.New, err = newClient(c, &ClientInput{
+		Name:      name,
+		Address:   in.Address,
+		Labels:    in.Labels,
+		Copies:    in.Copies,
+		Placement: in.Placement,
+	}); err != nil {
 		return accessapi.MadeJoinToken{}, err
 	}
+
 	if in.Task != nil || !in.NoTask && (!exists || c.View.Tasks.Count("client", row.ID) == 0) {
 		if err := in.AddTask(e, name, c.View.Version()); err != nil {
 			return accessapi.MadeJoinToken{}, err
 		}
 	}
-	return accessapi.JoinTokenMade(c, &tokencmd.CreateToken{Name: "agent of " + name, Roles: []string{grid.RoleClient}, Uses: 1, TTL: ttl, Enrols: e},
+
+	return accessapi.JoinTokenMade(c, &tokencmd.CreateToken{
+		Name:   "agent of " + name,
+		Roles:  []string{grid.RoleClient},
+		Uses:   1,
+		TTL:    ttl,
+		Enrols: e,
+	},
 		agentName(c, in.Node, name))
 }
 
@@ -46,9 +63,11 @@ func agentName(c *rest.Call, wanted, client string) string {
 	if wanted != "" {
 		return wanted
 	}
+
 	n, taken := c.View.Nodes.Find(client)
 	if taken && !n.Has(grid.RoleClient) {
 		return client + "-agent"
 	}
+
 	return client
 }

@@ -23,36 +23,48 @@ const FolderTimeout = 5 * time.Second
 const MaxPath = 4096
 
 func FolderParam() rest.Param {
-	return rest.Param{Name: "path", Kind: "string", Summary: "Absolute path on the node; default: /"}
+	return rest.Param{
+		Name:    "path",
+		Kind:    "string",
+		Summary: "Absolute path on the node; default: /",
+	}
 }
 
 // NodeFolder lists a folder of a backup manager. No access list applies: users with the right to
-// create tasks can back up any path of a backup manager anyway. Other machines can only be listed as
-// clients, whose access lists apply.
+// create tasks can back up any path of a backup manager anyway. Other machines can only be listed
+// as clients, whose access lists apply.
 func NodeFolder(c *rest.Call) (model.Folder, error) {
 	n, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
 	if err != nil {
 		return model.Folder{}, err
 	}
+
 	if !n.Has(grid.RoleBackupManager) {
-		return model.Folder{}, fsm.Errorf(fsm.Conflict, "node %s is not a backup manager; if it belongs to a client, list the folder of that client instead", n.Name)
+		return model.Folder{}, fsm.Errorf(fsm.Conflict,
+			"node %s is not a backup manager; if it belongs to a client, list the folder of that client instead",
+			n.Name)
 	}
+
 	return folderOn(c, n)
 }
 
-// clientFolder lists a folder on the backup manager that is the first choice for the client's backups.
+// clientFolder lists a folder on the backup manager that is the first choice for the client's
+// backups.
 func clientFolder(c *rest.Call) (model.Folder, error) {
 	client, err := rest.FindVisible(c, c.View.Clients, "client")
 	if err != nil {
 		return model.Folder{}, err
 	}
+
 	for _, id := range placement.New(c.View, c.Now()).Managers(client) {
 		n, ok := c.View.Nodes.Get(id)
 		if ok && n.Up() {
 			return folderOn(c, n)
 		}
 	}
-	return model.Folder{}, fsm.Errorf(fsm.Conflict, "no backup manager that may read the files of client %s is online", client.Name)
+
+	return model.Folder{}, fsm.Errorf(fsm.Conflict, "no backup manager that may read the files of client %s is online",
+		client.Name)
 }
 
 // folderOn lists the folder in the query parameter path.
@@ -64,12 +76,18 @@ func folderOn(c *rest.Call, n *grid.Node) (model.Folder, error) {
 	case strings.ContainsRune(given, 0) || len(given) > MaxPath:
 		return model.Folder{}, rest.Invalid("path", "must have at most %d bytes and no zero byte", MaxPath)
 	case !n.Up():
-		return model.Folder{}, fsm.Errorf(fsm.Conflict, "node %s is %s; its folders can be listed when its agent runs again", n.Name, n.Status)
+		return model.Folder{}, fsm.Errorf(fsm.Conflict,
+			"node %s is %s; its folders can be listed when its agent runs again",
+			n.Name, n.Status)
 	case n.Understands < folder.Since:
-		return model.Folder{}, fsm.Errorf(fsm.Conflict, "the agent on %s runs version %s, which can't list folders yet: upgrade it", n.Name, n.Version)
+		return model.Folder{}, fsm.Errorf(fsm.Conflict,
+			"the agent on %s runs version %s, which can't list folders yet: upgrade it",
+			n.Name, n.Version)
 	}
+
 	ctx, cancel := context.WithTimeout(c.Context(), FolderTimeout)
 	defer cancel()
+
 	l, err := c.Cluster.ListFolder(ctx, n.ID, at)
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
@@ -79,11 +97,19 @@ func folderOn(c *rest.Call, n *grid.Node) (model.Folder, error) {
 	case l.Missing:
 		return model.Folder{}, fsm.Errorf(fsm.NotFound, "%s does not exist on %s", at, n.Name)
 	}
-	out := model.Folder{Node: n.Name, FolderEntry: model.ShowFolderEntry(l.Self, at), Items: make([]model.FolderEntry, len(l.Entries)), Total: l.Total}
+
+	out := model.Folder{
+		Node:        n.Name,
+		FolderEntry: model.ShowFolderEntry(l.Self, at),
+		Items:       make([]model.FolderEntry, len(l.Entries)),
+		Total:       l.Total,
+	}
+
 	out.Name = path.Base(at)
 	for i, e := range l.Entries {
 		out.Items[i] = model.ShowFolderEntry(e, path.Join(at, e.Name))
 	}
+
 	return out, nil
 }
 
@@ -91,9 +117,13 @@ func folderOn(c *rest.Call, n *grid.Node) (model.Folder, error) {
 func noFolder(c *rest.Call, n *grid.Node) error {
 	for m := range c.View.Nodes.By("role", grid.RoleManager) {
 		if m.Understands < folder.Since {
-			return fsm.Errorf(problem.GatewayTimeout, "node %s did not answer within %v; it may be connected to manager %s, whose version %s can't list folders yet: upgrade it",
+			return fsm.Errorf(problem.GatewayTimeout,
+				"node %s did not answer within %v; it may be connected to manager %s, "+
+					"whose version %s can't list folders yet: upgrade it",
 				n.Name, FolderTimeout, m.Name, m.Version)
 		}
 	}
-	return fsm.Errorf(problem.GatewayTimeout, "node %s did not answer within %v; check whether its agent runs", n.Name, FolderTimeout)
+
+	return fsm.Errorf(problem.GatewayTimeout, "node %s did not answer within %v; check whether its agent runs",
+		n.Name, FolderTimeout)
 }

@@ -30,6 +30,7 @@ func (in *ConductInput) change(c *rest.Call) (out fsm.TaskOptionsChange, err err
 	if out.Secrets, err = backupapi.SealSecrets(c, in.Secrets); err != nil {
 		return out, err
 	}
+
 	out.Labels = in.Labels
 	out.Priority = in.Priority
 	out.Pre = in.Pre
@@ -43,6 +44,7 @@ func (in *ConductInput) change(c *rest.Call) (out fsm.TaskOptionsChange, err err
 	if out.MaxAge, err = span("max_age", in.MaxAge); err != nil {
 		return out, err
 	}
+
 	if in.Retry != nil {
 		var pause time.Duration
 		if pause, err = rest.ParseDuration("retry.pause", in.Retry.Pause, 0); err != nil {
@@ -50,6 +52,7 @@ func (in *ConductInput) change(c *rest.Call) (out fsm.TaskOptionsChange, err err
 		}
 		out.Retry = &fsm.Retry{Attempts: in.Retry.Attempts, Pause: pause}
 	}
+
 	if in.Bandwidth != nil {
 		limits := []fsm.Bandwidth{}
 		for _, b := range *in.Bandwidth {
@@ -58,8 +61,10 @@ func (in *ConductInput) change(c *rest.Call) (out fsm.TaskOptionsChange, err err
 			}
 			limits = append(limits, fsm.Bandwidth(b))
 		}
+
 		out.Bandwidth = &limits
 	}
+
 	return out, nil
 }
 

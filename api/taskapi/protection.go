@@ -20,6 +20,7 @@ func ListProtection(a *rest.API, r rest.Route) {
 	for _, p := range protection.Listing(protection.Input{}, nil).Params() {
 		r = r.With(rest.Param(p))
 	}
+
 	rest.Handle(func(c *rest.Call) (ProtectionList, error) {
 		in, err := protectionInput(c.API, c.View)
 		if err != nil {
@@ -28,30 +29,48 @@ func ListProtection(a *rest.API, r rest.Route) {
 		if c.MayBeBarred() {
 			in.Sees = c.Sees
 		}
+
 		all := protection.Of(in)
 		by := make(map[string]*protection.Client, len(all))
 		for i := range all {
 			by[all[i].Client.ID] = &all[i]
 		}
+
 		q, err := protection.Listing(in, by).Read(c.View, c.Query, rest.Unhidden[catalog.Client](c))
 		if err != nil {
 			return ProtectionList{}, err
 		}
+
 		rows, total, next := q.Page()
-		out := ProtectionList{List: rest.List[protection.ClientProtection]{Items: make([]protection.ClientProtection, 0, len(rows)), Total: total, Next: next}, Clients: len(all), ByStatus: make(map[string]int)}
+		out := ProtectionList{
+			List: rest.List[protection.ClientProtection]{
+				Items: make([]protection.ClientProtection, 0, len(rows)),
+				Total: total,
+				Next:  next,
+			},
+			Clients:  len(all),
+			ByStatus: make(map[string]int),
+		}
+
 		for status, n := range protection.Count(all) {
 			out.ByStatus[string(status)] = n
 		}
+
 		for _, row := range rows {
 			out.Items = append(out.Items, by[row.ID].Show(in))
 		}
+
 		return out, nil
 	})(a, r)
 }
 
 func protectionInput(a *rest.API, v *fsm.View) (protection.Input, error) {
 	last, err := a.Metrics.Results.Read()
-	return protection.Input{View: v, Now: a.Now(), Last: last}, err
+	return protection.Input{
+		View: v,
+		Now:  a.Now(),
+		Last: last,
+	}, err
 }
 
 // Protection returns the protection of all clients, for the daily report.
@@ -60,6 +79,7 @@ func Protection(a *rest.API, v *fsm.View) (notify.Protection, error) {
 	if err != nil {
 		return notify.Protection{}, err
 	}
+
 	all := protection.Of(in)
 	out := notify.Protection{Clients: len(all)}
 	for _, s := range protection.Statuses() {
@@ -69,5 +89,6 @@ func Protection(a *rest.API, v *fsm.View) (notify.Protection, error) {
 			}
 		}
 	}
+
 	return out, nil
 }

@@ -86,15 +86,30 @@ func scheduleMeta(s *catalog.Schedule) *fsm.Meta            { return &s.Meta }
 func scheduleID(s *catalog.Schedule) string                 { return s.ID }
 
 func showSchedule(a *rest.API, v *fsm.View, s *catalog.Schedule) Schedule {
-	out := Schedule{Meta: rest.MetaOf(&s.Meta), Name: s.Name, Cron: s.Cron, Zone: s.Zone, Missed: string(s.Missed),
-		Enabled: s.Enabled, Tasks: v.Tasks.Count("schedule", s.ID) + len(startedThere(v, s)), NextAt: timetable.Next(s, a.Now()),
-		Origin: rest.OriginOf(v, s.ID), Calendar: []Rule{}, Window: model.Span(s.Window), Jitter: model.Span(s.Jitter), Paused: s.PausedAt(fsm.At(a.Now()))}
+	out := Schedule{
+		Meta:     rest.MetaOf(&s.Meta),
+		Name:     s.Name,
+		Cron:     s.Cron,
+		Zone:     s.Zone,
+		Missed:   string(s.Missed),
+		Enabled:  s.Enabled,
+		Tasks:    v.Tasks.Count("schedule", s.ID) + len(startedThere(v, s)),
+		NextAt:   timetable.Next(s, a.Now()),
+		Origin:   rest.OriginOf(v, s.ID),
+		Calendar: []Rule{},
+		Window:   model.Span(s.Window),
+		Jitter:   model.Span(s.Jitter),
+		Paused:   s.PausedAt(fsm.At(a.Now())),
+	}
+
 	for _, r := range s.Calendar {
 		out.Calendar = append(out.Calendar, Rule(r))
 	}
+
 	if out.Paused {
 		out.PausedUntil = model.Moment(s.PausedUntil)
 	}
+
 	return out
 }
 
@@ -105,22 +120,32 @@ func startedThere(v *fsm.View, s *catalog.Schedule) []*sesamstate.RemoteObject {
 	if !ok {
 		return nil
 	}
-	return slices.DeleteFunc(sesamsync.RemoteObjectsOf(v.Tables, there.Server, fsm.ServerTask), func(task *sesamstate.RemoteObject) bool { return !slices.Contains(task.Schedules, there.Name) })
+
+	return slices.DeleteFunc(
+		sesamsync.RemoteObjectsOf(v.Tables, there.Server, fsm.ServerTask),
+		func(task *sesamstate.RemoteObject) bool { return !slices.Contains(task.Schedules, there.Name) },
+	)
 }
 
 // ScheduleNoun defines schedules.
 func ScheduleNoun() rest.Noun[catalog.Schedule, Schedule] {
 	return rest.Noun[catalog.Schedule, Schedule]{
-		Name: "schedules", Right: access.DataRead, OperationID: "listSchedules", Summary: "List schedules", Streams: true,
-		Table:   scheduleTable,
-		Meta:    scheduleMeta,
-		Show:    showSchedule,
-		Foreign: foreign.All(fsm.ServerSchedule, foreign.Schedule),
-		Redact:  veilSchedule,
-		Sort:    "name",
+		Name:        "schedules",
+		Right:       access.DataRead,
+		OperationID: "listSchedules",
+		Summary:     "List schedules",
+		Streams:     true,
+		Table:       scheduleTable,
+		Meta:        scheduleMeta,
+		Show:        showSchedule,
+		Foreign:     foreign.All(fsm.ServerSchedule, foreign.Schedule),
+		Redact:      veilSchedule,
+		Sort:        "name",
 		Filters: []listing.Filter[catalog.Schedule]{
 			rest.ByOrigin(scheduleMeta),
-			listing.YesNo("enabled", "Only enabled or only disabled schedules", func(s *catalog.Schedule) bool { return s.Enabled }),
+			listing.YesNo("enabled", "Only enabled or only disabled schedules", func(s *catalog.Schedule) bool {
+				return s.Enabled
+			}),
 		},
 		Orders: []listing.Order[catalog.Schedule]{
 			listing.ByName("name", func(s *catalog.Schedule) string { return s.Name }),
@@ -131,12 +156,18 @@ func ScheduleNoun() rest.Noun[catalog.Schedule, Schedule] {
 			listing.ByChange(scheduleMeta),
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/schedules", access.DataWrite, "createSchedule", "Create a schedule", rest.Create("/v1/schedules/", createSchedule)),
-			rest.Get("/v1/schedules/{schedule}", access.DataRead, "getSchedule", "Get a schedule", rest.Handle(getSchedule)),
-			rest.Patch("/v1/schedules/{schedule}", access.DataWrite, "updateSchedule", "Update a schedule", rest.HandleJSON(updateSchedule)),
-			rest.Delete("/v1/schedules/{schedule}", access.DataWrite, "removeSchedule", "Delete an unused schedule", rest.NoContent(removeSchedule)),
-			rest.Get("/v1/schedules/{schedule}/next", access.DataRead, "nextSlots", "List the next run times of a schedule", rest.Handle(nextSlots), slotCount()...),
-			rest.Post("/v1/schedules/preview", access.DataRead, "previewSchedule", "Preview the run times of a new schedule", rest.HandleJSON(previewSchedule), slotCount()...),
+			rest.Post("/v1/schedules", access.DataWrite, "createSchedule", "Create a schedule",
+				rest.Create("/v1/schedules/", createSchedule)),
+			rest.Get("/v1/schedules/{schedule}", access.DataRead, "getSchedule", "Get a schedule",
+				rest.Handle(getSchedule)),
+			rest.Patch("/v1/schedules/{schedule}", access.DataWrite, "updateSchedule",
+				"Update a schedule", rest.HandleJSON(updateSchedule)),
+			rest.Delete("/v1/schedules/{schedule}", access.DataWrite, "removeSchedule",
+				"Delete an unused schedule", rest.NoContent(removeSchedule)),
+			rest.Get("/v1/schedules/{schedule}/next", access.DataRead, "nextSlots",
+				"List the next run times of a schedule", rest.Handle(nextSlots), slotCount()...),
+			rest.Post("/v1/schedules/preview", access.DataRead, "previewSchedule",
+				"Preview the run times of a new schedule", rest.HandleJSON(previewSchedule), slotCount()...),
 		},
 	}
 }
@@ -146,6 +177,7 @@ func veilSchedule(c *rest.Call, s *catalog.Schedule, shown *Schedule) {
 	for t := range c.View.Tasks.By("schedule", s.ID) {
 		shown.Tasks -= int(rest.BoolOrder(!c.Sees(t)))
 	}
+
 	for _, m := range startedThere(c.View, s) {
 		shown.Tasks -= int(rest.BoolOrder(!c.Sees(m)))
 	}
@@ -163,10 +195,12 @@ func getSchedule(c *rest.Call) (Schedule, error) {
 	if row := rest.SeenOnServer(c, "schedule", fsm.ServerSchedule, foreign.Schedule); row != nil {
 		return rest.ShowTo(c, row, showSchedule, veilSchedule), c.MustSee(c.View.GuardsOf(row))
 	}
+
 	s, err := rest.FindVisible(c, c.View.Schedules, "schedule")
 	if err != nil {
 		return Schedule{}, err
 	}
+
 	return rest.ShowTo(c, s, showSchedule, veilSchedule), nil
 }
 
@@ -179,19 +213,32 @@ func (in *ScheduleInput) command() (*catalogcmd.CreateSchedule, error) {
 			return nil, err
 		}
 	}
+
 	if err := timetable.CheckZone(in.Zone); err != nil {
 		return nil, err
 	}
+
 	window, err := rest.ParseDuration("window", in.Window, 0)
 	if err != nil {
 		return nil, err
 	}
+
 	jitter, err := rest.ParseDuration("jitter", in.Jitter, 0)
 	if err != nil {
 		return nil, err
 	}
-	return &catalogcmd.CreateSchedule{ID: pki.NewID(), Name: in.Name, Cron: in.Cron, Calendar: rulesOf(in.Calendar), Zone: in.Zone,
-		Window: window, Jitter: jitter, Missed: catalog.Missed(in.Missed), Disabled: in.Enabled != nil && !*in.Enabled}, nil
+
+	return &catalogcmd.CreateSchedule{
+		ID:       pki.NewID(),
+		Name:     in.Name,
+		Cron:     in.Cron,
+		Calendar: rulesOf(in.Calendar),
+		Zone:     in.Zone,
+		Window:   window,
+		Jitter:   jitter,
+		Missed:   catalog.Missed(in.Missed),
+		Disabled: in.Enabled != nil && !*in.Enabled,
+	}, nil
 }
 
 func createSchedule(c *rest.Call, in *ScheduleInput) (Schedule, error) {
@@ -204,8 +251,15 @@ func createSchedule(c *rest.Call, in *ScheduleInput) (Schedule, error) {
 
 // command returns the command that changes the schedule.
 func (in *ScheduleChange) command() (*catalogcmd.UpdateSchedule, error) {
-	cmd := &catalogcmd.UpdateSchedule{Name: in.Name, Cron: in.Cron, Zone: in.Zone, Missed: rest.Cast[catalog.Missed](in.Missed),
-		Enabled: in.Enabled, Paused: in.Paused}
+	cmd := &catalogcmd.UpdateSchedule{
+		Name:    in.Name,
+		Cron:    in.Cron,
+		Zone:    in.Zone,
+		Missed:  rest.Cast[catalog.Missed](in.Missed),
+		Enabled: in.Enabled,
+		Paused:  in.Paused,
+	}
+
 	if in.Cron != nil && *in.Cron != "" {
 		expression, err := timetable.ReadCron(*in.Cron)
 		if err != nil {
@@ -213,15 +267,18 @@ func (in *ScheduleChange) command() (*catalogcmd.UpdateSchedule, error) {
 		}
 		cmd.Cron = &expression
 	}
+
 	if in.Zone != nil {
 		if err := timetable.CheckZone(*in.Zone); err != nil {
 			return nil, err
 		}
 	}
+
 	if in.Calendar != nil {
 		rules := rulesOf(*in.Calendar)
 		cmd.Calendar = &rules
 	}
+
 	if in.PausedUntil != nil {
 		if in.Paused == nil || !*in.Paused {
 			return nil, rest.Invalid("paused_until", "requires paused: true")
@@ -229,10 +286,12 @@ func (in *ScheduleChange) command() (*catalogcmd.UpdateSchedule, error) {
 		until := fsm.At(*in.PausedUntil)
 		cmd.PausedUntil = &until
 	}
+
 	var err error
 	if cmd.Window, err = span("window", in.Window); err != nil {
 		return nil, err
 	}
+
 	cmd.Jitter, err = span("jitter", in.Jitter)
 	return cmd, err
 }
@@ -254,6 +313,7 @@ func updateSchedule(c *rest.Call, in *ScheduleChange) (Schedule, error) {
 	if cmd.ID, cmd.IfIndex, err = rest.ChangeTarget(c, c.View.Schedules, "schedule", scheduleID); err != nil {
 		return Schedule{}, err
 	}
+
 	return scheduleMade(c, cmd)
 }
 
@@ -262,6 +322,7 @@ func removeSchedule(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = c.Apply(&catalogcmd.RemoveSchedule{ID: id, IfIndex: index})
 	return err
 }

@@ -35,7 +35,11 @@ const (
 
 // slotCount returns the parameters of lists of slots.
 func slotCount() []rest.Param {
-	return []rest.Param{{Name: "count", Kind: "integer", Summary: "Number of run times, 1 to 100; default: 10"}}
+	return []rest.Param{{
+		Name:    "count",
+		Kind:    "integer",
+		Summary: "Number of run times, 1 to 100; default: 10",
+	}}
 }
 
 // nextSlots returns the next slots of a schedule.
@@ -53,14 +57,17 @@ func previewSchedule(c *rest.Call, in *ScheduleInput) (Slots, error) {
 	if in.Name == "" {
 		in.Name = "preview"
 	}
+
 	cmd, err := in.command()
 	if err != nil {
 		return Slots{}, err
 	}
+
 	s, err := cmd.Preview(c.View.Version())
 	if err != nil {
 		return Slots{}, err
 	}
+
 	return slots(c, s)
 }
 
@@ -74,24 +81,35 @@ func slots(c *rest.Call, s *catalog.Schedule) (Slots, error) {
 			return Slots{}, rest.Invalid("count", "%q is not a number from 1 to %d", text, mostSlots)
 		}
 	}
+
 	slots, err := s.Slots()
 	if err != nil {
-		return Slots{}, fsm.Errorf(fsm.Conflict, "this manager can't read the times or the time zone of schedule %s", s.Name)
+		return Slots{}, fsm.Errorf(fsm.Conflict, "this manager can't read the times or the time zone of schedule %s",
+			s.Name)
 	}
+
 	out := Slots{Zone: s.Zone, Items: []Slot{}}
 	others := others(c, s)
 	for at := slots.Next(c.Now()); !at.IsZero() && len(out.Items) < count; at = slots.Next(at) {
-		slot := Slot{At: at.UTC(), Local: at.In(slots.Zone()), Tasks: []string{}}
+		slot := Slot{
+			At:    at.UTC(),
+			Local: at.In(slots.Zone()),
+			Tasks: []string{},
+		}
+
 		for _, o := range others {
 			next := o.slots.Next(at.Truncate(time.Minute).Add(-1))
 			if next.IsZero() || !next.Before(at.Truncate(time.Minute).Add(time.Minute)) {
 				continue
 			}
+
 			slot.Others += len(o.tasks)
 			slot.Tasks = append(slot.Tasks, o.tasks[:min(len(o.tasks), mostNamed-len(slot.Tasks))]...)
 		}
+
 		out.Items = append(out.Items, slot)
 	}
+
 	out.Total = len(out.Items)
 	return out, nil
 }
@@ -107,20 +125,24 @@ func others(c *rest.Call, not *catalog.Schedule) (all []other) {
 		if s.ID == not.ID || !s.Enabled || s.PausedAt(fsm.At(c.Now())) && s.PausedUntil == 0 {
 			continue
 		}
+
 		slots, err := s.Slots()
 		if err != nil || !slots.Shared() {
 			continue
 		}
+
 		var tasks []string
 		for t := range c.View.Tasks.By("schedule", s.ID) {
 			if t.Enabled && c.Sees(t) {
 				tasks = append(tasks, t.Name)
 			}
 		}
+
 		if len(tasks) > 0 {
 			slices.Sort(tasks)
 			all = append(all, other{slots, tasks})
 		}
 	}
+
 	return all
 }

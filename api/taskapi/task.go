@@ -62,29 +62,49 @@ func taskMeta(t *catalog.Task) *fsm.Meta            { return &t.Meta }
 func taskID(t *catalog.Task) string                 { return t.ID }
 
 func showTask(_ *rest.API, v *fsm.View, t *catalog.Task) Task {
-	task := Task{Meta: rest.MetaOf(&t.Meta), Name: t.Name, Client: naming.Client(v, t.Client), Source: model.Source(t.Source),
-		Level: string(t.Level), Retention: model.Retention(t.Retention), Enabled: t.Enabled, Nodes: naming.NodesOf(v, t),
-		Conduct: model.ShowConduct(&t.TaskOptions), Origin: rest.OriginOf(v, t.ID)}
+	task := Task{
+		Meta:      rest.MetaOf(&t.Meta),
+		Name:      t.Name,
+		Client:    naming.Client(v, t.Client),
+		Source:    model.Source(t.Source),
+		Level:     string(t.Level),
+		Retention: model.Retention(t.Retention),
+		Enabled:   t.Enabled,
+		Nodes:     naming.NodesOf(v, t),
+		Conduct:   model.ShowConduct(&t.TaskOptions),
+		Origin:    rest.OriginOf(v, t.ID),
+	}
 	if t.Schedule != "" {
 		task.Schedule = rest.NullIfEmpty(naming.Schedule(v, t.Schedule))
 	}
+
 	return task
 }
 
 // TaskNoun defines tasks.
 func TaskNoun() rest.Noun[catalog.Task, Task] {
 	return rest.Noun[catalog.Task, Task]{
-		Name: "tasks", Right: access.DataRead, OperationID: "listTasks", Summary: "List tasks", Streams: true,
-		Table:   taskTable,
-		Meta:    taskMeta,
-		Show:    showTask,
-		Sort:    "name",
-		Foreign: foreign.All(fsm.ServerTask, foreign.Task),
+		Name:        "tasks",
+		Right:       access.DataRead,
+		OperationID: "listTasks",
+		Summary:     "List tasks",
+		Streams:     true,
+		Table:       taskTable,
+		Meta:        taskMeta,
+		Show:        showTask,
+		Sort:        "name",
+		Foreign:     foreign.All(fsm.ServerTask, foreign.Task),
 		Filters: []listing.Filter[catalog.Task]{
 			rest.ByOrigin(taskMeta),
-			listing.YesNo("enabled", "Only enabled or only disabled tasks", func(t *catalog.Task) bool { return t.Enabled }),
+			listing.YesNo("enabled", "Only enabled or only disabled tasks", func(t *catalog.Task) bool {
+				return t.Enabled
+			}),
 			rest.ByClient("client", func(t *catalog.Task, key string) bool { return t.Client == key }),
-			{Name: "schedule", Summary: "Id or name of the schedule", Index: "schedule", Named: true,
+			{
+				Name:    "schedule",
+				Summary: "Id or name of the schedule",
+				Index:   "schedule",
+				Named:   true,
 				Key: func(v *fsm.View, value string) (string, error) {
 					if s, ok := v.Schedules.Find(value); ok {
 						return s.ID, nil
@@ -92,17 +112,21 @@ func TaskNoun() rest.Noun[catalog.Task, Task] {
 					if foreign.Has(v, fsm.ServerSchedule, value) {
 						return value, nil
 					}
+
 					return "", rest.Invalid("schedule", "no schedule %q", value)
 				},
 				HasIn: func(v *fsm.View, t *catalog.Task, key string) bool {
 					m, ok := v.RemoteObjects.Get(t.ID)
 					return t.Schedule == key || ok && slices.Contains(m.Schedules, key)
-				}},
+				},
+			},
 		},
 		Orders: []listing.Order[catalog.Task]{
 			listing.ByLabel("name", func(t *catalog.Task) string { return t.Name }),
 			listing.ByText("client", func(v *fsm.View, t *catalog.Task) string { return naming.Client(v, t.Client) }),
-			listing.ByText("schedule", func(v *fsm.View, t *catalog.Task) string { return naming.Schedule(v, t.Schedule) }),
+			listing.ByText("schedule", func(v *fsm.View, t *catalog.Task) string {
+				return naming.Schedule(v, t.Schedule)
+			}),
 			listing.ByName("level", func(t *catalog.Task) string { return string(t.Level) }),
 			listing.ByNumber("priority", func(t *catalog.Task) int64 { return int64(t.Priority) }),
 			listing.ByNumber("enabled", func(t *catalog.Task) int64 { return rest.BoolOrder(t.Enabled) }),
@@ -114,11 +138,15 @@ func TaskNoun() rest.Noun[catalog.Task, Task] {
 			return func(t *catalog.Task) bool { return clients[t.Client] }
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/tasks", access.DataWrite, "createTask", "Create a task", rest.Create("/v1/tasks/", createTask)),
+			rest.Post("/v1/tasks", access.DataWrite, "createTask", "Create a task",
+				rest.Create("/v1/tasks/", createTask)),
 			rest.Get("/v1/tasks/{task}", access.DataRead, "getTask", "Get a task", rest.Handle(getTask)),
-			rest.Patch("/v1/tasks/{task}", access.DataWrite, "updateTask", "Update a task", rest.HandleJSON(updateTask)).Approvable(),
-			rest.Delete("/v1/tasks/{task}", access.DataWrite, "removeTask", "Delete a task and keep its backups", rest.NoContent(removeTask)),
-			rest.Post("/v1/tasks/{task}/retention/preview", access.DataRead, "previewRetention", "Preview which backups a retention policy keeps", rest.HandleOptionalJSON(previewRetention)),
+			rest.Patch("/v1/tasks/{task}", access.DataWrite, "updateTask", "Update a task",
+				rest.HandleJSON(updateTask)).Approvable(),
+			rest.Delete("/v1/tasks/{task}", access.DataWrite, "removeTask",
+				"Delete a task and keep its backups", rest.NoContent(removeTask)),
+			rest.Post("/v1/tasks/{task}/retention/preview", access.DataRead, "previewRetention",
+				"Preview which backups a retention policy keeps", rest.HandleOptionalJSON(previewRetention)),
 		},
 	}
 }
@@ -135,10 +163,12 @@ func getTask(c *rest.Call) (Task, error) {
 	if row := rest.SeenOnServer(c, "task", fsm.ServerTask, foreign.Task); row != nil {
 		return showTask(c.API, c.View, row), c.MustSee(c.View.GuardsOf(row))
 	}
+
 	t, err := rest.FindVisible(c, c.View.Tasks, "task")
 	if err != nil {
 		return Task{}, err
 	}
+
 	return showTask(c.API, c.View, t), nil
 }
 
@@ -146,30 +176,53 @@ func createTask(c *rest.Call, in *TaskInput) (Task, error) {
 	if err := in.Source.Check(); err != nil {
 		return Task{}, err
 	}
+
 	conduct, err := in.conduct(c)
 	if err != nil {
 		return Task{}, err
 	}
-	return taskMade(c, &catalogcmd.CreateTask{ID: pki.NewID(), Name: in.Name, Client: in.Client, Source: fsm.Source(in.Source),
-		Level: fsm.Level(in.Level), Retention: fsm.Retention(in.Retention), Schedule: in.Schedule,
-		Disabled: in.Enabled != nil && !*in.Enabled, Nodes: in.Nodes, TaskOptions: conduct})
+
+	return taskMade(c, &catalogcmd.CreateTask{
+		ID:          pki.NewID(),
+		Name:        in.Name,
+		Client:      in.Client,
+		Source:      fsm.Source(in.Source),
+		Level:       fsm.Level(in.Level),
+		Retention:   fsm.Retention(in.Retention),
+		Schedule:    in.Schedule,
+		Disabled:    in.Enabled != nil && !*in.Enabled,
+		Nodes:       in.Nodes,
+		TaskOptions: conduct,
+	})
 }
 
 func updateTask(c *rest.Call, in *TaskChange) (Task, error) {
 	if err := in.Source.Check(); err != nil {
 		return Task{}, err
 	}
+
 	change, err := in.change(c)
 	if err != nil {
 		return Task{}, err
 	}
+
 	id, index, err := rest.ChangeTarget(c, c.View.Tasks, "task", taskID)
 	if err != nil {
 		return Task{}, err
 	}
-	return taskMade(c, &catalogcmd.UpdateTask{ID: id, IfIndex: index, Name: in.Name, Source: (*fsm.Source)(in.Source),
-		Level: rest.Cast[fsm.Level](in.Level), Retention: (*fsm.Retention)(in.Retention), Schedule: in.Schedule,
-		Enabled: in.Enabled, Nodes: in.Nodes, TaskOptionsChange: change})
+
+	return taskMade(c, &catalogcmd.UpdateTask{
+		ID:                id,
+		IfIndex:           index,
+		Name:              in.Name,
+		Source:            (*fsm.Source)(in.Source),
+		Level:             rest.Cast[fsm.Level](in.Level),
+		Retention:         (*fsm.Retention)(in.Retention),
+		Schedule:          in.Schedule,
+		Enabled:           in.Enabled,
+		Nodes:             in.Nodes,
+		TaskOptionsChange: change,
+	})
 }
 
 func removeTask(c *rest.Call) error {
@@ -177,6 +230,7 @@ func removeTask(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = c.Apply(&catalogcmd.RemoveTask{ID: id, IfIndex: index})
 	return err
 }
@@ -210,6 +264,7 @@ func previewRetention(c *rest.Call, in *RetentionInput) (RetentionPreview, error
 	if err != nil {
 		return RetentionPreview{}, err
 	}
+
 	r := t.Retention
 	if in.Retention != nil {
 		r = fsm.Retention(*in.Retention)
@@ -217,20 +272,34 @@ func previewRetention(c *rest.Call, in *RetentionInput) (RetentionPreview, error
 	if err := r.Check(); err != nil {
 		return RetentionPreview{}, err
 	}
+
 	name := c.View.Zone(t)
 	zone, err := calendar.ZoneNamed(name)
 	if err != nil {
 		return RetentionPreview{}, rest.Invalid("schedule", "this manager does not know its time zone %q", name)
 	}
-	out := RetentionPreview{Retention: model.Retention(r), Zone: name, Items: []KeptBackup{}}
+
+	out := RetentionPreview{
+		Retention: model.Retention(r),
+		Zone:      name,
+		Items:     []KeptBackup{},
+	}
+
 	for _, k := range catalog.Keep(r, c.View.GoodBackups(t.ID), zone, fsm.At(c.Now())) {
-		out.Items = append(out.Items, KeptBackup{Backup: k.Backup.ID, StartedAt: k.Backup.StartedAt.Time(),
-			Bytes: k.Backup.Stats.Bytes, Keep: k.Keep, Reasons: model.List(k.Reasons)})
+		out.Items = append(out.Items, KeptBackup{
+			Backup:    k.Backup.ID,
+			StartedAt: k.Backup.StartedAt.Time(),
+			Bytes:     k.Backup.Stats.Bytes,
+			Keep:      k.Keep,
+			Reasons:   model.List(k.Reasons),
+		})
+
 		if k.Keep {
 			out.Kept++
 		} else {
 			out.Gone++
 		}
 	}
+
 	return out, nil
 }

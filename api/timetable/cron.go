@@ -17,6 +17,7 @@ func ReadCron(text string) (string, error) {
 	if strings.Contains(text, "TZ=") {
 		return "", problem.Invalid("cron", "%q contains a time zone; use the field zone for it", text)
 	}
+
 	expression := strings.TrimSpace(text)
 	if strings.HasPrefix(expression, "@") {
 		expression = strings.ToLower(expression)
@@ -24,21 +25,25 @@ func ReadCron(text string) (string, error) {
 	if expression == "@reboot" {
 		return "", problem.Invalid("cron", "@reboot is not supported; use a time such as @daily or 30 2 * * *")
 	}
+
 	if fields := strings.Fields(expression); len(fields) == 5 {
 		if weekdays := sundayIs0(fields[4]); weekdays != fields[4] {
 			fields[4] = weekdays
 			expression = strings.Join(fields, " ")
 		}
 	}
+
 	slots, err := cron.ParseStandard(expression)
 	if err != nil {
 		return "", problem.Invalid("cron", "%q cannot be read: %s; an example is 30 2 * * *",
 			text, explainCron(expression, err))
 	}
+
 	leapYear := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 	if slots.Next(leapYear).IsZero() {
 		return "", problem.Invalid("cron", "%q never runs: none of its months has such a day", text)
 	}
+
 	return expression, nil
 }
 
@@ -76,6 +81,7 @@ func sundayIs0(field string) string {
 		if isRange && last == 0 && first > 0 {
 			last = 7
 		}
+
 		step := 1
 		if stepped {
 			step, _ = strconv.Atoi(stepText)
@@ -83,14 +89,17 @@ func sundayIs0(field string) string {
 		if first < 0 || last != 7 || step < 1 {
 			continue
 		}
+
 		var all []string
 		for day := first; day <= last; day += step {
 			if text := strconv.Itoa(day % 7); !slices.Contains(all, text) {
 				all = append(all, text)
 			}
 		}
+
 		parts[i] = strings.Join(all, ",")
 	}
+
 	return strings.Join(parts, ",")
 }
 

@@ -7,19 +7,39 @@ import (
 
 func TestReadCron(t *testing.T) {
 	for text, want := range map[string]string{
-		"30 2 * * *": "30 2 * * *", " 30  2 * * MON-fri ": "30  2 * * MON-fri", "0 0 1 jan *": "0 0 1 jan *", "@Daily": "@daily", "@every 2h": "@every 2h",
-		"0 0 29 2 *": "0 0 29 2 *", "0 0 31 2 mon": "0 0 31 2 mon", "@midnight": "@midnight", "@annually": "@annually",
-		"0 0 * * 7": "0 0 * * 0", "0 0 * * 5-7": "0 0 * * 5,6,0", "0 0 * * fri-sun": "0 0 * * 5,6,0", "0 0 * * 1-7/2": "0 0 * * 1,3,5,0",
-		"0 0 * * 0-7": "0 0 * * 0,1,2,3,4,5,6", "0 0 * * 2,7": "0 0 * * 2,0", "0 0 2-6/2 * 3": "0 0 2-6/2 * 3",
+		"30 2 * * *":          "30 2 * * *",
+		" 30  2 * * MON-fri ": "30  2 * * MON-fri",
+		"0 0 1 jan *":         "0 0 1 jan *",
+		"@Daily":              "@daily",
+		"@every 2h":           "@every 2h",
+		"0 0 29 2 *":          "0 0 29 2 *",
+		"0 0 31 2 mon":        "0 0 31 2 mon",
+		"@midnight":           "@midnight",
+		"@annually":           "@annually",
+		"0 0 * * 7":           "0 0 * * 0",
+		"0 0 * * 5-7":         "0 0 * * 5,6,0",
+		"0 0 * * fri-sun":     "0 0 * * 5,6,0",
+		"0 0 * * 1-7/2":       "0 0 * * 1,3,5,0",
+		"0 0 * * 0-7":         "0 0 * * 0,1,2,3,4,5,6",
+		"0 0 * * 2,7":         "0 0 * * 2,0",
+		"0 0 2-6/2 * 3":       "0 0 2-6/2 * 3",
 	} {
 		got, err := ReadCron(text)
 		if err != nil || got != want {
 			t.Errorf("%q: %q, %v", text, got, err)
 		}
 	}
+
 	for text, says := range map[string]string{
-		"30 2 31 2 *": "never", "0 0 30 2 *": "never", "0 0 31 4,6,9,11 *": "never", "@reboot": "@daily", "0 0 * * 8": "cannot be read",
-		"30 2 * *": "cannot be read", "CRON_TZ=UTC 30 2 * * *": "zone", "": "cannot be read", "0 0 * * 1-8": "cannot be read",
+		"30 2 31 2 *":            "never",
+		"0 0 30 2 *":             "never",
+		"0 0 31 4,6,9,11 *":      "never",
+		"@reboot":                "@daily",
+		"0 0 * * 8":              "cannot be read",
+		"30 2 * *":               "cannot be read",
+		"CRON_TZ=UTC 30 2 * * *": "zone",
+		"":                       "cannot be read",
+		"0 0 * * 1-8":            "cannot be read",
 	} {
 		got, err := ReadCron(text)
 		if err == nil || !strings.Contains(err.Error(), says) {

@@ -19,6 +19,7 @@ func Slots(s *catalog.Schedule) func(now time.Time) *time.Time {
 	if err != nil || !s.Enabled || s.Zone == "" { // the zone is empty if a server does not report it
 		return func(time.Time) *time.Time { return nil }
 	}
+
 	return func(now time.Time) *time.Time {
 		if s.PausedAt(fsm.At(now)) {
 			if s.PausedUntil == 0 {
@@ -26,10 +27,12 @@ func Slots(s *catalog.Schedule) func(now time.Time) *time.Time {
 			}
 			now = (s.PausedUntil - 1).Time()
 		}
+
 		next := slots.Next(now)
 		if next.IsZero() {
 			return nil
 		}
+
 		return &next
 	}
 }
@@ -37,10 +40,12 @@ func Slots(s *catalog.Schedule) func(now time.Time) *time.Time {
 // CheckZone returns an error if a time zone is unknown, or differs between managers.
 func CheckZone(s string) error {
 	if s == "Local" {
-		return problem.Invalid("zone", "must be a named time zone such as Europe/Berlin, because managers may be in different ones")
+		return problem.Invalid("zone",
+			"must be a named time zone such as Europe/Berlin, because managers may be in different ones")
 	}
 	if _, err := calendar.ZoneNamed(s); err != nil {
 		return problem.Invalid("zone", "%q is not a known time zone; an example is Europe/Berlin", s)
 	}
+
 	return nil
 }

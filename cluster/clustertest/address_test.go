@@ -14,17 +14,21 @@ func (c *Cluster) move(members ...*Member) {
 	for _, m := range members {
 		m.Kill()
 	}
+
 	var known []fsm.Peer
 	for _, m := range c.Members {
 		known = append(known, fsm.Peer{ID: m.ID, Address: fmt.Sprintf("%s:%d", m.Host, memberPort)})
 	}
+
 	for _, m := range members {
 		m.known = known
 		m.Host = "10.0.9" + m.Host[len("10.0.0"):]
 	}
+
 	for _, m := range members {
 		m.Start()
 	}
+
 	c.Settle()
 	if err := c.Write(context.Background(), c.Any()); err != nil {
 		c.t.Error(err)

@@ -31,12 +31,14 @@ func (c *Cluster) Put(ctx context.Context, m *Member, name, value string) error 
 	_, err := m.Apply(ctx, "system:test", &clustercmd.PutSetting{Name: name, Value: []byte(value)})
 	c.writes.mu.Lock()
 	defer c.writes.mu.Unlock()
+
 	if err == nil {
 		if c.writes.acked == nil {
 			c.writes.acked = make(map[string]string)
 		}
 		c.writes.acked[name] = value
 	}
+
 	return err
 }
 
@@ -53,6 +55,7 @@ func (c *Cluster) Check() {
 	c.t.Helper()
 	c.Net.Lose(0)
 	c.Heal()
+
 	for _, m := range c.Members {
 		if !m.Up() && !m.gone() {
 			m.Fail(nil)
@@ -61,16 +64,20 @@ func (c *Cluster) Check() {
 			m.Start()
 		}
 	}
+
 	if len(c.Members) == 0 {
 		return
 	}
+
 	c.Await("agreement after the test", func() bool { return c.Leader() != nil })
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
+
 	if err := c.Write(ctx, c.Any()); err != nil {
 		c.t.Errorf("a write after the test: %v", err)
 		return
 	}
+
 	c.equal()
 	c.complete()
 	term, most := c.Leader().Status().Term, c.term+uint64(3*c.faults+2)
@@ -96,20 +103,25 @@ func (c *Cluster) equal() {
 			if i > 0 && v.Index != index {
 				return nil, false
 			}
+
 			index = v.Index
 			all[v.Digest()] = true
 		}
+
 		return all, true
 	}
+
 	var found map[string]bool
 	c.Await("one index everywhere", func() bool {
 		var same bool
 		found, same = digests()
 		return same
 	})
+
 	if len(found) != 1 {
 		c.t.Errorf("the states differ at the same index: %v", found)
 	}
+
 	for _, m := range c.Running() {
 		if ids := differing(m); len(ids) > 0 {
 			c.t.Errorf("%s considers the states of %v different", m.Name, ids)
@@ -124,6 +136,7 @@ func differing(m *Member) (ids []string) {
 			ids = append(ids, other.ID)
 		}
 	}
+
 	return ids
 }
 
@@ -139,6 +152,7 @@ func (c *Cluster) complete() {
 				lost++
 			}
 		}
+
 		if lost > 0 {
 			c.t.Errorf("%s has lost %d of %d acknowledged writes", m.Name, lost, len(c.writes.acked))
 		}

@@ -64,6 +64,7 @@ func Run(t *testing.T, n int, test func(t *testing.T, c *Cluster), options ...fu
 		for range n {
 			c.Add()
 		}
+
 		c.Settle()
 		c.term = c.Leader().Status().Term
 		test(t, c)
@@ -73,29 +74,44 @@ func Run(t *testing.T, n int, test func(t *testing.T, c *Cluster), options ...fu
 // New creates a cluster without members. Call it in a bubble.
 func New(t *testing.T, options ...func(*Cluster)) *Cluster {
 	t.Helper()
-	c := &Cluster{ID: pki.NewID(), Net: newNet(1), t: t, key: pki.NewSecret(), gossipKey: pki.NewSecret(),
-		secret: pki.NewSecret(), dir: t.TempDir(), LogLevel: hclog.Off, Understands: fsm.Version}
+	c := &Cluster{
+		ID:          pki.NewID(),
+		Net:         newNet(1),
+		t:           t,
+		key:         pki.NewSecret(),
+		gossipKey:   pki.NewSecret(),
+		secret:      pki.NewSecret(),
+		dir:         t.TempDir(),
+		LogLevel:    hclog.Off,
+		Understands: fsm.Version,
+	}
+
 	var err error
 	if c.ca, err = pki.NewCA(c.ID, time.Now()); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, o := range options {
 		o(c)
 	}
+
 	if c.LogTo == nil {
 		c.LogTo = t.Output()
 	}
+
 	t.Cleanup(func() {
 		for _, m := range c.Members {
 			m.Kill()
 		}
 		time.Sleep(time.Minute) // lets time-outs of libraries end their goroutines
 	})
+
 	t.Cleanup(func() {
 		if !t.Failed() && !c.skipCheck {
 			c.Check()
 		}
 	})
+
 	return c
 }
 
@@ -106,10 +122,12 @@ func (c *Cluster) Add() *Member {
 	if len(c.Members) > 1 {
 		c.admit(m.newNode(), m.cert)
 	}
+
 	m.Start()
 	if len(c.Members) == 1 {
 		c.begin(m)
 	}
+
 	return m
 }
 
@@ -118,16 +136,31 @@ func (c *Cluster) begin(m *Member) {
 	c.t.Helper()
 	ctx := context.Background()
 	first := clustercmd.InitCluster{
-		Cluster: c.ID, CACertificate: c.ca.CertPEM(), CAKey: pki.Seal(c.key, "setting/ca.key", c.ca.KeyPEM()),
-		Admin:   accesscmd.CreateUser{ID: pki.NewID(), Name: "admin", Groups: []string{"Superusers"}, Password: "none"},
-		Manager: m.newNode(), Certificate: m.cert,
+		Cluster:       c.ID,
+		CACertificate: c.ca.CertPEM(),
+		CAKey:         pki.Seal(c.key, "setting/ca.key", c.ca.KeyPEM()),
+		Admin: accesscmd.CreateUser{
+			ID:       pki.NewID(),
+			Name:     "admin",
+			Groups:   []string{"Superusers"},
+			Password: "none",
+		},
+		Manager:     m.newNode(),
+		Certificate: m.cert,
 	}
 	if err := m.Bootstrap(ctx, first); err != nil {
 		c.t.Fatalf("bootstrap: %v", err)
 	}
+
 	hash := sha256.Sum256(c.secret[:])
-	_, err := m.Apply(ctx, "system:test", &tokencmd.CreateToken{ID: joinTokenID, Kind: access.JoinToken, Hash: hash[:], Roles: []string{grid.RoleManager, grid.RoleBackupManager, grid.RoleStorage, grid.RoleSesam},
-		Uses: access.MaxJoinUses, TTL: access.MaxJoinTTL})
+	_, err := m.Apply(ctx, "system:test", &tokencmd.CreateToken{
+		ID:    joinTokenID,
+		Kind:  access.JoinToken,
+		Hash:  hash[:],
+		Roles: []string{grid.RoleManager, grid.RoleBackupManager, grid.RoleStorage, grid.RoleSesam},
+		Uses:  access.MaxJoinUses,
+		TTL:   access.MaxJoinTTL,
+	})
 	if err != nil {
 		c.t.Fatalf("join token: %v", err)
 	}
@@ -137,8 +170,13 @@ func (c *Cluster) begin(m *Member) {
 func (c *Cluster) admit(n grid.NewNode, cert grid.Certificate) {
 	c.t.Helper()
 	hash := sha256.Sum256(c.secret[:])
-	_, err := c.Any().Apply(context.Background(), "system:join", &gridcmd.JoinNode{Token: joinTokenID, Secret: hash[:], Key: cert.Key,
-		Node: n, Certificate: cert})
+	_, err := c.Any().Apply(context.Background(), "system:join", &gridcmd.JoinNode{
+		Token:       joinTokenID,
+		Secret:      hash[:],
+		Key:         cert.Key,
+		Node:        n,
+		Certificate: cert,
+	})
 	if err != nil {
 		c.t.Fatalf("admit %s: %v", n.Name, err)
 	}
@@ -150,7 +188,14 @@ func (c *Cluster) AddNode(name, role string) string {
 	c.t.Helper()
 	id := pki.NewID()
 	_, cert := c.certify(pki.Agent, id, role)
-	c.admit(grid.NewNode{ID: id, Name: name, Roles: []string{role}, Version: "test", Understands: fsm.Version}, cert)
+	c.admit(grid.NewNode{
+		ID:          id,
+		Name:        name,
+		Roles:       []string{role},
+		Version:     "test",
+		Understands: fsm.Version,
+	}, cert)
+
 	return id
 }
 
@@ -164,6 +209,7 @@ func (c *Cluster) Any() *Member {
 			return m
 		}
 	}
+
 	c.t.Fatal("no member is running")
 	return nil
 }
@@ -176,6 +222,7 @@ func (c *Cluster) Running() []*Member {
 			up = append(up, m)
 		}
 	}
+
 	return up
 }
 
@@ -189,6 +236,7 @@ func (c *Cluster) Leader() *Member {
 			leader, term = m, s.Term
 		}
 	}
+
 	return leader
 }
 
@@ -200,6 +248,7 @@ func (c *Cluster) Follower() *Member {
 			return m
 		}
 	}
+
 	c.t.Fatal("no follower is running")
 	return nil
 }
@@ -226,22 +275,26 @@ func (c *Cluster) Settle() {
 		if leader == nil {
 			return false
 		}
+
 		voters, s := 0, leader.Status()
 		for _, m := range s.Members {
 			if m.Voter {
 				voters++
 			}
 		}
+
 		up := c.Running()
 		if voters < len(c.Members)-(len(c.Members)+1)%2 && len(up) == len(c.Members) {
 			return false
 		}
+
 		for _, m := range up {
 			own := m.Status()
 			if own.AppliedIndex != s.AppliedIndex || own.LastIndex != s.LastIndex || own.Leader != leader.ID {
 				return false
 			}
 		}
+
 		return s.CommitIndex == s.LastIndex
 	})
 }
@@ -250,8 +303,10 @@ func (c *Cluster) describe() string {
 	text := ""
 	for _, m := range c.Running() {
 		s := m.Status()
-		text += fmt.Sprintf("\n  %s: term %d, leader %q, index %d, members %+v", m.Name, s.Term, s.LeaderName, s.AppliedIndex, s.Members)
+		text += fmt.Sprintf("\n  %s: term %d, leader %q, index %d, members %+v",
+			m.Name, s.Term, s.LeaderName, s.AppliedIndex, s.Members)
 	}
+
 	return text
 }
 
@@ -262,6 +317,7 @@ func (c *Cluster) Partition(side ...*Member) {
 	for _, m := range side {
 		in[m] = true
 	}
+
 	for _, a := range c.Members {
 		for _, b := range c.Members {
 			if in[a] != in[b] {

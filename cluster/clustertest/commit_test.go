@@ -19,6 +19,7 @@ func TestFollowerSeesWritesAtOnce(t *testing.T) {
 			time.Sleep(time.Second)
 			follower := c.Follower()
 			began := time.Now()
+
 			if err := c.Put(context.Background(), follower, fmt.Sprint("at-once.", i), "x"); err != nil {
 				t.Fatal(err)
 			}
@@ -28,6 +29,7 @@ func TestFollowerSeesWritesAtOnce(t *testing.T) {
 			if err := c.Put(context.Background(), c.Leader(), fmt.Sprint("elsewhere.", i), "x"); err != nil {
 				t.Fatal(err)
 			}
+
 			began = time.Now()
 			if _, err := follower.View(context.Background(), fsm.Linearizable()); err != nil {
 				t.Fatal(err)

@@ -44,6 +44,7 @@ func writeMany(t *testing.T, c *Cluster) {
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
+
 	time.Sleep(3 * time.Second)
 }
 
@@ -58,12 +59,14 @@ func TestKillDuringSnapshotInstallation(t *testing.T) {
 		if err != nil || len(all) == 0 {
 			t.Fatalf("%d snapshots, %v", len(all), err)
 		}
+
 		newest := slices.MaxFunc(all, func(a, b string) int { // the names end with the time
 			return strings.Compare(a[strings.LastIndex(a, "-"):], b[strings.LastIndex(b, "-"):])
 		})
 		if err := os.CopyFS(filepath.Join(late.dir, "snapshots", filepath.Base(newest)), os.DirFS(newest)); err != nil {
 			t.Fatal(err)
 		}
+
 		c.Leader().Restart() // so that another term begins
 		c.Await("a leader", func() bool { return c.Leader() != nil })
 		late.Start()
@@ -84,11 +87,13 @@ func TestRestartAfterRestore(t *testing.T) {
 		if err := c.Leader().RestoreSnapshot(ctx, bytes.NewReader(data)); err != nil {
 			t.Fatal(err)
 		}
+
 		c.Settle()
 		for _, m := range c.Members {
 			m.Restart()
 			c.Settle()
 		}
+
 		late := c.Follower()
 		late.Kill()
 		writeMany(t, c)
@@ -102,6 +107,7 @@ func TestFullDiskDuringReplacement(t *testing.T) {
 	eachLog(t, func(t *testing.T, c *Cluster) {
 		old := c.Leader()
 		c.Partition(old)
+
 		for range 5 {
 			go func() {
 				ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
@@ -109,23 +115,28 @@ func TestFullDiskDuringReplacement(t *testing.T) {
 				_, _ = old.Apply(ctx, "system:test", &clustercmd.PutSetting{Name: "lost", Value: []byte("x")})
 			}()
 		}
+
 		time.Sleep(3 * time.Second)
 		other := c.Members[0]
 		if other == old {
 			other = c.Members[1]
 		}
+
 		for range 5 {
 			if err := c.Write(context.Background(), other); err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		old.Free(1 << 20)
 		time.Sleep(time.Second)
 		c.Heal()
 		time.Sleep(5 * time.Second)
+
 		if old.State.Now().Index >= c.Leader().State.Now().Index {
 			t.Error("entries were written to a full disk")
 		}
+
 		old.Free(1 << 40)
 		c.Settle()
 	})
@@ -143,27 +154,33 @@ func TestDiskFullWhileWriting(t *testing.T) {
 			}
 			return nil
 		})
+
 		ctx := context.Background()
 		first, second := make(chan error, 1), make(chan error, 1)
 		go func() { first <- c.Write(ctx, leader) }()
 		time.Sleep(100 * time.Millisecond)
 		go func() { second <- c.Write(ctx, leader) }()
 		time.Sleep(100 * time.Millisecond)
+
 		for _, m := range c.Members {
 			m.Free(1 << 20)
 		}
+
 		time.Sleep(3 * time.Second)
 		leader.Fail(nil)
 		if err := <-second; fsm.CodeOf(err) != fsm.NoRoom {
 			t.Errorf("the change after the disk was full: %v", err)
 		}
+
 		for _, m := range c.Members {
 			m.Free(1 << 40)
 		}
+
 		err := <-first
 		if err != nil && fsm.CodeOf(err) != fsm.OutcomeUnknown {
 			t.Errorf("the change before that: %v", err)
 		}
+
 		time.Sleep(time.Second) // until the disks are measured again
 	})
 }
@@ -175,17 +192,23 @@ func TestLaggingFollowerBehindSlowLink(t *testing.T) {
 			Run(t, 3, func(t *testing.T, c *Cluster) {
 				late, leader := c.Follower(), c.Leader()
 				late.Kill()
-				for i, size := range []int{1 << 20, 1 << 20, 600 << 10, 100, 300 << 10, 100 << 10, 100 << 10, 100 << 10} {
+
+				for i, size := range []int{
+					1 << 20, 1 << 20, 600 << 10, 100, 300 << 10, 100 << 10, 100 << 10, 100 << 10,
+				} {
 					value := strings.Repeat("x", size)
 					if err := c.Put(context.Background(), leader, "large."+string(rune('a'+i)), value); err != nil {
 						t.Fatal(err)
 					}
 				}
+
 				c.Net.Slow(leader.Host, late.Host, 64<<10)
 				late.Start()
+
 				for range 5 {
 					time.Sleep(30 * time.Second)
 				}
+
 				c.Settle()
 			}, func(c *Cluster) { c.Configure = func(cfg *cluster.Config) { cfg.LogStore = store } })
 		})
@@ -200,17 +223,20 @@ func TestDamagedLogEntry(t *testing.T) {
 			Run(t, 3, func(t *testing.T, c *Cluster) {
 				bad := c.Follower()
 				client(t, c, "cli-stop")
+
 				for range 3 {
 					if err := c.Write(context.Background(), c.Leader()); err != nil {
 						t.Fatal(err)
 					}
 				}
+
 				c.Settle()
 				bad.Kill()
 				files, err := filepath.Glob(filepath.Join(bad.dir, "wal", "*.wal"))
 				if err != nil {
 					t.Fatal(err)
 				}
+
 				for _, path := range append(files, filepath.Join(bad.dir, "raft.db")) {
 					data, err := os.ReadFile(path)
 					if err != nil {
@@ -221,10 +247,12 @@ func TestDamagedLogEntry(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
+
 				err = bad.TryStart()
 				if !errors.Is(err, raftstore.ErrDamaged) || !strings.Contains(err.Error(), "join again") {
 					t.Errorf("starting it returned %v", err)
 				}
+
 				remove(t, c, bad)
 				writeDelay(t, c, c.Any())
 			}, func(c *Cluster) { c.Configure = func(cfg *cluster.Config) { cfg.LogStore = store } })
@@ -238,9 +266,20 @@ func TestStatusOfFullManager(t *testing.T) {
 		fill, free func(m *Member)
 		says, warn string
 	}{
-		"bytes":  {fill: func(m *Member) { m.Free(1 << 20) }, free: func(m *Member) { m.Free(600 << 20) }, says: "less than 256 MiB free", warn: "600 MiB free"},
-		"inodes": {fill: func(m *Member) { m.FreeFiles(3) }, free: func(m *Member) { m.FreeFiles(1000) }, says: "3 free inodes", warn: "1000 free inodes"},
+		"bytes": {
+			fill: func(m *Member) { m.Free(1 << 20) },
+			free: func(m *Member) { m.Free(600 << 20) },
+			says: "less than 256 MiB free",
+			warn: "600 MiB free",
+		},
+		"inodes": {
+			fill: func(m *Member) { m.FreeFiles(3) },
+			free: func(m *Member) { m.FreeFiles(1000) },
+			says: "3 free inodes",
+			warn: "1000 free inodes",
+		},
 	}
+
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			Run(t, 3, func(t *testing.T, c *Cluster) {
@@ -252,22 +291,32 @@ func TestStatusOfFullManager(t *testing.T) {
 							return m, n
 						}
 					}
+
 					return cluster.Member{}, &grid.Node{}
 				}
+
 				tt.fill(full)
 				c.Await("the status contains the reason", func() bool {
 					m, n := at()
-					return strings.Contains(m.Full, tt.says) && !m.Healthy && n.Status == grid.Degraded && strings.Contains(n.Reason, tt.says) &&
+					return strings.Contains(m.Full, tt.says) &&
+						!m.Healthy &&
+						n.Status == grid.Degraded &&
+						strings.Contains(n.Reason, tt.says) &&
 						c.Leader().Status().FailureTolerance == 0
 				})
+
 				tt.free(full)
 				c.Await("the status contains the warning", func() bool {
 					m, n := at()
 					return strings.Contains(m.Low, tt.warn) && m.Full == "" && m.Healthy && n.Status == grid.Online
 				})
+
 				full.Free(1 << 40)
 				full.FreeFiles(1 << 20)
-				c.Await("the warning disappears", func() bool { m, _ := at(); return m.Low == "" })
+				c.Await("the warning disappears", func() bool {
+					m, _ := at()
+					return m.Low == ""
+				})
 			})
 		})
 	}

@@ -20,6 +20,7 @@ func named(s cluster.Status, ok func(cluster.Member) bool) string {
 			names = append(names, m.Name)
 		}
 	}
+
 	return strings.Join(names, " ")
 }
 
@@ -31,14 +32,17 @@ func TestDamagedLeaderHandsOver(t *testing.T) {
 		corrupt(t, damaged)
 		c.Await("another leads", func() bool { return c.Leader() != nil && c.Leader() != damaged })
 		time.Sleep(10 * time.Second)
+
 		if c.Leader() == damaged {
 			t.Error("it leads again")
 		}
+
 		for _, m := range c.Members {
 			if got := named(m.Status(), func(m cluster.Member) bool { return m.Damaged }); got != damaged.Name {
 				t.Errorf("%s considers the state of %q damaged", m.Name, got)
 			}
 		}
+
 		writeDelay(t, c, c.Leader())
 	})
 }
@@ -63,29 +67,36 @@ func TestDamagedStateIsDetected(t *testing.T) {
 		if damaged == standby {
 			damaged = c.Members[1]
 		}
+
 		c.Settle()
 		for _, m := range c.Members {
 			if ids := differing(m); len(ids) > 0 {
 				t.Fatalf("%s considers the states of %v different", m.Name, ids)
 			}
 		}
+
 		corrupt(t, damaged)
 		c.Await("the others detect it", func() bool {
 			ids := differing(c.Leader())
 			return len(ids) == 1 && ids[0] == damaged.ID && len(differing(damaged)) == len(c.Members)-1
 		})
+
 		c.Await("it counts as failed", func() bool {
 			s := c.Leader().Status()
-			return s.FailureTolerance == 0 && named(s, func(m cluster.Member) bool { return m.Damaged && !m.Healthy }) == damaged.Name
+			return s.FailureTolerance == 0 &&
+				named(s, func(m cluster.Member) bool { return m.Damaged && !m.Healthy }) == damaged.Name
 		})
+
 		err := c.Leader().TransferLeadership(t.Context(), damaged.ID)
 		if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "join again") {
 			t.Errorf("a hand-over to the damaged manager: %v", err)
 		}
+
 		remove(t, c, damaged)
 		if err := damaged.Wait(); !errors.Is(err, cluster.ErrRemoved) {
 			t.Errorf("the member stopped with %v", err)
 		}
+
 		damaged.Kill()
 		c.Await("the others agree", func() bool { return len(differing(c.Leader())) == 0 })
 	})

@@ -13,10 +13,12 @@ func TestElectsOneLeader(t *testing.T) {
 				t.Fatalf("write at %s: %v", m.Name, err)
 			}
 		}
+
 		s := c.Leader().Status()
 		if s.FailureTolerance != 1 || len(s.Members) != 3 || s.LeaderName == "" || s.LeaderAPI == "" {
 			t.Errorf("status %+v", s)
 		}
+
 		term := s.Term
 		time.Sleep(20 * time.Second)
 		if s := c.Leader().Status(); s.Term != term {

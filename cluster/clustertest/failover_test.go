@@ -17,6 +17,7 @@ func writeDelay(t *testing.T, c *Cluster, m *Member) time.Duration {
 	if err := c.Write(context.Background(), m); err != nil {
 		t.Fatalf("no write was accepted: %v", err)
 	}
+
 	return time.Since(begin)
 }
 
@@ -31,9 +32,11 @@ func TestFailover(t *testing.T) {
 			dead.Start()
 			c.Settle()
 		}
+
 		slices.Sort(gaps)
 		median, worst := gaps[len(gaps)/2], gaps[len(gaps)-1]
 		t.Logf("from the leader's failure to the next accepted write, in ten runs: median %v, worst %v", median, worst)
+
 		if median > 700*time.Millisecond || worst > time.Second {
 			t.Errorf("median %v instead of at most 700ms; worst %v instead of at most 1s", median, worst)
 		}
@@ -46,24 +49,30 @@ func TestLeaderCutOff(t *testing.T) {
 		c.Partition(old)
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 		defer cancel()
+
 		isolated := make(chan error, 1)
 		go func() { isolated <- c.Put(ctx, old, "isolated", "x") }()
 		t.Logf("writes continued after %v", writeDelay(t, c, follower))
+
 		if err := <-isolated; fsm.CodeOf(err) != fsm.OutcomeUnknown {
 			t.Errorf("a write at the isolated leader: %v, want outcome_unknown", err)
 		}
+
 		ctx, cancel = context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
+
 		if _, err := old.View(ctx, fsm.Linearizable()); fsm.CodeOf(err) != fsm.Unavailable {
 			t.Errorf("a linearizable read at the isolated member: %v, want unavailable", err)
 		}
 		if err := c.Put(ctx, old, "isolated, without a leader", "x"); fsm.CodeOf(err) != fsm.Unavailable {
 			t.Errorf("a write at a member without a leader: %v, want unavailable", err)
 		}
+
 		time.Sleep(10 * time.Second)
 		term := c.Leader().Status().Term
 		c.Heal()
 		c.Settle()
+
 		if got := c.Leader().Status().Term; got != term {
 			t.Errorf("the return of the member raised the term from %d to %d", term, got)
 		}
@@ -78,6 +87,7 @@ func TestForwardToSilentLeader(t *testing.T) {
 		if err := c.Write(context.Background(), follower); err != nil { // opens the connection
 			t.Fatal(err)
 		}
+
 		c.Partition(c.Leader())
 		if g := writeDelay(t, c, follower); g > 1500*time.Millisecond {
 			t.Errorf("the write took %v", g)
@@ -93,12 +103,15 @@ func TestKillAll(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			for _, m := range c.Members {
 				m.Kill()
 			}
+
 			for _, m := range c.Members {
 				m.Start()
 			}
+
 			t.Logf("writes continued %v after the restart of all members", writeDelay(t, c, c.Any()))
 			c.Settle()
 		}
@@ -110,6 +123,7 @@ func TestMajorityOfFiveContinues(t *testing.T) {
 		if s := c.Leader().Status(); s.FailureTolerance != 2 {
 			t.Errorf("five members tolerate %d failures", s.FailureTolerance)
 		}
+
 		a, b := c.Leader(), c.Follower()
 		c.Partition(a, b)
 		var other *Member
@@ -118,6 +132,7 @@ func TestMajorityOfFiveContinues(t *testing.T) {
 				other = m
 			}
 		}
+
 		t.Logf("writes continued after %v", writeDelay(t, c, other))
 	})
 }
@@ -131,11 +146,13 @@ func TestFailureToleranceIsUpToDate(t *testing.T) {
 			if s := leader.Status(); s.FailureTolerance != 1 {
 				t.Fatalf("three members tolerate %d failures", s.FailureTolerance)
 			}
+
 			gone.Kill()
 			time.Sleep(300 * time.Millisecond)
 			if s := leader.Status(); s.FailureTolerance != 0 {
 				t.Errorf("with one of three members down, another one may fail: %+v", s.Members)
 			}
+
 			gone.Start()
 			c.Await("the failure tolerance is back", func() bool { return leader.Status().FailureTolerance == 1 })
 		}
@@ -146,6 +163,7 @@ func TestLossyGossipRaisesNoAlarm(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		c.Net.Lose(0.2)
 		time.Sleep(30 * time.Second)
+
 		for n := range c.Any().State.Now().Nodes.All() {
 			if n.Status != grid.Online {
 				t.Errorf("%s is %s", n.Name, n.Status)
@@ -161,18 +179,21 @@ func TestTransferLeadership(t *testing.T) {
 			c.faults++ // each hand-over begins a term
 			old, successor := c.Leader(), c.Follower()
 			begin := time.Now()
+
 			if err := old.TransferLeadership(context.Background(), successor.ID); err != nil {
 				t.Fatal(err)
 			}
 			if err := c.Write(context.Background(), old); err != nil {
 				t.Fatal(err)
 			}
+
 			worst = max(worst, time.Since(begin))
 			c.Settle()
 			if c.Leader() != successor {
 				t.Fatalf("%s leads, not %s", c.Leader().Name, successor.Name)
 			}
 		}
+
 		t.Logf("from the request to the next accepted write, the worst of ten: %v", worst)
 		if worst > 50*time.Millisecond {
 			t.Errorf("the worst hand-over took %v", worst)
@@ -180,6 +201,7 @@ func TestTransferLeadership(t *testing.T) {
 		if err := c.Follower().TransferLeadership(context.Background(), ""); err != nil {
 			t.Errorf("through a follower: %v", err)
 		}
+
 		c.Settle()
 		if err := c.Any().TransferLeadership(context.Background(), "nobody"); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("to an unknown member: %v", err)

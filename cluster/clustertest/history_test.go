@@ -37,12 +37,20 @@ func (h *history) add(client int, in operation, out string, call int64, unknown 
 	end := h.clock.Add(1)
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if unknown {
 		end = forever
 	} else if in.write {
 		h.acked++
 	}
-	h.ops = append(h.ops, porcupine.Operation{ClientId: client, Input: in, Output: out, Call: call, Return: end})
+
+	h.ops = append(h.ops, porcupine.Operation{
+		ClientId: client,
+		Input:    in,
+		Output:   out,
+		Call:     call,
+		Return:   end,
+	})
 }
 
 func (h *history) acknowledged() int {
@@ -60,10 +68,12 @@ func registers() porcupine.Model {
 				key := op.Input.(operation).key
 				byKey[key] = append(byKey[key], op)
 			}
+
 			var parts [][]porcupine.Operation
 			for _, ops := range byKey {
 				parts = append(parts, ops)
 			}
+
 			return parts
 		},
 		Init: func() any { return "" },
@@ -81,7 +91,12 @@ func (h *history) client(ctx context.Context, c *Cluster, id int, f fsm.Freshnes
 	random := rand.New(rand.NewPCG(7, uint64(id)))
 	for i := 0; ctx.Err() == nil; i++ {
 		m := c.Members[random.IntN(len(c.Members))]
-		in := operation{key: fmt.Sprintf("key.%d", random.IntN(4)), write: random.IntN(2) == 0, value: fmt.Sprintf("%d/%d", id, i)}
+		in := operation{
+			key:   fmt.Sprintf("key.%d", random.IntN(4)),
+			write: random.IntN(2) == 0,
+			value: fmt.Sprintf("%d/%d", id, i),
+		}
+
 		h.once(c, m, id, in, f)
 		time.Sleep(time.Duration(10+random.IntN(40)) * time.Millisecond)
 	}
@@ -91,11 +106,14 @@ func (h *history) once(c *Cluster, m *Member, id int, in operation, f fsm.Freshn
 	c.lifeMu.RLock()
 	node, up := m.Node, m.up
 	c.lifeMu.RUnlock()
+
 	if !up {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
+
 	call := h.clock.Add(1)
 	if in.write {
 		_, err := node.Apply(ctx, "system:test", &clustercmd.PutSetting{Name: in.key, Value: []byte(in.value)})
@@ -104,6 +122,7 @@ func (h *history) once(c *Cluster, m *Member, id int, in operation, f fsm.Freshn
 		}
 		return
 	}
+
 	if v, err := node.View(ctx, f); err == nil {
 		h.add(id, in, string(v.Setting(in.key)), call, false)
 	}
@@ -117,24 +136,30 @@ func runWithFaults(t *testing.T, c *Cluster, f fsm.Freshness, faults []func(*Clu
 	for id := range 6 {
 		clients.Go(func() { h.client(ctx, c, id, f) })
 	}
+
 	time.Sleep(time.Second)
 	if before := h.acknowledged(); before < 50 {
 		t.Errorf("only %d writes in the first second, before any fault", before)
 	}
+
 	for _, fault := range faults {
 		fault(c)
 		time.Sleep(700 * time.Millisecond)
 		c.Heal()
+
 		for _, m := range c.Members {
 			if !m.up {
 				m.Start()
 			}
 		}
+
 		time.Sleep(800 * time.Millisecond)
 	}
+
 	stop()
 	clients.Wait()
 	c.Settle()
+
 	return h
 }
 
@@ -166,6 +191,7 @@ func cutInboundOfLeader(c *Cluster) {
 	if m == nil {
 		return
 	}
+
 	c.faults++
 	for _, o := range c.Members {
 		if o != m {
@@ -182,7 +208,9 @@ func handOver(c *Cluster) {
 }
 
 func allFaults() []func(*Cluster) {
-	return []func(*Cluster){cutLeader, killLeader, handOver, cutFollower, cutInboundOfLeader, killAll, killFollower, cutLeader, killLeader}
+	return []func(*Cluster){
+		cutLeader, killLeader, handOver, cutFollower, cutInboundOfLeader, killAll, killFollower, cutLeader, killLeader,
+	}
 }
 
 func checkHistory(t *testing.T, h *history) porcupine.CheckResult {
@@ -206,6 +234,7 @@ func TestLocalReadsAreNotLinearizable(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		h = runWithFaults(t, c, fsm.Local(), []func(*Cluster){cutFollower, cutLeader})
 	})
+
 	if result := checkHistory(t, h); result != porcupine.Illegal {
 		t.Errorf("a history of local reads is %s", result)
 	}
@@ -229,6 +258,7 @@ func TestForwardedWritesHaveOneEffect(t *testing.T) {
 					}
 				})
 			}
+
 			time.Sleep(time.Duration(round) * latency / 2)
 			leader := c.Leader()
 			if round%2 == 0 {
@@ -237,23 +267,28 @@ func TestForwardedWritesHaveOneEffect(t *testing.T) {
 				c.faults++
 				leader.Kill()
 			}
+
 			writes.Wait()
 			if !leader.Up() {
 				leader.Start()
 			}
+
 			c.Heal()
 			c.Settle()
 		}
+
 		effects := map[string]int{}
 		for e := range c.Any().State.Now().Events.All() {
 			effects[e.Object.ID]++
 		}
+
 		twice := 0
 		for _, name := range names {
 			if effects[name] > 1 {
 				twice++
 			}
 		}
+
 		t.Logf("%d writes, %d acknowledged, %d applied twice", len(names), acked.Load(), twice)
 		if twice > 0 || int(acked.Load()) < len(names)*9/10 {
 			t.Errorf("of %d writes, %d were acknowledged and %d applied twice", len(names), acked.Load(), twice)

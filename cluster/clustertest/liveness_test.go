@@ -27,6 +27,7 @@ func third(c *Cluster, a, b *Member) *Member {
 			return m
 		}
 	}
+
 	return nil
 }
 
@@ -38,6 +39,7 @@ func TestHandOverToSilentManager(t *testing.T) {
 		old, successor := c.Leader(), c.Follower()
 		other := third(c, old, successor)
 		cutBetween(c, old, successor)
+
 		for range 3 {
 			begin := time.Now()
 			if err := old.TransferLeadership(ctx, successor.ID); fsm.CodeOf(err) != fsm.Unavailable {
@@ -48,10 +50,12 @@ func TestHandOverToSilentManager(t *testing.T) {
 				t.Errorf("the next write, after %v: %v", time.Since(begin), err)
 			}
 		}
+
 		cutBetween(c, old, other)
 		time.Sleep(8 * time.Second)
 		c.Heal()
 		c.Settle()
+
 		if err := c.Any().TransferLeadership(ctx, old.ID); err != nil {
 			t.Fatal(err)
 		}
@@ -76,6 +80,7 @@ func TestWritesDuringHandOvers(t *testing.T) {
 				}
 			})
 		}
+
 		for range 10 {
 			c.faults++
 			if err := c.Any().TransferLeadership(ctx, ""); err != nil {
@@ -83,6 +88,7 @@ func TestWritesDuringHandOvers(t *testing.T) {
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
+
 		stop()
 		writers.Wait()
 	})
@@ -98,19 +104,23 @@ func TestReadsNeedMajorityOfVoters(t *testing.T) {
 			if _, err := leader.View(ctx, fsm.Linearizable()); err != nil {
 				t.Errorf("%d managers, all reachable: %v", n, err)
 			}
+
 			side, voters := []*Member{leader}, voters(c)
 			for _, m := range c.Members {
 				if !voters[m.ID] {
 					side = append(side, m)
 				}
 			}
+
 			c.Partition(side...)
 			time.Sleep(20 * time.Millisecond) // until no message is in transit
 			short, cancel := context.WithTimeout(ctx, 150*time.Millisecond)
 			defer cancel()
+
 			if _, err := leader.View(short, fsm.Linearizable()); fsm.CodeOf(err) != fsm.Unavailable {
 				t.Errorf("%d managers, no other voter reachable: %v", n, err)
 			}
+
 			c.Heal()
 			c.Settle()
 		})
@@ -126,6 +136,7 @@ func TestReadsWithOneVoterAway(t *testing.T) {
 				break
 			}
 		}
+
 		for range 50 {
 			begin := time.Now()
 			_, err := c.Leader().View(context.Background(), fsm.Linearizable())
@@ -133,6 +144,7 @@ func TestReadsWithOneVoterAway(t *testing.T) {
 				t.Fatalf("a read took %v: %v", time.Since(begin), err)
 			}
 		}
+
 		c.Heal()
 		c.Settle()
 	})
@@ -147,12 +159,14 @@ func TestStalledDiskTakesNoNodeOffline(t *testing.T) {
 		var busy sync.WaitGroup
 		defer busy.Wait()
 		defer stop()
+
 		busy.Go(func() {
 			for ctx.Err() == nil {
 				asked.Seen(id)
 				time.Sleep(time.Second)
 			}
 		})
+
 		c.Await("it is online", func() bool { return status(c, id) == grid.Online })
 		until := time.Now().Add(12 * time.Second)
 		leader.Fail(func(op string) error {
@@ -162,6 +176,7 @@ func TestStalledDiskTakesNoNodeOffline(t *testing.T) {
 			}
 			return nil
 		})
+
 		for range 64 {
 			busy.Go(func() {
 				for time.Now().Before(until) {
@@ -171,6 +186,7 @@ func TestStalledDiskTakesNoNodeOffline(t *testing.T) {
 				}
 			})
 		}
+
 		time.Sleep(20 * time.Second)
 		for e := range c.Any().State.Now().Events.All() {
 			if e.Action == "node.mark" && strings.Contains(e.Detail, string(grid.Offline)) {
@@ -187,34 +203,47 @@ func TestWithoutMajority(t *testing.T) {
 		ctx := context.Background()
 		left := c.Follower()
 		before := left.State.Now()
+
 		for _, m := range c.Members {
 			if m != left {
 				m.Kill()
 			}
 		}
+
 		acts := map[string]func() error{
-			"write":               func() error { return c.Put(ctx, left, "k", "v") },
-			"linearizable read":   func() error { _, err := left.View(ctx, fsm.Linearizable()); return err },
+			"write": func() error { return c.Put(ctx, left, "k", "v") },
+			"linearizable read": func() error {
+				_, err := left.View(ctx, fsm.Linearizable())
+				return err
+			},
 			"remove a manager":    func() error { return left.RemoveMember(ctx, c.Members[0].ID) },
 			"hand the leadership": func() error { return left.TransferLeadership(ctx, "") },
 		}
-		for _, limit := range []time.Duration{4 * time.Second, 10 * time.Millisecond} { // the first round waits for an election
+
+		// the first round waits for an election
+		for _, limit := range []time.Duration{4 * time.Second, 10 * time.Millisecond} {
 			var all sync.WaitGroup
 			for name, act := range acts {
 				all.Go(func() {
 					begin := time.Now()
 					err := act()
 					e, ok := err.(*fsm.Error)
-					if !ok || e.Code != fsm.Unavailable || len(e.Fields) != 3 || !strings.Contains(e.Message, "bcm manager recover") {
+					if !ok ||
+						e.Code != fsm.Unavailable ||
+						len(e.Fields) != 3 ||
+						!strings.Contains(e.Message, "bcm manager recover") {
 						t.Errorf("%s: %v", name, err)
 					}
+
 					if took := time.Since(begin); took > limit {
 						t.Errorf("%s took %v instead of at most %v", name, took, limit)
 					}
 				})
 			}
+
 			all.Wait()
 		}
+
 		for range 3 { // also after restarts
 			c.Await("local reads work", func() bool {
 				v, err := left.View(ctx, fsm.Local())
@@ -222,11 +251,13 @@ func TestWithoutMajority(t *testing.T) {
 			})
 			left.Restart()
 		}
+
 		for _, m := range c.Members {
 			if m != left {
 				m.Start()
 			}
 		}
+
 		c.Await("a leader", func() bool { return c.Leader() != nil })
 		writeDelay(t, c, left)
 	})
@@ -244,20 +275,24 @@ func TestLogWithoutMajority(t *testing.T) {
 				gone = append(gone, m)
 			}
 		}
+
 		log.reset()
 		time.Sleep(10 * time.Minute)
 		lines := log.reset()
 		if len(lines) > 20 || count(lines, "the managers have no leader") != 1 {
 			t.Errorf("%d lines in ten minutes:\n%s", len(lines), strings.Join(lines, "\n"))
 		}
+
 		time.Sleep(2 * time.Hour)
 		lines = log.reset()
 		if len(lines) > 4 || count(lines, "the managers have no leader") != 2 {
 			t.Errorf("%d lines in two hours:\n%s", len(lines), strings.Join(lines, "\n"))
 		}
+
 		for _, m := range gone {
 			m.Start()
 		}
+
 		c.Settle()
 		time.Sleep(time.Second)
 		lines = log.reset()
@@ -273,6 +308,7 @@ func count(lines []string, text string) (n int) {
 			n++
 		}
 	}
+
 	return n
 }
 

@@ -16,6 +16,7 @@ func refusedLogins(m *Member) (says []string) {
 			says = append(says, e.Detail)
 		}
 	}
+
 	return says
 }
 
@@ -31,24 +32,29 @@ func TestLoginLimitCoversAllManagers(t *testing.T) {
 					allowed++
 				}
 			}
+
 			return allowed
 		}
 		if n := spread("admin"); n != 5 {
 			t.Errorf("%d attempts at three managers instead of 5", n)
 		}
+
 		time.Sleep(65 * time.Second)
 		c.Settle()
+
 		for _, m := range c.Members {
 			says := refusedLogins(m)
 			if len(says) != 1 || says[0] != "admin from 10.9.9.9: 5 wrong, 25 put off" {
 				t.Errorf("%s has %q", m.Name, says)
 			}
 		}
+
 		c.Leader().Kill()
 		c.Await("another leads", func() bool { return c.Leader() != nil })
 		if n := spread("ghost"); n != 5 {
 			t.Errorf("%d attempts at two managers instead of 5", n)
 		}
+
 		time.Sleep(65 * time.Second)
 		says := refusedLogins(c.Any())
 		if len(says) != 2 || !strings.HasPrefix(says[1], "unknown names from 10.9.9.9: 5 wrong") {
@@ -67,6 +73,7 @@ func TestLoginLimitWithoutLeader(t *testing.T) {
 				m.Kill()
 			}
 		}
+
 		allowed := 0
 		for range 8 {
 			if last.TryLogin(t.Context(), "admin", "10.9.9.9") == 0 {
@@ -74,6 +81,7 @@ func TestLoginLimitWithoutLeader(t *testing.T) {
 				allowed++
 			}
 		}
+
 		if allowed < 5 || allowed == 8 {
 			t.Errorf("%d of 8 attempts were allowed", allowed)
 		}

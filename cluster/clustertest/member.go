@@ -73,17 +73,29 @@ func (m *Member) FreeFiles(inodes int64) { m.files.Store(inodes) }
 // newMember creates a member without starting it.
 func (c *Cluster) newMember() *Member {
 	i := len(c.Members) + 1
-	m := &Member{c: c, ID: pki.NewID(), Name: fmt.Sprintf("manager-%d", i), Host: fmt.Sprintf("10.0.0.%d", i),
-		dir: filepath.Join(c.dir, fmt.Sprint(i))}
+	m := &Member{
+		c:    c,
+		ID:   pki.NewID(),
+		Name: fmt.Sprintf("manager-%d", i),
+		Host: fmt.Sprintf("10.0.0.%d", i),
+		dir:  filepath.Join(c.dir, fmt.Sprint(i)),
+	}
+
 	m.free.Store(1 << 40)
 	m.files.Store(1 << 20)
 	m.holder, m.cert = c.certify(pki.Manager, m.ID, grid.RoleManager)
 	if err := os.Mkdir(m.dir, 0o700); err != nil {
 		c.t.Fatal(err)
 	}
-	if err := raftstore.Create(m.dir, raftstore.Metadata{Cluster: c.ID, ID: m.ID, Name: m.Name}); err != nil {
+
+	if err := raftstore.Create(m.dir, raftstore.Metadata{
+		Cluster: c.ID,
+		ID:      m.ID,
+		Name:    m.Name,
+	}); err != nil {
 		c.t.Fatal(err)
 	}
+
 	c.Members = append(c.Members, m)
 	return m
 }
@@ -93,8 +105,15 @@ func (c *Cluster) certify(kind pki.Kind, id, role string) (*pki.Holder, grid.Cer
 	c.t.Helper()
 	h := pkitest.Holder(c.t, c.ca, time.Now(), kind, id, role)
 	cert := h.Certificate()
-	return h, grid.Certificate{Meta: fsm.Meta{ID: cert.SerialNumber.Text(16)}, Node: id, Roles: []string{role},
-		NotBefore: fsm.At(cert.NotBefore), NotAfter: fsm.At(cert.NotAfter), Key: pki.KeyDigest(cert.RawSubjectPublicKeyInfo)}
+
+	return h, grid.Certificate{
+		Meta:      fsm.Meta{ID: cert.SerialNumber.Text(16)},
+		Node:      id,
+		Roles:     []string{role},
+		NotBefore: fsm.At(cert.NotBefore),
+		NotAfter:  fsm.At(cert.NotAfter),
+		Key:       pki.KeyDigest(cert.RawSubjectPublicKeyInfo),
+	}
 }
 
 // config returns the configuration of production on the network in memory. Only the time until
@@ -112,9 +131,16 @@ func (m *Member) config() cluster.Config {
 	cfg.StableFor = time.Second
 	cfg.Network, cfg.Managers = m.c.Net.On(m.Host), m.known
 	cfg.Seeds = []string{fmt.Sprintf("%s:%d", m.c.Members[0].Host, gossipPort)}
+
 	cfg.Free = func(string) (raftstore.Space, error) {
-		return raftstore.Space{Total: 1 << 41, Free: m.free.Load(), Files: 1 << 20, FreeFiles: m.files.Load()}, nil
+		return raftstore.Space{
+			Total:     1 << 41,
+			Free:      m.free.Load(),
+			Files:     1 << 20,
+			FreeFiles: m.files.Load(),
+		}, nil
 	}
+
 	cfg.Fault = func(op string) error {
 		if f := m.fault.Load(); f != nil {
 			return (*f)(op)
@@ -124,6 +150,7 @@ func (m *Member) config() cluster.Config {
 	if m.c.Configure != nil {
 		m.c.Configure(&cfg)
 	}
+
 	return cfg
 }
 
@@ -137,12 +164,19 @@ func (m *Member) Start() {
 
 // TryStart starts the member, and returns an error if it refuses to start.
 func (m *Member) TryStart() error {
-	log := hclog.New(&hclog.LoggerOptions{Name: m.Name, Level: m.c.LogLevel, Output: m.c.LogTo, TimeFormat: "15:04:05.000"})
+	log := hclog.New(&hclog.LoggerOptions{
+		Name:       m.Name,
+		Level:      m.c.LogLevel,
+		Output:     m.c.LogTo,
+		TimeFormat: "15:04:05.000",
+	})
+
 	state := machine.New(log)
 	node, err := cluster.Open(m.config(), state, func() map[string]cluster.Plan { return m.c.Plans }, log)
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	stopped := make(chan error, 1)
 	m.c.lifeMu.Lock()
@@ -153,6 +187,7 @@ func (m *Member) TryStart() error {
 	m.stopped = stopped
 	m.c.lifeMu.Unlock()
 	go func() { stopped <- node.Run(ctx) }()
+
 	return nil
 }
 
@@ -162,12 +197,14 @@ func (m *Member) Kill() {
 	if !m.down() {
 		return
 	}
+
 	m.c.faults++
 	m.c.Net.Crash(m.Host)
 	err := m.Close()
 	if err != nil && !errors.Is(err, raftstore.ErrStorage) {
 		m.c.t.Logf("%s was killed: %v", m.Name, err)
 	}
+
 	<-m.stopped
 	m.leave()
 }
@@ -209,7 +246,16 @@ func (m *Member) Restart() {
 // version: if the versions were the same, members that only support version 1 would not send
 // each other their index until the first report of the new program.
 func (m *Member) newNode() grid.NewNode {
-	return grid.NewNode{ID: m.ID, Name: m.Name, Roles: []string{grid.RoleManager}, Version: "test of " + m.Name, Understands: m.c.Understands,
-		Addresses: grid.Addresses{Member: fmt.Sprintf("%s:%d", m.Host, memberPort), Gossip: fmt.Sprintf("%s:%d", m.Host, gossipPort),
-			API: m.Host + ":7443"}}
+	return grid.NewNode{
+		ID:          m.ID,
+		Name:        m.Name,
+		Roles:       []string{grid.RoleManager},
+		Version:     "test of " + m.Name,
+		Understands: m.c.Understands,
+		Addresses: grid.Addresses{
+			Member: fmt.Sprintf("%s:%d", m.Host, memberPort),
+			Gossip: fmt.Sprintf("%s:%d", m.Host, gossipPort),
+			API:    m.Host + ":7443",
+		},
+	}
 }

@@ -33,10 +33,15 @@ func status(c *Cluster, id string) grid.NodeStatus {
 func TestNewManagersVoteOnceStable(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		fourth := c.Add()
-		c.Await("the fourth is in the group", func() bool { _, in := voters(c)[fourth.ID]; return in })
+		c.Await("the fourth is in the group", func() bool {
+			_, in := voters(c)[fourth.ID]
+			return in
+		})
+
 		if voters(c)[fourth.ID] {
 			t.Error("the fourth manager got a vote at once")
 		}
+
 		time.Sleep(15 * time.Second)
 		if voters(c)[fourth.ID] {
 			t.Error("the fourth manager got a vote, which makes an even number of voters")
@@ -45,9 +50,14 @@ func TestNewManagersVoteOnceStable(t *testing.T) {
 		if s.AppliedIndex == 0 || s.Leader == "" {
 			t.Errorf("the fourth manager does not keep up: %+v", s)
 		}
+
 		begin := time.Now()
 		fifth := c.Add()
-		c.Await("five voters", func() bool { v := voters(c); return v[fourth.ID] && v[fifth.ID] })
+		c.Await("five voters", func() bool {
+			v := voters(c)
+			return v[fourth.ID] && v[fifth.ID]
+		})
+
 		took := time.Since(begin)
 		if took < 10*time.Second || took > 13*time.Second {
 			t.Errorf("the fifth manager got a vote after %v", took)
@@ -65,15 +75,18 @@ func TestReplaceManager(t *testing.T) {
 		if dead == standby {
 			dead = c.Members[1]
 		}
+
 		time.Sleep(3 * time.Second)
 		dead.Kill()
 		c.Await("it is offline", func() bool { return status(c, dead.ID) == grid.Offline })
 		remove(t, c, dead)
+
 		c.Await("the non-voter gets a vote", func() bool {
 			v := voters(c)
 			_, in := v[dead.ID]
 			return v[standby.ID] && !in
 		})
+
 		s := c.Leader().Status()
 		if s.FailureTolerance != 1 || len(s.Members) != 3 {
 			t.Errorf("status %+v", s)
@@ -90,7 +103,10 @@ func remove(t *testing.T, c *Cluster, m *Member) {
 }
 
 func TestRemovedManagerStops(t *testing.T) {
-	for name, pick := range map[string]func(*Cluster) *Member{"follower": (*Cluster).Follower, "leader": (*Cluster).Leader} {
+	for name, pick := range map[string]func(*Cluster) *Member{
+		"follower": (*Cluster).Follower,
+		"leader":   (*Cluster).Leader,
+	} {
 		t.Run(name, func(t *testing.T) {
 			Run(t, 3, func(t *testing.T, c *Cluster) {
 				out := pick(c)
@@ -98,14 +114,20 @@ func TestRemovedManagerStops(t *testing.T) {
 				if err := out.Wait(); !errors.Is(err, cluster.ErrRemoved) {
 					t.Errorf("the member stopped with %v", err)
 				}
+
 				out.Kill()
 				c.faults++
-				c.Await("two are left", func() bool { l := c.Leader(); return l != nil && len(l.Status().Members) == 2 })
+				c.Await("two are left", func() bool {
+					l := c.Leader()
+					return l != nil && len(l.Status().Members) == 2
+				})
+
 				out.Start() // the others ignore it, whether it knows of its removal or not
 				time.Sleep(5 * time.Second)
 				if s := out.Status(); s.IsLeader {
 					t.Error("the removed member leads")
 				}
+
 				out.Kill()
 				c.Settle()
 			})
@@ -121,11 +143,13 @@ func TestRemovalIsReportedAfterPartition(t *testing.T) {
 		if _, err := leader.Apply(t.Context(), "user:admin", &gridcmd.RemoveNode{ID: out.ID, Force: true}); err != nil {
 			t.Fatal(err)
 		}
+
 		time.Sleep(1500 * time.Millisecond) // until all managers have closed their connections to it
 		c.Net.Heal()
 		if err := out.Wait(); !errors.Is(err, cluster.ErrRemoved) {
 			t.Errorf("the member stopped with %v", err)
 		}
+
 		out.Kill()
 		c.faults++
 	})
@@ -140,9 +164,11 @@ func TestRemovalIsReportedAfterRestart(t *testing.T) {
 		remove(t, c, out)
 		time.Sleep(time.Minute)
 		out.Start()
+
 		if err := out.Wait(); !errors.Is(err, cluster.ErrRemoved) {
 			t.Errorf("the member stopped with %v", err)
 		}
+
 		out.Kill()
 		writeDelay(t, c, c.Any())
 	})
@@ -158,6 +184,7 @@ func TestRemoveMember(t *testing.T) {
 		if err := dead.RemoveMember(ctx, "nobody"); fsm.CodeOf(err) != fsm.NotFound {
 			t.Errorf("removing an unknown member: %v", err)
 		}
+
 		dead.Kill()
 		time.Sleep(15 * time.Second)
 		if err := c.Follower().RemoveMember(ctx, dead.ID); err != nil {
@@ -166,6 +193,7 @@ func TestRemoveMember(t *testing.T) {
 		if n := len(c.Leader().Status().Members); n != 2 {
 			t.Errorf("%d members are left", n)
 		}
+
 		dead.Start()
 		c.Await("it votes again after its return", func() bool { return voters(c)[dead.ID] })
 	})
@@ -178,6 +206,7 @@ func TestLeave(t *testing.T) {
 		if err := old.Leave(); err != nil {
 			t.Fatalf("leaving: %v", err)
 		}
+
 		t.Logf("leaving took %v", time.Since(begin))
 		if got := status(c, old.ID); got != grid.Left {
 			t.Errorf("it is %s", got)
@@ -188,10 +217,12 @@ func TestLeave(t *testing.T) {
 		if !voters(c)[old.ID] {
 			t.Error("it has lost its vote, although it may come back")
 		}
+
 		time.Sleep(12 * time.Second)
 		if got := status(c, old.ID); got != grid.Left {
 			t.Errorf("twelve seconds later it is %s", got)
 		}
+
 		old.Start()
 		c.Await("it is online again", func() bool { return status(c, old.ID) == grid.Online })
 	})
@@ -205,6 +236,7 @@ func TestNodeLiveness(t *testing.T) {
 		if got := status(c, id); got != grid.Joining {
 			t.Errorf("before any contact, it is %s", got)
 		}
+
 		ctx, stop := context.WithCancel(context.Background())
 		silent := make(chan struct{})
 		go func() {
@@ -217,6 +249,7 @@ func TestNodeLiveness(t *testing.T) {
 				}
 			}
 		}()
+
 		c.Await("it is online", func() bool { return status(c, id) == grid.Online })
 		staysOnline(t, c, id, 12*time.Second)
 		c.Leader().Kill()
@@ -225,10 +258,12 @@ func TestNodeLiveness(t *testing.T) {
 		<-silent
 		begin := time.Now()
 		c.Await("it is offline", func() bool { return status(c, id) == grid.Offline })
+
 		took := time.Since(begin)
 		if took < 6*time.Second || took > 12*time.Second {
 			t.Errorf("it was marked offline after %v", took)
 		}
+
 		c.Any().Seen(id)
 		c.Await("it is back", func() bool { return status(c, id) == grid.Online })
 	})
@@ -252,9 +287,11 @@ func TestDeadManagerIsOffline(t *testing.T) {
 		dead.Kill()
 		begin := time.Now()
 		c.Await("it is offline", func() bool { return status(c, dead.ID) == grid.Offline })
+
 		if took := time.Since(begin); took > 12*time.Second {
 			t.Errorf("it was marked offline after %v", took)
 		}
+
 		dead.Start()
 		c.Await("it is online", func() bool { return status(c, dead.ID) == grid.Online })
 	})
@@ -262,11 +299,18 @@ func TestDeadManagerIsOffline(t *testing.T) {
 
 func TestProgressReachesAll(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
-		p := fsm.Progress{Run: "r", Node: "n", Attempt: 2, Files: 7}
+		p := fsm.Progress{
+			Run:     "r",
+			Node:    "n",
+			Attempt: 2,
+			Files:   7,
+		}
+
 		changed := c.Members[2].ProgressChanged()
 		c.Members[0].SetProgress([]fsm.Progress{p})
 		begin := time.Now()
 		<-changed
+
 		if took := time.Since(begin); took > 300*time.Millisecond {
 			t.Errorf("progress took %v to reach the others", took)
 		}
@@ -274,20 +318,29 @@ func TestProgressReachesAll(t *testing.T) {
 		if !ok || got != p {
 			t.Errorf("progress there: %+v", got)
 		}
-		c.Await("progress at the third", func() bool { _, ok := c.Members[1].Progress("r"); return ok })
+
+		c.Await("progress at the third", func() bool {
+			_, ok := c.Members[1].Progress("r")
+			return ok
+		})
+
 		changed = c.Members[0].ProgressChanged()
 		c.Members[0].SetProgress([]fsm.Progress{p})
+
 		select {
 		case <-changed:
 			t.Error("unchanged progress counts as a change")
 		default:
 		}
+
 		old := p
 		old.Attempt, old.Files = 1, 99
 		c.Members[1].SetProgress([]fsm.Progress{old})
+
 		if got, _ := c.Members[1].Progress("r"); got != p {
 			t.Errorf("progress of an older attempt was recorded: %+v", got)
 		}
+
 		time.Sleep(65 * time.Second)
 		if all := c.Members[2].Progresses(); len(all) != 0 {
 			t.Errorf("progress is kept too long: %+v", all)
@@ -306,12 +359,15 @@ func TestAllManagersLeave(t *testing.T) {
 			}
 			took = time.Since(begin)
 		}
+
 		if took > 1500*time.Millisecond {
 			t.Errorf("stopping the last manager took %v", took)
 		}
+
 		for _, m := range c.Members {
 			m.Start()
 		}
+
 		c.Settle()
 	})
 }

@@ -31,8 +31,16 @@ type Net struct {
 }
 
 func newNet(seed uint64) *Net {
-	return &Net{listeners: map[string]*listener{}, packets: map[string]*packetConn{}, streams: map[*stream]struct{}{},
-		cut: map[[2]string]bool{}, rate: map[[2]string]int{}, random: rand.New(rand.NewPCG(seed, 1)), healed: make(chan struct{}), ports: 40000}
+	return &Net{
+		listeners: map[string]*listener{},
+		packets:   map[string]*packetConn{},
+		streams:   map[*stream]struct{}{},
+		cut:       map[[2]string]bool{},
+		rate:      map[[2]string]int{},
+		random:    rand.New(rand.NewPCG(seed, 1)),
+		healed:    make(chan struct{}),
+		ports:     40000,
+	}
 }
 
 // Cut silently drops everything from one host to another.
@@ -63,6 +71,7 @@ func (n *Net) transferTime(from, to string, bytes int) time.Duration {
 	if rate := n.rate[[2]string{from, to}]; rate > 0 {
 		return time.Duration(bytes) * time.Second / time.Duration(rate)
 	}
+
 	return 0
 }
 
@@ -72,10 +81,12 @@ func (n *Net) Heal() {
 	clear(n.cut)
 	close(n.healed)
 	n.healed = make(chan struct{})
+
 	open := make([]*stream, 0, len(n.streams))
 	for s := range n.streams {
 		open = append(open, s)
 	}
+
 	n.mu.Unlock()
 	for _, s := range open {
 		s.in.wake()
@@ -91,16 +102,19 @@ func (n *Net) Crash(host string) {
 			gone = append(gone, s.reset)
 		}
 	}
+
 	for _, l := range n.listeners {
 		if l.addr.IP.String() == host {
 			gone = append(gone, func() { l.Close() })
 		}
 	}
+
 	for _, p := range n.packets {
 		if p.addr.IP.String() == host {
 			gone = append(gone, func() { p.Close() })
 		}
 	}
+
 	n.mu.Unlock()
 	for _, do := range gone {
 		do()
@@ -133,6 +147,7 @@ func (n *Net) On(host string) network.Network {
 func (n *Net) listen(addr string) (net.Listener, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	tcp, err := net.ResolveTCPAddr("tcp", addr)
 	if err != nil {
 		return nil, err
@@ -140,7 +155,14 @@ func (n *Net) listen(addr string) (net.Listener, error) {
 	if _, taken := n.listeners[tcp.String()]; taken {
 		return nil, fmt.Errorf("listen %s: %w", addr, syscall.EADDRINUSE)
 	}
-	l := &listener{net: n, addr: tcp, conns: make(chan net.Conn, 256), done: make(chan struct{})}
+
+	l := &listener{
+		net:   n,
+		addr:  tcp,
+		conns: make(chan net.Conn, 256),
+		done:  make(chan struct{}),
+	}
+
 	n.listeners[tcp.String()] = l
 	return l, nil
 }
@@ -150,26 +172,32 @@ func (n *Net) dial(ctx context.Context, host, addr string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for {
 		n.mu.Lock()
 		healed := n.healed
 		n.mu.Unlock()
+
 		if n.linked(host, to) && n.linked(to, host) {
 			break
 		}
+
 		select {
 		case <-healed:
 		case <-ctx.Done():
 			return nil, fmt.Errorf("dial %s: %w", addr, ctx.Err())
 		}
 	}
+
 	time.Sleep(2 * latency)
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	l, ok := n.listeners[addr]
 	if !ok {
 		return nil, fmt.Errorf("dial %s: %w", addr, syscall.ECONNREFUSED)
 	}
+
 	n.ports++
 	from := &net.TCPAddr{IP: net.ParseIP(host), Port: n.ports}
 	near, far := newPair(n, from, l.addr)
@@ -206,6 +234,7 @@ func (l *listener) Close() error {
 		delete(l.net.listeners, l.addr.String())
 		l.net.mu.Unlock()
 	})
+
 	return nil
 }
 
@@ -229,6 +258,7 @@ type packet struct {
 func (n *Net) listenPacket(addr string) (net.PacketConn, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	udp, err := net.ResolveUDPAddr("udp", addr)
 	if err != nil {
 		return nil, err
@@ -236,7 +266,14 @@ func (n *Net) listenPacket(addr string) (net.PacketConn, error) {
 	if _, taken := n.packets[udp.String()]; taken {
 		return nil, fmt.Errorf("listen %s: %w", addr, syscall.EADDRINUSE)
 	}
-	p := &packetConn{net: n, addr: udp, in: make(chan packet, 1024), done: make(chan struct{})}
+
+	p := &packetConn{
+		net:  n,
+		addr: udp,
+		in:   make(chan packet, 1024),
+		done: make(chan struct{}),
+	}
+
 	n.packets[udp.String()] = p
 	return p, nil
 }
@@ -258,14 +295,17 @@ func (p *packetConn) WriteTo(b []byte, addr net.Addr) (int, error) {
 	if !ok {
 		return 0, errors.New("not a UDP address")
 	}
+
 	select {
 	case <-p.done:
 		return 0, net.ErrClosed
 	default:
 	}
+
 	if p.net.dropped(p.addr.IP.String(), to.IP.String()) {
 		return len(b), nil
 	}
+
 	data := append([]byte(nil), b...)
 	p.net.deliver(to, packet{data, p.addr, time.Now().Add(latency)})
 	return len(b), nil
@@ -275,9 +315,11 @@ func (n *Net) deliver(to *net.UDPAddr, got packet) {
 	n.mu.Lock()
 	p := n.packets[to.String()]
 	n.mu.Unlock()
+
 	if p == nil {
 		return
 	}
+
 	select {
 	case p.in <- got:
 	default: // the queue is full: the packet is lost
@@ -291,6 +333,7 @@ func (p *packetConn) Close() error {
 		delete(p.net.packets, p.addr.String())
 		p.net.mu.Unlock()
 	})
+
 	return nil
 }
 

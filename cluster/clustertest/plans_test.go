@@ -20,8 +20,11 @@ import (
 // client creates a client of the backup system.
 func client(t *testing.T, c *Cluster, name string) {
 	t.Helper()
-	_, err := c.Any().Apply(context.Background(), "user:admin", &catalogcmd.CreateClient{ID: "id-" + name, Name: name,
-		Repository: catalog.NewRepository{ID: "repo-" + name, Password: []byte("sealed")}})
+	_, err := c.Any().Apply(context.Background(), "user:admin", &catalogcmd.CreateClient{
+		ID:         "id-" + name,
+		Name:       name,
+		Repository: catalog.NewRepository{ID: "repo-" + name, Password: []byte("sealed")},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,11 +37,18 @@ func TestPlansRunInEveryTerm(t *testing.T) {
 		var do []fsm.Command
 		for n := range v.Nodes.By("status", string(grid.Online)) {
 			if n.Has(grid.RoleStorage) {
-				do = append(do, &gridcmd.MarkNode{ID: n.ID, From: grid.Online, To: grid.Degraded, Reason: "by plan"})
+				do = append(do, &gridcmd.MarkNode{
+					ID:     n.ID,
+					From:   grid.Online,
+					To:     grid.Degraded,
+					Reason: "by plan",
+				})
 			}
 		}
+
 		return do, time.Time{}
 	}
+
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		for _, name := range []string{"first", "second"} {
 			id := c.AddNode(name, grid.RoleStorage)
@@ -49,9 +59,11 @@ func TestPlansRunInEveryTerm(t *testing.T) {
 			writeDelay(t, c, c.Any())
 			old.Start()
 		}
+
 		c.Settle()
 		n := asked.Load()
 		time.Sleep(5 * time.Second)
+
 		if more := asked.Load() - n; more > 50 {
 			t.Errorf("a plan without commands was called %d times in five seconds", more)
 		}
@@ -65,6 +77,7 @@ func TestRefusedPlanBacksOff(t *testing.T) {
 		asked.Add(1)
 		return []fsm.Command{&gridcmd.MarkNode{ID: "nobody", From: grid.Online, To: grid.Offline}}, time.Time{}
 	}
+
 	Run(t, 1, func(t *testing.T, c *Cluster) {
 		n := asked.Load()
 		for range 600 {
@@ -73,6 +86,7 @@ func TestRefusedPlanBacksOff(t *testing.T) {
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
+
 		if more := asked.Load() - n; more > 7 {
 			t.Errorf("called %d times within a minute", more)
 		}
@@ -85,6 +99,7 @@ func TestPlanRunsAtRequestedTime(t *testing.T) {
 		asked.Add(1)
 		return nil, now.Add(10 * time.Second)
 	}
+
 	Run(t, 1, func(t *testing.T, c *Cluster) {
 		n := asked.Load()
 		time.Sleep(time.Minute)
@@ -101,11 +116,14 @@ func TestSnapshotSaveAndRestore(t *testing.T) {
 		client(t, c, "kept")
 		data := save(t, c)
 		client(t, c, "undone")
+
 		if err := c.Follower().RestoreSnapshot(ctx, bytes.NewReader(data)); err != nil {
 			t.Fatalf("restore through a follower: %v", err)
 		}
+
 		client(t, c, "afterwards")
 		c.Settle()
+
 		for _, m := range c.Members {
 			v := m.State.Now()
 			for name, want := range map[string]bool{"kept": true, "undone": false, "afterwards": true} {
@@ -113,23 +131,28 @@ func TestSnapshotSaveAndRestore(t *testing.T) {
 					t.Errorf("%s: client %q: %v", m.Name, name, ok)
 				}
 			}
+
 			if epoch, _ := strconv.Atoi(string(v.Setting(fsm.RecoveryEpoch))); epoch != 1 {
 				t.Errorf("%s: the recovery epoch is %d", m.Name, epoch)
 			}
 		}
+
 		damaged := bytes.Clone(data)
 		damaged[len(damaged)/2] ^= 1
 		if err := c.Any().RestoreSnapshot(ctx, bytes.NewReader(damaged)); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("a damaged snapshot: %v", err)
 		}
+
 		late := c.Add()
 		if err := c.Any().RestoreSnapshot(ctx, bytes.NewReader(data)); err != nil {
 			t.Errorf("a snapshot from before a manager joined: %v", err)
 		}
+
 		c.Settle()
 		if _, ok := late.State.Now().Nodes.Get(late.ID); !ok {
 			t.Error("the manager that joined later is no longer a member")
 		}
+
 		c.Leader().Kill()
 	})
 }
@@ -141,10 +164,12 @@ func save(t *testing.T, c *Cluster) []byte {
 		t.Fatal(err)
 	}
 	defer r.Close()
+
 	data, err := io.ReadAll(r)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return data
 }
 
@@ -159,6 +184,7 @@ func TestForeignSnapshotIsRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
+
 	Run(t, 1, func(t *testing.T, c *Cluster) {
 		err := c.Any().RestoreSnapshot(context.Background(), bytes.NewReader(foreign))
 		if fsm.CodeOf(err) != fsm.Invalid {

@@ -26,10 +26,12 @@ func recoverAlone(t *testing.T, m *Member) *fsm.View {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	v, err := s.Recover(machine.Recovery{At: fsm.At(time.Now())})
 	if err := errors.Join(err, s.Close()); err != nil {
 		t.Fatal(err)
 	}
+
 	return v
 }
 
@@ -46,23 +48,32 @@ func TestRecoverFromLossOfMajority(t *testing.T) {
 					_, ok := left.State.Now().Clients.Find("before")
 					return ok
 				})
+
 				index := c.Leader().State.Now().Index
 				for _, m := range c.Members {
 					m.Kill()
 				}
+
 				v := recoverAlone(t, left)
-				if v.Index <= index || v.Epoch() == 0 || v.Generation() != v.Epoch() || v.Nodes.Count("role", grid.RoleManager) != 1 {
-					t.Errorf("recovered to index %d after %d, epoch %d, generation %d, with %d managers", v.Index, index, v.Epoch(),
+				if v.Index <= index ||
+					v.Epoch() == 0 ||
+					v.Generation() != v.Epoch() ||
+					v.Nodes.Count("role", grid.RoleManager) != 1 {
+					t.Errorf("recovered to index %d after %d, epoch %d, generation %d, with %d managers",
+						v.Index, index, v.Epoch(),
 						v.Generation(), v.Nodes.Count("role", grid.RoleManager))
 				}
+
 				if _, broken := v.VerifyChain(); broken != "" {
 					t.Errorf("the audit trail is broken at %s", broken)
 				}
+
 				left.Start()
 				c.Await("it leads", func() bool { return c.Leader() == left })
 				if _, ok := left.State.Now().Clients.Find("before"); !ok {
 					t.Error("a change from before the recovery is gone")
 				}
+
 				client(t, c, "after")
 				left.Restart() // with the new log
 				c.Await("it leads again", func() bool { return c.Leader() == left })
@@ -70,6 +81,7 @@ func TestRecoverFromLossOfMajority(t *testing.T) {
 				next.Name = lost[0].Name
 				c.admit(next.newNode(), next.cert)
 				next.Start()
+
 				c.Await("the new manager has the whole state", func() bool {
 					_, ok := next.State.Now().Clients.Find("after")
 					return ok && next.Status().Leader == left.ID
@@ -91,12 +103,17 @@ func TestInterruptedRecovery(t *testing.T) {
 			copyDir(t, m.dir, before)
 			recoverAlone(t, m)
 			copyDir(t, filepath.Join(m.dir, "snapshots"), filepath.Join(before, "snapshots"))
+
 			if err := errors.Join(os.RemoveAll(m.dir), os.Mkdir(m.dir, 0o700)); err != nil {
 				t.Fatal(err)
 			}
+
 			copyDir(t, before, m.dir)
 		},
-		"and run again": func(t *testing.T, m *Member) { recoverAlone(t, m); recoverAlone(t, m) },
+		"and run again": func(t *testing.T, m *Member) {
+			recoverAlone(t, m)
+			recoverAlone(t, m)
+		},
 	} {
 		for _, store := range []string{raftstore.WAL, raftstore.Bolt} {
 			t.Run(name+", "+store, func(t *testing.T) {
@@ -105,13 +122,16 @@ func TestInterruptedRecovery(t *testing.T) {
 					for _, m := range c.Members {
 						m.Kill()
 					}
+
 					left := c.Members[1]
 					interrupt(t, left)
 					left.Start()
 					c.Await("it leads", func() bool { return c.Leader() == left })
+
 					if _, ok := left.State.Now().Clients.Find("before"); !ok {
 						t.Error("a change from before the recovery is gone")
 					}
+
 					client(t, c, "after")
 					left.Restart()
 					c.Await("it leads again", func() bool { return c.Leader() == left })
@@ -135,6 +155,7 @@ func copyDir(t *testing.T, from, to string) {
 		if err != nil || e.IsDir() {
 			return errors.Join(err, os.MkdirAll(filepath.Join(to, rel), 0o700))
 		}
+
 		data, err := os.ReadFile(path)
 		return errors.Join(err, os.WriteFile(filepath.Join(to, rel), data, 0o600))
 	})
@@ -152,15 +173,18 @@ func TestManagersReturnAfterRecovery(t *testing.T) {
 				for _, m := range c.Members {
 					m.Kill()
 				}
+
 				left := c.Members[0]
 				recoverAlone(t, left)
 				left.Start()
 				c.Await("it leads", func() bool { return c.Leader() == left })
 				client(t, c, "new")
 				term := left.Status().Term
+
 				for _, m := range c.Members[1 : 1+count] {
 					m.Start()
 				}
+
 				for _, m := range c.Members[1 : 1+count] {
 					err := m.Wait()
 					if !errors.Is(err, cluster.ErrRemoved) || !strings.Contains(err.Error(), "join again") {
@@ -168,10 +192,12 @@ func TestManagersReturnAfterRecovery(t *testing.T) {
 					}
 					m.Kill()
 				}
+
 				s := left.Status()
 				if !s.IsLeader || s.Term != term {
 					t.Errorf("the recovered cluster was disturbed: %+v", s)
 				}
+
 				client(t, c, "newer")
 			}, func(c *Cluster) { c.skipCheck = true })
 		})

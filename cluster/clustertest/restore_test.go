@@ -25,30 +25,40 @@ func TestLeaderFailsDuringRestore(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		client(t, c, "kept")
 		data := save(t, c)
 		client(t, c, "undone")
 		leader := c.Leader()
 		writes := 0
+
 		leader.Fail(func(op string) error {
 			if op == "write log" {
 				if writes++; writes == 2 { // there are several pieces
 					c.Partition(leader)
 				}
 			}
+
 			return nil
 		})
+
 		done := make(chan error, 1)
 		go func() {
 			ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 			defer cancel()
 			done <- leader.RestoreSnapshot(ctx, bytes.NewReader(data))
 		}()
-		c.Await("another leads", func() bool { l := c.Leader(); return l != nil && l != leader })
+
+		c.Await("another leads", func() bool {
+			l := c.Leader()
+			return l != nil && l != leader
+		})
+
 		c.Heal()
 		if err := <-done; err != nil {
 			t.Errorf("the new leader did not complete the restore: %v", err)
 		}
+
 		c.Settle()
 		for _, m := range c.Members {
 			if _, ok := m.State.Now().Clients.Find("undone"); ok {
@@ -72,15 +82,20 @@ func testRestoreReleasedSnapshot(t *testing.T, version released.Version) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	id := string(old.Setting(fsm.ClusterID))
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		if err := c.Follower().RestoreSnapshot(t.Context(), bytes.NewReader(data)); err != nil {
 			t.Fatal(err)
 		}
+
 		c.Settle()
 		v := c.Any().State.Now()
-		if v.Backups.Len() != old.Backups.Len() || v.Version() != fsm.Version || v.Nodes.Count("role", grid.RoleManager) != 3 {
-			t.Errorf("%d backups of %d, version %d, %d managers", v.Backups.Len(), old.Backups.Len(), v.Version(), v.Nodes.Count("role", grid.RoleManager))
+		if v.Backups.Len() != old.Backups.Len() ||
+			v.Version() != fsm.Version ||
+			v.Nodes.Count("role", grid.RoleManager) != 3 {
+			t.Errorf("%d backups of %d, version %d, %d managers",
+				v.Backups.Len(), old.Backups.Len(), v.Version(), v.Nodes.Count("role", grid.RoleManager))
 		}
 	}, func(c *Cluster) {
 		if c.ca, err = pki.NewCA(id, time.Now()); err != nil {

@@ -28,6 +28,7 @@ func TestStorageErrorStopsMember(t *testing.T) {
 		{"follower cannot write the term", "write term", (*Cluster).Follower},
 		{"follower cannot write its vote", "write vote", (*Cluster).Follower},
 	}
+
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			Run(t, 3, func(t *testing.T, c *Cluster) {
@@ -38,6 +39,7 @@ func TestStorageErrorStopsMember(t *testing.T) {
 					}
 					return nil
 				})
+
 				c.faults++
 				for _, m := range c.Members {
 					if m != bad && strings.Contains(tt.op, "log") {
@@ -48,8 +50,11 @@ func TestStorageErrorStopsMember(t *testing.T) {
 						cancel()
 					}
 				}
+
 				var dead *Member
-				if !strings.Contains(tt.op, "write log") { // otherwise, the fault only occurs with an election or a lagging member
+
+				// otherwise, the fault only occurs with an election or a lagging member
+				if !strings.Contains(tt.op, "write log") {
 					if leader := c.Leader(); leader == bad {
 						c.Follower().Restart()
 					} else { // two are left, and need each other's vote
@@ -57,18 +62,22 @@ func TestStorageErrorStopsMember(t *testing.T) {
 						dead.Kill()
 					}
 				}
+
 				if tt.op == "read log" {
 					bad.Kill() // the log is cached: only a lagging member needs entries from the disk
 					return
 				}
+
 				err := bad.Wait()
 				if !errors.Is(err, raftstore.ErrStorage) || !errors.Is(err, syscall.EIO) {
 					t.Errorf("the member stopped with %v", err)
 				}
+
 				bad.Kill()
 				if dead != nil {
 					dead.Start()
 				}
+
 				writeDelay(t, c, c.Any())
 			})
 		})
@@ -81,6 +90,7 @@ func TestFullDisk(t *testing.T) {
 		full := c.Leader()
 		full.Free(1 << 20)
 		time.Sleep(3 * time.Second)
+
 		if c.Leader() == full {
 			t.Error("a member with a full disk leads, although others have space")
 		}
@@ -90,20 +100,25 @@ func TestFullDisk(t *testing.T) {
 		if err := c.Write(ctx, full); fsm.CodeOf(err) != fsm.NoRoom {
 			t.Errorf("a write through the member with the full disk: %v", err)
 		}
+
 		for _, m := range c.Members {
 			m.Free(1 << 20)
 		}
+
 		c.faults += 2
 		time.Sleep(5 * time.Second)
 		short, cancel := context.WithTimeout(ctx, 2*time.Second)
 		err := c.Write(short, c.Any())
 		cancel()
+
 		if fsm.CodeOf(err) != fsm.NoRoom || !strings.Contains(err.Error(), "MiB free") {
 			t.Errorf("with all disks full: %v", err)
 		}
+
 		for _, m := range c.Members {
 			m.Free(1 << 40)
 		}
+
 		time.Sleep(time.Second)
 		if err := c.Write(ctx, c.Any()); err != nil {
 			t.Errorf("after space was freed: %v", err)
@@ -121,23 +136,29 @@ func TestLateFollowerGetsSnapshot(t *testing.T) {
 			cfg.TrailingLogs = 10
 		}
 	}
+
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		late := c.Follower()
 		late.Kill()
+
 		for range 100 {
 			if err := c.Write(context.Background(), c.Leader()); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(50 * time.Millisecond)
 		}
+
 		late.Start()
 		c.Settle()
+
 		for _, m := range c.Members { // and now all start from snapshots
 			m.Kill()
 		}
+
 		for _, m := range c.Members {
 			m.Start()
 		}
+
 		c.Settle()
 	}, small)
 }
@@ -155,6 +176,7 @@ func TestLargeEntriesAreCompacted(t *testing.T) {
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
+
 		c.Settle()
 		for _, m := range c.Members {
 			m.Kill()
@@ -162,6 +184,7 @@ func TestLargeEntriesAreCompacted(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			first, err := log.FirstIndex()
 			if err := errors.Join(err, log.Close()); err != nil {
 				t.Fatal(err)
@@ -170,9 +193,11 @@ func TestLargeEntriesAreCompacted(t *testing.T) {
 				t.Errorf("the log of %s still begins at %d", m.Name, first)
 			}
 		}
+
 		for _, m := range c.Members {
 			m.Start()
 		}
+
 		c.Settle()
 	}, rare)
 }
@@ -185,6 +210,7 @@ func TestBoltLog(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		c.Leader().Kill()
 		writeDelay(t, c, c.Any())
 	}, bolt)

@@ -24,8 +24,26 @@ type stream struct {
 func newPair(n *Net, from, to *net.TCPAddr) (near, far *stream) {
 	there := newDirection(n, from.IP.String(), to.IP.String())
 	back := newDirection(n, to.IP.String(), from.IP.String())
-	near = &stream{net: n, local: from.IP.String(), remote: to.IP.String(), from: from, to: to, in: back, out: there}
-	far = &stream{net: n, local: to.IP.String(), remote: from.IP.String(), from: to, to: from, in: there, out: back}
+	near = &stream{
+		net:    n,
+		local:  from.IP.String(),
+		remote: to.IP.String(),
+		from:   from,
+		to:     to,
+		in:     back,
+		out:    there,
+	}
+
+	far = &stream{
+		net:    n,
+		local:  to.IP.String(),
+		remote: from.IP.String(),
+		from:   to,
+		to:     from,
+		in:     there,
+		out:    back,
+	}
+
 	return near, far
 }
 
@@ -116,6 +134,7 @@ func (l *direction) end(why error, atOnce bool) {
 	} else if l.ended == nil {
 		l.ended = why
 	}
+
 	l.cond.Broadcast()
 }
 
@@ -134,10 +153,12 @@ func (l *direction) read(b []byte) (int, error) {
 				l.mu.Lock()
 				continue
 			}
+
 			return l.take(b), nil
 		case l.ended != nil && len(l.chunks) == 0 && (linked || l.ended != io.EOF):
 			return 0, l.ended
 		}
+
 		l.cond.Wait()
 	}
 }
@@ -148,6 +169,7 @@ func (l *direction) take(b []byte) int {
 	if c.data = c.data[n:]; len(c.data) == 0 {
 		l.chunks = l.chunks[1:]
 	}
+
 	l.size -= n
 	l.cond.Broadcast()
 	return n
@@ -168,12 +190,15 @@ func (l *direction) write(b []byte) (int, error) {
 			if now := time.Now(); l.free.Before(now) {
 				l.free = now
 			}
+
 			l.free = l.free.Add(l.net.transferTime(l.from, l.to, len(b)))
 			l.chunks = append(l.chunks, chunk{append([]byte(nil), b...), l.free.Add(latency)})
 			l.size += len(b)
 			l.cond.Broadcast()
+
 			return len(b), nil
 		}
+
 		l.cond.Wait()
 	}
 }
@@ -193,6 +218,7 @@ func (d *deadline) over() bool { return !d.at.IsZero() && !time.Now().Before(d.a
 func (d *deadline) set(l *direction, at time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	d.at = at
 	d.arm(l)
 	if d.over() {
@@ -205,17 +231,20 @@ func (d *deadline) arm(l *direction) {
 	if d.at.IsZero() || d.over() || !d.alarm.IsZero() && !d.at.Before(d.alarm) {
 		return
 	}
+
 	d.alarm = d.at
 	if d.timer == nil {
 		d.timer = time.AfterFunc(time.Until(d.at), func() { d.expire(l) })
 		return
 	}
+
 	d.timer.Reset(time.Until(d.at))
 }
 
 func (d *deadline) expire(l *direction) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	d.alarm = time.Time{}
 	if d.over() {
 		l.cond.Broadcast()

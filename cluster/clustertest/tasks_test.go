@@ -29,6 +29,7 @@ func (r *runningTasks) task(id string) cluster.Task {
 			delete(r.ids, id)
 		}
 	}
+
 	return func(term context.Context) error {
 		set(true)
 		defer set(false)
@@ -55,11 +56,13 @@ func TestTaskRunsOnTheLeader(t *testing.T) {
 				return leader != nil && leader != former && slices.Equal(tasks.on(), []string{leader.ID})
 			})
 		}
+
 		await("the first leader runs the task", nil)
 		former := c.Leader()
 		if err := former.TransferLeadership(context.Background(), ""); err != nil {
 			t.Fatal(err)
 		}
+
 		await("only the next leader runs the task", former)
 		former = c.Leader()
 		c.Partition(former)
@@ -84,14 +87,17 @@ func TestFailedTaskStartsAgain(t *testing.T) {
 		begun = append(begun, time.Now())
 		last := len(begun) == 7
 		mu.Unlock()
+
 		if last {
 			select {
 			case <-time.After(time.Minute):
 			case <-term.Done():
 			}
 		}
+
 		return errors.New("no answer")
 	}
+
 	done := 0
 	once := func(context.Context) error {
 		mu.Lock()
@@ -99,14 +105,17 @@ func TestFailedTaskStartsAgain(t *testing.T) {
 		done++
 		return nil
 	}
+
 	Run(t, 1, func(t *testing.T, _ *Cluster) {
 		time.Sleep(130 * time.Second)
 		mu.Lock()
 		defer mu.Unlock()
+
 		var pauses []int
 		for i := range len(begun) - 1 {
 			pauses = append(pauses, int(begun[i+1].Sub(begun[i]).Round(time.Second)/time.Second))
 		}
+
 		if want := []int{1, 2, 4, 8, 16, 30, 60 + 1, 2, 4}; !slices.Equal(pauses, want) {
 			t.Errorf("seconds between the starts: %v, want %v", pauses, want)
 		}

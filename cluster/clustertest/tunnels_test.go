@@ -22,8 +22,17 @@ func addServerNode(t *testing.T, c *Cluster) (node string) {
 			t.Fatal(err)
 		}
 	}
-	do("user:admin", &sesamcmd.AddServer{ID: "v1", Name: "sesam-1", Address: "https://sesam-1:11401", Account: "bcm", Via: node,
-		Password: c.Seal("server/v1", []byte("s3cret")), Fingerprint: strings.Repeat("0", 64)})
+
+	do("user:admin", &sesamcmd.AddServer{
+		ID:          "v1",
+		Name:        "sesam-1",
+		Address:     "https://sesam-1:11401",
+		Account:     "bcm",
+		Via:         node,
+		Password:    c.Seal("server/v1", []byte("s3cret")),
+		Fingerprint: strings.Repeat("0", 64),
+	})
+
 	do("plan:sync", &sesamcmd.CarryServer{ID: "v1", To: node})
 	c.Settle()
 	return node
@@ -37,6 +46,7 @@ func requestedTunnels(t *testing.T, m *Member, node string, after uint64) (ids [
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, i := range o.Items {
 		for _, p := range i.Tunnels {
 			if p.Address == "" {
@@ -45,6 +55,7 @@ func requestedTunnels(t *testing.T, m *Member, node string, after uint64) (ids [
 			ids = append(ids, p.ID)
 		}
 	}
+
 	return ids, o.Version
 }
 
@@ -58,41 +69,56 @@ func TestRequestedTunnels(t *testing.T) {
 		if len(ids) > 0 {
 			t.Errorf("tunnels without a request: %v", ids)
 		}
+
 		next := func(what string, want []string, within time.Duration, do func()) {
 			t.Helper()
 			time.Sleep(10 * time.Millisecond)
 			began := time.Now()
+
 			if do != nil {
 				time.AfterFunc(time.Millisecond, do)
 			}
+
 			var got []string
 			was := version
 			for version == was && time.Since(began) < time.Minute {
 				got, version = requestedTunnels(t, asked, node, version)
 			}
+
 			took := time.Since(began)
 			if !slices.Equal(got, want) || took > within {
 				t.Errorf("%s: %v after %v, want %v", what, got, took, want)
 			}
 		}
-		next("a request of the leader", []string{leader.ID}, 100*time.Millisecond, func() { leader.SetTunnels(map[string]bool{node: false}) })
-		leader.SetTunnels(map[string]bool{node: true})
-		c.Await("all managers know that the tunnel is open", func() bool {
-			return slices.Equal(asked.Tunnels(node), []string{leader.ID}) && slices.Equal(leader.Tunnels(node), []string{leader.ID})
+
+		next("a request of the leader", []string{leader.ID}, 100*time.Millisecond, func() {
+			leader.SetTunnels(map[string]bool{node: false})
 		})
+		leader.SetTunnels(map[string]bool{node: true})
+
+		c.Await("all managers know that the tunnel is open", func() bool {
+			return slices.Equal(asked.Tunnels(node), []string{leader.ID}) &&
+				slices.Equal(leader.Tunnels(node), []string{leader.ID})
+		})
+
 		time.Sleep(20 * time.Second) // twice as long as a request is valid without a heartbeat
 		ids, again := requestedTunnels(t, asked, node, 0)
 		if again != version || len(ids) != 1 {
 			t.Errorf("later the answer is different: %v", ids)
 		}
+
 		both := []string{leader.ID, asked.ID}
 		slices.Sort(both)
-		next("a request of the asked manager", both, 100*time.Millisecond, func() { asked.SetTunnels(map[string]bool{node: false, "another": true}) })
+		next("a request of the asked manager", both, 100*time.Millisecond, func() {
+			asked.SetTunnels(map[string]bool{node: false, "another": true})
+		})
 		next("its withdrawal", []string{leader.ID}, 100*time.Millisecond, func() { asked.SetTunnels(nil) })
 		next("the failure of the leader", nil, 15*time.Second, leader.Kill)
 		c.Await("another leads", func() bool { return c.Leader() != nil })
 		fresh := c.Leader()
-		next("a request of the new leader", []string{fresh.ID}, 100*time.Millisecond, func() { fresh.SetTunnels(map[string]bool{node: false}) })
+		next("a request of the new leader", []string{fresh.ID}, 100*time.Millisecond, func() {
+			fresh.SetTunnels(map[string]bool{node: false})
+		})
 		leader.Start()
 		next("the withdrawal of that", nil, 100*time.Millisecond, func() { fresh.SetTunnels(map[string]bool{}) })
 		c.Settle()

@@ -19,14 +19,22 @@ func TestVersionIsRaised(t *testing.T) {
 			if active := c.Any().State.Now().Version(); active != 1 {
 				t.Fatalf("version %d is active, although only %d of 3 managers support the next one", active, i)
 			}
-			r := &gridcmd.ReportNode{ID: m.ID, Addresses: m.newNode().Addresses, Version: "new", Understands: fsm.Version}
+
+			r := &gridcmd.ReportNode{
+				ID:          m.ID,
+				Addresses:   m.newNode().Addresses,
+				Version:     "new",
+				Understands: fsm.Version,
+			}
 			if err := m.Report(context.Background(), m.ID, r); err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		c.Await("the newest version is active", func() bool { return c.Any().State.Now().Version() == fsm.Version })
 		c.Settle()
 		time.Sleep(5 * time.Second)
+
 		for _, m := range c.Members {
 			metadata, err := raftstore.Load(m.dir)
 			if err != nil || metadata.Format != fsm.Version {

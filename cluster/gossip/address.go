@@ -16,8 +16,8 @@ import (
 	"bcm/fsm"
 )
 
-// Gossip announces IP addresses, not names. Debian and Ubuntu map the name of a host to 127.0.1.1 on
-// that host, so a manager may not know the address that its name has for the others. It then
+// Gossip announces IP addresses, not names. Debian and Ubuntu map the name of a host to 127.0.1.1
+// on that host, so a manager may not know the address that its name has for the others. It then
 // announces the loopback address, and the others look up its name themselves.
 
 const (

@@ -23,17 +23,31 @@ func Discover(ctx context.Context, clusterID string, key []byte, seeds []string,
 }
 
 // DiscoverMembers is like [Discover], but returns the addresses of the members' ports.
-func DiscoverMembers(ctx context.Context, clusterID string, key []byte, seeds []string, log hclog.Logger) ([]string, error) {
+func DiscoverMembers(
+	ctx context.Context,
+	clusterID string,
+	key []byte,
+	seeds []string,
+	log hclog.Logger,
+) ([]string, error) {
 	return discover(ctx, clusterID, key, seeds, func(m Metadata) string { return m.Member }, log)
 }
 
-func discover(ctx context.Context, clusterID string, key []byte, seeds []string, address func(Metadata) string, log hclog.Logger) ([]string, error) {
+func discover(
+	ctx context.Context,
+	clusterID string,
+	key []byte,
+	seeds []string,
+	address func(Metadata) string,
+	log hclog.Logger,
+) ([]string, error) {
 	if len(key) != 32 {
 		return nil, fmt.Errorf("gossip: the key has %d bytes instead of 32", len(key))
 	}
 	if len(seeds) == 0 {
 		return nil, errors.New("gossip: at least one address of a manager is needed")
 	}
+
 	c := memberlist.DefaultLANConfig()
 	c.Name = "seeker-" + pki.NewID() // members keep unknown ids out of their ring
 	c.Label, c.SecretKey = clusterID, key
@@ -44,15 +58,24 @@ func discover(ctx context.Context, clusterID string, key []byte, seeds []string,
 	c.LogOutput = nil
 	said := newNodeMetas(func() {})
 	c.Events = said
+
 	ring, err := memberlist.Create(c)
 	if err != nil {
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
+
 	found, err := listen(ctx, ring, said, address, seeds, log)
 	return found, errors.Join(err, ring.Shutdown())
 }
 
-func listen(ctx context.Context, ring *memberlist.Memberlist, said *nodeMetas, address func(Metadata) string, seeds []string, log hclog.Logger) ([]string, error) {
+func listen(
+	ctx context.Context,
+	ring *memberlist.Memberlist,
+	said *nodeMetas,
+	address func(Metadata) string,
+	seeds []string,
+	log hclog.Logger,
+) ([]string, error) {
 	tick := time.NewTicker(discoverEvery)
 	defer tick.Stop()
 	for {
@@ -60,11 +83,16 @@ func listen(ctx context.Context, ring *memberlist.Memberlist, said *nodeMetas, a
 		if found := managersIn(said, address); len(found) > 0 {
 			return found, nil
 		}
+
 		log.Warn("no manager found by gossip yet; trying again", "seeds", seeds, "error", err)
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return nil, errors.Join(errors.New("gossip: no manager was found; check the addresses, the key and the cluster's id"), err, ctx.Err())
+			return nil, errors.Join(
+				errors.New("gossip: no manager was found; check the addresses, the key and the cluster's id"),
+				err,
+				ctx.Err(),
+			)
 		}
 	}
 }
@@ -78,5 +106,6 @@ func managersIn(said *nodeMetas, address func(Metadata) string) []string {
 			found = append(found, a)
 		}
 	}
+
 	return found
 }

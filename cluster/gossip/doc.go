@@ -1,8 +1,8 @@
 // Package gossip lets managers find each other, and other nodes find the managers. Managers form a
 // ring, in which each one publishes its addresses. Other nodes join it briefly to read them.
 //
-// Gossip is only a hint: whoever has the key can publish addresses. So no permission follows from it,
-// and the caller must verify the identity of a manager that it finds.
+// Gossip is only a hint: whoever has the key can publish addresses. So no permission follows from
+// it, and the caller must verify the identity of a manager that it finds.
 //
 // Of this module, the package imports only fsm, cluster/network and pki.
 package gossip

@@ -29,10 +29,13 @@ func (m Metadata) encode() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if len(data) > min(maxMeta, memberlist.MetaMaxSize) {
-		return nil, fmt.Errorf("the addresses of this member are too long: they take %d bytes in gossip, %d are allowed",
+		return nil, fmt.Errorf(
+			"the addresses of this member are too long: they take %d bytes in gossip, %d are allowed",
 			len(data), maxMeta)
 	}
+
 	return data, nil
 }
 
@@ -40,10 +43,12 @@ func decodeMeta(data []byte) (Metadata, error) {
 	if len(data) > maxMeta {
 		return Metadata{}, fmt.Errorf("metadata of %d bytes is too long", len(data))
 	}
+
 	var m Metadata
 	if err := fsm.Decode(data, &m); err != nil {
 		return Metadata{}, fmt.Errorf("metadata cannot be decoded: %w", err)
 	}
+
 	for _, addr := range []string{m.Member, m.API} {
 		if addr == "" {
 			continue
@@ -52,6 +57,7 @@ func decodeMeta(data []byte) (Metadata, error) {
 			return Metadata{}, fmt.Errorf("metadata: %w", err)
 		}
 	}
+
 	return m, nil
 }
 
@@ -88,6 +94,7 @@ func (m *nodeMetas) NotifyJoin(n *memberlist.Node) {
 	if err != nil {
 		said = Metadata{} // members keep nodes with invalid metadata out of their ring
 	}
+
 	m.mu.Lock()
 	m.all[n.Name] = said
 	m.mu.Unlock()

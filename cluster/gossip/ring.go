@@ -58,16 +58,32 @@ func New(cfg Config, m Metadata, log hclog.Logger) (*Ring, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	keys, err := memberlist.NewKeyring(cfg.Keys, cfg.Keys[0])
 	if err != nil {
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
+
 	net, err := newTransport(cfg, log)
 	if err != nil {
 		return nil, err
 	}
-	own := &delegate{id: cfg.ID, now: cfg.Now, meta: data, log: log}
-	g := &Ring{own: own, keys: keys, metas: newNodeMetas(cfg.Changed), seeds: cfg.Seeds, log: log}
+
+	own := &delegate{
+		id:   cfg.ID,
+		now:  cfg.Now,
+		meta: data,
+		log:  log,
+	}
+
+	g := &Ring{
+		own:   own,
+		keys:  keys,
+		metas: newNodeMetas(cfg.Changed),
+		seeds: cfg.Seeds,
+		log:   log,
+	}
+
 	net.peers.member = g.Member
 	c := memberlist.DefaultLANConfig()
 	c.Name = cfg.ID
@@ -84,10 +100,12 @@ func New(cfg Config, m Metadata, log hclog.Logger) (*Ring, error) {
 	c.Alive = own
 	c.Conflict = own
 	c.Logger = log.StandardLogger(&hclog.StandardLoggerOptions{InferLevels: true})
+
 	c.LogOutput = nil
 	if g.ring, err = memberlist.Create(c); err != nil {
 		return nil, errors.Join(fmt.Errorf("gossip: %w", err), net.Shutdown())
 	}
+
 	return g, nil
 }
 
@@ -102,6 +120,7 @@ func (g *Ring) Run(ctx context.Context) {
 				g.log.Debug("cannot reach some members by gossip", "error", err)
 			}
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -117,15 +136,18 @@ func (g *Ring) missing() []string {
 	for _, m := range g.ring.Members() {
 		here[m.Name] = true
 	}
+
 	var addrs []string
 	for n := range g.own.now().Nodes.By("role", grid.RoleManager) {
 		if n.ID != g.own.id && !here[n.ID] && n.Addresses.Gossip != "" {
 			addrs = append(addrs, n.ID+"/"+n.Addresses.Gossip)
 		}
 	}
+
 	if len(here) == 1 {
 		addrs = append(addrs, g.seeds...)
 	}
+
 	return addrs
 }
 
@@ -150,9 +172,11 @@ func (g *Ring) SetKeys(keys [][]byte) error {
 			return fmt.Errorf("gossip: %w", err)
 		}
 	}
+
 	if err := ring.UseKey(keys[0]); err != nil {
 		return fmt.Errorf("gossip: %w", err)
 	}
+
 	for _, old := range ring.GetKeys() {
 		if !slices.ContainsFunc(keys, func(key []byte) bool { return bytes.Equal(key, old) }) {
 			if err := ring.RemoveKey(old); err != nil {
@@ -160,6 +184,7 @@ func (g *Ring) SetKeys(keys [][]byte) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -176,10 +201,12 @@ func (d *delegate) admits(id string, data []byte) error {
 	if err != nil {
 		return fmt.Errorf("node %s: %w", id, err)
 	}
+
 	v := d.now()
 	if id == d.id || v.Nodes.Len() == 0 {
 		return nil
 	}
+
 	n, ok := v.Nodes.Get(id)
 	if !ok {
 		return fmt.Errorf("node %s does not belong to the grid", id)
@@ -187,6 +214,7 @@ func (d *delegate) admits(id string, data []byte) error {
 	if m.Manager && !n.Has(grid.RoleManager) {
 		return fmt.Errorf("node %s claims to be a manager, but isn't one", id)
 	}
+
 	return nil
 }
 

@@ -28,10 +28,14 @@ func (s metaDelegate) NodeMeta(int) []byte { return s.data }
 // returns the error of joining.
 func joinRing(t *testing.T, n *Ring, label, name string, key, data []byte) error {
 	t.Helper()
-	trans, err := newTransport(Config{Bind: "127.0.0.1:0", Network: network.Network{}.OrSystem()}, hclog.NewNullLogger())
+	trans, err := newTransport(
+		Config{Bind: "127.0.0.1:0", Network: network.Network{}.OrSystem()},
+		hclog.NewNullLogger(),
+	)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c := memberlist.DefaultLANConfig()
 	c.Name = name
 	c.Label = label
@@ -39,15 +43,18 @@ func joinRing(t *testing.T, n *Ring, label, name string, key, data []byte) error
 	c.Transport = trans
 	c.Delegate = metaDelegate{data: data}
 	c.LogOutput = io.Discard
+
 	ring, err := memberlist.Create(c)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(func() {
 		if err := ring.Shutdown(); err != nil {
 			t.Error(err)
 		}
 	})
+
 	_, err = ring.Join([]string{n.Address()})
 	return err
 }
@@ -58,25 +65,39 @@ func inRing(n *Ring, name string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
 // newRing creates the ring of manager m1 in cluster grid.
 func newRing(t *testing.T, c *apitest.Cluster, key []byte) *Ring {
 	t.Helper()
-	n, err := New(Config{ID: "m1", Cluster: "grid", Bind: "127.0.0.1:0", Keys: [][]byte{key}, Network: network.Network{}.OrSystem(),
-		Now: c.State.Now, Changed: func() {}}, Metadata{Manager: true, Member: "127.0.0.1:7444", Version: fsm.Version}, hclog.NewNullLogger())
+	n, err := New(Config{
+		ID:      "m1",
+		Cluster: "grid",
+		Bind:    "127.0.0.1:0",
+		Keys:    [][]byte{key},
+		Network: network.Network{}.OrSystem(),
+		Now:     c.State.Now,
+		Changed: func() {},
+	}, Metadata{Manager: true, Member: "127.0.0.1:7444", Version: fsm.Version}, hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ended := make(chan struct{})
-	go func() { defer close(ended); n.Run(t.Context()) }()
+	go func() {
+		defer close(ended)
+		n.Run(t.Context())
+	}()
+
 	t.Cleanup(func() {
 		<-ended
 		if err := n.Close(); err != nil {
 			t.Error(err)
 		}
 	})
+
 	return n
 }
 
@@ -85,6 +106,7 @@ func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	tick := time.NewTicker(2 * time.Millisecond)
 	defer tick.Stop()
+
 	end := time.After(20 * time.Second)
 	for !ok() {
 		select {
@@ -105,6 +127,7 @@ func TestGossipKeepsStrangersOut(t *testing.T) {
 	member := pki.NewID()
 	c.Admit(t, member, "storage-1", grid.RoleStorage)
 	before := c.State.Now().Digest()
+
 	honest, err := Metadata{Member: "10.0.0.9:7444"}.encode()
 	if err != nil {
 		t.Fatal(err)
@@ -113,6 +136,7 @@ func TestGossipKeepsStrangersOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	other := pki.NewSecret()
 	unknown := pki.NewID()
 	if err := joinRing(t, n, "grid", member, other[:], honest); err == nil {
@@ -121,6 +145,7 @@ func TestGossipKeepsStrangersOut(t *testing.T) {
 	if err := joinRing(t, n, "another-cluster", member, key[:], honest); err == nil {
 		t.Error("a node of another cluster with the same key joined")
 	}
+
 	for what, s := range map[string]struct {
 		name string
 		data []byte
@@ -137,9 +162,11 @@ func TestGossipKeepsStrangersOut(t *testing.T) {
 			t.Errorf("%s is in the ring", what)
 		}
 	}
+
 	if err := joinRing(t, n, "grid", member, key[:], honest); err != nil {
 		t.Fatal(err)
 	}
+
 	eventually(t, "the member is in the ring", func() bool { return inRing(n, member) })
 	if inRing(n, unknown) {
 		t.Error("the unknown node joined later")
@@ -153,11 +180,13 @@ func TestGossipKeepsStrangersOut(t *testing.T) {
 
 	next, late := pki.NewSecret(), pki.NewID()
 	c.Admit(t, late, "storage-2", grid.RoleStorage)
+
 	for _, keys := range [][][]byte{{key[:], next[:]}, {next[:], key[:]}, {next[:]}} {
 		if err := n.SetKeys(keys); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if !bytes.Equal(n.Key(), next[:]) {
 		t.Error("joining nodes do not get the current key")
 	}
@@ -175,6 +204,7 @@ func mustMeta(t *testing.T, m Metadata) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return data
 }
 
@@ -183,6 +213,7 @@ func TestMetaIsSmall(t *testing.T) {
 	for i := range long {
 		long[i] = 'a'
 	}
+
 	if _, err := (Metadata{Member: string(long) + ":1", API: string(long) + ":2"}).encode(); err == nil {
 		t.Error("metadata on which memberlist would panic was created")
 	}
@@ -195,10 +226,16 @@ func TestMetaIsSmall(t *testing.T) {
 }
 
 func FuzzMeta(f *testing.F) {
-	seed, err := Metadata{Manager: true, Member: "10.0.0.1:7444", API: "m.example:7443", Version: 1}.encode()
+	seed, err := Metadata{
+		Manager: true,
+		Member:  "10.0.0.1:7444",
+		API:     "m.example:7443",
+		Version: 1,
+	}.encode()
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	f.Add(seed)
 	f.Add([]byte{})
 	f.Add([]byte{0xa1, 0x61, 'm', 0xf5})
@@ -211,6 +248,7 @@ func FuzzMeta(f *testing.F) {
 		if err != nil {
 			t.Fatalf("%+v was decoded but cannot be encoded: %v", m, err)
 		}
+
 		back, err := decodeMeta(again)
 		if err != nil || back != m {
 			t.Fatalf("%+v became %+v, %v", m, back, err)

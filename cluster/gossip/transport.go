@@ -42,6 +42,7 @@ func newTransport(cfg Config, log hclog.Logger) (*transport, error) {
 	if err != nil {
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
+
 	g := &transport{
 		network: cfg.Network,
 		ln:      ln,
@@ -55,14 +56,17 @@ func newTransport(cfg Config, log hclog.Logger) (*transport, error) {
 	if g.ip, g.port, err = resolveAdvertised(cfg.Advertise, ln.Addr()); err != nil {
 		return nil, errors.Join(fmt.Errorf("gossip: %w", err), ln.Close(), udp.Close())
 	}
+
 	if c, ok := udp.(interface{ SetReadBuffer(int) error }); ok {
 		if err := c.SetReadBuffer(packetBuffer); err != nil {
 			log.Debug("cannot enlarge the receive buffer", "error", err)
 		}
 	}
+
 	g.tasks.Add(2)
 	go g.readPackets()
 	go g.acceptStreams()
+
 	return g, nil
 }
 
@@ -73,19 +77,23 @@ func listenBoth(n network.Network, addr string) (net.Listener, net.PacketConn, e
 	if err != nil {
 		return nil, nil, err
 	}
+
 	for try := 1; ; try++ {
 		ln, err := n.Listen(addr)
 		if err != nil {
 			return nil, nil, err
 		}
+
 		_, got, err := net.SplitHostPort(ln.Addr().String())
 		if err != nil {
 			return nil, nil, errors.Join(err, ln.Close())
 		}
+
 		udp, err := n.ListenPacket(net.JoinHostPort(host, got))
 		if err == nil {
 			return ln, udp, nil
 		}
+
 		ln.Close()
 		if port != "0" || try == portTries {
 			return nil, nil, err
@@ -104,7 +112,13 @@ func (g *transport) readPackets() {
 			}
 			continue
 		}
-		p := &memberlist.Packet{Buf: append([]byte(nil), buf[:n]...), From: from, Timestamp: time.Now()}
+
+		p := &memberlist.Packet{
+			Buf:       append([]byte(nil), buf[:n]...),
+			From:      from,
+			Timestamp: time.Now(),
+		}
+
 		select {
 		case g.packets <- p:
 		case <-g.done:
@@ -123,6 +137,7 @@ func (g *transport) acceptStreams() {
 			}
 			continue
 		}
+
 		select {
 		case g.streams <- conn:
 		case <-g.done:
@@ -137,6 +152,7 @@ func (g *transport) over(err error) bool {
 	if errors.Is(err, net.ErrClosed) {
 		return true
 	}
+
 	g.log.Debug("cannot read gossip", "error", err)
 	select {
 	case <-g.done:
@@ -155,6 +171,7 @@ func (g *transport) WriteTo(b []byte, addr string) (time.Time, error) {
 	if err != nil {
 		return time.Time{}, err
 	}
+
 	_, err = g.udp.WriteTo(b, to)
 	return time.Now(), err
 }
@@ -190,5 +207,6 @@ func (g *transport) Shutdown() error {
 		err = errors.Join(g.ln.Close(), g.udp.Close())
 		g.tasks.Wait()
 	})
+
 	return err
 }

@@ -22,28 +22,36 @@ func (s *State) diverges(v *fsm.View, id string, w Message) bool {
 	if v.Index != w.Applied {
 		return s.diverged(id)
 	}
+
 	here, ok := v.Nodes.Get(s.cfg.ID)
 	there, known := v.Nodes.Get(id)
-	differs := ok && known && min(here.Understands, there.Understands) >= digestVersion && w.Disk != nil && w.Digest != v.Digest()
+	differs := ok &&
+		known &&
+		min(here.Understands, there.Understands) >= digestVersion &&
+		w.Disk != nil &&
+		w.Digest != v.Digest()
+
 	s.replicas.note(id, replica{w.Applied, w.Digest, differs})
 	return differs
 }
 
 // forPeer adapts the heartbeat to the program of another manager. Programs before [digestVersion]
 // refuse the state of the disk and requests for folders. They compare digests if both managers are
-// listed with the same version, and after an upgrade this manager is listed with the old one until its
-// first report. Until then they get no index, so that they compare nothing.
+// listed with the same version, and after an upgrade this manager is listed with the old one until
+// its first report. Until then they get no index, so that they compare nothing.
 func (w Message) forPeer(v *fsm.View, self string, to *grid.Node, disk raftstore.DiskState) Message {
 	here, ok := v.Nodes.Get(self)
 	if to.Understands < digestVersion {
 		w.Folders = nil
 	}
+
 	switch {
 	case to.Understands >= digestVersion:
 		w.Disk = &disk
 	case ok && here.Version == to.Version:
 		w.Applied = 0
 	}
+
 	return w
 }
 
@@ -72,6 +80,7 @@ func (r *replicas) note(id string, is replica) {
 	if r.all == nil {
 		r.all = make(map[string]replica)
 	}
+
 	r.all[id] = is
 }
 
@@ -81,6 +90,7 @@ func (r *replicas) note(id string, is replica) {
 func (r *replicas) damaged(self string, members []string) map[string]bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	odd := make(map[string]bool)
 	states := make(map[replica]bool)
 	for _, id := range members {
@@ -89,12 +99,14 @@ func (r *replicas) damaged(self string, members []string) map[string]bool {
 			odd[id], states[is] = true, true
 		}
 	}
+
 	if 2*len(odd) <= len(members) {
 		return odd
 	}
 	if len(states) == 1 {
 		return map[string]bool{self: true}
 	}
+
 	odd[self] = true
 	return odd
 }

@@ -19,6 +19,7 @@ func TestDigestsOfTwoProgramsAreNotCompared(t *testing.T) {
 	const self, other = "m1", "m2"
 	c.Admit(t, other, "manager-2", grid.RoleManager)
 	n := New(Config{ID: self})
+
 	report := func(id, version string, understands int) (*fsm.View, *grid.Node) {
 		t.Helper()
 		c.Must(t, "node:"+id, &gridcmd.ReportNode{ID: id, Version: version, Understands: understands})
@@ -33,11 +34,13 @@ func TestDigestsOfTwoProgramsAreNotCompared(t *testing.T) {
 	if sent.Applied != 0 || sent.Disk != nil {
 		t.Errorf("before the first report of the new program, the old one gets %+v", sent)
 	}
+
 	v, m = report(self, "new", 2)
 	sent = (Message{Applied: v.Index}).forPeer(v, self, m, raftstore.DiskState{})
 	if sent.Applied != v.Index || sent.Disk != nil {
 		t.Errorf("the old program gets %+v", sent)
 	}
+
 	v, m = report(other, "new", 2)
 	sent = Message{Applied: v.Index, Digest: "another"}
 	if n.diverges(v, other, sent) {

@@ -1,10 +1,10 @@
-// Package heartbeat exchanges what changes too often for the log: the last contact with each node, the
-// progress of runs, and the tunnels and folders that managers request from nodes. Managers keep it in
-// memory and send it to each other four times a second. Losing it costs a few seconds of knowledge and
-// nothing else.
+// Package heartbeat exchanges what changes too often for the log: the last contact with each node,
+// the progress of runs, and the tunnels and folders that managers request from nodes. Managers keep
+// it in memory and send it to each other four times a second. Losing it costs a few seconds of
+// knowledge and nothing else.
 //
-// Heartbeats also say how far a manager has applied the log, and with which result. So the others know
-// whether it is alive, keeps up, has room on its disk, and has the same state.
+// Heartbeats also say how far a manager has applied the log, and with which result. So the others
+// know whether it is alive, keeps up, has room on its disk, and has the same state.
 //
 // Of this module, the package imports only fsm, cluster/raftstore and cluster/rpc.
 package heartbeat

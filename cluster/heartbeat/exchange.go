@@ -22,14 +22,16 @@ const (
 
 // Message is the heartbeat that each manager sends to the others four times a second.
 type Message struct {
-	Applied  uint64               `cbor:"applied"`
-	Digest   string               `cbor:"digest,omitempty"` // of the state at Applied
-	Full     bool                 `cbor:"full,omitempty"`   // its disk has no room
-	Disk     *raftstore.DiskState `cbor:"disk,omitempty"`   // refused by programs before version 2 of the stored formats
+	Applied uint64 `cbor:"applied"`
+	Digest  string `cbor:"digest,omitempty"` // of the state at Applied
+	Full    bool   `cbor:"full,omitempty"`   // its disk has no room
+	// refused by programs before version 2 of the stored formats
+	Disk     *raftstore.DiskState `cbor:"disk,omitempty"`
 	Seen     []Contact            `cbor:"seen,omitempty"`
 	Progress []fsm.Progress       `cbor:"progress,omitempty"`
 	Tunnels  map[string]bool      `cbor:"tunnels,omitempty"`
-	Folders  []fsm.FolderRequest  `cbor:"folders,omitempty"` // refused by programs before version 2 of the stored formats
+	// refused by programs before version 2 of the stored formats
+	Folders []fsm.FolderRequest `cbor:"folders,omitempty"`
 }
 
 // Contact says when a manager was last in contact with a node.
@@ -43,8 +45,10 @@ type Contact struct {
 func (s *State) Run(ctx context.Context) {
 	tick := time.NewTicker(Every)
 	defer tick.Stop()
+
 	var calls sync.WaitGroup
 	defer calls.Wait()
+
 	busy := make(map[string]chan struct{})
 	for {
 		select {
@@ -53,23 +57,27 @@ func (s *State) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+
 		v, now := s.cfg.Now(), time.Now()
 		s.lag.note(now, max(v.Index, s.maxApplied()))
 		w := s.message(now)
 		disk := s.cfg.Disk()
 		w.Applied = v.Index
 		w.Digest = v.Digest()
+
 		w.Full = disk.Full != ""
 		for m := range v.Nodes.By("role", grid.RoleManager) {
 			if m.ID == s.cfg.ID {
 				continue
 			}
+
 			w := w.forPeer(v, s.cfg.ID, m, disk)
 			slot := busy[m.ID]
 			if slot == nil {
 				slot = make(chan struct{}, 1)
 				busy[m.ID] = slot
 			}
+
 			select {
 			case slot <- struct{}{}:
 				calls.Go(func() {
@@ -98,18 +106,30 @@ func (s *State) Receive(from string, w Message) error {
 	if n := max(len(w.Seen), len(w.Tunnels), len(w.Folders)); n > maxContacts {
 		return fsm.Errorf(fsm.Invalid, "a heartbeat has %d contacts, tunnels or folders, which is too many", n)
 	}
+
 	now := time.Now()
-	s.SetPeer(from, Peer{At: now, Applied: w.Applied, Full: w.Full, Disk: w.disk(), tunnels: w.Tunnels, folders: w.Folders, Diverged: s.diverges(s.cfg.Now(), from, w)})
+	s.SetPeer(from, Peer{
+		At:       now,
+		Applied:  w.Applied,
+		Full:     w.Full,
+		Disk:     w.disk(),
+		tunnels:  w.Tunnels,
+		folders:  w.Folders,
+		Diverged: s.diverges(s.cfg.Now(), from, w),
+	})
+
 	news := s.noteContact(from, now, false)
 	for _, c := range w.Seen {
 		if c.Ago >= 0 && s.noteContact(c.ID, now.Add(-time.Duration(c.Ago)*time.Millisecond), false) {
 			news = true
 		}
 	}
+
 	s.setProgress(w.Progress, false)
 	if news {
 		s.cfg.News()
 	}
+
 	return nil
 }
 
@@ -117,15 +137,18 @@ func (s *State) Receive(from string, w Message) error {
 func (s *State) message(now time.Time) Message {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	w := Message{Tunnels: s.tunnels}
 	for _, r := range s.folders {
 		w.Folders = append(w.Folders, r.FolderRequest)
 	}
+
 	for id, at := range s.here {
 		if now.Sub(at) <= repeatFor {
 			w.Seen = append(w.Seen, Contact{id, now.Sub(at).Milliseconds()})
 		}
 	}
+
 	for run, p := range s.progress {
 		switch {
 		case now.Sub(p.at) > keepProgress:
@@ -134,12 +157,14 @@ func (s *State) message(now time.Time) Message {
 			w.Progress = append(w.Progress, p.Progress)
 		}
 	}
+
 	for id, at := range s.seen {
 		if now.Sub(at) > keepSeen {
 			delete(s.seen, id)
 			delete(s.here, id)
 		}
 	}
+
 	return w
 }
 
@@ -151,5 +176,6 @@ func (w Message) disk() raftstore.DiskState {
 	case w.Full:
 		return raftstore.DiskState{Full: "its disk is almost full"}
 	}
+
 	return raftstore.DiskState{}
 }

@@ -22,13 +22,17 @@ type folderRequest struct {
 func (s *State) RequestFolder(r fsm.FolderRequest) (answer <-chan fsm.FolderListing, end func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if len(s.folders) >= maxFolders {
-		return nil, nil, fsm.Errorf(fsm.Exhausted, "this manager already waits for %d folders; try again in a moment", maxFolders)
+		return nil, nil, fsm.Errorf(fsm.Exhausted, "this manager already waits for %d folders; try again in a moment",
+			maxFolders)
 	}
+
 	one := folderRequest{r, make(chan fsm.FolderListing, 1)}
 	s.folders[r.ID] = one
 	s.wakeNodes()
 	s.hurry()
+
 	return one.answer, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -36,8 +40,8 @@ func (s *State) RequestFolder(r fsm.FolderRequest) (answer <-chan fsm.FolderList
 	}, nil
 }
 
-// AnswerFolder delivers the answer of a node to a request of this manager. Answers that nobody waits
-// for any more are ignored, and so are those to requests for another node.
+// AnswerFolder delivers the answer of a node to a request of this manager. Answers that nobody
+// waits for any more are ignored, and so are those to requests for another node.
 func (s *State) AnswerFolder(node string, a fsm.FolderAnswer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -53,21 +57,25 @@ func (s *State) FolderRequests(node string) (all []fsm.FolderRequest) {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, r := range s.folders {
 		if r.Node == node {
 			all = append(all, r.FolderRequest)
 		}
 	}
+
 	for _, p := range s.peers {
 		if now.Sub(p.At) > wantedFor {
 			continue
 		}
+
 		for _, r := range p.folders {
 			if r.Node == node {
 				all = append(all, r)
 			}
 		}
 	}
+
 	slices.SortFunc(all, func(a, b fsm.FolderRequest) int { return cmp.Compare(a.ID, b.ID) })
 	return all
 }

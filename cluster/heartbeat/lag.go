@@ -26,9 +26,11 @@ type sample struct {
 func (p *lagTracker) note(now time.Time, index uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if last := len(p.samples) - 1; last >= 0 {
 		index = max(index, p.samples[last].index)
 	}
+
 	p.samples = append(p.samples, sample{now, index})
 	needed := slices.IndexFunc(p.samples, func(m sample) bool { return now.Sub(m.at) < maxLag+aliveFor })
 	p.samples = slices.Delete(p.samples, 0, max(needed-1, 0))
@@ -44,6 +46,7 @@ func (p *lagTracker) keepsUp(at time.Time, applied uint64) bool {
 			return applied >= m.index
 		}
 	}
+
 	return len(p.samples) == 0 || applied >= p.samples[len(p.samples)-1].index
 }
 

@@ -13,6 +13,7 @@ func TestKeepsUp(t *testing.T) {
 	if !p.keepsUp(at(0), 0) {
 		t.Error("a manager lags although nothing is known")
 	}
+
 	p.note(at(0), 5000)
 	for _, c := range []struct {
 		applied uint64
@@ -22,9 +23,11 @@ func TestKeepsUp(t *testing.T) {
 			t.Errorf("index %d with a single sample", c.applied)
 		}
 	}
+
 	for ms := 250; ms <= 60_000; ms += 250 { // 4000 entries a second
 		p.note(at(ms), 5000+uint64(ms)*4)
 	}
+
 	now := 5000 + uint64(60_000)*4
 	for _, c := range []struct {
 		what    string
@@ -42,9 +45,11 @@ func TestKeepsUp(t *testing.T) {
 			t.Error(c.what)
 		}
 	}
+
 	if n := len(p.samples); n > 12 {
 		t.Errorf("%d samples are kept", n)
 	}
+
 	p.note(at(60_250), 7)
 	if p.keepsUp(at(70_000), 7) {
 		t.Error("a lower index replaced a higher one")

@@ -26,7 +26,8 @@ type Config struct {
 	Now  func() *fsm.View                                           // returns the replicated state
 	Disk func() raftstore.DiskState                                 // describes this manager's disk
 	Send func(ctx context.Context, manager string, m Message) error // delivers a heartbeat
-	News func()                                                     // called when a node appears that was silent before; must not block
+	// called when a node appears that was silent before; must not block
+	News func()
 	Log  hclog.Logger
 }
 
@@ -70,8 +71,17 @@ type heldProgress struct {
 
 // New returns the state of a manager that has heard nothing yet.
 func New(cfg Config) *State {
-	return &State{cfg: cfg, seen: map[string]time.Time{}, here: map[string]time.Time{}, peers: map[string]Peer{},
-		progress: map[string]heldProgress{}, folders: map[string]folderRequest{}, changed: make(chan struct{}), wanted: make(chan struct{}), urgent: make(chan struct{}, 1)}
+	return &State{
+		cfg:      cfg,
+		seen:     map[string]time.Time{},
+		here:     map[string]time.Time{},
+		peers:    map[string]Peer{},
+		progress: map[string]heldProgress{},
+		folders:  map[string]folderRequest{},
+		changed:  make(chan struct{}),
+		wanted:   make(chan struct{}),
+		urgent:   make(chan struct{}, 1),
+	}
 }
 
 // Seen records that a node has just been in contact with this manager.
@@ -85,6 +95,7 @@ func (s *State) Seen(node string) {
 func (s *State) noteContact(node string, at time.Time, here bool) (news bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	last, ok := s.seen[node]
 	if at.After(last) {
 		s.seen[node] = at
@@ -92,6 +103,7 @@ func (s *State) noteContact(node string, at time.Time, here bool) (news bool) {
 	if here {
 		s.here[node] = at
 	}
+
 	return !ok || at.Sub(last) > longSilence
 }
 
@@ -127,6 +139,7 @@ func (s *State) maxApplied() (index uint64) {
 	for _, t := range s.peers {
 		index = max(index, t.Applied)
 	}
+
 	return index
 }
 
@@ -134,9 +147,11 @@ func (s *State) maxApplied() (index uint64) {
 func (s *State) SetPeer(id string, p Peer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	was := s.peers[id]
 	s.peers[id] = p
 	s.notifyTunnels(was.tunnels, p.tunnels)
+
 	if slices.ContainsFunc(p.folders, func(r fsm.FolderRequest) bool { return !slices.Contains(was.folders, r) }) {
 		s.wakeNodes()
 	}
@@ -172,17 +187,21 @@ func (s *State) setProgress(all []fsm.Progress, here bool) {
 	if len(all) == 0 {
 		return
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	changed := false
 	for _, p := range all {
 		old, ok := s.progress[p.Run]
 		if ok && (old.Attempt > p.Attempt || old.Progress == p && !here) {
 			continue
 		}
+
 		s.progress[p.Run] = heldProgress{p, time.Now(), here}
 		changed = changed || old.Progress != p
 	}
+
 	if changed {
 		close(s.changed)
 		s.changed = make(chan struct{})
@@ -201,10 +220,12 @@ func (s *State) Progress(run string) (fsm.Progress, bool) {
 func (s *State) Progresses() []fsm.Progress {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	all := make([]fsm.Progress, 0, len(s.progress))
 	for _, p := range s.progress {
 		all = append(all, p.Progress)
 	}
+
 	return all
 }
 

@@ -18,6 +18,7 @@ type tunnels map[string]bool
 func (s *State) SetTunnels(all map[string]bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	was := s.tunnels
 	s.tunnels = maps.Clone(all)
 	s.notifyTunnels(was, s.tunnels)
@@ -31,7 +32,10 @@ func (s *State) Tunnels(node string) []string {
 
 // TunnelsWanted returns the ids of the managers that want a tunnel to a node, open or not.
 func (s *State) TunnelsWanted(node string) []string {
-	return s.tunnelManagers(func(t tunnels) bool { _, wanted := t[node]; return wanted })
+	return s.tunnelManagers(func(t tunnels) bool {
+		_, wanted := t[node]
+		return wanted
+	})
 }
 
 // tunnelManagers returns the ids of the managers whose tunnels satisfy a condition.
@@ -39,14 +43,17 @@ func (s *State) tunnelManagers(like func(tunnels) bool) (ids []string) {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if like(s.tunnels) {
 		ids = append(ids, s.cfg.ID)
 	}
+
 	for id, t := range s.peers {
 		if now.Sub(t.At) <= wantedFor && like(t.tunnels) {
 			ids = append(ids, id)
 		}
 	}
+
 	slices.Sort(ids)
 	return ids
 }
@@ -58,6 +65,7 @@ func (s *State) notifyTunnels(was, are tunnels) {
 		_, before := was[id]
 		same = same && before
 	}
+
 	if !same {
 		s.wakeNodes()
 	}

@@ -27,6 +27,7 @@ func (l *logger) due(msg string, args []any, now time.Time) ([]any, bool) {
 	if l.IsDebug() {
 		return args, true
 	}
+
 	key := msg
 	for i := 0; i+1 < len(args); i += 2 {
 		name, ok := args[i].(string)
@@ -34,10 +35,12 @@ func (l *logger) due(msg string, args []any, now time.Time) ([]any, bool) {
 			key += fmt.Sprintf(" %v", args[i+1])
 		}
 	}
+
 	omitted, due := l.repeats.Due(key, now)
 	if omitted > 0 {
 		args = append(args[:len(args):len(args)], "repeated", omitted)
 	}
+
 	return args, due
 }
 

@@ -20,22 +20,27 @@ func TestRecurringMessages(t *testing.T) {
 			defer out.Reset()
 			return out.String()
 		}
+
 		for i := range 3 {
 			log.Error("no answer", "peer", "m2", "error", errors.New(strings.Repeat("x", i)))
 		}
+
 		log.Error("no answer", "peer", "m3")
 		got := written()
 		if strings.Count(got, "peer=m2") != 1 || strings.Count(got, "peer=m3") != 1 {
 			t.Errorf("written at first:\n%s", got)
 		}
+
 		for range 60 * 2 {
 			time.Sleep(30 * time.Second)
 			log.Error("no answer", "peer", "m2")
 		}
+
 		got = written()
 		if strings.Count(got, "\n") != 1 || !strings.Contains(got, "repeated=121") {
 			t.Errorf("written within an hour:\n%s", got)
 		}
+
 		time.Sleep(freshAfter)
 		log.Warn("no answer", "peer", "m2")
 		got = written()
@@ -51,6 +56,7 @@ func TestDebugLogsEverything(t *testing.T) {
 	for range 3 {
 		log.Info("no answer")
 	}
+
 	if got := strings.Count(out.String(), "no answer"); got != 3 {
 		t.Errorf("%d of 3 messages were written", got)
 	}

@@ -31,21 +31,25 @@ func NewRepeats(period time.Duration) *Repeats {
 func (r *Repeats) Due(message string, now time.Time) (omitted int, due bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	for other, was := range r.said {
 		if now.Sub(was.last) >= freshAfter {
 			delete(r.said, other)
 		}
 	}
+
 	was, known := r.said[message]
 	if !known {
 		r.said[message] = &repetition{written: now, last: now}
 		return 0, true
 	}
+
 	was.last = now
 	if now.Sub(was.written) < r.period {
 		was.omitted++
 		return 0, false
 	}
+
 	omitted, was.omitted, was.written = was.omitted, 0, now
 	return omitted, true
 }

@@ -46,8 +46,12 @@ const (
 
 // New returns a limiter that has seen no logins.
 func New() *Limiter {
-	return &Limiter{networks: make(map[string]*rate.Limiter), accounts: make(map[string]*rate.Limiter),
-		tries: make(map[Login]*loginTries), refused: make(map[Login]*refused)}
+	return &Limiter{
+		networks: make(map[string]*rate.Limiter),
+		accounts: make(map[string]*rate.Limiter),
+		tries:    make(map[Login]*loginTries),
+		refused:  make(map[Login]*refused),
+	}
 }
 
 // Try returns how long to wait before a login may be tried, or zero if it may be tried now.
@@ -59,6 +63,7 @@ func (l *Limiter) Try(who Login, now time.Time) (wait time.Duration) {
 			r.limited++
 		}
 	}
+
 	return wait
 }
 
@@ -66,6 +71,7 @@ func (l *Limiter) wait(who Login, now time.Time) time.Duration {
 	if !bucket(l.networks, who.From, 2, 30).AllowN(now, 1) {
 		return time.Second
 	}
+
 	t := l.tries[who]
 	if t != nil && now.Before(t.until) {
 		return t.until.Sub(now)
@@ -73,6 +79,7 @@ func (l *Limiter) wait(who Login, now time.Time) time.Duration {
 	if t != nil && t.known || bucket(l.accounts, who.Account, 5, 50).AllowN(now, 1) {
 		return 0
 	}
+
 	return time.Second
 }
 
@@ -81,12 +88,14 @@ func (l *Limiter) wait(who Login, now time.Time) time.Duration {
 func (l *Limiter) Record(who Login, ok bool, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	l.forget(now)
 	t := l.tries[who]
 	if t == nil {
 		t = &loginTries{}
 		l.tries[who] = t
 	}
+
 	t.last = now
 	if ok {
 		t.failures = 0
@@ -94,9 +103,11 @@ func (l *Limiter) Record(who Login, ok bool, now time.Time) {
 		t.known = true
 		return
 	}
+
 	if r := l.tally(who); r != nil {
 		r.wrong++
 	}
+
 	if t.failures++; t.failures >= freeFailures {
 		wait := longestWait
 		if doubled := t.failures - freeFailures; doubled < 6 {
@@ -129,9 +140,11 @@ func (l *Limiter) tally(who Login) *refused {
 			l.unlisted++
 			return nil
 		}
+
 		r = &refused{}
 		l.refused[who] = r
 	}
+
 	return r
 }
 
@@ -150,11 +163,13 @@ func (l *Limiter) forget(now time.Time) {
 	if n < maxTracked && n%256 != 0 {
 		return
 	}
+
 	for who, t := range l.tries {
 		if now.Sub(t.last) > forgetTries {
 			delete(l.tries, who)
 		}
 	}
+
 	if len(l.tries) >= maxTracked {
 		clear(l.tries)
 	}
@@ -170,5 +185,6 @@ func bucket(all map[string]*rate.Limiter, key string, each rate.Limit, burst int
 		b = rate.NewLimiter(each, burst)
 		all[key] = b
 	}
+
 	return b
 }

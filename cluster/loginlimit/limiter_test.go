@@ -15,39 +15,49 @@ func TestFailedLoginsAreDelayed(t *testing.T) {
 		if wait == 0 {
 			l.Record(who, false, now)
 		}
+
 		return wait
 	}
+
 	for i := range freeFailures {
 		if try("ada", "10.0.0.1") != 0 {
 			t.Fatalf("attempt %d is delayed", i+1)
 		}
 	}
+
 	for _, want := range []time.Duration{time.Second, 2 * time.Second, 4 * time.Second} {
 		if wait := try("ada", "10.0.0.1"); wait != want {
 			t.Fatalf("wait %v, want %v", wait, want)
 		}
+
 		now = now.Add(want)
 		if try("ada", "10.0.0.1") != 0 {
 			t.Fatalf("still delayed after %v", want)
 		}
 	}
+
 	if try("ada", "10.0.0.2") != 0 {
 		t.Error("failures in one network delay the user in another")
 	}
+
 	now = now.Add(time.Hour)
 	l.Record(Login{"ada", "10.0.0.9"}, true, now)
+
 	for i := range 200 {
 		try("ada", fmt.Sprint("192.0.2.", i%10))
 	}
+
 	if l.Try(Login{"ada", "10.0.0.9"}, now) != 0 {
 		t.Error("failures elsewhere delay the user in a known network")
 	}
+
 	limited := 0
 	for range 100 {
 		if try("someone", "10.0.0.3") > 0 {
 			limited++
 		}
 	}
+
 	if limited < 60 {
 		t.Errorf("of 100 simultaneous logins from one network, only %d were delayed", limited)
 	}
@@ -61,9 +71,15 @@ func TestLoginLimiterIsBounded(t *testing.T) {
 		l.Try(who, now)
 		l.Record(who, false, now)
 	}
-	if len(l.tries) > maxTracked || len(l.networks) > maxTracked || len(l.accounts) > maxTracked || len(l.refused) > maxRefused {
-		t.Errorf("%d tries, %d networks, %d accounts, %d refused", len(l.tries), len(l.networks), len(l.accounts), len(l.refused))
+
+	if len(l.tries) > maxTracked ||
+		len(l.networks) > maxTracked ||
+		len(l.accounts) > maxTracked ||
+		len(l.refused) > maxRefused {
+		t.Errorf("%d tries, %d networks, %d accounts, %d refused",
+			len(l.tries), len(l.networks), len(l.accounts), len(l.refused))
 	}
+
 	all, more := l.takeRefused()
 	if len(all) != maxRefused || more != maxTracked+10-maxRefused {
 		t.Errorf("reported: %d and %d more", len(all), more)

@@ -17,21 +17,35 @@ func (l *Limiter) Report(v *fsm.View) *clustercmd.RefuseLogins {
 	if len(all) == 0 {
 		return nil
 	}
+
 	sums := make(map[Login]refused)
 	for who, r := range all {
 		key := Login{From: who.From}
 		for u := range v.Users.By(table.NameIndex, who.Account) {
 			key.Account = u.ID
 		}
+
 		s := sums[key]
 		sums[key] = refused{s.wrong + r.wrong, s.limited + r.limited}
 	}
+
 	cmd := &clustercmd.RefuseLogins{More: more}
 	for key, s := range sums {
-		cmd.Tries = append(cmd.Tries, audit.RefusedTries{User: key.Account, From: key.From, Wrong: s.wrong, Limited: s.limited})
+		cmd.Tries = append(cmd.Tries, audit.RefusedTries{
+			User:    key.Account,
+			From:    key.From,
+			Wrong:   s.wrong,
+			Limited: s.limited,
+		})
 	}
+
 	slices.SortFunc(cmd.Tries, func(a, b audit.RefusedTries) int {
-		return cmp.Or(cmp.Compare(b.Wrong+b.Limited, a.Wrong+a.Limited), cmp.Compare(a.User, b.User), cmp.Compare(a.From, b.From))
+		return cmp.Or(
+			cmp.Compare(b.Wrong+b.Limited, a.Wrong+a.Limited),
+			cmp.Compare(a.User, b.User),
+			cmp.Compare(a.From, b.From),
+		)
 	})
+
 	return cmd
 }

@@ -22,18 +22,21 @@ func (n Network) OrSystem() Network {
 			return c.Listen(context.Background(), "tcp", addr)
 		}
 	}
+
 	if n.ListenPacket == nil {
 		n.ListenPacket = func(addr string) (net.PacketConn, error) {
 			var c net.ListenConfig
 			return c.ListenPacket(context.Background(), "udp", addr)
 		}
 	}
+
 	if n.Dial == nil {
 		n.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 			var d net.Dialer
 			return d.DialContext(ctx, "tcp", addr)
 		}
 	}
+
 	return n
 }
 
@@ -44,6 +47,7 @@ func Advertised(want string, listening net.Addr) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	if want != "" {
 		wantHost, wantPort, err := net.SplitHostPort(want)
 		if err != nil {
@@ -56,9 +60,11 @@ func Advertised(want string, listening net.Addr) (string, error) {
 			port = wantPort
 		}
 	}
+
 	ip := net.ParseIP(host)
 	if host == "" || ip != nil && ip.IsUnspecified() {
 		return "", fmt.Errorf("listening on all addresses (%s): set the address to advertise", listening)
 	}
+
 	return net.JoinHostPort(host, port), nil
 }

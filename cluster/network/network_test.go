@@ -13,6 +13,7 @@ func TestAdvertised(t *testing.T) {
 		{"", "0.0.0.0:7444", ""},
 		{"nonsense", "10.1.1.1:7444", ""},
 	}
+
 	for _, tt := range tests {
 		got, err := Advertised(tt.want, address(tt.listening))
 		if got != tt.got || (err == nil) != (tt.got != "") {

@@ -61,7 +61,11 @@ func Apply(ctx context.Context, cluster Cluster, key pki.Key, manager string, in
 		return Result{}, fsm.Errorf(fsm.Invalid, "%v", err)
 	}
 
-	update := &accesscmd.UpdateUser{ID: user.ID, Enabled: new(true), Password: new(pki.HashPassword(in.Password))}
+	update := &accesscmd.UpdateUser{
+		ID:       user.ID,
+		Enabled:  new(true),
+		Password: new(pki.HashPassword(in.Password)),
+	}
 	if v.Servers.Len() > 0 {
 		update.Secret = pki.Seal(key, "secret/"+user.ID, []byte(in.Password))
 	}
@@ -70,7 +74,11 @@ func Apply(ctx context.Context, cluster Cluster, key pki.Key, manager string, in
 		return Result{}, err
 	}
 
-	return Result{User: user.Name, WasDisabled: !user.Enabled, APITokens: countAPITokens(v, user.ID)}, nil
+	return Result{
+		User:        user.Name,
+		WasDisabled: !user.Enabled,
+		APITokens:   countAPITokens(v, user.ID),
+	}, nil
 }
 
 // superusers returns the names of all superusers.

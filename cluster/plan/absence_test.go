@@ -35,11 +35,13 @@ func TestAbsencesAreNoFailures(t *testing.T) {
 			g.do("node:"+b.Node, &catalogcmd.InterruptBackup{ID: b.ID, Attempt: b.Attempt, Reason: reason})
 		}
 	}
+
 	sleep := func(g *testGrid, b *catalog.Backup) {
 		g.mark(b.Node, grid.Offline)
 		g.apply(plan.Fail)
 		g.mark(b.Node, grid.Online)
 	}
+
 	wakeWithError := func(g *testGrid, b *catalog.Backup) {
 		sleep(g, b)
 		failure := fsm.Outcome{Status: fsm.Failed, Error: "refused by the storage"}

@@ -24,6 +24,7 @@ func TestAdoptionSkipsObjectsDisabledByCluster(t *testing.T) {
 		g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Policy: &adopt})
 		g.completeSync(id)
 		g.user(id, "night", "OPERATOR") // something to adopt
+
 		for gr := range g.view().Groups.All() {
 			if len(gr.External) > 0 {
 				t.Errorf("without a request, group %s is given to %q", gr.Name, gr.External)
@@ -47,6 +48,7 @@ func TestAdoptionDoesNotRestoreRemovedUser(t *testing.T) {
 	g.do("node:h-"+id, &sesamcmd.ObserveObjects{Server: id, Kind: fsm.ServerUser, Gone: []string{"ada"}})
 	g.completeSync(id)
 	g.user(id, "ada", "OPERATOR")
+
 	ada, ok := g.view().Users.Named("ada")
 	if !ok {
 		t.Fatal("not adopted")
@@ -60,16 +62,24 @@ func TestAdoptionDoesNotRestoreRemovedUser(t *testing.T) {
 // A user who joins a new group on a server becomes a member of both the new and the old groups.
 func TestAdoptionCreatesGroupsFirst(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators}, Password: "x"})
+	g.do("user:admin", &accesscmd.CreateUser{
+		ID:       "ada",
+		Name:     "ada",
+		Groups:   []string{access.Operators},
+		Password: "x",
+	})
+
 	id := g.managedServer(sesamstate.Adopt)
 	g.completeSync(id)
 	g.observe(id, fsm.ServerGroup, "Night shift")
 	g.user(id, "ada", "Night shift", "OPERATOR")
 	ada, _ := g.view().Users.Named("ada")
+
 	night, ok := g.view().Groups.Named("Night shift")
 	if !ok || len(ada.Groups) != 2 || !slices.Contains(ada.Groups, night.ID) {
 		t.Errorf("ada is in %q", ada.Groups)
 	}
+
 	g.user(id, "-kurt", "OPERATOR")
 	if _, ok := g.view().Users.Named("-kurt"); ok {
 		t.Error("a name that looks like a flag was adopted")
@@ -81,19 +91,27 @@ func TestAdoptionCreatesGroupsFirst(t *testing.T) {
 func TestRefusedChangesKeepDriftPolicy(t *testing.T) {
 	for _, policy := range []sesamstate.DriftPolicy{sesamstate.ReportOnly, sesamstate.Adopt} {
 		g := newEmptyGrid(t)
-		g.do("user:admin", &accesscmd.CreateUser{ID: "odd", Name: "odd@example.org", Groups: []string{access.Operators}, Password: "x"})
+		g.do("user:admin", &accesscmd.CreateUser{
+			ID:       "odd",
+			Name:     "odd@example.org",
+			Groups:   []string{access.Operators},
+			Password: "x",
+		})
+
 		id := g.managedServer(policy)
 		g.refuseSome(id)
 		g.observe(id, fsm.ServerUser, "night", "OPERATOR")
 		g.observe(id, fsm.ServerUser, "boss", "SUPERUSER") // always remains a conflict
 		g.refuseSome(id)
 		runPlans(g, plan.All())
+
 		if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "night"); !m.Facts.Enabled {
 			t.Errorf("policy %s: a user created on the server was disabled there", policy)
 		}
 		if _, ok := g.view().Users.Named("night"); ok != (policy == sesamstate.Adopt) {
 			t.Errorf("policy %s: adopted: %v", policy, ok)
 		}
+
 		g.do("user:admin", &accesscmd.RemoveUser{ID: "odd"})
 		g.refuseSome(id)
 		s := g.server(id).Sync

@@ -20,11 +20,30 @@ func (g *testGrid) enrol(id, client string) {
 	for n := range g.view().Nodes.By("role", grid.RoleBackupManager) {
 		g.do("node:"+n.ID, &gridcmd.ReportNode{ID: n.ID, Understands: fsm.Version})
 	}
-	g.do("user:admin", &tokencmd.CreateToken{ID: "token-" + id, Kind: access.JoinToken, Hash: []byte(id), Roles: []string{grid.RoleClient}, Uses: 1,
-		TTL: time.Hour, Enrols: &catalog.Enrolment{Client: client}})
-	g.do("system:join", &gridcmd.JoinNode{Token: "token-" + id, Secret: []byte(id), Key: []byte(id),
-		Node:        grid.NewNode{ID: id, Name: id, Roles: []string{grid.RoleClient}, Slots: 1},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}}})
+
+	g.do("user:admin", &tokencmd.CreateToken{
+		ID:     "token-" + id,
+		Kind:   access.JoinToken,
+		Hash:   []byte(id),
+		Roles:  []string{grid.RoleClient},
+		Uses:   1,
+		TTL:    time.Hour,
+		Enrols: &catalog.Enrolment{Client: client},
+	})
+
+	g.do("system:join", &gridcmd.JoinNode{
+		Token:  "token-" + id,
+		Secret: []byte(id),
+		Key:    []byte(id),
+		Node: grid.NewNode{
+			ID:    id,
+			Name:  id,
+			Roles: []string{grid.RoleClient},
+			Slots: 1,
+		},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}},
+	})
+
 	g.mark(id, grid.Online)
 }
 
@@ -36,24 +55,33 @@ func TestPlaceOnAgents(t *testing.T) {
 	g.task("web", "web")
 	g.enrol("a1", "web")
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1]", "assignment.put web [a1] [s1]")
+
 	for _, id := range []string{"r1", "r2", "r3", "r4", "r5"} {
 		g.queueOf(id, "c1")
 	}
+
 	g.queue("own", "web")
 	g.queueOf("second", "web")
 	g.apply(plan.Place)
+
 	for id, node := range map[string]string{"own": "a1", "second": "", "r5": ""} {
 		if b, _ := g.view().Backups.Get(id); b.Node != node {
 			t.Errorf("backup %s runs on %q, not on %q", id, b.Node, node)
 		}
 	}
+
 	g.mark("a1", grid.Offline)
 	g.expect(plan.Fail, "backup.interrupt own/1 node a1 is offline")
 	g.now = g.now.Add(time.Hour)
 	for _, id := range []string{"b1", "b2"} { // they are free again
 		for b := range g.view().Backups.By("active", id) {
-			g.do("node:"+id, &catalogcmd.FinishBackup{ID: b.ID, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: b.ID}})
+			g.do("node:"+id, &catalogcmd.FinishBackup{
+				ID:      b.ID,
+				Attempt: 1,
+				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: b.ID},
+			})
 		}
 	}
+
 	g.expect(plan.Place, "backup.assign r5 queued/0 b2 [s1]")
 }

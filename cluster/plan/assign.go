@@ -19,6 +19,7 @@ func Assign(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 			do = append(do, cmd)
 		}
 	}
+
 	return do, a.choosing.Next()
 }
 
@@ -41,24 +42,38 @@ func (a *assignPass) assign(c *catalog.Client) fsm.Command {
 	if len(have.Managers)+len(have.Storages) == 0 && !a.needed(c) {
 		return nil
 	}
+
 	r, ok := a.v.Repositories.Get(c.Repository)
 	if !ok {
 		return nil
 	}
+
 	successor := a.choosing.Replacement(r)
 	if successor != "" && !a.v.Changing(r) {
 		if a.promoted[r.ID] {
 			return nil
 		}
+
 		a.promoted[r.ID] = true
-		return &catalogcmd.PromoteCopy{Repository: r.ID, From: r.Index, Storage: successor}
+		return &catalogcmd.PromoteCopy{
+			Repository: r.ID,
+			From:       r.Index,
+			Storage:    successor,
+		}
 	}
+
 	managers := a.choosing.Managers(c)
 	storages := a.choosing.Storages(r)
 	if slices.Equal(managers, have.Managers) && slices.Equal(storages, have.Storages) {
 		return nil
 	}
-	return &catalogcmd.PutAssignment{Client: c.ID, From: have.Index, Managers: managers, Storages: storages}
+
+	return &catalogcmd.PutAssignment{
+		Client:   c.ID,
+		From:     have.Index,
+		Managers: managers,
+		Storages: storages,
+	}
 }
 
 // needed reports whether a client without an assignment should get one.
@@ -66,8 +81,10 @@ func (a *assignPass) needed(c *catalog.Client) bool {
 	for range a.v.Tasks.By("client", c.ID) {
 		return true
 	}
+
 	for range a.v.Backups.By("client", c.ID) {
 		return true
 	}
+
 	return false
 }

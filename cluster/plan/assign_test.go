@@ -20,8 +20,15 @@ func TestAssign(t *testing.T) {
 		want  []string
 	}{
 		{"a client with a task", func(*testGrid) {}, []string{"assignment.put c1 [b2 b1] [s1]"}},
-		{name: "a client with nothing gets nothing", given: func(g *testGrid) { g.client("c2") }, want: []string{"assignment.put c1 [b2 b1] [s1]"}},
-		{"a client with a backup and no task", func(g *testGrid) { g.client("c2"); g.queueOf("r", "c2") },
+		{
+			name:  "a client with nothing gets nothing",
+			given: func(g *testGrid) { g.client("c2") },
+			want:  []string{"assignment.put c1 [b2 b1] [s1]"},
+		},
+		{"a client with a backup and no task", func(g *testGrid) {
+			g.client("c2")
+			g.queueOf("r", "c2")
+		},
 			[]string{"assignment.put c1 [b2 b1] [s1]", "assignment.put c2 [b2 b1] [s1]"}},
 		{"nodes that are not ready", func(g *testGrid) {
 			g.mode("b1", grid.Draining)
@@ -36,6 +43,7 @@ func TestAssign(t *testing.T) {
 			g.do("node:s1", &gridcmd.ReportNode{ID: "s1", Capacity: fsm.Capacity{Total: 100, Free: 4}})
 		}, []string{"assignment.put c1 [b2 b1] []"}},
 	}
+
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			g := newGrid(t)
@@ -55,6 +63,7 @@ func TestAssignPatience(t *testing.T) {
 	if len(do) != 0 || !next.Equal(g.now.Add(5*time.Minute)) {
 		t.Fatalf("at once: %v, next in %v", describe(do), next.Sub(g.now))
 	}
+
 	g.now = next
 	g.expect(plan.Assign, "assignment.put c1 [b1] [s1]")
 	g.mark("b2", grid.Online)
@@ -69,9 +78,11 @@ func TestAssignKeepsData(t *testing.T) {
 	g.queue("r", "t1")
 	g.run("r", fsm.Failed) // it may have written data
 	g.node("s2", grid.RoleStorage)
+
 	for _, id := range []string{"s3", "s4", "s5", "s6"} {
 		g.node(id, grid.RoleStorage)
 	}
+
 	g.expect(plan.Assign)
 	g.mark("s1", grid.Offline)
 	g.now = g.now.Add(time.Hour)
@@ -79,6 +90,7 @@ func TestAssignKeepsData(t *testing.T) {
 	g.mode("s1", grid.Draining)
 	g.expect(plan.Assign)
 	g.do("user:admin", &gridcmd.RemoveNode{ID: "s1", Force: true})
+
 	if do := g.apply(plan.Assign); len(do) != 1 {
 		t.Fatalf("after its storage was removed: %v", do)
 	}
@@ -96,7 +108,14 @@ func TestAssignCopies(t *testing.T) {
 	copies := func(client string, n int) { g.do("user:admin", &catalogcmd.UpdateClient{ID: client, Copies: &n}) }
 	copies("c1", 2)
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s3]")
-	g.do("user:admin", &catalogcmd.CreateClient{ID: "c2", Name: "c2", Share: "c1", Copies: 3})
+
+	g.do("user:admin", &catalogcmd.CreateClient{
+		ID:     "c2",
+		Name:   "c2",
+		Share:  "c1",
+		Copies: 3,
+	})
+
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s3 s2]")
 	copies("c2", 8)
 	g.expect(plan.Assign) // there are no more storages
@@ -115,11 +134,13 @@ func TestAssignMovesLittle(t *testing.T) {
 		g.node(fmt.Sprint("b", i), grid.RoleBackupManager)
 		g.node(fmt.Sprint("s", i), grid.RoleStorage)
 	}
+
 	for i := range clients {
 		name := fmt.Sprintf("c%03d", i)
 		g.client(name)
 		g.task("t-"+name, name)
 	}
+
 	first := func(v *fsm.View) (m, s map[string]string) {
 		m, s = map[string]string{}, map[string]string{}
 		for a := range v.Assignments.All() {
@@ -127,6 +148,7 @@ func TestAssignMovesLittle(t *testing.T) {
 		}
 		return m, s
 	}
+
 	g.apply(plan.Assign)
 	m1, s1 := first(g.view())
 	for i := range managers {
@@ -137,14 +159,17 @@ func TestAssignMovesLittle(t *testing.T) {
 				n++
 			}
 		}
+
 		if n < clients/managers/2 || n > clients/managers*2 {
 			t.Errorf("%s is the first of %d of %d clients", id, n, clients)
 		}
 	}
+
 	g.node("b9", grid.RoleBackupManager)
 	g.node("s9", grid.RoleStorage)
 	g.apply(plan.Assign)
 	m2, s2 := first(g.view())
+
 	moved := 0
 	for c := range m1 {
 		if m2[c] != m1[c] {
@@ -153,13 +178,16 @@ func TestAssignMovesLittle(t *testing.T) {
 				t.Errorf("client %s moved from %s to %s when b9 came", c, m1[c], m2[c])
 			}
 		}
+
 		if s2[c] != s1[c] && s2[c] != "s9" {
 			t.Errorf("the data of client %s moved from %s to %s when s9 came", c, s1[c], s2[c])
 		}
 	}
+
 	if moved == 0 || moved > clients/3 {
 		t.Errorf("%d of %d clients moved", moved, clients)
 	}
+
 	g.do("node:b9", &gridcmd.LeaveNode{ID: "b9"})
 	g.do("node:s9", &gridcmd.LeaveNode{ID: "s9"})
 	g.apply(plan.Assign)
@@ -177,8 +205,10 @@ func TestAssignSharedRepository(t *testing.T) {
 	for i := range 8 {
 		g.node(fmt.Sprint("s", i), grid.RoleStorage)
 	}
+
 	g.node("b", grid.RoleBackupManager)
 	g.client("c0")
+
 	for i := range 6 {
 		name := fmt.Sprint("c", i)
 		if i > 0 {
@@ -186,11 +216,13 @@ func TestAssignSharedRepository(t *testing.T) {
 		}
 		g.task("t"+name, name)
 	}
+
 	g.apply(plan.Assign)
 	var all []string
 	for a := range g.view().Assignments.All() {
 		all = append(all, a.Storages...)
 	}
+
 	if slices.Sort(all); len(slices.Compact(all)) != 1 {
 		t.Errorf("storages %v", all)
 	}

@@ -22,6 +22,7 @@ func incrementalAssign() Func {
 	return func(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 		mu.Lock()
 		defer mu.Unlock()
+
 		this := newAssignState(v)
 		clients, some := last.changed(v)
 		same := some && this.nodes == last.nodes && (last.next.IsZero() || now.Before(last.next))
@@ -30,22 +31,26 @@ func incrementalAssign() Func {
 			last = this
 			return nil, this.next
 		}
+
 		a := newAssignPass(v, now)
 		if this.next = a.choosing.Next(); same {
 			this.grid = last.grid
 		} else {
 			this.grid = a.choosing.Grid()
 		}
+
 		all := v.Clients.All()
 		if some && this.grid == last.grid {
 			all = rows(v.Clients, clients)
 		}
+
 		for c := range all {
 			if cmd := a.assign(c); cmd != nil {
 				do = append(do, cmd)
 				this.open[c.ID] = true
 			}
 		}
+
 		last = this
 		return do, this.next
 	}
@@ -61,7 +66,11 @@ type assignState struct {
 }
 
 func newAssignState(v *fsm.View) *assignState {
-	return &assignState{view: v, open: make(map[string]bool), nodes: [2]uint64{uint64(v.Nodes.Len()), v.Nodes.LastIndex()}}
+	return &assignState{
+		view:  v,
+		open:  make(map[string]bool),
+		nodes: [2]uint64{uint64(v.Nodes.Len()), v.Nodes.LastIndex()},
+	}
 }
 
 // changed returns the ids of the clients that have changed since l, which may be nil. It returns
@@ -70,23 +79,35 @@ func (l *assignState) changed(v *fsm.View) (map[string]bool, bool) {
 	if l == nil || v.Index < l.view.Index {
 		return nil, false
 	}
+
 	ids, shared := l.open, make(map[string]bool)
 	ok := eachChange(l.view.Clients, v.Clients, func(was, is *catalog.Client) {
 		for c := range versions(was, is) { // its constraints apply to all clients with the same repository
 			shared[c.Repository] = true
 		}
-	}) && eachChange(l.view.Repositories, v.Repositories, func(was, is *catalog.Repository) { shared[cmp.Or(is, was).ID] = true }) &&
-		eachChange(l.view.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) { shared[cmp.Or(is, was).Repository] = true }) &&
-		eachChange(l.view.Usages, v.Usages, func(was, is *catalog.Usage) { shared[cmp.Or(is, was).Repository] = true }) &&
-		eachChange(l.view.Assignments, v.Assignments, func(was, is *catalog.Assignment) { ids[cmp.Or(is, was).ID] = true }) &&
+	}) &&
+		eachChange(l.view.Repositories, v.Repositories, func(was, is *catalog.Repository) {
+			shared[cmp.Or(is, was).ID] = true
+		}) &&
+		eachChange(l.view.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) {
+			shared[cmp.Or(is, was).Repository] = true
+		}) &&
+		eachChange(l.view.Usages, v.Usages, func(was, is *catalog.Usage) {
+			shared[cmp.Or(is, was).Repository] = true
+		}) &&
+		eachChange(l.view.Assignments, v.Assignments, func(was, is *catalog.Assignment) {
+			ids[cmp.Or(is, was).ID] = true
+		}) &&
 		eachChange(l.view.Tasks, v.Tasks, func(was, is *catalog.Task) { ids[cmp.Or(is, was).Client] = true }) &&
 		eachChange(l.view.Backups, v.Backups, func(was, is *catalog.Backup) { ids[cmp.Or(is, was).Client] = true }) &&
 		eachChange(l.view.Jobs, v.Jobs, func(was, is *catalog.Job) { shared[cmp.Or(is, was).Repository] = true })
+
 	for repository := range shared {
 		for c := range v.Clients.By("repository", repository) {
 			ids[c.ID] = true
 		}
 	}
+
 	return ids, ok
 }
 

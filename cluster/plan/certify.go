@@ -38,12 +38,20 @@ func certifyWave(v *fsm.View, now time.Time, wave string) (do []fsm.Command, nex
 		if room--; room < 0 {
 			return do, next // the end of another installation changes the state
 		}
-		do = append(do, &jobcmd.AssignJob{ID: j.job.ID, From: j.job.Status, Attempt: j.job.Attempt, Node: j.via})
+
+		do = append(do, &jobcmd.AssignJob{
+			ID:      j.job.ID,
+			From:    j.job.Status,
+			Attempt: j.job.Attempt,
+			Node:    j.via,
+		})
 	}
+
 	due, later := dueForRenewal(v, now, wave)
 	for _, h := range due[:min(len(due), max(0, room))] {
 		do = append(do, installation(h))
 	}
+
 	return do, earlier(next, later)
 }
 
@@ -52,8 +60,11 @@ func certifyWave(v *fsm.View, now time.Time, wave string) (do []fsm.Command, nex
 func installation(h sesamstate.CertificateTarget, of ...string) *certcmd.InstallKeyPair {
 	is := h.Pair()
 	stamp := append([]string{h.Node.ID, is.Certificate, strconv.Itoa(is.Failures)}, of...)
-	return &certcmd.InstallKeyPair{Job: idOf(append(stamp, "job")...), Renews: is.Certificate,
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: idOf(append(stamp, "pair")...)}, Node: h.Node.ID}}
+	return &certcmd.InstallKeyPair{
+		Job:         idOf(append(stamp, "job")...),
+		Renews:      is.Certificate,
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: idOf(append(stamp, "pair")...)}, Node: h.Node.ID},
+	}
 }
 
 // Share distributes the certificate that an external authority has issued for all managers, in
@@ -63,6 +74,7 @@ func Share(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 	if shared == nil || !shared.NotAfter.Time().After(now) {
 		return nil, time.Time{}
 	}
+
 	room := v.RenewRoom(grid.RoleManager) - v.Certifying(grid.RoleManager)
 	for h := range v.CertificateTargets(grid.RoleManager) {
 		is := h.Pair()
@@ -70,17 +82,21 @@ func Share(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 		if ok && c.Fingerprint == shared.Fingerprint || !certifiable(v, h) {
 			continue
 		}
+
 		if at := is.RetryAt.Time(); at.After(now) {
 			next = earlier(next, at)
 			continue
 		}
+
 		if room--; room < 0 {
 			break
 		}
+
 		cmd := installation(h, shared.Fingerprint)
 		cmd.Certificate.Directory = shared.Directory
 		do = append(do, cmd)
 	}
+
 	return do, next
 }
 
@@ -98,15 +114,24 @@ func pendingInstalls(v *fsm.View, now time.Time, wave string) (wait []pendingIns
 		if err != nil || h.InstallerRole() != wave || !j.Status.Waits() || installer(v, h) == "" {
 			continue
 		}
-		if at := (waiting{run: &j.Run, meta: &j.Meta, backup: nil, job: j}).retryAt(lastRetry); at.After(now) {
+
+		if at := (waiting{
+			run:    &j.Run,
+			meta:   &j.Meta,
+			backup: nil,
+			job:    j,
+		}).retryAt(lastRetry); at.After(now) {
 			next = earlier(next, at)
 			continue
 		}
+
 		wait = append(wait, pendingInstall{j, h.Via()})
 	}
+
 	slices.SortFunc(wait, func(a, b pendingInstall) int {
 		return cmp.Or(cmp.Compare(a.job.CreatedAt, b.job.CreatedAt), cmp.Compare(a.job.ID, b.job.ID))
 	})
+
 	return wait, next
 }
 
@@ -120,16 +145,20 @@ func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []sesamstate.Ce
 		if !ok || c.RenewAt() == 0 || c.Directory != "" || !certifiable(v, h) {
 			continue
 		}
+
 		if at := max(c.RenewAt(), is.RetryAt).Time(); at.After(now) {
 			next = earlier(next, at)
 			continue
 		}
+
 		ends[h.Node.ID] = c.NotAfter
 		due = append(due, h)
 	}
+
 	slices.SortFunc(due, func(a, b sesamstate.CertificateTarget) int {
 		return cmp.Or(cmp.Compare(ends[a.Node.ID], ends[b.Node.ID]), cmp.Compare(a.Node.ID, b.Node.ID))
 	})
+
 	return due, next
 }
 

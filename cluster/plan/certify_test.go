@@ -26,6 +26,7 @@ func (g *testGrid) withCertificates(p plan.Func) plan.Func {
 				g.sign(&c.Certificate)
 			}
 		}
+
 		return do, next
 	}
 }
@@ -44,8 +45,16 @@ func (g *testGrid) servers(n int) (ids []string) {
 	for i := range n {
 		id := fmt.Sprintf("v%02d", i)
 		g.node("h-"+id, grid.RoleSesam)
-		g.do("user:admin", &sesamcmd.AddServer{ID: id, Name: id, Address: "https://" + id + ":11401", Account: "bcm", Password: []byte("x"),
-			Fingerprint: fmt.Sprintf("%064x", i), Via: "h-" + id})
+		g.do("user:admin", &sesamcmd.AddServer{
+			ID:          id,
+			Name:        id,
+			Address:     "https://" + id + ":11401",
+			Account:     "bcm",
+			Password:    []byte("x"),
+			Fingerprint: fmt.Sprintf("%064x", i),
+			Via:         "h-" + id,
+		})
+
 		g.do("plan:sync", &sesamcmd.CarryServer{ID: id, To: "h-" + id})
 		g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
 		cert := grid.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
@@ -55,6 +64,7 @@ func (g *testGrid) servers(n int) (ids []string) {
 		g.finishOn("h-"+id, fsm.Succeeded)
 		ids = append(ids, id)
 	}
+
 	return ids
 }
 
@@ -73,6 +83,7 @@ func (g *testGrid) certifying() (hosts []string) {
 			hosts = append(hosts, j.Node)
 		}
 	}
+
 	return hosts
 }
 
@@ -82,6 +93,7 @@ func (g *testGrid) server(id string) *sesamstate.SesamServer {
 	if !ok {
 		g.t.Fatalf("server %s is gone", id)
 	}
+
 	return s
 }
 
@@ -92,20 +104,24 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 	ids := g.servers(50)
 	plans := plan.All()
 	plans["certify"] = g.withCertificates(plans["certify"])
+
 	do, next := g.plan(plan.Certify)
 	if len(do) > 0 || !next.Equal(noon.Add(month/3*2)) {
 		t.Fatalf("decided %v, next at %s", describe(do), next)
 	}
+
 	g.now = noon.Add(month/3*2 + time.Second)
 	const broken, away = "v07", "v21"
 	waves := 0
 	most := 0
+
 	lost := false
 	for runPlans(g, plans); len(g.certifying()) > 0; runPlans(g, plans) {
 		hosts := g.certifying()
 		if most = max(most, len(hosts)); most > 5 {
 			t.Fatalf("%d servers at once", len(hosts))
 		}
+
 		waves++
 		for _, host := range hosts {
 			switch host {
@@ -118,22 +134,27 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 				g.finishOn(host, fsm.Succeeded)
 			}
 		}
+
 		g.now = g.now.Add(time.Second)
 	}
+
 	if most != 5 || waves < 10 || waves > 11 || !lost {
 		t.Errorf("%d waves, at most %d at once, a host went offline: %t", waves, most, lost)
 	}
+
 	for _, id := range ids {
 		s := g.server(id)
 		renewed := s.Pair.Certificate != "first-"+id
 		if want := id != broken && id != away; renewed != want {
 			t.Errorf("%s is renewed: %t", id, renewed)
 		}
+
 		c, ok := g.view().Certificates.Get(s.Pair.Certificate)
 		if !ok || renewed && s.Fingerprint != c.Fingerprint {
 			t.Errorf("%s is known by %s, and its certificate is %+v", id, s.Fingerprint, c)
 		}
 	}
+
 	s := g.server(broken)
 	if s.Pair.Failures != 1 || s.Pair.RetryAt <= fsm.At(g.now) {
 		t.Errorf("the failed renewal: %+v", s.Pair)
@@ -146,11 +167,13 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 	if len(hosts) != 1 || hosts[0] != "h-"+away {
 		t.Errorf("after its host returned: %v", hosts)
 	}
+
 	g.finishOn("h-"+away, fsm.Succeeded)
 	_, next = g.plan(plan.Certify)
 	if at := g.server(broken).Pair.RetryAt.Time(); !next.Equal(at) {
 		t.Errorf("the failed renewal is due again at %s, but the plan runs at %s", at, next)
 	}
+
 	g.now = next
 	runPlans(g, plans)
 	g.finishOn("h-"+broken, fsm.Succeeded)
@@ -168,10 +191,12 @@ func TestImportedCertificates(t *testing.T) {
 		g.sign(&cert)
 		g.do("user:admin", &certcmd.InstallKeyPair{Job: "again-" + id, Certificate: cert})
 	}
+
 	for _, id := range []string{"v00", "v01", "v02"} {
 		g.expect(plan.Certify, "job.assign again-"+id+" queued/0 h-"+id)
 		g.finishOn("h-"+id, fsm.Succeeded)
 	}
+
 	g.now = noon.Add(2 * month)
 	do, next := g.plan(plan.Certify)
 	if len(do) > 0 || !next.IsZero() {
@@ -193,18 +218,22 @@ func TestFailedSigningBlocksNoOthers(t *testing.T) {
 				cmd = &certcmd.PostponeKeyPair{Node: odd, Renews: c.Renews, Error: "an odd name"}
 				tries = tries + 1
 			}
+
 			g.do("plan:certify", cmd)
 		}
+
 		for _, id := range ids {
 			g.finishOn("h-"+id, fsm.Succeeded)
 		}
 	}
+
 	for _, id := range ids {
 		c, _ := g.view().Certificates.Get(g.server(id).Pair.Certificate)
 		if renewed := c.NotAfter.Time().After(g.now); renewed != (id != odd) {
 			t.Errorf("%s: its certificate ends at %s", id, c.NotAfter)
 		}
 	}
+
 	if tries < 30 || tries > 50 {
 		t.Errorf("tried %d times in 40 days", tries)
 	}
@@ -222,9 +251,11 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 			g.sign(&cert)
 			g.do("user:admin", &certcmd.InstallKeyPair{Job: "job", Certificate: cert})
 			runPlans(g, plan.All())
+
 			if err := g.try("user:admin", &jobcmd.CancelJob{ID: "job"}); fsm.CodeOf(err) != fsm.Conflict {
 				t.Errorf("cancelled while it is installed: %v", err)
 			}
+
 			g.mark("h-"+id, grid.Offline)
 			none := ""
 			shown := strings.Repeat("ab", 32)
@@ -232,19 +263,23 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 			g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Via: &none})
 			g.now = g.now.Add(24 * time.Hour)
 			runPlans(g, plan.All())
+
 			if installed {
 				shown, known = cert.Fingerprint, cert.ID
 			}
+
 			trust := &sesamcmd.UpdateServer{ID: id, Fingerprint: &shown}
 			err := g.try("user:admin", trust)
 			if err == nil || !strings.Contains(err.Error(), "cancel job job") {
 				t.Errorf("the error does not say what to do: %v", err)
 			}
+
 			g.do("user:admin", &jobcmd.CancelJob{ID: "job"})
 			c, _ := g.view().Certificates.Get(cert.ID)
 			if c.Error == "" || c.Sealed != nil {
 				t.Errorf("the certificate: %+v", c)
 			}
+
 			g.do("user:admin", trust)
 			s := g.server(id)
 			if s.Fingerprint != shown || s.Pair != (grid.PairState{Certificate: known}) {
@@ -262,6 +297,7 @@ func TestManagersAreRenewedOneByOne(t *testing.T) {
 	g.node("m2", grid.RoleManager)
 	g.node("m3", grid.RoleManager)
 	g.servers(20)
+
 	for _, id := range []string{"m1", "m2", "m3"} {
 		cert := grid.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
 		g.sign(&cert)
@@ -269,6 +305,7 @@ func TestManagersAreRenewedOneByOne(t *testing.T) {
 		runPlans(g, map[string]plan.Func{"certify": plan.Certify})
 		g.finishOn(id, fsm.Succeeded)
 	}
+
 	plans := map[string]plan.Func{"certify": g.withCertificates(plan.Certify)}
 	g.now = noon.Add(month/3*2 + time.Second)
 	managers, servers := 0, 0
@@ -280,16 +317,21 @@ func TestManagersAreRenewedOneByOne(t *testing.T) {
 			} else {
 				servers++
 			}
+
 			g.finishOn(host, fsm.Succeeded)
 		}
+
 		if now > 1 {
 			t.Fatalf("%d managers at once", now)
 		}
+
 		managers += now
 	}
+
 	if managers != 3 || servers != 20 {
 		t.Errorf("%d managers and %d servers were renewed", managers, servers)
 	}
+
 	for _, id := range []string{"m1", "m2", "m3"} {
 		h, err := g.view().CertificateTarget(id)
 		c, ok := g.view().Certificates.Get(h.Pair().Certificate)
@@ -308,9 +350,15 @@ func TestManagersShareACertificate(t *testing.T) {
 	signs := func() string {
 		cert := grid.Certificate{Meta: fsm.Meta{ID: fmt.Sprint("acme-", g.index)}}
 		g.sign(&cert)
-		g.do("system:acme", &certcmd.RecordACME{Directory: "https://ca.example/dir", Domains: []string{"backup.example.org"}, Certificate: &cert})
+		g.do("system:acme", &certcmd.RecordACME{
+			Directory:   "https://ca.example/dir",
+			Domains:     []string{"backup.example.org"},
+			Certificate: &cert,
+		})
+
 		return cert.Fingerprint
 	}
+
 	shared := func(v *fsm.View, now time.Time) ([]fsm.Command, time.Time) {
 		do, next := plan.Share(v, now)
 		for _, cmd := range do {
@@ -319,8 +367,10 @@ func TestManagersShareACertificate(t *testing.T) {
 			row.Meta, row.Node = is.Meta, is.Node
 			c.Certificate = row
 		}
+
 		return do, next
 	}
+
 	plans := map[string]plan.Func{"share": shared, "certify": plan.Certify}
 	give := func(want string, names ...string) {
 		t.Helper()
@@ -330,6 +380,7 @@ func TestManagersShareACertificate(t *testing.T) {
 			}
 			g.finishOn(g.certifying()[0], fsm.Succeeded)
 		}
+
 		for _, name := range names {
 			h, err := g.view().CertificateTarget(name)
 			c, ok := g.view().Certificates.Get(h.Pair().Certificate)
@@ -338,19 +389,23 @@ func TestManagersShareACertificate(t *testing.T) {
 			}
 		}
 	}
+
 	do, next := g.plan(plan.Share)
 	if len(do) > 0 || !next.IsZero() {
 		t.Fatalf("without a certificate: %v", describe(do))
 	}
+
 	first := signs()
 	give(first, "m1", "m2")
 	g.node("m3", grid.RoleManager)
 	give(first, "m3")
 	g.now = noon.Add(month/3*2 + time.Hour)
 	runPlans(g, plans)
+
 	if hosts := g.certifying(); len(hosts) > 0 {
 		t.Errorf("the cluster renews an external certificate, on %q", hosts)
 	}
+
 	give(signs(), "m1", "m2", "m3")
 
 	signs()
@@ -358,6 +413,7 @@ func TestManagersShareACertificate(t *testing.T) {
 	broken := g.certifying()[0]
 	g.finishOn(broken, fsm.Failed)
 	runPlans(g, plans)
+
 	hosts := g.certifying()
 	if len(hosts) != 1 || hosts[0] == broken {
 		t.Errorf("a failed installation blocks the other managers: %q", hosts)

@@ -20,11 +20,19 @@ func newSiteGrid(t *testing.T, sites ...string) *testGrid {
 	t.Helper()
 	g := newEmptyGrid(t)
 	for i, site := range sites {
-		for _, n := range []struct{ id, role string }{{fmt.Sprint("s", i+1), grid.RoleStorage}, {fmt.Sprint("b", i+1), grid.RoleBackupManager}} {
+		for _, n := range []struct{ id, role string }{
+			{fmt.Sprint("s", i+1), grid.RoleStorage},
+			{fmt.Sprint("b", i+1), grid.RoleBackupManager},
+		} {
 			g.node(n.id, n.role)
-			g.do("user:admin", &gridcmd.UpdateNode{ID: n.id, Site: &site, Labels: &map[string]string{"rack": fmt.Sprint(i / 2)}})
+			g.do("user:admin", &gridcmd.UpdateNode{
+				ID:     n.id,
+				Site:   &site,
+				Labels: &map[string]string{"rack": fmt.Sprint(i / 2)},
+			})
 		}
 	}
+
 	g.client("c1")
 	g.task("t1", "c1")
 	return g
@@ -41,6 +49,7 @@ func (g *testGrid) assigned() *catalog.Assignment {
 	if !ok {
 		g.t.Fatal("no assignment")
 	}
+
 	return a
 }
 
@@ -50,6 +59,7 @@ func (g *testGrid) sites(ids []string) (sites []string) {
 		n, _ := g.view().Nodes.Get(id)
 		sites = append(sites, n.Site)
 	}
+
 	slices.Sort(sites)
 	return sites
 }
@@ -78,6 +88,7 @@ func TestChooseSpread(t *testing.T) {
 			if len(storages) != c.want {
 				t.Fatalf("on %v", storages)
 			}
+
 			sites := g.sites(storages)
 			if slices.Contains(c.sites, "ber") && !slices.Contains(sites, "ber") {
 				t.Errorf("at %v", sites)
@@ -96,6 +107,7 @@ func TestChooseConstraints(t *testing.T) {
 		Managers: fsm.ConstraintChange{Sites: &[]string{"ber"}},
 		Storages: fsm.ConstraintChange{Labels: &map[string]string{"rack": "0"}},
 	})
+
 	g.apply(plan.Assign)
 	a := g.assigned()
 	if sites := g.sites(a.Managers); !slices.Equal(sites, []string{"ber", "ber"}) {
@@ -104,6 +116,7 @@ func TestChooseConstraints(t *testing.T) {
 	if sites := g.sites(a.Storages); !slices.Equal(sites, []string{"fra", "fra"}) {
 		t.Errorf("storages at %v", sites)
 	}
+
 	g.constrain(2, fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: &[]string{"nowhere"}}})
 	g.apply(plan.Assign)
 	if a := g.assigned(); len(a.Managers) != 0 {
@@ -121,11 +134,13 @@ func TestChooseByWeight(t *testing.T) {
 	free("s1", 1<<10)
 	free("s2", 4<<10)
 	g.do("node:b2", &gridcmd.ReportNode{ID: "b2", Slots: 6})
+
 	for i := range 400 {
 		name := fmt.Sprint("d", i)
 		g.client(name)
 		g.task("t-"+name, name)
 	}
+
 	g.apply(plan.Assign)
 	storages := make(map[string]int)
 	managers := make(map[string]int)
@@ -133,11 +148,13 @@ func TestChooseByWeight(t *testing.T) {
 		storages[a.Storages[0]]++
 		managers[a.Managers[0]]++
 	}
+
 	t.Logf("free 1:4 gave %v, slots 2:6 gave %v", storages, managers)
 	n := storages["s2"]
 	if n < 290 || n > 350 {
 		t.Errorf("%d of 401 repositories on the storage with 4/5 of the space", n)
 	}
+
 	n = managers["b2"]
 	if n < 265 || n > 335 {
 		t.Errorf("%d of 401 clients on the manager with 3/4 of the slots", n)
@@ -156,11 +173,13 @@ func TestChooseMovesLittle(t *testing.T) {
 	for i := range nodes {
 		join(i)
 	}
+
 	for i := range clients {
 		name := fmt.Sprintf("c%03d", i)
 		g.client(name)
 		g.task("t-"+name, name)
 	}
+
 	places := func() (managers, storages map[string]string) {
 		managers = make(map[string]string)
 		storages = make(map[string]string)
@@ -168,8 +187,10 @@ func TestChooseMovesLittle(t *testing.T) {
 			managers[a.ID] = a.Managers[0]
 			storages[a.ID] = a.Storages[0]
 		}
+
 		return managers, storages
 	}
+
 	moved := func(was, is map[string]string, one string) (n, wrong int) {
 		for c := range was {
 			if was[c] != is[c] {
@@ -179,16 +200,24 @@ func TestChooseMovesLittle(t *testing.T) {
 				}
 			}
 		}
+
 		return n, wrong
 	}
+
 	g.apply(plan.Assign)
 	for c := range g.view().Clients.All() { // half of the repositories have data
 		if c.ID < "c100" {
 			g.queueOf("r-"+c.ID, c.ID)
 			a, _ := g.view().Assignments.Get(c.ID)
-			g.do("plan:place", &catalogcmd.AssignBackup{ID: "r-" + c.ID, From: fsm.Queued, Node: a.Managers[0], Storages: a.Storages[:1]})
+			g.do("plan:place", &catalogcmd.AssignBackup{
+				ID:       "r-" + c.ID,
+				From:     fsm.Queued,
+				Node:     a.Managers[0],
+				Storages: a.Storages[:1],
+			})
 		}
 	}
+
 	m0, s0 := places()
 	join(nodes)
 	g.apply(plan.Assign)
@@ -197,25 +226,31 @@ func TestChooseMovesLittle(t *testing.T) {
 	storages, wrongly := moved(s0, s1, "s20")
 	t.Logf("a join as the 21st: %d of %d clients have another preferred manager, %d another storage (1/21 is %.1f)",
 		managers, clients, storages, float64(clients)/(nodes+1))
+
 	if wrong+wrongly > 0 || managers == 0 || managers > 20 || storages > 20 {
-		t.Errorf("moved %d and %d; of them %d and %d to nodes other than the new one", managers, storages, wrong, wrongly)
+		t.Errorf("moved %d and %d; of them %d and %d to nodes other than the new one",
+			managers, storages, wrong, wrongly)
 	}
+
 	for c := range s1 {
 		if c < "c100" && s0[c] != s1[c] {
 			t.Errorf("the data of %s moved from %s to %s", c, s0[c], s1[c])
 		}
 	}
+
 	had := 0
 	for _, m := range m1 {
 		if m == "b03" {
 			had++
 		}
 	}
+
 	g.do("node:b03", &gridcmd.LeaveNode{ID: "b03"})
 	g.apply(plan.Assign)
 	m2, _ := places()
 	managers, wrong = moved(m1, m2, "b03")
 	t.Logf("a leave of one with %d clients: %d have another preferred manager", had, managers)
+
 	if managers != had || wrong > 0 {
 		t.Errorf("moved %d, %d of them from others", managers, wrong)
 	}
@@ -231,7 +266,13 @@ func TestDrain(t *testing.T) {
 	g.mode("b2", grid.Draining)
 	g.expect(plan.Assign, "assignment.put c1 [b1] [s1]")
 	g.expect(plan.Drain) // the run has not ended
-	g.do("node:b2", &catalogcmd.FinishBackup{ID: "r", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"}})
+
+	g.do("node:b2", &catalogcmd.FinishBackup{
+		ID:      "r",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"},
+	})
+
 	g.expect(plan.Drain, "node.drain b2")
 	g.mode("b2", grid.Active)
 	if n, _ := g.view().Nodes.Get("b2"); n.Drained {
@@ -255,13 +296,26 @@ func TestDrainStorage(t *testing.T) {
 	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
 	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	g.queue("again", "t1")
-	g.do("plan:place", &catalogcmd.AssignBackup{ID: "again", From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
+
+	g.do("plan:place", &catalogcmd.AssignBackup{
+		ID:       "again",
+		From:     fsm.Queued,
+		Node:     "b1",
+		Storages: []string{"s1"},
+	})
+
 	g.expect(plan.Assign) // a backup writes to s1
-	g.do("node:b1", &catalogcmd.FinishBackup{ID: "again", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"}})
+	g.do("node:b1", &catalogcmd.FinishBackup{
+		ID:      "again",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"},
+	})
+
 	g.now = g.now.Add(time.Second)
 	g.expect(plan.Assign) // s2 lacks the second backup
 	g.apply(plan.Copy)
 	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 6}))
+
 	if n, _ := g.view().Nodes.Get("s1"); g.view().Drained(n) {
 		t.Error("a storage that still has data counts as drained")
 	}
@@ -269,12 +323,15 @@ func TestDrainStorage(t *testing.T) {
 	if got := describe(do); !slices.Equal(got, []string{"repository.promote repo-c1 to s2"}) {
 		t.Fatalf("decided %v", got)
 	}
+
 	g.do("plan:assign", do[0])
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s2]")
 	g.expect(plan.Drain, "node.drain s1")
+
 	if err := g.try("user:admin", &gridcmd.RemoveNode{ID: "s2"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("removed the storage with the only complete copy: %v", err)
 	}
+
 	g.do("node:s1", &gridcmd.LeaveNode{ID: "s1"})
 	g.do("user:admin", &gridcmd.RemoveNode{ID: "s1"})
 }
@@ -289,14 +346,17 @@ func TestChooseMovesData(t *testing.T) {
 	g.now = g.now.Add(time.Second)
 	g.constrain(1, fsm.PlacementChange{Storages: fsm.ConstraintChange{Sites: &[]string{"ber"}}})
 	g.apply(plan.Assign)
+
 	if got := g.assigned().Storages; !slices.Equal(got, []string{"s1", "s2"}) {
 		t.Fatalf("on %v", got)
 	}
+
 	g.apply(plan.Copy)
 	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	do, _ := g.plan(plan.Assign)
 	g.do("plan:assign", do[0])
 	g.apply(plan.Assign)
+
 	if got := g.assigned().Storages; !slices.Equal(got, []string{"s2"}) {
 		t.Errorf("on %v", got)
 	}
@@ -310,16 +370,19 @@ func BenchmarkAssign(b *testing.B) {
 	for i := range nodes {
 		g.node(fmt.Sprintf("n%04d", i), grid.RoleBackupManager, grid.RoleStorage)
 	}
+
 	for i := range clients {
 		name := fmt.Sprintf("c%05d", i)
 		g.client(name)
 		g.task("t-"+name, name)
 	}
+
 	all := plan.All()["assign"]
 	do, _ := all(g.view(), g.now)
 	for _, cmd := range do {
 		g.do("plan:assign", cmd)
 	}
+
 	b.Run("all", func(b *testing.B) {
 		for b.Loop() {
 			if do, _ := plan.Assign(g.view(), g.now); len(do) != 0 {
@@ -327,17 +390,20 @@ func BenchmarkAssign(b *testing.B) {
 			}
 		}
 	})
+
 	all(g.view(), g.now)
 	b.Run("changed", func(b *testing.B) {
 		for b.Loop() {
 			b.StopTimer()
 			g.do("user:admin", &catalogcmd.UpdateClient{ID: "c00042", Address: new(string)})
 			b.StartTimer()
+
 			if do, _ := all(g.view(), g.now); len(do) != 0 {
 				b.Fatal(len(do), " commands")
 			}
 		}
 	})
+
 	b.Run("nothing", func(b *testing.B) {
 		for b.Loop() {
 			all(g.view(), g.now)

@@ -21,18 +21,27 @@ func TestScheduleAfterClockWasAhead(t *testing.T) {
 	}{
 		catalog.RunOnce: {[]string{"backup.create t1 2026-01-15T22:00:00Z"}, map[time.Duration][]string{
 			time.Hour: nil, 10 * time.Hour: nil, 11 * time.Hour: {"backup.create t1 2026-01-15T23:00:00Z"}}},
-		catalog.Skip: {nil, map[time.Duration][]string{time.Hour: {"backup.create t1 2026-01-15T13:00:00Z"},
-			10 * time.Hour: {"backup.create t1 2026-01-15T22:00:00Z"}, 11 * time.Hour: {"backup.create t1 2026-01-15T23:00:00Z"}}},
+		catalog.Skip: {nil, map[time.Duration][]string{
+			time.Hour:      {"backup.create t1 2026-01-15T13:00:00Z"},
+			10 * time.Hour: {"backup.create t1 2026-01-15T22:00:00Z"},
+			11 * time.Hour: {"backup.create t1 2026-01-15T23:00:00Z"},
+		}},
 	} {
 		t.Run(string(missed), func(t *testing.T) {
 			g := newGrid(t)
 			prefer(g)
 			createCron(g, "0 * * * *", "", missed)
 			g.now = noon.Add(ahead)
-			g.do("user:admin", &catalogcmd.CreateClient{ID: "stamp", Name: "stamp", // now the log contains the wrong time
-				Repository: catalog.NewRepository{ID: "repo-stamp", Password: []byte("sealed")}})
+
+			g.do("user:admin", &catalogcmd.CreateClient{
+				ID:         "stamp",
+				Name:       "stamp", // now the log contains the wrong time
+				Repository: catalog.NewRepository{ID: "repo-stamp", Password: []byte("sealed")},
+			})
+
 			g.expect(plan.Schedule, c.early...)
 			g.cancelOpen("t1")
+
 			for _, passed := range []time.Duration{time.Hour, 10 * time.Hour, 11 * time.Hour} {
 				g.now = noon.Add(passed)
 				g.expect(plan.Schedule, c.later[passed]...)

@@ -18,8 +18,15 @@ import (
 )
 
 // fullPlans contains the plans that consider everything, for comparison with the incremental ones.
-var fullPlans = map[string]plan.Func{"assign": plan.Assign, "copy": plan.Copy, "maintain": plan.Maintain, "place": plan.Place,
-	"retain": plan.Retain, "schedule": plan.Schedule, "scrub": plan.Scrub}
+var fullPlans = map[string]plan.Func{
+	"assign":   plan.Assign,
+	"copy":     plan.Copy,
+	"maintain": plan.Maintain,
+	"place":    plan.Place,
+	"retain":   plan.Retain,
+	"schedule": plan.Schedule,
+	"scrub":    plan.Scrub,
+}
 
 // runPlans applies the commands of all plans until none is left, as a leader does. It checks that
 // incremental plans make the same decisions as the full ones.
@@ -32,14 +39,18 @@ func runPlans(g *testGrid, plans map[string]plan.Func) {
 			if afresh := fullPlans[name]; afresh != nil {
 				want, then := afresh(g.view(), g.now)
 				if fmt.Sprint(describe(do)) != fmt.Sprint(describe(want)) || !next.Equal(then) {
-					g.t.Fatalf("%s decided %v, next %v; the full plan decided %v, next %v", name, describe(do), next, describe(want), then)
+					g.t.Fatalf("%s decided %v, next %v; the full plan decided %v, next %v",
+						name, describe(do), next, describe(want), then)
 				}
 			}
+
 			for _, cmd := range do {
 				g.do("plan:"+name, cmd)
 			}
+
 			left = append(left, describe(do)...)
 		}
+
 		if len(left) == 0 {
 			return
 		}
@@ -58,12 +69,14 @@ func TestPlansConverge(t *testing.T) {
 			g := newGrid(t)
 			createCron(g, "*/7 * * * *", "Europe/Berlin", "")
 			g.node("b3", grid.RoleBackupManager, grid.RoleStorage)
+
 			for i := range 5 {
 				g.client(fmt.Sprint("d", i))
 				g.task(fmt.Sprint("u", i), fmt.Sprint("d", i), func(c *catalogcmd.CreateTask) {
 					c.Schedule, c.Retention.Last = "sch", 1+i
 				})
 			}
+
 			plans := plan.All()
 			for step := range 150 {
 				g.now = g.now.Add(time.Duration(rnd.IntN(200)) * time.Second)
@@ -71,6 +84,7 @@ func TestPlansConverge(t *testing.T) {
 				runPlans(g, plans)
 				checkInvariants(g)
 			}
+
 			if g.view().Backups.Count("status", string(fsm.Succeeded)) == 0 {
 				t.Error("no backup succeeded")
 			}
@@ -88,10 +102,19 @@ func randomEvent(g *testGrid, rnd *rand.Rand, step int) {
 		copies := 1 + rnd.IntN(3)
 		_ = g.try("user:admin", &catalogcmd.UpdateClient{ID: fmt.Sprint("d", rnd.IntN(5)), Copies: &copies})
 	case 8:
-		_ = g.try("node:"+node, &gridcmd.ReportNode{ID: node, Capacity: fsm.Capacity{Total: 1 << 40, Free: rnd.Int64N(1 << 40)}, Slots: n.Slots})
+		_ = g.try("node:"+node, &gridcmd.ReportNode{
+			ID:       node,
+			Capacity: fsm.Capacity{Total: 1 << 40, Free: rnd.Int64N(1 << 40)},
+			Slots:    n.Slots,
+		})
 	case 0:
 		to := []grid.NodeStatus{grid.Online, grid.Offline, grid.Degraded}[rnd.IntN(3)]
-		_ = g.try("plan:members", &gridcmd.MarkNode{ID: node, From: n.Status, To: to, LastSeen: fsm.At(g.now)})
+		_ = g.try("plan:members", &gridcmd.MarkNode{
+			ID:       node,
+			From:     n.Status,
+			To:       to,
+			LastSeen: fsm.At(g.now),
+		})
 	case 1:
 		mode := []grid.NodeMode{grid.Active, grid.Active, grid.Draining, grid.Maintenance}[rnd.IntN(4)]
 		_ = g.try("user:admin", &gridcmd.UpdateNode{ID: node, Mode: &mode})
@@ -99,16 +122,26 @@ func randomEvent(g *testGrid, rnd *rand.Rand, step int) {
 		_ = g.try("user:admin", &catalogcmd.CreateBackup{ID: fmt.Sprint("x", step), Task: fmt.Sprint("u", rnd.IntN(5))})
 	case 3:
 		for b := range g.view().Backups.By("status", string(fsm.Succeeded)) {
-			_ = g.try("user:admin", &jobcmd.CreateJob{ID: fmt.Sprint("j", step), Kind: catalog.RestoreJob, Backup: b.ID, Node: "b1",
-				Restore: fsm.Restore{Target: "/r"}})
+			_ = g.try("user:admin", &jobcmd.CreateJob{
+				ID:      fmt.Sprint("j", step),
+				Kind:    catalog.RestoreJob,
+				Backup:  b.ID,
+				Node:    "b1",
+				Restore: fsm.Restore{Target: "/r"},
+			})
+
 			break
 		}
 	default:
 		for b := range g.view().Backups.By("active", node) {
 			_ = g.try(by, &catalogcmd.StartBackup{ID: b.ID, Attempt: b.Attempt})
-			_ = g.try(by, &catalogcmd.FinishBackup{ID: b.ID, Attempt: b.Attempt,
-				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + b.ID}})
+			_ = g.try(by, &catalogcmd.FinishBackup{
+				ID:      b.ID,
+				Attempt: b.Attempt,
+				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + b.ID},
+			})
 		}
+
 		for j := range g.view().Jobs.By("active", node) {
 			_ = g.try(by, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 		}
@@ -123,6 +156,7 @@ func checkInvariants(g *testGrid) {
 			g.t.Fatalf("node %s has %d runs in %d slots", n.Name, busy, n.Slots)
 		}
 	}
+
 	for task := range v.Tasks.All() {
 		live := 0
 		for b := range v.Backups.By("open", task.ID) {
@@ -130,6 +164,7 @@ func checkInvariants(g *testGrid) {
 				live++
 			}
 		}
+
 		if live > 1 {
 			g.t.Fatalf("task %s has %d running backups", task.Name, live)
 		}

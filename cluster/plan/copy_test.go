@@ -22,10 +22,16 @@ func newCopied(t *testing.T) *testGrid {
 	t.Helper()
 	g := newGrid(t)
 	g.node("s2", grid.RoleStorage)
-	g.do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", Managers: []string{"b1"}, Storages: []string{"s1", "s2"}})
+	g.do("plan:assign", &catalogcmd.PutAssignment{
+		Client:   "c1",
+		Managers: []string{"b1"},
+		Storages: []string{"s1", "s2"},
+	})
+
 	g.queue("one", "t1")
 	g.run("one", fsm.Succeeded)
 	g.now = g.now.Add(time.Second)
+
 	return g
 }
 
@@ -40,12 +46,15 @@ func (g *testGrid) finishNext(kind catalog.JobKind, out fsm.Outcome) {
 		if node == "" {
 			node = "b1"
 		}
+
 		g.do("plan:place", &jobcmd.AssignJob{ID: j.ID, From: fsm.Queued, Node: node})
 		g.now = g.now.Add(time.Second)
 		g.do("node:"+node, &jobcmd.FinishJob{ID: j.ID, Attempt: 1, Outcome: out})
 		g.now = g.now.Add(time.Second)
+
 		return
 	}
+
 	g.t.Fatalf("no %s job is waiting", kind)
 }
 
@@ -83,6 +92,7 @@ func TestCopyWaitsForStoragesAndAfterFailures(t *testing.T) {
 	g.mode("s2", grid.Maintenance)
 	g.expect(plan.Copy)
 	g.mode("s2", grid.Active)
+
 	for _, wait := range []time.Duration{time.Minute, 2 * time.Minute, 4 * time.Minute} {
 		g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
 		g.finishNext(catalog.CopyJob, fsm.Outcome{Status: fsm.Failed, Error: "no room"})
@@ -90,9 +100,11 @@ func TestCopyWaitsForStoragesAndAfterFailures(t *testing.T) {
 		if got := next.Sub(g.now) + time.Second; got != wait {
 			t.Errorf("retries after %v instead of %v", got, wait)
 		}
+
 		g.expect(plan.Copy)
 		g.now = next
 	}
+
 	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
 }
 
@@ -102,8 +114,16 @@ func TestCopyRepairsLostData(t *testing.T) {
 	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	g.do("user:admin", &jobcmd.CreateJob{ID: "prune", Kind: catalog.PruneJob, Repository: "repo-c1"})
 	g.finishNext(catalog.PruneJob, fsm.Outcome{Status: fsm.Succeeded})
-	g.do("user:admin", &jobcmd.CreateJob{ID: "scrub", Kind: catalog.ScrubJob, Repository: "repo-c1", Node: "s1"})
+
+	g.do("user:admin", &jobcmd.CreateJob{
+		ID:         "scrub",
+		Kind:       catalog.ScrubJob,
+		Repository: "repo-c1",
+		Node:       "s1",
+	})
+
 	g.finishNext(catalog.ScrubJob, fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Blobs: 4, Lost: 1, Found: 1}})
+
 	// Data that s1 has lost must not be deleted from s2 as pruned.
 	g.expect(plan.Copy, "job.create copy repo-c1 on s1 from s2 repair", "job.create copy repo-c1 on s2 from s1")
 	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
@@ -116,10 +136,12 @@ func TestCopyReplacesLostStorage(t *testing.T) {
 	g.apply(plan.Copy)
 	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	g.mark("s1", grid.Offline)
+
 	_, next := g.plan(plan.Copy)
 	if away := next.Sub(g.now); away < 15*time.Minute {
 		t.Errorf("a storage that restarts is replaced after %v", away)
 	}
+
 	g.expect(plan.Copy)
 	g.now = next
 	g.expect(plan.Copy, "repository.promote repo-c1 to s2")
@@ -155,9 +177,11 @@ func TestRemovedStorageInterruptsRuns(t *testing.T) {
 	g.do("user:admin", &gridcmd.RemoveNode{ID: "s1", Force: true})
 	g.expect(plan.Fail, "backup.interrupt two/1 storage s1 was removed from the grid",
 		"job.interrupt forget/1 storage s1 was removed from the grid")
+
 	if left := dispatch.Orders(g.view(), "b1").Items; len(left) != 0 {
 		t.Errorf("its node still has the orders %v", left)
 	}
+
 	g.expect(plan.Copy, "repository.promote repo-c1 to s2")
 	g.now = g.now.Add(time.Minute)
 	runPlans(g, plan.All())
@@ -165,6 +189,7 @@ func TestRemovedStorageInterruptsRuns(t *testing.T) {
 	if b.Attempt != 2 || b.Status != fsm.Assigned || !slices.Equal(b.Storages, []string{"s2"}) {
 		t.Errorf("the backup is %s in attempt %d, on %v", b.Status, b.Attempt, b.Storages)
 	}
+
 	j, _ := g.view().Jobs.Get("forget")
 	if j.Attempt != 2 || j.Status != fsm.Assigned {
 		t.Errorf("the deletion is %s in attempt %d", j.Status, j.Attempt)
@@ -189,10 +214,12 @@ func TestScrubRegularlyAndAfterDamage(t *testing.T) {
 	if len(do) != 0 || next.Sub(g.now) > 7*24*time.Hour {
 		t.Fatalf("%v, then at %v", describe(do), next)
 	}
+
 	g.now = g.now.Add(7 * 24 * time.Hour)
 	if got := g.apply(plan.Scrub); len(got) != 2 {
 		t.Fatalf("after a week: %v", got)
 	}
+
 	g.finishNext(catalog.ScrubJob, copySucceeded(fsm.CopyReport{}))
 	g.finishNext(catalog.ScrubJob, copySucceeded(fsm.CopyReport{}))
 	g.expect(plan.Scrub)
@@ -203,6 +230,7 @@ func TestScrubRegularlyAndAfterDamage(t *testing.T) {
 	g.finishNext(catalog.ScrubJob, fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Lost: 2}})
 	g.now = g.now.Add(time.Hour)
 	g.expect(plan.Scrub)
+
 	g.now = g.now.Add(7 * 24 * time.Hour)
 	if got := g.apply(plan.Scrub); len(got) != 2 {
 		t.Errorf("a week later: %v", got)
@@ -216,15 +244,18 @@ func TestScrubInterval(t *testing.T) {
 		g.do("user:admin", &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{ScrubEvery: &every}})
 	}
 	set(24 * time.Hour)
+
 	g.now = g.now.Add(24 * time.Hour)
 	if do, _ := g.plan(plan.Scrub); len(do) != 2 {
 		t.Errorf("after a day: %v", describe(do))
 	}
+
 	set(0)
 	do, next := g.plan(plan.Scrub)
 	if len(do) != 0 || !next.IsZero() {
 		t.Errorf("without scrubs: %v, then at %v", describe(do), next)
 	}
+
 	g.do("node:s2", &gridcmd.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
 	g.now = g.now.Add(2 * time.Hour)
 	g.expect(plan.Scrub, "job.create scrub repo-c1 on s2")
@@ -235,11 +266,18 @@ func TestScrubInterval(t *testing.T) {
 func TestCopyHealsStorageRestoredFromImage(t *testing.T) {
 	g := newCopied(t)
 	g.upgrade()
-	report := gridcmd.ReportNode{ID: "s1", Addresses: grid.Addresses{Storage: "s1:7446"}, Version: "test", Understands: 2}
+	report := gridcmd.ReportNode{
+		ID:          "s1",
+		Addresses:   grid.Addresses{Storage: "s1:7446"},
+		Version:     "test",
+		Understands: 2,
+	}
+
 	tell := func(found, began, mark fsm.Time) {
 		report.Capacity = fsm.Capacity{Found: found, Began: began, Mark: mark}
 		g.do("node:s1", &report)
 	}
+
 	at := fsm.At(g.now)
 	tell(0, at, at.Add(time.Hour))
 	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
@@ -256,7 +294,13 @@ func TestCopyHealsStorageRestoredFromImage(t *testing.T) {
 func (g *testGrid) upgrade() {
 	g.t.Helper()
 	for m := range g.view().Nodes.By("role", grid.RoleManager) {
-		g.do("node:"+m.ID, &gridcmd.ReportNode{ID: m.ID, Addresses: m.Addresses, Version: "test", Understands: fsm.Version})
+		g.do("node:"+m.ID, &gridcmd.ReportNode{
+			ID:          m.ID,
+			Addresses:   m.Addresses,
+			Version:     "test",
+			Understands: fsm.Version,
+		})
 	}
+
 	g.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
 }

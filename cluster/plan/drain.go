@@ -16,5 +16,6 @@ func Drain(v *fsm.View, _ time.Time) (do []fsm.Command, next time.Time) {
 			do = append(do, &gridcmd.DrainNode{ID: n.ID})
 		}
 	}
+
 	return do, time.Time{}
 }

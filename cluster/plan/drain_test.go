@@ -24,10 +24,14 @@ func (g *testGrid) work(hold map[string]bool) {
 	for _, status := range []fsm.Status{fsm.Assigned, fsm.Running} {
 		for b := range v.Backups.By("status", string(status)) {
 			if !hold[b.ID] {
-				g.do("node:"+b.Node, &catalogcmd.FinishBackup{ID: b.ID, Attempt: b.Attempt,
-					Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + b.ID}})
+				g.do("node:"+b.Node, &catalogcmd.FinishBackup{
+					ID:      b.ID,
+					Attempt: b.Attempt,
+					Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + b.ID},
+				})
 			}
 		}
+
 		for j := range v.Jobs.By("status", string(status)) {
 			out := fsm.Outcome{Status: fsm.Succeeded}
 			if j.Kind == catalog.CopyJob || j.Kind == catalog.ScrubJob {
@@ -43,36 +47,44 @@ func (g *testGrid) work(hold map[string]bool) {
 func TestDrainingEnds(t *testing.T) {
 	g := newGrid(t)
 	plans := plan.All()
+
 	for i := range 4 {
 		name := fmt.Sprint("d", i)
 		g.client(name)
 		g.task("u"+name, name)
 	}
+
 	runPlans(g, plans)
 	for i := range 4 {
 		g.queue(fmt.Sprint("first", i), fmt.Sprint("ud", i))
 	}
+
 	for range 4 {
 		runPlans(g, plans)
 		g.work(nil)
 		g.now = g.now.Add(time.Minute)
 	}
+
 	g.node("s2", grid.RoleStorage)
 	runPlans(g, plans)
 	g.queue("held", "t1")
 	g.queue("held2", "ud0")
 	runPlans(g, plans)
+
 	held, _ := g.view().Backups.Get("held")
 	if !held.Status.Live() {
 		t.Fatalf("%+v", held)
 	}
+
 	leaving := held.Node
 	g.do("node:"+leaving, &catalogcmd.StartBackup{ID: "held", Attempt: 1})
 	g.mode(leaving, grid.Draining)
 	g.mode("s1", grid.Draining)
+
 	for i := range 3 { // d0 has a running backup
 		g.queue(fmt.Sprint("second", i), fmt.Sprint("ud", i+1))
 	}
+
 	hold := map[string]bool{"held": true}
 	drained := func(id string) bool {
 		n, _ := g.view().Nodes.Get(id)
@@ -85,33 +97,40 @@ func TestDrainingEnds(t *testing.T) {
 			}
 			delete(hold, "held")
 		}
+
 		runPlans(g, plans)
 		for b := range g.view().Backups.By("active", leaving) {
 			if strings.HasPrefix(b.ID, "second") {
 				t.Fatalf("%s was started on a draining node", b.ID)
 			}
 		}
+
 		g.work(hold)
 		g.now = g.now.Add(time.Minute)
 	}
+
 	runPlans(g, plans)
 	if !drained(leaving) || !drained("s1") {
 		t.Errorf("%s: %v, s1: %v", leaving, drained(leaving), drained("s1"))
 	}
+
 	v := g.view()
 	for b := range v.Backups.All() {
 		if b.Status != fsm.Succeeded || b.Attempt != 1 {
 			t.Errorf("%s is %s in attempt %d", b.ID, b.Status, b.Attempt)
 		}
 	}
+
 	if b, _ := v.Backups.Get("held"); b.Node != leaving {
 		t.Errorf("its running backup was moved to %s", b.Node)
 	}
+
 	for a := range v.Assignments.All() {
 		if slices.Contains(a.Managers, leaving) || !slices.Equal(a.Storages, []string{"s2"}) {
 			t.Errorf("%s is still assigned to %v and %v", a.ID, a.Managers, a.Storages)
 		}
 	}
+
 	g.removeDrained(leaving)
 }
 
@@ -123,11 +142,15 @@ func (g *testGrid) removeDrained(manager string) {
 		g.do("node:"+id, &gridcmd.LeaveNode{ID: id})
 		g.do("user:admin", &gridcmd.RemoveNode{ID: id})
 	}
+
 	g.mark("s2", grid.Offline)
 	err := g.try("user:admin", &gridcmd.RemoveNode{ID: "s2"})
-	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "only complete copy") || !strings.Contains(err.Error(), "d0") {
+	if fsm.CodeOf(err) != fsm.Conflict ||
+		!strings.Contains(err.Error(), "only complete copy") ||
+		!strings.Contains(err.Error(), "d0") {
 		g.t.Errorf("removing the last copies: %v", err)
 	}
+
 	g.do("user:admin", &gridcmd.RemoveNode{ID: "s2", Force: true})
 }
 
@@ -144,10 +167,12 @@ func TestDrainingTheOnlyStorage(t *testing.T) {
 	if why := stuck(); why != "" {
 		t.Errorf("before draining: %s", why)
 	}
+
 	g.mode("s1", grid.Draining)
 	if why := stuck(); !strings.Contains(why, "no other storage will do") {
 		t.Errorf("while the only storage is draining: %q", why)
 	}
+
 	g.node("s2", grid.RoleStorage)
 	if why := stuck(); why != "" {
 		t.Errorf("with another storage: %s", why)

@@ -20,8 +20,13 @@ func (g *testGrid) completeSync(server string) {
 	for runPlans(g, plan.All()); g.view().Jobs.Count("sync", server) > 0; runPlans(g, plan.All()) {
 		for j := range g.view().Jobs.By("sync", server) {
 			for _, s := range j.Steps {
-				g.do("node:"+j.Node, &sesamcmd.ObserveObjects{Server: server, Kind: s.Kind, Objects: []fsm.Observed{{Name: s.Name, Facts: s.Facts}}})
+				g.do("node:"+j.Node, &sesamcmd.ObserveObjects{
+					Server:  server,
+					Kind:    s.Kind,
+					Objects: []fsm.Observed{{Name: s.Name, Facts: s.Facts}},
+				})
 			}
+
 			g.finishOn(j.Node, fsm.Succeeded)
 		}
 	}
@@ -30,14 +35,24 @@ func (g *testGrid) completeSync(server string) {
 // observe reports an enabled object on a server.
 func (g *testGrid) observe(server string, kind fsm.RemoteKind, name string, groups ...string) {
 	g.t.Helper()
-	g.do("node:h-"+server, &sesamcmd.ObserveObjects{Server: server, Kind: kind, Objects: []fsm.Observed{{Name: name, Facts: fsm.Facts{Enabled: true, Groups: groups}}}})
+	g.do("node:h-"+server, &sesamcmd.ObserveObjects{
+		Server:  server,
+		Kind:    kind,
+		Objects: []fsm.Observed{{Name: name, Facts: fsm.Facts{Enabled: true, Groups: groups}}},
+	})
 }
 
 // managedServer adds a server that the cluster manages.
 func (g *testGrid) managedServer(policy sesamstate.DriftPolicy) (id string) {
 	id = g.servers(1)[0]
 	mode := sesamstate.Managed
-	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &mode, Policy: &policy, TakeOver: policy == sesamstate.Adopt})
+	g.do("user:admin", &sesamcmd.UpdateServer{
+		ID:       id,
+		Mode:     &mode,
+		Policy:   &policy,
+		TakeOver: policy == sesamstate.Adopt,
+	})
+
 	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
 	return id
 }
@@ -62,32 +77,42 @@ func TestAdoptionLeavesConflicts(t *testing.T) {
 	g.user(id, "op", "OPERATOR")
 	g.user(id, "op", "BACKUP")
 	g.user(id, "op", "ADMIN")
+
 	var left []string
 	for _, d := range sesamsync.SyncConflicts(g.view().Tables) {
 		left = append(left, d.Name)
 	}
+
 	if want := []string{"boss", "odd/name", "op"}; !slices.Equal(left, want) {
 		t.Errorf("conflicts: %q", left)
 	}
 	if _, known := g.view().Users.Find("boss"); known {
 		t.Error("a change on a server created a superuser of the cluster")
 	}
+
 	op, known := g.view().Users.Find("op")
 	if !known || !slices.Equal(op.Groups, []string{"backup-users"}) {
 		t.Errorf("adopted: %+v", op)
 	}
+
 	var said []string
 	for e := range g.view().Events.By("object", op.ID) {
 		said = append(said, e.Action+": "+e.Detail)
 	}
-	want := []string{"server.adopt: taken over from v00: enabled, groups OPERATOR", "server.adopt: as on v00 now: enabled, groups BACKUP"}
+
+	want := []string{
+		"server.adopt: taken over from v00: enabled, groups OPERATOR",
+		"server.adopt: as on v00 now: enabled, groups BACKUP",
+	}
 	if !slices.Equal(said, want) {
 		t.Errorf("the audit trail of the user: %q", said)
 	}
+
 	g.do("user:admin", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: id})
 	if op, _ = g.view().Users.Find("op"); !slices.Equal(op.Groups, []string{"administrators"}) {
 		t.Errorf("after the conflict was resolved: %+v", op)
 	}
+
 	g.do("user:admin", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "boss", Take: access.OriginCluster})
 	for e := range g.view().Events.Since(g.view().Index - 1) {
 		if e.Object.Name != "boss" {
@@ -102,21 +127,38 @@ func TestLargeDriftIsReportedOnly(t *testing.T) {
 	id := g.servers(1)[0]
 	managed := sesamstate.Managed
 	report := sesamstate.ReportOnly
+
 	var all []fsm.Observed
 	for i := range 2*sesamstate.MaxSteps + 1 {
 		name := fmt.Sprintf("u%04d", i)
-		g.do("user:admin", &accesscmd.CreateUser{ID: name, Name: name, Groups: []string{access.Operators}, Password: "x"})
-		all = append(all, fsm.Observed{Name: name, Facts: fsm.Facts{Groups: []string{"OPERATOR"}}}) // disabled on the server
+		g.do("user:admin", &accesscmd.CreateUser{
+			ID:       name,
+			Name:     name,
+			Groups:   []string{access.Operators},
+			Password: "x",
+		})
+
+		// disabled on the server
+		all = append(all, fsm.Observed{Name: name, Facts: fsm.Facts{Groups: []string{"OPERATOR"}}})
 	}
+
 	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed, Policy: &report})
 	g.completeSync(id)
 	g.do("node:h-"+id, &sesamcmd.ObserveObjects{Server: id, Kind: fsm.ServerUser, Objects: all})
 	runPlans(g, plan.All())
-	g.do("user:admin", &accesscmd.CreateUser{ID: "new", Name: "new", Groups: []string{access.Operators}, Password: "x"})
+
+	g.do("user:admin", &accesscmd.CreateUser{
+		ID:       "new",
+		Name:     "new",
+		Groups:   []string{access.Operators},
+		Password: "x",
+	})
+
 	g.completeSync(id)
 	if left := len(sesamsync.Differences(g.view(), g.server(id))); left != len(all) {
 		t.Errorf("%d users were disabled on the server, %d still are", len(all), left)
 	}
+
 	g.do("user:admin", &sesamcmd.RetrySync{IDs: []string{id}})
 	g.completeSync(id)
 	if left := len(sesamsync.Differences(g.view(), g.server(id))); left != 0 {
@@ -132,13 +174,22 @@ func TestOtherChangesKeepDrift(t *testing.T) {
 		id := g.managedServer(policy)
 		g.completeSync(id)
 		g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id, Error: "the server cannot be reached"})
-		g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators}, Password: "x"})
+
+		g.do("user:admin", &accesscmd.CreateUser{
+			ID:       "ada",
+			Name:     "ada",
+			Groups:   []string{access.Operators},
+			Password: "x",
+		})
+
 		runPlans(g, plan.All())
 		g.observe(id, fsm.ServerUser, "night", "OPERATOR") // created there while it was unreachable
 		g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
 		g.completeSync(id)
+
 		if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "night"); !m.Facts.Enabled {
-			t.Errorf("policy %s: a user created on the server was disabled there; drift: %v", policy, g.server(id).Sync.Drift)
+			t.Errorf("policy %s: a user created on the server was disabled there; drift: %v",
+				policy, g.server(id).Sync.Drift)
 		}
 	}
 }
@@ -146,14 +197,22 @@ func TestOtherChangesKeepDrift(t *testing.T) {
 // A new change in the cluster reaches the server, although the same object had drifted before.
 func TestChangeOverridesOlderDrift(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators, access.BackupUsers}, Password: "x"})
+	g.do("user:admin", &accesscmd.CreateUser{
+		ID:       "ada",
+		Name:     "ada",
+		Groups:   []string{access.Operators, access.BackupUsers},
+		Password: "x",
+	})
+
 	id := g.managedServer(sesamstate.ReportOnly)
 	g.completeSync(id)
 	g.user(id, "ada", "BACKUP", "OPERATOR", "RESTORE")
 	g.do("user:admin", &accesscmd.UpdateUser{ID: "ada", Groups: &[]string{}})
 	g.completeSync(id)
+
 	if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada"); slices.Contains(m.Facts.Groups, "OPERATOR") {
-		t.Errorf("ada has no group in the cluster, and on the server %q; reached %d of %d", m.Facts.Groups, g.server(id).Sync.Reached, sesamsync.Revision(g.view().Tables))
+		t.Errorf("ada has no group in the cluster, and on the server %q; reached %d of %d",
+			m.Facts.Groups, g.server(id).Sync.Reached, sesamsync.Revision(g.view().Tables))
 	}
 }
 
@@ -163,21 +222,43 @@ func TestAdoptionKeepsARenamedGroup(t *testing.T) {
 	id := g.servers(1)[0]
 	g.observe(id, fsm.ServerGroup, "Tape")
 	mode, adopt := sesamstate.Managed, sesamstate.Adopt
-	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &mode, Policy: &adopt, TakeOver: true})
+
+	g.do("user:admin", &sesamcmd.UpdateServer{
+		ID:       id,
+		Mode:     &mode,
+		Policy:   &adopt,
+		TakeOver: true,
+	})
+
 	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
 	g.completeSync(id)
 	tape, _ := g.view().Groups.Named("Tape")
 	name, rank := "Tape keepers", 30
-	g.do("user:admin", &accesscmd.UpdateGroup{ID: tape.ID, Name: &name, Rank: &rank, Rights: &[]access.Right{access.BackupsRestore}})
-	g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{name}, Password: "x"})
+
+	g.do("user:admin", &accesscmd.UpdateGroup{
+		ID:     tape.ID,
+		Name:   &name,
+		Rank:   &rank,
+		Rights: &[]access.Right{access.BackupsRestore},
+	})
+
+	g.do("user:admin", &accesscmd.CreateUser{
+		ID:       "ada",
+		Name:     "ada",
+		Groups:   []string{name},
+		Password: "x",
+	})
+
 	g.completeSync(id)
 	g.do("node:h-"+id, &sesamcmd.ObserveObjects{Server: id, Kind: fsm.ServerGroup, Gone: []string{"Tape"}})
 	g.completeSync(id)
 	g.observe(id, fsm.ServerGroup, "Tape") // somebody creates a new group on the server
 	runPlans(g, plan.All())
+
 	if ada, _ := g.view().Users.Get("ada"); !g.view().Access(ada).May(access.BackupsRestore) {
 		now, _ := g.view().Groups.Get(tape.ID)
-		t.Errorf("ada may %v; her group %q is now %q of %q with the rights %v", g.view().Access(ada).Rights, name, now.Name, now.Origin, now.Rights)
+		t.Errorf("ada may %v; her group %q is now %q of %q with the rights %v",
+			g.view().Access(ada).Rights, name, now.Name, now.Origin, now.Rights)
 	}
 }
 
@@ -186,7 +267,13 @@ func TestRemovedUserIsDisabledDespiteDrift(t *testing.T) {
 		g := newEmptyGrid(t)
 		id := g.servers(1)[0]
 		managed := sesamstate.Managed
-		g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators}, Password: "x"})
+		g.do("user:admin", &accesscmd.CreateUser{
+			ID:       "ada",
+			Name:     "ada",
+			Groups:   []string{access.Operators},
+			Password: "x",
+		})
+
 		g.observe(id, fsm.ServerUser, "ada", "OPERATOR")
 		g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed, Policy: &policy})
 		g.completeSync(id)
@@ -195,6 +282,7 @@ func TestRemovedUserIsDisabledDespiteDrift(t *testing.T) {
 		g.do("user:admin", &accesscmd.RemoveUser{ID: "ada"})
 		g.completeSync(id)
 		_, back := g.view().Users.Named("ada")
+
 		m, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada")
 		if m.Facts.Enabled || back { // completeSync marks removed users as disabled
 			t.Errorf("%s: ada was removed, but is %+v on the server (back in the cluster: %v)", policy, m.Facts, back)
@@ -207,20 +295,30 @@ func TestRemovedUserIsDisabledDespiteDrift(t *testing.T) {
 func TestGroupChangesKeepDrift(t *testing.T) {
 	g := newEmptyGrid(t)
 	g.do("user:admin", &accesscmd.CreateGroup{ID: "tape", Name: "Tape"})
+
 	for _, name := range []string{"ada", "bob"} {
-		g.do("user:admin", &accesscmd.CreateUser{ID: name, Name: name, Groups: []string{"tape"}, Password: "x"})
+		g.do("user:admin", &accesscmd.CreateUser{
+			ID:       name,
+			Name:     name,
+			Groups:   []string{"tape"},
+			Password: "x",
+		})
 	}
+
 	id := g.managedServer(sesamstate.ReportOnly)
 	g.completeSync(id)
 	g.user(id, "ada", "OPERATOR", "Tape")
 	g.do("user:admin", &accesscmd.UpdateGroup{ID: "tape", Rights: &[]access.Right{access.BackupsRestore}})
 	g.completeSync(id)
+
 	if ada, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada"); !slices.Contains(ada.Facts.Groups, "OPERATOR") {
 		t.Errorf("the drift was undone: %+v", ada.Facts)
 	}
+
 	name := "Tapes"
 	g.do("user:admin", &accesscmd.UpdateGroup{ID: "tape", Name: &name})
 	g.completeSync(id)
+
 	if bob, _ := g.view().RemoteObject(id, fsm.ServerUser, "bob"); !slices.Equal(bob.Facts.Groups, []string{name}) {
 		t.Errorf("after the group was renamed, bob is in %q", bob.Facts.Groups)
 	}
@@ -229,15 +327,28 @@ func TestGroupChangesKeepDrift(t *testing.T) {
 // Drift is also kept for users that are older than the first server.
 func TestDriftOfUsersOlderThanTheFirstServer(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators}, Password: "x"})
+	g.do("user:admin", &accesscmd.CreateUser{
+		ID:       "ada",
+		Name:     "ada",
+		Groups:   []string{access.Operators},
+		Password: "x",
+	})
+
 	id := g.managedServer(sesamstate.ReportOnly)
 	g.completeSync(id)
 	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id, Error: "the server cannot be reached"})
-	g.do("user:admin", &accesscmd.CreateUser{ID: "bob", Name: "bob", Groups: []string{access.Operators}, Password: "x"})
+	g.do("user:admin", &accesscmd.CreateUser{
+		ID:       "bob",
+		Name:     "bob",
+		Groups:   []string{access.Operators},
+		Password: "x",
+	})
+
 	runPlans(g, plan.All())
 	g.observe(id, fsm.ServerUser, "ada", "OPERATOR", "BACKUP")
 	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
 	g.completeSync(id)
+
 	if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada"); len(m.Facts.Groups) != 2 {
 		t.Errorf("undone, although ada has not changed in the cluster: %q", m.Facts.Groups)
 	}
@@ -254,6 +365,7 @@ func TestTakeOverWaitsForNextObservation(t *testing.T) {
 	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
 	g.completeSync(id)
 	late, ok := g.view().Users.Named("late")
+
 	m, _ := g.view().RemoteObject(id, fsm.ServerUser, "late")
 	if !ok || !late.Enabled || !m.Facts.Enabled {
 		t.Errorf("taken over: %v %+v; on the server: %+v", ok, late, m.Facts)

@@ -29,10 +29,21 @@ func Example() {
 			panic(err)
 		}
 	}
+
 	apply(1, "system:demo", &catalogcmd.CreateSchedule{ID: "hourly", Name: "hourly", Cron: "0 * * * *"})
-	apply(2, "system:demo", &catalogcmd.CreateClient{ID: "c", Name: "c", Repository: catalog.NewRepository{ID: "r", Password: []byte("sealed")}})
-	apply(3, "system:demo", &catalogcmd.CreateTask{ID: "t", Name: "t", Client: "c", Schedule: "hourly",
-		Source: fsm.Source{Paths: []string{"/srv"}}})
+	apply(2, "system:demo", &catalogcmd.CreateClient{
+		ID:         "c",
+		Name:       "c",
+		Repository: catalog.NewRepository{ID: "r", Password: []byte("sealed")},
+	})
+
+	apply(3, "system:demo", &catalogcmd.CreateTask{
+		ID:       "t",
+		Name:     "t",
+		Client:   "c",
+		Schedule: "hourly",
+		Source:   fsm.Source{Paths: []string{"/srv"}},
+	})
 
 	now = now.Add(90 * time.Minute)
 	do, next := plan.Schedule(state.Now(), now)
@@ -40,6 +51,7 @@ func Example() {
 		fmt.Println(machine.KindOf(cmd), "for the slot", cmd.(*catalogcmd.CreateBackup).Slot)
 		apply(4+uint64(i), "plan:schedule", cmd)
 	}
+
 	fmt.Println("next slot", next.Format(time.TimeOnly))
 	do, _ = plan.Schedule(state.Now(), now)
 	fmt.Println(len(do), "commands left")

@@ -33,29 +33,52 @@ func Fail(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 		}
 		return true
 	}
+
 	for _, b := range v.Backups.Walk("active", false, nil) {
 		reason := cmp.Or(attemptFailure(v, &b.Run, &b.Meta, grid.RoleBackupManager, due), storageRemoved(v, b.Storages))
 		if reason != "" {
-			do = append(do, &catalogcmd.InterruptBackup{ID: b.ID, Attempt: b.Attempt, Reason: reason})
+			do = append(do, &catalogcmd.InterruptBackup{
+				ID:      b.ID,
+				Attempt: b.Attempt,
+				Reason:  reason,
+			})
+
 			continue
 		}
+
 		t, ok := v.Tasks.Get(b.Task)
 		if ok && t.MaxRuntime > 0 && b.Status == fsm.Running && !b.Cancel && due(b.StartedAt.Add(t.MaxRuntime).Time()) {
-			do = append(do, &catalogcmd.StopBackup{ID: b.ID, Attempt: b.Attempt, Reason: fmt.Sprintf("stopped: it took longer than %s, the most that its task allows", t.MaxRuntime)})
+			do = append(do, &catalogcmd.StopBackup{
+				ID:      b.ID,
+				Attempt: b.Attempt,
+				Reason:  fmt.Sprintf("stopped: it took longer than %s, the most that its task allows", t.MaxRuntime),
+			})
 		}
 	}
+
 	for _, j := range v.Jobs.Walk("active", false, nil) {
 		reason := cmp.Or(attemptFailure(v, &j.Run, &j.Meta, j.Kind.Role(), due), storageRemoved(v, writeTargets(v, j)))
 		if reason != "" {
-			do = append(do, &jobcmd.InterruptJob{ID: j.ID, Attempt: j.Attempt, Reason: reason})
+			do = append(do, &jobcmd.InterruptJob{
+				ID:      j.ID,
+				Attempt: j.Attempt,
+				Reason:  reason,
+			})
 		}
 	}
+
 	for _, b := range v.Backups.Walk("until", false, nil) {
 		if !due(b.Until.Add(1).Time()) {
 			break
 		}
-		do = append(do, &catalogcmd.StopBackup{ID: b.ID, Attempt: b.Attempt, Reason: expired(b)})
+
+		do = append(do, &catalogcmd.StopBackup{
+			ID:      b.ID,
+			Attempt: b.Attempt,
+			Reason:  expired(b),
+		})
 	}
+
 	return do, next
 }
 
@@ -73,12 +96,14 @@ func attemptFailure(v *fsm.View, r *fsm.Run, m *fsm.Meta, role string, due func(
 	if reason := nodeUnavailable(v, r.Node, role); reason != "" {
 		return reason
 	}
+
 	switch {
 	case r.Cancel && due(m.UpdatedAt.Add(cancelGrace).Time()):
 		return fmt.Sprintf("the node did not stop it within %s", cancelGrace)
 	case r.Status == fsm.Assigned && !r.Cancel && due(m.UpdatedAt.Add(beginGrace).Time()):
 		return fmt.Sprintf("the node did not start it within %s", beginGrace)
 	}
+
 	return ""
 }
 
@@ -97,6 +122,7 @@ func nodeUnavailable(v *fsm.View, id, role string) string {
 	case !n.Does(role):
 		return fmt.Sprintf("node %s no longer has the role %s", n.Name, role)
 	}
+
 	return ""
 }
 
@@ -109,6 +135,7 @@ func storageRemoved(v *fsm.View, storages []string) string {
 			return fmt.Sprintf("storage %s was removed from the grid", audit.NameOf(v.Tombstones, v.Nodes, id))
 		}
 	}
+
 	return ""
 }
 

@@ -16,10 +16,12 @@ func Gossip(v *fsm.View, _ time.Time) (do []fsm.Command, next time.Time) {
 	if !ring.Changing() {
 		return nil, next
 	}
+
 	for n := range v.Nodes.By("role", grid.RoleManager) {
 		if n.Up() && ring.Held[n.ID] < ring.Version {
 			return nil, next
 		}
 	}
+
 	return []fsm.Command{&clustercmd.TurnGossip{From: ring.Version}}, next
 }

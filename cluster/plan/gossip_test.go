@@ -17,19 +17,23 @@ func TestGossip(t *testing.T) {
 	g.node("m2", grid.RoleManager)
 	g.node("m3", grid.RoleManager)
 	g.do("plan:members", &gridcmd.MarkNode{ID: "m3", From: grid.Online, To: grid.Offline})
+
 	turns := func(want bool) {
 		t.Helper()
 		do, _ := plan.Gossip(g.view(), g.now)
 		if want != (len(do) == 1) {
 			t.Fatalf("with %+v: %d commands", g.view().GossipRing(), len(do))
 		}
+
 		for _, cmd := range do {
 			g.do("plan:gossip", cmd)
 		}
 	}
+
 	turns(false)
 	key := func(id string) fsm.GossipKey { return fsm.GossipKey{ID: id, Sealed: []byte(id)} }
 	g.do("user:admin", &clustercmd.RotateGossip{Key: key("new"), Old: key("old")})
+
 	for range 2 {
 		version := g.view().GossipRing().Version
 		turns(false)
@@ -38,9 +42,11 @@ func TestGossip(t *testing.T) {
 		g.do("node:m2", &clustercmd.HoldGossip{Version: version})
 		turns(true)
 	}
+
 	r := g.view().GossipRing()
 	if r.Changing() || r.Keys[0].ID != "new" {
 		t.Errorf("at the end: %+v", r)
 	}
+
 	turns(false)
 }

@@ -45,16 +45,25 @@ func newGrid(t *testing.T) *testGrid {
 	g.node("s1", grid.RoleStorage)
 	g.client("c1")
 	g.task("t1", "c1")
+
 	return g
 }
 
 func newEmptyGrid(t testing.TB) *testGrid {
 	t.Helper()
 	g := &testGrid{t: t, state: machine.New(hclog.NewNullLogger()), now: noon}
-	g.do("system:init", &clustercmd.InitCluster{Cluster: "cl",
-		Admin:       accesscmd.CreateUser{ID: "u", Name: "admin", Groups: []string{access.Superusers}, Password: "x"},
+	g.do("system:init", &clustercmd.InitCluster{
+		Cluster: "cl",
+		Admin: accesscmd.CreateUser{
+			ID:       "u",
+			Name:     "admin",
+			Groups:   []string{access.Superusers},
+			Password: "x",
+		},
 		Manager:     grid.NewNode{ID: "m1", Name: "m1", Roles: []string{grid.RoleManager}},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}}})
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}},
+	})
+
 	return g
 }
 
@@ -65,12 +74,14 @@ func (g *testGrid) try(by string, cmd fsm.Command) error {
 	if err != nil {
 		g.t.Fatal(err)
 	}
+
 	e.At = fsm.At(g.now)
 	g.index++
 	answers, err := g.state.Replay(g.index, e)
 	if err != nil {
 		g.t.Fatal(err)
 	}
+
 	_, err = answers.At(0)
 	return err
 }
@@ -87,18 +98,41 @@ func (g *testGrid) view() *fsm.View { return g.state.Now() }
 // node adds a node and marks it online.
 func (g *testGrid) node(id string, roles ...string) {
 	g.t.Helper()
-	token := tokencmd.CreateToken{ID: "token-" + id, Kind: access.JoinToken, Hash: []byte(id), Roles: roles, Uses: 1, TTL: time.Hour}
+	token := tokencmd.CreateToken{
+		ID:    "token-" + id,
+		Kind:  access.JoinToken,
+		Hash:  []byte(id),
+		Roles: roles,
+		Uses:  1,
+		TTL:   time.Hour,
+	}
+
 	g.do("system:test", &token)
-	g.do("system:join", &gridcmd.JoinNode{Token: token.ID, Secret: token.Hash, Key: []byte(id),
-		Node:        grid.NewNode{ID: id, Name: id, Roles: roles, Slots: 2},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}}})
+	g.do("system:join", &gridcmd.JoinNode{
+		Token:  token.ID,
+		Secret: token.Hash,
+		Key:    []byte(id),
+		Node: grid.NewNode{
+			ID:    id,
+			Name:  id,
+			Roles: roles,
+			Slots: 2,
+		},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}},
+	})
+
 	g.mark(id, grid.Online)
 }
 
 func (g *testGrid) mark(id string, to grid.NodeStatus) {
 	g.t.Helper()
 	n, _ := g.view().Nodes.Get(id)
-	g.do("plan:members", &gridcmd.MarkNode{ID: id, From: n.Status, To: to, LastSeen: fsm.At(g.now)})
+	g.do("plan:members", &gridcmd.MarkNode{
+		ID:       id,
+		From:     n.Status,
+		To:       to,
+		LastSeen: fsm.At(g.now),
+	})
 }
 
 func (g *testGrid) mode(id string, mode grid.NodeMode) {
@@ -108,16 +142,26 @@ func (g *testGrid) mode(id string, mode grid.NodeMode) {
 
 func (g *testGrid) client(name string) {
 	g.t.Helper()
-	g.do("user:admin", &catalogcmd.CreateClient{ID: name, Name: name,
-		Repository: catalog.NewRepository{ID: "repo-" + name, Password: []byte("sealed")}})
+	g.do("user:admin", &catalogcmd.CreateClient{
+		ID:         name,
+		Name:       name,
+		Repository: catalog.NewRepository{ID: "repo-" + name, Password: []byte("sealed")},
+	})
 }
 
 func (g *testGrid) task(name, client string, change ...func(*catalogcmd.CreateTask)) {
 	g.t.Helper()
-	c := &catalogcmd.CreateTask{ID: name, Name: name, Client: client, Source: fsm.Source{Paths: []string{"/srv"}}}
+	c := &catalogcmd.CreateTask{
+		ID:     name,
+		Name:   name,
+		Client: client,
+		Source: fsm.Source{Paths: []string{"/srv"}},
+	}
+
 	for _, do := range change {
 		do(c)
 	}
+
 	g.do("user:admin", c)
 }
 
@@ -142,13 +186,20 @@ func (g *testGrid) run(id string, status fsm.Status) {
 	if status == fsm.Succeeded || status == fsm.Warning {
 		outcome.Snapshot = "snap-" + id
 	}
+
 	g.do("node:b1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
 }
 
 func (g *testGrid) assign(id, node string) {
 	g.t.Helper()
 	b, _ := g.view().Backups.Get(id)
-	g.do("plan:place", &catalogcmd.AssignBackup{ID: id, From: b.Status, Attempt: b.Attempt, Node: node, Storages: []string{"s1"}})
+	g.do("plan:place", &catalogcmd.AssignBackup{
+		ID:       id,
+		From:     b.Status,
+		Attempt:  b.Attempt,
+		Node:     node,
+		Storages: []string{"s1"},
+	})
 }
 
 // plan runs a plan twice, and fails if the results differ.
@@ -160,6 +211,7 @@ func (g *testGrid) plan(p plan.Func) ([]fsm.Command, time.Time) {
 	if fmt.Sprint(describe(again)) != fmt.Sprint(describe(do)) || !then.Equal(next) {
 		g.t.Fatalf("for the same view, the plan decided %v and then %v", describe(do), describe(again))
 	}
+
 	return do, next
 }
 
@@ -170,9 +222,11 @@ func (g *testGrid) apply(p plan.Func) []string {
 	for _, cmd := range do {
 		g.do("plan:test", cmd)
 	}
+
 	if left, _ := g.plan(p); len(left) != 0 {
 		g.t.Fatalf("after %v, the plan still decides %v", describe(do), describe(left))
 	}
+
 	return describe(do)
 }
 
@@ -222,7 +276,9 @@ func describe(do []fsm.Command) []string {
 		case *catalogcmd.DeleteBackup:
 			line += " " + c.ID
 		}
+
 		lines = append(lines, line)
 	}
+
 	return lines
 }

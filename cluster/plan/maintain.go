@@ -32,8 +32,12 @@ var maintainPlan = objects{
 	all: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filled(v) },
 	touched: func(old, v *fsm.View, touch func(string)) bool {
 		return v.Maintenance() == old.Maintenance() &&
-			eachChange(old.Repositories, v.Repositories, func(was, is *catalog.Repository) { touch(cmp.Or(is, was).ID) }) &&
-			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) { touch(cmp.Or(is, was).Repository) }) &&
+			eachChange(old.Repositories, v.Repositories, func(was, is *catalog.Repository) {
+				touch(cmp.Or(is, was).ID)
+			}) &&
+			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) {
+				touch(cmp.Or(is, was).Repository)
+			}) &&
 			eachChange(old.Jobs, v.Jobs, func(was, is *catalog.Job) { touch(cmp.Or(is, was).Repository) })
 	},
 	decider: func(v *fsm.View, now time.Time) decision {
@@ -43,7 +47,13 @@ var maintainPlan = objects{
 			if !ok || !r.Filled {
 				return nil, time.Time{}
 			}
-			m := maintainPass{v: v, now: now, upkeep: upkeep}
+
+			m := maintainPass{
+				v:      v,
+				now:    now,
+				upkeep: upkeep,
+			}
+
 			m.prune(r)
 			m.verify(r)
 			return m.do, m.next
@@ -86,7 +96,13 @@ var drillPlan = objects{
 			if !ok {
 				return nil, time.Time{}
 			}
-			m := maintainPass{v: v, now: now, upkeep: upkeep}
+
+			m := maintainPass{
+				v:      v,
+				now:    now,
+				upkeep: upkeep,
+			}
+
 			m.drill(t)
 			return m.do, m.next
 		}
@@ -101,6 +117,7 @@ func taskOf(old, v *fsm.View, j *catalog.Job) string {
 	if b, ok := old.Backups.Get(j.Backup); ok {
 		return b.Task
 	}
+
 	return ""
 }
 
@@ -115,16 +132,24 @@ type maintainPass struct {
 
 // turn returns the id of the job that is due, unless it was due before since or exists already.
 // An interval of zero means never.
-func (m *maintainPass) turn(kind catalog.JobKind, object string, every time.Duration, since fsm.Time) (id string, due bool) {
+func (m *maintainPass) turn(
+	kind catalog.JobKind,
+	object string,
+	every time.Duration,
+	since fsm.Time,
+) (id string, due bool) {
 	if every <= 0 {
 		return "", false
 	}
+
 	offset := time.Duration(hash(idOf(string(kind), object)) % uint64(every))
 	last := m.now.Add(-offset).Truncate(every).Add(offset)
 	m.next = earlier(m.next, last.Add(every))
+
 	if !last.After(since.Time()) {
 		return "", false
 	}
+
 	id = idOf(string(kind), object, fsm.At(last).String())
 	_, made := m.v.Jobs.Get(id)
 	return id, !made
@@ -140,9 +165,14 @@ func (m *maintainPass) prune(r *catalog.Repository) {
 		every = compactAfter * every
 		since = max(r.CreatedAt, r.PrunedAt)
 	}
+
 	id, due := m.turn(catalog.PruneJob, r.ID, every, since)
 	if due && !m.open(r, catalog.PruneJob) {
-		m.do = append(m.do, &jobcmd.CreateJob{ID: id, Kind: catalog.PruneJob, Repository: r.ID})
+		m.do = append(m.do, &jobcmd.CreateJob{
+			ID:         id,
+			Kind:       catalog.PruneJob,
+			Repository: r.ID,
+		})
 	}
 }
 
@@ -158,7 +188,12 @@ func (m *maintainPass) changed(r *catalog.Repository) bool {
 func (m *maintainPass) verify(r *catalog.Repository) {
 	id, due := m.turn(catalog.VerifyJob, r.ID, m.upkeep.VerifyEvery, max(r.CreatedAt, r.VerifiedAt))
 	if due && !m.open(r, catalog.VerifyJob) {
-		m.do = append(m.do, &jobcmd.CreateJob{ID: id, Kind: catalog.VerifyJob, Repository: r.ID, Percent: m.upkeep.VerifyPercent})
+		m.do = append(m.do, &jobcmd.CreateJob{
+			ID:         id,
+			Kind:       catalog.VerifyJob,
+			Repository: r.ID,
+			Percent:    m.upkeep.VerifyPercent,
+		})
 	}
 }
 
@@ -167,21 +202,30 @@ func (m *maintainPass) drill(t *catalog.Task) {
 	if m.v.Backups.Count("good", t.ID) == 0 {
 		return
 	}
+
 	id, due := m.turn(catalog.DrillJob, t.ID, m.upkeep.DrillEvery, t.CreatedAt)
 	if !due {
 		return
 	}
+
 	good := m.v.GoodBackups(t.ID)
 	if len(good) == 0 { // all of them are lost
 		return
 	}
+
 	newest := good[0]
 	for j := range m.v.Jobs.By("backup", newest.ID) {
 		if j.Kind == catalog.DrillJob && !j.Status.Ended() {
 			return
 		}
 	}
-	m.do = append(m.do, &jobcmd.CreateJob{ID: id, Kind: catalog.DrillJob, Backup: newest.ID, Files: m.upkeep.DrillFiles})
+
+	m.do = append(m.do, &jobcmd.CreateJob{
+		ID:     id,
+		Kind:   catalog.DrillJob,
+		Backup: newest.ID,
+		Files:  m.upkeep.DrillFiles,
+	})
 }
 
 // open reports whether there is an unfinished job of a kind for the whole repository.
@@ -191,5 +235,6 @@ func (m *maintainPass) open(r *catalog.Repository, kind catalog.JobKind) bool {
 			return true
 		}
 	}
+
 	return false
 }

@@ -29,7 +29,13 @@ func newGridWithBackup(t *testing.T) *testGrid {
 // upkeep turns off all maintenance except for that in change.
 func upkeep(g *testGrid, change fsm.MaintenanceChange) {
 	never := time.Duration(0)
-	g.do("user:admin", &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{PruneEvery: &never, VerifyEvery: &never, DrillEvery: &never, ScrubEvery: &never}})
+	g.do("user:admin", &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{
+		PruneEvery:  &never,
+		VerifyEvery: &never,
+		DrillEvery:  &never,
+		ScrubEvery:  &never,
+	}})
+
 	g.do("user:admin", &clustercmd.ChangeSettings{Upkeep: change})
 }
 
@@ -45,10 +51,12 @@ func runFor(g *testGrid, span time.Duration, p plan.Func) (ids []string, after [
 			ids = append(ids, cmd.(*jobcmd.CreateJob).ID)
 			after = append(after, g.now.Sub(begin))
 		}
+
 		if next.IsZero() || next.After(begin.Add(span)) {
 			g.now = begin.Add(span)
 			return ids, after
 		}
+
 		g.now = next
 	}
 }
@@ -57,7 +65,13 @@ func runFor(g *testGrid, span time.Duration, p plan.Func) (ids []string, after [
 func finish(g *testGrid, id string, status fsm.Status) {
 	g.t.Helper()
 	j, _ := g.view().Jobs.Get(id)
-	g.do("plan:place", &jobcmd.AssignJob{ID: id, From: j.Status, Attempt: j.Attempt, Node: "b1"})
+	g.do("plan:place", &jobcmd.AssignJob{
+		ID:      id,
+		From:    j.Status,
+		Attempt: j.Attempt,
+		Node:    "b1",
+	})
+
 	g.do("node:b1", &jobcmd.FinishJob{ID: id, Attempt: j.Attempt + 1, Outcome: fsm.Outcome{Status: status}})
 }
 
@@ -69,6 +83,7 @@ func TestMaintainVerifies(t *testing.T) {
 	if len(ids) != 1 || after[0] == 0 {
 		t.Fatalf("in the first week %v after %v", ids, after)
 	}
+
 	j, _ := g.view().Jobs.Get(ids[0])
 	if j.Kind != catalog.VerifyJob || j.Percent != 5 || j.Repository != repo || j.Backup != "" {
 		t.Errorf("%+v", j)
@@ -77,6 +92,7 @@ func TestMaintainVerifies(t *testing.T) {
 	if more, _ := runFor(g, 3*week, plan.Maintain); len(more) != 0 {
 		t.Errorf("while a job is waiting: %v", more)
 	}
+
 	finish(g, ids[0], fsm.Failed)
 	if more, _ := runFor(g, 3*week, plan.Maintain); len(more) != 1 {
 		t.Errorf("after a failed job: %v", more)
@@ -88,25 +104,32 @@ func TestMaintainCompacts(t *testing.T) {
 	g := newGridWithBackup(t)
 	day := 24 * time.Hour
 	upkeep(g, fsm.MaintenanceChange{PruneEvery: &day})
-	for week, c := range []struct{ backup, pruned bool }{{false, true}, {false, false}, {true, true}, {true, true}, {false, false}} {
+
+	for week, c := range []struct{ backup, pruned bool }{
+		{false, true}, {false, false}, {true, true}, {true, true}, {false, false},
+	} {
 		if c.backup {
 			g.now = g.now.Add(time.Minute)
 			id := fmt.Sprint("week", week)
 			g.queue(id, "t1")
 			g.run(id, fsm.Succeeded)
 		}
+
 		ids, _ := runFor(g, 7*day, plan.Maintain)
 		if len(ids) > 1 || len(ids) == 1 != c.pruned {
 			t.Errorf("week %d: %d prunes", week, len(ids))
 		}
+
 		for _, id := range ids {
 			finish(g, id, fsm.Succeeded)
 		}
 	}
+
 	never := time.Duration(0)
 	upkeep(g, fsm.MaintenanceChange{PruneEvery: &never})
 	g.queue("last", "t1")
 	g.run("last", fsm.Succeeded)
+
 	if ids, _ := runFor(g, 30*day, plan.Maintain); len(ids) != 0 {
 		t.Errorf("%d prunes, although they are turned off", len(ids))
 	}
@@ -120,17 +143,21 @@ func TestMaintainPrunes(t *testing.T) {
 	upkeep(g, fsm.MaintenanceChange{PruneEvery: &day})
 	g.do("user:admin", &catalogcmd.DeleteBackup{ID: "done", Job: "forget"})
 	finish(g, "forget", fsm.Succeeded)
+
 	prunes := 0
 	for range 30 {
 		ids, _ := runFor(g, day, plan.Maintain)
 		for _, id := range ids {
 			finish(g, id, fsm.Succeeded)
 		}
+
 		if len(ids) > 1 {
 			t.Errorf("%d prunes in a day", len(ids))
 		}
+
 		prunes += len(ids)
 	}
+
 	if prunes < 7 || prunes > 9 {
 		t.Errorf("%d prunes in the month after a snapshot was forgotten", prunes)
 	}
@@ -146,6 +173,7 @@ func TestMaintainDrills(t *testing.T) {
 	g.task("never", "c1") // has no backup
 	week, three := 7*24*time.Hour, 3
 	upkeep(g, fsm.MaintenanceChange{DrillEvery: &week, DrillFiles: &three})
+
 	ids, _ := runFor(g, week, plan.Maintain)
 	if len(ids) != 1 {
 		t.Fatalf("in the first week %v", ids)
@@ -157,6 +185,7 @@ func TestMaintainDrills(t *testing.T) {
 	if more, _ := runFor(g, 2*week, plan.Maintain); len(more) != 0 {
 		t.Errorf("while a job is waiting: %v", more)
 	}
+
 	finish(g, ids[0], fsm.Succeeded)
 	if more, _ := runFor(g, week, plan.Maintain); len(more) != 1 {
 		t.Errorf("in the next week %v", more)
@@ -173,6 +202,7 @@ func TestMaintainSpreads(t *testing.T) {
 		g.queue("z"+id, "y"+id)
 		g.run("z"+id, fsm.Succeeded)
 	}
+
 	day := 24 * time.Hour
 	upkeep(g, fsm.MaintenanceChange{VerifyEvery: &day})
 	ids, after := runFor(g, day, plan.Maintain)
@@ -180,6 +210,7 @@ func TestMaintainSpreads(t *testing.T) {
 	for _, d := range after {
 		hours[int(d/(4*time.Hour))] = true
 	}
+
 	if len(ids) != 24 || len(hours) < 5 {
 		t.Errorf("%d verifications in %d of 6 parts of the day", len(ids), len(hours))
 	}
@@ -192,6 +223,7 @@ func TestLeaseMovesToAnotherNode(t *testing.T) {
 	g.do("user:admin", &jobcmd.CreateJob{ID: "prune", Kind: catalog.PruneJob, Repository: repo})
 	g.do("user:admin", &jobcmd.CreateJob{ID: "verify", Kind: catalog.VerifyJob, Repository: repo})
 	g.expect(plan.Place, "job.assign prune queued/0 b1")
+
 	holder := func() (node string, fence fsm.Fence) {
 		for j := range g.view().Jobs.By("lease", repo) {
 			if node != "" {
@@ -199,8 +231,10 @@ func TestLeaseMovesToAnotherNode(t *testing.T) {
 			}
 			node, fence = j.Node, j.Fence
 		}
+
 		return node, fence
 	}
+
 	deleters := func() (peers []string) {
 		for _, o := range dispatch.Orders(g.view(), "s1").Items {
 			for _, grant := range o.Grants {
@@ -211,23 +245,28 @@ func TestLeaseMovesToAnotherNode(t *testing.T) {
 				}
 			}
 		}
+
 		return peers
 	}
+
 	first, old := holder()
 	peers := deleters()
 	if len(peers) != 1 || peers[0] != first {
 		t.Errorf("%s has the lease, but %v may delete", first, peers)
 	}
+
 	g.mark("b1", grid.Offline)
 	g.expect(plan.Fail, "job.interrupt prune/1 node b1 is offline")
 	if peers := deleters(); len(peers) != 0 {
 		t.Errorf("no node has the lease, but %v may delete", peers)
 	}
+
 	g.expect(plan.Place, "job.assign verify queued/0 b2")
 	g.do("node:b2", &jobcmd.FinishJob{ID: "verify", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	g.now = g.now.Add(time.Minute)
 	g.expect(plan.Place, "job.assign prune interrupted/1 b2")
 	second, fence := holder()
+
 	peers = deleters()
 	if second != "b2" || !old.Less(fence) || len(peers) != 1 || peers[0] != "b2" {
 		t.Errorf("%s with fence %v after %v, and %v may delete", second, fence, old, peers)

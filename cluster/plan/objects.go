@@ -35,6 +35,7 @@ func (o *objects) decideAll(v *fsm.View, now time.Time) (do []fsm.Command, next 
 		some, again := decide(id)
 		do, next = append(do, some...), earlier(next, again)
 	}
+
 	return do, next
 }
 
@@ -67,12 +68,14 @@ func (d *passState) decide(o *objects, v *fsm.View, now time.Time) (do []fsm.Com
 		ids = maps.Collect(each(o.all(v, now)))
 		d.again = dueTimes{}
 	}
+
 	d.view = v
 	d.now = now
 	d.open = make(map[string]bool)
 	if len(ids) == 0 {
 		return nil, d.again.first()
 	}
+
 	decide := o.decider(v, now)
 	for _, id := range slices.Sorted(maps.Keys(ids)) {
 		some, at := decide(id)
@@ -81,6 +84,7 @@ func (d *passState) decide(o *objects, v *fsm.View, now time.Time) (do []fsm.Com
 		}
 		d.again.set(id, at)
 	}
+
 	return do, d.again.first()
 }
 
@@ -111,13 +115,16 @@ func (a *dueTimes) set(id string, at time.Time) {
 		delete(a.of, id)
 		return
 	}
+
 	if a.of == nil {
 		a.of = make(map[string]time.Time)
 	}
+
 	was, ok := a.of[id]
 	if ok && was.Equal(at) {
 		return
 	}
+
 	a.of[id] = at
 	heap.Push(&a.queue, dueTime{at, id})
 	if len(a.queue) > 2*len(a.of)+64 {
@@ -136,9 +143,11 @@ func (a *dueTimes) first() time.Time {
 	for len(a.queue) > 0 && !a.holds(a.queue[0]) {
 		heap.Pop(&a.queue)
 	}
+
 	if len(a.queue) == 0 {
 		return time.Time{}
 	}
+
 	return a.queue[0].at
 }
 
@@ -179,6 +188,7 @@ func eachChange[T any](old, t fsm.Table[T], tell func(was, is *T)) bool {
 			tell(was, is)
 		}
 	}
+
 	return ok
 }
 

@@ -26,6 +26,7 @@ func newLargeGrid(t testing.TB, clients int) *testGrid {
 	g.node("s1", grid.RoleStorage)
 	g.node("s2", grid.RoleStorage)
 	g.do("user:admin", &catalogcmd.CreateSchedule{ID: "nightly", Name: "nightly", Cron: "0 3 * * *"})
+
 	for i := range clients {
 		name := fmt.Sprintf("c%06d", i)
 		g.client(name)
@@ -34,6 +35,7 @@ func newLargeGrid(t testing.TB, clients int) *testGrid {
 		g.queue("b-"+name, "t-"+name)
 		g.run("b-"+name, fsm.Succeeded)
 	}
+
 	return g
 }
 
@@ -44,10 +46,12 @@ func restoredState(t testing.TB, v *fsm.View) *machine.FSM {
 	if err := v.WriteSnapshot(&out); err != nil {
 		t.Fatal(err)
 	}
+
 	state := machine.New(hclog.NewNullLogger())
 	if err := state.Restore(io.NopCloser(&out)); err != nil {
 		t.Fatal(err)
 	}
+
 	return state
 }
 
@@ -61,10 +65,12 @@ func TestIncrementalPlansDetectOlderState(t *testing.T) {
 			do, next := plans[name](state.Now(), now)
 			want, then := afresh(state.Now(), now)
 			if fmt.Sprint(describe(do)) != fmt.Sprint(describe(want)) || !next.Equal(then) {
-				t.Errorf("%s decided %v, next %v; the full plan decided %v, next %v", name, describe(do), next, describe(want), then)
+				t.Errorf("%s decided %v, next %v; the full plan decided %v, next %v",
+					name, describe(do), next, describe(want), then)
 			}
 		}
 	}
+
 	check(g.state, g.now)
 	older := restoredState(t, g.view())
 	g.do("user:admin", &catalogcmd.RemoveTask{ID: "t-c000001"})
@@ -87,6 +93,7 @@ func BenchmarkChange(b *testing.B) {
 					plans[name](g.view(), g.now)
 				}
 			}
+
 			look()
 			made := 0
 			for b.Loop() {

@@ -26,25 +26,37 @@ func TestStandaloneServerGetsNoOldOrder(t *testing.T) {
 			id := g.managedServer(sesamstate.Repair)
 			standalone := sesamstate.Standalone
 			g.observe(id, fsm.ServerUser, "local")
-			g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators}, Password: "x", Secret: []byte("sealed")})
+
+			g.do("user:admin", &accesscmd.CreateUser{
+				ID:       "ada",
+				Name:     "ada",
+				Groups:   []string{access.Operators},
+				Password: "x",
+				Secret:   []byte("sealed"),
+			})
+
 			runPlans(g, plan.All())
 			if lost {
 				g.mark("h-"+id, grid.Offline)
 				runPlans(g, plan.All())
 			}
+
 			g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &standalone})
 			g.mark("h-"+id, grid.Online)
 			g.now = g.now.Add(time.Minute)
 			runPlans(g, plan.All())
+
 			for _, o := range dispatch.Orders(g.view(), "h-"+id).Items {
 				if o.Kind == fsm.SyncOrder && !o.Cancel {
 					t.Errorf("its node still has the order to %s %s", o.Steps[0].Do, o.Steps[0].Name)
 				}
 			}
+
 			g.finishOn("h-"+id, fsm.Cancelled)
 			if s := g.server(id); s.Sync.Failures > 0 {
 				t.Errorf("the cancelled order counts as a failure: %+v", s.Sync)
 			}
+
 			for j := range g.view().Jobs.By("kind", string(catalog.SyncJob)) {
 				for _, s := range j.Steps {
 					if j.Status != fsm.Cancelled || s.Sealed != nil {
@@ -61,15 +73,24 @@ func TestRemovalEndsOrders(t *testing.T) {
 	g := newEmptyGrid(t)
 	id := g.managedServer(sesamstate.Repair)
 	g.node("m7", grid.RoleManager)
-	g.do("user:admin", &accesscmd.CreateUser{ID: "ada", Name: "ada", Groups: []string{access.Operators}, Password: "x", Secret: []byte("sealed")})
+	g.do("user:admin", &accesscmd.CreateUser{
+		ID:       "ada",
+		Name:     "ada",
+		Groups:   []string{access.Operators},
+		Password: "x",
+		Secret:   []byte("sealed"),
+	})
+
 	g.observe(id, fsm.ServerTask, "nightly")
 	runPlans(g, plan.All())
 	g.do("user:admin", &sesamcmd.CreateLaunch{ID: "launch", Server: id, Task: "nightly"})
+
 	for _, holder := range []string{id, "m7"} {
 		cert := grid.Certificate{Meta: fsm.Meta{ID: "next-" + holder}, Node: holder}
 		g.sign(&cert)
 		g.do("user:admin", &certcmd.InstallKeyPair{Job: "certify-" + holder, Certificate: cert})
 	}
+
 	g.mark("h-"+id, grid.Offline)
 	g.mark("m7", grid.Offline)
 	g.apply(plan.Fail)
@@ -77,12 +98,15 @@ func TestRemovalEndsOrders(t *testing.T) {
 	if waits != 4 {
 		t.Fatalf("%d jobs wait for the lost nodes", waits)
 	}
+
 	g.do("user:admin", &gridcmd.RemoveNode{ID: id, Force: true})
 	g.do("user:admin", &gridcmd.RemoveNode{ID: "m7", Force: true})
+
 	for j := range g.view().Jobs.All() {
 		if !j.Status.Ended() {
 			t.Errorf("%s %s is %s", j.Kind, j.ID, j.Status)
 		}
+
 		for _, s := range j.Steps {
 			if s.Sealed != nil {
 				t.Errorf("%s %s keeps the secret %q", j.Kind, j.ID, s.Sealed)
@@ -99,9 +123,11 @@ func TestLaunchWaitsForLostNode(t *testing.T) {
 	g.do("user:admin", &sesamcmd.CreateLaunch{ID: "start", Server: id, Task: "nightly"})
 	g.mark("h-"+id, grid.Offline)
 	runPlans(g, plan.All())
+
 	if j, _ := g.view().Jobs.Get("start"); j.Status != fsm.Queued {
 		t.Errorf("the launch is %s", j.Status)
 	}
+
 	g.mark("h-"+id, grid.Online)
 	runPlans(g, plan.All())
 	if j, _ := g.view().Jobs.Get("start"); j.Node != "h-"+id {

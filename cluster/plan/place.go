@@ -34,6 +34,7 @@ func placeWaiting(v *fsm.View, now time.Time, maxPause time.Duration) (do []fsm.
 			next = earlier(next, at)
 			continue
 		}
+
 		if w.late(now) {
 			continue // [Fail] ends it
 		}
@@ -41,6 +42,7 @@ func placeWaiting(v *fsm.View, now time.Time, maxPause time.Duration) (do []fsm.
 			do = append(do, cmd)
 		}
 	}
+
 	return do, next
 }
 
@@ -50,19 +52,29 @@ func incrementalPlace(maxPause time.Duration) Func {
 	var mu sync.Mutex // two terms of one manager may overlap
 	var last *fsm.View
 	var next time.Time
+
 	return func(v *fsm.View, now time.Time) (do []fsm.Command, _ time.Time) {
 		mu.Lock()
 		defer mu.Unlock()
-		if last != nil && (next.IsZero() || now.Before(next)) && v.Backups.Same(last.Backups) && v.Jobs.Same(last.Jobs) &&
-			v.Nodes.Same(last.Nodes) && v.Repositories.Same(last.Repositories) && v.Assignments.Same(last.Assignments) &&
-			onlyAdded(last.Clients, v.Clients) && onlyAdded(last.Tasks, v.Tasks) {
+
+		if last != nil &&
+			(next.IsZero() || now.Before(next)) &&
+			v.Backups.Same(last.Backups) &&
+			v.Jobs.Same(last.Jobs) &&
+			v.Nodes.Same(last.Nodes) &&
+			v.Repositories.Same(last.Repositories) &&
+			v.Assignments.Same(last.Assignments) &&
+			onlyAdded(last.Clients, v.Clients) &&
+			onlyAdded(last.Tasks, v.Tasks) {
 			return nil, next
 		}
+
 		if do, next = placeWaiting(v, now, maxPause); len(do) == 0 {
 			last = v
 		} else {
 			last = nil
 		}
+
 		return do, next
 	}
 }
@@ -102,8 +114,16 @@ type placePass struct {
 }
 
 func newPlacePass(v *fsm.View) *placePass {
-	return &placePass{v: v, agents: v.Nodes.Count("role", grid.RoleClient) > 0, workers: make(map[string]*worker), tasks: make(map[string]bool),
-		leased: make(map[string]bool), clients: make(map[string]int), fitting: make(map[string][]string), writers: make(map[string]int)}
+	return &placePass{
+		v:       v,
+		agents:  v.Nodes.Count("role", grid.RoleClient) > 0,
+		workers: make(map[string]*worker),
+		tasks:   make(map[string]bool),
+		leased:  make(map[string]bool),
+		clients: make(map[string]int),
+		fitting: make(map[string][]string),
+		writers: make(map[string]int),
+	}
 }
 
 // waiting returns the runs to place, the most urgent first.
@@ -114,20 +134,39 @@ func (p *placePass) waiting() iter.Seq[waiting] {
 			if j.Kind != catalog.RestoreJob {
 				break
 			}
-			if last = (&table.Position{Key: key, ID: j.ID}); !yield(waiting{run: &j.Run, meta: &j.Meta, backup: nil, job: j}) {
+
+			if last = (&table.Position{Key: key, ID: j.ID}); !yield(waiting{
+				run:    &j.Run,
+				meta:   &j.Meta,
+				backup: nil,
+				job:    j,
+			}) {
 				return
 			}
 		}
+
 		for _, b := range p.v.Backups.Walk("waiting", false, nil) {
 			if p.full && !p.agents {
 				break // a free slot changes the state, and so starts a new pass
 			}
-			if !yield(waiting{run: &b.Run, meta: &b.Meta, backup: b, job: nil}) {
+
+			if !yield(waiting{
+				run:    &b.Run,
+				meta:   &b.Meta,
+				backup: b,
+				job:    nil,
+			}) {
 				return
 			}
 		}
+
 		for _, j := range p.v.Jobs.Walk("waiting", false, last) {
-			if !yield(waiting{run: &j.Run, meta: &j.Meta, backup: nil, job: j}) {
+			if !yield(waiting{
+				run:    &j.Run,
+				meta:   &j.Meta,
+				backup: nil,
+				job:    j,
+			}) {
 				return
 			}
 		}
@@ -147,15 +186,24 @@ func (p *placePass) placeBackup(b *catalog.Backup) fsm.Command {
 	if !ok || len(a.Storages) == 0 || p.busy(b.Task) || !p.mayWrite(a.Storages[0]) || !p.mayRead(b.Client) {
 		return nil
 	}
+
 	w := p.forBackup(b, a)
 	if w == nil {
 		return nil
 	}
+
 	p.take(w)
 	p.tasks[b.Task] = true
 	p.clients[b.Client]++
 	p.writers[a.Storages[0]]++
-	return &catalogcmd.AssignBackup{ID: b.ID, From: b.Status, Attempt: b.Attempt, Node: w.node.ID, Storages: a.Storages[:1]}
+
+	return &catalogcmd.AssignBackup{
+		ID:       b.ID,
+		From:     b.Status,
+		Attempt:  b.Attempt,
+		Node:     w.node.ID,
+		Storages: a.Storages[:1],
+	}
 }
 
 // busy reports whether a backup of the task is running.
@@ -166,6 +214,7 @@ func (p *placePass) busy(task string) bool {
 				return true
 			}
 		}
+
 		return false
 	})
 }
@@ -191,6 +240,7 @@ func cached[T any](known map[string]T, key string, find func() T) T {
 		value = find()
 		known[key] = value
 	}
+
 	return value
 }
 
@@ -198,15 +248,23 @@ func (p *placePass) placeJob(j *catalog.Job) fsm.Command {
 	if j.Kind.Maintains() && p.leaseTaken(j.Repository) || !p.reachable(j) {
 		return nil
 	}
+
 	w := p.forJob(j)
 	if w == nil {
 		return nil
 	}
+
 	p.take(w)
 	if j.Kind.Maintains() {
 		p.leased[j.Repository] = true
 	}
-	return &jobcmd.AssignJob{ID: j.ID, From: j.Status, Attempt: j.Attempt, Node: w.node.ID}
+
+	return &jobcmd.AssignJob{
+		ID:      j.ID,
+		From:    j.Status,
+		Attempt: j.Attempt,
+		Node:    w.node.ID,
+	}
 }
 
 func (p *placePass) leaseTaken(repository string) bool {
@@ -218,21 +276,25 @@ func (p *placePass) forJob(j *catalog.Job) *worker {
 	if j.Wish == "" {
 		return p.leastBusy(nil)
 	}
+
 	w := p.worker(j.Wish)
 	if w != nil && w.node.Ready(w.node.As(j.Kind.Role())) && !w.full() {
 		return w
 	}
+
 	return nil
 }
 
-// forBackup returns a node for a backup. This is the client's own agent, if it has one. Otherwise, it
-// is one of the managers assigned to the client, the preferred one first. If they are full, it is the
-// least busy of the other managers on which the task may run and that may process the client's data.
+// forBackup returns a node for a backup. This is the client's own agent, if it has one. Otherwise,
+// it is one of the managers assigned to the client, the preferred one first. If they are full, it
+// is the least busy of the other managers on which the task may run and that may process the
+// client's data.
 func (p *placePass) forBackup(b *catalog.Backup, a *catalog.Assignment) *worker {
 	c, ok := p.v.Clients.Get(b.Client)
 	if !ok {
 		return nil
 	}
+
 	if c.Node != "" {
 		w := p.worker(c.Node)
 		if w != nil && !w.full() {
@@ -240,22 +302,31 @@ func (p *placePass) forBackup(b *catalog.Backup, a *catalog.Assignment) *worker 
 		}
 		return nil
 	}
+
 	if p.full {
 		return nil
 	}
+
 	var only []string
 	if t, ok := p.v.Tasks.Get(b.Task); ok {
 		only = t.Nodes
 	}
+
 	for _, id := range a.Managers {
 		w := p.worker(id)
-		if w != nil && w.node.Ready(grid.RoleBackupManager) && !w.full() && allowed(only, id) && w.node.WhyUnfit(&c.Placement.Managers) == "" {
+		if w != nil &&
+			w.node.Ready(grid.RoleBackupManager) &&
+			!w.full() &&
+			allowed(only, id) &&
+			w.node.WhyUnfit(&c.Placement.Managers) == "" {
 			return w
 		}
 	}
+
 	if c.Placement.Managers.Empty() {
 		return p.leastBusy(only)
 	}
+
 	fit := cached(p.fitting, c.ID, func() []string { return p.fit(&c.Placement.Managers) })
 	if len(only) > 0 {
 		fit = slices.DeleteFunc(slices.Clone(fit), func(id string) bool { return !slices.Contains(only, id) })
@@ -263,6 +334,7 @@ func (p *placePass) forBackup(b *catalog.Backup, a *catalog.Assignment) *worker 
 	if len(fit) == 0 {
 		return nil
 	}
+
 	return p.leastBusy(fit)
 }
 
@@ -273,6 +345,7 @@ func (p *placePass) fit(c *fsm.Constraint) (ids []string) {
 			ids = append(ids, n.ID)
 		}
 	}
+
 	return ids
 }
 
@@ -290,6 +363,7 @@ func (p *placePass) reachable(j *catalog.Job) bool {
 	case changes(j.Kind):
 		return usable(p.v, r.Storages[0])
 	}
+
 	return slices.ContainsFunc(dispatch.StoragesWithData(p.v, r), func(id string) bool { return usable(p.v, id) })
 }
 

@@ -16,7 +16,11 @@ import (
 
 // prefer assigns c1 to b1 first, then to b2.
 func prefer(g *testGrid) {
-	g.do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", Managers: []string{"b1", "b2"}, Storages: []string{"s1"}})
+	g.do("plan:assign", &catalogcmd.PutAssignment{
+		Client:   "c1",
+		Managers: []string{"b1", "b2"},
+		Storages: []string{"s1"},
+	})
 }
 
 func interrupt(g *testGrid, id string) {
@@ -25,7 +29,13 @@ func interrupt(g *testGrid, id string) {
 }
 
 func job(g *testGrid, id string, kind catalog.JobKind, backup, node string) {
-	g.do("user:admin", &jobcmd.CreateJob{ID: id, Kind: kind, Backup: backup, Node: node, Restore: fsm.Restore{Target: "/r"}})
+	g.do("user:admin", &jobcmd.CreateJob{
+		ID:      id,
+		Kind:    kind,
+		Backup:  backup,
+		Node:    node,
+		Restore: fsm.Restore{Target: "/r"},
+	})
 }
 
 // queueWithWindow queues "w", a backup for a slot that has just come, with a window of one hour.
@@ -50,7 +60,10 @@ func TestPlace(t *testing.T) {
 		want  []string
 	}{
 		{"nothing waits", prefer, nil},
-		{"the preferred manager first", func(g *testGrid) { prefer(g); g.queue("r", "t1") },
+		{"the preferred manager first", func(g *testGrid) {
+			prefer(g)
+			g.queue("r", "t1")
+		},
 			[]string{"backup.assign r queued/0 b1 [s1]"}},
 		{"no assignment yet", func(g *testGrid) { g.queue("r", "t1") }, nil},
 		{"the second manager while the first is draining", func(g *testGrid) {
@@ -93,6 +106,7 @@ func TestPlace(t *testing.T) {
 			for i := range 4 {
 				g.queueOf(fmt.Sprint("r", i), "c1")
 			}
+
 			g.assign("r0", "b1")
 			g.assign("r1", "b1")
 			g.assign("r2", "b2")
@@ -183,17 +197,25 @@ func TestPlace(t *testing.T) {
 			prefer(g)
 			two := 2
 			g.do("user:admin", &gridcmd.UpdateNode{ID: "s1", Parallel: &two})
+
 			for i := range 4 {
 				g.queueOf(fmt.Sprint("r", i), "c1")
 			}
+
 			g.assign("r3", "b2")
 		}, []string{"backup.assign r0 queued/0 b1 [s1]"}},
 		{"the least busy node when the assigned ones are full", func(g *testGrid) {
 			g.node("b3", grid.RoleBackupManager)
-			g.do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", Managers: []string{"b1"}, Storages: []string{"s1"}})
+			g.do("plan:assign", &catalogcmd.PutAssignment{
+				Client:   "c1",
+				Managers: []string{"b1"},
+				Storages: []string{"s1"},
+			})
+
 			for i := range 5 {
 				g.queueOf(fmt.Sprint("r", i), "c1")
 			}
+
 			g.assign("r4", "b2")
 		}, []string{"backup.assign r0 queued/0 b1 [s1]", "backup.assign r1 queued/0 b1 [s1]",
 			"backup.assign r2 queued/0 b3 [s1]", "backup.assign r3 queued/0 b2 [s1]"}},
@@ -224,6 +246,7 @@ func TestPlace(t *testing.T) {
 			g.do("user:admin", &catalogcmd.DeleteBackup{ID: "done", Job: "j"})
 		}, []string{"job.assign j queued/0 b1"}},
 	}
+
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			g := newGrid(t)
@@ -239,31 +262,39 @@ func TestPlaceBackOff(t *testing.T) {
 	prefer(g)
 	g.queue("r", "t1")
 	g.expect(plan.Place, "backup.assign r queued/0 b1 [s1]")
+
 	for attempt, wait := range []time.Duration{5 * time.Second, 10 * time.Second, 20 * time.Second, 40 * time.Second} {
 		interrupt(g, "r")
 		do, next := g.plan(plan.Place)
 		if len(do) != 0 || !next.Equal(g.now.Add(wait)) {
-			t.Fatalf("after interruption %d: %v, next in %v instead of %v", attempt+1, describe(do), next.Sub(g.now), wait)
+			t.Fatalf("after interruption %d: %v, next in %v instead of %v",
+				attempt+1, describe(do), next.Sub(g.now), wait)
 		}
+
 		g.now = next
 		g.expect(plan.Place, fmt.Sprintf("backup.assign r interrupted/%d b1 [s1]", attempt+1))
 	}
+
 	retry := fsm.Retry{Attempts: fsm.MaxAttempts + 1}
 	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Retry: &retry}})
 	interrupt(g, "r")
 	g.now = g.now.Add(80 * time.Second)
 	g.expect(plan.Place, "backup.assign r interrupted/5 b1 [s1]")
 	interrupt(g, "r")
+
 	if b, _ := g.view().Backups.Get("r"); b.Status != fsm.Failed {
 		t.Errorf("after %d attempts, the maximum of its task, the run is %s", b.Attempt, b.Status)
 	}
+
 	g.task("t2", "c1")
 	g.queue("other", "t2")
+
 	for range fsm.MaxAttempts {
 		g.now = g.now.Add(80 * time.Second)
 		g.apply(plan.Place)
 		interrupt(g, "other")
 	}
+
 	if b, _ := g.view().Backups.Get("other"); b.Status != fsm.Failed {
 		t.Errorf("after %d attempts, the default maximum, the run is %s", b.Attempt, b.Status)
 	}
@@ -285,7 +316,10 @@ func TestFail(t *testing.T) {
 		{"left", func(g *testGrid) { g.do("node:b1", &gridcmd.LeaveNode{ID: "b1"}) },
 			[]string{"backup.interrupt r/1 node b1 has left the grid", "job.interrupt j/1 node b1 has left the grid"}},
 		{"removed", func(g *testGrid) { g.do("user:admin", &gridcmd.RemoveNode{ID: "b1", Force: true}) },
-			[]string{"backup.interrupt r/1 node b1 was removed from the grid", "job.interrupt j/1 node b1 was removed from the grid"}},
+			[]string{
+				"backup.interrupt r/1 node b1 was removed from the grid",
+				"job.interrupt j/1 node b1 was removed from the grid",
+			}},
 		{"another node", func(g *testGrid) { g.mark("b2", grid.Offline) }, nil},
 		{"a run that is being cancelled", func(g *testGrid) {
 			g.do("user:admin", &catalogcmd.CancelBackup{ID: "r"})
@@ -293,6 +327,7 @@ func TestFail(t *testing.T) {
 			g.mark("b1", grid.Offline)
 		}, []string{"backup.interrupt r/1 node b1 is offline", "job.interrupt j/1 node b1 is offline"}},
 	}
+
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			g := newGrid(t)
@@ -320,12 +355,23 @@ func TestFailTimeouts(t *testing.T) {
 		early time.Duration // no command is expected up to then
 		want  string
 	}{
-		{name: "a window that passes", given: queueWithWindow, early: time.Hour, want: "backup.stop w/0 not started: the window of its schedule ended at 2026-01-15T14:00:00Z"},
-		{"a window that passes after an interruption", func(g *testGrid) {
-			queueWithWindow(g)
-			g.assign("w", "b1")
-			interrupt(g, "w")
-		}, time.Hour, "backup.stop w/1 not tried again: the window of its schedule ended at 2026-01-15T14:00:00Z; attempt 1: test"},
+		{
+			name:  "a window that passes",
+			given: queueWithWindow,
+			early: time.Hour,
+			want:  "backup.stop w/0 not started: the window of its schedule ended at 2026-01-15T14:00:00Z",
+		},
+		{
+			"a window that passes after an interruption",
+			func(g *testGrid) {
+				queueWithWindow(g)
+				g.assign("w", "b1")
+				interrupt(g, "w")
+			},
+			time.Hour,
+			"backup.stop w/1 not tried again: the window of its schedule ended at " +
+				"2026-01-15T14:00:00Z; attempt 1: test",
+		},
 		{"a backup that takes too long", func(g *testGrid) {
 			g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: most})
 			g.queue("r", "t1")
@@ -344,16 +390,19 @@ func TestFailTimeouts(t *testing.T) {
 			g.do("user:admin", &catalogcmd.CancelBackup{ID: "r"})
 		}, 5*time.Minute - 1, "backup.interrupt r/1 the node did not stop it within 5m0s"},
 	}
+
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			g := newGrid(t)
 			c.given(g)
 			begin := g.now
 			g.now = begin.Add(c.early)
+
 			do, next := g.plan(plan.Fail)
 			if len(do) != 0 || !next.Equal(g.now.Add(1)) {
 				t.Fatalf("at %v: %v, next in %v", c.early, describe(do), next.Sub(begin))
 			}
+
 			g.now = next
 			g.expect(plan.Fail, c.want)
 		})
@@ -366,11 +415,18 @@ func ptr[T any](v T) *T { return &v }
 func busyView(tb testing.TB, nodes, waiting int) *fsm.View {
 	g := newEmptyGrid(tb)
 	g.node("s1", grid.RoleStorage)
+
 	for i := range nodes {
 		g.node(fmt.Sprintf("b%04d", i), grid.RoleBackupManager)
 	}
+
 	g.client("c1")
-	g.do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", Managers: []string{"b0000", "b0001"}, Storages: []string{"s1"}})
+	g.do("plan:assign", &catalogcmd.PutAssignment{
+		Client:   "c1",
+		Managers: []string{"b0000", "b0001"},
+		Storages: []string{"s1"},
+	})
+
 	for i := range 2*nodes - 2 + waiting {
 		id := fmt.Sprintf("r%05d", i)
 		g.queueOf(id, "c1")
@@ -378,6 +434,7 @@ func busyView(tb testing.TB, nodes, waiting int) *fsm.View {
 			g.assign(id, fmt.Sprintf("b%04d", i/2))
 		}
 	}
+
 	tb.Logf("%d nodes, %d backups", nodes, g.view().Backups.Len())
 	return g.view()
 }

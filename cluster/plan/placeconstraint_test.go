@@ -17,7 +17,11 @@ func restrictNodes(g *testGrid, nodes ...string) {
 	for _, id := range nodes {
 		g.do("user:admin", &gridcmd.UpdateNode{ID: id, Labels: &labels})
 	}
-	g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Labels: &labels}}})
+
+	g.do("user:admin", &catalogcmd.UpdateClient{
+		ID:        "c1",
+		Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Labels: &labels}},
+	})
 }
 
 // The placement constraints of a client also apply to nodes that replace its assigned ones when
@@ -32,6 +36,7 @@ func TestPlaceConstraints(t *testing.T) {
 			g.node("b3", grid.RoleBackupManager)
 			prefer(g)
 			restrictNodes(g, "b2", "b3")
+
 			for i := range 5 {
 				g.queueOf(fmt.Sprint("r", i), "c1")
 			}

@@ -33,23 +33,29 @@ func (g *testGrid) refuseSome(server string) (orders [][]string) {
 					outcome.AllTried = true
 					continue
 				}
+
 				if s.Name != strings.ToLower(s.Name) {
 					continue
 				}
+
 				now := &sesamcmd.ObserveObjects{Server: server, Kind: s.Kind, Gone: []string{s.Name}}
 				if s.Do != fsm.RemoveStep {
 					now.Gone = nil
 					now.Objects = []fsm.Observed{{Name: s.Name, Facts: s.Facts}}
 				}
+
 				g.do("node:"+j.Node, now)
 			}
+
 			g.do("node:"+j.Node, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: outcome})
 			orders = append(orders, names)
 		}
+
 		if len(orders) > 20 {
 			g.t.Fatalf("the server gets the same orders again and again: %q", orders[10:])
 		}
 	}
+
 	return orders
 }
 
@@ -62,11 +68,24 @@ func TestRefusedChangesBlockNoOthers(t *testing.T) {
 			id := g.servers(1)[0]
 			managed := sesamstate.Managed
 			g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed})
+
 			for i := range refused {
 				name := fmt.Sprintf("a%04d@example.org", i)
-				g.do("user:admin", &accesscmd.CreateUser{ID: name, Name: name, Groups: []string{access.Operators}, Password: "x"})
+				g.do("user:admin", &accesscmd.CreateUser{
+					ID:       name,
+					Name:     name,
+					Groups:   []string{access.Operators},
+					Password: "x",
+				})
 			}
-			g.do("user:admin", &accesscmd.CreateUser{ID: "leaver", Name: "leaver", Groups: []string{access.Operators}, Password: "x"})
+
+			g.do("user:admin", &accesscmd.CreateUser{
+				ID:       "leaver",
+				Name:     "leaver",
+				Groups:   []string{access.Operators},
+				Password: "x",
+			})
+
 			g.refuseSome(id)
 			for range 8 { // retried less and less often
 				g.now = g.server(id).Sync.RetryAt.Time()
@@ -74,9 +93,11 @@ func TestRefusedChangesBlockNoOthers(t *testing.T) {
 					t.Fatal("refused changes are not retried")
 				}
 			}
+
 			if pause := g.server(id).Sync.RetryAt.Time().Sub(g.now); pause < time.Minute {
 				t.Errorf("after so many refusals, the next retry comes in %v", pause)
 			}
+
 			g.do("user:admin", &accesscmd.RemoveUser{ID: "leaver"})
 			if orders := fmt.Sprint(g.refuseSome(id)); orders != "[[leaver]]" {
 				t.Errorf("orders after a user was removed: %s", orders)
@@ -96,9 +117,16 @@ func TestIneffectiveChangesAreDelayed(t *testing.T) {
 	id := g.servers(1)[0]
 	managed := sesamstate.Managed
 	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed})
+
 	for _, name := range []string{"Ada", "bob"} {
-		g.do("user:admin", &accesscmd.CreateUser{ID: name, Name: name, Groups: []string{access.Operators}, Password: "x"})
+		g.do("user:admin", &accesscmd.CreateUser{
+			ID:       name,
+			Name:     name,
+			Groups:   []string{access.Operators},
+			Password: "x",
+		})
 	}
+
 	if orders := fmt.Sprint(g.refuseSome(id)); orders != "[[Ada admin bob]]" {
 		t.Errorf("orders: %s", orders)
 	}
@@ -106,10 +134,12 @@ func TestIneffectiveChangesAreDelayed(t *testing.T) {
 	if s.Failures != 1 || !strings.Contains(s.Error, "create user Ada") {
 		t.Errorf("%+v", s)
 	}
+
 	g.now = g.server(id).Sync.RetryAt.Time()
 	if orders := fmt.Sprint(g.refuseSome(id)); orders != "[[Ada]]" {
 		t.Errorf("orders after the pause: %s", orders)
 	}
+
 	g.do("user:admin", &accesscmd.RemoveUser{ID: "Ada"})
 	g.refuseSome(id)
 	s = g.server(id).Sync

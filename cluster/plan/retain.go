@@ -45,16 +45,23 @@ var retainPlan = objects{
 			if !ok || t.Retention == (fsm.Retention{}) || !changedSince(v, t, fsm.At(now.Add(-recently))) {
 				return nil, time.Time{}
 			}
+
 			kept := catalog.Keep(t.Retention, v.GoodBackups(t.ID), zoneOf(v, t), fsm.At(now))
 			for _, k := range slices.Backward(kept) {
 				b := k.Backup
 				if !k.Keep && !inUse(v, b) {
-					do = append(do, &catalogcmd.DeleteBackup{ID: b.ID, IfIndex: b.Index, Job: idOf("forget", b.ID)})
+					do = append(do, &catalogcmd.DeleteBackup{
+						ID:      b.ID,
+						IfIndex: b.Index,
+						Job:     idOf("forget", b.ID),
+					})
 				}
+
 				if b.Hold != nil && b.Hold.Until > fsm.At(now) {
 					next = earlier(next, b.Hold.Until.Time())
 				}
 			}
+
 			return do, next
 		}
 	},
@@ -65,11 +72,13 @@ func changedSince(v *fsm.View, t *catalog.Task, since fsm.Time) bool {
 	if t.UpdatedAt >= since {
 		return true
 	}
+
 	for b := range v.Backups.By("task", t.ID) {
 		if b.UpdatedAt >= since && b.Status != fsm.Deleted {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -82,6 +91,7 @@ func changedTasks(v *fsm.View, since fsm.Time) []string {
 		}
 		ids = append(ids, t.ID)
 	}
+
 	for _, b := range v.Backups.Walk(table.ChangedIndex, true, nil) {
 		if b.UpdatedAt < since {
 			break
@@ -90,6 +100,7 @@ func changedTasks(v *fsm.View, since fsm.Time) []string {
 			ids = append(ids, b.Task)
 		}
 	}
+
 	slices.Sort(ids)
 	return slices.Compact(ids)
 }
@@ -110,5 +121,6 @@ func inUse(v *fsm.View, b *catalog.Backup) bool {
 			return true
 		}
 	}
+
 	return false
 }

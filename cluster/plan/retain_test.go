@@ -24,12 +24,14 @@ var later = noon.AddDate(3, 0, 3)
 func createBackups(g *testGrid, ago ...time.Duration) {
 	g.t.Helper()
 	slices.SortFunc(ago, func(a, b time.Duration) int { return int(b - a) })
+
 	for _, d := range ago {
 		g.now = later.Add(-d)
 		id := strings.Replace(d.String(), "h0m0s", "h", 1)
 		g.queue(id, "t1")
 		g.run(id, fsm.Succeeded)
 	}
+
 	g.now = later
 }
 
@@ -52,21 +54,39 @@ func TestRetain(t *testing.T) {
 		given func(g *testGrid)
 		gone  []string // the oldest first
 	}{
-		{name: "all zero keeps all", rule: fsm.Retention{}, given: func(g *testGrid) { createBackups(g, hours(1, 2, 3, 1000, 20000)...) }, gone: nil},
-		{name: "the last ones", rule: fsm.Retention{Last: 2}, given: func(g *testGrid) { createBackups(g, hours(1, 2, 3, 4)...) }, gone: []string{"4h", "3h"}},
+		{
+			name:  "all zero keeps all",
+			rule:  fsm.Retention{},
+			given: func(g *testGrid) { createBackups(g, hours(1, 2, 3, 1000, 20000)...) },
+			gone:  nil,
+		},
+		{
+			name:  "the last ones",
+			rule:  fsm.Retention{Last: 2},
+			given: func(g *testGrid) { createBackups(g, hours(1, 2, 3, 4)...) },
+			gone:  []string{"4h", "3h"},
+		},
 		{"one an hour", fsm.Retention{Last: 1, Hourly: 2}, func(g *testGrid) {
 			createBackups(g, time.Hour, time.Hour+10*time.Minute, time.Hour+20*time.Minute, 3*time.Hour, 4*time.Hour)
 		}, []string{"4h", "3h", "1h20m0s"}},
 		{"one a day, skipping days without backups", fsm.Retention{Last: 1, Daily: 3}, func(g *testGrid) {
 			createBackups(g, hours(1, 2, day, day+1, 9*day, 10*day)...)
 		}, []string{"240h", "25h", "2h"}},
-		{name: "one a week", rule: fsm.Retention{Last: 1, Weekly: 2}, given: func(g *testGrid) { createBackups(g, hours(day, 2*day, 4*day, 6*day, 20*day)...) },
-			gone: []string{"480h", "144h", "48h"}},
+		{
+			name:  "one a week",
+			rule:  fsm.Retention{Last: 1, Weekly: 2},
+			given: func(g *testGrid) { createBackups(g, hours(day, 2*day, 4*day, 6*day, 20*day)...) },
+			gone:  []string{"480h", "144h", "48h"},
+		},
 		{"one a month and one a year", fsm.Retention{Last: 1, Monthly: 2, Yearly: 2}, func(g *testGrid) {
 			createBackups(g, hours(day, 2*day, 20*day, 30*day, 60*day, 400*day)...)
 		}, []string{"9600h", "1440h", "720h", "48h"}},
-		{name: "rules add up", rule: fsm.Retention{Last: 1, Daily: 2}, given: func(g *testGrid) { createBackups(g, hours(1, 2, day, day+2)...) },
-			gone: []string{"26h", "2h"}},
+		{
+			name:  "rules add up",
+			rule:  fsm.Retention{Last: 1, Daily: 2},
+			given: func(g *testGrid) { createBackups(g, hours(1, 2, day, day+2)...) },
+			gone:  []string{"26h", "2h"},
+		},
 		{"failed backups do not count and stay", fsm.Retention{Last: 1}, func(g *testGrid) {
 			createBackups(g, hours(5, 6)...)
 			g.queue("bad", "t1")
@@ -78,22 +98,26 @@ func TestRetain(t *testing.T) {
 		}, []string{"2h"}},
 		{"the only backup stays", fsm.Retention{Daily: 1}, func(g *testGrid) { createBackups(g, hours(9000)...) }, nil},
 	}
+
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			g := newGrid(t)
 			c.given(g)
 			g.now = g.now.Add(aDay)
 			g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Retention: &c.rule})
+
 			var want []string
 			for _, id := range c.gone {
 				want = append(want, "backup.delete "+id)
 			}
+
 			g.expect(plan.Retain, want...)
 			for b := range g.view().Backups.By("task", "t1") {
 				if b.Status == fsm.Succeeded {
 					return
 				}
 			}
+
 			t.Error("no successful backup is left")
 		})
 	}
@@ -106,6 +130,7 @@ func TestRetainOnlyAfterChanges(t *testing.T) {
 	g.now = g.now.Add(aDay)
 	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1}})
 	do, _ := g.plan(plan.Retain)
+
 	again, _ := g.plan(plan.Retain)
 	if len(do) != 1 || do[0].(*catalogcmd.DeleteBackup).Job != again[0].(*catalogcmd.DeleteBackup).Job {
 		t.Fatalf("%v and %v", describe(do), describe(again))
@@ -114,9 +139,11 @@ func TestRetainOnlyAfterChanges(t *testing.T) {
 	if do, _ := g.plan(plan.Retain); len(do) != 0 {
 		t.Errorf("an hour later: %v", describe(do))
 	}
+
 	g.queue("new", "t1")
 	g.run("new", fsm.Succeeded)
 	g.expect(plan.Retain, "backup.delete 4h", "backup.delete 3h")
+
 	if n := fmt.Sprint(g.view().Jobs.Len()); n != "2" {
 		t.Errorf("%s jobs to forget snapshots", n)
 	}
@@ -128,9 +155,15 @@ func TestRetainDoesNotCountLostBackups(t *testing.T) {
 	g.upgrade()
 	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1}})
 	tell := func(found, began, mark fsm.Time) {
-		g.do("node:s1", &gridcmd.ReportNode{ID: "s1", Addresses: grid.Addresses{Storage: "s1:7446"}, Version: "test", Understands: 2,
-			Capacity: fsm.Capacity{Found: found, Began: began, Mark: mark}})
+		g.do("node:s1", &gridcmd.ReportNode{
+			ID:          "s1",
+			Addresses:   grid.Addresses{Storage: "s1:7446"},
+			Version:     "test",
+			Understands: 2,
+			Capacity:    fsm.Capacity{Found: found, Began: began, Mark: mark},
+		})
 	}
+
 	image := fsm.At(g.now)
 	tell(0, image, image)
 	g.now = g.now.Add(time.Minute)
@@ -138,10 +171,12 @@ func TestRetainDoesNotCountLostBackups(t *testing.T) {
 	g.run("two", fsm.Succeeded)
 	tell(0, image, fsm.At(g.now))
 	tell(image, fsm.At(g.now), fsm.At(g.now)) // the disk is restored from an image
+
 	two, _ := g.view().Backups.Get("two")
 	if !g.view().Lost(two) {
 		t.Fatal("the second backup is not lost")
 	}
+
 	g.expect(plan.Retain)
 	g.now = g.now.Add(aDay)
 	g.queue("three", "t1")

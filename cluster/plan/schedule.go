@@ -58,6 +58,7 @@ var schedulePlan = objects{
 			if !ok || !t.Enabled || t.Schedule == "" {
 				return nil, time.Time{}
 			}
+
 			c := cached(passes, t.Schedule, func() *schedulePass { return newSchedulePass(v, t.Schedule, now) })
 			if c == nil {
 				return nil, time.Time{}
@@ -65,12 +66,18 @@ var schedulePlan = objects{
 			if c.schedule.PausedAt(fsm.At(now)) {
 				return nil, c.schedule.PausedUntil.Time()
 			}
+
 			slot, next := c.due(t)
 			if slot.IsZero() || unfinished(v, t) || covered(v, t, c.begin(t, slot), now) {
 				return nil, next
 			}
+
 			id = idOf(cluster, t.ID, strconv.FormatInt(int64(fsm.At(slot)), 10))
-			return []fsm.Command{&catalogcmd.CreateBackup{ID: id, Task: t.ID, Slot: fsm.At(slot)}}, next
+			return []fsm.Command{&catalogcmd.CreateBackup{
+				ID:   id,
+				Task: t.ID,
+				Slot: fsm.At(slot),
+			}}, next
 		}
 	},
 }
@@ -81,11 +88,18 @@ func newSchedulePass(v *fsm.View, id string, now time.Time) *schedulePass {
 	if !ok || !s.Enabled {
 		return nil
 	}
+
 	slots, err := s.Slots()
 	if err != nil {
 		return nil // invalid schedules are refused when they are created
 	}
-	return &schedulePass{schedule: s, slots: slots, now: now, answers: make(map[slotQuery]time.Time)}
+
+	return &schedulePass{
+		schedule: s,
+		slots:    slots,
+		now:      now,
+		answers:  make(map[slotQuery]time.Time),
+	}
 }
 
 func unfinished(v *fsm.View, t *catalog.Task) bool {
@@ -129,6 +143,7 @@ func (c *schedulePass) lookUp(q slotQuery, work func(time.Time) time.Time) time.
 		answer = work(q.at.Time())
 		c.answers[q] = answer
 	}
+
 	return answer
 }
 
@@ -150,26 +165,32 @@ func (c *schedulePass) due(t *catalog.Task) (slot, next time.Time) {
 	if first.IsZero() || first.After(c.now) {
 		return time.Time{}, c.begin(t, first)
 	}
+
 	last := c.before(c.now, used.Time())
 	next = c.begin(t, c.after(last))
 	tries := []time.Time{last}
 	if c.schedule.Jitter > 0 { // the last slot may not have come for this task yet, unlike the one before
 		tries = append(tries, c.before(last.Add(-1), used.Time()), c.before(c.now.Add(-c.schedule.Jitter), used.Time()))
 	}
+
 	for _, slot := range tries {
 		if slot.IsZero() || fsm.At(slot) <= used {
 			continue
 		}
+
 		begin := c.begin(t, slot)
 		if begin.After(c.now) {
 			next = earlier(next, begin)
 			continue
 		}
+
 		if c.missed(slot, begin) {
 			return time.Time{}, next
 		}
+
 		return slot, next
 	}
+
 	return time.Time{}, next
 }
 

@@ -15,7 +15,14 @@ import (
 // createCron creates a schedule with a cron expression and assigns it to t1.
 func createCron(g *testGrid, expr, zone string, missed catalog.Missed) {
 	g.t.Helper()
-	g.do("user:admin", &catalogcmd.CreateSchedule{ID: "sch", Name: "sch", Cron: expr, Zone: zone, Missed: missed})
+	g.do("user:admin", &catalogcmd.CreateSchedule{
+		ID:     "sch",
+		Name:   "sch",
+		Cron:   expr,
+		Zone:   zone,
+		Missed: missed,
+	})
+
 	id := "sch"
 	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Schedule: &id})
 }
@@ -37,6 +44,7 @@ func pause(g *testGrid, d time.Duration) {
 		until := fsm.At(g.now.Add(d))
 		cmd.PausedUntil = &until
 	}
+
 	g.do("user:admin", cmd)
 }
 
@@ -54,7 +62,12 @@ func TestSchedule(t *testing.T) {
 			createCron(g, "0 13 * * *", "", "")
 			g.now = noon.Add(time.Hour)
 		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
-		{name: "a slot before the schedule was assigned", given: func(g *testGrid) { createCron(g, "0 11 * * *", "", "") }, want: nil, next: "2026-01-16T11:00:00Z"},
+		{
+			name:  "a slot before the schedule was assigned",
+			given: func(g *testGrid) { createCron(g, "0 11 * * *", "", "") },
+			want:  nil,
+			next:  "2026-01-16T11:00:00Z",
+		},
 		{"its time zone", func(g *testGrid) {
 			createCron(g, "0 8 * * *", "America/New_York", "")
 			g.now = noon.Add(61 * time.Minute)
@@ -111,7 +124,10 @@ func TestSchedule(t *testing.T) {
 			g.now = noon.Add(-10 * time.Hour)
 		}, nil, "2026-01-15T14:00:00Z"},
 		{"a calendar", func(g *testGrid) {
-			createSchedule(g, catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{Weekdays: []string{"fri"}, Nth: 3, At: []string{"02:30"}}}, Zone: "Europe/Berlin"})
+			createSchedule(g, catalogcmd.CreateSchedule{
+				Calendar: []fsm.Rule{{Weekdays: []string{"fri"}, Nth: 3, At: []string{"02:30"}}},
+				Zone:     "Europe/Berlin",
+			})
 			g.now = noon.Add(14 * time.Hour)
 		}, []string{"backup.create t1 2026-01-16T01:30:00Z"}, "2026-02-20T01:30:00Z"},
 		{"within its window", func(g *testGrid) {
@@ -143,6 +159,7 @@ func TestSchedule(t *testing.T) {
 			g.now = noon.Add(time.Hour)
 		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
 	}
+
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			g := newGrid(t)
@@ -151,6 +168,7 @@ func TestSchedule(t *testing.T) {
 			if got := rfc(next); got != c.next {
 				t.Errorf("runs again at %q, not at %q", got, c.next)
 			}
+
 			g.expect(plan.Schedule, c.want...)
 		})
 	}
@@ -179,10 +197,12 @@ func TestScheduleOncePerSlot(t *testing.T) {
 	one, _ := g.plan(plan.Schedule)
 	two, _ := g.plan(plan.Schedule)
 	a := one[0].(*catalogcmd.CreateBackup)
+
 	b := two[0].(*catalogcmd.CreateBackup)
 	if a.ID != b.ID || len(a.ID) != 26 {
 		t.Fatalf("ids %q and %q", a.ID, b.ID)
 	}
+
 	g.do("plan:schedule", a)
 	if err := g.try("plan:schedule", b); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the second leader got %v", err)
@@ -201,6 +221,7 @@ func TestScheduleRefusesTheFuture(t *testing.T) {
 	if err := g.try("plan:schedule", do[0]); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a slot an hour ahead got %v", err)
 	}
+
 	g.now = noon.Add(56 * time.Minute)
 	if err := g.try("plan:schedule", do[0]); err != nil {
 		t.Errorf("a slot four minutes ahead got %v", err)
@@ -215,9 +236,11 @@ func TestScheduleJitter(t *testing.T) {
 	for i := range 50 {
 		g.task(fmt.Sprintf("x%02d", i), "c1", func(c *catalogcmd.CreateTask) { c.Schedule = id })
 	}
+
 	slot := fsm.At(noon.Add(time.Hour))
 	begun := make(map[string]time.Duration)
-	for _, next := g.plan(plan.Schedule); len(begun) < 51 && next.Before(noon.Add(2*time.Hour)); _, next = g.plan(plan.Schedule) {
+	for _, next := g.plan(plan.Schedule); len(begun) < 51 &&
+		next.Before(noon.Add(2*time.Hour)); _, next = g.plan(plan.Schedule) {
 		g.now = next
 		do, _ := g.plan(plan.Schedule)
 		for _, cmd := range do {
@@ -226,16 +249,19 @@ func TestScheduleJitter(t *testing.T) {
 			if twice || c.Slot != slot {
 				t.Fatalf("%+v", c)
 			}
+
 			begun[c.Task] = g.now.Sub(slot.Time())
 			g.do("plan:schedule", c)
 		}
 	}
+
 	sch, _ := g.view().Schedules.Get("sch")
 	for task, after := range begun {
 		if after != sch.Delay(task, slot) || after >= 10*time.Minute {
 			t.Errorf("%s started after %v", task, after)
 		}
 	}
+
 	if len(begun) != 51 {
 		t.Errorf("%d of 51 tasks were started", len(begun))
 	}
@@ -245,11 +271,13 @@ func TestScheduleJitter(t *testing.T) {
 func TestScheduleLongJitter(t *testing.T) {
 	g := newGrid(t)
 	createSchedule(g, catalogcmd.CreateSchedule{Cron: "* * * * *", Jitter: time.Hour})
+
 	for range 180 {
 		g.now = g.now.Add(time.Minute)
 		g.apply(plan.Schedule)
 		g.cancelOpen("t1")
 	}
+
 	if n := g.view().Backups.Len(); n < 3 {
 		t.Errorf("%d backups in three hours of a slot each minute", n)
 	}
@@ -262,11 +290,15 @@ func TestScheduleOncePerDay(t *testing.T) {
 	createCron(g, "30 2 * * *", "Europe/Berlin", catalog.RunOnce)
 	rnd := rand.New(rand.NewPCG(3, 4))
 	days := make(map[string]int)
+
 	zone, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for real := noon; real.Before(noon.AddDate(1, 0, 0)); real = real.Add(time.Duration(1 + rnd.Int64N(int64(4*time.Hour)))) {
+
+	for real := noon; real.Before(noon.AddDate(1, 0, 0)); real = real.Add(
+		time.Duration(1 + rnd.Int64N(int64(4*time.Hour))),
+	) {
 		g.now = real.Add(time.Duration(rnd.Int64N(int64(2*time.Hour))) - time.Hour) // the time on the leader's clock
 		do, _ := g.plan(plan.Schedule)
 		for _, cmd := range do {
@@ -276,6 +308,7 @@ func TestScheduleOncePerDay(t *testing.T) {
 			g.cancelOpen("t1")
 		}
 	}
+
 	for day := noon.AddDate(0, 0, 1); day.Before(noon.AddDate(0, 11, 0)); day = day.AddDate(0, 0, 1) {
 		if n := days[day.Format(time.DateOnly)]; n != 1 {
 			t.Errorf("%d backups of %s", n, day.Format(time.DateOnly))

@@ -56,19 +56,27 @@ func (s *scrubs) decide(v *fsm.View, now time.Time) (do []fsm.Command, next time
 			s.put(r)
 		}
 	}
+
 	for _, storage := range slices.Sorted(maps.Keys(s.turns)) {
 		if v.Jobs.Count("scrub", storage) > 0 || !usable(v, storage) {
 			continue
 		}
+
 		at := s.turns[storage].first()
 		if at.IsZero() || at.After(now) {
 			next = earlier(next, at)
 			continue
 		}
+
 		repository := s.turns[storage].queue[0].id
-		do = append(do, &jobcmd.CreateJob{Kind: catalog.ScrubJob, Repository: repository, Node: storage,
-			ID: idOf("scrub", repository, storage, scrubState(copyOf(v, repository, storage)))})
+		do = append(do, &jobcmd.CreateJob{
+			Kind:       catalog.ScrubJob,
+			Repository: repository,
+			Node:       storage,
+			ID:         idOf("scrub", repository, storage, scrubState(copyOf(v, repository, storage))),
+		})
 	}
+
 	return do, next
 }
 
@@ -81,6 +89,7 @@ func (s *scrubs) update(old, v *fsm.View) bool {
 				s.set(r.ID, storage, time.Time{})
 			}
 		}
+
 		if is != nil && is.Filled {
 			s.put(is)
 		}
@@ -89,6 +98,7 @@ func (s *scrubs) update(old, v *fsm.View) bool {
 		if was == nil || is == nil || was.Lost != is.Lost {
 			lost[h.Storage] = true
 		}
+
 		r, ok := v.Repositories.Get(h.Repository)
 		if ok && r.Filled && slices.Contains(r.Storages, h.Storage) {
 			s.set(r.ID, h.Storage, s.turn(r, h.Storage))
@@ -98,11 +108,13 @@ func (s *scrubs) update(old, v *fsm.View) bool {
 			lost[cmp.Or(is, was).ID] = true
 		}
 	})
+
 	for storage := range lost {
 		was, known := s.suspect[storage]
 		if !known || was == unexplained(v, storage) {
 			continue
 		}
+
 		delete(s.suspect, storage)
 		for r := range v.Repositories.By("storage", storage) {
 			if r.Filled {
@@ -110,6 +122,7 @@ func (s *scrubs) update(old, v *fsm.View) bool {
 			}
 		}
 	}
+
 	return ok
 }
 
@@ -134,16 +147,19 @@ func (s *scrubs) turn(r *catalog.Repository, storage string) (at time.Time) {
 	default:
 		at = r.CreatedAt.Add(time.Duration(hash(idOf("scrub", h.ID)) % uint64(s.every))).Time()
 	}
+
 	if h.Suspect || cached(s.suspect, storage, func() bool { return unexplained(s.view, storage) }) {
 		soon := max(h.ScrubbedAt, h.TriedAt).Add(scrubSoon).Time()
 		if at.IsZero() || soon.Before(at) {
 			at = soon
 		}
 	}
+
 	again := repeatAt(h, lastRepeat)
 	if !at.IsZero() && again.After(at) {
 		at = again
 	}
+
 	return at
 }
 
@@ -166,11 +182,13 @@ func unexplained(v *fsm.View, storage string) bool {
 	if !ok || n.Capacity.Lost == 0 {
 		return false
 	}
+
 	var known int64
 	for _, h := range v.RepositoryCopies.Walk("lost", false, nil) {
 		if h.Storage == storage {
 			known += h.Lost
 		}
 	}
+
 	return n.Capacity.Lost > known
 }

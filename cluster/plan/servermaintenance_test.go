@@ -22,7 +22,13 @@ func TestServerInMaintenanceGetsNoOrders(t *testing.T) {
 	managed, host := sesamstate.Managed, "h-"+id
 	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed})
 	g.completeSync(id)
-	g.do("node:"+host, &sesamcmd.ObserveObjects{Server: id, Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "nightly"}, {Name: "other"}}})
+
+	g.do("node:"+host, &sesamcmd.ObserveObjects{
+		Server:  id,
+		Kind:    fsm.ServerTask,
+		Objects: []fsm.Observed{{Name: "nightly"}, {Name: "other"}},
+	})
+
 	g.do("user:admin", &sesamcmd.CreateLaunch{ID: "launch", Server: id, Task: "nightly"})
 	for _, mode := range []grid.NodeMode{grid.Draining, grid.Maintenance} {
 		g.mode(id, mode)
@@ -31,20 +37,30 @@ func TestServerInMaintenanceGetsNoOrders(t *testing.T) {
 			t.Errorf("a launch on a server in mode %s: %v", mode, err)
 		}
 	}
-	g.do("user:admin", &accesscmd.CreateUser{ID: "new", Name: "new", Groups: []string{access.Operators}, Password: "x"})
+
+	g.do("user:admin", &accesscmd.CreateUser{
+		ID:       "new",
+		Name:     "new",
+		Groups:   []string{access.Operators},
+		Password: "x",
+	})
+
 	g.now = noon.Add(month/3*2 + time.Second) // its certificate is due for renewal
 	plans := plan.All()
 	plans["certify"] = g.withCertificates(plans["certify"])
 	runPlans(g, plans)
+
 	for j := range g.view().Jobs.By("active", host) {
 		t.Errorf("in maintenance, the server gets a %s job", j.Kind)
 	}
+
 	g.mode(id, grid.Active)
 	runPlans(g, plans)
 	got := make(map[catalog.JobKind]bool)
 	for j := range g.view().Jobs.By("active", host) {
 		got[j.Kind] = true
 	}
+
 	if !got[catalog.SyncJob] || !got[catalog.LaunchJob] || !got[catalog.CertifyJob] {
 		t.Errorf("after the maintenance, the server gets %v", got)
 	}

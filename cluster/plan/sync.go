@@ -24,6 +24,7 @@ func Sync(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 	if v.Servers.Len() == 0 {
 		return nil, time.Time{}
 	}
+
 	s.expire()
 	for server := range v.Servers.All() {
 		s.assignMonitor(server)
@@ -31,9 +32,11 @@ func Sync(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 		if ok && n.Mode == grid.Maintenance {
 			continue // it is only monitored; changes follow after the maintenance
 		}
+
 		s.assign(server)
 		s.compare(server)
 	}
+
 	return s.do, s.next
 }
 
@@ -69,7 +72,11 @@ func (s *syncPass) expire() {
 func (s *syncPass) assignMonitor(server *sesamstate.SesamServer) {
 	to := s.monitorFor(server)
 	if to != server.Carrier {
-		s.do = append(s.do, &sesamcmd.CarryServer{ID: server.ID, From: server.Carrier, To: to})
+		s.do = append(s.do, &sesamcmd.CarryServer{
+			ID:   server.ID,
+			From: server.Carrier,
+			To:   to,
+		})
 	}
 }
 
@@ -80,15 +87,18 @@ func (s *syncPass) monitorFor(server *sesamstate.SesamServer) string {
 	if id := readyMonitor(s.v, server.Carrier); id != "" {
 		return id
 	}
+
 	var all []string
 	for m := range s.v.Nodes.By("role", grid.RoleManager) {
 		if id := readyMonitor(s.v, m.ID); id != "" {
 			all = append(all, id)
 		}
 	}
+
 	if len(all) == 0 {
 		return ""
 	}
+
 	return slices.MaxFunc(all, func(a, b string) int { // distributes servers over the managers
 		return cmp.Compare(hash(idOf(server.ID, a)), hash(idOf(server.ID, b)))
 	})
@@ -111,20 +121,36 @@ func (s *syncPass) assign(server *sesamstate.SesamServer) {
 
 func (s *syncPass) assignFrom(index string, server *sesamstate.SesamServer) {
 	for j := range s.v.Jobs.By(index, server.ID) {
-		if !j.Status.Waits() || readyMonitor(s.v, server.Carrier) == "" { // assignMonitor finds another node in the same pass
+		// assignMonitor finds another node in the same pass
+		if !j.Status.Waits() || readyMonitor(s.v, server.Carrier) == "" {
 			continue
 		}
-		if w := (waiting{run: &j.Run, meta: &j.Meta, backup: nil, job: j}); s.due(fsm.At(w.retryAt(lastRetry))) {
-			s.do = append(s.do, &jobcmd.AssignJob{ID: j.ID, From: j.Status, Attempt: j.Attempt, Node: server.Carrier})
+
+		if w := (waiting{
+			run:    &j.Run,
+			meta:   &j.Meta,
+			backup: nil,
+			job:    j,
+		}); s.due(fsm.At(w.retryAt(lastRetry))) {
+			s.do = append(s.do, &jobcmd.AssignJob{
+				ID:      j.ID,
+				From:    j.Status,
+				Attempt: j.Attempt,
+				Node:    server.Carrier,
+			})
 		}
 	}
 }
 
 // compare compares a managed server with its desired state.
 func (s *syncPass) compare(server *sesamstate.SesamServer) {
-	if server.Mode != sesamstate.Managed || !server.Reachable() || server.Sync.Taking || s.v.Jobs.Count("sync", server.ID) > 0 {
+	if server.Mode != sesamstate.Managed ||
+		!server.Reachable() ||
+		server.Sync.Taking ||
+		s.v.Jobs.Count("sync", server.ID) > 0 {
 		return
 	}
+
 	steps := sesamsync.Differences(s.v, server)
 	revision := sesamsync.Revision(s.v.Tables)
 	changed := sesamsync.Changed(s.v.Tables, server, steps)
@@ -134,7 +160,9 @@ func (s *syncPass) compare(server *sesamstate.SesamServer) {
 		if !server.Sync.Compared(revision) || server.Sync.Failures > 0 || len(server.Sync.Drift) > 0 {
 			s.do = append(s.do, &sesamcmd.SettleServer{ID: server.ID, Revision: revision})
 		}
-	case server.Policy != sesamstate.Repair && len(fresh) == 0 && s.drift(server, remote.Without(steps, changed), remote.Wishes(changed), revision):
+	case server.Policy != sesamstate.Repair &&
+		len(fresh) == 0 &&
+		s.drift(server, remote.Without(steps, changed), remote.Wishes(changed), revision):
 	case len(changed) == 0: // all changes of the cluster have arrived
 	case s.due(server.Sync.RetryAt):
 		s.order(server, changed, revision)
@@ -146,8 +174,12 @@ func (s *syncPass) compare(server *sesamstate.SesamServer) {
 // order creates an order to carry out steps on a server, if there are any.
 func (s *syncPass) order(server *sesamstate.SesamServer, steps []fsm.Step, revision uint64) {
 	if len(steps) > 0 {
-		s.do = append(s.do, &sesamcmd.CreateSync{ID: idOf("sync", server.ID, strconv.FormatUint(server.Index, 10), strconv.FormatUint(revision, 10)),
-			Server: server.ID, Revision: revision, Steps: steps[:min(len(steps), sesamstate.MaxSteps)]})
+		s.do = append(s.do, &sesamcmd.CreateSync{
+			ID:       idOf("sync", server.ID, strconv.FormatUint(server.Index, 10), strconv.FormatUint(revision, 10)),
+			Server:   server.ID,
+			Revision: revision,
+			Steps:    steps[:min(len(steps), sesamstate.MaxSteps)],
+		})
 	}
 }
 
@@ -159,18 +191,31 @@ func (s *syncPass) drift(server *sesamstate.SesamServer, steps []fsm.Step, owed 
 	for _, d := range server.Sync.Drift {
 		noted[d.Wish] = d.Fields
 	}
+
 	adoptable := func(step fsm.Step) bool { // changes left to a person are not adopted again
 		fields, left := noted[step.Wish]
 		return (step.Adoptable() || step.Do == fsm.DisableStep) && !(left && slices.Equal(fields, step.Fields))
 	}
+
 	drift := remote.Drift(steps)
 	switch {
 	case server.Sync.Compared(revision) && remote.SameDrift(drift, server.Sync.Drift):
 		return false
 	case server.Policy == sesamstate.Adopt && slices.ContainsFunc(steps, adoptable):
-		s.do = append(s.do, &sesamcmd.AdoptDrift{ID: server.ID, Revision: revision, From: server.Index})
+		s.do = append(s.do, &sesamcmd.AdoptDrift{
+			ID:       server.ID,
+			Revision: revision,
+			From:     server.Index,
+		})
 	default:
-		s.do = append(s.do, &sesamcmd.NoteDrift{ID: server.ID, Drift: drift, Owed: owed, Revision: revision, From: server.Index})
+		s.do = append(s.do, &sesamcmd.NoteDrift{
+			ID:       server.ID,
+			Drift:    drift,
+			Owed:     owed,
+			Revision: revision,
+			From:     server.Index,
+		})
 	}
+
 	return true
 }

@@ -21,9 +21,21 @@ func TestWaitingRunsSayWhy(t *testing.T) {
 		says  string
 		mend  func(g *testGrid) // removes the reason
 	}{
-		"dead storage":           {given: func(g *testGrid) { g.mark("s1", grid.Offline) }, says: "s1, which has the data of c1, is offline", mend: func(g *testGrid) { g.mark("s1", grid.Online) }},
-		"storage in maintenance": {given: func(g *testGrid) { g.mode("s1", grid.Maintenance) }, says: "s1, which has the data of c1, is in maintenance", mend: func(g *testGrid) { g.mode("s1", grid.Active) }},
-		"no assignment":          {given: func(*testGrid) {}, says: "no storage is available for the data of c1; bcm client explain c1", mend: prefer},
+		"dead storage": {
+			given: func(g *testGrid) { g.mark("s1", grid.Offline) },
+			says:  "s1, which has the data of c1, is offline",
+			mend:  func(g *testGrid) { g.mark("s1", grid.Online) },
+		},
+		"storage in maintenance": {
+			given: func(g *testGrid) { g.mode("s1", grid.Maintenance) },
+			says:  "s1, which has the data of c1, is in maintenance",
+			mend:  func(g *testGrid) { g.mode("s1", grid.Active) },
+		},
+		"no assignment": {
+			given: func(*testGrid) {},
+			says:  "no storage is available for the data of c1; bcm client explain c1",
+			mend:  prefer,
+		},
 		"its task is running": {func(g *testGrid) {
 			g.queue("r0", "t1")
 			g.assign("r0", "b1")
@@ -31,18 +43,24 @@ func TestWaitingRunsSayWhy(t *testing.T) {
 		}, "another backup of this task is running", func(g *testGrid) {
 			g.do("node:b1", &catalogcmd.FinishBackup{ID: "r0", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 		}},
-		"limit of the storage": {func(g *testGrid) {
-			g.do("user:admin", &gridcmd.UpdateNode{ID: "s1", Parallel: new(1)})
-			g.queueOf("r0", "c1")
-			g.assign("r0", "b1")
+		"limit of the storage": {
+			func(g *testGrid) {
+				g.do("user:admin", &gridcmd.UpdateNode{ID: "s1", Parallel: new(1)})
+				g.queueOf("r0", "c1")
+				g.assign("r0", "b1")
+			},
+			"s1 already receives a backup, which is its limit",
+			func(g *testGrid) { g.do("user:admin", &gridcmd.UpdateNode{ID: "s1", Parallel: new(0)}) },
 		},
-			"s1 already receives a backup, which is its limit", func(g *testGrid) { g.do("user:admin", &gridcmd.UpdateNode{ID: "s1", Parallel: new(0)}) }},
-		"limit of the client": {func(g *testGrid) {
-			g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Parallel: new(1)})
-			g.queueOf("r0", "c1")
-			g.assign("r0", "b1")
+		"limit of the client": {
+			func(g *testGrid) {
+				g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Parallel: new(1)})
+				g.queueOf("r0", "c1")
+				g.assign("r0", "b1")
+			},
+			"c1 already has a backup running, which is its limit",
+			func(g *testGrid) { g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Parallel: new(0)}) },
 		},
-			"c1 already has a backup running, which is its limit", func(g *testGrid) { g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Parallel: new(0)}) }},
 		"busy nodes": {func(g *testGrid) {
 			for i, node := range []string{"b1", "b1", "b2", "b2"} {
 				id := string(rune('a' + i))
@@ -52,41 +70,66 @@ func TestWaitingRunsSayWhy(t *testing.T) {
 		}, "all available backup managers are busy", func(g *testGrid) {
 			g.do("node:b1", &catalogcmd.FinishBackup{ID: "a", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 		}},
-		"dead backup managers": {given: func(g *testGrid) { g.mark("b1", grid.Offline); g.mark("b2", grid.Offline) }, says: "none of the 2 backup managers for this work is available",
-			mend: func(g *testGrid) { g.mark("b2", grid.Online) }},
+		"dead backup managers": {
+			given: func(g *testGrid) {
+				g.mark("b1", grid.Offline)
+				g.mark("b2", grid.Offline)
+			},
+			says: "none of the 2 backup managers for this work is available",
+			mend: func(g *testGrid) { g.mark("b2", grid.Online) },
+		},
 		"the task's node is dead": {func(g *testGrid) {
 			g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Nodes: &[]string{"b2"}})
 			g.mark("b2", grid.Offline)
 		}, "b2 is offline",
 			func(g *testGrid) { g.mark("b2", grid.Online) }},
-		"requirements": {func(g *testGrid) {
-			g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: &[]string{"fra"}}}})
-		}, "no backup manager meets the requirements", func(g *testGrid) { g.do("user:admin", &gridcmd.UpdateNode{ID: "b1", Site: new("fra")}) }},
-		"interruption": {given: func(g *testGrid) { g.queue("r", "t1"); g.assign("r", "b1"); interrupt(g, "r") }, says: "the last attempt was interrupted",
-			mend: func(g *testGrid) { g.now = g.now.Add(time.Minute) }},
+		"requirements": {
+			func(g *testGrid) {
+				g.do("user:admin", &catalogcmd.UpdateClient{
+					ID:        "c1",
+					Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: &[]string{"fra"}}},
+				})
+			},
+			"no backup manager meets the requirements",
+			func(g *testGrid) { g.do("user:admin", &gridcmd.UpdateNode{ID: "b1", Site: new("fra")}) },
+		},
+		"interruption": {
+			given: func(g *testGrid) {
+				g.queue("r", "t1")
+				g.assign("r", "b1")
+				interrupt(g, "r")
+			},
+			says: "the last attempt was interrupted",
+			mend: func(g *testGrid) { g.now = g.now.Add(time.Minute) },
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newGrid(t)
 			if name != "no assignment" {
 				prefer(g)
 			}
+
 			c.given(g)
 			if _, ok := g.view().Backups.Get("r"); !ok {
 				g.queue("r", "t1")
 			}
+
 			why := func() placement.Wait {
 				b, _ := g.view().Backups.Get("r")
 				return placement.BackupWait(g.view(), b)
 			}
+
 			do := g.apply(plan.Place)
 			if len(do) > 0 || !strings.Contains(why().Text, c.says) {
 				t.Errorf("the plan does %q, and the run waits for %+v, want %s", do, why(), c.says)
 			}
+
 			c.mend(g)
 			w := why()
 			if w.Text != "" && name != "interruption" {
 				t.Errorf("without the reason, it still waits for %+v", w)
 			}
+
 			do = g.apply(plan.Place)
 			if len(do) != 1 || !strings.HasPrefix(do[0], "backup.assign r ") {
 				t.Errorf("without the reason, the plan does %q", do)
@@ -101,14 +144,25 @@ func TestWaitingJobsSayWhy(t *testing.T) {
 	g.queue("done", "t1")
 	g.run("done", fsm.Succeeded)
 	job(g, "j", catalog.RestoreJob, "done", "b2")
+
 	for _, c := range []struct {
 		given func()
 		says  string
 		node  string
 	}{
 		{func() { g.mark("s1", grid.Offline) }, "s1, which has the data of c1, is offline", "s1"},
-		{func() { g.mark("s1", grid.Online); g.mark("b2", grid.Offline) }, "b2 is offline", "b2"},
-		{given: func() { g.mark("b2", grid.Online); g.mode("b2", grid.Draining) }, says: "b2 is draining and gets no new work", node: "b2"},
+		{func() {
+			g.mark("s1", grid.Online)
+			g.mark("b2", grid.Offline)
+		}, "b2 is offline", "b2"},
+		{
+			given: func() {
+				g.mark("b2", grid.Online)
+				g.mode("b2", grid.Draining)
+			},
+			says: "b2 is draining and gets no new work",
+			node: "b2",
+		},
 		{func() { g.mode("b2", grid.Active) }, "", ""},
 	} {
 		c.given()

@@ -16,14 +16,20 @@ type worker struct {
 
 func (w *worker) full() bool { return w.busy >= w.node.Slots }
 
-// worker returns the node with an id, or nil if it accepts no new work. The caller checks its roles.
+// worker returns the node with an id, or nil if it accepts no new work. The caller checks its
+// roles.
 func (p *placePass) worker(id string) *worker {
 	return cached(p.workers, id, func() *worker {
 		n, ok := p.v.Nodes.Get(id)
 		if !ok || n.Mode != grid.Active || !n.Up() {
 			return nil
 		}
-		return &worker{node: n, busy: p.v.Backups.Count("active", id) + p.v.Jobs.Count("active", id), at: -1}
+
+		return &worker{
+			node: n,
+			busy: p.v.Backups.Count("active", id) + p.v.Jobs.Count("active", id),
+			at:   -1,
+		}
 	})
 }
 
@@ -46,15 +52,19 @@ func (p *placePass) leastBusy(only []string) *worker {
 				best = w
 			}
 		}
+
 		return best
 	}
+
 	if p.idle == nil {
 		p.fillQueue()
 	}
+
 	if len(*p.idle) == 0 || (*p.idle)[0].full() {
 		p.full = true
 		return nil
 	}
+
 	return (*p.idle)[0]
 }
 
@@ -66,25 +76,30 @@ func (p *placePass) fillQueue() {
 	for _, b := range p.v.Backups.Walk("active", false, nil) {
 		busy[b.Node]++
 	}
+
 	for _, j := range p.v.Jobs.Walk("active", false, nil) {
 		busy[j.Node]++
 	}
+
 	p.idle = &queue{}
 	for n := range p.v.Nodes.By("role", grid.RoleBackupManager) {
 		if !n.Ready(grid.RoleBackupManager) {
 			continue
 		}
+
 		w := p.workers[n.ID] // it already includes the decisions of this pass
 		if w == nil {
 			w = &worker{node: n, busy: busy[n.ID]}
 			p.workers[n.ID] = w
 		}
+
 		if w.at = len(*p.idle); !w.full() {
 			*p.idle = append(*p.idle, w)
 		} else {
 			w.at = -1
 		}
 	}
+
 	heap.Init(p.idle)
 }
 

@@ -28,8 +28,10 @@ func checkEntry(l *raft.Log) error {
 		return nil
 	}
 	if got, want := checksum(l), binary.BigEndian.Uint32(l.Extensions[1:]); got != want {
-		return fmt.Errorf("%w: entry %d of the log has the checksum %08x instead of %08x", ErrDamaged, l.Index, got, want)
+		return fmt.Errorf("%w: entry %d of the log has the checksum %08x instead of %08x",
+			ErrDamaged, l.Index, got, want)
 	}
+
 	return nil
 }
 

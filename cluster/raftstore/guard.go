@@ -45,8 +45,16 @@ type guard struct {
 }
 
 func newGuard(cfg Config, logs raft.LogStore, vote raft.StableStore, log hclog.Logger) *guard {
-	return &guard{logs: logs, vote: vote, dir: cfg.Dir, fault: cfg.Fault, free: cfg.Free, reserve: cfg.Reserve, log: log,
-		failed: make(chan error, 1)}
+	return &guard{
+		logs:    logs,
+		vote:    vote,
+		dir:     cfg.Dir,
+		fault:   cfg.Fault,
+		free:    cfg.Free,
+		reserve: cfg.Reserve,
+		log:     log,
+		failed:  make(chan error, 1),
+	}
 }
 
 // do performs an access, unless an earlier one has failed. A panic of a library counts as a
@@ -55,6 +63,7 @@ func (g *guard) do(op string, access func() error) error {
 	if err := g.broken.Load(); err != nil {
 		return *err
 	}
+
 	err := func() (err error) {
 		defer RecoverAsDamage(&err, op)
 		if g.fault != nil {
@@ -62,11 +71,17 @@ func (g *guard) do(op string, access func() error) error {
 				return err
 			}
 		}
+
 		return access()
 	}()
-	if err == nil || errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, raftboltdb.ErrKeyNotFound) || g.closed.Load() {
+
+	if err == nil ||
+		errors.Is(err, raft.ErrLogNotFound) ||
+		errors.Is(err, raftboltdb.ErrKeyNotFound) ||
+		g.closed.Load() {
 		return err
 	}
+
 	return g.fail(op, err)
 }
 
@@ -90,13 +105,19 @@ func (g *guard) doOrExit(op string, access func() error) error {
 
 // FirstIndex implements [raft.LogStore].
 func (g *guard) FirstIndex() (index uint64, err error) {
-	err = g.do("first index", func() error { index, err = g.logs.FirstIndex(); return err })
+	err = g.do("first index", func() error {
+		index, err = g.logs.FirstIndex()
+		return err
+	})
 	return index, err
 }
 
 // LastIndex implements [raft.LogStore].
 func (g *guard) LastIndex() (index uint64, err error) {
-	err = g.do("last index", func() error { index, err = g.logs.LastIndex(); return err })
+	err = g.do("last index", func() error {
+		index, err = g.logs.LastIndex()
+		return err
+	})
 	return index, err
 }
 
@@ -110,18 +131,23 @@ func (g *guard) GetLog(index uint64, log *raft.Log) error {
 		case err == nil:
 			return nil
 		case errors.Is(err, ErrDamaged) && index <= g.snapshot.Load():
-			g.log.Error("an old entry of the log is damaged; followers that need it get a snapshot. Check the disk", "error", err)
+			g.log.Error(
+				"an old entry of the log is damaged; followers that need it get a snapshot. Check the disk",
+				"error", err)
 			return raft.ErrLogNotFound
 		case errors.Is(err, ErrDamaged):
 			return fmt.Errorf("%w; %s", err, JoinAgain)
 		case !errors.Is(err, raft.ErrLogNotFound) || index <= g.snapshot.Load():
 			return err
 		}
+
 		first, ferr := g.logs.FirstIndex()
 		last, lerr := g.logs.LastIndex()
 		if ferr != nil || lerr != nil || first <= index && index <= last {
-			return fmt.Errorf("%w: entry %d is missing from a log of %d to %d; %s", ErrDamaged, index, first, last, JoinAgain)
+			return fmt.Errorf("%w: entry %d is missing from a log of %d to %d; %s",
+				ErrDamaged, index, first, last, JoinAgain)
 		}
+
 		return err
 	})
 }
@@ -138,6 +164,7 @@ func (g *guard) read(index uint64, log *raft.Log) (err error) {
 	case log.Index != index:
 		return fmt.Errorf("%w: entry %d of the log says that it is entry %d", ErrDamaged, index, log.Index)
 	}
+
 	return checkEntry(log)
 }
 
@@ -154,13 +181,16 @@ func (g *guard) StoreLogs(logs []*raft.Log) error {
 			return err
 		}
 	}
+
 	return g.do("write log", func() error {
 		for _, l := range logs {
 			addChecksum(l)
 		}
+
 		if err := g.logs.StoreLogs(logs); err != nil {
 			return err
 		}
+
 		g.replaces.Store(false)
 		g.grown.written(logs)
 		return g.raiseHighWater(logs)
@@ -174,11 +204,13 @@ func (g *guard) accepts(logs []*raft.Log) error {
 			return err
 		}
 	}
+
 	for _, l := range logs {
 		if err := checkEntry(l); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -204,7 +236,10 @@ func (g *guard) Set(key, value []byte) error {
 
 // Get implements [raft.StableStore].
 func (g *guard) Get(key []byte) (value []byte, err error) {
-	err = g.doOrExit("read vote", func() error { value, err = g.vote.Get(key); return err })
+	err = g.doOrExit("read vote", func() error {
+		value, err = g.vote.Get(key)
+		return err
+	})
 	return value, err
 }
 
@@ -215,7 +250,10 @@ func (g *guard) SetUint64(key []byte, value uint64) error {
 
 // GetUint64 implements [raft.StableStore].
 func (g *guard) GetUint64(key []byte) (value uint64, err error) {
-	err = g.doOrExit("read term", func() error { value, err = g.vote.GetUint64(key); return err })
+	err = g.doOrExit("read term", func() error {
+		value, err = g.vote.GetUint64(key)
+		return err
+	})
 	return value, err
 }
 
@@ -225,10 +263,14 @@ const appliedKey = "bcm.applied"
 
 // Applied returns the index of the last entry that this member had applied, or 0.
 func (g *guard) Applied() (index uint64, err error) {
-	err = g.do("read applied", func() error { index, err = g.vote.GetUint64([]byte(appliedKey)); return err })
+	err = g.do("read applied", func() error {
+		index, err = g.vote.GetUint64([]byte(appliedKey))
+		return err
+	})
 	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		return 0, nil
 	}
+
 	return index, err
 }
 

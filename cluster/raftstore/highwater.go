@@ -32,10 +32,12 @@ type highWater struct {
 func (g *guard) raiseHighWater(logs []*raft.Log) error {
 	g.highWater.mu.Lock()
 	defer g.highWater.mu.Unlock()
+
 	g.highWater.last = logs[len(logs)-1].Index
 	if g.highWater.saved > 0 && time.Since(g.highWater.at) < highWaterEvery {
 		return nil
 	}
+
 	return g.saveHighWater(g.highWater.last)
 }
 
@@ -43,14 +45,17 @@ func (g *guard) raiseHighWater(logs []*raft.Log) error {
 func (g *guard) lowerHighWater(from, to uint64) error {
 	g.highWater.mu.Lock()
 	defer g.highWater.mu.Unlock()
+
 	if to < g.highWater.last { // only the beginning is deleted
 		return nil
 	}
+
 	g.replaces.Store(true)
 	g.highWater.last = min(g.highWater.last, from-1)
 	if g.highWater.saved <= g.highWater.last {
 		return nil
 	}
+
 	return g.saveHighWater(g.highWater.last)
 }
 
@@ -70,6 +75,7 @@ func (g *guard) flushHighWater() error {
 	if g.broken.Load() != nil || g.highWater.last == g.highWater.saved {
 		return nil
 	}
+
 	return g.saveHighWater(g.highWater.last)
 }
 
@@ -80,16 +86,21 @@ func (g *guard) checkHighWater(covered uint64) error {
 	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
+
 	last, err := g.logs.LastIndex()
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
+
 	if end := max(last, covered); end < noted {
-		return fmt.Errorf("%w: the log in %s ends at %d, although it had reached %d; remove the member and join again with "+
-			"an empty directory", ErrDamaged, g.dir, end, noted)
+		return fmt.Errorf(
+			"%w: the log in %s ends at %d, although it had reached %d; remove the member and join again with "+
+				"an empty directory", ErrDamaged, g.dir, end, noted)
 	}
+
 	g.highWater.mu.Lock()
 	defer g.highWater.mu.Unlock()
+
 	g.highWater.saved, g.highWater.last = noted, last
 	return nil
 }

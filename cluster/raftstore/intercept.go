@@ -21,28 +21,45 @@ func (s *Store) Intercept(rpc raft.RPC) bool {
 		if len(sent.Entries) == 0 {
 			return false
 		}
+
 		err := s.accepts(sent.Entries)
 		if err != nil {
 			rpc.Respond(nil, err)
 			return true
 		}
+
 		s.skipCovered(sent)
 		if len(sent.Entries) > 0 || sent.PrevLogEntry > s.snapshot.Load() {
 			return false // entries of a former leader too: raft refuses them
 		}
-		rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: sent.RPCHeader, Term: sent.Term, LastLog: sent.PrevLogEntry, Success: true}, nil)
+
+		rpc.Respond(&raft.AppendEntriesResponse{
+			RPCHeader: sent.RPCHeader,
+			Term:      sent.Term,
+			LastLog:   sent.PrevLogEntry,
+			Success:   true,
+		}, nil)
+
 		return true
 	case *raft.InstallSnapshotRequest:
 		var at raft.Log
-		if sent.LastLogIndex > s.snapshot.Load() && (s.cache.GetLog(sent.LastLogIndex, &at) != nil || at.Term != sent.LastLogTerm) {
+		if sent.LastLogIndex > s.snapshot.Load() &&
+			(s.cache.GetLog(sent.LastLogIndex, &at) != nil || at.Term != sent.LastLogTerm) {
 			return false
 		}
+
 		go func() {
 			_, err := io.Copy(io.Discard, rpc.Reader) // must be read, since the next message follows it
-			rpc.Respond(&raft.InstallSnapshotResponse{RPCHeader: sent.RPCHeader, Term: sent.Term, Success: err == nil}, err)
+			rpc.Respond(&raft.InstallSnapshotResponse{
+				RPCHeader: sent.RPCHeader,
+				Term:      sent.Term,
+				Success:   err == nil,
+			}, err)
 		}()
+
 		return true
 	}
+
 	return false
 }
 
@@ -52,9 +69,13 @@ func (s *Store) Intercept(rpc raft.RPC) bool {
 func (s *Store) skipCovered(sent *raft.AppendEntriesRequest) {
 	var at raft.Log
 	covered := s.snapshot.Load()
-	if sent.PrevLogEntry > covered || covered == 0 || s.cache.GetLog(max(1, sent.PrevLogEntry), &at) == nil || s.knowsNewer(sent.Term) {
+	if sent.PrevLogEntry > covered ||
+		covered == 0 ||
+		s.cache.GetLog(max(1, sent.PrevLogEntry), &at) == nil ||
+		s.knowsNewer(sent.Term) {
 		return
 	}
+
 	last := sent.Entries[len(sent.Entries)-1].Index // entries behind it may come from another leader
 	sent.LeaderCommitIndex = min(sent.LeaderCommitIndex, last)
 	for len(sent.Entries) > 0 {
@@ -62,6 +83,7 @@ func (s *Store) skipCovered(sent *raft.AppendEntriesRequest) {
 		if l.Index > covered && (s.cache.GetLog(l.Index, &at) != nil || at.Term != l.Term) {
 			return
 		}
+
 		sent.PrevLogEntry = l.Index
 		sent.PrevLogTerm = l.Term
 		sent.Entries = sent.Entries[1:]

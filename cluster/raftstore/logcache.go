@@ -28,10 +28,12 @@ func (c *logCache) GetLog(index uint64, log *raft.Log) error {
 	if c.written.get(index, log) || c.sent.get(index, log) {
 		return nil
 	}
+
 	clears := c.sent.cleared()
 	if err := c.guard.GetLog(index, log); err != nil {
 		return err
 	}
+
 	kept := *log
 	c.sent.add(clears, &kept)
 	return nil
@@ -46,6 +48,7 @@ func (c *logCache) StoreLogs(logs []*raft.Log) error {
 	if err := c.guard.StoreLogs(logs); err != nil {
 		return err
 	}
+
 	c.written.add(clears, logs...)
 	return nil
 }
@@ -74,9 +77,11 @@ func (r *entryRun) cleared() int {
 func (r *entryRun) get(index uint64, log *raft.Log) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
+
 	if len(r.entries) == 0 || index < r.entries[0].Index || index-r.entries[0].Index >= uint64(len(r.entries)) {
 		return false
 	}
+
 	*log = *r.entries[index-r.entries[0].Index]
 	return true
 }
@@ -90,11 +95,13 @@ func (r *entryRun) add(clears int, entries ...*raft.Log) {
 	if r.clears != clears {
 		return
 	}
+
 	for _, l := range entries {
 		n := len(r.entries)
 		if n > 0 && l.Index != r.entries[n-1].Index+1 {
 			r.entries, r.bytes = nil, 0
 		}
+
 		r.entries = append(r.entries, l)
 		r.bytes += len(l.Data) + entryOverhead
 		for len(r.entries) > cachedEntries || r.bytes > cachedBytes && len(r.entries) > 1 {

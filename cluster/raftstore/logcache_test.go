@@ -20,6 +20,7 @@ func (h *hookedStore) GetLog(index uint64, log *raft.Log) error {
 		h.meanwhile = nil
 		do()
 	}
+
 	return err
 }
 
@@ -32,6 +33,7 @@ func TestLogCacheForgetsReplacedEntries(t *testing.T) {
 	if err := c.StoreLogs(entries(1, 3)); err != nil {
 		t.Fatal(err)
 	}
+
 	c.written.clear() // as after many more entries
 	log.meanwhile = func() {
 		next := entries(3, 3)
@@ -39,8 +41,10 @@ func TestLogCacheForgetsReplacedEntries(t *testing.T) {
 		if err := errors.Join(c.DeleteRange(3, 3), c.StoreLogs(next)); err != nil {
 			t.Error(err)
 		}
+
 		c.written.clear()
 	}
+
 	var before, after raft.Log
 	if err := errors.Join(c.GetLog(3, &before), c.GetLog(3, &after)); err != nil {
 		t.Fatal(err)

@@ -18,14 +18,17 @@ func (s *Store) deleteReplaced(newest *raft.SnapshotMeta) error {
 	if err != nil {
 		return err
 	}
+
 	last, err := s.logs.LastIndex()
 	if err != nil || newest == nil || last == 0 || first > newest.Index {
 		return err
 	}
+
 	var until uint64
 	if s.gap <= newest.Index {
 		until = s.gap // entries before a gap may never have been committed
 	}
+
 	var at raft.Log
 	switch err := s.read(newest.Index, &at); {
 	case last < newest.Index:
@@ -35,10 +38,13 @@ func (s *Store) deleteReplaced(newest *raft.SnapshotMeta) error {
 	case err == nil && at.Term != newest.Term:
 		until = last
 	}
+
 	if until < first {
 		return nil
 	}
-	s.log.Info("deleting entries of the log that the newest snapshot replaces", "from", first, "to", until, "snapshot", newest.Index)
+
+	s.log.Info("deleting entries of the log that the newest snapshot replaces", "from", first, "to",
+		until, "snapshot", newest.Index)
 	return s.DeleteRange(first, until)
 }
 
@@ -46,30 +52,37 @@ func (s *Store) deleteReplaced(newest *raft.SnapshotMeta) error {
 // version of the program left gaps when it installed snapshots.
 func lastGap(path string) (gap uint64, err error) {
 	defer RecoverAsDamage(&err, path)
+
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: lockWait, ReadOnly: true})
 	if err != nil {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
+
 	err = db.View(func(tx *bbolt.Tx) error {
 		logs := tx.Bucket([]byte("logs"))
 		if logs == nil {
 			return nil
 		}
+
 		var next uint64
 		c := logs.Cursor()
 		for k, _ := c.Last(); k != nil; k, _ = c.Prev() {
 			if len(k) != 8 {
 				return fmt.Errorf("%w: %s has a key of %d bytes in its log", ErrDamaged, path, len(k))
 			}
+
 			index := binary.BigEndian.Uint64(k)
 			if next > 0 && index != next-1 {
 				gap = next - 1
 				return nil
 			}
+
 			next = index
 		}
+
 		return nil
 	})
+
 	return gap, err
 }

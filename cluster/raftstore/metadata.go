@@ -53,10 +53,12 @@ func Create(dir string, m Metadata) error {
 	if err := CheckNew(dir); err != nil {
 		return err
 	}
+
 	m.Format, m.Log = firstFormat, ""
 	if m.Cluster == "" || m.ID == "" || m.Name == "" {
 		return errors.New("a member needs a cluster, an id and a name")
 	}
+
 	return m.Save(dir)
 }
 
@@ -77,26 +79,34 @@ func Load(dir string) (Metadata, error) {
 	if m.Format < 1 || m.Cluster == "" || m.ID == "" {
 		return Metadata{}, fmt.Errorf("%w: %s lacks the format, cluster or id", ErrDamaged, path)
 	}
+
 	return m, nil
 }
 
 // belongs returns an error if the directory is not that of the configured member.
 func (m Metadata) belongs(cfg Config) error {
 	if m.Cluster != cfg.Cluster {
-		return fmt.Errorf("%w: %s belongs to cluster %s, not %s; use another directory", ErrForeign, cfg.Dir, m.Cluster, cfg.Cluster)
+		return fmt.Errorf("%w: %s belongs to cluster %s, not %s; use another directory",
+			ErrForeign, cfg.Dir, m.Cluster, cfg.Cluster)
 	}
 	if m.ID != cfg.ID {
-		return fmt.Errorf("%w: %s belongs to member %s, not %s; use another directory", ErrForeign, cfg.Dir, m.ID, cfg.ID)
+		return fmt.Errorf("%w: %s belongs to member %s, not %s; use another directory",
+			ErrForeign, cfg.Dir, m.ID, cfg.ID)
 	}
 	if m.Log != "" && m.Log != cfg.Log {
 		return fmt.Errorf("%w: %s has a log of type %q, not %q; restore that setting, or join with a new directory",
 			ErrForeign, cfg.Dir, m.Log, cfg.Log)
 	}
+
 	return nil
 }
 
 func metadataIn(dir string) jsonfile.File[Metadata] {
-	return jsonfile.File[Metadata]{Path: filepath.Join(dir, metadataFile), Mode: 0o600, Format: fsm.Version}
+	return jsonfile.File[Metadata]{
+		Path:   filepath.Join(dir, metadataFile),
+		Mode:   0o600,
+		Format: fsm.Version,
+	}
 }
 
 // Save replaces the metadata atomically and durably.
@@ -108,17 +118,23 @@ func (s *Store) RaiseFormat(active int) error {
 	if active <= s.format {
 		return nil
 	}
+
 	m, err := Load(s.dir)
 	if err != nil {
 		return err
 	}
+
 	if m.Format < active {
 		m.Format = active
 		if err := m.Save(s.dir); err != nil {
 			return err
 		}
-		s.log.Info("a newer version of the stored formats is active: older programs cannot open this directory any more", "version", active)
+
+		s.log.Info(
+			"a newer version of the stored formats is active: older programs cannot open this directory any more",
+			"version", active)
 	}
+
 	s.format = active
 	return nil
 }

@@ -17,6 +17,7 @@ func TestMetadata(t *testing.T) {
 	if err := Create(dir, Metadata{Cluster: "c", ID: "i"}); err == nil {
 		t.Error("a member without a name was created")
 	}
+
 	want := Metadata{Cluster: "c", ID: "i", Name: "n"}
 	if err := Create(dir, want); err != nil {
 		t.Fatal(err)
@@ -24,15 +25,18 @@ func TestMetadata(t *testing.T) {
 	if err := Create(dir, want); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("created twice: %v", err)
 	}
+
 	want.Format = firstFormat
 	got, err := Load(dir)
 	if err != nil || got != want {
 		t.Errorf("loaded %+v, %v", got, err)
 	}
+
 	left, err := filepath.Glob(filepath.Join(dir, "*"))
 	if err != nil || len(left) != 1 {
 		t.Errorf("files left: %v, %v", left, err)
 	}
+
 	for text, want := range map[string]error{
 		`{"format":99,"cluster":"c","id":"i","name":"n"}`: ErrNewer,
 		`{"format":1}`: ErrDamaged,
@@ -56,6 +60,7 @@ func TestMetadataKeepsUnknownKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	m, err := Load(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -64,8 +69,11 @@ func TestMetadataKeepsUnknownKeys(t *testing.T) {
 	if err := m.Save(dir); err != nil {
 		t.Fatal(err)
 	}
+
 	data, err := os.ReadFile(path)
-	if err != nil || !strings.Contains(string(data), `"later": "kept"`) || !strings.Contains(string(data), string(WAL)) {
+	if err != nil ||
+		!strings.Contains(string(data), `"later": "kept"`) ||
+		!strings.Contains(string(data), string(WAL)) {
 		t.Errorf("it became %s, %v", data, err)
 	}
 }

@@ -34,17 +34,32 @@ func OpenSurvivor(dir string, log hclog.Logger) (*Survivor, error) {
 		return nil, err
 	}
 	if m.Log == "" {
-		return nil, fmt.Errorf("%w: manager %s has never been started, so %s holds no state to recover from", ErrLogGone, m.Name, dir)
+		return nil, fmt.Errorf("%w: manager %s has never been started, so %s holds no state to recover from",
+			ErrLogGone, m.Name, dir)
 	}
-	store, err := Open(Config{Dir: dir, Cluster: m.Cluster, ID: m.ID, Log: m.Log,
-		Reserve: DefaultReserve, Free: MeasureSpace}, log)
+
+	store, err := Open(Config{
+		Dir:     dir,
+		Cluster: m.Cluster,
+		ID:      m.ID,
+		Log:     m.Log,
+		Reserve: DefaultReserve,
+		Free:    MeasureSpace,
+	}, log)
 	if err != nil {
 		return nil, err
 	}
-	s := &Survivor{Member: m, dir: dir, store: store, state: machine.New(log)}
+
+	s := &Survivor{
+		Member: m,
+		dir:    dir,
+		store:  store,
+		state:  machine.New(log),
+	}
 	if err := s.replay(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
+
 	return s, nil
 }
 
@@ -57,10 +72,12 @@ func (s *Survivor) replay() error {
 	if err != nil {
 		return err
 	}
+
 	last, err := s.store.LastIndex()
 	if err != nil {
 		return err
 	}
+
 	for index < last {
 		records := make([]*raft.Log, 0, replayBatch)
 		for ; index < last && len(records) < replayBatch; index++ {
@@ -71,8 +88,10 @@ func (s *Survivor) replay() error {
 			if record.Type == raft.LogConfiguration {
 				servers = raft.DecodeConfiguration(record.Data).Servers
 			}
+
 			records = append(records, record)
 		}
+
 		s.state.ApplyBatch(records)
 		select {
 		case err := <-s.state.Failed():
@@ -80,11 +99,13 @@ func (s *Survivor) replay() error {
 		default:
 		}
 	}
+
 	for _, member := range servers {
 		if member.Suffrage == raft.Voter {
 			s.Voters = append(s.Voters, string(member.ID))
 		}
 	}
+
 	s.State = s.state.Now()
 	return nil
 }
@@ -95,6 +116,7 @@ func (s *Survivor) newestSnapshot() (index uint64, servers []raft.Server, err er
 	if err != nil {
 		return 0, nil, err
 	}
+
 	var errs []error
 	for _, meta := range all {
 		_, from, err := s.store.Snapshots().Open(meta.ID)
@@ -104,8 +126,10 @@ func (s *Survivor) newestSnapshot() (index uint64, servers []raft.Server, err er
 		if err == nil {
 			return meta.Index, meta.Configuration.Servers, nil
 		}
+
 		errs = append(errs, fmt.Errorf("%w: snapshot %s: %w", ErrDamaged, meta.ID, err))
 	}
+
 	return 0, nil, errors.Join(errs...)
 }
 
@@ -116,6 +140,7 @@ func (s *Survivor) Recover(r machine.Recovery) (*fsm.View, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
+
 	r.Manager = s.Member.ID
 	v, err := s.state.Recover(r)
 	if err != nil {
@@ -124,11 +149,13 @@ func (s *Survivor) Recover(r machine.Recovery) (*fsm.View, error) {
 	if err := writeSingleMember(s.store.Snapshots(), v, term, s.Member.ID); err != nil {
 		return nil, err
 	}
+
 	// The new snapshot is valid now. If the rest is interrupted, the next start completes it.
 	first, err := s.store.FirstIndex()
 	if err != nil {
 		return nil, err
 	}
+
 	last, err := s.store.LastIndex()
 	if err != nil {
 		return nil, err
@@ -136,6 +163,7 @@ func (s *Survivor) Recover(r machine.Recovery) (*fsm.View, error) {
 	if err := s.store.DeleteRange(first, last); err != nil {
 		return nil, err
 	}
+
 	s.Member.Generation = int(v.Generation())
 	return v, s.Member.Save(s.dir)
 }
@@ -146,6 +174,7 @@ func CreateRecovered(dir string, m Metadata, v *fsm.View, log hclog.Logger) erro
 	if err := CheckNew(dir); err != nil {
 		return err
 	}
+
 	snaps, err := raft.NewFileSnapshotStoreWithLogger(dir, KeepSnapshots, log)
 	if err != nil {
 		return err
@@ -153,13 +182,19 @@ func CreateRecovered(dir string, m Metadata, v *fsm.View, log hclog.Logger) erro
 	if err := writeSingleMember(snaps, v, 1, m.ID); err != nil {
 		return err
 	}
+
 	m.Generation = int(v.Generation())
 	return Create(dir, m)
 }
 
 // writeSingleMember writes a snapshot for a raft group with one member.
 func writeSingleMember(snaps raft.SnapshotStore, v *fsm.View, term uint64, id string) error {
-	alone := raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Voter, ID: raft.ServerID(id), Address: raft.ServerAddress(id)}}}
+	alone := raft.Configuration{Servers: []raft.Server{{
+		Suffrage: raft.Voter,
+		ID:       raft.ServerID(id),
+		Address:  raft.ServerAddress(id),
+	}}}
+
 	_, names := raft.NewInmemTransport(raft.ServerAddress(id)) // only encodes addresses; opens no connection
 	sink, err := snaps.Create(raft.SnapshotVersionMax, v.Index, term, alone, v.Index, names)
 	if err != nil {
@@ -168,5 +203,6 @@ func writeSingleMember(snaps raft.SnapshotStore, v *fsm.View, term uint64, id st
 	if err := v.WriteSnapshot(io.Writer(sink)); err != nil {
 		return errors.Join(err, sink.Cancel())
 	}
+
 	return sink.Close()
 }

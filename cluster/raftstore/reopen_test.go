@@ -20,6 +20,7 @@ func TestAcknowledgedEntriesSurviveRestart(t *testing.T) {
 		for batch := range slices.Chunk(written, 13) {
 			storeEntries(t, store, batch)
 		}
+
 		if err := store.Close(); err != nil {
 			t.Fatal(err)
 		}

@@ -33,22 +33,30 @@ type snapStore struct {
 // openSnapshots opens the snapshots in a data directory. It first deletes incomplete ones of an
 // earlier process.
 func openSnapshots(dir string, g *guard, log hclog.Logger) (*snapStore, error) {
-	s := &snapStore{guard: g, dir: filepath.Join(dir, snapshotDir), writing: map[string]bool{}}
+	s := &snapStore{
+		guard:   g,
+		dir:     filepath.Join(dir, snapshotDir),
+		writing: map[string]bool{},
+	}
 	if err := s.clean(); err != nil {
 		return nil, err
 	}
+
 	var err error
 	if s.FileSnapshotStore, err = raft.NewFileSnapshotStoreWithLogger(dir, KeepSnapshots, log); err != nil {
 		return nil, err
 	}
+
 	all, err := s.List()
 	if err != nil {
 		return nil, err
 	}
+
 	if len(all) > 0 {
 		g.snapshot.Store(all[0].Index)
 		s.size.Store(all[0].Size)
 	}
+
 	return s, nil
 }
 
@@ -64,15 +72,23 @@ func (s *snapStore) Create(version raft.SnapshotVersion, index, term uint64, mem
 	if err := s.room(size); err != nil {
 		return nil, err
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	sink, err := s.FileSnapshotStore.Create(version, index, term, members, at, trans)
 	if err != nil {
 		return nil, errors.Join(err, s.clean())
 	}
+
 	s.writing[sink.ID()] = true
-	return &snapSink{SnapshotSink: sink, store: s, index: index,
-		entries: s.guard.grown.entries.Load(), bytes: s.guard.grown.bytes.Load()}, nil
+	return &snapSink{
+		SnapshotSink: sink,
+		store:        s,
+		index:        index,
+		entries:      s.guard.grown.entries.Load(),
+		bytes:        s.guard.grown.bytes.Load(),
+	}, nil
 }
 
 func (s *snapStore) room(bytes int64) error {
@@ -88,12 +104,14 @@ func (s *snapStore) clean() error {
 	if err != nil {
 		return err
 	}
+
 	var errs []error
 	for _, path := range all {
 		if !s.writing[strings.TrimSuffix(filepath.Base(path), unfinished)] {
 			errs = append(errs, os.RemoveAll(path))
 		}
 	}
+
 	return errors.Join(errs...)
 }
 
@@ -126,6 +144,7 @@ func (s *snapSink) Write(b []byte) (int, error) {
 			return 0, err
 		}
 	}
+
 	return s.SnapshotSink.Write(b)
 }
 
@@ -139,6 +158,7 @@ func (s *snapSink) Close() error {
 		s.store.guard.grown.add(-s.entries, -s.bytes)
 		s.store.size.Store(s.size)
 	}
+
 	return errors.Join(err, s.store.ended(s.ID()))
 }
 

@@ -30,7 +30,13 @@ func MeasureSpace(dir string) (Space, error) {
 	if err := syscall.Statfs(dir, &s); err != nil {
 		return Space{}, fmt.Errorf("free space of %s: %w", dir, err)
 	}
-	return Space{Total: int64(s.Blocks) * s.Bsize, Free: int64(s.Bavail) * s.Bsize, Files: int64(s.Files), FreeFiles: int64(s.Ffree)}, nil
+
+	return Space{
+		Total:     int64(s.Blocks) * s.Bsize,
+		Free:      int64(s.Bavail) * s.Bsize,
+		Files:     int64(s.Files),
+		FreeFiles: int64(s.Ffree),
+	}, nil
 }
 
 // lacks describes a shortage because of which changes are refused, or returns "".
@@ -42,6 +48,7 @@ func (s Space) lacks(dir string, least int64) string {
 		return fmt.Sprintf("the file system of %s has %d free inodes left of %d (see df -i), though it has %d MiB free",
 			dir, s.FreeFiles, s.Files, s.Free>>20)
 	}
+
 	return ""
 }
 
@@ -49,11 +56,14 @@ func (s Space) lacks(dir string, least int64) string {
 func (s Space) low(dir string, least int64) string {
 	switch {
 	case s.Free < lowFactor*least:
-		return fmt.Sprintf("the disk of %s has %d MiB free; changes are refused below %d MiB", dir, s.Free>>20, least>>20)
+		return fmt.Sprintf("the disk of %s has %d MiB free; changes are refused below %d MiB",
+			dir, s.Free>>20, least>>20)
 	case s.Files > 0 && s.FreeFiles < max(lowFactor*leastFiles, s.Files/20):
-		return fmt.Sprintf("the file system of %s has %d free inodes left of %d (see df -i); changes are refused below %d",
+		return fmt.Sprintf(
+			"the file system of %s has %d free inodes left of %d (see df -i); changes are refused below %d",
 			dir, s.FreeFiles, s.Files, leastFiles)
 	}
+
 	return ""
 }
 
@@ -73,6 +83,7 @@ func (g *guard) DiskState() (is DiskState) {
 			is.Low = s.low(g.dir, g.reserve)
 		}
 	}
+
 	return is
 }
 
@@ -90,14 +101,17 @@ func (g *guard) roomFor(bytes, least int64) error {
 		}
 		g.space.Store(&space)
 	}
+
 	space := g.space.Load()
 	if space == nil {
 		return nil // another goroutine is measuring for the first time
 	}
+
 	is := *space
 	is.Free -= bytes
 	if lacks := is.lacks(g.dir, least); lacks != "" {
 		return fsm.Errorf(fsm.NoRoom, "%s: changes are refused until there is more", lacks)
 	}
+
 	return nil
 }

@@ -46,8 +46,9 @@ type Config struct {
 	Log     string // [WAL] or [Bolt]
 	Reserve int64  // bytes to keep free; with less free space, changes are refused
 
-	Free  func(dir string) (Space, error) // measures the file system; usually [MeasureSpace]
-	Fault func(op string) error           // for tests: called before each access, which fails if it returns an error; may be nil
+	Free func(dir string) (Space, error) // measures the file system; usually [MeasureSpace]
+	// for tests: called before each access, which fails if it returns an error; may be nil
+	Fault func(op string) error
 }
 
 // Store contains the files that raft uses. It implements [raft.StableStore] for term and vote, and
@@ -74,6 +75,7 @@ func Open(cfg Config, log hclog.Logger) (*Store, error) {
 	if err := m.hasLog(cfg.Dir); err != nil {
 		return nil, err
 	}
+
 	s := &Store{}
 	path := filepath.Join(cfg.Dir, voteFile)
 	if cfg.Log == Bolt && m.Log != "" {
@@ -81,10 +83,12 @@ func Open(cfg Config, log hclog.Logger) (*Store, error) {
 			return nil, openError(path, err)
 		}
 	}
+
 	vote, err := openBolt(path)
 	if err != nil {
 		return nil, err
 	}
+
 	s.parts = append(s.parts, vote)
 	var logs raft.LogStore = vote
 	if cfg.Log == WAL {
@@ -92,9 +96,11 @@ func Open(cfg Config, log hclog.Logger) (*Store, error) {
 		if err != nil {
 			return nil, errors.Join(err, s.Close())
 		}
+
 		s.parts = append([]io.Closer{w}, s.parts...)
 		logs = w
 	}
+
 	s.guard = newGuard(cfg, logs, vote, log)
 	s.cache = &logCache{guard: s.guard}
 	if s.snaps, err = openSnapshots(cfg.Dir, s.guard, log.Named("snapshot")); err != nil {
@@ -103,6 +109,7 @@ func Open(cfg Config, log hclog.Logger) (*Store, error) {
 	if err := errors.Join(s.checkLog(), s.saveLogStore(cfg, m)); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
+
 	return s, nil
 }
 
@@ -132,20 +139,25 @@ func (m Metadata) hasLog(dir string) error {
 	if m.Log == "" {
 		return nil
 	}
+
 	need := []string{voteFile}
 	if m.Log == WAL {
 		need = append(need, filepath.Join(walDir, walMeta), filepath.Join(walDir, "*.wal"))
 	}
+
 	for _, pattern := range need {
 		found, err := filepath.Glob(filepath.Join(dir, pattern))
 		if err != nil {
 			return err
 		}
+
 		if len(found) == 0 {
 			return fmt.Errorf("%w: %s is missing, although %s says that the log exists; restore the directory, "+
-				"or remove the member and join again with an empty one", ErrLogGone, filepath.Join(dir, pattern), metadataFile)
+				"or remove the member and join again with an empty one",
+				ErrLogGone, filepath.Join(dir, pattern), metadataFile)
 		}
 	}
+
 	return nil
 }
 
@@ -165,16 +177,19 @@ func (s *Store) checkLog() error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
+
 	snaps, err := s.snaps.List()
 	if err != nil {
 		return err
 	}
+
 	var newest *raft.SnapshotMeta
 	var covered uint64
 	if len(snaps) > 0 {
 		newest = snaps[0]
 		covered = newest.Index
 	}
+
 	if first > covered+1 {
 		return fmt.Errorf("%w: the log begins at %d and the newest snapshot ends at %d; remove the member and join "+
 			"again with an empty directory", ErrDamaged, first, covered)
@@ -182,30 +197,39 @@ func (s *Store) checkLog() error {
 	if err := s.checkHighWater(covered); err != nil {
 		return err
 	}
+
 	return s.deleteReplaced(newest)
 }
 
 func openBolt(path string) (_ *raftboltdb.BoltStore, err error) {
 	defer RecoverAsDamage(&err, path)
 	store, err := raftboltdb.New(raftboltdb.Options{
-		Path:        path,
-		BoltOptions: &bbolt.Options{Timeout: lockWait, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType},
+		Path: path,
+		BoltOptions: &bbolt.Options{
+			Timeout:        lockWait,
+			NoFreelistSync: true,
+			FreelistType:   bbolt.FreelistMapType,
+		},
 	})
 	if err != nil {
 		return nil, openError(path, err)
 	}
+
 	return store, nil
 }
 
 func openWAL(dir string, log hclog.Logger) (_ *wal.WAL, err error) {
 	defer RecoverAsDamage(&err, dir)
+
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
+
 	w, err := wal.Open(dir, wal.WithLogger(log.Named("wal")))
 	if err != nil {
 		return nil, openError(dir, err)
 	}
+
 	return w, nil
 }
 
@@ -217,6 +241,7 @@ func openError(path string, err error) error {
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	return fmt.Errorf("%w: %s: %w", ErrDamaged, path, err)
 }
 
@@ -237,8 +262,10 @@ func (s *Store) Close() error {
 			errs = append(errs, s.flushHighWater())
 		}
 	}
+
 	for _, p := range s.parts {
 		errs = append(errs, p.Close())
 	}
+
 	return errors.Join(errs...)
 }

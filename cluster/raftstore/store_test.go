@@ -38,10 +38,12 @@ func bounds(t *testing.T, d *Store) [2]uint64 {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	last, err := d.LastIndex()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return [2]uint64{first, last}
 }
 
@@ -61,6 +63,7 @@ func TestOpenDeletesReplacedEntries(t *testing.T) {
 		{"the log ends with the snapshot", 1, 10, 10, 1, 1, 10, 11},
 		{"the log begins after the snapshot", 6, 10, 5, 1, 6, 10, 11},
 	}
+
 	eachStore(t, func(t *testing.T, cfg Config) {
 		for _, tt := range tests {
 			t.Run(tt.name, func(t *testing.T) {
@@ -68,14 +71,17 @@ func TestOpenDeletesReplacedEntries(t *testing.T) {
 				cfg.Dir = newConfig(t).Dir
 				d := openTestStore(t, cfg)
 				storeEntries(t, d, entries(tt.from, tt.to))
+
 				if err := d.Close(); err != nil {
 					t.Fatal(err)
 				}
+
 				writeSnapshotOfTerm(t, cfg, tt.index, tt.term)
 				d = openTestStore(t, cfg)
 				if got := bounds(t, d); got != [2]uint64{tt.first, tt.last} {
 					t.Errorf("the log contains entries %d to %d, want %d to %d", got[0], got[1], tt.first, tt.last)
 				}
+
 				storeEntries(t, d, entries(tt.next, tt.next+1))
 			})
 		}
@@ -88,12 +94,14 @@ func TestGapsBelowTheSnapshot(t *testing.T) {
 	cfg.Log = Bolt
 	d := openTestStore(t, cfg)
 	storeEntries(t, d, append(entries(1, 10), entries(20, 30)...))
+
 	if err := d.GetLog(15, new(raft.Log)); !errors.Is(err, ErrStorage) {
 		t.Errorf("an entry in a gap that no snapshot covers: %v", err)
 	}
 	if err := d.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	writeSnapshot(t, cfg, 25)
 	d = openTestStore(t, cfg)
 	if got := bounds(t, d); got != [2]uint64{20, 30} {
@@ -114,20 +122,24 @@ func TestDamagedEntries(t *testing.T) {
 			}
 			storeEntries(t, d, l)
 		}
+
 		if err := d.Close(); err != nil {
 			t.Fatal(err)
 		}
 		if n := replaceOnDisk(t, cfg.Dir, "cli-stop", "clX-stop"); n == 0 {
 			t.Fatal("the entry was not found on the disk")
 		}
+
 		d = openTestStore(t, cfg)
 		if err := d.GetLog(9, new(raft.Log)); err != nil {
 			t.Errorf("an undamaged entry: %v", err)
 		}
+
 		d.snapshot.Store(10) // as after a snapshot that covers the entry
 		if err := d.GetLog(10, new(raft.Log)); err != raft.ErrLogNotFound {
 			t.Errorf("a damaged entry that a snapshot covers: %v", err)
 		}
+
 		d.snapshot.Store(9)
 		err := d.GetLog(10, new(raft.Log))
 		if !errors.Is(err, ErrStorage) || !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "entry 10") {
@@ -143,16 +155,19 @@ func replaceOnDisk(t *testing.T, dir, from, to string) (found int) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, path := range append(files, filepath.Join(dir, voteFile)) {
 		data, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		found += strings.Count(string(data), from)
 		if err := os.WriteFile(path, []byte(strings.ReplaceAll(string(data), from, to)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	return found
 }
 
@@ -163,6 +178,7 @@ func TestEntriesWithoutChecksum(t *testing.T) {
 		if err := d.logs.StoreLogs(entries(1, 3)); err != nil { // bypasses the guard
 			t.Fatal(err)
 		}
+
 		storeEntries(t, d, entries(4, 4))
 		for i, want := range []int{0, 0, 0, 5} {
 			var l raft.Log
@@ -171,11 +187,13 @@ func TestEntriesWithoutChecksum(t *testing.T) {
 				t.Errorf("entry %d: %d bytes of extensions, %v", i+1, len(l.Extensions), err)
 			}
 		}
+
 		later := entries(5, 5)
 		later[0].Extensions = []byte{2, 0, 0, 0, 0, 0}
 		storeEntries(t, d, later)
 		bad := entries(6, 6)
 		addChecksum(bad[0])
+
 		bad[0].Data = []byte("other")
 		if err := d.accepts(bad); !errors.Is(err, ErrDamaged) {
 			t.Errorf("an entry that was damaged in transit: %v", err)
@@ -194,6 +212,7 @@ func TestReplacingNeedsNoRoom(t *testing.T) {
 			space = s
 			d.measured.Store(0)
 		}
+
 		storeEntries(t, d, entries(1, 10))
 		measure(Space{})
 		if err := d.accepts(entries(8, 9)); fsm.CodeOf(err) != fsm.NoRoom {
@@ -202,15 +221,18 @@ func TestReplacingNeedsNoRoom(t *testing.T) {
 		if err := d.cache.DeleteRange(8, 10); err != nil {
 			t.Fatal(err)
 		}
+
 		storeEntries(t, d, entries(8, 9))
 		if err := d.cache.StoreLogs(entries(10, 10)); fsm.CodeOf(err) != fsm.NoRoom {
 			t.Errorf("further entries: %v", err)
 		}
+
 		measure(Space{Free: 1 << 40, Files: 1 << 20, FreeFiles: 3})
 		err := d.cache.StoreLogs(entries(10, 10))
 		if fsm.CodeOf(err) != fsm.NoRoom || !strings.Contains(err.Error(), "inodes") {
 			t.Errorf("without free inodes: %v", err)
 		}
+
 		measure(Space{Free: 1 << 40})
 		storeEntries(t, d, entries(10, 10))
 	})
@@ -224,6 +246,7 @@ func TestSnapshotsLeaveRoom(t *testing.T) {
 	if err := os.MkdirAll(stale, 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	d := openTestStore(t, cfg)
 	left := func() []string {
 		all, err := filepath.Glob(filepath.Join(cfg.Dir, snapshotDir, "*"+unfinished))
@@ -235,20 +258,24 @@ func TestSnapshotsLeaveRoom(t *testing.T) {
 	if all := left(); len(all) > 0 {
 		t.Errorf("unfinished snapshots after the start: %v", all)
 	}
+
 	_, trans := raft.NewInmemTransport("")
 	create := func(index uint64) (raft.SnapshotSink, error) {
 		d.measured.Store(0)
 		return d.snaps.Create(raft.SnapshotVersionMax, index, 1, raft.Configuration{}, 1, trans)
 	}
+
 	free = 1 << 20
 	if _, err := create(6); fsm.CodeOf(err) != fsm.NoRoom {
 		t.Errorf("a snapshot without room: %v", err)
 	}
+
 	free = 1 << 40
 	sink, err := create(7)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	free = 1 << 20
 	d.measured.Store(0)
 	if _, err := sink.Write(make([]byte, measureBytes)); fsm.CodeOf(err) != fsm.NoRoom {
@@ -260,6 +287,7 @@ func TestSnapshotsLeaveRoom(t *testing.T) {
 	if all := left(); len(all) > 0 {
 		t.Errorf("files of a cancelled snapshot: %v", all)
 	}
+
 	free = cfg.Reserve / 2
 	if sink, err = create(8); err != nil {
 		t.Fatalf("a snapshot that uses the reserve: %v", err)
@@ -278,6 +306,7 @@ func TestLogCache(t *testing.T) {
 			l[0].Data = make([]byte, 2<<20)
 			storeEntries(t, d, l)
 		}
+
 		for i := range uint64(40) {
 			var l raft.Log
 			err := d.cache.GetLog(i+1, &l)
@@ -285,6 +314,7 @@ func TestLogCache(t *testing.T) {
 				t.Fatalf("entry %d: %d, %v", i+1, l.Index, err)
 			}
 		}
+
 		w, s := d.cache.written.bytes, d.cache.sent.bytes
 		if w > cachedBytes || s > cachedBytes || w == 0 || s == 0 {
 			t.Errorf("the cache holds %d and %d bytes", w, s)
@@ -308,6 +338,7 @@ func TestReadErrorsAreNoDamage(t *testing.T) {
 	storeEntries(t, d, entries(1, 3))
 	d.fault = func(string) error { return syscall.EIO }
 	d.snapshot.Store(3)
+
 	err := d.GetLog(1, new(raft.Log))
 	if !errors.Is(err, syscall.EIO) || !errors.Is(err, ErrStorage) {
 		t.Errorf("an entry that the disk cannot read: %v", err)
@@ -320,19 +351,25 @@ func TestSnapshotAlreadyInLog(t *testing.T) {
 	eachStore(t, func(t *testing.T, cfg Config) {
 		d := openTestStore(t, cfg)
 		storeEntries(t, d, entries(1, 10))
+
 		for _, tt := range []struct {
 			index, term uint64
 			has         bool
 		}{{8, 1, true}, {10, 1, true}, {8, 2, false}, {11, 1, false}} {
 			answer := make(chan raft.RPCResponse, 1)
 			data := strings.NewReader("the state")
-			rpc := raft.RPC{RespChan: answer, Reader: data, Command: &raft.InstallSnapshotRequest{Term: 3, LastLogIndex: tt.index, LastLogTerm: tt.term}}
+			rpc := raft.RPC{
+				RespChan: answer,
+				Reader:   data,
+				Command:  &raft.InstallSnapshotRequest{Term: 3, LastLogIndex: tt.index, LastLogTerm: tt.term},
+			}
 			if got := d.Intercept(rpc); got != tt.has {
 				t.Errorf("a snapshot up to entry %d of term %d: %v", tt.index, tt.term, got)
 			}
 			if !tt.has {
 				continue
 			}
+
 			is := (<-answer).Response.(*raft.InstallSnapshotResponse)
 			if !is.Success || is.Term != 3 || data.Len() != 0 {
 				t.Errorf("answered %+v, %d bytes are left", is, data.Len())
@@ -348,6 +385,7 @@ func TestEntriesCoveredBySnapshot(t *testing.T) {
 		writeSnapshot(t, cfg, 5)
 		d := openTestStore(t, cfg)
 		storeEntries(t, d, entries(6, 10))
+
 		for _, tt := range []struct {
 			from, to   uint64 // entries that the leader sends
 			answered   bool
@@ -361,7 +399,14 @@ func TestEntriesCoveredBySnapshot(t *testing.T) {
 			{8, 9, false, 7, 2},
 		} {
 			answer := make(chan raft.RPCResponse, 1)
-			sent := &raft.AppendEntriesRequest{Term: 1, PrevLogEntry: tt.from - 1, PrevLogTerm: 1, Entries: entries(tt.from, tt.to), LeaderCommitIndex: 99}
+			sent := &raft.AppendEntriesRequest{
+				Term:              1,
+				PrevLogEntry:      tt.from - 1,
+				PrevLogTerm:       1,
+				Entries:           entries(tt.from, tt.to),
+				LeaderCommitIndex: 99,
+			}
+
 			got := d.Intercept(raft.RPC{RespChan: answer, Command: sent})
 			switch {
 			case got != tt.answered:
@@ -369,14 +414,23 @@ func TestEntriesCoveredBySnapshot(t *testing.T) {
 			case got && !(<-answer).Response.(*raft.AppendEntriesResponse).Success:
 				t.Errorf("entries %d to %d are refused", tt.from, tt.to)
 			case !got && (sent.PrevLogEntry != tt.prev || uint64(len(sent.Entries)) != tt.left):
-				t.Errorf("of entries %d to %d, raft gets %d after entry %d", tt.from, tt.to, len(sent.Entries), sent.PrevLogEntry)
+				t.Errorf("of entries %d to %d, raft gets %d after entry %d",
+					tt.from, tt.to, len(sent.Entries), sent.PrevLogEntry)
 			}
 		}
+
 		if err := d.SetUint64([]byte("CurrentTerm"), 2); err != nil {
 			t.Fatal(err)
 		}
-		former := &raft.AppendEntriesRequest{Term: 1, PrevLogEntry: 1, PrevLogTerm: 1, Entries: entries(2, 4)}
-		if d.Intercept(raft.RPC{RespChan: make(chan raft.RPCResponse, 1), Command: former}) || len(former.Entries) != 3 {
+
+		former := &raft.AppendEntriesRequest{
+			Term:         1,
+			PrevLogEntry: 1,
+			PrevLogTerm:  1,
+			Entries:      entries(2, 4),
+		}
+		if d.Intercept(raft.RPC{RespChan: make(chan raft.RPCResponse, 1), Command: former}) ||
+			len(former.Entries) != 3 {
 			t.Error("entries of a former leader are accepted")
 		}
 	})
@@ -391,6 +445,7 @@ func TestGrowthAfterSnapshot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_, before := d.Growth()
 	storeEntries(t, d, entries(11, 13))
 	_, after := d.Growth()
@@ -400,7 +455,8 @@ func TestGrowthAfterSnapshot(t *testing.T) {
 		}
 		n, bytes := d.Growth()
 		if n != 3 || bytes != after-before {
-			t.Errorf("the log has grown by %d entries and %d bytes since the snapshot, want 3 and %d", n, bytes, after-before)
+			t.Errorf("the log has grown by %d entries and %d bytes since the snapshot, want 3 and %d",
+				n, bytes, after-before)
 		}
 	}
 }

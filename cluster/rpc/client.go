@@ -40,10 +40,12 @@ func NewClient(p *transport.Port, conns int) *Client {
 			if err != nil {
 				return nil, &dialError{err}
 			}
+
 			conn, err := p.Dial(ctx, id, transport.ALPNRPC)
 			if err != nil {
 				return nil, &dialError{err}
 			}
+
 			return conn, nil
 		},
 		MaxConnsPerHost:     conns,
@@ -89,6 +91,7 @@ func (c *Client) Send(ctx context.Context, id, path string, body io.Reader, out 
 	if err != nil {
 		return fsm.Errorf(fsm.Internal, "%v", err)
 	}
+
 	req.Header.Set("Content-Type", contentType)
 	resp, err := c.HTTP.Do(req)
 	if err != nil {
@@ -96,10 +99,12 @@ func (c *Client) Send(ctx context.Context, id, path string, body io.Reader, out 
 		return &LeaderError{Cause: fmt.Errorf("manager %s: %w", id, err), Unknown: !errors.As(err, &dial)}
 	}
 	defer resp.Body.Close()
+
 	data, err := io.ReadAll(io.LimitReader(resp.Body, MaxBody))
 	if err != nil {
 		return &LeaderError{Cause: fmt.Errorf("manager %s: %w", id, err), Unknown: true}
 	}
+
 	return answered(id, resp.StatusCode, data, out)
 }
 

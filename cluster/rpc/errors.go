@@ -27,9 +27,11 @@ func (e *LeaderError) Error() string { return e.Cause.Error() }
 // Final returns the error for callers that do not try again.
 func (e *LeaderError) Final() *fsm.Error {
 	if e.Unknown {
-		return fsm.Errorf(fsm.OutcomeUnknown, "the leader failed before it answered (%v): the change may have been made; "+
-			"ask again with the same request id", e.Cause)
+		return fsm.Errorf(fsm.OutcomeUnknown,
+			"the leader failed before it answered (%v): the change may have been made; "+
+				"ask again with the same request id", e.Cause)
 	}
+
 	return fsm.Errorf(fsm.Unavailable, "the managers have no leader at the moment (%v): nothing was changed", e.Cause)
 }
 
@@ -40,6 +42,7 @@ func Unreachable(err error) bool {
 	if !ok {
 		return false
 	}
+
 	_, unanswered := errors.AsType[*url.Error](e.Cause)
 	return unanswered
 }
@@ -64,8 +67,8 @@ func StatusOf(err error) (status int, refusal *fsm.Error) {
 	}
 }
 
-// ErrorOf returns the error for the status code with which a manager has answered. It is the inverse of
-// [StatusOf].
+// ErrorOf returns the error for the status code with which a manager has answered. It is the
+// inverse of [StatusOf].
 func ErrorOf(id string, status int, refusal *fsm.Error) error {
 	switch {
 	case status == http.StatusOK:

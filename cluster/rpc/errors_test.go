@@ -26,12 +26,14 @@ func TestReplyRoundTrip(t *testing.T) {
 		{"no answer", &LeaderError{Cause: raft.ErrLeadershipLost, Unknown: true}, true, fsm.OutcomeUnknown},
 		{"a fault", errors.New("oh"), false, fsm.Internal},
 	}
+
 	for _, tt := range tests {
 		w := httptest.NewRecorder()
 		Reply(w, hclog.NewNullLogger(), fsm.Result{Index: 7, ID: "x"}, tt.err)
 		var out fsm.Result
 		err := answered("m", w.Code, w.Body.Bytes(), &out)
 		var m *LeaderError
+
 		isMoved := errors.As(err, &m)
 		if isMoved {
 			err = m.Final()
@@ -43,6 +45,7 @@ func TestReplyRoundTrip(t *testing.T) {
 			t.Errorf("the result became %+v", out)
 		}
 	}
+
 	for _, status := range []int{http.StatusOK, StatusRefused, StatusMoved, http.StatusInternalServerError} {
 		var m *LeaderError
 		err := answered("m", status, []byte("\xff"), new(fsm.Result))
@@ -50,6 +53,7 @@ func TestReplyRoundTrip(t *testing.T) {
 			t.Errorf("garbage with status %d: %v", status, err)
 		}
 	}
+
 	var m *LeaderError
 	err := answered("m", http.StatusNotFound, []byte("404 page not found"), nil)
 	if !errors.As(err, &m) || m.Unknown {

@@ -23,32 +23,40 @@ func PeerOf(r *http.Request) (Peer, error) {
 	if r.TLS == nil {
 		return Peer{}, fsm.Errorf(fsm.Denied, "the request must be sent over TLS")
 	}
+
 	id, err := pki.PeerOf(*r.TLS)
 	if err != nil {
 		return Peer{}, fsm.Errorf(fsm.Denied, "%v", err)
 	}
+
 	return Peer{id, r.TLS.PeerCertificates[0]}, nil
 }
 
 // Handle returns an HTTP handler that decodes the request, calls do and encodes its result.
 // The peer is always a manager, since the port admits nobody else to this protocol.
-func Handle[In, Out any](log hclog.Logger, do func(ctx context.Context, from Peer, in In) (Out, error)) http.HandlerFunc {
+func Handle[In, Out any](
+	log hclog.Logger,
+	do func(ctx context.Context, from Peer, in In) (Out, error),
+) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		from, err := PeerOf(r)
 		if err != nil {
 			Reply(w, log, nil, err)
 			return
 		}
+
 		data, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxBody))
 		if err != nil {
 			Reply(w, log, nil, fsm.Errorf(fsm.Invalid, "the request cannot be read: %v", err))
 			return
 		}
+
 		var in In
 		if err := fsm.Decode(data, &in); err != nil {
 			Reply(w, log, nil, fsm.Errorf(fsm.Invalid, "the request cannot be read: %v", err))
 			return
 		}
+
 		out, err := do(r.Context(), from, in)
 		Reply(w, log, out, err)
 	}
@@ -61,12 +69,14 @@ func Reply(w http.ResponseWriter, log hclog.Logger, out any, err error) {
 	if refusal != nil {
 		body = refusal
 	}
+
 	data, err := fsm.Encode(body)
 	if err != nil {
 		w.WriteHeader(http.StatusInternalServerError)
 		log.Error("cannot encode an answer", "error", err)
 		return
 	}
+
 	w.Header().Set("Content-Type", contentType)
 	w.WriteHeader(status)
 	if _, err := w.Write(data); err != nil {

@@ -31,13 +31,20 @@ type AddressBook struct {
 	reached  map[string]string // the address at which a manager answered last
 }
 
-// NewAddressBook returns the book of the member with an id and an address. known are the addresses of
-// the other managers when the member last stopped.
+// NewAddressBook returns the book of the member with an id and an address. known are the addresses
+// of the other managers when the member last stopped.
 func NewAddressBook(id, address string, known []fsm.Peer) *AddressBook {
-	w := &AddressBook{self: id, here: MemberAddress{address, time.Now().UnixMilli()}, reported: map[string]MemberAddress{}, reached: map[string]string{}}
+	w := &AddressBook{
+		self:     id,
+		here:     MemberAddress{address, time.Now().UnixMilli()},
+		reported: map[string]MemberAddress{},
+		reached:  map[string]string{},
+	}
+
 	for _, m := range known {
 		w.reported[m.ID] = MemberAddress{Member: m.Address}
 	}
+
 	return w
 }
 
@@ -58,6 +65,7 @@ func (w *AddressBook) Merge(from string, m AddressExchange) {
 			w.reported[id] = p
 		}
 	}
+
 	w.reported[from] = m.Here
 }
 
@@ -65,10 +73,12 @@ func (w *AddressBook) Merge(from string, m AddressExchange) {
 func (w *AddressBook) Message() AddressExchange {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	m := AddressExchange{Here: w.here, Known: make(map[string]MemberAddress, len(w.reported))}
 	for id, p := range w.reported {
 		m.Known[id] = p
 	}
+
 	return m
 }
 
@@ -84,15 +94,18 @@ func (w *AddressBook) Of(id string) []string {
 func (w *AddressBook) Others(v *fsm.View) map[string]bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	ids := make(map[string]bool)
 	for m := range v.Nodes.By("role", grid.RoleManager) {
 		ids[m.ID] = true
 	}
+
 	if len(ids) == 0 { // no state yet
 		for id := range w.reported {
 			ids[id] = true
 		}
 	}
+
 	delete(ids, w.self)
 	return ids
 }

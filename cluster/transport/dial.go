@@ -29,13 +29,16 @@ type attempt struct {
 func (p *Port) Dial(ctx context.Context, id, alpn string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
+
 	addrs := p.cfg.Addresses(id)
 	if len(addrs) == 0 {
 		return nil, fmt.Errorf("member %s: %w", id, errNoAddress)
 	}
+
 	attempts := make(chan attempt, len(addrs))
 	next := time.NewTimer(0)
 	defer next.Stop()
+
 	begun, ended := 0, 0
 	for {
 		select {
@@ -47,6 +50,7 @@ func (p *Port) Dial(ctx context.Context, id, alpn string) (net.Conn, error) {
 					conn, err := p.dialAt(ctx, addr, id, alpn)
 					attempts <- attempt{conn, addr, err}
 				}()
+
 				next.Reset(dialNext)
 			}
 		case a := <-attempts:
@@ -57,8 +61,10 @@ func (p *Port) Dial(ctx context.Context, id, alpn string) (net.Conn, error) {
 				if alpn == ALPNRPC {
 					return &noticeConn{Conn: a.conn, port: p}, nil
 				}
+
 				return a.conn, nil
 			}
+
 			if ended == len(addrs) {
 				return nil, a.err
 			}
@@ -85,11 +91,13 @@ func (p *Port) dialAt(ctx context.Context, addr, id, alpn string) (*tls.Conn, er
 	if err != nil {
 		return nil, err
 	}
+
 	conn := tls.Client(p.track(raw, true), p.cfg.Identity.ClientTLS(alpn, id))
 	if _, err = p.handshake(ctx, conn); err != nil {
 		conn.Close()
 		return nil, err
 	}
+
 	return conn, nil
 }
 
@@ -100,6 +108,7 @@ func (p *Port) Identify(ctx context.Context, addr string) (id string, err error)
 		return "", err
 	}
 	defer conn.Close()
+
 	peer, err := pki.PeerOf(conn.ConnectionState())
 	return peer.ID, err
 }
@@ -113,5 +122,6 @@ func Answers(ctx context.Context, self *pki.Holder, id, addr string) bool {
 		return false
 	}
 	defer raw.Close()
+
 	return tls.Client(raw, self.ClientTLS(ALPNRaft, id)).HandshakeContext(ctx) == nil
 }

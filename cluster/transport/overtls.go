@@ -19,12 +19,14 @@ func OverTLS(s *http.Server, l net.Listener) net.Listener {
 		}
 		inner.ServeHTTP(w, r)
 	})
+
 	s.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		if plain, ok := c.(plainConn); ok {
 			return context.WithValue(ctx, tlsState{}, &plain.state)
 		}
 		return ctx
 	}
+
 	return plainListener{l}
 }
 
@@ -42,6 +44,7 @@ func (l plainListener) Accept() (net.Conn, error) {
 	if conn, ok := c.(*tls.Conn); ok {
 		return plainConn{conn, conn.ConnectionState()}, nil
 	}
+
 	return c, nil
 }
 

@@ -41,7 +41,8 @@ type Config struct {
 	Identity *pki.Holder // certificate and key of the member
 	Network  network.Network
 
-	// Admits returns an error if a peer may not use a protocol. Its certificate is verified already.
+	// Admits returns an error if a peer may not use a protocol. Its certificate is verified
+	// already.
 	Admits        func(peer pki.Identity, cert *x509.Certificate, alpn string) error
 	Removed       func(id string) bool // reports whether a node was removed from the grid
 	AwaitsRemoval func(id string) bool // reports whether raft still calls this removed manager
@@ -68,11 +69,24 @@ type Port struct {
 
 // NewPort returns a port that accepts connections from ln once [Port.Serve] is called.
 func NewPort(cfg Config, ln net.Listener, log hclog.Logger) *Port {
-	p := &Port{cfg: cfg, ln: ln, log: log, queues: map[string]*queue{},
-		conns: map[*tracked]struct{}{}, busy: map[string]int{}, done: make(chan struct{})}
-	for _, alpn := range []string{ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNRenew, ALPNStanding} {
-		p.queues[alpn] = &queue{conns: make(chan net.Conn), done: make(chan struct{}), addr: ln.Addr()}
+	p := &Port{
+		cfg:    cfg,
+		ln:     ln,
+		log:    log,
+		queues: map[string]*queue{},
+		conns:  map[*tracked]struct{}{},
+		busy:   map[string]int{},
+		done:   make(chan struct{}),
 	}
+
+	for _, alpn := range []string{ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNRenew, ALPNStanding} {
+		p.queues[alpn] = &queue{
+			conns: make(chan net.Conn),
+			done:  make(chan struct{}),
+			addr:  ln.Addr(),
+		}
+	}
+
 	return p
 }
 
@@ -87,6 +101,7 @@ func (p *Port) Serve() error {
 		}
 		return nil, nil // the config above
 	}
+
 	for pause := 5 * time.Millisecond; ; {
 		raw, err := p.ln.Accept()
 		select {
@@ -97,18 +112,22 @@ func (p *Port) Serve() error {
 			return nil
 		default:
 		}
+
 		if errors.Is(err, net.ErrClosed) {
 			return err
 		}
+
 		if err != nil { // e.g. too many open files, which is temporary
 			p.log.Warn("cannot accept connections; trying again", "error", err)
 			select {
 			case <-time.After(pause):
 			case <-p.done:
 			}
+
 			pause = min(2*pause, time.Second)
 			continue
 		}
+
 		pause = 5 * time.Millisecond
 		p.receive(raw, config)
 	}
@@ -126,18 +145,22 @@ func (p *Port) receive(raw net.Conn, config *tls.Config) {
 		raw.Close()
 		return
 	}
+
 	p.tasks.Add(1)
 	go func() {
 		defer p.tasks.Done()
+
 		conn := tls.Server(p.track(raw, false), config)
 		peer, err := p.handshake(context.Background(), conn)
 		p.endHandshake(ip)
+
 		if err != nil {
 			p.log.Debug("connection refused", "from", raw.RemoteAddr(), "error", err)
 			p.sendRemovalNotice(conn, peer)
 			conn.Close()
 			return
 		}
+
 		p.queues[peer].put(conn)
 	}()
 }
@@ -146,23 +169,28 @@ func (p *Port) receive(raw net.Conn, config *tls.Config) {
 func (p *Port) handshake(ctx context.Context, conn *tls.Conn) (alpn string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
+
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return "", err
 	}
+
 	state := conn.ConnectionState()
 	peer, err := pki.PeerOf(state)
 	if err != nil {
 		return "", err
 	}
+
 	raw, ok := conn.NetConn().(*tracked)
 	if !ok {
 		return "", fmt.Errorf("connection of type %T", conn.NetConn())
 	}
+
 	p.mu.Lock()
 	raw.peer = peer
 	raw.cert = state.PeerCertificates[0]
 	raw.alpn = state.NegotiatedProtocol
 	p.mu.Unlock()
+
 	return raw.alpn, p.check(raw)
 }
 
@@ -182,6 +210,7 @@ func (p *Port) Sweep() {
 		if c.cert == nil {
 			continue
 		}
+
 		if err := p.check(c); err != nil {
 			p.log.Info("connection closed", "peer", c.peer.ID, "reason", err)
 			c.Conn.Close() // the reader notices, and closes the rest
@@ -205,13 +234,16 @@ func (p *Port) CloseRaft() {
 func (p *Port) Close() error {
 	close(p.done)
 	err := p.ln.Close()
+
 	for _, q := range p.queues {
 		_ = q.Close() // never fails
 	}
+
 	p.mu.Lock()
 	for c := range p.conns {
 		c.Conn.Close()
 	}
+
 	p.mu.Unlock()
 	p.tasks.Wait()
 	return err
@@ -221,9 +253,11 @@ func (p *Port) Close() error {
 func (p *Port) beginHandshake(ip string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.busy[""] >= maxHandshakes || p.busy[ip] >= maxHandshakesIP {
 		return false
 	}
+
 	p.busy[""]++
 	p.busy[ip]++
 	return true
@@ -233,6 +267,7 @@ func (p *Port) endHandshake(ip string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.busy[""]--
+
 	if p.busy[ip]--; p.busy[ip] == 0 {
 		delete(p.busy, ip)
 	}
@@ -249,15 +284,22 @@ type tracked struct {
 }
 
 func (p *Port) track(raw net.Conn, dialled bool) *tracked {
-	c := &tracked{Conn: raw, port: p, dialled: dialled}
+	c := &tracked{
+		Conn:    raw,
+		port:    p,
+		dialled: dialled,
+	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.conns[c] = struct{}{}
 	select {
 	case <-p.done: // the port was closed in the meantime
 		raw.Close()
 	default:
 	}
+
 	return c
 }
 

@@ -23,28 +23,33 @@ func TestSilentConnectionsTimeOut(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		h := pkitest.Holder(t, ca, time.Now(), pki.Manager, pki.NewID(), grid.RoleManager)
 		ln := &pipeListener{conns: make(chan net.Conn), done: make(chan struct{})}
 		p := NewPort(Config{Identity: h}, ln, hclog.NewNullLogger())
 		served := make(chan error, 1)
 		go func() { served <- p.Serve() }()
+
 		var ends []net.Conn
 		for range maxHandshakesIP + 1 {
 			near, far := net.Pipe()
 			ln.conns <- far
 			ends = append(ends, near)
 		}
+
 		synctest.Wait()
 		last := ends[maxHandshakesIP]
 		if _, err := last.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 			t.Errorf("one connection too many: %v", err)
 		}
+
 		begin := time.Now()
 		for _, c := range ends[:maxHandshakesIP] {
 			if _, err := io.ReadAll(c); err != nil {
 				t.Error(err)
 			}
 		}
+
 		if took := time.Since(begin); took != handshakeTimeout {
 			t.Errorf("disconnected after %v", took)
 		}
@@ -72,5 +77,8 @@ func (l *pipeListener) Accept() (net.Conn, error) {
 	}
 }
 
-func (l *pipeListener) Close() error   { close(l.done); return nil }
+func (l *pipeListener) Close() error {
+	close(l.done)
+	return nil
+}
 func (l *pipeListener) Addr() net.Addr { return idAddr("pipe") }

@@ -50,7 +50,13 @@ func NewRaft(p *Port, id string, intercept func(raft.RPC) bool, log hclog.Logger
 		Logger:                  log,
 		MsgpackUseNewTimeFormat: true,
 	})
-	t := &Raft{NetworkTransport: under, inbox: make(chan raft.RPC), done: make(chan struct{})}
+
+	t := &Raft{
+		NetworkTransport: under,
+		inbox:            make(chan raft.RPC),
+		done:             make(chan struct{}),
+	}
+
 	go func() {
 		for {
 			select {
@@ -63,6 +69,7 @@ func NewRaft(p *Port, id string, intercept func(raft.RPC) bool, log hclog.Logger
 			}
 		}
 	}()
+
 	return t
 }
 
@@ -86,9 +93,17 @@ func (t *Raft) Close() error {
 // term and entry as usual, and refuses outdated ones.
 func (t *Raft) InjectCommit(ctx context.Context, leader string, index, term uint64) {
 	answer := make(chan raft.RPCResponse, 1)
-	t.put(raft.RPC{RespChan: answer, Command: &raft.AppendEntriesRequest{
-		RPCHeader: headerOf(leader), Term: term, PrevLogEntry: index, PrevLogTerm: term, LeaderCommitIndex: index,
-	}})
+	t.put(raft.RPC{
+		RespChan: answer,
+		Command: &raft.AppendEntriesRequest{
+			RPCHeader:         headerOf(leader),
+			Term:              term,
+			PrevLogEntry:      index,
+			PrevLogTerm:       term,
+			LeaderCommitIndex: index,
+		},
+	})
+
 	select {
 	case <-answer:
 	case <-ctx.Done():
@@ -117,12 +132,21 @@ func (t *Raft) StartElection(to, leader string) error {
 }
 
 func headerOf(id string) raft.RPCHeader {
-	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(id)}
+	return raft.RPCHeader{
+		ProtocolVersion: raft.ProtocolVersionMax,
+		ID:              []byte(id),
+		Addr:            []byte(id),
+	}
 }
 
 // AppendEntries implements [raft.Transport]. It sends as many of the entries as fit into a
 // message. Raft reads from args afterwards which ones were sent, and continues behind them.
-func (t *Raft) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (t *Raft) AppendEntries(
+	id raft.ServerID,
+	to raft.ServerAddress,
+	args *raft.AppendEntriesRequest,
+	resp *raft.AppendEntriesResponse,
+) error {
 	if n := fittingEntries(args.Entries); n < len(args.Entries) {
 		args.Entries = args.Entries[:n]
 		args.LeaderCommitIndex = min(args.LeaderCommitIndex, args.Entries[n-1].Index)
@@ -139,6 +163,7 @@ func fittingEntries(entries []*raft.Log) int {
 			return i
 		}
 	}
+
 	return len(entries)
 }
 
@@ -163,6 +188,7 @@ func (c *sizedConn) Write(b []byte) (int, error) {
 			return 0, err
 		}
 	}
+
 	return c.Conn.Write(b)
 }
 
@@ -177,10 +203,12 @@ type raftStream struct {
 func (s raftStream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
+
 	conn, err := s.port.Dial(ctx, string(address), ALPNRaft)
 	if err != nil {
 		return nil, err
 	}
+
 	return &sizedConn{Conn: conn}, nil
 }
 

@@ -42,6 +42,7 @@ func (c *noticeConn) Read(b []byte) (int, error) {
 			c.port.removalNoticed.Store(&now)
 		}
 	}
+
 	return n, err
 }
 

@@ -28,11 +28,18 @@ func (c apiCluster) Leadership() backend.Leadership { return backend.Leadership(
 
 func (c apiCluster) Status() backend.Status {
 	s := c.Node.Status()
-	out := backend.Status{Leadership: backend.Leadership(s.Leadership), Term: s.Term, CommitIndex: s.CommitIndex,
-		AppliedIndex: s.AppliedIndex, FailureTolerance: s.FailureTolerance}
+	out := backend.Status{
+		Leadership:       backend.Leadership(s.Leadership),
+		Term:             s.Term,
+		CommitIndex:      s.CommitIndex,
+		AppliedIndex:     s.AppliedIndex,
+		FailureTolerance: s.FailureTolerance,
+	}
+
 	for _, m := range s.Members {
 		out.Members = append(out.Members, backend.Member(m))
 	}
+
 	return out
 }
 
@@ -74,6 +81,7 @@ func (servers) CheckLogin(ctx context.Context, to fsm.ServerAccess) error {
 	case errors.Is(err, sesam.ErrFingerprint):
 		return problem.Invalid("fingerprint", "%v", err)
 	}
+
 	return problem.Invalid("address", "%v", err)
 }
 
@@ -111,9 +119,13 @@ const entranceRetry = 10 * time.Second
 // entrances configures how the proxy opens ports for servers: on the API's address.
 func (m *manager) entrances() proxy.EntranceConfig {
 	host := endpoint.Host(m.at.API.Listen)
-	return proxy.EntranceConfig{ID: m.identity.ID(), Shared: m.ports.Sesam, Retry: entranceRetry,
+	return proxy.EntranceConfig{
+		ID:     m.identity.ID(),
+		Shared: m.ports.Sesam,
+		Retry:  entranceRetry,
 		Listen: func(ctx context.Context, port int) (net.Listener, error) {
 			var c net.ListenConfig
 			return c.Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
-		}}
+		},
+	}
 }

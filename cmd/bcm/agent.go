@@ -41,26 +41,32 @@ command for it.`,
 			if err != nil {
 				return err
 			}
+
 			if n > 0 {
 				if err := as.Validate(); err != nil {
 					return usage.Errorf("%v", err)
 				}
 				return runSimulated(cmd.Context(), c, n, as, log)
 			}
+
 			installed, err := cmd.Flags().GetBool("service")
 			if err != nil || installed {
 				return errors.Join(err, joinAsService(cmd, c, log))
 			}
+
 			return runAgent(cmd.Context(), c, log)
 		})
+
 	f := cmd.Flags()
-	f.Bool("service", false, "join, and let the installed service bcm-agent run the node; without such a service, run in the foreground")
+	f.Bool("service", false,
+		"join, and let the installed service bcm-agent run the node; without such a service, run in the foreground")
 	f.Int("sim", 0, "simulate this many nodes, which store nothing")
 	f.Int64Var(&as.Speed, "sim-speed", as.Speed, "speed of a simulated backup in bytes per second")
 	f.Int64Var(&as.Size, "sim-size", as.Size, "average size of a simulated backup in bytes")
 	f.Float64Var(&as.Spread, "sim-spread", as.Spread, "variation of that size, from 0 to 1")
 	f.Float64Var(&as.Failures, "sim-failures", as.Failures, "share of simulated backups that fail, from 0 to 1")
 	f.DurationVar(&as.Step, "sim-step", as.Step, "interval of progress reports of simulated nodes")
+
 	return cmd
 }
 
@@ -89,6 +95,7 @@ func withNode(ctx context.Context, c config.Config, log hclog.Logger, do func(*n
 	if err := c.CheckStart(false); err != nil {
 		return err
 	}
+
 	lock, err := agent.LockDir(c.DataDir)
 	if err != nil {
 		return err
@@ -100,12 +107,14 @@ func withNode(ctx context.Context, c config.Config, log hclog.Logger, do func(*n
 		return err
 	}
 	defer ports.Close()
+
 	ports.WarnLoopback(log)
 
 	n := &node{cfg: c, log: log, at: ports.At}
 	if err := n.belong(ctx); err != nil {
 		return err
 	}
+
 	return do(n, ports)
 }
 
@@ -114,6 +123,7 @@ func (n *node) belong(ctx context.Context) (err error) {
 	if n.identity, err = datadir.OpenIdentity(n.cfg.DataDir, n.cfg.Name); err != nil {
 		return err
 	}
+
 	err = n.identity.Usable(time.Now())
 	switch {
 	case errors.Is(err, pki.ErrNoIdentity):
@@ -123,6 +133,7 @@ func (n *node) belong(ctx context.Context) (err error) {
 	case err == nil:
 		n.rejoin(ctx)
 	}
+
 	return err
 }
 
@@ -150,49 +161,77 @@ func (n *node) run(ctx context.Context, p *endpoint.Ports) (err error) {
 			n.log.Warn("saving the managers' addresses failed", "error", err)
 		}
 	})
+
 	n.managers.SetWait(patience(n.roles()))
 	if n.parts, err = newParts(n.roles(), n.cfg, n.identity, n.report, n.log); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, n.parts.close()) }()
+
 	a, err := agent.New(agent.Config{
-		Node: n.identity.ID(), Dir: filepath.Join(n.cfg.DataDir, "agent"), Cluster: n.managers,
-		Roles: n.parts.roles, Log: n.log.Named("agent"), Facts: n.facts, ListFolder: n.parts.listFolder, Leave: true, RetryMax: patience(n.roles()),
+		Node:       n.identity.ID(),
+		Dir:        filepath.Join(n.cfg.DataDir, "agent"),
+		Cluster:    n.managers,
+		Roles:      n.parts.roles,
+		Log:        n.log.Named("agent"),
+		Facts:      n.facts,
+		ListFolder: n.parts.listFolder,
+		Leave:      true,
+		RetryMax:   patience(n.roles()),
 	})
 	if err != nil {
 		return err
 	}
+
 	go service.LimitAgentGarbage(ctx)
-	claim, err := agent.NextInstance(n.cfg.DataDir, n.at.Storage.Advertise) // after everything that may reject the directory
+
+	// after everything that may reject the directory
+	claim, err := agent.NextInstance(n.cfg.DataDir, n.at.Storage.Advertise)
 	if err != nil {
 		return err
 	}
+
 	n.managers.SetInstance(claim)
 	if err := n.at.Save(n.cfg.DataDir); err != nil {
 		return err
 	}
+
 	n.log.Info("serving", "roles", n.roles(), "storage", n.at.Storage.Advertise, "metrics", n.at.Metrics.Advertise)
 	service.Ready(n.log)
+
 	// Storages keep serving while runs finish, because other nodes' backups use them.
 	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
+
 	var group errgroup.Group
-	group.Go(func() error { defer stop(); return a.Run(ctx) })
+	group.Go(func() error {
+		defer stop()
+		return a.Run(ctx)
+	})
+
 	group.Go(func() error { return n.searchManagers(ctx) })
-	group.Go(func() error { n.cfg.WarnUnused(ctx, n.managers, n.identity, n.log); return nil })
+	group.Go(func() error {
+		n.cfg.WarnUnused(ctx, n.managers, n.identity, n.log)
+		return nil
+	})
+
 	group.Go(func() error {
 		return n.identity.KeepFresh(ctx, n.managers, n.managers.Refresh, n.log.Named("identity"))
 	})
+
 	if p.Storage != nil && n.parts.server != nil {
 		group.Go(func() error { return n.parts.server.Serve(serving, p.Storage, n.identity.Holder.ServerTLS()) })
 	}
+
 	if n.parts.store != nil {
 		group.Go(func() error { return n.parts.store.Maintain(ctx) })
 		group.Go(func() error { return n.parts.housekeeper.Run(ctx) })
 	}
+
 	if p.Metrics != nil {
 		group.Go(func() error { return serveMetrics(serving, p.Metrics, a, n.parts, n.log) })
 	}
+
 	return group.Wait()
 }
 
@@ -205,6 +244,13 @@ func (n *node) facts() gridcmd.ReportNode {
 	at := n.at
 	at.Storage = at.Storage.Follow()
 	at.Metrics = at.Metrics.Follow()
-	return gridcmd.ReportNode{ID: n.identity.ID(), Addresses: at.Addresses(), Version: version,
-		Understands: fsm.Version, Slots: n.cfg.Slots, Capacity: n.parts.capacity()}
+
+	return gridcmd.ReportNode{
+		ID:          n.identity.ID(),
+		Addresses:   at.Addresses(),
+		Version:     version,
+		Understands: fsm.Version,
+		Slots:       n.cfg.Slots,
+		Capacity:    n.parts.capacity(),
+	}
 }

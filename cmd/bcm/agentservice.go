@@ -29,6 +29,7 @@ func hasAgentService() bool {
 			return false
 		}
 	}
+
 	_, err := exec.LookPath("systemctl")
 	return err == nil
 }
@@ -40,16 +41,19 @@ func joinAsService(cmd *cobra.Command, c config.Config, log hclog.Logger) error 
 		log.Info("the service " + agentService + " is not installed on this host; running in the foreground")
 		return runAgent(cmd.Context(), c, log)
 	}
+
 	if os.Geteuid() != 0 {
 		return usage.Errorf("--service: only root can start services; run the command with sudo")
 	}
 	if err := cmd.Flags().Set("config", agentServiceConfig); err != nil {
 		return err
 	}
+
 	c, err := config.Load(cmd, false)
 	if err != nil {
 		return err
 	}
+
 	name := ""
 	err = withNode(cmd.Context(), c, log, func(n *node, _ *endpoint.Ports) error {
 		if name = n.identity.Name(); n.hasNewToken() {
@@ -57,27 +61,33 @@ func joinAsService(cmd *cobra.Command, c config.Config, log hclog.Logger) error 
 		}
 		return n.at.Save(c.DataDir)
 	})
+
 	if errors.Is(err, agent.ErrLocked) {
 		id, known := datadir.Identity(c.DataDir)
 		if known == nil && id != nil {
 			return alreadyNode(id.Name(), c.DataDir)
 		}
 	}
+
 	if err != nil {
 		return err
 	}
+
 	start := exec.CommandContext(cmd.Context(), "systemctl", "enable", "--now", agentService)
 	start.Stdout = cmd.OutOrStdout()
 	start.Stderr = cmd.ErrOrStderr()
 	if err := start.Run(); err != nil {
-		return fmt.Errorf("node %s has joined, but its service does not start: %w; see: journalctl -u %s", name, err, agentService)
+		return fmt.Errorf("node %s has joined, but its service does not start: %w; see: journalctl -u %s",
+			name, err, agentService)
 	}
+
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "node %s has joined; the service %s runs it\n", name, agentService)
 	return err
 }
 
 // alreadyNode returns the error for a host that has an agent already.
 func alreadyNode(name, dir string) error {
-	return fmt.Errorf("this host is node %s of the grid already, and the join token was not used; to join as another node, "+
-		"run bcm node remove %s, stop the service %s, and empty %s", name, name, agentService, dir)
+	return fmt.Errorf(
+		"this host is node %s of the grid already, and the join token was not used; to join as another node, "+
+			"run bcm node remove %s, stop the service %s, and empty %s", name, name, agentService, dir)
 }

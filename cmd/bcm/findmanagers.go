@@ -43,15 +43,18 @@ func (n *node) searchManagers(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
+
 		if heard := n.managers.Heard(); heard.After(quiet) {
 			quiet = heard
 		}
+
 		if time.Since(quiet) < searchAfter {
 			if err := n.identity.SetManagerNames(n.managers.Names()); err != nil {
 				n.log.Warn("saving the managers' names failed", "error", err)
 			}
 			continue
 		}
+
 		places := n.otherAddresses(ctx)
 		n.log.Debug("looking for managers elsewhere", "addresses", places)
 		n.managers.Add(places...)
@@ -64,33 +67,43 @@ func (n *node) otherAddresses(ctx context.Context) []fsm.Peer {
 	if n.cfg.Gossip.KeyFile != "" && len(n.cfg.Gossip.Seeds) > 0 {
 		asking, cancel := context.WithTimeout(ctx, gossipLimit)
 		defer cancel()
+
 		found, err := n.discover(asking, gossip.DiscoverMembers)
 		if err != nil {
 			n.log.Debug("no manager was found by gossip", "error", err)
 		}
+
 		addrs = append(addrs, found...)
 	}
+
 	peers := make([]fsm.Peer, len(addrs))
 	for i, addr := range addrs {
 		peers[i].Address = addr
 	}
+
 	return peers
 }
 
 // discover finds managers by gossip if the node has a gossip key. by is [gossip.Discover]
 // or [gossip.DiscoverMembers].
-func (n *node) discover(ctx context.Context, by func(context.Context, string, []byte, []string, hclog.Logger) ([]string, error)) ([]string, error) {
+func (n *node) discover(
+	ctx context.Context,
+	by func(context.Context, string, []byte, []string, hclog.Logger) ([]string, error),
+) ([]string, error) {
 	g := n.cfg.Gossip
 	if g.KeyFile == "" {
 		return nil, nil
 	}
+
 	clusterID, key, err := config.ReadGossipKey(g.KeyFile)
 	if err != nil {
 		return nil, err
 	}
 	if len(g.Seeds) == 0 {
-		return nil, usage.Errorf("--gossip: the gossip key also needs the address of a manager to start from (host:7445)")
+		return nil, usage.Errorf(
+			"--gossip: the gossip key also needs the address of a manager to start from (host:7445)")
 	}
+
 	return by(ctx, clusterID, key, g.Seeds, n.log.Named("gossip"))
 }
 
@@ -101,14 +114,17 @@ func otherAddresses(c config.Config, id *agent.Identity) []string {
 	if err != nil {
 		joined = nil // already rejected by [config.Config.CheckStart]
 	}
+
 	hosts := id.ManagerNames()
 	for _, addr := range joined { // API addresses, on the same hosts
 		hosts = append(hosts, endpoint.Host(addr))
 	}
+
 	var known []string
 	for _, m := range id.Managers() {
 		known = append(known, m.Address)
 	}
+
 	return append(c.SeedAddresses(), onPorts(hosts, known)...)
 }
 
@@ -121,12 +137,14 @@ func (m *manager) saveManagers(v *fsm.View) error {
 		if n.ID == m.identity.ID() || n.Addresses.Member == "" {
 			continue
 		}
+
 		peers = append(peers, fsm.Peer{ID: n.ID, Address: n.Addresses.Member})
 		names = append(names, n.Name)
 		if c, ok := v.Certificates.Get(n.Certificate); ok {
 			names = append(names, namesIn(c.PEM)...)
 		}
 	}
+
 	names = slices.DeleteFunc(names, func(name string) bool { return name == "localhost" })
 	slices.Sort(names)
 	return errors.Join(m.identity.SetManagers(peers), m.identity.SetManagerNames(slices.Compact(names)))
@@ -138,10 +156,12 @@ func namesIn(text []byte) []string {
 	if block == nil {
 		return nil
 	}
+
 	cert, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
 		return nil
 	}
+
 	return cert.DNSNames
 }
 
@@ -155,11 +175,13 @@ func onPorts(hosts, known []string) []string {
 			ports = append(ports, port)
 		}
 	}
+
 	var addrs []string
 	for _, host := range hosts {
 		if host == "localhost" || !pki.IsHost(host) {
 			continue
 		}
+
 		for _, port := range ports {
 			addr := net.JoinHostPort(host, port)
 			if !slices.Contains(addrs, addr) && !slices.Contains(known, addr) {
@@ -167,5 +189,6 @@ func onPorts(hosts, known []string) []string {
 			}
 		}
 	}
+
 	return addrs
 }

@@ -25,6 +25,7 @@ func (m *manager) syncGossipKeys(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+
 		err := m.applyGossipKeys(ctx, &taken)
 		if err != nil && ctx.Err() == nil {
 			m.log.Warn("applying the cluster's gossip keys failed; retrying", "error", err)
@@ -40,6 +41,7 @@ func (m *manager) applyGossipKeys(ctx context.Context, taken *[]fsm.GossipKey) e
 	if err != nil {
 		return err
 	}
+
 	ring, me := v.GossipRing(), m.identity.ID()
 	if ring.Due() {
 		_, err := m.node.Apply(ctx, "node:"+me, clusterapi.NextGossip(m.api, v))
@@ -48,10 +50,12 @@ func (m *manager) applyGossipKeys(ctx context.Context, taken *[]fsm.GossipKey) e
 		}
 		return err
 	}
+
 	same := slices.EqualFunc(ring.Keys, *taken, func(a, b fsm.GossipKey) bool { return a.ID == b.ID })
 	if len(ring.Keys) == 0 || same && ring.Held[me] == ring.Version {
 		return nil
 	}
+
 	var keys [][]byte
 	for _, k := range ring.Keys {
 		key, err := clusterapi.OpenGossip(m.key, k)
@@ -60,6 +64,7 @@ func (m *manager) applyGossipKeys(ctx context.Context, taken *[]fsm.GossipKey) e
 		}
 		keys = append(keys, key)
 	}
+
 	m.secrets.GossipKeys = keys
 	if err := m.secrets.Save(m.cfg.DataDir); err != nil {
 		return err
@@ -67,6 +72,7 @@ func (m *manager) applyGossipKeys(ctx context.Context, taken *[]fsm.GossipKey) e
 	if err := m.node.SetGossipKeys(keys); err != nil {
 		return err
 	}
+
 	*taken = ring.Keys
 	_, err = m.node.Apply(ctx, "node:"+me, &clustercmd.HoldGossip{Version: ring.Version})
 	return err

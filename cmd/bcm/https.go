@@ -30,18 +30,29 @@ type httpsPort struct {
 // openFront loads the HTTPS certificate that was issued or imported for this manager, and
 // opens the port for http-01.
 func (m *manager) openFront(ctx context.Context, port string) (err error) {
-	m.https.front, err = httpscert.Open(httpscert.Config{Dir: filepath.Join(m.cfg.DataDir, "https"), Dial: port, Advertise: endpoint.Host(m.at.API.Advertise)})
+	m.https.front, err = httpscert.Open(httpscert.Config{
+		Dir:       filepath.Join(m.cfg.DataDir, "https"),
+		Dial:      port,
+		Advertise: endpoint.Host(m.at.API.Advertise),
+	})
+
 	if err != nil {
-		m.log.Error("the HTTPS certificate can't be read; using the manager's own certificate; replace it with: bcm cert issue or bcm cert import", "error", err)
+		m.log.Error(
+			"the HTTPS certificate can't be read; using the manager's own certificate; "+
+				"replace it with: bcm cert issue or bcm cert import",
+			"error", err)
 	}
+
 	c := m.cfg.HTTPS.ACME
 	if c.Listen == "" {
 		return nil
 	}
+
 	var l net.ListenConfig
 	if m.https.plain, err = l.Listen(ctx, "tcp", c.Listen); err != nil {
 		return fmt.Errorf("https.acme.listen: %w%s", err, endpoint.LowPortHint(err))
 	}
+
 	return nil
 }
 
@@ -58,18 +69,30 @@ func (m *manager) enableACME(cfg *cluster.Config, plans map[string]cluster.Plan)
 	if !c.On() {
 		return nil
 	}
+
 	ca, err := c.ReadCA()
 	if err != nil {
 		return err
 	}
-	a, err := httpscert.NewAuthority(httpscert.AuthorityConfig{Directory: c.Directory, Email: c.Email, Domains: c.Domains, Challenge: c.Challenge, CA: ca,
-		Cluster: lateCluster{m}, Key: m.key, Log: m.log.Named("acme")})
+
+	a, err := httpscert.NewAuthority(httpscert.AuthorityConfig{
+		Directory: c.Directory,
+		Email:     c.Email,
+		Domains:   c.Domains,
+		Challenge: c.Challenge,
+		CA:        ca,
+		Cluster:   lateCluster{m},
+		Key:       m.key,
+		Log:       m.log.Named("acme"),
+	})
 	if err != nil {
 		return err
 	}
+
 	m.https.authority = a
 	cfg.Tasks["acme"] = a.Run
 	plans["share"] = m.signing(plan.Share)
+
 	return nil
 }
 
@@ -83,6 +106,7 @@ func (m *manager) signing(p plan.Func) cluster.Plan {
 				do[i] = clusterapi.RenewPair(m.api, v, c)
 			}
 		}
+
 		return do, next
 	}
 }
@@ -95,11 +119,13 @@ func (m *manager) tls() *tls.Config {
 				return answer
 			}
 		}
+
 		return m.https.front.Certificate(hello)
 	})
 	if m.cfg.HTTPS.ACME.Challenge == httpscert.TLSALPN01 && m.https.authority != nil {
 		c.NextProtos = append(c.NextProtos, httpscert.ACMEProtocol)
 	}
+
 	return c
 }
 
@@ -108,9 +134,11 @@ func (m *manager) servePlain(ctx context.Context) error {
 	if m.https.plain == nil {
 		return nil
 	}
+
 	s := rest.Server(m.https.authority.Handler())
 	s.ErrorLog = m.log.Named("acme").StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
 	context.AfterFunc(ctx, func() { s.Close() })
+
 	return ended(s.Serve(m.https.plain))
 }
 

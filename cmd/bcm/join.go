@@ -29,8 +29,15 @@ import (
 // newNode describes this node to the managers when it joins.
 func newNode(c config.Config, at endpoint.Set, id *agent.Identity, roles []string) grid.NewNode {
 	return grid.NewNode{
-		ID: id.ID(), Name: id.Name(), Roles: roles, Site: c.Site, Labels: c.Labels,
-		Addresses: at.Addresses(), Version: version, Understands: fsm.Version, Slots: c.Slots,
+		ID:          id.ID(),
+		Name:        id.Name(),
+		Roles:       roles,
+		Site:        c.Site,
+		Labels:      c.Labels,
+		Addresses:   at.Addresses(),
+		Version:     version,
+		Understands: fsm.Version,
+		Slots:       c.Slots,
 	}
 }
 
@@ -38,22 +45,34 @@ func newNode(c config.Config, at endpoint.Set, id *agent.Identity, roles []strin
 // identity. found has further addresses of managers.
 //
 // hosts are the names for the certificate of a manager.
-func joinGrid(ctx context.Context, words []string, id *agent.Identity, self grid.NewNode, found, hosts []string, log hclog.Logger) (client.Admission, error) {
+func joinGrid(
+	ctx context.Context,
+	words []string,
+	id *agent.Identity,
+	self grid.NewNode,
+	found, hosts []string,
+	log hclog.Logger,
+) (client.Admission, error) {
 	token, addresses, err := client.SplitJoin(words)
 	if err != nil {
 		return client.Admission{}, usage.Errorf("--join: %v", err)
 	}
 	if token == nil {
-		return client.Admission{}, usage.Errorf("--join: this node has not joined yet and needs a join token; create one with: bcm token create --roles …")
+		return client.Admission{}, usage.Errorf("--join: this node has not joined yet and needs a " +
+			"join token; create one with: bcm token create --roles …")
 	}
+
 	addresses = append(addresses, found...)
 	if len(addresses) == 0 {
-		return client.Admission{}, usage.Errorf("--join: give the address of a manager with the token (host:7443), or a gossip key and an address to start from")
+		return client.Admission{}, usage.Errorf("--join: give the address of a manager with the " +
+			"token (host:7443), or a gossip key and an address to start from")
 	}
+
 	csr, err := id.Request(hosts...)
 	if err != nil {
 		return client.Admission{}, err
 	}
+
 	log.Info("joining the grid", "node", self.Name, "roles", self.Roles, "managers", addresses)
 	a, err := client.Join(ctx, *token, addresses, csr, self, func(err error) {
 		log.Warn("joining failed; retrying", "error", err)
@@ -64,6 +83,7 @@ func joinGrid(ctx context.Context, words []string, id *agent.Identity, self grid
 	if err := id.Accept(a.Cluster, a.Certificate, a.CA, a.Peers()); err != nil {
 		return a, err
 	}
+
 	return a, id.SetToken(token.ID)
 }
 
@@ -95,6 +115,7 @@ func joinError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return why
 	}
+
 	return service.Final(why)
 }
 
@@ -104,6 +125,7 @@ func (n *node) join(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = joinGrid(ctx, n.cfg.Join, n.identity, newNode(n.cfg, n.at, n.identity, n.roles()), found, nil, n.log)
 	return err
 }
@@ -116,20 +138,25 @@ func (n *node) renewLate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	asking, cancel := context.WithTimeout(ctx, rejoinLimit)
 	defer cancel()
+
 	cert, ca, err := client.NewDoor(n.identity.Holder, n.identity.Managers(), nil).Renew(asking, csr)
 	if err == nil {
 		n.log.Info("renewed the expired certificate", "ended", n.identity.Holder.Certificate().NotAfter.UTC())
 		return n.identity.Accept(n.identity.Cluster(), cert, ca, nil)
 	}
+
 	if n.hasNewToken() {
 		n.log.Warn("the certificate has expired and was not renewed; joining again", "error", err)
 		return n.join(ctx)
 	}
+
 	if fsm.CodeOf(err) == fsm.Denied {
 		return fmt.Errorf("the node's certificate has expired, and the managers refuse to renew it: %w", err)
 	}
+
 	n.log.Warn("the certificate has expired, and no manager has renewed it yet; retrying", "error", err)
 	return nil
 }
@@ -151,9 +178,11 @@ func (n *node) rejoin(ctx context.Context) {
 	if !n.hasNewToken() || !n.locksOut(ctx) {
 		return
 	}
+
 	n.log.Warn("the managers no longer know this node; joining again")
 	ctx, cancel := context.WithTimeout(ctx, rejoinLimit)
 	defer cancel()
+
 	if err := n.join(ctx); err != nil {
 		n.log.Warn("joining again failed; continuing as before", "error", err)
 	}
@@ -164,13 +193,18 @@ func (n *node) rejoin(ctx context.Context) {
 // handshake.
 func (n *node) locksOut(ctx context.Context) bool {
 	var met atomic.Bool
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{TLSHandshakeDone: func(_ tls.ConnectionState, err error) {
-		if err == nil {
-			met.Store(true)
-		}
-	}})
+	ctx = httptrace.WithClientTrace(
+		ctx,
+		&httptrace.ClientTrace{TLSHandshakeDone: func(_ tls.ConnectionState, err error) {
+			if err == nil {
+				met.Store(true)
+			}
+		}},
+	)
+
 	managers := client.NewDoor(n.identity.Holder, n.identity.Managers(), nil)
 	defer managers.Refresh()
+
 	_, err := managers.Orders(ctx, n.identity.ID(), 0)
 	return err != nil && met.Load()
 }
@@ -184,6 +218,7 @@ func (m *manager) create() error {
 	if generated {
 		m.password = password
 	}
+
 	self := newNode(m.cfg, m.at, m.identity, []string{grid.RoleManager})
 	return datadir.CreateCluster(m.cfg.DataDir, m.identity, self, m.at.CertificateHosts(m.identity.Name()), password)
 }
@@ -196,16 +231,24 @@ func (m *manager) join(ctx context.Context) error {
 		return err
 	}
 	if len(a.ClusterKey) == 0 {
-		return errors.New("joining the grid: the managers did not send the cluster key; was the token created for the role cluster-manager?")
+		return errors.New("joining the grid: the managers did not send the cluster key; " +
+			"was the token created for the role cluster-manager?")
 	}
+
 	s := datadir.Secrets{ClusterKey: a.ClusterKey, GossipKeys: [][]byte{a.GossipKey}}
 	for _, other := range a.Managers {
 		if other.Gossip != "" {
 			s.Seeds = append(s.Seeds, other.Gossip)
 		}
 	}
+
 	if err := s.Save(m.cfg.DataDir); err != nil {
 		return err
 	}
-	return raftstore.Create(m.cfg.DataDir, raftstore.Metadata{Cluster: a.Cluster, ID: m.identity.ID(), Name: m.identity.Name()})
+
+	return raftstore.Create(m.cfg.DataDir, raftstore.Metadata{
+		Cluster: a.Cluster,
+		ID:      m.identity.ID(),
+		Name:    m.identity.Name(),
+	})
 }

@@ -22,6 +22,7 @@ func TestFilesOfNewerVersions(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	bcmtest.Check(t, os.Mkdir(filepath.Join(dir, datadir.IdentityDir), 0o700))
+
 	for _, c := range []struct {
 		name    string
 		content string // with fields that this version does not know
@@ -45,13 +46,17 @@ func TestFilesOfNewerVersions(t *testing.T) {
 		{dev.FileName, `{"format": 1, "managers": [{"name": "manager-1", "pid": 1, "later": "kept"}]}`, func() error {
 			return dev.PublishPIDs(dir, dev.State{Nodes: []*dev.Node{{Name: "manager-1", PID: 2}}})
 		}},
-		{name: filepath.Join(datadir.IdentityDir, "node.json"), content: `{"format": 1, "id": "n", "name": "old", "later": "kept"}`, rewrite: func() error {
-			_, err := agent.OpenIdentity(filepath.Join(dir, datadir.IdentityDir), "new")
-			if errors.Is(err, os.ErrNotExist) { // the key is missing, which is only noticed after writing the file
-				return nil
-			}
-			return err
-		}},
+		{
+			name:    filepath.Join(datadir.IdentityDir, "node.json"),
+			content: `{"format": 1, "id": "n", "name": "old", "later": "kept"}`,
+			rewrite: func() error {
+				_, err := agent.OpenIdentity(filepath.Join(dir, datadir.IdentityDir), "new")
+				if errors.Is(err, os.ErrNotExist) { // the key is missing, which is only noticed after writing the file
+					return nil
+				}
+				return err
+			},
+		},
 		{"cluster.json", `{"format": 1, "cluster": "c", "id": "i", "name": "n", "later": "kept"}`, func() error {
 			_, err := raftstore.Load(dir)
 			return err
@@ -61,15 +66,21 @@ func TestFilesOfNewerVersions(t *testing.T) {
 			path := bcmtest.WriteFile(t, filepath.Join(dir, c.name), c.content)
 			bcmtest.Check(t, c.rewrite())
 			data, err := os.ReadFile(path)
-			if err != nil || !strings.Contains(string(data), `"later": "kept"`) || !strings.Contains(string(data), `"format": 1`) {
+			if err != nil ||
+				!strings.Contains(string(data), `"later": "kept"`) ||
+				!strings.Contains(string(data), `"format": 1`) {
 				t.Errorf("it became %s, %v", data, err)
 			}
+
 			newer := strings.Replace(c.content, `"format": 1`, `"format": 99`, 1)
 			bcmtest.WriteFile(t, path, newer)
 			err = c.rewrite()
-			if !errors.Is(err, jsonfile.ErrNewer) || !strings.Contains(err.Error(), "install that version") || !strings.Contains(err.Error(), path) {
+			if !errors.Is(err, jsonfile.ErrNewer) ||
+				!strings.Contains(err.Error(), "install that version") ||
+				!strings.Contains(err.Error(), path) {
 				t.Errorf("a newer format: %v", err)
 			}
+
 			data, err = os.ReadFile(path)
 			if err != nil || string(data) != newer {
 				t.Errorf("a newer file became %s, %v", data, err)

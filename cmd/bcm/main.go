@@ -26,7 +26,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// version is set by the linker: the number in the file VERSION and the commit, as in 0.4.0+328a9bce.
+// version is set by the linker: the number in the file VERSION and the commit, as in
+// 0.4.0+328a9bce.
 var version = "unknown"
 
 func main() {
@@ -44,6 +45,7 @@ func newRoot() *cobra.Command {
 		Short:   "Backup Cluster Manager: run many backup servers as one system",
 		Version: version,
 	}
+
 	usage.RequireSubcommand(root)
 
 	manager := newManager()
@@ -53,11 +55,13 @@ func newRoot() *cobra.Command {
 	root.AddCommand(cli.Commands(command.New())...)
 	root.SetHelpCommand(newHelp())
 	root.InitDefaultCompletionCmd()
+
 	for _, c := range root.Commands() {
 		if c.Name() == "completion" {
 			usage.RequireSubcommand(c)
 		}
 	}
+
 	return root
 }
 
@@ -68,8 +72,10 @@ func newHelp() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			about, rest, err := cmd.Root().Find(args)
 			if err != nil || len(rest) > 0 {
-				return usage.Errorf("there is no command %q\nSee: %s --help", strings.Join(args, " "), about.CommandPath())
+				return usage.Errorf("there is no command %q\nSee: %s --help",
+					strings.Join(args, " "), about.CommandPath())
 			}
+
 			about.InitDefaultHelpFlag()
 			return about.Help()
 		},
@@ -90,6 +96,7 @@ func newVersion() *cobra.Command {
 			return err
 		},
 	}
+
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, with details of the build")
 	return cmd
 }
@@ -103,7 +110,12 @@ type build struct {
 }
 
 func thisBuild() build {
-	return build{Version: version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Understands: fsm.Version}
+	return build{
+		Version:     version,
+		Go:          runtime.Version(),
+		Platform:    runtime.GOOS + "/" + runtime.GOARCH,
+		Understands: fsm.Version,
+	}
 }
 
 // newOpenAPI returns the command that prints the API's OpenAPI document, from which clients
@@ -119,6 +131,7 @@ func newOpenAPI() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			_, err = cmd.OutOrStdout().Write(doc)
 			return err
 		},
@@ -140,6 +153,7 @@ func exitCode(err error) int {
 	case errors.Is(err, context.Canceled):
 		return 1 // stopped by a signal
 	}
+
 	usage.PrintError(service.Errors(os.Stderr), err)
 	return usage.ExitCode(err)
 }

@@ -53,6 +53,7 @@ starts only need the data directory.`,
 				}
 			}
 		})
+
 	cmd.AddCommand(recovery.NewCommand(), recovery.NewRehearseCommand(), recovery.NewResetPasswordCommand())
 	return cmd
 }
@@ -79,6 +80,7 @@ func runManager(ctx context.Context, c config.Config, log hclog.Logger) error {
 	if err := c.CheckStart(true); err != nil {
 		return err
 	}
+
 	go service.LimitManagerGarbage(ctx)
 	m := &manager{cfg: c, log: log}
 	lock, err := agent.LockDir(c.DataDir)
@@ -92,6 +94,7 @@ func runManager(ctx context.Context, c config.Config, log hclog.Logger) error {
 		return err
 	}
 	defer m.ports.Close()
+
 	m.ports.WarnLoopback(log)
 	m.at = m.ports.At
 
@@ -99,12 +102,14 @@ func runManager(ctx context.Context, c config.Config, log hclog.Logger) error {
 		return err
 	}
 	defer m.https.close()
+
 	if err := m.belong(ctx); err != nil {
 		return err
 	}
 	if err := m.open(); err != nil {
 		return err
 	}
+
 	return m.run(ctx)
 }
 
@@ -114,6 +119,7 @@ func (m *manager) belong(ctx context.Context) (err error) {
 	if m.identity, err = datadir.OpenIdentity(m.cfg.DataDir, m.cfg.Name); err != nil {
 		return err
 	}
+
 	_, err = raftstore.Load(m.cfg.DataDir)
 	switch {
 	case err == nil:
@@ -124,6 +130,7 @@ func (m *manager) belong(ctx context.Context) (err error) {
 	default:
 		err = m.create()
 	}
+
 	if err != nil {
 		return err
 	}
@@ -133,6 +140,7 @@ func (m *manager) belong(ctx context.Context) (err error) {
 	if m.key, err = m.secrets.Key(); err != nil {
 		return err
 	}
+
 	return m.refresh(ctx)
 }
 
@@ -142,6 +150,7 @@ func (m *manager) open() error {
 	if err != nil {
 		return err
 	}
+
 	cfg := cluster.DefaultConfig()
 	cfg.DataDir = m.cfg.DataDir
 	cfg.ID = member.ID
@@ -170,6 +179,7 @@ func (m *manager) open() error {
 	if err := m.enableACME(&cfg, signing); err != nil {
 		return err
 	}
+
 	m.copyState(&cfg)
 	m.sendNotifications(&cfg)
 	plans := func() map[string]cluster.Plan {
@@ -179,29 +189,48 @@ func (m *manager) open() error {
 				all[name] = p
 			}
 		}
+
 		return all
 	}
+
 	state := machine.New(m.log.Named("state"))
 	if m.node, err = cluster.Open(cfg, state, plans, m.log.Named("cluster")); err != nil {
 		return err
 	}
-	m.tunnels = tunnel.NewHub(tunnel.HubConfig{Peer: peerID, Tell: m.node.SetTunnels, Log: m.log.Named("tunnel")})
+
+	m.tunnels = tunnel.NewHub(tunnel.HubConfig{
+		Peer: peerID,
+		Tell: m.node.SetTunnels,
+		Log:  m.log.Named("tunnel"),
+	})
+
 	m.carrier = sesam.NewCarrier(member.ID, m.tunnels)
 	managers := agent.NewPeers(m.identity.Holder)
 	proxies, err := m.cfg.Proxies()
 	if err != nil {
 		return errors.Join(err, m.node.Close())
 	}
+
 	m.api, err = api.New(rest.Config{
-		Cluster: apiCluster{m.node}, Key: m.key,
-		Files:   browse.New(member.Name, m.identity.Holder, filepath.Join(m.cfg.DataDir, "cache"), m.log.Named("files")),
-		Servers: servers{m.carrier, m.tunnels}, Managers: func(id string) http.RoundTripper { return managers.Client(id).Transport },
-		Contents: m.kitContents, Late: m.cfg.LateRenewal,
-		ACME: m.cfg.HTTPS.ACME.On(), Console: ui.Handler(), Proxies: proxies, Name: member.Name, Version: version, Log: m.log,
+		Cluster: apiCluster{m.node},
+		Key:     m.key,
+		Files: browse.New(member.Name, m.identity.Holder, filepath.Join(m.cfg.DataDir, "cache"),
+			m.log.Named("files")),
+		Servers:  servers{m.carrier, m.tunnels},
+		Managers: func(id string) http.RoundTripper { return managers.Client(id).Transport },
+		Contents: m.kitContents,
+		Late:     m.cfg.LateRenewal,
+		ACME:     m.cfg.HTTPS.ACME.On(),
+		Console:  ui.Handler(),
+		Proxies:  proxies,
+		Name:     member.Name,
+		Version:  version,
+		Log:      m.log,
 	})
 	if err != nil {
 		return errors.Join(err, m.node.Close())
 	}
+
 	return nil
 }
 
@@ -211,6 +240,7 @@ func (m *manager) run(ctx context.Context) error {
 	group, serving := errgroup.WithContext(ctx)
 	agreeing, leave := context.WithCancel(context.WithoutCancel(ctx))
 	defer leave()
+
 	agreed := make(chan error, 1)
 	go func() { agreed <- m.node.Run(agreeing) }()
 
@@ -237,6 +267,7 @@ func (m *manager) run(ctx context.Context) error {
 	group.Go(func() error {
 		return m.identity.KeepFresh(serving, renewer{m}, nil, m.log.Named("identity"))
 	})
+
 	var err error
 	select {
 	case <-serving.Done():
@@ -246,16 +277,20 @@ func (m *manager) run(ctx context.Context) error {
 			err = errors.New("the raft node stopped")
 		}
 	}
+
 	closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeLimit)
 	defer cancel()
+
 	errShut := errors.Join(shutdown(closing, web), shutdown(closing, nodes), shutdown(closing, late))
 	m.carrier.Close(closing)
 	m.tunnels.Close()
 	leave()
+
 	err = errors.Join(err, <-agreed, group.Wait(), errShut)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		return nil
 	}
+
 	return err
 }
 
@@ -286,6 +321,7 @@ func (m *manager) begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	if first != nil {
 		if err := m.node.Bootstrap(ctx, *first); err != nil {
 			return fmt.Errorf("creating the cluster: %w", err)
@@ -293,53 +329,78 @@ func (m *manager) begin(ctx context.Context) error {
 		if err := datadir.FinishCreation(m.cfg.DataDir); err != nil {
 			return err
 		}
+
 		m.tell(first.Cluster)
 	}
+
 	if err := m.at.Save(m.cfg.DataDir); err != nil {
 		return err
 	}
+
 	m.log.Info("serving", "api", m.at.API.Advertise, "member", m.at.Member.Advertise, "gossip", m.at.Gossip.Advertise)
 	service.Ready(m.log)
 	if err := m.keepCA(ctx); err != nil { // in this order, because both write the secrets file
 		return err
 	}
+
 	m.syncGossipKeys(ctx)
 	return nil
 }
 
 // tell prints the credentials and the next steps, once.
 func (m *manager) tell(clusterID string) {
-	fmt.Printf("created cluster %s\n  console   https://%s\n  log in as %s\n", clusterID, m.at.API.Advertise, datadir.Admin)
+	fmt.Printf("created cluster %s\n  console   https://%s\n  log in as %s\n",
+		clusterID, m.at.API.Advertise, datadir.Admin)
 	if m.password != "" {
 		fmt.Printf("  password  %s   (shown only once; change it)\n", m.password)
 	}
-	fmt.Printf("next: bcm login %s --addr https://%s --cacert %s\nthen: bcm token create --roles cluster-manager --uses %d\n",
-		datadir.Admin, m.at.API.Advertise, filepath.Join(m.cfg.DataDir, datadir.IdentityDir, "ca.pem"), max(1, m.cfg.BootstrapExpect-1))
+
+	fmt.Printf(
+		"next: bcm login %s --addr https://%s --cacert %s\nthen: bcm token create --roles cluster-manager --uses %d\n",
+		datadir.Admin, m.at.API.Advertise,
+		filepath.Join(m.cfg.DataDir, datadir.IdentityDir, "ca.pem"), max(1, m.cfg.BootstrapExpect-1))
 }
 
 // work runs the manager's own agent. It carries out orders that need no other host, and its
 // requests show that the manager is alive.
 func (m *manager) work(ctx context.Context) error {
 	local := localCluster{m.node}
-	connector := sesam.New(sesam.Config{Log: m.log.Named("sesam"), Host: m.cfg.Sesam.Host(), Report: func(ctx context.Context, cmd fsm.Command) error {
-		return local.Report(ctx, m.identity.ID(), cmd)
-	}, Node: m.identity.ID(), Call: calling(m.identity.Holder)})
+	connector := sesam.New(sesam.Config{
+		Log:  m.log.Named("sesam"),
+		Host: m.cfg.Sesam.Host(),
+		Report: func(ctx context.Context, cmd fsm.Command) error {
+			return local.Report(ctx, m.identity.ID(), cmd)
+		},
+		Node: m.identity.ID(),
+		Call: calling(m.identity.Holder),
+	})
 	defer connector.Close()
+
 	a, err := agent.New(agent.Config{
-		Node: m.identity.ID(), Dir: filepath.Join(m.cfg.DataDir, "agent"), Cluster: local,
-		Roles: []agent.Role{connector, httpscert.NewRole(m.https.front)}, Log: m.log.Named("agent"), Facts: m.facts,
+		Node:    m.identity.ID(),
+		Dir:     filepath.Join(m.cfg.DataDir, "agent"),
+		Cluster: local,
+		Roles:   []agent.Role{connector, httpscert.NewRole(m.https.front)},
+		Log:     m.log.Named("agent"),
+		Facts:   m.facts,
 	})
 	if err != nil {
 		return err
 	}
+
 	go m.cfg.WarnUnused(ctx, local, m.identity, m.log)
 	go m.cfg.WarnUnusedPassword(ctx, local, m.log)
 	return a.Run(ctx)
 }
 
 func (m *manager) facts() gridcmd.ReportNode {
-	return gridcmd.ReportNode{ID: m.identity.ID(), Addresses: m.at.Addresses(), Version: version,
-		Understands: fsm.Version, Slots: m.cfg.Slots}
+	return gridcmd.ReportNode{
+		ID:          m.identity.ID(),
+		Addresses:   m.at.Addresses(),
+		Version:     version,
+		Understands: fsm.Version,
+		Slots:       m.cfg.Slots,
+	}
 }
 
 // errMoved stops a manager whose host has a new address, so that it restarts with that one.
@@ -361,11 +422,13 @@ func (m *manager) watchAddress(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
+
 		now := m.at.Member.Follow().Advertise
 		if now != m.at.Member.Advertise && now == last {
 			m.log.Warn("this host has a new address; reopening the ports", "old", m.at.Member.Advertise, "new", now)
 			return errMoved
 		}
+
 		last = now
 	}
 }

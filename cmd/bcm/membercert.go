@@ -31,11 +31,13 @@ func (r renewer) Renew(ctx context.Context, csr []byte) (cert, bundle []byte, er
 	if err != nil {
 		return nil, nil, err
 	}
+
 	bundle = v.Setting(fsm.CACertificate)
 	cert, err = r.m.sign(bundle, v.Setting(fsm.CAKey), csr)
 	if err != nil || !r.m.identity.Holder.Valid(time.Now()) {
 		return cert, bundle, err
 	}
+
 	return cert, bundle, r.m.record(ctx, cert)
 }
 
@@ -45,6 +47,7 @@ func (m *manager) record(ctx context.Context, cert []byte) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = m.node.Apply(ctx, "node:"+m.identity.ID(), &certcmd.IssueCertificate{Certificate: row})
 	return err
 }
@@ -55,11 +58,19 @@ func (m *manager) sign(bundle, sealed, csr []byte) (cert []byte, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("the key of the CA: %w", err)
 	}
+
 	ca, err := pki.ParseCA(bundle, key)
 	if err != nil {
 		return nil, err
 	}
-	self := pki.Identity{Cluster: m.identity.Cluster(), Kind: pki.Manager, ID: m.identity.ID(), Roles: []string{grid.RoleManager}}
+
+	self := pki.Identity{
+		Cluster: m.identity.Cluster(),
+		Kind:    pki.Manager,
+		ID:      m.identity.ID(),
+		Roles:   []string{grid.RoleManager},
+	}
+
 	return ca.Sign(csr, self, m.at.CertificateHosts(m.identity.Name()), time.Now(), pki.ManagerLife)
 }
 
@@ -73,10 +84,12 @@ func (m *manager) refresh(ctx context.Context) error {
 	if expired == nil && m.hasNames() {
 		return nil
 	}
+
 	csr, err := m.identity.Request()
 	if err != nil {
 		return err
 	}
+
 	var cert, bundle []byte
 	switch {
 	case len(m.secrets.CAKey) > 0:
@@ -87,21 +100,29 @@ func (m *manager) refresh(ctx context.Context) error {
 	default: // it was stopped before it received the CA
 		cert, bundle, err = client.NewDoor(m.identity.Holder, m.identity.Managers(), nil).Renew(ctx, csr)
 	}
+
 	if err != nil && expired == nil {
-		m.log.Warn("creating a certificate with the new names failed; keeping the old one", "names", m.at.CertificateHosts(m.identity.Name()), "error", err)
+		m.log.Warn("creating a certificate with the new names failed; keeping the old one", "names",
+			m.at.CertificateHosts(m.identity.Name()), "error", err)
 		return nil
 	}
+
 	if err != nil {
-		return fmt.Errorf("%w; renewing it failed: %w; if this persists, remove %s and join again", expired, err, m.cfg.DataDir)
+		return fmt.Errorf("%w; renewing it failed: %w; if this persists, remove %s and join again",
+			expired, err, m.cfg.DataDir)
 	}
-	m.log.Info("created a new certificate", "names", m.at.CertificateHosts(m.identity.Name()), "old", m.identity.Holder.Certificate().NotAfter.UTC())
+
+	m.log.Info("created a new certificate", "names", m.at.CertificateHosts(m.identity.Name()), "old",
+		m.identity.Holder.Certificate().NotAfter.UTC())
 	return m.identity.Accept(m.identity.Cluster(), cert, bundle, nil)
 }
 
 // hasNames reports whether the certificate has all host names of this manager.
 func (m *manager) hasNames() bool {
 	cert := m.identity.Holder.Certificate()
-	return !slices.ContainsFunc(m.at.CertificateHosts(m.identity.Name()), func(host string) bool { return cert.VerifyHostname(host) != nil })
+	return !slices.ContainsFunc(m.at.CertificateHosts(m.identity.Name()), func(host string) bool {
+		return cert.VerifyHostname(host) != nil
+	})
 }
 
 // registerEvery is the interval at which a manager compares its directory with the state.
@@ -119,6 +140,7 @@ func (m *manager) register(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
+
 		v, err := m.node.View(ctx, fsm.Local())
 		if err != nil {
 			return err
@@ -126,12 +148,14 @@ func (m *manager) register(ctx context.Context) error {
 		if err := m.saveManagers(v); err != nil {
 			m.log.Warn("saving the addresses of the other managers failed", "error", err)
 		}
+
 		held := m.identity.Holder.Certificate()
 		me, ok := v.Nodes.Get(m.identity.ID())
 		_, known := v.Certificates.Get(held.SerialNumber.Text(16))
 		if !ok || known || me.NotAfter >= fsm.At(held.NotAfter) {
 			continue
 		}
+
 		err = m.record(ctx, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: held.Raw}))
 		if err != nil && ctx.Err() == nil {
 			m.log.Warn("recording this manager's certificate failed; retrying", "error", err)
@@ -146,18 +170,22 @@ func (m *manager) keepCA(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		if key := v.Setting(fsm.CAKey); key != nil {
 			if bytes.Equal(key, m.secrets.CAKey) {
 				return nil
 			}
+
 			m.secrets.CACertificate = v.Setting(fsm.CACertificate)
 			m.secrets.CAKey = key
 			return m.secrets.Save(m.cfg.DataDir)
 		}
+
 		select {
 		case <-v.Stale():
 		case <-ctx.Done():
 		}
 	}
+
 	return nil
 }

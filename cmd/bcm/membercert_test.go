@@ -15,14 +15,20 @@ import (
 // A manager whose certificate is valid starts even if it can't make one with its new names.
 func TestValidCertificateIsEnough(t *testing.T) {
 	t.Parallel()
+
 	home := t.TempDir()
 	bcmtest.SaveCluster(t, home)
 	dir := filepath.Join(home, "manager-1")
 	id, err := datadir.Identity(dir)
 	bcmtest.Check(t, err)
-	m := &manager{cfg: config.Config{DataDir: dir}, identity: id, log: hclog.NewNullLogger(),
-		at:      endpoint.Set{API: endpoint.Endpoint{Advertise: "moved.example.org:7443"}},
-		secrets: datadir.Secrets{CACertificate: id.Holder.Bundle(), CAKey: []byte("of another cluster")}}
+
+	m := &manager{
+		cfg:      config.Config{DataDir: dir},
+		identity: id,
+		log:      hclog.NewNullLogger(),
+		at:       endpoint.Set{API: endpoint.Endpoint{Advertise: "moved.example.org:7443"}},
+		secrets:  datadir.Secrets{CACertificate: id.Holder.Bundle(), CAKey: []byte("of another cluster")},
+	}
 	if err := m.refresh(t.Context()); err != nil {
 		t.Error(err)
 	}

@@ -70,6 +70,7 @@ func (m *manager) watchLeader(ctx context.Context) {
 				candidates = append(candidates, member.Name)
 			}
 		}
+
 		q.Reporter = len(candidates) > 0 && slices.Min(candidates) == q.Manager
 
 		return q

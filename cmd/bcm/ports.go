@@ -52,5 +52,6 @@ func keepsData(c config.Config) bool {
 	if err == nil && id != nil && len(roles) == 0 {
 		roles = id.Holder.Identity().Roles
 	}
+
 	return slices.Contains(roles, grid.RoleStorage)
 }

@@ -41,7 +41,13 @@ type parts struct {
 
 // newParts creates the components for the roles. They use report for observations that no
 // order asked for.
-func newParts(roles []string, c config.Config, id *agent.Identity, report func(context.Context, fsm.Command) error, log hclog.Logger) (*parts, error) {
+func newParts(
+	roles []string,
+	c config.Config,
+	id *agent.Identity,
+	report func(context.Context, fsm.Command) error,
+	log hclog.Logger,
+) (*parts, error) {
 	p := &parts{log: log}
 	for _, r := range roles {
 		switch r {
@@ -50,28 +56,51 @@ func newParts(roles []string, c config.Config, id *agent.Identity, report func(c
 			cache := filepath.Join(c.DataDir, "cache")
 			p.engine = kopia.New(kopia.Options{Log: log.Named("engine"), Caches: cache})
 			p.roles = append(p.roles, backup.New(backup.Config{
-				Role: r, Node: id.Name(), Engine: p.engine, Identity: id.Holder, CacheDir: cache,
-				Scratch: filepath.Join(c.DataDir, "scratch"), Recheck: c.Backup.Recheck, Log: log.Named("backup"),
+				Role:           r,
+				Node:           id.Name(),
+				Engine:         p.engine,
+				Identity:       id.Holder,
+				CacheDir:       cache,
+				Scratch:        filepath.Join(c.DataDir, "scratch"),
+				Recheck:        c.Backup.Recheck,
+				Log:            log.Named("backup"),
 				RestoreFolders: c.Backup.RestoreFolders,
 			}))
 		case grid.RoleSesam:
-			p.connector = sesam.New(sesam.Config{Report: report, Host: c.Sesam.Host(), Log: log.Named("sesam"),
-				Node: id.ID(), Call: calling(id.Holder)})
+			p.connector = sesam.New(sesam.Config{
+				Report: report,
+				Host:   c.Sesam.Host(),
+				Log:    log.Named("sesam"),
+				Node:   id.ID(),
+				Call:   calling(id.Holder),
+			})
+
 			p.roles = append(p.roles, p.connector)
 		case grid.RoleStorage:
 			dir := c.Storage.Dir
 			if dir == "" {
 				dir = filepath.Join(c.DataDir, "storage")
 			}
-			store, err := storage.Open(dir, storage.Options{MinAge: c.Storage.MinAge, KeepFree: c.Storage.Reserve,
-				KeepDeleted: c.Storage.KeepDeleted}, log.Named("storage"))
+
+			store, err := storage.Open(dir, storage.Options{
+				MinAge:      c.Storage.MinAge,
+				KeepFree:    c.Storage.Reserve,
+				KeepDeleted: c.Storage.KeepDeleted,
+			}, log.Named("storage"))
 			if err != nil {
 				return nil, errors.Join(err, p.close())
 			}
+
 			grants := new(storage.Grants)
 			p.store = store
 			p.housekeeper = storage.NewHousekeeper(store, report)
-			p.server = storage.NewServer(storage.Config{Store: store, Grants: grants, Peer: peerID, Log: log.Named("storage")})
+			p.server = storage.NewServer(storage.Config{
+				Store:  store,
+				Grants: grants,
+				Peer:   peerID,
+				Log:    log.Named("storage"),
+			})
+
 			p.roles = append(p.roles, storage.New(storage.RoleConfig{
 				Store:       store,
 				Grants:      grants,
@@ -82,6 +111,7 @@ func newParts(roles []string, c config.Config, id *agent.Identity, report func(c
 			}))
 		}
 	}
+
 	return p, nil
 }
 
@@ -96,6 +126,7 @@ func (p *parts) close() error {
 	if p.connector != nil {
 		p.connector.Close()
 	}
+
 	return errors.Join(errs...)
 }
 
@@ -110,21 +141,35 @@ func (p *parts) capacity() fsm.Capacity {
 	if p.store == nil {
 		return fsm.Capacity{}
 	}
+
 	u, err := p.store.Usage()
 	if err != nil {
 		p.log.Warn("reading the disk usage failed", "error", err)
 		return fsm.Capacity{}
 	}
+
 	inodes, err := p.store.Inodes()
 	if err != nil {
 		p.log.Warn("reading the free inodes failed", "error", err)
 	}
+
 	mark, err := p.store.Mark()
 	if err != nil {
 		p.log.Warn("writing the storage's mark failed", "error", err)
 	}
-	return fsm.Capacity{Total: u.Capacity, Used: u.Used, Free: u.Free, Lost: int64(u.Lost), Grows: u.Grows, Files: inodes.Total, FreeFiles: inodes.Free,
-		Found: fsm.At(mark.Found), Began: fsm.At(mark.Began), Mark: fsm.At(mark.Last)}
+
+	return fsm.Capacity{
+		Total:     u.Capacity,
+		Used:      u.Used,
+		Free:      u.Free,
+		Lost:      int64(u.Lost),
+		Grows:     u.Grows,
+		Files:     inodes.Total,
+		FreeFiles: inodes.Free,
+		Found:     fsm.At(mark.Found),
+		Began:     fsm.At(mark.Began),
+		Mark:      fsm.At(mark.Last),
+	}
 }
 
 // serveMetrics serves Prometheus metrics until ctx ends.
@@ -135,6 +180,7 @@ func serveMetrics(ctx context.Context, l net.Listener, a *agent.Agent, p *parts,
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{ErrorLog: log.StandardLogger(nil)}))
 	s := rest.Server(mux)
 	context.AfterFunc(ctx, func() { s.Close() })
+
 	return ended(s.Serve(l))
 }
 
@@ -154,27 +200,37 @@ func (m agentMetrics) Collect(out chan<- prometheus.Metric) {
 			names = append(names, pairs[i])
 			values = append(values, pairs[i+1])
 		}
-		out <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, names, nil), prometheus.GaugeValue, value, values...)
+
+		out <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, names, nil),
+			prometheus.GaugeValue, value, values...)
 	}
+
 	s := m.agent.Stats()
 	gauge("bcm_build_info", "The version of the program; the value is always 1.", 1, "version", version)
-	gauge("bcm_agent_unreported", "Starts and results of runs that no manager has acknowledged yet.", float64(s.Unreported))
+	gauge("bcm_agent_unreported", "Starts and results of runs that no manager has acknowledged yet.",
+		float64(s.Unreported))
 	gauge("bcm_agent_journal_bytes", "Size of the journal.", float64(s.Journal))
+
 	if !s.Heard.IsZero() {
-		gauge("bcm_agent_last_answer_timestamp_seconds", "When a manager last responded.", float64(s.Heard.UnixMilli())/1000)
+		gauge("bcm_agent_last_answer_timestamp_seconds", "When a manager last responded.",
+			float64(s.Heard.UnixMilli())/1000)
 	}
+
 	gauge("bcm_agent_start_timestamp_seconds", "When the agent started.", float64(s.Begun.UnixMilli())/1000)
 	for kind, n := range s.Working {
 		gauge("bcm_agent_runs", "Running backups and jobs, by kind.", float64(n), "kind", string(kind))
 	}
+
 	if m.parts.store == nil {
 		return
 	}
+
 	u, err := m.parts.store.Usage()
 	if err != nil {
 		m.parts.log.Warn("reading the storage usage failed", "error", err)
 		return
 	}
+
 	gauge("bcm_storage_capacity_bytes", "Size of the disk.", float64(u.Capacity))
 	gauge("bcm_storage_free_bytes", "Space available for blobs.", float64(u.Free))
 	gauge("bcm_storage_used_bytes", "Space used by blobs.", float64(u.Used))
@@ -183,7 +239,9 @@ func (m agentMetrics) Collect(out chan<- prometheus.Metric) {
 		gauge("bcm_storage_inodes", "Inodes of the file system.", float64(inodes.Total))
 		gauge("bcm_storage_free_inodes", "Free inodes of the file system.", float64(inodes.Free))
 	}
+
 	for _, n := range u.Namespaces {
-		gauge("bcm_storage_namespace_used_bytes", "Space used by the blobs of a namespace.", float64(n.Used), "namespace", n.Namespace)
+		gauge("bcm_storage_namespace_used_bytes", "Space used by the blobs of a namespace.",
+			float64(n.Used), "namespace", n.Namespace)
 	}
 }

@@ -23,20 +23,31 @@ func (n named) Name() string { return n.name }
 // Every kind of job that a node may get has a metric, so that rules and dashboards cover
 // all of them.
 func TestAgentMetricsCoverAllJobs(t *testing.T) {
-	a, err := agent.New(agent.Config{Node: "n1", Dir: t.TempDir(), Log: hclog.NewNullLogger(),
-		Roles: []agent.Role{named{name: grid.RoleBackupManager}, named{name: grid.RoleStorage}, named{name: grid.RoleSesam}}})
+	a, err := agent.New(agent.Config{
+		Node: "n1",
+		Dir:  t.TempDir(),
+		Log:  hclog.NewNullLogger(),
+		Roles: []agent.Role{
+			named{name: grid.RoleBackupManager},
+			named{name: grid.RoleStorage},
+			named{name: grid.RoleSesam},
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ended, end := context.WithCancel(t.Context())
 	end()
 	defer a.Run(ended)
+
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(agentMetrics{a, new(parts)})
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var kinds []string
 	for _, f := range families {
 		if f.GetName() == "bcm_agent_runs" {
@@ -45,6 +56,7 @@ func TestAgentMetricsCoverAllJobs(t *testing.T) {
 			}
 		}
 	}
+
 	got := strings.Join(kinds, " ")
 	if got != "backup certify copy drill forget launch prune restore scrub sync verify" {
 		t.Errorf("the metrics cover %s", got)

@@ -40,21 +40,25 @@ func runSimulated(ctx context.Context, c config.Config, n int, as sim.Config, lo
 	if err := config.CheckRoles(c.Roles); err != nil {
 		return err
 	}
+
 	lock, err := agent.LockDir(c.DataDir)
 	if err != nil {
 		return err
 	}
 	defer lock.Unlock()
+
 	nodes, err := joinSimulated(ctx, c, n, as, log)
 	if err != nil {
 		return err
 	}
+
 	log.Info("simulating", "nodes", n)
 	service.Ready(log)
 	var group errgroup.Group
 	for _, s := range nodes {
 		group.Go(func() error { return s.run(ctx) })
 	}
+
 	return group.Wait()
 }
 
@@ -72,17 +76,25 @@ func joinSimulated(ctx context.Context, c config.Config, n int, as sim.Config, l
 	nodes := make([]*simulated, n)
 	group, joining := errgroup.WithContext(ctx)
 	group.SetLimit(maxJoining)
+
 	for i := range n {
 		one := c
 		one.Name = fmt.Sprintf("%s-%04d", c.Name, i+1)
 		one.DataDir = filepath.Join(c.DataDir, one.Name)
 		one.Roles = []string{c.Roles[i%len(c.Roles)]}
 		one.Join = joinWords(c.Join, i)
-		s := &simulated{cfg: one, as: as, log: log.Named(one.Name)}
+
+		s := &simulated{
+			cfg: one,
+			as:  as,
+			log: log.Named(one.Name),
+		}
+
 		s.log.SetLevel(hclog.Warn) // a thousand nodes would log too much
 		nodes[i] = s
 		group.Go(func() error { return s.belong(joining) })
 	}
+
 	return nodes, group.Wait()
 }
 
@@ -96,9 +108,11 @@ func joinWords(words []string, i int) []string {
 			tokens = append(tokens, word)
 		}
 	}
+
 	if len(tokens) < 2 {
 		return words
 	}
+
 	return append(slices.DeleteFunc(slices.Clone(words), isToken), tokens[i%len(tokens)])
 }
 
@@ -106,6 +120,7 @@ func (s *simulated) belong(ctx context.Context) (err error) {
 	if s.identity, err = datadir.OpenIdentity(s.cfg.DataDir, s.cfg.Name); err != nil {
 		return err
 	}
+
 	err = s.identity.Usable(time.Now())
 	if errors.Is(err, agent.ErrExpired) {
 		return nil // it renews its certificate first
@@ -113,9 +128,11 @@ func (s *simulated) belong(ctx context.Context) (err error) {
 	if !errors.Is(err, pki.ErrNoIdentity) {
 		return err
 	}
+
 	self := newNode(s.cfg, endpoint.Set{}, s.identity, s.cfg.Roles)
 	self.Addresses = s.addresses()
 	_, err = joinGrid(ctx, s.cfg.Join, s.identity, self, nil, nil, s.log)
+
 	return err
 }
 
@@ -136,24 +153,39 @@ func (s *simulated) run(ctx context.Context) error {
 	} else {
 		roles = append(roles, sim.NewBackup(s.cfg.Roles[0], s.as))
 	}
+
 	a, err := agent.New(agent.Config{
-		Node: s.identity.ID(), Dir: filepath.Join(s.cfg.DataDir, "agent"), Cluster: managers,
-		Roles: roles, Log: s.log, Facts: s.facts, Leave: true, RetryMax: patience(s.cfg.Roles),
+		Node:     s.identity.ID(),
+		Dir:      filepath.Join(s.cfg.DataDir, "agent"),
+		Cluster:  managers,
+		Roles:    roles,
+		Log:      s.log,
+		Facts:    s.facts,
+		Leave:    true,
+		RetryMax: patience(s.cfg.Roles),
 	})
 	if err != nil {
 		return err
 	}
+
 	var group errgroup.Group
 	group.Go(func() error { return a.Run(ctx) })
 	group.Go(func() error { return s.identity.KeepFresh(ctx, managers, managers.Refresh, s.log) })
+
 	return group.Wait()
 }
 
 func (s *simulated) facts() gridcmd.ReportNode {
-	f := gridcmd.ReportNode{ID: s.identity.ID(), Addresses: s.addresses(), Version: version,
-		Understands: fsm.Version, Slots: s.cfg.Slots}
+	f := gridcmd.ReportNode{
+		ID:          s.identity.ID(),
+		Addresses:   s.addresses(),
+		Version:     version,
+		Understands: fsm.Version,
+		Slots:       s.cfg.Slots,
+	}
 	if s.storage != nil {
 		f.Capacity = s.storage.Usage()
 	}
+
 	return f
 }

@@ -21,37 +21,60 @@ import (
 
 // kitContents returns the contents of a recovery kit, without the state and the proof.
 func (m *manager) kitContents(v *fsm.View) (kit.Contents, error) {
-	c := kit.Contents{Cluster: string(v.Setting(fsm.ClusterID)), CreatedAt: time.Now().UTC().Truncate(time.Second),
-		Program: version, Index: v.Index, Digest: v.Digest()}
-	data, err := os.ReadFile(filepath.Join(m.cfg.DataDir, datadir.SecretsFile)) // unparsed, to keep fields of newer versions
+	c := kit.Contents{
+		Cluster:   string(v.Setting(fsm.ClusterID)),
+		CreatedAt: time.Now().UTC().Truncate(time.Second),
+		Program:   version,
+		Index:     v.Index,
+		Digest:    v.Digest(),
+	}
+
+	// unparsed, to keep fields of newer versions
+	data, err := os.ReadFile(filepath.Join(m.cfg.DataDir, datadir.SecretsFile))
 	if err != nil {
 		return c, fmt.Errorf("the cluster's secrets: %w", err)
 	}
+
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, data); err != nil {
 		return c, fmt.Errorf("%s: %w", datadir.SecretsFile, err)
 	}
+
 	c.Secrets = compact.Bytes()
 	for n := range v.Nodes.All() {
 		at := n.Addresses
-		one := kit.Node{ID: n.ID, Name: n.Name, Roles: n.Roles, API: at.API, Storage: at.Storage}
+		one := kit.Node{
+			ID:      n.ID,
+			Name:    n.Name,
+			Roles:   n.Roles,
+			API:     at.API,
+			Storage: at.Storage,
+		}
 		if n.Has(grid.RoleManager) {
 			one.Member, one.Gossip = at.Member, at.Gossip
 		}
+
 		c.Nodes = append(c.Nodes, one)
 	}
+
 	return c, nil
 }
 
 // copyState makes the leader copy the state to storages and rehearse recoveries.
 func (m *manager) copyState(cfg *cluster.Config) {
 	keeper := statecopy.New(statecopy.Config{
-		Cluster: lateCluster{m}, Key: m.key, Peers: agent.NewPeers(m.identity.Holder), Dir: filepath.Join(m.cfg.DataDir, "state-copies"),
-		Contents: m.kitContents, Recover: recovery.Rehearse, Log: m.log.Named("state"),
+		Cluster:  lateCluster{m},
+		Key:      m.key,
+		Peers:    agent.NewPeers(m.identity.Holder),
+		Dir:      filepath.Join(m.cfg.DataDir, "state-copies"),
+		Contents: m.kitContents,
+		Recover:  recovery.Rehearse,
+		Log:      m.log.Named("state"),
 		Free: func() (int64, error) {
 			space, err := raftstore.MeasureSpace(m.cfg.DataDir)
 			return space.Free - cfg.Reserve, err
 		},
 	})
+
 	cfg.Tasks["state-copies"] = keeper.Run
 }

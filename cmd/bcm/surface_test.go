@@ -39,6 +39,7 @@ func testSurfaceIsKept(t *testing.T, version released.Version) {
 	if len(before.Commands) < 100 || len(before.Routes) < 100 {
 		t.Fatalf("%d commands and %d routes were released", len(before.Commands), len(before.Routes))
 	}
+
 	for _, loss := range before.lost(currentSurface(t)) {
 		t.Error(loss)
 	}
@@ -47,11 +48,31 @@ func testSurfaceIsKept(t *testing.T, version released.Version) {
 // The comparison reports every kind of incompatibility.
 func TestSurfaceLosses(t *testing.T) {
 	t.Parallel()
-	before := surface{map[string][]string{"a b": {"--x", "--y"}, "gone": nil},
-		map[string]routeContract{"GET /a": {Has: []string{"200.id", "param q"}}, "POST /a": {Needs: []string{"name"}}, "GET /gone": {}}}
-	now := surface{map[string][]string{"a b": {"--y", "--z"}},
-		map[string]routeContract{"GET /a": {Has: []string{"200.id", "200.new"}}, "POST /a": {Needs: []string{"name", "size"}}}}
-	want := []string{"bcm a b has lost --x", "bcm gone is lost", "GET /a has lost param q", "GET /gone is lost", "POST /a needs size, which it did not need"}
+
+	before := surface{
+		map[string][]string{"a b": {"--x", "--y"}, "gone": nil},
+		map[string]routeContract{
+			"GET /a":    {Has: []string{"200.id", "param q"}},
+			"POST /a":   {Needs: []string{"name"}},
+			"GET /gone": {},
+		},
+	}
+
+	now := surface{
+		map[string][]string{"a b": {"--y", "--z"}},
+		map[string]routeContract{
+			"GET /a":  {Has: []string{"200.id", "200.new"}},
+			"POST /a": {Needs: []string{"name", "size"}},
+		},
+	}
+
+	want := []string{
+		"bcm a b has lost --x",
+		"bcm gone is lost",
+		"GET /a has lost param q",
+		"GET /gone is lost",
+		"POST /a needs size, which it did not need",
+	}
 	if got := before.lost(now); !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
@@ -65,23 +86,28 @@ func (s surface) lost(now surface) (losses []string) {
 			losses = append(losses, "bcm "+name+" is lost")
 			continue
 		}
+
 		for _, flag := range missing(s.Commands[name], flags) {
 			losses = append(losses, "bcm "+name+" has lost "+flag)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(s.Routes)) {
 		route, ok := now.Routes[name]
 		if !ok {
 			losses = append(losses, name+" is lost")
 			continue
 		}
+
 		for _, part := range missing(s.Routes[name].Has, route.Has) {
 			losses = append(losses, name+" has lost "+part)
 		}
+
 		for _, field := range missing(route.Needs, s.Routes[name].Needs) {
 			losses = append(losses, name+" needs "+field+", which it did not need")
 		}
 	}
+
 	return losses
 }
 
@@ -102,21 +128,25 @@ func currentSurface(t *testing.T) surface {
 		c.InheritedFlags().VisitAll(add)
 		c.LocalFlags().VisitAll(add)
 		s.Commands[path] = flags
+
 		for _, below := range c.Commands() {
 			visit(strings.TrimPrefix(path+" "+below.Name(), ". "), below)
 		}
 	}
+
 	visit(".", newRoot())
 
 	doc, err := api.Document()
 	bcmtest.Check(t, err)
 	var d apiDocument
 	bcmtest.Check(t, json.Unmarshal(doc, &d))
+
 	for path, operations := range d.Paths {
 		for method, op := range operations {
 			s.Routes[strings.ToUpper(method)+" "+path] = d.contract(op)
 		}
 	}
+
 	return s
 }
 
@@ -148,10 +178,12 @@ func (d *apiDocument) contract(op apiOperation) (c routeContract) {
 	for _, p := range op.Parameters {
 		c.Has = append(c.Has, "param "+p.Name)
 	}
+
 	for _, content := range op.RequestBody.Content {
 		c.Has = d.fields(c.Has, "body", content.Schema, nil)
 		c.Needs = append(c.Needs, d.resolve(content.Schema).Required...)
 	}
+
 	for status, answer := range op.Responses {
 		for _, content := range answer.Content {
 			if status != "default" {
@@ -159,6 +191,7 @@ func (d *apiDocument) contract(op apiOperation) (c routeContract) {
 			}
 		}
 	}
+
 	return c
 }
 
@@ -178,15 +211,19 @@ func (d *apiDocument) fields(all []string, prefix string, s apiSchema, within []
 		}
 		within = append(slices.Clone(within), s.Ref)
 	}
+
 	s = d.resolve(s)
 	for _, option := range slices.Concat(s.AnyOf, s.OneOf, s.AllOf) {
 		all = d.fields(all, prefix, option, within)
 	}
+
 	for name, field := range s.Properties {
 		all = d.fields(append(all, prefix+"."+name), prefix+"."+name, field, within)
 	}
+
 	if s.Items != nil {
 		all = d.fields(all, prefix+"[]", *s.Items, within)
 	}
+
 	return all
 }

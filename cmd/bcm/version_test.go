@@ -16,14 +16,17 @@ func TestVersion(t *testing.T) {
 		var out bytes.Buffer
 		root.SetOut(&out)
 		root.SetArgs(args)
+
 		if err := root.Execute(); err != nil {
 			t.Fatal(err)
 		}
+
 		return out.String()
 	}
 	if got := say("version"); got != "bcm "+version+"\n" {
 		t.Errorf("%q", got)
 	}
+
 	var got build
 	if err := json.Unmarshal([]byte(say("version", "--json")), &got); err != nil {
 		t.Fatal(err)

@@ -55,32 +55,55 @@ func (b *bench) measureRestic(ctx context.Context) (err error) {
 		b.report.Note("SKIPPED the comparison with restic and kopia: " + err.Error())
 		return nil
 	}
+
 	dir, err := os.MkdirTemp("", "bcmbench-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+
 	t, err := growTree(filepath.Join(dir, "tree"), b.files, b.mib<<20)
 	if err != nil {
 		return err
 	}
+
 	s, err := b.newService(ctx, 1)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Stop()) }()
+
 	all := []contender{
 		&ours{service: s, sources: [][]string{{t.dir}}},
-		&rival.Restic{Binary: restic, Dir: dir, Tree: t.dir},
-		&rival.Kopia{Binary: kopia, Dir: dir, Tree: t.dir},
+		&rival.Restic{
+			Binary: restic,
+			Dir:    dir,
+			Tree:   t.dir,
+		},
+		&rival.Kopia{
+			Binary: kopia,
+			Dir:    dir,
+			Tree:   t.dir,
+		},
 	}
+
 	if server, err := exec.LookPath(b.restServer); err == nil {
-		all = append(all, &rival.Restic{Binary: restic, Server: server, Dir: dir, Tree: t.dir})
+		all = append(all, &rival.Restic{
+			Binary: restic,
+			Server: server,
+			Dir:    dir,
+			Tree:   t.dir,
+		})
 	} else {
-		b.report.Note("restic with rest-server: SKIPPED, not found: " + err.Error() + "; give its path with -rest-server")
+		b.report.Note(
+			"restic with rest-server: SKIPPED, not found: " + err.Error() + "; give its path with -rest-server")
 	}
-	b.report.Note(fmt.Sprintf("%d files of %d MiB; %s; kopia %s; their repositories are on the same disk, their fastest case; "+
-		"bcm's CPU seconds are those of the agent and of the storage", len(t.files), t.bytes>>20, rival.VersionOf(ctx, restic, "version"), rival.VersionOf(ctx, kopia, "--version")))
+
+	b.report.Note(fmt.Sprintf(
+		"%d files of %d MiB; %s; kopia %s; their repositories are on the same disk, their fastest case; "+
+			"bcm's CPU seconds are those of the agent and of the storage",
+		len(t.files), t.bytes>>20, rival.VersionOf(ctx, restic, "version"), rival.VersionOf(ctx, kopia, "--version")))
+
 	return b.contest(ctx, t, all)
 }
 
@@ -93,14 +116,17 @@ func (b *bench) contest(ctx context.Context, t *tree, all []contender) (err erro
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+
 	steps := stepsOf(t, filepath.Join(dir, "restored"))
 	took, err := b.runRounds(ctx, t, all, steps)
 	if err != nil {
 		return err
 	}
+
 	for i, s := range steps {
 		b.compare(s.name, all, took[i])
 	}
+
 	return nil
 }
 
@@ -128,28 +154,33 @@ func (b *bench) runRounds(ctx context.Context, t *tree, all []contender, steps [
 	for i := range took {
 		took[i] = make([][]rival.Cost, len(all))
 	}
+
 	for round := range b.rounds {
 		for _, c := range all {
 			if err := c.Reset(ctx, round); err != nil {
 				return nil, fmt.Errorf("%s: %w", c.Name(), err)
 			}
 		}
+
 		for i, s := range steps {
 			if s.name == changed {
 				if err := t.change(); err != nil {
 					return nil, err
 				}
 			}
+
 			for k := range all {
 				at := (k + round) % len(all) // alternate, because the first one reads from a colder disk cache
 				one, err := s.do(ctx, all[at])
 				if err != nil {
 					return nil, fmt.Errorf("%s, %s: %w", all[at].Name(), s.name, err)
 				}
+
 				took[i][at] = append(took[i][at], one)
 			}
 		}
 	}
+
 	return took, nil
 }
 
@@ -168,12 +199,15 @@ func (b *bench) compare(step string, all []contender, took [][]rival.Cost) {
 			}
 			b.report.Add(fmt.Sprintf("%s, %s of %s", step, kind.name, c.Name()), "s", report.Goal{}, values...)
 		}
+
 		for i := 1; i < len(all); i++ {
 			var ratios []float64
 			for round, one := range took[i] {
 				ratios = append(ratios, kind.of(took[0][round])/max(kind.of(one), 1e-3))
 			}
-			b.report.Add(fmt.Sprintf("  %s of %s / of %s", kind.name, all[0].Name(), all[i].Name()), "x", report.Goal{Most: 1}, ratios...)
+
+			b.report.Add(fmt.Sprintf("  %s of %s / of %s", kind.name, all[0].Name(), all[i].Name()),
+				"x", report.Goal{Most: 1}, ratios...)
 		}
 	}
 }

@@ -17,41 +17,53 @@ const (
 )
 
 // measureClients measures what idle clients with an agent cost the managers. Each client has a
-// scheduled task. One grid grows from 100 clients to 10,000. The first measurement, without clients,
-// is subtracted from the others.
+// scheduled task. One grid grows from 100 clients to 10,000. The first measurement, without
+// clients, is subtracted from the others.
 func (b *bench) measureClients(ctx context.Context) (err error) {
-	c, err := grid.StartCrowd(ctx, b.bcm, grid.Simulation{Slots: 1, Speed: scaleSpeed, Size: scaleSize})
+	c, err := grid.StartCrowd(ctx, b.bcm, grid.Simulation{
+		Slots: 1,
+		Speed: scaleSpeed,
+		Size:  scaleSize,
+	})
 	if err != nil {
 		return err
 	}
 	defer func() { err = cmp.Or(err, c.Stop()) }()
+
 	base, err := b.watchManagers(ctx, c)
 	if err != nil {
 		return err
 	}
+
 	b.report.Add("memory of a manager without clients", "MiB", report.Goal{}, base.memory...)
 	b.report.Add("  CPU", "ms/s", report.Goal{}, base.cpu...)
+
 	for _, n := range []int{100, 1000, 3000, 10_000} {
 		n = min(n, b.clients)
 		if err := c.Enrol(ctx, n); err != nil {
 			return fmt.Errorf("with %d clients: %w", n, err)
 		}
+
 		u, err := b.watchManagers(ctx, c)
 		if err != nil {
 			return fmt.Errorf("with %d clients: %w", n, err)
 		}
+
 		var each []float64
 		for _, cpu := range u.cpu {
 			each = append(each, float64(len(c.Managers))*(cpu-report.Median(base.cpu))/float64(n))
 		}
+
 		b.report.Add(fmt.Sprintf("memory of a manager, %d idle clients", n), "MiB", report.Goal{}, u.memory...)
 		b.report.Add("  traffic", "KiB/s", report.Goal{}, u.traffic...)
 		b.report.Add("  CPU", "ms/s", report.Goal{}, u.cpu...)
 		b.report.Add("  CPU of all managers for each client", "ms/s", report.Goal{Most: 0.1}, each...)
+
 		if n == b.clients {
 			break
 		}
 	}
+
 	return nil
 }
 
@@ -67,24 +79,29 @@ func (b *bench) watchManagers(ctx context.Context, c *grid.Crowd) (u managerUse,
 	if err := process.Pause(ctx, clientsRest); err != nil {
 		return u, err
 	}
+
 	for range b.rounds {
 		cpu, traffic, _, err := useOf(c.Managers)
 		if err != nil {
 			return u, err
 		}
+
 		began := time.Now()
 		if err := process.Pause(ctx, clientsWatch); err != nil {
 			return u, err
 		}
+
 		cpuAfter, trafficAfter, memory, err := useOf(c.Managers)
 		if err != nil {
 			return u, err
 		}
+
 		all := time.Since(began).Seconds() * float64(len(c.Managers))
 		u.cpu = append(u.cpu, 1000*(cpuAfter-cpu).Seconds()/all)
 		u.traffic = append(u.traffic, float64(trafficAfter-traffic)/1024/all)
 		u.memory = append(u.memory, memory/float64(len(c.Managers)))
 	}
+
 	return u, nil
 }
 
@@ -96,17 +113,21 @@ func useOf(managers []*grid.Manager) (cpu time.Duration, traffic int64, memory f
 		if err != nil {
 			return 0, 0, 0, err
 		}
+
 		moved, err := m.Traffic()
 		if err != nil {
 			return 0, 0, 0, err
 		}
+
 		size, err := m.Resident()
 		if err != nil {
 			return 0, 0, 0, err
 		}
+
 		cpu = cpu + used
 		traffic = traffic + moved
 		memory = memory + size
 	}
+
 	return cpu, traffic, memory, nil
 }

@@ -17,21 +17,31 @@ import (
 // a node has started each.
 func (b *bench) measureDispatch(ctx context.Context) (err error) {
 	slots := 4
-	c, err := grid.StartCrowd(ctx, b.bcm, grid.Simulation{Nodes: (b.tasks + slots - 1) / slots, Slots: slots, Speed: 1 << 20, Size: 30 << 20})
-	if err != nil {
-		return err
-	}
-	defer func() { err = cmp.Or(err, c.Stop()) }()
-	if err := c.Leader.Call(ctx, http.MethodPost, "/v1/schedules", map[string]any{"name": "due", "cron": "0 0 1 1 *"}, nil); err != nil {
-		return err
-	}
-	err = process.Each(b.tasks, func(i int) error {
-		return c.Leader.Call(ctx, http.MethodPost, "/v1/tasks", map[string]any{"name": fmt.Sprintf("t%d", i), "client": "crowd",
-			"source": map[string]any{"paths": []string{"/srv"}}, "schedule": "due"}, nil)
+	c, err := grid.StartCrowd(ctx, b.bcm, grid.Simulation{
+		Nodes: (b.tasks + slots - 1) / slots,
+		Slots: slots,
+		Speed: 1 << 20,
+		Size:  30 << 20,
 	})
 	if err != nil {
 		return err
 	}
+	defer func() { err = cmp.Or(err, c.Stop()) }()
+
+	if err := c.Leader.Call(ctx, http.MethodPost, "/v1/schedules",
+		map[string]any{"name": "due", "cron": "0 0 1 1 *"}, nil); err != nil {
+		return err
+	}
+
+	err = process.Each(b.tasks, func(i int) error {
+		return c.Leader.Call(ctx, http.MethodPost, "/v1/tasks",
+			map[string]any{"name": fmt.Sprintf("t%d", i), "client": "crowd",
+				"source": map[string]any{"paths": []string{"/srv"}}, "schedule": "due"}, nil)
+	})
+	if err != nil {
+		return err
+	}
+
 	what := fmt.Sprintf("%d tasks due in one second, slot to ", b.tasks)
 	var made, p50, p95, worst []float64 // by round
 	for round := range b.rounds {
@@ -39,6 +49,7 @@ func (b *bench) measureDispatch(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
+
 		slices.Sort(created)
 		slices.Sort(begun)
 		made = append(made, created[len(created)-1])
@@ -46,10 +57,12 @@ func (b *bench) measureDispatch(ctx context.Context) (err error) {
 		p95 = append(p95, begun[len(begun)*95/100])
 		worst = append(worst, begun[len(begun)-1])
 	}
+
 	b.report.Add(what+"made, worst", "s", report.Goal{}, made...)
 	b.report.Add(what+"begun, p50", "s", report.Goal{}, p50...)
 	b.report.Add(what+"begun, p95", "s", report.Goal{Most: 1}, p95...)
 	b.report.Add(what+"begun, worst", "s", report.Goal{}, worst...)
+
 	return err
 }
 
@@ -64,6 +77,7 @@ func dispatch(ctx context.Context, c *grid.Crowd, tasks, before int) (made, begu
 	if err := process.Pause(ctx, time.Until(at)); err != nil {
 		return nil, nil, err
 	}
+
 	all, err := c.Settle(ctx, before+tasks, 5*time.Minute, func(r grid.BackupTimes) bool { return r.FinishedAt != nil })
 	for _, r := range all {
 		if r.Slot != nil && r.StartedAt != nil && r.Slot.Equal(at) {
@@ -71,8 +85,10 @@ func dispatch(ctx context.Context, c *grid.Crowd, tasks, before int) (made, begu
 			begun = append(begun, r.StartedAt.Sub(at).Seconds())
 		}
 	}
+
 	if err == nil && len(begun) < tasks {
 		err = fmt.Errorf("%d of %d tasks were started", len(begun), tasks)
 	}
+
 	return made, begun, err
 }

@@ -19,12 +19,14 @@ func (b *bench) measureFailover(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	var gaps []float64
 	for range b.trials {
 		leader, err := g.Leader(ctx, true)
 		if err != nil {
 			return err
 		}
+
 		begin := time.Now()
 		if err := leader.Kill(ctx); err != nil {
 			return err
@@ -32,11 +34,13 @@ func (b *bench) measureFailover(ctx context.Context) error {
 		if err := g.Write(ctx, g.Others(leader)); err != nil {
 			return err
 		}
+
 		gaps = append(gaps, time.Since(begin).Seconds())
 		if err := leader.Start(); err != nil {
 			return err
 		}
 	}
+
 	b.report.Add("kill -9 of the leader to the next write", "s", report.Goal{Most: 0.7, Worst: 1.0}, gaps...)
 	return nil
 }
@@ -48,12 +52,14 @@ func (b *bench) measureHandover(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	var took []float64
 	for range b.trials {
 		leader, err := g.Leader(ctx, true)
 		if err != nil {
 			return err
 		}
+
 		begin := time.Now()
 		err = leader.Call(ctx, http.MethodPost, "/v1/cluster/transfer-leadership", map[string]any{}, nil)
 		if err != nil {
@@ -62,8 +68,10 @@ func (b *bench) measureHandover(ctx context.Context) error {
 		if err := g.Write(ctx, g.Managers); err != nil {
 			return err
 		}
+
 		took = append(took, float64(time.Since(begin).Microseconds())/1000)
 	}
+
 	b.report.Add("planned handover to the next write", "ms", report.Goal{Most: 50}, took...)
 	return nil
 }
@@ -78,18 +86,28 @@ func (b *bench) measureRestart(ctx context.Context) error {
 	if err := fill(ctx, g, b.objects); err != nil {
 		return err
 	}
+
 	var took []float64
 	for range b.rounds {
 		if _, err := g.Leader(ctx, true); err != nil {
 			return err
 		}
+
 		seconds, err := g.RestartAll(ctx)
 		if err != nil {
 			return err
 		}
+
 		took = append(took, seconds)
 	}
-	b.report.Add(fmt.Sprintf("kill -9 of all, with %d objects, to the next write", b.objects), "s", report.Goal{Most: 0.7}, took...)
+
+	b.report.Add(
+		fmt.Sprintf("kill -9 of all, with %d objects, to the next write", b.objects),
+		"s",
+		report.Goal{Most: 0.7},
+		took...,
+	)
+
 	return nil
 }
 
@@ -109,5 +127,6 @@ func fill(ctx context.Context, g *grid.Grid, objects int) error {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -88,16 +88,19 @@ func main() {
 	if err != nil {
 		fail(1, err)
 	}
+
 	var names []string
 	for _, p := range parts() {
 		names = append(names, p.name)
 	}
+
 	flag.StringVar(&b.bcm, "bcm", filepath.Join(filepath.Dir(self), "bcm"), "the bcm binary to measure")
 	flag.StringVar(&b.only, "only", strings.Join(names, ","), "what to measure; tables needs the source and Go")
 	flag.IntVar(&b.rounds, "rounds", 3, "number of interleaved rounds")
 	flag.DurationVar(&b.length, "length", 3*time.Second, "length of one round")
 	flag.IntVar(&b.trials, "trials", 10, "number of failovers and of planned handovers")
-	flag.IntVar(&b.objects, "objects", 100_000, "objects in the grid for the part restart, and clients in the large grid of the part size")
+	flag.IntVar(&b.objects, "objects", 100_000,
+		"objects in the grid for the part restart, and clients in the large grid of the part size")
 	flag.IntVar(&b.records, "records", 1_000_000, "backups in the state of the large grid")
 	flag.IntVar(&b.tasks, "tasks", 1000, "tasks scheduled for the same second")
 	flag.IntVar(&b.nodes, "nodes", 1000, "simulated nodes of the largest grid")
@@ -108,19 +111,23 @@ func main() {
 	flag.StringVar(&b.etcd, "etcd", "", "etcd binary to compare with; by default one is built from the Go module proxy")
 	flag.StringVar(&b.restic, "restic", "", "restic binary to compare with; by default one is built like etcd")
 	flag.StringVar(&b.kopia, "kopia", "", "kopia binary to compare with; by default one is built like etcd")
-	flag.StringVar(&b.restServer, "rest-server", "rest-server", "rest-server binary for an additional comparison with restic")
+	flag.StringVar(&b.restServer, "rest-server", "rest-server",
+		"rest-server binary for an additional comparison with restic")
 	flag.StringVar(&b.nginx, "nginx", "nginx", "nginx binary to compare the proxy with")
 	flag.IntVar(&b.slots, "slots", 500, "scheduled backups in the part chaos")
 	flag.IntVar(&b.servers, "servers", 50, "simulated SEP sesam servers to synchronise, at least 2")
 	flag.IntVar(&b.users, "users", 1000, "users to synchronise to a new server")
 	flag.Uint64Var(&b.seed, "seed", 1, "seed for the random kills in the part chaos")
 	flag.Parse()
+
 	chosen, err := b.chosen()
 	if err != nil {
 		fail(2, err)
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+
 	if err := b.run(ctx, chosen); err != nil {
 		stop()
 		fail(1, err)
@@ -137,9 +144,25 @@ func (b *bench) chosen() ([]part, error) {
 	if flag.NArg() > 0 {
 		return nil, fmt.Errorf("unexpected arguments %q; see -help", flag.Args())
 	}
-	if b.rounds < 1 || b.trials < 1 || b.objects < 1 || b.records < 1 || b.tasks < 1 || b.nodes < 1 || b.clients < 1 || b.files < 1 || b.many < 1 || b.mib < 1 || b.slots < 1 || b.servers < 2 || b.users < 1 || b.length <= 0 {
-		return nil, errors.New("-rounds, -trials, -records, -objects, -tasks, -nodes, -clients, -files, -many, -mib, -slots, -users and -length must be positive, and -servers at least 2")
+
+	if b.rounds < 1 ||
+		b.trials < 1 ||
+		b.objects < 1 ||
+		b.records < 1 ||
+		b.tasks < 1 ||
+		b.nodes < 1 ||
+		b.clients < 1 ||
+		b.files < 1 ||
+		b.many < 1 ||
+		b.mib < 1 ||
+		b.slots < 1 ||
+		b.servers < 2 ||
+		b.users < 1 ||
+		b.length <= 0 {
+		return nil, errors.New("-rounds, -trials, -records, -objects, -tasks, -nodes, -clients, " +
+			"-files, -many, -mib, -slots, -users and -length must be positive, and -servers at least 2")
 	}
+
 	all := parts()
 	want := strings.Split(b.only, ",")
 	for _, name := range want {
@@ -147,6 +170,7 @@ func (b *bench) chosen() ([]part, error) {
 			return nil, fmt.Errorf("-only: unknown part %q; see -help", name)
 		}
 	}
+
 	return slices.DeleteFunc(all, func(p part) bool { return !slices.Contains(want, p.name) }), nil
 }
 
@@ -159,20 +183,28 @@ func (b *bench) run(ctx context.Context, chosen []part) (err error) {
 		}
 	}()
 	b.report.Note(report.Machine())
+
 	for _, p := range chosen {
 		begin := time.Now()
 		fmt.Fprintf(os.Stderr, "measuring %s …\n", p.name)
 		if err := p.run(b, ctx); err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
-		b.report.Note(fmt.Sprintf("%s took %.0f s, load then %s", p.name, time.Since(begin).Seconds(), report.LoadAverage()))
+
+		b.report.Note(fmt.Sprintf("%s took %.0f s, load then %s",
+			p.name, time.Since(begin).Seconds(), report.LoadAverage()))
 	}
+
 	return nil
 }
 
 // runChaos kills members at random, and returns an error if a guarantee was violated.
 func (b *bench) runChaos(ctx context.Context) error {
-	return chaos.Run(ctx, chaos.Options{Bcm: b.bcm, Slots: b.slots, Seed: b.seed}, &b.report)
+	return chaos.Run(ctx, chaos.Options{
+		Bcm:   b.bcm,
+		Slots: b.slots,
+		Seed:  b.seed,
+	}, &b.report)
 }
 
 // started returns the shared grid, starting it if needed.
@@ -180,6 +212,7 @@ func (b *bench) started(ctx context.Context) (*grid.Grid, error) {
 	if b.grid != nil {
 		return b.grid, nil
 	}
+
 	g, err := grid.Start(ctx, b.bcm, grid.Shape{Managers: 3})
 	b.grid = g
 	return g, err

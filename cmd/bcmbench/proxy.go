@@ -38,25 +38,36 @@ var small = `{"name":"` + strings.Repeat("x", 288) + `"}`
 func (b *bench) measureProxy(ctx context.Context) error {
 	origin := httptest.NewTLSServer(http.HandlerFunc(handleOrigin))
 	defer origin.Close()
+
 	g, err := b.started(ctx)
 	if err != nil {
 		return err
 	}
+
 	all, err := b.proxies(ctx, g, origin)
 	if err != nil {
 		return err
 	}
+
 	port, err := openPort(ctx, g, origin)
 	if err != nil {
 		return err
 	}
+
 	all = append(all, port)
 	if n, err := rival.StartNginx(ctx, g.Dir, b.nginx, origin); err != nil {
 		b.report.Note("proxy: SKIPPED the comparison with nginx: " + err.Error())
 	} else {
 		defer n.Stop()
-		all = append(all, &proxied{name: nginxName, host: n.Host, prefix: "", trust: n.Trust, processes: n.Processes})
+		all = append(all, &proxied{
+			name:      nginxName,
+			host:      n.Host,
+			prefix:    "",
+			trust:     n.Trust,
+			processes: n.Processes,
+		})
 	}
+
 	rates := make(map[string][]float64)
 	for range b.rounds {
 		for _, p := range all {
@@ -65,18 +76,25 @@ func (b *bench) measureProxy(ctx context.Context) error {
 			}
 		}
 	}
+
 	for _, what := range proxyFigures {
 		for _, p := range all {
 			b.report.Add(what.name+", "+p.name, what.unit, report.Goal{}, rates[p.name+what.name]...)
 		}
 	}
+
 	for _, c := range []struct {
 		one, other string
 		figure     int
 		least      float64
 	}{
-		{bcmName, nginxName, 1, 0.7}, {bcmPort, nginxName, 1, 0.7}, {bcmName, nginxName, 3, 0.9}, {bcmPort, nginxName, 3, 0.9},
-		{throughTunnel, bcmName, 0, 0.5}, {throughTunnel, bcmName, 1, 0.5}, {throughTunnel, bcmName, 3, 0.5},
+		{bcmName, nginxName, 1, 0.7},
+		{bcmPort, nginxName, 1, 0.7},
+		{bcmName, nginxName, 3, 0.9},
+		{bcmPort, nginxName, 3, 0.9},
+		{throughTunnel, bcmName, 0, 0.5},
+		{throughTunnel, bcmName, 1, 0.5},
+		{throughTunnel, bcmName, 3, 0.5},
 	} {
 		name, share := proxyFigures[c.figure].name, []float64(nil)
 		for i, of := range rates[c.other+name] {
@@ -84,6 +102,7 @@ func (b *bench) measureProxy(ctx context.Context) error {
 		}
 		b.report.Add(fmt.Sprintf("%s, %s of %s", name, c.one, c.other), "", report.Goal{Least: c.least}, share...)
 	}
+
 	return nil
 }
 
@@ -96,8 +115,11 @@ const (
 )
 
 var proxyFigures = []struct{ name, unit string }{
-	{"proxied requests, 1 client", "/s"}, {"proxied requests, 64 clients", "/s"}, {"  CPU of the proxy, 64 clients", "µs/op"},
-	{"proxied stream", "MiB/s"}, {"  memory gained while streaming", "MiB"},
+	{"proxied requests, 1 client", "/s"},
+	{"proxied requests, 64 clients", "/s"},
+	{"  CPU of the proxy, 64 clients", "µs/op"},
+	{"proxied stream", "MiB/s"},
+	{"  memory gained while streaming", "MiB"},
 }
 
 // handleOrigin is the origin's handler. It sends a small response, or as many MiB as the path
@@ -109,6 +131,7 @@ func handleOrigin(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, small)
 		return
 	}
+
 	part := make([]byte, 1<<20)
 	for range n {
 		if _, err := w.Write(part); err != nil {
@@ -123,18 +146,21 @@ func (b *bench) proxies(ctx context.Context, g *grid.Grid, origin *httptest.Serv
 	if err != nil {
 		return nil, err
 	}
+
 	via := g.Others(leader)[0] // its agent works like any other
 	server := map[string]any{"name": "origin", "roles": []string{"sesam-server"}, "address": origin.URL,
 		"user": "bench", "password": "bench", "fingerprint": pki.Fingerprint(origin.Certificate()), "passthrough": true}
 	if err := g.Call(ctx, http.MethodPost, "/v1/nodes", server, nil); err != nil {
 		return nil, err
 	}
+
 	server["name"] = "far"
 	server["via"] = via.Name
 	server["address"] = strings.Replace(origin.URL, "127.0.0.1", "localhost", 1)
 	if err := g.Call(ctx, http.MethodPost, "/v1/nodes", server, nil); err != nil {
 		return nil, err
 	}
+
 	trust := g.Trust.Clone()
 	trust.ServerName, _, _ = strings.Cut(leader.Host, ":")
 	return []*proxied{{bcmName, leader.Host, "/sesam/origin", trust, []*process.Process{leader.Process}},
@@ -155,30 +181,39 @@ func (b *bench) proxyRound(ctx context.Context, p *proxied, rates map[string][]f
 			}
 			defer lines[j].Conn.Close()
 		}
+
 		before, err := p.cpu()
 		if err != nil {
 			return err
 		}
-		l := &load.Load{Request: func(int, int) string { return "GET " + p.prefix + "/small HTTP/1.1\r\nHost: bench\r\n\r\n" }}
+
+		l := &load.Load{
+			Request: func(int, int) string { return "GET " + p.prefix + "/small HTTP/1.1\r\nHost: bench\r\n\r\n" },
+		}
 		begin := time.Now()
+
 		times, last := l.Send(lines, begin, b.length)
 		if len(times) == 0 || l.Failed > 0 {
 			return fmt.Errorf("%d of %d clients failed: %w", l.Failed, clients, last)
 		}
+
 		took := time.Since(begin)
 		after, err := p.cpu()
 		if err != nil {
 			return err
 		}
+
 		note(i, float64(len(times))/took.Seconds())
 		if clients > 1 {
 			note(2, float64((after-before).Microseconds())/float64(len(times)))
 		}
 	}
+
 	rate, gained, err := b.stream(ctx, p)
 	if err != nil {
 		return err
 	}
+
 	note(3, rate)
 	note(4, gained)
 	return nil
@@ -192,19 +227,23 @@ func (b *bench) stream(ctx context.Context, p *proxied) (rate, gained float64, e
 		return 0, 0, err
 	}
 	defer l.Conn.Close()
+
 	before, err := p.resident()
 	if err != nil {
 		return 0, 0, err
 	}
+
 	begin := time.Now()
 	if _, err := fmt.Fprintf(l.Conn, "GET %s/stream/%d HTTP/1.1\r\nHost: bench\r\n\r\n", p.prefix, b.mib); err != nil {
 		return 0, 0, err
 	}
+
 	resp, err := http.ReadResponse(l.In, nil)
 	if err != nil {
 		return 0, 0, err
 	}
 	defer resp.Body.Close()
+
 	highest, read := before, int64(0)
 	for in := bufio.NewReader(resp.Body); ; {
 		n, err := io.CopyN(io.Discard, in, 16<<20)
@@ -213,15 +252,19 @@ func (b *bench) stream(ctx context.Context, p *proxied) (rate, gained float64, e
 		} else if err != nil {
 			return 0, 0, err
 		}
+
 		now, err := p.resident()
 		if err != nil {
 			return 0, 0, err
 		}
+
 		highest = max(highest, now)
 	}
+
 	if read != b.mib<<20 {
 		return 0, 0, fmt.Errorf("got %d of %d bytes", read, b.mib<<20)
 	}
+
 	return float64(b.mib) / time.Since(begin).Seconds(), highest - before, nil
 }
 
@@ -233,6 +276,7 @@ func (p *proxied) cpu() (sum time.Duration, err error) {
 		}
 		sum += used
 	}
+
 	return sum, nil
 }
 
@@ -244,6 +288,7 @@ func (p *proxied) resident() (sum float64, err error) {
 		}
 		sum += size
 	}
+
 	return sum, nil
 }
 
@@ -254,32 +299,46 @@ func openPort(ctx context.Context, g *grid.Grid, origin *httptest.Server) (*prox
 	if err != nil {
 		return nil, err
 	}
+
 	_, port, _ := net.SplitHostPort(host)
 	listen, err := strconv.Atoi(port)
 	if err != nil {
 		return nil, err
 	}
-	err = g.Call(ctx, http.MethodPatch, "/v1/nodes/origin", map[string]any{"entrances": []client.Entrance{{Listen: int64(listen)}}}, nil)
+
+	err = g.Call(ctx, http.MethodPatch, "/v1/nodes/origin",
+		map[string]any{"entrances": []client.Entrance{{Listen: int64(listen)}}}, nil)
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, process.StartLimit)
 	defer cancel()
+
 	for {
 		var n struct{ Server client.SesamServer }
 		if err := g.Call(ctx, http.MethodGet, "/v1/nodes/origin", nil, &n); err != nil {
 			return nil, err
 		}
+
 		for _, w := range n.Server.Ways {
 			if w.Listen != int64(listen) || len(w.Closed) != len(g.Managers)-1 {
 				continue
 			}
+
 			for _, m := range g.Managers {
 				if w.Closed[m.Name] == "" {
-					return &proxied{name: bcmPort, host: host, prefix: "", trust: load.Trust(origin), processes: []*process.Process{m.Process}}, nil
+					return &proxied{
+						name:      bcmPort,
+						host:      host,
+						prefix:    "",
+						trust:     load.Trust(origin),
+						processes: []*process.Process{m.Process},
+					}, nil
 				}
 			}
 		}
+
 		if err := process.Pause(ctx, 50*time.Millisecond); err != nil {
 			return nil, fmt.Errorf("the port was not opened in time: %w", err)
 		}

@@ -37,31 +37,47 @@ func (b *bench) measureCarry(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, g.Stop()) }()
+
 	if _, err := g.Leader(ctx, true); err != nil {
 		return err
 	}
+
 	c := &proxyTest{Grid: g}
 	for i := range proxyServers {
 		origin := newSessions(fmt.Sprint("origin-", i))
 		defer origin.Close()
-		err := g.Call(ctx, http.MethodPost, "/v1/nodes", map[string]any{"name": origin.name, "roles": []string{"sesam-server"}, "address": origin.URL,
-			"user": "bench", "password": "bench", "fingerprint": pki.Fingerprint(origin.Certificate()), "passthrough": true}, nil)
+		err := g.Call(ctx, http.MethodPost, "/v1/nodes",
+			map[string]any{
+				"name":        origin.name,
+				"roles":       []string{"sesam-server"},
+				"address":     origin.URL,
+				"user":        "bench",
+				"password":    "bench",
+				"fingerprint": pki.Fingerprint(origin.Certificate()),
+				"passthrough": true,
+			},
+			nil)
 		if err != nil {
 			return err
 		}
 	}
+
 	working, rest := context.WithCancel(ctx)
 	defer rest()
+
 	var wg sync.WaitGroup
 	for i := range proxyClients {
 		wg.Go(func() { c.work(working, i) })
 	}
+
 	err = c.storm(ctx)
 	rest()
 	wg.Wait()
+
 	if err != nil {
 		return err
 	}
+
 	return c.addToReport(b)
 }
 
@@ -81,26 +97,34 @@ func (c *proxyTest) storm(ctx context.Context) error {
 		if err := process.Pause(ctx, killInterval); err != nil {
 			return err
 		}
+
 		leader, err := c.Leader(ctx, true)
 		if err != nil {
 			return err
 		}
+
 		c.mu.Lock()
 		c.kills = append(c.kills, time.Now())
 		c.mu.Unlock()
+
 		if err := errors.Join(leader.Kill(ctx), leader.Start()); err != nil {
 			return err
 		}
 	}
+
 	return process.Pause(ctx, killInterval)
 }
 
 // work sends requests in one session until ctx ends. Like a real client it follows redirects
 // and tries the next manager after an error.
 func (c *proxyTest) work(ctx context.Context, client int) {
-	api := &http.Client{Timeout: process.CallLimit, Transport: &http.Transport{TLSClientConfig: c.Trust.Clone()},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	api := &http.Client{
+		Timeout:       process.CallLimit,
+		Transport:     &http.Transport{TLSClientConfig: c.Trust.Clone()},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
 	defer api.CloseIdleConnections()
+
 	origin := fmt.Sprint("origin-", client%proxyServers)
 	session := fmt.Sprint("session-", client)
 	at := client % len(c.Managers)
@@ -128,17 +152,23 @@ func (c *proxyTest) work(ctx context.Context, client int) {
 
 // request sends one request. It returns either the manager to which it was redirected, or the
 // response.
-func (c *proxyTest) request(ctx context.Context, api *http.Client, host, path, session string) (next, body string, err error) {
+func (c *proxyTest) request(
+	ctx context.Context,
+	api *http.Client,
+	host, path, session string,
+) (next, body string, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+host+path, http.NoBody)
 	if err != nil {
 		return "", "", err
 	}
+
 	req.Header.Set("X-Sep-Session", session)
 	resp, err := api.Do(req)
 	if err != nil {
 		return "", "", err
 	}
 	defer resp.Body.Close()
+
 	data, err := io.ReadAll(resp.Body)
 	switch {
 	case err != nil:
@@ -152,6 +182,7 @@ func (c *proxyTest) request(ctx context.Context, api *http.Client, host, path, s
 	case resp.StatusCode != http.StatusOK:
 		return "", "", fmt.Errorf("%s: %s", resp.Status, data)
 	}
+
 	return "", string(data), nil
 }
 
@@ -166,19 +197,31 @@ func (c *proxyTest) addToReport(b *bench) error {
 				kill = i
 			}
 		}
+
 		if kill < 0 {
 			calm++
 			continue
 		}
+
 		last[kill] = max(last[kill], at.Sub(c.kills[kill]).Seconds())
 	}
-	b.report.Add(fmt.Sprintf("last failed request of %d clients after the leader was killed", proxyClients), "s", report.Goal{Most: 0.7, Worst: 1}, last...)
+
+	b.report.Add(
+		fmt.Sprintf("last failed request of %d clients after the leader was killed", proxyClients),
+		"s",
+		report.Goal{Most: 0.7, Worst: 1},
+		last...,
+	)
+
 	b.report.Add("  requests that failed before the first kill", "", report.Goal{None: true}, float64(calm))
 	b.report.Add("  responses of another session or server", "", report.Goal{None: true}, float64(c.crossed.Load()))
 	b.report.Note(fmt.Sprintf("carry: %d requests were answered, %d failed", c.answered.Load(), len(c.failed)))
+
 	if c.crossed.Load() > 0 || calm > 0 || c.answered.Load() == 0 {
-		return fmt.Errorf("%d responses of another session or server, %d failures before the first kill, %d responses", c.crossed.Load(), calm, c.answered.Load())
+		return fmt.Errorf("%d responses of another session or server, %d failures before the first kill, %d responses",
+			c.crossed.Load(), calm, c.answered.Load())
 	}
+
 	return nil
 }
 
@@ -189,11 +232,14 @@ type sessions struct {
 }
 
 func newSessions(name string) *sessions {
-	return &sessions{name: name, Server: httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !strings.HasSuffix(r.URL.Path, "/whoami") {
-			http.NotFound(w, r)
-			return
-		}
-		_, _ = io.WriteString(w, name+" "+r.Header.Get("X-Sep-Session"))
-	}))}
+	return &sessions{
+		name: name,
+		Server: httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if !strings.HasSuffix(r.URL.Path, "/whoami") {
+				http.NotFound(w, r)
+				return
+			}
+			_, _ = io.WriteString(w, name+" "+r.Header.Get("X-Sep-Session"))
+		})),
+	}
 }

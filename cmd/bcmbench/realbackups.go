@@ -24,14 +24,20 @@ type service struct {
 const workLimit = 30 * time.Minute // for one backup, restore or verification
 
 func (b *bench) newService(ctx context.Context, backupManagers int) (*service, error) {
-	g, err := grid.Start(ctx, b.bcm, grid.Shape{Managers: 1, BackupManagers: backupManagers, Storages: 1})
+	g, err := grid.Start(ctx, b.bcm, grid.Shape{
+		Managers:       1,
+		BackupManagers: backupManagers,
+		Storages:       1,
+	})
 	if err != nil {
 		return nil, err
 	}
+
 	s := &service{Grid: g}
 	if s.leader, err = g.Leader(ctx, false); err != nil {
 		return nil, errors.Join(err, g.Stop())
 	}
+
 	return s, nil
 }
 
@@ -44,6 +50,7 @@ func (s *service) cpuTimes() (data, manager time.Duration, err error) {
 		}
 		data += one
 	}
+
 	manager, err = s.CPU()
 	return data, manager, err
 }
@@ -101,10 +108,16 @@ func (o *ours) Reset(ctx context.Context, round int) error {
 	if err := o.leader.Call(ctx, http.MethodPost, "/v1/clients", map[string]any{"name": client}, nil); err != nil {
 		return err
 	}
-	small := map[string]any{"name": client, "client": client, "source": map[string]any{"command": []string{"seq", "1000"}, "name": "numbers"}}
+
+	small := map[string]any{
+		"name":   client,
+		"client": client,
+		"source": map[string]any{"command": []string{"seq", "1000"}, "name": "numbers"},
+	}
 	if err := o.leader.Call(ctx, http.MethodPost, "/v1/tasks", small, nil); err != nil {
 		return err
 	}
+
 	first, err := o.begin(ctx, "/v1/backups", map[string]any{"task": client})
 	if err != nil {
 		return err
@@ -112,6 +125,7 @@ func (o *ours) Reset(ctx context.Context, round int) error {
 	if _, err := o.ended(ctx, "backups", first.ID); err != nil {
 		return err
 	}
+
 	o.tasks = nil
 	for i, paths := range o.sources {
 		task := fmt.Sprintf("%s-%d", client, i)
@@ -124,6 +138,7 @@ func (o *ours) Reset(ctx context.Context, round int) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -133,15 +148,18 @@ func (o *ours) measured(ctx context.Context, kind string, begin func() ([]work, 
 	if err != nil {
 		return rival.Cost{}, nil, err
 	}
+
 	begun, err := begin()
 	if err != nil {
 		return rival.Cost{}, nil, err
 	}
+
 	var first, last time.Time
 	for i, w := range begun {
 		if begun[i], err = o.ended(ctx, kind, w.ID); err != nil {
 			return rival.Cost{}, nil, err
 		}
+
 		w = begun[i]
 		if i == 0 || w.CreatedAt.Before(first) {
 			first = w.CreatedAt
@@ -150,9 +168,11 @@ func (o *ours) measured(ctx context.Context, kind string, begin func() ([]work, 
 			last = *w.FinishedAt
 		}
 	}
+
 	if err := process.Pause(ctx, time.Second); err != nil { // include the work that follows a backup
 		return rival.Cost{}, nil, err
 	}
+
 	after, managerAfter, err := o.cpuTimes()
 	o.manager = managerAfter - manager
 	return rival.Cost{CPU: after - before, Wall: last.Sub(first)}, begun, err
@@ -167,8 +187,10 @@ func (o *ours) Backup(ctx context.Context) (rival.Cost, error) {
 			}
 			all = append(all, w)
 		}
+
 		return all, nil
 	})
+
 	o.last = done
 	return took, err
 }
@@ -194,8 +216,10 @@ func (o *ours) job(ctx context.Context, kind, verb string, in map[string]any) (r
 			}
 			all = append(all, w)
 		}
+
 		return all, nil
 	})
+
 	return took, err
 }
 
@@ -205,6 +229,7 @@ func (o *ours) used() int {
 	for _, w := range o.last {
 		nodes = append(nodes, w.Node)
 	}
+
 	slices.Sort(nodes)
 	return len(slices.Compact(nodes))
 }

@@ -18,17 +18,52 @@ func (b *bench) measureWrites(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+
 	e := b.startRival(ctx)
 	defer func() { err = errors.Join(err, e.Stop()) }()
+
 	write := func(client, call int) string {
-		return g.Request(http.MethodPatch, fmt.Sprintf("/v1/clients/load-%d", client%load.Objects), fmt.Sprintf(`{"labels":{"call":"%d"}}`, call))
+		return g.Request(
+			http.MethodPatch,
+			fmt.Sprintf("/v1/clients/load-%d", client%load.Objects),
+			fmt.Sprintf(`{"labels":{"call":"%d"}}`, call),
+		)
 	}
+
 	return b.measure(ctx, g, e, []*load.Load{
-		{What: "writes, 1 client", Clients: 1, Request: write, Rival: e.Put, Delay: report.Goal{Most: 1}},
-		{What: "writes, 64 clients", Clients: 64, Request: write, Rival: e.Put, Times: report.Goal{Least: 1.6}},
-		{What: "writes through a follower, 64 clients", Clients: 64, Follower: true, Request: write, Rival: e.Put, Times: report.Goal{Least: 1.2}},
-		{What: "writes, 256 clients", Clients: 256, Request: write},
-		{What: "writes through a follower, 256 clients", Clients: 256, Follower: true, Request: write},
+		{
+			What:    "writes, 1 client",
+			Clients: 1,
+			Request: write,
+			Rival:   e.Put,
+			Delay:   report.Goal{Most: 1},
+		},
+		{
+			What:    "writes, 64 clients",
+			Clients: 64,
+			Request: write,
+			Rival:   e.Put,
+			Times:   report.Goal{Least: 1.6},
+		},
+		{
+			What:     "writes through a follower, 64 clients",
+			Clients:  64,
+			Follower: true,
+			Request:  write,
+			Rival:    e.Put,
+			Times:    report.Goal{Least: 1.2},
+		},
+		{
+			What:    "writes, 256 clients",
+			Clients: 256,
+			Request: write,
+		},
+		{
+			What:     "writes through a follower, 256 clients",
+			Clients:  256,
+			Follower: true,
+			Request:  write,
+		},
 	})
 }
 
@@ -38,16 +73,31 @@ func (b *bench) measureReads(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+
 	e := b.startRival(ctx)
 	defer func() { err = errors.Join(err, e.Stop()) }()
+
 	read := func(query string) func(int, int) string {
 		return func(client, _ int) string {
 			return g.Request(http.MethodGet, fmt.Sprintf("/v1/clients/load-%d%s", client%load.Objects, query), "")
 		}
 	}
+
 	return b.measure(ctx, g, e, []*load.Load{
-		{What: "linearizable reads, 64 clients", Clients: 64, Request: read("?consistent"), Rival: e.Get, Times: report.Goal{Least: 2.2}},
-		{What: "local reads, 64 clients", Clients: 64, Request: read(""), Rival: e.GetLocal, Times: report.Goal{Least: 2.5}},
+		{
+			What:    "linearizable reads, 64 clients",
+			Clients: 64,
+			Request: read("?consistent"),
+			Rival:   e.Get,
+			Times:   report.Goal{Least: 2.2},
+		},
+		{
+			What:    "local reads, 64 clients",
+			Clients: 64,
+			Request: read(""),
+			Rival:   e.GetLocal,
+			Times:   report.Goal{Least: 2.5},
+		},
 	})
 }
 
@@ -58,6 +108,7 @@ func (b *bench) startRival(ctx context.Context) *rival.Etcd {
 	if b.etcd == "" {
 		b.etcd, err = rival.BuildEtcd(ctx)
 	}
+
 	var e *rival.Etcd
 	if err == nil {
 		e, err = rival.StartEtcd(ctx, b.etcd)
@@ -65,6 +116,7 @@ func (b *bench) startRival(ctx context.Context) *rival.Etcd {
 	if err != nil {
 		b.report.Note("SKIPPED the comparison with etcd: " + err.Error())
 	}
+
 	return e
 }
 
@@ -74,21 +126,25 @@ func (b *bench) prepared(ctx context.Context) (*grid.Grid, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	leader, err := g.Leader(ctx, true)
 	if err != nil {
 		return nil, err
 	}
+
 	var list struct{ Total int }
 	err = leader.Call(ctx, http.MethodGet, "/v1/clients", nil, &list)
 	if err != nil || list.Total > 0 {
 		return g, err
 	}
+
 	for i := range load.Objects {
 		err := leader.Call(ctx, http.MethodPost, "/v1/clients", map[string]any{"name": fmt.Sprintf("load-%d", i)}, nil)
 		if err != nil {
 			return nil, err
 		}
 	}
+
 	return g, nil
 }
 
@@ -96,8 +152,14 @@ func (b *bench) prepared(ctx context.Context) (*grid.Grid, error) {
 func (b *bench) measure(ctx context.Context, g *grid.Grid, e *rival.Etcd, loads []*load.Load) error {
 	rivals := make([]*load.Load, len(loads))
 	for i, l := range loads {
-		rivals[i] = &load.Load{What: "  etcd", Clients: l.Clients, Follower: l.Follower, Request: l.Rival}
+		rivals[i] = &load.Load{
+			What:     "  etcd",
+			Clients:  l.Clients,
+			Follower: l.Follower,
+			Request:  l.Rival,
+		}
 	}
+
 	for range b.rounds {
 		for i, l := range loads {
 			if err := l.Round(ctx, g, b.length); err != nil {
@@ -111,9 +173,11 @@ func (b *bench) measure(ctx context.Context, g *grid.Grid, e *rival.Etcd, loads 
 			}
 		}
 	}
+
 	for i, l := range loads {
 		l.AddTo(&b.report)
 		l.Compare(&b.report, rivals[i])
 	}
+
 	return nil
 }

@@ -14,6 +14,7 @@ func TestWithoutEtcd(t *testing.T) {
 	if e := b.startRival(t.Context()); e != nil {
 		t.Fatal("a cluster was started")
 	}
+
 	var printed strings.Builder
 	b.report.Print(&printed)
 	notes := printed.String()

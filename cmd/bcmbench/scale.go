@@ -28,6 +28,7 @@ func (b *bench) measureScale(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("with %d nodes: %w", nodes, err)
 		}
+
 		b.report.Add(fmt.Sprintf("throughput of %d simulated nodes of 1 MiB/s", nodes), "MiB/s", report.Goal{}, rate)
 		b.report.Add("  share of what they could do", "%", report.Goal{Least: 90}, 100*share)
 		if nodes == b.nodes {
@@ -39,11 +40,17 @@ func (b *bench) measureScale(ctx context.Context) error {
 // scaled measures a grid with that many nodes, from the start of the first backup to the end of
 // the last one. Ideally that takes as long as the backups of a single node.
 func (b *bench) scaled(ctx context.Context, nodes int) (share, rate float64, err error) {
-	c, err := grid.StartCrowd(ctx, b.bcm, grid.Simulation{Nodes: nodes, Slots: 1, Speed: scaleSpeed, Size: scaleSize})
+	c, err := grid.StartCrowd(ctx, b.bcm, grid.Simulation{
+		Nodes: nodes,
+		Slots: 1,
+		Speed: scaleSpeed,
+		Size:  scaleSize,
+	})
 	if err != nil {
 		return 0, 0, err
 	}
 	defer func() { err = cmp.Or(err, c.Stop()) }()
+
 	work := scaleRounds * nodes
 	err = process.Each(work, func(i int) error {
 		return c.Leader.Call(ctx, http.MethodPost, "/v1/backups", map[string]any{"client": "crowd",
@@ -52,11 +59,13 @@ func (b *bench) scaled(ctx context.Context, nodes int) (share, rate float64, err
 	if err != nil {
 		return 0, 0, err
 	}
+
 	best := time.Duration(scaleRounds*scaleSize/scaleSpeed) * time.Second
 	all, err := c.Settle(ctx, work, 10*best, func(r grid.BackupTimes) bool { return r.FinishedAt != nil })
 	if err != nil {
 		return 0, 0, err
 	}
+
 	first, last := *all[0].StartedAt, *all[0].FinishedAt
 	for _, r := range all {
 		if r.StartedAt.Before(first) {
@@ -66,6 +75,7 @@ func (b *bench) scaled(ctx context.Context, nodes int) (share, rate float64, err
 			last = *r.FinishedAt
 		}
 	}
+
 	took := last.Sub(first)
 	return best.Seconds() / took.Seconds(), float64(work) * scaleSize / (1 << 20) / took.Seconds(), nil
 }

@@ -20,10 +20,12 @@ func (b *bench) measureScaleOut(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+
 	t, err := growTree(filepath.Join(dir, "tree"), b.files, b.mib<<20)
 	if err != nil {
 		return err
 	}
+
 	b.report.Note(fmt.Sprintf("scale-out: %d files of %d MiB, one repository", len(t.files), t.bytes>>20))
 	var alone float64
 	for _, n := range []int{1, 2, 4} {
@@ -31,12 +33,14 @@ func (b *bench) measureScaleOut(ctx context.Context) (err error) {
 		if err != nil {
 			return fmt.Errorf("with %d backup managers: %w", n, err)
 		}
+
 		if n == 1 {
 			alone = perGiB
 		} else {
 			b.report.Add("  CPU, relative to one", "x", report.Goal{}, perGiB/alone)
 		}
 	}
+
 	return nil
 }
 
@@ -48,13 +52,20 @@ func (b *bench) scaledOut(ctx context.Context, t *tree, n int) (median float64, 
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, s.Stop()) }()
-	o := &ours{service: s, sources: t.parts(n), spread: true}
+
+	o := &ours{
+		service: s,
+		sources: t.parts(n),
+		spread:  true,
+	}
+
 	gib := float64(t.bytes) / (1 << 30)
 	var cpu, manager, wall, waits, shares []float64
 	for round := range b.rounds {
 		if err := o.Reset(ctx, round); err != nil {
 			return 0, err
 		}
+
 		took, err := o.Backup(ctx)
 		if err != nil {
 			return 0, err
@@ -62,6 +73,7 @@ func (b *bench) scaledOut(ctx context.Context, t *tree, n int) (median float64, 
 		if o.used() != n {
 			return 0, fmt.Errorf("only %d of them were used", o.used())
 		}
+
 		cpu = append(cpu, took.CPU.Seconds()/gib)
 		manager = append(manager, o.manager.Seconds()/gib)
 		wall = append(wall, took.Wall.Seconds())
@@ -70,14 +82,17 @@ func (b *bench) scaledOut(ctx context.Context, t *tree, n int) (median float64, 
 			waited += w.StartedAt.Sub(w.CreatedAt)
 			all += w.FinishedAt.Sub(w.CreatedAt)
 		}
+
 		waits = append(waits, 1000*waited.Seconds()/float64(n))
 		shares = append(shares, 100*waited.Seconds()/all.Seconds())
 	}
+
 	what := fmt.Sprintf("backup managers: %d, ", n)
 	b.report.Add(what+"CPU of agents and storage", "s/GiB", report.Goal{}, cpu...)
 	b.report.Add(what+"CPU of the manager", "s/GiB", report.Goal{}, manager...)
 	b.report.Add(what+"wall", "s", report.Goal{}, wall...)
 	b.report.Add(what+"request to start", "ms", report.Goal{}, waits...)
 	b.report.Add(what+"share of the time", "%", report.Goal{}, shares...)
+
 	return report.Median(cpu), nil
 }

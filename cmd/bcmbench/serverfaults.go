@@ -29,29 +29,38 @@ func (s *syncTest) failing(ctx context.Context, _ *grid.Server) error {
 	for _, i := range dice.Perm(len(s.Servers))[:min(faultyServers, len(s.Servers))] {
 		chosen = append(chosen, s.Servers[i])
 	}
+
 	dying := chosen[:len(chosen)/2]
 	failing := chosen[len(chosen)/2:]
 	for i, one := range failing {
 		when := []string{"before", "after"}[i%2]
-		err := s.each([]*grid.Server{one}, map[string]any{"latency": "20ms", "error_rate": 0.2, "disconnect_rate": 0.1, "when": when})
+		err := s.each(
+			[]*grid.Server{one},
+			map[string]any{"latency": "20ms", "error_rate": 0.2, "disconnect_rate": 0.1, "when": when},
+		)
 		if err != nil {
 			return err
 		}
 	}
+
 	stormy, calm := context.WithCancel(ctx)
 	defer calm()
+
 	var wg sync.WaitGroup
 	errs := make([]error, len(dying))
 	kills := make([]int, len(dying))
 	for i, one := range dying {
 		wg.Go(func() { kills[i], errs[i] = killRepeatedly(stormy, one, dice.Uint64()) })
 	}
+
 	err := s.change(ctx)
 	calm()
 	wg.Wait()
+
 	if err := errors.Join(append(errs, err)...); err != nil {
 		return err
 	}
+
 	begin := time.Now()
 	if err := s.each(s.Servers, map[string]any{"latency": "20ms"}); err != nil {
 		return err
@@ -59,12 +68,17 @@ func (s *syncTest) failing(ctx context.Context, _ *grid.Server) error {
 	if err := s.awaitSync(ctx); err != nil {
 		return err
 	}
+
 	total := 0
 	for _, n := range kills {
 		total += n
 	}
-	s.bench.report.Note(fmt.Sprintf("servers: %d were killed %d times in total, %d failed at random, the leader was killed once", len(dying), total, len(failing)))
+
+	s.bench.report.Note(fmt.Sprintf(
+		"servers: %d were killed %d times in total, %d failed at random, the leader was killed once",
+		len(dying), total, len(failing)))
 	s.bench.report.Add("synchronised after the last fault", "s", report.Goal{}, time.Since(begin).Seconds())
+
 	return nil
 }
 
@@ -75,12 +89,14 @@ func (s *syncTest) change(ctx context.Context) error {
 		if err := s.add(ctx, name, "Operators"); err != nil {
 			return err
 		}
+
 		if i%4 == 3 {
 			if err := s.Call(ctx, http.MethodDelete, "/v1/users/"+name, nil, nil); err != nil {
 				return err
 			}
 			delete(s.users, name)
 		}
+
 		if i == s.bench.rounds*faultyUsers/2 {
 			leader, err := s.Leader(ctx, true)
 			if err != nil {
@@ -90,10 +106,12 @@ func (s *syncTest) change(ctx context.Context) error {
 				return err
 			}
 		}
+
 		if err := process.Pause(ctx, 100*time.Millisecond); err != nil {
 			return err
 		}
 	}
+
 	_, err := s.Leader(ctx, true)
 	return err
 }
@@ -108,10 +126,13 @@ func killRepeatedly(ctx context.Context, s *grid.Server, seed uint64) (kills int
 		err = errors.Join(err, s.Start())
 		kills++
 	}
+
 	return kills, errors.Join(err, await(s))
 }
 
 // await waits until a server responds.
 func await(s *grid.Server) error {
-	return process.Until(context.Background(), process.StartLimit, func() error { return s.Ask(http.MethodGet, "/sesamsim/v1/status", nil, nil) })
+	return process.Until(context.Background(), process.StartLimit, func() error {
+		return s.Ask(http.MethodGet, "/sesamsim/v1/status", nil, nil)
+	})
 }

@@ -28,21 +28,31 @@ func (b *bench) measureServers(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, g.Stop()) }()
-	s := &syncTest{Grid: g, bench: b, users: make(map[string]string)}
+
+	s := &syncTest{
+		Grid:  g,
+		bench: b,
+		users: make(map[string]string),
+	}
+
 	last := g.Servers[len(g.Servers)-1]
 	begin := time.Now()
 	if err := s.manage(ctx, g.Servers[:len(g.Servers)-1]...); err != nil {
 		return err
 	}
-	b.report.Add(fmt.Sprintf("%d servers taken over and synchronised", len(g.Servers)-1), "s", report.Goal{}, time.Since(begin).Seconds())
+
+	b.report.Add(fmt.Sprintf("%d servers taken over and synchronised", len(g.Servers)-1), "s",
+		report.Goal{}, time.Since(begin).Seconds())
 	if err := s.each(g.Servers, map[string]any{"latency": "20ms"}); err != nil {
 		return err
 	}
+
 	for _, do := range []func(context.Context, *grid.Server) error{s.oneUser, s.newServer, s.failing} {
 		if err := do(ctx, last); err != nil {
 			return err
 		}
 	}
+
 	return s.verify(ctx)
 }
 
@@ -57,12 +67,14 @@ type syncTest struct {
 func (s *syncTest) manage(ctx context.Context, all ...*grid.Server) error {
 	for _, one := range all {
 		err := process.Until(ctx, process.StartLimit, func() error { // a new server becomes known after a moment
-			return s.Call(ctx, http.MethodPatch, "/v1/nodes/"+one.Name, map[string]any{"cluster_mode": "managed", "take_over": true}, nil)
+			return s.Call(ctx, http.MethodPatch, "/v1/nodes/"+one.Name,
+				map[string]any{"cluster_mode": "managed", "take_over": true}, nil)
 		})
 		if err != nil {
 			return err
 		}
 	}
+
 	return s.awaitSync(ctx)
 }
 
@@ -77,12 +89,14 @@ func (s *syncTest) awaitSync(ctx context.Context) error {
 				Waiting             int `json:"waiting_passwords"`
 			}
 		}
+
 		err := s.Call(ctx, http.MethodGet, "/v1/sync?cluster_mode=managed&limit=1000", nil, &status)
 		for _, one := range status.Items {
 			if one.Status != "in-step" || one.Waiting > 0 {
 				err = fmt.Errorf("%s is %s, %d passwords wait: %s", one.Node, one.Status, one.Waiting, one.Error)
 			}
 		}
+
 		if err == nil {
 			return nil
 		}
@@ -94,7 +108,8 @@ func (s *syncTest) awaitSync(ctx context.Context) error {
 
 // add creates a user in the cluster.
 func (s *syncTest) add(ctx context.Context, name, group string) error {
-	err := s.Call(ctx, http.MethodPost, "/v1/users", map[string]any{"name": name, "password": serversPassword, "groups": []string{group}}, nil)
+	err := s.Call(ctx, http.MethodPost, "/v1/users",
+		map[string]any{"name": name, "password": serversPassword, "groups": []string{group}}, nil)
 	s.users[name] = group
 	return err
 }
@@ -112,9 +127,12 @@ func (s *syncTest) oneUser(ctx context.Context, _ *grid.Server) error {
 		if err := s.awaitSync(ctx); err != nil {
 			return err
 		}
+
 		took = append(took, time.Since(begin).Seconds())
 	}
-	s.bench.report.Add(fmt.Sprintf("one user on %d servers, latency 20 ms", len(s.Servers)-1), "s", report.Goal{Most: 2}, took...)
+
+	s.bench.report.Add(fmt.Sprintf("one user on %d servers, latency 20 ms", len(s.Servers)-1), "s",
+		report.Goal{Most: 2}, took...)
 	return nil
 }
 
@@ -123,33 +141,46 @@ func (s *syncTest) oneUser(ctx context.Context, _ *grid.Server) error {
 func (s *syncTest) newServer(ctx context.Context, fresh *grid.Server) error {
 	for _, one := range s.Servers { // exclude the other servers from the measurement
 		if one != fresh {
-			err := s.Call(ctx, http.MethodPatch, "/v1/nodes/"+one.Name, map[string]any{"cluster_mode": "standalone"}, nil)
+			err := s.Call(ctx, http.MethodPatch, "/v1/nodes/"+one.Name,
+				map[string]any{"cluster_mode": "standalone"}, nil)
 			if err != nil {
 				return err
 			}
 		}
 	}
+
 	for i := range s.bench.users / groupSize {
 		err := s.Call(ctx, http.MethodPost, "/v1/groups", map[string]any{"name": fmt.Sprint("group-", i)}, nil)
 		if err != nil {
 			return err
 		}
 	}
+
 	for i := range s.bench.users {
 		if err := s.add(ctx, fmt.Sprint("many-", i), fmt.Sprint("group-", i/groupSize)); err != nil {
 			return err
 		}
 	}
+
 	begin := time.Now()
 	if err := s.manage(ctx, fresh); err != nil {
 		return err
 	}
-	s.bench.report.Add(fmt.Sprintf("%d users and %d groups on a new server", s.bench.users, s.bench.users/groupSize), "s", report.Goal{Most: 30}, time.Since(begin).Seconds())
+
+	s.bench.report.Add(
+		fmt.Sprintf("%d users and %d groups on a new server", s.bench.users, s.bench.users/groupSize),
+		"s",
+		report.Goal{Most: 30},
+		time.Since(begin).Seconds(),
+	)
+
 	begin = time.Now()
 	if err := s.manage(ctx, s.Servers...); err != nil {
 		return err
 	}
-	s.bench.report.Add(fmt.Sprintf("  and on the %d others together", len(s.Servers)-1), "s", report.Goal{}, time.Since(begin).Seconds())
+
+	s.bench.report.Add(fmt.Sprintf("  and on the %d others together", len(s.Servers)-1), "s",
+		report.Goal{}, time.Since(begin).Seconds())
 	return nil
 }
 
@@ -160,6 +191,7 @@ func (s *syncTest) each(all []*grid.Server, faults map[string]any) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -174,26 +206,34 @@ func (s *syncTest) verify(ctx context.Context) error {
 		if err := one.Ask(http.MethodGet, "/sep/api/v2/users", nil, &users); err != nil {
 			return err
 		}
+
 		seen := make(map[string]int)
 		for _, u := range users {
 			var groups []string
 			for _, g := range u.Groups {
 				groups = append(groups, g.Name)
 			}
+
 			if want := serversGroup(s.users[u.Name]); slices.Equal(groups, []string{want}) {
 				seen[u.Name]++
 			}
 		}
+
 		for name := range s.users {
 			if seen[name] != 1 {
 				wrong++
 			}
 		}
 	}
-	s.bench.report.Add("users missing, duplicated or different on a server, of "+strconv.Itoa(len(s.users)*len(s.Servers)), "", report.Goal{None: true}, float64(wrong))
+
+	s.bench.report.Add(
+		"users missing, duplicated or different on a server, of "+strconv.Itoa(len(s.users)*len(s.Servers)),
+		"", report.Goal{None: true}, float64(wrong))
+
 	if wrong > 0 {
 		return fmt.Errorf("%d users are missing, duplicated or different", wrong)
 	}
+
 	return ctx.Err()
 }
 

@@ -27,19 +27,29 @@ func (b *bench) measureSize(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = cmp.Or(err, empty.Stop()) }()
+
 	for _, s := range []grown{
 		{grid.Size{Clients: 10_000, Tasks: 10_000}, 80},
-		{grid.Size{Clients: b.objects, Tasks: (b.objects + 4) / 5, Backups: b.records}, 50},
+		{grid.Size{
+			Clients: b.objects,
+			Tasks:   (b.objects + 4) / 5,
+			Backups: b.records,
+		}, 50},
 	} {
 		if err := b.measureGrown(ctx, empty, s); err != nil {
 			return fmt.Errorf("with %d clients: %w", s.Clients, err)
 		}
 	}
+
 	return nil
 }
 
 // sizedGrid has nodes to which clients can be assigned.
-var sizedGrid = grid.Shape{Managers: 3, BackupManagers: 1, Storages: 2}
+var sizedGrid = grid.Shape{
+	Managers:       3,
+	BackupManagers: 1,
+	Storages:       2,
+}
 
 // measureGrown measures a grid of one size together with an empty one.
 func (b *bench) measureGrown(ctx context.Context, empty *grid.Grid, s grown) (err error) {
@@ -48,13 +58,16 @@ func (b *bench) measureGrown(ctx context.Context, empty *grid.Grid, s grown) (er
 		return err
 	}
 	defer func() { err = cmp.Or(err, g.Stop()) }()
+
 	if err := g.Grow(ctx, s.Size); err != nil {
 		return err
 	}
+
 	before, err := g.Leader(ctx, true)
 	if err != nil {
 		return err
 	}
+
 	what := fmt.Sprintf("%d clients, %d tasks, %d backups", s.Clients, s.Tasks, s.Backups)
 	few := writesTo(empty, "an empty grid")
 	many := writesTo(g, what)
@@ -66,10 +79,12 @@ func (b *bench) measureGrown(ctx context.Context, empty *grid.Grid, s grown) (er
 			return err
 		}
 	}
+
 	few.AddTo(&b.report)
 	many.AddTo(&b.report)
 	b.report.Add("  writes, share of an empty grid", "%", report.Goal{Least: s.share}, shares(many.Rates, few.Rates)...)
 	b.report.Add("  CPU of a write, share of an empty grid", "%", report.Goal{}, shares(many.Server, few.Server)...)
+
 	after, err := g.Leader(ctx, false)
 	if err != nil {
 		return err
@@ -77,6 +92,7 @@ func (b *bench) measureGrown(ctx context.Context, empty *grid.Grid, s grown) (er
 	if after != before {
 		b.report.Note("the leader changed while writes were measured with " + what)
 	}
+
 	return b.measureWhole(ctx, g)
 }
 
@@ -100,11 +116,13 @@ func (b *bench) measureWhole(ctx context.Context, g *grid.Grid) error {
 		}
 		sizes = append(sizes, resident)
 	}
+
 	b.report.Add("  resident memory of a manager", "MiB", report.Goal{Most: 1536}, sizes...)
 	took, err := g.RestartAll(ctx)
 	if err != nil {
 		return err
 	}
+
 	b.report.Add("  kill -9 of all, to the next write", "s", report.Goal{Most: 10}, took)
 	return nil
 }
@@ -112,7 +130,12 @@ func (b *bench) measureWhole(ctx context.Context, g *grid.Grid) error {
 // writesTo returns a load that creates clients.
 func writesTo(g *grid.Grid, what string) *load.Load {
 	var made atomic.Int64
-	return &load.Load{What: "writes with " + what, Clients: 8, Request: func(int, int) string {
-		return g.Request(http.MethodPost, "/v1/clients", fmt.Sprintf(`{"name":"w-%d-%d"}`, time.Now().Unix(), made.Add(1)))
-	}}
+	return &load.Load{
+		What:    "writes with " + what,
+		Clients: 8,
+		Request: func(int, int) string {
+			return g.Request(http.MethodPost, "/v1/clients",
+				fmt.Sprintf(`{"name":"w-%d-%d"}`, time.Now().Unix(), made.Add(1)))
+		},
+	}
 }

@@ -33,6 +33,7 @@ func growTree(dir string, files int, size int64) (*tree, error) {
 	for range 1024 {
 		t.words = append(t.words, fmt.Sprintf("%0*x ", 2+t.rand.IntN(9), t.rand.Uint64()&0xffff))
 	}
+
 	large := int(size / 2 / largeFile)
 	small := max(int(size/2)/max(files-large, 1), 2)
 	for i := range files {
@@ -40,8 +41,10 @@ func growTree(dir string, files int, size int64) (*tree, error) {
 		if i < large {
 			n = largeFile
 		}
+
 		// The number of top-level folders doesn't depend on the number of files.
-		path := filepath.Join(dir, fmt.Sprintf("part-%02d", i%folders), fmt.Sprintf("d%04d", i/folders/perFolder), fmt.Sprintf("f%06d", i))
+		path := filepath.Join(dir, fmt.Sprintf("part-%02d", i%folders),
+			fmt.Sprintf("d%04d", i/folders/perFolder), fmt.Sprintf("f%06d", i))
 		data, err := t.content(i, n)
 		if err != nil {
 			return nil, err
@@ -52,9 +55,11 @@ func growTree(dir string, files int, size int64) (*tree, error) {
 		if err := os.WriteFile(path, data, 0o600); err != nil {
 			return nil, err
 		}
+
 		t.files = append(t.files, path)
 		t.bytes = t.bytes + int64(len(data))
 	}
+
 	return t, nil
 }
 
@@ -66,6 +71,7 @@ func (t *tree) content(i, size int) ([]byte, error) {
 	case i%3 == 1:
 		return t.text(size), nil
 	}
+
 	return t.noise(size), nil
 }
 
@@ -77,6 +83,7 @@ func (t *tree) noise(size int) []byte {
 			data[at+k] = byte(v >> (8 * k))
 		}
 	}
+
 	return data[:size]
 }
 
@@ -88,6 +95,7 @@ func (t *tree) text(size int) []byte {
 			v >>= 10
 		}
 	}
+
 	return data[:size]
 }
 
@@ -99,15 +107,18 @@ func (t *tree) change() error {
 		if err != nil {
 			return err
 		}
+
 		info, err := f.Stat()
 		if err == nil {
 			size := min(int(info.Size()), 64<<10)
 			_, err = f.WriteAt(t.noise(size), (info.Size()-int64(size))/2)
 		}
+
 		if err := errors.Join(err, f.Close()); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -135,15 +146,18 @@ func (t *tree) restored(dir string) error {
 	if files != len(t.files) {
 		return fmt.Errorf("%d files were restored, want %d", files, len(t.files))
 	}
+
 	for _, path := range t.files {
 		rel, err := filepath.Rel(t.dir, path)
 		if err != nil {
 			return err
 		}
+
 		want, err := os.ReadFile(path)
 		if err != nil {
 			return err
 		}
+
 		got, err := os.ReadFile(filepath.Join(dir, rel))
 		if err != nil {
 			return err
@@ -152,5 +166,6 @@ func (t *tree) restored(dir string) error {
 			return fmt.Errorf("%s was restored with different content", rel)
 		}
 	}
+
 	return nil
 }

@@ -14,8 +14,15 @@ const goodLogin = `{"username":"Administrator","secret":"sesam","type":"CLASSIC"
 
 func TestLoginShapes(t *testing.T) {
 	for release, shape := range map[string]func(any) string{
-		"5.1": func(v any) string { s, _ := v.(string); return s },
-		"5.2": func(v any) string { m, _ := v.(map[string]any); s, _ := m["sessionId"].(string); return s },
+		"5.1": func(v any) string {
+			s, _ := v.(string)
+			return s
+		},
+		"5.2": func(v any) string {
+			m, _ := v.(map[string]any)
+			s, _ := m["sessionId"].(string)
+			return s
+		},
 	} {
 		t.Run(release, func(t *testing.T) {
 			x := newSim(t, "--release="+release)
@@ -26,6 +33,7 @@ func TestLoginShapes(t *testing.T) {
 				}
 				x.as(header("x-sep-session", id)).get("clients").lists("id", `[0]`)
 			}
+
 			full := x.get("server/info").object()["release"].(string)
 			if !strings.HasPrefix(full, release+".") {
 				t.Errorf("release %s", full)
@@ -46,6 +54,7 @@ func TestSessions(t *testing.T) {
 	x.as(second).get("clients").lists("id", `[0]`)
 	x.clock.move(31 * time.Minute)
 	x.as(second).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+
 	// An expired session together with valid credentials is accepted.
 	x.do("GET", "clients", "", header(sessionHeader, "dead")).lists("id", `[0]`)
 	x.as(nil).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
@@ -58,6 +67,7 @@ func (x *sim) session(t *testing.T) func(*http.Request) {
 	if id == "" {
 		t.Fatal("no session")
 	}
+
 	return header(sessionHeader, id)
 }
 
@@ -65,23 +75,34 @@ func TestOldLogin(t *testing.T) {
 	x := newSim(t)
 	for _, body := range []string{`["Administrator","sesam"]`, `[["Administrator","sesam"]]`} {
 		a := x.as(nil).post(v1+"server/login", body)
-		if a.status != http.StatusOK || strings.ContainsAny(a.text, `"{ `) || !strings.HasPrefix(a.header.Get("Content-Type"), "text/plain") {
+		if a.status != http.StatusOK ||
+			strings.ContainsAny(a.text, `"{ `) ||
+			!strings.HasPrefix(a.header.Get("Content-Type"), "text/plain") {
 			t.Fatalf("%d %q", a.status, a.text)
 		}
+
 		x.as(header(sessionHeader, a.text)).get("clients").lists("id", `[0]`)
 		x.as(header(sessionHeader, `"`+a.text+`"`)).get(v1 + "server/getInfo").has(`{"restPort":11401}`)
 	}
-	x.as(nil).post(v1+"server/login", `["Administrator","x"]`).refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+
+	x.as(nil).post(v1+"server/login", `["Administrator","x"]`).
+		refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	x.as(nil).post(v1+"server/login", `["Administrator"]`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 }
 
 func TestWrongCredentials(t *testing.T) {
 	x := newSim(t)
-	for _, body := range []string{`{"username":"Administrator","secret":"x"}`, `{"username":"nobody","secret":"sesam"}`, `{"username":"","secret":""}`} {
+	for _, body := range []string{
+		`{"username":"Administrator","secret":"x"}`,
+		`{"username":"nobody","secret":"sesam"}`,
+		`{"username":"","secret":""}`,
+	} {
 		x.as(nil).post("auth/login", body).refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	}
+
 	x.as(basic("Administrator", "x")).get(v1+"roles").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	x.as(basic("Administrator", "")).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+
 	// A user without a password can't log in with an empty one.
 	x.post("users/create", `{"name":"bare","groups":["ADMIN"]}`)
 	x.as(basic("bare", "")).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
@@ -93,13 +114,16 @@ func TestAccountLock(t *testing.T) {
 	ada := x.as(basic("ada", "right"))
 	wrong := x.as(basic("ada", "wrong"))
 	session := x.as(nil).post("auth/login", `{"username":"ada","secret":"right"}`).object()["sessionId"].(string)
+
 	for range 2 {
 		wrong.get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	}
+
 	ada.get("clients").lists("id", `[0]`) // resets the count
 	for range 3 {
 		wrong.get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	}
+
 	ada.get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	x.as(header(sessionHeader, session)).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	x.post(controlPath+"users/unlock", `{"user":"ada"}`).is(`{"locked":false}`)
@@ -113,13 +137,16 @@ func TestAccountLock(t *testing.T) {
 
 func TestUsers(t *testing.T) {
 	x := newSim(t)
-	u := x.post("users/create", `{"name":"ada","password":"one","groups":["ADMIN",{"id":4},2,{"name":"ADMIN"}]}`).object()
+	u := x.post("users/create",
+		`{"name":"ada","password":"one","groups":["ADMIN",{"id":4},2,{"name":"ADMIN"}]}`).object()
 	for _, never := range []string{"password", "hash", "locked", "made"} {
 		if _, there := u[never]; there {
 			t.Errorf("%s is in the response", never)
 		}
 	}
-	x.get("users/2").has(`{"enabled":true,"groups":[{"id":1,"name":"ADMIN"},{"id":4,"name":"BACKUP"},{"id":2,"name":"OPERATOR"}]}`)
+
+	x.get("users/2").has(`{"enabled":true,"groups":[{"id":1,"name":"ADMIN"},{"id":4,` +
+		`"name":"BACKUP"},{"id":2,"name":"OPERATOR"}]}`)
 	ada := x.as(basic("ada", "one"))
 	ada.get("clients").lists("id", `[0]`)
 	ada.post("users/update", `{"id":2,"groups":["SUPERUSER"]}`).refused(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
@@ -134,12 +161,18 @@ func TestUsers(t *testing.T) {
 	reset := x.post("users/2/resetPassword", `{}`).json().(string)
 	x.as(basic("ada", reset)).get("clients").lists("id", `[0]`)
 	x.post("users/delete", "2").is("2")
+
 	// The next user gets the same id but must not get the old session.
 	x.clock.move(time.Second)
 	x.post("users/create", `{"name":"bob","password":"b","groups":["SUPERUSER"]}`).has(`{"id":2}`)
 	x.as(header(sessionHeader, session)).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	x.post("users/9/resetPassword", "").refused(http.StatusNotFound, "object.not.found.id")
-	for _, c := range [][2]string{{"delete", "1"}, {"update", `{"id":1,"enabled":false}`}, {"update", `{"id":1,"name":"x"}`}} {
+
+	for _, c := range [][2]string{
+		{"delete", "1"},
+		{"update", `{"id":1,"enabled":false}`},
+		{"update", `{"id":1,"name":"x"}`},
+	} {
 		a := x.post("users/"+c[0], c[1])
 		a.refused(http.StatusMethodNotAllowed, "CLIENT_ERROR_METHOD_NOT_ALLOWED")
 		if !strings.Contains(a.text, `"type":"NOT_EDITABLE"`) {
@@ -153,6 +186,7 @@ func TestWithoutUsers(t *testing.T) {
 	for _, p := range []string{"users", "users/1", "/bcm-ext/v1/cluster-mode"} {
 		x.get(p).refused(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
 	}
+
 	x.post("users/create", `{"name":"a"}`).refused(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
 	x.get("clients").lists("id", `[0]`)
 }
@@ -160,10 +194,13 @@ func TestWithoutUsers(t *testing.T) {
 func TestPasswordPolicy(t *testing.T) {
 	x := newSim(t, "--password-policy=complex")
 	for _, p := range []string{"short1A", "alllower1", "ALLUPPER1", "NoDigitsHere"} {
-		x.post("users/create", fmt.Sprintf(`{"name":"ada","password":%q}`, p)).refused(http.StatusBadRequest, "password.policy")
+		x.post("users/create", fmt.Sprintf(`{"name":"ada","password":%q}`, p)).
+			refused(http.StatusBadRequest, "password.policy")
 	}
+
 	x.post("users/create", `{"name":"ada","password":"Good-Enough-1"}`).has(`{"id":2}`)
-	x.post("users/update", `{"id":2,"password":"bad","usercomment":"x"}`).refused(http.StatusBadRequest, "password.policy")
+	x.post("users/update", `{"id":2,"password":"bad","usercomment":"x"}`).
+		refused(http.StatusBadRequest, "password.policy")
 	x.get("users/2").has(`{"usercomment":null}`)
 }
 
@@ -175,6 +212,7 @@ func TestLocalAccess(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	newSim(t, "--ini-dir="+dir).as(nil).post("externalgroups/find", "{}").lists("id", `[]`)
 }
 
@@ -186,12 +224,14 @@ func TestDirectory(t *testing.T) {
 	if err := os.WriteFile(path, []byte(profile), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	x := newSim(t, "--profile="+path)
 	eve := x.as(basic("eve", "e"))
 	none := func() {
 		t.Helper()
 		eve.get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	}
+
 	none()
 	x.post("credentials/create", `{"name":"ldap","type":"LDAP"}`)
 	none()

@@ -13,15 +13,20 @@ import (
 func TestTasks(t *testing.T) {
 	x := newSim(t)
 	x.post("clients/create", `{"name":"a"}`)
-	x.post("backups/createTask", `{"name":"t","client":"sesam","source":"/etc"}`).has(`{"name":"t","client":{"id":0,"name":"sesam"},"type":{"name":"Path"},"exec":true,"resultsSts":"NONE"}`)
+	x.post("backups/createTask", `{"name":"t","client":"sesam","source":"/etc"}`).
+		has(`{"name":"t","client":{"id":0,"name":"sesam"},"type":{"name":"Path"},"exec":true,"resultsSts":"NONE"}`)
+
 	for i, client := range []string{`1`, `"1"`, `"a"`, `{"id":1}`, `{"name":"a"}`} {
-		x.post("backups/createTask", fmt.Sprintf(`{"name":"t%d","client":%s,"type":"MySQL","groupName":"G"}`, i, client)).
+		x.post("backups/createTask",
+			fmt.Sprintf(`{"name":"t%d","client":%s,"type":"MySQL","groupName":"G"}`, i, client)).
 			has(`{"client":{"id":1,"name":"a"},"type":{"name":"MySQL"}}`)
 	}
+
 	x.post("backups/createTask", `{"name":"u","client":"nobody"}`).refused(http.StatusNotFound, "object.not.found.id")
 	x.post("backups/createTask", `{"name":"u"}`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	x.post("backups/createTask", `{"name":"t","client":0}`).refused(http.StatusConflict, "duplicate.entry")
-	x.post("backups/updateTask", `{"name":"t","exec":"false","comment":"c"}`).has(`{"exec":false,"comment":"c","source":"/etc"}`)
+	x.post("backups/updateTask", `{"name":"t","exec":"false","comment":"c"}`).
+		has(`{"exec":false,"comment":"c","source":"/etc"}`)
 	x.get("backups/findTasks").lists("name", `["t","t0","t1","t2","t3","t4"]`)
 	x.post("backups/findTasks/", `{}`).lists("name", `["t","t0","t1","t2","t3","t4"]`)
 	x.get("backups/tasks/t").has(`{"name":"t","client":{"id":0,"name":"sesam"}}`)
@@ -29,9 +34,11 @@ func TestTasks(t *testing.T) {
 	x.post("clients/delete", "1").refused(http.StatusConflict, "object.in.use")
 	x.post("clients/update", `{"id":1,"name":"renamed"}`)
 	x.get("backups/tasks/t0").has(`{"client":{"id":1,"name":"renamed"}}`)
+
 	for i := range 5 {
 		x.post(fmt.Sprintf("backups/t%d/deleteTask", i), `{}`).is(fmt.Sprintf(`"t%d"`, i))
 	}
+
 	x.get("backupgroups").is("[]")
 	x.post("clients/delete", "1").is("1")
 	x.post("backups/t/deleteTask", ``).is(`"t"`)
@@ -54,10 +61,12 @@ func TestOddNames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		x.post("backups/createTask", string(b))
 		x.get("backups/tasks/" + escape(name)).has(`{"name":` + string(want) + `}`)
 		x.post("backups/"+escape(name)+"/deleteTask", "{}").is(string(want))
 	}
+
 	x.get("backups/findTasks").is("[]")
 }
 
@@ -72,16 +81,31 @@ func escape(s string) string {
 
 func TestEvents(t *testing.T) {
 	x := newSim(t, "--demo")
-	x.post("backupevents/create", `{"object":"mail","name":"e","scheduleName":"DAILY-INCR","fdiType":{"value":"F","cfdi":"FULL"},"mediaPool":"DISK"}`).
+	x.post("backupevents/create",
+		`{"object":"mail","name":"e","scheduleName":"DAILY-INCR","fdiType":{"value":"F",`+
+			`"cfdi":"FULL"},"mediaPool":"DISK"}`).
 		has(`{"id":3,"fdiType":{"value":"F","cfdi":"FULL"},"priority":1}`)
-	x.post("backupevents/update", `{"id":3,"fdiType":"COPY","priority":"0"}`).has(`{"fdiType":{"value":"C","cfdi":"COPY"},"priority":0}`)
-	for _, bad := range []string{`{"object":"nothing"}`, `{"object":"mail","scheduleName":"x"}`, `{"object":"mail","mediaPool":"x"}`} {
+
+	x.post("backupevents/update", `{"id":3,"fdiType":"COPY","priority":"0"}`).
+		has(`{"fdiType":{"value":"C","cfdi":"COPY"},"priority":0}`)
+
+	for _, bad := range []string{
+		`{"object":"nothing"}`,
+		`{"object":"mail","scheduleName":"x"}`,
+		`{"object":"mail","mediaPool":"x"}`,
+	} {
 		x.post("backupevents/create", bad).refused(http.StatusNotFound, "object.not.found.id")
 	}
-	for _, bad := range []string{`{"object":"mail","priority":100}`, `{"object":"mail","fdiType":"X"}`, `{"object":"mail","fdiType":{}}`,
-		`{"object":"mail","name":"` + strings.Repeat("x", 256) + `"}`} {
+
+	for _, bad := range []string{
+		`{"object":"mail","priority":100}`,
+		`{"object":"mail","fdiType":"X"}`,
+		`{"object":"mail","fdiType":{}}`,
+		`{"object":"mail","name":"` + strings.Repeat("x", 256) + `"}`,
+	} {
 		x.post("backupevents/create", bad).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
+
 	x.post("schedules/delete", `"DAILY-INCR"`).is(`"DAILY-INCR"`)
 	x.get("backupevents/3").has(`{"scheduleName":null,"object":"mail"}`)
 	x.post("backups/mail/deleteTask", "{}")
@@ -94,16 +118,21 @@ func TestEvents(t *testing.T) {
 
 func TestCommandEvents(t *testing.T) {
 	x := newSim(t)
-	x.post("commands/create", `{"name":"c","owner":"root","type":"EXECUTE","command":"ls"}`).has(`{"name":"c","owner":"root","type":"EXECUTE","command":"ls"}`)
+	x.post("commands/create", `{"name":"c","owner":"root","type":"EXECUTE","command":"ls"}`).
+		has(`{"name":"c","owner":"root","type":"EXECUTE","command":"ls"}`)
 	x.post("schedules/create", `{"name":"s"}`)
-	x.post("commandevents/create", `{"name":"e","commandName":"c","clientId":0}`).has(`{"id":1,"object":"c","clientId":0}`)
+	x.post("commandevents/create", `{"name":"e","commandName":"c","clientId":0}`).
+		has(`{"id":1,"object":"c","clientId":0}`)
 	x.post("commandevents/find", `{"commandName":"c"}`).lists("id", `[]`) // the event has no schedule
-	x.post("commandevents/update", `{"id":1,"name":"e","scheduleName":"s"}`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("commandevents/update", `{"id":"1","name":"f","clientId":"0","scheduleName":"s"}`).has(`{"name":"f","scheduleName":"s"}`)
+	x.post("commandevents/update", `{"id":1,"name":"e","scheduleName":"s"}`).
+		refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	x.post("commandevents/update", `{"id":"1","name":"f","clientId":"0","scheduleName":"s"}`).
+		has(`{"name":"f","scheduleName":"s"}`)
 	x.post("commandevents/find", `{"commandName":"c"}`).lists("id", `[1]`)
 	x.post("commandevents/find", `{"commandName":"d"}`).lists("id", `[]`)
 	x.post("commandevents/create", `{"id":0,"name":"zero","commandName":"c"}`).has(`{"id":0}`)
-	x.post("commandevents/create", `{"name":"g","commandName":"nothing"}`).refused(http.StatusNotFound, "object.not.found.id")
+	x.post("commandevents/create", `{"name":"g","commandName":"nothing"}`).
+		refused(http.StatusNotFound, "object.not.found.id")
 	x.post("commandevents/delete", "0").is("0")
 	x.post("commands/delete", `c`).is(`"c"`)
 	x.get("commandevents").is("[]")
@@ -112,11 +141,13 @@ func TestCommandEvents(t *testing.T) {
 // TestRun follows a backup from the queue to its end.
 func TestRun(t *testing.T) {
 	x := newSim(t, "--demo", "--queue-time=10s", "--run-time=100s")
-	started := x.post("backups/start", `[{"taskName":"mail","mediaPoolName":"DISK","backupLevel":"I"}]`).json().([]any)[0].(map[string]any)
+	started := x.post("backups/start",
+		`[{"taskName":"mail","mediaPoolName":"DISK","backupLevel":"I"}]`).json().([]any)[0].(map[string]any)
 	id, _ := started["savesetId"].(string)
 	if id == "" || started["taskName"] != "mail" || started["state"] != "IN_QUEUE" {
 		t.Fatalf("started %v", started)
 	}
+
 	for _, step := range []struct {
 		wait              time.Duration
 		state, sts, group string
@@ -131,8 +162,11 @@ func TestRun(t *testing.T) {
 		if r["state"] != step.state || r["resultsSts"] != step.sts {
 			t.Fatalf("after %v: %v", step.wait, r)
 		}
+
 		x.get("backups/tasks/mail").has(`{"resultsSts":"` + step.group + `"}`)
-		x.post("backups/find", `{"task":"mail","state":["`+step.state+`"],"savesetId":"`+id+`"}`).lists("savesetId", `["`+id+`"]`)
+		x.post("backups/find", `{"task":"mail","state":["`+step.state+`"],"savesetId":"`+id+`"}`).
+			lists("savesetId", `["`+id+`"]`)
+
 		if step.size == 1 && (r["stopTime"] == nil || r["dataSize"].(float64) <= 0 || r["blocks"].(float64) <= 0) {
 			t.Errorf("a finished backup: %v", r)
 		}
@@ -140,26 +174,37 @@ func TestRun(t *testing.T) {
 			t.Errorf("a running backup: %v", r)
 		}
 	}
-	x.get("backups/" + id).has(`{"task":"mail","mediaPool":"DISK","backupLevel":"INCR","fdiType":{"value":"I","cfdi":"INCR"},"client":{"id":3,"name":"mail-1"}}`)
+
+	x.get("backups/" + id).has(`{"task":"mail","mediaPool":"DISK","backupLevel":"INCR",` +
+		`"fdiType":{"value":"I","cfdi":"INCR"},"client":{"id":3,"name":"mail-1"}}`)
 	x.post("clients/find", `{"matchWithSavesetID":"`+id+`"}`).lists("name", `["mail-1"]`)
 }
 
 func TestFinalStates(t *testing.T) {
 	x := newSim(t, "--demo", "--queue-time=0s", "--run-time=1s", "--backup-ends=ERROR=1")
-	x.do("PUT", controlPath+"runs", `{"queue_time":"0s","run_time":"2s","ends":{"ERROR":3},"next":["INFO","CANCELLED"]}`).json()
-	x.post("backups/start", `[[{"taskName":"mail"},{"taskName":"web-files"}]]`).lists("taskName", `["mail","web-files"]`)
+	x.do("PUT", controlPath+"runs",
+		`{"queue_time":"0s","run_time":"2s","ends":{"ERROR":3},"next":["INFO","CANCELLED"]}`).json()
+	x.post("backups/start", `[[{"taskName":"mail"},{"taskName":"web-files"}]]`).
+		lists("taskName", `["mail","web-files"]`)
 	x.post("backups/start", `{"taskName":"db-dump"}`)
 	x.clock.move(3 * time.Second)
+
 	for task, state := range map[string]string{"mail": "INFO", "web-files": "CANCELLED", "db-dump": "ERROR"} {
 		x.get("backups/tasks/" + task).has(`{"resultsSts":"` + state + `"}`)
 	}
+
 	x.get("backupgroups/DAILY").has(`{"resultsSts":"ERROR"}`) // the worst state in the group
-	x.post("backups/start", `[{"taskName":"mail"},{"taskName":"nothing"}]`).refused(http.StatusNotFound, "object.not.found.id")
-	x.post("backups/start", `[{"taskName":"mail","mediaPoolName":"nothing"}]`).refused(http.StatusNotFound, "object.not.found.id")
-	x.post("backups/start", `[{"taskName":"mail","backupLevel":"X"}]`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	x.post("backups/start", `[{"taskName":"mail"},{"taskName":"nothing"}]`).
+		refused(http.StatusNotFound, "object.not.found.id")
+	x.post("backups/start", `[{"taskName":"mail","mediaPoolName":"nothing"}]`).
+		refused(http.StatusNotFound, "object.not.found.id")
+	x.post("backups/start", `[{"taskName":"mail","backupLevel":"X"}]`).
+		refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+
 	if n := len(x.post("backups/find", `{"state":["IN_QUEUE","ACTIVE"]}`).column("id")); n != 0 {
 		t.Errorf("%d backups were started by refused requests", n)
 	}
+
 	x.get("backups/tasks/mail").has(`{"resultsSts":"INFO"}`)
 }
 
@@ -172,7 +217,9 @@ func TestResults(t *testing.T) {
 	x.post("backups/create", `{"state":"nonsense"}`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	x.post("backups/find", `{"sesamDate":["2020-03-24","2020-03-25"]}`).lists("savesetId", `["EXT-1"]`)
 	x.post("backups/find", `{"task":{"name":"foreign"}}`).lists("savesetId", `["EXT-1"]`)
-	x.post("backups/find", `{"client":{"name":"web-1"},"state":"INFO"}`).lists("task", `["web-files","web-files","web-files"]`)
+	x.post("backups/find", `{"client":{"name":"web-1"},"state":"INFO"}`).
+		lists("task", `["web-files","web-files","web-files"]`)
+
 	with := header("X-Sesam-Dateformat", "yyyy-MM-dd HH:mm:ss")
 	if at := x.do("GET", "backups/EXT-1", "", with).object()["startTime"]; at != "2020-03-24 00:00:00" {
 		t.Errorf("startTime %v", at)
@@ -181,10 +228,14 @@ func TestResults(t *testing.T) {
 	if len(old) != 1 {
 		t.Fatalf("migration results: %v", old)
 	}
+
 	m := old[0].(map[string]any)
-	if m["state"] != "SUCCESSFUL" || m["task"].(map[string]any)["name"] != "copy-to-tape" || m["mtime"] != "2026-03-01 13:00:00" {
+	if m["state"] != "SUCCESSFUL" ||
+		m["task"].(map[string]any)["name"] != "copy-to-tape" ||
+		m["mtime"] != "2026-03-01 13:00:00" {
 		t.Errorf("migration result: %v", m)
 	}
+
 	r := x.post(v1+"results/filter", `{"savesetId":"EXT-1"}`).json().([]any)[0].(map[string]any)
 	if r["task"].(map[string]any)["name"] != "foreign" {
 		t.Errorf("old result: %v", r)

@@ -25,12 +25,24 @@ func writePair(t *testing.T, dir string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	key, err := x509.MarshalPKCS8PrivateKey(c.PrivateKey)
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, filepath.Join(dir, "sesam.https.crt"), string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]})))
-	write(t, filepath.Join(dir, "sesam.https.key"), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
+
+	write(
+		t,
+		filepath.Join(dir, "sesam.https.crt"),
+		string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]})),
+	)
+
+	write(
+		t,
+		filepath.Join(dir, "sesam.https.key"),
+		string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})),
+	)
+
 	return cert.Fingerprint(c)
 }
 
@@ -52,13 +64,19 @@ func (x *sim) served() string {
 
 func (x *sim) servedAt(url string) string {
 	x.Helper()
-	d := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // the test compares the certificate itself
+	d := tls.Dialer{
+		Config: &tls.Config{InsecureSkipVerify: true},
+	} //nolint:gosec // the test compares the certificate itself
+
 	conn, err := d.DialContext(context.Background(), "tcp", strings.TrimPrefix(url, "https://"))
 	if err != nil {
 		x.Fatal(err)
 	}
 	defer conn.Close()
-	return cert.Fingerprint(&tls.Certificate{Certificate: [][]byte{conn.(*tls.Conn).ConnectionState().PeerCertificates[0].Raw}})
+
+	return cert.Fingerprint(&tls.Certificate{
+		Certificate: [][]byte{conn.(*tls.Conn).ConnectionState().PeerCertificates[0].Raw},
+	})
 }
 
 func TestSelfSignedCertificatePerStart(t *testing.T) {
@@ -70,8 +88,10 @@ func TestSelfSignedCertificatePerStart(t *testing.T) {
 		if f := x.served(); !seen[f] {
 			t.Error("the certificate changes while the server runs")
 		}
+
 		x.end()
 	}
+
 	if len(seen) != 3 {
 		t.Errorf("%d certificates in three starts", len(seen))
 	}
@@ -86,6 +106,7 @@ func TestCertificatePlaces(t *testing.T) {
 	env := filepath.Join(dir, "env")
 	x := newSim(t, "--data-dir="+dir)
 	own := x.served()
+
 	reload := func(want, where string) {
 		t.Helper()
 		x.post(controlPath+"reload", "").is(`{"fingerprint":"` + want + `"}`)
@@ -93,12 +114,15 @@ func TestCertificatePlaces(t *testing.T) {
 			t.Errorf("%s: served %s, want %s", where, got, want)
 		}
 	}
+
 	fEnv := writePair(t, env)
 	t.Setenv("SESAM_SSL_CERT", filepath.Join(env, "sesam.https.crt"))
 	t.Setenv("SESAM_SSL_KEY", filepath.Join(env, "sesam.https.key"))
+
 	if x.served() != own {
 		t.Error("a pair was taken before the reload")
 	}
+
 	reload(fEnv, "environment")
 	fNamed := writePair(t, named)
 	write(t, filepath.Join(dir, "ini", "sm.ini"), "[OTHER]\ngv_ro_ssl=/nowhere\n[PATHES]\n gv_ro_ssl = "+named+"\n")
@@ -108,27 +132,34 @@ func TestCertificatePlaces(t *testing.T) {
 	x.get("clients").lists("id", `[0]`) // sessions and connections survive
 	x.end()
 	fFlag := writePair(t, flag)
-	x = newSim(t, "--data-dir="+dir, "-z="+filepath.Join(flag, "sesam.https.crt"), "-k="+filepath.Join(flag, "sesam.https.key"))
+
+	x = newSim(t, "--data-dir="+dir, "-z="+filepath.Join(flag, "sesam.https.crt"),
+		"-k="+filepath.Join(flag, "sesam.https.key"))
 	if got := x.served(); got != fFlag {
 		t.Errorf("flag: served %s, want %s", got, fFlag)
 	}
 }
 
-// TestUnusableCertificate checks that after a failed reload the old certificate stays, and that after a
-// start with an unusable one a self-signed one is used.
+// TestUnusableCertificate checks that after a failed reload the old certificate stays, and that
+// after a start with an unusable one a self-signed one is used.
 func TestUnusableCertificate(t *testing.T) {
 	dir := t.TempDir()
 	ssl := filepath.Join(dir, "ini", "ssl")
 	good := writePair(t, ssl)
 	x := newSim(t, "--data-dir="+dir)
+
 	key, err := os.ReadFile(filepath.Join(ssl, "sesam.https.key"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for name, sendWrong := range map[string]func(){
-		"no key":    func() { os.Remove(filepath.Join(ssl, "sesam.https.key")) },
-		"other key": func() { writePair(t, ssl); write(t, filepath.Join(ssl, "sesam.https.key"), string(key)) },
-		"no PEM":    func() { write(t, filepath.Join(ssl, "sesam.https.crt"), "nonsense") },
+		"no key": func() { os.Remove(filepath.Join(ssl, "sesam.https.key")) },
+		"other key": func() {
+			writePair(t, ssl)
+			write(t, filepath.Join(ssl, "sesam.https.key"), string(key))
+		},
+		"no PEM": func() { write(t, filepath.Join(ssl, "sesam.https.crt"), "nonsense") },
 		"empty files": func() {
 			write(t, filepath.Join(ssl, "sesam.https.crt"), "")
 			write(t, filepath.Join(ssl, "sesam.https.key"), "")
@@ -140,6 +171,7 @@ func TestUnusableCertificate(t *testing.T) {
 			t.Errorf("%s: the old certificate is gone", name)
 		}
 	}
+
 	x.end()
 	if x = newSim(t, "--data-dir="+dir); x.served() == good {
 		t.Error("an unusable certificate is in use")
@@ -150,7 +182,10 @@ func TestUnusableCertificate(t *testing.T) {
 // certificate.
 func TestNoResumption(t *testing.T) {
 	x := newSim(t)
-	tr := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true, ClientSessionCache: tls.NewLRUClientSessionCache(8)}} //nolint:gosec // self-signed
+	tr := &http.Transport{
+		DisableKeepAlives: true,
+		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true, ClientSessionCache: tls.NewLRUClientSessionCache(8)},
+	} //nolint:gosec // self-signed
 	for range 3 {
 		r, err := http.NewRequestWithContext(context.Background(), "GET", x.base+v1, nil)
 		if err != nil {
@@ -163,6 +198,7 @@ func TestNoResumption(t *testing.T) {
 		if _, err := io.Copy(io.Discard, resp.Body); err != nil {
 			t.Error(err)
 		}
+
 		resp.Body.Close()
 		if resp.TLS.DidResume {
 			t.Error("a connection was resumed")
@@ -179,6 +215,7 @@ func TestOnePortForBoth(t *testing.T) {
 		plain.get("clients").lists("id", `[0]`)
 		plain.post("clients/find/", `{"id":0}`).lists("id", `[0]`)
 	}
+
 	id := plain.as(nil).post("auth/login", goodLogin).object()["sessionId"].(string)
 	x.as(header(sessionHeader, id)).get("clients").lists("id", `[0]`)
 
@@ -206,12 +243,14 @@ func TestInvalidConnections(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	x.get("clients").lists("id", `[0]`)
 	silent, err := d.DialContext(context.Background(), "tcp", address)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer silent.Close()
+
 	x.end()
 	if err := silent.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
 		t.Fatal(err)
@@ -236,12 +275,14 @@ func TestSlowRequest(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	// One byte at a time.
 	for _, b := range []byte("GET /sep/api/ HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n") {
 		if _, err := conn.Write([]byte{b}); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	all, err := io.ReadAll(conn)
 	if err != nil || !strings.HasPrefix(string(all), "HTTP/1.1 200 OK") {
 		t.Errorf("%v %.80s", err, all)
@@ -255,12 +296,14 @@ func TestListenFails(t *testing.T) {
 	if _, err := newServer(o, time.Now, nullLogger()); err == nil {
 		t.Fatal("two servers share a port")
 	}
+
 	// The failed start has released everything.
 	o.listen = "127.0.0.1:0"
 	s, err := newServer(o, time.Now, nullLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.serve()
 	if err := s.close(); err != nil {
 		t.Error(err)

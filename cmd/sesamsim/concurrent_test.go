@@ -12,12 +12,14 @@ import (
 // is lost, and everything is in the data file.
 func TestConcurrentClients(t *testing.T) {
 	t.Parallel()
+
 	dir := t.TempDir()
 	x := newSim(t, "--data-dir="+dir, "--demo", "--queue-time=0s", "--run-time=1s")
 	const workers, each = 8, 10
 	var mu sync.Mutex
 	given := map[float64]int{}
 	refused := 0
+
 	var wg sync.WaitGroup
 	for w := range workers {
 		wg.Go(func() {
@@ -25,8 +27,10 @@ func TestConcurrentClients(t *testing.T) {
 			if w%2 == 0 {
 				mine = x.as(basic("Administrator", "sesam"))
 			}
+
 			for i := range each {
-				u := mine.post("users/create", fmt.Sprintf(`{"name":"u-%d-%d","password":"p","groups":["OPERATOR"]}`, w, i)).object()
+				u := mine.post("users/create", fmt.Sprintf(`{"name":"u-%d-%d","password":"p","groups":["OPERATOR"]}`,
+					w, i)).object()
 				mine.post("users/update", fmt.Sprintf(`{"id":%v,"enabled":%v}`, u["id"], i%2 == 0))
 				same := mine.post("clients/create", fmt.Sprintf(`{"name":"same-%d"}`, i))
 				mine.post("clients/find", `{"name":"same-*"}`)
@@ -36,13 +40,16 @@ func TestConcurrentClients(t *testing.T) {
 				x.clock.move(100 * time.Millisecond)
 				mu.Lock()
 				given[u["id"].(float64)]++
+
 				if same.status == http.StatusConflict {
 					refused++
 				}
+
 				mu.Unlock()
 			}
 		})
 	}
+
 	wg.Wait()
 	if len(given) != workers*each {
 		t.Errorf("%d ids for %d users", len(given), workers*each)
@@ -50,6 +57,7 @@ func TestConcurrentClients(t *testing.T) {
 	if refused != (workers-1)*each {
 		t.Errorf("%d clients refused as duplicates, want %d", refused, (workers-1)*each)
 	}
+
 	x.clock.move(time.Minute)
 	x.get("clients")
 	x.end()
@@ -57,6 +65,7 @@ func TestConcurrentClients(t *testing.T) {
 	if n := len(y.post("users/find", `{"name":"u-*"}`).column("id")); n != workers*each {
 		t.Errorf("%d users after a restart, want %d", n, workers*each)
 	}
+
 	n := len(y.post("backups/find", `{"task":"mail","state":"SUCCESSFUL","startTime":"*"}`).column("id"))
 	if n < workers*each {
 		t.Errorf("%d backups ended well, want at least %d", n, workers*each)
@@ -66,6 +75,7 @@ func TestConcurrentClients(t *testing.T) {
 // TestConcurrentEverything uses all other shared state concurrently, for the race detector.
 func TestConcurrentEverything(t *testing.T) {
 	t.Parallel()
+
 	x := newSim(t, "--lock-after=3", "--session-ttl=1s", "--demo")
 	var wg sync.WaitGroup
 	for _, do := range []func(int){
@@ -78,7 +88,10 @@ func TestConcurrentEverything(t *testing.T) {
 		func(int) { x.as(basic("otto", "wrong")).get("clients") },
 		func(int) { x.as(basic("rosa", "Rosa-Luxemburg-1")).get("clients") },
 		func(int) { x.as(nil).post("auth/login", goodLogin) },
-		func(int) { x.post("backups/start", `[{"taskName":"mail"}]`); x.clock.move(time.Second) },
+		func(int) {
+			x.post("backups/start", `[{"taskName":"mail"}]`)
+			x.clock.move(time.Second)
+		},
 	} {
 		wg.Go(func() {
 			for i := range 30 {
@@ -86,6 +99,7 @@ func TestConcurrentEverything(t *testing.T) {
 			}
 		})
 	}
+
 	wg.Wait()
 	x.faults(`{}`)
 	x.get("locations").lists("name", `["LOCAL","GERMANY","FRANCE","MUC"]`)
@@ -94,6 +108,7 @@ func TestConcurrentEverything(t *testing.T) {
 // TestThousandUsers has about the load of the first synchronisation of a server.
 func TestThousandUsers(t *testing.T) {
 	t.Parallel()
+
 	x := newSim(t)
 	started := time.Now()
 	const users, workers = 1000, 8
@@ -101,13 +116,16 @@ func TestThousandUsers(t *testing.T) {
 	for w := range workers {
 		wg.Go(func() {
 			for i := w; i < users; i += workers {
-				x.post("users/create", fmt.Sprintf(`{"name":"user-%04d","password":"p-%d","groups":["BACKUP"]}`, i, i)).object()
+				x.post("users/create", fmt.Sprintf(`{"name":"user-%04d","password":"p-%d","groups":["BACKUP"]}`,
+					i, i)).object()
 			}
 		})
 	}
+
 	wg.Wait()
 	if n := len(x.get("users").column("id")); n != users+1 {
 		t.Errorf("%d users, want %d", n, users+1)
 	}
+
 	t.Logf("%d users in %v", users, time.Since(started))
 }

@@ -52,7 +52,8 @@ type options struct {
 // flags defines the flags. -z, -k and their long forms are those of the real REST server.
 func (o *options) flags(c *cobra.Command) {
 	f := c.Flags()
-	f.StringVar(&o.listen, "listen", "127.0.0.1:11401", "address for http and https; port 0 picks a free port, which is reused with the same --ready-file")
+	f.StringVar(&o.listen, "listen", "127.0.0.1:11401",
+		"address for http and https; port 0 picks a free port, which is reused with the same --ready-file")
 	f.StringVar(&o.readyFile, "ready-file", "", "also write the ready line to this file")
 	f.StringVar(&o.dataDir, "data-dir", "", "directory for all data; without it, data is lost at exit")
 	f.StringVar(&o.iniDir, "ini-dir", "", "directory with sm.ini and ssl/sesam.https.{crt,key} (default DATA-DIR/ini)")
@@ -62,16 +63,19 @@ func (o *options) flags(c *cobra.Command) {
 	f.StringVar(&o.admin, "admin", "Administrator", "name of the superuser")
 	f.StringVar(&o.password, "password", "sesam", "password of the superuser on a new server")
 	f.BoolVar(&o.httpsOnly, "https-only", false, "refuse plain http")
-	f.StringVarP(&o.certificate, "sslCertificate", "z", "", "certificate file (PEM); takes precedence over the ini directory")
+	f.StringVarP(&o.certificate, "sslCertificate", "z", "",
+		"certificate file (PEM); takes precedence over the ini directory")
 	f.StringVarP(&o.privateKey, "sslPrivateKey", "k", "", "key file (PEM) of --sslCertificate")
 	f.BoolVar(&o.users, "users", true, "provide the users endpoint, whose real form is unknown")
 	f.BoolVar(&o.clusterMode, "cluster-mode", true, "provide /bcm-ext/v1/cluster-mode")
-	f.BoolVar(&o.localAccess, "local-full-access", false, "requests from this host need no credentials (also localFullAccess=true in sm.ini)")
+	f.BoolVar(&o.localAccess, "local-full-access", false,
+		"requests from this host need no credentials (also localFullAccess=true in sm.ini)")
 	f.StringVar(&o.policy, "password-policy", "none", "required passwords: none (any password) or complex")
 	f.IntVar(&o.lockAfter, "lock-after", 0, "lock an account after this many consecutive failed logins; 0: never")
 	f.DurationVar(&o.sessionTTL, "session-ttl", 30*time.Minute, "time until an idle session expires")
 	f.BoolVar(&o.demo, "demo", false, "fill a new server with demo data")
-	f.BoolVar(&o.control, "control", false, "provide the control endpoint /sesamsim/v1, with the credentials of --admin and --password")
+	f.BoolVar(&o.control, "control", false,
+		"provide the control endpoint /sesamsim/v1, with the credentials of --admin and --password")
 	f.StringVar(&o.logLevel, "log-level", "info", "trace, debug, info, warn or error; the log goes to stderr")
 	f.StringVar(&o.profilePath, "profile", "", "JSON file with roles, directories and names of result fields")
 	f.Uint64Var(&o.seed, "seed", 1, "seed of the random generator")
@@ -89,16 +93,19 @@ func (o *options) faultFlags(c *cobra.Command) {
 	f.Float64Var(&to.WrongRate, "fault-wrong", 0, "share of requests that get a wrong response, 0 to 1")
 	f.StringVar(&to.Wrong, "fault-wrong-kind", "html", "kind of wrong response: "+strings.Join(fault.Kinds(), ", "))
 	f.StringVar(&to.Elsewhere, "fault-elsewhere", "https://elsewhere.invalid/", "target of the wrong response redirect")
-	f.StringVar(&to.When, "fault-when", "before", "whether errors and disconnects occur before or after the request takes effect")
+	f.StringVar(&to.When, "fault-when", "before",
+		"whether errors and disconnects occur before or after the request takes effect")
 	f.StringSliceVar(&to.Paths, "fault-paths", nil, "only for paths with these prefixes")
 	f.IntVar(&to.Times, "fault-times", 0, "maximum number of errors, disconnects and wrong responses; 0: no limit")
 }
 
 func (o *options) runFlags(c *cobra.Command) {
 	f, to := c.Flags(), &o.runs
-	f.DurationVar((*time.Duration)(&to.QueueTime), "queue-time", 200*time.Millisecond, "time that a backup waits in the queue")
+	f.DurationVar((*time.Duration)(&to.QueueTime), "queue-time", 200*time.Millisecond,
+		"time that a backup waits in the queue")
 	f.DurationVar((*time.Duration)(&to.RunTime), "run-time", 2*time.Second, "time that a backup is active")
-	f.StringToIntVar(&to.Ends, "backup-ends", nil, "weights of final states, such as SUCCESSFUL=9,INFO=1,ERROR=1,CANCELLED=1; by default all backups succeed")
+	f.StringToIntVar(&to.Ends, "backup-ends", nil,
+		"weights of final states, such as SUCCESSFUL=9,INFO=1,ERROR=1,CANCELLED=1; by default all backups succeed")
 }
 
 // complete validates the options and sets derived ones.
@@ -107,6 +114,7 @@ func (o *options) complete() error {
 	if o.release, ok = resource.Releases()[o.releaseName]; !ok {
 		return fmt.Errorf("--release %q: 5.1 and 5.2 can be simulated", o.releaseName)
 	}
+
 	var err error
 	if o.zone, err = time.LoadLocation(o.zoneName); err != nil {
 		return fmt.Errorf("--timezone: %w", err)
@@ -121,7 +129,8 @@ func (o *options) complete() error {
 		return errors.New("--sslCertificate and --sslPrivateKey must be used together")
 	}
 	if o.admin == "" || o.password == "" || o.sessionTTL <= 0 || o.lockAfter < 0 {
-		return errors.New("--admin, --password and --session-ttl must not be empty, and --lock-after must not be negative")
+		return errors.New(
+			"--admin, --password and --session-ttl must not be empty, and --lock-after must not be negative")
 	}
 	if o.iniDir == "" && o.dataDir != "" {
 		o.iniDir = filepath.Join(o.dataDir, "ini")
@@ -132,6 +141,7 @@ func (o *options) complete() error {
 	if err := o.runs.Valid(); err != nil {
 		return err
 	}
+
 	o.profile, err = resource.ReadProfile(o.profilePath)
 	return err
 }
@@ -139,9 +149,24 @@ func (o *options) complete() error {
 // simulated returns the configuration of the resources.
 func (o *options) simulated(now func() time.Time, random func(int) int) resource.Config {
 	return resource.Config{
-		Name: o.name, Release: o.release, Zone: o.zone, Profile: o.profile, Password: o.password, ComplexPasswords: o.policy == "complex",
-		Demo: o.demo, Users: o.users, ClusterMode: o.clusterMode, Runs: o.runs, Random: random,
-		Access: access.Config{Admin: o.admin, LockAfter: o.lockAfter, SessionTTL: o.sessionTTL, LocalAccess: o.localAccess,
-			Directories: o.profile.Directories, Now: now},
+		Name:             o.name,
+		Release:          o.release,
+		Zone:             o.zone,
+		Profile:          o.profile,
+		Password:         o.password,
+		ComplexPasswords: o.policy == "complex",
+		Demo:             o.demo,
+		Users:            o.users,
+		ClusterMode:      o.clusterMode,
+		Runs:             o.runs,
+		Random:           random,
+		Access: access.Config{
+			Admin:       o.admin,
+			LockAfter:   o.lockAfter,
+			SessionTTL:  o.sessionTTL,
+			LocalAccess: o.localAccess,
+			Directories: o.profile.Directories,
+			Now:         now,
+		},
 	}
 }

@@ -23,16 +23,22 @@ const controlPath = "/sesamsim/v1/"
 func (s *server) controlled(r *http.Request) api.Reply {
 	name, password, _ := r.BasicAuth()
 	if subtle.ConstantTimeCompare([]byte(name+"\x00"+password), []byte(s.opt.admin+"\x00"+s.opt.password)) != 1 {
-		return s.api.Refuse(apierror.Unauthorized("the control endpoint requires the credentials of --admin and --password"), r.URL.String())
+		return s.api.Refuse(
+			apierror.Unauthorized("the control endpoint requires the credentials of --admin and --password"),
+			r.URL.String(),
+		)
 	}
+
 	body, err := api.ReadBody(r)
 	if err != nil {
 		return s.api.Refuse(err, r.URL.String())
 	}
+
 	out, err := s.control(r.Method+" "+strings.TrimPrefix(r.URL.Path, controlPath), body)
 	if err != nil {
 		return s.api.Refuse(err, r.URL.String())
 	}
+
 	return s.api.Answer(out)
 }
 
@@ -53,6 +59,7 @@ func (s *server) control(what string, body []byte) (any, error) {
 		if err := f.Valid(); err != nil {
 			return nil, apierror.BadRequest("%v", err)
 		}
+
 		s.dice.Set(f)
 		return f, nil
 	case "GET runs":
@@ -67,6 +74,7 @@ func (s *server) control(what string, body []byte) (any, error) {
 		if err := r.Valid(); err != nil {
 			return nil, apierror.BadRequest("%v", err)
 		}
+
 		s.sim.Results.SetRuns(r)
 		return r, nil
 	case "POST reload":
@@ -75,6 +83,7 @@ func (s *server) control(what string, body []byte) (any, error) {
 		}
 		return map[string]any{"fingerprint": s.cert.Fingerprint()}, nil
 	}
+
 	return s.controlUsers(what, body)
 }
 
@@ -86,6 +95,7 @@ func (s *server) controlUsers(what string, body []byte) (any, error) {
 	if err := strict(body, &of); err != nil {
 		return nil, err
 	}
+
 	switch what {
 	case "POST sessions/expire":
 		return map[string]any{"expired": s.sim.Accounts.Expire(of.User)}, nil
@@ -94,6 +104,7 @@ func (s *server) controlUsers(what string, body []byte) (any, error) {
 	case "POST users/unlock":
 		return map[string]any{"locked": false}, s.sim.Accounts.Lock(of.User, false)
 	}
+
 	return nil, apierror.NoEndpoint(what)
 }
 
@@ -102,6 +113,7 @@ func strict(body []byte, to any) error {
 	if len(body) == 0 {
 		return nil
 	}
+
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(to); err != nil {
@@ -110,5 +122,6 @@ func strict(body []byte, to any) error {
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return apierror.BadRequest("the body is more than one JSON value")
 	}
+
 	return nil
 }

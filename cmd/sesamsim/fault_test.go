@@ -18,20 +18,24 @@ func TestFaultErrors(t *testing.T) {
 	x.get("clients").refused(http.StatusServiceUnavailable, "SERVER_ERROR_SERVICE_UNAVAILABLE")
 	x.get("locations").lists("id", `[0]`)
 	x.faults(`{"error_rate":1,"times":2}`)
+
 	for range 2 {
 		x.post("clients/create", `{"name":"a"}`).refused(http.StatusInternalServerError, "SERVER_ERROR_INTERNAL")
 	}
+
 	x.get("clients").lists("id", `[0]`) // neither request took effect
 	x.faults(`{"error_rate":1,"times":1,"when":"after"}`)
 	x.post("clients/create", `{"name":"a"}`).refused(http.StatusInternalServerError, "SERVER_ERROR_INTERNAL")
 	x.get("clients").lists("id", `[0,1]`) // this one took effect
 	x.faults(`{"error_rate":0.5}`)
+
 	bad := 0
 	for range 200 {
 		if x.get("locations").status != http.StatusOK {
 			bad++
 		}
 	}
+
 	if bad < 60 || bad > 140 {
 		t.Errorf("%d of 200 failed at a rate of 0.5", bad)
 	}
@@ -51,6 +55,7 @@ func TestDisconnects(t *testing.T) {
 		if a, err := x.try("POST", "clients/create", `{"name":"a"}`); err == nil {
 			t.Errorf("%s: answered %d %s", when, a.status, a.text)
 		}
+
 		x.get("clients").lists("id", ids)
 		x.faults(`{}`)
 		x.post("clients/delete", "1")
@@ -59,6 +64,7 @@ func TestDisconnects(t *testing.T) {
 
 func TestWrongAnswers(t *testing.T) {
 	t.Parallel()
+
 	x := newSim(t)
 	for kind, check := range map[string]func(a answered, err error) bool{
 		"html":      func(a answered, _ error) bool { return a.status == 200 && strings.Contains(a.text, "<html>") },
@@ -74,7 +80,10 @@ func TestWrongAnswers(t *testing.T) {
 			// quickly.
 			first, _, _ := strings.Cut(a.text, "\n")
 			line := strings.TrimPrefix(first, "[") + "\n"
-			return err == nil && len(a.text) > fault.HugeAnswer && json.Valid([]byte("["+line+"null]")) && strings.ReplaceAll(a.text, line, "") == "[null]"
+			return err == nil &&
+				len(a.text) > fault.HugeAnswer &&
+				json.Valid([]byte("["+line+"null]")) &&
+				strings.ReplaceAll(a.text, line, "") == "[null]"
 		},
 		"redirect": func(a answered, _ error) bool {
 			return a.status == 307 && a.header.Get("Location") == "https://elsewhere.invalid/"
@@ -86,9 +95,11 @@ func TestWrongAnswers(t *testing.T) {
 			t.Errorf("%s: %d %.80q %v", kind, a.status, a.text, err)
 		}
 	}
+
 	if len(fault.Kinds()) != 9 {
 		t.Error("a kind of wrong response is not tested here")
 	}
+
 	x.faults(`{}`)
 	x.get("clients").lists("id", `[0]`)
 }
@@ -97,6 +108,7 @@ func TestLatency(t *testing.T) {
 	x := newSim(t, "--fault-latency=40ms", "--fault-jitter=20ms")
 	started := time.Now()
 	x.get("clients").lists("id", `[0]`)
+
 	if took := time.Since(started); took < 40*time.Millisecond {
 		t.Errorf("answered after %v", took)
 	}
@@ -104,13 +116,19 @@ func TestLatency(t *testing.T) {
 
 func TestControl(t *testing.T) {
 	x := newSim(t, "--fault-errors=1") // which doesn't affect the control endpoint
-	for _, bad := range []string{`{"error_rate":2}`, `{"error_rate":-0.1}`, `{"nonsense":1}`, `{"wrong":"x"}`, `{"when":"x"}`, `{"latency":"x"}`,
-		`{"latency":7}`, `{"latency":"-1s"}`, `{"error_status":200}`, `{} {}`, `[]`} {
+	for _, bad := range []string{
+		`{"error_rate":2}`, `{"error_rate":-0.1}`, `{"nonsense":1}`, `{"wrong":"x"}`, `{"when":"x"}`, `{"latency":"x"}`,
+		`{"latency":7}`, `{"latency":"-1s"}`, `{"error_status":200}`, `{} {}`, `[]`,
+	} {
 		x.do("PUT", controlPath+"faults", bad).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
-	for _, bad := range []string{`{"ends":{"BROKEN":1}}`, `{"ends":{"ERROR":-1}}`, `{"next":["ACTIVE"]}`, `{"run_time":"-1s"}`} {
+
+	for _, bad := range []string{
+		`{"ends":{"BROKEN":1}}`, `{"ends":{"ERROR":-1}}`, `{"next":["ACTIVE"]}`, `{"run_time":"-1s"}`,
+	} {
 		x.do("PUT", controlPath+"runs", bad).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
+
 	x.faults(`{"latency":"1ms"}`)
 	x.do("GET", controlPath+"faults", "").has(`{"latency":"1ms","error_rate":0,"error_status":500,"when":"before"}`)
 	session := x.session(t)
@@ -124,7 +142,8 @@ func TestControl(t *testing.T) {
 	x.as(session).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	x.get(controlPath+"nonsense").refused(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
 	x.as(nil).get(controlPath+"status").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.as(basic("Administrator", "x")).get(controlPath+"status").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	x.as(basic("Administrator", "x")).get(controlPath+"status").
+		refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 }
 
 func TestControlIsOff(t *testing.T) {
@@ -141,6 +160,7 @@ func TestRecordIsLimited(t *testing.T) {
 		}
 		rec.add(time.Time{}, r, "", 200, "")
 	}
+
 	l := rec.list()
 	if len(l) != recordLength || l[0].Path != "/10" || l[recordLength-1].Path != fmt.Sprintf("/%d", recordLength+9) {
 		t.Errorf("%d requests, from %s to %s", len(l), l[0].Path, l[len(l)-1].Path)

@@ -27,18 +27,41 @@ func TestRestart(t *testing.T) {
 	x.post("clients/create", `{"id":9007199254740993,"name":"big"}`) // too large for a float64
 	id := x.post("backups/start", `[{"taskName":"mail"}]`).column("savesetId")[0].(string)
 	session := x.session(t)
-	paths := []string{"users", "groups", "credentials", "externalgroups", "externalgroups/1/groups", "schedules", "clients", "locations", "acls",
-		"backupevents", "backups/findTasks", "datastores", "mediapools", "drivegroups", "drives", "media", "/bcm-ext/v1/cluster-mode", v1 + "roleRelations"}
+
+	paths := []string{
+		"users",
+		"groups",
+		"credentials",
+		"externalgroups",
+		"externalgroups/1/groups",
+		"schedules",
+		"clients",
+		"locations",
+		"acls",
+		"backupevents",
+		"backups/findTasks",
+		"datastores",
+		"mediapools",
+		"drivegroups",
+		"drives",
+		"media",
+		"/bcm-ext/v1/cluster-mode",
+		v1 +
+			"roleRelations",
+	}
+
 	before := map[string]string{}
 	for _, p := range paths {
 		before[p] = x.get(p).text
 	}
+
 	results := len(x.get("backups").column("id"))
 	x.end()
 
 	y := newSim(t, "--data-dir="+dir) // without --demo, as everything is in the file
 	y.clock.move(time.Hour)
 	y.get("backups/" + id).has(`{"state":"CANCELLED","resultsSts":"3"}`) // the running backup was cancelled
+
 	for _, p := range paths {
 		after := y.get(p).text
 		if p == "backups/findTasks" { // the task's state has changed, too
@@ -48,9 +71,11 @@ func TestRestart(t *testing.T) {
 			t.Errorf("%s\nbefore %s\nafter  %s", p, before[p], after)
 		}
 	}
+
 	if n := len(y.get("backups").column("id")); n != results {
 		t.Errorf("%d results, want %d", n, results)
 	}
+
 	y.as(basic("eve", "e")).get("clients")
 	y.as(session).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	y.post("backups/start", `[{"taskName":"mail"}]`).lists("state", `["IN_QUEUE"]`)
@@ -62,18 +87,24 @@ func TestOneServerPerDirectory(t *testing.T) {
 	if _, err := newServer(defaults(t, "--data-dir="+dir), time.Now, nullLogger()); err == nil {
 		t.Fatal("two servers share a directory")
 	}
+
 	x.get("clients").lists("id", `[0]`)
 }
 
 func TestBadDataFile(t *testing.T) {
 	for name, content := range map[string]string{
-		"truncated": `{"format":1,"tables":{"clients":[{"id":1`, "other format": `{"format":3,"tables":{}}`, "no JSON": "x", "empty": "",
-		"odd row": `{"format":1,"tables":{"users":[{"id":"x","name":"a"}]}}`, "odd list": `{"format":1,"tables":{"users":[{"id":1,"name":"a","groups":["x"]}]}}`,
+		"truncated":    `{"format":1,"tables":{"clients":[{"id":1`,
+		"other format": `{"format":3,"tables":{}}`,
+		"no JSON":      "x",
+		"empty":        "",
+		"odd row":      `{"format":1,"tables":{"users":[{"id":"x","name":"a"}]}}`,
+		"odd list":     `{"format":1,"tables":{"users":[{"id":1,"name":"a","groups":["x"]}]}}`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			path := filepath.Join(dir, "sesam.json")
 			write(t, path, content)
+
 			if _, err := newServer(defaults(t, "--data-dir="+dir), time.Now, nullLogger()); err == nil {
 				t.Fatal("the file was accepted")
 			}
@@ -98,6 +129,7 @@ func TestChangesAreAppended(t *testing.T) {
 	x.post("users/create", `{"name":"eve","password":"e","groups":["ADMIN"]}`)
 	before := string(x.sim.DB.Document())
 	added := x.post("clients/create", `{"id":8,"name":"last"}`).text
+
 	changes, ok := strings.CutPrefix(read(t, file), document)
 	if !ok || len(changes) > 10*len(added) {
 		t.Fatalf("the file was rewritten, or %d bytes were added", len(changes))
@@ -118,6 +150,7 @@ func TestChangesAreAppended(t *testing.T) {
 	for range 3 * len(document) / len(added) {
 		x.post("clients/update", `{"id":8,"usercomment":"again"}`)
 	}
+
 	if n := len(read(t, file)); n > 3*len(document) {
 		t.Errorf("the file grows without limit: %d bytes, %d at first", n, len(document))
 	}
@@ -132,6 +165,7 @@ func opened(t *testing.T, x *sim, dir, content string) (*table.DB, error) {
 	if err := db.Close(); err != nil {
 		t.Error(err)
 	}
+
 	return db, err
 }
 
@@ -141,6 +175,7 @@ func read(t *testing.T, path string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return string(b)
 }
 
@@ -154,6 +189,7 @@ func TestWriteFails(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	move(dir, dir+"-gone")
 	x.post("clients/create", `{"name":"a"}`).refused(http.StatusInternalServerError, "SERVER_ERROR_INTERNAL")
 	x.get("clients/0").has(`{"id":0}`)
@@ -173,7 +209,8 @@ func TestChangeIsAtomic(t *testing.T) {
 			return err
 		},
 		func(t *table.Tx) error { return t.Remove(t.Schema("tasks"), t.Get("tasks", "mail")) },
-		func(t *table.Tx) error { return t.Remove(t.Schema("groups"), t.Get("groups", "1")) }, // refused by remove itself
+		// refused by remove itself
+		func(t *table.Tx) error { return t.Remove(t.Schema("groups"), t.Get("groups", "1")) },
 		func(t *table.Tx) error { return t.Remove(t.Schema("users"), t.Get("users", "4")) },
 		func(t *table.Tx) error {
 			_, err := t.Update(t.Schema("clients"), map[string]any{"id": int64(1), "name": "new"})
@@ -188,10 +225,12 @@ func TestChangeIsAtomic(t *testing.T) {
 				t.Errorf("%d: %v", i, err)
 			}
 		}()
+
 		if content := x.sim.DB.Document(); string(content) != before {
 			t.Errorf("%d: the state has changed", i)
 		}
 	}
+
 	// Ids are released as well: the next one is the same as without the failed changes.
 	x.post("users/create", `{"name":"next"}`).has(`{"id":5}`)
 }
@@ -209,6 +248,7 @@ func TestFileIsAtomic(t *testing.T) {
 			}
 		}
 	}()
+
 	seen, copied := 0, t.TempDir()
 	for running := true; running; {
 		select {
@@ -216,19 +256,27 @@ func TestFileIsAtomic(t *testing.T) {
 			running = false
 		default:
 		}
+
 		db, err := opened(t, x, copied, read(t, filepath.Join(dir, "sesam.json")))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		n := 0
-		if err := db.View(time.Time{}, func(t *table.Tx) error { n = len(t.All("clients")); return nil }); err != nil {
+		if err := db.View(time.Time{}, func(t *table.Tx) error {
+			n = len(t.All("clients"))
+			return nil
+		}); err != nil {
 			t.Fatal(err)
 		}
+
 		if n < seen {
 			t.Fatalf("the file went from %d back to %d clients", seen, n)
 		}
+
 		seen = n
 	}
+
 	if seen != 201 {
 		t.Errorf("%d clients in the file, want 201", seen)
 	}

@@ -52,8 +52,16 @@ func TestRequestForms(t *testing.T) {
 		},
 
 		// an answer is sent back with a change in one of two spellings
-		{path: "commandevents/update", body: `{"id":1,"name":"e","clientId":2,"object":"c","commandName":"other"}`, want: `{"object":"other"}`},
-		{path: "commandevents/update", body: `{"id":1,"name":"e","clientId":2,"object":"c","commandName":"other"}`, want: `{"object":"c"}`},
+		{
+			path: "commandevents/update",
+			body: `{"id":1,"name":"e","clientId":2,"object":"c","commandName":"other"}`,
+			want: `{"object":"other"}`,
+		},
+		{
+			path: "commandevents/update",
+			body: `{"id":1,"name":"e","clientId":2,"object":"c","commandName":"other"}`,
+			want: `{"object":"c"}`,
+		},
 		{"mediapools/update", `{"name":"P","driveGroupId":1,"driveGroupName":"ds-STORE-1"}`, `{"driveGroupId":1}`},
 	} {
 		x.post(c.path, c.body).has(c.want)

@@ -35,6 +35,7 @@ func TestMain(m *testing.M) {
 		main()
 		return
 	}
+
 	if url := os.Getenv(reloadAt); url != "" {
 		resp, err := trustAny().Post(url, "application/json", nil) //nolint:noctx // the whole process is one request
 		if err != nil || resp.Body.Close() != nil || resp.StatusCode != http.StatusOK {
@@ -42,6 +43,7 @@ func TestMain(m *testing.M) {
 		}
 		os.Exit(0)
 	}
+
 	os.Exit(m.Run())
 }
 
@@ -85,18 +87,26 @@ func defaults(t testing.TB, args ...string) options {
 	var o options
 	var c cobra.Command
 	o.flags(&c)
+
 	if err := c.ParseFlags(append([]string{"--listen=127.0.0.1:0", "--control"}, args...)); err != nil {
 		t.Fatal(err)
 	}
 	if err := o.complete(); err != nil {
 		t.Fatal(err)
 	}
+
 	return o
 }
 
 func trustAny() *http.Client {
-	tr := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // the test server is self-signed
-	return &http.Client{Transport: tr, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	tr := &http.Transport{
+		TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
+	} //nolint:gosec // the test server is self-signed
+
+	return &http.Client{
+		Transport:     tr,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
 }
 
 // newSim starts a server. The client uses https and Basic authentication.
@@ -107,8 +117,16 @@ func newSim(t *testing.T, args ...string) *sim {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.serve()
-	x := &sim{T: t, server: s, clock: c, http: trustAny(), base: s.url()}
+	x := &sim{
+		T:      t,
+		server: s,
+		clock:  c,
+		http:   trustAny(),
+		base:   s.url(),
+	}
+
 	x.auth = basic("Administrator", "sesam")
 	t.Cleanup(x.end)
 	return x
@@ -152,6 +170,7 @@ func (x *sim) do(method, path, body string, with ...func(*http.Request)) answere
 	if err != nil {
 		x.Fatal(err)
 	}
+
 	return a
 }
 
@@ -166,21 +185,30 @@ func (x *sim) try(method, path, body string, with ...func(*http.Request)) (answe
 	if x.auth != nil {
 		x.auth(r)
 	}
+
 	for _, w := range with {
 		w(r)
 	}
+
 	resp, err := x.http.Do(r)
 	if err != nil {
 		return answered{}, err
 	}
 	defer resp.Body.Close()
+
 	b, err := io.ReadAll(resp.Body)
 	return answered{x.T, resp.StatusCode, resp.Header, string(b), method + " " + path + " " + body}, err
 }
 
-func (x *sim) get(path string) answered { x.Helper(); return x.do("GET", path, "") }
+func (x *sim) get(path string) answered {
+	x.Helper()
+	return x.do("GET", path, "")
+}
 
-func (x *sim) post(path, body string) answered { x.Helper(); return x.do("POST", path, body) }
+func (x *sim) post(path, body string) answered {
+	x.Helper()
+	return x.do("POST", path, body)
+}
 
 // json decodes the body. Any status but 200 fails the test.
 func (a answered) json() any {
@@ -197,6 +225,7 @@ func decode(t *testing.T, s string) any {
 	if err := json.Unmarshal([]byte(s), &v); err != nil {
 		t.Fatalf("%q: %v", s, err)
 	}
+
 	return v
 }
 
@@ -206,6 +235,7 @@ func (a answered) object() map[string]any {
 	if !ok {
 		a.Fatalf("%s: not an object: %s", a.what, a.text)
 	}
+
 	return m
 }
 
@@ -216,10 +246,12 @@ func (a answered) column(name string) []any {
 	if !ok {
 		a.Fatalf("%s: not a list: %s", a.what, a.text)
 	}
+
 	out := []any{}
 	for _, v := range l {
 		out = append(out, v.(map[string]any)[name])
 	}
+
 	return out
 }
 
@@ -269,16 +301,19 @@ func checkErrorBody(t *testing.T, what, body string) map[string]any {
 	if !ok || len(e) != 5 {
 		t.Fatalf("%s: an error must have exactly five members: %s", what, body)
 	}
+
 	for _, k := range []string{"error", "message", "type", "url"} {
 		s, ok := e[k].(string)
 		if !ok || s == "" {
 			t.Errorf("%s: %s must be a string: %s", what, k, body)
 		}
 	}
+
 	_, ok = e["parameter"].([]any)
 	if !ok && e["parameter"] != nil {
 		t.Errorf("%s: parameter must be a list or null: %s", what, body)
 	}
+
 	return e
 }
 
@@ -290,6 +325,7 @@ func requestFor(method, path, body string) (*http.Request, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r.SetBasicAuth("Administrator", "sesam")
 	return r, nil
 }

@@ -36,6 +36,7 @@ func TestMethods(t *testing.T) {
 		if a.status != c.status || got != c.allow {
 			t.Errorf("%s: status %d, Allow %q, want %d, %q", a.what, a.status, got, c.status, c.allow)
 		}
+
 		switch {
 		case c.method == "HEAD" && a.text != "":
 			t.Errorf("%s: unexpected body: %s", a.what, a.text)
@@ -43,6 +44,7 @@ func TestMethods(t *testing.T) {
 			a.is("null")
 		}
 	}
+
 	x.as(nil).do("HEAD", "clients", "").refusedBare(http.StatusUnauthorized)
 	x.as(nil).do("OPTIONS", "clients", "").is("null") // clients ask before they have credentials
 }
@@ -74,7 +76,8 @@ func TestChallenge(t *testing.T) {
 func TestInvalidUTF8(t *testing.T) {
 	x := newSim(t)
 	latin := header("Content-Type", "application/json;charset=ISO-8859-1")
-	x.do("POST", "clients/create", "{\"name\":\"M\xfcnchen\"}", latin).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	x.do("POST", "clients/create", "{\"name\":\"M\xfcnchen\"}", latin).
+		refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	x.post("schedules/delete", "M\xfcnchen").refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	x.post("clients/create", `{"name":"München"}`).has(`{"name":"München"}`)
 }
@@ -88,6 +91,7 @@ func TestRefusedBodyIsRead(t *testing.T) {
 		r.SetBasicAuth("Administrator", "sesam")
 		w := httptest.NewRecorder()
 		x.ServeHTTP(w, r)
+
 		if w.Code != status || body.Len() > 0 {
 			t.Errorf("%s: status %d, want %d; %d bytes were not read", path, w.Code, status, body.Len())
 		}
@@ -98,6 +102,7 @@ func TestRefusedBodyIsRead(t *testing.T) {
 func TestDateRoundTrip(t *testing.T) {
 	x := newSim(t)
 	x.post("schedules/create", `{"name":"s","startDate":1585004400000}`)
+
 	for _, c := range [][2]string{
 		{"yyyy-MM-dd HH:mm:ss", "2020-03-24 00:00:00"},
 		{"yyyy-MM-dd'T'HH:mm:ss.SSSXXX", "2020-03-24T00:00:00.000+01:00"},
@@ -112,5 +117,7 @@ func TestDateRoundTrip(t *testing.T) {
 		x.do("POST", "schedules/find", `{"startDate":"`+c[1]+`"}`, as).lists("name", `["s"]`)
 		x.get("schedules/s").has(`{"startDate":1585004400000}`)
 	}
-	x.post("schedules/update", `{"name":"s","startDate":"2020-03-24"}`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+
+	x.post("schedules/update", `{"name":"s","startDate":"2020-03-24"}`).
+		refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 }

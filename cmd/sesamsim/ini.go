@@ -21,6 +21,7 @@ func readIni(path string) (map[string]map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	section := ""
 	for _, line := range strings.Split(string(b), "\n") {
 		line = strings.TrimSpace(line)
@@ -28,6 +29,7 @@ func readIni(path string) (map[string]map[string]string, error) {
 			section = line[1 : len(line)-1]
 			continue
 		}
+
 		name, value, ok := strings.Cut(line, "=")
 		if !ok || strings.HasPrefix(line, ";") || strings.HasPrefix(line, "#") {
 			continue
@@ -35,8 +37,10 @@ func readIni(path string) (map[string]map[string]string, error) {
 		if out[section] == nil {
 			out[section] = map[string]string{}
 		}
+
 		out[section][strings.TrimSpace(name)] = strings.TrimSpace(value)
 	}
+
 	return out, nil
 }
 
@@ -44,8 +48,13 @@ func readIni(path string) (map[string]map[string]string, error) {
 func (o *options) places() ([]cert.Place, error) {
 	var out []cert.Place
 	if o.certificate != "" {
-		out = append(out, cert.Place{Certificate: o.certificate, Key: o.privateKey, Must: true})
+		out = append(out, cert.Place{
+			Certificate: o.certificate,
+			Key:         o.privateKey,
+			Must:        true,
+		})
 	}
+
 	if o.iniDir != "" {
 		out = append(out, inDir(filepath.Join(o.iniDir, "ssl")))
 		ini, err := readIni(filepath.Join(o.iniDir, "sm.ini"))
@@ -56,10 +65,16 @@ func (o *options) places() ([]cert.Place, error) {
 			out = append(out, inDir(dir))
 		}
 	}
+
 	c, k := os.Getenv("SESAM_SSL_CERT"), os.Getenv("SESAM_SSL_KEY")
 	if c != "" && k != "" {
-		out = append(out, cert.Place{Certificate: c, Key: k, Must: true})
+		out = append(out, cert.Place{
+			Certificate: c,
+			Key:         k,
+			Must:        true,
+		})
 	}
+
 	return out, nil
 }
 

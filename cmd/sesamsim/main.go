@@ -64,6 +64,7 @@ func command() *cobra.Command {
 			return run(c.Context(), o, c.OutOrStdout(), c.ErrOrStderr())
 		},
 	}
+
 	o.flags(root)
 	root.AddCommand(reloadCommand())
 	return root
@@ -84,10 +85,12 @@ func reloadCommand() *cobra.Command {
 			return syscall.Kill(pid, syscall.SIGHUP)
 		},
 	}
+
 	c.Flags().StringVar(&dir, "data-dir", "", "data directory of the server")
 	if err := c.MarkFlagRequired("data-dir"); err != nil {
 		panic(err) // can't fail, as the flag is defined above
 	}
+
 	return c
 }
 
@@ -101,7 +104,12 @@ type ready struct {
 
 // run serves until ctx ends.
 func run(ctx context.Context, o options, out, logTo io.Writer) error {
-	log := hclog.New(&hclog.LoggerOptions{Name: "sesamsim", Level: hclog.LevelFromString(o.logLevel), Output: logTo})
+	log := hclog.New(&hclog.LoggerOptions{
+		Name:   "sesamsim",
+		Level:  hclog.LevelFromString(o.logLevel),
+		Output: logTo,
+	})
+
 	// Handle the signal before the server reports that it is ready, because by default SIGHUP
 	// ends the process.
 	reload := make(chan os.Signal, 1)
@@ -112,10 +120,12 @@ func run(ctx context.Context, o options, out, logTo io.Writer) error {
 	if err != nil {
 		return err
 	}
+
 	s.serve()
 	if err := s.announce(out); err != nil {
 		return errors.Join(err, s.close())
 	}
+
 	for {
 		select {
 		case <-reload:
@@ -132,19 +142,28 @@ func run(ctx context.Context, o options, out, logTo io.Writer) error {
 // announce writes the ready line. The password is left empty if it has been changed since the
 // server was created.
 func (s *server) announce(out io.Writer) error {
-	r := ready{URL: s.url(), Admin: s.opt.admin, Password: s.opt.password, PID: os.Getpid()}
+	r := ready{
+		URL:      s.url(),
+		Admin:    s.opt.admin,
+		Password: s.opt.password,
+		PID:      os.Getpid(),
+	}
+
 	known, err := s.sim.Accounts.HasPassword(s.opt.admin, s.opt.password)
 	if err != nil {
 		return err
 	}
+
 	if !known {
 		s.log.Warn("the superuser's password differs from --password", "admin", s.opt.admin)
 		r.Password = ""
 	}
+
 	line, err := json.Marshal(r)
 	if err != nil {
 		return err
 	}
+
 	line = append(line, '\n')
 	if s.opt.readyFile != "" {
 		part := s.opt.readyFile + ".part"
@@ -155,6 +174,7 @@ func (s *server) announce(out io.Writer) error {
 			return err
 		}
 	}
+
 	_, err = out.Write(line)
 	return err
 }
@@ -165,13 +185,16 @@ func (o *options) portBefore() string {
 	if err != nil {
 		return ""
 	}
+
 	var r ready
 	if err := json.Unmarshal(data, &r); err != nil {
 		return ""
 	}
+
 	at, err := url.Parse(r.URL)
 	if err != nil {
 		return ""
 	}
+
 	return at.Port()
 }

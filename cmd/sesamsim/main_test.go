@@ -35,6 +35,7 @@ func spawn(t *testing.T, args ...string) *process {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cmd.Stderr = log
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -43,6 +44,7 @@ func spawn(t *testing.T, args ...string) *process {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	p := &process{cmd: cmd, log: log}
 	t.Cleanup(func() {
 		log.Close()
@@ -51,6 +53,7 @@ func spawn(t *testing.T, args ...string) *process {
 			_ = cmd.Wait()
 		}
 	})
+
 	lines := bufio.NewReader(out)
 	line, err := lines.ReadString('\n')
 	if err != nil {
@@ -59,9 +62,16 @@ func spawn(t *testing.T, args ...string) *process {
 	if err := json.Unmarshal([]byte(line), &p.ready); err != nil {
 		t.Fatalf("%q: %v", line, err)
 	}
+
 	go func() { _, _ = io.Copy(io.Discard, lines) }()
-	p.sim = &sim{T: t, http: trustAny(), base: p.ready.URL, auth: basic(p.ready.Admin, p.ready.Password)}
+	p.sim = &sim{
+		T:    t,
+		http: trustAny(),
+		base: p.ready.URL,
+		auth: basic(p.ready.Admin, p.ready.Password),
+	}
 	t.Cleanup(p.http.CloseIdleConnections)
+
 	return p
 }
 
@@ -87,27 +97,36 @@ func (p *process) stop(s os.Signal) {
 
 func TestProcess(t *testing.T) {
 	t.Parallel()
+
 	dir := t.TempDir()
 	file := filepath.Join(dir, "ready.json")
 	p := spawn(t, "--listen="+testenv.ReserveAddress(t),
 		"--ready-file="+file, "--data-dir="+dir, "--demo", "--name=s1", "--admin=root", "--password=pass")
+
 	written, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var keys map[string]any
 	err = json.Unmarshal(written, &keys)
 	if err != nil || len(keys) != 4 {
 		t.Errorf("ready file %s: %v", written, err)
 	}
+
 	var again ready
 	err = json.Unmarshal(written, &again)
 	if err != nil || again != p.ready {
 		t.Errorf("the file has %v, the line %v", again, p.ready)
 	}
-	if p.ready.PID != p.cmd.Process.Pid || p.ready.Admin != "root" || p.ready.Password != "pass" || !strings.HasPrefix(p.ready.URL, "https://127.0.0.1:") {
+
+	if p.ready.PID != p.cmd.Process.Pid ||
+		p.ready.Admin != "root" ||
+		p.ready.Password != "pass" ||
+		!strings.HasPrefix(p.ready.URL, "https://127.0.0.1:") {
 		t.Errorf("ready: %v", p.ready)
 	}
+
 	p.get("server/info").has(`{"name":"s1"}`)
 	p.get(controlPath+"status").refused(404, "CLIENT_ERROR_NOT_FOUND")
 	p.post("clients/create", `{"name":"kept"}`)
@@ -118,17 +137,20 @@ func TestProcess(t *testing.T) {
 	if p.ready.URL != again.URL {
 		t.Errorf("at %s after a restart, before at %s", p.ready.URL, again.URL)
 	}
+
 	p.get("clients").lists("name", `["s1","web-1","db-1","mail-1","kept"]`)
 	p.post("users/update", `{"name":"root","password":"new"}`)
 	if err := p.cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
+
 	_ = p.cmd.Wait() // killed, so the error is expected
 
 	p = spawn(t, "--data-dir="+dir, "--admin=root", "--password=pass")
 	if p.ready.Password != "" {
 		t.Errorf("an outdated password is in the ready line: %v", p.ready)
 	}
+
 	p.as(basic("root", "new")).get("clients").lists("name", `["s1","web-1","db-1","mail-1","kept"]`)
 	p.stop(os.Interrupt)
 }
@@ -136,23 +158,31 @@ func TestProcess(t *testing.T) {
 // TestReloadBySignal tests the equivalent of "sm_main reload rmi".
 func TestReloadBySignal(t *testing.T) {
 	t.Parallel()
+
 	dir := t.TempDir()
 	p := spawn(t, "--data-dir="+dir)
 	want := writePair(t, filepath.Join(dir, "ini", "ssl"))
 	cmd := exec.CommandContext(context.Background(), os.Args[0], "reload", "--data-dir", dir)
+
 	cmd.Env = append(os.Environ(), runAsServer+"=1", endsAtOnce)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v %s", err, out)
 	}
+
 	p.eventually("the new certificate is served", func() bool { return p.servedAt(p.ready.URL) == want })
 	write(t, filepath.Join(dir, "ini", "ssl", "sesam.https.key"), "nonsense")
 	if err := p.cmd.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	p.eventually("the failure is in the log", func() bool { return strings.Contains(p.logged(), "the certificate was not changed") })
+
+	p.eventually("the failure is in the log", func() bool {
+		return strings.Contains(p.logged(), "the certificate was not changed")
+	})
+
 	if got := p.servedAt(p.ready.URL); got != want {
 		t.Errorf("served %s after a bad reload, want %s", got, want)
 	}
+
 	p.stop(syscall.SIGTERM)
 }
 
@@ -161,6 +191,7 @@ func (x *sim) eventually(what string, holds func() bool) {
 	x.Helper()
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
+
 	late := time.After(20 * time.Second)
 	for !holds() {
 		select {
@@ -174,27 +205,46 @@ func (x *sim) eventually(what string, holds func() bool) {
 func TestBadCommandLines(t *testing.T) {
 	unreadable := filepath.Join(t.TempDir(), "p.json")
 	write(t, unreadable, `{"nonsense":1}`)
+
 	// A killed server has left its pid, which another process has now: this one.
 	killed, hup := t.TempDir(), make(chan os.Signal, 1)
 	write(t, filepath.Join(killed, "sesamsim.pid"), strconv.Itoa(os.Getpid()))
 	signal.Notify(hup, syscall.SIGHUP)
 	defer signal.Stop(hup)
+
 	for _, args := range [][]string{
-		{"--release=4.4"}, {"--timezone=Nowhere"}, {"-z=x"}, {"--password-policy=x"}, {"--log-level=loud"}, {"--fault-errors=2"}, {"--backup-ends=BROKEN=1"}, {"--password="},
-		{"--session-ttl=0s"}, {"--profile=/nowhere"}, {"--profile=" + unreadable}, {"--nonsense"}, {"nonsense"}, {"--listen=nowhere:x"}, {"reload"},
-		{"reload", "--data-dir=" + t.TempDir()}, {"reload", "--data-dir=" + killed}, {"--data-dir=/dev/null/x"},
+		{"--release=4.4"},
+		{"--timezone=Nowhere"},
+		{"-z=x"},
+		{"--password-policy=x"},
+		{"--log-level=loud"},
+		{"--fault-errors=2"},
+		{"--backup-ends=BROKEN=1"},
+		{"--password="},
+		{"--session-ttl=0s"},
+		{"--profile=/nowhere"},
+		{"--profile=" + unreadable},
+		{"--nonsense"},
+		{"nonsense"},
+		{"--listen=nowhere:x"},
+		{"reload"},
+		{"reload", "--data-dir=" + t.TempDir()},
+		{"reload", "--data-dir=" + killed},
+		{"--data-dir=/dev/null/x"},
 	} {
 		c := command()
 		c.SetArgs(append([]string{"--log-level=off"}, args...))
 		if args[0] == "reload" {
 			c.SetArgs(args)
 		}
+
 		c.SetOut(io.Discard)
 		c.SetErr(io.Discard)
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		if err := c.ExecuteContext(ctx); err == nil {
 			t.Errorf("%v was accepted", args)
 		}
+
 		cancel()
 	}
 }

@@ -14,12 +14,16 @@ func TestRanks(t *testing.T) {
 	for _, u := range []string{"SUPERUSER", "ADMIN", "OPERATOR", "RESTORE", "BACKUP"} {
 		x.post("users/create", `{"name":"`+u+`","password":"p","groups":["`+u+`"]}`)
 	}
+
 	x.post("users/create", `{"name":"NONE","password":"p"}`)
 	x.post("groups/create", `{"name":"readers","rolesList":["ReadOnly"]}`)
 	x.post("groups/create", `{"name":"doers","rolesList":["All"]}`)
 	x.post("users/create", `{"name":"READER","password":"p","groups":["readers"]}`)
 	x.post("users/create", `{"name":"DOER","password":"p","groups":["doers","RESTORE"]}`)
-	x.post("acls/create", `{"object":"-1","origin":"Tasks","value":"[{\"id\":4,\"type\":\"GROUP\",\"permissions\":{\"allow\":\"f---\"}}]"}`)
+	x.post("acls/create",
+		`{"object":"-1","origin":"Tasks","value":"[{\"id\":4,\"type\":\"GROUP\",`+
+			`\"permissions\":{\"allow\":\"f---\"}}]"}`)
+
 	all := "SUPERUSER ADMIN OPERATOR RESTORE BACKUP READER DOER"
 	for _, c := range []struct{ method, path, body, who string }{
 		{"GET", "clients", "", all},
@@ -55,23 +59,36 @@ func TestAccessLists(t *testing.T) {
 	rosa.get("backups").lists("id", `[]`)
 	rosa.get("backups/tasks/mail").refused(http.StatusNotFound, "object.not.found.id")
 	rosa.post("locations/resolveLocationToId", `"FRANCE"`).refused(http.StatusNotFound, "object.not.found.id")
+
 	// A denial wins over a grant, and a list of the object itself over an inherited one.
-	x.post("acls/create", `{"object":1,"origin":"ClientsDao","value":"[{\"id\":4,\"type\":\"USER\",\"permissions\":{\"deny\":\"f\"}},{\"id\":3,\"type\":\"GROUP\",\"permissions\":{\"allow\":\"f\"}}]"}`)
+	x.post("acls/create",
+		`{"object":1,"origin":"ClientsDao","value":"[{\"id\":4,\"type\":\"USER\",`+
+			`\"permissions\":{\"deny\":\"f\"}},{\"id\":3,\"type\":\"GROUP\",\"permissions\":{\"allow\":\"f\"}}]"}`)
 	rosa.get("clients").lists("name", `["db-1"]`)
+
 	// Inherited from further up, for operators, who see everything else.
-	x.post("acls/create", `{"object":"1","origin":"Locations","value":"[{\"id\":2,\"type\":\"GROUP\",\"permissions\":{\"deny\":\"f---\"}}]"}`)
+	x.post("acls/create",
+		`{"object":"1","origin":"Locations","value":"[{\"id\":2,\"type\":\"GROUP\",`+
+			`\"permissions\":{\"deny\":\"f---\"}}]"}`)
 	otto.get("clients").lists("name", `["sesam","mail-1"]`)
 	otto.get("locations").lists("name", `["LOCAL","FRANCE"]`)
+
 	// The default list of an origin.
-	x.post("acls/create", `{"object":"-1","origin":"Tasks","value":[{"id":4,"type":"USER","permissions":{"allow":"f---"}}]}`)
+	x.post("acls/create",
+		`{"object":"-1","origin":"Tasks","value":[{"id":4,"type":"USER","permissions":{"allow":"f---"}}]}`)
 	rosa.get("backups/findTasks").lists("name", `["db-dump","mail","web-files"]`)
+
 	if n := len(rosa.get("backups").column("id")); n != 42 {
 		t.Errorf("%d results, want 42", n)
 	}
+
 	// Denials apply to administrators but not to superusers.
-	x.post("acls/create", `{"object":"mail","origin":"Tasks","value":"[{\"id\":1,\"type\":\"GROUP\",\"permissions\":{\"deny\":\"f---\"}}]"}`)
+	x.post("acls/create",
+		`{"object":"mail","origin":"Tasks","value":"[{\"id\":1,\"type\":\"GROUP\",`+
+			`\"permissions\":{\"deny\":\"f---\"}}]"}`)
 	ada := x.as(basic("ada", "Ada-Lovelace-1"))
-	ada.post("backups/updateTask", `{"name":"mail","comment":"x"}`).refused(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
+	ada.post("backups/updateTask", `{"name":"mail","comment":"x"}`).
+		refused(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
 	ada.post("backups/mail/deleteTask", `{}`).refused(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
 	ada.post("backups/start", `[{"taskName":"mail"}]`).refused(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
 	x.get("backups/tasks/mail").has(`{"comment":null}`)
@@ -85,14 +102,27 @@ func TestACLValues(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	x.post("acls/create", string(body))
 	if got := x.get("acls/1").object()["value"]; got != kept {
 		t.Errorf("the value came back as %v", got)
 	}
-	for _, value := range []string{`"{}"`, `"x"`, `7`, `"null"`, `null7`, `"[{}]"`, `"[{\"id\":1,\"permissions\":{\"allow\":\"f- -\"}}]"`,
-		`"[{\"id\":1,\"permissions\":{\"deny\":\"123\"}}]"`, `"[{\"id\":1,\"permissions\":{\"allow\":\"fffffffff\"}}]"`, `"[{\"id\":1,\"permissions\":{\"allow\":7}}]"`} {
+
+	for _, value := range []string{
+		`"{}"`,
+		`"x"`,
+		`7`,
+		`"null"`,
+		`null7`,
+		`"[{}]"`,
+		`"[{\"id\":1,\"permissions\":{\"allow\":\"f- -\"}}]"`,
+		`"[{\"id\":1,\"permissions\":{\"deny\":\"123\"}}]"`,
+		`"[{\"id\":1,\"permissions\":{\"allow\":\"fffffffff\"}}]"`,
+		`"[{\"id\":1,\"permissions\":{\"allow\":7}}]"`,
+	} {
 		x.post("acls/update", `{"id":1,"value":`+value+`}`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
+
 	x.post("acls/create", `{"object":"3","origin":"Locations"}`).refused(http.StatusConflict, "duplicate.entry")
 	x.post("acls/create", `{"object":"3","origin":"Clients"}`).has(`{"value":"[]"}`)
 }

@@ -31,13 +31,23 @@ func newRecord() *record { return &record{last: make([]recorded, 0, recordLength
 
 func (rec *record) add(at time.Time, r *http.Request, who string, status int, fault string) {
 	rec.total.Add(1)
-	e := recorded{At: at, Method: r.Method, Path: r.URL.Path, User: who, Status: status, Fault: fault}
+	e := recorded{
+		At:     at,
+		Method: r.Method,
+		Path:   r.URL.Path,
+		User:   who,
+		Status: status,
+		Fault:  fault,
+	}
+
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
+
 	if len(rec.last) < recordLength {
 		rec.last = append(rec.last, e)
 		return
 	}
+
 	rec.last[rec.next] = e
 	rec.next = (rec.next + 1) % recordLength
 }

@@ -17,25 +17,132 @@ func TestUniformPattern(t *testing.T) {
 		change, has         string
 		keyName             string // id if empty
 	}{
-		{path: "clients", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `1`, change: `{"id":1,"usercomment":"x"}`, has: `{"name":"a","usercomment":"x"}`},
-		{path: "locations", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `1`, change: `{"id":1,"usercomment":"c"}`, has: `{"id":1,"usercomment":"c"}`},
-		{path: "acls", first: `{"object":1,"origin":"LocationsDao","value":"[]"}`, second: `{"object":"-1","origin":"Clients"}`, key: `1`,
-			change: `{"id":1,"value":"[{\"id\":3,\"type\":\"GROUP\"}]"}`, has: `{"object":"1","origin":"LocationsDao","value":"[{\"id\":3,\"type\":\"GROUP\"}]"}`},
-		{path: "users", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `2`, change: `{"id":"2","enabled":"false"}`, has: `{"name":"a","enabled":false}`},
-		{path: "groups", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `5`, change: `{"id":"5","enabled":false}`, has: `{"name":"a","enabled":false}`},
-		{path: "externalgroups", first: `{"externalId":"a"}`, second: `{"externalId":"b"}`, key: `1`, change: `{"id":"1","type":"AD"}`, has: `{"externalId":"a","type":"AD"}`},
-		{path: "credentials", first: `{"type":"LDAP","name":"a"}`, second: `{"type":"AD"}`, key: `1`, change: `{"id":1,"port":"389"}`, has: `{"port":389,"type":"LDAP"}`},
-		{path: "schedules", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `"a"`, keyName: "name", change: `{"name":"a","mo":"true"}`, has: `{"mo":true,"tu":false}`},
-		{path: "commands", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `"a"`, keyName: "name", change: `{"name":"a","command":"ls"}`, has: `{"command":"ls","type":"EXECUTE"}`},
-		{path: "mediapools", first: `{"name":"a","eol":"28","driveGroupId":"1"}`, second: `{"name":"b"}`, key: `"a"`, keyName: "name", change: `{"name":"a","eol":7}`, has: `{"eol":7,"driveGroupId":1}`},
-		{path: "datastores", first: `{"name":"a","typeId":"Path"}`, second: `{"name":"b"}`, key: `"a"`, keyName: "name", change: `{"name":"a","used":5}`, has: `{"used":5,"typeId":"Path"}`},
-		{path: "drivegroups", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `2`,
-			change: `{"id":2,"usercomment":"x"}`, has: `{"name":"a","usercomment":"x"}`},
-		{path: "drives", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `2`,
-			change: `{"id":2,"driveGroupId":1}`, has: `{"name":"a","driveGroupId":1}`},
-		{path: "backupgroups", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `"a"`, keyName: "name",
-			change: `{"name":"a","exec":false}`, has: `{"exec":false,"resultsSts":"NONE"}`},
-		{path: "media", first: `{"name":"a"}`, second: `{"name":"b"}`, key: `"a"`, keyName: "name", change: `{"name":"a","mediaType":"LTO"}`, has: `{"mediaType":"LTO"}`},
+		{
+			path:   "clients",
+			first:  `{"name":"a"}`,
+			second: `{"name":"b"}`,
+			key:    `1`,
+			change: `{"id":1,"usercomment":"x"}`,
+			has:    `{"name":"a","usercomment":"x"}`,
+		},
+		{
+			path:   "locations",
+			first:  `{"name":"a"}`,
+			second: `{"name":"b"}`,
+			key:    `1`,
+			change: `{"id":1,"usercomment":"c"}`,
+			has:    `{"id":1,"usercomment":"c"}`,
+		},
+		{
+			path:   "acls",
+			first:  `{"object":1,"origin":"LocationsDao","value":"[]"}`,
+			second: `{"object":"-1","origin":"Clients"}`,
+			key:    `1`,
+			change: `{"id":1,"value":"[{\"id\":3,\"type\":\"GROUP\"}]"}`,
+			has:    `{"object":"1","origin":"LocationsDao","value":"[{\"id\":3,\"type\":\"GROUP\"}]"}`,
+		},
+		{
+			path:   "users",
+			first:  `{"name":"a"}`,
+			second: `{"name":"b"}`,
+			key:    `2`,
+			change: `{"id":"2","enabled":"false"}`,
+			has:    `{"name":"a","enabled":false}`,
+		},
+		{
+			path:   "groups",
+			first:  `{"name":"a"}`,
+			second: `{"name":"b"}`,
+			key:    `5`,
+			change: `{"id":"5","enabled":false}`,
+			has:    `{"name":"a","enabled":false}`,
+		},
+		{
+			path:   "externalgroups",
+			first:  `{"externalId":"a"}`,
+			second: `{"externalId":"b"}`,
+			key:    `1`,
+			change: `{"id":"1","type":"AD"}`,
+			has:    `{"externalId":"a","type":"AD"}`,
+		},
+		{
+			path:   "credentials",
+			first:  `{"type":"LDAP","name":"a"}`,
+			second: `{"type":"AD"}`,
+			key:    `1`,
+			change: `{"id":1,"port":"389"}`,
+			has:    `{"port":389,"type":"LDAP"}`,
+		},
+		{
+			path:    "schedules",
+			first:   `{"name":"a"}`,
+			second:  `{"name":"b"}`,
+			key:     `"a"`,
+			keyName: "name",
+			change:  `{"name":"a","mo":"true"}`,
+			has:     `{"mo":true,"tu":false}`,
+		},
+		{
+			path:    "commands",
+			first:   `{"name":"a"}`,
+			second:  `{"name":"b"}`,
+			key:     `"a"`,
+			keyName: "name",
+			change:  `{"name":"a","command":"ls"}`,
+			has:     `{"command":"ls","type":"EXECUTE"}`,
+		},
+		{
+			path:    "mediapools",
+			first:   `{"name":"a","eol":"28","driveGroupId":"1"}`,
+			second:  `{"name":"b"}`,
+			key:     `"a"`,
+			keyName: "name",
+			change:  `{"name":"a","eol":7}`,
+			has:     `{"eol":7,"driveGroupId":1}`,
+		},
+		{
+			path:    "datastores",
+			first:   `{"name":"a","typeId":"Path"}`,
+			second:  `{"name":"b"}`,
+			key:     `"a"`,
+			keyName: "name",
+			change:  `{"name":"a","used":5}`,
+			has:     `{"used":5,"typeId":"Path"}`,
+		},
+		{
+			path:   "drivegroups",
+			first:  `{"name":"a"}`,
+			second: `{"name":"b"}`,
+			key:    `2`,
+			change: `{"id":2,"usercomment":"x"}`,
+			has:    `{"name":"a","usercomment":"x"}`,
+		},
+		{
+			path:   "drives",
+			first:  `{"name":"a"}`,
+			second: `{"name":"b"}`,
+			key:    `2`,
+			change: `{"id":2,"driveGroupId":1}`,
+			has:    `{"name":"a","driveGroupId":1}`,
+		},
+		{
+			path:    "backupgroups",
+			first:   `{"name":"a"}`,
+			second:  `{"name":"b"}`,
+			key:     `"a"`,
+			keyName: "name",
+			change:  `{"name":"a","exec":false}`,
+			has:     `{"exec":false,"resultsSts":"NONE"}`,
+		},
+		{
+			path:    "media",
+			first:   `{"name":"a"}`,
+			second:  `{"name":"b"}`,
+			key:     `"a"`,
+			keyName: "name",
+			change:  `{"name":"a","mediaType":"LTO"}`,
+			has:     `{"mediaType":"LTO"}`,
+		},
 	} {
 		t.Run(c.path, func(t *testing.T) {
 			x := newSim(t)
@@ -43,6 +150,7 @@ func TestUniformPattern(t *testing.T) {
 			if keyName == "" {
 				keyName = "id"
 			}
+
 			before := len(x.get(c.path).column(keyName))
 			x.post(c.path+"/create", c.first).has(fmt.Sprintf(`{%q:%s}`, keyName, c.key))
 			x.post(c.path+"/create", c.second)
@@ -51,19 +159,23 @@ func TestUniformPattern(t *testing.T) {
 			x.post(c.path+"/find", fmt.Sprintf(`{%q:%s}`, keyName, c.key)).lists(keyName, "["+c.key+"]")
 			x.post(c.path+"/update", c.change).has(c.has)
 			x.get(path).has(c.has)
+
 			if n := len(x.get(c.path).column(keyName)); n != before+2 {
 				t.Errorf("%d in the list, want %d", n, before+2)
 			}
+
 			for i, body := range []string{"{}", "", "null", "[{}]"} {
 				if n := len(x.post(c.path+"/find", body).column(keyName)); n != before+2 {
 					t.Errorf("%d found by %d, want %d", n, i, before+2)
 				}
 			}
+
 			x.post(c.path+"/create", c.first).refused(http.StatusConflict, "duplicate.entry")
 			x.post(c.path+"/delete", c.key).is(c.key)
 			x.get(path).is("null")
 			x.post(c.path+"/delete", c.key).refused(http.StatusNotFound, "object.not.found.id")
 			x.post(c.path+"/update", c.change).refused(http.StatusNotFound, "object.not.found.id")
+
 			// A released id is used again, because clients with fixed ids repeat their tests on
 			// one server.
 			x.post(c.path+"/delete", lastKey(x, c.path, keyName))
@@ -82,16 +194,21 @@ func TestLeniency(t *testing.T) {
 	x := newSim(t)
 	x.post("groups/create", `{"id":5,"name":"five","enabled":"true"}`).has(`{"id":5,"enabled":true}`)
 	x.post("groups/update", `{"id":"5","usercomment":7}`).has(`{"id":5,"usercomment":"7"}`)
-	x.post("clients/create", `{"name":"a","location":{"id":0},"accessmode":"SMSSH","userComment":"c","nonsense":{"deep":[1]}}`).
+	x.post("clients/create",
+		`{"name":"a","location":{"id":0},"accessmode":"SMSSH","userComment":"c","nonsense":{"deep":[1]}}`).
 		has(`{"location":{"id":0,"name":"LOCAL"},"accessMode":"SMSSH","usercomment":"c","nonsense":null}`)
+
 	if _, there := x.get("clients/1").object()["nonsense"]; there {
 		t.Error("an unknown member is in the response")
 	}
+
 	x.post("clients/create", `[{"name":"in a list"}]`).has(`{"id":2}`)
 	x.post("clients/create", `[[{"name":"in two lists","id":7.0}]]`).has(`{"id":7}`)
 	x.post("clients/create", "\ufeff"+` {"name":"with a mark"} `).has(`{"id":8}`)
-	x.do("POST", "clients/find", `{"id":1}`, header("Content-Type", "text/plain"), header("Accept", "*/*")).lists("id", `[1]`)
+	x.do("POST", "clients/find", `{"id":1}`, header("Content-Type", "text/plain"), header("Accept", "*/*")).lists(
+		"id", `[1]`)
 	x.do("GET", "locations/0", `{"id":0}`, header("Content-Type", "application/json")).has(`{"name":"LOCAL"}`)
+
 	for _, p := range []string{"clients/", "clients//", "//sep/api/v2/clients", "/sep/api/v2//clients/"} {
 		a := x.get(p)
 		a.lists("id", `[0,1,2,7,8]`)
@@ -99,6 +216,7 @@ func TestLeniency(t *testing.T) {
 			t.Errorf("%s: Content-Type %q", p, kind)
 		}
 	}
+
 	x.post("clients/find/", `{"id":"1"}`).lists("id", `[1]`)
 	x.post("clients/update/", `{"name":"a","permit":0}`).has(`{"permit":false,"id":1}`)
 	x.get("clients/07").has(`{"id":7}`)
@@ -110,46 +228,64 @@ func TestDeleteBodies(t *testing.T) {
 		x.post("datastores/create", `{"name":"a"}`)
 		x.post("datastores/delete", name).is(`"a"`)
 	}
+
 	// These names would be other values if they were parsed as JSON.
 	for _, name := range []string{"123", "true", "null", "1e3", "007", "Ärger & Söhne", "a b", `{x`, "[y", "-"} {
 		b, err := api.JSON(map[string]string{"name": name})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		x.post("datastores/create", string(b))
 		want, err := api.JSON(name)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		x.post("datastores/delete", name).is(string(want))
 	}
+
 	for i, id := range []string{`1`, `"1"`, `[1]`, `{"id":1}`, " 1\n"} {
 		x.post("clients/create", fmt.Sprintf(`{"name":"c%d"}`, i)).has(`{"id":1}`)
 		x.post("clients/delete", id).is(`1`)
 	}
+
 	for _, id := range []string{``, `{}`, `true`, `[1,2]`, `null`} {
 		x.post("clients/delete", id).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
 }
 
-// TestMissingObjects checks the responses for missing objects, which aren't uniform on a real server.
+// TestMissingObjects checks the responses for missing objects, which aren't uniform on a real
+// server.
 func TestMissingObjects(t *testing.T) {
 	x := newSim(t)
-	for _, p := range []string{"clients/9", "locations/9", "acls/9", "users/9", "groups/9", "externalgroups/9", "credentials/9", "backupevents/9",
-		"commandevents/9", "drivegroups/9", "drives/9", "schedules/x", "commands/x", "mediapools/x", "datastores/x", "media/x",
-		"backups/x", "backupgroups/x", v1 + "roleRelations/9", v1 + "groups/9"} {
+	for _, p := range []string{
+		"clients/9", "locations/9", "acls/9", "users/9", "groups/9", "externalgroups/9",
+		"credentials/9", "backupevents/9",
+		"commandevents/9", "drivegroups/9", "drives/9", "schedules/x", "commands/x", "mediapools/x",
+		"datastores/x", "media/x",
+		"backups/x", "backupgroups/x", v1 + "roleRelations/9", v1 + "groups/9",
+	} {
 		x.get(p).is("null")
 	}
-	for _, p := range []string{"backups/tasks/x", "groups/9/roles", "externalgroups/9/groups", "datastores/x/drives", "backupgroups/x/tasks"} {
+
+	for _, p := range []string{
+		"backups/tasks/x", "groups/9/roles", "externalgroups/9/groups", "datastores/x/drives", "backupgroups/x/tasks",
+	} {
 		x.get(p).refused(http.StatusNotFound, "object.not.found.id")
 	}
-	for _, p := range []string{"nope", "clients/1/2", "/sep/api/nope", "/", "/sep", "taskEvents", v1 + "taskEvents", "/sep/api/v3/clients"} {
+
+	for _, p := range []string{
+		"nope", "clients/1/2", "/sep/api/nope", "/", "/sep", "taskEvents", v1 + "taskEvents", "/sep/api/v3/clients",
+	} {
 		x.get(p).refused(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
 		x.as(nil).get(p).refused(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
 	}
+
 	for _, m := range []string{"PUT", "DELETE", "PATCH"} {
 		x.do(m, "clients", "").refused(http.StatusMethodNotAllowed, "CLIENT_ERROR_METHOD_NOT_ALLOWED")
 	}
+
 	for _, p := range []string{"acls/x", "acls/1.5"} {
 		x.get(p).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
@@ -158,20 +294,45 @@ func TestMissingObjects(t *testing.T) {
 func TestBadBodies(t *testing.T) {
 	x := newSim(t)
 	for _, c := range [][2]string{
-		{"clients/create", `{"name":`}, {"clients/create", `{"name":"a"} x`}, {"clients/create", `7`}, {"clients/create", `"a"`},
-		{"clients/create", `[{},{}]`}, {"clients/create", `{}`}, {"clients/create", `{"name":""}`}, {"clients/create", `{"name":{}}`},
-		{"clients/create", `{"name":"a","id":-1}`}, {"clients/create", `{"name":"a","id":"x"}`}, {"clients/create", `{"name":"a","permit":"perhaps"}`},
-		{"clients/create", `{"name":"a","location":{}}`}, {"clients/create", `{"name":"a","location":[0]}`}, {"clients/update", `{}`},
-		{"clients/create", `{"name":"a","id":1e99}`}, {"clients/find", `{"id":"x"}`}, {"clients/find", `{"name":{}}`}, {"clients/find", `{"location":true}`},
-		{"datastores/create", `{"name":"` + strings.Repeat("x", 33) + `"}`}, {"backupevents/create", `{"object":"` + strings.Repeat("x", 129) + `"}`},
-		{"datastores/create", `{"name":"a","used":-1}`}, {"locations/create", `{"name":"a/b"}`}, {"users/create", `{"name":"a","groups":3}`},
-		{"backups/start", ``}, {"backups/start", `[]`}, {"backups/start", `[7]`}, {"drives/1/execute", `{}`}, {"externalgroups/create", `{"externalId":"a","type":"x"}`},
-		{"commandevents/update", `{"id":1}`}, {"acls/create", `{"object":"1","origin":"Clients","value":"x"}`}, {"auth/login", `{}`}, {"auth/login", `[]`},
+		{"clients/create", `{"name":`},
+		{"clients/create", `{"name":"a"} x`},
+		{"clients/create", `7`},
+		{"clients/create", `"a"`},
+		{"clients/create", `[{},{}]`},
+		{"clients/create", `{}`},
+		{"clients/create", `{"name":""}`},
+		{"clients/create", `{"name":{}}`},
+		{"clients/create", `{"name":"a","id":-1}`},
+		{"clients/create", `{"name":"a","id":"x"}`},
+		{"clients/create", `{"name":"a","permit":"perhaps"}`},
+		{"clients/create", `{"name":"a","location":{}}`},
+		{"clients/create", `{"name":"a","location":[0]}`},
+		{"clients/update", `{}`},
+		{"clients/create", `{"name":"a","id":1e99}`},
+		{"clients/find", `{"id":"x"}`},
+		{"clients/find", `{"name":{}}`},
+		{"clients/find", `{"location":true}`},
+		{"datastores/create", `{"name":"` + strings.Repeat("x", 33) + `"}`},
+		{"backupevents/create", `{"object":"` + strings.Repeat("x", 129) + `"}`},
+		{"datastores/create", `{"name":"a","used":-1}`},
+		{"locations/create", `{"name":"a/b"}`},
+		{"users/create", `{"name":"a","groups":3}`},
+		{"backups/start", ``},
+		{"backups/start", `[]`},
+		{"backups/start", `[7]`},
+		{"drives/1/execute", `{}`},
+		{"externalgroups/create", `{"externalId":"a","type":"x"}`},
+		{"commandevents/update", `{"id":1}`},
+		{"acls/create", `{"object":"1","origin":"Clients","value":"x"}`},
+		{"auth/login", `{}`},
+		{"auth/login", `[]`},
 	} {
 		x.post(c[0], c[1]).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
+
 	x.post("datastores/create", `{"name":"`+strings.Repeat("ü", 32)+`"}`).has(`{"status":"OK"}`)
-	x.post("clients/create", strings.Repeat(" ", api.MaxBody+1)+`{}`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	x.post("clients/create", strings.Repeat(" ", api.MaxBody+1)+`{}`).
+		refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	x.post("clients/create", strings.Repeat("[", 100_000)).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	x.get("clients").lists("id", `[0]`)
 }
@@ -200,7 +361,12 @@ func TestFilters(t *testing.T) {
 		{"schedules", `{"pBase":"WEEKLY","sa":true}`, "name", `["WEEKLY-FULL"]`},
 		{"users", `{"groups":["ADMIN","OPERATOR"]}`, "name", `["ada","otto"]`},
 		{"users", `{"groups":[3],"password":"x"}`, "name", `["rosa"]`},
-		{path: "datastores", filter: `{"types":["Path"],"driveGroupNames":["ds-STORE-1"],"mediaPoolNames":["DISK"]}`, name: "name", want: `["STORE-1"]`},
+		{
+			path:   "datastores",
+			filter: `{"types":["Path"],"driveGroupNames":["ds-STORE-1"],"mediaPoolNames":["DISK"]}`,
+			name:   "name",
+			want:   `["STORE-1"]`,
+		},
 		{"datastores", `{"mediaPoolNames":["TAPE"]}`, "name", `[]`},
 		{"datastores", `{"types":[]}`, "name", `["STORE-1"]`},
 		{"acls", `{"object":3,"origin":"Locations"}`, "id", `[1]`},

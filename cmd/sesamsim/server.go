@@ -49,13 +49,34 @@ func newServer(opt options, now func() time.Time, log hclog.Logger) (s *server, 
 		}
 		opt.localAccess = opt.localAccess || strings.EqualFold(ini["UI"]["localFullAccess"], "true")
 	}
-	s = &server{opt: opt, log: log, now: now, dice: fault.NewDice(opt.seed, opt.faults), record: newRecord(),
-		cert: &cert.Loader{Name: opt.name, Places: opt.places, Log: log}}
+
+	s = &server{
+		opt:    opt,
+		log:    log,
+		now:    now,
+		dice:   fault.NewDice(opt.seed, opt.faults),
+		record: newRecord(),
+		cert: &cert.Loader{
+			Name:   opt.name,
+			Places: opt.places,
+			Log:    log,
+		},
+	}
+
 	s.sim = resource.New(opt.simulated(now, s.dice.Below), log)
-	s.api = api.New(api.Config{DB: s.sim.DB, Accounts: s.sim.Accounts, Routes: s.sim.Routes(), Advance: s.sim.Advance, Now: now, Zone: opt.zone, Log: log})
+	s.api = api.New(api.Config{
+		DB:       s.sim.DB,
+		Accounts: s.sim.Accounts,
+		Routes:   s.sim.Routes(),
+		Advance:  s.sim.Advance,
+		Now:      now,
+		Zone:     opt.zone,
+		Log:      log,
+	})
 	if err := s.open(); err != nil {
 		return nil, errors.Join(err, s.sim.DB.Close())
 	}
+
 	return s, nil
 }
 
@@ -67,10 +88,12 @@ func (s *server) open() error {
 	if err := s.cert.Start(); err != nil {
 		return err
 	}
+
 	from, err := listen.Open(s.opt.listen, s.opt.portBefore)
 	if err != nil {
 		return err
 	}
+
 	s.port = listen.Split(from, s.cert.TLS(), s.opt.httpsOnly)
 	return nil
 }
@@ -82,6 +105,7 @@ func (s *server) url() string {
 	if addr.IP.IsUnspecified() {
 		host = "127.0.0.1"
 	}
+
 	return "https://" + net.JoinHostPort(host, fmt.Sprint(addr.Port))
 }
 
@@ -89,7 +113,13 @@ func (s *server) url() string {
 func (s *server) serve() {
 	quiet := s.log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
 	for i, from := range []net.Listener{s.port.Plain(), s.port.Secure()} {
-		h := &http.Server{Handler: s, ErrorLog: quiet, ReadHeaderTimeout: time.Minute, IdleTimeout: 5 * time.Minute}
+		h := &http.Server{
+			Handler:           s,
+			ErrorLog:          quiet,
+			ReadHeaderTimeout: time.Minute,
+			IdleTimeout:       5 * time.Minute,
+		}
+
 		s.http[i] = h
 		s.serving.Go(func() {
 			err := h.Serve(from)
@@ -98,6 +128,7 @@ func (s *server) serve() {
 			}
 		})
 	}
+
 	s.serving.Go(func() {
 		if err := s.port.Run(); !errors.Is(err, net.ErrClosed) {
 			s.log.Error("listener stopped unexpectedly", "err", err)
@@ -110,6 +141,7 @@ func (s *server) close() error {
 	s.closeOnce.Do(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		defer cancel()
+
 		s.port.Close()
 		for _, h := range s.http {
 			if h == nil {
@@ -119,10 +151,12 @@ func (s *server) close() error {
 				s.closeErr = errors.Join(s.closeErr, h.Close())
 			}
 		}
+
 		s.serving.Wait()
 		s.port.Wait()
 		s.closeErr = errors.Join(s.closeErr, s.sim.DB.Close())
 	})
+
 	return s.closeErr
 }
 
@@ -132,6 +166,7 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.controlled(r).Send(w)
 		return
 	}
+
 	m := s.dice.Draw(r.URL.Path)
 	if m.Wait > 0 {
 		timer := time.NewTimer(m.Wait)
@@ -143,17 +178,20 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
+
 	var a api.Reply
 	var who string
 	if m.After || !m.Any() || m.Wrong != "" {
 		a, who = s.api.Handle(r)
 	}
+
 	s.record.add(s.now(), r, who, a.Status, m.Name())
 	if r.Method == http.MethodOptions || a.Status == http.StatusMethodNotAllowed {
 		if methods := s.api.Allow(r.URL.EscapedPath()); methods != "" {
 			w.Header().Set("Allow", methods)
 		}
 	}
+
 	// Read the whole body: over TLS, a client whose connection is closed while it sends never
 	// sees the response.
 	_, _ = io.Copy(io.Discard, r.Body) // an error means that the client has disconnected

@@ -48,6 +48,7 @@ func (f *fleet) do(by string, cmd fsm.Command) {
 	if err != nil {
 		f.t.Fatal(err)
 	}
+
 	e.At = fsm.At(f.now)
 	f.index++
 	answers, err := f.state.Replay(f.index, e)
@@ -66,6 +67,7 @@ func (f *fleet) sign(row *grid.Certificate) {
 	if err != nil {
 		f.t.Fatal(err)
 	}
+
 	f.keys[row.ID] = string(p.KeyPEM())
 	row.PEM = p.CertPEM
 	row.Sealed = []byte("sealed")
@@ -81,10 +83,38 @@ func newFleet(t *testing.T, servers int, reload func(id, url string) []string) *
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := &fleet{t: t, state: machine.New(hclog.NewNullLogger()), ca: ca, sims: make(map[string]*sim), hosts: make(map[string]*sesam.Role), keys: make(map[string]string), now: now}
-	f.do("system:init", &clustercmd.InitCluster{Cluster: "cl", Admin: accesscmd.CreateUser{ID: "u", Name: "admin", Groups: []string{access.Superusers}, Password: "x"},
-		Manager: grid.NewNode{ID: "m1", Name: "m1", Roles: []string{grid.RoleManager}}, Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}}})
-	f.do("system:test", &tokencmd.CreateToken{ID: "token", Kind: access.JoinToken, Hash: []byte("x"), Roles: []string{grid.RoleSesam}, Uses: servers, TTL: time.Hour})
+
+	f := &fleet{
+		t:     t,
+		state: machine.New(hclog.NewNullLogger()),
+		ca:    ca,
+		sims:  make(map[string]*sim),
+		hosts: make(map[string]*sesam.Role),
+		keys:  make(map[string]string),
+		now:   now,
+	}
+
+	f.do("system:init", &clustercmd.InitCluster{
+		Cluster: "cl",
+		Admin: accesscmd.CreateUser{
+			ID:       "u",
+			Name:     "admin",
+			Groups:   []string{access.Superusers},
+			Password: "x",
+		},
+		Manager:     grid.NewNode{ID: "m1", Name: "m1", Roles: []string{grid.RoleManager}},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}},
+	})
+
+	f.do("system:test", &tokencmd.CreateToken{
+		ID:    "token",
+		Kind:  access.JoinToken,
+		Hash:  []byte("x"),
+		Roles: []string{grid.RoleSesam},
+		Uses:  servers,
+		TTL:   time.Hour,
+	})
+
 	for i := range servers {
 		id := fmt.Sprintf("v%02d", i)
 		host := fmt.Sprintf("h%02d", i)
@@ -92,18 +122,39 @@ func newFleet(t *testing.T, servers int, reload func(id, url string) []string) *
 		x := newSim(t, "--ini-dir", ini)
 		first := grid.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
 		f.sign(&first)
-		f.do("system:join", &gridcmd.JoinNode{Token: "token", Secret: []byte("x"), Key: []byte(host), Node: grid.NewNode{ID: host, Name: host, Roles: []string{grid.RoleSesam}},
-			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + host}}})
+
+		f.do("system:join", &gridcmd.JoinNode{
+			Token:       "token",
+			Secret:      []byte("x"),
+			Key:         []byte(host),
+			Node:        grid.NewNode{ID: host, Name: host, Roles: []string{grid.RoleSesam}},
+			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + host}},
+		})
+
 		f.do("plan:members", &gridcmd.MarkNode{ID: host, From: grid.Joining, To: grid.Online})
-		f.do("user:admin", &sesamcmd.AddServer{ID: id, Name: id, Address: x.url(), Account: "Administrator", Password: []byte("x"), Fingerprint: first.Fingerprint, Via: host})
+		f.do("user:admin", &sesamcmd.AddServer{
+			ID:          id,
+			Name:        id,
+			Address:     x.url(),
+			Account:     "Administrator",
+			Password:    []byte("x"),
+			Fingerprint: first.Fingerprint,
+			Via:         host,
+		})
+
 		f.do("plan:sync", &sesamcmd.CarryServer{ID: id, To: host})
 		f.do("node:"+host, &sesamcmd.ObserveServer{ID: id})
 		f.sims[id] = x
-		f.hosts[host] = sesam.New(sesam.Config{Log: hclog.NewNullLogger(), Pace: time.Hour, Report: func(context.Context, fsm.Command) error { return nil },
-			Host: sesam.Host{IniDir: ini, Reload: reload(id, x.url()), Patience: 20 * time.Second}})
+		f.hosts[host] = sesam.New(sesam.Config{
+			Log:    hclog.NewNullLogger(),
+			Pace:   time.Hour,
+			Report: func(context.Context, fsm.Command) error { return nil },
+			Host:   sesam.Host{IniDir: ini, Reload: reload(id, x.url()), Patience: 20 * time.Second},
+		})
 		t.Cleanup(f.hosts[host].Close)
 		f.do("user:admin", &certcmd.InstallKeyPair{Job: "job-" + id, Certificate: first})
 	}
+
 	return f
 }
 
@@ -119,6 +170,7 @@ func (f *fleet) wave() (carried int) {
 			f.do("plan:certify", cmd)
 		}
 	}
+
 	var group sync.WaitGroup
 	ends := make(chan func(), len(f.hosts))
 	for host, role := range f.hosts {
@@ -126,6 +178,7 @@ func (f *fleet) wave() (carried int) {
 			if o.Kind != fsm.CertifyOrder {
 				continue
 			}
+
 			carried++
 			o.Pair.Key = f.keys[o.Pair.ID]
 			o.Servers[0].Password = "sesam"
@@ -138,11 +191,14 @@ func (f *fleet) wave() (carried int) {
 			})
 		}
 	}
+
 	group.Wait()
 	close(ends)
+
 	for end := range ends {
 		end()
 	}
+
 	return carried
 }
 
@@ -150,23 +206,33 @@ func (f *fleet) wave() (carried int) {
 // except one that refuses to load it and keeps the old one.
 func TestFiftyServersAreRenewed(t *testing.T) {
 	t.Parallel()
+
 	const servers, broken = 50, "v07"
 	refuses := filepath.Join(t.TempDir(), "refuses")
 	f := newFleet(t, servers, func(id, url string) []string {
-		look := []string{"env", endsAtOnce, reloadAt + "=" + strings.Replace(url, "//", "//Administrator:sesam@", 1) + controlPath + "reload", os.Args[0]}
+		look := []string{
+			"env",
+			endsAtOnce,
+			reloadAt + "=" + strings.Replace(url, "//", "//Administrator:sesam@", 1) + controlPath + "reload",
+			os.Args[0],
+		}
 		if id == broken {
 			return append([]string{"sh", "-c", `rm "$0" 2>/dev/null && exit 1; exec "$@"`, refuses}, look...)
 		}
+
 		return look
 	})
+
 	shown := func(id string) string {
 		t.Helper()
 		is, err := sesam.Probe(t.Context(), f.sims[id].url())
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		return is.Fingerprint
 	}
+
 	renew := func() (waves int) {
 		t.Helper()
 		for n := f.wave(); n > 0; n = f.wave() {
@@ -174,13 +240,16 @@ func TestFiftyServersAreRenewed(t *testing.T) {
 				t.Fatalf("%d servers at once", n)
 			}
 		}
+
 		for id := range f.sims {
 			if s, _ := f.state.Now().Servers.Get(id); s.Fingerprint != shown(id) {
 				t.Fatalf("%s presents %s, the cluster has %s: %s", id, shown(id), s.Fingerprint, s.Pair.Error)
 			}
 		}
+
 		return waves
 	}
+
 	renew() // the first certificates are installed in waves, too
 	f.now = f.now.Add(pki.HTTPSLife/3*2 + time.Minute)
 	if err := os.WriteFile(refuses, nil, 0o600); err != nil {
@@ -189,12 +258,14 @@ func TestFiftyServersAreRenewed(t *testing.T) {
 	if waves := renew(); waves != 10 {
 		t.Errorf("%d waves", waves)
 	}
+
 	for id := range f.sims {
 		s, _ := f.state.Now().Servers.Get(id)
 		if renewed := s.Pair.Certificate != "first-"+id; renewed != (id != broken) {
 			t.Errorf("%s is renewed: %t", id, renewed)
 		}
 	}
+
 	s, _ := f.state.Now().Servers.Get(broken)
 	if s.Pair.Failures != 1 || s.Pair.Error == "" {
 		t.Errorf("the server that refuses: %+v", s.Pair)

@@ -32,9 +32,15 @@ func (*ACL) NewTable() table.Any { return table.New(ACLSchema) }
 
 // Listable returns the nouns whose objects may have an access list.
 func Listable() []string {
-	return []string{catalog.ClientSchema.Name, catalog.TaskSchema.Name, catalog.ScheduleSchema.Name, catalog.RepositorySchema.Name}
+	return []string{
+		catalog.ClientSchema.Name,
+		catalog.TaskSchema.Name,
+		catalog.ScheduleSchema.Name,
+		catalog.RepositorySchema.Name,
+	}
 }
 
 func (a *ACL) Allows(u *User) bool {
-	return slices.Contains(a.UserIDs, u.ID) || slices.ContainsFunc(u.Groups, func(g string) bool { return slices.Contains(a.GroupIDs, g) })
+	return slices.Contains(a.UserIDs, u.ID) ||
+		slices.ContainsFunc(u.Groups, func(g string) bool { return slices.Contains(a.GroupIDs, g) })
 }

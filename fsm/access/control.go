@@ -8,8 +8,8 @@ import "bcm/fsm/table"
 // It records this only while approvals are required. Before that, one person could make the
 // destructive change anyway.
 
-// Control records that a user created an account, set its password, enabled it or changed its rights.
-// If they did so with the account of another user, there is a record for both.
+// Control records that a user created an account, set its password, enabled it or changed its
+// rights. If they did so with the account of another user, there is a record for both.
 type Control struct {
 	User string     `cbor:"user"` // name
 	At   table.Time `cbor:"at"`

@@ -105,6 +105,7 @@ func (a Access) Need(r Right, object string) error {
 	if object != "" {
 		object = " on " + object
 	}
+
 	return errcode.Errorf(errcode.Denied, "user %s needs the right %s%s, which none of the groups %s gives",
 		a.User, r, object, OrNone(a.Groups))
 }
@@ -150,14 +151,22 @@ func (g *Group) CheckExternal() error {
 	if len(g.External) > MaxExternal {
 		return errcode.InvalidField("external", "at most %d", MaxExternal)
 	}
+
 	if len(g.External) > 0 && g.ServerName() == "" {
-		return errcode.InvalidField("external", "group %s has no counterpart on SEP sesam servers, so nobody can get it there", g.Name)
+		return errcode.InvalidField("external",
+			"group %s has no counterpart on SEP sesam servers, so nobody can get it there",
+			g.Name)
 	}
+
 	for _, name := range g.External {
 		if !IsExternalName(name) {
-			return errcode.InvalidField("external", "%q: the name of a group in a directory has 1 to %d bytes of printable text, without a space at either end", name, maxExternalName)
+			return errcode.InvalidField("external",
+				"%q: the name of a group in a directory has 1 to %d bytes of printable text, "+
+					"without a space at either end",
+				name, maxExternalName)
 		}
 	}
+
 	return nil
 }
 
@@ -176,6 +185,7 @@ func (g *Group) ServerName() string {
 	case IsServerGroup(g.Name):
 		return ""
 	}
+
 	return g.Name
 }
 
@@ -186,6 +196,7 @@ func IsServerGroup(group string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -199,6 +210,9 @@ const (
 // ServerGroups has the names that the predefined groups have on servers, by id. Auditors
 // have no counterpart there.
 var ServerGroups = map[string]string{
-	SuperusersID: "SUPERUSER", "administrators": "ADMIN", "operators": "OPERATOR",
-	"restore-users": "RESTORE", "backup-users": "BACKUP",
+	SuperusersID:     "SUPERUSER",
+	"administrators": "ADMIN",
+	"operators":      "OPERATOR",
+	"restore-users":  "RESTORE",
+	"backup-users":   "BACKUP",
 }

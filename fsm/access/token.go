@@ -29,8 +29,9 @@ type Token struct {
 	Used      int        `cbor:"used,omitempty"`  // how many have joined
 	ExpiresAt table.Time `cbor:"expires_at"`
 	Revoked   bool       `cbor:"revoked,omitempty"`
-	Lent      bool       `cbor:"lent,omitempty"`    // created by somebody else than the user, while approvals were required
-	SeenAt    table.Time `cbor:"seen_at,omitempty"` // last use of a session, to within [SeeEvery]
+	// created by somebody else than the user, while approvals were required
+	Lent   bool       `cbor:"lent,omitempty"`
+	SeenAt table.Time `cbor:"seen_at,omitempty"` // last use of a session, to within [SeeEvery]
 
 	Enrols *catalog.Enrolment `cbor:"enrols,omitempty" since:"5"` // the client whose own agent joins with it
 

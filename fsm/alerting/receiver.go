@@ -45,6 +45,7 @@ func (r *Receiver) Check() error {
 	if err := check.Name(r.Name); err != nil {
 		return err
 	}
+
 	switch {
 	case !slices.Contains(receiver.Types(), r.Type):
 		return errcode.NotOneOf("type", r.Type, receiver.Types())
@@ -55,6 +56,7 @@ func (r *Receiver) Check() error {
 	case r.Type != receiver.Email && len(r.Sealed) == 0:
 		return errcode.InvalidField("url", "is required for a receiver of type %s", r.Type)
 	}
+
 	return r.Rule.Check()
 }
 

@@ -27,5 +27,6 @@ func NameOf[T any](removed table.Table[Tombstone], t table.Table[T], id string) 
 	if row, ok := removed.Get(t.Name() + "/" + id); ok {
 		return row.Object.Name
 	}
+
 	return id
 }

@@ -10,9 +10,11 @@ import (
 // don't restrict; without a day of the month and weekdays it holds every day.
 type Rule struct {
 	Weekdays []string `cbor:"weekdays,omitempty" json:"weekdays,omitempty"` // mon, tue, wed, thu, fri, sat, sun
-	Nth      int      `cbor:"nth,omitempty" json:"nth,omitempty"`           // only the 1st to 5th of these weekdays in a month; -1 is the last
-	Day      int      `cbor:"day,omitempty" json:"day,omitempty"`           // of the month; -1 is the last; months without that day are skipped
-	At       []string `cbor:"at" json:"at"`                                 // times of day such as 02:30
+	// only the 1st to 5th of these weekdays in a month; -1 is the last
+	Nth int `cbor:"nth,omitempty" json:"nth,omitempty"`
+	// of the month; -1 is the last; months without that day are skipped
+	Day int      `cbor:"day,omitempty" json:"day,omitempty"`
+	At  []string `cbor:"at" json:"at"` // times of day such as 02:30
 }
 
 // MaxRules bounds the rules of a calendar, and the times of each rule.
@@ -37,16 +39,19 @@ func (r *Rule) Check() error {
 	case len(r.At) == 0 || len(r.At) > MaxRules:
 		return fmt.Errorf("a rule needs 1 to %d times of day, such as 02:30", MaxRules)
 	}
+
 	for _, d := range r.Weekdays {
 		if !slices.Contains(weekdays, d) {
 			return fmt.Errorf("%q is not one of mon, tue, wed, thu, fri, sat, sun", d)
 		}
 	}
+
 	for _, at := range r.At {
 		if _, err := TimeOfDay(at); err != nil {
 			return fmt.Errorf("%q is not a time of day; an example is 02:30", at)
 		}
 	}
+
 	return nil
 }
 
@@ -74,6 +79,7 @@ func (r *Rule) holdsOn(day time.Time) bool {
 	case r.Nth == -1:
 		return day.AddDate(0, 0, 7).Month() != day.Month()
 	}
+
 	return r.Nth == 0 || (day.Day()-1)/7+1 == r.Nth
 }
 
@@ -90,6 +96,7 @@ func (rs rules) Next(t time.Time) time.Time {
 			if !rs[i].holdsOn(day) {
 				continue
 			}
+
 			for _, text := range rs[i].At {
 				at, err := TimeOfDay(text)
 				slot := day.Add(at)
@@ -98,10 +105,13 @@ func (rs rules) Next(t time.Time) time.Time {
 				}
 			}
 		}
+
 		if !first.IsZero() {
 			return first
 		}
+
 		day = day.AddDate(0, 0, 1)
 	}
+
 	return time.Time{}
 }

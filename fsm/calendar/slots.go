@@ -45,13 +45,20 @@ func New(expression string, calendar []Rule, zone string, bothDays bool) (*Slots
 	if err != nil {
 		return nil, fmt.Errorf("zone %q: %w", zone, err)
 	}
+
 	if len(calendar) > 0 {
-		return &Slots{spec: rules(calendar), zone: at, wall: true}, nil
+		return &Slots{
+			spec: rules(calendar),
+			zone: at,
+			wall: true,
+		}, nil
 	}
+
 	spec, err := cron.ParseStandard(expression)
 	if err != nil {
 		return nil, fmt.Errorf("cron %q cannot be read: %w; an example is 30 2 * * *", expression, err)
 	}
+
 	slots := &Slots{spec: spec, zone: at}
 	switch spec := spec.(type) {
 	case cron.ConstantDelaySchedule:
@@ -62,6 +69,7 @@ func New(expression string, calendar []Rule, zone string, bothDays bool) (*Slots
 			spec.Dom |= anyDay
 		}
 	}
+
 	return slots, nil
 }
 
@@ -82,8 +90,10 @@ func (s *Slots) Next(t time.Time) time.Time {
 	if !s.wall {
 		return s.spec.Next(t.In(s.zone)).UTC()
 	}
+
 	local := t.In(s.zone)
 	_, offset := local.Zone()
+
 	// Compute in wall-clock time written as UTC, which has no gaps.
 	for wall := t.UTC().Add(time.Duration(offset) * time.Second); ; {
 		if wall = s.spec.Next(wall); wall.IsZero() {
@@ -109,6 +119,7 @@ func (s *Slots) firstInstant(wall time.Time) time.Time {
 		case end.IsZero() || slot.Before(end):
 			return slot.UTC()
 		}
+
 		at = end
 	}
 }
@@ -123,6 +134,7 @@ func (s *Slots) Last(now time.Time) time.Time {
 		t := s.Next(now.Add(-time.Duration(seconds) * time.Second))
 		return t, !t.IsZero() && !t.After(now)
 	}
+
 	near, far := 0, 60
 	for {
 		if _, ok := found(far); ok {
@@ -131,9 +143,15 @@ func (s *Slots) Last(now time.Time) time.Time {
 		if far > int(maxLookback/time.Second) {
 			return time.Time{}
 		}
+
 		near, far = far, 2*far
 	}
-	back := near + sort.Search(far-near, func(n int) bool { _, ok := found(near + n); return ok })
+
+	back := near + sort.Search(far-near, func(n int) bool {
+		_, ok := found(near + n)
+		return ok
+	})
+
 	last, _ := found(back)
 	return last
 }

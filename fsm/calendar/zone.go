@@ -14,10 +14,12 @@ func ZoneNamed(name string) (*time.Location, error) {
 	if zone, ok := zones.Load(name); ok {
 		return zone.(*time.Location), nil //nolint:forcetypeassert // the map has no other values
 	}
+
 	zone, err := time.LoadLocation(name)
 	if err != nil {
 		return nil, err
 	}
+
 	zones.Store(name, zone)
 	return zone, nil
 }

@@ -22,14 +22,18 @@ var AssignmentSchema = table.Define(table.Schema[Assignment]{
 			for _, n := range a.Managers {
 				emit(n)
 			}
+
 			for _, n := range a.Storages {
 				emit(n)
 			}
+
 			if a.Server != "" {
 				emit(a.Server)
 			}
 		}),
-		table.ByText("server", func(a *Assignment) *string { return &a.Server }, func(a *Assignment) bool { return a.Server != "" }),
+		table.ByText("server", func(a *Assignment) *string { return &a.Server }, func(a *Assignment) bool {
+			return a.Server != ""
+		}),
 	},
 })
 

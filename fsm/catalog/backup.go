@@ -22,9 +22,12 @@ type Backup struct {
 	Until      table.Time              `cbor:"until,omitempty"` // latest start of an attempt; 0 means no limit
 	Snapshot   string                  `cbor:"snapshot,omitempty"`
 	Stats      result.Stats            `cbor:"stats"`
-	Missing    int                     `cbor:"missing,omitempty"`           // paths of the source that were missing or not accessible
-	Anomaly    string                  `cbor:"anomaly,omitempty" since:"2"` // what is suspicious about the result, until a person accepts it
-	Was        run.Status              `cbor:"was,omitempty" since:"2"`     // status of a deleted backup before its deletion
+	// paths of the source that were missing or not accessible
+	Missing int `cbor:"missing,omitempty"`
+	// what is suspicious about the result, until a person accepts it
+	Anomaly string `cbor:"anomaly,omitempty" since:"2"`
+	// status of a deleted backup before its deletion
+	Was run.Status `cbor:"was,omitempty" since:"2"`
 	Protection
 }
 
@@ -48,23 +51,37 @@ var BackupSchema = table.Define(table.Schema[Backup]{
 		table.ByText("task", func(b *Backup) *string { return &b.Task }, func(b *Backup) bool { return b.Task != "" }),
 		table.ByText("node", func(b *Backup) *string { return &b.Node }, func(b *Backup) bool { return b.Node != "" }),
 		// active runs by node
-		table.ByText("active", func(b *Backup) *string { return &b.Node }, func(b *Backup) bool { return b.Status.Live() }),
+		table.ByText("active", func(b *Backup) *string { return &b.Node }, func(b *Backup) bool {
+			return b.Status.Live()
+		}),
 		// backups that can be restored, by task
-		table.ByText("good", func(b *Backup) *string { return &b.Task }, func(b *Backup) bool { return b.Task != "" && b.IsGood() }),
+		table.ByText("good", func(b *Backup) *string { return &b.Task }, func(b *Backup) bool {
+			return b.Task != "" && b.IsGood()
+		}),
 		// backups that can be restored, and deleted backups, by client
 		table.ByText("restorable", func(b *Backup) *string { return &b.Client }, (*Backup).IsGood),
-		table.ByText("deleted", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool { return b.Status == run.Deleted && b.Was != "" }),
+		table.ByText("deleted", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool {
+			return b.Status == run.Deleted && b.Was != ""
+		}),
 		// unfinished runs by task
-		table.ByText("open", func(b *Backup) *string { return &b.Task }, func(b *Backup) bool { return b.Task != "" && !b.Status.Ended() }),
+		table.ByText("open", func(b *Backup) *string { return &b.Task }, func(b *Backup) bool {
+			return b.Task != "" && !b.Status.Ended()
+		}),
 		// waiting runs in the order in which nodes get them, and by the latest time to
 		// start them
 		table.ByPriority("waiting", func(b *Backup) uint8 { return uint8(127 - int16(b.Priority)) },
 			func(b *Backup, rank uint8) { b.Priority = int8(127 - int16(rank)) },
 			func(b *Backup) *table.Time { return &b.CreatedAt }, func(b *Backup) bool { return b.Status.Waits() }),
-		table.ByNumber("until", func(b *Backup) *table.Time { return &b.Until }, func(b *Backup) bool { return b.Until != 0 && b.Status.Waits() }),
+		table.ByNumber("until", func(b *Backup) *table.Time { return &b.Until }, func(b *Backup) bool {
+			return b.Until != 0 && b.Status.Waits()
+		}),
 		// active runs by client, repository and storage
-		table.ByText("busy", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool { return b.Status.Live() }),
-		table.ByText("written", func(b *Backup) *string { return &b.Repository }, func(b *Backup) bool { return b.Status.Live() }),
+		table.ByText("busy", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool {
+			return b.Status.Live()
+		}),
+		table.ByText("written", func(b *Backup) *string { return &b.Repository }, func(b *Backup) bool {
+			return b.Status.Live()
+		}),
 		table.ByEach("writing", func(b *Backup, emit func(string)) {
 			if b.Status.Live() {
 				for _, s := range b.Storages {
@@ -73,7 +90,9 @@ var BackupSchema = table.Define(table.Schema[Backup]{
 			}
 		}),
 		// deleted backups whose snapshot is gone, by the time when it was removed
-		table.ByNumber("gone", func(b *Backup) *table.Time { return &b.UpdatedAt }, func(b *Backup) bool { return b.Status == run.Deleted && b.Snapshot == "" }),
+		table.ByNumber("gone", func(b *Backup) *table.Time { return &b.UpdatedAt }, func(b *Backup) bool {
+			return b.Status == run.Deleted && b.Snapshot == ""
+		}),
 	},
 	Texts: func(b *Backup, emit func(string)) {
 		emit(b.Snapshot)

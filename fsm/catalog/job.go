@@ -11,18 +11,22 @@ import (
 type Job struct {
 	table.Meta
 	run.Run
-	Kind       JobKind      `cbor:"kind"`
-	By         string       `cbor:"by,omitempty"`       // author
-	Backup     string       `cbor:"backup,omitempty"`   // "" when it is not about a single backup
-	Repository string       `cbor:"repository"`         // "" when it is about a server
-	Server     string       `cbor:"server,omitempty"`   // id of a SEP sesam server, or of a manager that gets a certificate
-	Storage    string       `cbor:"storage,omitempty"`  // id of the storage whose copy it reads; "" means any that is up
-	Snapshot   string       `cbor:"snapshot,omitempty"` // of a restore without a backup: its id in the repository; of a launch: the saveset
-	Wish       string       `cbor:"wish,omitempty"`     // id of the node that must run it; "" means any
+	Kind       JobKind `cbor:"kind"`
+	By         string  `cbor:"by,omitempty"`     // author
+	Backup     string  `cbor:"backup,omitempty"` // "" when it is not about a single backup
+	Repository string  `cbor:"repository"`       // "" when it is about a server
+	// id of a SEP sesam server, or of a manager that gets a certificate
+	Server string `cbor:"server,omitempty"`
+	// id of the storage whose copy it reads; "" means any that is up
+	Storage string `cbor:"storage,omitempty"`
+	// of a restore without a backup: its id in the repository; of a launch: the saveset
+	Snapshot   string       `cbor:"snapshot,omitempty"`
+	Wish       string       `cbor:"wish,omitempty"` // id of the node that must run it; "" means any
 	AssignedAt table.Time   `cbor:"assigned_at,omitempty"`
 	Stats      result.Stats `cbor:"stats"`
 
-	// The fields of single kinds. The encoding of a job doesn't show which payload a field belongs to.
+	// The fields of single kinds. The encoding of a job doesn't show which payload a field belongs
+	// to.
 	RestorePayload
 	VerifyPayload
 	DrillPayload
@@ -42,19 +46,34 @@ var JobSchema = table.Define(table.Schema[Job]{
 		table.ByText("status", func(j *Job) *string { return (*string)(&j.Status) }, nil),
 		table.ByText("kind", func(j *Job) *string { return (*string)(&j.Kind) }, nil),
 		table.ByText("backup", func(j *Job) *string { return &j.Backup }, func(j *Job) bool { return j.Backup != "" }),
-		table.ByText("repository", func(j *Job) *string { return &j.Repository }, func(j *Job) bool { return j.Server == "" }),
+		table.ByText("repository", func(j *Job) *string { return &j.Repository }, func(j *Job) bool {
+			return j.Server == ""
+		}),
 		// unfinished jobs by repository
-		table.ByText("open", func(j *Job) *string { return &j.Repository }, func(j *Job) bool { return j.Server == "" && !j.Status.Ended() }),
+		table.ByText("open", func(j *Job) *string { return &j.Repository }, func(j *Job) bool {
+			return j.Server == "" && !j.Status.Ended()
+		}),
 		// the job that holds the lease, by repository
-		table.ByText("lease", func(j *Job) *string { return &j.Repository }, func(j *Job) bool { return j.Status.Live() && j.Kind.Maintains() }),
+		table.ByText("lease", func(j *Job) *string { return &j.Repository }, func(j *Job) bool {
+			return j.Status.Live() && j.Kind.Maintains()
+		}),
 		// active jobs by node
 		table.ByText("active", func(j *Job) *string { return &j.Node }, func(j *Job) bool { return j.Status.Live() }),
 		// waiting jobs; those that people wait for come first
-		table.ByPriority("waiting", func(j *Job) uint8 { return j.Kind.rank() }, func(j *Job, rank uint8) { j.Kind = kindRanked(rank) },
-			func(j *Job) *table.Time { return &j.CreatedAt }, func(j *Job) bool { return j.Status.Waits() && j.Server == "" }),
+		table.ByPriority(
+			"waiting",
+			func(j *Job) uint8 { return j.Kind.rank() },
+			func(j *Job, rank uint8) { j.Kind = kindRanked(rank) },
+			func(j *Job) *table.Time { return &j.CreatedAt },
+			func(j *Job) bool { return j.Status.Waits() && j.Server == "" },
+		),
 		// ended jobs, without and with a report
-		table.ByNumber("ended", func(j *Job) *table.Time { return &j.FinishedAt }, func(j *Job) bool { return j.Status.Ended() && j.Report == nil }),
-		table.ByNumber("reported", func(j *Job) *table.Time { return &j.FinishedAt }, func(j *Job) bool { return j.Status.Ended() && j.Report != nil }),
+		table.ByNumber("ended", func(j *Job) *table.Time { return &j.FinishedAt }, func(j *Job) bool {
+			return j.Status.Ended() && j.Report == nil
+		}),
+		table.ByNumber("reported", func(j *Job) *table.Time { return &j.FinishedAt }, func(j *Job) bool {
+			return j.Status.Ended() && j.Report != nil
+		}),
 	}, unfinishedJobs()...),
 	Texts: func(j *Job, emit func(string)) {
 		emit(j.Backup)
@@ -71,9 +90,12 @@ var JobSchema = table.Define(table.Schema[Job]{
 func unfinishedJobs() (all []table.Index[Job]) {
 	for _, r := range JobKinds {
 		if r.unfinished != "" {
-			all = append(all, table.ByText(r.unfinished, r.key, func(j *Job) bool { return j.Kind == r.Kind && !j.Status.Ended() }))
+			all = append(all, table.ByText(r.unfinished, r.key, func(j *Job) bool {
+				return j.Kind == r.Kind && !j.Status.Ended()
+			}))
 		}
 	}
+
 	return all
 }
 

@@ -38,16 +38,17 @@ const (
 // jobRule says what a kind of job may be about, and who runs it.
 type jobRule struct {
 	Kind          JobKind
-	Since         int                // version of the stored formats that introduced it; 0 for the first
-	Role          string             // of the nodes that run it
-	ForRepository bool               // may be about a whole repository
-	ForBackup     bool               // may be about one backup
-	NeedsNode     bool               // the author has to name the node that runs it
-	urgent        bool               // people wait for it, so it starts before others
-	SingleAttempt bool               // it is not tried again when its node is lost
-	AgentMayRun   bool               // the own agent of a client may run it for that client, when the author names it
-	maintain      bool               // holds the repository's lease, which one job has at a time
-	Permissions   []grant.Permission // for the repository, on the storages that it reads from; nil when it reads from none
+	Since         int    // version of the stored formats that introduced it; 0 for the first
+	Role          string // of the nodes that run it
+	ForRepository bool   // may be about a whole repository
+	ForBackup     bool   // may be about one backup
+	NeedsNode     bool   // the author has to name the node that runs it
+	urgent        bool   // people wait for it, so it starts before others
+	SingleAttempt bool   // it is not tried again when its node is lost
+	AgentMayRun   bool   // the own agent of a client may run it for that client, when the author names it
+	maintain      bool   // holds the repository's lease, which one job has at a time
+	// for the repository, on the storages that it reads from; nil when it reads from none
+	Permissions []grant.Permission
 
 	// unfinished is an index of the unfinished jobs of the kind, by the field that key returns.
 	unfinished string
@@ -56,24 +57,80 @@ type jobRule struct {
 
 // JobKinds has the rules of all kinds of jobs.
 var JobKinds = []jobRule{
-	{Kind: RestoreJob, Role: grid.RoleBackupManager, ForBackup: true, ForRepository: true, NeedsNode: true, urgent: true, AgentMayRun: true,
-		Permissions: []grant.Permission{grant.MayRead}},
-	{Kind: VerifyJob, Role: grid.RoleBackupManager, ForBackup: true, ForRepository: true, maintain: true,
-		Permissions: []grant.Permission{grant.MayRead}},
-	{Kind: DrillJob, Role: grid.RoleBackupManager, ForBackup: true, AgentMayRun: true, Permissions: []grant.Permission{grant.MayRead}},
-	{Kind: PruneJob, Role: grid.RoleBackupManager, ForRepository: true, maintain: true,
-		Permissions: []grant.Permission{grant.MayRead, grant.MayWrite, grant.MayDelete}},
-	{Kind: CopyJob, Role: grid.RoleStorage, ForRepository: true, NeedsNode: true, Permissions: []grant.Permission{grant.MayRead}},
-	{Kind: ScrubJob, Role: grid.RoleStorage, ForRepository: true, NeedsNode: true,
-		unfinished: "scrub", key: func(j *Job) *string { return &j.Wish }},
-	{Kind: ForgetJob, Role: grid.RoleBackupManager, ForBackup: true, Permissions: []grant.Permission{grant.MayRead, grant.MayWrite}},
+	{
+		Kind:          RestoreJob,
+		Role:          grid.RoleBackupManager,
+		ForBackup:     true,
+		ForRepository: true,
+		NeedsNode:     true,
+		urgent:        true,
+		AgentMayRun:   true,
+		Permissions:   []grant.Permission{grant.MayRead},
+	},
+	{
+		Kind:          VerifyJob,
+		Role:          grid.RoleBackupManager,
+		ForBackup:     true,
+		ForRepository: true,
+		maintain:      true,
+		Permissions:   []grant.Permission{grant.MayRead},
+	},
+	{
+		Kind:        DrillJob,
+		Role:        grid.RoleBackupManager,
+		ForBackup:   true,
+		AgentMayRun: true,
+		Permissions: []grant.Permission{grant.MayRead},
+	},
+	{
+		Kind:          PruneJob,
+		Role:          grid.RoleBackupManager,
+		ForRepository: true,
+		maintain:      true,
+		Permissions:   []grant.Permission{grant.MayRead, grant.MayWrite, grant.MayDelete},
+	},
+	{
+		Kind:          CopyJob,
+		Role:          grid.RoleStorage,
+		ForRepository: true,
+		NeedsNode:     true,
+		Permissions:   []grant.Permission{grant.MayRead},
+	},
+	{
+		Kind:          ScrubJob,
+		Role:          grid.RoleStorage,
+		ForRepository: true,
+		NeedsNode:     true,
+		unfinished:    "scrub",
+		key:           func(j *Job) *string { return &j.Wish },
+	},
+	{
+		Kind:        ForgetJob,
+		Role:        grid.RoleBackupManager,
+		ForBackup:   true,
+		Permissions: []grant.Permission{grant.MayRead, grant.MayWrite},
+	},
 	// It has a single attempt, because the server may already run the task and cannot detect
 	// that it gets the same request again.
-	{Kind: LaunchJob, Role: grid.RoleSesam, SingleAttempt: true,
-		unfinished: "launched", key: func(j *Job) *string { return &j.Server }},
-	{Kind: SyncJob, Role: grid.RoleSesam, unfinished: "sync", key: func(j *Job) *string { return &j.Server }},
-	{Kind: CertifyJob, Role: grid.RoleSesam,
-		unfinished: "certify", key: func(j *Job) *string { return &j.Server }},
+	{
+		Kind:          LaunchJob,
+		Role:          grid.RoleSesam,
+		SingleAttempt: true,
+		unfinished:    "launched",
+		key:           func(j *Job) *string { return &j.Server },
+	},
+	{
+		Kind:       SyncJob,
+		Role:       grid.RoleSesam,
+		unfinished: "sync",
+		key:        func(j *Job) *string { return &j.Server },
+	},
+	{
+		Kind:       CertifyJob,
+		Role:       grid.RoleSesam,
+		unfinished: "certify",
+		key:        func(j *Job) *string { return &j.Server },
+	},
 }
 
 // JobRules has the rules by kind.

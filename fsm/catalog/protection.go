@@ -21,12 +21,19 @@ type Kept struct {
 func Keep(r options.Retention, newestFirst []*Backup, zone *time.Location, at table.Time) []Kept {
 	seen := make([]options.Candidate, len(newestFirst))
 	for i, b := range newestFirst {
-		seen[i] = options.Candidate{StartedAt: b.StartedAt.Time(), Complete: b.Status == run.Succeeded, Anomaly: b.Anomaly != "", Protected: b.IsProtected(at)}
+		seen[i] = options.Candidate{
+			StartedAt: b.StartedAt.Time(),
+			Complete:  b.Status == run.Succeeded,
+			Anomaly:   b.Anomaly != "",
+			Protected: b.IsProtected(at),
+		}
 	}
+
 	kept := make([]Kept, len(newestFirst))
 	for i, reasons := range r.Keep(seen, zone, at.Time()) {
 		kept[i] = Kept{newestFirst[i], len(reasons) > 0, reasons}
 	}
+
 	return kept
 }
 
@@ -56,6 +63,7 @@ func (p *Protection) IsProtected(at table.Time) string {
 	case p.Hold != nil && p.Hold.Until > at:
 		return fmt.Sprintf("on hold until %s by %s (%s)", p.Hold.Until, p.Hold.By, p.Hold.Reason)
 	}
+
 	return ""
 }
 
@@ -67,5 +75,6 @@ func (p *Protection) IsWeaker(before *Protection, at table.Time) bool {
 	if before.Pinned {
 		return true
 	}
+
 	return before.Hold != nil && before.Hold.Until > at && (p.Hold == nil || p.Hold.Until < before.Hold.Until)
 }

@@ -5,12 +5,13 @@ import "bcm/fsm/table"
 // Repository is one namespace on storage nodes, with one encryption password. All data in
 // it is deduplicated together.
 type Repository struct {
-	table.Meta          // ID is the namespace
-	Name       string   `cbor:"name"`
-	Password   []byte   `cbor:"password"`           // sealed under "repository/ID"
-	Quota      int64    `cbor:"quota,omitempty"`    // bytes on each storage; 0 means no limit
-	Storages   []string `cbor:"storages,omitempty"` // ids of the nodes that keep the data: the primary, which is written to, then those with copies
-	Filled     bool     `cbor:"filled,omitempty"`   // a backup has begun to write into it, so its primary storage stays
+	table.Meta        // ID is the namespace
+	Name       string `cbor:"name"`
+	Password   []byte `cbor:"password"`        // sealed under "repository/ID"
+	Quota      int64  `cbor:"quota,omitempty"` // bytes on each storage; 0 means no limit
+	// ids of the nodes that keep the data: the primary, which is written to, then those with copies
+	Storages []string `cbor:"storages,omitempty"`
+	Filled   bool     `cbor:"filled,omitempty"` // a backup has begun to write into it, so its primary storage stays
 
 	ForgottenAt table.Time `cbor:"forgotten_at,omitempty"` // when a snapshot was last removed
 	PrunedAt    table.Time `cbor:"pruned_at,omitempty"`    // when unused data was last removed

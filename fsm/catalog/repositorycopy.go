@@ -28,8 +28,9 @@ type RepositoryCopy struct {
 	Error      string     `cbor:"error,omitempty"`       // why it failed
 
 	// Only of a primary that was rolled back to an older image:
-	Heal     string     `cbor:"heal,omitempty" since:"2"`      // storage from which it gets the missing data
-	LostFrom table.Time `cbor:"lost_from,omitempty" since:"2"` // data that was stored after this and until LostTo is on no storage
+	Heal string `cbor:"heal,omitempty" since:"2"` // storage from which it gets the missing data
+	// data that was stored after this and until LostTo is on no storage
+	LostFrom table.Time `cbor:"lost_from,omitempty" since:"2"`
 	LostTo   table.Time `cbor:"lost_to,omitempty" since:"2"`
 }
 
@@ -44,7 +45,9 @@ var RepositoryCopySchema = table.Define(table.Schema[RepositoryCopy]{
 		table.ByText("repository", func(c *RepositoryCopy) *string { return &c.Repository }, nil),
 		table.ByText("storage", func(c *RepositoryCopy) *string { return &c.Storage }, nil),
 		// rows with lost blobs
-		table.ByText("lost", func(c *RepositoryCopy) *string { return &c.Repository }, func(c *RepositoryCopy) bool { return c.Lost > 0 }),
+		table.ByText("lost", func(c *RepositoryCopy) *string { return &c.Repository }, func(c *RepositoryCopy) bool {
+			return c.Lost > 0
+		}),
 	},
 	Intern: func(c *RepositoryCopy, p *table.Interner) { p.Text(&c.Repository, &c.Storage) },
 })

@@ -14,16 +14,17 @@ import (
 // Schedule says when tasks run: a cron expression or a calendar, in a time zone.
 type Schedule struct {
 	table.Meta
-	Name        string          `cbor:"name"`
-	Cron        string          `cbor:"cron"`               // "" with a calendar
-	Calendar    []calendar.Rule `cbor:"calendar,omitempty"` // it names a slot when any of the rules does
-	Zone        string          `cbor:"zone"`               // an IANA name
-	Window      time.Duration   `cbor:"window,omitempty"`   // how long after a slot its runs may start; 0 means no limit
-	Jitter      time.Duration   `cbor:"jitter,omitempty"`   // time over which the tasks of a slot are spread
-	Missed      Missed          `cbor:"missed"`             // what happens to slots that could not be started
-	Enabled     bool            `cbor:"enabled"`
-	Paused      bool            `cbor:"paused,omitempty"`
-	PausedUntil table.Time      `cbor:"paused_until,omitempty"` // end of the pause; 0 means until it is resumed
+	Name     string          `cbor:"name"`
+	Cron     string          `cbor:"cron"`               // "" with a calendar
+	Calendar []calendar.Rule `cbor:"calendar,omitempty"` // it names a slot when any of the rules does
+	Zone     string          `cbor:"zone"`               // an IANA name
+	// how long after a slot its runs may start; 0 means no limit
+	Window      time.Duration `cbor:"window,omitempty"`
+	Jitter      time.Duration `cbor:"jitter,omitempty"` // time over which the tasks of a slot are spread
+	Missed      Missed        `cbor:"missed"`           // what happens to slots that could not be started
+	Enabled     bool          `cbor:"enabled"`
+	Paused      bool          `cbor:"paused,omitempty"`
+	PausedUntil table.Time    `cbor:"paused_until,omitempty"` // end of the pause; 0 means until it is resumed
 
 	// BothDays requires that both the day of the month and the weekday match, as in cron for
 	// steps such as */2. Before version 3, one match was enough.
@@ -96,5 +97,6 @@ func (s *Schedule) Check() error {
 	if !slices.Contains([]Missed{RunOnce, Skip}, s.Missed) {
 		return errcode.InvalidField("missed", "%q is not one of run_once, skip", s.Missed)
 	}
+
 	return nil
 }

@@ -9,18 +9,21 @@ import (
 // Task says what to back up, when and how.
 type Task struct {
 	table.Meta
-	Name                string            `cbor:"name"`
-	Client              string            `cbor:"client"` // id
-	Source              options.Source    `cbor:"source"`
-	Level               options.Level     `cbor:"level"`
-	Retention           options.Retention `cbor:"retention"`
-	Schedule            string            `cbor:"schedule,omitempty"` // id
-	Enabled             bool              `cbor:"enabled"`
-	Nodes               []string          `cbor:"nodes,omitempty"` // ids of the backup managers it may run on; empty means any
-	LastSlot            table.Time        `cbor:"last_slot"`       // last slot of its schedule for which there is a backup
+	Name      string            `cbor:"name"`
+	Client    string            `cbor:"client"` // id
+	Source    options.Source    `cbor:"source"`
+	Level     options.Level     `cbor:"level"`
+	Retention options.Retention `cbor:"retention"`
+	Schedule  string            `cbor:"schedule,omitempty"` // id
+	Enabled   bool              `cbor:"enabled"`
+	// ids of the backup managers it may run on; empty means any
+	Nodes []string `cbor:"nodes,omitempty"`
+	// last slot of its schedule for which there is a backup
+	LastSlot            table.Time `cbor:"last_slot"`
 	options.TaskOptions `cbor:"conduct,omitzero"`
 
-	NarrowedAt     table.Time             `cbor:"narrowed_at,omitempty" since:"6"`     // last change of the source that may leave out more
+	// last change of the source that may leave out more
+	NarrowedAt     table.Time             `cbor:"narrowed_at,omitempty" since:"6"`
 	CleanupFailure *result.CleanupFailure `cbor:"cleanup_failure,omitempty" since:"6"` // until the next success
 }
 
@@ -32,15 +35,19 @@ var TaskSchema = table.Define(table.Schema[Task]{
 	Indexes: []table.Index[Task]{
 		table.ByLabel(func(t *Task) *string { return &t.Name }),
 		table.ByText("client", func(t *Task) *string { return &t.Client }, nil),
-		table.ByText("schedule", func(t *Task) *string { return &t.Schedule }, func(t *Task) bool { return t.Schedule != "" }),
+		table.ByText("schedule", func(t *Task) *string { return &t.Schedule }, func(t *Task) bool {
+			return t.Schedule != ""
+		}),
 	},
 	Texts: func(t *Task, emit func(string)) {
 		for _, p := range t.Source.Paths {
 			emit(p)
 		}
+
 		for _, p := range t.Source.As {
 			emit(p)
 		}
+
 		emit(t.Source.Name)
 		for k, v := range t.Labels {
 			emit(k)

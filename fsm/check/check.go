@@ -25,14 +25,17 @@ func Name(name string) error {
 	case strings.ContainsAny(name, "/\\?#%"):
 		return errcode.InvalidField("name", `must not contain any of / \ ? # %%`)
 	}
+
 	if !utf8.ValidString(name) {
 		return errcode.InvalidField("name", "must be UTF-8")
 	}
+
 	for _, r := range name {
 		if !unicode.IsPrint(r) {
 			return errcode.InvalidField("name", "must consist of printable characters")
 		}
 	}
+
 	return nil
 }
 
@@ -41,11 +44,13 @@ func Labels(labels map[string]string) error {
 	if len(labels) > 64 {
 		return errcode.InvalidField("labels", "at most 64")
 	}
+
 	for _, k := range slices.Sorted(maps.Keys(labels)) { // all replicas must name the same label
 		if k == "" || len(k) > 63 || len(labels[k]) > 255 {
 			return errcode.InvalidField("labels", "a key has 1 to 63 bytes and a value at most 255: %q", k)
 		}
 	}
+
 	return nil
 }
 
@@ -54,9 +59,11 @@ func Truncate(s string, n int) string {
 	if len(s) <= n {
 		return s
 	}
+
 	for n > 0 && !utf8.RuneStart(s[n]) {
 		n--
 	}
+
 	return s[:n]
 }
 

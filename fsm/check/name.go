@@ -15,5 +15,6 @@ func Mistakable(name string) error {
 	case name == "*":
 		return errcode.InvalidField("name", "must not be *, which stands for all")
 	}
+
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 // backups. Only the holder of a repository's lease may delete.
 func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
 	given := make(grant.Set)
+
 	// A storage may have a hundred thousand repositories. They get grants of their own only
 	// when the program of the storage is too old for a grant for all, or when it has to
 	// know their quota.
@@ -21,37 +22,45 @@ func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
 	if storage.Understands >= fsm.AnyNamespaceSince {
 		named = "limited"
 	}
+
 	for m := range v.Nodes.By("role", grid.RoleManager) {
 		if storage.Understands >= fsm.AnyNamespaceSince {
 			given.Add(m.ID, fsm.AnyNamespace, fsm.Fence{}, fsm.MayRead)
 		}
+
 		for r := range v.Repositories.By(named, storage.ID) {
 			given.Add(m.ID, r.ID, fsm.Fence{}, fsm.MayRead)
 		}
 	}
+
 	if v.StateCopies().Key != nil {
 		for m := range v.Nodes.By("role", grid.RoleManager) { // the leader copies the state
 			given.Add(m.ID, fsm.StateNamespace, fsm.Fence{}, fsm.MayRead, fsm.MayWrite, fsm.MayDelete)
 		}
 	}
+
 	for b := range v.Backups.By("writing", storage.ID) {
 		given.Add(b.Node, b.Repository, b.Fence, fsm.MayRead, fsm.MayWrite)
 	}
+
 	for _, j := range v.Jobs.Walk("active", false, nil) {
 		if ReadsFrom(v, j, storage.ID) {
 			given.Add(j.Node, j.Repository, j.Fence, catalog.JobRules[j.Kind].Permissions...)
 		}
 	}
+
 	grants := given.Sorted()
 	for i, g := range grants {
 		if r, ok := v.Repositories.Get(g.Namespace); ok {
 			grants[i].Quota = r.Quota
 			grants[i].Since = v.UsageOf(r.ID, storage.ID).Entered
 		}
+
 		if v.RepositoryCopies.Count("repository", g.Namespace) == 0 {
 			grants[i].Since = g.Fence // the state expects no data
 		}
 	}
+
 	return grants
 }
 
@@ -64,6 +73,7 @@ func ReadsFrom(v *fsm.View, j *catalog.Job, storage string) bool {
 	if j.Storage != "" {
 		return j.Storage == storage
 	}
+
 	r, ok := v.Repositories.Get(j.Repository)
 	return ok && slices.Contains(r.Storages, storage)
 }

@@ -15,8 +15,8 @@ func fillCopyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 
 func fillDrillOrder(_ *fsm.View, j *catalog.Job, o *fsm.Order) { o.Backup, o.Files = j.Backup, j.Files }
 
-// fillPruneOrder lists the snapshots of a client with an agent of its own. The agent can write to the
-// repository, and must not be able to let a prune delete older backups.
+// fillPruneOrder lists the snapshots of a client with an agent of its own. The agent can write to
+// the repository, and must not be able to let a prune delete older backups.
 func fillPruneOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 	if v.EnrolledClient(j.Repository) != nil {
 		o.Expected = expectedSnapshots(v, j)
@@ -47,13 +47,18 @@ func expectedSnapshots(v *fsm.View, j *catalog.Job) (snapshots []string) {
 	if j.Backup != "" || !ok || n.Understands < 2 {
 		return nil
 	}
+
 	for c := range v.Clients.By("repository", j.Repository) {
 		for b := range v.Backups.By("client", c.ID) {
-			if b.Repository == j.Repository && b.Status != fsm.Deleted && b.Snapshot != "" && (j.Kind == catalog.VerifyJob || !v.Lost(b)) {
+			if b.Repository == j.Repository &&
+				b.Status != fsm.Deleted &&
+				b.Snapshot != "" &&
+				(j.Kind == catalog.VerifyJob || !v.Lost(b)) {
 				snapshots = append(snapshots, b.Snapshot)
 			}
 		}
 	}
+
 	slices.Sort(snapshots)
 	return snapshots
 }

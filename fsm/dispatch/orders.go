@@ -18,7 +18,11 @@ func Releases(v *fsm.View, storage string) (all []usage.Release) {
 	for u := range v.Usages.By("old", storage) {
 		if u.Released(v.Epoch()) {
 			ready := u.Due() && v.WhyNeeded(u.Repository) == ""
-			all = append(all, usage.Release{Repository: u.Repository, Fence: u.Release, Delete: ready})
+			all = append(all, usage.Release{
+				Repository: u.Repository,
+				Fence:      u.Release,
+				Delete:     ready,
+			})
 		}
 	}
 
@@ -31,43 +35,78 @@ func fillCertifyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 		if !toServer {
 			o.Role = grid.RoleManager // it is for the manager itself
 		}
-		o.Pair = &fsm.KeyPair{ID: c.ID, Fingerprint: c.Fingerprint, Certificate: c.PEM, Sealed: c.Sealed}
+
+		o.Pair = &fsm.KeyPair{
+			ID:          c.ID,
+			Fingerprint: c.Fingerprint,
+			Certificate: c.PEM,
+			Sealed:      c.Sealed,
+		}
 	}
 }
 
 // Orders returns what a node should be doing. It depends on nothing but the view.
 func Orders(v *fsm.View, node string) fsm.Orders {
-	o := fsm.Orders{Epoch: v.Epoch(), Index: v.Index, Formats: v.Version()}
+	o := fsm.Orders{
+		Epoch:   v.Epoch(),
+		Index:   v.Index,
+		Formats: v.Version(),
+	}
+
 	n, ok := v.Nodes.Get(node)
 	if !ok {
 		return o
 	}
-	o.Settings = &fsm.NodeSettings{Roles: n.Roles, Site: n.Site, Labels: n.Labels}
+
+	o.Settings = &fsm.NodeSettings{
+		Roles:  n.Roles,
+		Site:   n.Site,
+		Labels: n.Labels,
+	}
+
 	for b := range v.Backups.By("active", node) {
 		o.Items = append(o.Items, BackupOrder(v, b))
 	}
+
 	for j := range v.Jobs.By("active", node) {
 		o.Items = append(o.Items, JobOrder(v, j))
 	}
+
 	for i := range o.Items {
 		o.Items[i].Role = n.As(o.Items[i].Role)
 	}
+
 	if n.Has(grid.RoleStorage) {
-		store := fsm.Order{ID: "store", Kind: fsm.StoreOrder, Role: grid.RoleStorage}
+		store := fsm.Order{
+			ID:   "store",
+			Kind: fsm.StoreOrder,
+			Role: grid.RoleStorage,
+		}
+
 		store.Grants = Grants(v, n)
 		store.Releases = Releases(v, n.ID)
 		o.Items = append(o.Items, store)
 	}
+
 	if all := watched(v, node); len(all) > 0 {
-		o.Items = append(o.Items, fsm.Order{ID: "watch", Kind: fsm.WatchOrder, Role: grid.RoleSesam, Servers: all})
+		o.Items = append(o.Items, fsm.Order{
+			ID:      "watch",
+			Kind:    fsm.WatchOrder,
+			Role:    grid.RoleSesam,
+			Servers: all,
+		})
 	}
+
 	for m := range v.Nodes.By("role", grid.RoleManager) {
 		if m.Addresses.Member != "" {
 			o.Managers = append(o.Managers, fsm.Peer{ID: m.ID, Address: m.Addresses.Member})
 		}
 	}
-	sum := table.Digest(slices.Concat(table.MustEncode(o.Items), table.MustEncode(o.Managers), table.MustEncode(o.Epoch)))
+
+	sum := table.Digest(slices.Concat(table.MustEncode(o.Items), table.MustEncode(o.Managers),
+		table.MustEncode(o.Epoch)))
 	o.Version = binary.BigEndian.Uint64(sum) | 1 // never zero, with which a node asks for an answer at once
+
 	return o
 }
 
@@ -81,19 +120,38 @@ func watched(v *fsm.View, node string) (all []fsm.ServerAccess) {
 
 // ServerAccess returns what a node needs to log in to a server.
 func ServerAccess(v *fsm.View, s *sesamstate.SesamServer) fsm.ServerAccess {
-	a := fsm.ServerAccess{ID: s.ID, Address: s.Address, Account: s.Account, Sealed: s.Password, Fingerprint: s.Fingerprint, Via: s.Via, Said: s.Said}
+	a := fsm.ServerAccess{
+		ID:          s.ID,
+		Address:     s.Address,
+		Account:     s.Account,
+		Sealed:      s.Password,
+		Fingerprint: s.Fingerprint,
+		Via:         s.Via,
+		Said:        s.Said,
+	}
 	if n, ok := v.Nodes.Get(s.ID); ok {
 		a.Name = n.Name
 	}
+
 	return a
 }
 
 func BackupOrder(v *fsm.View, b *catalog.Backup) fsm.Order {
-	o := fsm.Order{ID: b.ID, Kind: fsm.BackupOrder, Role: grid.RoleBackupManager, Attempt: b.Attempt, Fence: b.Fence,
-		Cancel: b.Cancel, Source: b.Source, Commands: b.Commands.Access(), Repository: access(v, b.Repository, b.Storages)}
+	o := fsm.Order{
+		ID:         b.ID,
+		Kind:       fsm.BackupOrder,
+		Role:       grid.RoleBackupManager,
+		Attempt:    b.Attempt,
+		Fence:      b.Fence,
+		Cancel:     b.Cancel,
+		Source:     b.Source,
+		Commands:   b.Commands.Access(),
+		Repository: access(v, b.Repository, b.Storages),
+	}
 	if b.Level == fsm.Full {
 		o.Level = fsm.Full
 	}
+
 	if t, ok := v.Tasks.Get(b.Task); ok {
 		conduct := t.TaskOptions
 		conduct.Commands = fsm.CommandOptions{} // they are in the order itself
@@ -102,27 +160,39 @@ func BackupOrder(v *fsm.View, b *catalog.Backup) fsm.Order {
 		o.Conduct = &conduct
 		o.Commands = t.Commands.Access()
 	}
+
 	if c, ok := v.Clients.Get(b.Client); ok {
 		o.Client = c.Name
 	}
+
 	return o
 }
 
 func JobOrder(v *fsm.View, j *catalog.Job) fsm.Order {
-	o := fsm.Order{ID: j.ID, Kind: fsm.OrderKind(j.Kind), Role: j.Kind.Role(), Attempt: j.Attempt, Fence: j.Fence,
-		Cancel: j.Cancel, Repository: access(v, j.Repository, readable(v, j.Repository, j.Storage))}
+	o := fsm.Order{
+		ID:         j.ID,
+		Kind:       fsm.OrderKind(j.Kind),
+		Role:       j.Kind.Role(),
+		Attempt:    j.Attempt,
+		Fence:      j.Fence,
+		Cancel:     j.Cancel,
+		Repository: access(v, j.Repository, readable(v, j.Repository, j.Storage)),
+	}
+
 	if b, ok := v.Backups.Get(j.Backup); ok {
 		o.Snapshot = b.Snapshot
 		if c, ok := v.Clients.Get(b.Client); ok {
 			o.Client = c.Name
 		}
 	}
+
 	if fill, ok := jobOrders[j.Kind]; ok {
 		fill(v, j, &o)
 	}
 	if o.Role == grid.RoleStorage && o.Repository != nil {
 		o.Repository.Sealed = nil // a storage never holds a key
 	}
+
 	return o
 }
 
@@ -142,10 +212,12 @@ func readable(v *fsm.View, repository, wanted string) []string {
 	if wanted != "" {
 		return []string{wanted}
 	}
+
 	r, ok := v.Repositories.Get(repository)
 	if !ok {
 		return nil
 	}
+
 	ids := StoragesWithData(v, r)
 	slices.SortStableFunc(ids, func(a, b string) int { return cmp.Compare(down(v, a), down(v, b)) })
 	return ids
@@ -174,6 +246,7 @@ func access(v *fsm.View, repository string, storages []string) *fsm.RepositoryAc
 	if !ok {
 		return nil
 	}
+
 	a := &fsm.RepositoryAccess{Namespace: r.ID, Sealed: r.Password}
 	for _, id := range storages {
 		n, ok := v.Nodes.Get(id)
@@ -181,6 +254,7 @@ func access(v *fsm.View, repository string, storages []string) *fsm.RepositoryAc
 			a.Storages = append(a.Storages, fsm.Peer{ID: n.ID, Address: n.Addresses.Storage})
 		}
 	}
+
 	return a
 }
 

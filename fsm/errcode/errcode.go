@@ -11,15 +11,16 @@ type Code string
 
 // The codes, and what the client should do.
 const (
-	Invalid          Code = "invalid"           // correct the request
-	NotFound         Code = "not_found"         // the named object does not exist
-	Conflict         Code = "conflict"          // the state is not what the request expects
-	Precondition     Code = "precondition"      // the object has changed since it was read (If-Match)
-	Denied           Code = "denied"            // the user lacks the right
-	Unauthorized     Code = "unauthorized"      // the client is not authenticated
-	Mismatch         Code = "mismatch"          // the request id was used for another request
-	Unavailable      Code = "unavailable"       // certainly not done; try again later
-	NoRoom           Code = "no_room"           // certainly not done: the manager's disk is full; free some space, or ask another manager
+	Invalid      Code = "invalid"      // correct the request
+	NotFound     Code = "not_found"    // the named object does not exist
+	Conflict     Code = "conflict"     // the state is not what the request expects
+	Precondition Code = "precondition" // the object has changed since it was read (If-Match)
+	Denied       Code = "denied"       // the user lacks the right
+	Unauthorized Code = "unauthorized" // the client is not authenticated
+	Mismatch     Code = "mismatch"     // the request id was used for another request
+	Unavailable  Code = "unavailable"  // certainly not done; try again later
+	// certainly not done: the manager's disk is full; free some space, or ask another manager
+	NoRoom           Code = "no_room"
 	OutcomeUnknown   Code = "outcome_unknown"   // perhaps done; repeat the request with the same id
 	ApprovalRequired Code = "approval_required" // another user must grant the change
 	Exhausted        Code = "exhausted"         // a limit is reached; try again later
@@ -59,19 +60,28 @@ func CodeOf(err error) Code {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Code
 	}
+
 	return Internal
 }
 
 // InvalidField returns the error for a field with a bad value.
 func InvalidField(field, format string, args ...any) *Error {
 	msg := fmt.Sprintf(format, args...)
-	return &Error{Code: Invalid, Message: field + ": " + msg, Fields: []FieldError{{field, msg}}}
+	return &Error{
+		Code:    Invalid,
+		Message: field + ": " + msg,
+		Fields:  []FieldError{{field, msg}},
+	}
 }
 
 // TakenField returns the error for a value that is already in use.
 func TakenField(field, format string, args ...any) *Error {
 	msg := fmt.Sprintf(format, args...)
-	return &Error{Code: Conflict, Message: msg, Fields: []FieldError{{field, msg}}}
+	return &Error{
+		Code:    Conflict,
+		Message: msg,
+		Fields:  []FieldError{{field, msg}},
+	}
 }
 
 // NotOneOf returns the error for a value that is not one of the known ones.

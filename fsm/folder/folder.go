@@ -22,8 +22,9 @@ type Answer struct {
 
 // Listing describes a path on a node, with the entries if it is a folder.
 type Listing struct {
-	Missing bool    `cbor:"missing,omitempty"` // nothing exists at the path
-	Self    Entry   `cbor:"self"`              // what is at the path; Target is the real path if the path contains links
+	Missing bool `cbor:"missing,omitempty"` // nothing exists at the path
+	// what is at the path; Target is the real path if the path contains links
+	Self    Entry   `cbor:"self"`
 	Entries []Entry `cbor:"entries,omitempty"` // folders first, then by name
 	Total   int     `cbor:"total,omitempty"`   // more than the entries if the list is incomplete
 }

@@ -51,6 +51,7 @@ func (s Set) Add(peer, namespace string, fence Fence, may ...Permission) {
 		g.Namespace = namespace
 		g.Fence = fence
 	}
+
 	g.May = append(g.May, may...)
 	slices.Sort(g.May)
 	g.May = slices.Compact(g.May)

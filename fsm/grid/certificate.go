@@ -11,8 +11,9 @@ type CertificateKind string
 
 // The kinds of certificates.
 const (
-	MemberCertificate CertificateKind = ""      // of a node; the key never leaves the node
-	HTTPSCertificate  CertificateKind = "https" // of a SEP sesam server or a manager, for people and programs; see [certcmd.InstallKeyPair]
+	MemberCertificate CertificateKind = "" // of a node; the key never leaves the node
+	// of a SEP sesam server or a manager, for people and programs; see [certcmd.InstallKeyPair]
+	HTTPSCertificate CertificateKind = "https"
 )
 
 // Certificate is a certificate that the cluster's CA issued to a node, or one with which
@@ -29,13 +30,14 @@ type Certificate struct {
 	RevokedAt  table.Time `cbor:"revoked_at"`
 
 	// Only of HTTPS certificates:
-	Kind        CertificateKind `cbor:"kind,omitempty"`
-	Sealed      []byte          `cbor:"sealed,omitempty"`    // the private key, sealed under "pair/ID", until it is installed
-	Imported    bool            `cbor:"imported,omitempty"`  // provided by a user, not issued by the cluster's CA
-	Directory   string          `cbor:"directory,omitempty"` // of the external authority that signed it; see [ACME]
-	Fingerprint string          `cbor:"fingerprint,omitempty"`
-	InstalledAt table.Time      `cbor:"installed_at,omitempty"`
-	Error       string          `cbor:"error,omitempty"` // why it could not be installed
+	Kind CertificateKind `cbor:"kind,omitempty"`
+	// the private key, sealed under "pair/ID", until it is installed
+	Sealed      []byte     `cbor:"sealed,omitempty"`
+	Imported    bool       `cbor:"imported,omitempty"`  // provided by a user, not issued by the cluster's CA
+	Directory   string     `cbor:"directory,omitempty"` // of the external authority that signed it; see [ACME]
+	Fingerprint string     `cbor:"fingerprint,omitempty"`
+	InstalledAt table.Time `cbor:"installed_at,omitempty"`
+	Error       string     `cbor:"error,omitempty"` // why it could not be installed
 }
 
 // CertificateSchema describes the table and its indexes.

@@ -20,11 +20,18 @@ func (n *Node) Refuses(instance string) error {
 	if n.Instance == nil || n.Instance.ID == instance {
 		return nil
 	}
+
 	c := n.CopyOf(instance)
 	if c != nil && c.Refused {
-		return errcode.Errorf(errcode.Denied, "node %s runs already at %s. This is a second process with its identity, at %s: one directory is a copy of the other. "+
-			"If this one is the copy, stop it, empty its directory, and let it join with a token of its own. "+
-			"If it is the original, stop the other one: this one takes over after 10 minutes", n.Name, n.Instance.Place, c.Place)
+		return errcode.Errorf(errcode.Denied,
+			"node %s runs already at %s. This is a second process with its identity, at %s: "+
+				"one directory is a copy of the other. "+
+				"If this one is the copy, stop it, empty its directory, and let it join with a token of its own. "+
+				"If it is the original, stop the other one: this one takes over after 10 minutes",
+			n.Name, n.Instance.Place, c.Place)
 	}
-	return errcode.Errorf(errcode.Unavailable, "another process acted for node %s moments ago, at %s; this one takes over when the other one stays silent", n.Name, n.Instance.Place)
+
+	return errcode.Errorf(errcode.Unavailable,
+		"another process acted for node %s moments ago, at %s; this one takes over when the other one stays silent",
+		n.Name, n.Instance.Place)
 }

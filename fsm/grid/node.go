@@ -34,26 +34,28 @@ const (
 // Node is a machine or process that belongs to the grid.
 type Node struct {
 	table.Meta
-	Name        string            `cbor:"name"`
-	Roles       []string          `cbor:"roles"`   // what it does
-	Allowed     []string          `cbor:"allowed"` // roles that its certificate permits
-	Status      NodeStatus        `cbor:"status"`
-	Reason      string            `cbor:"reason,omitempty"` // why it is degraded
-	Mode        NodeMode          `cbor:"mode"`
-	Drained     bool              `cbor:"drained,omitempty"` // it is draining and has nothing left
-	Site        string            `cbor:"site,omitempty"`
-	Labels      map[string]string `cbor:"labels,omitempty"`
-	Addresses   Addresses         `cbor:"addresses"`
-	Version     string            `cbor:"version"`
-	Understands int               `cbor:"understands"` // newest version of the stored formats that its program understands
-	LastSeen    table.Time        `cbor:"last_seen"`
-	Capacity    result.Capacity   `cbor:"capacity"`
-	Slots       int               `cbor:"slots"`              // runs that it does at once
-	Parallel    int               `cbor:"parallel,omitempty"` // backups that may write to it at once; 0 means no limit
-	Certificate string            `cbor:"certificate"`
-	NotAfter    table.Time        `cbor:"not_after"`        // end of its certificate
-	Pair        PairState         `cbor:"pair,omitzero"`    // of a manager: the state of its HTTPS certificate
-	Closed      map[int]string    `cbor:"closed,omitempty"` // of a manager: the entrances that it could not open, with the reasons
+	Name      string            `cbor:"name"`
+	Roles     []string          `cbor:"roles"`   // what it does
+	Allowed   []string          `cbor:"allowed"` // roles that its certificate permits
+	Status    NodeStatus        `cbor:"status"`
+	Reason    string            `cbor:"reason,omitempty"` // why it is degraded
+	Mode      NodeMode          `cbor:"mode"`
+	Drained   bool              `cbor:"drained,omitempty"` // it is draining and has nothing left
+	Site      string            `cbor:"site,omitempty"`
+	Labels    map[string]string `cbor:"labels,omitempty"`
+	Addresses Addresses         `cbor:"addresses"`
+	Version   string            `cbor:"version"`
+	// newest version of the stored formats that its program understands
+	Understands int             `cbor:"understands"`
+	LastSeen    table.Time      `cbor:"last_seen"`
+	Capacity    result.Capacity `cbor:"capacity"`
+	Slots       int             `cbor:"slots"`              // runs that it does at once
+	Parallel    int             `cbor:"parallel,omitempty"` // backups that may write to it at once; 0 means no limit
+	Certificate string          `cbor:"certificate"`
+	NotAfter    table.Time      `cbor:"not_after"`     // end of its certificate
+	Pair        PairState       `cbor:"pair,omitzero"` // of a manager: the state of its HTTPS certificate
+	// of a manager: the entrances that it could not open, with the reasons
+	Closed map[int]string `cbor:"closed,omitempty"`
 
 	instance.Instances // the processes that act for it, or have tried to
 }
@@ -66,7 +68,8 @@ type Addresses struct {
 	Gossip  string `cbor:"gossip,omitempty"`
 	Storage string `cbor:"storage,omitempty"` // blob service
 	Metrics string `cbor:"metrics,omitempty"` // of an agent
-	Sesam   string `cbor:"sesam,omitempty"`   // for clients of SEP sesam servers, which are told apart by the host name in TLS (SNI)
+	// for clients of SEP sesam servers, which are told apart by the host name in TLS (SNI)
+	Sesam string `cbor:"sesam,omitempty"`
 }
 
 // NodeSchema describes the table and its indexes.
@@ -88,6 +91,7 @@ var NodeSchema = table.Define(table.Schema[Node]{
 		emit(n.Addresses.Member)
 		emit(n.Addresses.Storage)
 		emit(n.Version)
+
 		for k, v := range n.Labels {
 			emit(k)
 			emit(v)
@@ -117,6 +121,7 @@ func (n *Node) Address() string {
 			return a
 		}
 	}
+
 	return ""
 }
 
@@ -147,6 +152,7 @@ func (n *NewNode) Check() error {
 	if n.Slots < 0 || n.Slots > 1024 {
 		return errcode.InvalidField("slots", "must lie between 0 (the default) and 1024")
 	}
+
 	return check.Labels(n.Labels)
 }
 

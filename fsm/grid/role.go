@@ -17,9 +17,9 @@ const (
 	RoleClient        = "backup-client" // the own agent of a client; see [catalog.Enrolment]
 )
 
-// ClientWait is how long the managers hold a request for orders of a client's own agent. There may be
-// thousands of them, and most have nothing to do. It must be well below the time after which another
-// process may take over a silent node.
+// ClientWait is how long the managers hold a request for orders of a client's own agent. There may
+// be thousands of them, and most have nothing to do. It must be well below the time after which
+// another process may take over a silent node.
 const ClientWait = 10 * time.Second
 
 // roles lists all roles, with the version of the stored formats that introduced them.
@@ -47,6 +47,7 @@ func (names RoleNames) Since() (version int) {
 			version = max(version, r.since)
 		}
 	}
+
 	return version
 }
 
@@ -55,14 +56,17 @@ func CheckRoles(names, allowed []string) error {
 	if len(names) == 0 {
 		return errcode.InvalidField("roles", "must have at least one of %s", strings.Join(allowed, ", "))
 	}
+
 	for _, r := range names {
 		if !slices.Contains(allowed, r) {
 			return errcode.NotOneOf("roles", r, allowed)
 		}
 	}
+
 	if len(names) > 1 && slices.Contains(names, RoleClient) {
 		return errcode.InvalidField("roles", "%s can't be combined with other roles", RoleClient)
 	}
+
 	return nil
 }
 
@@ -101,5 +105,6 @@ func (n *Node) WhyUnready(role string) string {
 	case role == RoleStorage && n.NearlyFull():
 		return "less than 5 % of its space or inodes is free"
 	}
+
 	return ""
 }

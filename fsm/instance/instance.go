@@ -31,7 +31,8 @@ type Instance struct {
 type Copy struct {
 	Instance
 	Refused bool `cbor:"refused,omitempty"` // the other process has been in contact since
-	Alone   Time `cbor:"alone,omitempty"`   // since when it has been asking while the other process is silent; 0 when that is not so
+	// since when it has been asking while the other process is silent; 0 when that is not so
+	Alone Time `cbor:"alone,omitempty"`
 }
 
 // How long the other process must have been silent before a process takes over the node.
@@ -72,23 +73,37 @@ func (n Instances) Claim(c Claim, offline bool, now Time) (next Instances, chang
 		changed = next.alive(now)
 		return next, changed
 	}
+
 	at := slices.IndexFunc(next.Copies, func(o Copy) bool { return o.ID == c.Instance || o.ID == c.Before })
 	var is Copy
 	if at >= 0 {
 		is = next.Copies[at]
 	}
+
 	gone := n.Instance != nil && offline && now.Sub(max(n.Instance.Since, n.Instance.Heard)) > backWithin
 	if n.Instance == nil || c.Ended && c.Before == n.Instance.ID || is.mayTakeOver(gone, now) {
 		if at >= 0 {
 			next.Copies = slices.Delete(next.Copies, at, at+1)
 		}
-		next.Instance = &Instance{ID: c.Instance, Place: c.Place, Since: now}
+
+		next.Instance = &Instance{
+			ID:    c.Instance,
+			Place: c.Place,
+			Since: now,
+		}
+
 		return next, true
 	}
+
 	was := is
 	if is.ID != c.Instance {
-		is.Instance = Instance{ID: c.Instance, Place: c.Place, Since: now}
+		is.Instance = Instance{
+			ID:    c.Instance,
+			Place: c.Place,
+			Since: now,
+		}
 	}
+
 	if is.Alone == 0 && (!is.Refused || gone) {
 		is.Alone = now
 	}
@@ -98,11 +113,13 @@ func (n Instances) Claim(c Claim, offline bool, now Time) (next Instances, chang
 	if is == was {
 		return next, false
 	}
+
 	if at >= 0 {
 		next.Copies[at] = is
 	} else {
 		next.Copies = append(next.Copies, is)
 	}
+
 	next.dropCopies(now)
 	return next, true
 }
@@ -116,6 +133,7 @@ func (c Copy) mayTakeOver(gone bool, now Time) bool {
 	case gone:
 		return true
 	}
+
 	return c.Alone != 0 && now.Sub(c.Alone) >= takeoverDelay
 }
 
@@ -131,11 +149,13 @@ func (n *Instances) alive(now Time) (changed bool) {
 			c.Heard = max(c.Heard, c.Since)
 		}
 	}
+
 	if changed {
 		is := *n.Instance
 		is.Heard = now
 		n.Instance = &is
 	}
+
 	return changed
 }
 
@@ -154,6 +174,7 @@ func (n *Instances) CopyOf(instance string) *Copy {
 			return &n.Copies[i]
 		}
 	}
+
 	return nil
 }
 
@@ -164,5 +185,6 @@ func (n *Instances) Beside(now Time) (all []Copy) {
 			all = append(all, c)
 		}
 	}
+
 	return all
 }

@@ -19,8 +19,15 @@ import (
 // list or with a high rank can, and an object without a list is open.
 func TestAccessListsAreEnforced(t *testing.T) {
 	restore := func() fsm.Command {
-		return &jobcmd.CreateJob{ID: "j9", Kind: catalog.RestoreJob, Backup: "done", Node: "b1", Restore: fsm.Restore{Target: "/r"}}
+		return &jobcmd.CreateJob{
+			ID:      "j9",
+			Kind:    catalog.RestoreJob,
+			Backup:  "done",
+			Node:    "b1",
+			Restore: fsm.Restore{Target: "/r"},
+		}
 	}
+
 	for name, list := range map[string]accesscmd.PutACL{
 		"client":     {Noun: "clients", Object: "web"},
 		"task":       {Noun: "tasks", Object: "web files"},
@@ -29,15 +36,21 @@ func TestAccessListsAreEnforced(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := furnished(t)
 			l.do("user:adm", &list)
-			for by, cmd := range map[string]fsm.Command{"user:ru": restore(), "user:bu": &catalogcmd.CreateBackup{ID: "b9", Task: "t1"},
-				"user:op": &catalogcmd.UpdateTask{ID: "t1", Level: ptr(fsm.Full)}} {
+
+			for by, cmd := range map[string]fsm.Command{
+				"user:ru": restore(),
+				"user:bu": &catalogcmd.CreateBackup{ID: "b9", Task: "t1"},
+				"user:op": &catalogcmd.UpdateTask{ID: "t1", Level: ptr(fsm.Full)},
+			} {
 				if _, err := l.try(by, cmd); fsm.CodeOf(err) != fsm.Denied {
 					t.Errorf("%s by %s: %v", KindOf(cmd), by, err)
 				}
 			}
+
 			if _, err := l.try("user:ru", &jobcmd.CancelJob{ID: "restore"}); fsm.CodeOf(err) != fsm.Denied {
 				t.Errorf("cancelled: %v", err)
 			}
+
 			l.do("user:bu", &catalogcmd.CreateBackup{ID: "b8", Task: "t2", Slot: l.now}) // another client
 			with := list
 			with.Users = []string{"ru"}
@@ -47,10 +60,12 @@ func TestAccessListsAreEnforced(t *testing.T) {
 			l.do("user:op", &catalogcmd.UpdateTask{ID: "t1", Level: ptr(fsm.Full)})
 			l.do("user:root", &catalogcmd.UpdateTask{ID: "t1", Level: ptr(fsm.Incremental)})
 			l.do("plan:place", &jobcmd.AssignJob{ID: "j9", From: fsm.Queued, Node: "b1"})
+
 			_, err := l.try("user:bu", &catalogcmd.CreateBackup{ID: "b9", Task: "t1"})
 			if fsm.CodeOf(err) != fsm.Denied {
 				t.Errorf("a user who is not on the list: %v", err)
 			}
+
 			l.do("user:adm", &accesscmd.RemoveACL{Noun: list.Noun, Object: list.Object})
 			l.do("user:bu", &catalogcmd.CreateBackup{ID: "b9", Task: "t1"})
 			sound(l)
@@ -60,24 +75,62 @@ func TestAccessListsAreEnforced(t *testing.T) {
 
 func TestBadAccessLists(t *testing.T) {
 	l := furnished(t)
-	l.do("user:root", &accesscmd.CreateGroup{ID: "g-lists", Name: "Lists", Rank: 50, Rights: []access.Right{access.GroupsWrite}},
-		&accesscmd.CreateUser{ID: "u-li", Name: "li", Groups: []string{"Lists"}, Password: "hash"})
+	l.do(
+		"user:root",
+		&accesscmd.CreateGroup{
+			ID:     "g-lists",
+			Name:   "Lists",
+			Rank:   50,
+			Rights: []access.Right{access.GroupsWrite},
+		},
+		&accesscmd.CreateUser{
+			ID:       "u-li",
+			Name:     "li",
+			Groups:   []string{"Lists"},
+			Password: "hash",
+		},
+	)
+
 	l.do("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"ru"}})
 	for name, c := range map[string]struct {
 		by   string
 		cmd  fsm.Command
 		want fsm.Code
 	}{
-		"no such kind":      {"user:adm", &accesscmd.PutACL{Noun: "nodes", Object: "b1"}, fsm.Invalid},
-		"no such object":    {"user:adm", &accesscmd.PutACL{Noun: "clients", Object: "nobody"}, fsm.NotFound},
-		"no such user":      {by: "user:adm", cmd: &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"nobody"}}, want: fsm.Invalid},
-		"no such group":     {by: "user:adm", cmd: &accesscmd.PutACL{Noun: "clients", Object: "web", Groups: []string{"nobody"}}, want: fsm.Invalid},
-		"without the right": {by: "user:op", cmd: &accesscmd.PutACL{Noun: "clients", Object: "db", Users: []string{"op"}}, want: fsm.Denied},
-		"oneself onto it":   {by: "user:li", cmd: &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"li"}}, want: fsm.Denied},
-		"away with it":      {"user:li", &accesscmd.RemoveACL{Noun: "clients", Object: "web"}, fsm.Denied},
-		"has none":          {"user:adm", &accesscmd.RemoveACL{Noun: "clients", Object: "db"}, fsm.NotFound},
-		"changed since":     {by: "user:adm", cmd: &accesscmd.PutACL{Noun: "clients", Object: "web", IfIndex: 1}, want: fsm.Precondition},
-		"gone since":        {by: "user:adm", cmd: &accesscmd.PutACL{Noun: "clients", Object: "db", IfIndex: 1}, want: fsm.Precondition},
+		"no such kind":   {"user:adm", &accesscmd.PutACL{Noun: "nodes", Object: "b1"}, fsm.Invalid},
+		"no such object": {"user:adm", &accesscmd.PutACL{Noun: "clients", Object: "nobody"}, fsm.NotFound},
+		"no such user": {
+			by:   "user:adm",
+			cmd:  &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"nobody"}},
+			want: fsm.Invalid,
+		},
+		"no such group": {
+			by:   "user:adm",
+			cmd:  &accesscmd.PutACL{Noun: "clients", Object: "web", Groups: []string{"nobody"}},
+			want: fsm.Invalid,
+		},
+		"without the right": {
+			by:   "user:op",
+			cmd:  &accesscmd.PutACL{Noun: "clients", Object: "db", Users: []string{"op"}},
+			want: fsm.Denied,
+		},
+		"oneself onto it": {
+			by:   "user:li",
+			cmd:  &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"li"}},
+			want: fsm.Denied,
+		},
+		"away with it": {"user:li", &accesscmd.RemoveACL{Noun: "clients", Object: "web"}, fsm.Denied},
+		"has none":     {"user:adm", &accesscmd.RemoveACL{Noun: "clients", Object: "db"}, fsm.NotFound},
+		"changed since": {
+			by:   "user:adm",
+			cmd:  &accesscmd.PutACL{Noun: "clients", Object: "web", IfIndex: 1},
+			want: fsm.Precondition,
+		},
+		"gone since": {
+			by:   "user:adm",
+			cmd:  &accesscmd.PutACL{Noun: "clients", Object: "db", IfIndex: 1},
+			want: fsm.Precondition,
+		},
 	} {
 		before := l.view().ACLs.Len()
 		_, err := l.try(c.by, c.cmd)
@@ -90,10 +143,26 @@ func TestBadAccessLists(t *testing.T) {
 // An access list is removed with its object.
 func TestAccessListsAreRemovedWithObjects(t *testing.T) {
 	l := furnished(t)
-	l.do("user:adm", &catalogcmd.CreateClient{ID: "c3", Name: "new", Repository: catalog.NewRepository{ID: "r3", Password: []byte("sealed")}},
-		&catalogcmd.CreateTask{ID: "t9", Name: "new", Client: "new", Source: fsm.Source{Paths: []string{"/x"}}},
-		&accesscmd.PutACL{Noun: "clients", Object: "new"}, &accesscmd.PutACL{Noun: "tasks", Object: "new"}, &accesscmd.PutACL{Noun: "repositories", Object: "new"},
-		&catalogcmd.RemoveTask{ID: "t9"}, &catalogcmd.RemoveClient{ID: "c3"})
+	l.do(
+		"user:adm",
+		&catalogcmd.CreateClient{
+			ID:         "c3",
+			Name:       "new",
+			Repository: catalog.NewRepository{ID: "r3", Password: []byte("sealed")},
+		},
+		&catalogcmd.CreateTask{
+			ID:     "t9",
+			Name:   "new",
+			Client: "new",
+			Source: fsm.Source{Paths: []string{"/x"}},
+		},
+		&accesscmd.PutACL{Noun: "clients", Object: "new"},
+		&accesscmd.PutACL{Noun: "tasks", Object: "new"},
+		&accesscmd.PutACL{Noun: "repositories", Object: "new"},
+		&catalogcmd.RemoveTask{ID: "t9"},
+		&catalogcmd.RemoveClient{ID: "c3"},
+	)
+
 	if n := l.view().ACLs.Len(); n != 0 {
 		t.Errorf("%d lists are left", n)
 	}
@@ -105,20 +174,37 @@ func TestAccessListsGuardSharedRepositories(t *testing.T) {
 	for _, list := range []accesscmd.PutACL{{Noun: "clients", Object: "web"}, {Noun: "repositories", Object: "r1"}} {
 		l := furnished(t)
 		share := func(id string) *catalogcmd.CreateClient {
-			return &catalogcmd.CreateClient{ID: id, Name: id, Share: "r1", Placement: fsm.Placement{Spread: fsm.SpreadSite}, Copies: 3}
+			return &catalogcmd.CreateClient{
+				ID:        id,
+				Name:      id,
+				Share:     "r1",
+				Placement: fsm.Placement{Spread: fsm.SpreadSite},
+				Copies:    3,
+			}
 		}
+
 		l.do("user:adm", &list)
 		if _, err := l.try("user:op", share("c7")); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s: %v", list.Noun, err)
 		}
+
 		list.Users = []string{"op"}
 		l.do("user:adm", &list)
 		l.do("user:op", share("c8"))
 		l.do("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "c8"})
-		whole := &jobcmd.CreateJob{ID: "j8", Kind: catalog.RestoreJob, Repository: "r1", Snapshot: "any", Node: "b1", Restore: fsm.Restore{Target: "/r"}}
+
+		whole := &jobcmd.CreateJob{
+			ID:         "j8",
+			Kind:       catalog.RestoreJob,
+			Repository: "r1",
+			Snapshot:   "any",
+			Node:       "b1",
+			Restore:    fsm.Restore{Target: "/r"},
+		}
 		if _, err := l.try("user:op", whole); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("restoring a snapshot that may belong to another client: %v", err)
 		}
+
 		sound(l)
 	}
 }
@@ -127,17 +213,36 @@ func TestAccessListsGuardSharedRepositories(t *testing.T) {
 func TestGuardsOfRowsAboutObjects(t *testing.T) {
 	l := furnished(t)
 	l.do("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}})
-	l.do("user:root", &catalogcmd.CreateTask{ID: "t7", Name: "brief", Client: "web", Source: fsm.Source{Paths: []string{"/x"}}}, &catalogcmd.RemoveTask{ID: "t7"},
+	l.do("user:root", &catalogcmd.CreateTask{
+		ID:     "t7",
+		Name:   "brief",
+		Client: "web",
+		Source: fsm.Source{Paths: []string{"/x"}},
+	}, &catalogcmd.RemoveTask{ID: "t7"},
 		&accesscmd.PutACL{Noun: "tasks", Object: "t1"}, &accesscmd.RemoveACL{Noun: "tasks", Object: "t1"})
+
 	if _, err := l.try("user:root", &catalogcmd.CreateBackup{ID: "b9", Task: "web logs"}); err == nil {
 		t.Fatal("two backups of a task at once")
 	}
+
 	v := l.view()
 	aud, _ := v.Users.Find("aud")
 	adm, _ := v.Users.Find("adm")
-	hidden := map[string]bool{"clients/c1": true, "repositories/r1": true, "tasks/t1": true, "tasks/t3": true, "tasks/t7": true,
-		"backups/done": true, "backups/live": true, "jobs/restore": true, "jobs/verify": true, "assignments/c1": true,
-		"acls/clients/c1": true, "acls/tasks/t1": true}
+	hidden := map[string]bool{
+		"clients/c1":      true,
+		"repositories/r1": true,
+		"tasks/t1":        true,
+		"tasks/t3":        true,
+		"tasks/t7":        true,
+		"backups/done":    true,
+		"backups/live":    true,
+		"jobs/restore":    true,
+		"jobs/verify":     true,
+		"assignments/c1":  true,
+		"acls/clients/c1": true,
+		"acls/tasks/t1":   true,
+	}
+
 	seen := make(map[string]bool)
 	for e := range v.Events.All() {
 		about := e.Object.Noun + "/" + e.Object.ID
@@ -150,13 +255,20 @@ func TestGuardsOfRowsAboutObjects(t *testing.T) {
 			t.Errorf("%s of %s is hidden from an administrator", e.Action, about)
 		}
 	}
+
 	for about := range hidden {
 		if !seen[about] && about != "repositories/r1" && about != "assignments/c1" {
 			t.Errorf("no audit row is about %s", about)
 		}
 	}
-	for name, row := range map[string]any{"repository": must(v.Repositories.Get("r1")), "assignment": must(v.Assignments.Get("c1")),
-		"list": must(v.ACLs.Get("clients/c1")), "job": must(v.Jobs.Get("verify")), "approval": &access.Approval{Object: audit.Object{Noun: "tasks", ID: "t1"}}} {
+
+	for name, row := range map[string]any{
+		"repository": must(v.Repositories.Get("r1")),
+		"assignment": must(v.Assignments.Get("c1")),
+		"list":       must(v.ACLs.Get("clients/c1")),
+		"job":        must(v.Jobs.Get("verify")),
+		"approval":   &access.Approval{Object: audit.Object{Noun: "tasks", ID: "t1"}},
+	} {
 		if v.BlockingACL(aud, v.GuardsOf(row)...) == nil {
 			t.Errorf("the %s is not hidden", name)
 		}
@@ -167,8 +279,19 @@ func TestGuardsOfRowsAboutObjects(t *testing.T) {
 // that is gone are hidden by every list.
 func TestGuardsOfServerObjects(t *testing.T) {
 	l := serverLab(t)
-	l.do("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web"}, &accesscmd.PutACL{Noun: "schedules", Object: "nightly"}, &accesscmd.PutACL{Noun: "tasks", Object: "web files"})
-	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "of web", Parent: "web"}, {Name: "of db", Parent: "db"}}})
+	l.do(
+		"user:adm",
+		&accesscmd.PutACL{Noun: "clients", Object: "web"},
+		&accesscmd.PutACL{Noun: "schedules", Object: "nightly"},
+		&accesscmd.PutACL{Noun: "tasks", Object: "web files"},
+	)
+
+	l.do("node:m1", &sesamcmd.ObserveObjects{
+		Server:  "v1",
+		Kind:    fsm.ServerTask,
+		Objects: []fsm.Observed{{Name: "of web", Parent: "web"}, {Name: "of db", Parent: "db"}},
+	})
+
 	v := l.view()
 	aud, _ := v.Users.Find("aud")
 	for _, c := range []struct {
@@ -176,17 +299,31 @@ func TestGuardsOfServerObjects(t *testing.T) {
 		name, parent string
 		hidden       bool
 	}{
-		{fsm.ServerClient, "web", "", true}, {fsm.ServerClient, "db", "", false}, {fsm.ServerClient, "there alone", "", false},
-		{fsm.ServerTask, "x", "web", true}, {fsm.ServerTask, "x", "db", false}, {fsm.ServerTask, "web files", "db", true},
-		{fsm.ServerSchedule, "nightly", "", true}, {fsm.ServerSchedule, "x", "", false}, {fsm.ServerUser, "web", "", false},
-		{fsm.ServerACL, "clients/web", "", true}, {fsm.ServerACL, "clients/db", "", false},
-		{fsm.ServerResult, "1", "of web", true}, {fsm.ServerResult, "2", "of db", false}, {fsm.ServerResult, "3", "gone", true},
+		{fsm.ServerClient, "web", "", true},
+		{fsm.ServerClient, "db", "", false},
+		{fsm.ServerClient, "there alone", "", false},
+		{fsm.ServerTask, "x", "web", true},
+		{fsm.ServerTask, "x", "db", false},
+		{fsm.ServerTask, "web files", "db", true},
+		{fsm.ServerSchedule, "nightly", "", true},
+		{fsm.ServerSchedule, "x", "", false},
+		{fsm.ServerUser, "web", "", false},
+		{fsm.ServerACL, "clients/web", "", true},
+		{fsm.ServerACL, "clients/db", "", false},
+		{fsm.ServerResult, "1", "of web", true},
+		{fsm.ServerResult, "2", "of db", false},
+		{fsm.ServerResult, "3", "gone", true},
 	} {
-		m := &sesamstate.RemoteObject{Server: "v1", Kind: c.kind, Observed: fsm.Observed{Name: c.name, Parent: c.parent}}
+		m := &sesamstate.RemoteObject{
+			Server:   "v1",
+			Kind:     c.kind,
+			Observed: fsm.Observed{Name: c.name, Parent: c.parent},
+		}
 		if hidden := v.BlockingACL(aud, v.GuardsOf(m)...) != nil; hidden != c.hidden {
 			t.Errorf("%s %s of %q: hidden is %v", c.kind, c.name, c.parent, hidden)
 		}
 	}
+
 	said := remote.Summary([]fsm.Step{{Do: fsm.CreateStep, Kind: fsm.ServerACL, Name: "clients/web"}})
 	if said != "create acl clients" {
 		t.Errorf("the audit trail says %q", said)

@@ -20,11 +20,18 @@ import (
 func approvalLab(t testing.TB) *lab {
 	l := furnished(t)
 	l.do("user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}})
-	l.do("user:root", &accesscmd.CreateUser{ID: "u-adm2", Name: "adm2", Groups: []string{access.Administrators}, Password: "hash"},
+	l.do("user:root", &accesscmd.CreateUser{
+		ID:       "u-adm2",
+		Name:     "adm2",
+		Groups:   []string{access.Administrators},
+		Password: "hash",
+	},
 		&clustercmd.ChangeSettings{Approval: ptr(true)})
+
 	l.do("user:ru", &jobcmd.CancelJob{ID: "restore"})
 	l.do("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 	l.do("user:bu", &jobcmd.CancelJob{ID: "verify"})
+
 	return l
 }
 
@@ -35,6 +42,7 @@ func (l *lab) requestApproval(id, by string, cmd fsm.Command) error {
 	if err != nil {
 		l.t.Fatal(err)
 	}
+
 	_, err = l.try(by, ask)
 	return err
 }
@@ -48,7 +56,13 @@ func TestDestructive(t *testing.T) {
 		cmd   fsm.Command
 		says  string // "" for what one person may do alone
 	}{
-		{name: "a retention that keeps less", by: "user:op", given: nil, cmd: keep(fsm.Retention{Daily: 6, Weekly: 9}), says: "shortens the retention of task web files from 7 daily to 6 daily, 9 weekly"},
+		{
+			name:  "a retention that keeps less",
+			by:    "user:op",
+			given: nil,
+			cmd:   keep(fsm.Retention{Daily: 6, Weekly: 9}),
+			says:  "shortens the retention of task web files from 7 daily to 6 daily, 9 weekly",
+		},
 		{"one that keeps more", "user:op", nil, keep(fsm.Retention{Daily: 7, Weekly: 9}), ""},
 		{"one that keeps all", "user:op", nil, keep(fsm.Retention{}), ""},
 		{"another name", "user:op", nil, &catalogcmd.UpdateTask{ID: "t1", Name: ptr("www")}, ""},
@@ -57,27 +71,55 @@ func TestDestructive(t *testing.T) {
 		{"the second within minutes", "user:adm", func(l *lab) {
 			secondBackup(l)
 			l.run("third", "t1")
-			l.do("node:b1", &catalogcmd.FinishBackup{ID: "third", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"}})
+			l.do("node:b1", &catalogcmd.FinishBackup{
+				ID:      "third",
+				Attempt: 1,
+				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
+			})
+
 			l.do("user:adm", &catalogcmd.DeleteBackup{ID: "third", Job: "f3"})
 		}, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, "within 10m0s of another"},
 		{"the second by another person", "user:adm2", func(l *lab) {
 			secondBackup(l)
 			l.run("third", "t1")
-			l.do("node:b1", &catalogcmd.FinishBackup{ID: "third", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"}})
+			l.do("node:b1", &catalogcmd.FinishBackup{
+				ID:      "third",
+				Attempt: 1,
+				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
+			})
+
 			l.do("user:adm", &catalogcmd.DeleteBackup{ID: "third", Job: "f3"})
 		}, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, ""},
-		{name: "giving up a pin", by: "user:adm", given: func(l *lab) { l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}) },
-			cmd: &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)}, says: "gives up the protection"},
+		{
+			name:  "giving up a pin",
+			by:    "user:adm",
+			given: func(l *lab) { l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}) },
+			cmd:   &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)},
+			says:  "gives up the protection",
+		},
 		{"a storage with data", "user:adm", nil, &gridcmd.RemoveNode{ID: "s1", Force: true}, "storage name-s1"},
 		{"a node without", "user:adm", nil, &gridcmd.RemoveNode{ID: "b2", Force: true}, ""},
-		{name: "asking for one person again", by: "user:root", given: nil, cmd: &clustercmd.ChangeSettings{Approval: ptr(false)}, says: "one person alone"},
-		{name: "other settings", by: "user:root", given: nil, cmd: &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{DrillFiles: ptr(3)}}, says: ""},
+		{
+			name:  "asking for one person again",
+			by:    "user:root",
+			given: nil,
+			cmd:   &clustercmd.ChangeSettings{Approval: ptr(false)},
+			says:  "one person alone",
+		},
+		{
+			name:  "other settings",
+			by:    "user:root",
+			given: nil,
+			cmd:   &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{DrillFiles: ptr(3)}},
+			says:  "",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := approvalLab(t)
 			if c.given != nil {
 				c.given(l)
 			}
+
 			before := l.view()
 			_, err := l.try(c.by, c.cmd)
 			if c.says == "" {
@@ -86,9 +128,11 @@ func TestDestructive(t *testing.T) {
 				}
 				return
 			}
+
 			if fsm.CodeOf(err) != fsm.ApprovalRequired || !strings.Contains(err.Error(), c.says) {
 				t.Errorf("%q: %v", fsm.CodeOf(err), err)
 			}
+
 			checkDifference(t, difference(rows(before), rows(l.view())), nil)
 			if err := l.requestApproval("a", c.by, c.cmd); err != nil {
 				t.Fatal(err)
@@ -97,6 +141,7 @@ func TestDestructive(t *testing.T) {
 			if !ok || a.By != c.by || a.Object.ID == "" || !strings.Contains(a.Reason, c.says) {
 				t.Errorf("%+v", a)
 			}
+
 			checkDifference(t, difference(rows(before), rows(l.view())), []string{"+ approvals/a"})
 			sound(l)
 		})
@@ -106,7 +151,11 @@ func TestDestructive(t *testing.T) {
 // secondBackup makes a second good backup of t1.
 func secondBackup(l *lab) {
 	l.run("more", "t1")
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "more", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s2"}})
+	l.do("node:b1", &catalogcmd.FinishBackup{
+		ID:      "more",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s2"},
+	})
 }
 
 func TestApprovalNeedsAnotherUser(t *testing.T) {
@@ -118,43 +167,58 @@ func TestApprovalNeedsAnotherUser(t *testing.T) {
 			t.Errorf("%s by %s: %v, not %s", KindOf(cmd), by, err, code)
 		}
 	}
+
 	for range 2 { // a repetition has no further effect
 		if err := l.requestApproval("a", "user:adm", change); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if err := l.requestApproval("a", "user:adm2", change); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("with the id of another user's approval: %v", err)
 	}
 	if err := l.requestApproval("b", "user:op", change); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("requested without the right: %v", err)
 	}
+
 	err := l.requestApproval("b", "user:adm", &catalogcmd.DeleteBackup{ID: "live", Job: "f"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("requested for an impossible change: %v", err)
 	}
-	l.do("user:root", &accesscmd.CreateUser{ID: "u-new", Name: "new", Groups: []string{access.Administrators}, Password: "hash"})
+
+	l.do("user:root", &accesscmd.CreateUser{
+		ID:       "u-new",
+		Name:     "new",
+		Groups:   []string{access.Administrators},
+		Password: "hash",
+	})
+
 	refused(fsm.Denied, "user:adm", &GrantApproval{ID: "a"}) // its author
 	refused(fsm.Denied, "user:op", &GrantApproval{ID: "a"})  // lacks the right
 	refused(fsm.Denied, "user:new", &GrantApproval{ID: "a"}) // may have been created for this
 	refused(fsm.Denied, "plan:x", &GrantApproval{ID: "a"})
 	refused(fsm.NotFound, "user:adm2", &GrantApproval{ID: "x"})
+
 	if b, _ := l.view().Backups.Get("done"); b.Status != fsm.Succeeded {
 		t.Fatalf("the backup is %s", b.Status)
 	}
+
 	l.do("user:adm2", &GrantApproval{ID: "a"})
 	if b, _ := l.view().Backups.Get("done"); b.Status != fsm.Deleted {
 		t.Errorf("granted, and the backup is %s", b.Status)
 	}
+
 	var rows []string
 	for e := range l.view().Events.All() {
 		if e.Index == l.view().Index {
 			rows = append(rows, e.Action+" by "+e.By+" on "+e.Object.ID)
 		}
 	}
+
 	if got := strings.Join(rows, "; "); got != "approval.grant by user:adm2 on a; backup.delete by user:adm on done" {
 		t.Errorf("audit rows: %s", got)
 	}
+
 	refused(fsm.Conflict, "user:adm2", &GrantApproval{ID: "a"})
 	refused(fsm.Conflict, "user:adm2", &DenyApproval{ID: "a"})
 	sound(l)
@@ -163,7 +227,13 @@ func TestApprovalNeedsAnotherUser(t *testing.T) {
 // Users cannot grant a change when somebody else may have got access to their account or
 // has given them rights since it was requested.
 func TestHandledUsersCannotGrant(t *testing.T) {
-	own := &accesscmd.CreateGroup{ID: "g-own", Name: "own", Rights: []access.Right{access.UsersRead}, Rank: 10}
+	own := &accesscmd.CreateGroup{
+		ID:     "g-own",
+		Name:   "own",
+		Rights: []access.Right{access.UsersRead},
+		Rank:   10,
+	}
+
 	raised := &accesscmd.UpdateGroup{ID: "g-own", Rights: &[]access.Right{access.BackupsDelete}}
 	peer := func(u accesscmd.CreateUser) fsm.Command {
 		u.ID = "u-peer"
@@ -171,9 +241,16 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 		u.Password = "hash"
 		return &u
 	}
+
 	token := func(user string) fsm.Command {
-		return &tokencmd.CreateToken{ID: "tk", Kind: access.APIToken, User: user, Hash: []byte("h")}
+		return &tokencmd.CreateToken{
+			ID:   "tk",
+			Kind: access.APIToken,
+			User: user,
+			Hash: []byte("h"),
+		}
 	}
+
 	for _, c := range []struct {
 		name   string
 		before fsm.Command
@@ -181,15 +258,69 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 		after  fsm.Command
 		code   fsm.Code
 	}{
-		{name: "a password", before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), by: "user:adm", after: &accesscmd.UpdateUser{ID: "u-peer", Password: ptr("known")}, code: fsm.Denied},
-		{name: "a password, by way of a third", before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), by: "user:adm2", after: &accesscmd.UpdateUser{ID: "u-peer", Password: ptr("known")}, code: fsm.Denied},
-		{name: "a token", before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), by: "user:adm", after: token("u-peer"), code: fsm.Denied},
-		{name: "enabled", before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}, Disabled: true}), by: "user:adm", after: &accesscmd.UpdateUser{ID: "u-peer", Enabled: ptr(true)}, code: fsm.Denied},
-		{name: "put into a group", before: peer(accesscmd.CreateUser{}), by: "user:adm", after: &accesscmd.UpdateUser{ID: "u-peer", Groups: &[]string{access.Administrators}}, code: fsm.Denied},
-		{name: "in a group that may more", before: peer(accesscmd.CreateUser{Groups: []string{"own"}}), by: "user:adm", after: raised, code: fsm.Denied},
-		{name: "another address", before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), by: "user:adm", after: &accesscmd.UpdateUser{ID: "u-peer", Email: ptr("peer@example.org")}, code: ""},
-		{name: "an own password", before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), by: "user:peer", after: &accesscmd.ChangePassword{ID: "u-peer", Password: "own"}, code: ""},
-		{name: "an own token", before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}), by: "user:peer", after: token(""), code: ""},
+		{
+			name:   "a password",
+			before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}),
+			by:     "user:adm",
+			after:  &accesscmd.UpdateUser{ID: "u-peer", Password: ptr("known")},
+			code:   fsm.Denied,
+		},
+		{
+			name:   "a password, by way of a third",
+			before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}),
+			by:     "user:adm2",
+			after:  &accesscmd.UpdateUser{ID: "u-peer", Password: ptr("known")},
+			code:   fsm.Denied,
+		},
+		{
+			name:   "a token",
+			before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}),
+			by:     "user:adm",
+			after:  token("u-peer"),
+			code:   fsm.Denied,
+		},
+		{
+			name:   "enabled",
+			before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}, Disabled: true}),
+			by:     "user:adm",
+			after:  &accesscmd.UpdateUser{ID: "u-peer", Enabled: ptr(true)},
+			code:   fsm.Denied,
+		},
+		{
+			name:   "put into a group",
+			before: peer(accesscmd.CreateUser{}),
+			by:     "user:adm",
+			after:  &accesscmd.UpdateUser{ID: "u-peer", Groups: &[]string{access.Administrators}},
+			code:   fsm.Denied,
+		},
+		{
+			name:   "in a group that may more",
+			before: peer(accesscmd.CreateUser{Groups: []string{"own"}}),
+			by:     "user:adm",
+			after:  raised,
+			code:   fsm.Denied,
+		},
+		{
+			name:   "another address",
+			before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}),
+			by:     "user:adm",
+			after:  &accesscmd.UpdateUser{ID: "u-peer", Email: ptr("peer@example.org")},
+			code:   "",
+		},
+		{
+			name:   "an own password",
+			before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}),
+			by:     "user:peer",
+			after:  &accesscmd.ChangePassword{ID: "u-peer", Password: "own"},
+			code:   "",
+		},
+		{
+			name:   "an own token",
+			before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}),
+			by:     "user:peer",
+			after:  token(""),
+			code:   "",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := approvalLab(t)
@@ -197,10 +328,12 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 			if err := l.requestApproval("a", "user:adm", &catalogcmd.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 				t.Fatal(err)
 			}
+
 			l.do(c.by, c.after)
 			if _, err := l.try("user:peer", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != c.code {
 				t.Errorf("granted: %v", err)
 			}
+
 			sound(l)
 		})
 	}
@@ -214,6 +347,7 @@ func TestApprovalsEnd(t *testing.T) {
 		}
 		return l
 	}
+
 	left := func(l *lab, want access.Decision) {
 		l.t.Helper()
 		if a, _ := l.view().Approvals.Get("a"); a.At(l.now) != want {
@@ -222,42 +356,52 @@ func TestApprovalsEnd(t *testing.T) {
 		if b, _ := l.view().Backups.Get("done"); b.Status != fsm.Succeeded {
 			l.t.Errorf("the backup is %s", b.Status)
 		}
+
 		sound(l)
 	}
+
 	for name, by := range map[string]string{"denied": "user:adm2", "taken back": "user:adm"} {
 		t.Run(name, func(t *testing.T) {
 			l := ask(t)
 			if _, err := l.try("user:op", &DenyApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
 				t.Errorf("denied by one without the right: %v", err)
 			}
+
 			l.do(by, &DenyApproval{ID: "a"})
 			left(l, access.Refused)
 		})
 	}
+
 	t.Run("expired", func(t *testing.T) {
 		l := ask(t)
 		l.now = l.now.Add(24 * time.Hour)
 		if _, err := l.try("user:adm2", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("granted a day later: %v", err)
 		}
+
 		left(l, access.Expired)
 	})
+
 	t.Run("the right is gone", func(t *testing.T) {
 		l := ask(t)
 		l.do("user:root", &accesscmd.UpdateUser{ID: "u-adm", Groups: &[]string{access.Auditors}})
 		if _, err := l.try("user:adm2", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("granted to one who lost the right: %v", err)
 		}
+
 		left(l, access.Pending)
 	})
+
 	t.Run("it cannot be done any more", func(t *testing.T) {
 		l := ask(t)
 		l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)})
 		if _, err := l.try("user:adm2", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("a pinned backup was deleted: %v", err)
 		}
+
 		left(l, access.Pending)
 	})
+
 	t.Run("nothing needs them", func(t *testing.T) {
 		l := furnished(t)
 		err := l.requestApproval("a", "user:adm", &gridcmd.RemoveNode{ID: "s1", Force: true})

@@ -28,11 +28,13 @@ func TestAuthorization(t *testing.T) {
 				t.Errorf("%s may do %s", by, k.Name)
 			}
 		}
+
 		for _, by := range []string{"user:off", "user:ghost", "node:ghost", "", "king:x", "user:"} {
 			if !refused(by, k) {
 				t.Errorf("%q may do %s", by, k.Name)
 			}
 		}
+
 		for _, name := range []string{"aud", "night"} {
 			if k.Name == "server.call" {
 				continue // their rights there depend on the server's account for their group
@@ -41,10 +43,12 @@ func TestAuthorization(t *testing.T) {
 				t.Errorf("%s, who may only look, may do %s", name, k.Name)
 			}
 		}
+
 		if k.Right == "" && !refused("user:root", k) {
 			t.Errorf("a user may do %s", k.Name)
 		}
 	}
+
 	sound(l)
 }
 
@@ -54,6 +58,7 @@ func TestKinds(t *testing.T) {
 	if len(kindNamed) != len(kinds) || len(kindOf) != len(kinds) {
 		t.Error("the list of commands has a name or a type twice")
 	}
+
 	for _, k := range kinds {
 		if k.Since < 1 || k.Since > fsm.Version {
 			t.Errorf("%s was introduced by version %d, which does not exist", k.Name, k.Since)
@@ -62,12 +67,14 @@ func TestKinds(t *testing.T) {
 		if KindOf(cmd) != k.Name || !Known(k.Name) {
 			t.Errorf("%s is not found by its type or name", k.Name)
 		}
+
 		for field := range reflect.TypeOf(cmd).Elem().Fields() {
 			if field.Tag.Get("cbor") == "" {
 				t.Errorf("%s: field %s has no name in the log", k.Name, field.Name)
 			}
 		}
 	}
+
 	if KindOf(nil) != "" || Known("no.such") {
 		t.Error("a kind that does not exist is known")
 	}
@@ -83,6 +90,7 @@ func TestRevokedRightsCountAtOnce(t *testing.T) {
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a right that was taken away: %v", err)
 	}
+
 	l.do("user:root", &accesscmd.UpdateUser{ID: "u-night", Enabled: ptr(false)})
 	_, err = l.try("user:night", &accesscmd.ChangePassword{ID: "u-night", Password: "b"})
 	if fsm.CodeOf(err) != fsm.Denied {
@@ -99,11 +107,31 @@ func TestAccess(t *testing.T) {
 		rank int
 	}{
 		{"root", append(access.Rights(), access.All, access.Self), nil, 100},
-		{user: "adm", may: []access.Right{access.UsersWrite, access.BackupsDelete, access.EventsRead}, not: []access.Right{access.ClusterWrite, access.All}, rank: 80},
-		{user: "op", may: []access.Right{access.DataWrite, access.NodesWrite, access.BackupsRestore}, not: []access.Right{access.UsersWrite, access.BackupsDelete, access.TokensWrite}, rank: 60},
-		{user: "bu", may: []access.Right{access.BackupsRun, access.DataRead}, not: []access.Right{access.BackupsRestore, access.DataWrite}, rank: 40},
+		{
+			user: "adm",
+			may:  []access.Right{access.UsersWrite, access.BackupsDelete, access.EventsRead},
+			not:  []access.Right{access.ClusterWrite, access.All},
+			rank: 80,
+		},
+		{
+			user: "op",
+			may:  []access.Right{access.DataWrite, access.NodesWrite, access.BackupsRestore},
+			not:  []access.Right{access.UsersWrite, access.BackupsDelete, access.TokensWrite},
+			rank: 60,
+		},
+		{
+			user: "bu",
+			may:  []access.Right{access.BackupsRun, access.DataRead},
+			not:  []access.Right{access.BackupsRestore, access.DataWrite},
+			rank: 40,
+		},
 		{"ru", []access.Right{access.BackupsRestore}, []access.Right{access.BackupsRun}, 30},
-		{user: "aud", may: []access.Right{access.EventsRead, access.TokensRead}, not: []access.Right{access.NodesWrite, access.BackupsRun}, rank: 20},
+		{
+			user: "aud",
+			may:  []access.Right{access.EventsRead, access.TokensRead},
+			not:  []access.Right{access.NodesWrite, access.BackupsRun},
+			rank: 20,
+		},
 		{"night", []access.Right{access.BackupsRead}, []access.Right{access.DataRead}, 10},
 		{"off", nil, append(access.Rights(), access.Self), 0},
 	} {
@@ -114,11 +142,13 @@ func TestAccess(t *testing.T) {
 				t.Errorf("%s may not %s", c.user, r)
 			}
 		}
+
 		for _, r := range c.not {
 			if a.May(r) {
 				t.Errorf("%s may %s", c.user, r)
 			}
 		}
+
 		if a.Rank != c.rank {
 			t.Errorf("%s has rank %d", c.user, a.Rank)
 		}

@@ -15,10 +15,37 @@ func ptr[T any](v T) *T { return &v }
 
 func TestUserCommands(t *testing.T) {
 	runCases(t, []commandCase{
-		{name: "by name", by: "user:root", cmd: &accesscmd.CreateUser{ID: "u9", Name: "ada", Groups: []string{"Operators"}, Password: "h"}, code: "",
-			want: []string{"+ users/u9 enabled=true, groups=[operators], name=ada"}},
-		{name: "disabled", by: "user:adm", cmd: &accesscmd.CreateUser{ID: "u9", Name: "ada", Groups: []string{"operators"}, Disabled: true}, code: "", want: []string{"+ users/u9 enabled=false"}},
-		{name: "above one's rank", by: "user:adm", cmd: &accesscmd.CreateUser{ID: "u9", Name: "ada", Groups: []string{access.Superusers}}, code: fsm.Denied, want: nil},
+		{
+			name: "by name",
+			by:   "user:root",
+			cmd: &accesscmd.CreateUser{
+				ID:       "u9",
+				Name:     "ada",
+				Groups:   []string{"Operators"},
+				Password: "h",
+			},
+			code: "",
+			want: []string{"+ users/u9 enabled=true, groups=[operators], name=ada"},
+		},
+		{
+			name: "disabled",
+			by:   "user:adm",
+			cmd: &accesscmd.CreateUser{
+				ID:       "u9",
+				Name:     "ada",
+				Groups:   []string{"operators"},
+				Disabled: true,
+			},
+			code: "",
+			want: []string{"+ users/u9 enabled=false"},
+		},
+		{
+			name: "above one's rank",
+			by:   "user:adm",
+			cmd:  &accesscmd.CreateUser{ID: "u9", Name: "ada", Groups: []string{access.Superusers}},
+			code: fsm.Denied,
+			want: nil,
+		},
 		{"without the right", "user:op", &accesscmd.CreateUser{ID: "u9", Name: "ada"}, fsm.Denied, nil},
 		{"name taken", "user:root", &accesscmd.CreateUser{ID: "u9", Name: "op"}, fsm.Conflict, nil},
 		{"id taken", "user:root", &accesscmd.CreateUser{ID: "u-op", Name: "ada"}, fsm.Conflict, nil},
@@ -26,30 +53,96 @@ func TestUserCommands(t *testing.T) {
 		{"a path for a name", "user:root", &accesscmd.CreateUser{ID: "u9", Name: "a/b"}, fsm.Invalid, nil},
 		{"a name that is not UTF-8", "user:root", &accesscmd.CreateUser{ID: "u9", Name: "a\xff"}, fsm.Invalid, nil},
 		{"an odd id", "user:root", &accesscmd.CreateUser{ID: "u 9", Name: "ada"}, fsm.Invalid, nil},
-		{name: "unknown group", by: "user:root", cmd: &accesscmd.CreateUser{ID: "u9", Name: "ada", Groups: []string{"nobody"}}, code: fsm.Invalid, want: nil},
+		{
+			name: "unknown group",
+			by:   "user:root",
+			cmd:  &accesscmd.CreateUser{ID: "u9", Name: "ada", Groups: []string{"nobody"}},
+			code: fsm.Invalid,
+			want: nil,
+		},
 		{"by a node", "node:b1", &accesscmd.CreateUser{ID: "u9", Name: "ada"}, fsm.Denied, nil},
 
 		{"disable", "user:adm", &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)}, "",
 			[]string{"- tokens/ses", "~ users/u-op enabled: true → false"}},
-		{name: "enable", by: "user:root", cmd: &accesscmd.UpdateUser{ID: "u-off", Enabled: ptr(true)}, code: "", want: []string{"~ users/u-off enabled: false → true"}},
+		{
+			name: "enable",
+			by:   "user:root",
+			cmd:  &accesscmd.UpdateUser{ID: "u-off", Enabled: ptr(true)},
+			code: "",
+			want: []string{"~ users/u-off enabled: false → true"},
+		},
 		{"groups end sessions", "user:root", &accesscmd.UpdateUser{ID: "u-op", Groups: &[]string{"Auditors"}}, "",
 			[]string{"- tokens/ses", "~ users/u-op groups: [operators] → [auditors]"}},
-		{name: "text leaves sessions", by: "user:root", cmd: &accesscmd.UpdateUser{ID: "u-op", Email: ptr("o@x")}, code: "", want: []string{"~ users/u-op email: <nil> → o@x"}},
-		{name: "too long", by: "user:root", cmd: &accesscmd.UpdateUser{ID: "u-op", Email: ptr(string(make([]byte, 300)))}, code: fsm.Invalid, want: nil},
+		{
+			name: "text leaves sessions",
+			by:   "user:root",
+			cmd:  &accesscmd.UpdateUser{ID: "u-op", Email: ptr("o@x")},
+			code: "",
+			want: []string{"~ users/u-op email: <nil> → o@x"},
+		},
+		{
+			name: "too long",
+			by:   "user:root",
+			cmd:  &accesscmd.UpdateUser{ID: "u-op", Email: ptr(string(make([]byte, 300)))},
+			code: fsm.Invalid,
+			want: nil,
+		},
 		{"one above", "user:adm", &accesscmd.UpdateUser{ID: "u-root", Enabled: ptr(false)}, fsm.Denied, nil},
-		{name: "raise oneself", by: "user:adm", cmd: &accesscmd.UpdateUser{ID: "u-adm", Groups: &[]string{access.Superusers}}, code: fsm.Denied, want: nil},
-		{name: "raise another", by: "user:adm", cmd: &accesscmd.UpdateUser{ID: "u-op", Groups: &[]string{access.Superusers}}, code: fsm.Denied, want: nil},
-		{name: "a superuser among two", by: "user:root", cmd: &accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)}, code: "", want: []string{"~ users/u-root2 enabled"}},
-		{name: "stale", by: "user:root", cmd: &accesscmd.UpdateUser{ID: "u-op", IfIndex: 1, Enabled: ptr(false)}, code: fsm.Precondition, want: nil},
+		{
+			name: "raise oneself",
+			by:   "user:adm",
+			cmd:  &accesscmd.UpdateUser{ID: "u-adm", Groups: &[]string{access.Superusers}},
+			code: fsm.Denied,
+			want: nil,
+		},
+		{
+			name: "raise another",
+			by:   "user:adm",
+			cmd:  &accesscmd.UpdateUser{ID: "u-op", Groups: &[]string{access.Superusers}},
+			code: fsm.Denied,
+			want: nil,
+		},
+		{
+			name: "a superuser among two",
+			by:   "user:root",
+			cmd:  &accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)},
+			code: "",
+			want: []string{"~ users/u-root2 enabled"},
+		},
+		{
+			name: "stale",
+			by:   "user:root",
+			cmd:  &accesscmd.UpdateUser{ID: "u-op", IfIndex: 1, Enabled: ptr(false)},
+			code: fsm.Precondition,
+			want: nil,
+		},
 		{"unknown", "user:root", &accesscmd.UpdateUser{ID: "x"}, fsm.NotFound, nil},
 
-		{name: "with sessions and tokens", by: "user:root", cmd: &accesscmd.RemoveUser{ID: "u-op"}, code: "", want: []string{"- tokens/at", "- tokens/ses", "- users/u-op"}},
+		{
+			name: "with sessions and tokens",
+			by:   "user:root",
+			cmd:  &accesscmd.RemoveUser{ID: "u-op"},
+			code: "",
+			want: []string{"- tokens/at", "- tokens/ses", "- users/u-op"},
+		},
 		{"one above", "user:adm", &accesscmd.RemoveUser{ID: "u-root"}, fsm.Denied, nil},
 		{"stale", "user:root", &accesscmd.RemoveUser{ID: "u-op", IfIndex: 1}, fsm.Precondition, nil},
 		{"unknown", "user:root", &accesscmd.RemoveUser{ID: "x"}, fsm.NotFound, nil},
 
-		{name: "own", by: "user:op", cmd: &accesscmd.ChangePassword{ID: "u-op", Password: "new", Session: "ses"}, code: "", want: []string{"~ users/u-op password: hash → new"}},
-		{name: "own, from elsewhere", by: "user:op", cmd: &accesscmd.ChangePassword{ID: "u-op", Password: "new"}, code: "", want: []string{"- tokens/ses", "~ users/u-op password"}},
+		{
+			name: "own",
+			by:   "user:op",
+			cmd:  &accesscmd.ChangePassword{ID: "u-op", Password: "new", Session: "ses"},
+			code: "",
+			want: []string{"~ users/u-op password: hash → new"},
+		},
+		{
+			name: "own, from elsewhere",
+			by:   "user:op",
+			cmd:  &accesscmd.ChangePassword{ID: "u-op", Password: "new"},
+			code: "",
+			want: []string{"- tokens/ses", "~ users/u-op password"},
+		},
 		{"another's", "user:root", &accesscmd.ChangePassword{ID: "u-op", Password: "new"}, fsm.Denied, nil},
 	})
 }
@@ -61,12 +154,16 @@ func TestLastSuperuserStays(t *testing.T) {
 		&accesscmd.UpdateUser{ID: "u-root", Groups: &[]string{access.Administrators}},
 		&accesscmd.RemoveUser{ID: "u-root"},
 	} {
-		for _, other := range []fsm.Command{&accesscmd.RemoveUser{ID: "u-root2"}, &accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)}} {
+		for _, other := range []fsm.Command{
+			&accesscmd.RemoveUser{ID: "u-root2"},
+			&accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)},
+		} {
 			l := furnished(t)
 			l.do("user:root", other)
 			if _, err := l.try("user:root", cmd); fsm.CodeOf(err) != fsm.Conflict {
 				t.Errorf("%s after %s: %v", KindOf(cmd), KindOf(other), err)
 			}
+
 			_, err := l.try("system:x", cmd)
 			if KindOf(cmd) == "user.update" && fsm.CodeOf(err) != fsm.Conflict {
 				t.Errorf("%s by the system: %v", KindOf(cmd), err)
@@ -77,18 +174,59 @@ func TestLastSuperuserStays(t *testing.T) {
 
 func TestGroupCommands(t *testing.T) {
 	runCases(t, []commandCase{
-		{name: "", by: "user:adm", cmd: &accesscmd.CreateGroup{ID: "g9", Name: "g", Rank: 80, Rights: []access.Right{access.NodesRead}}, code: "", want: []string{"+ groups/g9 name=g"}},
+		{
+			name: "",
+			by:   "user:adm",
+			cmd: &accesscmd.CreateGroup{
+				ID:     "g9",
+				Name:   "g",
+				Rank:   80,
+				Rights: []access.Right{access.NodesRead},
+			},
+			code: "",
+			want: []string{"+ groups/g9 name=g"},
+		},
 		{"above one's rank", "user:adm", &accesscmd.CreateGroup{ID: "g9", Name: "g", Rank: 81}, fsm.Denied, nil},
-		{name: "a right one lacks", by: "user:adm", cmd: &accesscmd.CreateGroup{ID: "g9", Name: "g", Rights: []access.Right{access.ClusterWrite}}, code: fsm.Denied, want: nil},
-		{name: "everything", by: "user:adm", cmd: &accesscmd.CreateGroup{ID: "g9", Name: "g", Rights: []access.Right{access.All}}, code: fsm.Denied, want: nil},
-		{name: "unknown right", by: "user:root", cmd: &accesscmd.CreateGroup{ID: "g9", Name: "g", Rights: []access.Right{"fly"}}, code: fsm.Invalid, want: nil},
+		{
+			name: "a right one lacks",
+			by:   "user:adm",
+			cmd:  &accesscmd.CreateGroup{ID: "g9", Name: "g", Rights: []access.Right{access.ClusterWrite}},
+			code: fsm.Denied,
+			want: nil,
+		},
+		{
+			name: "everything",
+			by:   "user:adm",
+			cmd:  &accesscmd.CreateGroup{ID: "g9", Name: "g", Rights: []access.Right{access.All}},
+			code: fsm.Denied,
+			want: nil,
+		},
+		{
+			name: "unknown right",
+			by:   "user:root",
+			cmd:  &accesscmd.CreateGroup{ID: "g9", Name: "g", Rights: []access.Right{"fly"}},
+			code: fsm.Invalid,
+			want: nil,
+		},
 		{"rank out of bounds", "user:root", &accesscmd.CreateGroup{ID: "g9", Name: "g", Rank: 101}, fsm.Invalid, nil},
 		{"name taken", "user:root", &accesscmd.CreateGroup{ID: "g9", Name: "Operators"}, fsm.Conflict, nil},
 		{"without the right", "user:op", &accesscmd.CreateGroup{ID: "g9", Name: "g"}, fsm.Denied, nil},
 
-		{name: "rights", by: "user:adm", cmd: &accesscmd.UpdateGroup{ID: "g-night", Rights: &[]access.Right{access.DataRead}}, code: "", want: []string{"~ groups/g-night rights"}},
+		{
+			name: "rights",
+			by:   "user:adm",
+			cmd:  &accesscmd.UpdateGroup{ID: "g-night", Rights: &[]access.Right{access.DataRead}},
+			code: "",
+			want: []string{"~ groups/g-night rights"},
+		},
 		{"predefined", "user:root", &accesscmd.UpdateGroup{ID: "operators", Rank: ptr(1)}, fsm.Conflict, nil},
-		{name: "a right one lacks", by: "user:adm", cmd: &accesscmd.UpdateGroup{ID: "g-night", Rights: &[]access.Right{access.ClusterWrite}}, code: fsm.Denied, want: nil},
+		{
+			name: "a right one lacks",
+			by:   "user:adm",
+			cmd:  &accesscmd.UpdateGroup{ID: "g-night", Rights: &[]access.Right{access.ClusterWrite}},
+			code: fsm.Denied,
+			want: nil,
+		},
 		{"stale", "user:root", &accesscmd.UpdateGroup{ID: "g-night", IfIndex: 1}, fsm.Precondition, nil},
 		{"unknown", "user:root", &accesscmd.UpdateGroup{ID: "x"}, fsm.NotFound, nil},
 
@@ -97,6 +235,7 @@ func TestGroupCommands(t *testing.T) {
 		{"stale", "user:root", &accesscmd.RemoveGroup{ID: "g-night", IfIndex: 1}, fsm.Precondition, nil},
 		{"unknown", "user:root", &accesscmd.RemoveGroup{ID: "x"}, fsm.NotFound, nil},
 	})
+
 	l := furnished(t)
 	l.do("user:root", &accesscmd.RemoveUser{ID: "u-night"}, &accesscmd.RemoveGroup{ID: "g-night"})
 	if _, ok := l.view().Groups.Get("g-night"); ok {
@@ -106,36 +245,169 @@ func TestGroupCommands(t *testing.T) {
 
 func TestTokenCommands(t *testing.T) {
 	join := func(change func(*tokencmd.CreateToken)) *tokencmd.CreateToken {
-		c := &tokencmd.CreateToken{ID: "tk", Kind: access.JoinToken, Hash: []byte("h"), Roles: []string{grid.RoleStorage}, Uses: 3, TTL: time.Hour}
+		c := &tokencmd.CreateToken{
+			ID:    "tk",
+			Kind:  access.JoinToken,
+			Hash:  []byte("h"),
+			Roles: []string{grid.RoleStorage},
+			Uses:  3,
+			TTL:   time.Hour,
+		}
 		if change != nil {
 			change(c)
 		}
+
 		return c
 	}
+
 	runCases(t, []commandCase{
 		{"join", "user:adm", join(nil), "", []string{"+ tokens/tk expires_at="}},
-		{name: "for managers", by: "user:root", cmd: join(func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleManager} }), code: "", want: []string{"+ tokens/tk"}},
-		{name: "for managers, by one who may not", by: "user:adm", cmd: join(func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleManager} }), code: fsm.Denied, want: nil},
-		{name: "too long a life", by: "user:adm", cmd: join(func(c *tokencmd.CreateToken) { c.TTL = 25 * time.Hour }), code: fsm.Invalid, want: nil},
+		{
+			name: "for managers",
+			by:   "user:root",
+			cmd:  join(func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleManager} }),
+			code: "",
+			want: []string{"+ tokens/tk"},
+		},
+		{
+			name: "for managers, by one who may not",
+			by:   "user:adm",
+			cmd:  join(func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleManager} }),
+			code: fsm.Denied,
+			want: nil,
+		},
+		{
+			name: "too long a life",
+			by:   "user:adm",
+			cmd:  join(func(c *tokencmd.CreateToken) { c.TTL = 25 * time.Hour }),
+			code: fsm.Invalid,
+			want: nil,
+		},
 		{"no uses", "user:adm", join(func(c *tokencmd.CreateToken) { c.Uses = 0 }), fsm.Invalid, nil},
-		{name: "unknown role", by: "user:adm", cmd: join(func(c *tokencmd.CreateToken) { c.Roles = []string{"king"} }), code: fsm.Invalid, want: nil},
+		{
+			name: "unknown role",
+			by:   "user:adm",
+			cmd:  join(func(c *tokencmd.CreateToken) { c.Roles = []string{"king"} }),
+			code: fsm.Invalid,
+			want: nil,
+		},
 		{"no secret", "user:adm", join(func(c *tokencmd.CreateToken) { c.Hash = nil }), fsm.Invalid, nil},
-		{name: "the secret of another", by: "user:adm", cmd: join(func(c *tokencmd.CreateToken) { c.Hash = []byte("jt-hash") }), code: fsm.Conflict, want: nil},
+		{
+			name: "the secret of another",
+			by:   "user:adm",
+			cmd:  join(func(c *tokencmd.CreateToken) { c.Hash = []byte("jt-hash") }),
+			code: fsm.Conflict,
+			want: nil,
+		},
 		{"a session", "user:adm", join(func(c *tokencmd.CreateToken) { c.Kind = access.Session }), fsm.Invalid, nil},
 		{"without the right", "user:op", join(nil), fsm.Denied, nil},
-		{name: "api, own", by: "user:adm", cmd: &tokencmd.CreateToken{ID: "tk", Kind: access.APIToken, Hash: []byte("h")}, code: "", want: []string{"+ tokens/tk expires_at=0, hash=h, kind=api, user=u-adm"}},
-		{name: "api, of one above", by: "user:adm", cmd: &tokencmd.CreateToken{ID: "tk", Kind: access.APIToken, Hash: []byte("h"), User: "u-root"}, code: fsm.Denied, want: nil},
-		{name: "api, of nobody", by: "user:adm", cmd: &tokencmd.CreateToken{ID: "tk", Kind: access.APIToken, Hash: []byte("h"), User: "x"}, code: fsm.NotFound, want: nil},
-		{name: "api, negative life", by: "user:adm", cmd: &tokencmd.CreateToken{ID: "tk", Kind: access.APIToken, Hash: []byte("h"), TTL: -1}, code: fsm.Invalid, want: nil},
+		{
+			name: "api, own",
+			by:   "user:adm",
+			cmd:  &tokencmd.CreateToken{ID: "tk", Kind: access.APIToken, Hash: []byte("h")},
+			code: "",
+			want: []string{"+ tokens/tk expires_at=0, hash=h, kind=api, user=u-adm"},
+		},
+		{
+			name: "api, of one above",
+			by:   "user:adm",
+			cmd: &tokencmd.CreateToken{
+				ID:   "tk",
+				Kind: access.APIToken,
+				Hash: []byte("h"),
+				User: "u-root",
+			},
+			code: fsm.Denied,
+			want: nil,
+		},
+		{
+			name: "api, of nobody",
+			by:   "user:adm",
+			cmd: &tokencmd.CreateToken{
+				ID:   "tk",
+				Kind: access.APIToken,
+				Hash: []byte("h"),
+				User: "x",
+			},
+			code: fsm.NotFound,
+			want: nil,
+		},
+		{
+			name: "api, negative life",
+			by:   "user:adm",
+			cmd: &tokencmd.CreateToken{
+				ID:   "tk",
+				Kind: access.APIToken,
+				Hash: []byte("h"),
+				TTL:  -1,
+			},
+			code: fsm.Invalid,
+			want: nil,
+		},
 
 		{"", "user:adm", &tokencmd.RevokeToken{ID: "jt"}, "", []string{"~ tokens/jt revoked: <nil> → true"}},
 		{"unknown", "user:adm", &tokencmd.RevokeToken{ID: "x"}, fsm.NotFound, nil},
 
-		{name: "", by: "system:login", cmd: &tokencmd.CreateSession{ID: "s9", User: "u-op", Hash: []byte("h"), TTL: time.Hour}, code: "", want: []string{"+ tokens/s9"}},
-		{name: "disabled", by: "system:login", cmd: &tokencmd.CreateSession{ID: "s9", User: "u-off", Hash: []byte("h"), TTL: time.Hour}, code: fsm.Unauthorized, want: nil},
-		{name: "too long", by: "system:login", cmd: &tokencmd.CreateSession{ID: "s9", User: "u-op", Hash: []byte("h"), TTL: 25 * time.Hour}, code: fsm.Invalid, want: nil},
-		{name: "the secret of another", by: "system:login", cmd: &tokencmd.CreateSession{ID: "s9", User: "u-op", Hash: []byte("ses-hash"), TTL: time.Hour}, code: fsm.Conflict, want: nil},
-		{name: "by a user", by: "user:root", cmd: &tokencmd.CreateSession{ID: "s9", User: "u-op", Hash: []byte("h"), TTL: time.Hour}, code: fsm.Denied, want: nil},
+		{
+			name: "",
+			by:   "system:login",
+			cmd: &tokencmd.CreateSession{
+				ID:   "s9",
+				User: "u-op",
+				Hash: []byte("h"),
+				TTL:  time.Hour,
+			},
+			code: "",
+			want: []string{"+ tokens/s9"},
+		},
+		{
+			name: "disabled",
+			by:   "system:login",
+			cmd: &tokencmd.CreateSession{
+				ID:   "s9",
+				User: "u-off",
+				Hash: []byte("h"),
+				TTL:  time.Hour,
+			},
+			code: fsm.Unauthorized,
+			want: nil,
+		},
+		{
+			name: "too long",
+			by:   "system:login",
+			cmd: &tokencmd.CreateSession{
+				ID:   "s9",
+				User: "u-op",
+				Hash: []byte("h"),
+				TTL:  25 * time.Hour,
+			},
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{
+			name: "the secret of another",
+			by:   "system:login",
+			cmd: &tokencmd.CreateSession{
+				ID:   "s9",
+				User: "u-op",
+				Hash: []byte("ses-hash"),
+				TTL:  time.Hour,
+			},
+			code: fsm.Conflict,
+			want: nil,
+		},
+		{
+			name: "by a user",
+			by:   "user:root",
+			cmd: &tokencmd.CreateSession{
+				ID:   "s9",
+				User: "u-op",
+				Hash: []byte("h"),
+				TTL:  time.Hour,
+			},
+			code: fsm.Denied,
+			want: nil,
+		},
 
 		{"just begun", "system:session", &tokencmd.SeeSession{ID: "ses"}, "", nil},
 		{"an API token", "system:session", &tokencmd.SeeSession{ID: "at"}, fsm.NotFound, nil},
@@ -146,6 +418,7 @@ func TestTokenCommands(t *testing.T) {
 		{"another's", "user:root", &tokencmd.EndSession{ID: "ses"}, fsm.Denied, nil},
 		{"not a session", "user:op", &tokencmd.EndSession{ID: "at"}, fsm.NotFound, nil},
 	})
+
 	l := furnished(t)
 	l.do("user:root", &tokencmd.CreateToken{ID: "root-token", Kind: access.APIToken, Hash: []byte("rt")})
 	if _, err := l.try("user:adm", &tokencmd.RevokeToken{ID: "root-token"}); fsm.CodeOf(err) != fsm.Denied {
@@ -169,6 +442,7 @@ func TestBearer(t *testing.T) {
 			t.Errorf("%s at %s: %v %v", c.hash, c.now, u, err)
 		}
 	}
+
 	l.do("user:root", &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)})
 	if _, _, err := tokencmd.Bearer(l.view(), []byte("at-hash"), l.now); fsm.CodeOf(err) != fsm.Unauthorized {
 		t.Errorf("the token of a disabled user: %v", err)
@@ -180,11 +454,18 @@ func TestExpiredTokensAreDropped(t *testing.T) {
 	l := furnished(t)
 	l.do("user:adm", &tokencmd.CreateToken{ID: "for-ever", Kind: access.APIToken, Hash: []byte("e")})
 	l.now = l.now.Add(26 * time.Hour)
-	l.do("user:adm", &tokencmd.CreateToken{ID: "new", Kind: access.APIToken, Hash: []byte("n"), TTL: time.Hour})
+	l.do("user:adm", &tokencmd.CreateToken{
+		ID:   "new",
+		Kind: access.APIToken,
+		Hash: []byte("n"),
+		TTL:  time.Hour,
+	})
+
 	for id, want := range map[string]bool{"jt": false, "at": false, "ses": false, "for-ever": true, "new": true} {
 		if _, ok := l.view().Tokens.Get(id); ok != want {
 			t.Errorf("token %s is there: %v", id, ok)
 		}
 	}
+
 	sound(l)
 }

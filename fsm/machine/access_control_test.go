@@ -25,11 +25,21 @@ func controlLab(t *testing.T) *lab {
 }
 
 func newAdministrator(name string) *accesscmd.CreateUser {
-	return &accesscmd.CreateUser{ID: "u-" + name, Name: name, Groups: []string{access.Administrators}, Password: "hash"}
+	return &accesscmd.CreateUser{
+		ID:       "u-" + name,
+		Name:     name,
+		Groups:   []string{access.Administrators},
+		Password: "hash",
+	}
 }
 
 func newAPIToken(id, user string) *tokencmd.CreateToken {
-	return &tokencmd.CreateToken{ID: id, Kind: access.APIToken, User: "u-" + user, Hash: []byte(id)}
+	return &tokencmd.CreateToken{
+		ID:   id,
+		Kind: access.APIToken,
+		User: "u-" + user,
+		Hash: []byte(id),
+	}
 }
 
 // change is a command of a user, or a day that passes if it has none.
@@ -77,7 +87,12 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 			{"root", group}, {"root", &accesscmd.UpdateUser{ID: "u-aud", Groups: &[]string{"own"}}}, day,
 			{"adm", &accesscmd.UpdateGroup{ID: "own", Rights: &[]access.Right{access.BackupsDelete}}},
 		}, "adm aud", "adm gave more rights to a group of aud"},
-		{name: "an e-mail address", before: []change{{by: "adm", cmd: &accesscmd.UpdateUser{ID: "u-adm2", Email: ptr("a@b.c")}}}, pair: "adm adm2", says: ""},
+		{
+			name:   "an e-mail address",
+			before: []change{{by: "adm", cmd: &accesscmd.UpdateUser{ID: "u-adm2", Email: ptr("a@b.c")}}},
+			pair:   "adm adm2",
+			says:   "",
+		},
 		{"an old token", []change{{"adm", newAPIToken("k", "adm2")}, day, day, day}, "adm adm2", "API token k of adm2"},
 		{"a revoked token", []change{
 			{"adm", newAPIToken("k", "adm2")}, {"adm2", &tokencmd.RevokeToken{ID: "k"}},
@@ -90,7 +105,10 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 			{"adm", newAPIToken("k", "adm2")}, day, {"adm2", password("adm2")}, {"adm", &tokencmd.RevokeToken{ID: "k"}},
 		}, "adm adm2", "groups of adm2,"},
 		{"a token made by a new account", []change{
-			{"adm", newAdministrator("a")}, {"a", newAPIToken("k", "adm2")}, {"adm", &accesscmd.RemoveUser{ID: "u-a"}}, day,
+			{"adm", newAdministrator("a")},
+			{"a", newAPIToken("k", "adm2")},
+			{"adm", &accesscmd.RemoveUser{ID: "u-a"}},
+			day,
 		}, "adm adm2", "adm may have API token k"},
 	} {
 		one, other, _ := strings.Cut(c.pair, " ")
@@ -111,20 +129,22 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 	}
 }
 
-// checkGrant requests a deletion and grants it just before the request expires. It expects a refusal
-// with a text, or a success for "".
+// checkGrant requests a deletion and grants it just before the request expires. It expects a
+// refusal with a text, or a success for "".
 func checkGrant(l *lab, author, granter, says string) {
 	l.t.Helper()
 
 	if err := l.requestApproval("a", "user:"+author, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 		l.t.Fatal(err)
 	}
+
 	l.now = l.now.Add(access.ApprovalLife - time.Minute)
 
 	want := fsm.Denied
 	if says == "" {
 		want = ""
 	}
+
 	l.expect("user:"+granter, &GrantApproval{ID: "a"}, want, says)
 }
 
@@ -158,7 +178,8 @@ func TestDeletionsOfAllUsersCount(t *testing.T) {
 
 	l.do("plan:retention", &catalogcmd.DeleteBackup{ID: "t1a", Job: "f1"})
 	l.expect("user:adm", &catalogcmd.DeleteBackup{ID: "t1b", Job: "f2"}, "", "")
-	l.expect("user:adm2", &catalogcmd.DeleteBackup{ID: "t1c", Job: "f3"}, fsm.ApprovalRequired, "within 10m0s of another")
+	l.expect("user:adm2", &catalogcmd.DeleteBackup{ID: "t1c", Job: "f3"}, fsm.ApprovalRequired,
+		"within 10m0s of another")
 
 	l.now = l.now.Add(catalogcmd.SoloDeletionInterval)
 	l.expect("user:adm2", &catalogcmd.DeleteBackup{ID: "t1c", Job: "f3"}, "", "")
@@ -168,20 +189,28 @@ func TestDeletionsOfAllUsersCount(t *testing.T) {
 func TestFewerThanDefaultNeedsApproval(t *testing.T) {
 	l := controlLab(t)
 
-	l.expect("user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1, Daily: 7}}, fsm.ApprovalRequired, "shortens")
+	l.expect("user:op",
+		&catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1, Daily: 7}},
+		fsm.ApprovalRequired, "shortens")
 	l.expect("user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 3, Daily: 7}}, "", "")
 }
 
 func init() {
 	addGoldenStep("controls", func(l *lab) {
-		l.do("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)},
-			newAdministrator("second"), newAPIToken("lent", "second"),
-			&accesscmd.CreateGroup{ID: "g-raised", Name: "raised"}, &accesscmd.UpdateGroup{ID: "g-raised", Rank: ptr(1)})
+		l.do(
+			"user:root",
+			&clustercmd.ChangeSettings{Approval: ptr(true)},
+			newAdministrator("second"),
+			newAPIToken("lent", "second"),
+			&accesscmd.CreateGroup{ID: "g-raised", Name: "raised"},
+			&accesscmd.UpdateGroup{ID: "g-raised", Rank: ptr(1)},
+		)
 
 		err := l.requestApproval("alone", "user:root", &clustercmd.ChangeSettings{Approval: ptr(false)})
 		if err != nil {
 			l.t.Fatal(err)
 		}
+
 		l.do("user:root2", &GrantApproval{ID: "alone"})
 	})
 }

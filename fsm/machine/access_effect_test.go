@@ -21,7 +21,13 @@ func TestMajorityIsKept(t *testing.T) {
 	revoke := func(id string) fsm.Command { return &certcmd.RevokeCertificate{ID: "cert-" + id} }
 	remove := func(id string) fsm.Command { return &gridcmd.RemoveNode{ID: id, Force: true} }
 	offline := func(id string) fsm.Command { return &gridcmd.MarkNode{ID: id, From: grid.Online, To: grid.Offline} }
-	renew := &certcmd.IssueCertificate{Certificate: grid.Certificate{Meta: fsm.Meta{ID: "next"}, Node: "m1", NotAfter: startTime.Add(access.ApprovalLife)}}
+	renew := &certcmd.IssueCertificate{
+		Certificate: grid.Certificate{
+			Meta:     fsm.Meta{ID: "next"},
+			Node:     "m1",
+			NotAfter: startTime.Add(access.ApprovalLife),
+		},
+	}
 
 	for _, c := range []struct {
 		name     string
@@ -63,6 +69,7 @@ func TestMajorityIsKept(t *testing.T) {
 			if c.says == "" {
 				want = ""
 			}
+
 			l.expect("user:root", c.cmd, want, c.says)
 		})
 	}
@@ -77,6 +84,7 @@ func managersLab(t *testing.T, managers int) *lab {
 
 	m, _ := l.view().Nodes.Get("m1")
 	l.do("plan:members", &gridcmd.MarkNode{ID: m.ID, From: m.Status, To: grid.Online})
+
 	for i := 2; i <= managers; i++ {
 		l.join(fmt.Sprint("m", i), grid.RoleManager)
 	}
@@ -87,7 +95,12 @@ func managersLab(t *testing.T, managers int) *lab {
 func TestCancelCertificateOfManager(t *testing.T) {
 	l := managersLab(t, 1)
 	tx := &fsm.Tx{Tables: l.state.Work}
-	fsm.Put(tx, tx.Jobs, &catalog.Job{Meta: fsm.Meta{ID: "j"}, Run: fsm.Run{Status: fsm.Queued}, Kind: catalog.CertifyJob, Server: "m1"})
+	fsm.Put(tx, tx.Jobs, &catalog.Job{
+		Meta:   fsm.Meta{ID: "j"},
+		Run:    fsm.Run{Status: fsm.Queued},
+		Kind:   catalog.CertifyJob,
+		Server: "m1",
+	})
 
 	l.expect("user:adm", &jobcmd.CancelJob{ID: "j"}, fsm.Denied, "cluster:write")
 	l.expect("user:root", &jobcmd.CancelJob{ID: "j"}, "", "")
@@ -97,8 +110,18 @@ func TestTrimsThatLoseData(t *testing.T) {
 	l := furnished(t)
 	l.upgrade()
 	l.join("s3", grid.RoleStorage)
-	l.do("user:root", &catalogcmd.CreateClient{ID: "c4", Name: "far", Repository: catalog.NewRepository{ID: "r4", Password: []byte("x")}})
-	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c4", Managers: []string{"b1"}, Storages: []string{"s1", "s2", "s3"}})
+	l.do("user:root", &catalogcmd.CreateClient{
+		ID:         "c4",
+		Name:       "far",
+		Repository: catalog.NewRepository{ID: "r4", Password: []byte("x")},
+	})
+
+	l.do("plan:assign", &catalogcmd.PutAssignment{
+		Client:   "c4",
+		Managers: []string{"b1"},
+		Storages: []string{"s1", "s2", "s3"},
+	})
+
 	l.backupOf("far")
 
 	trim := func(from, to string) fsm.Command {

@@ -41,10 +41,12 @@ func perform(tx *fsm.Tx, cmd fsm.Command) (string, error) {
 	if ok && tx.Granted == nil && tx.AuthorUser() != nil && tx.ApprovalRule().Required {
 		why = d.DestructiveReason(tx)
 	}
+
 	id, err := cmd.Apply(tx)
 	if err == nil && why != "" {
 		return "", fsm.Errorf(fsm.ApprovalRequired, "%s; another user must grant that", why)
 	}
+
 	return id, err
 }
 
@@ -62,7 +64,12 @@ func NewApproval(id string, cmd fsm.Command) (*CreateApproval, error) {
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "%s: %v", KindOf(cmd), err)
 	}
-	return &CreateApproval{ID: id, Kind: KindOf(cmd), Body: body}, nil
+
+	return &CreateApproval{
+		ID:   id,
+		Kind: KindOf(cmd),
+		Body: body,
+	}, nil
 }
 
 func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
@@ -71,9 +78,11 @@ func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 		tx.SetObject(tx.Approvals.Name(), c.ID, old.Object.Name)
 		return c.ID, nil
 	}
+
 	if err := fsm.CheckNewID(tx.Approvals, "approval", c.ID); err != nil {
 		return "", err
 	}
+
 	cmd, err := DecodeCommand(fsm.Entry{Kind: c.Kind, Body: c.Body})
 	if err != nil {
 		return "", errcode.InvalidField("kind", "%v", err)
@@ -84,6 +93,7 @@ func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkEffects(tx, cmd); err != nil {
 		return "", err
 	}
+
 	why := ""
 	d, ok := cmd.(fsm.Destructive)
 	if ok && tx.ApprovalRule().Required {
@@ -95,10 +105,20 @@ func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 	if _, err := cmd.Apply(tx); err != nil { // checks that the change is possible, and finds its object
 		return "", err
 	}
+
 	object := tx.Object
 	tx.Rollback()
-	fsm.Put(tx, tx.Approvals, &access.Approval{Meta: fsm.Meta{ID: c.ID}, By: tx.By, Kind: c.Kind, Body: c.Body, Object: object, Reason: why,
-		Status: access.Pending, ExpiresAt: tx.At.Add(access.ApprovalLife)})
+	fsm.Put(tx, tx.Approvals, &access.Approval{
+		Meta:      fsm.Meta{ID: c.ID},
+		By:        tx.By,
+		Kind:      c.Kind,
+		Body:      c.Body,
+		Object:    object,
+		Reason:    why,
+		Status:    access.Pending,
+		ExpiresAt: tx.At.Add(access.ApprovalLife),
+	})
+
 	tx.Detail = why
 	dropOldApprovals(tx)
 	return c.ID, nil
@@ -113,6 +133,7 @@ func dropOldApprovals(tx *fsm.Tx) {
 		}
 		old = append(old, a.ID)
 	}
+
 	for _, id := range old {
 		fsm.Drop(tx, tx.Approvals, id)
 	}
@@ -128,6 +149,7 @@ func pendingApproval(tx *fsm.Tx, id string) (*access.Approval, error) {
 	if s := old.At(tx.At); s != access.Pending {
 		return nil, fsm.Errorf(fsm.Conflict, "approval %s is %s already", id, s)
 	}
+
 	a := *old
 	a.DecidedBy, a.DecidedAt = tx.By, tx.At
 	if tx.By == a.By {
@@ -136,6 +158,7 @@ func pendingApproval(tx *fsm.Tx, id string) (*access.Approval, error) {
 	if err := tx.CheckAccess(tx.GuardsOf(old)...); err != nil {
 		return nil, err
 	}
+
 	return &a, authorize(tx, kindNamed[a.Kind])
 }
 
@@ -147,6 +170,7 @@ func handledSince(tx *fsm.Tx, u *access.User, since fsm.Time) bool {
 			return true
 		}
 	}
+
 	return u.HandledAt > since || slices.ContainsFunc(u.Groups, func(id string) bool {
 		g, ok := tx.Groups.Get(id)
 		return ok && !g.Predefined && g.UpdatedAt > since
@@ -165,17 +189,25 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	u := tx.AuthorUser()
 	if a.By == tx.By || u == nil || u.CreatedAt > a.CreatedAt {
-		return "", fsm.Errorf(fsm.Denied, "approval %s must be granted by another user, whose account is older than the request", a.ID)
+		return "", fsm.Errorf(fsm.Denied,
+			"approval %s must be granted by another user, whose account is older than the request",
+			a.ID)
 	}
+
 	if handledSince(tx, u, a.CreatedAt) {
-		return "", fsm.Errorf(fsm.Denied, "since approval %s was requested, somebody else has set the password of user %s, created a token for them, "+
-			"or changed their rights; another user has to grant it", a.ID, u.Name)
+		return "", fsm.Errorf(fsm.Denied,
+			"since approval %s was requested, somebody else has set the password of user %s, "+
+				"created a token for them, "+
+				"or changed their rights; another user has to grant it", a.ID, u.Name)
 	}
+
 	if err := checkIndependent(tx, a, u); err != nil {
 		return "", err
 	}
+
 	cmd, err := DecodeCommand(fsm.Entry{Kind: a.Kind, Body: a.Body})
 	if err != nil {
 		return "", fsm.Errorf(fsm.Internal, "approval %s: %v", a.ID, err)
@@ -183,6 +215,7 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkEffects(tx, cmd); err != nil { // for the user who grants it
 		return "", err
 	}
+
 	granter := tx.By
 	tx.By = a.By
 	tx.Granted = &audit.Event{By: a.By, Action: a.Kind}
@@ -192,6 +225,7 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 	if _, err := perform(tx, cmd); err != nil {
 		return "", err
 	}
+
 	tx.Granted.Object = tx.Object
 	tx.Granted.Detail = fmt.Sprintf("granted by %s as approval %s; %s", granter, a.ID, tx.Detail)
 	tx.By = granter
@@ -200,6 +234,7 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 	a.Status = access.Granted
 	fsm.Put(tx, tx.Approvals, a)
 	tx.Object.Name = a.Object.Name
+
 	return a.ID, nil
 }
 
@@ -213,13 +248,16 @@ func (c *DenyApproval) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	a.Status = access.Refused
 	fsm.Put(tx, tx.Approvals, a)
 	tx.Object.Name, tx.Detail = a.Object.Name, a.Reason
+
 	return a.ID, nil
 }
 
-// checkIndependent returns an error when one user could have both requested and granted an approval.
+// checkIndependent returns an error when one user could have both requested and granted an
+// approval.
 func checkIndependent(tx *fsm.Tx, a *access.Approval, granter *access.User) error {
 	_, name := fsm.SplitAuthor(a.By)
 	author, ok := tx.Users.Named(name)
@@ -331,7 +369,9 @@ func lossRequirements(t *fsm.Tables, c *gridcmd.RemoveNode) []requirement {
 		return nil
 	}
 
-	return []requirement{{right: access.BackupsDelete, to: "remove storage " + n.Name + ", which has the only complete copy of backups"}}
+	return []requirement{
+		{right: access.BackupsDelete, to: "remove storage " + n.Name + ", which has the only complete copy of backups"},
+	}
 }
 
 // restoreRequirements returns what a restore needs if it could take over or damage its node. Agents
@@ -343,11 +383,15 @@ func restoreRequirements(t *fsm.Tables, c *jobcmd.CreateJob) []requirement {
 	case c.Kind != catalog.RestoreJob:
 		return nil
 	case r.Origin && restoresElsewhere(t, c):
-		return []requirement{{right: access.DataWrite, to: "restore to the original paths on a node that does not read the client"}}
+		return []requirement{
+			{right: access.DataWrite, to: "restore to the original paths on a node that does not read the client"},
+		}
 	case r.Origin:
 		return nil
 	case r.Exact:
-		return []requirement{{right: access.DataWrite, to: "make an exact restore into a target, which deletes the other files there"}}
+		return []requirement{
+			{right: access.DataWrite, to: "make an exact restore into a target, which deletes the other files there"},
+		}
 	}
 
 	if folder := options.SystemFolder(r.Target); folder != "" {
@@ -369,6 +413,7 @@ func restoresElsewhere(t *fsm.Tables, c *jobcmd.CreateJob) bool {
 	if ok && client.Node != "" {
 		return n.ID != client.Node
 	}
+
 	task, ok := t.Tasks.Get(b.Task)
 	if ok && len(task.Nodes) > 0 {
 		return !slices.Contains(task.Nodes, n.ID)
@@ -423,6 +468,7 @@ func authorize(tx *fsm.Tx, k fsm.CommandKind) error {
 		}
 		return fsm.Errorf(fsm.Denied, "%s may not use %s", tx.By, k.Name)
 	}
+
 	u := tx.AuthorUser()
 	if u == nil || !u.Enabled {
 		return fsm.Errorf(fsm.Denied, "user %q does not exist or is disabled", name)
@@ -430,6 +476,7 @@ func authorize(tx *fsm.Tx, k fsm.CommandKind) error {
 	if k.Right == "" {
 		return fsm.Errorf(fsm.Denied, "%s is not for users", k.Name)
 	}
+
 	return tx.Access(u).Need(k.Right, "")
 }
 
@@ -437,6 +484,7 @@ func knownNode(tx *fsm.Tx, class, id string, k fsm.CommandKind) error {
 	if class != "node" {
 		return nil
 	}
+
 	n, ok := tx.Nodes.Get(id)
 	if !ok {
 		return fsm.Errorf(fsm.Denied, "node %s does not belong to the grid", id)
@@ -444,5 +492,6 @@ func knownNode(tx *fsm.Tx, class, id string, k fsm.CommandKind) error {
 	if n.Has(grid.RoleClient) && !slices.Contains(agentReports, k.Name) {
 		return fsm.Errorf(fsm.Denied, "node %s is the own agent of a client and may not use %s", n.Name, k.Name)
 	}
+
 	return nil
 }

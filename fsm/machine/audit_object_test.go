@@ -21,20 +21,46 @@ func TestRefusalsNameTheirObject(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range []struct {
 		by  string
 		cmd fsm.Command
 		audit.Object
 	}{
-		{by: "user:aud", cmd: &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)}, Object: audit.Object{Noun: "users", ID: "u-op", Name: "op"}},
+		{
+			by:     "user:aud",
+			cmd:    &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)},
+			Object: audit.Object{Noun: "users", ID: "u-op", Name: "op"},
+		},
 		{"user:aud", &accesscmd.CreateUser{ID: "u-new", Name: "new"}, audit.Object{Noun: "users", ID: "", Name: "new"}},
-		{by: "user:root", cmd: &accesscmd.CreateUser{ID: "u-new", Name: "op"}, Object: audit.Object{Noun: "users", ID: "u-op", Name: "op"}}, // there is one
+		// there is one
+		{
+			by:     "user:root",
+			cmd:    &accesscmd.CreateUser{ID: "u-new", Name: "op"},
+			Object: audit.Object{Noun: "users", ID: "u-op", Name: "op"},
+		},
 		{"user:aud", &sesamcmd.UpdateServer{ID: "m1"}, audit.Object{Noun: "nodes", ID: "m1", Name: "manager-1"}},
 		{"user:aud", &gridcmd.RemoveNode{ID: "gone"}, audit.Object{Noun: "nodes", ID: "gone", Name: ""}},
-		{by: "user:aud", cmd: &accesscmd.PutACL{Noun: "clients", Object: "web"}, Object: audit.Object{Noun: "clients", ID: "c1", Name: "web"}},
-		{by: "user:aud", cmd: &catalogcmd.CreateBackup{ID: "b9", Task: "t1"}, Object: audit.Object{Noun: "tasks", ID: "t1", Name: "web files"}},
-		{by: "user:aud", cmd: &catalogcmd.CreateBackup{ID: "b9", Client: "db"}, Object: audit.Object{Noun: "clients", ID: "c2", Name: "db"}},
-		{by: "user:aud", cmd: &jobcmd.CreateJob{ID: "j9", Kind: catalog.RestoreJob, Backup: "done"}, Object: audit.Object{Noun: "backups", ID: "done", Name: ""}},
+		{
+			by:     "user:aud",
+			cmd:    &accesscmd.PutACL{Noun: "clients", Object: "web"},
+			Object: audit.Object{Noun: "clients", ID: "c1", Name: "web"},
+		},
+		{
+			by:     "user:aud",
+			cmd:    &catalogcmd.CreateBackup{ID: "b9", Task: "t1"},
+			Object: audit.Object{Noun: "tasks", ID: "t1", Name: "web files"},
+		},
+		{
+			by:     "user:aud",
+			cmd:    &catalogcmd.CreateBackup{ID: "b9", Client: "db"},
+			Object: audit.Object{Noun: "clients", ID: "c2", Name: "db"},
+		},
+		{
+			by:     "user:aud",
+			cmd:    &jobcmd.CreateJob{ID: "j9", Kind: catalog.RestoreJob, Backup: "done"},
+			Object: audit.Object{Noun: "backups", ID: "done", Name: ""},
+		},
 		{"user:aud", held, audit.Object{Noun: "clients", ID: "c1", Name: "web"}},
 		{"user:aud", &clustercmd.ChangeSettings{Approval: ptr(true)}, audit.Object{}},
 	} {
@@ -46,5 +72,6 @@ func TestRefusalsNameTheirObject(t *testing.T) {
 			t.Errorf("%s: %+v, wanted %+v", KindOf(c.cmd), e, c.Object)
 		}
 	}
+
 	sound(l)
 }

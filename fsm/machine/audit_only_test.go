@@ -42,6 +42,7 @@ func TestActionsWithoutRows(t *testing.T) {
 			t.Errorf("%s changes the state", KindOf(c.cmd))
 		}
 	}
+
 	_, err := l.try("user:adm", &clustercmd.RemoveMember{ID: "m1"})
 	if fsm.CodeOf(err) != fsm.Denied || l.lastEvent().Result != fsm.Denied {
 		t.Errorf("an administrator removed a manager: %v", err)
@@ -49,21 +50,35 @@ func TestActionsWithoutRows(t *testing.T) {
 	if _, err := l.try("user:root", &clustercmd.RemoveMember{}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("removed a manager without an id: %v", err)
 	}
+
 	sound(l)
 }
 
 func TestRefusedLogins(t *testing.T) {
 	l := furnished(t)
-	l.do("system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedTries{{User: "u-op", From: "10.0.0.9", Wrong: 5, Limited: 2}}})
+	l.do("system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedTries{{
+		User:    "u-op",
+		From:    "10.0.0.9",
+		Wrong:   5,
+		Limited: 2,
+	}}})
+
 	e := l.lastEvent()
 	if e.Object.Name != "op" || e.Detail != "op from 10.0.0.9: 5 wrong, 2 put off" {
 		t.Errorf("%+v", e)
 	}
-	l.do("system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedTries{{User: "u-op", From: "10.0.0.9", Wrong: 1}, {From: "10.0.0.8", Wrong: 4}}, More: 7})
+
+	l.do("system:login", &clustercmd.RefuseLogins{
+		Tries: []audit.RefusedTries{{User: "u-op", From: "10.0.0.9", Wrong: 1}, {From: "10.0.0.8", Wrong: 4}},
+		More:  7,
+	})
+
 	e = l.lastEvent()
-	if e.Object.ID != "" || e.Detail != "op from 10.0.0.9: 1 wrong, 0 put off; unknown names from 10.0.0.8: 4 wrong, 0 put off; 7 others" {
+	if e.Object.ID != "" ||
+		e.Detail != "op from 10.0.0.9: 1 wrong, 0 put off; unknown names from 10.0.0.8: 4 wrong, 0 put off; 7 others" {
 		t.Errorf("%+v", e)
 	}
+
 	for _, tries := range [][]audit.RefusedTries{nil, make([]audit.RefusedTries, clustercmd.MaxRefusedTries+1)} {
 		if _, err := l.try("system:login", &clustercmd.RefuseLogins{Tries: tries}); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%d rows: %v", len(tries), err)
@@ -74,17 +89,23 @@ func TestRefusedLogins(t *testing.T) {
 // The use of a session is recorded every few minutes, but not in the audit trail.
 func TestSessionUseIsRecorded(t *testing.T) {
 	l := furnished(t)
-	session := func() *access.Token { s, _ := l.view().Tokens.Get("ses"); return s }
+	session := func() *access.Token {
+		s, _ := l.view().Tokens.Get("ses")
+		return s
+	}
+
 	events := l.view().Events.Len()
 	l.do("system:session", &tokencmd.SeeSession{ID: "ses"})
 	s := session()
 	if s.SeenAt != 0 || s.LastUse() != s.CreatedAt {
 		t.Errorf("seen at once: %+v", s)
 	}
+
 	l.now = l.now.Add(access.SeeEvery)
 	l.do("system:session", &tokencmd.SeeSession{ID: "ses"})
 	seen := l.now
 	l.do("system:session", &tokencmd.SeeSession{ID: "ses"})
+
 	s = session()
 	if s.SeenAt != seen || s.LastUse() != seen {
 		t.Errorf("the last use is %v, not %v", s.SeenAt, seen)
@@ -92,6 +113,7 @@ func TestSessionUseIsRecorded(t *testing.T) {
 	if n := l.view().Events.Len(); n != events {
 		t.Errorf("%d new rows in the audit trail", n-events)
 	}
+
 	sound(l)
 }
 
@@ -102,13 +124,28 @@ func TestWarningsAreKept(t *testing.T) {
 	for i := range long {
 		long[i] = fmt.Sprintf("/f%d: %s", i, strings.Repeat("x", 90))
 	}
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Warnings: long}})
+
+	l.do("node:b1", &catalogcmd.FinishBackup{
+		ID:      "live",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Warnings: long},
+	})
+
 	w, ok := l.view().Warnings.Get("live")
 	if !ok || len(w.Texts) != catalog.MaxWarnings || w.Texts[49] != long[49] {
 		t.Fatalf("kept: %+v", w)
 	}
+
 	l.do("node:b2", &jobcmd.StartJob{ID: "restore", Attempt: 1},
-		&jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Warnings: []string{strings.Repeat("y", 600), strings.Repeat("é", 5000)}}})
+		&jobcmd.FinishJob{
+			ID:      "restore",
+			Attempt: 1,
+			Outcome: fsm.Outcome{
+				Status:   fsm.Warning,
+				Warnings: []string{strings.Repeat("y", 600), strings.Repeat("é", 5000)},
+			},
+		})
+
 	w, ok = l.view().Warnings.Get("restore")
 	if !ok || len(w.Texts) != 2 || len(w.Texts[0]) != catalog.MaxWarning || len(w.Texts[1]) > catalog.MaxWarning {
 		t.Fatalf("kept: %+v", w)
@@ -116,14 +153,21 @@ func TestWarningsAreKept(t *testing.T) {
 	if l.view().Warnings.Len() != 2 {
 		t.Error("a run without warnings has some")
 	}
+
 	l.do("user:adm", &catalogcmd.DeleteBackup{ID: "live", Job: "forget"})
 	l.do("plan:place", &jobcmd.AssignJob{ID: "forget", From: fsm.Queued, Node: "b1"})
-	l.do("node:b1", &jobcmd.StartJob{ID: "forget", Attempt: 1}, &jobcmd.FinishJob{ID: "forget", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.do(
+		"node:b1",
+		&jobcmd.StartJob{ID: "forget", Attempt: 1},
+		&jobcmd.FinishJob{ID: "forget", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}},
+	)
+
 	l.now = l.now.Add(catalog.KeepDeleted)
 	l.do("user:bu", &catalogcmd.CreateBackup{ID: "later", Task: "t1"})
 	if n := l.view().Warnings.Len(); n != 0 {
 		t.Errorf("%d rows of warnings are left of deleted runs", n)
 	}
+
 	sound(l)
 }
 
@@ -133,6 +177,7 @@ func TestOldWarningsAreDropped(t *testing.T) {
 		tx := l.state.Begin(uint64(i+1), 0, l.now, "")
 		catalogcmd.StoreWarnings(tx, fmt.Sprintf("run-%05d", i), []string{"x"})
 	}
+
 	table := l.state.Begin(0, 0, 0, "").Warnings
 	_, ok := table.Get("run-00001")
 	if ok || table.Len() != catalog.KeepWarnings {
@@ -147,9 +192,13 @@ func TestServerCallsAreRecorded(t *testing.T) {
 	before := rows(l.view())
 	l.do("user:adm", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/users/create"})
 	e := l.lastEvent()
-	if e.By != "user:adm" || e.Object.Name != "sesam-1" || e.Object.Noun != "nodes" || e.Detail != "POST /sep/api/v2/users/create" {
+	if e.By != "user:adm" ||
+		e.Object.Name != "sesam-1" ||
+		e.Object.Noun != "nodes" ||
+		e.Detail != "POST /sep/api/v2/users/create" {
 		t.Errorf("%+v", e)
 	}
+
 	if after := rows(l.view()); fmt.Sprint(before) != fmt.Sprint(after) {
 		t.Error("the command changes the state")
 	}
@@ -157,11 +206,13 @@ func TestServerCallsAreRecorded(t *testing.T) {
 	if fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "users:write") {
 		t.Errorf("an operator used the cluster's account: %v", err)
 	}
+
 	for id, code := range map[string]fsm.Code{"nope": fsm.NotFound, "m1": fsm.Conflict} {
 		_, err := l.try("user:adm", &clustercmd.CallServer{ID: id, Method: "POST", Path: "/"})
 		if fsm.CodeOf(err) != code {
 			t.Errorf("%s: %v", id, err)
 		}
 	}
+
 	sound(l)
 }

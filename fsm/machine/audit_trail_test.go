@@ -21,14 +21,21 @@ func (l *lab) writeGridEvents(n int) {
 	for i := 0; i < n; {
 		var batch []fsm.Entry
 		for ; i < n && len(batch) < 1000; i++ {
-			e, err := NewEntry(l.t.Context(), "plan:mark", &gridcmd.MarkNode{ID: "b2", From: grid.Online, To: grid.Online, LastSeen: fsm.Time(i + 1)})
+			e, err := NewEntry(l.t.Context(), "plan:mark", &gridcmd.MarkNode{
+				ID:       "b2",
+				From:     grid.Online,
+				To:       grid.Online,
+				LastSeen: fsm.Time(i + 1),
+			})
 			if err != nil {
 				l.t.Fatal(err)
 			}
+
 			l.now = l.now.Add(time.Millisecond)
 			e.At = l.now
 			batch = append(batch, e)
 		}
+
 		if _, err := l.state.Replay(l.view().Index+1, batch...); err != nil {
 			l.t.Fatal(err)
 		}
@@ -40,7 +47,12 @@ func (l *lab) writeGridEvents(n int) {
 func TestTrailKeepsActionsOfPeople(t *testing.T) {
 	l := furnished(t)
 	l.upgrade()
-	l.do("user:adm", &catalogcmd.CreateClient{ID: "mine", Name: "mine", Repository: catalog.NewRepository{ID: "r-mine", Password: []byte("x")}})
+	l.do("user:adm", &catalogcmd.CreateClient{
+		ID:         "mine",
+		Name:       "mine",
+		Repository: catalog.NewRepository{ID: "r-mine", Password: []byte("x")},
+	})
+
 	l.writeGridEvents(audit.KeepEvents + 5000)
 	l.do("user:adm", &catalogcmd.RemoveClient{ID: "mine"})
 	v := l.view()
@@ -48,6 +60,7 @@ func TestTrailKeepsActionsOfPeople(t *testing.T) {
 	for e := range v.Events.By("object", "mine") {
 		found = append(found, e.Action)
 	}
+
 	if fmt.Sprint(found) != "[client.create client.remove]" {
 		t.Errorf("the trail has %v of the client", found)
 	}
@@ -58,6 +71,7 @@ func TestTrailKeepsActionsOfPeople(t *testing.T) {
 	if _, broken := v.VerifyChain(); broken != "" {
 		t.Errorf("the trail is broken at %s", broken)
 	}
+
 	people, grid := v.Reach()
 	if people.Full || !grid.Full || people.Since >= grid.Since || people.Index != 0 || grid.Index == 0 {
 		t.Errorf("the trail reaches back to %+v and %+v", people, grid)
@@ -68,16 +82,23 @@ func TestTrailKeepsActionsOfPeople(t *testing.T) {
 func TestTrailFindsMissingRows(t *testing.T) {
 	l := furnished(t)
 	l.upgrade()
+
 	for i := range 3 {
-		l.do("user:adm", &catalogcmd.CreateClient{ID: fmt.Sprint("n", i), Name: fmt.Sprint("n", i),
-			Repository: catalog.NewRepository{ID: fmt.Sprint("r-n", i), Password: []byte("x")}})
+		l.do("user:adm", &catalogcmd.CreateClient{
+			ID:         fmt.Sprint("n", i),
+			Name:       fmt.Sprint("n", i),
+			Repository: catalog.NewRepository{ID: fmt.Sprint("r-n", i), Password: []byte("x")},
+		})
+
 		l.writeGridEvents(2)
 	}
+
 	for id := range map[string]bool{"n1": true} {
 		f := fork(l.view())
 		for e := range l.view().Events.By("object", id) {
 			f.Begin(0, 0, 0, "").Events.Delete(e.ID)
 		}
+
 		f.Publish(l.view().Index+1, 0, l.now)
 		if _, broken := f.Now().VerifyChain(); broken == "" {
 			t.Errorf("the chain is valid although the row about %s is missing", id)
@@ -90,20 +111,29 @@ func TestTrailDropsOldRows(t *testing.T) {
 	l := furnished(t)
 	l.upgrade()
 	keep := 30 * setting.Day
+
 	if _, err := l.try("user:root", &clustercmd.ChangeSettings{Audit: ptr(time.Hour)}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("accepted a limit of one hour: %v", err)
 	}
+
 	l.do("user:root", &clustercmd.ChangeSettings{Audit: &keep})
-	l.do("user:adm", &catalogcmd.CreateClient{ID: "old", Name: "old", Repository: catalog.NewRepository{ID: "r-old", Password: []byte("x")}})
+	l.do("user:adm", &catalogcmd.CreateClient{
+		ID:         "old",
+		Name:       "old",
+		Repository: catalog.NewRepository{ID: "r-old", Password: []byte("x")},
+	})
+
 	l.now = l.now.Add(31 * setting.Day)
 	for i := range 2 * audit.TrimEvery {
 		l.do("user:adm", &catalogcmd.UpdateClient{ID: "old", Address: ptr(fmt.Sprint("a", i))})
 	}
+
 	for e := range l.view().Events.By("object", "old") {
 		if e.Action == "client.create" {
 			t.Error("a row from 31 days ago still exists")
 		}
 	}
+
 	if _, broken := l.view().VerifyChain(); broken != "" {
 		t.Errorf("the trail is broken at %s", broken)
 	}

@@ -14,7 +14,11 @@ func (l *lab) runBackups(name string, all ...fsm.Stats) {
 	for i, stats := range all {
 		id := name + string(rune('a'+i))
 		l.run(id, name)
-		l.do("node:b1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Stats: stats}})
+		l.do("node:b1", &catalogcmd.FinishBackup{
+			ID:      id,
+			Attempt: 1,
+			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Stats: stats},
+		})
 	}
 }
 
@@ -22,7 +26,14 @@ func (l *lab) runBackups(name string, all ...fsm.Stats) {
 // before.
 func (l *lab) acceptAnomaly() {
 	l.t.Helper()
-	l.do("user:op", &catalogcmd.CreateTask{ID: "odd", Name: "odd", Client: "c1", Source: fsm.Source{Paths: []string{"/odd"}, OneFileSystem: true}, Level: fsm.Full})
+	l.do("user:op", &catalogcmd.CreateTask{
+		ID:     "odd",
+		Name:   "odd",
+		Client: "c1",
+		Source: fsm.Source{Paths: []string{"/odd"}, OneFileSystem: true},
+		Level:  fsm.Full,
+	})
+
 	l.runBackups("odd", fsm.Stats{Files: 500, Bytes: 5e6}, fsm.Stats{Files: 1, Bytes: 10})
 	l.do("user:op", &catalogcmd.AcceptBackup{ID: "oddb"})
 	l.do("user:adm", &catalogcmd.DeleteBackup{ID: "odda", Job: "forget-odda"})
@@ -37,24 +48,60 @@ func TestAnomalies(t *testing.T) {
 		now    fsm.Stats
 		want   string
 	}{
-		"as the last time":           {source: files, before: []fsm.Stats{{Files: 500, Bytes: 5e6}}, now: fsm.Stats{Files: 490, Bytes: 4e6}, want: ""},
-		"the first one":              {files, nil, fsm.Stats{Files: 1, Bytes: 1}, ""},
-		"the first one, empty":       {files, nil, fsm.Stats{}, "there was no file to back up"},
-		"always empty":               {files, []fsm.Stats{{}}, fsm.Stats{}, "there was no file to back up"},
-		"a share that is away":       {source: files, before: []fsm.Stats{{Files: 500, Bytes: 5e6}}, now: fsm.Stats{}, want: "there was no file to back up"},
-		"most files are gone":        {source: files, before: []fsm.Stats{{Files: 500, Bytes: 5e6}}, now: fsm.Stats{Files: 200, Bytes: 4e6}, want: "only 200 files were there, and 500 the last time"},
-		"most data is gone":          {source: files, before: []fsm.Stats{{Files: 500, Bytes: 5e6}}, now: fsm.Stats{Files: 499, Bytes: 1e6}, want: "only 1000000 bytes were there, and 5000000 the last time"},
-		"two of five files":          {files, []fsm.Stats{{Files: 5, Bytes: 500}}, fsm.Stats{Files: 2, Bytes: 20}, ""},
-		"compared with a good one":   {source: files, before: []fsm.Stats{{Files: 500, Bytes: 5e6}, {Files: 20, Bytes: 5e6}}, now: fsm.Stats{Files: 20, Bytes: 5e6}, want: "only 20 files were there, and 500 the last time"},
+		"as the last time": {
+			source: files,
+			before: []fsm.Stats{{Files: 500, Bytes: 5e6}},
+			now:    fsm.Stats{Files: 490, Bytes: 4e6},
+			want:   "",
+		},
+		"the first one":        {files, nil, fsm.Stats{Files: 1, Bytes: 1}, ""},
+		"the first one, empty": {files, nil, fsm.Stats{}, "there was no file to back up"},
+		"always empty":         {files, []fsm.Stats{{}}, fsm.Stats{}, "there was no file to back up"},
+		"a share that is away": {
+			source: files,
+			before: []fsm.Stats{{Files: 500, Bytes: 5e6}},
+			now:    fsm.Stats{},
+			want:   "there was no file to back up",
+		},
+		"most files are gone": {
+			source: files,
+			before: []fsm.Stats{{Files: 500, Bytes: 5e6}},
+			now:    fsm.Stats{Files: 200, Bytes: 4e6},
+			want:   "only 200 files were there, and 500 the last time",
+		},
+		"most data is gone": {
+			source: files,
+			before: []fsm.Stats{{Files: 500, Bytes: 5e6}},
+			now:    fsm.Stats{Files: 499, Bytes: 1e6},
+			want:   "only 1000000 bytes were there, and 5000000 the last time",
+		},
+		"two of five files": {files, []fsm.Stats{{Files: 5, Bytes: 500}}, fsm.Stats{Files: 2, Bytes: 20}, ""},
+		"compared with a good one": {
+			source: files,
+			before: []fsm.Stats{{Files: 500, Bytes: 5e6}, {Files: 20, Bytes: 5e6}},
+			now:    fsm.Stats{Files: 20, Bytes: 5e6},
+			want:   "only 20 files were there, and 500 the last time",
+		},
 		"a dump":                     {dump, []fsm.Stats{{Files: 1, Bytes: 5e6}}, fsm.Stats{Files: 1, Bytes: 1e6}, ""},
 		"a dump of nothing":          {dump, nil, fsm.Stats{Files: 1}, "the command wrote nothing"},
 		"what gzip makes of nothing": {dump, nil, fsm.Stats{Files: 1, Bytes: 20}, "the command wrote only 20 bytes"},
-		"a dump that broke off":      {source: dump, before: []fsm.Stats{{Files: 1, Bytes: 5e6}}, now: fsm.Stats{Files: 1, Bytes: 5e4}, want: "the command wrote 50000 bytes, and 5000000 the last time"},
+		"a dump that broke off": {
+			source: dump,
+			before: []fsm.Stats{{Files: 1, Bytes: 5e6}},
+			now:    fsm.Stats{Files: 1, Bytes: 5e4},
+			want:   "the command wrote 50000 bytes, and 5000000 the last time",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := furnished(t)
 			l.upgrade()
-			l.do("user:op", &catalogcmd.CreateTask{ID: "x", Name: "x", Client: "c1", Source: c.source})
+			l.do("user:op", &catalogcmd.CreateTask{
+				ID:     "x",
+				Name:   "x",
+				Client: "c1",
+				Source: c.source,
+			})
+
 			l.runBackups("x", append(slices.Clone(c.before), c.now)...)
 			b := l.backup("x" + string(rune('a'+len(c.before))))
 			status := fsm.Succeeded
@@ -77,6 +124,7 @@ func TestAcceptBackup(t *testing.T) {
 	if b.Anomaly != "" || b.Status != fsm.Succeeded {
 		t.Errorf("%+v", b)
 	}
+
 	b = l.backup("odda")
 	if b.Status != fsm.Deleted || b.Was != fsm.Succeeded {
 		t.Errorf("%+v", b)
@@ -84,8 +132,14 @@ func TestAcceptBackup(t *testing.T) {
 	if _, err := l.try("user:op", &catalogcmd.AcceptBackup{ID: "oddb"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("accepted twice: %v", err)
 	}
+
 	l.run("again", "odd")
-	finish := &catalogcmd.FinishBackup{ID: "again", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 1, Bytes: 10}}}
+	finish := &catalogcmd.FinishBackup{
+		ID:      "again",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 1, Bytes: 10}},
+	}
+
 	l.do("node:b1", finish)
 	if b := l.backup("again"); b.Anomaly != "" {
 		t.Errorf("compared with what was before: %+v", b)
@@ -96,12 +150,24 @@ func TestAcceptBackup(t *testing.T) {
 func TestRepeatedAnomalyReport(t *testing.T) {
 	l := furnished(t)
 	l.upgrade()
-	l.do("user:op", &catalogcmd.CreateTask{ID: "x", Name: "x", Client: "c1", Source: fsm.Source{Paths: []string{"/srv"}}})
+	l.do("user:op", &catalogcmd.CreateTask{
+		ID:     "x",
+		Name:   "x",
+		Client: "c1",
+		Source: fsm.Source{Paths: []string{"/srv"}},
+	})
+
 	l.run("b", "x")
 	finish := &catalogcmd.FinishBackup{ID: "b", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}}
 	l.do("node:b1", finish)
 	before := *l.backup("b")
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "b", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}})
+
+	l.do("node:b1", &catalogcmd.FinishBackup{
+		ID:      "b",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
+	})
+
 	after := l.backup("b")
 	if after.Status != before.Status || after.Anomaly != before.Anomaly || after.FinishedAt != before.FinishedAt {
 		t.Errorf("%+v, then %+v", before, after)

@@ -14,8 +14,18 @@ import (
 // copyLab returns a lab with a repository on s1 and s2 that has one backup.
 func copyLab(t *testing.T) *lab {
 	l := furnished(t)
-	l.do("user:root", &catalogcmd.CreateClient{ID: "c4", Name: "far", Repository: catalog.NewRepository{ID: "r4", Password: []byte("sealed")}})
-	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c4", Managers: []string{"b1"}, Storages: []string{"s1", "s2"}})
+	l.do("user:root", &catalogcmd.CreateClient{
+		ID:         "c4",
+		Name:       "far",
+		Repository: catalog.NewRepository{ID: "r4", Password: []byte("sealed")},
+	})
+
+	l.do("plan:assign", &catalogcmd.PutAssignment{
+		Client:   "c4",
+		Managers: []string{"b1"},
+		Storages: []string{"s1", "s2"},
+	})
+
 	l.backupOf("far")
 	return l
 }
@@ -25,8 +35,18 @@ func (l *lab) backupOf(id string) {
 	l.t.Helper()
 	r, _ := l.view().Repositories.Get("r4")
 	l.do("user:op", &catalogcmd.CreateBackup{ID: id, Client: "c4", Source: &fsm.Source{Paths: []string{"/x"}}})
-	l.do("plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "b1", Storages: r.Storages[:1]})
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id}})
+	l.do("plan:place", &catalogcmd.AssignBackup{
+		ID:       id,
+		From:     fsm.Queued,
+		Node:     "b1",
+		Storages: r.Storages[:1],
+	})
+
+	l.do("node:b1", &catalogcmd.FinishBackup{
+		ID:      id,
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id},
+	})
 }
 
 // runJob runs a job on a storage to its end.
@@ -52,8 +72,20 @@ func TestHoldingsFollowJobs(t *testing.T) {
 	if h.ChangedAt == 0 || h.AsOf != 0 {
 		t.Fatalf("after a backup: %+v", h)
 	}
-	copyJob := jobcmd.CreateJob{ID: "copy1", Kind: catalog.CopyJob, Node: "s2", Storage: "s1"}
-	l.runJob(copyJob, fsm.Outcome{Status: fsm.Failed, Error: "no room", Copy: &fsm.CopyReport{Blobs: 1, Bytes: 10, Refused: 1}})
+
+	copyJob := jobcmd.CreateJob{
+		ID:      "copy1",
+		Kind:    catalog.CopyJob,
+		Node:    "s2",
+		Storage: "s1",
+	}
+
+	l.runJob(copyJob, fsm.Outcome{
+		Status: fsm.Failed,
+		Error:  "no room",
+		Copy:   &fsm.CopyReport{Blobs: 1, Bytes: 10, Refused: 1},
+	})
+
 	h = l.holding("s2")
 	if h.Failures != 1 || h.Error != "no room" || h.AsOf != 0 || h.Blobs != 1 {
 		t.Errorf("after a copy that failed: %+v", h)
@@ -61,6 +93,7 @@ func TestHoldingsFollowJobs(t *testing.T) {
 	if !l.holding("s1").Suspect {
 		t.Error("a source that sent wrong content is not suspect")
 	}
+
 	copyJob.ID, copyJob.Trim = "copy2", catalog.TrimBounded
 	l.runJob(copyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Bytes: 30, Extra: 2}})
 	h = l.holding("s2")
@@ -71,26 +104,49 @@ func TestHoldingsFollowJobs(t *testing.T) {
 	if h.AsOf <= l.holding("s1").ChangedAt {
 		t.Error("a copy that began after the last backup counts as outdated")
 	}
+
 	l.backupOf("more")
 	if l.holding("s2").AsOf > l.holding("s1").ChangedAt {
 		t.Error("a copy that began before the last backup counts as complete")
 	}
-	l.runJob(jobcmd.CreateJob{ID: "scrub", Kind: catalog.ScrubJob, Node: "s1"}, fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Blobs: 2, Lost: 1, Found: 1}})
+
+	l.runJob(
+		jobcmd.CreateJob{ID: "scrub", Kind: catalog.ScrubJob, Node: "s1"},
+		fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Blobs: 2, Lost: 1, Found: 1}},
+	)
+
 	h = l.holding("s1")
 	if h.Suspect || h.Lost != 1 || h.ScrubbedAt == 0 || h.ChangedAt == 0 {
 		t.Errorf("after a scrub: %+v", h)
 	}
-	repair := jobcmd.CreateJob{ID: "mend", Kind: catalog.CopyJob, Node: "s1", Storage: "s2", Repair: true}
+
+	repair := jobcmd.CreateJob{
+		ID:      "mend",
+		Kind:    catalog.CopyJob,
+		Node:    "s1",
+		Storage: "s2",
+		Repair:  true,
+	}
+
 	l.runJob(repair, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
 	h = l.holding("s1")
 	if h.Lost != 0 || h.AsOf != 0 || h.Failures != 0 {
 		t.Errorf("after a repair: %+v", h)
 	}
-	l.do("user:op", &jobcmd.CreateJob{ID: "none", Kind: catalog.CopyJob, Repository: "r4", Node: "s2", Storage: "s1"}, &jobcmd.CancelJob{ID: "none"})
+
+	l.do("user:op", &jobcmd.CreateJob{
+		ID:         "none",
+		Kind:       catalog.CopyJob,
+		Repository: "r4",
+		Node:       "s2",
+		Storage:    "s1",
+	}, &jobcmd.CancelJob{ID: "none"})
+
 	h = l.holding("s2")
 	if h.Failures != 1 || h.AsOf == 0 {
 		t.Errorf("after a copy that was cancelled while it waited: %+v", h)
 	}
+
 	sound(l)
 }
 
@@ -100,23 +156,39 @@ func TestPromoteCopy(t *testing.T) {
 		_, err := l.try("plan:copy", &catalogcmd.PromoteCopy{Repository: "r4", From: r.Index, Storage: "s2"})
 		return err
 	}
+
 	refused := func(l *lab, why string) {
 		t.Helper()
 		if err := promote(l); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s: %v", why, err)
 		}
 	}
+
 	l := copyLab(t)
 	refused(l, "while the first storage is up")
 	l.do("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
 	refused(l, "without a copy")
 	l.do("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Offline, To: grid.Online})
-	l.runJob(jobcmd.CreateJob{ID: "copy", Kind: catalog.CopyJob, Node: "s2", Storage: "s1"}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
+
+	l.runJob(jobcmd.CreateJob{
+		ID:      "copy",
+		Kind:    catalog.CopyJob,
+		Node:    "s2",
+		Storage: "s1",
+	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
+
 	l.backupOf("later")
 	l.do("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
 	refused(l, "with a copy that lacks the last backup, of a storage that may come back")
 	l.do("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Offline, To: grid.Online})
-	l.runJob(jobcmd.CreateJob{ID: "again", Kind: catalog.CopyJob, Node: "s2", Storage: "s1"}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 4}})
+
+	l.runJob(jobcmd.CreateJob{
+		ID:      "again",
+		Kind:    catalog.CopyJob,
+		Node:    "s2",
+		Storage: "s1",
+	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 4}})
+
 	l.do("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
 	_, err := l.try("plan:copy", &catalogcmd.PromoteCopy{Repository: "r4", From: 1, Storage: "s2"})
 	if fsm.CodeOf(err) != fsm.Conflict {
@@ -125,14 +197,17 @@ func TestPromoteCopy(t *testing.T) {
 	if err := promote(l); err != nil {
 		t.Fatal(err)
 	}
+
 	r, _ := l.view().Repositories.Get("r4")
 	a, _ := l.view().Assignments.Get("c4")
 	if len(r.Storages) != 2 || r.Storages[0] != "s2" || a.Storages[0] != "s2" {
 		t.Errorf("written to %v, assigned %v", r.Storages, a.Storages)
 	}
+
 	h := l.holding("s1")
 	if h.AsOf != 0 || h.ChangedAt != 0 || l.holding("s2").ChangedAt == 0 {
 		t.Error("the old primary counts as a complete copy before it was compared")
 	}
+
 	sound(l)
 }

@@ -22,11 +22,31 @@ import (
 func enrolling(id, client string) *tokencmd.CreateToken {
 	e := &catalog.Enrolment{Client: client}
 	if client == "" {
-		e.New = &catalog.NewClient{ID: "c-" + id, Name: id, Repository: catalog.NewRepository{ID: "r-" + id, Password: []byte("sealed")}}
+		e.New = &catalog.NewClient{
+			ID:         "c-" + id,
+			Name:       id,
+			Repository: catalog.NewRepository{ID: "r-" + id, Password: []byte("sealed")},
+		}
+
 		e.Schedule = &catalog.NewSchedule{ID: "s-" + id, Name: "nightly", Cron: "0 1 * * *"}
-		e.Task = &catalog.NewTask{ID: "t-" + id, Name: id, Client: "c-" + id, Source: fsm.Source{Paths: []string{"/"}}, Schedule: "nightly"}
+		e.Task = &catalog.NewTask{
+			ID:       "t-" + id,
+			Name:     id,
+			Client:   "c-" + id,
+			Source:   fsm.Source{Paths: []string{"/"}},
+			Schedule: "nightly",
+		}
 	}
-	return &tokencmd.CreateToken{ID: "jt-" + id, Kind: access.JoinToken, Hash: []byte(id), Roles: []string{grid.RoleClient}, Uses: 1, TTL: time.Hour, Enrols: e}
+
+	return &tokencmd.CreateToken{
+		ID:     "jt-" + id,
+		Kind:   access.JoinToken,
+		Hash:   []byte(id),
+		Roles:  []string{grid.RoleClient},
+		Uses:   1,
+		TTL:    time.Hour,
+		Enrols: e,
+	}
 }
 
 // enrol lets a machine join as the own agent of a client, and marks it online.
@@ -34,7 +54,12 @@ func (l *lab) enrol(id, client string) {
 	l.t.Helper()
 	l.do("user:adm", enrolling(id, client))
 	l.do("system:join", l.joining(id, "jt-"+id, id, grid.RoleClient))
-	l.do("plan:members", &gridcmd.MarkNode{ID: id, From: grid.Joining, To: grid.Online, LastSeen: l.now})
+	l.do("plan:members", &gridcmd.MarkNode{
+		ID:       id,
+		From:     grid.Joining,
+		To:       grid.Online,
+		LastSeen: l.now,
+	})
 }
 
 func TestEnrol(t *testing.T) {
@@ -43,15 +68,19 @@ func TestEnrol(t *testing.T) {
 	if _, ok := l.view().Clients.Get("c-mail"); ok {
 		t.Fatal("the client exists before its machine has joined")
 	}
+
 	before := rows(l.view())
 	join := l.joining("mail", "jt-mail", "mail", grid.RoleClient)
 	l.do("system:join", join)
 	changes := difference(before, rows(l.view()))
-	for _, want := range []string{"+ clients/c-mail", "+ nodes/mail", "+ repositories/r-mail", "+ tasks/t-mail", "~ tokens/jt-mail"} {
+	for _, want := range []string{
+		"+ clients/c-mail", "+ nodes/mail", "+ repositories/r-mail", "+ tasks/t-mail", "~ tokens/jt-mail",
+	} {
 		if !slices.ContainsFunc(changes, func(line string) bool { return strings.HasPrefix(line, want) }) {
 			t.Errorf("no %q in %q", want, changes)
 		}
 	}
+
 	if c, _ := l.view().Clients.Get("c-mail"); c.Node != "mail" {
 		t.Errorf("the client's agent is %q", c.Node)
 	}
@@ -59,15 +88,18 @@ func TestEnrol(t *testing.T) {
 	if task.Schedule != "nightly" || l.view().Schedules.Len() != 1 {
 		t.Errorf("the task has schedule %q instead of the one that there was", task.Schedule)
 	}
+
 	after := rows(l.view())
 	l.do("system:join", join) // because the answer was lost
 	if changes := difference(after, rows(l.view())); len(changes) > 0 {
 		t.Errorf("a repeated join changed %q", changes)
 	}
+
 	_, err := l.try("system:join", l.joining("other", "jt-mail", "mail", grid.RoleClient))
 	if fsm.CodeOf(err) != fsm.Unauthorized || !strings.Contains(err.Error(), "has been used") {
 		t.Errorf("a second machine: %v", err)
 	}
+
 	l.do("user:adm", enrolling("files", ""))
 	again := l.joining("mail", "jt-files", "files", grid.RoleClient)
 	again.Certificate.ID = "cert-again"
@@ -75,6 +107,7 @@ func TestEnrol(t *testing.T) {
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "agent of client mail") {
 		t.Errorf("a machine with two clients: %v", err)
 	}
+
 	sound(l)
 }
 
@@ -85,15 +118,24 @@ func TestEnrolExistingClient(t *testing.T) {
 	if task, _ := l.view().Tasks.Get("t2"); len(task.Nodes) > 0 {
 		t.Errorf("the task may still only run on %v", task.Nodes)
 	}
+
 	c, _ := l.view().Clients.Get("c2")
 	if c.Node != "db-1" || c.Repository != "r2" {
 		t.Errorf("%+v", c)
 	}
+
 	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"db-1"}, Storages: []string{"s1"}})
 	assign := func(id, node string) error {
-		_, err := l.try("plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: node, Storages: []string{"s1"}})
+		_, err := l.try("plan:place", &catalogcmd.AssignBackup{
+			ID:       id,
+			From:     fsm.Queued,
+			Node:     node,
+			Storages: []string{"s1"},
+		})
+
 		return err
 	}
+
 	l.do("user:bu", &catalogcmd.CreateBackup{ID: "web", Task: "t1"})
 	if err := assign("wait", "b2"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a backup manager reads the paths of another machine: %v", err)
@@ -104,16 +146,26 @@ func TestEnrolExistingClient(t *testing.T) {
 	if err := assign("wait", "db-1"); err != nil {
 		t.Fatal(err)
 	}
+
 	orders := dispatch.Orders(l.view(), "db-1")
-	if len(orders.Items) != 1 || orders.Items[0].Role != grid.RoleClient || orders.Items[0].Repository.Namespace != "r2" {
+	if len(orders.Items) != 1 ||
+		orders.Items[0].Role != grid.RoleClient ||
+		orders.Items[0].Repository.Namespace != "r2" {
 		t.Errorf("%+v", orders.Items)
 	}
+
 	for _, g := range dispatch.Orders(l.view(), "s1").Items[0].Grants {
 		if g.Peer == "db-1" && (g.Namespace != "r2" || slices.Contains(g.May, fsm.MayDelete)) {
 			t.Errorf("it gets the grant %+v", g)
 		}
 	}
-	l.do("node:db-1", &catalogcmd.FinishBackup{ID: "wait", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-db"}})
+
+	l.do("node:db-1", &catalogcmd.FinishBackup{
+		ID:      "wait",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-db"},
+	})
+
 	for name, c := range map[string]*jobcmd.CreateJob{
 		"another client's backup": {Kind: catalog.RestoreJob, Backup: "done", Restore: fsm.Restore{Target: "/r"}},
 		"maintenance":             {Kind: catalog.VerifyJob, Repository: "r2"},
@@ -124,11 +176,28 @@ func TestEnrolExistingClient(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	l.do("user:ru", &jobcmd.CreateJob{ID: "back", Kind: catalog.RestoreJob, Backup: "wait", Restore: fsm.Restore{Origin: true}},
-		&jobcmd.CreateJob{ID: "elsewhere", Kind: catalog.RestoreJob, Backup: "wait", Node: "b1", Restore: fsm.Restore{Target: "/r"}})
+
+	l.do(
+		"user:ru",
+		&jobcmd.CreateJob{
+			ID:      "back",
+			Kind:    catalog.RestoreJob,
+			Backup:  "wait",
+			Restore: fsm.Restore{Origin: true},
+		},
+		&jobcmd.CreateJob{
+			ID:      "elsewhere",
+			Kind:    catalog.RestoreJob,
+			Backup:  "wait",
+			Node:    "b1",
+			Restore: fsm.Restore{Target: "/r"},
+		},
+	)
+
 	if j, _ := l.view().Jobs.Get("back"); j.Wish != "db-1" {
 		t.Errorf("it is restored to %s", j.Wish)
 	}
+
 	sound(l)
 }
 
@@ -138,29 +207,61 @@ func TestRefusedEnrolments(t *testing.T) {
 		do(c)
 		return c
 	}
+
 	nothing := func(*tokencmd.CreateToken) {}
 	for name, c := range map[string]struct {
 		cmd  *tokencmd.CreateToken
 		by   string
 		says string
 	}{
-		"shared repository":    {change("x", "c1", nothing), "user:adm", "shares its repository with client mail"},
-		"removed client":       {change("x", "gone", nothing), "user:adm", "was removed"},
-		"name taken":           {change("web", "", nothing), "user:adm", "client web exists already"},
-		"task's name taken":    {cmd: change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Name = "db dump" }), by: "user:adm", says: "task db dump exists already"},
-		"no such schedule":     {cmd: change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Schedule = "hourly" }), by: "user:adm", says: `no schedule "hourly"`},
-		"relative path":        {cmd: change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Source.Paths = []string{"srv"} }), by: "user:adm", says: "not an absolute path"},
-		"two machines":         {cmd: change("x", "", func(c *tokencmd.CreateToken) { c.Uses = 2 }), by: "user:adm", says: "one agent"},
-		"with other roles":     {cmd: change("x", "", func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleClient, grid.RoleStorage} }), by: "user:adm", says: "can't be combined"},
-		"for a backup manager": {cmd: change("x", "", func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleBackupManager} }), by: "user:adm", says: "bcm client enroll"},
-		"for no client":        {cmd: change("x", "", func(c *tokencmd.CreateToken) { c.Enrols = nil }), by: "user:adm", says: "bcm client enroll"},
-		"has an agent":         {change("x", "c2", nothing), "user:adm", "bcm node remove name-db-1"},
-		"without the right":    {change("x", "", nothing), "user:op", "tokens:write"},
+		"shared repository": {change("x", "c1", nothing), "user:adm", "shares its repository with client mail"},
+		"removed client":    {change("x", "gone", nothing), "user:adm", "was removed"},
+		"name taken":        {change("web", "", nothing), "user:adm", "client web exists already"},
+		"task's name taken": {
+			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Name = "db dump" }),
+			by:   "user:adm",
+			says: "task db dump exists already",
+		},
+		"no such schedule": {
+			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Schedule = "hourly" }),
+			by:   "user:adm",
+			says: `no schedule "hourly"`,
+		},
+		"relative path": {
+			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Source.Paths = []string{"srv"} }),
+			by:   "user:adm",
+			says: "not an absolute path",
+		},
+		"two machines": {
+			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Uses = 2 }),
+			by:   "user:adm",
+			says: "one agent",
+		},
+		"with other roles": {
+			cmd: change("x", "", func(c *tokencmd.CreateToken) {
+				c.Roles = []string{grid.RoleClient, grid.RoleStorage}
+			}),
+			by:   "user:adm",
+			says: "can't be combined",
+		},
+		"for a backup manager": {
+			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleBackupManager} }),
+			by:   "user:adm",
+			says: "bcm client enroll",
+		},
+		"for no client": {
+			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrols = nil }),
+			by:   "user:adm",
+			says: "bcm client enroll",
+		},
+		"has an agent":      {change("x", "c2", nothing), "user:adm", "bcm node remove name-db-1"},
+		"without the right": {change("x", "", nothing), "user:op", "tokens:write"},
 	} {
 		l := furnished(t)
 		l.do("user:op", &catalogcmd.CreateClient{ID: "c3", Name: "mail", Share: "web"})
 		l.enrol("db-1", "c2")
 		before := rows(l.view())
+
 		_, err := l.try(c.by, c.cmd)
 		if err == nil || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %v", name, err)
@@ -176,6 +277,7 @@ func TestRefusedEnrolments(t *testing.T) {
 func TestClientWithAgent(t *testing.T) {
 	l := furnished(t)
 	l.enrol("db-1", "c2")
+
 	for name, cmd := range map[string]fsm.Command{
 		"share its repository":    &catalogcmd.CreateClient{ID: "c9", Name: "c9", Share: "db"},
 		"remove the client":       &catalogcmd.RemoveClient{ID: "c2"},
@@ -186,11 +288,13 @@ func TestClientWithAgent(t *testing.T) {
 			t.Errorf("it is possible to %s", name)
 		}
 	}
+
 	l.do("user:op", &gridcmd.RemoveNode{ID: "db-1", Force: true})
 	_, err := l.try("plan:place", &catalogcmd.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a backup manager reads the paths of another machine: %v", err)
 	}
+
 	l.do("user:op", &catalogcmd.UpdateClient{ID: "c2", Detach: true})
 	l.do("plan:place", &catalogcmd.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
 }
@@ -204,10 +308,12 @@ func TestEnrolAgain(t *testing.T) {
 	join := l.joining("db-2", "jt-db-2", "db-2", grid.RoleClient)
 	join.Node.Name = "name-db-1"
 	l.do("system:join", join)
+
 	c, _ := l.view().Clients.Get("c2")
 	if c.Node != "db-2" || l.node("db-1") != nil {
 		t.Errorf("the agent is %s", c.Node)
 	}
+
 	sound(l)
 }
 
@@ -216,6 +322,7 @@ func TestValuesHaveVersions(t *testing.T) {
 	l := furnished(t)
 	rule := catalog.JobRules[catalog.DrillJob]
 	defer func() { catalog.JobRules[catalog.DrillJob] = rule }()
+
 	newer := rule
 	newer.Since = fsm.Version
 	catalog.JobRules[catalog.DrillJob] = newer
@@ -225,16 +332,22 @@ func TestValuesHaveVersions(t *testing.T) {
 		&gridcmd.UpdateNode{ID: "b1", Roles: &grid.RoleNames{grid.RoleClient}},
 		&jobcmd.CreateJob{Kind: catalog.DrillJob, Backup: "done"},
 	}
+
 	for _, cmd := range values {
 		if err := Permits(l.view(), cmd); fsm.CodeOf(err) != fsm.Unavailable {
 			t.Errorf("%T with a value of the next version: %v", cmd, err)
 		}
 	}
-	for _, cmd := range []fsm.Command{&tokencmd.CreateToken{Kind: access.JoinToken, Roles: grid.Roles()[:4]}, &jobcmd.CreateJob{Kind: catalog.VerifyJob, Backup: "done"}} {
+
+	for _, cmd := range []fsm.Command{
+		&tokencmd.CreateToken{Kind: access.JoinToken, Roles: grid.Roles()[:4]},
+		&jobcmd.CreateJob{Kind: catalog.VerifyJob, Backup: "done"},
+	} {
 		if err := Permits(l.view(), cmd); err != nil {
 			t.Errorf("%T with old values: %v", cmd, err)
 		}
 	}
+
 	l.upgrade()
 	for _, cmd := range values {
 		if err := Permits(l.view(), cmd); err != nil {
@@ -254,27 +367,49 @@ func TestAgentOfClientChangesNothingElse(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if i > 0 {
-			l := &lab{t: t, state: fork(state.Now()), log: slices.Clip(whole.log[:i]), now: e.At}
+			l := &lab{
+				t:     t,
+				state: fork(state.Now()),
+				log:   slices.Clip(whole.log[:i]),
+				now:   e.At,
+			}
+
 			l.do("system:test", enrolling("spy", ""))
 			l.do("system:join", l.joining("spy", "jt-spy", "spy", grid.RoleClient))
-			l.do("plan:members", &gridcmd.MarkNode{ID: "spy", From: grid.Joining, To: grid.Online, LastSeen: l.now})
+			l.do("plan:members", &gridcmd.MarkNode{
+				ID:       "spy",
+				From:     grid.Joining,
+				To:       grid.Online,
+				LastSeen: l.now,
+			})
+
 			l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c-spy", Managers: []string{"spy"}})
-			l.do("plan:schedule", &catalogcmd.CreateBackup{ID: "spying", Client: "spy", Source: &fsm.Source{Paths: []string{"/"}}})
+			l.do("plan:schedule", &catalogcmd.CreateBackup{
+				ID:     "spying",
+				Client: "spy",
+				Source: &fsm.Source{Paths: []string{"/"}},
+			})
+
 			l.do("plan:place", &catalogcmd.AssignBackup{ID: "spying", From: fsm.Queued, Node: "spy"})
 			l.do("node:spy", &catalogcmd.StartBackup{ID: "spying", Attempt: 1})
 			before := rows(l.view())
 			_, err := l.try("node:spy", cmd)
+
 			changes := difference(before, rows(l.view()))
 			if len(changes) > 0 || err == nil {
 				t.Errorf("%s: %v, and changed %q", e.Kind, err, changes)
 			}
+
 			tried[e.Kind] = true
 		}
+
 		if _, err := state.Replay(uint64(i+1), e); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	for _, k := range kinds {
 		if !tried[k.Name] && k.Name != "cluster.init" {
 			t.Errorf("%s was not tried", k.Name)
@@ -287,11 +422,22 @@ func TestAgentReportsItsOwnSnapshot(t *testing.T) {
 	l := furnished(t)
 	l.enrol("db-1", "c2")
 	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"db-1"}, Storages: []string{"s1"}})
+
 	for i, snapshot := range []string{"one", "one", "two"} {
 		id := "run-" + string(rune('a'+i))
 		l.do("user:op", &catalogcmd.CreateBackup{ID: id, Client: "db", Source: &fsm.Source{Paths: []string{"/srv"}}})
-		l.do("plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "db-1", Storages: []string{"s1"}})
-		_, err := l.try("node:db-1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: snapshot}})
+		l.do("plan:place", &catalogcmd.AssignBackup{
+			ID:       id,
+			From:     fsm.Queued,
+			Node:     "db-1",
+			Storages: []string{"s1"},
+		})
+
+		_, err := l.try("node:db-1", &catalogcmd.FinishBackup{
+			ID:      id,
+			Attempt: 1,
+			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: snapshot},
+		})
 		if want := map[int]fsm.Code{1: fsm.Denied}[i]; fsm.CodeOf(err) != want {
 			t.Errorf("backup %d with snapshot %s: %v", i, snapshot, err)
 		}

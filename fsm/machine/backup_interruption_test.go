@@ -37,7 +37,14 @@ func TestCleanupFailureOutlastsItsAttempt(t *testing.T) {
 	}
 
 	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1})
-	l.do("plan:place", &catalogcmd.AssignBackup{ID: "live", From: fsm.Interrupted, Attempt: 1, Node: "b2", Storages: []string{"s1"}})
+	l.do("plan:place", &catalogcmd.AssignBackup{
+		ID:       "live",
+		From:     fsm.Interrupted,
+		Attempt:  1,
+		Node:     "b2",
+		Storages: []string{"s1"},
+	})
+
 	l.do("node:b2", &catalogcmd.FinishBackup{ID: "live", Attempt: 2, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 	l.do("node:b1", &catalogcmd.ReportCleanup{ID: "live", Attempt: 1, Error: "exit status 1"})
 	check("after the end of the backup", true)
@@ -50,6 +57,7 @@ func TestCleanupFailureOutlastsItsAttempt(t *testing.T) {
 	if IsReported(l.view(), "b1", success) {
 		t.Error("the first success after a failure would not get into the log")
 	}
+
 	l.do("node:b1", success)
 	check("after the next backup", false)
 	sound(l)

@@ -22,9 +22,11 @@ func init() {
 		l.storeMover()
 		l.move("from", "to")
 		l.do("user:root", &catalogcmd.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
+
 		if !l.deletes("from") {
 			l.t.Fatal("the old copy stays, want it deleted")
 		}
+
 		l.reportUsage("from", usage.Report{})
 	})
 }
@@ -34,6 +36,7 @@ func (l *lab) storeMover() {
 	for _, id := range []string{"from", "to", "spare"} {
 		l.join(id, grid.RoleStorage)
 	}
+
 	l.join("reader", grid.RoleBackupManager)
 
 	repository := catalog.NewRepository{ID: "r-mover", Password: []byte("sealed")}
@@ -45,8 +48,19 @@ func (l *lab) storeMover() {
 func (l *lab) backUpMover(storage string) {
 	id := fmt.Sprint("moved-", l.view().Index)
 	l.do("user:root", &catalogcmd.CreateBackup{ID: id, Client: "mover", Source: &fsm.Source{Paths: []string{"/x"}}})
-	l.do("plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "reader", Storages: []string{storage}})
-	l.do("node:reader", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: id}})
+	l.do("plan:place", &catalogcmd.AssignBackup{
+		ID:       id,
+		From:     fsm.Queued,
+		Node:     "reader",
+		Storages: []string{storage},
+	})
+
+	l.do("node:reader", &catalogcmd.FinishBackup{
+		ID:      id,
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: id},
+	})
+
 	l.reportUsage(storage, usage.Report{Blobs: 3, Bytes: 30})
 }
 
@@ -67,7 +81,14 @@ func (l *lab) addCopy(from, to string, report fsm.CopyReport) {
 	l.assignMover(from, to)
 
 	id := fmt.Sprint("move-", l.view().Index)
-	l.do("plan:copy", &jobcmd.CreateJob{ID: id, Kind: catalog.CopyJob, Repository: "r-mover", Node: to, Storage: from})
+	l.do("plan:copy", &jobcmd.CreateJob{
+		ID:         id,
+		Kind:       catalog.CopyJob,
+		Repository: "r-mover",
+		Node:       to,
+		Storage:    from,
+	})
+
 	l.do("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: to})
 	l.do("node:"+to, &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &report}})
 	l.reportUsage(to, usage.Report{Blobs: 3, Bytes: 30})
@@ -171,7 +192,11 @@ func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
 			got := deleted
 			if !l.deletes(c.storage) {
 				got = stays
-				_, _ = l.try("user:op", &catalogcmd.ReleaseCopies{Storage: c.storage, Repositories: []string{"r-mover"}})
+				_, _ = l.try("user:op", &catalogcmd.ReleaseCopies{
+					Storage:      c.storage,
+					Repositories: []string{"r-mover"},
+				})
+
 				if l.deletes(c.storage) {
 					got = onRequest
 				}
@@ -180,6 +205,7 @@ func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
 			if got != c.want {
 				t.Errorf("the copy on %q %s, want: %s", c.storage, got, c.want)
 			}
+
 			sound(l)
 		})
 	}

@@ -16,27 +16,78 @@ import (
 // listWarnings ends a backup with a list of all its warnings.
 func (l *lab) listWarnings() {
 	l.t.Helper()
-	l.do("user:op", &catalogcmd.CreateTask{ID: "listed", Name: "listed", Client: "c1", Source: fsm.Source{Paths: []string{"/listed"}}})
+	l.do("user:op", &catalogcmd.CreateTask{
+		ID:     "listed",
+		Name:   "listed",
+		Client: "c1",
+		Source: fsm.Source{Paths: []string{"/listed"}},
+	})
+
 	l.run("listed", "listed")
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "listed", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "snap-listed", Stats: fsm.Stats{Files: 9, Warnings: 3},
-		Warnings: []string{"a: permission denied"}, AllWarnings: &warninglist.List{Count: 2, More: 1, Packed: []byte("packed"), Missing: 3, Paths: []string{"a"}}}})
-	l.do("user:op", &jobcmd.CreateJob{ID: "by-name", Kind: catalog.RestoreJob, Backup: "listed", Node: "b1", Restore: fsm.Restore{Target: "/to", Owners: fsm.OwnersByName}})
+	l.do("node:b1", &catalogcmd.FinishBackup{
+		ID:      "listed",
+		Attempt: 1,
+		Outcome: fsm.Outcome{
+			Status:   fsm.Warning,
+			Snapshot: "snap-listed",
+			Stats:    fsm.Stats{Files: 9, Warnings: 3},
+			Warnings: []string{"a: permission denied"},
+			AllWarnings: &warninglist.List{
+				Count:   2,
+				More:    1,
+				Packed:  []byte("packed"),
+				Missing: 3,
+				Paths:   []string{"a"},
+			},
+		},
+	})
+
+	l.do("user:op", &jobcmd.CreateJob{
+		ID:      "by-name",
+		Kind:    catalog.RestoreJob,
+		Backup:  "listed",
+		Node:    "b1",
+		Restore: fsm.Restore{Target: "/to", Owners: fsm.OwnersByName},
+	})
 }
 
 func TestWarningLists(t *testing.T) {
 	l := furnished(t)
 	l.upgrade()
 	end := func(id string, attempt int32, all *warninglist.List) {
-		l.do("node:b1", &catalogcmd.FinishBackup{ID: id, Attempt: attempt, Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s-" + id, Stats: fsm.Stats{Files: 9}, AllWarnings: all}})
+		l.do("node:b1", &catalogcmd.FinishBackup{
+			ID:      id,
+			Attempt: attempt,
+			Outcome: fsm.Outcome{
+				Status:      fsm.Warning,
+				Snapshot:    "s-" + id,
+				Stats:       fsm.Stats{Files: 9},
+				AllWarnings: all,
+			},
+		})
 	}
-	l.do("user:op", &catalogcmd.CreateTask{ID: "x", Name: "x", Client: "c1", Source: fsm.Source{Paths: []string{"/x"}}})
-	full := &warninglist.List{Count: 7, Packed: make([]byte, warninglist.MaxPacked), Missing: 9, Paths: slices.Repeat([]string{strings.Repeat("x", 1000)}, 9)}
+
+	l.do("user:op", &catalogcmd.CreateTask{
+		ID:     "x",
+		Name:   "x",
+		Client: "c1",
+		Source: fsm.Source{Paths: []string{"/x"}},
+	})
+
+	full := &warninglist.List{
+		Count:   7,
+		Packed:  make([]byte, warninglist.MaxPacked),
+		Missing: 9,
+		Paths:   slices.Repeat([]string{strings.Repeat("x", 1000)}, 9),
+	}
+
 	runs := catalog.MaxAllPacked/warninglist.MaxPacked + 3
 	for i := range runs {
 		id := fmt.Sprintf("x%04d", i)
 		l.run(id, "x")
 		end(id, 1, full)
 	}
+
 	lists := l.view().WarningLists
 	if lists.Len() != catalog.MaxAllPacked/warninglist.MaxPacked {
 		t.Errorf("%d lists are kept", lists.Len())
@@ -44,8 +95,13 @@ func TestWarningLists(t *testing.T) {
 	if _, ok := lists.Get("x0002"); ok {
 		t.Error("an old list is kept")
 	}
+
 	last, ok := lists.Get(fmt.Sprintf("x%04d", runs-1))
-	if !ok || last.Count != 7 || last.Missing != 9 || len(last.Paths) != catalog.MaxMissing || len(last.Paths[0]) != catalog.MaxWarning {
+	if !ok ||
+		last.Count != 7 ||
+		last.Missing != 9 ||
+		len(last.Paths) != catalog.MaxMissing ||
+		len(last.Paths[0]) != catalog.MaxWarning {
 		t.Errorf("%v %+v", ok, last)
 	}
 
@@ -55,18 +111,22 @@ func TestWarningLists(t *testing.T) {
 	if !ok || w.Count != 0 || w.More != 9 || len(w.Packed) != 0 {
 		t.Errorf("%v %+v", ok, w)
 	}
+
 	l.run("whole", "x")
 	end("whole", 1, nil)
 	if _, ok := l.view().WarningLists.Get("whole"); ok {
 		t.Error("a run without warnings has a list")
 	}
+
 	l.do("user:adm", &catalogcmd.DeleteBackup{ID: "large", Job: "forget-large"})
 	l.do("plan:place", &jobcmd.AssignJob{ID: "forget-large", From: fsm.Queued, Node: "b1"})
 	l.do("node:b1", &jobcmd.FinishJob{ID: "forget-large", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	l.now = l.now.Add(catalog.KeepDeleted)
 	l.do("user:bu", &catalogcmd.CreateBackup{ID: "later", Task: "t1"})
+
 	if _, ok := l.view().WarningLists.Get("large"); ok {
 		t.Error("the list of a deleted backup is kept")
 	}
+
 	sound(l)
 }

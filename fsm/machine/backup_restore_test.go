@@ -17,12 +17,24 @@ func TestChangesAreKeptWithinBounds(t *testing.T) {
 	for range 100 {
 		long.Paths = append(long.Paths, strings.Repeat("x", 1000))
 	}
-	l.do("node:b2", &jobcmd.StartJob{ID: "restore", Attempt: 1}, &jobcmd.FinishJob{ID: "restore", Attempt: 1,
-		Outcome: fsm.Outcome{Status: fsm.Succeeded, Changes: []fsm.Change{long, {Kind: fsm.SameFile, Count: 2, Paths: []string{"/a"}}}}})
+
+	l.do("node:b2", &jobcmd.StartJob{ID: "restore", Attempt: 1}, &jobcmd.FinishJob{
+		ID:      "restore",
+		Attempt: 1,
+		Outcome: fsm.Outcome{
+			Status:  fsm.Succeeded,
+			Changes: []fsm.Change{long, {Kind: fsm.SameFile, Count: 2, Paths: []string{"/a"}}},
+		},
+	})
+
 	j, _ := l.view().Jobs.Get("restore")
-	if len(j.Changes) != 2 || j.Changes[0].Count != 5000 || len(j.Changes[0].Paths) != 8<<10/catalog.MaxWarning || j.Changes[1].Count != 2 {
+	if len(j.Changes) != 2 ||
+		j.Changes[0].Count != 5000 ||
+		len(j.Changes[0].Paths) != 8<<10/catalog.MaxWarning ||
+		j.Changes[1].Count != 2 {
 		t.Errorf("%+v", j.Changes)
 	}
+
 	if got := dispatch.Orders(l.view(), "b2"); len(got.Items) != 0 {
 		t.Errorf("%+v", got)
 	}

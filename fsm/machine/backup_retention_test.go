@@ -23,8 +23,14 @@ func backupsAt(times ...string) []*catalog.Backup {
 		if err != nil {
 			panic(err)
 		}
-		all = append(all, &catalog.Backup{Meta: fsm.Meta{ID: fmt.Sprint("b", i)}, Run: fsm.Run{Status: fsm.Succeeded, StartedAt: fsm.At(at)}, Snapshot: "s"})
+
+		all = append(all, &catalog.Backup{
+			Meta:     fsm.Meta{ID: fmt.Sprint("b", i)},
+			Run:      fsm.Run{Status: fsm.Succeeded, StartedAt: fsm.At(at)},
+			Snapshot: "s",
+		})
 	}
+
 	return all
 }
 
@@ -34,6 +40,7 @@ func TestRetentionReasons(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	now := fsm.At(time.Date(2026, 3, 15, 12, 0, 0, 0, time.UTC))
 	all := []string{"2026-03-10 08:00", "2026-03-09 23:30", "2026-03-09 22:00", "2026-02-01 12:00", "2025-06-01 12:00"}
 	for _, c := range []struct {
@@ -44,22 +51,57 @@ func TestRetentionReasons(t *testing.T) {
 		want   string
 	}{
 		{"all zero keeps all", fsm.Retention{}, time.UTC, nil,
-			"the retention keeps all; the retention keeps all; the retention keeps all; the retention keeps all; the retention keeps all"},
-		{name: "days of UTC", keep: fsm.Retention{Last: 1, Daily: 2}, zone: time.UTC, change: nil, want: "last 1 of 1, daily 1 of 2; daily 2 of 2; -; -; -"},
-		{name: "days of Berlin", keep: fsm.Retention{Last: 1, Daily: 2}, zone: berlin, change: nil, want: "last 1 of 1, daily 1 of 2; -; daily 2 of 2; -; -"},
-		{name: "the newest three unless said otherwise", keep: fsm.Retention{Daily: 1}, zone: time.UTC, change: nil, want: "last 1 of 3, daily 1 of 1; last 2 of 3; last 3 of 3; -; -"},
+			"the retention keeps all; the retention keeps all; the retention keeps all; " +
+				"the retention keeps all; the retention keeps all"},
+		{
+			name:   "days of UTC",
+			keep:   fsm.Retention{Last: 1, Daily: 2},
+			zone:   time.UTC,
+			change: nil,
+			want:   "last 1 of 1, daily 1 of 2; daily 2 of 2; -; -; -",
+		},
+		{
+			name:   "days of Berlin",
+			keep:   fsm.Retention{Last: 1, Daily: 2},
+			zone:   berlin,
+			change: nil,
+			want:   "last 1 of 1, daily 1 of 2; -; daily 2 of 2; -; -",
+		},
+		{
+			name:   "the newest three unless said otherwise",
+			keep:   fsm.Retention{Daily: 1},
+			zone:   time.UTC,
+			change: nil,
+			want:   "last 1 of 3, daily 1 of 1; last 2 of 3; last 3 of 3; -; -",
+		},
 		{"young ones", fsm.Retention{Last: 1}, time.UTC, func(b []*catalog.Backup) {
 			b[1].StartedAt = now.Add(-time.Hour)
 			b[2].StartedAt = now.Add(-24 * time.Hour)
 		},
 			"last 1 of 1; less than a day old; -; -; -"},
-		{name: "an odd result of the newest", keep: fsm.Retention{Last: 1}, zone: time.UTC, change: func(b []*catalog.Backup) { b[0].Anomaly, b[0].Status = "no file", fsm.Warning },
-			want: "the newest good one; last 1 of 1; " + hold + "; " + hold + "; " + hold},
-		{name: "an odd result before the newest", keep: fsm.Retention{Last: 2}, zone: time.UTC, change: func(b []*catalog.Backup) { b[1].Anomaly = "no file" }, want: "last 1 of 2; -; last 2 of 2; -; -"},
+		{
+			name:   "an odd result of the newest",
+			keep:   fsm.Retention{Last: 1},
+			zone:   time.UTC,
+			change: func(b []*catalog.Backup) { b[0].Anomaly, b[0].Status = "no file", fsm.Warning },
+			want:   "the newest good one; last 1 of 1; " + hold + "; " + hold + "; " + hold,
+		},
+		{
+			name:   "an odd result before the newest",
+			keep:   fsm.Retention{Last: 2},
+			zone:   time.UTC,
+			change: func(b []*catalog.Backup) { b[1].Anomaly = "no file" },
+			want:   "last 1 of 2; -; last 2 of 2; -; -",
+		},
 		{"several rules for one", fsm.Retention{Last: 1, Monthly: 2, Yearly: 9}, time.UTC, nil,
 			"last 1 of 1, monthly 1 of 2, yearly 1 of 9; -; -; monthly 2 of 2; yearly 2 of 9"},
-		{"a pin, and it counts for the rules", fsm.Retention{Last: 2}, time.UTC,
-			func(b []*catalog.Backup) { b[1].Pinned, b[4].Pinned = true, true }, "last 1 of 2; last 2 of 2, pinned; -; -; pinned"},
+		{
+			"a pin, and it counts for the rules",
+			fsm.Retention{Last: 2},
+			time.UTC,
+			func(b []*catalog.Backup) { b[1].Pinned, b[4].Pinned = true, true },
+			"last 1 of 2; last 2 of 2, pinned; -; -; pinned",
+		},
 		{"a hold, and one that has run out", fsm.Retention{Last: 1}, time.UTC, func(b []*catalog.Backup) {
 			b[2].Hold = &catalog.Hold{Until: now + 1, Reason: "audit", By: "user:ada"}
 			b[3].Hold = &catalog.Hold{Until: now, Reason: "audit", By: "user:ada"}
@@ -76,6 +118,7 @@ func TestRetentionReasons(t *testing.T) {
 			if c.change != nil {
 				c.change(backups)
 			}
+
 			var got []string
 			for _, k := range catalog.Keep(c.keep, backups, c.zone, now) {
 				if k.Keep != (len(k.Reasons) > 0) {
@@ -85,8 +128,10 @@ func TestRetentionReasons(t *testing.T) {
 				if !k.Keep {
 					why = "-"
 				}
+
 				got = append(got, why)
 			}
+
 			if s := strings.Join(got, "; "); s != c.want {
 				t.Errorf("kept for\n\t%s\nnot\n\t%s", s, c.want)
 			}
@@ -99,14 +144,45 @@ func TestProtection(t *testing.T) {
 	hold := func(until fsm.Time, reason string) *catalog.Hold {
 		return &catalog.Hold{Until: until, Reason: reason, By: "user:forged"}
 	}
+
 	runCases(t, []commandCase{
-		{name: "pin", by: "user:op", cmd: &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}, code: "", want: []string{"~ backups/done pinned: <nil> → true"}},
-		{name: "hold", by: "user:op", cmd: &catalogcmd.ProtectBackup{ID: "done", Hold: hold(until, "audit")}, code: "", want: []string{"~ backups/done hold: <nil> → map[by:user:op"}},
-		{name: "a hold that has run out", by: "user:op", cmd: &catalogcmd.ProtectBackup{ID: "done", Hold: hold(startTime, "audit")}, code: fsm.Invalid, want: nil},
-		{name: "a hold without a reason", by: "user:op", cmd: &catalogcmd.ProtectBackup{ID: "done", Hold: hold(until, "")}, code: fsm.Invalid, want: nil},
+		{
+			name: "pin",
+			by:   "user:op",
+			cmd:  &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)},
+			code: "",
+			want: []string{"~ backups/done pinned: <nil> → true"},
+		},
+		{
+			name: "hold",
+			by:   "user:op",
+			cmd:  &catalogcmd.ProtectBackup{ID: "done", Hold: hold(until, "audit")},
+			code: "",
+			want: []string{"~ backups/done hold: <nil> → map[by:user:op"},
+		},
+		{
+			name: "a hold that has run out",
+			by:   "user:op",
+			cmd:  &catalogcmd.ProtectBackup{ID: "done", Hold: hold(startTime, "audit")},
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{
+			name: "a hold without a reason",
+			by:   "user:op",
+			cmd:  &catalogcmd.ProtectBackup{ID: "done", Hold: hold(until, "")},
+			code: fsm.Invalid,
+			want: nil,
+		},
 		{"nothing stored", "user:op", &catalogcmd.ProtectBackup{ID: "live", Pinned: ptr(true)}, fsm.Conflict, nil},
 		{"without the right", "user:bu", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}, fsm.Denied, nil},
-		{name: "stale", by: "user:op", cmd: &catalogcmd.ProtectBackup{ID: "done", IfIndex: 1, Pinned: ptr(true)}, code: fsm.Precondition, want: nil},
+		{
+			name: "stale",
+			by:   "user:op",
+			cmd:  &catalogcmd.ProtectBackup{ID: "done", IfIndex: 1, Pinned: ptr(true)},
+			code: fsm.Precondition,
+			want: nil,
+		},
 		{"unknown", "user:op", &catalogcmd.ProtectBackup{ID: "x", Pinned: ptr(true)}, fsm.NotFound, nil},
 	})
 }
@@ -117,6 +193,7 @@ func TestProtectedBackupStays(t *testing.T) {
 	l.do("user:ru", &jobcmd.CancelJob{ID: "restore"})
 	l.do("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 	l.do("user:bu", &jobcmd.CancelJob{ID: "verify"})
+
 	refused := func(by, says string, code fsm.Code, cmd fsm.Command) {
 		t.Helper()
 		_, err := l.try(by, cmd)
@@ -124,16 +201,30 @@ func TestProtectedBackupStays(t *testing.T) {
 			t.Errorf("%s by %s: %v", KindOf(cmd), by, err)
 		}
 	}
+
 	l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)})
 	refused("user:adm", "pinned", fsm.Conflict, &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
 	refused("plan:retain", "pinned", fsm.Conflict, &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
 	refused("user:op", "backups:delete", fsm.Denied, &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)})
-	l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Hold: &catalog.Hold{Until: l.now.Add(time.Hour), Reason: "audit"}})
+
+	l.do("user:op", &catalogcmd.ProtectBackup{
+		ID:   "done",
+		Hold: &catalog.Hold{Until: l.now.Add(time.Hour), Reason: "audit"},
+	})
+
 	l.do("user:adm", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)})
 	refused("user:adm", "audit", fsm.Conflict, &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
 	refused("user:op", "backups:delete", fsm.Denied, &catalogcmd.ProtectBackup{ID: "done", Hold: &catalog.Hold{}})
-	refused("user:op", "backups:delete", fsm.Denied, &catalogcmd.ProtectBackup{ID: "done", Hold: &catalog.Hold{Until: l.now.Add(time.Minute), Reason: "shorter"}})
-	l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Hold: &catalog.Hold{Until: l.now.Add(2 * time.Hour), Reason: "longer"}})
+	refused("user:op", "backups:delete", fsm.Denied, &catalogcmd.ProtectBackup{
+		ID:   "done",
+		Hold: &catalog.Hold{Until: l.now.Add(time.Minute), Reason: "shorter"},
+	})
+
+	l.do("user:op", &catalogcmd.ProtectBackup{
+		ID:   "done",
+		Hold: &catalog.Hold{Until: l.now.Add(2 * time.Hour), Reason: "longer"},
+	})
+
 	l.now = l.now.Add(2 * time.Hour)
 	l.do("plan:retain", &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
 	sound(l)
@@ -142,22 +233,41 @@ func TestProtectedBackupStays(t *testing.T) {
 func TestSettings(t *testing.T) {
 	change := func(c fsm.MaintenanceChange) *clustercmd.ChangeSettings { return &clustercmd.ChangeSettings{Upkeep: c} }
 	runCases(t, []commandCase{
-		{name: "upkeep", by: "user:root", cmd: change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}), code: "", want: []string{"+ settings/maintenance"}},
+		{
+			name: "upkeep",
+			by:   "user:root",
+			cmd:  change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}),
+			code: "",
+			want: []string{"+ settings/maintenance"},
+		},
 		{"approval", "user:root", &clustercmd.ChangeSettings{Approval: ptr(true)}, "", []string{"+ settings/approval"}},
 		{"nothing", "user:root", &clustercmd.ChangeSettings{}, fsm.Invalid, nil},
 		{"too often", "user:root", change(fsm.MaintenanceChange{VerifyEvery: ptr(time.Second)}), fsm.Invalid, nil},
 		{"percent", "user:root", change(fsm.MaintenanceChange{VerifyPercent: ptr(101)}), fsm.Invalid, nil},
 		{"no files", "user:root", change(fsm.MaintenanceChange{DrillFiles: ptr(0)}), fsm.Invalid, nil},
 		{"without the right", "user:adm", change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}), fsm.Denied, nil},
-		{name: "as a whole", by: "user:root", cmd: &clustercmd.PutSetting{Name: fsm.ApprovalSetting, Value: []byte{0xa0}}, code: fsm.Denied, want: nil},
+		{
+			name: "as a whole",
+			by:   "user:root",
+			cmd:  &clustercmd.PutSetting{Name: fsm.ApprovalSetting, Value: []byte{0xa0}},
+			code: fsm.Denied,
+			want: nil,
+		},
 	})
+
 	l := furnished(t)
-	l.do("user:root", change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}), change(fsm.MaintenanceChange{DrillEvery: ptr(time.Duration(0))}))
+	l.do(
+		"user:root",
+		change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}),
+		change(fsm.MaintenanceChange{DrillEvery: ptr(time.Duration(0))}),
+	)
+
 	want := setting.DefaultMaintenance()
 	want.PruneEvery, want.DrillEvery = time.Hour, 0
 	if got := l.view().Maintenance(); got != want {
 		t.Errorf("%+v, not %+v", got, want)
 	}
+
 	l.do("user:root", &accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)})
 	if _, err := l.try("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("approvals were required with only one user who could grant them: %v", err)

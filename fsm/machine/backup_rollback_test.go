@@ -16,8 +16,19 @@ import (
 // storageReport returns the report of a storage with three timestamps: the one that its
 // process found on disk, the one that it wrote when it started, and the newest one.
 func storageReport(id string, found, began, mark fsm.Time) *gridcmd.ReportNode {
-	return &gridcmd.ReportNode{ID: id, Addresses: grid.Addresses{Storage: id + ":7446"}, Version: "test", Understands: 2,
-		Capacity: fsm.Capacity{Total: 1 << 40, Free: 1 << 39, Found: found, Began: began, Mark: mark}}
+	return &gridcmd.ReportNode{
+		ID:          id,
+		Addresses:   grid.Addresses{Storage: id + ":7446"},
+		Version:     "test",
+		Understands: 2,
+		Capacity: fsm.Capacity{
+			Total: 1 << 40,
+			Free:  1 << 39,
+			Found: found,
+			Began: began,
+			Mark:  mark,
+		},
+	}
 }
 
 func TestRollbackIsDetected(t *testing.T) {
@@ -39,16 +50,24 @@ func TestRollbackIsDetected(t *testing.T) {
 			l.upgrade()
 			began, image := l.now, l.now.Add(time.Second)
 			l.do("node:s1", storageReport("s1", 0, began, image)) // the first timestamp is not a rollback
+
 			sync := func(id string) {
-				l.runJob(jobcmd.CreateJob{ID: id, Kind: catalog.CopyJob, Node: "s2", Storage: "s1"}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 1}})
+				l.runJob(jobcmd.CreateJob{
+					ID:      id,
+					Kind:    catalog.CopyJob,
+					Node:    "s2",
+					Storage: "s1",
+				}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 1}})
 			}
 			if c.copied {
 				sync("copy1")
 			}
+
 			l.now = l.now.Add(time.Minute)
 			l.backupOf("second")
 			l.do("node:s1", storageReport("s1", 0, began, l.now))
 			newest := l.now
+
 			if c.whole {
 				sync("copy2")
 			}
@@ -56,10 +75,12 @@ func TestRollbackIsDetected(t *testing.T) {
 			if c.sameImage {
 				found = newest
 			}
+
 			next := l.now.Add(time.Minute)
 			for range 2 { // the storage repeats its report
 				l.do("node:s1", storageReport("s1", found, next, next))
 			}
+
 			h := l.holding("s1")
 			if h.Heal != c.heal {
 				t.Errorf("the missing data comes from %q, not %q", h.Heal, c.heal)
@@ -71,7 +92,14 @@ func TestRollbackIsDetected(t *testing.T) {
 			if c.heal == "" {
 				return
 			}
-			l.runJob(jobcmd.CreateJob{ID: "heal", Kind: catalog.CopyJob, Node: "s1", Storage: c.heal}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}})
+
+			l.runJob(jobcmd.CreateJob{
+				ID:      "heal",
+				Kind:    catalog.CopyJob,
+				Node:    "s1",
+				Storage: c.heal,
+			}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}})
+
 			if h := l.holding("s1"); h.Heal != "" {
 				t.Errorf("after it was copied back: %+v", h)
 			}
@@ -86,12 +114,20 @@ func TestRolledBackCopyIsRepeated(t *testing.T) {
 	l.upgrade()
 	began := l.now
 	l.do("node:s2", storageReport("s2", 0, began, began))
-	l.runJob(jobcmd.CreateJob{ID: "copy1", Kind: catalog.CopyJob, Node: "s2", Storage: "s1"}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 1}})
+
+	l.runJob(jobcmd.CreateJob{
+		ID:      "copy1",
+		Kind:    catalog.CopyJob,
+		Node:    "s2",
+		Storage: "s1",
+	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 1}})
+
 	l.do("node:s2", storageReport("s2", 0, began, l.now))
 	r, _ := l.view().Repositories.Get("r4")
 	if !l.view().Complete(r, "s2") {
 		t.Fatal("the storage should have a complete copy")
 	}
+
 	l.do("node:s2", storageReport("s2", 0, l.now.Add(time.Hour), l.now.Add(time.Hour))) // its disk was emptied
 	h := l.holding("s2")
 	if h.AsOf != 0 || h.Heal != "" || l.view().Complete(r, "s2") {
@@ -108,21 +144,25 @@ func TestVerificationListsExpectedSnapshots(t *testing.T) {
 	l.backupOf("second")
 	l.do("user:bu", &jobcmd.CreateJob{ID: "look", Kind: catalog.VerifyJob, Repository: "r4"})
 	l.do("plan:place", &jobcmd.AssignJob{ID: "look", From: fsm.Queued, Node: "b2"})
+
 	expected := func() []string {
 		for _, o := range dispatch.Orders(l.view(), "b2").Items {
 			if o.ID == "look" {
 				return o.Expected
 			}
 		}
+
 		t.Fatal("no order")
 		return nil
 	}
+
 	report := &gridcmd.ReportNode{ID: "b2", Version: "test", Understands: 2}
 	l.do("node:b2", report)
 	got := expected()
 	if len(got) != 2 || got[0] != "snap-far" || got[1] != "snap-second" {
 		t.Errorf("the expected snapshots are %q", got)
 	}
+
 	report.Understands = 1 // an older program refuses what it does not know
 	l.do("node:b2", report)
 	if got := expected(); got != nil {

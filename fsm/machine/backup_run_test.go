@@ -23,11 +23,19 @@ func TestAttemptsAreFenced(t *testing.T) {
 	l := furnished(t)
 	before, _ := l.view().Backups.Get("live")
 	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
-	l.do("plan:place", &catalogcmd.AssignBackup{ID: "live", From: fsm.Interrupted, Attempt: 1, Node: "b2", Storages: []string{"s1"}})
+	l.do("plan:place", &catalogcmd.AssignBackup{
+		ID:       "live",
+		From:     fsm.Interrupted,
+		Attempt:  1,
+		Node:     "b2",
+		Storages: []string{"s1"},
+	})
+
 	b, _ := l.view().Backups.Get("live")
 	if b.Attempt != 2 || !before.Fence.Less(b.Fence) || b.Error != "" || b.StartedAt != 0 {
 		t.Errorf("%+v", b.Run)
 	}
+
 	for _, cmd := range []fsm.Command{
 		&catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}},
 		&catalogcmd.StartBackup{ID: "live", Attempt: 1}, &catalogcmd.InterruptBackup{ID: "live", Attempt: 1},
@@ -36,13 +44,22 @@ func TestAttemptsAreFenced(t *testing.T) {
 			t.Errorf("%s of the first attempt: %v", KindOf(cmd), err)
 		}
 	}
+
 	l.do("system:recover", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
 	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 2, Reason: "lost"})
-	l.do("plan:place", &catalogcmd.AssignBackup{ID: "live", From: fsm.Interrupted, Attempt: 2, Node: "b1", Storages: []string{"s1"}})
+	l.do("plan:place", &catalogcmd.AssignBackup{
+		ID:       "live",
+		From:     fsm.Interrupted,
+		Attempt:  2,
+		Node:     "b1",
+		Storages: []string{"s1"},
+	})
+
 	again, _ := l.view().Backups.Get("live")
 	if again.Fence.Epoch != 1 || !b.Fence.Less(again.Fence) {
 		t.Errorf("after a recovery: %+v", again.Fence)
 	}
+
 	sound(l)
 }
 
@@ -51,11 +68,17 @@ func TestAttemptsAreFenced(t *testing.T) {
 func TestLateResults(t *testing.T) {
 	l := furnished(t)
 	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "late"}})
+	l.do("node:b1", &catalogcmd.FinishBackup{
+		ID:      "live",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "late"},
+	})
+
 	b, _ := l.view().Backups.Get("live")
 	if b.Status != fsm.Succeeded || b.Snapshot != "late" {
 		t.Errorf("%+v", b)
 	}
+
 	l = furnished(t)
 	l.do("user:bu", &catalogcmd.CancelBackup{ID: "live"})
 	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
@@ -68,11 +91,17 @@ func TestLateResults(t *testing.T) {
 // A long message is cut between characters.
 func TestMessagesAreBounded(t *testing.T) {
 	l := furnished(t)
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: strings.Repeat("ä\xff", 5000)}})
+	l.do("node:b1", &catalogcmd.FinishBackup{
+		ID:      "live",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Failed, Error: strings.Repeat("ä\xff", 5000)},
+	})
+
 	b, _ := l.view().Backups.Get("live")
 	if len(b.Error) > run.MaxMessage || len(b.Error) < run.MaxMessage-4 || !strings.HasPrefix(b.Error, "ä\xffä") {
 		t.Errorf("a message of %d bytes", len(b.Error))
 	}
+
 	sound(l)
 }
 
@@ -86,11 +115,17 @@ func TestDeleteAndForget(t *testing.T) {
 		_, err := l.try("user:adm", &catalogcmd.DeleteBackup{ID: "done", Job: job})
 		return err
 	}
+
 	forget := func(job string, status fsm.Status) {
 		t.Helper()
 		l.do("plan:place", &jobcmd.AssignJob{ID: job, From: fsm.Queued, Node: "b1"})
-		l.do("node:b1", &jobcmd.StartJob{ID: job, Attempt: 1}, &jobcmd.FinishJob{ID: job, Attempt: 1, Outcome: fsm.Outcome{Status: status}})
+		l.do(
+			"node:b1",
+			&jobcmd.StartJob{ID: job, Attempt: 1},
+			&jobcmd.FinishJob{ID: job, Attempt: 1, Outcome: fsm.Outcome{Status: status}},
+		)
 	}
+
 	if err := remove("f1"); err != nil {
 		t.Fatal(err)
 	}
@@ -100,10 +135,12 @@ func TestDeleteAndForget(t *testing.T) {
 	if err := remove("f2"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("deleted twice at once: %v", err)
 	}
+
 	forget("f1", fsm.Failed)
 	if err := remove("f2"); err != nil {
 		t.Errorf("again after a failure: %v", err)
 	}
+
 	forget("f2", fsm.Succeeded)
 	b, _ := l.view().Backups.Get("done")
 	if b.Status != fsm.Deleted || b.Snapshot != "" {
@@ -112,16 +149,20 @@ func TestDeleteAndForget(t *testing.T) {
 	if err := remove("f3"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("deleted a third time: %v", err)
 	}
+
 	l.now = l.now.Add(91 * 24 * time.Hour)
 	l.do("user:bu", &catalogcmd.CreateBackup{ID: "new", Task: "t1"})
+
 	for _, id := range []string{"f1", "f2", "restore"} {
 		if _, ok := l.view().Jobs.Get(id); ok {
 			t.Errorf("job %s is still there after three months", id)
 		}
 	}
+
 	if _, ok := l.view().Backups.Get("done"); ok {
 		t.Error("the row of a deleted backup is still there after three months")
 	}
+
 	sound(l)
 }
 
@@ -134,19 +175,23 @@ func TestOrders(t *testing.T) {
 		o.Items[0].Fence.Index == 0 {
 		t.Errorf("orders of b1: %+v", o)
 	}
+
 	if !slices.Equal(o.Managers, []fsm.Peer{{ID: "m1", Address: "m1:7444"}}) || o.Version == 0 {
 		t.Errorf("managers %v, version %d", o.Managers, o.Version)
 	}
+
 	l.do("user:op", &catalogcmd.CreateSchedule{ID: "x", Name: "x", Cron: "@daily"})
 	same := dispatch.Orders(l.view(), "b1")
 	if same.Version != o.Version || same.Index == o.Index {
 		t.Error("an unrelated change changed the version of a node's orders")
 	}
+
 	l.do("user:bu", &catalogcmd.CancelBackup{ID: "live"})
 	c := dispatch.Orders(l.view(), "b1")
 	if c.Version == o.Version || !c.Items[0].Cancel {
 		t.Error("the order is not marked as cancelled")
 	}
+
 	o = dispatch.Orders(l.view(), "b2")
 	if len(o.Items) != 1 || o.Items[0].Restore.Target != "/tmp/r" || o.Items[0].Snapshot != "snap" {
 		t.Errorf("orders of b2: %+v", o)
@@ -162,6 +207,7 @@ func TestGrants(t *testing.T) {
 	for _, storage := range []string{"s1", "s2"} { // their programs do not understand grants for all namespaces
 		l.do("node:"+storage, &gridcmd.ReportNode{ID: storage, Understands: fsm.AnyNamespaceSince - 1})
 	}
+
 	of := func(storage string) (lines []string) {
 		for _, g := range dispatch.Orders(l.view(), storage).Items[0].Grants {
 			line := g.Peer + " " + g.Namespace
@@ -170,8 +216,10 @@ func TestGrants(t *testing.T) {
 			}
 			lines = append(lines, line)
 		}
+
 		return lines
 	}
+
 	want := []string{"b1 r1 read write", "b2 r1 read", "m1 r1 read"}
 	if got := of("s1"); !slices.Equal(got, want) {
 		t.Errorf("grants %v", got)
@@ -179,6 +227,7 @@ func TestGrants(t *testing.T) {
 	if got := of("s2"); len(got) != 0 {
 		t.Errorf("grants on a storage without data: %v", got)
 	}
+
 	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
 	if got := of("s1"); !slices.Equal(got, want[1:]) {
 		t.Errorf("after the attempt was given up: %v", got)
@@ -192,10 +241,12 @@ func TestGrantsForAllNamespaces(t *testing.T) {
 	l.do("node:s1", &gridcmd.ReportNode{ID: "s1", Understands: fsm.AnyNamespaceSince})
 	grants := func() []fsm.Grant { return dispatch.Orders(l.view(), "s1").Items[0].Grants }
 	named := func(g fsm.Grant) string { return g.Peer + " " + g.Namespace }
+
 	got := grants()
 	if len(got) != 3 || named(got[0]) != "m1 *" || named(got[1]) != "b1 r1" || named(got[2]) != "b2 r1" {
 		t.Errorf("grants %v", got)
 	}
+
 	quota := int64(1 << 30)
 	l.do("user:adm", &catalogcmd.UpdateRepository{ID: "r1", Quota: &quota})
 	got = grants()
@@ -208,11 +259,34 @@ func TestGrantsForAllNamespaces(t *testing.T) {
 // one backup.
 func maintenanceLab(t *testing.T) *lab {
 	l := furnished(t)
-	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"b2"}, Storages: []string{"s1", "s2"}})
-	l.do("plan:place", &catalogcmd.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2", Storages: []string{"s1"}})
-	l.do("node:b2", &catalogcmd.FinishBackup{ID: "wait", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "dump"}})
+	l.do("plan:assign", &catalogcmd.PutAssignment{
+		Client:   "c2",
+		Managers: []string{"b2"},
+		Storages: []string{"s1", "s2"},
+	})
+
+	l.do("plan:place", &catalogcmd.AssignBackup{
+		ID:       "wait",
+		From:     fsm.Queued,
+		Node:     "b2",
+		Storages: []string{"s1"},
+	})
+
+	l.do("node:b2", &catalogcmd.FinishBackup{
+		ID:      "wait",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "dump"},
+	})
+
 	l.do("user:bu", &jobcmd.CreateJob{ID: "v0", Kind: catalog.VerifyJob, Backup: "wait"})
-	l.do("user:ru", &jobcmd.CreateJob{ID: "r0", Kind: catalog.RestoreJob, Backup: "wait", Node: "b2", Restore: fsm.Restore{Target: "/r"}})
+	l.do("user:ru", &jobcmd.CreateJob{
+		ID:      "r0",
+		Kind:    catalog.RestoreJob,
+		Backup:  "wait",
+		Node:    "b2",
+		Restore: fsm.Restore{Target: "/r"},
+	})
+
 	l.do("plan:place", &jobcmd.AssignJob{ID: "r0", From: fsm.Queued, Node: "b2"})
 	return l
 }
@@ -221,7 +295,12 @@ func maintenanceLab(t *testing.T) *lab {
 func TestLease(t *testing.T) {
 	l := maintenanceLab(t)
 	l.do("user:op", &jobcmd.CreateJob{ID: "p1", Kind: catalog.PruneJob, Repository: "db"})
-	l.do("plan:maintain", &jobcmd.CreateJob{ID: "p2", Kind: catalog.PruneJob, Repository: "r2"}, &jobcmd.CreateJob{ID: "v1", Kind: catalog.VerifyJob, Repository: "r2"})
+	l.do(
+		"plan:maintain",
+		&jobcmd.CreateJob{ID: "p2", Kind: catalog.PruneJob, Repository: "r2"},
+		&jobcmd.CreateJob{ID: "v1", Kind: catalog.VerifyJob, Repository: "r2"},
+	)
+
 	l.do("plan:place", &jobcmd.AssignJob{ID: "p1", From: fsm.Queued, Node: "b1"})
 	for _, id := range []string{"p2", "v1", "v0"} {
 		_, err := l.try("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "b2"})
@@ -229,23 +308,37 @@ func TestLease(t *testing.T) {
 			t.Errorf("%s beside p1: %v", id, err)
 		}
 	}
+
 	var may []string
 	for _, g := range dispatch.Orders(l.view(), "s1").Items[0].Grants {
 		if slices.Contains(g.May, fsm.MayDelete) {
 			may = append(may, g.Peer)
 		}
 	}
+
 	if !slices.Equal(may, []string{"b1"}) {
 		t.Errorf("%v may delete", may)
 	}
+
 	l.do("plan:fail", &jobcmd.InterruptJob{ID: "p1", Attempt: 1, Reason: "lost"})
 	l.do("plan:place", &jobcmd.AssignJob{ID: "v1", From: fsm.Queued, Node: "b2"})
-	_, err := l.try("plan:place", &jobcmd.AssignJob{ID: "p1", From: fsm.Interrupted, Attempt: 1, Node: "b2"})
+	_, err := l.try("plan:place", &jobcmd.AssignJob{
+		ID:      "p1",
+		From:    fsm.Interrupted,
+		Attempt: 1,
+		Node:    "b2",
+	})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("p1 beside v1: %v", err)
 	}
+
 	l.do("node:b2", &jobcmd.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
-	l.do("plan:place", &jobcmd.AssignJob{ID: "p1", From: fsm.Interrupted, Attempt: 1, Node: "b2"})
+	l.do("plan:place", &jobcmd.AssignJob{
+		ID:      "p1",
+		From:    fsm.Interrupted,
+		Attempt: 1,
+		Node:    "b2",
+	})
 }
 
 // Jobs read from the storage that they name, otherwise from any storage with the data, those that
@@ -260,12 +353,40 @@ func TestOrdersOfJobs(t *testing.T) {
 				}
 			}
 		}
+
 		return names
 	}
-	l.do("plan:maintain", &jobcmd.CreateJob{ID: "c1", Kind: catalog.CopyJob, Repository: "r2", Storage: "s1", Node: "s2"},
-		&jobcmd.CreateJob{ID: "s1", Kind: catalog.ScrubJob, Repository: "r2", Node: "s1"}, &jobcmd.CreateJob{ID: "v2", Kind: catalog.VerifyJob, Repository: "r2", Storage: "s2"})
-	l.do("plan:place", &jobcmd.AssignJob{ID: "c1", From: fsm.Queued, Node: "s2"}, &jobcmd.AssignJob{ID: "s1", From: fsm.Queued, Node: "s1"},
-		&jobcmd.AssignJob{ID: "v2", From: fsm.Queued, Node: "b1"})
+
+	l.do(
+		"plan:maintain",
+		&jobcmd.CreateJob{
+			ID:         "c1",
+			Kind:       catalog.CopyJob,
+			Repository: "r2",
+			Storage:    "s1",
+			Node:       "s2",
+		},
+		&jobcmd.CreateJob{
+			ID:         "s1",
+			Kind:       catalog.ScrubJob,
+			Repository: "r2",
+			Node:       "s1",
+		},
+		&jobcmd.CreateJob{
+			ID:         "v2",
+			Kind:       catalog.VerifyJob,
+			Repository: "r2",
+			Storage:    "s2",
+		},
+	)
+
+	l.do(
+		"plan:place",
+		&jobcmd.AssignJob{ID: "c1", From: fsm.Queued, Node: "s2"},
+		&jobcmd.AssignJob{ID: "s1", From: fsm.Queued, Node: "s1"},
+		&jobcmd.AssignJob{ID: "v2", From: fsm.Queued, Node: "b1"},
+	)
+
 	for _, c := range []struct {
 		node, id string
 		want     []string
@@ -279,20 +400,25 @@ func TestOrdersOfJobs(t *testing.T) {
 			t.Errorf("%s on %s reads %v, not %v", c.id, c.node, got, c.want)
 		}
 	}
+
 	for _, o := range dispatch.Orders(l.view(), "s2").Items {
 		if o.ID == "c1" && (o.Role != grid.RoleStorage || o.Repository.Sealed != nil) {
 			t.Errorf("the order of a storage: %+v", o)
 		}
 	}
+
 	s1, _ := l.view().Nodes.Get("s1")
 	grants := dispatch.Grants(l.view(), s1)
-	if !slices.ContainsFunc(grants, func(g fsm.Grant) bool { return g.Peer == "s2" && slices.Equal(g.May, []fsm.Permission{fsm.MayRead}) }) {
+	if !slices.ContainsFunc(grants, func(g fsm.Grant) bool {
+		return g.Peer == "s2" && slices.Equal(g.May, []fsm.Permission{fsm.MayRead})
+	}) {
 		t.Errorf("s2 has no right to read the source of its copy: %v", grants)
 	}
 
 	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 1}}
 	l.do("node:s2", &jobcmd.StartJob{ID: "c1", Attempt: 1}, &jobcmd.FinishJob{ID: "c1", Attempt: 1, Outcome: copied})
 	l.do("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
+
 	if got := storages("b2", "r0"); !slices.Equal(got, []string{"s2", "s1"}) {
 		t.Errorf("with s1 offline it reads %v", got)
 	}

@@ -36,6 +36,7 @@ func TestStepsOverDays(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		slot := time.Date(2026, 5, 31, 12, 0, 0, 0, time.UTC)
 		for i, want := range c.want {
 			if slot = slots.Next(slot); slot.Format("01-02") != want {
@@ -54,12 +55,14 @@ func TestDelay(t *testing.T) {
 		if d < 0 || d >= s.Jitter || d != s.Delay(fmt.Sprint("task", i), startTime) {
 			t.Fatalf("delay %v", d)
 		}
+
 		if d < s.Jitter/2 {
 			early++
 		} else {
 			late++
 		}
 	}
+
 	if early < 400 || late < 400 {
 		t.Errorf("%d in the first half and %d in the second", early, late)
 	}
@@ -100,31 +103,44 @@ func TestScheduleChecks(t *testing.T) {
 // not caught up.
 func TestUpdateSchedule(t *testing.T) {
 	l := furnished(t)
-	row := func() *catalog.Schedule { s, _ := l.view().Schedules.Get("nightly"); return s }
+	row := func() *catalog.Schedule {
+		s, _ := l.view().Schedules.Get("nightly")
+		return s
+	}
+
 	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Calendar: &[]fsm.Rule{{At: []string{"02:30"}}}})
 	s := row()
 	if s.Cron != "" || len(s.Calendar) != 1 {
 		t.Errorf("%+v", s)
 	}
+
 	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Cron: ptr("@daily"), Window: ptr(time.Hour)})
 	s = row()
 	if s.Cron != "@daily" || len(s.Calendar) != 0 || s.Window != time.Hour {
 		t.Errorf("%+v", s)
 	}
-	_, err := l.try("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(true), PausedUntil: ptr(l.now.Add(-time.Hour))})
+
+	_, err := l.try("user:adm", &catalogcmd.UpdateSchedule{
+		ID:          "nightly",
+		Paused:      ptr(true),
+		PausedUntil: ptr(l.now.Add(-time.Hour)),
+	})
 	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("a pause until an hour ago: %v", err)
 	}
+
 	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(true)})
 	l.now = l.now.Add(100 * time.Hour)
 	if s := row(); !s.PausedAt(l.now) {
 		t.Errorf("%+v", s)
 	}
+
 	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(false)})
 	for task := range l.view().Tasks.By("schedule", "nightly") {
 		if task.LastSlot < l.now {
 			t.Errorf("task %s would catch up slots since %s", task.Name, task.LastSlot)
 		}
 	}
+
 	sound(l)
 }

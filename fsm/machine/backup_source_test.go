@@ -13,7 +13,12 @@ func init() {
 	addGoldenStep("source", func(l *lab) {
 		machine := fsm.Source{Paths: []string{"/", "/home"}, OneFileSystem: true, ExcludeSnapshots: true}
 		l.do("user:op",
-			&catalogcmd.CreateTask{ID: "snap", Name: "snap", Client: "c1", Source: machine},
+			&catalogcmd.CreateTask{
+				ID:     "snap",
+				Name:   "snap",
+				Client: "c1",
+				Source: machine,
+			},
 			&catalogcmd.UpdateTask{ID: "snap", Source: &fsm.Source{Paths: []string{"/srv/.bcm"}, As: []string{"/srv"}}})
 	})
 }
@@ -53,7 +58,13 @@ func TestAnomalyNamesChangedSource(t *testing.T) {
 	} {
 		l := furnished(t)
 		l.upgrade()
-		l.do("user:op", &catalogcmd.CreateTask{ID: "x", Name: "x", Client: "c1", Source: fsm.Source{Paths: []string{"/a", "/b"}}})
+		l.do("user:op", &catalogcmd.CreateTask{
+			ID:     "x",
+			Name:   "x",
+			Client: "c1",
+			Source: fsm.Source{Paths: []string{"/a", "/b"}},
+		})
+
 		l.runBackups("x", fsm.Stats{Files: 90})
 		l.do("user:op", &catalogcmd.UpdateTask{ID: "x", Source: &c.source})
 
@@ -74,7 +85,13 @@ func TestOldAgentIgnoresOriginalPath(t *testing.T) {
 		l.upgrade()
 		l.do("node:b1", &gridcmd.ReportNode{ID: "b1", Version: "v", Understands: understands})
 		source := fsm.Source{Paths: []string{"/snap"}, As: []string{"/srv"}}
-		l.do("user:op", &catalogcmd.CreateTask{ID: "x", Name: "x", Client: "c1", Source: source})
+
+		l.do("user:op", &catalogcmd.CreateTask{
+			ID:     "x",
+			Name:   "x",
+			Client: "c1",
+			Source: source,
+		})
 
 		l.run("b", "x")
 		for range 2 { // nodes repeat reports

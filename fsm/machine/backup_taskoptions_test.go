@@ -32,12 +32,21 @@ func TestConductChecks(t *testing.T) {
 			t.Errorf("%s: %v", field, err)
 		}
 	}
-	for _, b := range []fsm.Bandwidth{{Rate: 1 << 20, From: "8:00", To: "18:00"}, {Rate: 1 << 20, From: "08:00"}, {Rate: 1 << 20, From: "08:00", To: "08:00"}} {
-		_, err := l.try("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Bandwidth: &[]fsm.Bandwidth{b}}})
+
+	for _, b := range []fsm.Bandwidth{
+		{Rate: 1 << 20, From: "8:00", To: "18:00"},
+		{Rate: 1 << 20, From: "08:00"},
+		{Rate: 1 << 20, From: "08:00", To: "08:00"},
+	} {
+		_, err := l.try("user:adm", &catalogcmd.UpdateTask{
+			ID:                "t1",
+			TaskOptionsChange: fsm.TaskOptionsChange{Bandwidth: &[]fsm.Bandwidth{b}},
+		})
 		if fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%+v: %v", b, err)
 		}
 	}
+
 	sound(l)
 }
 
@@ -51,6 +60,7 @@ func TestCommandOptions(t *testing.T) {
 		}
 		return all
 	}
+
 	for _, c := range []struct {
 		change fsm.TaskOptionsChange
 		want   string
@@ -67,10 +77,14 @@ func TestCommandOptions(t *testing.T) {
 		for _, s := range o.Commands.Secrets {
 			got += " " + s.Name + "=" + string(s.Sealed)
 		}
-		if got != c.want || len(o.Conduct.Commands.Secrets) > 0 || len(task.Commands.Secrets) != len(o.Commands.Secrets) {
+
+		if got != c.want ||
+			len(o.Conduct.Commands.Secrets) > 0 ||
+			len(task.Commands.Secrets) != len(o.Commands.Secrets) {
 			t.Errorf("%q, wanted %q", got, c.want)
 		}
 	}
+
 	sound(l)
 }
 
@@ -78,7 +92,11 @@ func TestCommandOptions(t *testing.T) {
 // attempts.
 func retryLab(t *testing.T) *lab {
 	l := furnished(t)
-	l.do("user:adm", &catalogcmd.UpdateTask{ID: "t3", TaskOptionsChange: fsm.TaskOptionsChange{Retry: &fsm.Retry{Attempts: 3, Pause: time.Minute}}})
+	l.do("user:adm", &catalogcmd.UpdateTask{
+		ID:                "t3",
+		TaskOptionsChange: fsm.TaskOptionsChange{Retry: &fsm.Retry{Attempts: 3, Pause: time.Minute}},
+	})
+
 	return l
 }
 
@@ -96,30 +114,60 @@ func TestRetry(t *testing.T) {
 			t.Errorf("after attempt %d: %v", attempt, r.Delay(attempt))
 		}
 	}
-	fail := &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"}}
+
+	fail := &catalogcmd.FinishBackup{
+		ID:      "live",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"},
+	}
+
 	l.do("node:b1", fail)
 	b := l.backup("live")
-	if b.Status != fsm.Interrupted || b.RetryAt != l.now.Add(time.Minute) || b.Error != "no such host" || b.FinishedAt != 0 {
+	if b.Status != fsm.Interrupted ||
+		b.RetryAt != l.now.Add(time.Minute) ||
+		b.Error != "no such host" ||
+		b.FinishedAt != 0 {
 		t.Fatalf("%+v", b.Run)
 	}
+
 	at := b.RetryAt
 	l.now = l.now.Add(10 * time.Second)
 	l.do("node:b1", fail)
+
 	if b := l.backup("live"); b.RetryAt != at {
 		t.Errorf("a repeated report moved the next attempt from %s to %s", at, b.RetryAt)
 	}
-	_, err := l.try("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "x"}})
+
+	_, err := l.try("node:b1", &catalogcmd.FinishBackup{
+		ID:      "live",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "x"},
+	})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("another result for the same attempt: %v", err)
 	}
+
 	for attempt := int32(1); attempt < 3; attempt++ {
-		l.do("plan:place", &catalogcmd.AssignBackup{ID: "live", From: fsm.Interrupted, Attempt: attempt, Node: "b1", Storages: []string{"s1"}})
-		l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: attempt + 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+		l.do("plan:place", &catalogcmd.AssignBackup{
+			ID:       "live",
+			From:     fsm.Interrupted,
+			Attempt:  attempt,
+			Node:     "b1",
+			Storages: []string{"s1"},
+		})
+
+		l.do("node:b1", &catalogcmd.FinishBackup{
+			ID:      "live",
+			Attempt: attempt + 1,
+			Outcome: fsm.Outcome{Status: fsm.Failed},
+		})
 	}
+
 	b = l.backup("live")
 	if b.Status != fsm.Failed || b.RetryAt != 0 || b.FinishedAt == 0 {
 		t.Errorf("after three attempts: %+v", b.Run)
 	}
+
 	sound(l)
 }
 
@@ -133,12 +181,15 @@ func TestRetryEnds(t *testing.T) {
 	if b.Status != fsm.Cancelled || b.RetryAt != 0 {
 		t.Errorf("%+v", b.Run)
 	}
+
 	l = retryLab(t)
 	l.do("user:bu", &catalogcmd.CancelBackup{ID: "live"})
 	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+
 	if b := l.backup("live"); b.Status != fsm.Failed {
 		t.Errorf("one that was to be cancelled is tried again: %+v", b.Run)
 	}
+
 	r := fsm.Run{Status: fsm.Failed, Attempt: 1}
 	r.Retry(fsm.Retry{Attempts: 3, Pause: time.Hour}, startTime.Add(time.Minute), startTime)
 	if r.Status != fsm.Failed {
@@ -159,46 +210,75 @@ func TestStopBackup(t *testing.T) {
 	if _, err := l.try("plan:fail", stop); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("stopped twice: %v", err)
 	}
+
 	end := &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}}
 	l.do("node:b1", end, end)
 	b = l.backup("live")
 	if b.Status != fsm.Failed || b.Error != "too long" {
 		t.Errorf("%+v", b.Run)
 	}
+
 	l = furnished(t)
 	l.do("plan:fail", stop)
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "just in time"}})
+	l.do("node:b1", &catalogcmd.FinishBackup{
+		ID:      "live",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "just in time"},
+	})
+
 	b = l.backup("live")
 	if b.Status != fsm.Succeeded || b.Error != "" {
 		t.Errorf("%+v", b.Run)
 	}
+
 	l = furnished(t)
 	l.do("plan:fail", stop, &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "the node is gone"})
 	b = l.backup("live")
 	if b.Status != fsm.Failed || b.Error != "too long" {
 		t.Errorf("%+v", b.Run)
 	}
+
 	l.do("plan:fail", &catalogcmd.StopBackup{ID: "wait", Attempt: 0, Reason: "the window has passed"})
 	b = l.backup("wait")
 	if b.Status != fsm.Failed || b.Error != "the window has passed" || b.FinishedAt == 0 {
 		t.Errorf("%+v", b.Run)
 	}
+
 	sound(l)
 }
 
 // The output of a run is stored beside its warnings. A new attempt replaces both.
 func TestOutputOfRuns(t *testing.T) {
 	l := retryLab(t)
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Warnings: []string{"w"}, Log: []string{"before: hello"}}})
+	l.do("node:b1", &catalogcmd.FinishBackup{
+		ID:      "live",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Failed, Warnings: []string{"w"}, Log: []string{"before: hello"}},
+	})
+
 	w, _ := l.view().Warnings.Get("live")
 	if len(w.Texts) != 1 || len(w.Log) != 1 {
 		t.Fatalf("%+v", w)
 	}
-	l.do("plan:place", &catalogcmd.AssignBackup{ID: "live", From: fsm.Interrupted, Attempt: 1, Node: "b1", Storages: []string{"s1"}})
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 2, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}})
+
+	l.do("plan:place", &catalogcmd.AssignBackup{
+		ID:       "live",
+		From:     fsm.Interrupted,
+		Attempt:  1,
+		Node:     "b1",
+		Storages: []string{"s1"},
+	})
+
+	l.do("node:b1", &catalogcmd.FinishBackup{
+		ID:      "live",
+		Attempt: 2,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
+	})
+
 	w, _ = l.view().Warnings.Get("live")
 	if len(w.Texts) != 0 || len(w.Log) != 0 {
 		t.Errorf("%+v", w)
 	}
+
 	sound(l)
 }

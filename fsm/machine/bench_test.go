@@ -39,35 +39,68 @@ var bench = sync.OnceValue(func() *benchState {
 	tx := w.state.Begin(1, 0, 1, "")
 	for i := range 20 {
 		name := fmt.Sprintf("node-%02d", i)
-		fsm.Put(tx, tx.Nodes, &grid.Node{Meta: fsm.Meta{ID: randomID(rnd)}, Name: name, Roles: []string{grid.RoleBackupManager, grid.RoleStorage}})
+		fsm.Put(tx, tx.Nodes, &grid.Node{
+			Meta:  fsm.Meta{ID: randomID(rnd)},
+			Name:  name,
+			Roles: []string{grid.RoleBackupManager, grid.RoleStorage},
+		})
 	}
+
 	for i := range 1000 {
-		c := &catalog.Client{Meta: fsm.Meta{ID: randomID(rnd)}, Name: fmt.Sprintf("client-%04d", i), Repository: randomID(rnd)}
+		c := &catalog.Client{
+			Meta:       fsm.Meta{ID: randomID(rnd)},
+			Name:       fmt.Sprintf("client-%04d", i),
+			Repository: randomID(rnd),
+		}
+
 		fsm.Put(tx, tx.Clients, c)
-		fsm.Put(tx, tx.Tasks, &catalog.Task{Meta: fsm.Meta{ID: randomID(rnd)}, Name: "task-" + c.Name, Client: c.ID, Level: fsm.Incremental})
+		fsm.Put(tx, tx.Tasks, &catalog.Task{
+			Meta:   fsm.Meta{ID: randomID(rnd)},
+			Name:   "task-" + c.Name,
+			Client: c.ID,
+			Level:  fsm.Incremental,
+		})
 	}
+
 	tasks := slices.Collect(tx.Tasks.All())
 	nodes := slices.Collect(tx.Nodes.All())
 	w.ids = make([]string, million)
 	for i := range w.ids {
 		w.ids[i] = randomID(rnd)
 	}
+
 	before := heap()
 	begin := time.Now()
+
 	for i, id := range w.ids {
 		tx := w.state.Begin(uint64(i+2), 0, fsm.Time(i+2)*fsm.Time(time.Second), "")
 		t := tasks[rnd.IntN(len(tasks))]
 		n := nodes[rnd.IntN(len(nodes))]
 		c, _ := tx.Clients.Get(t.Client)
+
 		fsm.Put(tx, tx.Backups, &catalog.Backup{
-			Meta: fsm.Meta{ID: strings.Clone(id)}, Task: t.ID, Client: c.ID, Repository: c.Repository, Level: t.Level,
-			Run:      fsm.Run{Status: statusOf(rnd), Attempt: 1, Node: n.ID, StartedAt: tx.At, FinishedAt: tx.At.Add(time.Minute)},
-			Storages: n.Roles[:1], Snapshot: strings.Clone(id), Stats: fsm.Stats{Files: int64(i), Bytes: 1 << 30},
+			Meta:       fsm.Meta{ID: strings.Clone(id)},
+			Task:       t.ID,
+			Client:     c.ID,
+			Repository: c.Repository,
+			Level:      t.Level,
+			Run: fsm.Run{
+				Status:     statusOf(rnd),
+				Attempt:    1,
+				Node:       n.ID,
+				StartedAt:  tx.At,
+				FinishedAt: tx.At.Add(time.Minute),
+			},
+			Storages: n.Roles[:1],
+			Snapshot: strings.Clone(id),
+			Stats:    fsm.Stats{Files: int64(i), Bytes: 1 << 30},
 		})
 	}
+
 	w.insert = time.Since(begin)
 	w.perBackup = float64(heap()-before) / million
 	w.state.Publish(million+2, 0, tx.At)
+
 	return w
 })
 
@@ -111,6 +144,7 @@ func measure(b *testing.B, unit time.Duration, name string, do func(rnd *rand.Ra
 			took = append(took, time.Since(begin))
 		}
 	}
+
 	slices.Sort(took)
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(float64(took[len(took)/2])/float64(unit), name+"-p50")
@@ -122,6 +156,7 @@ func BenchmarkTableInsert(b *testing.B) {
 	for b.Loop() {
 		_ = w
 	}
+
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(float64(w.insert)/million/float64(time.Microsecond), "µs/record")
 }
@@ -131,6 +166,7 @@ func BenchmarkTableMemory(b *testing.B) {
 	for b.Loop() {
 		_ = w
 	}
+
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(w.perBackup, "B/record")
 }
@@ -171,6 +207,7 @@ func BenchmarkTablePage(b *testing.B) {
 				break
 			}
 		}
+
 		if v.Backups.Count("status", string(fsm.Succeeded)) < found {
 			b.Error("the count is wrong")
 		}
@@ -185,6 +222,7 @@ func BenchmarkTableSearch(b *testing.B) {
 		for range v.Backups.Search(w.ids[rnd.IntN(million)][4:14]) {
 			found++
 		}
+
 		if found == 0 {
 			b.Error("nothing found")
 		}
@@ -200,6 +238,7 @@ func BenchmarkSnapshotWrite(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+
 	b.ReportMetric(float64(b.Elapsed())/float64(b.N)/float64(time.Second), "s/snapshot")
 	b.ReportMetric(float64(*n)/(1<<20), "MiB")
 }
@@ -209,6 +248,7 @@ func BenchmarkSnapshotRestore(b *testing.B) {
 	if err := bench().state.Now().WriteSnapshot(&buf); err != nil {
 		b.Fatal(err)
 	}
+
 	before := heap()
 	var v *fsm.View
 	for b.Loop() {
@@ -217,6 +257,7 @@ func BenchmarkSnapshotRestore(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+
 	b.ReportMetric(float64(b.Elapsed())/float64(b.N)/float64(time.Second), "s/restore")
 	b.ReportMetric(float64(heap()-before)/float64(v.Backups.Len()), "B/record")
 	runtime.KeepAlive(&buf)
@@ -226,6 +267,9 @@ func BenchmarkSnapshotRestore(b *testing.B) {
 // counter counts what is written to it.
 type counter int64
 
-func (c *counter) Write(p []byte) (int, error) { *c += counter(len(p)); return len(p), nil }
+func (c *counter) Write(p []byte) (int, error) {
+	*c += counter(len(p))
+	return len(p), nil
+}
 
 var _ io.Writer = (*counter)(nil)

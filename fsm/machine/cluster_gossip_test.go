@@ -26,7 +26,12 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 		code fsm.Code // "" when it is done
 		keys []string
 	}{
-		{by: "user:root", cmd: &clustercmd.RotateGossip{Key: key("b")}, code: fsm.Invalid, keys: nil}, // the state does not have the old key yet
+		{
+			by:   "user:root",
+			cmd:  &clustercmd.RotateGossip{Key: key("b")},
+			code: fsm.Invalid,
+			keys: nil,
+		}, // the state does not have the old key yet
 		{"user:root", &clustercmd.RotateGossip{Key: key("a"), Old: key("a")}, fsm.Invalid, nil},
 		{"plan:gossip", &clustercmd.TurnGossip{}, fsm.Conflict, nil},
 		{"user:root", &clustercmd.RotateGossip{Key: key("b"), Old: key("a")}, "", []string{"a", "b"}},
@@ -40,6 +45,7 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 		{"plan:gossip", &clustercmd.TurnGossip{From: 3}, fsm.Conflict, []string{"b"}},
 		{"node:m1", &clustercmd.RotateGossip{Key: key("c")}, "", []string{"b", "c"}},
 	}
+
 	for i, s := range steps {
 		_, err := l.try(s.by, s.cmd)
 		got := keyIDs(l.view().GossipRing())
@@ -47,6 +53,7 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 			t.Errorf("%d, %s by %s: %v, keys %v", i, KindOf(s.cmd), s.by, err, got)
 		}
 	}
+
 	_, err := l.try("user:root", &clustercmd.PutSetting{Name: fsm.GossipSetting, Value: []byte("x")})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("put as a setting: %v", err)
@@ -58,15 +65,22 @@ func TestGossipKeyIsDueWhenAManagerIsRemoved(t *testing.T) {
 	l := furnished(t)
 	l.join("b9", grid.RoleBackupManager)
 	l.do("user:root", &gridcmd.RemoveNode{ID: "b9", Force: true})
+
 	if r := l.view().GossipRing(); r.Due() {
 		t.Error("the key is due although only managers have it")
 	}
+
 	l.join("m9", grid.RoleManager)
 	l.do("user:root", &gridcmd.RemoveNode{ID: "m9", Force: true})
 	if r := l.view().GossipRing(); !r.Due() {
 		t.Error("the key is not due although a removed manager has it")
 	}
-	l.do("node:m1", &clustercmd.RotateGossip{Key: fsm.GossipKey{ID: "b", Sealed: []byte("x")}, Old: fsm.GossipKey{ID: "a", Sealed: []byte("x")}})
+
+	l.do("node:m1", &clustercmd.RotateGossip{
+		Key: fsm.GossipKey{ID: "b", Sealed: []byte("x")},
+		Old: fsm.GossipKey{ID: "a", Sealed: []byte("x")},
+	})
+
 	r := l.view().GossipRing()
 	if r.Due() || !r.Changing() {
 		t.Errorf("%+v", r)

@@ -17,6 +17,7 @@ func TestRecover(t *testing.T) {
 	old, _ := l.view().Nodes.Get("m1")
 	was := old.Certificate
 	before := l.view()
+
 	v, err := l.state.Recover(Recovery{Manager: "m1", Certificate: cert, At: l.now})
 	if err != nil {
 		t.Fatal(err)
@@ -25,6 +26,7 @@ func TestRecover(t *testing.T) {
 	if ok || v.Nodes.Count("role", grid.RoleManager) != 1 {
 		t.Error("a lost manager is still there")
 	}
+
 	err = v.Admits("m1", was)
 	if was != "" && fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("the old certificate is still accepted: %v", err)
@@ -35,6 +37,7 @@ func TestRecover(t *testing.T) {
 	if v.Index <= before.Index || v.Epoch() <= before.Epoch() || v.Generation() != v.Epoch() {
 		t.Errorf("index %d, epoch %d, generation %d", v.Index, v.Epoch(), v.Generation())
 	}
+
 	e := v.Events.Last()
 	if e.Action != fsm.RecoveryAction || e.Object.ID != "m2" {
 		t.Errorf("the audit trail ends with %+v", e)
@@ -55,6 +58,7 @@ func TestRecoverTwiceFromOneSnapshot(t *testing.T) {
 	if err := l.view().WriteSnapshot(&saved); err != nil {
 		t.Fatal(err)
 	}
+
 	var before fsm.Fence
 	for _, later := range []time.Duration{time.Second, 2 * time.Second, time.Hour, 24 * 365 * time.Hour} {
 		state := New(l.state.log)
@@ -68,6 +72,7 @@ func TestRecoverTwiceFromOneSnapshot(t *testing.T) {
 		if v.Epoch() <= before.Epoch || v.Index <= before.Index+1000 || v.Index >= 1<<53 {
 			t.Errorf("%s later: epoch %d, index %d come after %+v", later, v.Epoch(), v.Index, before)
 		}
+
 		before = fsm.Fence{Epoch: v.Epoch(), Index: v.Index}
 	}
 }

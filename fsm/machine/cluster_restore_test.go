@@ -30,10 +30,12 @@ func snapshotPieces(t testing.TB, v *fsm.View, size int) (pieces [][]byte, sum [
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	all := sha256.Sum256(buf.Bytes())
 	for buf.Len() > 0 {
 		pieces = append(pieces, bytes.Clone(buf.Next(size)))
 	}
+
 	return pieces, all[:]
 }
 
@@ -41,7 +43,12 @@ func snapshotPieces(t testing.TB, v *fsm.View, size int) (pieces [][]byte, sum [
 func (l *lab) stage(upload string, pieces [][]byte) {
 	l.t.Helper()
 	for i, p := range pieces {
-		l.do("system:restore", &clustercmd.StagePiece{Upload: upload, Number: i, Last: i == len(pieces)-1, Data: p})
+		l.do("system:restore", &clustercmd.StagePiece{
+			Upload: upload,
+			Number: i,
+			Last:   i == len(pieces)-1,
+			Data:   p,
+		})
 	}
 }
 
@@ -60,7 +67,13 @@ func TestReplaceState(t *testing.T) {
 	l.upgrade()
 	saved := l.view()
 	pieces, sum := snapshotPieces(t, saved, 1<<10)
-	l.do("user:root", &catalogcmd.CreateClient{ID: "later", Name: "later", Repository: catalog.NewRepository{ID: "r-later", Password: []byte("sealed")}})
+
+	l.do("user:root", &catalogcmd.CreateClient{
+		ID:         "later",
+		Name:       "later",
+		Repository: catalog.NewRepository{ID: "r-later", Password: []byte("sealed")},
+	})
+
 	l.join("m2", grid.RoleManager)
 	l.do("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
 	l.stage("up", pieces)
@@ -68,6 +81,7 @@ func TestReplaceState(t *testing.T) {
 	if before.Pieces.Len() != len(pieces) || len(pieces) < 3 {
 		t.Fatalf("%d pieces of %d are staged", before.Pieces.Len(), len(pieces))
 	}
+
 	l.do("system:restore", &clustercmd.ReplaceState{Upload: "up", Sum: sum})
 	v := l.view()
 	if _, ok := v.Clients.Get("later"); ok {
@@ -76,12 +90,14 @@ func TestReplaceState(t *testing.T) {
 	if _, ok := v.Nodes.Get("s1"); !ok {
 		t.Error("a node that was removed later did not come back")
 	}
+
 	m, ok := v.Nodes.Get("m2")
 	if !ok || v.Admits("m2", m.Certificate) != nil {
 		t.Error("a manager that joined later is gone, or its certificate is")
 	}
 	if v.Version() != fsm.Version || v.Epoch() != saved.Epoch()+1 || v.Replaced() != v.Index || v.Pieces.Len() != 0 {
-		t.Errorf("version %d, epoch %d, replaced at %d of %d, %d pieces", v.Version(), v.Epoch(), v.Replaced(), v.Index, v.Pieces.Len())
+		t.Errorf("version %d, epoch %d, replaced at %d of %d, %d pieces",
+			v.Version(), v.Epoch(), v.Replaced(), v.Index, v.Pieces.Len())
 	}
 	if _, broken := v.VerifyChain(); broken != "" {
 		t.Errorf("the audit trail is broken at %s", broken)
@@ -89,7 +105,12 @@ func TestReplaceState(t *testing.T) {
 	if twin := l.replay().Now(); twin.Digest() != v.Digest() {
 		t.Error("the state of another replica differs")
 	}
-	l.do("user:root", &catalogcmd.CreateClient{ID: "next", Name: "next", Repository: catalog.NewRepository{ID: "r-next", Password: []byte("sealed")}})
+
+	l.do("user:root", &catalogcmd.CreateClient{
+		ID:         "next",
+		Name:       "next",
+		Repository: catalog.NewRepository{ID: "r-next", Password: []byte("sealed")},
+	})
 }
 
 // A replica that restarts from a snapshot between two pieces continues like the others.
@@ -98,20 +119,25 @@ func TestReplaceStateAfterRestart(t *testing.T) {
 	l.upgrade()
 	pieces, sum := snapshotPieces(t, l.view(), 1<<10)
 	l.stage("up", pieces[:2])
+
 	late := New(hclog.NewNullLogger())
 	if err := late.Restore(io.NopCloser(bytes.NewReader(snapshotOf(t, l.view())))); err != nil {
 		t.Fatal(err)
 	}
+
 	from := len(l.log)
 	for i, p := range pieces[2:] {
-		l.do("system:restore", &clustercmd.StagePiece{Upload: "up", Number: i + 2, Data: p}) // no piece is marked as the last one
+		// no piece is marked as the last one
+		l.do("system:restore", &clustercmd.StagePiece{Upload: "up", Number: i + 2, Data: p})
 	}
+
 	l.do("system:restore", &clustercmd.ReplaceState{Upload: "up", Sum: sum})
 	for i, e := range l.log[from:] {
 		if _, err := late.Replay(uint64(from+i+1), e); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if late.Now().Digest() != l.view().Digest() {
 		t.Error("the state differs")
 	}
@@ -131,8 +157,18 @@ func TestReplaceStateRefuses(t *testing.T) {
 			t.Errorf("%s: the state changed", what)
 		}
 	}
-	refuse("a piece without the one before", fsm.Conflict, &clustercmd.StagePiece{Upload: "up", Number: 1, Data: pieces[1]})
-	refuse("a piece that is too large", fsm.Invalid, &clustercmd.StagePiece{Upload: "up", Data: make([]byte, fsm.MaxPiece+1)})
+
+	refuse("a piece without the one before", fsm.Conflict, &clustercmd.StagePiece{
+		Upload: "up",
+		Number: 1,
+		Data:   pieces[1],
+	})
+
+	refuse("a piece that is too large", fsm.Invalid, &clustercmd.StagePiece{
+		Upload: "up",
+		Data:   make([]byte, fsm.MaxPiece+1),
+	})
+
 	refuse("nothing was staged", fsm.Conflict, &clustercmd.ReplaceState{Upload: "up", Sum: sum})
 	l.stage("up", pieces[:2])
 	refuse("pieces are missing", fsm.Conflict, &clustercmd.ReplaceState{Upload: "up", Sum: sum})
@@ -142,8 +178,19 @@ func TestReplaceStateRefuses(t *testing.T) {
 	l.stage("noise", [][]byte{[]byte("noise")})
 	refuse("no snapshot", fsm.Invalid, &clustercmd.ReplaceState{Upload: "noise", Sum: noise[:]})
 	foreign := newLab(t)
-	foreign.do("system:bootstrap", &clustercmd.InitCluster{Cluster: "foreign", Admin: accesscmd.CreateUser{ID: "u", Name: "root", Groups: []string{access.Superusers}, Password: "hash"},
-		Manager: grid.NewNode{ID: "m", Name: "m", Roles: []string{grid.RoleManager}}, Certificate: grid.Certificate{Meta: fsm.Meta{ID: "c"}}})
+
+	foreign.do("system:bootstrap", &clustercmd.InitCluster{
+		Cluster: "foreign",
+		Admin: accesscmd.CreateUser{
+			ID:       "u",
+			Name:     "root",
+			Groups:   []string{access.Superusers},
+			Password: "hash",
+		},
+		Manager:     grid.NewNode{ID: "m", Name: "m", Roles: []string{grid.RoleManager}},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "c"}},
+	})
+
 	pieces, sum = snapshotPieces(t, foreign.view(), fsm.MaxPiece)
 	l.stage("foreign", pieces)
 	refuse("a snapshot of another cluster", fsm.Invalid, &clustercmd.ReplaceState{Upload: "foreign", Sum: sum})

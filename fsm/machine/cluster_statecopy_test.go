@@ -33,11 +33,13 @@ func TestStateCopies(t *testing.T) {
 	if len(grantsIn(l.view(), fsm.StateNamespace)) != 0 {
 		t.Error("managers may write to storages before there are copies")
 	}
+
 	l.do("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k1")})
 	g := grantsIn(l.view(), fsm.StateNamespace)
 	if len(g) != 1 || g[0].Peer != "m1" || len(g[0].May) != 3 {
 		t.Errorf("grants: %+v", g)
 	}
+
 	s = l.view().StateCopies()
 	at, due := s.CopyDueAt()
 	if !due || at > l.now {
@@ -50,22 +52,33 @@ func TestStateCopies(t *testing.T) {
 		t.Errorf("the first copy is late at %v", at)
 	}
 
-	l.do("system:state", &clustercmd.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c1", Index: 7, Storages: []string{"s1"}}})
+	l.do("system:state", &clustercmd.RecordStateCopy{
+		Recipient: "k1",
+		Copy:      &fsm.StateCopy{Name: "c1", Index: 7, Storages: []string{"s1"}},
+	})
+
 	s = l.view().StateCopies()
 	at, _ = s.CopyDueAt()
 	if at != l.now.Add(time.Hour) || s.Copy.At != l.now {
 		t.Errorf("the next copy is due at %v", at)
 	}
+
 	at, due = s.RehearsalDueAt()
 	if !due || at > l.now {
 		t.Errorf("the first rehearsal is due at %v", at)
 	}
-	l.do("system:state", &clustercmd.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: strings.Repeat("x", 2*run.MaxMessage)}})
+
+	l.do("system:state", &clustercmd.RecordRehearsal{
+		Recipient: "k1",
+		Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: strings.Repeat("x", 2*run.MaxMessage)},
+	})
+
 	s = l.view().StateCopies()
 	at, _ = s.RehearsalDueAt()
 	if at != l.now.Add(10*time.Minute) || len(s.Rehearsal.Error) > run.MaxMessage || s.Rehearsed != 0 {
 		t.Errorf("after a failure the next rehearsal is due at %v", at)
 	}
+
 	l.do("system:state", &clustercmd.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
 	s = l.view().StateCopies()
 	at, _ = s.RehearsalDueAt()
@@ -86,10 +99,12 @@ func TestStateCopies(t *testing.T) {
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a copy with a key that was replaced: %v", err)
 	}
+
 	s = l.view().StateCopies()
 	if at, _ := s.CopyDueAt(); at > l.now {
 		t.Errorf("the first copy with a new passphrase is due at %v", at)
 	}
+
 	l.do("user:root", &clustercmd.ChangeStateCopies{Off: true})
 	s = l.view().StateCopies()
 	_, due = s.CopyDueAt()
@@ -103,6 +118,7 @@ func TestBadStateCopySettings(t *testing.T) {
 	l.upgrade()
 	second := time.Second
 	none := 0
+
 	many := setting.MaxStateCopies + 1
 	for name, cmd := range map[string]clustercmd.ChangeStateCopies{
 		"too often":      {Every: &second},
@@ -117,6 +133,7 @@ func TestBadStateCopySettings(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+
 	if _, err := l.try("user:root", &clustercmd.SaveRecoveryKit{Index: 5}); err != nil {
 		t.Error(err)
 	}
@@ -134,6 +151,7 @@ func grantsIn(v *fsm.View, ns string) (found []fsm.Grant) {
 			found = append(found, g)
 		}
 	}
+
 	return found
 }
 
@@ -141,7 +159,24 @@ func grantsIn(v *fsm.View, ns string) (found []fsm.Grant) {
 func (l *lab) copyState() {
 	l.t.Helper()
 	l.do("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k1"), KeepLast: ptr(12)})
-	l.do("system:state", &clustercmd.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c1", Index: 7, Bytes: 5, State: 9, Storages: []string{"s1"}}, Error: "s2 is away"},
-		&clustercmd.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1", CopyAt: l.now, Storage: "s1"}})
+	l.do(
+		"system:state",
+		&clustercmd.RecordStateCopy{
+			Recipient: "k1",
+			Copy: &fsm.StateCopy{
+				Name:     "c1",
+				Index:    7,
+				Bytes:    5,
+				State:    9,
+				Storages: []string{"s1"},
+			},
+			Error: "s2 is away",
+		},
+		&clustercmd.RecordRehearsal{
+			Recipient: "k1",
+			Rehearsal: fsm.StateRehearsal{Copy: "c1", CopyAt: l.now, Storage: "s1"},
+		},
+	)
+
 	l.do("user:root", &clustercmd.SaveRecoveryKit{Index: 8})
 }

@@ -26,11 +26,18 @@ func NewEntry(ctx context.Context, by string, cmd fsm.Command) (fsm.Entry, error
 	if err := checkNewName(cmd); err != nil {
 		return fsm.Entry{}, err
 	}
+
 	body, err := table.Encode(cmd)
 	if err != nil {
 		return fsm.Entry{}, fsm.Errorf(fsm.Invalid, "%s: %v", k.Name, err)
 	}
-	e := fsm.Entry{Kind: k.Name, By: by, Body: body}
+
+	e := fsm.Entry{
+		Kind: k.Name,
+		By:   by,
+		Body: body,
+	}
+
 	if r, ok := ctx.Value(fsm.RequestKey{}).(fsm.Request); ok {
 		e.ID, e.Sum = r.ID, r.Sum
 		if e.Sum == nil {
@@ -38,6 +45,7 @@ func NewEntry(ctx context.Context, by string, cmd fsm.Command) (fsm.Entry, error
 			e.Sum = sum[:16]
 		}
 	}
+
 	return e, nil
 }
 
@@ -47,9 +55,11 @@ func DecodeCommand(e fsm.Entry) (fsm.Command, error) {
 	if !ok {
 		return nil, fmt.Errorf("entry of unknown kind %q: this member is older than the one that wrote it", e.Kind)
 	}
+
 	cmd := k.New()
 	if err := table.DecodeStrict(e.Body, cmd); err != nil {
 		return nil, fmt.Errorf("entry %s cannot be read: %w", e.Kind, err)
 	}
+
 	return cmd, nil
 }

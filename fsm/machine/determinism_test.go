@@ -18,18 +18,30 @@ func TestRefusalsAreEqualOnAllReplicas(t *testing.T) {
 	long := strings.Repeat("x", 64)
 	labels := map[string]string{"a" + long: "", "b" + long: "", "c" + long: "", "d": strings.Repeat("v", 256), "": ""}
 	for name, cmd := range map[string]fsm.Command{
-		"new client":  &catalogcmd.CreateClient{ID: "c9", Name: "c9", Labels: labels},
-		"client":      &catalogcmd.UpdateClient{ID: "c1", Labels: &labels},
-		"node":        &gridcmd.UpdateNode{ID: "b1", Labels: &labels},
-		"new task":    &catalogcmd.CreateTask{ID: "t9", Name: "t9", Client: "web", Source: fsm.Source{Paths: []string{"/"}}, TaskOptions: fsm.TaskOptions{Labels: labels}},
-		"task":        &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Labels: &labels}},
-		"new server":  &sesamcmd.AddServer{ID: "s9", Name: "s9", Address: "https://10.0.0.1:11401", Labels: labels},
+		"new client": &catalogcmd.CreateClient{ID: "c9", Name: "c9", Labels: labels},
+		"client":     &catalogcmd.UpdateClient{ID: "c1", Labels: &labels},
+		"node":       &gridcmd.UpdateNode{ID: "b1", Labels: &labels},
+		"new task": &catalogcmd.CreateTask{
+			ID:          "t9",
+			Name:        "t9",
+			Client:      "web",
+			Source:      fsm.Source{Paths: []string{"/"}},
+			TaskOptions: fsm.TaskOptions{Labels: labels},
+		},
+		"task": &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Labels: &labels}},
+		"new server": &sesamcmd.AddServer{
+			ID:      "s9",
+			Name:    "s9",
+			Address: "https://10.0.0.1:11401",
+			Labels:  labels,
+		},
 		"no such one": &catalogcmd.UpdateClient{ID: "none", Labels: &labels},
 	} {
 		e, err := NewEntry(context.Background(), "user:root", cmd)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		e.At = l.now
 		said, chains := map[string]bool{}, map[string]bool{}
 		for range 16 {
@@ -38,13 +50,16 @@ func TestRefusalsAreEqualOnAllReplicas(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			_, refused := out.At(0)
 			if refused == nil {
 				t.Fatalf("%s: not refused", name)
 			}
+
 			said[refused.Error()] = true
 			chains[string(twin.Now().Events.Last().Chain)] = true
 		}
+
 		if len(said) != 1 || len(chains) != 1 {
 			t.Errorf("%s: %d refusals and %d audit chains on 16 replicas: %v", name, len(said), len(chains), said)
 		}

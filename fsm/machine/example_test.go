@@ -24,9 +24,11 @@ func Example() {
 		if err != nil {
 			panic(err) // the entry cannot be decoded: a member stops here
 		}
+
 		result, err := answers.At(0)
 		fmt.Printf("%d: %s %q %v\n", index, entry.Kind, result.ID, err)
 	}
+
 	propose(1, "system:demo", &catalogcmd.CreateSchedule{ID: "s1", Name: "nightly", Cron: "0 2 * * *"})
 	before := state.Now()
 	propose(2, "system:demo", &catalogcmd.CreateSchedule{ID: "s2", Name: "nightly", Cron: "0 3 * * *"})
@@ -36,10 +38,12 @@ func Example() {
 	if err != nil {
 		panic(err)
 	}
+
 	fmt.Println(before.Schedules.Len(), "schedule at", before.Index, "and", after.Schedules.Len(), "at", after.Index)
 	for s := range after.Schedules.Search("HOUR") {
 		fmt.Println("found", s.Name)
 	}
+
 	for e := range after.Events.All() {
 		fmt.Println(e.By, "did", e.Action, "to", e.Object.Name)
 	}

@@ -12,9 +12,12 @@ var (
 	TwoServerLab = twoServerLab
 )
 
-func (l *lab) View() *fsm.View                                    { return l.view() }
-func (l *lab) Node(id string) *grid.Node                          { return l.node(id) }
-func (l *lab) Do(by string, cmds ...fsm.Command)                  { l.t.Helper(); l.do(by, cmds...) }
+func (l *lab) View() *fsm.View           { return l.view() }
+func (l *lab) Node(id string) *grid.Node { return l.node(id) }
+func (l *lab) Do(by string, cmds ...fsm.Command) {
+	l.t.Helper()
+	l.do(by, cmds...)
+}
 func (l *lab) Try(by string, cmd fsm.Command) (fsm.Result, error) { return l.try(by, cmd) }
 func (l *lab) Sound()                                             { sound(l) }
 func (l *lab) Upgrade()                                           { l.upgrade() }

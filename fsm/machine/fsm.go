@@ -23,7 +23,11 @@ type FSM struct {
 
 // New returns a state machine with an empty state.
 func New(log hclog.Logger) *FSM {
-	return &FSM{State: fsm.NewState(), log: log, failed: make(chan error, 1)}
+	return &FSM{
+		State:  fsm.NewState(),
+		log:    log,
+		failed: make(chan error, 1),
+	}
 }
 
 // Failed yields the reason when an entry could not be decoded. The member must stop then,
@@ -62,15 +66,19 @@ func (f *FSM) ApplyBatch(records []*raft.Log) []any {
 		if f.broken == nil && record.Type == raft.LogCommand {
 			answers[i], at = f.apply(record, at)
 		}
+
 		if f.broken != nil {
 			answers[i] = f.broken
 			continue
 		}
+
 		last = record
 	}
+
 	if last != nil {
 		f.Publish(last.Index, last.Term, at)
 	}
+
 	return answers
 }
 
@@ -81,7 +89,12 @@ func (f *FSM) Replay(index uint64, entries ...fsm.Entry) (Outcomes, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch answer := f.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: data}).(type) {
+
+	switch answer := f.Apply(&raft.Log{
+		Index: index,
+		Type:  raft.LogCommand,
+		Data:  data,
+	}).(type) {
 	case Outcomes:
 		return answer, nil
 	case error:
@@ -97,12 +110,14 @@ func (f *FSM) apply(record *raft.Log, at fsm.Time) (Outcomes, fsm.Time) {
 	if err != nil {
 		return nil, f.fail(record.Index, at, err)
 	}
+
 	cmds := make([]fsm.Command, len(entries))
 	for i, e := range entries {
 		if cmds[i], err = DecodeCommand(e); err != nil {
 			return nil, f.fail(record.Index, at, err)
 		}
 	}
+
 	outcomes := make(Outcomes, len(entries))
 	for i, e := range entries {
 		at = max(at, e.At)
@@ -110,6 +125,7 @@ func (f *FSM) apply(record *raft.Log, at fsm.Time) (Outcomes, fsm.Time) {
 		outcomes[i].Result, outcomes[i].Err = applyEntry(tx, e, cmds[i])
 		at = tx.At
 	}
+
 	return outcomes, at
 }
 
@@ -130,10 +146,12 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 // Restore replaces the whole state by a snapshot. On error, the state stays as it was.
 func (f *FSM) Restore(r io.ReadCloser) error {
 	defer r.Close()
+
 	v, err := fsm.ReadSnapshot(r)
 	if err != nil {
 		return err
 	}
+
 	f.Replace(v)
 	f.log.Info("state restored from a snapshot", "index", v.Index)
 	return nil

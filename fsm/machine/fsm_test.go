@@ -24,10 +24,15 @@ import (
 // applied, and no snapshot is taken, because the state would differ from that of the
 // others.
 func TestUnreadableRecordStopsTheMember(t *testing.T) {
-	good, err := NewEntry(context.Background(), "user:op", &catalogcmd.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"})
+	good, err := NewEntry(context.Background(), "user:op", &catalogcmd.CreateSchedule{
+		ID:   "s9",
+		Name: "new",
+		Cron: "@daily",
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	extra, _ := fsm.Encode(map[string]any{"id": "s9", "colour": "red"})
 	for name, bad := range map[string]any{
 		"a kind of a newer version":  []fsm.Entry{good, {Kind: "node.teleport", Body: good.Body}},
@@ -43,6 +48,7 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			next, _ := fsm.EncodeBatch([]fsm.Entry{good})
 			index := before.Index
 			answers := l.state.ApplyBatch([]*raft.Log{{Index: index + 1, Data: data}, {Index: index + 2, Data: next}})
@@ -51,12 +57,14 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 					t.Errorf("record %d was answered with %v", i, answer)
 				}
 			}
+
 			if l.view() != before {
 				t.Error("a state was published")
 			}
 			if _, ok := l.state.Begin(0, 0, 0, "").Schedules.Get("s9"); ok {
 				t.Error("a part of an unreadable record was applied")
 			}
+
 			select {
 			case err := <-l.state.Failed():
 				if !strings.Contains(err.Error(), "log index") {
@@ -65,6 +73,7 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 			default:
 				t.Error("Failed reported no error")
 			}
+
 			if _, err := l.state.Snapshot(); err == nil {
 				t.Error("a snapshot was taken")
 			}
@@ -80,19 +89,27 @@ func TestBatches(t *testing.T) {
 	batch := func(names ...string) []byte {
 		var entries []fsm.Entry
 		for _, n := range names {
-			e, err := NewEntry(context.Background(), "user:op", &catalogcmd.CreateSchedule{ID: n, Name: n, Cron: "@daily"})
+			e, err := NewEntry(context.Background(), "user:op", &catalogcmd.CreateSchedule{
+				ID:   n,
+				Name: n,
+				Cron: "@daily",
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			e.At = l.now
 			entries = append(entries, e)
 		}
+
 		data, err := fsm.EncodeBatch(entries)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		return data
 	}
+
 	index := before.Index
 	answers := l.state.ApplyBatch([]*raft.Log{{Index: index + 1, Data: batch("a", "b")},
 		{Index: index + 2, Type: raft.LogConfiguration}, {Index: index + 3, Data: batch("c", "a")}})
@@ -103,15 +120,18 @@ func TestBatches(t *testing.T) {
 	if _, err := answers[2].(Outcomes).At(1); fsm.CodeOf(err) != fsm.Conflict {
 		t.Error(err)
 	}
+
 	v := l.view()
 	if v.Index != index+3 || v.Schedules.Len() != before.Schedules.Len()+3 {
 		t.Errorf("at %d with %d schedules", v.Index, v.Schedules.Len())
 	}
+
 	select {
 	case <-before.Stale():
 	default:
 		t.Error("the view before is not stale")
 	}
+
 	n, broken := v.VerifyChain()
 	if broken != "" || n != v.Events.Len() {
 		t.Errorf("chain broken at %s", broken)
@@ -130,6 +150,7 @@ func TestViewWaits(t *testing.T) {
 			}
 			got <- v
 		}()
+
 		for _, name := range []string{"a", "b"} {
 			synctest.Wait()
 			select {
@@ -137,13 +158,17 @@ func TestViewWaits(t *testing.T) {
 				t.Fatal("did not wait")
 			default:
 			}
+
 			l.do("user:op", &catalogcmd.CreateSchedule{ID: name, Name: name, Cron: "@daily"})
 		}
+
 		if v := <-got; v.Index != want {
 			t.Errorf("at %d", v.Index)
 		}
+
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
+
 		if _, err := l.state.View(ctx, want+1); !errors.Is(err, context.DeadlineExceeded) {
 			t.Error(err)
 		}
@@ -156,6 +181,7 @@ func TestTimeIsMonotonic(t *testing.T) {
 	at := l.view().At
 	l.now = startTime.Add(-time.Hour)
 	l.do("user:op", &catalogcmd.CreateSchedule{ID: "a", Name: "a", Cron: "@daily"})
+
 	s, _ := l.view().Schedules.Get("a")
 	if l.view().At != at || s.CreatedAt != at {
 		t.Errorf("%s, then %s", at, l.view().At)
@@ -176,7 +202,10 @@ func TestPanicIsARefusal(t *testing.T) {
 	tx := l.state.Begin(before.Index+1, 0, before.At, "system:x")
 	_, err := applyEntry(tx, fsm.Entry{Kind: "schedule.create", By: "system:x"}, faulty{})
 	l.state.Publish(before.Index+1, 0, before.At)
-	if fsm.CodeOf(err) != fsm.Internal || l.view().Digest() != before.Digest() || len(difference(rows(before), rows(l.view()))) != 0 {
+
+	if fsm.CodeOf(err) != fsm.Internal ||
+		l.view().Digest() != before.Digest() ||
+		len(difference(rows(before), rows(l.view()))) != 0 {
 		t.Errorf("%v; %v", err, difference(rows(before), rows(l.view())))
 	}
 }
@@ -194,24 +223,39 @@ func TestViewsWhileApplying(t *testing.T) {
 					return
 				default:
 				}
+
 				v := l.state.Now()
 				digest, backups := v.Digest(), v.Backups.Len()
 				readAll(v)
+
 				if v.Digest() != digest || v.Backups.Len() != backups {
 					t.Error("a view changed")
 				}
 			}
 		})
 	}
+
 	for i := range 100 {
 		id := "w" + strings.Repeat("x", i%7) + time.Duration(i).String()
 		l.do("user:bu", &catalogcmd.CreateBackup{ID: id, Client: "web", Source: &fsm.Source{Paths: []string{"/x"}}})
-		l.do("plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
-		l.do("node:b1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id}})
+		l.do("plan:place", &catalogcmd.AssignBackup{
+			ID:       id,
+			From:     fsm.Queued,
+			Node:     "b1",
+			Storages: []string{"s1"},
+		})
+
+		l.do("node:b1", &catalogcmd.FinishBackup{
+			ID:      id,
+			Attempt: 1,
+			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id},
+		})
+
 		if i%10 == 0 {
 			l.do("user:adm", &catalogcmd.DeleteBackup{ID: id, Job: "job-" + id})
 		}
 	}
+
 	close(stop)
 	readers.Wait()
 	sound(l)
@@ -222,12 +266,16 @@ func readAll(v *fsm.View) {
 	for b := range v.Backups.All() {
 		v.Backups.Get(b.ID)
 	}
+
 	for range v.Backups.Walk(table.CreatedIndex, true, &table.Position{Key: table.TimeKey(v.At)}) {
 	}
+
 	for range v.Backups.Search("snap") {
 	}
+
 	for range v.Backups.Since(v.Index / 2) {
 	}
+
 	v.Backups.Count("status", string(fsm.Succeeded))
 	dispatch.Orders(v, "b1")
 	dispatch.Orders(v, "s1")
@@ -235,9 +283,12 @@ func readAll(v *fsm.View) {
 }
 
 func TestErrors(t *testing.T) {
-	if fsm.CodeOf(nil) != "" || fsm.CodeOf(errors.New("x")) != fsm.Internal || fsm.CodeOf(errors.Join(errors.New("x"), errcode.Missing("a", "b"))) != fsm.NotFound {
+	if fsm.CodeOf(nil) != "" ||
+		fsm.CodeOf(errors.New("x")) != fsm.Internal ||
+		fsm.CodeOf(errors.Join(errors.New("x"), errcode.Missing("a", "b"))) != fsm.NotFound {
 		t.Error("codes")
 	}
+
 	if _, err := NewEntry(context.Background(), "user:x", nil); fsm.CodeOf(err) != fsm.Internal {
 		t.Error(err)
 	}

@@ -24,6 +24,7 @@ func FuzzDecodeBatch(f *testing.F) {
 		}
 		f.Add(data)
 	}
+
 	f.Add([]byte{0x80})
 	f.Add([]byte{0x9b, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff})
 	v := l.view()
@@ -36,6 +37,7 @@ func FuzzDecodeBatch(f *testing.F) {
 			if bad && state.Now().Index != v.Index {
 				t.Error("an unreadable record changed the state")
 			}
+
 			if outcomes, ok := answer.(Outcomes); ok {
 				for k := range outcomes {
 					if _, err := outcomes.At(k); fsm.CodeOf(err) == fsm.Internal {
@@ -43,8 +45,10 @@ func FuzzDecodeBatch(f *testing.F) {
 					}
 				}
 			}
+
 			digests[i] = state.Now().Digest()
 		}
+
 		if digests[0] != digests[1] {
 			t.Error("two members differ")
 		}
@@ -59,19 +63,28 @@ func FuzzReadSnapshot(f *testing.F) {
 	f.Add(body(snapshotOf(f, l.view())))
 	l.do("system:x", &catalogcmd.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
 	f.Add(body(snapshotOf(f, l.view())))
+
 	f.Add(body(snapshotWith(f, table.Header{Version: fsm.Version, Tables: []table.Extent{{Name: "backups", Rows: 1}}},
-		&catalog.Backup{Meta: fsm.Meta{ID: "a"}, Client: "c", Storages: []string{"s1"}, Run: fsm.Run{Status: fsm.Running, Node: "n"}})))
+		&catalog.Backup{
+			Meta:     fsm.Meta{ID: "a"},
+			Client:   "c",
+			Storages: []string{"s1"},
+			Run:      fsm.Run{Status: fsm.Running, Node: "n"},
+		})))
+
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if _, err := fsm.ReadSnapshot(bytes.NewReader(data)); err == nil {
 			t.Error("a snapshot without its magic text is read")
 		}
+
 		whole := append([]byte(snapshotMagic), data...)
 		sum := sha256.Sum256(whole)
 		v, err := fsm.ReadSnapshot(bytes.NewReader(append(whole, sum[:]...)))
 		if err != nil {
 			return
 		}
+
 		again, err := fsm.ReadSnapshot(bytes.NewReader(snapshotOf(t, v)))
 		if err != nil || again.Digest() != v.Digest() {
 			t.Errorf("a snapshot that was read cannot be written and read again: %v", err)

@@ -57,89 +57,249 @@ func eventfulLab(t testing.TB) *lab {
 	l := furnished(t)
 	l.now = l.now.Add(access.SeeEvery)
 	l.do("system:session", &tokencmd.SeeSession{ID: "ses"})
-	l.do("system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedTries{{User: "u-op", From: "10.0.0.9", Wrong: 5, Limited: 2}, {From: "10.0.0.9", Wrong: 1}}, More: 3})
+	l.do("system:login", &clustercmd.RefuseLogins{
+		Tries: []audit.RefusedTries{
+			{
+				User:    "u-op",
+				From:    "10.0.0.9",
+				Wrong:   5,
+				Limited: 2,
+			},
+			{From: "10.0.0.9", Wrong: 1},
+		},
+		More: 3,
+	})
+
 	l.do("user:op", &gridcmd.UpdateNode{ID: "m1", Mode: ptr(grid.Draining)})
 	l.do("plan:drain", &gridcmd.DrainNode{ID: "m1"})
-	l.do("user:op", &gridcmd.UpdateNode{ID: "m1", Mode: ptr(grid.Active)},
+	l.do(
+		"user:op",
+		&gridcmd.UpdateNode{ID: "m1", Mode: ptr(grid.Active)},
 		&gridcmd.UpdateNode{ID: "b1", Mode: ptr(grid.Draining), Site: ptr("fra")},
 		&catalogcmd.UpdateClient{ID: "c1", Labels: ptr(map[string]string{"rack": "7", "row": "2"})},
 		&catalogcmd.UpdateRepository{ID: "r1", Quota: ptr(int64(1 << 40))},
 		&catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 3, Daily: 7}, Nodes: &[]string{"b2"}},
 		&catalogcmd.UpdateSchedule{ID: "nightly", Cron: ptr("0 3 * * *")},
-		&catalogcmd.CreateSchedule{ID: "weekly", Name: "weekly", Cron: "@weekly", Missed: catalog.Skip, Disabled: true},
-		&catalogcmd.CreateSchedule{ID: "sundays", Name: "sundays", Calendar: []fsm.Rule{{Weekdays: []string{"sun"}, Nth: 1, At: []string{"02:30"}}}, Window: time.Hour, Jitter: time.Minute},
+		&catalogcmd.CreateSchedule{
+			ID:       "weekly",
+			Name:     "weekly",
+			Cron:     "@weekly",
+			Missed:   catalog.Skip,
+			Disabled: true,
+		},
+		&catalogcmd.CreateSchedule{
+			ID:       "sundays",
+			Name:     "sundays",
+			Calendar: []fsm.Rule{{Weekdays: []string{"sun"}, Nth: 1, At: []string{"02:30"}}},
+			Window:   time.Hour,
+			Jitter:   time.Minute,
+		},
 		&catalogcmd.UpdateSchedule{ID: "sundays", Paused: ptr(true)},
 		&catalogcmd.RemoveSchedule{ID: "weekly"},
 		&catalogcmd.CreateClient{ID: "c3", Name: "mail", Share: "web"},
-		&catalogcmd.CreateTask{ID: "t4", Name: "mail", Client: "mail", Source: fsm.Source{Paths: []string{"/var/mail"}, Exclude: []string{"*.tmp"}}},
-		&catalogcmd.RemoveTask{ID: "t4"}, &catalogcmd.RemoveClient{ID: "c3"},
-		&accesscmd.ChangePassword{ID: "u-op", Password: "new", Session: "ses"}, &tokencmd.EndSession{ID: "ses"})
-	l.do("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "db", Users: []string{"op", "u-ru"}, Groups: []string{"backup-users"}},
+		&catalogcmd.CreateTask{
+			ID:     "t4",
+			Name:   "mail",
+			Client: "mail",
+			Source: fsm.Source{Paths: []string{"/var/mail"}, Exclude: []string{"*.tmp"}},
+		},
+		&catalogcmd.RemoveTask{ID: "t4"},
+		&catalogcmd.RemoveClient{ID: "c3"},
+		&accesscmd.ChangePassword{ID: "u-op", Password: "new", Session: "ses"},
+		&tokencmd.EndSession{ID: "ses"},
+	)
+
+	l.do("user:adm", &accesscmd.PutACL{
+		Noun:   "clients",
+		Object: "db",
+		Users:  []string{"op", "u-ru"},
+		Groups: []string{"backup-users"},
+	},
 		&accesscmd.PutACL{Noun: "repositories", Object: "r2"}, &accesscmd.RemoveACL{Noun: "repositories", Object: "db"})
+
 	l.do("user:root",
 		&clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")},
 		&clustercmd.TransferLeadership{To: "m1"}, &clustercmd.TransferLeadership{}, &clustercmd.RemoveMember{ID: "m9"},
 		&accesscmd.UpdateUser{ID: "u-night", Enabled: ptr(false)}, &accesscmd.RemoveUser{ID: "u-night"},
 		&accesscmd.UpdateGroup{ID: "g-night", Rank: ptr(11)}, &accesscmd.RemoveGroup{ID: "g-night"},
 		&tokencmd.RevokeToken{ID: "jt"}, &certcmd.RevokeCertificate{ID: "cert-s2"})
+
 	l.do("system:restore", &clustercmd.RestoreSnapshot{User: "root"})
-	l.do("node:s1", &gridcmd.ReportNode{ID: "s1", Version: "1.1", Understands: 1, Capacity: fsm.Capacity{Total: 100, Used: 30, Free: 70}})
-	l.do("node:b2", &certcmd.IssueCertificate{Certificate: grid.Certificate{Meta: fsm.Meta{ID: "c0ffee"}, Node: "b2", NotAfter: startTime.Add(90 * time.Hour)}})
-	l.do("node:b2", &jobcmd.StartJob{ID: "restore", Attempt: 1}, &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Warning, Error: "one file is \xff", Warnings: []string{"/a: gone"}}})
-	l.do("user:root", &catalogcmd.CreateClient{ID: "c4", Name: "far", Repository: catalog.NewRepository{ID: "r4", Password: []byte("sealed")}})
-	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c4", Managers: []string{"b1"}, Storages: []string{"s2", "s1"}})
+	l.do("node:s1", &gridcmd.ReportNode{
+		ID:          "s1",
+		Version:     "1.1",
+		Understands: 1,
+		Capacity:    fsm.Capacity{Total: 100, Used: 30, Free: 70},
+	})
+
+	l.do("node:b2", &certcmd.IssueCertificate{
+		Certificate: grid.Certificate{
+			Meta:     fsm.Meta{ID: "c0ffee"},
+			Node:     "b2",
+			NotAfter: startTime.Add(90 * time.Hour),
+		},
+	})
+
+	l.do(
+		"node:b2",
+		&jobcmd.StartJob{ID: "restore", Attempt: 1},
+		&jobcmd.FinishJob{
+			ID:      "restore",
+			Attempt: 1,
+			Outcome: fsm.Outcome{Status: fsm.Warning, Error: "one file is \xff", Warnings: []string{"/a: gone"}},
+		},
+	)
+
+	l.do("user:root", &catalogcmd.CreateClient{
+		ID:         "c4",
+		Name:       "far",
+		Repository: catalog.NewRepository{ID: "r4", Password: []byte("sealed")},
+	})
+
+	l.do("plan:assign", &catalogcmd.PutAssignment{
+		Client:   "c4",
+		Managers: []string{"b1"},
+		Storages: []string{"s2", "s1"},
+	})
+
 	l.do("user:bu", &catalogcmd.CreateBackup{ID: "far", Client: "far", Source: &fsm.Source{Paths: []string{"/x"}}})
-	l.do("plan:place", &catalogcmd.AssignBackup{ID: "far", From: fsm.Queued, Node: "b1", Storages: []string{"s2"}})
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "far", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-far"}})
-	l.do("plan:copy", &jobcmd.CreateJob{ID: "copy", Kind: catalog.CopyJob, Repository: "r4", Node: "s1", Storage: "s2", Trim: catalog.TrimBounded})
+	l.do("plan:place", &catalogcmd.AssignBackup{
+		ID:       "far",
+		From:     fsm.Queued,
+		Node:     "b1",
+		Storages: []string{"s2"},
+	})
+
+	l.do("node:b1", &catalogcmd.FinishBackup{
+		ID:      "far",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-far"},
+	})
+
+	l.do("plan:copy", &jobcmd.CreateJob{
+		ID:         "copy",
+		Kind:       catalog.CopyJob,
+		Repository: "r4",
+		Node:       "s1",
+		Storage:    "s2",
+		Trim:       catalog.TrimBounded,
+	})
+
 	l.do("plan:place", &jobcmd.AssignJob{ID: "copy", From: fsm.Queued, Node: "s1"})
-	l.do("node:s1", &jobcmd.FinishJob{ID: "copy", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Bytes: 30, Extra: 1}}})
+	l.do("node:s1", &jobcmd.FinishJob{
+		ID:      "copy",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Bytes: 30, Extra: 1}},
+	})
+
 	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "node b1 is offline"})
 	l.do("plan:place", &jobcmd.AssignJob{ID: "verify", From: fsm.Queued, Node: "s2"})
 	l.do("plan:fail", &jobcmd.InterruptJob{ID: "verify", Attempt: 1, Reason: "node s2 is offline"})
-	l.do("user:bu", &jobcmd.CancelJob{ID: "verify"}, &catalogcmd.CancelBackup{ID: "wait"}, &catalogcmd.CreateBackup{ID: "late", Task: "t1"})
+	l.do(
+		"user:bu",
+		&jobcmd.CancelJob{ID: "verify"},
+		&catalogcmd.CancelBackup{ID: "wait"},
+		&catalogcmd.CreateBackup{ID: "late", Task: "t1"},
+	)
+
 	l.do("plan:fail", &catalogcmd.StopBackup{ID: "late", Reason: "its window has passed"})
-	l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true), Hold: &catalog.Hold{Until: l.now.Add(time.Hour), Reason: "audit"}})
+	l.do("user:op", &catalogcmd.ProtectBackup{
+		ID:     "done",
+		Pinned: ptr(true),
+		Hold:   &catalog.Hold{Until: l.now.Add(time.Hour), Reason: "audit"},
+	})
+
 	l.do("user:adm", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false), Hold: &catalog.Hold{}})
 	l.do("user:root", &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}})
 	l.do("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)})
+
 	for id, keep := range orderly(map[string]int{"deny": 1, "grant": 2}) {
 		err := l.requestApproval(id, "user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: keep}})
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	l.do("user:adm", &DenyApproval{ID: "deny"}, &GrantApproval{ID: "grant"})
-	l.do("user:root", &accesscmd.CreateUser{ID: "u-two", Name: "two", Groups: []string{access.Superusers}, Password: "hash"})
+	l.do("user:root", &accesscmd.CreateUser{
+		ID:       "u-two",
+		Name:     "two",
+		Groups:   []string{access.Superusers},
+		Password: "hash",
+	})
+
 	if err := l.requestApproval("free", "user:root", &clustercmd.ChangeSettings{Approval: ptr(false)}); err != nil {
 		t.Fatal(err)
 	}
+
 	l.do("user:root2", &GrantApproval{ID: "free"})
 	l.do("user:bu", &jobcmd.CreateJob{ID: "drill", Kind: catalog.DrillJob, Backup: "done"})
 	l.do("plan:place", &jobcmd.AssignJob{ID: "drill", From: fsm.Queued, Node: "b1"})
-	l.do("node:b1", &jobcmd.FinishJob{ID: "drill", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Report: &fsm.Report{Job: "drill", Backup: "done",
-		Snapshot: "snap", Node: "b1", At: l.now, Took: time.Second, Files: 3, Bytes: 9, Certificate: []byte("der"), Signature: []byte("sig")}}})
+	l.do("node:b1", &jobcmd.FinishJob{
+		ID:      "drill",
+		Attempt: 1,
+		Outcome: fsm.Outcome{
+			Status: fsm.Succeeded,
+			Report: &fsm.Report{
+				Job:         "drill",
+				Backup:      "done",
+				Snapshot:    "snap",
+				Node:        "b1",
+				At:          l.now,
+				Took:        time.Second,
+				Files:       3,
+				Bytes:       9,
+				Certificate: []byte("der"),
+				Signature:   []byte("sig"),
+			},
+		},
+	})
+
 	l.do("user:adm", &catalogcmd.DeleteBackup{ID: "done", Job: "forget"})
 	l.do("node:s2", &gridcmd.LeaveNode{ID: "s2"})
 	l.do("user:op", &gridcmd.RemoveNode{ID: "s2", Force: true})
 	far, _ := l.view().Repositories.Get("r4")
 	l.do("plan:copy", &catalogcmd.PromoteCopy{Repository: "r4", From: far.Index, Storage: "s1"})
+
 	for range 2 {
-		_, err := l.request("user:op", "request-1", "sum", &catalogcmd.CreateSchedule{ID: "asked", Name: "asked", Cron: "@daily"})
+		_, err := l.request("user:op", "request-1", "sum", &catalogcmd.CreateSchedule{
+			ID:   "asked",
+			Name: "asked",
+			Cron: "@daily",
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	_, err := l.request("user:aud", "request-2", "sum", &gridcmd.RemoveNode{ID: "b1"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Fatal(err)
 	}
+
 	l.useServer()
-	l.do("system:acme", &certcmd.RecordACME{Directory: "https://ca.example/dir", Domains: []string{"backup.example.org"}, Begun: true},
-		&certcmd.RecordACME{Directory: "https://ca.example/dir", Domains: []string{"backup.example.org"}, Account: []byte("sealed"), Tokens: map[string]string{"backup.example.org": "token"}},
-		&certcmd.RecordACME{Directory: "https://ca.example/dir", Domains: []string{"backup.example.org"}, Error: "it does not answer"})
+	l.do(
+		"system:acme",
+		&certcmd.RecordACME{Directory: "https://ca.example/dir", Domains: []string{"backup.example.org"}, Begun: true},
+		&certcmd.RecordACME{
+			Directory: "https://ca.example/dir",
+			Domains:   []string{"backup.example.org"},
+			Account:   []byte("sealed"),
+			Tokens:    map[string]string{"backup.example.org": "token"},
+		},
+		&certcmd.RecordACME{
+			Directory: "https://ca.example/dir",
+			Domains:   []string{"backup.example.org"},
+			Error:     "it does not answer",
+		},
+	)
+
 	l.useEntrances()
-	l.do("user:root", &clustercmd.RotateGossip{Key: fsm.GossipKey{ID: "new", Sealed: []byte("sealed")}, Old: fsm.GossipKey{ID: "old", Sealed: []byte("sealed")}})
+	l.do("user:root", &clustercmd.RotateGossip{
+		Key: fsm.GossipKey{ID: "new", Sealed: []byte("sealed")},
+		Old: fsm.GossipKey{ID: "old", Sealed: []byte("sealed")},
+	})
+
 	l.do("node:m1", &clustercmd.HoldGossip{Version: 1})
 	l.do("plan:gossip", &clustercmd.TurnGossip{From: 1}, &clustercmd.TurnGossip{From: 2})
 	return l
@@ -149,6 +309,7 @@ func TestGolden(t *testing.T) {
 	if *update {
 		writeGolden(t)
 	}
+
 	for version := 1; version <= fsm.Version; version++ {
 		t.Run(strconv.Itoa(version), func(t *testing.T) { testGolden(t, version) })
 	}
@@ -163,6 +324,7 @@ func testGolden(t *testing.T, version int) {
 	if len(digests) != len(records) {
 		t.Fatalf("%d digests for %d records", len(digests), len(records))
 	}
+
 	state := New(hclog.NewNullLogger())
 	seen := make(map[string]bool)
 	for i, r := range records {
@@ -173,16 +335,20 @@ func testGolden(t *testing.T, version int) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		seen[entries[0].Kind] = true
 		if got := goldenDigest(state.Now(), version); got != digests[i] {
-			t.Fatalf("after record %d (%s) the digest is %s, not %s: its meaning has changed", r.Index, entries[0].Kind, got, digests[i])
+			t.Fatalf("after record %d (%s) the digest is %s, not %s: its meaning has changed",
+				r.Index, entries[0].Kind, got, digests[i])
 		}
 	}
+
 	for _, k := range kinds {
 		if k.Since == version && !seen[k.Name] {
 			t.Errorf("%s is not in the golden log", k.Name)
 		}
 	}
+
 	if active := state.Now().Version(); active != version {
 		t.Errorf("version %d is active at the end of the log", active)
 	}
@@ -190,6 +356,7 @@ func testGolden(t *testing.T, version int) {
 	if err := state.Now().WriteSnapshot(&now); err != nil {
 		t.Fatal(err)
 	}
+
 	want := goldenFile(t, version, "snapshot.bcm")
 	if !bytes.Equal(now.Bytes(), want) {
 		t.Error("a snapshot of the same state has other bytes")
@@ -209,6 +376,7 @@ func goldenDigest(v *fsm.View, version int) string {
 	if version > 1 {
 		return v.Digest()
 	}
+
 	var all []byte
 	for _, t := range v.Stored() {
 		var sum table.Sum
@@ -219,10 +387,12 @@ func goldenDigest(v *fsm.View, version int) string {
 			}
 			return nil
 		})
+
 		for _, n := range sum {
 			all = binary.BigEndian.AppendUint64(all, n)
 		}
 	}
+
 	return hex.EncodeToString(table.Digest(all))
 }
 
@@ -232,6 +402,7 @@ func goldenFile(t *testing.T, version int, name string) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return data
 }
 
@@ -241,21 +412,25 @@ func writeGolden(t *testing.T) {
 	if released == fsm.Version {
 		t.Fatalf("version %d is released: its files never change; begin version %d", released, released+1)
 	}
+
 	l := raised(t)
 	sound(l)
 	state := New(hclog.NewNullLogger())
 	var records []goldenRecord
+
 	var digests strings.Builder
 	for i, e := range l.log {
 		data, err := fsm.EncodeBatch([]fsm.Entry{e})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		r := goldenRecord{uint64(i + 1), data}
 		state.Apply(&raft.Log{Index: r.Index, Data: r.Data})
 		records = append(records, r)
 		fmt.Fprintln(&digests, state.Now().Digest())
 	}
+
 	log, err := fsm.Encode(records)
 	if err != nil {
 		t.Fatal(err)
@@ -264,6 +439,7 @@ func writeGolden(t *testing.T) {
 	if err := state.Now().WriteSnapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
+
 	writeGoldenFile(t, "log.cbor", log)
 	writeGoldenFile(t, "digests.txt", []byte(digests.String()))
 	writeGoldenFile(t, "snapshot.bcm", snapshot.Bytes())

@@ -20,7 +20,13 @@ import (
 // recordGranted writes the audit row of a change that the entry made in the name of another
 // user.
 func recordGranted(tx *fsm.Tx) {
-	tx.Granted.Meta = fsm.Meta{ID: fmt.Sprintf("%016x-%05x-granted", tx.Index, tx.Seq), CreatedAt: tx.At, UpdatedAt: tx.At, Index: tx.Index}
+	tx.Granted.Meta = fsm.Meta{
+		ID:        fmt.Sprintf("%016x-%05x-granted", tx.Index, tx.Seq),
+		CreatedAt: tx.At,
+		UpdatedAt: tx.At,
+		Index:     tx.Index,
+	}
+
 	tx.AppendEvent(tx.Granted)
 }
 
@@ -38,10 +44,12 @@ func refusedObject(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) audit.Object 
 			return refusedObject(tx, kindNamed[c.Kind], held)
 		}
 	}
+
 	if c, ok := cmd.(auditNamer); ok {
 		noun, ref := c.AuditObject()
 		return lookUp(tx, noun, ref, ref)
 	}
+
 	fields := reflect.Indirect(reflect.ValueOf(cmd))
 	text := func(name string) string {
 		if f := fields.FieldByName(name); f.Kind() == reflect.String {
@@ -49,6 +57,7 @@ func refusedObject(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) audit.Object 
 		}
 		return ""
 	}
+
 	return lookUp(tx, nounOfKind(k.Name), text("ID"), text("Name"))
 }
 
@@ -76,6 +85,7 @@ func lookUp(tx *fsm.Tx, noun, id, name string) audit.Object {
 				return o
 			}
 		}
+
 		if name != "" {
 			return audit.Object{Noun: noun, Name: check.Truncate(name, check.MaxName)}
 		}
@@ -83,6 +93,7 @@ func lookUp(tx *fsm.Tx, noun, id, name string) audit.Object {
 			return audit.Object{Noun: noun, ID: check.Truncate(id, check.MaxName)}
 		}
 	}
+
 	return audit.Object{}
 }
 
@@ -101,12 +112,14 @@ func applyEntry(tx *fsm.Tx, e fsm.Entry, cmd fsm.Command) (fsm.Result, *fsm.Erro
 			return a.Replay(e)
 		}
 	}
+
 	k := kindNamed[e.Kind]
 	id, refused := tryCommand(tx, k, cmd)
 	if refused != nil {
 		tx.Rollback()
 		tx.Object = refusedObject(tx, k, cmd)
 	}
+
 	result := fsm.Result{Index: tx.Index, ID: id}
 	class, _ := fsm.SplitAuthor(e.By)
 	if refused == nil && !k.Unaudited || refused != nil && class == "user" {
@@ -115,9 +128,11 @@ func applyEntry(tx *fsm.Tx, e fsm.Entry, cmd fsm.Command) (fsm.Result, *fsm.Erro
 			recordGranted(tx)
 		}
 	}
+
 	if e.ID != "" && (refused == nil || refused.Code != fsm.Denied) {
 		storeAnswer(tx, key, e.Sum, result, refused)
 	}
+
 	return result, refused
 }
 
@@ -130,26 +145,38 @@ func tryCommand(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) (id string, refu
 			refused = fsm.Errorf(fsm.Internal, "bug in %s: %v", k.Name, fault)
 		}
 	}()
+
 	err := authorize(tx, k)
 	before := syncedSums(tx)
 	if err == nil {
 		id, err = perform(tx, cmd)
 	}
+
 	if err == nil {
 		updateRevision(tx, before)
 		return id, nil
 	}
+
 	if e, ok := errors.AsType[*fsm.Error](err); ok {
 		return "", e
 	}
+
 	return "", fsm.Errorf(fsm.Internal, "%v", err)
 }
 
 func storeAnswer(tx *fsm.Tx, key string, sum []byte, result fsm.Result, refused *fsm.Error) {
 	tx.Requests.Set(&fsm.StoredAnswer{
-		Meta: fsm.Meta{ID: key, CreatedAt: tx.At, UpdatedAt: tx.At, Index: tx.Index},
-		Sum:  sum, Result: result, Err: refused,
+		Meta: fsm.Meta{
+			ID:        key,
+			CreatedAt: tx.At,
+			UpdatedAt: tx.At,
+			Index:     tx.Index,
+		},
+		Sum:    sum,
+		Result: result,
+		Err:    refused,
 	})
+
 	dropOldAnswers(tx, maxAnswers)
 }
 
@@ -163,6 +190,7 @@ func dropOldAnswers(tx *fsm.Tx, most int) {
 		}
 		forget = append(forget, oldest.ID)
 	}
+
 	for _, id := range forget {
 		tx.Requests.Delete(id)
 	}

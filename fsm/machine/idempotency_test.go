@@ -21,6 +21,7 @@ func (l *lab) request(by, id, sum string, cmd fsm.Command) (fsm.Result, error) {
 	if err != nil {
 		l.t.Fatal(err)
 	}
+
 	return l.apply(e)
 }
 
@@ -33,6 +34,7 @@ func TestRequestsHaveOneEffect(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	events := l.view().Events.Len()
 	second, err := l.request("user:root", "q1", "s", make9("another"))
 	if err != nil || second != first || l.view().Events.Len() != events {
@@ -47,10 +49,12 @@ func TestRequestsHaveOneEffect(t *testing.T) {
 	if _, err := l.request("user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a name that is taken: %v", err)
 	}
+
 	l.do("user:root", &accesscmd.RemoveUser{ID: "u9"})
 	if _, err := l.request("user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the repetition of a refused request: %v", err)
 	}
+
 	sound(l)
 }
 
@@ -62,6 +66,7 @@ func TestDeniedRequestsCanBeRepeated(t *testing.T) {
 	if _, err := l.request("user:bu", "q", "s", cmd); fsm.CodeOf(err) != fsm.Denied {
 		t.Fatal(err)
 	}
+
 	l.do("user:root", &accesscmd.UpdateUser{ID: "u-bu", Groups: &[]string{access.Operators}})
 	if _, err := l.request("user:bu", "q", "s", cmd); err != nil {
 		t.Error(err)
@@ -72,27 +77,37 @@ func TestDeniedRequestsCanBeRepeated(t *testing.T) {
 func TestOldAnswersAreDropped(t *testing.T) {
 	l := furnished(t)
 	ask := func(i int) error {
-		_, err := l.request("user:op", fmt.Sprint("q", i), "s", &catalogcmd.CreateSchedule{ID: fmt.Sprint("s", i), Name: fmt.Sprint("s", i), Cron: "@daily"})
+		_, err := l.request("user:op", fmt.Sprint("q", i), "s", &catalogcmd.CreateSchedule{
+			ID:   fmt.Sprint("s", i),
+			Name: fmt.Sprint("s", i),
+			Cron: "@daily",
+		})
+
 		return err
 	}
+
 	for i := range 40 {
 		if err := ask(i); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	l.now = l.now.Add(keepAnswersFor - time.Minute)
 	if ask(40) != nil || l.view().Requests.Len() != 41 {
 		t.Errorf("%d answers are stored within a day", l.view().Requests.Len())
 	}
+
 	l.now = l.now.Add(time.Hour)
 	for i := 41; i < 45; i++ {
 		if err := ask(i); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if n := l.view().Requests.Len(); n != 5 {
 		t.Errorf("%d answers are stored after a day", n)
 	}
+
 	sound(l)
 }
 
@@ -101,14 +116,18 @@ func TestAnswersAreBounded(t *testing.T) {
 	l := furnished(t)
 	tx := l.state.Begin(0, 0, l.now, "")
 	for i := range 50 {
-		tx.Requests.Set(&fsm.StoredAnswer{Meta: fsm.Meta{ID: fmt.Sprintf("user:x/%06d", 49-i), Index: uint64(i) + 1, CreatedAt: l.now}})
+		tx.Requests.Set(&fsm.StoredAnswer{
+			Meta: fsm.Meta{ID: fmt.Sprintf("user:x/%06d", 49-i), Index: uint64(i) + 1, CreatedAt: l.now},
+		})
 	}
+
 	for _, most := range []int{50, 47} {
 		dropOldAnswers(tx, most)
 		if n := tx.Requests.Len(); n != most {
 			t.Errorf("%d answers are stored, not %d", n, most)
 		}
 	}
+
 	if last := tx.Requests.Last(); last.ID != "user:x/000046" {
 		t.Errorf("the oldest stored answer is %s", last.ID)
 	}
@@ -117,18 +136,25 @@ func TestAnswersAreBounded(t *testing.T) {
 // The audit trail has all rows in order, and reveals when one was changed or removed.
 func TestAuditTrail(t *testing.T) {
 	l := furnished(t)
-	for _, cmd := range []fsm.Command{&accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)}, &accesscmd.RemoveUser{ID: "nobody"}} {
+	for _, cmd := range []fsm.Command{
+		&accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)},
+		&accesscmd.RemoveUser{ID: "nobody"},
+	} {
 		_, _ = l.try("user:root", cmd)
 	}
+
 	var lines []string
 	for e := range l.view().Events.All() {
-		lines = append(lines, fmt.Sprint(e.By, " ", e.Action, " ", e.Object.Noun, "/", e.Object.Name, " ", e.Result, " ", e.Detail))
+		lines = append(lines, fmt.Sprint(e.By, " ", e.Action, " ", e.Object.Noun, "/", e.Object.Name,
+			" ", e.Result, " ", e.Detail))
 	}
+
 	tail := strings.Join(lines[len(lines)-2:], "\n")
 	want := "user:root user.update users/op  disabled\nuser:root user.remove users/ not_found no user \"nobody\""
 	if tail != want {
 		t.Errorf("the trail ends with\n%s", tail)
 	}
+
 	v := l.view()
 	verify := func(change func(fsm.Table[audit.Event])) string {
 		all := v.Events.Fork().(fsm.Table[audit.Event])
@@ -136,6 +162,7 @@ func TestAuditTrail(t *testing.T) {
 		_, broken := (&fsm.View{Tables: &fsm.Tables{Events: all}}).VerifyChain()
 		return broken
 	}
+
 	for e := range v.Events.After(firstEvent(v).ID) { // the oldest row is trusted
 		forged := *e
 		forged.By = "user:eve"

@@ -24,6 +24,7 @@ func checkCoherent(l *lab) {
 			l.t.Error(err)
 		}
 	}
+
 	n, broken := v.VerifyChain()
 	if broken != "" || n != v.Events.Len() {
 		l.t.Errorf("audit chain: %d of %d rows, broken at %q", n, v.Events.Len(), broken)
@@ -42,6 +43,7 @@ func sound(l *lab) {
 	if err := v.WriteSnapshot(&first); err != nil {
 		l.t.Fatal(err)
 	}
+
 	again, err := fsm.ReadSnapshot(bytes.NewReader(first.Bytes()))
 	if err != nil {
 		l.t.Fatal(err)
@@ -76,15 +78,18 @@ func runCases(t *testing.T, cases []commandCase) {
 			if fsm.CodeOf(err) != c.code {
 				t.Fatalf("refused with %q (%v), not %q", fsm.CodeOf(err), err, c.code)
 			}
+
 			checkDifference(t, difference(before, rows(l.view())), c.want)
 			if err == nil && (result.Index != uint64(len(l.log)) || result.ID == "") {
 				t.Errorf("result %+v", result)
 			}
+
 			checkEvent(t, l, c)
 			if err != nil {
 				checkCoherent(l) // nothing has changed, so a snapshot need not be checked
 				return
 			}
+
 			sound(l)
 		})
 	}
@@ -96,6 +101,7 @@ func checkDifference(t *testing.T, got, want []string) {
 	for i := 0; same && i < len(want); i++ {
 		same = strings.HasPrefix(got[i], want[i])
 	}
+
 	if !same {
 		t.Errorf("changed\n\t%s\nnot\n\t%s", strings.Join(got, "\n\t"), strings.Join(want, "\n\t"))
 	}
@@ -118,7 +124,11 @@ func checkEvent(t *testing.T, l *lab, c commandCase) {
 	case about && (row.Action != KindOf(c.cmd) || row.By != c.by || row.Result != c.code):
 		t.Errorf("audit row %+v", row)
 	case about && c.code == "" && row.Object.ID == "",
-		about && c.code == fsm.Denied && row.Object == audit.Object{} && kindNamed[row.Action].Right != "" && !nameless[row.Action]:
+		about &&
+			c.code == fsm.Denied &&
+			row.Object == audit.Object{} &&
+			kindNamed[row.Action].Right != "" &&
+			!nameless[row.Action]:
 		t.Error("the audit row names no object")
 	}
 }

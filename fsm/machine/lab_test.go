@@ -42,7 +42,13 @@ type lab struct {
 func newLab(t testing.TB) *lab {
 	state := New(hclog.NewNullLogger())
 	twin := New(hclog.NewNullLogger())
-	return &lab{t: t, state: state, now: startTime, begun: state.Now(), twin: twin.Now()}
+	return &lab{
+		t:     t,
+		state: state,
+		now:   startTime,
+		begun: state.Now(),
+		twin:  twin.Now(),
+	}
 }
 
 // fork returns a state that begins like a view and changes independently.
@@ -61,6 +67,7 @@ func (l *lab) replay() *FSM {
 			l.t.Fatal(err)
 		}
 	}
+
 	return twin
 }
 
@@ -73,6 +80,7 @@ func (l *lab) try(by string, cmd fsm.Command) (fsm.Result, error) {
 	if err != nil {
 		l.t.Fatal(err)
 	}
+
 	return l.apply(e)
 }
 
@@ -81,10 +89,12 @@ func (l *lab) apply(e fsm.Entry) (fsm.Result, error) {
 	l.now = l.now.Add(time.Second)
 	e.At = l.now
 	l.log = append(l.log, e)
+
 	answers, err := l.state.Replay(uint64(len(l.log)), e)
 	if err != nil {
 		l.t.Fatal(err)
 	}
+
 	return answers.At(0)
 }
 
@@ -108,48 +118,177 @@ func furnished(t testing.TB) *lab {
 		sound(furnishedOnce)
 		furnishedOnce.begun, furnishedOnce.twin = furnishedOnce.view(), furnishedOnce.replay().Now()
 	}
+
 	l := *furnishedOnce
 	l.t = t
 	l.state = fork(l.begun)
 	l.log = slices.Clip(l.log)
+
 	return &l
 }
 
 func furnish(t testing.TB) *lab {
 	l := newLab(t)
-	l.do("system:init", &clustercmd.InitCluster{Cluster: "cl", CACertificate: []byte("ca"), CAKey: []byte("sealed"),
-		Admin:       accesscmd.CreateUser{ID: "u-root", Name: "root", Groups: []string{access.Superusers}, Password: "hash"},
-		Manager:     grid.NewNode{ID: "m1", Name: "manager-1", Roles: []string{grid.RoleManager}, Addresses: grid.Addresses{Member: "m1:7444"}},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}, NotAfter: startTime.Add(72 * time.Hour)}})
-	for name, group := range orderly(map[string]string{"root2": access.Superusers, "adm": access.Administrators, "op": access.Operators, "bu": access.BackupUsers,
-		"ru": access.RestoreUsers, "aud": access.Auditors}) {
-		l.do("user:root", &accesscmd.CreateUser{ID: "u-" + name, Name: name, Groups: []string{group}, Password: "hash"})
+	l.do("system:init", &clustercmd.InitCluster{
+		Cluster:       "cl",
+		CACertificate: []byte("ca"),
+		CAKey:         []byte("sealed"),
+		Admin: accesscmd.CreateUser{
+			ID:       "u-root",
+			Name:     "root",
+			Groups:   []string{access.Superusers},
+			Password: "hash",
+		},
+		Manager: grid.NewNode{
+			ID:        "m1",
+			Name:      "manager-1",
+			Roles:     []string{grid.RoleManager},
+			Addresses: grid.Addresses{Member: "m1:7444"},
+		},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}, NotAfter: startTime.Add(72 * time.Hour)},
+	})
+
+	for name, group := range orderly(
+		map[string]string{
+			"root2": access.Superusers,
+			"adm":   access.Administrators,
+			"op":    access.Operators,
+			"bu":    access.BackupUsers,
+			"ru":    access.RestoreUsers,
+			"aud":   access.Auditors,
+		},
+	) {
+		l.do("user:root", &accesscmd.CreateUser{
+			ID:       "u-" + name,
+			Name:     name,
+			Groups:   []string{group},
+			Password: "hash",
+		})
 	}
-	l.do("user:root",
-		&accesscmd.CreateUser{ID: "u-off", Name: "off", Groups: []string{access.Administrators}, Password: "hash", Disabled: true},
-		&accesscmd.CreateGroup{ID: "g-night", Name: "Night shift", Rank: 10, Rights: []access.Right{access.BackupsRead, access.NodesRead}},
-		&accesscmd.CreateUser{ID: "u-night", Name: "night", Groups: []string{"Night shift"}, Password: "hash"})
-	for id, roles := range orderly(map[string][]string{"b1": {grid.RoleBackupManager}, "b2": {grid.RoleBackupManager}, "s1": {grid.RoleStorage},
-		"s2": {grid.RoleStorage, grid.RoleBackupManager}}) {
+
+	l.do(
+		"user:root",
+		&accesscmd.CreateUser{
+			ID:       "u-off",
+			Name:     "off",
+			Groups:   []string{access.Administrators},
+			Password: "hash",
+			Disabled: true,
+		},
+		&accesscmd.CreateGroup{
+			ID:     "g-night",
+			Name:   "Night shift",
+			Rank:   10,
+			Rights: []access.Right{access.BackupsRead, access.NodesRead},
+		},
+		&accesscmd.CreateUser{
+			ID:       "u-night",
+			Name:     "night",
+			Groups:   []string{"Night shift"},
+			Password: "hash",
+		},
+	)
+
+	for id, roles := range orderly(
+		map[string][]string{"b1": {grid.RoleBackupManager}, "b2": {grid.RoleBackupManager}, "s1": {grid.RoleStorage},
+			"s2": {grid.RoleStorage, grid.RoleBackupManager}},
+	) {
 		l.join(id, roles...)
 	}
-	l.do("user:root",
-		&tokencmd.CreateToken{ID: "jt", Kind: access.JoinToken, Name: "two more", Hash: []byte("jt-hash"), Roles: []string{grid.RoleBackupManager}, Uses: 1, TTL: time.Hour},
-		&tokencmd.CreateToken{ID: "at", Kind: access.APIToken, Hash: []byte("at-hash"), User: "u-op", TTL: time.Hour})
-	l.do("system:login", &tokencmd.CreateSession{ID: "ses", User: "u-op", Hash: []byte("ses-hash"), From: "10.0.0.1", TTL: time.Hour})
-	l.do("user:op",
-		&catalogcmd.CreateClient{ID: "c1", Name: "web", Address: "10.1.1.1", Labels: map[string]string{"rack": "7"}, Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}},
-		&catalogcmd.CreateClient{ID: "c2", Name: "db", Repository: catalog.NewRepository{ID: "r2", Password: []byte("sealed"), Quota: 1 << 40}},
-		&catalogcmd.CreateSchedule{ID: "nightly", Name: "nightly", Cron: "0 2 * * *", Zone: "Europe/Berlin"},
-		&catalogcmd.CreateTask{ID: "t1", Name: "web files", Client: "web", Source: fsm.Source{Paths: []string{"/srv"}}, Schedule: "nightly"},
-		&catalogcmd.CreateTask{ID: "t2", Name: "db dump", Client: "db", Source: fsm.Source{Command: []string{"pg_dump"}, Name: "db.sql"}, Nodes: []string{"b2"}},
-		&catalogcmd.CreateTask{ID: "t3", Name: "web logs", Client: "web", Source: fsm.Source{Paths: []string{"/var/log"}}})
-	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", Managers: []string{"b1", "b2"}, Storages: []string{"s1"}})
+
+	l.do(
+		"user:root",
+		&tokencmd.CreateToken{
+			ID:    "jt",
+			Kind:  access.JoinToken,
+			Name:  "two more",
+			Hash:  []byte("jt-hash"),
+			Roles: []string{grid.RoleBackupManager},
+			Uses:  1,
+			TTL:   time.Hour,
+		},
+		&tokencmd.CreateToken{
+			ID:   "at",
+			Kind: access.APIToken,
+			Hash: []byte("at-hash"),
+			User: "u-op",
+			TTL:  time.Hour,
+		},
+	)
+
+	l.do("system:login", &tokencmd.CreateSession{
+		ID:   "ses",
+		User: "u-op",
+		Hash: []byte("ses-hash"),
+		From: "10.0.0.1",
+		TTL:  time.Hour,
+	})
+
+	l.do(
+		"user:op",
+		&catalogcmd.CreateClient{
+			ID:         "c1",
+			Name:       "web",
+			Address:    "10.1.1.1",
+			Labels:     map[string]string{"rack": "7"},
+			Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")},
+		},
+		&catalogcmd.CreateClient{
+			ID:         "c2",
+			Name:       "db",
+			Repository: catalog.NewRepository{ID: "r2", Password: []byte("sealed"), Quota: 1 << 40},
+		},
+		&catalogcmd.CreateSchedule{
+			ID:   "nightly",
+			Name: "nightly",
+			Cron: "0 2 * * *",
+			Zone: "Europe/Berlin",
+		},
+		&catalogcmd.CreateTask{
+			ID:       "t1",
+			Name:     "web files",
+			Client:   "web",
+			Source:   fsm.Source{Paths: []string{"/srv"}},
+			Schedule: "nightly",
+		},
+		&catalogcmd.CreateTask{
+			ID:     "t2",
+			Name:   "db dump",
+			Client: "db",
+			Source: fsm.Source{Command: []string{"pg_dump"}, Name: "db.sql"},
+			Nodes:  []string{"b2"},
+		},
+		&catalogcmd.CreateTask{
+			ID:     "t3",
+			Name:   "web logs",
+			Client: "web",
+			Source: fsm.Source{Paths: []string{"/var/log"}},
+		},
+	)
+
+	l.do("plan:assign", &catalogcmd.PutAssignment{
+		Client:   "c1",
+		Managers: []string{"b1", "b2"},
+		Storages: []string{"s1"},
+	})
+
 	l.run("done", "t1")
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "done", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap", Stats: fsm.Stats{Files: 3}}})
+	l.do("node:b1", &catalogcmd.FinishBackup{
+		ID:      "done",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap", Stats: fsm.Stats{Files: 3}},
+	})
+
 	l.run("live", "t3")
 	l.do("user:bu", &catalogcmd.CreateBackup{ID: "wait", Task: "t2"})
-	l.do("user:ru", &jobcmd.CreateJob{ID: "restore", Kind: catalog.RestoreJob, Backup: "done", Node: "b2", Restore: fsm.Restore{Target: "/tmp/r"}})
+	l.do("user:ru", &jobcmd.CreateJob{
+		ID:      "restore",
+		Kind:    catalog.RestoreJob,
+		Backup:  "done",
+		Node:    "b2",
+		Restore: fsm.Restore{Target: "/tmp/r"},
+	})
+
 	l.do("user:bu", &jobcmd.CreateJob{ID: "verify", Kind: catalog.VerifyJob, Backup: "done"})
 	l.do("plan:place", &jobcmd.AssignJob{ID: "restore", From: fsm.Queued, Node: "b2"})
 	return l
@@ -158,22 +297,51 @@ func furnish(t testing.TB) *lab {
 // join admits a node by a token and marks it online.
 func (l *lab) join(id string, roles ...string) {
 	l.t.Helper()
-	l.do("system:test", &tokencmd.CreateToken{ID: "jt-" + id, Kind: access.JoinToken, Hash: []byte(id), Roles: roles, Uses: 1, TTL: time.Hour})
+	l.do("system:test", &tokencmd.CreateToken{
+		ID:    "jt-" + id,
+		Kind:  access.JoinToken,
+		Hash:  []byte(id),
+		Roles: roles,
+		Uses:  1,
+		TTL:   time.Hour,
+	})
+
 	l.do("system:join", l.joining(id, "jt-"+id, id, roles...))
-	l.do("plan:members", &gridcmd.MarkNode{ID: id, From: grid.Joining, To: grid.Online, LastSeen: l.now})
+	l.do("plan:members", &gridcmd.MarkNode{
+		ID:       id,
+		From:     grid.Joining,
+		To:       grid.Online,
+		LastSeen: l.now,
+	})
 }
 
 func (l *lab) joining(id, token, secret string, roles ...string) *gridcmd.JoinNode {
-	return &gridcmd.JoinNode{Token: token, Secret: []byte(secret), Key: []byte("key of " + id),
-		Node:        grid.NewNode{ID: id, Name: "name-" + id, Roles: roles, Addresses: grid.Addresses{Storage: id + ":7446"}, Understands: fsm.Version},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}, NotAfter: startTime.Add(24 * time.Hour)}}
+	return &gridcmd.JoinNode{
+		Token:  token,
+		Secret: []byte(secret),
+		Key:    []byte("key of " + id),
+		Node: grid.NewNode{
+			ID:          id,
+			Name:        "name-" + id,
+			Roles:       roles,
+			Addresses:   grid.Addresses{Storage: id + ":7446"},
+			Understands: fsm.Version,
+		},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}, NotAfter: startTime.Add(24 * time.Hour)},
+	}
 }
 
 // run starts a new backup of a task on b1.
 func (l *lab) run(id, task string) {
 	l.t.Helper()
 	l.do("user:bu", &catalogcmd.CreateBackup{ID: id, Task: task})
-	l.do("plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
+	l.do("plan:place", &catalogcmd.AssignBackup{
+		ID:       id,
+		From:     fsm.Queued,
+		Node:     "b1",
+		Storages: []string{"s1"},
+	})
+
 	l.do("node:b1", &catalogcmd.StartBackup{ID: id, Attempt: 1})
 }
 
@@ -196,19 +364,23 @@ func rows(v *fsm.View) map[string]map[string]any {
 		if t.Name() == "events" || t.Name() == "requests" {
 			continue
 		}
+
 		_ = t.Each(func(row any) error {
 			fields := make(map[string]any)
 			if err := fsm.Decode(table.MustEncode(row), &fields); err != nil {
 				return err
 			}
+
 			id := fmt.Sprint(fields["id"])
 			for _, name := range []string{"id", "index", "created_at", "updated_at"} {
 				delete(fields, name)
 			}
+
 			all[t.Name()+"/"+id] = fields
 			return nil
 		})
 	}
+
 	return all
 }
 
@@ -221,6 +393,7 @@ func difference(was, is map[string]map[string]any) []string {
 			lines = append(lines, "- "+id)
 		}
 	}
+
 	for id, fields := range orderly(is) {
 		var said []string
 		for name, value := range orderly(fields) {
@@ -231,11 +404,13 @@ func difference(was, is map[string]map[string]any) []string {
 				said = append(said, name+": "+plain(old)+" → "+plain(value))
 			}
 		}
+
 		for name, value := range orderly(was[id]) {
 			if _, ok := fields[name]; !ok {
 				said = append(said, name+": "+plain(value)+" → <nil>")
 			}
 		}
+
 		switch {
 		case was[id] == nil:
 			lines = append(lines, "+ "+id+" "+strings.Join(said, ", "))
@@ -243,6 +418,7 @@ func difference(was, is map[string]map[string]any) []string {
 			lines = append(lines, "~ "+id+" "+strings.Join(said, ", "))
 		}
 	}
+
 	return lines
 }
 
@@ -258,5 +434,6 @@ func plain(value any) string {
 			return fsm.Time(v).Time().Format("15:04:05")
 		}
 	}
+
 	return fmt.Sprint(value)
 }

@@ -23,12 +23,16 @@ func checkNewName(cmd fsm.Command) error {
 	if !ok {
 		return nil
 	}
+
 	_, made := cmd.(*accesscmd.CreateGroup)
 	_, changed := cmd.(*accesscmd.UpdateGroup)
 	name := c.NewName()
 	if (made || changed) && access.IsServerGroup(name) {
-		return errcode.InvalidField("name", "must not be %s: every SEP sesam server has a group of that name, with its own rights", name)
+		return errcode.InvalidField("name",
+			"must not be %s: every SEP sesam server has a group of that name, with its own rights",
+			name)
 	}
+
 	return check.Mistakable(c.NewName())
 }
 
@@ -58,6 +62,7 @@ func CheckName(v *fsm.View, cmd fsm.Command) error {
 	case *catalogcmd.UpdateSchedule:
 		return checkLookalike(v.Schedules, "schedule", c.ID, c.NewName())
 	}
+
 	return nil
 }
 
@@ -68,6 +73,7 @@ func checkLookalike[T any](t fsm.Table[T], noun, id, name string) error {
 	if name == "" || ok && t.Label(row) == name {
 		return nil
 	}
+
 	for _, form := range []norm.Form{norm.NFC, norm.NFD} {
 		like := form.String(name)
 		for _, down := range []bool{false, true} { // names that differ only in case are neighbours in this index
@@ -76,13 +82,18 @@ func checkLookalike[T any](t fsm.Table[T], noun, id, name string) error {
 				if !strings.EqualFold(other, like) {
 					break
 				}
+
 				if other != name && t.Meta(row).ID != id {
-					return &fsm.Error{Code: fsm.Conflict, Message: noun + " " + other + " exists already, and the name " + name + " looks the same",
-						Fields: []fsm.FieldError{{Field: "name", Message: "looks like " + other}}}
+					return &fsm.Error{
+						Code:    fsm.Conflict,
+						Message: noun + " " + other + " exists already, and the name " + name + " looks the same",
+						Fields:  []fsm.FieldError{{Field: "name", Message: "looks like " + other}},
+					}
 				}
 			}
 		}
 	}
+
 	return nil
 }
 

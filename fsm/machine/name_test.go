@@ -31,29 +31,55 @@ func TestMistakableNamesAreRefused(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	old := &catalogcmd.CreateClient{ID: "c9", Name: "-1", Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")}}
+
+	old := &catalogcmd.CreateClient{
+		ID:         "c9",
+		Name:       "-1",
+		Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")},
+	}
 	if _, err := l.apply(fsm.Entry{Kind: KindOf(old), By: "user:op", Body: table.MustEncode(old)}); err != nil {
 		t.Errorf("an entry of an older log: %v", err)
 	}
-	l.do("user:op", &catalogcmd.UpdateClient{ID: "c9", Address: ptr("10.1.1.9")}, &catalogcmd.UpdateClient{ID: "c9", Name: ptr("one")})
+
+	l.do(
+		"user:op",
+		&catalogcmd.UpdateClient{ID: "c9", Address: ptr("10.1.1.9")},
+		&catalogcmd.UpdateClient{ID: "c9", Name: ptr("one")},
+	)
+
 	sound(l)
 }
 
 // No new object gets a name that looks like that of another one. A change may keep such a name.
 func TestLookalikesAreRefused(t *testing.T) {
 	l := furnished(t)
-	l.do("user:op", &catalogcmd.CreateClient{ID: "c8", Name: "WEB-1", Repository: catalog.NewRepository{ID: "r8", Password: []byte("sealed")}},
-		&catalogcmd.CreateClient{ID: "c9", Name: "J\u00fcrgen", Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")}})
+	l.do(
+		"user:op",
+		&catalogcmd.CreateClient{
+			ID:         "c8",
+			Name:       "WEB-1",
+			Repository: catalog.NewRepository{ID: "r8", Password: []byte("sealed")},
+		},
+		&catalogcmd.CreateClient{
+			ID:         "c9",
+			Name:       "J\u00fcrgen",
+			Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")},
+		},
+	)
+
 	user := l.view().Users.First()
 	group := l.view().Groups.First()
 	for what, c := range map[string]struct {
 		cmd  fsm.Command
 		code fsm.Code
 	}{
-		"another case":            {&catalogcmd.CreateClient{ID: "c7", Name: "Web-1"}, fsm.Conflict},
-		"another way to store ü":  {&catalogcmd.CreateClient{ID: "c7", Name: "Ju\u0308rgen"}, fsm.Conflict},
-		"both":                    {&catalogcmd.CreateClient{ID: "c7", Name: "JU\u0308RGEN"}, fsm.Conflict},
-		"to enrol a client":       {cmd: &tokencmd.CreateToken{Enrols: &catalog.Enrolment{New: &catalog.NewClient{Name: "web-1"}}}, code: fsm.Conflict},
+		"another case":           {&catalogcmd.CreateClient{ID: "c7", Name: "Web-1"}, fsm.Conflict},
+		"another way to store ü": {&catalogcmd.CreateClient{ID: "c7", Name: "Ju\u0308rgen"}, fsm.Conflict},
+		"both":                   {&catalogcmd.CreateClient{ID: "c7", Name: "JU\u0308RGEN"}, fsm.Conflict},
+		"to enrol a client": {
+			cmd:  &tokencmd.CreateToken{Enrols: &catalog.Enrolment{New: &catalog.NewClient{Name: "web-1"}}},
+			code: fsm.Conflict,
+		},
 		"a user":                  {&accesscmd.CreateUser{ID: "u7", Name: strings.ToUpper(user.Name)}, fsm.Conflict},
 		"a group":                 {&accesscmd.CreateGroup{ID: "g7", Name: strings.ToUpper(group.Name)}, fsm.Conflict},
 		"renamed to a lookalike":  {&catalogcmd.UpdateClient{ID: "c9", Name: ptr("web-1")}, fsm.Conflict},
@@ -62,7 +88,8 @@ func TestLookalikesAreRefused(t *testing.T) {
 		"no name":                 {&catalogcmd.UpdateClient{ID: "c8"}, ""},
 		"the beginning of a name": {&catalogcmd.CreateClient{ID: "c7", Name: "web"}, ""},
 		"a longer name":           {&catalogcmd.CreateClient{ID: "c7", Name: "web-10"}, ""},
-		"an equal name":           {cmd: &catalogcmd.CreateClient{ID: "c7", Name: "WEB-1"}, code: ""}, // refused when it is applied, so that a retry gets the first result
+		// refused when it is applied, so that a retry gets the first result
+		"an equal name": {cmd: &catalogcmd.CreateClient{ID: "c7", Name: "WEB-1"}, code: ""},
 	} {
 		if err := CheckName(l.view(), c.cmd); fsm.CodeOf(err) != c.code {
 			t.Errorf("%s: %v, want %q", what, err, c.code)

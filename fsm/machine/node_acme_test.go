@@ -29,6 +29,7 @@ func TestExternalAuthority(t *testing.T) {
 	if is.Directory != "" || is.DueAt() != 0 {
 		t.Fatalf("before all: %+v", is)
 	}
+
 	is = l.recordACME(certcmd.RecordACME{Begun: true})
 	if is.DueAt() != l.now.Add(certcmd.AcmeMinPause) || is.Failures != 0 {
 		t.Errorf("a try that is broken off is not made again at once: %+v", is)
@@ -37,29 +38,41 @@ func TestExternalAuthority(t *testing.T) {
 	if string(is.Account) != "sealed" || is.Tokens["a.example.org"] != "t" || is.RetryAt == 0 {
 		t.Errorf("the account: %+v", is)
 	}
+
 	is = l.recordACME(certcmd.RecordACME{Error: strings.Repeat("x", 2*run.MaxMessage)})
-	if is.Failures != 1 || len(is.Error) > run.MaxMessage || len(is.Tokens) > 0 || is.DueAt() != l.now.Add(certcmd.AcmeMinPause) {
+	if is.Failures != 1 ||
+		len(is.Error) > run.MaxMessage ||
+		len(is.Tokens) > 0 ||
+		is.DueAt() != l.now.Add(certcmd.AcmeMinPause) {
 		t.Errorf("after a failure: %+v", is)
 	}
+
 	until := l.now.Add(48 * time.Hour)
 	is = l.recordACME(certcmd.RecordACME{Error: "x", NotBefore: until})
 	if is.Failures != 2 || is.DueAt() != until {
 		t.Errorf("an authority that says when: %+v", is)
 	}
+
 	cert := l.pairFor("p1").Certificate
 	is = l.recordACME(certcmd.RecordACME{Certificate: &cert})
-	if is.Failures != 0 || is.Error != "" || is.Certificate.Directory != acmeDirectory || is.DueAt() != cert.NotBefore+(cert.NotAfter-cert.NotBefore)/3*2 {
+	if is.Failures != 0 ||
+		is.Error != "" ||
+		is.Certificate.Directory != acmeDirectory ||
+		is.DueAt() != cert.NotBefore+(cert.NotAfter-cert.NotBefore)/3*2 {
 		t.Errorf("signed: %+v", is)
 	}
+
 	is = l.recordACME(certcmd.RecordACME{Error: "x"})
 	if is.Certificate == nil || is.Failures != 1 {
 		t.Errorf("a failure takes the certificate: %+v", is)
 	}
+
 	l.do("system:acme", &certcmd.RecordACME{Directory: acmeDirectory, Domains: []string{"c.example.org"}})
 	is = l.view().ACME()
 	if is.Certificate != nil || is.Failures != 0 || string(is.Account) != "sealed" {
 		t.Errorf("other domains: %+v", is)
 	}
+
 	l.do("system:acme", &certcmd.RecordACME{Directory: "https://other.example/dir", Domains: []string{"c.example.org"}})
 	if is = l.view().ACME(); is.Account != nil {
 		t.Errorf("another authority: %+v", is)
@@ -68,12 +81,17 @@ func TestExternalAuthority(t *testing.T) {
 	for what, bad := range map[string]*certcmd.RecordACME{
 		"nobody":      {Domains: []string{"x"}},
 		"for nothing": {Directory: acmeDirectory},
-		"half a pair": {Directory: acmeDirectory, Domains: []string{"x"}, Certificate: &grid.Certificate{PEM: []byte("x")}},
+		"half a pair": {
+			Directory:   acmeDirectory,
+			Domains:     []string{"x"},
+			Certificate: &grid.Certificate{PEM: []byte("x")},
+		},
 	} {
 		if _, err := l.try("system:acme", bad); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
+
 	_, err := l.try("user:root", &certcmd.RecordACME{Directory: acmeDirectory, Domains: []string{"x"}})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("by a user: %v", err)
@@ -81,6 +99,7 @@ func TestExternalAuthority(t *testing.T) {
 	if _, err := l.try("user:root", &clustercmd.PutSetting{Name: fsm.ACMESetting}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("as a whole: %v", err)
 	}
+
 	var last time.Duration
 	for failures := range 40 {
 		pause := certcmd.AcmePause(failures + 1)

@@ -34,15 +34,24 @@ func TestManagerGetsCertificate(t *testing.T) {
 	l.do("user:adm", l.managerPair("p1"))
 	l.do("plan:certify", &jobcmd.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "m1"})
 	orders := dispatch.Orders(l.view(), "m1").Items
+
 	at := slices.IndexFunc(orders, func(o fsm.Order) bool { return o.Kind == fsm.CertifyOrder })
-	if at < 0 || orders[at].Role != grid.RoleManager || orders[at].Pair == nil || string(orders[at].Pair.Sealed) != "sealed" || len(orders[at].Servers) > 0 {
+	if at < 0 ||
+		orders[at].Role != grid.RoleManager ||
+		orders[at].Pair == nil ||
+		string(orders[at].Pair.Sealed) != "sealed" ||
+		len(orders[at].Servers) > 0 {
 		t.Fatalf("orders: %+v", orders)
 	}
+
 	l.do("node:m1", &jobcmd.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	n, c := l.node("m1"), l.certificate("p1")
-	if n.Pair != (grid.PairState{Certificate: "p1"}) || n.Certificate != before.Certificate || n.NotAfter != before.NotAfter {
+	if n.Pair != (grid.PairState{Certificate: "p1"}) ||
+		n.Certificate != before.Certificate ||
+		n.NotAfter != before.NotAfter {
 		t.Errorf("the manager: %+v", n)
 	}
+
 	if c == nil || c.InstalledAt != l.now || len(c.Sealed) > 0 || l.certificate("cert-m1") == nil {
 		t.Errorf("its certificates: %+v", c)
 	}
@@ -51,11 +60,16 @@ func TestManagerGetsCertificate(t *testing.T) {
 	if _, err := l.try("user:adm", l.managerPair("p3")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("two at once: %v", err)
 	}
+
 	l.installOnManager("p2", fsm.Outcome{Status: fsm.Failed, Error: "it shows another one"})
 	n = l.node("m1")
-	if n.Pair.Certificate != "p1" || n.Pair.Failures != 1 || n.Pair.Error != "it shows another one" || n.Pair.RetryAt <= l.now {
+	if n.Pair.Certificate != "p1" ||
+		n.Pair.Failures != 1 ||
+		n.Pair.Error != "it shows another one" ||
+		n.Pair.RetryAt <= l.now {
 		t.Errorf("after a failure: %+v", n.Pair)
 	}
+
 	l.do("user:adm", l.managerPair("p3"))
 	l.installOnManager("p3", fsm.Outcome{Status: fsm.Succeeded})
 	if l.certificate("p1") != nil || l.certificate("p2") != nil || l.certificate("cert-m1") == nil {
@@ -65,26 +79,42 @@ func TestManagerGetsCertificate(t *testing.T) {
 	// The manager renews its member certificate long after the HTTPS certificate has
 	// expired.
 	l.now = l.now.Add(40 * setting.Day)
-	l.do("node:m1", &certcmd.IssueCertificate{Certificate: grid.Certificate{Meta: fsm.Meta{ID: "next-m1"}, Node: "m1", NotAfter: l.now.Add(setting.Day)}})
+	l.do("node:m1", &certcmd.IssueCertificate{
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "next-m1"}, Node: "m1", NotAfter: l.now.Add(setting.Day)},
+	})
+
 	if l.certificate("p3") == nil || l.certificate("cert-m1") != nil {
 		t.Error("the HTTPS certificate must be kept, and the old member certificate must not")
 	}
+
 	sound(l)
 }
 
 func TestCertificateTargets(t *testing.T) {
 	l := serverLab(t)
 	l.addAgent()
-	for id, want := range map[string]string{"v1": grid.RoleSesam, "m1": grid.RoleManager, "b1": "", "h1": "", "nobody": ""} {
+
+	for id, want := range map[string]string{
+		"v1":     grid.RoleSesam,
+		"m1":     grid.RoleManager,
+		"b1":     "",
+		"h1":     "",
+		"nobody": "",
+	} {
 		h, err := l.view().CertificateTarget(id)
 		if (err == nil) != (want != "") || err == nil && h.InstallerRole() != want {
 			t.Errorf("%s: %+v, %v", id, h, err)
 		}
 	}
-	_, err := l.try("user:adm", &certcmd.InstallKeyPair{Job: "j", Certificate: grid.Certificate{Meta: fsm.Meta{ID: "p"}, Node: "b1"}})
+
+	_, err := l.try("user:adm", &certcmd.InstallKeyPair{
+		Job:         "j",
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "p"}, Node: "b1"},
+	})
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(fmt.Sprint(err), "renews") {
 		t.Errorf("a node that renews its certificate itself: %v", err)
 	}
+
 	for wave, want := range map[string]int{grid.RoleSesam: 1, grid.RoleManager: 1} {
 		got := 0
 		for h := range l.view().CertificateTargets(wave) {
@@ -92,6 +122,7 @@ func TestCertificateTargets(t *testing.T) {
 				t.Errorf("%s in the wave of %s", h.Called(), wave)
 			}
 		}
+
 		if got != want || l.view().RenewRoom(wave) != 1 {
 			t.Errorf("%s: %d, room for %d", wave, got, l.view().RenewRoom(wave))
 		}
@@ -103,8 +134,10 @@ func TestCertificateTargets(t *testing.T) {
 	l.do("user:adm", cmd)
 	l.do("plan:certify", &jobcmd.AssignJob{ID: "job-gone", From: fsm.Queued, Node: "m1"})
 	l.do("user:adm", &gridcmd.RemoveNode{ID: "m2", Force: true})
+
 	if l.certificate("gone") != nil {
 		t.Error("the key of a removed manager is still stored")
 	}
+
 	l.do("node:m1", &jobcmd.FinishJob{ID: "job-gone", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 }

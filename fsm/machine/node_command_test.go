@@ -21,30 +21,111 @@ func TestNodeCommands(t *testing.T) {
 		}
 		return c
 	}
+
 	cert := func(id, node string) *certcmd.IssueCertificate {
-		return &certcmd.IssueCertificate{Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: node, NotAfter: startTime.Add(48 * time.Hour)}}
+		return &certcmd.IssueCertificate{
+			Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: node, NotAfter: startTime.Add(48 * time.Hour)},
+		}
 	}
+
 	runCases(t, []commandCase{
-		{name: "", by: "system:join", cmd: joining(nil), code: "", want: []string{"+ certificates/cert-n9", "+ nodes/n9", "~ tokens/jt used: <nil> → 1"}},
-		{name: "wrong secret", by: "system:join", cmd: joining(func(c *gridcmd.JoinNode) { c.Secret = []byte("x") }), code: fsm.Unauthorized, want: nil},
+		{
+			name: "",
+			by:   "system:join",
+			cmd:  joining(nil),
+			code: "",
+			want: []string{"+ certificates/cert-n9", "+ nodes/n9", "~ tokens/jt used: <nil> → 1"},
+		},
+		{
+			name: "wrong secret",
+			by:   "system:join",
+			cmd:  joining(func(c *gridcmd.JoinNode) { c.Secret = []byte("x") }),
+			code: fsm.Unauthorized,
+			want: nil,
+		},
 		{"no such token", "system:join", joining(func(c *gridcmd.JoinNode) { c.Token = "x" }), fsm.Unauthorized, nil},
-		{name: "a session is no join token", by: "system:join", cmd: joining(func(c *gridcmd.JoinNode) { c.Token, c.Secret = "ses", []byte("ses-hash") }), code: fsm.Unauthorized, want: nil},
-		{name: "a role too many", by: "system:join", cmd: joining(func(c *gridcmd.JoinNode) { c.Node.Roles = []string{grid.RoleBackupManager, grid.RoleManager} }), code: fsm.Denied, want: nil},
+		{
+			name: "a session is no join token",
+			by:   "system:join",
+			cmd:  joining(func(c *gridcmd.JoinNode) { c.Token, c.Secret = "ses", []byte("ses-hash") }),
+			code: fsm.Unauthorized,
+			want: nil,
+		},
+		{
+			name: "a role too many",
+			by:   "system:join",
+			cmd: joining(func(c *gridcmd.JoinNode) {
+				c.Node.Roles = []string{grid.RoleBackupManager, grid.RoleManager}
+			}),
+			code: fsm.Denied,
+			want: nil,
+		},
 		{"no role", "system:join", joining(func(c *gridcmd.JoinNode) { c.Node.Roles = nil }), fsm.Denied, nil},
-		{name: "name taken", by: "system:join", cmd: joining(func(c *gridcmd.JoinNode) { c.Node.Name = "name-b1" }), code: fsm.Conflict, want: nil},
-		{name: "certificate taken", by: "system:join", cmd: joining(func(c *gridcmd.JoinNode) { c.Certificate.ID = "cert-b1" }), code: fsm.Conflict, want: nil},
-		{name: "another key for a member", by: "system:join", cmd: joining(func(c *gridcmd.JoinNode) { c.Node.ID = "b1" }), code: fsm.Conflict, want: nil},
+		{
+			name: "name taken",
+			by:   "system:join",
+			cmd:  joining(func(c *gridcmd.JoinNode) { c.Node.Name = "name-b1" }),
+			code: fsm.Conflict,
+			want: nil,
+		},
+		{
+			name: "certificate taken",
+			by:   "system:join",
+			cmd:  joining(func(c *gridcmd.JoinNode) { c.Certificate.ID = "cert-b1" }),
+			code: fsm.Conflict,
+			want: nil,
+		},
+		{
+			name: "another key for a member",
+			by:   "system:join",
+			cmd:  joining(func(c *gridcmd.JoinNode) { c.Node.ID = "b1" }),
+			code: fsm.Conflict,
+			want: nil,
+		},
 		{"too many slots", "system:join", joining(func(c *gridcmd.JoinNode) { c.Node.Slots = 5000 }), fsm.Invalid, nil},
 		{"by a user", "user:root", joining(nil), fsm.Denied, nil},
 
-		{name: "offline", by: "plan:members", cmd: &gridcmd.MarkNode{ID: "b1", From: grid.Online, To: grid.Offline, LastSeen: startTime.Add(time.Minute)}, code: "",
-			want: []string{"~ nodes/b1 last_seen: 12:00:"}},
-		{name: "seen otherwise", by: "plan:members", cmd: &gridcmd.MarkNode{ID: "b1", From: grid.Offline, To: grid.Online}, code: fsm.Conflict, want: nil},
-		{name: "no such status", by: "plan:members", cmd: &gridcmd.MarkNode{ID: "b1", From: grid.Online, To: "asleep"}, code: fsm.Invalid, want: nil},
+		{
+			name: "offline",
+			by:   "plan:members",
+			cmd: &gridcmd.MarkNode{
+				ID:       "b1",
+				From:     grid.Online,
+				To:       grid.Offline,
+				LastSeen: startTime.Add(time.Minute),
+			},
+			code: "",
+			want: []string{"~ nodes/b1 last_seen: 12:00:"},
+		},
+		{
+			name: "seen otherwise",
+			by:   "plan:members",
+			cmd:  &gridcmd.MarkNode{ID: "b1", From: grid.Offline, To: grid.Online},
+			code: fsm.Conflict,
+			want: nil,
+		},
+		{
+			name: "no such status",
+			by:   "plan:members",
+			cmd:  &gridcmd.MarkNode{ID: "b1", From: grid.Online, To: "asleep"},
+			code: fsm.Invalid,
+			want: nil,
+		},
 		{"unknown", "plan:members", &gridcmd.MarkNode{ID: "x", From: grid.Online, To: grid.Offline}, fsm.NotFound, nil},
 		{"by a user", "user:root", &gridcmd.MarkNode{ID: "b1", From: grid.Online, To: grid.Offline}, fsm.Denied, nil},
 
-		{name: "", by: "node:s1", cmd: &gridcmd.ReportNode{ID: "s1", Version: "2", Capacity: fsm.Capacity{Total: 9}, Slots: 4}, code: "", want: []string{"~ nodes/s1 addresses"}},
+		{
+			name: "",
+			by:   "node:s1",
+			cmd: &gridcmd.ReportNode{
+				ID:       "s1",
+				Version:  "2",
+				Capacity: fsm.Capacity{Total: 9},
+				Slots:    4,
+			},
+			code: "",
+			want: []string{"~ nodes/s1 addresses"},
+		},
 		{"another", "node:b1", &gridcmd.ReportNode{ID: "s1"}, fsm.Denied, nil},
 		{"unknown", "system:x", &gridcmd.ReportNode{ID: "x"}, fsm.NotFound, nil},
 		{"by a stranger", "node:x", &gridcmd.ReportNode{ID: "x"}, fsm.Denied, nil},
@@ -55,20 +136,55 @@ func TestNodeCommands(t *testing.T) {
 		{"not drained", "plan:drain", &gridcmd.DrainNode{ID: "b1"}, fsm.Conflict, nil},
 		{"unknown", "plan:drain", &gridcmd.DrainNode{ID: "x"}, fsm.NotFound, nil},
 		{"by a user", "user:root", &gridcmd.DrainNode{ID: "m1"}, fsm.Denied, nil},
-		{name: "mode", by: "user:op", cmd: &gridcmd.UpdateNode{ID: "b1", Mode: ptr(grid.Draining)}, code: "", want: []string{"~ nodes/b1 mode: active → draining"}},
-		{name: "labels and site", by: "user:op", cmd: &gridcmd.UpdateNode{ID: "b1", Site: ptr("fra"), Labels: ptr(map[string]string{"rack": "1"})}, code: "",
-			want: []string{"~ nodes/b1 labels: <nil> → map[rack:1], site: <nil> → fra"}},
+		{
+			name: "mode",
+			by:   "user:op",
+			cmd:  &gridcmd.UpdateNode{ID: "b1", Mode: ptr(grid.Draining)},
+			code: "",
+			want: []string{"~ nodes/b1 mode: active → draining"},
+		},
+		{
+			name: "labels and site",
+			by:   "user:op",
+			cmd:  &gridcmd.UpdateNode{ID: "b1", Site: ptr("fra"), Labels: ptr(map[string]string{"rack": "1"})},
+			code: "",
+			want: []string{"~ nodes/b1 labels: <nil> → map[rack:1], site: <nil> → fra"},
+		},
 		{"no such mode", "user:op", &gridcmd.UpdateNode{ID: "b1", Mode: ptr(grid.NodeMode("lazy"))}, fsm.Invalid, nil},
-		{name: "a role fewer", by: "user:op", cmd: &gridcmd.UpdateNode{ID: "s2", Roles: &grid.RoleNames{grid.RoleBackupManager}}, code: "", want: []string{"~ nodes/s2 roles"}},
-		{name: "a role that its certificate does not allow", by: "user:root", cmd: &gridcmd.UpdateNode{ID: "b1", Roles: &grid.RoleNames{grid.RoleStorage}}, code: fsm.Invalid, want: nil},
+		{
+			name: "a role fewer",
+			by:   "user:op",
+			cmd:  &gridcmd.UpdateNode{ID: "s2", Roles: &grid.RoleNames{grid.RoleBackupManager}},
+			code: "",
+			want: []string{"~ nodes/s2 roles"},
+		},
+		{
+			name: "a role that its certificate does not allow",
+			by:   "user:root",
+			cmd:  &gridcmd.UpdateNode{ID: "b1", Roles: &grid.RoleNames{grid.RoleStorage}},
+			code: fsm.Invalid,
+			want: nil,
+		},
 		{"no role", "user:root", &gridcmd.UpdateNode{ID: "b1", Roles: &grid.RoleNames{}}, fsm.Invalid, nil},
-		{name: "a bad label", by: "user:op", cmd: &gridcmd.UpdateNode{ID: "b1", Labels: ptr(map[string]string{"": "1"})}, code: fsm.Invalid, want: nil},
+		{
+			name: "a bad label",
+			by:   "user:op",
+			cmd:  &gridcmd.UpdateNode{ID: "b1", Labels: ptr(map[string]string{"": "1"})},
+			code: fsm.Invalid,
+			want: nil,
+		},
 		{"without the right", "user:aud", &gridcmd.UpdateNode{ID: "b1", Mode: ptr(grid.Draining)}, fsm.Denied, nil},
 		{"stale", "user:op", &gridcmd.UpdateNode{ID: "b1", IfIndex: 1}, fsm.Precondition, nil},
 		{"unknown", "user:op", &gridcmd.UpdateNode{ID: "x"}, fsm.NotFound, nil},
 
 		{"online", "user:op", &gridcmd.RemoveNode{ID: "b2"}, fsm.Conflict, nil},
-		{name: "online, forced", by: "user:op", cmd: &gridcmd.RemoveNode{ID: "b2", Force: true}, code: "", want: []string{"- nodes/b2", "~ certificates/cert-b2 revoked_at"}},
+		{
+			name: "online, forced",
+			by:   "user:op",
+			cmd:  &gridcmd.RemoveNode{ID: "b2", Force: true},
+			code: "",
+			want: []string{"- nodes/b2", "~ certificates/cert-b2 revoked_at"},
+		},
 		{"the only manager", "user:root", &gridcmd.RemoveNode{ID: "m1", Force: true}, fsm.Conflict, nil},
 		{"stale", "user:op", &gridcmd.RemoveNode{ID: "b2", IfIndex: 1, Force: true}, fsm.Precondition, nil},
 		{"unknown", "user:op", &gridcmd.RemoveNode{ID: "x"}, fsm.NotFound, nil},
@@ -90,16 +206,19 @@ func TestNodeCommands(t *testing.T) {
 func TestStorageWithData(t *testing.T) {
 	l := furnished(t)
 	l.do("node:s1", &gridcmd.LeaveNode{ID: "s1"})
+
 	for _, cmd := range []fsm.Command{&gridcmd.RemoveNode{ID: "s1"}} {
 		if _, err := l.try("user:root", cmd); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s: %v", KindOf(cmd), err)
 		}
 	}
+
 	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"b1"}, Storages: []string{"s2"}})
 	_, err := l.try("user:root", &gridcmd.UpdateNode{ID: "s2", Roles: &grid.RoleNames{grid.RoleBackupManager}})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a storage with data lost its role: %v", err)
 	}
+
 	l.do("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
 	sound(l)
 }
@@ -109,11 +228,15 @@ func TestRemovedNodeIsNotAdmitted(t *testing.T) {
 	l := furnished(t)
 	for i := range 40 { // enough to change the index while it is being walked
 		id := fmt.Sprint("c", i)
-		l.do("node:b1", &certcmd.IssueCertificate{Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: "b1", NotAfter: startTime.Add(time.Hour)}})
+		l.do("node:b1", &certcmd.IssueCertificate{
+			Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: "b1", NotAfter: startTime.Add(time.Hour)},
+		})
 	}
+
 	if err := l.view().Admits("b1", "c0"); err != nil {
 		t.Error(err)
 	}
+
 	l.do("user:root", &gridcmd.RemoveNode{ID: "b1", Force: true})
 	n := 0
 	for c := range l.view().Certificates.By("node", "b1") {
@@ -122,12 +245,14 @@ func TestRemovedNodeIsNotAdmitted(t *testing.T) {
 			t.Errorf("certificate %s is not revoked", c.ID)
 		}
 	}
+
 	if n != 41 {
 		t.Errorf("%d certificates", n)
 	}
 	if err := l.view().Admits("b1", "c0"); fsm.CodeOf(err) != fsm.Denied {
 		t.Error(err)
 	}
+
 	sound(l)
 }
 
@@ -139,16 +264,19 @@ func TestJoinTwice(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	again := l.joining("n8", "jt", "jt-hash", grid.RoleBackupManager)
 	again.Certificate.ID = "another"
 	second, err := l.try("system:join", again)
 	if err != nil || first.ID != second.ID || first.ID != "cert-n8" {
 		t.Errorf("%v then %v, %v", first, second, err)
 	}
+
 	_, err = l.try("system:join", l.joining("n9", "jt", "jt-hash", grid.RoleBackupManager))
 	if fsm.CodeOf(err) != fsm.Unauthorized {
 		t.Errorf("a token used up: %v", err)
 	}
+
 	sound(l)
 }
 
@@ -158,20 +286,31 @@ func TestOldCertificatesAreDropped(t *testing.T) {
 	l := furnished(t)
 	l.do("user:adm", &certcmd.RevokeCertificate{ID: "cert-b2"})
 	issue := func(id string) {
-		l.do("node:b1", &certcmd.IssueCertificate{Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: "b1", NotAfter: l.now.Add(time.Hour)}})
+		l.do("node:b1", &certcmd.IssueCertificate{
+			Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: "b1", NotAfter: l.now.Add(time.Hour)},
+		})
 	}
-	has := func(id string) bool { _, ok := l.view().Certificates.Get(id); return ok }
+
+	has := func(id string) bool {
+		_, ok := l.view().Certificates.Get(id)
+		return ok
+	}
+
 	issue("c1")
 	l.now = l.now.Add(30 * time.Hour)
 	issue("c2")
+
 	if has("c1") || has("cert-b1") || !has("cert-b2") || !has("cert-s1") {
 		t.Error("wrong certificates are stored after a day")
 	}
+
 	l.do("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
 	l.now = l.now.Add(15 * 24 * time.Hour)
 	issue("c3")
+
 	if has("c2") || has("cert-s1") || !has("cert-b2") || !has("c3") {
 		t.Error("wrong certificates are stored after two weeks")
 	}
+
 	sound(l)
 }

@@ -30,8 +30,18 @@ func (l *lab) addAgent() {
 
 // pairFor returns the command that gives the server a certificate for thirty days.
 func (l *lab) pairFor(id string) *certcmd.InstallKeyPair {
-	return &certcmd.InstallKeyPair{Job: "job-" + id, Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: "v1", PEM: []byte("pem " + id), Sealed: []byte("sealed"),
-		NotBefore: l.now, NotAfter: l.now.Add(30 * setting.Day), Fingerprint: fmt.Sprintf("%064x", len(l.log))}}
+	return &certcmd.InstallKeyPair{
+		Job: "job-" + id,
+		Certificate: grid.Certificate{
+			Meta:        fsm.Meta{ID: id},
+			Node:        "v1",
+			PEM:         []byte("pem " + id),
+			Sealed:      []byte("sealed"),
+			NotBefore:   l.now,
+			NotAfter:    l.now.Add(30 * setting.Day),
+			Fingerprint: fmt.Sprintf("%064x", len(l.log)),
+		},
+	}
 }
 
 // install makes h1 carry out the order.
@@ -53,10 +63,16 @@ func TestServerGetsCertificate(t *testing.T) {
 	l.do("user:adm", first)
 	l.do("plan:certify", &jobcmd.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "h1"})
 	orders := dispatch.Orders(l.view(), "h1").Items
+
 	at := slices.IndexFunc(orders, func(o fsm.Order) bool { return o.Kind == fsm.CertifyOrder })
-	if at < 0 || orders[at].Role != grid.RoleSesam || orders[at].Pair == nil || string(orders[at].Pair.Sealed) != "sealed" || orders[at].Servers[0].Fingerprint != finger {
+	if at < 0 ||
+		orders[at].Role != grid.RoleSesam ||
+		orders[at].Pair == nil ||
+		string(orders[at].Pair.Sealed) != "sealed" ||
+		orders[at].Servers[0].Fingerprint != finger {
 		t.Fatalf("orders: %+v", orders)
 	}
+
 	_, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Fingerprint: ptr(strings.Repeat("a", 64))})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("another certificate was trusted during the installation: %v", err)
@@ -64,13 +80,19 @@ func TestServerGetsCertificate(t *testing.T) {
 	if _, err := l.try("user:adm", &jobcmd.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the installation was cancelled: %v", err)
 	}
+
 	l.do("node:h1", &jobcmd.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	s := l.server()
 	n := l.node("v1")
 	c := l.certificate("p1")
-	if s.Fingerprint != first.Certificate.Fingerprint || s.Pair.Certificate != "p1" || n.NotAfter != first.Certificate.NotAfter || n.Certificate != "" {
+
+	if s.Fingerprint != first.Certificate.Fingerprint ||
+		s.Pair.Certificate != "p1" ||
+		n.NotAfter != first.Certificate.NotAfter ||
+		n.Certificate != "" {
 		t.Errorf("the server: %+v, its node %+v", s, n)
 	}
+
 	if c == nil || c.InstalledAt != l.now || len(c.Sealed) > 0 {
 		t.Errorf("the certificate: %+v", c)
 	}
@@ -78,9 +100,14 @@ func TestServerGetsCertificate(t *testing.T) {
 	l.do("user:adm", l.pairFor("p2"))
 	l.install("p2", fsm.Outcome{Status: fsm.Failed, Error: "it shows another one"})
 	s, c = l.server(), l.certificate("p2")
-	if s.Fingerprint != first.Certificate.Fingerprint || s.Pair.Certificate != "p1" || s.Pair.Failures != 1 || s.Pair.Error != "it shows another one" || s.Pair.RetryAt <= l.now {
+	if s.Fingerprint != first.Certificate.Fingerprint ||
+		s.Pair.Certificate != "p1" ||
+		s.Pair.Failures != 1 ||
+		s.Pair.Error != "it shows another one" ||
+		s.Pair.RetryAt <= l.now {
 		t.Errorf("after a failure: %+v", s)
 	}
+
 	if c == nil || c.Error != "it shows another one" || len(c.Sealed) > 0 {
 		t.Errorf("one that was not installed: %+v", c)
 	}
@@ -89,22 +116,27 @@ func TestServerGetsCertificate(t *testing.T) {
 	if l.certificate("p2") != nil || l.certificate("p1") == nil {
 		t.Error("the next certificate must replace the failed one, but not the one in use")
 	}
+
 	l.install("p3", fsm.Outcome{Status: fsm.Succeeded})
 	s = l.server()
 	if s.Pair.Certificate != "p3" || s.Pair.Failures != 0 || l.certificate("p1") != nil {
 		t.Errorf("after the next one: %+v", s)
 	}
+
 	sound(l)
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Fingerprint: ptr(strings.Repeat("b", 64))})
 	if l.server().Pair != (grid.PairState{}) || l.certificate("p3") != nil || l.node("v1").NotAfter != 0 {
 		t.Error("the cluster still has a certificate for a server that got one from elsewhere")
 	}
+
 	l.do("user:adm", l.pairFor("p4"))
 	l.do("plan:certify", &jobcmd.AssignJob{ID: "job-p4", From: fsm.Queued, Node: "h1"})
 	l.do("user:adm", &gridcmd.RemoveNode{ID: "v1", Force: true})
+
 	if l.certificate("p4") != nil {
 		t.Error("the certificate of a removed server is still stored")
 	}
+
 	l.do("node:h1", &jobcmd.FinishJob{ID: "job-p4", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 }
 
@@ -127,12 +159,18 @@ func TestBadPairs(t *testing.T) {
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "via") {
 		t.Errorf("no agent on the host: %v", err)
 	}
+
 	l.addAgent()
-	l.do("node:h1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanCertificates: "no sesam.ini_dir"}})
+	l.do("node:h1", &sesamcmd.ObserveServer{
+		ID:    "v1",
+		Lacks: map[string]string{sesamstate.CanCertificates: "no sesam.ini_dir"},
+	})
+
 	_, err = l.try("user:adm", l.pairFor("p1"))
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "no sesam.ini_dir") {
 		t.Errorf("an agent that does not know the server's directory: %v", err)
 	}
+
 	l.do("node:h1", &sesamcmd.ObserveServer{ID: "v1"})
 	for name, bad := range map[string]func(c *certcmd.InstallKeyPair){
 		"no server":       func(c *certcmd.InstallKeyPair) { c.Certificate.Node = "b1" },
@@ -151,9 +189,11 @@ func TestBadPairs(t *testing.T) {
 			t.Errorf("%s is taken", name)
 		}
 	}
+
 	if _, err := l.try("user:op", l.pairFor("p1")); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("by an operator: %v", err)
 	}
+
 	l.do("user:adm", l.pairFor("p1"))
 	if _, err := l.try("user:adm", l.pairFor("p2")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("two at once: %v", err)
@@ -161,6 +201,7 @@ func TestBadPairs(t *testing.T) {
 	if _, err := l.try("user:op", &jobcmd.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("cancelled by an operator: %v", err)
 	}
+
 	l.install("p1", fsm.Outcome{Status: fsm.Succeeded})
 	for node, code := range map[string]fsm.Code{"v1": fsm.Conflict, "b1": fsm.Conflict, "nobody": fsm.NotFound} {
 		_, err := l.try("plan:certify", &certcmd.PostponeKeyPair{Node: node, Renews: "p0"})
@@ -168,6 +209,7 @@ func TestBadPairs(t *testing.T) {
 			t.Errorf("%s with the renewal of another certificate: %v", node, err)
 		}
 	}
+
 	if _, err := l.try("user:adm", &certcmd.RevokeCertificate{ID: "p1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("revoked: %v", err)
 	}
@@ -185,6 +227,7 @@ func TestRenewalTimes(t *testing.T) {
 	if c.RenewAt() != 0 || (&grid.Certificate{NotAfter: startTime}).RenewAt() != 0 {
 		t.Error("imported certificates and those of members must not be renewed")
 	}
+
 	var last time.Duration
 	for failures := range 40 {
 		pause := grid.PairRetryDelay(failures + 1)

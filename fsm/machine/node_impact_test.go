@@ -22,10 +22,12 @@ func TestRemovingTheOnlyConnectionNeedsForce(t *testing.T) {
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "sesam-1") || l.server().Via != "h1" {
 		t.Errorf("%v; the server is reached through %q", err, l.server().Via)
 	}
+
 	l.do("user:adm", &gridcmd.RemoveNode{ID: "h1", Force: true})
 	if via := l.server().Via; via != "" {
 		t.Errorf("the server is still reached through the removed node %s", via)
 	}
+
 	l.do("plan:sync", &sesamcmd.CarryServer{ID: "v1", From: "h1", To: "m1"})
 	sound(l)
 }
@@ -36,17 +38,38 @@ func TestOnlyCopiesAreNamed(t *testing.T) {
 	l := furnished(t)
 	l.do("node:s1", &gridcmd.LeaveNode{ID: "s1"})
 	_, err := l.try("user:op", &gridcmd.RemoveNode{ID: "s1"})
-	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "the only complete copy of repository web (of client web)") {
+	if fsm.CodeOf(err) != fsm.Conflict ||
+		!strings.Contains(err.Error(), "the only complete copy of repository web (of client web)") {
 		t.Errorf("%v", err)
 	}
+
 	a, _ := l.view().Assignments.Get("c1")
-	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", From: a.Index, Managers: a.Managers, Storages: []string{"s1", "s2"}})
+	l.do("plan:assign", &catalogcmd.PutAssignment{
+		Client:   "c1",
+		From:     a.Index,
+		Managers: a.Managers,
+		Storages: []string{"s1", "s2"},
+	})
+
 	if _, err := l.try("user:op", &gridcmd.RemoveNode{ID: "s1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("before the copy is complete: %v", err)
 	}
-	l.do("user:op", &jobcmd.CreateJob{ID: "copy", Kind: catalog.CopyJob, Repository: "web", Node: "s2", Storage: "s1"})
+
+	l.do("user:op", &jobcmd.CreateJob{
+		ID:         "copy",
+		Kind:       catalog.CopyJob,
+		Repository: "web",
+		Node:       "s2",
+		Storage:    "s1",
+	})
+
 	l.do("plan:place", &jobcmd.AssignJob{ID: "copy", From: fsm.Queued, Node: "s2"})
-	l.do("node:s2", &jobcmd.FinishJob{ID: "copy", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}}})
+	l.do("node:s2", &jobcmd.FinishJob{
+		ID:      "copy",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}},
+	})
+
 	l.do("user:op", &gridcmd.RemoveNode{ID: "s1"})
 }
 
@@ -54,7 +77,12 @@ func TestOnlyCopiesAreNamed(t *testing.T) {
 func TestBackupsNeedThePrimaryStorage(t *testing.T) {
 	l := furnished(t)
 	l.do("user:bu", &catalogcmd.CreateBackup{ID: "next", Task: "t1"})
-	_, err := l.try("plan:place", &catalogcmd.AssignBackup{ID: "next", From: fsm.Queued, Node: "b1", Storages: []string{"s2"}})
+	_, err := l.try("plan:place", &catalogcmd.AssignBackup{
+		ID:       "next",
+		From:     fsm.Queued,
+		Node:     "b1",
+		Storages: []string{"s2"},
+	})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("to another storage: %v", err)
 	}

@@ -27,6 +27,7 @@ func (l claims) ask(c fsm.ClaimNode) fsm.Code {
 		l.do("node:b1", &c)
 		n, _ = l.view().Nodes.Get("b1")
 	}
+
 	return fsm.CodeOf(n.Refuses(c.Instance))
 }
 
@@ -49,7 +50,12 @@ func (l claims) alone(c fsm.ClaimNode, d time.Duration) (code fsm.Code) {
 }
 
 func (l claims) mark(from, to grid.NodeStatus) {
-	l.do("plan:members", &gridcmd.MarkNode{ID: "b1", From: from, To: to, LastSeen: l.now})
+	l.do("plan:members", &gridcmd.MarkNode{
+		ID:       "b1",
+		From:     from,
+		To:       to,
+		LastSeen: l.now,
+	})
 }
 
 func (l claims) beside() []instance.Copy {
@@ -76,6 +82,7 @@ func TestCopiedDirectoryIsRefused(t *testing.T) {
 	if code := l.ask(clone); code != fsm.Unavailable {
 		t.Errorf("the second is answered %q before it is known whether the first has ended", code)
 	}
+
 	first, second := l.both(original, clone, time.Minute)
 	if first != "" || second != fsm.Denied {
 		t.Errorf("the first is answered %q, the second %q", first, second)
@@ -84,33 +91,40 @@ func TestCopiedDirectoryIsRefused(t *testing.T) {
 	if len(all) != 1 || all[0].Place != "host of c1" {
 		t.Errorf("told are %+v", all)
 	}
+
 	again := fsm.ClaimNode{Instance: "c2", Before: "c1", Ended: true}
 	first, second = l.both(original, again, time.Minute)
 	if first != "" || second != fsm.Denied {
 		t.Errorf("started again, the copy is answered %q, the first %q", second, first)
 	}
+
 	// The first process restarts and is away for some minutes, while the copy keeps asking.
 	l.mark(grid.Online, grid.Offline)
 	if code := l.alone(again, 5*time.Minute); code != fsm.Denied {
 		t.Errorf("while the first starts, the copy is answered %q", code)
 	}
+
 	next := fsm.ClaimNode{Instance: "i2", Before: "i1"}
 	l.ask(next)
 	index := l.view().Index
 	l.both(next, again, 20*time.Second) // a node whose row changes is marked as online later
+
 	if n := l.view().Index - index; n > 2 {
 		t.Errorf("%d entries while the node comes back", n)
 	}
+
 	l.mark(grid.Offline, grid.Online)
 	first, second = l.both(next, again, time.Minute)
 	if first != "" || second != fsm.Denied {
 		t.Errorf("after its start the first is answered %q, the copy %q", first, second)
 	}
+
 	index = l.view().Index
 	l.both(next, again, time.Minute)
 	if n := l.view().Index - index; n > 2 {
 		t.Errorf("%d entries a minute for a copy that keeps asking", n)
 	}
+
 	l.now = l.now.Add(time.Hour) // the copied directory was emptied
 	l.ask(next)
 	if all := l.beside(); len(all) > 0 {
@@ -157,15 +171,18 @@ func TestCopyThatStartsFirst(t *testing.T) {
 	l.ask(original)
 	l.now = l.now.Add(time.Minute)
 	l.mark(grid.Online, grid.Left)
+
 	if code := l.ask(clone); code != "" {
 		t.Fatalf("the copy: %s", code)
 	}
+
 	l.mark(grid.Left, grid.Online)
 	next := fsm.ClaimNode{Instance: "i2", Before: "i1"}
 	first, second := l.both(clone, next, time.Minute)
 	if first != "" || second != fsm.Denied {
 		t.Errorf("the copy is answered %q, the original %q", first, second)
 	}
+
 	l.mark(grid.Online, grid.Left) // somebody has stopped it
 	if code := l.alone(next, 11*time.Minute); code != "" {
 		t.Errorf("without the copy the original is answered %q", code)
@@ -173,16 +190,24 @@ func TestCopyThatStartsFirst(t *testing.T) {
 }
 
 func TestClaimHeader(t *testing.T) {
-	c := fsm.ClaimNode{Instance: "i1", Before: "i0", Ended: true, Place: "Büro \"1\"\n(10.0.0.1, /var/lib/bcm)"}
+	c := fsm.ClaimNode{
+		Instance: "i1",
+		Before:   "i0",
+		Ended:    true,
+		Place:    "Büro \"1\"\n(10.0.0.1, /var/lib/bcm)",
+	}
+
 	got := gridcmd.ReadClaim("b1", c.Header())
 	if got.Instance != c.Instance || got.Before != c.Before || !got.Ended || got.Place != c.Place || got.ID != "b1" {
 		t.Errorf("read %+v", got)
 	}
+
 	for _, text := range []string{"", "nonsense", `{"id":7}`} {
 		if got := gridcmd.ReadClaim("b1", text); got.Instance != "" {
 			t.Errorf("%q is read as %+v", text, got)
 		}
 	}
+
 	if got := gridcmd.ReadClaim("b1", `{"id":"i1","newer":true}`); got.Instance != "i1" {
 		t.Errorf("a newer program is not understood: %+v", got)
 	}
@@ -192,7 +217,13 @@ func TestClaimHeader(t *testing.T) {
 func (l *lab) claimTwice() {
 	l.t.Helper()
 	l.do("node:b1", &fsm.ClaimNode{ID: "b1", Instance: "i1", Place: "host-1 (10.0.0.1, /var/lib/bcm)"},
-		&fsm.ClaimNode{ID: "b1", Instance: "i2", Before: "i1", Place: "host-2 (10.0.0.2, /var/lib/bcm)"})
+		&fsm.ClaimNode{
+			ID:       "b1",
+			Instance: "i2",
+			Before:   "i1",
+			Place:    "host-2 (10.0.0.2, /var/lib/bcm)",
+		})
+
 	l.now = l.now.Add(time.Second)
 	l.do("node:b1", &fsm.ClaimNode{ID: "b1", Instance: "i1"})
 }

@@ -15,21 +15,47 @@ import (
 func TestManagerNameIsTakenOver(t *testing.T) {
 	l := newLab(t)
 	join := func(id, name, role, replaces string) error {
-		_, err := l.try("system:join", &gridcmd.JoinNode{Token: "t", Secret: []byte("t"), Key: []byte(id), Replaces: replaces,
-			Node:        grid.NewNode{ID: id, Name: name, Roles: []string{role}, Understands: fsm.Version},
-			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "c-" + id}, Key: []byte(id), NotAfter: fsm.At(time.Unix(2_000_000, 0))}})
+		_, err := l.try("system:join", &gridcmd.JoinNode{
+			Token:    "t",
+			Secret:   []byte("t"),
+			Key:      []byte(id),
+			Replaces: replaces,
+			Node: grid.NewNode{
+				ID:          id,
+				Name:        name,
+				Roles:       []string{role},
+				Understands: fsm.Version,
+			},
+			Certificate: grid.Certificate{
+				Meta:     fsm.Meta{ID: "c-" + id},
+				Key:      []byte(id),
+				NotAfter: fsm.At(time.Unix(2_000_000, 0)),
+			},
+		})
+
 		return err
 	}
-	l.do("system:test", &tokencmd.CreateToken{ID: "t", Kind: access.JoinToken, Hash: []byte("t"), Roles: grid.Roles()[:4], Uses: 9, TTL: time.Hour})
+
+	l.do("system:test", &tokencmd.CreateToken{
+		ID:    "t",
+		Kind:  access.JoinToken,
+		Hash:  []byte("t"),
+		Roles: grid.Roles()[:4],
+		Uses:  9,
+		TTL:   time.Hour,
+	})
+
 	for _, id := range []string{"m1", "m2", "m3"} {
 		if err := join(id, "manager-"+id, grid.RoleManager, ""); err != nil {
 			t.Fatal(err)
 		}
 		l.do("plan:members", &gridcmd.MarkNode{ID: id, From: grid.Joining, To: grid.Online})
 	}
+
 	if err := join("m4", "manager-m3", grid.RoleManager, "m3"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("one that is online was replaced: %v", err)
 	}
+
 	l.do("plan:members", &gridcmd.MarkNode{ID: "m3", From: grid.Online, To: grid.Offline})
 	if err := join("s1", "manager-m3", grid.RoleStorage, "m3"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a storage took the name of a manager: %v", err)
@@ -37,6 +63,7 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 	if err := join("m4", "manager-m3", grid.RoleManager, "m3"); err != nil {
 		t.Fatal(err)
 	}
+
 	v := l.view()
 	n, ok := v.Nodes.Get("m4")
 	if !ok || n.Name != "manager-m3" || v.Nodes.Len() != 3 {
@@ -45,6 +72,7 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 	if _, ok := v.Nodes.Get("m3"); ok {
 		t.Error("the lost one is still there")
 	}
+
 	c, ok := v.Certificates.Get("c-m3")
 	if !ok || c.RevokedAt == 0 {
 		t.Error("the certificate of the lost one is still good")

@@ -17,12 +17,14 @@ func TestReportsToOlderManagers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		back, err := DecodeCommand(e)
 		r, ok := back.(*gridcmd.ReportNode)
 		if err != nil || !ok || r.Capacity.Total != 9 || r.Capacity.Files != files {
 			t.Errorf("at version %d: %+v, %v", active, back, err)
 		}
 	}
+
 	if cmd.Capacity.Files != 5 {
 		t.Error("the node has lost what it reported")
 	}
@@ -30,7 +32,11 @@ func TestReportsToOlderManagers(t *testing.T) {
 	if _, err := NewReport(t.Context(), "node:n", &fsm.RaiseVersion{To: 2}, first); fsm.CodeOf(err) != fsm.Unavailable {
 		t.Errorf("a kind that is newer than the managers: %v", err)
 	}
-	unasked := func() (int, error) { t.Error("the active version was requested without need"); return 1, nil }
+
+	unasked := func() (int, error) {
+		t.Error("the active version was requested without need")
+		return 1, nil
+	}
 	if _, err := NewReport(t.Context(), "node:n", &catalogcmd.StartBackup{ID: "b"}, unasked); err != nil {
 		t.Error(err)
 	}
@@ -54,15 +60,24 @@ func TestReportedOnce(t *testing.T) {
 				t.Errorf("%s: then %T by %s is known: %v", end, cmd, by, got)
 			}
 		}
+
 		l.do("user:bu", &catalogcmd.CreateBackup{ID: "run", Client: "c4", Source: &fsm.Source{Paths: []string{"/x"}}})
-		l.do("plan:place", &catalogcmd.AssignBackup{ID: "run", From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
+		l.do("plan:place", &catalogcmd.AssignBackup{
+			ID:       "run",
+			From:     fsm.Queued,
+			Node:     "b1",
+			Storages: []string{"s1"},
+		})
+
 		tell("b1", start, false, true)
 		tell("b1", finish, false, true)
 		tell("b2", finish, false, false)
 		tell("b1", finish, true, true)
 		other := *finish
 		other.Attempt++
-		if IsReported(l.view(), "b1", &other) || IsReported(l.view(), "b1", &catalogcmd.FinishBackup{ID: "none", Attempt: 1}) {
+
+		if IsReported(l.view(), "b1", &other) ||
+			IsReported(l.view(), "b1", &catalogcmd.FinishBackup{ID: "none", Attempt: 1}) {
 			t.Error("a run that does not exist counts as reported")
 		}
 	}

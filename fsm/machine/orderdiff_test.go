@@ -27,20 +27,36 @@ func TestOrdersChanged(t *testing.T) {
 			if all || changed[n.ID] {
 				continue
 			}
+
 			same++
 			if dispatch.Orders(now, n.ID).Version != dispatch.Orders(old, n.ID).Version {
 				t.Errorf("after %s the orders of %s differ, but Changed does not name it", machine.KindOf(cmd), n.ID)
 			}
 		}
+
 		old = now
 	}
+
 	step("node:b1", &catalogcmd.StartBackup{ID: "live", Attempt: 1})
 	step("user:bu", &catalogcmd.CancelBackup{ID: "live"})
 	step("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
-	step("plan:place", &catalogcmd.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
+	step("plan:place", &catalogcmd.AssignBackup{
+		ID:       "wait",
+		From:     fsm.Queued,
+		Node:     "b1",
+		Storages: []string{"s1"},
+	})
+
 	step("user:adm", &catalogcmd.UpdateTask{ID: "t2", Source: &fsm.Source{Paths: []string{"/x"}}})
 	step("plan:fail", &catalogcmd.InterruptBackup{ID: "wait", Attempt: 1})
-	step("plan:place", &catalogcmd.AssignBackup{ID: "wait", From: fsm.Interrupted, Attempt: 1, Node: "b2", Storages: []string{"s1"}})
+	step("plan:place", &catalogcmd.AssignBackup{
+		ID:       "wait",
+		From:     fsm.Interrupted,
+		Attempt:  1,
+		Node:     "b2",
+		Storages: []string{"s1"},
+	})
+
 	step("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	step("plan:place", &jobcmd.AssignJob{ID: "verify", From: fsm.Queued, Node: "b1"})
 	step("node:s1", &gridcmd.ReportNode{ID: "s1", Addresses: grid.Addresses{Storage: "elsewhere:1"}})
@@ -49,7 +65,12 @@ func TestOrdersChanged(t *testing.T) {
 	l.Upgrade()
 	old = l.View()
 	step("node:s2", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r1", Blobs: 1}}})
-	step("node:b2", &catalogcmd.FinishBackup{ID: "wait", Attempt: 2, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}})
+	step("node:b2", &catalogcmd.FinishBackup{
+		ID:      "wait",
+		Attempt: 2,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
+	})
+
 	step("user:op", &catalogcmd.ReleaseCopies{Storage: "s2", Repositories: []string{"r1"}})
 	due := usage.Countdown{Release: old.UsageOf("r1", "s2").Release, Due: true}
 	step("node:s2", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r1", Blobs: 1, Countdown: due}}})

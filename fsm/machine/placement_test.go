@@ -18,10 +18,15 @@ func TestImpact(t *testing.T) {
 		n, _ := l.View().Nodes.Get(id)
 		return placement.ImpactOf(l.View(), n)
 	}
+
 	i := impact("s1")
-	if !slices.Equal(i.Only, []string{"r1"}) || !slices.Equal(i.Clients, []string{"c1"}) || !slices.Equal(i.Waiting, []string{"c1"}) || len(i.Stranded) != 0 {
+	if !slices.Equal(i.Only, []string{"r1"}) ||
+		!slices.Equal(i.Clients, []string{"c1"}) ||
+		!slices.Equal(i.Waiting, []string{"c1"}) ||
+		len(i.Stranded) != 0 {
 		t.Errorf("of the storage: %+v", i)
 	}
+
 	i = impact("b1")
 	if !slices.Equal(i.Backups, []string{"live"}) || len(i.Waiting) != 0 || len(i.Only) != 0 || len(i.Stranded) != 0 {
 		t.Errorf("of a backup manager: %+v", i)
@@ -30,8 +35,16 @@ func TestImpact(t *testing.T) {
 	if !slices.Equal(i.Stranded, []string{"c2"}) || !slices.Equal(i.Jobs, []string{"restore"}) {
 		t.Errorf("of the only one that may: %+v", i)
 	}
-	l.Do("user:op", &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: new([]string{"fra"})}}},
-		&gridcmd.UpdateNode{ID: "b1", Site: new("fra")})
+
+	l.Do(
+		"user:op",
+		&catalogcmd.UpdateClient{
+			ID:        "c1",
+			Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: new([]string{"fra"})}},
+		},
+		&gridcmd.UpdateNode{ID: "b1", Site: new("fra")},
+	)
+
 	if i := impact("b1"); !slices.Equal(i.Stranded, []string{"c1"}) {
 		t.Errorf("of the only one at its site: %+v", i)
 	}
@@ -66,18 +79,29 @@ func TestResponsibleServers(t *testing.T) {
 		}
 		return ids
 	}
+
 	expect := func(what, client string, want ...string) {
 		t.Helper()
 		if got := responsible(client); !slices.Equal(got, want) {
 			t.Errorf("%s: %v, not %v", what, got, want)
 		}
 	}
+
 	client, _ := l.View().Clients.Get("c1")
 	other, _ := l.View().Clients.Get("c2")
 	expect("nobody knows it", "nope")
 	expect("one knows it", "web", "v1")
-	l.Do("node:m1", &sesamcmd.ObserveObjects{Server: "v2", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "web", Remote: "9"}, {Name: other.Name}}},
-		&sesamcmd.ObserveObjects{Server: "v2", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "nope"}}})
+
+	l.Do(
+		"node:m1",
+		&sesamcmd.ObserveObjects{
+			Server:  "v2",
+			Kind:    fsm.ServerClient,
+			Objects: []fsm.Observed{{Name: "web", Remote: "9"}, {Name: other.Name}},
+		},
+		&sesamcmd.ObserveObjects{Server: "v2", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "nope"}}},
+	)
+
 	expect("two know it", "web", "v1", "v2")
 	expect("one is not let through to", "nope")
 	expect("by id", "c2", "v2")
@@ -89,20 +113,34 @@ func TestResponsibleServers(t *testing.T) {
 	if !slices.Equal(a.Managers, before.Managers) || l.View().Assignments.Count("node", "v1") != 1 {
 		t.Errorf("%+v", a)
 	}
-	l.Do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", From: a.Index, Managers: []string{"b2"}, Storages: a.Storages})
+
+	l.Do("plan:assign", &catalogcmd.PutAssignment{
+		Client:   "c1",
+		From:     a.Index,
+		Managers: []string{"b2"},
+		Storages: a.Storages,
+	})
+
 	expect("after the plan has chosen anew", client.Name, "v1")
 	l.Do("user:adm", &sesamcmd.UpdateServer{ID: "v1", PassThrough: new(false)})
 	expect("the one that it is assigned to lets nobody through", client.Name)
 	l.Do("user:adm", &catalogcmd.AssignServer{Client: "c1"})
 	expect("no longer assigned", client.Name, "v2") // it knows that client, too
 
-	l.Do("user:adm", &catalogcmd.AssignServer{Client: "c1", Server: "v1"}, &catalogcmd.AssignServer{Client: "c2", Server: "v1"}, &gridcmd.RemoveNode{ID: "v1"})
+	l.Do(
+		"user:adm",
+		&catalogcmd.AssignServer{Client: "c1", Server: "v1"},
+		&catalogcmd.AssignServer{Client: "c2", Server: "v1"},
+		&gridcmd.RemoveNode{ID: "v1"},
+	)
+
 	if a, ok := l.View().Assignments.Get("c1"); !ok || a.Server != "" {
 		t.Errorf("a server that is gone: %+v", a)
 	}
 	if _, ok := l.View().Assignments.Get("c2"); ok {
 		t.Error("an assignment without nodes is left")
 	}
+
 	for name, c := range map[string]struct {
 		by   string
 		cmd  catalogcmd.AssignServer

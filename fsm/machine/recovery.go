@@ -34,6 +34,7 @@ func (f *FSM) Recover(r Recovery) (*fsm.View, error) {
 	if f.broken != nil {
 		return nil, f.broken
 	}
+
 	now := f.Now()
 	tx := f.Begin(0, 0, max(now.At, r.At), "system:recover")
 	epoch := max(tx.Epoch()+1, uint64(tx.At.Time().Unix()))
@@ -41,6 +42,7 @@ func (f *FSM) Recover(r Recovery) (*fsm.View, error) {
 	if err := recoverFrom(tx, r, epoch); err != nil {
 		return nil, err
 	}
+
 	f.Publish(tx.Index, 0, tx.At)
 	return f.Now(), nil
 }
@@ -50,33 +52,44 @@ func recoverFrom(tx *fsm.Tx, r Recovery, epoch uint64) error {
 	if !ok || !self.Has(grid.RoleManager) {
 		return fsm.Errorf(fsm.NotFound, "the state has no manager %s", r.Manager)
 	}
+
 	var lost []string
 	for m := range tx.Nodes.By("role", grid.RoleManager) {
 		if m.ID != self.ID {
 			lost = append(lost, m.ID)
-			tx.AddAuditRow(audit.Object{Noun: tx.Nodes.Name(), ID: m.ID, Name: m.Name}, "given up")
+			tx.AddAuditRow(audit.Object{
+				Noun: tx.Nodes.Name(),
+				ID:   m.ID,
+				Name: m.Name,
+			}, "given up")
 		}
 	}
+
 	for _, id := range lost {
 		if _, err := (&gridcmd.RemoveNode{ID: id, Force: true}).Apply(tx); err != nil {
 			return err
 		}
 	}
+
 	if r.Certificate != nil {
 		replaceKey(tx, self, *r.Certificate)
 	}
+
 	if r.Token != nil {
 		if _, err := r.Token.Apply(tx); err != nil {
 			return err
 		}
 	}
+
 	for _, name := range []string{fsm.RecoveryEpoch, fsm.GenerationSetting} {
 		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: name}, Value: strconv.AppendUint(nil, epoch, 10)})
 	}
+
 	tx.Object = audit.Object{}
 	tx.SetClusterObject()
 	tx.Detail = "manager " + self.Name + " goes on alone"
 	tx.RecordEntry(fsm.Entry{Kind: fsm.RecoveryAction, By: tx.By}, nil)
+
 	return nil
 }
 
@@ -89,6 +102,7 @@ func replaceKey(tx *fsm.Tx, n *grid.Node, c grid.Certificate) {
 			fsm.Put(tx, tx.Certificates, &revoked)
 		}
 	}
+
 	c.Node = n.ID
 	fsm.Put(tx, tx.Certificates, &c)
 	next := *n

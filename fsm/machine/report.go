@@ -17,11 +17,13 @@ func NewReport(ctx context.Context, by string, cmd fsm.Command, active func() (i
 	if err != nil {
 		return fsm.Entry{}, err
 	}
+
 	since := kindNamed[e.Kind].Since
 	needed := max(since, versionedFields.Newest(cmd))
 	if needed <= fsm.FirstVersion {
 		return e, nil
 	}
+
 	version, err := active()
 	if err != nil || needed <= version {
 		return e, err
@@ -29,10 +31,12 @@ func NewReport(ctx context.Context, by string, cmd fsm.Command, active func() (i
 	if since > version {
 		return fsm.Entry{}, fsm.Errorf(fsm.Unavailable, "the managers don't understand %s yet: upgrade them", e.Kind)
 	}
+
 	reduced, err := DecodeReport(e) // a copy, because the node keeps the complete report
 	if err != nil {
 		return fsm.Entry{}, err
 	}
+
 	versionedFields.ClearNewer(reduced, version)
 	return NewEntry(ctx, by, reduced)
 }
@@ -57,5 +61,6 @@ func IsReported(v *fsm.View, node string, cmd fsm.Command) bool {
 	case *jobcmd.FinishJob:
 		return ends(&c.Outcome) && has(v.JobRun(c.ID), c.Attempt, c.Outcome.Status)
 	}
+
 	return false
 }

@@ -15,15 +15,26 @@ import (
 func TestTakeOverAndAdopt(t *testing.T) {
 	l := serverLab(t)
 	managed, adopt := sesamstate.Managed, sesamstate.Adopt
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed, Policy: &adopt, TakeOver: true})
+	l.do("user:adm", &sesamcmd.UpdateServer{
+		ID:       "v1",
+		Mode:     &managed,
+		Policy:   &adopt,
+		TakeOver: true,
+	})
+
 	var said []string
 	for e := range l.view().Events.Since(l.view().Index - 1) {
 		said = append(said, e.Object.Noun+" "+e.Object.Name+": "+e.Detail)
 	}
-	if want := []string{"nodes sesam-1: cluster mode standalone → managed, drift repair → adopt", "groups Tape: taken over from sesam-1",
-		"users local: taken over from sesam-1: enabled, groups OPERATOR, Tape"}; !slices.Equal(said, want) {
+
+	if want := []string{
+		"nodes sesam-1: cluster mode standalone → managed, drift repair → adopt",
+		"groups Tape: taken over from sesam-1",
+		"users local: taken over from sesam-1: enabled, groups OPERATOR, Tape",
+	}; !slices.Equal(said, want) {
 		t.Errorf("the audit trail says %q", said)
 	}
+
 	u, ok := l.view().Users.Find("local")
 	if !ok || u.Origin != "sesam-1" || u.Password != sesamstate.NoPassword || len(u.Groups) != 2 {
 		t.Fatalf("taken over: %+v", u)
@@ -35,10 +46,19 @@ func TestTakeOverAndAdopt(t *testing.T) {
 	if _, ok := l.view().Users.Find("Administrator"); ok {
 		t.Error("the server's own account was taken over")
 	}
+
 	l.sync("s1")
 	l.do("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
-	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Objects: []fsm.Observed{
-		{Name: "local", Facts: fsm.Facts{Enabled: false}}, {Name: "fresh", Facts: fsm.Facts{Enabled: true, Comment: "New here"}}}, Gone: []string{"night"}})
+	l.do("node:m1", &sesamcmd.ObserveObjects{
+		Server: "v1",
+		Kind:   fsm.ServerUser,
+		Objects: []fsm.Observed{
+			{Name: "local", Facts: fsm.Facts{Enabled: false}},
+			{Name: "fresh", Facts: fsm.Facts{Enabled: true, Comment: "New here"}},
+		},
+		Gone: []string{"night"},
+	})
+
 	l.do("plan:sync", &sesamcmd.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	local, _ := l.view().Users.Find("local")
 	fresh, ok := l.view().Users.Find("fresh")
@@ -58,9 +78,20 @@ func (l *lab) observe(kind fsm.RemoteKind, objects ...fsm.Observed) {
 // come back when its users are taken over.
 func TestRemovedUsersAreNotTakenOver(t *testing.T) {
 	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)}, &accesscmd.CreateUser{ID: "u-gone", Name: "gone", Groups: []string{access.Operators}, Password: "hash"})
+	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)}, &accesscmd.CreateUser{
+		ID:       "u-gone",
+		Name:     "gone",
+		Groups:   []string{access.Operators},
+		Password: "hash",
+	})
+
 	l.sync("s1")
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)}, &accesscmd.RemoveUser{ID: "u-gone"})
+	l.do(
+		"user:adm",
+		&sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)},
+		&accesscmd.RemoveUser{ID: "u-gone"},
+	)
+
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
 	_, back := l.view().Users.Named("gone")
 	if back || !slices.Contains(l.steps(), "remove user gone") {
@@ -74,14 +105,17 @@ func TestLateTakeOver(t *testing.T) {
 	l := serverLab(t)
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
 	l.sync("s1")
+
 	if m, _ := l.view().RemoteObject("v1", fsm.ServerUser, "local"); m.Facts.Enabled {
 		t.Fatal("what only the server has was not disabled")
 	}
+
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", TakeOver: true})
 	u, ok := l.view().Users.Named("local")
 	if !ok || !u.Enabled || len(u.Groups) != 2 {
 		t.Errorf("taken over: %+v", u)
 	}
+
 	_, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone), TakeOver: true})
 	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("taken over from a server that is its own master: %v", err)
@@ -99,15 +133,18 @@ func TestTakeOverOfNewObjects(t *testing.T) {
 	if s.Said == said || !s.Sync.Taking {
 		t.Errorf("no new look at it is wanted: %+v", s)
 	}
+
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "late", Facts: fsm.Facts{Enabled: true, Groups: []string{"Night"}}},
 		fsm.Observed{Name: "boss", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}})
 	l.observe(fsm.ServerGroup, fsm.Observed{Name: "Night", Facts: fsm.Facts{Enabled: true}})
 	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1"})
 	late, ok := l.view().Users.Named("late")
+
 	_, boss := l.view().Users.Named("boss")
 	if !ok || len(late.Groups) != 1 || boss || l.server().Sync.Taking {
 		t.Errorf("taken over: %+v; boss: %v; %+v", late, boss, l.server().Sync)
 	}
+
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "later", Facts: fsm.Facts{Enabled: true}})
 	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1"})
 	if _, ok := l.view().Users.Named("later"); ok {
@@ -121,10 +158,12 @@ func TestGroupNamesGiveNoRights(t *testing.T) {
 	l.observe(fsm.ServerGroup, fsm.Observed{Name: "Operators", Facts: fsm.Facts{Enabled: true}})
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "lee", Facts: fsm.Facts{Enabled: true, Groups: []string{"Operators"}}})
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
+
 	lee, ok := l.view().Users.Named("lee")
 	if !ok || len(lee.Groups) > 0 {
 		t.Errorf("lee is in the servers' own group Operators, and in the cluster's: %+v", lee)
 	}
+
 	for _, name := range []string{"SUPERUSER", "Admin"} {
 		if err := checkNewName(&accesscmd.CreateGroup{Name: name}); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("a group may be called %s: %v", name, err)
@@ -140,8 +179,18 @@ func TestGroupNamesGiveNoRights(t *testing.T) {
 
 func TestDriftNeedsTheRightToChangeUsers(t *testing.T) {
 	l := serverLab(t)
-	l.do("user:root", &accesscmd.CreateUser{ID: "u-olga", Name: "olga", Groups: []string{access.Operators}, Password: "hash"}, &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
-	for _, c := range []sesamcmd.UpdateServer{{Mode: ptr(sesamstate.Standalone)}, {Policy: ptr(sesamstate.Adopt)}, {TakeOver: true}} {
+	l.do("user:root", &accesscmd.CreateUser{
+		ID:       "u-olga",
+		Name:     "olga",
+		Groups:   []string{access.Operators},
+		Password: "hash",
+	}, &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+
+	for _, c := range []sesamcmd.UpdateServer{
+		{Mode: ptr(sesamstate.Standalone)},
+		{Policy: ptr(sesamstate.Adopt)},
+		{TakeOver: true},
+	} {
 		c.ID = "v1"
 		if _, err := l.try("user:olga", &c); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("an operator decides about users: %+v: %v", c, err)

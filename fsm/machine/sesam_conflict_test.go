@@ -16,13 +16,34 @@ import (
 // conflictLab returns a lab with a second server, whose users op and local have other data.
 func conflictLab(t *testing.T) *lab {
 	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.AddServer{ID: "v2", Name: "sesam-2", Address: "https://sesam-2:11401", Account: "bcm", Password: []byte("sealed"), Fingerprint: finger})
+	l.do("user:adm", &sesamcmd.AddServer{
+		ID:          "v2",
+		Name:        "sesam-2",
+		Address:     "https://sesam-2:11401",
+		Account:     "bcm",
+		Password:    []byte("sealed"),
+		Fingerprint: finger,
+	})
+
 	l.do("plan:sync", &sesamcmd.CarryServer{ID: "v2", To: "m1"})
 	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v2", Release: "5.1"},
-		&sesamcmd.ObserveObjects{Server: "v2", Kind: fsm.ServerUser, Whole: true, Objects: []fsm.Observed{
-			{Name: "Administrator", Facts: fsm.Facts{Enabled: false}},
-			{Name: "local", Remote: "9", Facts: fsm.Facts{Enabled: true, Groups: []string{"BACKUP"}, Comment: "Loc"}, Changed: startTime, ChangedBy: "ada"},
-			{Name: "ru", Remote: "3", Facts: fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}}}}})
+		&sesamcmd.ObserveObjects{
+			Server: "v2",
+			Kind:   fsm.ServerUser,
+			Whole:  true,
+			Objects: []fsm.Observed{
+				{Name: "Administrator", Facts: fsm.Facts{Enabled: false}},
+				{
+					Name:      "local",
+					Remote:    "9",
+					Facts:     fsm.Facts{Enabled: true, Groups: []string{"BACKUP"}, Comment: "Loc"},
+					Changed:   startTime,
+					ChangedBy: "ada",
+				},
+				{Name: "ru", Remote: "3", Facts: fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}}},
+			},
+		})
+
 	return l
 }
 
@@ -36,6 +57,7 @@ func (l *lab) conflicts() []string {
 		}
 		all = append(all, string(c.Kind)+" "+c.Name+" "+strings.Join(c.Fields, "+")+" "+strings.Join(sides, "/"))
 	}
+
 	return all
 }
 
@@ -45,42 +67,100 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 	if got := l.conflicts(); !slices.Equal(got, want) {
 		t.Fatalf("%q", got)
 	}
+
 	c := sesamsync.SyncConflict(l.view().Tables, fsm.ServerUser, "local")
 	if c.Sides[1].Changed != startTime || c.Sides[1].ChangedBy != "ada" || c.Sides[0].Changed != 0 {
 		t.Errorf("who changed it: %+v", c.Sides)
 	}
+
 	for name, b := range map[string]struct {
 		by   string
 		cmd  sesamcmd.ResolveConflict
 		want fsm.Code
 	}{
-		"no such kind":      {by: "user:adm", cmd: sesamcmd.ResolveConflict{Kind: "client", Name: "web", Take: "cluster"}, want: fsm.Invalid},
-		"no conflict":       {by: "user:adm", cmd: sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Take: "cluster"}, want: fsm.NotFound},
-		"none such":         {by: "user:adm", cmd: sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "nobody", Take: "cluster"}, want: fsm.NotFound},
-		"an unknown origin": {by: "user:adm", cmd: sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Take: "sesam-9"}, want: fsm.Invalid},
-		"no side of it":     {by: "user:adm", cmd: sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: "sesam-2"}, want: fsm.Invalid},
-		"nothing taken":     {"user:adm", sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op"}, fsm.Invalid},
-		"seen otherwise":    {by: "user:adm", cmd: sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: "v1", Index: 1}, want: fsm.Precondition},
-		"no right":          {by: "user:op", cmd: sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: "v1"}, want: fsm.Denied},
-		"an unknown group":  {by: "user:adm", cmd: sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Take: "v1"}, want: fsm.Conflict},
+		"no such kind": {
+			by:   "user:adm",
+			cmd:  sesamcmd.ResolveConflict{Kind: "client", Name: "web", Take: "cluster"},
+			want: fsm.Invalid,
+		},
+		"no conflict": {
+			by:   "user:adm",
+			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Take: "cluster"},
+			want: fsm.NotFound,
+		},
+		"none such": {
+			by:   "user:adm",
+			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "nobody", Take: "cluster"},
+			want: fsm.NotFound,
+		},
+		"an unknown origin": {
+			by:   "user:adm",
+			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Take: "sesam-9"},
+			want: fsm.Invalid,
+		},
+		"no side of it": {
+			by:   "user:adm",
+			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: "sesam-2"},
+			want: fsm.Invalid,
+		},
+		"nothing taken": {"user:adm", sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op"}, fsm.Invalid},
+		"seen otherwise": {
+			by: "user:adm",
+			cmd: sesamcmd.ResolveConflict{
+				Kind:  fsm.ServerUser,
+				Name:  "op",
+				Take:  "v1",
+				Index: 1,
+			},
+			want: fsm.Precondition,
+		},
+		"no right": {
+			by:   "user:op",
+			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: "v1"},
+			want: fsm.Denied,
+		},
+		"an unknown group": {
+			by:   "user:adm",
+			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Take: "v1"},
+			want: fsm.Conflict,
+		},
 	} {
 		if _, err := l.try(b.by, &b.cmd); fsm.CodeOf(err) != b.want {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	l.do("user:adm", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Take: "sesam-2", Index: c.Index},
+
+	l.do("user:adm", &sesamcmd.ResolveConflict{
+		Kind:  fsm.ServerUser,
+		Name:  "local",
+		Take:  "sesam-2",
+		Index: c.Index,
+	},
 		&sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: access.OriginCluster})
+
 	u, ok := l.view().Users.Find("local")
-	if !ok || u.FullName != "Loc" || !slices.Equal(u.Groups, []string{"backup-users"}) || u.Password != sesamstate.NoPassword || u.Origin != "sesam-2" {
+	if !ok ||
+		u.FullName != "Loc" ||
+		!slices.Equal(u.Groups, []string{"backup-users"}) ||
+		u.Password != sesamstate.NoPassword ||
+		u.Origin != "sesam-2" {
 		t.Errorf("taken: %+v", u)
 	}
+
 	if got := l.conflicts(); len(got) > 0 {
 		t.Errorf("resolved conflicts are back: %q", got)
 	}
-	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Objects: []fsm.Observed{{Name: "op", Facts: fsm.Facts{Enabled: true, Comment: "other"}}}})
+
+	l.do("node:m1", &sesamcmd.ObserveObjects{
+		Server:  "v1",
+		Kind:    fsm.ServerUser,
+		Objects: []fsm.Observed{{Name: "op", Facts: fsm.Facts{Enabled: true, Comment: "other"}}},
+	})
+
 	if got := l.conflicts(); !slices.Equal(got, []string{"user op comment+groups cluster/v1"}) {
 		t.Errorf("after a change on the server: %q", got)
 	}
+
 	sound(l)
 }
 
@@ -88,17 +168,35 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 // stays one.
 func TestConflictsRespectRanks(t *testing.T) {
 	l := conflictLab(t)
-	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v2", Kind: fsm.ServerUser, Objects: []fsm.Observed{
-		{Name: "adm", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}}, {Name: "local", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}}}})
+	l.do("node:m1", &sesamcmd.ObserveObjects{
+		Server: "v2",
+		Kind:   fsm.ServerUser,
+		Objects: []fsm.Observed{
+			{Name: "adm", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}},
+			{Name: "local", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}},
+		},
+	})
+
 	for _, name := range []string{"adm", "local"} {
 		_, err := l.try("user:adm", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: name, Take: "v2"})
 		if fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s rises: %v", name, err)
 		}
 	}
+
 	l.do("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Take: "v2"})
-	l.do("user:root", &accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)}, &accesscmd.UpdateUser{ID: "u-root", Enabled: ptr(false)})
-	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v2", Kind: fsm.ServerUser, Objects: []fsm.Observed{{Name: "adm", Facts: fsm.Facts{}}}})
+	l.do(
+		"user:root",
+		&accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)},
+		&accesscmd.UpdateUser{ID: "u-root", Enabled: ptr(false)},
+	)
+
+	l.do("node:m1", &sesamcmd.ObserveObjects{
+		Server:  "v2",
+		Kind:    fsm.ServerUser,
+		Objects: []fsm.Observed{{Name: "adm", Facts: fsm.Facts{}}},
+	})
+
 	_, err := l.try("user:adm", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Take: "v2"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the last superuser was disabled: %v", err)
@@ -108,9 +206,25 @@ func TestConflictsRespectRanks(t *testing.T) {
 // The differences of a server with the policy report are resolved object by object.
 func TestDriftIsResolvedByObject(t *testing.T) {
 	l := serverLab(t)
-	l.do("user:root", &accesscmd.UpdateGroup{ID: "operators", External: &[]string{"ops"}}, &accesscmd.PutACL{Noun: "clients", Object: "web", Groups: []string{access.Operators}},
-		&sesamcmd.CreateCredential{ID: "cr1", Name: "ldap", Servers: []string{"*"}, Sealed: []byte("sealed"), Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"}})
-	l.do("user:root", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), Policy: ptr(sesamstate.ReportOnly)})
+	l.do(
+		"user:root",
+		&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"ops"}},
+		&accesscmd.PutACL{Noun: "clients", Object: "web", Groups: []string{access.Operators}},
+		&sesamcmd.CreateCredential{
+			ID:        "cr1",
+			Name:      "ldap",
+			Servers:   []string{"*"},
+			Sealed:    []byte("sealed"),
+			Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"},
+		},
+	)
+
+	l.do("user:root", &sesamcmd.UpdateServer{
+		ID:     "v1",
+		Mode:   ptr(sesamstate.Managed),
+		Policy: ptr(sesamstate.ReportOnly),
+	})
+
 	l.sync("s1")
 	l.do("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	there := func(kind fsm.RemoteKind, gone string, objects ...fsm.Observed) {
@@ -120,14 +234,38 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 		}
 		l.do("node:m1", o)
 	}
-	there(fsm.ServerUser, "ru", fsm.Observed{Name: "op", Facts: fsm.Facts{Enabled: false, Groups: []string{"BACKUP"}}}, fsm.Observed{Name: "bu", Facts: fsm.Facts{Enabled: true, Comment: "x", Groups: []string{"BACKUP"}}},
-		fsm.Observed{Name: "fresh", Facts: fsm.Facts{Enabled: true}})
-	there(fsm.ServerExternal, "", fsm.Observed{Name: "ops", Facts: fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}}})
-	there(fsm.ServerACL, "", fsm.Observed{Name: "clients/web", Facts: fsm.Facts{Enabled: true, Rights: []string{"USER/ru"}}})
-	there(fsm.ServerCredential, "", fsm.Observed{Name: "ldap", Facts: fsm.Facts{Enabled: true, Directory: &fsm.Directory{Type: fsm.LDAP, URL: "ldaps://other", Rank: 2}}})
+
+	there(
+		fsm.ServerUser,
+		"ru",
+		fsm.Observed{Name: "op", Facts: fsm.Facts{Enabled: false, Groups: []string{"BACKUP"}}},
+		fsm.Observed{Name: "bu", Facts: fsm.Facts{Enabled: true, Comment: "x", Groups: []string{"BACKUP"}}},
+		fsm.Observed{Name: "fresh", Facts: fsm.Facts{Enabled: true}},
+	)
+
+	there(fsm.ServerExternal, "", fsm.Observed{
+		Name:  "ops",
+		Facts: fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}},
+	})
+
+	there(fsm.ServerACL, "", fsm.Observed{
+		Name:  "clients/web",
+		Facts: fsm.Facts{Enabled: true, Rights: []string{"USER/ru"}},
+	})
+
+	there(fsm.ServerCredential, "", fsm.Observed{
+		Name:  "ldap",
+		Facts: fsm.Facts{Enabled: true, Directory: &fsm.Directory{Type: fsm.LDAP, URL: "ldaps://other", Rank: 2}},
+	})
+
 	note := func() {
-		l.do("plan:sync", &sesamcmd.NoteDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables), Drift: sesamsync.Differences(l.view(), l.server())})
+		l.do("plan:sync", &sesamcmd.NoteDrift{
+			ID:       "v1",
+			Revision: sesamsync.Revision(l.view().Tables),
+			Drift:    sesamsync.Differences(l.view(), l.server()),
+		})
 	}
+
 	note()
 	if got := l.conflicts(); len(got) != 7 {
 		t.Fatalf("%q", got)
@@ -136,8 +274,16 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a user was removed because one server lacks them: %v", err)
 	}
-	late := &sesamcmd.NoteDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables), Drift: sesamsync.Differences(l.view(), l.server()), From: l.server().Index}
-	l.do("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "bu", Take: access.OriginCluster}) // repair this one
+
+	late := &sesamcmd.NoteDrift{
+		ID:       "v1",
+		Revision: sesamsync.Revision(l.view().Tables),
+		Drift:    sesamsync.Differences(l.view(), l.server()),
+		From:     l.server().Index,
+	}
+
+	// repair this one
+	l.do("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "bu", Take: access.OriginCluster})
 	if _, err := l.try("plan:sync", late); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("an outdated plan replaced a person's decision: %v", err)
 	}
@@ -145,28 +291,44 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	if !s.Anew || len(s.Drift) != 6 {
 		t.Errorf("%+v", s)
 	}
-	for kind, name := range map[fsm.RemoteKind]string{fsm.ServerUser: "op", fsm.ServerExternal: "ops", fsm.ServerACL: "clients/web", fsm.ServerCredential: "ldap"} {
+
+	for kind, name := range map[fsm.RemoteKind]string{
+		fsm.ServerUser:       "op",
+		fsm.ServerExternal:   "ops",
+		fsm.ServerACL:        "clients/web",
+		fsm.ServerCredential: "ldap",
+	} {
 		l.do("user:root", &sesamcmd.ResolveConflict{Kind: kind, Name: name, Take: "sesam-1"})
 	}
+
 	l.do("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "fresh", Take: "sesam-1"})
 	op, _ := l.view().Users.Find("op")
 	fresh, known := l.view().Users.Find("fresh")
 	acl, _ := l.view().ACLs.Get("clients/c1")
+
 	cr, _ := l.view().Credentials.Get("cr1")
-	if op.Enabled || !slices.Equal(op.Groups, []string{"backup-users"}) || !known || !fresh.Enabled ||
-		!slices.Equal(sesamsync.ExternalGroups(l.view().Tables)["ops"], []string{"RESTORE"}) || !slices.Equal(acl.UserIDs, []string{"u-ru"}) ||
-		cr.Directory.URL != "ldaps://other" || string(cr.Sealed) != "sealed" {
+	if op.Enabled ||
+		!slices.Equal(op.Groups, []string{"backup-users"}) ||
+		!known ||
+		!fresh.Enabled ||
+		!slices.Equal(sesamsync.ExternalGroups(l.view().Tables)["ops"], []string{"RESTORE"}) ||
+		!slices.Equal(acl.UserIDs, []string{"u-ru"}) ||
+		cr.Directory.URL != "ldaps://other" ||
+		string(cr.Sealed) != "sealed" {
 		t.Errorf("adopted: %+v %+v %+v %+v", op, fresh, acl, cr)
 	}
+
 	if got := l.conflicts(); !slices.Equal(got, []string{"user ru exists cluster/v1"}) {
 		t.Errorf("left: %q", got)
 	}
 	if got := l.steps(); !slices.Equal(got, []string{"change user bu comment", "create user ru"}) {
 		t.Errorf("remaining steps: %q", got)
 	}
+
 	e := l.lastEvent()
 	if e.Action != "sync.resolve" || e.Object.Name != "fresh" || !strings.Contains(e.Detail, "sesam-1") {
 		t.Errorf("in the audit trail: %+v", e)
 	}
+
 	sound(l)
 }

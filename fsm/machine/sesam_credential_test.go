@@ -16,7 +16,13 @@ import (
 
 func TestBadCredentials(t *testing.T) {
 	l := serverLab(t)
-	good := sesamcmd.CreateCredential{ID: "cr1", Name: "ldap", Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap:636"}, Sealed: []byte("sealed")}
+	good := sesamcmd.CreateCredential{
+		ID:        "cr1",
+		Name:      "ldap",
+		Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap:636"},
+		Sealed:    []byte("sealed"),
+	}
+
 	for name, bad := range map[string]func(c *sesamcmd.CreateCredential){
 		"no name":             func(c *sesamcmd.CreateCredential) { c.Name = "" },
 		"no type":             func(c *sesamcmd.CreateCredential) { c.Directory.Type = "" },
@@ -38,14 +44,17 @@ func TestBadCredentials(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+
 	if _, err := l.try("user:op", &good); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("by an operator: %v", err)
 	}
+
 	l.do("user:adm", &good)
 	_, err := l.try("user:adm", &sesamcmd.CreateCredential{ID: "cr2", Name: "ldap", Directory: good.Directory})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the name is taken: %v", err)
 	}
+
 	_, err = l.try("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", IfIndex: 1, Rank: ptr(1)})
 	if fsm.CodeOf(err) != fsm.Precondition {
 		t.Errorf("changed since it was read: %v", err)
@@ -59,13 +68,25 @@ func TestBadCredentials(t *testing.T) {
 // the rights of those groups.
 func TestDirectoriesNeedTheRightsOfTheirGroups(t *testing.T) {
 	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.CreateCredential{ID: "cr1", Name: "ldap", Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"}})
+	l.do("user:adm", &sesamcmd.CreateCredential{
+		ID:        "cr1",
+		Name:      "ldap",
+		Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"},
+	})
+
 	l.do("user:root", &accesscmd.UpdateGroup{ID: access.SuperusersID, External: &[]string{"domain admins"}})
 	for name, cmd := range map[string]fsm.Command{
-		"give superusers to a group of one's own": &accesscmd.UpdateGroup{ID: access.SuperusersID, External: &[]string{"mine"}},
-		"another directory":                       &sesamcmd.UpdateCredential{ID: "cr1", URL: ptr("ldaps://mine")},
-		"one more":                                &sesamcmd.CreateCredential{ID: "cr2", Name: "mine", Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://mine"}},
-		"remove it":                               &sesamcmd.RemoveCredential{ID: "cr1"},
+		"give superusers to a group of one's own": &accesscmd.UpdateGroup{
+			ID:       access.SuperusersID,
+			External: &[]string{"mine"},
+		},
+		"another directory": &sesamcmd.UpdateCredential{ID: "cr1", URL: ptr("ldaps://mine")},
+		"one more": &sesamcmd.CreateCredential{
+			ID:        "cr2",
+			Name:      "mine",
+			Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://mine"},
+		},
+		"remove it": &sesamcmd.RemoveCredential{ID: "cr1"},
 	} {
 		if _, err := l.try("user:adm", cmd); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s: %v", name, err)
@@ -79,17 +100,24 @@ func TestBadExternalGroups(t *testing.T) {
 	for i := range many {
 		many[i] = strings.Repeat("x", i+1)
 	}
+
 	for name, c := range map[string]struct {
 		cmd  fsm.Command
 		want fsm.Code
 	}{
-		"empty":               {&accesscmd.UpdateGroup{ID: "operators", External: &[]string{""}}, fsm.Invalid},
-		"a space at the end":  {&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"x "}}, fsm.Invalid},
-		"a control code":      {&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"x\ny"}}, fsm.Invalid},
-		"too long":            {cmd: &accesscmd.CreateGroup{ID: "g9", Name: "g9", External: []string{strings.Repeat("x", 513)}}, want: fsm.Invalid},
-		"too many":            {&accesscmd.UpdateGroup{ID: "operators", External: &many}, fsm.Invalid},
-		"no counterpart":      {&accesscmd.UpdateGroup{ID: "auditors", External: &[]string{"x"}}, fsm.Invalid},
-		"rank of predefined":  {cmd: &accesscmd.UpdateGroup{ID: "operators", Rank: ptr(1), External: &[]string{"x"}}, want: fsm.Conflict},
+		"empty":              {&accesscmd.UpdateGroup{ID: "operators", External: &[]string{""}}, fsm.Invalid},
+		"a space at the end": {&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"x "}}, fsm.Invalid},
+		"a control code":     {&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"x\ny"}}, fsm.Invalid},
+		"too long": {
+			cmd:  &accesscmd.CreateGroup{ID: "g9", Name: "g9", External: []string{strings.Repeat("x", 513)}},
+			want: fsm.Invalid,
+		},
+		"too many":       {&accesscmd.UpdateGroup{ID: "operators", External: &many}, fsm.Invalid},
+		"no counterpart": {&accesscmd.UpdateGroup{ID: "auditors", External: &[]string{"x"}}, fsm.Invalid},
+		"rank of predefined": {
+			cmd:  &accesscmd.UpdateGroup{ID: "operators", Rank: ptr(1), External: &[]string{"x"}},
+			want: fsm.Conflict,
+		},
 		"nothing at all":      {&accesscmd.UpdateGroup{ID: "operators"}, fsm.Conflict},
 		"remove a predefined": {&accesscmd.RemoveGroup{ID: "operators"}, fsm.Conflict},
 	} {
@@ -105,15 +133,26 @@ func TestSecretsAreSentOnce(t *testing.T) {
 	l := serverLab(t)
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
 	l.sync("s1")
-	l.do("user:adm", &sesamcmd.CreateCredential{ID: "cr1", Name: "ldap", Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"}, Sealed: []byte("one")})
+	l.do("user:adm", &sesamcmd.CreateCredential{
+		ID:        "cr1",
+		Name:      "ldap",
+		Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"},
+		Sealed:    []byte("one"),
+	})
+
 	if got := l.steps(); len(got) > 0 {
 		t.Fatalf("steps for a credential without servers: %v", got)
 	}
+
 	l.do("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Servers: &[]string{"v1"}})
 	steps := sesamsync.Differences(l.view(), l.server())
-	if len(steps) != 1 || steps[0].Place() != "credential/cr1" || string(steps[0].Sealed) != "one" || !slices.Contains(steps[0].Fields, "secret") {
+	if len(steps) != 1 ||
+		steps[0].Place() != "credential/cr1" ||
+		string(steps[0].Sealed) != "one" ||
+		!slices.Contains(steps[0].Fields, "secret") {
 		t.Fatalf("%+v", steps)
 	}
+
 	l.sync("s2")
 	row, _ := l.view().Credentials.Get("cr1")
 	got := l.steps()
@@ -123,59 +162,102 @@ func TestSecretsAreSentOnce(t *testing.T) {
 	if j, _ := l.view().Jobs.Get("s2"); len(j.Steps[0].Sealed) > 0 {
 		t.Error("the secret stays in the order that has ended")
 	}
+
 	l.do("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Sealed: []byte("two")})
 	if got := l.steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
 		t.Fatalf("steps for a new secret: %v", got)
 	}
-	l.do("plan:sync", &sesamcmd.CreateSync{ID: "s3", Server: "v1", Revision: sesamsync.Revision(l.view().Tables), Steps: sesamsync.Differences(l.view(), l.server())})
+
+	l.do("plan:sync", &sesamcmd.CreateSync{
+		ID:       "s3",
+		Server:   "v1",
+		Revision: sesamsync.Revision(l.view().Tables),
+		Steps:    sesamsync.Differences(l.view(), l.server()),
+	})
+
 	l.do("plan:sync", &jobcmd.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
 	l.do("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Sealed: []byte("three")}) // while it is on its way
 	l.do("node:m1", &jobcmd.FinishJob{ID: "s3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+
 	if got := l.steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
 		t.Fatalf("steps for a newer secret: %v", got)
 	}
+
 	l.sync("s4")
 	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerCredential, Gone: []string{"ldap"}})
 	steps = sesamsync.Differences(l.view(), l.server())
 	if len(steps) != 1 || steps[0].Do != fsm.CreateStep || string(steps[0].Sealed) != "three" {
 		t.Fatalf("made anew there, it needs the secret again: %+v", steps)
 	}
+
 	l.sync("s5")
 	l.do("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
-	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerCredential, Objects: []fsm.Observed{{Name: "theirs", Remote: "9", Facts: fsm.Facts{Enabled: true, Directory: &fsm.Directory{Type: fsm.LDAP}}}}})
+	l.do("node:m1", &sesamcmd.ObserveObjects{
+		Server: "v1",
+		Kind:   fsm.ServerCredential,
+		Objects: []fsm.Observed{
+			{Name: "theirs", Remote: "9", Facts: fsm.Facts{Enabled: true, Directory: &fsm.Directory{Type: fsm.LDAP}}},
+		},
+	})
+
 	l.do("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Servers: &[]string{}})
 	if got := l.steps(); !slices.Equal(got, []string{"remove credential ldap"}) {
 		t.Errorf("steps for an unwanted credential beside one of the server's own: %v", got)
 	}
+
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)})
 	if len(l.server().Secrets) > 0 {
 		t.Error("the secrets of a standalone server are still recorded")
 	}
+
 	sound(l)
 }
 
 func TestExternalGroupsAreTakenOver(t *testing.T) {
 	l := serverLab(t)
-	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerExternal, Objects: []fsm.Observed{
-		{Name: "ops", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"OPERATOR", "Tape"}}},
-		{Name: "off", Remote: "2", Facts: fsm.Facts{Groups: []string{"OPERATOR"}}}}})
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), Policy: ptr(sesamstate.Adopt), TakeOver: true})
+	l.do("node:m1", &sesamcmd.ObserveObjects{
+		Server: "v1",
+		Kind:   fsm.ServerExternal,
+		Objects: []fsm.Observed{
+			{Name: "ops", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"OPERATOR", "Tape"}}},
+			{Name: "off", Remote: "2", Facts: fsm.Facts{Groups: []string{"OPERATOR"}}}},
+	})
+
+	l.do("user:adm", &sesamcmd.UpdateServer{
+		ID:       "v1",
+		Mode:     ptr(sesamstate.Managed),
+		Policy:   ptr(sesamstate.Adopt),
+		TakeOver: true,
+	})
+
 	external := sesamsync.ExternalGroups(l.view().Tables)
 	if !slices.Equal(external["ops"], []string{"OPERATOR", "Tape"}) || external["off"] != nil {
 		t.Fatalf("taken over: %v", external)
 	}
+
 	l.sync("s1")
 	l.do("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
-	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerExternal, Objects: []fsm.Observed{
-		{Name: "ops", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"BACKUP"}}},
-		{Name: "new", Remote: "3", Facts: fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}}}}})
+	l.do("node:m1", &sesamcmd.ObserveObjects{
+		Server: "v1",
+		Kind:   fsm.ServerExternal,
+		Objects: []fsm.Observed{
+			{Name: "ops", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"BACKUP"}}},
+			{Name: "new", Remote: "3", Facts: fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}}}},
+	})
+
 	l.do("plan:sync", &sesamcmd.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	external = sesamsync.ExternalGroups(l.view().Tables)
 	if !slices.Equal(external["ops"], []string{"BACKUP"}) || !slices.Equal(external["new"], []string{"RESTORE"}) {
 		t.Errorf("adopted: %v", external)
 	}
+
 	other := serverLab(t)
-	other.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerExternal, Objects: []fsm.Observed{{Name: "root", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}}}})
+	other.do("node:m1", &sesamcmd.ObserveObjects{
+		Server:  "v1",
+		Kind:    fsm.ServerExternal,
+		Objects: []fsm.Observed{{Name: "root", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}}},
+	})
+
 	_, err := other.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("an administrator made the members of an external group superusers: %v", err)

@@ -26,7 +26,15 @@ func TestDifferencesAreCached(t *testing.T) {
 	}{
 		{"user:op", &catalogcmd.UpdateClient{ID: "c1", Address: ptr("10.1.1.2")}, false},
 		{"user:root", &accesscmd.UpdateUser{ID: "u-ru", Enabled: ptr(false)}, true},
-		{by: "node:m1", cmd: &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Objects: []fsm.Observed{{Name: "bu", Facts: fsm.Facts{Enabled: true}}}}, worked: true},
+		{
+			by: "node:m1",
+			cmd: &sesamcmd.ObserveObjects{
+				Server:  "v1",
+				Kind:    fsm.ServerUser,
+				Objects: []fsm.Observed{{Name: "bu", Facts: fsm.Facts{Enabled: true}}},
+			},
+			worked: true,
+		},
 		{"user:root", &accesscmd.CreateGroup{ID: "g-new", Name: "New"}, true},
 		{"node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Gone: []string{"local"}}, true},
 		{"user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}}, true},
@@ -35,6 +43,7 @@ func TestDifferencesAreCached(t *testing.T) {
 		{"user:root", &accesscmd.UpdateUser{ID: "u-op", Password: ptr("hash"), Secret: []byte("sealed")}, true},
 		{"node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanGroups: "too old"}}, true},
 	}
+
 	first := func(steps []fsm.Step) *fsm.Step { return &steps[0] }
 	for _, c := range changes {
 		before := l.view()
@@ -44,6 +53,7 @@ func TestDifferencesAreCached(t *testing.T) {
 		if (first(was) == first(is)) == c.worked {
 			t.Errorf("after %s: computed again %t", KindOf(c.cmd), first(was) != first(is))
 		}
+
 		old, _ := before.Servers.Get("v1")
 		for _, v := range []*fsm.View{l.view(), before} {
 			s := l.server()
@@ -55,6 +65,7 @@ func TestDifferencesAreCached(t *testing.T) {
 			}
 		}
 	}
+
 	a, b := sesamsync.Differences(l.view(), l.server()), sesamsync.Differences(l.view(), l.server())
 	if first(a) != first(b) {
 		t.Error("the differences were computed twice without a change")
@@ -67,12 +78,14 @@ func TestDifferingUsersBelongToTheView(t *testing.T) {
 	if sesamsync.UserDiffers(l.view(), "ru") {
 		t.Error("a server that is its own master differs")
 	}
+
 	managed := sesamstate.Managed
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
 	before := l.view()
 	if !sesamsync.UserDiffers(before, "ru") || sesamsync.UserDiffers(before, "new") {
 		t.Error("the server lacks ru and does not differ in new")
 	}
+
 	l.do("user:root", &accesscmd.CreateUser{ID: "u-new", Name: "new", Password: "hash"})
 	if !sesamsync.UserDiffers(l.view(), "new") || sesamsync.UserDiffers(before, "new") {
 		t.Error("the server lacks new, but only in the newer view")

@@ -18,7 +18,13 @@ import (
 // useEntrances uses every command about entrances.
 func (l *lab) useEntrances() {
 	l.t.Helper()
-	l.do("user:root", &sesamcmd.UpdateServer{ID: "v1", PassThrough: ptr(true), SNI: ptr("sesam-1.example.org"), Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}}})
+	l.do("user:root", &sesamcmd.UpdateServer{
+		ID:          "v1",
+		PassThrough: ptr(true),
+		SNI:         ptr("sesam-1.example.org"),
+		Entrances:   &[]fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}},
+	})
+
 	l.do("node:m1", &sesamcmd.ReportEntrances{ID: "m1", Closed: map[int]string{11000: "address already in use"}})
 	l.do("user:root", &catalogcmd.AssignServer{Client: "c1", Server: "sesam-1"})
 }
@@ -27,8 +33,17 @@ func (l *lab) useEntrances() {
 // own clients.
 func twoServerLab(t testing.TB) *lab {
 	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.AddServer{ID: "v2", Name: "sesam-2", Address: "https://sesam-2:11401", Account: "bcm", Password: []byte("sealed"), Fingerprint: finger, PassThrough: true},
+	l.do("user:adm", &sesamcmd.AddServer{
+		ID:          "v2",
+		Name:        "sesam-2",
+		Address:     "https://sesam-2:11401",
+		Account:     "bcm",
+		Password:    []byte("sealed"),
+		Fingerprint: finger,
+		PassThrough: true,
+	},
 		&sesamcmd.UpdateServer{ID: "v1", PassThrough: ptr(true)})
+
 	l.do("plan:sync", &sesamcmd.CarryServer{ID: "v2", To: "m1"})
 	l.do("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "m1:7443", Sesam: "m1:7447"}})
 	return l
@@ -42,23 +57,64 @@ func TestEntrances(t *testing.T) {
 	if !slices.Equal(s.Entrances, want) || s.SNI != "sesam-2.example.org" {
 		t.Errorf("%+v", s)
 	}
+
 	long := strings.Repeat("a", 64)
 	for name, c := range map[string]struct {
 		cmd  sesamcmd.UpdateServer
 		code fsm.Code
 		says string
 	}{
-		"no port":              {sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{}}}, fsm.Invalid, "0 is not a port"},
-		"a negative port":      {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: -1}}}, code: fsm.Invalid, says: "-1 is not a port"},
-		"too large a port":     {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 65536}}}, code: fsm.Invalid, says: "between 1 and 65535"},
-		"to SSH":               {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2222, To: 22}}}, code: fsm.Invalid, says: "port 22"},
-		"to a manager":         {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2222, To: 7444}}}, code: fsm.Invalid, says: "port 7444"},
-		"twice":                {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 8000}, {Listen: 8000, To: 11000}}}, code: fsm.Invalid, says: "twice"},
-		"too many":             {cmd: sesamcmd.UpdateServer{Entrances: ptr(make([]fsm.Entrance, sesamcmd.MaxEntrances+1))}, code: fsm.Invalid, says: "at most"},
-		"another server's":     {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}}}, code: fsm.Conflict, says: "server sesam-2"},
-		"the API's":            {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 7443}}}, code: fsm.Conflict, says: "manager manager-1"},
-		"that of names":        {cmd: sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 7447}}}, code: fsm.Conflict, says: "manager manager-1"},
-		"a taken name":         {cmd: sesamcmd.UpdateServer{SNI: ptr("sesam-2.example.org")}, code: fsm.Conflict, says: "server sesam-2"},
+		"no port": {sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{}}}, fsm.Invalid, "0 is not a port"},
+		"a negative port": {
+			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: -1}}},
+			code: fsm.Invalid,
+			says: "-1 is not a port",
+		},
+		"too large a port": {
+			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 65536}}},
+			code: fsm.Invalid,
+			says: "between 1 and 65535",
+		},
+		"to SSH": {
+			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2222, To: 22}}},
+			code: fsm.Invalid,
+			says: "port 22",
+		},
+		"to a manager": {
+			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2222, To: 7444}}},
+			code: fsm.Invalid,
+			says: "port 7444",
+		},
+		"twice": {
+			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 8000}, {Listen: 8000, To: 11000}}},
+			code: fsm.Invalid,
+			says: "twice",
+		},
+		"too many": {
+			cmd:  sesamcmd.UpdateServer{Entrances: ptr(make([]fsm.Entrance, sesamcmd.MaxEntrances+1))},
+			code: fsm.Invalid,
+			says: "at most",
+		},
+		"another server's": {
+			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}}},
+			code: fsm.Conflict,
+			says: "server sesam-2",
+		},
+		"the API's": {
+			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 7443}}},
+			code: fsm.Conflict,
+			says: "manager manager-1",
+		},
+		"that of names": {
+			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 7447}}},
+			code: fsm.Conflict,
+			says: "manager manager-1",
+		},
+		"a taken name": {
+			cmd:  sesamcmd.UpdateServer{SNI: ptr("sesam-2.example.org")},
+			code: fsm.Conflict,
+			says: "server sesam-2",
+		},
 		"an address":           {sesamcmd.UpdateServer{SNI: ptr("192.0.2.1")}, fsm.Invalid, "not a host name"},
 		"an IPv6 address":      {sesamcmd.UpdateServer{SNI: ptr("::1")}, fsm.Invalid, "not a host name"},
 		"capitals":             {sesamcmd.UpdateServer{SNI: ptr("Sesam-1")}, fsm.Invalid, "lower case"},
@@ -72,13 +128,16 @@ func TestEntrances(t *testing.T) {
 		_, err := l.try("user:adm", &c.cmd)
 		if fsm.CodeOf(err) != c.code || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %v", name, err)
-		} else if refused, _ := errors.AsType[*fsm.Error](err); len(refused.Fields) != 1 || !strings.Contains(refused.Fields[0].Message, c.says) {
+		} else if refused, _ := errors.AsType[*fsm.Error](err); len(refused.Fields) != 1 ||
+			!strings.Contains(refused.Fields[0].Message, c.says) {
 			t.Errorf("%s: the error of the field is %+v", name, refused.Fields)
 		}
+
 		if l.view().Servers.LastIndex() != before {
 			t.Errorf("%s: something has changed", name)
 		}
 	}
+
 	for _, to := range []fsm.Entrance{{Listen: 11000, To: 11000}, {Listen: 11401}} {
 		l.do("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "sesam-1:7443"}})
 		l.do("user:adm", &sesamcmd.UpdateServer{ID: "v2", Entrances: &[]fsm.Entrance{}})
@@ -86,13 +145,26 @@ func TestEntrances(t *testing.T) {
 		if fsm.CodeOf(err) != fsm.Invalid || !strings.Contains(err.Error(), "back to itself") {
 			t.Errorf("a loop: %v", err)
 		}
+
 		l.do("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "m1:7443"}})
-		l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}}, &sesamcmd.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{}}, &sesamcmd.UpdateServer{ID: "v2", Entrances: &want})
+		l.do(
+			"user:adm",
+			&sesamcmd.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}},
+			&sesamcmd.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{}},
+			&sesamcmd.UpdateServer{ID: "v2", Entrances: &want},
+		)
 	}
+
 	l.do("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "m1:18401"}})
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v2", Policy: ptr(sesamstate.Adopt)}) // other settings can be changed although a manager uses the port by now
+
+	// other settings can be changed although a manager uses the port by now
+	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v2", Policy: ptr(sesamstate.Adopt)})
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v2", SNI: ptr(""), Entrances: &[]fsm.Entrance{}})
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", SNI: ptr("sesam-2.example.org"), Entrances: &[]fsm.Entrance{{Listen: 443}}})
+	l.do("user:adm", &sesamcmd.UpdateServer{
+		ID:        "v1",
+		SNI:       ptr("sesam-2.example.org"),
+		Entrances: &[]fsm.Entrance{{Listen: 443}},
+	})
 }
 
 func TestClosedEntrances(t *testing.T) {
@@ -101,17 +173,24 @@ func TestClosedEntrances(t *testing.T) {
 		n, _ := l.view().Nodes.Get("m1")
 		return n.Closed
 	}
-	l.do("node:m1", &sesamcmd.ReportEntrances{ID: "m1", Closed: map[int]string{443: strings.Repeat("x", run.MaxMessage+1)}})
+
+	l.do("node:m1", &sesamcmd.ReportEntrances{
+		ID:     "m1",
+		Closed: map[int]string{443: strings.Repeat("x", run.MaxMessage+1)},
+	})
+
 	if why := closed()[443]; len(why) != run.MaxMessage {
 		t.Errorf("%d bytes are kept", len(why))
 	}
 	if _, err := l.try("node:b1", &sesamcmd.ReportEntrances{ID: "m1"}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("another node: %v", err)
 	}
+
 	l.do("node:m1", &gridcmd.ReportNode{ID: "m1", Version: "2"})
 	if len(closed()) != 1 {
 		t.Error("another report removed the closed entrance")
 	}
+
 	l.do("node:m1", &sesamcmd.ReportEntrances{ID: "m1"})
 	if len(closed()) != 0 {
 		t.Error("an entrance that was opened still counts as closed")

@@ -28,6 +28,7 @@ func TestRedirectNeedsTheRightsOfTheAccount(t *testing.T) {
 			t.Errorf("%s by an operator: %v", what, err)
 		}
 	}
+
 	l.do("user:op", &sesamcmd.UpdateServer{ID: "v1", PassThrough: ptr(true)})
 	_, err := l.try("user:op", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
 	if fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "on server sesam-1") {
@@ -43,8 +44,10 @@ func TestGroupAccounts(t *testing.T) {
 		if err != nil {
 			return string(fsm.CodeOf(err))
 		}
+
 		return a.Account + " " + string(a.Password)
 	}
+
 	set := func(all ...sesamstate.GroupAccount) error {
 		_, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Accounts: &all})
 		return err
@@ -54,12 +57,16 @@ func TestGroupAccounts(t *testing.T) {
 		"no account":    {{Group: access.Operators, Password: []byte("x")}},
 		"no group":      {{Group: "none", Account: "there", Password: []byte("x")}},
 		"the cluster's": {{Group: access.Operators, Account: "bcm", Password: []byte("x")}},
-		"twice":         {{Group: access.Operators, Account: "a", Password: []byte("x")}, {Group: "operators", Account: "b", Password: []byte("x")}},
+		"twice": {
+			{Group: access.Operators, Account: "a", Password: []byte("x")},
+			{Group: "operators", Account: "b", Password: []byte("x")},
+		},
 	} {
 		if err := set(all...); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
+
 	if got := account("op"); got != string(fsm.Denied) {
 		t.Errorf("without an account: %s", got)
 	}
@@ -67,19 +74,31 @@ func TestGroupAccounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = set(sesamstate.GroupAccount{Group: access.Operators, Account: "local"}, sesamstate.GroupAccount{Group: access.BackupUsers, Account: "low", Password: []byte("second")})
+
+	err = set(
+		sesamstate.GroupAccount{Group: access.Operators, Account: "local"},
+		sesamstate.GroupAccount{Group: access.BackupUsers, Account: "low", Password: []byte("second")},
+	)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	e := l.lastEvent()
 	if !strings.HasSuffix(e.Detail, ", password of low") || strings.Contains(e.Detail, "password of local") {
 		t.Errorf("the audit row names the wrong passwords: %q", e.Detail)
 	}
-	for user, want := range map[string]string{"op": "local first", "bu": "low second", "ru": string(fsm.Denied), "adm": "bcm sealed"} {
+
+	for user, want := range map[string]string{
+		"op":  "local first",
+		"bu":  "low second",
+		"ru":  string(fsm.Denied),
+		"adm": "bcm sealed",
+	} {
 		if got := account(user); got != want {
 			t.Errorf("%s acts as %q, not %q", user, got, want)
 		}
 	}
+
 	l.do("user:op", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/x"})
 	if e := l.lastEvent(); e.Detail != "POST /x as local" {
 		t.Errorf("the audit trail says %q", e.Detail)
@@ -88,8 +107,11 @@ func TestGroupAccounts(t *testing.T) {
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("without an account: %v", err)
 	}
+
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
-	if slices.ContainsFunc(sesamsync.Differences(l.view(), l.server()), func(s fsm.Step) bool { return s.Name == "local" }) {
+	if slices.ContainsFunc(sesamsync.Differences(l.view(), l.server()), func(s fsm.Step) bool {
+		return s.Name == "local"
+	}) {
 		t.Error("an account with which the cluster logs in would be disabled")
 	}
 }

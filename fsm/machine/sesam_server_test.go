@@ -26,35 +26,126 @@ const finger = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef
 // serverLab returns a furnished lab with a SEP sesam server that m1 monitors.
 func serverLab(t testing.TB) *lab {
 	l := furnished(t)
-	l.do("user:adm", &sesamcmd.AddServer{ID: "v1", Name: "sesam-1", Address: "https://sesam-1:11401", Account: "bcm", Password: []byte("sealed"), Fingerprint: finger})
-	l.do("plan:members", &gridcmd.MarkNode{ID: "m1", From: grid.Joining, To: grid.Online, LastSeen: l.now})
+	l.do("user:adm", &sesamcmd.AddServer{
+		ID:          "v1",
+		Name:        "sesam-1",
+		Address:     "https://sesam-1:11401",
+		Account:     "bcm",
+		Password:    []byte("sealed"),
+		Fingerprint: finger,
+	})
+
+	l.do("plan:members", &gridcmd.MarkNode{
+		ID:       "m1",
+		From:     grid.Joining,
+		To:       grid.Online,
+		LastSeen: l.now,
+	})
+
 	l.do("plan:sync", &sesamcmd.CarryServer{ID: "v1", To: "m1"})
-	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Release: "5.2.0.3", Lacks: map[string]string{sesamstate.CanClusterMode: "not offered"}})
-	l.do("node:m1",
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerGroup, Whole: true, Objects: []fsm.Observed{
-			{Name: "ADMIN", Remote: "1", Facts: fsm.Facts{Enabled: true}}, {Name: "Tape", Remote: "7", Facts: fsm.Facts{Enabled: true}}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Whole: true, Objects: []fsm.Observed{
-			{Name: "Administrator", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}},
-			{Name: "op", Remote: "5", Facts: fsm.Facts{Enabled: false, Groups: []string{"OPERATOR"}}},
-			{Name: "local", Remote: "6", Facts: fsm.Facts{Enabled: true, Groups: []string{"OPERATOR", "Tape"}}}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Whole: true, Objects: []fsm.Observed{{Name: "web", Remote: "3"}}})
+	l.do("node:m1", &sesamcmd.ObserveServer{
+		ID:      "v1",
+		Release: "5.2.0.3",
+		Lacks:   map[string]string{sesamstate.CanClusterMode: "not offered"},
+	})
+
+	l.do(
+		"node:m1",
+		&sesamcmd.ObserveObjects{
+			Server: "v1",
+			Kind:   fsm.ServerGroup,
+			Whole:  true,
+			Objects: []fsm.Observed{
+				{Name: "ADMIN", Remote: "1", Facts: fsm.Facts{Enabled: true}},
+				{Name: "Tape", Remote: "7", Facts: fsm.Facts{Enabled: true}},
+			},
+		},
+		&sesamcmd.ObserveObjects{
+			Server: "v1",
+			Kind:   fsm.ServerUser,
+			Whole:  true,
+			Objects: []fsm.Observed{
+				{Name: "Administrator", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}},
+				{Name: "op", Remote: "5", Facts: fsm.Facts{Enabled: false, Groups: []string{"OPERATOR"}}},
+				{Name: "local", Remote: "6", Facts: fsm.Facts{Enabled: true, Groups: []string{"OPERATOR", "Tape"}}}},
+		},
+		&sesamcmd.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerClient,
+			Whole:   true,
+			Objects: []fsm.Observed{{Name: "web", Remote: "3"}},
+		},
+	)
+
 	return l
 }
 
 // useServer uses every command about servers.
 func (l *lab) useServer() {
 	l.t.Helper()
-	l.do("user:root", &sesamcmd.AddServer{ID: "v1", Name: "sesam-1", Address: "https://sesam-1:11401", Account: "bcm", Password: []byte("sealed"), Fingerprint: finger})
+	l.do("user:root", &sesamcmd.AddServer{
+		ID:          "v1",
+		Name:        "sesam-1",
+		Address:     "https://sesam-1:11401",
+		Account:     "bcm",
+		Password:    []byte("sealed"),
+		Fingerprint: finger,
+	})
+
 	l.do("plan:sync", &sesamcmd.CarryServer{ID: "v1", To: "m1"})
-	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Release: "5.2", Lacks: map[string]string{sesamstate.CanACLs: "too old"}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Whole: true, Objects: []fsm.Observed{{Name: "local", Remote: "6", Facts: fsm.Facts{Enabled: true}}}})
-	l.do("user:root", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), Policy: ptr(sesamstate.Adopt), TakeOver: true},
-		&accesscmd.CreateUser{ID: "u-three", Name: "three", Groups: []string{access.Operators}, Password: "hash", Secret: []byte("sealed")})
+	l.do(
+		"node:m1",
+		&sesamcmd.ObserveServer{ID: "v1", Release: "5.2", Lacks: map[string]string{sesamstate.CanACLs: "too old"}},
+		&sesamcmd.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerUser,
+			Whole:   true,
+			Objects: []fsm.Observed{{Name: "local", Remote: "6", Facts: fsm.Facts{Enabled: true}}},
+		},
+	)
+
+	l.do(
+		"user:root",
+		&sesamcmd.UpdateServer{
+			ID:       "v1",
+			Mode:     ptr(sesamstate.Managed),
+			Policy:   ptr(sesamstate.Adopt),
+			TakeOver: true,
+		},
+		&accesscmd.CreateUser{
+			ID:       "u-three",
+			Name:     "three",
+			Groups:   []string{access.Operators},
+			Password: "hash",
+			Secret:   []byte("sealed"),
+		},
+	)
+
 	l.sync("sync")
-	l.do("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)}, &sesamcmd.NoteDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables), Drift: []fsm.Step{{Do: fsm.RemoveStep, Kind: fsm.ServerUser, Name: "x"}}},
-		&sesamcmd.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
-	l.do("user:root", &sesamcmd.RetrySync{IDs: []string{"v1"}}, &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/clients/create"}, &accesscmd.UpdateUser{ID: "u-three", Password: ptr("hash"), Secret: []byte("sealed")})
-	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "nightly", Parent: "web"}}})
+	l.do(
+		"plan:sync",
+		&sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
+		&sesamcmd.NoteDrift{
+			ID:       "v1",
+			Revision: sesamsync.Revision(l.view().Tables),
+			Drift:    []fsm.Step{{Do: fsm.RemoveStep, Kind: fsm.ServerUser, Name: "x"}},
+		},
+		&sesamcmd.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
+	)
+
+	l.do(
+		"user:root",
+		&sesamcmd.RetrySync{IDs: []string{"v1"}},
+		&clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/clients/create"},
+		&accesscmd.UpdateUser{ID: "u-three", Password: ptr("hash"), Secret: []byte("sealed")},
+	)
+
+	l.do("node:m1", &sesamcmd.ObserveObjects{
+		Server:  "v1",
+		Kind:    fsm.ServerTask,
+		Objects: []fsm.Observed{{Name: "nightly", Parent: "web"}},
+	})
+
 	l.do("user:root", &sesamcmd.CreateLaunch{ID: "launch", Server: "sesam-1", Task: "nightly"})
 	l.now = l.now.Add(sesamstate.KeepPasswords)
 	l.do("plan:sync", &sesamcmd.ExpirePassword{ID: "u-three"})
@@ -68,16 +159,59 @@ func (l *lab) useServer() {
 // useDirectories uses every command about directories.
 func (l *lab) useDirectories() {
 	l.t.Helper()
-	l.do("user:root", &accesscmd.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x", "ops"}},
+	l.do(
+		"user:root",
+		&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x", "ops"}},
 		&accesscmd.CreateGroup{ID: "g-ext", Name: "From outside", External: []string{"guests"}},
-		&sesamcmd.CreateCredential{ID: "cr1", Name: "ldap", Servers: []string{"sesam-1"}, Sealed: []byte("sealed"),
-			Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap:636", UserBase: "ou=people,dc=x", Base: "ou=groups,dc=x", Manager: "cn=bcm,dc=x", Rank: 1}},
-		&sesamcmd.UpdateCredential{ID: "cr1", Type: ptr(fsm.ActiveDirectory), Domain: ptr("x.org"), Sealed: []byte("anew"), Servers: &[]string{"*"}},
-		&sesamcmd.CreateCredential{ID: "cr2", Name: "old", Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldap://old"}}, &sesamcmd.RemoveCredential{ID: "cr2"},
-		&accesscmd.PutACL{Noun: "schedules", Object: "nightly", Groups: []string{access.Operators}})
+		&sesamcmd.CreateCredential{
+			ID:      "cr1",
+			Name:    "ldap",
+			Servers: []string{"sesam-1"},
+			Sealed:  []byte("sealed"),
+			Directory: fsm.Directory{
+				Type:     fsm.LDAP,
+				URL:      "ldaps://ldap:636",
+				UserBase: "ou=people,dc=x",
+				Base:     "ou=groups,dc=x",
+				Manager:  "cn=bcm,dc=x",
+				Rank:     1,
+			},
+		},
+		&sesamcmd.UpdateCredential{
+			ID:      "cr1",
+			Type:    ptr(fsm.ActiveDirectory),
+			Domain:  ptr("x.org"),
+			Sealed:  []byte("anew"),
+			Servers: &[]string{"*"},
+		},
+		&sesamcmd.CreateCredential{ID: "cr2", Name: "old", Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldap://old"}},
+		&sesamcmd.RemoveCredential{ID: "cr2"},
+		&accesscmd.PutACL{Noun: "schedules", Object: "nightly", Groups: []string{access.Operators}},
+	)
+
 	l.sync("sync-directory")
-	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Objects: []fsm.Observed{{Name: "three", Facts: fsm.Facts{Enabled: false}, Changed: startTime, ChangedBy: "somebody"}}})
-	l.do("plan:sync", &sesamcmd.NoteDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables), Drift: []fsm.Step{{Do: fsm.ChangeStep, Kind: fsm.ServerUser, Name: "three", Fields: []string{"enabled"}}}})
+	l.do("node:m1", &sesamcmd.ObserveObjects{
+		Server: "v1",
+		Kind:   fsm.ServerUser,
+		Objects: []fsm.Observed{{
+			Name:      "three",
+			Facts:     fsm.Facts{Enabled: false},
+			Changed:   startTime,
+			ChangedBy: "somebody",
+		}},
+	})
+
+	l.do("plan:sync", &sesamcmd.NoteDrift{
+		ID:       "v1",
+		Revision: sesamsync.Revision(l.view().Tables),
+		Drift: []fsm.Step{{
+			Do:     fsm.ChangeStep,
+			Kind:   fsm.ServerUser,
+			Name:   "three",
+			Fields: []string{"enabled"},
+		}},
+	})
+
 	l.do("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "three", Take: "sesam-1"})
 }
 
@@ -87,6 +221,7 @@ func (l *lab) server() *sesamstate.SesamServer {
 	if !ok {
 		l.t.Fatal("the server is gone")
 	}
+
 	return s
 }
 
@@ -94,8 +229,10 @@ func (l *lab) server() *sesamstate.SesamServer {
 func (l *lab) steps() []string {
 	var said []string
 	for _, s := range sesamsync.Differences(l.view(), l.server()) {
-		said = append(said, strings.TrimSpace(fmt.Sprintf("%s %s %s %s", s.Do, s.Kind, s.Name, strings.Join(s.Fields, "+"))))
+		said = append(said, strings.TrimSpace(fmt.Sprintf("%s %s %s %s",
+			s.Do, s.Kind, s.Name, strings.Join(s.Fields, "+"))))
 	}
+
 	return said
 }
 
@@ -109,6 +246,7 @@ func (l *lab) carryOut(steps []fsm.Step) {
 		} else {
 			o.Objects = []fsm.Observed{{Name: s.Name, Remote: "r-" + s.Name, Facts: s.Facts}}
 		}
+
 		l.do("node:m1", &o)
 	}
 }
@@ -121,13 +259,20 @@ func (l *lab) order(id string) fsm.Order {
 	if i < 0 {
 		l.t.Fatalf("m1 has no order %s", id)
 	}
+
 	return all[i]
 }
 
 // sync carries out one order for all differences.
 func (l *lab) sync(id string) {
 	l.t.Helper()
-	l.do("plan:sync", &sesamcmd.CreateSync{ID: id, Server: "v1", Revision: sesamsync.Revision(l.view().Tables), Steps: sesamsync.Differences(l.view(), l.server())})
+	l.do("plan:sync", &sesamcmd.CreateSync{
+		ID:       id,
+		Server:   "v1",
+		Revision: sesamsync.Revision(l.view().Tables),
+		Steps:    sesamsync.Differences(l.view(), l.server()),
+	})
+
 	l.do("plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
 	l.carryOut(l.order(id).Steps)
 	l.do("node:m1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
@@ -136,13 +281,20 @@ func (l *lab) sync(id string) {
 func TestStandaloneServerIsMonitored(t *testing.T) {
 	l := serverLab(t)
 	n, _ := l.view().Nodes.Get("v1")
-	if n.Status != grid.Online || n.Version != "5.2.0.3" || !n.Has(grid.RoleSesam) || l.server().Mode != sesamstate.Standalone {
+	if n.Status != grid.Online ||
+		n.Version != "5.2.0.3" ||
+		!n.Has(grid.RoleSesam) ||
+		l.server().Mode != sesamstate.Standalone {
 		t.Errorf("%+v", n)
 	}
+
 	o := dispatch.Orders(l.view(), "m1")
-	if len(o.Items) != 1 || o.Items[0].Kind != fsm.WatchOrder || o.Items[0].Servers[0].Address != "https://sesam-1:11401" {
+	if len(o.Items) != 1 ||
+		o.Items[0].Kind != fsm.WatchOrder ||
+		o.Items[0].Servers[0].Address != "https://sesam-1:11401" {
 		t.Errorf("orders: %+v", o.Items)
 	}
+
 	for name, cmd := range map[string]fsm.Command{
 		"another node":  &sesamcmd.ObserveServer{ID: "v1"},
 		"objects of it": &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser},
@@ -151,16 +303,23 @@ func TestStandaloneServerIsMonitored(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+
 	l.now = l.now.Add(time.Hour)
 	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route"})
 	n, _ = l.view().Nodes.Get("v1")
-	if n.Status != grid.Offline || n.LastSeen < l.now || n.Reason != "no route" || len(sesamsync.RemoteObjectsOf(l.view().Tables, "v1", fsm.ServerUser)) != 3 {
-		t.Errorf("a server that is away: %+v, its rows %d", n, len(sesamsync.RemoteObjectsOf(l.view().Tables, "v1", fsm.ServerUser)))
+	if n.Status != grid.Offline ||
+		n.LastSeen < l.now ||
+		n.Reason != "no route" ||
+		len(sesamsync.RemoteObjectsOf(l.view().Tables, "v1", fsm.ServerUser)) != 3 {
+		t.Errorf("a server that is away: %+v, its rows %d",
+			n, len(sesamsync.RemoteObjectsOf(l.view().Tables, "v1", fsm.ServerUser)))
 	}
+
 	managed := sesamstate.Managed
 	if _, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("managed while away: %v", err)
 	}
+
 	l.do("user:adm", &gridcmd.RemoveNode{ID: "v1"})
 	if l.view().Servers.Len()+l.view().RemoteObjects.Len() > 0 {
 		t.Error("some rows of the removed server are left")
@@ -169,7 +328,15 @@ func TestStandaloneServerIsMonitored(t *testing.T) {
 
 func TestBadServers(t *testing.T) {
 	l := serverLab(t)
-	good := sesamcmd.AddServer{ID: "v2", Name: "sesam-2", Address: "https://sesam-2:11401", Account: "bcm", Password: []byte("x"), Fingerprint: finger}
+	good := sesamcmd.AddServer{
+		ID:          "v2",
+		Name:        "sesam-2",
+		Address:     "https://sesam-2:11401",
+		Account:     "bcm",
+		Password:    []byte("x"),
+		Fingerprint: finger,
+	}
+
 	for name, bad := range map[string]func(c *sesamcmd.AddServer){
 		"no name":          func(c *sesamcmd.AddServer) { c.Name = "" },
 		"name taken":       func(c *sesamcmd.AddServer) { c.Name = "sesam-1" },
@@ -189,6 +356,7 @@ func TestBadServers(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+
 	managed := sesamstate.Managed
 	odd := sesamstate.ClusterMode("odd")
 	if _, err := l.try("user:op", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Denied {
@@ -197,6 +365,7 @@ func TestBadServers(t *testing.T) {
 	if _, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &odd}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("an unknown mode: %v", err)
 	}
+
 	l.do("user:adm", &good)
 }
 
@@ -204,19 +373,39 @@ func TestManagedServerIsSynced(t *testing.T) {
 	l := serverLab(t)
 	managed, alone := sesamstate.Managed, sesamstate.Standalone
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
-	want := []string{"create group Night shift", "create user adm", "create user aud", "create user bu", "create user night",
-		"create user off", "change user op enabled", "create user root2", "create user ru", "disable user local enabled", "disable group Tape enabled"}
-	got := slices.DeleteFunc(l.steps(), func(s string) bool { return s == "create user root" }) // root is the server's own
+	want := []string{
+		"create group Night shift",
+		"create user adm",
+		"create user aud",
+		"create user bu",
+		"create user night",
+		"create user off",
+		"change user op enabled",
+		"create user root2",
+		"create user ru",
+		"disable user local enabled",
+		"disable group Tape enabled",
+	}
+
+	// root is the server's own
+	got := slices.DeleteFunc(l.steps(), func(s string) bool { return s == "create user root" })
 	if !slices.Equal(got, want) {
 		t.Fatalf("steps:\n%s", strings.Join(got, "\n"))
 	}
+
 	l.sync("s1")
 	if left := l.steps(); len(left) > 0 {
 		t.Fatalf("left: %v", left)
 	}
+
 	l.do("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	for _, stale := range []fsm.Command{
-		&sesamcmd.CreateSync{ID: "s9", Server: "v1", Revision: 0, Steps: []fsm.Step{{Do: fsm.RemoveStep, Kind: fsm.ServerUser, Name: "op"}}},
+		&sesamcmd.CreateSync{
+			ID:       "s9",
+			Server:   "v1",
+			Revision: 0,
+			Steps:    []fsm.Step{{Do: fsm.RemoveStep, Kind: fsm.ServerUser, Name: "op"}},
+		},
 		&sesamcmd.NoteDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
 	} {
 		_, err := l.try("plan:sync", stale)
@@ -224,14 +413,17 @@ func TestManagedServerIsSynced(t *testing.T) {
 			t.Errorf("%s: %v", KindOf(stale), err)
 		}
 	}
+
 	l.do("user:adm", &accesscmd.RemoveUser{ID: "u-bu"})
 	got = l.steps()
 	if !slices.Equal(got, []string{"remove user bu"}) || sesamsync.Revision(l.view().Tables) == 0 {
-		t.Errorf("steps for a user that the cluster created there: %v at revision %d", got, sesamsync.Revision(l.view().Tables))
+		t.Errorf("steps for a user that the cluster created there: %v at revision %d",
+			got, sesamsync.Revision(l.view().Tables))
 	}
 	if _, err := l.try("user:adm", &gridcmd.RemoveNode{ID: "v1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("removed while managed: %v", err)
 	}
+
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &alone})
 	s := l.server()
 	if s.Sync.Reached != 0 || s.Mode != sesamstate.Standalone {
@@ -242,17 +434,42 @@ func TestManagedServerIsSynced(t *testing.T) {
 func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 	l := serverLab(t)
 	managed := sesamstate.Managed
-	l.do("user:adm", &accesscmd.CreateUser{ID: "u-x", Name: "x", Groups: []string{access.Operators}, Password: "hash", Secret: []byte("sealed")},
-		&accesscmd.CreateUser{ID: "u-bcm", Name: "bcm", Groups: []string{access.Operators}, Password: "hash", Secret: []byte("sealed")})
+	l.do(
+		"user:adm",
+		&accesscmd.CreateUser{
+			ID:       "u-x",
+			Name:     "x",
+			Groups:   []string{access.Operators},
+			Password: "hash",
+			Secret:   []byte("sealed"),
+		},
+		&accesscmd.CreateUser{
+			ID:       "u-bcm",
+			Name:     "bcm",
+			Groups:   []string{access.Operators},
+			Password: "hash",
+			Secret:   []byte("sealed"),
+		},
+	)
+
 	if l.view().Passwords.Len() != 1 {
 		t.Error("a password waits for a server that never has the user")
 	}
+
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
 	hash := "hash2"
 	l.do("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed2")})
-	l.do("plan:sync", &sesamcmd.CreateSync{ID: "s1", Server: "v1", Revision: sesamsync.Revision(l.view().Tables), Steps: sesamsync.Differences(l.view(), l.server())})
+	l.do("plan:sync", &sesamcmd.CreateSync{
+		ID:       "s1",
+		Server:   "v1",
+		Revision: sesamsync.Revision(l.view().Tables),
+		Steps:    sesamsync.Differences(l.view(), l.server()),
+	})
+
 	l.do("plan:sync", &jobcmd.AssignJob{ID: "s1", From: fsm.Queued, Node: "m1"})
-	l.do("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed3")}) // while it is on its way
+
+	// while it is on its way
+	l.do("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed3")})
 	l.carryOut(l.order("s1").Steps)
 	l.do("node:m1", &jobcmd.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	p, ok := l.view().Passwords.Get("u-x")
@@ -262,34 +479,46 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 	if got := l.steps(); !slices.Equal(got, []string{"change user x password"}) {
 		t.Errorf("steps: %v", got)
 	}
+
 	j, _ := l.view().Jobs.Get("s1")
 	for _, step := range j.Steps {
 		if len(step.Sealed) > 0 {
 			t.Error("a password stays in the order that has ended")
 		}
 	}
+
 	l.sync("s2")
 	if l.view().Passwords.Len() > 0 || len(l.steps()) > 0 {
 		t.Errorf("still waiting: %v", l.steps())
 	}
+
 	l.do("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed4")})
 	if _, err := l.try("plan:sync", &sesamcmd.ExpirePassword{ID: "u-x"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("expired early: %v", err)
 	}
+
 	l.now = l.now.Add(sesamstate.KeepPasswords)
 	l.do("plan:sync", &sesamcmd.ExpirePassword{ID: "u-x"})
 	late, until := sesamsync.Outdated(l.view().Tables, "u-x")
 	if !slices.Equal(late, []string{"v1"}) || until != 0 || len(l.steps()) > 0 {
 		t.Errorf("the server has an old password and counts as in step: %v until %v, steps %v", late, until, l.steps())
 	}
+
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)})
 	if late, _ := sesamsync.Outdated(l.view().Tables, "u-x"); len(late) > 0 {
 		t.Errorf("the standalone servers %v should get a password", late)
 	}
-	l.do("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed5")}, &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
+
+	l.do(
+		"user:adm",
+		&accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed5")},
+		&sesamcmd.UpdateServer{ID: "v1", Mode: &managed},
+	)
+
 	if got := l.steps(); !slices.Contains(got, "change user x password") {
 		t.Errorf("a password that was set while the server was standalone is not sent: %v", got)
 	}
+
 	l.do("user:adm", &gridcmd.RemoveNode{ID: "v1", Force: true})
 	if l.view().Passwords.Len() > 0 {
 		t.Error("a password waits for a server that was removed")
@@ -303,27 +532,49 @@ func TestServerFailuresBackOff(t *testing.T) {
 	var last fsm.Time
 	for i := range 3 {
 		id := fmt.Sprint("s", i)
-		l.do("plan:sync", &sesamcmd.CreateSync{ID: id, Server: "v1", Revision: sesamsync.Revision(l.view().Tables), Steps: sesamsync.Differences(l.view(), l.server())})
+		l.do("plan:sync", &sesamcmd.CreateSync{
+			ID:       id,
+			Server:   "v1",
+			Revision: sesamsync.Revision(l.view().Tables),
+			Steps:    sesamsync.Differences(l.view(), l.server()),
+		})
+
 		l.do("plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
-		l.do("node:m1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"}})
+		l.do("node:m1", &jobcmd.FinishJob{
+			ID:      id,
+			Attempt: 1,
+			Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"},
+		})
+
 		s := l.server().Sync
 		if s.Failures != i+1 || s.Error != "no room" || s.RetryAt-l.now <= last {
 			t.Errorf("after %d: %+v", i+1, s)
 		}
+
 		last = s.RetryAt - l.now
 	}
+
 	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route"}, &sesamcmd.ObserveServer{ID: "v1"})
 	s := l.server().Sync
 	if s.RetryAt != 0 || s.Failures != 3 {
 		t.Errorf("when it is back: %+v", s)
 	}
-	l.do("plan:sync", &sesamcmd.CreateSync{ID: "s3", Server: "v1", Revision: sesamsync.Revision(l.view().Tables), Steps: sesamsync.Differences(l.view(), l.server())})
+
+	l.do("plan:sync", &sesamcmd.CreateSync{
+		ID:       "s3",
+		Server:   "v1",
+		Revision: sesamsync.Revision(l.view().Tables),
+		Steps:    sesamsync.Differences(l.view(), l.server()),
+	})
+
 	l.do("plan:sync", &jobcmd.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
 	l.carryOut(l.order("s3").Steps[:1])
 	l.do("node:m1", &jobcmd.FinishJob{ID: "s3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"}})
+
 	if s := l.server().Sync; s.Failures != 1 {
 		t.Errorf("when some of it was done: %+v", s)
 	}
+
 	reached := l.server().Sync.Reached
 	l.do("user:adm", &sesamcmd.RetrySync{IDs: []string{"v1"}})
 	s = l.server().Sync
@@ -334,14 +585,23 @@ func TestServerFailuresBackOff(t *testing.T) {
 
 func TestServerUpdatesAreAudited(t *testing.T) {
 	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true}) // changes users first
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Account: ptr("other"), Password: ptr([]byte("anew")), Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}}})
+
+	// changes users first
+	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
+	l.do("user:adm", &sesamcmd.UpdateServer{
+		ID:        "v1",
+		Account:   ptr("other"),
+		Password:  ptr([]byte("anew")),
+		Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}},
+	})
+
 	var said []string
 	for e := range l.view().Events.By("object", "v1") {
 		if e.Action == "server.update" {
 			said = append(said, e.Object.Noun+" "+e.Object.Name+": "+e.Detail)
 		}
 	}
+
 	want := []string{
 		"nodes sesam-1: cluster mode standalone → managed",
 		"nodes sesam-1: account bcm → other, entrances none → 18401 11000:11000, password",
@@ -358,6 +618,7 @@ func TestServerLastSeen(t *testing.T) {
 	went := l.now
 	l.now = l.now.Add(time.Hour)
 	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "refused"})
+
 	if n, _ := l.view().Nodes.Get("v1"); n.LastSeen != went {
 		t.Errorf("seen at %v, went away at %v", n.LastSeen, went)
 	}
@@ -365,7 +626,12 @@ func TestServerLastSeen(t *testing.T) {
 
 func TestLaunches(t *testing.T) {
 	l := serverLab(t)
-	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "nightly", Parent: "web"}, {Name: "other"}}})
+	l.do("node:m1", &sesamcmd.ObserveObjects{
+		Server:  "v1",
+		Kind:    fsm.ServerTask,
+		Objects: []fsm.Observed{{Name: "nightly", Parent: "web"}, {Name: "other"}},
+	})
+
 	for name, c := range map[string]struct {
 		by   string
 		cmd  sesamcmd.CreateLaunch
@@ -374,32 +640,46 @@ func TestLaunches(t *testing.T) {
 		"no such task":   {"user:bu", sesamcmd.CreateLaunch{ID: "x", Server: "v1", Task: "none"}, fsm.Invalid},
 		"no such server": {"user:bu", sesamcmd.CreateLaunch{ID: "x", Server: "v9", Task: "nightly"}, fsm.NotFound},
 		"not a server":   {"user:bu", sesamcmd.CreateLaunch{ID: "x", Server: "b1", Task: "nightly"}, fsm.Conflict},
-		"no such level":  {by: "user:bu", cmd: sesamcmd.CreateLaunch{ID: "x", Server: "v1", Task: "nightly", Level: "odd"}, want: fsm.Invalid},
-		"no right":       {"user:ru", sesamcmd.CreateLaunch{ID: "x", Server: "v1", Task: "nightly"}, fsm.Denied},
+		"no such level": {
+			by: "user:bu",
+			cmd: sesamcmd.CreateLaunch{
+				ID:     "x",
+				Server: "v1",
+				Task:   "nightly",
+				Level:  "odd",
+			},
+			want: fsm.Invalid,
+		},
+		"no right": {"user:ru", sesamcmd.CreateLaunch{ID: "x", Server: "v1", Task: "nightly"}, fsm.Denied},
 	} {
 		if _, err := l.try(c.by, &c.cmd); fsm.CodeOf(err) != c.want {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+
 	l.do("user:bu", &sesamcmd.CreateLaunch{ID: "l1", Server: "sesam-1", Task: "nightly"})
 	_, err := l.try("user:bu", &sesamcmd.CreateLaunch{ID: "l2", Server: "v1", Task: "nightly"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("twice at once: %v", err)
 	}
+
 	l.do("plan:sync", &jobcmd.AssignJob{ID: "l1", From: fsm.Queued, Node: "m1"})
 	o := l.order("l1")
 	if o.Kind != fsm.LaunchOrder || o.Launch.Task != "nightly" || o.Launch.Level != fsm.Full || len(o.Servers) != 1 {
 		t.Errorf("%+v", o)
 	}
+
 	l.do("plan:fail", &jobcmd.InterruptJob{ID: "l1", Attempt: 1, Reason: "node manager-1 is offline"})
 	j, _ := l.view().Jobs.Get("l1")
 	if j.Status != fsm.Failed || !strings.Contains(j.Error, "offline") {
 		t.Errorf("a launch that nobody follows: %+v", j.Run)
 	}
+
 	l.do("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web"})
 	_, err = l.try("user:bu", &sesamcmd.CreateLaunch{ID: "l3", Server: "v1", Task: "nightly"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a launch for a client with an access list: %v", err)
 	}
+
 	l.do("user:bu", &sesamcmd.CreateLaunch{ID: "l4", Server: "v1", Task: "other"}, &jobcmd.CancelJob{ID: "l4"})
 }

@@ -24,8 +24,21 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 		managed := sesamstate.Managed
 		l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed, TakeOver: rnd.IntN(2) == 0})
 		groups := []string{access.Operators, access.BackupUsers, access.RestoreUsers, access.Auditors, "Night shift"}
-		l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "web files"}, {Name: "other"}}},
-			&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Objects: []fsm.Observed{{Name: "nightly"}}})
+
+		l.do(
+			"node:m1",
+			&sesamcmd.ObserveObjects{
+				Server:  "v1",
+				Kind:    fsm.ServerTask,
+				Objects: []fsm.Observed{{Name: "web files"}, {Name: "other"}},
+			},
+			&sesamcmd.ObserveObjects{
+				Server:  "v1",
+				Kind:    fsm.ServerSchedule,
+				Objects: []fsm.Observed{{Name: "nightly"}},
+			},
+		)
+
 		for round := range 4 {
 			for i := range 6 {
 				name := fmt.Sprint("p", rnd.IntN(8))
@@ -37,15 +50,32 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 						_, _ = l.try("user:root", &accesscmd.RemoveUser{ID: u.ID})
 					}
 				} else {
-					_, _ = l.try("user:root", &accesscmd.CreateUser{ID: fmt.Sprint("u", seed, round, i), Name: name, Groups: groups[:rnd.IntN(3)], Password: "h"})
+					_, _ = l.try("user:root", &accesscmd.CreateUser{
+						ID:       fmt.Sprint("u", seed, round, i),
+						Name:     name,
+						Groups:   groups[:rnd.IntN(3)],
+						Password: "h",
+					})
 				}
-				there := fsm.Observed{Name: fmt.Sprint("p", rnd.IntN(10)), Facts: fsm.Facts{Enabled: rnd.IntN(2) == 0, Groups: []string{"OPERATOR"}}}
-				l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Objects: []fsm.Observed{there}, Gone: []string{fmt.Sprint("p", rnd.IntN(10))}})
+
+				there := fsm.Observed{
+					Name:  fmt.Sprint("p", rnd.IntN(10)),
+					Facts: fsm.Facts{Enabled: rnd.IntN(2) == 0, Groups: []string{"OPERATOR"}},
+				}
+
+				l.do("node:m1", &sesamcmd.ObserveObjects{
+					Server:  "v1",
+					Kind:    fsm.ServerUser,
+					Objects: []fsm.Observed{there},
+					Gone:    []string{fmt.Sprint("p", rnd.IntN(10))},
+				})
 			}
+
 			for range 6 {
 				l.changeWanted(rnd, groups)
 				l.changeServer(rnd)
 			}
+
 			id := fmt.Sprintf("sync%d-%d", seed, round)
 			if steps := sesamsync.Differences(l.view(), l.server()); len(steps) > 0 {
 				l.sync(id)
@@ -53,6 +83,7 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 			if left := l.steps(); len(left) > 0 {
 				t.Fatalf("seed %d: left %v", seed, left)
 			}
+
 			for _, k := range sesamstate.SyncedKinds {
 				for name, want := range sesamsync.WantedObjects(l.view().Tables, l.server(), k.Kind) {
 					m, ok := l.view().RemoteObject("v1", k.Kind, name)
@@ -61,12 +92,15 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 					}
 				}
 			}
+
 			got, want := sesamsync.Differences(l.view(), l.server()), sesamsync.Compare(l.view().Tables, l.server())
 			if len(got)+len(want) > 0 {
 				t.Fatalf("seed %d: the cached steps are %v, the real ones %v", seed, got, want)
 			}
+
 			l.do("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 		}
+
 		sound(l)
 	}
 }
@@ -81,8 +115,20 @@ func (l *lab) changeWanted(rnd *rand.Rand, groups []string) {
 	case 0:
 		_, _ = l.try("user:root", &accesscmd.UpdateGroup{ID: group.ID, External: &some})
 	case 1:
-		object := []audit.Object{{Noun: "clients", ID: "c1", Name: ""}, {Noun: "tasks", ID: "t1", Name: ""}, {Noun: "schedules", ID: "nightly", Name: ""}, {Noun: "tasks", ID: "t2", Name: ""}, {Noun: "repositories", ID: "r1", Name: ""}}[rnd.IntN(5)]
-		_, _ = l.try("user:root", &accesscmd.PutACL{Noun: object.Noun, Object: object.ID, Groups: groups[:rnd.IntN(5)], Users: []string{"ru"}})
+		object := []audit.Object{
+			{Noun: "clients", ID: "c1", Name: ""},
+			{Noun: "tasks", ID: "t1", Name: ""},
+			{Noun: "schedules", ID: "nightly", Name: ""},
+			{Noun: "tasks", ID: "t2", Name: ""},
+			{Noun: "repositories", ID: "r1", Name: ""},
+		}[rnd.IntN(5)]
+
+		_, _ = l.try("user:root", &accesscmd.PutACL{
+			Noun:   object.Noun,
+			Object: object.ID,
+			Groups: groups[:rnd.IntN(5)],
+			Users:  []string{"ru"},
+		})
 		if rnd.IntN(3) == 0 {
 			_, _ = l.try("user:root", &accesscmd.RemoveACL{Noun: object.Noun, Object: object.ID})
 		}
@@ -91,13 +137,23 @@ func (l *lab) changeWanted(rnd *rand.Rand, groups []string) {
 		c, ok := l.view().Credentials.Find(name)
 		switch {
 		case !ok:
-			l.do("user:root", &sesamcmd.CreateCredential{ID: fmt.Sprintf("cr%d", l.now), Name: name, Servers: servers, Sealed: []byte("sealed")[:rnd.IntN(2)*6],
-				Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap:636", Rank: rnd.IntN(3)}})
+			l.do("user:root", &sesamcmd.CreateCredential{
+				ID:        fmt.Sprintf("cr%d", l.now),
+				Name:      name,
+				Servers:   servers,
+				Sealed:    []byte("sealed")[:rnd.IntN(2)*6],
+				Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap:636", Rank: rnd.IntN(3)},
+			})
 		case rnd.IntN(3) == 0:
 			l.do("user:root", &sesamcmd.RemoveCredential{ID: c.ID})
 		default:
-			l.do("user:root", &sesamcmd.UpdateCredential{ID: c.ID, Servers: &servers, Enabled: ptr(rnd.IntN(2) == 0), Base: ptr(fmt.Sprint(rnd.IntN(2))),
-				Sealed: []byte("anew")[:rnd.IntN(2)*4]})
+			l.do("user:root", &sesamcmd.UpdateCredential{
+				ID:      c.ID,
+				Servers: &servers,
+				Enabled: ptr(rnd.IntN(2) == 0),
+				Base:    ptr(fmt.Sprint(rnd.IntN(2))),
+				Sealed:  []byte("anew")[:rnd.IntN(2)*4],
+			})
 		}
 	}
 }
@@ -111,16 +167,23 @@ func (l *lab) changeServer(rnd *rand.Rand) {
 	case 0:
 		kind = fsm.ServerCredential
 		name = fmt.Sprint("dir", rnd.IntN(4))
-		facts.Groups, facts.Directory = nil, &fsm.Directory{Type: fsm.ActiveDirectory, URL: "ldap://x", Rank: rnd.IntN(3)}
+		facts.Groups, facts.Directory = nil,
+			&fsm.Directory{Type: fsm.ActiveDirectory, URL: "ldap://x", Rank: rnd.IntN(3)}
 	case 1:
 		kind = fsm.ServerACL
 		name = []string{"clients/web", "tasks/web files", "tasks/other", "schedules/nightly"}[rnd.IntN(4)]
 		facts = fsm.Facts{Enabled: true, Rights: []string{"GROUP/OPERATOR"}}
 	}
-	o := &sesamcmd.ObserveObjects{Server: "v1", Kind: kind, Objects: []fsm.Observed{{Name: name, Remote: "9", Facts: facts}}}
+
+	o := &sesamcmd.ObserveObjects{
+		Server:  "v1",
+		Kind:    kind,
+		Objects: []fsm.Observed{{Name: name, Remote: "9", Facts: facts}},
+	}
 	if rnd.IntN(3) == 0 {
 		o.Objects, o.Gone = nil, []string{name}
 	}
+
 	l.do("node:m1", o)
 }
 
@@ -129,29 +192,54 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 	managed := sesamstate.Managed
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
 	l.sync("s1")
-	l.do("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}, Groups: []string{access.Operators, access.Auditors}},
-		&accesscmd.PutACL{Noun: "clients", Object: "db", Groups: []string{access.Operators}}) // which the server does not have
+
+	l.do("user:adm", &accesscmd.PutACL{
+		Noun:   "clients",
+		Object: "web",
+		Users:  []string{"ru"},
+		Groups: []string{access.Operators, access.Auditors},
+	},
+		// which the server does not have
+		&accesscmd.PutACL{Noun: "clients", Object: "db", Groups: []string{access.Operators}})
+
 	steps := sesamsync.Differences(l.view(), l.server())
-	if len(steps) != 1 || steps[0].Name != "clients/web" || !slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR", "USER/ru"}) {
+	if len(steps) != 1 ||
+		steps[0].Name != "clients/web" ||
+		!slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR", "USER/ru"}) {
 		t.Fatalf("%+v", steps)
 	}
-	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "web files"}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Objects: []fsm.Observed{{Name: "nightly"}}})
-	l.do("user:adm", &accesscmd.PutACL{Noun: "tasks", Object: "t1", Groups: []string{access.Operators}}, &accesscmd.PutACL{Noun: "tasks", Object: "t2"},
-		&accesscmd.PutACL{Noun: "schedules", Object: "nightly", Users: []string{"bu"}}, &accesscmd.PutACL{Noun: "repositories", Object: "r1"})
-	got, want := l.steps(), []string{"create acl clients/web", "create acl schedules/nightly", "create acl tasks/web files"}
+
+	l.do(
+		"node:m1",
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "web files"}}},
+		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Objects: []fsm.Observed{{Name: "nightly"}}},
+	)
+
+	l.do(
+		"user:adm",
+		&accesscmd.PutACL{Noun: "tasks", Object: "t1", Groups: []string{access.Operators}},
+		&accesscmd.PutACL{Noun: "tasks", Object: "t2"},
+		&accesscmd.PutACL{Noun: "schedules", Object: "nightly", Users: []string{"bu"}},
+		&accesscmd.PutACL{Noun: "repositories", Object: "r1"},
+	)
+
+	got, want := l.steps(),
+		[]string{"create acl clients/web", "create acl schedules/nightly", "create acl tasks/web files"}
 	if !slices.Equal(got, want) {
 		t.Errorf("of all kinds: %v", got)
 	}
+
 	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanList("tasks"): "too old"}})
 	if got := l.steps(); len(got) != 2 {
 		t.Errorf("without lists of tasks: %v", got)
 	}
+
 	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanUsers: "not offered"}})
 	steps = sesamsync.Differences(l.view(), l.server())
 	if steps[0].Name != "clients/web" || !slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR"}) {
 		t.Errorf("where users cannot be asked for: %+v", steps)
 	}
+
 	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanACLs: "too old"}})
 	if steps := l.steps(); len(steps) > 0 {
 		t.Errorf("steps for what the server lacks: %v", steps)
@@ -164,6 +252,7 @@ func TestClusterAccountIsSparedInAnyCase(t *testing.T) {
 	l := serverLab(t)
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "BCM", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}})
+
 	if got := l.steps(); slices.Contains(got, "disable user BCM enabled") {
 		t.Errorf("steps: %q", got)
 	}

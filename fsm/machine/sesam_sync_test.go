@@ -18,12 +18,25 @@ import (
 // server's own.
 func TestUnwantedObjectsOfAnOrderAreRemoved(t *testing.T) {
 	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)}, &accesscmd.CreateUser{ID: "u-x", Name: "brief", Groups: []string{access.Operators}, Password: "hash"})
-	l.do("plan:sync", &sesamcmd.CreateSync{ID: "s1", Server: "v1", Revision: sesamsync.Revision(l.view().Tables), Steps: sesamsync.Differences(l.view(), l.server())})
+	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)}, &accesscmd.CreateUser{
+		ID:       "u-x",
+		Name:     "brief",
+		Groups:   []string{access.Operators},
+		Password: "hash",
+	})
+
+	l.do("plan:sync", &sesamcmd.CreateSync{
+		ID:       "s1",
+		Server:   "v1",
+		Revision: sesamsync.Revision(l.view().Tables),
+		Steps:    sesamsync.Differences(l.view(), l.server()),
+	})
+
 	l.do("plan:sync", &jobcmd.AssignJob{ID: "s1", From: fsm.Queued, Node: "m1"})
 	l.do("user:adm", &accesscmd.RemoveUser{ID: "u-x"})
 	l.carryOut(l.order("s1").Steps)
 	l.do("node:m1", &jobcmd.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+
 	if got := l.steps(); !slices.Equal(got, []string{"remove user brief"}) {
 		t.Errorf("steps: %q", got)
 	}
@@ -33,22 +46,54 @@ func TestUnwantedObjectsOfAnOrderAreRemoved(t *testing.T) {
 // another one. The server may refuse a password that was used before.
 func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)},
-		&accesscmd.CreateUser{ID: "u-x", Name: "x", Groups: []string{access.Operators}, Password: "hash"}, &accesscmd.CreateUser{ID: "u-y", Name: "y", Groups: []string{access.Operators}, Password: "hash"})
+	l.do(
+		"user:adm",
+		&sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)},
+		&accesscmd.CreateUser{
+			ID:       "u-x",
+			Name:     "x",
+			Groups:   []string{access.Operators},
+			Password: "hash",
+		},
+		&accesscmd.CreateUser{
+			ID:       "u-y",
+			Name:     "y",
+			Groups:   []string{access.Operators},
+			Password: "hash",
+		},
+	)
+
 	l.sync("s1")
-	l.do("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: ptr("hash2"), Secret: []byte("for x")}, &accesscmd.UpdateUser{ID: "u-y", Password: ptr("hash2"), Secret: []byte("for y")})
+	l.do(
+		"user:adm",
+		&accesscmd.UpdateUser{ID: "u-x", Password: ptr("hash2"), Secret: []byte("for x")},
+		&accesscmd.UpdateUser{ID: "u-y", Password: ptr("hash2"), Secret: []byte("for y")},
+	)
+
 	for _, order := range []struct {
 		id     string
 		undone []int32
 		left   []string
 	}{
-		{id: "s2", undone: nil, left: []string{"change user x password", "change user y password"}}, // from an agent that does not report which steps failed
+		// from an agent that does not report which steps failed
+		{id: "s2", undone: nil, left: []string{"change user x password", "change user y password"}},
 		{"s3", []int32{1}, []string{"change user y password"}},
 		{"s4", []int32{0}, []string{"change user y password"}},
 	} {
-		l.do("plan:sync", &sesamcmd.CreateSync{ID: order.id, Server: "v1", Revision: sesamsync.Revision(l.view().Tables), Steps: sesamsync.Differences(l.view(), l.server())})
+		l.do("plan:sync", &sesamcmd.CreateSync{
+			ID:       order.id,
+			Server:   "v1",
+			Revision: sesamsync.Revision(l.view().Tables),
+			Steps:    sesamsync.Differences(l.view(), l.server()),
+		})
+
 		l.do("plan:sync", &jobcmd.AssignJob{ID: order.id, From: fsm.Queued, Node: "m1"})
-		l.do("node:m1", &jobcmd.FinishJob{ID: order.id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "too simple", Undone: order.undone}})
+		l.do("node:m1", &jobcmd.FinishJob{
+			ID:      order.id,
+			Attempt: 1,
+			Outcome: fsm.Outcome{Status: fsm.Failed, Error: "too simple", Undone: order.undone},
+		})
+
 		if got := l.steps(); !slices.Equal(got, order.left) {
 			t.Errorf("after %s: %q", order.id, got)
 		}
@@ -63,6 +108,7 @@ func TestChangesByTheCluster(t *testing.T) {
 		m, _ := l.view().RemoteObject("v1", fsm.ServerUser, "op")
 		return m.ChangedBy
 	}
+
 	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
 	l.sync("s1")
 	there, _ := l.view().RemoteObject("v1", fsm.ServerUser, "op")
@@ -70,9 +116,11 @@ func TestChangesByTheCluster(t *testing.T) {
 	same.ChangedBy, same.Doc = "", []byte(`{"seen":"anew"}`)
 	l.observe(fsm.ServerUser, same)
 	l.do("user:adm", &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)})
+
 	if len(l.steps()) != 1 || by() != access.OriginCluster {
 		t.Errorf("after a change in the cluster, the steps are %q and the object was changed by %q", l.steps(), by())
 	}
+
 	same.Changed = l.now
 	l.observe(fsm.ServerUser, same)
 	if by() != "" {

@@ -24,6 +24,7 @@ func snapshotOf(t testing.TB, v *fsm.View) []byte {
 	if err := v.WriteSnapshot(&buf); err != nil {
 		t.Fatal(err)
 	}
+
 	return buf.Bytes()
 }
 
@@ -37,6 +38,7 @@ func restoreInto(t testing.TB, data []byte) error {
 	if err != nil && (l.view() != before || l.state.Begin(0, 0, 0, "").Schedules.Len() != 1) {
 		t.Error("a snapshot that was refused changed the state")
 	}
+
 	if err == nil {
 		select {
 		case <-before.Stale():
@@ -44,6 +46,7 @@ func restoreInto(t testing.TB, data []byte) error {
 			t.Error("the view before is not stale")
 		}
 	}
+
 	return err
 }
 
@@ -54,21 +57,44 @@ func TestRestoredStateContinues(t *testing.T) {
 	if err := restored.Restore(io.NopCloser(bytes.NewReader(snapshotOf(t, l.view())))); err != nil {
 		t.Fatal(err)
 	}
-	if restored.Now().Index != l.view().Index || restored.Now().At != l.view().At || restored.Now().Digest() != l.view().Digest() {
+
+	if restored.Now().Index != l.view().Index ||
+		restored.Now().At != l.view().At ||
+		restored.Now().Digest() != l.view().Digest() {
 		t.Fatal("the restored state differs")
 	}
-	twin := &lab{t: t, state: restored, log: slices.Clip(l.log), now: l.now}
+
+	twin := &lab{
+		t:     t,
+		state: restored,
+		log:   slices.Clip(l.log),
+		now:   l.now,
+	}
+
 	for _, each := range []*lab{l, twin} {
 		each.do("user:bu", &catalogcmd.CreateBackup{ID: "more", Task: "t1"})
-		_, err := each.request("user:op", "request-1", "sum", &catalogcmd.CreateSchedule{ID: "again", Name: "again", Cron: "@daily"})
+		_, err := each.request("user:op", "request-1", "sum", &catalogcmd.CreateSchedule{
+			ID:   "again",
+			Name: "again",
+			Cron: "@daily",
+		})
 		if err != nil {
 			t.Error("the stored answers are not restored: ", err)
 		}
-		each.do("plan:place", &catalogcmd.AssignBackup{ID: "live", From: fsm.Interrupted, Attempt: 1, Node: "b2", Storages: []string{"s1"}})
+
+		each.do("plan:place", &catalogcmd.AssignBackup{
+			ID:       "live",
+			From:     fsm.Interrupted,
+			Attempt:  1,
+			Node:     "b2",
+			Storages: []string{"s1"},
+		})
 	}
+
 	if l.view().Digest() != twin.view().Digest() {
 		t.Errorf("they differ:\n%s", strings.Join(difference(rows(l.view()), rows(twin.view())), "\n"))
 	}
+
 	sound(l)
 }
 
@@ -78,6 +104,7 @@ func TestDamagedSnapshotIsRefused(t *testing.T) {
 	if err := restoreInto(t, good); err != nil {
 		t.Fatal(err)
 	}
+
 	for at := 0; at < len(good); at += 1 + at/20 {
 		bad := bytes.Clone(good)
 		bad[at] ^= 1 << (at % 8)
@@ -103,14 +130,17 @@ func snapshotWith(t testing.TB, records ...any) []byte {
 	t.Helper()
 	var buf bytes.Buffer
 	buf.WriteString(snapshotMagic)
+
 	for _, r := range records {
 		if err := writeRecord(&buf, table.MustEncode(r)); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if err := writeRecord(&buf, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	sum := sha256.Sum256(buf.Bytes())
 	return append(buf.Bytes(), sum[:]...)
 }
@@ -121,6 +151,7 @@ func TestForeignSnapshotIsRefused(t *testing.T) {
 		return table.Header{Version: version, Index: 9, Tables: tables}
 	}
 	row := func(id string) *catalog.Schedule { return &catalog.Schedule{Meta: fsm.Meta{ID: id}, Name: id} }
+
 	huge := append([]byte(snapshotMagic), binary.BigEndian.AppendUint32(nil, 1<<31)...)
 	for _, c := range []struct {
 		name, says string
@@ -129,13 +160,49 @@ func TestForeignSnapshotIsRefused(t *testing.T) {
 		{"empty", "not a bcm snapshot", nil},
 		{"another file", "not a bcm snapshot", []byte("SQLite format 3\x00 and more")},
 		{"newer", "newer version", snapshotWith(t, head(fsm.Version+1))},
-		{name: "a table of a newer version", says: "update this member", data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "moons", Rows: 0}))},
-		{name: "a table twice", says: "twice", data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}, table.Extent{Name: "schedules", Rows: 1}), row("a"), row("b"))},
-		{name: "rows out of order", says: "out of order", data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("b"), row("a"))},
-		{name: "a row twice", says: "out of order", data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("a"), row("a"))},
-		{name: "fewer rows than it says", says: "cannot be read", data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("a"))},
-		{name: "more rows than it says", says: "end mark", data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}), row("a"), row("b"))},
-		{name: "a field that is not known", says: "cannot be read", data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}), map[string]any{"id": "a", "moon": 1})},
+		{
+			name: "a table of a newer version",
+			says: "update this member",
+			data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "moons", Rows: 0})),
+		},
+		{
+			name: "a table twice",
+			says: "twice",
+			data: snapshotWith(
+				t,
+				head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}, table.Extent{Name: "schedules", Rows: 1}),
+				row("a"),
+				row("b"),
+			),
+		},
+		{
+			name: "rows out of order",
+			says: "out of order",
+			data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("b"), row("a")),
+		},
+		{
+			name: "a row twice",
+			says: "out of order",
+			data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("a"), row("a")),
+		},
+		{
+			name: "fewer rows than it says",
+			says: "cannot be read",
+			data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("a")),
+		},
+		{
+			name: "more rows than it says",
+			says: "end mark",
+			data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}), row("a"), row("b")),
+		},
+		{
+			name: "a field that is not known",
+			says: "cannot be read",
+			data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}), map[string]any{
+				"id":   "a",
+				"moon": 1,
+			}),
+		},
 		{"absurd rows", "damaged", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: -1}))},
 		{"an absurd record", "claims", huge},
 	} {
@@ -159,9 +226,15 @@ func (s *sink) Write(p []byte) (int, error) {
 	}
 	return s.Buffer.Write(p)
 }
-func (s *sink) ID() string    { return "s" }
-func (s *sink) Close() error  { s.closed = true; return nil }
-func (s *sink) Cancel() error { s.cancelled = true; return nil }
+func (s *sink) ID() string { return "s" }
+func (s *sink) Close() error {
+	s.closed = true
+	return nil
+}
+func (s *sink) Cancel() error {
+	s.cancelled = true
+	return nil
+}
 
 // A snapshot has the state of the moment when it was taken, even if it is written later.
 // When it cannot be written, it is cancelled.
@@ -172,17 +245,20 @@ func TestPersist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	l.do("user:bu", &catalogcmd.CreateBackup{ID: "more", Task: "t1"})
 	good := &sink{room: 1 << 20}
 	err = taken.Persist(good)
 	if err != nil || !good.closed || good.cancelled || !bytes.Equal(good.Bytes(), want) {
 		t.Errorf("%v, closed %v", err, good.closed)
 	}
+
 	full := &sink{room: 100}
 	err = taken.Persist(full)
 	if err == nil || full.closed || !full.cancelled || !strings.Contains(err.Error(), "no space left") ||
 		strings.Contains(err.Error(), "%!") {
 		t.Errorf("a full disk: %v", err)
 	}
+
 	taken.Release()
 }

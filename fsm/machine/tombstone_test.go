@@ -28,6 +28,7 @@ func TestRemovedObjectsKeepTheirNames(t *testing.T) {
 		if got != want || v.Tombstones.Len() != len(want) {
 			t.Errorf("%s: got %q of %d names, want only %q", name, got, v.Tombstones.Len(), want)
 		}
+
 		sound(l)
 	}
 }

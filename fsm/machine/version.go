@@ -18,6 +18,7 @@ func Permits(v *fsm.View, cmd fsm.Command) error {
 		}
 		return Permits(v, held)
 	}
+
 	needed := max(kindOf[reflect.TypeOf(cmd)].Since, versionedFields.Newest(cmd))
 	if _, raises := cmd.(*fsm.RaiseVersion); raises {
 		return nil // it activates its own version
@@ -25,11 +26,16 @@ func Permits(v *fsm.View, cmd fsm.Command) error {
 	if needed <= v.Version() {
 		return nil
 	}
+
 	if m := v.OutdatedManager(needed); m != nil {
-		return fsm.Errorf(fsm.Unavailable, "manager %s runs version %s, which does not understand this change yet; update or remove it",
+		return fsm.Errorf(fsm.Unavailable,
+			"manager %s runs version %s, which does not understand this change yet; update or remove it",
 			m.Name, m.Version)
 	}
-	return fsm.Errorf(fsm.Unavailable, "the managers are about to activate version %d of the stored formats; try again in a moment", needed)
+
+	return fsm.Errorf(fsm.Unavailable,
+		"the managers are about to activate version %d of the stored formats; try again in a moment",
+		needed)
 }
 
 // Reduce clears the fields of a command that are newer than the active version. Nodes may
@@ -44,10 +50,12 @@ func DecodeReport(e fsm.Entry) (fsm.Command, error) {
 	if !ok {
 		return nil, fsm.Errorf(fsm.Invalid, "this manager does not know reports of kind %q: update it", e.Kind)
 	}
+
 	cmd := k.New()
 	if err := table.Decode(e.Body, cmd); err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "report %s can't be read: %v", e.Kind, err)
 	}
+
 	return cmd, nil
 }
 

@@ -56,18 +56,74 @@ func raised(t testing.TB) *lab {
 // notify tells a receiver about alerts.
 func (l *lab) notify() {
 	l.t.Helper()
-	l.do("user:root", &notifycmd.SetMailServer{Server: receiver.MailServer{Address: "mail:587", Security: receiver.StartTLS, User: "bcm", Sealed: []byte("sealed"), From: "bcm@example.org", CA: []byte("PEM")}},
-		&notifycmd.PutReceiver{ID: "ops", New: true, Name: "ops", Enabled: true, Type: receiver.Email, To: []string{"ops@example.org"},
-			Rule: receiver.Rule{Severity: receiver.Warning, Alerts: []string{"node_offline"}, Days: []int{1, 2}, From: 480, To: 1080, Report: 420, Zone: "UTC"}},
-		&notifycmd.PutReceiver{ID: "hook", New: true, Name: "hook", Type: receiver.Webhook, Place: "https://hook/…", Sealed: []byte("url"), Key: []byte("key"),
-			Rule: receiver.Rule{Severity: receiver.Notice, Report: -1, Zone: "UTC"}},
-		&notifycmd.RemoveReceiver{ID: "hook"})
-	one := alerting.NotifiedAlert{ID: alerting.AlertID("node_offline", "nodes", "b1"), Severity: receiver.Critical, Text: "b1 is offline", Since: startTime}
-	two := alerting.NotifiedAlert{ID: alerting.AlertID("node_offline", "nodes", "b2"), Severity: receiver.Critical, Text: "b2 is offline"}
+	l.do(
+		"user:root",
+		&notifycmd.SetMailServer{Server: receiver.MailServer{
+			Address:  "mail:587",
+			Security: receiver.StartTLS,
+			User:     "bcm",
+			Sealed:   []byte("sealed"),
+			From:     "bcm@example.org",
+			CA:       []byte("PEM"),
+		}},
+		&notifycmd.PutReceiver{
+			ID:      "ops",
+			New:     true,
+			Name:    "ops",
+			Enabled: true,
+			Type:    receiver.Email,
+			To:      []string{"ops@example.org"},
+			Rule: receiver.Rule{
+				Severity: receiver.Warning,
+				Alerts:   []string{"node_offline"},
+				Days:     []int{1, 2},
+				From:     480,
+				To:       1080,
+				Report:   420,
+				Zone:     "UTC",
+			},
+		},
+		&notifycmd.PutReceiver{
+			ID:     "hook",
+			New:    true,
+			Name:   "hook",
+			Type:   receiver.Webhook,
+			Place:  "https://hook/…",
+			Sealed: []byte("url"),
+			Key:    []byte("key"),
+			Rule:   receiver.Rule{Severity: receiver.Notice, Report: -1, Zone: "UTC"},
+		},
+		&notifycmd.RemoveReceiver{ID: "hook"},
+	)
+
+	one := alerting.NotifiedAlert{
+		ID:       alerting.AlertID("node_offline", "nodes", "b1"),
+		Severity: receiver.Critical,
+		Text:     "b1 is offline",
+		Since:    startTime,
+	}
+
+	two := alerting.NotifiedAlert{
+		ID:       alerting.AlertID("node_offline", "nodes", "b2"),
+		Severity: receiver.Critical,
+		Text:     "b2 is offline",
+	}
+
 	l.do("user:root", &notifycmd.SilenceAlert{Alert: two.ID, Until: l.now.Add(time.Hour), Reason: "known"})
 	l.do("system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{
-		{ID: "n1", Receiver: "ops", Type: alerting.AlertNotification, Alerts: []alerting.NotifiedAlert{one, two}},
-		{ID: "n2", Receiver: "ops", Type: alerting.ReportNotification, Report: "all is well"}}},
+		{
+			ID:       "n1",
+			Receiver: "ops",
+			Type:     alerting.AlertNotification,
+			Alerts:   []alerting.NotifiedAlert{one, two},
+		},
+		{
+			ID:       "n2",
+			Receiver: "ops",
+			Type:     alerting.ReportNotification,
+			Report:   "all is well",
+		},
+	}},
 		&notifycmd.RecordNotification{ID: "n1", Error: "no answer"}, &notifycmd.RecordNotification{ID: "n1"},
 		&notifycmd.QueueNotifications{Ended: []string{one.ID}})
 }
@@ -76,8 +132,14 @@ func (l *lab) notify() {
 func (l *lab) upgrade() {
 	l.t.Helper()
 	for m := range l.view().Nodes.By("role", grid.RoleManager) {
-		l.do("node:"+m.ID, &gridcmd.ReportNode{ID: m.ID, Addresses: m.Addresses, Version: "test", Understands: fsm.Version})
+		l.do("node:"+m.ID, &gridcmd.ReportNode{
+			ID:          m.ID,
+			Addresses:   m.Addresses,
+			Version:     "test",
+			Understands: fsm.Version,
+		})
 	}
+
 	l.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
 }
 
@@ -88,14 +150,17 @@ func TestFields(t *testing.T) {
 	if *update && released < fsm.Version {
 		writeGoldenFile(t, "fields.txt", []byte(strings.Join(storedFields(t, fsm.Version), "\n")+"\n"))
 	}
+
 	for version := 1; version <= fsm.Version; version++ {
 		want := strings.FieldsFunc(string(goldenFile(t, version, "fields.txt")), func(r rune) bool { return r == '\n' })
 		got := storedFields(t, version)
 		for _, f := range got {
 			if !slices.Contains(want, f) {
-				t.Errorf("version %d has no field %q: give it the tag `since:\"%d\"`, or write the list anew", version, f, released+1)
+				t.Errorf("version %d has no field %q: give it the tag `since:\"%d\"`, or write the list anew",
+					version, f, released+1)
 			}
 		}
+
 		for _, f := range want {
 			if !slices.Contains(got, f) {
 				t.Errorf("field %q of version %d is gone", f, version)
@@ -113,14 +178,18 @@ func storedFields(t *testing.T, version int) (all []string) {
 			}
 		})
 	}
+
 	add("entry", 1, fsm.Entry{})
 	add("snapshot", 1, table.Header{})
+
 	for _, k := range kinds {
 		add("command "+k.Name, k.Since, k.New())
 	}
+
 	for i, t := range fsm.NewTables().List() {
 		add("table "+t.Name(), t.IntroducedIn(), fsm.Nouns()[i])
 	}
+
 	return slices.Compact(slices.Sorted(slices.Values(all)))
 }
 
@@ -128,9 +197,11 @@ func listFields(t *testing.T, what, path string, of reflect.Type, since int, emi
 	for of.Kind() == reflect.Pointer || of.Kind() == reflect.Slice || of.Kind() == reflect.Map {
 		of = of.Elem()
 	}
+
 	if of.Kind() != reflect.Struct {
 		return
 	}
+
 	for i := range of.NumField() {
 		f := of.Field(i)
 		name, options, _ := strings.Cut(f.Tag.Get("cbor"), ",")
@@ -139,6 +210,7 @@ func listFields(t *testing.T, what, path string, of reflect.Type, since int, emi
 			listFields(t, what, path, f.Type, came, emit)
 			continue
 		}
+
 		if name == "-" || !f.IsExported() {
 			continue
 		}
@@ -148,6 +220,7 @@ func listFields(t *testing.T, what, path string, of reflect.Type, since int, emi
 		if came > since && options != "omitempty" {
 			t.Errorf("%s %s%s is newer than the type that contains it, and needs omitempty", what, path, name)
 		}
+
 		emit(came, strings.TrimSpace(fmt.Sprintf("%s %s%s %s %s", what, path, name, plainType(f.Type), options)))
 		listFields(t, what, path+name+".", f.Type, came, emit)
 	}
@@ -184,6 +257,7 @@ func TestRaiseVersion(t *testing.T) {
 	if _, err := l.try("user:root", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("raised by a user: %v", err)
 	}
+
 	l.upgrade()
 	if got := l.view().Version(); got != fsm.Version {
 		t.Errorf("version %d is active, not %d", got, fsm.Version)
@@ -191,6 +265,7 @@ func TestRaiseVersion(t *testing.T) {
 	if _, err := l.try("plan:members", &fsm.RaiseVersion{To: 1}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("lowered: %v", err)
 	}
+
 	_, err := l.try("user:root", &clustercmd.PutSetting{Name: fsm.VersionSetting, Value: []byte("1")})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("lowered by a setting: %v", err)
@@ -208,6 +283,7 @@ func TestReportsOfNewerNodes(t *testing.T) {
 	if _, err := DecodeCommand((fsm.Entry{Kind: "backup.finish", Body: body})); err == nil {
 		t.Error("the log takes a field that this program does not know")
 	}
+
 	cmd, err := DecodeReport(fsm.Entry{Kind: "backup.finish", Body: body})
 	if err != nil {
 		t.Fatal(err)

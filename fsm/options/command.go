@@ -54,6 +54,7 @@ func (o *CommandOptions) Check() error {
 	if len(o.Secrets) > maxSecrets {
 		return errcode.InvalidField("secrets", "there may be at most %d", maxSecrets)
 	}
+
 	for _, s := range o.Secrets {
 		switch {
 		case !variableName.MatchString(s.Name):
@@ -62,6 +63,7 @@ func (o *CommandOptions) Check() error {
 			return errcode.InvalidField("secrets", "%s has no value, or one that is too long", s.Name)
 		}
 	}
+
 	return nil
 }
 
@@ -75,6 +77,7 @@ func (o *CommandOptions) merge(changes []Secret) {
 			kept = append(kept, c)
 		}
 	}
+
 	slices.SortFunc(kept, func(a, b Secret) int { return cmp.Compare(a.Name, b.Name) })
 	o.Secrets = kept
 }
@@ -84,9 +87,15 @@ func (o *CommandOptions) Access() *CommandAccess {
 	if o == nil || o.User == "" && len(o.Secrets) == 0 {
 		return nil
 	}
+
 	a := &CommandAccess{User: o.User}
 	for _, s := range o.Secrets {
-		a.Secrets = append(a.Secrets, OpenSecret{Name: s.Name, ID: s.ID, Sealed: s.Sealed})
+		a.Secrets = append(a.Secrets, OpenSecret{
+			Name:   s.Name,
+			ID:     s.ID,
+			Sealed: s.Sealed,
+		})
 	}
+
 	return a
 }

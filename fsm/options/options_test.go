@@ -38,6 +38,7 @@ func TestOwnersOfRestores(t *testing.T) {
 			t.Errorf("%q: %q, %v", owners, r.Owners, err)
 		}
 	}
+
 	if err := (&Restore{Target: "/to", Owners: "root"}).Check(); errcode.CodeOf(err) != errcode.Invalid {
 		t.Errorf("unknown owners: %v", err)
 	}
@@ -51,6 +52,7 @@ func TestBandwidthAt(t *testing.T) {
 		}
 		return time.Date(2026, 1, 15, 0, 0, 0, 0, time.UTC).Add(d)
 	}
+
 	day := Bandwidth{Rate: 5, From: "08:00", To: "18:00"}
 	night := Bandwidth{Rate: 7, From: "22:00", To: "06:00"}
 	for _, c := range []struct {
@@ -59,8 +61,13 @@ func TestBandwidthAt(t *testing.T) {
 		rate  int64
 		rest  time.Duration
 	}{
-		{day, "07:59", 0, time.Minute}, {day, "08:00", 5, 10 * time.Hour}, {day, "17:59", 5, time.Minute}, {day, "18:00", 0, 14 * time.Hour},
-		{night, "23:00", 7, 7 * time.Hour}, {night, "05:00", 7, time.Hour}, {night, "12:00", 0, 10 * time.Hour},
+		{day, "07:59", 0, time.Minute},
+		{day, "08:00", 5, 10 * time.Hour},
+		{day, "17:59", 5, time.Minute},
+		{day, "18:00", 0, 14 * time.Hour},
+		{night, "23:00", 7, 7 * time.Hour},
+		{night, "05:00", 7, time.Hour},
+		{night, "12:00", 0, 10 * time.Hour},
 		{Bandwidth{Rate: 9}, "12:00", 9, 24 * time.Hour},
 	} {
 		rate, rest := c.b.At(at(c.clock), time.UTC)

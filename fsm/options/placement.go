@@ -43,6 +43,7 @@ func (c *Constraint) Unmet(site string, labels map[string]string) string {
 	if len(c.Sites) > 0 && !slices.Contains(c.Sites, site) {
 		return fmt.Sprintf("it is at site %q, not at %s", site, strings.Join(c.Sites, " or "))
 	}
+
 	first := "" // of the missing labels
 	for key, value := range c.Labels {
 		has, ok := labels[key]
@@ -50,9 +51,11 @@ func (c *Constraint) Unmet(site string, labels map[string]string) string {
 			first = key + "=" + value
 		}
 	}
+
 	if first != "" {
 		return "it lacks the label " + first
 	}
+
 	return ""
 }
 
@@ -60,14 +63,17 @@ func (c *Constraint) check(field string) error {
 	if len(c.Sites) > 64 {
 		return errcode.InvalidField(field+".sites", "at most 64")
 	}
+
 	for _, site := range c.Sites {
 		if site == "" || len(site) > 255 {
 			return errcode.InvalidField(field+".sites", "a site has 1 to 255 bytes: %q", site)
 		}
 	}
+
 	if err := check.Labels(c.Labels); err != nil {
 		return errcode.InvalidField(field+".labels", "at most 64, with keys of 1 to 63 bytes and values of at most 255")
 	}
+
 	return nil
 }
 
@@ -79,10 +85,12 @@ func (p *Placement) Check() error {
 	if err := p.Storages.check("placement.storages"); err != nil {
 		return err
 	}
+
 	key, labelled := strings.CutPrefix(p.Spread, SpreadLabel)
 	if p.Spread != "" && p.Spread != SpreadSite && (!labelled || key == "" || len(key) > 63) {
 		return errcode.InvalidField("placement.spread", "%q is neither site nor label:KEY, nor empty", p.Spread)
 	}
+
 	return nil
 }
 
@@ -106,5 +114,6 @@ func (c *PlacementChange) Of(p Placement) Placement {
 	set(&p.Storages.Sites, c.Storages.Sites)
 	set(&p.Storages.Labels, c.Storages.Labels)
 	set(&p.Spread, c.Spread)
+
 	return p
 }

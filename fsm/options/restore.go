@@ -21,8 +21,9 @@ type Restore struct {
 	Origin    bool      `cbor:"origin,omitempty"` // restore to where the source was, instead of a target
 	Overwrite Overwrite `cbor:"overwrite,omitempty"`
 	DryRun    bool      `cbor:"dry_run,omitempty"` // only report what would change
-	At        Time      `cbor:"at,omitempty"`      // when a restore with [Beside] was requested; it is part of the new names
-	Owners    Owners    `cbor:"owners,omitempty" since:"3"`
+	// when a restore with [Beside] was requested; it is part of the new names
+	At     Time   `cbor:"at,omitempty"`
+	Owners Owners `cbor:"owners,omitempty" since:"3"`
 
 	// Exact also removes what was added to the restored folders after the backup.
 	Exact bool `cbor:"exact,omitempty" since:"6"`
@@ -77,6 +78,7 @@ func Choose(paths []string) (folder string, only []string) {
 	for i, p := range paths {
 		clean[i] = path.Clean("/" + p)
 	}
+
 	slices.Sort(clean)
 	var chosen []string
 	for _, p := range clean {
@@ -84,21 +86,25 @@ func Choose(paths []string) (folder string, only []string) {
 			chosen = append(chosen, p)
 		}
 	}
+
 	if len(chosen) == 0 {
 		return "/", nil
 	}
 	if len(chosen) == 1 {
 		return chosen[0], nil
 	}
+
 	folder = path.Dir(chosen[0])
 	for _, p := range chosen[1:] {
 		for !below(p, folder) {
 			folder = path.Dir(folder)
 		}
 	}
+
 	for _, p := range chosen {
 		only = append(only, strings.TrimPrefix(strings.TrimPrefix(p, folder), "/"))
 	}
+
 	return folder, only
 }
 
@@ -115,26 +121,34 @@ func (r *Restore) CheckFor(version int) error {
 	switch {
 	case r.Origin && r.Target != "":
 		return errcode.InvalidField("target", "a restore to the origin has no other target")
-	case !r.Origin && (!strings.HasPrefix(r.Target, "/") || strings.ContainsRune(r.Target, 0) || len(r.Target) > maxPath):
+	case !r.Origin &&
+		(!strings.HasPrefix(r.Target, "/") || strings.ContainsRune(r.Target, 0) || len(r.Target) > maxPath):
 		return errcode.InvalidField("target", "%q is not an absolute path", check.Truncate(r.Target, maxShown))
 	}
+
 	if r.Owners == "number" {
 		r.Owners = OwnersByNumber
 	}
 	if r.Owners != OwnersByNumber && r.Owners != OwnersByName {
-		return errcode.InvalidField("owners", "%q is neither name nor number", check.Truncate(string(r.Owners), maxShown))
+		return errcode.InvalidField("owners", "%q is neither name nor number",
+			check.Truncate(string(r.Owners), maxShown))
 	}
+
 	size := 0
 	for _, p := range append([]string{r.Path}, r.Only...) {
 		if slices.Contains(strings.Split(p, "/"), "..") || strings.ContainsRune(p, 0) {
 			return errcode.InvalidField("path", "must not contain ..")
 		}
+
 		tooLong := len(p) > maxPath && version < longPathsSince
 		size += len(p)
 		if tooLong || size > maxAllOnly || len(r.Only) > MaxOnly {
-			return errcode.InvalidField("paths", "are too many or too long: at most %d, with %d bytes together; restore their common folder instead", MaxOnly, maxAllOnly)
+			return errcode.InvalidField("paths",
+				"are too many or too long: at most %d, with %d bytes together; restore their common folder instead",
+				MaxOnly, maxAllOnly)
 		}
 	}
+
 	if r.Path == "" {
 		r.Path = "/"
 	}
@@ -147,6 +161,7 @@ func (r *Restore) CheckFor(version int) error {
 	if !slices.Contains(Overwrites(), r.Overwrite) {
 		return errcode.NotOneOf("overwrite", r.Overwrite, Overwrites())
 	}
+
 	return nil
 }
 

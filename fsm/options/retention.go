@@ -26,6 +26,7 @@ func (r Retention) Check() error {
 			return errcode.InvalidField("retention", "each number must lie between 0 and 100000")
 		}
 	}
+
 	return nil
 }
 
@@ -51,7 +52,10 @@ func (r Retention) rules() []rule {
 		{"last", r.Last, func(time.Time) string { return "" }},
 		{"hourly", r.Hourly, func(t time.Time) string { return t.UTC().Format("2006-01-02 15") }},
 		{"daily", r.Daily, func(t time.Time) string { return t.Format("2006-01-02") }},
-		{"weekly", r.Weekly, func(t time.Time) string { y, w := t.ISOWeek(); return fmt.Sprint(y, "/", w) }},
+		{"weekly", r.Weekly, func(t time.Time) string {
+			y, w := t.ISOWeek()
+			return fmt.Sprint(y, "/", w)
+		}},
 		{"monthly", r.Monthly, func(t time.Time) string { return t.Format("2006-01") }},
 		{"yearly", r.Yearly, func(t time.Time) string { return t.Format("2006") }},
 	}
@@ -66,12 +70,14 @@ func (r Retention) KeepsLess(before Retention) bool {
 	case before.all():
 		return true
 	}
+
 	old := before.rules()
 	for i, now := range r.rules() {
 		if now.most < old[i].most {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -92,9 +98,11 @@ func (r Retention) String() string {
 			parts = append(parts, fmt.Sprint(rule.most, " ", rule.name))
 		}
 	}
+
 	if len(parts) == 0 {
 		return "all"
 	}
+
 	return strings.Join(parts, ", ")
 }
 
@@ -125,21 +133,25 @@ func (r Retention) Keep(newestFirst []Candidate, zone *time.Location, now time.T
 	taken := make([]int, len(rules))
 	kept := make([][]string, len(newestFirst))
 	onHold := len(newestFirst) > 0 && newestFirst[0].Anomaly
+
 	complete := slices.IndexFunc(newestFirst, func(b Candidate) bool { return b.Complete })
 	for i, b := range newestFirst {
 		var reasons []string
 		if keepsAll {
 			reasons = append(reasons, "the retention keeps all")
 		}
+
 		for j, rule := range rules {
 			period := rule.period(b.StartedAt.In(zone))
 			if b.Anomaly || taken[j] == rule.most || period != "" && period == seen[j] {
 				continue
 			}
+
 			seen[j] = period
 			taken[j]++
 			reasons = append(reasons, fmt.Sprintf("%s %d of %d", rule.name, taken[j], rule.most))
 		}
+
 		if len(reasons) == 0 {
 			switch {
 			case i == 0:
@@ -152,10 +164,13 @@ func (r Retention) Keep(newestFirst []Candidate, zone *time.Location, now time.T
 				reasons = append(reasons, "the newest backup has a suspicious result that nobody has accepted")
 			}
 		}
+
 		if b.Protected != "" {
 			reasons = append(reasons, b.Protected)
 		}
+
 		kept[i] = reasons
 	}
+
 	return kept
 }

@@ -21,9 +21,11 @@ type Source struct {
 	Shell bool `cbor:"shell,omitempty" json:"shell,omitempty" since:"2"`
 	// OneFileSystem leaves out other file systems that are mounted below the paths.
 	OneFileSystem bool `cbor:"one_file_system,omitempty" json:"one_file_system,omitempty" since:"2"`
-	// ExcludeSnapshots leaves out snapshots, read-only images and mounts of containers below the paths.
+	// ExcludeSnapshots leaves out snapshots, read-only images and mounts of containers below the
+	// paths.
 	ExcludeSnapshots bool `cbor:"exclude_snapshots,omitempty" json:"exclude_snapshots,omitempty" since:"6"`
-	// As has, for each path, the path that it stands for: /srv for a snapshot of /srv. It may be empty.
+	// As has, for each path, the path that it stands for: /srv for a snapshot of /srv. It may be
+	// empty.
 	As []string `cbor:"as,omitempty" json:"as,omitempty" since:"6"`
 }
 
@@ -47,7 +49,8 @@ const (
 // Check validates a source by the newest rules, and cleans its paths.
 func (s *Source) Check() error { return s.CheckFor(math.MaxInt) }
 
-// CheckFor validates a source by the rules of a version of the stored formats, and cleans its paths.
+// CheckFor validates a source by the rules of a version of the stored formats, and cleans its
+// paths.
 func (s *Source) CheckFor(version int) error {
 	switch {
 	case len(s.Paths) == 0 && len(s.Command) == 0:

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// SystemFolders returns the folders in which a new or changed file can give somebody root on a machine.
+// SystemFolders returns the folders in which a new or changed file can give somebody root on a
+// machine.
 func SystemFolders() []string {
 	return []string{
 		"/bin", "/boot", "/dev", "/etc", "/lib", "/lib32", "/lib64", "/libx32", "/opt", "/proc", "/root", "/run",
@@ -16,7 +17,8 @@ func SystemFolders() []string {
 // dataFolders lie in system folders, but contain only data of users.
 var dataFolders = []string{"/dev/shm", "/run/media"}
 
-// SystemFolder returns a system folder that an absolute path is in or contains, "" if there is none.
+// SystemFolder returns a system folder that an absolute path is in or contains, "" if there is
+// none.
 func SystemFolder(dir string) string {
 	dir = path.Clean(dir)
 	if !path.IsAbs(dir) || Within(dir, dataFolders) {

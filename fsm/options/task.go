@@ -11,15 +11,17 @@ import (
 // TaskOptions controls how the backups of a task run: their priority, time limits and retries,
 // the commands before and after them, and their bandwidth.
 type TaskOptions struct {
-	Labels     map[string]string `cbor:"labels,omitempty"`
-	Priority   int8              `cbor:"priority,omitempty"`    // of two waiting backups, the one with the greater priority starts first
-	MaxRuntime time.Duration     `cbor:"max_runtime,omitempty"` // of an attempt, which then fails; 0 means no limit
-	Retry      Retry             `cbor:"retry,omitzero"`
-	Bandwidth  []Bandwidth       `cbor:"bandwidth,omitempty"`
-	Pre        []string          `cbor:"pre,omitempty"`        // command and arguments, run on the backup manager before the backup
-	Post       []string          `cbor:"post,omitempty"`       // run after the backup, whatever its result
-	HookLimit  time.Duration     `cbor:"hook_limit,omitempty"` // time limit of each command; 0 is DefaultHookLimit
-	Commands   CommandOptions    `cbor:"commands,omitempty" since:"2"`
+	Labels map[string]string `cbor:"labels,omitempty"`
+	// of two waiting backups, the one with the greater priority starts first
+	Priority   int8          `cbor:"priority,omitempty"`
+	MaxRuntime time.Duration `cbor:"max_runtime,omitempty"` // of an attempt, which then fails; 0 means no limit
+	Retry      Retry         `cbor:"retry,omitzero"`
+	Bandwidth  []Bandwidth   `cbor:"bandwidth,omitempty"`
+	// command and arguments, run on the backup manager before the backup
+	Pre       []string       `cbor:"pre,omitempty"`
+	Post      []string       `cbor:"post,omitempty"`       // run after the backup, whatever its result
+	HookLimit time.Duration  `cbor:"hook_limit,omitempty"` // time limit of each command; 0 is DefaultHookLimit
+	Commands  CommandOptions `cbor:"commands,omitempty" since:"2"`
 
 	// MaxAge is how old the newest good backup may become; 0 derives it from the schedule.
 	MaxAge time.Duration `cbor:"max_age,omitempty" since:"5"`
@@ -36,8 +38,9 @@ type TaskOptionsChange struct {
 	Post       *[]string          `cbor:"post,omitempty"`
 	HookLimit  *time.Duration     `cbor:"hook_limit,omitempty"`
 	User       *string            `cbor:"command_user,omitempty" since:"2"`
-	Secrets    []Secret           `cbor:"secrets,omitempty" since:"2"` // secrets that are not named stay; one without a value is removed
-	MaxAge     *time.Duration     `cbor:"max_age,omitempty" since:"5"`
+	// secrets that are not named stay; one without a value is removed
+	Secrets []Secret       `cbor:"secrets,omitempty" since:"2"`
+	MaxAge  *time.Duration `cbor:"max_age,omitempty" since:"5"`
 }
 
 // Apply changes the options in to.
@@ -52,6 +55,7 @@ func (c *TaskOptionsChange) Apply(to *TaskOptions) {
 	set(&to.HookLimit, c.HookLimit)
 	set(&to.MaxAge, c.MaxAge)
 	set(&to.Commands.User, c.User)
+
 	if len(c.Secrets) > 0 {
 		to.Commands.merge(c.Secrets)
 	}
@@ -87,8 +91,9 @@ func (r Retry) Delay(attempt int32) time.Duration {
 // Bandwidth limits how many bytes a second a backup may write to storage, always or at some
 // time of the day. When several limits apply, the lowest counts.
 type Bandwidth struct {
-	Rate int64  `cbor:"rate" json:"rate"`
-	From string `cbor:"from,omitempty" json:"from,omitempty"` // such as 08:00; when From and To are empty, the limit always applies
+	Rate int64 `cbor:"rate" json:"rate"`
+	// such as 08:00; when From and To are empty, the limit always applies
+	From string `cbor:"from,omitempty" json:"from,omitempty"`
 	To   string `cbor:"to,omitempty" json:"to,omitempty"`     // a time before From is on the next day
 	Zone string `cbor:"zone,omitempty" json:"zone,omitempty"` // an IANA name, checked by the API; UTC when empty
 }
@@ -104,6 +109,7 @@ func (b *Bandwidth) At(now time.Time, zone *time.Location) (rate int64, rest tim
 	if b.From == b.To || err != nil || err2 != nil {
 		return b.Rate, 24 * time.Hour
 	}
+
 	local := now.In(zone)
 	clock := time.Duration(local.Hour())*time.Hour + time.Duration(local.Minute())*time.Minute +
 		time.Duration(local.Second())*time.Second + time.Duration(local.Nanosecond())
@@ -113,6 +119,7 @@ func (b *Bandwidth) At(now time.Time, zone *time.Location) (rate int64, rest tim
 		}
 		return edge - clock
 	}
+
 	rest = min(until(from), until(to))
 	inside := from <= clock && clock < to
 	if to < from {
@@ -121,6 +128,7 @@ func (b *Bandwidth) At(now time.Time, zone *time.Location) (rate int64, rest tim
 	if inside {
 		return b.Rate, rest
 	}
+
 	return 0, rest
 }
 
@@ -138,18 +146,22 @@ func (c *TaskOptions) Check() error {
 	case c.HookLimit < 0 || c.HookLimit > 24*time.Hour || c.HookLimit > 0 && c.HookLimit < time.Second:
 		return errcode.InvalidField("command_timeout", "must lie between 1s and 24h, or be 0 for %s", DefaultHookLimit)
 	case c.MaxAge < 0 || c.MaxAge > MaxSpan || c.MaxAge > 0 && c.MaxAge < time.Minute:
-		return errcode.InvalidField("max_age", "must lie between 1m and %s, or be 0 to derive it from the schedule", MaxSpan)
+		return errcode.InvalidField("max_age", "must lie between 1m and %s, or be 0 to derive it from the schedule",
+			MaxSpan)
 	case len(c.Bandwidth) > calendar.MaxRules:
 		return errcode.InvalidField("bandwidth", "takes at most %d limits", calendar.MaxRules)
 	}
+
 	if c.Retry.Attempts > 1 && c.Retry.Pause == 0 {
 		c.Retry.Pause = defaultPause
 	}
+
 	for _, b := range c.Bandwidth {
 		if err := b.check(); err != nil {
 			return err
 		}
 	}
+
 	if err := checkHook("pre", c.Pre); err != nil {
 		return err
 	}
@@ -159,6 +171,7 @@ func (c *TaskOptions) Check() error {
 	if err := c.Commands.Check(); err != nil {
 		return err
 	}
+
 	return check.Labels(c.Labels)
 }
 
@@ -169,14 +182,17 @@ func (b *Bandwidth) check() error {
 	if b.From == "" && b.To == "" {
 		return nil
 	}
+
 	for _, text := range []string{b.From, b.To} {
 		if _, err := calendar.TimeOfDay(text); err != nil {
 			return errcode.InvalidField("bandwidth", "%q is not a time of day; an example is 08:00", text)
 		}
 	}
+
 	if b.From == b.To {
 		return errcode.InvalidField("bandwidth", "from and to are the same; leave both out for a limit at all times")
 	}
+
 	return nil
 }
 
@@ -184,13 +200,16 @@ func checkHook(field string, command []string) error {
 	if len(command) > 0 && command[0] == "" {
 		return errcode.InvalidField(field, "must begin with the name of a program")
 	}
+
 	size := 0
 	for _, word := range command {
 		size += len(word)
 	}
+
 	if size > 64<<10 {
 		return errcode.InvalidField(field, "is longer than 64 KiB")
 	}
+
 	return nil
 }
 

@@ -16,8 +16,8 @@ type ServerAccess struct {
 	Fingerprint string `cbor:"fingerprint"`
 	Via         string `cbor:"via,omitempty"` // id of the only node that can connect to it; "" means any manager
 
-	// Said is the index at which the password was last set. A node that was refused tries again when
-	// it changes, even with the same password.
+	// Said is the index at which the password was last set. A node that was refused tries again
+	// when it changes, even with the same password.
 	Said uint64 `cbor:"said,omitempty"`
 }
 

@@ -21,17 +21,25 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 			nodes[j.Node] = true // the orders of jobs depend on many other rows
 		}
 	}
+
 	runs := false // whether the orders of all running backups may differ
 	known := v.Epoch() == old.Epoch() && unchanged(old.Nodes, v.Nodes, func(was, is *grid.Node) bool {
-		if was != nil && is != nil && was.Name == is.Name && was.Addresses == is.Addresses && slices.Equal(was.Roles, is.Roles) && was.Understands == is.Understands {
+		if was != nil &&
+			is != nil &&
+			was.Name == is.Name &&
+			was.Addresses == is.Addresses &&
+			slices.Equal(was.Roles, is.Roles) &&
+			was.Understands == is.Understands {
 			return true
 		}
+
 		has := func(role string) bool { return was != nil && was.Has(role) || is != nil && is.Has(role) }
 		id := cmp.Or(is, was).ID
 		nodes[id] = true
 		if s, ok := v.Servers.Get(id); ok {
 			nodes[s.Carrier] = true
 		}
+
 		runs = runs || has(grid.RoleStorage)
 		return !has(grid.RoleManager) // which all nodes know
 	}) && unchanged(old.Servers, v.Servers, func(was, is *sesamstate.SesamServer) bool {
@@ -40,6 +48,7 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 				nodes[s.Carrier] = true
 			}
 		}
+
 		return true
 	}) && unchanged(old.Backups, v.Backups, func(was, is *catalog.Backup) bool {
 		for _, b := range []*catalog.Backup{was, is} {
@@ -47,21 +56,28 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 				nodes[b.Node] = true
 			}
 		}
+
 		return true
 	})
 	if !known {
 		return nil, true
 	}
-	if runs || !onlyNew(old.Tasks, v.Tasks) || !onlyNew(old.Clients, v.Clients) || !onlyNew(old.Repositories, v.Repositories) {
+
+	if runs ||
+		!onlyNew(old.Tasks, v.Tasks) ||
+		!onlyNew(old.Clients, v.Clients) ||
+		!onlyNew(old.Repositories, v.Repositories) {
 		for _, b := range v.Backups.Walk("active", false, nil) {
 			nodes[b.Node] = true
 		}
 	}
+
 	for n := range v.Nodes.By("role", grid.RoleStorage) {
 		if !nodes[n.ID] && (!sameGrants(old, v, n) || !sameReleases(old, v, n)) {
 			nodes[n.ID] = true
 		}
 	}
+
 	return nodes, false
 }
 
@@ -76,29 +92,39 @@ func sameGrants(old, v *fsm.View, storage *grid.Node) bool {
 	touching := func(view *fsm.View, j *catalog.Job) bool {
 		return j != nil && j.Status.Live() && dispatch.ReadsFrom(view, j, storage.ID)
 	}
+
 	return unchanged(old.Backups, v.Backups, func(was, is *catalog.Backup) bool {
 		writes := func(b *catalog.Backup) bool {
 			return b != nil && b.Status.Live() && slices.Contains(b.Storages, storage.ID)
 		}
 		return writes(was) == writes(is) && (was == nil || is == nil || was.Fence == is.Fence)
-	}) && unchanged(old.Jobs, v.Jobs, func(was, is *catalog.Job) bool {
-		return touching(old, was) == touching(v, is) && (was == nil || is == nil || was.Fence == is.Fence)
-	}) && unchanged(old.Repositories, v.Repositories, func(was, is *catalog.Repository) bool {
-		has := func(r *catalog.Repository) bool { return r != nil && slices.Contains(r.Storages, storage.ID) }
-		switch {
-		case !has(was) && !has(is):
-			return true
-		case storage.Understands >= fsm.AnyNamespaceSince && (was == nil || was.Quota == 0) && (is == nil || is.Quota == 0):
-			return has(was) == has(is) || v.Jobs.Count("open", cmp.Or(is, was).ID) == 0
-		}
-		return was != nil && is != nil && slices.Equal(was.Storages, is.Storages) && was.Quota == is.Quota
-	}) && unchanged(old.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) bool {
-		if was != nil && is != nil {
-			return true
-		}
-		r, ok := v.Repositories.Get(cmp.Or(is, was).Repository)
-		return !ok || !slices.Contains(r.Storages, storage.ID)
-	}) && unchanged(old.Settings, v.Settings, func(was, is *fsm.Setting) bool { return cmp.Or(is, was).ID != fsm.StateCopiesSetting })
+	}) &&
+		unchanged(old.Jobs, v.Jobs, func(was, is *catalog.Job) bool {
+			return touching(old, was) == touching(v, is) && (was == nil || is == nil || was.Fence == is.Fence)
+		}) &&
+		unchanged(old.Repositories, v.Repositories, func(was, is *catalog.Repository) bool {
+			has := func(r *catalog.Repository) bool { return r != nil && slices.Contains(r.Storages, storage.ID) }
+			switch {
+			case !has(was) && !has(is):
+				return true
+			case storage.Understands >= fsm.AnyNamespaceSince &&
+				(was == nil || was.Quota == 0) &&
+				(is == nil || is.Quota == 0):
+				return has(was) == has(is) || v.Jobs.Count("open", cmp.Or(is, was).ID) == 0
+			}
+
+			return was != nil && is != nil && slices.Equal(was.Storages, is.Storages) && was.Quota == is.Quota
+		}) &&
+		unchanged(old.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) bool {
+			if was != nil && is != nil {
+				return true
+			}
+			r, ok := v.Repositories.Get(cmp.Or(is, was).Repository)
+			return !ok || !slices.Contains(r.Storages, storage.ID)
+		}) &&
+		unchanged(old.Settings, v.Settings, func(was, is *fsm.Setting) bool {
+			return cmp.Or(is, was).ID != fsm.StateCopiesSetting
+		})
 }
 
 // unchanged reports whether same holds for every row that differs between two tables. It
@@ -108,11 +134,13 @@ func unchanged[T any](old, t fsm.Table[T], same func(was, is *T) bool) bool {
 	if !ok {
 		return false
 	}
+
 	for was, is := range changes {
 		if !same(was, is) {
 			return false
 		}
 	}
+
 	return true
 }
 

@@ -26,6 +26,7 @@ func agentVerdict(client *catalog.Client, n *grid.Node) Verdict {
 		v.Reason = ReasonAgent
 		v.Detail = "only the client's own agent reads its data"
 	}
+
 	return v
 }
 
@@ -33,14 +34,18 @@ func agentVerdict(client *catalog.Client, n *grid.Node) Verdict {
 func agentWait(v *fsm.View, client *catalog.Client, r *fsm.Run) Wait {
 	n, ok := v.Nodes.Get(client.Node)
 	if !ok {
-		return waitf("the own agent of %s was removed; enrol the machine again: bcm client enroll %s", client.Name, client.Name)
+		return waitf("the own agent of %s was removed; enrol the machine again: bcm client enroll %s",
+			client.Name, client.Name)
 	}
+
 	if w := absence(v, n.ID, ""); w.Text != "" {
 		w.Text = "only the own agent of " + client.Name + " can read its data: " + w.Text
 		return w
 	}
+
 	if busy(v, n) {
 		return Wait{Text: n.Name + " is busy with other work", Node: n.ID}
 	}
+
 	return pause(r)
 }

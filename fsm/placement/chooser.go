@@ -63,16 +63,22 @@ type candidate struct {
 
 func (c *Chooser) candidates(role string) (f candidates) {
 	for n := range c.v.Nodes.By("role", role) {
-		one := candidate{node: n, weight: weightOf(n, role), ready: n.WhyUnready(role) == ""}
+		one := candidate{
+			node:   n,
+			weight: weightOf(n, role),
+			ready:  n.WhyUnready(role) == "",
+		}
 		if n.Status == grid.Offline && n.Mode == grid.Active {
 			one.until = max(n.LastSeen, n.CreatedAt).Add(offlineGrace)
 		}
+
 		if one.ready || one.until > c.now {
 			f.all = append(f.all, one)
 			f.hashes = append(f.hashes, hashOf(n.ID))
 			f.maxWeight = max(f.maxWeight, one.weight)
 		}
 	}
+
 	return f
 }
 
@@ -95,12 +101,14 @@ func (c *Chooser) Next() (next time.Time) {
 			}
 		}
 	}
+
 	for n := range c.v.Nodes.By("status", string(grid.Offline)) {
 		at := max(n.LastSeen, n.CreatedAt).Add(copyOfflineGrace)
 		if n.Has(grid.RoleStorage) && at > c.now && (next.IsZero() || at.Time().Before(next)) {
 			next = at.Time()
 		}
 	}
+
 	return next
 }
 
@@ -114,12 +122,14 @@ func (c *Chooser) Grid() uint64 {
 		}
 		h.Write([]byte{0})
 	}
+
 	for n := range c.v.Nodes.All() {
 		fmt.Fprintln(h, n.ID, n.Roles, n.Mode, n.Site, c.longGone(n))
 		if len(n.Labels) > 0 {
 			h.Write(table.MustEncode(n.Labels))
 		}
 	}
+
 	return h.Sum64()
 }
 
@@ -133,14 +143,17 @@ func (c *Chooser) Managers(client *catalog.Client) []string {
 		}
 		return nil
 	}
+
 	var have []string
 	if a, ok := c.v.Assignments.Get(client.ID); ok {
 		have = a.Managers
 	}
+
 	w := requirements{within: []*fsm.Constraint{&client.Placement.Managers}}
 	if won := c.managers.pick(client.ID, have, w, managersPerClient, nil); len(won) > 0 {
 		return won
 	}
+
 	return c.keepers(have, w)
 }
 
@@ -152,9 +165,11 @@ func (c *Chooser) Storages(r *catalog.Repository) []string {
 			return s.list
 		}
 	}
+
 	if won := c.storages.pick(r.ID, r.Storages, w, w.copies, nil); len(won) > 0 {
 		return won
 	}
+
 	return c.keepers(r.Storages, w)
 }
 
@@ -167,6 +182,7 @@ func (c *Chooser) keepers(have []string, w requirements) (keep []string) {
 			keep = append(keep, id)
 		}
 	}
+
 	return keep
 }
 
@@ -188,6 +204,7 @@ func requirementsOf(v *fsm.View, repository string) requirements {
 		}
 		w.within = append(w.within, &c.Placement.Storages)
 	}
+
 	return w
 }
 
@@ -198,6 +215,7 @@ func (w *requirements) whyUnmet(n *grid.Node) string {
 			return why
 		}
 	}
+
 	return ""
 }
 
@@ -217,6 +235,7 @@ func (w *requirements) sameDomain(chosen []*grid.Node, n *grid.Node) *grid.Node 
 			return other
 		}
 	}
+
 	return nil
 }
 
@@ -236,8 +255,10 @@ func (f *candidates) pick(key string, have []string, w requirements, n int, chos
 		if best == nil {
 			break
 		}
+
 		taken, won = append(taken, best), append(won, best.ID)
 	}
+
 	return won
 }
 
@@ -255,14 +276,17 @@ func (f *candidates) best(k uint64, accept func(*candidate) bool) (best *grid.No
 		if draw < floor {
 			continue
 		}
+
 		c := &f.all[i]
 		score := c.weight / -math.Log((float64(draw>>11)+0.5)/(1<<53))
 		if score <= most || !accept(c) {
 			continue
 		}
+
 		best, most = c.node, score
 		floor = uint64(math.Exp(-f.maxWeight/most) * (1 - 1e-9) * (1 << 63) * 2)
 	}
+
 	return best
 }
 

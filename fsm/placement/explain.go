@@ -47,6 +47,7 @@ func (c *Chooser) Explain(client *catalog.Client) (all []Verdict) {
 	var storages []string
 	var s replicas
 	r, ok := c.v.Repositories.Get(client.Repository)
+
 	w := requirementsOf(c.v, client.Repository)
 	if ok {
 		storages = c.Storages(r)
@@ -54,17 +55,21 @@ func (c *Chooser) Explain(client *catalog.Client) (all []Verdict) {
 			s = c.replicas(r, w)
 		}
 	}
+
 	within := requirements{within: []*fsm.Constraint{&client.Placement.Managers}}
 	for n := range c.v.Nodes.All() {
 		if n.Has(grid.RoleClient) && n.ID != client.Node {
 			continue // it only matters to its own client
 		}
+
 		reads := c.verdict(n, grid.RoleBackupManager, &within, managers, replicas{})
 		if client.Node != "" {
 			reads = agentVerdict(client, n)
 		}
+
 		all = append(all, reads, c.verdict(n, grid.RoleStorage, &w, storages, s))
 	}
+
 	return all
 }
 
@@ -82,8 +87,10 @@ func (c *Chooser) verdict(n *grid.Node, role string, w *requirements, chosen []s
 		case s.list != nil:
 			v.Detail = "it has the data, or is to get it"
 		}
+
 		return v
 	}
+
 	v.Reason, v.Detail = c.refusal(n, role, w, chosen, s)
 	return v
 }
@@ -97,11 +104,18 @@ func AsOf(role string, index int) string {
 	if index == 0 {
 		return first
 	}
+
 	return other
 }
 
 // refusal returns why a node was not chosen.
-func (c *Chooser) refusal(n *grid.Node, role string, w *requirements, chosen []string, s replicas) (reason, detail string) {
+func (c *Chooser) refusal(
+	n *grid.Node,
+	role string,
+	w *requirements,
+	chosen []string,
+	s replicas,
+) (reason, detail string) {
 	if why := n.WhyUnready(role); why != "" {
 		switch {
 		case !n.Has(role):
@@ -111,14 +125,17 @@ func (c *Chooser) refusal(n *grid.Node, role string, w *requirements, chosen []s
 		case !n.Up():
 			return ReasonStatus, why
 		}
+
 		return ReasonFull, why
 	}
+
 	if why := w.whyUnmet(n); why != "" {
 		return ReasonConstraint, why
 	}
 	if s.list != nil && s.missing == 0 {
 		return ReasonSettled, "the data is elsewhere and stays there"
 	}
+
 	var others []*grid.Node
 	for _, id := range chosen {
 		other, ok := c.v.Nodes.Get(id)
@@ -126,9 +143,11 @@ func (c *Chooser) refusal(n *grid.Node, role string, w *requirements, chosen []s
 			others = append(others, other)
 		}
 	}
+
 	other := w.sameDomain(others, n)
 	if w.copies > 1 && other != nil {
 		return ReasonDomain, "it is in the failure domain of " + other.Name
 	}
+
 	return ReasonScore, "others have higher scores"
 }

@@ -31,20 +31,57 @@ type lab struct {
 // which is both. Client c1 has data on s1, and c2 has none.
 func newLab(t *testing.T) *lab {
 	l := &lab{t, machine.New(hclog.NewNullLogger()), time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC)}
-	l.do("system:init", &clustercmd.InitCluster{Cluster: "cl", Admin: accesscmd.CreateUser{ID: "u", Name: "op", Groups: []string{access.Superusers}, Password: "x"},
+	l.do("system:init", &clustercmd.InitCluster{
+		Cluster: "cl",
+		Admin: accesscmd.CreateUser{
+			ID:       "u",
+			Name:     "op",
+			Groups:   []string{access.Superusers},
+			Password: "x",
+		},
 		Manager:     grid.NewNode{ID: "m1", Name: "m1", Roles: []string{grid.RoleManager}},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}}})
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}},
+	})
+
 	l.join("b1", grid.RoleBackupManager)
 	l.join("b2", grid.RoleBackupManager)
 	l.join("s1", grid.RoleStorage)
 	l.join("s2", grid.RoleStorage, grid.RoleBackupManager)
-	l.do("user:op",
-		&catalogcmd.CreateClient{ID: "c1", Name: "web", Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")}},
-		&catalogcmd.CreateClient{ID: "c2", Name: "db", Repository: catalog.NewRepository{ID: "r2", Password: []byte("sealed")}},
-		&catalogcmd.CreateBackup{ID: "done", Client: "web", Source: &fsm.Source{Paths: []string{"/srv"}}})
-	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", Managers: []string{"b1", "b2"}, Storages: []string{"s1"}})
-	l.do("plan:place", &catalogcmd.AssignBackup{ID: "done", From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "done", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"}})
+
+	l.do(
+		"user:op",
+		&catalogcmd.CreateClient{
+			ID:         "c1",
+			Name:       "web",
+			Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")},
+		},
+		&catalogcmd.CreateClient{
+			ID:         "c2",
+			Name:       "db",
+			Repository: catalog.NewRepository{ID: "r2", Password: []byte("sealed")},
+		},
+		&catalogcmd.CreateBackup{ID: "done", Client: "web", Source: &fsm.Source{Paths: []string{"/srv"}}},
+	)
+
+	l.do("plan:assign", &catalogcmd.PutAssignment{
+		Client:   "c1",
+		Managers: []string{"b1", "b2"},
+		Storages: []string{"s1"},
+	})
+
+	l.do("plan:place", &catalogcmd.AssignBackup{
+		ID:       "done",
+		From:     fsm.Queued,
+		Node:     "b1",
+		Storages: []string{"s1"},
+	})
+
+	l.do("node:b1", &catalogcmd.FinishBackup{
+		ID:      "done",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"},
+	})
+
 	return l
 }
 
@@ -56,6 +93,7 @@ func (l *lab) do(by string, cmds ...fsm.Command) {
 		if err != nil {
 			l.t.Fatal(err)
 		}
+
 		l.now = l.now.Add(time.Second)
 		e.At = fsm.At(l.now)
 		answers, err := l.state.Replay(l.state.Now().Index+1, e)
@@ -71,10 +109,29 @@ func (l *lab) do(by string, cmds ...fsm.Command) {
 // join admits a node and marks it online.
 func (l *lab) join(id string, roles ...string) {
 	l.t.Helper()
-	l.do("system:test", &tokencmd.CreateToken{ID: "token-" + id, Kind: access.JoinToken, Hash: []byte(id), Roles: roles, Uses: 1, TTL: time.Hour})
-	l.do("system:join", &gridcmd.JoinNode{Token: "token-" + id, Secret: []byte(id), Key: []byte(id),
-		Node: grid.NewNode{ID: id, Name: id, Roles: roles}, Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}}})
-	l.do("plan:members", &gridcmd.MarkNode{ID: id, From: grid.Joining, To: grid.Online, LastSeen: fsm.At(l.now)})
+	l.do("system:test", &tokencmd.CreateToken{
+		ID:    "token-" + id,
+		Kind:  access.JoinToken,
+		Hash:  []byte(id),
+		Roles: roles,
+		Uses:  1,
+		TTL:   time.Hour,
+	})
+
+	l.do("system:join", &gridcmd.JoinNode{
+		Token:       "token-" + id,
+		Secret:      []byte(id),
+		Key:         []byte(id),
+		Node:        grid.NewNode{ID: id, Name: id, Roles: roles},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}},
+	})
+
+	l.do("plan:members", &gridcmd.MarkNode{
+		ID:       id,
+		From:     grid.Joining,
+		To:       grid.Online,
+		LastSeen: fsm.At(l.now),
+	})
 }
 
 // verdicts returns what each node does for a client and why, such as "primary chosen" for
@@ -85,13 +142,16 @@ func verdicts(l *lab, client string) map[string]string {
 	if !ok {
 		l.t.Fatalf("no client %s", client)
 	}
+
 	all := make(map[string]string)
 	for _, v := range placement.New(l.state.Now(), l.now).Explain(c) {
 		all[v.Node+" "+v.Role] = strings.TrimSpace(v.As + " " + v.Reason)
-		if v.Detail == "" || (v.As != "") != (v.Reason == placement.ReasonChosen || v.Reason == placement.ReasonLeaving) {
+		if v.Detail == "" ||
+			(v.As != "") != (v.Reason == placement.ReasonChosen || v.Reason == placement.ReasonLeaving) {
 			l.t.Errorf("verdict %+v", v)
 		}
 	}
+
 	return all
 }
 
@@ -103,13 +163,29 @@ func TestExplain(t *testing.T) {
 	l.join("s6", grid.RoleStorage)
 	l.do("plan:members", &gridcmd.MarkNode{ID: "b1", From: grid.Online, To: grid.Offline})
 	l.do("node:s5", &gridcmd.ReportNode{ID: "s5", Capacity: fsm.Capacity{Total: 100, Free: 1}})
-	for node, site := range map[string]string{"s1": "fra", "s2": "fra", "s3": "ber", "s4": "nue", "s5": "nue", "s6": "nue"} {
+
+	for node, site := range map[string]string{
+		"s1": "fra",
+		"s2": "fra",
+		"s3": "ber",
+		"s4": "nue",
+		"s5": "nue",
+		"s6": "nue",
+	} {
 		l.do("user:op", &gridcmd.UpdateNode{ID: node, Site: &site})
 	}
+
 	l.do("user:op",
 		&gridcmd.UpdateNode{ID: "s6", Mode: new(grid.Draining)},
-		&catalogcmd.UpdateClient{ID: "c1", Copies: new(3), Placement: fsm.PlacementChange{Spread: new(fsm.SpreadSite),
-			Storages: fsm.ConstraintChange{Sites: &[]string{"fra", "ber"}}}})
+		&catalogcmd.UpdateClient{
+			ID:     "c1",
+			Copies: new(3),
+			Placement: fsm.PlacementChange{
+				Spread:   new(fsm.SpreadSite),
+				Storages: fsm.ConstraintChange{Sites: &[]string{"fra", "ber"}},
+			},
+		})
+
 	l.now = l.now.Add(5 * time.Minute) // b1 loses its clients
 	is := verdicts(l, "c1")
 	for key, want := range map[string]string{
@@ -130,14 +206,17 @@ func TestExplain(t *testing.T) {
 			}
 			continue
 		}
+
 		if is[key] != want {
 			t.Errorf("%s: %q, not %q", key, is[key], want)
 		}
 	}
+
 	l.do("user:op", &catalogcmd.UpdateClient{ID: "c1", Copies: new(1)})
 	if got := verdicts(l, "c1")["s2 backup-storage"]; got != placement.ReasonSettled {
 		t.Errorf("a storage that is not needed: %q", got)
 	}
+
 	l.do("user:op", &gridcmd.UpdateNode{ID: "s1", Mode: new(grid.Draining)})
 	if got := verdicts(l, "c1"); got["s1 backup-storage"] != "primary "+placement.ReasonLeaving {
 		t.Errorf("a draining storage: %q", got["s1 backup-storage"])

@@ -30,6 +30,7 @@ func ImpactOf(v *fsm.View, n *grid.Node) Impact {
 			i.Waiting = append(i.Waiting, a.ID)
 		}
 	}
+
 	stranded := make(map[string]bool)
 	if n.Has(n.As(grid.RoleBackupManager)) {
 		for t := range v.Tasks.All() {
@@ -39,19 +40,24 @@ func ImpactOf(v *fsm.View, n *grid.Node) Impact {
 			}
 		}
 	}
+
 	i.Stranded = slices.Sorted(maps.Keys(stranded))
 	for _, r := range v.OnlyCopies(n) {
 		i.Only = append(i.Only, r.ID)
 	}
+
 	for b := range v.Backups.By("active", n.ID) {
 		i.Backups = append(i.Backups, b.ID)
 	}
+
 	for j := range v.Jobs.By("active", n.ID) {
 		i.Jobs = append(i.Jobs, j.ID)
 	}
+
 	for _, s := range sesamsync.ReachedThrough(v.Tables, n.ID) {
 		i.Servers = append(i.Servers, s.ID)
 	}
+
 	return i
 }
 
@@ -61,15 +67,21 @@ func runnable(v *fsm.View, t *catalog.Task, c *catalog.Client, without *grid.Nod
 	if c.Node != "" {
 		return c.Node != without.ID
 	}
+
 	here := false
 	for n := range v.Nodes.By("role", grid.RoleBackupManager) {
-		if !n.Ready(grid.RoleBackupManager) || n.WhyUnfit(&c.Placement.Managers) != "" || len(t.Nodes) > 0 && !slices.Contains(t.Nodes, n.ID) {
+		if !n.Ready(grid.RoleBackupManager) ||
+			n.WhyUnfit(&c.Placement.Managers) != "" ||
+			len(t.Nodes) > 0 && !slices.Contains(t.Nodes, n.ID) {
 			continue
 		}
+
 		if n.ID != without.ID {
 			return true
 		}
+
 		here = true
 	}
+
 	return !here
 }

@@ -40,6 +40,7 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 			}
 			continue
 		}
+
 		list = append(list, id)
 		if why := c.whyLeaving(n, &w, stay); why != "" {
 			s.leaving[id] = why
@@ -47,9 +48,11 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 			stay = append(stay, n)
 		}
 	}
+
 	if len(list) == 0 {
 		return s
 	}
+
 	whole := !slices.ContainsFunc(stay, func(n *grid.Node) bool { return !c.v.Complete(r, n.ID) })
 	missing := w.copies - len(stay)
 	if missing > 0 {
@@ -57,11 +60,13 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 		s.missing = missing - len(more)
 		list, whole = append(list, more...), false
 	}
+
 	for i, id := range slices.Clone(list) {
 		if s.leaving[id] != "" && whole && i > 0 {
 			list = slices.DeleteFunc(list, func(x string) bool { return x == id })
 		}
 	}
+
 	s.list = list
 	if s.leaving[list[0]] != "" {
 		for _, n := range stay {
@@ -70,6 +75,7 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 			}
 		}
 	}
+
 	return s
 }
 
@@ -79,10 +85,12 @@ func (c *Chooser) Replacement(r *catalog.Repository) string {
 	if !r.Filled || len(r.Storages) < 2 {
 		return ""
 	}
+
 	first, there := c.v.Nodes.Get(r.Storages[0])
 	if !there || !first.Up() {
 		return "" // replacing a primary that is lost or offline is another decision
 	}
+
 	return c.replicas(r, requirementsOf(c.v, r.ID)).successor
 }
 
@@ -92,12 +100,18 @@ func Stuck(v *fsm.View, n *grid.Node) string {
 	if n.Mode != grid.Draining {
 		return ""
 	}
+
 	c := New(v, v.At.Time())
 	for r := range v.Repositories.By("storage", n.ID) {
 		if r.Filled && c.replicas(r, requirementsOf(v, r.ID)).missing > 0 {
-			return fmt.Sprintf("no other storage will do for its data: add one, or keep this one with bcm node mode %s active; bcm client explain says why the others are not suitable", n.Name)
+			return fmt.Sprintf(
+				"no other storage will do for its data: add one, "+
+					"or keep this one with bcm node mode %s active; "+
+					"bcm client explain says why the others are not suitable",
+				n.Name)
 		}
 	}
+
 	return ""
 }
 
@@ -116,10 +130,12 @@ func (c *Chooser) whyLeaving(n *grid.Node, w *requirements, stay []*grid.Node) s
 	case len(stay) >= w.copies:
 		return "there are enough copies without it"
 	}
+
 	other := w.sameDomain(stay, n)
 	if other != nil && w.spread != "" {
 		return fmt.Sprintf("it has %s %q in common with %s", w.spread, w.domain(n), other.Name)
 	}
+
 	return ""
 }
 

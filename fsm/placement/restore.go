@@ -35,6 +35,7 @@ func originOf(v *fsm.View, b *catalog.Backup) (string, error) {
 		if _, ok := v.Nodes.Get(c.Node); ok {
 			return c.Node, nil
 		}
+
 		return "", errcode.InvalidField("node",
 			"the agent of client %s was removed; enrol the machine again (bcm client enroll %[1]s), or %s",
 			c.Name, suggestManager(v))

@@ -27,6 +27,7 @@ func (l *lab) enrol(id, client string) {
 		TTL:    time.Hour,
 		Enrols: &catalog.Enrolment{Client: client},
 	})
+
 	l.do("system:join", &gridcmd.JoinNode{
 		Token:       id,
 		Secret:      []byte(id),
@@ -41,6 +42,7 @@ func TestRestoreNode(t *testing.T) {
 	for _, id := range []string{"m1", "s2"} {
 		l.do("node:"+id, &gridcmd.ReportNode{ID: id, Understands: fsm.Version})
 	}
+
 	l.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
 	remove := func(id string) { l.do("user:op", &gridcmd.RemoveNode{ID: id, Force: true}) }

@@ -22,6 +22,7 @@ func Responsible(v *fsm.View, client string) []*sesamstate.SesamServer {
 			return nil
 		}
 	}
+
 	var known []*sesamstate.SesamServer
 	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerClient, name) {
 		s, ok := v.Servers.Get(m.Server)
@@ -29,5 +30,6 @@ func Responsible(v *fsm.View, client string) []*sesamstate.SesamServer {
 			known = append(known, s)
 		}
 	}
+
 	return known
 }

@@ -21,17 +21,19 @@ type Wait struct {
 
 func waitf(format string, args ...any) Wait { return Wait{Text: fmt.Sprintf(format, args...)} }
 
-// BackupWait returns why no node has started a queued or interrupted backup yet. It follows the rules by
-// which the leader assigns backups to nodes.
+// BackupWait returns why no node has started a queued or interrupted backup yet. It follows the
+// rules by which the leader assigns backups to nodes.
 func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 	client, ok := v.Clients.Get(b.Client)
 	if !ok {
 		return Wait{}
 	}
+
 	a, ok := v.Assignments.Get(b.Client)
 	if !ok || len(a.Storages) == 0 {
 		return noStorage(v, client)
 	}
+
 	storage := a.Storages[0]
 	if w := absence(v, storage, DataOf(v, b)); w.Text != "" {
 		return w
@@ -39,16 +41,22 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 	if b.Task != "" && running(v, b.Task) {
 		return waitf("another backup of this task is running")
 	}
+
 	n, ok := v.Nodes.Get(storage)
 	if ok && n.Parallel > 0 && v.Backups.Count("writing", storage) >= n.Parallel {
-		return Wait{Text: fmt.Sprintf("%s already receives %s, which is its limit", n.Name, backups(n.Parallel)), Node: n.ID}
+		return Wait{
+			Text: fmt.Sprintf("%s already receives %s, which is its limit", n.Name, backups(n.Parallel)),
+			Node: n.ID,
+		}
 	}
+
 	if client.Parallel > 0 && v.Backups.Count("busy", client.ID) >= client.Parallel {
 		return waitf("%s already has %s running, which is its limit", client.Name, backups(client.Parallel))
 	}
 	if client.Node != "" {
 		return agentWait(v, client, &b.Run)
 	}
+
 	var only []string
 	if t, ok := v.Tasks.Get(b.Task); ok {
 		if why := RemovedNodes(v, t); why != "" {
@@ -56,16 +64,19 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 		}
 		only = t.Nodes
 	}
+
 	w := workerWait(v, func(n *grid.Node) bool {
 		return (len(only) == 0 || slices.Contains(only, n.ID)) && n.WhyUnfit(&client.Placement.Managers) == ""
 	})
 	if w.Text == "" {
 		return pause(&b.Run)
 	}
+
 	return w
 }
 
-// RemovedNodes returns why a task can't run if all nodes that may run it were removed, otherwise "".
+// RemovedNodes returns why a task can't run if all nodes that may run it were removed, otherwise
+// "".
 func RemovedNodes(v *fsm.View, t *catalog.Task) string {
 	if len(t.Nodes) == 0 || slices.ContainsFunc(t.Nodes, v.Nodes.Has) {
 		return ""
@@ -93,6 +104,7 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 	if j.Kind.Maintains() && v.Jobs.Count("lease", r.ID) > 0 {
 		return waitf("another maintenance job of this repository is running")
 	}
+
 	from := dispatch.StoragesWithData(v, r)
 	switch {
 	case j.Storage != "":
@@ -100,6 +112,7 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 	case (j.Kind == catalog.ForgetJob || j.Kind == catalog.PruneJob) && len(r.Storages) > 0:
 		from = r.Storages[:1]
 	}
+
 	what := "repository " + r.Name
 	if b, ok := v.Backups.Get(j.Backup); ok {
 		what = DataOf(v, b)
@@ -107,6 +120,7 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 	if w := Unreadable(v, what, from); w.Text != "" {
 		return w
 	}
+
 	w := Wait{}
 	if j.Wish == "" {
 		w = workerWait(v, func(*grid.Node) bool { return true })
@@ -116,9 +130,11 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 			w = Wait{Text: n.Name + " is busy with other work", Node: n.ID}
 		}
 	}
+
 	if w.Text == "" {
 		return pause(&j.Run)
 	}
+
 	return w
 }
 
@@ -130,8 +146,8 @@ func DataOf(v *fsm.View, b *catalog.Backup) string {
 	return "the data of this backup"
 }
 
-// Unreadable returns why data can't be read on any of these storages, or the zero value if one of them
-// is available. what names the data.
+// Unreadable returns why data can't be read on any of these storages, or the zero value if one of
+// them is available. what names the data.
 func Unreadable(v *fsm.View, what string, storages []string) Wait {
 	var names []string
 	var last Wait
@@ -143,14 +159,17 @@ func Unreadable(v *fsm.View, what string, storages []string) Wait {
 		if last = absence(v, id, what); last.Text == "" {
 			return Wait{}
 		}
+
 		names = append(names, n.Name)
 	}
+
 	switch len(names) {
 	case 0:
 		return waitf("no storage has %s any more", what)
 	case 1:
 		return last
 	}
+
 	return waitf("all storages with %s are unavailable: %s", what, strings.Join(names, ", "))
 }
 
@@ -162,20 +181,31 @@ func absence(v *fsm.View, id, has string) Wait {
 	} else if !ok {
 		return waitf("the node for this work has been removed")
 	}
+
 	name := n.Name
 	if has != "" {
 		name += ", which has " + has + ","
 	}
+
 	switch {
 	case n.Status == grid.Left:
-		return Wait{Text: name + " was shut down", Node: id, Since: n.UpdatedAt}
+		return Wait{
+			Text:  name + " was shut down",
+			Node:  id,
+			Since: n.UpdatedAt,
+		}
 	case !n.Up():
-		return Wait{Text: fmt.Sprintf("%s is %s", name, n.Status), Node: id, Since: max(n.LastSeen, n.CreatedAt)}
+		return Wait{
+			Text:  fmt.Sprintf("%s is %s", name, n.Status),
+			Node:  id,
+			Since: max(n.LastSeen, n.CreatedAt),
+		}
 	case n.Mode == grid.Maintenance:
 		return Wait{Text: name + " is in maintenance", Node: id}
 	case n.Mode == grid.Draining && has == "":
 		return Wait{Text: name + " is draining and gets no new work", Node: id}
 	}
+
 	return Wait{}
 }
 
@@ -194,6 +224,7 @@ func workerWait(v *fsm.View, fits func(*grid.Node) bool) Wait {
 		if !fits(n) {
 			continue
 		}
+
 		may++
 		if w := absence(v, n.ID, ""); w.Text != "" {
 			absent = w
@@ -203,6 +234,7 @@ func workerWait(v *fsm.View, fits func(*grid.Node) bool) Wait {
 			full++
 		}
 	}
+
 	switch {
 	case v.Nodes.Count("role", grid.RoleBackupManager) == 0:
 		return waitf("the grid has no backup manager yet; bcm token create --roles %s adds one", grid.RoleBackupManager)
@@ -213,6 +245,7 @@ func workerWait(v *fsm.View, fits func(*grid.Node) bool) Wait {
 	case may == 1:
 		return absent
 	}
+
 	return waitf("none of the %d backup managers for this work is available", may)
 }
 
@@ -227,6 +260,7 @@ func running(v *fsm.View, task string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 

@@ -55,12 +55,14 @@ func (r *Rule) Check() error {
 	if !slices.Contains(Severities(), r.Severity) {
 		return errcode.NotOneOf("severity", r.Severity, Severities())
 	}
+
 	odd := func(c rune) bool { return c != '_' && (c < 'a' || c > 'z') }
 	for _, kind := range r.Alerts {
 		if kind == "" || strings.ContainsFunc(kind, odd) {
 			return errcode.InvalidField("alerts", "%q is not a type of alert, such as backup_failed", kind)
 		}
 	}
+
 	if slices.ContainsFunc(r.Days, func(day int) bool { return day < 0 || day > 6 }) {
 		return errcode.InvalidField("days", "must lie between 0 for Sunday and 6 for Saturday")
 	}
@@ -70,6 +72,7 @@ func (r *Rule) Check() error {
 	if r.Report < -1 || r.Report >= MinutesOfDay {
 		return errcode.InvalidField("report", "must lie between 00:00 and 23:59")
 	}
+
 	return nil
 }
 

@@ -41,17 +41,24 @@ func (d *Directory) diff(e *Directory) (fields []string) {
 	if e == nil {
 		e = &none
 	}
+
 	for _, f := range []struct {
 		name   string
 		differ bool
 	}{
-		{"type", d.Type != e.Type}, {"url", d.URL != e.URL}, {"domain", d.Domain != e.Domain}, {"user_base", d.UserBase != e.UserBase},
-		{"base", d.Base != e.Base}, {"manager", d.Manager != e.Manager}, {"rank", d.Rank != e.Rank},
+		{"type", d.Type != e.Type},
+		{"url", d.URL != e.URL},
+		{"domain", d.Domain != e.Domain},
+		{"user_base", d.UserBase != e.UserBase},
+		{"base", d.Base != e.Base},
+		{"manager", d.Manager != e.Manager},
+		{"rank", d.Rank != e.Rank},
 	} {
 		if f.differ {
 			fields = append(fields, f.name)
 		}
 	}
+
 	return fields
 }
 
@@ -60,13 +67,17 @@ func (d *Directory) Check() error {
 	if !slices.Contains(DirectoryTypes(), d.Type) {
 		return errcode.NotOneOf("type", d.Type, DirectoryTypes())
 	}
+
 	scheme, place, _ := strings.Cut(d.URL, "://")
 	host, _, _ := strings.Cut(place, "/")
 	if scheme != "ldap" && scheme != "ldaps" || host == "" || len(d.URL) > 255 || strings.ContainsAny(place, "@?#\\ ") {
 		return errcode.InvalidField("url", "%q is not of the form ldaps://host:port, without a user", d.URL)
 	}
+
 	odd := func(r rune) bool { return !unicode.IsPrint(r) }
-	for _, f := range []struct{ name, text string }{{"url", d.URL}, {"domain", d.Domain}, {"user_base", d.UserBase}, {"base", d.Base}, {"manager", d.Manager}} {
+	for _, f := range []struct{ name, text string }{
+		{"url", d.URL}, {"domain", d.Domain}, {"user_base", d.UserBase}, {"base", d.Base}, {"manager", d.Manager},
+	} {
 		if err := check.Text(f.name, f.text, 255); err != nil {
 			return err
 		}
@@ -74,11 +85,13 @@ func (d *Directory) Check() error {
 			return errcode.InvalidField(f.name, "%q: must be printable text without a space at either end", f.text)
 		}
 	}
+
 	if d.Type == ActiveDirectory && d.Domain == "" {
 		return errcode.InvalidField("domain", "is needed for AD")
 	}
 	if d.Rank < 0 || d.Rank > 1000 {
 		return errcode.InvalidField("rank", "must lie between 0 and 1000")
 	}
+
 	return nil
 }

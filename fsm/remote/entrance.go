@@ -32,12 +32,14 @@ func IsHostName(s string) bool {
 	if len(s) > 253 || strings.Trim(labels[len(labels)-1], "0123456789") == "" {
 		return false
 	}
+
 	for _, label := range labels {
 		if label == "" || len(label) > 63 || label[0] == '-' || label[len(label)-1] == '-' ||
 			strings.Trim(label, "abcdefghijklmnopqrstuvwxyz0123456789-_") != "" {
 			return false
 		}
 	}
+
 	return true
 }
 

@@ -30,7 +30,10 @@ const (
 
 // ObjectKinds returns all kinds of objects.
 func ObjectKinds() []ObjectKind {
-	return []ObjectKind{ServerUser, ServerGroup, ServerExternal, ServerCredential, ServerACL, ServerClient, ServerTask, ServerSchedule, ServerDatastore, ServerResult}
+	return []ObjectKind{
+		ServerUser, ServerGroup, ServerExternal, ServerCredential, ServerACL, ServerClient,
+		ServerTask, ServerSchedule, ServerDatastore, ServerResult,
+	}
 }
 
 // Facts are the properties of a server's object that the cluster keeps in step. Two objects
@@ -58,6 +61,7 @@ func (f *Facts) Diff(g *Facts) (fields []string) {
 	if !slices.Equal(f.Rights, g.Rights) {
 		fields = append(fields, "rights")
 	}
+
 	return append(fields, f.Directory.diff(g.Directory)...)
 }
 
@@ -67,10 +71,12 @@ func (f *Facts) Summary() string {
 	if f.Enabled {
 		state = "enabled"
 	}
+
 	groups := "(none)"
 	if len(f.Groups) > 0 {
 		groups = strings.Join(f.Groups, ", ")
 	}
+
 	return state + ", groups " + groups
 }
 
@@ -79,8 +85,9 @@ type Observed struct {
 	Name   string `cbor:"name"`
 	Remote string `cbor:"remote,omitempty"` // its id there
 	State  string `cbor:"state,omitempty"`  // in the terms of the cluster, for kinds that have one
-	Parent string `cbor:"parent,omitempty"` // name of the object that it belongs to: the client of a task, the task of a result
-	At     Time   `cbor:"at,omitempty"`     // of a result: when the run began
+	// name of the object that it belongs to: the client of a task, the task of a result
+	Parent string `cbor:"parent,omitempty"`
+	At     Time   `cbor:"at,omitempty"` // of a result: when the run began
 	Facts  Facts  `cbor:"facts,omitzero"`
 	// Schedules has the sorted names of the schedules that start a task on the server.
 	Schedules []string `cbor:"schedules,omitempty"`

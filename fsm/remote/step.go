@@ -42,10 +42,19 @@ type Step struct {
 // Identify sets Wish to a hash of what the cluster wants. It does not change with the server's
 // object.
 func (s *Step) Identify() {
-	wish := Step{Do: s.Do, Kind: s.Kind, Name: s.Name, Facts: s.Facts, User: s.User, Sealed: s.Sealed, Version: s.Version}
+	wish := Step{
+		Do:      s.Do,
+		Kind:    s.Kind,
+		Name:    s.Name,
+		Facts:   s.Facts,
+		User:    s.User,
+		Sealed:  s.Sealed,
+		Version: s.Version,
+	}
 	if s.Do == DisableStep { // the other facts are the server's own
 		wish.Facts = Facts{}
 	}
+
 	sum := sha256.Sum256(table.MustEncode(&wish))
 	s.Wish = binary.BigEndian.Uint64(sum[:])
 }
@@ -68,15 +77,19 @@ func Summary(steps []Step) string {
 		if s.Kind == ServerACL {
 			name, _, _ = strings.Cut(name, "/")
 		}
+
 		said := string(s.Do) + " " + string(s.Kind) + " " + name
 		if s.Do == ChangeStep {
 			said += " (" + strings.Join(s.Fields, ", ") + ")"
 		}
+
 		all = append(all, said)
 	}
+
 	if more := len(steps) - most; more > 0 {
 		all = append(all, fmt.Sprintf("%d more", more))
 	}
+
 	return strings.Join(all, ", ")
 }
 
@@ -95,8 +108,15 @@ const MaxDrift = 5000
 func Drift(steps []Step) []Step {
 	drift := make([]Step, min(len(steps), MaxDrift))
 	for i := range drift {
-		drift[i] = Step{Do: steps[i].Do, Kind: steps[i].Kind, Name: steps[i].Name, Fields: steps[i].Fields, Wish: steps[i].Wish}
+		drift[i] = Step{
+			Do:     steps[i].Do,
+			Kind:   steps[i].Kind,
+			Name:   steps[i].Name,
+			Fields: steps[i].Fields,
+			Wish:   steps[i].Wish,
+		}
 	}
+
 	return drift
 }
 

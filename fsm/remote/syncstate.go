@@ -16,7 +16,9 @@ type SyncState struct {
 	Error    string `cbor:"error,omitempty"`    // of the last attempt
 	Anew     bool   `cbor:"anew,omitempty"`     // it has to be compared again, drift included
 	Drift    []Step `cbor:"drift,omitempty"`    // differences that are left to a person
-	Taking   bool   `cbor:"taking,omitempty"`   // what the next look at the server finds is taken over, too; until then, nothing is changed there
+	// what the next look at the server finds is taken over, too; until then, nothing is changed
+	// there
+	Taking bool `cbor:"taking,omitempty"`
 
 	// Refused has the wishes of the steps that the server rejects. Only those wait for
 	// RetryAt then; when there are none, all steps do.
@@ -48,11 +50,13 @@ func (s *SyncState) End(tried, left []Step, failed, spoken bool, failure string,
 	if !spoken || slices.ContainsFunc(tried, func(step Step) bool { return step.Refused }) {
 		refused = nil
 	}
+
 	for i := range left {
 		if spoken {
 			refused = append(refused, left[i].Wish)
 		}
 	}
+
 	slices.Sort(refused)
 	s.Refused = refused
 	switch {
@@ -68,9 +72,11 @@ func (s *SyncState) End(tried, left []Step, failed, spoken bool, failure string,
 	default: // steps that were refused before keep waiting
 		return
 	}
+
 	if len(left) < len(tried) { // some steps were carried out
 		s.Failures = 0
 	}
+
 	s.Failures++
 	s.RetryAt = at.Add(calendar.PauseAfter(s.Failures, time.Second, 5*time.Minute))
 }

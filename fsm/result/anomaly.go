@@ -27,6 +27,7 @@ func DumpAnomaly(is, last *Stats) string {
 	case last == nil && is.Bytes < minDumpBytes:
 		return fmt.Sprintf("the command wrote only %d bytes", is.Bytes)
 	}
+
 	return ""
 }
 
@@ -43,6 +44,7 @@ func FilesAnomaly(is, last *Stats) string {
 	case last.Bytes >= minBytesCompared && is.Bytes*maxByteRatio < last.Bytes:
 		return fmt.Sprintf("only %d bytes were there, and %d the last time", is.Bytes, last.Bytes)
 	}
+
 	return ""
 }
 

@@ -52,6 +52,7 @@ func LimitChanges(all []Change, exact bool) (limited []Change) {
 			}
 			kept.Paths = append(kept.Paths, path)
 		}
+
 		limited = append(limited, kept)
 	}
 

@@ -19,19 +19,24 @@ type Stats struct {
 
 // Outcome is the result of an attempt.
 type Outcome struct {
-	Status   run.Status  `cbor:"status"` // succeeded, warning, failed or cancelled
-	Error    string      `cbor:"error,omitempty"`
-	Snapshot string      `cbor:"snapshot,omitempty"` // of a backup
-	Missing  int         `cbor:"missing,omitempty"`  // of a backup: paths of the source that were missing or not accessible
+	Status   run.Status `cbor:"status"` // succeeded, warning, failed or cancelled
+	Error    string     `cbor:"error,omitempty"`
+	Snapshot string     `cbor:"snapshot,omitempty"` // of a backup
+	// of a backup: paths of the source that were missing or not accessible
+	Missing  int         `cbor:"missing,omitempty"`
 	Stats    Stats       `cbor:"stats"`
 	Warnings []string    `cbor:"warnings,omitempty"` // the first ones, for the run's log
 	Copy     *CopyReport `cbor:"copy,omitempty"`     // of a copy or a scrub
-	Log      []string    `cbor:"log,omitempty"`      // other output of the run, such as that of the commands before and after a backup
-	Changes  []Change    `cbor:"changes,omitempty"`  // of a restore
-	Report   *Report     `cbor:"report,omitempty"`   // of a drill
-	Hit      []string    `cbor:"hit,omitempty"`      // of a verification: the damaged snapshots
-	Undone   []int32     `cbor:"undone,omitempty"`   // of a failed sync: indexes of the steps that were not carried out; empty when they are not known
-	AllTried bool        `cbor:"spoken,omitempty"`   // of a failed sync: the server answered to the end, so all steps were tried
+	// other output of the run, such as that of the commands before and after a backup
+	Log     []string `cbor:"log,omitempty"`
+	Changes []Change `cbor:"changes,omitempty"` // of a restore
+	Report  *Report  `cbor:"report,omitempty"`  // of a drill
+	Hit     []string `cbor:"hit,omitempty"`     // of a verification: the damaged snapshots
+	// of a failed sync: indexes of the steps that were not carried out; empty when they are not
+	// known
+	Undone []int32 `cbor:"undone,omitempty"`
+	// of a failed sync: the server answered to the end, so all steps were tried
+	AllTried bool `cbor:"spoken,omitempty"`
 
 	AllWarnings *warninglist.List `cbor:"all_warnings,omitempty" since:"3"`
 

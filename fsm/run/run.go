@@ -94,8 +94,10 @@ func (r *Run) Intern(p *table.Interner) { p.Text((*string)(&r.Status), &r.Node) 
 // Assign assigns the run to a node. from and attempt are what the plan saw.
 func (r *Run) Assign(from Status, attempt int32, node string, fence Fence) error {
 	if r.Status != from || r.Attempt != attempt || from != Queued && from != Interrupted {
-		return errcode.Errorf(errcode.Conflict, "the run is %s in attempt %d, not %s in attempt %d", r.Status, r.Attempt, from, attempt)
+		return errcode.Errorf(errcode.Conflict, "the run is %s in attempt %d, not %s in attempt %d",
+			r.Status, r.Attempt, from, attempt)
 	}
+
 	r.Status = Assigned
 	r.Node = node
 	r.Attempt = attempt + 1
@@ -104,6 +106,7 @@ func (r *Run) Assign(from Status, attempt int32, node string, fence Fence) error
 	r.StartedAt = 0
 	r.FinishedAt = 0
 	r.RetryAt = 0
+
 	return nil
 }
 
@@ -116,6 +119,7 @@ func (r *Run) CheckAttempt(by string, attempt int32) error {
 	if r.Attempt != attempt {
 		return errcode.Errorf(errcode.Conflict, "attempt %d is over, the run is in attempt %d", attempt, r.Attempt)
 	}
+
 	return nil
 }
 
@@ -130,6 +134,7 @@ func (r *Run) Start(by string, attempt int32, now Time) error {
 	if r.Status != Assigned {
 		return errcode.Errorf(errcode.Conflict, "the run is %s", r.Status)
 	}
+
 	r.Status, r.StartedAt = Running, now
 	return nil
 }
@@ -144,6 +149,7 @@ func (r *Run) Finish(by string, attempt int32, status Status, message string, no
 	if err := r.CheckAttempt(by, attempt); err != nil {
 		return false, err
 	}
+
 	ends := []Status{Succeeded, Warning, Failed, Cancelled}
 	end := slices.Index(ends, status)
 	if end < 0 {
@@ -158,6 +164,7 @@ func (r *Run) Finish(by string, attempt int32, status Status, message string, no
 	if !r.Status.Live() && r.Status != Interrupted {
 		return false, errcode.Errorf(errcode.Conflict, "the run has ended as %s", r.Status)
 	}
+
 	r.Status, r.FinishedAt = ends[end], now
 	if r.Overdue && r.Status == Cancelled {
 		r.Status = Failed // Error has the reason
@@ -165,9 +172,11 @@ func (r *Run) Finish(by string, attempt int32, status Status, message string, no
 		r.Error = check.Truncate(message, MaxMessage)
 		r.Overdue = false
 	}
+
 	if r.StartedAt == 0 {
 		r.StartedAt = now
 	}
+
 	return false, nil
 }
 
@@ -202,6 +211,7 @@ func (r *Run) Stop(attempt int32, reason string, now Time) error {
 		r.FinishedAt = now
 		r.RetryAt = 0
 	}
+
 	r.Error = check.Truncate(reason, MaxMessage)
 	return nil
 }
@@ -215,10 +225,12 @@ func (r *Run) Interrupt(by string, attempt, most int32, reason string, now Time)
 	if !r.Status.Live() {
 		return errcode.Errorf(errcode.Conflict, "the run is %s", r.Status)
 	}
+
 	if r.Overdue {
 		r.Status, r.FinishedAt = Failed, now
 		return nil
 	}
+
 	r.Status = Interrupted
 	r.Error = check.Truncate(reason, MaxMessage)
 	switch {
@@ -227,6 +239,7 @@ func (r *Run) Interrupt(by string, attempt, most int32, reason string, now Time)
 	case r.Counted() >= most:
 		r.Status, r.FinishedAt = Failed, now
 	}
+
 	return nil
 }
 
@@ -242,5 +255,6 @@ func (r *Run) CancelAt(now Time) error {
 		r.FinishedAt = now
 		r.RetryAt = 0
 	}
+
 	return nil
 }

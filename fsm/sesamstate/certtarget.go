@@ -9,8 +9,8 @@ type CertificateTarget struct {
 	Server *SesamServer // nil for a manager
 }
 
-// InstallerRole returns the role for which [fsm.Tables.CertificateTargets] yields the target. Nodes with that
-// role carry out its orders.
+// InstallerRole returns the role for which [fsm.Tables.CertificateTargets] yields the target. Nodes
+// with that role carry out its orders.
 func (h CertificateTarget) InstallerRole() string {
 	if h.Server == nil {
 		return grid.RoleManager

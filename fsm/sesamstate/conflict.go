@@ -38,6 +38,7 @@ func (c *SyncConflict) Compare() {
 			c.Fields = append(c.Fields, a.Diff(b)...)
 		}
 	}
+
 	c.Fields = table.SortedSet(c.Fields)
 }
 
@@ -49,5 +50,6 @@ func (c *SyncConflict) Checksum() []byte {
 			said = append(said, s.Origin, s.Facts)
 		}
 	}
+
 	return table.Digest(table.MustEncode(said))
 }

@@ -15,9 +15,10 @@ type Credential struct {
 	Name      string           `cbor:"name"`
 	Enabled   bool             `cbor:"enabled"`
 	Directory remote.Directory `cbor:"directory"`
-	Servers   []string         `cbor:"servers,omitempty"` // ids of the servers that should have it, sorted, or [AllServers] alone
-	Sealed    []byte           `cbor:"sealed,omitempty"`  // the secret, sealed under "credential/ID"
-	Version   uint64           `cbor:"version,omitempty"` // of the secret: the applied index at which it was set
+	// ids of the servers that should have it, sorted, or [AllServers] alone
+	Servers []string `cbor:"servers,omitempty"`
+	Sealed  []byte   `cbor:"sealed,omitempty"`  // the secret, sealed under "credential/ID"
+	Version uint64   `cbor:"version,omitempty"` // of the secret: the applied index at which it was set
 }
 
 // AllServers stands for all managed servers.
@@ -51,10 +52,11 @@ func (c *Credential) Owed(s *SesamServer) bool {
 // itself only keeps the hash, which is of no use to a server. The row is dropped when all
 // servers have the password.
 type Password struct {
-	table.Meta            // ID is that of the user
-	Sealed     []byte     `cbor:"sealed"`  // under "secret/ID"; empty after it has expired, when the user has to set the password again
-	Waiting    []string   `cbor:"waiting"` // ids of servers, sorted
-	Expires    table.Time `cbor:"expires"`
+	table.Meta // ID is that of the user
+	// under "secret/ID"; empty after it has expired, when the user has to set the password again
+	Sealed  []byte     `cbor:"sealed"`
+	Waiting []string   `cbor:"waiting"` // ids of servers, sorted
+	Expires table.Time `cbor:"expires"`
 }
 
 // KeepPasswords is how long a password is kept for servers that are offline. A server that
@@ -66,7 +68,9 @@ var PasswordSchema = table.Define(table.Schema[Password]{
 	Name: "passwords",
 	Meta: func(p *Password) *table.Meta { return &p.Meta },
 	Indexes: []table.Index[Password]{
-		table.ByNumber("expires", func(p *Password) *table.Time { return &p.Expires }, func(p *Password) bool { return len(p.Sealed) > 0 }),
+		table.ByNumber("expires", func(p *Password) *table.Time { return &p.Expires }, func(p *Password) bool {
+			return len(p.Sealed) > 0
+		}),
 		// the passwords that each server still has to get
 		table.ByEach("waiting", func(p *Password, emit func(string)) {
 			for _, server := range p.Waiting {

@@ -15,7 +15,8 @@ type RemoteObject struct {
 	Server string            `cbor:"server"` // id
 	Kind   remote.ObjectKind `cbor:"kind"`
 	remote.Observed
-	Ours bool `cbor:"ours,omitempty"` // the cluster wanted it and found it as wanted; when it is no longer wanted, it is removed
+	// the cluster wanted it and found it as wanted; when it is no longer wanted, it is removed
+	Ours bool `cbor:"ours,omitempty"`
 	Held bool `cbor:"held,omitempty"` // the cluster has disabled it, because only the server had it
 }
 

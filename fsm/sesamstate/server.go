@@ -10,7 +10,8 @@ import (
 // can.
 func (s *SesamServer) Uncertifiable() string {
 	if s.Via == "" {
-		return "no agent on its host is known; run one there with the role " + grid.RoleSesam + ", and set it as the node that connects to the server (via)"
+		return "no agent on its host is known; run one there with the role " + grid.RoleSesam +
+			", and set it as the node that connects to the server (via)"
 	}
 	return s.Lacks[CanCertificates]
 }
@@ -38,18 +39,20 @@ const (
 // in, and how far both are in step. Its id is that of its node.
 type SesamServer struct {
 	table.Meta
-	Address     string            `cbor:"address"`           // https://host:port
-	Account     string            `cbor:"account"`           // of the cluster on the server
-	Password    []byte            `cbor:"password"`          // of the account, sealed under "server/ID"
-	Said        uint64            `cbor:"said,omitempty"`    // index at which the password was last set, or a new look at the server was requested
-	Fingerprint string            `cbor:"fingerprint"`       // SHA-256 of the trusted certificate, in hexadecimal
-	Via         string            `cbor:"via,omitempty"`     // id of the node that connects to it; "" means any manager
-	Carrier     string            `cbor:"carrier,omitempty"` // id of the node that monitors it now
-	Mode        ClusterMode       `cbor:"mode"`              // who controls it
-	Policy      DriftPolicy       `cbor:"policy"`            // what happens to drift
-	PassThrough bool              `cbor:"passthrough"`       // its own clients may connect through the cluster
-	SNI         string            `cbor:"sni,omitempty"`     // the host name in TLS by which clients choose it where several servers share a port
-	Entrances   []remote.Entrance `cbor:"entrances,omitempty"`
+	Address  string `cbor:"address"`  // https://host:port
+	Account  string `cbor:"account"`  // of the cluster on the server
+	Password []byte `cbor:"password"` // of the account, sealed under "server/ID"
+	// index at which the password was last set, or a new look at the server was requested
+	Said        uint64      `cbor:"said,omitempty"`
+	Fingerprint string      `cbor:"fingerprint"`       // SHA-256 of the trusted certificate, in hexadecimal
+	Via         string      `cbor:"via,omitempty"`     // id of the node that connects to it; "" means any manager
+	Carrier     string      `cbor:"carrier,omitempty"` // id of the node that monitors it now
+	Mode        ClusterMode `cbor:"mode"`              // who controls it
+	Policy      DriftPolicy `cbor:"policy"`            // what happens to drift
+	PassThrough bool        `cbor:"passthrough"`       // its own clients may connect through the cluster
+	// the host name in TLS by which clients choose it where several servers share a port
+	SNI       string            `cbor:"sni,omitempty"`
+	Entrances []remote.Entrance `cbor:"entrances,omitempty"`
 
 	Accounts []GroupAccount   `cbor:"accounts,omitempty"` // by group
 	Error    string           `cbor:"error,omitempty"`    // why it could not be read the last time

@@ -22,6 +22,7 @@ func (s *SesamServer) Untouched(kind remote.ObjectKind, name string) bool {
 	case remote.ServerGroup:
 		return access.IsServerGroup(name)
 	}
+
 	return false
 }
 
@@ -32,4 +33,10 @@ type SyncedKind struct {
 
 // SyncedKinds are the kinds of objects that are kept in step, each with the capability that
 // it needs. Kinds on which others depend come first.
-var SyncedKinds = []SyncedKind{{remote.ServerGroup, CanGroups}, {remote.ServerUser, CanUsers}, {remote.ServerExternal, CanExternalGroups}, {remote.ServerCredential, CanCredentials}, {remote.ServerACL, CanACLs}}
+var SyncedKinds = []SyncedKind{
+	{remote.ServerGroup, CanGroups},
+	{remote.ServerUser, CanUsers},
+	{remote.ServerExternal, CanExternalGroups},
+	{remote.ServerCredential, CanCredentials},
+	{remote.ServerACL, CanACLs},
+}

@@ -21,6 +21,7 @@ func SyncConflicts(t *fsm.Tables) []*sesamstate.SyncConflict {
 		kind fsm.RemoteKind
 		name string
 	}
+
 	seen := make(map[object]bool)
 	var all []*sesamstate.SyncConflict
 	look := func(kind fsm.RemoteKind, name string) {
@@ -31,10 +32,12 @@ func SyncConflicts(t *fsm.Tables) []*sesamstate.SyncConflict {
 			}
 		}
 	}
+
 	for s := range t.Servers.All() {
 		for _, step := range s.Sync.Drift {
 			look(step.Kind, step.Name)
 		}
+
 		for _, kind := range conflictKinds {
 			if s.Mode == sesamstate.Standalone {
 				for m := range t.RemoteObjects.By("place", sesamstate.PlaceKey(s.ID, kind)) {
@@ -43,9 +46,14 @@ func SyncConflicts(t *fsm.Tables) []*sesamstate.SyncConflict {
 			}
 		}
 	}
+
 	slices.SortFunc(all, func(a, b *sesamstate.SyncConflict) int {
-		return cmp.Or(cmp.Compare(slices.Index(remote.ObjectKinds(), a.Kind), slices.Index(remote.ObjectKinds(), b.Kind)), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(
+			cmp.Compare(slices.Index(remote.ObjectKinds(), a.Kind), slices.Index(remote.ObjectKinds(), b.Kind)),
+			cmp.Compare(a.Name, b.Name),
+		)
 	})
+
 	return all
 }
 
@@ -57,7 +65,14 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *sesamstate.S
 	for m := range RemoteObjectsNamed(t, kind, name) {
 		s, ok := t.Servers.Get(m.Server)
 		if ok && !s.Untouched(kind, name) {
-			side := sesamstate.Side{Origin: s.ID, Facts: &m.Facts, Changed: m.Changed, ChangedBy: m.ChangedBy, HasDrifted: hasDrifted(s, kind, name)}
+			side := sesamstate.Side{
+				Origin:     s.ID,
+				Facts:      &m.Facts,
+				Changed:    m.Changed,
+				ChangedBy:  m.ChangedBy,
+				HasDrifted: hasDrifted(s, kind, name),
+			}
+
 			if side.HasDrifted || s.Mode == sesamstate.Standalone && slices.Contains(conflictKinds, kind) {
 				c.Sides = append(c.Sides, side)
 				c.Index = max(c.Index, m.Index)
@@ -65,6 +80,7 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *sesamstate.S
 			}
 		}
 	}
+
 	for s := range t.Servers.By("mode", string(sesamstate.Managed)) {
 		_, there := t.RemoteObject(s.ID, kind, name)
 		if !there && hasDrifted(s, kind, name) {
@@ -72,26 +88,31 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *sesamstate.S
 			drifted = true
 		}
 	}
+
 	slices.SortFunc(c.Sides, func(a, b sesamstate.Side) int { return cmp.Compare(a.Origin, b.Origin) })
 	facts, index, _ := WantedObject(t, kind, name)
 	if facts != nil || drifted {
 		c.Sides = slices.Insert(c.Sides, 0, sesamstate.Side{Origin: access.OriginCluster, Facts: facts})
 		c.Index = max(c.Index, index)
 	}
+
 	if c.Compare(); len(c.Fields) == 0 {
 		return nil
 	}
+
 	d, ok := t.Resolutions.Get(sesamstate.ResolutionID(kind, name))
 	if ok && !drifted && string(d.Sum) == string(c.Checksum()) {
 		return nil
 	}
+
 	return c
 }
 
 // hasDrifted reports whether the object is part of a managed server's drift that is left to a
 // person.
 func hasDrifted(s *sesamstate.SesamServer, kind fsm.RemoteKind, name string) bool {
-	return s.Mode == sesamstate.Managed && slices.ContainsFunc(s.Sync.Drift, func(d fsm.Step) bool { return d.Kind == kind && d.Name == name })
+	return s.Mode == sesamstate.Managed &&
+		slices.ContainsFunc(s.Sync.Drift, func(d fsm.Step) bool { return d.Kind == kind && d.Name == name })
 }
 
 // WantedObject returns an object as the cluster wants it on servers, the index of its last
@@ -100,27 +121,55 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 	switch kind {
 	case fsm.ServerUser:
 		if u, ok := t.Users.Named(name); ok {
-			return &fsm.Facts{Enabled: u.Enabled, Comment: u.FullName, Groups: groupsThere(t, u)}, max(u.Index, lastGroupChange(t, u.Groups)), audit.Object{Noun: access.UserSchema.Name, ID: u.ID, Name: u.Name}
+			return &fsm.Facts{
+					Enabled: u.Enabled,
+					Comment: u.FullName,
+					Groups:  groupsThere(t, u),
+				}, max(u.Index, lastGroupChange(t, u.Groups)), audit.Object{
+					Noun: access.UserSchema.Name,
+					ID:   u.ID,
+					Name: u.Name,
+				}
 		}
 	case fsm.ServerGroup:
 		if g, ok := GroupByServerName(t, name); ok {
-			return &fsm.Facts{Enabled: true, Comment: g.Description}, g.Index, audit.Object{Noun: access.GroupSchema.Name, ID: g.ID, Name: g.Name}
+			return &fsm.Facts{Enabled: true, Comment: g.Description}, g.Index, audit.Object{
+				Noun: access.GroupSchema.Name,
+				ID:   g.ID,
+				Name: g.Name,
+			}
 		}
 	case fsm.ServerExternal:
 		if there := ExternalGroups(t)[name]; there != nil {
-			return &fsm.Facts{Enabled: true, Groups: there}, t.Groups.LastIndex(), audit.Object{Noun: access.GroupSchema.Name, ID: "", Name: name}
+			return &fsm.Facts{Enabled: true, Groups: there}, t.Groups.LastIndex(), audit.Object{
+				Noun: access.GroupSchema.Name,
+				ID:   "",
+				Name: name,
+			}
 		}
 	case fsm.ServerCredential:
 		if c, ok := t.Credentials.Named(name); ok {
-			return &fsm.Facts{Enabled: c.Enabled, Directory: &c.Directory}, c.Index, audit.Object{Noun: sesamstate.CredentialSchema.Name, ID: c.ID, Name: c.Name}
+			return &fsm.Facts{Enabled: c.Enabled, Directory: &c.Directory}, c.Index, audit.Object{
+				Noun: sesamstate.CredentialSchema.Name,
+				ID:   c.ID,
+				Name: c.Name,
+			}
 		}
 	case fsm.ServerACL:
 		if o, err := t.Listed(name); err == nil {
 			if a, ok := t.ACL(o); ok {
-				return &fsm.Facts{Enabled: true, Rights: rightsThere(t, a)}, max(a.Index, lastGroupChange(t, a.GroupIDs)), audit.Object{Noun: access.ACLSchema.Name, ID: a.ID, Name: o.Name}
+				return &fsm.Facts{
+						Enabled: true,
+						Rights:  rightsThere(t, a),
+					}, max(a.Index, lastGroupChange(t, a.GroupIDs)), audit.Object{
+						Noun: access.ACLSchema.Name,
+						ID:   a.ID,
+						Name: o.Name,
+					}
 			}
 		}
 	}
+
 	return nil, 0, audit.Object{}
 }
 
@@ -132,5 +181,6 @@ func lastGroupChange(t *fsm.Tables, groups []string) (last uint64) {
 			last = max(last, g.Index)
 		}
 	}
+
 	return last
 }

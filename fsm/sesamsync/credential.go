@@ -13,14 +13,17 @@ func Outdated(t *fsm.Tables, user string) (servers []string, until fsm.Time) {
 	if !ok {
 		return nil, 0
 	}
+
 	for _, id := range p.Waiting {
 		s, ok := t.Servers.Get(id)
 		if ok && s.Mode == sesamstate.Managed {
 			servers = append(servers, id)
 		}
 	}
+
 	if len(p.Sealed) == 0 {
 		return servers, 0
 	}
+
 	return servers, p.Expires
 }

@@ -42,15 +42,24 @@ func Differences(v *fsm.View, s *sesamstate.SesamServer) []fsm.Step {
 	if cache == nil {
 		return Compare(v.Tables, s)
 	}
-	is := cachedDiff{index: v.Index, wanted: wantedSums(v.Tables), server: s.Index, mirrors: v.RemoteObjects.Count("server", s.ID)}
+
+	is := cachedDiff{
+		index:   v.Index,
+		wanted:  wantedSums(v.Tables),
+		server:  s.Index,
+		mirrors: v.RemoteObjects.Count("server", s.ID),
+	}
+
 	cache.mu.Lock()
 	was := cache.last[s.ID]
 	cache.mu.Unlock()
+
 	if was != nil && stillValid(v, was, &is, s.ID) {
 		is.steps = was.steps
 	} else {
 		is.steps = Compare(v.Tables, s)
 	}
+
 	cache.store(s.ID, &is)
 	return is.steps
 }
@@ -63,6 +72,7 @@ func wantedSums(t *fsm.Tables) [8]table.Sum {
 		sums[6] = t.Tasks.Sum()
 		sums[7] = t.Schedules.Sum()
 	}
+
 	return sums
 }
 
@@ -71,11 +81,13 @@ func stillValid(v *fsm.View, was, is *cachedDiff, server string) bool {
 	if was.wanted != is.wanted || was.server != is.server || was.mirrors != is.mirrors || was.index > is.index {
 		return false
 	}
+
 	for m := range v.RemoteObjects.Since(was.index) {
 		if m.Server == server {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -83,9 +95,11 @@ func stillValid(v *fsm.View, was, is *cachedDiff, server string) bool {
 func (c *diffCache) store(server string, is *cachedDiff) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.last == nil {
 		c.last = make(map[string]*cachedDiff)
 	}
+
 	was := c.last[server]
 	if was == nil || was.index <= is.index {
 		c.last[server] = is
@@ -99,11 +113,13 @@ func UserDiffers(v *fsm.View, user string) bool {
 	if cache == nil {
 		return findDifferingUsers(v)[user]
 	}
+
 	known := cache.users.Load()
 	if known == nil || known.index != v.Index {
 		known = &differingUsers{v.Index, findDifferingUsers(v)}
 		cache.users.Store(known)
 	}
+
 	return known.names[user]
 }
 
@@ -116,5 +132,6 @@ func findDifferingUsers(v *fsm.View) map[string]bool {
 			}
 		}
 	}
+
 	return names
 }

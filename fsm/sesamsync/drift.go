@@ -8,8 +8,8 @@ import (
 	"bcm/fsm/sesamstate"
 )
 
-// Changed returns the steps that bring a server what was changed in the cluster. The others
-// would undo changes that were made on the server. Unless the policy is [sesamstate.Repair], a person
+// Changed returns the steps that bring a server what was changed in the cluster. The others would
+// undo changes that were made on the server. Unless the policy is [sesamstate.Repair], a person
 // decides about those.
 //
 // A difference counts as made on the server in two cases: it was recorded before and the
@@ -19,20 +19,27 @@ func Changed(t *fsm.Tables, s *sesamstate.SesamServer, steps []fsm.Step) (change
 	if s.Policy == sesamstate.Repair {
 		return steps
 	}
+
 	noted := remote.Wishes(s.Sync.Drift)
 	for i := range steps {
 		if !remote.HasWish(noted, steps[i].Wish) && !changedOnServer(t, s, &steps[i]) {
 			changed = append(changed, steps[i])
 		}
 	}
+
 	return changed
 }
 
 // changedOnServer reports whether a difference appeared on a server that was in step.
 func changedOnServer(t *fsm.Tables, s *sesamstate.SesamServer, step *fsm.Step) bool {
-	if s.Sync.At == 0 || s.Sync.Anew || len(step.Sealed) > 0 || step.Do == fsm.RemoveStep || remote.HasWish(s.Sync.Owed, step.Wish) {
+	if s.Sync.At == 0 ||
+		s.Sync.Anew ||
+		len(step.Sealed) > 0 ||
+		step.Do == fsm.RemoveStep ||
+		remote.HasWish(s.Sync.Owed, step.Wish) {
 		return false
 	}
+
 	_, index, _ := WantedObject(t, step.Kind, step.Name)
 	return step.Do == fsm.DisableStep || index <= s.Sync.Reached || s.Sync.Compared(Revision(t))
 }
@@ -43,6 +50,7 @@ func Takeable(t *fsm.Tables, s *sesamstate.SesamServer, m *sesamstate.RemoteObje
 	if m.Ours || s.Untouched(m.Kind, m.Name) {
 		return false
 	}
+
 	switch m.Kind {
 	case fsm.ServerGroup:
 		_, known := t.Groups.Find(m.Name)
@@ -53,5 +61,6 @@ func Takeable(t *fsm.Tables, s *sesamstate.SesamServer, m *sesamstate.RemoteObje
 	case fsm.ServerExternal:
 		return (m.Facts.Enabled || m.Held) && access.IsExternalName(m.Name) && ExternalGroups(t)[m.Name] == nil
 	}
+
 	return false
 }

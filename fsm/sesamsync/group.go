@@ -17,6 +17,7 @@ func GroupByServerName(t *fsm.Tables, name string) (*access.Group, bool) {
 			return t.Groups.Get(id)
 		}
 	}
+
 	g, ok := t.Groups.Named(name)
 	return g, ok && g.ServerName() == name
 }
@@ -29,13 +30,16 @@ func ExternalGroups(t *fsm.Tables) map[string][]string {
 		if g.ServerName() == "" {
 			continue
 		}
+
 		for _, name := range g.External {
 			all[name] = append(all[name], g.ServerName())
 		}
 	}
+
 	for name := range all {
 		slices.Sort(all[name])
 	}
+
 	return all
 }
 
@@ -45,8 +49,13 @@ func ExternalGroups(t *fsm.Tables) map[string][]string {
 func AccountOf(t *fsm.Tables, s *sesamstate.SesamServer, who access.Access) (sesamstate.GroupAccount, error) {
 	refused := who.NeedAccount(t.NodeName(s.ID))
 	if refused == nil {
-		return sesamstate.GroupAccount{Account: s.Account, Password: s.Password, Said: s.Said}, nil
+		return sesamstate.GroupAccount{
+			Account:  s.Account,
+			Password: s.Password,
+			Said:     s.Said,
+		}, nil
 	}
+
 	rank := -1
 	var found sesamstate.GroupAccount
 	for _, a := range s.Accounts {
@@ -55,8 +64,10 @@ func AccountOf(t *fsm.Tables, s *sesamstate.SesamServer, who access.Access) (ses
 			rank, found = g.Rank, a
 		}
 	}
+
 	if rank < 0 {
 		return found, fsm.Errorf(fsm.Denied, "%v; none of these groups has its own account there, either", refused)
 	}
+
 	return found, nil
 }

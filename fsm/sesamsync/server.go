@@ -15,5 +15,6 @@ func ReachedThrough(t *fsm.Tables, node string) (all []*sesamstate.SesamServer) 
 			all = append(all, s)
 		}
 	}
+
 	return all
 }

@@ -18,9 +18,15 @@ func WantedObjects(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind
 	all := make(map[string]*fsm.Step)
 	add := func(name string, f fsm.Facts, user string) {
 		if !s.Untouched(kind, name) {
-			all[name] = &fsm.Step{Kind: kind, Name: name, Facts: f, User: user}
+			all[name] = &fsm.Step{
+				Kind:  kind,
+				Name:  name,
+				Facts: f,
+				User:  user,
+			}
 		}
 	}
+
 	switch kind {
 	case fsm.ServerGroup:
 		for g := range t.Groups.All() {
@@ -30,7 +36,11 @@ func WantedObjects(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind
 		}
 	case fsm.ServerUser:
 		for u := range t.Users.All() {
-			add(u.Name, fsm.Facts{Enabled: u.Enabled, Comment: u.FullName, Groups: groupsThere(t, u)}, u.ID)
+			add(u.Name, fsm.Facts{
+				Enabled: u.Enabled,
+				Comment: u.FullName,
+				Groups:  groupsThere(t, u),
+			}, u.ID)
 		}
 	case fsm.ServerExternal:
 		for name, groups := range ExternalGroups(t) {
@@ -47,6 +57,7 @@ func WantedObjects(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind
 			add(l.name, fsm.Facts{Enabled: true, Rights: l.rights}, "")
 		}
 	}
+
 	return all
 }
 
@@ -59,6 +70,7 @@ func groupsThere(t *fsm.Tables, u *access.User) []string {
 			names = append(names, g.ServerName())
 		}
 	}
+
 	return table.SortedSet(names)
 }
 
@@ -76,11 +88,13 @@ func Compare(t *fsm.Tables, s *sesamstate.SesamServer) []fsm.Step {
 		b, c := compare(t, s, k.Kind)
 		build, clear = append(build, b...), append(c, clear...)
 	}
+
 	steps := append(build, clear...)
 	for i := range steps {
 		steps[i].Identify()
 		steps[i].Refused = remote.HasWish(s.Sync.Refused, steps[i].Wish)
 	}
+
 	return steps
 }
 
@@ -97,30 +111,42 @@ func compare(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind) (bui
 			}
 			continue
 		}
+
 		want.Do = fsm.ChangeStep
 		want.Remote = m.Remote
 		want.Was = &m.Facts
 		want.Fields = m.Facts.Diff(&want.Facts)
 		addSecret(t, s, want)
+
 		if len(want.Fields) > 0 {
 			build = append(build, *want)
 		}
 	}
+
 	for _, want := range wanted {
 		want.Do = fsm.CreateStep
 		addSecret(t, s, want)
 		build = append(build, *want)
 	}
+
 	byName := func(a, b fsm.Step) int { return cmp.Compare(a.Name, b.Name) }
 	slices.SortFunc(build, byName)
 	slices.SortFunc(clear, byName)
+
 	return build, clear
 }
 
 // unwanted returns the step for an object that only the server has, nil when it stays as it
 // is.
 func unwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm.Step {
-	step := &fsm.Step{Do: fsm.RemoveStep, Kind: m.Kind, Name: m.Name, Remote: m.Remote, Was: &m.Facts}
+	step := &fsm.Step{
+		Do:     fsm.RemoveStep,
+		Kind:   m.Kind,
+		Name:   m.Name,
+		Remote: m.Remote,
+		Was:    &m.Facts,
+	}
+
 	noun, _, _ := strings.Cut(m.Name, "/") // of an access list
 	switch {
 	case s.Untouched(m.Kind, m.Name):
@@ -136,10 +162,12 @@ func unwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm.Step {
 	case !m.Facts.Enabled:
 		return nil
 	}
+
 	step.Do = fsm.DisableStep
 	step.Facts = m.Facts
 	step.Fields = []string{"enabled"}
 	step.Facts.Enabled = false
+
 	return step
 }
 
@@ -153,6 +181,7 @@ func addSecret(t *fsm.Tables, s *sesamstate.SesamServer, step *fsm.Step) {
 		step.Sealed, step.Version = c.Sealed, c.Version
 		step.Fields = append(step.Fields, "secret")
 	}
+
 	p, ok := t.Passwords.Get(step.User)
 	if ok && step.Kind == fsm.ServerUser && len(p.Sealed) > 0 && slices.Contains(p.Waiting, s.ID) {
 		step.Sealed = p.Sealed
@@ -169,12 +198,18 @@ type listThere struct {
 // listsThere returns the access lists that the cluster wants on a server: those of its own
 // objects whose names exist on the server, too. Repositories have no counterpart there.
 func listsThere(t *fsm.Tables, s *sesamstate.SesamServer) (lists []listThere) {
-	kinds := map[string]fsm.RemoteKind{catalog.ClientSchema.Name: fsm.ServerClient, catalog.TaskSchema.Name: fsm.ServerTask, catalog.ScheduleSchema.Name: fsm.ServerSchedule}
+	kinds := map[string]fsm.RemoteKind{
+		catalog.ClientSchema.Name:   fsm.ServerClient,
+		catalog.TaskSchema.Name:     fsm.ServerTask,
+		catalog.ScheduleSchema.Name: fsm.ServerSchedule,
+	}
+
 	for a := range t.ACLs.All() {
 		kind, ok := kinds[a.Noun]
 		if !ok || s.Lacks[sesamstate.CanList(a.Noun)] != "" {
 			continue
 		}
+
 		o, err := t.NamedObject(a.Noun, a.Object)
 		if err != nil {
 			continue
@@ -182,12 +217,15 @@ func listsThere(t *fsm.Tables, s *sesamstate.SesamServer) (lists []listThere) {
 		if _, there := t.RemoteObject(s.ID, kind, o.Name); !there {
 			continue
 		}
+
 		rights := rightsThere(t, a)
 		if s.Lacks[sesamstate.CanUsers] != "" { // its users cannot be told apart
 			rights = slices.DeleteFunc(rights, func(r string) bool { return strings.HasPrefix(r, "USER/") })
 		}
+
 		lists = append(lists, listThere{a.Noun + "/" + o.Name, rights})
 	}
+
 	return lists
 }
 
@@ -200,10 +238,12 @@ func rightsThere(t *fsm.Tables, a *access.ACL) []string {
 			rights = append(rights, "GROUP/"+g.ServerName())
 		}
 	}
+
 	for _, id := range a.UserIDs {
 		if u, ok := t.Users.Get(id); ok {
 			rights = append(rights, "USER/"+u.Name)
 		}
 	}
+
 	return table.SortedSet(rights)
 }

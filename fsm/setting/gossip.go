@@ -7,7 +7,8 @@ import "bcm/fsm/errcode"
 // them know the new key, then it encrypts, then the old key is dropped. So no manager ever
 // gets a message that it cannot decrypt.
 type GossipRing struct {
-	Keys    []GossipKey       `cbor:"keys,omitempty"`    // the first one encrypts, all of them decrypt; empty before the first change
+	// the first one encrypts, all of them decrypt; empty before the first change
+	Keys    []GossipKey       `cbor:"keys,omitempty"`
 	Next    string            `cbor:"next,omitempty"`    // id of the key that will stay, while there are two
 	Version uint64            `cbor:"version,omitempty"` // counts the changes of Keys
 	Held    map[string]uint64 `cbor:"held,omitempty"`    // the version that each manager uses, by its id
@@ -38,7 +39,13 @@ func (r GossipRing) Rotate(key, old GossipKey) (GossipRing, error) {
 	if key.ID == "" || len(key.Sealed) == 0 || len(r.Keys[0].Sealed) == 0 || key.ID == r.Keys[0].ID {
 		return r, errcode.InvalidField("key", "a new key and the current one are needed")
 	}
-	return GossipRing{Keys: []GossipKey{r.Keys[0], key}, Next: key.ID, Version: r.Version + 1, Held: r.Held}, nil
+
+	return GossipRing{
+		Keys:    []GossipKey{r.Keys[0], key},
+		Next:    key.ID,
+		Version: r.Version + 1,
+		Held:    r.Held,
+	}, nil
 }
 
 // Advance takes the next step of a change, after all managers have taken the last one.
@@ -48,6 +55,7 @@ func (r GossipRing) Advance() GossipRing {
 	} else {
 		r.Keys = []GossipKey{r.Keys[1], r.Keys[0]}
 	}
+
 	r.Version++
 	return r
 }

@@ -26,7 +26,14 @@ type Maintenance struct {
 
 // DefaultMaintenance returns the settings that apply until somebody changes them.
 func DefaultMaintenance() Maintenance {
-	return Maintenance{PruneEvery: Day, VerifyEvery: 7 * Day, VerifyPercent: 5, DrillEvery: 7 * Day, DrillFiles: 20, ScrubEvery: 7 * Day}
+	return Maintenance{
+		PruneEvery:    Day,
+		VerifyEvery:   7 * Day,
+		VerifyPercent: 5,
+		DrillEvery:    7 * Day,
+		DrillFiles:    20,
+		ScrubEvery:    7 * Day,
+	}
 }
 
 // MaintenanceChange has the fields of an [Maintenance] that should change.
@@ -47,6 +54,7 @@ func (c *MaintenanceChange) Apply(m *Maintenance) error {
 	set(&m.DrillEvery, c.DrillEvery)
 	set(&m.DrillFiles, c.DrillFiles)
 	set(&m.ScrubEvery, c.ScrubEvery)
+
 	return m.check()
 }
 
@@ -54,18 +62,25 @@ func (m *Maintenance) check() error {
 	for _, every := range []struct {
 		field string
 		d     time.Duration
-	}{{"prune_every", m.PruneEvery}, {"verify_every", m.VerifyEvery}, {"drill_every", m.DrillEvery}, {"scrub_every", m.ScrubEvery}} {
+	}{
+		{"prune_every", m.PruneEvery},
+		{"verify_every", m.VerifyEvery},
+		{"drill_every", m.DrillEvery},
+		{"scrub_every", m.ScrubEvery},
+	} {
 		d := every.d
 		if d != 0 && (d < time.Minute || d > 10*365*Day) {
 			return errcode.InvalidField(every.field, "must be 0 for never, or from 1 minute to 10 years")
 		}
 	}
+
 	if m.VerifyPercent < 0 || m.VerifyPercent > 100 {
 		return errcode.InvalidField("verify_percent", "must lie between 0 and 100")
 	}
 	if m.DrillFiles < 1 || m.DrillFiles > MaxDrillFiles {
 		return errcode.InvalidField("drill_files", "must lie between 1 and %d", MaxDrillFiles)
 	}
+
 	return nil
 }
 

@@ -16,7 +16,8 @@ type Time = table.Time
 // StateCopies says how the cluster keeps copies of its own state on its storages, and how
 // the last ones went.
 type StateCopies struct {
-	Key           *StateKey     `cbor:"key,omitempty"`  // nil until a passphrase is set; without one, there are no copies
+	// nil until a passphrase is set; without one, there are no copies
+	Key           *StateKey     `cbor:"key,omitempty"`
 	Every         time.Duration `cbor:"every"`          // 0 means never
 	KeepLast      int           `cbor:"keep_last"`      // how many of the newest copies are kept
 	KeepDaily     int           `cbor:"keep_daily"`     // for how many days the newest copy of the day is kept
@@ -76,7 +77,12 @@ const (
 
 // DefaultStateCopies returns the settings that apply until somebody changes them.
 func DefaultStateCopies() StateCopies {
-	return StateCopies{Every: time.Hour, KeepLast: 24, KeepDaily: 30, RehearseEvery: 7 * Day}
+	return StateCopies{
+		Every:         time.Hour,
+		KeepLast:      24,
+		KeepDaily:     30,
+		RehearseEvery: 7 * Day,
+	}
 }
 
 // CopyDueAt returns when the next copy should be made; false when none should.
@@ -87,6 +93,7 @@ func (s *StateCopies) CopyDueAt() (Time, bool) {
 	case s.Copying.Wanted || s.Copy.At < s.Key.Since:
 		return s.Copying.RetryAt, true
 	}
+
 	return max(s.Copy.At.Add(s.Every), s.Copying.RetryAt), true
 }
 
@@ -99,6 +106,7 @@ func (s *StateCopies) RehearsalDueAt() (Time, bool) {
 	case s.Trying.Wanted || s.Rehearsed == 0:
 		return s.Trying.RetryAt, true
 	}
+
 	return max(s.Rehearsed.Add(s.RehearseEvery), s.Trying.RetryAt), true
 }
 
@@ -130,12 +138,14 @@ func (s *StateCopies) Check() error {
 			return errcode.InvalidField(every.field, "must be 0 for never, or from 1 minute to 1 year")
 		}
 	}
+
 	if s.KeepLast < 1 || s.KeepLast > MaxStateCopies {
 		return errcode.InvalidField("keep_last", "must lie between 1 and %d", MaxStateCopies)
 	}
 	if s.KeepDaily < 0 || s.KeepDaily > MaxStateCopies {
 		return errcode.InvalidField("keep_daily", "must lie between 0 and %d", MaxStateCopies)
 	}
+
 	return nil
 }
 

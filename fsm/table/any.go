@@ -45,6 +45,7 @@ func (t *store[T]) Each(do func(row any) error) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -89,6 +90,7 @@ func (t *store[T]) unbuilt() (build []func()) {
 			build = append(build, func() { lazy.built() })
 		}
 	}
+
 	return build
 }
 
@@ -97,6 +99,7 @@ func (t *store[T]) read(n int, next func() ([]byte, error)) error {
 	if t.Len() > 0 {
 		return fmt.Errorf("snapshot is damaged: it contains table %q twice", t.Name())
 	}
+
 	rows := make([]*T, 0, min(n, 1<<16))
 	shared := newInterner()
 	last := ""
@@ -106,25 +109,31 @@ func (t *store[T]) read(n int, next func() ([]byte, error)) error {
 		if err != nil {
 			return err
 		}
+
 		row, err := reader.read(data)
 		if err != nil {
 			return fmt.Errorf("snapshot is damaged: a row of %s cannot be read: %w", t.Name(), err)
 		}
+
 		id := t.def.Meta(row).ID
 		if id <= last {
 			return fmt.Errorf("snapshot is damaged: row %q of %s is out of order", id, t.Name())
 		}
+
 		last = id
 		if t.def.Intern != nil {
 			t.def.Intern(row, shared)
 		}
+
 		if t.def.Canonical == nil {
 			t.sum.add(t.sumOf(data)) // data is what the row would be encoded to
 		} else {
 			t.sum.add(t.rowSum(row))
 		}
+
 		rows = append(rows, row)
 	}
+
 	t.load(rows)
 	return nil
 }

@@ -40,10 +40,12 @@ func (t *store[T]) Changes(old Table[T]) (iter.Seq2[*T, *T], bool) {
 	if t.Same(old) {
 		return func(func(was, is *T) bool) {}, true
 	}
+
 	gone, ok := t.gone.since(&old.(*store[T]).gone)
 	if !ok {
 		return nil, false
 	}
+
 	return func(yield func(was, is *T) bool) {
 		for is := range t.Since(old.LastIndex()) {
 			was, _ := old.Get(t.def.Meta(is).ID)
@@ -51,6 +53,7 @@ func (t *store[T]) Changes(old Table[T]) (iter.Seq2[*T, *T], bool) {
 				return
 			}
 		}
+
 		for _, id := range gone {
 			was, there := old.Get(id)
 			_, back := t.rows.Get(id)

@@ -24,12 +24,15 @@ func TestChangesAgainstComparison(t *testing.T) {
 		default:
 			rows.Set(&job{Meta: Meta{ID: id, Index: uint64(step + 1)}, Name: id})
 		}
+
 		if rnd.IntN(12) > 0 {
 			continue
 		}
+
 		now := rows.Snapshot()
 		want := make(map[string][2]*job)
 		got := make(map[string][2]*job)
+
 		for _, t := range []Table[job]{old, now} {
 			for c := range t.All() {
 				was, _ := old.Get(c.ID)
@@ -39,10 +42,12 @@ func TestChangesAgainstComparison(t *testing.T) {
 				}
 			}
 		}
+
 		changes, ok := now.Changes(old)
 		if !ok {
 			t.Fatalf("step %d: not known", step)
 		}
+
 		for was, is := range changes {
 			row := is
 			if row == nil {
@@ -50,9 +55,11 @@ func TestChangesAgainstComparison(t *testing.T) {
 			}
 			got[row.ID] = [2]*job{was, is}
 		}
+
 		if !maps.Equal(got, want) {
 			t.Fatalf("step %d: %v, not %v", step, got, want)
 		}
+
 		old = now
 	}
 }
@@ -61,11 +68,13 @@ func TestChangesAgainstComparison(t *testing.T) {
 func TestChangesAreNotKnown(t *testing.T) {
 	rows := New(jobs)
 	old := rows.Snapshot()
+
 	for i := range 3 * keptRemovals {
 		id := fmt.Sprint("c", i)
 		rows.Set(&job{Meta: Meta{ID: id, Index: uint64(i + 1)}})
 		rows.Delete(id)
 	}
+
 	now := rows.Snapshot()
 	if _, ok := now.Changes(old); ok {
 		t.Error("more rows were removed than are remembered")
@@ -73,6 +82,7 @@ func TestChangesAreNotKnown(t *testing.T) {
 	if _, ok := now.Changes(now); !ok {
 		t.Error("a table does not know that it is itself")
 	}
+
 	other := New(jobs)
 	other.Set(&job{Meta: Meta{ID: "x", Index: 1}})
 	if _, ok := other.Changes(old); ok {

@@ -22,6 +22,7 @@ func newCodec() codec {
 	if err != nil {
 		panic(err) // the options are constants
 	}
+
 	options := cbor.DecOptions{
 		IndefLength:      cbor.IndefLengthForbidden,
 		MaxNestedLevels:  16,
@@ -29,16 +30,19 @@ func newCodec() codec {
 		MaxMapPairs:      1 << 16,
 		UTF8:             cbor.UTF8DecodeInvalid,
 	}
+
 	dec, err := options.DecMode()
 	if err != nil {
 		panic(err) // the options are constants
 	}
+
 	options.DupMapKey = cbor.DupMapKeyEnforcedAPF
 	options.ExtraReturnErrors = cbor.ExtraDecErrorUnknownField
 	strict, err := options.DecMode()
 	if err != nil {
 		panic(err) // the options are constants
 	}
+
 	return codec{enc, strict, dec}
 }
 

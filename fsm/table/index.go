@@ -80,7 +80,13 @@ func byField[T any, K cmp.Ordered](name string, when func(*T) bool, value func(*
 
 // ByPriority orders a queue: by rank, the lowest first, then by time of creation. For when
 // see [ByText].
-func ByPriority[T any](name string, rank func(*T) uint8, setRank func(*T, uint8), created func(*T) *Time, when func(*T) bool) Index[T] {
+func ByPriority[T any](
+	name string,
+	rank func(*T) uint8,
+	setRank func(*T, uint8),
+	created func(*T) *Time,
+	when func(*T) bool,
+) Index[T] {
 	urgency := func(row *T) uint64 { return uint64(rank(row))<<56 | uint64(max(*created(row), 0))>>7 }
 	return byField(name, when, urgency,
 		func(row *T) string { return numberKey(urgency(row)) },
@@ -99,7 +105,10 @@ func ByLabel[T any](label func(*T) *string) Index[T] {
 	return Index[T]{SortedIndex, func(meta func(*T) *Meta) sortedRows[T] {
 		return newOrdered(order[T, *T]{
 			compare: func(a, b *T) int {
-				return cmp.Or(cmp.Compare(strings.ToLower(*label(a)), strings.ToLower(*label(b))), cmp.Compare(*label(a), *label(b)))
+				return cmp.Or(
+					cmp.Compare(strings.ToLower(*label(a)), strings.ToLower(*label(b))),
+					cmp.Compare(*label(a), *label(b)),
+				)
 			},
 			sort: func(rows []*T) []*T {
 				return sortStable(rows, func(row *T) string { return Folded(*label(row)) })
@@ -128,6 +137,7 @@ func ByEach[T any](name string, keys func(row *T, emit func(key string))) Index[
 		id  string
 		row *T
 	}
+
 	return Index[T]{name, func(meta func(*T) *Meta) sortedRows[T] {
 		return newOrdered(order[T, item]{
 			compare: func(a, b item) int { return cmp.Compare(a.key, b.key) },

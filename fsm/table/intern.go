@@ -19,6 +19,7 @@ func (p *Interner) Text(each ...*string) {
 			first = *s
 			p.texts[first] = first
 		}
+
 		*s = first
 	}
 }
@@ -36,11 +37,13 @@ func (p *Interner) List(list *[]string) {
 	if *list == nil {
 		return
 	}
+
 	key := strings.Join(*list, "\x00")
 	first, ok := p.lists[key]
 	if !ok {
 		first = *list
 		p.lists[key] = first
 	}
+
 	*list = first
 }

@@ -21,6 +21,7 @@ func sortStable[I any, K cmp.Ordered](items []I, key func(I) K) []I {
 		key   K
 		count int // later: where its next item goes
 	}
+
 	var groups []group
 	known, in := make(map[K]uint32), make([]uint32, len(items))
 	for i, item := range items {
@@ -30,24 +31,29 @@ func sortStable[I any, K cmp.Ordered](items []I, key func(I) K) []I {
 			g = uint32(len(groups))
 			known[k], groups = g, append(groups, group{key: k})
 		}
+
 		in[i] = g
 		groups[g].count++
 	}
+
 	order := make([]uint32, len(groups))
 	for g := range order {
 		order[g] = uint32(g)
 	}
+
 	slices.SortFunc(order, func(a, b uint32) int { return cmp.Compare(groups[a].key, groups[b].key) })
 	next := 0
 	for _, g := range order {
 		next, groups[g].count = next+groups[g].count, next
 	}
+
 	sorted := make([]I, len(items))
 	for i, item := range items {
 		at := &groups[in[i]].count
 		sorted[*at] = item
 		*at++
 	}
+
 	return sorted
 }
 
@@ -98,6 +104,7 @@ func (x *ordered[T, I]) update(old, row *T) {
 			}
 		})
 	}
+
 	if row != nil {
 		x.items(row, func(i I) { x.tree.Set(i) }) // in place of one that is equal
 	}
@@ -118,14 +125,17 @@ func (x *ordered[T, I]) load(rows []*T) {
 		}
 		all = append(all, i)
 	}
+
 	for _, row := range rows {
 		x.items(row, emit)
 	}
+
 	all = x.sort(all)
 	for i := range all {
 		x.loading = &all[i]
 		x.tree.Load(all[i])
 	}
+
 	x.loading = nil
 	x.tree = x.tree.Copy()
 	x.tree.ScanMut(func(I) bool { return true }) // see [store.load]
@@ -139,8 +149,10 @@ func (x *ordered[T, I]) walk(down bool, from *Position, yield func(string, *T) b
 		} else {
 			x.tree.Scan(visit)
 		}
+
 		return
 	}
+
 	pivot := x.pivot(from.Key, from.ID)
 	behind := func(i I) bool { return x.cmp(i, pivot) == 0 || visit(i) }
 	if down {
@@ -170,5 +182,6 @@ func (x *ordered[T, I]) rank(at I) int {
 			hi = mid
 		}
 	}
+
 	return lo
 }

@@ -51,13 +51,19 @@ func fieldReaders(t reflect.Type, at []int) (all []fieldReader) {
 		case f.Anonymous && name == "" && f.Type.Kind() == reflect.Struct:
 			all = append(all, fieldReaders(f.Type, index)...)
 		case f.IsExported() && name != "-":
-			r := fieldReader{key: MustEncode(cmp.Or(name, f.Name)), index: index, kind: f.Type.Kind()}
+			r := fieldReader{
+				key:   MustEncode(cmp.Or(name, f.Name)),
+				index: index,
+				kind:  f.Type.Kind(),
+			}
 			if r.kind == reflect.Struct {
 				r.fields = fieldReaders(f.Type, nil)
 			}
+
 			all = append(all, r)
 		}
 	}
+
 	slices.SortFunc(all, func(a, b fieldReader) int { return bytes.Compare(a.key, b.key) })
 	return all
 }
@@ -69,6 +75,7 @@ func (r *rowReader[T]) read(data []byte) (*T, error) {
 	if ok && len(rest) == 0 {
 		return row, nil
 	}
+
 	row = new(T)
 	return row, DecodeStrict(data, row)
 }
@@ -79,20 +86,25 @@ func (r *rowReader[T]) fill(data []byte, to reflect.Value, fields []fieldReader)
 	if kind != cborMap {
 		return nil, false
 	}
+
 	next := 0
 	for range pairs {
 		for next < len(fields) && !bytes.HasPrefix(data, fields[next].key) {
 			next++
 		}
+
 		if next == len(fields) {
 			return nil, false
 		}
+
 		f := &fields[next]
 		if data, ok = r.value(data[len(f.key):], to.FieldByIndex(f.index), f); !ok {
 			return nil, false
 		}
+
 		next++
 	}
+
 	return data, true
 }
 
@@ -114,6 +126,7 @@ func (r *rowReader[T]) value(data []byte, to reflect.Value, f *fieldReader) (res
 		if kind > cborNegative || int64(n) < 0 || to.OverflowInt(value) {
 			return nil, false
 		}
+
 		to.SetInt(value)
 		return rest, true
 	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
@@ -128,6 +141,7 @@ func (r *rowReader[T]) value(data []byte, to reflect.Value, f *fieldReader) (res
 	case reflect.Struct:
 		return r.fill(data, to, f.fields)
 	}
+
 	rest, err := wire.strict.UnmarshalFirst(data, to.Addr().Interface())
 	return rest, err == nil
 }
@@ -139,16 +153,19 @@ func cborHead(data []byte) (kind byte, n uint64, rest []byte) {
 	if len(data) == 0 {
 		return unreadable, 0, nil
 	}
+
 	kind = data[0] >> 5
 	n = uint64(data[0] & 31)
 	rest = data[1:]
 	if n < 24 {
 		return kind, n, rest
 	}
+
 	size := 1 << (n - 24)
 	if n > 27 || len(rest) < size {
 		return unreadable, 0, nil
 	}
+
 	var b [8]byte
 	copy(b[8-size:], rest)
 	return kind, binary.BigEndian.Uint64(b[:]), rest[size:]

@@ -27,12 +27,21 @@ type record struct {
 
 func randomRecord(rnd *rand.Rand) *record {
 	text := func() string { return string([]byte{byte(rnd.Uint32()), 'x', byte(rnd.Uint32())}[:rnd.IntN(4)]) }
-	r := &record{Meta: Meta{ID: text(), CreatedAt: Time(rnd.Int64()), Index: rnd.Uint64() >> rnd.IntN(64)},
-		Name: text(), Size: int64(rnd.Uint64()) >> rnd.IntN(64), Small: int8(rnd.Uint32()), Count: rnd.Uint32() >> rnd.IntN(32), Open: rnd.IntN(2) == 0}
+	r := &record{
+		Meta:  Meta{ID: text(), CreatedAt: Time(rnd.Int64()), Index: rnd.Uint64() >> rnd.IntN(64)},
+		Name:  text(),
+		Size:  int64(rnd.Uint64()) >> rnd.IntN(64),
+		Small: int8(rnd.Uint32()),
+		Count: rnd.Uint32() >> rnd.IntN(32),
+		Open:  rnd.IntN(2) == 0,
+	}
+
 	r.Inner.Text, r.Inner.Index = text(), -rnd.IntN(1000)
 	if rnd.IntN(2) == 0 {
-		r.Data, r.Tags, r.Labels, r.Last = []byte(text()), []string{text(), text()}, map[string]string{text(): text()}, &Position{text(), text()}
+		r.Data, r.Tags, r.Labels, r.Last = []byte(text()), []string{text(), text()},
+			map[string]string{text(): text()}, &Position{text(), text()}
 	}
+
 	return r
 }
 
@@ -45,6 +54,7 @@ func readFast(data []byte) *record {
 	if !ok || len(rest) > 0 {
 		return nil
 	}
+
 	return row
 }
 
@@ -64,6 +74,7 @@ func TestRowReaderAgreesWithTheCodec(t *testing.T) {
 		if !slices.Equal(MustEncode(want), data) {
 			t.Fatal("a row that was read has another encoding")
 		}
+
 		for range 200 {
 			damaged := slices.Clone(data)
 			damaged[rnd.IntN(len(damaged))] = byte(rnd.Uint32())
@@ -72,6 +83,7 @@ func TestRowReaderAgreesWithTheCodec(t *testing.T) {
 			if got == nil {
 				continue
 			}
+
 			accepted++
 			err := DecodeStrict(damaged, want)
 			if err != nil || !reflect.DeepEqual(got, want) {
@@ -79,6 +91,7 @@ func TestRowReaderAgreesWithTheCodec(t *testing.T) {
 			}
 		}
 	}
+
 	if accepted == 0 {
 		t.Error("no damaged row could be read: the test compares nothing")
 	}

@@ -19,7 +19,8 @@ type Schema[T any] struct {
 	SearchIndex bool                   // keeps the texts in one block of memory; for tables with very many rows
 	Intern      func(*T, *Interner)    // shares strings that many rows have in common
 	Since       int                    // version of the stored formats that introduced the table; zero is the first
-	Canonical   func(*T) *T            // the row without texts that may differ between program versions; nil when it has none
+	// the row without texts that may differ between program versions; nil when it has none
+	Canonical func(*T) *T
 }
 
 // Names of indexes that every table has.
@@ -39,6 +40,7 @@ func Define[T any](s Schema[T]) *Schema[T] {
 	if s.Label != nil {
 		common = append(common, ByText(NameIndex, s.Label, nil))
 	}
+
 	s.Indexes = append(common, s.Indexes...)
 	return &s
 }

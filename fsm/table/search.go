@@ -10,10 +10,12 @@ func (t *store[T]) Matches(row *T, q string) bool {
 	if contains(t.def.Meta(row).ID, q) || t.def.Label != nil && contains(*t.def.Label(row), q) {
 		return true
 	}
+
 	found := false
 	if t.def.Texts != nil {
 		t.def.Texts(row, func(s string) { found = found || contains(s, q) })
 	}
+
 	return found
 }
 
@@ -24,6 +26,7 @@ func (t *store[T]) Search(q string) iter.Seq[*T] {
 			t.rows.Scan(func(_ string, row *T) bool { return !t.Matches(row, q) || yield(row) })
 		}
 	}
+
 	return func(yield func(*T) bool) {
 		seen := make(map[string]bool)
 		t.texts.search(q, func(id string) bool {
@@ -31,6 +34,7 @@ func (t *store[T]) Search(q string) iter.Seq[*T] {
 			if !ok || seen[id] || !t.Matches(row, q) {
 				return true
 			}
+
 			seen[id] = true
 			return yield(row)
 		})
@@ -45,12 +49,14 @@ func contains(s, q string) bool {
 	if strings.Contains(s, q) {
 		return true
 	}
+
 	for i := 0; i < len(s); i++ {
 		c := s[i]
 		if 'A' <= c && c <= 'Z' || c >= 0x80 {
 			return strings.Contains(strings.ToLower(s), q)
 		}
 	}
+
 	return false
 }
 
@@ -84,6 +90,7 @@ func (c *searchTexts) add(entry []byte) {
 		}
 		c.tail = make([]byte, 0, max(chunkSize, len(entry)))
 	}
+
 	c.tail = append(c.tail, entry...)
 	c.bytes += len(entry)
 }
@@ -104,6 +111,7 @@ func (c *searchTexts) search(q string, yield func(id string) bool) {
 			return
 		}
 	}
+
 	searchChunk(c.tail, want, yield)
 }
 
@@ -113,11 +121,13 @@ func searchChunk(chunk, want []byte, yield func(id string) bool) bool {
 		if at < 0 || len(chunk) == 0 {
 			return true
 		}
+
 		begin := bytes.LastIndexByte(chunk[:at], entryMark) + 1
 		id := chunk[begin : begin+bytes.IndexByte(chunk[begin:], textMark)]
 		if !yield(string(id)) {
 			return false
 		}
+
 		chunk = chunk[at+bytes.IndexByte(chunk[at:], entryMark)+1:]
 	}
 }
@@ -142,6 +152,7 @@ func (s *Schema[T]) entryOf(row *T, buf []byte) []byte {
 	if s.Texts != nil {
 		s.Texts(row, text)
 	}
+
 	return append(buf, entryMark)
 }
 
@@ -158,6 +169,7 @@ func (t *store[T]) changedText(old, row *T) {
 	if bytes.Equal(was, is) {
 		return
 	}
+
 	t.texts.add(is)
 	if t.texts.outdated(len(was)) {
 		t.writeTexts()

@@ -24,7 +24,8 @@ const (
 
 // Header is the beginning of a snapshot.
 type Header struct {
-	Version int      `cbor:"version"` // active version of the stored formats; a program must understand it to read the rows
+	// active version of the stored formats; a program must understand it to read the rows
+	Version int      `cbor:"version"`
 	Index   uint64   `cbor:"index"`
 	At      Time     `cbor:"at"`
 	Tables  []Extent `cbor:"tables"`
@@ -43,21 +44,26 @@ func WriteSnapshot(w io.Writer, head Header, tables []Any) error {
 	if _, err := out.WriteString(snapshotMagic); err != nil {
 		return err
 	}
+
 	head.Tables = nil
 	for _, t := range tables {
 		head.Tables = append(head.Tables, Extent{t.Name(), t.Len()})
 	}
+
 	if err := writeRecord(out, MustEncode(head)); err != nil {
 		return err
 	}
+
 	for _, t := range tables {
 		if err := t.Each(func(row any) error { return writeRecord(out, MustEncode(row)) }); err != nil {
 			return err
 		}
 	}
+
 	if err := errors.Join(writeRecord(out, nil), out.Flush()); err != nil {
 		return err
 	}
+
 	_, err := w.Write(sum.Sum(nil))
 	return err
 }
@@ -68,6 +74,7 @@ func writeRecord(w io.Writer, data []byte) error {
 	if _, err := w.Write(size[:]); err != nil {
 		return err
 	}
+
 	_, err := w.Write(data)
 	return err
 }
@@ -86,15 +93,18 @@ func ReadSnapshot(r io.Reader, newest int, tables []Any) (Header, error) {
 	if err != nil {
 		return head, err
 	}
+
 	var unbuilt []func()
 	for _, t := range tables {
 		unbuilt = append(unbuilt, t.unbuilt()...)
 	}
+
 	go func() {
 		for _, build := range unbuilt {
 			build()
 		}
 	}()
+
 	return head, nil
 }
 
@@ -105,11 +115,13 @@ func InspectSnapshot(r io.Reader, newest int, only Any) (Header, error) {
 		if e.Name == only.Name() {
 			return only.read(e.Rows, in.record)
 		}
+
 		for range e.Rows {
 			if _, err := in.record(); err != nil {
 				return err
 			}
 		}
+
 		return nil
 	})
 }
@@ -120,6 +132,7 @@ func named(tables []Any, name string) Any {
 			return t
 		}
 	}
+
 	return nil
 }
 
@@ -133,6 +146,7 @@ func readSnapshot(r io.Reader, newest int, read func(*summingReader, Extent) err
 	if head, err = readHeader(in, newest); err != nil {
 		return head, err
 	}
+
 	for _, e := range head.Tables {
 		if e.Rows < 0 || e.Rows > maxSnapshotRows {
 			return head, fmt.Errorf("snapshot is damaged: table %q claims %d rows", e.Name, e.Rows)
@@ -141,15 +155,18 @@ func readSnapshot(r io.Reader, newest int, read func(*summingReader, Extent) err
 			return head, err
 		}
 	}
+
 	end, err := in.record()
 	if err != nil || len(end) != 0 {
 		return head, errors.New("snapshot is damaged: its end mark is missing")
 	}
+
 	want := in.sum.Sum(nil)
 	got := make([]byte, len(want))
 	if _, err := io.ReadFull(in.r, got); err != nil || !bytes.Equal(got, want) {
 		return head, errors.New("snapshot is damaged: its checksum does not match")
 	}
+
 	return head, nil
 }
 
@@ -162,8 +179,10 @@ func readHeader(in *summingReader, newest int) (head Header, err error) {
 		return head, fmt.Errorf("snapshot header cannot be read: %w", err)
 	}
 	if head.Version > newest {
-		return head, fmt.Errorf("snapshot was written by a newer version (%d, this is %d): update this member", head.Version, newest)
+		return head, fmt.Errorf("snapshot was written by a newer version (%d, this is %d): update this member",
+			head.Version, newest)
 	}
+
 	return head, nil
 }
 
@@ -186,19 +205,23 @@ func (s *summingReader) record() ([]byte, error) {
 	if _, err := io.ReadFull(s, size[:]); err != nil {
 		return nil, fmt.Errorf("snapshot is cut off: %w", err)
 	}
+
 	n := int(binary.BigEndian.Uint32(size[:]))
 	if n > maxRecord {
 		return nil, fmt.Errorf("snapshot is damaged: a record claims %d bytes", n)
 	}
+
 	s.buf = s.buf[:0]
 	for len(s.buf) < n { // the claimed length may be wrong: allocate only for bytes that are there
 		part := min(n-len(s.buf), 64<<10)
 		s.buf = slices.Grow(s.buf, part)
 		got, err := io.ReadFull(s, s.buf[len(s.buf):len(s.buf)+part])
 		s.buf = s.buf[:len(s.buf)+got]
+
 		if err != nil {
 			return nil, fmt.Errorf("snapshot is cut off: %w", err)
 		}
 	}
+
 	return s.buf, nil
 }

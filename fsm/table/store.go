@@ -23,10 +23,16 @@ type store[T any] struct {
 func New[T any](def *Schema[T]) Table[T] { return newStore(def) }
 
 func newStore[T any](def *Schema[T]) *store[T] {
-	t := &store[T]{def: def, rows: new(btree.Map[string, *T]), gone: newRemovals()}
+	t := &store[T]{
+		def:  def,
+		rows: new(btree.Map[string, *T]),
+		gone: newRemovals(),
+	}
+
 	for _, x := range def.Indexes {
 		t.idx = append(t.idx, x.open(def.Meta))
 	}
+
 	return t
 }
 
@@ -54,6 +60,7 @@ func (t *store[T]) Find(ref string) (*T, bool) {
 	if t.def.Label == nil {
 		return nil, false
 	}
+
 	return t.Named(ref)
 }
 
@@ -113,6 +120,7 @@ func (t *store[T]) index(name string) sortedRows[T] {
 			return t.idx[i]
 		}
 	}
+
 	panic("table: " + t.def.Name + " has no index " + name)
 }
 
@@ -140,6 +148,7 @@ func (t *store[T]) Delete(id string) (old *T) {
 		t.gone.add(id)
 		t.changed(old, nil)
 	}
+
 	return old
 }
 
@@ -157,6 +166,7 @@ func (t *store[T]) changed(old, row *T) {
 	for _, x := range t.idx {
 		x.update(old, row)
 	}
+
 	if old != nil {
 		t.sum.subtract(t.rowSum(old))
 	}
@@ -177,9 +187,11 @@ func (t *store[T]) load(rows []*T) {
 			return x
 		})}
 	}
+
 	for _, row := range rows {
 		t.rows.Load(t.def.Meta(row).ID, row)
 	}
+
 	// Loading leaves half of the memory of each tree node unused. Copying the tree and
 	// visiting it for changes replaces the nodes by copies without unused memory.
 	t.rows = t.rows.Copy()
@@ -187,6 +199,7 @@ func (t *store[T]) load(rows []*T) {
 	if t.def.SearchIndex {
 		t.writeTexts()
 	}
+
 	t.dirty = true
 }
 
@@ -204,6 +217,7 @@ func (t *store[T]) copy() *store[T] {
 	for i := range t.idx {
 		c.idx[i] = t.idx[i].copy()
 	}
+
 	c.dirty, c.frozen = false, false
 	return &c
 }

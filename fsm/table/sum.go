@@ -38,9 +38,11 @@ func (t *store[T]) sumOf(encoded []byte) Sum {
 	h.Write(encoded)
 	var b [32]byte
 	h.Sum(b[:0])
+
 	var s Sum
 	for i := range s {
 		s[i] = binary.BigEndian.Uint64(b[8*i:])
 	}
+
 	return s
 }

@@ -49,15 +49,23 @@ func TestTableAgainstAList(t *testing.T) {
 			rows.Delete(id)
 			delete(plain, id)
 		} else {
-			row := &job{Meta: Meta{ID: id, Index: uint64(step), CreatedAt: Time(rnd.IntN(20))}, Name: "Snap-" + id,
-				Status: []string{"queued", "running", "succeeded"}[rnd.IntN(3)], Owner: fmt.Sprint("n", rnd.IntN(3)), Error: fmt.Sprint("Müll ", rnd.IntN(50))}
+			row := &job{
+				Meta:   Meta{ID: id, Index: uint64(step), CreatedAt: Time(rnd.IntN(20))},
+				Name:   "Snap-" + id,
+				Status: []string{"queued", "running", "succeeded"}[rnd.IntN(3)],
+				Owner:  fmt.Sprint("n", rnd.IntN(3)),
+				Error:  fmt.Sprint("Müll ", rnd.IntN(50)),
+			}
+
 			rows.Set(row)
 			plain[id] = row
 		}
+
 		if step%500 == 499 {
 			compareTable(t, rows, plain, rnd)
 		}
 	}
+
 	if err := rows.Verify(); err != nil {
 		t.Error(err)
 	}
@@ -70,24 +78,31 @@ func compareTable(t *testing.T, rows Table[job], plain map[string]*job, rnd *ran
 		"status":     func(b *job) string { return b.Status },
 		ChangedIndex: func(b *job) string { return numberKey(b.Index) },
 	}
+
 	var all []*job
 	for _, b := range plain {
 		all = append(all, b)
 	}
+
 	for name, key := range keys {
-		slices.SortFunc(all, func(a, b *job) int { return cmp.Or(cmp.Compare(key(a), key(b)), cmp.Compare(a.ID, b.ID)) })
+		slices.SortFunc(all, func(a, b *job) int {
+			return cmp.Or(cmp.Compare(key(a), key(b)), cmp.Compare(a.ID, b.ID))
+		})
+
 		for range 20 {
 			at := rnd.IntN(len(all))
 			from := &Position{key(all[at]), all[at].ID}
 			if got := take(rows, name, false, from); !slices.Equal(got, all[at+1:]) {
 				t.Fatalf("%s up from %v", name, from)
 			}
+
 			down := slices.Clone(all[:at])
 			slices.Reverse(down)
 			if got := take(rows, name, true, from); !slices.Equal(got, down) {
 				t.Fatalf("%s down from %v", name, from)
 			}
 		}
+
 		if got := take(rows, name, false, nil); !slices.Equal(got, all) {
 			t.Fatalf("%s up", name)
 		}
@@ -96,6 +111,7 @@ func compareTable(t *testing.T, rows Table[job], plain map[string]*job, rnd *ran
 			t.Fatalf("%s down", name)
 		}
 	}
+
 	for _, q := range []string{"b00", "SNAP-B1", "müll 7", "MÜLL", "zzz"} {
 		want, got := 0, 0
 		for _, b := range all {
@@ -103,16 +119,19 @@ func compareTable(t *testing.T, rows Table[job], plain map[string]*job, rnd *ran
 				want++
 			}
 		}
+
 		for b := range rows.Search(q) {
 			if plain[b.ID] != b {
 				t.Fatalf("a search gives a row that is gone: %s", b.ID)
 			}
 			got++
 		}
+
 		if got != want {
 			t.Fatalf("%q is found %d times, not %d", q, got, want)
 		}
 	}
+
 	middle := all[len(all)/2].Index
 	for b := range rows.Since(middle) {
 		if b.Index <= middle {
@@ -134,6 +153,7 @@ func TestCursorOutlivesItsRow(t *testing.T) {
 	for i := range 10 {
 		rows.Set(&job{Meta: Meta{ID: fmt.Sprint("b", i)}, Status: "succeeded"})
 	}
+
 	from := &Position{"succeeded", "b5"}
 	rows.Delete("b5")
 	rows.Set(&job{Meta: Meta{ID: "b4a"}, Status: "succeeded"})
@@ -141,6 +161,7 @@ func TestCursorOutlivesItsRow(t *testing.T) {
 	if len(got) != 4 || got[0].ID != "b6" {
 		t.Errorf("up: %d", len(got))
 	}
+
 	got = take(rows, "status", true, from)
 	if len(got) != 6 || got[0].ID != "b4a" {
 		t.Errorf("down: %d", len(got))
@@ -155,16 +176,19 @@ func TestColumnIsCleanedUp(t *testing.T) {
 	for i := range 500 {
 		rows.Set(&job{Meta: Meta{ID: fmt.Sprint("b", i)}, Error: long})
 	}
+
 	old := rows.Snapshot()
 	for round := range 8 {
 		for i := range 500 {
 			rows.Set(&job{Meta: Meta{ID: fmt.Sprint("b", i)}, Error: fmt.Sprint(round, long)})
 		}
 	}
+
 	size := len(rows.(*store[job]).texts.tail)
 	for _, c := range rows.(*store[job]).texts.full {
 		size += len(c)
 	}
+
 	if size > 2<<20 {
 		t.Errorf("the column has %d bytes for half a million of text", size)
 	}

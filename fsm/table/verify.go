@@ -10,23 +10,28 @@ func (t *store[T]) Verify() error {
 	for row := range t.All() {
 		fresh.Set(row)
 	}
+
 	if fresh.sum != t.sum {
 		return fmt.Errorf("%s: the sum does not match the rows", t.Name())
 	}
+
 	for i, x := range t.def.Indexes {
 		if err := t.verifyIndex(x.name, entries(fresh.idx[i]), entries(t.idx[i])); err != nil {
 			return err
 		}
 	}
+
 	for row := range t.All() {
 		found := false
 		for r := range t.Search(strings.ToUpper(t.def.Meta(row).ID)) {
 			found = found || r == row
 		}
+
 		if !found {
 			return fmt.Errorf("%s: a search does not find %s by its id", t.Name(), t.def.Meta(row).ID)
 		}
 	}
+
 	return nil
 }
 
@@ -34,6 +39,7 @@ func (t *store[T]) verifyIndex(name string, want, got []entry[T]) error {
 	if len(want) != len(got) {
 		return fmt.Errorf("%s: index %s has %d rows, not %d", t.Name(), name, len(got), len(want))
 	}
+
 	counts := make(map[string]int)
 	for i := range want {
 		if want[i] != got[i] {
@@ -41,11 +47,13 @@ func (t *store[T]) verifyIndex(name string, want, got []entry[T]) error {
 		}
 		counts[got[i].key]++
 	}
+
 	for key, n := range counts {
 		if c := t.Count(name, key); c != n {
 			return fmt.Errorf("%s: index %s counts %d rows under %q, not %d", t.Name(), name, c, key, n)
 		}
 	}
+
 	return nil
 }
 

@@ -16,6 +16,7 @@ func (v Versions) Add(t reflect.Type) bool {
 	if has, known := v[t]; known {
 		return has
 	}
+
 	v[t] = t.Implements(reflect.TypeFor[dated]())
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Array:
@@ -27,6 +28,7 @@ func (v Versions) Add(t reflect.Type) bool {
 			v[t] = v[t] || has
 		}
 	}
+
 	return v[t]
 }
 
@@ -49,7 +51,8 @@ func (v Versions) Newest(value any) (version int) {
 	return version
 }
 
-// ClearNewer clears the fields and the values that are newer than a version. The value must be a pointer.
+// ClearNewer clears the fields and the values that are newer than a version. The value must be a
+// pointer.
 func (v Versions) ClearNewer(value any, version int) {
 	v.visit(reflect.ValueOf(value), func(field reflect.Value, since int) {
 		if since > version {
@@ -64,12 +67,14 @@ func (v Versions) visit(value reflect.Value, do func(field reflect.Value, since 
 	if !v[value.Type()] {
 		return
 	}
+
 	if value.CanInterface() && value.Kind() != reflect.Pointer {
 		d, ok := value.Interface().(dated)
 		if ok && d.Since() > 0 {
 			do(value, d.Since())
 		}
 	}
+
 	switch value.Kind() {
 	case reflect.Pointer:
 		if !value.IsNil() {
@@ -86,6 +91,7 @@ func (v Versions) visit(value reflect.Value, do func(field reflect.Value, since 
 			if since > 0 && !field.IsZero() {
 				do(field, since)
 			}
+
 			v.visit(field, do)
 		}
 	}

@@ -30,10 +30,22 @@ func TestFieldsOfNewerVersions(t *testing.T) {
 	types := Versions{}
 	types.Add(reflect.TypeFor[*versionedReport]())
 	full := func() *versionedReport {
-		return &versionedReport{Old: "a", New: 1, Deep: []deepReport{{true, nil}, {true, []string{"x"}}}, One: &deepReport{New: []string{"y"}},
-			Late: &lateReport{ID: "n"}, Kept: []string{"k"}, Last: [1]deepReport{{true, []string{"z"}}}}
+		return &versionedReport{
+			Old:  "a",
+			New:  1,
+			Deep: []deepReport{{true, nil}, {true, []string{"x"}}},
+			One:  &deepReport{New: []string{"y"}},
+			Late: &lateReport{ID: "n"},
+			Kept: []string{"k"},
+			Last: [1]deepReport{{true, []string{"z"}}},
+		}
 	}
-	for active, want := range map[int]string{1: "a 0 [] [] [] false", 2: "a 1 [x] [y] [z] false", 3: "a 1 [x] [y] [z] true"} {
+
+	for active, want := range map[int]string{
+		1: "a 0 [] [] [] false",
+		2: "a 1 [x] [y] [z] false",
+		3: "a 1 [x] [y] [z] true",
+	} {
 		r := full()
 		types.ClearNewer(r, active)
 		got := fmt.Sprint(r.Old, " ", r.New, " ", r.Deep[1].New, " ", r.One.New, " ", r.Last[0].New, " ", r.Late != nil)

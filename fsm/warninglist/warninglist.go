@@ -33,6 +33,7 @@ func Pack(all []Warning) (List, error) {
 	if err != nil {
 		return List{}, err
 	}
+
 	var text bytes.Buffer
 	ends := make([]int, 0, len(all)) // of the warnings in text
 	for _, w := range all {
@@ -40,18 +41,27 @@ func Pack(all []Warning) (List, error) {
 			text.WriteString(strings.ReplaceAll(part, "\x00", "\uFFFD"))
 			text.WriteByte(0)
 		}
+
 		if text.Len() > maxUnpacked {
 			break
 		}
+
 		ends = append(ends, text.Len())
 	}
+
 	for n := len(ends); n > 0; n = n * 9 / 10 {
 		packed := packer.EncodeAll(text.Bytes()[:ends[n-1]], nil)
 		if len(packed) <= MaxPacked {
-			return List{Count: int64(n), More: int64(len(all) - n), Packed: packed}, nil
+			return List{
+				Count:  int64(n),
+				More:   int64(len(all) - n),
+				Packed: packed,
+			}, nil
 		}
+
 		n = n * MaxPacked / len(packed)
 	}
+
 	return List{More: int64(len(all))}, nil
 }
 
@@ -60,19 +70,23 @@ func (w *List) Warnings() ([]Warning, error) {
 	if len(w.Packed) == 0 {
 		return nil, nil
 	}
+
 	unpacker, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxUnpacked))
 	if err != nil {
 		return nil, err
 	}
 	defer unpacker.Close()
+
 	text, err := unpacker.DecodeAll(w.Packed, nil)
 	if err != nil {
 		return nil, fmt.Errorf("the list of warnings can't be read: %w", err)
 	}
+
 	parts := strings.Split(string(text), "\x00")
 	all := make([]Warning, 0, len(parts)/2)
 	for i := 0; i+1 < len(parts); i += 2 {
 		all = append(all, Warning{parts[i], parts[i+1]})
 	}
+
 	return all, nil
 }

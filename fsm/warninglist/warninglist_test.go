@@ -14,10 +14,15 @@ func TestPack(t *testing.T) {
 	for i := range noise {
 		noise[i] = Warning{fmt.Sprintf("%016x%016x", random.Uint64(), random.Uint64()), "permission denied"}
 	}
+
 	var deep []Warning
 	for i := range 20_000 {
-		deep = append(deep, Warning{fmt.Sprintf("srv/projects/%03d/reports/file-%05d.pdf", i/100, i), "permission denied"})
+		deep = append(deep, Warning{
+			fmt.Sprintf("srv/projects/%03d/reports/file-%05d.pdf", i/100, i),
+			"permission denied",
+		})
 	}
+
 	for name, c := range map[string]struct {
 		all   []Warning
 		whole bool
@@ -39,15 +44,21 @@ func TestPack(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if !slices.Equal(got, c.all[:len(got)]) || int(packed.Count) != len(got) || int(packed.Count+packed.More) != len(c.all) {
-				t.Errorf("%d of %d warnings came back; the list has %d and says that there are %d more", len(got), len(c.all), packed.Count, packed.More)
+
+			if !slices.Equal(got, c.all[:len(got)]) ||
+				int(packed.Count) != len(got) ||
+				int(packed.Count+packed.More) != len(c.all) {
+				t.Errorf("%d of %d warnings came back; the list has %d and says that there are %d more",
+					len(got), len(c.all), packed.Count, packed.More)
 			}
+
 			whole := len(got) == len(c.all)
 			if whole != c.whole || len(packed.Packed) > MaxPacked {
 				t.Errorf("%d of %d warnings fit, in %d bytes", len(got), len(c.all), len(packed.Packed))
 			}
 		})
 	}
+
 	if _, err := (&List{Packed: []byte("no list")}).Warnings(); err == nil {
 		t.Error("a damaged list was accepted")
 	}

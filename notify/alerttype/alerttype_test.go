@@ -17,6 +17,7 @@ func TestManualListsAllTypes(t *testing.T) {
 	for _, one := range All() {
 		fmt.Fprintf(&want, "| `%s` | %s | %s |\n", one.Name, one.Meaning, one.Remedy)
 	}
+
 	if _, got, _ := strings.Cut(string(page), "| remedy |\n| --- | --- | --- |\n"); got != want.String() {
 		t.Errorf("docs/alerts.md has the rows\n%s\nwant\n%s", got, want.String())
 	}

@@ -13,7 +13,8 @@ const (
 	maxList = 2000
 )
 
-// Describe returns the error text for an e-mail that has reached all addresses but the pending ones.
+// Describe returns the error text for an e-mail that has reached all addresses but the pending
+// ones.
 func Describe(all, pending []string, reason string) string {
 	reached := slices.DeleteFunc(slices.Clone(all), func(a string) bool { return slices.Contains(pending, a) })
 	without := strings.Join(pending, ", ")

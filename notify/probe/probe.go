@@ -18,7 +18,8 @@ import (
 	"bcm/notify"
 )
 
-// limit bounds a test. Virus scanners can be slow, but reverse proxies end a request after a minute.
+// limit bounds a test. Virus scanners can be slow, but reverse proxies end a request after a
+// minute.
 const limit = 50 * time.Second
 
 // ErrUnsupported means that a manager runs an older program, which can't run tests for others.
@@ -116,6 +117,7 @@ func (p Prober) everywhere(ctx context.Context, r request) (warnings []string, e
 
 			mu.Lock()
 			defer mu.Unlock()
+
 			warnings = append(warnings, fmt.Sprintf("e-mails may not arrive while %s leads: %v", m.Name, err))
 		})
 	}

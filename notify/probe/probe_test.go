@@ -24,6 +24,7 @@ func TestLeaderDecides(t *testing.T) {
 	c.Init(t, pki.Key{})
 	c.Admit(t, "m2", "manager-2", grid.RoleManager)
 	c.Admit(t, "m3", "manager-3", grid.RoleManager)
+
 	refused := errors.New("refused")
 
 	for name, test := range map[string]struct {

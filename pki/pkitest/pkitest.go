@@ -19,6 +19,7 @@ func Request(t testing.TB) (key, csr []byte) {
 	if csr, err = pki.NewCSR(key); err != nil {
 		t.Fatal(err)
 	}
+
 	return key, csr
 }
 
@@ -26,14 +27,21 @@ func Request(t testing.TB) (key, csr []byte) {
 func Holder(t testing.TB, ca *pki.CA, now time.Time, kind pki.Kind, id string, roles ...string) *pki.Holder {
 	t.Helper()
 	key, csr := Request(t)
-	cert, err := ca.Sign(csr, pki.Identity{Cluster: ca.Cluster(), Kind: kind, ID: id, Roles: roles}, nil, now, pki.ManagerLife)
+	cert, err := ca.Sign(csr, pki.Identity{
+		Cluster: ca.Cluster(),
+		Kind:    kind,
+		ID:      id,
+		Roles:   roles,
+	}, nil, now, pki.ManagerLife)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	h := new(pki.Holder)
 	if err := h.Set(cert, key, ca.CertPEM()); err != nil {
 		t.Fatal(err)
 	}
+
 	return h
 }
 
@@ -44,9 +52,11 @@ func Leaf(t testing.TB, text []byte) *x509.Certificate {
 	if block == nil {
 		t.Fatalf("not PEM: %q", text)
 	}
+
 	cert, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return cert
 }

@@ -56,7 +56,8 @@ func (v Version) GoSurface(t testing.TB) string {
 	return string(text)
 }
 
-// Unpack writes the data of the version into a temporary directory of the test and returns its path.
+// Unpack writes the data of the version into a temporary directory of the test and returns its
+// path.
 func (v Version) Unpack(t testing.TB) string {
 	t.Helper()
 
@@ -85,6 +86,7 @@ func unpack(root string, archive []byte) error {
 		return err
 	}
 	defer plain.Close()
+
 	var dated []*tar.Header
 	for r := tar.NewReader(plain); ; {
 		h, err := r.Next()
@@ -113,10 +115,12 @@ func write(root string, h *tar.Header, content io.Reader) error {
 	case tar.TypeSymlink:
 		return os.Symlink(h.Linkname, path)
 	}
+
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, h.FileInfo().Mode().Perm())
 	if err != nil {
 		return err
 	}
+
 	return errors.Join(writeSparse(f, content), f.Truncate(h.Size), f.Close())
 }
 
@@ -131,6 +135,7 @@ func writeSparse(f *os.File, content io.Reader) error {
 				return err
 			}
 		}
+
 		at += int64(n)
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			return nil
@@ -148,5 +153,6 @@ func date(root string, headers []*tar.Header) error {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -6,8 +6,9 @@ import (
 	"syscall"
 )
 
-// Reserve binds a socket to a free port of an IPv4 address, but does not listen on it. Until release
-// is called, the kernel gives the port neither to outgoing connections nor to listeners on port 0.
+// Reserve binds a socket to a free port of an IPv4 address, but does not listen on it. Until
+// release is called, the kernel gives the port neither to outgoing connections nor to listeners on
+// port 0.
 //
 // A server that is told the address can listen on it if it sets SO_REUSEADDR, as Go programs and
 // nginx do. While none listens, connections are refused.

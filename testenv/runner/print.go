@@ -60,9 +60,11 @@ func (r *report) printSummary() {
 	for _, skip := range r.skips {
 		fmt.Fprintln(r.out, "skipped:", skip)
 	}
+
 	for _, id := range r.failures {
 		fmt.Fprintln(r.out, "failed:", id)
 	}
+
 	if r.long > 0 {
 		fmt.Fprintln(r.out, "Long tests left for make test-all:", r.long)
 	}

@@ -120,7 +120,8 @@ func (r *report) endPackage(id testID, e event) {
 	case "pass":
 		r.printLine("ok    %s (%.1fs)", id, e.Elapsed)
 	case "fail":
-		// After a crash or a timeout, the tests that were running have no result. One has the cause.
+		// After a crash or a timeout, the tests that were running have no result. One has the
+		// cause.
 		for test := range r.running {
 			if id.contains(test) {
 				lines = append(lines, r.takeOutput(test)...)

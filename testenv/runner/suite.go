@@ -72,7 +72,12 @@ func (s suite) conclude(report *report, action, output string) {
 		Test:    test,
 		Output:  output,
 	})
-	report.add(event{Action: action, Package: s.name, Test: test})
+
+	report.add(event{
+		Action:  action,
+		Package: s.name,
+		Test:    test,
+	})
 }
 
 // transcript sums up what a suite has printed.

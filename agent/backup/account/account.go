@@ -91,6 +91,7 @@ func (d Database) ID(name string) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	return parseID(fields[idField])
 }
 
@@ -136,6 +137,7 @@ func (d Database) localName(id string) string {
 	} else if g, err := user.LookupGroupId(id); err == nil {
 		return g.Name
 	}
+
 	return ""
 }
 
@@ -151,6 +153,7 @@ func (d Database) named(name string, last int) ([]string, error) {
 	if len(fields) <= last || numeric && fields[nameField] != name {
 		return nil, ErrUnknown
 	}
+
 	return fields, nil
 }
 
@@ -174,6 +177,7 @@ func getent(database string, keys ...string) (string, error) {
 	case err == nil, errors.Is(err, exec.ErrNotFound), errors.As(err, &unknownKey):
 		return string(out), nil
 	}
+
 	return "", fmt.Errorf("getent %s: %w", database, err)
 }
 

@@ -141,7 +141,8 @@ func translateSet(text string) (string, error) {
 }
 
 // isUsefulSet reports whether a token is meant as a set, such as [Dd]. Brackets around one
-// character or around repeated ones are part of a name: as a set, "Draft [2]" would match "Draft 2".
+// character or around repeated ones are part of a name: as a set, "Draft [2]" would match "Draft
+// 2".
 func isUsefulSet(token string) bool {
 	if token[0] != '[' || len(token) < len("[ab]") {
 		return false

@@ -9,7 +9,8 @@ import (
 type Root struct {
 	// Path is the clean, absolute path under which the backup shows its files.
 	Path string `json:"path"`
-	// Aliases are its other paths: the snapshot that is read in its place, and the targets of links.
+	// Aliases are its other paths: the snapshot that is read in its place, and the targets of
+	// links.
 	Aliases []string `json:"aliases,omitempty"`
 	// Repeats has the first names of these paths that also exist in the root, as "var" does in
 	// /var/chroot. There, "/var/*/cache" is not taken for a whole path.
@@ -55,6 +56,7 @@ func (l *List) Excludes(root, rel string, dir bool) bool {
 		if !p.match(root, rel, dir) {
 			continue
 		}
+
 		if last != nil || !p.exception {
 			p.matched.CompareAndSwap(nil, &whole)
 			last = p

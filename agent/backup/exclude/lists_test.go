@@ -21,8 +21,8 @@ var files = strings.Fields(`
 	bob/.cache/c bob/.~lock.a.ods# bob/Thumbs.db bob/notes~ bob/p.jpg bob/tmp/g bob/y.iso
 	srv/#recycle/j srv/$RECYCLE.BIN/k srv/eva/.local/share/Trash/l srv/log/app.log.1 srv/lost+found/h`)
 
-// lists has patterns as people write them for other programs. ";" separates patterns, and "@" is the
-// folder with the sources.
+// lists has patterns as people write them for other programs. ";" separates patterns, and "@" is
+// the folder with the sources.
 var lists = []struct{ program, patterns, leftOut, note string }{
 	{"rsync", ".cache/", "ann/.cache/a ann/src/.cache/b bob/.cache/c", ""},
 	{"rsync", "*.iso", "ann/Downloads/x.iso bob/y.iso", ""},
@@ -111,6 +111,7 @@ func TestListsOfOtherPrograms(t *testing.T) {
 		if got := strings.Join(leftOut, " "); got != c.leftOut {
 			t.Errorf("%s leaves out %q, want %q", c.patterns, got, c.leftOut)
 		}
+
 		notes := strings.Join(l.Notes(), "\n")
 		want := strings.ReplaceAll(c.note, "@", "")
 		if !strings.Contains(notes, want) || want == "" && strings.Contains(notes, "nothing") {
@@ -130,6 +131,7 @@ func TestTableAgreesWithPrograms(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	run(t, work, "restic", "init", "--repo=restic")
 	run(t, work, "borg", "init", "--encryption=none", "borg")
 
@@ -157,6 +159,7 @@ func dryRun(t *testing.T, work, base, program, patterns string) string {
 		"restic": {"backup", "--repo=restic", "--dry-run", "-vv"},
 		"borg":   {"create", "--dry-run", "--list", "--filter=-"},
 	}[program]
+
 	for p := range strings.SplitSeq(patterns, ";") {
 		args = append(args, "--exclude="+strings.ReplaceAll(p, "@", base))
 	}
@@ -164,9 +167,11 @@ func dryRun(t *testing.T, work, base, program, patterns string) string {
 	if program == "borg" {
 		args = append(args, "borg::archive")
 	}
+
 	for _, s := range sources {
 		args = append(args, path.Join(base, s))
 	}
+
 	if program == "rsync" {
 		args = append(args, "copy")
 	}

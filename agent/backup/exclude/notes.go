@@ -15,7 +15,8 @@ const (
 	maxListBytes = 400 // of a line that lists the others
 )
 
-// foreignSyntax lists what shells and other backup programs interpret, and this one takes literally.
+// foreignSyntax lists what shells and other backup programs interpret, and this one takes
+// literally.
 var foreignSyntax = []struct {
 	form   *regexp.Regexp
 	advice string

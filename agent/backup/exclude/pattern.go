@@ -115,6 +115,7 @@ func (p *pattern) addWays(root Root) error {
 		if err != nil {
 			return err
 		}
+
 		p.whole[root.Path] = append(p.whole[root.Path], way{prefix, g})
 	}
 
@@ -143,6 +144,7 @@ func leadsInto(text, folder string) bool {
 		if parts[i] == "**" {
 			return true
 		}
+
 		g, err := compile(parts[i], strict)
 		if err != nil || !g.match(name) {
 			return false

@@ -24,27 +24,42 @@ import (
 var errStopped = errors.New("kopia ended the backup")
 
 // Backup makes a snapshot of the source.
-func (e *Engine) Backup(ctx context.Context, r backup.Repo, s backup.Source, o backup.BackupOptions, ev backup.Events) (backup.Snapshot, error) {
+func (e *Engine) Backup(
+	ctx context.Context,
+	r backup.Repo,
+	s backup.Source,
+	o backup.BackupOptions,
+	ev backup.Events,
+) (backup.Snapshot, error) {
 	meter := backup.NewMeter("upload", ev)
 	defer meter.Stop()
 	return abandonable(ctx, e, "source", func() (backup.Snapshot, error) { return e.backup(ctx, r, s, o, meter) })
 }
 
 // backup does the work of Backup. It returns only when everything has stopped.
-func (e *Engine) backup(ctx context.Context, r backup.Repo, s backup.Source, o backup.BackupOptions, meter *backup.Meter) (backup.Snapshot, error) {
+func (e *Engine) backup(
+	ctx context.Context,
+	r backup.Repo,
+	s backup.Source,
+	o backup.BackupOptions,
+	meter *backup.Meter,
+) (backup.Snapshot, error) {
 	src, err := source.Open(s, o.Commands)
 	if err != nil {
 		return backup.Snapshot{}, err
 	}
 	defer src.Close()
+
 	op, inner, end := provider.Start(ctx, r, e.opt.Grace)
 	defer end()
+
 	inner = logged(wire.WithPacer(inner, o.Throttle.Take), e.opt.Log)
 	h, err := e.acquire(inner, r, written)
 	if err != nil {
 		return backup.Snapshot{}, err
 	}
 	defer e.release(h)
+
 	// Other nodes may have stored something since, or the storage may have been restored from
 	// an older copy and lack data that this node has seen there.
 	if err := h.rep.Refresh(inner); err != nil {
@@ -53,22 +68,39 @@ func (e *Engine) backup(ctx context.Context, r backup.Repo, s backup.Source, o b
 	if err := h.keepForever(inner); err != nil {
 		return backup.Snapshot{}, err
 	}
-	b := &backupRun{engine: e, op: op, source: s, src: src, opt: o, meter: meter, info: sourceInfo(o, src), warnings: warnings{tell: o.Warn}}
+
+	b := &backupRun{
+		engine:   e,
+		op:       op,
+		source:   s,
+		src:      src,
+		opt:      o,
+		meter:    meter,
+		info:     sourceInfo(o, src),
+		warnings: warnings{tell: o.Warn},
+	}
+
 	for _, w := range src.Missing {
 		b.warnings.note(w)
 	}
+
 	return b.make(inner, h)
 }
 
 // sourceInfo returns kopia's key for the snapshots of the same data.
 func sourceInfo(o backup.BackupOptions, src *source.Source) snapshot.SourceInfo {
-	info := snapshot.SourceInfo{Host: o.Client, UserName: maintainer, Path: o.Task}
+	info := snapshot.SourceInfo{
+		Host:     o.Client,
+		UserName: maintainer,
+		Path:     o.Task,
+	}
 	if info.Host == "" {
 		info.Host = "-"
 	}
 	if info.Path == "" {
 		info.Path = src.Key
 	}
+
 	return info
 }
 
@@ -97,9 +129,11 @@ func (b *backupRun) make(ctx context.Context, h *handle) (backup.Snapshot, error
 			if b.opt.Attempt > 1 {
 				w = provider.FlushEarly(w, b.meter.Written)
 			}
+
 			man, err = b.upload(ctx, w)
 			return err
 		})
+
 	b.tellHealed()
 	err = writing(ctx, err)
 	if man == nil {
@@ -108,18 +142,22 @@ func (b *backupRun) make(ctx context.Context, h *handle) (backup.Snapshot, error
 		}
 		return backup.Snapshot{Notes: b.src.Notes(false)}, err
 	}
+
 	snap := describe(man)
 	snap.NewBytes = b.meter.Written()
 	snap.Warnings, snap.WarningCount = b.warnings.all()
 	snap.Missing = len(b.src.Missing)
+
 	snap.Notes = b.src.Notes(!snap.Incomplete)
 	if err != nil { // nothing was stored, or only a part
 		snap.ID = ""
 		return snap, err
 	}
+
 	if snap.Incomplete {
 		return snap, backup.ErrCanceled
 	}
+
 	return snap, nil
 }
 
@@ -130,8 +168,10 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 	if err != nil {
 		return nil, err
 	}
+
 	previous := b.previous(stored)
 	defer b.estimate(ctx, previous)()
+
 	tags := tagsOf(b.opt)
 	man, err := b.read(ctx, w, previous)
 	for pass := 1; err == nil && man.IncompleteReason == ""; pass++ {
@@ -139,15 +179,19 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 		if !moved {
 			break
 		}
+
 		if pass == maxPasses {
 			b.warnings.add(folder, "files kept being moved here during the backup, so some may be missing from it")
 			tags[tagMoved] = "true"
 			break
 		}
-		b.engine.opt.Log.Info("files were moved during the backup: reading the changed directories again", "run", b.opt.Run)
+
+		b.engine.opt.Log.Info(
+			"files were moved during the backup: reading the changed directories again", "run", b.opt.Run)
 		b.warnings.reset(b.src.Missing)
 		man, err = b.read(ctx, w, append([]*tree.Entry{tree.Root(man)}, previous...))
 	}
+
 	switch failure := b.op.Failed(); {
 	case failure != nil: // takes precedence over what kopia made of it
 		return nil, failure
@@ -162,11 +206,13 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 	case man.IncompleteReason != "" && b.src.Stream:
 		return nil, nil
 	}
+
 	man.Tags = tags
 	b.correct(man)
 	if err := tagPaths(man.Tags, b.src.Paths); err != nil {
 		return nil, err
 	}
+
 	b.meter.Phase("save")
 	return man, b.save(ctx, w, man)
 }
@@ -175,31 +221,51 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 const maxPasses = 3
 
 // read reads the source once.
-func (b *backupRun) read(ctx context.Context, w repo.RepositoryWriter, previous []*tree.Entry) (*snapshot.Manifest, error) {
+func (b *backupRun) read(
+	ctx context.Context,
+	w repo.RepositoryWriter,
+	previous []*tree.Entry,
+) (*snapshot.Manifest, error) {
 	o := source.Options{
-		Previous: previous, Full: b.opt.Full, Recheck: b.opt.Recheck, Tick: b.engine.opt.tick,
-		Meter: b.meter, Warn: b.warnings.add, Stopping: b.op.Stopping, Step: b.engine.opt.step,
+		Previous: previous,
+		Full:     b.opt.Full,
+		Recheck:  b.opt.Recheck,
+		Tick:     b.engine.opt.tick,
+		Meter:    b.meter,
+		Warn:     b.warnings.add,
+		Stopping: b.op.Stopping,
+		Step:     b.engine.opt.step,
 		Warnings: b.warnings.all,
 	}
 	if b.healer != nil {
 		o.Whole = b.healer.whole
 	}
+
 	root, into, err := b.src.Begin(ctx, w, o)
 	if err != nil {
 		return nil, err
 	}
 	defer root.Close()
+
 	u := upload.NewUploader(into)
-	u.Progress = &progress{op: b.op, meter: b.meter, warnings: &b.warnings, stream: b.src.Stream}
+	u.Progress = &progress{
+		op:       b.op,
+		meter:    b.meter,
+		warnings: &b.warnings,
+		stream:   b.src.Stream,
+	}
+
 	u.ParallelUploads = b.engine.opt.Parallel
 	if u.ParallelUploads == 0 {
 		u.ParallelUploads = runtime.NumCPU()
 	}
+
 	u.CheckpointInterval = provider.CheckpointInterval(b.engine.opt.Checkpoint, b.opt.Attempt)
 	u.CheckpointLabels = tagsOf(b.opt)
 	u.EnableActions = false     // never run commands found in a source
 	u.DisableIgnoreRules = true // the source applies the excludes
 	b.op.OnStop(u.Cancel)
+
 	return u.Upload(ctx, provider.Guard(root), source.Policies(), b.info)
 }
 
@@ -213,9 +279,11 @@ func (b *backupRun) estimate(ctx context.Context, previous []*tree.Entry) (end f
 			return func() {}
 		}
 	}
+
 	if b.src.Stream {
 		return func() {}
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	var counting sync.WaitGroup
 	counting.Go(func() {
@@ -224,7 +292,11 @@ func (b *backupRun) estimate(ctx context.Context, previous []*tree.Entry) (end f
 			b.meter.Total(files, bytes)
 		}
 	})
-	return func() { cancel(); counting.Wait() }
+
+	return func() {
+		cancel()
+		counting.Wait()
+	}
 }
 
 // correct replaces kopia's statistics with those of this package: kopia doesn't know which
@@ -233,6 +305,7 @@ func (b *backupRun) correct(man *snapshot.Manifest) {
 	if b.src.Stream || man.RootEntry == nil || man.RootEntry.DirSummary == nil {
 		return
 	}
+
 	stored, unchanged := b.src.Files()
 	man.Stats.NonCachedFiles = int32(stored)
 	man.Stats.CachedFiles = int32(unchanged)
@@ -240,6 +313,7 @@ func (b *backupRun) correct(man *snapshot.Manifest) {
 	sum := man.RootEntry.DirSummary
 	sum.FatalErrorCount = 0
 	sum.IgnoredErrorCount = int(count)
+
 	sum.FailedEntries = nil
 	for _, w := range list[:min(len(list), fs.MaxFailedEntriesPerDirectorySummary)] {
 		sum.FailedEntries = append(sum.FailedEntries, &fs.EntryWithError{EntryPath: w.Path, Error: w.Reason})
@@ -255,12 +329,15 @@ func (b *backupRun) previous(stored []*snapshot.Manifest) []*tree.Entry {
 			last = m
 		}
 	}
+
 	var previous []*tree.Entry
 	for _, m := range stored {
-		if m.RootEntry != nil && (m == last || m.IncompleteReason != "" && (last == nil || m.StartTime.After(last.StartTime))) {
+		if m.RootEntry != nil &&
+			(m == last || m.IncompleteReason != "" && (last == nil || m.StartTime.After(last.StartTime))) {
 			previous = append(previous, tree.Root(m))
 		}
 	}
+
 	return previous
 }
 
@@ -270,6 +347,7 @@ func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, man *snap
 	if err := w.Refresh(ctx); err != nil {
 		return provider.ClassifyRead(err)
 	}
+
 	stored, err := b.stored(ctx, w)
 	if err != nil {
 		return err
@@ -280,6 +358,7 @@ func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, man *snap
 	if man.IncompleteReason != "" {
 		return nil
 	}
+
 	for _, m := range stored {
 		if m.IncompleteReason != "" || b.mine(m) {
 			if err := w.DeleteManifest(ctx, m.ID); err != nil {
@@ -287,6 +366,7 @@ func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, man *snap
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -297,11 +377,13 @@ func (b *backupRun) stored(ctx context.Context, w repo.RepositoryWriter) ([]*sna
 	if err != nil {
 		return nil, err
 	}
+
 	for _, m := range stored {
 		if b.mine(m) && b.opt.Fence.Less(fenceOf(m)) {
 			return nil, fmt.Errorf("%w: attempt %s of run %s", backup.ErrFenced, m.Tags[tagAttempt], b.opt.Run)
 		}
 	}
+
 	return stored, nil
 }
 

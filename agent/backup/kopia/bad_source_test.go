@@ -20,6 +20,7 @@ func TestSourcesThatOverlap(t *testing.T) {
 	base := t.TempDir()
 	outer := filepath.Join(base, "outer")
 	writeRandomFiles(t, outer, 50, 10_000)
+
 	link := filepath.Join(base, "link")
 	if err := os.Symlink(filepath.Join(outer, "d07"), link); err != nil {
 		t.Fatal(err)
@@ -31,11 +32,13 @@ func TestSourcesThatOverlap(t *testing.T) {
 	if once := w.used(); once > 700_000 {
 		t.Errorf("%d bytes were stored for 500000", once)
 	}
+
 	got := w.restore(snap.ID)
 	entries, err := os.ReadDir(got)
 	if err != nil || len(entries) != 3 {
 		t.Fatalf("%v %v", entries, err)
 	}
+
 	for _, e := range entries {
 		want := outer
 		if e.Name() == "link" {
@@ -50,6 +53,7 @@ func removeMatches(t *testing.T, pattern string) {
 	for _, path := range paths {
 		err = errors.Join(err, os.RemoveAll(path))
 	}
+
 	if err != nil {
 		t.Error(err)
 	}
@@ -74,7 +78,15 @@ func TestSourceDisappears(t *testing.T) {
 					removeMatches(t, filepath.Join(dir, c.gone))
 				}
 			})
-			snap, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{Client: "c1", Task: "t1"}, nil)
+
+			snap, err := w.engine.Backup(
+				t.Context(),
+				w.repo,
+				backup.Source{Paths: []string{dir}},
+				backup.BackupOptions{Client: "c1", Task: "t1"},
+				nil,
+			)
+
 			w.Wrap(nil)
 			w.verify()
 			if c.all {
@@ -83,8 +95,10 @@ func TestSourceDisappears(t *testing.T) {
 				if len(left) != 0 || err != nil && !strings.Contains(err.Error(), "no such file") {
 					t.Errorf("%v, and listed is %+v", err, left)
 				}
+
 				return
 			}
+
 			if err != nil || snap.Files == 500 || snap.Files < 150 {
 				t.Fatalf("%+v, %v", snap, err)
 			}
@@ -106,6 +120,7 @@ func TestStorageRunsFull(t *testing.T) {
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 600, 6_000) // four packs
 	var tried atomic.Int32
+
 	w.Wrap(func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPut && tried.Add(1) > 2 {
@@ -113,19 +128,30 @@ func TestStorageRunsFull(t *testing.T) {
 				rw.WriteHeader(http.StatusInsufficientStorage)
 				return
 			}
+
 			next.ServeHTTP(rw, r)
 		})
 	})
-	_, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{Client: "c1", Task: "t2"}, nil)
+
+	_, err := w.engine.Backup(
+		t.Context(),
+		w.repo,
+		backup.Source{Paths: []string{dir}},
+		backup.BackupOptions{Client: "c1", Task: "t2"},
+		nil,
+	)
+
 	want(t, "full", err, backup.ErrQuota)
 	if tried.Load() > 8 {
 		t.Errorf("it still tried to store %d blobs", tried.Load())
 	}
+
 	w.Wrap(nil)
 	all := w.list(backup.Filter{Incomplete: true})
 	if len(all) != 1 || all[0].ID != kept.ID {
 		t.Errorf("listed: %+v", all)
 	}
+
 	w.verify()
 	same(t, before, w.restore(kept.ID))
 	same(t, dir, w.restore(w.backup(dir).ID))

@@ -21,6 +21,7 @@ func TestPseudoFileSystemsAreEmpty(t *testing.T) {
 	if err != nil || snap.WarningCount != 0 {
 		t.Fatalf("%+v, %v", snap, err)
 	}
+
 	for path, want := range map[string]string{"/": "proc", "/proc": ""} {
 		entries, err := w.engine.Browse(t.Context(), w.repo, snap.ID, path)
 		got := names(entries)
@@ -28,6 +29,7 @@ func TestPseudoFileSystemsAreEmpty(t *testing.T) {
 			t.Errorf("%s has %q, want %q, %v", path, got, want, err)
 		}
 	}
+
 	// As a source path, it is backed up.
 	named := w.backup("/proc/sys/kernel/random")
 	if named.Files == 0 {
@@ -43,18 +45,23 @@ func TestCancelBackupWithBlockedSource(t *testing.T) {
 	hear := silence(t, filepath.Join(dir, "mute"))
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
+
 	held := time.AfterFunc(10*time.Second, hear)
 	_, err := w.engine.Backup(ctx, w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
 	want(t, "cancelled", err, backup.ErrCanceled)
+
 	if !held.Stop() {
 		t.Error("it waited for its source")
 	}
+
 	hear()
 	for again := time.Tick(time.Millisecond); w.busy(); <-again { // the abandoned backup ends now
 	}
+
 	if all := w.list(backup.Filter{Incomplete: true}); len(all) != 0 {
 		t.Errorf("the abandoned backup has stored %+v", all)
 	}
+
 	same(t, dir, w.restore(w.backup(dir).ID))
 }
 
@@ -69,11 +76,13 @@ func TestCancelRestoreWithBlockedTarget(t *testing.T) {
 	held := time.AfterFunc(10*time.Second, hear)
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
+
 	_, err := w.engine.Restore(ctx, w.repo, snap.ID, "/", backup.Target{Dir: dir}, nil)
 	want(t, "cancelled", err, backup.ErrCanceled)
 	if !held.Stop() {
 		t.Error("it waited for its target")
 	}
+
 	hear()
 	for again := time.Tick(time.Millisecond); w.busy(); <-again { // the abandoned restore ends now
 	}
@@ -85,11 +94,14 @@ func TestDryRunIntoNamedPipe(t *testing.T) {
 	from := t.TempDir()
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	writeFiles(t, from, map[string]string{"file": "f"})
+
 	if err := unix.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
+
 	_, err := w.engine.Restore(ctx, w.repo, w.backup(from).ID, "/", backup.Target{Dir: pipe, DryRun: true}, nil)
 	want(t, "a pipe", err, backup.ErrTarget)
 }
@@ -105,11 +117,13 @@ func silence(t *testing.T, dir string) func() {
 	if err != nil {
 		t.Skipf("SKIPPED: can't mount a file system that doesn't respond: %v", err)
 	}
+
 	hear := func() {
 		_ = server.Close() // blocked calls get an error
 		_ = unix.Unmount(dir, unix.MNT_DETACH)
 	}
 	t.Cleanup(hear)
+
 	return hear
 }
 
@@ -122,5 +136,6 @@ func (w *fixture) busy() bool {
 			return true
 		}
 	}
+
 	return false
 }

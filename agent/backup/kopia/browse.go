@@ -26,14 +26,17 @@ func (e *Engine) Browse(ctx context.Context, r backup.Repo, id backup.SnapshotID
 		if err != nil {
 			return err
 		}
+
 		dir, _, err := locate(ctx, h.rep, m, path)
 		if err != nil {
 			return err
 		}
+
 		entries, err := tree.ReadDir(ctx, h.rep, dir)
 		if err != nil {
 			return err
 		}
+
 		for _, entry := range entries {
 			b := browsed(entry)
 			if entry.Type == snapshot.EntryTypeSymlink {
@@ -41,10 +44,13 @@ func (e *Engine) Browse(ctx context.Context, r backup.Repo, id backup.SnapshotID
 					return err
 				}
 			}
+
 			found = append(found, b)
 		}
+
 		return nil
 	})
+
 	return found, err
 }
 
@@ -87,7 +93,11 @@ func sourceOrigins(m *snapshot.Manifest) backup.Origins {
 		}
 
 		original := path.Clean(paths[i])
-		all = append(all, backup.Origin{Path: "/" + tree.StoredName(name), Original: original, Source: original})
+		all = append(all, backup.Origin{
+			Path:     "/" + tree.StoredName(name),
+			Original: original,
+			Source:   original,
+		})
 	}
 
 	return all
@@ -95,17 +105,29 @@ func sourceOrigins(m *snapshot.Manifest) backup.Origins {
 
 func browsed(e *tree.Entry) backup.Entry {
 	b := backup.Entry{
-		Name: e.Name, Mode: e.Mode(), Size: e.FileSize, Modified: e.Modified(), UID: e.UserID, GID: e.GroupID,
+		Name:     e.Name,
+		Mode:     e.Mode(),
+		Size:     e.FileSize,
+		Modified: e.Modified(),
+		UID:      e.UserID,
+		GID:      e.GroupID,
 	}
+
 	if e.DirSummary != nil {
 		b.Size = e.DirSummary.TotalFileSize
 		b.Files = e.DirSummary.TotalFileCount
 	}
+
 	return b
 }
 
 // Open opens a file of a snapshot for reading.
-func (e *Engine) Open(ctx context.Context, r backup.Repo, id backup.SnapshotID, path string) (io.ReadSeekCloser, error) {
+func (e *Engine) Open(
+	ctx context.Context,
+	r backup.Repo,
+	id backup.SnapshotID,
+	path string,
+) (io.ReadSeekCloser, error) {
 	op, inner, end := provider.Start(ctx, r, 0)
 	inner = logged(inner, e.opt.Log)
 	h, err := e.acquire(inner, r, cached)
@@ -113,7 +135,15 @@ func (e *Engine) Open(ctx context.Context, r backup.Repo, id backup.SnapshotID, 
 		end()
 		return nil, err
 	}
-	f := &openFile{op: op, close: func() { e.release(h); end() }}
+
+	f := &openFile{
+		op: op,
+		close: func() {
+			e.release(h)
+			end()
+		},
+	}
+
 	f.Reader, err = openIn(inner, h, id, path)
 	if err != nil {
 		f.close()
@@ -122,6 +152,7 @@ func (e *Engine) Open(ctx context.Context, r backup.Repo, id backup.SnapshotID, 
 		}
 		return nil, err
 	}
+
 	return f, nil
 }
 
@@ -129,10 +160,12 @@ func openIn(ctx context.Context, h *handle, id backup.SnapshotID, path string) (
 	if err := h.rep.Refresh(ctx); err != nil {
 		return nil, provider.ClassifyRead(err)
 	}
+
 	m, err := complete(ctx, h.rep, id)
 	if err != nil {
 		return nil, err
 	}
+
 	entry, _, err := locate(ctx, h.rep, m, path)
 	if err != nil {
 		return nil, err
@@ -140,6 +173,7 @@ func openIn(ctx context.Context, h *handle, id backup.SnapshotID, path string) (
 	if entry.Type != snapshot.EntryTypeFile {
 		return nil, fmt.Errorf("%w: %s is not a file", backup.ErrNotFound, path)
 	}
+
 	r, err := h.rep.OpenObject(ctx, entry.ObjectID)
 	return r, provider.ClassifyRead(err)
 }
@@ -159,6 +193,7 @@ func (f *openFile) Read(p []byte) (int, error) {
 	if failure := f.op.Failed(); failure != nil {
 		return n, failure
 	}
+
 	return n, provider.ClassifyRead(err)
 }
 
@@ -175,10 +210,12 @@ func (e *Engine) Walk(ctx context.Context, r backup.Repo, id backup.SnapshotID, 
 		if err != nil {
 			return err
 		}
+
 		entry, _, err := locate(ctx, h.rep, m, at)
 		if err != nil {
 			return err
 		}
+
 		return walk(ctx, h.rep, entry, "", visit)
 	})
 }
@@ -192,18 +229,22 @@ func walk(ctx context.Context, rep repo.Repository, e *tree.Entry, rel string, v
 			return err
 		}
 	}
+
 	open := func() (io.ReadCloser, error) {
 		content, err := rep.OpenObject(ctx, e.ObjectID)
 		return content, provider.ClassifyRead(err)
 	}
+
 	err := visit(rel, b, open)
 	if err != nil || e.Type != snapshot.EntryTypeDirectory {
 		return err
 	}
+
 	entries, err := tree.ReadDir(ctx, rep, e)
 	if err != nil {
 		return err
 	}
+
 	for _, child := range entries {
 		name, err := tree.DiskName(child.Name)
 		if err != nil {
@@ -213,5 +254,6 @@ func walk(ctx context.Context, rep repo.Repository, e *tree.Entry, rel string, v
 			return err
 		}
 	}
+
 	return nil
 }

@@ -29,9 +29,11 @@ func cacheIn(dir string) string { return filepath.Join(dir, "cache") }
 func (e *Engine) dropIndexes(dir string) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	if e.caches[dir] {
 		return nil
 	}
+
 	e.caches[dir] = true
 	return os.RemoveAll(filepath.Join(cacheIn(dir), "indexes"))
 }
@@ -39,16 +41,23 @@ func (e *Engine) dropIndexes(dir string) error {
 // reopen opens a repository again with an empty cache if the first attempt failed and the cache
 // may be the cause.
 func (e *Engine) reopen(ctx context.Context, h *handle, r backup.Repo, mode mode, dir string, failed error) error {
-	if r.CacheDir == "" || mode == fresh || provider.OperationOf(ctx).Failed() != nil || !errors.Is(provider.ClassifyRead(failed), backup.ErrCorrupt) {
+	if r.CacheDir == "" ||
+		mode == fresh ||
+		provider.OperationOf(ctx).Failed() != nil ||
+		!errors.Is(provider.ClassifyRead(failed), backup.ErrCorrupt) {
 		return failed
 	}
+
 	if _, err := h.store.GetMetadata(ctx, format.KopiaRepositoryBlobID); errors.Is(err, kblob.ErrBlobNotFound) {
 		return failed // there is no repository yet
 	}
-	e.opt.Log.Warn("can't open a repository with its local cache; trying again without it", "namespace", r.Namespace, "error", failed)
+
+	e.opt.Log.Warn("can't open a repository with its local cache; trying again without it",
+		"namespace", r.Namespace, "error", failed)
 	if err := os.RemoveAll(cacheIn(dir)); err != nil {
 		return errors.Join(failed, err)
 	}
+
 	return e.openOn(ctx, h, h.store, r, mode, dir)
 }
 
@@ -59,11 +68,13 @@ func (e *Engine) dropCache(h *handle, namespace string) func(cause error) {
 	if dir == "" {
 		return nil
 	}
+
 	var once sync.Once
 	return func(cause error) {
 		once.Do(func() {
 			log := e.opt.Log.With("namespace", namespace)
 			log.Warn("can't read a repository from its local cache; reading it from the storage", "error", cause)
+
 			for _, kind := range []string{"metadata", "contents"} {
 				if err := trimDir(filepath.Join(dir, kind), -1); err != nil {
 					log.Error("can't delete the damaged cache of a repository", "error", err)
@@ -92,6 +103,7 @@ func trimDir(dir string, limit int64) error {
 		size int64
 		used time.Time
 	}
+
 	var all []file
 	var sum int64
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -102,8 +114,10 @@ func trimDir(dir string, limit int64) error {
 				sum += info.Size()
 			}
 		}
+
 		return ignoreMissing(err)
 	})
+
 	slices.SortFunc(all, func(a, b file) int { return a.used.Compare(b.used) })
 	for _, f := range all {
 		if sum <= limit || err != nil {
@@ -112,6 +126,7 @@ func trimDir(dir string, limit int64) error {
 		sum -= f.size
 		err = ignoreMissing(os.Remove(f.path))
 	}
+
 	return err
 }
 
@@ -128,9 +143,11 @@ const (
 func (e *Engine) tidy() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	if e.closed {
 		return
 	}
+
 	e.closing.Go(func() {
 		defer panics.Recover(e.logPanic)
 
@@ -138,6 +155,7 @@ func (e *Engine) tidy() {
 			e.opt.Log.Warn("can't remove unused repository caches", "error", err)
 		}
 	})
+
 	e.tidying = time.AfterFunc(tidyEvery, e.tidy)
 }
 
@@ -148,6 +166,7 @@ func (e *Engine) removeUnused(below string, before time.Time) error {
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
+
 	errs := []error{err}
 	for _, d := range all {
 		dir := filepath.Join(below, d.Name())
@@ -155,13 +174,16 @@ func (e *Engine) removeUnused(below string, before time.Time) error {
 			errs = append(errs, os.RemoveAll(dir))
 			continue
 		}
+
 		aside, err := e.setAside(dir, before)
 		if aside != "" {
 			e.opt.Log.Info("removing the cache of a repository that hasn't been opened for long", "folder", dir)
 			err = os.RemoveAll(aside)
 		}
+
 		errs = append(errs, err)
 	}
+
 	return errors.Join(errs...)
 }
 
@@ -170,11 +192,13 @@ func (e *Engine) removeUnused(below string, before time.Time) error {
 func (e *Engine) setAside(dir string, before time.Time) (aside string, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	for _, h := range e.open {
 		if h.dir == dir { // so that other engines on this node know that the cache is in use
 			return "", os.Chtimes(configIn(dir), time.Time{}, time.Now())
 		}
 	}
+
 	opened, err := os.Stat(configIn(dir)) // written at each opening
 	if errors.Is(err, os.ErrNotExist) {
 		return "", nil // not a cache, or one that is just being created
@@ -182,6 +206,7 @@ func (e *Engine) setAside(dir string, before time.Time) (aside string, err error
 	if err != nil || !opened.ModTime().Before(before) {
 		return "", err
 	}
+
 	delete(e.caches, dir)
 	aside = filepath.Join(filepath.Dir(dir), unwantedCache+filepath.Base(dir))
 	return aside, os.Rename(dir, aside)

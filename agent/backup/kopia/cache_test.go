@@ -33,10 +33,12 @@ func (w *fixture) read(name string) []byte {
 		w.t.Fatal(err)
 	}
 	defer r.Close()
+
 	data, err := io.ReadAll(r)
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	return data
 }
 
@@ -52,6 +54,7 @@ func (w *fixture) cachedFiles() (files []string) {
 	if err != nil || len(files) < 3 {
 		w.t.Fatalf("cached are %q, %v", files, err)
 	}
+
 	return files
 }
 
@@ -66,11 +69,13 @@ func TestDamagedCacheIsReplaced(t *testing.T) {
 			return append(data[:len(data)/2:len(data)/2], make([]byte, len(data)-len(data)/2)...)
 		},
 	}
+
 	for name, spoil := range damage {
 		for _, again := range []string{"a new process", "the same process"} {
 			if name == "zeros at end" && again == "the same process" {
 				continue // this only happens after a power failure
 			}
+
 			t.Run(name+", "+again, func(t *testing.T) {
 				w := newRepository(t, Options{MaxOpen: 1})
 				dir := t.TempDir()
@@ -82,15 +87,18 @@ func TestDamagedCacheIsReplaced(t *testing.T) {
 				if err := w.engine.Close(); err != nil {
 					t.Fatal(err)
 				}
+
 				for _, file := range w.cachedFiles() {
 					data, err := os.ReadFile(file)
 					if err := errors.Join(err, os.WriteFile(file, spoil(data), 0o600)); err != nil {
 						t.Fatal(err)
 					}
 				}
+
 				if again == "a new process" {
 					w.engine = newEngine(t, Options{})
 				}
+
 				writeFiles(t, dir, map[string]string{"more": "data"})
 				if _, err := w.engine.Browse(t.Context(), w.repo, first.ID, "/"); err != nil {
 					t.Errorf("browse: %v", err)
@@ -99,6 +107,7 @@ func TestDamagedCacheIsReplaced(t *testing.T) {
 				if second.Files != 121 || second.NewFiles != 1 || second.WarningCount > 0 {
 					t.Errorf("the second backup: %+v", second)
 				}
+
 				w.verify()
 				same(t, dir, w.restore(second.ID))
 			})
@@ -109,17 +118,27 @@ func TestDamagedCacheIsReplaced(t *testing.T) {
 // If a local disk is full, the error names this node's disk instead of the repository.
 func TestErrorOfLocalDisk(t *testing.T) {
 	for _, errno := range []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT, syscall.EROFS} {
-		own := fmt.Errorf("unable to write an index: %w", &os.PathError{Op: "write", Path: "/var/lib/bcm/cache/x", Err: errno})
-		for what, err := range map[string]error{"reading": provider.ClassifyRead(own), "writing": writing(t.Context(), own)} {
+		own := fmt.Errorf("unable to write an index: %w", &os.PathError{
+			Op:   "write",
+			Path: "/var/lib/bcm/cache/x",
+			Err:  errno,
+		})
+
+		for what, err := range map[string]error{
+			"reading": provider.ClassifyRead(own),
+			"writing": writing(t.Context(), own),
+		} {
 			if !errors.Is(err, backup.ErrDisk) || errors.Is(err, backup.ErrCorrupt) {
 				t.Errorf("%s: %v", what, err)
 			}
 			text := backup.OnNode(err, "backup-1").Error()
-			if !strings.HasPrefix(text, "node backup-1: can't write to its own disk") || !strings.Contains(text, "/var/lib/bcm/cache/x") {
+			if !strings.HasPrefix(text, "node backup-1: can't write to its own disk") ||
+				!strings.Contains(text, "/var/lib/bcm/cache/x") {
 				t.Errorf("%s says %q", what, text)
 			}
 		}
 	}
+
 	if err := backup.OnNode(backup.ErrCorrupt, "backup-1"); err != backup.ErrCorrupt {
 		t.Errorf("an error of the repository names the node: %v", err)
 	}
@@ -137,19 +156,23 @@ func TestOneKeyDerivationAtATime(t *testing.T) {
 			if err := d.GetBlob(t.Context(), format.KopiaRepositoryBlobID, 0, -1, nil); err != nil {
 				t.Error(err)
 			}
+
 			most.Store(max(most.Load(), at.Add(1)))
 			at.Add(-1)
 			err := d.GetBlob(t.Context(), format.KopiaBlobCfgBlobID, 0, -1, nil)
 			if err != nil { // from here on it no longer blocks others
 				t.Error(err)
 			}
+
 			all.Go(func() { d.done(true) })
 		})
 	}
+
 	all.Wait()
 	if most.Load() != 1 || len(keys) != 0 {
 		t.Errorf("%d derivations at the same time, %d not finished", most.Load(), len(keys))
 	}
+
 	d := &deriving{Storage: fullStorage{}, keys: keys}
 	d.done(true)
 	err := d.GetBlob(t.Context(), format.KopiaRepositoryBlobID, 0, -1, nil)
@@ -172,21 +195,29 @@ func TestUnusedRepositoriesAreClosed(t *testing.T) {
 	writeFiles(t, dir, map[string]string{"f": "data"})
 	snap := w.backup(dir)
 	head := w.read("kopia.repository")
+
 	var all sync.WaitGroup
 	for i := range 10 {
 		repo := w.repo
 		repo.Namespace = fmt.Sprintf("many%d", i)
 		w.Allow("n1", repo.Namespace, storage.Read|storage.Write)
-		_, err := w.Store.Put(storage.Offer{Namespace: repo.Namespace, Name: "kopia.repository", Size: int64(len(head)), Sum: sumOf(head)}, bytes.NewReader(head))
+		_, err := w.Store.Put(storage.Offer{
+			Namespace: repo.Namespace,
+			Name:      "kopia.repository",
+			Size:      int64(len(head)),
+			Sum:       sumOf(head),
+		}, bytes.NewReader(head))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		all.Go(func() {
 			if _, err := w.engine.Browse(t.Context(), repo, snap.ID, "/"); !errors.Is(err, backup.ErrNotFound) {
 				t.Errorf("browsing an empty repository: %v", err)
 			}
 		})
 	}
+
 	all.Wait()
 	open := func() int {
 		w.engine.mu.Lock()
@@ -196,9 +227,11 @@ func TestUnusedRepositoriesAreClosed(t *testing.T) {
 	if n := open(); n > 2 {
 		t.Errorf("%d repositories are open", n)
 	}
+
 	for end := time.Now().Add(20 * time.Second); open() > 0 && time.Now().Before(end); {
 		<-time.After(20 * time.Millisecond)
 	}
+
 	if n := open(); n > 0 {
 		t.Errorf("%d unused repositories are open", n)
 	}

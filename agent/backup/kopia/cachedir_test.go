@@ -22,6 +22,7 @@ func (w *fixture) readOne(id backup.SnapshotID, path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	data, err := io.ReadAll(r)
 	return string(data), errors.Join(err, r.Close())
 }
@@ -35,6 +36,7 @@ func TestDamagedFileOfCache(t *testing.T) {
 		writeRandomFiles(t, filepath.Join(dir, string(rune('a'+i))), 60, 3000)
 		all = append(all, w.backup(dir))
 	}
+
 	read := func(when string) {
 		t.Helper()
 		for i, snap := range all {
@@ -43,16 +45,19 @@ func TestDamagedFileOfCache(t *testing.T) {
 			if err != nil || len(entries) != 50 {
 				t.Errorf("%s: browsing backup %d: %d entries, %v", when, i, len(entries), err)
 			}
+
 			text, err := w.readOne(snap.ID, folder+"/d00/f00000")
 			if err != nil || len(text) != 3000 {
 				t.Errorf("%s: reading from backup %d: %d bytes, %v", when, i, len(text), err)
 			}
 		}
+
 		snap := w.backup(dir)
 		if snap.Files != 120 || snap.NewFiles != 0 {
 			t.Errorf("%s: a backup: %+v", when, snap)
 		}
 	}
+
 	read("whole")
 	for _, file := range w.cachedFiles() {
 		if filepath.Base(file) == ".shards" && !strings.Contains(file, "/metadata/") {
@@ -61,6 +66,7 @@ func TestDamagedFileOfCache(t *testing.T) {
 		if err := w.engine.Close(); err != nil {
 			t.Fatal(err)
 		}
+
 		info, err := os.Stat(file)
 		if errors.Is(err, os.ErrNotExist) {
 			continue // replaced by one with another name
@@ -68,6 +74,7 @@ func TestDamagedFileOfCache(t *testing.T) {
 		if err := errors.Join(err, os.WriteFile(file, make([]byte, info.Size()), 0o600)); err != nil {
 			t.Fatal(err)
 		}
+
 		w.engine = newEngine(t, Options{})
 		_, rel, _ := strings.Cut(file, "/cache/")
 		read(rel)
@@ -81,6 +88,7 @@ func sizeBelow(t *testing.T, dir string) (n int64) {
 		if err != nil || !d.Type().IsRegular() {
 			return err
 		}
+
 		info, err := d.Info()
 		n += info.Size()
 		return err
@@ -88,6 +96,7 @@ func sizeBelow(t *testing.T, dir string) (n int64) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return n
 }
 
@@ -106,6 +115,7 @@ func TestCacheHasALimit(t *testing.T) {
 			}
 		}
 	}
+
 	if err := w.engine.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -113,6 +123,7 @@ func TestCacheHasALimit(t *testing.T) {
 	if err != nil || len(caches) != 2 {
 		t.Fatalf("%q, %v", caches, err)
 	}
+
 	for _, cache := range caches {
 		for kind, limit := range map[string]int64{"contents": most, "metadata": 4 * most, "index-blobs": 4 * most} {
 			if n := sizeBelow(t, filepath.Join(cache, kind)); n > limit+100 { // plus a small file of kopia's own
@@ -128,6 +139,7 @@ func TestUnusedCachesAreRemoved(t *testing.T) {
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 10, 100)
 	snap := w.backup(dir)
+
 	if err := w.engine.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +147,12 @@ func TestUnusedCachesAreRemoved(t *testing.T) {
 	if _, err := w.engine.Browse(t.Context(), w.repo, snap.ID, "/"); err != nil {
 		t.Fatal(err)
 	}
-	writeFiles(t, w.repo.CacheDir, map[string]string{".unused-x/cache/f": "left by a killed process", "other/f": "no cache"})
+
+	writeFiles(t, w.repo.CacheDir, map[string]string{
+		".unused-x/cache/f": "left by a killed process",
+		"other/f":           "no cache",
+	})
+
 	left := func(before time.Time) (names []string) {
 		t.Helper()
 		if err := w.engine.removeUnused(w.repo.CacheDir, before); err != nil {
@@ -145,9 +162,11 @@ func TestUnusedCachesAreRemoved(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, d := range all {
 			names = append(names, d.Name())
 		}
+
 		return names
 	}
 	if names := left(time.Now().Add(-time.Hour)); len(names) != 3 {
@@ -176,7 +195,15 @@ func TestFullDiskOfCache(t *testing.T) {
 		w.repo.CacheDir = cache
 		w.engine = newEngine(t, Options{})
 		_, err := w.engine.Browse(t.Context(), w.repo, first.ID, "/")
-		_, err2 := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{Client: "c1", Task: "t1"}, nil)
+
+		_, err2 := w.engine.Backup(
+			t.Context(),
+			w.repo,
+			backup.Source{Paths: []string{dir}},
+			backup.BackupOptions{Client: "c1", Task: "t1"},
+			nil,
+		)
+
 		for _, err := range []error{err, err2} {
 			if err != nil && !errors.Is(err, backup.ErrDisk) {
 				t.Errorf("with %d KiB: %v", kb, err)

@@ -34,9 +34,11 @@ func (s *changingTree) remember() {
 		s.states[text] = true
 		info, err := os.Lstat(filepath.Join(s.root, path))
 		s.try(err)
+
 		if !info.Mode().IsRegular() {
 			continue
 		}
+
 		inode := info.Sys().(*syscall.Stat_t).Ino
 		now[inode] = path
 		if first {
@@ -46,6 +48,7 @@ func (s *changingTree) remember() {
 			s.files[inode][text] = true
 		}
 	}
+
 	maps.DeleteFunc(s.files, func(inode uint64, _ map[string]bool) bool { return now[inode] == "" })
 	s.paths = now
 }
@@ -56,6 +59,7 @@ func (s *changingTree) step() {
 	if s.left == 0 || s.steps%s.every != 0 {
 		return
 	}
+
 	s.left--
 	s.disturb()
 	s.remember()
@@ -63,7 +67,11 @@ func (s *changingTree) step() {
 
 // disturb makes a change as other programs do during a backup.
 func (s *changingTree) disturb() {
-	s.randomTree.files = slices.DeleteFunc(s.randomTree.files, func(path string) bool { _, err := os.Lstat(path); return err != nil })
+	s.randomTree.files = slices.DeleteFunc(s.randomTree.files, func(path string) bool {
+		_, err := os.Lstat(path)
+		return err != nil
+	})
+
 	path := pickOne(s.randomTree, s.randomTree.files)
 	kind := s.random.IntN(8)
 	s.did = append(s.did, fmt.Sprintf("step %d: kind %d, %q", s.steps, kind, strings.TrimPrefix(path, s.root)))
@@ -96,8 +104,10 @@ func (s *changingTree) moveFolder() {
 	if strings.HasPrefix(into+"/", from+"/") {
 		into = filepath.Dir(from)
 	}
+
 	to := filepath.Join(into, s.name())
 	s.try(os.Rename(from, to))
+
 	for _, all := range [][]string{s.dirs, s.randomTree.files} {
 		for i, path := range all {
 			if rest, below := strings.CutPrefix(path+"/", from+"/"); below {
@@ -114,7 +124,10 @@ func (s *changingTree) judge(snap backup.Snapshot, restored string) {
 	warned := func(path string) bool {
 		return slices.ContainsFunc(snap.Warnings, func(w backup.Warning) bool { return w.Path == path })
 	}
-	moved := slices.ContainsFunc(snap.Warnings, func(w backup.Warning) bool { return strings.Contains(w.Reason, "may be missing") })
+	moved := slices.ContainsFunc(snap.Warnings, func(w backup.Warning) bool {
+		return strings.Contains(w.Reason, "may be missing")
+	})
+
 	has := map[string]bool{}
 	for path, text := range listTree(s.t, restored) {
 		has[text] = true
@@ -122,15 +135,18 @@ func (s *changingTree) judge(snap backup.Snapshot, restored string) {
 			s.t.Errorf("%q never had this state: %s", path, text)
 		}
 	}
+
 	for inode, states := range s.files {
 		found := false
 		for text := range states {
 			found = found || has[text]
 		}
+
 		if !found && !moved && !warned(s.paths[inode]) {
 			s.t.Errorf("%q is missing", s.paths[inode])
 		}
 	}
+
 	if s.t.Failed() {
 		s.t.Logf("%d steps, warnings %v\n%s", s.steps, snap.Warnings, strings.Join(s.did, "\n"))
 	}
@@ -144,11 +160,17 @@ var changingTreeSeeds = []uint64{0, 3}
 func TestBackupOfChangingTree(t *testing.T) {
 	for _, seed := range changingTreeSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			s := &changingTree{randomTree: newRandomTree(t, seed), states: map[string]bool{}, files: map[uint64]map[string]bool{}}
+			s := &changingTree{
+				randomTree: newRandomTree(t, seed),
+				states:     map[string]bool{},
+				files:      map[uint64]map[string]bool{},
+			}
+
 			w := newRepository(t, Options{Parallel: 1, tick: 20 * time.Millisecond, step: s.step})
 			for range 50 {
 				s.grow()
 			}
+
 			for _, changes := range []int{3, 10, 40} {
 				s.steps = 0
 				s.left = changes

@@ -27,5 +27,6 @@ func TestConfinedRestore(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "data:write") {
 		t.Errorf("got %v, want an error that names the right data:write", err)
 	}
+
 	differ(t, before, listTree(t, outside))
 }

@@ -22,7 +22,11 @@ type files struct {
 }
 
 func newFiles(rep repo.DirectRepository) *files {
-	return &files{rep: rep, packs: newPacks(rep), large: make(chan struct{}, max(3, runtime.NumCPU()))}
+	return &files{
+		rep:   rep,
+		packs: newPacks(rep),
+		large: make(chan struct{}, max(3, runtime.NumCPU())),
+	}
 }
 
 // largeFile is the size from which on the number of files read at once is limited.
@@ -49,11 +53,17 @@ func (f *files) open(ctx context.Context, id object.ID) (io.ReadCloser, error) {
 		}
 		return f.rep.OpenObject(ctx, id) // metadata, or in a format of old repositories
 	}
+
 	parts, err := f.partsOf(ctx, list)
 	if err != nil {
 		return nil, err
 	}
-	return &largeContent{ctx: ctx, files: f, parts: parts}, nil
+
+	return &largeContent{
+		ctx:   ctx,
+		files: f,
+		parts: parts,
+	}, nil
 }
 
 // partsOf reads the list of the parts of a large file.
@@ -62,12 +72,14 @@ func (f *files) partsOf(ctx context.Context, id object.ID) ([]object.IndirectObj
 	if err != nil {
 		return nil, err
 	}
+
 	var list struct {
 		Entries []object.IndirectObjectEntry `json:"entries"`
 	}
 	if err := errors.Join(json.NewDecoder(r).Decode(&list), r.Close()); err != nil {
 		return nil, fmt.Errorf("%w: read the list of parts: %w", backup.ErrCorrupt, err)
 	}
+
 	return list.Entries, nil
 }
 
@@ -91,12 +103,14 @@ func (c *largeContent) Read(p []byte) (n int, err error) {
 				return 0, err
 			}
 		}
+
 		n, err = c.part.Read(p)
 		c.left -= int64(n)
 		if errors.Is(err, io.EOF) {
 			err = c.end()
 		}
 	}
+
 	return n, err
 }
 
@@ -108,6 +122,7 @@ func (c *largeContent) WriteTo(w io.Writer) (all int64, err error) {
 				return all, err
 			}
 		}
+
 		var n int64
 		n, err = io.Copy(w, c.part)
 		all += n
@@ -116,6 +131,7 @@ func (c *largeContent) WriteTo(w io.Writer) (all int64, err error) {
 			err = c.end()
 		}
 	}
+
 	return all, err
 }
 
@@ -125,6 +141,7 @@ func (c *largeContent) next() error {
 	if err != nil {
 		return err
 	}
+
 	c.part, c.left, c.parts = part, c.parts[0].Length, c.parts[1:]
 	return nil
 }
@@ -142,6 +159,7 @@ func (c *largeContent) Close() error {
 	if c.part == nil {
 		return nil
 	}
+
 	err := c.part.Close()
 	c.part = nil
 	return err

@@ -24,15 +24,19 @@ func TestReadContents(t *testing.T) {
 	for _, algorithm := range []string{encrypting, "CHACHA20-POLY1305-HMAC-SHA256"} {
 		t.Run(algorithm, func(t *testing.T) {
 			t.Parallel()
+
 			random := rand.NewChaCha8([32]byte{7})
 			w := newFixtureOn(t, storagetest.Start(t, storage.Options{MinAge: time.Nanosecond}), Options{})
 			data, err := newTemplate(algorithm)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			w.create(data)
 			err = w.engine.inspect(t.Context(), w.repo, written, func(ctx context.Context, h *handle) error {
-				for _, by := range []compression.Name{"", "zstd-fastest", "zstd-better-compression", "s2-default", "gzip"} {
+				for _, by := range []compression.Name{
+					"", "zstd-fastest", "zstd-better-compression", "s2-default", "gzip",
+				} {
 					for _, size := range contentSizes(algorithm, by) {
 						text := make([]byte, size)
 						if _, err := random.Read(text[:size/2]); err != nil { // the other half can be compressed
@@ -43,6 +47,7 @@ func TestReadContents(t *testing.T) {
 						}
 					}
 				}
+
 				return nil
 			})
 			if err != nil {
@@ -68,17 +73,24 @@ func contentSizes(algorithm string, by compression.Name) []int {
 // readBack stores an object and compares what is read in each way.
 func readBack(ctx context.Context, rep repo.DirectRepository, by compression.Name, text []byte) error {
 	var id object.ID
-	err := repo.DirectWriteSession(ctx, rep, repo.WriteSessionOptions{}, func(ctx context.Context, to repo.DirectRepositoryWriter) error {
-		w := to.NewObjectWriter(ctx, object.WriterOptions{Compressor: by})
-		_, err := w.Write(text)
-		if err == nil {
-			id, err = w.Result()
-		}
-		return errors.Join(err, w.Close())
-	})
+	err := repo.DirectWriteSession(
+		ctx,
+		rep,
+		repo.WriteSessionOptions{},
+		func(ctx context.Context, to repo.DirectRepositoryWriter) error {
+			w := to.NewObjectWriter(ctx, object.WriterOptions{Compressor: by})
+			_, err := w.Write(text)
+			if err == nil {
+				id, err = w.Result()
+			}
+
+			return errors.Join(err, w.Close())
+		},
+	)
 	if err != nil {
 		return err
 	}
+
 	from := newFiles(rep)
 	for range 2 { // the second time in used memory
 		for _, copied := range []bool{false, true} {
@@ -86,12 +98,14 @@ func readBack(ctx context.Context, rep repo.DirectRepository, by compression.Nam
 			if err != nil {
 				return err
 			}
+
 			var all bytes.Buffer
 			if copied {
 				_, err = io.Copy(&all, r)
 			} else {
 				_, err = all.ReadFrom(r)
 			}
+
 			if err := errors.Join(err, r.Close()); err != nil {
 				return err
 			}
@@ -100,5 +114,6 @@ func readBack(ctx context.Context, rep repo.DirectRepository, by compression.Nam
 			}
 		}
 	}
+
 	return nil
 }

@@ -21,6 +21,7 @@ func (w *fixture) write(do func(ctx context.Context, rw repo.RepositoryWriter) e
 		w.t.Fatal(err)
 	}
 	defer w.engine.release(h)
+
 	if err := repo.WriteSession(w.t.Context(), h.rep, repo.WriteSessionOptions{Purpose: "test"}, do); err != nil {
 		w.t.Fatal(err)
 	}
@@ -29,16 +30,25 @@ func (w *fixture) write(do func(ctx context.Context, rw repo.RepositoryWriter) e
 // craftFile stores the content of a file and returns its directory entry.
 func (w *fixture) craftFile(name, content string) *snapshot.DirEntry {
 	w.t.Helper()
-	e := &snapshot.DirEntry{Name: name, Type: snapshot.EntryTypeFile, Permissions: 0o644, FileSize: int64(len(content))}
+	e := &snapshot.DirEntry{
+		Name:        name,
+		Type:        snapshot.EntryTypeFile,
+		Permissions: 0o644,
+		FileSize:    int64(len(content)),
+	}
+
 	w.write(func(ctx context.Context, rw repo.RepositoryWriter) (err error) {
 		ow := rw.NewObjectWriter(ctx, object.WriterOptions{})
 		defer ow.Close()
+
 		if _, err := ow.Write([]byte(content)); err != nil {
 			return err
 		}
+
 		e.ObjectID, err = ow.Result()
 		return err
 	})
+
 	return e
 }
 
@@ -47,11 +57,18 @@ func (w *fixture) craftDir(name string, change func(*snapshot.DirManifest)) *sna
 	w.t.Helper()
 	dir := &snapshot.DirManifest{StreamType: tree.StreamType, Summary: &kfs.DirectorySummary{TotalDirCount: 1}}
 	change(dir)
-	e := &snapshot.DirEntry{Name: name, Type: snapshot.EntryTypeDirectory, Permissions: 0o755, DirSummary: dir.Summary}
+	e := &snapshot.DirEntry{
+		Name:        name,
+		Type:        snapshot.EntryTypeDirectory,
+		Permissions: 0o755,
+		DirSummary:  dir.Summary,
+	}
+
 	w.write(func(ctx context.Context, rw repo.RepositoryWriter) (err error) {
 		e.ObjectID, err = snapshotfs.WriteDirManifest(ctx, rw, name, dir, "")
 		return err
 	})
+
 	return e
 }
 
@@ -64,5 +81,6 @@ func (w *fixture) craft(change func(root *snapshot.DirManifest)) backup.Snapshot
 		_, err := snapshot.SaveSnapshot(ctx, rw, man)
 		return err
 	})
+
 	return backup.SnapshotID(man.ID)
 }

@@ -35,6 +35,7 @@ func newDatabase(t *testing.T) *database {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+
 	d := &database{t: t, dir: dir, env: append(os.Environ(), "HOME="+dir)}
 	if os.Geteuid() != 0 {
 		return d
@@ -43,6 +44,7 @@ func newDatabase(t *testing.T) *database {
 	if err != nil {
 		t.Skipf("SKIPPED: a database server needs a user other than root: %v", err)
 	}
+
 	uid, err := strconv.Atoi(u.Uid)
 	if err != nil {
 		t.Fatal(err)
@@ -54,6 +56,7 @@ func newDatabase(t *testing.T) *database {
 	if err := os.Chown(dir, uid, gid); err != nil {
 		t.Fatal(err)
 	}
+
 	d.user = u.Username
 	d.as = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
 	return d
@@ -66,6 +69,7 @@ func (d *database) command(input string, words ...string) *exec.Cmd {
 	cmd.Env = d.env
 	cmd.Stdin = strings.NewReader(input)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: d.as, Pdeathsig: syscall.SIGKILL}
+
 	return cmd
 }
 
@@ -76,6 +80,7 @@ func (d *database) run(input string, words ...string) string {
 	if err != nil {
 		d.t.Fatalf("%s: %v\n%s", words[0], err, out)
 	}
+
 	return string(out)
 }
 
@@ -91,6 +96,7 @@ func (d *database) serve(ready string, words ...string) {
 	if err := server.Start(); err != nil {
 		d.t.Fatal(err)
 	}
+
 	d.t.Cleanup(func() { _ = server.Wait() }) // it ends with the context of the test
 	said := ""
 	for lines := bufio.NewScanner(log); !strings.Contains(said, ready); {
@@ -99,6 +105,7 @@ func (d *database) serve(ready string, words ...string) {
 		}
 		said += lines.Text() + "\n"
 	}
+
 	go func() { _, _ = io.Copy(io.Discard, log) }() // the server must not block when it writes to its log
 }
 
@@ -109,10 +116,12 @@ func recipe(t *testing.T, program string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	found := regexp.MustCompile(`--shell '(` + program + `[^']*)'`).FindSubmatch(manual)
 	if found == nil {
 		t.Fatalf("docs/backups.md has no recipe with %s", program)
 	}
+
 	return string(found[1])
 }
 
@@ -124,19 +133,29 @@ func (d *database) dump(script string, environment map[string]string) string {
 	for name, value := range environment {
 		runner.Secrets = append(runner.Secrets, fsm.OpenSecret{Name: name, Value: value})
 	}
-	snap, err := w.engine.Backup(d.t.Context(), w.repo, backup.Source{Command: []string{script}, Shell: true, Name: "dump"}, backup.BackupOptions{Commands: runner}, nil)
+
+	snap, err := w.engine.Backup(
+		d.t.Context(),
+		w.repo,
+		backup.Source{Command: []string{script}, Shell: true, Name: "dump"},
+		backup.BackupOptions{Commands: runner},
+		nil,
+	)
 	if err != nil {
 		d.t.Fatal(err)
 	}
+
 	r, err := w.engine.Open(d.t.Context(), w.repo, snap.ID, "/dump")
 	if err != nil {
 		d.t.Fatal(err)
 	}
 	defer r.Close()
+
 	data, err := io.ReadAll(r)
 	if err != nil {
 		d.t.Fatal(err)
 	}
+
 	return string(data)
 }
 
@@ -151,30 +170,39 @@ func programs(t *testing.T, hint string, names ...string) {
 }
 
 const (
-	tables = "CREATE TABLE goods (name varchar(40) PRIMARY KEY, price numeric(9,2)); INSERT INTO goods VALUES ('Käse', 3.10), ('tea', 0.99);"
-	query  = "SELECT name, price FROM goods ORDER BY price"
+	tables = "CREATE TABLE goods (name varchar(40) PRIMARY KEY, price numeric(9,2)); " +
+		"INSERT INTO goods VALUES ('Käse', 3.10), ('tea', 0.99);"
+	query = "SELECT name, price FROM goods ORDER BY price"
 )
 
 func TestPostgreSQL(t *testing.T) {
 	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin"); len(found) > 0 {
 		t.Setenv("PATH", found[len(found)-1]+":"+os.Getenv("PATH"))
 	}
+
 	programs(t, "postgresql", "initdb", "postgres", "psql", "pg_dump")
 	d := newDatabase(t)
 	data := filepath.Join(d.dir, "data")
+
 	if err := os.WriteFile(filepath.Join(d.dir, "password"), []byte("open sesame\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	d.run("", "initdb", "--pgdata", data, "--username=postgres", "--auth=scram-sha-256", "--pwfile=password", "--encoding=UTF8", "--locale=C", "--no-sync")
-	d.serve("ready to accept connections", "postgres", "-D", data, "-k", d.dir, "-c", "listen_addresses=", "-c", "fsync=off")
+
+	d.run("", "initdb", "--pgdata", data, "--username=postgres", "--auth=scram-sha-256",
+		"--pwfile=password", "--encoding=UTF8", "--locale=C", "--no-sync")
+	d.serve("ready to accept connections", "postgres", "-D", data, "-k", d.dir, "-c",
+		"listen_addresses=", "-c", "fsync=off")
+
 	environment := map[string]string{"PGHOST": d.dir, "PGUSER": "postgres", "PGPASSWORD": "open sesame"}
 	for name, value := range environment {
 		d.env = append(d.env, name+"="+value)
 	}
+
 	d.run("CREATE DATABASE shop;\n\\connect shop\n"+tables, "psql", "-v", "ON_ERROR_STOP=1", "postgres")
 	dump := d.dump(recipe(t, "pg_dump --create"), environment)
 	d.run("DROP DATABASE shop;", "psql", "-v", "ON_ERROR_STOP=1", "postgres")
 	d.run(dump, "psql", "-v", "ON_ERROR_STOP=1", "postgres")
+
 	if got := d.run("", "psql", "-At", "-c", query, "shop"); got != "tea|0.99\nKäse|3.10\n" {
 		t.Errorf("restored %q", got)
 	}
@@ -186,14 +214,25 @@ func TestMariaDB(t *testing.T) {
 	d := newDatabase(t)
 	data := filepath.Join(d.dir, "data")
 	socket := filepath.Join(d.dir, "socket")
-	d.run("", "mariadb-install-db", "--no-defaults", "--datadir="+data, "--auth-root-authentication-method=normal", "--skip-test-db")
-	d.serve("ready for connections", "mariadbd", "--no-defaults", "--datadir="+data, "--socket="+socket, "--skip-networking", "--pid-file="+filepath.Join(d.dir, "pid"))
+	d.run("", "mariadb-install-db", "--no-defaults", "--datadir="+data,
+		"--auth-root-authentication-method=normal", "--skip-test-db")
+	d.serve("ready for connections", "mariadbd", "--no-defaults", "--datadir="+data,
+		"--socket="+socket, "--skip-networking", "--pid-file="+filepath.Join(d.dir, "pid"))
 	client := []string{"mariadb", "--no-defaults", "--socket=" + socket, "--user=root"}
-	d.run(fmt.Sprintf("CREATE DATABASE shop CHARACTER SET utf8mb4; USE shop; SET NAMES utf8mb4; %s\n%s IDENTIFIED BY 'open sesame';", tables, grant(t)), client...)
+
+	d.run(
+		fmt.Sprintf(
+			"CREATE DATABASE shop CHARACTER SET utf8mb4; USE shop; SET NAMES utf8mb4; %s\n"+
+				"%s IDENTIFIED BY 'open sesame';",
+			tables, grant(t)),
+		client...,
+	)
+
 	err := os.WriteFile(filepath.Join(d.dir, ".my.cnf"), []byte("[client]\nsocket="+socket+"\n"), 0o644)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	dump := d.dump(recipe(t, "mariadb-dump"), map[string]string{"HOME": d.dir, "MYSQL_PWD": "open sesame"})
 	d.run("DROP DATABASE shop;", client...)
 	d.run(dump, client...)
@@ -210,9 +249,11 @@ func grant(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	found := regexp.MustCompile(`GRANT [^;]* TO backup@localhost`).Find(manual)
 	if found == nil {
 		t.Fatal("docs/backups.md has no GRANT for the user of the backup")
 	}
+
 	return string(found)
 }

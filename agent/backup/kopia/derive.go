@@ -31,11 +31,14 @@ func (d *deriving) GetBlob(ctx context.Context, id kblob.ID, offset, length int6
 	if err != nil || id != format.KopiaRepositoryBlobID {
 		return err
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if d.open {
 		return nil
 	}
+
 	select {
 	case d.keys <- struct{}{}:
 		d.mine = true

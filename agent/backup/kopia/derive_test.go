@@ -5,7 +5,8 @@ import (
 	_ "unsafe" // for go:linkname
 )
 
-// scrypt is the algorithm with which repositories of older versions derive their keys from passwords.
+// scrypt is the algorithm with which repositories of older versions derive their keys from
+// passwords.
 const scrypt = "scrypt-65536-8-1"
 
 // quick replaces the derivation of keys by a fast hash in these tests. With the race detector, it

@@ -18,7 +18,9 @@ import (
 // whole time.
 func TestDirectoriesMoveDuringBackup(t *testing.T) {
 	for name, move := range map[string]func(base string) error{
-		"source":                             func(base string) error { return os.Rename(base+"/source", base+"/source.old") },
+		"source": func(base string) error {
+			return os.Rename(base+"/source", base+"/source.old")
+		},
 		"parent of the source":               func(base string) error { return os.Rename(base, base+".old") },
 		"all directories":                    rotate,
 		"files to a directory that was read": gather,
@@ -28,6 +30,7 @@ func TestDirectoriesMoveDuringBackup(t *testing.T) {
 			base := filepath.Join(t.TempDir(), "base")
 			dir := filepath.Join(base, "source")
 			writeRandomFiles(t, dir, 500, 6_000) // three packs
+
 			w.onPut("p", func(n int32) {
 				if n == 1 {
 					if err := move(base); err != nil {
@@ -35,17 +38,20 @@ func TestDirectoriesMoveDuringBackup(t *testing.T) {
 					}
 				}
 			})
+
 			snap := w.backup(dir)
 			w.Wrap(nil)
 			if snap.WarningCount != 0 {
 				t.Errorf("%v", snap.Warnings)
 			}
+
 			found := map[string]bool{}
 			for path := range listTree(t, w.restore(snap.ID)) {
 				if file := filepath.Base(path); strings.HasPrefix(file, "f") {
 					found[file] = true
 				}
 			}
+
 			if len(found) != 500 {
 				t.Errorf("%d of 500 files are in the backup", len(found))
 			}
@@ -61,6 +67,7 @@ func rotate(base string) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -71,11 +78,13 @@ func gather(base string) error {
 	if err != nil {
 		return err
 	}
+
 	for i, path := range all {
 		if err := os.Rename(path, fmt.Sprintf("%s/source/d%02d/%s", base, i%2*49, filepath.Base(path))); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -89,11 +98,13 @@ func TestFileChangesOnce(t *testing.T) {
 			overwrite(t, filepath.Join(dir, "d00", "f00000"), 'x')
 		}
 	})
+
 	snap := w.backup(dir)
 	w.Wrap(nil)
 	if snap.WarningCount != 0 {
 		t.Errorf("%v", snap.Warnings)
 	}
+
 	same(t, dir, w.restore(snap.ID))
 }
 
@@ -103,17 +114,24 @@ func TestFileKeepsChanging(t *testing.T) {
 	dir := t.TempDir()
 	i := 0
 	still := false
-	w := newRepository(t, Options{Parallel: 1, tick: 20 * time.Millisecond, step: func() {
-		if i++; !still {
-			overwrite(t, filepath.Join(dir, "d00", "f00000"), byte(i))
-		}
-	}})
+	w := newRepository(t, Options{
+		Parallel: 1,
+		tick:     20 * time.Millisecond,
+		step: func() {
+			if i++; !still {
+				overwrite(t, filepath.Join(dir, "d00", "f00000"), byte(i))
+			}
+		},
+	})
+
 	writeRandomFiles(t, dir, 1, 4<<20)
 	snap := w.backup(dir)
 	still = true
+
 	if snap.WarningCount != 1 || snap.Warnings[0].String() != "d00/f00000: it changed while it was read" {
 		t.Errorf("%v", snap.Warnings)
 	}
+
 	same(t, dir, w.restore(w.backup(dir).ID))
 }
 
@@ -124,6 +142,7 @@ func overwrite(t *testing.T, path string, with byte) {
 		t.Error(err)
 		return
 	}
+
 	if _, err := file.WriteAt(bytes.Repeat([]byte{with}, 1000), 0); err != nil {
 		t.Error(err)
 	}
@@ -143,18 +162,27 @@ func TestHoles(t *testing.T) {
 	if _, err := file.WriteAt([]byte("in the middle"), 70<<20+5); err != nil {
 		t.Fatal(err)
 	}
+
 	err = file.Truncate(100<<20 + 7)
 	if err != nil || file.Close() != nil {
 		t.Fatal(err)
 	}
+
 	var last backup.Event
-	snap, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{}, func(e backup.Event) { last = e })
+	snap, err := w.engine.Backup(
+		t.Context(),
+		w.repo,
+		backup.Source{Paths: []string{dir}},
+		backup.BackupOptions{},
+		func(e backup.Event) { last = e },
+	)
 	if err != nil || snap.Bytes != 100<<20+7 || last.Bytes != snap.Bytes {
 		t.Fatalf("%+v, %v, %+v", snap, err, last)
 	}
 	if used := w.used(); used > 200_000 {
 		t.Errorf("%d bytes are stored", used)
 	}
+
 	same(t, dir, w.restore(snap.ID))
 }
 
@@ -165,6 +193,7 @@ func TestUnchangedFilesAreReadOnRequest(t *testing.T) {
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 20, 100)
 	w.backup(dir)
+
 	for name, c := range map[string]struct {
 		opt backup.BackupOptions
 		new int64
@@ -187,9 +216,17 @@ func TestExcludedDirectories(t *testing.T) {
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{
-		"f": "kept", "node/identity/key.pem": "secret", "node/endpoints.json": "{}", "node/lock": "",
-		"disk/blobs/ns/aa/p1": "stored", "disk/format": "bcm-storage 1", "disk/lock": "", "other/format": "kept", "mounted/below": "",
+		"f":                     "kept",
+		"node/identity/key.pem": "secret",
+		"node/endpoints.json":   "{}",
+		"node/lock":             "",
+		"disk/blobs/ns/aa/p1":   "stored",
+		"disk/format":           "bcm-storage 1",
+		"disk/lock":             "",
+		"other/format":          "kept",
+		"mounted/below":         "",
 	})
+
 	if err := unix.Mount("tmpfs", filepath.Join(dir, "mounted"), "tmpfs", 0, "size=1m"); err != nil {
 		t.Skipf("mounting requires root: %v", err)
 	}
@@ -197,18 +234,28 @@ func TestExcludedDirectories(t *testing.T) {
 	writeFiles(t, dir, map[string]string{"mounted/f": "on another file system"})
 
 	for one, files := range map[bool]int64{false: 3, true: 2} {
-		snap, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}, OneFileSystem: one}, backup.BackupOptions{}, nil)
+		snap, err := w.engine.Backup(
+			t.Context(),
+			w.repo,
+			backup.Source{Paths: []string{dir}, OneFileSystem: one},
+			backup.BackupOptions{},
+			nil,
+		)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		notes := strings.Join(snap.Notes, "\n")
-		if !strings.Contains(notes, "node: left out because it is the data of a node") || !strings.Contains(notes, "disk: left out") {
+		if !strings.Contains(notes, "node: left out because it is the data of a node") ||
+			!strings.Contains(notes, "disk: left out") {
 			t.Errorf("notes %q", notes)
 		}
-		if snap.Files != files || strings.Contains(notes, "mounted: left out because it is on another file system") != one {
+		if snap.Files != files ||
+			strings.Contains(notes, "mounted: left out because it is on another file system") != one {
 			t.Errorf("one file system %v: %d files, notes %q", one, snap.Files, notes)
 		}
 	}
+
 	if snap := w.backup(filepath.Join(dir, "node")); snap.Files != 3 {
 		t.Errorf("the data directory as a source path: %+v", snap)
 	}

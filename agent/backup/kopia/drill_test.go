@@ -28,15 +28,30 @@ func drilled(t *testing.T) (w *fixture, second *storagetest.Storage) {
 	w = &fixture{Storage: storagetest.Start(t, opt), t: t}
 	w.Allow("n1", ns, storage.Read|storage.Write)
 	w.engine = newEngine(t, Options{})
-	w.repo = backup.Repo{Namespace: ns, URLs: []string{w.URL}, HTTP: w.Client("n1"), Password: "secret", CacheDir: t.TempDir()}
+
+	w.repo = backup.Repo{
+		Namespace: ns,
+		URLs:      []string{w.URL},
+		HTTP:      w.Client("n1"),
+		Password:  "secret",
+		CacheDir:  t.TempDir(),
+	}
+
 	data, err := template()
 	if err != nil {
 		t.Fatal(err)
 	}
-	offer := storage.Offer{Namespace: ns, Name: "kopia.repository", Size: int64(len(data)), Sum: sha256.Sum256(data)}
+
+	offer := storage.Offer{
+		Namespace: ns,
+		Name:      "kopia.repository",
+		Size:      int64(len(data)),
+		Sum:       sha256.Sum256(data),
+	}
 	if _, err := w.Store.Put(offer, bytes.NewReader(data)); err != nil {
 		t.Fatal(err)
 	}
+
 	return w, w.Beside("storage2", opt)
 }
 
@@ -50,6 +65,7 @@ func (w *fixture) on(s *storagetest.Storage, node string, asOf time.Time) *fixtu
 	other.repo.HTTP = s.Client(node)
 	other.repo.CacheDir = w.t.TempDir()
 	other.repo.AsOf = asOf
+
 	return &other
 }
 
@@ -58,25 +74,32 @@ func (w *fixture) on(s *storagetest.Storage, node string, asOf time.Time) *fixtu
 // restored: from the attacked storage as of a time before the attack, and from the copy, which
 // continues copying after the attack.
 func TestRansomwareDrill(t *testing.T) {
-	for _, rights := range []storage.Rights{storage.Read | storage.Write, storage.Read | storage.Write | storage.Delete} {
+	for _, rights := range []storage.Rights{
+		storage.Read | storage.Write,
+		storage.Read | storage.Write | storage.Delete,
+	} {
 		t.Run(fmt.Sprint("rights ", rights), func(t *testing.T) {
 			w, second := drilled(t)
 			dir := t.TempDir()
 			writeRandomFiles(t, dir, 30, 50_000)
 			s1 := w.backup(dir)
+
 			if _, err := second.Copy(t.Context(), w.Storage, ns); err != nil {
 				t.Fatal(err)
 			}
+
 			before := time.Now()
 			deleted, overwritten := w.attack(rights)
 			owner := rights&storage.Delete != 0
 			if owner != (deleted > 0) || overwritten > 0 && !owner {
 				t.Errorf("deleted %d, overwritten %d", deleted, overwritten)
 			}
+
 			out, err := second.Copy(t.Context(), w.Storage, ns, func(o *fsm.Order) { o.Trim = catalog.TrimBounded })
 			if err != nil || out.Copy.Trimmed > 0 {
 				t.Errorf("the copy after the attack: %+v %v", out.Copy, err)
 			}
+
 			for name, at := range map[string]*fixture{
 				"attacked storage, as of before": w.on(w.Storage, "n2", before),
 				"copy, as of before":             w.on(second, "n3", before),
@@ -85,6 +108,7 @@ func TestRansomwareDrill(t *testing.T) {
 				if len(all) != 1 || all[0].ID != s1.ID {
 					t.Fatalf("%s lists %v", name, all)
 				}
+
 				same(t, dir, at.restore(s1.ID))
 				at.verify()
 			}
@@ -100,14 +124,19 @@ func (w *fixture) attack(rights storage.Rights) (deleted, overwritten int) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	var names []string
-	err = c.List(w.t.Context(), "", func(i blob.Info) error { names = append(names, i.Name); return nil })
+	err = c.List(w.t.Context(), "", func(i blob.Info) error {
+		names = append(names, i.Name)
+		return nil
+	})
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	if len(names) < 4 {
 		w.t.Fatalf("too few blobs to attack: %v", names)
 	}
+
 	for _, name := range names {
 		junk := text("encrypted by somebody else")
 		if _, err := c.Put(w.t.Context(), name, junk, true); err == nil {
@@ -116,11 +145,13 @@ func (w *fixture) attack(rights storage.Rights) (deleted, overwritten int) {
 		if err := c.Delete(w.t.Context(), name); err == nil {
 			deleted++
 		}
+
 		_, err := c.Put(w.t.Context(), name, junk, true)
 		if err == nil && rights&storage.Delete == 0 {
 			overwritten++
 		}
 	}
+
 	return deleted, overwritten
 }
 
@@ -140,6 +171,7 @@ func TestCorruptionDrill(t *testing.T) {
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 60, 40_000)
 	s := w.backup(dir)
+
 	if _, err := second.Copy(t.Context(), w.Storage, ns); err != nil {
 		t.Fatal(err)
 	}
@@ -147,6 +179,7 @@ func TestCorruptionDrill(t *testing.T) {
 	if len(packs) < 3 {
 		t.Fatalf("%d packs are too few", len(packs))
 	}
+
 	for i, path := range packs {
 		switch {
 		case i == 0:
@@ -157,16 +190,19 @@ func TestCorruptionDrill(t *testing.T) {
 			spoil(t, path)
 		}
 	}
+
 	neverWrong(t, w.on(w.Storage, "n2", time.Time{}), s.ID, dir)
 	out, err := w.Scrub(t.Context(), ns, "scrub")
 	if err != nil || out.Copy.Found != 3 || out.Copy.Lost != 3 {
 		t.Fatalf("the scrub found %+v: %v", out.Copy, err)
 	}
+
 	neverWrong(t, w.on(w.Storage, "n3", time.Time{}), s.ID, dir)
 	out, err = w.Copy(t.Context(), second, ns, func(o *fsm.Order) { o.Repair = true })
 	if err != nil || out.Copy.Lost != 0 {
 		t.Fatalf("the repair: %+v %v", out.Copy, err)
 	}
+
 	mended := w.on(w.Storage, "n4", time.Time{})
 	same(t, dir, mended.restore(s.ID))
 	mended.verify()
@@ -179,9 +215,11 @@ func spoil(t *testing.T, path string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for i := 64; i < len(data); i += 1_000 {
 		data[i] ^= 0x40
 	}
+
 	if err := os.WriteFile(path, data, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -195,10 +233,12 @@ func neverWrong(t *testing.T, w *fixture, id backup.SnapshotID, want string) {
 	if _, err := w.engine.Restore(t.Context(), w.repo, id, "/", backup.Target{Dir: dir}, nil); err == nil {
 		t.Error("a restore from a damaged repository succeeded")
 	}
+
 	whole := listTree(t, want)
 	if _, err := os.Stat(dir); err != nil {
 		return
 	}
+
 	for name, is := range listTree(t, dir) {
 		was := whole[name]
 		if strings.HasPrefix(is, "-") && is != was {
@@ -214,15 +254,18 @@ func TestDrillOfWrongKeyAndFullStorage(t *testing.T) {
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 10, 50_000)
 	s := w.backup(dir)
+
 	if _, err := second.Copy(t.Context(), w.Storage, ns); err != nil {
 		t.Fatal(err)
 	}
+
 	wrong := w.on(second, "n2", time.Time{})
 	wrong.repo.Password = "guessed"
 	_, err := wrong.engine.Snapshots(context.Background(), wrong.repo, backup.Filter{})
 	if !errors.Is(err, backup.ErrWrongKey) {
 		t.Errorf("the wrong key: %v", err)
 	}
+
 	w.Quota(ns, 1)
 	writeRandomFiles(t, dir, 20, 90_000)
 	opt := backup.BackupOptions{Client: "c1", Task: "t1"}
@@ -230,10 +273,12 @@ func TestDrillOfWrongKeyAndFullStorage(t *testing.T) {
 	if !errors.Is(err, backup.ErrQuota) {
 		t.Errorf("a full storage: %v", err)
 	}
+
 	w.Quota(ns, 0)
 	all := w.on(second, "n3", time.Time{}).list(backup.Filter{})
 	if len(all) != 1 || all[0].ID != s.ID {
 		t.Errorf("the copy lists %v", all)
 	}
+
 	w.on(w.Storage, "n4", time.Time{}).verify()
 }

@@ -28,8 +28,10 @@ type Options struct {
 	MaxOpen    int           // number of repositories kept open; default 16
 	Idle       time.Duration // how long an unused repository is kept open; default 10 minutes
 	Pieces     int           // MiB of packs kept in memory per open repository; default 32
-	CacheBytes int64         // maximum size of each repository's data cache on disk; the caches for directories and indexes may each be four times as large; default 256 MiB
-	Caches     string        // the CacheDir of the repositories; unused caches in it are removed; if empty, none are
+	// maximum size of each repository's data cache on disk; the caches for directories and indexes
+	// may each be four times as large; default 256 MiB
+	CacheBytes int64
+	Caches     string // the CacheDir of the repositories; unused caches in it are removed; if empty, none are
 
 	Storage wire.Options // timeouts and retries of the storage client
 
@@ -66,6 +68,7 @@ func (o Options) withDefaults() Options {
 	if o.tick <= 0 {
 		o.tick = 20 * time.Millisecond
 	}
+
 	o.Checkpoint = min(o.Checkpoint, 45*time.Minute)
 	o.Storage.Log = o.Log
 	return o
@@ -92,30 +95,38 @@ var _ backup.Engine = (*Engine)(nil)
 // New returns an engine.
 func New(opt Options) *Engine {
 	e := &Engine{
-		opt: opt.withDefaults(), open: map[handleKey]*handle{}, keys: make(chan struct{}, 1), caches: map[string]bool{},
+		opt:    opt.withDefaults(),
+		open:   map[handleKey]*handle{},
+		keys:   make(chan struct{}, 1),
+		caches: map[string]bool{},
 	}
 	if opt.Caches != "" {
 		e.tidy()
 	}
+
 	return e
 }
 
 // Close closes the open repositories. No other method may be running.
 func (e *Engine) Close() error {
 	defer e.closing.Wait()
+
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	e.closed = true
 	for _, timer := range []*time.Timer{e.idle, e.tidying} {
 		if timer != nil {
 			timer.Stop()
 		}
 	}
+
 	var errs []error
 	for key, h := range e.open {
 		delete(e.open, key)
 		errs = append(errs, h.close(context.Background()))
 	}
+
 	return errors.Join(errs...)
 }
 
@@ -123,10 +134,12 @@ func (e *Engine) Close() error {
 func (e *Engine) Create(ctx context.Context, r backup.Repo) error {
 	op, inner, end := provider.Start(ctx, r, 0)
 	defer end()
+
 	st, err := provider.NewNamespace(r, e.opt.Storage, e.opt.Pieces)
 	if err != nil {
 		return err
 	}
+
 	inner = logged(inner, e.opt.Log)
 	err = repo.Initialize(inner, atomically{st}, newFormat(), r.Password)
 	if errors.Is(err, format.ErrAlreadyInitialized) || errors.Is(err, kblob.ErrBlobAlreadyExists) {
@@ -135,11 +148,13 @@ func (e *Engine) Create(ctx context.Context, r backup.Repo) error {
 	if err != nil {
 		return errors.Join(op.Failed(), provider.Classify(err))
 	}
+
 	h, err := e.acquire(inner, r, written)
 	if err != nil {
 		return err
 	}
 	defer e.release(h)
+
 	return h.keepForever(inner)
 }
 
@@ -168,12 +183,14 @@ func abandonable[T any](ctx context.Context, e *Engine, by string, work func() (
 		value T
 		err   error
 	}
+
 	done := make(chan result, 1)
 	go func() {
 		var r result
 		r.value, r.err = panics.Catch(work)
 		done <- r
 	}()
+
 	var r result
 	select {
 	case r = <-done:
@@ -185,6 +202,7 @@ func abandonable[T any](ctx context.Context, e *Engine, by string, work func() (
 			r.err = fmt.Errorf("%w: the %s doesn't respond", backup.ErrCanceled, by)
 		}
 	}
+
 	return r.value, r.err
 }
 

@@ -19,17 +19,30 @@ import (
 func special(t *testing.T, dir string) {
 	t.Helper()
 	writeFiles(t, dir, map[string]string{
-		"a/small": "hello", "a/empty": "", "b/c/d/deep": "down here", "with space/ü": "x", "exec": "#!/bin/sh",
-		"readonly/file": "r", "latin-\xe9/caf\xe9": "not UTF-8", "latin-\xe8/caf\xe9": "another", "\U0010FEE9": "a rune of the escapes",
-		"placeholder.kopia-entry": "an ordinary file", ".kopiaignore": "*\n", "kept/.kopiaignore": "*\n", "kept/file": "k",
-		"cache/CACHEDIR.TAG": "Signature: 8a477f597d28d172789f06886806bc55\n", "cache/file": "a backup takes this too",
+		"a/small":                 "hello",
+		"a/empty":                 "",
+		"b/c/d/deep":              "down here",
+		"with space/ü":            "x",
+		"exec":                    "#!/bin/sh",
+		"readonly/file":           "r",
+		"latin-\xe9/caf\xe9":      "not UTF-8",
+		"latin-\xe8/caf\xe9":      "another",
+		"\U0010FEE9":              "a rune of the escapes",
+		"placeholder.kopia-entry": "an ordinary file",
+		".kopiaignore":            "*\n",
+		"kept/.kopiaignore":       "*\n",
+		"kept/file":               "k",
+		"cache/CACHEDIR.TAG":      "Signature: 8a477f597d28d172789f06886806bc55\n",
+		"cache/file":              "a backup takes this too",
 	})
+
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	sparse, err := os.Create(filepath.Join(dir, "sparse"))
 	must(err)
 	_, err = sparse.WriteAt([]byte("end"), 8<<20)
@@ -48,17 +61,25 @@ func special(t *testing.T, dir string) {
 	must(os.Chmod(filepath.Join(dir, "readonly/file"), 0o400))
 	must(os.Chmod(filepath.Join(dir, "readonly"), 0o500))
 	t.Cleanup(func() { _ = os.Chmod(filepath.Join(dir, "readonly"), 0o700) })
+
 	if os.Geteuid() == 0 {
 		must(os.Lchown(filepath.Join(dir, "a/small"), 1234, 5678))
 		must(os.Lchown(filepath.Join(dir, "link"), 4321, 8765))
 		must(os.Lchown(filepath.Join(dir, "b/c"), 11, 12))
 		must(os.Chmod(filepath.Join(dir, "exec"), 0o4755)) // chown clears the setuid bit
 	}
+
 	when := func(name string, nanos int64) {
 		t.Helper()
 		ts := unix.NsecToTimespec(nanos)
-		must(unix.UtimesNanoAt(unix.AT_FDCWD, filepath.Join(dir, name), []unix.Timespec{ts, ts}, unix.AT_SYMLINK_NOFOLLOW))
+		must(unix.UtimesNanoAt(
+			unix.AT_FDCWD,
+			filepath.Join(dir, name),
+			[]unix.Timespec{ts, ts},
+			unix.AT_SYMLINK_NOFOLLOW,
+		))
 	}
+
 	when("a/small", 1_000_000_000_123_456_789)
 	when("link", 1_100_000_000_987_654_321)
 	when("b/c/d/deep", 1_700_000_000_000_000_001)
@@ -73,9 +94,15 @@ func TestRestore(t *testing.T) {
 	dir := t.TempDir()
 	special(t, dir)
 	snap := w.backup(dir)
-	if snap.WarningCount != 0 || snap.Files != 17 || snap.Links != 3 || snap.ID == "" || snap.NewFiles == 0 || snap.NewBytes == 0 {
+	if snap.WarningCount != 0 ||
+		snap.Files != 17 ||
+		snap.Links != 3 ||
+		snap.ID == "" ||
+		snap.NewFiles == 0 ||
+		snap.NewBytes == 0 {
 		t.Errorf("%+v", snap)
 	}
+
 	restored := w.restore(snap.ID)
 	same(t, dir, restored)
 	var st unix.Stat_t
@@ -83,6 +110,7 @@ func TestRestore(t *testing.T) {
 	if err != nil || st.Blocks*512 > 1<<20 {
 		t.Errorf("the sparse file takes %d bytes of the disk, %v", st.Blocks*512, err)
 	}
+
 	w.verify()
 	left, err := filepath.Glob(filepath.Join(restored, "*", ".bcm-restore-*"))
 	if err != nil || len(left) > 0 {
@@ -96,41 +124,65 @@ func TestSecondBackup(t *testing.T) {
 	writeRandomFiles(t, dir, 100, 10_000)
 	first := w.backup(dir)
 	writeFiles(t, dir, map[string]string{"d00/f00000": "changed", "new": "new"})
+
 	second := w.backup(dir)
+
 	// kopia's own count doesn't include unchanged files.
 	if second.Files != 101 || second.NewFiles > 2+1 || second.NewBytes > first.NewBytes/10 {
 		t.Errorf("first %+v\nsecond %+v", first, second)
 	}
+
 	// Another node continues from the snapshots of this one.
 	other := w.as("n2", 3)
-	third, err := other.engine.Backup(t.Context(), other.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{Client: "c1", Task: "t1"}, nil)
+	third, err := other.engine.Backup(
+		t.Context(),
+		other.repo,
+		backup.Source{Paths: []string{dir}},
+		backup.BackupOptions{Client: "c1", Task: "t1"},
+		nil,
+	)
 	if err != nil || third.NewFiles != 0 || third.Files != 101 {
 		t.Errorf("on another node: %+v, %v", third, err)
 	}
+
 	all := w.list(backup.Filter{Client: "c1", Task: "t1"})
 	if len(all) != 3 || all[0].ID != first.ID || all[2].ID != third.ID {
 		t.Errorf("listed: %+v", all)
 	}
+
 	same(t, dir, w.restore(third.ID))
 }
 
 func TestSeveralPaths(t *testing.T) {
 	w := newRepository(t, Options{})
 	base := t.TempDir()
-	writeFiles(t, base, map[string]string{"one/data/f": "1", "two/data/f": "2", "etc/passwd": "root", "log": "one file"})
-	snap := w.backup(filepath.Join(base, "one/data"), filepath.Join(base, "two/data"), filepath.Join(base, "etc"), filepath.Join(base, "log"))
+	writeFiles(t, base, map[string]string{
+		"one/data/f": "1",
+		"two/data/f": "2",
+		"etc/passwd": "root",
+		"log":        "one file",
+	})
+
+	snap := w.backup(filepath.Join(base, "one/data"), filepath.Join(base, "two/data"),
+		filepath.Join(base, "etc"), filepath.Join(base, "log"))
 	root, err := w.engine.Browse(t.Context(), w.repo, snap.ID, "/")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	prefix := strings.ReplaceAll(strings.Trim(base, "/"), "/", "_")
 	got := names(root)
-	if len(root) != 4 || !strings.Contains(got, prefix+"_one_data") || !strings.Contains(got, "etc") || !strings.Contains(got, "log") {
+	if len(root) != 4 ||
+		!strings.Contains(got, prefix+"_one_data") ||
+		!strings.Contains(got, "etc") ||
+		!strings.Contains(got, "log") {
 		t.Errorf("root: %s", got)
 	}
+
 	restored := w.restore(snap.ID)
 	same(t, filepath.Join(base, "two/data"), filepath.Join(restored, prefix+"_two_data"))
 	same(t, filepath.Join(base, "etc"), filepath.Join(restored, "etc"))
+
 	// If the only path is a file, the root contains this file.
 	single := w.backup(filepath.Join(base, "log"))
 	if got, err := os.ReadFile(filepath.Join(w.restore(single.ID), "log")); err != nil || string(got) != "one file" {
@@ -140,6 +192,7 @@ func TestSeveralPaths(t *testing.T) {
 	if err := os.Symlink("one/data", filepath.Join(base, "ln")); err != nil {
 		t.Fatal(err)
 	}
+
 	linked := w.backup(filepath.Join(base, "ln"))
 	same(t, filepath.Join(base, "one/data"), w.restore(linked.ID))
 }
@@ -155,10 +208,14 @@ func TestMissingAndInvalidSources(t *testing.T) {
 	if err := unix.Mknod(filepath.Join(d, "null"), unix.S_IFCHR|0o600, int(unix.Mkdev(1, 3))); err != nil {
 		t.Logf("can't create a device: %v", err)
 	}
+
 	snap := w.backup(d, base+"/gone")
-	if snap.WarningCount != 1 || len(snap.Warnings) != 1 || snap.Warnings[0].String() != base+"/gone: file does not exist" {
+	if snap.WarningCount != 1 ||
+		len(snap.Warnings) != 1 ||
+		snap.Warnings[0].String() != base+"/gone: file does not exist" {
 		t.Errorf("warnings %v", snap.Warnings)
 	}
+
 	if snap.Files < 3 {
 		t.Errorf("the rest is missing: %+v", snap)
 	}
@@ -166,19 +223,36 @@ func TestMissingAndInvalidSources(t *testing.T) {
 	if len(listed) != 1 || listed[0].WarningCount != snap.WarningCount {
 		t.Errorf("listed %+v", listed)
 	}
+
 	for name, c := range map[string]struct {
 		source backup.Source
 		err    error
 		text   string
 	}{
-		"vanished":        {source: backup.Source{Paths: []string{base + "/gone"}}, err: backup.ErrSource, text: "gone: file does not exist"},
-		"all vanished":    {source: backup.Source{Paths: []string{base + "/gone", base + "/too"}}, err: backup.ErrSource, text: "too: file does not exist"},
-		"relative":        {backup.Source{Paths: []string{"d"}}, backup.ErrSource, "not an absolute path"},
-		"device":          {backup.Source{Paths: []string{"/dev/null"}}, backup.ErrSource, "a device"},
-		"nothing":         {backup.Source{}, backup.ErrSource, "neither paths nor a command"},
-		"no such program": {source: backup.Source{Command: []string{"bcm-no-such-program"}, Name: "x"}, err: backup.ErrSource, text: "not found"},
-		"no name":         {backup.Source{Command: []string{"true"}}, backup.ErrSource, "needs a name"},
-		"bad name":        {source: backup.Source{Command: []string{"true"}, Name: "../x"}, err: backup.ErrSource, text: "isn't a valid file name"},
+		"vanished": {
+			source: backup.Source{Paths: []string{base + "/gone"}},
+			err:    backup.ErrSource,
+			text:   "gone: file does not exist",
+		},
+		"all vanished": {
+			source: backup.Source{Paths: []string{base + "/gone", base + "/too"}},
+			err:    backup.ErrSource,
+			text:   "too: file does not exist",
+		},
+		"relative": {backup.Source{Paths: []string{"d"}}, backup.ErrSource, "not an absolute path"},
+		"device":   {backup.Source{Paths: []string{"/dev/null"}}, backup.ErrSource, "a device"},
+		"nothing":  {backup.Source{}, backup.ErrSource, "neither paths nor a command"},
+		"no such program": {
+			source: backup.Source{Command: []string{"bcm-no-such-program"}, Name: "x"},
+			err:    backup.ErrSource,
+			text:   "not found",
+		},
+		"no name": {backup.Source{Command: []string{"true"}}, backup.ErrSource, "needs a name"},
+		"bad name": {
+			source: backup.Source{Command: []string{"true"}, Name: "../x"},
+			err:    backup.ErrSource,
+			text:   "isn't a valid file name",
+		},
 	} {
 		_, err := w.engine.Backup(t.Context(), w.repo, c.source, backup.BackupOptions{}, nil)
 		want(t, name, err, c.err)
@@ -192,6 +266,7 @@ func TestUnreadableFile(t *testing.T) {
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"a": "a", "secret": "s", "closed/f": "f"})
+
 	if os.Geteuid() == 0 {
 		for _, name := range []string{"secret", "closed"} {
 			if err := cover(t, filepath.Join(dir, name)); err != nil {
@@ -206,8 +281,13 @@ func TestUnreadableFile(t *testing.T) {
 			t.Cleanup(func() { _ = os.Chmod(filepath.Join(dir, name), 0o700) })
 		}
 	}
+
 	snap := w.backup(dir)
-	if snap.Files != 1 || snap.WarningCount != 2 || len(snap.Warnings) != 2 || snap.Warnings[0].Path != "closed" || snap.Warnings[1].Path != "secret" {
+	if snap.Files != 1 ||
+		snap.WarningCount != 2 ||
+		len(snap.Warnings) != 2 ||
+		snap.Warnings[0].Path != "closed" ||
+		snap.Warnings[1].Path != "secret" {
 		t.Errorf("%+v", snap)
 	}
 }
@@ -215,9 +295,15 @@ func TestUnreadableFile(t *testing.T) {
 func TestCommand(t *testing.T) {
 	w := newRepository(t, Options{})
 	dump := func(script string) (backup.Snapshot, error) {
-		return w.engine.Backup(t.Context(), w.repo, backup.Source{Command: []string{"sh", "-c", script}, Name: "db.sql"},
-			backup.BackupOptions{Client: "c", Task: "db"}, nil)
+		return w.engine.Backup(
+			t.Context(),
+			w.repo,
+			backup.Source{Command: []string{"sh", "-c", script}, Name: "db.sql"},
+			backup.BackupOptions{Client: "c", Task: "db"},
+			nil,
+		)
 	}
+
 	snap, err := dump("echo one; seq 1 200000")
 	if err != nil || snap.Files != 1 || snap.Bytes < 1_000_000 {
 		t.Fatalf("%+v, %v", snap, err)
@@ -226,14 +312,20 @@ func TestCommand(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	data, err := io.ReadAll(r)
-	if err != nil || !strings.HasPrefix(string(data), "one\n1\n2\n") || int64(len(data)) != snap.Bytes || r.Close() != nil {
+	if err != nil ||
+		!strings.HasPrefix(string(data), "one\n1\n2\n") ||
+		int64(len(data)) != snap.Bytes ||
+		r.Close() != nil {
 		t.Errorf("%d bytes of %d, %v", len(data), snap.Bytes, err)
 	}
+
 	snap, err = dump("echo odd >&2; echo x")
 	if err != nil || strings.Join(snap.Notes, "\n") != "sh: odd" {
 		t.Errorf("the log lacks the output of a successful command: %q, %v", snap.Notes, err)
 	}
+
 	for name, c := range map[string]struct{ script, text string }{
 		"fails at once":        {"echo no such database >&2; exit 3", "no such database"},
 		"fails after output":   {"seq 1 100000; echo lost connection >&2; exit 1", "lost connection"},
@@ -249,6 +341,7 @@ func TestCommand(t *testing.T) {
 			t.Errorf("%s: error %v doesn't contain %q", name, err, c.text)
 		}
 	}
+
 	if all := w.list(backup.Filter{Incomplete: true}); len(all) != 2 {
 		t.Errorf("failed commands left snapshots: %+v", all)
 	}
@@ -261,15 +354,18 @@ func TestFormatOfNewRepository(t *testing.T) {
 	if err := w.engine.Create(t.Context(), w.repo); err != nil {
 		t.Fatal(err)
 	}
+
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"f": "text", "d/g": "other"})
 	same(t, dir, w.restore(w.backup(dir).ID))
 	w.verify()
+
 	h, err := w.engine.acquire(t.Context(), w.repo, cached)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer w.engine.release(h)
+
 	if got := h.rep.ContentReader().ContentFormat().GetHashFunction(); got != "BLAKE3-256-128" {
 		t.Errorf("the hash algorithm is %s", got)
 	}
@@ -287,6 +383,7 @@ func TestMaxOpen(t *testing.T) {
 	if err := w.engine.Create(t.Context(), second); err != nil {
 		t.Fatal(err)
 	}
+
 	for range 2 {
 		for _, r := range []backup.Repo{w.repo, second} {
 			if _, err := w.engine.Snapshots(t.Context(), r, backup.Filter{}); err != nil {
@@ -294,8 +391,10 @@ func TestMaxOpen(t *testing.T) {
 			}
 		}
 	}
+
 	w.engine.mu.Lock()
 	defer w.engine.mu.Unlock()
+
 	if len(w.engine.open) != 1 {
 		t.Errorf("%d repositories are open", len(w.engine.open))
 	}
@@ -309,6 +408,7 @@ func TestAsOf(t *testing.T) {
 	before := time.Now()
 	writeFiles(t, dir, map[string]string{"f": "encrypted!"})
 	second := w.backup(dir)
+
 	if _, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, first.ID); err != nil {
 		t.Fatal(err)
 	}
@@ -316,17 +416,26 @@ func TestAsOf(t *testing.T) {
 	if len(all) != 1 || all[0].ID != second.ID {
 		t.Fatalf("current state: %+v", all)
 	}
+
 	past := *w
 	past.repo.AsOf = before
 	all = past.list(backup.Filter{})
 	if len(all) != 1 || all[0].ID != first.ID {
 		t.Fatalf("earlier state: %+v", all)
 	}
+
 	got, err := os.ReadFile(filepath.Join(past.restore(first.ID), "f"))
 	if err != nil || string(got) != "before" {
 		t.Errorf("restored %q, %v", got, err)
 	}
-	_, err = past.engine.Backup(t.Context(), past.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
+
+	_, err = past.engine.Backup(
+		t.Context(),
+		past.repo,
+		backup.Source{Paths: []string{dir}},
+		backup.BackupOptions{},
+		nil,
+	)
 	if err == nil {
 		t.Error("a backup to an earlier state succeeded")
 	}
@@ -339,6 +448,7 @@ func TestReadOnlyAccess(t *testing.T) {
 	w.Allow("n2", ns, storage.Read)
 	dir, reader := t.TempDir(), newEngine(t, Options{})
 	repo := w.repo
+
 	repo.HTTP, repo.CacheDir = w.Client("n2"), t.TempDir()
 	for i := range 20 {
 		writeFiles(t, dir, map[string]string{"file": strconv.Itoa(i)})
@@ -346,11 +456,18 @@ func TestReadOnlyAccess(t *testing.T) {
 		if i < 12 {
 			continue
 		}
+
 		all, err := reader.Snapshots(t.Context(), repo, backup.Filter{})
 		if err != nil || len(all) != i+1 {
 			t.Errorf("after %d backups: %d are listed, %v", i+1, len(all), err)
 		}
-		_, err = reader.Verify(t.Context(), repo, backup.VerifyOptions{Percent: 100, Snapshots: []backup.SnapshotID{id}}, nil)
+
+		_, err = reader.Verify(
+			t.Context(),
+			repo,
+			backup.VerifyOptions{Percent: 100, Snapshots: []backup.SnapshotID{id}},
+			nil,
+		)
 		if err != nil {
 			t.Errorf("after %d backups: %v", i+1, err)
 		}

@@ -46,11 +46,13 @@ func TestExactRestore(t *testing.T) {
 			if name != "one source" {
 				source.Paths = append(source.Paths, t.TempDir())
 			}
+
 			if name == "target" {
 				at = dir
 				to.Origin = false
 				to.Dir = dir
 			}
+
 			snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
 			noError(t, err, os.Remove(dir+"/file"), os.RemoveAll(dir+"/linked"))
 
@@ -87,6 +89,7 @@ func TestExactRestoreOfOnePath(t *testing.T) {
 	id := w.backup(dir).ID
 
 	defer addLater(t, dir, map[string]string{"a/new": "goes", "b/new": "stays", "new": "stays"})()
+
 	w.restoreTo(id, "/a", exactly)
 	w.restoreTo(id, "/b/f", exactly)
 
@@ -110,14 +113,19 @@ func TestExactRestoreKeepsUnreadFolders(t *testing.T) {
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"sub/f": ""})
 	steps := 0
-	w := newRepository(t, Options{Parallel: 1, step: func() {
-		if steps++; steps == 3 { // the file is about to be opened; even root can't read it then
-			noError(t, os.Remove(dir+"/sub/f"), os.Mkdir(dir+"/sub/f", 0o755))
-		}
-	}})
+	w := newRepository(t, Options{
+		Parallel: 1,
+		step: func() {
+			if steps++; steps == 3 { // the file is about to be opened; even root can't read it then
+				noError(t, os.Remove(dir+"/sub/f"), os.Mkdir(dir+"/sub/f", 0o755))
+			}
+		},
+	})
+
 	id := w.backup(dir).ID
 
 	defer addLater(t, dir, map[string]string{"sub/f/data": "stays", "sub/new": "goes"})()
+
 	w.restoreTo(id, "/", exactly)
 }
 
@@ -131,6 +139,7 @@ func TestExactRestoreAndMounts(t *testing.T) {
 			}
 			t.Cleanup(func() { noError(t, unix.Unmount(dir+name, 0)) })
 		}
+
 		mount("none", "/disk", 0)
 		noError(t, os.Mkdir(dir+"/usb", 0o755))
 
@@ -152,6 +161,7 @@ func TestExactRestoreOfLinkedSource(t *testing.T) {
 	id := w.backup(dir + "/source").ID
 
 	defer addLater(t, dir, map[string]string{"data/f": "goes", "other/f": "stays"})()
+
 	w.restoreTo(id, "/", exactly)
 
 	noError(t, os.Remove(dir+"/source"), os.Symlink("other", dir+"/source"))
@@ -168,15 +178,18 @@ func TestExactRestoreKeepsNestedSourceThatWasMissing(t *testing.T) {
 	noError(t, err)
 
 	defer addLater(t, dir, map[string]string{"db/data": "stays", "new": "goes"})()
+
 	w.restoreTo(snap.ID, "/", exactly)
 }
 
 func TestExactRestoreRefusesBackupThatMayLackMovedFiles(t *testing.T) {
 	dir, outside := t.TempDir(), t.TempDir()
 	writeFiles(t, dir, map[string]string{"f": ""})
+
 	for i := range 500 {
 		writeFiles(t, outside, map[string]string{fmt.Sprint(i): ""})
 	}
+
 	newRepository(t, Options{tick: 20 * time.Millisecond}).backup(outside) // the files are old after that
 
 	var moved atomic.Int32
@@ -186,6 +199,7 @@ func TestExactRestoreRefusesBackupThatMayLackMovedFiles(t *testing.T) {
 			t.Error(err)
 		}
 	}
+
 	w := newRepository(t, Options{Parallel: 1, tick: 20 * time.Millisecond, step: moveOne})
 
 	_, err := w.engine.Restore(t.Context(), w.repo, w.backup(dir).ID, "/", exactly, nil)

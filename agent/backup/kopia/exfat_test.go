@@ -21,11 +21,13 @@ func mountExFAT(t *testing.T) string {
 	if os.Geteuid() != 0 {
 		t.Skip("mounting requires root")
 	}
+
 	for _, tool := range []string{"mkfs.exfat", "mount.exfat-fuse", "losetup"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("%v; it is in the packages exfatprogs, exfat-fuse and mount", err)
 		}
 	}
+
 	run := func(name string, args ...string) string {
 		out, err := exec.Command(name, args...).CombinedOutput()
 		if err != nil {
@@ -33,6 +35,7 @@ func mountExFAT(t *testing.T) string {
 		}
 		return strings.TrimSpace(string(out))
 	}
+
 	image := filepath.Join(t.TempDir(), "image")
 	dir := t.TempDir()
 	if err := os.WriteFile(image, nil, 0o600); err != nil {
@@ -41,15 +44,18 @@ func mountExFAT(t *testing.T) string {
 	if err := os.Truncate(image, 32<<20); err != nil {
 		t.Fatal(err)
 	}
+
 	run("mkfs.exfat", image)
 	device := run("losetup", "--find", "--show", image)
 	defer run("losetup", "--detach", device) // takes effect when the mount ends, also if the test is killed
+
 	run("mount.exfat-fuse", device, dir)
 	t.Cleanup(func() {
 		if err := unix.Unmount(dir, 0); err != nil {
 			t.Error(err)
 		}
 	})
+
 	return dir
 }
 
@@ -59,7 +65,14 @@ func TestRestoreToExFAT(t *testing.T) {
 	target := mountExFAT(t)
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
-	files := map[string]string{"private": "of somebody", "sub/deep/program": "#!/bin/sh", "sub/Ümlaut": "ä", "empty": "", "linked": "twice"}
+	files := map[string]string{
+		"private":          "of somebody",
+		"sub/deep/program": "#!/bin/sh",
+		"sub/Ümlaut":       "ä",
+		"empty":            "",
+		"linked":           "twice",
+	}
+
 	writeFiles(t, dir, files)
 	when := time.Date(2020, 1, 2, 3, 4, 5, 678, time.UTC)
 	for name := range files {
@@ -74,12 +87,14 @@ func TestRestoreToExFAT(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if err := unix.Setxattr(filepath.Join(dir, "private"), "user.note", []byte("x"), 0); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Link(filepath.Join(dir, "linked"), filepath.Join(dir, "other name")); err != nil {
 		t.Fatal(err)
 	}
+
 	files["other name"] = "twice"
 	if err := os.Symlink("private", filepath.Join(dir, "symlink")); err != nil {
 		t.Fatal(err)
@@ -87,16 +102,27 @@ func TestRestoreToExFAT(t *testing.T) {
 	if err := unix.Mkfifo(filepath.Join(dir, "pipe"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	snap := w.backup(dir)
-	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: filepath.Join(target, "to"), Overwrite: fsm.Never}, nil)
+	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
+		backup.Target{Dir: filepath.Join(target, "to"), Overwrite: fsm.Never}, nil)
 	if err != nil || len(stats.Problems) != 1 || stats.Files != int64(len(files)) {
 		t.Fatalf("%+v, %v", stats, err)
 	}
-	for _, kind := range []string{"owners (", "permissions (", "extended attributes (1, the first: private)", "hard links (1", "symbolic links (1", "pipes, sockets and devices (1"} {
+
+	for _, kind := range []string{
+		"owners (",
+		"permissions (",
+		"extended attributes (1, the first: private)",
+		"hard links (1",
+		"symbolic links (1",
+		"pipes, sockets and devices (1",
+	} {
 		if !strings.Contains(stats.Problems[0].Reason, kind) {
 			t.Errorf("%s: not in %q", kind, stats.Problems[0].Reason)
 		}
 	}
+
 	for name, want := range files {
 		path := filepath.Join(target, "to", name)
 		got, err := os.ReadFile(path)
@@ -105,6 +131,7 @@ func TestRestoreToExFAT(t *testing.T) {
 			t.Errorf("%s: %q, %v, %v", name, got, info, err)
 		}
 	}
+
 	writeFiles(t, filepath.Join(target, "to"), map[string]string{"private": "changed since"})
 	for _, c := range []struct {
 		rule fsm.Overwrite
@@ -114,7 +141,8 @@ func TestRestoreToExFAT(t *testing.T) {
 		{fsm.Beside, "beside 1 private.restored-T; same 5 empty linked other name sub/deep/program sub/Ümlaut"},
 		{fsm.Beside, "same 6 empty linked other name private.restored-T sub/deep/program sub/Ümlaut"},
 	} {
-		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: filepath.Join(target, "to"), Overwrite: c.rule, Stamp: "T"}, nil)
+		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
+			backup.Target{Dir: filepath.Join(target, "to"), Overwrite: c.rule, Stamp: "T"}, nil)
 		got := told(stats)
 		if err != nil || got != c.want {
 			t.Errorf("again with %s: %s, %v, want %s", c.rule, got, err, c.want)

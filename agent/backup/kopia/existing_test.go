@@ -165,6 +165,7 @@ func TestAmbiguousPathIsReported(t *testing.T) {
 		for _, p := range stats.Problems {
 			_, got, _ = strings.Cut(p.Reason, "on the client, ")
 		}
+
 		if got != want {
 			t.Errorf("%s: got %v, want the advice %q", at, stats.Problems, want)
 		}
@@ -176,6 +177,7 @@ func TestRestoreWithoutRootKeepsGroup(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("SKIPPED: only root can give a directory to any group")
 	}
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	shared := t.TempDir()

@@ -39,12 +39,14 @@ func TestCreate(t *testing.T) {
 	_, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
 	want(t, "backup without a repository", err, backup.ErrNoRepository)
 	var won atomic.Int32
+
 	var all sync.WaitGroup
 	for i := range 4 {
 		node := w
 		if i > 0 {
 			node = w.as("n"+string(rune('1'+i)), storage.Read|storage.Write)
 		}
+
 		all.Go(func() {
 			err := node.engine.Create(t.Context(), node.repo)
 			if err == nil {
@@ -54,10 +56,12 @@ func TestCreate(t *testing.T) {
 			}
 		})
 	}
+
 	all.Wait()
 	if won.Load() != 1 {
 		t.Errorf("%d nodes have created it", won.Load())
 	}
+
 	w.backup(dir)
 	want(t, "again", w.engine.Create(t.Context(), w.repo), backup.ErrExists)
 	wrong := w.repo
@@ -76,6 +80,7 @@ func TestStorageIsAwayForAMoment(t *testing.T) {
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 600, 5_000) // three packs
 	away := make(chan struct{})
+
 	w.onPut("p", func(n int32) {
 		if n == 2 {
 			go func() {
@@ -85,16 +90,22 @@ func TestStorageIsAwayForAMoment(t *testing.T) {
 			<-away
 		}
 	})
+
 	back := make(chan struct{})
 	go func() {
 		<-away
-		time.AfterFunc(300*time.Millisecond, func() { w.Resume(); close(back) })
+		time.AfterFunc(300*time.Millisecond, func() {
+			w.Resume()
+			close(back)
+		})
 	}()
+
 	snap := w.backup(dir)
 	<-back
 	if snap.Files != 600 || snap.WarningCount != 0 {
 		t.Errorf("%+v", snap)
 	}
+
 	w.verify()
 	same(t, dir, w.restore(snap.ID))
 }
@@ -105,10 +116,19 @@ func TestStorageStaysAway(t *testing.T) {
 	writeRandomFiles(t, dir, 400, 3_000)
 	var gone sync.Once
 	w.onPut("p", func(int32) { gone.Do(w.Kill) })
-	_, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{Client: "c1", Task: "t1"}, nil)
+
+	_, err := w.engine.Backup(
+		t.Context(),
+		w.repo,
+		backup.Source{Paths: []string{dir}},
+		backup.BackupOptions{Client: "c1", Task: "t1"},
+		nil,
+	)
+
 	want(t, "away", err, backup.ErrUnavailable)
 	w.Wrap(nil)
 	w.Resume()
+
 	// The leftovers on the storage and in the cache do no harm.
 	next := *w
 	next.engine = newEngine(t, Options{})
@@ -118,7 +138,12 @@ func TestStorageStaysAway(t *testing.T) {
 }
 
 func TestContinueFromCheckpoint(t *testing.T) {
-	w := newRepository(t, Options{Checkpoint: 20 * time.Millisecond, Parallel: 1, Storage: wire.Options{Wait: time.Millisecond}})
+	w := newRepository(t, Options{
+		Checkpoint: 20 * time.Millisecond,
+		Parallel:   1,
+		Storage:    wire.Options{Wait: time.Millisecond},
+	})
+
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 1500, 2_000)
 	var stored atomic.Int32
@@ -130,11 +155,20 @@ func TestContinueFromCheckpoint(t *testing.T) {
 			}
 		})
 	})
-	_, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{Client: "c1", Task: "t1", Run: "r1"}, nil)
+
+	_, err := w.engine.Backup(
+		t.Context(),
+		w.repo,
+		backup.Source{Paths: []string{dir}},
+		backup.BackupOptions{Client: "c1", Task: "t1", Run: "r1"},
+		nil,
+	)
+
 	want(t, "crash", err, backup.ErrUnavailable)
 	w.Wrap(nil)
 	w.Resume()
 	next := *w
+
 	next.engine = newEngine(t, Options{})
 	if all := next.list(backup.Filter{}); len(all) != 0 {
 		t.Errorf("listed: %+v", all)
@@ -143,6 +177,7 @@ func TestContinueFromCheckpoint(t *testing.T) {
 	if len(begun) == 0 {
 		t.Fatal("no checkpoint was stored")
 	}
+
 	next.verify()
 	snap := next.backup(dir)
 	if snap.Files != 1500 || snap.NewFiles == 1500 {
@@ -151,6 +186,7 @@ func TestContinueFromCheckpoint(t *testing.T) {
 	if all := next.list(backup.Filter{Incomplete: true}); len(all) != 1 {
 		t.Errorf("checkpoints stay: %+v", all)
 	}
+
 	next.verify()
 	same(t, dir, next.restore(snap.ID))
 }
@@ -169,27 +205,42 @@ func TestVerifyFindsDamage(t *testing.T) {
 			dir := t.TempDir()
 			writeRandomFiles(t, dir, 60, 10_000)
 			snap := w.backup(dir)
+
 			if err := c.spoil(w.packs()[0]); err != nil {
 				t.Fatal(err)
 			}
+
 			w.Reopen()
-			report, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Percent: c.percent, Snapshots: []backup.SnapshotID{snap.ID}}, nil)
+			report, err := w.engine.Verify(
+				t.Context(),
+				w.repo,
+				backup.VerifyOptions{Percent: c.percent, Snapshots: []backup.SnapshotID{snap.ID}},
+				nil,
+			)
+
 			want(t, "verify", err, backup.ErrCorrupt)
 			if len(report.Hit) != 1 || report.Hit[0] != snap.ID {
 				t.Errorf("hit: %v", report.Hit)
 			}
-			if report.ProblemCount == 0 || len(report.Problems) == 0 || !strings.HasPrefix(report.Problems[0].Path, string(snap.ID)+":/d") || report.Files != 60 {
+
+			if report.ProblemCount == 0 ||
+				len(report.Problems) == 0 ||
+				!strings.HasPrefix(report.Problems[0].Path, string(snap.ID)+":/d") ||
+				report.Files != 60 {
 				t.Errorf("%+v", report)
 			}
+
 			fresh := *w
 			fresh.engine = newEngine(t, Options{})
 			fresh.repo.CacheDir = t.TempDir()
 			target := t.TempDir()
 			stats, err := fresh.engine.Restore(t.Context(), fresh.repo, snap.ID, "/", backup.Target{Dir: target}, nil)
 			want(t, "restore", err, backup.ErrCorrupt)
+
 			if stats.Failed != report.ProblemCount || stats.Files+stats.Failed != 60 {
 				t.Errorf("verification found %d, restore %+v", report.ProblemCount, stats)
 			}
+
 			original := listTree(t, dir)
 			for path, text := range listTree(t, target) { // restored files are correct
 				if path != "." && original[path] != text {
@@ -212,15 +263,18 @@ func TestVerifyReportsAllDamagedBackups(t *testing.T) {
 	hit = append(hit, w.backup(first).ID)
 	writeFiles(t, second, map[string]string{"f": "whole"})
 	whole := w.backup(second).ID
+
 	for _, path := range damaged {
 		if err := os.Remove(path); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	w.Reopen()
 	report, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{}, nil)
 	want(t, "verify", err, backup.ErrCorrupt)
 	slices.Sort(hit)
+
 	if !slices.Equal(report.Hit, hit) || report.Snapshots != 3 || slices.Contains(report.Hit, whole) {
 		t.Errorf("hit %v, want %v", report.Hit, hit)
 	}
@@ -236,6 +290,7 @@ func flip(path string) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = f.WriteAt([]byte("rot"), info.Size()/2)
 	return errors.Join(err, f.Close())
 }
@@ -246,8 +301,15 @@ func TestAttemptsOfARun(t *testing.T) {
 	writeFiles(t, dir, map[string]string{"f": "x"})
 	attempt := func(run string, n int32, index uint64) (backup.Snapshot, error) {
 		return w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}},
-			backup.BackupOptions{Client: "c1", Task: "t1", Run: run, Attempt: n, Fence: backup.Fence{Epoch: 1, Index: index}}, nil)
+			backup.BackupOptions{
+				Client:  "c1",
+				Task:    "t1",
+				Run:     run,
+				Attempt: n,
+				Fence:   backup.Fence{Epoch: 1, Index: index},
+			}, nil)
 	}
+
 	other, err := attempt("r0", 1, 5)
 	if err != nil {
 		t.Fatal(err)
@@ -256,14 +318,21 @@ func TestAttemptsOfARun(t *testing.T) {
 	if err != nil || first.Run != "r1" || first.Attempt != 1 || first.Fence.Index != 10 {
 		t.Fatalf("%+v, %v", first, err)
 	}
+
 	second, err := attempt("r1", 2, 20) // the result of the first one was lost
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_, err = attempt("r1", 1, 10) // it continues after a delay
 	want(t, "a late attempt", err, backup.ErrFenced)
 	all := w.list(backup.Filter{})
-	if len(all) != 2 || all[0].ID != other.ID || all[1].ID != second.ID || all[1].Attempt != 2 || all[1].Task != "t1" || all[1].Client != "c1" {
+	if len(all) != 2 ||
+		all[0].ID != other.ID ||
+		all[1].ID != second.ID ||
+		all[1].Attempt != 2 ||
+		all[1].Task != "t1" ||
+		all[1].Client != "c1" {
 		t.Errorf("%+v", all)
 	}
 }
@@ -276,16 +345,25 @@ func TestForget(t *testing.T) {
 	for range 6 {
 		ids = append(ids, w.backup(dir).ID)
 	}
-	other, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{Client: "c2"}, nil)
+
+	other, err := w.engine.Backup(
+		t.Context(),
+		w.repo,
+		backup.Source{Paths: []string{dir}},
+		backup.BackupOptions{Client: "c2"},
+		nil,
+	)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	forget := func(keep backup.Retention, ids ...backup.SnapshotID) int {
 		t.Helper()
 		gone, err := w.engine.Forget(t.Context(), w.repo, keep, ids...)
 		if err != nil {
 			t.Error(err)
 		}
+
 		return len(gone)
 	}
 	if n := forget(backup.Retention{}, ids[0], "ffffffffffffffffffffffffffffffff"); n != 1 {
@@ -300,12 +378,14 @@ func TestForget(t *testing.T) {
 	if n := forget(backup.Retention{Last: 2}, ids[1]); n != 3 {
 		t.Errorf("keep 2 of 5: %d", n)
 	}
+
 	// Other nodes see the result, too.
 	node := w.as("n2", storage.Read)
 	all := node.list(backup.Filter{})
 	if len(all) != 3 || all[0].ID != ids[4] || all[1].ID != ids[5] || all[2].ID != other.ID {
 		t.Errorf("%+v", all)
 	}
+
 	_, err = node.engine.Forget(t.Context(), node.repo, backup.Retention{}, ids[4])
 	want(t, "a node with read access", err, backup.ErrForbidden)
 	w.verify()
@@ -317,17 +397,26 @@ func TestCancelledCommandDies(t *testing.T) {
 	pids := filepath.Join(dir, "pids")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+
 	script := "sleep 1000 & echo $! $$ > " + pids + ".new; mv " + pids + ".new " + pids + "; seq 1 100000000; wait"
-	_, err := w.engine.Backup(ctx, w.repo, backup.Source{Command: []string{"sh", "-c", script}, Name: "x"}, backup.BackupOptions{}, func(e backup.Event) {
-		if _, err := os.Stat(pids); err == nil {
-			cancel()
-		}
-	})
+	_, err := w.engine.Backup(
+		ctx,
+		w.repo,
+		backup.Source{Command: []string{"sh", "-c", script}, Name: "x"},
+		backup.BackupOptions{},
+		func(e backup.Event) {
+			if _, err := os.Stat(pids); err == nil {
+				cancel()
+			}
+		},
+	)
+
 	want(t, "cancelled", err, backup.ErrCanceled)
 	text, err := os.ReadFile(pids)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for pid := range strings.FieldsSeq(string(text)) {
 		stat, err := os.ReadFile("/proc/" + pid + "/stat")
 		if err == nil && !strings.Contains(string(stat), ") Z ") {
@@ -336,6 +425,7 @@ func TestCancelledCommandDies(t *testing.T) {
 			t.Error(err)
 		}
 	}
+
 	if all := w.list(backup.Filter{Incomplete: true}); len(all) != 0 {
 		t.Errorf("stored: %+v", all)
 	}

@@ -25,19 +25,29 @@ func (e *Engine) Find(ctx context.Context, r backup.Repo, q backup.Query) (backu
 	if err != nil {
 		return backup.Findings{}, err
 	}
+
 	var out backup.Findings
 	err = e.inspect(ctx, r, cached, func(ctx context.Context, h *handle) error {
-		s := &search{rep: h.rep, match: match, known: map[object.ID]*branch{}, seen: map[matchKey]*backup.Found{}, most: q.Most}
+		s := &search{
+			rep:   h.rep,
+			match: match,
+			known: map[object.ID]*branch{},
+			seen:  map[matchKey]*backup.Found{},
+			most:  q.Most,
+		}
 		if q.Within > 0 {
 			s.until = time.Now().Add(q.Within)
 		}
+
 		err := s.all(ctx, q.Snapshots)
 		out = backup.Findings{Searched: s.searched, Partial: s.partial}
 		for _, f := range s.found {
 			out.Found = append(out.Found, *f)
 		}
+
 		return err
 	})
+
 	return out, err
 }
 
@@ -96,18 +106,23 @@ func (s *search) all(ctx context.Context, ids []backup.SnapshotID) error {
 		if err != nil {
 			return err
 		}
+
 		b, err := s.look(ctx, tree.Root(m))
 		if err != nil {
 			return err
 		}
+
 		begin := len(s.found)
 		s.gather(b, "/", id)
 		slices.SortFunc(s.found[begin:], func(a, b *backup.Found) int { return strings.Compare(a.Path, b.Path) })
+
 		if s.partial {
 			return nil
 		}
+
 		s.searched++
 	}
+
 	return nil
 }
 
@@ -117,39 +132,48 @@ func (s *search) look(ctx context.Context, dir *tree.Entry) (*branch, error) {
 	if b, ok := s.known[dir.ObjectID]; ok {
 		return b, nil
 	}
+
 	if s.kept > maxKept || !s.until.IsZero() && time.Now().After(s.until) {
 		s.partial = true
 		return nil, nil
 	}
+
 	entries, err := tree.ReadDir(ctx, s.rep, dir)
 	if err != nil {
 		return nil, err
 	}
+
 	found := &branch{}
 	for _, e := range entries {
 		if s.match(e.Name) {
 			found.hits = append(found.hits, e)
 			s.kept++
 		}
+
 		if e.Type != snapshot.EntryTypeDirectory {
 			continue
 		}
+
 		below, err := s.look(ctx, e)
 		if err != nil {
 			return nil, err
 		}
+
 		if below != nil {
 			found.below = append(found.below, subdirectory{e.Name, below})
 			s.kept++
 		}
 	}
+
 	if len(found.hits)+len(found.below) == 0 {
 		found = nil
 	}
+
 	if !s.partial {
 		s.known[dir.ObjectID] = found
 		s.kept++
 	}
+
 	return found, nil
 }
 
@@ -158,29 +182,41 @@ func (s *search) gather(b *branch, dir string, in backup.SnapshotID) {
 	if b == nil {
 		return
 	}
+
 	for _, e := range b.hits {
 		at := matchKey{path: path.Join(dir, e.Name)}
 		if e.Type != snapshot.EntryTypeDirectory {
 			at.object = e.ObjectID
 			at.modified = e.Modified().UnixNano()
 		}
+
 		switch f := s.seen[at]; {
 		case f != nil:
 			f.Same++
 		case s.most > 0 && len(s.found) >= s.most:
 			s.partial = true
 		default:
-			f = &backup.Found{Path: at.path, Entry: browsed(e), In: in}
+			f = &backup.Found{
+				Path:  at.path,
+				Entry: browsed(e),
+				In:    in,
+			}
 			s.seen[at], s.found = f, append(s.found, f)
 		}
 	}
+
 	for _, l := range b.below {
 		s.gather(l.branch, path.Join(dir, l.name), in)
 	}
 }
 
 // History returns the versions of a path in the snapshots.
-func (e *Engine) History(ctx context.Context, r backup.Repo, ids []backup.SnapshotID, at string) ([]backup.Version, error) {
+func (e *Engine) History(
+	ctx context.Context,
+	r backup.Repo,
+	ids []backup.SnapshotID,
+	at string,
+) ([]backup.Version, error) {
 	var all []backup.Version
 	err := e.inspect(ctx, r, cached, func(ctx context.Context, h *handle) error {
 		t := &pathSearch{rep: h.rep, known: map[lookup]*tree.Entry{}}
@@ -193,6 +229,7 @@ func (e *Engine) History(ctx context.Context, r backup.Repo, ids []backup.Snapsh
 			if entry == nil {
 				continue
 			}
+
 			s := matchKey{object: entry.ObjectID, modified: entry.Modified().UnixNano()}
 			i, ok := place[s]
 			if !ok {
@@ -200,10 +237,13 @@ func (e *Engine) History(ctx context.Context, r backup.Repo, ids []backup.Snapsh
 				place[s] = i
 				all = append(all, backup.Version{Entry: browsed(entry), Object: entry.ObjectID.String()})
 			}
+
 			all[i].Snapshots = append(all[i].Snapshots, id)
 		}
+
 		return nil
 	})
+
 	return all, err
 }
 
@@ -232,12 +272,14 @@ func (t *pathSearch) follow(ctx context.Context, id backup.SnapshotID, at string
 	if err != nil {
 		return nil, err
 	}
+
 	for _, way := range candidates(m, at) {
 		entry, err := t.down(ctx, tree.Root(m), strings.Trim(path.Clean("/"+way), "/"))
 		if entry != nil || err != nil {
 			return entry, err
 		}
 	}
+
 	return nil, nil
 }
 
@@ -248,14 +290,17 @@ func (t *pathSearch) down(ctx context.Context, dir *tree.Entry, rest string) (*t
 	if dir.Type != snapshot.EntryTypeDirectory {
 		return nil, nil
 	}
+
 	here := lookup{dir.ObjectID, rest}
 	if e, ok := t.known[here]; ok {
 		return e, nil
 	}
+
 	entries, err := t.read(ctx, dir)
 	if err != nil {
 		return nil, err
 	}
+
 	name, rest, _ := strings.Cut(rest, "/")
 	var found *tree.Entry
 	if e := tree.Named(entries, name); e != nil {
@@ -263,6 +308,7 @@ func (t *pathSearch) down(ctx context.Context, dir *tree.Entry, rest string) (*t
 			return nil, err
 		}
 	}
+
 	t.known[here] = found
 	return found, nil
 }

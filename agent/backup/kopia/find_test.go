@@ -29,14 +29,23 @@ func history(t *testing.T) (w *fixture, ids []backup.SnapshotID, name map[backup
 	t.Helper()
 	w = newRepository(t, Options{})
 	dir := t.TempDir()
-	writeFiles(t, dir, map[string]string{"etc/hosts": "one", "etc/ssl/Hosts.pem": "key", "srv/a/hosts.txt": "text", "srv/gone": "x", "other": "y"})
+	writeFiles(t, dir, map[string]string{
+		"etc/hosts":         "one",
+		"etc/ssl/Hosts.pem": "key",
+		"srv/a/hosts.txt":   "text",
+		"srv/gone":          "x",
+		"other":             "y",
+	})
+
 	first := w.backup(dir)
 	writeFiles(t, dir, map[string]string{"etc/hosts": "two and more"})
 	second := w.backup(dir)
 	writeFiles(t, dir, map[string]string{"srv/b/hosts": "new"})
+
 	if err := os.Remove(filepath.Join(dir, "srv/gone")); err != nil {
 		t.Fatal(err)
 	}
+
 	third := w.backup(dir)
 	return w, []backup.SnapshotID{third.ID, second.ID, first.ID},
 		map[backup.SnapshotID]string{third.ID: "3", second.ID: "2", first.ID: "1"}
@@ -67,15 +76,18 @@ func TestFindIsBounded(t *testing.T) {
 	if err != nil || len(got.Found) != 2 || !got.Partial || got.Searched != 0 {
 		t.Errorf("two at most: %s %+v, %v", found(got, name), got, err)
 	}
+
 	got, err = w.engine.Find(t.Context(), w.repo, backup.Query{Snapshots: ids, Name: "hosts", Within: time.Nanosecond})
 	if err != nil || len(got.Found) != 0 || !got.Partial {
 		t.Errorf("no time: %s %+v, %v", found(got, name), got, err)
 	}
+
 	gone := append([]backup.SnapshotID{"0123456789abcdef0123456789abcdef"}, ids...)
 	got, err = w.engine.Find(t.Context(), w.repo, backup.Query{Snapshots: gone, Name: "gone"})
 	if err != nil || got.Searched != 3 || len(got.Found) != 1 {
 		t.Errorf("a snapshot that is gone: %+v, %v", got, err)
 	}
+
 	for _, bad := range []string{""} {
 		_, err := w.engine.Find(t.Context(), w.repo, backup.Query{Snapshots: ids, Name: bad})
 		want(t, bad, err, backup.ErrQuery)
@@ -90,12 +102,20 @@ func TestFindReadsSharedDirectoriesOnce(t *testing.T) {
 	ids := []backup.SnapshotID{w.backup(dir).ID}
 	writeFiles(t, dir, map[string]string{"d07/f00007": "changed"})
 	ids = append(ids, w.backup(dir).ID)
+
 	err := w.engine.inspect(t.Context(), w.repo, cached, func(ctx context.Context, h *handle) error {
-		s := &search{rep: h.rep, match: func(n string) bool { return n == "f00007" }, known: map[object.ID]*branch{}, seen: map[matchKey]*backup.Found{}}
+		s := &search{
+			rep:   h.rep,
+			match: func(n string) bool { return n == "f00007" },
+			known: map[object.ID]*branch{},
+			seen:  map[matchKey]*backup.Found{},
+		}
+
 		err := s.all(ctx, ids)
 		if len(s.known) != 53 || len(s.found) != 2 { // two roots, and one of the directories in two versions
 			t.Errorf("%d directories were read, %d found", len(s.known), len(s.found))
 		}
+
 		return err
 	})
 	if err != nil {
@@ -122,11 +142,13 @@ func TestHistory(t *testing.T) {
 			for _, id := range v.Snapshots {
 				in += name[id]
 			}
+
 			got = append(got, fmt.Sprintf("%d@%s", v.Entry.Size, in))
 			if v.Object == "" || v.Entry.Modified.IsZero() {
 				t.Errorf("%s: %+v", path, v)
 			}
 		}
+
 		if err != nil || strings.Join(got, " ") != want {
 			t.Errorf("%s: %v, %v, want %s", path, got, err, want)
 		}

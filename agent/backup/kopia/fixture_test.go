@@ -58,7 +58,15 @@ func newFixtureOn(t *testing.T, s *storagetest.Storage, opt Options) *fixture {
 	w := &fixture{Storage: s, t: t}
 	w.Allow("n1", ns, storage.Read|storage.Write)
 	w.engine = newEngine(t, opt)
-	w.repo = backup.Repo{Namespace: ns, URLs: []string{w.URL}, HTTP: w.Client("n1"), Password: "secret", CacheDir: t.TempDir()}
+
+	w.repo = backup.Repo{
+		Namespace: ns,
+		URLs:      []string{w.URL},
+		HTTP:      w.Client("n1"),
+		Password:  "secret",
+		CacheDir:  t.TempDir(),
+	}
+
 	return w
 }
 
@@ -76,6 +84,7 @@ func newRepositoryOn(t *testing.T, s *storagetest.Storage, opt Options) *fixture
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w.create(data)
 	return w
 }
@@ -83,7 +92,12 @@ func newRepositoryOn(t *testing.T, s *storagetest.Storage, opt Options) *fixture
 // create makes the repository from a template.
 func (w *fixture) create(template []byte) {
 	w.t.Helper()
-	offer := storage.Offer{Namespace: ns, Name: "kopia.repository", Size: int64(len(template)), Sum: sha256.Sum256(template)}
+	offer := storage.Offer{
+		Namespace: ns,
+		Name:      "kopia.repository",
+		Size:      int64(len(template)),
+		Sum:       sha256.Sum256(template),
+	}
 	if _, err := w.Store.Put(offer, bytes.NewReader(template)); err != nil {
 		w.t.Fatal(err)
 	}
@@ -94,14 +108,23 @@ var template = sync.OnceValues(func() ([]byte, error) { return newTemplate(encry
 // newTemplate returns the blob that makes an empty repository with the password "secret".
 func newTemplate(algorithm string) ([]byte, error) {
 	secret := bytes.Repeat([]byte("k"), 32)
-	blob := &format.KopiaRepositoryJSON{UniqueID: secret, KeyDerivationAlgorithm: scrypt, EncryptionAlgorithm: format.DefaultFormatEncryption}
+	blob := &format.KopiaRepositoryJSON{
+		UniqueID:               secret,
+		KeyDerivationAlgorithm: scrypt,
+		EncryptionAlgorithm:    format.DefaultFormatEncryption,
+	}
+
 	conf := &format.RepositoryConfig{
 		ContentFormat: format.ContentFormat{
-			Hash: khashing.DefaultAlgorithm, Encryption: algorithm, HMACSecret: secret, MasterKey: secret,
+			Hash:              khashing.DefaultAlgorithm,
+			Encryption:        algorithm,
+			HMACSecret:        secret,
+			MasterKey:         secret,
 			MutableParameters: format.MutableParameters{Version: format.FormatVersion3, MaxPackSize: packSize},
 		},
 		ObjectFormat: format.ObjectFormat{Splitter: pieces},
 	}
+
 	key, err := blob.DeriveFormatEncryptionKeyFromPassword("secret")
 	if err := errors.Join(err, conf.ResolveFormatVersion()); err != nil {
 		return nil, err
@@ -110,6 +133,7 @@ func newTemplate(algorithm string) ([]byte, error) {
 	if err := blob.EncryptRepositoryConfig(conf, key); err != nil {
 		return nil, err
 	}
+
 	return json.Marshal(blob)
 }
 
@@ -121,11 +145,13 @@ func newEngine(t *testing.T, opt Options) *Engine {
 	if opt.Storage.Wait == 0 {
 		opt.Storage.Wait = time.Minute
 	}
+
 	opt.Storage.MinBackoff = 2 * time.Millisecond
 	opt.Storage.MaxBackoff = 20 * time.Millisecond
 	if os.Getenv("BCM_TEST_LOG") != "" {
 		opt.Log = hclog.New(&hclog.LoggerOptions{Level: hclog.LevelFromString(os.Getenv("BCM_TEST_LOG"))})
 	}
+
 	e := New(opt)
 	t.Cleanup(func() {
 		err := e.Close()
@@ -133,6 +159,7 @@ func newEngine(t *testing.T, opt Options) *Engine {
 			t.Errorf("closing the engine: %v", err)
 		}
 	})
+
 	return e
 }
 
@@ -144,16 +171,24 @@ func (w *fixture) as(node string, rights storage.Rights) *fixture {
 	other.engine = newEngine(w.t, Options{})
 	other.repo.HTTP = w.Client(node)
 	other.repo.CacheDir = w.t.TempDir()
+
 	return &other
 }
 
 // backup makes a backup, which must succeed.
 func (w *fixture) backup(paths ...string) backup.Snapshot {
 	w.t.Helper()
-	s, err := w.engine.Backup(w.t.Context(), w.repo, backup.Source{Paths: paths}, backup.BackupOptions{Client: "c1", Task: "t1"}, nil)
+	s, err := w.engine.Backup(
+		w.t.Context(),
+		w.repo,
+		backup.Source{Paths: paths},
+		backup.BackupOptions{Client: "c1", Task: "t1"},
+		nil,
+	)
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	return s
 }
 
@@ -164,6 +199,7 @@ func (w *fixture) restore(id backup.SnapshotID) string {
 	if _, err := w.engine.Restore(w.t.Context(), w.repo, id, "/", backup.Target{Dir: dir}, nil); err != nil {
 		w.t.Fatal(err)
 	}
+
 	return dir
 }
 
@@ -182,6 +218,7 @@ func (w *fixture) list(f backup.Filter) []backup.Snapshot {
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	return all
 }
 
@@ -192,6 +229,7 @@ func (w *fixture) packs() []string {
 	if err != nil || len(found) == 0 {
 		w.t.Fatalf("no packs: %v", err)
 	}
+
 	return found
 }
 
@@ -233,6 +271,7 @@ func listTree(t testing.TB, dir string) map[string]string {
 		if err != nil {
 			return err
 		}
+
 		st := info.Sys().(*syscall.Stat_t)
 		text := fmt.Sprintf("%v %d:%d %v", info.Mode(), st.Uid, st.Gid, info.ModTime().UnixNano())
 		switch {
@@ -249,6 +288,7 @@ func listTree(t testing.TB, dir string) map[string]string {
 			}
 			text += " " + to
 		}
+
 		rel, err := filepath.Rel(dir, path)
 		all[rel] = text
 		return err
@@ -256,6 +296,7 @@ func listTree(t testing.TB, dir string) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return all
 }
 
@@ -274,6 +315,7 @@ func differ(t testing.TB, want, got map[string]string) {
 			t.Errorf("%q\n  was  %s\n  is   %s", name, want[name], got[name])
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(got)) {
 		if _, ok := want[name]; !ok {
 			t.Errorf("%q is unexpected", name)

@@ -12,21 +12,29 @@ import (
 )
 
 // Forget deletes snapshots.
-func (e *Engine) Forget(ctx context.Context, r backup.Repo, keep backup.Retention, ids ...backup.SnapshotID) ([]backup.SnapshotID, error) {
+func (e *Engine) Forget(
+	ctx context.Context,
+	r backup.Repo,
+	keep backup.Retention,
+	ids ...backup.SnapshotID,
+) ([]backup.SnapshotID, error) {
 	named := map[backup.SnapshotID]bool{}
 	for _, id := range ids {
 		named[id] = true
 	}
+
 	var gone []backup.SnapshotID
 	err := e.inspect(ctx, r, written, func(ctx context.Context, h *handle) error {
 		all, err := everySnapshot(ctx, h.rep)
 		if err != nil {
 			return err
 		}
+
 		unwanted(all, keep, named)
 		if len(named) == 0 {
 			return nil
 		}
+
 		return writing(ctx, repo.WriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "forget"},
 			func(ctx context.Context, w repo.RepositoryWriter) error {
 				for _, m := range all {
@@ -37,12 +45,14 @@ func (e *Engine) Forget(ctx context.Context, r backup.Repo, keep backup.Retentio
 						gone = append(gone, id)
 					}
 				}
+
 				return nil
 			}))
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	return gone, nil
 }
 
@@ -52,11 +62,21 @@ func unwanted(all []*snapshot.Manifest, keep backup.Retention, named map[backup.
 	if keep == (backup.Retention{}) {
 		return
 	}
-	number := func(n int) *policy.OptionalInt { o := policy.OptionalInt(n); return &o }
-	rule := policy.RetentionPolicy{
-		KeepLatest: number(keep.Last), KeepHourly: number(keep.Hourly), KeepDaily: number(keep.Daily),
-		KeepWeekly: number(keep.Weekly), KeepMonthly: number(keep.Monthly), KeepAnnual: number(keep.Yearly),
+
+	number := func(n int) *policy.OptionalInt {
+		o := policy.OptionalInt(n)
+		return &o
 	}
+
+	rule := policy.RetentionPolicy{
+		KeepLatest:  number(keep.Last),
+		KeepHourly:  number(keep.Hourly),
+		KeepDaily:   number(keep.Daily),
+		KeepWeekly:  number(keep.Weekly),
+		KeepMonthly: number(keep.Monthly),
+		KeepAnnual:  number(keep.Yearly),
+	}
+
 	for _, same := range snapshot.GroupBySource(all) {
 		rule.ComputeRetentionReasons(same)
 		for _, m := range same {

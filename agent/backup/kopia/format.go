@@ -34,8 +34,13 @@ const (
 func newFormat() *repo.NewRepositoryOptions {
 	return &repo.NewRepositoryOptions{
 		BlockFormat: format.ContentFormat{
-			Hash: hashing, Encryption: encrypting,
-			MutableParameters: format.MutableParameters{Version: repositoryVersion, MaxPackSize: packBytes, IndexVersion: indexVersion},
+			Hash:       hashing,
+			Encryption: encrypting,
+			MutableParameters: format.MutableParameters{
+				Version:      repositoryVersion,
+				MaxPackSize:  packBytes,
+				IndexVersion: indexVersion,
+			},
 		},
 		ObjectFormat:                      format.ObjectFormat{Splitter: splitting},
 		FormatBlockKeyDerivationAlgorithm: keyDerivation,
@@ -59,6 +64,7 @@ func (h *handle) keepForever(ctx context.Context) error {
 	if err != nil || !missing {
 		return err
 	}
+
 	return writing(ctx, repo.WriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "policy"},
 		func(ctx context.Context, w repo.RepositoryWriter) error {
 			return policy.SetPolicy(ctx, w, policy.GlobalPolicySourceInfo, source.Policy())

@@ -45,7 +45,12 @@ type handleKey [sha256.Size]byte
 
 func keyOf(r backup.Repo, mode mode) handleKey {
 	return sha256.Sum256([]byte(strings.Join([]string{
-		string(mode), r.Namespace, strings.Join(r.URLs, " "), r.Password, r.CacheDir, r.AsOf.UTC().Format(time.RFC3339Nano),
+		string(mode),
+		r.Namespace,
+		strings.Join(r.URLs, " "),
+		r.Password,
+		r.CacheDir,
+		r.AsOf.UTC().Format(time.RFC3339Nano),
 	}, "\x00")))
 }
 
@@ -81,10 +86,12 @@ func (e *Engine) acquire(ctx context.Context, r backup.Repo, mode mode) (*handle
 	case <-ctx.Done(): // another call is opening it, which can take long
 		err = provider.Classify(context.Cause(ctx))
 	}
+
 	if err != nil {
 		e.release(h)
 		return nil, err
 	}
+
 	provider.OperationOf(ctx).UseCache(e.dropCache(h, r.Namespace))
 	return h, nil
 }
@@ -93,11 +100,13 @@ func (e *Engine) acquire(ctx context.Context, r backup.Repo, mode mode) (*handle
 func (e *Engine) take(key handleKey) *handle {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	h := e.open[key]
 	if h == nil || h.broken.Load() {
 		h = newHandle(key)
 		e.open[key] = h
 	}
+
 	h.users++
 	h.used = time.Now()
 	return h
@@ -116,6 +125,7 @@ func (e *Engine) release(h *handle) {
 			delete(e.open, h.key)
 		}
 	}
+
 	useless = append(useless, e.surplus()...)
 	e.watch()
 	e.mu.Unlock()
@@ -130,6 +140,7 @@ func (e *Engine) oldest() *handle {
 			oldest = h
 		}
 	}
+
 	return oldest
 }
 
@@ -139,10 +150,12 @@ func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, m
 	if err != nil {
 		return err
 	}
+
 	h.store = st
 	e.mu.Lock()
 	e.opened++
 	e.mu.Unlock()
+
 	dir, err := e.directory(h, r, mode)
 	if err == nil && r.CacheDir != "" {
 		if mode != fresh {
@@ -150,6 +163,7 @@ func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, m
 		}
 		err = e.dropIndexes(dir)
 	}
+
 	if err != nil {
 		return provider.ClassifyRead(err)
 	}
@@ -162,6 +176,7 @@ func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, m
 	if failure := provider.OperationOf(ctx).Failed(); failure != nil {
 		return failure
 	}
+
 	return provider.ClassifyRead(err)
 }
 
@@ -172,8 +187,10 @@ func (e *Engine) openOn(ctx context.Context, h *handle, on kblob.Storage, r back
 	if err := writeConfig(config, on, mode, e.opt.CacheBytes, r.CacheDir != ""); err != nil {
 		return err
 	}
+
 	st := &deriving{Storage: on, keys: e.keys}
 	defer st.done(true)
+
 	rep, err := repo.Open(provider.WithStorage(ctx, st), config, r.Password, &repo.Options{
 		DisableRepositoryLog: true,
 		DoNotWaitForUpgrade:  true,
@@ -186,10 +203,12 @@ func (e *Engine) openOn(ctx context.Context, h *handle, on kblob.Storage, r back
 	if err != nil {
 		return err
 	}
+
 	direct, ok := rep.(repo.DirectRepository)
 	if !ok {
 		return errors.Join(fmt.Errorf("kopia opened a %T", rep), rep.Close(ctx))
 	}
+
 	h.rep = direct
 	return nil
 }
@@ -201,12 +220,15 @@ func (e *Engine) directory(h *handle, r backup.Repo, mode mode) (string, error) 
 		h.scratch = dir
 		return dir, err
 	}
+
 	// Handles with the same cache must use the same repository, but may use different
 	// passwords.
-	sum := sha256.Sum256([]byte(string(mode) + "\x00" + r.Namespace + "\x00" + strings.Join(r.URLs, " ") + "\x00" + r.AsOf.UTC().Format(time.RFC3339Nano)))
+	sum := sha256.Sum256([]byte(string(mode) + "\x00" + r.Namespace + "\x00" +
+		strings.Join(r.URLs, " ") + "\x00" + r.AsOf.UTC().Format(time.RFC3339Nano)))
 	dir := filepath.Join(r.CacheDir, r.Namespace+"-"+hex.EncodeToString(sum[:6]))
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	h.dir = dir
 	return dir, os.MkdirAll(dir, 0o700)
 }
@@ -223,11 +245,14 @@ func writeConfig(path string, st kblob.Storage, mode mode, cacheBytes int64, cac
 		Storage: &info,
 		Caching: &content.CachingOptions{},
 		ClientOptions: repo.ClientOptions{
-			Hostname: maintainer, Username: maintainer, Description: "bcm",
+			Hostname:                maintainer,
+			Username:                maintainer,
+			Description:             "bcm",
 			ReadOnly:                mode != written || st.IsReadOnly(),
 			FormatBlobCacheDuration: -1, // the namespace may have contained another repository before
 		},
 	}
+
 	if mode != fresh && cache {
 		conf.Caching = &content.CachingOptions{
 			CacheDirectory:              cacheIn(filepath.Dir(path)),
@@ -238,10 +263,12 @@ func writeConfig(path string, st kblob.Storage, mode mode, cacheBytes int64, cac
 			MinMetadataSweepAge:         1, // in seconds; it is the only limit for kopia's index cache
 		}
 	}
+
 	text, err := json.Marshal(conf)
 	if err != nil {
 		return err
 	}
+
 	return os.WriteFile(path, text, 0o600)
 }
 
@@ -249,6 +276,7 @@ func writeConfig(path string, st kblob.Storage, mode mode, cacheBytes int64, cac
 func (h *handle) close(ctx context.Context) error {
 	h.busy <- struct{}{}
 	defer func() { <-h.busy }()
+
 	var errs []error
 	if h.rep != nil {
 		errs = append(errs, h.rep.Close(ctx))
@@ -257,9 +285,11 @@ func (h *handle) close(ctx context.Context) error {
 			errs = append(errs, trimCache(h.cache, h.most))
 		}
 	}
+
 	if h.scratch != "" {
 		errs = append(errs, os.RemoveAll(h.scratch))
 	}
+
 	return errors.Join(errs...)
 }
 
@@ -276,9 +306,11 @@ func (e *Engine) surplus() (useless []*handle) {
 		if oldest == nil {
 			break
 		}
+
 		delete(e.open, oldest.key)
 		useless = append(useless, oldest)
 	}
+
 	return useless
 }
 
@@ -301,9 +333,11 @@ func (e *Engine) sweep() {
 			useless = append(useless, h)
 		}
 	}
+
 	e.watch()
 	e.closing.Add(1)
 	defer e.closing.Done()
+
 	e.mu.Unlock()
 	if len(useless) > 0 {
 		e.shut(useless)

@@ -27,8 +27,10 @@ func (h *hardLinks) add(j job) bool {
 	if j.entry.Attributes.Links == "" {
 		return false
 	}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	h.jobs = append(h.jobs, j)
 	return true
 }
@@ -80,6 +82,7 @@ func (r *restore) writeHardLink(ctx context.Context, j job, original *target.Nam
 	if kind != fsm.SameFile || r.hasContent(ctx, j, name) {
 		*original = name
 	}
+
 	return nil
 }
 
@@ -90,6 +93,7 @@ func (r *restore) link(ctx context.Context, j job, original target.Name, w *targ
 	if err != nil {
 		return false, err
 	}
+
 	kind, rel, err := j.out.Decide(r.file(j, to))
 	if err != nil {
 		return false, err

@@ -32,7 +32,13 @@ type healer struct {
 func newHealer(ctx context.Context, w repo.DirectRepositoryWriter, lost map[kblob.ID]bool) (*healer, error) {
 	h := &healer{DirectRepositoryWriter: w, lost: lost}
 	var err error
-	h.objects, err = object.NewObjectManager(ctx, newHealingManager(h, w.ContentManager().WriteContent), w.ObjectFormat(), nil)
+	h.objects, err = object.NewObjectManager(
+		ctx,
+		newHealingManager(h, w.ContentManager().WriteContent),
+		w.ObjectFormat(),
+		nil,
+	)
+
 	return h, err
 }
 
@@ -53,12 +59,14 @@ func (h *healer) manifests(ctx context.Context) error {
 	if err != nil {
 		return provider.ClassifyRead(err)
 	}
+
 	for _, id := range gone {
 		if err := cm.RewriteContent(ctx, id); err != nil {
 			return fmt.Errorf("the list of snapshots: %w", provider.ClassifyRead(err))
 		}
 		h.healed.Add(1)
 	}
+
 	return nil
 }
 
@@ -68,7 +76,11 @@ func (h *healer) NewObjectWriter(ctx context.Context, o object.WriterOptions) ob
 }
 
 // ConcatenateObjects implements repo.RepositoryWriter.
-func (h *healer) ConcatenateObjects(ctx context.Context, ids []object.ID, o repo.ConcatenateOptions) (object.ID, error) {
+func (h *healer) ConcatenateObjects(
+	ctx context.Context,
+	ids []object.ID,
+	o repo.ConcatenateOptions,
+) (object.ID, error) {
 	return h.objects.Concatenate(ctx, ids, o.Compressor)
 }
 
@@ -82,6 +94,7 @@ func (h *healer) whole(ctx context.Context, id object.ID) bool {
 			return false
 		}
 	}
+
 	return err == nil
 }
 
@@ -94,22 +107,36 @@ type healingManager[B any] struct {
 	mu     sync.Mutex // held while checking and marking a content
 }
 
-func newHealingManager[B any](h *healer, write func(context.Context, B, content.IDPrefix, kcompression.HeaderID) (content.ID, error)) *healingManager[B] {
-	return &healingManager[B]{WriteManager: h.ContentManager(), healer: h, write: write}
+func newHealingManager[B any](
+	h *healer,
+	write func(context.Context, B, content.IDPrefix, kcompression.HeaderID) (content.ID, error),
+) *healingManager[B] {
+	return &healingManager[B]{
+		WriteManager: h.ContentManager(),
+		healer:       h,
+		write:        write,
+	}
 }
 
 // WriteContent stores a content. If kopia only finds it in the index, but its pack is lost,
 // WriteContent marks it as deleted and stores it again. Of several concurrent calls with the
 // same content, only the first marks it, so that a newly stored content is never marked.
-func (m *healingManager[B]) WriteContent(ctx context.Context, data B, prefix content.IDPrefix, comp kcompression.HeaderID) (content.ID, error) {
+func (m *healingManager[B]) WriteContent(
+	ctx context.Context,
+	data B,
+	prefix content.IDPrefix,
+	comp kcompression.HeaderID,
+) (content.ID, error) {
 	id, err := m.write(ctx, data, prefix, comp)
 	if err != nil {
 		return id, err
 	}
+
 	marked, err := m.mark(ctx, id)
 	if err != nil || !marked {
 		return id, err
 	}
+
 	m.healer.healed.Add(1)
 	return m.write(ctx, data, prefix, comp)
 }
@@ -118,10 +145,12 @@ func (m *healingManager[B]) WriteContent(ctx context.Context, data B, prefix con
 func (m *healingManager[B]) mark(ctx context.Context, id content.ID) (bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	c, err := m.ContentInfo(ctx, id)
 	if err != nil || !m.healer.gone(c) {
 		return false, err
 	}
+
 	return true, m.DeleteContent(ctx, id)
 }
 
@@ -133,10 +162,12 @@ func (b *backupRun) healing(ctx context.Context, w repo.DirectRepositoryWriter) 
 	if err != nil || len(lost) == 0 {
 		return w, err
 	}
+
 	b.engine.opt.Log.Warn("the storage has lost packs", "client", b.opt.Client, "task", b.opt.Task, "packs", len(lost))
 	if b.healer, err = newHealer(ctx, w, lost); err != nil {
 		return nil, err
 	}
+
 	return b.healer, b.healer.manifests(ctx)
 }
 
@@ -145,16 +176,24 @@ func (b *backupRun) tellHealed() {
 	if b.healer == nil || b.healer.healed.Load() == 0 {
 		return
 	}
+
 	n := b.healer.healed.Load()
 	b.engine.opt.Log.Warn("stored data again that the storage has lost", "run", b.opt.Run, "contents", n)
-	b.warnings.add("repository", fmt.Sprintf("healed: the storage has lost packs (%d); the data that this backup needs from them (%d contents) was stored again", len(b.healer.lost), n))
+	b.warnings.add("repository", fmt.Sprintf(
+		"healed: the storage has lost packs (%d); the data that this backup needs from them (%d "+
+			"contents) was stored again",
+		len(b.healer.lost), n))
 }
 
 // lostPacks returns the packs in the index that are missing in the storage or truncated. It
 // reads the index first, because a pack is stored before the index refers to it; so new packs
 // are in the listing. If a prune deletes a pack in between, it is wrongly reported as lost.
 // That only costs some space.
-func lostPacks(ctx context.Context, w repo.DirectRepositoryWriter, which content.IterateOptions) (map[kblob.ID]bool, error) {
+func lostPacks(
+	ctx context.Context,
+	w repo.DirectRepositoryWriter,
+	which content.IterateOptions,
+) (map[kblob.ID]bool, error) {
 	need := map[kblob.ID]int64{} // the minimum size of each pack
 	err := w.ContentReader().IterateContents(ctx, which, func(c content.Info) error {
 		need[c.PackBlobID] = max(need[c.PackBlobID], int64(c.PackOffset)+int64(c.PackedLength))
@@ -163,6 +202,7 @@ func lostPacks(ctx context.Context, w repo.DirectRepositoryWriter, which content
 	if err != nil {
 		return nil, provider.ClassifyRead(err)
 	}
+
 	for _, prefix := range content.PackBlobIDPrefixes {
 		err := w.BlobReader().ListBlobs(ctx, prefix, func(there kblob.Metadata) error {
 			if there.Length >= need[there.BlobID] {
@@ -174,10 +214,12 @@ func lostPacks(ctx context.Context, w repo.DirectRepositoryWriter, which content
 			return nil, provider.Classify(err)
 		}
 	}
+
 	lost := make(map[kblob.ID]bool, len(need))
 	for pack := range need {
 		lost[pack] = true
 	}
+
 	return lost, nil
 }
 
@@ -191,10 +233,12 @@ func forgetLost(ctx context.Context, h *handle, w repo.DirectRepositoryWriter) e
 	if err := w.Refresh(ctx); err != nil {
 		return provider.ClassifyRead(err)
 	}
+
 	missed, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
 	if err != nil {
 		return err
 	}
+
 	for _, pack := range lost {
 		if missed[pack] {
 			continue
@@ -203,6 +247,7 @@ func forgetLost(ctx context.Context, h *handle, w repo.DirectRepositoryWriter) e
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -226,7 +271,11 @@ type present struct {
 }
 
 // IteratePacks implements content.Reader. Maintenance calls it to find packs to combine.
-func (p present) IteratePacks(ctx context.Context, o content.IteratePackOptions, visit content.IteratePacksCallback) error {
+func (p present) IteratePacks(
+	ctx context.Context,
+	o content.IteratePackOptions,
+	visit content.IteratePacksCallback,
+) error {
 	return p.Reader.IteratePacks(ctx, o, func(pack content.PackInfo) error {
 		if p.lost[pack.PackID] {
 			return nil

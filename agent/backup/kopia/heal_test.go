@@ -29,6 +29,7 @@ func (w *fixture) blobs(kind string) []string {
 	if err != nil || len(found) == 0 {
 		w.t.Fatalf("no blobs %s: %v", kind, err)
 	}
+
 	return found
 }
 
@@ -44,8 +45,10 @@ func (w *fixture) lose(paths ...string) (back func()) {
 		if err := os.Remove(path); err != nil {
 			w.t.Fatal(err)
 		}
+
 		kept[path] = data
 	}
+
 	w.Reopen()
 	return func() {
 		w.t.Helper()
@@ -54,6 +57,7 @@ func (w *fixture) lose(paths ...string) (back func()) {
 				w.t.Fatal(err)
 			}
 		}
+
 		w.Reopen()
 	}
 }
@@ -78,13 +82,15 @@ func healed(s backup.Snapshot) bool {
 func (w *fixture) marks() (n int) {
 	w.t.Helper()
 	w.write(func(ctx context.Context, rw repo.RepositoryWriter) error {
-		return rw.(repo.DirectRepositoryWriter).ContentReader().IterateContents(ctx, content.IterateOptions{IncludeDeleted: true}, func(c content.Info) error {
-			if c.Deleted {
-				n++
-			}
-			return nil
-		})
+		return rw.(repo.DirectRepositoryWriter).ContentReader().
+			IterateContents(ctx, content.IterateOptions{IncludeDeleted: true}, func(c content.Info) error {
+				if c.Deleted {
+					n++
+				}
+				return nil
+			})
 	})
+
 	return n
 }
 
@@ -108,6 +114,7 @@ func TestBackupHealsLostData(t *testing.T) {
 				writeFiles(t, dir, map[string]string{"big": strings.Repeat("0123456789abcdef", 1<<16)})
 				w.backup(dir)
 				spoil(w)
+
 				if node == "another node" {
 					w = w.as("n2", storage.Read|storage.Write)
 				}
@@ -115,11 +122,13 @@ func TestBackupHealsLostData(t *testing.T) {
 				if !healed(second) || second.WarningCount != 1 || second.NewBytes < 1000 || second.Files != 31 {
 					t.Errorf("%+v", second)
 				}
+
 				w.verify()
 				same(t, dir, w.withoutCache().restore(second.ID))
 				if n := w.marks(); n != 0 {
 					t.Errorf("%d contents are marked as deleted", n)
 				}
+
 				third := w.backup(dir)
 				if third.WarningCount != 0 || third.NewBytes > 100_000 || third.NewFiles != 0 {
 					t.Errorf("after healing: %+v", third)
@@ -133,27 +142,37 @@ func TestBackupHealsLostData(t *testing.T) {
 // affected old backups, and later backups aren't slowed down.
 func TestHealingWithoutSource(t *testing.T) {
 	c := &clock{}
-	w := newRepositoryOn(t, storagetest.Start(t, storage.Options{MinAge: time.Nanosecond, Clock: c.now}), Options{now: c.now})
+	w := newRepositoryOn(
+		t,
+		storagetest.Start(t, storage.Options{MinAge: time.Nanosecond, Clock: c.now}),
+		Options{now: c.now},
+	)
+
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 100, 2_000)
 	writeFiles(t, dir, map[string]string{"gone": "content that is nowhere else", "changed": "before"})
 	first := w.backup(dir)
 	w.lose(w.packs()...)
+
 	if err := os.Remove(filepath.Join(dir, "gone")); err != nil {
 		t.Fatal(err)
 	}
+
 	writeFiles(t, dir, map[string]string{"changed": "after it", "new": "file"})
 	second := w.backup(dir)
 	report, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Percent: 100}, nil)
 	want(t, "verify", err, backup.ErrCorrupt)
+
 	if !healed(second) || !slices.Equal(report.Hit, []backup.SnapshotID{first.ID}) || report.ProblemCount != 2 {
 		t.Errorf("%+v, %+v", second, report)
 	}
+
 	same(t, dir, w.withoutCache().restore(second.ID))
 	third := w.backup(dir)
 	if third.WarningCount != 0 || third.NewFiles != 0 {
 		t.Errorf("%+v", third)
 	}
+
 	// kopia prunes normally and keeps the healed data, both while a backup still needs the lost
 	// data and after this backup was deleted.
 	w.Allow("n1", ns, storage.Read|storage.Write|storage.Delete)
@@ -164,8 +183,10 @@ func TestHealingWithoutSource(t *testing.T) {
 		if _, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, gone); err != nil {
 			t.Fatal(err)
 		}
+
 		w.maintain(c, 2)
 	}
+
 	w.verify()
 	same(t, dir, w.withoutCache().restore(third.ID))
 	missed, lost := w.missed(), w.Store.Lost(ns)
@@ -192,6 +213,7 @@ func (w *fixture) missed() (lost map[kblob.ID]bool) {
 		lost, err = lostPacks(ctx, rw.(repo.DirectRepositoryWriter), content.IterateOptions{IncludeDeleted: true})
 		return err
 	})
+
 	return lost
 }
 
@@ -204,20 +226,25 @@ func TestHealedPackComesBack(t *testing.T) {
 	gone := filepath.Join(dir, "gone")
 	writeFiles(t, dir, map[string]string{"gone": "content that is nowhere else"})
 	first := w.backup(dir)
+
 	original := t.TempDir()
 	if err := os.CopyFS(original, os.DirFS(dir)); err != nil {
 		t.Fatal(err)
 	}
+
 	back := w.lose(w.packs()...)
 	if err := os.Remove(gone); err != nil {
 		t.Fatal(err)
 	}
+
 	second := w.backup(dir)
 	back()
 	w.verify()
+
 	if _, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone); err != nil {
 		t.Errorf("prune: %v", err)
 	}
+
 	w.verify()
 	same(t, dir, w.withoutCache().restore(second.ID))
 	text, err := os.ReadFile(filepath.Join(w.withoutCache().restore(first.ID), "gone"))
@@ -231,13 +258,18 @@ func TestHealConcurrently(t *testing.T) {
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 100, 24_000)
+
 	for i := range 100 { // the same content many times, so that the goroutines of one backup store it concurrently
 		text, err := os.ReadFile(filepath.Join(dir, "d00", "f00000"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		writeFiles(t, dir, map[string]string{filepath.Join("same", "f"+string(rune('a'+i%26))+strings.Repeat("x", i/26)): string(text)})
+
+		writeFiles(t, dir, map[string]string{
+			filepath.Join("same", "f"+string(rune('a'+i%26))+strings.Repeat("x", i/26)): string(text),
+		})
 	}
+
 	w.backup(dir)
 	w.lose(w.packs()...)
 	ids := make([]backup.SnapshotID, 3)
@@ -246,18 +278,28 @@ func TestHealConcurrently(t *testing.T) {
 		node := w.as("m"+string(rune('1'+i)), storage.Read|storage.Write)
 		node.engine = newEngine(t, Options{Parallel: 8})
 		all.Go(func() {
-			s, err := node.engine.Backup(t.Context(), node.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{Client: "c1", Task: node.repo.CacheDir}, nil)
+			s, err := node.engine.Backup(
+				t.Context(),
+				node.repo,
+				backup.Source{Paths: []string{dir}},
+				backup.BackupOptions{Client: "c1", Task: node.repo.CacheDir},
+				nil,
+			)
 			if err != nil {
 				t.Errorf("backup: %v", err)
 			}
+
 			ids[i] = s.ID
 		})
 	}
+
 	all.Wait()
 	w.verify()
+
 	for _, id := range ids {
 		same(t, dir, w.withoutCache().restore(id))
 	}
+
 	if n := w.marks(); n != 0 {
 		t.Errorf("%d contents are marked as deleted", n)
 	}
@@ -265,25 +307,41 @@ func TestHealConcurrently(t *testing.T) {
 
 // If a backup dies while healing, the next one can continue.
 func TestInterruptedHealing(t *testing.T) {
-	w := newRepository(t, Options{Checkpoint: 20 * time.Millisecond, Parallel: 2, Storage: wire.Options{Wait: time.Millisecond}})
+	w := newRepository(t, Options{
+		Checkpoint: 20 * time.Millisecond,
+		Parallel:   2,
+		Storage:    wire.Options{Wait: time.Millisecond},
+	})
+
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 300, 10_000)
 	w.backup(dir)
 	w.lose(w.packs()...)
+
 	w.onPut("p", func(n int32) {
 		if n == 3 {
 			w.Kill()
 		}
 	})
-	_, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{Client: "c1", Task: "t1"}, nil)
+
+	_, err := w.engine.Backup(
+		t.Context(),
+		w.repo,
+		backup.Source{Paths: []string{dir}},
+		backup.BackupOptions{Client: "c1", Task: "t1"},
+		nil,
+	)
+
 	want(t, "crash", err, backup.ErrUnavailable)
 	w.Wrap(nil)
 	w.Resume()
 	next := w.withoutCache()
+
 	snap := next.backup(dir)
 	if !healed(snap) {
 		t.Errorf("%+v", snap)
 	}
+
 	next.verify()
 	same(t, dir, next.restore(snap.ID))
 }
@@ -296,6 +354,7 @@ func TestHealMarkedContents(t *testing.T) {
 	writeRandomFiles(t, dir, 30, 10_000)
 	w.backup(dir)
 	w.lose(w.packs()...)
+
 	w.write(func(ctx context.Context, rw repo.RepositoryWriter) error {
 		cm := rw.(repo.DirectRepositoryWriter).ContentManager()
 		var data []content.ID
@@ -305,14 +364,18 @@ func TestHealMarkedContents(t *testing.T) {
 			}
 			return nil
 		})
+
 		for _, id := range data {
 			err = errors.Join(err, cm.DeleteContent(ctx, id))
 		}
+
 		return err
 	})
+
 	if w.marks() == 0 {
 		t.Fatal("no content is marked as deleted")
 	}
+
 	second := w.backup(dir)
 	w.verify()
 	same(t, dir, w.withoutCache().restore(second.ID))
@@ -325,11 +388,13 @@ func TestHealedCommand(t *testing.T) {
 	if _, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{Client: "c1"}, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	w.lose(w.packs()...)
 	snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{Client: "c1"}, nil)
 	if err != nil || !healed(snap) {
 		t.Errorf("%+v, %v", snap, err)
 	}
+
 	w.verify()
 }
 
@@ -346,17 +411,27 @@ func TestLostDirectories(t *testing.T) {
 	w.backup(dir)
 	w.lose(append(w.packs(), early...)...)
 	other := w.withoutCache()
-	_, err := other.engine.Backup(t.Context(), other.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{Client: "c1", Task: "t1"}, nil)
+
+	_, err := other.engine.Backup(
+		t.Context(),
+		other.repo,
+		backup.Source{Paths: []string{dir}},
+		backup.BackupOptions{Client: "c1", Task: "t1"},
+		nil,
+	)
+
 	want(t, "a node without a cache", err, backup.ErrCorrupt)
 	snap := w.backup(dir)
 	if !healed(snap) {
 		t.Errorf("%+v", snap)
 	}
+
 	report, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Percent: 100}, nil)
 	want(t, "verify", err, backup.ErrCorrupt) // no later backup has the root directory of the first one
 	if !slices.Equal(report.Hit, []backup.SnapshotID{first.ID}) || report.ProblemCount != 1 || report.Snapshots != 3 {
 		t.Errorf("%+v", report)
 	}
+
 	same(t, dir, w.withoutCache().restore(snap.ID))
 	again := w.withoutCache().backup(dir)
 	if again.WarningCount != 0 || again.NewFiles != 0 {

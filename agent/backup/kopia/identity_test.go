@@ -47,6 +47,7 @@ func newLoopDisk(t *testing.T, dir, kind string, options ...string) *loopDisk {
 	d.run("mkfs."+kind, append(options, "-q", d.image)...)
 	d.mount()
 	t.Cleanup(d.unmount)
+
 	return d
 }
 
@@ -56,6 +57,7 @@ func (d *loopDisk) run(name string, args ...string) string {
 	if err != nil {
 		d.t.Fatalf("%s: %v: %s", name, err, out)
 	}
+
 	return strings.TrimSpace(string(out))
 }
 
@@ -72,6 +74,7 @@ func (d *loopDisk) mount() {
 	if mounted {
 		d.unmount()
 	}
+
 	noError(d.t, unix.Mount(device, d.dir, d.kind, 0, ""))
 }
 
@@ -89,6 +92,7 @@ func (w *fixture) restoreTo(id backup.SnapshotID, at string, to backup.Target) b
 	if err != nil || stats.ProblemCount > 0 {
 		w.t.Fatalf("restore of %q: got %v, %v; want no problems", at, err, stats.Problems)
 	}
+
 	return stats
 }
 
@@ -114,9 +118,11 @@ func TestRandomTreesOnSeveralDisks(t *testing.T) {
 				}
 				disks, f.dirs = append(disks, d), append(f.dirs, d.dir)
 			}
+
 			for range 40 {
 				f.grow()
 			}
+
 			f.decorate(f.root)
 
 			w := newRepository(t, Options{tick: 20 * time.Millisecond})
@@ -136,6 +142,7 @@ func TestRandomTreesOnSeveralDisks(t *testing.T) {
 						w.restoreTo(snap.ID, "/", backup.Target{Dir: to, Only: only})
 					}
 				}
+
 				w.restoreTo(snap.ID, "/", backup.Target{Dir: to})
 				identical(t, f.root, to)
 
@@ -145,6 +152,7 @@ func TestRandomTreesOnSeveralDisks(t *testing.T) {
 				for _, d := range disks {
 					d.mount()
 				}
+
 				for range 15 {
 					f.change()
 				}
@@ -178,6 +186,7 @@ func checkReusedInode(t *testing.T, content, between string) {
 	for _, name := range []string{"/a", "/b", "/c"} {
 		noError(t, os.Mkdir(dir+name, 0o755), os.Mkdir(expected+name, 0o755))
 	}
+
 	bindMount(t, between, dir+"/b")
 	bindMount(t, between, expected+"/b")
 	noError(t, writeLinked(dir+"/a/f", "old"))
@@ -186,26 +195,33 @@ func checkReusedInode(t *testing.T, content, between string) {
 	var was, is unix.Stat_t
 	noError(t, unix.Stat(dir+"/a/f", &was))
 	steps := 0
-	w := newRepository(t, Options{Parallel: 1, tick: 20 * time.Millisecond, step: func() {
-		if steps++; steps != 6 { // after one for a, and two for each name in it
-			return
-		}
-		err := errors.Join(os.Remove(dir+"/a/f"), os.Remove(dir+"/a/f2"), writeLinked(dir+"/a/f", content),
-			os.Rename(dir+"/a/f", dir+"/c/f"), os.Rename(dir+"/a/f2", dir+"/c/f2"), unix.Stat(dir+"/c/f", &is))
-		if err != nil {
-			t.Error(err)
-		}
-	}})
+	w := newRepository(t, Options{
+		Parallel: 1,
+		tick:     20 * time.Millisecond,
+		step: func() {
+			if steps++; steps != 6 { // after one for a, and two for each name in it
+				return
+			}
+
+			err := errors.Join(os.Remove(dir+"/a/f"), os.Remove(dir+"/a/f2"), writeLinked(dir+"/a/f", content),
+				os.Rename(dir+"/a/f", dir+"/c/f"), os.Rename(dir+"/a/f2", dir+"/c/f2"), unix.Stat(dir+"/c/f", &is))
+			if err != nil {
+				t.Error(err)
+			}
+		},
+	})
 
 	got := w.restore(w.backup(dir+"/a", dir+"/b", dir+"/c").ID)
 	if is.Ino != was.Ino {
 		t.Fatalf("got inode %d, want %d again", is.Ino, was.Ino)
 	}
+
 	for _, name := range []string{"", "/a", "/b", "/c"} {
 		info, err := os.Stat(got + name)
 		noError(t, err)
 		noError(t, os.Chtimes(expected+name, info.ModTime(), info.ModTime()))
 	}
+
 	identical(t, expected, got)
 }
 

@@ -14,11 +14,15 @@ import (
 
 func TestPanicWhileReadingFailsTheBackup(t *testing.T) {
 	var left atomic.Int32
-	w := newRepository(t, Options{Parallel: 4, step: func() {
-		if left.Add(-1) < 0 {
-			panic("a bug")
-		}
-	}})
+	w := newRepository(t, Options{
+		Parallel: 4,
+		step: func() {
+			if left.Add(-1) < 0 {
+				panic("a bug")
+			}
+		},
+	})
+
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 100, 100)
 
@@ -52,6 +56,7 @@ func TestShortAttemptsAddUp(t *testing.T) {
 					rw.WriteHeader(http.StatusServiceUnavailable)
 					return
 				}
+
 				next.ServeHTTP(rw, r)
 			})
 		})
@@ -60,6 +65,7 @@ func TestShortAttemptsAddUp(t *testing.T) {
 		snap, err := w.engine.Backup(ctx, w.repo, backup.Source{Paths: []string{dir}}, opt, nil)
 		withdraw(nil)
 		w.Wrap(nil)
+
 		if err != nil {
 			continue
 		}
@@ -67,8 +73,10 @@ func TestShortAttemptsAddUp(t *testing.T) {
 		if attempt == 0 {
 			t.Fatal("the first attempt was not interrupted")
 		}
+
 		same(t, dir, w.restore(snap.ID))
 		return
 	}
+
 	t.Errorf("the backup is not complete after %d attempts", attempts)
 }

@@ -28,9 +28,11 @@ func TestStorageRefusesPruneWithoutLease(t *testing.T) {
 			lose(w)
 			_, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone)
 			want(t, "a pruner", err, backup.ErrForbidden)
+
 			if w.used() < size {
 				t.Errorf("%d bytes became %d without a lease", size, w.used())
 			}
+
 			w.repo.Fence = backup.Fence{}
 			w.Allow("n1", ns, storage.Read|storage.Write)
 			w.verify()
@@ -49,6 +51,7 @@ func TestBackupDuringPrune(t *testing.T) {
 	if _, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, gone.ID); err != nil {
 		t.Fatal(err)
 	}
+
 	pruner := w.as("n2", storage.Read|storage.Write|storage.Delete)
 	var both sync.WaitGroup
 	both.Go(func() {
@@ -59,6 +62,7 @@ func TestBackupDuringPrune(t *testing.T) {
 			}
 		}
 	})
+
 	both.Go(func() { w.backup(dir) })
 	both.Wait()
 	fresh := *w

@@ -47,15 +47,18 @@ func (c *logCore) Write(e zapcore.Entry, fields []zapcore.Field) error {
 	for _, f := range append(c.fields, fields...) {
 		f.AddTo(enc)
 	}
+
 	args := make([]any, 0, 2*len(enc.Fields))
 	for key, value := range enc.Fields {
 		args = append(args, key, value)
 	}
+
 	if e.Level < zapcore.InfoLevel {
 		c.log.Trace(e.Message, args...)
 	} else {
 		c.log.Debug(e.Message, args...)
 	}
+
 	return nil
 }
 

@@ -27,6 +27,7 @@ func tagPaths(tags map[string]string, paths []string) error {
 	if len(paths) == 0 {
 		return nil // the source is a command
 	}
+
 	text, err := json.Marshal(paths)
 	tags[tagSource] = string(text)
 	return err
@@ -55,15 +56,22 @@ func candidates(m *snapshot.Manifest, at string) []string {
 		if m.RootEntry.Name != tree.VirtualRoot {
 			name = "" // the source is the root itself
 		}
+
 		all = append(all, path.Join("/", tree.StoredName(name), rest))
 	}
+
 	// Where sources overlap, the inner one has the files, and the outer one only a link to them.
 	slices.SortStableFunc(all[1:], func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
 	return all
 }
 
 // locate returns the entry that a path means in a snapshot, and its path there.
-func locate(ctx context.Context, rep repo.Repository, m *snapshot.Manifest, at string) (entry *tree.Entry, inside string, err error) {
+func locate(
+	ctx context.Context,
+	rep repo.Repository,
+	m *snapshot.Manifest,
+	at string,
+) (entry *tree.Entry, inside string, err error) {
 	for _, way := range candidates(m, at) {
 		entry, missing := tree.Find(ctx, rep, tree.Root(m), way)
 		if !errors.Is(missing, backup.ErrNotFound) {
@@ -71,23 +79,32 @@ func locate(ctx context.Context, rep repo.Repository, m *snapshot.Manifest, at s
 		}
 		err = cmp.Or(err, missing) // the first error contains the path as the caller gave it
 	}
+
 	return nil, "", err
 }
 
 // locateAll converts the paths of a restore to paths in the snapshot: a single one, or a
 // directory and some paths below it. On the client, their common directory may have been a
 // different one.
-func locateAll(ctx context.Context, rep repo.Repository, m *snapshot.Manifest, at string, only []string) (folder string, below []string, err error) {
+func locateAll(
+	ctx context.Context,
+	rep repo.Repository,
+	m *snapshot.Manifest,
+	at string,
+	only []string,
+) (folder string, below []string, err error) {
 	if len(only) == 0 {
 		_, folder, err = locate(ctx, rep, m, at)
 		return folder, nil, err
 	}
+
 	all := make([]string, len(only))
 	for i, sub := range only {
 		if _, all[i], err = locate(ctx, rep, m, strings.TrimRight(at, "/")+"/"+sub); err != nil {
 			return "", nil, err
 		}
 	}
+
 	folder, below = options.Choose(all)
 	return folder, below, nil
 }
@@ -101,15 +118,18 @@ func partsByOrigin(
 	if len(paths) == 0 {
 		return nil, fmt.Errorf("%w: %w", backup.ErrTarget, errNoOrigin)
 	}
+
 	if m.RootEntry.Name != tree.VirtualRoot {
 		t.Dir = paths[0]
 		return []restorePart{{pick: all, to: t}}, nil
 	}
+
 	names := source.Names(paths)
 	parts, err := all.Parts(ctx, rep)
 	if err != nil {
 		return nil, err
 	}
+
 	var found []restorePart
 	for _, p := range parts {
 		name, err := tree.DiskName(p.Entry.Name)
@@ -117,13 +137,16 @@ func partsByOrigin(
 		if err != nil || i < 0 {
 			return nil, fmt.Errorf("%w: %q: %w", backup.ErrTarget, p.Entry.Name, errNoOrigin)
 		}
+
 		to, one := t, restorePart{pick: p, inside: name}
 		to.Dir = paths[i]
 		if p.Entry.Type != snapshot.EntryTypeDirectory {
 			to.Dir, one.name = filepath.Split(filepath.Clean(paths[i]))
 		}
+
 		one.to = to
 		found = append(found, one)
 	}
+
 	return found, nil
 }

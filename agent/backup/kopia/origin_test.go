@@ -16,7 +16,14 @@ import (
 func client(t *testing.T) (w *fixture, base string, one, several backup.Snapshot) {
 	t.Helper()
 	w, base = newRepository(t, Options{}), t.TempDir()
-	writeFiles(t, base, map[string]string{"srv/data/report": "r", "srv/data/sub/deep": "deep", "etc2/hosts": "h", "old/data/f": "old", "motd": "hello"})
+	writeFiles(t, base, map[string]string{
+		"srv/data/report":   "r",
+		"srv/data/sub/deep": "deep",
+		"etc2/hosts":        "h",
+		"old/data/f":        "old",
+		"motd":              "hello",
+	})
+
 	one = w.backup(base + "/srv/data/")
 	several = w.backup(base+"/etc2", base+"/srv/data", base+"/old/data", base+"/motd")
 	return w, base, one, several
@@ -39,25 +46,35 @@ func TestPathsOfTheClient(t *testing.T) {
 		if err != nil || names(entries) != c.has {
 			t.Errorf("browse %s: %s, %v", c.dir, names(entries), err)
 		}
+
 		var walked []string
-		err = w.engine.Walk(t.Context(), w.repo, c.in.ID, base+c.dir, func(rel string, _ backup.Entry, _ func() (io.ReadCloser, error)) error {
-			walked = append(walked, rel)
-			return nil
-		})
+		err = w.engine.Walk(
+			t.Context(),
+			w.repo,
+			c.in.ID,
+			base+c.dir,
+			func(rel string, _ backup.Entry, _ func() (io.ReadCloser, error)) error {
+				walked = append(walked, rel)
+				return nil
+			},
+		)
 		if err != nil || !slices.Contains(walked, strings.Fields(c.has)[0]) {
 			t.Errorf("walk %s: %q, %v", c.dir, walked, err)
 		}
+
 		f, err := w.engine.Open(t.Context(), w.repo, c.in.ID, base+c.one)
 		if err != nil {
 			t.Errorf("open %s: %v", c.one, err)
 			continue
 		}
+
 		was, missing := os.ReadFile(base + c.one)
 		got, err := io.ReadAll(f)
 		if err != nil || missing != nil || string(got) != string(was) || f.Close() != nil {
 			t.Errorf("open %s: %q, %v %v", c.one, got, err, missing)
 		}
 	}
+
 	for _, elsewhere := range []string{"/srv", "/srv/data2", "/srv/data/nothing", "/old"} {
 		_, err := w.engine.Browse(t.Context(), w.repo, several.ID, base+elsewhere)
 		want(t, elsewhere, err, backup.ErrNotFound)
@@ -68,7 +85,11 @@ func TestPathsOfTheClient(t *testing.T) {
 // work.
 func TestSnapshotPathsTakePrecedence(t *testing.T) {
 	w, dir := newRepository(t, Options{}), t.TempDir()
-	writeFiles(t, dir, map[string]string{"f": "on the client", filepath.Join(dir, "f"): "a copy, restored into the source"})
+	writeFiles(t, dir, map[string]string{
+		"f":                     "on the client",
+		filepath.Join(dir, "f"): "a copy, restored into the source",
+	})
+
 	entries, err := w.engine.Browse(t.Context(), w.repo, w.backup(dir).ID, dir)
 	if err != nil || len(entries) != 1 || entries[0].Size != 32 {
 		t.Errorf("%+v, %v", entries, err)
@@ -81,8 +102,12 @@ func TestHistoryByClientPath(t *testing.T) {
 	writeFiles(t, base, map[string]string{"srv/data/report": "changed"})
 	whole, other := w.backup(base), w.backup(base+"/etc2")
 	ids := []backup.SnapshotID{other.ID, whole.ID, several.ID, one.ID}
+
 	versions, err := w.engine.History(t.Context(), w.repo, ids, base+"/srv/data/report")
-	if err != nil || len(versions) != 2 || !slices.Equal(versions[0].Snapshots, ids[1:2]) || !slices.Equal(versions[1].Snapshots, ids[2:]) {
+	if err != nil ||
+		len(versions) != 2 ||
+		!slices.Equal(versions[0].Snapshots, ids[1:2]) ||
+		!slices.Equal(versions[1].Snapshots, ids[2:]) {
 		t.Errorf("%+v, %v", versions, err)
 	}
 }
@@ -103,6 +128,7 @@ func TestRestoreByClientPath(t *testing.T) {
 		for i, p := range c.paths {
 			given[i] = base + p
 		}
+
 		at, only := options.Choose(given)
 		target := filepath.Join(t.TempDir(), "t")
 		_, err := w.engine.Restore(t.Context(), w.repo, c.in.ID, at, backup.Target{Dir: target, Only: only}, nil)
@@ -110,6 +136,7 @@ func TestRestoreByClientPath(t *testing.T) {
 			t.Errorf("%v: %v", c.paths, err)
 			continue
 		}
+
 		srv := strings.ReplaceAll(strings.Trim(base, "/"), "/", "_") + "_srv_data" // two directories are called data
 		got := slices.Sorted(strings.SplitSeq(strings.ReplaceAll(c.want, "SRV", srv), " "))
 		if has := slices.Collect(orderly(listTree(t, target))); !slices.Equal(has[1:], got) {
@@ -118,12 +145,15 @@ func TestRestoreByClientPath(t *testing.T) {
 		if err := os.RemoveAll(given[0]); err != nil {
 			t.Fatal(err)
 		}
+
 		_, err = w.engine.Restore(t.Context(), w.repo, c.in.ID, at, backup.Target{Origin: true, Only: only}, nil)
 		_, missing := os.Stat(given[0])
 		if err != nil || missing != nil {
 			t.Errorf("%v to the origin: %v, %v", c.paths, err, missing)
 		}
 	}
-	_, err := w.engine.Restore(t.Context(), w.repo, one.ID, base+"/srv", backup.Target{Dir: t.TempDir(), Only: []string{"data", "nothing"}}, nil)
+
+	_, err := w.engine.Restore(t.Context(), w.repo, one.ID, base+"/srv",
+		backup.Target{Dir: t.TempDir(), Only: []string{"data", "nothing"}}, nil)
 	want(t, "one of two is missing", err, backup.ErrNotFound)
 }

@@ -14,12 +14,18 @@ func TestOriginalPaths(t *testing.T) {
 		from, path       string
 		original, source string
 	}{
-		"one source":            {one, "/", "/sub/deep", "/srv/data/sub/deep", "/srv/data"},
-		"from a folder":         {one, "/sub", "/sub/deep", "/srv/data/sub/deep", "/srv/data"},
-		"by path on the client": {in: one, from: base + "/srv/data/sub", path: base + "/srv/data/sub/deep", original: "/srv/data/sub/deep", source: "/srv/data"},
-		"several sources":       {several, "/", "/etc2/hosts", "/etc2/hosts", "/etc2"},
-		"a single file":         {several, "/", "/motd", "/motd", "/motd"},
-		"equal names":           {several, base + "/old/data", base + "/old/data/f", "/old/data/f", "/old/data"},
+		"one source":    {one, "/", "/sub/deep", "/srv/data/sub/deep", "/srv/data"},
+		"from a folder": {one, "/sub", "/sub/deep", "/srv/data/sub/deep", "/srv/data"},
+		"by path on the client": {
+			in:       one,
+			from:     base + "/srv/data/sub",
+			path:     base + "/srv/data/sub/deep",
+			original: "/srv/data/sub/deep",
+			source:   "/srv/data",
+		},
+		"several sources": {several, "/", "/etc2/hosts", "/etc2/hosts", "/etc2"},
+		"a single file":   {several, "/", "/motd", "/motd", "/motd"},
+		"equal names":     {several, base + "/old/data", base + "/old/data/f", "/old/data/f", "/old/data"},
 	} {
 		origins, err := w.engine.Origins(t.Context(), w.repo, c.in.ID, c.from)
 		if err != nil {

@@ -35,10 +35,17 @@ func mixed(t *testing.T) (w *fixture, snap backup.Snapshot, dir, target string) 
 	t.Helper()
 	w = newRepository(t, Options{})
 	dir, target = t.TempDir(), t.TempDir()
-	writeFiles(t, dir, map[string]string{"equal": "stored", "other": "stored", "sub/new": "stored", "sub/deep/er": "stored"})
+	writeFiles(t, dir, map[string]string{
+		"equal":       "stored",
+		"other":       "stored",
+		"sub/new":     "stored",
+		"sub/deep/er": "stored",
+	})
+
 	if err := os.Symlink("equal", filepath.Join(dir, "link")); err != nil {
 		t.Fatal(err)
 	}
+
 	snap = w.backup(dir)
 	writeFiles(t, target, map[string]string{"equal": "stored", "other": "there", "extra": "there"})
 	info, err := os.Lstat(filepath.Join(dir, "equal"))
@@ -48,6 +55,7 @@ func mixed(t *testing.T) (w *fixture, snap backup.Snapshot, dir, target string) 
 	if err := os.Chtimes(filepath.Join(target, "equal"), info.ModTime(), info.ModTime()); err != nil {
 		t.Fatal(err)
 	}
+
 	return w, snap, dir, target
 }
 
@@ -61,12 +69,19 @@ func TestDryRunMatchesRestore(t *testing.T) {
 		t.Run(string(rule), func(t *testing.T) {
 			w, snap, _, target := mixed(t)
 			before := listTree(t, target)
-			to := backup.Target{Dir: target, Overwrite: rule, Stamp: "T", DryRun: true}
+			to := backup.Target{
+				Dir:       target,
+				Overwrite: rule,
+				Stamp:     "T",
+				DryRun:    true,
+			}
+
 			stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", to, nil)
 			got := told(stats)
 			if err != nil || got != says {
 				t.Errorf("%s, %v, want %s", got, err, says)
 			}
+
 			differ(t, before, listTree(t, target))
 			to.DryRun = false
 			stats, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/", to, nil)
@@ -99,18 +114,26 @@ func TestRestoreBeside(t *testing.T) {
 	if err != nil || stats.Failed != 0 {
 		t.Fatalf("%+v, %v", stats, err)
 	}
-	for name, text := range map[string]string{"other": "there", "other.restored-T": "stored", "sub": "a file where a folder belongs", "extra": "there"} {
+
+	for name, text := range map[string]string{
+		"other":            "there",
+		"other.restored-T": "stored",
+		"sub":              "a file where a folder belongs",
+		"extra":            "there",
+	} {
 		got, err := os.ReadFile(filepath.Join(target, name))
 		if err != nil || string(got) != text {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
+
 	same(t, filepath.Join(dir, "sub"), filepath.Join(target, "sub.restored-T"))
 	before := listTree(t, target)
 	stats, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/", to, nil) // repeated
 	if err != nil || stats.Same != 5 || stats.Files+stats.Links != 0 {
 		t.Errorf("again: %+v, %v", stats, err)
 	}
+
 	differ(t, before, listTree(t, target))
 	writeFiles(t, target, map[string]string{"other.restored-T": "taken too"})
 	_, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/", to, nil)
@@ -127,14 +150,17 @@ func TestHardLinkedSymlinksBeside(t *testing.T) {
 	if err := os.Link(filepath.Join(dir, "a"), filepath.Join(dir, "b")); err != nil {
 		t.Fatal(err)
 	}
+
 	snap := w.backup(dir)
 	for _, name := range []string{"a", "b"} {
 		if err := os.Symlink("there", filepath.Join(target, name)); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	for _, want := range []string{"beside 2 a.restored-T b.restored-T", "same 2 a.restored-T b.restored-T"} {
-		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: target, Overwrite: fsm.Beside, Stamp: "T"}, nil)
+		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
+			backup.Target{Dir: target, Overwrite: fsm.Beside, Stamp: "T"}, nil)
 		got := told(stats)
 		if err != nil || got != want {
 			t.Errorf("%s, %v, want %s", got, err, want)
@@ -151,6 +177,7 @@ func TestContinueRestore(t *testing.T) {
 	snap := w.backup(dir)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+
 	var packs atomic.Int32
 	w.Wrap(func(next http.Handler) http.Handler { // the restore is cancelled after some of the six packs
 		return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
@@ -160,6 +187,7 @@ func TestContinueRestore(t *testing.T) {
 			next.ServeHTTP(rw, r)
 		})
 	})
+
 	_, err := w.engine.Restore(ctx, w.repo, snap.ID, "/", backup.Target{Dir: target, Overwrite: fsm.Always}, nil)
 	want(t, "cut", err, backup.ErrCanceled)
 	cut := 0
@@ -168,9 +196,11 @@ func TestContinueRestore(t *testing.T) {
 			cut++
 		}
 	}
+
 	if cut == 0 || cut == 300 {
 		t.Errorf("%d files existed after the interruption", cut)
 	}
+
 	var fetched atomic.Int64
 	w.Wrap(func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
@@ -178,15 +208,20 @@ func TestContinueRestore(t *testing.T) {
 			next.ServeHTTP(rw, r)
 		})
 	})
-	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: target, Overwrite: fsm.Always}, nil)
+
+	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
+		backup.Target{Dir: target, Overwrite: fsm.Always}, nil)
 	if err != nil || stats.Same != int64(cut) || stats.Files != int64(300-cut) || stats.Bytes != int64(300-cut)*20_000 {
 		t.Errorf("after %d: %+v, %v", cut, stats, err)
 	}
+
 	was, is := listTree(t, dir), listTree(t, target)
 	is["."] = was["."] // the target directory existed before
 	differ(t, was, is)
 	before := fetched.Load()
-	stats, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: target, Overwrite: fsm.Never}, nil)
+
+	stats, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
+		backup.Target{Dir: target, Overwrite: fsm.Never}, nil)
 	if err != nil || stats.Same != 300 || stats.Bytes != 0 {
 		t.Errorf("once more: %+v, %v, %d requests", stats, err, fetched.Load()-before)
 	}
@@ -198,7 +233,9 @@ func TestModeIsCompared(t *testing.T) {
 	if err := os.Chmod(filepath.Join(target, "equal"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: target, Overwrite: fsm.Always}, nil)
+
+	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
+		backup.Target{Dir: target, Overwrite: fsm.Always}, nil)
 	got := told(stats)
 	if err != nil || !strings.Contains(got, "replaced 2 equal other") {
 		t.Errorf("%s, %v", got, err)
@@ -221,24 +258,36 @@ func TestRestoreSelection(t *testing.T) {
 		"nested deeper": {"/", "a a/b a/b/one a/c a/c/four", []string{"a/c", "a/b/one"}},
 	} {
 		target := filepath.Join(t.TempDir(), "t")
-		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, c.path, backup.Target{Dir: target, Only: c.only}, nil)
+		stats, err := w.engine.Restore(
+			t.Context(),
+			w.repo,
+			snap.ID,
+			c.path,
+			backup.Target{Dir: target, Only: c.only},
+			nil,
+		)
 		if err != nil || stats.Failed != 0 {
 			t.Errorf("%s: %+v, %v", name, stats, err)
 		}
+
 		var got []string
 		for path := range orderly(listTree(t, target)) {
 			if path != "." {
 				got = append(got, path)
 			}
 		}
+
 		if text := strings.Join(got, " "); text != c.want {
 			t.Errorf("%s: %s, want %s", name, text, c.want)
 		}
 	}
+
 	for _, missing := range []string{"a/nothing", "five/below", "../five", "a/../five"} {
 		target := filepath.Join(t.TempDir(), "t")
-		_, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: target, Only: []string{"a/three", missing}}, nil)
+		_, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
+			backup.Target{Dir: target, Only: []string{"a/three", missing}}, nil)
 		want(t, missing, err, backup.ErrNotFound)
+
 		if _, err := os.Lstat(target); !os.IsNotExist(err) {
 			t.Errorf("%s: something was restored", missing)
 		}
@@ -252,25 +301,31 @@ func TestRestoreToOrigin(t *testing.T) {
 	sources := []string{filepath.Join(base, "x/data"), filepath.Join(base, "y/data"), filepath.Join(base, "etc/hosts")}
 	all, one := w.backup(sources...), w.backup(sources[0])
 	before := listTree(t, base)
+
 	for _, gone := range []string{"x/data/sub", "y/data", "etc"} {
 		if err := os.RemoveAll(filepath.Join(base, gone)); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	writeFiles(t, base, map[string]string{"x/data/a": "changed since"})
-	stats, err := w.engine.Restore(t.Context(), w.repo, all.ID, "/", backup.Target{Origin: true, Overwrite: fsm.Always}, nil)
+	stats, err := w.engine.Restore(t.Context(), w.repo, all.ID, "/",
+		backup.Target{Origin: true, Overwrite: fsm.Always}, nil)
 	if err != nil || !strings.Contains(told(stats), "replaced 1 "+sources[0]+"/a") {
 		t.Errorf("%s, %v", told(stats), err)
 	}
+
 	after := listTree(t, base)
 	for _, path := range []string{"x/data/a", "x/data/sub", "x/data/sub/b", "y/data", "y/data/c", "etc/hosts"} {
 		if after[path] != before[path] {
 			t.Errorf("%s is %s, was %s", path, after[path], before[path])
 		}
 	}
+
 	if err := os.RemoveAll(filepath.Join(base, "x/data/sub")); err != nil {
 		t.Fatal(err)
 	}
+
 	stats, err = w.engine.Restore(t.Context(), w.repo, one.ID, "/sub", backup.Target{Origin: true}, nil)
 	got := told(stats)
 	if err != nil || got != "new 1 "+sources[0]+"/sub/b" {
@@ -285,6 +340,7 @@ func TestRestoreCommandToOrigin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Origin: true}, nil)
 	want(t, "of a command", err, backup.ErrTarget)
 }
@@ -303,10 +359,12 @@ func TestRestoreKeepsHoles(t *testing.T) {
 	if err := f.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	when := time.Unix(1_500_000_000, 123_456_789)
 	if err := os.Chtimes(filepath.Join(dir, "holes"), when, when); err != nil {
 		t.Fatal(err)
 	}
+
 	got := w.restore(w.backup(dir).ID)
 	same(t, dir, got)
 	if was, is := blocks(t, filepath.Join(dir, "holes")), blocks(t, filepath.Join(got, "holes")); is > was+256 {
@@ -326,19 +384,23 @@ func TestOverwriteComparesContent(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	snap := w.backup(dir)
 	for rule, want := range map[fsm.Overwrite]string{fsm.Never: "STORED", fsm.IfNewer: "STORED", fsm.Always: "stored"} {
 		target := t.TempDir()
 		if err := os.CopyFS(target, os.DirFS(dir)); err != nil {
 			t.Fatal(err)
 		}
+
 		writeFiles(t, target, map[string]string{"f": "STORED"})
 		for _, name := range []string{"f", "untouched"} {
 			if err := os.Chtimes(filepath.Join(target, name), when, when); err != nil {
 				t.Fatal(err)
 			}
 		}
-		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: target, Overwrite: rule}, nil)
+
+		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
+			backup.Target{Dir: target, Overwrite: rule}, nil)
 		got, readErr := os.ReadFile(filepath.Join(target, "f"))
 		if err != nil || readErr != nil || string(got) != want || stats.Same == 0 {
 			t.Errorf("%s: %q, %+v, %v, %v", rule, got, stats, err, readErr)
@@ -351,13 +413,21 @@ func TestOverwriteComparesContent(t *testing.T) {
 func TestLongNamesBeside(t *testing.T) {
 	w := newRepository(t, Options{})
 	dir, target := t.TempDir(), t.TempDir()
-	names := map[string]string{strings.Repeat("ü", 125) + "1.txt": "one", strings.Repeat("ü", 125) + "2.txt": "two", "short": "three"}
+	names := map[string]string{
+		strings.Repeat("ü", 125) + "1.txt": "one",
+		strings.Repeat("ü", 125) + "2.txt": "two",
+		"short":                            "three",
+	}
+
 	writeFiles(t, dir, names)
 	snap := w.backup(dir)
+
 	for name := range names {
 		writeFiles(t, target, map[string]string{name: "there"})
 	}
-	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: target, Overwrite: fsm.Beside, Stamp: "now"}, nil)
+
+	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
+		backup.Target{Dir: target, Overwrite: fsm.Beside, Stamp: "now"}, nil)
 	there, readErr := os.ReadDir(target)
 	if err != nil || readErr != nil || stats.Files != 3 || len(there) != 6 {
 		t.Errorf("%+v, %v, %v, %v", stats, there, err, readErr)
@@ -370,6 +440,7 @@ func blocks(t *testing.T, path string) int64 {
 	if err := unix.Stat(path, &st); err != nil {
 		t.Fatal(err)
 	}
+
 	return st.Blocks
 }
 

@@ -13,6 +13,7 @@ func TestRestoreWithOwnersByName(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("SKIPPED: only root can change owners")
 	}
+
 	w := newRepository(t, Options{})
 	dir, to := t.TempDir(), t.TempDir()
 	writeFiles(t, dir, map[string]string{"known": "a", "unknown": "b"})
@@ -22,11 +23,13 @@ func TestRestoreWithOwnersByName(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	snap := w.backup(dir)
 	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: to, OwnersByName: true}, nil)
 	if err != nil || stats.Files != 2 {
 		t.Fatalf("%+v, %v", stats, err)
 	}
+
 	for name, id := range owners {
 		info, err := os.Stat(filepath.Join(to, name))
 		if err != nil {

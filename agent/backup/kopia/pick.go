@@ -13,21 +13,30 @@ import (
 )
 
 // selectParts returns what to restore and the target directory of each part.
-func selectParts(ctx context.Context, h *handle, id backup.SnapshotID, at string, t backup.Target) ([]restorePart, error) {
+func selectParts(
+	ctx context.Context,
+	h *handle,
+	id backup.SnapshotID,
+	at string,
+	t backup.Target,
+) ([]restorePart, error) {
 	m, err := complete(ctx, h.rep, id)
 	if err != nil {
 		return nil, err
 	}
+
 	root, err := tree.RootWithAttributes(ctx, h.rep, m)
 	if err != nil {
 		return nil, err
 	}
+
 	p, err := picked(ctx, h, root, at, t)
 	if errors.Is(err, backup.ErrNotFound) { // some paths are those on the client
 		if at, t.Only, err = locateAll(ctx, h.rep, m, at, t.Only); err == nil {
 			p, err = picked(ctx, h, root, at, t)
 		}
 	}
+
 	if err != nil {
 		return nil, err
 	}
@@ -35,10 +44,15 @@ func selectParts(ctx context.Context, h *handle, id backup.SnapshotID, at string
 		return partsByOrigin(ctx, h.rep, m, p, t)
 	}
 
-	part := restorePart{pick: p, to: t, inside: tree.DiskPath(at)}
+	part := restorePart{
+		pick:   p,
+		to:     t,
+		inside: tree.DiskPath(at),
+	}
 	if p.Entry.Type != snapshot.EntryTypeDirectory && !t.Scratch {
 		part.parent, err = tree.Find(ctx, h.rep, root, path.Dir(path.Clean("/"+at)))
 	}
+
 	return []restorePart{part}, err
 }
 
@@ -48,6 +62,7 @@ func picked(ctx context.Context, h *handle, root *tree.Entry, at string, t backu
 	if !t.Origin {
 		return tree.Select(ctx, h.rep, root, at, t.Only)
 	}
+
 	only := []string{at}
 	if len(t.Only) > 0 {
 		only = nil
@@ -55,9 +70,11 @@ func picked(ctx context.Context, h *handle, root *tree.Entry, at string, t backu
 			only = append(only, path.Join(at, sub))
 		}
 	}
+
 	if strings.Trim(at, "/") == "" {
 		only = t.Only
 	}
+
 	return tree.Select(ctx, h.rep, root, "/", only)
 }
 

@@ -38,9 +38,11 @@ func TestPitfall01RestoreCountsFiles(t *testing.T) {
 		root.Entries = []*snapshot.DirEntry{w.craftFile("one", "1")}
 		root.Summary.TotalFileCount = 2 // one is missing
 	})
+
 	dir := t.TempDir()
 	stats, err := w.engine.Restore(t.Context(), w.repo, id, "/", backup.Target{Dir: dir}, nil)
 	want(t, "one of two files", err, backup.ErrCorrupt)
+
 	if stats.Files != 1 {
 		t.Errorf("%+v", stats)
 	}
@@ -58,8 +60,16 @@ func TestPitfall02ContinueCancelledBackup(t *testing.T) {
 	writeRandomFiles(t, dir, 500, 3_000) // a pack and a half
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+
 	w.onPut("p", func(int32) { cancel() })
-	partial, err := w.engine.Backup(ctx, w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{Client: "c1", Task: "t1"}, nil)
+	partial, err := w.engine.Backup(
+		ctx,
+		w.repo,
+		backup.Source{Paths: []string{dir}},
+		backup.BackupOptions{Client: "c1", Task: "t1"},
+		nil,
+	)
+
 	want(t, "cancelled", err, backup.ErrCanceled)
 	if partial.ID == "" || !partial.Incomplete || partial.Files == 0 || partial.Files == 500 {
 		t.Errorf("stored of it: %+v", partial)
@@ -70,6 +80,7 @@ func TestPitfall02ContinueCancelledBackup(t *testing.T) {
 	if _, err := w.engine.Browse(t.Context(), w.repo, partial.ID, "/"); !errors.Is(err, backup.ErrNotFound) {
 		t.Errorf("it can be browsed: %v", err)
 	}
+
 	whole := w.backup(dir)
 	if whole.Files != 500 || whole.NewFiles > 500-partial.Files {
 		t.Errorf("after %d files it read %d of %d", partial.Files, whole.NewFiles, whole.Files)
@@ -77,6 +88,7 @@ func TestPitfall02ContinueCancelledBackup(t *testing.T) {
 	if all := w.list(backup.Filter{Incomplete: true}); len(all) != 1 {
 		t.Errorf("the incomplete one stays: %+v", all)
 	}
+
 	w.verify()
 }
 
@@ -96,19 +108,23 @@ func TestPitfall03RefusalsEndABackup(t *testing.T) {
 			dir := t.TempDir()
 			writeRandomFiles(t, dir, 600, 6_000) // four packs
 			var puts atomic.Int32
+
 			w.onPut("p", func(n int32) {
 				puts.Store(n)
 				if n == 1 {
 					c.refuse(w)
 				}
 			})
+
 			var last backup.Event
 			_, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{},
 				func(e backup.Event) { last = e })
 			want(t, "refused", err, c.want)
+
 			if puts.Load() > 3 || last.Bytes > 2_600_000 {
 				t.Errorf("it continued: %d packs tried, %d bytes read", puts.Load(), last.Bytes)
 			}
+
 			w.Allow("n1", ns, storage.Read|storage.Write)
 			if all := w.list(backup.Filter{Incomplete: true}); len(all) != 0 {
 				t.Errorf("stored: %+v", all)
@@ -129,6 +145,7 @@ func TestPitfall04FatalErrorsAreSurvived(t *testing.T) {
 	if err := repo.Initialize(ctx, st, nil, "secret"); err != nil {
 		t.Fatal(err)
 	}
+
 	var later atomic.Int64
 	engine := New(Options{now: func() time.Time { return time.Now().Add(time.Duration(later.Load())) }})
 	open := func() *handle {
@@ -138,20 +155,24 @@ func TestPitfall04FatalErrorsAreSurvived(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = h.close(context.Background()) })
+
 		return h
 	}
+
 	h := open()
 	formats := open().rep.FormatManager()
 	features, err := formats.RequiredFeatures(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	features = slices.Grow(features, 1)[:len(features)+1]
 	features[len(features)-1].Feature = "of another version"
 	params, err := formats.GetMutableParameters(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	blobs, err := formats.BlobCfgBlob(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -159,21 +180,30 @@ func TestPitfall04FatalErrorsAreSurvived(t *testing.T) {
 	if err := formats.SetParameters(ctx, params, blobs, features); err != nil {
 		t.Fatal(err)
 	}
+
 	touch := func() error {
-		return repo.WriteSession(ctx, h.rep, repo.WriteSessionOptions{}, func(ctx context.Context, w repo.RepositoryWriter) error {
-			_, err := w.PutManifest(ctx, map[string]string{"type": "test"}, 1)
-			return err
-		})
+		return repo.WriteSession(
+			ctx,
+			h.rep,
+			repo.WriteSessionOptions{},
+			func(ctx context.Context, w repo.RepositoryWriter) error {
+				_, err := w.PutManifest(ctx, map[string]string{"type": "test"}, 1)
+				return err
+			},
+		)
 	}
+
 	err = touch()
 	if err != nil || h.broken.Load() {
 		t.Fatalf("before kopia noticed: %v", err)
 	}
+
 	later.Store(int64(time.Hour)) // kopia reads the format again
 	err = touch()
 	if err == nil || !h.broken.Load() {
 		t.Errorf("error %v, repository marked as broken: %v", err, h.broken.Load())
 	}
+
 	e := New(Options{})
 	e.open[h.key] = h
 	if e.take(h.key) == h {
@@ -191,23 +221,28 @@ func TestPitfall05NoSecretsOnDisk(t *testing.T) {
 	for range 4 {
 		all.Go(func() { w.backup(dir) })
 	}
+
 	all.Wait()
 	for range 2 {
 		w.list(backup.Filter{})
 	}
+
 	if w.engine.opened != 2 { // once for writing and once for reading
 		t.Errorf("the repository was opened %d times", w.engine.opened)
 	}
+
 	err := filepath.WalkDir(w.repo.CacheDir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
+
 		data, err := os.ReadFile(path)
 		for _, secret := range []string{w.repo.Password, w.URL, "127.0.0.1"} {
 			if strings.Contains(string(data), secret) {
 				t.Errorf("%s has %q", path, secret)
 			}
 		}
+
 		return err
 	})
 	if err != nil {
@@ -229,18 +264,32 @@ func TestPitfall07Defaults(t *testing.T) {
 			t.Errorf("%d bytes of text became %d", snap.Bytes, snap.NewBytes)
 		}
 	}
+
 	h, err := w.engine.acquire(t.Context(), w.repo, written)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer w.engine.release(h)
-	err = repo.WriteSession(t.Context(), h.rep, repo.WriteSessionOptions{}, func(ctx context.Context, wr repo.RepositoryWriter) error {
-		gone, err := policy.ApplyRetentionPolicy(ctx, wr, snapshot.SourceInfo{Host: "c1", UserName: maintainer, Path: "t1"}, true)
-		if len(gone) > 0 {
-			t.Errorf("a checkpoint deletes %d snapshots", len(gone))
-		}
-		return err
-	})
+
+	err = repo.WriteSession(
+		t.Context(),
+		h.rep,
+		repo.WriteSessionOptions{},
+		func(ctx context.Context, wr repo.RepositoryWriter) error {
+			gone, err := policy.ApplyRetentionPolicy(
+				ctx,
+				wr,
+				snapshot.SourceInfo{Host: "c1", UserName: maintainer, Path: "t1"},
+				true,
+			)
+			if len(gone) > 0 {
+				t.Errorf("a checkpoint deletes %d snapshots", len(gone))
+			}
+
+			return err
+		},
+	)
+
 	all := w.list(backup.Filter{})
 	if err != nil || len(all) != 12 {
 		t.Errorf("%d snapshots are left, %v", len(all), err)
@@ -253,22 +302,32 @@ func TestPitfall09SeveralRepositories(t *testing.T) {
 	log := hclog.New(&hclog.LoggerOptions{Level: hclog.Trace, Output: &lines})
 	first := newRepository(t, Options{Log: log})
 	second := newRepository(t, Options{Log: log})
+
 	var all sync.WaitGroup
 	for i, w := range []*fixture{first, second, first.as("n2", 3), second.as("n3", 3)} {
 		dir := t.TempDir()
 		writeFiles(t, dir, map[string]string{"who": strconv.Itoa(i)})
 		all.Go(func() {
-			snap, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{Client: strconv.Itoa(i)}, nil)
+			snap, err := w.engine.Backup(
+				t.Context(),
+				w.repo,
+				backup.Source{Paths: []string{dir}},
+				backup.BackupOptions{Client: strconv.Itoa(i)},
+				nil,
+			)
+
 			if err != nil {
 				t.Error(err)
 				return
 			}
+
 			got, err := os.ReadFile(filepath.Join(w.restore(snap.ID), "who"))
 			if err != nil || string(got) != strconv.Itoa(i) {
 				t.Errorf("%d reads %q, %v", i, got, err)
 			}
 		})
 	}
+
 	all.Wait()
 	if n := len(first.list(backup.Filter{})); n != 2 {
 		t.Errorf("%d snapshots in a repository of two", n)
@@ -280,7 +339,10 @@ func TestPitfall09SeveralRepositories(t *testing.T) {
 
 type counter struct{ n atomic.Int64 }
 
-func (c *counter) Write(p []byte) (int, error) { c.n.Add(1); return len(p), nil }
+func (c *counter) Write(p []byte) (int, error) {
+	c.n.Add(1)
+	return len(p), nil
+}
 
 // Pitfall 10: kopia's API isn't stable.
 func TestPitfall10PinnedVersion(t *testing.T) {
@@ -289,6 +351,7 @@ func TestPitfall10PinnedVersion(t *testing.T) {
 	if err != nil || !strings.Contains(string(mod), "github.com/kopia/kopia v0.23.1\n") {
 		t.Errorf("go.mod does not pin kopia v0.23.1, %v", err)
 	}
+
 	var may []string // these packages may import it
 	for _, dir := range []string{".", "provider", "source", "tree"} {
 		abs, err := filepath.Abs(dir)
@@ -297,6 +360,7 @@ func TestPitfall10PinnedVersion(t *testing.T) {
 		}
 		may = append(may, abs)
 	}
+
 	err = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -304,6 +368,7 @@ func TestPitfall10PinnedVersion(t *testing.T) {
 		if d.IsDir() && path != root && (strings.HasPrefix(d.Name(), ".") || d.Name() == "node_modules") {
 			return fs.SkipDir
 		}
+
 		abs, err := filepath.Abs(filepath.Dir(path))
 		if err != nil || slices.Contains(may, abs) || filepath.Ext(path) != ".go" {
 			return err
@@ -312,11 +377,13 @@ func TestPitfall10PinnedVersion(t *testing.T) {
 		if err != nil {
 			return err
 		}
+
 		for _, imp := range file.Imports {
 			if strings.Contains(imp.Path.Value, "kopia/kopia") {
 				t.Errorf("%s imports %s", path, imp.Path.Value)
 			}
 		}
+
 		return nil
 	})
 	if err != nil {
@@ -331,17 +398,24 @@ func TestPitfall11RegularEvents(t *testing.T) {
 	writeRandomFiles(t, dir, 1000, 500)
 	var events []backup.Event // without a lock, because all events come from one goroutine
 	start := time.Now()
+
 	snap, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{},
 		func(e backup.Event) { events = append(events, e) })
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	most := int(2*time.Since(start).Seconds()) + 2
 	if len(events) == 0 || len(events) > most {
 		t.Errorf("%d events in %v", len(events), time.Since(start))
 	}
+
 	last := events[len(events)-1]
-	if last.Files != 1000 || last.Bytes != 500_000 || last.Uploaded < 500_000 || last.TotalFiles != 1000 || snap.Files != 1000 {
+	if last.Files != 1000 ||
+		last.Bytes != 500_000 ||
+		last.Uploaded < 500_000 ||
+		last.TotalFiles != 1000 ||
+		snap.Files != 1000 {
 		t.Errorf("the last event %+v, snapshot %+v", last, snap)
 	}
 }

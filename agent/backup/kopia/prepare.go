@@ -65,6 +65,7 @@ func (r *restore) warnOfAmbiguity(ctx context.Context, m *snapshot.Manifest, at 
 		_, err := tree.Find(ctx, r.h.rep, tree.Root(m), inside)
 		return err == nil
 	}
+
 	if len(only) == 0 {
 		only = []string{"."}
 	}
@@ -93,6 +94,7 @@ func (r *restore) behindLink(part restorePart) restorePart {
 	if file, ok := r.scope.LinkedFile(path.Join(part.to.Dir, part.name)); ok {
 		part.to.Dir, part.name = path.Split(file)
 	}
+
 	return part
 }
 
@@ -129,6 +131,7 @@ func (r *restore) openTarget(part restorePart) (*target.Target, error) {
 			r.fault(job{out: out, rel: rel}, fmt.Errorf("can't remove it: %s", provider.Reason(err)), 1)
 		},
 	}
+
 	return out, nil
 }
 
@@ -147,5 +150,6 @@ func (r *restore) cleanUp(
 			stored[tree.DiskPath(part.Entry.Name)] = part.Entry.Mode().IsDir()
 		}
 	}
+
 	return r.cleanup.Dir(ctx, dir.Path, stored, p.Whole())
 }

@@ -31,8 +31,10 @@ func (w *warnings) note(one backup.Warning) {
 	if w.tell != nil {
 		w.tell(one)
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	w.count++
 	if len(w.list) < maxWarnings {
 		w.list = append(w.list, one)
@@ -88,6 +90,11 @@ func (p *progress) Error(path string, err error, _ bool) {
 	if errors.Is(err, os.ErrNotExist) {
 		return
 	}
+
 	p.meter.Error()
-	p.warnings.note(backup.Warning{Path: path, Reason: provider.Reason(err), Missing: true})
+	p.warnings.note(backup.Warning{
+		Path:    path,
+		Reason:  provider.Reason(err),
+		Missing: true,
+	})
 }

@@ -21,20 +21,35 @@ import (
 const maxSkew = 5 * time.Minute
 
 // Prune deletes data that no snapshot uses any more.
-func (e *Engine) Prune(ctx context.Context, r backup.Repo, l backup.Lease, ev backup.Events, expected ...backup.SnapshotID) (backup.PruneStats, error) {
+func (e *Engine) Prune(
+	ctx context.Context,
+	r backup.Repo,
+	l backup.Lease,
+	ev backup.Events,
+	expected ...backup.SnapshotID,
+) (backup.PruneStats, error) {
 	return e.prune(ctx, r, l, ev, maintenance.SafetyFull, expected...)
 }
 
-func (e *Engine) prune(ctx context.Context, r backup.Repo, l backup.Lease, ev backup.Events, safety maintenance.SafetyParameters, expected ...backup.SnapshotID) (backup.PruneStats, error) {
+func (e *Engine) prune(
+	ctx context.Context,
+	r backup.Repo,
+	l backup.Lease,
+	ev backup.Events,
+	safety maintenance.SafetyParameters,
+	expected ...backup.SnapshotID,
+) (backup.PruneStats, error) {
 	var stats backup.PruneStats
 	if l == nil {
 		return stats, fmt.Errorf("%w: there is no lease", backup.ErrLeaseLost)
 	}
+
 	err := e.inspect(ctx, r, written, func(ctx context.Context, h *handle) error {
 		op := provider.OperationOf(ctx)
 		if err := op.UseLease(l); err != nil {
 			return err
 		}
+
 		// kopia skips unreadable snapshots and would then delete their data. So make sure that
 		// all can be read.
 		all, err := everySnapshot(ctx, h.rep)
@@ -45,25 +60,32 @@ func (e *Engine) prune(ctx context.Context, r backup.Repo, l backup.Lease, ev ba
 			return err
 		}
 		if skew := h.store.Skew().Abs(); skew > maxSkew {
-			return fmt.Errorf("%w: the node and the storage differ by %v, more than the allowed %v", backup.ErrClock, skew, maxSkew)
+			return fmt.Errorf("%w: the node and the storage differ by %v, more than the allowed %v",
+				backup.ErrClock, skew, maxSkew)
 		}
+
 		meter := backup.NewMeter("prune", ev)
 		defer meter.Stop()
+
 		err = repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "prune", OnUpload: meter.Uploaded},
 			func(ctx context.Context, w repo.DirectRepositoryWriter) error {
 				lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
 				if err != nil {
 					return err
 				}
+
 				err = snapshotmaintenance.Run(ctx, pruner{w, lost}, maintenance.ModeFull, true, safety)
 				if err != nil {
 					return err
 				}
+
 				return forgetLost(ctx, h, w)
 			})
+
 		stats.Deleted, stats.Young = op.Deletions()
 		return writing(ctx, err)
 	})
+
 	return stats, err
 }
 
@@ -71,8 +93,12 @@ func (e *Engine) prune(ctx context.Context, r backup.Repo, l backup.Lease, ev ba
 func checkExpected(all []*snapshot.Manifest, expected []backup.SnapshotID) error {
 	for _, id := range expected {
 		if !slices.ContainsFunc(all, func(m *snapshot.Manifest) bool { return backup.SnapshotID(m.ID) == id }) {
-			return fmt.Errorf("%w: snapshot %s of a backup is missing, so no data was deleted; read the repository as it was earlier, or delete that backup", backup.ErrCorrupt, id)
+			return fmt.Errorf(
+				"%w: snapshot %s of a backup is missing, so no data was deleted; "+
+					"read the repository as it was earlier, or delete that backup",
+				backup.ErrCorrupt, id)
 		}
 	}
+
 	return nil
 }

@@ -30,9 +30,11 @@ func aged(t *testing.T, c *clock) (w *fixture, keep string) {
 	gone := w.backup(useless)
 	writeRandomFiles(t, keep, 20, 10_000)
 	w.backup(keep)
+
 	if _, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, gone.ID); err != nil {
 		t.Fatal(err)
 	}
+
 	return w, keep
 }
 
@@ -59,11 +61,13 @@ func TestPruneAfterMinimumAge(t *testing.T) {
 			t.Errorf("before the minimum age: %d bytes became %d: %+v, %v", size, w.used(), stats, err)
 		}
 	}
+
 	c.advance(3 * time.Minute)
 	stats, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone)
 	if err != nil || stats.Deleted == 0 || w.used() > size*2/3 {
 		t.Errorf("after it: %d bytes became %d: %+v, %v", size, w.used(), stats, err)
 	}
+
 	w.whole(keep)
 }
 
@@ -81,11 +85,14 @@ func TestPruneWithSafetyMargins(t *testing.T) {
 		if freed == 0 && w.used() < size*2/3 {
 			freed = passed
 		}
+
 		c.advance(12 * time.Hour)
 	}
+
 	if freed <= 24*time.Hour {
 		t.Errorf("%d bytes became %d after %v", size, w.used(), freed)
 	}
+
 	t.Logf("space was freed after %v", freed)
 	w.whole(keep)
 }
@@ -96,6 +103,7 @@ func TestPruneCompactsIndexes(t *testing.T) {
 	w := newRepositoryOn(t, storagetest.Start(t, storage.Options{MinAge: time.Hour, Clock: c.now}), Options{now: c.now})
 	w.Allow("n1", ns, storage.Read|storage.Write|storage.Delete)
 	keep := t.TempDir()
+
 	const weeks, backups = 6, epochSize
 	for week := range weeks {
 		for i := range backups {
@@ -103,10 +111,12 @@ func TestPruneCompactsIndexes(t *testing.T) {
 			w.backup(keep)
 			c.advance(7 * 24 * time.Hour / backups)
 		}
+
 		if _, err := w.engine.Prune(t.Context(), w.repo, &lease{}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	loose, compacted := w.count("xn"), w.count("xs")
 	if loose >= weeks*backups || compacted < weeks/2 {
 		t.Errorf("%d backups have left %d indexes beside %d compacted ones", weeks*backups, loose, compacted)
@@ -114,6 +124,7 @@ func TestPruneCompactsIndexes(t *testing.T) {
 	if all := w.list(backup.Filter{}); len(all) != weeks*backups {
 		t.Errorf("%d snapshots are left", len(all))
 	}
+
 	w.verify()
 }
 
@@ -124,5 +135,6 @@ func (w *fixture) count(prefix string) int {
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	return len(all)
 }

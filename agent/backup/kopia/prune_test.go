@@ -32,16 +32,23 @@ func (l *lease) Check() error {
 func garbage(t *testing.T, size int) (w *fixture, keep string) {
 	t.Helper()
 	c := &clock{}
-	w = newRepositoryOn(t, storagetest.Start(t, storage.Options{MinAge: time.Nanosecond, Clock: c.now}), Options{now: c.now})
+	w = newRepositoryOn(
+		t,
+		storagetest.Start(t, storage.Options{MinAge: time.Nanosecond, Clock: c.now}),
+		Options{now: c.now},
+	)
+
 	w.Allow("n1", ns, storage.Read|storage.Write|storage.Delete)
 	useless, keep := t.TempDir(), t.TempDir()
 	writeRandomFiles(t, useless, 20, size)
 	gone := w.backup(useless)
 	writeRandomFiles(t, keep, 20, 10_000)
 	w.backup(keep)
+
 	if _, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, gone.ID); err != nil {
 		t.Fatal(err)
 	}
+
 	c.advance(5 * time.Second)
 	return w, keep
 }
@@ -56,9 +63,11 @@ func TestPitfall08PruneNeedsLease(t *testing.T) {
 	lost.lost.Store(true)
 	_, err = w.engine.prune(t.Context(), w.repo, lost, nil, maintenance.SafetyNone)
 	want(t, "a lost lease", err, backup.ErrLeaseLost)
+
 	if w.used() != size {
 		t.Errorf("%d bytes became %d without a lease", size, w.used())
 	}
+
 	// The lease is lost during the prune, before the first deletion.
 	middle := &lease{}
 	var deletes atomic.Int32
@@ -70,21 +79,26 @@ func TestPitfall08PruneNeedsLease(t *testing.T) {
 			if r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "kopia.maintenance") {
 				middle.lost.Store(true)
 			}
+
 			next.ServeHTTP(rw, r)
 		})
 	})
+
 	_, err = w.engine.prune(t.Context(), w.repo, middle, nil, maintenance.SafetyNone)
 	want(t, "lost in the middle", err, backup.ErrLeaseLost)
 	if deletes.Load() > 0 {
 		t.Errorf("%d deletes without a lease", deletes.Load())
 	}
+
 	w.Wrap(nil)
+
 	// The storage also refuses deletions by nodes without the lease.
 	writer := w.as("n2", storage.Read|storage.Write)
 	_, err = writer.engine.prune(t.Context(), writer.repo, &lease{}, nil, maintenance.SafetyNone)
 	if !errors.Is(err, backup.ErrForbidden) && err == nil {
 		t.Errorf("a node that may not delete: %v", err)
 	}
+
 	w.verify()
 	same(t, keep, w.restore(w.list(backup.Filter{})[0].ID))
 }
@@ -96,22 +110,26 @@ func TestPruneFreesSpace(t *testing.T) {
 	if err != nil || w.used() < size {
 		t.Errorf("data that a running backup may use was deleted: %+v, %v", stats, err)
 	}
+
 	stats, err = w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone)
 	if err != nil || stats.Deleted == 0 || stats.Young != 0 || w.used() > size*2/3 {
 		t.Errorf("%d bytes became %d: %+v, %v", size, w.used(), stats, err)
 	}
+
 	w.verify()
 	fresh := *w
 	fresh.engine = newEngine(t, Options{})
 	fresh.repo.CacheDir = t.TempDir()
 	same(t, keep, fresh.restore(fresh.list(backup.Filter{})[0].ID))
+
 	again := w.backup(keep)
 	if again.NewBytes > 30_000 {
 		t.Errorf("%d bytes were stored again", again.NewBytes)
 	}
 }
 
-// A node that can write to a repository can hide a snapshot in it. A prune must then delete nothing.
+// A node that can write to a repository can hide a snapshot in it. A prune must then delete
+// nothing.
 func TestPruneNeedsExpectedSnapshots(t *testing.T) {
 	w, keep := garbage(t, 120_000)
 	size, there := w.used(), w.list(backup.Filter{})[0].ID
@@ -119,10 +137,12 @@ func TestPruneNeedsExpectedSnapshots(t *testing.T) {
 	if !errors.Is(err, backup.ErrCorrupt) || w.used() < size {
 		t.Errorf("%d bytes became %d: %v", size, w.used(), err)
 	}
+
 	stats, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone, there)
 	if err != nil || stats.Deleted == 0 {
 		t.Errorf("%+v, %v", stats, err)
 	}
+
 	same(t, keep, w.restore(there))
 }
 
@@ -135,13 +155,16 @@ func TestPruneKeepsYoungBlobs(t *testing.T) {
 				rw.WriteHeader(http.StatusConflict)
 				return
 			}
+
 			next.ServeHTTP(rw, r)
 		})
 	})
+
 	stats, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone)
 	if err != nil || stats.Deleted != 0 || stats.Young == 0 {
 		t.Errorf("%+v, %v", stats, err)
 	}
+
 	w.Wrap(nil)
 	w.verify()
 	same(t, keep, w.restore(w.list(backup.Filter{})[0].ID))
@@ -155,6 +178,7 @@ func TestPruneChecksClock(t *testing.T) {
 			next.ServeHTTP(rw, r)
 		})
 	})
+
 	_, err := w.engine.Prune(t.Context(), w.repo, &lease{}, nil)
 	want(t, "clocks an hour apart", err, backup.ErrClock)
 }
@@ -166,5 +190,6 @@ func (w *fixture) used() int64 {
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	return u.Used
 }

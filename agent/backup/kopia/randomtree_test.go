@@ -33,14 +33,23 @@ func newRandomTree(t *testing.T, seed uint64) *randomTree {
 	if err := os.Mkdir(root, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	return &randomTree{t: t, random: rand.New(rand.NewPCG(seed, 1)), root: root, dirs: []string{root}}
+
+	return &randomTree{
+		t:      t,
+		random: rand.New(rand.NewPCG(seed, 1)),
+		root:   root,
+		dirs:   []string{root},
+	}
 }
 
 func pickOne[T any](f *randomTree, all []T) T { return all[f.random.IntN(len(all))] }
 
 // name returns an unused name.
 func (f *randomTree) name() string {
-	odd := []string{"a", "ä", "Büro", "latin-\xe4\xf6", "with space ", "new\nline", "-dash", "[2]", "quote\"s", `back\slash`, "*", "<&>", "\u2028", "\U0010fe41", strings.Repeat("long", 50)}
+	odd := []string{
+		"a", "ä", "Büro", "latin-\xe4\xf6", "with space ", "new\nline", "-dash", "[2]", "quote\"s",
+		`back\slash`, "*", "<&>", "\u2028", "\U0010fe41", strings.Repeat("long", 50),
+	}
 	return fmt.Sprintf("%s%d", pickOne(f, odd), f.random.IntN(1_000_000))
 }
 
@@ -77,6 +86,7 @@ func (f *randomTree) grow() {
 		f.try(os.WriteFile(path, f.bytes(), 0o644))
 		f.files = append(f.files, path)
 	}
+
 	f.decorate(path)
 }
 
@@ -95,10 +105,12 @@ func (f *randomTree) sparse(path string) {
 	file, err := os.Create(path)
 	f.try(err)
 	f.try(file.Truncate(f.random.Int64N(4 * sparseUnit)))
+
 	for range f.random.IntN(3) {
 		_, err := file.WriteAt(f.bytes(), f.random.Int64N(3*sparseUnit))
 		f.try(err)
 	}
+
 	f.try(file.Close())
 }
 
@@ -108,7 +120,12 @@ func (f *randomTree) special(path string) {
 		f.try(os.Remove(path + "?"))
 		kinds = append(kinds, unix.S_IFCHR, unix.S_IFBLK)
 	}
-	f.try(unix.Mknod(path, pickOne(f, kinds)|0o600, int(unix.Mkdev(uint32(f.random.IntN(300)), uint32(f.random.IntN(300))))))
+
+	f.try(unix.Mknod(
+		path,
+		pickOne(f, kinds)|0o600,
+		int(unix.Mkdev(uint32(f.random.IntN(300)), uint32(f.random.IntN(300)))),
+	))
 }
 
 // decorate sets random attributes of all kinds.
@@ -118,6 +135,7 @@ func (f *randomTree) decorate(path string) {
 	if os.Geteuid() == 0 {
 		f.try(os.Lchown(path, f.random.IntN(3)*1000, f.random.IntN(3)*1000))
 	}
+
 	mode := uint32(f.random.IntN(0o1000))
 	if f.random.IntN(4) == 0 {
 		mode |= uint32(f.random.IntN(8)) << 9 // setuid, setgid, sticky
@@ -125,10 +143,12 @@ func (f *randomTree) decorate(path string) {
 	if info.IsDir() {
 		mode |= 0o700
 	}
+
 	f.try(unix.Chmod(path, mode))
 	if info.IsDir() || info.Mode().IsRegular() {
 		f.xattrs(path, info.IsDir())
 	}
+
 	f.date(path)
 }
 
@@ -146,6 +166,7 @@ func (f *randomTree) xattrs(path string, dir bool) {
 			values["security.capability"] = append([]byte{1, 0, 0, 2, 0, 4, 0, 0}, make([]byte, 12)...)
 		}
 	}
+
 	for name, value := range values {
 		err := unix.Setxattr(path, name, value, 0)
 		if err != nil && !attributes.Unsupported(err) {
@@ -166,6 +187,7 @@ func accessList(group, mask uint16) []byte {
 		list = binary.LittleEndian.AppendUint16(list, e.perm)
 		list = binary.LittleEndian.AppendUint32(list, e.id)
 	}
+
 	return list
 }
 
@@ -181,17 +203,20 @@ func (f *randomTree) change() {
 	if len(f.files) == 0 {
 		return
 	}
+
 	path := pickOne(f, f.files)
 	info, err := os.Lstat(path)
 	if err != nil {
 		return // deleted already
 	}
+
 	switch f.random.IntN(7) {
 	case 0: // different content with the same size and time
 		data := make([]byte, min(info.Size(), 1000))
 		for i := range data {
 			data[i] = byte(f.random.Uint32())
 		}
+
 		file, err := os.OpenFile(path, os.O_WRONLY, 0)
 		f.try(err)
 		_, err = file.WriteAt(data, 0)
@@ -224,7 +249,9 @@ func sameByRsync(t *testing.T, want, got string) {
 	if err != nil {
 		t.Skip("rsync was not found")
 	}
-	out, err := exec.CommandContext(t.Context(), program, "-aHAXS", "--checksum", "--dry-run", "--itemize-changes", "--delete",
+
+	out, err := exec.CommandContext(t.Context(), program, "-aHAXS", "--checksum", "--dry-run",
+		"--itemize-changes", "--delete",
 		want+"/", got+"/").CombinedOutput()
 	if err != nil || len(out) > 0 {
 		t.Errorf("rsync finds differences: %v\n%s", err, out)
@@ -237,19 +264,23 @@ func TestRandomTrees(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			f := newRandomTree(t, seed)
 			w := newRepository(t, Options{tick: 20 * time.Millisecond})
+
 			for range 60 {
 				f.grow()
 			}
+
 			for round := range 3 {
 				snap := w.backup(f.root)
 				if snap.WarningCount != 0 {
 					t.Errorf("round %d: %v", round, snap.Warnings)
 				}
+
 				sameByRsync(t, f.root, w.withoutCache().restore(snap.ID))
 				for range 15 {
 					f.change()
 				}
 			}
+
 			w.verify()
 		})
 	}

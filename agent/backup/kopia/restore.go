@@ -30,31 +30,57 @@ import (
 const minWriters = 8
 
 // Restore restores a file, or the content of a directory, to the target directory.
-func (e *Engine) Restore(ctx context.Context, r backup.Repo, id backup.SnapshotID, at string, t backup.Target, ev backup.Events) (backup.RestoreStats, error) {
+func (e *Engine) Restore(
+	ctx context.Context,
+	r backup.Repo,
+	id backup.SnapshotID,
+	at string,
+	t backup.Target,
+	ev backup.Events,
+) (backup.RestoreStats, error) {
 	meter := backup.NewMeter(map[bool]string{false: "restore", true: "dry run"}[t.DryRun], ev)
 	defer meter.Stop()
-	return abandonable(ctx, e, "target", func() (backup.RestoreStats, error) { return e.restore(ctx, r, id, at, t, meter) })
+	return abandonable(ctx, e, "target", func() (backup.RestoreStats, error) {
+		return e.restore(ctx, r, id, at, t, meter)
+	})
 }
 
 // restore does the work of Restore. It returns only when everything has stopped.
-func (e *Engine) restore(ctx context.Context, r backup.Repo, id backup.SnapshotID, at string, t backup.Target, meter *backup.Meter) (backup.RestoreStats, error) {
+func (e *Engine) restore(
+	ctx context.Context,
+	r backup.Repo,
+	id backup.SnapshotID,
+	at string,
+	t backup.Target,
+	meter *backup.Meter,
+) (backup.RestoreStats, error) {
 	var stats backup.RestoreStats
 	err := e.inspect(ctx, r, fresh, func(ctx context.Context, h *handle) error {
 		all, err := selectParts(ctx, h, id, at, t)
 		if err != nil {
 			return err
 		}
-		work := &restore{h: h, meter: meter, dry: t.DryRun, entries: make(chan job, 256), content: newFiles(h.rep), problems: warnings{tell: t.Warn}}
+
+		work := &restore{
+			h:        h,
+			meter:    meter,
+			dry:      t.DryRun,
+			entries:  make(chan job, 256),
+			content:  newFiles(h.rep),
+			problems: warnings{tell: t.Warn},
+		}
 		if work.identify, err = source.Identify(ctx, h.rep); err != nil {
 			return provider.ClassifyRead(err)
 		}
 		if err := work.prepare(ctx, id, at, t); err != nil {
 			return err
 		}
+
 		err = work.do(ctx, all, max(minWriters, e.opt.Parallel, runtime.NumCPU()))
 		stats = work.stats()
 		return err
 	})
+
 	return stats, err
 }
 
@@ -129,15 +155,19 @@ func (r *restore) do(ctx context.Context, all []restorePart, writers int) error 
 		r.meter.AddTotal(files, bytes)
 		expected += files + others
 	}
+
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
+
 	var writing sync.WaitGroup
 	for range writers {
 		writing.Go(func() { r.write(ctx, abort) })
 	}
+
 	targets, err := r.walkAll(ctx, all)
 	close(r.entries)
 	writing.Wait()
+
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
@@ -147,12 +177,15 @@ func (r *restore) do(ctx context.Context, all []restorePart, writers int) error 
 	if err == nil {
 		r.finishDirs()
 	}
+
 	for _, t := range targets {
 		err = errors.Join(err, t.Close())
 	}
+
 	if err != nil {
 		return err
 	}
+
 	err = r.verdict(expected)
 	if text := r.omissions.String(); text != "" {
 		r.problems.add(".", text)
@@ -160,6 +193,7 @@ func (r *restore) do(ctx context.Context, all []restorePart, writers int) error 
 	if names := r.owners.Unknown(); len(names) > 0 {
 		r.problems.add(".", "these owners are unknown on this node and keep their numbers: "+strings.Join(names, ", "))
 	}
+
 	return err
 }
 
@@ -181,16 +215,23 @@ func (r *restore) walkAll(ctx context.Context, all []restorePart) (targets []*ta
 		if err != nil {
 			return targets, err
 		}
+
 		targets = append(targets, out)
 		if l.pick.Entry.Type == snapshot.EntryTypeDirectory {
-			err = r.walkDir(ctx, l.pick, job{entry: l.pick.Entry, out: out, rel: "."})
+			err = r.walkDir(ctx, l.pick, job{
+				entry: l.pick.Entry,
+				out:   out,
+				rel:   ".",
+			})
 		} else {
 			err = r.handOne(ctx, l, out)
 		}
+
 		if err != nil {
 			return targets, err
 		}
 	}
+
 	return targets, nil
 }
 
@@ -203,7 +244,12 @@ func (r *restore) handOne(ctx context.Context, l restorePart, out *target.Target
 			return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
 		}
 	}
-	return r.hand(ctx, job{entry: l.pick.Entry, out: out, rel: name})
+
+	return r.hand(ctx, job{
+		entry: l.pick.Entry,
+		out:   out,
+		rel:   name,
+	})
 }
 
 // walkDir creates a directory and the selected ones below it, and queues their content. It
@@ -215,22 +261,27 @@ func (r *restore) walkDir(ctx context.Context, p *tree.Selection, dir job) error
 		r.dirs.Add(1) // the backup left its content out
 		return nil
 	}
+
 	if err != nil {
 		r.faultBelow(dir, p, err)
 		return nil
 	}
+
 	dir.rel = made.Path
 	if made.Replaced {
 		r.changes.Add(fsm.ReplacedFile, dir.shown(), 1)
 	}
+
 	parts, err := p.Parts(ctx, r.h.rep)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
+
 	if err != nil {
 		r.faultBelow(dir, p, err)
 		return nil
 	}
+
 	r.dirs.Add(1)
 	r.finish = append(r.finish, madeDir{dir, made})
 	vacated := r.cleanUp(ctx, made, p, parts)
@@ -240,22 +291,32 @@ func (r *restore) walkDir(ctx context.Context, p *tree.Selection, dir job) error
 		if err == nil && seen[name] {
 			err = fmt.Errorf("%w: the name occurs twice in one directory", tree.ErrName)
 		}
+
 		seen[name] = true
-		child := job{entry: part.Entry, out: dir.out, rel: path.Join(dir.rel, name), alone: made.Alone || vacated[name]}
+		child := job{
+			entry: part.Entry,
+			out:   dir.out,
+			rel:   path.Join(dir.rel, name),
+			alone: made.Alone || vacated[name],
+		}
+
 		if err != nil {
 			child.rel = path.Join(dir.rel, fmt.Sprintf("%q", part.Entry.Name))
 			r.faultBelow(child, part, fmt.Errorf("%w: %w", backup.ErrCorrupt, err))
 			continue
 		}
+
 		if part.Entry.Type == snapshot.EntryTypeDirectory {
 			err = r.walkDir(ctx, part, child)
 		} else {
 			err = r.hand(ctx, child)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -284,6 +345,7 @@ func (r *restore) write(ctx context.Context, abort context.CancelCauseFunc) {
 		if ctx.Err() != nil || r.linked.add(j) {
 			continue
 		}
+
 		r.meter.Item(j.shown())
 		_, _, err := r.writeOne(ctx, j, w)
 		switch {
@@ -302,10 +364,12 @@ func (r *restore) writeOne(ctx context.Context, j job, w *target.Worker) (kind f
 	if err != nil {
 		return "", "", err
 	}
+
 	f := r.file(j, to)
 	if kind, rel, err = j.out.Decide(f); err != nil {
 		return "", "", err
 	}
+
 	j.rel, f.Path = rel, rel
 	if kind != fsm.SameFile && kind != fsm.SkippedFile && !r.dry {
 		err := r.fetch(ctx, j, f, w)
@@ -316,10 +380,12 @@ func (r *restore) writeOne(ctx context.Context, j job, w *target.Worker) (kind f
 			r.meter.Done(1, 0)
 			return fsm.SkippedFile, rel, nil
 		}
+
 		if err != nil {
 			return "", "", err
 		}
 	}
+
 	r.tally(kind, j)
 	return kind, rel, nil
 }
@@ -332,6 +398,7 @@ func (r *restore) linkTarget(ctx context.Context, j job) (string, error) {
 	case snapshot.EntryTypeSymlink:
 		return tree.ReadLink(ctx, r.h.rep, j.entry)
 	}
+
 	return "", fmt.Errorf("%w: entry of type %q", backup.ErrCorrupt, j.entry.Type)
 }
 
@@ -343,6 +410,7 @@ func (j job) kind() string {
 	case j.entry.Attributes.Special != 0:
 		return "pipes, sockets and devices"
 	}
+
 	return ""
 }
 
@@ -355,11 +423,17 @@ func (r *restore) fetch(ctx context.Context, j job, f *target.File, w *target.Wo
 		return j.out.WriteSpecial(w, f)
 	}
 	defer r.content.enter(j.entry.FileSize)()
+
 	content, err := r.content.open(ctx, j.entry.ObjectID)
 	if err != nil {
 		return provider.ClassifyRead(err)
 	}
-	err = j.out.WriteFile(w, f, contents{content}, func(n int64) { r.meter.Done(0, n); r.bytes.Add(n) })
+
+	err = j.out.WriteFile(w, f, contents{content}, func(n int64) {
+		r.meter.Done(0, n)
+		r.bytes.Add(n)
+	})
+
 	return errors.Join(err, content.Close())
 }
 
@@ -376,7 +450,10 @@ func (c contents) Read(p []byte) (int, error) {
 
 // isFatal reports whether an error would occur for all other files, too.
 func isFatal(err error) bool {
-	return provider.OfDisk(err) || errors.Is(err, backup.ErrForbidden) || errors.Is(err, backup.ErrUnavailable) || errors.Is(err, backup.ErrCanceled)
+	return provider.OfDisk(err) ||
+		errors.Is(err, backup.ErrForbidden) ||
+		errors.Is(err, backup.ErrUnavailable) ||
+		errors.Is(err, backup.ErrCanceled)
 }
 
 // shown returns the path for messages.

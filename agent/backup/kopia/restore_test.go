@@ -20,16 +20,25 @@ import (
 func TestOverwriteRules(t *testing.T) {
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
-	writeFiles(t, dir, map[string]string{"same": "stored", "older": "stored", "newer": "stored", "missing": "stored", "sub/f": "stored"})
+	writeFiles(t, dir, map[string]string{
+		"same":    "stored",
+		"older":   "stored",
+		"newer":   "stored",
+		"missing": "stored",
+		"sub/f":   "stored",
+	})
+
 	if err := os.Symlink("stored", filepath.Join(dir, "link")); err != nil {
 		t.Fatal(err)
 	}
+
 	when := time.Unix(1_600_000_000, 0)
 	for _, name := range []string{"same", "older", "newer", "missing", "sub/f"} {
 		if err := os.Chtimes(filepath.Join(dir, name), when, when); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	snap := w.backup(dir)
 	for rule, c := range map[fsm.Overwrite]struct {
 		replaced string
@@ -42,19 +51,33 @@ func TestOverwriteRules(t *testing.T) {
 	} {
 		t.Run("overwrite "+string(rule), func(t *testing.T) {
 			target := t.TempDir()
-			writeFiles(t, target, map[string]string{"same": "there", "older": "there", "newer": "there", "extra": "there"})
+			writeFiles(t, target, map[string]string{
+				"same":  "there",
+				"older": "there",
+				"newer": "there",
+				"extra": "there",
+			})
+
 			if err := os.Symlink("there", filepath.Join(target, "link")); err != nil {
 				t.Fatal(err)
 			}
-			for name, at := range map[string]time.Time{"same": when, "older": when.Add(-time.Hour), "newer": when.Add(time.Hour)} {
+
+			for name, at := range map[string]time.Time{
+				"same":  when,
+				"older": when.Add(-time.Hour),
+				"newer": when.Add(time.Hour),
+			} {
 				if err := os.Chtimes(filepath.Join(target, name), at, at); err != nil {
 					t.Fatal(err)
 				}
 			}
-			stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: target, Overwrite: rule}, nil)
+
+			stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
+				backup.Target{Dir: target, Overwrite: rule}, nil)
 			if err != nil || stats.Skipped != c.skipped || stats.Failed != 0 {
 				t.Errorf("%+v, %v", stats, err)
 			}
+
 			var replaced []string
 			for _, name := range []string{"link", "missing", "newer", "older", "same", "sub/f"} {
 				content, err := os.ReadFile(filepath.Join(target, name))
@@ -63,10 +86,12 @@ func TestOverwriteRules(t *testing.T) {
 					to, err = os.Readlink(filepath.Join(target, name))
 					content = []byte(to)
 				}
+
 				if err == nil && string(content) == "stored" {
 					replaced = append(replaced, name)
 				}
 			}
+
 			if got := strings.Join(replaced, " "); got != c.replaced {
 				t.Errorf("restored %q, want %q", got, c.replaced)
 			}
@@ -98,22 +123,30 @@ func TestRestorePaths(t *testing.T) {
 			want(t, name, err, backup.ErrNotFound)
 			continue
 		}
+
 		var got []string
 		entries, readErr := os.ReadDir(target)
 		for _, e := range entries {
 			got = append(got, e.Name())
 		}
+
 		if err != nil || readErr != nil || strings.Join(got, " ") != c.want || stats.Files == 0 {
 			t.Errorf("%s: %v %+v %v %v", name, got, stats, err, readErr)
 		}
 	}
+
 	for name, target := range map[string]backup.Target{
-		"relative": {Dir: "here"}, "empty": {}, "rule": {Dir: t.TempDir(), Overwrite: "maybe"}, "a file": {Dir: filepath.Join(dir, "a/three")},
+		"relative": {Dir: "here"},
+		"empty":    {},
+		"rule":     {Dir: t.TempDir(), Overwrite: "maybe"},
+		"a file":   {Dir: filepath.Join(dir, "a/three")},
 	} {
 		_, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", target, nil)
 		want(t, name, err, backup.ErrTarget)
 	}
-	_, err := w.engine.Restore(t.Context(), w.repo, "0123456789abcdef0123456789abcdef", "/", backup.Target{Dir: t.TempDir()}, nil)
+
+	_, err := w.engine.Restore(t.Context(), w.repo, "0123456789abcdef0123456789abcdef", "/",
+		backup.Target{Dir: t.TempDir()}, nil)
 	want(t, "no such snapshot", err, backup.ErrNotFound)
 }
 
@@ -125,14 +158,22 @@ func TestRestoreStaysInTarget(t *testing.T) {
 	for _, rule := range []fsm.Overwrite{fsm.Never, fsm.Always} {
 		outside, target := t.TempDir(), t.TempDir()
 		writeFiles(t, outside, map[string]string{"f": "good", "er/f": "good"})
-		for link, to := range map[string]string{"sub": outside, "deep": "../" + filepath.Base(outside), "file": filepath.Join(outside, "f")} {
+
+		for link, to := range map[string]string{
+			"sub":  outside,
+			"deep": "../" + filepath.Base(outside),
+			"file": filepath.Join(outside, "f"),
+		} {
 			if err := os.Symlink(to, filepath.Join(target, link)); err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		before := listTree(t, outside)
-		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: target, Overwrite: rule}, nil)
+		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
+			backup.Target{Dir: target, Overwrite: rule}, nil)
 		differ(t, before, listTree(t, outside))
+
 		if rule == fsm.Always { // the links were replaced
 			if err != nil || stats.Failed != 0 {
 				t.Errorf("%+v, %v", stats, err)
@@ -150,34 +191,50 @@ func TestRestoreStaysInTarget(t *testing.T) {
 func TestRestoreRefusesInvalidNames(t *testing.T) {
 	w := newRepository(t, Options{})
 	const escapeBase = 0x10FE00 // of the bytes that package tree escapes
-	for _, name := range []string{"..", ".", "", "../evil", "/evil", "a/../../evil", "nul\x00", string(rune(escapeBase + '/')), string(rune(escapeBase+'.')) + "."} {
+	for _, name := range []string{
+		"..",
+		".",
+		"",
+		"../evil",
+		"/evil",
+		"a/../../evil",
+		"nul\x00",
+		string(rune(escapeBase + '/')),
+		string(rune(escapeBase+'.')) + ".",
+	} {
 		id := w.craft(func(root *snapshot.DirManifest) {
 			dir := w.craftDir("fine", func(d *snapshot.DirManifest) {
 				d.Entries = []*snapshot.DirEntry{w.craftFile(name, "evil")}
 				d.Summary.TotalFileCount = 1
 			})
+
 			root.Entries = []*snapshot.DirEntry{dir, w.craftFile("good", "good")}
 			root.Summary.TotalFileCount = 2
 			root.Summary.TotalDirCount = 2
 		})
+
 		base := t.TempDir()
 		target := filepath.Join(base, "x", "y")
 		stats, err := w.engine.Restore(t.Context(), w.repo, id, "/", backup.Target{Dir: target}, nil)
 		want(t, name, err, backup.ErrCorrupt)
+
 		got, err := os.ReadFile(filepath.Join(target, "good"))
 		if stats.Failed != 1 || err != nil || string(got) != "good" {
 			t.Errorf("%q: %+v, %q %v", name, stats, got, err)
 		}
+
 		for path := range listTree(t, base) {
 			if strings.Contains(path, "evil") {
 				t.Errorf("%q was restored to %s", name, path)
 			}
 		}
 	}
+
 	twice := w.craft(func(root *snapshot.DirManifest) {
 		root.Entries = []*snapshot.DirEntry{w.craftFile("f", "one"), w.craftFile("f", "two")}
 		root.Summary.TotalFileCount = 2
 	})
+
 	_, err := w.engine.Restore(t.Context(), w.repo, twice, "/", backup.Target{Dir: t.TempDir()}, nil)
 	want(t, "duplicate name", err, backup.ErrCorrupt)
 }
@@ -195,6 +252,7 @@ func TestRestoreToFullDisk(t *testing.T) {
 	_, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: small}, nil)
 	want(t, "full", err, backup.ErrTarget)
 	want(t, "full", err, unix.ENOSPC)
+
 	for path, text := range listTree(t, small) {
 		if strings.Contains(path, ".bcm-restore-") {
 			t.Errorf("left over: %s", path)
@@ -211,6 +269,7 @@ func TestCancelRestore(t *testing.T) {
 	snap := w.backup(dir)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+
 	w.onGet("p", cancel)
 	target := t.TempDir()
 	fresh := *w
@@ -226,14 +285,17 @@ func TestBrowseAndOpen(t *testing.T) {
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"b/file": "content", "b/caf\xe9": "bytes", "a": ""})
+
 	if err := os.Symlink("b/file", filepath.Join(dir, "c")); err != nil {
 		t.Fatal(err)
 	}
+
 	snap := w.backup(dir)
 	root, err := w.engine.Browse(t.Context(), w.repo, snap.ID, "/")
 	if err != nil || names(root) != "a b c" {
 		t.Fatalf("%s, %v", names(root), err)
 	}
+
 	b := root[1]
 	if !b.Mode.IsDir() || b.Files != 2 || b.Size != 12 {
 		t.Errorf("directory %+v", b)
@@ -242,6 +304,7 @@ func TestBrowseAndOpen(t *testing.T) {
 	if c.Link != "b/file" || c.Mode.Type() != os.ModeSymlink {
 		t.Errorf("link %+v", c)
 	}
+
 	info, err := os.Stat(filepath.Join(dir, "b"))
 	if err != nil || !root[1].Modified.Equal(info.ModTime()) {
 		t.Errorf("time %v, was %v", root[1].Modified, info.ModTime())
@@ -250,23 +313,27 @@ func TestBrowseAndOpen(t *testing.T) {
 	if err != nil || len(sub) != 2 {
 		t.Fatalf("%+v, %v", sub, err)
 	}
+
 	for _, e := range sub { // names that aren't UTF-8 work, too
 		r, err := w.engine.Open(t.Context(), w.repo, snap.ID, "/b/"+e.Name)
 		if err != nil {
 			t.Errorf("%q: %v", e.Name, err)
 			continue
 		}
+
 		data, err := io.ReadAll(r)
 		err = errors.Join(err, r.Close())
 		if err != nil || int64(len(data)) != e.Size {
 			t.Errorf("%q: %d bytes of %d, %v", e.Name, len(data), e.Size, err)
 		}
 	}
+
 	for _, path := range []string{"/", "/b", "/c", "/nothing"} {
 		if r, err := w.engine.Open(t.Context(), w.repo, snap.ID, path); !errors.Is(err, backup.ErrNotFound) {
 			t.Errorf("open %s: %v, %v", path, r, err)
 		}
 	}
+
 	for _, path := range []string{"/a", "/nothing", "/a/b"} {
 		if _, err := w.engine.Browse(t.Context(), w.repo, snap.ID, path); !errors.Is(err, backup.ErrNotFound) {
 			t.Errorf("browse %s: %v", path, err)

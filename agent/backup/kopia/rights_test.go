@@ -33,6 +33,7 @@ func (w *fixture) rewriteRoot(id backup.SnapshotID, change func(*tree.Directory)
 
 		out := rw.NewObjectWriter(ctx, object.WriterOptions{Prefix: "k"})
 		defer out.Close()
+
 		noError(w.t, json.NewEncoder(out).Encode(dir))
 		m.RootEntry.ObjectID, err = out.Result()
 		noError(w.t, err)
@@ -41,6 +42,7 @@ func (w *fixture) rewriteRoot(id backup.SnapshotID, change func(*tree.Directory)
 		id = backup.SnapshotID(saved)
 		return err
 	})
+
 	return id
 }
 
@@ -69,6 +71,7 @@ func TestRawListsOfXFS(t *testing.T) {
 		dir.Entries[0].Attributes.Xattrs[raw] = xattrOf(t, shared, raw)
 		dir.Root.Users[1000] = "root"
 	})
+
 	w.restoreTo(id, "/", backup.Target{Dir: disk + "/to", OwnersByName: true})
 
 	want := bytes.Replace(accessList(0, 6), []byte{0xe8, 3}, []byte{0, 0}, 1)
@@ -90,6 +93,7 @@ func TestOldLinkKeys(t *testing.T) {
 			e.Attributes = attributes.Attributes{Inode: 12, Changed: 1, Links: devices[e.Name] + "01.c"}
 		}
 	})
+
 	identical(t, dir, w.restore(id))
 }
 
@@ -97,6 +101,7 @@ func TestRightsOfCreatedFolders(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("SKIPPED: only root can change owners")
 	}
+
 	w, home := newRepository(t, Options{}), t.TempDir()+"/eva"
 	work := home + "/work"
 	writeFiles(t, work, map[string]string{"notes": "salary", "docs/a": "a", "docs/b": "b"})
@@ -107,6 +112,7 @@ func TestRightsOfCreatedFolders(t *testing.T) {
 	elsewhere := t.TempDir() + "/new"
 	w.restoreTo(id, "/docs/a", backup.Target{Origin: true})
 	w.restoreTo(id, "/notes", backup.Target{Dir: elsewhere})
+
 	for _, dir := range []string{home, work, elsewhere} {
 		var st unix.Stat_t
 		noError(t, unix.Stat(dir, &st))
@@ -133,7 +139,11 @@ func TestModeInArchives(t *testing.T) {
 	}
 
 	var got os.FileMode
-	visit := func(_ string, e backup.Entry, _ func() (io.ReadCloser, error)) error { got = e.Mode; return nil }
+	visit := func(_ string, e backup.Entry, _ func() (io.ReadCloser, error)) error {
+		got = e.Mode
+		return nil
+	}
+
 	err := w.engine.Walk(t.Context(), w.repo, w.backup(dir).ID, "/f", visit)
 	if err != nil || got != 0o600 {
 		t.Errorf("got %o, %v; want 600", got, err)
@@ -149,13 +159,16 @@ func TestNoRestoreIntoNodeData(t *testing.T) {
 	writeFiles(t, dir, map[string]string{"node/identity/key": "other"})
 	writeFiles(t, host+"/node", nodeFiles)
 	noError(t, os.Symlink("node/identity", host+"/link"))
+
 	id, before := w.backup(dir).ID, listTree(t, host+"/node")
 
 	for _, to := range []string{"", "/node", "/node/identity", "/node/a/b", "/link", "/link/a", "/none/../node"} {
-		_, err := w.engine.Restore(t.Context(), w.repo, id, "/", backup.Target{Dir: host + to, Overwrite: fsm.Always}, nil)
+		_, err := w.engine.Restore(t.Context(), w.repo, id, "/",
+			backup.Target{Dir: host + to, Overwrite: fsm.Always}, nil)
 		if err == nil || !strings.Contains(err.Error(), target.ErrOwnData.Error()) {
 			t.Errorf("%q: got %v, want %v", to, err, target.ErrOwnData)
 		}
+
 		differ(t, before, listTree(t, host+"/node"))
 	}
 }

@@ -18,15 +18,18 @@ func (w *fixture) image() (putBack func()) {
 	if err := os.CopyFS(kept, os.DirFS(w.Dir)); err != nil {
 		w.t.Fatal(err)
 	}
+
 	return func() {
 		w.t.Helper()
 		entries, err := os.ReadDir(w.Dir)
 		for _, e := range entries {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(w.Dir, e.Name())))
 		}
+
 		if err := errors.Join(err, os.CopyFS(w.Dir, os.DirFS(kept))); err != nil {
 			w.t.Fatal(err)
 		}
+
 		w.Reopen()
 	}
 }
@@ -51,18 +54,26 @@ func TestBackupAfterStorageRollback(t *testing.T) {
 			back := w.image()
 			writeFiles(t, dir, map[string]string{"second": "written after the image was taken"})
 			writeRandomFiles(t, filepath.Join(dir, "later"), 20, 90_000)
+
 			second := w.backup(dir)
 			for _, id := range []backup.SnapshotID{first.ID, second.ID} {
 				if _, err := w.engine.Browse(t.Context(), w.repo, id, "/"); err != nil {
 					t.Fatal(err)
 				}
 			}
+
 			back()
 			w = again(w)
-			_, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Snapshots: []backup.SnapshotID{second.ID}}, nil)
+			_, err := w.engine.Verify(
+				t.Context(),
+				w.repo,
+				backup.VerifyOptions{Snapshots: []backup.SnapshotID{second.ID}},
+				nil,
+			)
 			if err == nil {
 				t.Error("a verification of the lost backup succeeded")
 			}
+
 			all := []backup.SnapshotID{first.ID, second.ID}
 			report, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Expected: all}, nil)
 			if !errors.Is(err, backup.ErrCorrupt) || !slices.Equal(report.Hit, all[1:]) {
@@ -71,6 +82,7 @@ func TestBackupAfterStorageRollback(t *testing.T) {
 			if _, err := w.engine.Browse(t.Context(), w.repo, second.ID, "/"); !errors.Is(err, backup.ErrNotFound) {
 				t.Errorf("browsing the lost backup: %v", err)
 			}
+
 			writeFiles(t, dir, map[string]string{"third": "written after the storage was put back"})
 			third := w.backup(dir)
 			w.verify()

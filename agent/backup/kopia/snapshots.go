@@ -51,24 +51,32 @@ func fenceOf(m *snapshot.Manifest) backup.Fence {
 func describe(m *snapshot.Manifest) backup.Snapshot {
 	attempt, _ := strconv.ParseInt(m.Tags[tagAttempt], 10, 32) // 0 if the tag is missing
 	s := backup.Snapshot{
-		ID:     backup.SnapshotID(m.ID),
-		Client: m.Source.Host, Task: m.Tags[tagTask], Run: m.Tags[tagRun],
-		Attempt: int32(attempt), Fence: fenceOf(m),
-		Started: m.StartTime.ToTime(), Ended: m.EndTime.ToTime(), Incomplete: m.IncompleteReason != "",
-		NewFiles: int64(m.Stats.NonCachedFiles),
+		ID:         backup.SnapshotID(m.ID),
+		Client:     m.Source.Host,
+		Task:       m.Tags[tagTask],
+		Run:        m.Tags[tagRun],
+		Attempt:    int32(attempt),
+		Fence:      fenceOf(m),
+		Started:    m.StartTime.ToTime(),
+		Ended:      m.EndTime.ToTime(),
+		Incomplete: m.IncompleteReason != "",
+		NewFiles:   int64(m.Stats.NonCachedFiles),
 	}
 	if m.RootEntry == nil || m.RootEntry.DirSummary == nil {
 		return s
 	}
+
 	sum := m.RootEntry.DirSummary
 	s.Files = sum.TotalFileCount
 	s.Dirs = sum.TotalDirCount
 	s.Links = sum.TotalSymlinkCount
 	s.Bytes = sum.TotalFileSize
+
 	s.WarningCount = int64(sum.IgnoredErrorCount + sum.FatalErrorCount)
 	for _, f := range sum.FailedEntries {
 		s.Warnings = append(s.Warnings, backup.Warning{Path: f.EntryPath, Reason: f.Error})
 	}
+
 	return s
 }
 
@@ -105,6 +113,7 @@ func load(ctx context.Context, rep repo.Repository, ids []manifest.ID) ([]*snaps
 		}
 		all = append(all, m)
 	}
+
 	return all, nil
 }
 
@@ -120,6 +129,7 @@ func complete(ctx context.Context, rep repo.Repository, id backup.SnapshotID) (*
 	if m.RootEntry == nil {
 		return nil, fmt.Errorf("%w: snapshot %s has no root", backup.ErrCorrupt, id)
 	}
+
 	return m, nil
 }
 
@@ -129,32 +139,43 @@ func everySnapshot(ctx context.Context, rep repo.Repository) ([]*snapshot.Manife
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := load(ctx, rep, ids)
 	slices.SortFunc(all, func(a, b *snapshot.Manifest) int {
 		return cmp.Or(cmp.Compare(a.StartTime, b.StartTime), cmp.Compare(a.ID, b.ID))
 	})
+
 	return all, err
 }
 
 // inspect refreshes the repository and calls do with it.
-func (e *Engine) inspect(ctx context.Context, r backup.Repo, mode mode, do func(ctx context.Context, h *handle) error) error {
+func (e *Engine) inspect(
+	ctx context.Context,
+	r backup.Repo,
+	mode mode,
+	do func(ctx context.Context, h *handle) error,
+) error {
 	op, inner, end := provider.Start(ctx, r, 0)
 	defer end()
+
 	inner = logged(inner, e.opt.Log)
 	h, err := e.acquire(inner, r, mode)
 	if err != nil {
 		return err
 	}
 	defer e.release(h)
+
 	if err := h.rep.Refresh(inner); err != nil {
 		return errors.Join(op.Failed(), provider.ClassifyRead(err))
 	}
+
 	if err := do(inner, h); err != nil {
 		if failure := op.Failed(); failure != nil {
 			return failure
 		}
 		return provider.ClassifyRead(err)
 	}
+
 	return nil
 }
 
@@ -168,7 +189,9 @@ func (e *Engine) Snapshots(ctx context.Context, r backup.Repo, f backup.Filter) 
 				found = append(found, s)
 			}
 		}
+
 		return err
 	})
+
 	return found, err
 }

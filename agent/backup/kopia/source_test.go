@@ -32,6 +32,7 @@ func (w *fixture) wantContent(s backup.Source, want string, notes ...string) bac
 		}
 		return nil
 	}
+
 	err = w.engine.Walk(w.t.Context(), w.repo, snap.ID, "/", visit)
 	slices.Sort(files)
 	got := strings.Join(files, " ")
@@ -48,7 +49,8 @@ func (w *fixture) wantContent(s backup.Source, want string, notes ...string) bac
 	return snap
 }
 
-// mountedTree runs a script in a new tmpfs, which is unmounted with everything in it after the test.
+// mountedTree runs a script in a new tmpfs, which is unmounted with everything in it after the
+// test.
 func mountedTree(t *testing.T, script string, tools ...string) string {
 	t.Helper()
 	for _, tool := range tools {
@@ -92,6 +94,7 @@ func TestSnapshotsImagesAndContainers(t *testing.T) {
 		mount -o loop ../image snap/core/1
 		for at in etc docker/overlay2/x/merged; do mount -t overlay -o lowerdir=../low:../empty none $at; done`,
 		"mkfs.btrfs", "mksquashfs") + "/m"
+
 	w := newRepository(t, Options{})
 
 	w.wantContent(backup.Source{Paths: []string{dir}, ExcludeSnapshots: true},
@@ -100,6 +103,7 @@ func TestSnapshotsImagesAndContainers(t *testing.T) {
 		"/1/snapshot: left out because it is a snapshot",
 		"/core/1: left out because it is a read-only image",
 		"/merged: left out because it is the mount of a container")
+
 	w.wantContent(backup.Source{Paths: []string{dir + "/snap"}}, "core/1/f")
 	w.wantContent(backup.Source{Paths: []string{dir + "/daily"}, As: []string{dir}, ExcludeSnapshots: true},
 		"project/.snapshots/f", dir+"/home: left out because it is a subvolume")
@@ -155,11 +159,15 @@ func TestSourceStandsForAnotherPath(t *testing.T) {
 // Wherever a backup panics, only that backup fails.
 func TestPanicFailsOneBackup(t *testing.T) {
 	var left atomic.Int64
-	w := newRepository(t, Options{Parallel: 4, step: func() {
-		if left.Add(-1) == 0 {
-			panic("a bug")
-		}
-	}})
+	w := newRepository(t, Options{
+		Parallel: 4,
+		step: func() {
+			if left.Add(-1) == 0 {
+				panic("a bug")
+			}
+		},
+	})
+
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"a/f": "1", "b/f": "2", "c": "3"})
 

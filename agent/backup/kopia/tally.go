@@ -30,6 +30,7 @@ func (r *restore) tally(kind fsm.ChangeKind, j job) {
 		r.count(j)
 		size = 0 // the meter has counted each block already
 	}
+
 	r.meter.Done(1, size)
 	r.changes.Add(kind, j.shown(), 1)
 }
@@ -50,8 +51,11 @@ func (r *restore) fault(j job, err error, n int64) {
 	if errors.Is(err, backup.ErrCorrupt) {
 		r.corrupt.Add(1)
 	}
+
 	r.meter.Error()
-	r.problems.add(j.shown(), strings.TrimPrefix(provider.Reason(err), backup.ErrTarget.Error()+": ")) // the result begins with it
+
+	// the result begins with it
+	r.problems.add(j.shown(), strings.TrimPrefix(provider.Reason(err), backup.ErrTarget.Error()+": "))
 }
 
 // faultBelow records that none of the selected entries in a directory could be restored.
@@ -70,17 +74,26 @@ func (r *restore) verdict(expected int64) error {
 		}
 		return fmt.Errorf("%w: %d of %d were not restored, the first: %s", what, s.Failed, expected, s.Problems[0])
 	}
+
 	if got := s.Files + s.Dirs + s.Links + s.Skipped + s.Same + r.omitted.Load(); got != expected {
 		return fmt.Errorf("%w: restored %d of %d", backup.ErrCorrupt, got, expected)
 	}
+
 	return nil
 }
 
 func (r *restore) stats() backup.RestoreStats {
 	s := backup.RestoreStats{
-		Files: r.files.Load(), Dirs: r.dirs.Load(), Links: r.links.Load(), Bytes: r.bytes.Load(),
-		Skipped: r.skipped.Load(), Same: r.same.Load(), Failed: r.failed.Load(), Changes: r.changes.All(),
+		Files:   r.files.Load(),
+		Dirs:    r.dirs.Load(),
+		Links:   r.links.Load(),
+		Bytes:   r.bytes.Load(),
+		Skipped: r.skipped.Load(),
+		Same:    r.same.Load(),
+		Failed:  r.failed.Load(),
+		Changes: r.changes.All(),
 	}
+
 	s.Problems, s.ProblemCount = r.problems.all()
 	return s
 }

@@ -38,10 +38,12 @@ func newPacks(rep repo.DirectRepository) *packs {
 	if format.GetEncryptionAlgorithm() != encrypting || format.GetECCAlgorithm() != "" {
 		return nil
 	}
+
 	secret, err := hkdf.Key(sha256.New, format.GetMasterKey(), []byte("encryption"), "", sha256.Size)
 	if err != nil {
 		return nil
 	}
+
 	return &packs{rep: rep, secret: secret}
 }
 
@@ -70,6 +72,7 @@ func (p *packs) open(ctx context.Context, id content.ID) (io.ReadCloser, error) 
 	if err != nil {
 		return nil, err
 	}
+
 	c := p.take(info.OriginalLength >= largeFile)
 	c.sealed.Reset()
 	c.sealed.Grow(int(info.PackedLength) + bytes.MinRead)
@@ -80,6 +83,7 @@ func (p *packs) open(ctx context.Context, id content.ID) (io.ReadCloser, error) 
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("pack %s at %d: %w", info.PackBlobID, info.PackOffset, err), c.Close())
 	}
+
 	return c, nil
 }
 
@@ -87,16 +91,25 @@ func (p *packs) open(ctx context.Context, id content.ID) (io.ReadCloser, error) 
 func (p *packs) take(large bool) *packed {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	unused, room := &p.small, largeFile+spare
 	if large {
 		unused, room = &p.large, largestPart+spare
 	}
+
 	if n := len(*unused); n > 0 {
 		c := (*unused)[n-1]
 		*unused = (*unused)[:n-1]
 		return c
 	}
-	return &packed{packs: p, unused: unused, keys: hmac.New(sha256.New, p.secret), sealed: newBuffer(room), plain: newBuffer(room)}
+
+	return &packed{
+		packs:  p,
+		unused: unused,
+		keys:   hmac.New(sha256.New, p.secret),
+		sealed: newBuffer(room),
+		plain:  newBuffer(room),
+	}
 }
 
 // Close implements [io.Closer].
@@ -120,6 +133,7 @@ func (c *packed) unpack(info content.Info) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
 	}
+
 	c.Reset(plain)
 	return nil
 }
@@ -133,14 +147,17 @@ func (c *packed) decrypt(hash []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	gcm, err := cipher.NewGCM(block)
 	if err != nil {
 		return nil, err
 	}
+
 	sealed := c.sealed.Bytes()
 	if len(sealed) < gcm.NonceSize() {
 		return nil, io.ErrUnexpectedEOF
 	}
+
 	nonce := sealed[:gcm.NonceSize()]
 	sealed = sealed[gcm.NonceSize():]
 	return gcm.Open(sealed[:0], nonce, sealed, id)
@@ -158,17 +175,21 @@ const headerSize = 4
 func (c *packed) decompress(info content.Info, from []byte) ([]byte, error) {
 	c.plain.Reset()
 	c.plain.Grow(int(info.OriginalLength) + bytes.MinRead)
+
 	switch info.CompressionHeaderID {
-	case compression.HeaderZstdDefault, compression.HeaderZstdFastest, compression.HeaderZstdBetterCompression, compression.HeaderZstdBestCompression:
+	case compression.HeaderZstdDefault, compression.HeaderZstdFastest,
+		compression.HeaderZstdBetterCompression, compression.HeaderZstdBestCompression:
 		if len(from) < headerSize {
 			return nil, io.ErrUnexpectedEOF
 		}
 		return unzstd().DecodeAll(from[headerSize:], c.plain.AvailableBuffer())
 	}
+
 	by := compression.ByHeaderID[info.CompressionHeaderID]
 	if by == nil {
 		return nil, fmt.Errorf("unknown compression %x", info.CompressionHeaderID)
 	}
+
 	err := by.Decompress(&c.plain, bytes.NewReader(from), true)
 	return c.plain.Bytes(), err
 }

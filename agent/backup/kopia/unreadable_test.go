@@ -17,6 +17,7 @@ func cover(t *testing.T, path string) error {
 	if err != nil {
 		return err
 	}
+
 	fd, err := unix.Open("/dev/fuse", unix.O_RDWR, 0)
 	if err != nil {
 		return err
@@ -25,9 +26,11 @@ func cover(t *testing.T, path string) error {
 	if info.IsDir() {
 		mode = "40000"
 	}
+
 	err = unix.Mount("dead", path, "fuse", 0, fmt.Sprintf("fd=%d,rootmode=%s,user_id=0,group_id=0", fd, mode))
 	if err = errors.Join(err, unix.Close(fd)); err == nil {
 		t.Cleanup(func() { _ = unix.Unmount(path, unix.MNT_DETACH) })
 	}
+
 	return err
 }

@@ -23,35 +23,61 @@ import (
 )
 
 // Verify reads snapshots directly from the storage.
-func (e *Engine) Verify(ctx context.Context, r backup.Repo, o backup.VerifyOptions, ev backup.Events) (backup.VerifyReport, error) {
+func (e *Engine) Verify(
+	ctx context.Context,
+	r backup.Repo,
+	o backup.VerifyOptions,
+	ev backup.Events,
+) (backup.VerifyReport, error) {
 	var report backup.VerifyReport
 	if o.Percent < 0 || o.Percent > 100 {
 		return report, fmt.Errorf("can't verify %v percent of the data", o.Percent)
 	}
+
 	err := e.inspect(ctx, r, fresh, func(ctx context.Context, h *handle) error {
 		h.store.Forget()
 		roots, err := verifiable(ctx, h, o.Snapshots)
 		if err != nil {
 			return err
 		}
+
 		packs, err := kblob.ReadBlobMap(ctx, h.rep.BlobReader())
 		if err != nil {
 			return err
 		}
+
 		meter := backup.NewMeter("verify", ev)
 		defer meter.Stop()
-		v := &verification{h: h, percent: o.Percent, packs: packs, meter: meter, seen: map[object.ID]bool{}, bad: map[object.ID]bool{}, clean: map[object.ID]bool{}, files: make(chan job, 256), content: newFiles(h.rep), problems: warnings{tell: o.Warn}}
+
+		v := &verification{
+			h:        h,
+			percent:  o.Percent,
+			packs:    packs,
+			meter:    meter,
+			seen:     map[object.ID]bool{},
+			bad:      map[object.ID]bool{},
+			clean:    map[object.ID]bool{},
+			files:    make(chan job, 256),
+			content:  newFiles(h.rep),
+			problems: warnings{tell: o.Warn},
+		}
+
 		gone := v.missing(roots, o.Expected)
 		err = v.do(ctx, roots, max(minWriters, e.opt.Parallel, runtime.NumCPU()))
 		report = v.report(len(roots))
 		report.Hit = append(v.hit(ctx, roots), gone...)
+
 		return err
 	})
+
 	return report, err
 }
 
 // missing reports and returns the expected snapshots that don't exist.
-func (v *verification) missing(roots map[backup.SnapshotID]*tree.Entry, expected []backup.SnapshotID) (gone []backup.SnapshotID) {
+func (v *verification) missing(
+	roots map[backup.SnapshotID]*tree.Entry,
+	expected []backup.SnapshotID,
+) (gone []backup.SnapshotID) {
 	for _, id := range expected {
 		if roots[id] == nil {
 			v.meter.Error()
@@ -59,6 +85,7 @@ func (v *verification) missing(roots map[backup.SnapshotID]*tree.Entry, expected
 			gone = append(gone, id)
 		}
 	}
+
 	return gone
 }
 
@@ -70,12 +97,14 @@ func verifiable(ctx context.Context, h *handle, ids []backup.SnapshotID) (map[ba
 		if err != nil {
 			return nil, err
 		}
+
 		for _, m := range all {
 			if m.IncompleteReason == "" {
 				ids = append(ids, backup.SnapshotID(m.ID))
 			}
 		}
 	}
+
 	for _, id := range ids {
 		m, err := complete(ctx, h.rep, id)
 		if err != nil {
@@ -83,6 +112,7 @@ func verifiable(ctx context.Context, h *handle, ids []backup.SnapshotID) (map[ba
 		}
 		roots[id] = tree.Root(m)
 	}
+
 	return roots, nil
 }
 
@@ -110,12 +140,15 @@ func (v *verification) do(ctx context.Context, roots map[backup.SnapshotID]*tree
 		files, _, bytes := root.TreeSize()
 		v.meter.AddTotal(files, bytes)
 	}
+
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
+
 	check := func(j job) {
 		defer panics.Recover(abort)
 		v.file(ctx, j)
 	}
+
 	var all sync.WaitGroup
 	for range readers {
 		all.Go(func() {
@@ -126,9 +159,11 @@ func (v *verification) do(ctx context.Context, roots map[backup.SnapshotID]*tree
 			}
 		})
 	}
+
 	for id, root := range roots {
 		v.walk(ctx, job{entry: root, rel: string(id) + ":/"})
 	}
+
 	close(v.files)
 	all.Wait()
 	if ctx.Err() != nil {
@@ -137,6 +172,7 @@ func (v *verification) do(ctx context.Context, roots map[backup.SnapshotID]*tree
 	if list, n := v.problems.all(); n > 0 {
 		return fmt.Errorf("%w: %d problems, the first: %s", backup.ErrCorrupt, n, list[0])
 	}
+
 	return nil
 }
 
@@ -146,21 +182,25 @@ func (v *verification) walk(ctx context.Context, j job) {
 	if ctx.Err() != nil {
 		return
 	}
+
 	if v.seen[j.entry.ObjectID] {
 		files, _, bytes := j.entry.TreeSize()
 		v.meter.Done(files, bytes)
 		return
 	}
+
 	v.seen[j.entry.ObjectID] = true
 	if j.entry.Type != snapshot.EntryTypeDirectory {
 		v.files <- j
 		return
 	}
+
 	entries, err := tree.ReadDir(ctx, v.h.rep, j.entry)
 	if err != nil {
 		v.problem(ctx, j, err)
 		return
 	}
+
 	for _, entry := range entries {
 		if _, err := tree.DiskName(entry.Name); err != nil {
 			v.problem(ctx, j, fmt.Errorf("%w: %q", err, entry.Name))
@@ -181,9 +221,11 @@ func (v *verification) file(ctx context.Context, j job) {
 	} else {
 		err = v.present(ctx, j.entry.ObjectID)
 	}
+
 	if err != nil {
 		v.problem(ctx, j, err)
 	}
+
 	files, _, bytes := j.entry.TreeSize()
 	v.meter.Done(files, bytes)
 }
@@ -194,11 +236,13 @@ func (v *verification) present(ctx context.Context, id object.ID) error {
 	if err != nil {
 		return err
 	}
+
 	for _, c := range contents {
 		info, err := v.h.rep.ContentInfo(ctx, c)
 		if err != nil {
 			return err
 		}
+
 		pack, ok := v.packs[info.PackBlobID]
 		if !ok {
 			return fmt.Errorf("%w: pack %s is missing", backup.ErrCorrupt, info.PackBlobID)
@@ -207,22 +251,27 @@ func (v *verification) present(ctx context.Context, id object.ID) error {
 			return fmt.Errorf("%w: pack %s has %d bytes of %d", backup.ErrCorrupt, info.PackBlobID, pack.Length, need)
 		}
 	}
+
 	return nil
 }
 
 // read reads a whole object; kopia verifies the checksums.
 func (v *verification) read(ctx context.Context, e *tree.Entry) error {
 	defer v.content.enter(e.FileSize)()
+
 	r, err := v.content.open(ctx, e.ObjectID)
 	if err != nil {
 		return err
 	}
+
 	n, err := io.Copy(io.Discard, r)
 	v.readFiles.Add(1)
 	v.readBytes.Add(n)
+
 	if err == nil && e.Type == snapshot.EntryTypeFile && n != e.FileSize {
 		err = fmt.Errorf("%w: %d bytes of %d", backup.ErrCorrupt, n, e.FileSize)
 	}
+
 	return errors.Join(err, r.Close())
 }
 
@@ -231,10 +280,12 @@ func (v *verification) problem(ctx context.Context, j job, err error) {
 	if ctx.Err() != nil || provider.OperationOf(ctx).Failed() != nil {
 		return
 	}
+
 	v.meter.Error()
 	v.problems.add(j.rel, provider.Reason(err))
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
 	v.bad[j.entry.ObjectID] = true
 }
 
@@ -244,11 +295,13 @@ func (v *verification) hit(ctx context.Context, roots map[backup.SnapshotID]*tre
 	if len(v.bad) == 0 {
 		return nil
 	}
+
 	for id, root := range roots {
 		if v.tainted(ctx, root) {
 			hit = append(hit, id)
 		}
 	}
+
 	slices.Sort(hit)
 	return hit
 }
@@ -261,16 +314,22 @@ func (v *verification) tainted(ctx context.Context, e *tree.Entry) bool {
 	if clean, known := v.clean[e.ObjectID]; known {
 		return !clean
 	}
+
 	entries, err := tree.ReadDir(ctx, v.h.rep, e)
 	found := err != nil || slices.ContainsFunc(entries, func(in *tree.Entry) bool { return v.tainted(ctx, in) })
 	v.clean[e.ObjectID] = !found
+
 	return found
 }
 
 func (v *verification) report(snapshots int) backup.VerifyReport {
 	r := backup.VerifyReport{
-		Snapshots: snapshots, Files: v.count.Load(), ReadFiles: v.readFiles.Load(), ReadBytes: v.readBytes.Load(),
+		Snapshots: snapshots,
+		Files:     v.count.Load(),
+		ReadFiles: v.readFiles.Load(),
+		ReadBytes: v.readBytes.Load(),
 	}
+
 	r.Problems, r.ProblemCount = v.problems.all()
 	return r
 }

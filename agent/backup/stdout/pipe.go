@@ -34,6 +34,7 @@ func writers(pipe *os.File) (names string, busy bool) {
 	if err != nil {
 		return unknown, false
 	}
+
 	link := fmt.Sprintf("pipe:[%d]", info.Sys().(*syscall.Stat_t).Ino)
 
 	var found []string

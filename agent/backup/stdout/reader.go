@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// pollInterval is how long one read waits. Only such waits count as time, so that neither a slow
-	// storage nor a sleeping machine cuts the output short.
+	// pollInterval is how long one read waits. Only such waits count as time, so that neither a
+	// slow storage nor a sleeping machine cuts the output short.
 	pollInterval = 250 * time.Millisecond
 	idlePolls    = 20       // until processes are left behind that do nothing
 	activePolls  = 240      // until processes are left behind that may be producing the output
@@ -91,6 +91,7 @@ func (r *Reader) waited(d time.Duration) {
 	if r.spent += d; r.spent < r.interval {
 		return
 	}
+
 	r.spent = 0
 	r.polls++
 	if r.polls%idlePolls != 0 {

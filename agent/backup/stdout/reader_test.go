@@ -34,6 +34,7 @@ func TestReader(t *testing.T) {
 			_, before := in.WriteString(c.before)
 			_, noticed := r.Read(nil)
 			_, after := in.WriteString(c.after)
+
 			if !c.open {
 				err = in.Close()
 			}

@@ -34,13 +34,16 @@ func (o Options) withDefaults() Options {
 			*d = def
 		}
 	}
+
 	set(&o.Wait, 15*time.Minute)
 	set(&o.Stall, time.Minute)
 	set(&o.MinBackoff, 200*time.Millisecond)
 	set(&o.MaxBackoff, 10*time.Second)
+
 	if o.Log == nil {
 		o.Log = hclog.NewNullLogger()
 	}
+
 	return o
 }
 
@@ -66,14 +69,22 @@ func NewClient(hc *http.Client, urls []string, ns string, opt Options) (*Client,
 	if len(urls) == 0 {
 		return nil, fmt.Errorf("%w: no URL of a storage", ErrName)
 	}
+
 	for _, u := range urls {
 		parsed, err := url.Parse(u)
 		if err != nil || parsed.Host == "" || parsed.Scheme != "https" && parsed.Scheme != "http" {
 			return nil, fmt.Errorf("%w: storage URL %q", ErrName, u)
 		}
 	}
+
 	opt = opt.withDefaults()
-	return &Client{urls: urls, ns: ns, http: hc, opt: opt, logState: &logState{log: opt.Log}}, nil
+	return &Client{
+		urls:     urls,
+		ns:       ns,
+		http:     hc,
+		opt:      opt,
+		logState: &logState{log: opt.Log},
+	}, nil
 }
 
 // Skew returns how far the storage's clock was ahead of this node's in the last response,
@@ -119,14 +130,17 @@ func (c *Client) read(ctx context.Context, name string, offset, length int64, w 
 	if offset < 0 {
 		return 0, fmt.Errorf("read blob %s: %w: offset %d", name, ErrRange, offset)
 	}
+
 	if length == 0 { // a Range header can't express this
 		info, err := c.Stat(ctx, name)
 		if err == nil && offset > info.Size {
 			err = fmt.Errorf("read blob %s: %w: offset %d", name, ErrRange, offset)
 		}
+
 		w.Reset()
 		return 0, err
 	}
+
 	var n int64
 	err := c.retry(ctx, "read blob "+name, func(ctx context.Context, base string) error {
 		w.Reset()
@@ -134,6 +148,7 @@ func (c *Client) read(ctx context.Context, name string, offset, length int64, w 
 		if err != nil {
 			return err
 		}
+
 		want := http.StatusOK
 		if length > 0 {
 			req.Header.Set("Range", fmt.Sprintf("bytes=%d-%d", offset, offset+length-1))
@@ -141,11 +156,13 @@ func (c *Client) read(ctx context.Context, name string, offset, length int64, w 
 		} else if offset > 0 {
 			return fmt.Errorf("%w: offset without length", ErrRange)
 		}
+
 		return c.exchange(req, want, func(resp *http.Response) error {
 			n, err = io.Copy(w, resp.Body)
 			return err
 		})
 	})
+
 	return n, err
 }
 
@@ -157,11 +174,13 @@ func (c *Client) Fetch(ctx context.Context, name string, take func(Info, io.Read
 		if err != nil {
 			return err
 		}
+
 		return c.exchange(req, http.StatusOK, func(resp *http.Response) error {
 			info, err := infoOf(resp, name)
 			if err != nil {
 				return err
 			}
+
 			info.Size = resp.ContentLength
 			return take(info, resp.Body)
 		})
@@ -176,12 +195,14 @@ func (c *Client) Stat(ctx context.Context, name string) (Info, error) {
 		if err != nil {
 			return err
 		}
+
 		return c.exchange(req, http.StatusOK, func(resp *http.Response) error {
 			info, err = infoOf(resp, name)
 			info.Size = resp.ContentLength
 			return err
 		})
 	})
+
 	return info, err
 }
 
@@ -192,6 +213,7 @@ func (c *Client) Put(ctx context.Context, name string, body Body, replace bool) 
 	if err != nil {
 		return Info{}, fmt.Errorf("store blob %s: %w", name, err)
 	}
+
 	var info Info
 	err = c.retry(ctx, "store blob "+name, func(ctx context.Context, base string) error {
 		info, err = c.put(ctx, base, name, body, sum, replace)
@@ -199,8 +221,10 @@ func (c *Client) Put(ctx context.Context, name string, body Body, replace bool) 
 		if errors.As(err, &r) && r.code == CodeExists && r.info.Sum == sum {
 			info, err = r.info, nil // stored by an earlier attempt whose response was lost, or by another client
 		}
+
 		return err
 	})
+
 	info.Size = int64(body.Length())
 	return info, err
 }
@@ -208,24 +232,29 @@ func (c *Client) Put(ctx context.Context, name string, body Body, replace bool) 
 func (c *Client) put(ctx context.Context, base, name string, body Body, sum [32]byte, replace bool) (Info, error) {
 	lent := &ownedBody{ReadCloser: body.Open()}
 	defer lent.end()
+
 	content := paced(ctx, lent)
 	req, err := c.request(ctx, http.MethodPut, base, name, content)
 	if err != nil {
 		return Info{}, errors.Join(err, content.Close())
 	}
+
 	req.ContentLength = int64(body.Length())
 	if req.ContentLength == 0 {
 		req.Body = http.NoBody
 	}
+
 	req.Header.Set(HeaderSum, hex.EncodeToString(sum[:]))
 	if !replace {
 		req.Header.Set("If-None-Match", "*")
 	}
+
 	var info Info
 	err = c.exchange(req, http.StatusCreated, func(resp *http.Response) error {
 		info, err = infoOf(resp, name)
 		return err
 	})
+
 	return info, err
 }
 
@@ -237,10 +266,12 @@ func (c *Client) Delete(ctx context.Context, name string) error {
 		if err != nil {
 			return err
 		}
+
 		err = c.exchange(req, http.StatusNoContent, func(*http.Response) error { return nil })
 		if errors.Is(err, ErrMissing) {
 			return nil
 		}
+
 		return err
 	})
 }
@@ -252,6 +283,7 @@ func (c *Client) request(ctx context.Context, method, base, name string, body io
 			return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
 		}
 	}
+
 	req, err := http.NewRequestWithContext(ctx, method, base+"/v1/"+c.ns+"/"+name, body)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
@@ -259,10 +291,12 @@ func (c *Client) request(ctx context.Context, method, base, name string, body io
 	if !c.opt.AsOf.IsZero() && (method == http.MethodGet || method == http.MethodHead) {
 		req.URL.RawQuery = url.Values{"as_of": {c.opt.AsOf.UTC().Format(time.RFC3339Nano)}}.Encode()
 	}
+
 	fence, ok := ctx.Value(fenceKey{}).(Fence)
 	if ok && fence != (Fence{}) {
 		req.Header.Set(HeaderFence, fence.String())
 	}
+
 	return req, nil
 }
 
@@ -272,6 +306,7 @@ func refused(resp *http.Response) error {
 	if text, err := io.ReadAll(io.LimitReader(resp.Body, 1<<10)); err == nil {
 		r.detail = string(text)
 	}
+
 	if r.code == CodeExists {
 		info, err := infoOf(resp, "")
 		if err != nil {
@@ -279,6 +314,7 @@ func refused(resp *http.Response) error {
 		}
 		r.info = info
 	}
+
 	return r
 }
 
@@ -287,11 +323,13 @@ func infoOf(resp *http.Response, name string) (Info, error) {
 	if err != nil {
 		return Info{}, fmt.Errorf("%w: response without the header %s", ErrInvalid, HeaderCreated)
 	}
+
 	info := Info{Name: name, Created: time.Unix(0, nanos)}
 	n, err := hex.Decode(info.Sum[:], []byte(resp.Header.Get(HeaderSum)))
 	if err != nil || n != len(info.Sum) {
 		return Info{}, fmt.Errorf("%w: response without the header %s", ErrInvalid, HeaderSum)
 	}
+
 	return info, nil
 }
 

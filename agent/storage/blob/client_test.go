@@ -23,10 +23,12 @@ func clientOf(t *testing.T, opt Options, answer http.HandlerFunc) *Client {
 	srv := httptest.NewServer(answer)
 	t.Cleanup(srv.Close)
 	opt.MinBackoff = time.Millisecond
+
 	c, err := NewClient(srv.Client(), []string{srv.URL}, "ns", opt)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return c
 }
 
@@ -62,6 +64,7 @@ func TestClientErrors(t *testing.T) {
 				}
 				w.WriteHeader(c.status)
 			})
+
 			err := client.Get(t.Context(), "p1", 0, -1, &memory{})
 			if !errors.Is(err, c.want) || Final(err) != c.final {
 				t.Errorf("%v, final %v", err, Final(err))
@@ -75,15 +78,21 @@ func TestClientErrors(t *testing.T) {
 
 func TestClientRetriesStalledTransfer(t *testing.T) {
 	var tries atomic.Int32
-	client := clientOf(t, Options{Stall: 20 * time.Millisecond, Wait: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
-		if tries.Add(1) < 3 {
-			_, _ = w.Write([]byte("par"))
-			_ = http.NewResponseController(w).Flush()
-			<-r.Context().Done()
-			return
-		}
-		_, _ = w.Write([]byte("whole"))
-	})
+	client := clientOf(
+		t,
+		Options{Stall: 20 * time.Millisecond, Wait: time.Minute},
+		func(w http.ResponseWriter, r *http.Request) {
+			if tries.Add(1) < 3 {
+				_, _ = w.Write([]byte("par"))
+				_ = http.NewResponseController(w).Flush()
+				<-r.Context().Done()
+				return
+			}
+
+			_, _ = w.Write([]byte("whole"))
+		},
+	)
+
 	var got memory
 	err := client.Get(t.Context(), "p1", 0, -1, &got)
 	if err != nil || got.String() != "whole" {
@@ -96,6 +105,7 @@ func TestClientSendsItsFence(t *testing.T) {
 	client := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		seen.Store(r.Header.Get(HeaderFence))
 	})
+
 	err := client.Get(WithFence(t.Context(), Fence{Epoch: 2, Index: 77}), "p1", 0, -1, &memory{})
 	if err != nil || seen.Load() != "2.77" {
 		t.Errorf("%v, %v", seen.Load(), err)
@@ -144,12 +154,14 @@ func TestFence(t *testing.T) {
 	if !a.Less(b) || !b.Less(c) || c.Less(a) || a.Less(a) {
 		t.Error("fences are out of order")
 	}
+
 	for _, f := range []Fence{{}, a, b, c} {
 		got, err := ParseFence(f.String())
 		if err != nil || got != f {
 			t.Errorf("%v becomes %v, %v", f, got, err)
 		}
 	}
+
 	for _, s := range []string{"", "1", "1.", ".1", "-1.1", "1.1.1", "a.b", "99999999999999999999.1"} {
 		if f, err := ParseFence(s); !errors.Is(err, ErrName) {
 			t.Errorf("%q is %v", s, f)
@@ -161,7 +173,8 @@ func FuzzNames(f *testing.F) {
 	f.Add("p1")
 	f.Add("../x")
 	f.Fuzz(func(t *testing.T, name string) {
-		if CheckName(name) == nil && (strings.ContainsAny(name, "/\\\x00") || name == "." || name == ".." || len(name) > 255) {
+		if CheckName(name) == nil &&
+			(strings.ContainsAny(name, "/\\\x00") || name == "." || name == ".." || len(name) > 255) {
 			t.Errorf("name %q", name)
 		}
 		if CheckNamespace(name) == nil && (strings.ContainsAny(name, "/\\\x00.") || strings.ToLower(name) != name) {
@@ -206,6 +219,7 @@ func TestContentIsNotReadAfterPut(t *testing.T) {
 		w.Header().Set(HeaderError, CodeQuota)
 		w.WriteHeader(http.StatusInsufficientStorage)
 	})
+
 	body := &lateReadCounter{closed: make(chan struct{})}
 	asked, release := 0, make(chan struct{})
 	ctx := WithPacer(t.Context(), func(_ context.Context, most int) (int, error) {
@@ -217,9 +231,11 @@ func TestContentIsNotReadAfterPut(t *testing.T) {
 	if _, err := client.Put(ctx, "p1", body, false); !errors.Is(err, ErrNoRoom) {
 		t.Fatal(err)
 	}
+
 	body.returned.Store(true)
 	close(release)
 	<-body.closed
+
 	if n := body.late.Load(); n > 0 {
 		t.Errorf("the content was read %d times after Put had returned", n)
 	}

@@ -52,6 +52,7 @@ func (r *refusal) Error() string {
 	if r.detail != "" {
 		return fmt.Sprintf("%s (%d %s)", r.detail, r.status, r.code)
 	}
+
 	return fmt.Sprintf("%d %s", r.status, r.code)
 }
 

@@ -18,11 +18,13 @@ func (c *Client) List(ctx context.Context, prefix string, fn func(Info) error) e
 	if err != nil {
 		return err
 	}
+
 	for _, info := range all {
 		if err := fn(info); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -35,17 +37,20 @@ func (c *Client) listing(ctx context.Context, query url.Values) (all []Info, err
 	if !c.opt.AsOf.IsZero() {
 		query.Set("as_of", c.opt.AsOf.UTC().Format(time.RFC3339Nano))
 	}
+
 	err = c.retry(ctx, "list blobs", func(ctx context.Context, base string) error {
 		req, err := c.request(ctx, http.MethodGet, base, "", nil)
 		if err != nil {
 			return err
 		}
+
 		req.URL.RawQuery = query.Encode()
 		return c.exchange(req, http.StatusOK, func(resp *http.Response) error {
 			all, err = readListing(resp.Body)
 			return err
 		})
 	})
+
 	return all, err
 }
 
@@ -59,15 +64,23 @@ func readListing(r io.Reader) ([]Info, error) {
 		if err := dec.Decode(&l); err != nil {
 			return nil, fmt.Errorf("listing ended after %d blobs: %w", len(all), err)
 		}
+
 		if l.End {
 			if l.Count != len(all) {
 				return nil, fmt.Errorf("listing should have %d blobs but has %d", l.Count, len(all))
 			}
 			return all, nil
 		}
+
 		if err := CheckName(l.Name); err != nil {
 			return nil, fmt.Errorf("%w: listing: %w", ErrInvalid, err)
 		}
-		all = append(all, Info{Name: l.Name, Size: l.Size, Created: time.Unix(0, l.Created), Lost: l.Lost})
+
+		all = append(all, Info{
+			Name:    l.Name,
+			Size:    l.Size,
+			Created: time.Unix(0, l.Created),
+			Lost:    l.Lost,
+		})
 	}
 }

@@ -23,6 +23,7 @@ func (l *ownedBody) Read(p []byte) (int, error) {
 	if l.over {
 		return 0, errReturned
 	}
+
 	return l.ReadCloser.Read(p)
 }
 

@@ -48,12 +48,14 @@ func CheckNamespace(ns string) error {
 	if ns == "" || len(ns) > maxNamespace || ns[0] == '-' || ns[0] == '_' {
 		return fmt.Errorf("%w: namespace %q", ErrName, ns)
 	}
+
 	for i := range len(ns) {
 		c := ns[i]
 		if !lower(c) && !digit(c) && c != '-' && c != '_' {
 			return fmt.Errorf("%w: namespace %q", ErrName, ns)
 		}
 	}
+
 	return nil
 }
 
@@ -64,12 +66,14 @@ func CheckName(name string) error {
 	if name == "" || len(name) > maxName || name[0] == '-' || name[0] == '.' {
 		return fmt.Errorf("%w: blob %q", ErrName, name)
 	}
+
 	for i := range len(name) {
 		c := name[i]
 		if !lower(c) && !upper(c) && !digit(c) && c != '-' && c != '_' && c != '.' {
 			return fmt.Errorf("%w: blob %q", ErrName, name)
 		}
 	}
+
 	return nil
 }
 
@@ -117,14 +121,17 @@ func ParseFence(s string) (Fence, error) {
 	if !ok {
 		return Fence{}, fmt.Errorf("%w: fence %q", ErrName, s)
 	}
+
 	e, err := strconv.ParseUint(epoch, 10, 64)
 	if err != nil {
 		return Fence{}, fmt.Errorf("%w: fence %q", ErrName, s)
 	}
+
 	i, err := strconv.ParseUint(index, 10, 64)
 	if err != nil {
 		return Fence{}, fmt.Errorf("%w: fence %q", ErrName, s)
 	}
+
 	return Fence{Epoch: e, Index: i}, nil
 }
 

@@ -34,9 +34,11 @@ func (s *slowed) Read(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
 	}
+
 	n, err := s.pace(s.ctx, len(p))
 	if err != nil {
 		return 0, err
 	}
+
 	return s.ReadCloser.Read(p[:n])
 }

@@ -27,15 +27,18 @@ func (c *Client) retry(ctx context.Context, what string, try func(ctx context.Co
 			}
 			return err
 		}
+
 		if ctx.Err() != nil {
 			return fmt.Errorf("%s: %w", what, context.Cause(ctx))
 		}
+
 		c.logState.unavailable(what, err)
 		if failed.IsZero() {
 			failed = time.Now()
 		} else if time.Since(failed) > c.opt.Wait {
 			return fmt.Errorf("%s: %w for %v: %w", what, ErrUnavailable, c.opt.Wait, err)
 		}
+
 		if err := sleep(ctx, pause/2+rand.N(pause/2+1)); err != nil {
 			return fmt.Errorf("%s: %w", what, err)
 		}
@@ -48,11 +51,14 @@ func (c *Client) retry(ctx context.Context, what string, try func(ctx context.Co
 // temporary reports whether to retry. Everything except a definite answer of the storage is
 // temporary.
 func temporary(err error) bool {
-	for _, answer := range []error{ErrMissing, ErrExists, ErrRange, ErrForbidden, ErrNoRoom, ErrYoung, ErrInvalid, ErrDamaged} {
+	for _, answer := range []error{
+		ErrMissing, ErrExists, ErrRange, ErrForbidden, ErrNoRoom, ErrYoung, ErrInvalid, ErrDamaged,
+	} {
 		if errors.Is(err, answer) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -72,6 +78,7 @@ func sleep(ctx context.Context, d time.Duration) error {
 func (c *Client) exchange(req *http.Request, want int, read func(*http.Response) error) (err error) {
 	ctx, cancel := context.WithCancelCause(req.Context())
 	defer cancel(nil)
+
 	dog := time.AfterFunc(c.opt.Stall, func() {
 		cancel(fmt.Errorf("%w: no data transferred for %v", ErrUnavailable, c.opt.Stall))
 	})
@@ -82,27 +89,33 @@ func (c *Client) exchange(req *http.Request, want int, read func(*http.Response)
 			err = cause
 		}
 	}()
+
 	moved := func() { dog.Reset(c.opt.Stall) }
 	if req.Body != nil && req.Body != http.NoBody {
 		req.Body = &watched{req.Body, moved}
 	}
+
 	resp, err := c.http.Do(req.WithContext(ctx))
 	if err != nil {
 		return err
 	}
+
 	moved()
 	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
 		c.skew.Store(int64(time.Until(date)))
 	}
+
 	resp.Body = &watched{resp.Body, moved}
 	defer func() {
 		// Reading the short rest of an error response allows the connection to be reused.
 		_, drained := io.CopyN(io.Discard, resp.Body, 4<<10)
 		_ = errors.Join(drained, resp.Body.Close())
 	}()
+
 	if resp.StatusCode != want {
 		return refused(resp)
 	}
+
 	return read(resp)
 }
 

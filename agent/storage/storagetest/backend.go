@@ -50,7 +50,12 @@ type backend struct {
 const namespace = "r1"
 
 func offer(name, content string) (storage.Offer, io.Reader) {
-	return storage.Offer{Namespace: namespace, Name: name, Size: int64(len(content)), Sum: sha256.Sum256([]byte(content))}, bytes.NewReader([]byte(content))
+	return storage.Offer{
+		Namespace: namespace,
+		Name:      name,
+		Size:      int64(len(content)),
+		Sum:       sha256.Sum256([]byte(content)),
+	}, bytes.NewReader([]byte(content))
 }
 
 func (b *backend) put(name, content string) {
@@ -71,10 +76,12 @@ func (b *backend) content(name string, asOf time.Time) string {
 		b.Fatalf("get %s: %v", name, err)
 	}
 	defer r.Close()
+
 	data, err := io.ReadAll(r)
 	if err != nil || r.Sum != sha256.Sum256(data) || r.Size != int64(len(data)) || r.Name != name {
 		b.Errorf("blob %s: %q, %+v, %v", name, data, r.Info, err)
 	}
+
 	return string(data)
 }
 
@@ -84,9 +91,11 @@ func (b *backend) names(prefix string, asOf time.Time) (names []string) {
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	for _, info := range all {
 		names = append(names, info.Name)
 	}
+
 	return names
 }
 
@@ -96,6 +105,7 @@ func (b *backend) storesWhole() {
 	if got := b.content("p1", time.Time{}); got != "data" {
 		b.Errorf("content %q", got)
 	}
+
 	o, _ := offer("p2", "data")
 	if _, err := b.Put(o, bytes.NewReader([]byte("da"))); !errors.Is(err, io.ErrUnexpectedEOF) {
 		b.Errorf("a body that is too short: %v", err)
@@ -103,6 +113,7 @@ func (b *backend) storesWhole() {
 	if _, err := b.Put(o, bytes.NewReader([]byte("atad"))); err == nil {
 		b.Error("a wrong checksum was accepted")
 	}
+
 	_, err := b.Put(storage.Offer{Namespace: namespace, Name: "../p3"}, bytes.NewReader(nil))
 	if !errors.Is(err, blob.ErrName) {
 		b.Errorf("a bad name: %v", err)
@@ -110,6 +121,7 @@ func (b *backend) storesWhole() {
 	if got := b.names("", time.Time{}); !slices.Equal(got, []string{"p0", "p1"}) {
 		b.Errorf("after failed uploads there are %q", got)
 	}
+
 	u := b.Stored(namespace)
 	if u.Blobs != 2 || u.Used != 4 || u.Reserved != 0 {
 		b.Errorf("usage %+v", u)
@@ -125,6 +137,7 @@ func (b *backend) keepsContent() {
 	if got := b.content("p1", time.Time{}); got != "first" {
 		b.Errorf("content %q", got)
 	}
+
 	b.put("kopia.maintenance", "one")
 	o, body := offer("kopia.maintenance", "two")
 	o.Replace = true
@@ -138,12 +151,14 @@ func (b *backend) lists() {
 	for _, name := range []string{"q2", "p9", "p10", "q1"} {
 		b.put(name, name)
 	}
+
 	if got := b.names("", time.Time{}); !slices.Equal(got, []string{"p10", "p9", "q1", "q2"}) {
 		b.Errorf("all: %q", got)
 	}
 	if got := b.names("q", time.Time{}); !slices.Equal(got, []string{"q1", "q2"}) {
 		b.Errorf("with a prefix: %q", got)
 	}
+
 	all, err := b.List("unknown", "", time.Time{})
 	if err != nil || len(all) > 0 {
 		b.Errorf("an unknown namespace: %v, %v", all, err)
@@ -159,6 +174,7 @@ func (b *backend) keepsYoung() {
 	if err := b.Delete(namespace, "s1", true); err != nil {
 		b.Errorf("deleting a new blob of any age: %v", err)
 	}
+
 	b.now = b.now.Add(MinAge)
 	if err := b.Delete(namespace, "p1", false); err != nil {
 		b.Errorf("deleting an old blob: %v", err)
@@ -176,12 +192,14 @@ func (b *backend) readsPast() {
 	before := b.now.Add(time.Minute)
 	b.now = b.now.Add(2 * MinAge)
 	b.put("p2", "new")
+
 	if err := b.Delete(namespace, "p1", false); err != nil {
 		b.Fatal(err)
 	}
 	if got := b.names("", before); !slices.Equal(got, []string{"p1"}) {
 		b.Errorf("as of before there are %q", got)
 	}
+
 	old, now := b.content("p1", before), b.content("p1", time.Time{})
 	if old != "old" || now != "" {
 		b.Errorf("the deleted blob has %q as of before, %q now", old, now)
@@ -197,6 +215,7 @@ func (b *backend) limits() {
 	if _, err := b.Put(o, body); err != nil {
 		b.Fatal(err)
 	}
+
 	o, body = offer("p2", "12345")
 	o.Quota = 8
 	if _, err := b.Put(o, body); !errors.Is(err, blob.ErrNoRoom) {
@@ -207,7 +226,8 @@ func (b *backend) limits() {
 func (b *backend) scrubs() {
 	b.put("p1", "data")
 	b.put("q1", "directory")
-	report, err := b.Scrub(context.Background(), namespace, "run", storage.Throttle{}, func(_, _ storage.ScrubReport) {})
+	report, err := b.Scrub(context.Background(), namespace, "run", storage.Throttle{},
+		func(_, _ storage.ScrubReport) {})
 	if err != nil || report.Blobs != 2 || report.Bytes != 13 || report.Found != 0 {
 		b.Errorf("%+v, %v", report, err)
 	}

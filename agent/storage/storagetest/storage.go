@@ -54,6 +54,7 @@ func Start(t testing.TB, opt storage.Options) *Storage {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return start(t, ID, ca, opt)
 }
 
@@ -65,7 +66,15 @@ func (s *Storage) Beside(id string, opt storage.Options) *Storage {
 
 func start(t testing.TB, id string, ca *pki.CA, opt storage.Options) *Storage {
 	t.Helper()
-	s := &Storage{ID: id, Dir: t.TempDir(), Grants: &storage.Grants{}, t: t, ca: ca, opt: opt}
+	s := &Storage{
+		ID:     id,
+		Dir:    t.TempDir(),
+		Grants: &storage.Grants{},
+		t:      t,
+		ca:     ca,
+		opt:    opt,
+	}
+
 	s.table.Quotas = map[string]int64{}
 	s.open()
 	s.tls = s.Holder(id).ServerTLS("http/1.1") // as in Server.Serve
@@ -73,6 +82,7 @@ func start(t testing.TB, id string, ca *pki.CA, opt storage.Options) *Storage {
 	s.URL = "https://" + s.addr
 	s.Resume()
 	t.Cleanup(s.Kill)
+
 	return s
 }
 
@@ -124,6 +134,7 @@ func (s *Storage) Reopen() {
 	if err := s.Store.Close(); err != nil {
 		s.t.Fatal(err)
 	}
+
 	s.open()
 	s.Resume()
 }
@@ -135,15 +146,19 @@ func (s *Storage) open() {
 	if err != nil {
 		s.t.Fatal(err)
 	}
+
 	s.t.Cleanup(func() { _ = store.Close() })
 	s.Store = store
 	s.Server = storage.NewServer(storage.Config{
-		Store: store, Grants: s.Grants, Log: hclog.NewNullLogger(),
+		Store:  store,
+		Grants: s.Grants,
+		Log:    hclog.NewNullLogger(),
 		Peer: func(state tls.ConnectionState) (string, error) {
 			id, err := pki.PeerOf(state)
 			return id.ID, err
 		},
 	})
+
 	s.Wrap(s.wrap)
 }
 
@@ -156,9 +171,15 @@ func (s *Storage) Allow(node, namespace string, rights storage.Rights) {
 				kept = append(kept, g)
 			}
 		}
+
 		if rights != 0 {
-			kept = append(kept, storage.Grant{Peer: node, Namespace: namespace, Rights: rights})
+			kept = append(kept, storage.Grant{
+				Peer:      node,
+				Namespace: namespace,
+				Rights:    rights,
+			})
 		}
+
 		t.Grants = kept
 	})
 }
@@ -192,26 +213,51 @@ func (s *Storage) change(do func(t *storage.Table)) {
 // Do carries out an order, like one from the cluster.
 func (s *Storage) Do(ctx context.Context, o fsm.Order) (fsm.Outcome, error) {
 	s.t.Helper()
-	role := storage.New(storage.RoleConfig{Store: s.Store, Grants: s.Grants, Peers: agent.NewPeers(s.Holder(s.ID)), Wait: 2 * time.Second})
+	role := storage.New(storage.RoleConfig{
+		Store:  s.Store,
+		Grants: s.Grants,
+		Peers:  agent.NewPeers(s.Holder(s.ID)),
+		Wait:   2 * time.Second,
+	})
+
 	return role.Do(ctx, o, func(fsm.Progress) {})
 }
 
 // Copy copies a namespace from another storage after allowing this one to read it there.
-func (s *Storage) Copy(ctx context.Context, from *Storage, namespace string, change ...func(*fsm.Order)) (fsm.Outcome, error) {
+func (s *Storage) Copy(
+	ctx context.Context,
+	from *Storage,
+	namespace string,
+	change ...func(*fsm.Order),
+) (fsm.Outcome, error) {
 	s.t.Helper()
 	from.Allow(s.ID, namespace, storage.Read)
-	o := fsm.Order{ID: "copy", Kind: fsm.CopyOrder, Role: grid.RoleStorage, Repository: &fsm.RepositoryAccess{Namespace: namespace,
-		Storages: []fsm.Peer{{ID: from.ID, Address: from.addr}}}}
+	o := fsm.Order{
+		ID:   "copy",
+		Kind: fsm.CopyOrder,
+		Role: grid.RoleStorage,
+		Repository: &fsm.RepositoryAccess{
+			Namespace: namespace,
+			Storages:  []fsm.Peer{{ID: from.ID, Address: from.addr}},
+		},
+	}
+
 	for _, do := range change {
 		do(&o)
 	}
+
 	return s.Do(ctx, o)
 }
 
 // Scrub scrubs a namespace.
 func (s *Storage) Scrub(ctx context.Context, namespace, run string) (fsm.Outcome, error) {
 	s.t.Helper()
-	return s.Do(ctx, fsm.Order{ID: run, Kind: fsm.ScrubOrder, Role: grid.RoleStorage, Repository: &fsm.RepositoryAccess{Namespace: namespace}})
+	return s.Do(ctx, fsm.Order{
+		ID:         run,
+		Kind:       fsm.ScrubOrder,
+		Role:       grid.RoleStorage,
+		Repository: &fsm.RepositoryAccess{Namespace: namespace},
+	})
 }
 
 // Client returns an HTTP client that authenticates as a node of the storage's cluster.
@@ -224,6 +270,7 @@ func (s *Storage) Client(node string) *http.Client {
 			return (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, network, addr)
 		},
 	}
+
 	s.t.Cleanup(tr.CloseIdleConnections)
 	return &http.Client{Transport: tr}
 }

@@ -21,8 +21,21 @@ func SaveCluster(t *testing.T, dir string) (snapshot string) {
 	data := filepath.Join(dir, "manager-1")
 	id, err := datadir.OpenIdentity(data, "manager-1")
 	Check(t, err)
-	self := grid.NewNode{ID: id.ID(), Name: id.Name(), Roles: []string{grid.RoleManager}, Version: "test", Understands: fsm.Version, Slots: grid.DefaultSlots,
-		Addresses: grid.Addresses{API: "127.0.0.1:7443", Member: "127.0.0.1:7444", Gossip: "127.0.0.1:7445"}}
+
+	self := grid.NewNode{
+		ID:          id.ID(),
+		Name:        id.Name(),
+		Roles:       []string{grid.RoleManager},
+		Version:     "test",
+		Understands: fsm.Version,
+		Slots:       grid.DefaultSlots,
+		Addresses: grid.Addresses{
+			API:    "127.0.0.1:7443",
+			Member: "127.0.0.1:7444",
+			Gossip: "127.0.0.1:7445",
+		},
+	}
+
 	Check(t, datadir.CreateCluster(data, id, self, []string{"localhost", "127.0.0.1", "manager-1"}, pki.NewBearer("")))
 	first, err := datadir.PendingCreation(data)
 	Check(t, err)
@@ -33,5 +46,6 @@ func SaveCluster(t *testing.T, dir string) (snapshot string) {
 	Check(t, err)
 	var out bytes.Buffer
 	Check(t, state.Now().WriteSnapshot(&out))
+
 	return WriteFile(t, filepath.Join(dir, "state.bcm"), out.String())
 }

@@ -31,9 +31,11 @@ func Contents(t *testing.T, dir string) string {
 		if err != nil || d.IsDir() || d.Name() == "lock" {
 			return err
 		}
+
 		data, err := os.ReadFile(path)
 		b.WriteString(path + "\n" + string(data) + "\n")
 		return err
 	}))
+
 	return b.String()
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// Files reads the files in stored backups for the API with the manager's own identity, which storages
-// allow to read.
+// Files reads the files in stored backups for the API with the manager's own identity, which
+// storages allow to read.
 type Files struct {
 	node   string // the manager's name
 	engine backup.Engine
@@ -54,6 +54,7 @@ func (f Files) List(ctx context.Context, s backend.Stored, dir string) ([]backen
 	if err != nil {
 		return nil, err
 	}
+
 	entries, err := f.engine.Browse(ctx, repo, backup.SnapshotID(s.Snapshot), dir)
 	if err != nil {
 		return nil, f.problem(err, "folder "+dir)
@@ -68,6 +69,7 @@ func (f Files) List(ctx context.Context, s backend.Stored, dir string) ([]backen
 	for _, e := range entries {
 		out = append(out, withOrigin(fileOf(e, path.Join(dir, e.Name)), origins))
 	}
+
 	return out, nil
 }
 
@@ -77,6 +79,7 @@ func (f Files) Snapshots(ctx context.Context, s backend.Stored) ([]backend.Snaps
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := f.engine.Snapshots(ctx, repo, backup.Filter{})
 	if errors.Is(err, backup.ErrNoRepository) {
 		return nil, nil
@@ -84,11 +87,21 @@ func (f Files) Snapshots(ctx context.Context, s backend.Stored) ([]backend.Snaps
 	if err != nil {
 		return nil, f.problem(err, "snapshots")
 	}
+
 	out := make([]backend.Snapshot, 0, len(all))
 	for _, one := range all {
-		out = append(out, backend.Snapshot{ID: string(one.ID), Client: one.Client, Task: one.Task, Backup: one.Run,
-			StartedAt: one.Started.UTC(), EndedAt: one.Ended.UTC(), Files: one.Files, Bytes: one.Bytes})
+		out = append(out, backend.Snapshot{
+			ID:        string(one.ID),
+			Client:    one.Client,
+			Task:      one.Task,
+			Backup:    one.Run,
+			StartedAt: one.Started.UTC(),
+			EndedAt:   one.Ended.UTC(),
+			Files:     one.Files,
+			Bytes:     one.Bytes,
+		})
 	}
+
 	return out, nil
 }
 
@@ -98,6 +111,7 @@ func (f Files) Open(ctx context.Context, s backend.Stored, name string) (io.Read
 	if err != nil {
 		return nil, backend.File{}, err
 	}
+
 	id := backup.SnapshotID(s.Snapshot)
 	states, err := f.engine.History(ctx, repo, []backup.SnapshotID{id}, name)
 	if err != nil {
@@ -106,14 +120,17 @@ func (f Files) Open(ctx context.Context, s backend.Stored, name string) (io.Read
 	if len(states) == 0 {
 		return nil, backend.File{}, fsm.Errorf(fsm.NotFound, "the backup has no %s", name)
 	}
+
 	e := states[0].Entry
 	if !e.Mode.IsRegular() {
 		return nil, backend.File{}, fsm.Errorf(fsm.Invalid, "%s is not a file but a %s", name, typeOf(e))
 	}
+
 	r, err := f.engine.Open(ctx, repo, id, name)
 	if err != nil {
 		return nil, backend.File{}, f.problem(err, name)
 	}
+
 	return r, fileOf(e, name), nil
 }
 
@@ -124,14 +141,22 @@ func (f Files) Walk(ctx context.Context, s backend.Stored, name string,
 	if err != nil {
 		return err
 	}
+
 	var visited error
-	err = f.engine.Walk(ctx, repo, backup.SnapshotID(s.Snapshot), name, func(rel string, e backup.Entry, open func() (io.ReadCloser, error)) error {
-		visited = visit(rel, fileOf(e, path.Join(name, rel)), open)
-		return visited
-	})
+	err = f.engine.Walk(
+		ctx,
+		repo,
+		backup.SnapshotID(s.Snapshot),
+		name,
+		func(rel string, e backup.Entry, open func() (io.ReadCloser, error)) error {
+			visited = visit(rel, fileOf(e, path.Join(name, rel)), open)
+			return visited
+		},
+	)
 	if visited != nil || err == nil {
 		return visited
 	}
+
 	return f.problem(err, name)
 }
 
@@ -141,10 +166,17 @@ func (f Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindi
 	if err != nil {
 		return backend.FileFindings{}, err
 	}
-	got, err := f.engine.Find(ctx, repo, backup.Query{Snapshots: ids, Name: q.Name, Within: q.Within, Most: q.Most})
+
+	got, err := f.engine.Find(ctx, repo, backup.Query{
+		Snapshots: ids,
+		Name:      q.Name,
+		Within:    q.Within,
+		Most:      q.Most,
+	})
 	if err != nil {
 		return backend.FileFindings{}, f.problem(err, q.Name)
 	}
+
 	out := backend.FileFindings{Searched: got.Searched, Partial: got.Partial}
 	origins := make(map[backup.SnapshotID]backup.Origins)
 	for _, found := range got.Found {
@@ -155,8 +187,13 @@ func (f Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindi
 		}
 
 		file := withOrigin(fileOf(found.Entry, found.Path), origins[found.In])
-		out.Found = append(out.Found, backend.FoundFile{File: file, Backup: runs[found.In], Unchanged: found.Same})
+		out.Found = append(out.Found, backend.FoundFile{
+			File:      file,
+			Backup:    runs[found.In],
+			Unchanged: found.Same,
+		})
 	}
+
 	return out, nil
 }
 
@@ -166,10 +203,12 @@ func (f Files) History(ctx context.Context, in []backend.Stored, name string) ([
 	if err != nil {
 		return nil, err
 	}
+
 	versions, err := f.engine.History(ctx, repo, ids, name)
 	if err != nil {
 		return nil, f.problem(err, name)
 	}
+
 	var out []backend.FileVersion
 	for _, v := range versions {
 		origins, err := f.origins(ctx, repo, v.Snapshots[0], name)
@@ -181,31 +220,44 @@ func (f Files) History(ctx context.Context, in []backend.Stored, name string) ([
 		for _, id := range v.Snapshots {
 			row.Backups = append(row.Backups, runs[id])
 		}
+
 		out = append(out, row)
 	}
+
 	return out, nil
 }
 
 // shelf returns the common repository of the backups, their snapshots, and the backup of
 // each snapshot.
-func (f Files) shelf(in []backend.Stored) (repo backup.Repo, ids []backup.SnapshotID, runs map[backup.SnapshotID]string, err error) {
+func (f Files) shelf(
+	in []backend.Stored,
+) (repo backup.Repo, ids []backup.SnapshotID, runs map[backup.SnapshotID]string, err error) {
 	if repo, err = f.reach.Repo(in[0].Repository); err != nil {
 		return repo, nil, nil, err
 	}
+
 	runs = make(map[backup.SnapshotID]string, len(in))
 	for _, s := range in {
 		id := backup.SnapshotID(s.Snapshot)
 		ids, runs[id] = append(ids, id), s.Backup
 	}
+
 	return repo, ids, runs, nil
 }
 
 // fileOf describes an entry by the requested path. The path on the client may end in
 // another name than the entry in the backup.
 func fileOf(e backup.Entry, at string) backend.File {
-	return backend.File{Name: path.Base(at), Path: at, Type: typeOf(e), Size: e.Size,
-		Mode: octal(e.Mode), ModifiedAt: e.Modified.UTC(),
-		Owner: fmt.Sprintf("%d:%d", e.UID, e.GID), Target: e.Link}
+	return backend.File{
+		Name:       path.Base(at),
+		Path:       at,
+		Type:       typeOf(e),
+		Size:       e.Size,
+		Mode:       octal(e.Mode),
+		ModifiedAt: e.Modified.UTC(),
+		Owner:      fmt.Sprintf("%d:%d", e.UID, e.GID),
+		Target:     e.Link,
+	}
 }
 
 // withOrigin adds where a file was on the client.
@@ -225,6 +277,7 @@ func octal(m fs.FileMode) string {
 			bits |= 0o1000 << i
 		}
 	}
+
 	return fmt.Sprintf("%04o", bits)
 }
 
@@ -237,6 +290,7 @@ func typeOf(e backup.Entry) string {
 	case e.Mode.Type() == fs.ModeSymlink:
 		return "symlink"
 	}
+
 	return "other"
 }
 
@@ -258,5 +312,6 @@ func browseError(err error, name string) error {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return fsm.Errorf(fsm.Unavailable, "the storage did not answer in time: %v", err)
 	}
+
 	return fsm.Errorf(fsm.Unavailable, "the backup cannot be read: %v", err)
 }

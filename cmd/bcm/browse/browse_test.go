@@ -29,8 +29,13 @@ func TestBrowseError(t *testing.T) {
 // A mode includes the special bits.
 func TestOctal(t *testing.T) {
 	for mode, want := range map[fs.FileMode]string{
-		0o640: "0640", fs.ModeDir | 0o755: "0755", 0: "0000", fs.ModeSetuid | 0o755: "4755", fs.ModeSetgid | 0o750: "2750",
-		fs.ModeDir | fs.ModeSticky | 0o777: "1777", fs.ModeSetuid | fs.ModeSetgid | fs.ModeSticky: "7000",
+		0o640:                              "0640",
+		fs.ModeDir | 0o755:                 "0755",
+		0:                                  "0000",
+		fs.ModeSetuid | 0o755:              "4755",
+		fs.ModeSetgid | 0o750:              "2750",
+		fs.ModeDir | fs.ModeSticky | 0o777: "1777",
+		fs.ModeSetuid | fs.ModeSetgid | fs.ModeSticky: "7000",
 	} {
 		if got := octal(mode); got != want {
 			t.Errorf("%v: %s, want %s", mode, got, want)
@@ -67,7 +72,11 @@ func (content) Close() error { return nil }
 // above it.
 func TestOpenByClientPath(t *testing.T) {
 	f := Files{engine: hosts{}, reach: backup.NewReach(&pki.Holder{}, "")}
-	in := backend.Stored{Snapshot: "s", Repository: fsm.RepositoryAccess{Password: "p", Storages: []fsm.Peer{{ID: "n", Address: "a:1"}}}}
+	in := backend.Stored{
+		Snapshot:   "s",
+		Repository: fsm.RepositoryAccess{Password: "p", Storages: []fsm.Peer{{ID: "n", Address: "a:1"}}},
+	}
+
 	r, file, err := f.Open(t.Context(), in, "/etc/hosts")
 	if err != nil || file.Path != "/etc/hosts" || file.Size != 5 || r.Close() != nil {
 		t.Errorf("%+v, %v", file, err)

@@ -38,18 +38,22 @@ func (s *singleManager) Apply(ctx context.Context, by string, cmd fsm.Command) (
 	if s.alone != nil {
 		return fsm.Result{}, s.alone
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	e, err := machine.NewEntry(ctx, by, cmd)
 	if err != nil {
 		return fsm.Result{}, err
 	}
+
 	s.index++
 	e.At = fsm.At(clitest.Clock.Add(time.Duration(s.index) * time.Millisecond))
 	outcomes, err := s.state.Replay(s.index, e)
 	if err != nil {
 		return fsm.Result{}, err
 	}
+
 	return outcomes.At(0)
 }
 
@@ -65,8 +69,16 @@ func (s *singleManager) Leadership() backend.Leadership {
 }
 
 func (s *singleManager) Status() backend.Status {
-	return backend.Status{Leadership: s.Leadership(), Term: 3,
-		Members: []backend.Member{{ID: "m1", Name: "manager-1", Voter: true, Healthy: true}}}
+	return backend.Status{
+		Leadership: s.Leadership(),
+		Term:       3,
+		Members: []backend.Member{{
+			ID:      "m1",
+			Name:    "manager-1",
+			Voter:   true,
+			Healthy: true,
+		}},
+	}
 }
 
 func (s *singleManager) Tunnels(string) []string { return nil }
@@ -96,10 +108,12 @@ func (s *singleManager) SaveSnapshot(ctx context.Context) (io.ReadCloser, error)
 	if err != nil {
 		return nil, err
 	}
+
 	var b bytes.Buffer
 	if err := v.WriteSnapshot(&b); err != nil {
 		return nil, err
 	}
+
 	return io.NopCloser(&b), nil
 }
 
@@ -114,24 +128,50 @@ func newAPIHarness(t *testing.T) (*clitest.Harness, *singleManager) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.must(t, "system:bootstrap", &clustercmd.InitCluster{
-		Cluster: "grid", CACertificate: ca.CertPEM(), CAKey: pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),
-		Admin: accesscmd.CreateUser{ID: "u-admin", Name: "admin", Groups: []string{access.Superusers}, Password: pki.HashPassword(adminPassword)},
-		Manager: grid.NewNode{ID: "m1", Name: "manager-1", Roles: []string{grid.RoleManager, grid.RoleBackupManager},
-			Addresses: grid.Addresses{API: "127.0.0.1:7443"}, Understands: fsm.Version},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "c1"}, Node: "m1", NotAfter: fsm.At(clitest.Clock.Add(pki.ManagerLife))},
+		Cluster:       "grid",
+		CACertificate: ca.CertPEM(),
+		CAKey:         pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),
+		Admin: accesscmd.CreateUser{
+			ID:       "u-admin",
+			Name:     "admin",
+			Groups:   []string{access.Superusers},
+			Password: pki.HashPassword(adminPassword),
+		},
+		Manager: grid.NewNode{
+			ID:          "m1",
+			Name:        "manager-1",
+			Roles:       []string{grid.RoleManager, grid.RoleBackupManager},
+			Addresses:   grid.Addresses{API: "127.0.0.1:7443"},
+			Understands: fsm.Version,
+		},
+		Certificate: grid.Certificate{
+			Meta:     fsm.Meta{ID: "c1"},
+			Node:     "m1",
+			NotAfter: fsm.At(clitest.Clock.Add(pki.ManagerLife)),
+		},
 	})
-	server, err := api.New(rest.Config{Cluster: s, Key: key, Name: "manager-1", Now: func() time.Time { return clitest.Clock }})
+
+	server, err := api.New(rest.Config{
+		Cluster: s,
+		Key:     key,
+		Name:    "manager-1",
+		Now:     func() time.Time { return clitest.Clock },
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w := clitest.New(t)
 	w.Real = server.Handler()
 	w.Stdin = adminPassword + "\n"
 	delete(w.Env, "BCM_TOKEN")
+
 	if got := w.Run("login", "admin", "--password-file", "-"); got.Code != 0 {
 		t.Fatalf("%+v", got)
 	}
+
 	return w, s
 }
 
@@ -149,7 +189,11 @@ var realVerbs = []struct {
 	says string
 }{
 	{"whoami", 0, "admin"},
-	{args: "node list --status joining --role cluster-manager --mode active --site= --sort -name --search man", code: 0, says: "manager-1"},
+	{
+		args: "node list --status joining --role cluster-manager --mode active --site= --sort -name --search man",
+		code: 0,
+		says: "manager-1",
+	},
 	{"node show manager-1", 0, "joining"},
 	{"node mode manager-1 maintenance", 0, "maintenance"},
 	{"node mode manager-1 asleep", 2, "maintenance, standalone, managed"},
@@ -164,9 +208,24 @@ var realVerbs = []struct {
 
 	{"node add s1 --roles backup-storage --address https://s1:1 --user x", 2, "join with a token"},
 	{"node add s1 --roles sesam-server --user x", 2, "give --address and --user"},
-	{args: "node add s1 --roles sesam-server --address https://s1:11401 --user x --password-file -", code: 1, says: "can't connect to SEP sesam servers"},
-	{args: "node add s1 --roles sesam-server --address https://s1:11401 --user x --password-file - --fingerprint short", code: 2, says: "64 hexadecimal digits"},
-	{args: "node add s1 --roles sesam-server --address https://s1:11401 --user x --password-file - --wait=false --passthrough --site fra1 --label a=b --fingerprint 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", code: 0, says: "belongs to the grid"},
+	{
+		args: "node add s1 --roles sesam-server --address https://s1:11401 --user x --password-file -",
+		code: 1,
+		says: "can't connect to SEP sesam servers",
+	},
+	{
+		args: "node add s1 --roles sesam-server --address https://s1:11401 --user x " +
+			"--password-file - --fingerprint short",
+		code: 2,
+		says: "64 hexadecimal digits",
+	},
+	{
+		args: "node add s1 --roles sesam-server --address https://s1:11401 --user x " +
+			"--password-file - --wait=false --passthrough --site fra1 --label a=b --fingerprint " +
+			"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef",
+		code: 0,
+		says: "belongs to the grid",
+	},
 	{"node show s1", 0, "Cluster mode"},
 	{"node objects s1 --kind user --enabled true", 0, "no objects"},
 	{"node objects manager-1", 1, "not a SEP sesam server"},
@@ -210,7 +269,12 @@ var realVerbs = []struct {
 	{"schedule list --enabled=false", 0, "late"},
 	{"schedule show late", 0, "Europe/Berlin"},
 
-	{args: "task add t1 --client c0 --path /srv --exclude *.tmp --level full --schedule late --keep-daily 7 --node manager-1", code: 0, says: "added"},
+	{
+		args: "task add t1 --client c0 --path /srv --exclude *.tmp --level full --schedule late " +
+			"--keep-daily 7 --node manager-1",
+		code: 0,
+		says: "added",
+	},
 	{"task add t2 --client c0 --command pg_dump --file db.sql", 0, "added"},
 	{"task add t3 --client c0 --path relative", 2, "not an absolute path"},
 	{"task update t1 --keep-last 3 --schedule= --name t0", 0, "changed"},
@@ -260,7 +324,11 @@ var realVerbs = []struct {
 	{"schedule remove late -y", 0, "removed"},
 	{"client remove c2 -y", 0, "removed"},
 
-	{args: "token create --roles backup-manager --uses 2 --ttl 30m --name x", code: 0, says: "bcm agent --roles backup-manager --join bcm1-a-"},
+	{
+		args: "token create --roles backup-manager --uses 2 --ttl 30m --name x",
+		code: 0,
+		says: "bcm agent --roles backup-manager --join bcm1-a-",
+	},
 	{"token create --roles cluster-manager", 0, "bcm manager --join bcm1-m-"},
 	{"token create --roles pilot", 2, `"pilot" is not one of`},
 	{"token create --api --name report --ttl 90d --user admin", 0, "bcmt_"},
@@ -292,6 +360,7 @@ var realVerbs = []struct {
 func TestAgainstTheAPI(t *testing.T) {
 	w, s := newAPIHarness(t)
 	t.Chdir(t.TempDir())
+
 	for _, c := range realVerbs {
 		w.Stdin = "another good secret\n"
 		got := w.Run(clitest.Words(c.args)...)
@@ -299,6 +368,7 @@ func TestAgainstTheAPI(t *testing.T) {
 			t.Errorf("bcm %s: code %d, wanted %d and %q\n%s%s", c.args, got.Code, c.code, c.says, got.Out, got.Err)
 		}
 	}
+
 	ids := strings.Fields(w.Run("token", "list", "-q").Out)
 	got := w.Run(append([]string{"token", "revoke", "-y"}, ids...)...)
 	if got.Code != 0 || strings.Count(got.Out, "is revoked") != 2 {
@@ -307,6 +377,7 @@ func TestAgainstTheAPI(t *testing.T) {
 	if got := w.Run("logout"); got.Code != 0 {
 		t.Errorf("%+v", got)
 	}
+
 	got = w.Run("node", "list")
 	if got.Code != 1 || !strings.Contains(got.Err, "Log in with: bcm login") {
 		t.Errorf("%+v", got)

@@ -18,12 +18,14 @@ import (
 // usage.RequireSubcommand, print the error of Execute with usage.PrintError and exit with
 // usage.ExitCode.
 func Commands(a *command.App) []*cobra.Command {
-	all := slices.Concat(access.Commands(a), backup.Commands(a), cluster.Commands(a), notification.Commands(a), sesam.Commands(a), task.Commands(a))
+	all := slices.Concat(access.Commands(a), backup.Commands(a), cluster.Commands(a),
+		notification.Commands(a), sesam.Commands(a), task.Commands(a))
 	for _, cmd := range all {
 		a.AddCompletion(cmd)
 		a.AddFlags(cmd)
 		addSynonyms(cmd)
 	}
+
 	return all
 }
 

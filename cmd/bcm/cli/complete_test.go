@@ -31,6 +31,7 @@ func TestArgumentsAreCompleted(t *testing.T) {
 			if name := strings.Trim(word, "[]."); slices.Contains(unlisted, name) {
 				continue
 			}
+
 			args := slices.Concat(path, slices.Repeat([]string{"x"}, i), []string{""})
 			if got := suggestions(w, args); len(got) == 0 {
 				t.Errorf("bcm %s does not complete %s", cmd.CommandPath(), word)
@@ -42,14 +43,29 @@ func TestArgumentsAreCompleted(t *testing.T) {
 // Every flag is completed if its name, or the first words of its description, name an object.
 func TestFlagsAreCompleted(t *testing.T) {
 	w := withOneObject(t)
-	nouns := []string{"user", "group", "client", "task", "schedule", "repository", "node", "storage", "server", "manager", "backup manager", "backup"}
-	accounts := []string{"node add --user", "node update --user", "node account --user", "credential create --manager", "credential update --manager"}
+	nouns := []string{
+		"user", "group", "client", "task", "schedule", "repository", "node", "storage", "server",
+		"manager", "backup manager", "backup",
+	}
+
+	accounts := []string{
+		"node add --user",
+		"node update --user",
+		"node account --user",
+		"credential create --manager",
+		"credential update --manager",
+	}
+
 	leaves(cli.Commands(w.App()), func(cmd *cobra.Command) {
 		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 			names := slices.ContainsFunc(nouns, func(noun string) bool {
-				return f.Name == noun || strings.HasPrefix(f.Usage, noun+" to ") || strings.HasPrefix(f.Usage, noun+" that ") || strings.HasPrefix(f.Usage, noun+" with ") ||
+				return f.Name == noun ||
+					strings.HasPrefix(f.Usage, noun+" to ") ||
+					strings.HasPrefix(f.Usage, noun+" that ") ||
+					strings.HasPrefix(f.Usage, noun+" with ") ||
 					strings.HasPrefix(f.Usage, "ID or name of the "+noun)
 			})
+
 			flag := cmd.CommandPath() + " --" + f.Name
 			if !names || f.Value.Type() == "bool" || slices.Contains(accounts, flag) {
 				return

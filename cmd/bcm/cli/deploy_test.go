@@ -17,6 +17,7 @@ func tool(t *testing.T, name string) string {
 	if err != nil {
 		t.Skipf("SKIPPED: %s was not found; install it to have deploy/ checked", name)
 	}
+
 	return path
 }
 
@@ -35,11 +36,13 @@ func copied(t *testing.T, dir, name string, replace ...string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	path := filepath.Join(dir, filepath.Base(name))
 	text := strings.NewReplacer(replace...).Replace(string(data))
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	return path
 }
 
@@ -52,9 +55,11 @@ func TestPrometheusFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	copied(t, dir, "prometheus/alerts.yml")
 	check(t, promtool, "check", "config", copied(t, dir, "prometheus/prometheus.yml", "/etc/prometheus", dir))
-	check(t, promtool, "test", "rules", copied(t, dir, "prometheus/alerts_test.yml"), copied(t, dir, "prometheus/alerts_days_test.yml"))
+	check(t, promtool, "test", "rules", copied(t, dir, "prometheus/alerts_test.yml"),
+		copied(t, dir, "prometheus/alerts_days_test.yml"))
 }
 
 // verify checks a unit with systemd. Unknown keys are only warnings there, so any clitest.Result
@@ -80,11 +85,13 @@ func TestUnits(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			for _, extra := range extras {
 				beside := unit + ".d"
 				if err := os.MkdirAll(beside, 0o700); err != nil {
 					t.Fatal(err)
 				}
+
 				copied(t, beside, "systemd/"+name+".d/"+filepath.Base(extra))
 				verify(t, analyze, unit)
 			}

@@ -23,7 +23,12 @@ var listings = []struct {
 	{"clients", []string{"client", "list"}, "/v1/clients", []string{clitest.ClientRow, clitest.GuestRow}},
 	{"tasks", []string{"task", "list"}, "/v1/tasks", []string{clitest.TaskRow, clitest.DumpRow}},
 	{"schedules", []string{"schedule", "list"}, "/v1/schedules", []string{clitest.ScheduleRow}},
-	{name: "backups", args: []string{"backup", "list"}, path: "/v1/backups", rows: []string{clitest.DoneRow, clitest.LiveRow, clitest.BadRow, clitest.GoneRow}},
+	{
+		name: "backups",
+		args: []string{"backup", "list"},
+		path: "/v1/backups",
+		rows: []string{clitest.DoneRow, clitest.LiveRow, clitest.BadRow, clitest.GoneRow},
+	},
 	{"join-tokens", []string{"token", "list"}, "/v1/join-tokens", []string{clitest.JoinTokenRow}},
 	{"api-tokens", []string{"token", "list", "--api"}, "/v1/api-tokens", []string{clitest.APITokenRow}},
 	{"certificates", []string{"cert", "list"}, "/v1/certificates", []string{clitest.CertRow}},
@@ -39,6 +44,7 @@ func TestTables(t *testing.T) {
 			if got.Code != 0 || got.Err != "" {
 				t.Fatalf("code %d: %s", got.Code, got.Err)
 			}
+
 			clitest.Golden(t, "list-"+l.name+".txt", got.Out)
 			if want := "GET " + l.path + "?limit=100"; !slices.Contains(w.Requests, want) {
 				t.Errorf("asked %s, wanted %s", w.LastRequest(), want)

@@ -15,6 +15,7 @@ func described(t *testing.T, path string, c *cobra.Command) {
 	if c.Short == "" || strings.HasSuffix(c.Short, ".") || c.RunE == nil || c.Args == nil {
 		t.Errorf("%s: needs a short description, a rule for arguments and something to do", path)
 	}
+
 	for _, sub := range c.Commands() {
 		described(t, path+" "+sub.Name(), sub)
 	}
@@ -49,7 +50,10 @@ var wrongUsage = []struct{ args, says string }{
 	{"user update ada", "nothing to change"},
 	{"user create", "bcm user create needs NAME"},
 	{"user create ada", "no terminal to ask for the password on; use --password-file FILE"},
-	{args: "credential create ldap --url ldaps://l --secret", says: "no terminal to ask for the password on; use --secret-file FILE"},
+	{
+		args: "credential create ldap --url ldaps://l --secret",
+		says: "no terminal to ask for the password on; use --secret-file FILE",
+	},
 	{"client add c --label x", `--label "x": write it as name=value`},
 	{"client add c --quota lots", `--quota "lots": write a size as`},
 	{"client add c --quota 1GB --repository r", "takes --repository or --quota, not both"},

@@ -23,9 +23,10 @@ type ACME struct {
 	Directory string   `yaml:"directory"` // URL of the ACME directory; "" disables ACME
 	Email     string   `yaml:"email"`     // contact address for the authority's warnings
 	Domains   []string `yaml:"domains"`
-	CAFile    string   `yaml:"ca_file"`   // CA that signed the authority's own certificate, in addition to the system's CAs
-	Challenge string   `yaml:"challenge"` // tls-alpn-01 or http-01
-	Listen    string   `yaml:"listen"`    // for http-01: the address to which port 80 of the domains is forwarded
+	// CA that signed the authority's own certificate, in addition to the system's CAs
+	CAFile    string `yaml:"ca_file"`
+	Challenge string `yaml:"challenge"` // tls-alpn-01 or http-01
+	Listen    string `yaml:"listen"`    // for http-01: the address to which port 80 of the domains is forwarded
 }
 
 // On reports whether ACME is enabled.
@@ -34,29 +35,44 @@ func (c ACME) On() bool { return c.Directory != "" }
 func (c ACME) validate() error {
 	if !c.On() {
 		if c.Email != "" || len(c.Domains) > 0 || c.CAFile != "" || c.Listen != "" {
-			return errors.New("https.acme.directory: set the URL of the authority, such as https://acme-v02.api.letsencrypt.org/directory")
+			return errors.New("https.acme.directory: set the URL of the authority, " +
+				"such as https://acme-v02.api.letsencrypt.org/directory")
 		}
 		return nil
 	}
+
 	var errs []error
 	u, err := url.Parse(c.Directory)
 	if err != nil || u.Scheme != "https" || u.Host == "" {
-		errs = append(errs, fmt.Errorf("https.acme.directory: %q is not a URL of the form https://host/directory", c.Directory))
+		errs = append(errs, fmt.Errorf("https.acme.directory: %q is not a URL of the form https://host/directory",
+			c.Directory))
 	}
 	if len(c.Domains) == 0 {
 		errs = append(errs, errors.New("https.acme.domains: list the domains that resolve to the managers"))
 	}
+
 	for _, d := range c.Domains {
-		if d != strings.ToLower(d) || !strings.Contains(d, ".") || strings.ContainsAny(d, "*/: ") || net.ParseIP(d) != nil {
-			errs = append(errs, fmt.Errorf("https.acme.domains: %q is not a domain in lower case, such as backup.example.org; wildcards and IP addresses are not supported", d))
+		if d != strings.ToLower(d) ||
+			!strings.Contains(d, ".") ||
+			strings.ContainsAny(d, "*/: ") ||
+			net.ParseIP(d) != nil {
+			errs = append(errs, fmt.Errorf(
+				"https.acme.domains: %q is not a domain in lower case, "+
+					"such as backup.example.org; wildcards and IP addresses are not supported",
+				d))
 		}
 	}
+
 	switch {
 	case c.Challenge != httpscert.TLSALPN01 && c.Challenge != httpscert.HTTP01:
-		errs = append(errs, fmt.Errorf("https.acme.challenge: %q must be %s or %s", c.Challenge, httpscert.TLSALPN01, httpscert.HTTP01))
+		errs = append(errs, fmt.Errorf("https.acme.challenge: %q must be %s or %s",
+			c.Challenge, httpscert.TLSALPN01, httpscert.HTTP01))
 	case (c.Challenge == httpscert.HTTP01) != (c.Listen != ""):
-		errs = append(errs, fmt.Errorf("https.acme.listen: an address, such as :80, is needed for the challenge %s, and only for that one", httpscert.HTTP01))
+		errs = append(errs, fmt.Errorf(
+			"https.acme.listen: an address, such as :80, is needed for the challenge %s, and only for that one",
+			httpscert.HTTP01))
 	}
+
 	return errors.Join(errs...)
 }
 
@@ -65,6 +81,7 @@ func (c ACME) ReadCA() ([]byte, error) {
 	if c.CAFile == "" {
 		return nil, nil
 	}
+
 	ca, err := textfile.ReadPEM(c.CAFile)
 	if err == nil && !x509.NewCertPool().AppendCertsFromPEM(ca) {
 		err = fmt.Errorf("%s has no certificate in PEM", c.CAFile)
@@ -72,5 +89,6 @@ func (c ACME) ReadCA() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("https.acme.ca_file: %w", err)
 	}
+
 	return ca, nil
 }

@@ -6,7 +6,12 @@ import (
 )
 
 func TestACMEConfig(t *testing.T) {
-	good := ACME{Directory: "https://ca.example.org/directory", Domains: []string{"backup.example.org"}, Challenge: "tls-alpn-01"}
+	good := ACME{
+		Directory: "https://ca.example.org/directory",
+		Domains:   []string{"backup.example.org"},
+		Challenge: "tls-alpn-01",
+	}
+
 	for what, c := range map[string]struct {
 		change func(*ACME)
 		says   string // "" when it is good

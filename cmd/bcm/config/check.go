@@ -28,10 +28,12 @@ func (c Config) Check(cmd *cobra.Command, manager, asJSON bool) error {
 	if err != nil {
 		return err
 	}
+
 	notes, err := c.checkHost(manager)
 	if err != nil {
 		return err
 	}
+
 	out := cmd.OutOrStdout()
 	if asJSON {
 		e := json.NewEncoder(out)
@@ -41,12 +43,14 @@ func (c Config) Check(cmd *cobra.Command, manager, asJSON bool) error {
 			Notes    []string     `json:"notes"`
 		}{settings, append([]string{}, notes...)})
 	}
+
 	return printSettings(out, settings, notes)
 }
 
 func printSettings(out io.Writer, settings []configured, notes []string) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "SETTING\tVALUE\tFROM")
+
 	for _, s := range settings {
 		value, err := json.Marshal(s.Value)
 		if err != nil {
@@ -54,12 +58,15 @@ func printSettings(out io.Writer, settings []configured, notes []string) error {
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\n", s.Key, value, s.From)
 	}
+
 	if err := w.Flush(); err != nil {
 		return err
 	}
+
 	for _, note := range notes {
 		fmt.Fprintln(out, "note:", note)
 	}
+
 	_, err := fmt.Fprintln(out, "no mistakes were found")
 	return err
 }
@@ -75,21 +82,28 @@ func (c Config) checkHost(manager bool) (notes []string, err error) {
 			}
 		}
 	}
+
 	if !manager {
 		errs = append(errs, CheckRoles(c.Roles))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, usage.Errorf("%v", err)
 	}
+
 	_, err = raftstore.Load(c.DataDir)
 	id, idErr := datadir.Identity(c.DataDir)
-	if errors.Is(err, raftstore.ErrNoMember) && idErr == nil && (id == nil || id.Cluster() == "") && len(c.Join) == 0 && c.BootstrapExpect == 0 {
+	if errors.Is(err, raftstore.ErrNoMember) &&
+		idErr == nil &&
+		(id == nil || id.Cluster() == "") &&
+		len(c.Join) == 0 &&
+		c.BootstrapExpect == 0 {
 		needs := "--roles and --join with a join token"
 		if manager {
 			needs = "--join, or --bootstrap-expect for the first manager"
 		}
 		return []string{c.DataDir + " has no cluster yet: the first start needs " + needs}, nil
 	}
+
 	return nil, c.CheckStart(manager)
 }
 
@@ -101,14 +115,17 @@ func (c Config) checkAddresses() error {
 		if address == "" {
 			return
 		}
+
 		_, port, err := net.SplitHostPort(address)
 		if err == nil {
 			_, err = net.DefaultResolver.LookupPort(context.Background(), "tcp", port) // reads only a local file
 		}
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %q is not an address such as 10.0.0.1:7443 or :7443: %w", key, address, err))
+			errs = append(errs, fmt.Errorf("%s: %q is not an address such as 10.0.0.1:7443 or :7443: %w",
+				key, address, err))
 		}
 	}
+
 	flatten("listen.", reflect.ValueOf(c.Listen), check)
 	flatten("advertise.", reflect.ValueOf(c.Advertise), check)
 	return errors.Join(errs...)
@@ -121,10 +138,12 @@ func (c Config) checkFiles() error {
 		_, _, err := FirstPassword(c.AdminPassword)
 		errs = append(errs, err)
 	}
+
 	if c.Gossip.KeyFile != "" {
 		_, _, err := ReadGossipKey(c.Gossip.KeyFile)
 		errs = append(errs, err)
 	}
+
 	_, err := c.HTTPS.ACME.ReadCA()
 	errs = append(errs, err)
 	if dir := c.Sesam.IniDir; dir != "" {
@@ -134,6 +153,7 @@ func (c Config) checkFiles() error {
 			errs = append(errs, fmt.Errorf("sesam.ini_dir: %s is not a directory", dir))
 		}
 	}
+
 	return errors.Join(errs...)
 }
 
@@ -143,19 +163,23 @@ func writable(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	info, err := os.Stat(dir)
 	for (errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ENOTDIR)) && dir != filepath.Dir(dir) {
 		dir = filepath.Dir(dir)
 		info, err = os.Stat(dir)
 	}
+
 	switch {
 	case err != nil:
 		return err
 	case !info.IsDir():
 		return fmt.Errorf("%s is not a directory", dir)
 	}
+
 	if err := unix.Faccessat(unix.AT_FDCWD, dir, unix.W_OK|unix.X_OK, unix.AT_EACCESS); err != nil {
 		return fmt.Errorf("this user can't write to %s: %w", dir, err)
 	}
+
 	return nil
 }

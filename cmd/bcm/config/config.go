@@ -58,14 +58,16 @@ type Config struct {
 	HTTPS   HTTPS             `yaml:"https"`
 
 	TrustedProxies []string `yaml:"trusted_proxies"` // addresses and networks of reverse proxies
-	PathPrefix     string   `yaml:"path_prefix"`     // path below which they serve the console, if they don't remove it from requests
+	// path below which they serve the console, if they don't remove it from requests
+	PathPrefix string `yaml:"path_prefix"`
 
 	Notifications Notifications `yaml:"notifications"`
 
 	Raft        Raft          `yaml:"raft"`
 	NodeTimeout time.Duration `yaml:"node_timeout"`
 	RetryWithin time.Duration `yaml:"retry_within"` // longest pause after an interrupted run or a failed copy
-	LateRenewal time.Duration `yaml:"late_renewal"` // how long after expiry a node may renew its certificate; 0 for no limit
+	// how long after expiry a node may renew its certificate; 0 for no limit
+	LateRenewal time.Duration `yaml:"late_renewal"`
 }
 
 // Addresses are the ports of a node, as host:port.
@@ -75,7 +77,8 @@ type Addresses struct {
 	Gossip  string `yaml:"gossip"`
 	Storage string `yaml:"storage"`
 	Metrics string `yaml:"metrics"`
-	Sesam   string `yaml:"sesam"` // of managers: for clients of SEP sesam servers, selected by host name; none by default
+	// of managers: for clients of SEP sesam servers, selected by host name; none by default
+	Sesam string `yaml:"sesam"`
 }
 
 // Gossip lets an agent find managers by gossip.
@@ -136,14 +139,31 @@ func Default() Config {
 	return Config{
 		DataDir:  cmp.Or(os.Getenv("BCM_DATA_DIR"), "/var/lib/bcm"),
 		LogLevel: "info",
-		Listen:   Addresses{API: ":7443", Member: ":" + MemberPort, Gossip: ":7445", Storage: ":7446"},
-		Slots:    grid.DefaultSlots,
-		Storage:  Storage{MinAge: time.Hour, Reserve: 1 << 30, KeepDeleted: 72 * time.Hour, ScrubRate: 50 << 20, CopyRate: 100 << 20},
-		Backup:   Backup{Recheck: 1},
-		HTTPS:    HTTPS{ACME: ACME{Challenge: httpscert.TLSALPN01}},
-		Sesam:    Sesam{Reload: []string{"sm_main", "reload", "rmi"}},
-		Raft: Raft{LogStore: c.LogStore, Heartbeat: c.Heartbeat, Election: c.Election,
-			LeaderLease: c.LeaderLease, StableFor: c.StableFor, Reserve: c.Reserve},
+		Listen: Addresses{
+			API:     ":7443",
+			Member:  ":" + MemberPort,
+			Gossip:  ":7445",
+			Storage: ":7446",
+		},
+		Slots: grid.DefaultSlots,
+		Storage: Storage{
+			MinAge:      time.Hour,
+			Reserve:     1 << 30,
+			KeepDeleted: 72 * time.Hour,
+			ScrubRate:   50 << 20,
+			CopyRate:    100 << 20,
+		},
+		Backup: Backup{Recheck: 1},
+		HTTPS:  HTTPS{ACME: ACME{Challenge: httpscert.TLSALPN01}},
+		Sesam:  Sesam{Reload: []string{"sm_main", "reload", "rmi"}},
+		Raft: Raft{
+			LogStore:    c.LogStore,
+			Heartbeat:   c.Heartbeat,
+			Election:    c.Election,
+			LeaderLease: c.LeaderLease,
+			StableFor:   c.StableFor,
+			Reserve:     c.Reserve,
+		},
 		NodeTimeout:   c.NodeTimeout,
 		RetryWithin:   6 * time.Hour,
 		Notifications: Notifications(notify.DefaultTiming()),
@@ -162,6 +182,7 @@ func (c Config) SeedAddresses() []string {
 		}
 		addrs = append(addrs, seed)
 	}
+
 	return addrs
 }
 
@@ -177,11 +198,13 @@ func (c *Config) readFile(path string) error { return c.readKeys(path, func(stri
 func (c *Config) readKeys(path string, set func(key string)) error {
 	data, err := textfile.Read(path, maxConfig)
 	if errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("configuration: %w; run this as root, or, for the service, give the file to the group bcm", err)
+		return fmt.Errorf("configuration: %w; run this as root, or, for the service, give the file to the group bcm",
+			err)
 	}
 	if err != nil {
 		return fmt.Errorf("configuration: %w", err)
 	}
+
 	for docs := yaml.NewDecoder(bytes.NewReader(data)); ; {
 		var doc yaml.Node
 		err := docs.Decode(&doc)
@@ -209,29 +232,38 @@ func (c *Config) validate() error {
 	if c.BootstrapExpect < 0 || c.BootstrapExpect > 9 || c.BootstrapExpect > 0 && c.BootstrapExpect%2 == 0 {
 		errs = append(errs, fmt.Errorf("bootstrap_expect: %d managers; must be 1, 3, 5, 7 or 9", c.BootstrapExpect))
 	}
+
 	for _, seed := range c.Seeds {
 		_, _, err := net.SplitHostPort(seed)
 		if err != nil && !pki.IsHost(trimBrackets(seed)) {
 			errs = append(errs, fmt.Errorf("seeds: %q is not the address of a manager, such as manager-1:7444", seed))
 		}
 	}
+
 	if c.AdvertiseHost != "" && !pki.IsHost(c.AdvertiseHost) {
-		errs = append(errs, fmt.Errorf("advertise_host: %q is neither a host name nor an IP address; set ports with advertise.api and the other advertise keys", c.AdvertiseHost))
+		errs = append(errs, fmt.Errorf(
+			"advertise_host: %q is neither a host name nor an IP address; "+
+				"set ports with advertise.api and the other advertise keys",
+			c.AdvertiseHost))
 	}
+
 	if c.Slots < 1 || c.Slots > 1024 {
 		errs = append(errs, fmt.Errorf("slots: %d must be between 1 and 1024", c.Slots))
 	}
 	if c.Storage.MinAge <= 0 || c.Storage.MinAge >= 24*time.Hour {
 		errs = append(errs, fmt.Errorf("storage.min_age: %v must be more than 0 and less than 24h", c.Storage.MinAge))
 	}
+
 	for _, dir := range c.Backup.RestoreFolders {
 		if !filepath.IsAbs(dir) || options.SystemFolder(dir) != "" {
 			errs = append(errs, fmt.Errorf("backup.restore_folders: %q must be an absolute path "+
 				"outside of the system folders, such as /srv/restore", dir))
 		}
 	}
+
 	if c.Sesam.IniDir != "" && (!filepath.IsAbs(c.Sesam.IniDir) || len(c.Sesam.Reload) == 0) {
-		errs = append(errs, errors.New("sesam: ini_dir must be an absolute path, and reload a command with its arguments, such as [sm_main, reload, rmi]"))
+		errs = append(errs, errors.New("sesam: ini_dir must be an absolute path, "+
+			"and reload a command with its arguments, such as [sm_main, reload, rmi]"))
 	}
 	if err := c.HTTPS.ACME.validate(); err != nil {
 		errs = append(errs, err)
@@ -251,5 +283,6 @@ func (c *Config) validate() error {
 	if c.Storage.KeepDeleted < 0 || c.Storage.ScrubRate < 0 || c.Storage.CopyRate < 0 {
 		errs = append(errs, errors.New("storage: keep_deleted, scrub_rate and copy_rate must not be negative"))
 	}
+
 	return errors.Join(errs...)
 }

@@ -14,11 +14,17 @@ import (
 // String values stay as they were typed, even if YAML has another type for them.
 func TestTextsAsTyped(t *testing.T) {
 	t.Parallel()
-	for _, typed := range []string{"010", "007", "1.10", "1e3", "0x1F", "0b11", "1_000", "-0", "+5", ".5", "yes", "no", "on", "off", "true", "False", "Y",
-		"2024-01-02", "2024-01-02 03:04:05", ".inf", ".nan", "1.2.3", "fra1", "a b", "Büro", "10.0.0.1", "10.0.0.1:7443", "m1:7443", "12:30:45", "::1"} {
+
+	for _, typed := range []string{
+		"010", "007", "1.10", "1e3", "0x1F", "0b11", "1_000", "-0", "+5", ".5", "yes", "no", "on",
+		"off", "true", "False", "Y",
+		"2024-01-02", "2024-01-02 03:04:05", ".inf", ".nan", "1.2.3", "fra1", "a b", "Büro",
+		"10.0.0.1", "10.0.0.1:7443", "m1:7443", "12:30:45", "::1",
+	} {
 		inList := !strings.Contains(typed, ":") || strings.HasSuffix(typed, ":7443") // otherwise YAML reads a mapping
 		for name, text := range map[string]string{
-			"block": "labels:\n  rack: " + typed + "\n  other: x\nsite: " + typed + "\njoin:\n- " + typed + "\nslots: 3\n",
+			"block": "labels:\n  rack: " + typed + "\n  other: x\nsite: " + typed + "\njoin:\n- " +
+				typed + "\nslots: 3\n",
 			"alone": "labels:\n  rack: " + typed + " # as on the door\nsite: " + typed + "\njoin: [" + typed + "]\n",
 			"flow":  "{labels: {rack: " + typed + "}, site: " + typed + ", join: [" + typed + "]}",
 			"named": "site: &here " + typed + "\nlabels: {rack: *here}\njoin: [*here]\n",
@@ -26,6 +32,7 @@ func TestTextsAsTyped(t *testing.T) {
 			if !inList && (name == "flow" || name == "alone") {
 				continue
 			}
+
 			c := Default()
 			err := c.readFile(bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "bcm.yaml"), text))
 			if err != nil || c.Labels["rack"] != typed || c.Site != typed || len(c.Join) != 1 || c.Join[0] != typed {
@@ -33,8 +40,10 @@ func TestTextsAsTyped(t *testing.T) {
 			}
 		}
 	}
+
 	c := Default()
-	err := c.readFile(bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "bcm.yaml"), "labels: {010: a, yes: b, 1.10: }\n"))
+	err := c.readFile(bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "bcm.yaml"),
+		"labels: {010: a, yes: b, 1.10: }\n"))
 	if err != nil ||
 		!maps.Equal(c.Labels, map[string]string{"010": "a", "yes": "b", "1.10": ""}) {
 		t.Errorf("%q, %v", c.Labels, err)
@@ -44,13 +53,22 @@ func TestTextsAsTyped(t *testing.T) {
 // Keys that are commented out or empty keep their defaults.
 func TestConfigOfComments(t *testing.T) {
 	t.Parallel()
-	for _, text := range []string{"", "# a\n#data_dir: /x\n", "---\n", "---\n# a\n...\n", "storage:\n  #dir: /x\nraft:\nslots:\nnode_timeout:\n", "storage:\n"} {
+
+	for _, text := range []string{
+		"",
+		"# a\n#data_dir: /x\n",
+		"---\n",
+		"---\n# a\n...\n",
+		"storage:\n  #dir: /x\nraft:\nslots:\nnode_timeout:\n",
+		"storage:\n",
+	} {
 		c := Default()
 		err := c.readFile(bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "bcm.yaml"), text))
 		if err != nil || !reflect.DeepEqual(c, Default()) {
 			t.Errorf("%q: %+v, %v", text, c, err)
 		}
 	}
+
 	c := Default()
 	err := c.readFile(filepath.Join("..", "..", "..", "deploy", "bcm.yaml"))
 	if err != nil || !reflect.DeepEqual(c, Default()) {
@@ -61,17 +79,30 @@ func TestConfigOfComments(t *testing.T) {
 // Values in quotes are read like others, and errors name the key.
 func TestValuesOfOtherTypes(t *testing.T) {
 	t.Parallel()
+
 	read := func(text string) (Config, error) {
 		c := Default()
 		return c, c.readFile(bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "bcm.yaml"), text))
 	}
-	c, err := read("slots: \"7\"\nnode_timeout: '12s'\nbackup: {recheck: \"2.5\"}\n---\nslots: 8\nraft: {reserve: 1e9}\n")
-	if err != nil || c.Slots != 8 || c.NodeTimeout != 12*time.Second || c.Backup.Recheck != 2.5 || c.Raft.Reserve != 1e9 {
+
+	c, err := read("slots: \"7\"\nnode_timeout: '12s'\nbackup: {recheck: \"2.5\"}\n---\nslots: 8\n" +
+		"raft: {reserve: 1e9}\n")
+	if err != nil ||
+		c.Slots != 8 ||
+		c.NodeTimeout != 12*time.Second ||
+		c.Backup.Recheck != 2.5 ||
+		c.Raft.Reserve != 1e9 {
 		t.Errorf("%+v, %v", c, err)
 	}
+
 	for text, says := range map[string]string{
-		"a\n": "line 1: ", "slots: many\n": "slots: line 1: ", "a: 1\na: 2\n": "line 2: ", "raft:\n  election: 5\n": "raft.election: line 2: ",
-		"listen: 7443\n": "listen: line 1: ", "slots: [1]\n": "slots: line 1: ", "join: {a: b}\n": "join: line 1: ",
+		"a\n":                    "line 1: ",
+		"slots: many\n":          "slots: line 1: ",
+		"a: 1\na: 2\n":           "line 2: ",
+		"raft:\n  election: 5\n": "raft.election: line 2: ",
+		"listen: 7443\n":         "listen: line 1: ",
+		"slots: [1]\n":           "slots: line 1: ",
+		"join: {a: b}\n":         "join: line 1: ",
 	} {
 		_, err := read(text)
 		if err == nil || !strings.Contains(err.Error(), "bcm.yaml: "+says) || strings.Contains(err.Error(), "\n") {

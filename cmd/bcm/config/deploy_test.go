@@ -24,6 +24,7 @@ func allKeys(t *testing.T, path string) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return regexp.MustCompile(`(?m)^( *)#([a-z_]+:)`).ReplaceAll(data, []byte("$1$2"))
 }
 
@@ -37,20 +38,24 @@ func TestExampleConfiguration(t *testing.T) {
 		if err := os.WriteFile(complete, full, 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		for _, path := range []string{example, complete} {
 			c := Default()
 			if err := errors.Join(c.readFile(path), c.validate()); err != nil {
 				t.Errorf("%s: %v", example, err)
 			}
 		}
+
 		var tree map[string]any
 		if err := yaml.Unmarshal(full, &tree); err != nil {
 			t.Fatal(err)
 		}
+
 		for _, key := range missingKeys("", tree, Config{}) {
 			missing[key]++
 		}
 	}
+
 	for key, files := range missing {
 		section, _, _ := strings.Cut(key, ".")
 		if files == len(exampleConfigs) || files+missing[section] == len(exampleConfigs) && section != key {
@@ -70,11 +75,13 @@ func missingKeys(path string, tree map[string]any, structure any) []string {
 			missing = append(missing, path+key)
 			continue
 		}
+
 		below, ok := value.(map[string]any)
 		if ok && s.Field(i).Type.Kind() == reflect.Struct {
 			missing = append(missing, missingKeys(path+key+".", below, reflect.Zero(s.Field(i).Type).Interface())...)
 		}
 	}
+
 	return missing
 }
 
@@ -88,19 +95,25 @@ func TestExampleDefaults(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	d := Default()
 	d.DataDir, d.Listen.Metrics = c.DataDir, c.Listen.Metrics // depends on the environment; an example value
 	d.Storage.Dir = c.Storage.Dir
 	d.Listen.Sesam = c.Listen.Sesam // examples
 	for name, pair := range map[string][2]any{
-		"raft": {c.Raft, d.Raft}, "storage": {c.Storage, d.Storage}, "listen": {c.Listen, d.Listen}, "slots": {c.Slots, d.Slots},
-		"log_level": {c.LogLevel, d.LogLevel}, "node_timeout": {c.NodeTimeout, d.NodeTimeout},
+		"raft":          {c.Raft, d.Raft},
+		"storage":       {c.Storage, d.Storage},
+		"listen":        {c.Listen, d.Listen},
+		"slots":         {c.Slots, d.Slots},
+		"log_level":     {c.LogLevel, d.LogLevel},
+		"node_timeout":  {c.NodeTimeout, d.NodeTimeout},
 		"notifications": {c.Notifications, d.Notifications},
 	} {
 		if pair[0] != pair[1] {
 			t.Errorf("%s: the example says %+v, the default is %+v", name, pair[0], pair[1])
 		}
 	}
+
 	if keys := slices.Sorted(maps.Keys(said)); !slices.Contains(keys, "raft") {
 		t.Errorf("read only %s", strings.Join(keys, ", "))
 	}

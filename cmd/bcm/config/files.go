@@ -16,12 +16,18 @@ func ReadGossipKey(path string) (clusterID string, key []byte, err error) {
 	if err != nil {
 		return "", nil, fmt.Errorf("gossip key: %w", err)
 	}
+
 	words := strings.Fields(string(data))
 	if len(words) == 2 {
 		key, err = base64.StdEncoding.DecodeString(words[1])
 	}
+
 	if len(words) != 2 || err != nil || len(key) != 32 {
-		return "", nil, usage.Errorf("gossip key: %s must have the cluster's ID and a key of 32 bytes in base64; write it with: bcm operator gossip keys", path)
+		return "", nil, usage.Errorf(
+			"gossip key: %s must have the cluster's ID and a key of 32 bytes in base64; "+
+				"write it with: bcm operator gossip keys",
+			path)
 	}
+
 	return words[0], key, nil
 }

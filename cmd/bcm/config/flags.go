@@ -26,30 +26,42 @@ func bindFlags(f *pflag.FlagSet, c *Config, manager bool) {
 	f.StringVar(&c.LogLevel, "log-level", c.LogLevel, "trace, debug, info, warn or error")
 	f.BoolVar(&c.LogJSON, "log-json", c.LogJSON, "write the log as JSON")
 	f.StringSliceVar(&c.Join, "join", c.Join, "join tokens and addresses (host:7443) of managers, in any order")
-	f.StringSliceVar(&c.Seeds, "seed", c.Seeds, "present address of a manager (host:7444), if nodes can't find the managers after a change of addresses")
-	f.StringVar(&c.AdvertiseHost, "advertise-host", c.AdvertiseHost, "host name or address that others use to reach this host (default: the address of the default route)")
+	f.StringSliceVar(&c.Seeds, "seed", c.Seeds,
+		"present address of a manager (host:7444), if nodes can't find the managers after a change of addresses")
+	f.StringVar(&c.AdvertiseHost, "advertise-host", c.AdvertiseHost,
+		"host name or address that others use to reach this host (default: the address of the default route)")
 	f.StringVar(&c.Site, "site", c.Site, "site of the node")
 	f.StringToStringVar(&c.Labels, "label", c.Labels, "labels of the node, as key=value")
+
 	if manager {
-		f.IntVar(&c.BootstrapExpect, "bootstrap-expect", c.BootstrapExpect, "create a cluster, planned for this number of managers")
-		f.StringVar(&c.AdminPassword, "admin-password-file", c.AdminPassword, "file with the first administrator's password (default: a generated one, which is printed)")
+		f.IntVar(&c.BootstrapExpect, "bootstrap-expect", c.BootstrapExpect,
+			"create a cluster, planned for this number of managers")
+		f.StringVar(&c.AdminPassword, "admin-password-file", c.AdminPassword,
+			"file with the first administrator's password (default: a generated one, which is printed)")
 		f.StringVar(&c.Listen.API, "listen-api", c.Listen.API, "address for the HTTPS API and the console")
 		f.StringVar(&c.Listen.Member, "listen-member", c.Listen.Member, "address for managers and nodes (mTLS)")
 		f.StringVar(&c.Listen.Gossip, "listen-gossip", c.Listen.Gossip, "address for gossip (TCP and UDP)")
-		f.StringVar(&c.Listen.Sesam, "listen-sesam", c.Listen.Sesam, "address for clients of SEP sesam servers, which are selected by host name (default: none)")
+		f.StringVar(&c.Listen.Sesam, "listen-sesam", c.Listen.Sesam,
+			"address for clients of SEP sesam servers, which are selected by host name (default: none)")
 		f.StringVar(&c.Advertise.API, "advertise-api", c.Advertise.API, "address of the API for others")
 		f.StringVar(&c.Advertise.Member, "advertise-member", c.Advertise.Member, "address under which others reach it")
 		f.StringVar(&c.Advertise.Gossip, "advertise-gossip", c.Advertise.Gossip, "address for gossip from others")
-		f.DurationVar(&c.Raft.StableFor, "stable-for", c.Raft.StableFor, "how long a new manager must keep up before it votes")
+		f.DurationVar(&c.Raft.StableFor, "stable-for", c.Raft.StableFor,
+			"how long a new manager must keep up before it votes")
+
 		return
 	}
+
 	f.StringSliceVar(&c.Roles, "roles", c.Roles, "roles of the node: "+strings.Join(agentRoles(), ", "))
 	f.IntVar(&c.Slots, "slots", c.Slots, "maximum number of concurrent backups")
-	f.StringVar(&c.Listen.Storage, "listen-storage", c.Listen.Storage, "address for the blob service of a storage (mTLS)")
-	f.StringVar(&c.Advertise.Storage, "advertise-storage", c.Advertise.Storage, "address of the blob service for others")
+	f.StringVar(&c.Listen.Storage, "listen-storage", c.Listen.Storage,
+		"address for the blob service of a storage (mTLS)")
+	f.StringVar(&c.Advertise.Storage, "advertise-storage", c.Advertise.Storage,
+		"address of the blob service for others")
 	f.StringVar(&c.Listen.Metrics, "listen-metrics", c.Listen.Metrics, "address for Prometheus metrics (default: none)")
 	f.StringVar(&c.Storage.Dir, "storage-dir", c.Storage.Dir, "directory for blobs (default: DATA_DIR/storage)")
-	f.StringVar(&c.Gossip.KeyFile, "gossip-key-file", c.Gossip.KeyFile, "find managers by gossip with the key in this file")
+	f.StringVar(&c.Gossip.KeyFile, "gossip-key-file", c.Gossip.KeyFile,
+		"find managers by gossip with the key in this file")
 	f.StringSliceVar(&c.Gossip.Seeds, "gossip", c.Gossip.Seeds, "addresses (host:7445) to start gossip from")
 }
 
@@ -60,15 +72,18 @@ func Load(cmd *cobra.Command, manager bool) (Config, error) {
 	if err := c.readEnvironment(func(string) {}); err != nil {
 		return c, usage.Errorf("%v", err)
 	}
+
 	path, err := cmd.Flags().GetString("config")
 	if err != nil {
 		return c, err
 	}
+
 	if path != "" {
 		if err := c.readFile(path); err != nil {
 			return c, usage.Errorf("%v", err)
 		}
 	}
+
 	over := pflag.NewFlagSet("", pflag.ContinueOnError)
 	bindFlags(over, &c, manager)
 	var errs []error
@@ -77,13 +92,16 @@ func Load(cmd *cobra.Command, manager bool) (Config, error) {
 			errs = append(errs, copyFlag(to, given))
 		}
 	})
+
 	if c.Name == "" {
 		c.Name, err = os.Hostname()
 		errs = append(errs, err)
 	}
+
 	if err := errors.Join(append(errs, c.validate())...); err != nil {
 		return c, usage.Errorf("%v", err)
 	}
+
 	return c, nil
 }
 
@@ -92,10 +110,12 @@ func copyFlag(to, from *pflag.Flag) error {
 	if list, ok := from.Value.(pflag.SliceValue); ok {
 		return to.Value.(pflag.SliceValue).Replace(list.GetSlice())
 	}
+
 	text := from.Value.String()
 	if from.Value.Type() == "stringToString" && len(text) >= 2 {
 		text = text[1 : len(text)-1] // String adds brackets that Set does not accept
 	}
+
 	return to.Value.Set(text)
 }
 

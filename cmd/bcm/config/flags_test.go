@@ -12,6 +12,7 @@ func TestFlagsHaveSettings(t *testing.T) {
 	t.Parallel()
 	known := make(map[string]bool)
 	flatten("", reflect.ValueOf(Default()), func(key string, _ any) { known[key] = true })
+
 	for _, manager := range []bool{true, false} {
 		c := Default()
 		flags := pflag.NewFlagSet("", pflag.ContinueOnError)

@@ -24,15 +24,18 @@ func setFields(path string, from *yaml.Node, to reflect.Value, set func(key stri
 	if err := decodeSection(strings.TrimSuffix(path, "."), from, &values, to.Type()); err != nil {
 		return err
 	}
+
 	fields := make(map[string]reflect.Value)
 	for i := range to.NumField() {
 		fields[to.Type().Field(i).Tag.Get("yaml")] = to.Field(i)
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		value, field := values[key], fields[key]
 		switch {
 		case !field.IsValid():
-			return fmt.Errorf("unknown key %q; did you mean %q?", path+key, path+nearest(key, slices.Sorted(maps.Keys(fields))))
+			return fmt.Errorf("unknown key %q; did you mean %q?",
+				path+key, path+nearest(key, slices.Sorted(maps.Keys(fields))))
 		case value.ShortTag() == "!!null":
 			continue
 		case field.Kind() == reflect.Struct:
@@ -41,11 +44,14 @@ func setFields(path string, from *yaml.Node, to reflect.Value, set func(key stri
 			}
 			continue
 		}
+
 		if err := decodeValue(path+key, value, field.Addr().Interface()); err != nil {
 			return err
 		}
+
 		set(path + key)
 	}
+
 	return nil
 }
 

@@ -31,20 +31,24 @@ func origins(cmd *cobra.Command, c Config) ([]configured, error) {
 	if err := new(Config).readEnvironment(func(key string) { from[key] = "environment" }); err != nil {
 		return nil, usage.Errorf("%v", err)
 	}
+
 	path, err := cmd.Flags().GetString("config")
 	if err != nil {
 		return nil, err
 	}
+
 	if path != "" {
 		if err := new(Config).readKeys(path, func(key string) { from[key] = "file" }); err != nil {
 			return nil, usage.Errorf("%v", err)
 		}
 	}
+
 	cmd.Flags().Visit(func(f *pflag.Flag) { from[keyOf(f.Name)] = "flag" })
 	var all []configured
 	flatten("", reflect.ValueOf(c), func(key string, value any) {
 		all = append(all, configured{key, value, cmp.Or(from[key], "default")})
 	})
+
 	return all, nil
 }
 
@@ -61,10 +65,12 @@ func keyOf(flag string) string {
 	case "stable-for":
 		return "raft.stable_for"
 	}
+
 	section, rest, _ := strings.Cut(flag, "-")
 	if slices.Contains([]string{"listen", "advertise", "storage", "gossip"}, section) && flag != "advertise-host" {
 		return section + "." + strings.ReplaceAll(rest, "-", "_")
 	}
+
 	return strings.ReplaceAll(flag, "-", "_")
 }
 
@@ -84,6 +90,7 @@ func flatten(path string, v reflect.Value, emit func(key string, value any)) {
 				}
 				shown = append(shown, word)
 			}
+
 			emit(key, shown)
 		default:
 			if field.Kind() == reflect.Struct {

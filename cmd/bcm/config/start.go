@@ -27,31 +27,38 @@ func (c Config) CheckStart(manager bool) error {
 		return usage.Errorf("--join: %v", err)
 	}
 	if token != nil && token.Manager != manager {
-		return usage.Errorf("--join: this token is for the other kind of node: bcm manager needs one for the role cluster-manager, bcm agent one for other roles")
+		return usage.Errorf("--join: this token is for the other kind of node: " +
+			"bcm manager needs one for the role cluster-manager, bcm agent one for other roles")
 	}
+
 	_, err = raftstore.Load(c.DataDir)
 	switch {
 	case err == nil && !manager:
-		return fmt.Errorf("%s is the directory of a manager: start it with bcm manager, or use another directory", c.DataDir)
+		return fmt.Errorf("%s is the directory of a manager: start it with bcm manager, or use another directory",
+			c.DataDir)
 	case err != nil && !errors.Is(err, raftstore.ErrNoMember):
 		return err
 	}
+
 	begins := err != nil // a manager without a cluster
 	id, err := datadir.Identity(c.DataDir)
 	if err != nil {
 		return err
 	}
+
 	if manager && begins {
 		if err := checkSecrets(c, id); err != nil {
 			return err
 		}
 	}
+
 	if id != nil && id.Cluster() != "" {
 		return checkMember(c, id, token, manager)
 	}
 	if manager {
 		return checkNewManager(c, token, addresses)
 	}
+
 	return checkNewNode(c, token, addresses)
 }
 
@@ -64,40 +71,55 @@ func checkSecrets(c Config, id *agent.Identity) error {
 	} else if err != nil {
 		return err
 	}
+
 	if len(c.Join) > 0 && id != nil && id.Cluster() != "" {
 		return nil // an interrupted join, which can continue
 	}
-	return fmt.Errorf("%s exists, but the directory lacks other files of a manager. To recover the cluster, move %s to another directory, "+
-		"empty %s, and see bcm manager recover --help; to start a new cluster, empty the directory", path, datadir.SecretsFile, c.DataDir)
+
+	return fmt.Errorf(
+		"%s exists, but the directory lacks other files of a manager. "+
+			"To recover the cluster, move %s to another directory, "+
+			"empty %s, and see bcm manager recover --help; to start a new cluster, empty the directory",
+		path, datadir.SecretsFile, c.DataDir)
 }
 
 // checkMember checks the directory of a node that has joined a grid.
 func checkMember(c Config, id *agent.Identity, token *pki.Token, manager bool) error {
 	if kind := id.Holder.Identity().Kind; manager != (kind == pki.Manager) {
-		return fmt.Errorf("%s is the directory of %s %s: start it with bcm %s, or use another directory", c.DataDir, kind, id.Name(), kind)
+		return fmt.Errorf("%s is the directory of %s %s: start it with bcm %s, or use another directory",
+			c.DataDir, kind, id.Name(), kind)
 	}
+
 	if token != nil {
 		pin, err := pki.Pin(id.Holder.Bundle())
 		if err != nil {
 			return err
 		}
+
 		if pin != token.Pin {
-			return fmt.Errorf("%s belongs to cluster %s, but the join token is for another cluster: use another directory, or start without --join",
+			return fmt.Errorf(
+				"%s belongs to cluster %s, but the join token is for another cluster: "+
+					"use another directory, or start without --join",
 				c.DataDir, id.Cluster())
 		}
 	}
+
 	return nil
 }
 
 func checkNewManager(c Config, token *pki.Token, addresses []string) error {
 	switch {
 	case len(c.Join) == 0 && c.BootstrapExpect == 0:
-		return usage.Errorf("%s has no cluster yet: create one with --bootstrap-expect N, or join one with --join TOKEN,ADDRESS", c.DataDir)
+		return usage.Errorf(
+			"%s has no cluster yet: create one with --bootstrap-expect N, or join one with --join TOKEN,ADDRESS",
+			c.DataDir)
 	case len(c.Join) > 0 && token == nil:
-		return usage.Errorf("--join: this manager has not joined yet and needs a join token; create one with: bcm token create --roles cluster-manager")
+		return usage.Errorf("--join: this manager has not joined yet and needs a join token; " +
+			"create one with: bcm token create --roles cluster-manager")
 	case len(c.Join) > 0 && len(addresses) == 0:
 		return usage.Errorf("--join: give the address of a manager with the token (host:7443)")
 	}
+
 	return checkRoom(c.DataDir, c.Raft.Reserve)
 }
 
@@ -107,35 +129,47 @@ func checkRoom(dir string, reserve int64) error {
 	if err != nil {
 		return err
 	}
+
 	space, err := raftstore.MeasureSpace(dir)
 	for errors.Is(err, fs.ErrNotExist) {
 		dir = filepath.Dir(dir)
 		space, err = raftstore.MeasureSpace(dir)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	if space.Files > 0 && space.FreeFiles < 256 {
-		return fmt.Errorf("the file system of %s has only %d of %d inodes left (see df -i); delete files, or use another directory",
+		return fmt.Errorf(
+			"the file system of %s has only %d of %d inodes left (see df -i); delete files, or use another directory",
 			dir, space.FreeFiles, space.Files)
 	}
+
 	const mega = 1 << 20
 	if space.Free <= reserve {
-		return fmt.Errorf("the disk of %s is full: %d MB are free, but %d MB must stay free (raft.reserve); free some space, or use another directory",
+		return fmt.Errorf(
+			"the disk of %s is full: %d MB are free, but %d MB must stay free (raft.reserve); "+
+				"free some space, or use another directory",
 			dir, space.Free/mega, reserve/mega)
 	}
+
 	return nil
 }
 
 func checkNewNode(c Config, token *pki.Token, addresses []string) error {
 	switch {
 	case len(c.Roles) == 0:
-		return usage.Errorf("--roles: a new node needs at least one of %s, %s", grid.RoleBackupManager, grid.RoleStorage)
+		return usage.Errorf("--roles: a new node needs at least one of %s, %s",
+			grid.RoleBackupManager, grid.RoleStorage)
 	case token == nil:
-		return usage.Errorf("--join: this node has not joined yet and needs a join token; create one with: bcm token create --roles …")
+		return usage.Errorf("--join: this node has not joined yet and needs a join token; " +
+			"create one with: bcm token create --roles …")
 	case len(addresses) == 0 && c.Gossip.KeyFile == "":
-		return usage.Errorf("--join: give the address of a manager with the token (host:7443), or a gossip key and an address to start from")
+		return usage.Errorf("--join: give the address of a manager with the token (host:7443), " +
+			"or a gossip key and an address to start from")
 	}
+
 	return nil
 }
 
@@ -151,5 +185,6 @@ func CheckRoles(roles []string) error {
 			return usage.Errorf("--roles: %q is not one of %s", r, strings.Join(known, ", "))
 		}
 	}
+
 	return nil
 }

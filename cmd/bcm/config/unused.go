@@ -27,12 +27,16 @@ func (c Config) WarnUnused(ctx context.Context, managers interface {
 		if err == nil {
 			if orders.Settings != nil {
 				for _, d := range c.ignored(id.Name(), *orders.Settings) {
-					log.Warn("a setting in the configuration differs from the cluster's and is not used", "setting", d.setting,
+					log.Warn(
+						"a setting in the configuration differs from the cluster's and is not used",
+						"setting", d.setting,
 						"configured", d.configured, "used", d.used, "remedy", d.change)
 				}
 			}
+
 			return
 		}
+
 		select {
 		case <-time.After(10 * time.Second):
 		case <-ctx.Done():
@@ -49,24 +53,48 @@ type difference struct{ setting, configured, used, change string }
 func (c Config) ignored(name string, now fsm.NodeSettings) (all []difference) {
 	host, err := os.Hostname()
 	if err == nil && c.Name != name && c.Name != host { // not the default
-		all = append(all, difference{setting: "name", configured: c.Name, used: name, change: "remove the node and let it join again with an empty data directory"})
+		all = append(all, difference{
+			setting:    "name",
+			configured: c.Name,
+			used:       name,
+			change:     "remove the node and let it join again with an empty data directory",
+		})
 	}
+
 	update := "bcm node update " + textfile.ShellWord(name)
 	if c.Site != "" && c.Site != now.Site {
-		all = append(all, difference{setting: "site", configured: c.Site, used: now.Site, change: update + " --site " + textfile.ShellWord(c.Site)})
+		all = append(all, difference{
+			setting:    "site",
+			configured: c.Site,
+			used:       now.Site,
+			change:     update + " --site " + textfile.ShellWord(c.Site),
+		})
 	}
+
 	if len(c.Labels) > 0 && !maps.Equal(c.Labels, now.Labels) {
 		change := update
 		for _, pair := range pairs(c.Labels) {
 			change += " --label " + textfile.ShellWord(pair)
 		}
-		all = append(all, difference{setting: "labels", configured: strings.Join(pairs(c.Labels), " "), used: strings.Join(pairs(now.Labels), " "), change: change})
+
+		all = append(all, difference{
+			setting:    "labels",
+			configured: strings.Join(pairs(c.Labels), " "),
+			used:       strings.Join(pairs(now.Labels), " "),
+			change:     change,
+		})
 	}
+
 	more := slices.DeleteFunc(slices.Clone(c.Roles), func(r string) bool { return slices.Contains(now.Roles, r) })
 	if len(more) > 0 {
-		all = append(all, difference{setting: "roles", configured: strings.Join(c.Roles, ","), used: strings.Join(now.Roles, ","),
-			change: "remove the node and let it join again with a token for these roles"})
+		all = append(all, difference{
+			setting:    "roles",
+			configured: strings.Join(c.Roles, ","),
+			used:       strings.Join(now.Roles, ","),
+			change:     "remove the node and let it join again with a token for these roles",
+		})
 	}
+
 	return all
 }
 

@@ -36,35 +36,52 @@ func CreateCluster(dir string, id *agent.Identity, self grid.NewNode, hosts []st
 	if err != nil {
 		return err
 	}
+
 	csr, err := id.Request()
 	if err != nil {
 		return err
 	}
-	cert, err := ca.Sign(csr, pki.Identity{Cluster: clusterID, Kind: pki.Manager, ID: id.ID(), Roles: self.Roles}, hosts, now, pki.ManagerLife)
+
+	cert, err := ca.Sign(csr, pki.Identity{
+		Cluster: clusterID,
+		Kind:    pki.Manager,
+		ID:      id.ID(),
+		Roles:   self.Roles,
+	}, hosts, now, pki.ManagerLife)
 	if err != nil {
 		return err
 	}
+
 	row, err := agentapi.CertificateRow(cert, id.ID(), self.Roles)
 	if err != nil {
 		return err
 	}
+
 	s := newSecrets()
 	key, err := s.Key()
 	if err != nil {
 		return err
 	}
+
 	first := clustercmd.InitCluster{
 		Cluster:       clusterID,
 		CACertificate: ca.CertPEM(),
 		CAKey:         pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),
-		Admin:         accesscmd.CreateUser{ID: pki.NewID(), Name: Admin, Groups: []string{access.Superusers}, Password: pki.HashPassword(password)},
-		Manager:       self,
-		Certificate:   row,
+		Admin: accesscmd.CreateUser{
+			ID:       pki.NewID(),
+			Name:     Admin,
+			Groups:   []string{access.Superusers},
+			Password: pki.HashPassword(password),
+		},
+		Manager:     self,
+		Certificate: row,
 	}
+
 	data, err := fsm.Encode(first)
 	if err != nil {
 		return err
 	}
+
 	err = errors.Join(
 		id.Accept(clusterID, cert, ca.CertPEM(), nil),
 		s.Save(dir),
@@ -73,8 +90,13 @@ func CreateCluster(dir string, id *agent.Identity, self grid.NewNode, hosts []st
 	if err != nil {
 		return err
 	}
+
 	// The member's metadata comes last, because it marks the directory as that of a member.
-	return raftstore.Create(dir, raftstore.Metadata{Cluster: clusterID, ID: id.ID(), Name: id.Name()})
+	return raftstore.Create(dir, raftstore.Metadata{
+		Cluster: clusterID,
+		ID:      id.ID(),
+		Name:    id.Name(),
+	})
 }
 
 // PendingCreation returns the first log entry of a cluster whose creation is incomplete,
@@ -87,10 +109,12 @@ func PendingCreation(dir string) (*clustercmd.InitCluster, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	first := new(clustercmd.InitCluster)
 	if err := fsm.Decode(data, first); err != nil {
 		return nil, fmt.Errorf("%s: %w", creationFile, err)
 	}
+
 	return first, nil
 }
 

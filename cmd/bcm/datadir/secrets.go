@@ -37,6 +37,7 @@ func (s Secrets) Key() (pki.Key, error) {
 	if len(s.ClusterKey) != len(k) {
 		return k, fmt.Errorf("%s: the cluster key has %d bytes, not %d", SecretsFile, len(s.ClusterKey), len(k))
 	}
+
 	copy(k[:], s.ClusterKey)
 	return k, nil
 }
@@ -47,7 +48,11 @@ func (s Secrets) Save(dir string) error { return secretsIn(dir).Write(s) }
 func secretsIn(dir string) jsonfile.File[Secrets] { return secretsAt(filepath.Join(dir, SecretsFile)) }
 
 func secretsAt(path string) jsonfile.File[Secrets] {
-	return jsonfile.File[Secrets]{Path: path, Mode: 0o600, Format: 1}
+	return jsonfile.File[Secrets]{
+		Path:   path,
+		Mode:   0o600,
+		Format: 1,
+	}
 }
 
 // LoadSecrets reads the secrets in the data directory of a manager.
@@ -59,6 +64,7 @@ func LoadSecrets(dir string) (Secrets, error) {
 	if err != nil {
 		return s, fmt.Errorf("the cluster's secrets: %w", err)
 	}
+
 	return s, nil
 }
 
@@ -71,6 +77,7 @@ func ReadSecrets(path string) (Secrets, error) {
 	if err != nil {
 		return s, fmt.Errorf("this can't be used as the %s of a manager: %w", SecretsFile, err)
 	}
+
 	return s, nil
 }
 

@@ -24,6 +24,7 @@ func newClient(caFile, token string, base ...string) (*apiClient, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	a := &apiClient{ca: pem}
 	return a, a.configureClient(token, base)
 }
@@ -33,16 +34,24 @@ func (a *apiClient) configureClient(token string, base []string) error {
 	if a.Grid != nil && token == a.token && slices.Equal(base, a.base) {
 		return nil
 	}
-	managers, err := client.New(client.Config{Addresses: base, Token: token, CA: a.ca, Timeout: 15 * time.Second})
+
+	managers, err := client.New(client.Config{
+		Addresses: base,
+		Token:     token,
+		CA:        a.ca,
+		Timeout:   15 * time.Second,
+	})
 	if err != nil {
 		return err
 	}
 	if a.Grid != nil {
 		a.Close()
 	}
+
 	a.Grid = managers
 	a.token = token
 	a.base = base
+
 	return nil
 }
 
@@ -59,6 +68,7 @@ func (a *apiClient) login(ctx context.Context, name, password string) (string, e
 	if err := a.Ask(ctx, http.MethodPost, "/v1/api-tokens", map[string]any{"name": "bcm dev"}, &token); err != nil {
 		return "", err
 	}
+
 	return token.Token, a.configureClient(token.Token, a.base)
 }
 
@@ -78,12 +88,14 @@ func (a *apiClient) healthy(ctx context.Context, voters, nodes int) error {
 	if err := a.Ask(ctx, http.MethodGet, "/v1/cluster", nil, &cluster); err != nil {
 		return err
 	}
+
 	voting := 0
 	for _, m := range cluster.Members {
 		if m.Voter && m.Healthy {
 			voting++
 		}
 	}
+
 	var list struct{ Total int }
 	if err := a.Ask(ctx, http.MethodGet, "/v1/nodes?status=online&limit=1", nil, &list); err != nil {
 		return err
@@ -92,5 +104,6 @@ func (a *apiClient) healthy(ctx context.Context, voters, nodes int) error {
 		return fmt.Errorf("leader %q, %d of %d managers vote, %d of %d nodes are online",
 			cluster.Leader, voting, voters, list.Total, nodes)
 	}
+
 	return nil
 }

@@ -51,6 +51,7 @@ grid.`,
 			return run(cmd.Context(), o)
 		},
 	}
+
 	f := cmd.PersistentFlags()
 	f.StringVar(&o.dir, "data-dir", cmp.Or(os.Getenv("BCM_DATA_DIR"), ".dev"), "directory of the grid (BCM_DATA_DIR)")
 	f = cmd.Flags()
@@ -58,16 +59,20 @@ grid.`,
 	f.IntVar(&o.backupManagers, "backup-managers", 2, "number of backup managers")
 	f.IntVar(&o.storages, "storages", 2, "number of storages")
 	f.IntVar(&o.sesam, "sesam", 2, "number of simulated SEP sesam servers")
-	f.StringVar(&o.host, "host", "127.0.0.1", "loopback address of all nodes; another one, such as 127.0.0.2, with its own --data-dir allows a second grid")
-	f.IntVar(&o.apiPort, "api-port", 7443, "HTTPS port of the first manager; each further one adds 10; 0 for free ports")
+	f.StringVar(&o.host, "host", "127.0.0.1",
+		"loopback address of all nodes; another one, such as 127.0.0.2, with its own --data-dir allows a second grid")
+	f.IntVar(&o.apiPort, "api-port", 7443,
+		"HTTPS port of the first manager; each further one adds 10; 0 for free ports")
 	f.BoolVar(&o.demo, "demo", true, "add sample clients, users, a schedule and a task, and run a backup")
 	f.StringVar(&o.logLevel, "log-level", "info", "log level of the nodes; the logs are in DIR/NAME/log")
+
 	cmd.AddCommand(&cobra.Command{
 		Use:   "restart NAME",
 		Short: "Restart a node, or start it again after it exited",
 		Args:  usage.Args("NAME"),
 		RunE:  func(cmd *cobra.Command, args []string) error { return restartNode(cmd.Context(), o.dir, args[0]) },
 	})
+
 	return cmd
 }
 
@@ -78,11 +83,17 @@ func (o options) validate() error {
 		return fmt.Errorf("--host %s: must be a loopback address, such as 127.0.0.2", o.host)
 	case o.managers != 1 && o.managers != 3 && o.managers != 5:
 		return fmt.Errorf("--managers %d: must be 1, 3 or 5", o.managers)
-	case o.backupManagers < 0 || o.backupManagers > 50 || o.storages < 0 || o.storages > 50 || o.sesam < 0 || o.sesam > 200:
+	case o.backupManagers < 0 ||
+		o.backupManagers > 50 ||
+		o.storages < 0 ||
+		o.storages > 50 ||
+		o.sesam < 0 ||
+		o.sesam > 200:
 		return errors.New("--backup-managers and --storages must be between 0 and 50, --sesam between 0 and 200")
 	case o.apiPort < 0 || o.apiPort+10*o.managers > 65535:
 		return fmt.Errorf("--api-port %d is too high: the last manager's port would exceed 65535", o.apiPort)
 	}
+
 	return nil
 }
 
@@ -104,15 +115,18 @@ func run(ctx context.Context, o options) (err error) {
 	if err != nil {
 		return err
 	}
+
 	o.dir = dir
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
+
 	lock, err := agent.LockDir(dir)
 	if err != nil {
 		return err
 	}
 	defer lock.Unlock()
+
 	g, err := openGrid(o)
 	if err != nil {
 		return err
@@ -121,19 +135,23 @@ func run(ctx context.Context, o options) (err error) {
 		fmt.Println("stopping the grid")
 		err = errors.Join(err, g.stopAll())
 	}()
+
 	starting, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
+
 	if err := g.start(starting); err != nil {
 		return fmt.Errorf("starting the grid: %w; see the logs of the nodes in %s/*/log", err, dir)
 	}
 	if err := g.publish(); err != nil {
 		return err
 	}
+
 	if o.demo && g.fresh && o.backupManagers > 0 && o.storages > 0 {
 		if err := g.demo(ctx); err != nil {
 			return fmt.Errorf("creating the sample data: %w", err)
 		}
 	}
+
 	g.tell(os.Stdout)
 	return g.watch(ctx)
 }

@@ -20,6 +20,7 @@ func (g *localGrid) demo(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	type object = map[string]any
 	for _, one := range []struct {
 		path string
@@ -27,8 +28,24 @@ func (g *localGrid) demo(ctx context.Context) error {
 	}{
 		{"/v1/groups", object{"name": "Helpdesk", "description": "Find and restore files", "rank": 30,
 			"rights": []string{"nodes:read", "data:read", "backups:read", "backups:restore"}}},
-		{path: "/v1/users", body: object{"name": "ada", "full_name": "Ada Lovelace", "password": pki.NewBearer(""), "groups": []string{"Operators"}}},
-		{path: "/v1/users", body: object{"name": "grace", "full_name": "Grace Hopper", "password": pki.NewBearer(""), "groups": []string{"Helpdesk"}}},
+		{
+			path: "/v1/users",
+			body: object{
+				"name":      "ada",
+				"full_name": "Ada Lovelace",
+				"password":  pki.NewBearer(""),
+				"groups":    []string{"Operators"},
+			},
+		},
+		{
+			path: "/v1/users",
+			body: object{
+				"name":      "grace",
+				"full_name": "Grace Hopper",
+				"password":  pki.NewBearer(""),
+				"groups":    []string{"Helpdesk"},
+			},
+		},
 		{"/v1/clients", object{"name": "workstation", "address": "127.0.0.1", "labels": object{"site": "here"}}},
 		{"/v1/clients", object{"name": "fileserver", "labels": object{"site": "here"}}},
 		{"/v1/schedules", object{"name": "nightly", "cron": "30 2 * * *", "zone": "UTC"}},
@@ -39,6 +56,7 @@ func (g *localGrid) demo(ctx context.Context) error {
 			return err
 		}
 	}
+
 	var b struct {
 		ID, Status, Error string
 		Stats             struct{ Files, Bytes int64 }
@@ -46,22 +64,26 @@ func (g *localGrid) demo(ctx context.Context) error {
 	if err := g.api.Ask(ctx, http.MethodPost, "/v1/backups", object{"task": "files"}, &b); err != nil {
 		return err
 	}
+
 	begun := time.Now()
 	err = poll(ctx, demoLimit, func(ctx context.Context) error {
 		if err := g.api.Ask(ctx, http.MethodGet, "/v1/backups/"+b.ID, nil, &b); err != nil {
 			return err
 		}
+
 		switch b.Status {
 		case "succeeded", "warning":
 			return nil
 		case "failed", "cancelled":
 			return permanent{fmt.Errorf("backup %s is %s: %s", b.ID, b.Status, b.Error)}
 		}
+
 		return fmt.Errorf("backup %s is %s", b.ID, b.Status)
 	})
 	if err != nil {
 		return err
 	}
+
 	fmt.Printf("backed up %s: %d files, %.1f MiB in %.1f s, as backup %s\n",
 		source, b.Stats.Files, float64(b.Stats.Bytes)/(1<<20), time.Since(begun).Seconds(), b.ID)
 	return nil
@@ -75,11 +97,13 @@ func demoSource(dir string) (string, error) {
 			return path, nil
 		}
 	}
+
 	path := filepath.Join(dir, "demo-data")
 	errs := []error{os.MkdirAll(path, 0o755)}
 	for i := range 200 {
 		errs = append(errs, os.WriteFile(filepath.Join(path, fmt.Sprintf("note-%03d.txt", i)),
 			fmt.Appendf(nil, "note %d\n%s\n", i, pki.NewBearer("")), 0o644))
 	}
+
 	return path, errors.Join(errs...)
 }

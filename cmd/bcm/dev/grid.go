@@ -43,9 +43,13 @@ func openGrid(o options) (*localGrid, error) {
 	case !errors.Is(err, fs.ErrNotExist):
 		return nil, err
 	}
+
 	if _, err := os.Stat(filepath.Join(o.dir, "manager-1")); err == nil {
-		return nil, fmt.Errorf("%s has an incomplete grid, because its first start was interrupted; remove the directory and start again", o.dir)
+		return nil, fmt.Errorf(
+			"%s has an incomplete grid, because its first start was interrupted; remove the directory and start again",
+			o.dir)
 	}
+
 	g.fresh = true
 	g.state.Password = pki.NewBearer("")
 	return g, g.plan()
@@ -57,41 +61,60 @@ func (g *localGrid) plan() error {
 		if kind != "sesam" {
 			args = append([]string{kind, "--name", name, "--log-level", g.o.logLevel}, args...)
 		}
+
 		args = append(args, "--data-dir", filepath.Join(g.o.dir, name))
-		g.state.Nodes = append(g.state.Nodes, &Node{Name: name, Kind: kind, Roles: roles, Args: args})
+		g.state.Nodes = append(g.state.Nodes, &Node{
+			Name:  name,
+			Kind:  kind,
+			Roles: roles,
+			Args:  args,
+		})
 	}
+
 	anyPort := net.JoinHostPort(g.o.host, "0")
 	for i := range g.o.managers {
 		api := anyPort
 		if g.o.apiPort != 0 {
 			api = net.JoinHostPort(g.o.host, strconv.Itoa(g.o.apiPort+10*i))
 		}
-		args := []string{"--listen-api", api, "--listen-member", anyPort, "--listen-gossip", anyPort, "--listen-sesam", anyPort, "--stable-for", "1s"}
-		if i == 0 {
-			args = append(args, "--bootstrap-expect", fmt.Sprint(g.o.managers), "--admin-password-file", g.passwordFile())
+
+		args := []string{
+			"--listen-api", api, "--listen-member", anyPort, "--listen-gossip", anyPort,
+			"--listen-sesam", anyPort, "--stable-for", "1s",
 		}
+		if i == 0 {
+			args = append(args, "--bootstrap-expect", fmt.Sprint(g.o.managers),
+				"--admin-password-file", g.passwordFile())
+		}
+
 		add("manager", fmt.Sprintf("manager-%d", i+1), []string{grid.RoleManager}, args...)
 	}
+
 	node := func(name, role string) {
 		add("agent", name, []string{role}, "--roles", role, "--listen-storage", anyPort, "--listen-metrics", anyPort)
 	}
 	for i := range g.o.backupManagers {
 		node(fmt.Sprintf("backup-%d", i+1), grid.RoleBackupManager)
 	}
+
 	for i := range g.o.storages {
 		node(fmt.Sprintf("storage-%d", i+1), grid.RoleStorage)
 	}
+
 	if !hasSesamsim() {
 		return nil
 	}
+
 	for i := range g.o.sesam {
 		name := fmt.Sprintf("sesam-%d", i+1)
 		args, err := g.addSesam(name, anyPort)
 		if err != nil {
 			return err
 		}
+
 		add("sesam", name, []string{grid.RoleSesam}, args...)
 	}
+
 	return nil
 }
 
@@ -100,6 +123,7 @@ func hasSesamsim() bool {
 	if err != nil {
 		return false
 	}
+
 	_, err = os.Stat(filepath.Join(filepath.Dir(program), "sesamsim"))
 	return err == nil
 }
@@ -114,6 +138,7 @@ func (g *localGrid) start(ctx context.Context) error {
 	if err := agent.WriteFile(g.passwordFile(), []byte(g.state.Password+"\n"), 0o600); err != nil {
 		return err
 	}
+
 	first := g.state.Nodes[0]
 	if err := g.launch(first); err != nil {
 		return err
@@ -127,6 +152,7 @@ func (g *localGrid) start(ctx context.Context) error {
 	if err := g.awaitHealth(ctx); err != nil {
 		return err
 	}
+
 	return g.registerSesam(ctx)
 }
 
@@ -136,6 +162,7 @@ func (g *localGrid) resume(ctx context.Context) error {
 	if err := endNodes(g.state.Nodes); err != nil {
 		return err
 	}
+
 	for _, m := range g.state.Nodes {
 		if err := g.launch(m); err != nil {
 			return err
@@ -144,6 +171,7 @@ func (g *localGrid) resume(ctx context.Context) error {
 			return err
 		}
 	}
+
 	return g.awaitHealth(ctx)
 }
 
@@ -152,14 +180,18 @@ func (g *localGrid) awaitFirstManager(ctx context.Context, first *Node) error {
 	var at endpoint.Set
 	err := poll(ctx, startLimit, func(context.Context) (err error) {
 		if !first.Runs() {
-			return permanent{fmt.Errorf("%s exited; the last lines of its log:\n%s", first.Name, LogEnd(first.Dir(g.o.dir)))}
+			return permanent{
+				fmt.Errorf("%s exited; the last lines of its log:\n%s", first.Name, LogEnd(first.Dir(g.o.dir))),
+			}
 		}
+
 		at, err = first.Endpoints(g.o.dir)
 		return err
 	})
 	if err != nil {
 		return err
 	}
+
 	err = poll(ctx, startLimit, func(ctx context.Context) error { return g.copyCA(first) })
 	if err != nil {
 		return err
@@ -167,6 +199,7 @@ func (g *localGrid) awaitFirstManager(ctx context.Context, first *Node) error {
 	if g.api, err = newClient(g.caFile(), "", "https://"+at.API.Advertise); err != nil {
 		return err
 	}
+
 	return poll(ctx, startLimit, func(ctx context.Context) error {
 		token, err := g.api.login(ctx, datadir.Admin, g.state.Password)
 		g.state.Token = token
@@ -192,6 +225,7 @@ func (g *localGrid) startRest(ctx context.Context) error {
 			uses[m.Roles[0]]++
 		}
 	}
+
 	tokens := make(map[string]string)
 	for role, n := range uses {
 		token, err := g.api.joinToken(ctx, role, n)
@@ -200,6 +234,7 @@ func (g *localGrid) startRest(ctx context.Context) error {
 		}
 		tokens[role] = token
 	}
+
 	for _, m := range g.state.Nodes[1:] {
 		var join []string
 		if m.Kind != "sesam" {
@@ -209,6 +244,7 @@ func (g *localGrid) startRest(ctx context.Context) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -216,13 +252,16 @@ func (g *localGrid) startRest(ctx context.Context) error {
 func (g *localGrid) launch(m *Node, join ...string) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if m.Runs() {
 		return fmt.Errorf("%s is already running, pid %d; stop it first", m.Name, m.PID)
 	}
+
 	cmd, err := m.launch(g.o.dir, join...)
 	if err != nil {
 		return err
 	}
+
 	go g.reap(m.Name, cmd)
 	return nil
 }
@@ -240,12 +279,16 @@ func (g *localGrid) awaitHealth(ctx context.Context) error {
 	return poll(ctx, startLimit, func(ctx context.Context) error {
 		for _, m := range g.state.Nodes {
 			if !m.Runs() {
-				return permanent{fmt.Errorf("%s exited; the last lines of its log:\n%s", m.Name, LogEnd(m.Dir(g.o.dir)))}
+				return permanent{
+					fmt.Errorf("%s exited; the last lines of its log:\n%s", m.Name, LogEnd(m.Dir(g.o.dir))),
+				}
 			}
 		}
+
 		if err := g.findManagers(); err != nil {
 			return err
 		}
+
 		return g.api.healthy(ctx, g.count("manager"), g.count("manager")+g.count("agent"))
 	})
 }
@@ -257,6 +300,7 @@ func (g *localGrid) count(kind string) int {
 			n++
 		}
 	}
+
 	return n
 }
 
@@ -267,19 +311,24 @@ func (g *localGrid) findManagers() error {
 		if m.Kind != "manager" {
 			continue
 		}
+
 		e, err := m.Endpoints(g.o.dir)
 		if err != nil {
 			return err
 		}
+
 		base = append(base, "https://"+e.API.Advertise)
 	}
+
 	if g.api != nil {
 		return g.api.configureClient(g.state.Token, base)
 	}
+
 	api, err := newClient(g.caFile(), g.state.Token, base...)
 	if err != nil {
 		return err
 	}
+
 	g.api = api
 	return nil
 }
@@ -290,6 +339,7 @@ func LogEnd(dir string) string {
 	if err != nil {
 		return err.Error()
 	}
+
 	lines := strings.Split(strings.TrimSpace(string(data)), "\n")
 	return strings.Join(lines[max(0, len(lines)-15):], "\n")
 }
@@ -317,6 +367,7 @@ func (g *localGrid) stopAll() error {
 			}
 		}
 	}
+
 	return endNodes(nodes)
 }
 
@@ -331,8 +382,10 @@ func endNodes(nodes []*Node) error {
 				wg.Go(func() { results[i] = m.End(stopLimit) })
 			}
 		}
+
 		wg.Wait()
 		errs = append(errs, results...)
 	}
+
 	return errors.Join(errs...)
 }

@@ -49,6 +49,7 @@ func LoadState(dir string) (State, error) {
 	if err != nil {
 		return s, err
 	}
+
 	s.relocate(dir)
 	return s, nil
 }
@@ -60,6 +61,7 @@ func (s State) relocate(dir string) {
 		if i == 0 || i == len(m.Args) {
 			continue
 		}
+
 		old := filepath.Dir(m.Args[i]) + string(filepath.Separator)
 		for j, arg := range m.Args {
 			if rest, below := strings.CutPrefix(arg, old); below {
@@ -73,7 +75,11 @@ func (s State) relocate(dir string) {
 func (s State) Save(dir string) error { return stateIn(dir).Write(s) }
 
 func stateIn(dir string) jsonfile.File[State] {
-	return jsonfile.File[State]{Path: filepath.Join(dir, stateFile), Mode: 0o600, Format: 1}
+	return jsonfile.File[State]{
+		Path:   filepath.Join(dir, stateFile),
+		Mode:   0o600,
+		Format: 1,
+	}
 }
 
 // Node returns a node by name.
@@ -86,6 +92,7 @@ func (s State) Node(name string) (*Node, error) {
 		}
 		return nil, usage.Errorf("no node %q; there are %s", name, strings.Join(names, ", "))
 	}
+
 	return s.Nodes[i], nil
 }
 
@@ -108,23 +115,29 @@ func (m *Node) Launch(program, grid string, join ...string) (*exec.Cmd, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
+
 	log, err := os.OpenFile(filepath.Join(dir, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	defer log.Close()
+
 	args := slices.Clone(m.Args)
 	if m.Kind == "sesam" {
 		program = filepath.Join(filepath.Dir(program), "sesamsim")
 	} else if len(join) > 0 {
 		args = append(args, "--join", strings.Join(join, ","))
 	}
+
 	cmd := exec.CommandContext(context.Background(), program, args...)
 	cmd.Stdout, cmd.Stderr = log, log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // keeps Ctrl-C from the nodes, so that we can stop them in order
+
+	// keeps Ctrl-C from the nodes, so that we can stop them in order
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("starting %s: %w", m.Name, err)
 	}
+
 	m.PID = cmd.Process.Pid
 	m.awaitArguments()
 	return cmd, nil
@@ -140,6 +153,7 @@ func (m *Node) awaitArguments() {
 		if err != nil || strings.HasPrefix(state, "Z") || m.Runs() {
 			return
 		}
+
 		time.Sleep(time.Millisecond)
 	}
 }
@@ -160,6 +174,7 @@ func (m *Node) gone() error {
 	if len(stat) == 0 {
 		return nil // there is no such process
 	}
+
 	_, state, _ := strings.Cut(string(stat), ") ")
 	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", m.PID)) // other threads may outlive the first one
 	ending := err == nil && len(threads) > 1 || !strings.HasPrefix(state, "Z")
@@ -167,6 +182,7 @@ func (m *Node) gone() error {
 	if err == nil && len(line) == 0 && ending {
 		return fmt.Errorf("%s (pid %d) is still exiting", m.Name, m.PID)
 	}
+
 	return nil
 }
 
@@ -180,10 +196,12 @@ func (m *Node) End(limit time.Duration) error {
 		if err := ignoreGone(syscall.Kill(m.PID, sig)); err != nil {
 			return err
 		}
+
 		for deadline := time.Now().Add(limit); m.Runs() && time.Now().Before(deadline); {
 			time.Sleep(20 * time.Millisecond)
 		}
 	}
+
 	return poll(context.Background(), limit, func(context.Context) error { return m.gone() })
 }
 
@@ -203,6 +221,7 @@ func (m *Node) Endpoints(grid string) (endpoint.Set, error) {
 	if e.PID != m.PID {
 		return e, fmt.Errorf("%s has not opened its ports yet", m.Name)
 	}
+
 	return e, nil
 }
 
@@ -213,10 +232,12 @@ func restartNode(ctx context.Context, dir, name string) error {
 	if err != nil {
 		return err
 	}
+
 	state, err := LoadState(dir)
 	if err != nil {
 		return err
 	}
+
 	m, err := state.Node(name)
 	if err != nil {
 		return err
@@ -224,15 +245,18 @@ func restartNode(ctx context.Context, dir, name string) error {
 	if err := m.End(stopLimit); err != nil {
 		return err
 	}
+
 	cmd, err := m.launch(dir)
 	if err != nil {
 		return err
 	}
+
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
 	if err := state.Save(dir); err != nil { // first, so that a later cleanup finds the process
 		return err
 	}
+
 	if m.Kind != "sesam" {
 		err = poll(ctx, startLimit, func(context.Context) error {
 			select {
@@ -240,6 +264,7 @@ func restartNode(ctx context.Context, dir, name string) error {
 				return permanent{fmt.Errorf("%s exited immediately: %w; see %s/log", name, err, m.Dir(dir))}
 			default:
 			}
+
 			_, err := m.Endpoints(dir)
 			return err
 		})
@@ -247,9 +272,11 @@ func restartNode(ctx context.Context, dir, name string) error {
 			return err
 		}
 	}
+
 	if err := PublishPIDs(dir, state); err != nil {
 		return err
 	}
+
 	fmt.Printf("%s is running again, pid %d\n", m.Name, m.PID)
 	return nil
 }
@@ -261,8 +288,10 @@ type permanent struct{ error }
 func poll(ctx context.Context, limit time.Duration, ask func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
+
 	for {
 		err := ask(ctx)
 		if err == nil {
@@ -271,6 +300,7 @@ func poll(ctx context.Context, limit time.Duration, ask func(context.Context) er
 		if p, ok := errors.AsType[permanent](err); ok {
 			return p.error
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -288,6 +318,7 @@ func (m *Node) nodeID(grid string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	err = json.Unmarshal(data, &file)
 	return file.ID, err
 }

@@ -20,6 +20,7 @@ func TestStoppedNodeIsGone(t *testing.T) {
 	bcmtest.Check(t, cmd.Start())
 	go func() { _ = cmd.Wait() }()            // its exit is expected
 	defer func() { _ = cmd.Process.Kill() }() // in case it did not exit
+
 	m := &Node{Name: "large", Args: args, PID: cmd.Process.Pid}
 	bcmtest.Check(t, poll(t.Context(), startLimit, func(context.Context) error {
 		var size, resident int
@@ -28,8 +29,10 @@ func TestStoppedNodeIsGone(t *testing.T) {
 		if err != nil || scanned != nil || resident < 256<<20/os.Getpagesize() {
 			return errors.Join(err, scanned, errors.New("it has not filled its memory yet"))
 		}
+
 		return nil
 	}))
+
 	bcmtest.Check(t, m.End(30*time.Second))
 	if bcmtest.Alive(m.PID) {
 		t.Error("it still exists")
@@ -44,6 +47,7 @@ func TestRestartRecordsProcess(t *testing.T) {
 	if err := restartNode(t.Context(), dir, "m"); err == nil {
 		t.Error("a node that exited is reported as running")
 	}
+
 	state, err := LoadState(dir)
 	bcmtest.Check(t, err)
 	if state.Nodes[0].PID == 0 {

@@ -53,34 +53,51 @@ const FileName = "dev.json"
 
 // publish writes dev.json, and the state for the next start.
 func (g *localGrid) publish() error {
-	f := File{Nodes: []FileNode{}, Sesam: []FileServer{}, CA: g.caFile(),
-		Admin: FileAdmin{datadir.Admin, g.state.Password, g.state.Token}}
+	f := File{
+		Nodes: []FileNode{},
+		Sesam: []FileServer{},
+		CA:    g.caFile(),
+		Admin: FileAdmin{datadir.Admin, g.state.Password, g.state.Token},
+	}
+
 	for _, m := range g.state.Nodes {
 		if m.Kind == "sesam" {
 			s, err := m.readySesam(g.o.dir)
 			if err != nil {
 				return err
 			}
+
 			f.Sesam = append(f.Sesam, s)
 			continue
 		}
+
 		e, err := m.Endpoints(g.o.dir)
 		if err != nil {
 			return err
 		}
+
 		id, err := m.nodeID(g.o.dir)
 		if err != nil {
 			return err
 		}
-		row := FileNode{Name: m.Name, ID: id, PID: m.PID, DataDir: m.Dir(g.o.dir)}
+
+		row := FileNode{
+			Name:    m.Name,
+			ID:      id,
+			PID:     m.PID,
+			DataDir: m.Dir(g.o.dir),
+		}
+
 		if m.Kind == "manager" {
 			row.URL = "https://" + e.API.Advertise
 			f.Managers = append(f.Managers, row)
 			continue
 		}
+
 		row.Roles, row.Metrics = m.Roles, "http://"+e.Metrics.Advertise+"/metrics"
 		f.Nodes = append(f.Nodes, row)
 	}
+
 	return errors.Join(g.state.Save(g.o.dir), f.save(g.o.dir))
 }
 
@@ -89,7 +106,11 @@ func (f File) save(dir string) error {
 }
 
 func fileIn(dir string) jsonfile.File[File] {
-	return jsonfile.File[File]{Path: filepath.Join(dir, FileName), Mode: 0o600, Format: 1}
+	return jsonfile.File[File]{
+		Path:   filepath.Join(dir, FileName),
+		Mode:   0o600,
+		Format: 1,
+	}
 }
 
 // PublishPIDs updates the PIDs in dev.json, if it exists.
@@ -98,19 +119,24 @@ func PublishPIDs(dir string, state State) error {
 	if err != nil {
 		return err
 	}
+
 	pid := make(map[string]int)
 	for _, m := range state.Nodes {
 		pid[m.Name] = m.PID
 	}
+
 	for i := range f.Managers {
 		f.Managers[i].PID = pid[f.Managers[i].Name]
 	}
+
 	for i := range f.Nodes {
 		f.Nodes[i].PID = pid[f.Nodes[i].Name]
 	}
+
 	for i := range f.Sesam {
 		f.Sesam[i].PID = pid[f.Sesam[i].Name]
 	}
+
 	return f.save(dir)
 }
 
@@ -123,8 +149,10 @@ func (g *localGrid) tell(w io.Writer) {
 		if err == nil && m.Kind == "manager" {
 			where = "https://" + e.API.Advertise
 		}
+
 		fmt.Fprintf(w, "  %-12s pid %-8d %s\n", m.Name, m.PID, where)
 	}
+
 	fmt.Fprintf(w, `
   console      %s
   log in as    %s

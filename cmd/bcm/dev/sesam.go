@@ -29,7 +29,17 @@ func (g *localGrid) addSesam(name, listen string) (args []string, err error) {
 	if err := writeSesamPair(dir, name, g.o.host); err != nil {
 		return nil, err
 	}
-	return []string{"--listen", listen, "--name", name, "--ready-file", filepath.Join(dir, "ready.json"), "--demo", "--control"}, nil
+
+	return []string{
+		"--listen",
+		listen,
+		"--name",
+		name,
+		"--ready-file",
+		filepath.Join(dir, "ready.json"),
+		"--demo",
+		"--control",
+	}, nil
 }
 
 // writeSesamPair creates a certificate for a simulated server, signed by a CA of its own
@@ -40,6 +50,7 @@ func writeSesamPair(dir, name, host string) error {
 	if err != nil {
 		return err
 	}
+
 	p, err := own.NewPair([]string{name, "localhost", host}, now, sesamPairLife)
 	if err != nil {
 		return err
@@ -47,6 +58,7 @@ func writeSesamPair(dir, name, host string) error {
 	if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, sesamKey)), 0o700); err != nil {
 		return err
 	}
+
 	return errors.Join(
 		agent.WriteFile(filepath.Join(dir, sesamCertificate), p.CertPEM, 0o644),
 		agent.WriteFile(filepath.Join(dir, sesamKey), p.KeyPEM(), 0o600))
@@ -60,6 +72,7 @@ func (g *localGrid) registerSesam(ctx context.Context) error {
 		if m.Kind != "sesam" || m.ID != "" {
 			continue
 		}
+
 		var s FileServer
 		var shown sesam.Certificate
 		err := poll(ctx, startLimit, func(ctx context.Context) (err error) {
@@ -71,18 +84,23 @@ func (g *localGrid) registerSesam(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
+
 		var node struct{ ID string }
-		err = g.api.Ask(ctx, http.MethodPost, "/v1/nodes", map[string]any{"name": m.Name, "roles": []string{grid.RoleSesam}, "address": s.URL,
-			"user": s.Admin, "password": s.Password, "fingerprint": shown.Fingerprint, "passthrough": true}, &node)
+		err = g.api.Ask(ctx, http.MethodPost, "/v1/nodes",
+			map[string]any{"name": m.Name, "roles": []string{grid.RoleSesam}, "address": s.URL,
+				"user": s.Admin, "password": s.Password, "fingerprint": shown.Fingerprint, "passthrough": true}, &node)
 		if err != nil {
 			return fmt.Errorf("adding %s: %w", m.Name, err)
 		}
+
 		err = g.api.Ask(ctx, http.MethodPatch, "/v1/nodes/"+node.ID, map[string]any{"sni": m.Name}, &node)
 		if err != nil {
 			return fmt.Errorf("setting the SNI name of %s: %w", m.Name, err)
 		}
+
 		m.ID = node.ID
 	}
+
 	return nil
 }
 
@@ -93,9 +111,11 @@ func (m *Node) readySesam(grid string) (FileServer, error) {
 	if err != nil {
 		return s, err
 	}
+
 	err = json.Unmarshal(data, &s)
 	s.Name = m.Name
 	s.ID = m.ID
 	s.PID = m.PID
+
 	return s, err
 }

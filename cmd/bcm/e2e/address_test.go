@@ -16,8 +16,15 @@ import (
 // A running manager advertises the new address when that of its host changes.
 func TestAddressChangesWhileRunning(t *testing.T) {
 	t.Parallel()
+
 	program, dir := binary(t), t.TempDir()
-	ip := bcmtest.NetworkNamespace(t, []string{"link add eth0 type veth peer name far0", "link set far0 up", "link set eth0 up", "addr add 10.9.0.5/24 dev eth0"})
+	ip := bcmtest.NetworkNamespace(t, []string{
+		"link add eth0 type veth peer name far0",
+		"link set far0 up",
+		"link set eth0 up",
+		"addr add 10.9.0.5/24 dev eth0",
+	})
+
 	out := &lockedBuffer{}
 	cmd := exec.Command(program, "manager", "--data-dir", dir, "--bootstrap-expect", "1")
 	cmd.Stdout, cmd.Stderr = out, out
@@ -33,6 +40,7 @@ func TestAddressChangesWhileRunning(t *testing.T) {
 			t.Errorf("%v; output:\n%s", err, excerpt(out.String()))
 		}
 	}()
+
 	advertises := func(host string) {
 		t.Helper()
 		check(t, m.poll(func() error {
@@ -43,6 +51,7 @@ func TestAddressChangesWhileRunning(t *testing.T) {
 			return err
 		}))
 	}
+
 	advertises("10.9.0.5")
 	ip("addr del 10.9.0.5/24 dev eth0")
 	ip("addr add 10.9.0.77/24 dev eth0")

@@ -44,15 +44,19 @@ func newHook(t *testing.T) *hook {
 		if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
 			t.Error(err)
 		}
+
 		m := hookMessage{id: r.Header.Get("webhook-id"), kind: body.Type, text: body.Data.Text}
 		for _, a := range body.Data.Alerts {
 			m.alerts = append(m.alerts, a.ID)
 		}
+
 		h.mu.Lock()
 		defer h.mu.Unlock()
+
 		h.got = append(h.got, m)
 	}))
 	t.Cleanup(h.Close)
+
 	return h
 }
 
@@ -70,6 +74,7 @@ func (h *hook) messages(kind string) (all []hookMessage, repeated int) {
 			all = append(all, m)
 		}
 	}
+
 	return all, repeated
 }
 
@@ -82,6 +87,7 @@ func (h *hook) told(kind string) map[string]int {
 			count[id]++
 		}
 	}
+
 	return count
 }
 
@@ -97,9 +103,31 @@ func (g *testGrid) simulate(name string, nodes int, role string, failures int) *
 	g.t.Helper()
 	var token struct{ Token string }
 	g.must(http.MethodPost, "/v1/join-tokens", object{"roles": []string{role}, "uses": nodes, "ttl": "1h"}, &token)
-	s := &simulation{g: g, args: []string{"agent", "--sim", fmt.Sprint(nodes), "--name", name, "--roles", role, "--slots", "50",
-		"--join", token.Token + "," + strings.TrimPrefix(g.file.Managers[0].URL, "https://"), "--data-dir", filepath.Join(g.t.TempDir(), name),
-		"--sim-failures", fmt.Sprint(failures), "--sim-size", "1000", "--log-level", "error"}}
+	s := &simulation{
+		g: g,
+		args: []string{
+			"agent",
+			"--sim",
+			fmt.Sprint(nodes),
+			"--name",
+			name,
+			"--roles",
+			role,
+			"--slots",
+			"50",
+			"--join",
+			token.Token + "," + strings.TrimPrefix(g.file.Managers[0].URL, "https://"),
+			"--data-dir",
+			filepath.Join(g.t.TempDir(), name),
+			"--sim-failures",
+			fmt.Sprint(failures),
+			"--sim-size",
+			"1000",
+			"--log-level",
+			"error",
+		},
+	}
+
 	s.start()
 	g.eventually("the simulated nodes are online", func() error {
 		var list struct{ Total int }
@@ -107,8 +135,10 @@ func (g *testGrid) simulate(name string, nodes int, role string, failures int) *
 		if list.Total < nodes {
 			return fmt.Errorf("%d nodes are online, want %d", list.Total, nodes)
 		}
+
 		return nil
 	})
+
 	return s
 }
 
@@ -128,6 +158,7 @@ func newNotifyingGrid(t *testing.T, delay time.Duration, args ...string) *testGr
 		"BCM_NOTIFICATIONS_CHECK_EVERY=500ms",
 		"BCM_NOTIFICATIONS_RETRY_WITHIN=1s",
 	}
+
 	g.startForTest(args...)
 
 	return g
@@ -153,9 +184,11 @@ func (g *testGrid) each(begin, end int, do func(i int) error) {
 	g.t.Helper()
 	var group errgroup.Group
 	group.SetLimit(8)
+
 	for i := begin; i < end; i++ {
 		group.Go(func() error { return do(i) })
 	}
+
 	check(g.t, group.Wait())
 }
 
@@ -164,18 +197,22 @@ func (g *testGrid) each(begin, end int, do func(i int) error) {
 // solved before their first message.
 func TestAlertsWhileLeadersAreKilled(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	tasks := testenv.Size(40, 1000)
 	first, brief := tasks*2/5, tasks/20
 	g := newNotifyingGrid(t, time.Second, "--demo=false", "--backup-managers", "0", "--storages", "0")
 	g.simulate("storage", 2, "backup-storage", 0)
 	g.simulate("backup", 4, "backup-manager", 1)
 	h := newHook(t)
-	g.must(http.MethodPost, "/v1/receivers", object{"name": "ops", "type": "webhook", "url": h.URL, "alerts": []string{"backup_failed"}}, nil)
+	g.must(http.MethodPost, "/v1/receivers",
+		object{"name": "ops", "type": "webhook", "url": h.URL, "alerts": []string{"backup_failed"}}, nil)
 	name := func(i int) string { return fmt.Sprintf("task-%d", i) }
+
 	fail := func(begin, end int) {
 		t.Helper()
 		g.each(begin, end, func(i int) error { return g.backUpNew(name(i)) })
 	}
+
 	solve := func(begin, end int) {
 		t.Helper()
 		g.each(begin, end, func(i int) error {
@@ -202,7 +239,9 @@ func TestAlertsWhileLeadersAreKilled(t *testing.T) {
 
 	for _, kind := range []string{"alert", "resolved"} {
 		all, repeated := h.messages(kind)
-		t.Logf("%s: %d alerts in %d messages; %d alerts arrived again with the id of an earlier message", kind, len(h.told(kind)), len(all), repeated)
+		t.Logf("%s: %d alerts in %d messages; %d alerts arrived again with the id of an earlier message",
+			kind, len(h.told(kind)), len(all), repeated)
+
 		for id, n := range h.told(kind) {
 			if n != 1 {
 				t.Errorf("%s: %d messages mention %s", kind, n, id)
@@ -215,11 +254,13 @@ func TestAlertsWhileLeadersAreKilled(t *testing.T) {
 func (g *testGrid) backUpNew(name string) error {
 	err := g.call(http.MethodPost, "/v1/clients", object{"name": name}, nil)
 	if err == nil {
-		err = g.call(http.MethodPost, "/v1/tasks", object{"name": name, "client": name, "source": object{"paths": []string{"/srv"}}}, nil)
+		err = g.call(http.MethodPost, "/v1/tasks",
+			object{"name": name, "client": name, "source": object{"paths": []string{"/srv"}}}, nil)
 	}
 	if err == nil {
 		err = g.call(http.MethodPost, "/v1/backups", object{"task": name}, nil)
 	}
+
 	return err
 }
 
@@ -227,6 +268,7 @@ func (g *testGrid) backUpNew(name string) error {
 // another one.
 func TestStorageOfManyClientsDies(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	clients := testenv.Size(20, 100)
 	const delay = 8 * time.Second // outlasts the alerts about elections on a busy machine
 	g := newNotifyingGrid(t, delay, "--demo=false", "--backup-managers", "0", "--storages", "0")
@@ -240,6 +282,7 @@ func TestStorageOfManyClientsDies(t *testing.T) {
 	h.await(g, "alert", 1)
 	storage.start()
 	h.await(g, "resolved", 1)
+
 	for _, kind := range []string{"alert", "resolved"} {
 		all, _ := h.messages(kind)
 		if len(all) != 1 || !strings.Contains(all[0].text, "storage-0001") {

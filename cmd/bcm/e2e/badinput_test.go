@@ -28,6 +28,7 @@ func says(t *testing.T, args ...string) (int, string) {
 	program := binary(t) // building it may take longer than a command should
 	ctx, cancel := context.WithTimeout(t.Context(), timeLimit)
 	defer cancel()
+
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Env = append(os.Environ(), "HOME="+t.TempDir())
 	out, err := output(cmd)
@@ -40,19 +41,24 @@ func says(t *testing.T, args ...string) (int, string) {
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return exit.ExitCode(), out
 	}
+
 	check(t, err)
 	return 0, out
 }
 
 // anyPorts returns manager flags that select free ports.
 func anyPorts(more ...string) []string {
-	return append([]string{"--listen-api", "127.0.0.1:0", "--listen-member", "127.0.0.1:0", "--listen-gossip", "127.0.0.1:0"}, more...)
+	return append(
+		[]string{"--listen-api", "127.0.0.1:0", "--listen-member", "127.0.0.1:0", "--listen-gossip", "127.0.0.1:0"},
+		more...,
+	)
 }
 
 // Invalid input leads to the right exit code and a message with the valid alternatives, and
 // changes nothing.
 func TestInvalidInput(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	files := t.TempDir()
 	dir := filepath.Join(files, "data")
 	token := pki.NewToken(false, strings.Repeat("ab", 32)).String()
@@ -70,42 +76,108 @@ func TestInvalidInput(t *testing.T) {
 		"value":             {[]string{"agent", "--slots", "many"}, 2, []string{"many", "--slots"}},
 		"argument":          {[]string{"manager", "start"}, 2, []string{"start"}},
 		"dev argument":      {[]string{"dev", "begin"}, 2, []string{"begin"}},
-		"key": {args: []string{"manager", "--config", bcmtest.WriteFile(t, filepath.Join(files, "a.yml"), "data_dri: /x\n")}, code: 2,
-			says: []string{`"data_dri"`, `"data_dir"`, "a.yml"}},
-		"key below": {args: []string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "b.yml"), "listen:\n  storge: x\n")}, code: 2,
-			says: []string{`"listen.storge"`, `"listen.storage"`}},
-		"type": {args: []string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "c.yml"), "slots: [1]\n")}, code: 2, says: []string{"slots", "c.yml"}},
-		"yaml": {args: []string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "d.yml"), "a: [\n")}, code: 2, says: []string{"YAML", "d.yml"}},
-		"after a byte-order mark": {args: []string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "e.yml"), "\xef\xbb\xbflog_level: loud\r\n")}, code: 2,
-			says: []string{`"loud" is not one of`}},
-		"no such configuration": {args: []string{"agent", "--config", filepath.Join(files, "none.yml")}, code: 2, says: []string{"none.yml"}},
-		"log level":             {[]string{"agent", "--log-level", "loud"}, 2, []string{"loud", "debug"}},
-		"even managers":         {args: []string{"manager", "--data-dir", dir, "--bootstrap-expect", "2"}, code: 2, says: []string{"2 managers", "3"}},
-		"no beginning":          {[]string{"manager", "--data-dir", dir}, 2, []string{"--bootstrap-expect", "--join"}},
-		"role":                  {args: []string{"agent", "--data-dir", dir, "--roles", "storage"}, code: 2, says: []string{`"storage"`, "backup-storage"}},
-		"no role":               {args: []string{"agent", "--data-dir", dir, "--join", token + ",h:1"}, code: 2, says: []string{"--roles", "backup-manager"}},
-		"no token":              {args: []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", "h:1"}, code: 2, says: []string{"bcm token create"}},
+		"key": {
+			args: []string{
+				"manager",
+				"--config",
+				bcmtest.WriteFile(t, filepath.Join(files, "a.yml"), "data_dri: /x\n"),
+			},
+			code: 2,
+			says: []string{`"data_dri"`, `"data_dir"`, "a.yml"},
+		},
+		"key below": {
+			args: []string{
+				"agent",
+				"--config",
+				bcmtest.WriteFile(t, filepath.Join(files, "b.yml"), "listen:\n  storge: x\n"),
+			},
+			code: 2,
+			says: []string{`"listen.storge"`, `"listen.storage"`},
+		},
+		"type": {
+			args: []string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "c.yml"), "slots: [1]\n")},
+			code: 2,
+			says: []string{"slots", "c.yml"},
+		},
+		"yaml": {
+			args: []string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "d.yml"), "a: [\n")},
+			code: 2,
+			says: []string{"YAML", "d.yml"},
+		},
+		"after a byte-order mark": {
+			args: []string{
+				"agent",
+				"--config",
+				bcmtest.WriteFile(t, filepath.Join(files, "e.yml"), "\xef\xbb\xbflog_level: loud\r\n"),
+			},
+			code: 2,
+			says: []string{`"loud" is not one of`},
+		},
+		"no such configuration": {
+			args: []string{"agent", "--config", filepath.Join(files, "none.yml")},
+			code: 2,
+			says: []string{"none.yml"},
+		},
+		"log level": {[]string{"agent", "--log-level", "loud"}, 2, []string{"loud", "debug"}},
+		"even managers": {
+			args: []string{"manager", "--data-dir", dir, "--bootstrap-expect", "2"},
+			code: 2,
+			says: []string{"2 managers", "3"},
+		},
+		"no beginning": {[]string{"manager", "--data-dir", dir}, 2, []string{"--bootstrap-expect", "--join"}},
+		"role": {
+			args: []string{"agent", "--data-dir", dir, "--roles", "storage"},
+			code: 2,
+			says: []string{`"storage"`, "backup-storage"},
+		},
+		"no role": {
+			args: []string{"agent", "--data-dir", dir, "--join", token + ",h:1"},
+			code: 2,
+			says: []string{"--roles", "backup-manager"},
+		},
+		"no token": {
+			args: []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", "h:1"},
+			code: 2,
+			says: []string{"bcm token create"},
+		},
 		"half a token": {[]string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", token[:40]}, 2,
 			[]string{"not a join token", "copied whole"}},
-		"no address": {args: []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", token}, code: 2, says: []string{"host:7443"}},
-		"token of a manager": {args: []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", managers + ",h:1"}, code: 2,
-			says: []string{"bcm manager"}},
-		"address":      {args: []string{"manager", "--data-dir", dir, "--bootstrap-expect", "1", "--listen-api", "nonsense"}, code: 2, says: []string{"nonsense"}},
+		"no address": {
+			args: []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", token},
+			code: 2,
+			says: []string{"host:7443"},
+		},
+		"token of a manager": {
+			args: []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", managers + ",h:1"},
+			code: 2,
+			says: []string{"bcm manager"},
+		},
+		"address": {
+			args: []string{"manager", "--data-dir", dir, "--bootstrap-expect", "1", "--listen-api", "nonsense"},
+			code: 2,
+			says: []string{"nonsense"},
+		},
 		"dev managers": {[]string{"dev", "--managers", "2", "--data-dir", dir}, 2, []string{"--managers 2", "3"}},
-		"dev host":     {args: []string{"dev", "--host", "0.0.0.0", "--data-dir", dir}, code: 2, says: []string{"--host 0.0.0.0", "loopback"}},
-		"dev member":   {[]string{"dev", "restart", "--data-dir", dir}, 2, []string{"NAME"}},
-		"no grid":      {[]string{"dev", "restart", "manager-1", "--data-dir", dir}, 1, []string{"no grid", dir}},
+		"dev host": {
+			args: []string{"dev", "--host", "0.0.0.0", "--data-dir", dir},
+			code: 2,
+			says: []string{"--host 0.0.0.0", "loopback"},
+		},
+		"dev member": {[]string{"dev", "restart", "--data-dir", dir}, 2, []string{"NAME"}},
+		"no grid":    {[]string{"dev", "restart", "manager-1", "--data-dir", dir}, 1, []string{"no grid", dir}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, out := says(t, c.args...)
 			if code != c.code {
 				t.Errorf("exit code %d, want %d", code, c.code)
 			}
+
 			for _, part := range c.says {
 				if !strings.Contains(out, part) {
 					t.Errorf("it does not say %q:\n%s", part, out)
 				}
 			}
+
 			if strings.Contains(out, token) || strings.Contains(out, managers) {
 				t.Errorf("it repeats a secret:\n%s", out)
 			}
@@ -127,7 +199,14 @@ func member(t *testing.T, kind pki.Kind) (dir string, ca *pki.CA) {
 	check(t, err)
 	csr, err := id.Request()
 	check(t, err)
-	cert, err := ca.Sign(csr, pki.Identity{Cluster: "c1", Kind: kind, ID: id.ID(), Roles: []string{grid.RoleBackupManager}}, nil, time.Now(), time.Hour)
+
+	cert, err := ca.Sign(csr, pki.Identity{
+		Cluster: "c1",
+		Kind:    kind,
+		ID:      id.ID(),
+		Roles:   []string{grid.RoleBackupManager},
+	}, nil, time.Now(), time.Hour)
+
 	check(t, err)
 	check(t, id.Accept("c1", cert, ca.CertPEM(), []fsm.Peer{{ID: "m1", Address: testenv.ReserveAddress(t)}}))
 	return dir, ca
@@ -137,6 +216,7 @@ func member(t *testing.T, kind pki.Kind) (dir string, ca *pki.CA) {
 // changed.
 func TestForeignDirectories(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	node, _ := member(t, pki.Agent)
 	other, err := pki.NewCA("c2", time.Now())
 	check(t, err)
@@ -156,12 +236,32 @@ func TestForeignDirectories(t *testing.T) {
 		args []string
 		says []string
 	}{
-		"of another cluster": {dir: node, args: []string{"agent", "--join", foreign + "," + testenv.ReserveAddress(t)}, says: []string{"cluster c1", "another cluster", "another directory"}},
-		"of an agent":        {dir: node, args: append([]string{"manager", "--bootstrap-expect", "1"}, anyPorts()...), says: []string{"bcm agent", "another directory"}},
-		"of a manager":       {dir: metadata, args: []string{"agent", "--roles", "backup-manager"}, says: []string{"bcm manager", "another directory"}},
-		"newer identity":     {newer, []string{"agent"}, []string{"newer version", "format 99"}},
-		"newer member":       {dir: newerMetadata, args: append([]string{"manager"}, anyPorts()...), says: []string{"newer version", "format 99"}},
-		"newer journal":      {dir: journal, args: []string{"agent", "--listen-storage", "127.0.0.1:0"}, says: []string{"newer version", "journal"}},
+		"of another cluster": {
+			dir:  node,
+			args: []string{"agent", "--join", foreign + "," + testenv.ReserveAddress(t)},
+			says: []string{"cluster c1", "another cluster", "another directory"},
+		},
+		"of an agent": {
+			dir:  node,
+			args: append([]string{"manager", "--bootstrap-expect", "1"}, anyPorts()...),
+			says: []string{"bcm agent", "another directory"},
+		},
+		"of a manager": {
+			dir:  metadata,
+			args: []string{"agent", "--roles", "backup-manager"},
+			says: []string{"bcm manager", "another directory"},
+		},
+		"newer identity": {newer, []string{"agent"}, []string{"newer version", "format 99"}},
+		"newer member": {
+			dir:  newerMetadata,
+			args: append([]string{"manager"}, anyPorts()...),
+			says: []string{"newer version", "format 99"},
+		},
+		"newer journal": {
+			dir:  journal,
+			args: []string{"agent", "--listen-storage", "127.0.0.1:0"},
+			says: []string{"newer version", "journal"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			before := bcmtest.Contents(t, c.dir)
@@ -169,11 +269,13 @@ func TestForeignDirectories(t *testing.T) {
 			if code != 1 {
 				t.Errorf("exit code %d, want 1", code)
 			}
+
 			for _, part := range append(c.says, c.dir) {
 				if !strings.Contains(out, part) {
 					t.Errorf("it does not say %q:\n%s", part, out)
 				}
 			}
+
 			if after := bcmtest.Contents(t, c.dir); after != before {
 				t.Errorf("the directory was changed:\n%s", after)
 			}
@@ -196,22 +298,32 @@ func editJSON(t *testing.T, path string, do func(map[string]any)) {
 // A port in use is reported with the flag to change it, before a cluster is created.
 func TestPortInUse(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
 	defer l.Close()
+
 	taken := l.Addr().String()
 	for _, flag := range []string{"--listen-api", "--listen-member", "--listen-gossip"} {
 		t.Run(flag, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "data")
-			code, out := says(t, append([]string{"manager", "--data-dir", dir, "--bootstrap-expect", "1"}, anyPorts(flag, taken)...)...)
-			if code != 1 || !strings.Contains(out, taken) || !strings.Contains(out, "in use") || !strings.Contains(out, flag) {
+			code, out := says(t, append(
+				[]string{"manager", "--data-dir", dir, "--bootstrap-expect", "1"},
+				anyPorts(flag, taken)...,
+			)...)
+			if code != 1 ||
+				!strings.Contains(out, taken) ||
+				!strings.Contains(out, "in use") ||
+				!strings.Contains(out, flag) {
 				t.Errorf("exit code %d; output:\n%s", code, out)
 			}
+
 			if _, err := os.Stat(filepath.Join(dir, "cluster.json")); !errors.Is(err, os.ErrNotExist) {
 				t.Errorf("a cluster was made: %v", err)
 			}
 		})
 	}
+
 	dir, _ := member(t, pki.Agent)
 	code, out := says(t, "agent", "--data-dir", dir, "--roles", "backup-storage", "--listen-storage", taken)
 	if code != 1 || !strings.Contains(out, taken) || !strings.Contains(out, "--listen-storage") {
@@ -222,10 +334,12 @@ func TestPortInUse(t *testing.T) {
 // Two processes can't use the same directory.
 func TestDirectoryInUse(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	dir, _ := member(t, pki.Agent)
 	lock, err := agent.LockDir(dir)
 	check(t, err)
 	defer lock.Unlock()
+
 	code, out := says(t, "agent", "--data-dir", dir, "--listen-storage", "127.0.0.1:0")
 	if code != 1 || !strings.Contains(out, "in use") || !strings.Contains(out, dir) {
 		t.Errorf("exit code %d; output:\n%s", code, out)
@@ -235,11 +349,16 @@ func TestDirectoryInUse(t *testing.T) {
 // A full disk is rejected before anything is written to it.
 func TestFullDisk(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	dir := smallDisk(t, "8m")
-	code, out := says(t, append([]string{"manager", "--data-dir", filepath.Join(dir, "m"), "--bootstrap-expect", "1"}, anyPorts()...)...)
+	code, out := says(t, append(
+		[]string{"manager", "--data-dir", filepath.Join(dir, "m"), "--bootstrap-expect", "1"},
+		anyPorts()...,
+	)...)
 	if code != 1 || !strings.Contains(out, "full") || !strings.Contains(out, "raft.reserve") {
 		t.Errorf("exit code %d; output:\n%s", code, out)
 	}
+
 	left, err := os.ReadDir(dir)
 	if err != nil || len(left) > 0 {
 		t.Errorf("it left %v", left)

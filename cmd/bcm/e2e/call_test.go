@@ -62,24 +62,29 @@ func (g *testGrid) callOne(ctx context.Context, base, id, method, path string, i
 		}
 		body = bytes.NewReader(data)
 	}
+
 	req, err := http.NewRequestWithContext(ctx, method, base+path, body)
 	if err != nil {
 		return err
 	}
+
 	req.Header.Set("Authorization", "Bearer "+g.file.Admin.Token)
 	req.Header.Set("Bcm-Request-Id", id)
 	if in != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}
+
 	resp, err := g.http.Do(req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
+
 	data, err := io.ReadAll(resp.Body)
 	if err != nil {
 		return err
 	}
+
 	if resp.StatusCode >= 300 {
 		p := &problem{Status: resp.StatusCode}
 		if err := json.Unmarshal(data, p); err != nil {
@@ -87,9 +92,11 @@ func (g *testGrid) callOne(ctx context.Context, base, id, method, path string, i
 		}
 		return p
 	}
+
 	if out == nil {
 		return nil
 	}
+
 	return json.Unmarshal(data, out)
 }
 

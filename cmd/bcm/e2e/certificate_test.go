@@ -31,8 +31,10 @@ func (g *testGrid) certificateIs(id, status string) (c shownCertificate) {
 		if c.Status != status {
 			return fmt.Errorf("it is %s: %s", c.Status, c.Error)
 		}
+
 		return nil
 	})
+
 	return c
 }
 
@@ -42,9 +44,12 @@ func portShows(t *testing.T, address, name string) string {
 	t.Helper()
 	u, err := url.Parse(address)
 	check(t, err)
-	conn, err := tls.Dial("tcp", u.Host, &tls.Config{ServerName: name, InsecureSkipVerify: true}) // the test inspects the certificate itself
+
+	// the test inspects the certificate itself
+	conn, err := tls.Dial("tcp", u.Host, &tls.Config{ServerName: name, InsecureSkipVerify: true})
 	check(t, err)
 	defer conn.Close()
+
 	return pki.Fingerprint(conn.ConnectionState().PeerCertificates[0])
 }
 
@@ -58,6 +63,7 @@ func testManagerCertificate(t *testing.T, g *testGrid, _ string) {
 	check(t, err)
 	dir := t.TempDir()
 	cert := bcmtest.WriteFile(t, filepath.Join(dir, "chain.pem"), string(pair.CertPEM)+string(foreign.CertPEM()))
+
 	key := bcmtest.WriteFile(t, filepath.Join(dir, "key.pem"), string(pair.KeyPEM()))
 	for _, m := range g.file.Managers {
 		if out, err := g.run("cert", "import", m.Name, "--cert", cert, "--key", key); err != nil {
@@ -67,11 +73,13 @@ func testManagerCertificate(t *testing.T, g *testGrid, _ string) {
 			t.Errorf("%s has another certificate for the name, or uses this one for all names", m.Name)
 		}
 	}
+
 	g.kill("manager-2")
 	g.restart("manager-2")
 	if got := portShows(t, g.member("manager-2").URL, name); got != pair.Fingerprint() {
 		t.Errorf("after the restart it presents %s", got)
 	}
+
 	log, err := os.ReadFile(filepath.Join(g.dir, "manager-2", "log"))
 	check(t, err)
 	if strings.Contains(string(log), "PRIVATE KEY") {
@@ -87,31 +95,55 @@ func testServerCertificate(t *testing.T, g *testGrid, _ string) {
 	broken := filepath.Join(dir, "broken")
 	slow := filepath.Join(dir, "slow")
 	begun := filepath.Join(dir, "begun")
+
 	reload := bcmtest.WriteFile(t, filepath.Join(dir, "reload.sh"), fmt.Sprintf(`rm %s 2>/dev/null && exit 1
 if [ -e %s ]; then touch %s; while [ -e %s ]; do sleep 0.05; done; fi
 exec %s reload --data-dir %s
 `, broken, slow, begun, slow, filepath.Join(filepath.Dir(g.bin), "sesamsim"), at))
-	config := bcmtest.WriteFile(t, filepath.Join(dir, "bcm.yaml"), fmt.Sprintf("sesam:\n  ini_dir: %s\n  reload: [sh, %s]\n", filepath.Join(at, "ini"), reload))
-	words := []string{"--config", config, "--data-dir", filepath.Join(dir, "agent"), "--name", host, "--roles", "sesam-server", "--listen-metrics", g.host + ":0"}
-	stop := g.agent(append(words, "--join", g.token(1, "sesam-server")+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))...)
+
+	config := bcmtest.WriteFile(
+		t,
+		filepath.Join(dir, "bcm.yaml"),
+		fmt.Sprintf("sesam:\n  ini_dir: %s\n  reload: [sh, %s]\n", filepath.Join(at, "ini"), reload),
+	)
+
+	words := []string{
+		"--config",
+		config,
+		"--data-dir",
+		filepath.Join(dir, "agent"),
+		"--name",
+		host,
+		"--roles",
+		"sesam-server",
+		"--listen-metrics",
+		g.host + ":0",
+	}
+
+	stop := g.agent(append(words, "--join",
+		g.token(1, "sesam-server")+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))...)
 	g.statusOf(host, "online")
 	g.must(http.MethodPatch, "/v1/nodes/"+server, object{"via": host}, nil)
 	var first shownCertificate
 	g.eventually("the server accepts certificates", func() error {
 		return g.call(http.MethodPost, "/v1/certificates", object{"node": server}, &first)
 	})
+
 	served := func(id string) string {
 		t.Helper()
 		c := g.certificateIs(id, "active")
 		is, err := sesam.Probe(t.Context(), g.file.Sesam[0].URL)
 		check(t, err)
+
 		if is.Fingerprint != c.Fingerprint {
 			t.Errorf("it presents %s, not %s", is.Fingerprint, c.Fingerprint)
 		}
+
 		var n struct {
 			Status string
 			Server struct{ Fingerprint string }
 		}
+
 		g.eventually("the managers trust it", func() error {
 			if err := g.call(http.MethodGet, "/v1/nodes/"+server, nil, &n); err != nil {
 				return err
@@ -119,14 +151,18 @@ exec %s reload --data-dir %s
 			if n.Status != "online" || n.Server.Fingerprint != c.Fingerprint {
 				return fmt.Errorf("it is %+v", n)
 			}
+
 			return nil
 		})
+
 		g.eventually("the proxy still works", func() error {
 			var users any
 			return g.call(http.MethodGet, "/v1/nodes/"+server+"/proxy/sep/api/v2/users", nil, &users)
 		})
+
 		return c.Fingerprint
 	}
+
 	is := served(first.ID)
 	for _, name := range []string{"sesam.https.crt", "sesam.https.key"} {
 		info, err := os.Stat(filepath.Join(at, "ini", "ssl", name))
@@ -151,9 +187,11 @@ exec %s reload --data-dir %s
 		_, err := os.Stat(begun)
 		return err
 	})
+
 	stop(syscall.SIGKILL)
 	check(t, os.Remove(slow))
 	stop = g.agent(words...)
+
 	if got := served(second.ID); got == is {
 		t.Error("after the agent was killed, the certificate was not installed")
 	}
@@ -168,6 +206,7 @@ exec %s reload --data-dir %s
 			}
 			return err
 		}
+
 		return nil
 	})
 }

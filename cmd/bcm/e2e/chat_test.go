@@ -69,6 +69,7 @@ func newChatProxy(t *testing.T) (p *chatProxy, variables []string) {
 	for host := range chatServices {
 		template.DNSNames = append(template.DNSNames, host)
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, template, public, key)
 	check(t, err)
 
@@ -80,6 +81,7 @@ func newChatProxy(t *testing.T) (p *chatProxy, variables []string) {
 		next:   make(map[string]time.Time),
 		alerts: make(map[string]int),
 	}
+
 	server := httptest.NewServer(p)
 	t.Cleanup(server.Close)
 
@@ -92,6 +94,7 @@ func (p *chatProxy) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	if err != nil {
 		return
 	}
+
 	fmt.Fprint(plain, "HTTP/1.1 200 OK\r\n\r\n")
 	conn := tls.Server(plain, p.trust)
 	defer conn.Close()
@@ -141,6 +144,7 @@ func (p *chatProxy) answer(w http.ResponseWriter, host string, body []byte) {
 		if service.success == "" {
 			w.WriteHeader(http.StatusNoContent)
 		}
+
 		fmt.Fprint(w, service.success)
 	}
 }
@@ -163,6 +167,7 @@ func textOfChat(host string, body []byte) string {
 func TestMassFailureReachesChats(t *testing.T) {
 	testenv.Long(t, "it waits for the default pauses of notifications")
 	t.Parallel()
+
 	if !inOwnNetwork(t) {
 		return
 	}
@@ -199,6 +204,7 @@ func TestMassFailureReachesChats(t *testing.T) {
 	if err := poll(g.monitor.ctx, 2*time.Minute, eachOnce); err != nil {
 		t.Fatalf("%v\n%s", err, g.mustRun("notification", "list"))
 	}
+
 	t.Logf("the backups failed within %v, and all were told %v later", failed.Sub(began), time.Since(failed))
 
 	// Telegram's deleted chat is tried again, without the other one.
@@ -211,5 +217,6 @@ func TestMassFailureReachesChats(t *testing.T) {
 
 		return nil
 	})
+
 	check(t, eachOnce(t.Context()))
 }

@@ -32,17 +32,24 @@ type enrolled struct {
 // enrol enrols a machine with the command that the cluster prints for it.
 func (g *testGrid) enrol(name string) *enrolled {
 	g.t.Helper()
-	e := &enrolled{testGrid: g, data: filepath.Join(g.t.TempDir(), "data"), files: filepath.Join(g.t.TempDir(), "files")}
+	e := &enrolled{
+		testGrid: g,
+		data:     filepath.Join(g.t.TempDir(), "data"),
+		files:    filepath.Join(g.t.TempDir(), "files"),
+	}
+
 	check(g.t, os.Mkdir(e.files, 0o755))
 	makeTree(g.t, e.files, 50, 1)
 	out, err := g.run("client", "enroll", name, "--path", e.files)
 	if err != nil {
 		g.t.Fatalf("%v: %s", err, out)
 	}
+
 	_, command, ok := strings.Cut(out, "\nbcm agent ")
 	if !ok {
 		g.t.Fatalf("no command in %q", out)
 	}
+
 	args := append(strings.Fields(strings.ReplaceAll(command, "--service ", "")), "--data-dir", e.data)
 	e.start = func() func(syscall.Signal) { return g.agent(args...) }
 	return e
@@ -52,18 +59,21 @@ func (g *testGrid) enrol(name string) *enrolled {
 // says what it waits for.
 func TestClientBacksItselfUp(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	g := newTestGrid(t, fewManagers, "--demo=false", "--backup-managers", "1", "--storages", "2")
 	web, db := g.enrol("web"), g.enrol("db")
 	var clients struct{ Total int }
 	if g.must(http.MethodGet, "/v1/clients", nil, &clients); clients.Total != 0 {
 		t.Errorf("there are %d clients before any has joined", clients.Total)
 	}
+
 	stop := web.start()
 	db.start()
 	g.statusOf("web", "online")
 	g.statusOf("db", "online")
 	b := g.waitFor(g.backup("web"), "succeeded")
 	g.waitFor(g.backup("db"), "succeeded")
+
 	if b.Node != "web" || b.Stats.Files < 50 {
 		t.Errorf("%+v", b)
 	}
@@ -72,15 +82,18 @@ func TestClientBacksItselfUp(t *testing.T) {
 	check(t, os.Rename(web.files, kept))
 	var job shownRun
 	g.must(http.MethodPost, "/v1/backups/"+b.ID+"/restore", object{"origin": true}, &job)
+
 	if r := g.waitFor("/v1/restores/"+job.ID, "succeeded"); r.Node != "web" {
 		t.Errorf("the files were restored by %s", r.Node)
 	}
+
 	sameTree(t, kept, web.files)
 
 	t.Run("calls of an agent", func(t *testing.T) { testAgentCalls(t, web, b) })
 	stop(syscall.SIGTERM)
 	g.statusOf("web", "left")
 	path := g.backup("web")
+
 	g.eventually("the backup says what it waits for", func() error {
 		var r struct {
 			Waits struct{ Text string } `json:"waits_for"`
@@ -89,8 +102,10 @@ func TestClientBacksItselfUp(t *testing.T) {
 		if err != nil || !strings.Contains(r.Waits.Text, "own agent of web") {
 			return fmt.Errorf("%+v, %w", r, err)
 		}
+
 		return nil
 	})
+
 	web.start()
 	g.waitFor(path, "succeeded")
 }
@@ -111,29 +126,42 @@ func testAgentCalls(t *testing.T, e *enrolled, b shownRun) {
 			Addresses struct{ Storage string }
 		}
 	}
+
 	e.must(http.MethodGet, "/v1/nodes?role=backup-storage", nil, &storages)
 	var repositories struct{ Items []struct{ ID, Name string } }
 	e.must(http.MethodGet, "/v1/repositories", nil, &repositories)
+
 	if len(storages.Items) != 2 || len(repositories.Items) != 2 {
 		t.Fatalf("%+v, %+v", storages, repositories)
 	}
+
 	for _, s := range storages.Items {
 		for _, r := range repositories.Items {
-			for _, call := range []string{"GET ", "GET kopia.repository", "HEAD kopia.repository", "PUT p0123456789abcdef0123456789abcdef", "DELETE kopia.repository"} {
+			for _, call := range []string{
+				"GET ",
+				"GET kopia.repository",
+				"HEAD kopia.repository",
+				"PUT p0123456789abcdef0123456789abcdef",
+				"DELETE kopia.repository",
+			} {
 				method, blob, _ := strings.Cut(call, " ")
-				answer := request(t, peers.Client(s.ID), method, "https://"+s.Addresses.Storage+"/v1/"+r.ID+"/"+blob, "data")
+				answer := request(t, peers.Client(s.ID), method,
+					"https://"+s.Addresses.Storage+"/v1/"+r.ID+"/"+blob, "data")
 				if answer != http.StatusForbidden {
 					t.Errorf("%s in repository %s: %d", call, r.Name, answer)
 				}
 			}
 		}
 	}
+
 	if after := e.everything(); after != before {
 		t.Errorf("the calls have changed the cluster from\n%s\nto\n%s", before, after)
 	}
+
 	restored := filepath.Join(t.TempDir(), "restored")
 	var job shownRun
-	e.must(http.MethodPost, "/v1/backups/"+b.ID+"/restore", object{"node": "backup-1", "target": restored, "path": e.files}, &job)
+	e.must(http.MethodPost, "/v1/backups/"+b.ID+"/restore",
+		object{"node": "backup-1", "target": restored, "path": e.files}, &job)
 	e.waitFor("/v1/restores/"+job.ID, "succeeded")
 	sameTree(t, e.files, restored)
 }
@@ -142,17 +170,22 @@ func testAgentCalls(t *testing.T, e *enrolled, b shownRun) {
 func (e *enrolled) everything() string {
 	e.t.Helper()
 	var all []string
-	for _, noun := range []string{"users", "groups", "join-tokens", "api-tokens", "clients", "tasks", "schedules", "repositories", "backups", "receivers", "settings"} {
+	for _, noun := range []string{
+		"users", "groups", "join-tokens", "api-tokens", "clients", "tasks", "schedules",
+		"repositories", "backups", "receivers", "settings",
+	} {
 		var list json.RawMessage
 		e.must(http.MethodGet, "/v1/"+noun, nil, &list)
 		var items struct{ Items []map[string]any }
 		if err := json.Unmarshal(list, &items); err != nil {
 			e.t.Fatal(err)
 		}
+
 		for _, item := range items.Items {
 			all = append(all, fmt.Sprint(noun, " ", item))
 		}
 	}
+
 	return strings.Join(all, "\n")
 }
 
@@ -166,6 +199,7 @@ func request(t *testing.T, c *http.Client, method, url, body string) int {
 	check(t, err)
 	_, err = io.Copy(io.Discard, io.LimitReader(resp.Body, 1<<20))
 	check(t, errors.Join(err, resp.Body.Close()))
+
 	return resp.StatusCode
 }
 
@@ -179,6 +213,7 @@ func (e *enrolled) callManager(t *testing.T, id *agent.Identity) {
 			Security []map[string][]string
 		}
 	}
+
 	check(t, json.Unmarshal([]byte(out), &doc))
 	cert, err := tls.X509KeyPair(pemOf(id), id.Key())
 	check(t, err)
@@ -186,19 +221,23 @@ func (e *enrolled) callManager(t *testing.T, id *agent.Identity) {
 	trust.Certificates = []tls.Certificate{cert}
 	c := &http.Client{Timeout: timeLimit, Transport: &http.Transport{TLSClientConfig: trust}}
 	defer c.CloseIdleConnections()
+
 	calls := 0
 	for path, methods := range doc.Paths {
 		for method, op := range methods {
 			if len(op.Security) == 0 {
 				continue
 			}
+
 			calls++
-			url := e.file.Managers[0].URL + strings.NewReplacer("{client}", "db", "{node}", "db", "{", "", "}", "").Replace(path)
+			url := e.file.Managers[0].URL +
+				strings.NewReplacer("{client}", "db", "{node}", "db", "{", "", "}", "").Replace(path)
 			if status := request(t, c, strings.ToUpper(method), url, "{}"); status != http.StatusUnauthorized {
 				t.Errorf("%s %s: %d", method, path, status)
 			}
 		}
 	}
+
 	if calls < 100 {
 		t.Errorf("only %d routes need authentication", calls)
 	}
@@ -206,24 +245,34 @@ func (e *enrolled) callManager(t *testing.T, id *agent.Identity) {
 
 // pemOf returns the certificate of a node.
 func pemOf(id *agent.Identity) []byte {
-	return slices.Concat(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: id.Holder.Certificate().Raw}), id.Holder.Bundle())
+	return slices.Concat(
+		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: id.Holder.Certificate().Raw}),
+		id.Holder.Bundle(),
+	)
 }
 
 // callMemberPort connects to a manager with each protocol of the members. A manager ends all but
 // those for agents without an answer.
 func (e *enrolled) callMemberPort(t *testing.T, id *agent.Identity) {
 	for _, m := range id.Managers() {
-		for _, alpn := range []string{transport.ALPNRaft, transport.ALPNRPC, transport.ALPNTunnel, transport.ALPNStanding} {
-			conn, err := (&tls.Dialer{Config: id.Holder.ClientTLS(alpn, m.ID)}).DialContext(t.Context(), "tcp", m.Address)
+		for _, alpn := range []string{
+			transport.ALPNRaft, transport.ALPNRPC, transport.ALPNTunnel, transport.ALPNStanding,
+		} {
+			conn, err := (&tls.Dialer{Config: id.Holder.ClientTLS(alpn, m.ID)}).DialContext(
+				t.Context(), "tcp", m.Address)
 			if err != nil {
 				continue // refused in the handshake
 			}
+
 			check(t, conn.SetDeadline(time.Now().Add(timeLimit)))
-			_, _ = io.Copy(conn, bytes.NewReader([]byte("GET /v1/state HTTP/1.1\r\nHost: x\r\n\r\n"))) // may be closed already
+
+			// may be closed already
+			_, _ = io.Copy(conn, bytes.NewReader([]byte("GET /v1/state HTTP/1.1\r\nHost: x\r\n\r\n")))
 			answer, err := io.ReadAll(conn)
 			if len(answer) > 0 || errors.Is(err, os.ErrDeadlineExceeded) {
 				t.Errorf("%s answered %q, %v", alpn, answer, err)
 			}
+
 			conn.Close()
 		}
 	}

@@ -21,6 +21,7 @@ import (
 // rejected.
 func TestRestoredAndCopiedStorage(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	g := newTestGrid(t, "--demo=false", "--managers", "1", "--backup-managers", "2", "--storages", "1")
 	source := filepath.Join(t.TempDir(), "source")
 	check(t, os.Mkdir(source, 0o755))
@@ -40,27 +41,35 @@ func TestRestoredAndCopiedStorage(t *testing.T) {
 	g.end(syscall.SIGTERM, "storage-1")
 	check(t, errors.Join(os.RemoveAll(dir), os.CopyFS(dir, os.DirFS(image))))
 	g.restart("storage-1")
+
 	if text := g.alert("backups_lost"); !strings.Contains(text, lost.ID) {
 		t.Errorf("the alert does not name %s: %s", lost.ID, text)
 	}
+
 	var listed struct {
 		Items []struct{ ID, Status string }
 	}
 	g.must(http.MethodGet, "/v1/backups?lost=true", nil, &listed)
+
 	if len(listed.Items) != 1 || listed.Items[0].ID != lost.ID || listed.Items[0].Status != "succeeded" {
 		t.Errorf("listed as lost: %+v", listed.Items)
 	}
+
 	bcmtest.WriteFile(t, filepath.Join(source, "third"), "written after the image was put back")
 	g.restoreEqual(g.waitFor(g.backup(task), "succeeded"), source)
 	g.misses(lost)
 
 	copied := filepath.Join(t.TempDir(), "copied")
-	check(t, errors.Join(os.CopyFS(copied, os.DirFS(dir)), os.Remove(filepath.Join(copied, endpoint.File)))) // a copy on another host would have other ports
-	stop := g.agent("--name", "storage-1", "--data-dir", copied, "--roles", grid.RoleStorage, "--listen-storage", g.host+":0", "--listen-metrics", g.host+":0")
+
+	// a copy on another host would have other ports
+	check(t, errors.Join(os.CopyFS(copied, os.DirFS(dir)), os.Remove(filepath.Join(copied, endpoint.File))))
+	stop := g.agent("--name", "storage-1", "--data-dir", copied, "--roles", grid.RoleStorage,
+		"--listen-storage", g.host+":0", "--listen-metrics", g.host+":0")
 	text := g.alert("node_copied")
 	if !strings.Contains(text, copied) || !strings.Contains(text, dir) {
 		t.Errorf("the alert does not name both: %s", text)
 	}
+
 	g.restoreEqual(g.waitFor(g.backup(task), "succeeded"), source)
 	g.kill("storage-1")
 	g.restart("storage-1") // it still serves, although the copy keeps calling the managers
@@ -76,14 +85,17 @@ func (g *testGrid) alert(kind string) (text string) {
 		if err := g.call(http.MethodGet, "/v1/alerts", nil, &all); err != nil {
 			return err
 		}
+
 		for _, a := range all.Items {
 			if a.Kind == kind {
 				text = a.Text
 				return nil
 			}
 		}
+
 		return fmt.Errorf("there are %+v", all.Items)
 	})
+
 	return text
 }
 
@@ -94,6 +106,7 @@ func (g *testGrid) misses(lost shownRun) {
 		ID, Status string
 		Damaged    []string `json:"damaged_backups"`
 	}
+
 	g.must(http.MethodPost, "/v1/repositories/"+lost.Repository+"/verify", nil, &job)
 	path := "/v1/jobs/" + job.ID
 	g.eventually("the verification finishes", func() error {
@@ -103,8 +116,10 @@ func (g *testGrid) misses(lost shownRun) {
 		if job.Status != "failed" && job.Status != "succeeded" {
 			return errors.New("it is " + job.Status)
 		}
+
 		return nil
 	})
+
 	if job.Status != "failed" || !slices.Contains(job.Damaged, lost.ID) {
 		g.t.Errorf("the verification does not report %s: %+v", lost.ID, job)
 	}

@@ -40,13 +40,17 @@ func (g *testGrid) sesamClient(base, fingerprint string) *sesamClient {
 		DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(g.host, u.Port()))
 		},
-		TLSClientConfig: &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(s tls.ConnectionState) error { //nolint:gosec // the fingerprint is compared
-			if sum := sha256.Sum256(s.PeerCertificates[0].Raw); hex.EncodeToString(sum[:]) != fingerprint {
-				return errors.New("this is not the certificate of the server")
-			}
-			return nil
-		}},
+		TLSClientConfig: &tls.Config{
+			InsecureSkipVerify: true,
+			VerifyConnection: func(s tls.ConnectionState) error { //nolint:gosec // the fingerprint is compared
+				if sum := sha256.Sum256(s.PeerCertificates[0].Raw); hex.EncodeToString(sum[:]) != fingerprint {
+					return errors.New("this is not the certificate of the server")
+				}
+				return nil
+			},
+		},
 	}
+
 	g.t.Cleanup(transport.CloseIdleConnections)
 	return &sesamClient{base: base, http: &http.Client{Transport: transport}}
 }
@@ -60,12 +64,14 @@ func (c *sesamClient) ask(ctx context.Context, method, path string, in, out any)
 	if err != nil {
 		return err
 	}
+
 	req.Header.Set("X-SEP-Session", c.session)
 	resp, err := c.http.Do(req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
+
 	data, err := io.ReadAll(resp.Body)
 	if err != nil {
 		return err
@@ -73,16 +79,19 @@ func (c *sesamClient) ask(ctx context.Context, method, path string, in, out any)
 	if resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s: %d %s", path, resp.StatusCode, data)
 	}
+
 	return json.Unmarshal(data, out)
 }
 
 // login opens a session, as the superuser of a simulated server.
 func (c *sesamClient) login(ctx context.Context, s dev.FileServer) error {
 	var opened struct{ SessionID string }
-	err := c.ask(ctx, http.MethodPost, "auth/login", object{"username": s.Admin, "secret": s.Password, "type": "CLASSIC"}, &opened)
+	err := c.ask(ctx, http.MethodPost, "auth/login",
+		object{"username": s.Admin, "secret": s.Password, "type": "CLASSIC"}, &opened)
 	if err != nil {
 		return err
 	}
+
 	c.session = opened.SessionID
 	return nil
 }
@@ -91,9 +100,11 @@ func (c *sesamClient) login(ctx context.Context, s dev.FileServer) error {
 func (c *sesamClient) clients(ctx context.Context) (names []string, err error) {
 	var all []struct{ Name string }
 	err = c.ask(ctx, http.MethodGet, "clients", nil, &all)
+
 	for _, one := range all {
 		names = append(names, one.Name)
 	}
+
 	return names, err
 }
 
@@ -106,6 +117,7 @@ func (g *testGrid) way(server, way string) (w proxy.Way, fingerprint string) {
 	if i < 0 {
 		g.t.Fatalf("no way %s to %s: %+v", way, server, n.Server.Ways)
 	}
+
 	return n.Server.Ways[i], n.Server.Fingerprint
 }
 
@@ -113,6 +125,7 @@ func (g *testGrid) way(server, way string) (w proxy.Way, fingerprint string) {
 // manager, and through a port. Both survive the loss of a manager.
 func TestEntrances(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	g := newTestGrid(t, "--backup-managers", "0", "--storages", "0", "--demo=false", "--sesam", "2")
 	first, ctx := g.file.Sesam[0], t.Context()
 
@@ -120,12 +133,14 @@ func TestEntrances(t *testing.T) {
 	if len(byName.At) != len(g.file.Managers) {
 		t.Fatalf("%+v", byName)
 	}
+
 	var clients []*sesamClient
 	for _, at := range byName.At {
 		c := g.sesamClient(at, fingerprint)
 		check(t, c.login(ctx, first))
 		clients = append(clients, c)
 	}
+
 	_, err := g.sesamClient(strings.Replace(byName.At[0], first.Name, "sesam-9", 1), fingerprint).clients(ctx)
 	if err == nil {
 		t.Error("an unknown host name was accepted")
@@ -136,29 +151,35 @@ func TestEntrances(t *testing.T) {
 	byPort := g.sesamClient("https://"+entrance.String(), fingerprint)
 	g.eventually("a port is open", func() error { return byPort.login(ctx, first) })
 	holder := ""
+
 	g.eventually("one manager has the port, and the others report that", func() error {
 		w, _ := g.way(first.Name, "port")
 		if len(w.Closed) != len(g.file.Managers)-1 {
 			return fmt.Errorf("%+v", w)
 		}
+
 		for _, m := range g.file.Managers {
 			if w.Closed[m.Name] == "" {
 				holder = m.Name
 			}
 		}
+
 		return nil
 	})
+
 	g.kill(holder)
 	g.eventually("another manager opens the port", func() error {
 		_, err := byPort.clients(ctx) // with the session opened through the killed manager
 		return err
 	})
+
 	served := 0
 	for _, c := range clients {
 		if _, err := c.clients(ctx); err == nil {
 			served++
 		}
 	}
+
 	if served != len(clients)-1 {
 		t.Errorf("%d managers forward by name after one of %d was killed", served, len(clients))
 	}
@@ -173,14 +194,18 @@ func TestEntrances(t *testing.T) {
 // A client that uses the cluster's address reaches its assigned server.
 func TestAssignedServers(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	g := newTestGrid(t, "--backup-managers", "0", "--storages", "0", "--demo=false", "--sesam", "2")
 	ctx := t.Context()
 	g.must(http.MethodPost, "/v1/clients", object{"name": "told"}, nil)
+
 	for _, m := range g.file.Managers {
 		for _, s := range g.file.Sesam {
 			g.must(http.MethodPut, "/v1/assignments/told", object{"server": s.Name}, nil)
-			sesamCall(t, s, http.MethodPost, "/sep/api/v2/clients/create", object{"name": "only-" + s.Name + "-" + m.Name}, nil)
+			sesamCall(t, s, http.MethodPost, "/sep/api/v2/clients/create",
+				object{"name": "only-" + s.Name + "-" + m.Name}, nil)
 			c := &sesamClient{base: m.URL + "/sesam/-/told", http: g.http} // followers redirect this to the leader
+
 			g.eventually("the assignment takes effect", func() error {
 				if err := c.login(ctx, s); err != nil {
 					return err
@@ -189,6 +214,7 @@ func TestAssignedServers(t *testing.T) {
 				if err == nil && !slices.Contains(names, "only-"+s.Name+"-"+m.Name) {
 					err = fmt.Errorf("not at %s: %v", s.Name, names)
 				}
+
 				return err
 			})
 		}
@@ -208,8 +234,10 @@ func (g *testGrid) basicLoginSurvivesFailover(server dev.FileServer, bases ...st
 				errs = errors.Join(errs, g.askWithBasic(server, m.URL+base+"/sep/api/v2/backupgroups"))
 			}
 		}
+
 		return errs
 	}
+
 	check(g.t, askAll(g.file.Managers))
 
 	leader := g.leader()
@@ -222,6 +250,7 @@ func (g *testGrid) askWithBasic(server dev.FileServer, address string) error {
 	if err != nil {
 		return err
 	}
+
 	req.SetBasicAuth(server.Admin, server.Password)
 
 	resp, err := g.http.Transport.RoundTrip(req) // follows no redirects
@@ -233,5 +262,6 @@ func (g *testGrid) askWithBasic(server dev.FileServer, address string) error {
 	if resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s: got status %d, want 200", address, resp.StatusCode)
 	}
+
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 // token for the next manager.
 func TestFirstManagerPrintsNextSteps(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	home := t.TempDir()
 	env := append(os.Environ(), "HOME="+home, "XDG_CONFIG_HOME="+filepath.Join(home, "config"))
 

@@ -16,9 +16,11 @@ func (g *testGrid) folderOf(manager, node, path string) (names []string, err err
 	var out struct{ Items []struct{ Name string } }
 	route := "/v1/nodes/" + node + "/files?path=" + url.QueryEscape(path)
 	err = g.callOne(g.monitor.ctx, manager, pki.NewID(), http.MethodGet, route, nil, &out)
+
 	for _, i := range out.Items {
 		names = append(names, i.Name)
 	}
+
 	return names, err
 }
 
@@ -36,6 +38,7 @@ func testFolders(t *testing.T, g *testGrid, source string) {
 			})
 		}
 	}
+
 	dir := g.member("storage-1").DataDir
 	names, err := g.folderOf(g.file.Managers[0].URL, "backup-1", dir)
 	if err != nil || len(names) > 0 {
@@ -48,11 +51,13 @@ func testFolderOfDeadNode(t *testing.T, g *testGrid, source string) {
 	const node = "backup-1"
 	g.kill(node)
 	defer g.restart(node)
+
 	_, err := g.folderOf(g.file.Managers[0].URL, node, source)
 	p, ok := errors.AsType[*problem](err)
 	if !ok || !strings.Contains(p.Detail, node) {
 		t.Errorf("got %v, want a problem that names %s", err, node)
 	}
+
 	g.eventually("the node is offline", func() error {
 		_, err := g.folderOf(g.file.Managers[0].URL, node, source)
 		if err == nil || !strings.Contains(err.Error(), "is offline") {

@@ -24,9 +24,11 @@ func smallDisk(t *testing.T, size string) string {
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size="+size); err != nil {
 		t.Skipf("SKIPPED: a small disk cannot be mounted here: %v", err)
 	}
+
 	t.Cleanup(func() { // exited processes keep files open for a moment
 		check(t, poll(context.Background(), timeLimit, func(context.Context) error { return syscall.Unmount(dir, 0) }))
 	})
+
 	return dir
 }
 
@@ -34,12 +36,15 @@ func smallDisk(t *testing.T, size string) string {
 // accepts writes again once there is space.
 func TestDiskFillsUp(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	disk := smallDisk(t, "400m")
 	g := &testGrid{t: t, bin: binary(t), dir: filepath.Join(disk, "grid")}
 	g.startForTest(smallestGrid...)
 	write := func(name string) error {
-		return g.callOne(t.Context(), g.file.Managers[0].URL, pki.NewID(), http.MethodPost, "/v1/clients", object{"name": name}, nil)
+		return g.callOne(t.Context(), g.file.Managers[0].URL, pki.NewID(), http.MethodPost,
+			"/v1/clients", object{"name": name}, nil)
 	}
+
 	check(t, write("before"))
 
 	filler := bcmtest.WriteFile(t, filepath.Join(disk, "filler"), "")
@@ -53,11 +58,16 @@ func TestDiskFillsUp(t *testing.T) {
 		switch {
 		case err == nil:
 			return errors.New("a write succeeded on a full disk")
-		case !refused || p.Status != http.StatusInsufficientStorage || p.Code != "no_room" || !strings.Contains(p.Detail, "less than 256 MiB free"):
+		case !refused ||
+			p.Status != http.StatusInsufficientStorage ||
+			p.Code != "no_room" ||
+			!strings.Contains(p.Detail, "less than 256 MiB free"):
 			t.Fatalf("it is refused with %v", err)
 		}
+
 		return nil
 	})
+
 	var clients struct{ Total int }
 	g.must(http.MethodGet, "/v1/clients", nil, &clients)
 	out, err := g.run("client", "add", "full")
@@ -69,6 +79,7 @@ func TestDiskFillsUp(t *testing.T) {
 	g.eventually("writes are accepted again", func() error { return write("after-" + pki.NewID()) })
 	before := clients.Total
 	g.must(http.MethodGet, "/v1/clients", nil, &clients)
+
 	if clients.Total != before+1 {
 		t.Errorf("%d clients, %d before there was space again: a rejected write took effect", clients.Total, before)
 	}

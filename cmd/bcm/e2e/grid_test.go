@@ -58,6 +58,7 @@ func runOnOneCluster(t *testing.T, parts []gridPart, args ...string) {
 	source := filepath.Join(t.TempDir(), "source")
 	check(t, os.Mkdir(source, 0o755))
 	makeTree(t, source, sourceFiles, 1)
+
 	for _, part := range parts {
 		ok := t.Run(part.name, func(t *testing.T) {
 			outer := g.t
@@ -78,16 +79,23 @@ func testStatus(t *testing.T, g *testGrid, _ string) {
 	if !strings.Contains(g.dev.log(), "backed up /") {
 		t.Errorf("the output does not mention a sample backup:\n%s", g.dev.log())
 	}
+
 	for _, m := range g.file.Managers {
-		if m.Name == "" || m.ID == "" || !bcmtest.Alive(m.PID) || m.DataDir == "" || !strings.HasPrefix(m.URL, "https://"+g.host+":") {
+		if m.Name == "" ||
+			m.ID == "" ||
+			!bcmtest.Alive(m.PID) ||
+			m.DataDir == "" ||
+			!strings.HasPrefix(m.URL, "https://"+g.host+":") {
 			t.Errorf("%+v", m)
 		}
 	}
+
 	var session struct{ Token string }
 	g.must(http.MethodPost, "/v1/login", object{"name": g.file.Admin.Name, "password": g.file.Admin.Password}, &session)
 	if session.Token == "" {
 		t.Error("no token for the password printed")
 	}
+
 	g.awaitTotal("/v1/nodes?status=online", 8) // including the SEP sesam server
 	for _, n := range g.file.Nodes {
 		resp, err := http.Get(n.Metrics)
@@ -95,6 +103,7 @@ func testStatus(t *testing.T, g *testGrid, _ string) {
 			t.Error(err)
 			continue
 		}
+
 		if resp.Body.Close(); resp.StatusCode != http.StatusOK {
 			t.Errorf("%s: %s", n.Metrics, resp.Status)
 		}
@@ -107,6 +116,7 @@ func testRestore(t *testing.T, g *testGrid, source string) {
 	if b.Stats.Files < int64(sourceFiles) {
 		t.Errorf("%+v", b)
 	}
+
 	g.restoreEqual(b, source)
 	var files struct{ Items []struct{ Name, Type string } }
 	g.must(http.MethodGet, path+"/files?path=/", nil, &files)
@@ -114,6 +124,7 @@ func testRestore(t *testing.T, g *testGrid, source string) {
 	for _, f := range files.Items {
 		names[f.Name] = f.Type
 	}
+
 	if names["empty"] != "directory" || names["link"] != "symlink" || names["nothing"] != "file" {
 		t.Errorf("browsed: %v", names)
 	}
@@ -125,9 +136,11 @@ func (g *testGrid) restoreEqual(b shownRun, source string) {
 	g.t.Helper()
 	target := filepath.Join(g.t.TempDir(), "target")
 	var job shownRun
-	g.must(http.MethodPost, "/v1/backups/"+b.ID+"/restore", object{"path": source, "node": "backup-2", "target": target}, &job)
+	g.must(http.MethodPost, "/v1/backups/"+b.ID+"/restore",
+		object{"path": source, "node": "backup-2", "target": target}, &job)
 	g.waitFor("/v1/restores/"+job.ID, "succeeded")
 	sameTree(g.t, source, target)
+
 	if out, err := exec.Command("diff", "-r", "--no-dereference", source, target).CombinedOutput(); err != nil {
 		g.t.Errorf("diff -r: %v\n%s", err, excerpt(string(out)))
 	}
@@ -155,6 +168,7 @@ func testCommands(t *testing.T, g *testGrid, source string) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
+
 		if code != c.code || !strings.Contains(out, c.says) {
 			t.Errorf("bcm %s: exit %d (want %d), output without %q:\n%s", c.args, code, c.code, c.says, out)
 		}
@@ -165,12 +179,14 @@ func testCommands(t *testing.T, g *testGrid, source string) {
 func (g *testGrid) slowTask(gate string) string {
 	g.t.Helper()
 	id := pki.NewID()[:8]
+
 	// Random data can't be compressed, so the storages receive data all the time.
 	const loop = `while [ ! -e %s ]; do head -c 300000 /dev/urandom || exit; sleep %v; done; head -c %d /dev/urandom`
 	script := fmt.Sprintf(loop, gate, testenv.Size(0.3, 0.05), testenv.Size(2_000_000, 20_000_000))
 	g.must(http.MethodPost, "/v1/clients", object{"name": "client-" + id}, nil)
 	g.must(http.MethodPost, "/v1/tasks", object{"name": "task-" + id, "client": "client-" + id,
 		"source": object{"command": []string{"sh", "-c", script}, "name": "noise.bin"}}, nil)
+
 	return "task-" + id
 }
 
@@ -185,8 +201,10 @@ func (g *testGrid) awaitData(path string) (r shownRun) {
 		if r.Status != "running" || r.Progress.Bytes < 500_000 {
 			return fmt.Errorf("it is %s, %+v: %s", r.Status, r.Progress, r.Error)
 		}
+
 		return nil
 	})
+
 	return r
 }
 
@@ -197,13 +215,16 @@ func testStorageKilled(t *testing.T, g *testGrid, _ string) {
 	g.awaitData(path)
 	var shown struct{ Storages []string }
 	g.must(http.MethodGet, path, nil, &shown)
+
 	if len(shown.Storages) == 0 {
 		t.Fatal("the backup names no storage")
 	}
+
 	g.kill(shown.Storages[0])
 	g.statusOf(shown.Storages[0], "offline")
 	check(t, os.WriteFile(gate, nil, 0o600))
 	g.restart(shown.Storages[0])
+
 	b := g.waitFor(path, "succeeded")
 	if b.Attempt != 1 {
 		t.Errorf("it took %d attempts", b.Attempt)
@@ -218,6 +239,7 @@ func testBackupManagerKilled(t *testing.T, g *testGrid, _ string) {
 	first := g.awaitData(path)
 	g.kill(first.Node)
 	second := shownRun{}
+
 	g.eventually("another attempt", func() error {
 		if err := g.call(http.MethodGet, path, nil, &second); err != nil {
 			return err
@@ -225,22 +247,27 @@ func testBackupManagerKilled(t *testing.T, g *testGrid, _ string) {
 		if second.Attempt < 2 || second.Status != "running" {
 			return fmt.Errorf("it is %s in attempt %d: %s", second.Status, second.Attempt, second.Error)
 		}
+
 		return nil
 	})
+
 	check(t, os.WriteFile(gate, nil, 0o600))
 	g.restart(first.Node)
 	b := g.waitFor(path, "succeeded")
 	if b.ID != first.ID || b.Attempt != 2 {
 		t.Errorf("began as %+v, ended as %+v", first, b)
 	}
+
 	var events struct {
 		Items []struct{ Action string }
 	}
 	g.must(http.MethodGet, "/v1/events?q="+b.ID, nil, &events)
+
 	seen := make(map[string]int)
 	for _, e := range events.Items {
 		seen[e.Action]++
 	}
+
 	if seen["backup.interrupt"] != 1 || seen["backup.finish"] != 1 || seen["backup.assign"] != 2 {
 		t.Errorf("events of the run: %v", seen)
 	}
@@ -255,6 +282,7 @@ func (g *testGrid) sameDigests() {
 			Index  uint64
 			Leader string
 		}
+
 		seen := make(map[string][]string)
 		for _, m := range g.file.Managers {
 			var a answer
@@ -264,11 +292,14 @@ func (g *testGrid) sameDigests() {
 			if a.Digest == "" {
 				g.t.Fatalf("%s returned no digest", m.Name)
 			}
+
 			seen[a.Digest] = append(seen[a.Digest], m.Name)
 		}
+
 		if len(seen) != 1 {
 			return fmt.Errorf("they differ: %v", seen)
 		}
+
 		return nil
 	})
 }
@@ -281,14 +312,17 @@ func testManagersKilled(t *testing.T, g *testGrid, _ string) {
 		g.must(http.MethodPost, "/v1/clients", object{"name": name}, nil)
 		names = append(names, name)
 	}
+
 	g.kill("manager-1", "manager-2", "manager-3")
 	for _, m := range []string{"manager-1", "manager-2", "manager-3"} {
 		g.restart(m)
 	}
+
 	g.leader()
 	for _, name := range names {
 		g.must(http.MethodGet, "/v1/clients/"+name+"?consistent=true", nil, nil)
 	}
+
 	g.sameDigests()
 	g.must(http.MethodPost, "/v1/clients", object{"name": "after-all"}, nil)
 }
@@ -298,14 +332,17 @@ func testRestart(t *testing.T, g *testGrid, source string) {
 	before := g.file
 	g.stop()
 	g.start()
+
 	for i, m := range g.file.Managers {
 		if m.ID != before.Managers[i].ID || m.URL != before.Managers[i].URL {
 			t.Errorf("%+v was %+v", m, before.Managers[i])
 		}
 	}
+
 	if g.file.Admin != before.Admin {
 		t.Error("the administrator changed")
 	}
+
 	g.must(http.MethodGet, "/v1/clients/after-all?consistent=true", nil, nil)
 	b := g.waitFor(g.backup(g.newTask(source)), "succeeded")
 	g.restoreEqual(b, source)

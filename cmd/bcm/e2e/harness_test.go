@@ -33,6 +33,7 @@ func binary(t *testing.T) string {
 
 func TestMain(m *testing.M) {
 	flag.Parse()
+
 	// Clusters wait more than they compute, but too many at once slow each other down.
 	if err := flag.Set("test.parallel", testenv.Size("10", "6")); err != nil {
 		panic(err)
@@ -110,6 +111,7 @@ func (g *testGrid) start(args ...string) {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		g.t.Fatal(err)
 	}
+
 	g.host = cmp.Or(g.host, ownHost())
 	args = append([]string{"dev", "--data-dir", g.dir, "--host", g.host, "--api-port", "0", "--sesam", "0"}, args...)
 
@@ -130,6 +132,7 @@ func (g *testGrid) pids() map[string]int {
 	for _, m := range slices.Concat(g.file.Managers, g.file.Nodes) {
 		pids[m.Name] = m.PID
 	}
+
 	for _, s := range g.file.Sesam {
 		pids[s.Name] = s.PID
 	}
@@ -163,6 +166,7 @@ func (g *testGrid) read() error {
 	if err != nil {
 		return err
 	}
+
 	g.file = dev.File{}
 	return json.Unmarshal(data, &g.file)
 }
@@ -173,12 +177,16 @@ func (g *testGrid) client() *http.Client {
 	if err != nil {
 		g.t.Fatal(err)
 	}
+
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(pem) {
 		g.t.Fatalf("%s has no certificate", g.file.CA)
 	}
-	return &http.Client{Timeout: timeLimit / 2,
-		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS13}}}
+
+	return &http.Client{
+		Timeout:   timeLimit / 2,
+		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS13}},
+	}
 }
 
 // stop stops the cluster like Ctrl-C.
@@ -191,6 +199,7 @@ func (g *testGrid) stop() {
 	for _, pid := range g.pids() {
 		g.monitor.expectEnd(pid)
 	}
+
 	g.dev.stop(syscall.SIGINT)
 	g.dev = nil
 
@@ -199,6 +208,7 @@ func (g *testGrid) stop() {
 			g.t.Errorf("%s, pid %d, was left running", name, pid)
 		}
 	}
+
 	g.monitor.checkLogs()
 }
 
@@ -208,11 +218,13 @@ func (g *testGrid) member(name string) dev.FileNode {
 	if err := g.read(); err != nil {
 		g.t.Fatal(err)
 	}
+
 	all := slices.Concat(g.file.Managers, g.file.Nodes)
 	i := slices.IndexFunc(all, func(m dev.FileNode) bool { return m.Name == name || m.ID == name })
 	if i < 0 {
 		g.t.Fatalf("no member %q in %+v", name, all)
 	}
+
 	return all[i]
 }
 
@@ -238,6 +250,7 @@ func (g *testGrid) end(signal syscall.Signal, names ...string) {
 	for _, name := range names {
 		check(g.t, g.monitor.awaitEnd(name, g.pid(name)))
 	}
+
 	g.monitor.checkLogs()
 }
 
@@ -249,6 +262,7 @@ func (g *testGrid) restart(name string) {
 	if out, err := g.run("dev", "restart", name, "--data-dir", g.dir); err != nil {
 		g.t.Fatalf("bcm dev restart %s: %v\n%s%s", name, err, out, dev.LogEnd(filepath.Join(g.dir, name)))
 	}
+
 	g.watch(name)
 }
 
@@ -292,8 +306,10 @@ func (g *testGrid) leader() string {
 		if c.Leader == "" {
 			return errors.New("there is no leader")
 		}
+
 		return nil
 	})
+
 	return c.Leader
 }
 

@@ -28,6 +28,7 @@ func TestJoining(t *testing.T) {
 	t.Parallel() // mostly waits
 	g := newTestGrid(t, "--demo=false", "--backup-managers", "0", "--storages", "0")
 	testJoinAgain(t, g) // runs first: with many nodes, busy managers also close connections of members
+
 	for _, part := range []struct {
 		name string
 		do   func(*testing.T, *testGrid)
@@ -83,6 +84,7 @@ func (g *testGrid) statusOf(node, status string) {
 		if n.Status != status {
 			return fmt.Errorf("it is %s", n.Status)
 		}
+
 		return nil
 	})
 }
@@ -94,41 +96,60 @@ func testGossip(t *testing.T, g *testGrid) {
 	data, err := os.ReadFile(filepath.Join(g.file.Managers[1].DataDir, endpoint.File))
 	check(t, err)
 	check(t, json.Unmarshal(data, &at))
+
 	key := func() string {
 		out, err := g.run("operator", "gossip", "keys")
 		check(t, err)
 		return out
 	}
+
 	first := key()
 	args := func(name, key string) []string {
-		return []string{"--name", name, "--data-dir", filepath.Join(t.TempDir(), "data"), "--roles", grid.RoleBackupManager,
-			"--gossip-key-file", bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "gossip.key"), key), "--gossip", at.Gossip.Advertise}
+		return []string{
+			"--name",
+			name,
+			"--data-dir",
+			filepath.Join(t.TempDir(), "data"),
+			"--roles",
+			grid.RoleBackupManager,
+			"--gossip-key-file",
+			bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "gossip.key"), key),
+			"--gossip",
+			at.Gossip.Advertise,
+		}
 	}
+
 	code, out := says(t, append([]string{"agent"}, args("nobody", first)...)...)
 	if code != 2 || !strings.Contains(out, "join token") {
 		t.Errorf("without a token: exit code %d; output:\n%s", code, out)
 	}
+
 	joins := func(name, key string) {
 		stop := g.agent(append(args(name, key), "--join", g.token(1, grid.RoleBackupManager))...)
 		g.statusOf(name, "online")
 		stop(syscall.SIGTERM)
 	}
+
 	joins("finder", first)
 	if out, err := g.run("operator", "gossip", "rotate"); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+
 	g.eventually("all managers use the new key", func() error {
 		var is struct{ Changing bool }
 		err := g.call(http.MethodGet, "/v1/cluster/gossip", nil, &is)
 		if err != nil || is.Changing {
 			return fmt.Errorf("changing: %v, %w", is.Changing, err)
 		}
+
 		return nil
 	})
+
 	second := key()
 	if second == first {
 		t.Error("the key is the old one")
 	}
+
 	joins("late-finder", second)
 }
 
@@ -139,9 +160,11 @@ func testDebug(t *testing.T, g *testGrid) {
 	if err != nil || strings.Contains(out, "missing") {
 		t.Fatalf("%v: %s", err, out)
 	}
+
 	f, err := os.Open(file)
 	check(t, err)
 	defer f.Close()
+
 	zipped, err := gzip.NewReader(f)
 	check(t, err)
 	files := make(map[string]string)
@@ -150,16 +173,24 @@ func testDebug(t *testing.T, g *testGrid) {
 		if errors.Is(err, io.EOF) {
 			break
 		}
+
 		check(t, err)
 		data, err := io.ReadAll(in)
 		check(t, err)
 		files[h.Name] = string(data)
+
 		if strings.Contains(string(data), g.file.Admin.Token) || strings.Contains(string(data), g.file.Admin.Password) {
 			t.Errorf("%s contains a secret", h.Name)
 		}
 	}
+
 	for _, m := range g.file.Managers {
-		for name, has := range map[string]string{"cluster.json": `"term"`, "metrics.txt": "bcm_raft", "goroutines.txt": "goroutine profile", "cpu.pprof": "\x1f\x8b"} {
+		for name, has := range map[string]string{
+			"cluster.json":   `"term"`,
+			"metrics.txt":    "bcm_raft",
+			"goroutines.txt": "goroutine profile",
+			"cpu.pprof":      "\x1f\x8b",
+		} {
 			if text := files["bcm-debug/"+m.Name+"/"+name]; !strings.Contains(text, has) {
 				t.Errorf("%s of %s: %.80q", name, m.Name, text)
 			}
@@ -173,8 +204,10 @@ func testSimulated(t *testing.T, g *testGrid) {
 	nodes := testenv.Size(20, 200)
 	dir := filepath.Join(t.TempDir(), "data")
 	token := g.token(nodes, grid.RoleBackupManager, grid.RoleStorage)
-	stop := g.agent("--sim", fmt.Sprint(nodes), "--name", "sim", "--data-dir", dir, "--roles", "backup-manager,backup-storage",
+	stop := g.agent("--sim", fmt.Sprint(nodes), "--name", "sim", "--data-dir", dir, "--roles",
+		"backup-manager,backup-storage",
 		"--join", token+","+strings.TrimPrefix(g.file.Managers[2].URL, "https://"))
+
 	count := func(status string) error {
 		var list struct{ Total int }
 		if err := g.call(http.MethodGet, "/v1/nodes?q=sim-&limit=1&status="+status, nil, &list); err != nil {
@@ -183,8 +216,10 @@ func testSimulated(t *testing.T, g *testGrid) {
 		if list.Total != nodes {
 			return fmt.Errorf("%d of %d", list.Total, nodes)
 		}
+
 		return nil
 	}
+
 	begin := time.Now()
 	g.eventually("all nodes are online", func() error { return count("online") })
 	joined := time.Since(begin)
@@ -192,11 +227,13 @@ func testSimulated(t *testing.T, g *testGrid) {
 	if b.Stats.Bytes == 0 && b.Error == "" {
 		t.Errorf("a simulated backup: %+v", b)
 	}
+
 	stop(syscall.SIGKILL)
 	begin = time.Now()
 	g.eventually("all nodes are offline", func() error { return count("offline") })
 	marked := time.Since(begin)
-	t.Logf("%d nodes: online after %v, reported as offline %v after SIGKILL (goal %v)", nodes, joined.Round(time.Millisecond), marked.Round(time.Millisecond), goal)
+	t.Logf("%d nodes: online after %v, reported as offline %v after SIGKILL (goal %v)",
+		nodes, joined.Round(time.Millisecond), marked.Round(time.Millisecond), goal)
 }
 
 // If a manager rejects the token or belongs to another cluster, the node exits with the
@@ -209,8 +246,10 @@ func testRefusedTokens(t *testing.T, g *testGrid) {
 	unknown := pki.NewToken(false, parsed.Pin).String()
 	foreign := pki.NewToken(false, strings.Repeat("cd", 32)).String()
 	var revoked struct{ ID, Token string }
-	g.must("POST", "/v1/join-tokens", object{"roles": []string{grid.RoleBackupManager}, "ttl": "1h", "uses": 1}, &revoked)
+	g.must("POST", "/v1/join-tokens",
+		object{"roles": []string{grid.RoleBackupManager}, "ttl": "1h", "uses": 1}, &revoked)
 	g.must("DELETE", "/v1/join-tokens/"+revoked.ID, nil, nil)
+
 	dir := filepath.Join(t.TempDir(), "data")
 	for _, c := range []struct {
 		name, token, role string
@@ -221,16 +260,19 @@ func testRefusedTokens(t *testing.T, g *testGrid) {
 		{"for another role", good, grid.RoleStorage, []string{grid.RoleStorage}},
 		{"of another cluster", foreign, grid.RoleBackupManager, []string{"does not match the pin"}},
 	} {
-		code, out := says(t, "agent", "--data-dir", dir, "--roles", c.role, "--listen-storage", "127.0.0.1:0", "--join", c.token+","+address)
+		code, out := says(t, "agent", "--data-dir", dir, "--roles", c.role, "--listen-storage",
+			"127.0.0.1:0", "--join", c.token+","+address)
 		if code != 1 {
 			t.Errorf("%s: exit code %d", c.name, code)
 		}
+
 		for _, part := range c.says {
 			if !strings.Contains(out, part) {
 				t.Errorf("%s: it does not say %q:\n%s", c.name, part, out)
 			}
 		}
 	}
+
 	stop := g.agent("--name", "late", "--data-dir", dir, "--roles", grid.RoleBackupManager, "--join", good+","+address)
 	g.statusOf("late", "online")
 	stop(syscall.SIGTERM)
@@ -250,10 +292,13 @@ func testJoinAgain(t *testing.T, g *testGrid) {
 	dir := filepath.Join(t.TempDir(), "data")
 	source := t.TempDir()
 	makeTree(t, source, 20, 1)
+
 	start := func(token string) func(syscall.Signal) {
-		return g.agent("--name", "prodigal", "--data-dir", dir, "--roles", strings.Join(roles, ","), "--listen-storage", g.host+":0",
+		return g.agent("--name", "prodigal", "--data-dir", dir, "--roles", strings.Join(roles, ","),
+			"--listen-storage", g.host+":0",
 			"--join", token+","+address)
 	}
+
 	stop := start(old)
 	path := g.backup(g.newTask(source))
 	g.waitFor(path, "succeeded")
@@ -267,10 +312,16 @@ func testJoinAgain(t *testing.T, g *testGrid) {
 	written := filepath.Join(dir, endpoint.File) // written after joining, or after continuing without it
 	check(t, os.Remove(written))
 	stop = start(old)
-	g.eventually("it has started", func() error { _, err := os.Stat(written); return err })
+
+	g.eventually("it has started", func() error {
+		_, err := os.Stat(written)
+		return err
+	})
+
 	if err := g.call(http.MethodGet, "/v1/nodes/prodigal", nil, nil); err == nil {
 		t.Error("it joined again with the token that it had used")
 	}
+
 	stop(syscall.SIGKILL)
 	stop = start(fresh)
 	g.statusOf("prodigal", "online")

@@ -20,11 +20,13 @@ import (
 func TestRecoveryKitAsInTheManual(t *testing.T) {
 	testenv.Long(t, "each use of the passphrase takes seconds, on purpose")
 	t.Parallel() // mostly waits
+
 	h := newHandbook(t, "recovery-kit.md", fewManagers)
 	source := t.TempDir()
 	bcmtest.WriteFile(t, filepath.Join(source, "notes"), "what must not be lost\n")
 	backup := strings.TrimPrefix(h.backup(h.newTask(source)), "/v1/backups/")
 	h.waitFor("/v1/backups/"+backup, "succeeded")
+
 	h.eventually("the missing passphrase is noticed", func() error {
 		out, _ := h.run("alert", "list") // fails if there are other alerts, such as a nearly full disk
 		if !strings.Contains(out, "no_state_copies") {
@@ -43,6 +45,7 @@ func TestRecoveryKitAsInTheManual(t *testing.T) {
 	for _, m := range h.file.Managers {
 		h.lose(m.Name)
 	}
+
 	h.do("Recover from a storage")
 	h.healthy(1)
 	h.restored(backup, source)
@@ -62,10 +65,12 @@ func testCopiesAreReported(t *testing.T, g *testGrid) {
 		Newest    struct{ Storages []string }
 		Rehearsal struct{ OK bool }
 	}
+
 	g.must(http.MethodGet, "/v1/cluster/state-copies", nil, &s)
 	if s.Status != "good" || !s.Rehearsal.OK || len(s.Newest.Storages) != 1 {
 		t.Errorf("%+v", s)
 	}
+
 	var events struct{ Items []json.RawMessage }
 	g.must(http.MethodGet, "/v1/events?action=recovery.kit", nil, &events)
 	if len(events.Items) != 1 {
@@ -83,24 +88,36 @@ func testInvalidKits(t *testing.T, h *handbook) {
 	phrase := filepath.Join(h.dir, "passphrase")
 	good, err := os.ReadFile(kit)
 	check(t, err)
+
 	info, err := os.Stat(kit)
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("mode %v, %v", info.Mode(), err)
 	}
+
 	file := func(name string, data []byte) string {
 		return bcmtest.WriteFile(t, filepath.Join(h.dir, "bad", name), string(data))
 	}
 
 	fresh := filepath.Join(h.dir, "fresh")
 	used := h.file.Managers[0].DataDir
+
 	for _, c := range []struct {
 		args string
 		code int
 		says string
 	}{
-		{args: "--kit " + kit + " --passphrase-file " + file("wrong", []byte("five words make no sense\n")), code: 1, says: "the passphrase is wrong"},
+		{
+			args: "--kit " + kit + " --passphrase-file " + file("wrong", []byte("five words make no sense\n")),
+			code: 1,
+			says: "the passphrase is wrong",
+		},
 		{"--kit " + file("cut", good[:len(good)-9]) + " --passphrase-file " + phrase, 1, "incomplete or damaged"},
-		{args: "--kit " + file("newer", bytes.Replace(good, []byte("kit 1"), []byte("kit 2"), 1)) + " --passphrase-file " + phrase, code: 1, says: "a newer version of bcm"},
+		{
+			args: "--kit " + file("newer", bytes.Replace(good, []byte("kit 1"), []byte("kit 2"), 1)) +
+				" --passphrase-file " + phrase,
+			code: 1,
+			says: "a newer version of bcm",
+		},
 		{"--kit " + phrase + " --passphrase-file " + phrase, 1, "this is not a recovery kit"},
 		{"--kit " + h.dir + " --passphrase-file " + phrase, 1, "is a directory"},
 		{"--kit " + kit + "x --passphrase-file " + phrase, 1, "no such file"},
@@ -118,15 +135,18 @@ func testInvalidKits(t *testing.T, h *handbook) {
 			t.Fatalf("%s left something behind: %v", c.args, err)
 		}
 	}
+
 	code, out := says(t, "manager", "recover", "--data-dir", used, "--kit", kit, "--passphrase-file", phrase)
 	if code != 1 || !strings.Contains(out, "already exists") {
 		t.Errorf("a directory in use: exit code %d; output:\n%s", code, out)
 	}
+
 	for _, c := range [][]string{{file("short", []byte("too short\n")), kit + "2"}, {phrase, kit}} {
 		if out, err := h.run("operator", "recovery-kit", "--passphrase-file", c[0], c[1]); err == nil {
 			t.Errorf("%v: %s", c, out)
 		}
 	}
+
 	now, err := os.ReadFile(kit)
 	if err != nil || !bytes.Equal(now, good) {
 		t.Errorf("the existing kit was changed: %v", err)

@@ -27,6 +27,7 @@ const (
 // and writes are accepted again.
 func TestLeaderKilledInABackup(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	files := testenv.Size(1000, 100_000)
 	trials := testenv.Size(3, 10)
 	g := newTestGrid(t, "--demo=false", "--backup-managers", "1", "--storages", "1")
@@ -35,6 +36,7 @@ func TestLeaderKilledInABackup(t *testing.T) {
 	makeTree(t, source, files, 2)
 
 	task := g.newTask(source)
+
 	// The bandwidth limit spreads the data over the kills. The command after it keeps the backup
 	// running on a machine where the kills take longer.
 	running := bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "running"), "")
@@ -42,6 +44,7 @@ func TestLeaderKilledInABackup(t *testing.T) {
 		"bandwidth": []object{{"rate": testenv.Size(300_000, 600_000)}},
 		"post":      []string{"sh", "-c", `while [ -e "$0" ]; do sleep 0.2; done`, running},
 	}, nil)
+
 	path := g.backup(task)
 	g.eventually("the backup is running", func() error {
 		var r shownRun
@@ -51,18 +54,22 @@ func TestLeaderKilledInABackup(t *testing.T) {
 		if r.Status != "running" {
 			return errors.New("it is " + r.Status)
 		}
+
 		return nil
 	})
+
 	var gaps []time.Duration
 	during := 0
 	for range trials {
 		gaps = append(gaps, g.failover())
 		var r shownRun
 		g.must(http.MethodGet, path+"?consistent=true", nil, &r) // a restarted manager may lag
+
 		if r.Status == "running" {
 			during++
 		}
 	}
+
 	check(t, os.Remove(running))
 	b := g.waitFor(path, "succeeded")
 	if b.Attempt != 1 || b.Stats.Files < int64(files) {
@@ -71,11 +78,16 @@ func TestLeaderKilledInABackup(t *testing.T) {
 	if during != trials {
 		t.Errorf("the backup was running after %d kills, want %d", during, trials)
 	}
+
 	slices.Sort(gaps)
 	median := (gaps[(len(gaps)-1)/2] + gaps[len(gaps)/2]) / 2
 	worst := gaps[len(gaps)-1]
-	t.Logf("%d files, %d leaders killed, %d of them during the backup; writes accepted again after %v (median, goal %v), %v (worst, goal %v): %v",
-		files, trials, during, median.Round(time.Millisecond), failoverMedian, worst.Round(time.Millisecond), failoverWorst, gaps)
+	t.Logf(
+		"%d files, %d leaders killed, %d of them during the backup; "+
+			"writes accepted again after %v (median, goal %v), %v (worst, goal %v): %v",
+		files, trials, during, median.Round(time.Millisecond), failoverMedian,
+		worst.Round(time.Millisecond), failoverWorst, gaps)
+
 	g.sameDigests()
 }
 
@@ -87,6 +99,7 @@ func (g *testGrid) failover() time.Duration {
 	left := g.others(leader)
 	begin := time.Now()
 	g.kill(leader)
+
 	err := poll(g.monitor.ctx, timeLimit, func(ctx context.Context) error {
 		var err error
 		for _, m := range left {
@@ -96,12 +109,15 @@ func (g *testGrid) failover() time.Duration {
 				return nil
 			}
 		}
+
 		return err
 	})
+
 	gap := time.Since(begin)
 	if err != nil {
 		g.t.Fatalf("no write after %v: %v", gap, err)
 	}
+
 	g.restart(leader)
 	g.eventually("all managers are healthy", func() error {
 		var c struct {
@@ -110,12 +126,15 @@ func (g *testGrid) failover() time.Duration {
 		if err := g.call(http.MethodGet, "/v1/cluster", nil, &c); err != nil {
 			return err
 		}
+
 		for _, m := range c.Members {
 			if !m.Voter || !m.Healthy {
 				return fmt.Errorf("%+v", c.Members)
 			}
 		}
+
 		return nil
 	})
+
 	return gap
 }

@@ -34,6 +34,7 @@ func (f *failures) expect(parts ...string) {
 	if lines := strings.Count(got, "\n"); lines > 30 {
 		f.TB.Errorf("the failure has %d lines, want at most 30", lines)
 	}
+
 	for _, want := range parts {
 		if !strings.Contains(got, want) {
 			f.TB.Errorf("got the failure %q, want one with %q", got, want)
@@ -44,6 +45,7 @@ func (f *failures) expect(parts ...string) {
 // A node that crashes fails the test and ends its requests. One that the test kills does not.
 func TestLostNodeFailsTest(t *testing.T) {
 	t.Parallel()
+
 	failed := &failures{TB: t}
 	g := plannedGrid(t)
 	g.monitor = newMonitor(failed)
@@ -59,6 +61,7 @@ func TestLostNodeFailsTest(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("waiting ended with %v, want %q", err, want)
 	}
+
 	failed.expect(want, "SIGABRT: abort")
 }
 
@@ -110,6 +113,7 @@ func TestKilledTestLeavesNoProcess(t *testing.T) {
 		"TMPDIR="+t.TempDir(),
 		testenv.ProgramsVariable+"="+filepath.Dir(binary(t)),
 	)
+
 	m := newMonitor(t)
 	victim := m.start(t, "the test binary", cmd)
 

@@ -15,17 +15,21 @@ import (
 // first one waits while the server is down.
 func TestMailAboutFailedBackup(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	server := newMailServer(t)
-	g := newNotifyingGrid(t, time.Second, "--demo=false", "--managers", "1", "--backup-managers", "1", "--storages", "1")
+	g := newNotifyingGrid(t, time.Second, "--demo=false", "--managers", "1", "--backup-managers",
+		"1", "--storages", "1")
 	run := func(args ...string) {
 		t.Helper()
 		if out, err := g.run(args...); err != nil {
 			t.Fatalf("bcm %s: %v\n%s", strings.Join(args, " "), err, out)
 		}
 	}
+
 	run("mail-server", "set", server.address, "--from", "bcm@example.org", "--user", mailUser,
 		"--password-file", filepath.Join(server.dir, "password"), "--ca", filepath.Join(server.dir, "certificate.pem"))
 	run("receiver", "create", "ops", "--email", "ops@example.org", "--alert", "backup_failed")
+
 	if l := server.take(g); l.subject() != "bcm: test message" {
 		t.Errorf("the first e-mail is %q", l.subject())
 	}
@@ -33,24 +37,32 @@ func TestMailAboutFailedBackup(t *testing.T) {
 	server.stop()
 	source := filepath.Join(t.TempDir(), "source")
 	g.must(http.MethodPost, "/v1/clients", object{"name": "web-1"}, nil)
-	g.must(http.MethodPost, "/v1/tasks", object{"name": "web-1-files", "client": "web-1", "source": object{"paths": []string{source}}}, nil)
+	g.must(http.MethodPost, "/v1/tasks",
+		object{"name": "web-1-files", "client": "web-1", "source": object{"paths": []string{source}}}, nil)
 	g.waitFor(g.backup("web-1-files"), "failed")
+
 	g.eventually("the e-mail can't be sent", func() error {
 		var list struct {
 			Items []struct{ Status, Error string }
 		}
 		g.must(http.MethodGet, "/v1/notifications?status=queued", nil, &list)
+
 		if len(list.Items) != 1 || !strings.Contains(list.Items[0].Error, server.address) {
 			return fmt.Errorf("the notifications are %+v", list.Items)
 		}
+
 		return nil
 	})
+
 	server.start()
 	l := server.take(g)
 	const about = "web-1-files"
-	if !strings.HasPrefix(l.subject(), "bcm: critical: ") || !strings.Contains(l.subject(), about) || strings.Join(l.GetToString(), " ") != "<ops@example.org>" {
+	if !strings.HasPrefix(l.subject(), "bcm: critical: ") ||
+		!strings.Contains(l.subject(), about) ||
+		strings.Join(l.GetToString(), " ") != "<ops@example.org>" {
 		t.Errorf("%q is sent to %q", l.subject(), l.GetToString())
 	}
+
 	for _, body := range []string{l.text, html.UnescapeString(l.html)} {
 		if !strings.Contains(body, about) || !strings.Contains(body, source) {
 			t.Errorf("the e-mail does not say what failed, and why:\n%s", body)

@@ -14,8 +14,8 @@ import (
 	"bcm/testenv"
 )
 
-// strictMail makes Exim demand a full name in the greeting, take two recipients at a time, and refuse
-// one mailbox. It notes the recipient in each delivered e-mail.
+// strictMail makes Exim demand a full name in the greeting, take two recipients at a time, and
+// refuse one mailbox. It notes the recipient in each delivered e-mail.
 var strictMail = strings.NewReplacer(
 	"begin acl\nrecipient:\n", `recipients_max = 2
 
@@ -50,6 +50,7 @@ func TestMailToListWithDeletedAddress(t *testing.T) {
 	if err == nil || !strings.Contains(out, "tried from manager-3") {
 		t.Errorf("got %q and %v, want the refusal that the leader got", out, err)
 	}
+
 	g.mustRun("receiver", "create", "team", "--email", list, "--alert", "backup_failed", "--zone", "Asia/Tokyo",
 		"--untested")
 
@@ -74,6 +75,7 @@ func TestMailToListWithDeletedAddress(t *testing.T) {
 			t.Errorf("got %s, want the name of the sender and a time in Tokyo", text)
 		}
 	}
+
 	slices.Sort(got)
 	if want := []string{"ada", "bob", "cy", "di", "zoe"}; !slices.Equal(got, want) {
 		t.Errorf("got e-mails to %q, want %q", got, want)

@@ -88,16 +88,24 @@ func newMailServer(t *testing.T) *mailServer {
 	if err != nil {
 		t.Skip("SKIPPED: exim4 was not found; install exim4-daemon-light to run this test")
 	}
+
 	dir, err := os.MkdirTemp("/tmp", "bcm-mail-") // not below TMPDIR, which the user of Exim may be unable to enter
 	check(t, err)
 	t.Cleanup(func() { check(t, os.RemoveAll(dir)) })
-	s := &mailServer{t: t, program: program, dir: dir, address: testenv.ReserveAddress(t)}
+	s := &mailServer{
+		t:       t,
+		program: program,
+		dir:     dir,
+		address: testenv.ReserveAddress(t),
+	}
+
 	user, group := os.Getuid(), os.Getgid()
 	if user == 0 { // Exim refuses to deliver as root
 		const nobody = 65534
 		user, group = nobody, nobody
 		s.as = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
 	}
+
 	check(t, os.Chmod(dir, 0o755))
 	check(t, os.Chown(dir, user, group))
 	web := httptest.NewUnstartedServer(nil) // it has a certificate for loopback addresses
@@ -106,16 +114,21 @@ func newMailServer(t *testing.T) *mailServer {
 	web.Close()
 	key, err := x509.MarshalPKCS8PrivateKey(certificate.PrivateKey)
 	check(t, err)
+
 	for name, text := range map[string]string{
-		"config":          fmt.Sprintf(mailConfig, dir, user, group, mailUser, mailPassword),
-		"certificate.pem": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Certificate[0]})),
-		"key.pem":         string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})),
-		"password":        mailPassword + "\n",
+		"config": fmt.Sprintf(mailConfig, dir, user, group, mailUser, mailPassword),
+		"certificate.pem": string(pem.EncodeToMemory(&pem.Block{
+			Type:  "CERTIFICATE",
+			Bytes: certificate.Certificate[0],
+		})),
+		"key.pem":  string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})),
+		"password": mailPassword + "\n",
 	} {
 		path := filepath.Join(dir, name)
 		check(t, os.WriteFile(path, []byte(text), 0o600))
 		check(t, os.Chown(path, user, group))
 	}
+
 	s.start()
 	t.Cleanup(s.stop)
 	return s
@@ -140,17 +153,20 @@ func (s *mailServer) start() {
 // serve runs Exim for one connection.
 func (s *mailServer) serve(conn net.Conn) {
 	defer conn.Close()
+
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {
 		s.t.Errorf("a connection is of type %T", conn)
 		return
 	}
+
 	file, err := tcp.File()
 	if err != nil {
 		s.t.Error(err)
 		return
 	}
 	defer file.Close()
+
 	cmd := exec.Command(s.program, "-C", filepath.Join(s.dir, "config"), "-odi", "-bs")
 	cmd.Stdin = file
 	cmd.Stdout = file
@@ -179,6 +195,7 @@ func (s *mailServer) log() string {
 		}
 		all.Write(data)
 	}
+
 	return all.String()
 }
 
@@ -200,15 +217,19 @@ func (s *mailServer) take(g *testGrid) (l letter) {
 		if len(all) > 1 {
 			g.t.Errorf("%d e-mails arrived, want 1", len(all))
 		}
+
 		path := filepath.Join(inbox, all[0].Name())
 		if l.Msg, err = mail.EMLToMsgFromFile(path); err != nil {
 			g.t.Fatal(err)
 		}
+
 		return os.Remove(path)
 	})
+
 	for _, part := range l.GetParts() {
 		content, err := part.GetContent()
 		check(g.t, err)
+
 		switch part.GetContentType() {
 		case mail.TypeTextPlain:
 			l.text = strings.ReplaceAll(string(content), "\r\n", "\n")
@@ -218,6 +239,7 @@ func (s *mailServer) take(g *testGrid) (l letter) {
 			g.t.Errorf("the e-mail has a part of type %s", part.GetContentType())
 		}
 	}
+
 	return l
 }
 
@@ -228,5 +250,6 @@ func (l letter) subject() string {
 	if err != nil {
 		return encoded
 	}
+
 	return text
 }

@@ -65,6 +65,7 @@ func (m *monitor) run() {
 		for _, p := range m.processes {
 			m.checkAlive(p)
 		}
+
 		m.mu.Unlock()
 	}
 }

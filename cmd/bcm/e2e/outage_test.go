@@ -22,8 +22,8 @@ const toldWithin = 3 * time.Minute
 // patientRaft keeps a busy machine from causing elections.
 var patientRaft = []string{"BCM_RAFT_HEARTBEAT=2s", "BCM_RAFT_ELECTION=2s", "BCM_RAFT_LEADER_LEASE=2s"}
 
-// outage is a grid with the default timing. Its only storage, its only backup manager, the agent of a
-// client and the leader of its three managers run on a far host.
+// outage is a grid with the default timing. Its only storage, its only backup manager, the agent of
+// a client and the leader of its three managers run on a far host.
 type outage struct {
 	*testGrid
 	far       farHost
@@ -46,6 +46,7 @@ func newOutage(t *testing.T) *outage {
 			"--name", name, "--advertise-host", host, "--data-dir", filepath.Join(t.TempDir(), name),
 		}
 	}
+
 	manager := func(name, host string) []string {
 		return append([]string{"manager", "--stable-for", "1s"}, join("cluster-manager", name, host)...)
 	}
@@ -60,6 +61,7 @@ func newOutage(t *testing.T) *outage {
 		"chief":  manager("chief", farAddress),
 		"web":    append(strings.Fields(strings.ReplaceAll(enrol, "--service ", "")), "--data-dir", t.TempDir()),
 	}
+
 	g.process(append(manager("spare", nearAddress), "--listen-api=:0", "--listen-member=:0", "--listen-gossip=:0")...)
 	o.startAll()
 	g.waitFor(g.backup("web"), "succeeded")
@@ -106,6 +108,7 @@ func (o *outage) startAll() {
 	for name, args := range o.args {
 		o.processes[name] = o.monitor.start(o.t, name, o.far.command(o.command(args...)))
 	}
+
 	for name := range o.args {
 		o.statusOf(name, "online")
 	}
@@ -160,6 +163,7 @@ func (o *outage) awaitTexts(since time.Time, texts ...string) {
 
 		return nil
 	}))
+
 	o.t.Logf("told after %v", time.Since(since).Round(time.Second))
 }
 
@@ -171,6 +175,7 @@ func (o *outage) wantSilence(since time.Time) {
 	if o.must(http.MethodGet, "/v1/notifications", nil, &list); len(list.Items) > 0 {
 		o.t.Errorf("got the messages %v, want none", list.Items)
 	}
+
 	check(o.t, o.noAlerts())
 }
 

@@ -21,6 +21,7 @@ func inOwnNetwork(t *testing.T) bool {
 		ipCommand(t, "", "link set lo up")
 		return true
 	}
+
 	_, err := exec.LookPath("ip")
 	if err != nil || os.Geteuid() != 0 {
 		t.Skip("needs root and the command ip")
@@ -34,6 +35,7 @@ func inOwnNetwork(t *testing.T) bool {
 	if err != nil || !strings.Contains(out, "--- PASS: "+t.Name()) {
 		t.Fatalf("got %v, want a passed test:\n%s", err, out)
 	}
+
 	t.Log(out)
 
 	return false

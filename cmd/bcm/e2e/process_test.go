@@ -43,6 +43,7 @@ func (m *monitor) start(t *testing.T, name string, cmd *exec.Cmd) *process {
 		log:     logFile(out.Name()),
 		ended:   make(chan struct{}),
 	}
+
 	cmd.Stdout, cmd.Stderr = out, out
 	endWithTests(cmd)
 
@@ -55,6 +56,7 @@ func (m *monitor) start(t *testing.T, name string, cmd *exec.Cmd) *process {
 		started <- cmd.Start()
 		p.err = cmd.Wait()
 	}()
+
 	check(t, <-started)
 
 	m.watch(name, cmd.Process.Pid, p.log)
@@ -97,6 +99,7 @@ func (p *process) end(signal syscall.Signal) error {
 		check(p.t, p.cmd.Process.Kill())
 		<-p.ended
 	}
+
 	p.monitor.checkLogs()
 
 	return p.err

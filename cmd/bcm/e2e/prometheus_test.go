@@ -27,28 +27,38 @@ func testPrometheus(t *testing.T, g *testGrid, source string) {
 	if err != nil {
 		t.Skip("SKIPPED: prometheus was not found; install it to run this test")
 	}
+
 	p := startPrometheus(t, g, program)
 	g.eventually("every member is scraped", func() error { return p.scrapes(g) })
 	backup := g.backup(g.newTask(source))
 	done := g.waitFor(backup, "succeeded") // so that metrics of backups, drills and scrubs exist
 	server := g.file.Sesam[0].Name
+
 	g.eventually("the server has been contacted", func() error {
 		_, err := g.run("node", "mode", server, "managed")
 		return err
 	})
+
 	passphrase := bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "passphrase"), "four words make sense\n")
-	for _, work := range [][]string{{"operator", "state-copies", "set", "--passphrase-file", passphrase}, {"backup", "drill", done.ID}, {"repository", "scrub", done.Repository, "--wait"}} {
+	for _, work := range [][]string{
+		{"operator", "state-copies", "set", "--passphrase-file", passphrase},
+		{"backup", "drill", done.ID},
+		{"repository", "scrub", done.Repository, "--wait"},
+	} {
 		if out, err := g.run(work...); err != nil {
 			t.Fatalf("%v: %v\n%s", work, err, out)
 		}
 	}
+
 	rules, err := os.ReadFile("../../../deploy/prometheus/alerts.yml")
 	check(t, err)
 	names := regexp.MustCompile(`\bbcm_[a-z_]+`).FindAllString(string(rules), -1)
 	slices.Sort(names)
+
 	for _, name := range slices.Compact(names) {
 		g.eventually(name+" is there", func() error { return p.has(name) })
 	}
+
 	g.eventually("all alerts are evaluated", p.rules)
 }
 
@@ -61,22 +71,27 @@ func startPrometheus(t *testing.T, g *testGrid, program string) *scraper {
 	if out, err := g.run("group", "show", "Auditors"); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+
 	check(t, os.WriteFile(filepath.Join(dir, "password"), []byte("only programs know it 7\n"), 0o600))
-	out, err := g.run("user", "create", "prometheus", "--group", "Auditors", "--password-file", filepath.Join(dir, "password"))
+	out, err := g.run("user", "create", "prometheus", "--group", "Auditors", "--password-file",
+		filepath.Join(dir, "password"))
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+
 	token, err := g.run("token", "create", "--api", "--name", "prometheus", "--user", "prometheus", "-q")
 	if err != nil {
 		t.Fatalf("%v\n%s", err, token)
 	}
+
 	check(t, os.WriteFile(filepath.Join(dir, "bcm-token"), []byte(strings.TrimSpace(token)), 0o600))
 	ca, err := os.ReadFile(g.file.CA)
 	check(t, err)
 	check(t, os.WriteFile(filepath.Join(dir, "bcm-ca.pem"), ca, 0o600))
 	configure(t, g, dir)
 
-	cmd := exec.Command(program, "--config.file", filepath.Join(dir, "prometheus.yml"), "--storage.tsdb.path", filepath.Join(dir, "data"),
+	cmd := exec.Command(program, "--config.file", filepath.Join(dir, "prometheus.yml"),
+		"--storage.tsdb.path", filepath.Join(dir, "data"),
 		"--web.listen-address", "127.0.0.1:0")
 	address := g.monitor.start(t, "prometheus", cmd).await(`msg="Listening on" address=(127\.0\.0\.1:\d+)\s`)
 
@@ -93,18 +108,22 @@ func configure(t *testing.T, g *testGrid, dir string) {
 	check(t, err)
 	text := strings.NewReplacer("/etc/prometheus", dir, "_interval: 15s", "_interval: 1s").Replace(string(config))
 	example := regexp.MustCompile(`( +- [a-z0-9-]+\.example\.org:\d+\n)+`)
+
 	jobs := [][]string{nil, nil}
 	for _, m := range g.file.Managers {
 		jobs[0] = append(jobs[0], strings.TrimPrefix(m.URL, "https://"))
 	}
+
 	for _, n := range g.file.Nodes {
 		jobs[1] = append(jobs[1], strings.TrimSuffix(strings.TrimPrefix(n.Metrics, "http://"), "/metrics"))
 	}
+
 	text = example.ReplaceAllStringFunc(text, func(string) string {
 		targets := jobs[0]
 		jobs = jobs[1:]
 		return "          - " + strings.Join(targets, "\n          - ") + "\n"
 	})
+
 	check(t, os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte(text), 0o600))
 }
 
@@ -127,14 +146,17 @@ func (p *scraper) scrapes(g *testGrid) error {
 	if err := p.get("/api/v1/targets?state=active", &found); err != nil {
 		return err
 	}
+
 	for _, target := range found.Data.ActiveTargets {
 		if target.Health != "up" {
 			return fmt.Errorf("%s is %s: %s", target.ScrapeURL, target.Health, target.LastError)
 		}
 	}
+
 	if want := len(g.file.Managers) + len(g.file.Nodes); len(found.Data.ActiveTargets) != want {
 		return fmt.Errorf("there are %d targets for %d members", len(found.Data.ActiveTargets), want)
 	}
+
 	return nil
 }
 
@@ -149,6 +171,7 @@ func (p *scraper) has(name string) error {
 	if len(found.Data.Result) == 0 {
 		return errors.New("there is no such metric")
 	}
+
 	return nil
 }
 
@@ -164,6 +187,7 @@ func (p *scraper) rules() error {
 	if err := p.get("/api/v1/rules", &found); err != nil {
 		return err
 	}
+
 	evaluated := 0
 	for _, group := range found.Data.Groups {
 		for _, r := range group.Rules {
@@ -173,8 +197,10 @@ func (p *scraper) rules() error {
 			evaluated++
 		}
 	}
+
 	if evaluated == 0 {
 		return errors.New("there are no alerts")
 	}
+
 	return nil
 }

@@ -21,6 +21,7 @@ import (
 // Every error of recover explains what to do, and changes nothing.
 func TestRecoverRefuses(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	home := t.TempDir()
 	snapshot := bcmtest.SaveCluster(t, filepath.Join(home, "a"))
 	other := bcmtest.SaveCluster(t, filepath.Join(home, "b"))
@@ -45,6 +46,7 @@ func TestRecoverRefuses(t *testing.T) {
 	lock, err := agent.LockDir(running)
 	check(t, err)
 	defer lock.Unlock()
+
 	empty := filepath.Join(home, "empty")
 	check(t, os.Mkdir(empty, 0o700))
 	fresh := filepath.Join(home, "fresh")
@@ -52,18 +54,27 @@ func TestRecoverRefuses(t *testing.T) {
 		return []string{"--data-dir", dir, "--snapshot", snapshot, "--secrets", secrets}
 	}
 	before := bcmtest.Contents(t, home)
+
 	for name, c := range map[string]struct {
 		args []string
 		code int
 		says string
 	}{
-		"half of the words":     {args: []string{"--data-dir", fresh, "--snapshot", snapshot}, code: 2, says: "--snapshot and --secrets are needed together"},
-		"an argument":           {[]string{"manager-1"}, 2, "manager-1"},
-		"no such directory":     {[]string{"--data-dir", fresh}, 1, "there is no manager to recover"},
-		"an empty directory":    {[]string{"--data-dir", empty}, 1, "not the directory of a manager"},
-		"an agent":              {[]string{"--data-dir", filepath.Join(home, "agent")}, 1, "directory of an agent"},
-		"a running manager":     {[]string{"--data-dir", running}, 1, "is running: stop it first"},
-		"a new manager":         {args: []string{"--data-dir", filepath.Join(home, "a", "manager-1")}, code: 1, says: "never been started"},
+		"half of the words": {
+			args: []string{"--data-dir", fresh, "--snapshot", snapshot},
+			code: 2,
+			says: "--snapshot and --secrets are needed together",
+		},
+		"an argument":        {[]string{"manager-1"}, 2, "manager-1"},
+		"no such directory":  {[]string{"--data-dir", fresh}, 1, "there is no manager to recover"},
+		"an empty directory": {[]string{"--data-dir", empty}, 1, "not the directory of a manager"},
+		"an agent":           {[]string{"--data-dir", filepath.Join(home, "agent")}, 1, "directory of an agent"},
+		"a running manager":  {[]string{"--data-dir", running}, 1, "is running: stop it first"},
+		"a new manager": {
+			args: []string{"--data-dir", filepath.Join(home, "a", "manager-1")},
+			code: 1,
+			says: "never been started",
+		},
 		"no such snapshot":      {rebuild(fresh, filepath.Join(home, "none"), secret), 1, "no such file"},
 		"no such secrets":       {rebuild(fresh, snapshot, filepath.Join(home, "none")), 1, "no such file"},
 		"another cluster's key": {rebuild(fresh, other, secret), 1, "the secrets don't open the snapshot"},
@@ -72,19 +83,25 @@ func TestRecoverRefuses(t *testing.T) {
 		"a newer snapshot":      {rebuild(fresh, file("newer", newer), secret), 1, "newer version"},
 		"no snapshot":           {rebuild(fresh, secret, secret), 1, "not a bcm snapshot"},
 		"no secrets":            {rebuild(fresh, snapshot, snapshot), 1, "can't be used as the secrets.json"},
-		"half a key":            {args: rebuild(fresh, snapshot, filepath.Join(home, "odd", datadir.SecretsFile)), code: 1, says: "5 bytes"},
-		"secrets in the way":    {rebuild(onlySecrets, snapshot, secret), 1, "is not overwritten"},
-		"an agent in the way":   {rebuild(filepath.Join(home, "agent"), snapshot, secret), 1, "is not overwritten"},
-		"no such manager":       {append(rebuild(fresh, snapshot, secret), "--name", "manager-9"), 2, "manager-1"},
+		"half a key": {
+			args: rebuild(fresh, snapshot, filepath.Join(home, "odd", datadir.SecretsFile)),
+			code: 1,
+			says: "5 bytes",
+		},
+		"secrets in the way":  {rebuild(onlySecrets, snapshot, secret), 1, "is not overwritten"},
+		"an agent in the way": {rebuild(filepath.Join(home, "agent"), snapshot, secret), 1, "is not overwritten"},
+		"no such manager":     {append(rebuild(fresh, snapshot, secret), "--name", "manager-9"), 2, "manager-1"},
 	} {
 		code, out := says(t, append([]string{"manager", "recover"}, c.args...)...)
 		if code != c.code || !strings.Contains(out, c.says) {
 			t.Errorf("%s: exit code %d, want %d and %q; output:\n%s", name, code, c.code, c.says, out)
 		}
 	}
+
 	for _, made := range []string{"cut", "flipped", "newer"} {
 		check(t, os.Remove(filepath.Join(home, made)))
 	}
+
 	if bcmtest.Contents(t, home) != before {
 		t.Error("something was changed")
 	}
@@ -103,12 +120,16 @@ func TestRecoverReleasedManager(t *testing.T) {
 func testRecoverReleasedManager(t *testing.T, version released.Version) {
 	dir := filepath.Join(version.Unpack(t), "grid", "manager-2")
 	code, out := says(t, "manager", "recover", "--data-dir", dir, "--yes")
-	if code != 0 || !strings.Contains(out, "manager-2 is the only manager now") || !strings.Contains(out, "bcm manager --join bcm1-m-") {
+	if code != 0 ||
+		!strings.Contains(out, "manager-2 is the only manager now") ||
+		!strings.Contains(out, "bcm manager --join bcm1-m-") {
 		t.Fatalf("exit code %d; output:\n%s", code, out)
 	}
+
 	s, err := raftstore.OpenSurvivor(dir, hclog.NewNullLogger())
 	check(t, err)
 	defer s.Close()
+
 	if s.State.Backups.Len() == 0 || s.State.Nodes.Count("role", grid.RoleManager) != 1 || len(s.Voters) != 1 {
 		t.Errorf("%d backups, voters %v", s.State.Backups.Len(), s.Voters)
 	}

@@ -62,10 +62,17 @@ func newHandbook(t *testing.T, page, managers string) *handbook {
 	check(t, os.WriteFile(filepath.Join(h.dir, "sudo"), []byte(sudoCommand), 0o700))
 	check(t, os.WriteFile(filepath.Join(h.dir, "systemctl"), []byte(systemctlCommand), 0o700))
 	check(t, os.Symlink(g.bin, filepath.Join(h.dir, "bcm")))
+
 	for _, m := range g.file.Managers {
 		any := g.host + ":0"
-		bcmtest.WriteFile(t, filepath.Join(h.host(m.Name), "bcm.yaml"), fmt.Sprintf("data_dir: %s\nname: %s\nlisten: {api: '%s', member: '%s', gossip: '%s'}\nraft: {stable_for: 1s}\n",
-			m.DataDir, m.Name, any, any, any))
+		bcmtest.WriteFile(
+			t,
+			filepath.Join(h.host(m.Name), "bcm.yaml"),
+			fmt.Sprintf(
+				"data_dir: %s\nname: %s\nlisten: {api: '%s', member: '%s', gossip: '%s'}\nraft: {stable_for: 1s}\n",
+				m.DataDir, m.Name, any, any, any),
+		)
+
 		bcmtest.WriteFile(t, filepath.Join(h.host(m.Name), "service.pid"), strconv.Itoa(m.PID))
 	}
 
@@ -97,6 +104,7 @@ func (h *handbook) lose(names ...string) {
 			h.t.Fatalf("killing %s: %v", name, err)
 		}
 	}
+
 	for _, name := range names {
 		check(h.t, h.monitor.awaitEnd(name, h.pid(name)))
 		h.monitor.checkLogs()
@@ -114,6 +122,7 @@ func (h *handbook) stopServices() {
 			check(h.t, h.monitor.awaitEnd(m.Name, pid))
 		}
 	}
+
 	h.monitor.checkLogs()
 }
 
@@ -129,6 +138,7 @@ func (h *handbook) section(heading string) (all []block) {
 	if !ok {
 		h.t.Fatalf("the page has no section %q", heading)
 	}
+
 	text, _, _ = strings.Cut(text, "\n## ")
 	for _, m := range blocks.FindAllStringSubmatch(text, -1) {
 		for _, one := range strings.Split("# "+m[1]+"\n"+m[2], "\n# ") { // a block may continue on another host
@@ -136,6 +146,7 @@ func (h *handbook) section(heading string) (all []block) {
 			all = append(all, block{at, commands})
 		}
 	}
+
 	return all
 }
 
@@ -151,17 +162,20 @@ func (h *handbook) do(heading string) {
 		} else if b.at != "anywhere, logged in" {
 			h.t.Fatalf("a block is for %q", b.at)
 		}
+
 		text := strings.NewReplacer(
 			"/var/lib/bcm-agent", filepath.Join(h.testGrid.dir, host),
 			"/var/lib/bcm", filepath.Join(h.testGrid.dir, host),
 			"/etc/bcm/bcm.yaml", filepath.Join(h.host(host), "bcm.yaml"),
 			"TOKEN, manager-1.example.org:7443", h.join,
 		).Replace(b.text)
+
 		cmd := exec.CommandContext(h.monitor.ctx, "sh", "-euc", text)
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: h.group}
 		cmd.WaitDelay = 5 * time.Second
 		cmd.Dir = h.dir
-		cmd.Env = append(os.Environ(), "PATH="+h.dir+":"+os.Getenv("PATH"), "HOST="+h.host(host), "BCM_ADDR="+h.addresses(),
+		cmd.Env = append(os.Environ(), "PATH="+h.dir+":"+os.Getenv("PATH"), "HOST="+h.host(host),
+			"BCM_ADDR="+h.addresses(),
 			"BCM_CACERT="+h.file.CA, "BCM_TOKEN="+h.file.Admin.Token)
 		terminal, answer := openTerminal(h.t, cmp.Or(h.typed, "y\n"))
 		cmd.Stdin = terminal
@@ -169,6 +183,7 @@ func (h *handbook) do(heading string) {
 		if strings.Contains(text, "systemctl stop") {
 			h.monitor.expectEnd(h.pid(host))
 		}
+
 		out, err := cmd.CombinedOutput()
 		check(h.t, errors.Join(terminal.Close(), answer.Close()))
 		if err != nil {
@@ -204,6 +219,7 @@ func openTerminal(t *testing.T, typed string) (terminal, keyboard *os.File) {
 	check(t, err)
 	_, err = keyboard.WriteString(typed)
 	check(t, err)
+
 	return terminal, keyboard
 }
 
@@ -223,11 +239,13 @@ func (h *handbook) healthy(managers int) {
 		if len(list.Items) != managers+len(h.file.Nodes) {
 			return fmt.Errorf("there are %+v", list.Items)
 		}
+
 		for _, n := range list.Items {
 			if n.Status != "online" {
 				return fmt.Errorf("%s is %s", n.Name, n.Status)
 			}
 		}
+
 		return nil
 	})
 }
@@ -248,6 +266,7 @@ func (h *handbook) restored(backup, source string) {
 // The recovery procedures of the manual work, one after the other, on one cluster.
 func TestRecoveryAsInTheManual(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	h := newHandbook(t, "recovery.md", "--managers=3")
 	source := t.TempDir()
 	bcmtest.WriteFile(t, filepath.Join(source, "notes"), "what must not be lost\n")

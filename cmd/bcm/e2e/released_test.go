@@ -31,15 +31,23 @@ func TestReleasedData(t *testing.T) {
 
 func testReleasedData(t *testing.T, version released.Version) {
 	root := version.Unpack(t)
-	g := &testGrid{t: t, bin: binary(t), dir: filepath.Join(root, "grid"), host: releasedHost}
+	g := &testGrid{
+		t:    t,
+		bin:  binary(t),
+		dir:  filepath.Join(root, "grid"),
+		host: releasedHost,
+	}
+
 	g.variables = []string{"BCM_NOTIFICATIONS_CHECK_EVERY=1m", "BCM_NOTIFICATIONS_DELAY=1h"}
 	state := releasedState(t, root)
 	check(t, state.Save(g.dir))
+
 	for _, m := range state.Nodes { // simulates a long shutdown
 		if m.Kind != "sesam" {
 			endCertificate(t, filepath.Join(g.dir, "manager-1"), filepath.Join(g.dir, m.Name))
 		}
 	}
+
 	g.startForTest()
 	if version != released.First {
 		g.removeReceivers(filepath.Join(root, "receivers.json"))
@@ -50,6 +58,7 @@ func testReleasedData(t *testing.T, version released.Version) {
 	var groups, acls struct{ Items []struct{ ID string } }
 	g.must(http.MethodGet, "/v1/groups?predefined=false", nil, &groups)
 	g.must(http.MethodGet, "/v1/acls", nil, &acls)
+
 	if len(groups.Items) == 0 || len(acls.Items) == 0 {
 		t.Errorf("groups %+v, access lists %+v", groups, acls)
 	}
@@ -63,6 +72,7 @@ func testReleasedData(t *testing.T, version released.Version) {
 	if out, err := g.run("operator", "snapshot", "inspect", filepath.Join(root, "saved.snapshot")); err != nil {
 		t.Errorf("the saved snapshot: %v\n%s", err, out)
 	}
+
 	g.sameDigests()
 }
 
@@ -95,7 +105,8 @@ func (g *testGrid) checkSecondRelease(root string) {
 	g.restoresReleased("dump", "", "backup-1", dump)
 }
 
-// restoresReleased restores a path of the newest backup of a task, and compares it with a directory.
+// restoresReleased restores a path of the newest backup of a task, and compares it with a
+// directory.
 func (g *testGrid) restoresReleased(task, path, node, want string) {
 	g.t.Helper()
 
@@ -127,6 +138,7 @@ func lockAddress(t *testing.T, host string) {
 	if err != nil {
 		t.Skipf("SKIPPED: the released data names addresses at %s, and this machine has none there: %v", host, err)
 	}
+
 	check(t, l.Close())
 	dir, err := os.Open("/tmp") // the same for all runs on this machine, unlike TMPDIR
 	check(t, err)
@@ -143,21 +155,36 @@ func releasedState(t *testing.T, root string) dev.State {
 	check(t, err)
 	s := dev.State{Token: strings.TrimSpace(string(token)), Password: strings.TrimSpace(string(password))}
 	port := releasedHost + ":0" // reuses the previous port
+
 	add := func(kind, name, role string, args ...string) {
 		args = append(args, "--name", name, "--data-dir", filepath.Join(root, "grid", name))
-		s.Nodes = append(s.Nodes, &dev.Node{Name: name, Kind: kind, Roles: []string{role}, Args: args})
+		s.Nodes = append(s.Nodes, &dev.Node{
+			Name:  name,
+			Kind:  kind,
+			Roles: []string{role},
+			Args:  args,
+		})
 	}
+
 	for i := range 3 {
-		add("manager", fmt.Sprintf("manager-%d", i+1), grid.RoleManager, "manager", "--listen-api", port, "--listen-member", port,
+		add("manager", fmt.Sprintf("manager-%d", i+1), grid.RoleManager, "manager", "--listen-api",
+			port, "--listen-member", port,
 			"--listen-gossip", port, "--listen-sesam", port, "--stable-for", "1s")
 	}
-	for name, role := range map[string]string{"backup-1": grid.RoleBackupManager, "storage-1": grid.RoleStorage, "storage-2": grid.RoleStorage} {
+
+	for name, role := range map[string]string{
+		"backup-1":  grid.RoleBackupManager,
+		"storage-1": grid.RoleStorage,
+		"storage-2": grid.RoleStorage,
+	} {
 		add("agent", name, role, "agent", "--roles", role, "--listen-storage", port, "--listen-metrics", port)
 	}
+
 	var sesam struct{ URL string }
 	readJSON(t, filepath.Join(root, "grid", "sesam-1", "ready.json"), &sesam)
 	add("sesam", "sesam-1", grid.RoleSesam, "--listen", strings.TrimPrefix(sesam.URL, "https://"),
 		"--ready-file", filepath.Join(root, "grid", "sesam-1", "ready.json"), "--demo", "--control")
+
 	return s
 }
 
@@ -191,14 +218,17 @@ func (g *testGrid) sameRows(file, path string, changing ...string) {
 	if len(before) == 0 {
 		g.t.Fatalf("%s lists nothing", file)
 	}
+
 	for _, was := range before {
 		origin, ok := was["origin"]
 		if ok && origin != "cluster" {
 			continue // the SEP sesam server may have changed it
 		}
+
 		for _, field := range append(changing, "seen_at", "stale", "index", "updated_at") {
 			delete(was, field)
 		}
+
 		id := fmt.Sprint(was["id"])
 		g.eventually(id+" is as before", func() error {
 			var is map[string]any
@@ -208,12 +238,14 @@ func (g *testGrid) sameRows(file, path string, changing ...string) {
 			if is["status"] == "deleted" {
 				return nil // deleted by retention after a new backup
 			}
+
 			var errs []error
 			for field, value := range was {
 				if !reflect.DeepEqual(is[field], value) {
 					errs = append(errs, fmt.Errorf("%s was %v and is %v", field, value, is[field]))
 				}
 			}
+
 			return errors.Join(errs...)
 		})
 	}
@@ -226,11 +258,13 @@ func (g *testGrid) newestOf(task string) string {
 		Items []struct{ ID, Task, Status string }
 	}
 	g.must(http.MethodGet, "/v1/backups?limit=1000&sort=-created_at&status=succeeded", nil, &backups)
+
 	for _, b := range backups.Items {
 		if b.Task == task {
 			return b.ID
 		}
 	}
+
 	g.t.Fatalf("no backup of %s in %+v", task, backups)
 	return ""
 }

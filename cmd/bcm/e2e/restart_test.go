@@ -25,6 +25,7 @@ import (
 // have changed.
 func TestRestartAfterLongTime(t *testing.T) {
 	t.Parallel()
+
 	g := newTestGrid(t, "--demo=false", "--backup-managers", "2", "--storages", "1")
 	source := t.TempDir()
 	makeTree(t, source, 20, 1)
@@ -36,28 +37,34 @@ func TestRestartAfterLongTime(t *testing.T) {
 	old := g.dir
 	g.dir = filepath.Join(t.TempDir(), "moved")
 	check(t, os.Rename(old, g.dir))
+
 	names := []string{"manager-1", "manager-2", "manager-3", "backup-1", "backup-2", "storage-1"}
 	for _, name := range names {
 		endCertificate(t, filepath.Join(g.dir, "manager-1"), filepath.Join(g.dir, name))
 	}
+
 	testInterruptedStart(t, g)
 	begin := time.Now()
 	g.start()
 	t.Logf("healthy %v after the start", time.Since(begin).Round(time.Millisecond))
+
 	if _, err := os.Stat(old); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the old directory is used again: %v", err)
 	}
+
 	g.waitFor(g.backup(task), "succeeded")
 	out, err := g.run("audit", "list", "--action", "certificate.issue")
 	if err != nil || !strings.Contains(out, "late-renewal") {
 		t.Errorf("%v: the audit trail does not show late renewals:\n%s", err, out)
 	}
+
 	g.eventually("no certificate is about to expire", func() error {
 		if out, err := g.run("alert", "list"); strings.Contains(out, "certificate") {
 			return fmt.Errorf("%w: %s", err, out)
 		}
 		return nil
 	})
+
 	testRemovedWhileAway(t, g)
 
 	g.stop()
@@ -75,9 +82,25 @@ func testReplacedManager(t *testing.T, g *testGrid) {
 	address := strings.TrimPrefix(g.file.Managers[0].URL, "https://")
 	anyPort := g.host + ":0"
 	args := func(name string) []string {
-		return []string{"manager", "--name", name, "--data-dir", filepath.Join(t.TempDir(), "data"), "--stable-for", "1s", "--listen-api", anyPort,
-			"--listen-member", anyPort, "--listen-gossip", anyPort, "--join", g.token(1, grid.RoleManager) + "," + address}
+		return []string{
+			"manager",
+			"--name",
+			name,
+			"--data-dir",
+			filepath.Join(t.TempDir(), "data"),
+			"--stable-for",
+			"1s",
+			"--listen-api",
+			anyPort,
+			"--listen-member",
+			anyPort,
+			"--listen-gossip",
+			anyPort,
+			"--join",
+			g.token(1, grid.RoleManager) + "," + address,
+		}
 	}
+
 	refused := func(name, part string) {
 		t.Helper()
 		begin := time.Now()
@@ -86,13 +109,16 @@ func testReplacedManager(t *testing.T, g *testGrid) {
 			t.Errorf("exit code %d after %v; output:\n%s", code, time.Since(begin), out)
 		}
 	}
+
 	refused("manager-2", "is online")
 	g.kill("manager-3")
 	g.statusOf("manager-3", "offline")
 	refused("manager-3", "bcm operator raft remove-peer manager-3")
+
 	if out, err := g.run("operator", "raft", "remove-peer", "manager-3", "--yes"); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+
 	stop := g.process(args("manager-3")...)
 	g.statusOf("manager-3", "online")
 	g.eventually("it votes", func() error {
@@ -102,6 +128,7 @@ func testReplacedManager(t *testing.T, g *testGrid) {
 		}
 		return nil
 	})
+
 	stop(syscall.SIGTERM)
 }
 
@@ -113,6 +140,7 @@ func changeAddresses(t *testing.T, g *testGrid) {
 	for g.host == old {
 		g.host = ownHost()
 	}
+
 	state, err := dev.LoadState(g.dir)
 	check(t, err)
 	seed := ""
@@ -121,16 +149,20 @@ func changeAddresses(t *testing.T, g *testGrid) {
 		data, err := os.ReadFile(path)
 		check(t, err)
 		bcmtest.WriteFile(t, path, strings.ReplaceAll(string(data), old+":", g.host+":"))
+
 		for i, arg := range m.Args {
 			m.Args[i] = strings.ReplaceAll(arg, old+":", g.host+":")
 		}
+
 		if seed == "" {
 			var at endpoint.Set
 			check(t, json.Unmarshal([]byte(strings.ReplaceAll(string(data), old+":", g.host+":")), &at))
 			seed = at.Member.Advertise
 		}
+
 		m.Args = append(m.Args, "--seed", seed)
 	}
+
 	check(t, state.Save(g.dir))
 }
 
@@ -145,12 +177,15 @@ func testInterruptedStart(t *testing.T, g *testGrid) {
 		}
 		return err
 	})
+
 	err := starting.end(syscall.SIGINT)
 	if err == nil && !strings.Contains(starting.log(), "the grid is healthy") {
 		t.Error("an interrupted start reported success")
 	}
+
 	state, err = dev.LoadState(g.dir)
 	check(t, err)
+
 	for _, m := range state.Nodes {
 		if m.Runs() {
 			t.Errorf("%s, pid %d, was left running", m.Name, m.PID)
@@ -166,10 +201,12 @@ func testRemovedWhileAway(t *testing.T, g *testGrid) {
 	g.statusOf("backup-2", "offline")
 	g.must("DELETE", "/v1/nodes/backup-2", nil, nil)
 	endCertificate(t, filepath.Join(g.dir, "manager-1"), m.DataDir)
+
 	code, out := says(t, "agent", "--data-dir", m.DataDir, "--listen-storage", g.host+":0")
 	if code != 1 || !strings.Contains(out, "was removed from it") || !strings.Contains(out, "bcm token create") {
 		t.Errorf("exit code %d; output:\n%s", code, out)
 	}
+
 	stop := g.agent("--data-dir", m.DataDir, "--roles", grid.RoleBackupManager,
 		"--join", g.token(1, grid.RoleBackupManager)+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))
 	g.statusOf("backup-2", "online")
@@ -195,6 +232,7 @@ func endCertificate(t *testing.T, manager, dir string) {
 	cert, err := ca.Sign(csr, id.Holder.Identity(), nil, time.Now(), time.Second)
 	check(t, err)
 	check(t, id.Accept(id.Cluster(), cert, ca.CertPEM(), nil))
+
 	check(t, poll(t.Context(), timeLimit, func(context.Context) error {
 		if id.Holder.Valid(time.Now()) {
 			return errors.New("the certificate is still valid")

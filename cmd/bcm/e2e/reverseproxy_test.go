@@ -24,11 +24,12 @@ import (
 	"bcm/testenv"
 )
 
-// The examples for reverse proxies in the manual work: the console, its API, live updates, downloads
-// and the login, all below a path. The managers see the address of the person. One of the three
-// managers is down.
+// The examples for reverse proxies in the manual work: the console, its API, live updates,
+// downloads and the login, all below a path. The managers see the address of the person. One of the
+// three managers is down.
 func TestReverseProxiesAsInTheManual(t *testing.T) {
 	t.Parallel()
+
 	page, err := os.ReadFile("../../../docs/network.md")
 	check(t, err)
 	example := func(language string) string {
@@ -38,8 +39,9 @@ func TestReverseProxiesAsInTheManual(t *testing.T) {
 		}
 		return string(found[1])
 	}
-	// Without auto_https off and skip_install_trust, Caddy would add an authority of its own to those that
-	// this machine trusts.
+
+	// Without auto_https off and skip_install_trust, Caddy would add an authority of its own to
+	// those that this machine trusts.
 	m := startProxiedManager(t, strings.ReplaceAll(example("yaml"), "10.0.0.5", "127.0.0.1"))
 	for _, c := range []struct {
 		program string
@@ -47,8 +49,15 @@ func TestReverseProxiesAsInTheManual(t *testing.T) {
 		around  string // what the distribution's configuration has around the example
 		args    []string
 	}{
-		{program: "nginx", example: example("nginx"), around: "daemon off; pid DIR/pid; error_log stderr; events {}\nhttp { access_log off; client_body_temp_path DIR/a; " +
-			"proxy_temp_path DIR/b; fastcgi_temp_path DIR/c; uwsgi_temp_path DIR/d; scgi_temp_path DIR/e;\nEXAMPLE}", args: []string{"-p", "DIR", "-e", "stderr", "-c", "DIR/conf"}},
+		{
+			program: "nginx",
+			example: example("nginx"),
+			around: "daemon off; pid DIR/pid; error_log stderr; events {}\n" +
+				"http { access_log off; client_body_temp_path DIR/a; " +
+				"proxy_temp_path DIR/b; fastcgi_temp_path DIR/c; uwsgi_temp_path DIR/d; " +
+				"scgi_temp_path DIR/e;\nEXAMPLE}",
+			args: []string{"-p", "DIR", "-e", "stderr", "-c", "DIR/conf"},
+		},
 		{"caddy", example("caddy"), "{\nadmin off\nauto_https off\nskip_install_trust\ndefault_sni example.com\n" +
 			"servers {\nprotocols h1 h2\n}\n}\nEXAMPLE", // no HTTP/3: the port is reserved only for TCP
 			[]string{"run", "--adapter", "caddyfile", "--config", "DIR/conf"}},
@@ -58,6 +67,7 @@ func TestReverseProxiesAsInTheManual(t *testing.T) {
 			if err != nil {
 				t.Skipf("SKIPPED: %s was not found; install it to run this test", c.program)
 			}
+
 			p := m.behind(t, strings.Replace(c.around, "EXAMPLE", c.example, 1), program, c.args)
 			p.login()
 			p.avoidsLostManager()
@@ -66,6 +76,7 @@ func TestReverseProxiesAsInTheManual(t *testing.T) {
 			p.seesPerson()
 			p.calls()
 			p.streams()
+
 			t.Run("browser", func(t *testing.T) {
 				testenv.Long(t, "Chromium needs more CPU than several grids")
 
@@ -87,7 +98,11 @@ func startProxiedManager(t *testing.T, configuration string) proxiedManager {
 	t.Helper()
 	dir := t.TempDir()
 	config := bcmtest.WriteFile(t, filepath.Join(dir, "bcm.yaml"), configuration)
-	cmd := exec.Command(binary(t), append([]string{"manager", "--config", config, "--data-dir", filepath.Join(dir, "m"), "--bootstrap-expect", "1"}, anyPorts()...)...)
+	cmd := exec.Command(binary(t), append(
+		[]string{"manager", "--config", config, "--data-dir", filepath.Join(dir, "m"), "--bootstrap-expect", "1"},
+		anyPorts()...,
+	)...)
+
 	manager := newMonitor(t).start(t, "the manager", cmd)
 
 	return proxiedManager{
@@ -116,10 +131,22 @@ func (m proxiedManager) behind(t *testing.T, config, program string, args []stri
 	address := testenv.ReservePort(t, host).String()
 	lost := testenv.ReservePort(t, host).String() // refuses connections
 	roots := writePair(t, dir)
+
 	for _, change := range [][2]string{
-		{"DIR", dir}, {"listen 443", "listen " + address}, {"/etc/nginx/example.org.pem", dir + "/pair.pem"}, {"/etc/nginx/example.org.key", dir + "/pair.pem"},
-		{"/etc/nginx/bcm-ca.pem", m.ca}, {"/etc/caddy/bcm-ca.pem", m.ca}, {"\nexample.org {", "\nhttps://example.com:" + address[len(host)+1:] + ", https://" + address + " {\ntls " + dir + "/pair.pem " + dir + "/pair.pem\nbind " + host},
-		{"manager-1:7443", m.address}, {"manager-2:7443", lost}, {"manager-3:7443", m.address},
+		{"DIR", dir},
+		{"listen 443", "listen " + address},
+		{"/etc/nginx/example.org.pem", dir + "/pair.pem"},
+		{"/etc/nginx/example.org.key", dir + "/pair.pem"},
+		{"/etc/nginx/bcm-ca.pem", m.ca},
+		{"/etc/caddy/bcm-ca.pem", m.ca},
+		{
+			"\nexample.org {",
+			"\nhttps://example.com:" + address[len(host)+1:] + ", https://" + address + " {\ntls " +
+				dir + "/pair.pem " + dir + "/pair.pem\nbind " + host,
+		},
+		{"manager-1:7443", m.address},
+		{"manager-2:7443", lost},
+		{"manager-3:7443", m.address},
 		{"example.org", "example.com"},
 	} {
 		config = strings.ReplaceAll(config, change[0], change[1])
@@ -127,6 +154,7 @@ func (m proxiedManager) behind(t *testing.T, config, program string, args []stri
 			args[i] = strings.ReplaceAll(args[i], change[0], change[1])
 		}
 	}
+
 	bcmtest.WriteFile(t, filepath.Join(dir, "conf"), config)
 	cmd := exec.Command(program, args...)
 	cmd.Env = append(os.Environ(), "HOME="+dir, "XDG_DATA_HOME="+dir, "XDG_CONFIG_HOME="+dir)
@@ -134,12 +162,22 @@ func (m proxiedManager) behind(t *testing.T, config, program string, args []stri
 	jar, err := cookiejar.New(nil)
 	check(t, err)
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(person)}}
-	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
+
+	transport := &http.Transport{
+		TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
 		DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
 			return dialer.DialContext(ctx, network, address)
-		}}
+		},
+	}
 	t.Cleanup(transport.CloseIdleConnections)
-	p := &proxied{T: t, proxiedManager: m, url: "https://example.com:" + address[len(host)+1:] + "/backup", client: &http.Client{Jar: jar, Transport: transport, Timeout: timeLimit}}
+
+	p := &proxied{
+		T:              t,
+		proxiedManager: m,
+		url:            "https://example.com:" + address[len(host)+1:] + "/backup",
+		client:         &http.Client{Jar: jar, Transport: transport, Timeout: timeLimit},
+	}
+
 	check(t, m.monitor.poll(func() error {
 		resp, err := p.client.Get(p.url + "/livez")
 		if err == nil {
@@ -147,6 +185,7 @@ func (m proxiedManager) behind(t *testing.T, config, program string, args []stri
 		}
 		return err
 	}))
+
 	return p
 }
 
@@ -155,10 +194,16 @@ func writePair(t *testing.T, dir string) *x509.CertPool {
 	t.Helper()
 	s := httptest.NewTLSServer(nil)
 	defer s.Close()
+
 	key, err := x509.MarshalPKCS8PrivateKey(s.TLS.Certificates[0].PrivateKey)
 	check(t, err)
-	bcmtest.WriteFile(t, filepath.Join(dir, "pair.pem"), string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}))+
-		string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
+	bcmtest.WriteFile(
+		t,
+		filepath.Join(dir, "pair.pem"),
+		string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}))+
+			string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})),
+	)
+
 	roots := x509.NewCertPool()
 	roots.AddCert(s.Certificate())
 	return roots
@@ -170,17 +215,21 @@ func (p *proxied) send(method, url, body string, want int) (*http.Response, stri
 	r, err := http.NewRequestWithContext(p.Context(), method, url, strings.NewReader(body))
 	check(p.T, err)
 	r.Header.Set("Origin", strings.TrimSuffix(p.url, "/backup"))
+
 	if body != "" {
 		r.Header.Set("Content-Type", "application/json")
 	}
+
 	resp, err := p.client.Do(r)
 	check(p.T, err)
 	defer resp.Body.Close()
+
 	text, err := io.ReadAll(resp.Body)
 	check(p.T, err)
 	if resp.StatusCode != want {
 		p.Fatalf("%s %s: %s, want %d: %s", method, url, resp.Status, want, text)
 	}
+
 	return resp, string(text)
 }
 
@@ -192,6 +241,7 @@ func (p *proxied) page() {
 	if len(links) == 0 {
 		p.Fatalf("the page has no files: %s", page)
 	}
+
 	for _, link := range links {
 		if !strings.HasPrefix(link[1], "/backup/") {
 			p.Errorf("the page has the link %s", link[1])
@@ -225,6 +275,7 @@ func (p *proxied) login() {
 	body, err := json.Marshal(object{"name": "admin", "password": p.password})
 	check(p.T, err)
 	resp, _ := p.send(http.MethodPost, p.url+"/v1/login", string(body), 200)
+
 	cookies := resp.Cookies()
 	if len(cookies) != 1 || cookies[0].Path != "/backup/" || !cookies[0].Secure {
 		p.Errorf("the login sets the cookies %v", cookies)
@@ -243,10 +294,12 @@ func (p *proxied) seesPerson() {
 // calls creates an object, follows the answer to it, and downloads a file.
 func (p *proxied) calls() {
 	p.Helper()
-	resp, _ := p.send(http.MethodPost, p.url+"/v1/clients", `{"name":"`+strings.ReplaceAll(p.Name(), "/", "-")+`"}`, 201)
+	resp, _ := p.send(http.MethodPost, p.url+"/v1/clients",
+		`{"name":"`+strings.ReplaceAll(p.Name(), "/", "-")+`"}`, 201)
 	at, err := resp.Location()
 	check(p.T, err)
 	p.send(http.MethodGet, at.String(), "", 200)
+
 	if _, data := p.send(http.MethodGet, p.url+"/v1/cluster/snapshot", "", 200); len(data) < 1000 {
 		p.Errorf("the downloaded snapshot has %d bytes", len(data))
 	}
@@ -257,11 +310,13 @@ func (p *proxied) streams() {
 	p.Helper()
 	ctx, cancel := context.WithTimeout(p.Context(), 20*time.Second)
 	defer cancel()
+
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, p.url+"/v1/stream?topics=clients", nil)
 	check(p.T, err)
 	resp, err := p.client.Do(r)
 	check(p.T, err)
 	defer resp.Body.Close()
+
 	line, err := bufio.NewReader(resp.Body).ReadString('\n')
 	if err != nil || resp.StatusCode != 200 {
 		p.Errorf("the event stream: %s, %q, %v", resp.Status, line, err)
@@ -277,10 +332,13 @@ func (p *proxied) browser() {
 	if _, err := os.Stat("../../../ui/node_modules/playwright-core"); err != nil {
 		p.Skip("SKIPPED: the console's packages are missing; run npm ci in ui")
 	}
+
 	address, err := p.client.Transport.(*http.Transport).DialContext(p.Context(), "tcp", "")
 	check(p.T, err)
 	defer address.Close()
-	cmd := exec.CommandContext(p.monitor.ctx, "node", "e2e/below.mjs", "https://"+address.RemoteAddr().String()+"/backup")
+
+	cmd := exec.CommandContext(p.monitor.ctx, "node", "e2e/below.mjs",
+		"https://"+address.RemoteAddr().String()+"/backup")
 	cmd.Dir = "../../../ui"
 	cmd.Env = append(os.Environ(), "BCM_PASSWORD="+p.password)
 	if out, err := output(cmd); err != nil {

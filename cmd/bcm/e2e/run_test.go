@@ -34,8 +34,10 @@ func (g *testGrid) waitFor(path string, states ...string) (r shownRun) {
 		if slices.Contains([]string{"failed", "cancelled", "succeeded"}, r.Status) {
 			g.t.Fatalf("%s is %s: %s", path, r.Status, r.Error)
 		}
+
 		return fmt.Errorf("it is %s in attempt %d on %s: %s%s", r.Status, r.Attempt, r.Node, r.Error, r.WaitsFor)
 	})
+
 	return r
 }
 
@@ -46,6 +48,7 @@ func (g *testGrid) newTask(source string) string {
 	g.must(http.MethodPost, "/v1/clients", object{"name": "client-" + id}, nil)
 	g.must(http.MethodPost, "/v1/tasks", object{"name": "task-" + id, "client": "client-" + id,
 		"source": object{"paths": []string{source}}}, nil)
+
 	return "task-" + id
 }
 

@@ -21,11 +21,18 @@ import (
 // level; an invalid configuration changes nothing. Neither stops the member.
 func TestService(t *testing.T) {
 	t.Parallel()
+
 	dir, _ := member(t, pki.Agent)
-	path := bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "bcm.yaml"), "log_level: error\nlisten:\n  storage: 127.0.0.1:0\n")
-	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(t.TempDir(), "notify"), Net: "unixgram"})
+	path := bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "bcm.yaml"),
+		"log_level: error\nlisten:\n  storage: 127.0.0.1:0\n")
+	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{
+		Name: filepath.Join(t.TempDir(), "notify"),
+		Net:  "unixgram",
+	})
+
 	check(t, err)
 	defer socket.Close()
+
 	cmd := exec.Command(binary(t), "agent", "--config", path, "--data-dir", dir)
 	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+socket.LocalAddr().String())
 	agent := newMonitor(t).start(t, "the agent", cmd)
@@ -40,14 +47,17 @@ func TestService(t *testing.T) {
 			t.Fatalf("told %q, %v; want %q", b[:n], err, want)
 		}
 	}
+
 	waitsFor := func(text string) {
 		t.Helper()
 		agent.await("(" + regexp.QuoteMeta(text) + ")")
 	}
+
 	hears("READY=1")
 	if out := agent.log(); strings.Contains(out, "[INFO]") {
 		t.Errorf("at level error it said:\n%s", out)
 	}
+
 	bcmtest.WriteFile(t, path, "log_level: debug\nlisten:\n  storage: 127.0.0.1:0\n")
 	check(t, cmd.Process.Signal(syscall.SIGHUP))
 	waitsFor("log_level=debug")

@@ -25,11 +25,15 @@ func sesamCall(t *testing.T, s dev.FileServer, method, path string, in, out any)
 	req, err := http.NewRequestWithContext(t.Context(), method, s.URL+path, bytes.NewReader(body))
 	check(t, err)
 	req.Header.Set("Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(s.Admin+":"+s.Password)))
-	c := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec // a test of a self-signed server
+	c := &http.Client{
+		Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
+	} //nolint:gosec // a test of a self-signed server
 	defer c.CloseIdleConnections()
+
 	resp, err := c.Do(req)
 	check(t, err)
 	defer resp.Body.Close()
+
 	data, err := io.ReadAll(resp.Body)
 	check(t, err)
 	if resp.StatusCode >= 300 {
@@ -56,11 +60,13 @@ func (g *testGrid) inStep(what string, n int) {
 		if len(status.Items) != n {
 			return fmt.Errorf("%d servers are managed", len(status.Items))
 		}
+
 		for _, s := range status.Items {
 			if s.Status != "in-step" || s.Waiting > 0 {
 				return fmt.Errorf("%s is %s, %d passwords wait: %s", s.Node, s.Status, s.Waiting, s.Error)
 			}
 		}
+
 		return nil
 	})
 }
@@ -69,23 +75,29 @@ func (g *testGrid) inStep(what string, n int) {
 // exactly once, with the right password.
 func TestServersStayInStep(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	servers, users := testenv.Size(2, 6), testenv.Size(4, 12)
 	g := newTestGrid(t, "--backup-managers", "0", "--storages", "0", "--demo=false", "--sesam", fmt.Sprint(servers))
 	for _, s := range g.file.Sesam {
 		g.eventually(s.Name+" has been contacted", func() error {
-			return g.call(http.MethodPatch, "/v1/nodes/"+s.Name, object{"cluster_mode": "managed", "take_over": true}, nil)
+			return g.call(http.MethodPatch, "/v1/nodes/"+s.Name,
+				object{"cluster_mode": "managed", "take_over": true}, nil)
 		})
 	}
+
 	g.inStep("all servers are managed", servers)
 	password := pki.NewBearer("") + "-Aa1"
 	begun := time.Now()
-	g.must(http.MethodPost, "/v1/users", object{"name": "first", "password": password, "groups": []string{"Operators"}}, nil)
+	g.must(http.MethodPost, "/v1/users",
+		object{"name": "first", "password": password, "groups": []string{"Operators"}}, nil)
 	g.inStep("a new user is on all servers", servers)
 	t.Logf("a new user was on %d servers after %v", servers, time.Since(begun).Round(time.Millisecond))
 
 	dead := ""
 	for i := range users {
-		g.must(http.MethodPost, "/v1/users", object{"name": fmt.Sprint("u", i), "password": password, "groups": []string{"Backup users"}}, nil)
+		g.must(http.MethodPost, "/v1/users",
+			object{"name": fmt.Sprint("u", i), "password": password, "groups": []string{"Backup users"}}, nil)
+
 		switch i {
 		case users / 4:
 			dead = g.leader()
@@ -94,9 +106,11 @@ func TestServersStayInStep(t *testing.T) {
 			g.kill(g.file.Sesam[0].Name)
 		}
 	}
+
 	g.restart(g.file.Sesam[0].Name)
 	g.inStep("all servers are in step again", servers)
 	check(t, g.read())
+
 	for _, s := range g.file.Sesam {
 		var present []struct{ Name string }
 		sesamCall(t, s, http.MethodGet, "/sep/api/v2/users", nil, &present)
@@ -104,15 +118,18 @@ func TestServersStayInStep(t *testing.T) {
 		for _, u := range present {
 			seen[u.Name]++
 		}
+
 		for i := range users {
 			if name := fmt.Sprint("u", i); seen[name] != 1 {
 				t.Errorf("%s has %s %d times", s.Name, name, seen[name])
 			}
 		}
+
 		var session any
 		login := object{"username": fmt.Sprint("u", users-1), "secret": password, "type": "CLASSIC"}
 		sesamCall(t, s, http.MethodPost, "/sep/api/v2/auth/login", login, &session)
 	}
+
 	g.restart(dead)
 	g.throughNode(g.file.Sesam[1].Name)
 }
@@ -124,14 +141,17 @@ func (g *testGrid) throughNode(server string) {
 	first := g.leader()
 	via := g.others(first)[0].Name
 	g.must(http.MethodPatch, "/v1/nodes/"+server, object{"via": via}, nil)
+
 	ask := func() error {
 		var clients []any
 		return g.call(http.MethodGet, "/v1/nodes/"+server+"/proxy/sep/api/v2/clients", nil, &clients)
 	}
+
 	g.eventually("the server responds through "+via, ask)
 	begun := time.Now()
 	check(g.t, ask())
 	g.t.Logf("a request through an open tunnel took %v", time.Since(begun).Round(time.Millisecond))
+
 	g.eventually(via+" has one tunnel, to the leader", func() error {
 		var node struct{ Tunnels []string }
 		g.must(http.MethodGet, "/v1/nodes/"+via, nil, &node)
@@ -141,6 +161,7 @@ func (g *testGrid) throughNode(server string) {
 
 		return nil
 	})
+
 	g.kill(first)
 	g.eventually("the server responds after the failover", ask)
 	g.restart(first)

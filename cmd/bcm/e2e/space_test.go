@@ -76,6 +76,7 @@ func (g *testGrid) prints(pattern, command string) {
 		if !regexp.MustCompile(pattern).MatchString(out) {
 			return fmt.Errorf("got %q, want %q", out, pattern)
 		}
+
 		return nil
 	})
 }

@@ -24,15 +24,18 @@ var largeFile = testenv.Size(25<<20, 100<<20)
 // storages and can be restored.
 func TestStorageFailures(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	g := newTestGrid(t, fewManagers, "--demo=false", "--backup-managers", "2", "--storages", "1")
 	source := filepath.Join(t.TempDir(), "source")
 	check(t, os.Mkdir(source, 0o755))
 	makeTree(t, source, 50, 3)
 	noise := make([]byte, largeFile)
+
 	dice := rand.NewChaCha8([32]byte{3})
 	if _, err := dice.Read(noise); err != nil {
 		t.Fatal(err)
 	}
+
 	check(t, os.WriteFile(filepath.Join(source, "large"), noise, 0o600))
 	task := g.newTask(source)
 	first := g.waitFor(g.backup(task), "succeeded")
@@ -48,6 +51,7 @@ func TestStorageFailures(t *testing.T) {
 	g.kill("storage-1")
 	g.restart("storage-1")
 	g.awaitCopies(client, "storage-1", "copier")
+
 	done := g.waitFor("/v1/jobs/"+job.ID, "succeeded")
 	if done.Attempt < 2 {
 		t.Errorf("the source storage was killed, but the copy finished in attempt %d", done.Attempt)
@@ -75,10 +79,15 @@ func (g *testGrid) slowStorage(name, dir string) (stop func(syscall.Signal)) {
 func (g *testGrid) storageWith(name, dir, yaml string) (stop func(syscall.Signal)) {
 	g.t.Helper()
 	config := bcmtest.WriteFile(g.t, dir+".yaml", yaml)
-	args := []string{"--config", config, "--name", name, "--data-dir", dir, "--roles", grid.RoleStorage, "--listen-storage", g.host + ":0", "--listen-metrics", g.host + ":0"}
-	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
-		args = append(args, "--join", g.token(1, grid.RoleStorage)+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))
+	args := []string{
+		"--config", config, "--name", name, "--data-dir", dir, "--roles", grid.RoleStorage,
+		"--listen-storage", g.host + ":0", "--listen-metrics", g.host + ":0",
 	}
+	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
+		args = append(args, "--join",
+			g.token(1, grid.RoleStorage)+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))
+	}
+
 	stop = g.agent(args...)
 	g.statusOf(name, "online")
 	return stop
@@ -92,13 +101,18 @@ func (g *testGrid) copying(client string) (job shownRun) {
 		if err := g.call(http.MethodGet, "/v1/jobs?kind=copy&repository="+client, nil, &jobs); err != nil {
 			return err
 		}
-		i := slices.IndexFunc(jobs.Items, func(j shownRun) bool { return j.Status == "running" && j.Progress.Bytes > 0 })
+
+		i := slices.IndexFunc(jobs.Items, func(j shownRun) bool {
+			return j.Status == "running" && j.Progress.Bytes > 0
+		})
 		if i < 0 {
 			return fmt.Errorf("there are %+v", jobs.Items)
 		}
+
 		job = jobs.Items[i]
 		return nil
 	})
+
 	return job
 }
 
@@ -113,9 +127,11 @@ func (g *testGrid) awaitCopies(client string, storages ...string) {
 		if err := g.call(http.MethodGet, "/v1/repositories/"+client, nil, &r); err != nil {
 			return err
 		}
-		if !slices.Equal(slices.Sorted(slices.Values(r.Storages)), slices.Sorted(slices.Values(storages))) || r.Copies[1].State != "whole" {
+		if !slices.Equal(slices.Sorted(slices.Values(r.Storages)), slices.Sorted(slices.Values(storages))) ||
+			r.Copies[1].State != "whole" {
 			return fmt.Errorf("it is %+v", r.Copies)
 		}
+
 		return nil
 	})
 }
@@ -137,6 +153,7 @@ func (g *testGrid) awaitDrained(node string) {
 		if !n.Drained {
 			return errors.New("something is left on it")
 		}
+
 		return nil
 	})
 }
@@ -149,14 +166,17 @@ func testDrainBackupManager(t *testing.T, g *testGrid) {
 	path := g.backup(task)
 	first := g.awaitData(path)
 	g.must(http.MethodPost, "/v1/nodes/"+first.Node+"/drain", nil, nil)
+
 	other := g.awaitData(g.backup(g.slowTask(gate)))
 	if other.Node == first.Node {
 		t.Errorf("%s is draining, but got a new backup", first.Node)
 	}
+
 	check(t, os.WriteFile(gate, nil, 0o600))
 	done := g.waitFor(path, "succeeded")
 	if done.Attempt != 1 || done.Node != first.Node {
 		t.Errorf("it finished in attempt %d on %s, but started on %s", done.Attempt, done.Node, first.Node)
 	}
+
 	g.awaitDrained(first.Node)
 }

@@ -27,11 +27,13 @@ const releasedCommit = "9d6f5da"
 func TestUpgrade(t *testing.T) {
 	testenv.Long(t, "it needs the first release, built from the history")
 	t.Parallel() // mostly waits
+
 	old := testenv.ReleasedProgram(t, releasedCommit)
 	managers := []string{"manager-1", "manager-2", "manager-3"}
 	agents := []string{"backup-1", "storage-1", "backup-2", "storage-2"}
 	t.Run("managers first", func(t *testing.T) {
 		t.Parallel()
+
 		u := newUpgrade(t, old)
 		u.replace("manager-1", u.new)
 		u.replace("manager-1", old) // downgrade
@@ -40,23 +42,30 @@ func TestUpgrade(t *testing.T) {
 		u.oldClients()
 		u.replace(managers[2], u.new)
 		u.raised()
+
 		for _, name := range agents {
 			u.replace(name, u.new)
 		}
+
 		u.refusesDowngrade("manager-2")
 		u.finish()
 	})
+
 	t.Run("agents first", func(t *testing.T) {
 		t.Parallel()
+
 		u := newUpgrade(t, old)
 		for _, name := range agents {
 			u.replace(name, u.new)
 		}
+
 		u.replace("backup-1", old) // downgrade
 		u.replace("backup-1", u.new)
+
 		for _, name := range managers {
 			u.replace(name, u.new)
 		}
+
 		u.raised()
 		u.finish()
 	})
@@ -82,7 +91,14 @@ func newUpgrade(t *testing.T, old string) *upgrade {
 	t.Helper()
 	g := &testGrid{t: t, bin: old, dir: filepath.Join(t.TempDir(), "grid")}
 	g.startForTest("--demo=false")
-	u := &upgrade{testGrid: g, old: old, new: binary(t), source: filepath.Join(t.TempDir(), "source"), gate: filepath.Join(t.TempDir(), "gate")}
+	u := &upgrade{
+		testGrid: g,
+		old:      old,
+		new:      binary(t),
+		source:   filepath.Join(t.TempDir(), "source"),
+		gate:     filepath.Join(t.TempDir(), "gate"),
+	}
+
 	check(t, os.Mkdir(u.source, 0o755))
 	makeTree(t, u.source, 200, 3)
 	task := g.newTask(u.source)
@@ -93,12 +109,17 @@ func newUpgrade(t *testing.T, old string) *upgrade {
 	g.awaitData(u.long)
 
 	ctx, cancel := context.WithCancel(t.Context())
-	u.stop = sync.OnceFunc(func() { cancel(); u.work.Wait() })
+	u.stop = sync.OnceFunc(func() {
+		cancel()
+		u.work.Wait()
+	})
 	t.Cleanup(u.stop)
+
 	for _, work := range []func(context.Context, *testGrid){u.write, u.backUp(task), u.compare} {
 		own := *g // a copy with its own list of members
 		u.work.Go(func() { work(ctx, &own) })
 	}
+
 	return u
 }
 
@@ -112,6 +133,7 @@ func (u *upgrade) write(ctx context.Context, g *testGrid) {
 			u.t.Errorf("writing %s: %v", name, err)
 			return
 		}
+
 		u.written = append(u.written, name)
 		<-tick.C
 	}
@@ -131,13 +153,16 @@ func (u *upgrade) backUp(task string) func(context.Context, *testGrid) {
 					if b.Status != "succeeded" {
 						return fmt.Errorf("it is %s in attempt %d on %s: %s", b.Status, b.Attempt, b.Node, b.Error)
 					}
+
 					return nil
 				})
 			}
+
 			if err != nil {
 				u.t.Errorf("running a backup: %v", err)
 				return
 			}
+
 			u.runs = append(u.runs, b.ID)
 		}
 	}
@@ -158,12 +183,15 @@ func (u *upgrade) compare(ctx context.Context, g *testGrid) {
 			if g.callOne(ctx, m.URL, pki.NewID(), http.MethodGet, "/v1/cluster", nil, &c) != nil {
 				continue // it is being replaced
 			}
+
 			for _, other := range c.Members {
 				if other.Differs && u.differed == "" {
-					u.differed = fmt.Sprintf("%s to %s at %s", other.Name, m.Name, time.Now().UTC().Format(time.TimeOnly))
+					u.differed = fmt.Sprintf("%s to %s at %s",
+						other.Name, m.Name, time.Now().UTC().Format(time.TimeOnly))
 				}
 			}
 		}
+
 		<-tick.C
 	}
 }
@@ -182,6 +210,7 @@ func (u *upgrade) launch(name, program string) (*dev.Node, <-chan error) {
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
 	check(u.t, errors.Join(state.Save(u.dir), dev.PublishPIDs(u.dir, state)))
+
 	return m, ended
 }
 
@@ -205,14 +234,22 @@ func (u *upgrade) steady() error {
 		Members   []struct{ Voter, Healthy bool }
 		Tolerance int `json:"failure_tolerance"`
 	}
+
 	var nodes struct{ Total int }
-	err := errors.Join(u.call(http.MethodGet, "/v1/cluster", nil, &c), u.call(http.MethodGet, "/v1/nodes?status=online", nil, &nodes))
+	err := errors.Join(
+		u.call(http.MethodGet, "/v1/cluster", nil, &c),
+		u.call(http.MethodGet, "/v1/nodes?status=online", nil, &nodes),
+	)
 	if err != nil {
 		return err
 	}
-	if c.Tolerance != 1 || slices.ContainsFunc(c.Members, func(m struct{ Voter, Healthy bool }) bool { return !m.Healthy }) || nodes.Total != 7 {
+
+	if c.Tolerance != 1 ||
+		slices.ContainsFunc(c.Members, func(m struct{ Voter, Healthy bool }) bool { return !m.Healthy }) ||
+		nodes.Total != 7 {
 		return fmt.Errorf("%d nodes are online; managers: %+v", nodes.Total, c)
 	}
+
 	return nil
 }
 
@@ -229,6 +266,7 @@ func (u *upgrade) raised() {
 		if c.Active != fsm.Version {
 			return fmt.Errorf("version %d is in use instead of %d", c.Active, fsm.Version)
 		}
+
 		return nil
 	})
 }
@@ -242,12 +280,16 @@ func (u *upgrade) refusesDowngrade(name string) {
 	case err := <-ended:
 		said := dev.LogEnd(m.Dir(u.dir))
 		exit, ok := errors.AsType[*exec.ExitError](err)
-		if !ok || exit.ExitCode() != 1 || !strings.Contains(said, "newer version") || !strings.Contains(said, "update it") {
+		if !ok ||
+			exit.ExitCode() != 1 ||
+			!strings.Contains(said, "newer version") ||
+			!strings.Contains(said, "update it") {
 			u.t.Errorf("the old program exited with %v; output:\n%s", err, said)
 		}
 	case <-time.After(timeLimit):
 		u.t.Errorf("the old program runs on data of the new one:\n%s", dev.LogEnd(m.Dir(u.dir)))
 	}
+
 	u.replace(name, u.new)
 }
 
@@ -255,8 +297,20 @@ func (u *upgrade) refusesDowngrade(name string) {
 func (u *upgrade) oldClients() {
 	u.t.Helper()
 	u.bin = u.old
-	for _, args := range []string{"whoami", "node list", "client list", "task list", "backup list", "schedule list", "user list",
-		"operator raft list-peers", "audit list", "client update written-0 --label seen=yes", "node show backup-1", "task show " + u.taskOf(u.first)} {
+	for _, args := range []string{
+		"whoami",
+		"node list",
+		"client list",
+		"task list",
+		"backup list",
+		"schedule list",
+		"user list",
+		"operator raft list-peers",
+		"audit list",
+		"client update written-0 --label seen=yes",
+		"node show backup-1",
+		"task show " + u.taskOf(u.first),
+	} {
 		if out, err := u.run(strings.Fields(args)...); err != nil {
 			u.t.Errorf("the old bcm %s: %v\n%s", args, err, out)
 		}
@@ -276,9 +330,11 @@ func (u *upgrade) finish() {
 	long := u.waitFor(u.long, "succeeded")
 	u.stop()
 	u.oldClients()
+
 	if u.differed != "" {
 		u.t.Errorf("managers reported a different state: %s", u.differed)
 	}
+
 	u.sameDigests()
 	u.allWritten()
 	u.ranOnce(append(u.runs, long.ID, u.first.ID))

@@ -23,16 +23,21 @@ func (u *upgrade) allWritten() {
 				Items []struct{ Name string }
 				Next  string
 			}
+
 			path := "/v1/clients?limit=1000&next=" + strings.TrimPrefix(next, "start")
 			check(u.t, u.callOne(u.t.Context(), m.URL, pki.NewID(), http.MethodGet, path, nil, &page))
+
 			for _, c := range page.Items {
 				have[c.Name] = true
 			}
+
 			next = page.Next
 		}
+
 		lost := slices.DeleteFunc(slices.Clone(u.written), func(name string) bool { return have[name] })
 		if len(lost) > 0 || len(u.written) == 0 {
-			u.t.Errorf("%s lacks %d of %d acknowledged writes: %v", m.Name, len(lost), len(u.written), lost[:min(len(lost), 5)])
+			u.t.Errorf("%s lacks %d of %d acknowledged writes: %v",
+				m.Name, len(lost), len(u.written), lost[:min(len(lost), 5)])
 		}
 	}
 }
@@ -48,6 +53,7 @@ func (u *upgrade) ranOnce(runs []string) {
 	u.must(http.MethodGet, "/v1/backups?limit=1000", nil, &backups)
 	slots := make(map[string]int)
 	snapshots := make(map[string]int)
+
 	repositories := make(map[string]bool)
 	for _, b := range backups.Items {
 		if b.Slot != "" {
@@ -55,11 +61,13 @@ func (u *upgrade) ranOnce(runs []string) {
 		}
 		repositories[b.Repository] = true
 	}
+
 	for slot, n := range slots {
 		if n != 1 {
 			u.t.Errorf("planned time %s ran %d times", slot, n)
 		}
 	}
+
 	for r := range repositories {
 		var all struct{ Items []struct{ Backup string } }
 		u.must(http.MethodGet, "/v1/repositories/"+r+"/snapshots", nil, &all)
@@ -67,17 +75,20 @@ func (u *upgrade) ranOnce(runs []string) {
 			snapshots[s.Backup]++
 		}
 	}
+
 	for _, id := range runs {
 		var events struct {
 			Items []struct{ Action, Result, Detail string }
 		}
 		u.must(http.MethodGet, "/v1/events?limit=1000&q="+id, nil, &events)
+
 		finished := 0
 		for _, e := range events.Items {
 			if e.Action == "backup.finish" && e.Result == "ok" && e.Detail != "" {
 				finished++
 			}
 		}
+
 		if finished != 1 || snapshots[id] != 1 {
 			data, _ := json.Marshal(events.Items)
 			u.t.Errorf("run %s has %d results and %d snapshots: %s", id, finished, snapshots[id], data)
@@ -100,17 +111,21 @@ func (u *upgrade) manual() {
 		if !shell || !strings.HasPrefix(line, "bcm ") {
 			continue
 		}
+
 		cmd := exec.CommandContext(u.monitor.ctx, "sh", "-c", line)
 		cmd.Dir = u.dir
 		cmd.Env = append(u.env(), "PATH="+filepath.Dir(u.new)+":"+os.Getenv("PATH"))
 		out, err := output(cmd)
 		exit, ended := errors.AsType[*exec.ExitError](err)
+
 		alerts := ended && exit.ExitCode() == 3 && line == "bcm alert list"
 		if err != nil && !alerts {
 			u.t.Errorf("%s: %v\n%s", line, err, out)
 		}
+
 		ran++
 	}
+
 	if ran < 6 {
 		u.t.Errorf("the page has only %d commands to run", ran)
 	}
@@ -122,5 +137,7 @@ func (g *testGrid) env() []string {
 	for _, m := range g.file.Managers {
 		urls = append(urls, m.URL)
 	}
-	return append(os.Environ(), "BCM_ADDR="+strings.Join(urls, ","), "BCM_CACERT="+g.file.CA, "BCM_TOKEN="+g.file.Admin.Token)
+
+	return append(os.Environ(), "BCM_ADDR="+strings.Join(urls, ","), "BCM_CACERT="+g.file.CA,
+		"BCM_TOKEN="+g.file.Admin.Token)
 }

@@ -34,6 +34,7 @@ func TestReadingWithoutBcmAsInTheManual(t *testing.T) {
 			t.Fatalf("bcm %s: %v, want success\n%s", line, err, out)
 		}
 	}
+
 	run("client create web-10")
 	run("client create web-1")
 	run("task create data --client web-1 --path " + source)
@@ -79,6 +80,7 @@ func runOnStorage(h *handbook, commands string) string {
 	if err != nil {
 		h.t.Fatalf("%s: %v, want success\n%s", commands, err, out)
 	}
+
 	h.t.Logf("%s%s", commands, out)
 
 	return string(out)

@@ -45,7 +45,11 @@ func (s Set) Save(dir string) error { return fileIn(dir).Write(s) }
 func Load(dir string) (Set, error) { return fileIn(dir).Read() }
 
 func fileIn(dir string) jsonfile.File[Set] {
-	return jsonfile.File[Set]{Path: filepath.Join(dir, File), Mode: 0o644, Format: 1}
+	return jsonfile.File[Set]{
+		Path:   filepath.Join(dir, File),
+		Mode:   0o644,
+		Format: 1,
+	}
 }
 
 // resolve returns the endpoint for an open port. It detects the advertised host if none is set.
@@ -62,20 +66,28 @@ func resolve(host, port, advertise, advertiseHost string) (Endpoint, error) {
 			toPort = port
 		}
 	}
+
 	if toHost == "" {
 		if toHost, err = reachable(host); err != nil {
 			return Endpoint{}, err
 		}
 		out.found = toHost != host
 	}
+
 	out.Advertise = net.JoinHostPort(toHost, toPort)
 	return out, nil
 }
 
 // Addresses returns the addresses that other nodes use.
 func (s Set) Addresses() grid.Addresses {
-	return grid.Addresses{API: s.API.Advertise, Member: s.Member.Advertise, Gossip: s.Gossip.Advertise,
-		Storage: s.Storage.Advertise, Metrics: s.Metrics.Advertise, Sesam: s.Sesam.Advertise}
+	return grid.Addresses{
+		API:     s.API.Advertise,
+		Member:  s.Member.Advertise,
+		Gossip:  s.Gossip.Advertise,
+		Storage: s.Storage.Advertise,
+		Metrics: s.Metrics.Advertise,
+		Sesam:   s.Sesam.Advertise,
+	}
 }
 
 // CertificateHosts returns the names and addresses for the certificate of a manager: those of
@@ -85,12 +97,15 @@ func (s Set) CertificateHosts(name string) []string {
 	if host, err := os.Hostname(); err == nil {
 		hosts = append(hosts, host)
 	}
+
 	for _, e := range []Endpoint{s.API, s.Member} {
 		hosts = append(hosts, Host(e.Advertise))
 	}
+
 	for i, host := range hosts {
 		hosts[i] = strings.ToLower(strings.TrimSuffix(host, "."))
 	}
+
 	hosts = slices.DeleteFunc(hosts, func(host string) bool { return !pki.IsHost(host) })
 	slices.Sort(hosts)
 	return slices.Compact(hosts)

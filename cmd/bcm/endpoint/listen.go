@@ -124,6 +124,8 @@ func LowPortHint(err error) string {
 	if !errors.Is(err, syscall.EACCES) {
 		return ""
 	}
+
 	return "; a port below 1024 needs the capability CAP_NET_BIND_SERVICE: under systemd, copy " +
-		"/usr/share/bcm/systemd/bcm-manager.service.d/low-ports.conf to /etc/systemd/system/bcm-manager.service.d; or choose a higher port"
+		"/usr/share/bcm/systemd/bcm-manager.service.d/low-ports.conf to " +
+		"/etc/systemd/system/bcm-manager.service.d; or choose a higher port"
 }

@@ -19,14 +19,17 @@ func (e Endpoint) Follow() Endpoint {
 	if err != nil || !e.found || isOwn(host) {
 		return e
 	}
+
 	listen, _, err := net.SplitHostPort(e.Listen)
 	if err != nil {
 		return e
 	}
+
 	now, err := reachable(listen)
 	if err != nil {
 		return e // there may be none for a moment
 	}
+
 	e.Advertise = net.JoinHostPort(now, port)
 	return e
 }
@@ -37,6 +40,7 @@ func isOwn(host string) bool {
 	if err != nil {
 		return true // unknown: assume no change
 	}
+
 	ip := net.ParseIP(host)
 	for _, a := range addrs {
 		n, ok := a.(*net.IPNet)
@@ -44,6 +48,7 @@ func isOwn(host string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -66,6 +71,7 @@ func ownAddress(ipv4 bool) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("the addresses of this host: %w", err)
 	}
+
 	for _, name := range defaultInterfaces() {
 		if i := slices.IndexFunc(all, func(it net.Interface) bool { return it.Name == name }); i >= 0 {
 			if ip := addressOf(all[i], ipv4); ip != nil {
@@ -73,16 +79,19 @@ func ownAddress(ipv4 bool) (string, error) {
 			}
 		}
 	}
+
 	var found, shown []string
 	for _, it := range all {
 		if it.Flags&net.FlagUp == 0 || it.Flags&net.FlagLoopback != 0 || forContainers(it.Name) {
 			continue
 		}
+
 		if ip := addressOf(it, ipv4); ip != nil {
 			found = append(found, ip.String())
 			shown = append(shown, fmt.Sprintf("%s (%s)", ip, it.Name))
 		}
 	}
+
 	switch len(found) {
 	case 1:
 		return found[0], nil
@@ -90,15 +99,23 @@ func ownAddress(ipv4 bool) (string, error) {
 		return "", errors.New("this host has no address that others can reach; set one with --advertise-host ADDRESS " +
 			"(127.0.0.1 if the whole grid is on this host)")
 	}
-	return "", fmt.Errorf("this host has no default route and several addresses: %s; choose the one that others can reach with --advertise-host ADDRESS",
+
+	return "", fmt.Errorf(
+		"this host has no default route and several addresses: %s; "+
+			"choose the one that others can reach with --advertise-host ADDRESS",
 		strings.Join(shown, ", "))
 }
 
 // forContainers reports whether an interface belongs to a container engine or hypervisor,
 // judging by its name.
 func forContainers(name string) bool {
-	return slices.ContainsFunc([]string{"docker", "br-", "veth", "cni", "flannel", "cali", "cilium", "lxc", "lxdbr", "incusbr", "virbr", "vnet",
-		"podman", "kube-", "nodelocaldns", "vmnet", "vboxnet"}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+	return slices.ContainsFunc(
+		[]string{
+			"docker", "br-", "veth", "cni", "flannel", "cali", "cilium", "lxc", "lxdbr", "incusbr", "virbr", "vnet",
+			"podman", "kube-", "nodelocaldns", "vmnet", "vboxnet",
+		},
+		func(prefix string) bool { return strings.HasPrefix(name, prefix) },
+	)
 }
 
 // addressOf returns the first permanent address of an interface that other hosts can reach,
@@ -108,6 +125,7 @@ func addressOf(it net.Interface, ipv4 bool) net.IP {
 	if err != nil {
 		return nil // the interface has just disappeared
 	}
+
 	var six net.IP
 	passing := temporaryAddresses()
 	for _, a := range addrs {
@@ -120,6 +138,7 @@ func addressOf(it net.Interface, ipv4 bool) net.IP {
 			six = n.IP
 		}
 	}
+
 	return six
 }
 
@@ -140,6 +159,7 @@ func temporaryAddresses() map[string]bool {
 			passing[f[0]] = true
 		}
 	}
+
 	return passing
 }
 
@@ -150,6 +170,7 @@ func defaultInterfaces() []string {
 		name   string
 		metric uint64
 	}
+
 	var found []route
 	add := func(name, flags, metric string, base int) {
 		f, errFlags := strconv.ParseUint(flags, 16, 32)
@@ -158,17 +179,20 @@ func defaultInterfaces() []string {
 			found = append(found, route{name, m})
 		}
 	}
+
 	for _, f := range procTable("/proc/thread-self/net/route", 8) {
 		if f[1] == "00000000" && f[7] == "00000000" {
 			add(f[0], f[3], f[6], 10)
 		}
 	}
+
 	four := len(found)
 	for _, f := range procTable("/proc/thread-self/net/ipv6_route", 10) {
 		if strings.Trim(f[0], "0") == "" && f[1] == "00" {
 			add(f[9], f[8], f[5], 16)
 		}
 	}
+
 	byMetric := func(a, b route) int { return cmp.Compare(a.metric, b.metric) }
 	slices.SortStableFunc(found[:four], byMetric)
 	slices.SortStableFunc(found[four:], byMetric)
@@ -176,6 +200,7 @@ func defaultInterfaces() []string {
 	for i, r := range found {
 		names[i] = r.name
 	}
+
 	return names
 }
 
@@ -186,11 +211,13 @@ func procTable(path string, fields int) [][]string {
 	if err != nil {
 		return nil
 	}
+
 	var rows [][]string
 	for line := range strings.Lines(string(data)) {
 		if f := strings.Fields(line); len(f) >= fields {
 			rows = append(rows, f)
 		}
 	}
+
 	return rows
 }

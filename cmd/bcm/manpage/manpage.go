@@ -24,6 +24,7 @@ func New() *cobra.Command {
 			if err := doc.GenManTree(root, header, args[0]); err != nil {
 				return fmt.Errorf("writing the man pages: %w", err)
 			}
+
 			return nil
 		},
 	}

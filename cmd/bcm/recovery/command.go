@@ -68,6 +68,7 @@ copies its state there. Both open with a passphrase:
 			if err != nil {
 				return err
 			}
+
 			name := "" // its default, the host's name, chooses no manager
 			if cmd.Flags().Changed("name") {
 				name = c.Name
@@ -75,26 +76,32 @@ copies its state there. Both open with a passphrase:
 			if err := ownUser(c.DataDir); err != nil {
 				return err
 			}
+
 			switch {
 			case f.kit.given():
 				return recoverFromKit(cmd, c, f, name)
 			case f.snapshot == "" && f.secrets == "":
 				return recoverSurvivor(cmd, c, f)
 			case f.snapshot == "" || f.secrets == "":
-				return usage.Errorf("--snapshot and --secrets are needed together; leave both out to recover the manager in --data-dir")
+				return usage.Errorf(
+					"--snapshot and --secrets are needed together; leave both out to recover the manager in --data-dir")
 			}
+
 			return recoverLost(cmd, c, f, name)
 		},
 	}
+
 	shown := config.Default()
 	flags := cmd.Flags()
 	flags.String("config", "", "configuration file of the manager, YAML")
 	flags.StringVar(&shown.DataDir, "data-dir", shown.DataDir, "directory of the manager (BCM_DATA_DIR)")
-	flags.StringVar(&shown.Name, "name", "", "after the loss of all managers: the one to rebuild (default the one that had an address of this host)")
+	flags.StringVar(&shown.Name, "name", "",
+		"after the loss of all managers: the one to rebuild (default the one that had an address of this host)")
 	flags.StringVar(&f.snapshot, "snapshot", "", "snapshot of the state, from bcm operator snapshot save")
 	flags.StringVar(&f.secrets, "secrets", "", "secrets.json of any manager of the cluster")
 	f.kit.add(cmd)
 	flags.BoolVarP(&f.yes, "yes", "y", false, "don't ask for confirmation")
+
 	return cmd
 }
 
@@ -105,6 +112,7 @@ func recoverSurvivor(cmd *cobra.Command, c config.Config, f recoverFlags) error 
 	} else if err != nil {
 		return err
 	}
+
 	lock, err := agent.LockDir(c.DataDir)
 	if errors.Is(err, agent.ErrLocked) {
 		return fmt.Errorf("the manager in %s is running: stop it first", c.DataDir)
@@ -113,21 +121,26 @@ func recoverSurvivor(cmd *cobra.Command, c config.Config, f recoverFlags) error 
 		return err
 	}
 	defer lock.Unlock()
+
 	id, err := datadir.Identity(c.DataDir)
 	if err != nil {
 		return err
 	}
 	if id == nil {
-		return fmt.Errorf("%s has no identity: files are missing; recover another manager, or from a snapshot", c.DataDir)
+		return fmt.Errorf("%s has no identity: files are missing; recover another manager, or from a snapshot",
+			c.DataDir)
 	}
+
 	s, err := raftstore.OpenSurvivor(c.DataDir, quiet(c))
 	if err != nil {
 		return err
 	}
+
 	out, err := recoverOpened(cmd, s, id, f.yes)
 	if err = errors.Join(err, s.Close()); err != nil {
 		return err
 	}
+
 	printNextSteps(cmd.OutOrStdout(), c.DataDir, out)
 	return nil
 }
@@ -138,6 +151,7 @@ func ownUser(dir string) error {
 	if os.Geteuid() != 0 {
 		return nil
 	}
+
 	info, err := os.Stat(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // a rebuild creates it
@@ -145,15 +159,19 @@ func ownUser(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	owner, ok := info.Sys().(*syscall.Stat_t)
 	if !ok || owner.Uid == 0 {
 		return nil
 	}
+
 	name := fmt.Sprintf("#%d", owner.Uid)
 	if u, err := user.LookupId(fmt.Sprint(owner.Uid)); err == nil {
 		name = u.Username
 	}
-	return usage.Errorf("%s belongs to user %s: run this command as that user (sudo -u '%s' bcm manager recover ...)", dir, name, name)
+
+	return usage.Errorf("%s belongs to user %s: run this command as that user (sudo -u '%s' bcm manager recover ...)",
+		dir, name, name)
 }
 
 // quiet returns a logger for errors only, because the command prints its progress itself.
@@ -168,24 +186,39 @@ func noSurvivor(dir string) error {
 	if _, err := os.Stat(dir); err != nil {
 		return fmt.Errorf("there is no manager to recover: %w", err)
 	}
+
 	id, err := datadir.Identity(dir)
 	if err == nil && id != nil {
 		return fmt.Errorf("%s is the directory of an agent: run this on the host of a manager", dir)
 	}
-	return fmt.Errorf("%s is not the directory of a manager; after the loss of all managers, add --snapshot and --secrets, or --kit", dir)
+
+	return fmt.Errorf(
+		"%s is not the directory of a manager; after the loss of all managers, add --snapshot and --secrets, or --kit",
+		dir)
 }
 
 func recoverOpened(cmd *cobra.Command, s *raftstore.Survivor, id *agent.Identity, yes bool) (out rebuilt, err error) {
 	v := s.State
 	self, ok := v.Nodes.Get(s.Member.ID)
 	if !ok {
-		return out, fmt.Errorf("manager %s is not a member of the cluster in its own state: it had not finished joining, or was removed; recover another manager, or from a snapshot", s.Member.Name)
+		return out, fmt.Errorf(
+			"manager %s is not a member of the cluster in its own state: "+
+				"it had not finished joining, or was removed; recover another manager, or from a snapshot",
+			s.Member.Name)
 	}
+
 	pin, err := pki.Pin(v.Setting(fsm.CACertificate))
 	if err != nil {
 		return out, err
 	}
-	out = rebuilt{Manager: *self, Lost: managersBut(v, self.ID), Newest: v.At.Time(), Join: pki.NewToken(true, pin)}
+
+	out = rebuilt{
+		Manager: *self,
+		Lost:    managersBut(v, self.ID),
+		Newest:  v.At.Time(),
+		Join:    pki.NewToken(true, pin),
+	}
+
 	there := answering(cmd.Context(), id, out.Lost)
 	voters := 0
 	for _, m := range append(there, *self) {
@@ -193,28 +226,41 @@ func recoverOpened(cmd *cobra.Command, s *raftstore.Survivor, id *agent.Identity
 			voters++
 		}
 	}
+
 	if len(there) > 0 && voters > len(s.Voters)/2 {
-		return out, fmt.Errorf("nothing has to be recovered: with this manager, %d of %d are available, which is a majority (running: %s). Start this manager. "+
-			"To continue without the others nevertheless, stop them first", voters, len(s.Voters), nodeNames(there))
+		return out, fmt.Errorf(
+			"nothing has to be recovered: with this manager, %d of %d are available, "+
+				"which is a majority (running: %s). Start this manager. "+
+				"To continue without the others nevertheless, stop them first", voters, len(s.Voters), nodeNames(there))
 	}
+
 	warnSurvivor(cmd.ErrOrStderr(), s, out, there)
-	if err := command.New().Confirm(cmd, yes, "make %s the only manager of the cluster and remove the others: %s", self.Name, cmp.Or(nodeNames(out.Lost), "none")); err != nil {
+	if err := command.New().Confirm(cmd, yes, "make %s the only manager of the cluster and remove the others: %s",
+		self.Name, cmp.Or(nodeNames(out.Lost), "none")); err != nil {
 		return out, err
 	}
+
 	out.State, err = s.Recover(machine.Recovery{Token: joinToken(out.Join, len(out.Lost)), At: fsm.At(time.Now())})
 	return out, err
 }
 
 // warnSurvivor explains what may be lost.
 func warnSurvivor(w io.Writer, s *raftstore.Survivor, out rebuilt, there []grid.Node) {
-	fmt.Fprintf(w, "The newest change that %s has is of %s.\n", out.Manager.Name, out.Newest.Format(time.DateTime+" MST"))
-	fmt.Fprint(w, "Later changes are lost if only the lost managers had them. Changes that were still being made may take effect.\n"+
-		"If another manager is left, run this command there too and answer n. Then recover the manager with the newest change.\n")
+	fmt.Fprintf(w, "The newest change that %s has is of %s.\n",
+		out.Manager.Name, out.Newest.Format(time.DateTime+" MST"))
+	fmt.Fprint(w,
+		"Later changes are lost if only the lost managers had them. "+
+			"Changes that were still being made may take effect.\n"+
+			"If another manager is left, run this command there too and answer n. "+
+			"Then recover the manager with the newest change.\n")
+
 	if !slices.Contains(s.Voters, out.Manager.ID) {
-		fmt.Fprintf(w, "WARNING: %s was a non-voter: its state may be much older than that of the others.\n", out.Manager.Name)
+		fmt.Fprintf(w, "WARNING: %s was a non-voter: its state may be much older than that of the others.\n",
+			out.Manager.Name)
 	}
 	if len(there) > 0 {
-		fmt.Fprintf(w, "WARNING: still running: %s. Stop each of them now, and let it join again afterwards.\n", nodeNames(there))
+		fmt.Fprintf(w, "WARNING: still running: %s. Stop each of them now, and let it join again afterwards.\n",
+			nodeNames(there))
 	}
 }
 
@@ -223,6 +269,7 @@ func answering(ctx context.Context, id *agent.Identity, managers []grid.Node) (t
 	const limit = 3 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+
 	found := make(chan *grid.Node)
 	for _, m := range managers {
 		go func() {
@@ -233,11 +280,13 @@ func answering(ctx context.Context, id *agent.Identity, managers []grid.Node) (t
 			found <- nil
 		}()
 	}
+
 	for range managers {
 		if m := <-found; m != nil {
 			there = append(there, *m)
 		}
 	}
+
 	slices.SortFunc(there, func(a, b grid.Node) int { return strings.Compare(a.Name, b.Name) })
 	return there
 }
@@ -248,25 +297,37 @@ func recoverLost(cmd *cobra.Command, c config.Config, f recoverFlags, name strin
 	if err != nil {
 		return err
 	}
+
 	snapshot, err := os.Open(f.snapshot)
 	if err != nil {
 		return fmt.Errorf("the snapshot: %w", err)
 	}
 	defer snapshot.Close()
+
 	return rebuildManager(cmd, c, source{Snapshot: snapshot, Secrets: s}, name)
 }
 
 // rebuildManager rebuilds a manager in the data directory, and prints the next steps.
 func rebuildManager(cmd *cobra.Command, c config.Config, from source, name string) error {
 	from.Name = name
-	from.Addresses = grid.Addresses{API: c.Advertise.API, Member: c.Advertise.Member, Gossip: c.Advertise.Gossip, Sesam: c.Advertise.Sesam}
+	from.Addresses = grid.Addresses{
+		API:    c.Advertise.API,
+		Member: c.Advertise.Member,
+		Gossip: c.Advertise.Gossip,
+		Sesam:  c.Advertise.Sesam,
+	}
+
 	out, err := from.rebuild(c.DataDir, quiet(c))
 	if err != nil {
 		return err
 	}
+
 	w := cmd.OutOrStdout()
-	fmt.Fprintf(w, "The newest change in the recovered state is of %s. Later changes are lost. Backups made later are still in their repositories.\n",
+	fmt.Fprintf(w,
+		"The newest change in the recovered state is of %s. Later changes are lost. "+
+			"Backups made later are still in their repositories.\n",
 		out.Newest.Format(time.DateTime+" MST"))
+
 	printNextSteps(w, c.DataDir, out)
 	return nil
 }
@@ -277,12 +338,19 @@ func printNextSteps(w io.Writer, dir string, out rebuilt) {
 	if err != nil {
 		dir = "DIR"
 	}
+
 	at := out.Manager.Addresses
-	fmt.Fprintf(w, "%s is the only manager now. Nodes expect it at %s. Start it:\n\n    bcm manager --data-dir %s\n\n", out.Manager.Name, at.Member, dir)
-	fmt.Fprintf(w, "Then let two or four more managers join, each with an empty directory. The token is valid for 24 hours;\n"+
-		"later, bcm token create --roles cluster-manager prints a new command:\n\n    bcm manager --join %s,%s\n\n", out.Join, at.API)
+	fmt.Fprintf(w, "%s is the only manager now. Nodes expect it at %s. Start it:\n\n    bcm manager --data-dir %s\n\n",
+		out.Manager.Name, at.Member, dir)
+	fmt.Fprintf(w,
+		"Then let two or four more managers join, each with an empty directory. The token is valid for 24 hours;\n"+
+			"later, bcm token create --roles cluster-manager prints a new command:\n\n    bcm manager --join %s,%s\n\n",
+		out.Join, at.API)
+
 	if len(out.Lost) > 0 {
-		fmt.Fprintf(w, "Removed from the cluster: %s. To use one of them again, empty its data directory and let it join.\n", nodeNames(out.Lost))
+		fmt.Fprintf(w,
+			"Removed from the cluster: %s. To use one of them again, empty its data directory and let it join.\n",
+			nodeNames(out.Lost))
 	}
 }
 
@@ -291,6 +359,7 @@ func nodeNames(nodes []grid.Node) string {
 	for _, n := range nodes {
 		names = append(names, n.Name)
 	}
+
 	slices.Sort(names)
 	return strings.Join(names, ", ")
 }

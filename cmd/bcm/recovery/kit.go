@@ -27,9 +27,12 @@ type kitFlags struct{ file, storage, passphrase string }
 
 func (f *kitFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.file, "kit", "", "recovery kit, from bcm operator recovery-kit, or one copy of the state from a storage")
-	flags.StringVar(&f.storage, "storage-dir", "", "directory of a storage, or of copies from it; the newest copy of the state is used")
-	flags.StringVar(&f.passphrase, "passphrase-file", "", `file with the passphrase in its first line; "-" for standard input`)
+	flags.StringVar(&f.file, "kit", "",
+		"recovery kit, from bcm operator recovery-kit, or one copy of the state from a storage")
+	flags.StringVar(&f.storage, "storage-dir", "",
+		"directory of a storage, or of copies from it; the newest copy of the state is used")
+	flags.StringVar(&f.passphrase, "passphrase-file", "",
+		`file with the passphrase in its first line; "-" for standard input`)
 }
 
 func (f *kitFlags) given() bool { return f.file != "" || f.storage != "" || f.passphrase != "" }
@@ -52,18 +55,22 @@ func recoverFromKit(cmd *cobra.Command, c config.Config, f recoverFlags, name st
 	case f.kit.file != "" && f.kit.storage != "", f.snapshot != "", f.secrets != "":
 		return usage.Errorf("give one of --kit, --storage-dir, or --snapshot with --secrets")
 	}
+
 	if err := checkUnused(c.DataDir); err != nil { // fails before asking for the passphrase
 		return err
 	}
+
 	k, err := f.kit.open(cmd)
 	if err != nil {
 		return err
 	}
 	defer k.close()
+
 	from, err := k.source()
 	if err != nil {
 		return err
 	}
+
 	printKit(cmd.OutOrStdout(), k)
 	return rebuildManager(cmd, c, from, name)
 }
@@ -87,7 +94,12 @@ func (k *openedKit) source() (source, error) {
 	if err != nil {
 		return source{}, fmt.Errorf("the secrets in the recovery kit: %w", err)
 	}
-	return source{Snapshot: k.state, Digest: k.Digest, Secrets: s}, nil
+
+	return source{
+		Snapshot: k.state,
+		Digest:   k.Digest,
+		Secrets:  s,
+	}, nil
 }
 
 // openKit opens a recovery kit, or a copy of the state from a storage. unlock returns its
@@ -97,6 +109,7 @@ func openKit(path string, unlock func(kit.Lock) (*kit.Key, error)) (*openedKit, 
 	if err != nil {
 		return nil, err
 	}
+
 	k := &openedKit{file: f}
 	locked, err := kit.Read(f)
 	if err == nil {
@@ -105,29 +118,35 @@ func openKit(path string, unlock func(kit.Lock) (*kit.Key, error)) (*openedKit, 
 			k.Contents, k.state, err = locked.Open(key)
 		}
 	}
+
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
 	}
+
 	return k, nil
 }
 
-// passphraseUnlocker returns a function that unlocks kits with a passphrase, which it asks for once.
+// passphraseUnlocker returns a function that unlocks kits with a passphrase, which it asks for
+// once.
 func passphraseUnlocker(cmd *cobra.Command, file string) func(kit.Lock) (*kit.Key, error) {
 	passphrase, keys := "", make(map[string]*kit.Key)
 	return func(l kit.Lock) (*kit.Key, error) {
 		if key := keys[l.Recipient]; key != nil {
 			return l.With(key.Secret())
 		}
+
 		if passphrase == "" {
 			var err error
 			if passphrase, err = command.New().Password(cmd, file, "Passphrase: ", false); err != nil {
 				return nil, err
 			}
 		}
+
 		key, err := l.Open(passphrase)
 		if err == nil {
 			keys[l.Recipient] = key
 		}
+
 		return key, err
 	}
 }
@@ -138,6 +157,7 @@ func copiesIn(dir string) (paths []string, err error) {
 	if _, err := os.Stat(dir); err != nil {
 		return nil, err
 	}
+
 	blobs := filepath.Join("blobs", fsm.StateNamespace)
 	for _, below := range []string{filepath.Join("storage", blobs), blobs, fsm.StateNamespace, ""} {
 		for _, shard := range []string{"??", ""} {
@@ -148,6 +168,7 @@ func copiesIn(dir string) (paths []string, err error) {
 			paths = append(paths, found...)
 		}
 	}
+
 	slices.SortFunc(paths, func(a, b string) int { return strings.Compare(filepath.Base(a), filepath.Base(b)) })
 	return paths, nil
 }
@@ -163,6 +184,7 @@ func newestCopy(dir string, unlock func(kit.Lock) (*kit.Key, error), say io.Writ
 		return nil, fmt.Errorf("%s has no copy of the cluster's state: give the directory of a storage "+
 			"(storage.dir, or storage in the data directory of its agent), or a recovery kit with --kit FILE", dir)
 	}
+
 	for _, path := range slices.Backward(paths) {
 		k, err := openWhole(path, unlock)
 		if err == nil {
@@ -174,8 +196,10 @@ func newestCopy(dir string, unlock func(kit.Lock) (*kit.Key, error), say io.Writ
 		if !errors.Is(err, kit.ErrDamaged) && !errors.Is(err, kit.ErrNoKit) && !errors.Is(err, kit.ErrKey) {
 			return nil, err
 		}
+
 		fmt.Fprintf(say, "WARNING: skipping a copy: %v\n", err)
 	}
+
 	return nil, fmt.Errorf("all copies of the state in %s are damaged; try another storage", dir)
 }
 
@@ -186,11 +210,13 @@ func openWhole(path string, unlock func(kit.Lock) (*kit.Key, error)) (*openedKit
 	if err != nil {
 		return nil, err
 	}
+
 	_, err = io.Copy(io.Discard, k.state)
 	k.close()
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
+
 	return openKit(path, unlock)
 }
 

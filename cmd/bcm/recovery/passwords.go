@@ -48,12 +48,14 @@ bcm. So can anyone else who gets both: store the output like the passphrase.`,
 			return from.printPasswords(cmd.OutOrStdout())
 		},
 	}
+
 	flags.add(cmd)
 
 	return cmd
 }
 
-// printPasswords prints a table of all repositories, sorted by name, with their decrypted passwords.
+// printPasswords prints a table of all repositories, sorted by name, with their decrypted
+// passwords.
 func (s source) printPasswords(w io.Writer) error {
 	key, err := s.Secrets.Key()
 	if err != nil {

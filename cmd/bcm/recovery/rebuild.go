@@ -55,34 +55,42 @@ func (s source) rebuild(dir string, log hclog.Logger) (rebuilt, error) {
 	if err := checkUnused(dir); err != nil {
 		return rebuilt{}, err
 	}
+
 	state := machine.New(hclog.NewNullLogger())
 	if err := state.Restore(io.NopCloser(s.Snapshot)); err != nil {
 		return rebuilt{}, fmt.Errorf("the snapshot can't be used: %w", err)
 	}
+
 	v := state.Now()
 	if s.Digest != "" && s.Digest != v.Digest() {
 		return rebuilt{}, errors.New("the snapshot is damaged: its state differs from the one that was saved")
 	}
+
 	ca, err := s.authority(v)
 	if err != nil {
 		return rebuilt{}, err
 	}
+
 	old, err := s.chooseManager(v)
 	if err != nil {
 		return rebuilt{}, err
 	}
+
 	lock, err := agent.LockDir(dir)
 	if err != nil {
 		return rebuilt{}, err
 	}
 	defer lock.Unlock()
+
 	if err := checkUnused(dir); err != nil {
 		return rebuilt{}, err
 	}
+
 	out, err := s.write(dir, state, ca, old, log)
 	if err != nil {
 		return out, errors.Join(err, discard(dir))
 	}
+
 	return out, nil
 }
 
@@ -99,6 +107,7 @@ func checkUnused(dir string) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -120,11 +129,13 @@ func (s source) authority(v *fsm.View) (*pki.CA, error) {
 	if v.Setting(fsm.ClusterID) == nil {
 		return nil, errors.New("the snapshot is empty: it was saved before the cluster was created; use a newer one")
 	}
+
 	sealed, err := pki.Open(key, "setting/"+fsm.CAKey, v.Setting(fsm.CAKey))
 	if err != nil {
 		return nil, fmt.Errorf("the secrets don't open the snapshot: use the %s of a manager of cluster %s",
 			datadir.SecretsFile, v.Setting(fsm.ClusterID))
 	}
+
 	return pki.ParseCA(v.Setting(fsm.CACertificate), sealed)
 }
 
@@ -134,22 +145,28 @@ func (s source) chooseManager(v *fsm.View) (grid.Node, error) {
 	for m := range v.Nodes.By("role", grid.RoleManager) {
 		managers = append(managers, *m)
 	}
+
 	if len(managers) == 0 {
 		return grid.Node{}, errors.New("the snapshot names no manager")
 	}
+
 	slices.SortFunc(managers, func(a, b grid.Node) int { return cmp.Compare(a.Name, b.Name) })
 	if s.Name != "" {
 		i := slices.IndexFunc(managers, func(m grid.Node) bool { return m.Name == s.Name || m.ID == s.Name })
 		if i < 0 {
-			return grid.Node{}, usage.Errorf("--name: the snapshot has no manager %q; its managers are %s", s.Name, nodeNames(managers))
+			return grid.Node{}, usage.Errorf("--name: the snapshot has no manager %q; its managers are %s",
+				s.Name, nodeNames(managers))
 		}
+
 		return managers[i], nil
 	}
+
 	for _, m := range managers {
 		if hasAddress(m.Addresses.Member) {
 			return m, nil
 		}
 	}
+
 	return managers[0], nil
 }
 
@@ -159,10 +176,12 @@ func hasAddress(addr string) bool {
 	if err != nil {
 		return false
 	}
+
 	name, err := os.Hostname()
 	if err == nil && name == host {
 		return true
 	}
+
 	own, err := net.InterfaceAddrs()
 	return err == nil && slices.ContainsFunc(own, func(a net.Addr) bool {
 		n, ok := a.(*net.IPNet)
@@ -172,40 +191,74 @@ func hasAddress(addr string) bool {
 
 // write creates the files of the manager. Its metadata comes last, because it marks the
 // directory as that of a member.
-func (s source) write(dir string, state *machine.FSM, ca *pki.CA, old grid.Node, log hclog.Logger) (out rebuilt, err error) {
+func (s source) write(
+	dir string,
+	state *machine.FSM,
+	ca *pki.CA,
+	old grid.Node,
+	log hclog.Logger,
+) (out rebuilt, err error) {
 	at := s.endpoints(old)
 	id, err := agent.ReplaceIdentity(filepath.Join(dir, datadir.IdentityDir), old.ID, old.Name)
 	if err != nil {
 		return out, err
 	}
+
 	csr, err := id.Request()
 	if err != nil {
 		return out, err
 	}
+
 	now := time.Now()
-	self := pki.Identity{Cluster: ca.Cluster(), Kind: pki.Manager, ID: old.ID, Roles: []string{grid.RoleManager}}
+	self := pki.Identity{
+		Cluster: ca.Cluster(),
+		Kind:    pki.Manager,
+		ID:      old.ID,
+		Roles:   []string{grid.RoleManager},
+	}
+
 	cert, err := ca.Sign(csr, self, at.CertificateHosts(old.Name), now, pki.ManagerLife)
 	if err != nil {
 		return out, err
 	}
+
 	row, err := agentapi.CertificateRow(cert, old.ID, self.Roles)
 	if err != nil {
 		return out, err
 	}
-	out = rebuilt{Manager: old, Lost: managersBut(state.Now(), old.ID), Newest: state.Now().At.Time(), Join: pki.NewToken(true, ca.Pin())}
-	out.State, err = state.Recover(machine.Recovery{Manager: old.ID, Certificate: &row, Token: joinToken(out.Join, len(out.Lost)), At: fsm.At(now)})
+
+	out = rebuilt{
+		Manager: old,
+		Lost:    managersBut(state.Now(), old.ID),
+		Newest:  state.Now().At.Time(),
+		Join:    pki.NewToken(true, ca.Pin()),
+	}
+
+	out.State, err = state.Recover(machine.Recovery{
+		Manager:     old.ID,
+		Certificate: &row,
+		Token:       joinToken(out.Join, len(out.Lost)),
+		At:          fsm.At(now),
+	})
 	if err != nil {
 		return out, err
 	}
+
 	secrets := s.Secrets
 	secrets.Seeds = nil
 	secrets.CACertificate = out.State.Setting(fsm.CACertificate)
 	secrets.CAKey = out.State.Setting(fsm.CAKey)
+
 	err = errors.Join(id.Accept(ca.Cluster(), cert, ca.CertPEM(), nil), secrets.Save(dir), at.Save(dir))
 	if err != nil {
 		return out, err
 	}
-	return out, raftstore.CreateRecovered(dir, raftstore.Metadata{Cluster: ca.Cluster(), ID: old.ID, Name: old.Name}, out.State, log)
+
+	return out, raftstore.CreateRecovered(dir, raftstore.Metadata{
+		Cluster: ca.Cluster(),
+		ID:      old.ID,
+		Name:    old.Name,
+	}, out.State, log)
 }
 
 // endpoints returns the ports of the lost manager with the addresses of the new one.
@@ -224,6 +277,7 @@ func (s source) endpoints(old grid.Node) (at endpoint.Set) {
 			*one.to = endpoint.Endpoint{Listen: ":" + port, Advertise: advertise}
 		}
 	}
+
 	return at
 }
 
@@ -232,8 +286,15 @@ const joinLife = access.MaxJoinTTL
 
 // joinToken returns the command that saves a join token for managers.
 func joinToken(t pki.Token, lost int) *tokencmd.CreateToken {
-	return &tokencmd.CreateToken{ID: t.ID, Kind: access.JoinToken, Name: "recovery", Hash: t.Hash(), Roles: []string{grid.RoleManager},
-		Uses: max(2, lost), TTL: joinLife}
+	return &tokencmd.CreateToken{
+		ID:    t.ID,
+		Kind:  access.JoinToken,
+		Name:  "recovery",
+		Hash:  t.Hash(),
+		Roles: []string{grid.RoleManager},
+		Uses:  max(2, lost),
+		TTL:   joinLife,
+	}
 }
 
 // managersBut lists the managers in a state except one.
@@ -243,5 +304,6 @@ func managersBut(v *fsm.View, id string) (all []grid.Node) {
 			all = append(all, *m)
 		}
 	}
+
 	return all
 }

@@ -17,6 +17,7 @@ import (
 // A lost manager is rebuilt with its ID, but with another certificate.
 func TestRebuildAManager(t *testing.T) {
 	t.Parallel() // mostly waits
+
 	home := t.TempDir()
 	snapshot := bcmtest.SaveCluster(t, home)
 	data, err := os.ReadFile(snapshot)
@@ -32,6 +33,7 @@ func TestRebuildAManager(t *testing.T) {
 	bcmtest.Check(t, err)
 	old, err := datadir.Identity(filepath.Join(home, "manager-1"))
 	bcmtest.Check(t, err)
+
 	if metadata.ID != old.ID() || id.ID() != old.ID() || metadata.Generation == 0 || id.Name() != "manager-1" {
 		t.Errorf("%+v, with the identity of %s %s, want that of %s", metadata, id.Name(), id.ID(), old.ID())
 	}
@@ -44,6 +46,7 @@ func TestRebuildAManager(t *testing.T) {
 	if _, err := datadir.LoadSecrets(dir); err != nil {
 		t.Error(err)
 	}
+
 	before := bcmtest.Contents(t, dir)
 	if _, err := (source{Snapshot: bytes.NewReader(data), Secrets: s}).rebuild(dir, hclog.NewNullLogger()); err == nil {
 		t.Error("a manager was overwritten")

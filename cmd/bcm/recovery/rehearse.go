@@ -30,10 +30,12 @@ func Rehearse(ctx context.Context, file string, key *kit.Key, dir string) error 
 	if err != nil {
 		return err
 	}
+
 	cmd := exec.CommandContext(ctx, program, "manager", rehearseCommand, file, dir)
 	cmd.Stdin = strings.NewReader(key.Secret()) // other users can see arguments
 	cmd.WaitDelay = 10 * time.Second
 	out, err := cmd.CombinedOutput()
+
 	_, failed := errors.AsType[*exec.ExitError](err)
 	if failed && len(out) > 0 {
 		return errors.New(strings.TrimPrefix(strings.TrimSpace(string(out)), "bcm: "))
@@ -41,6 +43,7 @@ func Rehearse(ctx context.Context, file string, key *kit.Key, dir string) error 
 	if err != nil { // killed, for example for lack of memory
 		return fmt.Errorf("the recovery process failed: %w", err)
 	}
+
 	return nil
 }
 
@@ -69,10 +72,12 @@ func rehearseHere(path, dir string, unlock func(kit.Lock) (*kit.Key, error)) err
 		return err
 	}
 	defer k.close()
+
 	from, err := k.source()
 	if err != nil {
 		return err
 	}
+
 	made, err := from.rebuild(dir, hclog.NewNullLogger())
 	if err != nil {
 		return err
@@ -80,15 +85,18 @@ func rehearseHere(path, dir string, unlock func(kit.Lock) (*kit.Key, error)) err
 	if _, err := datadir.LoadSecrets(dir); err != nil {
 		return err
 	}
+
 	files, err := filepath.Glob(filepath.Join(dir, "snapshots", "*", "state.bin"))
 	if err != nil || len(files) != 1 {
 		return fmt.Errorf("the recovered manager has %d snapshots instead of one", len(files))
 	}
+
 	f, err := os.Open(files[0])
 	if err != nil {
 		return err
 	}
 	defer f.Close()
+
 	v, err := fsm.ReadSnapshot(f)
 	if err != nil {
 		return fmt.Errorf("the state of the recovered manager: %w", err)
@@ -96,5 +104,6 @@ func rehearseHere(path, dir string, unlock func(kit.Lock) (*kit.Key, error)) err
 	if v.Digest() != made.State.Digest() {
 		return errors.New("the state on the recovered manager's disk differs from the one that was written")
 	}
+
 	return nil
 }

@@ -18,21 +18,28 @@ func explain(c config.Config, err error) error {
 	if !ok {
 		return err
 	}
+
 	dir := c.DataDir
 	if within(c.Storage.Dir, file.Path) {
 		dir = c.Storage.Dir
 	}
+
 	own := within(dir, file.Path)
 	switch {
 	case errors.Is(file, fs.ErrPermission) && own:
-		return fmt.Errorf("%w; this process runs as the user %s, to whom %s and all files in it must belong", err, userName(), dir)
+		return fmt.Errorf("%w; this process runs as the user %s, to whom %s and all files in it must belong",
+			err, userName(), dir)
 	case errors.Is(file, fs.ErrPermission):
 		return fmt.Errorf("%w; this process runs as the user %s, who needs the right to do this", err, userName())
 	case errors.Is(file, syscall.EROFS) && own:
-		return fmt.Errorf("%w; use another directory, or, if only this service can't write there, add ReadWritePaths=%s to its systemd unit", err, dir)
+		return fmt.Errorf(
+			"%w; use another directory, or, if only this service can't write there, "+
+				"add ReadWritePaths=%s to its systemd unit",
+			err, dir)
 	case errors.Is(file, syscall.ENOSPC) && own:
 		return fmt.Errorf("%w; free some space there, or use another directory", err)
 	}
+
 	return err
 }
 

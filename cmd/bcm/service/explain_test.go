@@ -33,6 +33,7 @@ func TestExplain(t *testing.T) {
 			t.Errorf("%v is explained as %q, want %q", err, text, test.want)
 		}
 	}
+
 	other := errors.New("other")
 	if explain(c, other) != other || explain(c, nil) != nil {
 		t.Error("an error without a file was changed")

@@ -21,9 +21,11 @@ func (j journal) Write(text []byte) (int, error) {
 	for line := range bytes.Lines(text) {
 		fmt.Fprintf(&out, "<%d>%s", j.priority, line)
 	}
+
 	if _, err := j.Writer.Write(out.Bytes()); err != nil {
 		return 0, err
 	}
+
 	return len(text), nil
 }
 
@@ -55,10 +57,12 @@ func isJournal(w io.Writer) bool {
 	if !ok {
 		return false
 	}
+
 	info, err := file.Stat()
 	if err != nil {
 		return false
 	}
+
 	is, ok := info.Sys().(*syscall.Stat_t)
 	return ok && os.Getenv("JOURNAL_STREAM") == fmt.Sprintf("%d:%d", is.Dev, is.Ino)
 }

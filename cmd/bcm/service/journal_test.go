@@ -20,8 +20,19 @@ func TestJournalPriorities(t *testing.T) {
 		json   bool
 		begins []string
 	}{
-		{name: "journal", begins: []string{"<6>[INFO]  m1: ready", "<4>[WARN]  m1: slow", "<3>[ERROR] m1: broken", "<3>bcm: two", "<3>lines"}},
-		{name: "journal, JSON", json: true, begins: []string{`<6>{"@level":"info"`, `<4>{"@level":"warn"`, `<3>{"@level":"error"`, "<3>bcm: two", "<3>lines"}},
+		{
+			name: "journal",
+			begins: []string{
+				"<6>[INFO]  m1: ready", "<4>[WARN]  m1: slow", "<3>[ERROR] m1: broken", "<3>bcm: two", "<3>lines",
+			},
+		},
+		{
+			name: "journal, JSON",
+			json: true,
+			begins: []string{
+				`<6>{"@level":"info"`, `<4>{"@level":"warn"`, `<3>{"@level":"error"`, "<3>bcm: two", "<3>lines",
+			},
+		},
 		{name: "other file", inode: 1, begins: []string{"20", "20", "20", "bcm: two", "lines"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -30,10 +41,12 @@ func TestJournalPriorities(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer file.Close()
+
 			info, err := file.Stat()
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			is := info.Sys().(*syscall.Stat_t)
 			t.Setenv("JOURNAL_STREAM", fmt.Sprintf("%d:%d", is.Dev, is.Ino+c.inode))
 
@@ -51,6 +64,7 @@ func TestJournalPriorities(t *testing.T) {
 			if len(lines) != len(c.begins) {
 				t.Fatalf("%d lines, want %d:\n%s", len(lines), len(c.begins), written)
 			}
+
 			for i, want := range c.begins {
 				if !strings.HasPrefix(string(lines[i]), want) {
 					t.Errorf("line %d is %q, want it to begin with %q", i+1, lines[i], want)

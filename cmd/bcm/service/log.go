@@ -25,7 +25,12 @@ type logFilter struct {
 }
 
 func newLogFilter(out io.Writer) *logFilter {
-	return &logFilter{Writer: out, journal: isJournal(out), all: func() bool { return false }, said: logdedup.NewRepeats(remindEvery)}
+	return &logFilter{
+		Writer:  out,
+		journal: isJournal(out),
+		all:     func() bool { return false },
+		said:    logdedup.NewRepeats(remindEvery),
+	}
 }
 
 // varying matches the parts that differ between repeated messages: times, durations and
@@ -39,9 +44,11 @@ func (r *logFilter) LevelWrite(level hclog.Level, line []byte) (int, error) {
 			return len(line), nil
 		}
 	}
+
 	if r.journal {
 		return journal{r.Writer, priority(level)}.Write(line)
 	}
+
 	return r.Write(line)
 }
 
@@ -49,9 +56,13 @@ func (r *logFilter) LevelWrite(level hclog.Level, line []byte) (int, error) {
 func NewLog(c config.Config, to io.Writer) hclog.Logger {
 	out := newLogFilter(to)
 	log := hclog.NewInterceptLogger(&hclog.LoggerOptions{
-		Name: c.Name, Level: hclog.LevelFromString(c.LogLevel), JSONFormat: c.LogJSON, Output: out,
+		Name:        c.Name,
+		Level:       hclog.LevelFromString(c.LogLevel),
+		JSONFormat:  c.LogJSON,
+		Output:      out,
 		DisableTime: out.journal && !c.LogJSON, // the journal shows its own time
 	})
+
 	out.all = log.IsDebug
 	return log
 }

@@ -22,17 +22,48 @@ func TestRepeatedWarningsAreLimited(t *testing.T) {
 		say   func(log hclog.Logger, i int)
 		want  int // lines in three hours
 	}{
-		"a loop that fails": {every: 2 * time.Second, want: 4, say: func(log hclog.Logger, i int) {
-			log.Warn("trying again", "after", time.Duration(i)*time.Second, "error", fmt.Errorf("read tcp 10.0.0.1:%d->10.0.0.2:7444: reset", 40000+i))
-		}},
-		"the same as JSON": {every: 2 * time.Second, json: true, want: 4, say: func(log hclog.Logger, _ int) {
-			log.Error("the managers refuse this node", "error", errors.New("it was removed"))
-		}},
-		"now and then":    {every: 10 * time.Minute, want: 18, say: func(log hclog.Logger, _ int) { log.Warn("not renewed") }},
-		"different nodes": {every: time.Minute / 2, want: 360, say: func(log hclog.Logger, i int) { log.Warn("offline", "node", fmt.Sprint("n", i)) }},
-		"different runs":  {every: time.Minute / 2, want: 360, say: func(log hclog.Logger, i int) { log.With("run", fmt.Sprint("r", i)).Warn("failed") }},
-		"no warnings":     {every: time.Minute / 2, want: 360, say: func(log hclog.Logger, _ int) { log.Info("begun") }},
-		"for a search":    {every: time.Minute / 2, level: "debug", want: 360, say: func(log hclog.Logger, _ int) { log.Warn("trying again") }},
+		"a loop that fails": {
+			every: 2 * time.Second,
+			want:  4,
+			say: func(log hclog.Logger, i int) {
+				log.Warn("trying again", "after", time.Duration(i)*time.Second, "error",
+					fmt.Errorf("read tcp 10.0.0.1:%d->10.0.0.2:7444: reset", 40000+i))
+			},
+		},
+		"the same as JSON": {
+			every: 2 * time.Second,
+			json:  true,
+			want:  4,
+			say: func(log hclog.Logger, _ int) {
+				log.Error("the managers refuse this node", "error", errors.New("it was removed"))
+			},
+		},
+		"now and then": {
+			every: 10 * time.Minute,
+			want:  18,
+			say:   func(log hclog.Logger, _ int) { log.Warn("not renewed") },
+		},
+		"different nodes": {
+			every: time.Minute / 2,
+			want:  360,
+			say:   func(log hclog.Logger, i int) { log.Warn("offline", "node", fmt.Sprint("n", i)) },
+		},
+		"different runs": {
+			every: time.Minute / 2,
+			want:  360,
+			say:   func(log hclog.Logger, i int) { log.With("run", fmt.Sprint("r", i)).Warn("failed") },
+		},
+		"no warnings": {
+			every: time.Minute / 2,
+			want:  360,
+			say:   func(log hclog.Logger, _ int) { log.Info("begun") },
+		},
+		"for a search": {
+			every: time.Minute / 2,
+			level: "debug",
+			want:  360,
+			say:   func(log hclog.Logger, _ int) { log.Warn("trying again") },
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -42,6 +73,7 @@ func TestRepeatedWarningsAreLimited(t *testing.T) {
 					c.say(log, i)
 					time.Sleep(c.every)
 				}
+
 				got := strings.Count(out.String(), "\n")
 				if got < c.want-1 || got > c.want {
 					t.Errorf("%d lines, want %d:\n%.2000s", got, c.want, out.String())

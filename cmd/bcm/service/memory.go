@@ -32,8 +32,10 @@ func limitGarbage(ctx context.Context, allowed garbageLimit) {
 	if debug.SetMemoryLimit(-1) != math.MaxInt64 {
 		return
 	}
+
 	tick := time.NewTicker(250 * time.Millisecond)
 	defer tick.Stop()
+
 	inUse := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	var last int64
 	for {
@@ -42,6 +44,7 @@ func limitGarbage(ctx context.Context, allowed garbageLimit) {
 			debug.SetMemoryLimit(limit)
 			last = limit
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():

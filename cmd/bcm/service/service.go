@@ -18,10 +18,16 @@ const checkHelp = `With --check, it prints its configuration and the origin of e
 and exits without starting or writing anything.`
 
 // Command returns a command that runs a node with its configuration.
-func Command(use, short, long string, manager bool, run func(cmd *cobra.Command, c config.Config, log hclog.Logger) error) *cobra.Command {
+func Command(
+	use, short, long string,
+	manager bool,
+	run func(cmd *cobra.Command, c config.Config, log hclog.Logger) error,
+) *cobra.Command {
 	var check, asJSON bool
 	cmd := &cobra.Command{
-		Use: use, Short: short, Long: long + "\n\n" + checkHelp,
+		Use:   use,
+		Short: short,
+		Long:  long + "\n\n" + checkHelp,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return usage.Errorf("%s takes no arguments, got %q", use, args)
@@ -39,14 +45,17 @@ func Command(use, short, long string, manager bool, run func(cmd *cobra.Command,
 			if asJSON {
 				return usage.Errorf("--json needs --check; for a log in JSON, use --log-json")
 			}
+
 			log := NewLog(c, os.Stderr)
 			excludeMemoryFromDumps(log)
 			return runService(cmd, manager, log, func() error { return explain(c, run(cmd, c, log)) })
 		},
 	}
+
 	cmd.Flags().BoolVar(&check, "check", false, "print and check the configuration, and exit")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "with --check: print JSON")
 	config.AddFlags(cmd.Flags(), manager)
+
 	return cmd
 }
 
@@ -68,11 +77,13 @@ func onHangup(ctx context.Context, hangup <-chan os.Signal, cmd *cobra.Command, 
 			return
 		case <-hangup:
 		}
+
 		c, err := config.Load(cmd, manager)
 		if err != nil {
 			log.Error("the configuration was not reloaded", "error", err)
 			continue
 		}
+
 		log.SetLevel(hclog.Info) // makes the next message visible
 		log.Info("configuration reloaded", "log_level", c.LogLevel)
 		log.SetLevel(hclog.LevelFromString(c.LogLevel))
@@ -85,8 +96,10 @@ func runService(cmd *cobra.Command, manager bool, log hclog.Logger, run func() e
 	hangup := make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
+
 	ctx, cancel := context.WithCancel(cmd.Context())
 	defer cancel()
+
 	go onHangup(ctx, hangup, cmd, manager, log)
 	told := make(chan struct{})
 	untold := context.AfterFunc(cmd.Context(), func() {
@@ -98,6 +111,7 @@ func runService(cmd *cobra.Command, manager bool, log hclog.Logger, run func() e
 			<-told // otherwise the process might exit before the notification
 		}
 	}()
+
 	return run()
 }
 
@@ -119,6 +133,7 @@ func notifySystemd(log hclog.Logger, state string) {
 	if path == "" {
 		return
 	}
+
 	var d net.Dialer
 	c, err := d.DialContext(context.Background(), "unixgram", path) // names with @ are abstract sockets
 	if err != nil {
@@ -126,6 +141,7 @@ func notifySystemd(log hclog.Logger, state string) {
 		return
 	}
 	defer c.Close()
+
 	if _, err := c.Write([]byte(state)); err != nil {
 		log.Warn("notifying the service manager failed", "state", state, "error", err)
 	}

@@ -24,6 +24,7 @@ func TestNoMemoryInCoreDumps(t *testing.T) {
 		got, err = os.ReadFile(filter)
 		return err
 	})
+
 	cmd.SetArgs([]string{"--data-dir", t.TempDir()})
 
 	err := cmd.ExecuteContext(t.Context())

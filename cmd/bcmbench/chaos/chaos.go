@@ -67,6 +67,7 @@ func Run(ctx context.Context, o Options, r *report.Report) (err error) {
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	lost := make(chan error, 1)
 	go func() {
 		lost <- c.killer.monitor(ctx)
@@ -85,22 +86,34 @@ func (c *chaos) run(ctx context.Context, r *report.Report) error {
 	if err := c.storm(ctx); err != nil {
 		return err
 	}
+
 	stormed := time.Since(begin)
 	j, err := c.judge(ctx)
 	if err != nil {
 		return err
 	}
+
 	j.addTo(r, stormed)
 	return errors.Join(j.wrong[:min(len(j.wrong), maxProblems)]...)
 }
 
 // start starts a grid with scheduled tasks.
 func start(ctx context.Context, o Options) (*chaos, error) {
-	g, err := grid.Start(ctx, o.Bcm, grid.Shape{Managers: 3, BackupManagers: 3, Storages: 3})
+	g, err := grid.Start(ctx, o.Bcm, grid.Shape{
+		Managers:       3,
+		BackupManagers: 3,
+		Storages:       3,
+	})
 	if err != nil {
 		return nil, err
 	}
-	c := &chaos{grid: g, slots: o.Slots, killer: newKiller(g, o.Seed)}
+
+	c := &chaos{
+		grid:   g,
+		slots:  o.Slots,
+		killer: newKiller(g, o.Seed),
+	}
+
 	c.killer.limit = o.Kills
 	if c.dir, err = os.MkdirTemp("", "bcmbench-"); err == nil {
 		err = c.prepare(ctx)
@@ -108,6 +121,7 @@ func start(ctx context.Context, o Options) (*chaos, error) {
 	if err != nil {
 		return nil, errors.Join(err, c.stop(false))
 	}
+
 	return c, nil
 }
 
@@ -120,6 +134,7 @@ func (c *chaos) stop(clean bool) error {
 		}
 		return errors.Join(c.grid.Stop(), fmt.Errorf("marks, checksums and the grid's logs were kept in %s", c.dir))
 	}
+
 	return errors.Join(c.grid.Stop(), os.RemoveAll(c.dir))
 }
 
@@ -131,13 +146,17 @@ func (c *chaos) prepare(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if err := os.WriteFile(filepath.Join(c.dir, "chaos.sh"), []byte(chaosHook), 0o600); err != nil {
 		return err
 	}
-	err := c.grid.Call(ctx, http.MethodPost, "/v1/schedules", map[string]any{"name": chaosSchedule, "cron": chaosEvery}, nil)
+
+	err := c.grid.Call(ctx, http.MethodPost, "/v1/schedules",
+		map[string]any{"name": chaosSchedule, "cron": chaosEvery}, nil)
 	if err != nil {
 		return err
 	}
+
 	for i := range min(max(c.slots/slotsOfTask, 2), maxTasks) {
 		if i%tasksOfClient == 0 {
 			name := fmt.Sprintf("client-%d", len(c.clients))
@@ -145,12 +164,15 @@ func (c *chaos) prepare(ctx context.Context) error {
 			if err := c.grid.Call(ctx, http.MethodPost, "/v1/clients", client, nil); err != nil {
 				return err
 			}
+
 			c.clients = append(c.clients, name)
 		}
+
 		if err := c.addTask(ctx, fmt.Sprintf("task-%d", i), c.clients[len(c.clients)-1]); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -159,18 +181,21 @@ func (c *chaos) addTask(ctx context.Context, name, client string) error {
 	if err := os.Mkdir(source, 0o700); err != nil {
 		return err
 	}
+
 	hook := func(when string) []string { return []string{"sh", filepath.Join(c.dir, "chaos.sh"), c.dir, name, when} }
 	c.tasks = append(c.tasks, name)
-	return c.grid.Call(ctx, http.MethodPost, "/v1/tasks", map[string]any{"name": name, "client": client, "schedule": chaosSchedule,
-		"source": map[string]any{"paths": []string{source}}, "pre": hook("begin"), "post": hook("end"),
-		"retry":     map[string]any{"attempts": 10, "pause": "1s"},
-		"bandwidth": []any{map[string]any{"rate": chaosRate}}}, nil)
+	return c.grid.Call(ctx, http.MethodPost, "/v1/tasks",
+		map[string]any{"name": name, "client": client, "schedule": chaosSchedule,
+			"source": map[string]any{"paths": []string{source}}, "pre": hook("begin"), "post": hook("end"),
+			"retry":     map[string]any{"attempts": 10, "pause": "1s"},
+			"bandwidth": []any{map[string]any{"rate": chaosRate}}}, nil)
 }
 
 // storm kills members until there are enough slots and kills, then disables the schedule.
 func (c *chaos) storm(ctx context.Context) error {
 	killing, peace := context.WithCancel(ctx)
 	defer peace()
+
 	killed := make(chan error, 1)
 	go func() { killed <- c.killer.run(killing) }()
 	written := make(chan []string, 1)
@@ -184,8 +209,10 @@ func (c *chaos) storm(ctx context.Context) error {
 		if list.Total < c.slots {
 			return fmt.Errorf("%d of %d slots were created", list.Total, c.slots)
 		}
+
 		return c.killer.checkKills(c.slots / slotsOfKill)
 	})
+
 	peace()
 	c.acknowledged = <-written
 	if err := errors.Join(err, <-killed); err != nil {
@@ -194,6 +221,7 @@ func (c *chaos) storm(ctx context.Context) error {
 	if _, err := c.grid.Leader(ctx, true); err != nil {
 		return err
 	}
+
 	return c.grid.Call(ctx, http.MethodPatch, "/v1/schedules/"+chaosSchedule, map[string]any{"enabled": false}, nil)
 }
 
@@ -208,6 +236,7 @@ func list[T any](ctx context.Context, g *grid.Grid, path string) (all []T, err e
 		if err := g.Call(ctx, http.MethodGet, path+"&limit=1000&next="+url.QueryEscape(next), nil, &page); err != nil {
 			return nil, err
 		}
+
 		all = append(all, page.Items...)
 		if next = page.Next; next == "" {
 			return all, nil

@@ -26,6 +26,7 @@ func TestChaos(t *testing.T) {
 		Kills: testenv.Size(8, 20),
 		Seed:  2,
 	}
+
 	r := new(report.Report)
 	if err := Run(t.Context(), o, r); err != nil {
 		t.Fatalf("seed %d: %v", o.Seed, err)
@@ -73,10 +74,12 @@ func attemptsOf(t *testing.T, marks string, deaths map[int]time.Time) []*attempt
 	if err := os.WriteFile(path, []byte(marks), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	attempts, err := readMarks(path)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	markDeaths(attempts, deaths)
 	return attempts
 }
@@ -89,15 +92,63 @@ func TestOverlaps(t *testing.T) {
 		runs   int // overlaps within a run
 		tasks  int // overlaps within a task
 	}{
-		"one after the other": {marks: "begin t r 1 7 10 running\nend t r 1 7 20 interrupted\nbegin t r 2 8 20 running\nend t r 2 8 30 succeeded\n"},
-		"two at once":         {marks: "begin t r 1 7 10 running\nbegin t r 2 8 15 running\nend t r 1 7 20 succeeded\nend t r 2 8 30 succeeded\n", deaths: nil, runs: 1, tasks: 1},
-		"within a long one":   {marks: "begin t r 1 7 10 running\nbegin t r 2 8 15 running\nend t r 2 8 20 failed\nbegin t r 3 8 25 running\nend t r 3 8 28 failed\nend t r 1 7 30 succeeded\n", deaths: nil, runs: 2, tasks: 2},
-		"after a death":       {marks: "begin t r 1 7 10 running\nbegin t r 2 8 20 running\nend t r 2 8 30 succeeded\n", deaths: map[int]time.Time{7: time.Unix(0, 19)}, runs: 0, tasks: 0},
-		"before a death":      {marks: "begin t r 1 7 10 running\nbegin t r 2 8 20 running\nend t r 2 8 30 succeeded\n", deaths: map[int]time.Time{7: time.Unix(0, 21)}, runs: 1, tasks: 1},
-		"never ended":         {marks: "begin t r 1 7 10 running\nbegin t r 2 8 20 running\nend t r 2 8 30 succeeded\n", deaths: nil, runs: 1, tasks: 1},
-		"begun twice":         {marks: "begin t r 1 7 10 running\nend t r 1 7 20 failed\nbegin t r 1 8 30 running\nend t r 1 8 40 succeeded\n", deaths: nil, runs: 1, tasks: 1},
-		"two runs of a task":  {marks: "begin t r 1 7 10 running\nbegin t s 1 8 15 running\nend t r 1 7 20 succeeded\nend t s 1 8 30 succeeded\n", deaths: nil, runs: 0, tasks: 1},
-		"two tasks":           {marks: "begin t r 1 7 10 running\nbegin u s 1 8 15 running\nend t r 1 7 20 succeeded\nend u s 1 8 30 succeeded\n", deaths: nil, runs: 0, tasks: 0},
+		"one after the other": {
+			marks: "begin t r 1 7 10 running\nend t r 1 7 20 interrupted\n" +
+				"begin t r 2 8 20 running\nend t r 2 8 30 succeeded\n",
+		},
+		"two at once": {
+			marks: "begin t r 1 7 10 running\nbegin t r 2 8 15 running\n" +
+				"end t r 1 7 20 succeeded\nend t r 2 8 30 succeeded\n",
+			deaths: nil,
+			runs:   1,
+			tasks:  1,
+		},
+		"within a long one": {
+			marks: "begin t r 1 7 10 running\nbegin t r 2 8 15 running\nend t r 2 8 20 failed\n" +
+				"begin t r 3 8 25 running\nend t r 3 8 28 failed\nend t r 1 7 30 succeeded\n",
+			deaths: nil,
+			runs:   2,
+			tasks:  2,
+		},
+		"after a death": {
+			marks:  "begin t r 1 7 10 running\nbegin t r 2 8 20 running\nend t r 2 8 30 succeeded\n",
+			deaths: map[int]time.Time{7: time.Unix(0, 19)},
+			runs:   0,
+			tasks:  0,
+		},
+		"before a death": {
+			marks:  "begin t r 1 7 10 running\nbegin t r 2 8 20 running\nend t r 2 8 30 succeeded\n",
+			deaths: map[int]time.Time{7: time.Unix(0, 21)},
+			runs:   1,
+			tasks:  1,
+		},
+		"never ended": {
+			marks:  "begin t r 1 7 10 running\nbegin t r 2 8 20 running\nend t r 2 8 30 succeeded\n",
+			deaths: nil,
+			runs:   1,
+			tasks:  1,
+		},
+		"begun twice": {
+			marks: "begin t r 1 7 10 running\nend t r 1 7 20 failed\nbegin t r 1 8 30 running\n" +
+				"end t r 1 8 40 succeeded\n",
+			deaths: nil,
+			runs:   1,
+			tasks:  1,
+		},
+		"two runs of a task": {
+			marks: "begin t r 1 7 10 running\nbegin t s 1 8 15 running\n" +
+				"end t r 1 7 20 succeeded\nend t s 1 8 30 succeeded\n",
+			deaths: nil,
+			runs:   0,
+			tasks:  1,
+		},
+		"two tasks": {
+			marks: "begin t r 1 7 10 running\nbegin u s 1 8 15 running\n" +
+				"end t r 1 7 20 succeeded\nend u s 1 8 30 succeeded\n",
+			deaths: nil,
+			runs:   0,
+			tasks:  0,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			attempts := attemptsOf(t, c.marks, c.deaths)
@@ -128,8 +179,15 @@ func TestInvalidMarks(t *testing.T) {
 func TestCheckSlots(t *testing.T) {
 	at, later := "2026-11-27T10:00:00Z", "2026-11-27T10:00:04Z"
 	good := func(id string, slotAt *string) *slot {
-		return &slot{ID: id, Task: "t", Status: "succeeded", Snapshot: "s", Slot: slotAt}
+		return &slot{
+			ID:       id,
+			Task:     "t",
+			Status:   "succeeded",
+			Snapshot: "s",
+			Slot:     slotAt,
+		}
 	}
+
 	for name, c := range map[string]struct {
 		slots              []*slot
 		twice, stuck, lost int

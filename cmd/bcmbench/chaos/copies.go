@@ -31,20 +31,24 @@ func (v *verdict) checkCopies(ctx context.Context) error {
 		}
 		return behind(all)
 	})
+
 	if err != nil {
 		v.addProblem(&v.stuck, "copies: %w", err)
 		return nil
 	}
+
 	for _, client := range v.c.clients {
 		i := slices.IndexFunc(all, func(r kept) bool { return r.Name == client })
 		if i < 0 || len(all[i].Storages) < 2 {
 			continue
 		}
+
 		v.copies++
 		if err := v.without(ctx, all[i], client); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -57,6 +61,7 @@ func behind(all []kept) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -67,13 +72,16 @@ func (v *verdict) without(ctx context.Context, r kept, client string) (err error
 	if i < 0 || n < 0 {
 		return fmt.Errorf("nothing to restore of client %s from %v", client, r.Storages)
 	}
+
 	s, storage := v.slots[i], v.c.grid.Nodes[n]
 	v.c.killer.setDown(storage.Process, true)
 	defer v.c.killer.setDown(storage.Process, false)
+
 	if err := storage.Kill(ctx); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, storage.Start()) }()
+
 	err = process.Until(ctx, checkLimit, func() error {
 		var seen struct{ Status string }
 		if err := v.c.grid.Call(ctx, http.MethodGet, "/v1/nodes/"+storage.Name, nil, &seen); err != nil {
@@ -82,15 +90,18 @@ func (v *verdict) without(ctx context.Context, r kept, client string) (err error
 		if seen.Status != "offline" {
 			return fmt.Errorf("%s is %s", storage.Name, seen.Status)
 		}
+
 		return nil
 	})
 	if err != nil {
 		return err
 	}
+
 	if err := v.restore(ctx, s, "copied"); err != nil {
 		v.addProblem(&v.unequal, "restore of backup %s from the copy on %s: %w", s.ID, r.Storages[1], err)
 		return nil
 	}
+
 	v.equal++
 	v.fromCopies++
 	return nil
@@ -109,14 +120,17 @@ func (v *verdict) checkReplicas(ctx context.Context) error {
 			}
 			seen[s.Digest] = m.Name
 		}
+
 		if len(seen) != 1 {
 			return fmt.Errorf("the managers' states differ: %v", seen)
 		}
+
 		return nil
 	})
 	if err != nil {
 		v.addProblem(&differ, "%w", err)
 	}
+
 	var trail struct{ Intact bool }
 	if err := v.c.grid.Call(ctx, http.MethodGet, "/v1/events/verify", nil, &trail); err != nil {
 		return err
@@ -124,5 +138,6 @@ func (v *verdict) checkReplicas(ctx context.Context) error {
 	if !trail.Intact {
 		v.addProblem(&differ, "the audit trail is not intact")
 	}
+
 	return nil
 }

@@ -27,8 +27,13 @@ type killer struct {
 }
 
 func newKiller(g *grid.Grid, seed uint64) *killer {
-	return &killer{grid: g, dice: rand.New(rand.NewPCG(seed, 0)), down: make(map[*process.Process]bool),
-		deaths: make(map[int]time.Time), kills: make(map[string]int)}
+	return &killer{
+		grid:   g,
+		dice:   rand.New(rand.NewPCG(seed, 0)),
+		down:   make(map[*process.Process]bool),
+		deaths: make(map[int]time.Time),
+		kills:  make(map[string]int),
+	}
 }
 
 // Intervals of the killer. Most members are restarted soon; some nodes stay down until the grid
@@ -64,11 +69,13 @@ func (k *killer) run(ctx context.Context) error {
 		if what != leaderKind && k.dice.IntN(5) == 0 {
 			least, most = shortDowntime, longDowntime
 		}
+
 		absence := least + k.upTo(most-least)
 		if p := k.victim(ctx, what); p != nil {
 			away.Go(func() { k.killAndRestart(ctx, p, what, absence) })
 		}
 	}
+
 	restartAll()
 	away.Wait()
 	return errors.Join(k.errs...)
@@ -91,12 +98,15 @@ func (k *killer) victim(ctx context.Context, what string) *process.Process {
 	default:
 		all = k.with(fsmgrid.RoleStorage)
 	}
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	chosen := k.dice.IntN(max(len(all), 1))
 	if len(all) == 0 || k.down[all[chosen]] {
 		return nil
 	}
+
 	k.down[all[chosen]] = true
 	return all[chosen]
 }
@@ -115,6 +125,7 @@ func (k *killer) killAndRestart(ctx context.Context, p *process.Process, what st
 	err = errors.Join(err, p.Start())
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	delete(k.down, p)
 	k.deaths[pid] = died
 	if err != nil {
@@ -149,5 +160,6 @@ func (k *killer) with(role string) (all []*process.Process) {
 			all = append(all, n.Process)
 		}
 	}
+
 	return all
 }

@@ -41,30 +41,38 @@ func readMarks(path string) ([]*attemptLife, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var attempts []*attemptLife
 	for line := range bytes.Lines(data) {
 		var what, status string
 		var at int64
 		l := &attemptLife{}
-		_, err := fmt.Sscanf(strings.TrimSpace(string(line)), "%s %s %s %d %d %d %s", &what, &l.task, &l.run, &l.number, &l.agent, &at, &status)
+		_, err := fmt.Sscanf(strings.TrimSpace(string(line)), "%s %s %s %d %d %d %s",
+			&what, &l.task, &l.run, &l.number, &l.agent, &at, &status)
 		if err != nil {
 			return nil, fmt.Errorf("mark %q: %w", line, err)
 		}
+
 		if what == "begin" {
 			l.begin = time.Unix(0, at)
 			attempts = append(attempts, l)
 			continue
 		}
-		i := slices.IndexFunc(attempts, func(o *attemptLife) bool { return o.attemptKey == l.attemptKey && o.agent == l.agent && o.end.IsZero() })
+
+		i := slices.IndexFunc(attempts, func(o *attemptLife) bool {
+			return o.attemptKey == l.attemptKey && o.agent == l.agent && o.end.IsZero()
+		})
 		if i < 0 && status == string(fsm.Interrupted) {
 			continue // the next process of a killed agent cleans up; the attempt ended with the kill
 		}
 		if i < 0 {
 			return nil, fmt.Errorf("mark %q: this attempt was not started", line)
 		}
+
 		attempts[i].end = time.Unix(0, at)
 		attempts[i].status = status
 	}
+
 	slices.SortFunc(attempts, func(a, b *attemptLife) int { return a.begin.Compare(b.begin) })
 	return attempts, nil
 }
@@ -90,12 +98,15 @@ func overlaps(attempts []*attemptLife, key func(*attemptLife) string) (found []s
 		case begun[l.attemptKey]:
 			found = append(found, fmt.Sprintf("%s attempt %d was started twice", l.run, l.number))
 		case before != nil && (before.end.IsZero() || l.begin.Before(before.end)):
-			found = append(found, fmt.Sprintf("%s attempt %d was started while %s attempt %d was running", l.run, l.number, before.run, before.number))
+			found = append(found, fmt.Sprintf("%s attempt %d was started while %s attempt %d was running",
+				l.run, l.number, before.run, before.number))
 		}
+
 		begun[l.attemptKey] = true
 		if before == nil || !before.end.IsZero() && (l.end.IsZero() || l.end.After(before.end)) {
 			last[key(l)] = l
 		}
 	}
+
 	return found
 }

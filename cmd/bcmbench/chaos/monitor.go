@@ -57,6 +57,7 @@ func (k *killer) members() map[string]*process.Process {
 	for _, m := range k.grid.Managers {
 		all[m.Name] = m.Process
 	}
+
 	for _, n := range k.grid.Nodes {
 		all[n.Name] = n.Process
 	}

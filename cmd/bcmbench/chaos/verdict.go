@@ -62,6 +62,7 @@ func (c *chaos) judge(ctx context.Context) (*verdict, error) {
 	if err := v.settle(ctx); err != nil {
 		return nil, err
 	}
+
 	v.checkSlots()
 	checks := []func(context.Context) error{
 		v.checkWrites, v.checkResults, v.checkAttempts, v.verifyAll, v.restoreAll, v.checkCopies, v.checkReplicas,
@@ -71,6 +72,7 @@ func (c *chaos) judge(ctx context.Context) (*verdict, error) {
 			return nil, errors.Join(append(v.wrong, err)...)
 		}
 	}
+
 	return v, nil
 }
 
@@ -83,11 +85,13 @@ func (v *verdict) settle(ctx context.Context) error {
 		if i := slices.IndexFunc(v.slots, func(s *slot) bool { return !s.ended() }); i >= 0 {
 			return fmt.Errorf("backup %s is %s", v.slots[i].ID, v.slots[i].Status)
 		}
+
 		return nil
 	})
 	if len(v.slots) == 0 {
 		return cmp.Or(late, errors.New("there are no backups"))
 	}
+
 	return ctx.Err()
 }
 
@@ -102,12 +106,15 @@ func (v *verdict) checkSlots() {
 		case !s.ended():
 			v.addProblem(&v.stuck, "backup %s is stuck as %s in attempt %d on %s", s.ID, s.Status, s.Attempt, s.Node)
 		case !s.good() || s.Snapshot == "":
-			v.addProblem(&v.lost, "backup %s ended as %s after %d attempts: %s", s.ID, s.Status, s.Attempt, deref(s.Error))
+			v.addProblem(&v.lost, "backup %s ended as %s after %d attempts: %s",
+				s.ID, s.Status, s.Attempt, deref(s.Error))
 		}
+
 		key := s.Task + " " + *s.Slot
 		if other, ok := seen[key]; ok {
 			v.addProblem(&v.twice, "slot %s has backups %s and %s", key, other, s.ID)
 		}
+
 		seen[key] = s.ID
 	}
 }
@@ -126,26 +133,32 @@ func (v *verdict) checkResults(ctx context.Context) error {
 		Action, Result, Detail string
 		Object                 struct{ ID string }
 	}
+
 	events, err := list[event](ctx, v.c.grid, "/v1/events?q=backup.")
 	if err != nil {
 		return err
 	}
+
 	accepted := make(map[string]int)
 	for _, e := range events {
 		switch {
 		case e.Action == "backup.assign" && e.Result == "ok":
 			v.tries++
-		case e.Action == "backup.finish" && e.Result == "ok" && slices.Contains([]string{string(fsm.Succeeded), string(fsm.Warning)}, e.Detail):
+		case e.Action == "backup.finish" &&
+			e.Result == "ok" &&
+			slices.Contains([]string{string(fsm.Succeeded), string(fsm.Warning)}, e.Detail):
 			accepted[e.Object.ID]++
 			v.results++
 		}
 	}
+
 	for _, s := range v.slots {
 		n := accepted[s.ID]
 		if n > 1 || n == 0 && s.good() {
 			v.addProblem(&v.twice, "backup %s has %d accepted results", s.ID, n)
 		}
 	}
+
 	return nil
 }
 
@@ -156,25 +169,37 @@ func (v *verdict) checkAttempts(context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	v.attempts = attempts
 	markDeaths(attempts, v.c.killer.deaths)
-	for _, by := range []func(*attemptLife) string{func(l *attemptLife) string { return l.run }, func(l *attemptLife) string { return l.task }} {
+
+	for _, by := range []func(*attemptLife) string{
+		func(l *attemptLife) string { return l.run },
+		func(l *attemptLife) string { return l.task },
+	} {
 		for _, what := range overlaps(attempts, by) {
 			v.addProblem(&v.overlapping, "%s", what)
 		}
 	}
+
 	ended := make(map[attemptKey]bool)
 	for _, l := range attempts {
 		if l.end.IsZero() {
 			v.addProblem(&v.stuck, "%s attempt %d did not end on the agent with pid %d", l.run, l.number, l.agent)
 		}
-		ended[l.attemptKey] = ended[l.attemptKey] || l.status == string(fsm.Succeeded) || l.status == string(fsm.Warning)
+
+		ended[l.attemptKey] = ended[l.attemptKey] ||
+			l.status == string(fsm.Succeeded) ||
+			l.status == string(fsm.Warning)
 	}
+
 	for _, s := range v.slots {
 		if s.good() && !ended[attemptKey{s.ID, s.Attempt}] {
-			v.addProblem(&v.lost, "backup %s is %s by attempt %d, which succeeded on no agent", s.ID, s.Status, s.Attempt)
+			v.addProblem(&v.lost, "backup %s is %s by attempt %d, which succeeded on no agent",
+				s.ID, s.Status, s.Attempt)
 		}
 	}
+
 	return nil
 }
 
@@ -190,6 +215,7 @@ func (v *verdict) job(ctx context.Context, path, shown string, in any) (stats st
 	if err := v.c.grid.Call(ctx, http.MethodPost, path, in, &job); err != nil {
 		return stats, err
 	}
+
 	err = process.Until(ctx, checkLimit, func() error {
 		if err := v.c.grid.Call(ctx, http.MethodGet, shown+job.ID, nil, &job); err != nil {
 			return err
@@ -197,11 +223,13 @@ func (v *verdict) job(ctx context.Context, path, shown string, in any) (stats st
 		if !fsm.Status(job.Status).Ended() {
 			return fmt.Errorf("the job is %s", job.Status)
 		}
+
 		return nil
 	})
 	if err == nil && job.Status != string(fsm.Succeeded) {
 		err = fmt.Errorf("the job is %s: %s", job.Status, deref(job.Error))
 	}
+
 	return job.Stats, err
 }
 
@@ -212,12 +240,15 @@ func (v *verdict) verifyAll(ctx context.Context) error {
 		if !s.good() {
 			return nil
 		}
+
 		if _, err := v.job(ctx, "/v1/backups/"+s.ID+"/verify", "/v1/verifications/", map[string]any{}); err != nil {
 			v.addProblem(&v.damaged, "verification of backup %s: %w", s.ID, err)
 			return nil
 		}
+
 		v.mu.Lock()
 		defer v.mu.Unlock()
+
 		v.verified++
 		return nil
 	})
@@ -235,13 +266,16 @@ func (v *verdict) restoreAll(ctx context.Context) error {
 			chosen = append(chosen, all[v.c.killer.dice.IntN(len(all)-1)])
 		}
 	}
+
 	return process.Each(len(chosen), func(i int) error {
 		if err := v.restore(ctx, chosen[i], "restored"); err != nil {
 			v.addProblem(&v.unequal, "restore of backup %s: %w", chosen[i].ID, err)
 			return nil
 		}
+
 		v.mu.Lock()
 		defer v.mu.Unlock()
+
 		v.equal++
 		return nil
 	})
@@ -254,20 +288,27 @@ func (v *verdict) of(task string) (all []*slot) {
 			all = append(all, s)
 		}
 	}
+
 	return all
 }
 
 // restore restores a backup and compares it with its source at that time.
 func (v *verdict) restore(ctx context.Context, s *slot, below string) error {
 	target := filepath.Join(v.c.dir, below, s.ID)
-	_, err := v.job(ctx, "/v1/backups/"+s.ID+"/restore", "/v1/restores/", map[string]any{"path": "/", "node": s.Node, "target": target})
+	_, err := v.job(ctx, "/v1/backups/"+s.ID+"/restore", "/v1/restores/", map[string]any{
+		"path":   "/",
+		"node":   s.Node,
+		"target": target,
+	})
 	if err != nil {
 		return err
 	}
+
 	want, err := os.ReadFile(filepath.Join(v.c.dir, "sums", fmt.Sprintf("%s.%d", s.ID, s.Attempt)))
 	if err != nil {
 		return err
 	}
+
 	got, err := sums(target)
 	if err != nil {
 		return err
@@ -275,6 +316,7 @@ func (v *verdict) restore(ctx context.Context, s *slot, below string) error {
 	if !bytes.Equal(want, []byte(got)) {
 		return fmt.Errorf("the source had\n%sbut the restored files are\n%s", want, got)
 	}
+
 	return nil
 }
 
@@ -285,10 +327,12 @@ func sums(dir string) (string, error) {
 		if err != nil || d.IsDir() {
 			return err
 		}
+
 		data, err := os.ReadFile(filepath.Join(dir, path))
 		fmt.Fprintf(&b, "%x  %s\n", sha256.Sum256(data), path)
 		return err
 	})
+
 	return b.String(), err
 }
 
@@ -298,9 +342,11 @@ func (v *verdict) addTo(r *report.Report, stormed time.Duration) {
 	k := v.c.killer
 	r.Add("scheduled backups during kill -9", "", report.Goal{Least: float64(v.c.slots)}, float64(len(v.slots)))
 	r.Add("  time in which they were created", "s", report.Goal{}, stormed.Seconds())
+
 	for _, what := range kinds {
 		r.Add("  kills of a "+what, "", report.Goal{}, float64(k.kills[what]))
 	}
+
 	r.Add("  attempts assigned to nodes", "", report.Goal{}, float64(v.tries))
 	r.Add("  attempts interrupted by a kill", "", report.Goal{}, float64(len(v.attempts)-v.results))
 	r.Add("slots with two backups or results", "", none, float64(v.twice))

@@ -37,6 +37,7 @@ func (v *verdict) checkWrites(ctx context.Context) error {
 	for _, s := range schedules {
 		present[s.Name] = true
 	}
+
 	v.compareWrites(v.c.acknowledged, present)
 
 	return nil

@@ -56,13 +56,20 @@ func StartCrowd(ctx context.Context, bcm string, s Simulation) (*Crowd, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Crowd{grid: g, Managers: g.Managers, bcm: bcm, of: s}
+
+	c := &Crowd{
+		grid:     g,
+		Managers: g.Managers,
+		bcm:      bcm,
+		of:       s,
+	}
 	if c.dir, err = os.MkdirTemp(MemoryDir(), "bcmbench-"); err != nil {
 		return nil, errors.Join(err, c.Stop())
 	}
 	if c.Leader, err = g.Leader(ctx, true); err != nil {
 		return nil, errors.Join(err, c.Stop())
 	}
+
 	token, err := c.token(ctx, "backup-storage", simStorages)
 	if err == nil {
 		err = c.start(ctx, "store", simStorages, "backup-storage", token)
@@ -76,6 +83,7 @@ func StartCrowd(ctx context.Context, bcm string, s Simulation) (*Crowd, error) {
 	if err != nil {
 		return nil, errors.Join(err, c.Stop())
 	}
+
 	return c, nil
 }
 
@@ -99,8 +107,10 @@ func (c *Crowd) grow(ctx context.Context, nodes int, role string, tokens func(mo
 		if err != nil {
 			return err
 		}
+
 		c.nodes += more
 	}
+
 	return c.await(ctx, c.nodes+simStorages)
 }
 
@@ -112,13 +122,15 @@ func MemoryDir() string {
 	if err == nil && info.IsDir() {
 		return dir
 	}
+
 	return ""
 }
 
 // token returns a join token for a number of nodes.
 func (c *Crowd) token(ctx context.Context, role string, nodes int) (string, error) {
 	var made struct{ Token string }
-	err := c.Leader.Call(ctx, http.MethodPost, "/v1/join-tokens", map[string]any{"roles": []string{role}, "uses": nodes, "ttl": "1h"}, &made)
+	err := c.Leader.Call(ctx, http.MethodPost, "/v1/join-tokens",
+		map[string]any{"roles": []string{role}, "uses": nodes, "ttl": "1h"}, &made)
 	return made.Token, err
 }
 
@@ -129,10 +141,13 @@ func (c *Crowd) start(ctx context.Context, name string, nodes int, role string, 
 	for _, t := range tokens {
 		args = append(args, "--join", t)
 	}
+
 	cmd := exec.CommandContext(ctx, c.bcm, append(args, "--sim", strconv.Itoa(nodes), "--name", name, "--roles", role,
 		"--data-dir", filepath.Join(c.dir, name), "--slots", strconv.Itoa(c.of.Slots), "--log-level", "error",
-		"--sim-speed", strconv.FormatInt(c.of.Speed, 10), "--sim-size", strconv.FormatInt(c.of.Size, 10), "--sim-spread", "0",
+		"--sim-speed", strconv.FormatInt(c.of.Speed, 10), "--sim-size",
+		strconv.FormatInt(c.of.Size, 10), "--sim-spread", "0",
 		"--sim-failures", "0", "--sim-step", simStep.String())...)
+
 	log := &bytes.Buffer{}
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
@@ -140,6 +155,7 @@ func (c *Crowd) start(ctx context.Context, name string, nodes int, role string, 
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("starting %s: %w", c.bcm, err)
 	}
+
 	c.procs, c.logs = append(c.procs, cmd), append(c.logs, log)
 	return nil
 }
@@ -154,6 +170,7 @@ func (c *Crowd) await(ctx context.Context, nodes int) error {
 		if err == nil && list.Total >= nodes+len(c.Managers) {
 			return nil
 		}
+
 		if process.Pause(ctx, 200*time.Millisecond) != nil {
 			log := c.logs[len(c.logs)-1].Bytes()
 			return fmt.Errorf("%d of %d nodes were online in time (%w); the last ones logged:\n%s",
@@ -172,9 +189,11 @@ func (c *Crowd) Stop() error {
 		}
 		_ = p.Wait() // killed, so the error is expected
 	}
+
 	if c.dir != "" {
 		errs = append(errs, os.RemoveAll(c.dir))
 	}
+
 	return errors.Join(append(errs, c.grid.Stop())...)
 }
 
@@ -195,6 +214,7 @@ func (c *Crowd) backups(ctx context.Context) (all []BackupTimes, err error) {
 			Items []BackupTimes
 			Next  string
 		}
+
 		path := "/v1/backups?limit=1000"
 		if next != "" {
 			path += "&next=" + url.QueryEscape(next)
@@ -202,6 +222,7 @@ func (c *Crowd) backups(ctx context.Context) (all []BackupTimes, err error) {
 		if err := c.Leader.Call(ctx, http.MethodGet, path, nil, &page); err != nil {
 			return nil, err
 		}
+
 		all = append(all, page.Items...)
 		if next = page.Next; next == "" {
 			return all, nil
@@ -210,7 +231,12 @@ func (c *Crowd) backups(ctx context.Context) (all []BackupTimes, err error) {
 }
 
 // Settle waits until there are n backups and done accepts all of them, and returns them.
-func (c *Crowd) Settle(ctx context.Context, n int, limit time.Duration, done func(BackupTimes) bool) ([]BackupTimes, error) {
+func (c *Crowd) Settle(
+	ctx context.Context,
+	n int,
+	limit time.Duration,
+	done func(BackupTimes) bool,
+) ([]BackupTimes, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for {

@@ -20,6 +20,7 @@ func (c *Crowd) Enrol(ctx context.Context, clients int) error {
 			return err
 		}
 	}
+
 	return c.grow(ctx, clients, "backup-client", func(more int) ([]string, error) { return c.enrolled(ctx, more) })
 }
 
@@ -29,8 +30,10 @@ func (c *Crowd) enrolled(ctx context.Context, clients int) ([]string, error) {
 	return tokens, process.Each(clients, func(i int) error {
 		var made struct{ Token string }
 		client := fmt.Sprintf("client-%d", c.nodes+i+1)
-		err := c.Leader.Call(ctx, http.MethodPost, "/v1/clients/"+client+"/enroll", map[string]any{"task": map[string]any{"schedule": idleSchedule}}, &made)
+		err := c.Leader.Call(ctx, http.MethodPost, "/v1/clients/"+client+"/enroll",
+			map[string]any{"task": map[string]any{"schedule": idleSchedule}}, &made)
 		tokens[i] = made.Token
+
 		return err
 	})
 }

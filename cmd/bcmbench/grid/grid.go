@@ -62,6 +62,7 @@ func Start(ctx context.Context, bcm string, of Shape) (*Grid, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	g := &Grid{Dir: dir}
 	g.cmd = exec.CommandContext(ctx, bcm, "dev", "--data-dir", filepath.Join(dir, "grid"), "--api-port", "0",
 		"--managers", strconv.Itoa(of.Managers), "--backup-managers", strconv.Itoa(of.BackupManagers),
@@ -69,6 +70,7 @@ func Start(ctx context.Context, bcm string, of Shape) (*Grid, error) {
 	g.cmd.Stdout, g.cmd.Stderr = &g.log, &g.log
 	g.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM} // it then stops its nodes
 	g.cmd.Cancel = func() error { return g.cmd.Process.Signal(syscall.SIGTERM) }
+
 	g.cmd.WaitDelay = process.StopLimit
 	if err := g.cmd.Start(); err != nil {
 		return nil, errors.Join(fmt.Errorf("starting %s: %w", bcm, err), os.RemoveAll(dir))
@@ -76,6 +78,7 @@ func Start(ctx context.Context, bcm string, of Shape) (*Grid, error) {
 	if err := g.await(ctx); err != nil {
 		return nil, errors.Join(err, g.Stop(), fmt.Errorf("its output:\n%s", g.log.String()))
 	}
+
 	return g, nil
 }
 
@@ -121,14 +124,21 @@ func (g *Grid) readInfo(data []byte) error {
 	if err := json.Unmarshal(data, &info); err != nil {
 		return err
 	}
+
 	pem, err := os.ReadFile(info.CA)
 	if err != nil {
 		return err
 	}
-	g.Trust = &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13, NextProtos: []string{"http/1.1"}}
+
+	g.Trust = &tls.Config{
+		RootCAs:    x509.NewCertPool(),
+		MinVersion: tls.VersionTLS13,
+		NextProtos: []string{"http/1.1"},
+	}
 	if !g.Trust.RootCAs.AppendCertsFromPEM(pem) {
 		return fmt.Errorf("%s contains no certificate", info.CA)
 	}
+
 	g.token = info.Admin.Token
 	var all []string
 	for _, m := range info.Managers {
@@ -136,13 +146,27 @@ func (g *Grid) readInfo(data []byte) error {
 		if err != nil {
 			return err
 		}
-		api, err := client.New(client.Config{Addresses: []string{m.URL}, Token: g.token, CA: pem, Timeout: process.CallLimit})
+
+		api, err := client.New(client.Config{
+			Addresses: []string{m.URL},
+			Token:     g.token,
+			CA:        pem,
+			Timeout:   process.CallLimit,
+		})
 		if err != nil {
 			return err
 		}
-		g.Managers = append(g.Managers, &Manager{Process: p, Name: m.Name, Host: strings.TrimPrefix(m.URL, "https://"), api: api})
+
+		g.Managers = append(g.Managers, &Manager{
+			Process: p,
+			Name:    m.Name,
+			Host:    strings.TrimPrefix(m.URL, "https://"),
+			api:     api,
+		})
+
 		all = append(all, m.URL)
 	}
+
 	for _, n := range info.Nodes {
 		p, err := process.Of(n.PID, n.Dir)
 		if err != nil {
@@ -150,22 +174,43 @@ func (g *Grid) readInfo(data []byte) error {
 		}
 		g.Nodes = append(g.Nodes, &Node{p, n.Name, n.Roles[0]})
 	}
+
 	for _, s := range info.Sesam {
 		p, err := process.Of(s.PID, filepath.Join(g.Dir, "grid", s.Name))
 		if err != nil {
 			return err
 		}
-		g.Servers = append(g.Servers, &Server{Process: p, Name: s.Name, URL: s.URL, Admin: s.Admin, Password: s.Password})
+
+		g.Servers = append(g.Servers, &Server{
+			Process:  p,
+			Name:     s.Name,
+			URL:      s.URL,
+			Admin:    s.Admin,
+			Password: s.Password,
+		})
 	}
+
 	return g.connect(all, pem)
 }
 
 // connect creates the clients that use any manager.
 func (g *Grid) connect(all []string, pem []byte) (err error) {
-	g.api, err = client.New(client.Config{Addresses: all, Token: g.token, CA: pem, Timeout: process.CallLimit})
+	g.api, err = client.New(client.Config{
+		Addresses: all,
+		Token:     g.token,
+		CA:        pem,
+		Timeout:   process.CallLimit,
+	})
+
 	if err == nil {
-		g.slowAPI, err = client.New(client.Config{Addresses: all, Token: g.token, CA: pem, Timeout: restoreLimit})
+		g.slowAPI, err = client.New(client.Config{
+			Addresses: all,
+			Token:     g.token,
+			CA:        pem,
+			Timeout:   restoreLimit,
+		})
 	}
+
 	return err
 }
 
@@ -178,25 +223,31 @@ func (g *Grid) Stop() error {
 	if g.slowAPI != nil {
 		g.slowAPI.Close()
 	}
+
 	for _, n := range g.Nodes {
 		errs = append(errs, n.End())
 	}
+
 	for _, s := range g.Servers {
 		errs = append(errs, s.End())
 	}
+
 	for _, m := range g.Managers {
 		m.api.Close()
 		errs = append(errs, m.End())
 	}
+
 	err := g.cmd.Process.Signal(syscall.SIGTERM)
 	if err != nil && !errors.Is(err, os.ErrProcessDone) {
 		errs = append(errs, err)
 	}
+
 	var exit *exec.ExitError
 	err = g.cmd.Wait()
 	if err != nil && !errors.As(err, &exit) {
 		errs = append(errs, err)
 	}
+
 	return errors.Join(append(errs, os.RemoveAll(g.Dir))...)
 }
 
@@ -246,10 +297,12 @@ func (g *Grid) Leads(ctx context.Context) (*Manager, State) {
 		once, done := context.WithTimeout(ctx, 2*time.Second)
 		s, err := m.State(once)
 		done()
+
 		if err == nil && s.Leader == m.Name {
 			return m, s
 		}
 	}
+
 	return nil, State{}
 }
 
@@ -267,6 +320,7 @@ func (g *Grid) CPU() (sum time.Duration, err error) {
 		}
 		sum += one
 	}
+
 	return sum, nil
 }
 
@@ -278,6 +332,7 @@ func (g *Grid) Request(method, path, body string) string {
 	if body != "" {
 		fmt.Fprintf(&b, "Content-Type: application/json\r\nContent-Length: %d\r\n", len(body))
 	}
+
 	return b.String() + "\r\n" + body
 }
 
@@ -290,6 +345,7 @@ func (g *Grid) Address(ctx context.Context, follower bool) (string, *tls.Config,
 	if follower {
 		at = g.Others(at)[0]
 	}
+
 	trust := g.Trust.Clone()
 	trust.ServerName, _, _ = strings.Cut(at.Host, ":")
 	return at.Host, trust, nil

@@ -41,14 +41,22 @@ func (g *Grid) Grow(ctx context.Context, s Size) error {
 	if err != nil {
 		return err
 	}
+
 	state := machine.New(hclog.NewNullLogger())
 	if err := state.Restore(io.NopCloser(bytes.NewReader(from))); err != nil {
 		return err
 	}
-	w := &grower{ctx: ctx, state: state, index: state.Now().Index + 1_000_000} // after all entries of the managers' logs
+
+	w := &grower{
+		ctx:   ctx,
+		state: state,
+		index: state.Now().Index + 1_000_000,
+	} // after all entries of the managers' logs
+
 	few := s
 	few.Backups = min(s.Tasks, s.Backups)
 	w.grow(few)
+
 	if w.err != nil {
 		return w.err
 	}
@@ -58,6 +66,7 @@ func (g *Grid) Grow(ctx context.Context, s Size) error {
 	if err := g.install(state.Now(), s.Backups/max(few.Backups, 1)); err != nil {
 		return err
 	}
+
 	return g.startAll()
 }
 
@@ -68,8 +77,10 @@ func (g *Grid) install(v *fsm.View, times int) (err error) {
 	for m := range v.Nodes.By("role", grid.RoleManager) {
 		all.Servers = append(all.Servers, raft.Server{ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.ID)})
 	}
+
 	_, names := raft.NewInmemTransport("")
 	defer func() { err = cmp.Or(err, names.Close()) }()
+
 	var sinks []raft.SnapshotSink
 	var outs []io.Writer
 	for _, m := range g.Managers {
@@ -77,18 +88,23 @@ func (g *Grid) install(v *fsm.View, times int) (err error) {
 		if err != nil {
 			return err
 		}
+
 		sink, err := store.Create(raft.SnapshotVersionMax, v.Index, 1, all, v.Index, names)
 		if err != nil {
 			return err
 		}
+
 		sinks, outs = append(sinks, sink), append(outs, sink)
 	}
+
 	if err := multiply(v, io.MultiWriter(outs...), times); err != nil {
 		return err
 	}
+
 	for _, sink := range sinks {
 		err = cmp.Or(err, sink.Close())
 	}
+
 	return err
 }
 
@@ -107,6 +123,7 @@ func (w *grower) do(by string, cmd fsm.Command) {
 		w.err = err
 		return
 	}
+
 	e.At = fsm.At(time.Now())
 	if w.waiting = append(w.waiting, e); len(w.waiting) >= 4096 {
 		w.flush()
@@ -117,35 +134,55 @@ func (w *grower) flush() {
 	if w.err != nil || len(w.waiting) == 0 {
 		return
 	}
+
 	w.index++
 	answers, err := w.state.Replay(w.index, w.waiting...)
 	if w.err = err; err != nil {
 		return
 	}
+
 	for i := range answers {
 		if _, err := answers.At(i); err != nil {
 			w.err = fmt.Errorf("%s: %w", w.waiting[i].Kind, err)
 			return
 		}
 	}
+
 	w.waiting = nil
 }
 
 func (w *grower) grow(s Size) {
-	w.do("user:admin", &catalogcmd.CreateClient{ID: "load-0", Name: "load-0", Repository: catalog.NewRepository{ID: "r-load-0", Password: []byte("sealed")}})
+	w.do("user:admin", &catalogcmd.CreateClient{
+		ID:         "load-0",
+		Name:       "load-0",
+		Repository: catalog.NewRepository{ID: "r-load-0", Password: []byte("sealed")},
+	})
+
 	for i := 0; i < s.Clients && w.err == nil; i++ {
 		name := fmt.Sprintf("c%07d", i)
-		w.do("user:admin", &catalogcmd.CreateClient{ID: name, Name: name, Address: name + ".example.org",
-			Repository: catalog.NewRepository{ID: "r-" + name, Password: []byte("sealed")}})
+		w.do("user:admin", &catalogcmd.CreateClient{
+			ID:         name,
+			Name:       name,
+			Address:    name + ".example.org",
+			Repository: catalog.NewRepository{ID: "r-" + name, Password: []byte("sealed")},
+		})
+
 		if i < s.Tasks {
-			w.do("user:admin", &catalogcmd.CreateTask{ID: "t-" + name, Name: "t-" + name, Client: name, Source: fsm.Source{Paths: []string{"/srv"}}})
+			w.do("user:admin", &catalogcmd.CreateTask{
+				ID:     "t-" + name,
+				Name:   "t-" + name,
+				Client: name,
+				Source: fsm.Source{Paths: []string{"/srv"}},
+			})
 		}
 	}
+
 	w.flush()
 	commands, _ := plan.Assign(w.state.Now(), time.Now())
 	for _, cmd := range commands {
 		w.do("plan:assign", cmd)
 	}
+
 	w.flush()
 	v := w.state.Now()
 	for i := 0; i < s.Backups && w.err == nil; i++ {
@@ -155,11 +192,26 @@ func (w *grower) grow(s Size) {
 			w.err = fmt.Errorf("no node is assigned to %s", client)
 			return
 		}
+
 		node := at.Managers[0]
 		w.do("user:admin", &catalogcmd.CreateBackup{ID: id, Task: "t-" + client})
-		w.do("plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: node, Storages: at.Storages[:1]})
-		w.do("node:"+node, &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: id,
-			Stats: fsm.Stats{Files: 1000, Bytes: 1 << 30}}})
+		w.do("plan:place", &catalogcmd.AssignBackup{
+			ID:       id,
+			From:     fsm.Queued,
+			Node:     node,
+			Storages: at.Storages[:1],
+		})
+
+		w.do("node:"+node, &catalogcmd.FinishBackup{
+			ID:      id,
+			Attempt: 1,
+			Outcome: fsm.Outcome{
+				Status:   fsm.Succeeded,
+				Snapshot: id,
+				Stats:    fsm.Stats{Files: 1000, Bytes: 1 << 30},
+			},
+		})
 	}
+
 	w.flush()
 }

@@ -37,21 +37,25 @@ func multiply(v *fsm.View, out io.Writer, times int) error {
 	if err := v.WriteSnapshot(&from); err != nil {
 		return err
 	}
+
 	from.Next(len(snapshotMagic))
 	var head snapshotHeader
 	if err := fsm.Decode(nextRecord(&from), &head); err != nil {
 		return err
 	}
+
 	tables := slices.Clone(head.Tables)
 	for i := range head.Tables {
 		if head.Tables[i].Name == v.Backups.Name() {
 			head.Tables[i].Rows *= times
 		}
 	}
+
 	first, err := fsm.Encode(head)
 	if err != nil {
 		return err
 	}
+
 	sum := sha256.New()
 	w := bufio.NewWriter(io.MultiWriter(out, sum))
 	_, err = w.WriteString(snapshotMagic)
@@ -61,13 +65,16 @@ func multiply(v *fsm.View, out io.Writer, times int) error {
 			err = errors.Join(err, multiplyRows(v, &from, w, times))
 			continue
 		}
+
 		for range t.Rows {
 			err = errors.Join(err, putRecord(w, nextRecord(&from)))
 		}
 	}
+
 	if err := errors.Join(err, putRecord(w, nil), w.Flush()); err != nil {
 		return err
 	}
+
 	_, err = out.Write(sum.Sum(nil))
 	return err
 }
@@ -78,6 +85,7 @@ func multiplyRows(v *fsm.View, from *bytes.Buffer, w io.Writer, times int) error
 		id, of string
 		row    []byte
 	}
+
 	all := make([]copied, 0, times*v.Backups.Len())
 	for b := range v.Backups.All() {
 		row := nextRecord(from)
@@ -85,12 +93,14 @@ func multiplyRows(v *fsm.View, from *bytes.Buffer, w io.Writer, times int) error
 			all = append(all, copied{pki.NewID(), b.ID, row})
 		}
 	}
+
 	slices.SortFunc(all, func(a, b copied) int { return cmp.Compare(a.id, b.id) })
 	for _, c := range all {
 		if err := putRecord(w, bytes.ReplaceAll(c.row, []byte(c.of), []byte(c.id))); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -103,6 +113,7 @@ func putRecord(w io.Writer, data []byte) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = w.Write(data)
 	return err
 }

@@ -19,6 +19,7 @@ func (g *Grid) RestartAll(ctx context.Context) (float64, error) {
 	if err := g.startAll(); err != nil {
 		return 0, err
 	}
+
 	err := g.Write(ctx, g.Managers)
 	return time.Since(begin).Seconds(), err
 }
@@ -29,6 +30,7 @@ func (g *Grid) killAll(ctx context.Context) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -38,6 +40,7 @@ func (g *Grid) startAll() error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -46,6 +49,7 @@ func (g *Grid) startAll() error {
 func (g *Grid) Write(ctx context.Context, managers []*Manager) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
+
 	change := map[string]any{"labels": map[string]string{"at": time.Now().String()}}
 	var last error
 	for ctx.Err() == nil {
@@ -53,13 +57,16 @@ func (g *Grid) Write(ctx context.Context, managers []*Manager) error {
 			once, done := context.WithTimeout(ctx, 3*time.Second)
 			last = m.Call(once, http.MethodPatch, "/v1/clients/load-0", change, nil)
 			done()
+
 			if last == nil {
 				return nil
 			}
 		}
+
 		if err := process.Pause(ctx, time.Millisecond); err != nil {
 			break
 		}
 	}
+
 	return fmt.Errorf("no write was accepted within a minute: %w", last)
 }

@@ -25,19 +25,26 @@ func (s *Server) Ask(method, path string, in, out any) error {
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), process.CallLimit)
 	defer cancel()
+
 	req, err := http.NewRequestWithContext(ctx, method, s.URL+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
+
 	req.SetBasicAuth(s.Admin, s.Password)
-	c := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec // the server belongs to this benchmark
+	c := &http.Client{
+		Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
+	} //nolint:gosec // the server belongs to this benchmark
+
 	resp, err := c.Do(req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
+
 	data, err := io.ReadAll(resp.Body)
 	if err == nil && resp.StatusCode >= 300 {
 		err = fmt.Errorf("%s %s: %s: %s", method, path, resp.Status, data)
@@ -45,5 +52,6 @@ func (s *Server) Ask(method, path string, in, out any) error {
 	if err == nil && out != nil {
 		err = json.Unmarshal(data, out)
 	}
+
 	return err
 }

@@ -57,10 +57,12 @@ func Dial(ctx context.Context, trust *tls.Config, host string) (*Line, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	secured, ok := conn.(*tls.Conn)
 	if !ok {
 		return nil, errors.Join(fmt.Errorf("connection of type %T", conn), conn.Close())
 	}
+
 	return &Line{secured, bufio.NewReader(secured)}, nil
 }
 
@@ -68,7 +70,12 @@ func Dial(ctx context.Context, trust *tls.Config, host string) (*Line, error) {
 func Trust(origin *httptest.Server) *tls.Config {
 	roots := x509.NewCertPool()
 	roots.AddCert(origin.Certificate())
-	return &tls.Config{RootCAs: roots, ServerName: "127.0.0.1", MinVersion: tls.VersionTLS13, NextProtos: []string{"http/1.1"}}
+	return &tls.Config{
+		RootCAs:    roots,
+		ServerName: "127.0.0.1",
+		MinVersion: tls.VersionTLS13,
+		NextProtos: []string{"http/1.1"},
+	}
 }
 
 // ask sends a request and reads the complete response.
@@ -79,15 +86,18 @@ func (l *Line) ask(request string) error {
 	if _, err := io.WriteString(l.Conn, request); err != nil {
 		return err
 	}
+
 	resp, err := http.ReadResponse(l.In, nil)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
+
 	text, err := io.ReadAll(resp.Body)
 	if err == nil && resp.StatusCode >= 300 {
 		err = fmt.Errorf("%s: %s", resp.Status, text)
 	}
+
 	return err
 }
 
@@ -97,6 +107,7 @@ func (l *Load) Round(ctx context.Context, s System, length time.Duration) error 
 	if err != nil {
 		return err
 	}
+
 	lines := make([]*Line, l.Clients)
 	for i := range lines {
 		if lines[i], err = Dial(ctx, trust, host); err != nil {
@@ -104,20 +115,25 @@ func (l *Load) Round(ctx context.Context, s System, length time.Duration) error 
 		}
 		defer func() { lines[i].Conn.Close() }()
 	}
+
 	server, err := s.CPU()
 	if err != nil {
 		return err
 	}
+
 	client, begin := ownCPU(), time.Now()
 	times, last := l.Send(lines, begin, length)
 	took := time.Since(begin)
+
 	if len(times) == 0 {
 		return fmt.Errorf("%s: no request succeeded: %w", l.What, last)
 	}
+
 	after, err := s.CPU()
 	if err != nil {
 		return err
 	}
+
 	slices.Sort(times)
 	ops := float64(len(times))
 	l.Rates = append(l.Rates, ops/took.Seconds())
@@ -125,6 +141,7 @@ func (l *Load) Round(ctx context.Context, s System, length time.Duration) error 
 	l.p99s = append(l.p99s, times[len(times)*99/100])
 	l.Server = append(l.Server, float64((after-server).Microseconds())/ops)
 	l.client = append(l.client, float64((ownCPU()-client).Microseconds())/ops)
+
 	return nil
 }
 
@@ -143,8 +160,10 @@ func (l *Load) Send(lines []*Line, begin time.Time, length time.Duration) (times
 					mine = append(mine, float64(time.Since(at).Microseconds())/1000)
 				}
 			}
+
 			mu.Lock()
 			defer mu.Unlock()
+
 			times = append(times, mine...)
 			if err != nil {
 				last = err
@@ -152,6 +171,7 @@ func (l *Load) Send(lines []*Line, begin time.Time, length time.Duration) (times
 			}
 		})
 	}
+
 	wg.Wait()
 	return times, last
 }
@@ -163,6 +183,7 @@ func (l *Load) AddTo(r *report.Report) {
 	r.Add("  p99", "ms", report.Goal{}, l.p99s...)
 	r.Add("  CPU of all members", "µs/op", report.Goal{}, l.Server...)
 	r.Add("  CPU of the load generator", "µs/op", report.Goal{}, l.client...)
+
 	if l.Failed > 0 {
 		r.Note(fmt.Sprintf("%s: %d clients lost the leader and ended their round early", l.What, l.Failed))
 	}
@@ -182,6 +203,7 @@ func (l *Load) Compare(r *report.Report, etcd *Load) {
 	if len(etcd.Rates) == 0 {
 		return
 	}
+
 	etcd.AddTo(r)
 	r.Add("  rate, of etcd's", "times", l.Times, ratios(l.Rates, etcd.Rates)...)
 	r.Add("  p50, of etcd's", "times", l.Delay, ratios(l.p50s, etcd.p50s)...)

@@ -30,7 +30,12 @@ func Of(pid int, dir string) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Process{PID: pid, Dir: dir, args: strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")}, nil
+
+	return &Process{
+		PID:  pid,
+		Dir:  dir,
+		args: strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00"),
+	}, nil
 }
 
 // Kill kills the process and waits until it has released its resources.
@@ -38,6 +43,7 @@ func (p *Process) Kill(ctx context.Context) error {
 	if err := syscall.Kill(p.PID, syscall.SIGKILL); err != nil {
 		return fmt.Errorf("killing %d: %w", p.PID, err)
 	}
+
 	if p.ours != nil {
 		var exit *exec.ExitError
 		err := p.ours.Wait()
@@ -45,17 +51,21 @@ func (p *Process) Kill(ctx context.Context) error {
 		if !errors.As(err, &exit) {
 			return fmt.Errorf("%s had ended before it was killed: %w", p.Dir, cmp.Or(err, errors.New("exit status 0")))
 		}
+
 		status, ok := exit.Sys().(syscall.WaitStatus)
 		if ok && status.Signal() != syscall.SIGKILL {
 			return fmt.Errorf("%s had ended before it was killed: %w", p.Dir, err)
 		}
+
 		return nil
 	}
+
 	for p.Alive() {
 		if err := Pause(ctx, time.Millisecond); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -66,6 +76,7 @@ func (p *Process) Alive() bool {
 	if err != nil {
 		return false
 	}
+
 	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", p.PID))
 	return !bytes.Contains(stat, []byte(") Z ")) || err == nil && len(threads) > 1
 }
@@ -77,12 +88,14 @@ func (p *Process) Start() error {
 		return err
 	}
 	defer log.Close()
+
 	cmd := exec.CommandContext(context.Background(), p.args[0], p.args[1:]...)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 	if err := cmd.Start(); err != nil {
 		return err
 	}
+
 	p.PID, p.ours = cmd.Process.Pid, cmd
 	return nil
 }
@@ -92,17 +105,21 @@ func (p *Process) End() error {
 	if p.ours == nil {
 		return nil
 	}
+
 	err := p.ours.Process.Signal(syscall.SIGTERM)
 	if err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return err
 	}
+
 	late := time.AfterFunc(StopLimit, func() { _ = p.ours.Process.Kill() })
 	defer late.Stop()
+
 	var exit *exec.ExitError
 	err = p.ours.Wait()
 	if err != nil && !errors.As(err, &exit) {
 		return err
 	}
+
 	return nil
 }
 
@@ -115,10 +132,12 @@ func (p *Process) CPU() (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
 	if len(fields) < 13 {
 		return 0, fmt.Errorf("/proc/%d/stat: %q cannot be read", p.PID, stat)
 	}
+
 	var sum time.Duration
 	for _, f := range fields[11:13] {
 		n, err := strconv.Atoi(f)
@@ -127,6 +146,7 @@ func (p *Process) CPU() (time.Duration, error) {
 		}
 		sum += time.Duration(n) * ticks
 	}
+
 	return sum, nil
 }
 
@@ -137,10 +157,12 @@ func (p *Process) Traffic() (sum int64, err error) {
 	if err != nil {
 		return 0, err
 	}
+
 	var in, out int64
 	if _, err := fmt.Sscanf(string(data), "rchar: %d\nwchar: %d", &in, &out); err != nil {
 		return 0, fmt.Errorf("/proc/%d/io: %w", p.PID, err)
 	}
+
 	return in + out, nil
 }
 
@@ -161,6 +183,7 @@ func (p *Process) status(of string) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	for line := range strings.Lines(string(data)) {
 		var kb float64
 		n, err := fmt.Sscanf(line, of+": %f kB", &kb)
@@ -168,5 +191,6 @@ func (p *Process) status(of string) (float64, error) {
 			return kb / 1024, nil
 		}
 	}
+
 	return 0, fmt.Errorf("/proc/%d/status has no %s", p.PID, of)
 }

@@ -72,9 +72,11 @@ func Each(n int, do func(i int) error) error {
 			}
 		})
 	}
+
 	for i := range n {
 		next <- i
 	}
+
 	close(next)
 	wg.Wait()
 	return first

@@ -43,9 +43,11 @@ func (g Goal) String() string {
 	case g.Most > 0:
 		s = "<= " + figure(g.Most)
 	}
+
 	if g.Worst > 0 {
 		s += ", worst <= " + figure(g.Worst)
 	}
+
 	return s
 }
 
@@ -70,6 +72,7 @@ func (g Goal) verdict(values []float64) string {
 	case g.Worst > 0 && worst > g.Worst:
 		return missed(worst, g.Worst) + " at worst"
 	}
+
 	return "met"
 }
 
@@ -79,7 +82,12 @@ func (r *Report) Note(text string) { r.notes = append(r.notes, text) }
 // Add adds a figure with the values of all rounds.
 func (r *Report) Add(what, unit string, g Goal, values ...float64) {
 	if len(values) > 0 {
-		r.rows = append(r.rows, row{what: what, unit: unit, goal: g, values: values})
+		r.rows = append(r.rows, row{
+			what:   what,
+			unit:   unit,
+			goal:   g,
+			values: values,
+		})
 	}
 }
 
@@ -93,6 +101,7 @@ func figure(v float64) string {
 	case v >= 1:
 		return fmt.Sprintf("%.2f", v)
 	}
+
 	return fmt.Sprintf("%.3f", v)
 }
 
@@ -106,13 +115,16 @@ func (r *Report) Print(w io.Writer) {
 	for _, note := range r.notes {
 		fmt.Fprintln(w, note)
 	}
+
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
 	fmt.Fprintln(t, "what\tmedian\tlowest\thighest\tgoal\t")
+
 	for _, row := range r.rows {
 		v := slices.Sorted(slices.Values(row.values))
 		fmt.Fprintf(t, "%s\t%s %s\t%s\t%s\t%s\t%s\n", row.what, figure(v[len(v)/2]), row.unit,
 			figure(v[0]), figure(v[len(v)-1]), row.goal, row.goal.verdict(v))
 	}
+
 	if err := t.Flush(); err != nil {
 		fmt.Fprintln(os.Stderr, "bcmbench:", err)
 	}
@@ -120,7 +132,8 @@ func (r *Report) Print(w io.Writer) {
 
 // Machine describes when and where the measurement was made.
 func Machine() string {
-	return fmt.Sprintf("%s, %d cores, load %s at the start", time.Now().UTC().Format("2006-01-02 15:04 MST"), runtime.NumCPU(), LoadAverage())
+	return fmt.Sprintf("%s, %d cores, load %s at the start",
+		time.Now().UTC().Format("2006-01-02 15:04 MST"), runtime.NumCPU(), LoadAverage())
 }
 
 // LoadAverage returns the machine's load average of the last minute.
@@ -129,6 +142,7 @@ func LoadAverage() string {
 	if err != nil {
 		return "unknown"
 	}
+
 	one, _, _ := strings.Cut(string(data), " ")
 	return one
 }

@@ -51,11 +51,13 @@ func linked(program, module string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	for _, m := range info.Deps {
 		if m.Path == module {
 			return m.Version, nil
 		}
 	}
+
 	return "", fmt.Errorf("%s was built without %s", program, module)
 }
 
@@ -66,10 +68,12 @@ func build(ctx context.Context, name, source, version string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	binary := filepath.Join(cache, "bcmbench", name+"-"+version)
 	if _, err := os.Stat(binary); err == nil {
 		return binary, nil
 	}
+
 	dir, err := os.MkdirTemp("", "bcmbench-"+name+"-")
 	if err != nil {
 		return "", err
@@ -79,24 +83,34 @@ func build(ctx context.Context, name, source, version string) (string, error) {
 			fmt.Fprintf(os.Stderr, "the sources of %s were not deleted: %v\n", name, err)
 		}
 	}()
+
 	fmt.Fprintf(os.Stderr, "building %s %s, which takes some minutes …\n", name, version)
 	ctx, cancel := context.WithTimeout(ctx, buildLimit)
 	defer cancel()
-	for _, args := range [][]string{{"mod", "init", name}, {"get", source + "@" + version}, {"build", "-trimpath", "-o", name, source}} {
+
+	for _, args := range [][]string{
+		{"mod", "init", name},
+		{"get", source + "@" + version},
+		{"build", "-trimpath", "-o", name, source},
+	} {
 		cmd := exec.CommandContext(ctx, "go", args...)
 		cmd.Dir = dir
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-mod=mod", "GOWORK=off")
 		if out, err := cmd.CombinedOutput(); err != nil {
-			return "", fmt.Errorf("%s could not be built: go %s: %w\n%s", name, strings.Join(args, " "), err, bytes.TrimSpace(out))
+			return "", fmt.Errorf("%s could not be built: go %s: %w\n%s",
+				name, strings.Join(args, " "), err, bytes.TrimSpace(out))
 		}
 	}
+
 	if err := os.MkdirAll(filepath.Dir(binary), 0o755); err != nil {
 		return "", err
 	}
+
 	built, err := os.ReadFile(filepath.Join(dir, name))
 	if err != nil {
 		return "", err
 	}
+
 	// Write to another name first, so that an interrupted run leaves no incomplete binary.
 	return binary, errors.Join(os.WriteFile(binary+".new", built, 0o755), os.Rename(binary+".new", binary))
 }

@@ -16,5 +16,6 @@ func timed(cmd *exec.Cmd) (Cost, error) {
 	if err != nil {
 		return Cost{}, fmt.Errorf("%q: %w\n%s", cmd.Args, err, out)
 	}
+
 	return Cost{cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), time.Since(begin)}, nil
 }

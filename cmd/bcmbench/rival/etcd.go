@@ -37,7 +37,16 @@ func StartEtcd(ctx context.Context, binary string) (*Etcd, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &Etcd{dir: dir, trust: &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13, NextProtos: []string{"http/1.1"}}}
+
+	e := &Etcd{
+		dir: dir,
+		trust: &tls.Config{
+			RootCAs:    x509.NewCertPool(),
+			MinVersion: tls.VersionTLS13,
+			NextProtos: []string{"http/1.1"},
+		},
+	}
+
 	e.client = &http.Client{Timeout: process.CallLimit, Transport: &http.Transport{TLSClientConfig: e.trust}}
 	if err = e.start(ctx, binary); err == nil {
 		err = e.authorize(ctx)
@@ -45,6 +54,7 @@ func StartEtcd(ctx context.Context, binary string) (*Etcd, error) {
 	if err != nil {
 		return nil, errors.Join(err, e.Stop())
 	}
+
 	return e, nil
 }
 
@@ -56,27 +66,34 @@ func (e *Etcd) start(ctx context.Context, binary string) error {
 		if err != nil {
 			return err
 		}
+
 		peer, err := process.ReserveAddress(ctx)
 		if err != nil {
 			return err
 		}
+
 		e.hosts, peers = append(e.hosts, host), append(peers, "http://"+peer)
 		cluster = append(cluster, fmt.Sprintf("member-%d=%s", i, peers[i]))
 	}
+
 	for i, host := range e.hosts {
 		name := fmt.Sprintf("member-%d", i)
 		cmd := exec.CommandContext(ctx, binary, "--name", name, "--data-dir", filepath.Join(e.dir, name), "--auto-tls",
 			"--listen-client-urls", "https://"+host, "--advertise-client-urls", "https://"+host,
 			"--listen-peer-urls", peers[i], "--initial-advertise-peer-urls", peers[i],
 			"--initial-cluster", strings.Join(cluster, ","), "--auth-token-ttl", "3600", "--log-level", "panic")
+
 		cmd.Stderr = os.Stderr
 		if err := cmd.Start(); err != nil {
 			return err
 		}
+
 		e.members = append(e.members, cmd)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, process.StartLimit)
 	defer cancel()
+
 	for {
 		err := e.loadCertificates()
 		if err == nil {
@@ -85,11 +102,13 @@ func (e *Etcd) start(ctx context.Context, binary string) error {
 		if err == nil {
 			return nil
 		}
+
 		for _, m := range e.members {
 			if !(&process.Process{PID: m.Process.Pid}).Alive() {
 				return fmt.Errorf("%s ended unexpectedly: %w", binary, err)
 			}
 		}
+
 		if late := process.Pause(ctx, 100*time.Millisecond); late != nil {
 			return fmt.Errorf("etcd has no leader: %w", err)
 		}
@@ -107,6 +126,7 @@ func (e *Etcd) loadCertificates() error {
 			return fmt.Errorf("member %d has no certificate yet", i)
 		}
 	}
+
 	return nil
 }
 
@@ -120,9 +140,11 @@ func (e *Etcd) authorize(ctx context.Context) error {
 			return err
 		}
 	}
+
 	var got struct{ Token string }
 	err := e.call(ctx, e.hosts[0], "/v3/auth/authenticate", `{"name":"root","password":"bench"}`, &got)
 	e.token = got.Token
+
 	return err
 }
 
@@ -132,12 +154,14 @@ func (e *Etcd) call(ctx context.Context, host, path, in string, out any) error {
 	if err != nil {
 		return err
 	}
+
 	req.Header.Set("Authorization", e.token)
 	resp, err := e.client.Do(req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
+
 	text, err := io.ReadAll(resp.Body)
 	if err == nil && resp.StatusCode != http.StatusOK {
 		err = fmt.Errorf("etcd: %s: %s: %s", path, resp.Status, text)
@@ -145,6 +169,7 @@ func (e *Etcd) call(ctx context.Context, host, path, in string, out any) error {
 	if err != nil || out == nil {
 		return err
 	}
+
 	return json.Unmarshal(text, out)
 }
 
@@ -164,6 +189,7 @@ func (e *Etcd) Address(ctx context.Context, follower bool) (string, *tls.Config,
 			return host, e.trust, nil
 		}
 	}
+
 	return "", nil, errors.New("etcd has no leader")
 }
 
@@ -176,12 +202,14 @@ func (e *Etcd) CPU() (sum time.Duration, err error) {
 		}
 		sum += one
 	}
+
 	return sum, nil
 }
 
 // Put returns a request that writes 200 bytes.
 func (e *Etcd) Put(client, _ int) string {
-	return e.request("put", fmt.Sprintf(`{"key":%q,"value":%q}`, etcdKey(client), base64.StdEncoding.EncodeToString(make([]byte, 200))))
+	return e.request("put", fmt.Sprintf(`{"key":%q,"value":%q}`,
+		etcdKey(client), base64.StdEncoding.EncodeToString(make([]byte, 200))))
 }
 
 // Get returns a linearizable read of these bytes.
@@ -199,7 +227,9 @@ func etcdKey(client int) string {
 }
 
 func (e *Etcd) request(what, body string) string {
-	return fmt.Sprintf("POST /v3/kv/%s HTTP/1.1\r\nHost: bench\r\nAuthorization: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
+	return fmt.Sprintf(
+		"POST /v3/kv/%s HTTP/1.1\r\nHost: bench\r\nAuthorization: %s\r\n"+
+			"Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
 		what, e.token, len(body), body)
 }
 
@@ -208,13 +238,16 @@ func (e *Etcd) Stop() error {
 	if e == nil {
 		return nil
 	}
+
 	for _, m := range e.members {
 		_ = m.Process.Signal(syscall.SIGTERM)
 	}
+
 	for _, m := range e.members {
 		late := time.AfterFunc(process.StopLimit, func() { _ = m.Process.Kill() })
 		_ = m.Wait()
 		late.Stop()
 	}
+
 	return os.RemoveAll(e.dir)
 }

@@ -27,6 +27,7 @@ func (k *Kopia) Reset(ctx context.Context, round int) error {
 			return err
 		}
 	}
+
 	k.at = filepath.Join(k.Dir, "kopia", fmt.Sprint(round))
 	if err := os.MkdirAll(k.at, 0o700); err != nil {
 		return err
@@ -35,14 +36,20 @@ func (k *Kopia) Reset(ctx context.Context, round int) error {
 		"--cache-directory", filepath.Join(k.at, "cache"), "--block-hash", "BLAKE3-256-128"); err != nil {
 		return err
 	}
+
 	_, err := k.run(ctx, "policy", "set", "--global", "--compression", "zstd-fastest")
 	return err
 }
 
 // run runs kopia and returns its cost.
 func (k *Kopia) run(ctx context.Context, args ...string) (Cost, error) {
-	cmd := exec.CommandContext(ctx, k.Binary, append([]string{"--no-progress", "--no-auto-maintenance", "--config-file", filepath.Join(k.at, "config"),
-		"--log-dir", filepath.Join(k.at, "log")}, args...)...)
+	cmd := exec.CommandContext(
+		ctx,
+		k.Binary,
+		append([]string{"--no-progress", "--no-auto-maintenance", "--config-file", filepath.Join(k.at, "config"),
+			"--log-dir", filepath.Join(k.at, "log")}, args...)...,
+	)
+
 	cmd.Env = append(os.Environ(), "KOPIA_PASSWORD=measured", "KOPIA_CHECK_FOR_UPDATES=false", "HOME="+k.at)
 	return timed(cmd)
 }

@@ -48,35 +48,50 @@ func StartNginx(ctx context.Context, dir, binary string, origin *httptest.Server
 	if err != nil {
 		return nil, fmt.Errorf("%w; apt-get install nginx-light", err)
 	}
+
 	dir = filepath.Join(dir, "nginx")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
+
 	pair := origin.TLS.Certificates[0]
 	key, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
 	if err != nil {
 		return nil, err
 	}
-	both := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
+
+	both := append(
+		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]}),
+		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...,
+	)
+
 	host, err := process.ReserveAddress(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	conf := fmt.Sprintf(nginxConf, dir, host, strings.TrimPrefix(origin.URL, "https://"))
-	err = errors.Join(os.WriteFile(filepath.Join(dir, "pair.pem"), both, 0o600), os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(conf), 0o600))
+	err = errors.Join(
+		os.WriteFile(filepath.Join(dir, "pair.pem"), both, 0o600),
+		os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(conf), 0o600),
+	)
 	if err != nil {
 		return nil, err
 	}
+
 	n := &Nginx{Host: host, Trust: load.Trust(origin)}
-	n.cmd = exec.CommandContext(ctx, path, "-p", dir, "-e", filepath.Join(dir, "error.log"), "-c", filepath.Join(dir, "nginx.conf"))
+	n.cmd = exec.CommandContext(ctx, path, "-p", dir, "-e", filepath.Join(dir, "error.log"), "-c",
+		filepath.Join(dir, "nginx.conf"))
 	n.cmd.Stderr = os.Stderr
 	if err := n.cmd.Start(); err != nil {
 		return nil, err
 	}
+
 	if err := n.await(ctx); err != nil {
 		n.Stop()
 		return nil, err
 	}
+
 	return n, nil
 }
 
@@ -90,10 +105,12 @@ func (n *Nginx) await(ctx context.Context) (err error) {
 			}
 			return err
 		}
+
 		if err := process.Pause(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}
+
 	return err
 }
 
@@ -109,6 +126,7 @@ func children(pid int) ([]*process.Process, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listing the workers of nginx: %w", err)
 	}
+
 	var all []*process.Process
 	for _, field := range slices.Sorted(strings.FieldsSeq(string(out))) {
 		child, err := strconv.Atoi(field)
@@ -117,5 +135,6 @@ func children(pid int) ([]*process.Process, error) {
 		}
 		all = append(all, &process.Process{PID: child})
 	}
+
 	return all, nil
 }

@@ -40,16 +40,19 @@ func (r *Restic) Reset(ctx context.Context, round int) error {
 	if err := r.end(); err != nil {
 		return err
 	}
+
 	r.at = filepath.Join(r.Dir, strings.ReplaceAll(r.Name(), " ", ""), fmt.Sprint(round))
 	if err := os.MkdirAll(r.at, 0o700); err != nil {
 		return err
 	}
+
 	r.url = filepath.Join(r.at, "repository")
 	if r.Server != "" {
 		if err := r.serve(ctx); err != nil {
 			return err
 		}
 	}
+
 	_, err := r.run(ctx, "init")
 	return err
 }
@@ -60,11 +63,13 @@ func (r *Restic) serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	r.running = exec.CommandContext(ctx, r.Server, "--no-auth", "--listen", addr, "--path", r.url)
 	r.url = "rest:http://" + addr + "/"
 	if err := r.running.Start(); err != nil {
 		return err
 	}
+
 	for range 100 {
 		c, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 		if err == nil {
@@ -74,6 +79,7 @@ func (r *Restic) serve(ctx context.Context) error {
 			return err
 		}
 	}
+
 	return fmt.Errorf("%s does not listen on %s", r.Server, addr)
 }
 
@@ -85,26 +91,36 @@ func (r *Restic) end() error {
 		if err != nil && !errors.As(err, &exit) {
 			return err
 		}
+
 		r.running = nil
 	}
+
 	if r.at == "" {
 		return nil
 	}
+
 	return os.RemoveAll(r.at)
 }
 
 // run runs restic and returns its cost, including that of the server.
 func (r *Restic) run(ctx context.Context, args ...string) (Cost, error) {
-	cmd := exec.CommandContext(ctx, r.Binary, append([]string{"-q", "--repo", r.url, "--cache-dir", filepath.Join(r.at, "cache")}, args...)...)
+	cmd := exec.CommandContext(
+		ctx,
+		r.Binary,
+		append([]string{"-q", "--repo", r.url, "--cache-dir", filepath.Join(r.at, "cache")}, args...)...,
+	)
+
 	cmd.Env = append(os.Environ(), "RESTIC_PASSWORD=measured")
 	before, err := r.serverCPU()
 	if err != nil {
 		return Cost{}, err
 	}
+
 	took, err := timed(cmd)
 	if err != nil {
 		return Cost{}, err
 	}
+
 	after, err := r.serverCPU()
 	took.CPU += after - before
 	return took, err
@@ -128,6 +144,7 @@ func (r *Restic) Restore(ctx context.Context, dir string) (Cost, error) {
 	if err != nil {
 		return took, err
 	}
+
 	return took, errors.Join(os.Rename(filepath.Join(dir+".whole", r.Tree), dir), os.RemoveAll(dir+".whole"))
 }
 

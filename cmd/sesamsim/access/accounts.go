@@ -31,7 +31,11 @@ type Accounts struct {
 
 // NewAccounts returns the accounts in db.
 func NewAccounts(c Config, db *table.DB) *Accounts {
-	return &Accounts{Config: c, db: db, sessions: newSessionStore(c.SessionTTL)}
+	return &Accounts{
+		Config:   c,
+		db:       db,
+		sessions: newSessionStore(c.SessionTTL),
+	}
 }
 
 // Login returns a new session for a user.
@@ -59,6 +63,7 @@ func (a *Accounts) HasPassword(name, password string) (bool, error) {
 		hash = t.Named("users", name).Text("hash")
 		return nil
 	})
+
 	return verifyPassword(hash, password), err
 }
 
@@ -73,9 +78,13 @@ func sessionOf(r *http.Request) string {
 // such, like in the console of 5.2.
 func (a *Accounts) verify(name, secret string) (session, error) {
 	var u table.Row
-	if err := a.db.View(a.Now(), func(t *table.Tx) error { u = t.Named("users", name); return nil }); err != nil {
+	if err := a.db.View(a.Now(), func(t *table.Tx) error {
+		u = t.Named("users", name)
+		return nil
+	}); err != nil {
 		return session{}, err
 	}
+
 	if u == nil {
 		if found, ok := a.directory(name, secret); ok {
 			return found, nil
@@ -83,14 +92,20 @@ func (a *Accounts) verify(name, secret string) (session, error) {
 		a.sessions.failed(name)
 		return session{}, apierror.Unauthorized("the user or password is wrong")
 	}
+
 	if u.Yes("locked") {
 		return session{}, apierror.Unauthorized("the account is locked")
 	}
 	if !u.Yes("enabled") || !a.sessions.fits(name, secret, u.Text("hash")) {
 		return session{}, a.loginFailed(name)
 	}
+
 	a.sessions.succeeded(name)
-	return session{user: u.Num("id"), made: u.Num("made"), name: name}, nil
+	return session{
+		user: u.Num("id"),
+		made: u.Num("made"),
+		name: name,
+	}, nil
 }
 
 // loginFailed counts a failed login and locks the account at the limit.
@@ -102,6 +117,7 @@ func (a *Accounts) loginFailed(name string) error {
 	if err := a.Lock(name, true); err != nil {
 		return err
 	}
+
 	return apierror.Unauthorized("the account is locked")
 }
 
@@ -115,14 +131,17 @@ func (a *Accounts) Lock(name string, locked bool) error {
 	} else {
 		a.sessions.expire(name)
 	}
+
 	return a.db.Change(a.Now(), func(t *table.Tx) error {
 		r := t.Named("users", name)
 		if r == nil {
 			return apierror.NotFound("users", name)
 		}
+
 		r = r.Clone()
 		r["locked"] = locked
 		t.Put(t.Schema("users"), r)
+
 		return nil
 	})
 }
@@ -135,6 +154,7 @@ func (a *Accounts) Identify(r *http.Request) (Identity, error) {
 	if id := sessionOf(r); id != "" {
 		found, known = a.sessions.use(id, a.Now())
 	}
+
 	name, secret, ok := r.BasicAuth()
 	if ok && !known {
 		var err error
@@ -143,12 +163,19 @@ func (a *Accounts) Identify(r *http.Request) (Identity, error) {
 		}
 		known = true
 	}
+
 	if !known && a.local(r) {
-		return Identity{id: -1, Name: "local", rank: superuser}, nil
+		return Identity{
+			id:   -1,
+			Name: "local",
+			rank: superuser,
+		}, nil
 	}
+
 	if !known {
 		return Identity{}, apierror.Unauthorized("a session or credentials are required")
 	}
+
 	return a.identity(found)
 }
 
@@ -157,6 +184,7 @@ func (a *Accounts) local(r *http.Request) bool {
 	if !a.LocalAccess {
 		return false
 	}
+
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	ip := net.ParseIP(host)
 	return err == nil && ip != nil && ip.IsLoopback()
@@ -166,7 +194,12 @@ func (a *Accounts) local(r *http.Request) bool {
 // disabled or locked.
 func (a *Accounts) identity(found session) (who Identity, err error) {
 	err = a.db.View(a.Now(), func(t *table.Tx) error {
-		who = Identity{id: found.user, Name: found.name, groups: found.groups}
+		who = Identity{
+			id:     found.user,
+			Name:   found.name,
+			groups: found.groups,
+		}
+
 		if found.user >= 0 {
 			u := t.ByID("users", found.user)
 			if u == nil || u.Num("made") != found.made || !u.Yes("enabled") || u.Yes("locked") {
@@ -174,11 +207,14 @@ func (a *Accounts) identity(found session) (who Identity, err error) {
 			}
 			who.Name, who.groups = u.Text("name"), u.IDs("groups")
 		}
+
 		who.rank = rankOf(t, who.groups)
 		if found.user >= 0 && who.Name == a.Admin {
 			who.rank = superuser // always, whatever its groups are
 		}
+
 		return nil
 	})
+
 	return who, err
 }

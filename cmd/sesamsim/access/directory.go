@@ -33,16 +33,24 @@ func (a *Accounts) directory(name, secret string) (found session, ok bool) {
 				sources = append(sources, c)
 			}
 		}
+
 		slices.SortStableFunc(sources, func(a, b table.Row) int { return cmp.Compare(a.Num("rank"), b.Num("rank")) })
 		for _, c := range sources {
 			if u := a.directoryUser(c.Text("name"), name, secret); u != nil {
-				found = session{user: -1, name: name, groups: externalGroups(t, u.Groups)}
+				found = session{
+					user:   -1,
+					name:   name,
+					groups: externalGroups(t, u.Groups),
+				}
+
 				ok = len(found.groups) > 0
 				return nil
 			}
 		}
+
 		return nil
 	})
+
 	return found, ok && err == nil
 }
 
@@ -51,6 +59,7 @@ func (a *Accounts) directoryUser(credential, name, secret string) *DirectoryUser
 		if d.Credential != credential {
 			continue
 		}
+
 		for i := range d.Users {
 			u := &d.Users[i]
 			if u.Name == name && subtle.ConstantTimeCompare([]byte(u.Password), []byte(secret)) == 1 {
@@ -58,6 +67,7 @@ func (a *Accounts) directoryUser(credential, name, secret string) *DirectoryUser
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -68,6 +78,7 @@ func externalGroups(t *table.Tx, names []string) []int64 {
 		if !e.Yes("enabled") || !slices.Contains(names, e.Text("externalId")) {
 			continue
 		}
+
 		for _, rel := range t.All("externalGroupRelations") {
 			id := rel.Num("groupId")
 			if rel.Num("externalGroupId") == e.Num("id") && !slices.Contains(out, id) {
@@ -75,5 +86,6 @@ func externalGroups(t *table.Tx, names []string) []int64 {
 			}
 		}
 	}
+
 	return out
 }

@@ -23,6 +23,7 @@ func HashPassword(password string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("hashing a password: %w", err)
 	}
+
 	return hex.EncodeToString(salt) + ":" + hex.EncodeToString(sum), nil
 }
 
@@ -32,11 +33,13 @@ func verifyPassword(hash, password string) bool {
 	if !ok {
 		return false
 	}
+
 	salt, err1 := hex.DecodeString(saltText)
 	want, err2 := hex.DecodeString(sumText)
 	if err1 != nil || err2 != nil {
 		return false
 	}
+
 	sum, err := pbkdf2.Key(sha256.New, password, salt, hashRounds, len(want))
 	return err == nil && subtle.ConstantTimeCompare(sum, want) == 1
 }
@@ -51,6 +54,7 @@ func IsComplex(password string) bool {
 		upper = upper || unicode.IsUpper(c)
 		digit = digit || unicode.IsDigit(c)
 	}
+
 	return n >= 8 && lower && upper && digit
 }
 

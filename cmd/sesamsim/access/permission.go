@@ -56,6 +56,7 @@ func (who Identity) May(want Right) bool {
 	case Edit:
 		return who.rank >= admin
 	}
+
 	return who.rank == superuser
 }
 
@@ -67,7 +68,13 @@ func IsPredefined(group string) bool {
 
 // predefined returns the ranks of the groups that every server has.
 func predefined() map[string]rank {
-	return map[string]rank{"SUPERUSER": superuser, "ADMIN": admin, "OPERATOR": operator, "RESTORE": restoreUser, "BACKUP": backupUser}
+	return map[string]rank{
+		"SUPERUSER": superuser,
+		"ADMIN":     admin,
+		"OPERATOR":  operator,
+		"RESTORE":   restoreUser,
+		"BACKUP":    backupUser,
+	}
 }
 
 // rankOf returns the highest rank of the enabled groups. Assumption: the rank of a custom group
@@ -80,6 +87,7 @@ func rankOf(t *table.Tx, groups []int64) rank {
 		if g == nil || !g.Yes("enabled") {
 			continue
 		}
+
 		best = max(best, known[g.Text("name")])
 		for _, role := range RolesOf(t, id) {
 			switch role.Text("name") {
@@ -90,6 +98,7 @@ func rankOf(t *table.Tx, groups []int64) rank {
 			}
 		}
 	}
+
 	return best
 }
 
@@ -104,6 +113,7 @@ func RolesOf(t *table.Tx, group int64) []table.Row {
 			out = append(out, r)
 		}
 	}
+
 	slices.SortFunc(out, func(a, b table.Row) int { return int(a.Num("id") - b.Num("id")) })
 	return out
 }
@@ -115,15 +125,18 @@ func (who Identity) Sees(t *table.Tx, d *table.Schema, r table.Row) bool {
 	if d.Origin == "" || who.rank == superuser {
 		return true
 	}
+
 	for _, o := range line(t, d, r) {
 		if allowed, said := who.judged(t, d.Origin, o); said {
 			return allowed
 		}
 	}
+
 	allowed, said := who.judged(t, d.Origin, "-1")
 	if !said {
 		return who.rank >= operator
 	}
+
 	return allowed
 }
 
@@ -134,6 +147,7 @@ func line(t *table.Tx, d *table.Schema, r table.Row) []string {
 	if d.Key == "name" {
 		out = append(out, r.Text("name"))
 	}
+
 	var place any
 	switch d.Name {
 	case "clients":
@@ -141,14 +155,17 @@ func line(t *table.Tx, d *table.Schema, r table.Row) []string {
 	case "locations":
 		place = r["parentId"]
 	}
+
 	for range 100 { // cycles can't be created; this protects against a damaged data file
 		id, ok := place.(int64)
 		if !ok {
 			break
 		}
+
 		out = append(out, "Locations/"+strconv.FormatInt(id, 10))
 		place = t.ByID("locations", id)["parentId"]
 	}
+
 	return out
 }
 
@@ -159,10 +176,12 @@ func (who Identity) judged(t *table.Tx, origin, object string) (allowed, said bo
 	if ok && place == "Locations" {
 		origin, object = place, id
 	}
+
 	for r := range t.Rows("acls") {
 		if r.Text("object") != object || !sameOrigin(r.Text("origin"), origin) {
 			continue
 		}
+
 		for _, e := range entries(r.Text("value")) {
 			if !who.meant(e) {
 				continue
@@ -175,6 +194,7 @@ func (who Identity) judged(t *table.Tx, origin, object string) (allowed, said bo
 			}
 		}
 	}
+
 	return allowed, said
 }
 
@@ -212,5 +232,6 @@ func (who Identity) meant(e entry) bool {
 	if !strings.EqualFold(e.Type, "GROUP") {
 		return id == who.id
 	}
+
 	return slices.Contains(who.groups, id)
 }

@@ -19,8 +19,8 @@ type session struct {
 	used   time.Time
 }
 
-// sessionStore manages sessions and counts failed logins. It also caches verified passwords, because
-// with Basic authentication every request has one.
+// sessionStore manages sessions and counts failed logins. It also caches verified passwords,
+// because with Basic authentication every request has one.
 type sessionStore struct {
 	mu       sync.Mutex
 	ttl      time.Duration
@@ -31,7 +31,14 @@ type sessionStore struct {
 }
 
 func newSessionStore(ttl time.Duration) *sessionStore {
-	g := &sessionStore{ttl: ttl, sessions: map[string]*session{}, failures: map[string]int{}, right: map[[sha256.Size]byte]string{}, key: make([]byte, 32)}
+	g := &sessionStore{
+		ttl:      ttl,
+		sessions: map[string]*session{},
+		failures: map[string]int{},
+		right:    map[[sha256.Size]byte]string{},
+		key:      make([]byte, 32),
+	}
+
 	rand.Read(g.key) //nolint:errcheck // it never returns an error
 	return g
 }
@@ -42,11 +49,13 @@ func (g *sessionStore) open(s session, now time.Time) string {
 	s.id, s.used = hex.EncodeToString(b), now
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	for id, old := range g.sessions {
 		if g.dead(old, now) {
 			delete(g.sessions, id)
 		}
 	}
+
 	g.sessions[s.id] = &s
 	return s.id
 }
@@ -57,14 +66,17 @@ func (g *sessionStore) dead(s *session, now time.Time) bool { return now.Sub(s.u
 func (g *sessionStore) use(id string, now time.Time) (session, bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	s := g.sessions[id]
 	if s == nil {
 		return session{}, false
 	}
+
 	if g.dead(s, now) {
 		delete(g.sessions, id)
 		return session{}, false
 	}
+
 	s.used = now
 	return *s, true
 }
@@ -79,6 +91,7 @@ func (g *sessionStore) close(id string) {
 func (g *sessionStore) expire(name string) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	n := 0
 	for id, s := range g.sessions {
 		if name == "" || s.name == name {
@@ -86,18 +99,21 @@ func (g *sessionStore) expire(name string) int {
 			n++
 		}
 	}
+
 	return n
 }
 
 func (g *sessionStore) live(now time.Time) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	n := 0
 	for _, s := range g.sessions {
 		if !g.dead(s, now) {
 			n++
 		}
 	}
+
 	return n
 }
 
@@ -124,17 +140,21 @@ func (g *sessionStore) fits(name, password, hash string) bool {
 	g.mu.Lock()
 	known := hash != "" && g.right[mac] == hash
 	g.mu.Unlock()
+
 	if known {
 		return true
 	}
 	if !verifyPassword(hash, password) {
 		return false
 	}
+
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if len(g.right) > 10_000 {
 		clear(g.right)
 	}
+
 	g.right[mac] = hash
 	return true
 }

@@ -28,6 +28,7 @@ func ReadBody(r *http.Request) ([]byte, error) {
 	if !utf8.Valid(b) { // the JSON decoder would silently replace invalid bytes
 		return nil, apierror.BadRequest("the body is not UTF-8")
 	}
+
 	return bytes.TrimSpace(bytes.TrimPrefix(b, []byte("\xef\xbb\xbf"))), nil
 }
 
@@ -42,6 +43,7 @@ func parse(body []byte) (any, error) {
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return nil, apierror.BadRequest("the body is more than one JSON value")
 	}
+
 	return v, nil
 }
 
@@ -51,10 +53,12 @@ func (c *Call) Object() (map[string]any, error) {
 	if len(c.body) == 0 {
 		return map[string]any{}, nil
 	}
+
 	v, err := parse(c.body)
 	if err != nil {
 		return nil, err
 	}
+
 	for {
 		switch x := v.(type) {
 		case nil:
@@ -67,6 +71,7 @@ func (c *Call) Object() (map[string]any, error) {
 				continue
 			}
 		}
+
 		return nil, apierror.BadRequest("the body must be an object, not %s", table.Brief(v))
 	}
 }
@@ -77,14 +82,17 @@ func (c *Call) Elements() ([]any, error) {
 	if len(c.body) == 0 {
 		return nil, apierror.BadRequest("a body is required")
 	}
+
 	v, err := parse(c.body)
 	if err != nil {
 		return nil, err
 	}
+
 	l, ok := v.([]any)
 	if !ok {
 		return []any{v}, nil
 	}
+
 	for len(l) == 1 {
 		inner, ok := l[0].([]any)
 		if !ok {
@@ -92,6 +100,7 @@ func (c *Call) Elements() ([]any, error) {
 		}
 		l = inner
 	}
+
 	return l, nil
 }
 
@@ -103,6 +112,7 @@ func (c *Call) Bare(key string, numeric bool) (string, error) {
 	if err != nil {
 		v = strings.Trim(raw, `"`)
 	}
+
 	for {
 		l, ok := v.([]any)
 		if !ok || len(l) != 1 {
@@ -110,14 +120,17 @@ func (c *Call) Bare(key string, numeric bool) (string, error) {
 		}
 		v = l[0]
 	}
+
 	m, ok := v.(map[string]any)
 	if ok && m[key] != nil {
 		v = m[key]
 	}
+
 	s, ok := v.(string)
 	if ok && s != "" {
 		return s, nil
 	}
+
 	n, isNumber := v.(json.Number)
 	switch {
 	case isNumber && numeric:
@@ -125,5 +138,6 @@ func (c *Call) Bare(key string, numeric bool) (string, error) {
 	case !numeric && raw != "":
 		return raw, nil // a name may look like a number, true or null
 	}
+
 	return "", apierror.BadRequest("the body must be just the %s", key)
 }

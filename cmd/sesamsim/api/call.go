@@ -26,6 +26,7 @@ func (c *Call) Shown(t *table.Tx, d *table.Schema, rows []table.Row) []any {
 			out = append(out, t.Show(d, r))
 		}
 	}
+
 	return out
 }
 
@@ -40,8 +41,10 @@ func (c *Call) List(d *table.Schema, keep func(*table.Tx, table.Row) bool) (any,
 					kept = append(kept, r)
 				}
 			}
+
 			rows = kept
 		}
+
 		return c.Shown(t, d, rows), nil
 	})
 }
@@ -52,6 +55,7 @@ func (c *Call) Find(d *table.Schema) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return c.View(func(t *table.Tx) (any, error) {
 		rows, err := t.Find(d, filter)
 		if err != nil {
@@ -121,6 +125,7 @@ func (c *Call) UpdateFrom(d *table.Schema, body map[string]any) (any, error) {
 		if !c.Who.Sees(t, d, r) {
 			return nil, apierror.Forbidden("an access list forbids this")
 		}
+
 		return t.Show(d, r), nil
 	})
 }
@@ -137,6 +142,7 @@ func (c *Call) Remove(d *table.Schema) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return c.RemoveKey(d, key)
 }
 
@@ -161,6 +167,7 @@ func (c *Call) remove(d *table.Schema, find func(*table.Tx) (table.Row, error)) 
 		if !c.Who.Sees(t, d, r) {
 			return nil, apierror.Forbidden("an access list forbids this")
 		}
+
 		return r[d.Key], t.Remove(d, r)
 	})
 }
@@ -172,6 +179,7 @@ func (c *Call) View(fn func(*table.Tx) (any, error)) (out any, err error) {
 		out, err = fn(t)
 		return err
 	})
+
 	return out, err
 }
 
@@ -182,5 +190,6 @@ func (c *Call) Change(fn func(*table.Tx) (any, error)) (out any, err error) {
 		out, err = fn(t)
 		return err
 	})
+
 	return out, err
 }

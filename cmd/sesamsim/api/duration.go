@@ -17,6 +17,7 @@ func (d *Duration) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, &s); err != nil {
 		return err
 	}
+
 	t, err := time.ParseDuration(s)
 	*d = Duration(t)
 	return err

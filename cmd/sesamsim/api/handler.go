@@ -47,6 +47,7 @@ func (h *Handler) dispatch(r *http.Request) (out any, who string, err error) {
 	if r.Method == http.MethodOptions && h.Allow(r.URL.EscapedPath()) != "" {
 		return nil, "", nil // the Allow header is the answer; clients ask before they have credentials
 	}
+
 	rt, params, err := h.router.find(r.Method, r.URL.EscapedPath())
 	if err != nil {
 		return nil, "", err
@@ -54,10 +55,12 @@ func (h *Handler) dispatch(r *http.Request) (out any, who string, err error) {
 	if err := h.Advance(h.Now()); err != nil {
 		return nil, "", err
 	}
+
 	c := &Call{h: h, Request: r, Params: params}
 	if p := r.Header.Get("X-Sesam-Dateformat"); len(p) <= 64 {
 		c.dates = table.DatePattern(p)
 	}
+
 	if rt.Right != access.Open {
 		if c.Who, err = h.Accounts.Identify(r); err != nil {
 			return nil, "", err
@@ -66,9 +69,11 @@ func (h *Handler) dispatch(r *http.Request) (out any, who string, err error) {
 			return nil, c.Who.Name, apierror.Forbidden("the user " + c.Who.Name + " has no permission for this")
 		}
 	}
+
 	if c.body, err = ReadBody(r); err != nil {
 		return nil, c.Who.Name, err
 	}
+
 	out, err = rt.Do(c)
 	return out, c.Who.Name, err
 }
@@ -78,10 +83,12 @@ func (h *Handler) Answer(v any) Reply {
 	if p, ok := v.(Raw); ok {
 		return Reply{http.StatusOK, p.Kind, []byte(p.Body)}
 	}
+
 	b, err := JSON(v)
 	if err != nil {
 		return h.Refuse(err, "")
 	}
+
 	return Reply{http.StatusOK, "application/json", b}
 }
 
@@ -91,9 +98,11 @@ func (h *Handler) Refuse(err error, url string) Reply {
 	if e.Status == http.StatusInternalServerError {
 		h.Log.Error("a request failed", "url", url, "err", err)
 	}
+
 	b, err := JSON(e.Body(url))
 	if err != nil {
 		h.Log.Error("an error could not be written", "url", url, "err", err)
 	}
+
 	return Reply{e.Status, "application/json", b}
 }

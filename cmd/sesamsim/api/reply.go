@@ -21,9 +21,11 @@ func JSON(v any) ([]byte, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
+
 	if err := e.Encode(v); err != nil {
 		return nil, err
 	}
+
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
@@ -36,6 +38,7 @@ func (a Reply) Send(w http.ResponseWriter) {
 		// Many clients send a password only after this challenge.
 		w.Header().Set("WWW-Authenticate", `Basic realm="SEP sesam", charset="UTF-8"`)
 	}
+
 	w.WriteHeader(a.Status)
 	_, _ = w.Write(a.Body) // the client may have disconnected
 }

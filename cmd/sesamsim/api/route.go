@@ -26,12 +26,22 @@ type Route struct {
 
 // Get returns a route for GET.
 func Get(path string, right access.Right, do func(*Call) (any, error)) Route {
-	return Route{Method: http.MethodGet, Path: path, Right: right, Do: do}
+	return Route{
+		Method: http.MethodGet,
+		Path:   path,
+		Right:  right,
+		Do:     do,
+	}
 }
 
 // Post returns a route for POST.
 func Post(path string, right access.Right, do func(*Call) (any, error)) Route {
-	return Route{Method: http.MethodPost, Path: path, Right: right, Do: do}
+	return Route{
+		Method: http.MethodPost,
+		Path:   path,
+		Right:  right,
+		Do:     do,
+	}
 }
 
 // router finds routes by path. http.ServeMux can't be used, because it redirects paths that
@@ -65,6 +75,7 @@ func (b *branch) add(path []string, r *Route) {
 		b.on[r.Method] = r
 		return
 	}
+
 	if strings.HasPrefix(path[0], "{") {
 		if b.param == nil {
 			b.param = &branch{}
@@ -72,14 +83,17 @@ func (b *branch) add(path []string, r *Route) {
 		b.param.add(path[1:], r)
 		return
 	}
+
 	if b.literal == nil {
 		b.literal = map[string]*branch{}
 	}
+
 	next := b.literal[path[0]]
 	if next == nil {
 		next = &branch{}
 		b.literal[path[0]] = next
 	}
+
 	next.add(path[1:], r)
 }
 
@@ -95,6 +109,7 @@ func (rt *router) find(method, escaped string) (*Route, []string, error) {
 	if method == http.MethodHead {
 		method = http.MethodGet
 	}
+
 	path := Segments(escaped)
 	for i, s := range path {
 		u, err := url.PathUnescape(s)
@@ -103,6 +118,7 @@ func (rt *router) find(method, escaped string) (*Route, []string, error) {
 		}
 		path[i] = u
 	}
+
 	r, params, known := rt.root.find(method, path, nil)
 	switch {
 	case r != nil:
@@ -110,6 +126,7 @@ func (rt *router) find(method, escaped string) (*Route, []string, error) {
 	case known:
 		return nil, nil, apierror.WrongMethod(method)
 	}
+
 	return nil, nil, apierror.NoEndpoint(escaped)
 }
 
@@ -121,9 +138,11 @@ func (rt *router) allow(escaped string) string {
 			all = append(all, m)
 		}
 	}
+
 	if all == nil {
 		return ""
 	}
+
 	return strings.Join(append(all, http.MethodOptions), ", ")
 }
 
@@ -131,16 +150,19 @@ func (b *branch) find(method string, path, params []string) (r *Route, found []s
 	if len(path) == 0 {
 		return b.on[method], params, len(b.on) > 0
 	}
+
 	if next := b.literal[path[0]]; next != nil {
 		r, found, known = next.find(method, path[1:], params)
 		if r != nil {
 			return r, found, true
 		}
 	}
+
 	if b.param != nil {
 		r, found, also := b.param.find(method, path[1:], append(params[:len(params):len(params)], path[0]))
 		return r, found, known || also
 	}
+
 	return nil, nil, known
 }
 

@@ -63,6 +63,7 @@ func (p *Loader) take(c *tls.Certificate) error {
 			return err
 		}
 	}
+
 	p.now.Store(c)
 	p.Log.Info("certificate in service", "fingerprint", Fingerprint(c))
 	return nil
@@ -83,6 +84,7 @@ func (p *Loader) find() (*tls.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, at := range places {
 		c, err := at.read()
 		if errors.Is(err, fs.ErrNotExist) && !at.Must {
@@ -91,9 +93,11 @@ func (p *Loader) find() (*tls.Certificate, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		p.Log.Info("certificate found", "file", at.Certificate)
 		return c, nil
 	}
+
 	return nil, nil
 }
 
@@ -105,12 +109,17 @@ func (at Place) read() (*tls.Certificate, error) {
 		if errors.Is(errCert, fs.ErrNotExist) && errors.Is(errKey, fs.ErrNotExist) {
 			return nil, fmt.Errorf("%s: %w", at.Certificate, fs.ErrNotExist)
 		}
-		return nil, fmt.Errorf("the certificate or its key is missing: %v", err) //nolint:errorlint // not wrapped, because a lone file must not count as missing
+
+		return nil,
+			fmt.Errorf("the certificate or its key is missing: %v",
+				err) //nolint:errorlint // not wrapped, because a lone file must not count as missing
 	}
+
 	c, err := tls.X509KeyPair(cert, key)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", at.Certificate, err)
 	}
+
 	return &c, nil
 }
 
@@ -120,25 +129,31 @@ func SelfSigned(name string) (*tls.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 120))
 	if err != nil {
 		return nil, err
 	}
+
 	who := pkix.Name{CommonName: name, Organization: []string{"SEP sesam simulator"}}
 	c := &x509.Certificate{
-		SerialNumber: serial, Subject: who,
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(1, 0, 0),
-		KeyUsage:    x509.KeyUsageDigitalSignature,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-		DNSNames:    []string{"localhost"},
-		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback},
+		SerialNumber: serial,
+		Subject:      who,
+		NotBefore:    time.Now().Add(-time.Hour),
+		NotAfter:     time.Now().AddDate(1, 0, 0),
+		KeyUsage:     x509.KeyUsageDigitalSignature,
+		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		DNSNames:     []string{"localhost"},
+		IPAddresses:  []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback},
 
 		BasicConstraintsValid: true,
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
 	if err != nil {
 		return nil, err
 	}
+
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, nil
 }
 

@@ -44,6 +44,7 @@ func (f *Config) Valid() error {
 			return fmt.Errorf("the rate of a fault must be between 0 and 1, not %v", r)
 		}
 	}
+
 	if f.ErrorStatus == 0 {
 		f.ErrorStatus = 500
 	}
@@ -56,10 +57,12 @@ func (f *Config) Valid() error {
 	if f.Elsewhere == "" {
 		f.Elsewhere = "https://elsewhere.invalid/"
 	}
+
 	known := false
 	for _, k := range Kinds() {
 		known = known || k == f.Wrong
 	}
+
 	switch {
 	case !known:
 		return fmt.Errorf("unknown kind of wrong response %q; possible are %s", f.Wrong, strings.Join(Kinds(), ", "))
@@ -70,6 +73,7 @@ func (f *Config) Valid() error {
 	case f.Latency < 0 || f.Jitter < 0 || f.Times < 0:
 		return errors.New("latency, jitter and times of faults must not be negative")
 	}
+
 	return nil
 }
 
@@ -96,6 +100,7 @@ func (m Fault) Name() string {
 	case m.Status != 0:
 		return "error"
 	}
+
 	return ""
 }
 
@@ -118,6 +123,7 @@ func NewDice(seed uint64, f Config) *Dice {
 func (d *Dice) Set(f Config) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	d.faults = f
 	d.left = -1
 	if f.Times > 0 {
@@ -143,10 +149,12 @@ func (d *Dice) Below(n int) int {
 func (d *Dice) Draw(path string) Fault {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	f := &d.faults
 	if !f.touch(path) {
 		return Fault{}
 	}
+
 	m := Fault{Wait: time.Duration(f.Latency), After: f.When == "after"}
 	if f.Jitter > 0 {
 		m.Wait += time.Duration(d.random.Int64N(int64(f.Jitter)))
@@ -154,6 +162,7 @@ func (d *Dice) Draw(path string) Fault {
 	if d.left == 0 {
 		return m
 	}
+
 	hit := func(rate float64) bool { return rate > 0 && d.random.Float64() < rate }
 	switch {
 	case hit(f.DisconnectRate):
@@ -163,9 +172,11 @@ func (d *Dice) Draw(path string) Fault {
 	case hit(f.WrongRate):
 		m.Wrong, m.elsewhere = f.Wrong, f.Elsewhere
 	}
+
 	if m.Any() && d.left > 0 {
 		d.left--
 	}
+
 	return m
 }
 
@@ -175,5 +186,6 @@ func (f *Config) touch(path string) bool {
 			return true
 		}
 	}
+
 	return len(f.Paths) == 0
 }

@@ -32,7 +32,8 @@ func (m Fault) SendWrong(w http.ResponseWriter, right api.Reply) {
 	case "garbage":
 		send(w, right.Status, right.Kind, append([]byte(`{"a":[1,2,`), right.Body...))
 	case "shape":
-		send(w, http.StatusOK, "application/json", []byte(`{"unexpected":[{"id":{"deep":true},"name":17,"groups":"none"}]}`))
+		send(w, http.StatusOK, "application/json",
+			[]byte(`{"unexpected":[{"id":{"deep":true},"name":17,"groups":"none"}]}`))
 	case "huge":
 		huge(w)
 	case "redirect":
@@ -58,14 +59,20 @@ func huge(w http.ResponseWriter) {
 	if _, err := w.Write([]byte("[")); err != nil {
 		return
 	}
+
 	for n := 0; n < HugeAnswer; n += len(line) {
 		if _, err := w.Write(line); err != nil {
 			return // the client has disconnected
 		}
 	}
+
 	_, _ = w.Write([]byte("null]"))
 }
 
 func send(w http.ResponseWriter, status int, kind string, body []byte) {
-	api.Reply{Status: status, Kind: kind, Body: body}.Send(w)
+	api.Reply{
+		Status: status,
+		Kind:   kind,
+		Body:   body,
+	}.Send(w)
 }

@@ -29,11 +29,13 @@ func Open(address string, before func() string) (l net.Listener, err error) {
 	if old := before(); old != "" {
 		return listen(net.JoinHostPort(host, old))
 	}
+
 	for range 100 {
 		l, err = listen(net.JoinHostPort(host, strconv.Itoa(firstAny+rand.IntN(lastAny-firstAny+1))))
 		if !errors.Is(err, syscall.EADDRINUSE) {
 			break
 		}
 	}
+
 	return l, err
 }

@@ -30,9 +30,15 @@ type Splitter struct {
 
 // Split returns a splitter for the connections of a listener. Call Run next.
 func Split(from net.Listener, config *tls.Config, httpsOnly bool) *Splitter {
-	return &Splitter{from: from, config: config, httpsOnly: httpsOnly,
-		plain: make(chan net.Conn), secure: make(chan net.Conn),
-		done: make(chan struct{}), waiting: map[net.Conn]bool{}}
+	return &Splitter{
+		from:      from,
+		config:    config,
+		httpsOnly: httpsOnly,
+		plain:     make(chan net.Conn),
+		secure:    make(chan net.Conn),
+		done:      make(chan struct{}),
+		waiting:   map[net.Conn]bool{},
+	}
 }
 
 // Run accepts connections until the listener is closed.
@@ -49,6 +55,7 @@ func (f *Splitter) Run() error {
 			f.Close()
 			return err
 		}
+
 		f.wait.Add(1)
 		go func() {
 			defer f.wait.Done()
@@ -62,14 +69,17 @@ func (f *Splitter) detect(c net.Conn) {
 		c.Close()
 		return
 	}
+
 	first := make([]byte, 1)
 	deadline := c.SetReadDeadline(time.Now().Add(firstByteWait))
 	n, err := c.Read(first)
 	f.release(c)
+
 	if n == 0 || errors.Join(err, deadline, c.SetReadDeadline(time.Time{})) != nil {
 		c.Close()
 		return
 	}
+
 	var conn net.Conn = &peekedConn{Conn: c, first: first}
 	to := f.plain
 	if first[0] == tlsHandshake {
@@ -78,6 +88,7 @@ func (f *Splitter) detect(c net.Conn) {
 		c.Close()
 		return
 	}
+
 	select {
 	case to <- conn:
 	case <-f.done:
@@ -88,11 +99,13 @@ func (f *Splitter) detect(c net.Conn) {
 func (f *Splitter) hold(c net.Conn) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	select {
 	case <-f.done:
 		return false
 	default:
 	}
+
 	f.waiting[c] = true
 	return true
 }
@@ -120,9 +133,11 @@ func (f *Splitter) Close() {
 	f.closeOnce.Do(func() {
 		f.mu.Lock()
 		close(f.done)
+
 		for c := range f.waiting {
 			c.Close()
 		}
+
 		f.mu.Unlock()
 		f.from.Close()
 	})
@@ -143,7 +158,10 @@ func (l splitListener) Accept() (net.Conn, error) {
 	}
 }
 
-func (l splitListener) Close() error   { l.split.Close(); return nil }
+func (l splitListener) Close() error {
+	l.split.Close()
+	return nil
+}
 func (l splitListener) Addr() net.Addr { return l.split.Addr() }
 
 // peekedConn is a connection whose first byte has already been read.
@@ -158,5 +176,6 @@ func (b *peekedConn) Read(p []byte) (int, error) {
 		b.first = b.first[n:]
 		return n, nil
 	}
+
 	return b.Conn.Read(p)
 }

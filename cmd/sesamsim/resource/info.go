@@ -31,6 +31,7 @@ func (s *Server) info(*api.Call) (any, error) {
 	if err != nil {
 		host = "localhost"
 	}
+
 	return map[string]any{
 		"name": s.Name, "hostName": host, "release": full, "kernel": full[:strings.LastIndexByte(full, '.')],
 		"os": runtime.GOOS, "serverOs": runtime.GOOS, "dbType": "postgres", "javaVersion": "17.0.8",
@@ -43,11 +44,13 @@ func (s *Server) license(c *api.Call) (any, error) {
 	if _, err := c.Object(); err != nil {
 		return nil, err
 	}
+
 	return c.View(func(t *table.Tx) (any, error) {
 		used := 0.0
 		for _, r := range t.All("datastores") {
 			used += float64(r.Num("used"))
 		}
+
 		return []string{
 			"License: ok",
 			"Edition: Simulator",
@@ -63,9 +66,11 @@ func (s *Server) help(*api.Call) (any, error) {
 	var b strings.Builder
 	b.WriteString("<!DOCTYPE html>\n<html><head><title>REST API</title></head><body>\n<h1>REST API " +
 		html.EscapeString(s.Release.Full) + " (simulator)</h1>\n<ul>\n")
+
 	for _, r := range s.Routes() {
 		fmt.Fprintf(&b, "<li><code>%s %s</code></li>\n", r.Method, html.EscapeString(r.Path))
 	}
+
 	b.WriteString("</ul>\n</body></html>\n")
 	return api.Raw{Kind: "text/html;charset=UTF-8", Body: b.String()}, nil
 }

@@ -22,11 +22,13 @@ func (s *Server) login(c *api.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	name, ok1 := table.AsText(body["username"])
 	secret, ok2 := table.AsText(body["secret"])
 	if !ok1 || !ok2 {
 		return nil, apierror.BadRequest("username and secret are required")
 	}
+
 	id, err := s.Accounts.Login(name, secret)
 	if err != nil {
 		return nil, err
@@ -34,6 +36,7 @@ func (s *Server) login(c *api.Call) (any, error) {
 	if s.Release.BareLogin {
 		return id, nil
 	}
+
 	return map[string]any{"sessionId": id}, nil
 }
 
@@ -47,15 +50,18 @@ func (s *Server) loginOld(c *api.Call) (any, error) {
 	if len(l) != 2 {
 		return nil, apierror.BadRequest("a list of user and password is required")
 	}
+
 	name, ok1 := table.AsText(l[0])
 	secret, ok2 := table.AsText(l[1])
 	if !ok1 || !ok2 {
 		return nil, apierror.BadRequest("a list of user and password is required")
 	}
+
 	id, err := s.Accounts.Login(name, secret)
 	if err != nil {
 		return nil, err
 	}
+
 	return api.Raw{Kind: "text/plain;charset=UTF-8", Body: id}, nil
 }
 

@@ -12,13 +12,18 @@ import (
 
 // settings are single values of the server.
 func settings() *table.Schema {
-	return &table.Schema{Name: "settings", Key: "name", Fields: []table.Field{{Name: "name"}, {Name: "value"}}}
+	return &table.Schema{
+		Name:   "settings",
+		Key:    "name",
+		Fields: []table.Field{{Name: "name"}, {Name: "value"}},
+	}
 }
 
 func (s *Server) modeRoutes() []api.Route {
 	if !s.ClusterMode {
 		return nil
 	}
+
 	const path = "/bcm-ext/v1/cluster-mode"
 	return []api.Route{
 		api.Get(path, access.Watch, mode),
@@ -37,10 +42,12 @@ func setMode(c *api.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	m := body["mode"]
 	if m != "standalone" && m != "managed" {
 		return nil, apierror.BadRequest("mode must be standalone or managed")
 	}
+
 	return c.Change(func(t *table.Tx) (any, error) {
 		d := t.Schema("settings")
 		r := t.Get(d.Name, "cluster-mode").Clone()

@@ -47,14 +47,17 @@ func ReadProfile(path string) (Profile, error) {
 	if path == "" {
 		return p, nil
 	}
+
 	b, err := os.ReadFile(path)
 	if err != nil {
 		return p, fmt.Errorf("--profile: %w", err)
 	}
+
 	d := json.NewDecoder(strings.NewReader(string(b)))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&p); err != nil {
 		return p, fmt.Errorf("--profile %s: %w", path, err)
 	}
+
 	return p, nil
 }

@@ -12,7 +12,13 @@ import (
 // seed creates the objects that every new server has.
 func (s *Server) seed(t *table.Tx) error {
 	s.fillRoles(t)
-	t.Put(t.Schema("settings"), table.Row{"id": int64(1), "name": "cluster-mode", "value": "standalone", "mtime": t.Now.UnixMilli()})
+	t.Put(t.Schema("settings"), table.Row{
+		"id":    int64(1),
+		"name":  "cluster-mode",
+		"value": "standalone",
+		"mtime": t.Now.UnixMilli(),
+	})
+
 	steps := []struct {
 		table string
 		body  map[string]any
@@ -28,11 +34,13 @@ func (s *Server) seed(t *table.Tx) error {
 		{"drivegroups", map[string]any{"id": int64(1), "name": "Test-Drives"}},
 		{"drives", map[string]any{"id": int64(1), "name": "Test-Drive-1", "driveGroupId": int64(1)}},
 	}
+
 	for _, step := range steps {
 		if _, err := t.Create(t.Schema(step.table), step.body); err != nil {
 			return err
 		}
 	}
+
 	return s.seedPassword(t)
 }
 
@@ -42,9 +50,11 @@ func (s *Server) seedPassword(t *table.Tx) error {
 	if err != nil {
 		return err
 	}
+
 	r := t.Named("users", s.Access.Admin).Clone()
 	r["hash"] = hash
 	t.Put(t.Schema("users"), r)
+
 	return nil
 }
 
@@ -56,8 +66,10 @@ func (s *Server) addDemoData(t *table.Tx) error {
 				return err
 			}
 		}
+
 		return nil
 	}
+
 	for _, err := range []error{
 		make("locations", map[string]any{"name": "GERMANY"}, map[string]any{"name": "FRANCE"},
 			map[string]any{"name": "MUC", "parentId": int64(1)}),
@@ -75,21 +87,50 @@ func (s *Server) addDemoData(t *table.Tx) error {
 			map[string]any{"name": "TAPE", "eol": int64(365), "driveGroupId": int64(1)}),
 		make("media", map[string]any{"name": "DISK00001", "poolName": "DISK", "mediaType": "DISK_HARD"}),
 		make("schedules",
-			map[string]any{"name": "DAILY-INCR", "mo": true, "tu": true, "we": true, "th": true, "fr": true, "startTime": int64(79_200_000)},
+			map[string]any{
+				"name":      "DAILY-INCR",
+				"mo":        true,
+				"tu":        true,
+				"we":        true,
+				"th":        true,
+				"fr":        true,
+				"startTime": int64(79_200_000),
+			},
 			map[string]any{"name": "WEEKLY-FULL", "pBase": "WEEKLY", "sa": true, "startTime": int64(61_200_000)}),
 		make("tasks",
 			map[string]any{"name": "web-files", "client": "web-1", "source": "/srv/www", "groupName": "DAILY"},
-			map[string]any{"name": "db-dump", "client": "db-1", "source": "all", "groupName": "DAILY", "type": "PostgreSQL"},
+			map[string]any{
+				"name":      "db-dump",
+				"client":    "db-1",
+				"source":    "all",
+				"groupName": "DAILY",
+				"type":      "PostgreSQL",
+			},
 			map[string]any{"name": "mail", "client": "mail-1", "source": "all", "type": "Exchange"}),
-		make("backupevents",
-			map[string]any{"name": "daily", "object": "DAILY", "scheduleName": "DAILY-INCR", "fdiType": "I", "mediaPool": "DISK"},
-			map[string]any{"name": "weekly-mail", "object": "mail", "scheduleName": "WEEKLY-FULL", "fdiType": "F", "mediaPool": "TAPE"}),
+		make(
+			"backupevents",
+			map[string]any{
+				"name":         "daily",
+				"object":       "DAILY",
+				"scheduleName": "DAILY-INCR",
+				"fdiType":      "I",
+				"mediaPool":    "DISK",
+			},
+			map[string]any{
+				"name":         "weekly-mail",
+				"object":       "mail",
+				"scheduleName": "WEEKLY-FULL",
+				"fdiType":      "F",
+				"mediaPool":    "TAPE",
+			},
+		),
 		s.history(t),
 	} {
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -106,6 +147,7 @@ func (s *Server) history(t *table.Tx) error {
 			case (day+i)%5 == 0:
 				state = "INFO"
 			}
+
 			size := int64(day*7+i*3+5) << 30
 			length := time.Duration(10+i) * time.Minute
 
@@ -126,11 +168,17 @@ func (s *Server) history(t *table.Tx) error {
 				return err
 			}
 		}
-		if _, err := t.Create(m, map[string]any{"task": map[string]any{"name": "copy-to-tape"}, "state": "SUCCESSFUL",
-			"sesamDate": at.In(s.Zone).Format(time.DateOnly), "sepcomment": fmt.Sprintf("%d savesets", day%4+1)}); err != nil {
+
+		if _, err := t.Create(m, map[string]any{
+			"task":       map[string]any{"name": "copy-to-tape"},
+			"state":      "SUCCESSFUL",
+			"sesamDate":  at.In(s.Zone).Format(time.DateOnly),
+			"sepcomment": fmt.Sprintf("%d savesets", day%4+1),
+		}); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -140,6 +188,7 @@ func (s *Server) fillRoles(t *table.Tx) {
 	for _, r := range t.All("roles") {
 		t.Drop(d, r)
 	}
+
 	for _, r := range s.Profile.Roles {
 		t.Put(d, table.Row{"id": r.ID, "name": r.Name, "mtime": t.Now.UnixMilli()})
 	}

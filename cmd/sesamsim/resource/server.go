@@ -45,8 +45,13 @@ func New(c Config, log hclog.Logger) *Server {
 	s := &Server{
 		Config:  c,
 		Results: backup.NewResults(c.Zone, c.Profile.ResultFields, c.Runs, c.Random),
-		users:   account.Users{Admin: c.Access.Admin, ComplexPasswords: c.ComplexPasswords, Endpoint: c.Users},
+		users: account.Users{
+			Admin:            c.Access.Admin,
+			ComplexPasswords: c.ComplexPasswords,
+			Endpoint:         c.Users,
+		},
 	}
+
 	s.DB = table.New(s.Tables(), log)
 	s.Accounts = access.NewAccounts(c.Access, s.DB)
 	return s
@@ -62,17 +67,20 @@ func (s *Server) Load(dir string) error {
 			return err
 		}
 	}
+
 	return s.DB.Change(s.Access.Now(), func(t *table.Tx) error {
 		if fresh {
 			if err := s.seed(t); err != nil {
 				return fmt.Errorf("initialising a new server: %w", err)
 			}
+
 			if s.Demo {
 				if err := s.addDemoData(t); err != nil {
 					return fmt.Errorf("creating the demo data: %w", err)
 				}
 			}
 		}
+
 		s.fillRoles(t)
 		return backup.Resume(t)
 	})

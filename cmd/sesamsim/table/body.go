@@ -16,6 +16,7 @@ func (d *Schema) field(name string) *Field {
 			return f
 		}
 	}
+
 	return nil
 }
 
@@ -45,6 +46,7 @@ func unwrap(body map[string]any, wrappers ...string) map[string]any {
 			return inner
 		}
 	}
+
 	return body
 }
 
@@ -62,6 +64,7 @@ func (d *Schema) read(t *Tx, stored Row, body map[string]any) (Row, error) {
 			t.logUnknown(d.Name, name)
 			continue
 		}
+
 		if f.Fixed {
 			continue
 		}
@@ -76,8 +79,10 @@ func (d *Schema) read(t *Tx, stored Row, body map[string]any) (Row, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		in[f.Name] = v
 	}
+
 	return in, nil
 }
 
@@ -93,6 +98,7 @@ func (d *Schema) exactNamesFirst(body map[string]any) []string {
 			others = append(others, name)
 		}
 	}
+
 	return append(exact, others...)
 }
 
@@ -104,5 +110,6 @@ func (d *Schema) Member(body map[string]any, field string) any {
 			return body[name]
 		}
 	}
+
 	return nil
 }

@@ -26,6 +26,7 @@ func (p DatePattern) split(letters func(layout string, n int), text func(string)
 		for i+n < len(p) && p[i+n] == p[i] {
 			n++
 		}
+
 		layouts := dateLetters[p[i]]
 		switch {
 		case p[i] == '\'':
@@ -36,6 +37,7 @@ func (p DatePattern) split(letters func(layout string, n int), text func(string)
 		default:
 			letters(layouts[min(n, len(layouts))-1], n)
 		}
+
 		i += n
 	}
 }
@@ -51,6 +53,7 @@ func (p DatePattern) format(ms int64, zone *time.Location) string {
 		}
 		b.WriteString(text)
 	}, func(text string) { b.WriteString(text) })
+
 	return b.String()
 }
 
@@ -62,9 +65,13 @@ func (p DatePattern) parse(v any, zone *time.Location) (int64, bool) {
 	if !ok || p == "" {
 		return 0, false
 	}
+
 	var layout strings.Builder
-	p.split(func(one string, _ int) { layout.WriteString(strings.TrimPrefix(one, ".")) }, func(text string) { layout.WriteString(text) })
+	p.split(func(one string, _ int) { layout.WriteString(strings.TrimPrefix(one, ".")) }, func(text string) {
+		layout.WriteString(text)
+	})
 	at, err := time.ParseInLocation(layout.String(), s, zone)
+
 	return at.UnixMilli(), err == nil
 }
 

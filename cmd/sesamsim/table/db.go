@@ -46,11 +46,22 @@ type stored struct {
 // New returns an empty database. Tables must come before those that refer to them, because the
 // data file has the same order.
 func New(schemas []*Schema, log hclog.Logger) *DB {
-	db := &DB{log: log, schemas: schemas, tables: map[string]*table{}}
+	db := &DB{
+		log:     log,
+		schemas: schemas,
+		tables:  map[string]*table{},
+	}
+
 	for _, d := range schemas {
 		d.complete()
-		db.tables[d.Name] = &table{def: d, rows: map[string]stored{}, ids: map[int64]string{}, top: -1}
+		db.tables[d.Name] = &table{
+			def:  d,
+			rows: map[string]stored{},
+			ids:  map[int64]string{},
+			top:  -1,
+		}
 	}
+
 	return db
 }
 
@@ -64,6 +75,7 @@ func (db *DB) Open(dir string) (fresh bool, err error) {
 	if fresh, err = f.load(db); err != nil {
 		return false, errors.Join(err, f.close())
 	}
+
 	db.file = f
 	return fresh, nil
 }
@@ -114,19 +126,23 @@ func (db *DB) Change(now time.Time, fn func(*Tx) error) error {
 func (db *DB) apply(now time.Time, fn func(*Tx) error) (version uint64, err error) {
 	db.mu.Lock()
 	defer db.mu.Unlock()
+
 	t := &Tx{db: db, Now: now}
 	whole := false
 	defer func() {
 		if whole {
 			return
 		}
+
 		for i := len(t.undo) - 1; i >= 0; i-- {
 			t.undo[i]()
 		}
 	}()
+
 	if err := fn(t); err != nil {
 		return 0, err
 	}
+
 	whole = true
 	if len(t.undo) > 0 {
 		db.version++
@@ -134,6 +150,7 @@ func (db *DB) apply(now time.Time, fn func(*Tx) error) (version uint64, err erro
 			db.changes = fmt.Appendf(db.changes, "[%s]\n", bytes.Join(t.done, []byte(",")))
 		}
 	}
+
 	return db.version, nil
 }
 
@@ -154,6 +171,7 @@ func (t *Tx) ByKey(d *Schema, key string) (Row, error) {
 	if d.Key != "id" {
 		return t.byName(d.Name, key)
 	}
+
 	id, ok := AsInt(key)
 	switch {
 	case ok:
@@ -161,6 +179,7 @@ func (t *Tx) ByKey(d *Schema, key string) (Row, error) {
 	case d.Label == "":
 		return nil, apierror.BadRequest("%s: %q is not an id", d.Name, key)
 	}
+
 	return t.byName(d.Name, key)
 }
 
@@ -171,6 +190,7 @@ func (t *Tx) ByID(table string, id int64) Row {
 	if !ok {
 		return nil
 	}
+
 	return tab.rows[key].row
 }
 
@@ -180,11 +200,13 @@ func (t *Tx) Named(table, name string) Row {
 	if tab.def.Key == "name" {
 		return tab.rows[name].row
 	}
+
 	for _, r := range tab.rows {
 		if r.row.Text(tab.def.Label) == name && name != "" {
 			return r.row
 		}
 	}
+
 	return nil
 }
 
@@ -199,6 +221,7 @@ func (t *Tx) lookup(table string, v any) Row {
 		}
 		return t.Named(table, v)
 	}
+
 	return nil
 }
 
@@ -220,6 +243,7 @@ func (t *Tx) All(table string) []Row {
 	for _, r := range tab.rows {
 		out = append(out, r.row)
 	}
+
 	key := tab.def.Key
 	slices.SortFunc(out, func(a, b Row) int {
 		if key == "id" || tab.def.Ordered {
@@ -227,6 +251,7 @@ func (t *Tx) All(table string) []Row {
 		}
 		return cmp.Compare(a.Text(key), b.Text(key))
 	})
+
 	return out
 }
 
@@ -237,10 +262,12 @@ func (t *Tx) isTaken(d *Schema, r Row) bool {
 		for _, name := range d.Unique {
 			same = same && o.row[name] == r[name]
 		}
+
 		if same {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -261,17 +288,25 @@ func (t *Tx) Put(d *Schema, r Row) {
 		t.db.log.Error("a row cannot be written", "table", d.Name, "err", err)
 		return
 	}
+
 	t.done = append(t.done, fmt.Appendf(nil, `{"table":%q,"row":%s}`, d.Name, line))
 	tab := t.db.tables[d.Name]
 	key := keyOf(d, r)
 	id := r.Num("id")
+
 	if old, ok := tab.rows[key]; ok {
 		t.undo = append(t.undo, func() { tab.rows[key] = old })
 		tab.rows[key] = stored{r, line}
 		return
 	}
+
 	top := tab.top
-	t.undo = append(t.undo, func() { delete(tab.rows, key); delete(tab.ids, id); tab.top = top })
+	t.undo = append(t.undo, func() {
+		delete(tab.rows, key)
+		delete(tab.ids, id)
+		tab.top = top
+	})
+
 	tab.rows[key] = stored{r, line}
 	tab.ids[id] = key
 	tab.top = max(tab.top, id)
@@ -286,9 +321,15 @@ func (t *Tx) Drop(d *Schema, r Row) {
 	if !ok {
 		return
 	}
+
 	t.done = append(t.done, fmt.Appendf(nil, `{"table":%q,"gone":%d}`, d.Name, id))
 	top := tab.top
-	t.undo = append(t.undo, func() { tab.rows[key] = old; tab.ids[id] = key; tab.top = top })
+	t.undo = append(t.undo, func() {
+		tab.rows[key] = old
+		tab.ids[id] = key
+		tab.top = top
+	})
+
 	delete(tab.rows, key)
 	delete(tab.ids, id)
 	if id == tab.top {

@@ -37,6 +37,7 @@ func openFile(dir string) (*file, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
+
 	lock, err := os.OpenFile(filepath.Join(dir, "sesamsim.pid"), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
@@ -47,6 +48,7 @@ func openFile(dir string) (*file, error) {
 	if err := writePid(lock); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
+
 	return &file{path: filepath.Join(dir, "sesam.json"), lock: lock}, nil
 }
 
@@ -66,11 +68,13 @@ func ProcessIn(dir string) (int, error) {
 		return 0, err
 	}
 	defer f.Close()
+
 	var pid int
 	_, err = fmt.Fscan(f, &pid)
 	if err != nil || syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) == nil {
 		return 0, fmt.Errorf("no server runs in %s", dir)
 	}
+
 	return pid, nil
 }
 
@@ -84,19 +88,23 @@ func (f *file) close() error {
 func (f *file) reach(db *DB, version uint64) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if f.written >= version {
 		return nil
 	}
+
 	anew := f.added >= f.whole
 	content, version := db.unwritten(anew)
 	write := f.add
 	if anew {
 		write = f.replace
 	}
+
 	if err := write(content); err != nil {
 		f.whole, f.added = 0, 0 // part of the content may have been written
 		return fmt.Errorf("writing the data file: %w", err)
 	}
+
 	f.written = version
 	return nil
 }
@@ -106,6 +114,7 @@ func (f *file) replace(content []byte) error {
 	if err := os.WriteFile(part, content, 0o600); err != nil {
 		return err
 	}
+
 	f.whole, f.added = len(content), 0
 	return os.Rename(part, f.path)
 }
@@ -115,6 +124,7 @@ func (f *file) add(changes []byte) error {
 	if err != nil {
 		return err
 	}
+
 	f.added += len(changes)
 	_, err = out.Write(changes)
 	return errors.Join(err, out.Close())
@@ -124,10 +134,12 @@ func (f *file) add(changes []byte) error {
 func (db *DB) unwritten(whole bool) (content []byte, version uint64) {
 	db.mu.Lock()
 	defer db.mu.Unlock()
+
 	content, db.changes = db.changes, nil
 	if whole {
 		content = db.encode()
 	}
+
 	return content, db.version
 }
 
@@ -142,10 +154,12 @@ func (db *DB) encode() []byte {
 	t := &Tx{db: db}
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "{\"format\":%d,\"tables\":{", fileFormat)
+
 	for i, d := range db.schemas {
 		if i > 0 {
 			b.WriteByte(',')
 		}
+
 		fmt.Fprintf(&b, "\n%q:[", d.Name)
 		for j, r := range t.All(d.Name) {
 			if j > 0 {
@@ -154,8 +168,10 @@ func (db *DB) encode() []byte {
 			b.WriteByte('\n')
 			b.Write(db.tables[d.Name].rows[keyOf(d, r)].line)
 		}
+
 		b.WriteByte(']')
 	}
+
 	b.WriteString("}}\n")
 	return b.Bytes()
 }
@@ -170,10 +186,12 @@ func (f *file) load(db *DB) (fresh bool, err error) {
 		return false, err
 	}
 	defer in.Close()
+
 	var content struct {
 		Format int
 		Tables map[string][]map[string]any
 	}
+
 	d := json.NewDecoder(bufio.NewReader(in))
 	d.UseNumber()
 	if err := d.Decode(&content); err != nil {
@@ -182,6 +200,7 @@ func (f *file) load(db *DB) (fresh bool, err error) {
 	if content.Format < 1 || content.Format > fileFormat {
 		return false, fmt.Errorf("%s has format %d, this program reads up to %d", f.path, content.Format, fileFormat)
 	}
+
 	_, err = db.apply(time.Time{}, func(t *Tx) error {
 		for _, d := range db.schemas {
 			for _, m := range content.Tables[d.Name] {
@@ -190,11 +209,13 @@ func (f *file) load(db *DB) (fresh bool, err error) {
 				}
 			}
 		}
+
 		return t.repeat(d)
 	})
 	if err != nil {
 		return false, fmt.Errorf("%s: %w", f.path, err)
 	}
+
 	return false, nil
 }
 
@@ -207,6 +228,7 @@ func (t *Tx) repeat(lines *json.Decoder) error {
 			Row   map[string]any
 			Gone  int64
 		}
+
 		err := lines.Decode(&change)
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			return nil
@@ -214,11 +236,13 @@ func (t *Tx) repeat(lines *json.Decoder) error {
 		if err != nil {
 			return fmt.Errorf("a change cannot be read: %w", err)
 		}
+
 		for _, c := range change {
 			tab := t.db.tables[c.Table]
 			if tab == nil {
 				return fmt.Errorf("a change of the unknown table %q", c.Table)
 			}
+
 			if c.Row == nil {
 				t.Drop(tab.def, t.ByID(c.Table, c.Gone))
 			} else if err := t.restore(tab.def, c.Row); err != nil {
@@ -233,6 +257,7 @@ func (t *Tx) restore(d *Schema, m map[string]any) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", d.Name, err)
 	}
+
 	t.Put(d, r)
 	return nil
 }
@@ -255,10 +280,12 @@ func (d *Schema) restored(m map[string]any) (Row, error) {
 		default:
 			r[f.Name], err = f.canonical(nil, v)
 		}
+
 		if err != nil {
 			return nil, err
 		}
 	}
+
 	return r, nil
 }
 
@@ -270,8 +297,10 @@ func restoredIDs(v any) ([]int64, error) {
 		ok = ok && is
 		out = append(out, n)
 	}
+
 	if !ok {
 		return nil, errors.New("a list of ids was expected")
 	}
+
 	return out, nil
 }

@@ -16,6 +16,7 @@ func (t *Tx) Find(d *Schema, filter map[string]any) ([]Row, error) {
 			t.logUnknown(d.Name, name)
 		}
 	}
+
 	for _, r := range t.All(d.Name) {
 		ok, err := t.passes(d, r, filter)
 		if err != nil {
@@ -25,6 +26,7 @@ func (t *Tx) Find(d *Schema, filter map[string]any) ([]Row, error) {
 			out = append(out, r)
 		}
 	}
+
 	return out, nil
 }
 
@@ -35,12 +37,15 @@ func (t *Tx) passes(d *Schema, r Row, filter map[string]any) (bool, error) {
 		if want == nil || d.ignores(name) {
 			continue
 		}
+
 		ok, err := t.matches(d, r, name, want)
 		if err != nil {
 			return false, err
 		}
+
 		all = all && ok // an invalid filter is an error even if another one excludes the row
 	}
+
 	return all, nil
 }
 
@@ -50,6 +55,7 @@ func (d *Schema) ignores(name string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -60,10 +66,12 @@ func (t *Tx) matches(d *Schema, r Row, name string, want any) (bool, error) {
 			return ok, err
 		}
 	}
+
 	f := d.field(name)
 	if f == nil || f.Hidden || f.Secret {
 		return true, nil
 	}
+
 	return f.Matches(t, r[f.Name], want)
 }
 
@@ -76,6 +84,7 @@ func (f *Field) Matches(t *Tx, v, want any) (bool, error) {
 	if len(wants) == 0 {
 		return true, nil
 	}
+
 	one := false
 	for _, w := range wants {
 		ok, err := f.equals(t, v, w)
@@ -84,6 +93,7 @@ func (f *Field) Matches(t *Tx, v, want any) (bool, error) {
 		}
 		one = one || ok
 	}
+
 	return one, nil
 }
 
@@ -91,6 +101,7 @@ func (f *Field) equals(t *Tx, v, want any) (bool, error) {
 	if want == "*" {
 		return true, nil
 	}
+
 	switch f.Kind {
 	case Text:
 		return f.equalsText(t, v, want)
@@ -109,10 +120,12 @@ func (f *Field) equals(t *Tx, v, want any) (bool, error) {
 				return ok, err
 			}
 		}
+
 		return false, nil
 	case Object, List, Anything:
 		return contains(v, want), nil
 	}
+
 	w, err := f.canonical(t, want)
 	return w == v, err
 }
@@ -129,6 +142,7 @@ func (f *Field) equalsText(t *Tx, v, want any) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+
 	return glob(pattern.(string), have), nil
 }
 
@@ -149,17 +163,20 @@ func (f *Field) refers(t *Tx, v, want any) (bool, error) {
 				}
 			}
 		}
+
 		return set, nil
 	case string:
 		if set && r != nil && glob(want, r.Text(t.Schema(f.To).Label)) {
 			return true, nil
 		}
 	}
+
 	n, ok := AsInt(want)
 	_, name := want.(string)
 	if !ok && !name {
 		return false, apierror.BadRequest("%s: %s has the wrong type", f.Name, Brief(want))
 	}
+
 	return ok && set && n == id, nil
 }
 
@@ -174,8 +191,10 @@ func contains(have, want any) bool {
 					return false
 				}
 			}
+
 			return true
 		}
+
 		return contains(h["value"], want) || contains(h["name"], want) || contains(h["id"], want)
 	case []any:
 		for _, v := range h {
@@ -185,6 +204,7 @@ func contains(have, want any) bool {
 		}
 		return false
 	}
+
 	a, aok := AsText(have)
 	b, bok := AsText(want)
 	return aok && bok && glob(b, a)
@@ -200,6 +220,7 @@ func glob(pattern, s string) bool {
 	if !strings.HasPrefix(s, parts[0]) {
 		return false
 	}
+
 	s = s[len(parts[0]):]
 	last := len(parts) - 1
 	for _, p := range parts[1:last] {
@@ -209,5 +230,6 @@ func glob(pattern, s string) bool {
 		}
 		s = s[i+len(p):]
 	}
+
 	return strings.HasSuffix(s, parts[last])
 }

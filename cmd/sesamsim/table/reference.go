@@ -23,8 +23,10 @@ func (t *Tx) byName(table, name string) (Row, error) {
 		if found != nil {
 			return nil, apierror.BadRequest("%s: several objects are named %q; use the id", table, name)
 		}
+
 		found = r
 	}
+
 	return found, nil
 }
 
@@ -54,6 +56,7 @@ func (f *Field) Resolve(t *Tx, v any) (Row, error) {
 	case isName:
 		return nil, apierror.NotFound(f.To, name)
 	}
+
 	return nil, apierror.BadRequest("%s: %s has the wrong type", f.Name, Brief(v))
 }
 
@@ -69,6 +72,7 @@ func identify(d *Schema, object map[string]any) any {
 			return v
 		}
 	}
+
 	return nil
 }
 
@@ -98,6 +102,7 @@ func (f *Field) text(t *Tx, v any) (any, error) {
 	if s, ok := AsText(v); ok {
 		return s, nil
 	}
+
 	return nil, apierror.BadRequest("%s: %s has the wrong type", f.Name, Brief(v))
 }
 
@@ -115,10 +120,12 @@ func (f *Field) References(t *Tx, v any) ([]int64, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		if id := r.Num("id"); !seen[id] {
 			seen[id] = true
 			out = append(out, id)
 		}
 	}
+
 	return out, nil
 }

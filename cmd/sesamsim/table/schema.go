@@ -62,11 +62,21 @@ type Schema struct {
 
 // complete adds the fields that all rows have.
 func (d *Schema) complete() {
-	head := []Field{{Name: "id", Kind: Integer, Fixed: d.Key != "id"}}
+	head := []Field{{
+		Name:  "id",
+		Kind:  Integer,
+		Fixed: d.Key != "id",
+	}}
+
 	if d.Label == "" && d.Key == "name" {
 		d.Label = "name"
 	}
-	d.Fields = append(append(head, d.Fields...), Field{Name: "mtime", Kind: Moment, Fixed: true})
+
+	d.Fields = append(append(head, d.Fields...), Field{
+		Name:  "mtime",
+		Kind:  Moment,
+		Fixed: true,
+	})
 	if d.Key != "id" {
 		d.Unique = append(d.Unique, d.Key)
 	}
@@ -80,6 +90,7 @@ func (d *Schema) fits(t *Tx, before, r Row) error {
 		if f.Required && (v == nil || v == "") {
 			return apierror.BadRequest("%s: %s is required", d.Name, f.Name)
 		}
+
 		s, ok := v.(string)
 		if ok && f.Max > 0 && utf8.RuneCountInString(s) > f.Max {
 			return apierror.BadRequest("%s: %s is longer than %d characters", d.Name, f.Name, f.Max)
@@ -94,9 +105,11 @@ func (d *Schema) fits(t *Tx, before, r Row) error {
 			return apierror.NotFound(f.To, v)
 		}
 	}
+
 	if len(d.Unique) > 0 && t.isTaken(d, r) {
 		return apierror.Duplicate(d.Name, r[d.Unique[0]])
 	}
+
 	return nil
 }
 
@@ -106,15 +119,18 @@ func (t *Tx) Create(d *Schema, body map[string]any) (Row, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := Row{}
 	for i := range d.Fields {
 		r[d.Fields[i].Name] = d.Fields[i].First
 	}
+
 	for k, v := range in {
 		if v != nil {
 			r[k] = v
 		}
 	}
+
 	if id, ok := r["id"].(int64); ok {
 		if id < 0 {
 			return nil, apierror.BadRequest("%s: an id must not be negative", d.Name)
@@ -125,14 +141,17 @@ func (t *Tx) Create(d *Schema, body map[string]any) (Row, error) {
 	} else {
 		r["id"] = t.NextID(d.Name)
 	}
+
 	if err := t.Store(d, nil, r); err != nil {
 		return nil, err
 	}
+
 	if d.Created != nil {
 		if err := d.Created(t, r); err != nil {
 			return nil, err
 		}
 	}
+
 	return t.Get(d.Name, keyOf(d, r)), nil
 }
 
@@ -157,14 +176,17 @@ func (t *Tx) Update(d *Schema, body map[string]any) (Row, error) {
 		}
 		r[k] = v
 	}
+
 	if d.Fixed != nil {
 		if err := d.Fixed(before, r); err != nil {
 			return nil, err
 		}
 	}
+
 	if err := t.Store(d, before, r); err != nil {
 		return nil, err
 	}
+
 	return t.Get(d.Name, keyOf(d, r)), nil
 }
 
@@ -192,8 +214,10 @@ func (t *Tx) Meant(d *Schema, body map[string]any) (Row, error) {
 		if r == nil {
 			return nil, apierror.NotFound(d.Name, key)
 		}
+
 		return r, nil
 	}
+
 	return nil, apierror.BadRequest("%s: %s is required", d.Name, d.Key)
 }
 
@@ -202,11 +226,13 @@ func (t *Tx) Store(d *Schema, before, r Row) error {
 	if err := d.fits(t, before, r); err != nil {
 		return err
 	}
+
 	if d.Check != nil {
 		if err := d.Check(t, before, r); err != nil {
 			return err
 		}
 	}
+
 	r["mtime"] = t.Now.UnixMilli()
 	t.Put(d, r)
 	return nil
@@ -219,6 +245,7 @@ func (t *Tx) Remove(d *Schema, r Row) error {
 			return err
 		}
 	}
+
 	t.Drop(d, r)
 	if err := t.Release(d, r); err != nil {
 		return err
@@ -226,6 +253,7 @@ func (t *Tx) Remove(d *Schema, r Row) error {
 	if d.Dropped != nil {
 		return d.Dropped(t, r)
 	}
+
 	return nil
 }
 
@@ -237,6 +265,7 @@ func (t *Tx) Release(d *Schema, r Row) error {
 			if f.To != d.Name {
 				continue
 			}
+
 			for _, o := range t.All(other.Name) {
 				// An earlier step of this loop may have removed or changed it.
 				o = t.Get(other.Name, keyOf(other, o))
@@ -249,6 +278,7 @@ func (t *Tx) Release(d *Schema, r Row) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -266,6 +296,7 @@ func (f *Field) names(d *Schema, v any, r Row) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -279,10 +310,12 @@ func (t *Tx) dropReference(other *Schema, f *Field, o Row, d *Schema, r Row) err
 				left = append(left, id)
 			}
 		}
+
 		c[f.Name] = left
 		t.Put(other, c)
 		return nil
 	}
+
 	switch f.OnRemove {
 	case Unset:
 		c := o.Clone()
@@ -292,5 +325,6 @@ func (t *Tx) dropReference(other *Schema, f *Field, o Row, d *Schema, r Row) err
 	case Cascade:
 		return t.Remove(other, o)
 	}
+
 	return apierror.InUse(d.Name, r[d.Key], other.Name+" "+keyOf(other, o))
 }

@@ -18,11 +18,14 @@ func (t *Tx) Show(d *Schema, r Row) map[string]any {
 		case f.Kind == Day, f.Kind == Moment && t.Dates != "":
 			v = t.showMoment(v)
 		}
+
 		out[f.Name] = v
 	}
+
 	if d.Show != nil {
 		d.Show(t, r, out)
 	}
+
 	return out
 }
 

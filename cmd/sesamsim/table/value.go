@@ -35,16 +35,28 @@ type Row map[string]any
 // The following methods return the value of a field, or the zero value if it is nil.
 
 // Text returns a string.
-func (r Row) Text(name string) string { s, _ := r[name].(string); return s }
+func (r Row) Text(name string) string {
+	s, _ := r[name].(string)
+	return s
+}
 
 // Num returns a number.
-func (r Row) Num(name string) int64 { n, _ := r[name].(int64); return n }
+func (r Row) Num(name string) int64 {
+	n, _ := r[name].(int64)
+	return n
+}
 
 // Yes returns a boolean.
-func (r Row) Yes(name string) bool { b, _ := r[name].(bool); return b }
+func (r Row) Yes(name string) bool {
+	b, _ := r[name].(bool)
+	return b
+}
 
 // IDs returns a list of ids.
-func (r Row) IDs(name string) []int64 { l, _ := r[name].([]int64); return l }
+func (r Row) IDs(name string) []int64 {
+	l, _ := r[name].([]int64)
+	return l
+}
 
 // Clone returns a copy that may be changed.
 func (r Row) Clone() Row { return maps.Clone(r) }
@@ -58,15 +70,18 @@ func AsInt(v any) (int64, bool) {
 		if n, err := v.Int64(); err == nil {
 			return n, true
 		}
+
 		f, err := v.Float64()
 		if err != nil || f != math.Trunc(f) || math.Abs(f) > 1<<53 {
 			return 0, false
 		}
+
 		return int64(f), true
 	case string:
 		n, err := strconv.ParseInt(strings.TrimSpace(v), 10, 64)
 		return n, err == nil
 	}
+
 	return 0, false
 }
 
@@ -81,12 +96,14 @@ func AsBool(v any) (bool, bool) {
 	case string:
 		s = strings.ToLower(strings.TrimSpace(v))
 	}
+
 	switch s {
 	case "true", "1":
 		return true, true
 	case "false", "0":
 		return false, true
 	}
+
 	return false, false
 }
 
@@ -102,6 +119,7 @@ func AsText(v any) (string, bool) {
 	case bool:
 		return strconv.FormatBool(v), true
 	}
+
 	return "", false
 }
 
@@ -111,6 +129,7 @@ func (f *Field) canonical(t *Tx, v any) (any, error) {
 	if v == nil {
 		return nil, nil
 	}
+
 	var out any
 	ok := true
 	switch f.Kind {
@@ -140,19 +159,23 @@ func (f *Field) canonical(t *Tx, v any) (any, error) {
 		if short && f.Short != "" {
 			m, is = map[string]any{f.Short: s}, true
 		}
+
 		id, short := v.(json.Number)
 		if short && f.Short == "name" {
 			m, is = map[string]any{"id": id}, true
 		}
+
 		out, ok = m, is
 	case List:
 		out, ok = v.([]any)
 	default:
 		out = v
 	}
+
 	if !ok {
 		return nil, apierror.BadRequest("%s: %s has the wrong type", f.Name, Brief(v))
 	}
+
 	return out, nil
 }
 
@@ -165,5 +188,6 @@ func Brief(v any) string {
 	if len(b) > 60 {
 		return string(b[:60]) + "…"
 	}
+
 	return string(b)
 }

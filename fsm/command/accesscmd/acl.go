@@ -34,7 +34,13 @@ func (c *PutACL) Apply(tx *fsm.Tx) (string, error) {
 	if err := CheckACLChange(tx, o, c.IfIndex); err != nil {
 		return "", err
 	}
-	a := &access.ACL{Meta: fsm.Meta{ID: o.Noun + "/" + o.ID}, Noun: o.Noun, Object: o.ID}
+
+	a := &access.ACL{
+		Meta:   fsm.Meta{ID: o.Noun + "/" + o.ID},
+		Noun:   o.Noun,
+		Object: o.ID,
+	}
+
 	for _, ref := range c.Users {
 		u, ok := tx.Users.Find(ref)
 		if !ok {
@@ -42,6 +48,7 @@ func (c *PutACL) Apply(tx *fsm.Tx) (string, error) {
 		}
 		a.UserIDs = append(a.UserIDs, u.ID)
 	}
+
 	for _, ref := range c.Groups {
 		g, ok := tx.Groups.Find(ref)
 		if !ok {
@@ -49,9 +56,15 @@ func (c *PutACL) Apply(tx *fsm.Tx) (string, error) {
 		}
 		a.GroupIDs = append(a.GroupIDs, g.ID)
 	}
+
 	a.UserIDs = table.SortedSet(a.UserIDs)
 	a.GroupIDs = table.SortedSet(a.GroupIDs)
-	tx.Object = audit.Object{Noun: access.ACLSchema.Name, ID: a.ID, Name: o.Name}
+	tx.Object = audit.Object{
+		Noun: access.ACLSchema.Name,
+		ID:   a.ID,
+		Name: o.Name,
+	}
+
 	fsm.Put(tx, tx.ACLs, a)
 	return a.ID, nil
 }
@@ -68,6 +81,7 @@ func CheckACLChange(tx *fsm.Tx, o audit.Object, ifIndex uint64) error {
 	if ifIndex != 0 {
 		return fsm.Errorf(fsm.Precondition, "%s/%s has no access list any more; read it again", o.Noun, o.Name)
 	}
+
 	return nil
 }
 
@@ -86,6 +100,7 @@ func (c *RemoveACL) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	a, ok := tx.ACL(o)
 	if !ok {
 		return "", fsm.Errorf(fsm.NotFound, "%s/%s has no access list", o.Noun, o.Name)
@@ -93,7 +108,13 @@ func (c *RemoveACL) Apply(tx *fsm.Tx) (string, error) {
 	if err := CheckACLChange(tx, o, c.IfIndex); err != nil {
 		return "", err
 	}
-	tx.Object = audit.Object{Noun: access.ACLSchema.Name, ID: a.ID, Name: o.Name}
+
+	tx.Object = audit.Object{
+		Noun: access.ACLSchema.Name,
+		ID:   a.ID,
+		Name: o.Name,
+	}
+
 	fsm.Drop(tx, tx.ACLs, a.ID)
 	return a.ID, nil
 }

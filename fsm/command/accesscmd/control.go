@@ -10,8 +10,8 @@ import (
 	"bcm/fsm/access"
 )
 
-// ControlLife is how long a [access.Control] counts against new requests. It must end, because somebody
-// else creates each account.
+// ControlLife is how long a [access.Control] counts against new requests. It must end, because
+// somebody else creates each account.
 const ControlLife = 24 * time.Hour
 
 // Controllers returns the names of the users who could use an account between two moments, each
@@ -33,6 +33,7 @@ func Controllers(t *fsm.Tables, u *access.User, from, to fsm.Time) map[string]st
 			add(g.Controls, "gave more rights to a group of")
 		}
 	}
+
 	add(u.Controls, "created, enabled, or set the password or groups of")
 
 	maps.Copy(all, tokenHolders(t, u, from, to))
@@ -73,6 +74,7 @@ func Actors(tx *fsm.Tx, account string) []string {
 	if by.Name == account { // new users choose a password and create tokens, which must not prolong the wait
 		all = tokenHolders(tx.Tables, by, tx.At, tx.At)
 	}
+
 	delete(all, account)
 
 	return slices.Sorted(maps.Keys(all))

@@ -30,14 +30,23 @@ type CreateGroup struct {
 func (c *CreateGroup) NewName() string { return c.Name }
 
 func (c *CreateGroup) Apply(tx *fsm.Tx) (string, error) {
-	g := &access.Group{Meta: fsm.Meta{ID: c.ID}, Name: c.Name, Description: c.Description, Rights: c.Rights, Rank: c.Rank, Origin: access.OriginCluster,
-		External: table.SortedSet(c.External)}
+	g := &access.Group{
+		Meta:        fsm.Meta{ID: c.ID},
+		Name:        c.Name,
+		Description: c.Description,
+		Rights:      c.Rights,
+		Rank:        c.Rank,
+		Origin:      access.OriginCluster,
+		External:    table.SortedSet(c.External),
+	}
+
 	if err := fsm.CheckNewID(tx.Groups, "group", c.ID); err != nil {
 		return "", err
 	}
 	if err := checkGroup(tx, g); err != nil {
 		return "", err
 	}
+
 	fsm.Put(tx, tx.Groups, g)
 	return g.ID, nil
 }
@@ -51,17 +60,20 @@ func checkGroup(tx *fsm.Tx, g *access.Group) error {
 	if err := fsm.CheckNameFree(tx.Groups, "group", g.ID, g.Name); err != nil {
 		return err
 	}
+
 	for _, r := range g.Rights {
 		if r != access.All && !slices.Contains(access.Rights(), r) {
 			return errcode.NotOneOf("rights", r, access.Rights())
 		}
 	}
+
 	if g.Rank < 0 || g.Rank > 100 {
 		return errcode.InvalidField("rank", "must lie between 0 and 100")
 	}
 	if err := g.CheckExternal(); err != nil {
 		return err
 	}
+
 	return CheckGroupRank(tx, g)
 }
 
@@ -72,15 +84,19 @@ func CheckGroupRank(tx *fsm.Tx, g *access.Group) error {
 	if by == nil {
 		return nil
 	}
+
 	mine := tx.Access(by)
 	if g.Rank > mine.Rank {
-		return fsm.Errorf(fsm.Denied, "user %s has rank %d and may not create or change a group with rank %d", by.Name, mine.Rank, g.Rank)
+		return fsm.Errorf(fsm.Denied, "user %s has rank %d and may not create or change a group with rank %d",
+			by.Name, mine.Rank, g.Rank)
 	}
+
 	for _, r := range g.Rights {
 		if !mine.May(r) {
 			return fsm.Errorf(fsm.Denied, "user %s lacks the right %s and may not give it to a group", by.Name, r)
 		}
 	}
+
 	return nil
 }
 
@@ -104,6 +120,7 @@ func (c *UpdateGroup) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	fixed := c.Name != nil || c.Description != nil || c.Rights != nil || c.Rank != nil
 	if old.Predefined && (fixed || c.External == nil) {
 		return "", fsm.Errorf(fsm.Conflict, "group %s is predefined: only its external groups can be changed", old.Name)
@@ -111,17 +128,20 @@ func (c *UpdateGroup) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkGroup(tx, old); err != nil {
 		return "", err // the group already has more rights than the author
 	}
+
 	g := *old
 	fsm.SetIfGiven(&g.Name, c.Name)
 	fsm.SetIfGiven(&g.Description, c.Description)
 	fsm.SetIfGiven(&g.Rights, c.Rights)
 	fsm.SetIfGiven(&g.Rank, c.Rank)
+
 	if c.External != nil {
 		g.External = table.SortedSet(*c.External)
 	}
 	if err := checkGroup(tx, &g); err != nil {
 		return "", err
 	}
+
 	markRaised(tx, old, &g)
 	fsm.Put(tx, tx.Groups, &g)
 	return g.ID, nil
@@ -144,6 +164,7 @@ func (c *RemoveGroup) Apply(tx *fsm.Tx) (string, error) {
 	if n := tx.Users.Count("group", g.ID); n > 0 {
 		return "", fsm.Errorf(fsm.Conflict, "group %s has %d members; remove them from it first", g.Name, n)
 	}
+
 	fsm.Drop(tx, tx.Groups, g.ID)
 	removeFromACLs(tx, g.ID)
 	return g.ID, nil

@@ -29,6 +29,7 @@ func MarkHandled(tx *fsm.Tx, old, u *access.User) {
 	if ChangesOther(tx, old) {
 		u.HandledAt = tx.At
 	}
+
 	u.Controls = addControls(tx, old.Controls, u.Name)
 }
 
@@ -40,6 +41,7 @@ func EndSessions(tx *fsm.Tx, user, but string) {
 			old = append(old, t.ID)
 		}
 	}
+
 	for _, id := range old {
 		fsm.Drop(tx, tx.Tokens, id)
 	}
@@ -76,6 +78,7 @@ func (c *CreateUser) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNameFree(tx.Users, "user", c.ID, c.Name); err != nil {
 		return "", err
 	}
+
 	ids, err := groupIDs(tx, c.Groups)
 	if err != nil {
 		return "", err
@@ -83,14 +86,25 @@ func (c *CreateUser) Apply(tx *fsm.Tx) (string, error) {
 	if err := errors.Join(check.Text("full_name", c.FullName, 255), check.Text("email", c.Email, 255)); err != nil {
 		return "", err
 	}
-	u := &access.User{Meta: fsm.Meta{ID: c.ID}, Name: c.Name, FullName: c.FullName, Email: c.Email,
-		Groups: ids, Enabled: !c.Disabled, Origin: access.OriginCluster, Password: c.Password}
+
+	u := &access.User{
+		Meta:     fsm.Meta{ID: c.ID},
+		Name:     c.Name,
+		FullName: c.FullName,
+		Email:    c.Email,
+		Groups:   ids,
+		Enabled:  !c.Disabled,
+		Origin:   access.OriginCluster,
+		Password: c.Password,
+	}
 	if err := CheckRank(tx, u); err != nil {
 		return "", err
 	}
+
 	u.Controls = addControls(tx, nil, u.Name)
 	fsm.Put(tx, tx.Users, u)
 	queuePassword(tx, u.ID, c.Secret)
+
 	return u.ID, nil
 }
 
@@ -104,6 +118,7 @@ func groupIDs(tx *fsm.Tx, refs []string) ([]string, error) {
 		}
 		ids = append(ids, g.ID)
 	}
+
 	return table.SortedSet(ids), nil
 }
 
@@ -114,18 +129,22 @@ func CheckRank(tx *fsm.Tx, u *access.User) error {
 	if by == nil {
 		return nil
 	}
+
 	enabled := *u
 	enabled.Enabled = true // a disabled user keeps the rank
 	mine, theirs := tx.Access(by), tx.Access(&enabled)
 	if theirs.Rank > mine.Rank {
-		return fsm.Errorf(fsm.Denied, "user %s has rank %d and may not change a user with rank %d, or give anyone that rank",
+		return fsm.Errorf(fsm.Denied,
+			"user %s has rank %d and may not change a user with rank %d, or give anyone that rank",
 			by.Name, mine.Rank, theirs.Rank)
 	}
+
 	for _, r := range theirs.Rights {
 		if !mine.May(r) {
 			return fsm.Errorf(fsm.Denied, "user %s lacks the right %s and may not give it to anyone", by.Name, r)
 		}
 	}
+
 	return nil
 }
 
@@ -136,6 +155,7 @@ func CheckSuperusers(tx *fsm.Tx, without string) error {
 			return nil
 		}
 	}
+
 	return fsm.Errorf(fsm.Conflict, "this is the last enabled superuser; create or enable another one first")
 }
 
@@ -159,14 +179,17 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 	if err := CheckRank(tx, old); err != nil {
 		return "", err
 	}
+
 	u := *old
 	fsm.SetIfGiven(&u.FullName, c.FullName)
 	fsm.SetIfGiven(&u.Email, c.Email)
 	fsm.SetIfGiven(&u.Enabled, c.Enabled)
 	fsm.SetIfGiven(&u.Password, c.Password)
+
 	if err := errors.Join(check.Text("full_name", u.FullName, 255), check.Text("email", u.Email, 255)); err != nil {
 		return "", err
 	}
+
 	if c.Groups != nil {
 		ids, err := groupIDs(tx, *c.Groups)
 		if err != nil {
@@ -174,14 +197,17 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 		}
 		u.Groups = ids
 	}
+
 	if err := CheckRank(tx, &u); err != nil {
 		return "", err
 	}
+
 	if old.IsSuperuser() && !u.IsSuperuser() {
 		if err := CheckSuperusers(tx, old.ID); err != nil {
 			return "", err
 		}
 	}
+
 	MarkHandled(tx, old, &u)
 	fsm.Put(tx, tx.Users, &u)
 	if c.Password != nil {
@@ -190,6 +216,7 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 	if c.Password != nil || !slices.Equal(old.Groups, u.Groups) || !u.Enabled {
 		EndSessions(tx, u.ID, "")
 	}
+
 	tx.Detail = c.describe(old, &u)
 	return u.ID, nil
 }
@@ -205,6 +232,7 @@ func (c *UpdateUser) describe(old, u *access.User) string {
 	case c.Groups != nil:
 		return fmt.Sprintf("groups %v → %v", old.Groups, u.Groups)
 	}
+
 	return ""
 }
 
@@ -221,12 +249,14 @@ func (c *ChangePassword) Apply(tx *fsm.Tx) (string, error) {
 	if by == nil || by.ID != c.ID {
 		return "", fsm.Errorf(fsm.Denied, "users can only change their own password this way")
 	}
+
 	u := *by
 	u.Password = c.Password
 	fsm.Put(tx, tx.Users, &u)
 	queuePassword(tx, u.ID, c.Secret)
 	EndSessions(tx, u.ID, c.Session)
 	tx.Detail = "password"
+
 	return u.ID, nil
 }
 
@@ -244,11 +274,13 @@ func (c *RemoveUser) Apply(tx *fsm.Tx) (string, error) {
 	if err := CheckRank(tx, u); err != nil {
 		return "", err
 	}
+
 	if u.IsSuperuser() {
 		if err := CheckSuperusers(tx, u.ID); err != nil {
 			return "", err
 		}
 	}
+
 	fsm.Drop(tx, tx.Users, u.ID)
 	removeFromACLs(tx, u.ID)
 	fsm.Drop(tx, tx.Passwords, u.ID)
@@ -256,9 +288,11 @@ func (c *RemoveUser) Apply(tx *fsm.Tx) (string, error) {
 	for t := range tx.Tokens.By("user", u.ID) {
 		held = append(held, t.ID)
 	}
+
 	for _, id := range held {
 		fsm.Drop(tx, tx.Tokens, id)
 	}
+
 	return u.ID, nil
 }
 
@@ -267,15 +301,22 @@ func (c *RemoveUser) Apply(tx *fsm.Tx) (string, error) {
 // that still wait for an older one get none.
 func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
 	u, _ := tx.Users.Get(user)
-	p := &sesamstate.Password{Meta: fsm.Meta{ID: user}, Sealed: sealed, Expires: tx.At.Add(sesamstate.KeepPasswords)}
+	p := &sesamstate.Password{
+		Meta:    fsm.Meta{ID: user},
+		Sealed:  sealed,
+		Expires: tx.At.Add(sesamstate.KeepPasswords),
+	}
+
 	for s := range tx.Servers.All() {
 		if s.Lacks[sesamstate.CanUsers] == "" && !s.Untouched(fsm.ServerUser, u.Name) {
 			p.Waiting = append(p.Waiting, s.ID)
 		}
 	}
+
 	if len(sealed) == 0 || len(p.Waiting) == 0 {
 		fsm.Drop(tx, tx.Passwords, user)
 		return
 	}
+
 	fsm.Put(tx, tx.Passwords, p)
 }

@@ -73,11 +73,13 @@ func (c *AcceptBackup) Apply(tx *fsm.Tx) (string, error) {
 		if b.Anomaly == "" {
 			return fsm.Errorf(fsm.Conflict, "there is nothing to accept: the result of backup %s is as usual", b.ID)
 		}
+
 		tx.Detail = b.Anomaly
 		b.Anomaly = ""
 		if b.Status == fsm.Warning && b.Stats.Warnings == 0 {
 			b.Status = fsm.Succeeded
 		}
+
 		return nil
 	})
 }

@@ -34,6 +34,7 @@ func (c *PutAssignment) Apply(tx *fsm.Tx) (string, error) {
 	if !ok {
 		return "", errcode.Missing("client", c.Client)
 	}
+
 	a := catalog.Assignment{Meta: fsm.Meta{ID: c.Client}}
 	if old, ok := tx.Assignments.Get(c.Client); ok {
 		a = *old
@@ -41,11 +42,13 @@ func (c *PutAssignment) Apply(tx *fsm.Tx) (string, error) {
 	if a.Index != c.From {
 		return "", fsm.Errorf(fsm.Conflict, "the assignment of client %s has changed", client.Name)
 	}
+
 	for _, id := range slices.Concat(c.Managers, c.Storages) {
 		if _, ok := tx.Nodes.Get(id); !ok {
 			return "", errcode.Missing("node", id)
 		}
 	}
+
 	r, ok := tx.Repositories.Get(client.Repository)
 	if !ok {
 		return "", errcode.Missing("repository", client.Repository)
@@ -53,22 +56,28 @@ func (c *PutAssignment) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkMove(tx, r, c.Storages); err != nil {
 		return "", err
 	}
+
 	tx.SetObject("clients", client.ID, client.Name)
 	a.Managers, a.Storages = c.Managers, c.Storages
 	fsm.Put(tx, tx.Assignments, &a)
+
 	if !slices.Equal(r.Storages, c.Storages) {
 		n := *r
 		n.Storages = c.Storages
 		fsm.Put(tx, tx.Repositories, &n)
+
 		if r.Filled {
 			recordMove(tx, r, n.Storages)
 		}
+
 		dropRepositoryCopies(tx, n.ID, n.Storages)
 		if len(r.Storages) > 0 && len(n.Storages) > 0 && r.Storages[0] != n.Storages[0] {
 			resetCopies(tx, &n)
 		}
 	}
-	tx.Detail = fmt.Sprintf("managers %s, storages %s", nodeNames(tx.Tables, c.Managers), nodeNames(tx.Tables, c.Storages))
+
+	tx.Detail = fmt.Sprintf("managers %s, storages %s",
+		nodeNames(tx.Tables, c.Managers), nodeNames(tx.Tables, c.Storages))
 	return c.Client, nil
 }
 
@@ -85,8 +94,10 @@ func checkMove(tx *fsm.Tx, r *catalog.Repository, to []string) error {
 		return fsm.Errorf(fsm.Conflict, "repository %s has its data on %s and stays there", r.Name, r.Storages[0])
 	}
 	if next := tx.Successor(r); next != "" {
-		return fsm.Errorf(fsm.Conflict, "repository %s has a copy on %s, which has to become the primary first", r.Name, next)
+		return fsm.Errorf(fsm.Conflict, "repository %s has a copy on %s, which has to become the primary first",
+			r.Name, next)
 	}
+
 	return nil
 }
 
@@ -103,10 +114,12 @@ func (c *AssignServer) Apply(tx *fsm.Tx) (string, error) {
 	if !ok {
 		return "", errcode.Missing("client", c.Client)
 	}
+
 	tx.SetObject("clients", client.ID, client.Name)
 	if err := tx.CheckAccess(tx.GuardsOf(client)...); err != nil {
 		return "", err
 	}
+
 	id := ""
 	if c.Server != "" {
 		n, found := tx.Nodes.Find(c.Server)
@@ -114,14 +127,18 @@ func (c *AssignServer) Apply(tx *fsm.Tx) (string, error) {
 			return "", errcode.InvalidField("server", "no node %q", c.Server)
 		}
 		if _, ok := tx.Servers.Get(n.ID); !ok {
-			return "", errcode.InvalidField("server", "node %s is not a SEP sesam server that was added to the grid", n.Name)
+			return "", errcode.InvalidField("server", "node %s is not a SEP sesam server that was added to the grid",
+				n.Name)
 		}
+
 		id, tx.Detail = n.ID, "server "+n.Name
 	}
+
 	a, ok := tx.Assignments.Get(client.ID)
 	if !ok {
 		a = &catalog.Assignment{Meta: fsm.Meta{ID: client.ID}}
 	}
+
 	PutServer(tx, a, id)
 	return client.ID, nil
 }
@@ -134,6 +151,7 @@ func PutServer(tx *fsm.Tx, old *catalog.Assignment, server string) {
 		fsm.Drop(tx, tx.Assignments, a.ID)
 		return
 	}
+
 	fsm.Put(tx, tx.Assignments, &a)
 }
 

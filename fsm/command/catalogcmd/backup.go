@@ -55,7 +55,14 @@ func (c *CreateBackup) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Backups, "backup", c.ID); err != nil {
 		return "", err
 	}
-	b := &catalog.Backup{Meta: fsm.Meta{ID: c.ID}, Run: fsm.Run{Status: fsm.Queued}, Level: c.Level, Slot: c.Slot}
+
+	b := &catalog.Backup{
+		Meta:  fsm.Meta{ID: c.ID},
+		Run:   fsm.Run{Status: fsm.Queued},
+		Level: c.Level,
+		Slot:  c.Slot,
+	}
+
 	if c.Task != "" {
 		if err := c.fromTask(tx, b); err != nil {
 			return "", err
@@ -63,10 +70,12 @@ func (c *CreateBackup) Apply(tx *fsm.Tx) (string, error) {
 	} else if err := c.fromSource(tx, b); err != nil {
 		return "", err
 	}
+
 	client, ok := tx.Clients.Get(b.Client)
 	if !ok {
 		return "", errcode.Missing("client", b.Client)
 	}
+
 	b.Client, b.Repository = client.ID, client.Repository // shares the memory of these strings
 	if err := b.Level.Check(); err != nil {
 		return "", err
@@ -74,7 +83,13 @@ func (c *CreateBackup) Apply(tx *fsm.Tx) (string, error) {
 	if err := tx.CheckAccess(tx.GuardsOf(b)...); err != nil {
 		return "", err
 	}
-	tx.Object = audit.Object{Noun: "backups", ID: b.ID, Name: client.Name}
+
+	tx.Object = audit.Object{
+		Noun: "backups",
+		ID:   b.ID,
+		Name: client.Name,
+	}
+
 	fsm.Put(tx, tx.Backups, b)
 	dropOldRuns(tx)
 	return b.ID, nil
@@ -88,31 +103,40 @@ func (c *CreateBackup) fromTask(tx *fsm.Tx, b *catalog.Backup) error {
 	if c.Source != nil || c.Client != "" || c.Commands != nil {
 		return errcode.InvalidField("task", "a backup of a task takes the task's client, source, user and secrets")
 	}
+
 	open := openBackup(tx.Tables, t.ID)
 	if open != nil && c.Slot == 0 {
 		return fsm.Errorf(fsm.Conflict, "task %s is %s already, as backup %s", t.Name, open.Status, open.ID)
 	}
+
 	if c.Slot != 0 {
 		if c.Slot <= t.LastSlot {
 			return fsm.Errorf(fsm.Conflict, "slot %s of task %s has passed", c.Slot, t.Name)
 		}
+
 		if c.Slot > tx.At.Add(maxSlotAhead) {
-			return fsm.Errorf(fsm.Conflict, "slot %s of task %s lies in the future; the clock of a manager was set forward", c.Slot, t.Name)
+			return fsm.Errorf(fsm.Conflict,
+				"slot %s of task %s lies in the future; the clock of a manager was set forward",
+				c.Slot, t.Name)
 		}
+
 		s, ok := tx.Schedules.Get(t.Schedule)
 		if ok && s.Window > 0 {
 			b.Until = c.Slot.Add(s.Window)
 		}
+
 		n := *t
 		n.LastSlot = c.Slot
 		fsm.Put(tx, tx.Tasks, &n)
 	}
+
 	b.Task = t.ID
 	b.Client = t.Client
 	b.Priority = t.Priority
 	if b.Level == "" {
 		b.Level = t.Level
 	}
+
 	return nil
 }
 
@@ -127,17 +151,20 @@ func (c *CreateBackup) fromSource(tx *fsm.Tx, b *catalog.Backup) error {
 	if err := c.Source.CheckFor(tx.Version()); err != nil {
 		return err
 	}
+
 	if c.Commands != nil {
 		if err := c.Commands.Check(); err != nil {
 			return err
 		}
 	}
+
 	b.Client = client.ID
 	b.Source = c.Source
 	b.Commands = c.Commands
 	if b.Level == "" {
 		b.Level = fsm.Incremental
 	}
+
 	return nil
 }
 
@@ -155,11 +182,13 @@ func changeBackup(tx *fsm.Tx, id string, do func(b *catalog.Backup) error) (stri
 	if !ok {
 		return "", errcode.Missing("backup", id)
 	}
+
 	b := *old
 	name := ""
 	if c, ok := tx.Clients.Get(b.Client); ok {
 		name = c.Name
 	}
+
 	tx.SetObject("backups", id, name)
 	if err := tx.CheckAccess(tx.GuardsOf(old)...); err != nil {
 		return "", err
@@ -167,6 +196,7 @@ func changeBackup(tx *fsm.Tx, id string, do func(b *catalog.Backup) error) (stri
 	if err := do(&b); err != nil {
 		return "", err
 	}
+
 	fsm.Put(tx, tx.Backups, &b)
 	return id, nil
 }
@@ -176,10 +206,12 @@ func AssignRun(tx *fsm.Tx, r *fsm.Run, from fsm.Status, attempt int32, node stri
 	if err := r.Assign(from, attempt, node, fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index}); err != nil {
 		return err
 	}
+
 	n, ok := tx.Nodes.Get(node)
 	if !ok {
 		return errcode.Missing("node", node)
 	}
+
 	r.Node = n.ID // shares the memory
 	return nil
 }
@@ -202,20 +234,25 @@ func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
 		if err := AssignRun(tx, &b.Run, c.From, c.Attempt, c.Node); err != nil {
 			return err
 		}
+
 		for _, id := range c.Storages {
 			if _, ok := tx.Nodes.Get(id); !ok {
 				return errcode.Missing("node", id)
 			}
 		}
+
 		r, ok := tx.Repositories.Get(b.Repository)
 		if ok && len(r.Storages) > 0 && !slices.Equal(c.Storages, r.Storages[:1]) {
-			return fsm.Errorf(fsm.Conflict, "repository %s is written to %s, not to %v", r.Name, r.Storages[0], c.Storages)
+			return fsm.Errorf(fsm.Conflict, "repository %s is written to %s, not to %v",
+				r.Name, r.Storages[0], c.Storages)
 		}
+
 		b.Storages = c.Storages
 		a, ok := tx.Assignments.Get(b.Client)
 		if ok && slices.Equal(a.Storages, c.Storages) {
 			b.Storages = a.Storages // shares the memory
 		}
+
 		markFilled(tx, b.Repository)
 		tx.Detail = fmt.Sprintf("attempt %d on node %s", b.Attempt, tx.NodeName(c.Node))
 		return nil
@@ -256,10 +293,12 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		if err := checkSnapshot(tx, b, c.Outcome.Snapshot); err != nil {
 			return err
 		}
+
 		again, err := FinishRun(tx, &b.Run, c.Attempt, &c.Outcome)
 		if again || err != nil {
 			return err
 		}
+
 		b.Snapshot = c.Outcome.Snapshot
 		b.Stats = c.Outcome.Stats
 		b.Missing = c.Outcome.Missing
@@ -270,16 +309,20 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 				c.Outcome.Warnings = append([]string{b.Anomaly}, c.Outcome.Warnings...)
 			}
 		}
+
 		if b.Snapshot != "" {
 			MarkChanged(tx, b.Repository, false)
 		}
+
 		tx.Detail = string(b.Status)
 		if t, ok := tx.Tasks.Get(b.Task); ok {
 			b.Retry(t.Retry, b.Until, tx.At)
 		}
+
 		StoreWarnings(tx, b.ID, c.Outcome.Warnings)
 		StoreWarningList(tx, b.ID, c.Outcome.AllWarnings)
 		keepOutput(tx, b.ID, c.Outcome.Log)
+
 		return nil
 	})
 }

@@ -30,11 +30,20 @@ func (c *CreateClient) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Clients, "client", c.ID); err != nil {
 		return "", err
 	}
-	row := &catalog.Client{Meta: fsm.Meta{ID: c.ID}, Name: c.Name, Address: c.Address, Labels: c.Labels,
-		Copies: c.Copies, Placement: c.Placement, Parallel: c.Parallel}
+
+	row := &catalog.Client{
+		Meta:      fsm.Meta{ID: c.ID},
+		Name:      c.Name,
+		Address:   c.Address,
+		Labels:    c.Labels,
+		Copies:    c.Copies,
+		Placement: c.Placement,
+		Parallel:  c.Parallel,
+	}
 	if err := checkClient(tx, row); err != nil {
 		return "", err
 	}
+
 	tx.SetObject("clients", c.ID, c.Name)
 	if c.Share != "" {
 		r, ok := tx.Repositories.Find(c.Share)
@@ -44,9 +53,14 @@ func (c *CreateClient) Apply(tx *fsm.Tx) (string, error) {
 		if err := tx.CheckAccess(tx.GuardsWithin(r.ID)...); err != nil {
 			return "", err
 		}
+
 		if other := tx.EnrolledClient(r.ID); other != nil {
-			return "", fsm.Errorf(fsm.Conflict, "repository %s belongs to client %s alone, because that client's own agent can read all of it; leave out the repository, and the new client gets one of its own", r.Name, other.Name)
+			return "", fsm.Errorf(fsm.Conflict,
+				"repository %s belongs to client %s alone, because that client's own agent can "+
+					"read all of it; leave out the repository, and the new client gets one of its own",
+				r.Name, other.Name)
 		}
+
 		row.Repository = r.ID
 	} else {
 		if err := create(&c.Repository, tx, c.Name); err != nil {
@@ -54,6 +68,7 @@ func (c *CreateClient) Apply(tx *fsm.Tx) (string, error) {
 		}
 		row.Repository = c.Repository.ID
 	}
+
 	fsm.Put(tx, tx.Clients, row)
 	return c.ID, nil
 }
@@ -77,6 +92,7 @@ func checkClient(tx *fsm.Tx, c *catalog.Client) error {
 	if err := catalog.CheckParallel(c.Parallel); err != nil {
 		return err
 	}
+
 	return fsm.CheckNameFree(tx.Clients, "client", c.ID, c.Name)
 }
 
@@ -91,7 +107,8 @@ type UpdateClient struct {
 	Placement fsm.PlacementChange        `cbor:"placement,omitzero"`
 	Parallel  fsm.Opt[int]               `cbor:"parallel,omitempty"`
 
-	Detach bool `cbor:"detach,omitempty" since:"5"` // from its own agent, which must have been removed: backup managers read its data again
+	// from its own agent, which must have been removed: backup managers read its data again
+	Detach bool `cbor:"detach,omitempty" since:"5"`
 }
 
 func (c *UpdateClient) NewName() string { return fsm.ValueOf(c.Name) }
@@ -101,6 +118,7 @@ func (c *UpdateClient) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	n := *old
 	fsm.SetIfGiven(&n.Name, c.Name)
 	fsm.SetIfGiven(&n.Address, c.Address)
@@ -108,15 +126,18 @@ func (c *UpdateClient) Apply(tx *fsm.Tx) (string, error) {
 	fsm.SetIfGiven(&n.Copies, c.Copies)
 	n.Placement = c.Placement.Of(n.Placement)
 	fsm.SetIfGiven(&n.Parallel, c.Parallel)
+
 	if c.Detach {
 		if err := checkNoAgent(tx.Tables, old); err != nil {
 			return "", err
 		}
 		n.Node = ""
 	}
+
 	if err := checkClient(tx, &n); err != nil {
 		return "", err
 	}
+
 	fsm.Put(tx, tx.Clients, &n)
 	return n.ID, nil
 }
@@ -138,13 +159,20 @@ func (c *RemoveClient) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkNoAgent(tx.Tables, row); err != nil {
 		return "", err
 	}
+
 	for b := range tx.Backups.By("client", c.ID) {
 		if b.Status != fsm.Deleted {
 			return "", fsm.Errorf(fsm.Conflict, "client %s has backups; delete them first", row.Name)
 		}
 	}
+
 	fsm.Drop(tx, tx.Clients, row.ID)
-	tx.KeepName(audit.Object{Noun: catalog.ClientSchema.Name, ID: row.ID, Name: row.Name})
+	tx.KeepName(audit.Object{
+		Noun: catalog.ClientSchema.Name,
+		ID:   row.ID,
+		Name: row.Name,
+	})
+
 	tx.DropACL(audit.Object{Noun: catalog.ClientSchema.Name, ID: row.ID})
 	fsm.Drop(tx, tx.Assignments, row.ID)
 	r, ok := tx.Repositories.Get(row.Repository)
@@ -152,6 +180,7 @@ func (c *RemoveClient) Apply(tx *fsm.Tx) (string, error) {
 		fsm.Drop(tx, tx.Repositories, r.ID) // it never had data
 		tx.DropACL(audit.Object{Noun: catalog.RepositorySchema.Name, ID: r.ID})
 	}
+
 	return row.ID, nil
 }
 
@@ -160,10 +189,12 @@ func (c *RemoveClient) DestructiveReason(tx *fsm.Tx) string {
 	if !ok {
 		return ""
 	}
+
 	r, ok := tx.Repositories.Get(row.Repository)
 	if ok && r.Filled {
 		return fmt.Sprintf("it removes client %s, of which repository %s has data", row.Name, r.Name)
 	}
+
 	return ""
 }
 
@@ -177,7 +208,8 @@ func checkCopies(copies int) error {
 // checkNoAgent returns an error while a client has an agent.
 func checkNoAgent(t *fsm.Tables, c *catalog.Client) error {
 	if n, ok := t.Nodes.Get(c.Node); ok {
-		return fsm.Errorf(fsm.Conflict, "client %s has its own agent; remove it first: bcm node remove %s", c.Name, n.Name)
+		return fsm.Errorf(fsm.Conflict, "client %s has its own agent; remove it first: bcm node remove %s",
+			c.Name, n.Name)
 	}
 	return nil
 }
@@ -189,6 +221,7 @@ func checkBackupNode(t *fsm.Tables, client, node string) error {
 	if ok && there && c.Node != node && (c.Node != "" || n.Has(grid.RoleClient)) {
 		return fsm.Errorf(fsm.Conflict, "node %s may not read the data of client %s", n.Name, c.Name)
 	}
+
 	return nil
 }
 
@@ -199,10 +232,12 @@ func checkSnapshot(tx *fsm.Tx, b *catalog.Backup, snapshot string) error {
 	if !ok || !n.Has(grid.RoleClient) || snapshot == "" {
 		return nil
 	}
+
 	for other := range tx.Backups.By("client", b.Client) {
 		if other.ID != b.ID && other.Snapshot == snapshot {
 			return fsm.Errorf(fsm.Denied, "snapshot %s belongs to backup %s", snapshot, other.ID)
 		}
 	}
+
 	return nil
 }

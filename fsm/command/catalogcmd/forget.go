@@ -33,14 +33,17 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 		if why := b.IsProtected(tx.At); why != "" {
 			return fsm.Errorf(fsm.Conflict, "backup %s is %s: it cannot be deleted", b.ID, why)
 		}
+
 		for j := range tx.Jobs.By("backup", b.ID) {
 			if !j.Status.Ended() {
 				return fsm.Errorf(fsm.Conflict, "backup %s is in use by %s %s", b.ID, j.Kind, j.ID)
 			}
 		}
+
 		if tx.Version() >= 2 && b.Status != fsm.Deleted {
 			b.Was = b.Status
 		}
+
 		b.Status = fsm.Deleted
 		if b.Snapshot == "" {
 			return nil
@@ -48,7 +51,15 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 		if err := fsm.CheckNewID(tx.Jobs, "job", c.Job); err != nil {
 			return err
 		}
-		fsm.Put(tx, tx.Jobs, &catalog.Job{Meta: fsm.Meta{ID: c.Job}, Run: fsm.Run{Status: fsm.Queued}, Kind: catalog.ForgetJob, Backup: b.ID, Repository: b.Repository})
+
+		fsm.Put(tx, tx.Jobs, &catalog.Job{
+			Meta:       fsm.Meta{ID: c.Job},
+			Run:        fsm.Run{Status: fsm.Queued},
+			Kind:       catalog.ForgetJob,
+			Backup:     b.ID,
+			Repository: b.Repository,
+		})
+
 		return nil
 	})
 }
@@ -67,6 +78,7 @@ func (c *DeleteBackup) DestructiveReason(tx *fsm.Tx) string {
 	if b.Task != "" && tx.Backups.Count("good", b.Task) == 1 {
 		return fmt.Sprintf("it deletes the last good backup of its task, %s", b.ID)
 	}
+
 	for _, e := range tx.Events.Walk(table.ChangedIndex, true, nil) {
 		if tx.At.Sub(e.CreatedAt) >= SoloDeletionInterval {
 			break
@@ -75,10 +87,12 @@ func (c *DeleteBackup) DestructiveReason(tx *fsm.Tx) string {
 			return fmt.Sprintf("it deletes backup %s within %v of another", b.ID, SoloDeletionInterval)
 		}
 	}
+
 	return ""
 }
 
-// countsAsAuthor reports whether the deletions of an author count towards the limit of the current one.
+// countsAsAuthor reports whether the deletions of an author count towards the limit of the current
+// one.
 func countsAsAuthor(tx *fsm.Tx, by string) bool {
 	class, _ := fsm.SplitAuthor(by)
 
@@ -95,23 +109,27 @@ func dropOldRuns(tx *fsm.Tx) {
 		}
 		backups = append(backups, b.ID)
 	}
+
 	for _, j := range tx.Jobs.Walk("ended", false, nil) {
 		if len(jobs) == 4 || j.FinishedAt.Add(catalog.KeepDeleted) > tx.At {
 			break
 		}
 		jobs = append(jobs, j.ID)
 	}
+
 	for _, j := range tx.Jobs.Walk("reported", false, nil) {
 		if len(jobs) == 8 || j.FinishedAt.Add(catalog.KeepReports) > tx.At {
 			break
 		}
 		jobs = append(jobs, j.ID)
 	}
+
 	for _, id := range backups {
 		fsm.Drop(tx, tx.Backups, id)
 		fsm.Drop(tx, tx.Warnings, id)
 		fsm.Drop(tx, tx.WarningLists, id)
 	}
+
 	for _, id := range jobs {
 		fsm.Drop(tx, tx.Jobs, id)
 		fsm.Drop(tx, tx.Warnings, id)

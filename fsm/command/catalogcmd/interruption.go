@@ -26,11 +26,13 @@ func (c *InterruptBackup) Apply(tx *fsm.Tx) (string, error) {
 		if t, ok := tx.Tasks.Get(b.Task); ok {
 			most = max(most, t.Retry.Attempts)
 		}
+
 		return InterruptRun(tx, &b.Run, c.Attempt, most, c.Reason)
 	})
 }
 
-// InterruptRun gives up an attempt. It doesn't count if a client's machine is asleep or switched off.
+// InterruptRun gives up an attempt. It doesn't count if a client's machine is asleep or switched
+// off.
 func InterruptRun(tx *fsm.Tx, r *fsm.Run, attempt, most int32, reason string) error {
 	n, ok := clientMachine(tx, r)
 	if ok && (!n.Up() || reason == run.AgentStopped) {
@@ -55,7 +57,8 @@ func clientMachine(tx *fsm.Tx, r *fsm.Run) (*grid.Node, bool) {
 	return n, ok && n.Has(grid.RoleClient) && tx.Version() >= 6
 }
 
-// ReportCleanup reports how the command after a backup ended. It also counts if the attempt is over.
+// ReportCleanup reports how the command after a backup ended. It also counts if the attempt is
+// over.
 type ReportCleanup struct {
 	ID      string `cbor:"id"`
 	Attempt int32  `cbor:"attempt"`
@@ -75,9 +78,11 @@ func (c *ReportCleanup) Apply(tx *fsm.Tx) (string, error) {
 	tx.Detail = fmt.Sprintf("attempt %d: %s", c.Attempt, cmp.Or(c.Error, run.CleanedUp))
 	if old, ok := tx.Tasks.Get(b.Task); ok {
 		t := *old
-		t.CleanupFailure = t.CleanupFailure.After(b.ID, tx.AuthorNode(), check.Truncate(c.Error, audit.MaxDetail), tx.At)
+		t.CleanupFailure = t.CleanupFailure.After(b.ID, tx.AuthorNode(),
+			check.Truncate(c.Error, audit.MaxDetail), tx.At)
 		fsm.Put(tx, tx.Tasks, &t)
 	}
+
 	return b.ID, nil
 }
 
@@ -87,6 +92,7 @@ func (c *ReportCleanup) IsRoutine(v *fsm.View) bool {
 	if !ok || c.Error != "" || b.Attempt != c.Attempt || !b.Status.Live() {
 		return false
 	}
+
 	t, ok := v.Tasks.Get(b.Task)
 	return ok && t.CleanupFailure == nil
 }

@@ -55,7 +55,8 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		if u := tx.UsageOf(id, c.Storage); !u.Old {
-			return "", fsm.Errorf(fsm.Conflict, "%s has no old copy of repository %s, so there is nothing to delete", storage, r.Name)
+			return "", fsm.Errorf(fsm.Conflict, "%s has no old copy of repository %s, so there is nothing to delete",
+				storage, r.Name)
 		} else if !u.Released(now.Epoch) {
 			ChangeUsage(tx, id, c.Storage, func(u *usage.Copy) { u.Release, u.Keep = now, "" })
 		}

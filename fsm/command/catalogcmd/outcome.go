@@ -22,10 +22,12 @@ func keepOutput(tx *fsm.Tx, run string, log []string) {
 	if len(log) == 0 {
 		return
 	}
+
 	w := catalog.Warnings{Meta: fsm.Meta{ID: run}}
 	if old, ok := tx.Warnings.Get(run); ok {
 		w = *old
 	}
+
 	w.Log = bounded(log)
 	keepWarnings(tx, &w)
 }
@@ -40,6 +42,7 @@ func bounded(texts []string) (kept []string) {
 		}
 		kept = append(kept, text)
 	}
+
 	return kept
 }
 
@@ -48,6 +51,7 @@ func keepWarnings(tx *fsm.Tx, w *catalog.Warnings) {
 	if tx.Warnings.Len() <= catalog.KeepWarnings {
 		return
 	}
+
 	for oldest := range tx.Warnings.Since(0) {
 		fsm.Drop(tx, tx.Warnings, oldest.ID)
 		return
@@ -61,16 +65,19 @@ func StoreWarningList(tx *fsm.Tx, run string, all *warninglist.List) {
 		fsm.Drop(tx, tx.WarningLists, run)
 		return
 	}
+
 	w := &catalog.WarningList{Meta: fsm.Meta{ID: run}, List: *all}
 	if len(w.Packed) > warninglist.MaxPacked {
 		w.Count, w.More, w.Packed = 0, w.Count+w.More, nil
 	}
+
 	w.Paths = bounded(w.Paths[:min(len(w.Paths), catalog.MaxMissing)])
 	fsm.Put(tx, tx.WarningLists, w)
 	size := 0
 	for kept := range tx.WarningLists.All() {
 		size += kept.Size()
 	}
+
 	var old []string
 	for oldest := range tx.WarningLists.Since(0) {
 		if size <= catalog.MaxAllPacked {
@@ -79,6 +86,7 @@ func StoreWarningList(tx *fsm.Tx, run string, all *warninglist.List) {
 		size -= oldest.Size()
 		old = append(old, oldest.ID)
 	}
+
 	for _, id := range old {
 		fsm.Drop(tx, tx.WarningLists, id)
 	}

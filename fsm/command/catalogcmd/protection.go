@@ -25,16 +25,19 @@ func (c *ProtectBackup) Apply(tx *fsm.Tx) (string, error) {
 		if !b.IsGood() {
 			return fsm.Errorf(fsm.Conflict, "backup %s is %s: there is nothing stored to protect", b.ID, b.Status)
 		}
+
 		after, err := c.after(tx, b.Protection)
 		if err != nil {
 			return err
 		}
+
 		by := tx.AuthorUser()
 		if by != nil && after.IsWeaker(&b.Protection, tx.At) {
 			if err := tx.Access(by).Need(access.BackupsDelete, "backup "+b.ID); err != nil {
 				return err
 			}
 		}
+
 		b.Protection = after
 		tx.Detail = after.IsProtected(tx.At)
 		return nil
@@ -46,10 +49,12 @@ func (c *ProtectBackup) DestructiveReason(tx *fsm.Tx) string {
 	if !ok {
 		return ""
 	}
+
 	after, err := c.after(tx, b.Protection)
 	if err == nil && after.IsWeaker(&b.Protection, tx.At) {
 		return "it gives up the protection of backup " + b.ID
 	}
+
 	return ""
 }
 
@@ -65,7 +70,12 @@ func (c *ProtectBackup) after(tx *fsm.Tx, p catalog.Protection) (catalog.Protect
 	case c.Hold.Reason == "" || len(c.Hold.Reason) > audit.MaxDetail/2:
 		return p, errcode.InvalidField("hold.reason", "say why in 1 to %d bytes", audit.MaxDetail/2)
 	default:
-		p.Hold = &catalog.Hold{Until: c.Hold.Until, Reason: c.Hold.Reason, By: tx.By}
+		p.Hold = &catalog.Hold{
+			Until:  c.Hold.Until,
+			Reason: c.Hold.Reason,
+			By:     tx.By,
+		}
 	}
+
 	return p, nil
 }

@@ -24,9 +24,17 @@ func create(n *catalog.NewRepository, tx *fsm.Tx, name string) error {
 		return errcode.InvalidField("quota", "must not be negative")
 	}
 	if err := fsm.CheckNameFree(tx.Repositories, "repository", n.ID, name); err != nil {
-		name = check.Truncate(name, check.MaxName-len(n.ID)-1) + "-" + n.ID // a former client of that name has left its repository
+		// a former client of that name has left its repository
+		name = check.Truncate(name, check.MaxName-len(n.ID)-1) + "-" + n.ID
 	}
-	fsm.Put(tx, tx.Repositories, &catalog.Repository{Meta: fsm.Meta{ID: n.ID}, Name: name, Password: n.Password, Quota: n.Quota})
+
+	fsm.Put(tx, tx.Repositories, &catalog.Repository{
+		Meta:     fsm.Meta{ID: n.ID},
+		Name:     name,
+		Password: n.Password,
+		Quota:    n.Quota,
+	})
+
 	return nil
 }
 
@@ -43,9 +51,11 @@ func (c *UpdateRepository) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	n := *old
 	fsm.SetIfGiven(&n.Quota, c.Quota)
 	fsm.SetIfGiven(&n.Name, c.Name)
+
 	if n.Quota < 0 {
 		return "", errcode.InvalidField("quota", "must not be negative")
 	}
@@ -55,6 +65,7 @@ func (c *UpdateRepository) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNameFree(tx.Repositories, "repository", n.ID, n.Name); err != nil {
 		return "", err
 	}
+
 	fsm.Put(tx, tx.Repositories, &n)
 	return n.ID, nil
 }

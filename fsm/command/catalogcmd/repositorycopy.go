@@ -16,10 +16,15 @@ var repositoryCopyCommands = []fsm.CommandKind{
 // ChangeRepositoryCopy changes the row of a repository on a storage, and creates it when there is
 // none.
 func ChangeRepositoryCopy(tx *fsm.Tx, repository, storage string, do func(c *catalog.RepositoryCopy)) {
-	c := catalog.RepositoryCopy{Meta: fsm.Meta{ID: catalog.RepositoryCopyID(repository, storage)}, Repository: repository, Storage: storage}
+	c := catalog.RepositoryCopy{
+		Meta:       fsm.Meta{ID: catalog.RepositoryCopyID(repository, storage)},
+		Repository: repository,
+		Storage:    storage,
+	}
 	if old, ok := tx.RepositoryCopies.Get(c.ID); ok {
 		c = *old
 	}
+
 	do(&c)
 	fsm.Put(tx, tx.RepositoryCopies, &c)
 }
@@ -31,6 +36,7 @@ func MarkChanged(tx *fsm.Tx, repository string, pruned bool) {
 	if !ok || len(r.Storages) == 0 {
 		return
 	}
+
 	ChangeRepositoryCopy(tx, repository, r.Storages[0], func(c *catalog.RepositoryCopy) {
 		c.ChangedAt = tx.At
 		if pruned {
@@ -69,25 +75,31 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 	if !slices.Contains(old.Storages, c.Storage) || old.Storages[0] == c.Storage {
 		return "", fsm.Errorf(fsm.Conflict, "storage %s has no copy of repository %s", c.Storage, old.Name)
 	}
+
 	_, known := tx.Nodes.Get(old.Storages[0])
 	for range tx.Jobs.By("lease", old.ID) {
 		return "", fsm.Errorf(fsm.Conflict, "a job maintains repository %s", old.Name)
 	}
+
 	if tx.HasWriter(old) {
 		return "", fsm.Errorf(fsm.Conflict, "a run writes into repository %s", old.Name)
 	}
 	if known && !tx.Complete(old, c.Storage) {
-		return "", fsm.Errorf(fsm.Conflict, "storage %s lacks what was last stored in repository %s", c.Storage, old.Name)
+		return "", fsm.Errorf(fsm.Conflict, "storage %s lacks what was last stored in repository %s",
+			c.Storage, old.Name)
 	}
 	if !known && !tx.HasCopy(old, c.Storage) {
-		return "", fsm.Errorf(fsm.Conflict, "storage %s never had a complete copy of repository %s", c.Storage, old.Name)
+		return "", fsm.Errorf(fsm.Conflict, "storage %s never had a complete copy of repository %s",
+			c.Storage, old.Name)
 	}
+
 	makePrimary(tx, old, c.Storage)
 	if known && tx.UsageOf(old.ID, old.Storages[0]).Lost == 0 {
 		ChangeUsage(tx, old.ID, old.Storages[0], func(u *usage.Copy) { u.Compared(0) })
 	} else {
 		RecordLoss(tx, old)
 	}
+
 	return old.ID, nil
 }
 
@@ -102,6 +114,7 @@ func makePrimary(tx *fsm.Tx, old *catalog.Repository, first string) {
 			r.Storages = append(r.Storages, id)
 		}
 	}
+
 	fsm.Put(tx, tx.Repositories, &r)
 	tx.Detail = "written to storage " + tx.NodeName(first) + " from now on"
 	for c := range tx.Clients.By("repository", r.ID) {
@@ -111,6 +124,7 @@ func makePrimary(tx *fsm.Tx, old *catalog.Repository, first string) {
 			fsm.Put(tx, tx.Assignments, &n)
 		}
 	}
+
 	dropRepositoryCopies(tx, r.ID, r.Storages)
 	resetCopies(tx, &r)
 }

@@ -30,8 +30,18 @@ type CreateSchedule catalog.NewSchedule
 
 // row returns the schedule that the command creates in a version of the state.
 func (c *CreateSchedule) row(version int) *catalog.Schedule {
-	return &catalog.Schedule{Meta: fsm.Meta{ID: c.ID}, Name: c.Name, Cron: c.Cron, Calendar: c.Calendar, Zone: c.Zone,
-		Window: c.Window, Jitter: c.Jitter, Missed: c.Missed, Enabled: !c.Disabled, BothDays: version >= 3 && calendar.StepsDays(c.Cron)}
+	return &catalog.Schedule{
+		Meta:     fsm.Meta{ID: c.ID},
+		Name:     c.Name,
+		Cron:     c.Cron,
+		Calendar: c.Calendar,
+		Zone:     c.Zone,
+		Window:   c.Window,
+		Jitter:   c.Jitter,
+		Missed:   c.Missed,
+		Enabled:  !c.Disabled,
+		BothDays: version >= 3 && calendar.StepsDays(c.Cron),
+	}
 }
 
 // Preview returns the schedule that the command would create in a version of the state, or
@@ -47,10 +57,12 @@ func (c *CreateSchedule) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Schedules, "schedule", c.ID); err != nil {
 		return "", err
 	}
+
 	s := c.row(tx.Version())
 	if err := checkSchedule(tx, s); err != nil {
 		return "", err
 	}
+
 	fsm.Put(tx, tx.Schedules, s)
 	return s.ID, nil
 }
@@ -86,6 +98,7 @@ func (c *UpdateSchedule) Apply(tx *fsm.Tx) (string, error) {
 	if err := tx.CheckAccess(tx.GuardsOf(old)...); err != nil {
 		return "", err
 	}
+
 	s := *old
 	c.change(&s)
 	if c.Cron != nil || c.Calendar != nil {
@@ -97,11 +110,13 @@ func (c *UpdateSchedule) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkSchedule(tx, &s); err != nil {
 		return "", err
 	}
+
 	fsm.Put(tx, tx.Schedules, &s)
 	moved := s.Cron != old.Cron || s.BothDays != old.BothDays || s.Zone != old.Zone || c.Calendar != nil
 	if moved || s.Enabled && !old.Enabled || old.PausedAt(tx.At) && !s.PausedAt(tx.At) {
 		skipSlots(tx, s.ID)
 	}
+
 	return s.ID, nil
 }
 
@@ -113,6 +128,7 @@ func (c *UpdateSchedule) change(s *catalog.Schedule) {
 	if c.Calendar != nil && len(*c.Calendar) > 0 {
 		s.Cron = ""
 	}
+
 	fsm.SetIfGiven(&s.Cron, c.Cron)
 	fsm.SetIfGiven(&s.Calendar, c.Calendar)
 	fsm.SetIfGiven(&s.Zone, c.Zone)
@@ -120,9 +136,11 @@ func (c *UpdateSchedule) change(s *catalog.Schedule) {
 	fsm.SetIfGiven(&s.Jitter, c.Jitter)
 	fsm.SetIfGiven(&s.Missed, c.Missed)
 	fsm.SetIfGiven(&s.Enabled, c.Enabled)
+
 	if c.Paused != nil {
 		s.Paused, s.PausedUntil = *c.Paused, 0
 	}
+
 	fsm.SetIfGiven(&s.PausedUntil, c.PausedUntil)
 }
 
@@ -132,6 +150,7 @@ func skipSlots(tx *fsm.Tx, schedule string) {
 	for t := range tx.Tasks.By("schedule", schedule) {
 		bound = append(bound, t)
 	}
+
 	for _, t := range bound {
 		n := *t
 		n.LastSlot = max(n.LastSlot, tx.At)
@@ -159,6 +178,7 @@ func (c *RemoveSchedule) Apply(tx *fsm.Tx) (string, error) {
 	if n := tx.Tasks.Count("schedule", s.ID); n > 0 {
 		return "", fsm.Errorf(fsm.Conflict, "schedule %s is used by %d tasks", s.Name, n)
 	}
+
 	fsm.Drop(tx, tx.Schedules, s.ID)
 	tx.DropACL(audit.Object{Noun: catalog.ScheduleSchema.Name, ID: s.ID})
 	return s.ID, nil

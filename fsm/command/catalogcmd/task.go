@@ -27,14 +27,19 @@ func checkTask(tx *fsm.Tx, t *catalog.Task) error {
 	if err := fsm.CheckNameFree(tx.Tasks, "task", t.ID, t.Name); err != nil {
 		return err
 	}
+
 	client, ok := tx.Clients.Find(t.Client)
 	if !ok {
 		return errcode.InvalidField("client", "no client %q", t.Client)
 	}
+
 	t.Client = client.ID
 	if client.Node != "" && len(t.Nodes) > 0 {
-		return errcode.InvalidField("nodes", "client %s has its own agent, which runs all of its tasks; leave them empty", client.Name)
+		return errcode.InvalidField("nodes",
+			"client %s has its own agent, which runs all of its tasks; leave them empty",
+			client.Name)
 	}
+
 	if t.Schedule != "" {
 		s, ok := tx.Schedules.Find(t.Schedule)
 		if !ok {
@@ -42,6 +47,7 @@ func checkTask(tx *fsm.Tx, t *catalog.Task) error {
 		}
 		t.Schedule = s.ID
 	}
+
 	if t.Level == "" {
 		t.Level = fsm.Incremental
 	}
@@ -54,6 +60,7 @@ func checkTask(tx *fsm.Tx, t *catalog.Task) error {
 	if err := t.TaskOptions.Check(); err != nil {
 		return err
 	}
+
 	return t.Retention.Check()
 }
 
@@ -67,6 +74,7 @@ func backupManagers(tx *fsm.Tx, refs []string) ([]string, error) {
 		}
 		ids = append(ids, n.ID)
 	}
+
 	return table.SortedSet(ids), nil
 }
 
@@ -79,12 +87,25 @@ func (c *CreateTask) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Tasks, "task", c.ID); err != nil {
 		return "", err
 	}
-	t := &catalog.Task{Meta: fsm.Meta{ID: c.ID}, Name: c.Name, Client: c.Client, Source: c.Source, Level: c.Level,
-		Retention: c.Retention, Schedule: c.Schedule, Enabled: !c.Disabled, LastSlot: tx.At, TaskOptions: c.TaskOptions}
+
+	t := &catalog.Task{
+		Meta:        fsm.Meta{ID: c.ID},
+		Name:        c.Name,
+		Client:      c.Client,
+		Source:      c.Source,
+		Level:       c.Level,
+		Retention:   c.Retention,
+		Schedule:    c.Schedule,
+		Enabled:     !c.Disabled,
+		LastSlot:    tx.At,
+		TaskOptions: c.TaskOptions,
+	}
+
 	nodes, err := backupManagers(tx, c.Nodes)
 	if err != nil {
 		return "", err
 	}
+
 	t.Nodes = nodes
 	if err := checkTask(tx, t); err != nil {
 		return "", err
@@ -92,6 +113,7 @@ func (c *CreateTask) Apply(tx *fsm.Tx) (string, error) {
 	if err := tx.CheckAccess(tx.GuardsOf(t)...); err != nil {
 		return "", err
 	}
+
 	fsm.Put(tx, tx.Tasks, t)
 	return t.ID, nil
 }
@@ -118,6 +140,7 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	t := *old
 	fsm.SetIfGiven(&t.Name, c.Name)
 	fsm.SetIfGiven(&t.Source, c.Source)
@@ -126,6 +149,7 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 	fsm.SetIfGiven(&t.Schedule, c.Schedule)
 	fsm.SetIfGiven(&t.Enabled, c.Enabled)
 	c.TaskOptionsChange.Apply(&t.TaskOptions)
+
 	if c.Nodes != nil { // otherwise they stay, even if one is gone
 		nodes, err := backupManagers(tx, *c.Nodes)
 		if err != nil {
@@ -133,6 +157,7 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 		}
 		t.Nodes = nodes
 	}
+
 	if err := checkTask(tx, &t); err != nil {
 		return "", err
 	}
@@ -142,6 +167,7 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 	if t.Schedule != old.Schedule || t.Enabled && !old.Enabled {
 		t.LastSlot = tx.At
 	}
+
 	fsm.Put(tx, tx.Tasks, &t)
 	return t.ID, nil
 }
@@ -177,8 +203,14 @@ func (c *RemoveTask) Apply(tx *fsm.Tx) (string, error) {
 	if b := openBackup(tx.Tables, t.ID); b != nil {
 		return "", fsm.Errorf(fsm.Conflict, "task %s is running as backup %s; wait or cancel it first", t.Name, b.ID)
 	}
+
 	fsm.Drop(tx, tx.Tasks, t.ID)
-	tx.KeepName(audit.Object{Noun: catalog.TaskSchema.Name, ID: t.ID, Name: t.Name})
+	tx.KeepName(audit.Object{
+		Noun: catalog.TaskSchema.Name,
+		ID:   t.ID,
+		Name: t.Name,
+	})
+
 	tx.DropACL(audit.Object{Noun: catalog.TaskSchema.Name, ID: t.ID})
 	return t.ID, nil
 }

@@ -23,7 +23,11 @@ func ChangeUsage(tx *fsm.Tx, repository, storage string, do func(c *usage.Copy))
 		return
 	}
 
-	u := catalog.Usage{Meta: fsm.Meta{ID: catalog.RepositoryCopyID(repository, storage)}, Copy: *tx.UsageOf(repository, storage)}
+	u := catalog.Usage{
+		Meta: fsm.Meta{ID: catalog.RepositoryCopyID(repository, storage)},
+		Copy: *tx.UsageOf(repository, storage),
+	}
+
 	do(&u.Copy)
 	fsm.Put(tx, tx.Usages, &u)
 }

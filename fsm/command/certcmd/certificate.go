@@ -36,12 +36,14 @@ func (c *IssueCertificate) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Certificates, "certificate", c.Certificate.ID); err != nil {
 		return "", err
 	}
+
 	cert := c.Certificate
 	fsm.Put(tx, tx.Certificates, &cert)
 	n := *old
 	n.Certificate, n.NotAfter = cert.ID, cert.NotAfter
 	fsm.Put(tx, tx.Nodes, &n)
 	dropExpiredCertificates(tx, &n)
+
 	return cert.ID, nil
 }
 
@@ -58,16 +60,19 @@ func dropExpiredCertificates(tx *fsm.Tx, n *grid.Node) {
 			old = append(old, c.ID)
 		}
 	}
+
 	mine := len(old)
 	for _, c := range tx.Certificates.Walk("not_after", false, nil) {
 		if len(old)-mine == 16 || c.NotAfter.Add(revokedRetention) >= tx.At {
 			break
 		}
+
 		n, ok := tx.Nodes.Get(c.Node)
 		if !ok || n.Certificate != c.ID && c.Kind == grid.MemberCertificate {
 			old = append(old, c.ID)
 		}
 	}
+
 	for _, id := range old {
 		fsm.Drop(tx, tx.Certificates, id)
 	}
@@ -88,11 +93,14 @@ func (c *RevokeCertificate) Apply(tx *fsm.Tx) (string, error) {
 		return old.ID, nil
 	}
 	if old.Kind == grid.HTTPSCertificate {
-		return "", fsm.Errorf(fsm.Conflict, "clients do not check whether an HTTPS certificate is revoked; replace the certificate instead: rotate it")
+		return "", fsm.Errorf(fsm.Conflict,
+			"clients do not check whether an HTTPS certificate is revoked; replace the certificate instead: rotate it")
 	}
+
 	n := *old
 	n.RevokedAt = tx.At
 	fsm.Put(tx, tx.Certificates, &n)
+
 	return n.ID, nil
 }
 
@@ -124,16 +132,24 @@ func (c *RecordACME) Apply(tx *fsm.Tx) (string, error) {
 	if c.Directory == "" || len(c.Domains) == 0 {
 		return "", errcode.InvalidField("directory", "an authority and domains are needed")
 	}
+
 	a := tx.ACME()
 	if a.Directory != c.Directory {
 		a = grid.ACME{Directory: c.Directory}
 	}
+
 	if !slices.Equal(a.Domains, c.Domains) {
-		a = grid.ACME{Directory: c.Directory, Account: a.Account, Domains: c.Domains}
+		a = grid.ACME{
+			Directory: c.Directory,
+			Account:   a.Account,
+			Domains:   c.Domains,
+		}
 	}
+
 	if c.Account != nil {
 		a.Account = c.Account
 	}
+
 	a.Tokens = maps.Clone(c.Tokens)
 	switch cert := c.Certificate; {
 	case c.Begun:
@@ -143,12 +159,15 @@ func (c *RecordACME) Apply(tx *fsm.Tx) (string, error) {
 		if err := checkPair(cert); err != nil {
 			return "", err
 		}
+
 		is := *cert
 		is.Kind, is.Directory = grid.HTTPSCertificate, c.Directory
 		a.Certificate = &is
 		a.Failures = 0
 		a.Error = ""
-		a.RetryAt = tx.At.Add(AcmeMinPause) // a certificate that is already old when it is issued must not be replaced at once
+
+		// a certificate that is already old when it is issued must not be replaced at once
+		a.RetryAt = tx.At.Add(AcmeMinPause)
 		tx.Detail = "signed, until " + cert.NotAfter.String()
 	case c.Error != "":
 		a.Failures++
@@ -156,6 +175,7 @@ func (c *RecordACME) Apply(tx *fsm.Tx) (string, error) {
 		a.Error = check.Truncate(c.Error, run.MaxMessage)
 		tx.Detail = check.Truncate(c.Error, check.MaxName)
 	}
+
 	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.ACMESetting}, Value: table.MustEncode(a)})
 	return fsm.ACMESetting, nil
 }

@@ -20,8 +20,9 @@ import (
 // itself. The state keeps the sealed key until the order has ended.
 type InstallKeyPair struct {
 	Job         string           `cbor:"job"`
-	Certificate grid.Certificate `cbor:"certificate"`      // Node is the server or the manager
-	Renews      string           `cbor:"renews,omitempty"` // id of the certificate that it renews automatically, as part of a wave
+	Certificate grid.Certificate `cbor:"certificate"` // Node is the server or the manager
+	// id of the certificate that it renews automatically, as part of a wave
+	Renews string `cbor:"renews,omitempty"`
 }
 
 func (c *InstallKeyPair) AuditObject() (noun, ref string) {
@@ -40,6 +41,7 @@ func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Jobs, "job", c.Job); err != nil {
 		return "", err
 	}
+
 	is, wave := h.Pair().Certificate, h.InstallerRole()
 	switch why := h.Uncertifiable(); {
 	case why != "":
@@ -49,21 +51,38 @@ func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 	case c.Renews != "" && c.Renews != is:
 		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q", h.Called(), is, c.Renews)
 	case c.Renews != "" && tx.Certifying(wave) >= tx.RenewRoom(wave):
-		return "", fsm.Errorf(fsm.Conflict, "%d other certificates are being renewed at the moment, which is the limit", tx.Certifying(wave))
+		return "", fsm.Errorf(fsm.Conflict, "%d other certificates are being renewed at the moment, which is the limit",
+			tx.Certifying(wave))
 	}
+
 	if err := checkPair(&cert); err != nil {
 		return "", err
 	}
 	if cert.NotAfter <= tx.At {
 		return "", errcode.InvalidField("certificate", "it expired at %s", cert.NotAfter)
 	}
+
 	DropPairs(tx, cert.Node, is) // those that could not be installed
 	cert.Kind = grid.HTTPSCertificate
 	cert.InstalledAt = 0
 	cert.Error = ""
 	fsm.Put(tx, tx.Certificates, &cert)
-	fsm.Put(tx, tx.Jobs, &catalog.Job{Meta: fsm.Meta{ID: c.Job}, Run: fsm.Run{Status: fsm.Queued}, Kind: catalog.CertifyJob, By: tx.By, Server: cert.Node, CertifyPayload: catalog.CertifyPayload{Certificate: cert.ID}})
-	tx.Object = audit.Object{Noun: grid.NodeSchema.Name, ID: h.Node.ID, Name: h.Node.Name}
+
+	fsm.Put(tx, tx.Jobs, &catalog.Job{
+		Meta:           fsm.Meta{ID: c.Job},
+		Run:            fsm.Run{Status: fsm.Queued},
+		Kind:           catalog.CertifyJob,
+		By:             tx.By,
+		Server:         cert.Node,
+		CertifyPayload: catalog.CertifyPayload{Certificate: cert.ID},
+	})
+
+	tx.Object = audit.Object{
+		Noun: grid.NodeSchema.Name,
+		ID:   h.Node.ID,
+		Name: h.Node.Name,
+	}
+
 	tx.Detail = fmt.Sprintf("certificate %s, until %s", cert.ID, cert.NotAfter)
 	return cert.ID, nil
 }
@@ -84,13 +103,20 @@ func (c *PostponeKeyPair) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	pair := h.Pair()
 	if pair.Certificate != c.Renews {
 		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q", h.Called(), pair.Certificate, c.Renews)
 	}
+
 	pair.Fail(tx.At, check.Truncate(c.Error, run.MaxMessage))
 	SetPair(h, tx, pair)
-	tx.Object = audit.Object{Noun: grid.NodeSchema.Name, ID: h.Node.ID, Name: h.Node.Name}
+	tx.Object = audit.Object{
+		Noun: grid.NodeSchema.Name,
+		ID:   h.Node.ID,
+		Name: h.Node.Name,
+	}
+
 	tx.Detail = pair.Error
 	return c.Node, nil
 }
@@ -120,6 +146,7 @@ func SetPair(h sesamstate.CertificateTarget, tx *fsm.Tx, p grid.PairState) {
 		fsm.Put(tx, tx.Nodes, &n)
 		return
 	}
+
 	s := *h.Server
 	s.Pair = p
 	fsm.Put(tx, tx.Servers, &s)

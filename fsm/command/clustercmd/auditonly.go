@@ -37,6 +37,7 @@ func (c *TransferLeadership) Apply(tx *fsm.Tx) (string, error) {
 		tx.Detail = "the cluster chose the manager"
 		return "", nil
 	}
+
 	aboutMember(tx, c.To)
 	return c.To, nil
 }
@@ -83,6 +84,7 @@ func (c *CallServer) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	tx.Detail = c.Method + " " + c.Path
 	if by := tx.AuthorUser(); by != nil {
 		a, err := sesamsync.AccountOf(tx.Tables, s, tx.Access(by))
@@ -93,6 +95,7 @@ func (c *CallServer) Apply(tx *fsm.Tx) (string, error) {
 			tx.Detail += " as " + a.Account
 		}
 	}
+
 	return node.ID, nil
 }
 
@@ -118,6 +121,7 @@ func (c *RefuseLogins) Apply(tx *fsm.Tx) (string, error) {
 	if len(c.Tries) == 0 || len(c.Tries) > MaxRefusedTries {
 		return "", errcode.InvalidField("tries", "must have 1 to %d rows", MaxRefusedTries)
 	}
+
 	var says []string
 	one := c.Tries[0].User
 	for _, t := range c.Tries {
@@ -128,14 +132,17 @@ func (c *RefuseLogins) Apply(tx *fsm.Tx) (string, error) {
 		if t.User != one {
 			one = ""
 		}
+
 		says = append(says, fmt.Sprintf("%s from %s: %d wrong, %d put off", name, t.From, t.Wrong, t.Limited))
 	}
+
 	if c.More > 0 {
 		says = append(says, fmt.Sprintf("%d others", c.More))
 	}
 	if u, ok := tx.Users.Get(one); ok {
 		tx.SetObject(tx.Users.Name(), u.ID, u.Name)
 	}
+
 	tx.Detail = strings.Join(says, "; ")
 	return "", nil
 }

@@ -18,6 +18,7 @@ func (c *RotateGossip) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	tx.PutRing(r)
 	return fsm.GossipSetting, nil
 }
@@ -32,6 +33,7 @@ func (c *TurnGossip) Apply(tx *fsm.Tx) (string, error) {
 	if !r.Changing() || r.Version != c.From {
 		return "", fsm.Errorf(fsm.Conflict, "the gossip keys are at version %d, not %d", r.Version, c.From)
 	}
+
 	tx.PutRing(r.Advance())
 	return fsm.GossipSetting, nil
 }
@@ -45,12 +47,15 @@ func (c *HoldGossip) Apply(tx *fsm.Tx) (string, error) {
 	r := tx.GossipRing()
 	n, ok := tx.Nodes.Get(tx.AuthorNode())
 	if !ok || !n.Has(grid.RoleManager) || r.Version != c.Version {
-		return "", fsm.Errorf(fsm.Conflict, "the gossip keys are at version %d, not %d, and only for managers", r.Version, c.Version)
+		return "", fsm.Errorf(fsm.Conflict, "the gossip keys are at version %d, not %d, and only for managers",
+			r.Version, c.Version)
 	}
+
 	r.Held = maps.Clone(r.Held)
 	if r.Held == nil {
 		r.Held = make(map[string]uint64)
 	}
+
 	r.Held[n.ID] = c.Version
 	tx.PutRing(r)
 	return fsm.GossipSetting, nil

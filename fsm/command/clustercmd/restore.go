@@ -36,16 +36,20 @@ func (c *StagePiece) Apply(tx *fsm.Tx) (string, error) {
 	if c.Upload == "" || strings.Contains(c.Upload, "/") || c.Number < 0 || len(c.Data) > fsm.MaxPiece {
 		return "", fsm.Errorf(fsm.Invalid, "this is not a piece of a snapshot")
 	}
+
 	id := pieceID(c.Upload, c.Number)
 	if c.Number == 0 {
 		dropPieces(tx, c.Upload)
 	} else if _, ok := tx.Pieces.Get(pieceID(c.Upload, c.Number-1)); !ok {
-		return "", fsm.Errorf(fsm.Conflict, "another snapshot is being restored, or the restore of this one was aborted: start again")
+		return "", fsm.Errorf(fsm.Conflict,
+			"another snapshot is being restored, or the restore of this one was aborted: start again")
 	}
+
 	fsm.Put(tx, tx.Pieces, &fsm.Piece{Meta: fsm.Meta{ID: id}, Data: c.Data})
 	if c.Last {
 		tx.Prefetch(c.Upload, stagedPieces(tx, c.Upload))
 	}
+
 	return id, nil
 }
 
@@ -61,6 +65,7 @@ func (c *DropPieces) Apply(tx *fsm.Tx) (string, error) {
 			return c.Upload, nil
 		}
 	}
+
 	return "", errcode.Missing("snapshot", c.Upload)
 }
 
@@ -80,6 +85,7 @@ func stagedPieces(tx *fsm.Tx, upload string) (all [][]byte) {
 			all = append(all, p.Data)
 		}
 	}
+
 	return all
 }
 
@@ -96,13 +102,16 @@ func (c *ReplaceState) Apply(tx *fsm.Tx) (string, error) {
 	if len(all) == 0 {
 		return "", fsm.Errorf(fsm.Conflict, "the snapshot was not uploaded, or its restore was aborted: start again")
 	}
+
 	sum := sha256.New()
 	for _, data := range all {
 		sum.Write(data)
 	}
+
 	if !bytes.Equal(sum.Sum(nil), c.Sum) {
 		return "", fsm.Errorf(fsm.Conflict, "a part of the snapshot is missing: start again")
 	}
+
 	snapshot, err := tx.DecodeStaged(c.Upload, all)
 	if err != nil {
 		return "", fsm.Errorf(fsm.Invalid, "%v", err)
@@ -110,15 +119,21 @@ func (c *ReplaceState) Apply(tx *fsm.Tx) (string, error) {
 	if string(snapshot.Setting(fsm.ClusterID)) != string(tx.Setting(fsm.ClusterID)) {
 		return "", fsm.Errorf(fsm.Invalid, "the snapshot is of another cluster")
 	}
+
 	if snapshot.Version() > tx.Version() {
-		return "", fsm.Errorf(fsm.Conflict, "the snapshot has version %d of the stored formats, which the managers don't use yet: update them first", snapshot.Version())
+		return "", fsm.Errorf(fsm.Conflict,
+			"the snapshot has version %d of the stored formats, which the managers don't use yet: update them first",
+			snapshot.Version())
 	}
+
 	if err := replaceState(tx, snapshot); err != nil {
 		return "", err
 	}
+
 	tx.Object = audit.Object{}
 	tx.SetClusterObject()
 	tx.Detail = "state of index " + strconv.FormatUint(snapshot.Index, 10)
+
 	return tx.Object.ID, nil
 }
 
@@ -130,6 +145,7 @@ func replaceState(tx *fsm.Tx, v *fsm.View) error {
 	if err := keepManagers(tx, was); err != nil {
 		return err
 	}
+
 	for _, name := range []string{fsm.GossipSetting, fsm.GenerationSetting, fsm.VersionSetting} {
 		if s, ok := was.Settings.Get(name); ok {
 			fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: name}, Value: s.Value})
@@ -137,7 +153,12 @@ func replaceState(tx *fsm.Tx, v *fsm.View) error {
 			fsm.Drop(tx, tx.Settings, name)
 		}
 	}
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.RecoveryEpoch}, Value: strconv.AppendUint(nil, epoch, 10)})
+
+	fsm.Put(tx, tx.Settings, &fsm.Setting{
+		Meta:  fsm.Meta{ID: fsm.RecoveryEpoch},
+		Value: strconv.AppendUint(nil, epoch, 10),
+	})
+
 	return nil
 }
 
@@ -151,6 +172,7 @@ func keepManagers(tx *fsm.Tx, was *fsm.Tables) error {
 			keepRow(tx, tx.Certificates, *cert)
 		}
 	}
+
 	for _, m := range slices.Collect(tx.Nodes.By("role", grid.RoleManager)) {
 		if stay[m.ID] {
 			continue
@@ -159,6 +181,7 @@ func keepManagers(tx *fsm.Tx, was *fsm.Tables) error {
 			return err
 		}
 	}
+
 	return nil
 }
 

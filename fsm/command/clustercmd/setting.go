@@ -19,24 +19,36 @@ import (
 func predefined() []access.Group {
 	look := []access.Right{access.NodesRead, access.DataRead, access.BackupsRead, access.ClusterRead}
 	group := func(name, what string, rank int, rights ...access.Right) access.Group {
-		return access.Group{Meta: fsm.Meta{ID: strings.ReplaceAll(strings.ToLower(name), " ", "-")}, Name: name,
-			Description: what, Rank: rank, Rights: rights, Predefined: true, Origin: access.OriginCluster}
+		return access.Group{
+			Meta:        fsm.Meta{ID: strings.ReplaceAll(strings.ToLower(name), " ", "-")},
+			Name:        name,
+			Description: what,
+			Rank:        rank,
+			Rights:      rights,
+			Predefined:  true,
+			Origin:      access.OriginCluster,
+		}
 	}
+
 	var administer []access.Right
 	for _, r := range access.Rights() {
 		if r != access.ClusterWrite {
 			administer = append(administer, r)
 		}
 	}
+
 	return []access.Group{
 		group(access.Superusers, "May do everything, the cluster itself included", 100, access.All),
 		group(access.Administrators, "Manage nodes, people, data and backups", 80, administer...),
 		group(access.Operators, "Keep backups going: data, runs, restores and the mode of nodes", 60,
-			append(look, access.NodesWrite, access.DataWrite, access.BackupsRun, access.BackupsRestore, access.EventsRead, access.CertificatesRead, access.UsersRead, access.GroupsRead)...),
+			append(look, access.NodesWrite, access.DataWrite, access.BackupsRun,
+				access.BackupsRestore, access.EventsRead, access.CertificatesRead, access.UsersRead,
+				access.GroupsRead)...),
 		group(access.BackupUsers, "Start and watch backups", 40, append(look, access.BackupsRun)...),
 		group(access.RestoreUsers, "Browse backups and restore from them", 30, append(look, access.BackupsRestore)...),
-		group(access.Auditors, "See everything, change nothing", 20, append(look, access.UsersRead, access.GroupsRead, access.TokensRead,
-			access.CertificatesRead, access.EventsRead)...),
+		group(access.Auditors, "See everything, change nothing", 20,
+			append(look, access.UsersRead, access.GroupsRead, access.TokensRead,
+				access.CertificatesRead, access.EventsRead)...),
 	}
 }
 
@@ -69,18 +81,22 @@ func (c *InitCluster) Apply(tx *fsm.Tx) (string, error) {
 	if tx.Settings.Len() > 0 {
 		return "", fsm.Errorf(fsm.Conflict, "this cluster is initialized already")
 	}
+
 	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.ClusterID}, Value: []byte(c.Cluster)})
 	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.CACertificate}, Value: c.CACertificate})
 	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.CAKey}, Value: c.CAKey})
+
 	for _, g := range predefined() {
 		fsm.Put(tx, tx.Groups, &g)
 	}
+
 	if _, err := c.Admin.Apply(tx); err != nil {
 		return "", err
 	}
 	if err := gridcmd.AdmitNode(&c.Manager, tx, c.Certificate); err != nil {
 		return "", err
 	}
+
 	return c.Cluster, nil
 }
 
@@ -97,7 +113,8 @@ func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 	case fsm.RecoveryEpoch:
 		n, ok := fsm.ParseNumber(c.Value)
 		if !ok || n <= tx.Epoch() {
-			return "", fsm.Errorf(fsm.Conflict, "setting %s is a number that can only grow; it is %d", c.Name, tx.Epoch())
+			return "", fsm.Errorf(fsm.Conflict, "setting %s is a number that can only grow; it is %d",
+				c.Name, tx.Epoch())
 		}
 	case fsm.UpkeepSetting, fsm.ApprovalSetting, fsm.RenewalSetting, fsm.AuditSetting:
 		return "", fsm.Errorf(fsm.Denied, "setting %s cannot be replaced as a whole; change its fields", c.Name)
@@ -106,6 +123,7 @@ func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 	case "":
 		return "", errcode.InvalidField("name", "must not be empty")
 	}
+
 	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: c.Name}, Value: c.Value})
 	return c.Name, nil
 }
@@ -114,7 +132,8 @@ func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 type ChangeSettings struct {
 	Upkeep   fsm.MaintenanceChange `cbor:"upkeep,omitzero"`
 	Approval fsm.Opt[bool]         `cbor:"approval,omitempty"` // whether a second user must grant destructive changes
-	Renew    fsm.Opt[int]          `cbor:"renew,omitempty"`    // percent of the servers or managers whose certificates are renewed at a time
+	// percent of the servers or managers whose certificates are renewed at a time
+	Renew fsm.Opt[int] `cbor:"renew,omitempty"`
 
 	Audit fsm.Opt[time.Duration] `cbor:"audit,omitempty" since:"2"` // how long the audit trail keeps what people did
 }
@@ -127,18 +146,29 @@ func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
 		}
 		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.UpkeepSetting}, Value: table.MustEncode(m)})
 	}
+
 	if c.Approval != nil {
 		if err := checkApprovers(tx, *c.Approval); err != nil {
 			return "", err
 		}
-		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.ApprovalSetting}, Value: table.MustEncode(fsm.ApprovalRule{Required: *c.Approval})})
+
+		fsm.Put(tx, tx.Settings, &fsm.Setting{
+			Meta:  fsm.Meta{ID: fsm.ApprovalSetting},
+			Value: table.MustEncode(fsm.ApprovalRule{Required: *c.Approval}),
+		})
 	}
+
 	if c.Renew != nil {
 		if *c.Renew < 1 || *c.Renew > 100 {
 			return "", errcode.InvalidField("renewal.percent", "must lie between 1 and 100")
 		}
-		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.RenewalSetting}, Value: table.MustEncode(fsm.RenewalRule{Percent: *c.Renew})})
+
+		fsm.Put(tx, tx.Settings, &fsm.Setting{
+			Meta:  fsm.Meta{ID: fsm.RenewalSetting},
+			Value: table.MustEncode(fsm.RenewalRule{Percent: *c.Renew}),
+		})
 	}
+
 	if c.Audit != nil {
 		r := setting.AuditRule{Keep: *c.Audit}
 		if err := r.Check(); err != nil {
@@ -146,9 +176,11 @@ func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
 		}
 		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.AuditSetting}, Value: table.MustEncode(r)})
 	}
+
 	if tx.Object.ID == "" {
 		return "", errcode.InvalidField("settings", "nothing to change was given")
 	}
+
 	return tx.Object.ID, nil
 }
 
@@ -165,14 +197,18 @@ func checkApprovers(tx *fsm.Tx, wanted bool) error {
 	if !wanted {
 		return nil
 	}
+
 	n := 0
 	for u := range tx.Users.All() {
 		if tx.Access(u).May(access.ClusterWrite) {
 			n++
 		}
 	}
+
 	if n < 2 {
-		return fsm.Errorf(fsm.Conflict, "approvals need two enabled users with the right %s, and there is %d", access.ClusterWrite, n)
+		return fsm.Errorf(fsm.Conflict, "approvals need two enabled users with the right %s, and there is %d",
+			access.ClusterWrite, n)
 	}
+
 	return nil
 }

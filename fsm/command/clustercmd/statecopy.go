@@ -34,10 +34,12 @@ func (c *ChangeStateCopies) Apply(tx *fsm.Tx) (string, error) {
 		s.Rehearsed = 0
 		tx.Detail = "no more copies"
 	}
+
 	if c.Key != nil {
 		if c.Key.Recipient == "" || len(c.Key.Identity) == 0 || len(c.Key.Secret) == 0 {
 			return "", errcode.InvalidField("key", "is incomplete")
 		}
+
 		key := *c.Key
 		key.Since = tx.At
 		s.Key = &key
@@ -46,10 +48,12 @@ func (c *ChangeStateCopies) Apply(tx *fsm.Tx) (string, error) {
 		s.Rehearsed = 0
 		tx.Detail = "a new passphrase"
 	}
+
 	fsm.SetIfGiven(&s.Every, c.Every)
 	fsm.SetIfGiven(&s.KeepLast, c.KeepLast)
 	fsm.SetIfGiven(&s.KeepDaily, c.KeepDaily)
 	fsm.SetIfGiven(&s.RehearseEvery, c.RehearseEvery)
+
 	if err := s.Check(); err != nil {
 		return "", err
 	}
@@ -62,6 +66,7 @@ func (c *ChangeStateCopies) Apply(tx *fsm.Tx) (string, error) {
 	if c.Rehearse {
 		s.Trying = setting.Attempts{Wanted: true}
 	}
+
 	keepStateCopies(tx, &s)
 	return fsm.StateCopiesSetting, nil
 }
@@ -83,6 +88,7 @@ func (c *RecordStateCopy) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	if c.Copy != nil {
 		s.Copy = *c.Copy
 		s.Copying = setting.Attempts{Error: check.Truncate(c.Error, run.MaxMessage)}
@@ -90,6 +96,7 @@ func (c *RecordStateCopy) Apply(tx *fsm.Tx) (string, error) {
 	} else {
 		s.Copying.Fail(tx.At, c.Error, time.Minute, 15*time.Minute)
 	}
+
 	keepStateCopies(tx, &s)
 	return fsm.StateCopiesSetting, nil
 }
@@ -105,6 +112,7 @@ func (c *RecordRehearsal) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	s.Rehearsal = c.Rehearsal
 	s.Rehearsal.At = tx.At
 	s.Rehearsal.Error = check.Truncate(c.Rehearsal.Error, run.MaxMessage)
@@ -115,6 +123,7 @@ func (c *RecordRehearsal) Apply(tx *fsm.Tx) (string, error) {
 		s.Trying.Fail(tx.At, c.Rehearsal.Error, 10*time.Minute, 12*time.Hour)
 		tx.Detail = "failed: " + s.Rehearsal.Error
 	}
+
 	keepStateCopies(tx, &s)
 	return fsm.StateCopiesSetting, nil
 }

@@ -10,20 +10,25 @@ import (
 	"bcm/fsm/grid"
 )
 
-// RemoveFormerAgent removes the former agent of the client. It returns an error when that one is online.
+// RemoveFormerAgent removes the former agent of the client. It returns an error when that one is
+// online.
 func RemoveFormerAgent(e *catalog.Enrolment, tx *fsm.Tx, node string) error {
 	c, ok := tx.Clients.Get(e.Client)
 	if !ok || c.Node == node {
 		return nil
 	}
+
 	old, ok := tx.Nodes.Get(c.Node)
 	switch {
 	case !ok:
 		return nil
 	case old.Up():
-		return fsm.Errorf(fsm.Conflict, "client %s has its own agent already: node %s, which is %s; to replace it, stop it or remove the node first: bcm node remove %s --force",
+		return fsm.Errorf(fsm.Conflict,
+			"client %s has its own agent already: node %s, which is %s; "+
+				"to replace it, stop it or remove the node first: bcm node remove %s --force",
 			c.Name, old.Name, old.Status, old.Name)
 	}
+
 	return supersede(tx, old, node)
 }
 
@@ -36,23 +41,33 @@ func ApplyEnrolment(e *catalog.Enrolment, tx *fsm.Tx, node string) error {
 		}
 		id = e.New.ID
 	}
+
 	old, ok := tx.Clients.Get(id)
 	if !ok {
 		return fsm.Errorf(fsm.Conflict, "the client to enrol was removed; start again: bcm client enroll NAME")
 	}
+
 	for other := range tx.Clients.By("repository", old.Repository) {
 		if other.ID != id {
-			return fsm.Errorf(fsm.Conflict, "client %s shares its repository with client %s, whose data its agent could read; enrol the machine as a new client, under another name", old.Name, other.Name)
+			return fsm.Errorf(fsm.Conflict,
+				"client %s shares its repository with client %s, whose data its agent could read; "+
+					"enrol the machine as a new client, under another name",
+				old.Name, other.Name)
 		}
 	}
+
 	for other := range tx.Clients.All() {
 		if node != "" && other.Node == node && other.ID != id {
-			return fsm.Errorf(fsm.Conflict, "this machine is the agent of client %s; to enrol it as another client, empty its data directory first", other.Name)
+			return fsm.Errorf(fsm.Conflict,
+				"this machine is the agent of client %s; to enrol it as another client, empty its data directory first",
+				other.Name)
 		}
 	}
+
 	c := *old
 	c.Node = node
 	fsm.Put(tx, tx.Clients, &c)
+
 	for _, pinned := range slices.Collect(tx.Tasks.By("client", id)) {
 		if len(pinned.Nodes) > 0 { // they name backup managers
 			t := *pinned
@@ -60,6 +75,7 @@ func ApplyEnrolment(e *catalog.Enrolment, tx *fsm.Tx, node string) error {
 			fsm.Put(tx, tx.Tasks, &t)
 		}
 	}
+
 	return createEnrolmentTask(e, tx)
 }
 
@@ -71,12 +87,15 @@ func createEnrolmentTask(e *catalog.Enrolment, tx *fsm.Tx) error {
 			}
 		}
 	}
+
 	if e.Task == nil {
 		return nil
 	}
+
 	t := catalogcmd.CreateTask(*e.Task)
 	t.Source.Paths = slices.Clone(t.Source.Paths) // checking them changes them
 	_, err := t.Apply(tx)
+
 	return err
 }
 
@@ -85,7 +104,13 @@ func supersede(tx *fsm.Tx, old *grid.Node, by string) error {
 	if _, err := (&RemoveNode{ID: old.ID, Force: true}).Apply(tx); err != nil {
 		return err
 	}
+
 	tx.Object = audit.Object{} // the audit row is about the new one
-	tx.AddAuditRow(audit.Object{Noun: "nodes", ID: old.ID, Name: old.Name}, "replaced by node "+by)
+	tx.AddAuditRow(audit.Object{
+		Noun: "nodes",
+		ID:   old.ID,
+		Name: old.Name,
+	}, "replaced by node "+by)
+
 	return nil
 }

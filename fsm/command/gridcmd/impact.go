@@ -19,6 +19,7 @@ func checkOnlyCopies(t *fsm.Tables, n *grid.Node) error {
 	if len(only) == 0 {
 		return nil
 	}
+
 	var named []string
 	for _, r := range only[:min(len(only), maxNamed)] {
 		var clients []string
@@ -27,11 +28,15 @@ func checkOnlyCopies(t *fsm.Tables, n *grid.Node) error {
 		}
 		named = append(named, fmt.Sprintf("%s (of client %s)", r.Name, strings.Join(clients, ", ")))
 	}
+
 	more := ""
 	if len(only) > maxNamed {
 		more = fmt.Sprintf(" and %d more", len(only)-maxNamed)
 	}
-	return fsm.Errorf(fsm.Conflict, "node %s holds the only complete copy of repository %s%s; drain it first, or use force if that data may be lost",
+
+	return fsm.Errorf(fsm.Conflict,
+		"node %s holds the only complete copy of repository %s%s; "+
+			"drain it first, or use force if that data may be lost",
 		n.Name, strings.Join(named, ", "), more)
 }
 
@@ -45,13 +50,17 @@ func rerouteServers(tx *fsm.Tx, n *grid.Node, force bool) error {
 		fsm.Put(tx, tx.Servers, &s)
 		named = append(named, tx.NodeName(s.ID))
 	}
+
 	switch {
 	case len(named) == 0:
 		return nil
 	case !force:
-		return fsm.Errorf(fsm.Conflict, "node %s is the only connection to server %s; change the server's via setting first, or use force to let managers connect to it",
+		return fsm.Errorf(fsm.Conflict,
+			"node %s is the only connection to server %s; "+
+				"change the server's via setting first, or use force to let managers connect to it",
 			n.Name, strings.Join(named, ", "))
 	}
+
 	tx.Detail = "managers are to reach " + strings.Join(named, ", ")
 	return nil
 }
@@ -69,9 +78,11 @@ func (c *DrainNode) Apply(tx *fsm.Tx) (string, error) {
 	if !tx.Drained(old) {
 		return "", fsm.Errorf(fsm.Conflict, "node %s is not drained", old.Name)
 	}
+
 	n := *old
 	n.Drained = true
 	fsm.Put(tx, tx.Nodes, &n)
 	tx.Detail = "it runs nothing, and nothing lies on it"
+
 	return n.ID, nil
 }

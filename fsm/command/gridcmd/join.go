@@ -42,41 +42,54 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	for cert := range tx.Certificates.By("key", string(c.Key)) {
 		if cert.Token == t.ID && cert.RevokedAt == 0 {
 			return cert.ID, nil // a repeated request
 		}
 	}
+
 	if t.Revoked || t.ExpiresAt <= tx.At {
-		return "", fsm.Errorf(fsm.Unauthorized, "join token %s has expired or was revoked; make a new one: bcm token create", t.ID)
+		return "", fsm.Errorf(fsm.Unauthorized,
+			"join token %s has expired or was revoked; make a new one: bcm token create",
+			t.ID)
 	}
+
 	if t.Used >= t.Uses {
-		return "", fsm.Errorf(fsm.Unauthorized, "join token %s has been used %d times, which is its limit; make a new one: bcm token create", t.ID, t.Uses)
+		return "", fsm.Errorf(fsm.Unauthorized,
+			"join token %s has been used %d times, which is its limit; make a new one: bcm token create",
+			t.ID, t.Uses)
 	}
+
 	if err := grid.CheckRoles(c.Node.Roles, t.Roles); err != nil {
 		return "", fsm.Errorf(fsm.Denied, "join token %s: %v", t.ID, err)
 	}
 	if err := c.replace(tx); err != nil {
 		return "", err
 	}
+
 	if t.Enrols != nil {
 		if err := RemoveFormerAgent(t.Enrols, tx, c.Node.ID); err != nil {
 			return "", err
 		}
 	}
+
 	c.Certificate.Token, c.Certificate.Key = t.ID, c.Key
 	if err := c.admit(tx); err != nil {
 		return "", err
 	}
+
 	if t.Enrols != nil {
 		if err := ApplyEnrolment(t.Enrols, tx, c.Node.ID); err != nil {
 			return "", err
 		}
 	}
+
 	n := *t
 	n.Used++
 	fsm.Put(tx, tx.Tokens, &n)
 	tx.Detail = fmt.Sprintf("roles %v by token %s", c.Node.Roles, t.ID)
+
 	return c.Certificate.ID, nil
 }
 
@@ -86,13 +99,16 @@ func (c *JoinNode) replace(tx *fsm.Tx) error {
 	if c.Replaces == "" {
 		return nil
 	}
+
 	old, ok := tx.Nodes.Get(c.Replaces)
 	if !ok || old.Name != c.Node.Name {
 		return nil // it has been removed since
 	}
 	if old.Up() || !old.Has(grid.RoleManager) || !slices.Contains(c.Node.Roles, grid.RoleManager) {
-		return fsm.Errorf(fsm.Conflict, "manager %s exists already and is %s; join with another name", old.Name, old.Status)
+		return fsm.Errorf(fsm.Conflict, "manager %s exists already and is %s; join with another name",
+			old.Name, old.Status)
 	}
+
 	return supersede(tx, old, c.Node.ID)
 }
 
@@ -103,13 +119,18 @@ func (c *JoinNode) admit(tx *fsm.Tx) error {
 	if !ok {
 		return AdmitNode(&c.Node, tx, c.Certificate)
 	}
+
 	last, ok := tx.Certificates.Get(old.Certificate)
 	if !ok || len(c.Key) == 0 || !bytes.Equal(last.Key, c.Key) {
-		return fsm.Errorf(fsm.Conflict, "node %s belongs to the grid already and has another key; remove it first, or join with an empty directory", old.Name)
+		return fsm.Errorf(fsm.Conflict,
+			"node %s belongs to the grid already and has another key; remove it first, or join with an empty directory",
+			old.Name)
 	}
+
 	if err := grid.CheckRoles(c.Node.Roles, old.Allowed); err != nil {
 		return fsm.Errorf(fsm.Denied, "node %s: %v", old.Name, err)
 	}
+
 	n := *old
 	n.Addresses = c.Node.Addresses
 	n.Version = c.Node.Version
@@ -118,10 +139,12 @@ func (c *JoinNode) admit(tx *fsm.Tx) error {
 	n.NotAfter = c.Certificate.NotAfter
 	fsm.Put(tx, tx.Nodes, &n)
 	cert := c.Certificate
+
 	cert.Node = n.ID
 	if err := fsm.CheckNewID(tx.Certificates, "certificate", cert.ID); err != nil {
 		return err
 	}
+
 	fsm.Put(tx, tx.Certificates, &cert)
 	return nil
 }
@@ -133,7 +156,14 @@ func ReadClaim(node, header string) *fsm.ClaimNode {
 	if header == "" || json.Unmarshal([]byte(header), &text) != nil {
 		return &fsm.ClaimNode{ID: node}
 	}
-	return &fsm.ClaimNode{ID: node, Instance: text.ID, Before: text.Before, Ended: text.Ended, Place: check.Truncate(text.Place, grid.MaxPlace)}
+
+	return &fsm.ClaimNode{
+		ID:       node,
+		Instance: text.ID,
+		Before:   text.Before,
+		Ended:    text.Ended,
+		Place:    check.Truncate(text.Place, grid.MaxPlace),
+	}
 }
 
 // Claim reports whether the state has to record a process's claim.

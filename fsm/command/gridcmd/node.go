@@ -51,20 +51,35 @@ func AdmitNode(n *grid.NewNode, tx *fsm.Tx, c grid.Certificate) error {
 	if err := fsm.CheckNameFree(tx.Nodes, "node", n.ID, n.Name); err != nil {
 		return err
 	}
+
 	roles := table.SortedSet(n.Roles)
 	slots := n.Slots
 	if slots == 0 {
 		slots = grid.DefaultSlots
 	}
+
 	fsm.Put(tx, tx.Nodes, &grid.Node{
-		Meta: fsm.Meta{ID: n.ID}, Name: n.Name, Roles: roles, Allowed: roles, Status: grid.Joining, Mode: grid.Active,
-		Site: n.Site, Labels: n.Labels, Addresses: n.Addresses, Version: n.Version, Understands: n.Understands,
-		Slots: slots, Certificate: c.ID, NotAfter: c.NotAfter,
+		Meta:        fsm.Meta{ID: n.ID},
+		Name:        n.Name,
+		Roles:       roles,
+		Allowed:     roles,
+		Status:      grid.Joining,
+		Mode:        grid.Active,
+		Site:        n.Site,
+		Labels:      n.Labels,
+		Addresses:   n.Addresses,
+		Version:     n.Version,
+		Understands: n.Understands,
+		Slots:       slots,
+		Certificate: c.ID,
+		NotAfter:    c.NotAfter,
 	})
+
 	c.Node = n.ID
 	if err := fsm.CheckNewID(tx.Certificates, "certificate", c.ID); err != nil {
 		return err
 	}
+
 	fsm.Put(tx, tx.Certificates, &c)
 	return nil
 }
@@ -83,6 +98,7 @@ func (c *MarkNode) Apply(tx *fsm.Tx) (string, error) {
 	if !slices.Contains([]grid.NodeStatus{grid.Joining, grid.Online, grid.Degraded, grid.Offline, grid.Left}, c.To) {
 		return "", errcode.InvalidField("to", "%q is not a status", c.To)
 	}
+
 	old, ok := tx.Nodes.Get(c.ID)
 	if !ok {
 		return "", errcode.Missing("node", c.ID)
@@ -90,12 +106,14 @@ func (c *MarkNode) Apply(tx *fsm.Tx) (string, error) {
 	if old.Status != c.From {
 		return "", fsm.Errorf(fsm.Conflict, "node %s is %s, not %s", old.Name, old.Status, c.From)
 	}
+
 	n := *old
 	n.Status = c.To
 	n.Reason = c.Reason
 	n.LastSeen = max(c.LastSeen, old.LastSeen)
 	fsm.Put(tx, tx.Nodes, &n)
 	tx.Detail = fmt.Sprintf("%s → %s", c.From, c.To)
+
 	return n.ID, nil
 }
 
@@ -116,11 +134,13 @@ func (c *UpdateNode) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	n := *old
 	fsm.SetIfGiven(&n.Mode, c.Mode)
 	fsm.SetIfGiven(&n.Site, c.Site)
 	fsm.SetIfGiven(&n.Labels, c.Labels)
 	fsm.SetIfGiven(&n.Parallel, c.Parallel)
+
 	if err := catalog.CheckParallel(n.Parallel); err != nil {
 		return "", err
 	}
@@ -130,6 +150,7 @@ func (c *UpdateNode) Apply(tx *fsm.Tx) (string, error) {
 	if err := check.Labels(n.Labels); err != nil {
 		return "", err
 	}
+
 	if c.Roles != nil {
 		if err := grid.CheckRoles(*c.Roles, old.Allowed); err != nil {
 			return "", err
@@ -138,14 +159,18 @@ func (c *UpdateNode) Apply(tx *fsm.Tx) (string, error) {
 			return "", errcode.InvalidField("roles", "a manager keeps this role until it is removed from the grid")
 		}
 		if n := tx.Repositories.Count("storage", old.ID); n > 0 && !slices.Contains(*c.Roles, grid.RoleStorage) {
-			return "", fsm.Errorf(fsm.Conflict, "node %s keeps the data of %d repositories and stays a storage", old.Name, n)
+			return "", fsm.Errorf(fsm.Conflict, "node %s keeps the data of %d repositories and stays a storage",
+				old.Name, n)
 		}
+
 		n.Roles = table.SortedSet(*c.Roles)
 	}
+
 	if n.Mode != old.Mode {
 		n.Drained = false
 		tx.Detail = fmt.Sprintf("mode %s → %s", old.Mode, n.Mode)
 	}
+
 	fsm.Put(tx, tx.Nodes, &n)
 	return n.ID, nil
 }
@@ -167,6 +192,7 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 	if !c.Force && n.Up() && n.Certificate != "" {
 		return "", fsm.Errorf(fsm.Conflict, "node %s is %s; stop it first, or force its removal", n.Name, n.Status)
 	}
+
 	err = checkOnlyCopies(tx.Tables, n)
 	if err != nil && !c.Force {
 		return "", err
@@ -180,22 +206,33 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 	if n.Has(grid.RoleManager) && tx.Nodes.Count("role", grid.RoleManager) == 1 {
 		return "", fsm.Errorf(fsm.Conflict, "node %s is the only manager and cannot be removed", n.Name)
 	}
+
 	sesamcmd.CancelOrders(tx, n.ID, "sync", "launched", "certify")
 	certcmd.DropPairs(tx, n.ID, "")
+
 	for _, cert := range slices.Collect(tx.Certificates.By("node", n.ID)) {
 		revoked := *cert
 		revoked.RevokedAt = tx.At
 		fsm.Put(tx, tx.Certificates, &revoked)
 	}
+
 	if n.Has(grid.RoleManager) {
 		markGossipKeyKnown(tx, n.ID)
 	}
+
 	tx.Object = audit.Object{}
 	fsm.Drop(tx, tx.Nodes, n.ID)
+
 	for _, u := range slices.Collect(tx.Usages.By("storage", n.ID)) {
 		fsm.Drop(tx, tx.Usages, u.ID)
 	}
-	tx.KeepName(audit.Object{Noun: grid.NodeSchema.Name, ID: n.ID, Name: n.Name})
+
+	tx.KeepName(audit.Object{
+		Noun: grid.NodeSchema.Name,
+		ID:   n.ID,
+		Name: n.Name,
+	})
+
 	return n.ID, nil
 }
 
@@ -204,11 +241,13 @@ func (c *RemoveNode) DestructiveReason(tx *fsm.Tx) string {
 	if !ok {
 		return ""
 	}
+
 	for r := range tx.Repositories.By("storage", n.ID) {
 		if r.Filled {
 			return fmt.Sprintf("it removes storage %s, which has data of repository %s", n.Name, r.Name)
 		}
 	}
+
 	return ""
 }
 
@@ -229,20 +268,28 @@ func dropServer(tx *fsm.Tx, n *grid.Node, force bool) error {
 	if !ok {
 		return nil
 	}
+
 	if s.Mode == sesamstate.Managed && !force {
-		return fsm.Errorf(fsm.Conflict, "server %s is managed by the cluster; make it standalone first, or force its removal", n.Name)
+		return fsm.Errorf(fsm.Conflict,
+			"server %s is managed by the cluster; make it standalone first, or force its removal",
+			n.Name)
 	}
+
 	for _, m := range slices.Collect(tx.RemoteObjects.By("server", s.ID)) {
 		fsm.Drop(tx, tx.RemoteObjects, m.ID)
 	}
+
 	for _, a := range slices.Collect(tx.Assignments.By("server", s.ID)) {
 		catalogcmd.PutServer(tx, a, "")
 	}
+
 	certcmd.DropPairs(tx, s.ID, "")
 	removeFromCredentials(tx, s.ID)
+
 	for _, p := range slices.Collect(tx.Passwords.By("waiting", s.ID)) {
 		sesamcmd.StopWaiting(tx, p, s.ID)
 	}
+
 	fsm.Drop(tx, tx.Servers, s.ID)
 	return nil
 }

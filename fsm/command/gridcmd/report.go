@@ -18,18 +18,22 @@ func recordRollback(tx *fsm.Tx, n *grid.Node, until fsm.Time) {
 		if !r.Filled {
 			continue
 		}
+
 		best := bestCopy(tx.Tables, r, n.ID)
 		catalogcmd.ChangeRepositoryCopy(tx, r.ID, n.ID, func(h *catalog.RepositoryCopy) {
 			h.AsOf = 0
 			h.TrimmedAt = 0
 			h.Failures = 0
+
 			if r.Storages[0] != n.ID {
 				return
 			}
+
 			has := until
 			if best != nil {
 				h.Heal, has = best.Storage, max(until, best.AsOf)
 			}
+
 			if has < h.ChangedAt {
 				if h.LostTo == 0 || has < h.LostFrom {
 					h.LostFrom = has
@@ -50,6 +54,7 @@ func bestCopy(t *fsm.Tables, r *catalog.Repository, but string) (best *catalog.R
 			best = h
 		}
 	}
+
 	return best
 }
 
@@ -71,14 +76,17 @@ func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 	if tx.Version() >= 2 && c.Capacity.OlderThan(old.Capacity) {
 		recordRollback(tx, old, c.Capacity.Found)
 	}
+
 	n := *old
 	n.Addresses = c.Addresses
 	n.Version = c.Version
 	n.Understands = c.Understands
+
 	n.Capacity = c.Capacity
 	if c.Slots > 0 && c.Slots <= 1024 {
 		n.Slots = c.Slots
 	}
+
 	fsm.Put(tx, tx.Nodes, &n)
 	return n.ID, nil
 }
@@ -93,8 +101,10 @@ func (c *LeaveNode) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	n := *old
 	n.Status = grid.Left
 	fsm.Put(tx, tx.Nodes, &n)
+
 	return n.ID, nil
 }

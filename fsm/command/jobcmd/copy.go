@@ -22,6 +22,7 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 	if j.Storage == "" || j.Storage == j.Wish {
 		return errcode.InvalidField("storage", "name another storage from which to copy")
 	}
+
 	r, err := c.repositoryOf(tx, j)
 	if err != nil {
 		return err
@@ -36,6 +37,7 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 		return errcode.InvalidField("trim", "%s is the first storage, to which backups are written; it only gets back "+
 			"what it has lost, and is never trimmed, so leave out trim", tx.NodeName(j.Wish))
 	}
+
 	return nil
 }
 
@@ -44,16 +46,19 @@ func (copyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 		if j.Repair {
 			return o.Copy.Lost == 0 // otherwise no storage that was asked has them; another one may have them later
 		}
+
 		c.AsOf = j.AssignedAt
 		c.Differ = o.Copy.Differ
 		c.Extra = o.Copy.Extra
 		catalogcmd.ChangeUsage(tx, c.Repository, c.Storage, func(u *usage.Copy) { u.Compared(c.Differ + c.Extra) })
+
 		if c.Heal == j.Storage {
 			c.Heal = ""
 		}
 		if j.Trim != catalog.TrimNone {
 			c.TrimmedAt = j.AssignedAt
 		}
+
 		return true
 	})
 }
@@ -80,6 +85,7 @@ func recordCopy(tx *fsm.Tx, j *catalog.Job, report *fsm.CopyReport, succeeded fu
 				c.Bytes = report.Bytes
 				c.Lost = report.Lost
 			}
+
 			switch {
 			case !good(j) || report == nil:
 				c.Failures, c.Error = c.Failures+1, j.Error
@@ -90,7 +96,10 @@ func recordCopy(tx *fsm.Tx, j *catalog.Job, report *fsm.CopyReport, succeeded fu
 			}
 		})
 	}
+
 	if report != nil && report.Refused > 0 {
-		catalogcmd.ChangeRepositoryCopy(tx, j.Repository, j.Storage, func(c *catalog.RepositoryCopy) { c.Suspect = true })
+		catalogcmd.ChangeRepositoryCopy(tx, j.Repository, j.Storage, func(c *catalog.RepositoryCopy) {
+			c.Suspect = true
+		})
 	}
 }

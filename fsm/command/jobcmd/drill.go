@@ -18,6 +18,7 @@ func (drillHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 	if j.Files < 1 || j.Files > setting.MaxDrillFiles {
 		return errcode.InvalidField("files", "must lie between 1 and %d", setting.MaxDrillFiles)
 	}
+
 	return nil
 }
 

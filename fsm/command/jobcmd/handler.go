@@ -31,12 +31,14 @@ func (forgetHandler) record(tx *fsm.Tx, j *catalog.Job, _ *fsm.Outcome) {
 	if j.Status != fsm.Succeeded {
 		return
 	}
+
 	old, ok := tx.Backups.Get(j.Backup)
 	if ok && old.Status == fsm.Deleted {
 		b := *old
 		b.Snapshot = ""
 		fsm.Put(tx, tx.Backups, &b)
 	}
+
 	catalogcmd.ChangeRepository(tx, j.Repository, func(r *catalog.Repository) { r.ForgottenAt = tx.At })
 }
 
@@ -104,6 +106,7 @@ func (certifyHandler) record(tx *fsm.Tx, j *catalog.Job, _ *fsm.Outcome) {
 	if err != nil || !ok {
 		return // it has been removed since
 	}
+
 	cert, pair := *is, h.Pair()
 	cert.Sealed = nil
 	if j.Status == fsm.Succeeded || j.Status == fsm.Warning {
@@ -115,11 +118,13 @@ func (certifyHandler) record(tx *fsm.Tx, j *catalog.Job, _ *fsm.Outcome) {
 			fsm.Put(tx, tx.Nodes, &n)
 			h.Server = &s
 		}
+
 		certcmd.DropPairs(tx, j.Server, cert.ID)
 	} else {
 		pair.Fail(tx.At, j.Error)
 		cert.Error = cmp.Or(j.Error, string(j.Status))
 	}
+
 	certcmd.SetPair(h, tx, pair)
 	fsm.Put(tx, tx.Certificates, &cert)
 }
@@ -149,11 +154,13 @@ func carriedOut(o *fsm.Outcome, steps []fsm.Step) (done []fsm.Step) {
 	if o.Status != fsm.Succeeded && len(o.Undone) == 0 {
 		return nil
 	}
+
 	for i := range steps {
 		if !slices.Contains(o.Undone, int32(i)) {
 			done = append(done, steps[i])
 		}
 	}
+
 	return done
 }
 
@@ -164,6 +171,7 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 	if !ok {
 		return
 	}
+
 	s, carried := *old, carriedOut(o, j.Steps)
 	for i := range carried {
 		step := &carried[i]
@@ -171,6 +179,7 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 		if ok && len(m.Facts.Diff(&step.Facts)) == 0 {
 			markDone(tx, m, step.Do)
 		}
+
 		switch {
 		case len(step.Sealed) == 0:
 		case step.Kind == fsm.ServerCredential:
@@ -183,14 +192,20 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 			delivered(tx, step.User, s.ID, step.Sealed)
 		}
 	}
+
 	if !j.Cancel { // after a cancellation the server is standalone, and its progress does not matter
 		steps := sesamsync.Compare(tx.Tables, &s)
 		if len(s.Sync.Owed) > 0 {
 			still := remote.Wishes(steps)
-			s.Sync.Owed = slices.DeleteFunc(slices.Clone(s.Sync.Owed), func(wish uint64) bool { return !remote.HasWish(still, wish) })
+			s.Sync.Owed = slices.DeleteFunc(slices.Clone(s.Sync.Owed), func(wish uint64) bool {
+				return !remote.HasWish(still, wish)
+			})
 		}
-		s.Sync.End(j.Steps, remote.Rejected(steps, j.Steps), j.Status != fsm.Succeeded, o.AllTried || j.Status == fsm.Succeeded, j.Error, tx.At)
+
+		s.Sync.End(j.Steps, remote.Rejected(steps, j.Steps), j.Status != fsm.Succeeded,
+			o.AllTried || j.Status == fsm.Succeeded, j.Error, tx.At)
 	}
+
 	fsm.Put(tx, tx.Servers, &s)
 	j.DropSecrets()
 }

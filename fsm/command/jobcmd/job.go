@@ -18,10 +18,14 @@ func checkJobNode(t *fsm.Tables, kind catalog.JobKind, repository string, n *gri
 	if !n.Has(grid.RoleClient) {
 		return nil
 	}
+
 	own := t.EnrolledClient(repository)
 	if !catalog.JobRules[kind].AgentMayRun || own == nil || own.Node != n.ID {
-		return errcode.InvalidField("node", "node %s is the own agent of a client, and can only restore backups of that client; choose a %s", n.Name, grid.RoleBackupManager)
+		return errcode.InvalidField("node",
+			"node %s is the own agent of a client, and can only restore backups of that client; choose a %s",
+			n.Name, grid.RoleBackupManager)
 	}
+
 	return nil
 }
 
@@ -69,7 +73,14 @@ func (c *CreateJob) Apply(tx *fsm.Tx) (string, error) {
 	if err := c.checkRight(tx); err != nil {
 		return "", err
 	}
-	j := &catalog.Job{Meta: fsm.Meta{ID: c.ID}, Run: fsm.Run{Status: fsm.Queued}, Kind: c.Kind, By: tx.By, Snapshot: c.Snapshot}
+
+	j := &catalog.Job{
+		Meta:     fsm.Meta{ID: c.ID},
+		Run:      fsm.Run{Status: fsm.Queued},
+		Kind:     c.Kind,
+		By:       tx.By,
+		Snapshot: c.Snapshot,
+	}
 	if err := c.setSubject(tx, j); err != nil {
 		return "", err
 	}
@@ -82,6 +93,7 @@ func (c *CreateJob) Apply(tx *fsm.Tx) (string, error) {
 	if err := jobHandlers[j.Kind].prepare(tx, c, j); err != nil {
 		return "", err
 	}
+
 	fsm.Put(tx, tx.Jobs, j)
 	return j.ID, nil
 }
@@ -95,12 +107,15 @@ func (c *CreateJob) checkKind() error {
 			asked = append(asked, string(r.Kind))
 		}
 	}
+
 	switch _, known := catalog.JobRules[c.Kind]; {
 	case !known:
 		return errcode.NotOneOf("kind", string(c.Kind), asked)
 	case !slices.Contains(asked, string(c.Kind)):
-		return errcode.InvalidField("kind", "only the cluster itself creates a %s; you can ask for %s", c.Kind, strings.Join(asked, ", "))
+		return errcode.InvalidField("kind", "only the cluster itself creates a %s; you can ask for %s",
+			c.Kind, strings.Join(asked, ", "))
 	}
+
 	return nil
 }
 
@@ -114,13 +129,16 @@ func (c *CreateJob) checkRight(tx *fsm.Tx) error {
 		case c.Repository != "":
 			object = "repository " + c.Repository
 		}
+
 		if c.Snapshot != "" { // it may be of any client
 			if err := tx.Access(by).Need(access.DataWrite, object); err != nil {
 				return err
 			}
 		}
+
 		return tx.Access(by).Need(jobRights[c.Kind], object)
 	}
+
 	return nil
 }
 
@@ -136,11 +154,13 @@ func (c *CreateJob) setSubject(tx *fsm.Tx, j *catalog.Job) error {
 	case c.Repository != "" && !rule.ForRepository:
 		return errcode.InvalidField("repository", "a %s is about one backup", c.Kind)
 	}
+
 	for _, r := range catalog.JobKinds {
 		if err := jobHandlers[r.Kind].request(tx, c, j); err != nil {
 			return err
 		}
 	}
+
 	if c.Backup != "" {
 		b, ok := tx.Backups.Get(c.Backup)
 		if !ok {
@@ -149,9 +169,11 @@ func (c *CreateJob) setSubject(tx *fsm.Tx, j *catalog.Job) error {
 		if b.Snapshot == "" || b.Status == fsm.Deleted {
 			return fsm.Errorf(fsm.Conflict, "backup %s is %s: there is nothing stored to %s", b.ID, b.Status, c.Kind)
 		}
+
 		j.Backup, j.Repository = b.ID, b.Repository
 		return nil
 	}
+
 	r, ok := tx.Repositories.Find(c.Repository)
 	if !ok {
 		return errcode.Missing("repository", c.Repository)
@@ -159,6 +181,7 @@ func (c *CreateJob) setSubject(tx *fsm.Tx, j *catalog.Job) error {
 	if !r.Filled {
 		return fsm.Errorf(fsm.Conflict, "repository %s is empty: there is nothing stored to %s", r.Name, c.Kind)
 	}
+
 	j.Repository = r.ID
 	return nil
 }
@@ -175,10 +198,12 @@ func (c *CreateJob) setPlacement(tx *fsm.Tx, j *catalog.Job) error {
 		if err := checkJobNode(tx.Tables, c.Kind, j.Repository, n); err != nil {
 			return err
 		}
+
 		j.Wish = n.ID
 	} else if rule.NeedsNode {
 		return errcode.InvalidField("node", "name the %s that should run the %s", rule.Role, c.Kind)
 	}
+
 	if c.Storage != "" {
 		n, ok := tx.Nodes.Find(c.Storage)
 		if !ok || !n.Has(grid.RoleStorage) {
@@ -186,6 +211,7 @@ func (c *CreateJob) setPlacement(tx *fsm.Tx, j *catalog.Job) error {
 		}
 		j.Storage = n.ID
 	}
+
 	return nil
 }
 
@@ -197,6 +223,7 @@ func changeJob(tx *fsm.Tx, id string, do func(j *catalog.Job) error) (string, er
 	if !ok {
 		return "", errcode.Missing("job", id)
 	}
+
 	j := *old
 	tx.SetObject("jobs", id, string(j.Kind))
 	if err := tx.CheckAccess(tx.GuardsOf(old)...); err != nil {
@@ -205,6 +232,7 @@ func changeJob(tx *fsm.Tx, id string, do func(j *catalog.Job) error) (string, er
 	if err := do(&j); err != nil {
 		return "", err
 	}
+
 	fsm.Put(tx, tx.Jobs, &j)
 	return id, nil
 }
@@ -224,11 +252,13 @@ func (c *AssignJob) Apply(tx *fsm.Tx) (string, error) {
 				return fsm.Errorf(fsm.Conflict, "%s %s maintains the repository at this time", other.Kind, other.ID)
 			}
 		}
+
 		if n, ok := tx.Nodes.Get(c.Node); ok {
 			if err := checkJobNode(tx.Tables, j.Kind, j.Repository, n); err != nil {
 				return err
 			}
 		}
+
 		j.AssignedAt = tx.At
 		return catalogcmd.AssignRun(tx, &j.Run, c.From, c.Attempt, c.Node)
 	})
@@ -257,11 +287,13 @@ func (c *FinishJob) Apply(tx *fsm.Tx) (string, error) {
 		if again || err != nil {
 			return err
 		}
+
 		j.Stats = c.Outcome.Stats
 		catalogcmd.StoreWarnings(tx, j.ID, c.Outcome.Warnings)
 		catalogcmd.StoreWarningList(tx, j.ID, c.Outcome.AllWarnings)
 		tx.Detail = string(j.Status)
 		jobHandlers[j.Kind].record(tx, j, &c.Outcome)
+
 		return nil
 	})
 }
@@ -286,6 +318,7 @@ func (c *InterruptJob) Apply(tx *fsm.Tx) (string, error) {
 		if j.Status.Ended() {
 			jobHandlers[j.Kind].record(tx, j, &fsm.Outcome{})
 		}
+
 		return nil
 	})
 }
@@ -301,7 +334,13 @@ func (c *CancelJob) Apply(tx *fsm.Tx) (string, error) {
 		if why := jobHandlers[j.Kind].uncancellable(j); why != "" {
 			return fsm.Errorf(fsm.Conflict, "%s", why)
 		}
-		again := CreateJob{Kind: j.Kind, Backup: j.Backup, Repository: j.Repository, Snapshot: j.Snapshot}
+
+		again := CreateJob{
+			Kind:       j.Kind,
+			Backup:     j.Backup,
+			Repository: j.Repository,
+			Snapshot:   j.Snapshot,
+		}
 		if err := again.checkRight(tx); err != nil {
 			return err
 		}
@@ -314,6 +353,7 @@ func (c *CancelJob) Apply(tx *fsm.Tx) (string, error) {
 		if j.Status.Ended() {
 			jobHandlers[j.Kind].record(tx, j, &fsm.Outcome{})
 		}
+
 		return nil
 	})
 }

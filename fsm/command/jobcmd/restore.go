@@ -23,15 +23,18 @@ type restoreHandler struct{ baseHandler }
 func (restoreHandler) request(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 	switch {
 	case (c.Snapshot != "") != (c.Kind == catalog.RestoreJob && c.Repository != ""):
-		return errcode.InvalidField("snapshot", "a snapshot is needed for a restore from a repository, and only for that")
+		return errcode.InvalidField("snapshot",
+			"a snapshot is needed for a restore from a repository, and only for that")
 	case c.AsOf != 0 && (c.Kind != catalog.RestoreJob || c.AsOf > tx.At):
 		return errcode.InvalidField("as_of", "only a restore takes this, and it must lie in the past")
 	}
+
 	j.Restore, j.AsOf = c.Restore, c.AsOf
 	b, ok := tx.Backups.Get(c.Backup)
 	if ok && c.Node == "" && c.Restore.Origin {
 		c.Node = b.Node // the files return to where they came from
 	}
+
 	return nil
 }
 
@@ -39,6 +42,7 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *catalog.Job) error {
 	if err := j.Restore.CheckFor(tx.Version()); err != nil {
 		return err
 	}
+
 	n, ok := tx.Nodes.Get(j.Wish)
 	if ok && j.Restore.Exact && n.Understands < options.ExactSince {
 		return fsm.Errorf(fsm.Conflict, "node %s runs version %s, which has no exact restores; update it first",
@@ -47,6 +51,7 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *catalog.Job) error {
 	if j.Restore.Overwrite == fsm.Beside {
 		j.Restore.At = tx.At
 	}
+
 	j.Restore.Confined = confinesRestores(tx)
 	return nil
 }

@@ -29,6 +29,7 @@ func (scrubHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 		tx.Detail = "gives up what is lost"
 		return checkGiveUp(tx, r, j)
 	}
+
 	return nil
 }
 
@@ -37,6 +38,7 @@ func (scrubHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 	if ok && j.GiveUp {
 		catalogcmd.RecordLoss(tx, r) // an old copy may still have the lost blobs
 	}
+
 	recordCopy(tx, j, o.Copy, func(c *catalog.RepositoryCopy) bool {
 		if !j.GiveUp {
 			c.ScrubbedAt, c.Suspect = tx.At, false
@@ -50,28 +52,44 @@ func (scrubHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 // with copies give up lost blobs by themselves when the primary does not miss them.
 func checkGiveUp(tx *fsm.Tx, r *catalog.Repository, j *catalog.Job) error {
 	if j.Wish != r.Storages[0] {
-		return errcode.InvalidField("give_up", "%s is a copy and gives up lost data by itself; name the primary storage, %s", tx.NodeName(j.Wish), tx.NodeName(r.Storages[0]))
+		return errcode.InvalidField("give_up",
+			"%s is a copy and gives up lost data by itself; name the primary storage, %s",
+			tx.NodeName(j.Wish), tx.NodeName(r.Storages[0]))
 	}
+
 	h, ok := tx.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, j.Wish))
 	if !ok || h.Lost == 0 {
-		return fsm.Errorf(fsm.Conflict, "%s has no known losses in repository %s; a scrub finds out", tx.NodeName(j.Wish), r.Name)
+		return fsm.Errorf(fsm.Conflict, "%s has no known losses in repository %s; a scrub finds out",
+			tx.NodeName(j.Wish), r.Name)
 	}
+
 	for _, id := range r.Storages[1:] {
 		if !tx.HasCopy(r, id) {
 			continue
 		}
+
 		n, ok := tx.Nodes.Get(id)
 		if ok && !n.Up() {
-			return fsm.Errorf(fsm.Conflict, "%s has a copy of repository %s and is %s; it may have the lost data", n.Name, r.Name, n.Status)
+			return fsm.Errorf(fsm.Conflict, "%s has a copy of repository %s and is %s; it may have the lost data",
+				n.Name, r.Name, n.Status)
 		}
+
 		if h.Failures == 0 {
-			return fsm.Errorf(fsm.Conflict, "%s has a copy of repository %s that may have the lost data; it is asked for it automatically, so wait for that", tx.NodeName(id), r.Name)
+			return fsm.Errorf(fsm.Conflict,
+				"%s has a copy of repository %s that may have the lost data; "+
+					"it is asked for it automatically, so wait for that",
+				tx.NodeName(id), r.Name)
 		}
 	}
+
 	for v := range tx.Jobs.By("repository", r.ID) {
-		if v.Kind == catalog.VerifyJob && v.Backup == "" && (v.Status == fsm.Succeeded || v.Status == fsm.Failed) && v.FinishedAt > h.ScrubbedAt {
+		if v.Kind == catalog.VerifyJob &&
+			v.Backup == "" &&
+			(v.Status == fsm.Succeeded || v.Status == fsm.Failed) &&
+			v.FinishedAt > h.ScrubbedAt {
 			return nil
 		}
 	}
+
 	return fsm.Errorf(fsm.Conflict, "verify repository %s first, to see which backups are damaged", r.Name)
 }

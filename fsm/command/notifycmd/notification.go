@@ -35,9 +35,11 @@ func (c *QueueNotifications) Apply(tx *fsm.Tx) (string, error) {
 			return "", err
 		}
 	}
+
 	if len(c.Ended) > 0 {
 		endAlerts(tx, c.Ended)
 	}
+
 	trimNotifications(tx)
 	return tx.Object.ID, nil
 }
@@ -52,6 +54,7 @@ func queueNotification(tx *fsm.Tx, n *alerting.NewNotification) error {
 	if err := fsm.CheckNewID(tx.Notifications, "notification", n.ID); err != nil {
 		return err
 	}
+
 	switch n.Type {
 	case alerting.AlertNotification:
 		for _, alert := range n.Alerts {
@@ -59,6 +62,7 @@ func queueNotification(tx *fsm.Tx, n *alerting.NewNotification) error {
 			if slices.Contains(a.Told, r.ID) {
 				return fsm.Errorf(fsm.Conflict, "receiver %s was told about %s already", r.Name, alert.ID)
 			}
+
 			a.Told = with(a.Told, r.ID)
 			fsm.Put(tx, tx.KnownAlerts, &a)
 		}
@@ -67,8 +71,16 @@ func queueNotification(tx *fsm.Tx, n *alerting.NewNotification) error {
 		reported.ReportedAt = tx.At
 		fsm.Put(tx, tx.Receivers, &reported)
 	}
-	fsm.Put(tx, tx.Notifications, &alerting.Notification{Meta: fsm.Meta{ID: n.ID}, Receiver: n.Receiver, Type: n.Type, Alerts: n.Alerts, Report: n.Report,
-		Status: alerting.NotificationQueued})
+
+	fsm.Put(tx, tx.Notifications, &alerting.Notification{
+		Meta:     fsm.Meta{ID: n.ID},
+		Receiver: n.Receiver,
+		Type:     n.Type,
+		Alerts:   n.Alerts,
+		Report:   n.Report,
+		Status:   alerting.NotificationQueued,
+	})
+
 	return nil
 }
 
@@ -89,6 +101,7 @@ func endAlerts(tx *fsm.Tx, ids []string) {
 	for _, id := range ids {
 		fsm.Drop(tx, tx.KnownAlerts, id)
 	}
+
 	for _, old := range slices.Collect(tx.Notifications.By("status", string(alerting.NotificationQueued))) {
 		if old.Type == alerting.AlertNotification && len(tx.Current(old)) == 0 {
 			n := *old
@@ -117,6 +130,7 @@ func trimNotifications(tx *fsm.Tx) {
 			old = append(old, n.ID)
 		}
 	}
+
 	for _, id := range old {
 		fsm.Drop(tx, tx.Notifications, id)
 	}
@@ -133,6 +147,7 @@ func (c *RecordNotification) Apply(tx *fsm.Tx) (string, error) {
 	if !ok {
 		return "", errcode.Missing("notification", c.ID)
 	}
+
 	n := *old
 	switch {
 	case n.Status == alerting.NotificationDelivered:
@@ -149,6 +164,7 @@ func (c *RecordNotification) Apply(tx *fsm.Tx) (string, error) {
 			n.Status, n.EndedAt = alerting.NotificationFailed, tx.At
 		}
 	}
+
 	fsm.Put(tx, tx.Notifications, &n)
 	if n.Status == alerting.NotificationDelivered && n.Type == alerting.AlertNotification {
 		for _, alert := range tx.Current(&n) {
@@ -157,6 +173,7 @@ func (c *RecordNotification) Apply(tx *fsm.Tx) (string, error) {
 			fsm.Put(tx, tx.KnownAlerts, &a)
 		}
 	}
+
 	return n.ID, nil
 }
 
@@ -175,12 +192,19 @@ func (c *SilenceAlert) Apply(tx *fsm.Tx) (string, error) {
 	if err := check.Text("reason", c.Reason, run.MaxMessage); err != nil {
 		return "", err
 	}
+
 	a := knownAlert(tx, c.Alert)
 	_, by := fsm.SplitAuthor(tx.By)
-	a.Silence = &alerting.AlertSilence{Until: c.Until, By: by, At: tx.At, Reason: c.Reason}
+	a.Silence = &alerting.AlertSilence{
+		Until:  c.Until,
+		By:     by,
+		At:     tx.At,
+		Reason: c.Reason,
+	}
 	if c.End {
 		a.Silence = nil
 	}
+
 	fsm.Put(tx, tx.KnownAlerts, &a)
 	return a.ID, nil
 }

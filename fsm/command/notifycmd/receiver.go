@@ -45,13 +45,16 @@ func (c *PutReceiver) Apply(tx *fsm.Tx) (string, error) {
 		}
 		row = *old
 	}
+
 	if c.Rule.Report != row.Rule.Report {
 		row.ReportedAt = tx.At // if this time of the day has passed, the first report comes tomorrow
 	}
+
 	row.Name = c.Name
 	row.Enabled = c.Enabled
 	row.Type = c.Type
 	row.To = table.SortedSet(c.To)
+
 	row.Rule = c.Rule
 	if len(c.Sealed) > 0 {
 		row.Sealed, row.Place = c.Sealed, c.Place
@@ -65,6 +68,7 @@ func (c *PutReceiver) Apply(tx *fsm.Tx) (string, error) {
 	if err := row.Check(); err != nil {
 		return "", err
 	}
+
 	fsm.Put(tx, tx.Receivers, &row)
 	return row.ID, nil
 }
@@ -87,15 +91,18 @@ func (c *RemoveReceiver) Apply(tx *fsm.Tx) (string, error) {
 	if _, err := findReceiver(tx, c.ID, c.IfIndex); err != nil {
 		return "", err
 	}
+
 	fsm.Drop(tx, tx.Receivers, c.ID)
 	for _, n := range slices.Collect(tx.Notifications.By("receiver", c.ID)) {
 		fsm.Drop(tx, tx.Notifications, n.ID)
 	}
+
 	for _, a := range slices.Collect(tx.KnownAlerts.All()) {
 		if slices.Contains(a.Told, c.ID) {
 			forgetReceiver(tx, a, c.ID)
 		}
 	}
+
 	return c.ID, nil
 }
 
@@ -114,6 +121,11 @@ func (c *SetMailServer) Apply(tx *fsm.Tx) (string, error) {
 	} else if !slices.Contains(receiver.Securities(), c.Server.Security) {
 		return "", errcode.NotOneOf("security", c.Server.Security, receiver.Securities())
 	}
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: alerting.MailServerSetting}, Value: table.MustEncode(c.Server)})
+
+	fsm.Put(tx, tx.Settings, &fsm.Setting{
+		Meta:  fsm.Meta{ID: alerting.MailServerSetting},
+		Value: table.MustEncode(c.Server),
+	})
+
 	return alerting.MailServerSetting, nil
 }

@@ -23,10 +23,13 @@ var credentialCommands = []fsm.CommandKind{
 func checkDirectoryRights(tx *fsm.Tx) error {
 	for g := range tx.Groups.All() {
 		if len(g.External) > 0 && accesscmd.CheckGroupRank(tx, g) != nil {
-			return fsm.Errorf(fsm.Denied, "user %s may not change credentials of directories: the external group %q gives group %s, which has more rights than %[1]s",
+			return fsm.Errorf(fsm.Denied,
+				"user %s may not change credentials of directories: "+
+					"the external group %q gives group %s, which has more rights than %[1]s",
 				tx.AuthorUser().Name, g.External[0], g.Name)
 		}
 	}
+
 	return nil
 }
 
@@ -41,21 +44,28 @@ func checkCredential(tx *fsm.Tx, c *sesamstate.Credential, servers []string) err
 	if err := c.Directory.Check(); err != nil {
 		return err
 	}
+
 	c.Servers = nil
 	for _, ref := range servers {
 		if ref == sesamstate.AllServers {
 			c.Servers = []string{sesamstate.AllServers}
 			return nil
 		}
+
 		n, ok := tx.Nodes.Find(ref)
 		if ok {
 			_, ok = tx.Servers.Get(n.ID)
 		}
+
 		if !ok {
-			return errcode.InvalidField("servers", "%q is neither a SEP sesam server of the grid nor * for all managed ones", ref)
+			return errcode.InvalidField("servers",
+				"%q is neither a SEP sesam server of the grid nor * for all managed ones",
+				ref)
 		}
+
 		c.Servers = append(c.Servers, n.ID)
 	}
+
 	c.Servers = table.SortedSet(c.Servers)
 	return nil
 }
@@ -79,10 +89,19 @@ func (c *CreateCredential) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkDirectoryRights(tx); err != nil {
 		return "", err
 	}
-	row := &sesamstate.Credential{Meta: fsm.Meta{ID: c.ID}, Name: c.Name, Enabled: !c.Disabled, Directory: c.Directory, Sealed: c.Sealed, Version: tx.Index}
+
+	row := &sesamstate.Credential{
+		Meta:      fsm.Meta{ID: c.ID},
+		Name:      c.Name,
+		Enabled:   !c.Disabled,
+		Directory: c.Directory,
+		Sealed:    c.Sealed,
+		Version:   tx.Index,
+	}
 	if err := checkCredential(tx, row, c.Servers); err != nil {
 		return "", err
 	}
+
 	fsm.Put(tx, tx.Credentials, row)
 	return row.ID, nil
 }
@@ -111,6 +130,7 @@ func (c *UpdateCredential) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	row, servers := *old, old.Servers
 	fsm.SetIfGiven(&row.Name, c.Name)
 	fsm.SetIfGiven(&row.Enabled, c.Enabled)
@@ -122,13 +142,16 @@ func (c *UpdateCredential) Apply(tx *fsm.Tx) (string, error) {
 	fsm.SetIfGiven(&row.Directory.Manager, c.Manager)
 	fsm.SetIfGiven(&row.Directory.Rank, c.Rank)
 	fsm.SetIfGiven(&servers, c.Servers)
+
 	if len(c.Sealed) > 0 {
 		row.Sealed, row.Version = c.Sealed, tx.Index
 		tx.Detail = "secret"
 	}
+
 	if err := checkCredential(tx, &row, servers); err != nil {
 		return "", err
 	}
+
 	fsm.Put(tx, tx.Credentials, &row)
 	return row.ID, nil
 }
@@ -144,6 +167,7 @@ func (c *RemoveCredential) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	fsm.Drop(tx, tx.Credentials, row.ID)
 	return row.ID, nil
 }
@@ -157,6 +181,7 @@ func credential(tx *fsm.Tx, id string, ifIndex uint64) (*sesamstate.Credential, 
 	if err := fsm.CheckUnchanged(&c.Meta, ifIndex); err != nil {
 		return nil, err
 	}
+
 	return c, checkDirectoryRights(tx)
 }
 
@@ -172,6 +197,7 @@ func StopWaiting(tx *fsm.Tx, old *sesamstate.Password, server string) {
 		fsm.Drop(tx, tx.Passwords, p.ID)
 		return
 	}
+
 	fsm.Put(tx, tx.Passwords, &p)
 }
 
@@ -188,8 +214,10 @@ func (c *ExpirePassword) Apply(tx *fsm.Tx) (string, error) {
 	if p.Expires > tx.At {
 		return "", fsm.Errorf(fsm.Conflict, "the password is kept until %s", p.Expires)
 	}
+
 	old := *p
 	old.Sealed = nil
 	fsm.Put(tx, tx.Passwords, &old)
+
 	return c.ID, nil
 }

@@ -31,16 +31,24 @@ func (c *NoteDrift) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if old.Mode != sesamstate.Managed || old.Policy == sesamstate.Repair || c.Revision != sesamsync.Revision(tx.Tables) || len(c.Drift) > remote.MaxDrift {
-		return "", fsm.Errorf(fsm.Conflict, "server %s is %s with the policy %s, at revision %d", node.Name, old.Mode, old.Policy, sesamsync.Revision(tx.Tables))
+
+	if old.Mode != sesamstate.Managed ||
+		old.Policy == sesamstate.Repair ||
+		c.Revision != sesamsync.Revision(tx.Tables) ||
+		len(c.Drift) > remote.MaxDrift {
+		return "", fsm.Errorf(fsm.Conflict, "server %s is %s with the policy %s, at revision %d",
+			node.Name, old.Mode, old.Policy, sesamsync.Revision(tx.Tables))
 	}
+
 	if err := checkSeen(old, c.From); err != nil {
 		return "", err
 	}
+
 	s := *old
 	s.Sync.Reached, s.Sync.Anew = c.Revision, false
 	recordDrift(tx, &s, c.Drift, c.Owed)
 	tx.Detail = "differs from what the cluster wants: " + remote.Summary(c.Drift)
+
 	return s.ID, nil
 }
 
@@ -62,6 +70,7 @@ func recordDrift(tx *fsm.Tx, old *sesamstate.SesamServer, drift []fsm.Step, owed
 	if len(owed) == 0 {
 		s.Sync = fsm.SyncState{Reached: old.Sync.Reached, Anew: old.Sync.Anew}
 	}
+
 	s.Sync.At = tx.At
 	s.Sync.Drift = remote.Drift(drift)
 	s.Sync.Owed = owed
@@ -82,17 +91,23 @@ func takeOver(tx *fsm.Tx, s *sesamstate.SesamServer, owed ...fsm.Step) error {
 	if !ok {
 		return errcode.Missing("node", s.ID)
 	}
+
 	for _, kind := range []fsm.RemoteKind{fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal} {
 		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, kind) {
 			isIt := func(o fsm.Step) bool { return o.Kind == m.Kind && o.Name == m.Name }
-			if !sesamsync.Takeable(tx.Tables, s, m) || m.Held && tx.AuthorUser() == nil || escalates(tx, &access.User{}, &m.Facts) || slices.ContainsFunc(owed, isIt) {
+			if !sesamsync.Takeable(tx.Tables, s, m) ||
+				m.Held && tx.AuthorUser() == nil ||
+				escalates(tx, &access.User{}, &m.Facts) ||
+				slices.ContainsFunc(owed, isIt) {
 				continue
 			}
+
 			if err := takeObject(tx, m, node.Name); err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -101,36 +116,60 @@ func takeObject(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 	switch m.Kind {
 	case fsm.ServerGroup:
 		g := takeGroup(tx, m, from)
-		tx.AddAuditRow(audit.Object{Noun: access.GroupSchema.Name, ID: g.ID, Name: g.Name}, "taken over from "+from)
+		tx.AddAuditRow(audit.Object{
+			Noun: access.GroupSchema.Name,
+			ID:   g.ID,
+			Name: g.Name,
+		}, "taken over from "+from)
 	case fsm.ServerUser:
 		if err := takeUser(tx, m, from); err != nil {
 			return err
 		}
-		tx.AddAuditRow(audit.Object{Noun: access.UserSchema.Name, ID: m.ID, Name: m.Name}, "taken over from "+from+": "+m.Facts.Summary())
+
+		tx.AddAuditRow(audit.Object{
+			Noun: access.UserSchema.Name,
+			ID:   m.ID,
+			Name: m.Name,
+		}, "taken over from "+from+": "+m.Facts.Summary())
 	case fsm.ServerExternal:
 		err := setExternalGroup(tx, m.Name, groupIDsThere(tx.Tables, m.Facts.Groups))
 		if fsm.CodeOf(err) == fsm.Denied {
 			return err
 		}
 	}
+
 	return nil
 }
 
 func takeGroup(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) *access.Group {
-	g := &access.Group{Meta: fsm.Meta{ID: m.ID}, Name: m.Name, Description: check.Truncate(m.Facts.Comment, 255), Origin: origin}
+	g := &access.Group{
+		Meta:        fsm.Meta{ID: m.ID},
+		Name:        m.Name,
+		Description: check.Truncate(m.Facts.Comment, 255),
+		Origin:      origin,
+	}
 	if _, taken := tx.Groups.Get(g.ID); taken { // by a group that had this name before it was renamed
 		g.ID += "." + strconv.FormatUint(tx.Index, 36)
 	}
+
 	fsm.Put(tx, tx.Groups, g)
 	return g
 }
 
 func takeUser(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) error {
-	u := &access.User{Meta: fsm.Meta{ID: m.ID}, Name: m.Name, FullName: check.Truncate(m.Facts.Comment, 255), Groups: groupIDsThere(tx.Tables, m.Facts.Groups),
-		Enabled: m.Facts.Enabled || m.Held, Origin: origin, Password: sesamstate.NoPassword}
+	u := &access.User{
+		Meta:     fsm.Meta{ID: m.ID},
+		Name:     m.Name,
+		FullName: check.Truncate(m.Facts.Comment, 255),
+		Groups:   groupIDsThere(tx.Tables, m.Facts.Groups),
+		Enabled:  m.Facts.Enabled || m.Held,
+		Origin:   origin,
+		Password: sesamstate.NoPassword,
+	}
 	if err := accesscmd.CheckRank(tx, u); err != nil {
 		return err
 	}
+
 	fsm.Put(tx, tx.Users, u)
 	return nil
 }
@@ -154,6 +193,7 @@ func groupIDsThere(t *fsm.Tables, names []string) []string {
 			ids = append(ids, g.ID)
 		}
 	}
+
 	return table.SortedSet(ids)
 }
 
@@ -172,27 +212,32 @@ func (c *AdoptDrift) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if s.Mode != sesamstate.Managed || s.Policy != sesamstate.Adopt || c.Revision != sesamsync.Revision(tx.Tables) {
-		return "", fsm.Errorf(fsm.Conflict, "server %s is %s with the policy %s, at revision %d", node.Name, s.Mode, s.Policy, sesamsync.Revision(tx.Tables))
+		return "", fsm.Errorf(fsm.Conflict, "server %s is %s with the policy %s, at revision %d",
+			node.Name, s.Mode, s.Policy, sesamsync.Revision(tx.Tables))
 	}
 	if err := checkSeen(s, c.From); err != nil {
 		return "", err
 	}
+
 	steps := sesamsync.Compare(tx.Tables, s)
 	owed := sesamsync.Changed(tx.Tables, s, steps)
 	if err := takeOver(tx, s, owed...); err != nil { // first, because users may be in new groups
 		return "", err
 	}
+
 	for _, step := range remote.Without(steps, owed) {
 		if step.Adoptable() {
 			adopt(tx, &step, node.Name)
 		}
 	}
+
 	left := remote.Without(sesamsync.Compare(tx.Tables, s), owed)
 	recordDrift(tx, s, left, remote.Wishes(owed))
 	tx.Detail = fmt.Sprintf("%d users and groups are as on the server now", len(tx.Notes))
 	if len(left) > 0 {
 		tx.Detail += "; to be decided: " + remote.Summary(left)
 	}
+
 	return s.ID, nil
 }
 
@@ -202,13 +247,20 @@ func adopt(tx *fsm.Tx, step *fsm.Step, from string) {
 	if step.Kind == fsm.ServerExternal {
 		given := groupIDsThere(tx.Tables, sesamsync.ExternalGroups(tx.Tables)[step.Name])
 		if !escalates(tx, &access.User{Groups: given, Enabled: true}, step.Was) {
-			_ = setExternalGroup(tx, step.Name, groupIDsThere(tx.Tables, step.Was.Groups)) // a change that is refused remains a difference
+			// a change that is refused remains a difference
+			_ = setExternalGroup(tx, step.Name, groupIDsThere(tx.Tables, step.Was.Groups))
 		}
+
 		return
 	}
+
 	old, ok := tx.Users.Get(step.User)
 	if ok && !escalates(tx, old, step.Was) && copyFromServer(tx, old, step.Was) == nil {
-		tx.AddAuditRow(audit.Object{Noun: access.UserSchema.Name, ID: old.ID, Name: old.Name}, "as on "+from+" now: "+step.Was.Summary())
+		tx.AddAuditRow(audit.Object{
+			Noun: access.UserSchema.Name,
+			ID:   old.ID,
+			Name: old.Name,
+		}, "as on "+from+" now: "+step.Was.Summary())
 	}
 }
 
@@ -225,18 +277,22 @@ func copyFromServer(tx *fsm.Tx, old *access.User, f *fsm.Facts) error {
 			u.Groups = table.SortedSet(append(u.Groups, id))
 		}
 	}
+
 	if err := accesscmd.CheckRank(tx, &u); err != nil {
 		return err
 	}
+
 	if old.IsSuperuser() && !u.IsSuperuser() {
 		if err := accesscmd.CheckSuperusers(tx, old.ID); err != nil {
 			return err
 		}
 	}
+
 	accesscmd.MarkHandled(tx, old, &u)
 	fsm.Put(tx, tx.Users, &u)
 	if !u.Enabled || !slices.Equal(old.Groups, u.Groups) {
 		accesscmd.EndSessions(tx, u.ID, "")
 	}
+
 	return nil
 }

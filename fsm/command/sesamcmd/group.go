@@ -22,28 +22,38 @@ func setExternalGroup(tx *fsm.Tx, external string, ids []string) error {
 		if gives == slices.Contains(old.External, external) {
 			continue
 		}
+
 		g := *old
 		if gives {
 			g.External = table.SortedSet(append(slices.Clone(g.External), external))
 		} else {
 			g.External = slices.DeleteFunc(slices.Clone(g.External), func(name string) bool { return name == external })
 		}
+
 		if err := accesscmd.CheckGroupRank(tx, &g); err != nil {
 			return err
 		}
 		if err := g.CheckExternal(); err != nil {
 			return err
 		}
+
 		changed = append(changed, &g)
 	}
+
 	for _, g := range changed {
 		fsm.Put(tx, tx.Groups, g)
 		said := "given to the external group "
 		if !slices.Contains(g.External, external) {
 			said = "taken from the external group "
 		}
-		tx.AddAuditRow(audit.Object{Noun: access.GroupSchema.Name, ID: g.ID, Name: g.Name}, said+external)
+
+		tx.AddAuditRow(audit.Object{
+			Noun: access.GroupSchema.Name,
+			ID:   g.ID,
+			Name: g.Name,
+		}, said+external)
 	}
+
 	return nil
 }
 
@@ -55,6 +65,7 @@ func setAccounts(tx *fsm.Tx, s *sesamstate.SesamServer, all []sesamstate.GroupAc
 	if len(all) > maxGroupAccounts {
 		return errcode.InvalidField("accounts", "at most %d", maxGroupAccounts)
 	}
+
 	old := s.Accounts
 	s.Accounts = nil
 	for _, a := range all {
@@ -62,22 +73,32 @@ func setAccounts(tx *fsm.Tx, s *sesamstate.SesamServer, all []sesamstate.GroupAc
 		if !ok {
 			return errcode.InvalidField("accounts", "no group %q", a.Group)
 		}
+
 		a.Group, a.Said = g.ID, tx.Index
 		if a.Account == "" || len(a.Account) > 255 || a.Account == s.Account {
-			return errcode.InvalidField("accounts", "group %s needs an account of its own, with at most 255 bytes: not %q", g.Name, a.Account)
+			return errcode.InvalidField("accounts",
+				"group %s needs an account of its own, with at most 255 bytes: not %q",
+				g.Name, a.Account)
 		}
+
 		if slices.ContainsFunc(s.Accounts, func(b sesamstate.GroupAccount) bool { return b.Group == a.Group }) {
 			return errcode.InvalidField("accounts", "group %s is named twice", g.Name)
 		}
+
 		if len(a.Password) == 0 {
-			i := slices.IndexFunc(old, func(b sesamstate.GroupAccount) bool { return b.Group == a.Group && b.Account == a.Account })
+			i := slices.IndexFunc(old, func(b sesamstate.GroupAccount) bool {
+				return b.Group == a.Group && b.Account == a.Account
+			})
 			if i < 0 {
 				return errcode.InvalidField("accounts", "the password of %s is needed", a.Account)
 			}
+
 			a = old[i]
 		}
+
 		s.Accounts = append(s.Accounts, a)
 	}
+
 	slices.SortFunc(s.Accounts, func(a, b sesamstate.GroupAccount) int { return cmp.Compare(a.Group, b.Group) })
 	return nil
 }
@@ -89,5 +110,6 @@ func accountsText(t *fsm.Tables, all []sesamstate.GroupAccount) (said []string) 
 			said = append(said, g.Name+":"+a.Account)
 		}
 	}
+
 	return said
 }

@@ -3,4 +3,5 @@ package sesamcmd
 import "slices"
 
 // Kinds describes the commands of this package.
-var Kinds = slices.Concat(credentialCommands, passwordCommands, remoteObjectCommands, resolutionCommands, sesamServerCommands)
+var Kinds = slices.Concat(credentialCommands, passwordCommands, remoteObjectCommands,
+	resolutionCommands, sesamServerCommands)

@@ -23,14 +23,17 @@ func (c *CreateLaunch) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Jobs, "job", c.ID); err != nil {
 		return "", err
 	}
+
 	n, ok := tx.Nodes.Find(c.Server)
 	if !ok {
 		return "", errcode.Missing("node", c.Server)
 	}
+
 	node, s, err := FindServer(tx, n.ID)
 	if err != nil {
 		return "", err
 	}
+
 	m, ok := tx.RemoteObject(s.ID, fsm.ServerTask, c.Task)
 	if !ok {
 		return "", errcode.InvalidField("task", "server %s has no task %q", node.Name, c.Task)
@@ -38,6 +41,7 @@ func (c *CreateLaunch) Apply(tx *fsm.Tx) (string, error) {
 	if err := tx.CheckAccess(tx.GuardsOf(m)...); err != nil {
 		return "", err
 	}
+
 	level := c.Level
 	if level == "" {
 		level = fsm.Full
@@ -51,12 +55,22 @@ func (c *CreateLaunch) Apply(tx *fsm.Tx) (string, error) {
 	if why := node.WhyUnready(grid.RoleSesam); why != "" {
 		return "", fsm.Errorf(fsm.Conflict, "server %s cannot run tasks now: %s", node.Name, why)
 	}
+
 	for j := range tx.Jobs.By("launched", s.ID) {
 		if j.Launch.Task == c.Task {
 			return "", fsm.Errorf(fsm.Conflict, "task %s runs on %s already, as job %s", c.Task, node.Name, j.ID)
 		}
 	}
-	fsm.Put(tx, tx.Jobs, &catalog.Job{Meta: fsm.Meta{ID: c.ID}, Run: fsm.Run{Status: fsm.Queued}, Kind: catalog.LaunchJob, By: tx.By, Server: s.ID, LaunchPayload: catalog.LaunchPayload{Launch: &catalog.Launch{Task: c.Task, Level: level}}})
+
+	fsm.Put(tx, tx.Jobs, &catalog.Job{
+		Meta:          fsm.Meta{ID: c.ID},
+		Run:           fsm.Run{Status: fsm.Queued},
+		Kind:          catalog.LaunchJob,
+		By:            tx.By,
+		Server:        s.ID,
+		LaunchPayload: catalog.LaunchPayload{Launch: &catalog.Launch{Task: c.Task, Level: level}},
+	})
+
 	tx.Detail = fmt.Sprintf("task %s, %s", c.Task, level)
 	return c.ID, nil
 }

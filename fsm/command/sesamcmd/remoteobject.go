@@ -26,17 +26,20 @@ type ObserveObjects struct {
 	Whole   bool           `cbor:"whole,omitempty"` // the server has no others, apart from those in Keep
 	Objects []fsm.Observed `cbor:"objects,omitempty"`
 	Gone    []string       `cbor:"gone,omitempty"` // names
-	Keep    []string       `cbor:"keep,omitempty"` // names of objects that follow in later reports, when one report cannot hold all
+	// names of objects that follow in later reports, when one report cannot hold all
+	Keep []string `cbor:"keep,omitempty"`
 }
 
 func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 	if !slices.Contains(remote.ObjectKinds(), c.Kind) {
 		return "", errcode.NotOneOf("kind", c.Kind, remote.ObjectKinds())
 	}
+
 	_, s, err := monitored(tx, c.Server)
 	if err != nil {
 		return "", err
 	}
+
 	here := make(map[string]bool, len(c.Objects))
 	for i := range c.Objects {
 		o := &c.Objects[i]
@@ -49,21 +52,26 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 		if slices.ContainsFunc(o.Calendar, func(r calendar.Rule) bool { return r.Check() != nil }) {
 			o.Calendar = nil
 		}
+
 		here[mirror(tx, s, c.Kind, o)] = true
 	}
+
 	for _, name := range c.Gone {
 		fsm.Drop(tx, tx.RemoteObjects, sesamstate.RemoteObjectID(s.ID, c.Kind, name))
 	}
+
 	if c.Whole {
 		for _, name := range c.Keep {
 			here[sesamstate.RemoteObjectID(s.ID, c.Kind, name)] = true
 		}
+
 		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, c.Kind) {
 			if !here[m.ID] {
 				fsm.Drop(tx, tx.RemoteObjects, m.ID)
 			}
 		}
 	}
+
 	return s.ID, nil
 }
 
@@ -71,7 +79,13 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 // alone.
 func mirror(tx *fsm.Tx, s *sesamstate.SesamServer, kind fsm.RemoteKind, o *fsm.Observed) (id string) {
 	id = sesamstate.RemoteObjectID(s.ID, kind, o.Name)
-	m := sesamstate.RemoteObject{Meta: fsm.Meta{ID: id}, Server: s.ID, Kind: kind, Observed: *o}
+	m := sesamstate.RemoteObject{
+		Meta:     fsm.Meta{ID: id},
+		Server:   s.ID,
+		Kind:     kind,
+		Observed: *o,
+	}
+
 	if old, ok := tx.RemoteObjects.Get(id); ok {
 		m.Meta = old.Meta
 		m.Ours = old.Ours
@@ -85,6 +99,7 @@ func mirror(tx *fsm.Tx, s *sesamstate.SesamServer, kind fsm.RemoteKind, o *fsm.O
 	} else if tx.RemoteObjects.Count("server", s.ID) >= access.MaxRemoteObjects {
 		return id
 	}
+
 	fsm.Put(tx, tx.RemoteObjects, &m)
 	return id
 }

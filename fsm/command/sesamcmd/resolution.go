@@ -35,33 +35,50 @@ func (c *ResolveConflict) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkResolver(tx, c.Kind); err != nil {
 		return "", err
 	}
+
 	dispute := sesamsync.SyncConflict(tx.Tables, c.Kind, c.Name)
 	if dispute == nil {
-		return "", fsm.Errorf(fsm.NotFound, "there is no conflict about %s %q: all sides agree, or it has been resolved", c.Kind, c.Name)
+		return "", fsm.Errorf(fsm.NotFound,
+			"there is no conflict about %s %q: all sides agree, or it has been resolved",
+			c.Kind, c.Name)
 	}
+
 	if c.Index != 0 && c.Index != dispute.Index {
-		return "", fsm.Errorf(fsm.Precondition, "the conflict about %s %q has changed: it is at index %d, not %d; read it again", c.Kind, c.Name, dispute.Index, c.Index)
+		return "", fsm.Errorf(fsm.Precondition,
+			"the conflict about %s %q has changed: it is at index %d, not %d; read it again",
+			c.Kind, c.Name, dispute.Index, c.Index)
 	}
+
 	take := c.Take
 	n, ok := tx.Nodes.Find(take)
 	if ok && take != access.OriginCluster {
 		take = n.ID
 	}
+
 	i := slices.IndexFunc(dispute.Sides, func(s sesamstate.Side) bool { return s.Origin == take })
 	if i < 0 {
-		return "", errcode.InvalidField("take", "%q is not a side of the conflict about %s %q; choose one of %s", c.Take, c.Kind, c.Name, strings.Join(origins(tx.Tables, dispute), ", "))
+		return "", errcode.InvalidField("take", "%q is not a side of the conflict about %s %q; choose one of %s",
+			c.Take, c.Kind, c.Name, strings.Join(origins(tx.Tables, dispute), ", "))
 	}
+
 	_, _, tx.Object = sesamsync.WantedObject(tx.Tables, c.Kind, c.Name)
 	if take != access.OriginCluster {
 		if err := adoptSide(tx, dispute, &dispute.Sides[i]); err != nil {
 			return "", err
 		}
 	}
+
 	recordResolution(tx, dispute, take)
 	if _, _, tx.Object = sesamsync.WantedObject(tx.Tables, c.Kind, c.Name); tx.Object.ID == "" {
-		tx.Object = audit.Object{Noun: sesamstate.ResolutionSchema.Name, ID: sesamstate.ResolutionID(c.Kind, c.Name), Name: c.Name}
+		tx.Object = audit.Object{
+			Noun: sesamstate.ResolutionSchema.Name,
+			ID:   sesamstate.ResolutionID(c.Kind, c.Name),
+			Name: c.Name,
+		}
 	}
-	tx.Detail = fmt.Sprintf("%s %s: as %s has it (%s)", c.Kind, c.Name, tx.NodeName(take), strings.Join(dispute.Fields, ", "))
+
+	tx.Detail = fmt.Sprintf("%s %s: as %s has it (%s)",
+		c.Kind, c.Name, tx.NodeName(take), strings.Join(dispute.Fields, ", "))
 	return sesamstate.ResolutionID(c.Kind, c.Name), nil
 }
 
@@ -74,10 +91,12 @@ func checkResolver(tx *fsm.Tx, kind fsm.RemoteKind) error {
 		}
 		return errcode.NotOneOf("kind", kind, all)
 	}
+
 	by := tx.AuthorUser()
 	if by != nil && kind != fsm.ServerUser && kind != fsm.ServerCredential {
 		return tx.Access(by).Need(access.GroupsWrite, string(kind))
 	}
+
 	return nil
 }
 
@@ -96,25 +115,38 @@ func recordResolution(tx *fsm.Tx, c *sesamstate.SyncConflict, take string) {
 		if !ok || !side.HasDrifted {
 			continue
 		}
+
 		s := *old
-		s.Sync.Drift = slices.DeleteFunc(slices.Clone(s.Sync.Drift), func(d fsm.Step) bool { return d.Kind == c.Kind && d.Name == c.Name })
+		s.Sync.Drift = slices.DeleteFunc(slices.Clone(s.Sync.Drift), func(d fsm.Step) bool {
+			return d.Kind == c.Kind && d.Name == c.Name
+		})
 		s.Sync.Anew = true
 		s.Sync.RetryAt = 0
 		s.Sync.Failures = 0 // the server has to be compared again
 		fsm.Put(tx, tx.Servers, &s)
 	}
-	fsm.Put(tx, tx.Resolutions, &sesamstate.Resolution{Meta: fsm.Meta{ID: sesamstate.ResolutionID(c.Kind, c.Name)}, Kind: c.Kind, Name: c.Name, Take: take, Sum: c.Checksum()})
+
+	fsm.Put(tx, tx.Resolutions, &sesamstate.Resolution{
+		Meta: fsm.Meta{ID: sesamstate.ResolutionID(c.Kind, c.Name)},
+		Kind: c.Kind,
+		Name: c.Name,
+		Take: take,
+		Sum:  c.Checksum(),
+	})
 }
 
 // adoptSide changes an object of the cluster to what a server has.
 func adoptSide(tx *fsm.Tx, c *sesamstate.SyncConflict, side *sesamstate.Side) error {
 	from, f := tx.NodeName(side.Origin), side.Facts
 	if f == nil {
-		return fsm.Errorf(fsm.Conflict, "%s has no %s %q; to remove it everywhere, remove it from the cluster", from, c.Kind, c.Name)
+		return fsm.Errorf(fsm.Conflict, "%s has no %s %q; to remove it everywhere, remove it from the cluster",
+			from, c.Kind, c.Name)
 	}
 	if unknown := unknownGroups(tx.Tables, f.Groups); len(unknown) > 0 {
-		return fsm.Errorf(fsm.Conflict, "the cluster has no group %s, which %s %q has on %s; take over the group first", strings.Join(unknown, ", "), c.Kind, c.Name, from)
+		return fsm.Errorf(fsm.Conflict, "the cluster has no group %s, which %s %q has on %s; take over the group first",
+			strings.Join(unknown, ", "), c.Kind, c.Name, from)
 	}
+
 	m, _ := tx.RemoteObject(side.Origin, c.Kind, c.Name)
 	switch c.Kind {
 	case fsm.ServerUser:
@@ -123,8 +155,12 @@ func adoptSide(tx *fsm.Tx, c *sesamstate.SyncConflict, side *sesamstate.Side) er
 		return takeGroupFrom(tx, m, from)
 	case fsm.ServerExternal:
 		if !f.Enabled {
-			return fsm.Errorf(fsm.Conflict, "external group %q is disabled on %s, which the cluster does not support; remove it from its groups instead", c.Name, from)
+			return fsm.Errorf(fsm.Conflict,
+				"external group %q is disabled on %s, which the cluster does not support; "+
+					"remove it from its groups instead",
+				c.Name, from)
 		}
+
 		return setExternalGroup(tx, c.Name, groupIDsThere(tx.Tables, f.Groups))
 	case fsm.ServerCredential:
 		return takeCredentialFrom(tx, m, from)
@@ -135,7 +171,9 @@ func adoptSide(tx *fsm.Tx, c *sesamstate.SyncConflict, side *sesamstate.Side) er
 
 // unknownGroups returns those of the server groups that the cluster does not have.
 func unknownGroups(t *fsm.Tables, names []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return len(groupIDsThere(t, []string{name})) > 0 })
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return len(groupIDsThere(t, []string{name})) > 0
+	})
 }
 
 func takeUserFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
@@ -146,9 +184,11 @@ func takeUserFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 		}
 		return takeUser(tx, m, from)
 	}
+
 	if err := accesscmd.CheckRank(tx, old); err != nil {
 		return err
 	}
+
 	return copyFromServer(tx, old, &m.Facts)
 }
 
@@ -156,21 +196,25 @@ func takeGroupFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 	if !m.Facts.Enabled {
 		return fsm.Errorf(fsm.Conflict, "group %s is disabled on %s; the cluster cannot disable groups", m.Name, from)
 	}
+
 	if old, ok := sesamsync.GroupByServerName(tx.Tables, m.Name); ok {
 		g := *old
 		g.Description = check.Truncate(m.Facts.Comment, 255)
 		if err := accesscmd.CheckGroupRank(tx, &g); err != nil {
 			return err
 		}
+
 		fsm.Put(tx, tx.Groups, &g)
 		return nil
 	}
+
 	if err := check.Name(m.Name); err != nil {
 		return err
 	}
 	if err := fsm.CheckNameFree(tx.Groups, "group", "", m.Name); err != nil {
 		return err
 	}
+
 	takeGroup(tx, m, from)
 	return nil
 }
@@ -178,17 +222,22 @@ func takeGroupFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 func takeCredentialFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 	old, ok := tx.Credentials.Named(m.Name)
 	if !ok || m.Facts.Directory == nil {
-		return fsm.Errorf(fsm.Conflict, "the cluster has no credential %q, and %s does not reveal its secret; create it in the cluster", m.Name, from)
+		return fsm.Errorf(fsm.Conflict,
+			"the cluster has no credential %q, and %s does not reveal its secret; create it in the cluster",
+			m.Name, from)
 	}
+
 	if err := checkDirectoryRights(tx); err != nil {
 		return err
 	}
+
 	c := *old
 	c.Enabled = m.Facts.Enabled
 	c.Directory = *m.Facts.Directory
 	if err := checkCredential(tx, &c, old.Servers); err != nil {
 		return err
 	}
+
 	fsm.Put(tx, tx.Credentials, &c)
 	return nil
 }
@@ -201,7 +250,13 @@ func takeListFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 	if err := accesscmd.CheckACLChange(tx, o, 0); err != nil {
 		return err
 	}
-	a := &access.ACL{Meta: fsm.Meta{ID: o.Noun + "/" + o.ID}, Noun: o.Noun, Object: o.ID}
+
+	a := &access.ACL{
+		Meta:   fsm.Meta{ID: o.Noun + "/" + o.ID},
+		Noun:   o.Noun,
+		Object: o.ID,
+	}
+
 	for _, right := range m.Facts.Rights {
 		typ, name, _ := strings.Cut(right, "/")
 		u, isUser := tx.Users.Named(name)
@@ -212,11 +267,15 @@ func takeListFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 		case typ == "GROUP" && len(ids) > 0:
 			a.GroupIDs = append(a.GroupIDs, ids...)
 		default:
-			return fsm.Errorf(fsm.Conflict, "the access list of %s has the entry %q on %s, which the cluster does not support", m.Name, right, from)
+			return fsm.Errorf(fsm.Conflict,
+				"the access list of %s has the entry %q on %s, which the cluster does not support",
+				m.Name, right, from)
 		}
 	}
+
 	a.UserIDs = table.SortedSet(a.UserIDs)
 	a.GroupIDs = table.SortedSet(a.GroupIDs)
 	fsm.Put(tx, tx.ACLs, a)
+
 	return nil
 }

@@ -44,7 +44,13 @@ type AddServer struct {
 func (c *AddServer) NewName() string { return c.Name }
 
 func (c *AddServer) Apply(tx *fsm.Tx) (string, error) {
-	node := grid.NewNode{ID: c.ID, Name: c.Name, Roles: []string{grid.RoleSesam}, Site: c.Site, Labels: c.Labels}
+	node := grid.NewNode{
+		ID:     c.ID,
+		Name:   c.Name,
+		Roles:  []string{grid.RoleSesam},
+		Site:   c.Site,
+		Labels: c.Labels,
+	}
 	if err := node.Check(); err != nil {
 		return "", err
 	}
@@ -54,16 +60,37 @@ func (c *AddServer) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNameFree(tx.Nodes, "node", c.ID, c.Name); err != nil {
 		return "", err
 	}
-	s := &sesamstate.SesamServer{Meta: fsm.Meta{ID: c.ID}, Address: c.Address, Account: c.Account, Password: c.Password,
-		Fingerprint: c.Fingerprint, Mode: sesamstate.Standalone, Policy: sesamstate.Repair, PassThrough: c.PassThrough}
+
+	s := &sesamstate.SesamServer{
+		Meta:        fsm.Meta{ID: c.ID},
+		Address:     c.Address,
+		Account:     c.Account,
+		Password:    c.Password,
+		Fingerprint: c.Fingerprint,
+		Mode:        sesamstate.Standalone,
+		Policy:      sesamstate.Repair,
+		PassThrough: c.PassThrough,
+	}
 	if err := checkServer(tx, s, c.Via); err != nil {
 		return "", err
 	}
-	fsm.Put(tx, tx.Nodes, &grid.Node{Meta: fsm.Meta{ID: c.ID}, Name: c.Name, Roles: node.Roles, Allowed: node.Roles, Status: grid.Joining,
-		Mode: grid.Active, Site: c.Site, Labels: c.Labels, Addresses: grid.Addresses{API: remote.HostOf(c.Address)}})
+
+	fsm.Put(tx, tx.Nodes, &grid.Node{
+		Meta:      fsm.Meta{ID: c.ID},
+		Name:      c.Name,
+		Roles:     node.Roles,
+		Allowed:   node.Roles,
+		Status:    grid.Joining,
+		Mode:      grid.Active,
+		Site:      c.Site,
+		Labels:    c.Labels,
+		Addresses: grid.Addresses{API: remote.HostOf(c.Address)},
+	})
+
 	if tx.Servers.Len() == 0 {
 		NewRevision(tx) // the users and groups so far get a revision, which the new server has not reached
 	}
+
 	fsm.Put(tx, tx.Servers, s)
 	return c.ID, nil
 }
@@ -82,21 +109,29 @@ func checkServer(tx *fsm.Tx, s *sesamstate.SesamServer, via string) error {
 		return errcode.InvalidField("password", "the password of the account is needed")
 	}
 	if !remote.IsFingerprint(s.Fingerprint) {
-		return errcode.InvalidField("fingerprint", "must be the SHA-256 of the server's certificate: 64 hexadecimal digits")
+		return errcode.InvalidField("fingerprint",
+			"must be the SHA-256 of the server's certificate: 64 hexadecimal digits")
 	}
+
 	for other := range tx.Servers.All() {
 		if other.ID != s.ID && other.Address == s.Address {
-			return errcode.TakenField("address", "the server at %s belongs to the grid already: it is %s", s.Address, tx.NodeName(other.ID))
+			return errcode.TakenField("address", "the server at %s belongs to the grid already: it is %s",
+				s.Address, tx.NodeName(other.ID))
 		}
 	}
+
 	if via == "" {
 		s.Via = ""
 		return nil
 	}
+
 	n, found := tx.Nodes.Find(via)
 	if !found || !n.Does(grid.RoleSesam) {
-		return errcode.InvalidField("via", "no node %q that can connect to the server: it needs an agent with the role %s", via, grid.RoleSesam)
+		return errcode.InvalidField("via",
+			"no node %q that can connect to the server: it needs an agent with the role %s",
+			via, grid.RoleSesam)
 	}
+
 	s.Via = n.ID
 	return nil
 }
@@ -108,10 +143,13 @@ func FindServer(tx *fsm.Tx, id string) (*grid.Node, *sesamstate.SesamServer, err
 	if !ok {
 		return nil, nil, errcode.Missing("node", id)
 	}
+
 	s, ok := tx.Servers.Get(id)
 	if !ok {
-		return nil, nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server that was added to the grid", n.Name)
+		return nil, nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server that was added to the grid",
+			n.Name)
 	}
+
 	tx.SetObject(grid.NodeSchema.Name, n.ID, n.Name)
 	return n, s, nil
 }
@@ -131,11 +169,13 @@ func (c *CarryServer) Apply(tx *fsm.Tx) (string, error) {
 	if old.Carrier != c.From {
 		return "", fsm.Errorf(fsm.Conflict, "server %s is monitored by node %q, not %q", node.Name, old.Carrier, c.From)
 	}
+
 	s := *old
 	if s.Carrier = c.To; c.To == "" {
 		s.Error = "no node that could reach it is online"
 		markServer(tx, node, grid.Offline, s.Error)
 	}
+
 	fsm.Put(tx, tx.Servers, &s)
 	return s.ID, nil
 }
@@ -154,12 +194,14 @@ func (c *ObserveServer) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	s := *old
 	if s.Error = check.Truncate(c.Error, run.MaxMessage); c.Error == "" {
 		s.Lacks = maps.Clone(c.Lacks)
 		if old.Error != "" {
 			s.Sync.RetryAt = 0 // the server is back, so there is no reason to wait
 		}
+
 		if s.Sync.Taking {
 			s.Sync.Taking = false
 			if err := takeOver(tx, &s); err != nil {
@@ -167,14 +209,17 @@ func (c *ObserveServer) Apply(tx *fsm.Tx) (string, error) {
 			}
 		}
 	}
+
 	status := grid.Online
 	if s.Error != "" {
 		status = grid.Offline
 	}
+
 	n := *node
 	if c.Release != "" {
 		n.Version = check.Truncate(c.Release, check.MaxName)
 	}
+
 	markServer(tx, &n, status, s.Error)
 	fsm.Put(tx, tx.Servers, &s)
 	return s.ID, nil
@@ -188,6 +233,7 @@ func markServer(tx *fsm.Tx, old *grid.Node, status grid.NodeStatus, reason strin
 	if status == grid.Online || old.Status == grid.Online {
 		n.LastSeen = tx.At
 	}
+
 	fsm.Put(tx, tx.Nodes, &n)
 }
 
@@ -201,5 +247,6 @@ func monitored(tx *fsm.Tx, id string) (*grid.Node, *sesamstate.SesamServer, erro
 	if by := tx.AuthorNode(); by != s.Carrier {
 		return nil, nil, fsm.Errorf(fsm.Conflict, "server %s is monitored by node %q, not %q", n.Name, s.Carrier, by)
 	}
+
 	return n, s, nil
 }

@@ -16,7 +16,10 @@ import (
 
 // NewRevision begins a new revision.
 func NewRevision(tx *fsm.Tx) {
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: sesamstate.SyncRevision}, Value: strconv.AppendUint(nil, tx.Index, 10)})
+	fsm.Put(tx, tx.Settings, &fsm.Setting{
+		Meta:  fsm.Meta{ID: sesamstate.SyncRevision},
+		Value: strconv.AppendUint(nil, tx.Index, 10),
+	})
 }
 
 // CreateSync creates the order to bring a managed server to a revision.
@@ -31,22 +34,33 @@ func (c *CreateSync) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Jobs, "job", c.ID); err != nil {
 		return "", err
 	}
+
 	node, s, err := FindServer(tx, c.Server)
 	if err != nil {
 		return "", err
 	}
+
 	switch {
 	case s.Mode != sesamstate.Managed:
 		return "", fsm.Errorf(fsm.Conflict, "server %s is standalone", node.Name)
 	case c.Revision < s.Sync.Reached:
-		return "", fsm.Errorf(fsm.Conflict, "server %s has reached revision %d, which is above %d", node.Name, s.Sync.Reached, c.Revision)
+		return "", fsm.Errorf(fsm.Conflict, "server %s has reached revision %d, which is above %d",
+			node.Name, s.Sync.Reached, c.Revision)
 	case tx.Jobs.Count("sync", s.ID) > 0:
 		return "", fsm.Errorf(fsm.Conflict, "server %s is being brought to another revision", node.Name)
 	case len(c.Steps) == 0 || len(c.Steps) > sesamstate.MaxSteps:
 		return "", errcode.InvalidField("steps", "there must be 1 to %d", sesamstate.MaxSteps)
 	}
-	fsm.Put(tx, tx.Jobs, &catalog.Job{Meta: fsm.Meta{ID: c.ID}, Run: fsm.Run{Status: fsm.Queued}, Kind: catalog.SyncJob, By: tx.By,
-		Server: s.ID, SyncPayload: catalog.SyncPayload{Revision: c.Revision, Steps: c.Steps}})
+
+	fsm.Put(tx, tx.Jobs, &catalog.Job{
+		Meta:        fsm.Meta{ID: c.ID},
+		Run:         fsm.Run{Status: fsm.Queued},
+		Kind:        catalog.SyncJob,
+		By:          tx.By,
+		Server:      s.ID,
+		SyncPayload: catalog.SyncPayload{Revision: c.Revision, Steps: c.Steps},
+	})
+
 	tx.Detail = fmt.Sprintf("to revision %d: %s", c.Revision, remote.Summary(c.Steps))
 	return c.ID, nil
 }
@@ -98,16 +112,19 @@ func (c *SettleServer) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if old.Mode != sesamstate.Managed || c.Revision != sesamsync.Revision(tx.Tables) || c.Revision < old.Sync.Reached {
-		return "", fsm.Errorf(fsm.Conflict, "server %s is %s, and the revision is %d, not %d", node.Name, old.Mode, sesamsync.Revision(tx.Tables), c.Revision)
+		return "", fsm.Errorf(fsm.Conflict, "server %s is %s, and the revision is %d, not %d",
+			node.Name, old.Mode, sesamsync.Revision(tx.Tables), c.Revision)
 	}
 	if n := len(sesamsync.Compare(tx.Tables, old)); n > 0 {
 		return "", fsm.Errorf(fsm.Conflict, "server %s differs in %s", node.Name, fsm.Plural(n, "object"))
 	}
+
 	markAllOurs(tx, old)
 	s := *old
 	s.Sync = fsm.SyncState{Reached: c.Revision, At: tx.At}
 	fsm.Put(tx, tx.Servers, &s)
 	tx.Detail = fmt.Sprintf("in step at revision %d", c.Revision)
+
 	return s.ID, nil
 }
 
@@ -133,6 +150,7 @@ func (c *RetrySync) Apply(tx *fsm.Tx) (string, error) {
 		if old.Mode != sesamstate.Managed {
 			return "", fsm.Errorf(fsm.Conflict, "server %s is standalone; make it managed first", node.Name)
 		}
+
 		s := *old
 		s.Sync.RetryAt = 0
 		s.Sync.Failures = 0
@@ -140,5 +158,6 @@ func (c *RetrySync) Apply(tx *fsm.Tx) (string, error) {
 		s.Sync.Drift = nil
 		fsm.Put(tx, tx.Servers, &s)
 	}
+
 	return "", nil
 }

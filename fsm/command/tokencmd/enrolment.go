@@ -8,19 +8,24 @@ import (
 	"bcm/fsm/grid"
 )
 
-// checkEnrolment returns an error when a node could not join with the token, or when the author may not
-// change the client.
+// checkEnrolment returns an error when a node could not join with the token, or when the author may
+// not change the client.
 func checkEnrolment(e *catalog.Enrolment, tx *fsm.Tx) error {
 	if by := tx.AuthorUser(); by != nil {
 		if err := tx.Access(by).Need(access.DataWrite, "a client to enrol"); err != nil {
 			return err
 		}
 	}
+
 	for n := range tx.Nodes.By("role", grid.RoleBackupManager) {
 		if n.Understands < 5 { // see fillPruneOrder in package dispatch
-			return fsm.Errorf(fsm.Conflict, "backup manager %s runs version %s, which can't protect the backups of clients with an agent of their own; update it first", n.Name, n.Version)
+			return fsm.Errorf(fsm.Conflict,
+				"backup manager %s runs version %s, which can't protect the backups of clients "+
+					"with an agent of their own; update it first",
+				n.Name, n.Version)
 		}
 	}
+
 	if e.New == nil {
 		if c, ok := tx.Clients.Get(e.Client); ok {
 			if err := tx.CheckAccess(tx.GuardsOf(c)...); err != nil {
@@ -28,12 +33,14 @@ func checkEnrolment(e *catalog.Enrolment, tx *fsm.Tx) error {
 			}
 		}
 	}
+
 	if err := gridcmd.RemoveFormerAgent(e, tx, ""); err != nil {
 		return err
 	}
 	if err := gridcmd.ApplyEnrolment(e, tx, ""); err != nil {
 		return err
 	}
+
 	tx.Rollback()
 	return nil
 }

@@ -38,6 +38,7 @@ func Bearer(v *fsm.View, hash []byte, now fsm.Time) (*access.Token, *access.User
 			return t, u, nil
 		}
 	}
+
 	return nil, nil, fsm.Errorf(fsm.Unauthorized, "the token is not known; log in again")
 }
 
@@ -52,7 +53,8 @@ type CreateToken struct {
 	Uses  int              `cbor:"uses,omitempty"`
 	TTL   time.Duration    `cbor:"ttl"` // 0 means that an API token never expires
 
-	Enrols *catalog.Enrolment `cbor:"enrols,omitempty" since:"5"` // needed for the role backup-client, and only for that
+	// needed for the role backup-client, and only for that
+	Enrols *catalog.Enrolment `cbor:"enrols,omitempty" since:"5"`
 }
 
 func (c *CreateToken) NewName() string {
@@ -72,15 +74,24 @@ func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
 	if err := check.Text("name", c.Name, check.MaxName); err != nil {
 		return "", err
 	}
-	t := &access.Token{Meta: fsm.Meta{ID: c.ID}, Kind: c.Kind, Name: c.Name, Hash: c.Hash, User: c.User}
+
+	t := &access.Token{
+		Meta: fsm.Meta{ID: c.ID},
+		Kind: c.Kind,
+		Name: c.Name,
+		Hash: c.Hash,
+		User: c.User,
+	}
 	if c.TTL != 0 {
 		t.ExpiresAt = tx.At.Add(c.TTL)
 	}
+
 	switch c.Kind {
 	case access.JoinToken:
 		if err := c.checkJoin(tx); err != nil {
 			return "", err
 		}
+
 		t.User = ""
 		t.Roles = table.SortedSet(c.Roles)
 		t.Uses = c.Uses
@@ -92,6 +103,7 @@ func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
 	default:
 		return "", errcode.InvalidField("kind", "%q is not one of join, api", c.Kind)
 	}
+
 	fsm.Put(tx, tx.Tokens, t)
 	dropExpiredTokens(tx)
 	return t.ID, nil
@@ -102,9 +114,11 @@ func checkHash(tx *fsm.Tx, hash []byte) error {
 	if len(hash) == 0 {
 		return errcode.InvalidField("hash", "must not be empty")
 	}
+
 	for t := range tx.Tokens.By("hash", string(hash)) {
 		return fsm.Errorf(fsm.Conflict, "token %s has the same secret", t.ID)
 	}
+
 	return nil
 }
 
@@ -114,26 +128,32 @@ func (c *CreateToken) checkJoin(tx *fsm.Tx) error {
 	if err := grid.CheckRoles(c.Roles, grid.Roles()); err != nil {
 		return err
 	}
+
 	by := tx.AuthorUser()
 	if by != nil && slices.Contains(c.Roles, grid.RoleManager) {
 		if err := tx.Access(by).Need(access.ClusterWrite, "a token that admits managers"); err != nil {
 			return err
 		}
 	}
+
 	if c.TTL < time.Minute || c.TTL > access.MaxJoinTTL {
 		return errcode.InvalidField("ttl", "must lie between 1m and %v", access.MaxJoinTTL)
 	}
 	if c.Uses < 1 || c.Uses > access.MaxJoinUses {
 		return errcode.InvalidField("uses", "must lie between 1 and %d", access.MaxJoinUses)
 	}
+
 	switch enrols := slices.Contains(c.Roles, grid.RoleClient); {
 	case enrols != (c.Enrols != nil):
-		return errcode.InvalidField("roles", "a %s joins as the agent of one client; enrol that client instead: bcm client enroll NAME", grid.RoleClient)
+		return errcode.InvalidField("roles",
+			"a %s joins as the agent of one client; enrol that client instead: bcm client enroll NAME",
+			grid.RoleClient)
 	case enrols && c.Uses != 1:
 		return errcode.InvalidField("uses", "must be 1, because a client has one agent")
 	case enrols:
 		return checkEnrolment(c.Enrols, tx)
 	}
+
 	return nil
 }
 
@@ -142,14 +162,17 @@ func (c *CreateToken) bindUser(tx *fsm.Tx, t *access.Token) error {
 	if c.TTL < 0 {
 		return errcode.InvalidField("ttl", "must not be negative")
 	}
+
 	by := tx.AuthorUser()
 	if t.User == "" && by != nil {
 		t.User = by.ID
 	}
+
 	u, ok := tx.Users.Get(t.User)
 	if !ok {
 		return errcode.Missing("user", t.User)
 	}
+
 	t.Lent = accesscmd.ChangesOther(tx, u)
 	t.Holders = accesscmd.Actors(tx, u.Name)
 	return accesscmd.CheckRank(tx, u)
@@ -165,14 +188,17 @@ func (c *RevokeToken) Apply(tx *fsm.Tx) (string, error) {
 	if !ok {
 		return "", errcode.Missing("token", c.ID)
 	}
+
 	if u, ok := tx.Users.Get(t.User); ok {
 		if err := accesscmd.CheckRank(tx, u); err != nil {
 			return "", err
 		}
 	}
+
 	n := *t
 	n.Revoked = true
 	fsm.Put(tx, tx.Tokens, &n)
+
 	return n.ID, nil
 }
 
@@ -199,8 +225,21 @@ func (c *CreateSession) Apply(tx *fsm.Tx) (string, error) {
 	if c.TTL <= 0 || c.TTL > 24*time.Hour {
 		return "", errcode.InvalidField("ttl", "must lie between 0 and 24h")
 	}
-	fsm.Put(tx, tx.Tokens, &access.Token{Meta: fsm.Meta{ID: c.ID}, Kind: access.Session, Hash: c.Hash, User: u.ID, ExpiresAt: tx.At.Add(c.TTL)})
-	tx.Object = audit.Object{Noun: "users", ID: u.ID, Name: u.Name}
+
+	fsm.Put(tx, tx.Tokens, &access.Token{
+		Meta:      fsm.Meta{ID: c.ID},
+		Kind:      access.Session,
+		Hash:      c.Hash,
+		User:      u.ID,
+		ExpiresAt: tx.At.Add(c.TTL),
+	})
+
+	tx.Object = audit.Object{
+		Noun: "users",
+		ID:   u.ID,
+		Name: u.Name,
+	}
+
 	tx.Detail = "from " + c.From
 	dropExpiredTokens(tx)
 	return c.ID, nil
@@ -219,9 +258,11 @@ func (c *SeeSession) Apply(tx *fsm.Tx) (string, error) {
 	if tx.At.Sub(t.LastUse()) < access.SeeEvery {
 		return t.ID, nil
 	}
+
 	n := *t
 	n.SeenAt = tx.At
 	fsm.Put(tx, tx.Tokens, &n)
+
 	return n.ID, nil
 }
 
@@ -235,10 +276,12 @@ func (c *EndSession) Apply(tx *fsm.Tx) (string, error) {
 	if !ok || t.Kind != access.Session {
 		return "", errcode.Missing("session", c.ID)
 	}
+
 	by := tx.AuthorUser()
 	if by != nil && by.ID != t.User {
 		return "", fsm.Errorf(fsm.Denied, "the session belongs to another user")
 	}
+
 	fsm.Drop(tx, tx.Tokens, t.ID)
 	return c.ID, nil
 }
@@ -255,6 +298,7 @@ func dropExpiredTokens(tx *fsm.Tx) {
 		}
 		old = append(old, t.ID)
 	}
+
 	for _, id := range old {
 		fsm.Drop(tx, tx.Tokens, id)
 	}

@@ -39,6 +39,7 @@ func (o *LocalOwners) Mapped(name string, value []byte) []byte {
 	if o == nil || name != AccessACL && name != DefaultACL {
 		return value
 	}
+
 	value = slices.Clone(value)
 	eachACL(value, func(group bool, id uint32) uint32 {
 		if group {
@@ -46,6 +47,7 @@ func (o *LocalOwners) Mapped(name string, value []byte) []byte {
 		}
 		return uint32(o.user(id))
 	})
+
 	return value
 }
 
@@ -74,6 +76,7 @@ func WithoutACL(mode uint32, list []byte) uint32 {
 	for _, perm := range named {
 		others &= perm & mask
 	}
+
 	return mode&^0o077 | (group&mask&users)<<3 | others
 }
 
@@ -83,11 +86,13 @@ func (a *Attributes) PlainMode(mode uint32) uint32 {
 	if list, ok := a.Xattrs[AccessACL]; ok {
 		mode &= WithoutACL(mode, list)
 	}
+
 	for _, name := range NFS4ACLs {
 		if list, ok := a.Xattrs[name]; ok {
 			mode &= withoutNFS4ACL(mode, name, list)
 		}
 	}
+
 	return mode
 }
 

@@ -49,13 +49,18 @@ func of(st *unix.Stat_t, x xattrs) (Attributes, error) {
 	if !time.Unix(0, when.UnixNano()).Equal(when) {
 		a.Modified = &Instant{Sec: when.Unix(), Nsec: int64(when.Nanosecond())}
 	}
+
 	var err error
 	a.Xattrs, err = x.all()
 	return a, err
 }
 
 // specialBits maps the mode bits whose positions in Go differ from those in Linux.
-var specialBits = map[uint32]fs.FileMode{unix.S_ISUID: fs.ModeSetuid, unix.S_ISGID: fs.ModeSetgid, unix.S_ISVTX: fs.ModeSticky}
+var specialBits = map[uint32]fs.FileMode{
+	unix.S_ISUID: fs.ModeSetuid,
+	unix.S_ISGID: fs.ModeSetgid,
+	unix.S_ISVTX: fs.ModeSticky,
+}
 
 // FileMode converts a Linux mode to one of Go.
 func FileMode(mode uint32) fs.FileMode {
@@ -74,11 +79,13 @@ func FileMode(mode uint32) fs.FileMode {
 	case unix.S_IFCHR:
 		m |= fs.ModeDevice | fs.ModeCharDevice
 	}
+
 	for bit, special := range specialBits {
 		if mode&bit != 0 {
 			m |= special
 		}
 	}
+
 	return m
 }
 
@@ -90,5 +97,6 @@ func SystemMode(m fs.FileMode) uint32 {
 			mode |= bit
 		}
 	}
+
 	return mode
 }

@@ -33,5 +33,6 @@ func IsMount(dir int, name string) bool {
 	if unix.Fstatat(dir, name, &entry, flags) != nil || entry.Mode&unix.S_IFMT != unix.S_IFDIR {
 		return false // files on an overlay have the device of their layer
 	}
+
 	return unix.Fstat(dir, &parent) == nil && entry.Dev != parent.Dev
 }

@@ -43,6 +43,7 @@ func withoutNFS4ACL(mode uint32, name string, list []byte) uint32 {
 		flags := word(1)
 		perm := permissionsOf(word(2))
 		length := word(3)
+
 		at += aceHeaderSize
 		if length > uint32(len(list)-at) {
 			return private
@@ -73,5 +74,6 @@ func permissionsOf(mask uint32) (perm uint32) {
 			perm |= p
 		}
 	}
+
 	return perm
 }

@@ -31,8 +31,10 @@ type Owners struct {
 func (o *Owners) Add(uid, gid uint32, xattrs map[string][]byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	o.users.add(uid)
 	o.groups.add(gid)
+
 	for _, name := range []string{AccessACL, DefaultACL} {
 		eachACL(xattrs[name], func(group bool, id uint32) uint32 {
 			if group {
@@ -40,6 +42,7 @@ func (o *Owners) Add(uid, gid uint32, xattrs map[string][]byte) {
 			} else {
 				o.users.add(id)
 			}
+
 			return id
 		})
 	}
@@ -55,6 +58,7 @@ func (c *nameCache) add(id uint32) {
 	if c.names == nil {
 		c.names = map[uint32]string{}
 	}
+
 	if _, ok := c.names[id]; !ok {
 		c.names[id] = ""
 		c.pending = append(c.pending, id)
@@ -75,7 +79,11 @@ func (c *nameCache) resolve(in account.Database) map[uint32]string {
 func (o *Owners) Root(a Attributes) Root {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return Root{Attributes: a, Users: o.users.resolve(account.Users), Groups: o.groups.resolve(account.Groups)}
+	return Root{
+		Attributes: a,
+		Users:      o.users.resolve(account.Users),
+		Groups:     o.groups.resolve(account.Groups),
+	}
 }
 
 // LocalOwners converts the user and group IDs of a backup to those with the same names on this
@@ -123,6 +131,7 @@ func (o *LocalOwners) lookUp(in account.Database, name string, was uint32) int {
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	if id, ok := o.here[ownerID{in, was}]; ok {
 		return id
 	}

@@ -19,17 +19,32 @@ func TestListsWithOwnersByName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	group, err := strconv.Atoi(daemon.Gid)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	names := NewLocalOwners(Root{
-		Users: map[uint32]string{4000: "daemon", 4001: "nobody has this name"}, Groups: map[uint32]string{4002: "daemon"}})
+		Users:  map[uint32]string{4000: "daemon", 4001: "nobody has this name"},
+		Groups: map[uint32]string{4002: "daemon"},
+	})
+
 	entry := func(tag uint16, id int) []byte {
-		return binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(nil, tag), 6), uint32(id))
+		return binary.LittleEndian.AppendUint32(
+			binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(nil, tag), 6),
+			uint32(id),
+		)
 	}
+
 	list := func(u, g int) []byte {
-		return bytes.Join([][]byte{{2, 0, 0, 0}, entry(1, -1), entry(aclUser, u), entry(aclGroup, -1), entry(aclOtherGroup, g), entry(aclMask, -1)}, nil)
+		return bytes.Join(
+			[][]byte{
+				{2, 0, 0, 0}, entry(1, -1), entry(aclUser, u), entry(aclGroup, -1),
+				entry(aclOtherGroup, g), entry(aclMask, -1),
+			},
+			nil,
+		)
 	}
 	if got := names.Mapped(AccessACL, list(4000, 4002)); !bytes.Equal(got, list(here, group)) {
 		t.Errorf("the access list became %x", got)

@@ -43,11 +43,13 @@ func (x xattrs) all() (map[string][]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("extended attributes: %w", err)
 	}
+
 	found := map[string][]byte{}
 	for name := range strings.SplitSeq(strings.TrimSuffix(string(names), "\x00"), "\x00") {
 		if isRawACL(name) {
 			continue
 		}
+
 		value, err := filled(func(to []byte) (int, error) { return x.get(name, to) })
 		if errors.Is(err, unix.ENODATA) {
 			continue // removed in the meantime
@@ -55,8 +57,10 @@ func (x xattrs) all() (map[string][]byte, error) {
 		if err != nil {
 			return found, fmt.Errorf("extended attribute %s: %w", name, err)
 		}
+
 		found[name] = value
 	}
+
 	return found, nil
 }
 
@@ -73,6 +77,7 @@ func filled(fill func(to []byte) (int, error)) ([]byte, error) {
 		if !errors.Is(err, unix.ERANGE) || len(buf) >= 1<<20 {
 			return nil, err
 		}
+
 		buf = make([]byte, 16*len(buf))
 	}
 }
@@ -80,10 +85,13 @@ func filled(fill func(to []byte) (int, error)) ([]byte, error) {
 // Unsupported reports whether an attribute couldn't be set because the file system doesn't
 // support it or this process may not set it.
 func Unsupported(err error) bool {
-	for _, e := range []error{unix.ENOTSUP, unix.EPERM, unix.EACCES, unix.EINVAL, unix.ENOSYS, unix.ENOSPC, unix.E2BIG} {
+	for _, e := range []error{
+		unix.ENOTSUP, unix.EPERM, unix.EACCES, unix.EINVAL, unix.ENOSYS, unix.ENOSPC, unix.E2BIG,
+	} {
 		if errors.Is(err, e) {
 			return true
 		}
 	}
+
 	return false
 }

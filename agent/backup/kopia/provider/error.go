@@ -34,11 +34,13 @@ func Classify(err error) error {
 	if errors.Is(err, wire.ErrQuota) { // it does not matter which blob was refused
 		return fmt.Errorf("%w: %w", backup.ErrQuota, wire.ErrQuota)
 	}
+
 	for _, k := range known {
 		if errors.Is(err, k) {
 			return err
 		}
 	}
+
 	as := func(meaning error) error { return fmt.Errorf("%w: %w", meaning, err) }
 	switch {
 	case OfDisk(err):
@@ -56,6 +58,7 @@ func Classify(err error) error {
 	case errors.Is(err, snapshot.ErrSnapshotNotFound):
 		return as(backup.ErrNotFound)
 	}
+
 	return err
 }
 
@@ -65,18 +68,22 @@ func ClassifyRead(err error) error {
 	if errors.As(err, new(*panics.Error)) {
 		return err
 	}
+
 	err = Classify(err)
 	if err == nil || errors.Is(err, wire.ErrInvalid) {
 		return err
 	}
+
 	for _, k := range known {
 		if errors.Is(err, k) {
 			return err
 		}
 	}
+
 	if saysDisk(err) {
 		return fmt.Errorf("%w: %w", backup.ErrDisk, err)
 	}
+
 	return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
 }
 
@@ -90,6 +97,7 @@ func ofKopia(err error) error {
 	case errors.Is(err, wire.ErrRange):
 		return fmt.Errorf("%w: %w", kblob.ErrInvalidRange, err)
 	}
+
 	return err
 }
 

@@ -23,7 +23,11 @@ func CheckpointInterval(usual time.Duration, attempt int32) time.Duration {
 // whole pack. The writer flushes after a few MiB and then at growing distances, so that long
 // attempts write few small packs. uploaded returns the bytes sent to the storage so far.
 func FlushEarly(w repo.RepositoryWriter, uploaded func() int64) repo.RepositoryWriter {
-	return &flusher{RepositoryWriter: w, uploaded: uploaded, distance: firstFlush}
+	return &flusher{
+		RepositoryWriter: w,
+		uploaded:         uploaded,
+		distance:         firstFlush,
+	}
 }
 
 type flusher struct {
@@ -51,6 +55,7 @@ func (f *flusher) count(ctx context.Context, n int) error {
 	if f.pending += int64(n); f.pending < f.distance {
 		return nil
 	}
+
 	f.pending = 0
 
 	err := f.Flush(ctx)

@@ -59,8 +59,12 @@ func NewNamespace(r backup.Repo, opt wire.Options, pieces int) (*Namespace, erro
 	if err != nil {
 		return nil, err
 	}
+
 	return &Namespace{
-		client: client, segments: newSegments(client, pieces), name: "namespace " + r.Namespace, readOnly: !r.AsOf.IsZero(),
+		client:   client,
+		segments: newSegments(client, pieces),
+		name:     "namespace " + r.Namespace,
+		readOnly: !r.AsOf.IsZero(),
 	}, nil
 }
 
@@ -70,7 +74,12 @@ type body struct{ kblob.Bytes }
 func (b body) Open() io.ReadCloser { return b.Reader() }
 
 // GetBlob reads a blob or a part of one.
-func (s *Namespace) GetBlob(ctx context.Context, id kblob.ID, offset, length int64, out kblob.OutputBuffer) (err error) {
+func (s *Namespace) GetBlob(
+	ctx context.Context,
+	id kblob.ID,
+	offset, length int64,
+	out kblob.OutputBuffer,
+) (err error) {
 	defer Recover(ctx, &err)
 
 	if s.segments.want(string(id), length) {
@@ -78,6 +87,7 @@ func (s *Namespace) GetBlob(ctx context.Context, id kblob.ID, offset, length int
 	} else {
 		err = s.client.Get(ctx, string(id), offset, length, out)
 	}
+
 	OperationOf(ctx).note(err)
 	return ofKopia(err)
 }
@@ -91,6 +101,7 @@ func (s *Namespace) GetMetadata(ctx context.Context, id kblob.ID) (_ kblob.Metad
 	if err != nil {
 		return kblob.Metadata{}, ofKopia(err)
 	}
+
 	return metadata(info), nil
 }
 
@@ -114,6 +125,7 @@ func (s *Namespace) PutBlob(ctx context.Context, id kblob.ID, data kblob.Bytes, 
 	case !opts.SetModTime.IsZero():
 		return kblob.ErrSetTimeUnsupported
 	}
+
 	info, err := s.client.Put(ctx, string(id), body{data}, wire.Replaceable(string(id)))
 	if err == nil && opts.GetModTime != nil {
 		*opts.GetModTime = info.Created
@@ -121,6 +133,7 @@ func (s *Namespace) PutBlob(ctx context.Context, id kblob.ID, data kblob.Bytes, 
 	if err != nil && !errors.Is(err, wire.ErrExists) {
 		OperationOf(ctx).Fail(err)
 	}
+
 	return ofKopia(err)
 }
 
@@ -134,15 +147,18 @@ func (s *Namespace) DeleteBlob(ctx context.Context, id kblob.ID) (err error) {
 	if err := o.mayDelete(string(id)); err != nil {
 		return err
 	}
+
 	err = s.client.Delete(ctx, string(id))
 	if errors.Is(err, wire.ErrYoung) {
 		o.kept()
 		return nil
 	}
+
 	if err != nil {
 		o.Fail(err)
 		return ofKopia(err)
 	}
+
 	o.deleted(string(id))
 	return nil
 }
@@ -153,12 +169,14 @@ func (s *Namespace) Lost(ctx context.Context) ([]kblob.ID, error) {
 	if err != nil {
 		return nil, Classify(err)
 	}
+
 	var lost []kblob.ID
 	for _, i := range all {
 		if i.Lost && (strings.HasPrefix(i.Name, "p") || strings.HasPrefix(i.Name, "q")) {
 			lost = append(lost, kblob.ID(i.Name))
 		}
 	}
+
 	return lost, nil
 }
 
@@ -180,5 +198,9 @@ func (s *Namespace) DisplayName() string { return s.name }
 func (s *Namespace) IsReadOnly() bool { return s.readOnly }
 
 func metadata(info wire.Info) kblob.Metadata {
-	return kblob.Metadata{BlobID: kblob.ID(info.Name), Length: info.Size, Timestamp: info.Created}
+	return kblob.Metadata{
+		BlobID:    kblob.ID(info.Name),
+		Length:    info.Size,
+		Timestamp: info.Created,
+	}
 }

@@ -39,6 +39,7 @@ func Start(ctx context.Context, r backup.Repo, grace time.Duration) (*Operation,
 	inner, o.cut = context.WithCancelCause(context.WithValue(inner, operationKey{}, o))
 	done := make(chan struct{})
 	var watcher sync.WaitGroup
+
 	watcher.Go(func() {
 		defer panics.Recover(o.cut)
 
@@ -47,6 +48,7 @@ func Start(ctx context.Context, r backup.Repo, grace time.Duration) (*Operation,
 			return
 		case <-ctx.Done():
 		}
+
 		// After its order was withdrawn, an operation may not save anything.
 		if o.ask() && !errors.Is(context.Cause(ctx), agent.ErrWithdrawn) {
 			timer := time.NewTimer(grace)
@@ -57,8 +59,10 @@ func Start(ctx context.Context, r backup.Repo, grace time.Duration) (*Operation,
 			case <-timer.C:
 			}
 		}
+
 		o.cut(fmt.Errorf("%w: %w", backup.ErrCanceled, context.Cause(ctx)))
 	})
+
 	return o, inner, func() {
 		close(done)
 		watcher.Wait()
@@ -81,6 +85,7 @@ func (o *Operation) OnStop(stop func()) {
 	o.stops = append(o.stops, stop)
 	asked := o.asked
 	o.mu.Unlock()
+
 	if asked {
 		stop()
 	}
@@ -92,9 +97,11 @@ func (o *Operation) ask() bool {
 	o.asked = true
 	stops := o.stops
 	o.mu.Unlock()
+
 	for _, stop := range stops {
 		stop()
 	}
+
 	return len(stops) > 0
 }
 
@@ -112,6 +119,7 @@ func (o *Operation) Fail(err error) {
 	if o.failure == nil {
 		o.failure = err
 	}
+
 	o.mu.Unlock()
 	o.ask()
 	o.cut(err)
@@ -147,11 +155,13 @@ func (o *Operation) mayDelete(name string) error {
 	if o.lease == nil {
 		return fmt.Errorf("%w: there is no lease", backup.ErrLeaseLost)
 	}
+
 	if err := o.lease.Check(); err != nil {
 		err = fmt.Errorf("%w: %w", backup.ErrLeaseLost, err)
 		o.Fail(err)
 		return err
 	}
+
 	return nil
 }
 
@@ -189,9 +199,11 @@ func Retry[T any](ctx context.Context, read func() (T, error)) (T, error) {
 	if !errors.Is(err, backup.ErrCorrupt) {
 		return value, err
 	}
+
 	if drop := OperationOf(ctx).dropCache; drop != nil {
 		drop(err)
 		return read()
 	}
+
 	return value, err
 }

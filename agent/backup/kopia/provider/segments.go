@@ -47,7 +47,12 @@ type segment struct {
 }
 
 func newSegments(c *wire.Client, most int) *segments {
-	return &segments{client: c, most: most, last: list.New(), at: map[segmentID]*list.Element{}}
+	return &segments{
+		client: c,
+		most:   most,
+		last:   list.New(),
+		at:     map[segmentID]*list.Element{},
+	}
 }
 
 // want reports whether a read should use segments: it must be of a pack with data or
@@ -70,15 +75,18 @@ func (s *segments) get(ctx context.Context, name string, offset, length int64, w
 	if offset < 0 {
 		return fmt.Errorf("read pack %s: %w: offset %d", name, wire.ErrRange, offset)
 	}
+
 	w.Reset()
 	for length > 0 {
 		n, err := s.copy(ctx, segmentID{name, offset / segmentSize}, offset%segmentSize, length, w)
 		if err != nil {
 			return err
 		}
+
 		offset += n
 		length -= n
 	}
+
 	return nil
 }
 
@@ -90,9 +98,11 @@ func (s *segments) copy(ctx context.Context, id segmentID, from, length int64, w
 		return 0, err
 	}
 	defer s.release(seg)
+
 	if from >= int64(len(seg.data)) {
 		return 0, fmt.Errorf("read pack %s: %w: it ends before %d", id.blob, wire.ErrRange, id.index*segmentSize+from)
 	}
+
 	n, err := w.Write(seg.data[from:min(from+length, int64(len(seg.data)))])
 	return int64(n), err
 }
@@ -105,15 +115,18 @@ func (s *segments) segment(ctx context.Context, id segmentID) (*segment, error) 
 		if mine {
 			s.fetch(ctx, seg)
 		}
+
 		select {
 		case <-seg.done:
 		case <-ctx.Done():
 			s.release(seg)
 			return nil, context.Cause(ctx)
 		}
+
 		if seg.err == nil {
 			return seg, nil
 		}
+
 		s.release(seg)
 		if mine {
 			return nil, seg.err
@@ -126,20 +139,30 @@ func (s *segments) segment(ctx context.Context, id segmentID) (*segment, error) 
 func (s *segments) claim(id segmentID) (seg *segment, mine bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if e, ok := s.at[id]; ok {
 		s.last.MoveToFront(e)
 		seg = e.Value.(*segment)
 		seg.users++
 		return seg, false
 	}
-	seg = &segment{id: id, done: make(chan struct{}), users: 1, cached: true}
+
+	seg = &segment{
+		id:     id,
+		done:   make(chan struct{}),
+		users:  1,
+		cached: true,
+	}
+
 	s.at[id] = s.last.PushFront(seg)
 	for s.last.Len() > s.most {
 		s.drop(s.last.Back())
 	}
+
 	if n := len(s.unused); n > 0 {
 		seg.data, s.unused = s.unused[n-1], s.unused[:n-1]
 	}
+
 	return seg, true
 }
 
@@ -171,6 +194,7 @@ func (s *segments) reuse(seg *segment) {
 
 func (s *segments) fetch(ctx context.Context, seg *segment) {
 	defer close(seg.done)
+
 	buf := &growing{*bytes.NewBuffer(seg.data)}
 	buf.Grow(segmentSize + bytes.MinRead) // otherwise it would grow once more to find the end
 	_, seg.err = s.client.GetUpTo(ctx, seg.id.blob, seg.id.index*segmentSize, segmentSize, buf)
@@ -178,8 +202,10 @@ func (s *segments) fetch(ctx context.Context, seg *segment) {
 	if seg.err == nil {
 		return
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	e, ok := s.at[seg.id]
 	if ok && e.Value.(*segment) == seg {
 		s.drop(e)

@@ -30,14 +30,25 @@ func openCommand(s backup.Source, runner backup.Runner) (*Source, error) {
 	if s.Shell && len(s.Command) != 1 {
 		return nil, fmt.Errorf("%w: a shell takes one script", backup.ErrSource)
 	}
+
 	now, r := time.Now(), &reader{}
 	stream := &streamNode{
-		node: node{name: tree.StoredName(s.Name), mode: 0o600, modified: now},
+		node: node{
+			name:     tree.StoredName(s.Name),
+			mode:     0o600,
+			modified: now,
+		},
 		open: func(ctx context.Context) (io.ReadCloser, error) {
 			return startCommand(ctx, s, runner, r.tell, r.Warn)
 		},
 	}
-	return &Source{Key: strings.Join(s.Command, " "), Stream: true, entries: []fs.Entry{stream}, reader: r}, nil
+
+	return &Source{
+		Key:     strings.Join(s.Command, " "),
+		Stream:  true,
+		entries: []fs.Entry{stream},
+		reader:  r,
+	}, nil
 }
 
 // command reads the output of a running command. If the command doesn't exit with 0, the reader
@@ -69,17 +80,21 @@ func startCommand(
 		op.Fail(err)
 		return err
 	}
+
 	cmd, err := prepare(ctx, s, runner)
 	if err != nil {
 		return nil, fail(err)
 	}
+
 	wrote := runner.Tail()
 	cmd.Stderr = wrote
+
 	// Use our own pipe: that of exec.Cmd is closed by Wait before everything was read.
 	out, in, err := os.Pipe()
 	if err != nil {
 		return nil, fail(err)
 	}
+
 	cmd.Stdout = in
 	if err := cmd.Start(); err != nil {
 		return nil, fail(errors.Join(err, in.Close(), out.Close()))
@@ -98,6 +113,7 @@ func startCommand(
 		log:   log,
 		kill:  kill,
 	}
+
 	go func() { _ = c.exit() }() // wait gets the same result
 	op.OnStop(kill)              // incomplete output is worthless
 	return c, nil
@@ -119,9 +135,11 @@ func (c *command) Read(p []byte) (int, error) {
 			return n, failure
 		}
 	}
+
 	if errors.Is(err, context.Canceled) {
 		return n, cmp.Or(c.wait(), backup.ErrCanceled)
 	}
+
 	return n, err
 }
 
@@ -130,10 +148,12 @@ func (c *command) wait() error {
 	if c.ended {
 		return c.result
 	}
+
 	c.ended = true
 	err := c.exit()
 	c.log(c.cmd.Lines(c.wrote))
 	c.tellLeftover()
+
 	if err != nil && c.op.Stopping() {
 		c.result = fmt.Errorf("%w: command %s: %w", backup.ErrCanceled, c.cmd.Name, err)
 	} else if err != nil {
@@ -141,9 +161,11 @@ func (c *command) wait() error {
 		if text != "" {
 			text = ": " + text
 		}
+
 		c.result = fmt.Errorf("%w: command %s: %w%s", backup.ErrSource, c.cmd.Name, err, text)
 		c.op.Fail(c.result)
 	}
+
 	return c.result
 }
 
@@ -171,5 +193,6 @@ func (c *command) Close() error {
 		c.ended = true
 		_ = c.exit() // it was killed, and the reason is known already
 	}
+
 	return err
 }

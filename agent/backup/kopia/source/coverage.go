@@ -65,6 +65,7 @@ func (s *reader) rootAttributes() attributes.Root {
 
 	c.Skipped = sortedSet(c.Skipped, s.unreadable())
 	c.Mounts = sortedSet(c.Mounts)
+
 	for _, p := range s.parents {
 		s.owners.Add(p.User, p.Group, p.Xattrs)
 	}
@@ -86,6 +87,7 @@ func (s *reader) unreadable() (paths []string) {
 			paths = append(paths, path.Clean(w.Path))
 		}
 	}
+
 	return paths
 }
 
@@ -133,6 +135,7 @@ func (s *Scope) LinkedFile(link string) (file string, ok bool) {
 		if !path.IsAbs(to) {
 			to = path.Join(resolved(path.Dir(file)), to)
 		}
+
 		file = path.Join(resolved(path.Dir(to)), path.Base(to))
 	}
 

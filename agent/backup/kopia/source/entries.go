@@ -72,6 +72,7 @@ func (n *diskNode) set(st *unix.Stat_t) {
 	n.mode = attributes.FileMode(st.Mode)
 	n.modified = time.Unix(st.Mtim.Unix())
 	n.owner = fs.OwnerInfo{UserID: st.Uid, GroupID: st.Gid}
+
 	n.device = fs.DeviceInfo{Dev: st.Dev, Rdev: st.Rdev}
 	if n.mode.IsDir() {
 		n.size = 0
@@ -83,22 +84,40 @@ func (n *diskNode) set(st *unix.Stat_t) {
 func (n *diskNode) openFD(flags int) (int, error) {
 	fd, err := unix.Openat(int(n.fd.Fd()), n.disk, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_CLOEXEC|flags, 0)
 	if err != nil {
-		return -1, &os.PathError{Op: "open", Path: n.within(), Err: err}
+		return -1, &os.PathError{
+			Op:   "open",
+			Path: n.within(),
+			Err:  err,
+		}
 	}
+
 	return fd, nil
 }
 
 // entryAt returns the entry for a file of any type on disk.
 func (s *reader) entryAt(in *dirNode, fd *os.File, disk, name string) (fs.Entry, error) {
-	n := diskNode{source: s, in: in, fd: fd, disk: disk, node: node{name: tree.StoredName(name)}}
+	n := diskNode{
+		source: s,
+		in:     in,
+		fd:     fd,
+		disk:   disk,
+		node:   node{name: tree.StoredName(name)},
+	}
+
 	var st unix.Stat_t
 	if err := unix.Fstatat(int(fd.Fd()), disk, &st, unix.AT_SYMLINK_NOFOLLOW); err != nil {
-		return nil, &os.PathError{Op: "stat", Path: n.within(), Err: err}
+		return nil, &os.PathError{
+			Op:   "stat",
+			Path: n.within(),
+			Err:  err,
+		}
 	}
+
 	n.set(&st)
 	if s.writer != nil {
 		s.list(inodeOf(&st))
 	}
+
 	switch st.Mode & unix.S_IFMT {
 	case unix.S_IFDIR:
 		d := &dirNode{diskNode: n, rel: n.within()}
@@ -162,11 +181,13 @@ func (d *dirNode) Iterate(ctx context.Context) (fs.DirectoryIterator, error) {
 		}
 		return nil, err
 	}
+
 	found := inodeOf(&d.stat)
 	d.opened = os.NewFile(uintptr(fd), d.disk)
 	if err := d.source.enter(ctx, d); err != nil {
 		return nil, err
 	}
+
 	names, err := d.opened.Readdirnames(readAhead)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
@@ -174,10 +195,12 @@ func (d *dirNode) Iterate(ctx context.Context) (fs.DirectoryIterator, error) {
 	if d.source.leftOut(d, names) {
 		return fs.StaticIterator(nil, nil), nil
 	}
+
 	if d.source.writer != nil {
 		d.source.meet(found, inodeOf(&d.stat))
 		d.source.see(d)
 	}
+
 	return &dirIterator{dir: d, names: names}, nil
 }
 
@@ -202,6 +225,7 @@ func (it *dirIterator) Next(ctx context.Context) (fs.Entry, error) {
 		if err := ctx.Err(); err != nil {
 			return nil, context.Cause(ctx)
 		}
+
 		if len(it.names) == 0 {
 			var err error
 			it.names, err = it.dir.opened.Readdirnames(readAhead)
@@ -212,6 +236,7 @@ func (it *dirIterator) Next(ctx context.Context) (fs.Entry, error) {
 				return nil, err
 			}
 		}
+
 		name := it.names[0]
 		it.names = it.names[1:]
 		e, err := it.dir.source.entryAt(it.dir, it.dir.opened, name, name)
@@ -272,12 +297,18 @@ func (l *linkNode) Readlink(context.Context) (string, error) {
 		n, err := unix.Readlinkat(int(l.fd.Fd()), l.disk, buf)
 		if err != nil {
 			l.source.miss(inodeOf(&l.stat))
-			return "", &os.PathError{Op: "readlink", Path: l.within(), Err: err}
+			return "", &os.PathError{
+				Op:   "readlink",
+				Path: l.within(),
+				Err:  err,
+			}
 		}
+
 		if n < len(buf) {
 			l.source.describe(&l.diskNode, l.source.byName(&l.diskNode))
 			return string(buf[:n]), nil
 		}
+
 		buf = make([]byte, 2*len(buf))
 	}
 }
@@ -328,6 +359,7 @@ func (f *folder) Child(_ context.Context, name string) (fs.Entry, error) {
 			return e, nil
 		}
 	}
+
 	return nil, fs.ErrEntryNotFound
 }
 

@@ -68,6 +68,7 @@ func (s *reader) leftOut(d *dirNode, names []string) bool {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.skipped[why] = append(s.skipped[why], d.origin())
 	s.coverage.Skipped = append(s.coverage.Skipped, d.rel)
 	d.passage = d.top.includesBelow(d.inTop)
@@ -124,6 +125,7 @@ func (s *reader) skippedNotes() (notes []string) {
 		for _, dir := range dirs[:min(len(dirs), maxNotes)] {
 			notes = append(notes, fmt.Sprintf("%s: left out because it is %s", dir, why))
 		}
+
 		if more := len(dirs) - maxNotes; more > 0 {
 			notes = append(notes, fmt.Sprintf("%d more: left out because each is %s", more, why))
 		}

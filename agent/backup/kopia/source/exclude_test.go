@@ -59,6 +59,7 @@ func listAll(t *testing.T, dir fs.Directory, prefix string) (all []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, e := range entries {
 		all = append(all, prefix+e.Name())
 		if sub, ok := e.(fs.Directory); ok {
@@ -93,6 +94,7 @@ func TestRelativeExcludesMatchAsInKopia(t *testing.T) {
 			rule = starsAfterException.ReplaceAllString(rule, "!/$1")
 			p.FilesPolicy.IgnoreRules = append(p.FilesPolicy.IgnoreRules, rule)
 		}
+
 		policies := policy.BuildTree(map[string]*policy.Policy{".": p}, Policy())
 
 		want := listAll(t, ignorefs.New(openRoot(t, dir), policies), "")

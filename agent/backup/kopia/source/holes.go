@@ -40,6 +40,7 @@ func (s *reader) skipHole(ctx context.Context, fd int, from, length int64, trust
 	if _, err := unix.Seek(fd, from, unix.SEEK_SET); err != nil {
 		return err
 	}
+
 	_, err := s.copy(ctx, onlyZeros{}, fd, length)
 
 	return err

@@ -19,6 +19,7 @@ func TestFalseHoles(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer file.Close()
+
 	if _, err := file.WriteAt([]byte{1}, 2*smallestHole-1); err != nil {
 		t.Fatal(err)
 	}
@@ -28,6 +29,7 @@ func TestFalseHoles(t *testing.T) {
 		Stopping: func() bool { return false },
 		Step:     func() {},
 	}}
+
 	for name, c := range map[string]struct {
 		fileSystem uint32
 		age        time.Duration

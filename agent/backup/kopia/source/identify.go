@@ -23,7 +23,12 @@ func newIdentifier[B any](r content.Reader, hash func([]byte, B) []byte) identif
 }
 
 // WriteContent returns the ID of a content.
-func (i identifier[B]) WriteContent(_ context.Context, data B, prefix content.IDPrefix, _ kcompression.HeaderID) (content.ID, error) {
+func (i identifier[B]) WriteContent(
+	_ context.Context,
+	data B,
+	prefix content.IDPrefix,
+	_ kcompression.HeaderID,
+) (content.ID, error) {
 	return content.IDFromHash(prefix, i.hash(nil, data))
 }
 
@@ -37,16 +42,19 @@ func Identify(ctx context.Context, rep repo.DirectRepository) (func(io.Reader) (
 	if err != nil {
 		return nil, err
 	}
+
 	objects, err := object.NewObjectManager(ctx, newIdentifier(rep.ContentReader(), hash), rep.ObjectFormat(), nil)
 	if err != nil {
 		return nil, err
 	}
+
 	return func(r io.Reader) (object.ID, error) {
 		out := objects.NewWriter(ctx, fileOptions())
 		defer func() { _ = out.Close() }()
 		if _, err := io.Copy(out, r); err != nil {
 			return object.EmptyID, err
 		}
+
 		return out.Result()
 	}, nil
 }

@@ -23,6 +23,7 @@ func (k *known) take(name string) *tree.Entry {
 	if !found {
 		return nil
 	}
+
 	e := k.entries[i]
 	k.entries[i] = nil
 	return e
@@ -34,12 +35,14 @@ func (s *reader) earlier(n *diskNode) []*tree.Entry {
 	if n.in != nil {
 		in = n.in.known
 	}
+
 	var found []*tree.Entry
 	for _, k := range in {
 		if e := k.take(n.name); e != nil {
 			found = append(found, e)
 		}
 	}
+
 	return found
 }
 
@@ -52,16 +55,20 @@ func (s *reader) read(ctx context.Context, earlier []*tree.Entry) []*known {
 		if e.Type != snapshot.EntryTypeDirectory || slices.Contains(seen, e.ObjectID) {
 			continue
 		}
+
 		seen = append(seen, e.ObjectID)
 		entries, err := tree.ReadDir(ctx, s.writer, e)
 		if err != nil {
 			continue
 		}
+
 		k := &known{make([]string, len(entries)), entries}
 		for i, e := range entries {
 			k.names[i] = e.Name
 		}
+
 		all = append(all, k)
 	}
+
 	return all
 }

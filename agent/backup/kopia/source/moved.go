@@ -66,6 +66,7 @@ func (s *reader) meet(found, inode inodeID) {
 	if found != inode {
 		s.missed[found] = true
 	}
+
 	delete(s.missed, inode)
 }
 
@@ -84,21 +85,25 @@ func (s *reader) moved(ctx context.Context) (folder string, found bool) {
 			changed = append(changed, seen.rel)
 		}
 	}
+
 	if away {
 		for _, seen := range s.seen {
 			entered[seen.inode] = true
 		}
 		changed = s.topFolders()
 	}
+
 	if len(changed) > 0 {
 		slices.Sort(s.listed)
 	}
+
 	for _, rel := range changed {
 		fd, inside := s.onDisk(rel)
 		if fd >= 0 && s.hasUnread(ctx, fd, inside, entered) {
 			return rel, true
 		}
 	}
+
 	return "", false
 }
 
@@ -107,10 +112,12 @@ func (s *reader) topFolders() []string {
 	if s.source.whole {
 		return []string{"."}
 	}
+
 	var all []string
 	for _, t := range s.source.tops {
 		all = append(all, tree.StoredName(t.name))
 	}
+
 	return all
 }
 
@@ -123,14 +130,17 @@ func (s *reader) onDisk(rel string) (fd int, inside string) {
 		if i < 0 {
 			return -1, ""
 		}
+
 		tops, rel = tops[i:], path.Join(".", rest)
 	}
+
 	parts := strings.Split(rel, "/")
 	for i, part := range parts {
 		if name, err := tree.DiskName(part); err == nil {
 			parts[i] = name
 		}
 	}
+
 	return int(tops[0].fd.Fd()), path.Join(parts...)
 }
 
@@ -141,8 +151,10 @@ func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered m
 	if err != nil {
 		return false
 	}
+
 	f := os.NewFile(uintptr(fd), inside)
 	defer func() { _ = f.Close() }() // it was only read from
+
 	for ctx.Err() == nil {
 		names, err := f.Readdirnames(readAhead)
 		for _, name := range names {
@@ -150,15 +162,18 @@ func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered m
 			if unix.Statx(fd, name, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS|unix.STATX_BTIME, &st) != nil {
 				continue
 			}
+
 			wasEntered := entered[inodeOfStatx(&st)] && st.Mode&unix.S_IFMT == unix.S_IFDIR
 			if s.unread(&st) || wasEntered && s.hasUnread(ctx, fd, name, entered) {
 				return true
 			}
 		}
+
 		if err != nil { // usually io.EOF
 			return false
 		}
 	}
+
 	return false
 }
 
@@ -170,6 +185,7 @@ func (s *reader) unread(st *unix.Statx_t) bool {
 	if listed && !s.missed[id] || st.Mask&unix.STATX_BTIME == 0 {
 		return false
 	}
+
 	made := time.Unix(st.Btime.Sec, int64(st.Btime.Nsec))
 	changed := time.Unix(st.Ctime.Sec, int64(st.Ctime.Nsec))
 	return made.Before(s.began) && !changed.Before(s.began.Add(-s.Tick))

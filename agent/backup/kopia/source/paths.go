@@ -62,9 +62,11 @@ func openPaths(s backup.Source) (*Source, error) {
 			src.miss(t.path, err)
 		}
 	}
+
 	if len(src.tops) == 0 {
 		return nil, fmt.Errorf("%w: %w", backup.ErrSource, errors.Join(errs...))
 	}
+
 	src.whole = len(tops) == 1 && src.tops[0].disk == "."
 
 	var err error
@@ -81,7 +83,11 @@ func openPaths(s backup.Source) (*Source, error) {
 
 // miss records a path that can't be read.
 func (s *Source) miss(path string, err error) {
-	s.Missing = append(s.Missing, backup.Warning{Path: path, Reason: provider.Reason(err), Missing: true})
+	s.Missing = append(s.Missing, backup.Warning{
+		Path:    path,
+		Reason:  provider.Reason(err),
+		Missing: true,
+	})
 }
 
 // plan returns the paths that get an entry of their own in the snapshot, and sets s.Paths. A path
@@ -101,6 +107,7 @@ func (s *Source) plan(given backup.Source) (tops []top) {
 				t.nested = append(t.nested, rel)
 			}
 		}
+
 		tops, s.Paths = append(tops, t), append(s.Paths, t.origin)
 	}
 
@@ -159,29 +166,44 @@ func (s *Source) open(t top) error {
 	if !filepath.IsAbs(path) || strings.ContainsRune(path, 0) {
 		return fmt.Errorf("%q is not an absolute path", path)
 	}
+
 	real, err := filepath.EvalSymlinks(path)
 	if errors.Is(err, os.ErrNotExist) {
-		return &os.PathError{Op: "open", Path: path, Err: os.ErrNotExist} // the original error may name a folder above
+		return &os.PathError{
+			Op:   "open",
+			Path: path,
+			Err:  os.ErrNotExist,
+		} // the original error may name a folder above
 	}
+
 	if err != nil {
 		return err
 	}
+
 	in, disk := real, "."
 	fd, err := os.OpenFile(in, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
 	if errors.Is(err, unix.ENOTDIR) {
 		in, disk = filepath.Split(real)
 		fd, err = os.OpenFile(in, os.O_RDONLY|unix.O_DIRECTORY, 0)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	e, err := s.reader.entryAt(nil, fd, disk, t.name)
 	if special, ok := e.(*specialNode); ok {
-		err = &os.PathError{Op: "back up", Path: path, Err: fmt.Errorf("it is %s: specify a file, a directory or a command", kindOf(special.mode))}
+		err = &os.PathError{
+			Op:   "back up",
+			Path: path,
+			Err:  fmt.Errorf("it is %s: specify a file, a directory or a command", kindOf(special.mode)),
+		}
 	}
+
 	if err != nil {
 		return errors.Join(err, fd.Close())
 	}
+
 	t.fd, t.disk = fd, disk
 	s.tops = append(s.tops, t)
 	return nil
@@ -200,17 +222,22 @@ func Names(paths []string) []string {
 		if path == "/" && len(paths) > 1 {
 			names[i] = "rootfs" // so that /root still means the folder of that name
 		}
+
 		count[names[i]]++
 	}
+
 	taken := map[string]bool{}
 	for i, path := range paths {
 		if count[names[i]] > 1 && path != "/" {
 			names[i] = strings.ReplaceAll(strings.Trim(filepath.Clean(path), "/"), "/", "_")
 		}
+
 		for taken[names[i]] {
 			names[i] += "_"
 		}
+
 		taken[names[i]] = true
 	}
+
 	return names
 }

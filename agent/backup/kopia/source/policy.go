@@ -23,6 +23,7 @@ func Policy() *policy.Policy {
 		IgnoreDirectoryErrors: &yes,
 		IgnoreUnknownTypes:    &no,
 	}
+
 	p.RetentionPolicy = keepAll()
 	p.Actions = policy.ActionsPolicy{}
 	p.LoggingPolicy = policy.LoggingPolicy{}
@@ -38,6 +39,11 @@ func keepAll() policy.RetentionPolicy {
 	all := policy.OptionalInt(math.MaxInt32)
 	none := policy.OptionalInt(0)
 	return policy.RetentionPolicy{
-		KeepLatest: &all, KeepHourly: &none, KeepDaily: &none, KeepWeekly: &none, KeepMonthly: &none, KeepAnnual: &none,
+		KeepLatest:  &all,
+		KeepHourly:  &none,
+		KeepDaily:   &none,
+		KeepWeekly:  &none,
+		KeepMonthly: &none,
+		KeepAnnual:  &none,
 	}
 }

@@ -58,9 +58,11 @@ func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 	s.listed = nil
 	s.missed = map[inodeID]bool{}
 	clear(s.skipped)
+
 	if s.began.IsZero() {
 		s.began = time.Now()
 	}
+
 	s.unchangedFiles.Store(0)
 	s.known = s.read(ctx, o.Previous)
 	s.zeros = &zeros{writer: w}
@@ -73,15 +75,18 @@ func (s *reader) enter(ctx context.Context, d *dirNode) error {
 	if err := unix.Fstat(int(d.opened.Fd()), &st); err != nil {
 		return err
 	}
+
 	d.set(&st) // if something is mounted here, these are its properties
 	d.show()
 	if s.writer == nil {
 		return nil // only the size of the source is estimated
 	}
+
 	a, err := attributes.OfFile(int(d.opened.Fd()), &st)
 	if err != nil {
 		s.Warn(d.rel, provider.Reason(err))
 	}
+
 	s.Step()
 	s.noteMount(d)
 	a.Inode, a.Changed = 0, 0
@@ -95,6 +100,7 @@ func (s *reader) enter(ctx context.Context, d *dirNode) error {
 		s.describe(&d.diskNode, a)
 		d.known = s.read(ctx, s.earlier(&d.diskNode))
 	}
+
 	d.record = s.stored.Record(d.rel)
 	return nil
 }
@@ -124,17 +130,21 @@ func (s *reader) file(ctx context.Context, f *fileNode) (*snapshot.DirEntry, err
 		s.describe(&f.diskNode, known.Attributes)
 		return dirEntry(&f.node, known.ObjectID, known.FileSize), nil
 	}
+
 	s.storedFiles.Add(1)
 	e, a, err := s.store(ctx, f)
 	if err != nil {
 		s.miss(inodeOf(&f.stat))
 		return nil, err
 	}
+
 	s.Meter.Done(1, 0)
 	s.describe(&f.diskNode, a)
 	if known != nil && known.ObjectID != e.ObjectID && known.Attributes.Changed == a.Changed {
-		s.Warn(f.within(), "its content has changed, but its size and times have not: check the disk and the file system")
+		s.Warn(f.within(),
+			"its content has changed, but its size and times have not: check the disk and the file system")
 	}
+
 	return e, nil
 }
 
@@ -151,6 +161,7 @@ func (s *reader) same(ctx context.Context, f *fileNode) *tree.Entry {
 			return e
 		}
 	}
+
 	return nil
 }
 
@@ -158,9 +169,16 @@ func (s *reader) same(ctx context.Context, f *fileNode) *tree.Entry {
 // change time of the inode: unlike the modification time, users can't set it.
 func (f *fileNode) unchanged(e *tree.Entry) bool {
 	a := &e.Attributes
-	return a.Inode == f.stat.Ino && a.Changed != 0 && a.Changed == unix.TimespecToNsec(f.stat.Ctim) &&
-		e.Type == snapshot.EntryTypeFile && a.Special == 0 && e.FileSize == f.size && e.Modified().Equal(f.modified) &&
-		e.Permissions == snapshot.Permissions(f.mode&fs.ModBits) && e.UserID == f.owner.UserID && e.GroupID == f.owner.GroupID
+	return a.Inode == f.stat.Ino &&
+		a.Changed != 0 &&
+		a.Changed == unix.TimespecToNsec(f.stat.Ctim) &&
+		e.Type == snapshot.EntryTypeFile &&
+		a.Special == 0 &&
+		e.FileSize == f.size &&
+		e.Modified().Equal(f.modified) &&
+		e.Permissions == snapshot.Permissions(f.mode&fs.ModBits) &&
+		e.UserID == f.owner.UserID &&
+		e.GroupID == f.owner.GroupID
 }
 
 // special stores a pipe, socket or device.
@@ -170,9 +188,11 @@ func (s *reader) special(n *specialNode) (*snapshot.DirEntry, error) {
 	if a.Special == unix.S_IFBLK || a.Special == unix.S_IFCHR {
 		a.Device = n.stat.Rdev
 	}
+
 	s.describe(&n.diskNode, a)
 	s.Meter.Done(1, 0)
 	id, err := s.empty()
+
 	return dirEntry(&n.node, id, 0), err
 }
 
@@ -183,6 +203,7 @@ func (s *reader) byName(n *diskNode) attributes.Attributes {
 	if err != nil {
 		s.Warn(n.within(), provider.Reason(err))
 	}
+
 	a.Inode, a.Changed = 0, 0
 	return a
 }
@@ -201,7 +222,13 @@ func (s *reader) describe(n *diskNode, a attributes.Attributes) {
 // dirEntry returns a directory entry in kopia's format.
 func dirEntry(n *node, id object.ID, size int64) *snapshot.DirEntry {
 	return &snapshot.DirEntry{
-		Name: n.name, Type: snapshot.EntryTypeFile, Permissions: snapshot.Permissions(n.mode & fs.ModBits),
-		FileSize: size, ModTime: fs.UTCTimestampFromTime(n.modified), UserID: n.owner.UserID, GroupID: n.owner.GroupID, ObjectID: id,
+		Name:        n.name,
+		Type:        snapshot.EntryTypeFile,
+		Permissions: snapshot.Permissions(n.mode & fs.ModBits),
+		FileSize:    size,
+		ModTime:     fs.UTCTimestampFromTime(n.modified),
+		UserID:      n.owner.UserID,
+		GroupID:     n.owner.GroupID,
+		ObjectID:    id,
 	}
 }

@@ -22,11 +22,19 @@ import (
 var errSwap = errors.New("no longer a regular file")
 
 // buffers are used for reading files.
-var buffers = sync.Pool{New: func() any { b := make([]byte, 128<<10); return &b }}
+var buffers = sync.Pool{New: func() any {
+	b := make([]byte, 128<<10)
+	return &b
+}}
 
 // fileOptions returns the options for storing file content.
 func fileOptions() object.WriterOptions {
-	return object.WriterOptions{Description: "FILE", Compressor: compression, MetadataCompressor: compression, AsyncWrites: 1}
+	return object.WriterOptions{
+		Description:        "FILE",
+		Compressor:         compression,
+		MetadataCompressor: compression,
+		AsyncWrites:        1,
+	}
 }
 
 // store reads a file and stores it in the repository. If the file changes in the meantime,
@@ -40,10 +48,12 @@ func (s *reader) store(ctx context.Context, f *fileNode) (*snapshot.DirEntry, at
 		if !still && last > 1 {
 			continue
 		}
+
 		if !still {
 			a.Inode, a.Changed = 0, 0 // so that the next backup reads it again
 			s.Warn(f.within(), "it changed while it was read")
 		}
+
 		return dirEntry(&f.node, id, size), a, nil
 	}
 }
@@ -58,40 +68,59 @@ func tries(size int64) int {
 }
 
 // storeOnce reads a file once and reports whether it stayed unchanged.
-func (s *reader) storeOnce(ctx context.Context, f *fileNode) (id object.ID, size int64, a attributes.Attributes, still bool, err error) {
+func (s *reader) storeOnce(
+	ctx context.Context,
+	f *fileNode,
+) (id object.ID, size int64, a attributes.Attributes, still bool, err error) {
 	s.Step()
 	fd, err := f.openFD(unix.O_NONBLOCK)
 	if err != nil {
 		return id, 0, a, false, err
 	}
 	defer func() { _ = unix.Close(fd) }() // it was only read from
+
 	var before, after unix.Stat_t
 	began, err := s.settled(fd, &before)
 	if err != nil {
-		return id, 0, a, false, &os.PathError{Op: "stat", Path: f.within(), Err: err}
+		return id, 0, a, false, &os.PathError{
+			Op:   "stat",
+			Path: f.within(),
+			Err:  err,
+		}
 	}
+
 	if before.Mode&unix.S_IFMT != unix.S_IFREG {
 		return id, 0, a, false, fmt.Errorf("%s: %w", f.within(), errSwap)
 	}
+
 	s.meet(inodeOf(&f.stat), inodeOf(&before))
 	f.set(&before)
 	if a, err = attributes.OfFile(fd, &before); err != nil {
 		s.Warn(f.within(), provider.Reason(err))
 	}
+
 	id, size, err = s.content(ctx, fd, &before)
 	if errors.Is(err, errFalseHole) {
 		a.Inode, a.Changed = 0, 0 // the next backup finds the true holes
 		id, size, err = s.dense(ctx, fd)
 	}
+
 	if err != nil {
 		return id, 0, a, false, err
 	}
+
 	if err := unix.Fstat(fd, &after); err != nil {
-		return id, 0, a, false, &os.PathError{Op: "stat", Path: f.within(), Err: err}
+		return id, 0, a, false, &os.PathError{
+			Op:   "stat",
+			Path: f.within(),
+			Err:  err,
+		}
 	}
+
 	if s.justChanged(&before, began) {
 		a.Inode, a.Changed = 0, 0
 	}
+
 	return id, size, a, before.Ctim == after.Ctim && before.Mtim == after.Mtim && size == after.Size, nil
 }
 
@@ -102,6 +131,7 @@ func (s *reader) settled(fd int, st *unix.Stat_t) (began time.Time, err error) {
 	if err := unix.Fstat(fd, st); err != nil || st.Ctim.Nsec == 0 || !s.justChanged(st, began) {
 		return began, err
 	}
+
 	time.Sleep(s.Tick)
 	began = time.Now()
 	return began, unix.Fstat(fd, st)
@@ -129,10 +159,12 @@ func (s *reader) content(ctx context.Context, fd int, st *unix.Stat_t) (object.I
 func (s *reader) object(ctx context.Context, fd int, length int64) (object.ID, int64, error) {
 	out := s.writer.NewObjectWriter(ctx, fileOptions())
 	defer func() { _ = out.Close() }()
+
 	n, err := s.copy(ctx, out, fd, length)
 	if err != nil {
 		return object.EmptyID, n, err
 	}
+
 	id, err := out.Result()
 	return id, n, err
 }
@@ -144,6 +176,7 @@ func storeData(ctx context.Context, w repo.RepositoryWriter, data []byte) (objec
 	if _, err := out.Write(data); err != nil {
 		return object.EmptyID, err
 	}
+
 	return out.Result()
 }
 
@@ -151,6 +184,7 @@ func storeData(ctx context.Context, w repo.RepositoryWriter, data []byte) (objec
 func (s *reader) copy(ctx context.Context, out io.Writer, fd int, length int64) (int64, error) {
 	buf := buffers.Get().(*[]byte)
 	defer buffers.Put(buf)
+
 	var done int64
 	for length < 0 || done < length {
 		if s.Stopping() {
@@ -159,10 +193,12 @@ func (s *reader) copy(ctx context.Context, out io.Writer, fd int, length int64) 
 		if ctx.Err() != nil {
 			return done, context.Cause(ctx)
 		}
+
 		piece := *buf
 		if length >= 0 {
 			piece = piece[:min(int64(len(piece)), length-done)]
 		}
+
 		n, err := unix.Read(fd, piece)
 		if errors.Is(err, unix.EINTR) {
 			continue
@@ -176,9 +212,11 @@ func (s *reader) copy(ctx context.Context, out io.Writer, fd int, length int64) 
 		if _, err := out.Write(piece[:n]); err != nil {
 			return done, err
 		}
+
 		s.Meter.Done(0, int64(n))
 		done += int64(n)
 		s.Step()
 	}
+
 	return done, nil
 }

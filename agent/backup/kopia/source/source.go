@@ -59,11 +59,16 @@ func Open(s backup.Source, runner backup.Runner) (*Source, error) {
 
 // Begin prepares for reading the source once. It returns the root directory for kopia, and the
 // writer with which kopia has to store it.
-func (s *Source) Begin(ctx context.Context, w repo.RepositoryWriter, o Options) (fs.Directory, repo.RepositoryWriter, error) {
+func (s *Source) Begin(
+	ctx context.Context,
+	w repo.RepositoryWriter,
+	o Options,
+) (fs.Directory, repo.RepositoryWriter, error) {
 	root, err := s.root()
 	if err != nil {
 		return nil, nil, err
 	}
+
 	s.reader.begin(ctx, w, o)
 	return root, guardedRepository{s.reader.stored}, nil
 }
@@ -98,6 +103,7 @@ func (s *Source) root() (fs.Directory, error) {
 	if s.Stream {
 		return under(s.entries), nil
 	}
+
 	var entries []fs.Entry
 	for _, t := range s.tops {
 		e, err := s.reader.entryAt(nil, t.fd, t.disk, t.name)
@@ -107,13 +113,16 @@ func (s *Source) root() (fs.Directory, error) {
 		if dir, ok := e.(*dirNode); ok {
 			dir.top = &t
 		}
+
 		entries = append(entries, e)
 	}
+
 	dir, ok := entries[0].(*dirNode)
 	if ok && s.whole {
 		dir.rel = "."
 		return dir, nil
 	}
+
 	return under(entries), nil
 }
 
@@ -133,9 +142,11 @@ func under(entries []fs.Entry) *folder {
 			f.modified = e.ModTime()
 		}
 	}
+
 	if f.modified.IsZero() {
 		f.modified = time.Unix(0, 0)
 	}
+
 	return f
 }
 
@@ -146,10 +157,12 @@ func Size(ctx context.Context, s backup.Source) (files, bytes int64, err error) 
 		return 0, 0, err
 	}
 	defer src.Close()
+
 	root, err := src.root()
 	if err != nil {
 		return 0, 0, err
 	}
+
 	files, bytes = count(ctx, root)
 	return files, bytes, ctx.Err()
 }
@@ -164,7 +177,9 @@ func count(ctx context.Context, dir fs.Directory) (files, bytes int64) {
 		} else {
 			files, bytes = files+1, bytes+e.Size()
 		}
+
 		return ctx.Err()
 	})
+
 	return files, bytes
 }

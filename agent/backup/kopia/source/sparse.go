@@ -26,16 +26,20 @@ func (s *reader) sparse(ctx context.Context, fd int, trusted bool) (object.ID, i
 		if err != nil {
 			return object.EmptyID, at, err
 		}
+
 		if hole := (data - at) / smallestHole * smallestHole; hole > 0 {
 			if err := s.skipHole(ctx, fd, at, hole, trusted); err != nil {
 				return object.EmptyID, at, err
 			}
+
 			ids, err := s.zeros.of(ctx, hole)
 			if err != nil {
 				return object.EmptyID, at, err
 			}
+
 			parts, at = append(parts, ids...), at+hole
 		}
+
 		id, n, err := s.data(ctx, fd, at, data)
 		if err != nil {
 			return object.EmptyID, at, err
@@ -43,12 +47,15 @@ func (s *reader) sparse(ctx context.Context, fd int, trusted bool) (object.ID, i
 		if n == 0 {
 			break
 		}
+
 		parts, at = append(parts, id), at+n
 	}
+
 	if len(parts) == 0 {
 		id, err := s.empty()
 		return id, 0, err
 	}
+
 	id, err := s.writer.ConcatenateObjects(ctx, parts, repo.ConcatenateOptions{Compressor: compression})
 	return id, at, err
 }
@@ -66,6 +73,7 @@ func (s *reader) data(ctx context.Context, fd int, from, beyond int64) (object.I
 	if _, err := unix.Seek(fd, from, unix.SEEK_SET); err != nil {
 		return object.EmptyID, 0, err
 	}
+
 	return s.object(ctx, fd, end-from)
 }
 
@@ -79,6 +87,7 @@ func endOfData(fd int, from int64) (int64, error) {
 		if err != nil {
 			return 0, err
 		}
+
 		next, err := unix.Seek(fd, hole, unix.SEEK_DATA)
 		if errors.Is(err, unix.ENXIO) { // the hole reaches to the end of the file
 			return hole, nil
@@ -86,6 +95,7 @@ func endOfData(fd int, from int64) (int64, error) {
 		if err != nil || next-hole >= smallestHole {
 			return hole, err
 		}
+
 		from = next
 	}
 }
@@ -102,6 +112,7 @@ type zeros struct {
 func (z *zeros) of(ctx context.Context, size int64) ([]object.ID, error) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
+
 	var ids []object.ID
 	for i, left := 0, size/smallestHole; left > 0; i, left = i+1, left>>1 {
 		if i == len(z.made) {
@@ -109,20 +120,28 @@ func (z *zeros) of(ctx context.Context, size int64) ([]object.ID, error) {
 				return nil, err
 			}
 		}
+
 		if left&1 == 1 {
 			ids = append(ids, z.made[i])
 		}
 	}
+
 	return ids, nil
 }
 
 func (z *zeros) grow(ctx context.Context) error {
 	if n := len(z.made); n > 0 {
 		half := z.made[n-1]
-		id, err := z.writer.ConcatenateObjects(ctx, []object.ID{half, half}, repo.ConcatenateOptions{Compressor: compression})
+		id, err := z.writer.ConcatenateObjects(
+			ctx,
+			[]object.ID{half, half},
+			repo.ConcatenateOptions{Compressor: compression},
+		)
+
 		z.made = append(z.made, id)
 		return err
 	}
+
 	id, err := storeData(ctx, z.writer, make([]byte, smallestHole))
 	z.made = append(z.made, id)
 	return err

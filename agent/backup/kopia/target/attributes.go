@@ -36,6 +36,7 @@ func chmod(fd int, mode uint32) error {
 	if err := unix.Fchmod(fd, mode); err != nil {
 		return err
 	}
+
 	var st unix.Stat_t
 	if err := unix.Fstat(fd, &st); err != nil {
 		return err
@@ -43,6 +44,7 @@ func chmod(fd int, mode uint32) error {
 	if st.Mode&0o7777 != mode {
 		return unix.ENOTSUP
 	}
+
 	return nil
 }
 
@@ -74,40 +76,48 @@ func (t *Target) setAttributes(f *File, calls restored, inherits bool) error {
 	if err != nil {
 		return err
 	}
+
 	list, hasList := f.Attributes.Xattrs[attributes.AccessACL]
 	if inherits && !hasList {
 		if err := calls.clear(attributes.AccessACL); err != nil {
 			return err
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(f.Attributes.Xattrs)) {
 		if name == attributes.AccessACL || slices.Contains(attributes.NFS4ACLs, name) {
 			continue
 		}
+
 		if err := calls.set(name, t.owners.Mapped(name, f.Attributes.Xattrs[name])); attributes.Unsupported(err) {
 			t.omissions.Add("extended attributes", f.Path)
 		} else if err != nil {
 			return fmt.Errorf("extended attribute %s: %w", name, err)
 		}
 	}
+
 	if f.Mode&os.ModeSymlink != 0 {
 		return nil
 	}
+
 	mode := safeMode(f, user, group)
 	if !hasList {
 		return t.setModeAndNFS4(f, calls, mode, group)
 	}
+
 	err = t.chmod(f, calls, attributes.WithoutACL(mode, list)&mode)
 	if err != nil || !group {
 		t.omissions.Add("access lists", f.Path)
 		return err
 	}
+
 	err = calls.set(attributes.AccessACL, t.owners.Mapped(attributes.AccessACL, list))
 	if attributes.Unsupported(err) {
 		t.omissions.Add("access lists", f.Path)
 	} else if err != nil {
 		return fmt.Errorf("access list: %w", err)
 	}
+
 	return nil
 }
 
@@ -120,6 +130,7 @@ func (t *Target) setModeAndNFS4(f *File, calls restored, mode uint32, group bool
 			lists = append(lists, name)
 		}
 	}
+
 	if len(lists) == 0 {
 		return t.chmod(f, calls, mode)
 	}
@@ -136,12 +147,15 @@ func (t *Target) setModeAndNFS4(f *File, calls restored, mode uint32, group bool
 		if !group {
 			break // the rights of the file's group would apply to a different one
 		}
+
 		err := calls.set(name, f.Attributes.Xattrs[name])
 		if err != nil && !attributes.Unsupported(err) {
 			return fmt.Errorf("access list: %w", err)
 		}
+
 		set = set || err == nil
 	}
+
 	if set {
 		return nil
 	}
@@ -157,6 +171,7 @@ func (t *Target) chmod(f *File, calls restored, mode uint32) error {
 		t.omissions.Add("permissions", f.Path)
 		return nil
 	}
+
 	return err
 }
 
@@ -170,13 +185,16 @@ func (t *Target) own(f *File, chown func(uid, gid int) error) (user, group bool,
 		if !user || !group {
 			t.omissions.Add("owners", f.Path)
 		}
+
 		return user, group, nil
 	}
+
 	err = chown(t.owners.IDs(f.User, f.Group))
 	if attributes.Unsupported(err) {
 		t.omissions.Add("owners", f.Path)
 		return false, false, nil
 	}
+
 	return true, true, err
 }
 
@@ -193,9 +211,11 @@ func safeMode(f *File, user, group bool) uint32 {
 	if !user {
 		mode &^= unix.S_ISUID
 	}
+
 	if !group { // its permissions would apply to a different group
 		mode = mode&^(unix.S_ISGID|0o070) | mode&(mode&0o007<<3)
 		mode = f.Attributes.PlainMode(mode)
 	}
+
 	return mode
 }

@@ -26,20 +26,66 @@ func TestUnsupportedAttributes(t *testing.T) {
 		want      uint32
 		complaint string
 	}{
-		"nothing refused":         {mode: 0o640, want: 0o640},
-		"access list kept":        {mode: 0o660, list: accessList(0, 6), want: 0o660},
-		"access list refused":     {mode: 0o660, list: accessList(0, 6), refuse: "set", want: 0o600, complaint: "access lists"},
-		"group of the list":       {mode: 0o660, list: accessList(4, 6), refuse: "set", want: 0o640, complaint: "access lists"},
-		"user with fewer rights":  {mode: 0o677, list: accessList(7, 7), refuse: "set", want: 0o666, complaint: "access lists"},
-		"owner refused":           {mode: 0o664, refuse: "chown", want: 0o644, complaint: "owners"},
-		"owner of a program":      {mode: os.ModeSetuid | os.ModeSetgid | 0o755, refuse: "chown", want: 0o755, complaint: "owners"},
-		"owner and list refused":  {mode: 0o660, list: accessList(6, 6), refuse: "chown", want: 0o600, complaint: "owners"},
-		"permissions not changed": {mode: 0o600, refuse: "chmod", want: 0o600, complaint: "permissions"},
+		"nothing refused":  {mode: 0o640, want: 0o640},
+		"access list kept": {mode: 0o660, list: accessList(0, 6), want: 0o660},
+		"access list refused": {
+			mode:      0o660,
+			list:      accessList(0, 6),
+			refuse:    "set",
+			want:      0o600,
+			complaint: "access lists",
+		},
+		"group of the list": {
+			mode:      0o660,
+			list:      accessList(4, 6),
+			refuse:    "set",
+			want:      0o640,
+			complaint: "access lists",
+		},
+		"user with fewer rights": {
+			mode:      0o677,
+			list:      accessList(7, 7),
+			refuse:    "set",
+			want:      0o666,
+			complaint: "access lists",
+		},
+		"owner refused": {
+			mode:      0o664,
+			refuse:    "chown",
+			want:      0o644,
+			complaint: "owners",
+		},
+		"owner of a program": {
+			mode:      os.ModeSetuid | os.ModeSetgid | 0o755,
+			refuse:    "chown",
+			want:      0o755,
+			complaint: "owners",
+		},
+		"owner and list refused": {
+			mode:      0o660,
+			list:      accessList(6, 6),
+			refuse:    "chown",
+			want:      0o600,
+			complaint: "owners",
+		},
+		"permissions not changed": {
+			mode:      0o600,
+			refuse:    "chmod",
+			want:      0o600,
+			complaint: "permissions",
+		},
 	} {
-		f := &File{Path: "f", Mode: c.mode, User: 5, Group: 5, Attributes: &attributes.Attributes{}}
+		f := &File{
+			Path:       "f",
+			Mode:       c.mode,
+			User:       5,
+			Group:      5,
+			Attributes: &attributes.Attributes{},
+		}
 		if c.list != nil {
 			f.Attributes.Xattrs = map[string][]byte{attributes.AccessACL: c.list}
 		}
+
 		got := uint32(0o600)
 		try := func(what string) error {
 			if c.refuse == what {
@@ -47,6 +93,7 @@ func TestUnsupportedAttributes(t *testing.T) {
 			}
 			return nil
 		}
+
 		out := &Target{chown: true, omissions: &Omissions{}}
 		err := out.setAttributes(f, restored{
 			chown: func(int, int) error { return try("chown") },
@@ -65,6 +112,7 @@ func TestUnsupportedAttributes(t *testing.T) {
 				return nil
 			},
 		}, false)
+
 		told := out.omissions.String()
 		if err != nil || got != c.want || !strings.Contains(told, c.complaint) || c.complaint == "" && told != "" {
 			t.Errorf("%s: mode %o, want %o; %q, %v", name, got, c.want, told, err)
@@ -98,12 +146,16 @@ func TestOwnersByName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	group, err := strconv.Atoi(daemon.Gid)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	names := attributes.NewLocalOwners(attributes.Root{
-		Users: map[uint32]string{4000: "daemon", 4001: "nobody has this name"}, Groups: map[uint32]string{4002: "daemon"}})
+		Users:  map[uint32]string{4000: "daemon", 4001: "nobody has this name"},
+		Groups: map[uint32]string{4002: "daemon"},
+	})
 	for _, c := range []struct {
 		names    *attributes.LocalOwners
 		uid, gid uint32
@@ -128,8 +180,10 @@ func TestOwnersByName(t *testing.T) {
 // An access control list is the same if it has the IDs that its users have on this node.
 func TestMappedListIsSame(t *testing.T) {
 	list := func(id uint32) []byte {
-		return bytes.Replace(accessList(6, 6), binary.LittleEndian.AppendUint32(nil, 1000), binary.LittleEndian.AppendUint32(nil, id), 1)
+		return bytes.Replace(accessList(6, 6), binary.LittleEndian.AppendUint32(nil, 1000),
+			binary.LittleEndian.AppendUint32(nil, id), 1)
 	}
+
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "f"), []byte("content"), 0o644); err != nil {
 		t.Fatal(err)
@@ -137,12 +191,17 @@ func TestMappedListIsSame(t *testing.T) {
 	if err := unix.Setxattr(filepath.Join(dir, "f"), attributes.AccessACL, list(0), 0); err != nil {
 		t.Skip("SKIPPED: no access control lists here: ", err)
 	}
+
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer root.Close()
-	f := &File{Same: func(io.Reader) bool { return true }, Attributes: &attributes.Attributes{Xattrs: map[string][]byte{attributes.AccessACL: list(4000)}}}
+
+	f := &File{
+		Same:       func(io.Reader) bool { return true },
+		Attributes: &attributes.Attributes{Xattrs: map[string][]byte{attributes.AccessACL: list(4000)}},
+	}
 	for name, want := range map[string]bool{"root": true, "nobody has this name": false} {
 		names := attributes.NewLocalOwners(attributes.Root{Users: map[uint32]string{4000: name}})
 		out := &Target{root: root, owners: names}
@@ -164,6 +223,7 @@ func accessList(group, mask uint16) []byte {
 		list = binary.LittleEndian.AppendUint16(list, e.perm)
 		list = binary.LittleEndian.AppendUint32(list, e.id)
 	}
+
 	return list
 }
 
@@ -175,6 +235,7 @@ func TestNFS4List(t *testing.T) {
 		list = append(list, 0, 0, 0, byte(1-i), 0, 0, 0, 0, 0, 0, 0, byte(1+0x20*i), 0, 0, 0, 9)
 		list = append(list, who+"\x00\x00\x00"...)
 	}
+
 	f := &File{Mode: 0o755, Attributes: &attributes.Attributes{Xattrs: map[string][]byte{"system.nfs4_acl": list}}}
 
 	for server, want := range map[string]string{"discard": "list", "restricted": "list", "no lists": "711"} {

@@ -27,14 +27,17 @@ type Changes struct {
 func (c *Changes) Add(kind fsm.ChangeKind, path string, count int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.kinds == nil {
 		c.kinds = map[fsm.ChangeKind]*backup.Change{}
 	}
+
 	k := c.kinds[kind]
 	if k == nil {
 		k = &backup.Change{Kind: kind}
 		c.kinds[kind] = k
 	}
+
 	k.Count += count
 
 	limit := maxPaths
@@ -53,6 +56,7 @@ func (c *Changes) Add(kind fsm.ChangeKind, path string, count int64) {
 func (c *Changes) All() []backup.Change {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	var found []backup.Change
 	for _, kind := range fsm.ChangeKinds() {
 		if k := c.kinds[kind]; k != nil {
@@ -61,5 +65,6 @@ func (c *Changes) All() []backup.Change {
 			found = append(found, one)
 		}
 	}
+
 	return found
 }

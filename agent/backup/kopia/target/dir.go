@@ -90,7 +90,11 @@ func (t *Target) MakeDir(f *File, whole bool) (Dir, error) {
 }
 
 func (t *Target) mkdir(rel string) (Dir, error) {
-	made := Dir{Path: rel, Alone: true, finish: finishAll}
+	made := Dir{
+		Path:   rel,
+		Alone:  true,
+		finish: finishAll,
+	}
 	if t.dry {
 		return made, nil
 	}
@@ -121,6 +125,7 @@ func (t *Target) FinishDir(d Dir, f *File) error {
 	} else if now, statErr := dir.Stat(); statErr != nil || !now.ModTime().Equal(f.Modified) {
 		err = t.setTime(int(dir.Fd()), ".", f)
 	}
+
 	return asTarget(errors.Join(err, dir.Close()))
 }
 
@@ -143,5 +148,6 @@ func (t *Target) setDirAttributes(fd int, f *File) error {
 	if err != nil || f.Modified.IsZero() {
 		return err
 	}
+
 	return t.setTime(fd, ".", f)
 }

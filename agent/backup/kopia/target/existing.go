@@ -36,6 +36,7 @@ func (t *Target) reuse(f *File, there os.FileInfo, whole bool) finish {
 	case there.ModTime().Equal(f.Modified) && t.overwrite != fsm.Beside: // as a partial restore leaves it
 		return finishTime
 	}
+
 	return finishNothing
 }
 

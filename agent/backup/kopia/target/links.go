@@ -65,6 +65,7 @@ func (n Name) Link(w *Worker, to Name) error {
 	if err := unix.Renameat(dir, tmp, dir, path.Base(to.Path)); err != nil {
 		return errors.Join(err, unix.Unlinkat(dir, tmp, 0))
 	}
+
 	return nil
 }
 

@@ -24,12 +24,14 @@ type omission struct {
 func (l *Omissions) Add(kind, rel string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.kinds == nil {
 		l.kinds = map[string]*omission{}
 	}
 	if l.kinds[kind] == nil {
 		l.kinds[kind] = &omission{first: rel}
 	}
+
 	l.kinds[kind].count++
 }
 
@@ -37,6 +39,7 @@ func (l *Omissions) Add(kind, rel string) {
 func (l *Omissions) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	var all []string
 	for _, kind := range slices.Sorted(maps.Keys(l.kinds)) {
 		k := l.kinds[kind]
@@ -45,8 +48,10 @@ func (l *Omissions) String() string {
 		}
 		all = append(all, fmt.Sprintf("%s (%d, the first: %s)", kind, k.count, k.first))
 	}
+
 	if len(all) == 0 {
 		return ""
 	}
+
 	return "can't restore to this target: " + strings.Join(all, "; ")
 }

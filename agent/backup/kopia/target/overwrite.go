@@ -28,6 +28,7 @@ func (t *Target) beside(rel string) string {
 		sum := fmt.Sprintf("~%08x", crc32.ChecksumIEEE([]byte(name)))
 		name = strings.ToValidUTF8(name[:maxName-len(suffix)-len(sum)], "") + sum
 	}
+
 	return dir + name + suffix
 }
 
@@ -36,6 +37,7 @@ func (t *Target) Decide(f *File) (kind fsm.ChangeKind, rel string, err error) {
 	if t.missing || f.Alone {
 		return fsm.NewFile, f.Path, nil
 	}
+
 	there, err := t.root.Lstat(f.Path)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
@@ -51,6 +53,7 @@ func (t *Target) Decide(f *File) (kind fsm.ChangeKind, rel string, err error) {
 	case there.IsDir(): // its content must not be deleted
 		return "", "", fmt.Errorf("%w: %w: it is a directory", backup.ErrTarget, errInTheWay)
 	}
+
 	return fsm.ReplacedFile, f.Path, nil
 }
 
@@ -65,6 +68,7 @@ func (t *Target) decideBeside(f *File) (kind fsm.ChangeKind, rel string, err err
 	case t.equal(f, there, rel): // left by an earlier attempt
 		return fsm.SameFile, rel, nil
 	}
+
 	return "", "", fmt.Errorf("%w: %w: %s", backup.ErrTarget, errInTheWay, rel)
 }
 
@@ -72,18 +76,23 @@ func (t *Target) decideBeside(f *File) (kind fsm.ChangeKind, rel string, err err
 // mode and, if owners are restored, by owner. With overwrite "always" it compares the content,
 // too.
 func (t *Target) equal(f *File, there os.FileInfo, rel string) bool {
-	if there.Mode().Type() != f.Mode.Type() || there.Mode().IsRegular() && there.Size() != f.Size || !t.sameAttributes(f, there) {
+	if there.Mode().Type() != f.Mode.Type() ||
+		there.Mode().IsRegular() && there.Size() != f.Size ||
+		!t.sameAttributes(f, there) {
 		return false
 	}
+
 	if f.Mode&os.ModeSymlink != 0 {
 		to, err := t.root.Readlink(rel)
 		return err == nil && to == f.Link
 	}
+
 	st, ok := there.Sys().(*syscall.Stat_t)
 	a := f.Attributes
 	if a.Special != 0 {
 		return ok && st.Rdev == a.Device
 	}
+
 	// Anywhere but at the origin, the same inode may be that of another file system.
 	untouched := ok && t.origin && a.Changed != 0 && st.Ino == a.Inode && st.Ctim.Nano() == a.Changed
 	return untouched || t.overwrite != fsm.Always || t.sameContent(f, rel)
@@ -105,6 +114,7 @@ func (t *Target) sameMode(f *File, there os.FileInfo) bool {
 	if f.Mode&os.ModeSymlink != 0 || there.Mode()&permissions == f.Mode&permissions {
 		return true
 	}
+
 	st, ok := there.Sys().(*syscall.Stat_t)
 	user, group := t.mine(f)
 	return ok && !t.chown && st.Mode&0o7777 == safeMode(f, user, group)
@@ -117,13 +127,16 @@ func (t *Target) sameContent(f *File, rel string) bool {
 		return false
 	}
 	defer func() { _ = there.Close() }() // it was only read from
+
 	if !f.Same(there) {
 		return false
 	}
+
 	want := maps.Clone(f.Attributes.Xattrs)
 	for name, value := range want {
 		want[name] = t.owners.Mapped(name, value)
 	}
+
 	found, err := attributes.Xattrs(int(there.Fd()))
 	return err == nil && maps.EqualFunc(found, want, bytes.Equal)
 }

@@ -31,6 +31,7 @@ func checkNotOwnData(path string) error {
 			return fmt.Errorf("%s: %w", dir, ErrOwnData)
 		}
 	}
+
 	return nil
 }
 

@@ -27,6 +27,7 @@ func FoldersOf(parents map[string]attributes.Parent) Folders {
 			Attributes: &attributes.Attributes{Xattrs: p.Xattrs},
 		}
 	}
+
 	return folders
 }
 
@@ -69,6 +70,7 @@ func (t *Target) makePath(path string, folders Folders) error {
 	if err == nil {
 		t.parents = append(t.parents, parent{dir, f})
 	}
+
 	return err
 }
 

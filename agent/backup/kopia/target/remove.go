@@ -26,8 +26,8 @@ type Cleanup struct {
 }
 
 // Dir cleans up an existing directory. stored has its names in the backup, and whether they are
-// directories. Unless whole is set, they are only a selection, and other names stay. Dir returns the
-// stored names that it removed because they have another type now.
+// directories. Unless whole is set, they are only a selection, and other names stay. Dir returns
+// the stored names that it removed because they have another type now.
 func (c *Cleanup) Dir(ctx context.Context, rel string, stored map[string]bool, whole bool) map[string]bool {
 	dir, covered, err := c.open(rel)
 	if err != nil {
@@ -80,6 +80,7 @@ func (c *Cleanup) open(rel string) (dir *os.File, covered bool, err error) {
 		if err != nil {
 			return nil, false, err
 		}
+
 		dir = next
 	}
 
@@ -103,10 +104,12 @@ func (c *Cleanup) remove(ctx context.Context, in int, rel string) (gone removal,
 	if !c.succeeded(rel, unix.Fstatat(in, name, &st, unix.AT_SYMLINK_NOFOLLOW)) {
 		return gone, false
 	}
+
 	if c.LeftOut(rel, isDir(&st)) || attributes.IsMount(in, name) || isDir(&st) && isOwnData(in, name) {
 		c.keep(rel)
 		return gone, false
 	}
+
 	if !isDir(&st) {
 		return removal{c.Target.Shown(rel), 1}, c.unlink(in, rel, 0)
 	}
@@ -121,6 +124,7 @@ func (c *Cleanup) remove(ctx context.Context, in int, rel string) (gone removal,
 	for _, r := range content {
 		gone.entries += r.entries
 	}
+
 	return gone, true
 }
 

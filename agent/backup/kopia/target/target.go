@@ -78,9 +78,11 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 	default:
 		return nil, fmt.Errorf("%w: overwrite %q", backup.ErrTarget, t.Overwrite)
 	}
+
 	if !filepath.IsAbs(t.Dir) || strings.ContainsRune(t.Dir, 0) {
 		return nil, fmt.Errorf("%w: %q is not an absolute path", backup.ErrTarget, t.Dir)
 	}
+
 	t.Dir = filepath.Clean(t.Dir)
 	out := &Target{
 		ReadMount: func(string) bool { return false },
@@ -103,12 +105,14 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 			return nil, asTarget(err)
 		}
 	}
+
 	if err := t.Confinement.Check(t.Dir, t.Origin); err != nil {
 		return nil, asTarget(err)
 	}
 	if err := out.open(folders); err != nil {
 		return nil, asTarget(errors.Join(err, out.finishParents()))
 	}
+
 	return out, nil
 }
 
@@ -125,6 +129,7 @@ func (t *Target) open(folders Folders) error {
 		t.missing = true
 		return nil
 	}
+
 	if err != nil {
 		return err
 	}
@@ -132,6 +137,7 @@ func (t *Target) open(folders Folders) error {
 	t.root = root
 	t.empty = isEmpty(root, ".")
 	t.plain = sync.OnceValue(t.isPlain)
+
 	return nil
 }
 
@@ -142,11 +148,13 @@ func (t *Target) isPlain() bool {
 	if t.dry {
 		return false
 	}
+
 	tmp := t.temporary()
 	f, err := t.root.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return false
 	}
+
 	plain := attributes.Unsupported(chmod(int(f.Fd()), 0o640))
 	return errors.Join(f.Close(), t.root.Remove(tmp)) == nil && plain
 }
@@ -167,17 +175,21 @@ func (t *Target) Close() error {
 		}
 		return t.root.Close()
 	}
+
 	if err := t.finishParents(); err != nil {
 		return errors.Join(asTarget(err), t.root.Close())
 	}
+
 	dir, err := t.root.Open(".")
 	if err != nil {
 		return errors.Join(fmt.Errorf("%w: %w", backup.ErrTarget, err), t.root.Close())
 	}
+
 	if err := unix.Syncfs(int(dir.Fd())); err != nil {
 		err = fmt.Errorf("%w: %w", backup.ErrTarget, err)
 		return errors.Join(err, dir.Close(), t.root.Close())
 	}
+
 	return errors.Join(dir.Close(), t.root.Close())
 }
 
@@ -190,6 +202,7 @@ func (t *Target) setTime(dir int, name string, f *File) error {
 		t.omissions.Add("dates", f.Path)
 		return nil
 	}
+
 	return err
 }
 
@@ -202,6 +215,7 @@ func (t *Target) WriteFile(w *Worker, f *File, content io.Reader, wrote func(int
 		if err != nil {
 			return asTarget(err)
 		}
+
 		n, err := copySparse(fd, content, w.buf, wrote)
 		if err == nil && n != f.Size {
 			err = fmt.Errorf("%w: %d bytes of %d", backup.ErrCorrupt, n, f.Size)
@@ -209,6 +223,7 @@ func (t *Target) WriteFile(w *Worker, f *File, content io.Reader, wrote func(int
 		if err == nil {
 			err = asTarget(t.setAttributes(f, openRestored(fd), w.inherits))
 		}
+
 		return errors.Join(err, asTarget(unix.Close(fd)))
 	})
 }
@@ -240,6 +255,7 @@ func (t *Target) create(w *Worker, f *File, make func(dir int, tmp string) error
 	if err != nil {
 		return asTarget(err)
 	}
+
 	tmp := t.temporary()
 	err = make(dir, tmp)
 	if err == nil {
@@ -251,6 +267,7 @@ func (t *Target) create(w *Worker, f *File, make func(dir int, tmp string) error
 	if err != nil {
 		err = errors.Join(err, ignoreMissing(unix.Unlinkat(dir, tmp, 0)))
 	}
+
 	return err
 }
 
@@ -260,14 +277,17 @@ func rename(dir int, from, to string, alone bool) error {
 	if !alone {
 		return unix.Renameat(dir, from, dir, to)
 	}
+
 	err := unix.Renameat2(dir, from, dir, to, unix.RENAME_NOREPLACE)
 	if !errors.Is(err, unix.EINVAL) && !errors.Is(err, unix.ENOSYS) {
 		return err
 	}
+
 	var st unix.Stat_t // the file system doesn't support Renameat2
 	if err := unix.Fstatat(dir, to, &st, unix.AT_SYMLINK_NOFOLLOW); !errors.Is(err, unix.ENOENT) {
 		return errors.Join(err, unix.EEXIST)
 	}
+
 	return unix.Renameat(dir, from, dir, to)
 }
 
@@ -294,8 +314,10 @@ func copySparse(fd int, content io.Reader, buf []byte, wrote func(int64)) (int64
 				}
 				end = at + int64(len(piece))
 			}
+
 			at += int64(len(piece))
 		}
+
 		wrote(int64(n))
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			if end < at {
@@ -303,6 +325,7 @@ func copySparse(fd int, content io.Reader, buf []byte, wrote func(int64)) (int64
 			}
 			return at, nil
 		}
+
 		if err != nil {
 			return at, err
 		}
@@ -319,8 +342,10 @@ func writeAt(fd int, piece []byte, at int64) error {
 		if err != nil {
 			return err
 		}
+
 		piece, at = piece[n:], at+int64(n)
 	}
+
 	return nil
 }
 

@@ -33,15 +33,18 @@ func (w *Worker) open(t *Target, rel string) (int, error) {
 	if err := w.Close(); err != nil {
 		return -1, err
 	}
+
 	dir, err := t.root.Open(rel)
 	if err != nil {
 		return -1, err
 	}
+
 	w.of = t
 	w.rel = rel
 	w.dir = dir
 	n, err := unix.Fgetxattr(int(dir.Fd()), attributes.DefaultACL, nil)
 	w.inherits = n > 0 && err == nil
+
 	return int(dir.Fd()), nil
 }
 
@@ -50,6 +53,7 @@ func (w *Worker) Close() error {
 	if w.dir == nil {
 		return nil
 	}
+
 	err := w.dir.Close()
 	w.dir = nil
 	return err

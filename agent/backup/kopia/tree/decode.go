@@ -20,6 +20,7 @@ func readOnce(ctx context.Context, rep repo.Repository, dir *Entry) (*Directory,
 	if err != nil {
 		return nil, provider.ClassifyRead(err)
 	}
+
 	content, err := decode(r)
 	if err == nil && content.Stream != StreamType {
 		err = fmt.Errorf("%w: it has type %q", errNoDir, content.Stream)
@@ -27,6 +28,7 @@ func readOnce(ctx context.Context, rep repo.Repository, dir *Entry) (*Directory,
 	if err := errors.Join(err, r.Close()); err != nil {
 		return nil, fmt.Errorf("directory %s: %w", dir.Name, provider.ClassifyRead(err))
 	}
+
 	slices.SortFunc(content.Entries, func(a, b *Entry) int { return cmp.Compare(a.Name, b.Name) })
 	return content, nil
 }
@@ -38,11 +40,13 @@ func decode(r io.Reader) (*Directory, error) {
 	if _, err := from.Token(); err != nil {
 		return nil, err
 	}
+
 	for from.More() {
 		field, err := from.Token()
 		if err != nil {
 			return nil, err
 		}
+
 		switch field {
 		case "stream":
 			err = from.Decode(&content.Stream)
@@ -54,10 +58,12 @@ func decode(r io.Reader) (*Directory, error) {
 		default:
 			err = from.Decode(&json.RawMessage{})
 		}
+
 		if err != nil {
 			return nil, err
 		}
 	}
+
 	_, err := from.Token()
 	return content, err
 }
@@ -67,14 +73,17 @@ func (d *Directory) decodeEntries(from *json.Decoder) error {
 	if err != nil || start == nil { // null: there are none
 		return err
 	}
+
 	for from.More() {
 		e := &Entry{}
 		if err := from.Decode(e); err != nil {
 			return err
 		}
+
 		e.Attributes.DropRawACLs()
 		d.Entries = append(d.Entries, e)
 	}
+
 	_, err = from.Token()
 	return err
 }

@@ -18,6 +18,7 @@ func GroupLinks(entries []*Entry) [][]int {
 			at, byFile[file] = len(groups), len(groups)
 			groups = append(groups, nil)
 		}
+
 		groups[at] = append(groups[at], i)
 	}
 
@@ -45,8 +46,10 @@ func joinRenumbered(entries []*Entry, groups [][]int) (joined [][]int) {
 					joined[at] = append(joined[at], group...)
 					continue
 				}
+
 				byInode[inode] = len(joined)
 			}
+
 			joined = append(joined, group)
 		}
 	}

@@ -23,6 +23,7 @@ func StoredName(name string) string {
 	if utf8.ValidString(name) && !strings.ContainsFunc(name, escapes) {
 		return name
 	}
+
 	var b strings.Builder
 	for len(name) > 0 {
 		r, size := utf8.DecodeRuneInString(name)
@@ -33,8 +34,10 @@ func StoredName(name string) string {
 		} else {
 			b.WriteString(name[:size])
 		}
+
 		name = name[size:]
 	}
+
 	return b.String()
 }
 
@@ -51,11 +54,14 @@ func DiskName(stored string) (string, error) {
 				b.WriteRune(r)
 			}
 		}
+
 		name = b.String()
 	}
+
 	if name == "" || name == "." || name == ".." || strings.ContainsAny(name, "/\x00") {
 		return "", ErrName
 	}
+
 	return name, nil
 }
 
@@ -67,5 +73,6 @@ func DiskPath(stored string) string {
 			disk = path.Join(disk, name)
 		}
 	}
+
 	return disk
 }

@@ -26,5 +26,6 @@ func hasAny(s, chars string) bool {
 			}
 		}
 	}
+
 	return false
 }

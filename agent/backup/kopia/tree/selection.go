@@ -22,12 +22,14 @@ func Select(ctx context.Context, rep repo.Repository, root *Entry, path string, 
 	if err != nil || len(only) == 0 {
 		return &Selection{Entry: entry}, err
 	}
+
 	some := &Selection{Entry: entry, below: map[string]*Selection{}}
 	for _, sub := range only {
 		if err := some.add(ctx, rep, sub); err != nil {
 			return nil, err
 		}
 	}
+
 	return some, nil
 }
 
@@ -41,20 +43,25 @@ func (s *Selection) add(ctx context.Context, rep repo.Repository, path string) e
 		if part == "" {
 			continue
 		}
+
 		next, ok := at.below[part]
 		if ok && next.below == nil {
 			return nil // everything in it is selected already
 		}
+
 		if !ok {
 			entry, err := Find(ctx, rep, at.Entry, part)
 			if err != nil {
 				return err
 			}
+
 			next = &Selection{Entry: entry, below: map[string]*Selection{}}
 			at.below[part] = next
 		}
+
 		at = next
 	}
+
 	at.below = nil
 	return nil
 }
@@ -68,14 +75,17 @@ func (s *Selection) Parts(ctx context.Context, rep repo.Repository) ([]*Selectio
 		}
 		return some, nil
 	}
+
 	entries, err := ReadDir(ctx, rep, s.Entry)
 	if err != nil {
 		return nil, err
 	}
+
 	all := make([]*Selection, len(entries))
 	for i, e := range entries {
 		all[i] = &Selection{Entry: e}
 	}
+
 	return all, nil
 }
 
@@ -84,6 +94,7 @@ func (s *Selection) Size() (files, others, bytes int64) {
 	if s.below == nil {
 		return s.Entry.TreeSize()
 	}
+
 	others = 1 // the directory
 	for _, b := range s.below {
 		f, o, n := b.Size()
@@ -91,6 +102,7 @@ func (s *Selection) Size() (files, others, bytes int64) {
 		others = others + o
 		bytes = bytes + n
 	}
+
 	return files, others, bytes
 }
 
@@ -103,5 +115,6 @@ func (e *Entry) TreeSize() (files, others, bytes int64) {
 	if e.Type == snapshot.EntryTypeFile {
 		return 1, 0, e.FileSize
 	}
+
 	return 0, 1, 0
 }

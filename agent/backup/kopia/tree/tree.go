@@ -59,6 +59,7 @@ func (e *Entry) Mode() fs.FileMode {
 	case snapshot.EntryTypeSymlink:
 		return mode | fs.ModeSymlink
 	}
+
 	return mode | attributes.FileMode(e.Attributes.Special).Type()
 }
 
@@ -72,10 +73,12 @@ func RootWithAttributes(ctx context.Context, rep repo.Repository, m *snapshot.Ma
 	if root.Type != snapshot.EntryTypeDirectory {
 		return root, nil
 	}
+
 	dir, err := ReadDirectory(ctx, rep, root)
 	if err != nil {
 		return nil, err
 	}
+
 	root.Attributes = dir.Root.Attributes
 	return root, nil
 }
@@ -90,6 +93,7 @@ func Find(ctx context.Context, rep repo.Repository, root *Entry, path string) (*
 		if at.Type != snapshot.EntryTypeDirectory {
 			return nil, fmt.Errorf("%w in the backup: %s", backup.ErrNotFound, path)
 		}
+
 		entries, err := ReadDir(ctx, rep, at)
 		if err != nil {
 			return nil, err
@@ -98,15 +102,19 @@ func Find(ctx context.Context, rep repo.Repository, root *Entry, path string) (*
 			return nil, fmt.Errorf("%w in the backup: %s", backup.ErrNotFound, path)
 		}
 	}
+
 	return at, nil
 }
 
 // Named returns the entry with a name from a sorted directory, or nil if there is none.
 func Named(entries []*Entry, name string) *Entry {
-	i, found := slices.BinarySearchFunc(entries, name, func(e *Entry, name string) int { return cmp.Compare(e.Name, name) })
+	i, found := slices.BinarySearchFunc(entries, name, func(e *Entry, name string) int {
+		return cmp.Compare(e.Name, name)
+	})
 	if !found {
 		return nil
 	}
+
 	return entries[i]
 }
 
@@ -134,6 +142,7 @@ func ReadLink(ctx context.Context, rep repo.Repository, link *Entry) (string, er
 		if err != nil {
 			return "", provider.ClassifyRead(err)
 		}
+
 		target, err := io.ReadAll(r)
 		return string(target), provider.ClassifyRead(errors.Join(err, r.Close()))
 	})

@@ -22,8 +22,9 @@ var errDirectory = errors.New("kopia uses an unknown format for directories")
 
 // Record holds the attributes of the entries of one directory until the directory is stored.
 type Record struct {
-	mu      sync.Mutex
-	plain   map[string]version               // entries with nothing but a version, by name; separate to save memory in large directories
+	mu sync.Mutex
+	// entries with nothing but a version, by name; separate to save memory in large directories
+	plain   map[string]version
 	entries map[string]attributes.Attributes // all others
 }
 
@@ -41,6 +42,7 @@ func (r *Record) Set(name string, a attributes.Attributes) {
 		r.plain = map[string]version{}
 		r.entries = map[string]attributes.Attributes{}
 	}
+
 	if plain(&a) {
 		r.plain[name] = version{a.Inode, a.Changed}
 		delete(r.entries, name)
@@ -70,18 +72,24 @@ type Writer struct {
 
 // NewWriter returns a writer for one snapshot. It calls root when it stores the root directory.
 func NewWriter(w repo.RepositoryWriter, root func() attributes.Root) *Writer {
-	return &Writer{RepositoryWriter: w, root: root, records: map[string]*Record{}}
+	return &Writer{
+		RepositoryWriter: w,
+		root:             root,
+		records:          map[string]*Record{},
+	}
 }
 
 // Record returns the record of a directory; "." is the root.
 func (w *Writer) Record(dir string) *Record {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	r := w.records[dir]
 	if r == nil {
 		r = &Record{}
 		w.records[dir] = r
 	}
+
 	return r
 }
 
@@ -105,7 +113,12 @@ func (w *Writer) NewObjectWriter(ctx context.Context, o object.WriterOptions) ob
 	if !ok || o.Prefix == "" {
 		return inner
 	}
-	return &directoryWriter{Writer: inner, all: w, dir: dir}
+
+	return &directoryWriter{
+		Writer: inner,
+		all:    w,
+		dir:    dir,
+	}
 }
 
 // directoryWriter writes a directory object.
@@ -124,22 +137,26 @@ func (d *directoryWriter) Write(p []byte) (int, error) {
 	if !bytes.HasPrefix(p, []byte(`{"stream":`)) || !bytes.HasSuffix(p, []byte("}\n")) {
 		return 0, errDirectory
 	}
+
 	out := bufio.NewWriterSize(d.Writer, 64<<10)
 	r := d.all.Record(d.dir)
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	rest := p[:len(p)-len("}\n")]
 	for {
 		at := bytes.Index(rest, []byte(firstField))
 		if at < 0 {
 			break
 		}
+
 		_, _ = out.Write(rest[:at+1]) // Flush returns the error
 		rest = rest[at+1:]
 		name, err := textAt(rest[len(firstField)-1:])
 		if err != nil {
 			return 0, err
 		}
+
 		if a, ok := r.of(name); ok {
 			if err := write(out, &a); err != nil {
 				return 0, err
@@ -147,6 +164,7 @@ func (d *directoryWriter) Write(p []byte) (int, error) {
 			_ = out.WriteByte(',')
 		}
 	}
+
 	_, _ = out.Write(rest)
 	if d.dir == "." {
 		text, err := json.Marshal(d.all.root())
@@ -155,6 +173,7 @@ func (d *directoryWriter) Write(p []byte) (int, error) {
 		}
 		_, _ = fmt.Fprintf(out, `,"bcm":%s`, text)
 	}
+
 	_, _ = out.WriteString("}\n")
 	return len(p), out.Flush()
 }
@@ -174,6 +193,7 @@ func textAt(p []byte) (string, error) {
 			return text, err
 		}
 	}
+
 	return "", errDirectory
 }
 
@@ -189,9 +209,11 @@ func write(out *bufio.Writer, a *attributes.Attributes) error {
 		if err != nil {
 			return err
 		}
+
 		_, _ = fmt.Fprintf(out, `"bcm":%s`, text) // Flush returns the error
 		return nil
 	}
+
 	text := append(out.AvailableBuffer(), `"bcm":{`...) // the same as json.Marshal, but ten times as fast
 	if a.Changed != 0 {
 		text = append(text, `"ino":`...)
@@ -199,6 +221,7 @@ func write(out *bufio.Writer, a *attributes.Attributes) error {
 		text = append(text, `,"ctime":`...)
 		text = strconv.AppendInt(text, a.Changed, 10)
 	}
+
 	_, _ = out.Write(append(text, '}'))
 	return nil
 }

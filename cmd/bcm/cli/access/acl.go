@@ -15,13 +15,25 @@ import (
 func acls(a *command.App) *cobra.Command {
 	return usage.Group("acl", "Manage access lists of clients, tasks, schedules and repositories",
 		command.List(a, command.Listing[client.ACL]{
-			What: "access lists", Path: command.Path("acls"), Columns: aclColumns, ID: func(l client.ACL) string { return l.Id },
-			Filters: []command.Filter{{Name: "kind", Usage: "filter by kind of object", Values: access.Listable()}},
+			What:    "access lists",
+			Path:    command.Path("acls"),
+			Columns: aclColumns,
+			ID:      func(l client.ACL) string { return l.Id },
+			Filters: []command.Filter{{
+				Name:   "kind",
+				Usage:  "filter by kind of object",
+				Values: access.Listable(),
+			}},
 		}),
 		aclShow(a),
 		aclSet(a),
-		command.Remove(a, command.Removal{What: "object", Path: aclPath, Short: "Remove an access list: every user with the right may then use the object",
-			Question: "let every user with the right use %s", Done: "no longer restricted"}),
+		command.Remove(a, command.Removal{
+			What:     "object",
+			Path:     aclPath,
+			Short:    "Remove an access list: every user with the right may then use the object",
+			Question: "let every user with the right use %s",
+			Done:     "no longer restricted",
+		}),
 	)
 }
 
@@ -49,7 +61,12 @@ func aclFields(a *command.App, l client.ACL) []format.Field {
 }
 
 func aclShow(a *command.App) *cobra.Command {
-	cmd := command.Show(a, command.Object[client.ACL]{What: "object", Path: aclPath, Fields: aclFields})
+	cmd := command.Show(a, command.Object[client.ACL]{
+		What:   "object",
+		Path:   aclPath,
+		Fields: aclFields,
+	})
+
 	cmd.Short = "Show the access list of an object"
 	return cmd
 }
@@ -71,12 +88,15 @@ and above always keep access. The new list replaces the previous one.`,
 			if err != nil {
 				return err
 			}
+
 			return r.Write(cmd, data, "%s is restricted to its access list", args[0])
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringSliceVar(&users, "user", nil, "allow this user; may be repeated")
 	f.StringSliceVar(&groups, "group", nil, "allow this group; may be repeated")
 	r.Flags(cmd)
+
 	return cmd
 }

@@ -7,7 +7,9 @@ import (
 	"bcm/cmd/bcm/cli/clitest"
 )
 
-const aclRow = `{"id":"clients/cl1","created_at":"2026-02-01T00:00:00Z","updated_at":"2026-02-01T00:00:00Z","index":7,"kind":"clients","object":"web 1","users":["ada","bob"],"groups":["Restore users"]}`
+const aclRow = `{"id":"clients/cl1","created_at":"2026-02-01T00:00:00Z",` +
+	`"updated_at":"2026-02-01T00:00:00Z","index":7,"kind":"clients","object":"web ` +
+	`1","users":["ada","bob"],"groups":["Restore users"]}`
 
 func TestAccessLists(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/acls", 200, clitest.ListOf(aclRow)).On("PUT /v1/acls/clients/web%201", 200, aclRow).
@@ -16,10 +18,12 @@ func TestAccessLists(t *testing.T) {
 	if got.Code != 0 || !strings.Contains(got.Out, "clients/web 1  ada bob  Restore users") {
 		t.Errorf("%+v", got)
 	}
+
 	got = w.Run("acl", "show", "clients/web 1")
 	if got.Code != 0 || !strings.Contains(got.Out, "Restore users") {
 		t.Errorf("%+v", got)
 	}
+
 	got = w.Run("acl", "set", "clients/web 1", "--user", "ada", "--group", "Restore users")
 	want := `PUT /v1/acls/clients/web%201 {"groups":["Restore users"],"users":["ada"]}`
 	if got.Code != 0 || w.LastRequest() != want {
@@ -28,6 +32,7 @@ func TestAccessLists(t *testing.T) {
 	if got := w.Run("acl", "remove", "clients/web 1"); got.Code != 2 {
 		t.Errorf("did not ask: %+v", got)
 	}
+
 	got = w.Run("acl", "remove", "clients/web 1", "--yes")
 	if got.Code != 0 || !strings.Contains(got.Out, "is no longer restricted") {
 		t.Errorf("%+v", got)

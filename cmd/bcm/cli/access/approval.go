@@ -14,14 +14,26 @@ import (
 func approvals(a *command.App) *cobra.Command {
 	return usage.Group("approval", "Grant or deny destructive changes that other users requested",
 		command.List(a, command.Listing[client.Approval]{
-			What: "approvals", Path: command.Path("approvals"), Columns: approvalColumns, ID: func(p client.Approval) string { return p.Id },
+			What:    "approvals",
+			Path:    command.Path("approvals"),
+			Columns: approvalColumns,
+			ID:      func(p client.Approval) string { return p.Id },
 			Filters: []command.Filter{
-				{Name: "status", Usage: "filter by status", Values: []string{"pending", "granted", "denied", "expired"}},
+				{
+					Name:   "status",
+					Usage:  "filter by status",
+					Values: []string{"pending", "granted", "denied", "expired"},
+				},
 				{Name: "by", Usage: "filter by the user who requested the change, such as user:ada"},
 			},
 		}),
-		command.Show(a, command.Object[client.Approval]{What: "approval", Path: approvalPath, Fields: approvalFields}),
-		decide(a, "grant", "Grant a change that another user requested; it is made immediately", "granted; the change was made"),
+		command.Show(a, command.Object[client.Approval]{
+			What:   "approval",
+			Path:   approvalPath,
+			Fields: approvalFields,
+		}),
+		decide(a, "grant", "Grant a change that another user requested; it is made immediately",
+			"granted; the change was made"),
 		decide(a, "deny", "Deny a requested change, or withdraw your own request", "denied"),
 	)
 }
@@ -34,7 +46,11 @@ func approvalColumns(a *command.App) []format.Column[client.Approval] {
 		{Title: "requested by", Of: func(p client.Approval) string { return p.By }},
 		{Title: "action", Of: func(p client.Approval) string { return p.Action }},
 		{Title: "object", Of: func(p client.Approval) string { return cmp.Or(p.Object.Name, p.Object.Id) }},
-		{Title: "status", Of: func(p client.Approval) string { return p.Status }, State: true},
+		{
+			Title: "status",
+			Of:    func(p client.Approval) string { return p.Status },
+			State: true,
+		},
 		{Title: "requested", Of: func(p client.Approval) string { return a.Ago(p.CreatedAt) }},
 		{Title: "reason", Of: func(p client.Approval) string { return p.Reason }},
 	}
@@ -69,6 +85,7 @@ func decide(a *command.App, verb, short, done string) *cobra.Command {
 			return r.Write(cmd, data, "approval %s is %s", args[0], done)
 		},
 	}
+
 	r.Flags(cmd)
 	return cmd
 }

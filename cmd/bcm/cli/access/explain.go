@@ -28,17 +28,21 @@ The exit code is 3 if the user does not have the right.`,
 			if err != nil {
 				return err
 			}
+
 			query := url.Values{"user": {args[0]}, "right": {args[1]}}
 			if object != "" {
 				query.Set("object", object)
 			}
+
 			data, err := g.Call(cmd.Context(), "GET", command.Path("access", "explain"), query, nil)
 			if err != nil {
 				return err
 			}
+
 			return explained(cmd, data, asJSON)
 		},
 	}
+
 	cmd.Flags().StringVar(&object, "object", "", "check the right for this object, such as tasks/web")
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
@@ -49,16 +53,19 @@ func explained(cmd *cobra.Command, data []byte, asJSON bool) error {
 	if err := command.Unmarshal(data, &x); err != nil {
 		return err
 	}
+
 	if asJSON {
 		if err := format.JSON(cmd.OutOrStdout(), json.RawMessage(data)); err != nil {
 			return err
 		}
 	}
+
 	if !x.Allowed {
 		return usage.Unmetf("%s", x.Text)
 	}
 	if !asJSON {
 		fmt.Fprintln(cmd.OutOrStdout(), format.Line(x.Text))
 	}
+
 	return nil
 }

@@ -17,15 +17,30 @@ import (
 func groups(a *command.App) *cobra.Command {
 	return usage.Group("group", "Manage groups of users and their rights",
 		command.List(a, command.Listing[client.Group]{
-			What: "groups", Path: command.Path("groups"), Columns: groupColumns, ID: func(g client.Group) string { return g.Id },
+			What:    "groups",
+			Path:    command.Path("groups"),
+			Columns: groupColumns,
+			ID:      func(g client.Group) string { return g.Id },
 			Filters: []command.Filter{
-				{Name: "predefined", Usage: "true: only predefined groups; false: only others", YesNo: true},
+				{
+					Name:  "predefined",
+					Usage: "true: only predefined groups; false: only others",
+					YesNo: true,
+				},
 				command.ByOrigin,
 			},
 		}),
-		command.Show(a, command.Object[client.Group]{What: "group", Path: groupPath, Fields: groupFields}),
+		command.Show(a, command.Object[client.Group]{
+			What:   "group",
+			Path:   groupPath,
+			Fields: groupFields,
+		}),
 		groupCreate(a), groupUpdate(a),
-		command.Remove(a, command.Removal{What: "group", Path: groupPath, Short: "Remove a group without members"}),
+		command.Remove(a, command.Removal{
+			What:  "group",
+			Path:  groupPath,
+			Short: "Remove a group without members",
+		}),
 	)
 }
 
@@ -34,11 +49,22 @@ func groupPath(ref string) string { return command.Path("groups", ref) }
 func groupColumns(*command.App) []format.Column[client.Group] {
 	return []format.Column[client.Group]{
 		{Title: "name", Of: func(g client.Group) string { return g.Name }},
-		{Title: "rank", Of: func(g client.Group) string { return format.Count(g.Rank) }, Right: true},
+		{
+			Title: "rank",
+			Of:    func(g client.Group) string { return format.Count(g.Rank) },
+			Right: true,
+		},
 		{Title: "rights", Of: func(g client.Group) string { return rightsShort(g.Rights) }},
-		{Title: "members", Of: func(g client.Group) string { return format.Count(g.Members) }, Right: true},
+		{
+			Title: "members",
+			Of:    func(g client.Group) string { return format.Count(g.Members) },
+			Right: true,
+		},
 		{Title: "predefined", Of: func(g client.Group) string { return format.YesNo(g.Predefined) }},
-		{Title: "origin", Of: func(g client.Group) string { return format.Origin(originsText(g.Origin, g.Origins), g.Stale) }},
+		{
+			Title: "origin",
+			Of:    func(g client.Group) string { return format.Origin(originsText(g.Origin, g.Origins), g.Stale) },
+		},
 		{Title: "description", Of: func(g client.Group) string { return g.Description }},
 	}
 }
@@ -51,6 +77,7 @@ func rightsShort(rights []string) string {
 	case len(rights) > 3:
 		return strconv.Itoa(len(rights))
 	}
+
 	return strings.Join(rights, " ")
 }
 
@@ -90,12 +117,15 @@ func (g *groupFlags) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&g.description, "description", "", "what the group is for")
 	f.StringSliceVar(&g.rights, "right", nil, "right of its members, such as backups:run; may be repeated")
-	f.StringArrayVar(&g.external, "external", nil, "LDAP or AD group whose members join this one on SEP sesam servers; may be repeated; '' for none")
+	f.StringArrayVar(&g.external, "external", nil,
+		"LDAP or AD group whose members join this one on SEP sesam servers; may be repeated; '' for none")
 	f.IntVar(&g.rank, "rank", 0, "0 to 100; users can't manage users of a higher rank")
+
 	rights := []string{string(access.All)}
 	for _, r := range access.Rights() {
 		rights = append(rights, string(r))
 	}
+
 	command.FlagValues(cmd, "right", rights)
 }
 
@@ -104,7 +134,9 @@ func (g *groupFlags) body(cmd *cobra.Command) command.Changes {
 	body.AddFlag(cmd, "description", "description", g.description)
 	body.AddFlag(cmd, "right", "rights", append([]string{}, g.rights...))
 	body.AddFlag(cmd, "rank", "rank", g.rank)
-	body.AddFlag(cmd, "external", "external", slices.DeleteFunc(append([]string{}, g.external...), func(name string) bool { return name == "" }))
+	body.AddFlag(cmd, "external", "external",
+		slices.DeleteFunc(append([]string{}, g.external...), func(name string) bool { return name == "" }))
+
 	return body
 }
 
@@ -124,9 +156,11 @@ func groupCreate(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			return r.Write(cmd, data, "group %s is created", args[0])
 		},
 	}
+
 	g.flags(cmd)
 	r.Flags(cmd)
 	return cmd
@@ -140,16 +174,19 @@ func groupUpdate(a *command.App) *cobra.Command {
 		Short: "Change a group",
 		Long: `Change a group. New rights and external groups replace the present ones. For a predefined
 group, only the external groups can be changed.`,
-		Example: "  bcm group update Operators --external 'CN=Backup,OU=Groups,DC=example,DC=org' --external backup-ops",
-		Args:    usage.Args("GROUP"),
+		Example: "  bcm group update Operators --external 'CN=Backup,OU=Groups,DC=example,DC=org' " +
+			"--external backup-ops",
+		Args: usage.Args("GROUP"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := g.body(cmd)
 			body.AddFlag(cmd, "name", "name", g.name)
 			return a.Update(cmd, groupPath(args[0]), body, &r, "group "+args[0])
 		},
 	}
+
 	g.flags(cmd)
 	cmd.Flags().StringVar(&g.name, "name", "", "new name")
 	r.Flags(cmd)
+
 	return cmd
 }

@@ -54,6 +54,7 @@ Passwords are never printed or stored in plain text.`,
 			return importUsers(a, cmd, args[0], all, asJSON)
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }
@@ -63,6 +64,7 @@ func importUsers(a *command.App, cmd *cobra.Command, file string, all []imported
 	if err != nil {
 		return err
 	}
+
 	splitGroups(cmd.Context(), g, all)
 	made := []json.RawMessage{}
 	var broken error // the error that stopped the import
@@ -79,20 +81,25 @@ func importUsers(a *command.App, cmd *cobra.Command, file string, all []imported
 				broken = fmt.Errorf("line %d, user %s: %w", n.line, n.Name, r.err)
 			}
 		default:
-			fmt.Fprintf(cmd.ErrOrStderr(), "line %d: user %s is not created: %s\n", n.line, format.Line(n.Name), format.Line(r.err.Error()))
+			fmt.Fprintf(cmd.ErrOrStderr(), "line %d: user %s is not created: %s\n",
+				n.line, format.Line(n.Name), format.Line(r.err.Error()))
 		}
 	}
+
 	if broken != nil {
 		return fmt.Errorf("%w; %d of %d users are created", broken, len(made), len(all))
 	}
+
 	if asJSON {
 		if err := format.JSON(cmd.OutOrStdout(), made); err != nil {
 			return err
 		}
 	}
+
 	if refused := len(all) - len(made); refused > 0 {
 		return fmt.Errorf("%d of %d users of %s are not created", refused, len(all), file)
 	}
+
 	return nil
 }
 
@@ -142,10 +149,12 @@ func createUsers(ctx context.Context, g *command.Grid, all []importedUser) iter.
 	return func(yield func(int, creation) bool) {
 		ctx, stop := context.WithCancelCause(ctx)
 		defer stop(nil)
+
 		answers := make([]chan creation, len(all))
 		for i := range answers {
 			answers[i] = make(chan creation, 1)
 		}
+
 		next := atomic.Int64{}
 		for range min(importsAtOnce, len(all)) {
 			go func() {
@@ -158,6 +167,7 @@ func createUsers(ctx context.Context, g *command.Grid, all []importedUser) iter.
 				}
 			}()
 		}
+
 		for i, answer := range answers {
 			one := <-answer
 			cause := context.Cause(ctx)
@@ -177,10 +187,12 @@ func createUser(ctx context.Context, g *command.Grid, n importedUser) (json.RawM
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
+
 		data, err := g.Call(ctx, "POST", command.Path("users"), nil, n)
 		if fsm.CodeOf(err) != fsm.Exhausted {
 			return data, err
 		}
+
 		select {
 		case <-time.After(g.Pause):
 		case <-ctx.Done():

@@ -23,15 +23,18 @@ func readImport(cmd *cobra.Command, file string) ([]importedUser, error) {
 		return nil, fmt.Errorf("reading users: %w", err)
 	}
 	defer in.Close()
+
 	text, err := textfile.ReadFrom(in, file, maxImport)
 	if err != nil {
 		return nil, usage.Errorf("%v; nothing was changed", err)
 	}
+
 	read := usersOfCSV
 	start := bytes.TrimSpace(text)
 	if bytes.HasPrefix(start, []byte("{")) || bytes.HasPrefix(start, []byte("[")) {
 		read = usersOfJSON
 	}
+
 	all, err := read(text)
 	if err != nil {
 		return nil, usage.Errorf("%s: %v; nothing was changed", file, err)
@@ -39,14 +42,20 @@ func readImport(cmd *cobra.Command, file string) ([]importedUser, error) {
 	if len(all) == 0 {
 		return nil, usage.Errorf("%s has no users", file)
 	}
+
 	for _, n := range all {
 		if n.Name == "" || n.Password == "" {
-			return nil, usage.Errorf("%s: line %d: a user needs a name and a password; nothing was changed", file, n.line)
+			return nil, usage.Errorf("%s: line %d: a user needs a name and a password; nothing was changed",
+				file, n.line)
 		}
+
 		if n.Password != strings.TrimSpace(n.Password) { // as in the line: ada, secret
-			return nil, usage.Errorf("%s: line %d: the password begins or ends with a space; remove it; nothing was changed", file, n.line)
+			return nil, usage.Errorf(
+				"%s: line %d: the password begins or ends with a space; remove it; nothing was changed",
+				file, n.line)
 		}
 	}
+
 	return all, nil
 }
 
@@ -60,6 +69,7 @@ func usersOfJSON(text []byte) (all []importedUser, err error) {
 			return nil, err
 		}
 	}
+
 	line, at := 1, 0
 	for d.More() {
 		start := len(text) - len(bytes.TrimLeft(text[d.InputOffset():], ", \t\n"))
@@ -69,17 +79,21 @@ func usersOfJSON(text []byte) (all []importedUser, err error) {
 		if err := d.Decode(&n); err != nil {
 			return nil, fmt.Errorf("line %d: %w", n.line, err)
 		}
+
 		n.Groups = append([]string{}, n.Groups...)
 		all = append(all, n)
 	}
+
 	if inArray {
 		if _, err := d.Token(); err != nil {
 			return nil, fmt.Errorf("the array is not closed: %w", err)
 		}
 	}
+
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return nil, errors.New("there is text after the last object")
 	}
+
 	return all, nil
 }
 
@@ -88,6 +102,7 @@ func usersOfCSV(text []byte) (all []importedUser, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, row := range t {
 		n := importedUser{Groups: []string{}, line: row.line}
 		for column, cell := range row.cells {
@@ -95,8 +110,10 @@ func usersOfCSV(text []byte) (all []importedUser, err error) {
 				return nil, fmt.Errorf("line %d: %w", row.line, err)
 			}
 		}
+
 		all = append(all, n)
 	}
+
 	return all, nil
 }
 
@@ -123,6 +140,7 @@ func (n *importedUser) set(column, cell string) error {
 			n.Enabled = &yes
 		}
 	}
+
 	return nil
 }
 
@@ -139,6 +157,8 @@ func splitList(text, separators string) (items []string) {
 
 // Spreadsheets write TRUE and FALSE in the user's language.
 var (
-	yesWords = []string{"true", "yes", "1", "wahr", "ja", "vrai", "oui", "verdadero", "verdadeiro", "sí", "sim", "vero", "sì", "waar"}
-	noWords  = []string{"false", "no", "0", "falsch", "nein", "faux", "non", "falso", "não", "onwaar", "nee"}
+	yesWords = []string{
+		"true", "yes", "1", "wahr", "ja", "vrai", "oui", "verdadero", "verdadeiro", "sí", "sim", "vero", "sì", "waar",
+	}
+	noWords = []string{"false", "no", "0", "falsch", "nein", "faux", "non", "falso", "não", "onwaar", "nee"}
 )

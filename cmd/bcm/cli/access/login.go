@@ -32,6 +32,7 @@ commands need no other flags.`,
 			return logIn(a, cmd, name, file)
 		},
 	}
+
 	cmd.Flags().StringVar(&name, "name", "", "user name; asked for if not given")
 	command.PasswordFlag(cmd, &file)
 	return cmd
@@ -42,18 +43,22 @@ func logIn(a *command.App, cmd *cobra.Command, name, file string) error {
 	if err != nil {
 		return err
 	}
+
 	if name == "" {
 		if !a.IsTerminal(cmd.InOrStdin()) {
-			return usage.Errorf("%s: give a name: there is no terminal to ask on\nUsage: %s", cmd.CommandPath(), cmd.UseLine())
+			return usage.Errorf("%s: give a name: there is no terminal to ask on\nUsage: %s",
+				cmd.CommandPath(), cmd.UseLine())
 		}
 		if name, err = a.Ask(cmd, "Name: "); err != nil {
 			return err
 		}
 	}
+
 	password, err := a.Password(cmd, file, "Password: ", false)
 	if err != nil {
 		return err
 	}
+
 	in, err := a.LogIn(cmd.Context(), g, name, password)
 	trimmed := strings.TrimSpace(password)
 	if file != "" && trimmed != password && fsm.CodeOf(err) == fsm.Unauthorized {
@@ -65,6 +70,7 @@ func logIn(a *command.App, cmd *cobra.Command, name, file string) error {
 	if err != nil {
 		return err
 	}
+
 	fmt.Fprintf(cmd.OutOrStdout(), "logged in as %s; the session ends %s\n", format.Line(name), a.Ago(in.ExpiresAt))
 	return nil
 }
@@ -79,6 +85,7 @@ func logout(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			fmt.Fprintln(cmd.OutOrStdout(), map[bool]string{true: "logged out", false: "there is no session"}[ended])
 			return nil
 		},
@@ -99,6 +106,7 @@ func whoami(a *command.App) *cobra.Command {
 			return command.PrintObject(a, cmd, asJSON, data, meFields)
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }
@@ -122,23 +130,33 @@ func userPasswd(a *command.App) *cobra.Command {
 			if old == "-" && file == "-" {
 				return usage.Errorf("%s: only one of the passwords can come from standard input", cmd.CommandPath())
 			}
+
 			before, err := a.Password(cmd, old, "Old password: ", false)
 			if err != nil {
 				return err
 			}
+
 			after, err := a.Password(cmd, file, "New password: ", true)
 			if err != nil {
 				return err
 			}
-			data, err := a.Send(cmd, "POST", command.Path("me", "password"), map[string]string{"old_password": before, "new_password": after})
+
+			data, err := a.Send(cmd, "POST", command.Path("me", "password"), map[string]string{
+				"old_password": before,
+				"new_password": after,
+			})
 			if err != nil {
 				return err
 			}
+
 			return r.Write(cmd, data, "the password is changed, and your other sessions have ended")
 		},
 	}
-	cmd.Flags().StringVar(&old, "old-password-file", "", `file with the old password in its first line; "-" for standard input`)
+
+	cmd.Flags().StringVar(&old, "old-password-file", "",
+		`file with the old password in its first line; "-" for standard input`)
 	command.PasswordFlag(cmd, &file)
 	command.JSONFlag(cmd, &r.JSON)
+
 	return cmd
 }

@@ -27,6 +27,7 @@ func readSheet(text []byte, known ...string) (rows []sheetRow, err error) {
 	r := csv.NewReader(strings.NewReader(table))
 	r.Comma = comma
 	r.FieldsPerRecord = -1 // checked below, with a clearer message
+
 	head, err := readHead(r, known)
 	if err != nil {
 		return nil, err
@@ -34,6 +35,7 @@ func readSheet(text []byte, known ...string) (rows []sheetRow, err error) {
 	if len(head) > 0 && head[0] == "name" {
 		r.Comment = '#' // a name can't contain it, but a password can
 	}
+
 	for {
 		cells, err := r.Read()
 		if errors.Is(err, io.EOF) {
@@ -45,11 +47,13 @@ func readSheet(text []byte, known ...string) (rows []sheetRow, err error) {
 		if strings.TrimSpace(strings.Join(cells, "")) == "" {
 			continue
 		}
+
 		row := sheetRow{cells: make(map[string]string)}
 		row.line, _ = r.FieldPos(0)
 		if len(cells) < len(head) {
 			return nil, fmt.Errorf("line %d has only %d of %d columns", row.line, len(cells), len(head))
 		}
+
 		for i, cell := range cells {
 			if i < len(head) && head[i] != "" {
 				row.cells[head[i]] = cell
@@ -57,6 +61,7 @@ func readSheet(text []byte, known ...string) (rows []sheetRow, err error) {
 				return nil, fmt.Errorf("line %d: column %d has no heading", row.line, i+1)
 			}
 		}
+
 		rows = append(rows, row)
 	}
 }
@@ -137,16 +142,19 @@ func separator(text string) rune {
 		if ok && len(between) == 1 { // a hint for Excel
 			return rune(between[0])
 		}
+
 		most := ','
 		for _, between := range ";\t" {
 			if strings.Count(line, string(between)) > strings.Count(line, string(most)) {
 				most = between
 			}
 		}
+
 		if strings.ContainsRune(line, most) {
 			return most
 		}
 	}
+
 	return ','
 }
 
@@ -161,6 +169,7 @@ func readHead(r *csv.Reader, known []string) ([]string, error) {
 		} else if err != nil {
 			return nil, err
 		}
+
 		filled = 0
 		for _, cell := range head {
 			if strings.TrimSpace(cell) != "" {
@@ -168,17 +177,21 @@ func readHead(r *csv.Reader, known []string) ([]string, error) {
 			}
 		}
 	}
+
 	line, _ := r.FieldPos(0)
 	for i, column := range head {
 		name := columnName(column)
 		switch {
 		case name != "" && !slices.Contains(known, name):
-			return nil, fmt.Errorf("line %d: unknown column %q%s; the columns are %s", line, column, usage.DidYouMean(column, known, ""), strings.Join(known, ", "))
+			return nil, fmt.Errorf("line %d: unknown column %q%s; the columns are %s",
+				line, column, usage.DidYouMean(column, known, ""), strings.Join(known, ", "))
 		case name != "" && slices.Contains(head[:i], name):
 			return nil, fmt.Errorf("line %d: column %s appears twice, the second time as %q; remove or rename one",
 				line, name, column)
 		}
+
 		head[i] = name
 	}
+
 	return head, nil
 }

@@ -50,14 +50,26 @@ func apiFlag(cmd *cobra.Command, api *bool) {
 func tokenList(a *command.App) *cobra.Command {
 	var api bool
 	cmd := command.List(a, command.Listing[token]{
-		What: "tokens", Short: "List join tokens, or with --api, API tokens",
-		PathOf: func() string { return tokenPath(api) }, Columns: tokenColumns, ID: func(t token) string { return t.ID },
+		What:    "tokens",
+		Short:   "List join tokens, or with --api, API tokens",
+		PathOf:  func() string { return tokenPath(api) },
+		Columns: tokenColumns,
+		ID:      func(t token) string { return t.ID },
 		Filters: []command.Filter{
-			{Name: "role", Usage: "filter by role", Values: grid.Roles()},
+			{
+				Name:   "role",
+				Usage:  "filter by role",
+				Values: grid.Roles(),
+			},
 			{Name: "user", Usage: "filter by user (with --api)"},
-			{Name: "revoked", Usage: "true: only revoked tokens; false: only others", YesNo: true},
+			{
+				Name:  "revoked",
+				Usage: "true: only revoked tokens; false: only others",
+				YesNo: true,
+			},
 		},
 	})
+
 	apiFlag(cmd, &api)
 	return cmd
 }
@@ -68,7 +80,11 @@ func tokenColumns(a *command.App) []format.Column[token] {
 		{Title: "name", Of: func(t token) string { return t.Name }},
 		{Title: "for", Of: func(t token) string { return cmp.Or(t.User, strings.Join(t.Roles, ",")) }},
 		{Title: "used", Of: token.usage},
-		{Title: "state", Of: func(t token) string { return t.state(a.Now()) }, State: true},
+		{
+			Title: "state",
+			Of:    func(t token) string { return t.state(a.Now()) },
+			State: true,
+		},
 		{Title: "expires", Of: func(t token) string { return a.Ago(t.ExpiresAt) }},
 		{Title: "created", Of: func(t token) string { return a.Ago(t.CreatedAt) }},
 	}
@@ -90,6 +106,7 @@ func (t token) state(now time.Time) string {
 	case t.Uses > 0 && t.Used >= t.Uses:
 		return "used up"
 	}
+
 	return "valid"
 }
 
@@ -99,6 +116,7 @@ func tokenCreate(a *command.App) *cobra.Command {
 	var roles []string
 	var uses int
 	var api bool
+
 	cmd := &cobra.Command{
 		Use:   "create --roles ROLES",
 		Short: "Create a join token for nodes, or with --api, an API token",
@@ -121,12 +139,15 @@ pass it in BCM_TOKEN or an Authorization header.`,
 				}
 				body["ttl"] = d.String()
 			}
+
 			if api {
 				return createAPIToken(a, cmd, body, user, &r)
 			}
+
 			return createJoinToken(a, cmd, body, roles, uses, &r)
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringSliceVar(&roles, "roles", nil, "roles for the nodes that join")
 	f.IntVar(&uses, "uses", 1, "number of nodes that may join")
@@ -136,6 +157,7 @@ pass it in BCM_TOKEN or an Authorization header.`,
 	apiFlag(cmd, &api)
 	command.FlagValues(cmd, "roles", grid.Roles())
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -149,26 +171,39 @@ type made struct {
 	ExpiresAt time.Time `json:"expires_at"`
 }
 
-func createJoinToken(a *command.App, cmd *cobra.Command, body command.Changes, roles []string, uses int, r *command.Output) error {
+func createJoinToken(
+	a *command.App,
+	cmd *cobra.Command,
+	body command.Changes,
+	roles []string,
+	uses int,
+	r *command.Output,
+) error {
 	if cmd.Flags().Changed("user") {
 		return usage.Errorf("%s: --user needs --api", cmd.CommandPath())
 	}
 	if err := usage.NeedFlags(cmd, "roles"); err != nil {
 		return err
 	}
+
 	body["roles"], body["uses"] = roles, uses
 	if body["ttl"] == nil {
 		body["ttl"] = "1h0m0s"
 	}
+
 	m, err := makeToken(a, cmd, false, body, r)
 	if m == nil || err != nil {
 		return err
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "valid for %s until %s; run this on the new host:\n", format.Plural(uses, "node"), a.Time(m.ExpiresAt))
+
+	fmt.Fprintf(cmd.ErrOrStderr(), "valid for %s until %s; run this on the new host:\n",
+		format.Plural(uses, "node"), a.Time(m.ExpiresAt))
 	fmt.Fprintln(cmd.OutOrStdout(), format.Line(cmp.Or(m.Command, m.Token)))
+
 	if m.Service != "" {
 		fmt.Fprintf(cmd.ErrOrStderr(), "or this, if bcm was installed from a package:\n%s\n", format.Line(m.Service))
 	}
+
 	return nil
 }
 
@@ -178,15 +213,18 @@ func createAPIToken(a *command.App, cmd *cobra.Command, body command.Changes, us
 			return usage.Errorf("%s: --%s is for join tokens; leave out --api", cmd.CommandPath(), flag)
 		}
 	}
+
 	body.AddFlag(cmd, "user", "user", user)
 	m, err := makeToken(a, cmd, true, body, r)
 	if m == nil || err != nil {
 		return err
 	}
+
 	end := "without expiry"
 	if !m.ExpiresAt.IsZero() {
 		end = "until " + a.Time(m.ExpiresAt)
 	}
+
 	fmt.Fprintf(cmd.ErrOrStderr(), "valid %s; store it safely, it is not shown again:\n", end)
 	fmt.Fprintln(cmd.OutOrStdout(), format.Line(m.Token))
 	return nil
@@ -202,27 +240,35 @@ func makeToken(a *command.App, cmd *cobra.Command, api bool, body command.Change
 	if r.JSON {
 		return nil, format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 	}
+
 	m := new(made)
 	if err := command.Unmarshal(data, m); err != nil {
 		return nil, err
 	}
+
 	if r.Quiet {
 		fmt.Fprintln(cmd.OutOrStdout(), format.Line(m.Token))
 		return nil, nil
 	}
+
 	return m, nil
 }
 
 func tokenRevoke(a *command.App) *cobra.Command {
 	var api bool
 	cmd := command.Remove(a, command.Removal{
-		What: "token", Use: "revoke", Short: "Revoke a token; nodes that joined with it stay",
-		Question: "revoke token %s", Done: "revoked",
-		Path: func(ref string) string { return tokenPath(api) + "/" + command.Path(ref)[len("/v1/"):] },
+		What:     "token",
+		Use:      "revoke",
+		Short:    "Revoke a token; nodes that joined with it stay",
+		Question: "revoke token %s",
+		Done:     "revoked",
+		Path:     func(ref string) string { return tokenPath(api) + "/" + command.Path(ref)[len("/v1/"):] },
 	})
+
 	apiFlag(cmd, &api)
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		return a.Suggest(cmd, map[bool]string{true: "api token", false: "token"}[api], prefix)
 	}
+
 	return cmd
 }

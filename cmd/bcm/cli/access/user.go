@@ -17,20 +17,51 @@ import (
 func users(a *command.App) *cobra.Command {
 	return usage.Group("user", "Manage users",
 		command.List(a, command.Listing[client.User]{
-			What: "users", Path: command.Path("users"), Columns: userColumns, ID: func(u client.User) string { return u.Id },
+			What:    "users",
+			Path:    command.Path("users"),
+			Columns: userColumns,
+			ID:      func(u client.User) string { return u.Id },
 			Filters: []command.Filter{
-				{Name: "enabled", Usage: "true: only enabled users; false: only disabled ones", YesNo: true},
+				{
+					Name:  "enabled",
+					Usage: "true: only enabled users; false: only disabled ones",
+					YesNo: true,
+				},
 				{Name: "group", Usage: "filter by group"},
 				command.ByOrigin,
-				{Name: "sync", Usage: "filter by sync status with managed SEP sesam servers", Values: []string{"in-step", "waiting", "drift", "standalone"}},
+				{
+					Name:   "sync",
+					Usage:  "filter by sync status with managed SEP sesam servers",
+					Values: []string{"in-step", "waiting", "drift", "standalone"},
+				},
 			},
 		}),
-		command.Show(a, command.Object[client.User]{What: "user", Path: userPath, Fields: userFields}),
+		command.Show(a, command.Object[client.User]{
+			What:   "user",
+			Path:   userPath,
+			Fields: userFields,
+		}),
 		userCreate(a), userUpdate(a), userPasswd(a), userImport(a), userExplain(a),
-		command.Set(a, command.Setter{Use: "enable USER", Short: "Let a user log in again", Path: userPath, Body: command.Changes{"enabled": true}, Done: "enabled"}),
-		command.Set(a, command.Setter{Use: "disable USER", Short: "Lock out a user and end all sessions", Path: userPath, Body: command.Changes{"enabled": false}, Done: "disabled"}),
-		command.Remove(a, command.Removal{What: "user", Path: userPath, Short: "Remove a user with all sessions and tokens",
-			Question: "remove user %s with all sessions and tokens"}),
+		command.Set(a, command.Setter{
+			Use:   "enable USER",
+			Short: "Let a user log in again",
+			Path:  userPath,
+			Body:  command.Changes{"enabled": true},
+			Done:  "enabled",
+		}),
+		command.Set(a, command.Setter{
+			Use:   "disable USER",
+			Short: "Lock out a user and end all sessions",
+			Path:  userPath,
+			Body:  command.Changes{"enabled": false},
+			Done:  "disabled",
+		}),
+		command.Remove(a, command.Removal{
+			What:     "user",
+			Path:     userPath,
+			Short:    "Remove a user with all sessions and tokens",
+			Question: "remove user %s with all sessions and tokens",
+		}),
 	)
 }
 
@@ -41,8 +72,15 @@ func userColumns(a *command.App) []format.Column[client.User] {
 		{Title: "name", Of: func(u client.User) string { return u.Name }},
 		{Title: "full name", Of: func(u client.User) string { return u.FullName }},
 		{Title: "groups", Of: func(u client.User) string { return strings.Join(u.Groups, ", ") }},
-		{Title: "state", Of: func(u client.User) string { return format.Enabled(u.Enabled) }, State: true},
-		{Title: "origin", Of: func(u client.User) string { return format.Origin(originsText(u.Origin, u.Origins), u.Stale) }},
+		{
+			Title: "state",
+			Of:    func(u client.User) string { return format.Enabled(u.Enabled) },
+			State: true,
+		},
+		{
+			Title: "origin",
+			Of:    func(u client.User) string { return format.Origin(originsText(u.Origin, u.Origins), u.Stale) },
+		},
 		{Title: "changed", Of: func(u client.User) string { return a.Ago(u.UpdatedAt) }},
 	}
 }
@@ -70,8 +108,10 @@ func syncText(u client.User) string {
 	case waiting == "":
 		return u.Sync
 	case u.WaitingUntil == nil:
-		return waiting + " did not receive the new password within a day; set it again (bcm user update " + u.Name + " --password)"
+		return waiting +
+			" did not receive the new password within a day; set it again (bcm user update " + u.Name + " --password)"
 	}
+
 	return u.Sync + " for " + waiting + " to get the newest password"
 }
 
@@ -94,28 +134,39 @@ func userCreate(a *command.App) *cobra.Command {
 	var r command.Output
 	var disabled bool
 	cmd := &cobra.Command{
-		Use:     "create NAME",
-		Short:   "Create a user; asks for the password",
-		Example: "  bcm user create ada --group Operators\n  bcm user create ci -g 'Backup users' --password-file - < secret",
-		Args:    usage.Args("NAME"),
+		Use:   "create NAME",
+		Short: "Create a user; asks for the password",
+		Example: "  bcm user create ada --group Operators\n  bcm user create ci -g 'Backup users' " +
+			"--password-file - < secret",
+		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			password, err := a.Password(cmd, p.passwordFile, "Password of "+format.Line(args[0])+": ", true)
 			if err != nil {
 				return err
 			}
-			body := command.Changes{"name": args[0], "password": password, "enabled": !disabled, "groups": append([]string{}, p.groups...)}
+
+			body := command.Changes{
+				"name":     args[0],
+				"password": password,
+				"enabled":  !disabled,
+				"groups":   append([]string{}, p.groups...),
+			}
+
 			body.AddFlag(cmd, "full-name", "full_name", p.fullName)
 			body.AddFlag(cmd, "email", "email", p.email)
 			data, err := a.Send(cmd, "POST", command.Path("users"), body)
 			if err != nil {
 				return err
 			}
+
 			return r.Write(cmd, data, "user %s is created", args[0])
 		},
 	}
+
 	p.flags(cmd)
 	cmd.Flags().BoolVar(&disabled, "disabled", false, "create the user disabled")
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -133,6 +184,7 @@ func userUpdate(a *command.App) *cobra.Command {
 			body.AddFlag(cmd, "full-name", "full_name", p.fullName)
 			body.AddFlag(cmd, "email", "email", p.email)
 			body.AddFlag(cmd, "group", "groups", append([]string{}, p.groups...))
+
 			if newPassword || p.passwordFile != "" {
 				password, err := a.Password(cmd, p.passwordFile, "New password of "+format.Line(args[0])+": ", true)
 				if err != nil {
@@ -140,12 +192,15 @@ func userUpdate(a *command.App) *cobra.Command {
 				}
 				body["password"] = password
 			}
+
 			return a.Update(cmd, userPath(args[0]), body, &r, "user "+args[0])
 		},
 	}
+
 	p.flags(cmd)
 	cmd.Flags().BoolVar(&newPassword, "password", false, "ask for a new password; the user's sessions end")
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -159,5 +214,6 @@ func originsText(origin string, all []string) string {
 	if len(all) > most {
 		return fmt.Sprintf("%s and %d more", all[0], len(all)-1)
 	}
+
 	return strings.Join(all, ", ")
 }

@@ -29,9 +29,11 @@ func TestUserPasswd(t *testing.T) {
 	w.Terminal = true
 	w.Secrets = []string{"old one", "a new secret", "a new secret"}
 	got := w.Run("user", "passwd")
-	if got.Code != 0 || w.LastRequest() != `POST /v1/me/password {"new_password":"a new secret","old_password":"old one"}` {
+	if got.Code != 0 ||
+		w.LastRequest() != `POST /v1/me/password {"new_password":"a new secret","old_password":"old one"}` {
 		t.Errorf("%+v, asked %s", got, w.LastRequest())
 	}
+
 	w.Terminal = false
 	if got := w.Run("user", "passwd", "--old-password-file", "-", "--password-file", "-"); got.Code != usage.ExitUsage {
 		t.Errorf("both from standard input: %+v", got)
@@ -49,33 +51,49 @@ func TestUserImport(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		w.Requests = nil
 		return w.Run("user", "import", file)
 	}
-	got := load("\xef\xbb\xbfname,password,groups,enabled\nada,first secret,Operators; Auditors,\nbob,second secret,,false\n")
+
+	got := load("\xef\xbb\xbfname,password,groups,enabled\nada,first secret,Operators; Auditors,\n" +
+		"bob,second secret,,false\n")
 	slices.Sort(w.Requests) // created concurrently, so in any order
-	if got.Code != 0 || got.Out != "line 2: user ada is created\nline 3: user bob is created\n" || len(w.Requests) != 2 ||
+
+	if got.Code != 0 ||
+		got.Out != "line 2: user ada is created\nline 3: user bob is created\n" ||
+		len(w.Requests) != 2 ||
 		w.Requests[0] != `POST /v1/users {"name":"ada","password":"first secret","groups":["Operators","Auditors"]}` ||
 		w.Requests[1] != `POST /v1/users {"name":"bob","password":"second secret","groups":[],"enabled":false}` {
 		t.Errorf("CSV: %+v, asked %q", got, w.Requests)
 	}
+
 	utf16 := []byte{0xff, 0xfe}
-	for _, r := range "Name\tPassword\tFull name\tEnabled\t\r\nada\tfirst secret\tAda M\u00fcller\tTRUE\t\r\n\t\t\t\t\r\n" {
+	for _, r := range "Name\tPassword\tFull name\tEnabled\t\r\n" +
+		"ada\tfirst secret\tAda M\u00fcller\tTRUE\t\r\n\t\t\t\t\r\n" {
 		utf16 = append(utf16, byte(r), byte(r>>8))
 	}
+
 	for name, text := range map[string]string{
-		"a German spreadsheet": "\xef\xbb\xbfName;Password;Full name;Enabled;\r\nada;first secret;Ada M\u00fcller;TRUE;\r\n;;;;\r\n",
-		"Unicode text":         string(utf16),
+		"a German spreadsheet": "\xef\xbb\xbfName;Password;Full name;Enabled;\r\n" +
+			"ada;first secret;Ada M\u00fcller;TRUE;\r\n;;;;\r\n",
+		"Unicode text": string(utf16),
 	} {
 		got := load(text)
-		if got.Code != 0 || len(w.Requests) != 1 || w.Requests[0] != `POST /v1/users {"name":"ada","password":"first secret","full_name":"Ada Müller","groups":[],"enabled":true}` {
+		if got.Code != 0 ||
+			len(w.Requests) != 1 ||
+			w.Requests[0] != `POST /v1/users {"name":"ada","password":"first `+
+				`secret","full_name":"Ada Müller","groups":[],"enabled":true}` {
 			t.Errorf("%s: %+v, asked %q", name, got, w.Requests)
 		}
 	}
-	got = load("{\"name\":\"ada\",\"password\":\"first secret\"}\n\n{\"name\":\"bob\",\"password\":\"second secret\",\"email\":\"b@x\"}\n")
+
+	got = load("{\"name\":\"ada\",\"password\":\"first secret\"}\n\n" +
+		"{\"name\":\"bob\",\"password\":\"second secret\",\"email\":\"b@x\"}\n")
 	if got.Code != 0 || got.Out != "line 1: user ada is created\nline 3: user bob is created\n" {
 		t.Errorf("JSON: %+v", got)
 	}
+
 	for name, text := range map[string]string{
 		"nothing":          "",
 		"a head alone":     "name,password\n",
@@ -98,6 +116,7 @@ func TestUserImport(t *testing.T) {
 			t.Errorf("%s: %+v, asked %q", name, got, w.Requests)
 		}
 	}
+
 	if got := w.Run("user", "import", file+"-gone"); got.Code != usage.ExitFailed {
 		t.Errorf("no file: %+v", got)
 	}
@@ -107,11 +126,15 @@ func TestUserImport(t *testing.T) {
 func TestUserImportRefusesSpacesAroundPasswords(t *testing.T) {
 	w := clitest.New(t)
 	for _, text := range []string{
-		"name, password, groups\nbob, second secret, Operators\n", "name;password\nbob;second secret\u00a0\n", "\n{\"name\":\"bob\",\"password\":\"\\tsecond secret\"}\n",
+		"name, password, groups\nbob, second secret, Operators\n",
+		"name;password\nbob;second secret\u00a0\n",
+		"\n{\"name\":\"bob\",\"password\":\"\\tsecond secret\"}\n",
 	} {
 		w.Stdin = text
 		got := w.Run("user", "import", "-")
-		if got.Code != usage.ExitUsage || len(w.Requests) > 0 || !strings.Contains(got.Err, "line 2: the password begins or ends with a space") {
+		if got.Code != usage.ExitUsage ||
+			len(w.Requests) > 0 ||
+			!strings.Contains(got.Err, "line 2: the password begins or ends with a space") {
 			t.Errorf("%q: %+v, asked %q", text, got, w.Requests)
 		}
 	}
@@ -124,29 +147,41 @@ func TestUserImportFormats(t *testing.T) {
 	table := "Name;Password;Full name;Groups;Enabled\nada;first secret;Ada M\u00fcller;\"Operators;Auditors\";%s\n"
 	object := `{"name":"ada", "password":"first secret",
 		"full_name":"Ada M\u00fcller", "groups":["Operators","Auditors"], "enabled":false}`
+
 	forms := map[string]string{
-		"an array": "[" + object + "]", "an object": object, "a title": "Our users;;;;\n\n" + fmt.Sprintf(table, "FALSE"),
-		"for Excel": "sep=;\r\n" + fmt.Sprintf(table, "FALSE"), "Windows-1252": strings.ReplaceAll(fmt.Sprintf(table, "FALSE"), "\u00fc", "\xfc"),
-		"tabs": strings.ReplaceAll("Name;Password;Full name;Enabled;Groups\nada;first secret;Ada M\u00fcller;0;", ";", "\t") + "Operators;Auditors",
+		"an array":     "[" + object + "]",
+		"an object":    object,
+		"a title":      "Our users;;;;\n\n" + fmt.Sprintf(table, "FALSE"),
+		"for Excel":    "sep=;\r\n" + fmt.Sprintf(table, "FALSE"),
+		"Windows-1252": strings.ReplaceAll(fmt.Sprintf(table, "FALSE"), "\u00fc", "\xfc"),
+		"tabs": strings.ReplaceAll(
+			"Name;Password;Full name;Enabled;Groups\nada;first secret;Ada M\u00fcller;0;", ";", "\t") +
+			"Operators;Auditors",
 	}
+
 	for _, no := range []string{"FALSCH", "FAUX", "nein", "non", "0", "no"} {
 		forms[no] = fmt.Sprintf(table, no)
 	}
-	want := `POST /v1/users {"name":"ada","password":"first secret","full_name":"Ada Müller","groups":["Operators","Auditors"],"enabled":false}`
+
+	want := `POST /v1/users {"name":"ada","password":"first secret","full_name":"Ada ` +
+		`Müller","groups":["Operators","Auditors"],"enabled":false}`
 	for name, text := range forms {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		w.Requests = nil
 		got := w.Run("user", "import", file)
 		if got.Code != 0 || len(w.Requests) != 1 || w.Requests[0] != want {
 			t.Errorf("%s: %+v, asked %q", name, got, w.Requests)
 		}
 	}
+
 	for _, yes := range []string{"WAHR", "VRAI", "Ja", "oui", "1", "yes"} {
 		if err := os.WriteFile(file, []byte(fmt.Sprintf(table, yes)), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		w.Requests = nil
 		got := w.Run("user", "import", file)
 		if got.Code != 0 || len(w.Requests) != 1 || !strings.Contains(w.Requests[0], `"enabled":true`) {
@@ -164,14 +199,19 @@ func TestUserImportContinuesAfterError(t *testing.T) {
 			io.WriteString(out, clitest.UserRow)
 			return
 		}
+
 		out.Header().Set("Content-Type", "application/problem+json")
 		out.WriteHeader(http.StatusConflict)
 		io.WriteString(out, `{"code":"conflict","detail":"user ada exists already","status":409}`)
 	})
+
 	w.Stdin = "name,password\nada,first secret\nbob,second secret\n"
 	got := w.Run("user", "import", "-")
-	if got.Code != usage.ExitFailed || got.Out != "line 3: user bob is created\n" || !strings.Contains(got.Err, "line 2: user ada is not created: user ada exists already") ||
-		!strings.Contains(got.Err, "1 of 2 users") || strings.Contains(got.Err, "secret") {
+	if got.Code != usage.ExitFailed ||
+		got.Out != "line 3: user bob is created\n" ||
+		!strings.Contains(got.Err, "line 2: user ada is not created: user ada exists already") ||
+		!strings.Contains(got.Err, "1 of 2 users") ||
+		strings.Contains(got.Err, "secret") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -183,6 +223,7 @@ func TestUserImportIsParallel(t *testing.T) {
 	var all sync.WaitGroup
 	all.Add(3)
 	var busy atomic.Bool
+
 	w.Real = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if busy.CompareAndSwap(false, true) {
 			out.Header().Set("Content-Type", "application/problem+json")
@@ -190,14 +231,17 @@ func TestUserImportIsParallel(t *testing.T) {
 			io.WriteString(out, `{"code":"exhausted","detail":"too many passwords","status":429}`)
 			return
 		}
+
 		all.Done()
 		all.Wait() // no response before there are three requests
 		out.WriteHeader(http.StatusCreated)
 		io.WriteString(out, clitest.UserRow)
 	})
+
 	w.Stdin = "name,password\nada,first secret\nbob,second secret\neve,third secret\n"
 	got := w.Run("user", "import", "-")
-	if got.Code != 0 || got.Out != "line 2: user ada is created\nline 3: user bob is created\nline 4: user eve is created\n" {
+	if got.Code != 0 ||
+		got.Out != "line 2: user ada is created\nline 3: user bob is created\nline 4: user eve is created\n" {
 		t.Errorf("%+v", got)
 	}
 }

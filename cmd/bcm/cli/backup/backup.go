@@ -21,26 +21,59 @@ import (
 func backups(a *command.App) *cobra.Command {
 	cmd := usage.Group("backup", "Run, inspect and restore backups",
 		command.List(a, command.Listing[client.Backup]{
-			What: "backups", Path: command.Path("backups"), Columns: backupColumns, ID: func(b client.Backup) string { return b.Id },
+			What:    "backups",
+			Path:    command.Path("backups"),
+			Columns: backupColumns,
+			ID:      func(b client.Backup) string { return b.Id },
 			Filters: []command.Filter{
-				{Name: "status", Usage: "filter by status", Values: statuses()},
+				{
+					Name:   "status",
+					Usage:  "filter by status",
+					Values: statuses(),
+				},
 				{Name: "client", Usage: "filter by client"},
 				{Name: "task", Usage: "filter by task"},
 				{Name: "node", Usage: "filter by the node that ran it"},
-				{Name: "pinned", Usage: "true: only pinned backups; false: only others", YesNo: true},
-				{Name: "lost", Usage: "true: only backups whose data is lost on all storages; false: only others", YesNo: true},
-				{Name: "from", Usage: "started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d", Time: true},
-				{Name: "to", Usage: "started before this time", Time: true},
+				{
+					Name:  "pinned",
+					Usage: "true: only pinned backups; false: only others",
+					YesNo: true,
+				},
+				{
+					Name:  "lost",
+					Usage: "true: only backups whose data is lost on all storages; false: only others",
+					YesNo: true,
+				},
+				{
+					Name:  "from",
+					Usage: "started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d",
+					Time:  true,
+				},
+				{
+					Name:  "to",
+					Usage: "started before this time",
+					Time:  true,
+				},
 				command.ByOrigin,
 			},
 		}),
-		command.Show(a, command.Object[client.Backup]{What: "backup", Path: backupPath, Fields: backupFields}),
+		command.Show(a, command.Object[client.Backup]{
+			What:   "backup",
+			Path:   backupPath,
+			Fields: backupFields,
+		}),
 		Run(a, "run [TASK]", "Start a backup now, of a task or of a client's paths"),
 		backupLog(a), backupWatch(a), cancelCommand(a, "backup"), backupRerun(a), backupRestore(a),
 		backupDownload(a), backupFiles(a), backupFind(a), backupHistory(a), backupVerify(a), backupDrill(a),
-		command.Remove(a, command.Removal{What: "backup", Path: backupPath, Short: "Delete a backup and its data",
-			Question: "delete backup %s and its data", Warn: lastOfClient}),
+		command.Remove(a, command.Removal{
+			What:     "backup",
+			Path:     backupPath,
+			Short:    "Delete a backup and its data",
+			Question: "delete backup %s and its data",
+			Warn:     lastOfClient,
+		}),
 	)
+
 	cmd.AddCommand(protectors(a)...)
 	return cmd
 }
@@ -59,24 +92,38 @@ func lastOfClient(cmd *cobra.Command, g *command.Grid, refs []string) (string, e
 	if err != nil {
 		return "", err
 	}
-	query := url.Values{"client": {b.Client}, "status": {string(fsm.Succeeded), string(fsm.Warning)}, "lost": {"false"}, "limit": {strconv.Itoa(len(refs) + 1)}}
+
+	query := url.Values{
+		"client": {b.Client},
+		"status": {string(fsm.Succeeded), string(fsm.Warning)},
+		"lost":   {"false"},
+		"limit":  {strconv.Itoa(len(refs) + 1)},
+	}
+
 	good, _, err := command.Decode[struct {
 		Items []client.Backup `json:"items"`
 	}](g.Call(cmd.Context(), "GET", command.Path("backups"), query, nil))
-	if err != nil || slices.ContainsFunc(good.Items, func(b client.Backup) bool { return !slices.Contains(refs, b.Id) }) {
+	if err != nil ||
+		slices.ContainsFunc(good.Items, func(b client.Backup) bool { return !slices.Contains(refs, b.Id) }) {
 		return "", err
 	}
+
 	return "Client " + b.Client + " has no other backup: afterwards none of its data can be restored.", nil
 }
 
 func backupPath(ref string) string { return command.Path("backups", ref) }
 
 func statuses() []string {
-	all := []fsm.Status{fsm.Queued, fsm.Assigned, fsm.Running, fsm.Succeeded, fsm.Warning, fsm.Failed, fsm.Cancelled, fsm.Interrupted, fsm.Deleted}
+	all := []fsm.Status{
+		fsm.Queued, fsm.Assigned, fsm.Running, fsm.Succeeded, fsm.Warning, fsm.Failed, fsm.Cancelled,
+		fsm.Interrupted, fsm.Deleted,
+	}
+
 	names := make([]string, len(all))
 	for i, s := range all {
 		names[i] = string(s)
 	}
+
 	return names
 }
 
@@ -85,13 +132,39 @@ func backupColumns(a *command.App) []format.Column[client.Backup] {
 		{Title: "id", Of: func(b client.Backup) string { return b.Id }},
 		{Title: "task", Of: func(b client.Backup) string { return b.Task }},
 		{Title: "client", Of: func(b client.Backup) string { return b.Client }},
-		{Title: "status", Of: backupState, State: true},
+		{
+			Title: "status",
+			Of:    backupState,
+			State: true,
+		},
 		{Title: "node", Of: func(b client.Backup) string { return b.Node }},
 		{Title: "started", Of: func(b client.Backup) string { return a.Ago(started(b)) }},
-		{Title: "duration", Of: func(b client.Backup) string { return took(b, a.Now()) }, Right: true},
-		{Title: "files", Of: func(b client.Backup) string { n, _ := amount(b); return format.NonZero(n, format.Count) }, Right: true},
-		{Title: "size", Of: func(b client.Backup) string { _, n := amount(b); return format.NonZero(n, format.Size) }, Right: true},
-		{Title: "new", Of: func(b client.Backup) string { return format.NonZero(b.Stats.NewBytes, format.Size) }, Right: true},
+		{
+			Title: "duration",
+			Of:    func(b client.Backup) string { return took(b, a.Now()) },
+			Right: true,
+		},
+		{
+			Title: "files",
+			Of: func(b client.Backup) string {
+				n, _ := amount(b)
+				return format.NonZero(n, format.Count)
+			},
+			Right: true,
+		},
+		{
+			Title: "size",
+			Of: func(b client.Backup) string {
+				_, n := amount(b)
+				return format.NonZero(n, format.Size)
+			},
+			Right: true,
+		},
+		{
+			Title: "new",
+			Of:    func(b client.Backup) string { return format.NonZero(b.Stats.NewBytes, format.Size) },
+			Right: true,
+		},
 	}
 }
 
@@ -101,10 +174,12 @@ func backupState(b client.Backup) string {
 	if format.Value(b.Lost) {
 		return "lost"
 	}
+
 	p := b.Progress
 	if p != nil && p.TotalBytes > 0 {
 		return fmt.Sprintf("%s %d%%", b.Status, progress.Percent(p))
 	}
+
 	return b.Status
 }
 
@@ -127,6 +202,7 @@ func took(b client.Backup, now time.Time) string {
 	if b.Status != "running" {
 		return "" // SEP sesam servers don't always report the end
 	}
+
 	return format.Took(now.Sub(*b.StartedAt))
 }
 
@@ -143,14 +219,17 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 	if b.Attempt > 1 {
 		attempt = strconv.Itoa(int(b.Attempt))
 	}
+
 	doing := ""
 	if b.Progress != nil {
 		doing = b.Progress.Phase + ": " + progress.Text(b.Progress)
 	}
+
 	figures := ""
 	if b.Stats.Files > 0 {
 		figures = progress.Summary(b.Stats, format.Value(b.StartedAt), format.Value(b.FinishedAt))
 	}
+
 	stored := ""
 	read := figures
 	wrong := format.Value(b.Error)
@@ -162,10 +241,12 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		stored, read = figures, ""
 		wrong, warned = "", strings.TrimSuffix(warned+": "+wrong, ": ")
 	}
+
 	lost := ""
 	if format.Value(b.Lost) {
 		lost = "no storage has its data any more, so it can't be restored; run a new backup, then delete this one"
 	}
+
 	return []format.Field{
 		{"ID", b.Id},
 		{"Status", b.Status},
@@ -200,6 +281,7 @@ func waitText(a *command.App, w *client.Wait) string {
 	case w.Since == nil:
 		return w.Text
 	}
+
 	return fmt.Sprintf("%s (last seen %s)", w.Text, a.Ago(*w.Since))
 }
 
@@ -211,6 +293,7 @@ func Run(a *command.App, use, short string) *cobra.Command {
 	var of, level string
 	var wait, complete bool
 	ofSource := strings.Contains(use, "[")
+
 	cmd := &cobra.Command{
 		Use:   use,
 		Short: short,
@@ -220,23 +303,29 @@ func Run(a *command.App, use, short string) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			body.AddFlag(cmd, "level", "level", level)
 			if err := commands.Body(a, cmd, body); err != nil {
 				return err
 			}
+
 			return runBackup(a, cmd, body, wait || complete, complete, &r)
 		},
 	}
+
 	if ofSource {
 		cmd.Example = "  bcm backup run web-data --wait\n  bcm backup run --client web-1 --path /srv/data"
 		cmd.Flags().StringVar(&of, "client", "", "client to back up, for a backup without a task")
 		source.Flags(cmd)
 		commands.Flags(cmd)
 	}
+
 	LevelFlag(cmd, &level)
-	cmd.Flags().BoolVarP(&wait, "wait", "w", false, "wait until it finishes and show the progress; exits with 3 on failure")
+	cmd.Flags().BoolVarP(&wait, "wait", "w", false,
+		"wait until it finishes and show the progress; exits with 3 on failure")
 	completeFlag(cmd, &complete)
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -247,16 +336,20 @@ func completeFlag(cmd *cobra.Command, complete *bool) {
 func runBody(cmd *cobra.Command, args []string, of string, flags *SourceFlags) (command.Changes, error) {
 	source, given, err := flags.Source(cmd)
 	WarnOfExcludes(cmd, fsm.Source{}, source)
+
 	switch {
 	case err != nil:
 		return nil, err
 	case len(args) == 1 && (given || of != ""):
-		return nil, usage.Errorf("%s: a task defines its own client and source; give either the task, or --client and --path", cmd.CommandPath())
+		return nil, usage.Errorf(
+			"%s: a task defines its own client and source; give either the task, or --client and --path",
+			cmd.CommandPath())
 	case len(args) == 1:
 		return command.Changes{"task": args[0]}, nil
 	case of == "" || !given:
 		return nil, usage.Errorf("%s needs a task, or --client and --path\nUsage: %s", cmd.CommandPath(), cmd.UseLine())
 	}
+
 	return command.Changes{"client": of, "source": source}, nil
 }
 
@@ -265,16 +358,19 @@ func runBackup(a *command.App, cmd *cobra.Command, body command.Changes, wait, c
 	if err != nil {
 		return err
 	}
+
 	queued, data, err := command.Decode[progress.Run](g.Call(cmd.Context(), "POST", command.Path("backups"), nil, body))
 	if err != nil {
 		return err
 	}
 	if !wait {
-		return r.Write(cmd, data, "backup %s is %s; watch it with: bcm backup watch %s", queued.ID, queued.Status, queued.ID)
+		return r.Write(cmd, data, "backup %s is %s; watch it with: bcm backup watch %s",
+			queued.ID, queued.Status, queued.ID)
 	}
 	if r.Quiet {
 		fmt.Fprintln(cmd.OutOrStdout(), format.Line(queued.ID))
 	}
+
 	f := backupRun(queued.ID)
 	f.Complete = complete
 	return progress.Follow(a, cmd, g, f, r)
@@ -282,9 +378,14 @@ func runBackup(a *command.App, cmd *cobra.Command, body command.Changes, wait, c
 
 // backupRun describes a backup for [progress.Follow].
 func backupRun(id string) progress.Watched {
-	return progress.Watched{What: "backup", ID: id, Path: backupPath(id), Done: func(r progress.Run) string {
-		return fmt.Sprintf("backup %s %s: %s", r.ID, r.Status, r.Summary())
-	}}
+	return progress.Watched{
+		What: "backup",
+		ID:   id,
+		Path: backupPath(id),
+		Done: func(r progress.Run) string {
+			return fmt.Sprintf("backup %s %s: %s", r.ID, r.Status, r.Summary())
+		},
+	}
 }
 
 func backupWatch(a *command.App) *cobra.Command {
@@ -301,11 +402,13 @@ func backupWatch(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			f := backupRun(args[0])
 			f.Complete = complete
 			return progress.Follow(a, cmd, g, f, &r)
 		},
 	}
+
 	completeFlag(cmd, &complete)
 	command.JSONFlag(cmd, &r.JSON)
 	return cmd

@@ -12,7 +12,8 @@ import (
 func TestWatchComplete(t *testing.T) {
 	for flags, code := range map[string]int{"": usage.ExitDone, " --complete": usage.ExitUnmet} {
 		w := clitest.New(t)
-		w.On("GET /v1/backups/b1", 200, `{"id":"b1","status":"warning","error":"d/f: permission denied","stats":{"warnings":1}}`)
+		w.On("GET /v1/backups/b1", 200,
+			`{"id":"b1","status":"warning","error":"d/f: permission denied","stats":{"warnings":1}}`)
 		got := w.Run(strings.Fields("backup watch b1" + flags)...)
 		if got.Code != code || !strings.Contains(got.Out+got.Err, "permission denied") {
 			t.Errorf("%q: %+v", flags, got)
@@ -30,6 +31,7 @@ func TestDeleteTheLastBackup(t *testing.T) {
 		w.Terminal, w.Stdin = true, "n\n"
 		w.On("GET /v1/backups/b1", 200, `{"id":"b1","client":"web-1"}`)
 		w.On("GET /v1/backups", 200, `{"items":[`+c.others+`]}`)
+
 		got := w.Run("backup", "remove", "b1")
 		if got.Code == usage.ExitDone || strings.Contains(got.Err, "has no other backup") != (c.want != "") {
 			t.Errorf("%s: %+v", name, got)

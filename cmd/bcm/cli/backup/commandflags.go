@@ -20,9 +20,13 @@ type CommandFlags struct {
 // Flags adds the flags to a command.
 func (c *CommandFlags) Flags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&c.user, "command-user", "", `run the commands as this user, such as postgres; "" for the agent's own user`)
-	f.StringArrayVar(&c.secrets, "secret", nil, "secret environment variable for the commands, such as PGPASSWORD; the value comes from this command's environment, or is asked for; may be repeated")
-	f.StringArrayVar(&c.files, "secret-file", nil, `NAME=FILE: secret environment variable with its value in the first line of a file; "-" is standard input`)
+	f.StringVar(&c.user, "command-user", "",
+		`run the commands as this user, such as postgres; "" for the agent's own user`)
+	f.StringArrayVar(&c.secrets, "secret", nil,
+		"secret environment variable for the commands, such as PGPASSWORD; "+
+			"the value comes from this command's environment, or is asked for; may be repeated")
+	f.StringArrayVar(&c.files, "secret-file", nil,
+		`NAME=FILE: secret environment variable with its value in the first line of a file; "-" is standard input`)
 }
 
 // RemoveFlag adds the flag that removes secrets.
@@ -37,31 +41,41 @@ func (c *CommandFlags) Body(a *command.App, cmd *cobra.Command, body command.Cha
 	for _, name := range c.remove {
 		values[name] = ""
 	}
+
 	for _, name := range c.secrets {
 		// The text after = may be the secret itself, so it is not repeated.
 		if name, _, given := strings.Cut(name, "="); given {
-			return usage.Errorf("%s: --secret %s takes only the name, because other users can see the value in the process list", cmd.CommandPath(), name)
+			return usage.Errorf(
+				"%s: --secret %s takes only the name, because other users can see the value in the process list",
+				cmd.CommandPath(), name)
 		}
+
 		value, err := secretOf(a, cmd, name)
 		if err != nil {
 			return err
 		}
+
 		values[name] = value
 	}
+
 	for _, text := range c.files {
 		name, file, ok := strings.Cut(text, "=")
 		if !ok || name == "" || file == "" {
 			return usage.Errorf("%s: --secret-file %q: write it as NAME=FILE", cmd.CommandPath(), text)
 		}
+
 		value, err := a.Password(cmd, file, "", true)
 		if err != nil {
 			return err
 		}
+
 		values[name] = value
 	}
+
 	if len(values) > 0 {
 		body["secrets"] = values
 	}
+
 	return nil
 }
 
@@ -71,8 +85,12 @@ func secretOf(a *command.App, cmd *cobra.Command, name string) (string, error) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "using %s from the environment as a secret\n", format.Line(name))
 		return value, nil
 	}
+
 	if !a.IsTerminal(cmd.InOrStdin()) {
-		return "", usage.Errorf("%s: %s is not set and there is no terminal to ask on; set it, or use --secret-file %[2]s=FILE", cmd.CommandPath(), name)
+		return "", usage.Errorf(
+			"%s: %s is not set and there is no terminal to ask on; set it, or use --secret-file %[2]s=FILE",
+			cmd.CommandPath(), name)
 	}
+
 	return a.Password(cmd, "", "Secret "+format.Line(name)+": ", true)
 }

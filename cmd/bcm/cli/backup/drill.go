@@ -16,16 +16,35 @@ import (
 func drills(a *command.App) *cobra.Command {
 	return usage.Group("drill", "Show restore drills, which test a sample of a backup",
 		command.List(a, command.Listing[client.Job]{
-			What: "drills", Path: command.Path("drills"), Columns: drillColumns, ID: func(j client.Job) string { return j.Id },
+			What:    "drills",
+			Path:    command.Path("drills"),
+			Columns: drillColumns,
+			ID:      func(j client.Job) string { return j.Id },
 			Filters: []command.Filter{
-				{Name: "status", Usage: "filter by status", Values: statuses()},
+				{
+					Name:   "status",
+					Usage:  "filter by status",
+					Values: statuses(),
+				},
 				{Name: "backup", Usage: "filter by backup"},
 				{Name: "node", Usage: "filter by node"},
-				{Name: "from", Usage: "started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d", Time: true},
-				{Name: "to", Usage: "started before this time", Time: true},
+				{
+					Name:  "from",
+					Usage: "started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d",
+					Time:  true,
+				},
+				{
+					Name:  "to",
+					Usage: "started before this time",
+					Time:  true,
+				},
 			},
 		}),
-		command.Show(a, command.Object[client.Job]{What: "drill", Path: func(ref string) string { return command.Path("drills", ref) }, Fields: drillFields}),
+		command.Show(a, command.Object[client.Job]{
+			What:   "drill",
+			Path:   func(ref string) string { return command.Path("drills", ref) },
+			Fields: drillFields,
+		}),
 	)
 }
 
@@ -34,11 +53,23 @@ func drillColumns(a *command.App) []format.Column[client.Job] {
 		{Title: "id", Of: func(j client.Job) string { return j.Id }},
 		{Title: "backup", Of: func(j client.Job) string { return j.Backup }},
 		{Title: "client", Of: func(j client.Job) string { return j.Client }},
-		{Title: "status", Of: func(j client.Job) string { return j.Status }, State: true},
+		{
+			Title: "status",
+			Of:    func(j client.Job) string { return j.Status },
+			State: true,
+		},
 		{Title: "node", Of: func(j client.Job) string { return j.Node }},
 		{Title: "finished", Of: func(j client.Job) string { return a.Ago(format.Value(j.FinishedAt)) }},
-		{Title: "files", Of: func(j client.Job) string { return format.NonZero(j.Stats.Files, format.Count) }, Right: true},
-		{Title: "size", Of: func(j client.Job) string { return format.NonZero(j.Stats.Bytes, format.Size) }, Right: true},
+		{
+			Title: "files",
+			Of:    func(j client.Job) string { return format.NonZero(j.Stats.Files, format.Count) },
+			Right: true,
+		},
+		{
+			Title: "size",
+			Of:    func(j client.Job) string { return format.NonZero(j.Stats.Bytes, format.Size) },
+			Right: true,
+		},
 		{Title: "signature", Of: func(j client.Job) string { return signature(j.Report) }},
 	}
 }
@@ -51,6 +82,7 @@ func signature(r *client.DrillReport) string {
 	case r.SignatureValid:
 		return "valid"
 	}
+
 	return "invalid"
 }
 
@@ -67,13 +99,18 @@ func drillFields(a *command.App, j client.Job) []format.Field {
 		{"Queued", a.Time(j.CreatedAt)},
 		{"Finished", a.Time(format.Value(j.FinishedAt))},
 	}
+
 	r := j.Report
 	if r == nil {
 		return fields
 	}
+
 	took := time.Duration(r.Seconds * float64(time.Second))
 	return append(fields,
-		format.Field{Name: "Restored correctly", Value: fmt.Sprintf("%s, %s in %s", format.Plural(r.Files, "file"), format.Size(r.Bytes), format.Took(took))},
+		format.Field{
+			Name:  "Restored correctly",
+			Value: fmt.Sprintf("%s, %s in %s", format.Plural(r.Files, "file"), format.Size(r.Bytes), format.Took(took)),
+		},
 		format.Field{"Mismatches", format.NonZero(r.Mismatches, format.Count)},
 		format.Field{"Snapshot", r.Snapshot},
 		format.Field{"Tested", a.Time(r.At)},
@@ -85,6 +122,7 @@ func backupDrill(a *command.App) *cobra.Command {
 	var node string
 	var files int
 	var wait bool
+
 	cmd := &cobra.Command{
 		Use:   "drill BACKUP",
 		Short: "Run a restore drill: restore a sample of a backup and compare it",
@@ -99,14 +137,21 @@ with the repository, and keep a report that the node signs.`,
 			done := func(j progress.Run) string {
 				return fmt.Sprintf("a sample of backup %s was restored: %s", args[0], j.Summary())
 			}
-			return progress.Start(a, cmd, progress.Job{What: "drill", Path: command.Path("backups", args[0], "drill"), Collection: "drills"}, body, wait, &r, done)
+
+			return progress.Start(a, cmd, progress.Job{
+				What:       "drill",
+				Path:       command.Path("backups", args[0], "drill"),
+				Collection: "drills",
+			}, body, wait, &r, done)
 		},
 	}
+
 	f := cmd.Flags()
 	f.IntVar(&files, "files", 0, "number of files to restore (default: the cluster's setting)")
 	f.StringVar(&node, "node", "", "backup manager to restore on (default: any)")
 	progress.WaitFlag(cmd, &wait)
 	command.FlagNames(cmd, "node", "backup manager")
 	r.Flags(cmd)
+
 	return cmd
 }

@@ -21,12 +21,16 @@ const failedDrill = `{"id":"d2","kind":"drill","status":"failed","attempt":1,"ba
 		"mismatches":2,"signature":"c2ln","certificate":"Y2VydA==","signature_valid":false}}`
 
 func TestDrills(t *testing.T) {
-	w := clitest.New(t).On("GET /v1/drills", 200, `{"items":[`+failedDrill+`,`+drillRow+`],"total":2}`).On("GET /v1/drills/d1", 200, drillRow)
-	clitest.Golden(t, "drill-list.txt", w.Run("drill", "list", "--status", "failed", "--status", "succeeded", "--backup", "b1").Out)
+	w := clitest.New(t).On("GET /v1/drills", 200, `{"items":[`+failedDrill+`,`+drillRow+`],"total":2}`).
+		On("GET /v1/drills/d1", 200, drillRow)
+	clitest.Golden(t, "drill-list.txt",
+		w.Run("drill", "list", "--status", "failed", "--status", "succeeded", "--backup", "b1").Out)
+
 	requests := w.Requests[0]
 	if !strings.Contains(requests, "status=failed&status=succeeded") || !strings.Contains(requests, "backup=b1") {
 		t.Errorf("asked %s", requests)
 	}
+
 	clitest.Golden(t, "drill-show.txt", w.Run("drill", "show", "d1").Out)
 	if got := w.Run("drill", "show", "d1", "--json"); !clitest.SameJSON(t, got.Out, drillRow) {
 		t.Errorf("wrote %s", got.Out)
@@ -44,11 +48,13 @@ func TestBackupDrill(t *testing.T) {
 		w.Requests[0] != `POST /v1/backups/b1/drill {"files":20,"node":"backup-1"}` {
 		t.Errorf("%+v, asked %q", got, w.Requests)
 	}
+
 	w = clitest.New(t).On("POST /v1/backups/b1/drill", 202, failedDrill).On("GET /v1/drills/d2", 200, failedDrill)
 	got = w.Run("backup", "drill", "b1")
 	if got.Code != usage.ExitUnmet || !strings.Contains(got.Err, "2 of 20 files differ") {
 		t.Errorf("%+v", got)
 	}
+
 	for _, bad := range []string{"backup drill", "backup drill b1 b2", "backup drill b1 --files many", "drill show"} {
 		got := clitest.New(t).Run(strings.Fields(bad)...)
 		if got.Code != usage.ExitUsage || got.Err == "" {

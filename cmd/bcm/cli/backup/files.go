@@ -28,24 +28,42 @@ func backupFiles(a *command.App) *cobra.Command {
 			if len(args) == 2 {
 				path = args[1]
 			}
+
 			g, err := a.Grid()
 			if err != nil {
 				return err
 			}
+
 			if get != "" {
-				return command.Download(cmd, g, command.Path("backups", args[0], "files", "content"), url.Values{"path": {path}}, get)
+				return command.Download(
+					cmd,
+					g,
+					command.Path("backups", args[0], "files", "content"),
+					url.Values{"path": {path}},
+					get,
+				)
 			}
-			p, _, err := command.Decode[command.Page](g.Call(cmd.Context(), "GET", command.Path("backups", args[0], "files"), url.Values{"path": {path}}, nil))
+
+			p, _, err := command.Decode[command.Page](g.Call(cmd.Context(), "GET",
+				command.Path("backups", args[0], "files"), url.Values{"path": {path}}, nil))
 			if err != nil {
 				return err
 			}
-			l := command.Listing[client.File]{What: "files", Columns: fileColumns, ID: func(f client.File) string { return f.Path }}
+
+			l := command.Listing[client.File]{
+				What:    "files",
+				Columns: fileColumns,
+				ID:      func(f client.File) string { return f.Path },
+			}
+
 			return l.Print(a, cmd, o, p)
 		},
 	}
+
 	command.JSONFlag(cmd, &o.JSON)
 	cmd.Flags().BoolVarP(&o.Quiet, "quiet", "q", false, "print only paths")
 	cmd.Flags().StringVar(&get, "get", "", `write the contents of PATH to this file; "-" for standard output`)
+
 	return cmd
 }
 
@@ -53,8 +71,15 @@ func fileColumns(*command.App) []format.Column[client.File] {
 	return []format.Column[client.File]{
 		{Title: "mode", Of: func(f client.File) string { return f.Mode }},
 		{Title: "owner", Of: func(f client.File) string { return format.Value(f.Owner) }},
-		{Title: "size", Of: func(f client.File) string { return format.Size(f.Size) }, Right: true},
+		{
+			Title: "size",
+			Of:    func(f client.File) string { return format.Size(f.Size) },
+			Right: true,
+		},
 		{Title: "changed", Of: func(f client.File) string { return f.ModifiedAt.UTC().Format(time.DateTime) }},
-		{Title: "name", Of: func(f client.File) string { return format.FileName(f.Name, f.Type, format.Value(f.Target)) }},
+		{
+			Title: "name",
+			Of:    func(f client.File) string { return format.FileName(f.Name, f.Type, format.Value(f.Target)) },
+		},
 	}
 }

@@ -9,16 +9,20 @@ import (
 	"bcm/cmd/bcm/cli/clitest"
 )
 
-const fileRow = `{"name":"hosts","path":"/etc/hosts","type":"file","size":2048,"mode":"0644","modified_at":"2026-02-03T04:05:06Z","owner":"0:0"}`
+const fileRow = `{"name":"hosts","path":"/etc/hosts","type":"file","size":2048,"mode":"0644",` +
+	`"modified_at":"2026-02-03T04:05:06Z","owner":"0:0"}`
 
-const dirRow = `{"name":"ssl","path":"/etc/ssl","type":"directory","size":0,"mode":"0755","modified_at":"2026-02-03T04:05:06Z","owner":"0:0"}`
+const dirRow = `{"name":"ssl","path":"/etc/ssl","type":"directory","size":0,"mode":"0755",` +
+	`"modified_at":"2026-02-03T04:05:06Z","owner":"0:0"}`
 
-const linkRow = `{"name":"mtab","path":"/etc/mtab","type":"symlink","size":0,"mode":"0777","modified_at":"2026-02-03T04:05:06Z","target":"../proc"}`
+const linkRow = `{"name":"mtab","path":"/etc/mtab","type":"symlink","size":0,"mode":"0777",` +
+	`"modified_at":"2026-02-03T04:05:06Z","target":"../proc"}`
 
 func TestFiles(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/backups/b1/files", 200, clitest.ListOf(dirRow, fileRow, linkRow))
 	got := w.Run("backup", "files", "b1", "/etc")
 	clitest.Golden(t, "files.txt", got.Out)
+
 	if !strings.Contains(w.LastRequest(), "path=%2Fetc") {
 		t.Errorf("asked %s", w.LastRequest())
 	}
@@ -37,6 +41,7 @@ func TestGetFile(t *testing.T) {
 	if w.LastRequest() != "GET /v1/backups/b1/files/content?path=%2Fetc%2Fhosts" {
 		t.Errorf("asked %s", w.LastRequest())
 	}
+
 	to := filepath.Join(t.TempDir(), "hosts")
 	if got := w.Run("backup", "files", "b1", "/etc/hosts", "--get", to); got.Code != 0 {
 		t.Errorf("%+v", got)
@@ -45,6 +50,7 @@ func TestGetFile(t *testing.T) {
 	if err != nil || string(data) != "line\x00\n" {
 		t.Errorf("%q %v", data, err)
 	}
+
 	got = w.Run("backup", "files", "b1", "/etc/hosts", "--get", to)
 	if got.Code != 2 || !strings.Contains(got.Err, "already exists") {
 		t.Errorf("%+v", got)

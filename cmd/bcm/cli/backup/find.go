@@ -26,7 +26,8 @@ func (s *searchFlags) flags(cmd *cobra.Command, quiet string) {
 	f := cmd.Flags()
 	f.StringVar(&s.of, "client", "", "client whose backups to search")
 	f.StringVar(&s.task, "task", "", "only search backups of this task")
-	f.StringVar(&s.from, "from", "", "only search backups started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d")
+	f.StringVar(&s.from, "from", "",
+		"only search backups started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d")
 	f.StringVar(&s.to, "to", "", "only search backups started before this time")
 	f.BoolVarP(&s.output.Quiet, "quiet", "q", false, quiet)
 	command.JSONFlag(cmd, &s.output.JSON)
@@ -43,10 +44,12 @@ func (s *searchFlags) ask(a *command.App, cmd *cobra.Command, what string, query
 	if s.task != "" {
 		query.Set("task", s.task)
 	}
+
 	g, err := a.Grid()
 	if err != nil {
 		return nil, err
 	}
+
 	return g.Call(cmd.Context(), "GET", command.Path("clients", s.of, what), query, nil)
 }
 
@@ -56,12 +59,15 @@ func (s *searchFlags) span(a *command.App, query url.Values) error {
 		if text == "" {
 			continue
 		}
+
 		at, err := usage.PastTime(a.Now(), name, text)
 		if err != nil {
 			return err
 		}
+
 		query.Set(name, at)
 	}
+
 	return nil
 }
 
@@ -85,13 +91,16 @@ the other until it has found --limit files, and says which ones it hasn't search
 			if s.of == "" {
 				return s.findAnywhere(a, cmd, args[0], limit)
 			}
+
 			data, err := s.ask(a, cmd, "files", url.Values{"name": {args[0]}, "limit": {strconv.Itoa(limit)}})
 			if err != nil {
 				return err
 			}
+
 			return s.found(a, cmd, data)
 		},
 	}
+
 	s.flags(cmd, "print only paths")
 	cmd.Flags().IntVar(&limit, "limit", command.DefaultLimit, "maximum number of matches")
 	return cmd
@@ -102,6 +111,7 @@ func (s *searchFlags) found(a *command.App, cmd *cobra.Command, data []byte) err
 	if s.output.JSON {
 		return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 	}
+
 	var p struct {
 		command.Page
 		Backups  int  `json:"backups"`
@@ -111,35 +121,56 @@ func (s *searchFlags) found(a *command.App, cmd *cobra.Command, data []byte) err
 	if err := command.Unmarshal(data, &p); err != nil {
 		return err
 	}
+
 	shown := p.Page
 	shown.Next = ""
-	l := command.Listing[client.FoundFile]{What: "files of that name", Columns: foundColumns, ID: func(f client.FoundFile) string { return f.Path }}
+	l := command.Listing[client.FoundFile]{
+		What:    "files of that name",
+		Columns: foundColumns,
+		ID:      func(f client.FoundFile) string { return f.Path },
+	}
 	if err := l.Print(a, cmd, s.output, shown); err != nil {
 		return err
 	}
 	if p.Next != "" {
-		fmt.Fprintf(cmd.ErrOrStderr(), "showing %d of %s matches; use --limit, or give more of the name\n", len(p.Items), format.Count(int64(p.Total)))
+		fmt.Fprintf(cmd.ErrOrStderr(), "showing %d of %s matches; use --limit, or give more of the name\n",
+			len(p.Items), format.Count(int64(p.Total)))
 	}
+
 	if p.Partial {
-		fmt.Fprintf(cmd.ErrOrStderr(), "the search stopped after %d of %s, so there may be more matches; give more of the name, or use --from and --to\n",
+		fmt.Fprintf(cmd.ErrOrStderr(),
+			"the search stopped after %d of %s, so there may be more matches; "+
+				"give more of the name, or use --from and --to\n",
 			p.Searched, format.Plural(int64(p.Backups), "backup"))
 	}
+
 	return nil
 }
 
 func foundColumns(a *command.App) []format.Column[client.FoundFile] {
 	return []format.Column[client.FoundFile]{
-		{Title: "size", Of: func(f client.FoundFile) string { return format.Size(f.Size) }, Right: true},
+		{
+			Title: "size",
+			Of:    func(f client.FoundFile) string { return format.Size(f.Size) },
+			Right: true,
+		},
 		{Title: "changed", Of: func(f client.FoundFile) string { return f.ModifiedAt.UTC().Format(time.DateTime) }},
 		{Title: "backup", Of: func(f client.FoundFile) string { return f.Backup }},
 		{Title: "started", Of: func(f client.FoundFile) string { return a.Ago(f.StartedAt) }},
-		{Title: "unchanged in", Of: func(f client.FoundFile) string { return format.NonZero(f.Unchanged, format.Count) }, Right: true},
-		{Title: "path", Of: func(f client.FoundFile) string {
-			if f.Type == "directory" {
-				return f.Path + "/"
-			}
-			return f.Path
-		}},
+		{
+			Title: "unchanged in",
+			Of:    func(f client.FoundFile) string { return format.NonZero(f.Unchanged, format.Count) },
+			Right: true,
+		},
+		{
+			Title: "path",
+			Of: func(f client.FoundFile) string {
+				if f.Type == "directory" {
+					return f.Path + "/"
+				}
+				return f.Path
+			},
+		},
 	}
 }
 
@@ -157,18 +188,27 @@ the client or within the backups. The command fails if no backup has the file.`,
 			if err != nil {
 				return err
 			}
-			l := command.Listing[client.FileVersion]{What: "versions of " + args[0], Columns: versionColumns,
-				ID: func(v client.FileVersion) string { return v.Backups[0] }}
+
+			l := command.Listing[client.FileVersion]{
+				What:    "versions of " + args[0],
+				Columns: versionColumns,
+				ID:      func(v client.FileVersion) string { return v.Backups[0] },
+			}
 			if len(p.Items) > 0 || s.output.JSON {
 				err = l.Print(a, cmd, s.output, p)
 			}
+
 			if len(p.Items) == 0 && err == nil {
-				err = fsm.Errorf(fsm.NotFound, "no searched backup of client %s has %s; search by a part of its name: bcm backup find NAME --client %[1]s",
+				err = fsm.Errorf(fsm.NotFound,
+					"no searched backup of client %s has %s; search by a part of its name: "+
+						"bcm backup find NAME --client %[1]s",
 					s.of, args[0])
 			}
+
 			return err
 		},
 	}
+
 	s.flags(cmd, "print only the newest backup of each version")
 	return cmd
 }
@@ -176,10 +216,18 @@ the client or within the backups. The command fails if no backup has the file.`,
 func versionColumns(*command.App) []format.Column[client.FileVersion] {
 	return []format.Column[client.FileVersion]{
 		{Title: "changed", Of: func(v client.FileVersion) string { return v.ModifiedAt.UTC().Format(time.DateTime) }},
-		{Title: "size", Of: func(v client.FileVersion) string { return format.Size(v.Size) }, Right: true},
+		{
+			Title: "size",
+			Of:    func(v client.FileVersion) string { return format.Size(v.Size) },
+			Right: true,
+		},
 		{Title: "mode", Of: func(v client.FileVersion) string { return v.Mode }},
 		{Title: "object", Of: func(v client.FileVersion) string { return v.Object[:min(len(v.Object), 12)] }},
-		{Title: "backups", Of: func(v client.FileVersion) string { return format.Count(int64(len(v.Backups))) }, Right: true},
+		{
+			Title: "backups",
+			Of:    func(v client.FileVersion) string { return format.Count(int64(len(v.Backups))) },
+			Right: true,
+		},
 		{Title: "newest backup", Of: func(v client.FileVersion) string { return v.Backups[0] }},
 	}
 }

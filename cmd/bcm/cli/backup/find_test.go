@@ -10,20 +10,29 @@ import (
 	"bcm/cmd/bcm/cli/clitest"
 )
 
-const foundRow = `{"name":"hosts","path":"/etc/hosts","type":"file","size":2048,"mode":"0644","modified_at":"2026-02-03T04:05:06Z","owner":"0:0","backup":"b7","task":"files","started_at":"2026-02-28T12:00:00Z","unchanged":41}`
+const foundRow = `{"name":"hosts","path":"/etc/hosts","type":"file","size":2048,"mode":"0644",` +
+	`"modified_at":"2026-02-03T04:05:06Z","owner":"0:0","backup":"b7","task":"files",` +
+	`"started_at":"2026-02-28T12:00:00Z","unchanged":41}`
 
-const foundDir = `{"name":"hosts.d","path":"/etc/hosts.d","type":"directory","size":0,"mode":"0755","modified_at":"2026-02-03T04:05:06Z","backup":"b7","task":"","started_at":"2026-02-28T12:00:00Z","unchanged":0}`
+const foundDir = `{"name":"hosts.d","path":"/etc/hosts.d","type":"directory","size":0,` +
+	`"mode":"0755","modified_at":"2026-02-03T04:05:06Z","backup":"b7","task":"",` +
+	`"started_at":"2026-02-28T12:00:00Z","unchanged":0}`
 
-const versionRow = `{"name":"hosts","path":"/etc/hosts","type":"file","size":2048,"mode":"0644","modified_at":"2026-02-03T04:05:06Z","object":"0123456789abcdef","backups":["b7","b6"]}`
+const versionRow = `{"name":"hosts","path":"/etc/hosts","type":"file","size":2048,"mode":"0644",` +
+	`"modified_at":"2026-02-03T04:05:06Z","object":"0123456789abcdef","backups":["b7","b6"]}`
 
 func TestFind(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/clients/web-1/files", 200,
 		`{"items":[`+foundRow+`,`+foundDir+`],"total":2,"backups":42,"searched":42,"partial":false}`)
 	got := w.Run("backup", "find", "hosts", "--client", "web-1", "--from", "30d", "--task", "files")
 	clitest.Golden(t, "find.txt", got.Out)
-	if w.LastRequest() != "GET /v1/clients/web-1/files?from=2026-01-30T12%3A00%3A00Z&limit=100&name=hosts&task=files" || got.Err != "" || got.Code != 0 {
+
+	if w.LastRequest() != "GET /v1/clients/web-1/files?from=2026-01-30T12%3A00%3A00Z&limit=100&name=hosts&task=files" ||
+		got.Err != "" ||
+		got.Code != 0 {
 		t.Errorf("asked %s, %+v", w.LastRequest(), got)
 	}
+
 	if got := w.Run("backup", "find", "hosts", "--client", "web-1", "-q"); got.Out != "/etc/hosts\n/etc/hosts.d\n" {
 		t.Errorf("%+v", got)
 	}
@@ -38,7 +47,10 @@ func TestFindReportsPartialResults(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/clients/web-1/files", 200,
 		`{"items":[`+foundRow+`],"total":300,"next":"x","backups":42,"searched":7,"partial":true}`)
 	got := w.Run("backup", "find", "hosts", "--client", "web-1")
-	if got.Code != 0 || !strings.Contains(got.Err, "showing 1 of 300 matches") || !strings.Contains(got.Err, "7 of 42 backups") || !strings.Contains(got.Err, "there may be more matches") {
+	if got.Code != 0 ||
+		!strings.Contains(got.Err, "showing 1 of 300 matches") ||
+		!strings.Contains(got.Err, "7 of 42 backups") ||
+		!strings.Contains(got.Err, "there may be more matches") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -46,14 +58,24 @@ func TestFindReportsPartialResults(t *testing.T) {
 // Without a client, all are searched, part by part.
 func TestFindAnywhere(t *testing.T) {
 	row := func(client, at string) string {
-		return `{"client":"` + client + `","name":"hosts","path":"/etc/hosts","type":"file","size":2048,"mode":"0644","modified_at":"2026-02-03T04:05:06Z","backup":"b7","task":"","started_at":"` + at + `","unchanged":0}`
+		return `{"client":"` + client +
+			`","name":"hosts","path":"/etc/hosts","type":"file","size":2048,"mode":"0644",` +
+			`"modified_at":"2026-02-03T04:05:06Z","backup":"b7","task":"","started_at":"` +
+			at + `","unchanged":0}`
 	}
-	w := clitest.New(t).On("GET /v1/files", 200, `{"items":[`+row("old", "2026-02-01T00:00:00Z")+`,`+row("new", "2026-02-02T00:00:00Z")+`],"clients":3,"searched":3,"missed":[{"client":"far","reason":"storage-2 is offline"}]}`)
+
+	w := clitest.New(t).On("GET /v1/files", 200,
+		`{"items":[`+row("old", "2026-02-01T00:00:00Z")+`,`+row("new", "2026-02-02T00:00:00Z")+
+			`],"clients":3,"searched":3,"missed":[{"client":"far","reason":"storage-2 is offline"}]}`)
 	got := w.Run("backup", "find", "hosts")
 	clitest.Golden(t, "findall.txt", got.Out)
-	if w.LastRequest() != "GET /v1/files?limit=100&name=hosts" || got.Err != "client far was not searched completely: storage-2 is offline\n" || got.Code != 0 {
+
+	if w.LastRequest() != "GET /v1/files?limit=100&name=hosts" ||
+		got.Err != "client far was not searched completely: storage-2 is offline\n" ||
+		got.Code != 0 {
 		t.Errorf("asked %s, %+v", w.LastRequest(), got)
 	}
+
 	got = w.Run("backup", "find", "hosts", "--limit", "1", "-q")
 	if got.Out != "new:/etc/hosts\n" || !strings.Contains(got.Err, "showing 1 file; 3 of 3 clients searched") {
 		t.Errorf("%+v", got)
@@ -68,6 +90,7 @@ func TestHistory(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/clients/web-1/history", 200, clitest.ListOf(versionRow))
 	got := w.Run("backup", "history", "/etc/hosts", "--client", "web-1")
 	clitest.Golden(t, "history.txt", got.Out)
+
 	if w.LastRequest() != "GET /v1/clients/web-1/history?path=%2Fetc%2Fhosts" {
 		t.Errorf("asked %s", w.LastRequest())
 	}
@@ -80,10 +103,16 @@ func TestHistory(t *testing.T) {
 func TestHistoryNotFound(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/clients/web-1/history", 200, clitest.ListOf())
 	for _, format := range []string{"", "-q", "--json"} {
-		got := w.Run(append([]string{"backup", "history", "/etc/hots", "--client", "web-1"}, strings.Fields(format)...)...)
-		if got.Code != 1 || !strings.Contains(got.Err, "no searched backup of client web-1 has /etc/hots") || !strings.Contains(got.Err, "bcm backup find") {
+		got := w.Run(append(
+			[]string{"backup", "history", "/etc/hots", "--client", "web-1"},
+			strings.Fields(format)...,
+		)...)
+		if got.Code != 1 ||
+			!strings.Contains(got.Err, "no searched backup of client web-1 has /etc/hots") ||
+			!strings.Contains(got.Err, "bcm backup find") {
 			t.Errorf("%q: %+v", format, got)
 		}
+
 		if want := map[string]string{"--json": "[]\n"}[format]; got.Out != want {
 			t.Errorf("%q: it printed %q", format, got.Out)
 		}
@@ -103,18 +132,25 @@ func TestInvalidFind(t *testing.T) {
 
 func TestDryRun(t *testing.T) {
 	w := clitest.New(t).On("POST /v1/backups/b9/restore", 202, `{"id":"j1","status":"queued"}`).
-		On("GET /v1/restores/j1", 200, `{"id":"j1","status":"succeeded","node":"backup-1","stats":{"files":12,"bytes":2048},
+		On("GET /v1/restores/j1", 200,
+			`{"id":"j1","status":"succeeded","node":"backup-1","stats":{"files":12,"bytes":2048},
 			"changes":[{"kind":"new","count":11,"paths":["/etc/a","/etc/b"]},{"kind":"same","count":1,"paths":[]}]}`)
-	got := w.Run("backup", "restore", "b9", "--origin", "--path", "/etc/a", "--path", "/etc/b", "--overwrite", "beside", "--dry-run")
-	want := "dry run, nothing was written: a restore to the original location on backup-1 would write 12 files, 2.00 KiB\nnew       11\n          /etc/a\n          /etc/b\n          and 9 more\nsame      1\n" +
+
+	got := w.Run("backup", "restore", "b9", "--origin", "--path", "/etc/a", "--path", "/etc/b",
+		"--overwrite", "beside", "--dry-run")
+	want := "dry run, nothing was written: a restore to the original location on backup-1 would " +
+		"write 12 files, 2.00 KiB\nnew       11\n          /etc/a\n          /etc/b\n" +
+		"          and 9 more\nsame      1\n" +
 		"files added after the backup stay; --exact removes them\n"
 	if got.Code != 0 || got.Out != want {
 		t.Errorf("%+v", got)
 	}
+
 	want = `POST /v1/backups/b9/restore {"dry_run":true,"origin":true,"overwrite":"beside","paths":["/etc/a","/etc/b"]}`
 	if w.Requests[0] != want {
 		t.Errorf("asked %s", w.Requests[0])
 	}
+
 	for _, args := range [][]string{{"--origin", "--target", "/t"}, {"--target", "/t"}, {}} {
 		if got := w.Run(append([]string{"backup", "restore", "b9"}, args...)...); got.Code != 2 {
 			t.Errorf("%v: %+v", args, got)
@@ -129,6 +165,7 @@ func TestDownload(t *testing.T) {
 	if got.Code != 0 || w.LastRequest() != "GET /v1/backups/b1/files/archive?format=zip&path=%2Fetc" {
 		t.Errorf("%+v, asked %s", got, w.LastRequest())
 	}
+
 	data, err := os.ReadFile(to)
 	if err != nil || string(data) != "packed" {
 		t.Errorf("%q %v", data, err)
@@ -146,6 +183,7 @@ func TestInterruptedDownloadLeavesNoFile(t *testing.T) {
 		_, _ = out.Write(make([]byte, 100_000))
 		panic(http.ErrAbortHandler)
 	})
+
 	dir := t.TempDir()
 	got := w.Run("backup", "download", "b1", "-o", filepath.Join(dir, "all.tar.gz"))
 	left, err := os.ReadDir(dir)

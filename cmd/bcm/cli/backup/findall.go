@@ -22,20 +22,25 @@ func (s *searchFlags) findAnywhere(a *command.App, cmd *cobra.Command, name stri
 	if s.task != "" {
 		return usage.Errorf("--task: give its client, too: --client CLIENT")
 	}
+
 	query := url.Values{"name": {name}, "limit": {strconv.Itoa(limit)}}
 	if err := s.span(a, query); err != nil {
 		return err
 	}
+
 	g, err := a.Grid()
 	if err != nil {
 		return err
 	}
+
 	all := client.FoundAnywhere{Items: []client.ClientFile{}, Missed: []client.MissedClient{}}
 	for more := true; more && len(all.Items) < limit; {
-		part, _, err := command.Decode[client.FoundAnywhere](g.Call(cmd.Context(), "GET", command.Path("files"), query, nil))
+		part, _, err := command.Decode[client.FoundAnywhere](g.Call(cmd.Context(), "GET",
+			command.Path("files"), query, nil))
 		if err != nil {
 			return err
 		}
+
 		part.Items = append(all.Items, part.Items...)
 		part.Missed = append(all.Missed, part.Missed...)
 		all = part
@@ -43,10 +48,12 @@ func (s *searchFlags) findAnywhere(a *command.App, cmd *cobra.Command, name stri
 		query.Set("next", next)
 		more = next != ""
 	}
+
 	slices.SortStableFunc(all.Items, func(a, b client.ClientFile) int { return b.StartedAt.Compare(a.StartedAt) })
 	if s.output.JSON {
 		return format.JSON(cmd.OutOrStdout(), all)
 	}
+
 	return s.printAnywhere(a, cmd, all, limit)
 }
 
@@ -66,15 +73,18 @@ func (s *searchFlags) printAnywhere(a *command.App, cmd *cobra.Command, all clie
 			return err
 		}
 	}
+
 	if len(found) < len(all.Items) || format.Value(all.Next) != "" {
 		fmt.Fprintf(errs, "showing %s; %d of %s searched; use --limit or --client to see more\n",
 			format.Plural(int64(len(found)), "file"), all.Searched, format.Plural(all.Clients, "client"))
 	}
+
 	printMissed(errs, all.Missed)
 	return nil
 }
 
-// printMissed says which clients were not searched. Clients that wait for the same storages share a line.
+// printMissed says which clients were not searched. Clients that wait for the same storages share a
+// line.
 func printMissed(out io.Writer, missed []client.MissedClient) {
 	waiting := make(map[string]int64)
 	for _, m := range missed {
@@ -98,11 +108,26 @@ func printMissed(out io.Writer, missed []client.MissedClient) {
 
 // anywhereColumns returns the columns for the files of one client, after one with the client.
 func anywhereColumns(a *command.App) []format.Column[client.ClientFile] {
-	columns := []format.Column[client.ClientFile]{{Title: "client", Of: func(f client.ClientFile) string { return f.Client }}}
-	for _, c := range foundColumns(a) {
-		columns = append(columns, format.Column[client.ClientFile]{Title: c.Title, Right: c.Right, Of: func(f client.ClientFile) string {
-			return c.Of(client.FoundFile{Backup: f.Backup, ModifiedAt: f.ModifiedAt, Path: f.Path, Size: f.Size, StartedAt: f.StartedAt, Type: f.Type, Unchanged: f.Unchanged})
-		}})
+	columns := []format.Column[client.ClientFile]{
+		{Title: "client", Of: func(f client.ClientFile) string { return f.Client }},
 	}
+	for _, c := range foundColumns(a) {
+		columns = append(columns, format.Column[client.ClientFile]{
+			Title: c.Title,
+			Right: c.Right,
+			Of: func(f client.ClientFile) string {
+				return c.Of(client.FoundFile{
+					Backup:     f.Backup,
+					ModifiedAt: f.ModifiedAt,
+					Path:       f.Path,
+					Size:       f.Size,
+					StartedAt:  f.StartedAt,
+					Type:       f.Type,
+					Unchanged:  f.Unchanged,
+				})
+			},
+		})
+	}
+
 	return columns
 }

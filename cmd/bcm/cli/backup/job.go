@@ -17,18 +17,43 @@ import (
 func jobs(a *command.App) *cobra.Command {
 	return usage.Group("job", "Manage restores, verifications and other jobs",
 		command.List(a, command.Listing[client.Job]{
-			What: "jobs", Path: command.Path("jobs"), Columns: jobColumns, ID: func(j client.Job) string { return j.Id },
+			What:    "jobs",
+			Path:    command.Path("jobs"),
+			Columns: jobColumns,
+			ID:      func(j client.Job) string { return j.Id },
 			Filters: []command.Filter{
-				{Name: "kind", Usage: "filter by kind", Values: []string{"restore", "verify", "forget", "prune", "copy", "scrub", "sync", "certify", "launch"}},
-				{Name: "status", Usage: "filter by status", Values: statuses()},
+				{
+					Name:  "kind",
+					Usage: "filter by kind",
+					Values: []string{
+						"restore", "verify", "forget", "prune", "copy", "scrub", "sync", "certify", "launch",
+					},
+				},
+				{
+					Name:   "status",
+					Usage:  "filter by status",
+					Values: statuses(),
+				},
 				{Name: "repository", Usage: "filter by repository"},
 				{Name: "backup", Usage: "filter by backup"},
 				{Name: "node", Usage: "filter by the node that runs it"},
-				{Name: "from", Usage: "started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d", Time: true},
-				{Name: "to", Usage: "started before this time", Time: true},
+				{
+					Name:  "from",
+					Usage: "started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d",
+					Time:  true,
+				},
+				{
+					Name:  "to",
+					Usage: "started before this time",
+					Time:  true,
+				},
 			},
 		}),
-		command.Show(a, command.Object[client.Job]{What: "job", Path: jobPath, Fields: jobFields}),
+		command.Show(a, command.Object[client.Job]{
+			What:   "job",
+			Path:   jobPath,
+			Fields: jobFields,
+		}),
 		jobLog(a), jobWatch(a), cancelCommand(a, "job"),
 	)
 }
@@ -41,11 +66,19 @@ func jobColumns(a *command.App) []format.Column[client.Job] {
 		{Title: "kind", Of: func(j client.Job) string { return j.Kind }},
 		{Title: "object", Of: func(j client.Job) string { return cmp.Or(j.Repository, format.Value(j.Server)) }},
 		{Title: "backup", Of: func(j client.Job) string { return j.Backup }},
-		{Title: "status", Of: jobState, State: true},
+		{
+			Title: "status",
+			Of:    jobState,
+			State: true,
+		},
 		{Title: "node", Of: func(j client.Job) string { return cmp.Or(j.Node, format.Value(j.WantedNode)) }},
 		{Title: "requested", Of: func(j client.Job) string { return a.Ago(j.CreatedAt) }},
 		{Title: "by", Of: func(j client.Job) string { return j.By }},
-		{Title: "size", Of: func(j client.Job) string { return format.NonZero(j.Stats.Bytes, format.Size) }, Right: true},
+		{
+			Title: "size",
+			Of:    func(j client.Job) string { return format.NonZero(j.Stats.Bytes, format.Size) },
+			Right: true,
+		},
 	}
 }
 
@@ -66,6 +99,7 @@ func jobFields(a *command.App, j client.Job) []format.Field {
 	if j.Stats.Files > 0 {
 		figures = progress.Summary(j.Stats, format.Value(j.StartedAt), format.Value(j.FinishedAt))
 	}
+
 	return []format.Field{
 		{"ID", j.Id},
 		{"Kind", j.Kind},
@@ -104,10 +138,17 @@ func jobWatch(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			done := func(j progress.Run) string { return fmt.Sprintf("job %s %s: %s", j.ID, j.Status, j.Summary()) }
-			return progress.Follow(a, cmd, g, progress.Watched{What: "job", ID: args[0], Path: jobPath(args[0]), Done: done}, &r)
+			return progress.Follow(a, cmd, g, progress.Watched{
+				What: "job",
+				ID:   args[0],
+				Path: jobPath(args[0]),
+				Done: done,
+			}, &r)
 		},
 	}
+
 	command.JSONFlag(cmd, &r.JSON)
 	return cmd
 }
@@ -129,6 +170,7 @@ func cancelCommand(a *command.App, noun string) *cobra.Command {
 			return r.Write(cmd, data, "%s %s is being cancelled", noun, args[0])
 		},
 	}
+
 	r.Flags(cmd)
 	return cmd
 }

@@ -38,10 +38,13 @@ func logOf(a *command.App, noun, path string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			data, err := g.Call(cmd.Context(), "GET", command.Path(path, args[0], "log"), url.Values{"all": {"true"}}, nil)
+
+			data, err := g.Call(cmd.Context(), "GET", command.Path(path, args[0], "log"),
+				url.Values{"all": {"true"}}, nil)
 			if err != nil {
 				return err
 			}
+
 			var log struct {
 				Items json.RawMessage `json:"items"`
 			}
@@ -55,12 +58,16 @@ func logOf(a *command.App, noun, path string) *cobra.Command {
 			if err := command.Unmarshal(log.Items, &lines); err != nil {
 				return err
 			}
+
 			for _, l := range lines {
-				fmt.Fprintf(cmd.OutOrStdout(), "%s  %-7s  %s\n", l.At.UTC().Format(time.RFC3339), format.Line(l.Level), format.Line(l.Text))
+				fmt.Fprintf(cmd.OutOrStdout(), "%s  %-7s  %s\n",
+					l.At.UTC().Format(time.RFC3339), format.Line(l.Level), format.Line(l.Text))
 			}
+
 			return nil
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }

@@ -13,12 +13,21 @@ import (
 // protectors returns the commands that protect a backup from deletion.
 func protectors(a *command.App) []*cobra.Command {
 	set := func(use, short string, body command.Changes, done string) *cobra.Command {
-		cmd := command.Set(a, command.Setter{Use: use + " BACKUP", Short: short, Path: backupPath, Body: body, Done: done})
+		cmd := command.Set(a, command.Setter{
+			Use:   use + " BACKUP",
+			Short: short,
+			Path:  backupPath,
+			Body:  body,
+			Done:  done,
+		})
+
 		cmd.Annotations = command.Names{"BACKUP": "restorable backup"}
 		return cmd
 	}
+
 	return []*cobra.Command{
-		set("pin", "Keep a backup for good: it never expires and can't be deleted", command.Changes{"pinned": true}, "pinned"),
+		set("pin", "Keep a backup for good: it never expires and can't be deleted",
+			command.Changes{"pinned": true}, "pinned"),
 		set("unpin", "Let a backup expire again", command.Changes{"pinned": false}, "no longer pinned"),
 		set("release", "Release the hold on a backup", command.Changes{"hold": command.Changes{}}, "no longer on hold"),
 		backupHold(a), backupAccept(a),
@@ -43,6 +52,7 @@ retention resumes deleting older ones.`,
 			return r.Write(cmd, data, "backup %s is accepted", args[0])
 		},
 	}
+
 	r.Flags(cmd)
 	return cmd
 }
@@ -60,20 +70,28 @@ func backupHold(a *command.App) *cobra.Command {
 			if err := usage.NeedFlags(cmd, "until", "reason"); err != nil {
 				return err
 			}
+
 			end, err := usage.FutureTime(a.Now(), "until", until)
 			if err != nil {
 				return err
 			}
-			data, err := a.Send(cmd, "PATCH", backupPath(args[0]), command.Changes{"hold": command.Changes{"until": end, "reason": reason}})
+
+			data, err := a.Send(cmd, "PATCH", backupPath(args[0]), command.Changes{
+				"hold": command.Changes{"until": end, "reason": reason},
+			})
 			if err != nil {
 				return err
 			}
+
 			return r.Write(cmd, data, "backup %s is on hold until %s", args[0], end)
 		},
 	}
-	cmd.Flags().StringVar(&until, "until", "", "end of the hold: 2027-01-31, RFC 3339, or a duration such as 24h or 90d")
+
+	cmd.Flags().StringVar(&until, "until", "",
+		"end of the hold: 2027-01-31, RFC 3339, or a duration such as 24h or 90d")
 	cmd.Flags().StringVar(&reason, "reason", "", "reason for the hold")
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -86,5 +104,6 @@ func protection(a *command.App, b client.Backup) string {
 	if h := b.Hold; h != nil {
 		parts = append(parts, "on hold until "+a.Time(h.Until)+" by "+h.By+": "+h.Reason)
 	}
+
 	return strings.Join(parts, "\n")
 }

@@ -16,13 +16,35 @@ import (
 )
 
 func repositories(a *command.App) *cobra.Command {
-	return usage.Group("repository", "Manage repositories and their copies",
+	return usage.Group(
+		"repository",
+		"Manage repositories and their copies",
 		command.List(a, command.Listing[client.Repository]{
-			What: "repositories", Path: command.Path("repositories"), Columns: repositoryColumns, ID: func(r client.Repository) string { return r.Id },
-			Filters: []command.Filter{{Name: "node", Usage: "filter by storage", Names: "storage"}, command.ByOrigin},
+			What:    "repositories",
+			Path:    command.Path("repositories"),
+			Columns: repositoryColumns,
+			ID:      func(r client.Repository) string { return r.Id },
+			Filters: []command.Filter{
+				{
+					Name:  "node",
+					Usage: "filter by storage",
+					Names: "storage",
+				},
+				command.ByOrigin,
+			},
 		}),
-		command.Show(a, command.Object[client.Repository]{What: "repository", Path: repositoryPath, Fields: repositoryFields}),
-		repositoryUpdate(a), repositoryVerify(a), repositoryScrub(a), repositoryCopy(a), repositorySnapshots(a), repositoryFiles(a), repositoryRestore(a),
+		command.Show(a, command.Object[client.Repository]{
+			What:   "repository",
+			Path:   repositoryPath,
+			Fields: repositoryFields,
+		}),
+		repositoryUpdate(a),
+		repositoryVerify(a),
+		repositoryScrub(a),
+		repositoryCopy(a),
+		repositorySnapshots(a),
+		repositoryFiles(a),
+		repositoryRestore(a),
 	)
 }
 
@@ -33,8 +55,16 @@ func repositoryColumns(_ *command.App) []format.Column[client.Repository] {
 		{Title: "name", Of: func(r client.Repository) string { return r.Name }},
 		{Title: "clients", Of: func(r client.Repository) string { return strings.Join(r.Clients, ", ") }},
 		{Title: "copies", Of: copiesLine},
-		{Title: "size", Of: func(r client.Repository) string { return format.NonZero(largest(r), format.Size) }, Right: true},
-		{Title: "quota", Of: func(r client.Repository) string { return format.NonZero(r.Quota, format.Size) }, Right: true},
+		{
+			Title: "size",
+			Of:    func(r client.Repository) string { return format.NonZero(largest(r), format.Size) },
+			Right: true,
+		},
+		{
+			Title: "quota",
+			Of:    func(r client.Repository) string { return format.NonZero(r.Quota, format.Size) },
+			Right: true,
+		},
 		{Title: "origin", Of: func(r client.Repository) string { return format.Origin(r.Origin, r.Stale) }},
 	}
 }
@@ -81,12 +111,15 @@ func repositoryFields(a *command.App, r client.Repository) []format.Field {
 		{"Origin", format.Origin(r.Origin, r.Stale)},
 		{"Changed", a.Time(r.UpdatedAt)},
 	}
+
 	for _, c := range r.Copies {
 		fields = append(fields, format.Field{"On " + c.Storage, copyLine(a, c)})
 	}
+
 	for _, o := range format.Value(r.OldCopies) {
 		fields = append(fields, format.Field{"Old copy on " + o.Storage, a.OldCopies(o)})
 	}
+
 	return fields
 }
 
@@ -105,17 +138,24 @@ func copyLine(a *command.App, c client.Copy) string {
 	if c.ScrubbedAt != nil {
 		said = append(said, "last scrubbed "+a.Ago(*c.ScrubbedAt))
 	}
+
 	for _, n := range []struct {
 		n    int64
 		what string
-	}{{c.Lost, "lost"}, {n: format.Value(c.Differ), what: "different from the source"}, {format.Value(c.Extra), "no longer on the source"}} {
+	}{
+		{c.Lost, "lost"},
+		{n: format.Value(c.Differ), what: "different from the source"},
+		{format.Value(c.Extra), "no longer on the source"},
+	} {
 		if n.n > 0 {
 			said = append(said, format.Plural(n.n, "blob")+" "+n.what)
 		}
 	}
+
 	if why := format.Value(c.Error); why != "" {
 		said = append(said, "the last job failed: "+why)
 	}
+
 	return strings.Join(said, ", ")
 }
 
@@ -136,12 +176,15 @@ func repositoryUpdate(a *command.App) *cobra.Command {
 				}
 				body["quota"] = n
 			}
+
 			return a.Update(cmd, repositoryPath(args[0]), body, &r, "repository "+args[0])
 		},
 	}
+
 	cmd.Flags().StringVar(&name, "name", "", "new name")
 	cmd.Flags().StringVar(&quota, "quota", "", "maximum size on each storage, such as 500GB or 2TiB; 0 for no limit")
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -162,28 +205,41 @@ longer reported. Run "bcm repository verify" first to see which backups are affe
 			body := make(command.Changes)
 			body.AddFlag(cmd, "storage", "storage", storage)
 			body.AddFlag(cmd, "give-up", "give_up", giveUp)
+
 			if giveUp {
 				if err := mayGiveUp(a, cmd, yes, args[0]); err != nil {
 					return err
 				}
 			}
+
 			done := func(j progress.Run) string {
 				if giveUp {
-					return fmt.Sprintf("gave up %s of repository %s", format.Plural(format.Value(j.Stats.Deleted), "lost blob"), args[0])
+					return fmt.Sprintf("gave up %s of repository %s",
+						format.Plural(format.Value(j.Stats.Deleted), "lost blob"), args[0])
 				}
 				if j.Stats.Warnings > 0 {
-					return fmt.Sprintf("checked %s of repository %s: some data is damaged", format.Size(j.Stats.Bytes), args[0])
+					return fmt.Sprintf("checked %s of repository %s: some data is damaged",
+						format.Size(j.Stats.Bytes), args[0])
 				}
-				return fmt.Sprintf("checked %s of repository %s: nothing is damaged", format.Size(j.Stats.Bytes), args[0])
+
+				return fmt.Sprintf("checked %s of repository %s: nothing is damaged",
+					format.Size(j.Stats.Bytes), args[0])
 			}
-			return progress.Start(a, cmd, progress.Job{What: "scrub", Path: command.Path("repositories", args[0], "scrub"), Collection: "jobs"}, body, wait, &r, done)
+
+			return progress.Start(a, cmd, progress.Job{
+				What:       "scrub",
+				Path:       command.Path("repositories", args[0], "scrub"),
+				Collection: "jobs",
+			}, body, wait, &r, done)
 		},
 	}
+
 	cmd.Flags().StringVar(&storage, "storage", "", "storage to check (default: the one that backups are written to)")
 	cmd.Flags().BoolVar(&giveUp, "give-up", false, "accept the loss of data that is missing from every copy")
 	command.YesFlag(cmd, &yes)
 	progress.WaitFlag(cmd, &wait)
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -203,12 +259,20 @@ the deletion with --trim.`,
 			body.AddFlag(cmd, "to", "to", to)
 			body.AddFlag(cmd, "from", "from", from)
 			body.AddFlag(cmd, "trim", "trim", trim)
+
 			done := func(j progress.Run) string {
-				return fmt.Sprintf("the copy of %s is up to date: %s fetched (%s)", args[0], format.Plural(j.Stats.Files, "blob"), format.Size(j.Stats.Bytes))
+				return fmt.Sprintf("the copy of %s is up to date: %s fetched (%s)",
+					args[0], format.Plural(j.Stats.Files, "blob"), format.Size(j.Stats.Bytes))
 			}
-			return progress.Start(a, cmd, progress.Job{What: "copy", Path: command.Path("repositories", args[0], "copy"), Collection: "jobs"}, body, wait, &r, done)
+
+			return progress.Start(a, cmd, progress.Job{
+				What:       "copy",
+				Path:       command.Path("repositories", args[0], "copy"),
+				Collection: "jobs",
+			}, body, wait, &r, done)
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&to, "to", "", "storage with the copy to update")
 	f.StringVar(&from, "from", "", "storage to copy from (default: the one that backups are written to)")
@@ -217,6 +281,7 @@ the deletion with --trim.`,
 	command.FlagNames(cmd, "to", "storage")
 	command.FlagNames(cmd, "from", "storage")
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -226,22 +291,34 @@ func mayGiveUp(a *command.App, cmd *cobra.Command, yes bool, repository string) 
 	if yes {
 		return nil
 	}
+
 	g, err := a.Grid()
 	if err != nil {
 		return err
 	}
-	query := url.Values{"kind": {"verify"}, "repository": {repository}, "status": {"succeeded", "failed"}, "sort": {"-finished_at"}}
-	jobs, _, err := command.Decode[struct{ Items []client.Job }](g.Call(cmd.Context(), "GET", command.Path("jobs"), query, nil))
+
+	query := url.Values{
+		"kind":       {"verify"},
+		"repository": {repository},
+		"status":     {"succeeded", "failed"},
+		"sort":       {"-finished_at"},
+	}
+
+	jobs, _, err := command.Decode[struct{ Items []client.Job }](g.Call(cmd.Context(), "GET",
+		command.Path("jobs"), query, nil))
 	if err != nil {
 		return err
 	}
+
 	hit := "it is unknown which backups are affected: verify the repository first"
 	if i := slices.IndexFunc(jobs.Items, func(j client.Job) bool { return j.Backup == "" }); i >= 0 {
 		j := jobs.Items[i]
 		hit = fmt.Sprintf("no backup is affected (verified %s)", a.Ago(format.Value(j.FinishedAt)))
 		if damaged := format.Value(j.DamagedBackups); len(damaged) > 0 {
-			hit = fmt.Sprintf("affected backups (verified %s): %s", a.Ago(format.Value(j.FinishedAt)), strings.Join(damaged, ", "))
+			hit = fmt.Sprintf("affected backups (verified %s): %s",
+				a.Ago(format.Value(j.FinishedAt)), strings.Join(damaged, ", "))
 		}
 	}
+
 	return a.Confirm(cmd, yes, "give up the lost data of repository %s (%s)", repository, hit)
 }

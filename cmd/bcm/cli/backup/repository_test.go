@@ -9,7 +9,9 @@ import (
 
 // The affected backups are listed before lost data is given up.
 func TestGiveUpListsAffectedBackups(t *testing.T) {
-	one := `{"items":[{"id":"v3","kind":"verify","backup":"b9","status":"failed","damaged_backups":["b9"]},{"id":"v2","kind":"verify","backup":"","status":"failed","finished_at":"2026-01-31T11:00:00Z"HIT}]}`
+	one := `{"items":[{"id":"v3","kind":"verify","backup":"b9","status":"failed",` +
+		`"damaged_backups":["b9"]},{"id":"v2","kind":"verify","backup":"","status":"failed",` +
+		`"finished_at":"2026-01-31T11:00:00Z"HIT}]}`
 	hit := strings.Replace(one, "HIT", `,"damaged_backups":["b1","b2"]`, 1)
 	for _, c := range []struct {
 		flags, typed, jobs, says string
@@ -21,9 +23,11 @@ func TestGiveUpListsAffectedBackups(t *testing.T) {
 		{"", "y\n", `{"items":[]}`, "it is unknown which backups are affected", true},
 		{" --yes", "", hit, "", true},
 	} {
-		w := clitest.New(t).On("GET /v1/jobs", 200, c.jobs).On("POST /v1/repositories/r/scrub", 202, `{"id":"j3","status":"queued"}`)
+		w := clitest.New(t).On("GET /v1/jobs", 200, c.jobs).
+			On("POST /v1/repositories/r/scrub", 202, `{"id":"j3","status":"queued"}`)
 		w.Terminal, w.Stdin = true, c.typed
 		got := w.Run(strings.Fields("repository scrub r --give-up --wait=false" + c.flags)...)
+
 		done := w.LastRequest() == `POST /v1/repositories/r/scrub {"give_up":true}`
 		if done != c.does || (got.Code == 0) != c.does {
 			t.Errorf("typed %q: asked %s, %+v", c.typed, w.LastRequest(), got)
@@ -32,6 +36,7 @@ func TestGiveUpListsAffectedBackups(t *testing.T) {
 			t.Errorf("said %q, want %q", got.Err, c.says)
 		}
 	}
+
 	w := clitest.New(t).On("GET /v1/jobs", 200, hit)
 	got := w.Run("repository", "scrub", "r", "--give-up")
 	if got.Code != 2 || !strings.Contains(got.Err, "to confirm, add --yes") {

@@ -33,6 +33,7 @@ repeat the last backup of each task where it failed.`,
 			if since != "" && !failed {
 				return usage.Errorf("%s: --since needs --failed", cmd.CommandPath())
 			}
+
 			g, err := a.Grid()
 			if err != nil {
 				return err
@@ -40,38 +41,51 @@ repeat the last backup of each task where it failed.`,
 			if !failed {
 				return rerun(cmd, g, args[0], "", &r)
 			}
+
 			from, err := usage.PastTime(a.Now(), "since", cmp.Or(since, "24h"))
 			if err != nil {
 				return err
 			}
+
 			return rerunFailed(cmd, g, from, &r)
 		},
 	}
+
 	cmd.Flags().BoolVar(&failed, "failed", false, "repeat the last backup of each task where it failed")
-	cmd.Flags().StringVar(&since, "since", "", "with --failed: only backups since this time, given as a date, time or age (default 24h)")
+	cmd.Flags().StringVar(&since, "since", "",
+		"with --failed: only backups since this time, given as a date, time or age (default 24h)")
 	r.Flags(cmd)
+
 	return cmd
 }
 
 // rerun repeats one backup. of describes it in the message, and may be empty.
 func rerun(cmd *cobra.Command, g *command.Grid, id, of string, r *command.Output) error {
-	made, data, err := command.Decode[client.Backup](g.Call(cmd.Context(), "POST", command.Path("backups", id, "rerun"), nil, nil))
+	made, data, err := command.Decode[client.Backup](g.Call(cmd.Context(), "POST",
+		command.Path("backups", id, "rerun"), nil, nil))
 	if err != nil {
 		return err
 	}
 	if of == "" {
 		of = "backup " + id
 	}
+
 	return r.Write(cmd, data, "%s is repeated as backup %s", of, made.Id)
 }
 
 // rerunFailed repeats the last backup of each task if it failed. It skips tasks that are
 // already running.
 func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Output) error {
-	rows, err := g.Rows(cmd.Context(), command.Path("backups"), url.Values{"status": {string(fsm.Failed)}, "from": {from}, "sort": {"-created_at"}}, 0)
+	rows, err := g.Rows(
+		cmd.Context(),
+		command.Path("backups"),
+		url.Values{"status": {string(fsm.Failed)}, "from": {from}, "sort": {"-created_at"}},
+		0,
+	)
 	if err != nil {
 		return err
 	}
+
 	seen, again := make(map[string]bool), 0
 	for _, row := range rows.Items {
 		var b client.Backup
@@ -81,6 +95,7 @@ func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Ou
 		if b.Task == "" || seen[b.Task] {
 			continue
 		}
+
 		seen[b.Task] = true
 		newer, err := hasNewer(cmd.Context(), g, b.Task, b.CreatedAt)
 		if err != nil {
@@ -89,17 +104,21 @@ func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Ou
 		if newer {
 			continue
 		}
+
 		if err := rerun(cmd, g, b.Id, "task "+b.Task, r); fsm.CodeOf(err) == fsm.Conflict {
 			fmt.Fprintf(cmd.ErrOrStderr(), "task %s: %v\n", b.Task, err)
 			continue
 		} else if err != nil {
 			return err
 		}
+
 		again++
 	}
+
 	if again == 0 && !r.JSON && !r.Quiet {
 		fmt.Fprintln(cmd.OutOrStdout(), "there is nothing to repeat: no task's last backup failed")
 	}
+
 	return nil
 }
 

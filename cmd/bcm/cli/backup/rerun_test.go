@@ -13,8 +13,10 @@ import (
 func TestRerunFailed(t *testing.T) {
 	w := clitest.New(t)
 	row := func(id, task, at string) string {
-		return `{"id":"` + id + `","task":"` + task + `","status":"failed","created_at":"2026-03-01T` + at + `:00Z","storages":[],"stats":{}}`
+		return `{"id":"` + id + `","task":"` + task +
+			`","status":"failed","created_at":"2026-03-01T` + at + `:00Z","storages":[],"stats":{}}`
 	}
+
 	w.On("GET /v1/backups", 200, `{"items":[`+strings.Join([]string{row("b5", "web", "10:00"), row("b4", "db", "09:00"),
 		row("b3", "web", "08:00"), row("b2", "mail", "07:00")}, ",")+`],"total":4,"next":""}`)
 	none := `{"items":[],"total":0,"next":""}`
@@ -23,6 +25,7 @@ func TestRerunFailed(t *testing.T) {
 	w.On("GET /v1/backups", 200, none)
 	w.On("POST /v1/backups/b5/rerun", 201, row("b7", "web", "12:00"))
 	w.On("POST /v1/backups/b2/rerun", 409, `{"code":"conflict","detail":"task mail is running already"}`)
+
 	got := w.Run("backup", "rerun", "--failed", "--since", "12h")
 	if got.Code != 0 || got.Out != "task web is repeated as backup b7\n" || !strings.Contains(got.Err, "task mail: ") {
 		t.Errorf("%+v", got)
@@ -31,13 +34,20 @@ func TestRerunFailed(t *testing.T) {
 	if !strings.Contains(first, "status=failed") || !strings.Contains(first, "from=2026-03-01T00") {
 		t.Errorf("asked %s", first)
 	}
+
 	w = clitest.New(t)
 	w.On("GET /v1/backups", 200, none)
 	got = w.Run("backup", "rerun", "--failed")
 	if got.Code != 0 || !strings.Contains(got.Out, "no task") {
 		t.Errorf("%+v", got)
 	}
-	for _, bad := range []string{"backup rerun", "backup rerun b1 --failed", "backup rerun b1 --since 1h", "backup rerun --failed --since soon"} {
+
+	for _, bad := range []string{
+		"backup rerun",
+		"backup rerun b1 --failed",
+		"backup rerun b1 --since 1h",
+		"backup rerun --failed --since soon",
+	} {
 		if got := clitest.New(t).Run(strings.Fields(bad)...); got.Code != usage.ExitUsage {
 			t.Errorf("%s: %+v", bad, got)
 		}

@@ -53,22 +53,33 @@ preview and a question. It keeps what the backup left out or could not read.`,
 			if err != nil {
 				return err
 			}
+
 			path := command.Path("backups", args[0], "restore")
 			if w.exact && !w.dryRun && !w.yes {
 				if err := w.confirmExact(a, cmd, path, body); err != nil {
 					return err
 				}
 			}
+
 			what := map[bool]string{false: "restore", true: "dry run"}[w.dryRun]
-			return progress.Start(a, cmd, progress.Job{What: what, Path: path, Collection: "restores"}, body, wait, &r, w.done)
+			return progress.Start(a, cmd, progress.Job{
+				What:       what,
+				Path:       path,
+				Collection: "restores",
+			}, body, wait, &r, w.done)
 		},
 	}
+
 	f := cmd.Flags()
-	f.StringVar(&w.node, "node", "", "backup manager to restore on; with --origin, defaults to the node that reads the client now")
+	f.StringVar(&w.node, "node", "",
+		"backup manager to restore on; with --origin, defaults to the node that reads the client now")
 	f.StringVar(&w.target, "target", "", "absolute path of the directory to restore to")
 	f.BoolVar(&w.origin, "origin", false, "restore to the original location instead of --target")
-	f.StringArrayVar(&w.paths, "path", nil, "path to restore, on the client or within the backup; may be repeated (default: everything)")
-	f.StringVar(&w.overwrite, "overwrite", "", "how to treat existing files that differ: never, always, if-newer, or beside, which puts the restored file next to the existing one")
+	f.StringArrayVar(&w.paths, "path", nil,
+		"path to restore, on the client or within the backup; may be repeated (default: everything)")
+	f.StringVar(&w.overwrite, "overwrite", "",
+		"how to treat existing files that differ: never, always, if-newer, or beside, "+
+			"which puts the restored file next to the existing one")
 	ownersFlag(cmd, &w.owners)
 	f.BoolVar(&w.exact, "exact", false, "also remove what was added after the backup; implies --overwrite always")
 	command.YesFlag(cmd, &w.yes)
@@ -77,11 +88,14 @@ preview and a question. It keeps what the backup left out or could not read.`,
 	command.FlagNames(cmd, "node", "backup manager")
 	command.FlagValues(cmd, "overwrite", []string{"never", "always", "if-newer", "beside"})
 	r.Flags(cmd)
+
 	return cmd
 }
 
 func ownersFlag(cmd *cobra.Command, owners *string) {
-	cmd.Flags().StringVar(owners, "owners", "", "owners of restored files: number for the same IDs as on the client (default), or name for the users and groups with the same names on the node")
+	cmd.Flags().StringVar(owners, "owners", "",
+		"owners of restored files: number for the same IDs as on the client (default), "+
+			"or name for the users and groups with the same names on the node")
 	command.FlagValues(cmd, "owners", []string{"name", "number"})
 }
 
@@ -89,14 +103,17 @@ func (w *restoreFlags) body(cmd *cobra.Command) (command.Changes, error) {
 	if w.origin && w.target != "" {
 		return nil, usage.Errorf("%s takes --origin or --target, not both", cmd.CommandPath())
 	}
+
 	if !w.origin {
 		if err := usage.NeedFlags(cmd, "node", "target"); err != nil {
 			return nil, err
 		}
 	}
+
 	if slices.Contains(w.paths, "") {
 		return nil, usage.Errorf("%s: --path is empty; leave it out to restore everything", cmd.CommandPath())
 	}
+
 	body := command.Changes{}
 	switch len(w.paths) {
 	case 0:
@@ -106,6 +123,7 @@ func (w *restoreFlags) body(cmd *cobra.Command) (command.Changes, error) {
 	default:
 		body["paths"] = w.paths
 	}
+
 	body.AddFlag(cmd, "node", "node", w.node)
 	body.AddFlag(cmd, "target", "target", w.target)
 	body.AddFlag(cmd, "origin", "origin", w.origin)
@@ -113,6 +131,7 @@ func (w *restoreFlags) body(cmd *cobra.Command) (command.Changes, error) {
 	body.AddFlag(cmd, "owners", "owners", w.owners)
 	body.AddFlag(cmd, "exact", "exact", w.exact)
 	body.AddFlag(cmd, "dry-run", "dry_run", w.dryRun)
+
 	return body, nil
 }
 
@@ -122,7 +141,12 @@ func (w *restoreFlags) confirmExact(a *command.App, cmd *cobra.Command, path str
 	dry := maps.Clone(body)
 	dry["dry_run"] = true
 
-	job := progress.Job{What: "dry run", Path: path, Collection: "restores"}
+	job := progress.Job{
+		What:       "dry run",
+		Path:       path,
+		Collection: "restores",
+	}
+
 	run, err := progress.Preview(a, cmd, job, dry, w.preview)
 	if err != nil {
 		return err
@@ -142,6 +166,7 @@ func changed(j progress.Run, kind result.ChangeKind) int64 {
 			return c.Count
 		}
 	}
+
 	return 0
 }
 
@@ -162,6 +187,7 @@ func (w *restoreFlags) preview(j progress.Run) string {
 		for _, p := range c.Paths {
 			text += "\n          " + format.Line(p)
 		}
+
 		n := c.Count - int64(len(c.Paths))
 		if n > 0 && len(c.Paths) > 0 {
 			text += fmt.Sprintf("\n          and %s more", format.Count(n))
@@ -171,6 +197,7 @@ func (w *restoreFlags) preview(j progress.Run) string {
 	if !w.exact {
 		text += "\nfiles added after the backup stay; --exact removes them"
 	}
+
 	return text
 }
 
@@ -193,6 +220,7 @@ func (w *restoreFlags) done(j progress.Run) string {
 	if n := changed(j, result.KeptFile); n > 0 {
 		text += fmt.Sprintf("; kept %s that the backup left out", format.Plural(n, "item"))
 	}
+
 	return text
 }
 
@@ -214,6 +242,7 @@ file appears under its name only when it is complete.`,
 			if format == "" && strings.HasSuffix(to, ".zip") {
 				format = "zip"
 			}
+
 			g, err := a.Grid()
 			if err != nil {
 				return err
@@ -221,14 +250,17 @@ file appears under its name only when it is complete.`,
 			if path == "" {
 				return usage.Errorf("%s: --path is empty; leave it out to download everything", cmd.CommandPath())
 			}
+
 			query := url.Values{"path": {path}, "format": {cmp.Or(format, "tar.gz")}}
 			return command.Download(cmd, g, command.Path("backups", args[0], "files", "archive"), query, to)
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&path, "path", "/", "path to download, on the client or within the backup; / for everything")
 	f.StringVarP(&to, "output", "o", "", `file to create; "-" for standard output`)
 	f.StringVar(&format, "format", "", "tar.gz or zip (default: by the name of the file, otherwise tar.gz)")
 	command.FlagValues(cmd, "format", []string{"tar.gz", "zip"})
+
 	return cmd
 }

@@ -18,7 +18,8 @@ import (
 type snapshotFlags struct{ asOf, storage string }
 
 func (p *snapshotFlags) flags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&p.asOf, "as-of", "", "use the state at this time: RFC 3339, 2026-01-31, or an age such as 24h or 7d")
+	cmd.Flags().StringVar(&p.asOf, "as-of", "",
+		"use the state at this time: RFC 3339, 2026-01-31, or an age such as 24h or 7d")
 	cmd.Flags().StringVar(&p.storage, "storage", "", "storage to read from (default: any that is online)")
 }
 
@@ -27,6 +28,7 @@ func (p *snapshotFlags) query(a *command.App) (url.Values, error) {
 	if p.storage != "" {
 		query.Set("storage", p.storage)
 	}
+
 	if p.asOf != "" {
 		at, err := usage.PastTime(a.Now(), "as-of", p.asOf)
 		if err != nil {
@@ -34,33 +36,52 @@ func (p *snapshotFlags) query(a *command.App) (url.Values, error) {
 		}
 		query.Set("as_of", at)
 	}
+
 	return query, nil
 }
 
 func repositorySnapshots(a *command.App) *cobra.Command {
-	l := command.Listing[client.Snapshot]{What: "snapshots", Use: "snapshots REPOSITORY", Short: "List the snapshots that a repository contains", Columns: snapshotColumns}
+	l := command.Listing[client.Snapshot]{
+		What:    "snapshots",
+		Use:     "snapshots REPOSITORY",
+		Short:   "List the snapshots that a repository contains",
+		Columns: snapshotColumns,
+	}
+
 	cmd := repositoryReader(a, l, func(args []string, _ url.Values) string {
 		return command.Path("repositories", args[0], "snapshots")
 	})
 	cmd.Long = `List the snapshots that a repository contains, even those unknown to the cluster. With
 --as-of, list those of an earlier time, for example before an attack. This works for as
 long as the storages keep deleted data.`
+
 	return cmd
 }
 
 func repositoryFiles(a *command.App) *cobra.Command {
-	l := command.Listing[client.File]{What: "files", Use: "files REPOSITORY SNAPSHOT PATH", Short: "List a directory in a snapshot of a repository", Columns: snapshotFileColumns}
+	l := command.Listing[client.File]{
+		What:    "files",
+		Use:     "files REPOSITORY SNAPSHOT PATH",
+		Short:   "List a directory in a snapshot of a repository",
+		Columns: snapshotFileColumns,
+	}
+
 	cmd := repositoryReader(a, l, func(args []string, query url.Values) string {
 		query.Set("path", args[2])
 		return command.Path("repositories", args[0], "snapshots", args[1], "files")
 	})
+
 	cmd.Long = "List a directory in a snapshot of a repository, now or at an earlier time."
 	return cmd
 }
 
 // repositoryReader returns a command that reads a repository, now or as of an earlier time.
 // request returns the path of the API, and may add to the query.
-func repositoryReader[T any](a *command.App, l command.Listing[T], request func(args []string, query url.Values) string) *cobra.Command {
+func repositoryReader[T any](
+	a *command.App,
+	l command.Listing[T],
+	request func(args []string, query url.Values) string,
+) *cobra.Command {
 	var flags snapshotFlags
 	var asJSON bool
 	cmd := &cobra.Command{
@@ -72,18 +93,22 @@ func repositoryReader[T any](a *command.App, l command.Listing[T], request func(
 			if err != nil {
 				return err
 			}
+
 			g, err := a.Grid()
 			if err != nil {
 				return err
 			}
+
 			path := request(args, query)
 			p, _, err := command.Decode[command.Page](g.Call(cmd.Context(), "GET", path, query, nil))
 			if err != nil {
 				return err
 			}
+
 			return l.Print(a, cmd, command.Output{JSON: asJSON}, p)
 		},
 	}
+
 	flags.flags(cmd)
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
@@ -92,7 +117,11 @@ func repositoryReader[T any](a *command.App, l command.Listing[T], request func(
 func snapshotFileColumns(a *command.App) []format.Column[client.File] {
 	return []format.Column[client.File]{
 		{Title: "mode", Of: func(f client.File) string { return f.Mode }},
-		{Title: "size", Of: func(f client.File) string { return format.Size(f.Size) }, Right: true},
+		{
+			Title: "size",
+			Of:    func(f client.File) string { return format.Size(f.Size) },
+			Right: true,
+		},
 		{Title: "changed", Of: func(f client.File) string { return a.Time(f.ModifiedAt) }},
 		{Title: "path", Of: func(f client.File) string { return f.Path }},
 	}
@@ -104,14 +133,25 @@ func snapshotColumns(a *command.App) []format.Column[client.Snapshot] {
 		{Title: "client", Of: func(s client.Snapshot) string { return s.Client }},
 		{Title: "task", Of: func(s client.Snapshot) string { return s.Task }},
 		{Title: "started", Of: func(s client.Snapshot) string { return a.Time(s.StartedAt) }},
-		{Title: "files", Of: func(s client.Snapshot) string { return format.Count(s.Files) }, Right: true},
-		{Title: "size", Of: func(s client.Snapshot) string { return format.Size(s.Bytes) }, Right: true},
-		{Title: "backup", Of: func(s client.Snapshot) string {
-			if s.Known {
-				return s.Backup
-			}
-			return s.Backup + " (unknown to the cluster)"
-		}},
+		{
+			Title: "files",
+			Of:    func(s client.Snapshot) string { return format.Count(s.Files) },
+			Right: true,
+		},
+		{
+			Title: "size",
+			Of:    func(s client.Snapshot) string { return format.Size(s.Bytes) },
+			Right: true,
+		},
+		{
+			Title: "backup",
+			Of: func(s client.Snapshot) string {
+				if s.Known {
+					return s.Backup
+				}
+				return s.Backup + " (unknown to the cluster)"
+			},
+		},
 	}
 }
 
@@ -120,31 +160,44 @@ func repositoryRestore(a *command.App) *cobra.Command {
 	var p snapshotFlags
 	var node, target, path, overwrite, owners string
 	var wait bool
+
 	cmd := &cobra.Command{
 		Use:   "restore REPOSITORY SNAPSHOT --node NODE --target DIR",
 		Short: "Restore a snapshot directly from a repository",
 		Long: `Restore a snapshot directly from a repository, even if the cluster doesn't know its
 backup. With --as-of, read the repository as it was at an earlier time.`,
-		Example: "  bcm repository restore web-1 k5f… --as-of 2026-01-31T18:00:00Z --node backup-1 --target /srv/restore",
-		Args:    usage.Args("REPOSITORY", "SNAPSHOT"),
+		Example: "  bcm repository restore web-1 k5f… --as-of 2026-01-31T18:00:00Z --node " +
+			"backup-1 --target /srv/restore",
+		Args: usage.Args("REPOSITORY", "SNAPSHOT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := usage.NeedFlags(cmd, "node", "target"); err != nil {
 				return err
 			}
+
 			query, err := p.query(a)
 			if err != nil {
 				return err
 			}
+
 			body := command.Changes{"snapshot": args[1], "node": node, "target": target, "path": path}
 			for name := range query {
 				body[name] = query.Get(name)
 			}
+
 			body.AddFlag(cmd, "overwrite", "overwrite", overwrite)
 			body.AddFlag(cmd, "owners", "owners", owners)
-			done := func(j progress.Run) string { return fmt.Sprintf("restored to %s on %s: %s", target, node, j.Summary()) }
-			return progress.Start(a, cmd, progress.Job{What: "restore", Path: command.Path("repositories", args[0], "restore"), Collection: "restores"}, body, wait, &r, done)
+			done := func(j progress.Run) string {
+				return fmt.Sprintf("restored to %s on %s: %s", target, node, j.Summary())
+			}
+
+			return progress.Start(a, cmd, progress.Job{
+				What:       "restore",
+				Path:       command.Path("repositories", args[0], "restore"),
+				Collection: "restores",
+			}, body, wait, &r, done)
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&node, "node", "", "backup manager to restore on")
 	f.StringVar(&target, "target", "", "absolute path of the directory to restore to")
@@ -156,5 +209,6 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 	command.FlagNames(cmd, "node", "backup manager")
 	command.FlagValues(cmd, "overwrite", []string{"never", "always", "if-newer"})
 	r.Flags(cmd)
+
 	return cmd
 }

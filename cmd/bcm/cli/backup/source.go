@@ -28,7 +28,8 @@ func (s *SourceFlags) Flags(cmd *cobra.Command) {
 	f.BoolVar(&s.excludeSnapshots, "exclude-snapshots", false,
 		"exclude snapshots, read-only images and mounts of containers below the paths")
 	f.StringArrayVar(&s.command, "command", nil, "back up the output of this command; repeat for arguments")
-	f.StringVar(&s.shell, "shell", "", "back up the output of this shell script, such as 'pg_dump shop | gzip'; it fails if any part of a pipe fails")
+	f.StringVar(&s.shell, "shell", "",
+		"back up the output of this shell script, such as 'pg_dump shop | gzip'; it fails if any part of a pipe fails")
 	f.StringVar(&s.file, "file", "", "file name for the output of --command or --shell")
 }
 
@@ -81,7 +82,11 @@ func (s *SourceFlags) Change(cmd *cobra.Command, old fsm.Source) (fsm.Source, er
 	case changed("command"):
 		source = fsm.Source{Command: s.command, Name: old.Name}
 	case changed("shell"):
-		source = fsm.Source{Command: withoutEmpty([]string{s.shell}), Shell: true, Name: old.Name}
+		source = fsm.Source{
+			Command: withoutEmpty([]string{s.shell}),
+			Shell:   true,
+			Name:    old.Name,
+		}
 	}
 
 	if changed("as") {
@@ -90,6 +95,7 @@ func (s *SourceFlags) Change(cmd *cobra.Command, old fsm.Source) (fsm.Source, er
 		return fsm.Source{}, usage.Errorf(`%s: a replaced path stood for %s; give --as for each --path, or --as ""`,
 			cmd.CommandPath(), lost)
 	}
+
 	if changed("exclude") {
 		source.Exclude = withoutEmpty(s.exclude)
 	}
@@ -175,6 +181,8 @@ func missingFlag(s fsm.Source) string {
 // LevelFlag adds the flag for the level of a backup.
 func LevelFlag(cmd *cobra.Command, level *string) {
 	levels := []string{string(fsm.Full), string(fsm.Incremental), string(fsm.Differential), string(fsm.Copy)}
-	cmd.Flags().StringVar(level, "level", "", "full reads all files; incremental, differential and copy only read changed ones. Each backup can be restored on its own")
+	cmd.Flags().StringVar(level, "level", "",
+		"full reads all files; incremental, differential and copy only read changed ones. "+
+			"Each backup can be restored on its own")
 	command.FlagValues(cmd, "level", levels)
 }

@@ -24,6 +24,7 @@ func repositoryVerify(a *command.App) *cobra.Command {
 	cmd.Long = `Verify that all data of a repository is readable. With --percent 0, only check that it is
 complete. If data is missing or damaged, "bcm job show" of the verification lists the
 backups that can't be restored completely.`
+
 	return cmd
 }
 
@@ -33,6 +34,7 @@ func verify(a *command.App, noun, path string) *cobra.Command {
 	var node string
 	var percent int
 	var wait bool
+
 	cmd := &cobra.Command{
 		Use:  "verify " + strings.ToUpper(noun),
 		Args: usage.Args(strings.ToUpper(noun)),
@@ -40,15 +42,24 @@ func verify(a *command.App, noun, path string) *cobra.Command {
 			body := make(command.Changes)
 			body.AddFlag(cmd, "percent", "percent", percent)
 			body.AddFlag(cmd, "node", "node", node)
-			done := func(j progress.Run) string { return fmt.Sprintf("%s %s is readable: %s", noun, args[0], j.Summary()) }
-			return progress.Start(a, cmd, progress.Job{What: "verification", Path: command.Path(path, args[0], "verify"), Collection: "verifications"}, body, wait, &r, done)
+			done := func(j progress.Run) string {
+				return fmt.Sprintf("%s %s is readable: %s", noun, args[0], j.Summary())
+			}
+
+			return progress.Start(a, cmd, progress.Job{
+				What:       "verification",
+				Path:       command.Path(path, args[0], "verify"),
+				Collection: "verifications",
+			}, body, wait, &r, done)
 		},
 	}
+
 	f := cmd.Flags()
 	f.IntVar(&percent, "percent", 100, "percentage of the file data to read; metadata is always read")
 	f.StringVar(&node, "node", "", "backup manager to verify on (default: any)")
 	progress.WaitFlag(cmd, &wait)
 	command.FlagNames(cmd, "node", "backup manager")
 	r.Flags(cmd)
+
 	return cmd
 }

@@ -55,16 +55,23 @@ type answer struct {
 // New returns a test environment whose manager has no responses yet.
 func New(t *testing.T) *Harness {
 	t.Helper()
-	w := &Harness{t: t, answers: make(map[string][]answer), Config: t.TempDir()}
+	w := &Harness{
+		t:       t,
+		answers: make(map[string][]answer),
+		Config:  t.TempDir(),
+	}
+
 	w.Server = httptest.NewUnstartedServer(http.HandlerFunc(w.serve))
 	w.Server.Config.ErrorLog = log.New(io.Discard, "", 0) // tests include clients that reject its certificate
 	w.Server.StartTLS()
 	t.Cleanup(w.Server.Close)
 	ca := filepath.Join(t.TempDir(), "ca.pem")
+
 	block := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: w.Server.Certificate().Raw})
 	if err := os.WriteFile(ca, block, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	w.Env = map[string]string{"BCM_ADDR": w.Server.URL, "BCM_CACERT": ca, "BCM_TOKEN": "bcmt_test"}
 	return w
 }
@@ -80,33 +87,41 @@ func (w *Harness) serve(out http.ResponseWriter, r *http.Request) {
 		w.Real.ServeHTTP(out, r)
 		return
 	}
+
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		w.t.Error(err)
 	}
+
 	ask := r.Method + " " + r.URL.RequestURI()
 	if len(body) > 0 {
 		ask += " " + string(body)
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	w.Requests = append(w.Requests, ask)
 	request := r.Method + " " + r.URL.EscapedPath()
 	script := w.answers[request]
 	if len(script) == 0 {
 		out.Header().Set("Content-Type", "application/problem+json")
 		out.WriteHeader(http.StatusNotFound)
-		io.WriteString(out, `{"status":404,"code":"not_found","detail":"no `+request+` in this test","request_id":"r1"}`)
+		io.WriteString(out,
+			`{"status":404,"code":"not_found","detail":"no `+request+` in this test","request_id":"r1"}`)
 		return
 	}
+
 	a := script[0]
 	if len(script) > 1 {
 		w.answers[request] = script[1:]
 	}
+
 	kind := "application/json"
 	if a.status >= 400 {
 		kind = "application/problem+json"
 	}
+
 	out.Header().Set("Content-Type", kind)
 	out.WriteHeader(a.status)
 	io.WriteString(out, a.body)
@@ -129,6 +144,7 @@ func (w *Harness) App() *command.App {
 			if len(w.Secrets) == 0 {
 				return nil, io.ErrUnexpectedEOF
 			}
+
 			s := w.Secrets[0]
 			w.Secrets = w.Secrets[1:]
 			return []byte(s), nil
@@ -149,10 +165,12 @@ func (w *Harness) Run(args ...string) Result {
 	root.SetErr(&errs)
 	root.SetIn(strings.NewReader(w.Stdin))
 	root.SetArgs(args)
+
 	err := root.ExecuteContext(w.t.Context())
 	if err != nil {
 		usage.PrintError(&errs, err)
 	}
+
 	return Result{usage.ExitCode(err), out.String(), errs.String()}
 }
 
@@ -178,6 +196,7 @@ func Golden(t *testing.T, name, got string) {
 			t.Fatal(err)
 		}
 	}
+
 	want, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -197,6 +216,7 @@ func SameJSON(t *testing.T, a, b string) bool {
 	if err := json.Unmarshal([]byte(b), &y); err != nil {
 		t.Errorf("%v: %s", err, b)
 	}
+
 	return reflect.DeepEqual(x, y)
 }
 

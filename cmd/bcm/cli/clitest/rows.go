@@ -66,5 +66,6 @@ const (
 		"detail":"user ada may not","request_id":"r9"}`
 
 	// Leaderless is an error response while there is no leader.
-	Leaderless = `{"status":503,"code":"unavailable","detail":"the managers have no leader at the moment; try again","request_id":"r7"}`
+	Leaderless = `{"status":503,"code":"unavailable","detail":"the managers have no leader at the ` +
+		`moment; try again","request_id":"r7"}`
 )

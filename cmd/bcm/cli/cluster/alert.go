@@ -16,7 +16,8 @@ import (
 )
 
 func alerts(a *command.App) *cobra.Command {
-	return usage.Group("alert", "Show the current problems of the grid", alertList(a), alertSilence(a), alertUnsilence(a))
+	return usage.Group("alert", "Show the current problems of the grid", alertList(a),
+		alertSilence(a), alertUnsilence(a))
 }
 
 // alertList returns "alert list", which exits with 3 while there is a warning or a critical
@@ -24,7 +25,9 @@ func alerts(a *command.App) *cobra.Command {
 // limit because the API always returns all alerts.
 func alertList(a *command.App) *cobra.Command {
 	l := command.Listing[client.Alert]{
-		What: "alerts", Columns: alertColumns, ID: func(w client.Alert) string { return w.Object.Id },
+		What:    "alerts",
+		Columns: alertColumns,
+		ID:      func(w client.Alert) string { return w.Object.Id },
 		Desired: func(all []client.Alert) error {
 			wrong := 0
 			for _, w := range all {
@@ -32,12 +35,15 @@ func alertList(a *command.App) *cobra.Command {
 					wrong++
 				}
 			}
+
 			if wrong == 0 {
 				return nil
 			}
+
 			return usage.Unmetf("%s", format.Plural(wrong, "alert"))
 		},
 	}
+
 	var o command.Output
 	cmd := &cobra.Command{
 		Use:   "list",
@@ -47,13 +53,16 @@ func alertList(a *command.App) *cobra.Command {
 			if err := o.Check(cmd); err != nil {
 				return err
 			}
+
 			all, _, err := command.Decode[command.Page](a.Send(cmd, "GET", command.Path("alerts"), nil))
 			if err != nil {
 				return err
 			}
+
 			return l.Print(a, cmd, o, all)
 		},
 	}
+
 	command.JSONFlag(cmd, &o.JSON)
 	cmd.Flags().BoolVarP(&o.Quiet, "quiet", "q", false, "print only the IDs of the affected objects")
 	return cmd
@@ -71,15 +80,19 @@ func alertID(a *command.App, cmd *cobra.Command, kind, object string) (string, e
 	if err != nil {
 		return "", err
 	}
+
 	for _, w := range page.Items {
 		if w.Kind == kind && slices.Contains([]string{alertObject(w), w.Object.Name, w.Object.Id}, object) {
 			return w.Id, nil
 		}
 	}
+
 	if err := alerttype.Check([]string{kind}, nil); err != nil {
 		return "", err
 	}
-	return "", fmt.Errorf("there is no alert %s of %s; bcm alert list shows the current ones", format.Line(kind), format.Line(object))
+
+	return "", fmt.Errorf("there is no alert %s of %s; bcm alert list shows the current ones",
+		format.Line(kind), format.Line(object))
 }
 
 // completeAlertType completes the first argument of a command with the types of alerts.
@@ -108,10 +121,12 @@ func alertSilence(a *command.App) *cobra.Command {
 				if err != nil || d <= 0 {
 					return usage.Errorf("--for %q: write a duration such as 8h or 2d", length)
 				}
+
 				end := a.Now().Add(d)
 				body["until"] = end.UTC().Format(time.RFC3339)
 				until = a.Time(end)
 			}
+
 			id, err := alertID(a, cmd, args[0], args[1])
 			if err != nil {
 				return err
@@ -119,10 +134,12 @@ func alertSilence(a *command.App) *cobra.Command {
 			if _, err := a.Send(cmd, "PUT", command.Path("alerts", id, "silence"), body); err != nil {
 				return err
 			}
+
 			cmd.Printf("nobody is told about %s of %s until %s\n", args[0], args[1], until)
 			return nil
 		},
 	}
+
 	cmd.Flags().StringVar(&length, "for", "", "how long, such as 8h or 2d (default until the problem is solved)")
 	cmd.Flags().StringVar(&reason, "reason", "", "why, for others who see the alert")
 	return cmd
@@ -143,6 +160,7 @@ func alertUnsilence(a *command.App) *cobra.Command {
 			if _, err := a.Send(cmd, "DELETE", command.Path("alerts", id, "silence"), nil); err != nil {
 				return err
 			}
+
 			cmd.Printf("notifications about %s of %s are sent again\n", args[0], args[1])
 			return nil
 		},
@@ -151,15 +169,22 @@ func alertUnsilence(a *command.App) *cobra.Command {
 
 func alertColumns(a *command.App) []format.Column[client.Alert] {
 	return []format.Column[client.Alert]{
-		{Title: "severity", Of: func(w client.Alert) string { return w.Severity }, State: true},
+		{
+			Title: "severity",
+			Of:    func(w client.Alert) string { return w.Severity },
+			State: true,
+		},
 		{Title: "kind", Of: func(w client.Alert) string { return w.Kind }},
 		{Title: "object", Of: alertObject},
-		{Title: "since", Of: func(w client.Alert) string {
-			if w.Since == nil {
-				return "" // unknown
-			}
-			return a.Ago(*w.Since)
-		}},
+		{
+			Title: "since",
+			Of: func(w client.Alert) string {
+				if w.Since == nil {
+					return "" // unknown
+				}
+				return a.Ago(*w.Since)
+			},
+		},
 		{Title: "text", Of: func(w client.Alert) string { return w.Text }},
 	}
 }

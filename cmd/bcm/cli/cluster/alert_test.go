@@ -13,15 +13,18 @@ func TestAlerts(t *testing.T) {
 		{"severity":"critical","kind":"node_offline","object":{"kind":"nodes","id":"n2","name":"backup-2"},"since":"2026-03-01T11:55:00Z","text":"backup-2 is offline"},
 		{"severity":"warning","kind":"single_manager","object":{"kind":"cluster","id":"cl","name":""},"since":null,"text":"there is one manager with a vote"}],"total":2}`
 	w := clitest.New(t).On("GET /v1/alerts", 200, rows)
+
 	got := w.Run("alert", "list")
 	if got.Code != 3 || !strings.Contains(got.Err, "2 alerts") || w.LastRequest() != "GET /v1/alerts" {
 		t.Errorf("asked %s: %+v", w.LastRequest(), got)
 	}
+
 	clitest.Golden(t, "list-alerts.txt", got.Out)
 	got = w.Run("alert", "list", "-q")
 	if got.Out != "n2\ncl\n" || got.Code != 3 {
 		t.Errorf("ids: %+v", got)
 	}
+
 	got = w.Run("alert", "list", "--json")
 	if !strings.HasPrefix(got.Out, "[") || !strings.Contains(got.Out, `"kind": "node_offline"`) || got.Code != 3 {
 		t.Errorf("JSON: %+v", got)
@@ -29,6 +32,7 @@ func TestAlerts(t *testing.T) {
 	if got := w.Run("alert", "list", "--json", "-q"); got.Code != 2 {
 		t.Errorf("both: %+v", got)
 	}
+
 	well := clitest.New(t).On("GET /v1/alerts", 200, `{"items":[],"total":0}`)
 	got = well.Run("alert", "list")
 	if got.Code != 0 || got.Out != "" || got.Err != "no alerts\n" {
@@ -48,6 +52,7 @@ func TestSilenceAlerts(t *testing.T) {
 			t.Errorf("%s: %+v, asked %s", object, got, w.LastRequest())
 		}
 	}
+
 	got := w.Run("alert", "unsilence", "single_manager", "cluster")
 	if got.Code != 0 || w.LastRequest() != "DELETE /v1/alerts/a2/silence" {
 		t.Errorf("%+v, asked %s", got, w.LastRequest())

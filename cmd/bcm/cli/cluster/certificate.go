@@ -19,14 +19,29 @@ import (
 func certificates(a *command.App) *cobra.Command {
 	return usage.Group("cert", "Manage the certificates of nodes and servers",
 		command.List(a, command.Listing[client.Certificate]{
-			What: "certificates", Path: command.Path("certificates"), Columns: certColumns, ID: func(c client.Certificate) string { return c.Id },
+			What:    "certificates",
+			Path:    command.Path("certificates"),
+			Columns: certColumns,
+			ID:      func(c client.Certificate) string { return c.Id },
 			Filters: []command.Filter{
 				{Name: "node", Usage: "filter by node"},
-				{Name: "kind", Usage: "filter by kind", Values: []string{"member", "https"}},
-				{Name: "revoked", Usage: "true: only revoked certificates; false: only others", YesNo: true},
+				{
+					Name:   "kind",
+					Usage:  "filter by kind",
+					Values: []string{"member", "https"},
+				},
+				{
+					Name:  "revoked",
+					Usage: "true: only revoked certificates; false: only others",
+					YesNo: true,
+				},
 			},
 		}),
-		command.Show(a, command.Object[client.Certificate]{What: "certificate", Path: func(ref string) string { return command.Path("certificates", ref) }, Fields: certFields}),
+		command.Show(a, command.Object[client.Certificate]{
+			What:   "certificate",
+			Path:   func(ref string) string { return command.Path("certificates", ref) },
+			Fields: certFields,
+		}),
 		certIssue(a), certImport(a), certRotate(a), certRevoke(a),
 	)
 }
@@ -42,13 +57,16 @@ func certRevoke(a *command.App) *cobra.Command {
 			if err := a.Confirm(cmd, yes, "revoke certificate %s and lock out its node", args[0]); err != nil {
 				return err
 			}
+
 			data, err := a.Send(cmd, "POST", command.Path("certificates", args[0], "revoke"), nil)
 			if err != nil {
 				return err
 			}
+
 			return r.Write(cmd, data, "certificate %s is revoked", args[0])
 		},
 	}
+
 	command.YesFlag(cmd, &yes)
 	r.Flags(cmd)
 	return cmd
@@ -60,7 +78,11 @@ func certColumns(a *command.App) []format.Column[client.Certificate] {
 		{Title: "kind", Of: func(c client.Certificate) string { return c.Kind }},
 		{Title: "node", Of: func(c client.Certificate) string { return c.Node }},
 		{Title: "roles", Of: func(c client.Certificate) string { return strings.Join(c.Roles, ",") }},
-		{Title: "status", Of: func(c client.Certificate) string { return c.Status }, State: true},
+		{
+			Title: "status",
+			Of:    func(c client.Certificate) string { return c.Status },
+			State: true,
+		},
 		{Title: "issued", Of: func(c client.Certificate) string { return a.Ago(c.CreatedAt) }},
 		{Title: "expires", Of: func(c client.Certificate) string { return a.Ago(c.NotAfter) }},
 	}
@@ -105,9 +127,12 @@ A manager uses it for the host names it contains, and its own certificate for al
 			return install(a, cmd, command.Path("certificates"), body, wait, &r)
 		},
 	}
-	cmd.Flags().StringArrayVar(&hosts, "host", nil, "additional host name or IP address for the certificate; may be repeated")
+
+	cmd.Flags().StringArrayVar(&hosts, "host", nil,
+		"additional host name or IP address for the certificate; may be repeated")
 	progress.WaitFlag(cmd, &wait)
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -121,12 +146,14 @@ func certImport(a *command.App) *cobra.Command {
 		Long: `Install your own HTTPS certificate on a SEP sesam server or a manager. The PEM file has the
 certificate and its intermediate certificates, in any order. It is not renewed
 automatically: import a new one in time.`,
-		Example: "  bcm cert import sesam-1 --cert sesam-1.crt --key sesam-1.key\n  bcm cert import manager-1 --cert chain.pem --key key.pem",
-		Args:    usage.Args("NODE"),
+		Example: "  bcm cert import sesam-1 --cert sesam-1.crt --key sesam-1.key\n" +
+			"  bcm cert import manager-1 --cert chain.pem --key key.pem",
+		Args: usage.Args("NODE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cert == "" || key == "" {
 				return usage.Errorf("give --cert and --key: PEM files with the certificate and its private key")
 			}
+
 			body := command.Changes{"node": args[0]}
 			for name, file := range map[string]string{"certificate": cert, "key": key} {
 				text, err := readPEM(cmd, file)
@@ -135,14 +162,17 @@ automatically: import a new one in time.`,
 				}
 				body[name] = text
 			}
+
 			return install(a, cmd, command.Path("certificates"), body, wait, &r)
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&cert, "cert", "", "file with the certificate and its chain")
 	f.StringVar(&key, "key", "", `file with the private key; "-" for standard input`)
 	progress.WaitFlag(cmd, &wait)
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -157,6 +187,7 @@ func certRotate(a *command.App) *cobra.Command {
 			return install(a, cmd, command.Path("certificates", args[0], "rotate"), nil, wait, &r)
 		},
 	}
+
 	progress.WaitFlag(cmd, &wait)
 	r.Flags(cmd)
 	return cmd
@@ -169,23 +200,34 @@ func readPEM(cmd *cobra.Command, file string) (string, error) {
 		return "", usage.Errorf("%v", err)
 	}
 	defer in.Close()
+
 	text, err := textfile.ReadPEMFrom(in, file)
 	if err != nil {
 		return "", usage.Errorf("%v", err)
 	}
+
 	return string(text), nil
 }
 
 // install requests a certificate and, if wait is set, waits until the node uses it.
-func install(a *command.App, cmd *cobra.Command, path string, body command.Changes, wait bool, r *command.Output) error {
+func install(
+	a *command.App,
+	cmd *cobra.Command,
+	path string,
+	body command.Changes,
+	wait bool,
+	r *command.Output,
+) error {
 	g, err := a.Grid()
 	if err != nil {
 		return err
 	}
+
 	var in any
 	if body != nil {
 		in = body
 	}
+
 	c, data, err := command.Decode[client.Certificate](g.Call(cmd.Context(), "POST", path, nil, in))
 	if err != nil {
 		return err
@@ -196,6 +238,7 @@ func install(a *command.App, cmd *cobra.Command, path string, body command.Chang
 	if !wait {
 		return r.Write(cmd, data, "certificate %s is being installed on %s", c.Id, c.Node)
 	}
+
 	said := ""
 	err = a.Poll(cmd.Context(), cmd.ErrOrStderr(), func() (bool, error) {
 		if data, err = g.Call(cmd.Context(), "GET", command.Path("certificates", c.Id), nil, nil); err != nil {
@@ -207,19 +250,23 @@ func install(a *command.App, cmd *cobra.Command, path string, body command.Chang
 		if c.Status != "installing" {
 			return true, nil
 		}
+
 		why := installationDelay(cmd.Context(), g, c.Node)
 		if why != "" && why != said {
 			fmt.Fprintf(cmd.ErrOrStderr(), "%s; the certificate will be installed afterwards\n", format.Line(why))
 			said = why
 		}
+
 		return false, nil
 	})
 	if err != nil {
 		return err
 	}
 	if c.Status == "failed" {
-		return usage.Unmetf("certificate %s could not be installed on %s: %s", c.Id, c.Node, format.Line(format.Value(c.Error)))
+		return usage.Unmetf("certificate %s could not be installed on %s: %s",
+			c.Id, c.Node, format.Line(format.Value(c.Error)))
 	}
+
 	return r.Write(cmd, data, "%s now uses certificate %s, valid until %s", c.Node, c.Id, a.Time(c.NotAfter))
 }
 
@@ -235,5 +282,6 @@ func installationDelay(ctx context.Context, g *command.Grid, node string) string
 	case n.Status != string(grid.Online) && (n.Server == nil || n.Server.Carrier == ""):
 		return n.Name + " is " + format.WithReason(n.Status, n.Reason)
 	}
+
 	return ""
 }

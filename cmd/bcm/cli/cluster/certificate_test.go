@@ -13,13 +13,19 @@ import (
 // Commands that install a certificate wait until the server uses it.
 func TestWaitForCertificate(t *testing.T) {
 	served := strings.Replace(clitest.HTTPSCertRow, "installing", "active", 1)
-	failed := strings.Replace(strings.Replace(clitest.HTTPSCertRow, "installing", "failed", 1), `"fingerprint"`, `"error":"it shows another one","fingerprint"`, 1)
-	w := clitest.New(t).On("POST /v1/certificates", 201, clitest.HTTPSCertRow).On("GET /v1/certificates/p1", 200, clitest.HTTPSCertRow).On("GET /v1/certificates/p1", 200, served)
+	failed := strings.Replace(strings.Replace(clitest.HTTPSCertRow, "installing", "failed", 1),
+		`"fingerprint"`, `"error":"it shows another one","fingerprint"`, 1)
+	w := clitest.New(t).On("POST /v1/certificates", 201, clitest.HTTPSCertRow).
+		On("GET /v1/certificates/p1", 200, clitest.HTTPSCertRow).
+		On("GET /v1/certificates/p1", 200, served)
+
 	got := w.Run("cert", "issue", "sesam-1")
 	if got.Code != 0 || got.Out != "sesam-1 now uses certificate p1, valid until 2026-03-31T12:00:00Z (in 30d)\n" {
 		t.Errorf("%+v", got)
 	}
-	w = clitest.New(t).On("POST /v1/certificates/p0/rotate", 201, clitest.HTTPSCertRow).On("GET /v1/certificates/p1", 200, failed)
+
+	w = clitest.New(t).On("POST /v1/certificates/p0/rotate", 201, clitest.HTTPSCertRow).
+		On("GET /v1/certificates/p1", 200, failed)
 	got = w.Run("cert", "rotate", "p0")
 	if got.Code != usage.ExitUnmet || !strings.Contains(got.Err, "it shows another one") {
 		t.Errorf("%+v", got)
@@ -30,12 +36,17 @@ func TestWaitForCertificate(t *testing.T) {
 func TestCertificateDelayIsReported(t *testing.T) {
 	served := strings.Replace(clitest.HTTPSCertRow, "installing", "active", 1)
 	for row, says := range map[string]string{
-		`{"name":"sesam-1","mode":"maintenance","status":"online"}`:                                                        "sesam-1 is in maintenance",
-		`{"name":"sesam-1","mode":"active","status":"offline","reason":"no node could reach it","server":{"carrier":""}}`:  "sesam-1 is offline: no node could reach it",
-		`{"name":"sesam-1","mode":"active","status":"offline","reason":"another certificate","server":{"carrier":"near"}}`: "",
+		`{"name":"sesam-1","mode":"maintenance","status":"online"}`: "sesam-1 is in maintenance",
+		`{"name":"sesam-1","mode":"active","status":"offline","reason":"no node could reach ` +
+			`it","server":{"carrier":""}}`: "sesam-1 is offline: no node could reach it",
+		`{"name":"sesam-1","mode":"active","status":"offline","reason":"another ` +
+			`certificate","server":{"carrier":"near"}}`: "",
 	} {
 		w := clitest.New(t).On("POST /v1/certificates", 201, clitest.HTTPSCertRow).On("GET /v1/nodes/sesam-1", 200, row)
-		w.On("GET /v1/certificates/p1", 200, clitest.HTTPSCertRow).On("GET /v1/certificates/p1", 200, clitest.HTTPSCertRow).On("GET /v1/certificates/p1", 200, served)
+		w.On("GET /v1/certificates/p1", 200, clitest.HTTPSCertRow).
+			On("GET /v1/certificates/p1", 200, clitest.HTTPSCertRow).
+			On("GET /v1/certificates/p1", 200, served)
+
 		if says != "" {
 			says += "; the certificate will be installed afterwards\n"
 		}
@@ -55,17 +66,27 @@ func TestCertificateImport(t *testing.T) {
 		}
 		return path
 	}
+
 	cert := file("crt", "C")
 	huge := file("huge", strings.Repeat("x", 2<<20))
 	w := clitest.New(t).On("POST /v1/certificates", 201, clitest.HTTPSCertRow)
 	w.Stdin = "K"
+
 	got := w.Run("cert", "import", "sesam-1", "--cert", cert, "--key", "-", "--wait=false")
 	if got.Code != 0 ||
 		w.LastRequest() != `POST /v1/certificates {"certificate":"C","key":"K","node":"sesam-1"}` {
 		t.Errorf("%+v, asked %s", got, w.LastRequest())
 	}
-	for _, bad := range []string{"cert import", "cert import sesam-1", "cert import sesam-1 --cert " + cert, "cert issue", "cert rotate a b",
-		"cert import sesam-1 --key x --cert " + filepath.Join(dir, "none"), "cert import sesam-1 --key " + huge + " --cert " + cert} {
+
+	for _, bad := range []string{
+		"cert import",
+		"cert import sesam-1",
+		"cert import sesam-1 --cert " + cert,
+		"cert issue",
+		"cert rotate a b",
+		"cert import sesam-1 --key x --cert " + filepath.Join(dir, "none"),
+		"cert import sesam-1 --key " + huge + " --cert " + cert,
+	} {
 		w := clitest.New(t)
 		got := w.Run(strings.Fields(bad)...)
 		if got.Code != usage.ExitUsage || got.Err == "" || len(w.Requests) > 0 {

@@ -32,20 +32,24 @@ func operatorLog(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			if manager != "" {
 				if g, err = g.Manager(cmd.Context(), manager); err != nil {
 					return err
 				}
 			}
+
 			res, err := g.Open(cmd.Context(), "GET", command.Path("cluster", "log"), url.Values{"level": {level}}, nil)
 			if err != nil {
 				return err
 			}
 			defer res.Body.Close()
+
 			_, err = io.Copy(cmd.OutOrStdout(), res.Body)
 			return err
 		},
 	}
+
 	cmd.Flags().StringVar(&level, "level", "info", "lowest level to show: trace, debug, info, warn or error")
 	cmd.Flags().StringVar(&manager, "manager", "", "manager to read from; by default the first one that answers")
 	return cmd
@@ -60,11 +64,37 @@ type diagnosticRequest struct {
 func diagnosticRequests(span time.Duration) []diagnosticRequest {
 	profile := command.Path("cluster", "profile")
 	return []diagnosticRequest{
-		{"cluster.json", command.Path("cluster"), nil}, {"alerts.json", command.Path("alerts"), nil}, {file: "nodes.json", path: command.Path("nodes"), query: url.Values{"limit": {"1000"}}},
-		{"settings.json", command.Path("settings"), nil}, {"stats.json", command.Path("stats"), nil},
-		{"ready.txt", "/readyz", url.Values{"verbose": {"true"}}}, {"metrics.txt", "/metrics", nil},
-		{file: "goroutines.txt", path: profile, query: url.Values{"of": {"goroutine"}}}, {file: "heap.pprof", path: profile, query: url.Values{"of": {"heap"}}},
-		{file: "cpu.pprof", path: profile, query: url.Values{"of": {"cpu"}, "for": {span.String()}}}, {file: logFile, path: command.Path("cluster", "log"), query: url.Values{"level": {"debug"}}},
+		{"cluster.json", command.Path("cluster"), nil},
+		{"alerts.json", command.Path("alerts"), nil},
+		{
+			file:  "nodes.json",
+			path:  command.Path("nodes"),
+			query: url.Values{"limit": {"1000"}},
+		},
+		{"settings.json", command.Path("settings"), nil},
+		{"stats.json", command.Path("stats"), nil},
+		{"ready.txt", "/readyz", url.Values{"verbose": {"true"}}},
+		{"metrics.txt", "/metrics", nil},
+		{
+			file:  "goroutines.txt",
+			path:  profile,
+			query: url.Values{"of": {"goroutine"}},
+		},
+		{
+			file:  "heap.pprof",
+			path:  profile,
+			query: url.Values{"of": {"heap"}},
+		},
+		{
+			file:  "cpu.pprof",
+			path:  profile,
+			query: url.Values{"of": {"cpu"}, "for": {span.String()}},
+		},
+		{
+			file:  logFile,
+			path:  command.Path("cluster", "log"),
+			query: url.Values{"level": {"debug"}},
+		},
 	}
 }
 
@@ -83,30 +113,38 @@ included; names of nodes, clients and tasks are.`,
 			if span <= 0 || span > time.Minute {
 				return usage.Errorf("--for: %v must be more than 0 and at most 1m", span)
 			}
+
 			g, err := a.Grid()
 			if err != nil {
 				return err
 			}
-			c, _, err := command.Decode[client.ClusterState](g.Call(cmd.Context(), "GET", command.Path("cluster"), nil, nil))
+
+			c, _, err := command.Decode[client.ClusterState](g.Call(cmd.Context(), "GET",
+				command.Path("cluster"), nil, nil))
 			if err != nil {
 				return err
 			}
+
 			b := &bundle{files: make(map[string][]byte)}
 			var asked sync.WaitGroup
 			for _, m := range c.Members {
 				asked.Go(func() { gather(cmd.Context(), a, b, g, m.Name, span) })
 			}
+
 			asked.Wait()
 			if err := cmd.Context().Err(); err != nil {
 				return err
 			}
+
 			to := "bcm-debug-" + a.Now().UTC().Format("20060102-150405") + ".tar.gz"
 			if len(args) == 1 {
 				to = args[0]
 			}
+
 			return b.save(cmd, to, a.Now())
 		},
 	}
+
 	cmd.Flags().DurationVar(&span, "for", 5*time.Second, "duration of CPU profiles and logs")
 	return cmd
 }
@@ -136,16 +174,19 @@ func gather(ctx context.Context, a *command.App, b *bundle, g *command.Grid, man
 		b.put(manager, nil, err)
 		return
 	}
+
 	one.Retry = 0 // don't retry: an unreachable manager is a finding
 	if _, err := one.Call(ctx, "GET", "/livez", nil, nil); err != nil {
 		b.put(manager, nil, err)
 		return
 	}
+
 	var asked sync.WaitGroup
 	for _, q := range diagnosticRequests(span) {
 		asked.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, span+30*time.Second)
 			defer cancel()
+
 			name := manager + "/" + q.file
 			res, err := one.Open(ctx, "GET", q.path, q.query, nil)
 			r, ok := errors.AsType[*client.Refusal](err)
@@ -153,21 +194,26 @@ func gather(ctx context.Context, a *command.App, b *bundle, g *command.Grid, man
 				b.put(name, []byte(r.Text), nil) // the reasons why it is not ready
 				return
 			}
+
 			if err != nil {
 				b.put(name, nil, err)
 				return
 			}
 			defer res.Body.Close()
+
 			if q.file == logFile {
 				defer time.AfterFunc(span, cancel).Stop()
 			}
+
 			data, err := io.ReadAll(res.Body)
 			if q.file == logFile && errors.Is(err, context.Canceled) {
 				err = nil
 			}
+
 			b.put(name, data, err)
 		})
 	}
+
 	asked.Wait()
 }
 
@@ -177,12 +223,14 @@ func (b *bundle) save(cmd *cobra.Command, to string, at time.Time) error {
 	if missing != nil {
 		b.files["missing.txt"] = []byte(missing.Error() + "\n")
 	}
+
 	reader, writer := io.Pipe()
 	go func() { writer.CloseWithError(b.write(writer, at)) }()
 	n, err := command.Save(to, reader, nil)
 	if err != nil {
 		return fmt.Errorf("saving the diagnostic data: %w", errors.Join(err, reader.Close()))
 	}
+
 	fmt.Fprintf(cmd.OutOrStdout(), "%s: %s, %s\n", format.Line(to), format.Plural(len(b.files), "file"), format.Size(n))
 	if missing != nil {
 		fmt.Fprintln(cmd.ErrOrStderr(), "some data is missing:")
@@ -190,6 +238,7 @@ func (b *bundle) save(cmd *cobra.Command, to string, at time.Time) error {
 			fmt.Fprintln(cmd.ErrOrStderr(), "  "+format.Line(err.Error()))
 		}
 	}
+
 	return nil
 }
 
@@ -197,7 +246,12 @@ func (b *bundle) write(to io.Writer, at time.Time) error {
 	zipped := gzip.NewWriter(to)
 	w := tar.NewWriter(zipped)
 	for _, name := range slices.Sorted(maps.Keys(b.files)) {
-		err := w.WriteHeader(&tar.Header{Name: "bcm-debug/" + name, Mode: 0o600, Size: int64(len(b.files[name])), ModTime: at})
+		err := w.WriteHeader(&tar.Header{
+			Name:    "bcm-debug/" + name,
+			Mode:    0o600,
+			Size:    int64(len(b.files[name])),
+			ModTime: at,
+		})
 		if err != nil {
 			return err
 		}
@@ -205,5 +259,6 @@ func (b *bundle) write(to io.Writer, at time.Time) error {
 			return err
 		}
 	}
+
 	return errors.Join(w.Close(), zipped.Close())
 }

@@ -29,25 +29,30 @@ func TestDebugWithUnavailableManagers(t *testing.T) {
 		case path == "/v1/cluster":
 			fmt.Fprint(out, `{"members":[{"name":"m1"},{"name":"m2"}]}`)
 		case strings.HasPrefix(path, "/v1/nodes/"):
-			fmt.Fprintf(out, `{"roles":[%q],"address":%q}`, grid.RoleManager, strings.TrimPrefix(at[filepath.Base(path)], "https://"))
+			fmt.Fprintf(out, `{"roles":[%q],"address":%q}`,
+				grid.RoleManager, strings.TrimPrefix(at[filepath.Base(path)], "https://"))
 		default:
 			fmt.Fprint(out, "something")
 		}
 	})
+
 	file := filepath.Join(t.TempDir(), "debug.tar.gz")
 	got := w.Run("operator", "debug", file, "--for", "1ms")
 	if got.Code != 0 || strings.Count(got.Err, "m2: no manager answers") != 1 || strings.Count(got.Err, "\n") != 2 {
 		t.Errorf("%+v", got)
 	}
+
 	f, err := os.Open(file)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
+
 	zipped, err := gzip.NewReader(f)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	files := make(map[string]string)
 	for in := tar.NewReader(zipped); ; {
 		h, err := in.Next()
@@ -58,9 +63,13 @@ func TestDebugWithUnavailableManagers(t *testing.T) {
 		if err = errors.Join(err, readErr); err != nil {
 			t.Fatal(err)
 		}
+
 		files[h.Name] = string(data)
 	}
-	if files["bcm-debug/m1/ready.txt"] != "[-]leader term 2\n" || files["bcm-debug/missing.txt"] == "" || len(files) != cluster.DiagnosticFiles+1 {
+
+	if files["bcm-debug/m1/ready.txt"] != "[-]leader term 2\n" ||
+		files["bcm-debug/missing.txt"] == "" ||
+		len(files) != cluster.DiagnosticFiles+1 {
 		t.Errorf("%q", files)
 	}
 }

@@ -26,6 +26,7 @@ func nodeImpact(a *command.App) *cobra.Command {
 			return command.PrintObject(a, cmd, asJSON, data, impactFields)
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }

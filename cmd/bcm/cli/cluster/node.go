@@ -23,18 +23,38 @@ import (
 func nodes(a *command.App) *cobra.Command {
 	cmd := usage.Group("node", "Manage the nodes of the grid",
 		command.List(a, command.Listing[client.Node]{
-			What: "nodes", Path: command.Path("nodes"), Columns: nodeColumns, ID: func(n client.Node) string { return n.Id },
+			What:    "nodes",
+			Path:    command.Path("nodes"),
+			Columns: nodeColumns,
+			ID:      func(n client.Node) string { return n.Id },
 			Filters: []command.Filter{
-				{Name: "status", Usage: "filter by status", Values: []string{"joining", "online", "degraded", "offline", "left"}},
-				{Name: "role", Usage: "filter by role", Values: grid.Roles()},
-				{Name: "mode", Usage: "filter by mode", Values: modes()},
+				{
+					Name:   "status",
+					Usage:  "filter by status",
+					Values: []string{"joining", "online", "degraded", "offline", "left"},
+				},
+				{
+					Name:   "role",
+					Usage:  "filter by role",
+					Values: grid.Roles(),
+				},
+				{
+					Name:   "mode",
+					Usage:  "filter by mode",
+					Values: modes(),
+				},
 				{Name: "site", Usage: "filter by site"},
 			},
 		}),
-		command.Show(a, command.Object[client.Node]{What: "node", Path: func(ref string) string { return command.Path("nodes", ref) }, Fields: nodeFields}),
+		command.Show(a, command.Object[client.Node]{
+			What:   "node",
+			Path:   func(ref string) string { return command.Path("nodes", ref) },
+			Fields: nodeFields,
+		}),
 		nodeFiles(a), nodeMode(a), nodeDrain(a), nodeImpact(a), nodeLimit(a), nodeReclaim(a),
 		nodeEvents(a), nodeRemove(a),
 	)
+
 	cmd.AddCommand(sesam.NodeCommands(a)...)
 	return cmd
 }
@@ -47,12 +67,24 @@ func nodeColumns(a *command.App) []format.Column[client.Node] {
 	return []format.Column[client.Node]{
 		{Title: "name", Of: func(n client.Node) string { return n.Name }},
 		{Title: "roles", Of: func(n client.Node) string { return strings.Join(n.Roles, ",") }},
-		{Title: "status", Of: func(n client.Node) string { return n.Status }, State: true},
-		{Title: "mode", Of: func(n client.Node) string { return n.Mode }, State: true},
+		{
+			Title: "status",
+			Of:    func(n client.Node) string { return n.Status },
+			State: true,
+		},
+		{
+			Title: "mode",
+			Of:    func(n client.Node) string { return n.Mode },
+			State: true,
+		},
 		{Title: "site", Of: func(n client.Node) string { return n.Site }},
 		{Title: "address", Of: func(n client.Node) string { return n.Address }},
 		{Title: "version", Of: func(n client.Node) string { return n.Version }},
-		{Title: "running", Of: func(n client.Node) string { return runs(n, "%d/%d") }, Right: true},
+		{
+			Title: "running",
+			Of:    func(n client.Node) string { return runs(n, "%d/%d") },
+			Right: true,
+		},
 		{Title: "last seen", Of: func(n client.Node) string { return seen(a, n) }},
 	}
 }
@@ -78,7 +110,8 @@ func stores(n client.Node) string {
 	if n.Capacity.Total == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s in blobs; %s of %s free", format.Size(n.Capacity.Used), format.Size(n.Capacity.Free), format.Size(n.Capacity.Total))
+	return fmt.Sprintf("%s in blobs; %s of %s free",
+		format.Size(n.Capacity.Used), format.Size(n.Capacity.Free), format.Size(n.Capacity.Total))
 }
 
 func nodeFields(a *command.App, n client.Node) []format.Field {
@@ -136,25 +169,38 @@ change, run: bcm sync diff NODE`,
 			if known := append(modes(), masters()...); !slices.Contains(known, args[1]) {
 				return usage.Errorf("mode %q is not one of %s", args[1], strings.Join(known, ", "))
 			}
-			if args[1] != string(sesamstate.Managed) && (cmd.Flags().Changed("take-over") || cmd.Flags().Changed("drift")) {
+			if args[1] != string(sesamstate.Managed) &&
+				(cmd.Flags().Changed("take-over") || cmd.Flags().Changed("drift")) {
 				return usage.Errorf("%s: --take-over and --drift need the mode managed", cmd.CommandPath())
 			}
+
 			body := command.Changes{"mode": args[1]}
 			if slices.Contains(masters(), args[1]) {
 				body = command.Changes{"cluster_mode": args[1]}
 				body.AddFlag(cmd, "take-over", "take_over", takeOver)
 				body.AddFlag(cmd, "drift", "drift_policy", policy)
 			}
+
 			data, err := a.Send(cmd, "PATCH", command.Path("nodes", args[0]), body)
 			if err != nil {
 				return err
 			}
+
 			return r.Write(cmd, data, "node %s is now in mode %s", args[0], args[1])
 		},
 	}
-	cmd.Flags().BoolVar(&takeOver, "take-over", false, "with managed: adopt users, groups and external groups that exist only on the server")
-	cmd.Flags().StringVar(&policy, "drift", "", "with managed: how to treat changes made on the server: repair, report or adopt")
-	command.FlagValues(cmd, "drift", []string{string(sesamstate.Repair), string(sesamstate.ReportOnly), string(sesamstate.Adopt)})
+
+	cmd.Flags().BoolVar(&takeOver, "take-over", false,
+		"with managed: adopt users, groups and external groups that exist only on the server")
+	cmd.Flags().StringVar(&policy, "drift", "",
+		"with managed: how to treat changes made on the server: repair, report or adopt")
+
+	command.FlagValues(cmd, "drift", []string{
+		string(sesamstate.Repair),
+		string(sesamstate.ReportOnly),
+		string(sesamstate.Adopt),
+	})
+
 	r.Flags(cmd)
 	return cmd
 }
@@ -173,17 +219,21 @@ func nodeLimit(a *command.App) *cobra.Command {
 			if err != nil {
 				return usage.Errorf("%s: %q is not a number of backups", cmd.CommandPath(), args[1])
 			}
+
 			data, err := a.Send(cmd, "PATCH", command.Path("nodes", args[0]), command.Changes{"parallel": n})
 			if err != nil {
 				return err
 			}
+
 			limit := "any number of backups"
 			if n != 0 {
 				limit = format.Count(int64(n)) + " backups"
 			}
+
 			return r.Write(cmd, data, "node %s now takes %s", args[0], limit)
 		},
 	}
+
 	r.Flags(cmd)
 	return cmd
 }
@@ -206,22 +256,28 @@ bcm node impact NODE`,
 			if err != nil {
 				return err
 			}
-			n, data, err := command.Decode[client.Node](g.Call(cmd.Context(), "POST", command.Path("nodes", args[0], "drain"), nil, nil))
+
+			n, data, err := command.Decode[client.Node](g.Call(cmd.Context(), "POST",
+				command.Path("nodes", args[0], "drain"), nil, nil))
 			if err != nil {
 				return err
 			}
 			if n.Reason != "" && !wait {
 				fmt.Fprintln(cmd.ErrOrStderr(), format.Line(n.Reason))
 			}
+
 			if wait {
 				if err := drained(a, cmd, g, args[0]); err != nil {
 					return err
 				}
 				return r.Write(cmd, data, "node %s is drained: nothing runs on it, and it has no data", args[0])
 			}
-			return r.Write(cmd, data, "node %s is draining; to reactivate it: bcm node mode %s active", args[0], args[0])
+
+			return r.Write(cmd, data, "node %s is draining; to reactivate it: bcm node mode %s active",
+				args[0], args[0])
 		},
 	}
+
 	cmd.Flags().BoolVar(&wait, "wait", false, "wait until no work and no data is left")
 	r.Flags(cmd)
 	return cmd
@@ -242,6 +298,7 @@ func drained(a *command.App, cmd *cobra.Command, g *command.Grid, ref string) er
 		if n.Drained {
 			return true, nil
 		}
+
 		left := format.Plural(int(n.Running), "run") + " left"
 		switch {
 		case n.Running > 0:
@@ -250,9 +307,11 @@ func drained(a *command.App, cmd *cobra.Command, g *command.Grid, ref string) er
 		default:
 			left = "nothing is running; its clients and data are moving to other nodes"
 		}
+
 		if left != last {
 			fmt.Fprintln(cmd.ErrOrStderr(), left)
 		}
+
 		last = left
 		return false, nil
 	})
@@ -260,15 +319,20 @@ func drained(a *command.App, cmd *cobra.Command, g *command.Grid, ref string) er
 
 func nodeEvents(a *command.App) *cobra.Command {
 	return command.List(a, command.Listing[client.Event]{
-		What: "events", Use: "events NODE", Short: "List the events of a node",
-		Path: "/v1/nodes/%s/events", Columns: eventColumns, ID: func(e client.Event) string { return e.Id },
+		What:    "events",
+		Use:     "events NODE",
+		Short:   "List the events of a node",
+		Path:    "/v1/nodes/%s/events",
+		Columns: eventColumns,
+		ID:      func(e client.Event) string { return e.Id },
 	})
 }
 
 func nodeRemove(a *command.App) *cobra.Command {
 	var force bool
 	cmd := command.Remove(a, command.Removal{
-		What: "node", Path: func(ref string) string { return command.Path("nodes", ref) },
+		What:     "node",
+		Path:     func(ref string) string { return command.Path("nodes", ref) },
 		Short:    "Remove a node for good and revoke its certificates",
 		Question: "remove node %s for good",
 		Query: func() url.Values {
@@ -284,26 +348,33 @@ func nodeRemove(a *command.App) *cobra.Command {
 			return mayLose(a, cmd, g, ref)
 		},
 	})
-	cmd.Flags().BoolVar(&force, "force", false, "remove it even if it is online, has the only complete copy of data, or is the only way to a SEP sesam server")
+
+	cmd.Flags().BoolVar(&force, "force", false,
+		"remove it even if it is online, has the only complete copy of data, or is the only way to a SEP sesam server")
 	return cmd
 }
 
 // mayLose asks the user to type the node's name if its removal would lose data.
 func mayLose(a *command.App, cmd *cobra.Command, g *command.Grid, ref string) error {
-	i, _, err := command.Decode[client.Impact](g.Call(cmd.Context(), "GET", command.Path("nodes", ref, "impact"), nil, nil))
+	i, _, err := command.Decode[client.Impact](g.Call(cmd.Context(), "GET",
+		command.Path("nodes", ref, "impact"), nil, nil))
 	if err != nil {
 		return err
 	}
 	if len(i.OnlyCopies) == 0 {
 		return nil
 	}
+
 	lost := format.Line(strings.Join(onlyCopies(i), ", "))
-	typed, err := a.Ask(cmd, fmt.Sprintf("Node %s has the only complete copy of: %s\nTo lose this data, type the name of the node: ", format.Line(i.Node), lost))
+	typed, err := a.Ask(cmd, fmt.Sprintf(
+		"Node %s has the only complete copy of: %s\nTo lose this data, type the name of the node: ",
+		format.Line(i.Node), lost))
 	if err != nil {
 		return err
 	}
 	if typed != i.Node {
 		return errors.New("nothing was changed")
 	}
+
 	return nil
 }

@@ -38,9 +38,11 @@ func TestForcedRemoval(t *testing.T) {
 		{"", impactRow, false},
 		{"", `{"node":"storage-1","only_copies":[]}`, true},
 	} {
-		w := clitest.New(t).On("GET /v1/nodes/storage-1/impact", 200, c.impact).On("DELETE /v1/nodes/storage-1", 204, "")
+		w := clitest.New(t).On("GET /v1/nodes/storage-1/impact", 200, c.impact).
+			On("DELETE /v1/nodes/storage-1", 204, "")
 		w.Stdin = c.typed
 		got := w.Run("node", "remove", "storage-1", "--force", "-y")
+
 		done := w.LastRequest() == "DELETE /v1/nodes/storage-1?force=true"
 		if done != c.does || (got.Code == 0) != c.does {
 			t.Errorf("typed %q: %v, %+v", c.typed, done, got)
@@ -56,8 +58,10 @@ func TestDrainWaits(t *testing.T) {
 		On("GET /v1/nodes/n1", 200, `{"mode":"draining","running":2}`).
 		On("GET /v1/nodes/n1", 200, `{"mode":"draining","running":0}`).
 		On("GET /v1/nodes/n1", 200, `{"mode":"draining","running":0,"drained":true}`)
+
 	got := w.Run("node", "drain", "n1", "--wait")
-	if got.Code != 0 || got.Err != "2 runs left\nnothing is running; its clients and data are moving to other nodes\n" ||
+	if got.Code != 0 ||
+		got.Err != "2 runs left\nnothing is running; its clients and data are moving to other nodes\n" ||
 		got.Out != "node n1 is drained: nothing runs on it, and it has no data\n" {
 		t.Errorf("%+v, asked %q", got, w.Requests)
 	}
@@ -72,6 +76,7 @@ func TestDrainReportsReason(t *testing.T) {
 	if got.Code != 0 || got.Err != "no other storage will do\n" {
 		t.Errorf("%+v", got)
 	}
+
 	got = w.Run("node", "drain", "n1", "--wait")
 	if got.Err != "nothing is running, but data is left: no other storage will do\n" {
 		t.Errorf("%+v", got)
@@ -80,7 +85,8 @@ func TestDrainReportsReason(t *testing.T) {
 
 // The wait ends if somebody reactivates the node.
 func TestDrainCancelled(t *testing.T) {
-	w := clitest.New(t).On("POST /v1/nodes/n1/drain", 200, clitest.NodeRow).On("GET /v1/nodes/n1", 200, `{"mode":"active"}`)
+	w := clitest.New(t).On("POST /v1/nodes/n1/drain", 200, clitest.NodeRow).
+		On("GET /v1/nodes/n1", 200, `{"mode":"active"}`)
 	got := w.Run("node", "drain", "n1", "--wait")
 	if got.Code != 1 || !strings.Contains(got.Err, "node n1 is now in mode active") {
 		t.Errorf("%+v", got)

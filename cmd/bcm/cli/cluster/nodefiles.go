@@ -30,6 +30,7 @@ the agent can't read. To list the files in a backup, run: bcm backup files BACKU
 			case 1:
 				return a.SuggestPaths(cmd, command.Path("nodes", args[0], "files"), prefix)
 			}
+
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -40,17 +41,22 @@ the agent can't read. To list the files in a backup, run: bcm backup files BACKU
 			if err := o.Check(cmd); err != nil {
 				return err
 			}
+
 			g, err := a.Grid()
 			if err != nil {
 				return err
 			}
-			f, data, err := command.Decode[client.Folder](g.Call(cmd.Context(), "GET", command.Path("nodes", args[0], "files"), url.Values{"path": {path}}, nil))
+
+			f, data, err := command.Decode[client.Folder](g.Call(cmd.Context(), "GET",
+				command.Path("nodes", args[0], "files"), url.Values{"path": {path}}, nil))
 			if err != nil {
 				return err
 			}
+
 			return printFolder(a, cmd, o, f, data)
 		},
 	}
+
 	command.JSONFlag(cmd, &o.JSON)
 	cmd.Flags().BoolVarP(&o.Quiet, "quiet", "q", false, "print only paths")
 	return cmd
@@ -58,11 +64,13 @@ the agent can't read. To list the files in a backup, run: bcm backup files BACKU
 
 func printFolder(a *command.App, cmd *cobra.Command, o command.Output, f client.Folder, data []byte) error {
 	if !f.Readable {
-		return fmt.Errorf("%s can't be read on %s: %s", format.Line(format.Value(f.Path)), f.Node, format.Line(format.Value(f.Problem)))
+		return fmt.Errorf("%s can't be read on %s: %s",
+			format.Line(format.Value(f.Path)), f.Node, format.Line(format.Value(f.Problem)))
 	}
 	if target := format.Value(f.Target); target != "" {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s is %s\n", format.Line(format.Value(f.Path)), format.Line(target))
 	}
+
 	var p command.Page
 	if err := command.Unmarshal(data, &p); err != nil {
 		return err
@@ -70,31 +78,48 @@ func printFolder(a *command.App, cmd *cobra.Command, o command.Output, f client.
 	if f.Type != "directory" { // a file is listed like the only entry of a folder
 		p.Items = []json.RawMessage{data}
 	}
-	l := command.Listing[client.FolderEntry]{What: "files", Columns: entryColumns, ID: func(e client.FolderEntry) string { return format.Value(e.Path) }}
+
+	l := command.Listing[client.FolderEntry]{
+		What:    "files",
+		Columns: entryColumns,
+		ID:      func(e client.FolderEntry) string { return format.Value(e.Path) },
+	}
 	if err := l.Print(a, cmd, o, p); err != nil {
 		return err
 	}
 	if more := f.Total - int64(len(f.Items)); more > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s of %s entries; folders come first\n", format.Count(int64(len(f.Items))), format.Count(f.Total))
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s of %s entries; folders come first\n",
+			format.Count(int64(len(f.Items))), format.Count(f.Total))
 	}
+
 	return nil
 }
 
 func entryColumns(*command.App) []format.Column[client.FolderEntry] {
 	return []format.Column[client.FolderEntry]{
-		{Title: "size", Of: func(e client.FolderEntry) string {
-			if e.Type != "file" {
-				return ""
-			}
-			return format.Size(e.Size)
-		}, Right: true},
-		{Title: "changed", Of: func(e client.FolderEntry) string {
-			if e.ModifiedAt == nil {
-				return ""
-			}
-			return e.ModifiedAt.UTC().Format(time.DateTime)
-		}},
-		{Title: "name", Of: func(e client.FolderEntry) string { return format.FileName(e.Name, e.Type, format.Value(e.Target)) }},
+		{
+			Title: "size",
+			Of: func(e client.FolderEntry) string {
+				if e.Type != "file" {
+					return ""
+				}
+				return format.Size(e.Size)
+			},
+			Right: true,
+		},
+		{
+			Title: "changed",
+			Of: func(e client.FolderEntry) string {
+				if e.ModifiedAt == nil {
+					return ""
+				}
+				return e.ModifiedAt.UTC().Format(time.DateTime)
+			},
+		},
+		{
+			Title: "name",
+			Of:    func(e client.FolderEntry) string { return format.FileName(e.Name, e.Type, format.Value(e.Target)) },
+		},
 		{Title: "problem", Of: func(e client.FolderEntry) string { return format.Value(e.Problem) }},
 	}
 }

@@ -17,13 +17,22 @@ func TestNodeFiles(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/nodes/backup-1/files", 200, folder)
 	got := w.Run("node", "files", "backup-1", "/srv")
 	clitest.Golden(t, "node-files.txt", got.Out)
-	if got.Code != 0 || !strings.Contains(got.Err, "4 of 70,000 entries") || w.LastRequest() != "GET /v1/nodes/backup-1/files?path=%2Fsrv" {
+
+	if got.Code != 0 ||
+		!strings.Contains(got.Err, "4 of 70,000 entries") ||
+		w.LastRequest() != "GET /v1/nodes/backup-1/files?path=%2Fsrv" {
 		t.Errorf("%+v, asked %s", got, w.LastRequest())
 	}
+
 	if got := w.Run("node", "files", "backup-1", "-q"); !strings.HasPrefix(got.Out, "/srv/web\n/srv/old\n") {
 		t.Errorf("%+v", got)
 	}
-	for prefix, want := range map[string]string{"/srv/w": "/srv/web/\n/srv/www\n", "/srv/x": "", "/srv/": "/srv/web/\n/srv/old/\n/srv/a.txt\n/srv/www\n"} {
+
+	for prefix, want := range map[string]string{
+		"/srv/w": "/srv/web/\n/srv/www\n",
+		"/srv/x": "",
+		"/srv/":  "/srv/web/\n/srv/old/\n/srv/a.txt\n/srv/www\n",
+	} {
 		if got := w.Run("__complete", "node", "files", "backup-1", prefix); !strings.HasPrefix(got.Out, want+":") {
 			t.Errorf("completion of %q: %+v", prefix, got)
 		}
@@ -32,7 +41,8 @@ func TestNodeFiles(t *testing.T) {
 
 func TestUnreadableFolder(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/nodes/backup-1/files", 200,
-		`{"node":"backup-1","name":"root","path":"/root","type":"directory","readable":false,"problem":"permission denied","total":0,"items":[]}`)
+		`{"node":"backup-1","name":"root","path":"/root","type":"directory","readable":false,`+
+			`"problem":"permission denied","total":0,"items":[]}`)
 	got := w.Run("node", "files", "backup-1", "/root")
 	if got.Code != 1 || !strings.Contains(got.Err, "/root can't be read on backup-1: permission denied") {
 		t.Errorf("%+v", got)

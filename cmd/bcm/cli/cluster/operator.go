@@ -19,11 +19,13 @@ func operator(a *command.App) *cobra.Command {
 	return usage.Group("operator", "Operate the cluster of managers",
 		usage.Group("raft", "Manage the raft group of managers",
 			raftPeers(a), raftWait(a), raftRemove(a), raftTransfer(a)),
-		usage.Group("snapshot", "Save, inspect and restore the cluster's state", snapshotSave(a), snapshotInspect(a), snapshotRestore(a)),
+		usage.Group("snapshot", "Save, inspect and restore the cluster's state", snapshotSave(a),
+			snapshotInspect(a), snapshotRestore(a)),
 		recoveryKit(a),
 		usage.Group("state-copies", "Manage the copies of the cluster's state on its storages",
 			stateCopiesShow(a), stateCopiesSet(a), stateCopiesOff(a), stateCopiesCopy(a), stateCopiesRehearse(a)),
-		usage.Group("gossip", "Manage the gossip key, with which nodes find the managers", gossipKeys(a), gossipRotate(a)),
+		usage.Group("gossip", "Manage the gossip key, with which nodes find the managers",
+			gossipKeys(a), gossipRotate(a)),
 		operatorDebug(a), operatorLog(a),
 	)
 }
@@ -42,22 +44,28 @@ func raftPeers(a *command.App) *cobra.Command {
 			if asJSON {
 				return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 			}
+
 			if quiet {
 				for _, m := range c.Members {
 					fmt.Fprintln(cmd.OutOrStdout(), format.Line(m.Id))
 				}
 				return nil
 			}
+
 			if err := command.Table(a, cmd, peerColumns(c), c.Members); err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.ErrOrStderr(), "%s may be lost now; term %d\n", format.Plural(int(c.FailureTolerance), "manager"), c.Term)
+
+			fmt.Fprintf(cmd.ErrOrStderr(), "%s may be lost now; term %d\n",
+				format.Plural(int(c.FailureTolerance), "manager"), c.Term)
 			if c.FormatVersion > 0 {
 				fmt.Fprintln(cmd.ErrOrStderr(), formatWords(c))
 			}
+
 			return nil
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	cmd.Flags().BoolVarP(&quiet, "quiet", "q", false, "print only IDs")
 	return cmd
@@ -70,16 +78,19 @@ func formatWords(c client.ClusterState) string {
 	for _, m := range c.Members {
 		newest = max(newest, m.Understands)
 	}
+
 	var older []string
 	for _, m := range c.Members {
 		if m.Understands < newest {
 			older = append(older, m.Name)
 		}
 	}
+
 	text := fmt.Sprintf("version %d of the stored formats is in use", c.FormatVersion)
 	if len(older) > 0 {
 		text += fmt.Sprintf("; version %d follows after the upgrade of %s", newest, strings.Join(older, " and "))
 	}
+
 	return text
 }
 
@@ -88,37 +99,56 @@ func peerColumns(c client.ClusterState) []format.Column[client.Member] {
 		{Title: "name", Of: func(m client.Member) string { return m.Name }},
 		{Title: "id", Of: func(m client.Member) string { return m.Id }},
 		{Title: "address", Of: func(m client.Member) string { return m.Address }},
-		{Title: "state", Of: func(m client.Member) string {
-			if m.Name == c.Leader || m.Id == c.Leader {
-				return "leader"
-			}
-			return "follower"
-		}},
+		{
+			Title: "state",
+			Of: func(m client.Member) string {
+				if m.Name == c.Leader || m.Id == c.Leader {
+					return "leader"
+				}
+				return "follower"
+			},
+		},
 		{Title: "voter", Of: func(m client.Member) string { return format.YesNo(m.Voter) }},
-		{Title: "health", Of: func(m client.Member) string {
-			switch {
-			case m.Damaged != nil && *m.Damaged:
-				return "damaged state"
-			case m.Full != nil && *m.Full != "":
-				return "disk full"
-			case m.Healthy:
-				return "healthy"
-			}
-			return "unhealthy"
-		}, State: true},
-		{Title: "index", Of: func(m client.Member) string { return strconv.FormatInt(m.LastIndex, 10) }, Right: true},
+		{
+			Title: "health",
+			Of: func(m client.Member) string {
+				switch {
+				case m.Damaged != nil && *m.Damaged:
+					return "damaged state"
+				case m.Full != nil && *m.Full != "":
+					return "disk full"
+				case m.Healthy:
+					return "healthy"
+				}
+
+				return "unhealthy"
+			},
+			State: true,
+		},
+		{
+			Title: "index",
+			Of:    func(m client.Member) string { return strconv.FormatInt(m.LastIndex, 10) },
+			Right: true,
+		},
 	}
 	if c.FormatVersion == 0 {
 		return columns // managers of older versions don't report it
 	}
+
 	return append(columns,
 		format.Column[client.Member]{Title: "version", Of: func(m client.Member) string { return m.Version }},
-		format.Column[client.Member]{Title: "newest format", Of: func(m client.Member) string { return strconv.FormatInt(m.Understands, 10) }, Right: true})
+		format.Column[client.Member]{
+			Title: "newest format",
+			Of:    func(m client.Member) string { return strconv.FormatInt(m.Understands, 10) },
+			Right: true,
+		})
 }
 
 func raftRemove(a *command.App) *cobra.Command {
 	return command.Remove(a, command.Removal{
-		What: "manager", Use: "remove-peer", Done: "no longer a member",
+		What:     "manager",
+		Use:      "remove-peer",
+		Done:     "no longer a member",
 		Short:    "Remove a manager from the raft group for good",
 		Question: "remove manager %s from the raft group for good; it can't rejoin under the same ID",
 		Path:     func(ref string) string { return command.Path("cluster", "members", ref) },
@@ -136,17 +166,21 @@ func raftTransfer(a *command.App) *cobra.Command {
 			if len(args) == 1 {
 				body["to"] = args[0]
 			}
+
 			data, err := a.Send(cmd, "POST", command.Path("cluster", "transfer-leadership"), body)
 			if err != nil {
 				return err
 			}
+
 			r := command.Output{JSON: asJSON}
 			if len(args) == 1 {
 				return r.Write(cmd, data, "manager %s is now the leader", args[0])
 			}
+
 			return r.Write(cmd, data, "another manager is now the leader")
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }
@@ -162,20 +196,25 @@ secret: it lets its holder read the managers' gossip, but does not grant access.
   bcm agent --gossip-key-file gossip.key --gossip manager-1:7445 --join TOKEN --roles backup-manager`,
 		Args: usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			g, data, err := command.Decode[client.GossipState](a.Send(cmd, "GET", command.Path("cluster", "gossip"), nil))
+			g, data, err := command.Decode[client.GossipState](a.Send(cmd, "GET",
+				command.Path("cluster", "gossip"), nil))
 			if err != nil {
 				return err
 			}
 			if asJSON {
 				return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 			}
+
 			fmt.Fprintln(cmd.OutOrStdout(), format.Line(g.Cluster), base64.StdEncoding.EncodeToString(g.Key))
 			if g.Changing {
-				fmt.Fprintln(cmd.ErrOrStderr(), "the key is being rotated; run this again in a few seconds for the new one")
+				fmt.Fprintln(cmd.ErrOrStderr(),
+					"the key is being rotated; run this again in a few seconds for the new one")
 			}
+
 			return nil
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }
@@ -195,10 +234,12 @@ after a manager is removed.`,
 			if err != nil {
 				return err
 			}
+
 			r := command.Output{JSON: asJSON}
 			return r.Write(cmd, data, "the gossip key is being rotated")
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }

@@ -31,6 +31,7 @@ wanted copies of the repository are complete and undamaged.`,
 			} else if cmd.Flags().Changed("repository") {
 				return usage.Errorf("--repository is empty; name one, or leave it out to delete all old copies")
 			}
+
 			if err := a.Confirm(cmd, yes, "delete %s on %s", what, storage); err != nil {
 				return err
 			}

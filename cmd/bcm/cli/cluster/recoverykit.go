@@ -17,7 +17,8 @@ import (
 
 // passphraseFlag adds the flag for a passphrase file.
 func passphraseFlag(cmd *cobra.Command, file *string) {
-	cmd.Flags().StringVar(file, "passphrase-file", "", `file with the passphrase in its first line; "-" for standard input`)
+	cmd.Flags().StringVar(file, "passphrase-file", "",
+		`file with the passphrase in its first line; "-" for standard input`)
 }
 
 // newKey returns a new key pair that is protected by a passphrase. The user types the
@@ -30,10 +31,12 @@ func newKey(a *command.App, cmd *cobra.Command, file string) (*kit.Key, error) {
 	if err := kit.CheckPassphrase(passphrase); err != nil {
 		return nil, usage.Errorf("%v", err)
 	}
+
 	key, err := kit.NewKey(passphrase)
 	if err != nil {
 		return nil, err
 	}
+
 	return key.Open(passphrase)
 }
 
@@ -52,8 +55,9 @@ them separately, and outside the grid.
 Later, recover from the file:
 
     bcm manager recover --data-dir NEW --kit FILE`,
-		Example: "  bcm operator recovery-kit /media/usb/bcm.kit\n  bcm operator recovery-kit --check /media/usb/bcm.kit",
-		Args:    usage.Args("FILE"),
+		Example: "  bcm operator recovery-kit /media/usb/bcm.kit\n" +
+			"  bcm operator recovery-kit --check /media/usb/bcm.kit",
+		Args: usage.Args("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if check && force {
 				return usage.Errorf("--check writes no file; leave out --force")
@@ -61,12 +65,16 @@ Later, recover from the file:
 			if check {
 				return checkKit(a, cmd, args[0], file)
 			}
+
 			return saveKit(a, cmd, args[0], file, force)
 		},
 	}
+
 	passphraseFlag(cmd, &file)
 	cmd.Flags().BoolVar(&force, "force", false, "replace FILE if it exists")
-	cmd.Flags().BoolVar(&check, "check", false, "check an existing FILE and show what it contains; this contacts no manager")
+	cmd.Flags().BoolVar(&check, "check", false,
+		"check an existing FILE and show what it contains; this contacts no manager")
+
 	return cmd
 }
 
@@ -75,24 +83,29 @@ func saveKit(a *command.App, cmd *cobra.Command, path, file string, force bool) 
 	if err == nil && !force {
 		return usage.Errorf("%s already exists; choose another name, or replace it with --force", path)
 	}
+
 	g, err := a.Grid()
 	if err != nil {
 		return err
 	}
+
 	key, err := newKey(a, cmd, file)
 	if err != nil {
 		return err
 	}
+
 	res, err := g.Open(cmd.Context(), "POST", command.Path("cluster", "recovery-kit"), nil,
 		map[string]any{"recipient": key.Recipient, "identity": key.Identity, "proof": key.Proof()})
 	if err != nil {
 		return err
 	}
 	defer res.Body.Close()
+
 	write := command.Save
 	if force {
 		write = command.Replace
 	}
+
 	var c kit.Contents
 	n, err := write(path, res.Body, func(f *os.File) error {
 		opened, err := kit.Read(f)
@@ -104,7 +117,11 @@ func saveKit(a *command.App, cmd *cobra.Command, path, file string, force bool) 
 	if err != nil {
 		return fmt.Errorf("saving the recovery kit: %w", err)
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "%s: %s, state at index %d\nStore the file outside the grid, and the passphrase separately.\n", format.Line(path), format.Size(n), c.Index)
+
+	fmt.Fprintf(cmd.OutOrStdout(),
+		"%s: %s, state at index %d\nStore the file outside the grid, and the passphrase separately.\n",
+		format.Line(path), format.Size(n), c.Index)
+
 	return nil
 }
 
@@ -115,6 +132,7 @@ func readKit(f *kit.File, key *kit.Key) (kit.Contents, error) {
 		return c, err
 	}
 	defer state.Close()
+
 	v, err := fsm.ReadSnapshot(state)
 	if err != nil {
 		return c, fmt.Errorf("the state in the recovery kit: %w", err)
@@ -125,6 +143,7 @@ func readKit(f *kit.File, key *kit.Key) (kit.Contents, error) {
 	if v.Digest() != c.Digest {
 		return c, errors.New("the state in the recovery kit is damaged: its digest is wrong")
 	}
+
 	return c, nil
 }
 
@@ -134,22 +153,27 @@ func checkKit(a *command.App, cmd *cobra.Command, path, file string) error {
 		return err
 	}
 	defer f.Close()
+
 	opened, err := kit.Read(f)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
+
 	passphrase, err := a.Password(cmd, file, "Passphrase: ", false)
 	if err != nil {
 		return err
 	}
+
 	key, err := opened.Lock.Open(passphrase)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
+
 	c, err := readKit(opened, key)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
+
 	fields := []format.Field{
 		{"Cluster", c.Cluster},
 		{"Written", a.Time(c.CreatedAt)},
@@ -157,10 +181,12 @@ func checkKit(a *command.App, cmd *cobra.Command, path, file string) error {
 		{"Index", fmt.Sprint(c.Index)},
 		{"Digest", c.Digest},
 	}
+
 	for _, n := range c.Nodes {
 		if n.Member != "" {
 			fields = append(fields, format.Field{"Manager", n.Name + " at " + n.API})
 		}
 	}
+
 	return format.Fields(cmd.OutOrStdout(), fields)
 }

@@ -29,6 +29,7 @@ func settingsShow(a *command.App) *cobra.Command {
 			return command.PrintObject(a, cmd, asJSON, data, settingFields)
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }
@@ -75,6 +76,7 @@ func every(text string) string {
 	case d == 0:
 		return "never"
 	}
+
 	return "every " + format.Took(d)
 }
 
@@ -96,25 +98,35 @@ func settingsSet(a *command.App) *cobra.Command {
 			upkeep := make(command.Changes)
 			audit := make(command.Changes)
 			body := make(command.Changes)
+
 			for _, f := range []struct {
 				flag, name, text string
 				to               command.Changes
-			}{{"prune-every", "prune_every", s.prune, upkeep}, {"verify-every", "verify_every", s.verify, upkeep},
-				{"drill-every", "drill_every", s.drill, upkeep}, {"scrub-every", "scrub_every", s.scrub, upkeep}, {"audit-keep", "keep", s.audit, audit}} {
+			}{
+				{"prune-every", "prune_every", s.prune, upkeep},
+				{"verify-every", "verify_every", s.verify, upkeep},
+				{"drill-every", "drill_every", s.drill, upkeep},
+				{"scrub-every", "scrub_every", s.scrub, upkeep},
+				{"audit-keep", "keep", s.audit, audit},
+			} {
 				if !cmd.Flags().Changed(f.flag) {
 					continue
 				}
+
 				d, err := usage.Duration(f.text)
 				if err != nil {
 					return usage.Errorf("--%s %q: write a duration as 12h or 7d, or 0 for never", f.flag, f.text)
 				}
+
 				f.to[f.name] = d.String()
 			}
+
 			upkeep.AddFlag(cmd, "verify-percent", "verify_percent", s.percent)
 			upkeep.AddFlag(cmd, "drill-files", "drill_files", s.files)
 			if len(upkeep) > 0 {
 				body["maintenance"] = upkeep
 			}
+
 			body.AddFlag(cmd, "approval-required", "approval", command.Changes{"required": s.approval})
 			body.AddFlag(cmd, "renew-percent", "renewal", command.Changes{"percent": s.renew})
 			if len(audit) > 0 {
@@ -123,13 +135,16 @@ func settingsSet(a *command.App) *cobra.Command {
 			if err := body.Check(cmd); err != nil {
 				return err
 			}
+
 			data, err := a.Send(cmd, "PATCH", command.Path("settings"), body)
 			if err != nil {
 				return err
 			}
+
 			return command.PrintObject(a, cmd, s.json, data, settingFields)
 		},
 	}
+
 	s.define(cmd)
 	return cmd
 }
@@ -143,7 +158,8 @@ func (s *settingFlags) define(cmd *cobra.Command) {
 	f.IntVar(&s.files, "drill-files", 0, "number of files that a restore drill restores")
 	f.StringVar(&s.scrub, "scrub-every", "", "how often a storage checks all of its data for damage")
 	f.BoolVar(&s.approval, "approval-required", false, "require the approval of a second user for destructive changes")
-	f.IntVar(&s.renew, "renew-percent", 0, "maximum percentage of SEP sesam servers whose certificates are renewed at the same time")
+	f.IntVar(&s.renew, "renew-percent", 0,
+		"maximum percentage of SEP sesam servers whose certificates are renewed at the same time")
 	f.StringVar(&s.audit, "audit-keep", "", "how long the audit trail keeps the actions of users, such as 400d")
 	command.JSONFlag(cmd, &s.json)
 }

@@ -31,11 +31,13 @@ that answers, which may lack the newest changes.`,
 			if err != nil {
 				return err
 			}
+
 			res, err := g.Open(cmd.Context(), "GET", command.Path("cluster", "snapshot"), nil, nil)
 			if err != nil {
 				return err
 			}
 			defer res.Body.Close()
+
 			var view *fsm.View
 			n, err := command.Save(args[0], res.Body, func(f *os.File) error {
 				view, err = fsm.ReadSnapshot(f)
@@ -44,10 +46,15 @@ that answers, which may lack the newest changes.`,
 			if err != nil {
 				return fmt.Errorf("saving the snapshot: %w", err)
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "%s: %s, state at index %d\n", format.Line(args[0]), format.Size(n), view.Index)
+
+			fmt.Fprintf(cmd.OutOrStdout(), "%s: %s, state at index %d\n",
+				format.Line(args[0]), format.Size(n), view.Index)
 			if res.Header.Get("Bcm-Leader") == "" {
-				fmt.Fprintln(cmd.ErrOrStderr(), "The managers have no leader: the file has the state of the manager that answered, which may lack the newest changes.")
+				fmt.Fprintln(cmd.ErrOrStderr(),
+					"The managers have no leader: the file has the state of the manager that "+
+						"answered, which may lack the newest changes.")
 			}
+
 			return nil
 		},
 	}
@@ -64,10 +71,16 @@ type snapshot struct {
 }
 
 func describe(v *fsm.View) snapshot {
-	s := snapshot{Index: v.Index, At: v.At.Time(), Digest: v.Digest(), Rows: make(map[string]int)}
+	s := snapshot{
+		Index:  v.Index,
+		At:     v.At.Time(),
+		Digest: v.Digest(),
+		Rows:   make(map[string]int),
+	}
 	if id, ok := v.Settings.Get(fsm.ClusterID); ok {
 		s.Cluster = string(id.Value)
 	}
+
 	for _, t := range []interface {
 		Name() string
 		Len() int
@@ -78,6 +91,7 @@ func describe(v *fsm.View) snapshot {
 		s.order = append(s.order, t.Name())
 		s.Rows[t.Name()] = t.Len()
 	}
+
 	return s
 }
 
@@ -87,10 +101,12 @@ func readSnapshot(path string) (*fsm.View, error) {
 		return nil, err
 	}
 	defer f.Close()
+
 	v, err := fsm.ReadSnapshot(f)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
+
 	return v, nil
 }
 
@@ -105,22 +121,27 @@ func snapshotInspect(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			s := describe(v)
 			if asJSON {
 				return format.JSON(cmd.OutOrStdout(), s)
 			}
+
 			fields := []format.Field{
 				{"Cluster", s.Cluster},
 				{"Index", strconv.FormatUint(s.Index, 10)},
 				{"State of", a.Time(s.At)},
 				{"Digest", s.Digest},
 			}
+
 			for _, name := range s.order {
 				fields = append(fields, format.Field{name, format.Count(int64(s.Rows[name]))})
 			}
+
 			return format.Fields(cmd.OutOrStdout(), fields)
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }
@@ -136,27 +157,33 @@ func snapshotRestore(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			err = a.Confirm(cmd, yes, "replace the state of all managers with that of %s", a.Time(v.At.Time()))
 			if err != nil {
 				return err
 			}
+
 			f, err := os.Open(args[0])
 			if err != nil {
 				return err
 			}
 			defer f.Close()
+
 			g, err := a.Grid()
 			if err != nil {
 				return err
 			}
+
 			_, err = g.Call(cmd.Context(), "POST", command.Path("cluster", "snapshot"), nil, io.Reader(f))
 			if err != nil {
 				return err
 			}
+
 			fmt.Fprintf(cmd.OutOrStdout(), "the cluster now has the state of %s\n", a.Time(v.At.Time()))
 			return nil
 		},
 	}
+
 	command.YesFlag(cmd, &yes)
 	return cmd
 }

@@ -24,13 +24,15 @@ func stateWith(t *testing.T) []byte {
 	t.Helper()
 	f := machine.New(hclog.NewNullLogger())
 	entry, err := machine.NewEntry(context.Background(), "system:test", &clustercmd.InitCluster{
-		Cluster: "c1", Admin: accesscmd.CreateUser{ID: "u1", Name: "admin", Groups: []string{access.Superusers}},
+		Cluster:     "c1",
+		Admin:       accesscmd.CreateUser{ID: "u1", Name: "admin", Groups: []string{access.Superusers}},
 		Manager:     grid.NewNode{ID: "m1", Name: "manager-1", Roles: []string{grid.RoleManager}},
 		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "0a"}},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	entry.At = fsm.At(clitest.Clock)
 	outcomes, err := f.Replay(1, entry)
 	if err == nil {
@@ -39,6 +41,7 @@ func stateWith(t *testing.T) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	v, err := f.View(t.Context(), 0)
 	if err != nil {
 		t.Fatal(err)
@@ -47,6 +50,7 @@ func stateWith(t *testing.T) []byte {
 	if err := v.WriteSnapshot(&b); err != nil {
 		t.Fatal(err)
 	}
+
 	return b.Bytes()
 }
 
@@ -58,6 +62,7 @@ func TestSnapshotSaveAndInspect(t *testing.T) {
 	if got.Code != 0 || !strings.Contains(got.Out, "state at index 1") {
 		t.Fatalf("%+v", got)
 	}
+
 	saved, err := os.ReadFile(path)
 	if err != nil || !bytes.Equal(saved, data) {
 		t.Errorf("saved %d bytes of %d: %v", len(saved), len(data), err)
@@ -66,10 +71,14 @@ func TestSnapshotSaveAndInspect(t *testing.T) {
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v %v", info, err)
 	}
+
 	got = w.Run("operator", "snapshot", "inspect", path)
-	if got.Code != 0 || !strings.Contains(got.Out, "groups        6\n") || !strings.Contains(got.Out, "Cluster       c1\n") {
+	if got.Code != 0 ||
+		!strings.Contains(got.Out, "groups        6\n") ||
+		!strings.Contains(got.Out, "Cluster       c1\n") {
 		t.Errorf("%+v", got)
 	}
+
 	if got := w.Run("operator", "snapshot", "inspect", path, "--json"); !strings.Contains(got.Out, `"groups": 6`) {
 		t.Errorf("%+v", got)
 	}
@@ -81,7 +90,10 @@ func TestSnapshotSaveAndInspect(t *testing.T) {
 func TestDamagedSnapshots(t *testing.T) {
 	good := stateWith(t)
 	for name, data := range map[string][]byte{
-		"cut off": good[:len(good)-5], "changed": append(bytes.Clone(good[:len(good)-1]), good[len(good)-1]^1), "another file": []byte("hello"), "empty": nil,
+		"cut off":      good[:len(good)-5],
+		"changed":      append(bytes.Clone(good[:len(good)-1]), good[len(good)-1]^1),
+		"another file": []byte("hello"),
+		"empty":        nil,
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -89,6 +101,7 @@ func TestDamagedSnapshots(t *testing.T) {
 			if got := w.Run("operator", "snapshot", "save", filepath.Join(dir, "state")); got.Code != 1 {
 				t.Errorf("%+v", got)
 			}
+
 			left, err := os.ReadDir(dir)
 			if err != nil || len(left) > 0 {
 				t.Errorf("left %v %v", left, err)
@@ -97,6 +110,7 @@ func TestDamagedSnapshots(t *testing.T) {
 			if err := os.WriteFile(path, data, 0o600); err != nil {
 				t.Fatal(err)
 			}
+
 			w.Requests = nil
 			for _, verb := range []string{"inspect", "restore"} {
 				got := w.Run("operator", "snapshot", verb, path)
@@ -104,6 +118,7 @@ func TestDamagedSnapshots(t *testing.T) {
 					t.Errorf("%s: %+v", verb, got)
 				}
 			}
+
 			if len(w.Requests) > 0 {
 				t.Errorf("asked %d requests", len(w.Requests))
 			}
@@ -117,6 +132,7 @@ func TestSnapshotRestore(t *testing.T) {
 	if err := os.WriteFile(path, data, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	w := clitest.New(t).On("POST /v1/cluster/snapshot", 204, "")
 	got := w.Run("operator", "snapshot", "restore", path)
 	if got.Code != 2 || len(w.Requests) > 0 {

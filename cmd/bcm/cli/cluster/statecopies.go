@@ -32,9 +32,11 @@ func stateCopiesShow(a *command.App) *cobra.Command {
 			if s.Status == "failing" {
 				return usage.Unmetf("%s", *s.Problem)
 			}
+
 			return nil
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }
@@ -46,11 +48,16 @@ func stateCopiesFields(a *command.App, s client.StateCopies) []format.Field {
 		}
 		return a.Time(*t)
 	}
+
 	fields := []format.Field{
 		{"Status", s.Status},
 		{"Passphrase set", instant(s.PassphraseAt)},
 		{"Copied", every(s.Every)},
-		{Name: "Kept", Value: fmt.Sprintf("the newest %d, and one a day for %s", s.KeepLast, format.Plural(int(s.KeepDaily), "day"))},
+		{
+			Name: "Kept",
+			Value: fmt.Sprintf("the newest %d, and one a day for %s",
+				s.KeepLast, format.Plural(int(s.KeepDaily), "day")),
+		},
 		{"Rehearsed", every(s.RehearseEvery)},
 	}
 	if c := s.Newest; c != nil {
@@ -60,6 +67,7 @@ func stateCopiesFields(a *command.App, s client.StateCopies) []format.Field {
 	if s.CopyError != nil {
 		fields = append(fields, format.Field{"Last attempt", *s.CopyError})
 	}
+
 	if r := s.Rehearsal; r != nil {
 		said := "a manager can be recovered"
 		if r.Error != nil {
@@ -67,6 +75,7 @@ func stateCopiesFields(a *command.App, s client.StateCopies) []format.Field {
 		}
 		fields = append(fields, format.Field{"Last rehearsal", a.Time(r.At)}, format.Field{"Result", said})
 	}
+
 	return fields
 }
 
@@ -76,6 +85,7 @@ func stateCopiesSet(a *command.App) *cobra.Command {
 		last, daily           int
 		json                  bool
 	}
+
 	cmd := &cobra.Command{
 		Use:   "set",
 		Short: "Set the passphrase for copies of the state, or change their schedule",
@@ -89,16 +99,22 @@ If only other flags are set, the passphrase stays as it is.`,
 		Args:    usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			body := make(command.Changes)
-			for _, f := range []struct{ flag, name, text string }{{"every", "every", s.every}, {"rehearse-every", "rehearse_every", s.rehearse}} {
+			for _, f := range []struct{ flag, name, text string }{
+				{"every", "every", s.every},
+				{"rehearse-every", "rehearse_every", s.rehearse},
+			} {
 				if !cmd.Flags().Changed(f.flag) {
 					continue
 				}
+
 				d, err := usage.Duration(f.text)
 				if err != nil {
 					return usage.Errorf("--%s %q: write a duration as 1h or 7d, or 0 for never", f.flag, f.text)
 				}
+
 				body[f.name] = d.String()
 			}
+
 			body.AddFlag(cmd, "keep-last", "keep_last", s.last)
 			body.AddFlag(cmd, "keep-daily", "keep_daily", s.daily)
 			if len(body) == 0 || cmd.Flags().Changed("passphrase-file") {
@@ -106,15 +122,23 @@ If only other flags are set, the passphrase stays as it is.`,
 				if err != nil {
 					return err
 				}
-				body["key"] = command.Changes{"recipient": key.Recipient, "identity": key.Identity, "secret": key.Secret()}
+
+				body["key"] = command.Changes{
+					"recipient": key.Recipient,
+					"identity":  key.Identity,
+					"secret":    key.Secret(),
+				}
 			}
+
 			data, err := a.Send(cmd, "PATCH", stateCopiesPath, body)
 			if err != nil {
 				return err
 			}
+
 			return command.PrintObject(a, cmd, s.json, data, stateCopiesFields)
 		},
 	}
+
 	passphraseFlag(cmd, &s.file)
 	f := cmd.Flags()
 	f.StringVar(&s.every, "every", "", "how often the state is copied")
@@ -122,6 +146,7 @@ If only other flags are set, the passphrase stays as it is.`,
 	f.IntVar(&s.daily, "keep-daily", 0, "number of days to keep the newest copy of each day")
 	f.StringVar(&s.rehearse, "rehearse-every", "", "how often a recovery is rehearsed")
 	command.JSONFlag(cmd, &s.json)
+
 	return cmd
 }
 
@@ -138,10 +163,12 @@ func stateCopiesOff(a *command.App) *cobra.Command {
 			if _, err := a.Send(cmd, "PATCH", stateCopiesPath, command.Changes{"off": true}); err != nil {
 				return err
 			}
+
 			fmt.Fprintln(cmd.OutOrStdout(), "the cluster's state is no longer copied")
 			return nil
 		},
 	}
+
 	command.YesFlag(cmd, &yes)
 	return cmd
 }
@@ -151,43 +178,55 @@ func stateCopiesCopy(a *command.App) *cobra.Command {
 		if s.Newest == nil {
 			return "", format.Value(s.CopyError)
 		}
-		return fmt.Sprintf("copy %s is stored on %s", s.Newest.Name, strings.Join(s.Newest.Storages, ", ")), format.Value(s.CopyError)
+		return fmt.Sprintf("copy %s is stored on %s",
+			s.Newest.Name, strings.Join(s.Newest.Storages, ", ")), format.Value(s.CopyError)
 	})
 }
 
 func stateCopiesRehearse(a *command.App) *cobra.Command {
-	return stateCopiesNow(a, "rehearse", "Rehearse a recovery from the newest copy now", func(s client.StateCopies) (string, string) {
-		if s.Rehearsal == nil {
-			return "", ""
-		}
-		return fmt.Sprintf("a manager can be recovered from copy %s (rehearsed at %s)", s.Rehearsal.Copy, s.Rehearsal.At.Format(time.RFC3339)), format.Value(s.Rehearsal.Error)
-	})
+	return stateCopiesNow(a, "rehearse", "Rehearse a recovery from the newest copy now",
+		func(s client.StateCopies) (string, string) {
+			if s.Rehearsal == nil {
+				return "", ""
+			}
+			return fmt.Sprintf("a manager can be recovered from copy %s (rehearsed at %s)",
+				s.Rehearsal.Copy, s.Rehearsal.At.Format(time.RFC3339)), format.Value(s.Rehearsal.Error)
+		})
 }
 
 // stateCopiesNow returns a command that has the leader do something now and waits until it
 // is done. result returns the message for success, or the error.
-func stateCopiesNow(a *command.App, what, short string, result func(client.StateCopies) (done, wrong string)) *cobra.Command {
+func stateCopiesNow(
+	a *command.App,
+	what, short string,
+	result func(client.StateCopies) (done, wrong string),
+) *cobra.Command {
 	return &cobra.Command{
 		Use:   what,
 		Short: short,
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, _, err := command.Decode[client.StateCopies](a.Send(cmd, "PATCH", stateCopiesPath, command.Changes{what: true}))
+			s, _, err := command.Decode[client.StateCopies](a.Send(cmd, "PATCH", stateCopiesPath,
+				command.Changes{what: true}))
 			for err == nil && (what == "copy" && s.CopyWanted || what == "rehearse" && s.RehearsalWanted) {
 				select {
 				case <-time.After(a.PollInterval):
 				case <-cmd.Context().Done():
 					return cmd.Context().Err()
 				}
+
 				s, _, err = command.Decode[client.StateCopies](a.Send(cmd, "GET", stateCopiesPath, nil))
 			}
+
 			if err != nil {
 				return err
 			}
+
 			done, wrong := result(s)
 			if wrong != "" {
 				return fmt.Errorf("%s: %s", what, wrong)
 			}
+
 			fmt.Fprintln(cmd.OutOrStdout(), format.Line(done))
 			return nil
 		},

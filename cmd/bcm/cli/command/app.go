@@ -41,7 +41,8 @@ func New() *App {
 // AddFlags adds the flags that select a grid to a command and its subcommands.
 func (a *App) AddFlags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
-	f.StringVar(&a.addr, "addr", "", "managers to connect to: URLs, separated by commas and tried in this order (BCM_ADDR)")
+	f.StringVar(&a.addr, "addr", "",
+		"managers to connect to: URLs, separated by commas and tried in this order (BCM_ADDR)")
 	f.StringVar(&a.token, "token", "", "API token; prefer BCM_TOKEN, since other users can see arguments")
 	f.StringVar(&a.cacert, "cacert", "", "file with the cluster's CA certificate (BCM_CACERT)")
 }

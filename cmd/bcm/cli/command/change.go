@@ -35,10 +35,12 @@ func (a *App) Update(cmd *cobra.Command, path string, body Changes, o *Output, w
 	if err := body.Check(cmd); err != nil {
 		return err
 	}
+
 	data, err := a.Send(cmd, "PATCH", path, body)
 	if err != nil {
 		return err
 	}
+
 	return o.Write(cmd, data, "%s is changed", what)
 }
 
@@ -67,6 +69,7 @@ func Set(a *App, s Setter) *cobra.Command {
 			return o.Write(cmd, data, "%s %s is %s", strings.ToLower(argument), args[0], s.Done)
 		},
 	}
+
 	o.Flags(cmd)
 	return cmd
 }
@@ -102,22 +105,27 @@ func Remove(a *App, m Removal) *cobra.Command {
 			if err := m.warn(a, cmd, yes, args); err != nil {
 				return err
 			}
+
 			err := a.Confirm(cmd, yes, cmp.Or(m.Question, "remove "+m.What+" %s"), strings.Join(args, ", "))
 			if err != nil {
 				return err
 			}
+
 			g, err := a.Grid()
 			if err != nil {
 				return err
 			}
+
 			for _, ref := range args {
 				if err := m.remove(cmd, g, ref, o); err != nil {
 					return err
 				}
 			}
+
 			return nil
 		},
 	}
+
 	YesFlag(cmd, &yes)
 	o.Flags(cmd)
 	return cmd
@@ -128,14 +136,17 @@ func (m Removal) warn(a *App, cmd *cobra.Command, yes bool, refs []string) error
 	if m.Warn == nil || yes || !a.IsTerminal(cmd.InOrStdin()) {
 		return nil
 	}
+
 	g, err := a.Grid()
 	if err != nil {
 		return err
 	}
+
 	text, err := m.Warn(cmd, g, refs)
 	if err == nil && text != "" {
 		fmt.Fprintln(cmd.ErrOrStderr(), format.Line(text))
 	}
+
 	return err
 }
 
@@ -146,17 +157,21 @@ func (m Removal) remove(cmd *cobra.Command, g *Grid, ref string, o Output) error
 			return err
 		}
 	}
+
 	var query url.Values
 	if m.Query != nil {
 		query = m.Query()
 	}
+
 	done := cmp.Or(m.Done, "removed")
 	if m.Remains != nil {
 		done = strings.TrimSuffix(done+"; "+m.Remains(cmd, g, ref), "; ")
 	}
+
 	data, err := g.Call(cmd.Context(), "DELETE", m.Path(ref), query, nil)
 	if err != nil {
 		return err
 	}
+
 	return o.Write(cmd, data, "%s %s is %s", m.What, ref, done)
 }

@@ -89,15 +89,22 @@ func (a *App) AddCompletion(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		a.AddCompletion(sub)
 	}
+
 	if cmd.HasSubCommands() {
 		return
 	}
+
 	arguments, values := usageWords(cmd)
 	if cmd.ValidArgsFunction == nil {
-		cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		cmd.ValidArgsFunction = func(
+			cmd *cobra.Command,
+			args []string,
+			prefix string,
+		) ([]string, cobra.ShellCompDirective) {
 			return a.suggestArgument(cmd, arguments, len(args), prefix)
 		}
 	}
+
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		name := cmp.Or(strings.Join(f.Annotations[nounAnnotation], ""), strings.ToLower(values[f.Name]), f.Name)
 		_, known := nouns[name]
@@ -105,9 +112,13 @@ func (a *App) AddCompletion(cmd *cobra.Command) {
 		if done || !known || f.Value.Type() == "bool" {
 			return
 		}
-		must(cmd.RegisterFlagCompletionFunc(f.Name, func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-			return a.Suggest(cmd, name, prefix)
-		}))
+
+		must(cmd.RegisterFlagCompletionFunc(
+			f.Name,
+			func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+				return a.Suggest(cmd, name, prefix)
+			},
+		))
 	})
 }
 
@@ -126,12 +137,18 @@ func usageWords(cmd *cobra.Command) (arguments []string, values map[string]strin
 			arguments = append(arguments, word)
 		}
 	}
+
 	return arguments, values
 }
 
 // suggestArgument returns suggestions for the i-th argument. The last word of the usage line
 // stands for all further arguments if it ends in dots.
-func (a *App) suggestArgument(cmd *cobra.Command, words []string, i int, prefix string) ([]string, cobra.ShellCompDirective) {
+func (a *App) suggestArgument(
+	cmd *cobra.Command,
+	words []string,
+	i int,
+	prefix string,
+) ([]string, cobra.ShellCompDirective) {
 	last := len(words) - 1
 	if i > last && last >= 0 && strings.Contains(words[last], "...") {
 		i = last
@@ -139,6 +156,7 @@ func (a *App) suggestArgument(cmd *cobra.Command, words []string, i int, prefix 
 	if i >= len(words) {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
+
 	word := strings.Trim(words[i], "[].")
 	switch {
 	case word == "FILE":
@@ -146,6 +164,7 @@ func (a *App) suggestArgument(cmd *cobra.Command, words []string, i int, prefix 
 	case strings.Contains(word, "|"):
 		return strings.Split(word, "|"), cobra.ShellCompDirectiveNoFileComp
 	}
+
 	return a.Suggest(cmd, cmp.Or(cmd.Annotations[word], strings.ToLower(word)), prefix)
 }
 
@@ -157,19 +176,24 @@ func (a *App) Suggest(cmd *cobra.Command, name, prefix string) ([]string, cobra.
 	if !ok || err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
+
 	ctx, cancel := context.WithTimeout(cmd.Context(), a.CompletionTimeout)
 	defer cancel()
+
 	query, err := url.ParseQuery(n.query)
 	must(err)
 	query.Set("limit", maxSuggestions)
+
 	if prefix != "" {
 		query.Set("q", prefix)
 	}
+
 	type row struct{ ID, Name, Status, Task, Client, Origin string }
 	p, _, err := Decode[struct{ Items []row }](g.Call(ctx, "GET", Path(n.path), query, nil))
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
+
 	var suggestions []string
 	for _, r := range p.Items {
 		text, about := r.Name, r.Status
@@ -177,14 +201,17 @@ func (a *App) Suggest(cmd *cobra.Command, name, prefix string) ([]string, cobra.
 			text = r.ID
 			about = cmp.Or(r.Name, r.Task, r.Client) + " " + r.Status
 		}
+
 		if r.Origin != access.OriginCluster {
 			about += " " + r.Origin
 		}
 		if about = format.Line(about); about != "" {
 			text = cobra.CompletionWithDesc(text, about)
 		}
+
 		suggestions = append(suggestions, text)
 	}
+
 	return suggestions, cobra.ShellCompDirectiveNoFileComp
 }
 
@@ -194,13 +221,16 @@ func (a *App) SuggestPaths(cmd *cobra.Command, from, prefix string) ([]string, c
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
+
 	ctx, cancel := context.WithTimeout(cmd.Context(), a.CompletionTimeout)
 	defer cancel()
+
 	dir := prefix[:strings.LastIndex(prefix, "/")+1]
 	f, _, err := Decode[client.Folder](g.Call(ctx, "GET", from, url.Values{"path": {cmp.Or(dir, "/")}}, nil))
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
+
 	var suggestions []string
 	for _, e := range f.Items {
 		text := format.Value(e.Path)
@@ -211,5 +241,6 @@ func (a *App) SuggestPaths(cmd *cobra.Command, from, prefix string) ([]string, c
 			suggestions = append(suggestions, text)
 		}
 	}
+
 	return suggestions, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 }

@@ -15,13 +15,49 @@ func TestCompletion(t *testing.T) {
 		want     string
 		requests string
 	}{
-		{args: []string{"node", "show", ""}, on: "GET /v1/nodes", body: clitest.ListOf(clitest.NodeRow, clitest.LostRow), want: "backup-1\tonline\nbackup-2\toffline\n", requests: "GET /v1/nodes?limit=200"},
-		{args: []string{"node", "show", "ba"}, on: "GET /v1/nodes", body: clitest.ListOf(clitest.NodeRow), want: "backup-1\tonline\n", requests: "GET /v1/nodes?limit=200&q=ba"},
+		{
+			args:     []string{"node", "show", ""},
+			on:       "GET /v1/nodes",
+			body:     clitest.ListOf(clitest.NodeRow, clitest.LostRow),
+			want:     "backup-1\tonline\nbackup-2\toffline\n",
+			requests: "GET /v1/nodes?limit=200",
+		},
+		{
+			args:     []string{"node", "show", "ba"},
+			on:       "GET /v1/nodes",
+			body:     clitest.ListOf(clitest.NodeRow),
+			want:     "backup-1\tonline\n",
+			requests: "GET /v1/nodes?limit=200&q=ba",
+		},
 		{[]string{"node", "mode", "backup-1", ""}, "", "", "active\ndraining\nmaintenance\nstandalone\nmanaged\n", ""},
-		{args: []string{"user", "show", ""}, on: "GET /v1/users", body: clitest.ListOf(clitest.UserRow), want: "ada\n", requests: "GET /v1/users?limit=200"},
-		{args: []string{"task", "run", ""}, on: "GET /v1/tasks", body: clitest.ListOf(clitest.TaskRow), want: "web-data\n", requests: "GET /v1/tasks?limit=200"},
-		{args: []string{"backup", "restore", ""}, on: "GET /v1/backups", body: clitest.ListOf(clitest.DoneRow), want: "b1\tweb-data succeeded\n", requests: "GET /v1/backups?limit=200&status=succeeded&status=warning"},
-		{args: []string{"backup", "restore", "b1", "--node", ""}, on: "GET /v1/nodes", body: clitest.ListOf(clitest.NodeRow), want: "backup-1\tonline\n", requests: "GET /v1/nodes?limit=200&role=backup-manager"},
+		{
+			args:     []string{"user", "show", ""},
+			on:       "GET /v1/users",
+			body:     clitest.ListOf(clitest.UserRow),
+			want:     "ada\n",
+			requests: "GET /v1/users?limit=200",
+		},
+		{
+			args:     []string{"task", "run", ""},
+			on:       "GET /v1/tasks",
+			body:     clitest.ListOf(clitest.TaskRow),
+			want:     "web-data\n",
+			requests: "GET /v1/tasks?limit=200",
+		},
+		{
+			args:     []string{"backup", "restore", ""},
+			on:       "GET /v1/backups",
+			body:     clitest.ListOf(clitest.DoneRow),
+			want:     "b1\tweb-data succeeded\n",
+			requests: "GET /v1/backups?limit=200&status=succeeded&status=warning",
+		},
+		{
+			args:     []string{"backup", "restore", "b1", "--node", ""},
+			on:       "GET /v1/nodes",
+			body:     clitest.ListOf(clitest.NodeRow),
+			want:     "backup-1\tonline\n",
+			requests: "GET /v1/nodes?limit=200&role=backup-manager",
+		},
 		{[]string{"backup", "restore", "b1", "--overwrite", ""}, "", "", "never\nalways\nif-newer\nbeside\n", ""},
 		{[]string{"node", "list", "--status", ""}, "", "", "joining\nonline\ndegraded\noffline\nleft\n", ""},
 		{[]string{"node", "show", "x", ""}, "", "", "", ""},
@@ -32,6 +68,7 @@ func TestCompletion(t *testing.T) {
 			if c.on != "" {
 				w.On(c.on, 200, c.body)
 			}
+
 			got := w.Run(append([]string{"__complete"}, c.args...)...)
 			offers, _, _ := strings.Cut(got.Out, ":")
 			if offers != c.want || w.LastRequest() != c.requests {

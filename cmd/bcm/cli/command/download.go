@@ -22,16 +22,28 @@ func Download(cmd *cobra.Command, g *Grid, path string, query url.Values, to str
 	if err != nil {
 		return err
 	}
-	content := &resumed{ctx: cmd.Context(), grid: g, path: path, query: query, body: res.Body, etag: res.Header.Get("ETag"), length: res.ContentLength}
+
+	content := &resumed{
+		ctx:    cmd.Context(),
+		grid:   g,
+		path:   path,
+		query:  query,
+		body:   res.Body,
+		etag:   res.Header.Get("ETag"),
+		length: res.ContentLength,
+	}
 	defer func() { _ = content.body.Close() }() // only reading
+
 	if to == "-" {
 		_, err := io.Copy(cmd.OutOrStdout(), content)
 		return err
 	}
+
 	n, err := Save(to, content, nil)
 	if err != nil {
 		return err
 	}
+
 	fmt.Fprintf(cmd.OutOrStdout(), "%s: %s\n", format.Line(to), format.Size(n))
 	return nil
 }
@@ -54,18 +66,21 @@ func Replace(path string, from io.Reader, check func(f *os.File) error) (n int64
 	if err := f.Chmod(0o600); err != nil { // a leftover file may be readable by others
 		return 0, errors.Join(err, f.Close())
 	}
+
 	n, err = io.Copy(f, from)
 	if err == nil && check != nil {
 		if _, err = f.Seek(0, io.SeekStart); err == nil {
 			err = check(f)
 		}
 	}
+
 	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
 		err = os.Rename(path+".part", path)
 	}
 	if err != nil {
 		return n, errors.Join(err, os.Remove(path+".part"))
 	}
+
 	return n, nil
 }
 
@@ -95,12 +110,18 @@ func (r *resumed) Read(p []byte) (int, error) {
 			r.tries = 0
 			return n, nil // the next call returns the error again
 		}
+
 		if r.at == r.length { // with HTTP/2, the connection can still break before the response ends
 			return 0, io.EOF
 		}
-		if err == nil || errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) || r.etag == "" || r.ctx.Err() != nil {
+
+		if err == nil ||
+			errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) ||
+			r.etag == "" ||
+			r.ctx.Err() != nil {
 			return 0, err
 		}
+
 		if err := r.resume(err); err != nil {
 			return 0, err
 		}
@@ -115,6 +136,7 @@ func (r *resumed) resume(why error) error {
 		case <-r.ctx.Done():
 			return r.ctx.Err()
 		}
+
 		res, err := r.grid.managers.Continue(r.ctx, r.path, r.query, r.at, r.etag)
 		if err != nil {
 			why = r.grid.networkError(r.ctx, err)
@@ -123,10 +145,12 @@ func (r *resumed) resume(why error) error {
 			}
 			continue
 		}
+
 		etag := res.Header.Get("ETag")
 		if res.StatusCode == http.StatusOK && etag != "" && etag != r.etag {
 			return errors.Join(errors.New("the file changed during the download; start again"), res.Body.Close())
 		}
+
 		_ = r.body.Close() // the connection is broken
 		r.body = res.Body
 		if res.StatusCode == http.StatusOK { // the manager sends the whole file again
@@ -135,8 +159,10 @@ func (r *resumed) resume(why error) error {
 				continue
 			}
 		}
+
 		r.tries++
 		return nil
 	}
+
 	return fmt.Errorf("the download was interrupted after %s: %w", format.Size(r.at), why)
 }

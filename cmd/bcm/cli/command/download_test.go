@@ -22,12 +22,14 @@ func broken(content, etag string, ranges bool) http.Handler {
 		} else if etag != "" {
 			w.Header().Set("ETag", fmt.Sprintf("%q", etag))
 		}
+
 		if !ranges {
 			r.Header.Del("Range")
 		}
 		if calls < 4 {
 			w = &cut{w, 3 * calls}
 		}
+
 		http.ServeContent(w, r, "", time.Time{}, strings.NewReader(content))
 	})
 }
@@ -44,6 +46,7 @@ func (c *cut) Write(p []byte) (int, error) {
 		_ = http.NewResponseController(c.ResponseWriter).Flush()
 		panic(http.ErrAbortHandler)
 	}
+
 	return c.ResponseWriter.Write(p)
 }
 
@@ -64,6 +67,7 @@ func TestDownloadResumes(t *testing.T) {
 			w.Real = broken(content, c.etag, c.ranges)
 			to := filepath.Join(t.TempDir(), "file")
 			got := w.Run("backup", "files", "b1", "/f", "--get", to)
+
 			data, err := os.ReadFile(to)
 			if got.Code != c.code || c.code == 0 && string(data) != content || c.code != 0 && err == nil {
 				t.Errorf("%+v, %q, %v", got, data, err)

@@ -43,27 +43,43 @@ func (a *App) Grid() (*Grid, error) {
 
 // newGrid returns a client for a grid. It pauses this long between attempts.
 func newGrid(t target, pause time.Duration) (*Grid, error) {
-	c := client.Config{Addresses: t.addrs, Token: t.token, CA: t.ca, Public: t.public}
+	c := client.Config{
+		Addresses: t.addrs,
+		Token:     t.token,
+		CA:        t.ca,
+		Public:    t.public,
+	}
+
 	if t.cert != "" {
 		cert, err := textfile.ReadPEM(t.cert)
 		if err != nil {
 			return nil, fmt.Errorf("reading the client certificate: %w", err)
 		}
+
 		key, err := textfile.ReadPEM(t.key)
 		if err != nil {
 			return nil, fmt.Errorf("reading the key of the client certificate: %w", err)
 		}
+
 		pair, err := tls.X509KeyPair(cert, key)
 		if err != nil {
 			return nil, fmt.Errorf("reading the client certificate: %w", err)
 		}
+
 		c.Identity = &pair
 	}
+
 	g, err := client.New(c)
 	if err != nil {
 		return nil, err
 	}
-	return &Grid{Retry: 20 * pause, Pause: pause, managers: g, target: t}, nil
+
+	return &Grid{
+		Retry:    20 * pause,
+		Pause:    pause,
+		managers: g,
+		target:   t,
+	}, nil
 }
 
 // Manager returns a client for a single manager, given by name or ID.
@@ -75,10 +91,12 @@ func (g *Grid) Manager(ctx context.Context, ref string) (*Grid, error) {
 	if !slices.Contains(n.Roles, grid.RoleManager) {
 		return nil, usage.Errorf("node %s is not a manager", ref)
 	}
+
 	t := g.target
 	if t.addrs, err = addresses(n.Address); err != nil {
 		return nil, err
 	}
+
 	return newGrid(t, g.Pause)
 }
 
@@ -95,9 +113,11 @@ const longestElection = 10 * time.Second
 func Path(parts ...string) string {
 	var b strings.Builder
 	b.WriteString("/v1")
+
 	for _, one := range parts {
 		b.WriteString("/" + url.PathEscape(one))
 	}
+
 	return b.String()
 }
 
@@ -111,6 +131,7 @@ func (g *Grid) Open(ctx context.Context, method, path string, query url.Values, 
 		if err == nil {
 			return res, nil
 		}
+
 		refusal, _ := errors.AsType[*client.Refusal](err)
 		if refusal != nil && refusal.Err.Code == fsm.Unavailable && refusal.RetryAfter > longestElection {
 			return nil, refusal // the majority of managers is lost
@@ -118,6 +139,7 @@ func (g *Grid) Open(ctx context.Context, method, path string, query url.Values, 
 		if once || waited >= g.Retry || fsm.CodeOf(err) != fsm.Unavailable || errors.Is(err, ctx.Err()) {
 			return nil, g.networkError(ctx, err)
 		}
+
 		select {
 		case <-time.After(g.Pause):
 		case <-ctx.Done():
@@ -133,10 +155,12 @@ func (g *Grid) Call(ctx context.Context, method, path string, query url.Values, 
 		return nil, err
 	}
 	defer res.Body.Close()
+
 	data, err := io.ReadAll(res.Body)
 	if err != nil {
 		return nil, fmt.Errorf("reading the response: %w", err)
 	}
+
 	return data, pendingApproval(res, data)
 }
 
@@ -151,11 +175,14 @@ func pendingApproval(res *http.Response, body []byte) error {
 	if id == "" || res.StatusCode != http.StatusAccepted {
 		return nil
 	}
+
 	var approval client.Approval
 	if err := Unmarshal(body, &approval); err != nil {
 		return err
 	}
-	return usage.Unmetf("nothing has changed yet: %s. Another user must approve it: bcm approval grant %s", approval.Reason, id)
+
+	return usage.Unmetf("nothing has changed yet: %s. Another user must approve it: bcm approval grant %s",
+		approval.Reason, id)
 }
 
 // Send sends one request and returns the response body.

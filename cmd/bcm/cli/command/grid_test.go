@@ -21,9 +21,12 @@ func TestNoManagerAnswers(t *testing.T) {
 	one := clitest.UnusedAddress(t)
 	two := clitest.UnusedAddress(t)
 	w.Env["BCM_ADDR"] = one + "," + two
+
 	got := w.Run("node", "list")
-	if got.Code != 1 || !strings.HasPrefix(got.Err, "bcm: no manager answers\n  "+one[len("https://"):]+": ") ||
-		!strings.Contains(got.Err, "\n  "+two[len("https://"):]+": ") || !strings.Contains(got.Err, "connection refused") {
+	if got.Code != 1 ||
+		!strings.HasPrefix(got.Err, "bcm: no manager answers\n  "+one[len("https://"):]+": ") ||
+		!strings.Contains(got.Err, "\n  "+two[len("https://"):]+": ") ||
+		!strings.Contains(got.Err, "connection refused") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -35,6 +38,7 @@ func TestUnknownAuthority(t *testing.T) {
 	if got.Code != 1 || !strings.Contains(got.Err, "Give the cluster's CA certificate with --cacert FILE") {
 		t.Errorf("%+v", got)
 	}
+
 	w.Env["BCM_CACERT"] = "/nonexistent"
 	got = w.Run("node", "list")
 	if got.Code != 1 || !strings.Contains(got.Err, "reading the certificate authority") {
@@ -50,21 +54,55 @@ func TestErrorResponses(t *testing.T) {
 		code   int
 		says   string
 	}{
-		{name: "no right", status: 403, body: `{"status":403,"code":"denied","detail":"user ada needs the right users:write","request_id":"r1"}`, code: 1,
-			says: "bcm: user ada needs the right users:write\n"},
-		{name: "logged out", status: 401, body: `{"status":401,"code":"unauthorized","detail":"the session has ended","request_id":"r2"}`, code: 1,
-			says: "bcm: the session has ended\nLog in with: bcm login\n"},
-		{name: "wrong field", status: 422, body: `{"status":422,"code":"invalid","detail":"groups: no group \"x\"","request_id":"r3","errors":[{"field":"groups","message":"no group \"x\""}]}`, code: 2,
-			says: "bcm: groups: no group \"x\"\n"},
-		{name: "two wrong fields", status: 422, body: `{"status":422,"code":"invalid","detail":"two fields are wrong","request_id":"r3","errors":[{"field":"a","message":"x"},{"field":"b","message":"y"}]}`, code: 2,
-			says: "bcm: two fields are wrong\n  a: x\n  b: y\n"},
-		{name: "conflict", status: 409, body: `{"status":409,"code":"conflict","detail":"the name is taken","request_id":"r4"}`, code: 1, says: "bcm: the name is taken\n"},
+		{
+			name:   "no right",
+			status: 403,
+			body:   `{"status":403,"code":"denied","detail":"user ada needs the right users:write","request_id":"r1"}`,
+			code:   1,
+			says:   "bcm: user ada needs the right users:write\n",
+		},
+		{
+			name:   "logged out",
+			status: 401,
+			body:   `{"status":401,"code":"unauthorized","detail":"the session has ended","request_id":"r2"}`,
+			code:   1,
+			says:   "bcm: the session has ended\nLog in with: bcm login\n",
+		},
+		{
+			name:   "wrong field",
+			status: 422,
+			body: `{"status":422,"code":"invalid","detail":"groups: ` +
+				`no group \"x\"","request_id":"r3","errors":[{"field":"groups","message":"no group \"x\""}]}`,
+			code: 2,
+			says: "bcm: groups: no group \"x\"\n",
+		},
+		{
+			name:   "two wrong fields",
+			status: 422,
+			body: `{"status":422,"code":"invalid","detail":"two fields are ` +
+				`wrong","request_id":"r3","errors":[{"field":"a","message":"x"},{"field":"b","message":"y"}]}`,
+			code: 2,
+			says: "bcm: two fields are wrong\n  a: x\n  b: y\n",
+		},
+		{
+			name:   "conflict",
+			status: 409,
+			body:   `{"status":409,"code":"conflict","detail":"the name is taken","request_id":"r4"}`,
+			code:   1,
+			says:   "bcm: the name is taken\n",
+		},
 		{"fault", 500, `{"status":500,"code":"internal","detail":"a fault of ours","request_id":"r5"}`, 1,
 			"bcm: a fault of ours\n  (request r5; see the log of the manager)\n"},
 		{"no leader", 503, clitest.Leaderless, 1,
 			"bcm: the managers have no leader at the moment; try again\n  (request r7; see the log of the manager)\n"},
-		{name: "perhaps done", status: 504, body: `{"status":504,"code":"outcome_unknown","detail":"no answer came in time","request_id":"r8"}`, code: 1,
-			says: "bcm: no answer came in time\n  (request r8; see the log of the manager)\nThe change may have been made. Check before you try again.\n"},
+		{
+			name:   "perhaps done",
+			status: 504,
+			body:   `{"status":504,"code":"outcome_unknown","detail":"no answer came in time","request_id":"r8"}`,
+			code:   1,
+			says: "bcm: no answer came in time\n  (request r8; see the log of the manager)\n" +
+				"The change may have been made. Check before you try again.\n",
+		},
 		{"another server", 502, `<html>`, 1, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -82,7 +120,8 @@ func TestErrorResponses(t *testing.T) {
 
 // Changes are retried during an election.
 func TestRetryDuringElection(t *testing.T) {
-	w := clitest.New(t).On("PATCH /v1/users/ada", 503, clitest.Leaderless).On("PATCH /v1/users/ada", 503, clitest.Leaderless).
+	w := clitest.New(t).On("PATCH /v1/users/ada", 503, clitest.Leaderless).
+		On("PATCH /v1/users/ada", 503, clitest.Leaderless).
 		On("PATCH /v1/users/ada", 200, clitest.UserRow)
 	got := w.Run("user", "disable", "ada")
 	if got.Code != 0 || len(w.Requests) != 3 {

@@ -92,6 +92,7 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			g, err := a.Grid()
 			if err != nil {
 				return err
@@ -99,18 +100,22 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 			if l.Desired == nil && (o.JSON || o.Quiet) {
 				return l.stream(cmd, g, l.at(args), query, o)
 			}
+
 			rows, err := g.Rows(cmd.Context(), l.at(args), query, o.most(cmd))
 			if err != nil {
 				return err
 			}
+
 			err = l.Print(a, cmd, o.Output, rows)
 			if err != nil || l.Note == nil || o.JSON || o.Quiet {
 				return err
 			}
+
 			l.Note(cmd, g)
 			return nil
 		},
 	}
+
 	f := cmd.Flags()
 	JSONFlag(cmd, &o.JSON)
 	f.BoolVarP(&o.Quiet, "quiet", "q", false, "print only IDs")
@@ -118,9 +123,11 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 	f.SetNormalizeFunc(searched)
 	f.StringVar(&o.sort, "sort", "", "sort by these fields, separated by commas; a minus in front reverses the order")
 	f.IntVar(&o.limit, "limit", DefaultLimit, "maximum number of rows; 0 for all, the default with --json and -q")
+
 	for _, one := range l.Filters {
 		one.add(cmd)
 	}
+
 	return cmd
 }
 
@@ -140,6 +147,7 @@ func (l Listing[T]) at(args []string) string {
 	if len(args) == 0 {
 		return l.Path
 	}
+
 	return fmt.Sprintf(l.Path, url.PathEscape(args[0]))
 }
 
@@ -149,6 +157,7 @@ func (f Filter) add(cmd *cobra.Command) {
 	} else {
 		cmd.Flags().StringSlice(f.Name, nil, f.Usage)
 	}
+
 	switch {
 	case f.YesNo:
 		FlagValues(cmd, f.Name, []string{"true", "false"})
@@ -167,6 +176,7 @@ func (l Listing[T]) query(a *App, cmd *cobra.Command, o listOptions) (url.Values
 	if err := o.Check(cmd); err != nil {
 		return nil, err
 	}
+
 	query := make(url.Values)
 	if o.search != "" {
 		query.Set("q", o.search)
@@ -174,6 +184,7 @@ func (l Listing[T]) query(a *App, cmd *cobra.Command, o listOptions) (url.Values
 	if o.sort != "" {
 		query.Set("sort", o.sort)
 	}
+
 	for _, f := range l.Filters {
 		values, err := f.given(a, cmd)
 		if err != nil {
@@ -183,6 +194,7 @@ func (l Listing[T]) query(a *App, cmd *cobra.Command, o listOptions) (url.Values
 			query[f.Name] = values
 		}
 	}
+
 	return query, nil
 }
 
@@ -194,17 +206,21 @@ func (f Filter) given(a *App, cmd *cobra.Command) ([]string, error) {
 	if !f.YesNo && !f.Time {
 		return cmd.Flags().GetStringSlice(f.Name)
 	}
+
 	text, err := cmd.Flags().GetString(f.Name)
 	if err != nil {
 		return nil, err
 	}
+
 	if f.Time {
 		text, err = usage.PastTime(a.Now(), f.Name, text)
 		return []string{text}, err
 	}
+
 	if _, err := strconv.ParseBool(text); err != nil {
 		return nil, usage.Errorf("--%s %q: must be true or false", f.Name, text)
 	}
+
 	return []string{text}, nil
 }
 
@@ -216,6 +232,7 @@ func (g *Grid) Rows(ctx context.Context, path string, query url.Values, limit in
 		all.Total, all.Next = p.Total, p.Next
 		return nil
 	})
+
 	return all, err
 }
 
@@ -226,6 +243,7 @@ func (g *Grid) pages(ctx context.Context, path string, query url.Values, limit i
 		if limit > 0 {
 			ask = min(limit-had, MaxPage)
 		}
+
 		query.Set("limit", strconv.Itoa(ask))
 		p, _, err := Decode[Page](g.Call(ctx, "GET", path, query, nil))
 		if err != nil {
@@ -234,10 +252,12 @@ func (g *Grid) pages(ctx context.Context, path string, query url.Values, limit i
 		if err := do(p); err != nil {
 			return err
 		}
+
 		had += len(p.Items)
 		if p.Next == "" || limit > 0 && had >= limit {
 			return nil
 		}
+
 		query.Set("next", p.Next)
 	}
 }
@@ -254,8 +274,10 @@ func (l Listing[T]) stream(cmd *cobra.Command, g *Grid, path string, query url.V
 			}
 			rows++
 		}
+
 		return out.Flush()
 	})
+
 	switch {
 	case err != nil || o.Quiet:
 	case rows == 0:
@@ -263,6 +285,7 @@ func (l Listing[T]) stream(cmd *cobra.Command, g *Grid, path string, query url.V
 	default:
 		_, err = out.WriteString("\n]\n")
 	}
+
 	return errors.Join(err, out.Flush())
 }
 
@@ -272,14 +295,17 @@ func (l Listing[T]) streamRow(out *bufio.Writer, o listOptions, item json.RawMes
 		if err := Unmarshal(item, &row); err != nil {
 			return err
 		}
+
 		_, err := fmt.Fprintln(out, format.Line(l.ID(row)))
 		return err
 	}
+
 	var text bytes.Buffer
 	text.WriteString(map[bool]string{true: "[\n  ", false: ",\n  "}[first])
 	if err := json.Indent(&text, item, "  ", "  "); err != nil {
 		return fmt.Errorf("reading the response: %w", err)
 	}
+
 	_, err := out.Write(text.Bytes())
 	return err
 }
@@ -292,10 +318,12 @@ func (l Listing[T]) Print(a *App, cmd *cobra.Command, o Output, p Page) error {
 			return err
 		}
 	}
+
 	err := l.printRows(a, cmd, o, p, rows)
 	if err != nil || l.Desired == nil {
 		return err
 	}
+
 	return l.Desired(rows)
 }
 
@@ -307,22 +335,27 @@ func (l Listing[T]) printRows(a *App, cmd *cobra.Command, o Output, p Page, rows
 		}
 		return format.JSON(out, p.Items)
 	}
+
 	if o.Quiet {
 		for _, r := range rows {
 			fmt.Fprintln(out, format.Line(l.ID(r)))
 		}
 		return nil
 	}
+
 	if len(rows) == 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "no %s\n", l.What)
 		return nil
 	}
+
 	if err := Table(a, cmd, l.Columns(a), rows); err != nil {
 		return err
 	}
 	if p.Next != "" {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%d of %s %s; use --limit 0 to list all\n", len(rows), format.Count(int64(p.Total)), l.What)
+		fmt.Fprintf(cmd.ErrOrStderr(), "%d of %s %s; use --limit 0 to list all\n",
+			len(rows), format.Count(int64(p.Total)), l.What)
 	}
+
 	return nil
 }
 
@@ -348,6 +381,7 @@ func Show[T any](a *App, s Object[T]) *cobra.Command {
 			return PrintObject(a, cmd, asJSON, data, s.Fields)
 		},
 	}
+
 	JSONFlag(cmd, &asJSON)
 	return cmd
 }

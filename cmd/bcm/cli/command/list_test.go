@@ -22,6 +22,7 @@ func TestEmptyList(t *testing.T) {
 	if got.Out != "" || got.Err != "no nodes\n" || got.Code != 0 {
 		t.Errorf("%+v", got)
 	}
+
 	got = w.Run("node", "list", "--json")
 	if got.Out != "[]\n" || got.Code != 0 {
 		t.Errorf("%+v", got)
@@ -33,19 +34,52 @@ func TestListQueries(t *testing.T) {
 		args []string
 		want string
 	}{
-		{args: []string{"node", "list", "--status", "online,offline", "--role", "backup-manager", "--mode", "active", "--site", "fra1"},
-			want: "/v1/nodes?limit=100&mode=active&role=backup-manager&site=fra1&status=online&status=offline"},
-		{args: []string{"node", "list", "--search", "b&1", "--sort", "-name,id", "--limit", "5"}, want: "/v1/nodes?limit=5&q=b%261&sort=-name%2Cid"},
+		{
+			args: []string{
+				"node", "list", "--status", "online,offline", "--role", "backup-manager", "--mode",
+				"active", "--site", "fra1",
+			},
+			want: "/v1/nodes?limit=100&mode=active&role=backup-manager&site=fra1&status=online&status=offline",
+		},
+		{
+			args: []string{"node", "list", "--search", "b&1", "--sort", "-name,id", "--limit", "5"},
+			want: "/v1/nodes?limit=5&q=b%261&sort=-name%2Cid",
+		},
 		{[]string{"user", "list", "--enabled", "true", "--q", "ada"}, "/v1/users?enabled=true&limit=100&q=ada"},
 		{[]string{"user", "list", "--enabled=false", "--group", "Backup users", "--origin", "cluster"},
 			"/v1/users?enabled=false&group=Backup+users&limit=100&origin=cluster"},
 		{[]string{"user", "list", "--sync", "drift,waiting"}, "/v1/users?limit=100&sync=drift&sync=waiting"},
-		{args: []string{"task", "list", "--client", "a", "--client", "b", "--schedule", "s"}, want: "/v1/tasks?client=a&client=b&limit=100&schedule=s"},
-		{args: []string{"backup", "list", "--status", "failed", "--task", "t", "--node", "n", "--from", "24h", "--to", "2026-03-01T00:00:00+01:00"},
-			want: "/v1/backups?from=2026-02-28T12%3A00%3A00Z&limit=100&node=n&status=failed&task=t&to=2026-02-28T23%3A00%3A00Z"},
-		{args: []string{"backup", "list", "--from", "7d", "--limit", "0"}, want: "/v1/backups?from=2026-02-22T12%3A00%3A00Z&limit=1000"},
+		{
+			args: []string{"task", "list", "--client", "a", "--client", "b", "--schedule", "s"},
+			want: "/v1/tasks?client=a&client=b&limit=100&schedule=s",
+		},
+		{
+			args: []string{
+				"backup",
+				"list",
+				"--status",
+				"failed",
+				"--task",
+				"t",
+				"--node",
+				"n",
+				"--from",
+				"24h",
+				"--to",
+				"2026-03-01T00:00:00+01:00",
+			},
+			want: "/v1/backups?from=2026-02-28T12%3A00%3A00Z&limit=100&node=n&status=failed&" +
+				"task=t&to=2026-02-28T23%3A00%3A00Z",
+		},
+		{
+			args: []string{"backup", "list", "--from", "7d", "--limit", "0"},
+			want: "/v1/backups?from=2026-02-22T12%3A00%3A00Z&limit=1000",
+		},
 		{[]string{"cert", "list", "--node", "n"}, "/v1/certificates?limit=100&node=n"},
-		{args: []string{"audit", "list", "--by", "user:ada", "--action", "user.create"}, want: "/v1/events?action=user.create&by=user%3Aada&limit=100"},
+		{
+			args: []string{"audit", "list", "--by", "user:ada", "--action", "user.create"},
+			want: "/v1/events?action=user.create&by=user%3Aada&limit=100",
+		},
 	} {
 		t.Run(strings.Join(c.args, " "), func(t *testing.T) {
 			path, _, _ := strings.Cut(c.want, "?")
@@ -65,6 +99,7 @@ func TestListFollowsCursors(t *testing.T) {
 			On("GET /v1/nodes", 200, `{"items":[`+clitest.LostRow+`],"total":3,"next":"p3"}`).
 			On("GET /v1/nodes", 200, `{"items":[`+clitest.NodeRow+`],"total":3}`)
 	}
+
 	for _, all := range []string{"-q --limit 0", "-q", "--json"} {
 		w := pages(t)
 		got := w.Run(append([]string{"node", "list"}, strings.Fields(all)...)...)
@@ -75,6 +110,7 @@ func TestListFollowsCursors(t *testing.T) {
 			t.Errorf("%s asked %q", all, w.Requests)
 		}
 	}
+
 	w := pages(t)
 	got := w.Run("node", "list", "--limit", "2")
 	if len(w.Requests) != 2 || w.Requests[1] != "GET /v1/nodes?limit=1&next=p2" {

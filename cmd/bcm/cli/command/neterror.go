@@ -35,11 +35,13 @@ func (g *Grid) networkError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+
 	failed := urlErrors(err)
 	_, ok := errors.AsType[*client.Refusal](err)
 	if ok || len(failed) == 0 {
 		return err
 	}
+
 	text := "no manager answers"
 	for _, e := range failed {
 		host := e.URL
@@ -48,10 +50,12 @@ func (g *Grid) networkError(ctx context.Context, err error) error {
 		}
 		text += "\n  " + host + ": " + e.Err.Error()
 	}
+
 	hint := hintOf(err)
 	if hint == "" && g.target.guessed {
 		hint = "\nName the managers with --addr or BCM_ADDR, or log in: bcm login --addr https://HOST:7443"
 	}
+
 	return &unreachableError{text + hint, err}
 }
 
@@ -60,6 +64,7 @@ func urlErrors(err error) []*url.Error {
 	if e, ok := err.(*url.Error); ok { //nolint:errorlint // this function walks the error tree itself
 		return []*url.Error{e}
 	}
+
 	var found []*url.Error
 	switch e := err.(type) { //nolint:errorlint // as above
 	case interface{ Unwrap() []error }:
@@ -69,6 +74,7 @@ func urlErrors(err error) []*url.Error {
 	case interface{ Unwrap() error }:
 		return urlErrors(e.Unwrap())
 	}
+
 	return found
 }
 
@@ -82,6 +88,7 @@ func hintOf(err error) string {
 	case host:
 		return "\nConnect with a host name that the manager's certificate contains."
 	}
+
 	return ""
 }
 
@@ -118,6 +125,7 @@ func (a *App) Poll(ctx context.Context, errs io.Writer, look func() (done bool, 
 		case a.Now().Sub(silent) > patience:
 			return err
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():

@@ -44,6 +44,7 @@ func (o Output) Write(cmd *cobra.Command, data []byte, text string, args ...any)
 			return err
 		}
 	}
+
 	switch {
 	case o.JSON && len(data) > 0:
 		return format.JSON(out, json.RawMessage(data))
@@ -54,6 +55,7 @@ func (o Output) Write(cmd *cobra.Command, data []byte, text string, args ...any)
 	default:
 		fmt.Fprintln(out, format.Line(fmt.Sprintf(text, args...)))
 	}
+
 	return nil
 }
 
@@ -64,13 +66,21 @@ func Table[T any](a *App, cmd *cobra.Command, columns []format.Column[T], rows [
 }
 
 // PrintObject prints an object as fields, or its raw JSON.
-func PrintObject[T any](a *App, cmd *cobra.Command, asJSON bool, data []byte, fields func(a *App, row T) []format.Field) error {
+func PrintObject[T any](
+	a *App,
+	cmd *cobra.Command,
+	asJSON bool,
+	data []byte,
+	fields func(a *App, row T) []format.Field,
+) error {
 	if asJSON {
 		return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 	}
+
 	var row T
 	if err := Unmarshal(data, &row); err != nil {
 		return err
 	}
+
 	return format.Fields(cmd.OutOrStdout(), fields(a, row))
 }

@@ -20,19 +20,24 @@ func (a *App) Confirm(cmd *cobra.Command, yes bool, text string, args ...any) er
 	if yes {
 		return nil
 	}
+
 	what := fmt.Sprintf(text, args...)
 	if !a.IsTerminal(cmd.InOrStdin()) {
-		return usage.Errorf("%s: this would %s, and there is no terminal to ask on; to confirm, add --yes", cmd.CommandPath(), format.Line(what))
+		return usage.Errorf("%s: this would %s, and there is no terminal to ask on; to confirm, add --yes",
+			cmd.CommandPath(), format.Line(what))
 	}
+
 	fmt.Fprintf(cmd.ErrOrStderr(), "This will %s. Continue? [y/N] ", format.Line(what))
 	answer, err := readLine(cmd.InOrStdin())
 	if err != nil {
 		return err
 	}
+
 	answer = strings.ToLower(strings.TrimSpace(answer))
 	if answer != "y" && answer != "yes" {
 		return errors.New("nothing was changed")
 	}
+
 	return nil
 }
 
@@ -61,6 +66,7 @@ func readLine(r io.Reader) (string, error) {
 			}
 			b.WriteByte(one[0])
 		}
+
 		if errors.Is(err, io.EOF) && b.Len() > 0 {
 			return b.String(), nil
 		}
@@ -68,6 +74,7 @@ func readLine(r io.Reader) (string, error) {
 			return "", fmt.Errorf("no answer: %w", err)
 		}
 	}
+
 	return "", usage.Errorf("the input is too long")
 }
 
@@ -104,12 +111,18 @@ func (a *App) Password(cmd *cobra.Command, file, question string, fresh bool) (s
 				flag = other
 			}
 		}
-		return "", usage.Errorf("%s: there is no terminal to ask for the password on; use --%s FILE, or --%s - with the password on standard input", cmd.CommandPath(), flag, flag)
+
+		return "", usage.Errorf(
+			"%s: there is no terminal to ask for the password on; "+
+				"use --%s FILE, or --%s - with the password on standard input",
+			cmd.CommandPath(), flag, flag)
 	}
+
 	first, err := a.secret(cmd, question)
 	if err != nil || !fresh {
 		return first, err
 	}
+
 	second, err := a.secret(cmd, "Repeat: ")
 	if err != nil {
 		return "", err
@@ -117,6 +130,7 @@ func (a *App) Password(cmd *cobra.Command, file, question string, fresh bool) (s
 	if first != second {
 		return "", usage.Errorf("the two passwords differ; nothing was changed")
 	}
+
 	return first, nil
 }
 
@@ -124,12 +138,14 @@ func (a *App) secret(cmd *cobra.Command, question string) (string, error) {
 	fmt.Fprint(cmd.ErrOrStderr(), question)
 	text, err := a.ReadSecret(cmd.InOrStdin())
 	fmt.Fprintln(cmd.ErrOrStderr())
+
 	if err != nil {
 		return "", fmt.Errorf("no password: %w", err)
 	}
 	if len(text) == 0 {
 		return "", usage.Errorf("the password must not be empty")
 	}
+
 	return string(text), nil
 }
 
@@ -145,5 +161,6 @@ func passwordIn(r io.Reader, name string, fresh bool) (string, error) {
 	case fresh && text != strings.TrimSpace(text):
 		return "", usage.Errorf("the password in %s begins or ends with a space; remove it", name)
 	}
+
 	return text, nil
 }

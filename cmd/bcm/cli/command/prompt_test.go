@@ -20,7 +20,9 @@ func TestDestructiveCommandsNeedTerminal(t *testing.T) {
 			w := clitest.New(t)
 			w.Stdin = "y\n"
 			got := w.Run(clitest.Words(line)...)
-			if got.Code != 2 || !strings.Contains(got.Err, "there is no terminal to ask on; to confirm, add --yes") || len(w.Requests) > 0 {
+			if got.Code != 2 ||
+				!strings.Contains(got.Err, "there is no terminal to ask on; to confirm, add --yes") ||
+				len(w.Requests) > 0 {
 				t.Errorf("%+v, asked %q", got, w.Requests)
 			}
 		})
@@ -39,6 +41,7 @@ func TestDestructiveCommandsAsk(t *testing.T) {
 			if !strings.HasPrefix(got.Err, "This will remove user ada with all sessions and tokens. Continue? [y/N] ") {
 				t.Errorf("asked %q", got.Err)
 			}
+
 			done := len(w.Requests) == 1
 			if done != c.does || (got.Code == 0) != c.does {
 				t.Errorf("did %v with code %d: %s", done, got.Code, got.Err)
@@ -76,6 +79,7 @@ func TestMissingPassword(t *testing.T) {
 	if got.Code != 2 || !strings.Contains(got.Err, "standard input has no password in its first line") {
 		t.Errorf("%+v", got)
 	}
+
 	got = w.Run("user", "create", "ada", "--password-file", "/nonexistent")
 	if got.Code != 1 || !strings.Contains(got.Err, "reading the password") {
 		t.Errorf("%+v", got)
@@ -96,14 +100,20 @@ func TestPasswordFiles(t *testing.T) {
 	} {
 		w.Requests, w.Stdin = nil, text
 		got := w.Run("user", "create", "ada", "--password-file", "-")
-		if (got.Code == 0) != (sent != "") || sent != "" && !strings.Contains(w.LastRequest(), `"password":"`+sent+`"`) || sent == "" && len(w.Requests) > 0 {
+		if (got.Code == 0) != (sent != "") ||
+			sent != "" && !strings.Contains(w.LastRequest(), `"password":"`+sent+`"`) ||
+			sent == "" && len(w.Requests) > 0 {
 			t.Errorf("%q: %+v, asked %q", text, got, w.Requests)
 		}
 	}
+
 	// Existing passwords may end with a space, and files may have one that the password
 	// lacks.
-	w = clitest.New(t).On("POST /v1/login", 401, `{"status":401,"code":"unauthorized","detail":"wrong","request_id":"r"}`).On("POST /v1/login", 200, loggedIn)
+	w = clitest.New(t).On("POST /v1/login", 401,
+		`{"status":401,"code":"unauthorized","detail":"wrong","request_id":"r"}`).
+		On("POST /v1/login", 200, loggedIn)
 	w.Stdin = "Long pass 42 \n"
+
 	got := w.Run("login", "ada", "--password-file", "-")
 	if got.Code != 0 || len(w.Requests) != 2 ||
 		!strings.Contains(w.Requests[0], `"Long pass 42 "`) || !strings.Contains(w.Requests[1], `"Long pass 42"`) {

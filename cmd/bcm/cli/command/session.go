@@ -42,6 +42,7 @@ func (a *App) loadSession() (session, error) {
 	if path == "" {
 		return s, nil
 	}
+
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
@@ -50,8 +51,10 @@ func (a *App) loadSession() (session, error) {
 		return s, fmt.Errorf("reading the session: %w", err)
 	}
 	if info.Mode().Perm()&0o077 != 0 {
-		return s, fmt.Errorf("%s is readable by other users (mode %v); remove it and log in again: bcm login", path, info.Mode().Perm())
+		return s, fmt.Errorf("%s is readable by other users (mode %v); remove it and log in again: bcm login",
+			path, info.Mode().Perm())
 	}
+
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return s, fmt.Errorf("reading the session: %w", err)
@@ -59,6 +62,7 @@ func (a *App) loadSession() (session, error) {
 	if err := json.Unmarshal(data, &s); err != nil {
 		return s, fmt.Errorf("%s is damaged (%w); remove it and log in again: bcm login", path, err)
 	}
+
 	return s, nil
 }
 
@@ -71,14 +75,17 @@ func (a *App) saveSession(s session) (err error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return fmt.Errorf("storing the session: %w", err)
 	}
+
 	data, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
 		return err
 	}
+
 	f, err := os.CreateTemp(filepath.Dir(path), ".session-") // has mode 0600
 	if err != nil {
 		return fmt.Errorf("storing the session: %w", err)
 	}
+
 	_, err = f.Write(append(data, '\n'))
 	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
 		err = os.Rename(f.Name(), path)
@@ -86,6 +93,7 @@ func (a *App) saveSession(s session) (err error) {
 	if err != nil {
 		return errors.Join(fmt.Errorf("storing the session: %w", err), os.Remove(f.Name()))
 	}
+
 	return nil
 }
 
@@ -100,11 +108,21 @@ func (a *App) dropSession() error {
 
 // LogIn starts a session, and stores it for later commands.
 func (a *App) LogIn(ctx context.Context, g *Grid, name, password string) (client.LoggedIn, error) {
-	in, _, err := Decode[client.LoggedIn](g.Call(ctx, "POST", Path("login"), nil, map[string]string{"name": name, "password": password}))
+	in, _, err := Decode[client.LoggedIn](g.Call(ctx, "POST", Path("login"), nil, map[string]string{
+		"name":     name,
+		"password": password,
+	}))
 	if err != nil {
 		return in, err
 	}
-	return in, a.saveSession(session{Addr: g.target.addrs, User: name, Token: in.Token, CA: string(g.target.ca), ExpiresAt: in.ExpiresAt})
+
+	return in, a.saveSession(session{
+		Addr:      g.target.addrs,
+		User:      name,
+		Token:     in.Token,
+		CA:        string(g.target.ca),
+		ExpiresAt: in.ExpiresAt,
+	})
 }
 
 // LogOut ends the stored session and deletes it. It reports whether there was one.
@@ -113,10 +131,16 @@ func (a *App) LogOut(ctx context.Context) (bool, error) {
 	if err != nil || stored.Token == "" {
 		return false, errors.Join(err, a.dropSession())
 	}
-	g, err := newGrid(target{addrs: stored.Addr, token: stored.Token, ca: []byte(stored.CA)}, a.PollInterval)
+
+	g, err := newGrid(target{
+		addrs: stored.Addr,
+		token: stored.Token,
+		ca:    []byte(stored.CA),
+	}, a.PollInterval)
 	if err != nil {
 		return true, err
 	}
+
 	_, err = g.Call(ctx, "POST", Path("logout"), nil, nil)
 	if fsm.CodeOf(err) == fsm.Unauthorized {
 		err = nil // already ended
@@ -124,5 +148,6 @@ func (a *App) LogOut(ctx context.Context) (bool, error) {
 	if err = errors.Join(err, a.dropSession()); err != nil {
 		return true, fmt.Errorf("the local session is deleted, but it may still be valid on the managers: %w", err)
 	}
+
 	return true, nil
 }

@@ -14,11 +14,13 @@ const loggedIn = `{"token":"bcms_secret","expires_at":"2026-03-02T00:00:00Z","us
 func sessionPath(w *clitest.Harness) string { return filepath.Join(w.Config, "bcm", "session.json") }
 
 func TestLoginKeepsTheSession(t *testing.T) {
-	w := clitest.New(t).On("POST /v1/login", 200, loggedIn).On("GET /v1/nodes", 200, clitest.ListOf(clitest.NodeRow)).On("POST /v1/logout", 204, "")
+	w := clitest.New(t).On("POST /v1/login", 200, loggedIn).On("GET /v1/nodes", 200, clitest.ListOf(clitest.NodeRow)).
+		On("POST /v1/logout", 204, "")
 	delete(w.Env, "BCM_TOKEN")
 	w.Terminal = true
 	w.Stdin = "ada\n"
 	w.Secrets = []string{"pass word"}
+
 	got := w.Run("login")
 	if got.Code != 0 || got.Out != "logged in as ada; the session ends in 12h\n" || got.Err != "Name: Password: \n" {
 		t.Fatalf("%+v", got)
@@ -26,6 +28,7 @@ func TestLoginKeepsTheSession(t *testing.T) {
 	if w.LastRequest() != `POST /v1/login {"name":"ada","password":"pass word"}` {
 		t.Errorf("asked %s", w.LastRequest())
 	}
+
 	info, err := os.Stat(sessionPath(w))
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Fatalf("%v %v", info, err)
@@ -34,6 +37,7 @@ func TestLoginKeepsTheSession(t *testing.T) {
 	if got := w.Run("node", "list", "-q"); got.Code != 0 {
 		t.Errorf("%+v", got)
 	}
+
 	got = w.Run("logout")
 	if got.Code != 0 || got.Out != "logged out\n" {
 		t.Errorf("%+v", got)
@@ -41,6 +45,7 @@ func TestLoginKeepsTheSession(t *testing.T) {
 	if _, err := os.Stat(sessionPath(w)); !os.IsNotExist(err) {
 		t.Errorf("the session is still there: %v", err)
 	}
+
 	got = w.Run("logout")
 	if got.Code != 0 || got.Out != "there is no session\n" {
 		t.Errorf("%+v", got)
@@ -48,7 +53,8 @@ func TestLoginKeepsTheSession(t *testing.T) {
 }
 
 func TestLoginRefused(t *testing.T) {
-	w := clitest.New(t).On("POST /v1/login", 401, `{"status":401,"code":"unauthorized","detail":"the name or the password is wrong","request_id":"r"}`)
+	w := clitest.New(t).On("POST /v1/login", 401,
+		`{"status":401,"code":"unauthorized","detail":"the name or the password is wrong","request_id":"r"}`)
 	w.Stdin = "nonsense\n"
 	got := w.Run("login", "ada", "--password-file", "-")
 	if got.Code != 1 || got.Err != "bcm: the name or the password is wrong\n" {
@@ -64,6 +70,7 @@ func TestLogoutOfAnEndedSession(t *testing.T) {
 		On("POST /v1/logout", 401, `{"status":401,"code":"unauthorized","detail":"ended","request_id":"r"}`)
 	w.Stdin = "pass\n"
 	w.Run("login", "ada", "--password-file", "-")
+
 	got := w.Run("logout")
 	if got.Code != 0 || got.Out != "logged out\n" {
 		t.Errorf("%+v", got)
@@ -74,9 +81,11 @@ func TestReadableSessionFile(t *testing.T) {
 	w := clitest.New(t).On("POST /v1/login", 200, loggedIn)
 	w.Stdin = "pass\n"
 	w.Run("login", "ada", "--password-file", "-")
+
 	if err := os.Chmod(sessionPath(w), 0o644); err != nil {
 		t.Fatal(err)
 	}
+
 	w.Env = map[string]string{}
 	got := w.Run("node", "list")
 	if got.Code != 1 || !strings.Contains(got.Err, "is readable by other users") {

@@ -38,6 +38,7 @@ func (a *App) target() (target, error) {
 	if err != nil {
 		return target{}, err
 	}
+
 	t := target{cert: a.Env("BCM_CLIENT_CERT"), key: a.Env("BCM_CLIENT_KEY")}
 	if (t.cert == "") != (t.key == "") {
 		return target{}, usage.Errorf("BCM_CLIENT_CERT and BCM_CLIENT_KEY are needed together, but only one is set")
@@ -45,23 +46,29 @@ func (a *App) target() (target, error) {
 	if t.addrs, err = addresses(cmp.Or(a.addr, a.Env("BCM_ADDR"))); err != nil {
 		return target{}, err
 	}
+
 	t.token = cmp.Or(a.token, a.Env("BCM_TOKEN"))
 	if len(t.addrs) == 0 {
 		t.addrs = kept.Addr
 	}
+
 	if same(t.addrs, kept.Addr) {
 		t.token = cmp.Or(t.token, kept.Token)
-		t.ca, t.public = []byte(kept.CA), true // since login, a manager may have got a certificate of a public authority
+		// since login, a manager may have got a certificate of a public authority
+		t.ca, t.public = []byte(kept.CA), true
 	}
+
 	if len(t.addrs) == 0 {
 		t.addrs, t.guessed = []string{localAddr}, true
 	}
+
 	if file := cmp.Or(a.cacert, a.Env("BCM_CACERT")); file != "" {
 		if t.ca, err = textfile.ReadPEM(file); err != nil {
 			return target{}, fmt.Errorf("reading the certificate authority: %w", err)
 		}
 		t.public = false // an explicit CA is the only one to trust
 	}
+
 	return t, nil
 }
 
@@ -74,6 +81,7 @@ func (a *App) kept() (session, error) {
 			return devSession(path)
 		}
 	}
+
 	return a.loadSession()
 }
 
@@ -83,6 +91,7 @@ func devSession(path string) (session, error) {
 	if err != nil {
 		return session{}, fmt.Errorf("reading the grid of bcm dev: %w", err)
 	}
+
 	var dev struct {
 		Managers []struct{ URL string }
 		Admin    struct{ Name, Token string }
@@ -91,14 +100,22 @@ func devSession(path string) (session, error) {
 	if err := json.Unmarshal(data, &dev); err != nil {
 		return session{}, fmt.Errorf("%s is damaged: %w", path, err)
 	}
+
 	ca, err := os.ReadFile(dev.CA)
 	if err != nil {
 		return session{}, fmt.Errorf("reading the certificate authority of bcm dev: %w", err)
 	}
-	s := session{User: dev.Admin.Name, Token: dev.Admin.Token, CA: string(ca)}
+
+	s := session{
+		User:  dev.Admin.Name,
+		Token: dev.Admin.Token,
+		CA:    string(ca),
+	}
+
 	for _, m := range dev.Managers {
 		s.Addr = append(s.Addr, m.URL)
 	}
+
 	return s, nil
 }
 
@@ -109,12 +126,15 @@ func addresses(list string) ([]string, error) {
 		if one = strings.TrimRight(strings.TrimSpace(one), "/"); one == "" {
 			continue
 		}
+
 		full, err := address(one)
 		if err != nil {
 			return nil, err
 		}
+
 		addrs = append(addrs, full)
 	}
+
 	return addrs, nil
 }
 
@@ -124,6 +144,7 @@ func same(addrs, kept []string) bool {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -134,6 +155,7 @@ func address(one string) (string, error) {
 	if bare {
 		one = "https://" + one
 	}
+
 	u, err := url.Parse(one)
 	switch {
 	case err != nil:
@@ -143,8 +165,10 @@ func address(one string) (string, error) {
 	case u.Hostname() == "" || u.Path != "" || u.RawQuery != "" || u.User != nil:
 		return "", usage.Errorf("manager %q is not an address; write it as https://host:7443", one)
 	}
+
 	if bare && u.Port() == "" {
 		u.Host = net.JoinHostPort(u.Hostname(), "7443")
 	}
+
 	return u.String(), nil
 }

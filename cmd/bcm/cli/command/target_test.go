@@ -17,10 +17,21 @@ func TestTarget(t *testing.T) {
 		}
 		return path
 	}
+
 	ca := write("ca.pem", "dev CA")
 	other := write("other.pem", "other CA")
-	write("dev.json", `{"managers":[{"url":"https://127.0.0.1:1"},{"url":"https://127.0.0.1:2"}],"admin":{"name":"admin","token":"dev"},"ca":"`+ca+`"}`)
-	kept := session{Addr: []string{"https://a:7443", "https://b:7443"}, User: "ada", Token: "kept", CA: "kept CA"}
+	write("dev.json",
+		`{"managers":[{"url":"https://127.0.0.1:1"},{"url":"https://127.0.0.1:2"}],`+
+			`"admin":{"name":"admin","token":"dev"},"ca":"`+
+			ca+`"}`)
+
+	kept := session{
+		Addr:  []string{"https://a:7443", "https://b:7443"},
+		User:  "ada",
+		Token: "kept",
+		CA:    "kept CA",
+	}
+
 	for _, c := range []struct {
 		name             string
 		flag             App
@@ -29,17 +40,65 @@ func TestTarget(t *testing.T) {
 		addrs, token, ca string
 	}{
 		{name: "nothing", addrs: localAddr},
-		{name: "session", session: true, addrs: "https://a:7443 https://b:7443", token: "kept", ca: "kept CA"},
-		{name: "one of the session's managers", session: true, env: map[string]string{"BCM_ADDR": "b"}, addrs: "https://b:7443", token: "kept", ca: "kept CA"},
-		{name: "another cluster", session: true, env: map[string]string{"BCM_ADDR": "https://c:7443"}, addrs: "https://c:7443"},
-		{name: "another cluster among the session's", session: true, env: map[string]string{"BCM_ADDR": "a,c"}, addrs: "https://a:7443 https://c:7443"},
-		{name: "environment", session: true, env: map[string]string{"BCM_ADDR": "c:1, https://d/", "BCM_TOKEN": "t", "BCM_CACERT": other},
-			addrs: "https://c:1 https://d", token: "t", ca: "other CA"},
-		{name: "flags", flag: App{addr: "e", token: "f", cacert: other}, env: map[string]string{"BCM_ADDR": "c", "BCM_TOKEN": "t", "BCM_CACERT": ca},
-			addrs: "https://e:7443", token: "f", ca: "other CA"},
-		{name: "bcm dev", session: true, env: map[string]string{"BCM_DATA_DIR": dir}, addrs: "https://127.0.0.1:1 https://127.0.0.1:2", token: "dev", ca: "dev CA"},
-		{name: "a data directory without dev.json", session: true, env: map[string]string{"BCM_DATA_DIR": t.TempDir()},
-			addrs: "https://a:7443 https://b:7443", token: "kept", ca: "kept CA"},
+		{
+			name:    "session",
+			session: true,
+			addrs:   "https://a:7443 https://b:7443",
+			token:   "kept",
+			ca:      "kept CA",
+		},
+		{
+			name:    "one of the session's managers",
+			session: true,
+			env:     map[string]string{"BCM_ADDR": "b"},
+			addrs:   "https://b:7443",
+			token:   "kept",
+			ca:      "kept CA",
+		},
+		{
+			name:    "another cluster",
+			session: true,
+			env:     map[string]string{"BCM_ADDR": "https://c:7443"},
+			addrs:   "https://c:7443",
+		},
+		{
+			name:    "another cluster among the session's",
+			session: true,
+			env:     map[string]string{"BCM_ADDR": "a,c"},
+			addrs:   "https://a:7443 https://c:7443",
+		},
+		{
+			name:    "environment",
+			session: true,
+			env:     map[string]string{"BCM_ADDR": "c:1, https://d/", "BCM_TOKEN": "t", "BCM_CACERT": other},
+			addrs:   "https://c:1 https://d",
+			token:   "t",
+			ca:      "other CA",
+		},
+		{
+			name:  "flags",
+			flag:  App{addr: "e", token: "f", cacert: other},
+			env:   map[string]string{"BCM_ADDR": "c", "BCM_TOKEN": "t", "BCM_CACERT": ca},
+			addrs: "https://e:7443",
+			token: "f",
+			ca:    "other CA",
+		},
+		{
+			name:    "bcm dev",
+			session: true,
+			env:     map[string]string{"BCM_DATA_DIR": dir},
+			addrs:   "https://127.0.0.1:1 https://127.0.0.1:2",
+			token:   "dev",
+			ca:      "dev CA",
+		},
+		{
+			name:    "a data directory without dev.json",
+			session: true,
+			env:     map[string]string{"BCM_DATA_DIR": t.TempDir()},
+			addrs:   "https://a:7443 https://b:7443",
+			token:   "kept",
+			ca:      "kept CA",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			a := c.flag
@@ -51,6 +110,7 @@ func TestTarget(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			got, err := a.target()
 			if err != nil {
 				t.Fatal(err)

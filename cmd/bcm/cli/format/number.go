@@ -17,6 +17,7 @@ func Ago(t, now time.Time) string {
 	if t.IsZero() {
 		return "never"
 	}
+
 	d := now.Sub(t)
 	switch {
 	case d.Abs() < time.Second:
@@ -24,6 +25,7 @@ func Ago(t, now time.Time) string {
 	case d < 0:
 		return "in " + short(-d)
 	}
+
 	return short(d) + " ago"
 }
 
@@ -40,6 +42,7 @@ func short(d time.Duration) string {
 	case d < 730*day:
 		return strconv.Itoa(int(d/day)) + "d"
 	}
+
 	return strconv.Itoa(int(d/(365*day))) + "y"
 }
 
@@ -51,6 +54,7 @@ func Took(d time.Duration) string {
 	case d < 10*time.Second:
 		return d.Round(10 * time.Millisecond).String()
 	}
+
 	return d.Round(time.Second).String()
 }
 

@@ -36,15 +36,22 @@ func Table[T any](w io.Writer, colours bool, columns []Column[T], rows []T) erro
 	out.SetStyle(plain())
 	out.SuppressTrailingSpaces()
 	head := make(table.Row, 0, len(columns))
+
 	var configs []table.ColumnConfig
 	for i, c := range columns {
 		head = append(head, c.Title)
 		if c.Right {
-			configs = append(configs, table.ColumnConfig{Number: i + 1, Align: text.AlignRight, AlignHeader: text.AlignRight})
+			configs = append(configs, table.ColumnConfig{
+				Number:      i + 1,
+				Align:       text.AlignRight,
+				AlignHeader: text.AlignRight,
+			})
 		}
 	}
+
 	out.SetColumnConfigs(configs)
 	out.AppendHeader(head)
+
 	for _, r := range rows {
 		cells := make(table.Row, 0, len(columns))
 		for _, c := range columns {
@@ -54,8 +61,10 @@ func Table[T any](w io.Writer, colours bool, columns []Column[T], rows []T) erro
 			}
 			cells = append(cells, cell)
 		}
+
 		out.AppendRow(cells)
 	}
+
 	_, err := io.WriteString(w, out.Render()+"\n")
 	return err
 }
@@ -71,6 +80,7 @@ func Fields(w io.Writer, fields []Field) error {
 			wide = max(wide, len(f.Name))
 		}
 	}
+
 	var b strings.Builder
 	for _, f := range fields {
 		if f.Value == "" {
@@ -79,6 +89,7 @@ func Fields(w io.Writer, fields []Field) error {
 		b.WriteString(f.Name + strings.Repeat(" ", wide-len(f.Name)+2))
 		b.WriteString(strings.ReplaceAll(Clean(f.Value), "\n", "\n"+strings.Repeat(" ", wide+2)) + "\n")
 	}
+
 	_, err := io.WriteString(w, b.String())
 	return err
 }
@@ -101,12 +112,15 @@ func paint(s string) string {
 		colour = "32"
 	case "joining", "queued", "assigned", "running":
 		colour = "36"
-	case "degraded", "draining", "maintenance", "warning", "interrupted", "cancelled", "expired", "used", "at_risk", "unscheduled":
+	case "degraded", "draining", "maintenance", "warning", "interrupted", "cancelled", "expired",
+		"used", "at_risk", "unscheduled":
 		colour = "33"
-	case "offline", "failed", "lost", "overdue", "unprotected", "unhealthy", "revoked", "denied", "invalid", "conflict", "not_found", "unauthorized":
+	case "offline", "failed", "lost", "overdue", "unprotected", "unhealthy", "revoked", "denied",
+		"invalid", "conflict", "not_found", "unauthorized":
 		colour = "31"
 	default:
 		return s
 	}
+
 	return "\x1b[" + colour + "m" + s + "\x1b[0m"
 }

@@ -28,6 +28,7 @@ func Labels(m map[string]string) string {
 	for k, v := range m {
 		pairs = append(pairs, k+"="+v)
 	}
+
 	slices.Sort(pairs)
 	return strings.Join(pairs, ",")
 }
@@ -80,5 +81,6 @@ func FileName(name, kind, target string) string {
 	case "symlink":
 		return name + " -> " + target
 	}
+
 	return name
 }

@@ -15,7 +15,8 @@ import (
 )
 
 func mailServer(a *command.App) *cobra.Command {
-	return usage.Group("mail-server", "Manage the mail server that sends notifications", mailServerShow(a), mailServerSet(a), mailServerRemove(a))
+	return usage.Group("mail-server", "Manage the mail server that sends notifications",
+		mailServerShow(a), mailServerSet(a), mailServerRemove(a))
 }
 
 func mailServerShow(a *command.App) *cobra.Command {
@@ -32,6 +33,7 @@ func mailServerShow(a *command.App) *cobra.Command {
 			return command.PrintObject(a, cmd, asJSON, data, mailServerFields)
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }
@@ -42,7 +44,10 @@ func mailServerFields(_ *command.App, s client.MailServer) []format.Field {
 		{"Encryption", format.Value(s.Security)},
 		{"User", format.Value(s.User)},
 		{"Sender", s.From},
-		{Name: "Certificate authority", Value: map[bool]string{true: "its own", false: "those of the system"}[format.Value(s.Ca) != ""]},
+		{
+			Name:  "Certificate authority",
+			Value: map[bool]string{true: "its own", false: "those of the system"}[format.Value(s.Ca) != ""],
+		},
 	}
 }
 
@@ -68,6 +73,7 @@ func mailServerSet(a *command.App) *cobra.Command {
 				}
 				body["ca"] = string(data)
 			}
+
 			if user != "" {
 				password, err := a.Password(cmd, passwordFile, "Password of "+format.Line(user)+": ", false)
 				if err != nil {
@@ -75,22 +81,27 @@ func mailServerSet(a *command.App) *cobra.Command {
 				}
 				body["password"] = password
 			}
+
 			data, err := sendTested(a, cmd, "PUT", command.Path("mail-server"), body, untested)
 			if err != nil {
 				return err
 			}
+
 			return o.Write(cmd, data, "e-mails are sent through %s", args[0])
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&from, "from", "", `sender of the e-mails, such as "Backups <bcm@example.org>"`)
 	f.BoolVar(&untested, "untested", false, "save the mail server without connecting to it first")
 	f.StringVar(&security, "security", "starttls", "encryption: starttls, tls or none; port 465 implies tls")
 	f.StringVar(&user, "user", "", "user to log in as; asks for the password")
-	f.StringVar(&ca, "ca", "", "PEM file with the authority that signed the server's certificate (default: the system's authorities)")
+	f.StringVar(&ca, "ca", "",
+		"PEM file with the authority that signed the server's certificate (default: the system's authorities)")
 	command.PasswordFlag(cmd, &passwordFile)
 	command.FlagValues(cmd, "security", []string{"starttls", "tls", "none"})
 	o.Flags(cmd)
+
 	return cmd
 }
 

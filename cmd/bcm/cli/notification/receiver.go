@@ -15,12 +15,27 @@ import (
 func receivers(a *command.App) *cobra.Command {
 	return usage.Group("receiver", "Manage who is told about alerts",
 		command.List(a, command.Listing[client.Receiver]{
-			What: "receivers", Path: command.Path("receivers"), Columns: receiverColumns, ID: func(r client.Receiver) string { return r.Id },
-			Filters: []command.Filter{{Name: "type", Usage: "filter by type", Values: []string{"email", "webhook", "chat"}}},
+			What:    "receivers",
+			Path:    command.Path("receivers"),
+			Columns: receiverColumns,
+			ID:      func(r client.Receiver) string { return r.Id },
+			Filters: []command.Filter{{
+				Name:   "type",
+				Usage:  "filter by type",
+				Values: []string{"email", "webhook", "chat"},
+			}},
 		}),
-		command.Show(a, command.Object[client.Receiver]{What: "receiver", Path: receiverPath, Fields: receiverFields}),
+		command.Show(a, command.Object[client.Receiver]{
+			What:   "receiver",
+			Path:   receiverPath,
+			Fields: receiverFields,
+		}),
 		receiverCreate(a), receiverUpdate(a), receiverTest(a),
-		command.Remove(a, command.Removal{What: "receiver", Path: receiverPath, Short: "Remove a receiver"}),
+		command.Remove(a, command.Removal{
+			What:  "receiver",
+			Path:  receiverPath,
+			Short: "Remove a receiver",
+		}),
 	)
 }
 
@@ -69,10 +84,13 @@ func (d *receiverFlags) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringSliceVar(&d.email, "email", nil, "e-mail address; may be repeated")
 	f.StringVar(&d.webhook, "webhook", "", "URL that gets signed messages")
-	f.StringVar(&d.chat, "chat", "", "chat service as a URL of the shoutrrr library, such as slack://hook:TOKEN@webhook")
+	f.StringVar(&d.chat, "chat", "",
+		"chat service as a URL of the shoutrrr library, such as slack://hook:TOKEN@webhook")
 	f.StringVar(&d.severity, "severity", "warning", "least severe alerts to send: critical, warning or notice")
-	f.StringSliceVar(&d.alerts, "alert", nil, "type of alert to send, such as backup_failed; may be repeated (default all)")
-	f.StringSliceVar(&d.weekdays, "weekday", nil, "day on which to send, such as mon; may be repeated (default every day)")
+	f.StringSliceVar(&d.alerts, "alert", nil,
+		"type of alert to send, such as backup_failed; may be repeated (default all)")
+	f.StringSliceVar(&d.weekdays, "weekday", nil,
+		"day on which to send, such as mon; may be repeated (default every day)")
 	f.StringVar(&d.hours, "hours", "", "time of day for notifications, such as 08:00-18:00 (default the whole day)")
 	f.StringVar(&d.report, "report-at", "", "time of the daily report, such as 07:00 (default none)")
 	f.StringVar(&d.zone, "zone", "UTC", "time zone of these times and of those in messages, such as Europe/Berlin")
@@ -95,6 +113,7 @@ func (d *receiverFlags) body(cmd *cobra.Command) command.Changes {
 	body.AddFlag(cmd, "report-at", "report_at", d.report)
 	body.AddFlag(cmd, "zone", "zone", d.zone)
 	body.AddFlag(cmd, "enabled", "enabled", d.enabled)
+
 	return body
 }
 
@@ -115,20 +134,27 @@ func receiverCreate(a *command.App) *cobra.Command {
 					body["type"] = kind
 				}
 			}
+
 			if body["type"] == nil {
 				return usage.Errorf("say where to send notifications: --email, --webhook or --chat")
 			}
+
 			path := command.Path("receivers")
 			r, data, err := command.Decode[client.Receiver](sendTested(a, cmd, "POST", path, body, d.untested))
 			if err != nil {
 				return err
 			}
+
 			if key := format.Value(r.Key); key != "" {
-				return o.Write(cmd, data, "receiver %s is created; check its messages with the key %s, which is shown only once", args[0], key)
+				return o.Write(cmd, data,
+					"receiver %s is created; check its messages with the key %s, which is shown only once",
+					args[0], key)
 			}
+
 			return o.Write(cmd, data, "receiver %s is created", args[0])
 		},
 	}
+
 	d.flags(cmd)
 	o.Flags(cmd)
 	return cmd
@@ -157,9 +183,11 @@ func receiverUpdate(a *command.App) *cobra.Command {
 			return o.Write(cmd, data, "receiver %s is changed", args[0])
 		},
 	}
+
 	d.flags(cmd)
 	cmd.Flags().StringVar(&name, "name", "", "new name")
 	o.Flags(cmd)
+
 	return cmd
 }
 
@@ -181,15 +209,25 @@ func receiverTest(a *command.App) *cobra.Command {
 func notifications(a *command.App) *cobra.Command {
 	return usage.Group("notification", "Show the notifications that were sent",
 		command.List(a, command.Listing[client.Notification]{
-			What: "notifications", Path: command.Path("notifications"), ID: func(n client.Notification) string { return n.Id },
+			What: "notifications",
+			Path: command.Path("notifications"),
+			ID:   func(n client.Notification) string { return n.Id },
 			Filters: []command.Filter{
 				{Name: "receiver", Usage: "filter by receiver"},
-				{Name: "status", Usage: "filter by delivery", Values: []string{"queued", "delivered", "failed", "withdrawn"}},
+				{
+					Name:   "status",
+					Usage:  "filter by delivery",
+					Values: []string{"queued", "delivered", "failed", "withdrawn"},
+				},
 			},
 			Columns: func(a *command.App) []format.Column[client.Notification] {
 				return []format.Column[client.Notification]{
 					{Title: "created", Of: func(n client.Notification) string { return a.Ago(n.CreatedAt) }},
-					{Title: "status", Of: func(n client.Notification) string { return n.Status }, State: true},
+					{
+						Title: "status",
+						Of:    func(n client.Notification) string { return n.Status },
+						State: true,
+					},
 					{Title: "receiver", Of: func(n client.Notification) string { return n.Receiver }},
 					{Title: "subject", Of: func(n client.Notification) string { return n.Subject }},
 					{Title: "error", Of: func(n client.Notification) string { return n.Error }},

@@ -30,7 +30,12 @@ func newDisplay(a *command.App, cmd *cobra.Command, what string, quiet bool) dis
 	if a.IsTerminal(errs) && a.Env("TERM") != "dumb" {
 		return &bar{out: errs}
 	}
-	return &progressLines{out: errs, what: what, now: a.Now}
+
+	return &progressLines{
+		out:  errs,
+		what: what,
+		now:  a.Now,
+	}
 }
 
 // noProgress shows no progress.
@@ -60,10 +65,12 @@ func (l *progressLines) update(r Run) {
 	if state == l.last && (r.Progress == nil || r.Status != fsm.Running || l.now().Sub(l.at) < linesEvery) {
 		return
 	}
+
 	l.last, l.at = state, l.now()
 	if r.Progress != nil && r.Status == fsm.Running {
 		state += ": " + Text(r.Progress)
 	}
+
 	fmt.Fprintf(l.out, "%s: %s\n", l.what, state)
 }
 
@@ -78,12 +85,14 @@ func stateOf(r Run) string {
 	if r.Attempt > 1 {
 		text += fmt.Sprintf(" (attempt %d)", r.Attempt)
 	}
+
 	switch {
 	case r.WaitsFor != nil:
 		text += ": " + format.Line(r.WaitsFor.Text)
 	case r.Status == fsm.Interrupted && r.Error != "":
 		text += ": " + format.Line(r.Error)
 	}
+
 	return text
 }
 
@@ -98,13 +107,17 @@ func Text(p *client.Progress) string {
 	if p.TotalBytes > 0 {
 		parts = append(parts, fmt.Sprintf("%d%%", Percent(p)))
 	}
-	parts = append(parts, of(format.Count(p.Files), format.Count(p.TotalFiles), p.TotalFiles)+" files", of(format.Size(p.Bytes), format.Size(p.TotalBytes), p.TotalBytes))
+
+	parts = append(parts,
+		of(format.Count(p.Files), format.Count(p.TotalFiles), p.TotalFiles)+" files",
+		of(format.Size(p.Bytes), format.Size(p.TotalBytes), p.TotalBytes))
 	if p.Rate > 0 {
 		parts = append(parts, format.Size(p.Rate)+"/s")
 	}
 	if p.Eta != "" {
 		parts = append(parts, format.Line(p.Eta)+" left")
 	}
+
 	return strings.Join(parts, ", ")
 }
 
@@ -130,13 +143,16 @@ func (b *bar) update(r Run) {
 		done, total = p.Bytes, p.TotalBytes
 		text = format.Line(p.Phase) + "  " + Text(p)
 	}
+
 	if total <= 0 && b.bar != nil && b.total > 0 && !r.Status.Ended() {
 		b.bar.Describe(text) // this manager doesn't know the progress yet
 		return
 	}
+
 	if total <= 0 {
 		done, total = 0, -1 // a spinner, because the total is unknown
 	}
+
 	if b.bar == nil || (b.total < 0) != (total < 0) {
 		b.end()
 		b.bar = progressbar.NewOptions64(total,
@@ -151,10 +167,13 @@ func (b *bar) update(r Run) {
 			progressbar.OptionSetRenderBlankState(true),
 		)
 	}
+
 	if b.total = total; total > 0 {
 		b.bar.ChangeMax64(total + 1) // a full bar would look finished before the run has ended
 	}
+
 	b.bar.Describe(text)
+
 	// Go on waiting even if the terminal can't be written to.
 	_ = b.bar.Set64(min(done, total))
 }

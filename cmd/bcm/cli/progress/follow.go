@@ -47,6 +47,7 @@ type Watched struct {
 func Follow(a *command.App, cmd *cobra.Command, g *command.Grid, f Watched, o *command.Output) error {
 	shown := newDisplay(a, cmd, f.What+" "+f.ID, o.Quiet)
 	defer shown.end()
+
 	var last Run
 	var data []byte
 	err := a.Poll(cmd.Context(), cmd.ErrOrStderr(), func() (bool, error) {
@@ -54,13 +55,16 @@ func Follow(a *command.App, cmd *cobra.Command, g *command.Grid, f Watched, o *c
 		if data, err = g.Call(cmd.Context(), "GET", f.Path, nil, nil); err != nil {
 			return false, err
 		}
+
 		last = Run{}
 		if err := command.Unmarshal(data, &last); err != nil {
 			return false, err
 		}
+
 		shown.update(last)
 		return last.Status.Ended(), nil
 	})
+
 	shown.end()
 	if errors.Is(err, context.Canceled) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "the %s continues in the background: %s\n", f.What, f.ID)
@@ -68,11 +72,13 @@ func Follow(a *command.App, cmd *cobra.Command, g *command.Grid, f Watched, o *c
 	if err != nil {
 		return err
 	}
+
 	if o.JSON {
 		if err := format.JSON(cmd.OutOrStdout(), json.RawMessage(data)); err != nil {
 			return err
 		}
 	}
+
 	return f.verdict(cmd.OutOrStdout(), last, o.JSON || o.Quiet)
 }
 
@@ -86,17 +92,23 @@ func (f Watched) verdict(out io.Writer, r Run, silent bool) error {
 		return nil
 	case fsm.Warning:
 		if !silent {
-			fmt.Fprintf(out, "%s\nwith %s: %s%s\n", format.Clean(f.Done(r)), format.Plural(max(r.Stats.Warnings, 1), "warning"), format.Line(r.Error), f.listed(r))
+			fmt.Fprintf(out, "%s\nwith %s: %s%s\n",
+				format.Clean(f.Done(r)), format.Plural(max(r.Stats.Warnings, 1), "warning"),
+				format.Line(r.Error), f.listed(r))
 		}
+
 		if f.Complete {
 			return usage.Unmetf("%s %s is not complete: %s", f.What, f.ID, format.Line(r.Error))
 		}
+
 		return nil
 	}
+
 	why := ""
 	if r.Error != "" {
 		why = ": " + format.Line(r.Error)
 	}
+
 	return usage.Unmetf("%s %s: %s%s%s", f.What, f.ID, r.Status, why, f.listed(r))
 }
 
@@ -108,6 +120,7 @@ func (f Watched) listed(r Run) string {
 	case f.What == "backup":
 		return "; see all with: bcm backup log " + f.ID
 	}
+
 	return "; see all with: bcm job log " + f.ID
 }
 
@@ -123,6 +136,7 @@ func Summary(s client.Stats, from, to time.Time) string {
 	if !from.IsZero() && !to.IsZero() {
 		text += " in " + format.Took(to.Sub(from))
 	}
+
 	return text
 }
 
@@ -132,11 +146,20 @@ type Job struct{ What, Path, Collection string }
 
 // Start starts a job and, if wait is set, waits until it finishes. done returns the message
 // for success.
-func Start(a *command.App, cmd *cobra.Command, j Job, body command.Changes, wait bool, o *command.Output, done func(Run) string) error {
+func Start(
+	a *command.App,
+	cmd *cobra.Command,
+	j Job,
+	body command.Changes,
+	wait bool,
+	o *command.Output,
+	done func(Run) string,
+) error {
 	g, err := a.Grid()
 	if err != nil {
 		return err
 	}
+
 	started, data, err := command.Decode[Run](g.Call(cmd.Context(), "POST", j.Path, nil, body))
 	if err != nil {
 		return err
@@ -147,10 +170,17 @@ func Start(a *command.App, cmd *cobra.Command, j Job, body command.Changes, wait
 	if o.Quiet {
 		fmt.Fprintln(cmd.OutOrStdout(), format.Line(started.ID))
 	}
-	return Follow(a, cmd, g, Watched{What: j.What, ID: started.ID, Path: command.Path(j.Collection, started.ID), Done: done}, o)
+
+	return Follow(a, cmd, g, Watched{
+		What: j.What,
+		ID:   started.ID,
+		Path: command.Path(j.Collection, started.ID),
+		Done: done,
+	}, o)
 }
 
 // WaitFlag adds --wait, which is on by default.
 func WaitFlag(cmd *cobra.Command, wait *bool) {
-	cmd.Flags().BoolVarP(wait, "wait", "w", true, "wait until it finishes and show the progress; exits with 3 on failure")
+	cmd.Flags().BoolVarP(wait, "wait", "w", true,
+		"wait until it finishes and show the progress; exits with 3 on failure")
 }

@@ -10,6 +10,7 @@ import (
 // description goes to standard error, because standard output is for the job that follows.
 func Preview(a *command.App, cmd *cobra.Command, j Job, body command.Changes, describe func(Run) string) (Run, error) {
 	defer cmd.SetOut(cmd.OutOrStdout())
+
 	cmd.SetOut(cmd.ErrOrStderr())
 
 	var result Run

@@ -22,21 +22,27 @@ func syncConflicts(a *command.App) *cobra.Command {
 		Short: "Show conflicts between the cluster and servers; exits with 3 if there are any",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			all, data, err := command.Decode[client.Conflicts](a.Send(cmd, "GET", command.Path("sync", "conflicts"), nil))
+			all, data, err := command.Decode[client.Conflicts](a.Send(cmd, "GET",
+				command.Path("sync", "conflicts"), nil))
 			if err != nil {
 				return err
 			}
+
 			if asJSON {
 				err = format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 			} else {
 				writeConflicts(a, cmd, all)
 			}
+
 			if err == nil && all.Total > 0 {
-				return usage.Unmetf("%s to resolve; use: bcm sync resolve KIND NAME --take ORIGIN", format.Plural(int(all.Total), "conflict"))
+				return usage.Unmetf("%s to resolve; use: bcm sync resolve KIND NAME --take ORIGIN",
+					format.Plural(int(all.Total), "conflict"))
 			}
+
 			return err
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }
@@ -47,6 +53,7 @@ func writeConflicts(a *command.App, cmd *cobra.Command, all client.Conflicts) {
 	if all.Total == 0 {
 		fmt.Fprintln(out, "there are no conflicts")
 	}
+
 	for _, c := range all.Items {
 		fmt.Fprintln(out, format.Line(fmt.Sprintf("%s %s (%s)", c.Kind, c.Name, strings.Join(c.Fields, ", "))))
 		for _, s := range c.Sides {
@@ -64,18 +71,27 @@ func factsText(kind string, f *client.SyncFact) string {
 	if f == nil {
 		return "does not have it"
 	}
+
 	var parts []string
 	if kind != "acl" {
 		parts = append(parts, map[bool]string{true: "enabled", false: "disabled"}[f.Enabled])
 	}
-	for _, p := range []struct{ name, text string }{{"groups", strings.Join(f.Groups, " ")}, {"rights", strings.Join(f.Rights, ", ")}, {"comment", f.Comment}} {
+
+	for _, p := range []struct{ name, text string }{
+		{"groups", strings.Join(f.Groups, " ")},
+		{"rights", strings.Join(f.Rights, ", ")},
+		{"comment", f.Comment},
+	} {
 		if p.text != "" {
 			parts = append(parts, p.name+": "+p.text)
 		}
 	}
+
 	if d := f.Directory; d != nil {
-		parts = append(parts, fmt.Sprintf("%s %s, domain: %s, users: %s, base: %s, manager: %s, rank %d", d.Type, d.Url, d.Domain, d.UserBase, d.Base, d.Manager, d.Rank))
+		parts = append(parts, fmt.Sprintf("%s %s, domain: %s, users: %s, base: %s, manager: %s, rank %d",
+			d.Type, d.Url, d.Domain, d.UserBase, d.Base, d.Manager, d.Rank))
 	}
+
 	return strings.Join(parts, "; ")
 }
 
@@ -90,15 +106,23 @@ func syncResolve(a *command.App) *cobra.Command {
 		Args: usage.Args("KIND", "NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if take == "" {
-				return usage.Errorf("%s: --take is needed: cluster, or the name of the server whose version is right", cmd.CommandPath())
+				return usage.Errorf("%s: --take is needed: cluster, or the name of the server whose version is right",
+					cmd.CommandPath())
 			}
-			data, err := a.Send(cmd, "POST", command.Path("sync", "conflicts", "resolve"), command.Changes{"kind": args[0], "name": args[1], "take": take})
+
+			data, err := a.Send(cmd, "POST", command.Path("sync", "conflicts", "resolve"), command.Changes{
+				"kind": args[0],
+				"name": args[1],
+				"take": take,
+			})
 			if err != nil {
 				return err
 			}
+
 			return r.Write(cmd, data, "%s %s now has the version of %s", args[0], args[1], take)
 		},
 	}
+
 	cmd.Flags().StringVar(&take, "take", "", "origin with the right version: cluster, or the name of a server")
 	r.Flags(cmd)
 	return cmd

@@ -40,6 +40,7 @@ func (in *connectionFlags) into(a *command.App, cmd *cobra.Command, ref string, 
 	body.AddFlag(cmd, "user", "user", in.user)
 	body.AddFlag(cmd, "fingerprint", "fingerprint", in.fingerprint)
 	body.AddFlag(cmd, "via", "via", in.via)
+
 	if in.trust {
 		address := in.address
 		if address == "" {
@@ -47,6 +48,7 @@ func (in *connectionFlags) into(a *command.App, cmd *cobra.Command, ref string, 
 			if err != nil {
 				return err
 			}
+
 			n, _, err := g.Node(cmd.Context(), ref)
 			if err != nil {
 				return err
@@ -54,14 +56,18 @@ func (in *connectionFlags) into(a *command.App, cmd *cobra.Command, ref string, 
 			if n.Server == nil {
 				return usage.Errorf("%s: %s is not a SEP sesam server", cmd.CommandPath(), ref)
 			}
+
 			address = n.Server.Address
 		}
+
 		fingerprint, err := trust(a, cmd, address, in.yes)
 		if err != nil {
 			return err
 		}
+
 		body["fingerprint"] = fingerprint
 	}
+
 	if in.password || in.file != "" {
 		password, err := a.Password(cmd, in.file, "Password of the account on the server: ", false)
 		if err != nil {
@@ -69,6 +75,7 @@ func (in *connectionFlags) into(a *command.App, cmd *cobra.Command, ref string, 
 		}
 		body["password"] = password
 	}
+
 	return nil
 }
 
@@ -78,6 +85,7 @@ func nodeUpdate(a *command.App) *cobra.Command {
 	var site string
 	var labels []string
 	var wait bool
+
 	cmd := &cobra.Command{
 		Use:   "update NODE",
 		Short: "Change a node's site and labels, or the connection to a SEP sesam server",
@@ -94,56 +102,73 @@ code is 3 if the connection fails.`,
 			if err := usage.ExclusiveFlags(cmd, "trust", "fingerprint"); err != nil {
 				return err
 			}
+
 			body := make(command.Changes)
 			if err := in.into(a, cmd, args[0], body); err != nil {
 				return err
 			}
+
 			enters := len(body) > 0
 			body.AddFlag(cmd, "site", "site", site)
 			pairs, err := usage.Pairs("label", labels)
 			if err != nil {
 				return err
 			}
+
 			body.AddFlag(cmd, "label", "labels", pairs)
 			if !enters || !wait {
 				return a.Update(cmd, command.Path("nodes", args[0]), body, &r, "node "+args[0])
 			}
+
 			g, err := a.Grid()
 			if err != nil {
 				return err
 			}
+
 			before, _, err := g.Node(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			now, data, err := command.Decode[client.Node](g.Call(cmd.Context(), "PATCH", command.Path("nodes", args[0]), nil, body))
+
+			now, data, err := command.Decode[client.Node](g.Call(cmd.Context(), "PATCH",
+				command.Path("nodes", args[0]), nil, body))
 			if err != nil {
 				return err
 			}
+
 			return awaitServer(a, cmd, data, body["password"] == nil && sameConnection(before.Server, now.Server), &r)
 		},
 	}
+
 	in.flags(cmd)
 	cmd.Flags().StringVar(&site, "site", "", "site of the node")
-	cmd.Flags().StringSliceVar(&labels, "label", nil, `label as name=value; replaces the present labels; may be repeated; "" removes all`)
+	cmd.Flags().StringSliceVar(&labels, "label", nil,
+		`label as name=value; replaces the present labels; may be repeated; "" removes all`)
 	connectionWaitFlag(cmd, &wait)
 	r.Flags(cmd)
+
 	return cmd
 }
 
 // connectionWaitFlag adds --wait, which is on by default.
 func connectionWaitFlag(cmd *cobra.Command, wait *bool) {
-	cmd.Flags().BoolVarP(wait, "wait", "w", true, "wait for the first connection to the server; exits with 3 if it fails")
+	cmd.Flags().BoolVarP(wait, "wait", "w", true,
+		"wait for the first connection to the server; exits with 3 if it fails")
 }
 
 // connectionTimeout bounds the wait for a server. It is longer than a connection takes to time
 // out.
 const connectionTimeout = 30 * time.Second
 
-// sameConnection reports whether two versions of a server use the same connection, which is then not
-// tested again.
+// sameConnection reports whether two versions of a server use the same connection, which is then
+// not tested again.
 func sameConnection(a, b *client.SesamServer) bool {
-	return a != nil && b != nil && a.Address == b.Address && a.User == b.User && a.Fingerprint == b.Fingerprint && a.Via == b.Via
+	return a != nil &&
+		b != nil &&
+		a.Address == b.Address &&
+		a.User == b.User &&
+		a.Fingerprint == b.Fingerprint &&
+		a.Via == b.Via
 }
 
 // awaitServer waits until the cluster has tested the new connection to the server in data, and
@@ -154,31 +179,42 @@ func awaitServer(a *command.App, cmd *cobra.Command, data []byte, before bool, r
 	if err := command.Unmarshal(data, &n); err != nil {
 		return err
 	}
+
 	g, err := a.Grid()
 	if err != nil {
 		return err
 	}
+
 	ctx, stop := context.WithTimeout(cmd.Context(), connectionTimeout)
 	defer stop()
+
 	changed := n.Index
 	err = a.Poll(ctx, cmd.ErrOrStderr(), func() (bool, error) {
 		now, answer, err := g.Node(ctx, n.Id)
 		if err != nil {
 			return false, err
 		}
+
 		n, data = now, answer
 		return n.Index > changed || before && n.Status != string(grid.Joining), nil
 	})
+
 	switch {
 	case err != nil && (ctx.Err() == nil || cmd.Context().Err() != nil):
 		return err
 	case err != nil:
 		err = usage.Unmetf("server %s has not been contacted yet; check later with: bcm node show %s", n.Name, n.Name)
 	case n.Status != string(grid.Online):
-		err = usage.Unmetf("server %s belongs to the grid, but %s; fix the connection with: bcm node update %s --password, --trust, --address or --via", n.Name, format.WithReason(n.Status, n.Reason), n.Name)
+		err = usage.Unmetf(
+			"server %s belongs to the grid, but %s; fix the connection with: "+
+				"bcm node update %s --password, --trust, --address or --via",
+			n.Name, format.WithReason(n.Status, n.Reason), n.Name)
 	}
+
 	if err != nil && !r.JSON && !r.Quiet {
 		return err
 	}
-	return errors.Join(err, r.Write(cmd, data, "server %s is connected; list its objects with: bcm node objects %s", n.Name, n.Name))
+
+	return errors.Join(err, r.Write(cmd, data, "server %s is connected; list its objects with: bcm node objects %s",
+		n.Name, n.Name))
 }

@@ -15,15 +15,34 @@ import (
 func credentials(a *command.App) *cobra.Command {
 	return usage.Group("credential", "Manage the LDAP and AD credentials of SEP sesam servers",
 		command.List(a, command.Listing[client.Credential]{
-			What: "credentials", Path: command.Path("credentials"), Columns: credentialColumns, ID: func(c client.Credential) string { return c.Id },
+			What:    "credentials",
+			Path:    command.Path("credentials"),
+			Columns: credentialColumns,
+			ID:      func(c client.Credential) string { return c.Id },
 			Filters: []command.Filter{
-				{Name: "type", Usage: "filter by type", Values: directoryTypes()},
-				{Name: "enabled", Usage: "true: only enabled credentials; false: only others", YesNo: true},
+				{
+					Name:   "type",
+					Usage:  "filter by type",
+					Values: directoryTypes(),
+				},
+				{
+					Name:  "enabled",
+					Usage: "true: only enabled credentials; false: only others",
+					YesNo: true,
+				},
 			},
 		}),
-		command.Show(a, command.Object[client.Credential]{What: "credential", Path: credentialPath, Fields: credentialFields}),
+		command.Show(a, command.Object[client.Credential]{
+			What:   "credential",
+			Path:   credentialPath,
+			Fields: credentialFields,
+		}),
 		credentialCreate(a), credentialUpdate(a),
-		command.Remove(a, command.Removal{What: "credential", Path: credentialPath, Short: "Remove a credential from the cluster and its SEP sesam servers"}),
+		command.Remove(a, command.Removal{
+			What:  "credential",
+			Path:  credentialPath,
+			Short: "Remove a credential from the cluster and its SEP sesam servers",
+		}),
 	)
 }
 
@@ -41,7 +60,11 @@ func credentialColumns(*command.App) []format.Column[client.Credential] {
 	return []format.Column[client.Credential]{
 		{Title: "name", Of: func(c client.Credential) string { return c.Name }},
 		{Title: "type", Of: func(c client.Credential) string { return c.Type }},
-		{Title: "rank", Of: func(c client.Credential) string { return format.Count(c.Rank) }, Right: true},
+		{
+			Title: "rank",
+			Of:    func(c client.Credential) string { return format.Count(c.Rank) },
+			Right: true,
+		},
 		{Title: "url", Of: func(c client.Credential) string { return c.Url }},
 		{Title: "enabled", Of: func(c client.Credential) string { return format.YesNo(c.Enabled) }},
 		{Title: "servers", Of: func(c client.Credential) string { return strings.Join(c.Servers, " ") }},
@@ -85,7 +108,8 @@ func (d *credentialFlags) flags(cmd *cobra.Command) {
 	f.StringVar(&d.base, "base", "", "base DN of the groups; the root for AD")
 	f.StringVar(&d.manager, "manager", "", "DN to bind as; the secret is its password")
 	f.IntVar(&d.rank, "rank", 0, "servers query directories in ascending rank")
-	f.StringSliceVar(&d.servers, "server", nil, "server that gets the credential; may be repeated; * for all managed servers")
+	f.StringSliceVar(&d.servers, "server", nil,
+		"server that gets the credential; may be repeated; * for all managed servers")
 	f.BoolVar(&d.enabled, "enabled", true, "let users of the directory log in")
 	f.BoolVar(&d.secret, "secret", false, "ask for the secret")
 	f.StringVar(&d.secretFile, "secret-file", "", `file with the secret in its first line; "-" for standard input`)
@@ -104,6 +128,7 @@ func (d *credentialFlags) body(a *command.App, cmd *cobra.Command, name string) 
 	body.AddFlag(cmd, "rank", "rank", d.rank)
 	body.AddFlag(cmd, "server", "servers", append([]string{}, d.servers...))
 	body.AddFlag(cmd, "enabled", "enabled", d.enabled)
+
 	if d.secret || d.secretFile != "" {
 		secret, err := a.Password(cmd, d.secretFile, "Secret of "+format.Line(name)+": ", true)
 		if err != nil {
@@ -111,6 +136,7 @@ func (d *credentialFlags) body(a *command.App, cmd *cobra.Command, name string) 
 		}
 		body["secret"] = secret
 	}
+
 	return body, nil
 }
 
@@ -128,6 +154,7 @@ func credentialCreate(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			body["name"] = args[0]
 			body["type"] = d.kind
 			body["url"] = d.url
@@ -135,9 +162,11 @@ func credentialCreate(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			return r.Write(cmd, data, "credential %s is created", args[0])
 		},
 	}
+
 	d.flags(cmd)
 	r.Flags(cmd)
 	return cmd
@@ -157,12 +186,15 @@ func credentialUpdate(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			body.AddFlag(cmd, "name", "name", name)
 			return a.Update(cmd, credentialPath(args[0]), body, &r, "credential "+args[0])
 		},
 	}
+
 	d.flags(cmd)
 	cmd.Flags().StringVar(&name, "name", "", "new name")
 	r.Flags(cmd)
+
 	return cmd
 }

@@ -21,6 +21,7 @@ func nodeEntrances(a *command.App) *cobra.Command {
 	var through bool
 	var name string
 	var ports []string
+
 	cmd := &cobra.Command{
 		Use:   "entrances SERVER",
 		Short: "Let the clients of a SEP sesam server reach it through the managers",
@@ -47,26 +48,39 @@ name. To see what to configure on a client, run: bcm node show SERVER`,
 			if err != nil {
 				return err
 			}
+
 			body.AddFlag(cmd, "port", "entrances", opened)
 			if len(body) == 0 {
 				return usage.Errorf("%s: give at least one of --passthrough, --port and --sni", cmd.CommandPath())
 			}
+
 			n, data, err := command.Decode[client.Node](a.Send(cmd, "PATCH", command.Path("nodes", args[0]), body))
 			if err != nil {
 				return err
 			}
+
 			s := n.Server
-			if s != nil && !s.Passthrough && !cmd.Flags().Changed("passthrough") && (len(s.Entrances) > 0 || s.Sni != "") {
-				return r.Write(cmd, data, "entrances of %s are changed, but closed; open them with: bcm node entrances %s --passthrough", args[0], args[0])
+			if s != nil &&
+				!s.Passthrough &&
+				!cmd.Flags().Changed("passthrough") &&
+				(len(s.Entrances) > 0 || s.Sni != "") {
+				return r.Write(cmd, data,
+					"entrances of %s are changed, but closed; open them with: bcm node entrances %s --passthrough",
+					args[0], args[0])
 			}
-			return r.Write(cmd, data, "entrances of %s are changed; see the settings for clients with: bcm node show %s", args[0], args[0])
+
+			return r.Write(cmd, data,
+				"entrances of %s are changed; see the settings for clients with: bcm node show %s",
+				args[0], args[0])
 		},
 	}
+
 	f := cmd.Flags()
 	f.BoolVar(&through, "passthrough", false, "let the server's own clients connect through the managers")
 	f.StringSliceVar(&ports, "port", nil, "port that every manager opens, as LISTEN or LISTEN:TO; may be repeated")
 	f.StringVar(&name, "sni", "", "host name that clients use in TLS (SNI)")
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -77,21 +91,27 @@ func entrancesOf(texts []string) ([]client.Entrance, error) {
 		if text == "" {
 			continue // --port "" closes all
 		}
+
 		listen, to, leads := strings.Cut(text, ":")
 		var e client.Entrance
 		var err error
 		if e.Listen, err = portOf(listen); err != nil {
 			return nil, usage.Errorf("--port %q: write it as LISTEN or LISTEN:TO, such as 18401 or 11000:11000", text)
 		}
+
 		if leads {
 			n, err := portOf(to)
 			if err != nil {
-				return nil, usage.Errorf("--port %q: write it as LISTEN or LISTEN:TO, such as 18401 or 11000:11000", text)
+				return nil, usage.Errorf("--port %q: write it as LISTEN or LISTEN:TO, such as 18401 or 11000:11000",
+					text)
 			}
+
 			e.To = &n
 		}
+
 		all = append(all, e)
 	}
+
 	return all, nil
 }
 
@@ -127,8 +147,10 @@ func wayText(w client.Way) string {
 	case w.Way == "sni":
 		lines = append(lines, "the name must resolve to the managers")
 	}
+
 	for _, manager := range slices.Sorted(maps.Keys(w.Closed)) {
 		lines = append(lines, fmt.Sprintf("not at %s: %s", manager, w.Closed[manager]))
 	}
+
 	return strings.Join(lines, "\n")
 }

@@ -16,11 +16,20 @@ func TestShowEntrances(t *testing.T) {
 		{"way":"port","listen":18401,"at":["https://m1:18401"],"closed":{"manager-2":"another program listens at it"}},
 		{"way":"data","listen":11000,"at":["m1:11000"],"closed":{}},
 		{"way":"data","listen":18000,"at":["m1:18000"],"closed":{}}]}}`
-	w := clitest.New(t).On("GET /v1/nodes/backup-1", 200, strings.TrimSuffix(strings.TrimSpace(clitest.NodeRow), "}")+server)
+
+	w := clitest.New(t).On("GET /v1/nodes/backup-1", 200,
+		strings.TrimSuffix(strings.TrimSpace(clitest.NodeRow), "}")+server)
 	got := w.Run("node", "show", "backup-1")
-	for _, want := range []string{"Base address      https://m1:7443/sesam/sesam-1\n", "By name           https://sesam-1.example.org:7447\n", "the name must resolve to the managers\n",
+	for _, want := range []string{
+		"Base address      https://m1:7443/sesam/sesam-1\n",
+		"By name           https://sesam-1.example.org:7447\n",
+		"the name must resolve to the managers\n",
 		"programs with Basic login can use any of these",
-		"Port 18401        https://m1:18401\n", "not at manager-2: another program listens at it\n", "Data 11000        m1:11000\n", "Data 18000:11001  m1:18000\n"} {
+		"Port 18401        https://m1:18401\n",
+		"not at manager-2: another program listens at it\n",
+		"Data 11000        m1:11000\n",
+		"Data 18000:11001  m1:18000\n",
+	} {
 		if got.Code != 0 || !strings.Contains(got.Out, want) {
 			t.Errorf("no %q in\n%s%s", want, got.Out, got.Err)
 		}
@@ -30,7 +39,8 @@ func TestShowEntrances(t *testing.T) {
 // An error that also appears as a field error is printed once.
 func TestEntranceConflict(t *testing.T) {
 	const says = "port 18401 is an entrance of server sesam-2; choose another one"
-	w := clitest.New(t).On("PATCH /v1/nodes/sesam-1", 409, `{"status":409,"code":"conflict","detail":"`+says+`","errors":[{"field":"entrances","message":"`+says+`"}]}`)
+	w := clitest.New(t).On("PATCH /v1/nodes/sesam-1", 409,
+		`{"status":409,"code":"conflict","detail":"`+says+`","errors":[{"field":"entrances","message":"`+says+`"}]}`)
 	got := w.Run("node", "entrances", "sesam-1", "--port", "18401")
 	if got.Code != usage.ExitFailed || got.Err != "bcm: "+says+"\n" {
 		t.Errorf("%+v", got)
@@ -38,8 +48,17 @@ func TestEntranceConflict(t *testing.T) {
 }
 
 func TestInvalidEntrances(t *testing.T) {
-	for _, bad := range []string{"node entrances sesam-1", "node entrances --port 1", "node entrances sesam-1 --port x", "node entrances sesam-1 --port 1:x",
-		"node entrances sesam-1 --port 1:2:3", "node entrances sesam-1 --port :1", "client assign web-1", "client assign web-1 a b", "client assign web-1 a --none"} {
+	for _, bad := range []string{
+		"node entrances sesam-1",
+		"node entrances --port 1",
+		"node entrances sesam-1 --port x",
+		"node entrances sesam-1 --port 1:x",
+		"node entrances sesam-1 --port 1:2:3",
+		"node entrances sesam-1 --port :1",
+		"client assign web-1",
+		"client assign web-1 a b",
+		"client assign web-1 a --none",
+	} {
 		w := clitest.New(t)
 		got := w.Run(strings.Fields(bad)...)
 		if got.Code != usage.ExitUsage || got.Err == "" || len(w.Requests) > 0 {

@@ -31,10 +31,12 @@ change nodes and users act with the cluster's own account and need no other.`,
 			if none == (user != "") {
 				return usage.Errorf("%s: give either --user or --none", cmd.CommandPath())
 			}
+
 			all, err := otherAccounts(a, cmd, args[0], args[1])
 			if err != nil {
 				return err
 			}
+
 			if none {
 				data, err := a.Send(cmd, "PATCH", command.Path("nodes", args[0]), command.Changes{"accounts": all})
 				if err != nil {
@@ -42,21 +44,28 @@ change nodes and users act with the cluster's own account and need no other.`,
 				}
 				return r.Write(cmd, data, "group %s no longer has an account on %s", args[1], args[0])
 			}
+
 			password, err := a.Password(cmd, file, fmt.Sprintf("Password of %s on the server: ", user), false)
 			if err != nil {
 				return err
 			}
-			data, err := a.Send(cmd, "PATCH", command.Path("nodes", args[0]), command.Changes{"accounts": append(all, command.Changes{"group": args[1], "user": user, "password": password})})
+
+			data, err := a.Send(cmd, "PATCH", command.Path("nodes", args[0]), command.Changes{
+				"accounts": append(all, command.Changes{"group": args[1], "user": user, "password": password}),
+			})
 			if err != nil {
 				return err
 			}
+
 			return r.Write(cmd, data, "members of %s use the account %[3]s on %[2]s", args[1], args[0], user)
 		},
 	}
+
 	cmd.Flags().StringVar(&user, "user", "", "account on the server")
 	cmd.Flags().BoolVar(&none, "none", false, "remove the group's account")
 	command.PasswordFlag(cmd, &file)
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -67,6 +76,7 @@ func otherAccounts(a *command.App, cmd *cobra.Command, server, group string) ([]
 	if err != nil {
 		return nil, err
 	}
+
 	all := []command.Changes{}
 	if n.Server != nil {
 		for _, other := range n.Server.Accounts {
@@ -75,6 +85,7 @@ func otherAccounts(a *command.App, cmd *cobra.Command, server, group string) ([]
 			}
 		}
 	}
+
 	return all, nil
 }
 

@@ -62,50 +62,77 @@ bcm node update NAME`,
 		Args:    usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !slices.Equal(in.roles, []string{grid.RoleSesam}) {
-				return usage.Errorf("%s: this only adds a %s, with --roles %s; other nodes join with a token: bcm token create", cmd.CommandPath(), grid.RoleSesam, grid.RoleSesam)
+				return usage.Errorf(
+					"%s: this only adds a %s, with --roles %s; other nodes join with a token: bcm token create",
+					cmd.CommandPath(), grid.RoleSesam, grid.RoleSesam)
 			}
+
 			if in.address == "" || in.user == "" {
 				return usage.Errorf("%s: give --address and --user", cmd.CommandPath())
 			}
+
 			labels, err := usage.Pairs("label", in.labels)
 			if err != nil {
 				return err
 			}
+
 			fingerprint := in.trust
 			if fingerprint == "" {
 				if fingerprint, err = trust(a, cmd, in.address, in.yes); err != nil {
 					return err
 				}
 			}
+
 			password, err := a.Password(cmd, in.file, fmt.Sprintf("Password of %s on the server: ", in.user), false)
 			if err != nil {
 				return err
 			}
-			data, err := a.Send(cmd, "POST", command.Path("nodes"), command.Changes{"name": args[0], "roles": in.roles, "address": in.address, "user": in.user,
-				"password": password, "fingerprint": fingerprint, "via": in.via, "site": in.site, "labels": labels, "passthrough": in.passThrough})
+
+			data, err := a.Send(cmd, "POST", command.Path("nodes"),
+				command.Changes{
+					"name":        args[0],
+					"roles":       in.roles,
+					"address":     in.address,
+					"user":        in.user,
+					"password":    password,
+					"fingerprint": fingerprint,
+					"via":         in.via,
+					"site":        in.site,
+					"labels":      labels,
+					"passthrough": in.passThrough,
+				})
 			if err != nil {
 				return err
 			}
 			if wait {
 				return awaitServer(a, cmd, data, false, &r)
 			}
+
 			return r.Write(cmd, data, "server %s belongs to the grid", args[0])
 		},
 	}
+
 	in.flags(cmd)
 	connectionWaitFlag(cmd, &wait)
 	r.Flags(cmd)
+
 	return cmd
 }
 
 // trust shows a server's certificate and asks the user whether to trust it.
 func trust(a *command.App, cmd *cobra.Command, address string, yes bool) (fingerprint string, err error) {
-	cert, _, err := command.Decode[client.ServerCertificate](a.Send(cmd, "POST", command.Path("nodes", "probe"), command.Changes{"address": address}))
+	cert, _, err := command.Decode[client.ServerCertificate](a.Send(cmd, "POST",
+		command.Path("nodes", "probe"), command.Changes{"address": address}))
 	if err != nil {
 		return "", err
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "The server at %s has this certificate:\n  release      %s\n  subject      %s\n  issuer       %s\n  valid until  %s\n  SHA-256      %s\n",
-		address, format.Line(cmp.Or(cert.Release, "known after login")), format.Line(cert.Subject), format.Line(cert.Issuer), a.Time(cert.NotAfter), format.Line(cert.Fingerprint))
+
+	fmt.Fprintf(cmd.ErrOrStderr(),
+		"The server at %s has this certificate:\n  release      %s\n  subject      %s\n"+
+			"  issuer       %s\n  valid until  %s\n  SHA-256      %s\n",
+		address, format.Line(cmp.Or(cert.Release, "known after login")), format.Line(cert.Subject),
+		format.Line(cert.Issuer), a.Time(cert.NotAfter), format.Line(cert.Fingerprint))
+
 	return cert.Fingerprint, a.Confirm(cmd, yes, "trust this certificate")
 }
 
@@ -115,6 +142,7 @@ func ServerFields(n client.Node) []format.Field {
 	if s == nil {
 		return nil
 	}
+
 	fields := []format.Field{
 		{"Cluster mode", format.Value(n.ClusterMode)},
 		{"Drift policy", s.DriftPolicy},
@@ -124,12 +152,15 @@ func ServerFields(n client.Node) []format.Field {
 		{"Connected by", strings.TrimSpace(s.Carrier + " " + map[bool]string{true: "(only)"}[s.Via != ""])},
 		{"Pass-through", format.YesNo(s.Passthrough)},
 	}
+
 	for _, w := range s.Ways {
 		fields = append(fields, format.Field{wayTitle(w, s.Entrances), wayText(w)})
 	}
+
 	for _, what := range slices.Sorted(maps.Keys(s.Lacks)) {
 		fields = append(fields, format.Field{"Lacks " + what, s.Lacks[what]})
 	}
+
 	return fields
 }
 
@@ -139,13 +170,26 @@ func nodeObjects(a *command.App) *cobra.Command {
 	for _, k := range remote.ObjectKinds() {
 		kinds = append(kinds, string(k))
 	}
+
 	return command.List(a, command.Listing[client.ServerObject]{
-		What: "objects", Use: "objects SERVER", Short: "List the objects of a SEP sesam server, as last seen", Path: "/v1/nodes/%s/objects",
-		Columns: objectColumns, ID: func(o client.ServerObject) string { return o.Id },
+		What:    "objects",
+		Use:     "objects SERVER",
+		Short:   "List the objects of a SEP sesam server, as last seen",
+		Path:    "/v1/nodes/%s/objects",
+		Columns: objectColumns,
+		ID:      func(o client.ServerObject) string { return o.Id },
 		Filters: []command.Filter{
-			{Name: "kind", Usage: "filter by kind", Values: kinds},
+			{
+				Name:   "kind",
+				Usage:  "filter by kind",
+				Values: kinds,
+			},
 			{Name: "status", Usage: "filter by status"},
-			{Name: "enabled", Usage: "true: only enabled objects; false: only others", YesNo: true},
+			{
+				Name:  "enabled",
+				Usage: "true: only enabled objects; false: only others",
+				YesNo: true,
+			},
 		},
 	})
 }
@@ -155,15 +199,22 @@ func objectColumns(a *command.App) []format.Column[client.ServerObject] {
 		{Title: "kind", Of: func(o client.ServerObject) string { return o.Kind }},
 		{Title: "name", Of: func(o client.ServerObject) string { return o.Name }},
 		{Title: "parent", Of: func(o client.ServerObject) string { return o.Parent }},
-		{Title: "status", Of: func(o client.ServerObject) string { return o.Status }, State: true},
+		{
+			Title: "status",
+			Of:    func(o client.ServerObject) string { return o.Status },
+			State: true,
+		},
 		{Title: "enabled", Of: func(o client.ServerObject) string { return format.YesNo(o.Enabled) }},
 		{Title: "groups", Of: func(o client.ServerObject) string { return strings.Join(o.Groups, ",") }},
-		{Title: "last seen", Of: func(o client.ServerObject) string {
-			if o.Stale {
-				return a.Ago(o.UpdatedAt) + ", stale"
-			}
-			return a.Ago(o.UpdatedAt)
-		}},
+		{
+			Title: "last seen",
+			Of: func(o client.ServerObject) string {
+				if o.Stale {
+					return a.Ago(o.UpdatedAt) + ", stale"
+				}
+				return a.Ago(o.UpdatedAt)
+			},
+		},
 	}
 }
 
@@ -178,11 +229,17 @@ func nodeStart(a *command.App) *cobra.Command {
 		Args:  usage.Args("SERVER", "TASK"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			done := func(progress.Run) string { return fmt.Sprintf("server %s finished task %s", args[0], args[1]) }
-			return progress.Start(a, cmd, progress.Job{What: "launch", Path: command.Path("nodes", args[0], "start"), Collection: "jobs"}, command.Changes{"task": args[1], "level": level}, wait, &r, done)
+			return progress.Start(a, cmd, progress.Job{
+				What:       "launch",
+				Path:       command.Path("nodes", args[0], "start"),
+				Collection: "jobs",
+			}, command.Changes{"task": args[1], "level": level}, wait, &r, done)
 		},
 	}
+
 	cmd.Flags().StringVar(&level, "level", "", "backup level: full, incremental, differential or copy")
 	progress.WaitFlag(cmd, &wait)
 	r.Flags(cmd)
+
 	return cmd
 }

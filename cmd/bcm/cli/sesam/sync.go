@@ -16,7 +16,8 @@ import (
 )
 
 func syncs(a *command.App) *cobra.Command {
-	return usage.Group("sync", "Keep SEP sesam servers in sync with the cluster", syncStatus(a), syncDiff(a), syncRun(a),
+	return usage.Group("sync", "Keep SEP sesam servers in sync with the cluster", syncStatus(a),
+		syncDiff(a), syncRun(a),
 		syncConflicts(a), syncResolve(a))
 }
 
@@ -24,9 +25,17 @@ func syncs(a *command.App) *cobra.Command {
 // so that scripts can test for it.
 func syncStatus(a *command.App) *cobra.Command {
 	status := command.List(a, command.Listing[client.SyncState]{
-		What: "servers", Use: "status", Short: "List the servers with their sync status; exits with 3 if a managed one is not in sync",
-		Path: command.Path("sync"), Columns: syncColumns, ID: func(s client.SyncState) string { return s.Id },
-		Filters: []command.Filter{{Name: "cluster_mode", Usage: "filter by mode", Values: []string{"standalone", "managed"}}},
+		What:    "servers",
+		Use:     "status",
+		Short:   "List the servers with their sync status; exits with 3 if a managed one is not in sync",
+		Path:    command.Path("sync"),
+		Columns: syncColumns,
+		ID:      func(s client.SyncState) string { return s.Id },
+		Filters: []command.Filter{{
+			Name:   "cluster_mode",
+			Usage:  "filter by mode",
+			Values: []string{"standalone", "managed"},
+		}},
 		Desired: func(all []client.SyncState) error {
 			var behind []string
 			for _, s := range all {
@@ -34,24 +43,51 @@ func syncStatus(a *command.App) *cobra.Command {
 					behind = append(behind, s.Node+" ("+s.Status+")")
 				}
 			}
+
 			if len(behind) > 0 {
 				return usage.Unmetf("not in sync: %s", strings.Join(behind, ", "))
 			}
+
 			return nil
 		},
 	})
+
 	return status
 }
 
 func syncColumns(a *command.App) []format.Column[client.SyncState] {
 	return []format.Column[client.SyncState]{
 		{Title: "server", Of: func(s client.SyncState) string { return s.Node }},
-		{Title: "mode", Of: func(s client.SyncState) string { return s.ClusterMode }, State: true},
-		{Title: "status", Of: func(s client.SyncState) string { return s.Status }, State: true},
-		{Title: "wanted revision", Of: func(s client.SyncState) string { return format.Count(s.WantedRevision) }, Right: true},
-		{Title: "revision", Of: func(s client.SyncState) string { return format.Count(s.ReachedRevision) }, Right: true},
-		{Title: "differences", Of: func(s client.SyncState) string { return format.Count(s.Drift) }, Right: true},
-		{Title: "missing passwords", Of: func(s client.SyncState) string { return format.Count(s.WaitingPasswords) }, Right: true},
+		{
+			Title: "mode",
+			Of:    func(s client.SyncState) string { return s.ClusterMode },
+			State: true,
+		},
+		{
+			Title: "status",
+			Of:    func(s client.SyncState) string { return s.Status },
+			State: true,
+		},
+		{
+			Title: "wanted revision",
+			Of:    func(s client.SyncState) string { return format.Count(s.WantedRevision) },
+			Right: true,
+		},
+		{
+			Title: "revision",
+			Of:    func(s client.SyncState) string { return format.Count(s.ReachedRevision) },
+			Right: true,
+		},
+		{
+			Title: "differences",
+			Of:    func(s client.SyncState) string { return format.Count(s.Drift) },
+			Right: true,
+		},
+		{
+			Title: "missing passwords",
+			Of:    func(s client.SyncState) string { return format.Count(s.WaitingPasswords) },
+			Right: true,
+		},
 		{Title: "last in sync", Of: func(s client.SyncState) string { return a.Ago(format.Value(s.ReachedAt)) }},
 		{Title: "error", Of: func(s client.SyncState) string { return s.Error }},
 	}
@@ -64,17 +100,20 @@ func syncDiff(a *command.App) *cobra.Command {
 		Short: "Show how a server differs from the cluster, or would change if managed",
 		Args:  usage.Args("SERVER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			d, data, err := command.Decode[client.SyncDiff](a.Send(cmd, "GET", command.Path("sync", args[0], "diff"), nil))
+			d, data, err := command.Decode[client.SyncDiff](a.Send(cmd, "GET",
+				command.Path("sync", args[0], "diff"), nil))
 			if err != nil {
 				return err
 			}
 			if asJSON {
 				return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 			}
+
 			writeDiff(a, cmd, d)
 			return nil
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }
@@ -85,10 +124,12 @@ func writeDiff(a *command.App, cmd *cobra.Command, d client.SyncDiff) {
 	if d.Stale {
 		fmt.Fprintf(out, "%s can't be reached; this is based on its last known state\n", format.Line(d.Node))
 	}
+
 	if len(d.Steps) == 0 {
 		fmt.Fprintf(out, "%s is in sync\n", format.Line(d.Node))
 		return
 	}
+
 	for _, s := range d.Steps {
 		text := s.Do + " " + s.Kind + " " + s.Name
 		if len(s.Fields) > 0 {
@@ -100,16 +141,21 @@ func writeDiff(a *command.App, cmd *cobra.Command, d client.SyncDiff) {
 		if s.Refused {
 			text += " (rejected by the server)"
 		}
+
 		fmt.Fprintln(out, format.Line(text))
 		if s.Do == "change" {
-			fmt.Fprintf(out, "  server   %s\n  cluster  %s\n", format.Line(factsText(s.Kind, s.Found)), format.Line(factsText(s.Kind, s.Wanted)))
+			fmt.Fprintf(out, "  server   %s\n  cluster  %s\n",
+				format.Line(factsText(s.Kind, s.Found)), format.Line(factsText(s.Kind, s.Wanted)))
 		}
 	}
+
 	if d.ClusterMode == "standalone" {
 		text := format.Plural(len(d.Steps), "step") + " would be taken if " + format.Line(d.Node) + " were managed"
 		if len(d.TakeOver) > 0 {
-			text += "; with --take-over, " + format.Plural(len(d.TakeOver), "object") + " would be adopted by the cluster instead of disabled on the server"
+			text += "; with --take-over, " + format.Plural(len(d.TakeOver), "object") +
+				" would be adopted by the cluster instead of disabled on the server"
 		}
+
 		fmt.Fprintln(out, text)
 	}
 }
@@ -120,6 +166,7 @@ func changedText(a *command.App, at *time.Time, by *string) string {
 	if at != nil {
 		when = a.Ago(*at)
 	}
+
 	who := "by unknown"
 	switch {
 	case by == nil:
@@ -128,6 +175,7 @@ func changedText(a *command.App, at *time.Time, by *string) string {
 	default:
 		who = "by " + *by
 	}
+
 	return "changed there " + when + " " + who
 }
 
@@ -138,19 +186,23 @@ func syncRun(a *command.App) *cobra.Command {
 		Short: "Sync managed servers now, including differences that the drift policy only reports",
 		Args:  cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			answer, data, err := command.Decode[client.SyncAnswer](a.Send(cmd, "POST", command.Path("sync"), command.Changes{"nodes": args, "dry_run": dry}))
+			answer, data, err := command.Decode[client.SyncAnswer](a.Send(cmd, "POST",
+				command.Path("sync"), command.Changes{"nodes": args, "dry_run": dry}))
 			if err != nil {
 				return err
 			}
 			if asJSON {
 				return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 			}
+
 			for _, d := range answer.Diffs {
 				writeDiff(a, cmd, d)
 			}
+
 			return nil
 		},
 	}
+
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "show what would change without doing it")
 	command.JSONFlag(cmd, &asJSON)
 	return cmd

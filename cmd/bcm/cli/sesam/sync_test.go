@@ -14,14 +14,21 @@ func TestSyncConflicts(t *testing.T) {
 		{"origin":"cluster","facts":{"enabled":true,"groups":["OPERATOR"],"comment":"","rights":[]},"changed_at":null,"changed_by":null},
 		{"origin":"sesam-1","facts":{"enabled":false,"groups":[],"comment":"x","rights":[]},"changed_at":null,"changed_by":null},
 		{"origin":"sesam-2","facts":null,"changed_at":null,"changed_by":null}]}]}`
+
 	got := clitest.New(t).On("GET /v1/sync/conflicts", 200, answer).Run("sync", "conflicts")
-	want := []string{"user ada (enabled, exists)", "cluster          enabled; groups: OPERATOR", "sesam-1          disabled; comment: x; changed there at an unknown time by unknown",
-		"sesam-2          does not have it"}
+	want := []string{
+		"user ada (enabled, exists)",
+		"cluster          enabled; groups: OPERATOR",
+		"sesam-1          disabled; comment: x; changed there at an unknown time by unknown",
+		"sesam-2          does not have it",
+	}
+
 	for _, text := range want {
 		if !strings.Contains(got.Out, text) {
 			t.Errorf("no %q in\n%s", text, got.Out)
 		}
 	}
+
 	if got.Code != 3 {
 		t.Errorf("exit code %d", got.Code)
 	}
@@ -33,6 +40,7 @@ func TestSyncDiff(t *testing.T) {
 		{"do":"change","kind":"user","name":"ada","fields":["groups"],"changed_at":null,"changed_by":null,
 		 "found":{"enabled":true,"groups":["ADMIN"],"comment":"","rights":[]},"wanted":{"enabled":true,"groups":["OPERATOR"],"comment":"","rights":[]}},
 		{"do":"remove","kind":"group","name":"old","fields":[],"changed_at":null,"changed_by":"cluster","found":{"enabled":true,"groups":[],"comment":"","rights":[]},"wanted":null}]}`
+
 	got := clitest.New(t).On("GET /v1/sync/sesam-1/diff", 200, answer).Run("sync", "diff", "sesam-1")
 	const want = `change user ada (groups) changed there at an unknown time by unknown
   server   enabled; groups: ADMIN

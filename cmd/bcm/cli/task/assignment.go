@@ -17,7 +17,10 @@ import (
 func assignments(a *command.App) *cobra.Command {
 	return usage.Group("assignment", "Show which nodes back up and store each client's data",
 		command.List(a, command.Listing[client.Assignment]{
-			What: "assignments", Path: command.Path("assignments"), Columns: assignmentColumns, ID: func(s client.Assignment) string { return s.Id },
+			What:    "assignments",
+			Path:    command.Path("assignments"),
+			Columns: assignmentColumns,
+			ID:      func(s client.Assignment) string { return s.Id },
 			Filters: []command.Filter{
 				{Name: "client", Usage: "filter by client"},
 				{Name: "node", Usage: "filter by a node that takes part"},
@@ -32,7 +35,11 @@ func assignmentColumns(a *command.App) []format.Column[client.Assignment] {
 		{Title: "managers", Of: func(s client.Assignment) string { return strings.Join(s.Managers, ",") }},
 		{Title: "storages", Of: func(s client.Assignment) string { return strings.Join(s.Storages, ",") }},
 		{Title: "server", Of: func(s client.Assignment) string { return s.Server }},
-		{Title: "complete", Of: func(s client.Assignment) string { return fmt.Sprintf("%d/%d", s.Complete, s.Copies) }, Right: true},
+		{
+			Title: "complete",
+			Of:    func(s client.Assignment) string { return fmt.Sprintf("%d/%d", s.Complete, s.Copies) },
+			Right: true,
+		},
 		{Title: "changed", Of: func(s client.Assignment) string { return a.Ago(s.UpdatedAt) }},
 	}
 }
@@ -46,22 +53,26 @@ func clientExplain(a *command.App) *cobra.Command {
 decision were made now. Roles that a node doesn't have are only shown with --json.`,
 		Args: usage.Args("CLIENT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			e, data, err := command.Decode[client.PlacementExplanation](a.Send(cmd, "POST", command.Path("assignments", "explain"), command.Changes{"client": args[0]}))
+			e, data, err := command.Decode[client.PlacementExplanation](a.Send(cmd, "POST",
+				command.Path("assignments", "explain"), command.Changes{"client": args[0]}))
 			if err != nil {
 				return err
 			}
 			if asJSON {
 				return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 			}
+
 			var rows []client.Verdict
 			for _, v := range e.Nodes {
 				if v.Reason != "role" {
 					rows = append(rows, v)
 				}
 			}
+
 			return command.Table(a, cmd, verdictColumns(), rows)
 		},
 	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }
@@ -90,9 +101,12 @@ of this name; --none restores the default.`,
 			if err != nil {
 				return err
 			}
-			return r.Write(cmd, data, "requests of client %s go to %s", args[0], cmp.Or(server, "the server that has a client of this name"))
+
+			return r.Write(cmd, data, "requests of client %s go to %s",
+				args[0], cmp.Or(server, "the server that has a client of this name"))
 		},
 	}
+
 	cmd.Flags().BoolVar(&none, "none", false, "restore the default: the server that has a client of this name")
 	r.Flags(cmd)
 	return cmd

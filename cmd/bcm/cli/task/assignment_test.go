@@ -25,6 +25,7 @@ func TestExplain(t *testing.T) {
 		{"node":"backup-1","role":"backup-manager","chosen":true,"as":"preferred","reason":"chosen","detail":"it won the rendezvous"},
 		{"node":"backup-1","role":"backup-storage","chosen":false,"as":"","reason":"role","detail":"it is no backup-storage"},
 		{"node":"storage-2","role":"backup-storage","chosen":false,"as":"","reason":"domain","detail":"it is in the failure domain of storage-1"}]}`)
+
 	got := w.Run("client", "explain", "web-1")
 	want := "NODE       ROLE            CHOSEN AS  REASON\n" +
 		"backup-1   backup-manager  preferred  it won the rendezvous\n" +

@@ -41,6 +41,7 @@ func rulesOf(texts []string) ([]fsm.Rule, error) {
 
 		rules = append(rules, r)
 	}
+
 	return rules, nil
 }
 
@@ -50,16 +51,19 @@ func ruleOf(words []string) (r fsm.Rule, ok bool) {
 	if split < 1 {
 		return r, false
 	}
+
 	days := words[:split]
 	for _, at := range strings.Split(strings.Join(words[split:], ","), ",") {
 		r.At = append(r.At, timeOfDay(at))
 	}
+
 	for _, o := range ordinals {
 		if days[0] == o.word {
 			r.Nth, days = o.nth, days[1:]
 			break
 		}
 	}
+
 	switch {
 	case len(days) == 1 && days[0] == "daily" && r.Nth == 0:
 	case len(days) == 1 && days[0] == "day" && r.Nth == -1:
@@ -73,6 +77,7 @@ func ruleOf(words []string) (r fsm.Rule, ok bool) {
 	default:
 		return r, false
 	}
+
 	return r, true
 }
 
@@ -157,5 +162,6 @@ func ruleText(r client.Rule) string {
 			}
 		}
 	}
+
 	return days + " " + strings.Join(r.At, " ")
 }

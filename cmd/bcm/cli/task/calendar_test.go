@@ -47,10 +47,15 @@ func TestLimitsAsPeopleWriteThem(t *testing.T) {
 	const rate = 10 << 20
 
 	for text, want := range map[string]fsm.Bandwidth{
-		"10MiB 18:00-24:00":              {Rate: rate, From: "18:00", To: "00:00"},
-		"10MiB 0:00-24:00":               {Rate: rate},
-		"10 MiB/s 8:00 – 18:00":          {Rate: rate, From: "08:00", To: "18:00"},
-		"10485760 24:00-06:00 Etc/GMT-1": {Rate: rate, From: "00:00", To: "06:00", Zone: "Etc/GMT-1"},
+		"10MiB 18:00-24:00":     {Rate: rate, From: "18:00", To: "00:00"},
+		"10MiB 0:00-24:00":      {Rate: rate},
+		"10 MiB/s 8:00 – 18:00": {Rate: rate, From: "08:00", To: "18:00"},
+		"10485760 24:00-06:00 Etc/GMT-1": {
+			Rate: rate,
+			From: "00:00",
+			To:   "06:00",
+			Zone: "Etc/GMT-1",
+		},
 	} {
 		got, err := limitsOf([]string{text})
 		if err != nil || got[0] != want {

@@ -12,12 +12,23 @@ import (
 func clients(a *command.App) *cobra.Command {
 	return usage.Group("client", "Manage clients: machines and data sources to back up",
 		command.List(a, command.Listing[client.Client]{
-			What: "clients", Path: command.Path("clients"), Columns: clientColumns, ID: func(c client.Client) string { return c.Id },
+			What:    "clients",
+			Path:    command.Path("clients"),
+			Columns: clientColumns,
+			ID:      func(c client.Client) string { return c.Id },
 			Filters: []command.Filter{{Name: "repository", Usage: "filter by repository"}, command.ByOrigin},
 		}),
-		command.Show(a, command.Object[client.Client]{What: "client", Path: clientPath, Fields: clientFields}),
+		command.Show(a, command.Object[client.Client]{
+			What:   "client",
+			Path:   clientPath,
+			Fields: clientFields,
+		}),
 		clientAdd(a), clientEnroll(a), clientUpdate(a), clientAssign(a), clientExplain(a),
-		command.Remove(a, command.Removal{What: "client", Path: clientPath, Short: "Remove a client without tasks and backups"}),
+		command.Remove(a, command.Removal{
+			What:  "client",
+			Path:  clientPath,
+			Short: "Remove a client without tasks and backups",
+		}),
 	)
 }
 
@@ -75,9 +86,11 @@ func (c *clientFlags) body(cmd *cobra.Command) (command.Changes, error) {
 	body.AddFlag(cmd, "parallel", "parallel", c.parallel)
 	pairs, err := usage.Pairs("label", c.labels)
 	body.AddFlag(cmd, "label", "labels", pairs)
+
 	if err != nil {
 		return nil, err
 	}
+
 	return body, c.placement.into(body, cmd)
 }
 
@@ -98,10 +111,12 @@ restore from one of them can restore from all.`,
 			if err := usage.ExclusiveFlags(cmd, "repository", "quota"); err != nil {
 				return err
 			}
+
 			body, err := c.body(cmd)
 			if err != nil {
 				return err
 			}
+
 			body["name"] = args[0]
 			body.AddFlag(cmd, "repository", "repository", repository)
 			if quota != "" {
@@ -109,17 +124,21 @@ restore from one of them can restore from all.`,
 					return err
 				}
 			}
+
 			data, err := a.Send(cmd, "POST", command.Path("clients"), body)
 			if err != nil {
 				return err
 			}
+
 			return r.Write(cmd, data, "client %s is added", args[0])
 		},
 	}
+
 	c.flags(cmd)
 	cmd.Flags().StringVar(&repository, "repository", "", "share this repository instead of creating one")
 	cmd.Flags().StringVar(&quota, "quota", "", "maximum size of its repository on each storage, such as 500GB or 2TiB")
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -139,16 +158,21 @@ when another one has a complete copy.`,
 			if err != nil {
 				return err
 			}
+
 			body.AddFlag(cmd, "name", "name", c.name)
 			if detach {
 				body["node"] = ""
 			}
+
 			return a.Update(cmd, clientPath(args[0]), body, &r, "client "+args[0])
 		},
 	}
+
 	c.flags(cmd)
 	cmd.Flags().StringVar(&c.name, "name", "", "new name")
-	cmd.Flags().BoolVar(&detach, "no-agent", false, "let backup managers read the client's data again, after its own agent was removed")
+	cmd.Flags().BoolVar(&detach, "no-agent", false,
+		"let backup managers read the client's data again, after its own agent was removed")
 	r.Flags(cmd)
+
 	return cmd
 }

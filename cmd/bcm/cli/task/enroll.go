@@ -36,7 +36,8 @@ func (e *enrollFlags) flags(cmd *cobra.Command) {
 	f.BoolVar(&e.excludeSnapshots, "exclude-snapshots", false,
 		"leave out snapshots, read-only images and mounts of containers (default: true for the whole machine)")
 	f.StringVar(&e.zone, "zone", "", "time zone of the schedule nightly, if it is created (default: yours)")
-	f.StringVar(&e.task.schedule, "schedule", "", "schedule of the task (default: nightly, which is created if there is none)")
+	f.StringVar(&e.task.schedule, "schedule", "",
+		"schedule of the task (default: nightly, which is created if there is none)")
 	e.task.keepFlags(cmd)
 	f.StringVar(&e.task.name, "task", "", "name of the task (default: that of the client)")
 	f.BoolVar(&e.noTask, "no-task", false, "create no task")
@@ -55,26 +56,32 @@ func (e *enrollFlags) body(a *command.App, cmd *cobra.Command) (command.Changes,
 	task.AddFlag(cmd, "one-file-system", "one_file_system", e.oneFileSystem)
 	task.AddFlag(cmd, "exclude-snapshots", "exclude_snapshots", e.excludeSnapshots)
 	task.AddFlag(cmd, "schedule", "schedule", e.task.schedule)
+
 	for _, k := range e.task.keeps() {
 		task.AddFlag(cmd, k.flag, "retention", e.task.keep)
 	}
+
 	if e.noTask && len(task) > 0 {
 		return nil, usage.Errorf("%s: --no-task can't be combined with the flags of a task", cmd.CommandPath())
 	}
+
 	ttl, err := usage.Duration(e.ttl)
 	if err != nil {
 		return nil, usage.Errorf("--ttl %q: write a duration as 90m or 24h", e.ttl)
 	}
+
 	labels, err := usage.Pairs("label", e.labels)
 	if err != nil {
 		return nil, err
 	}
+
 	body := command.Changes{"ttl": ttl.String()}
 	body.AddFlag(cmd, "node", "node", e.node)
 	body.AddFlag(cmd, "address", "address", e.address)
 	body.AddFlag(cmd, "label", "labels", labels)
 	body.AddFlag(cmd, "copies", "copies", e.copies)
 	body.AddFlag(cmd, "no-task", "no_task", e.noTask)
+
 	if len(task) > 0 {
 		body["task"] = task
 	}
@@ -84,6 +91,7 @@ func (e *enrollFlags) body(a *command.App, cmd *cobra.Command) (command.Changes,
 	} else if e.zone != "" {
 		return nil, usage.Errorf("%s: --zone can't be combined with --schedule or --no-task", cmd.CommandPath())
 	}
+
 	backup.WarnOfExcludes(cmd, fsm.Source{}, fsm.Source{Exclude: e.exclude})
 
 	return body, nil
@@ -111,7 +119,9 @@ leaves out temporary files, snapshots, read-only images and mounts of containers
 			if err != nil {
 				return err
 			}
-			m, data, err := command.Decode[client.MadeJoinToken](a.Send(cmd, "POST", command.Path("clients", args[0], "enroll"), body))
+
+			m, data, err := command.Decode[client.MadeJoinToken](a.Send(cmd, "POST",
+				command.Path("clients", args[0], "enroll"), body))
 			switch {
 			case err != nil:
 				return err
@@ -121,11 +131,13 @@ leaves out temporary files, snapshots, read-only images and mounts of containers
 				_, err = fmt.Fprintln(cmd.OutOrStdout(), format.Line(m.Token))
 				return err
 			}
+
 			fmt.Fprintf(cmd.ErrOrStderr(), "valid until %s; run this as root on %s:\n", a.Time(m.ExpiresAt), args[0])
 			_, err = fmt.Fprintln(cmd.OutOrStdout(), format.Line(m.ServiceCommand))
 			return err
 		},
 	}
+
 	e.flags(cmd)
 	r.Flags(cmd)
 	return cmd

@@ -27,14 +27,23 @@ func (c *taskOptionFlags) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringSliceVar(&c.labels, "label", nil, `label as name=value; may be repeated; "" removes all`)
 	f.Int8Var(&c.priority, "priority", 0, "queued backups with a higher priority start first; -100 to 100")
-	f.StringVar(&c.most, "max-runtime", "", `stop a backup after this time and mark it as failed, such as 6h; "" for no limit`)
+	f.StringVar(&c.most, "max-runtime", "",
+		`stop a backup after this time and mark it as failed, such as 6h; "" for no limit`)
 	f.Int32Var(&c.retries, "retry", 0, "maximum number of attempts, including the first one")
-	f.StringVar(&c.pause, "retry-pause", "", "delay before the second attempt; doubles with each further one (default 1m)")
-	f.StringArrayVar(&c.limits, "limit", nil, `bandwidth limit per second, optionally for some hours: '10MiB', '10MiB 08:00-18:00 Europe/Berlin'; may be repeated; "" for none`)
-	f.StringArrayVar(&c.pre, "pre", nil, `command to run on the backup manager before the backup, which fails if the command does; repeat for arguments; "" for none`)
-	f.StringArrayVar(&c.post, "post", nil, `command to run after the backup, even if it failed; repeat for arguments; "" for none`)
+	f.StringVar(&c.pause, "retry-pause", "",
+		"delay before the second attempt; doubles with each further one (default 1m)")
+	f.StringArrayVar(&c.limits, "limit", nil,
+		`bandwidth limit per second, optionally for some hours: `+
+			`'10MiB', '10MiB 08:00-18:00 Europe/Berlin'; may be repeated; "" for none`)
+	f.StringArrayVar(&c.pre, "pre", nil,
+		`command to run on the backup manager before the backup, which fails if the command does; `+
+			`repeat for arguments; "" for none`)
+	f.StringArrayVar(&c.post, "post", nil,
+		`command to run after the backup, even if it failed; repeat for arguments; "" for none`)
 	f.StringVar(&c.timeout, "command-timeout", "", "time limit for each of --pre and --post (default 10m)")
-	f.StringVar(&c.age, "max-age", "", `raise an alert when the newest good backup is older than this, such as 26h or 8d; "" to derive it from the schedule`)
+	f.StringVar(&c.age, "max-age", "",
+		`raise an alert when the newest good backup is older than this, such as 26h or 8d; `+
+			`"" to derive it from the schedule`)
 }
 
 // body adds the values of the flags.
@@ -43,21 +52,26 @@ func (c *taskOptionFlags) body(cmd *cobra.Command, body command.Changes) error {
 	if err != nil {
 		return err
 	}
+
 	body.AddFlag(cmd, "label", "labels", pairs)
 	body.AddFlag(cmd, "priority", "priority", c.priority)
 	body.AddFlag(cmd, "max-runtime", "max_runtime", c.most)
+
 	if cmd.Flags().Changed("retry-pause") && !cmd.Flags().Changed("retry") {
 		return usage.Errorf("%s: --retry-pause needs --retry", cmd.CommandPath())
 	}
+
 	body.AddFlag(cmd, "retry", "retry", client.Retry{Attempts: c.retries, Pause: optional(c.pause)})
 	limits, err := limitsOf(c.limits)
 	if err != nil {
 		return err
 	}
+
 	body.AddFlag(cmd, "limit", "bandwidth", limits)
 	body.AddFlag(cmd, "pre", "pre", wordsOf(c.pre))
 	body.AddFlag(cmd, "post", "post", wordsOf(c.post))
 	body.AddFlag(cmd, "command-timeout", "command_timeout", c.timeout)
+
 	if c.age != "" {
 		age, err := usage.Duration(c.age)
 		if err != nil {
@@ -65,6 +79,7 @@ func (c *taskOptionFlags) body(cmd *cobra.Command, body command.Changes) error {
 		}
 		c.age = age.String()
 	}
+
 	body.AddFlag(cmd, "max-age", "max_age", c.age)
 	return nil
 }
@@ -93,10 +108,12 @@ func limitsOf(texts []string) ([]fsm.Bandwidth, error) {
 		if len(words) == 0 {
 			continue
 		}
+
 		rate, err := usage.Size("limit", strings.TrimSuffix(words[0], "/s"))
 		if err != nil {
 			return nil, err
 		}
+
 		limit := fsm.Bandwidth{Rate: rate}
 		if len(words) > 1 {
 			var ok bool
@@ -105,12 +122,15 @@ func limitsOf(texts []string) ([]fsm.Bandwidth, error) {
 				return nil, usage.Errorf("--limit %q: write it as '10MiB' or '10MiB 08:00-18:00 Europe/Berlin'", text)
 			}
 		}
+
 		if len(words) == 3 {
 			limit.Zone = words[2]
 		}
+
 		limit.From, limit.To = hoursOf(limit.From, limit.To)
 		limits = append(limits, limit)
 	}
+
 	return limits, nil
 }
 
@@ -137,6 +157,7 @@ func bandwidthText(limits []client.Bandwidth) string {
 		}
 		texts = append(texts, text)
 	}
+
 	return strings.Join(texts, "\n")
 }
 

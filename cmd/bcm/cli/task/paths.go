@@ -28,19 +28,21 @@ func foldersOf(client string, nodes []string) string {
 
 // completePaths completes --path from the folders of the node that reads them.
 func completePaths(a *command.App, cmd *cobra.Command, from func() string) {
-	err := cmd.RegisterFlagCompletionFunc("path", func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		return a.SuggestPaths(cmd, from(), prefix)
-	})
+	err := cmd.RegisterFlagCompletionFunc("path",
+		func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			return a.SuggestPaths(cmd, from(), prefix)
+		})
 	if err != nil {
 		panic(err) // the flag doesn't exist
 	}
 }
 
-// warnOfPaths prints a warning for each path of a new task that the agent can't read now. If the agent
-// can't be asked, it prints one warning with the reason.
+// warnOfPaths prints a warning for each path of a new task that the agent can't read now. If the
+// agent can't be asked, it prints one warning with the reason.
 func warnOfPaths(a *command.App, cmd *cobra.Command, from string, paths []string) {
 	ctx, cancel := context.WithTimeout(cmd.Context(), pathsTimeout)
 	defer cancel()
+
 	warn := func(text string, args ...any) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: "+format.Line(fmt.Sprintf(text, args...)))
 	}
@@ -48,6 +50,7 @@ func warnOfPaths(a *command.App, cmd *cobra.Command, from string, paths []string
 	if err != nil {
 		return // impossible: the task was just created
 	}
+
 	for _, path := range paths {
 		f, _, err := command.Decode[client.Folder](g.Call(ctx, "GET", from, url.Values{"path": {path}}, nil))
 		refusal, _ := errors.AsType[*client.Refusal](err)

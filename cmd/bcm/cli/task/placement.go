@@ -43,14 +43,17 @@ func (p *placementFlags) into(body command.Changes, cmd *cobra.Command) error {
 	body.AddFlag(cmd, "copies", "copies", p.copies)
 	placement := make(command.Changes)
 	placement.AddFlag(cmd, "spread", "spread", p.spread)
+
 	for _, c := range []*constraintFlags{&p.managers, &p.storages} {
 		if err := c.into(placement, cmd); err != nil {
 			return err
 		}
 	}
+
 	if len(placement) > 0 {
 		body["placement"] = placement
 	}
+
 	return nil
 }
 
@@ -61,16 +64,20 @@ func (c *constraintFlags) into(placement command.Changes, cmd *cobra.Command) er
 			sites = append(sites, site)
 		}
 	}
+
 	pairs, err := usage.Pairs(c.of+"-label", c.labels)
 	if err != nil {
 		return err
 	}
+
 	constraint := make(command.Changes)
 	constraint.AddFlag(cmd, c.of+"-site", "sites", sites)
 	constraint.AddFlag(cmd, c.of+"-label", "labels", pairs)
+
 	if len(constraint) > 0 {
 		placement[c.of+"s"] = constraint
 	}
+
 	return nil
 }
 
@@ -83,5 +90,6 @@ func constraintText(c client.Constraint) string {
 	if len(c.Labels) > 0 {
 		parts = append(parts, "with "+format.Labels(c.Labels))
 	}
+
 	return strings.Join(parts, ", ")
 }

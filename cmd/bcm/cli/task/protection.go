@@ -20,10 +20,17 @@ func protection(a *command.App) *cobra.Command {
 // that scripts can test for it.
 func protectionList(a *command.App) *cobra.Command {
 	return command.List(a, command.Listing[client.ClientProtection]{
-		What: "clients", Path: command.Path("protection"), Columns: protectionColumns, ID: func(p client.ClientProtection) string { return p.Id },
-		Short: "List the clients by their protection, worst first; exits with 3 if any needs attention",
+		What:    "clients",
+		Path:    command.Path("protection"),
+		Columns: protectionColumns,
+		ID:      func(p client.ClientProtection) string { return p.Id },
+		Short:   "List the clients by their protection, worst first; exits with 3 if any needs attention",
 		Filters: []command.Filter{
-			{Name: "status", Usage: "filter by status", Values: []string{"unprotected", "overdue", "at_risk", "unscheduled", "new", "protected"}},
+			{
+				Name:   "status",
+				Usage:  "filter by status",
+				Values: []string{"unprotected", "overdue", "at_risk", "unscheduled", "new", "protected"},
+			},
 		},
 		Desired: func(rows []client.ClientProtection) error {
 			wrong := 0
@@ -32,12 +39,14 @@ func protectionList(a *command.App) *cobra.Command {
 					wrong++
 				}
 			}
+
 			switch wrong {
 			case 0:
 				return nil
 			case 1:
 				return usage.Unmetf("1 client needs attention")
 			}
+
 			return usage.Unmetf("%s need attention", format.Plural(wrong, "client"))
 		},
 	})
@@ -50,11 +59,19 @@ func protectionColumns(a *command.App) []format.Column[client.ClientProtection] 
 		}
 		return a.Ago(*at)
 	}
+
 	return []format.Column[client.ClientProtection]{
 		{Title: "client", Of: func(p client.ClientProtection) string { return p.Client }},
-		{Title: "status", Of: func(p client.ClientProtection) string { return p.Status }, State: true},
+		{
+			Title: "status",
+			Of:    func(p client.ClientProtection) string { return p.Status },
+			State: true,
+		},
 		{Title: "backup", Of: func(p client.ClientProtection) string { return ago(p.BackedUpAt) }},
-		{Title: "copies", Of: func(p client.ClientProtection) string { return fmt.Sprintf("%d/%d", p.Copies, p.CopiesWanted) }},
+		{
+			Title: "copies",
+			Of:    func(p client.ClientProtection) string { return fmt.Sprintf("%d/%d", p.Copies, p.CopiesWanted) },
+		},
 		{Title: "restore tested", Of: func(p client.ClientProtection) string { return ago(p.DrilledAt) }},
 		{Title: "problem", Of: func(p client.ClientProtection) string { return p.Reason }},
 	}

@@ -9,18 +9,34 @@ import (
 
 // The list names the problem of each client, and exits with 3 while there is one.
 func TestProtection(t *testing.T) {
-	const bad = `{"id":"c1","client":"web-1","status":"overdue","reason":"A backup was due by 02:00 UTC.","backed_up_at":"2026-02-27T12:00:00Z","too_old_at":null,"drilled_at":null,"copies":1,"copies_wanted":2,"tasks":[]}`
-	const good = `{"id":"c2","client":"db-1","status":"protected","reason":"","backed_up_at":"2026-03-01T11:00:00Z","too_old_at":null,"drilled_at":"2026-03-01T11:00:00Z","copies":2,"copies_wanted":2,"tasks":[]}`
-	w := clitest.New(t).On("GET /v1/protection", 200, `{"items":[`+bad+`,`+good+`],"total":2,"clients":2,"by_status":{}}`)
+	const bad = `{"id":"c1","client":"web-1","status":"overdue","reason":"A backup was due by ` +
+		`02:00 UTC.","backed_up_at":"2026-02-27T12:00:00Z","too_old_at":null,"drilled_at":null,` +
+		`"copies":1,"copies_wanted":2,"tasks":[]}`
+	const good = `{"id":"c2","client":"db-1","status":"protected","reason":"",` +
+		`"backed_up_at":"2026-03-01T11:00:00Z","too_old_at":null,` +
+		`"drilled_at":"2026-03-01T11:00:00Z","copies":2,"copies_wanted":2,"tasks":[]}`
+	w := clitest.New(t).On("GET /v1/protection", 200,
+		`{"items":[`+bad+`,`+good+`],"total":2,"clients":2,"by_status":{}}`)
+
 	got := w.Run("protection", "list")
 	if got.Code != 3 || !strings.Contains(got.Err, "1 client needs attention") {
 		t.Errorf("%+v", got)
 	}
-	for _, want := range []string{"web-1", "overdue", "1/2", "A backup was due by 02:00 UTC.", "db-1", "protected", "2/2"} {
+
+	for _, want := range []string{
+		"web-1",
+		"overdue",
+		"1/2",
+		"A backup was due by 02:00 UTC.",
+		"db-1",
+		"protected",
+		"2/2",
+	} {
 		if !strings.Contains(got.Out, want) {
 			t.Errorf("%q is missing in\n%s", want, got.Out)
 		}
 	}
+
 	w = clitest.New(t).On("GET /v1/protection", 200, `{"items":[`+good+`],"total":1,"clients":1,"by_status":{}}`)
 	got = w.Run("protection", "list", "-q")
 	if got.Code != 0 || got.Out != "c2\n" {
@@ -36,6 +52,7 @@ func TestMaxAge(t *testing.T) {
 			t.Errorf("%q: %+v, asked %s", age, got, w.LastRequest())
 		}
 	}
+
 	got := w.Run("task", "update", "files", "--max-age", "soon")
 	if got.Code != 2 || !strings.Contains(got.Err, "26h or 8d") {
 		t.Errorf("%+v", got)

@@ -29,6 +29,7 @@ func taskRetention(a *command.App) *cobra.Command {
 			for _, k := range t.keeps() {
 				body.AddFlag(cmd, k.flag, "retention", t.keep)
 			}
+
 			data, err := a.Send(cmd, "POST", command.Path("tasks", args[0], "retention", "preview"), body)
 			if err != nil {
 				return err
@@ -36,9 +37,11 @@ func taskRetention(a *command.App) *cobra.Command {
 			if asJSON {
 				return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 			}
+
 			return writePreview(a, cmd, data)
 		},
 	}
+
 	t.keepFlags(cmd)
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
@@ -49,12 +52,17 @@ func writePreview(a *command.App, cmd *cobra.Command, data []byte) error {
 	if err := command.Unmarshal(data, &p); err != nil {
 		return err
 	}
+
 	out := cmd.OutOrStdout()
 	if len(p.Items) > 0 {
 		columns := []format.Column[client.KeptBackup]{
 			{Title: "backup", Of: func(k client.KeptBackup) string { return k.Backup }},
 			{Title: "started", Of: func(k client.KeptBackup) string { return a.Time(k.StartedAt) }},
-			{Title: "size", Of: func(k client.KeptBackup) string { return format.NonZero(k.Bytes, format.Size) }, Right: true},
+			{
+				Title: "size",
+				Of:    func(k client.KeptBackup) string { return format.NonZero(k.Bytes, format.Size) },
+				Right: true,
+			},
 			{Title: "kept", Of: func(k client.KeptBackup) string { return format.YesNo(k.Keep) }},
 			{Title: "reasons", Of: func(k client.KeptBackup) string { return strings.Join(k.Reasons, ", ") }},
 		}
@@ -62,6 +70,8 @@ func writePreview(a *command.App, cmd *cobra.Command, data []byte) error {
 			return err
 		}
 	}
-	_, err := fmt.Fprintf(out, "retention %s, time zone %s: %d kept, %d to delete\n", keeps(p.Retention), p.Zone, p.Kept, p.Gone)
+
+	_, err := fmt.Fprintf(out, "retention %s, time zone %s: %d kept, %d to delete\n",
+		keeps(p.Retention), p.Zone, p.Kept, p.Gone)
 	return err
 }

@@ -16,12 +16,30 @@ import (
 func schedules(a *command.App) *cobra.Command {
 	return usage.Group("schedule", "Manage schedules, which start tasks",
 		command.List(a, command.Listing[client.Schedule]{
-			What: "schedules", Path: command.Path("schedules"), Columns: scheduleColumns, ID: func(s client.Schedule) string { return s.Id },
-			Filters: []command.Filter{{Name: "enabled", Usage: "true: only enabled schedules; false: only disabled ones", YesNo: true}, command.ByOrigin},
+			What:    "schedules",
+			Path:    command.Path("schedules"),
+			Columns: scheduleColumns,
+			ID:      func(s client.Schedule) string { return s.Id },
+			Filters: []command.Filter{
+				{
+					Name:  "enabled",
+					Usage: "true: only enabled schedules; false: only disabled ones",
+					YesNo: true,
+				},
+				command.ByOrigin,
+			},
 		}),
-		command.Show(a, command.Object[client.Schedule]{What: "schedule", Path: schedulePath, Fields: scheduleFields}),
+		command.Show(a, command.Object[client.Schedule]{
+			What:   "schedule",
+			Path:   schedulePath,
+			Fields: scheduleFields,
+		}),
 		scheduleAdd(a), scheduleUpdate(a), schedulePause(a), scheduleResume(a), scheduleNext(a), schedulePreview(a),
-		command.Remove(a, command.Removal{What: "schedule", Path: schedulePath, Short: "Remove a schedule that no task uses"}),
+		command.Remove(a, command.Removal{
+			What:  "schedule",
+			Path:  schedulePath,
+			Short: "Remove a schedule that no task uses",
+		}),
 	)
 }
 
@@ -33,8 +51,16 @@ func scheduleColumns(a *command.App) []format.Column[client.Schedule] {
 		{Title: "when", Of: func(s client.Schedule) string { return when(s, "; ") }},
 		{Title: "zone", Of: func(s client.Schedule) string { return s.Zone }},
 		{Title: "missed runs", Of: func(s client.Schedule) string { return s.Missed }},
-		{Title: "state", Of: scheduleState, State: true},
-		{Title: "tasks", Of: func(s client.Schedule) string { return format.Count(s.Tasks) }, Right: true},
+		{
+			Title: "state",
+			Of:    scheduleState,
+			State: true,
+		},
+		{
+			Title: "tasks",
+			Of:    func(s client.Schedule) string { return format.Count(s.Tasks) },
+			Right: true,
+		},
 		{Title: "next", Of: func(s client.Schedule) string { return next(a, s) }},
 		{Title: "origin", Of: func(s client.Schedule) string { return format.Origin(s.Origin, s.Stale) }},
 	}
@@ -93,9 +119,12 @@ type scheduleFlags struct {
 func (s *scheduleFlags) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&s.cron, "cron", "", "cron expression: minute, hour, day, month and weekday, such as '30 2 * * 1-5'")
-	f.StringArrayVar(&s.on, "on", nil, "calendar rule instead of --cron: 'daily 02:30', 'mon,fri 18:00 22:00', 'day 15 02:30', 'last day 23:00' or 'first sun 02:30'; may be repeated")
+	f.StringArrayVar(&s.on, "on", nil,
+		"calendar rule instead of --cron: 'daily 02:30', 'mon,fri 18:00 22:00', 'day 15 02:30', "+
+			"'last day 23:00' or 'first sun 02:30'; may be repeated")
 	f.StringVar(&s.zone, "zone", "", "time zone, such as Europe/Berlin (default UTC)")
-	f.StringVar(&s.window, "window", "", "how late a backup may still start or be retried, such as 4h (default: no limit)")
+	f.StringVar(&s.window, "window", "",
+		"how late a backup may still start or be retried, such as 4h (default: no limit)")
 	f.StringVar(&s.jitter, "jitter", "", "spread the tasks of a planned time over this long, such as 15m")
 	f.StringVar(&s.missed, "missed", "", "how to treat missed runs, which could not start on time: run_once or skip")
 	f.BoolVar(&s.enabled, "enabled", true, "let the schedule start tasks")
@@ -107,6 +136,7 @@ func (s *scheduleFlags) body(cmd *cobra.Command) (command.Changes, error) {
 	if err := usage.ExclusiveFlags(cmd, "cron", "on"); err != nil {
 		return nil, err
 	}
+
 	body.AddFlag(cmd, "cron", "cron", s.cron)
 	if len(s.on) > 0 {
 		rules, err := rulesOf(s.on)
@@ -115,11 +145,13 @@ func (s *scheduleFlags) body(cmd *cobra.Command) (command.Changes, error) {
 		}
 		body["calendar"] = rules
 	}
+
 	body.AddFlag(cmd, "zone", "zone", s.zone)
 	body.AddFlag(cmd, "window", "window", s.window)
 	body.AddFlag(cmd, "jitter", "jitter", s.jitter)
 	body.AddFlag(cmd, "missed", "missed", s.missed)
 	body.AddFlag(cmd, "enabled", "enabled", s.enabled)
+
 	return body, nil
 }
 
@@ -151,14 +183,17 @@ time that has passed.`,
 			if err != nil {
 				return err
 			}
+
 			body["name"] = args[0]
 			data, err := a.Send(cmd, "POST", command.Path("schedules"), body)
 			if err != nil {
 				return err
 			}
+
 			return r.Write(cmd, data, "schedule %s is added", args[0])
 		},
 	}
+
 	s.flags(cmd)
 	r.Flags(cmd)
 	return cmd
@@ -176,12 +211,15 @@ func scheduleUpdate(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			body.AddFlag(cmd, "name", "name", s.name)
 			return a.Update(cmd, schedulePath(args[0]), body, &r, "schedule "+args[0])
 		},
 	}
+
 	s.flags(cmd)
 	cmd.Flags().StringVar(&s.name, "name", "", "another name")
 	r.Flags(cmd)
+
 	return cmd
 }

@@ -32,11 +32,24 @@ func (s *slotFlags) list(a *command.App, cmd *cobra.Command, method, path string
 	if err != nil {
 		return err
 	}
-	p, _, err := command.Decode[command.Page](g.Call(cmd.Context(), method, path, url.Values{"count": {strconv.Itoa(s.count)}}, body))
+
+	p, _, err := command.Decode[command.Page](g.Call(
+		cmd.Context(),
+		method,
+		path,
+		url.Values{"count": {strconv.Itoa(s.count)}},
+		body,
+	))
 	if err != nil {
 		return err
 	}
-	return command.Listing[client.Slot]{What: "slots", Columns: slotColumns}.Print(a, cmd, command.Output{JSON: s.json}, p)
+
+	return command.Listing[client.Slot]{What: "slots", Columns: slotColumns}.Print(
+		a,
+		cmd,
+		command.Output{JSON: s.json},
+		p,
+	)
 }
 
 func slotColumns(a *command.App) []format.Column[client.Slot] {
@@ -44,7 +57,11 @@ func slotColumns(a *command.App) []format.Column[client.Slot] {
 		{Title: "at", Of: func(s client.Slot) string { return s.Local.Format("Mon 2006-01-02 15:04 -0700") }},
 		{Title: "utc", Of: func(s client.Slot) string { return s.At.UTC().Format(time.RFC3339) }},
 		{Title: "from now", Of: func(s client.Slot) string { return a.Ago(s.At) }},
-		{Title: "other tasks", Of: func(s client.Slot) string { return format.NonZero(s.Others, format.Count) }, Right: true},
+		{
+			Title: "other tasks",
+			Of:    func(s client.Slot) string { return format.NonZero(s.Others, format.Count) },
+			Right: true,
+		},
 		{Title: "started in the same minute", Of: collisions},
 	}
 }
@@ -68,6 +85,7 @@ func scheduleNext(a *command.App) *cobra.Command {
 			return s.list(a, cmd, "GET", command.Path("schedules", args[0], "next"), nil)
 		},
 	}
+
 	s.flags(cmd)
 	return cmd
 }
@@ -85,10 +103,12 @@ func schedulePreview(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			body["name"] = "preview"
 			return s.list(a, cmd, "POST", command.Path("schedules", "preview"), body)
 		},
 	}
+
 	of.flags(cmd)
 	s.flags(cmd)
 	return cmd
@@ -111,11 +131,15 @@ func schedulePause(a *command.App) *cobra.Command {
 				}
 				body["paused_until"] = at
 			}
+
 			return patch(a, cmd, schedulePath(args[0]), body, &r, "schedule "+args[0]+" is paused")
 		},
 	}
-	cmd.Flags().StringVar(&until, "until", "", "resume automatically: at a date or time, or after a duration such as 12h or 3d (default: never)")
+
+	cmd.Flags().StringVar(&until, "until", "",
+		"resume automatically: at a date or time, or after a duration such as 12h or 3d (default: never)")
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -126,15 +150,24 @@ func scheduleResume(a *command.App) *cobra.Command {
 		Short: "Resume a paused schedule with its next planned run",
 		Args:  usage.Args("SCHEDULE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return patch(a, cmd, schedulePath(args[0]), command.Changes{"paused": false}, &r, "schedule "+args[0]+" is resumed")
+			return patch(a, cmd, schedulePath(args[0]), command.Changes{"paused": false}, &r,
+				"schedule "+args[0]+" is resumed")
 		},
 	}
+
 	r.Flags(cmd)
 	return cmd
 }
 
 // patch changes an object and prints says.
-func patch(a *command.App, cmd *cobra.Command, path string, body command.Changes, r *command.Output, says string) error {
+func patch(
+	a *command.App,
+	cmd *cobra.Command,
+	path string,
+	body command.Changes,
+	r *command.Output,
+	says string,
+) error {
 	data, err := a.Send(cmd, "PATCH", path, body)
 	if err != nil {
 		return err

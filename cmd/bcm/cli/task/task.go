@@ -18,19 +18,42 @@ import (
 func tasks(a *command.App) *cobra.Command {
 	return usage.Group("task", "Manage tasks, which define what to back up",
 		command.List(a, command.Listing[client.Task]{
-			What: "tasks", Path: command.Path("tasks"), Columns: taskColumns, ID: func(t client.Task) string { return t.Id },
+			What:    "tasks",
+			Path:    command.Path("tasks"),
+			Columns: taskColumns,
+			ID:      func(t client.Task) string { return t.Id },
 			Filters: []command.Filter{
 				{Name: "client", Usage: "filter by client"},
 				{Name: "schedule", Usage: "filter by schedule"},
-				{Name: "enabled", Usage: "true: only enabled tasks; false: only disabled ones", YesNo: true},
+				{
+					Name:  "enabled",
+					Usage: "true: only enabled tasks; false: only disabled ones",
+					YesNo: true,
+				},
 				command.ByOrigin,
 			},
 		}),
-		command.Show(a, command.Object[client.Task]{What: "task", Path: taskPath, Fields: taskFields}),
+		command.Show(a, command.Object[client.Task]{
+			What:   "task",
+			Path:   taskPath,
+			Fields: taskFields,
+		}),
 		taskAdd(a), taskUpdate(a), taskRetention(a),
 		backup.Run(a, "run TASK", "Run a task now"),
-		command.Set(a, command.Setter{Use: "enable TASK", Short: "Let a task's schedule start it again", Path: taskPath, Body: command.Changes{"enabled": true}, Done: "enabled"}),
-		command.Set(a, command.Setter{Use: "disable TASK", Short: "Stop a task's schedule from starting it", Path: taskPath, Body: command.Changes{"enabled": false}, Done: "disabled"}),
+		command.Set(a, command.Setter{
+			Use:   "enable TASK",
+			Short: "Let a task's schedule start it again",
+			Path:  taskPath,
+			Body:  command.Changes{"enabled": true},
+			Done:  "enabled",
+		}),
+		command.Set(a, command.Setter{
+			Use:   "disable TASK",
+			Short: "Stop a task's schedule from starting it",
+			Path:  taskPath,
+			Body:  command.Changes{"enabled": false},
+			Done:  "disabled",
+		}),
 		taskRemove(a),
 	)
 }
@@ -45,7 +68,11 @@ func taskColumns(a *command.App) []format.Column[client.Task] {
 		{Title: "level", Of: func(t client.Task) string { return t.Level }},
 		{Title: "schedule", Of: func(t client.Task) string { return format.Value(t.Schedule) }},
 		{Title: "retention", Of: func(t client.Task) string { return assumed(t.SeenAt, keeps(t.Retention)) }},
-		{Title: "state", Of: func(t client.Task) string { return format.Enabled(t.Enabled) }, State: true},
+		{
+			Title: "state",
+			Of:    func(t client.Task) string { return format.Enabled(t.Enabled) },
+			State: true,
+		},
 		{Title: "origin", Of: func(t client.Task) string { return format.Origin(t.Origin, t.Stale) }},
 	}
 }
@@ -84,11 +111,15 @@ func keeps(r client.Retention) string {
 	for _, k := range []struct {
 		n    *int64
 		what string
-	}{{r.Last, "last"}, {r.Hourly, "hourly"}, {r.Daily, "daily"}, {r.Weekly, "weekly"}, {r.Monthly, "monthly"}, {r.Yearly, "yearly"}} {
+	}{
+		{r.Last, "last"}, {r.Hourly, "hourly"}, {r.Daily, "daily"}, {r.Weekly, "weekly"},
+		{r.Monthly, "monthly"}, {r.Yearly, "yearly"},
+	} {
 		if n := format.Value(k.n); n > 0 {
 			parts = append(parts, format.Count(n)+" "+k.what)
 		}
 	}
+
 	return cmp.Or(strings.Join(parts, ", "), "all")
 }
 
@@ -145,18 +176,23 @@ func (t *taskFlags) body(a *command.App, cmd *cobra.Command, old fsm.Source) (co
 		if err != nil {
 			return nil, err
 		}
+
 		backup.WarnOfExcludes(cmd, old, source)
 		body["source"] = source
 	}
+
 	body.AddFlag(cmd, "level", "level", t.level)
 	body.AddFlag(cmd, "schedule", "schedule", t.schedule)
 	body.AddFlag(cmd, "node", "nodes", append([]string{}, t.nodes...))
+
 	for _, k := range t.keeps() {
 		body.AddFlag(cmd, k.flag, "retention", t.keep)
 	}
+
 	if err := t.options.body(cmd, body); err != nil {
 		return nil, err
 	}
+
 	return body, t.commands.Body(a, cmd, body)
 }
 
@@ -165,6 +201,7 @@ func taskAdd(a *command.App) *cobra.Command {
 	var r command.Output
 	var client string
 	var disabled bool
+
 	cmd := &cobra.Command{
 		Use:   "add NAME --client CLIENT --path PATH",
 		Short: "Add a task",
@@ -175,13 +212,16 @@ func taskAdd(a *command.App) *cobra.Command {
 			if err := usage.NeedFlags(cmd, "client"); err != nil {
 				return err
 			}
+
 			body, err := t.body(a, cmd, fsm.Source{})
 			if err != nil {
 				return err
 			}
 			if body["source"] == nil {
-				return usage.Errorf("%s needs --path, or --shell or --command with --file\nUsage: %s", cmd.CommandPath(), cmd.UseLine())
+				return usage.Errorf("%s needs --path, or --shell or --command with --file\nUsage: %s",
+					cmd.CommandPath(), cmd.UseLine())
 			}
+
 			body["name"] = args[0]
 			body["client"] = client
 			body["enabled"] = !disabled
@@ -192,15 +232,19 @@ func taskAdd(a *command.App) *cobra.Command {
 			if err := r.Write(cmd, data, "task %s is added", args[0]); err != nil {
 				return err
 			}
+
 			warnOfPaths(a, cmd, foldersOf(client, t.nodes), t.source.LastingPaths(cmd))
 			return nil
 		},
 	}
+
 	t.flags(cmd)
 	cmd.Flags().StringVar(&client, "client", "", "client to back up")
 	completePaths(a, cmd, func() string { return foldersOf(client, t.nodes) })
-	cmd.Flags().BoolVar(&disabled, "disabled", false, "create the task disabled, so that its schedule does not start it")
+	cmd.Flags().BoolVar(&disabled, "disabled", false,
+		"create the task disabled, so that its schedule does not start it")
 	r.Flags(cmd)
+
 	return cmd
 }
 
@@ -211,12 +255,14 @@ func retentionWith(a *command.App, cmd *cobra.Command, task string, t *taskFlags
 	if err != nil {
 		return fsm.Retention{}, err
 	}
+
 	was, _, err := command.Decode[struct {
 		Retention fsm.Retention `json:"retention"`
 	}](g.Call(cmd.Context(), "GET", taskPath(task), nil, nil))
 	if err != nil {
 		return fsm.Retention{}, err
 	}
+
 	given := t.keep
 	t.keep = was.Retention
 	for i, k := range t.keeps() {
@@ -224,6 +270,7 @@ func retentionWith(a *command.App, cmd *cobra.Command, task string, t *taskFlags
 			*k.n = *(&taskFlags{keep: given}).keeps()[i].n
 		}
 	}
+
 	return t.keep, nil
 }
 
@@ -243,23 +290,28 @@ each replace their whole list; --as "" and --exclude "" empty it.`,
 			if err != nil {
 				return err
 			}
+
 			body, err := t.body(a, cmd, old)
 			if err != nil {
 				return err
 			}
+
 			body.AddFlag(cmd, "name", "name", t.name)
 			if _, given := body["retention"]; given {
 				if body["retention"], err = retentionWith(a, cmd, args[0], &t); err != nil {
 					return err
 				}
 			}
+
 			return a.Update(cmd, taskPath(args[0]), body, &r, "task "+args[0])
 		},
 	}
+
 	t.flags(cmd)
 	t.commands.RemoveFlag(cmd)
 	cmd.Flags().StringVar(&t.name, "name", "", "new name")
 	r.Flags(cmd)
+
 	return cmd
 }
 

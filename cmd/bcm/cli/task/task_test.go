@@ -14,6 +14,7 @@ func TestUpdateOneRetentionNumber(t *testing.T) {
 	w.On("GET /v1/tasks/web", 200, `{"name":"web","retention":{"last":5,"daily":7,"yearly":2}}`)
 	w.On("PATCH /v1/tasks/web", 200, `{"id":"t1"}`)
 	got := w.Run(strings.Fields("task update web --keep-daily 14 --keep-last 0")...)
+
 	last := w.Requests[len(w.Requests)-1]
 	if got.Code != usage.ExitDone || !strings.Contains(last, `{"retention":{"daily":14,"yearly":2}}`) {
 		t.Errorf("%+v, asked %s", got, last)
@@ -24,7 +25,8 @@ func TestUpdateOneRetentionNumber(t *testing.T) {
 func TestAddWarnsOfPaths(t *testing.T) {
 	const add = "task add web --client web-1 --path /srv"
 	folder := func(readable, problem string) string {
-		return `{"node":"backup-1","name":"srv","path":"/srv","type":"directory","readable":` + readable + `,"problem":"` + problem + `","total":0,"items":[]}`
+		return `{"node":"backup-1","name":"srv","path":"/srv","type":"directory","readable":` +
+			readable + `,"problem":"` + problem + `","total":0,"items":[]}`
 	}
 	for _, c := range []struct {
 		name, args string
@@ -33,10 +35,38 @@ func TestAddWarnsOfPaths(t *testing.T) {
 		body, want string
 	}{
 		{"a readable path", add, "clients/web-1/folder", 200, folder("true", ""), ""},
-		{name: "an unreadable path", args: add, from: "clients/web-1/folder", status: 200, body: folder("false", "permission denied"), want: "warning: /srv can't be read on backup-1: permission denied\n"},
-		{name: "a missing path", args: add, from: "clients/web-1/folder", status: 404, body: `{"status":404,"code":"not_found","detail":"/srv does not exist on backup-1"}`, want: "warning: /srv does not exist on backup-1\n"},
-		{name: "a silent node", args: add, from: "clients/web-1/folder", status: 504, body: `{"status":504,"code":"gateway_timeout","detail":"node backup-1 did not answer"}`, want: "warning: the paths were not checked: node backup-1 did not answer\n"},
-		{name: "a certain node", args: add + " --node backup-2", from: "nodes/backup-2/files", status: 200, body: folder("false", "gone"), want: "warning: /srv can't be read on backup-1: gone\n"},
+		{
+			name:   "an unreadable path",
+			args:   add,
+			from:   "clients/web-1/folder",
+			status: 200,
+			body:   folder("false", "permission denied"),
+			want:   "warning: /srv can't be read on backup-1: permission denied\n",
+		},
+		{
+			name:   "a missing path",
+			args:   add,
+			from:   "clients/web-1/folder",
+			status: 404,
+			body:   `{"status":404,"code":"not_found","detail":"/srv does not exist on backup-1"}`,
+			want:   "warning: /srv does not exist on backup-1\n",
+		},
+		{
+			name:   "a silent node",
+			args:   add,
+			from:   "clients/web-1/folder",
+			status: 504,
+			body:   `{"status":504,"code":"gateway_timeout","detail":"node backup-1 did not answer"}`,
+			want:   "warning: the paths were not checked: node backup-1 did not answer\n",
+		},
+		{
+			name:   "a certain node",
+			args:   add + " --node backup-2",
+			from:   "nodes/backup-2/files",
+			status: 200,
+			body:   folder("false", "gone"),
+			want:   "warning: /srv can't be read on backup-1: gone\n",
+		},
 	} {
 		w := clitest.New(t).On("POST /v1/tasks", 201, `{"id":"t1"}`).On("GET /v1/"+c.from, c.status, c.body)
 		got := w.Run(strings.Fields(c.args)...)
@@ -44,7 +74,9 @@ func TestAddWarnsOfPaths(t *testing.T) {
 			t.Errorf("%s: %+v", c.name, got)
 		}
 	}
-	w := clitest.New(t).On("GET /v1/clients/web-1/folder", 200, `{"items":[{"path":"/srv/data","type":"directory"},{"path":"/srv/x"}]}`)
+
+	w := clitest.New(t).On("GET /v1/clients/web-1/folder", 200,
+		`{"items":[{"path":"/srv/data","type":"directory"},{"path":"/srv/x"}]}`)
 	got := w.Run(strings.Fields("__complete task add web --client web-1 --path /srv/d")...)
 	if !strings.HasPrefix(got.Out, "/srv/data/\n:") {
 		t.Errorf("completion: %+v", got)

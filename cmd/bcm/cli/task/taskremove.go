@@ -34,6 +34,7 @@ func remainingBackups(cmd *cobra.Command, g *command.Grid, ref string) string {
 		"status": {string(fsm.Succeeded), string(fsm.Warning)},
 		"limit":  {"1"},
 	}
+
 	list, _, err := command.Decode[struct {
 		Total int `json:"total"`
 	}](g.Call(cmd.Context(), "GET", command.Path("backups"), query, nil))

@@ -19,6 +19,7 @@ func Args(names ...string) cobra.PositionalArgs {
 			most = -1
 		}
 	}
+
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) < least:
@@ -26,9 +27,11 @@ func Args(names ...string) cobra.PositionalArgs {
 		case most >= 0 && len(args) > most:
 			return Errorf("%s does not take %q\nUsage: %s", cmd.CommandPath(), args[most], cmd.UseLine())
 		}
+
 		if i := slices.Index(args, ""); i >= 0 {
 			return Errorf("%s: %s must not be empty", cmd.CommandPath(), names[min(i, len(names)-1)])
 		}
+
 		return nil
 	}
 }
@@ -40,6 +43,7 @@ func NeedFlags(cmd *cobra.Command, flags ...string) error {
 			return Errorf("%s needs --%s\nUsage: %s", cmd.CommandPath(), name, cmd.UseLine())
 		}
 	}
+
 	return nil
 }
 
@@ -53,7 +57,9 @@ func ExclusiveFlags(cmd *cobra.Command, flags ...string) error {
 		if first != "" {
 			return Errorf("%s takes --%s or --%s, not both", cmd.CommandPath(), first, name)
 		}
+
 		first = name
 	}
+
 	return nil
 }

@@ -52,10 +52,12 @@ func ExitCode(err error) int {
 	if _, ok := errors.AsType[*unmetError](err); ok {
 		return ExitUnmet
 	}
+
 	_, ok := errors.AsType[*usageError](err)
 	if ok || fsm.CodeOf(err) == fsm.Invalid {
 		return ExitUsage
 	}
+
 	return ExitFailed
 }
 
@@ -66,25 +68,30 @@ func PrintError(w io.Writer, err error) {
 		fmt.Fprintln(w, "bcm: interrupted")
 		return
 	}
+
 	text := format.Clean(err.Error())
 	if !strings.HasPrefix(text, "bcm ") { // already begins with the command
 		text = "bcm: " + text
 	}
+
 	fmt.Fprintln(w, text)
 	r, ok := errors.AsType[*client.Refusal](err)
 	if ok && r.Status >= 500 && r.RequestID != "" {
 		fmt.Fprintf(w, "  (request %s; see the log of the manager)\n", format.Clean(r.RequestID))
 	}
+
 	refused, ok := errors.AsType[*fsm.Error](err)
 	if !ok {
 		return
 	}
+
 	for _, f := range refused.Fields {
 		line := format.Clean(f.Field + ": " + f.Message)
 		if line != format.Clean(refused.Message) && format.Clean(f.Message) != format.Clean(refused.Message) {
 			fmt.Fprintf(w, "  %s\n", line)
 		}
 	}
+
 	if hint := hints[refused.Code]; hint != "" {
 		fmt.Fprintln(w, hint)
 	}

@@ -35,14 +35,17 @@ func missingSubcommand(cmd *cobra.Command, args []string) error {
 			names = append(names, c.Name())
 		}
 	}
+
 	what := "subcommand"
 	if !cmd.HasParent() {
 		what = "command"
 	}
+
 	known := "\nAvailable: " + strings.Join(names, ", ") + ". See: " + cmd.CommandPath() + " --help"
 	if len(args) == 0 {
 		return Errorf("%s needs a %s%s", cmd.CommandPath(), what, known)
 	}
+
 	return Errorf("%s has no %s %q%s%s", cmd.CommandPath(), what, args[0], DidYouMean(args[0], names, ""), known)
 }
 
@@ -53,6 +56,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	if cmd.HasSubCommands() && len(words) > 0 {
 		return missingSubcommand(cmd, words)
 	}
+
 	hint := ""
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
 		var known []string
@@ -61,8 +65,10 @@ func flagError(cmd *cobra.Command, err error) error {
 				known = append(known, f.Name)
 			}
 		})
+
 		hint = DidYouMean(unknown.GetSpecifiedName(), known, "--")
 	}
+
 	return Errorf("%v%s\nSee: %s --help", err, hint, cmd.CommandPath())
 }
 
@@ -79,8 +85,10 @@ func DidYouMean(given string, known []string, prefix string) string {
 			best, far = k, d
 		}
 	}
+
 	if best == "" {
 		return ""
 	}
+
 	return "; did you mean " + prefix + best + "?"
 }

@@ -4,7 +4,8 @@ import "testing"
 
 func TestSuggestions(t *testing.T) {
 	for _, c := range []struct{ given, want string }{
-		{"list", "list"}, {"lsit", "list"}, {"LSIT", "list"}, {"ls", "list"}, {"shwo", "show"}, {"rem", "remove"}, {"qqqqqq", ""},
+		{"list", "list"}, {"lsit", "list"}, {"LSIT", "list"}, {"ls", "list"}, {"shwo", "show"},
+		{"rem", "remove"}, {"qqqqqq", ""},
 	} {
 		got := DidYouMean(c.given, []string{"list", "show", "remove"}, "")
 		want := ""

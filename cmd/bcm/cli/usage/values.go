@@ -14,11 +14,14 @@ func PastTime(now time.Time, flag, text string) (string, error) {
 			return t.UTC().Format(time.RFC3339), nil
 		}
 	}
+
 	d, err := Duration(text)
 	if err == nil && d >= 0 {
 		return now.Add(-d).UTC().Format(time.RFC3339), nil
 	}
-	return "", Errorf("--%s %q: write a time as 2026-01-31T18:00:00Z, a date as 2026-01-31, or an age as 24h or 7d", flag, text)
+
+	return "", Errorf("--%s %q: write a time as 2026-01-31T18:00:00Z, a date as 2026-01-31, or an age as 24h or 7d",
+		flag, text)
 }
 
 // FutureTime parses a time like [PastTime], but a duration counts from now on.
@@ -49,18 +52,22 @@ func Size(flag, text string) (int64, error) {
 		{"kb", 1e3}, {"mb", 1e6}, {"gb", 1e9}, {"tb", 1e12}, {"pb", 1e15},
 		{"k", 1 << 10}, {"m", 1 << 20}, {"g", 1 << 30}, {"t", 1 << 40}, {"p", 1 << 50}, {"b", 1}, {"", 1},
 	}
+
 	number := strings.ToLower(strings.TrimSpace(text))
 	for _, u := range units {
 		rest, ok := strings.CutSuffix(number, u.suffix)
 		if !ok {
 			continue
 		}
+
 		n, err := strconv.ParseFloat(strings.TrimSpace(rest), 64)
 		if err != nil || !(n >= 0 && n*u.bytes < 1<<62) {
 			break
 		}
+
 		return int64(n * u.bytes), nil
 	}
+
 	return 0, Errorf("--%s %q: write a size as 500MB or 10GiB", flag, text)
 }
 
@@ -75,7 +82,9 @@ func Pairs(flag string, texts []string) (map[string]string, error) {
 		if !ok || name == "" {
 			return nil, Errorf("--%s %q: write it as name=value", flag, text)
 		}
+
 		pairs[name] = value
 	}
+
 	return pairs, nil
 }

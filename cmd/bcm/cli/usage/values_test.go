@@ -11,6 +11,7 @@ func TestSize(t *testing.T) {
 			t.Errorf("%q: %d %v, wanted %d", text, got, err, want)
 		}
 	}
+
 	for _, text := range []string{"", "x", "-1", "1XB", "NaN", "1e30TB", "KB"} {
 		if got, err := Size("quota", text); err == nil {
 			t.Errorf("%q: %d, wanted an error", text, got)

@@ -15,11 +15,17 @@ func acls() *table.Schema {
 	// Only the letter f is known, as the permission for everything.
 	permission := regexp.MustCompile(`^[A-Za-z-]{1,8}$`)
 	return &table.Schema{
-		Name: "acls", Key: "id", Unique: []string{"object", "origin"},
+		Name:   "acls",
+		Key:    "id",
+		Unique: []string{"object", "origin"},
 		Fields: []table.Field{
 			{Name: "object", Required: true},
 			{Name: "origin", Required: true, Max: 255},
-			{Name: "value", Kind: table.Anything, First: "[]"},
+			{
+				Name:  "value",
+				Kind:  table.Anything,
+				First: "[]",
+			},
 		},
 		Check: func(_ *table.Tx, before, r table.Row) error {
 			if before != nil && before["value"] == r["value"] {
@@ -40,22 +46,27 @@ func checkACL(r table.Row, permission *regexp.Regexp) error {
 		}
 		r["value"] = string(b)
 	}
+
 	s, ok := r["value"].(string)
 	if !ok {
 		return apierror.BadRequest("acls: value must be a list of entries, as a string")
 	}
+
 	var l []struct {
 		ID          json.Number    `json:"id"`
 		Permissions map[string]any `json:"permissions"`
 	}
+
 	err := json.Unmarshal([]byte(s), &l)
 	if err != nil || l == nil {
 		return apierror.BadRequest("acls: value is not a list of entries")
 	}
+
 	for _, e := range l {
 		if _, err := e.ID.Int64(); err != nil {
 			return apierror.BadRequest("acls: an entry has no id")
 		}
+
 		for _, side := range []string{"allow", "deny"} {
 			p, is := e.Permissions[side].(string)
 			if e.Permissions[side] != nil && !(is && permission.MatchString(p)) {
@@ -63,5 +74,6 @@ func checkACL(r table.Row, permission *regexp.Regexp) error {
 			}
 		}
 	}
+
 	return nil
 }

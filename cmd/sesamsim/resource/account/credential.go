@@ -12,11 +12,18 @@ import (
 // detect such clients. Assumption.
 func credentials() *table.Schema {
 	return &table.Schema{
-		Name: "credentials", Key: "id", Label: "name", Unique: []string{"name"},
+		Name:   "credentials",
+		Key:    "id",
+		Label:  "name",
+		Unique: []string{"name"},
 		Fields: []table.Field{
 			{Name: "name", Max: 255},
 			{Name: "type", Required: true},
-			{Name: "enabled", Kind: table.Boolean, First: true},
+			{
+				Name:  "enabled",
+				Kind:  table.Boolean,
+				First: true,
+			},
 			{Name: "accessName"},
 			{Name: "osAccessName"},
 			{Name: "secret", Secret: true},
@@ -26,7 +33,11 @@ func credentials() *table.Schema {
 			{Name: "port", Kind: table.Integer},
 			{Name: "storeName"},
 			{Name: "path"},
-			{Name: "rank", Kind: table.Integer, First: int64(0)},
+			{
+				Name:  "rank",
+				Kind:  table.Integer,
+				First: int64(0),
+			},
 			{Name: "userComment"},
 		},
 		Check: func(_ *table.Tx, _, r table.Row) error {

@@ -12,11 +12,26 @@ import (
 // externalGroups are directory groups that map to groups of the server.
 func externalGroups() *table.Schema {
 	return &table.Schema{
-		Name: "externalgroups", Key: "id", Label: "externalId", Unique: []string{"externalId"},
+		Name:   "externalgroups",
+		Key:    "id",
+		Label:  "externalId",
+		Unique: []string{"externalId"},
 		Fields: []table.Field{
-			{Name: "externalId", Required: true, Max: 1024},
-			{Name: "enabled", Kind: table.Boolean, First: true},
-			{Name: "type", Short: "name", First: "NONE"},
+			{
+				Name:     "externalId",
+				Required: true,
+				Max:      1024,
+			},
+			{
+				Name:  "enabled",
+				Kind:  table.Boolean,
+				First: true,
+			},
+			{
+				Name:  "type",
+				Short: "name",
+				First: "NONE",
+			},
 			{Name: "usercomment"},
 		},
 		Check: func(_ *table.Tx, _, r table.Row) error {
@@ -33,10 +48,24 @@ func externalGroups() *table.Schema {
 // externalGroupRelations are the mappings, which API version 1 shows as objects.
 func externalGroupRelations() *table.Schema {
 	return &table.Schema{
-		Name: "externalGroupRelations", Key: "id", Unique: []string{"groupId", "externalGroupId"},
+		Name:   "externalGroupRelations",
+		Key:    "id",
+		Unique: []string{"groupId", "externalGroupId"},
 		Fields: []table.Field{
-			{Name: "groupId", Kind: table.Integer, Required: true, To: "groups", OnRemove: table.Cascade},
-			{Name: "externalGroupId", Kind: table.Integer, Required: true, To: "externalgroups", OnRemove: table.Cascade},
+			{
+				Name:     "groupId",
+				Kind:     table.Integer,
+				Required: true,
+				To:       "groups",
+				OnRemove: table.Cascade,
+			},
+			{
+				Name:     "externalGroupId",
+				Kind:     table.Integer,
+				Required: true,
+				To:       "externalgroups",
+				OnRemove: table.Cascade,
+			},
 		},
 	}
 }
@@ -48,6 +77,7 @@ func relations(t *table.Tx, external int64) []any {
 			out = append(out, map[string]any{"id": r["id"], "groupId": r["groupId"], "externalGroupId": external})
 		}
 	}
+
 	return out
 }
 
@@ -56,11 +86,14 @@ func externalGroupRoutes(d, rel *table.Schema) []api.Route {
 	old := api.V1 + "externalGroups"
 	routes := append(api.Uniform(d, access.Watch, access.Rule),
 		api.Get(base+"/{id}/groups", access.Watch, func(c *api.Call) (any, error) { return externalGroupGroups(c, d) }),
-		api.Post(base+"/{id}/groups", access.Rule, func(c *api.Call) (any, error) { return bindExternalGroup(c, d, rel) }),
+		api.Post(base+"/{id}/groups", access.Rule, func(c *api.Call) (any, error) {
+			return bindExternalGroup(c, d, rel)
+		}),
 		api.Get(old, access.Watch, func(c *api.Call) (any, error) { return c.List(d, nil) }),
 		api.Get(old+"/{id}", access.Watch, func(c *api.Call) (any, error) { return c.One(d, c.Params[0]) }),
 		api.Post(old, access.Rule, func(c *api.Call) (any, error) { return c.Create(d) }),
 		api.Get(old+"/{id}/delete", access.Rule, func(c *api.Call) (any, error) { return c.RemoveKey(d, c.Params[0]) }))
+
 	return append(routes, relationRoutes(rel)...)
 }
 
@@ -83,11 +116,13 @@ func groupsOfExternal(t *table.Tx, external int64) []any {
 			have = append(have, t.ByID("groups", rel.Num("groupId")))
 		}
 	}
+
 	slices.SortFunc(have, func(a, b table.Row) int { return int(a.Num("id") - b.Num("id")) })
 	out := []any{}
 	for _, g := range have {
 		out = append(out, t.Show(t.Schema("groups"), g))
 	}
+
 	return out
 }
 
@@ -97,26 +132,36 @@ func bindExternalGroup(c *api.Call, d, rel *table.Schema) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	of := table.Field{Name: "groups", Kind: table.IDs, To: "groups"}
+
+	of := table.Field{
+		Name: "groups",
+		Kind: table.IDs,
+		To:   "groups",
+	}
+
 	return c.Change(func(t *table.Tx) (any, error) {
 		r, err := c.Target(t, d)
 		if err != nil {
 			return nil, err
 		}
+
 		set, err := of.References(t, wanted)
 		if err != nil {
 			return nil, err
 		}
+
 		for _, old := range t.All(rel.Name) {
 			if old.Num("externalGroupId") == r.Num("id") {
 				t.Drop(rel, old)
 			}
 		}
+
 		for _, id := range set {
 			if _, err := t.Create(rel, map[string]any{"groupId": id, "externalGroupId": r["id"]}); err != nil {
 				return nil, err
 			}
 		}
+
 		return groupsOfExternal(t, r.Num("id")), nil
 	})
 }

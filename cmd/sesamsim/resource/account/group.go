@@ -11,11 +11,23 @@ import (
 // and can't change.
 func groups() *table.Schema {
 	return &table.Schema{
-		Name: "groups", Key: "id", Label: "name", Unique: []string{"name"},
+		Name:   "groups",
+		Key:    "id",
+		Label:  "name",
+		Unique: []string{"name"},
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 255},
-			{Name: "enabled", Kind: table.Boolean, First: true},
-			{Name: "rolesList", Kind: table.List, AtCreation: true, First: []any{}},
+			{
+				Name:  "enabled",
+				Kind:  table.Boolean,
+				First: true,
+			},
+			{
+				Name:       "rolesList",
+				Kind:       table.List,
+				AtCreation: true,
+				First:      []any{},
+			},
 			{Name: "usercomment"},
 		},
 		Fixed: func(before, after table.Row) error {
@@ -31,6 +43,7 @@ func groups() *table.Schema {
 					return err
 				}
 			}
+
 			return nil
 		},
 		Show: func(t *table.Tx, r table.Row, out map[string]any) {
@@ -56,6 +69,7 @@ func giveRole(t *table.Tx, group int64, v any) error {
 			return nil
 		}
 	}
+
 	d := t.Schema("roleRelations")
 	_, err = t.Create(d, map[string]any{"groupId": group, "roleId": role["id"]})
 	return err
@@ -77,10 +91,12 @@ func rolesOfGroup(c *api.Call, d *table.Schema) (any, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		out := []any{}
 		for _, r := range access.RolesOf(t, g.Num("id")) {
 			out = append(out, t.Show(t.Schema("roles"), r))
 		}
+
 		return out, nil
 	})
 }

@@ -9,7 +9,10 @@ import (
 // roles are sets of permissions. The full list isn't documented; a profile can define it.
 func roles() *table.Schema {
 	return &table.Schema{
-		Name: "roles", Key: "id", Label: "name", Unique: []string{"name"},
+		Name:   "roles",
+		Key:    "id",
+		Label:  "name",
+		Unique: []string{"name"},
 		Fields: []table.Field{{Name: "name", Required: true}},
 	}
 }
@@ -18,10 +21,24 @@ func roles() *table.Schema {
 // relation.
 func roleRelations() *table.Schema {
 	return &table.Schema{
-		Name: "roleRelations", Key: "id", Unique: []string{"groupId", "roleId"},
+		Name:   "roleRelations",
+		Key:    "id",
+		Unique: []string{"groupId", "roleId"},
 		Fields: []table.Field{
-			{Name: "groupId", Kind: table.Integer, Required: true, To: "groups", OnRemove: table.Cascade},
-			{Name: "roleId", Kind: table.Integer, Required: true, To: "roles", OnRemove: table.Cascade},
+			{
+				Name:     "groupId",
+				Kind:     table.Integer,
+				Required: true,
+				To:       "groups",
+				OnRemove: table.Cascade,
+			},
+			{
+				Name:     "roleId",
+				Kind:     table.Integer,
+				Required: true,
+				To:       "roles",
+				OnRemove: table.Cascade,
+			},
 		},
 	}
 }
@@ -40,6 +57,8 @@ func relationRoutes(d *table.Schema) []api.Route {
 		api.Get(base, access.Watch, func(c *api.Call) (any, error) { return c.List(d, nil) }),
 		api.Get(base+"/{id}", access.Watch, func(c *api.Call) (any, error) { return c.One(d, c.Params[0]) }),
 		api.Post(base, access.Rule, func(c *api.Call) (any, error) { return c.Create(d) }),
-		api.Get(base+"/{id}/delete", access.Rule, func(c *api.Call) (any, error) { return c.RemoveKey(d, c.Params[0]) }),
+		api.Get(base+"/{id}/delete", access.Rule, func(c *api.Call) (any, error) {
+			return c.RemoveKey(d, c.Params[0])
+		}),
 	}
 }

@@ -13,16 +13,38 @@ import (
 // follow the uniform pattern, and --users=false removes them. Passwords are never returned.
 func (u Users) schema() *table.Schema {
 	return &table.Schema{
-		Name: "users", Key: "id", Label: "name", Unique: []string{"name"},
+		Name:   "users",
+		Key:    "id",
+		Label:  "name",
+		Unique: []string{"name"},
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 255},
-			{Name: "enabled", Kind: table.Boolean, First: true},
-			{Name: "groups", Kind: table.IDs, To: "groups", First: []int64{}},
+			{
+				Name:  "enabled",
+				Kind:  table.Boolean,
+				First: true,
+			},
+			{
+				Name:  "groups",
+				Kind:  table.IDs,
+				To:    "groups",
+				First: []int64{},
+			},
 			{Name: "usercomment"},
 			{Name: "password", Hidden: true},
 			{Name: "hash", Hidden: true, Fixed: true},
-			{Name: "locked", Kind: table.Boolean, Hidden: true, Fixed: true},
-			{Name: "made", Kind: table.Integer, Hidden: true, Fixed: true},
+			{
+				Name:   "locked",
+				Kind:   table.Boolean,
+				Hidden: true,
+				Fixed:  true,
+			},
+			{
+				Name:   "made",
+				Kind:   table.Integer,
+				Hidden: true,
+				Fixed:  true,
+			},
 		},
 		Fixed: func(before, after table.Row) error {
 			usable := after["name"] == before["name"] && after.Yes("enabled")
@@ -46,19 +68,27 @@ func (u Users) check(t *table.Tx, before, r table.Row) error {
 	if r["enabled"] == nil {
 		r["enabled"] = false
 	}
+
 	password := r.Text("password")
 	r["password"] = nil
 	if password == "" {
 		return nil
 	}
+
 	if u.ComplexPasswords && !access.IsComplex(password) {
-		return &apierror.Error{Status: http.StatusBadRequest, Key: "password.policy", Kind: "PASSWORD_POLICY",
-			Message: "the password needs at least 8 characters with lower case, upper case and a digit"}
+		return &apierror.Error{
+			Status:  http.StatusBadRequest,
+			Key:     "password.policy",
+			Kind:    "PASSWORD_POLICY",
+			Message: "the password needs at least 8 characters with lower case, upper case and a digit",
+		}
 	}
+
 	hash, err := access.HashPassword(password)
 	if err != nil {
 		return err
 	}
+
 	r["hash"] = hash
 	return nil
 }
@@ -91,9 +121,11 @@ func resetPassword(c *api.Call, d *table.Schema, accounts *access.Accounts) (any
 		if r == nil {
 			return nil, apierror.NotFound(d.Name, c.Params[0])
 		}
+
 		after := r.Clone()
 		after["password"], after["locked"] = password, nil
 		accounts.ResetFailures(r.Text("name"))
+
 		return password, t.Store(d, r, after)
 	})
 }

@@ -42,5 +42,6 @@ func Resume(t *table.Tx) error {
 			return err
 		}
 	}
+
 	return nil
 }

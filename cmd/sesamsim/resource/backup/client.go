@@ -10,14 +10,36 @@ import (
 // clients are the machines that are backed up; 0 is the server itself.
 func clients() *table.Schema {
 	return &table.Schema{
-		Name: "clients", Key: "id", Label: "name", Origin: "Clients", Unique: []string{"name"},
+		Name:   "clients",
+		Key:    "id",
+		Label:  "name",
+		Origin: "Clients",
+		Unique: []string{"name"},
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 255},
-			{Name: "location", Aliases: []string{"locationId"}, Kind: table.Ref, To: "locations", First: int64(0)},
+			{
+				Name:    "location",
+				Aliases: []string{"locationId"},
+				Kind:    table.Ref,
+				To:      "locations",
+				First:   int64(0),
+			},
 			{Name: "accessMode", First: "SMSSH"},
-			{Name: "accessState", Kind: table.Integer, First: int64(0)},
-			{Name: "permit", Kind: table.Boolean, First: true},
-			{Name: "operSystem", Kind: table.Object, Short: "name"},
+			{
+				Name:  "accessState",
+				Kind:  table.Integer,
+				First: int64(0),
+			},
+			{
+				Name:  "permit",
+				Kind:  table.Boolean,
+				First: true,
+			},
+			{
+				Name:  "operSystem",
+				Kind:  table.Object,
+				Short: "name",
+			},
 			{Name: "vmServerType"},
 			{Name: "vmName"},
 			{Name: "accessOptions"},
@@ -46,14 +68,17 @@ func clientMatch(t *table.Tx, r table.Row, name string, want any) (known, ok boo
 	if !strings.EqualFold(name, "matchWithSavesetID") {
 		return false, false, nil
 	}
+
 	id, fits := table.AsText(want)
 	if !fits {
 		return true, false, apierror.BadRequest("%s: %s has the wrong type", name, table.Brief(want))
 	}
+
 	b := t.Get("backups", id)
 	if id == "*" || id == "" {
 		return true, true, nil
 	}
+
 	c, _ := b["client"].(map[string]any)
 	n, is := table.AsInt(c["id"])
 	return true, b != nil && is && n == r.Num("id"), nil

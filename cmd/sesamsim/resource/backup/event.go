@@ -20,7 +20,8 @@ func scheduleField() table.Field {
 // backupEvents assign a schedule to a task or a group of tasks.
 func backupEvents() *table.Schema {
 	return &table.Schema{
-		Name: "backupevents", Key: "id",
+		Name: "backupevents",
+		Key:  "id",
 		Fields: []table.Field{
 			{Name: "name", Max: 255},
 			{
@@ -31,10 +32,28 @@ func backupEvents() *table.Schema {
 				Max:      128,
 			},
 			scheduleField(),
-			{Name: "fdiType", Kind: table.Object, Short: "value", First: map[string]any{"value": "F", "cfdi": "FULL"}},
-			{Name: "mediaPool", Aliases: []string{"mediaPoolName", "poolName"}, To: "mediapools", OnRemove: table.Unset},
-			{Name: "priority", Kind: table.Integer, First: int64(1)},
-			{Name: "exec", Kind: table.Boolean, First: true},
+			{
+				Name:  "fdiType",
+				Kind:  table.Object,
+				Short: "value",
+				First: map[string]any{"value": "F", "cfdi": "FULL"},
+			},
+			{
+				Name:     "mediaPool",
+				Aliases:  []string{"mediaPoolName", "poolName"},
+				To:       "mediapools",
+				OnRemove: table.Unset,
+			},
+			{
+				Name:  "priority",
+				Kind:  table.Integer,
+				First: int64(1),
+			},
+			{
+				Name:  "exec",
+				Kind:  table.Boolean,
+				First: true,
+			},
 			{Name: "usercomment"},
 		},
 		Ignored: []string{"name"}, // the real server ignores it, too
@@ -46,6 +65,7 @@ func backupEvents() *table.Schema {
 			if o := r.Text("object"); !canRun(t, o) {
 				return apierror.NotFound("backupevents", o)
 			}
+
 			return checkLevel(r)
 		},
 	}
@@ -59,13 +79,16 @@ func checkLevel(r table.Row) error {
 		if s == "" {
 			continue
 		}
+
 		letter, word, ok := levelOf(s)
 		if !ok {
 			return apierror.BadRequest("backupevents: %q is not a level", s)
 		}
+
 		r["fdiType"] = map[string]any{"value": letter, "cfdi": word}
 		return nil
 	}
+
 	return apierror.BadRequest("backupevents: fdiType has no value")
 }
 
@@ -73,7 +96,8 @@ func checkLevel(r table.Row) error {
 // as object.
 func commandEvents() *table.Schema {
 	return &table.Schema{
-		Name: "commandevents", Key: "id",
+		Name: "commandevents",
+		Key:  "id",
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 255},
 			scheduleField(),
@@ -92,8 +116,16 @@ func commandEvents() *table.Schema {
 				OnRemove: table.Cascade,
 				First:    int64(0),
 			},
-			{Name: "priority", Kind: table.Integer, First: int64(1)},
-			{Name: "exec", Kind: table.Boolean, First: true},
+			{
+				Name:  "priority",
+				Kind:  table.Integer,
+				First: int64(1),
+			},
+			{
+				Name:  "exec",
+				Kind:  table.Boolean,
+				First: true,
+			},
 			{Name: "usercomment"},
 		},
 		Show: func(_ *table.Tx, r table.Row, out map[string]any) { out["commandName"] = r["object"] },
@@ -101,6 +133,7 @@ func commandEvents() *table.Schema {
 			if name != "commandName" {
 				return false, false, nil
 			}
+
 			object := table.Field{Name: name}
 			ok, err = object.Matches(nil, r["object"], want)
 			return true, ok && r.Text("scheduleName") != "", err
@@ -115,6 +148,7 @@ func commandEventRoutes(d *table.Schema) []api.Route {
 			routes[i].Do = func(c *api.Call) (any, error) { return updateCommandEvent(c, d) }
 		}
 	}
+
 	return routes
 }
 
@@ -130,5 +164,6 @@ func updateCommandEvent(c *api.Call, d *table.Schema) (any, error) {
 			return nil, apierror.BadRequest("commandevents: %s is required", name)
 		}
 	}
+
 	return c.UpdateFrom(d, body)
 }

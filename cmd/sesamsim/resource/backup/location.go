@@ -12,10 +12,19 @@ import (
 // locations form a tree of places for clients; 0 is LOCAL.
 func locations() *table.Schema {
 	return &table.Schema{
-		Name: "locations", Key: "id", Label: "name", Origin: "Locations", Unique: []string{"name", "parentId"},
+		Name:   "locations",
+		Key:    "id",
+		Label:  "name",
+		Origin: "Locations",
+		Unique: []string{"name", "parentId"},
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 255},
-			{Name: "parentId", Aliases: []string{"parent"}, Kind: table.Integer, To: "locations"},
+			{
+				Name:    "parentId",
+				Aliases: []string{"parent"},
+				Kind:    table.Integer,
+				To:      "locations",
+			},
 			{Name: "contact"},
 			{Name: "describe"},
 			{Name: "usercomment"},
@@ -30,11 +39,13 @@ func locations() *table.Schema {
 			if strings.Contains(r.Text("name"), "/") {
 				return apierror.BadRequest("locations: a name must not contain a slash")
 			}
+
 			for up := r["parentId"]; up != nil; up = t.ByID("locations", up.(int64))["parentId"] {
 				if up == r["id"] {
 					return apierror.BadRequest("locations: %q would be inside itself", r.Text("name"))
 				}
 			}
+
 			return nil
 		},
 	}
@@ -42,7 +53,9 @@ func locations() *table.Schema {
 
 func locationRoutes(d *table.Schema) []api.Route {
 	return append(api.Uniform(d, access.Visit, access.Edit),
-		api.Post(api.V2+"locations/resolveLocationToId", access.Visit, func(c *api.Call) (any, error) { return resolve(c, d) }))
+		api.Post(api.V2+"locations/resolveLocationToId", access.Visit, func(c *api.Call) (any, error) {
+			return resolve(c, d)
+		}))
 }
 
 // resolve returns the id of the location with the given path of names from the root. LOCAL may
@@ -52,6 +65,7 @@ func resolve(c *api.Call, d *table.Schema) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return c.View(func(t *table.Tx) (any, error) {
 		names := api.Segments(path)
 		for _, root := range []any{nil, int64(0)} {
@@ -60,6 +74,7 @@ func resolve(c *api.Call, d *table.Schema) (any, error) {
 				return r["id"], nil
 			}
 		}
+
 		return nil, apierror.NotFound("locations", path)
 	})
 }
@@ -72,10 +87,13 @@ func walk(t *table.Tx, parent any, names []string) (at table.Row) {
 				at = r
 			}
 		}
+
 		if at == nil {
 			return nil
 		}
+
 		parent = at["id"]
 	}
+
 	return at
 }

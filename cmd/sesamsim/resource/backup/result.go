@@ -23,7 +23,11 @@ type Results struct {
 // NewResults returns the results of a server in a time zone. renamed has other names for their
 // members, and random returns a random number below n.
 func NewResults(zone *time.Location, renamed map[string]string, runs Runs, random func(n int) int) *Results {
-	return &Results{zone: zone, renamed: renamed, runner: &runner{random: random, opts: runs}}
+	return &Results{
+		zone:    zone,
+		renamed: renamed,
+		runner:  &runner{random: random, opts: runs},
+	}
 }
 
 // Advance carries out the steps of backups that are due.
@@ -45,28 +49,69 @@ func (s *Results) schema() *table.Schema {
 		Fields: []table.Field{
 			{Name: "savesetId", Max: 128},
 			{Name: "name"},
-			{Name: "task", Aliases: []string{"taskName"}, Short: "name"},
-			{Name: "client", Aliases: []string{"clientId", "clientName"}, Kind: table.Object, Short: "name"},
+			{
+				Name:    "task",
+				Aliases: []string{"taskName"},
+				Short:   "name",
+			},
+			{
+				Name:    "client",
+				Aliases: []string{"clientId", "clientName"},
+				Kind:    table.Object,
+				Short:   "name",
+			},
 			{Name: "state"},
 			{Name: "resultsSts", Fixed: true},
-			{Name: "backupLevel", Short: "cfdi", First: "FULL"},
-			{Name: "fdiType", Kind: table.Object, Short: "value", Fixed: true},
+			{
+				Name:  "backupLevel",
+				Short: "cfdi",
+				First: "FULL",
+			},
+			{
+				Name:  "fdiType",
+				Kind:  table.Object,
+				Short: "value",
+				Fixed: true,
+			},
 			{Name: "startTime", Kind: table.Moment},
 			{Name: "stopTime", Kind: table.Moment},
 			{Name: "sesamDate", Kind: table.Day},
 			{Name: "blocks", Kind: table.Integer},
 			{Name: "dataSize", Kind: table.Integer},
 			{Name: "throughput", Kind: table.Integer},
-			{Name: "mediaPool", Aliases: []string{"mediaPoolName"}, Short: "name"},
+			{
+				Name:    "mediaPool",
+				Aliases: []string{"mediaPoolName"},
+				Short:   "name",
+			},
 			{Name: "eol", Kind: table.Day},
 			{Name: "locked"},
 			{Name: "usercomment"},
 			{Name: "msg"},
 			{Name: "sepcomment"},
-			{Name: "activeAt", Kind: table.Integer, Hidden: true, Fixed: true},
-			{Name: "endAt", Kind: table.Integer, Hidden: true, Fixed: true},
-			{Name: "endState", Hidden: true, Fixed: true},
-			{Name: "volume", Kind: table.Integer, Hidden: true, Fixed: true},
+			{
+				Name:   "activeAt",
+				Kind:   table.Integer,
+				Hidden: true,
+				Fixed:  true,
+			},
+			{
+				Name:   "endAt",
+				Kind:   table.Integer,
+				Hidden: true,
+				Fixed:  true,
+			},
+			{
+				Name:   "endState",
+				Hidden: true,
+				Fixed:  true,
+			},
+			{
+				Name:   "volume",
+				Kind:   table.Integer,
+				Hidden: true,
+				Fixed:  true,
+			},
 		},
 		Check: s.check,
 		Show: func(t *table.Tx, r table.Row, out map[string]any) {
@@ -76,6 +121,7 @@ func (s *Results) schema() *table.Schema {
 				size := int64(float64(r.Num("volume")) * min(1, float64(done)/float64(length)))
 				out["dataSize"], out["blocks"] = size, size/1024
 			}
+
 			for ours, theirs := range s.renamed {
 				if v, ok := out[ours]; ok {
 					delete(out, ours)
@@ -92,21 +138,25 @@ func (s *Results) check(t *table.Tx, before, r table.Row) error {
 	if !ok {
 		return apierror.BadRequest("backups: %q is not a level", r.Text("backupLevel"))
 	}
+
 	r["backupLevel"] = word
 	r["fdiType"] = map[string]any{"value": letter, "cfdi": word}
 
 	if r["state"] == nil {
 		r["state"] = "SUCCESSFUL"
 	}
+
 	state, ok := longState(r.Text("state"))
 	if !ok {
 		return apierror.BadRequest("backups: %q is not a state", state)
 	}
+
 	r["state"], r["resultsSts"] = state, shortState(state)
 
 	if before == nil {
 		s.completeNew(t, r, letter)
 	}
+
 	completeClient(t, r)
 
 	if r["endAt"] != nil && isFinal(state) { // a client has ended a running backup
@@ -117,6 +167,7 @@ func (s *Results) check(t *table.Tx, before, r table.Row) error {
 	if isNewest(t, r) {
 		setTaskState(t, r.Text("task"), state)
 	}
+
 	return nil
 }
 
@@ -147,6 +198,7 @@ func savesetID(level string, start time.Time, serial int64) string {
 	for i, b := range suffix {
 		suffix[i] = alphabet[int(b)%len(alphabet)]
 	}
+
 	return "S" + level + stamp + "@" + string(suffix)
 }
 
@@ -172,6 +224,7 @@ func isNewest(t *table.Tx, r table.Row) bool {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -183,6 +236,7 @@ func (s *Results) routes(d *table.Schema) []api.Route {
 	keep := func(c *api.Call) func(*table.Tx, table.Row) bool {
 		return func(t *table.Tx, r table.Row) bool { return seesResult(c, t, r) }
 	}
+
 	return []api.Route{
 		api.Get(base, access.Visit, func(c *api.Call) (any, error) { return c.List(d, keep(c)) }),
 		api.Get(base+"/{savesetId}", access.Visit, inward(oneResult)),
@@ -212,6 +266,7 @@ func (s *Results) ours(body map[string]any) map[string]any {
 			body[ours] = v
 		}
 	}
+
 	return body
 }
 
@@ -230,16 +285,19 @@ func (s *Results) foundResults(c *api.Call, t *table.Tx, d *table.Schema) ([]any
 	if err != nil {
 		return nil, err
 	}
+
 	rows, err := t.Find(d, s.ours(table.UnwrapFilter(filter)))
 	if err != nil {
 		return nil, err
 	}
+
 	out := []any{}
 	for _, r := range rows {
 		if seesResult(c, t, r) {
 			out = append(out, t.Show(d, r))
 		}
 	}
+
 	return out, nil
 }
 
@@ -256,6 +314,7 @@ func (s *Results) oldResults(c *api.Call, d *table.Schema) (any, error) {
 			m := o.(map[string]any)
 			m["task"] = map[string]any{"name": m["task"]}
 		}
+
 		return out, err
 	})
 }
@@ -279,9 +338,14 @@ func (s *Results) updateResult(c *api.Call, d *table.Schema) (any, error) {
 // migrationResults exist only in API version 1.
 func migrationResults() *table.Schema {
 	return &table.Schema{
-		Name: "migrationResults", Key: "id",
+		Name: "migrationResults",
+		Key:  "id",
 		Fields: []table.Field{
-			{Name: "task", Kind: table.Object, Short: "name"},
+			{
+				Name:  "task",
+				Kind:  table.Object,
+				Short: "name",
+			},
 			{Name: "state"},
 			{Name: "sesamDate", Kind: table.Day},
 			{Name: "sepcomment"},

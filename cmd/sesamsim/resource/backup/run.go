@@ -34,14 +34,17 @@ func (r *Runs) Valid() error {
 			return fmt.Errorf("%q is not a final state; use SUCCESSFUL, INFO, ERROR, CANCELLED or a letter", e)
 		}
 	}
+
 	for _, weight := range r.Ends {
 		if weight < 0 || weight > 1_000_000 {
 			return errors.New("the weight of a final state must be between 0 and 1000000")
 		}
 	}
+
 	if r.QueueTime < 0 || r.RunTime < 0 {
 		return errors.New("the times of a backup must not be negative")
 	}
+
 	return nil
 }
 
@@ -73,24 +76,29 @@ func (n *runner) get() Runs {
 func (n *runner) end() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	if len(n.opts.Next) > 0 {
 		e := n.opts.Next[0]
 		n.opts.Next = n.opts.Next[1:]
 		return e
 	}
+
 	sum := 0
 	for _, weight := range n.opts.Ends {
 		sum += weight
 	}
+
 	if sum == 0 {
 		return "SUCCESSFUL"
 	}
+
 	at := n.random(sum)
 	for _, e := range slices.Sorted(maps.Keys(n.opts.Ends)) {
 		if at -= n.opts.Ends[e]; at < 0 {
 			return e
 		}
 	}
+
 	return "SUCCESSFUL"
 }
 
@@ -103,6 +111,7 @@ func (s *Results) startBackups(c *api.Call, d *table.Schema) (any, error) {
 	if len(l) == 0 {
 		return nil, apierror.BadRequest("backups: nothing to start")
 	}
+
 	return c.Change(func(t *table.Tx) (any, error) {
 		out := []any{}
 		for _, v := range l {
@@ -110,12 +119,15 @@ func (s *Results) startBackups(c *api.Call, d *table.Schema) (any, error) {
 			if !ok {
 				return nil, apierror.BadRequest("backups: the body must be a list of objects, not %s", table.Brief(v))
 			}
+
 			r, err := s.startBackup(c, t, d, body)
 			if err != nil {
 				return nil, err
 			}
+
 			out = append(out, map[string]any{"savesetId": r["savesetId"], "taskName": r["task"], "state": r["state"]})
 		}
+
 		return out, nil
 	})
 }
@@ -136,10 +148,12 @@ func (s *Results) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body ma
 	if !c.Who.Sees(t, t.Schema("tasks"), task) {
 		return nil, apierror.Forbidden("an access list forbids starting " + name)
 	}
+
 	pool, err := poolFor(t, name, d.Member(body, "mediaPool"))
 	if err != nil {
 		return nil, err
 	}
+
 	level := "FULL"
 	if v := body["backupLevel"]; v != nil {
 		level, _ = table.AsText(v)
@@ -147,6 +161,7 @@ func (s *Results) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body ma
 			level, _ = table.AsText(both["cfdi"])
 		}
 	}
+
 	now, opts := t.Now.UnixMilli(), s.runner.get()
 	active := now + time.Duration(opts.QueueTime).Milliseconds()
 	r := table.Row{"id": t.NextID(d.Name), "name": name, "task": name, "mediaPool": pool, "state": "IN_QUEUE",
@@ -158,14 +173,17 @@ func (s *Results) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body ma
 			r[f.Name] = nil // every row has all members
 		}
 	}
+
 	if err := t.Store(d, nil, r); err != nil {
 		return nil, err
 	}
+
 	r = r.Clone() // chosen last, so that a refused start doesn't use up a final state
 	r["endState"], _ = longState(s.runner.end())
 	t.Put(d, r)
 	setTaskState(t, name, "IN_QUEUE")
 	s.runner.wake(active)
+
 	return r, nil
 }
 
@@ -176,14 +194,17 @@ func poolFor(t *table.Tx, task string, wanted any) (any, error) {
 		pool, err := field.Resolve(t, wanted)
 		return pool["name"], err
 	}
+
 	for _, e := range t.All("backupevents") {
 		if e.Text("object") == task && e["mediaPool"] != nil {
 			return e["mediaPool"], nil
 		}
 	}
+
 	for _, p := range t.All("mediapools") {
 		return p["name"], nil
 	}
+
 	return nil, nil
 }
 
@@ -193,6 +214,7 @@ func setTaskState(t *table.Tx, task, state string) {
 	if r == nil {
 		return
 	}
+
 	r = r.Clone()
 	r["resultsSts"] = state
 	t.Put(t.Schema("tasks"), r)
@@ -217,6 +239,7 @@ func (n *runner) advance(db *table.DB, now time.Time) error {
 	if due == 0 || now.UnixMilli() < due {
 		return nil
 	}
+
 	return db.Change(now, func(t *table.Tx) error {
 		n.due.Store(0) // inside the lock, like every wake by a start
 		d := t.Schema("backups")
@@ -225,6 +248,7 @@ func (n *runner) advance(db *table.DB, now time.Time) error {
 				n.step(t, d, r)
 			}
 		}
+
 		return nil
 	})
 }
@@ -244,6 +268,7 @@ func (n *runner) step(t *table.Tx, d *table.Schema, r table.Row) {
 			t.Put(d, r)
 			setTaskState(t, r.Text("task"), "ACTIVE")
 		}
+
 		n.wake(r.Num("endAt"))
 	default:
 		n.wake(r.Num("activeAt"))
@@ -257,6 +282,7 @@ func finish(t *table.Tx, d *table.Schema, r table.Row, state string, at int64, m
 	if state == "ERROR" || state == "CANCELLED" {
 		size /= 2
 	}
+
 	seconds := max(1, (at-r.Num("activeAt"))/1000)
 	r["state"] = state
 	r["resultsSts"] = shortState(state)

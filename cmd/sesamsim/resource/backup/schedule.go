@@ -9,24 +9,60 @@ func schedules() *table.Schema {
 	fields := []table.Field{
 		{Name: "name", Required: true, Max: 255},
 		{Name: "pBase", First: "DAILY"},
-		{Name: "pCount", Kind: table.Integer, First: int64(1)},
-		{Name: "pSubCount", Kind: table.Integer, First: int64(0)},
+		{
+			Name:  "pCount",
+			Kind:  table.Integer,
+			First: int64(1),
+		},
+		{
+			Name:  "pSubCount",
+			Kind:  table.Integer,
+			First: int64(0),
+		},
 	}
+
 	for _, day := range []string{"mo", "tu", "we", "th", "fr", "sa", "su"} {
-		fields = append(fields, table.Field{Name: day, Kind: table.Boolean, First: false})
+		fields = append(fields, table.Field{
+			Name:  day,
+			Kind:  table.Boolean,
+			First: false,
+		})
 	}
+
 	return &table.Schema{
-		Name: "schedules", Key: "name", Origin: "Schedules",
+		Name:   "schedules",
+		Key:    "name",
+		Origin: "Schedules",
 		Fields: append(fields, []table.Field{
-			{Name: "absFlag", Kind: table.Boolean, First: false},
-			{Name: "cycFlag", Kind: table.Boolean, First: false},
+			{
+				Name:  "absFlag",
+				Kind:  table.Boolean,
+				First: false,
+			},
+			{
+				Name:  "cycFlag",
+				Kind:  table.Boolean,
+				First: false,
+			},
 			{Name: "startDate", Kind: table.Moment},
-			{Name: "startTime", Kind: table.Integer, First: int64(0)},
+			{
+				Name:  "startTime",
+				Kind:  table.Integer,
+				First: int64(0),
+			},
 			{Name: "endDate", Kind: table.Moment},
 			{Name: "endTime", Kind: table.Integer},
 			{Name: "duration", Kind: table.Integer},
-			{Name: "lifeTime", Kind: table.Integer, First: int64(0)},
-			{Name: "exec", Kind: table.Boolean, First: true},
+			{
+				Name:  "lifeTime",
+				Kind:  table.Integer,
+				First: int64(0),
+			},
+			{
+				Name:  "exec",
+				Kind:  table.Boolean,
+				First: true,
+			},
 			{Name: "usercomment"},
 		}...),
 	}
@@ -35,11 +71,16 @@ func schedules() *table.Schema {
 // commands are run by command events. A new server has none.
 func commands() *table.Schema {
 	return &table.Schema{
-		Name: "commands", Key: "name",
+		Name: "commands",
+		Key:  "name",
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 255},
 			{Name: "owner"},
-			{Name: "type", Short: "name", First: "EXECUTE"},
+			{
+				Name:  "type",
+				Short: "name",
+				First: "EXECUTE",
+			},
 			{Name: "command"},
 			{Name: "usercomment"},
 		},

@@ -38,6 +38,7 @@ func longState(s string) (string, bool) {
 	case "TIMING", "INITIALISATION", "UNUSED", "WAITING", "SUPPRESSED", "PARTIALLY_DELETED", "DELETED", "NONE":
 		return s, true
 	}
+
 	return s, len(s) == 1 && unicode.IsGraphic(rune(s[0]))
 }
 
@@ -62,6 +63,7 @@ func severity(state string) int {
 	if !slices.Contains(order, state) {
 		state = other
 	}
+
 	return slices.Index(order, state)
 }
 
@@ -72,5 +74,6 @@ func levelOf(s string) (letter, word string, ok bool) {
 			return l[0], l[1], true
 		}
 	}
+
 	return "", "", false
 }

@@ -28,12 +28,30 @@ func tasks() *table.Schema {
 			{Name: "exclude"},
 			{Name: "backupOptions"},
 			{Name: "restoreOptions"},
-			{Name: "groupName", Aliases: []string{"taskGroup", "taskGroupName"}, Short: "name", Max: 128},
-			{Name: "type", Kind: table.Object, Short: "name", First: map[string]any{"name": "Path"}},
-			{Name: "exec", Kind: table.Boolean, First: true},
+			{
+				Name:    "groupName",
+				Aliases: []string{"taskGroup", "taskGroupName"},
+				Short:   "name",
+				Max:     128,
+			},
+			{
+				Name:  "type",
+				Kind:  table.Object,
+				Short: "name",
+				First: map[string]any{"name": "Path"},
+			},
+			{
+				Name:  "exec",
+				Kind:  table.Boolean,
+				First: true,
+			},
 			{Name: "comment"},
 			{Name: "usercomment"},
-			{Name: "resultsSts", Fixed: true, First: "NONE"},
+			{
+				Name:  "resultsSts",
+				Fixed: true,
+				First: "NONE",
+			},
 		},
 		Check: checkTask,
 		Dropped: func(t *table.Tx, r table.Row) error {
@@ -52,6 +70,7 @@ func checkTask(t *table.Tx, before, r table.Row) error {
 			return err
 		}
 	}
+
 	return implyGroup(t, r.Text("groupName"))
 }
 
@@ -71,6 +90,7 @@ func dropEventsOf(t *table.Tx, name string) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -83,6 +103,7 @@ func taskRoutes(d *table.Schema) []api.Route {
 	all := func(c *api.Call) (any, error) { return c.List(d, nil) }
 	remove := func(c *api.Call) (any, error) { return c.RemoveKey(d, c.Params[0]) }
 	base, old := api.V2+"backups/", api.V1+"tasks"
+
 	return []api.Route{
 		api.Get(base+"findTasks", access.Visit, all),
 		api.Post(base+"findTasks", access.Visit, func(c *api.Call) (any, error) { return c.Find(d) }),

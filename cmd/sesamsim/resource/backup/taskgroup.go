@@ -20,9 +20,18 @@ func taskGroups() *table.Schema {
 		Wrappers: []string{"taskGroup"},
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 128},
-			{Name: "exec", Kind: table.Boolean, First: true},
+			{
+				Name:  "exec",
+				Kind:  table.Boolean,
+				First: true,
+			},
 			{Name: "usercomment"},
-			{Name: "implied", Kind: table.Boolean, Hidden: true, Fixed: true},
+			{
+				Name:   "implied",
+				Kind:   table.Boolean,
+				Hidden: true,
+				Fixed:  true,
+			},
 		},
 		Dropped: dissolveGroup,
 		Show: func(t *table.Tx, group table.Row, out map[string]any) {
@@ -48,6 +57,7 @@ func members(t *table.Tx, group string) []table.Row {
 			out = append(out, r)
 		}
 	}
+
 	return out
 }
 
@@ -59,6 +69,7 @@ func groupState(t *table.Tx, group table.Row) string {
 			worst = state
 		}
 	}
+
 	return worst
 }
 
@@ -77,6 +88,7 @@ func implyGroup(t *table.Tx, name string) error {
 	group = group.Clone()
 	group["implied"] = true
 	t.Put(d, group)
+
 	return nil
 }
 
@@ -93,6 +105,7 @@ func leaveGroup(t *table.Tx, task table.Row) error {
 			return nil
 		}
 	}
+
 	return t.Remove(d, group)
 }
 
@@ -103,6 +116,7 @@ func dissolveGroup(t *table.Tx, group table.Row) error {
 		task["groupName"] = nil
 		t.Put(t.Schema("tasks"), task)
 	}
+
 	return dropEventsOf(t, group.Text("name"))
 }
 
@@ -114,6 +128,7 @@ func taskGroupRoutes(d *table.Schema) []api.Route {
 			if group == nil || !c.Who.Sees(t, d, group) {
 				return nil, apierror.NotFound(d.Name, name)
 			}
+
 			return c.Shown(t, t.Schema("tasks"), members(t, name)), nil
 		})
 	}

@@ -13,14 +13,33 @@ import (
 // dataStores are disks for backups. Each one has a drive group ds-NAME with one drive.
 func dataStores() *table.Schema {
 	return &table.Schema{
-		Name: "datastores", Key: "name", Origin: "Datastores",
+		Name:   "datastores",
+		Key:    "name",
+		Origin: "Datastores",
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 32},
-			{Name: "typeId", Aliases: []string{"type"}, Short: "name", First: "Path"},
+			{
+				Name:    "typeId",
+				Aliases: []string{"type"},
+				Short:   "name",
+				First:   "Path",
+			},
 			{Name: "path"},
-			{Name: "total", Kind: table.Integer, First: int64(1) << 40},
-			{Name: "used", Kind: table.Integer, First: int64(0)},
-			{Name: "free", Kind: table.Integer, Fixed: true},
+			{
+				Name:  "total",
+				Kind:  table.Integer,
+				First: int64(1) << 40,
+			},
+			{
+				Name:  "used",
+				Kind:  table.Integer,
+				First: int64(0),
+			},
+			{
+				Name:  "free",
+				Kind:  table.Integer,
+				Fixed: true,
+			},
 			{Name: "capacity", Kind: table.Integer},
 			{Name: "highWaterMark", Kind: table.Integer},
 			{Name: "lowWaterMark", Kind: table.Integer},
@@ -40,6 +59,7 @@ func dataStores() *table.Schema {
 			if err != nil {
 				return err
 			}
+
 			_, err = t.Create(t.Schema("drives"), map[string]any{"name": name, "driveGroupId": g["id"]})
 			return err
 		},
@@ -49,6 +69,7 @@ func dataStores() *table.Schema {
 				t.Drop(d, g)
 				return t.Release(d, g)
 			}
+
 			return nil
 		},
 		Match: storeMatch,
@@ -70,6 +91,7 @@ func storeMatch(t *table.Tx, r table.Row, name string, want any) (known, ok bool
 	default:
 		return false, false, nil
 	}
+
 	one := table.Field{Name: name}
 	for _, h := range append(have, "") {
 		ok, err := one.Matches(t, h, want)
@@ -77,6 +99,7 @@ func storeMatch(t *table.Tx, r table.Row, name string, want any) (known, ok bool
 			return true, ok, err
 		}
 	}
+
 	l, many := want.([]any)
 	return true, many && len(l) == 0, nil
 }
@@ -115,6 +138,7 @@ func dataStoreRoutes(d *table.Schema) []api.Route {
 		do := func(c *api.Call) (any, error) { return partsOfStore(c, d, part.table, part.of) }
 		routes = append(routes, api.Get(path, access.Visit, do), api.Post(path, access.Visit, do))
 	}
+
 	return routes
 }
 

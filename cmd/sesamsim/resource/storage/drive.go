@@ -104,10 +104,12 @@ func executeDrive(c *api.Call, d *table.Schema) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	action, ok := table.AsText(body["action"])
 	if !ok || action == "" {
 		return nil, apierror.BadRequest("drives: action is required")
 	}
+
 	return c.View(func(t *table.Tx) (any, error) {
 		r, err := c.Target(t, d)
 		if err != nil {

@@ -12,10 +12,16 @@ import (
 // mediaPools are sets of media that keep data for eol days.
 func mediaPools() *table.Schema {
 	return &table.Schema{
-		Name: "mediapools", Key: "name", Origin: "MediaPools",
+		Name:   "mediapools",
+		Key:    "name",
+		Origin: "MediaPools",
 		Fields: []table.Field{
 			{Name: "name", Required: true, Max: 255},
-			{Name: "eol", Kind: table.Integer, First: int64(0)},
+			{
+				Name:  "eol",
+				Kind:  table.Integer,
+				First: int64(0),
+			},
 			driveGroupField(table.Refuse),
 			{Name: "descript"},
 			{Name: "usercomment"},
@@ -40,7 +46,11 @@ func media() *table.Schema {
 		Fields: []table.Field{
 			{Name: "name", Max: 255},
 			{Name: "label", Max: 255},
-			{Name: "poolName", Aliases: []string{"pool", "mediaPool", "mediaPoolName"}, To: "mediapools"},
+			{
+				Name:    "poolName",
+				Aliases: []string{"pool", "mediaPool", "mediaPoolName"},
+				To:      "mediapools",
+			},
 			{Name: "mediaType", Short: "name"},
 			{Name: "sesamDate", Kind: table.Day},
 			{Name: "eol", Kind: table.Day},
@@ -78,12 +88,14 @@ func mediumRoutes(d *table.Schema) []api.Route {
 			if err != nil {
 				return nil, err
 			}
+
 			for _, name := range []string{"forceRemoveData", "initialize"} {
 				_, ok := table.AsBool(body[name])
 				if body[name] != nil && !ok {
 					return nil, apierror.BadRequest("media: %s must be true or false", name)
 				}
 			}
+
 			return c.RemoveKey(d, c.Params[0])
 		}))
 }
