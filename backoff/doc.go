@@ -1,0 +1,2 @@
+// Package backoff computes the growing pauses between repeated attempts, and waits for them.
+package backoff
