@@ -1,6 +1,7 @@
 package bcm_test
 
 import (
+	"bytes"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -11,44 +12,40 @@ import (
 	"testing"
 )
 
-// Limits on the size of files, functions and packages. Lines of packages don't include tests.
+// Limits on the size of files and packages. Packages are measured without their tests.
+// golangci-lint limits functions, by their statements and their complexity.
 const (
-	maxFileLines    = 400
-	maxFuncLines    = 60
-	maxPackageFiles = 25
-	maxPackageLines = 4000
+	maxFileLines     = 400
+	maxTestFileLines = 500 // tables of cases have a field on each line
+	maxPackageFiles  = 25
+	maxPackageLines  = 4000
 )
-
-// largePackages have limits of their own. They may shrink, but not grow: split one before you
-// add to it. Only fsm and api need more files than others, one for each noun.
-var largePackages = map[string]struct{ files, lines int }{
-	"bcm/fsm": {70, 12800},
-	"bcm/api": {58, 9800},
-}
 
 func TestPackageSizes(t *testing.T) {
 	for _, p := range packages(t) {
-		limit, ok := largePackages[p.ImportPath]
-		if !ok {
-			limit = struct{ files, lines int }{maxPackageFiles, maxPackageLines}
-		}
-
 		files, lines := 0, 0
 		for _, name := range p.GoFiles {
-			if strings.HasSuffix(name, ".gen.go") {
-				continue
+			if !strings.HasSuffix(name, ".gen.go") {
+				files++
+				lines += countLines(t, filepath.Join(p.Dir, name))
 			}
-
-			fset, file := parse(t, filepath.Join(p.Dir, name))
-			files++
-			lines += fset.File(file.Pos()).LineCount() - 1
 		}
 
-		if files > limit.files || lines > limit.lines {
+		if files > maxPackageFiles || lines > maxPackageLines {
 			t.Errorf("%s has %d files with %d lines; at most %d files and %d lines are allowed",
-				p.ImportPath, files, lines, limit.files, limit.lines)
+				p.ImportPath, files, lines, maxPackageFiles, maxPackageLines)
 		}
 	}
+}
+
+func countLines(t *testing.T, path string) int {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return bytes.Count(text, []byte("\n"))
 }
 
 // sources returns the paths of all hand-written Go files.
@@ -67,24 +64,15 @@ func sources(t *testing.T) []string {
 	return files
 }
 
-func TestSizes(t *testing.T) {
+func TestFileSizes(t *testing.T) {
 	for _, path := range sources(t) {
-		fset, file := parse(t, path)
-		if n := fset.File(file.Pos()).LineCount(); n > maxFileLines+1 {
-			t.Errorf("%s has %d lines; at most %d are allowed", path, n-1, maxFileLines)
-		}
+		limit := maxFileLines
 		if strings.HasSuffix(path, "_test.go") {
-			continue // tables of test cases may be long
+			limit = maxTestFileLines
 		}
 
-		for _, d := range file.Decls {
-			f, ok := d.(*ast.FuncDecl)
-			if !ok || f.Body == nil {
-				continue
-			}
-			if n := fset.Position(f.End()).Line - fset.Position(f.Pos()).Line + 1; n > maxFuncLines {
-				t.Errorf("%s: %s has %d lines; at most %d are allowed", path, f.Name.Name, n, maxFuncLines)
-			}
+		if lines := countLines(t, path); lines > limit {
+			t.Errorf("%s has %d lines; at most %d are allowed", path, lines, limit)
 		}
 	}
 }
