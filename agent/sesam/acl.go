@@ -48,7 +48,7 @@ type byID map[string]string
 // kinds are recorded as missing capabilities.
 func accessLists(ctx context.Context, c *client, s *serverState) ([]fsm.Observed, error) {
 	var list []object
-	if err := c.each(ctx, v2+"acls", nil, func(o object) { list = append(list, o) }); err != nil {
+	if err := c.ForEach(ctx, PathV2+"acls", nil, func(o object) { list = append(list, o) }); err != nil {
 		return nil, err
 	}
 
@@ -74,7 +74,7 @@ func accessLists(ctx context.Context, c *client, s *serverState) ([]fsm.Observed
 			s.lacks[sesamstate.CanList("defaults")] = "the cluster does not manage default access " +
 				"lists: those on the server stay unchanged"
 		case name != "":
-			all = append(all, o.complete(fsm.Observed{
+			all = append(all, o.withDocument(fsm.Observed{
 				Name:   noun + "/" + name,
 				Remote: o.text("id"),
 				Facts:  fsm.Facts{Enabled: true, Rights: rightsOf(o.text("value"), who)},

@@ -10,38 +10,38 @@ import (
 	"strings"
 )
 
-// maxAnswer is the maximum size of a response, or of each object in a list.
-const maxAnswer = 64 << 20
+// maxResponseSize is the maximum size of a response, or of each object in a list.
+const maxResponseSize = 64 << 20
 
 // responseReader is a function that reads a response.
 type responseReader = func(resp *http.Response) (value, error)
 
-// readWhole reads a response into memory.
-func readWhole(resp *http.Response) (value, error) {
-	data, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
+// readResponse reads a response into memory.
+func readResponse(resp *http.Response) (value, error) {
+	data, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize+1))
 	if err != nil {
 		return value{}, cutOffError(err)
 	}
-	if len(data) > maxAnswer {
+	if len(data) > maxResponseSize {
 		return value{}, errTooLarge
 	}
 
 	return parseResponse(resp, data)
 }
 
-var errTooLarge = fmt.Errorf("%w: the response is larger than %d MiB", ErrProtocol, maxAnswer>>20)
+var errTooLarge = fmt.Errorf("%w: the response is larger than %d MiB", ErrProtocol, maxResponseSize>>20)
 
 func cutOffError(err error) error {
 	return fmt.Errorf("%w: its response was cut off: %w", ErrUnreachable, err)
 }
 
-// each reads a list, optionally with a filter, and calls take for one object at a time, because
+// ForEach reads a list, optionally with a filter, and calls take for one object at a time, because
 // a server's results of many years may not fit into memory. If it returns an error, take may
 // have been called for some objects.
-func (c *client) each(ctx context.Context, path string, filter any, take func(object)) error {
+func (c *client) ForEach(ctx context.Context, path string, filter any, take func(object)) error {
 	_, err := c.call(ctx, path, filter, func(resp *http.Response) (value, error) {
 		if resp.StatusCode >= http.StatusMultipleChoices {
-			return readWhole(resp)
+			return readResponse(resp)
 		}
 		return value{}, readList(resp.Body, take)
 	})
@@ -51,7 +51,7 @@ func (c *client) each(ctx context.Context, path string, filter any, take func(ob
 
 // readList reads a list. Servers may send null for an empty one.
 func readList(from io.Reader, take func(object)) error {
-	in := &io.LimitedReader{R: from, N: maxAnswer}
+	in := &io.LimitedReader{R: from, N: maxResponseSize}
 	list := json.NewDecoder(in)
 	switch begin, err := list.Token(); {
 	case err != nil:
@@ -71,7 +71,7 @@ func readList(from io.Reader, take func(object)) error {
 			take(o)
 		}
 
-		in.N = maxAnswer
+		in.N = maxResponseSize
 	}
 
 	if _, err := list.Token(); err != nil {
@@ -97,13 +97,13 @@ func listError(in *io.LimitedReader, err error) error {
 // parseResponse converts the status and body of a response to a value or an error.
 func parseResponse(resp *http.Response, data []byte) (value, error) {
 	var v value
-	err := json.Unmarshal(data, &v.any)
+	err := json.Unmarshal(data, &v.Data)
 	switch {
 	case resp.StatusCode >= 300 && resp.StatusCode < 400:
 		return v, fmt.Errorf("%w: it redirects (status %d to %q), and redirects are not followed",
 			ErrProtocol, resp.StatusCode, resp.Header.Get("Location"))
 	case resp.StatusCode == http.StatusUnauthorized:
-		return v, errSession
+		return v, errSessionExpired
 	case err != nil && resp.StatusCode == http.StatusNotFound,
 		resp.StatusCode == http.StatusMethodNotAllowed && v.object().text("type") != "NOT_EDITABLE":
 		return v, ErrMissing

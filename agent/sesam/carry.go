@@ -21,7 +21,7 @@ type Carrier struct {
 	self    string
 	through Through
 	mu      sync.Mutex
-	lines   map[lineID]*line
+	pools   map[poolKey]*serverPool
 }
 
 // Through connects to a port of a server through another node.
@@ -29,7 +29,7 @@ type Through interface {
 	Dial(ctx context.Context, node, server string, port uint16) (net.Conn, error)
 }
 
-type lineID struct {
+type poolKey struct {
 	server, account string
 }
 
@@ -46,7 +46,7 @@ func NewCarrier(self string, through Through) *Carrier {
 	return &Carrier{
 		self:    self,
 		through: through,
-		lines:   make(map[lineID]*line),
+		pools:   make(map[poolKey]*serverPool),
 	}
 }
 
@@ -56,21 +56,21 @@ func (c *Carrier) To(access fsm.ServerAccess) http.RoundTripper {
 	access.Account = ""
 	access.Password = ""
 	access.Said = 0
-	return c.line(access).transport
+	return c.poolFor(access).transport
 }
 
 // As returns a transport that forwards requests in a session of the account. It logs in when
 // needed, and again if the server has ended the session.
-func (c *Carrier) As(access fsm.ServerAccess) http.RoundTripper { return c.line(access) }
+func (c *Carrier) As(access fsm.ServerAccess) http.RoundTripper { return c.poolFor(access) }
 
-// line returns the connections to a server, with new ones if its access settings have changed.
-func (c *Carrier) line(access fsm.ServerAccess) *line {
+// poolFor returns the connections to a server, with new ones if its access settings have changed.
+func (c *Carrier) poolFor(access fsm.ServerAccess) *serverPool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	id := lineID{access.ID, access.Account}
-	l := c.lines[id]
-	if l == nil || !sameAccess(l.access, access) {
+	id := poolKey{access.ID, access.Account}
+	l := c.pools[id]
+	if l == nil || !sameAccess(l.Access, access) {
 		if l != nil {
 			l.transport.shutdown()
 			go l.logout()
@@ -91,8 +91,8 @@ func (c *Carrier) line(access fsm.ServerAccess) *line {
 		t.MaxIdleConnsPerHost = maxIdle
 		t.MaxIdleConns = 0
 		t.WriteBufferSize, t.ReadBufferSize = 32<<10, 32<<10
-		l = &line{client: newClient(access, dialServer), transport: &directTransport{Transport: t}}
-		c.lines[id] = l
+		l = &serverPool{client: newClient(access, dialServer), transport: &directTransport{Transport: t}}
+		c.pools[id] = l
 	}
 
 	return l
@@ -102,11 +102,11 @@ func (c *Carrier) line(access fsm.ServerAccess) *line {
 // the one in the server's registration.
 func (c *Carrier) Dial(ctx context.Context, access fsm.ServerAccess, address string) (net.Conn, error) {
 	if access.Via == "" || access.Via == c.self {
-		return dialServer(ctx, "tcp", address)
+		return Dial(ctx, "tcp", address)
 	}
 
-	host, port, err := split(address)
-	own, _, ownErr := split(hostOf(access))
+	host, port, err := SplitAddress(address)
+	own, _, ownErr := SplitAddress(HostPort(access))
 	if err != nil || ownErr != nil || host != own {
 		return nil, fmt.Errorf("%s is not on the host of the server: %w", address, errors.Join(err, ownErr))
 	}
@@ -131,8 +131,8 @@ func (l ignoreWriteErrors) Write(p []byte) (int, error) {
 // Close logs out of all sessions, as far as ctx allows, and closes idle connections.
 func (c *Carrier) Close(ctx context.Context) {
 	c.mu.Lock()
-	all := c.lines
-	c.lines = make(map[lineID]*line)
+	all := c.pools
+	c.pools = make(map[poolKey]*serverPool)
 	c.mu.Unlock()
 
 	for _, l := range all {
@@ -141,23 +141,23 @@ func (c *Carrier) Close(ctx context.Context) {
 	}
 }
 
-// line holds the connections to one server. client manages the sessions. Forwarded requests
+// serverPool holds the connections to one server. client manages the sessions. Forwarded requests
 // have connections of their own, so neither delays the other.
-type line struct {
+type serverPool struct {
 	*client
 	transport *directTransport
 	busy      sync.RWMutex // read-locked by requests in progress
 }
 
 // logout logs out after the line was replaced and its requests have ended.
-func (l *line) logout() {
+func (l *serverPool) logout() {
 	l.busy.Lock()
 	defer l.busy.Unlock()
 	l.close(context.Background())
 }
 
 // RoundTrip forwards one request in the account's session.
-func (l *line) RoundTrip(req *http.Request) (*http.Response, error) {
+func (l *serverPool) RoundTrip(req *http.Request) (*http.Response, error) {
 	l.busy.RLock()
 	defer l.busy.RUnlock()
 
@@ -167,7 +167,7 @@ func (l *line) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 
 	if body == nil && req.Body != nil { // the body can't be repeated, so make sure first that the session is valid
-		_, err := l.get(req.Context(), v2+"server/info")
+		_, err := l.get(req.Context(), PathV2+"server/info")
 		if errors.Is(err, ErrLogin) || errors.Is(err, ErrUnreachable) {
 			return nil, err
 		}
@@ -192,7 +192,7 @@ func (l *line) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 
 		resp.Body.Close()
-		l.forget(session)
+		l.DropSession(session)
 		if readAgain || body == nil && req.Body != nil {
 			return nil, fmt.Errorf("%w: it rejected the new session of the account", ErrLogin)
 		}

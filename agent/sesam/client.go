@@ -19,27 +19,27 @@ import (
 )
 
 const (
-	v1        = "/sep/api/"
-	v2        = "/sep/api/v2/"
-	extension = "/bcm-ext/v1/" // of an optional add-on of the server
+	pathV1        = "/sep/api/"
+	PathV2        = "/sep/api/v2/"
+	PathExtension = "/bcm-ext/v1/" // of an optional add-on of the server
 
 	sessionHeader = "X-SEP-Session"
 )
 
 // client accesses one server with one account. Its methods are safe for concurrent use.
 type client struct {
-	access fsm.ServerAccess
-	http   *http.Client
-	next   atomic.Pointer[string] // fingerprint of the certificate that is being installed
+	Access          fsm.ServerAccess
+	HTTP            *http.Client
+	NextFingerprint atomic.Pointer[string] // fingerprint of the certificate that is being installed
 
 	mu      sync.Mutex
 	session string
 
 	readResultsAfter time.Time // results aren't read again until then; used only by the goroutine of the watch
 
-	turn     chan struct{} // semaphore for logins; protects the fields below
-	failure  error         // result of the last login
-	failedAt time.Time
+	loginLock chan struct{} // semaphore for logins; protects the fields below
+	loginErr  error         // result of the last login
+	loginAt   time.Time
 }
 
 // newClient returns a client that connects with the given function, or directly if it is nil.
@@ -47,15 +47,15 @@ func newClient(
 	access fsm.ServerAccess,
 	by func(ctx context.Context, network, address string) (net.Conn, error),
 ) *client {
-	c := &client{access: access, turn: make(chan struct{}, 1)}
-	t := transport(c.trusts)
+	c := &client{Access: access, loginLock: make(chan struct{}, 1)}
+	t := newTransport(c.trusts)
 	if by != nil {
 		t.DialContext = by
 	}
 
-	c.http = &http.Client{
+	c.HTTP = &http.Client{
 		Transport:     t,
-		Timeout:       2 * answerTimeout,
+		Timeout:       2 * responseTimeout2,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 
@@ -64,33 +64,33 @@ func newClient(
 
 // trusts reports whether the certificate belongs to the server.
 func (c *client) trusts(fingerprint string) bool {
-	next := c.next.Load()
-	return fingerprint == c.access.Fingerprint || next != nil && fingerprint == *next
+	next := c.NextFingerprint.Load()
+	return fingerprint == c.Access.Fingerprint || next != nil && fingerprint == *next
 }
 
 // close logs out and closes idle connections.
 func (c *client) close(ctx context.Context) {
-	if c.begin(ctx) == nil { // otherwise a login is in progress
-		defer c.end()
+	if c.lockLogin(ctx) == nil { // otherwise a login is in progress
+		defer c.unlockLogin()
 	}
 
-	if session := c.current(); session != "" {
-		c.forget(session)
+	if session := c.currentSession(); session != "" {
+		c.DropSession(session)
 		// on failure the session expires by itself
-		_, _ = c.send(ctx, http.MethodGet, v2+"auth/logout", nil, session, readWhole)
+		_, _ = c.send(ctx, http.MethodGet, PathV2+"auth/logout", nil, session, readResponse)
 	}
 
-	c.http.CloseIdleConnections()
+	c.HTTP.CloseIdleConnections()
 }
 
 // get reads the resource at a path.
 func (c *client) get(ctx context.Context, path string) (value, error) {
-	return c.call(ctx, path, nil, readWhole)
+	return c.call(ctx, path, nil, readResponse)
 }
 
 // post sends a value as JSON.
 func (c *client) post(ctx context.Context, path string, body any) (value, error) {
-	return c.call(ctx, path, body, readWhole)
+	return c.call(ctx, path, body, readResponse)
 }
 
 // call sends a request within a session: a POST with the body as JSON, or a GET if body is nil.
@@ -112,16 +112,16 @@ func (c *client) call(ctx context.Context, path string, body any, read responseR
 		}
 
 		v, err := c.send(ctx, method, path, data, session, read)
-		if !errors.Is(err, errSession) || readAgain {
+		if !errors.Is(err, errSessionExpired) || readAgain {
 			return v, err
 		}
 
-		c.forget(session)
+		c.DropSession(session)
 	}
 }
 
-// forget drops an expired session unless there is a newer one.
-func (c *client) forget(session string) {
+// DropSession drops an expired session unless there is a newer one.
+func (c *client) DropSession(session string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.session == session {
@@ -129,53 +129,53 @@ func (c *client) forget(session string) {
 	}
 }
 
-// errSession means that the session has expired.
-var errSession = fmt.Errorf("%w: the session has expired", ErrLogin)
+// errSessionExpired means that the session has expired.
+var errSessionExpired = fmt.Errorf("%w: the session has expired", ErrLogin)
 
-// current returns the session, "" if there is none.
-func (c *client) current() string {
+// currentSession returns the session, "" if there is none.
+func (c *client) currentSession() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.session
 }
 
-// begin waits until no other login is in progress.
-func (c *client) begin(ctx context.Context) error {
+// lockLogin waits until no other login is in progress.
+func (c *client) lockLogin(ctx context.Context) error {
 	select {
-	case c.turn <- struct{}{}:
+	case c.loginLock <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return fmt.Errorf("%w: %w", ErrUnreachable, context.Cause(ctx))
 	}
 }
 
-func (c *client) end() { <-c.turn }
+func (c *client) unlockLogin() { <-c.loginLock }
 
 // login returns the session, opening one if needed. Calls that waited for another login share
 // its result, since otherwise each would wait in turn for a server that doesn't answer. A
 // refused login isn't repeated for a while, because repeated failures can lock the account.
 func (c *client) login(ctx context.Context) (string, error) {
-	if session := c.current(); session != "" {
+	if session := c.currentSession(); session != "" {
 		return session, nil
 	}
 
 	came := time.Now()
-	if err := c.begin(ctx); err != nil {
+	if err := c.lockLogin(ctx); err != nil {
 		return "", err
 	}
-	defer c.end()
+	defer c.unlockLogin()
 
-	if session := c.current(); session != "" {
+	if session := c.currentSession(); session != "" {
 		return session, nil
 	}
-	if c.failure != nil &&
-		(c.failedAt.After(came) || errors.Is(c.failure, ErrLogin) && time.Since(c.failedAt) < loginRetryAfter) {
-		return "", c.failure
+	if c.loginErr != nil &&
+		(c.loginAt.After(came) || errors.Is(c.loginErr, ErrLogin) && time.Since(c.loginAt) < loginRetryAfter) {
+		return "", c.loginErr
 	}
 
-	session, err := c.open(ctx)
+	session, err := c.openSession(ctx)
 	if ctx.Err() == nil || errors.Is(err, ErrLogin) { // a cancelled call says nothing about the server
-		c.failure, c.failedAt = err, time.Now()
+		c.loginErr, c.loginAt = err, time.Now()
 	}
 
 	c.mu.Lock()
@@ -185,26 +185,26 @@ func (c *client) login(ctx context.Context) (string, error) {
 	return session, err
 }
 
-// open requests a session.
-func (c *client) open(ctx context.Context) (string, error) {
+// openSession requests a session.
+func (c *client) openSession(ctx context.Context) (string, error) {
 	body, err := json.Marshal(map[string]string{
-		"username": c.access.Account,
-		"secret":   c.access.Password,
+		"username": c.Access.Account,
+		"secret":   c.Access.Password,
 		"type":     "CLASSIC",
 	})
 	if err != nil {
 		return "", err
 	}
 
-	v, err := c.send(ctx, http.MethodPost, v2+"auth/login", body, "", readWhole)
-	if errors.Is(err, errSession) {
+	v, err := c.send(ctx, http.MethodPost, PathV2+"auth/login", body, "", readResponse)
+	if errors.Is(err, errSessionExpired) {
 		return "", fmt.Errorf("%w: %s", ErrLogin, cmp.Or(v.object().text("message"), "its name or password is wrong"))
 	}
 	if err != nil {
 		return "", err
 	}
 
-	session, ok := v.any.(string) // releases up to 5.1
+	session, ok := v.Data.(string) // releases up to 5.1
 	if !ok {
 		session = v.object().text("sessionId")
 	}
@@ -228,7 +228,7 @@ func (c *client) send(
 		in = bytes.NewReader(body)
 	}
 
-	req, err := http.NewRequestWithContext(ctx, method, c.access.Address+path, in)
+	req, err := http.NewRequestWithContext(ctx, method, c.Access.Address+path, in)
 	if err != nil {
 		return value{}, err
 	}
@@ -239,7 +239,7 @@ func (c *client) send(
 		req.Header.Set(sessionHeader, session)
 	}
 
-	resp, err := c.http.Do(req)
+	resp, err := c.HTTP.Do(req)
 	if err != nil {
 		if of, ok := errors.AsType[*url.Error](err); ok {
 			err = of.Err // without the URL: users know the address, and the path doesn't help them
@@ -248,7 +248,7 @@ func (c *client) send(
 			return value{}, err
 		}
 
-		return value{}, unreachable(err)
+		return value{}, unreachableError(err)
 	}
 	defer resp.Body.Close()
 

@@ -9,7 +9,7 @@ import (
 // credentials reads the credentials for directories (LDAP, Active Directory). Those for storage
 // aren't managed by the cluster. Secrets are never read.
 func credentials(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, error) {
-	return c.observe(ctx, "credentials", nil, func(o object) fsm.Observed {
+	return c.observeList(ctx, "credentials", nil, func(o object) fsm.Observed {
 		d := fsm.Directory{
 			Type:     fsm.DirectoryType(o.text("type")),
 			URL:      o.text("path"),
@@ -26,7 +26,7 @@ func credentials(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed
 		return fsm.Observed{
 			Name:   o.text("name"),
 			Remote: o.text("id"),
-			Facts:  fsm.Facts{Enabled: o.boolean("enabled", true), Directory: &d},
+			Facts:  fsm.Facts{Enabled: o.Bool("enabled", true), Directory: &d},
 		}
 	})
 }

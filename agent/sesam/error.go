@@ -24,9 +24,9 @@ var (
 	ErrMissing = errors.New("the server does not support this call")
 )
 
-// unreachable wraps a connection error in ErrUnreachable. It explains the usual causes in plain
+// unreachableError wraps a connection error in ErrUnreachable. It explains the usual causes in plain
 // words for a user who has typed an address.
-func unreachable(err error) error {
+func unreachableError(err error) error {
 	why := ""
 	name, ok := errors.AsType[*net.DNSError](err)
 	if ok && name.IsNotFound {
@@ -60,14 +60,14 @@ func (r *Refusal) Error() string {
 	return fmt.Sprintf("the server refused the request: %s (%s)", r.Message, r.Code)
 }
 
-// absent reports whether the error means that an object doesn't exist.
-func absent(err error) bool {
+// IsNotFound reports whether the error means that an object doesn't exist.
+func IsNotFound(err error) bool {
 	r, ok := errors.AsType[*Refusal](err)
 	return ok && r.Code == "object.not.found.id"
 }
 
-// duplicate reports whether the error means that an object already exists.
-func duplicate(err error) bool {
+// IsDuplicate reports whether the error means that an object already exists.
+func IsDuplicate(err error) bool {
 	r, ok := errors.AsType[*Refusal](err)
 	return ok && r.Code == "duplicate.entry"
 }

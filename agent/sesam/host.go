@@ -74,10 +74,10 @@ func (r *Role) certify(ctx context.Context, o fsm.Order, progress func(fsm.Progr
 	r.mu.Lock()
 	w := r.watchOf(o.Servers[0])
 	r.mu.Unlock()
-	w.next.Store(&o.Pair.Fingerprint)
+	w.NextFingerprint.Store(&o.Pair.Fingerprint)
 
 	if err := r.cfg.Host.install(ctx, o.Servers[0].Address, o.Pair, progress); err != nil {
-		w.next.Store(nil)
+		w.NextFingerprint.Store(nil)
 		return fsm.Outcome{}, err
 	}
 

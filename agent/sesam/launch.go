@@ -28,12 +28,12 @@ func (r *Role) launch(ctx context.Context, o fsm.Order, progress func(fsm.Progre
 	w := r.watchOf(o.Servers[0])
 	r.mu.Unlock()
 
-	started, err := w.start(ctx, o.Launch)
+	started, err := w.startBackup(ctx, o.Launch)
 	if err != nil {
 		return fsm.Outcome{}, err
 	}
 
-	result, err := w.follow(ctx, started, r.cfg.Pace, progress)
+	result, err := w.awaitBackup(ctx, started, r.cfg.Pace, progress)
 	if err != nil {
 		return fsm.Outcome{}, err
 	}
@@ -50,21 +50,21 @@ type startedBackup struct {
 	id     string            // id of the result, once it has appeared
 }
 
-// start starts a task. If the response is lost, the start isn't repeated, because the server
+// startBackup starts a task. If the response is lost, the start isn't repeated, because the server
 // may have received it.
-func (c *client) start(ctx context.Context, l *catalog.Launch) (*startedBackup, error) {
-	before, err := c.resultsOf(ctx, l.Task)
+func (c *client) startBackup(ctx context.Context, l *catalog.Launch) (*startedBackup, error) {
+	before, err := c.taskResults(ctx, l.Task)
 	if err != nil {
 		return nil, err
 	}
 
 	request := map[string]any{"taskName": l.Task, "backupLevel": levels[l.Level]}
-	answer, err := c.post(ctx, v2+"backups/start", []any{request})
+	answer, err := c.post(ctx, PathV2+"backups/start", []any{request})
 	if err != nil && !errors.Is(err, ErrUnreachable) {
 		return nil, err
 	}
 
-	if list, _ := answer.any.([]any); len(list) == 1 {
+	if list, _ := answer.Data.([]any); len(list) == 1 {
 		answer = value{list[0]}
 	}
 
@@ -105,10 +105,10 @@ func (s *startedBackup) find(results map[string]object) object {
 	return results[s.id]
 }
 
-// resultsOf returns the results of a task by id.
-func (c *client) resultsOf(ctx context.Context, task string) (map[string]object, error) {
+// taskResults returns the results of a task by id.
+func (c *client) taskResults(ctx context.Context, task string) (map[string]object, error) {
 	found := make(map[string]object)
-	err := c.each(ctx, v2+"backups/find", map[string]string{"task": task}, func(o object) {
+	err := c.ForEach(ctx, PathV2+"backups/find", map[string]string{"task": task}, func(o object) {
 		id := o.text("savesetId")
 		if id != "" && o.name("task") == task {
 			found[id] = o
@@ -118,8 +118,8 @@ func (c *client) resultsOf(ctx context.Context, task string) (map[string]object,
 	return found, err
 }
 
-// follow waits for the end of a backup and returns its result. Slow servers are asked less often.
-func (c *client) follow(
+// awaitBackup waits for the end of a backup and returns its result. Slow servers are asked less often.
+func (c *client) awaitBackup(
 	ctx context.Context, backup *startedBackup, pace time.Duration, progress func(fsm.Progress),
 ) (object, error) {
 	begun, heard := time.Now(), time.Now()
@@ -128,7 +128,7 @@ func (c *client) follow(
 
 	for {
 		asked, pause := time.Now(), min(pace, followInterval)
-		results, err := c.resultsOf(ctx, backup.task)
+		results, err := c.taskResults(ctx, backup.task)
 
 		switch {
 		case ctx.Err() != nil:

@@ -73,7 +73,7 @@ func TestFollowEnds(t *testing.T) {
 				server := &answers{of: map[string]string{"backups/find": "[]", "backups/start": c.started}}
 				client := server.client()
 
-				backup, err := client.start(t.Context(), &catalog.Launch{Task: "mail", Level: fsm.Full})
+				backup, err := client.startBackup(t.Context(), &catalog.Launch{Task: "mail", Level: fsm.Full})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -81,7 +81,7 @@ func TestFollowEnds(t *testing.T) {
 				server.of["backups/find"] = "[" + c.results + "]"
 
 				begun := time.Now()
-				last, err := client.follow(t.Context(), backup, time.Second, func(fsm.Progress) {})
+				last, err := client.awaitBackup(t.Context(), backup, time.Second, func(fsm.Progress) {})
 				if err != nil {
 					t.Fatal(err)
 				}

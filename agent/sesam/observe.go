@@ -23,14 +23,14 @@ type serverState struct {
 // lacks; any other error is returned.
 func (c *client) readState(ctx context.Context) (*serverState, error) {
 	s := &serverState{lacks: make(map[string]string), objects: make(map[fsm.RemoteKind][]fsm.Observed)}
-	info, err := c.get(ctx, v2+"server/info")
+	info, err := c.get(ctx, PathV2+"server/info")
 	if err != nil {
 		return nil, err
 	}
 
 	s.release = info.object().text("release")
 	s.zone = info.object().text("timezone")
-	if _, err := c.get(ctx, extension+"cluster-mode"); err != nil {
+	if _, err := c.get(ctx, PathExtension+"cluster-mode"); err != nil {
 		s.lacks[sesamstate.CanClusterMode] = "the server has no cluster mode: " +
 			"only the cluster records that it is managed"
 	}
@@ -94,7 +94,7 @@ var readers = map[fsm.RemoteKind]reader{
 		return fsm.Observed{
 			Name:   o.text("name"),
 			Remote: o.text("id"),
-			Facts:  fsm.Facts{Enabled: o.boolean("enabled", true), Comment: o.text("usercomment")},
+			Facts:  fsm.Facts{Enabled: o.Bool("enabled", true), Comment: o.text("usercomment")},
 		}
 	}),
 	fsm.ServerUser: listed("users", func(o object) fsm.Observed {
@@ -102,7 +102,7 @@ var readers = map[fsm.RemoteKind]reader{
 			Name:   o.text("name"),
 			Remote: o.text("id"),
 			Facts: fsm.Facts{
-				Enabled: o.boolean("enabled", true),
+				Enabled: o.Bool("enabled", true),
 				Comment: o.text("usercomment"),
 				Groups:  o.names("groups"),
 			},
@@ -113,7 +113,7 @@ var readers = map[fsm.RemoteKind]reader{
 			Name:   o.text("name"),
 			Remote: o.text("id"),
 			Parent: o.name("location"),
-			Facts:  fsm.Facts{Enabled: o.boolean("permit", true), Comment: o.text("usercomment")},
+			Facts:  fsm.Facts{Enabled: o.Bool("permit", true), Comment: o.text("usercomment")},
 		}
 	}),
 	fsm.ServerTask:     tasks,
@@ -135,20 +135,20 @@ var readers = map[fsm.RemoteKind]reader{
 // listed returns a reader for a resource that is listed with GET.
 func listed(resource string, read func(o object) fsm.Observed) reader {
 	return func(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, error) {
-		return c.observe(ctx, resource, nil, read)
+		return c.observeList(ctx, resource, nil, read)
 	}
 }
 
-// observe reads a list and skips objects for which read returns no name.
-func (c *client) observe(
+// observeList reads a list and skips objects for which read returns no name.
+func (c *client) observeList(
 	ctx context.Context,
 	resource string,
 	filter any,
 	read func(o object) fsm.Observed,
 ) (all []fsm.Observed, err error) {
-	err = c.each(ctx, v2+resource, filter, func(o object) {
+	err = c.ForEach(ctx, PathV2+resource, filter, func(o object) {
 		if one := read(o); one.Name != "" {
-			all = append(all, o.complete(one))
+			all = append(all, o.withDocument(one))
 		}
 	})
 

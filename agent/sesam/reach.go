@@ -19,26 +19,26 @@ func (r *Role) reach(ctx context.Context, server string, port uint16) (net.Conn,
 	w := r.watches[server]
 	r.mu.Unlock()
 
-	if w == nil || w.access.Via != r.cfg.Node {
+	if w == nil || w.Access.Via != r.cfg.Node {
 		return nil, fmt.Errorf("server %s is not reached through this node", server)
 	}
 
-	host, own, err := split(hostOf(w.access))
+	host, own, err := SplitAddress(HostPort(w.Access))
 	if err != nil {
 		return nil, err
 	}
 	if port != own && !slices.Contains(remote.DataPorts(), int(port)) {
-		return nil, fmt.Errorf("port %d does not belong to server %s", port, w.access.Name)
+		return nil, fmt.Errorf("port %d does not belong to server %s", port, w.Access.Name)
 	}
 
-	return dialServer(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(int(port))))
+	return Dial(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(int(port))))
 }
 
-// hostOf returns the host and port of a server.
-func hostOf(access fsm.ServerAccess) string { return strings.TrimPrefix(access.Address, "https://") }
+// HostPort returns the host and port of a server.
+func HostPort(access fsm.ServerAccess) string { return strings.TrimPrefix(access.Address, "https://") }
 
-// split returns the host and port of an address; the default port is 443.
-func split(address string) (host string, port uint16, err error) {
+// SplitAddress returns the host and port of an address; the default port is 443.
+func SplitAddress(address string) (host string, port uint16, err error) {
 	host, text, err := net.SplitHostPort(address)
 	if err != nil {
 		host, text, err = net.SplitHostPort(address + ":443")

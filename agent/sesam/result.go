@@ -36,13 +36,13 @@ func results(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, er
 
 	var all []fsm.Observed
 	var idleSince fsm.Time // older results can't be among the newest
-	err := c.each(ctx, v2+"backups", nil, func(o object) {
+	err := c.ForEach(ctx, PathV2+"backups", nil, func(o object) {
 		r := observedResult(o)
 		if r.Name == "" || r.At < idleSince {
 			return
 		}
 
-		if all = append(all, o.complete(r)); len(all) == 2*maxResults {
+		if all = append(all, o.withDocument(r)); len(all) == 2*maxResults {
 			all = newest(all)
 			idleSince = all[len(all)-1].At
 		}

@@ -30,7 +30,7 @@ func (a *answers) RoundTrip(r *http.Request) (*http.Response, error) {
 			return nil, a.err
 		}
 
-		body = a.of[strings.TrimPrefix(r.URL.Path, v2)]
+		body = a.of[strings.TrimPrefix(r.URL.Path, PathV2)]
 	}
 
 	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(body)), Request: r}, nil
@@ -38,7 +38,7 @@ func (a *answers) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func (a *answers) client() *client {
 	c := newClient(fsm.ServerAccess{Address: "https://server"}, nil)
-	c.http = &http.Client{Transport: a}
+	c.HTTP = &http.Client{Transport: a}
 	return c
 }
 
@@ -113,11 +113,11 @@ func TestInvalidLists(t *testing.T) {
 		`[{"name":"a"}`:                         "not a complete list",
 		`[{"name":"a"} "b"]`:                    "not a complete list",
 		`"x"`:                                   "is not a list",
-		`["` + strings.Repeat("x", maxAnswer) + `"]`: "larger than 64 MiB",
+		`["` + strings.Repeat("x", maxResponseSize) + `"]`: "larger than 64 MiB",
 	} {
 		var names string
 		a := &answers{of: map[string]string{"things": body}}
-		err := a.client().each(t.Context(), v2+"things", nil, func(o object) { names += o.text("name") })
+		err := a.client().ForEach(t.Context(), PathV2+"things", nil, func(o object) { names += o.text("name") })
 		switch {
 		case err != nil && (!errors.Is(err, ErrProtocol) || want == "" || !strings.Contains(err.Error(), want)):
 			t.Errorf("%.30s: %v", body, err)

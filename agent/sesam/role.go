@@ -94,7 +94,7 @@ func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 	for _, access := range o.Servers {
 		wanted[access.ID] = true
 		w := r.watches[access.ID]
-		if w == nil || !sameAccess(w.access, access) {
+		if w == nil || !sameAccess(w.Access, access) {
 			r.begin(access)
 		}
 	}
@@ -191,13 +191,13 @@ func (r *Role) sync(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 		return fsm.Outcome{}, err
 	}
 
-	n, err := w.namesOf(ctx, o.Steps)
+	n, err := w.readNameIndex(ctx, o.Steps)
 	if err != nil {
 		return fsm.Outcome{}, err
 	}
 
 	var begun atomic.Int64
-	errs, responds := w.carryOut(ctx, n, o.Steps, func(s *fsm.Step) {
+	errs, responds := w.applySteps(ctx, n, o.Steps, func(s *fsm.Step) {
 		progress(fsm.Progress{
 			Phase:      "sync",
 			Files:      begun.Add(1) - 1,
@@ -236,7 +236,7 @@ func (r *Role) claimRevision(o fsm.Order) (*watch, error) {
 // watchOf returns the watch of a server, starting it if needed.
 func (r *Role) watchOf(access fsm.ServerAccess) *watch {
 	w := r.watches[access.ID]
-	if w != nil && sameAccess(w.access, access) {
+	if w != nil && sameAccess(w.Access, access) {
 		return w.watch
 	}
 	return r.begin(access)

@@ -12,25 +12,25 @@ import (
 
 // schedules reads the server's schedules.
 func schedules(ctx context.Context, c *client, s *serverState) ([]fsm.Observed, error) {
-	return c.observe(ctx, "schedules", nil, func(o object) fsm.Observed {
+	return c.observeList(ctx, "schedules", nil, func(o object) fsm.Observed {
 		return fsm.Observed{
 			Name:     o.text("name"),
 			Remote:   o.text("name"),
 			Calendar: calendar(o),
 			Zone:     s.zone,
-			Facts:    fsm.Facts{Enabled: o.boolean("exec", true), Comment: o.text("usercomment")},
+			Facts:    fsm.Facts{Enabled: o.Bool("exec", true), Comment: o.text("usercomment")},
 		}
 	})
 }
 
 // tasks reads the server's backup tasks and the schedules that start them.
 func tasks(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, error) {
-	starts, err := c.starts(ctx)
+	starts, err := c.schedulesByTask(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	return c.observe(ctx, "backups/findTasks", struct{}{}, func(o object) fsm.Observed {
+	return c.observeList(ctx, "backups/findTasks", struct{}{}, func(o object) fsm.Observed {
 		by := slices.Concat(starts[o.text("name")], starts[o.text("groupName")])
 		slices.Sort(by)
 
@@ -40,18 +40,18 @@ func tasks(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, erro
 			Parent:    o.name("client"),
 			State:     string(stateOf(o.name("resultsSts"))),
 			Schedules: slices.Compact(by),
-			Facts:     fsm.Facts{Enabled: o.boolean("exec", true), Comment: o.text("usercomment")},
+			Facts:     fsm.Facts{Enabled: o.Bool("exec", true), Comment: o.text("usercomment")},
 		}
 	})
 }
 
-// starts returns the schedules that start each task or task group, by its name. If the server
+// schedulesByTask returns the schedules that start each task or task group, by its name. If the server
 // doesn't list them in a known form, the map is empty.
-func (c *client) starts(ctx context.Context) (map[string][]string, error) {
+func (c *client) schedulesByTask(ctx context.Context) (map[string][]string, error) {
 	starts := make(map[string][]string)
-	err := c.each(ctx, v2+"backupevents", nil, func(o object) {
+	err := c.ForEach(ctx, PathV2+"backupevents", nil, func(o object) {
 		what, schedule := o.name("object"), o.name("scheduleName")
-		if what != "" && schedule != "" && o.boolean("exec", true) {
+		if what != "" && schedule != "" && o.Bool("exec", true) {
 			starts[what] = append(starts[what], schedule)
 		}
 	})
@@ -77,13 +77,13 @@ func calendar(o object) []fsm.Rule {
 	base := o.text("pBase")
 	at := time.Duration(o.number("startTime")) * time.Millisecond
 	if base != "DAILY" && base != "WEEKLY" || o.number("pCount") != 1 || o.number("pSubCount") != 0 ||
-		o.boolean("absFlag", false) || o.boolean("cycFlag", false) || at < 0 || at >= 24*time.Hour {
+		o.Bool("absFlag", false) || o.Bool("cycFlag", false) || at < 0 || at >= 24*time.Hour {
 		return nil
 	}
 
 	var on []string
 	for _, d := range weekdays {
-		if o.boolean(d.member, false) {
+		if o.Bool(d.member, false) {
 			on = append(on, d.day)
 		}
 	}

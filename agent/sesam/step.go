@@ -21,9 +21,9 @@ type names struct {
 	daoSuffix bool                                 // origins of access lists end in "Dao"
 }
 
-// namesOf reads the ids that the steps need. They differ between servers and may have changed
+// readNameIndex reads the ids that the steps need. They differ between servers and may have changed
 // idleSince the order was created.
-func (c *client) namesOf(ctx context.Context, steps []fsm.Step) (*names, error) {
+func (c *client) readNameIndex(ctx context.Context, steps []fsm.Step) (*names, error) {
 	n := &names{
 		ids:    make(map[fsm.RemoteKind]map[string]string),
 		keys:   make(map[fsm.RemoteKind]map[string]string),
@@ -69,16 +69,16 @@ func (c *client) namesOf(ctx context.Context, steps []fsm.Step) (*names, error) 
 	return n, nil
 }
 
-// do carries out the possible part of a step and returns the object's id, "" if it no longer
+// applyStep carries out the possible part of a step and returns the object's id, "" if it no longer
 // exists. If the server lacks a group or refuses the change, do still revokes what a user may
 // no longer have, and returns an error for the rest. It doesn't modify n.
-func (c *client) do(ctx context.Context, n *names, wanted *fsm.Step) (string, error) {
+func (c *client) applyStep(ctx context.Context, n *names, wanted *fsm.Step) (string, error) {
 	s, lacking := n.possible(wanted)
-	id, err := c.try(ctx, n, s)
+	id, err := c.tryStep(ctx, n, s)
 	_, refused := errors.AsType[*Refusal](err)
 	if refused && id != "" {
 		if less := revocationOf(s); less != nil {
-			err = errors.Join(err, c.change(ctx, n, less, id))
+			err = errors.Join(err, c.updateObject(ctx, n, less, id))
 		}
 	}
 
@@ -139,22 +139,22 @@ func revocationOf(s *fsm.Step) *fsm.Step {
 	return less
 }
 
-// try carries out a step. Repeating it does no harm: an object to create is changed if it
+// tryStep carries out a step. Repeating it does no harm: an object to create is changed if it
 // exists, and one to remove may be gone.
-func (c *client) try(ctx context.Context, n *names, s *fsm.Step) (id string, err error) {
+func (c *client) tryStep(ctx context.Context, n *names, s *fsm.Step) (id string, err error) {
 	id = n.ids[s.Kind][s.Name]
 	switch {
 	case id == "" && (s.Do == fsm.RemoveStep || s.Do == fsm.DisableStep):
 		return "", nil
 	case s.Do == fsm.RemoveStep:
-		err = c.remove(ctx, s.Kind, id)
-		if err == nil || absent(err) {
+		err = c.removeObject(ctx, s.Kind, id)
+		if err == nil || IsNotFound(err) {
 			return "", nil
 		}
 	case id == "":
-		id, err = c.create(ctx, n, s)
+		id, err = c.createObject(ctx, n, s)
 	default:
-		err = c.change(ctx, n, s, id)
+		err = c.updateObject(ctx, n, s, id)
 	}
 
 	if err == nil && s.Kind == fsm.ServerExternal {
@@ -168,12 +168,12 @@ func (c *client) try(ctx context.Context, n *names, s *fsm.Step) (id string, err
 var resource = map[fsm.RemoteKind]string{fsm.ServerGroup: "groups", fsm.ServerUser: "users", fsm.ServerACL: "acls",
 	fsm.ServerExternal: "externalgroups", fsm.ServerCredential: "credentials"}
 
-func (c *client) remove(ctx context.Context, k fsm.RemoteKind, id string) error {
-	_, err := c.post(ctx, v2+resource[k]+"/delete", json.Number(id)) // the body is just the id
+func (c *client) removeObject(ctx context.Context, k fsm.RemoteKind, id string) error {
+	_, err := c.post(ctx, PathV2+resource[k]+"/delete", json.Number(id)) // the body is just the id
 	return err
 }
 
-func (c *client) create(ctx context.Context, n *names, s *fsm.Step) (id string, err error) {
+func (c *client) createObject(ctx context.Context, n *names, s *fsm.Step) (id string, err error) {
 	body, err := body(n, s)
 	if err != nil {
 		return "", err
@@ -198,22 +198,22 @@ func (c *client) create(ctx context.Context, n *names, s *fsm.Step) (id string, 
 		}
 	}
 
-	v, err := c.post(ctx, v2+resource[s.Kind]+"/create", body)
-	if duplicate(err) {
+	v, err := c.post(ctx, PathV2+resource[s.Kind]+"/create", body)
+	if IsDuplicate(err) {
 		return "", fmt.Errorf("%s %s was created by somebody else in the meantime: %w", s.Kind, s.Name, err)
 	}
 
 	return v.object().text("id"), err
 }
 
-func (c *client) change(ctx context.Context, n *names, s *fsm.Step, id string) error {
+func (c *client) updateObject(ctx context.Context, n *names, s *fsm.Step, id string) error {
 	body, err := body(n, s)
 	if err != nil {
 		return err
 	}
 
 	body["id"] = json.Number(id)
-	_, err = c.post(ctx, v2+resource[s.Kind]+"/update", body)
+	_, err = c.post(ctx, PathV2+resource[s.Kind]+"/update", body)
 	return err
 }
 

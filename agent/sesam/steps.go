@@ -20,11 +20,11 @@ const checkTimeout = 5 * time.Second
 // latency matters less. The other connections of [maxConns] are for reading its state.
 const stepsAtOnce = 6
 
-// carryOut carries out steps in order, independent ones in parallel. If a step fails, the
+// applySteps carries out steps in order, independent ones in parallel. If a step fails, the
 // others are still tried, unless the server no longer responds. carryOut returns an error for
 // each step (nil if it was carried out, [errUntried] if it wasn't tried), and whether the server
 // responded to the end.
-func (c *client) carryOut(ctx context.Context, n *names, steps []fsm.Step, begin func(*fsm.Step)) ([]error, bool) {
+func (c *client) applySteps(ctx context.Context, n *names, steps []fsm.Step, begin func(*fsm.Step)) ([]error, bool) {
 	var unusable atomic.Bool
 	ids := make([]string, len(steps))
 	errs := make([]error, len(steps))
@@ -43,7 +43,7 @@ func (c *client) carryOut(ctx context.Context, n *names, steps []fsm.Step, begin
 				}
 
 				begin(&steps[i])
-				ids[i], errs[i] = c.do(ctx, n, &steps[i])
+				ids[i], errs[i] = c.applyStep(ctx, n, &steps[i])
 				if isUnusable(errs[i]) && !c.isResponding(ctx) {
 					unusable.Store(true)
 				}
@@ -69,7 +69,7 @@ func (c *client) carryOut(ctx context.Context, n *names, steps []fsm.Step, begin
 func (c *client) isResponding(ctx context.Context) bool {
 	ctx, stop := context.WithTimeout(ctx, checkTimeout)
 	defer stop()
-	_, err := c.get(ctx, v2+"server/info")
+	_, err := c.get(ctx, PathV2+"server/info")
 	return !isUnusable(err)
 }
 

@@ -19,14 +19,14 @@ import (
 
 // Limits for connections.
 const (
-	dialTimeout   = 3 * time.Second
-	answerTimeout = 30 * time.Second
-	maxConns      = 8 // connections per server
+	dialTimeout      = 3 * time.Second
+	responseTimeout2 = 30 * time.Second
+	maxConns         = 8 // connections per server
 )
 
-// pinned returns a TLS configuration that accepts only trusted fingerprints. Servers have
+// pinnedTLS returns a TLS configuration that accepts only trusted fingerprints. Servers have
 // self-signed certificates, so there is no chain to verify.
-func pinned(trusts func(fingerprint string) bool) *tls.Config {
+func pinnedTLS(trusts func(fingerprint string) bool) *tls.Config {
 	return &tls.Config{
 		MinVersion:         tls.VersionTLS12,
 		InsecureSkipVerify: true, //nolint:gosec // the fingerprint is checked below in every handshake
@@ -39,9 +39,9 @@ func pinned(trusts func(fingerprint string) bool) *tls.Config {
 	}
 }
 
-// dialServer connects to a server. Loopback addresses must be given explicitly, not by a name
+// Dial connects to a server. Loopback addresses must be given explicitly, not by a name
 // that resolves to one.
-func dialServer(ctx context.Context, network, address string) (net.Conn, error) {
+func Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
@@ -70,15 +70,15 @@ func checkAddress(to string, local bool) error {
 // Transport returns an HTTP transport for the server with the given fingerprint. It uses no
 // proxy.
 func Transport(fingerprint string) *http.Transport {
-	return transport(func(shown string) bool { return shown == fingerprint })
+	return newTransport(func(shown string) bool { return shown == fingerprint })
 }
 
-func transport(trusts func(fingerprint string) bool) *http.Transport {
+func newTransport(trusts func(fingerprint string) bool) *http.Transport {
 	return &http.Transport{
-		DialContext:           dialServer,
-		TLSClientConfig:       pinned(trusts),
+		DialContext:           Dial,
+		TLSClientConfig:       pinnedTLS(trusts),
 		TLSHandshakeTimeout:   dialTimeout,
-		ResponseHeaderTimeout: answerTimeout,
+		ResponseHeaderTimeout: responseTimeout2,
 		MaxConnsPerHost:       maxConns,
 		MaxIdleConnsPerHost:   maxConns,
 		IdleConnTimeout:       time.Minute,
@@ -105,9 +105,9 @@ func Probe(ctx context.Context, address string) (Certificate, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*dialTimeout)
 	defer cancel()
 
-	conn, err := dialServer(ctx, "tcp", u.Host)
+	conn, err := Dial(ctx, "tcp", u.Host)
 	if err != nil {
-		return Certificate{}, unreachable(err)
+		return Certificate{}, unreachableError(err)
 	}
 	defer conn.Close()
 
@@ -117,7 +117,7 @@ func Probe(ctx context.Context, address string) (Certificate, error) {
 		InsecureSkipVerify: true,
 	}) //nolint:gosec // a user is asked whether to trust the certificate
 	if err := secure.HandshakeContext(ctx); err != nil {
-		return Certificate{}, unreachable(err)
+		return Certificate{}, unreachableError(err)
 	}
 	if len(secure.ConnectionState().PeerCertificates) == 0 {
 		return Certificate{}, errors.New("the server presents no certificate")
@@ -132,9 +132,9 @@ func Probe(ctx context.Context, address string) (Certificate, error) {
 	}
 
 	stranger := newClient(fsm.ServerAccess{Address: "https://" + u.Host, Fingerprint: shown.Fingerprint}, nil)
-	defer stranger.http.CloseIdleConnections()
+	defer stranger.HTTP.CloseIdleConnections()
 
-	info, err := stranger.send(ctx, http.MethodGet, v1+"server/getInfo", nil, "", readWhole)
+	info, err := stranger.send(ctx, http.MethodGet, pathV1+"server/getInfo", nil, "", readResponse)
 	if err == nil { // not all servers answer without a login
 		shown.Release = info.object().text("release")
 	}

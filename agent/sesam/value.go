@@ -13,13 +13,13 @@ import (
 )
 
 // value is the decoded response of a server, which may have any type.
-type value struct{ any any }
+type value struct{ Data any }
 
 // object is a JSON object. Any member may be missing or have an unexpected type.
 type object map[string]any
 
 func (v value) object() object {
-	o, _ := v.any.(map[string]any)
+	o, _ := v.Data.(map[string]any)
 	return o
 }
 
@@ -39,9 +39,9 @@ func textOf(v any) string {
 	return ""
 }
 
-// boolean returns a boolean, which may be given as text or number. If the member is missing, it
+// Bool returns a boolean, which may be given as text or number. If the member is missing, it
 // returns the parameter missing.
-func (o object) boolean(name string, missing bool) bool {
+func (o object) Bool(name string, missing bool) bool {
 	switch strings.ToLower(o.text(name)) {
 	case "true", "1":
 		return true
@@ -64,7 +64,7 @@ func (o object) number(name string) int64 {
 // name returns a member that is a name, or an object with a name. Servers use both forms for
 // references and for values from a fixed list.
 func (o object) name(member string) string {
-	if in := o.inner(member); in != nil {
+	if in := o.Object(member); in != nil {
 		return in.text("name")
 	}
 	return o.text(member)
@@ -88,16 +88,16 @@ func (o object) names(member string) []string {
 	return slices.Compact(names)
 }
 
-// inner returns a member that is an object, or nil.
-func (o object) inner(name string) object {
+// Object returns a member that is an object, or nil.
+func (o object) Object(name string) object {
 	in, _ := o[name].(map[string]any)
 	return in
 }
 
-// changed returns when and by whom an object was last changed, as far as the server says. Some
+// lastChange returns when and by whom an object was last changed, as far as the server says. Some
 // kinds of objects have a time in milliseconds. No member for the user's name is documented, so
 // the likely ones are tried.
-func (o object) changed() (at fsm.Time, by string) {
+func (o object) lastChange() (at fsm.Time, by string) {
 	ms := o.number("mtime")
 	if ms > 0 && ms < math.MaxInt64/1_000_000 {
 		at = fsm.Time(ms) * 1_000_000
@@ -107,7 +107,7 @@ func (o object) changed() (at fsm.Time, by string) {
 
 	for _, name := range []string{"modifiedBy", "lastModifiedBy", "changedBy", "muser"} {
 		if by = o.text(name); by == "" {
-			by = o.inner(name).text("name")
+			by = o.Object(name).text("name")
 		}
 		if by != "" {
 			break
@@ -117,10 +117,10 @@ func (o object) changed() (at fsm.Time, by string) {
 	return at, by[:min(len(by), maxAuthor)]
 }
 
-// complete completes one with the object's JSON and its last change.
-func (o object) complete(one fsm.Observed) fsm.Observed {
-	one.Doc = o.doc()
-	one.Changed, one.ChangedBy = o.changed()
+// withDocument completes one with the object's JSON and its last change.
+func (o object) withDocument(one fsm.Observed) fsm.Observed {
+	one.Doc = o.documentOf()
+	one.Changed, one.ChangedBy = o.lastChange()
 	return one
 }
 
@@ -130,9 +130,9 @@ const maxAuthor = 128
 // secretNames are substrings of the names of members that may hold secrets.
 var secretNames = []string{"password", "secret", "privatekey", "hash", "token"}
 
-// doc returns the object as JSON without possible secrets, nil if it is too large for the
+// documentOf returns the object as JSON without possible secrets, nil if it is too large for the
 // cluster's state.
-func (o object) doc() []byte {
+func (o object) documentOf() []byte {
 	data, err := json.Marshal(withoutSecrets(map[string]any(o)))
 	if err != nil || len(data) > access.MaxRemoteDoc { // it was decoded from JSON, so encoding can't fail
 		return nil

@@ -17,7 +17,7 @@ func TestDocumentsHaveNoSecrets(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	got, want := string(o.doc()), `{"access":{"user":"backup","ways":[{"port":22},["ssh",{}]]},"name":"web"}`
+	got, want := string(o.documentOf()), `{"access":{"user":"backup","ways":[{"port":22},["ssh",{}]]},"name":"web"}`
 	if got != want {
 		t.Errorf("%s, want %s", got, want)
 	}

@@ -108,7 +108,7 @@ func (w *watch) readAgain(ctx context.Context) {
 // report reports what has changed since the last report. It returns the error of the read or of
 // the report. After a failed report everything is reported again.
 func (w *watch) report(ctx context.Context, s *serverState, failure error) error {
-	state := &sesamcmd.ObserveServer{ID: w.access.ID}
+	state := &sesamcmd.ObserveServer{ID: w.Access.ID}
 	if failure != nil {
 		state.Error = failure.Error()
 	} else {
@@ -118,7 +118,7 @@ func (w *watch) report(ctx context.Context, s *serverState, failure error) error
 		}
 
 		if err := w.reportObjects(ctx, s); err != nil {
-			w.forget(err)
+			w.resetReported(err)
 			return err
 		}
 	}
@@ -127,7 +127,7 @@ func (w *watch) report(ctx context.Context, s *serverState, failure error) error
 		w.reported.Error != state.Error ||
 		failure == nil && (w.reported.Release != state.Release || !maps.Equal(w.reported.Lacks, state.Lacks)) {
 		if err := w.cfg.Report(ctx, state); err != nil {
-			w.forget(err)
+			w.resetReported(err)
 			return err
 		}
 		w.reported = state
@@ -136,9 +136,9 @@ func (w *watch) report(ctx context.Context, s *serverState, failure error) error
 	return failure
 }
 
-// forget makes the next report complete, as it is uncertain what the cluster has received.
-func (w *watch) forget(err error) {
-	w.cfg.Log.Warn("could not report the state of a server", "server", w.access.Name, "error", err)
+// resetReported makes the next report complete, as it is uncertain what the cluster has received.
+func (w *watch) resetReported(err error) {
+	w.cfg.Log.Warn("could not report the state of a server", "server", w.Access.Name, "error", err)
 	w.reported = nil
 	w.objects = make(map[fsm.RemoteKind]map[string]*fsm.Observed)
 }
@@ -158,7 +158,7 @@ func (w *watch) reportObjects(ctx context.Context, s *serverState) error {
 
 		was, first := w.objects[k], w.objects[k] == nil
 		is := make(map[string]*fsm.Observed, len(found))
-		cmd := sesamcmd.ObserveObjects{Server: w.access.ID, Kind: k}
+		cmd := sesamcmd.ObserveObjects{Server: w.Access.ID, Kind: k}
 		for i := range found {
 			o := &found[i]
 			is[o.Name] = o
@@ -173,7 +173,7 @@ func (w *watch) reportObjects(ctx context.Context, s *serverState) error {
 			}
 		}
 
-		if err := w.send(ctx, cmd, first); err != nil {
+		if err := w.sendChanges(ctx, cmd, first); err != nil {
 			return err
 		}
 
@@ -183,10 +183,10 @@ func (w *watch) reportObjects(ctx context.Context, s *serverState) error {
 	return nil
 }
 
-// send reports changes in parts. The first part of a complete report lists the names of all
+// sendChanges reports changes in parts. The first part of a complete report lists the names of all
 // objects, so that the cluster drops all others. Names that don't fit are dropped as well,
 // until their own part arrives.
-func (w *watch) send(ctx context.Context, cmd sesamcmd.ObserveObjects, first bool) error {
+func (w *watch) sendChanges(ctx context.Context, cmd sesamcmd.ObserveObjects, first bool) error {
 	if !first && len(cmd.Objects)+len(cmd.Gone) == 0 {
 		return nil
 	}

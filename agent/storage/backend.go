@@ -38,7 +38,6 @@ type Backend interface {
 	Scrub(ctx context.Context, ns, run string, t Throttle, progress func(done, all ScrubReport)) (ScrubReport, error)
 }
 
-var _ Backend = (*Store)(nil)
 
 // Reader is an open blob. It stays readable when the blob is deleted.
 type Reader struct {
@@ -57,5 +56,5 @@ func stat(b Backend, ns, name string) (blob.Info, error) {
 
 // isLost reports whether err means that a blob can't be read here.
 func isLost(err error) bool {
-	return errors.Is(err, blob.ErrMissing) || errors.Is(err, blob.ErrDamaged) || errors.Is(err, errDamaged)
+	return errors.Is(err, blob.ErrMissing) || errors.Is(err, blob.ErrDamaged) || errors.Is(err, ErrCorrupt)
 }

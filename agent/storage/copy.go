@@ -182,8 +182,8 @@ func (c *copyRun) fetch(ctx context.Context, name string, replace bool) error {
 			Created:   info.Created,
 			Quota:     c.quota,
 			Replace:   replace,
-		}, c.throttle.reader(ctx, body))
-		if errors.Is(err, errChecksum) {
+		}, c.throttle.Reader(ctx, body))
+		if errors.Is(err, ErrChecksum) {
 			return fmt.Errorf("%w: %w", blob.ErrDamaged, err)
 		}
 
@@ -247,7 +247,7 @@ func (c *copyRun) settle(ctx context.Context, differing []blob.Info) error {
 }
 
 func (c *copyRun) tell(name, why string) {
-	if len(c.problems) < maxProblems {
+	if len(c.problems) < MaxProblems {
 		c.problems = append(c.problems, name+": "+why)
 	}
 }

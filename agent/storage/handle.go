@@ -170,7 +170,7 @@ func (s *Server) exists(w http.ResponseWriter, status int, info blob.Info) {
 
 // fail writes the response for an error of the store.
 func (s *Server) fail(w http.ResponseWriter, c call, err error, info blob.Info) {
-	var full *noRoom
+	var full *NoRoomError
 	switch {
 	case errors.Is(err, blob.ErrMissing):
 		s.refuse(w, http.StatusNotFound, blob.CodeMissing, err.Error())
@@ -181,10 +181,10 @@ func (s *Server) fail(w http.ResponseWriter, c call, err error, info blob.Info) 
 	case errors.Is(err, blob.ErrName), errors.Is(err, blob.ErrInvalid):
 		s.refuse(w, http.StatusBadRequest, blob.CodeInvalid, err.Error())
 	case errors.As(err, &full):
-		s.cfg.Log.Error("no room", "namespace", c.ns, "reason", full.detail)
+		s.cfg.Log.Error("no room", "namespace", c.ns, "reason", full.Detail)
 		w.Header().Set("Connection", "close") // the rest of the body isn't read
-		s.refuse(w, http.StatusInsufficientStorage, full.code, full.detail)
-	case errors.Is(err, errChecksum):
+		s.refuse(w, http.StatusInsufficientStorage, full.Code, full.Detail)
+	case errors.Is(err, ErrChecksum):
 		s.refuse(w, http.StatusBadRequest, blob.CodeChecksum, err.Error())
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		s.refuse(w, http.StatusBadRequest, blob.CodeChecksum, "the body ended too soon")

@@ -13,8 +13,8 @@ import (
 // headSize is the size of the header before the content of a blob.
 const headSize = 64
 
-// errDamaged is wrapped when a file in the store isn't a complete blob.
-var errDamaged = errors.New("damaged blob")
+// ErrCorrupt is wrapped when a file in the store isn't a complete blob.
+var ErrCorrupt = errors.New("damaged blob")
 
 var headMagic = [8]byte{'b', 'c', 'm', 'b', 'l', 'o', 'b', '1'}
 
@@ -43,7 +43,7 @@ func readHead(r io.Reader, fileSize int64) (head, error) {
 	b := make([]byte, headSize)
 	if _, err := io.ReadFull(r, b); err != nil {
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			err = fmt.Errorf("%w: the file ends within its header", errDamaged)
+			err = fmt.Errorf("%w: the file ends within its header", ErrCorrupt)
 		}
 		return head{}, err
 	}
@@ -52,10 +52,10 @@ func readHead(r io.Reader, fileSize int64) (head, error) {
 		return head{}, errNewer // a newer version can read it, so it must not go to the quarantine
 	}
 	if !bytes.Equal(b[:8], headMagic[:]) {
-		return head{}, fmt.Errorf("%w: the file does not begin like a blob", errDamaged)
+		return head{}, fmt.Errorf("%w: the file does not begin like a blob", ErrCorrupt)
 	}
 	if crc32.Checksum(b[:56], crc32.MakeTable(crc32.Castagnoli)) != binary.BigEndian.Uint32(b[56:]) {
-		return head{}, fmt.Errorf("%w: the header has a wrong checksum", errDamaged)
+		return head{}, fmt.Errorf("%w: the header has a wrong checksum", ErrCorrupt)
 	}
 
 	h := head{
@@ -66,7 +66,7 @@ func readHead(r io.Reader, fileSize int64) (head, error) {
 	copy(h.sum[:], b[24:])
 	if h.size < 0 || fileSize != headSize+h.size {
 		return head{}, fmt.Errorf("%w: the file has %d bytes of content, its header says %d",
-			errDamaged, fileSize-headSize, h.size)
+			ErrCorrupt, fileSize-headSize, h.size)
 	}
 
 	return h, nil

@@ -98,14 +98,14 @@ func (h *Housekeeper) updateCountdowns(items []usage.Release) {
 	released := make(map[string]bool, len(items))
 	for _, r := range items {
 		released[r.Repository] = true
-		if err := h.store.startCountdown(r.Repository, r.Fence); err != nil {
+		if err := h.store.StartCountdown(r.Repository, r.Fence); err != nil {
 			h.store.log.Warn("could not record a release", "namespace", r.Repository, "error", err)
 		}
 	}
 
 	withdrawn := func(r usage.Report) bool { return r.Countdown != usage.Countdown{} && !released[r.Repository] }
-	for _, r := range h.store.reports(withdrawn) {
-		if err := h.store.retain(r.Repository); err != nil {
+	for _, r := range h.store.Reports(withdrawn) {
+		if err := h.store.Retain(r.Repository); err != nil {
 			h.store.log.Error("could not take back a release", "namespace", r.Repository, "error", err)
 		}
 	}
@@ -128,7 +128,7 @@ func (h *Housekeeper) purgeDue(ctx context.Context, items []usage.Release) {
 
 		err := h.sendWithin(ctx, &catalogcmd.PurgeCopy{Repository: ns, Release: r.Fence})
 		if err == nil {
-			err = h.store.purge(ns)
+			err = h.store.Purge(ns)
 		}
 
 		if err != nil {
@@ -155,7 +155,7 @@ func (h *Housekeeper) report(ctx context.Context, epoch uint64) error {
 		clear(h.reported)
 	}
 
-	changed := h.store.reports(func(r usage.Report) bool { return r != h.reported[r.Repository] })
+	changed := h.store.Reports(func(r usage.Report) bool { return r != h.reported[r.Repository] })
 	if time.Since(h.reportedAt) < reportEvery && !slices.ContainsFunc(changed, h.urgent) {
 		return nil
 	}

@@ -37,7 +37,7 @@ func (s *Store) checkInodes() error {
 		return err
 	}
 
-	return &noRoom{
+	return &NoRoomError{
 		blob.CodeFull,
 		fmt.Sprintf(
 			"the storage's file system has %d free inodes left of %d (see df -i), though it may have free bytes",

@@ -92,7 +92,7 @@ func (s *Store) loadShard(ns, dir string) error {
 	for _, file := range files {
 		path := filepath.Join(dir, file.Name())
 		h, err := s.loadOne(ns, path)
-		if errors.Is(err, errDamaged) {
+		if errors.Is(err, ErrCorrupt) {
 			s.log.Error("ignoring a file that is not a complete blob", "file", path, "error", err)
 		} else if err != nil {
 			return fmt.Errorf("storage: %s: %w", path, err)
@@ -126,7 +126,7 @@ func (sp *space) removeDamagedFile(name string) {
 }
 
 // errMisplaced is an errDamaged for a file that is not at the path that its name requires.
-var errMisplaced = fmt.Errorf("%w: no blob of this name belongs here", errDamaged)
+var errMisplaced = fmt.Errorf("%w: no blob of this name belongs here", ErrCorrupt)
 
 // loadOne reads the header of a file and refuses one at the wrong path.
 func (s *Store) loadOne(ns, path string) (h head, err error) {

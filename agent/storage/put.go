@@ -17,8 +17,8 @@ import (
 	"bcm/fsm/usage"
 )
 
-// errChecksum is returned when the content doesn't match the announced checksum.
-var errChecksum = errors.New("the content does not match the given checksum")
+// ErrChecksum is returned when the content doesn't match the announced checksum.
+var ErrChecksum = errors.New("the content does not match the given checksum")
 
 // Offer describes a blob to store.
 type Offer struct {
@@ -109,16 +109,16 @@ func (s *Store) reserve(o Offer) (free func(), err error) {
 	would := sp.used + sp.deletedBytes + sp.reserved + o.Size
 	if o.Quota > 0 && would > o.Quota {
 		sp.refusal = usage.Refusal{Quota: o.Quota, At: fsm.At(s.now())}
-		return nil, &noRoom{
-			code:   blob.CodeQuota,
-			detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, would, o.Quota),
+		return nil, &NoRoomError{
+			Code:   blob.CodeQuota,
+			Detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, would, o.Quota),
 		}
 	}
 
 	if need := s.reserved + o.Size + headSize; avail-need < s.opt.KeepFree {
-		return nil, &noRoom{
-			code: blob.CodeFull,
-			detail: fmt.Sprintf("the disk has %d free bytes; %d must stay free and %d are needed",
+		return nil, &NoRoomError{
+			Code: blob.CodeFull,
+			Detail: fmt.Sprintf("the disk has %d free bytes; %d must stay free and %d are needed",
 				avail, s.opt.KeepFree, need),
 		}
 	}
@@ -179,7 +179,7 @@ func copyChecked(out io.Writer, body io.Reader, h head, sum hash.Hash) error {
 		return fmt.Errorf("storage: after %d of %d bytes: %w", n, h.size, err)
 	}
 	if [32]byte(sum.Sum(nil)) != h.sum {
-		return errChecksum
+		return ErrChecksum
 	}
 
 	return nil
@@ -294,16 +294,16 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// noRoom is [blob.ErrNoRoom] with a code for the limit that was reached.
-type noRoom struct{ code, detail string }
+// NoRoomError is [blob.ErrNoRoom] with a code for the limit that was reached.
+type NoRoomError struct{ Code, Detail string }
 
-func (e *noRoom) Error() string { return e.detail }
-func (e *noRoom) Unwrap() error { return blob.ErrNoRoom }
+func (e *NoRoomError) Error() string { return e.Detail }
+func (e *NoRoomError) Unwrap() error { return blob.ErrNoRoom }
 
 // diskFullError turns the error of a full disk or an exceeded disk quota into [blob.ErrNoRoom].
 func diskFullError(err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		return errors.Join(&noRoom{blob.CodeFull, "the storage's disk is full"}, err)
+		return errors.Join(&NoRoomError{blob.CodeFull, "the storage's disk is full"}, err)
 	}
 	return err
 }

@@ -79,8 +79,8 @@ func (s *Store) freeze() (thaw func()) {
 	}
 }
 
-// startCountdown records a release, unless the store knows it already.
-func (s *Store) startCountdown(ns string, fence fsm.Fence) error {
+// StartCountdown records a release, unless the store knows it already.
+func (s *Store) StartCountdown(ns string, fence fsm.Fence) error {
 	if err := blob.CheckNamespace(ns); err != nil {
 		return err
 	}
@@ -137,9 +137,9 @@ func (s *Store) countdown(r *release, now time.Time) usage.Countdown {
 	}
 }
 
-// retain takes back the release of a namespace. When it returns, the namespace is either purged
+// Retain takes back the release of a namespace. When it returns, the namespace is either purged
 // already, or stays.
-func (s *Store) retain(ns string) error {
+func (s *Store) Retain(ns string) error {
 	lock := s.commit(ns, "")
 	lock.Lock()
 	defer lock.Unlock()
@@ -164,8 +164,8 @@ func (s *Store) dropRelease(ns string) error {
 	return nil
 }
 
-// purge deletes all blobs of a released namespace whose countdown has ended.
-func (s *Store) purge(ns string) error {
+// Purge deletes all blobs of a released namespace whose countdown has ended.
+func (s *Store) Purge(ns string) error {
 	if err := os.RemoveAll(s.purgedDir()); err != nil {
 		return err
 	}
@@ -272,8 +272,8 @@ func (sp *space) purged() fsm.Fence {
 	return sp.tombstone
 }
 
-// purgedAfter reports whether a namespace is empty because of a release after the given fence.
-func (s *Store) purgedAfter(ns string, fence fsm.Fence) bool {
+// PurgedAfter reports whether a namespace is empty because of a release after the given fence.
+func (s *Store) PurgedAfter(ns string, fence fsm.Fence) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 

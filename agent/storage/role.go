@@ -55,8 +55,8 @@ func New(cfg RoleConfig) *Role {
 
 	return &Role{
 		cfg:   cfg,
-		scrub: newThrottle(cfg.Rates.Scrub),
-		copy:  newThrottle(cfg.Rates.Copy),
+		scrub: NewThrottle(cfg.Rates.Scrub),
+		copy:  NewThrottle(cfg.Rates.Copy),
 	}
 }
 
@@ -122,7 +122,7 @@ func (r *Role) doScrub(
 		Warnings: found.Found + found.Strays,
 	}
 
-	out.Warnings = found.Problem
+	out.Warnings = found.Problems
 	return fsm.CopyReport{Found: found.Found}, err
 }
 
@@ -141,7 +141,7 @@ func (r *Role) doCopy(
 	ns := o.Repository.Namespace
 	if h := r.cfg.Housekeeper; h != nil {
 		// The repository may have moved back. Blobs that the copy finds here must stay.
-		if err := h.store.retain(ns); err != nil {
+		if err := h.store.Retain(ns); err != nil {
 			return fsm.CopyReport{}, err
 		}
 	}
@@ -202,7 +202,7 @@ func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 	for _, g := range o.Grants {
 		rights := rightsOf(g.May)
 		h := r.cfg.Housekeeper
-		if h != nil && h.store.purgedAfter(g.Namespace, g.Since) {
+		if h != nil && h.store.PurgedAfter(g.Namespace, g.Since) {
 			rights &= Read
 		}
 

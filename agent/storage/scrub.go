@@ -22,21 +22,21 @@ const maxUnreadable = 16
 
 // ScrubReport is the result of a scrub so far.
 type ScrubReport struct {
-	Blobs   int64    `json:"blobs"` // read
-	Bytes   int64    `json:"bytes"`
-	Found   int64    `json:"found"`   // damaged or missing blobs
-	Strays  int64    `json:"strays"`  // files that aren't blobs
-	Problem []string `json:"problem"` // descriptions of the first of both
+	Blobs    int64    `json:"blobs"` // read
+	Bytes    int64    `json:"bytes"`
+	Found    int64    `json:"found"`   // damaged or missing blobs
+	Strays   int64    `json:"strays"`  // files that aren't blobs
+	Problems []string `json:"problem"` // descriptions of the first of both
 }
 
-func (r *ScrubReport) tell(name, why string) {
-	if len(r.Problem) < maxProblems {
-		r.Problem = append(r.Problem, name+": "+why)
+func (r *ScrubReport) AddProblem(name, why string) {
+	if len(r.Problems) < MaxProblems {
+		r.Problems = append(r.Problems, name+": "+why)
 	}
 }
 
-// maxProblems is the maximum number of problems in a report.
-const maxProblems = 50
+// MaxProblems is the maximum number of problems in a report.
+const MaxProblems = 50
 
 // scrubRun is a running scrub. The exported fields are saved to disk so that it can be
 // resumed.
@@ -181,7 +181,7 @@ func (sc *scrubRun) check(ctx context.Context, name string) error {
 	found, err := sc.markLost(f, name, why)
 	if found {
 		sc.Report.Found++
-		sc.Report.tell(name, why)
+		sc.Report.AddProblem(name, why)
 	}
 
 	return err
@@ -190,7 +190,7 @@ func (sc *scrubRun) check(ctx context.Context, name string) error {
 // read reads a file to its end and returns what is wrong with it, "" if nothing.
 func (sc *scrubRun) read(ctx context.Context, f *os.File) (why string, err error) {
 	h, err := sc.store.headOf(f)
-	if errors.Is(err, errDamaged) {
+	if errors.Is(err, ErrCorrupt) {
 		return err.Error(), nil
 	}
 	if err != nil {
@@ -198,7 +198,7 @@ func (sc *scrubRun) read(ctx context.Context, f *os.File) (why string, err error
 	}
 
 	sum := sha256.New()
-	n, err := io.Copy(sum, sc.throttle.reader(ctx, f))
+	n, err := io.Copy(sum, sc.throttle.Reader(ctx, f))
 	sc.Report.Bytes += n
 
 	if err == nil && [32]byte(sum.Sum(nil)) != h.sum {
@@ -333,7 +333,7 @@ func (sc *scrubRun) stray(path string) error {
 	}
 
 	sc.Report.Strays++
-	sc.Report.tell(name, "is not a blob")
+	sc.Report.AddProblem(name, "is not a blob")
 	return s.quarantine(sc.ns, path)
 }
 

@@ -157,7 +157,7 @@ func TestStoreRefuses(t *testing.T) {
 		want  error
 	}{
 		"overwrite":        {offer("ns", "p1", []byte("data")), blob.ErrExists},
-		"wrong checksum":   {wrong, errChecksum},
+		"wrong checksum":   {wrong, ErrChecksum},
 		"short body":       {short, io.ErrUnexpectedEOF},
 		"negative size":    {negative, blob.ErrInvalid},
 		"parent":           {offer("ns", "..", []byte("data")), blob.ErrName},

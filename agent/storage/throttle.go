@@ -13,26 +13,26 @@ type Throttle struct{ limit *rate.Limiter }
 // burst is the number of bytes that may pass at once.
 const burst = 1 << 20
 
-// newThrottle returns a throttle of bytes per second; 0 means unlimited.
-func newThrottle(bytes int64) Throttle {
+// NewThrottle returns a throttle of bytes per second; 0 means unlimited.
+func NewThrottle(bytes int64) Throttle {
 	if bytes <= 0 {
 		return Throttle{}
 	}
 	return Throttle{rate.NewLimiter(rate.Limit(bytes), burst)}
 }
 
-// reader returns a throttled reader that fails when ctx ends.
-func (t Throttle) reader(ctx context.Context, r io.Reader) io.Reader {
-	return &throttled{ctx, t.limit, r}
+// Reader returns a throttled reader that fails when ctx ends.
+func (t Throttle) Reader(ctx context.Context, r io.Reader) io.Reader {
+	return &throttledReader{ctx, t.limit, r}
 }
 
-type throttled struct {
+type throttledReader struct {
 	ctx   context.Context
 	limit *rate.Limiter
 	r     io.Reader
 }
 
-func (t *throttled) Read(p []byte) (int, error) {
+func (t *throttledReader) Read(p []byte) (int, error) {
 	if t.ctx.Err() != nil {
 		return 0, context.Cause(t.ctx)
 	}

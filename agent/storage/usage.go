@@ -87,8 +87,8 @@ func (sp *space) usage(ns string) NamespaceUsage {
 	}
 }
 
-// reports returns the figures of the repositories that wanted selects. It must not use the store.
-func (s *Store) reports(wanted func(usage.Report) bool) (all []usage.Report) {
+// Reports returns the figures of the repositories that wanted selects. It must not use the store.
+func (s *Store) Reports(wanted func(usage.Report) bool) (all []usage.Report) {
 	now := s.now()
 
 	s.mu.RLock()
