@@ -18,6 +18,7 @@ import (
 	"bcm/agent/backup/kopia"
 	"bcm/agent/roletest"
 	"bcm/agent/storage"
+	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
 	"bcm/fsm/grid"
@@ -32,7 +33,7 @@ type rig struct {
 
 func newRig(t *testing.T) *rig {
 	t.Helper()
-	r := &rig{Storage: storagetest.Start(t, storage.Options{})}
+	r := &rig{Storage: storagetest.Start(t, disk.Options{})}
 	r.Allow("n1", "ns", storage.Read|storage.Write)
 	engine := kopia.New(kopia.Options{})
 

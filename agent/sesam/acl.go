@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 	"bcm/fsm/sesamstate"
 )
@@ -46,9 +47,9 @@ type byID map[string]string
 
 // accessLists reads the access lists of managed kinds and replaces ids by names. Lists of other
 // kinds are recorded as missing capabilities.
-func accessLists(ctx context.Context, c *client, s *serverState) ([]fsm.Observed, error) {
-	var list []object
-	if err := c.ForEach(ctx, PathV2+"acls", nil, func(o object) { list = append(list, o) }); err != nil {
+func accessLists(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
+	var list []rest.Object
+	if err := c.ForEach(ctx, rest.PathV2+"acls", nil, func(o rest.Object) { list = append(list, o) }); err != nil {
 		return nil, err
 	}
 
@@ -62,22 +63,22 @@ func accessLists(ctx context.Context, c *client, s *serverState) ([]fsm.Observed
 
 	var all []fsm.Observed
 	for _, o := range list {
-		noun := nounOf(o.text("origin"))
-		name := names[noun][o.text("object")]
+		noun := nounOf(o.Text("origin"))
+		name := names[noun][o.Text("object")]
 		switch {
 		case noun == "" || len(noun) > maxNoun:
 		case names[noun] == nil && len(s.lacks) < maxLacks:
 			s.lacks[sesamstate.CanList(noun)] = fmt.Sprintf(
 				"the cluster does not manage access lists of %s: those on the server stay unchanged",
 				strings.ReplaceAll(noun, "-", " "))
-		case o.text("object") == allObjects:
+		case o.Text("object") == allObjects:
 			s.lacks[sesamstate.CanList("defaults")] = "the cluster does not manage default access " +
 				"lists: those on the server stay unchanged"
 		case name != "":
-			all = append(all, o.withDocument(fsm.Observed{
+			all = append(all, withDocument(o, fsm.Observed{
 				Name:   noun + "/" + name,
-				Remote: o.text("id"),
-				Facts:  fsm.Facts{Enabled: true, Rights: rightsOf(o.text("value"), who)},
+				Remote: o.Text("id"),
+				Facts:  fsm.Facts{Enabled: true, Rights: rightsOf(o.Text("value"), who)},
 			}))
 		}
 	}
@@ -141,8 +142,8 @@ func keyOf(o *fsm.Observed) string {
 		ID any `json:"id"`
 	}
 	err := json.Unmarshal(o.Doc, &shown)
-	if err == nil && textOf(shown.ID) != "" {
-		return textOf(shown.ID)
+	if err == nil && rest.TextOf(shown.ID) != "" {
+		return rest.TextOf(shown.ID)
 	}
 
 	return o.Remote
@@ -216,7 +217,7 @@ func (n *names) value(s *fsm.Step) (string, error) {
 		id := n.ids[subjectKinds[typ]][name]
 		e := map[string]any{"id": json.Number(id), "type": typ}
 		for _, o := range old {
-			if textOf(o["id"]) == id && textOf(o["type"]) == typ {
+			if rest.TextOf(o["id"]) == id && rest.TextOf(o["type"]) == typ {
 				e = o
 			}
 		}

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"bcm/agent/sesam"
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/grid"
@@ -290,7 +290,7 @@ func TestProbeRefuses(t *testing.T) {
 	for address, says := range map[string]string{"": "form", plain.URL: "form", "https://": "form", "nonsense": "form",
 		"https://s1": "form", "https://s1:": "form", "https://s1:11401/sep": "form", "https://a@s1:11401": "form",
 		secure(plain): "does not use TLS", gone: "cannot be reached: nothing listens on this port"} {
-		_, err := sesam.Probe(t.Context(), address)
+		_, err := rest.Probe(t.Context(), address)
 		if err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%q: %v", address, err)
 		}

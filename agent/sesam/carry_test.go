@@ -12,7 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/sesam"
+	"bcm/agent/sesam/forward"
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 	"bcm/pki"
 )
@@ -20,21 +21,21 @@ import (
 // forwardTest is a server with a Carrier and access settings.
 type forwardTest struct {
 	*server
-	*sesam.Carrier
+	*forward.Carrier
 	access fsm.ServerAccess
 }
 
 func newForwardTest(t *testing.T, args ...string) *forwardTest {
 	t.Helper()
 	s := startServer(t, args...)
-	cert, err := sesam.Probe(t.Context(), s.URL)
+	cert, err := rest.Probe(t.Context(), s.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	c := &forwardTest{
 		server:  s,
-		Carrier: sesam.NewCarrier("m1", nil),
+		Carrier: forward.NewCarrier("m1", nil),
 		access: fsm.ServerAccess{
 			ID:          "v1",
 			Name:        "v1",
@@ -139,11 +140,11 @@ func TestForwardWithRefusedAccount(t *testing.T) {
 	wrong := c.access
 	wrong.Password = "wrong"
 	for range 3 {
-		if _, _, err := c.ask(c.As(wrong), "GET", "/sep/api/v2/clients", nil); !errors.Is(err, sesam.ErrLogin) {
+		if _, _, err := c.ask(c.As(wrong), "GET", "/sep/api/v2/clients", nil); !errors.Is(err, rest.ErrLogin) {
 			t.Errorf("a wrong password: %v", err)
 		}
 		once := io.MultiReader(strings.NewReader("{}")) // without a length, so it can't be repeated
-		if _, _, err := c.ask(c.As(wrong), "POST", "/sep/api/v2/clients/find", once); !errors.Is(err, sesam.ErrLogin) {
+		if _, _, err := c.ask(c.As(wrong), "POST", "/sep/api/v2/clients/find", once); !errors.Is(err, rest.ErrLogin) {
 			t.Errorf("a wrong password and a body that can't be repeated: %v", err)
 		}
 	}
@@ -184,7 +185,7 @@ func TestReplacedSessionIsClosed(t *testing.T) {
 
 	c := &forwardTest{
 		server:  &server{t: t},
-		Carrier: sesam.NewCarrier("m1", nil),
+		Carrier: forward.NewCarrier("m1", nil),
 		access: fsm.ServerAccess{
 			ID:          "v1",
 			Address:     s.URL,
@@ -234,7 +235,7 @@ func TestRejectedSession(t *testing.T) {
 	}))
 	defer s.Close()
 
-	cert, err := sesam.Probe(t.Context(), s.URL)
+	cert, err := rest.Probe(t.Context(), s.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -242,7 +243,7 @@ func TestRejectedSession(t *testing.T) {
 	asked = 0 // don't count the request of Probe
 	c := &forwardTest{
 		server:  &server{t: t},
-		Carrier: sesam.NewCarrier("m1", nil),
+		Carrier: forward.NewCarrier("m1", nil),
 		access: fsm.ServerAccess{
 			ID:          "v1",
 			Address:     s.URL,
@@ -253,7 +254,7 @@ func TestRejectedSession(t *testing.T) {
 	}
 
 	_, _, err = c.ask(c.As(c.access), "POST", "/sep/api/v2/x", bytes.NewReader([]byte("{}")))
-	if !errors.Is(err, sesam.ErrLogin) || asked != 4 {
+	if !errors.Is(err, rest.ErrLogin) || asked != 4 {
 		t.Errorf("%v after %d requests", err, asked)
 	}
 }
@@ -268,7 +269,7 @@ func TestForwardOnlyToTrustedServer(t *testing.T) {
 
 	c := &forwardTest{
 		server:  &server{t: t},
-		Carrier: sesam.NewCarrier("m1", nil),
+		Carrier: forward.NewCarrier("m1", nil),
 		access: fsm.ServerAccess{
 			ID:          "v1",
 			Address:     s.URL,
@@ -283,7 +284,7 @@ func TestForwardOnlyToTrustedServer(t *testing.T) {
 		"under the account": c.As(c.access),
 	} {
 		_, _, err := c.ask(by, "GET", "/x", nil)
-		if !errors.Is(err, sesam.ErrFingerprint) || asked {
+		if !errors.Is(err, rest.ErrFingerprint) || asked {
 			t.Errorf("another certificate, %s: %v", name, err)
 		}
 	}

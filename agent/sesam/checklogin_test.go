@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/agent/sesam"
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 	"bcm/testenv"
 )
@@ -14,7 +14,7 @@ func TestCheckLogin(t *testing.T) {
 	t.Parallel()
 
 	s := startServer(t)
-	cert, err := sesam.Probe(t.Context(), s.URL)
+	cert, err := rest.Probe(t.Context(), s.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,17 +32,17 @@ func TestCheckLogin(t *testing.T) {
 		want   error
 	}{
 		"right":           {func(*fsm.ServerAccess) {}, nil},
-		"wrong password":  {func(to *fsm.ServerAccess) { to.Password = "wrong" }, sesam.ErrLogin},
-		"unknown account": {func(to *fsm.ServerAccess) { to.Account = "nobody" }, sesam.ErrLogin},
+		"wrong password":  {func(to *fsm.ServerAccess) { to.Password = "wrong" }, rest.ErrLogin},
+		"unknown account": {func(to *fsm.ServerAccess) { to.Account = "nobody" }, rest.ErrLogin},
 		"another certificate": {
 			change: func(to *fsm.ServerAccess) { to.Fingerprint = strings.Repeat("ab", 32) },
-			want:   sesam.ErrFingerprint,
+			want:   rest.ErrFingerprint,
 		},
-		"nothing listens": {func(to *fsm.ServerAccess) { to.Address = nobody }, sesam.ErrUnreachable},
+		"nothing listens": {func(to *fsm.ServerAccess) { to.Address = nobody }, rest.ErrUnreachable},
 	} {
 		to := right
 		c.change(&to)
-		if err := sesam.CheckLogin(t.Context(), to); !errors.Is(err, c.want) {
+		if err := rest.CheckLogin(t.Context(), to); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v, want %v", name, err, c.want)
 		}
 	}

@@ -3,29 +3,30 @@ package sesam
 import (
 	"context"
 
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 )
 
 // credentials reads the credentials for directories (LDAP, Active Directory). Those for storage
 // aren't managed by the cluster. Secrets are never read.
-func credentials(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, error) {
-	return c.observeList(ctx, "credentials", nil, func(o object) fsm.Observed {
+func credentials(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
+	return observeList(c, ctx, "credentials", nil, func(o rest.Object) fsm.Observed {
 		d := fsm.Directory{
-			Type:     fsm.DirectoryType(o.text("type")),
-			URL:      o.text("path"),
-			Domain:   o.text("hostName"),
-			UserBase: o.text("accessName"),
-			Base:     o.text("publicKey"),
-			Manager:  o.text("osAccessName"),
-			Rank:     int(o.number("rank")),
+			Type:     fsm.DirectoryType(o.Text("type")),
+			URL:      o.Text("path"),
+			Domain:   o.Text("hostName"),
+			UserBase: o.Text("accessName"),
+			Base:     o.Text("publicKey"),
+			Manager:  o.Text("osAccessName"),
+			Rank:     int(o.Number("rank")),
 		}
 		if d.Type != fsm.LDAP && d.Type != fsm.ActiveDirectory {
 			return fsm.Observed{}
 		}
 
 		return fsm.Observed{
-			Name:   o.text("name"),
-			Remote: o.text("id"),
+			Name:   o.Text("name"),
+			Remote: o.Text("id"),
 			Facts:  fsm.Facts{Enabled: o.Bool("enabled", true), Directory: &d},
 		}
 	})

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"bcm/agent/sesam"
+	"bcm/agent/sesam/forward"
 	"bcm/fsm"
 )
 
@@ -65,7 +65,7 @@ func TestResponseBeforeEndOfRequest(t *testing.T) {
 	sum := sha256.Sum256(s.Certificate().Raw)
 	c := &forwardTest{
 		server:  &server{t: t},
-		Carrier: sesam.NewCarrier("m1", way),
+		Carrier: forward.NewCarrier("m1", way),
 		access: fsm.ServerAccess{
 			ID:          "v1",
 			Address:     s.URL,

@@ -4,16 +4,17 @@ import (
 	"context"
 	"fmt"
 
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 )
 
 // externalGroups reads the directory groups and the server's groups that each one maps to. The
 // mappings are requested one by one, because their form in a list isn't known.
-func externalGroups(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, error) {
-	all, err := c.observeList(ctx, "externalgroups", nil, func(o object) fsm.Observed {
+func externalGroups(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
+	all, err := observeList(c, ctx, "externalgroups", nil, func(o rest.Object) fsm.Observed {
 		return fsm.Observed{
-			Name:   o.text("externalId"),
-			Remote: o.text("id"),
+			Name:   o.Text("externalId"),
+			Remote: o.Text("id"),
 			Facts:  fsm.Facts{Enabled: o.Bool("enabled", true)},
 		}
 	})
@@ -22,23 +23,24 @@ func externalGroups(ctx context.Context, c *client, _ *serverState) ([]fsm.Obser
 	}
 
 	for i := range all {
-		v, err := c.get(ctx, PathV2+"externalgroups/"+all[i].Remote+"/groups")
-		if IsNotFound(err) {
+		v, err := c.Get(ctx, rest.PathV2+"externalgroups/"+all[i].Remote+"/groups")
+		if rest.IsNotFound(err) {
 			continue // deleted since the listing
 		}
 		if err != nil {
 			return nil, fmt.Errorf("groups of %s: %w", all[i].Name, err)
 		}
 
-		all[i].Facts.Groups = object{"groups": v.Data}.names("groups")
+		all[i].Facts.Groups = rest.Object{"groups": v.Data}.Names("groups")
 	}
 
 	return all, nil
 }
 
 // setGroups maps an external group to exactly the groups of the step.
-func (c *client) setGroups(ctx context.Context, s *fsm.Step, id string) error {
+func setGroups(c *rest.Client, ctx context.Context, s *fsm.Step, id string) error {
 	groups := append([]string{}, s.Facts.Groups...)
-	_, err := c.post(ctx, PathV2+"externalgroups/"+id+"/groups", [][]string{groups}) // this nested form is known to work
+	// this nested form is known to work
+	_, err := c.Post(ctx, rest.PathV2+"externalgroups/"+id+"/groups", [][]string{groups})
 	return err
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"bcm/agent"
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 )
 
@@ -98,7 +99,7 @@ func (h *Host) install(ctx context.Context, address string, p *fsm.KeyPair, prog
 		return fmt.Errorf("the certificate and its key do not match: %w", err)
 	}
 
-	was, err := Probe(ctx, address)
+	was, err := rest.Probe(ctx, address)
 	if err != nil {
 		return fmt.Errorf("nothing was installed: %w", err)
 	}
@@ -225,7 +226,8 @@ func (h *Host) reload(ctx context.Context) error {
 	cmd.WaitDelay = time.Second // a server started by the command may keep its output open for ever
 	out, err := cmd.CombinedOutput()
 	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
-		return fmt.Errorf("the server was not reloaded: %s: %w: %s", strings.Join(h.Reload, " "), err, excerpt(out))
+		return fmt.Errorf("the server was not reloaded: %s: %w: %s",
+			strings.Join(h.Reload, " "), err, rest.Excerpt(out))
 	}
 
 	return nil
@@ -243,7 +245,7 @@ func (h *Host) awaitCertificate(ctx context.Context, address, fingerprint string
 	defer readAgain.Stop()
 
 	for {
-		is, err := Probe(ctx, address)
+		is, err := rest.Probe(ctx, address)
 		if err == nil && is.Fingerprint == fingerprint {
 			return nil
 		}
@@ -271,7 +273,7 @@ func (h *Host) undo(ctx context.Context, address, was string) string {
 		return fmt.Sprintf("the old certificate could not be restored and is in %s: %v", h.path(beforeDir), err)
 	}
 
-	is, err := Probe(ctx, address)
+	is, err := rest.Probe(ctx, address)
 	if !had && err == nil && is.Fingerprint == was {
 		return "the new certificate was removed, and the server continues with its own one"
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 )
@@ -28,12 +29,12 @@ func (r *Role) launch(ctx context.Context, o fsm.Order, progress func(fsm.Progre
 	w := r.watchOf(o.Servers[0])
 	r.mu.Unlock()
 
-	started, err := w.startBackup(ctx, o.Launch)
+	started, err := startBackup(w.Client, ctx, o.Launch)
 	if err != nil {
 		return fsm.Outcome{}, err
 	}
 
-	result, err := w.awaitBackup(ctx, started, r.cfg.Pace, progress)
+	result, err := awaitBackup(w.Client, ctx, started, r.cfg.Pace, progress)
 	if err != nil {
 		return fsm.Outcome{}, err
 	}
@@ -45,40 +46,40 @@ func (r *Role) launch(ctx context.Context, o fsm.Order, progress func(fsm.Progre
 // startedBackup has what is needed to find a started backup among the results of its task.
 type startedBackup struct {
 	task   string
-	before map[string]object // results before the start, by id
-	named  string            // id in the answer to the start; "" if it had none
-	id     string            // id of the result, once it has appeared
+	before map[string]rest.Object // results before the start, by id
+	named  string                 // id in the answer to the start; "" if it had none
+	id     string                 // id of the result, once it has appeared
 }
 
 // startBackup starts a task. If the response is lost, the start isn't repeated, because the server
 // may have received it.
-func (c *client) startBackup(ctx context.Context, l *catalog.Launch) (*startedBackup, error) {
-	before, err := c.taskResults(ctx, l.Task)
+func startBackup(c *rest.Client, ctx context.Context, l *catalog.Launch) (*startedBackup, error) {
+	before, err := taskResults(c, ctx, l.Task)
 	if err != nil {
 		return nil, err
 	}
 
 	request := map[string]any{"taskName": l.Task, "backupLevel": levels[l.Level]}
-	answer, err := c.post(ctx, PathV2+"backups/start", []any{request})
-	if err != nil && !errors.Is(err, ErrUnreachable) {
+	answer, err := c.Post(ctx, rest.PathV2+"backups/start", []any{request})
+	if err != nil && !errors.Is(err, rest.ErrUnreachable) {
 		return nil, err
 	}
 
 	if list, _ := answer.Data.([]any); len(list) == 1 {
-		answer = value{list[0]}
+		answer = rest.Value{Data: list[0]}
 	}
 
 	return &startedBackup{
 		task:   l.Task,
 		before: before,
-		named:  answer.object().text("savesetId"),
+		named:  answer.Object().Text("savesetId"),
 	}, nil
 }
 
 // find returns the result of the backup, or nil if it isn't among the results. A schedule may
 // start the same task at the same time, so the id that the server named has priority. Without
 // one, it is the new result that started first.
-func (s *startedBackup) find(results map[string]object) object {
+func (s *startedBackup) find(results map[string]rest.Object) rest.Object {
 	if s.id != "" {
 		return results[s.id]
 	}
@@ -97,7 +98,7 @@ func (s *startedBackup) find(results map[string]object) object {
 		s.id = s.named
 	default:
 		s.id = slices.MinFunc(added, func(a, b string) int { // ids begin with the level, not with the time
-			byStart := cmp.Compare(results[a].number("startTime"), results[b].number("startTime"))
+			byStart := cmp.Compare(results[a].Number("startTime"), results[b].Number("startTime"))
 			return cmp.Or(byStart, cmp.Compare(a, b))
 		})
 	}
@@ -106,11 +107,11 @@ func (s *startedBackup) find(results map[string]object) object {
 }
 
 // taskResults returns the results of a task by id.
-func (c *client) taskResults(ctx context.Context, task string) (map[string]object, error) {
-	found := make(map[string]object)
-	err := c.ForEach(ctx, PathV2+"backups/find", map[string]string{"task": task}, func(o object) {
-		id := o.text("savesetId")
-		if id != "" && o.name("task") == task {
+func taskResults(c *rest.Client, ctx context.Context, task string) (map[string]rest.Object, error) {
+	found := make(map[string]rest.Object)
+	err := c.ForEach(ctx, rest.PathV2+"backups/find", map[string]string{"task": task}, func(o rest.Object) {
+		id := o.Text("savesetId")
+		if id != "" && o.Name("task") == task {
 			found[id] = o
 		}
 	})
@@ -118,17 +119,18 @@ func (c *client) taskResults(ctx context.Context, task string) (map[string]objec
 	return found, err
 }
 
-// awaitBackup waits for the end of a backup and returns its result. Slow servers are asked less often.
-func (c *client) awaitBackup(
+// awaitBackup waits for the end of a backup and returns its result. Slow servers are asked less
+// often.
+func awaitBackup(c *rest.Client,
 	ctx context.Context, backup *startedBackup, pace time.Duration, progress func(fsm.Progress),
-) (object, error) {
+) (rest.Object, error) {
 	begun, heard := time.Now(), time.Now()
 	changed := begun
 	var last fsm.Progress
 
 	for {
 		asked, pause := time.Now(), min(pace, followInterval)
-		results, err := c.taskResults(ctx, backup.task)
+		results, err := taskResults(c, ctx, backup.task)
 
 		switch {
 		case ctx.Err() != nil:
@@ -149,7 +151,7 @@ func (c *client) awaitBackup(
 
 			now := fsm.Progress{
 				Phase: reportedState(result),
-				Bytes: result.number("dataSize"),
+				Bytes: result.Number("dataSize"),
 				Item:  backup.id,
 			}
 			if now != last {
@@ -173,17 +175,17 @@ func (c *client) awaitBackup(
 
 // hasEnded reports whether a backup is over. An unknown state may be a phase of a running backup,
 // so it counts as the end only with a stop time, or if the result hasn't changed for long.
-func hasEnded(result object, unchanged time.Duration) bool {
+func hasEnded(result rest.Object, unchanged time.Duration) bool {
 	if status := statusOf(result); status != unknownState {
 		return status.Ended()
 	}
-	return result.number("stopTime") > 0 || unchanged > followTimeout
+	return result.Number("stopTime") > 0 || unchanged > followTimeout
 }
 
 // launchOutcome converts the result of an ended backup. A job can't end as unknown or deleted,
 // so it fails in these cases.
-func launchOutcome(result object) fsm.Outcome {
-	id, message := result.text("savesetId"), result.text("msg")
+func launchOutcome(result rest.Object) fsm.Outcome {
+	id, message := result.Text("savesetId"), result.Text("msg")
 
 	status := statusOf(result)
 	if status == unknownState || status == fsm.Deleted {
@@ -194,7 +196,7 @@ func launchOutcome(result object) fsm.Outcome {
 	out := fsm.Outcome{
 		Status:   status,
 		Snapshot: id,
-		Stats:    fsm.Stats{Bytes: result.number("dataSize")},
+		Stats:    fsm.Stats{Bytes: result.Number("dataSize")},
 		Warnings: []string{"saveset " + id + ": " + message},
 	}
 	if status == fsm.Failed || status == fsm.Cancelled {

@@ -7,13 +7,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 )
 
 func TestOnlyKnownStatesSucceed(t *testing.T) {
 	for letter := ' '; letter <= '~'; letter++ {
-		got := statusOf(object{"state": string(letter)}) == fsm.Succeeded
+		got := statusOf(rest.Object{"state": string(letter)}) == fsm.Succeeded
 		if want := strings.ContainsRune("0oO", letter); got != want {
 			t.Errorf("state %q: got success %v, want %v", letter, got, want)
 		}
@@ -30,7 +31,7 @@ func TestOnlyKnownStatesSucceed(t *testing.T) {
 		`{"resultsSts":"X"}`:             fsm.Failed,
 		`{"state":{"name":"ERROR"}}`:     fsm.Failed,
 	} {
-		var o object
+		var o rest.Object
 		if err := json.Unmarshal([]byte(result), &o); err != nil {
 			t.Fatal(err)
 		}
@@ -73,7 +74,7 @@ func TestFollowEnds(t *testing.T) {
 				server := &answers{of: map[string]string{"backups/find": "[]", "backups/start": c.started}}
 				client := server.client()
 
-				backup, err := client.startBackup(t.Context(), &catalog.Launch{Task: "mail", Level: fsm.Full})
+				backup, err := startBackup(client, t.Context(), &catalog.Launch{Task: "mail", Level: fsm.Full})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -81,7 +82,7 @@ func TestFollowEnds(t *testing.T) {
 				server.of["backups/find"] = "[" + c.results + "]"
 
 				begun := time.Now()
-				last, err := client.awaitBackup(t.Context(), backup, time.Second, func(fsm.Progress) {})
+				last, err := awaitBackup(client, t.Context(), backup, time.Second, func(fsm.Progress) {})
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 	"bcm/fsm/sesamstate"
 )
@@ -21,16 +22,16 @@ type serverState struct {
 
 // readState reads everything that the cluster tracks of a server. Unsupported parts are recorded in
 // lacks; any other error is returned.
-func (c *client) readState(ctx context.Context) (*serverState, error) {
+func readState(c *rest.Client, ctx context.Context) (*serverState, error) {
 	s := &serverState{lacks: make(map[string]string), objects: make(map[fsm.RemoteKind][]fsm.Observed)}
-	info, err := c.get(ctx, PathV2+"server/info")
+	info, err := c.Get(ctx, rest.PathV2+"server/info")
 	if err != nil {
 		return nil, err
 	}
 
-	s.release = info.object().text("release")
-	s.zone = info.object().text("timezone")
-	if _, err := c.get(ctx, PathExtension+"cluster-mode"); err != nil {
+	s.release = info.Object().Text("release")
+	s.zone = info.Object().Text("timezone")
+	if _, err := c.Get(ctx, rest.PathExtension+"cluster-mode"); err != nil {
 		s.lacks[sesamstate.CanClusterMode] = "the server has no cluster mode: " +
 			"only the cluster records that it is managed"
 	}
@@ -39,7 +40,7 @@ func (c *client) readState(ctx context.Context) (*serverState, error) {
 		fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal, fsm.ServerCredential, fsm.ServerClient,
 		fsm.ServerTask, fsm.ServerSchedule, fsm.ServerDatastore, fsm.ServerResult, fsm.ServerACL,
 	} {
-		if err := c.readKind(ctx, s, k); err != nil {
+		if err := readKind(c, ctx, s, k); err != nil {
 			return nil, fmt.Errorf("%ss: %w", k, err)
 		}
 	}
@@ -48,14 +49,14 @@ func (c *client) readState(ctx context.Context) (*serverState, error) {
 }
 
 // readKind reads the objects of one kind.
-func (c *client) readKind(ctx context.Context, s *serverState, k fsm.RemoteKind) error {
+func readKind(c *rest.Client, ctx context.Context, s *serverState, k fsm.RemoteKind) error {
 	found, err := readers[k](ctx, c, s)
 	if errors.Is(err, errTooEarly) {
 		return nil
 	}
 
 	lacking := capability[k]
-	if errors.Is(err, ErrMissing) || errors.Is(err, ErrDenied) {
+	if errors.Is(err, rest.ErrMissing) || errors.Is(err, rest.ErrDenied) {
 		if lacking != "" {
 			s.lacks[lacking] = err.Error()
 		}
@@ -85,45 +86,45 @@ var capability = map[fsm.RemoteKind]string{
 }
 
 // reader reads the objects of one kind.
-type reader = func(ctx context.Context, c *client, s *serverState) ([]fsm.Observed, error)
+type reader = func(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error)
 
 // readers has the reader of each kind. The paths and members are those of the sesam API;
 // undocumented ones aren't relied on.
 var readers = map[fsm.RemoteKind]reader{
-	fsm.ServerGroup: listed("groups", func(o object) fsm.Observed {
+	fsm.ServerGroup: listed("groups", func(o rest.Object) fsm.Observed {
 		return fsm.Observed{
-			Name:   o.text("name"),
-			Remote: o.text("id"),
-			Facts:  fsm.Facts{Enabled: o.Bool("enabled", true), Comment: o.text("usercomment")},
+			Name:   o.Text("name"),
+			Remote: o.Text("id"),
+			Facts:  fsm.Facts{Enabled: o.Bool("enabled", true), Comment: o.Text("usercomment")},
 		}
 	}),
-	fsm.ServerUser: listed("users", func(o object) fsm.Observed {
+	fsm.ServerUser: listed("users", func(o rest.Object) fsm.Observed {
 		return fsm.Observed{
-			Name:   o.text("name"),
-			Remote: o.text("id"),
+			Name:   o.Text("name"),
+			Remote: o.Text("id"),
 			Facts: fsm.Facts{
 				Enabled: o.Bool("enabled", true),
-				Comment: o.text("usercomment"),
-				Groups:  o.names("groups"),
+				Comment: o.Text("usercomment"),
+				Groups:  o.Names("groups"),
 			},
 		}
 	}),
-	fsm.ServerClient: listed("clients", func(o object) fsm.Observed {
+	fsm.ServerClient: listed("clients", func(o rest.Object) fsm.Observed {
 		return fsm.Observed{
-			Name:   o.text("name"),
-			Remote: o.text("id"),
-			Parent: o.name("location"),
-			Facts:  fsm.Facts{Enabled: o.Bool("permit", true), Comment: o.text("usercomment")},
+			Name:   o.Text("name"),
+			Remote: o.Text("id"),
+			Parent: o.Name("location"),
+			Facts:  fsm.Facts{Enabled: o.Bool("permit", true), Comment: o.Text("usercomment")},
 		}
 	}),
 	fsm.ServerTask:     tasks,
 	fsm.ServerSchedule: schedules,
-	fsm.ServerDatastore: listed("datastores", func(o object) fsm.Observed {
+	fsm.ServerDatastore: listed("datastores", func(o rest.Object) fsm.Observed {
 		return fsm.Observed{
-			Name:   o.text("name"),
-			Remote: o.text("name"),
-			State:  o.text("status"),
-			Facts:  fsm.Facts{Enabled: true, Comment: o.text("usercomment")},
+			Name:   o.Text("name"),
+			Remote: o.Text("name"),
+			State:  o.Text("status"),
+			Facts:  fsm.Facts{Enabled: true, Comment: o.Text("usercomment")},
 		}
 	}),
 	fsm.ServerResult:     results,
@@ -133,22 +134,22 @@ var readers = map[fsm.RemoteKind]reader{
 }
 
 // listed returns a reader for a resource that is listed with GET.
-func listed(resource string, read func(o object) fsm.Observed) reader {
-	return func(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, error) {
-		return c.observeList(ctx, resource, nil, read)
+func listed(resource string, read func(o rest.Object) fsm.Observed) reader {
+	return func(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
+		return observeList(c, ctx, resource, nil, read)
 	}
 }
 
 // observeList reads a list and skips objects for which read returns no name.
-func (c *client) observeList(
+func observeList(c *rest.Client,
 	ctx context.Context,
 	resource string,
 	filter any,
-	read func(o object) fsm.Observed,
+	read func(o rest.Object) fsm.Observed,
 ) (all []fsm.Observed, err error) {
-	err = c.ForEach(ctx, PathV2+resource, filter, func(o object) {
+	err = c.ForEach(ctx, rest.PathV2+resource, filter, func(o rest.Object) {
 		if one := read(o); one.Name != "" {
-			all = append(all, o.withDocument(one))
+			all = append(all, withDocument(o, one))
 		}
 	})
 

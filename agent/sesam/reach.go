@@ -6,9 +6,8 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 
-	"bcm/fsm"
+	"bcm/agent/sesam/rest"
 	"bcm/fsm/remote"
 )
 
@@ -23,7 +22,7 @@ func (r *Role) reach(ctx context.Context, server string, port uint16) (net.Conn,
 		return nil, fmt.Errorf("server %s is not reached through this node", server)
 	}
 
-	host, own, err := SplitAddress(HostPort(w.Access))
+	host, own, err := rest.SplitAddress(rest.HostPort(w.Access))
 	if err != nil {
 		return nil, err
 	}
@@ -31,22 +30,5 @@ func (r *Role) reach(ctx context.Context, server string, port uint16) (net.Conn,
 		return nil, fmt.Errorf("port %d does not belong to server %s", port, w.Access.Name)
 	}
 
-	return Dial(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(int(port))))
-}
-
-// HostPort returns the host and port of a server.
-func HostPort(access fsm.ServerAccess) string { return strings.TrimPrefix(access.Address, "https://") }
-
-// SplitAddress returns the host and port of an address; the default port is 443.
-func SplitAddress(address string) (host string, port uint16, err error) {
-	host, text, err := net.SplitHostPort(address)
-	if err != nil {
-		host, text, err = net.SplitHostPort(address + ":443")
-	}
-	if err != nil {
-		return "", 0, err
-	}
-
-	n, err := strconv.ParseUint(text, 10, 16)
-	return host, uint16(n), err
+	return rest.Dial(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(int(port))))
 }

@@ -16,11 +16,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent/sesam"
+	"bcm/agent/sesam/forward"
+	"bcm/agent/sesam/rest"
 	"bcm/agent/tunnel"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
 )
 
 // handshakeListener is a listener that completes the TLS handshake in Accept, like a manager's
@@ -94,7 +96,7 @@ func TestForwardThroughNode(t *testing.T) {
 	c := newForwardTest(t)
 	c.access.Via = "n1"
 	hub := throughNode(t, c.access)
-	c.Carrier = sesam.NewCarrier("m1", hub)
+	c.Carrier = forward.NewCarrier("m1", hub)
 
 	status, _, err := c.ask(c.To(c.access), "GET", "/sep/api/v2/clients", nil)
 	if err != nil || status != http.StatusUnauthorized {
@@ -114,7 +116,7 @@ func TestForwardThroughNode(t *testing.T) {
 
 	wrong := c.access
 	wrong.Fingerprint = strings.Repeat("0", 64)
-	if _, _, err := c.ask(c.To(wrong), "GET", "/x", nil); !errors.Is(err, sesam.ErrFingerprint) {
+	if _, _, err := c.ask(c.To(wrong), "GET", "/x", nil); !errors.Is(err, rest.ErrFingerprint) {
 		t.Errorf("another certificate: %v", err)
 	}
 
@@ -139,7 +141,7 @@ func TestNodeConnectsOnlyToItsServers(t *testing.T) {
 
 	others := c.access
 	others.ID, others.Via = "v2", "n2"
-	c.Carrier = sesam.NewCarrier("m1", throughNode(t, c.access, others))
+	c.Carrier = forward.NewCarrier("m1", throughNode(t, c.access, others))
 	others.Via = "n1" // as a faulty manager might claim
 	unknown := others
 
@@ -189,7 +191,7 @@ func TestForwardStreamsThroughNode(t *testing.T) {
 	}))
 	defer s.Close()
 
-	cert, err := sesam.Probe(t.Context(), s.URL)
+	cert, err := rest.Probe(t.Context(), s.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -201,7 +203,7 @@ func TestForwardStreamsThroughNode(t *testing.T) {
 		Via:         "n1",
 	}
 
-	carrier := sesam.NewCarrier("m1", throughNode(t, access))
+	carrier := forward.NewCarrier("m1", throughNode(t, access))
 	defer carrier.Close(t.Context())
 
 	send := func(body io.Reader, headers ...string) *http.Response {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 )
 
@@ -28,21 +29,21 @@ var errTooEarly = errors.New("it was read recently")
 
 // results reads the newest results. The API has no known filter for them, and a server may list
 // those of several years, so slow servers are asked less often.
-func results(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, error) {
+func results(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
 	begun := time.Now()
-	if begun.Before(c.readResultsAfter) {
+	if begun.Before(c.ReadResultsAfter) {
 		return nil, errTooEarly
 	}
 
 	var all []fsm.Observed
 	var idleSince fsm.Time // older results can't be among the newest
-	err := c.ForEach(ctx, PathV2+"backups", nil, func(o object) {
+	err := c.ForEach(ctx, rest.PathV2+"backups", nil, func(o rest.Object) {
 		r := observedResult(o)
 		if r.Name == "" || r.At < idleSince {
 			return
 		}
 
-		if all = append(all, o.withDocument(r)); len(all) == 2*maxResults {
+		if all = append(all, withDocument(o, r)); len(all) == 2*maxResults {
 			all = newest(all)
 			idleSince = all[len(all)-1].At
 		}
@@ -50,22 +51,22 @@ func results(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, er
 	if err != nil {
 		return nil, err
 	}
-	if rest := pauseAfter(begun); rest > readInterval {
-		c.readResultsAfter = time.Now().Add(rest)
+	if pause := pauseAfter(begun); pause > readInterval {
+		c.ReadResultsAfter = time.Now().Add(pause)
 	}
 
 	return newest(all), nil
 }
 
 // observedResult converts a result of a server.
-func observedResult(o object) fsm.Observed {
+func observedResult(o rest.Object) fsm.Observed {
 	r := fsm.Observed{
-		Name:   o.text("savesetId"),
-		Remote: o.text("savesetId"),
-		Parent: o.name("task"),
-		At:     fsm.Time(o.number("startTime")) * 1_000_000, // milliseconds
+		Name:   o.Text("savesetId"),
+		Remote: o.Text("savesetId"),
+		Parent: o.Name("task"),
+		At:     fsm.Time(o.Number("startTime")) * 1_000_000, // milliseconds
 		State:  string(statusOf(o)),
-		Facts:  fsm.Facts{Enabled: true, Comment: o.text("msg")},
+		Facts:  fsm.Facts{Enabled: true, Comment: o.Text("msg")},
 	}
 	if statusOf(o) == unknownState {
 		r.Facts.Comment = unconfirmed(o)
@@ -75,9 +76,9 @@ func observedResult(o object) fsm.Observed {
 }
 
 // unconfirmed explains why a result that hasn't failed is no success either.
-func unconfirmed(result object) string {
+func unconfirmed(result rest.Object) string {
 	text := fmt.Sprintf("the server reports the state %q, which does not count as success", reportedState(result))
-	if message := result.text("msg"); message != "" {
+	if message := result.Text("msg"); message != "" {
 		text += ": " + message
 	}
 	return text

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 )
 
@@ -30,14 +31,14 @@ func (a *answers) RoundTrip(r *http.Request) (*http.Response, error) {
 			return nil, a.err
 		}
 
-		body = a.of[strings.TrimPrefix(r.URL.Path, PathV2)]
+		body = a.of[strings.TrimPrefix(r.URL.Path, rest.PathV2)]
 	}
 
 	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(body)), Request: r}, nil
 }
 
-func (a *answers) client() *client {
-	c := newClient(fsm.ServerAccess{Address: "https://server"}, nil)
+func (a *answers) client() *rest.Client {
+	c := rest.NewClient(fsm.ServerAccess{Address: "https://server"}, nil)
 	c.HTTP = &http.Client{Transport: a}
 	return c
 }
@@ -81,7 +82,7 @@ func TestManyResults(t *testing.T) {
 
 		a.err = io.ErrUnexpectedEOF
 		time.Sleep(time.Minute)
-		if _, err := results(t.Context(), c, nil); !errors.Is(err, ErrUnreachable) {
+		if _, err := results(t.Context(), c, nil); !errors.Is(err, rest.ErrUnreachable) {
 			t.Errorf("with the server gone: %v", err)
 		}
 
@@ -113,13 +114,15 @@ func TestInvalidLists(t *testing.T) {
 		`[{"name":"a"}`:                         "not a complete list",
 		`[{"name":"a"} "b"]`:                    "not a complete list",
 		`"x"`:                                   "is not a list",
-		`["` + strings.Repeat("x", maxResponseSize) + `"]`: "larger than 64 MiB",
+		`["` + strings.Repeat("x", rest.MaxResponseSize) + `"]`: "larger than 64 MiB",
 	} {
 		var names string
 		a := &answers{of: map[string]string{"things": body}}
-		err := a.client().ForEach(t.Context(), PathV2+"things", nil, func(o object) { names += o.text("name") })
+		err := a.client().ForEach(t.Context(), rest.PathV2+"things", nil, func(o rest.Object) {
+			names += o.Text("name")
+		})
 		switch {
-		case err != nil && (!errors.Is(err, ErrProtocol) || want == "" || !strings.Contains(err.Error(), want)):
+		case err != nil && (!errors.Is(err, rest.ErrProtocol) || want == "" || !strings.Contains(err.Error(), want)):
 			t.Errorf("%.30s: %v", body, err)
 		case err == nil && names != want:
 			t.Errorf("%.30s: %q, want %q", body, names, want)

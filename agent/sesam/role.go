@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent"
+	"bcm/agent/sesam/rest"
 	"bcm/agent/tunnel"
 	"bcm/fsm"
 	"bcm/fsm/grid"
@@ -94,7 +95,7 @@ func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 	for _, access := range o.Servers {
 		wanted[access.ID] = true
 		w := r.watches[access.ID]
-		if w == nil || !sameAccess(w.Access, access) {
+		if w == nil || !rest.SameAccess(w.Access, access) {
 			r.begin(access)
 		}
 	}
@@ -119,17 +120,6 @@ func (r *Role) enterEpoch(epoch uint64) {
 	}
 
 	r.epoch, r.revisions = epoch, make(map[string]uint64)
-}
-
-// sameAccess reports whether the access settings are the same.
-func sameAccess(a, b fsm.ServerAccess) bool {
-	return a.Name == b.Name &&
-		a.Address == b.Address &&
-		a.Account == b.Account &&
-		a.Password == b.Password &&
-		a.Fingerprint == b.Fingerprint &&
-		a.Via == b.Via &&
-		a.Said == b.Said
 }
 
 // begin starts a watch for a server and stops the previous one.
@@ -191,13 +181,13 @@ func (r *Role) sync(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 		return fsm.Outcome{}, err
 	}
 
-	n, err := w.readNameIndex(ctx, o.Steps)
+	n, err := readNameIndex(w.Client, ctx, o.Steps)
 	if err != nil {
 		return fsm.Outcome{}, err
 	}
 
 	var begun atomic.Int64
-	errs, responds := w.applySteps(ctx, n, o.Steps, func(s *fsm.Step) {
+	errs, responds := applySteps(w.Client, ctx, n, o.Steps, func(s *fsm.Step) {
 		progress(fsm.Progress{
 			Phase:      "sync",
 			Files:      begun.Add(1) - 1,
@@ -236,7 +226,7 @@ func (r *Role) claimRevision(o fsm.Order) (*watch, error) {
 // watchOf returns the watch of a server, starting it if needed.
 func (r *Role) watchOf(access fsm.ServerAccess) *watch {
 	w := r.watches[access.ID]
-	if w != nil && sameAccess(w.Access, access) {
+	if w != nil && rest.SameAccess(w.Access, access) {
 		return w.watch
 	}
 	return r.begin(access)

@@ -7,57 +7,58 @@ import (
 	"slices"
 	"time"
 
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 )
 
 // schedules reads the server's schedules.
-func schedules(ctx context.Context, c *client, s *serverState) ([]fsm.Observed, error) {
-	return c.observeList(ctx, "schedules", nil, func(o object) fsm.Observed {
+func schedules(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
+	return observeList(c, ctx, "schedules", nil, func(o rest.Object) fsm.Observed {
 		return fsm.Observed{
-			Name:     o.text("name"),
-			Remote:   o.text("name"),
+			Name:     o.Text("name"),
+			Remote:   o.Text("name"),
 			Calendar: calendar(o),
 			Zone:     s.zone,
-			Facts:    fsm.Facts{Enabled: o.Bool("exec", true), Comment: o.text("usercomment")},
+			Facts:    fsm.Facts{Enabled: o.Bool("exec", true), Comment: o.Text("usercomment")},
 		}
 	})
 }
 
 // tasks reads the server's backup tasks and the schedules that start them.
-func tasks(ctx context.Context, c *client, _ *serverState) ([]fsm.Observed, error) {
-	starts, err := c.schedulesByTask(ctx)
+func tasks(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
+	starts, err := schedulesByTask(c, ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	return c.observeList(ctx, "backups/findTasks", struct{}{}, func(o object) fsm.Observed {
-		by := slices.Concat(starts[o.text("name")], starts[o.text("groupName")])
+	return observeList(c, ctx, "backups/findTasks", struct{}{}, func(o rest.Object) fsm.Observed {
+		by := slices.Concat(starts[o.Text("name")], starts[o.Text("groupName")])
 		slices.Sort(by)
 
 		return fsm.Observed{
-			Name:      o.text("name"),
-			Remote:    o.text("name"),
-			Parent:    o.name("client"),
-			State:     string(stateOf(o.name("resultsSts"))),
+			Name:      o.Text("name"),
+			Remote:    o.Text("name"),
+			Parent:    o.Name("client"),
+			State:     string(stateOf(o.Name("resultsSts"))),
 			Schedules: slices.Compact(by),
-			Facts:     fsm.Facts{Enabled: o.Bool("exec", true), Comment: o.text("usercomment")},
+			Facts:     fsm.Facts{Enabled: o.Bool("exec", true), Comment: o.Text("usercomment")},
 		}
 	})
 }
 
-// schedulesByTask returns the schedules that start each task or task group, by its name. If the server
-// doesn't list them in a known form, the map is empty.
-func (c *client) schedulesByTask(ctx context.Context) (map[string][]string, error) {
+// schedulesByTask returns the schedules that start each task or task group, by its name. If the
+// server doesn't list them in a known form, the map is empty.
+func schedulesByTask(c *rest.Client, ctx context.Context) (map[string][]string, error) {
 	starts := make(map[string][]string)
-	err := c.ForEach(ctx, PathV2+"backupevents", nil, func(o object) {
-		what, schedule := o.name("object"), o.name("scheduleName")
+	err := c.ForEach(ctx, rest.PathV2+"backupevents", nil, func(o rest.Object) {
+		what, schedule := o.Name("object"), o.Name("scheduleName")
 		if what != "" && schedule != "" && o.Bool("exec", true) {
 			starts[what] = append(starts[what], schedule)
 		}
 	})
 
 	switch {
-	case errors.Is(err, ErrUnreachable) || ctx.Err() != nil:
+	case errors.Is(err, rest.ErrUnreachable) || ctx.Err() != nil:
 		return nil, err
 	case err != nil:
 		clear(starts)
@@ -73,10 +74,10 @@ var weekdays = []struct{ member, day string }{
 
 // calendar returns the weekdays and the time at which a schedule starts. It returns nil for
 // schedules with other or several periods, because too little is known about them.
-func calendar(o object) []fsm.Rule {
-	base := o.text("pBase")
-	at := time.Duration(o.number("startTime")) * time.Millisecond
-	if base != "DAILY" && base != "WEEKLY" || o.number("pCount") != 1 || o.number("pSubCount") != 0 ||
+func calendar(o rest.Object) []fsm.Rule {
+	base := o.Text("pBase")
+	at := time.Duration(o.Number("startTime")) * time.Millisecond
+	if base != "DAILY" && base != "WEEKLY" || o.Number("pCount") != 1 || o.Number("pSubCount") != 0 ||
 		o.Bool("absFlag", false) || o.Bool("cycFlag", false) || at < 0 || at >= 24*time.Hour {
 		return nil
 	}

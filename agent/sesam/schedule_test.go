@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"testing"
+
+	"bcm/agent/sesam/rest"
 )
 
 // Only schedules of a known form are converted.
@@ -19,7 +21,7 @@ func TestCalendar(t *testing.T) {
 		{`{"pBase":"DAILY","pCount":1,"mo":true,"startTime":-1}`, "[]"},
 		{`{}`, "[]"},
 	} {
-		var o object
+		var o rest.Object
 		if err := json.Unmarshal([]byte(c.members), &o); err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/agent/sesam"
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
@@ -31,7 +31,7 @@ func TestServerIsMonitored(t *testing.T) {
 		t.Run(release, func(t *testing.T) {
 			c := newCluster(t)
 			s := startServer(t, "--release", release, "--demo")
-			shown, err := sesam.Probe(t.Context(), s.URL)
+			shown, err := rest.Probe(t.Context(), s.URL)
 			if err != nil || !strings.HasPrefix(shown.Release, release) {
 				t.Errorf("before it is trusted: %+v, %v", shown, err)
 			}

@@ -3,6 +3,7 @@ package sesam
 import (
 	"cmp"
 
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 )
 
@@ -38,11 +39,11 @@ func stateOf(state string) fsm.Status {
 }
 
 // reportedState returns the state of a result as the server spells it.
-func reportedState(result object) string {
-	return cmp.Or(result.name("state"), result.name("resultsSts"))
+func reportedState(result rest.Object) string {
+	return cmp.Or(result.Name("state"), result.Name("resultsSts"))
 }
 
 // statusOf returns the status of a result. Unlike a task, a result always has one.
-func statusOf(result object) fsm.Status {
+func statusOf(result rest.Object) fsm.Status {
 	return cmp.Or(stateOf(reportedState(result)), unknownState)
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 )
 
@@ -23,7 +24,7 @@ type names struct {
 
 // readNameIndex reads the ids that the steps need. They differ between servers and may have changed
 // idleSince the order was created.
-func (c *client) readNameIndex(ctx context.Context, steps []fsm.Step) (*names, error) {
+func readNameIndex(c *rest.Client, ctx context.Context, steps []fsm.Step) (*names, error) {
 	n := &names{
 		ids:    make(map[fsm.RemoteKind]map[string]string),
 		keys:   make(map[fsm.RemoteKind]map[string]string),
@@ -47,7 +48,7 @@ func (c *client) readNameIndex(ctx context.Context, steps []fsm.Step) (*names, e
 
 	s := &serverState{lacks: make(map[string]string), objects: make(map[fsm.RemoteKind][]fsm.Observed)}
 	for _, k := range kinds {
-		if err := c.readKind(ctx, s, k); err != nil {
+		if err := readKind(c, ctx, s, k); err != nil {
 			return nil, fmt.Errorf("%ss: %w", k, err)
 		}
 
@@ -72,13 +73,13 @@ func (c *client) readNameIndex(ctx context.Context, steps []fsm.Step) (*names, e
 // applyStep carries out the possible part of a step and returns the object's id, "" if it no longer
 // exists. If the server lacks a group or refuses the change, do still revokes what a user may
 // no longer have, and returns an error for the rest. It doesn't modify n.
-func (c *client) applyStep(ctx context.Context, n *names, wanted *fsm.Step) (string, error) {
+func applyStep(c *rest.Client, ctx context.Context, n *names, wanted *fsm.Step) (string, error) {
 	s, lacking := n.possible(wanted)
-	id, err := c.tryStep(ctx, n, s)
-	_, refused := errors.AsType[*Refusal](err)
+	id, err := tryStep(c, ctx, n, s)
+	_, refused := errors.AsType[*rest.Refusal](err)
 	if refused && id != "" {
 		if less := revocationOf(s); less != nil {
-			err = errors.Join(err, c.updateObject(ctx, n, less, id))
+			err = errors.Join(err, updateObject(c, ctx, n, less, id))
 		}
 	}
 
@@ -141,24 +142,24 @@ func revocationOf(s *fsm.Step) *fsm.Step {
 
 // tryStep carries out a step. Repeating it does no harm: an object to create is changed if it
 // exists, and one to remove may be gone.
-func (c *client) tryStep(ctx context.Context, n *names, s *fsm.Step) (id string, err error) {
+func tryStep(c *rest.Client, ctx context.Context, n *names, s *fsm.Step) (id string, err error) {
 	id = n.ids[s.Kind][s.Name]
 	switch {
 	case id == "" && (s.Do == fsm.RemoveStep || s.Do == fsm.DisableStep):
 		return "", nil
 	case s.Do == fsm.RemoveStep:
-		err = c.removeObject(ctx, s.Kind, id)
-		if err == nil || IsNotFound(err) {
+		err = removeObject(c, ctx, s.Kind, id)
+		if err == nil || rest.IsNotFound(err) {
 			return "", nil
 		}
 	case id == "":
-		id, err = c.createObject(ctx, n, s)
+		id, err = createObject(c, ctx, n, s)
 	default:
-		err = c.updateObject(ctx, n, s, id)
+		err = updateObject(c, ctx, n, s, id)
 	}
 
 	if err == nil && s.Kind == fsm.ServerExternal {
-		err = c.setGroups(ctx, s, id)
+		err = setGroups(c, ctx, s, id)
 	}
 
 	return id, err
@@ -168,12 +169,12 @@ func (c *client) tryStep(ctx context.Context, n *names, s *fsm.Step) (id string,
 var resource = map[fsm.RemoteKind]string{fsm.ServerGroup: "groups", fsm.ServerUser: "users", fsm.ServerACL: "acls",
 	fsm.ServerExternal: "externalgroups", fsm.ServerCredential: "credentials"}
 
-func (c *client) removeObject(ctx context.Context, k fsm.RemoteKind, id string) error {
-	_, err := c.post(ctx, PathV2+resource[k]+"/delete", json.Number(id)) // the body is just the id
+func removeObject(c *rest.Client, ctx context.Context, k fsm.RemoteKind, id string) error {
+	_, err := c.Post(ctx, rest.PathV2+resource[k]+"/delete", json.Number(id)) // the body is just the id
 	return err
 }
 
-func (c *client) createObject(ctx context.Context, n *names, s *fsm.Step) (id string, err error) {
+func createObject(c *rest.Client, ctx context.Context, n *names, s *fsm.Step) (id string, err error) {
 	body, err := body(n, s)
 	if err != nil {
 		return "", err
@@ -198,22 +199,22 @@ func (c *client) createObject(ctx context.Context, n *names, s *fsm.Step) (id st
 		}
 	}
 
-	v, err := c.post(ctx, PathV2+resource[s.Kind]+"/create", body)
-	if IsDuplicate(err) {
+	v, err := c.Post(ctx, rest.PathV2+resource[s.Kind]+"/create", body)
+	if rest.IsDuplicate(err) {
 		return "", fmt.Errorf("%s %s was created by somebody else in the meantime: %w", s.Kind, s.Name, err)
 	}
 
-	return v.object().text("id"), err
+	return v.Object().Text("id"), err
 }
 
-func (c *client) updateObject(ctx context.Context, n *names, s *fsm.Step, id string) error {
+func updateObject(c *rest.Client, ctx context.Context, n *names, s *fsm.Step, id string) error {
 	body, err := body(n, s)
 	if err != nil {
 		return err
 	}
 
 	body["id"] = json.Number(id)
-	_, err = c.post(ctx, PathV2+resource[s.Kind]+"/update", body)
+	_, err = c.Post(ctx, rest.PathV2+resource[s.Kind]+"/update", body)
 	return err
 }
 

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"bcm/agent/panics"
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 )
 
@@ -17,14 +18,20 @@ import (
 const checkTimeout = 5 * time.Second
 
 // stepsAtOnce is the number of steps sent to a server in parallel, so that the network's
-// latency matters less. The other connections of [maxConns] are for reading its state.
+// latency matters less. The other connections of [rest.maxConns] are for reading its state.
 const stepsAtOnce = 6
 
 // applySteps carries out steps in order, independent ones in parallel. If a step fails, the
 // others are still tried, unless the server no longer responds. carryOut returns an error for
 // each step (nil if it was carried out, [errUntried] if it wasn't tried), and whether the server
 // responded to the end.
-func (c *client) applySteps(ctx context.Context, n *names, steps []fsm.Step, begin func(*fsm.Step)) ([]error, bool) {
+func applySteps(
+	c *rest.Client,
+	ctx context.Context,
+	n *names,
+	steps []fsm.Step,
+	begin func(*fsm.Step),
+) ([]error, bool) {
 	var unusable atomic.Bool
 	ids := make([]string, len(steps))
 	errs := make([]error, len(steps))
@@ -43,8 +50,8 @@ func (c *client) applySteps(ctx context.Context, n *names, steps []fsm.Step, beg
 				}
 
 				begin(&steps[i])
-				ids[i], errs[i] = c.applyStep(ctx, n, &steps[i])
-				if isUnusable(errs[i]) && !c.isResponding(ctx) {
+				ids[i], errs[i] = applyStep(c, ctx, n, &steps[i])
+				if isUnusable(errs[i]) && !isResponding(c, ctx) {
 					unusable.Store(true)
 				}
 
@@ -66,10 +73,10 @@ func (c *client) applySteps(ctx context.Context, n *names, steps []fsm.Step, beg
 
 // isResponding reports whether the server still responds after a failed call, so that only that
 // call is the problem.
-func (c *client) isResponding(ctx context.Context) bool {
+func isResponding(c *rest.Client, ctx context.Context) bool {
 	ctx, stop := context.WithTimeout(ctx, checkTimeout)
 	defer stop()
-	_, err := c.get(ctx, PathV2+"server/info")
+	_, err := c.Get(ctx, rest.PathV2+"server/info")
 	return !isUnusable(err)
 }
 
@@ -110,8 +117,8 @@ func independent(steps []fsm.Step) int {
 
 // isUnusable reports whether an error means that further calls would fail, too.
 func isUnusable(err error) bool {
-	return errors.Is(err, ErrUnreachable) ||
-		errors.Is(err, ErrLogin) ||
-		errors.Is(err, ErrFingerprint) ||
-		errors.Is(err, ErrProtocol)
+	return errors.Is(err, rest.ErrUnreachable) ||
+		errors.Is(err, rest.ErrLogin) ||
+		errors.Is(err, rest.ErrFingerprint) ||
+		errors.Is(err, rest.ErrProtocol)
 }

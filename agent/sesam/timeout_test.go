@@ -14,7 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"bcm/agent/sesam"
+	"bcm/agent/sesam/forward"
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 	"bcm/pki"
 )
@@ -90,7 +91,7 @@ func TestResponseTimeouts(t *testing.T) {
 		go func() { _ = s.Serve(tls.NewListener(p, config)) }()
 		defer s.Close()
 
-		c := sesam.NewCarrier("m1", p)
+		c := forward.NewCarrier("m1", p)
 		defer c.Close(t.Context())
 
 		by := c.To(fsm.ServerAccess{
@@ -159,7 +160,7 @@ func (unreachableHost) Dial(ctx context.Context, _, _ string, _ uint16) (net.Con
 func TestConcurrentLogins(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c := sesam.NewCarrier("m1", unreachableHost{})
+		c := forward.NewCarrier("m1", unreachableHost{})
 		defer c.Close(t.Context())
 
 		by := c.As(fsm.ServerAccess{ID: "v1", Address: "https://v1:443", Via: "n1"})
@@ -184,7 +185,7 @@ func TestConcurrentLogins(t *testing.T) {
 					resp.Body.Close()
 				}
 				took := time.Since(begin)
-				if !errors.Is(err, sesam.ErrUnreachable) || i%2 == 0 && took > time.Second || took > 5*time.Second {
+				if !errors.Is(err, rest.ErrUnreachable) || i%2 == 0 && took > time.Second || took > 5*time.Second {
 					t.Errorf("request %d: %v after %v", i, err, took)
 				}
 			})

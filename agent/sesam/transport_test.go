@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"bcm/agent/sesam"
+	"bcm/agent/sesam/forward"
 	"bcm/fsm"
 	"bcm/pki"
 )
@@ -36,7 +36,7 @@ func startCountingServer(t *testing.T, handler http.HandlerFunc) *countingServer
 
 	s.StartTLS()
 	t.Cleanup(s.Close)
-	c := sesam.NewCarrier("m1", nil)
+	c := forward.NewCarrier("m1", nil)
 	t.Cleanup(func() { c.Close(context.Background()) })
 	s.by = c.To(fsm.ServerAccess{ID: "v1", Address: s.URL, Fingerprint: pki.Fingerprint(s.Certificate())})
 

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"time"
 
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/remote"
@@ -15,15 +16,14 @@ import (
 
 // Intervals of a watch.
 const (
-	readInterval    = 5 * time.Second
-	minRetry        = 2 * time.Second  // after the first failure; doubled after each further one
-	maxRetry        = 15 * time.Second // maximum after failures, so that a server is soon noticed when it is back
-	loginRetryAfter = 30 * time.Minute // how long a refused login isn't repeated
+	readInterval = 5 * time.Second
+	minRetry     = 2 * time.Second  // after the first failure; doubled after each further one
+	maxRetry     = 15 * time.Second // maximum after failures, so that a server is soon noticed when it is back
 )
 
 // watch monitors one server.
 type watch struct {
-	*client
+	*rest.Client
 	cfg  Config
 	now  chan chan struct{} // requests a read; the channel received is closed after it
 	done chan struct{}
@@ -35,7 +35,7 @@ type watch struct {
 
 func newWatch(access fsm.ServerAccess, cfg Config) *watch {
 	return &watch{
-		client:  newClient(access, nil),
+		Client:  rest.NewClient(access, nil),
 		cfg:     cfg,
 		now:     make(chan chan struct{}),
 		done:    make(chan struct{}),
@@ -46,12 +46,12 @@ func newWatch(access fsm.ServerAccess, cfg Config) *watch {
 // run reads the server's state repeatedly until ctx ends.
 func (w *watch) run(ctx context.Context) {
 	defer close(w.done)
-	defer w.close(context.WithoutCancel(ctx))
+	defer w.Close(context.WithoutCancel(ctx))
 
 	failures := 0
 	var asked chan struct{}
 	for {
-		s, err := w.readState(ctx)
+		s, err := readState(w.Client, ctx)
 		if ctx.Err() != nil {
 			return
 		}
@@ -68,8 +68,8 @@ func (w *watch) run(ctx context.Context) {
 
 		pause := w.cfg.Pace
 		switch {
-		case errors.Is(err, ErrLogin):
-			pause = loginRetryAfter
+		case errors.Is(err, rest.ErrLogin):
+			pause = rest.LoginRetryAfter
 		case failures > 0:
 			pause = min(minRetry<<min(failures-1, 8), maxRetry)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent/sesam"
+	"bcm/agent/sesam/rest"
 	"bcm/cluster/plan"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -252,7 +253,7 @@ func (c *cluster) until(what string, ok func(v *fsm.View) bool) {
 // fingerprint returns the fingerprint of the certificate that a server presents.
 func (c *cluster) fingerprint(s *server) string {
 	c.t.Helper()
-	cert, err := sesam.Probe(c.t.Context(), s.URL)
+	cert, err := rest.Probe(c.t.Context(), s.URL)
 	if err != nil {
 		c.t.Fatal(err)
 	}

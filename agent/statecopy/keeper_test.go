@@ -14,7 +14,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/agent/storage"
+	"bcm/agent/storage/disk"
 	"bcm/fsm"
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/setting"
@@ -24,7 +24,7 @@ import (
 // openCopy opens a copy with only the passphrase, like a user after a disaster.
 func openCopy(t *testing.T, path string) *fsm.View {
 	t.Helper()
-	f, err := storage.OpenFile(path)
+	f, err := disk.OpenFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}

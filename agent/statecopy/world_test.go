@@ -11,6 +11,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/storage"
+	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -85,10 +86,10 @@ func newFixture(t *testing.T, sites ...string) *fixture {
 		id := "s" + string(rune('1'+i))
 		var s *storagetest.Storage
 		if i == 0 {
-			s = storagetest.Start(t, storage.Options{MinAge: time.Nanosecond})
+			s = storagetest.Start(t, disk.Options{MinAge: time.Nanosecond})
 			id = s.ID
 		} else {
-			s = w.storages[0].Beside(id, storage.Options{MinAge: time.Nanosecond})
+			s = w.storages[0].Beside(id, disk.Options{MinAge: time.Nanosecond})
 		}
 
 		s.Allow("m1", fsm.StateNamespace, storage.Read|storage.Write|storage.Delete)

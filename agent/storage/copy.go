@@ -14,10 +14,25 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"bcm/agent/panics"
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 )
+
+// stat returns the properties of a blob.
+func stat(b backend.Backend, ns, name string) (blob.Info, error) {
+	r, err := b.GetAsOf(ns, name, time.Time{})
+	if err != nil {
+		return blob.Info{}, err
+	}
+	return r.Info, r.Close()
+}
+
+// isLost reports whether err means that a blob can't be read here.
+func isLost(err error) bool {
+	return errors.Is(err, blob.ErrMissing) || errors.Is(err, blob.ErrDamaged) || errors.Is(err, backend.ErrCorrupt)
+}
 
 const (
 	// fetchers is the number of blobs fetched in parallel.
@@ -34,14 +49,14 @@ const (
 // copyRun is one run of copying a namespace from another storage. Existing blobs stay, so an
 // interrupted copy continues where it stopped.
 type copyRun struct {
-	store    Backend
+	store    backend.Backend
 	source   *blob.Client
 	ns       string
 	repair   bool
 	doubted  bool // the blobs here may belong to an earlier repository
 	trim     catalog.Trim
 	quota    int64
-	throttle Throttle
+	throttle backend.Throttle
 	progress func(fsm.Progress)
 
 	mu       sync.Mutex
@@ -174,7 +189,7 @@ func (c *copyRun) fetch(ctx context.Context, name string, replace bool) error {
 	var size int64
 	err := c.source.Fetch(ctx, name, func(info blob.Info, body io.Reader) error {
 		size = info.Size
-		_, err := c.store.Put(Offer{
+		_, err := c.store.Put(backend.Offer{
 			Namespace: c.ns,
 			Name:      name,
 			Size:      info.Size,
@@ -183,7 +198,7 @@ func (c *copyRun) fetch(ctx context.Context, name string, replace bool) error {
 			Quota:     c.quota,
 			Replace:   replace,
 		}, c.throttle.Reader(ctx, body))
-		if errors.Is(err, ErrChecksum) {
+		if errors.Is(err, backend.ErrChecksum) {
 			return fmt.Errorf("%w: %w", blob.ErrDamaged, err)
 		}
 
@@ -247,7 +262,7 @@ func (c *copyRun) settle(ctx context.Context, differing []blob.Info) error {
 }
 
 func (c *copyRun) tell(name, why string) {
-	if len(c.problems) < MaxProblems {
+	if len(c.problems) < backend.MaxProblems {
 		c.problems = append(c.problems, name+": "+why)
 	}
 }

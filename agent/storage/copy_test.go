@@ -15,7 +15,9 @@ import (
 	"time"
 
 	"bcm/agent/storage"
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
@@ -24,7 +26,7 @@ import (
 const ns = "ns"
 
 // twoStorages starts two storages of one cluster; the first has some blobs.
-func twoStorages(t *testing.T, opt storage.Options) (a, b *storagetest.Storage) {
+func twoStorages(t *testing.T, opt disk.Options) (a, b *storagetest.Storage) {
 	t.Helper()
 	opt.MinAge = time.Nanosecond
 	a = storagetest.Start(t, opt)
@@ -43,7 +45,7 @@ func twoStorages(t *testing.T, opt storage.Options) (a, b *storagetest.Storage) 
 
 func put(t *testing.T, s *storagetest.Storage, name string, data []byte) {
 	t.Helper()
-	_, err := s.Store.Put(storage.Offer{
+	_, err := s.Store.Put(backend.Offer{
 		Namespace: ns,
 		Name:      name,
 		Size:      int64(len(data)),
@@ -121,7 +123,7 @@ func flip(t *testing.T, s *storagetest.Storage, name string) {
 }
 
 func TestCopyKeepsTimes(t *testing.T) {
-	a, b := twoStorages(t, storage.Options{})
+	a, b := twoStorages(t, disk.Options{})
 	out, err := b.Copy(t.Context(), a, ns)
 	if err != nil || out.Copy.Blobs != 10 || out.Stats.Files != 10 || len(out.Warnings) > 0 {
 		t.Fatalf("%+v %+v %v", out, out.Copy, err)
@@ -146,7 +148,7 @@ func TestCopyKeepsTimes(t *testing.T) {
 }
 
 func TestCopyNeedsTheRightToRead(t *testing.T) {
-	a, b := twoStorages(t, storage.Options{})
+	a, b := twoStorages(t, disk.Options{})
 	_, err := b.Copy(t.Context(), a, ns, func(*fsm.Order) {
 		a.Allow(b.ID, ns, 0)
 		a.Allow("other", ns, storage.Read)
@@ -163,7 +165,7 @@ func TestCopyNeedsTheRightToRead(t *testing.T) {
 }
 
 func TestCopyResumes(t *testing.T) {
-	a, b := twoStorages(t, storage.Options{})
+	a, b := twoStorages(t, disk.Options{})
 	ctx, cancel := context.WithCancelCause(t.Context())
 	stop := errors.New("enough")
 	a.Wrap(func(h http.Handler) http.Handler {
@@ -189,7 +191,7 @@ func TestCopyResumes(t *testing.T) {
 }
 
 func TestCopyFromDamagedSource(t *testing.T) {
-	a, b := twoStorages(t, storage.Options{})
+	a, b := twoStorages(t, disk.Options{})
 	flip(t, a, "p3")
 	out, err := b.Copy(t.Context(), a, ns)
 	if !errors.Is(err, blob.ErrDamaged) || out.Copy.Refused != 1 || out.Copy.Blobs != 9 || len(out.Warnings) != 1 {
@@ -199,7 +201,7 @@ func TestCopyFromDamagedSource(t *testing.T) {
 		t.Errorf("the damaged blob was copied: %v", err)
 	}
 
-	a, b = twoStorages(t, storage.Options{})
+	a, b = twoStorages(t, disk.Options{})
 	if _, err := b.Copy(t.Context(), a, ns); err != nil {
 		t.Fatal(err)
 	}
@@ -219,7 +221,7 @@ func TestCopyFromDamagedSource(t *testing.T) {
 }
 
 func TestCopyTrim(t *testing.T) {
-	a, b := twoStorages(t, storage.Options{KeepDeleted: time.Hour})
+	a, b := twoStorages(t, disk.Options{KeepDeleted: time.Hour})
 	if _, err := b.Copy(t.Context(), a, ns); err != nil {
 		t.Fatal(err)
 	}
@@ -259,7 +261,7 @@ func TestCopyTrim(t *testing.T) {
 // Indexes and directories have few bytes, but the data can't be read without them.
 func TestCopyKeepsSomeOfEachKind(t *testing.T) {
 	for kind, goes := range map[string][]string{"index": {"x1", "x2"}, "directory": {"q1"}, "data": nil} {
-		a, b := twoStorages(t, storage.Options{})
+		a, b := twoStorages(t, disk.Options{})
 		put(t, a, "q1", bytes.Repeat([]byte("d"), 300))
 		put(t, a, "q2", bytes.Repeat([]byte("d"), 90))
 		put(t, a, "x2", bytes.Repeat([]byte("i"), 40))
@@ -293,10 +295,10 @@ func TestCopyKeepsSomeOfEachKind(t *testing.T) {
 }
 
 func TestCopyToFullDisk(t *testing.T) {
-	a, b := twoStorages(t, storage.Options{})
+	a, b := twoStorages(t, disk.Options{})
 	b.Allow("m1", ns, storage.Read)
 	b.Quota(ns, 1)
-	b.Store = reopened(t, b, storage.Options{KeepFree: 1 << 60})
+	b.Store = reopened(t, b, disk.Options{KeepFree: 1 << 60})
 
 	out, err := b.Copy(t.Context(), a, ns)
 	if !errors.Is(err, blob.ErrNoRoom) || out.Copy.Blobs != 0 {
@@ -305,14 +307,14 @@ func TestCopyToFullDisk(t *testing.T) {
 }
 
 // reopened opens a storage's directory with other options.
-func reopened(t *testing.T, s *storagetest.Storage, opt storage.Options) *storage.Store {
+func reopened(t *testing.T, s *storagetest.Storage, opt disk.Options) *disk.Store {
 	t.Helper()
 	s.Kill()
 	if err := s.Store.Close(); err != nil {
 		t.Fatal(err)
 	}
 
-	store, err := storage.Open(s.Dir, opt, quiet())
+	store, err := disk.Open(s.Dir, opt, quiet())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -323,7 +325,7 @@ func reopened(t *testing.T, s *storagetest.Storage, opt storage.Options) *storag
 
 func TestOldCopyIsNotMixedWithAnotherRepository(t *testing.T) {
 	for keys, want := range map[string]int{"format": 10, "other keys": 1} {
-		a, b := twoStorages(t, storage.Options{})
+		a, b := twoStorages(t, disk.Options{})
 		put(t, b, "kopia.repository", []byte(keys))
 
 		_, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Doubted = true })

@@ -1,49 +1,9 @@
 // Package storage implements the role backup-storage: it stores blobs for the nodes that the
 // cluster authorises, over the protocol of package blob.
 //
-// # The store
-//
-// A store is one directory with one file for each blob:
-//
-//	{dir}/lock                                  held by the process that serves the directory
-//	{dir}/format                                version of the store's format
-//	{dir}/tmp/…                                 uploads in progress; emptied at start
-//	{dir}/blobs/{namespace}/{2 hex}/{blob}      64 bytes of header, then the content
-//	{dir}/trash/{namespace}/{blob}~{time}       deleted blobs, kept for a while
-//	{dir}/quarantine/{namespace}/{file}~{time}  damaged files, never removed automatically
-//	{dir}/mark                                  time of the last upload, to detect a restored older image
-//	{dir}/ledger                                names of all blobs that should exist
-//	{dir}/clock                                 last reading of the host's clock, and its earlier jumps
-//	{dir}/samples                               free space, hour by hour
-//	{dir}/scrub-{namespace}.json                position of an unfinished scrub
-//	{dir}/release-{namespace}.json              since when the cluster no longer needs a namespace
-//	{dir}/tombstones/{namespace}                the release under which a namespace was deleted
-//	{dir}/purged/…                              a namespace that is being deleted; removed at start
-//
-// The two hex digits are the start of the name's SHA-256. The header holds the storing time,
-// the size and the SHA-256 of the content, so copying or touching the files changes neither a
-// blob nor its age. An upload is written to tmp, checked against its checksum, synced and
-// renamed, and its directory is synced, before the blob is acknowledged or listed. Names, sizes
-// and times are also held in memory.
-//
-// # Versions
-//
-// The version of a store is in the format file, in the first line of the ledger, and in the
-// last byte of each blob's magic number. A program refuses to open anything newer and leaves it
-// unchanged. The first release checked none of these: it ignores the file and the line, and
-// treats a blob with another magic number as damaged. Therefore a new blob format may be
-// written only once the cluster's active version rules out such programs, and should use
-// another directory than blobs.
-//
-// # Guarantees
-//
-// An acknowledged blob survives a power loss. A blob is either listed and readable as a whole
-// or not at all. Blobs are never overwritten, except the one that is [blob.Replaceable], whose
-// old content is kept like a deleted blob. Only a peer with the right to delete may delete
-// blobs, and only once they have reached the minimum age; session marks ([blob.Ephemeral]) are
-// exempt. Changing the host's clock makes no blob older, and neither does the time for which the
-// storage was off, because the two can't be told apart. Space is reserved before a body is read,
-// so that parallel uploads can't exceed the quota or the disk's reserve.
+// [Server] serves the blobs, [Role] carries out the cluster's orders, and [Housekeeper] deletes old
+// copies. They reach the blobs only through the interfaces of package backend, which package disk
+// implements.
 //
 // # Copies
 //
@@ -74,16 +34,11 @@
 //
 // # Damage
 //
-// A scrub reads all blobs of a namespace at a limited rate. Damaged files move to the
-// quarantine. Their blobs count as lost, as do those that are in the ledger but not on disk.
-// Lost blobs are neither listed nor served, so a client sees a missing blob, never a wrong one.
-// A repair is a copy that fetches only lost blobs. A blob stops being lost when it is stored
-// again, when it is deleted because nothing refers to it, or when a user gives it up. A copy
-// also gives up lost blobs that its source neither has nor misses.
-//
-// If a directory was restored from an older image, neither the files nor the ledger show that
-// blobs are missing. The cluster then knows a later mark than the directory has, and orders the
-// storage to fetch the missing blobs from another one.
+// A scrub reads all blobs of a namespace at a limited rate. Damaged and missing blobs count as
+// lost. Lost blobs are neither listed nor served, so a client sees a missing blob, never a wrong
+// one. A repair is a copy that fetches only lost blobs. A blob stops being lost when it is stored
+// again, when it is deleted because nothing refers to it, or when a user gives it up. A copy also
+// gives up lost blobs that its source neither has nor misses.
 //
 // # Access control
 //

@@ -8,8 +8,9 @@ import (
 	"slices"
 	"testing"
 
-	"bcm/agent/storage"
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
@@ -32,7 +33,7 @@ func checkLost(t *testing.T, s *storagetest.Storage, names ...string) {
 
 // Blobs that were given up no longer count as lost, also on copies. Restored files are kept.
 func TestGiveUp(t *testing.T) {
-	a, b := twoStorages(t, storage.Options{})
+	a, b := twoStorages(t, disk.Options{})
 	if _, err := b.Copy(t.Context(), a, ns); err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +90,7 @@ func TestGiveUp(t *testing.T) {
 
 // The right to delete covers lost blobs. A blob that never existed is reported as missing.
 func TestDeleteLostBlob(t *testing.T) {
-	a, _ := twoStorages(t, storage.Options{})
+	a, _ := twoStorages(t, disk.Options{})
 	if err := errors.Join(os.Remove(file(t, a, "p4")), os.Truncate(file(t, a, "p2"), 3)); err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +114,7 @@ func TestDeleteLostBlob(t *testing.T) {
 
 // If the disk fails, restored files may only seem to be damaged.
 func TestGiveUpStopsOnFailingDisk(t *testing.T) {
-	a, _ := twoStorages(t, storage.Options{})
+	a, _ := twoStorages(t, disk.Options{})
 	const unreadable = 20
 	var places []string
 	for i := range unreadable {
@@ -135,7 +136,7 @@ func TestGiveUpStopsOnFailingDisk(t *testing.T) {
 		}
 	}
 
-	n, err := a.Store.GiveUp(t.Context(), ns, a.Store.Lost(ns), storage.Throttle{})
+	n, err := a.Store.GiveUp(t.Context(), ns, a.Store.Lost(ns), backend.Throttle{})
 	left := a.Store.Lost(ns)
 	if err == nil || n != 16 || len(left) != unreadable-16 {
 		t.Errorf("gave up %d of %d blobs, %d are left: %v", n, unreadable, len(left), err)

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 )
 
@@ -41,7 +42,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, c call) {
 // put stores a blob.
 func (s *Server) put(w http.ResponseWriter, r *http.Request, c call) {
 	exclusive := r.Header.Get("If-None-Match") != ""
-	offer := Offer{
+	offer := backend.Offer{
 		Namespace: c.ns,
 		Name:      c.name,
 		Size:      r.ContentLength,
@@ -170,7 +171,7 @@ func (s *Server) exists(w http.ResponseWriter, status int, info blob.Info) {
 
 // fail writes the response for an error of the store.
 func (s *Server) fail(w http.ResponseWriter, c call, err error, info blob.Info) {
-	var full *NoRoomError
+	var full *backend.NoRoomError
 	switch {
 	case errors.Is(err, blob.ErrMissing):
 		s.refuse(w, http.StatusNotFound, blob.CodeMissing, err.Error())
@@ -184,7 +185,7 @@ func (s *Server) fail(w http.ResponseWriter, c call, err error, info blob.Info) 
 		s.cfg.Log.Error("no room", "namespace", c.ns, "reason", full.Detail)
 		w.Header().Set("Connection", "close") // the rest of the body isn't read
 		s.refuse(w, http.StatusInsufficientStorage, full.Code, full.Detail)
-	case errors.Is(err, ErrChecksum):
+	case errors.Is(err, backend.ErrChecksum):
 		s.refuse(w, http.StatusBadRequest, blob.CodeChecksum, err.Error())
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		s.refuse(w, http.StatusBadRequest, blob.CodeChecksum, "the body ended too soon")

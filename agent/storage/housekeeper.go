@@ -6,6 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
+	"bcm/agent/storage/backend"
 	"bcm/fsm"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/usage"
@@ -22,7 +25,8 @@ const (
 // Housekeeper tells the cluster how much space each repository takes in a store, and deletes the
 // old copies that the cluster has released; see package usage.
 type Housekeeper struct {
-	store  *Store
+	store  backend.Purger
+	log    hclog.Logger
 	send   func(context.Context, fsm.Command) error
 	orders atomic.Pointer[releases]
 	wake   chan struct{}
@@ -42,9 +46,14 @@ type releases struct {
 
 // NewHousekeeper returns a housekeeper. send must return nil only if the cluster has applied the
 // command.
-func NewHousekeeper(store *Store, send func(context.Context, fsm.Command) error) *Housekeeper {
+func NewHousekeeper(
+	store backend.Purger,
+	send func(context.Context, fsm.Command) error,
+	log hclog.Logger,
+) *Housekeeper {
 	return &Housekeeper{
 		store:    store,
+		log:      log,
 		send:     send,
 		wake:     make(chan struct{}, 1),
 		reported: map[string]usage.Report{},
@@ -84,7 +93,7 @@ func (h *Housekeeper) Run(ctx context.Context) error {
 			h.purgeDue(ctx, orders.items)
 
 			if err := h.report(ctx, orders.epoch); err != nil {
-				h.store.log.Debug("could not report the sizes of repositories", "error", err)
+				h.log.Debug("could not report the sizes of repositories", "error", err)
 				pause = reportEvery
 			}
 		}
@@ -99,14 +108,14 @@ func (h *Housekeeper) updateCountdowns(items []usage.Release) {
 	for _, r := range items {
 		released[r.Repository] = true
 		if err := h.store.StartCountdown(r.Repository, r.Fence); err != nil {
-			h.store.log.Warn("could not record a release", "namespace", r.Repository, "error", err)
+			h.log.Warn("could not record a release", "namespace", r.Repository, "error", err)
 		}
 	}
 
 	withdrawn := func(r usage.Report) bool { return r.Countdown != usage.Countdown{} && !released[r.Repository] }
 	for _, r := range h.store.Reports(withdrawn) {
 		if err := h.store.Retain(r.Repository); err != nil {
-			h.store.log.Error("could not take back a release", "namespace", r.Repository, "error", err)
+			h.log.Error("could not take back a release", "namespace", r.Repository, "error", err)
 		}
 	}
 }
@@ -132,19 +141,19 @@ func (h *Housekeeper) purgeDue(ctx context.Context, items []usage.Release) {
 		}
 
 		if err != nil {
-			h.store.log.Warn("old copy not deleted", "namespace", ns, "error", err)
+			h.log.Warn("old copy not deleted", "namespace", ns, "error", err)
 			h.failedAt[ns] = time.Now()
 			continue
 		}
 
-		h.store.log.Info("old copy deleted", "namespace", ns, "bytes", stored.Used)
+		h.log.Info("old copy deleted", "namespace", ns, "bytes", stored.Used)
 	}
 
 	if trash == 0 {
 		return
 	}
 	if _, err := h.store.Reap(); err != nil {
-		h.store.log.Error("could not remove expired deleted blobs", "error", err)
+		h.log.Error("could not remove expired deleted blobs", "error", err)
 	}
 }
 

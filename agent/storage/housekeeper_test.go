@@ -5,11 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
+	"bcm/agent/storage/disk"
 	"bcm/fsm"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/usage"
@@ -19,8 +23,8 @@ import (
 type keptStore struct {
 	t      *testing.T
 	dir    string
-	opt    Options
-	store  *Store
+	opt    disk.Options
+	store  *disk.Store
 	keeper *Housekeeper
 	stop   func()
 
@@ -30,7 +34,7 @@ type keptStore struct {
 	known   map[string]usage.Report
 }
 
-func newKeptStore(t *testing.T, opt Options) *keptStore {
+func newKeptStore(t *testing.T, opt disk.Options) *keptStore {
 	opt.Clock = time.Now
 	k := &keptStore{
 		t:     t,
@@ -46,7 +50,7 @@ func newKeptStore(t *testing.T, opt Options) *keptStore {
 
 func (k *keptStore) start() {
 	k.store = openStore(k.t, k.dir, k.opt)
-	k.keeper = NewHousekeeper(k.store, k.apply)
+	k.keeper = NewHousekeeper(k.store, k.apply, hclog.NewNullLogger())
 
 	ctx, cancel := context.WithCancel(k.t.Context())
 	var running sync.WaitGroup
@@ -119,10 +123,10 @@ func TestOldCopyIsKeptForItsTime(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				k := newKeptStore(t, Options{MinAge: c.minAge, KeepDeleted: 10 * time.Minute})
+				k := newKeptStore(t, disk.Options{MinAge: c.minAge, KeepDeleted: 10 * time.Minute})
 				mustPut(t, k.store, "old", "p1", []byte("moved"))
 				mustPut(t, k.store, "unknown", "p1", []byte("stays"))
-				file := k.store.path("old", "p1")
+				file := blobPath(t, k.dir, "old", "p1")
 				k.order(1, true)
 
 				time.Sleep(5 * time.Minute)
@@ -141,7 +145,7 @@ func TestOldCopyIsKeptForItsTime(t *testing.T) {
 				if got != c.want {
 					t.Errorf("kept for %d minutes, want %d", got, c.want)
 				}
-				if _, err := os.Stat(k.store.purgedDir()); err == nil {
+				if _, err := os.Stat(filepath.Join(k.dir, "purged")); err == nil {
 					t.Error("deleted blobs still take space")
 				}
 
@@ -157,7 +161,7 @@ func TestOldCopyIsKeptForItsTime(t *testing.T) {
 
 func TestSizesAreReportedSoonButRarely(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeptStore(t, Options{})
+		k := newKeptStore(t, disk.Options{})
 		k.keeper.follow(nil, 0)
 
 		expect := func(when string, least, most int) {
@@ -192,7 +196,7 @@ func TestSizesAreReportedSoonButRarely(t *testing.T) {
 // A state from before the move must not start an empty repository where the data was.
 func TestPurgedNamespaceRefusesOlderStates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeptStore(t, Options{MinAge: 1})
+		k := newKeptStore(t, disk.Options{MinAge: 1})
 		mustPut(t, k.store, "old", "p1", []byte("moved"))
 		k.order(7, true)
 		time.Sleep(time.Minute)
@@ -210,4 +214,15 @@ func TestPurgedNamespaceRefusesOlderStates(t *testing.T) {
 			}
 		}
 	})
+}
+
+// blobPath returns the file of a blob in the store in dir.
+func blobPath(t *testing.T, dir, ns, name string) string {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(dir, "blobs", ns, "*", name))
+	if err != nil || len(files) != 1 {
+		t.Fatalf("got the files %q and the error %v, want one file", files, err)
+	}
+
+	return files[0]
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent"
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
 	"bcm/fsm/grid"
@@ -26,7 +27,7 @@ type Rates struct{ Scrub, Copy int64 }
 
 // RoleConfig configures a [Role]. Store and Grants are required; Peers is needed for copies.
 type RoleConfig struct {
-	Store  Backend
+	Store  backend.Backend
 	Grants *Grants
 	Peers  *agent.Peers
 	Rates  Rates
@@ -40,8 +41,8 @@ type RoleConfig struct {
 // [Server] serves the blobs. Other orders copy a namespace from another storage or scrub one.
 type Role struct {
 	cfg         RoleConfig
-	scrub, copy Throttle    // shared by all running orders
-	held        []fsm.Grant // the grants last passed to Keep; used only by the goroutine that calls Keep
+	scrub, copy backend.Throttle // shared by all running orders
+	held        []fsm.Grant      // the grants last passed to Keep; used only by the goroutine that calls Keep
 	kept        bool
 }
 
@@ -55,8 +56,8 @@ func New(cfg RoleConfig) *Role {
 
 	return &Role{
 		cfg:   cfg,
-		scrub: NewThrottle(cfg.Rates.Scrub),
-		copy:  NewThrottle(cfg.Rates.Copy),
+		scrub: backend.NewThrottle(cfg.Rates.Scrub),
+		copy:  backend.NewThrottle(cfg.Rates.Copy),
 	}
 }
 
@@ -105,7 +106,7 @@ func (r *Role) doScrub(
 		return fsm.CopyReport{}, err
 	}
 
-	found, err := r.cfg.Store.Scrub(ctx, o.Repository.Namespace, o.ID, r.scrub, func(done, all ScrubReport) {
+	found, err := r.cfg.Store.Scrub(ctx, o.Repository.Namespace, o.ID, r.scrub, func(done, all backend.ScrubReport) {
 		progress(fsm.Progress{
 			Phase:      "scrub",
 			Files:      done.Blobs + done.Found,

@@ -14,8 +14,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/agent/storage"
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
@@ -28,7 +29,7 @@ func quiet() hclog.Logger { return hclog.NewNullLogger() }
 func TestScrubAndRepair(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		t.Run(fmt.Sprint("restart ", restart), func(t *testing.T) {
-			a, b := twoStorages(t, storage.Options{})
+			a, b := twoStorages(t, disk.Options{})
 			if _, err := b.Copy(t.Context(), a, ns); err != nil {
 				t.Fatal(err)
 			}
@@ -81,7 +82,7 @@ func TestScrubAndRepair(t *testing.T) {
 
 // A repair restores lost blobs but not pruned ones.
 func TestRepairIgnoresPrunedBlobs(t *testing.T) {
-	a, b := twoStorages(t, storage.Options{})
+	a, b := twoStorages(t, disk.Options{})
 	if _, err := b.Copy(t.Context(), a, ns); err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +109,7 @@ func TestRepairIgnoresPrunedBlobs(t *testing.T) {
 }
 
 func TestRepairWithoutIntactSource(t *testing.T) {
-	a, b := twoStorages(t, storage.Options{})
+	a, b := twoStorages(t, disk.Options{})
 	if err := os.Remove(file(t, a, "p4")); err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +133,7 @@ func TestRepairWithoutIntactSource(t *testing.T) {
 
 // An interrupted scrub continues where it stopped, also after a restart.
 func TestScrubResumes(t *testing.T) {
-	a, _ := twoStorages(t, storage.Options{})
+	a, _ := twoStorages(t, disk.Options{})
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("enough"))
 
@@ -172,12 +173,12 @@ func TestScrubResumes(t *testing.T) {
 // content can be read for as long as a deleted blob.
 func TestReplacedBlobsAreKept(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	opt := storage.Options{KeepDeleted: time.Hour, Clock: func() time.Time { return now }}
+	opt := disk.Options{KeepDeleted: time.Hour, Clock: func() time.Time { return now }}
 	s := storagetest.Start(t, opt)
 	const note = "kopia.maintenance"
 
 	write := func(text string) {
-		offer := storage.Offer{
+		offer := backend.Offer{
 			Namespace: ns,
 			Name:      note,
 			Size:      int64(len(text)),
@@ -230,7 +231,7 @@ func TestReplacedBlobsAreKept(t *testing.T) {
 }
 
 func TestDeletedBlobsAreKept(t *testing.T) {
-	s := storagetest.Start(t, storage.Options{MinAge: time.Nanosecond, KeepDeleted: time.Hour})
+	s := storagetest.Start(t, disk.Options{MinAge: time.Nanosecond, KeepDeleted: time.Hour})
 	put(t, s, "p1", []byte("old"))
 	put(t, s, "kopia.repository", []byte("the key"))
 	whole, before := all(t, s, time.Time{}), time.Now()
@@ -261,7 +262,7 @@ func TestDeletedBlobsAreKept(t *testing.T) {
 		s.Reopen()
 	}
 
-	offer := storage.Offer{
+	offer := backend.Offer{
 		Namespace: ns,
 		Name:      "p2",
 		Size:      1,
@@ -271,7 +272,7 @@ func TestDeletedBlobsAreKept(t *testing.T) {
 		t.Errorf("deleting a blob freed its space at once: %v", err)
 	}
 
-	store := reopened(t, s, storage.Options{KeepDeleted: time.Nanosecond})
+	store := reopened(t, s, disk.Options{KeepDeleted: time.Nanosecond})
 	n, err := store.Reap()
 	if n != 2 || err != nil {
 		t.Errorf("removed %d, %v", n, err)

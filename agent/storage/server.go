@@ -9,14 +9,15 @@ import (
 	"sync/atomic"
 	"time"
 
-	"bcm/agent/storage/blob"
-
 	"github.com/hashicorp/go-hclog"
+
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/blob"
 )
 
 // Config configures a [Server]. Store, Grants, Peer and Log are required.
 type Config struct {
-	Store  Backend
+	Store  backend.Backend
 	Grants *Grants
 	// Peer returns the node id from a verified TLS connection.
 	Peer func(tls.ConnectionState) (nodeID string, err error)

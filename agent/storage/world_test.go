@@ -10,26 +10,27 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent/storage/blob"
+	"bcm/agent/storage/disk"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 	"bcm/testenv"
-
-	"github.com/hashicorp/go-hclog"
 )
 
 // testCluster is one storage and a CA that signs certificates for its clients.
 type testCluster struct {
 	t      *testing.T
 	ca     *pki.CA
-	store  *Store
+	store  *disk.Store
 	grants *Grants
 	server *Server
 	url    string
 }
 
 // newTestCluster starts a storage without any grants.
-func newTestCluster(t *testing.T, cfg Config, opt Options) *testCluster {
+func newTestCluster(t *testing.T, cfg Config, opt disk.Options) *testCluster {
 	t.Helper()
 	w := &testCluster{
 		t:      t,

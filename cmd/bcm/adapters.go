@@ -9,7 +9,8 @@ import (
 	"strconv"
 	"time"
 
-	"bcm/agent/sesam"
+	"bcm/agent/sesam/forward"
+	"bcm/agent/sesam/rest"
 	"bcm/agent/tunnel"
 	"bcm/api/backend"
 	"bcm/api/problem"
@@ -60,25 +61,25 @@ func (c localCluster) Progress(_ context.Context, _ string, p []fsm.Progress) er
 
 // servers connects the API to SEP sesam servers.
 type servers struct {
-	carrier *sesam.Carrier
+	carrier *forward.Carrier
 	tunnels *tunnel.Hub
 }
 
 // Probe returns the certificate of a server.
 func (servers) Probe(ctx context.Context, address string) (backend.ServerCertificate, error) {
-	cert, err := sesam.Probe(ctx, address)
+	cert, err := rest.Probe(ctx, address)
 	return backend.ServerCertificate(cert), err
 }
 
 // CheckLogin logs in to a server that is not part of the cluster yet.
 func (servers) CheckLogin(ctx context.Context, to fsm.ServerAccess) error {
-	err := sesam.CheckLogin(ctx, to)
+	err := rest.CheckLogin(ctx, to)
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, sesam.ErrLogin):
+	case errors.Is(err, rest.ErrLogin):
 		return problem.Invalid("password", "%v", err)
-	case errors.Is(err, sesam.ErrFingerprint):
+	case errors.Is(err, rest.ErrFingerprint):
 		return problem.Invalid("fingerprint", "%v", err)
 	}
 

@@ -17,6 +17,7 @@ import (
 	"bcm/agent"
 	"bcm/agent/httpscert"
 	"bcm/agent/sesam"
+	"bcm/agent/sesam/forward"
 	"bcm/agent/tunnel"
 	"bcm/api"
 	"bcm/api/rest"
@@ -69,7 +70,7 @@ type manager struct {
 	key      pki.Key
 	node     *cluster.Node
 	api      *rest.API
-	carrier  *sesam.Carrier
+	carrier  *forward.Carrier
 	tunnels  *tunnel.Hub
 	https    httpsPort
 	password string // of the first administrator, if it was generated
@@ -204,7 +205,7 @@ func (m *manager) open() error {
 		Log:  m.log.Named("tunnel"),
 	})
 
-	m.carrier = sesam.NewCarrier(member.ID, m.tunnels)
+	m.carrier = forward.NewCarrier(member.ID, m.tunnels)
 	managers := agent.NewPeers(m.identity.Holder)
 	proxies, err := m.cfg.Proxies()
 	if err != nil {

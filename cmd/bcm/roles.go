@@ -18,6 +18,7 @@ import (
 	"bcm/agent/folders"
 	"bcm/agent/sesam"
 	"bcm/agent/storage"
+	"bcm/agent/storage/disk"
 	"bcm/api/rest"
 	"bcm/cmd/bcm/config"
 	"bcm/fsm"
@@ -29,7 +30,7 @@ import (
 type parts struct {
 	roles  []agent.Role
 	engine backup.Engine
-	store  *storage.Store
+	store  *disk.Store
 	server *storage.Server
 	log    hclog.Logger
 
@@ -82,7 +83,7 @@ func newParts(
 				dir = filepath.Join(c.DataDir, "storage")
 			}
 
-			store, err := storage.Open(dir, storage.Options{
+			store, err := disk.Open(dir, disk.Options{
 				MinAge:      c.Storage.MinAge,
 				KeepFree:    c.Storage.Reserve,
 				KeepDeleted: c.Storage.KeepDeleted,
@@ -93,7 +94,7 @@ func newParts(
 
 			grants := new(storage.Grants)
 			p.store = store
-			p.housekeeper = storage.NewHousekeeper(store, report)
+			p.housekeeper = storage.NewHousekeeper(store, report, log.Named("storage"))
 			p.server = storage.NewServer(storage.Config{
 				Store:  store,
 				Grants: grants,

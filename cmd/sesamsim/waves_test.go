@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent/sesam"
+	"bcm/agent/sesam/rest"
 	"bcm/cluster/plan"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -225,7 +226,7 @@ func TestFiftyServersAreRenewed(t *testing.T) {
 
 	shown := func(id string) string {
 		t.Helper()
-		is, err := sesam.Probe(t.Context(), f.sims[id].url())
+		is, err := rest.Probe(t.Context(), f.sims[id].url())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -17,12 +17,13 @@ import (
 	"testing"
 	"time"
 
+	kblob "github.com/kopia/kopia/repo/blob"
+	"github.com/kopia/kopia/repo/format"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/storage"
-
-	kblob "github.com/kopia/kopia/repo/blob"
-	"github.com/kopia/kopia/repo/format"
+	"bcm/agent/storage/backend"
 )
 
 // read returns a blob from the storage.
@@ -201,7 +202,7 @@ func TestUnusedRepositoriesAreClosed(t *testing.T) {
 		repo := w.repo
 		repo.Namespace = fmt.Sprintf("many%d", i)
 		w.Allow("n1", repo.Namespace, storage.Read|storage.Write)
-		_, err := w.Store.Put(storage.Offer{
+		_, err := w.Store.Put(backend.Offer{
 			Namespace: repo.Namespace,
 			Name:      "kopia.repository",
 			Size:      int64(len(head)),

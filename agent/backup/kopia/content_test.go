@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/storage"
-	"bcm/agent/storage/storagetest"
-	"bcm/testenv"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/compression"
 	"github.com/kopia/kopia/repo/object"
+
+	"bcm/agent/storage/disk"
+	"bcm/agent/storage/storagetest"
+	"bcm/testenv"
 )
 
 // Contents are read as kopia stored them, in all formats that a repository may have.
@@ -26,7 +26,7 @@ func TestReadContents(t *testing.T) {
 			t.Parallel()
 
 			random := rand.NewChaCha8([32]byte{7})
-			w := newFixtureOn(t, storagetest.Start(t, storage.Options{MinAge: time.Nanosecond}), Options{})
+			w := newFixtureOn(t, storagetest.Start(t, disk.Options{MinAge: time.Nanosecond}), Options{})
 			data, err := newTemplate(algorithm)
 			if err != nil {
 				t.Fatal(err)

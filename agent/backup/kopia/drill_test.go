@@ -15,7 +15,9 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/storage"
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
@@ -24,7 +26,7 @@ import (
 // drilled returns a fixture whose storage keeps deleted blobs, and a second storage.
 func drilled(t *testing.T) (w *fixture, second *storagetest.Storage) {
 	t.Helper()
-	opt := storage.Options{MinAge: time.Nanosecond, KeepDeleted: time.Hour}
+	opt := disk.Options{MinAge: time.Nanosecond, KeepDeleted: time.Hour}
 	w = &fixture{Storage: storagetest.Start(t, opt), t: t}
 	w.Allow("n1", ns, storage.Read|storage.Write)
 	w.engine = newEngine(t, Options{})
@@ -42,7 +44,7 @@ func drilled(t *testing.T) (w *fixture, second *storagetest.Storage) {
 		t.Fatal(err)
 	}
 
-	offer := storage.Offer{
+	offer := backend.Offer{
 		Namespace: ns,
 		Name:      "kopia.repository",
 		Size:      int64(len(data)),

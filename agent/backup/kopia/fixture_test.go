@@ -18,14 +18,16 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/agent/storage"
-	"bcm/agent/storage/storagetest"
-
 	"github.com/hashicorp/go-hclog"
 	"github.com/kopia/kopia/repo/encryption"
 	"github.com/kopia/kopia/repo/format"
 	khashing "github.com/kopia/kopia/repo/hashing"
+
+	"bcm/agent/backup"
+	"bcm/agent/storage"
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/disk"
+	"bcm/agent/storage/storagetest"
 )
 
 const ns = "ns1"
@@ -50,7 +52,7 @@ type fixture struct {
 // newFixture starts a storage with an empty namespace.
 func newFixture(t *testing.T, opt Options) *fixture {
 	t.Helper()
-	return newFixtureOn(t, storagetest.Start(t, storage.Options{MinAge: time.Nanosecond}), opt)
+	return newFixtureOn(t, storagetest.Start(t, disk.Options{MinAge: time.Nanosecond}), opt)
 }
 
 func newFixtureOn(t *testing.T, s *storagetest.Storage, opt Options) *fixture {
@@ -74,7 +76,7 @@ func newFixtureOn(t *testing.T, s *storagetest.Storage, opt Options) *fixture {
 // creating one is slow.
 func newRepository(t *testing.T, opt Options) *fixture {
 	t.Helper()
-	return newRepositoryOn(t, storagetest.Start(t, storage.Options{MinAge: time.Nanosecond}), opt)
+	return newRepositoryOn(t, storagetest.Start(t, disk.Options{MinAge: time.Nanosecond}), opt)
 }
 
 func newRepositoryOn(t *testing.T, s *storagetest.Storage, opt Options) *fixture {
@@ -92,7 +94,7 @@ func newRepositoryOn(t *testing.T, s *storagetest.Storage, opt Options) *fixture
 // create makes the repository from a template.
 func (w *fixture) create(template []byte) {
 	w.t.Helper()
-	offer := storage.Offer{
+	offer := backend.Offer{
 		Namespace: ns,
 		Name:      "kopia.repository",
 		Size:      int64(len(template)),

@@ -11,15 +11,16 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/agent/storage"
-	wire "bcm/agent/storage/blob"
-	"bcm/agent/storage/storagetest"
-
 	"github.com/kopia/kopia/repo"
 	kblob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/maintenance"
+
+	"bcm/agent/backup"
+	"bcm/agent/storage"
+	wire "bcm/agent/storage/blob"
+	"bcm/agent/storage/disk"
+	"bcm/agent/storage/storagetest"
 )
 
 // blobs returns the storage's files with blobs of a kind.
@@ -144,7 +145,7 @@ func TestHealingWithoutSource(t *testing.T) {
 	c := &clock{}
 	w := newRepositoryOn(
 		t,
-		storagetest.Start(t, storage.Options{MinAge: time.Nanosecond, Clock: c.now}),
+		storagetest.Start(t, disk.Options{MinAge: time.Nanosecond, Clock: c.now}),
 		Options{now: c.now},
 	)
 

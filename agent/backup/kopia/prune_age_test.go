@@ -6,11 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kopia/kopia/repo/maintenance"
+
 	"bcm/agent/backup"
 	"bcm/agent/storage"
+	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
-
-	"github.com/kopia/kopia/repo/maintenance"
 )
 
 // clock is the clock of the storage and the engine.
@@ -23,7 +24,7 @@ func (c *clock) advance(d time.Duration) { c.ahead.Add(int64(d)) }
 // hour. Storage and engine use the given clock.
 func aged(t *testing.T, c *clock) (w *fixture, keep string) {
 	t.Helper()
-	w = newRepositoryOn(t, storagetest.Start(t, storage.Options{MinAge: time.Hour, Clock: c.now}), Options{now: c.now})
+	w = newRepositoryOn(t, storagetest.Start(t, disk.Options{MinAge: time.Hour, Clock: c.now}), Options{now: c.now})
 	w.Allow("n1", ns, storage.Read|storage.Write|storage.Delete)
 	useless, keep := t.TempDir(), t.TempDir()
 	writeRandomFiles(t, useless, 20, 120_000) // whole packs, because kopia frees nothing smaller
@@ -100,7 +101,7 @@ func TestPruneWithSafetyMargins(t *testing.T) {
 // Even if no snapshot is ever deleted, pruning combines the indexes of many backups.
 func TestPruneCompactsIndexes(t *testing.T) {
 	c := &clock{}
-	w := newRepositoryOn(t, storagetest.Start(t, storage.Options{MinAge: time.Hour, Clock: c.now}), Options{now: c.now})
+	w := newRepositoryOn(t, storagetest.Start(t, disk.Options{MinAge: time.Hour, Clock: c.now}), Options{now: c.now})
 	w.Allow("n1", ns, storage.Read|storage.Write|storage.Delete)
 	keep := t.TempDir()
 

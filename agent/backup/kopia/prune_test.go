@@ -8,11 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kopia/kopia/repo/maintenance"
+
 	"bcm/agent/backup"
 	"bcm/agent/storage"
+	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
-
-	"github.com/kopia/kopia/repo/maintenance"
 )
 
 // lease is valid until lost is set.
@@ -34,7 +35,7 @@ func garbage(t *testing.T, size int) (w *fixture, keep string) {
 	c := &clock{}
 	w = newRepositoryOn(
 		t,
-		storagetest.Start(t, storage.Options{MinAge: time.Nanosecond, Clock: c.now}),
+		storagetest.Start(t, disk.Options{MinAge: time.Nanosecond, Clock: c.now}),
 		Options{now: c.now},
 	)
 

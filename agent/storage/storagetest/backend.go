@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/storage"
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 )
 
@@ -19,38 +19,38 @@ const MinAge = time.Hour
 
 // BackendTest opens an empty backend with the minimum age [MinAge] that keeps deleted blobs for
 // a day. It must use clock for all times.
-type BackendTest func(t *testing.T, clock func() time.Time) storage.Backend
+type BackendTest func(t *testing.T, clock func() time.Time) backend.Backend
 
 // TestBackend tests what [storage.Backend] promises.
 func TestBackend(t *testing.T, open BackendTest) {
-	for name, test := range map[string]func(*backend){
-		"blobs are stored whole or not at all": (*backend).storesWhole,
-		"blobs never change":                   (*backend).keepsContent,
-		"lists are sorted":                     (*backend).lists,
-		"young blobs can't be deleted":         (*backend).keepsYoung,
-		"the past can be read":                 (*backend).readsPast,
-		"quotas hold":                          (*backend).limits,
-		"a scrub finds nothing":                (*backend).scrubs,
+	for name, test := range map[string]func(*backendEnv){
+		"blobs are stored whole or not at all": (*backendEnv).storesWhole,
+		"blobs never change":                   (*backendEnv).keepsContent,
+		"lists are sorted":                     (*backendEnv).lists,
+		"young blobs can't be deleted":         (*backendEnv).keepsYoung,
+		"the past can be read":                 (*backendEnv).readsPast,
+		"quotas hold":                          (*backendEnv).limits,
+		"a scrub finds nothing":                (*backendEnv).scrubs,
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := &backend{T: t, now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)}
+			b := &backendEnv{T: t, now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)}
 			b.Backend = open(t, func() time.Time { return b.now })
 			test(b)
 		})
 	}
 }
 
-// backend is a backend under test with its clock.
-type backend struct {
+// backendEnv is a backend under test with its clock.
+type backendEnv struct {
 	*testing.T
-	storage.Backend
+	backend.Backend
 	now time.Time
 }
 
 const namespace = "r1"
 
-func offer(name, content string) (storage.Offer, io.Reader) {
-	return storage.Offer{
+func offer(name, content string) (backend.Offer, io.Reader) {
+	return backend.Offer{
 		Namespace: namespace,
 		Name:      name,
 		Size:      int64(len(content)),
@@ -58,7 +58,7 @@ func offer(name, content string) (storage.Offer, io.Reader) {
 	}, bytes.NewReader([]byte(content))
 }
 
-func (b *backend) put(name, content string) {
+func (b *backendEnv) put(name, content string) {
 	b.Helper()
 	if _, err := b.Put(offer(name, content)); err != nil {
 		b.Fatalf("put %s: %v", name, err)
@@ -66,7 +66,7 @@ func (b *backend) put(name, content string) {
 }
 
 // content returns the content of a blob, "" if it is missing.
-func (b *backend) content(name string, asOf time.Time) string {
+func (b *backendEnv) content(name string, asOf time.Time) string {
 	b.Helper()
 	r, err := b.GetAsOf(namespace, name, asOf)
 	if errors.Is(err, blob.ErrMissing) {
@@ -85,7 +85,7 @@ func (b *backend) content(name string, asOf time.Time) string {
 	return string(data)
 }
 
-func (b *backend) names(prefix string, asOf time.Time) (names []string) {
+func (b *backendEnv) names(prefix string, asOf time.Time) (names []string) {
 	b.Helper()
 	all, err := b.List(namespace, prefix, asOf)
 	if err != nil {
@@ -99,7 +99,7 @@ func (b *backend) names(prefix string, asOf time.Time) (names []string) {
 	return names
 }
 
-func (b *backend) storesWhole() {
+func (b *backendEnv) storesWhole() {
 	b.put("p1", "data")
 	b.put("p0", "")
 	if got := b.content("p1", time.Time{}); got != "data" {
@@ -114,7 +114,7 @@ func (b *backend) storesWhole() {
 		b.Error("a wrong checksum was accepted")
 	}
 
-	_, err := b.Put(storage.Offer{Namespace: namespace, Name: "../p3"}, bytes.NewReader(nil))
+	_, err := b.Put(backend.Offer{Namespace: namespace, Name: "../p3"}, bytes.NewReader(nil))
 	if !errors.Is(err, blob.ErrName) {
 		b.Errorf("a bad name: %v", err)
 	}
@@ -128,7 +128,7 @@ func (b *backend) storesWhole() {
 	}
 }
 
-func (b *backend) keepsContent() {
+func (b *backendEnv) keepsContent() {
 	b.put("p1", "first")
 	info, err := b.Put(offer("p1", "second"))
 	if !errors.Is(err, blob.ErrExists) || info.Sum != sha256.Sum256([]byte("first")) {
@@ -147,7 +147,7 @@ func (b *backend) keepsContent() {
 	}
 }
 
-func (b *backend) lists() {
+func (b *backendEnv) lists() {
 	for _, name := range []string{"q2", "p9", "p10", "q1"} {
 		b.put(name, name)
 	}
@@ -165,7 +165,7 @@ func (b *backend) lists() {
 	}
 }
 
-func (b *backend) keepsYoung() {
+func (b *backendEnv) keepsYoung() {
 	b.put("p1", "data")
 	b.put("s1", "session")
 	if err := b.Delete(namespace, "p1", false); !errors.Is(err, blob.ErrYoung) {
@@ -187,7 +187,7 @@ func (b *backend) keepsYoung() {
 	}
 }
 
-func (b *backend) readsPast() {
+func (b *backendEnv) readsPast() {
 	b.put("p1", "old")
 	before := b.now.Add(time.Minute)
 	b.now = b.now.Add(2 * MinAge)
@@ -209,7 +209,7 @@ func (b *backend) readsPast() {
 	}
 }
 
-func (b *backend) limits() {
+func (b *backendEnv) limits() {
 	o, body := offer("p1", "12345")
 	o.Quota = 8
 	if _, err := b.Put(o, body); err != nil {
@@ -223,18 +223,18 @@ func (b *backend) limits() {
 	}
 }
 
-func (b *backend) scrubs() {
+func (b *backendEnv) scrubs() {
 	b.put("p1", "data")
 	b.put("q1", "directory")
-	report, err := b.Scrub(context.Background(), namespace, "run", storage.Throttle{},
-		func(_, _ storage.ScrubReport) {})
+	report, err := b.Scrub(context.Background(), namespace, "run", backend.Throttle{},
+		func(_, _ backend.ScrubReport) {})
 	if err != nil || report.Blobs != 2 || report.Bytes != 13 || report.Found != 0 {
 		b.Errorf("%+v, %v", report, err)
 	}
 	if lost := b.Lost(namespace); len(lost) > 0 {
 		b.Errorf("lost: %q", lost)
 	}
-	if gone, err := b.GiveUp(context.Background(), namespace, []string{"p1"}, storage.Throttle{}); gone != 0 {
+	if gone, err := b.GiveUp(context.Background(), namespace, []string{"p1"}, backend.Throttle{}); gone != 0 {
 		b.Errorf("a blob that is there was given up: %v", err)
 	}
 }

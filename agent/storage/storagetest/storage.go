@@ -14,6 +14,7 @@ import (
 	"bcm/agent"
 	"bcm/agent/storage"
 	"bcm/agent/storage/blob"
+	"bcm/agent/storage/disk"
 	"bcm/fsm"
 	"bcm/fsm/grid"
 	"bcm/pki"
@@ -29,12 +30,12 @@ type Storage struct {
 	ID     string
 	URL    string
 	Dir    string
-	Store  *storage.Store
+	Store  *disk.Store
 	Grants *storage.Grants
 	Server *storage.Server
 
 	t    testing.TB
-	opt  storage.Options
+	opt  disk.Options
 	ca   *pki.CA
 	addr string
 	tls  *tls.Config
@@ -48,7 +49,7 @@ type Storage struct {
 }
 
 // Start starts a storage that runs until the test ends. It has no grants.
-func Start(t testing.TB, opt storage.Options) *Storage {
+func Start(t testing.TB, opt disk.Options) *Storage {
 	t.Helper()
 	ca, err := pki.NewCA("test", time.Now())
 	if err != nil {
@@ -59,12 +60,12 @@ func Start(t testing.TB, opt storage.Options) *Storage {
 }
 
 // Beside starts another storage of the same cluster.
-func (s *Storage) Beside(id string, opt storage.Options) *Storage {
+func (s *Storage) Beside(id string, opt disk.Options) *Storage {
 	s.t.Helper()
 	return start(s.t, id, s.ca, opt)
 }
 
-func start(t testing.TB, id string, ca *pki.CA, opt storage.Options) *Storage {
+func start(t testing.TB, id string, ca *pki.CA, opt disk.Options) *Storage {
 	t.Helper()
 	s := &Storage{
 		ID:     id,
@@ -142,7 +143,7 @@ func (s *Storage) Reopen() {
 // open opens the directory and creates a server for it.
 func (s *Storage) open() {
 	s.t.Helper()
-	store, err := storage.Open(s.Dir, s.opt, hclog.NewNullLogger())
+	store, err := disk.Open(s.Dir, s.opt, hclog.NewNullLogger())
 	if err != nil {
 		s.t.Fatal(err)
 	}

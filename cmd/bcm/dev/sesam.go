@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"bcm/agent"
-	"bcm/agent/sesam"
+	"bcm/agent/sesam/rest"
 	"bcm/fsm/grid"
 	"bcm/pki"
 )
@@ -74,10 +74,10 @@ func (g *localGrid) registerSesam(ctx context.Context) error {
 		}
 
 		var s FileServer
-		var shown sesam.Certificate
+		var shown rest.Certificate
 		err := poll(ctx, startLimit, func(ctx context.Context) (err error) {
 			if s, err = m.readySesam(g.o.dir); err == nil {
-				shown, err = sesam.Probe(ctx, s.URL)
+				shown, err = rest.Probe(ctx, s.URL)
 			}
 			return err
 		})

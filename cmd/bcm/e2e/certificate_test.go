@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/sesam"
+	"bcm/agent/sesam/rest"
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/pki"
 )
@@ -132,7 +132,7 @@ exec %s reload --data-dir %s
 	served := func(id string) string {
 		t.Helper()
 		c := g.certificateIs(id, "active")
-		is, err := sesam.Probe(t.Context(), g.file.Sesam[0].URL)
+		is, err := rest.Probe(t.Context(), g.file.Sesam[0].URL)
 		check(t, err)
 
 		if is.Fingerprint != c.Fingerprint {

@@ -10,16 +10,16 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"bcm/agent/statecopy"
-	"bcm/agent/storage"
+	"bcm/agent/storage/disk"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
 	"bcm/kit"
-
-	"github.com/spf13/cobra"
 )
 
 // kitFlags select a source for a recovery that is encrypted with a passphrase.
@@ -105,7 +105,7 @@ func (k *openedKit) source() (source, error) {
 // openKit opens a recovery kit, or a copy of the state from a storage. unlock returns its
 // key.
 func openKit(path string, unlock func(kit.Lock) (*kit.Key, error)) (*openedKit, error) {
-	f, err := storage.OpenFile(path)
+	f, err := disk.OpenFile(path)
 	if err != nil {
 		return nil, err
 	}

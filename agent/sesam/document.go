@@ -1,0 +1,84 @@
+package sesam
+
+import (
+	"encoding/json"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/agent/sesam/rest"
+	"bcm/fsm"
+	"bcm/fsm/access"
+)
+
+// lastChange returns when and by whom an object was last changed, as far as the server says. Some
+// kinds of objects have a time in milliseconds. No member for the user's name is documented, so
+// the likely ones are tried.
+func lastChange(o rest.Object) (at fsm.Time, by string) {
+	ms := o.Number("mtime")
+	if ms > 0 && ms < math.MaxInt64/1_000_000 {
+		at = fsm.Time(ms) * 1_000_000
+	} else if t, err := time.Parse(time.RFC3339, o.Text("mtime")); err == nil {
+		at = fsm.At(t)
+	}
+
+	for _, name := range []string{"modifiedBy", "lastModifiedBy", "changedBy", "muser"} {
+		if by = o.Text(name); by == "" {
+			by = o.Object(name).Text("name")
+		}
+		if by != "" {
+			break
+		}
+	}
+
+	return at, by[:min(len(by), maxAuthor)]
+}
+
+// withDocument completes one with the object's JSON and its last change.
+func withDocument(o rest.Object, one fsm.Observed) fsm.Observed {
+	one.Doc = documentOf(o)
+	one.Changed, one.ChangedBy = lastChange(o)
+	return one
+}
+
+// maxAuthor is the maximum length of the name in ChangedBy.
+const maxAuthor = 128
+
+// secretNames are substrings of the names of members that may hold secrets.
+var secretNames = []string{"password", "secret", "privatekey", "hash", "token"}
+
+// documentOf returns the object as JSON without possible secrets, nil if it is too large for the
+// cluster's state.
+func documentOf(o rest.Object) []byte {
+	data, err := json.Marshal(withoutSecrets(map[string]any(o)))
+	if err != nil || len(data) > access.MaxRemoteDoc { // it was decoded from JSON, so encoding can't fail
+		return nil
+	}
+	return data
+}
+
+// withoutSecrets removes members that may hold secrets, at every depth.
+func withoutSecrets(v any) any {
+	switch v := v.(type) {
+	case map[string]any:
+		open := make(map[string]any, len(v))
+		for name, in := range v {
+			if !slices.ContainsFunc(secretNames, func(s string) bool {
+				return strings.Contains(strings.ToLower(name), s)
+			}) {
+				open[name] = withoutSecrets(in)
+			}
+		}
+
+		return open
+	case []any:
+		open := make([]any, len(v))
+		for i, in := range v {
+			open[i] = withoutSecrets(in)
+		}
+		return open
+	}
+
+	return v
+}

@@ -1,0 +1,220 @@
+package forward
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"bcm/agent/sesam/rest"
+	"bcm/fsm"
+)
+
+// Carrier forwards clients' requests to servers, unchanged or in the session of an account. It
+// pools connections per server and keeps one session per account. Its methods are safe for
+// concurrent use.
+type Carrier struct {
+	self    string
+	through Through
+	mu      sync.Mutex
+	pools   map[poolKey]*serverPool
+}
+
+// Through connects to a port of a server through another node.
+type Through interface {
+	Dial(ctx context.Context, node, server string, port uint16) (net.Conn, error)
+}
+
+type poolKey struct {
+	server, account string
+}
+
+// Limits for forwarded requests.
+const (
+	responseTimeout = time.Minute // until the response starts
+	maxIdle         = 256         // idle connections per server
+	maxBuffered     = 1 << 20     // size of a request body that is buffered so that it can be repeated
+)
+
+// NewCarrier returns a Carrier for the manager with the id self. It connects through another
+// node to servers that only that node can reach.
+func NewCarrier(self string, through Through) *Carrier {
+	return &Carrier{
+		self:    self,
+		through: through,
+		pools:   make(map[poolKey]*serverPool),
+	}
+}
+
+// To returns a transport that forwards requests unchanged. It uses the address and fingerprint
+// of access, but not the account.
+func (c *Carrier) To(access fsm.ServerAccess) http.RoundTripper {
+	access.Account = ""
+	access.Password = ""
+	access.Said = 0
+	return c.poolFor(access).transport
+}
+
+// As returns a transport that forwards requests in a session of the account. It logs in when
+// needed, and again if the server has ended the session.
+func (c *Carrier) As(access fsm.ServerAccess) http.RoundTripper { return c.poolFor(access) }
+
+// poolFor returns the connections to a server, with new ones if its access settings have changed.
+func (c *Carrier) poolFor(access fsm.ServerAccess) *serverPool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	id := poolKey{access.ID, access.Account}
+	l := c.pools[id]
+	if l == nil || !rest.SameAccess(l.Access, access) {
+		if l != nil {
+			l.transport.shutdown()
+			go l.logout()
+		}
+
+		dialServer := func(ctx context.Context, _, address string) (net.Conn, error) {
+			return c.Dial(ctx, access, address)
+		}
+		t := rest.Transport(access.Fingerprint)
+
+		t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := dialServer(ctx, network, address)
+			return ignoreWriteErrors{conn}, err
+		}
+
+		t.ResponseHeaderTimeout = responseTimeout
+		t.MaxConnsPerHost = 0
+		t.MaxIdleConnsPerHost = maxIdle
+		t.MaxIdleConns = 0
+		t.WriteBufferSize, t.ReadBufferSize = 32<<10, 32<<10
+		l = &serverPool{Client: rest.NewClient(access, dialServer), transport: &directTransport{Transport: t}}
+		c.pools[id] = l
+	}
+
+	return l
+}
+
+// Dial connects to host:port. If the server is reached through another node, the host must be
+// the one in the server's registration.
+func (c *Carrier) Dial(ctx context.Context, access fsm.ServerAccess, address string) (net.Conn, error) {
+	if access.Via == "" || access.Via == c.self {
+		return rest.Dial(ctx, "tcp", address)
+	}
+
+	host, port, err := rest.SplitAddress(address)
+	own, _, ownErr := rest.SplitAddress(rest.HostPort(access))
+	if err != nil || ownErr != nil || host != own {
+		return nil, fmt.Errorf("%s is not on the host of the server: %w", address, errors.Join(err, ownErr))
+	}
+
+	return c.through.Dial(ctx, access.Via, access.ID, port)
+}
+
+// ignoreWriteErrors is a connection that hides write errors. A server may respond to a large
+// request and stop reading it. Without this, http.Transport would discard the response when it
+// can't send the rest.
+type ignoreWriteErrors struct{ net.Conn }
+
+// Write reports success unless the connection was closed locally; reading shows what the server
+// did.
+func (l ignoreWriteErrors) Write(p []byte) (int, error) {
+	if n, err := l.Conn.Write(p); errors.Is(err, net.ErrClosed) {
+		return n, err
+	}
+	return len(p), nil
+}
+
+// Close logs out of all sessions, as far as ctx allows, and closes idle connections.
+func (c *Carrier) Close(ctx context.Context) {
+	c.mu.Lock()
+	all := c.pools
+	c.pools = make(map[poolKey]*serverPool)
+	c.mu.Unlock()
+
+	for _, l := range all {
+		l.Close(ctx)
+		l.transport.shutdown()
+	}
+}
+
+// serverPool holds the connections to one server. client manages the sessions. Forwarded requests
+// have connections of their own, so neither delays the other.
+type serverPool struct {
+	*rest.Client
+	transport *directTransport
+	busy      sync.RWMutex // read-locked by requests in progress
+}
+
+// logout logs out after the line was replaced and its requests have ended.
+func (l *serverPool) logout() {
+	l.busy.Lock()
+	defer l.busy.Unlock()
+	l.Close(context.Background())
+}
+
+// RoundTrip forwards one request in the account's session.
+func (l *serverPool) RoundTrip(req *http.Request) (*http.Response, error) {
+	l.busy.RLock()
+	defer l.busy.RUnlock()
+
+	body, err := repeatable(req)
+	if err != nil {
+		return nil, err
+	}
+
+	if body == nil && req.Body != nil { // the body can't be repeated, so make sure first that the session is valid
+		_, err := l.Get(req.Context(), rest.PathV2+"server/info")
+		if errors.Is(err, rest.ErrLogin) || errors.Is(err, rest.ErrUnreachable) {
+			return nil, err
+		}
+	}
+
+	for readAgain := false; ; readAgain = true {
+		session, err := l.Login(req.Context())
+		if err != nil {
+			return nil, err
+		}
+
+		out := req.Clone(req.Context())
+		out.Header.Set(rest.SessionHeader, session)
+		if body != nil {
+			out.Body = io.NopCloser(bytes.NewReader(body))
+			out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
+		}
+
+		resp, err := l.transport.RoundTrip(out)
+		if err != nil || resp.StatusCode != http.StatusUnauthorized {
+			return resp, err
+		}
+
+		resp.Body.Close()
+		l.DropSession(session)
+		if readAgain || body == nil && req.Body != nil {
+			return nil, fmt.Errorf("%w: it rejected the new session of the account", rest.ErrLogin)
+		}
+	}
+}
+
+// repeatable reads a small body so that it can be sent again. It returns nil if there is no
+// body or it is too large.
+func repeatable(req *http.Request) ([]byte, error) {
+	if req.Body == http.NoBody {
+		return []byte{}, nil
+	}
+	if req.Body == nil || req.ContentLength <= 0 || req.ContentLength > maxBuffered {
+		return nil, nil
+	}
+	defer req.Body.Close()
+
+	data := make([]byte, req.ContentLength)
+	if _, err := io.ReadFull(req.Body, data); err != nil {
+		return nil, fmt.Errorf("the request body is incomplete: %w", err)
+	}
+
+	return data, nil
+}

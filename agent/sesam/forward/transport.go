@@ -1,0 +1,152 @@
+package forward
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+)
+
+// directTransport sends requests that only read, and reads and writes the connection in the
+// caller's goroutine. http.Transport passes each request and response between goroutines, which
+// costs a fifth of the time of a small request. Requests with a body and upgrades use the embedded
+// http.Transport, which also has the settings for connections.
+type directTransport struct {
+	*http.Transport
+
+	mu      sync.Mutex
+	idle    []*directConn // most recently used last
+	pruning bool
+	closed  bool // keeps no connections any more
+}
+
+// errSilent says that a connection ended before an answer began.
+var errSilent = errors.New("the server closed the connection without an answer")
+
+// RoundTrip sends one request. Like http.Transport, it repeats the request if a pooled
+// connection turns out to be closed. It skips interim responses.
+func (s *directTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	reads := req.Method == http.MethodGet || req.Method == http.MethodHead
+	if !reads || req.Body != nil && req.Body != http.NoBody || req.Header["Upgrade"] != nil {
+		return s.Transport.RoundTrip(req)
+	}
+
+	for {
+		w := s.take()
+		kept := w != nil
+		if !kept {
+			var err error
+			if w, err = s.open(req.Context(), req.URL.Host, req.URL.Hostname()); err != nil {
+				return nil, err
+			}
+		}
+
+		resp, err := w.ask(req, s.ResponseHeaderTimeout)
+		if err == nil {
+			return resp, nil
+		}
+
+		w.end()
+		if !kept || !errors.Is(err, errSilent) || req.Context().Err() != nil {
+			return nil, err
+		}
+	}
+}
+
+// open connects to a server.
+func (s *directTransport) open(ctx context.Context, address, host string) (*directConn, error) {
+	if _, _, err := net.SplitHostPort(address); err != nil {
+		address = net.JoinHostPort(host, "443")
+	}
+
+	conn, err := s.DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+
+	config := s.TLSClientConfig.Clone()
+	config.ServerName = host
+	secure := tls.Client(conn, config)
+	ctx, cancel := context.WithTimeout(ctx, s.TLSHandshakeTimeout)
+	defer cancel()
+
+	if err := secure.HandshakeContext(ctx); err != nil {
+		return nil, errors.Join(fmt.Errorf("TLS: %w", err), conn.Close())
+	}
+
+	return newDirectConn(secure, s), nil
+}
+
+// take removes a connection from the pool, nil if there is none.
+func (s *directTransport) take() *directConn {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	last := len(s.idle) - 1
+	if last < 0 {
+		return nil
+	}
+
+	w := s.idle[last]
+	s.idle = slices.Delete(s.idle, last, last+1)
+	return w
+}
+
+// keep returns an idle connection to the pool.
+func (s *directTransport) keep(w *directConn) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.closed || len(s.idle) >= s.MaxIdleConnsPerHost {
+		w.end()
+		return
+	}
+
+	w.idleSince = time.Now()
+	s.idle = append(s.idle, w)
+	if !s.pruning {
+		s.pruning = true
+		time.AfterFunc(s.IdleConnTimeout, s.prune)
+	}
+}
+
+// prune closes connections that have been idle for too long.
+func (s *directTransport) prune() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	newResult := slices.IndexFunc(s.idle, func(w *directConn) bool {
+		return time.Since(w.idleSince) < s.IdleConnTimeout
+	})
+	if newResult < 0 {
+		newResult = len(s.idle)
+	}
+
+	for _, w := range s.idle[:newResult] {
+		w.end()
+	}
+
+	s.idle = slices.Delete(s.idle, 0, newResult)
+	if s.pruning = len(s.idle) > 0; s.pruning {
+		time.AfterFunc(s.IdleConnTimeout-time.Since(s.idle[0].idleSince), s.prune)
+	}
+}
+
+// shutdown closes idle connections, and all others once they become idle.
+func (s *directTransport) shutdown() {
+	s.CloseIdleConnections()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.closed = true
+	for _, w := range s.idle {
+		w.end()
+	}
+
+	s.idle = nil
+}

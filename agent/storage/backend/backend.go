@@ -1,0 +1,84 @@
+package backend
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"bcm/agent/storage/blob"
+)
+
+// Backend stores blobs in namespaces. [storage.Server] and [storage.Role] need nothing else of it.
+// [disk.Store], which uses a directory, is the first implementation; storagetest.TestBackend tests
+// any.
+//
+// A blob that Put has accepted is durable. It is visible as a whole or not at all, and never
+// changes, except for [Offer.Replace]. Errors wrap those of package blob. All methods are safe
+// for concurrent use.
+type Backend interface {
+	// Put stores a blob of exactly o.Size bytes.
+	Put(o Offer, body io.Reader) (blob.Info, error)
+	// GetAsOf opens a blob as it was at a time, or as it is now if that is zero.
+	GetAsOf(ns, name string, asOf time.Time) (*Reader, error)
+	// List returns the blobs whose names begin with prefix, sorted by name, as of a time.
+	List(ns, prefix string, asOf time.Time) ([]blob.Info, error)
+	// Delete removes a blob that has reached the minimum age, or any with anyAge.
+	Delete(ns, name string, anyAge bool) error
+
+	// Stored returns the space that a namespace uses.
+	Stored(ns string) NamespaceUsage
+	// Lost returns the sorted names of blobs that should exist but can't be read.
+	Lost(ns string) []string
+	// GiveUp makes the backend no longer expect the given lost blobs. It skips those that are
+	// back, and returns the number of the others.
+	GiveUp(ctx context.Context, ns string, names []string, t Throttle) (int64, error)
+	// Scrub reads all blobs of a namespace and compares them with their checksums. Damaged and
+	// missing ones count as lost afterwards. An interrupted scrub continues where it stopped
+	// if it is started again for the same run.
+	Scrub(ctx context.Context, ns, run string, t Throttle, progress func(done, all ScrubReport)) (ScrubReport, error)
+}
+
+// Reader is an open blob. It stays readable when the blob is deleted.
+type Reader struct {
+	io.ReadSeekCloser
+	blob.Info
+}
+
+// Offer describes a blob to store.
+type Offer struct {
+	Namespace, Name string
+	Size            int64
+	Sum             [32]byte // SHA-256 of the content
+	Replace         bool     // replace an existing blob of that name
+	Quota           int64    // maximum size of the namespace in bytes; 0 means unlimited
+	// Created is when the copied storage stored the blob; zero means now.
+	Created time.Time
+}
+
+// ScrubReport is the result of a scrub so far.
+type ScrubReport struct {
+	Blobs    int64    `json:"blobs"` // read
+	Bytes    int64    `json:"bytes"`
+	Found    int64    `json:"found"`   // damaged or missing blobs
+	Strays   int64    `json:"strays"`  // files that aren't blobs
+	Problems []string `json:"problem"` // descriptions of the first of both
+}
+
+func (r *ScrubReport) AddProblem(name, why string) {
+	if len(r.Problems) < MaxProblems {
+		r.Problems = append(r.Problems, name+": "+why)
+	}
+}
+
+// MaxProblems is the maximum number of problems in a report.
+const MaxProblems = 50
+
+// NamespaceUsage is the space used by one namespace.
+type NamespaceUsage struct {
+	Namespace string
+	Blobs     int
+	Used      int64
+	Deleted   int64 // part of Used: deleted blobs that are still kept
+	Lost      int
+	Reserved  int64 // uploads in progress
+}

@@ -1,0 +1,188 @@
+package disk
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"bcm/agent"
+)
+
+const (
+	// maxClockDrift is the difference between the host's clock and the elapsed time from which the
+	// clock counts as changed.
+	maxClockDrift = time.Minute
+	// maxClosed is how long a store may have been closed before its time is no longer trusted.
+	// An open store records the time every hour.
+	maxClosed = 2 * sampleEvery
+	// maxPeriods is how many earlier periods are kept: those of a storage that was off every night
+	// for a year.
+	maxPeriods = 366
+)
+
+// clock provides the time by which blobs age. It follows the host's clock when that is
+// corrected or the host was suspended. Such a jump makes no blob older: only the periods
+// between jumps count.
+type clock struct {
+	hostNow func() time.Time     // the host's clock
+	passed  func() time.Duration // since the start of the process, independent of changes to the clock
+	path    string               // of the file with the state below
+	log     hclog.Logger
+
+	mu      sync.Mutex
+	began   time.Time // estimated time at which passed was 0
+	since   int64     // time of the last jump; 0 if there was none
+	until   int64     // latest time used before it
+	earlier []period  // the periods before it, oldest first
+}
+
+// period is a time without a jump, by the clock as it was then. All times are in nanoseconds
+// since 1970.
+type period struct{ from, to int64 }
+
+// newClock returns the clock of the store in dir.
+func newClock(dir string, hostNow func() time.Time, passed func() time.Duration, log hclog.Logger) *clock {
+	return &clock{
+		hostNow: hostNow,
+		passed:  passed,
+		path:    filepath.Join(dir, "clock"),
+		log:     log,
+		began:   hostNow().Round(0).Add(-passed()),
+	}
+}
+
+// hostClock returns the host's clock and a monotonic one, or a test's replacement for both.
+func hostClock(tell func() time.Time) (hostNow func() time.Time, passed func() time.Duration) {
+	if tell == nil {
+		tell = time.Now // its values include a monotonic reading until they are rounded
+	}
+	start := tell()
+	return tell, func() time.Duration { return tell().Sub(start) }
+}
+
+// open compares the host's clock with the last recorded time, or with that of the newest blob
+// (zero if there is none), because the clock may have been changed while the store was closed.
+func (c *clock) open(newest time.Time) error {
+	data, err := os.ReadFile(c.path)
+	if ignoreMissing(err) != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	last := newest
+	var since, until, noted int64
+	text := bytes.NewReader(data)
+	if _, bad := fmt.Fscan(text, &since, &until, &noted); bad == nil {
+		last = time.Unix(0, noted)
+		c.since = since
+		c.until = until
+		for {
+			var p period
+			if _, end := fmt.Fscan(text, &p.from, &p.to); end != nil {
+				break
+			}
+			c.earlier = append(c.earlier, p)
+		}
+	}
+
+	now := c.now()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	away := now.Sub(last)
+	if !last.IsZero() && (away < -maxClockDrift || away > maxClosed) {
+		c.log.Info(
+			"the storage was off for long or this host's clock was changed: blobs don't age by the difference",
+			"difference", away)
+		c.set(now, last)
+	}
+
+	return nil
+}
+
+// now returns the current time.
+func (c *clock) now() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	now := c.began.Add(c.passed())
+	hostNow := c.hostNow().Round(0)
+	if off := hostNow.Sub(now); off.Abs() > maxClockDrift {
+		c.began = c.began.Add(off)
+		c.log.Warn("this host's clock was changed: blobs don't age by the difference", "difference", off)
+		c.set(hostNow, now)
+		return hostNow
+	}
+
+	return now
+}
+
+// set records a jump of the time. The caller holds the lock.
+func (c *clock) set(now, before time.Time) {
+	c.earlier = append(c.earlier, period{c.since, before.UnixNano()})
+	c.earlier = c.earlier[max(0, len(c.earlier)-maxPeriods):]
+	c.since = now.UnixNano()
+	c.until = max(c.until, before.UnixNano())
+	if err := c.write(now); err != nil {
+		c.log.Error("could not record the change of the host's clock", "error", err)
+	}
+}
+
+// note records the current time for the next process.
+func (c *clock) note() error {
+	now := c.now()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.write(now)
+}
+
+func (c *clock) write(now time.Time) error {
+	text := fmt.Appendf(nil, "%d %d %d\n", c.since, c.until, now.UnixNano())
+	for _, p := range c.earlier {
+		text = fmt.Appendf(text, "%d %d\n", p.from, p.to)
+	}
+
+	// the directory may have been removed, as at the end of a test
+	return ignoreMissing(agent.WriteFile(c.path, text, 0o600))
+}
+
+// age returns the least time that can have passed since at.
+func (c *clock) age(now time.Time, at int64) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	end := now.UnixNano()
+	if at >= c.since && (at <= end || at > c.until) {
+		return time.Duration(end - at)
+	}
+
+	age := end - c.since
+	for _, p := range slices.Backward(c.earlier) {
+		if at >= p.from { // it may be later than p.to, as a crashed process didn't record its end
+			return time.Duration(age + max(0, p.to-at))
+		}
+		age += p.to - p.from
+	}
+
+	return time.Duration(age)
+}
+
+// openClock opens the clock once the store's blobs are loaded.
+func (s *Store) openClock() error {
+	var newest time.Time
+	for _, sp := range s.spaces {
+		for _, e := range sp.blobs {
+			if at := time.Unix(0, e.created); at.After(newest) {
+				newest = at
+			}
+		}
+	}
+
+	return errors.Join(s.clock.open(newest), s.clock.note())
+}

@@ -1,0 +1,76 @@
+package disk
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/blob"
+)
+
+// forget gives up a lost blob: the store no longer expects it. A damaged file in its place goes
+// to the quarantine. If the blob isn't lost, the error wraps [blob.ErrMissing]. The caller
+// holds the blob's commit lock.
+func (s *Store) forget(ns, name string) error {
+	s.mu.RLock()
+	sp := s.spaces[ns]
+	lost := sp != nil && sp.lost[name] != ""
+	s.mu.RUnlock()
+
+	if !lost {
+		return fmt.Errorf("%w: %s", blob.ErrMissing, name)
+	}
+
+	if _, err := os.Lstat(s.path(ns, name)); err == nil {
+		if err := s.quarantine(ns, s.path(ns, name)); err != nil {
+			return err
+		}
+	} else if ignoreMissing(err) != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	s.ledger.note('-', ns, name)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	sp.removeDamagedFile(name)
+	delete(sp.lost, name)
+	s.log.Warn("gave up a lost blob", "namespace", ns, "blob", name)
+
+	return nil
+}
+
+// GiveUp implements [backend.Backend]. It first checks whether the files of the blobs were
+// restored. If too many can't be read, it stops like a scrub: they may be intact on a failing disk.
+func (s *Store) GiveUp(ctx context.Context, ns string, names []string, t backend.Throttle) (n int64, err error) {
+	sc := &scrubRun{store: s, ns: ns, throttle: t}
+	for _, name := range names {
+		if err := sc.check(ctx, name); err != nil {
+			return n, err
+		}
+
+		gone, err := s.giveUp(ns, name)
+		if err != nil {
+			return n, fmt.Errorf("give up blob %s: %w", name, err)
+		}
+		if gone {
+			n++
+		}
+	}
+
+	return n, nil
+}
+
+// giveUp gives up a lost blob. It returns false if the blob is back.
+func (s *Store) giveUp(ns, name string) (bool, error) {
+	lock := s.commit(ns, name)
+	lock.Lock()
+	defer lock.Unlock()
+
+	if _, back := s.lookup(ns, name); back {
+		return false, nil
+	}
+
+	return true, s.forget(ns, name)
+}

@@ -1,0 +1,47 @@
+package disk
+
+import (
+	"fmt"
+
+	"golang.org/x/sys/unix"
+
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/blob"
+)
+
+// minFreeInodes is the number of inodes that blobs may not use. The storage itself and other
+// programs need some.
+const minFreeInodes = 64
+
+// Inodes are the inode counts of a file system. Both are 0 if it creates inodes on demand.
+type Inodes struct{ Total, Free int64 }
+
+func inodesOf(dir string) (Inodes, error) {
+	var st unix.Statfs_t
+	if err := unix.Statfs(dir, &st); err != nil {
+		return Inodes{}, fmt.Errorf("storage: %w", err)
+	}
+	if st.Files == 0 {
+		return Inodes{}, nil
+	}
+
+	return Inodes{int64(st.Files), int64(st.Ffree)}, nil
+}
+
+// Inodes returns the counts of the store's file system.
+func (s *Store) Inodes() (Inodes, error) { return s.inodes(s.dir) }
+
+// checkInodes returns an error if there are too few inodes for a new blob.
+func (s *Store) checkInodes() error {
+	is, err := s.Inodes()
+	if err != nil || is.Total == 0 || is.Free > minFreeInodes {
+		return err
+	}
+
+	return &backend.NoRoomError{
+		Code: blob.CodeFull,
+		Detail: fmt.Sprintf(
+			"the storage's file system has %d free inodes left of %d (see df -i), though it may have free bytes",
+			is.Free, is.Total),
+	}
+}

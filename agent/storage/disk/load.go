@@ -1,0 +1,162 @@
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/sync/errgroup"
+
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/blob"
+)
+
+// loaders is the number of directories read in parallel at start.
+const loaders = 8
+
+// load reads the headers of all blobs into memory and finds missing blobs.
+func (s *Store) load() error {
+	names, err := readLedger(s.ledgerPath())
+	if err != nil {
+		return err
+	}
+	if err := s.loadBlobs(); err != nil {
+		return err
+	}
+
+	for k := range names {
+		sp := s.space(k.ns)
+		_, there := sp.blobs[k.name]
+		if !there && sp.lost[k.name] == "" {
+			s.log.Error("blob missing", "namespace", k.ns, "blob", k.name)
+			sp.lost[k.name] = "missing"
+		}
+	}
+
+	clear(names)
+	for ns, sp := range s.spaces {
+		for name := range sp.blobs {
+			if !blob.Ephemeral(name) {
+				names[blobKey{ns, name}] = true
+			}
+		}
+
+		for name := range sp.lost {
+			names[blobKey{ns, name}] = true
+		}
+	}
+
+	s.ledger, err = newLedger(s.ledgerPath(), names)
+	return err
+}
+
+func (s *Store) ledgerPath() string { return filepath.Join(s.dir, "ledger") }
+
+func (s *Store) loadBlobs() error {
+	names, err := os.ReadDir(s.blobsDir())
+	if err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	var group errgroup.Group
+	group.SetLimit(loaders)
+
+	for _, ns := range names {
+		if blob.CheckNamespace(ns.Name()) != nil || !ns.IsDir() {
+			s.log.Warn("ignoring a file that is not a namespace", "name", ns.Name())
+			continue
+		}
+		s.space(ns.Name())
+	}
+
+	for name := range s.spaces {
+		shards, err := os.ReadDir(filepath.Join(s.blobsDir(), name))
+		if err != nil {
+			return fmt.Errorf("storage: %w", err)
+		}
+
+		for _, shard := range shards {
+			group.Go(func() error { return s.loadShard(name, filepath.Join(s.blobsDir(), name, shard.Name())) })
+		}
+	}
+
+	return group.Wait()
+}
+
+func (s *Store) loadShard(ns, dir string) error {
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	for _, file := range files {
+		path := filepath.Join(dir, file.Name())
+		h, err := s.loadOne(ns, path)
+		if errors.Is(err, backend.ErrCorrupt) {
+			s.log.Error("ignoring a file that is not a complete blob", "file", path, "error", err)
+		} else if err != nil {
+			return fmt.Errorf("storage: %s: %w", path, err)
+		}
+
+		s.mu.Lock()
+		if err != nil {
+			s.spaces[ns].damaged++
+			if !errors.Is(err, errMisplaced) && !blob.Ephemeral(file.Name()) {
+				s.spaces[ns].lost[file.Name()] = inPlace
+			}
+		} else {
+			s.spaces[ns].add(file.Name(), h)
+		}
+
+		s.mu.Unlock()
+	}
+
+	return nil
+}
+
+// inPlace is the reason of a lost blob whose damaged file is still at its path.
+const inPlace = "damaged"
+
+// removeDamagedFile updates the count of damaged files when one leaves its path. The caller holds
+// the store's lock.
+func (sp *space) removeDamagedFile(name string) {
+	if sp.lost[name] == inPlace {
+		sp.damaged = max(0, sp.damaged-1)
+	}
+}
+
+// errMisplaced is an errDamaged for a file that is not at the path that its name requires.
+var errMisplaced = fmt.Errorf("%w: no blob of this name belongs here", backend.ErrCorrupt)
+
+// loadOne reads the header of a file and refuses one at the wrong path.
+func (s *Store) loadOne(ns, path string) (h head, err error) {
+	name := filepath.Base(path)
+	if blob.CheckName(name) != nil || s.path(ns, name) != path {
+		return head{}, errMisplaced
+	}
+	return s.headAt(path)
+}
+
+// headAt reads the header of a file.
+func (s *Store) headAt(path string) (h head, err error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return head{}, err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	return s.headOf(f)
+}
+
+// add adds a blob. The caller holds the store's lock.
+func (sp *space) add(name string, h head) {
+	sp.used += h.size - sp.blobs[name].size
+	sp.blobs[name] = entry{size: h.size, created: h.created.UnixNano()}
+	delete(sp.lost, name)
+}
+
+// remove removes a blob. The caller holds the store's lock.
+func (sp *space) remove(name string) {
+	sp.used -= sp.blobs[name].size
+	delete(sp.blobs, name)
+}

@@ -1,0 +1,99 @@
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"bcm/agent"
+)
+
+// Mark tells how recent a store's content is. Each mark is later than all before, and is on
+// disk before it is reported. If a directory has an older mark than was reported, it was
+// restored from an older image or is another directory.
+type Mark struct {
+	Found time.Time // read when the store was opened; zero if there was none
+	Began time.Time // written when the store was opened
+	Last  time.Time // written after the latest upload at the time of the call to Mark
+}
+
+// marks holds the current mark of a store.
+type marks struct {
+	mu   sync.Mutex
+	mark Mark
+	done uint64 // number of uploads at the last mark
+	more bool   // another mark is needed: the last upload may have overlapped with this one
+}
+
+func (s *Store) markPath() string { return filepath.Join(s.dir, "mark") }
+
+// loadMark reads the directory's mark and writes the next one.
+func (s *Store) loadMark() error {
+	data, err := os.ReadFile(s.markPath())
+	if ignoreMissing(err) != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	found, bad := strconv.ParseInt(strings.TrimSpace(string(data)), 10, 64)
+	if err == nil && (bad != nil || found <= 0) {
+		s.log.Warn("the storage's mark file is unreadable and was replaced", "file", s.markPath())
+		found = s.now().UnixNano()
+	}
+
+	if found > 0 {
+		s.marks.mark.Found = time.Unix(0, found)
+		s.marks.mark.Last = s.marks.mark.Found
+	}
+
+	s.marks.mark.Began, err = s.nextMark()
+	return err
+}
+
+// nextMark writes a new mark. The caller holds s.marks.mu, except at start.
+func (s *Store) nextMark() (time.Time, error) {
+	next := s.now()
+	if last := s.marks.mark.Last; !next.After(last) {
+		next = last.Add(1)
+	}
+	if err := agent.WriteFile(s.markPath(), fmt.Appendf(nil, "%d\n", next.UnixNano()), 0o600); err != nil {
+		return time.Time{}, fmt.Errorf("storage: %w", err)
+	}
+
+	s.marks.mark.Last = next
+	return next, nil
+}
+
+// Mark returns the store's mark. It writes a new one if there were uploads since the last, and
+// once more on the next call.
+func (s *Store) Mark() (Mark, error) {
+	s.marks.mu.Lock()
+	defer s.marks.mu.Unlock()
+
+	var err error
+	uploads := s.uploads.Load()
+	if uploads != s.marks.done || s.marks.more {
+		if _, err = s.nextMark(); err == nil {
+			s.marks.done, s.marks.more = uploads, uploads != s.marks.done
+		}
+	}
+
+	return s.marks.mark, err
+}
+
+// closeMark writes the final mark of the store.
+func (s *Store) closeMark() error {
+	s.marks.mu.Lock()
+	defer s.marks.mu.Unlock()
+
+	_, err := s.nextMark()
+	if errors.Is(err, os.ErrNotExist) {
+		return nil // the directory was removed, as at the end of a test
+	}
+
+	return err
+}

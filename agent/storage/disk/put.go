@@ -1,0 +1,290 @@
+package disk
+
+import (
+	"bufio"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/blob"
+	"bcm/fsm"
+	"bcm/fsm/usage"
+)
+
+// Put stores a blob of exactly o.Size bytes read from body. The blob is durable when Put
+// returns without an error. Possible errors are [blob.ErrExists], with the Info of the existing
+// blob, [blob.ErrNoRoom], [blob.ErrName], and one that wraps io.ErrUnexpectedEOF if the body is
+// too short. After an error nothing has changed.
+func (s *Store) Put(o backend.Offer, body io.Reader) (blob.Info, error) {
+	if err := checkNames(o.Namespace, o.Name); err != nil {
+		return blob.Info{}, err
+	}
+	if o.Size < 0 {
+		return blob.Info{}, fmt.Errorf("%w: size %d", blob.ErrInvalid, o.Size)
+	}
+	if info, err := s.absent(o); err != nil {
+		return info, err
+	}
+
+	free, err := s.reserve(o)
+	if err != nil {
+		return blob.Info{}, err
+	}
+	defer free()
+
+	h := head{
+		size:    o.Size,
+		sum:     o.Sum,
+		created: o.Created,
+	}
+	if h.created.IsZero() {
+		h.created = s.now()
+	}
+
+	tmp, err := s.receive(h, body)
+	if err != nil {
+		return blob.Info{}, diskFullError(err)
+	}
+
+	info, err := s.publish(o, h, tmp)
+	if err != nil {
+		return info, diskFullError(errors.Join(err, ignoreMissing(os.Remove(tmp))))
+	}
+
+	return info, nil
+}
+
+// absent returns an error if the name is taken and may not be replaced.
+func (s *Store) absent(o backend.Offer) (blob.Info, error) {
+	_, taken := s.lookup(o.Namespace, o.Name)
+	if !taken || o.Replace {
+		return blob.Info{}, nil
+	}
+
+	info, err := s.Stat(o.Namespace, o.Name)
+	if errors.Is(err, blob.ErrMissing) {
+		return blob.Info{}, nil // deleted meanwhile
+	}
+	if err != nil {
+		return blob.Info{}, err
+	}
+
+	return info, fmt.Errorf("%w: %s", blob.ErrExists, o.Name)
+}
+
+// reserve reserves space for an upload and returns the function that releases it.
+func (s *Store) reserve(o backend.Offer) (free func(), err error) {
+	_, avail, err := s.diskSpace()
+	if err != nil {
+		return nil, err
+	}
+	if err := s.checkInodes(); err != nil {
+		return nil, err
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	sp := s.spaceLocked(o.Namespace)
+	would := sp.used + sp.deletedBytes + sp.reserved + o.Size
+	if o.Quota > 0 && would > o.Quota {
+		sp.refusal = usage.Refusal{Quota: o.Quota, At: fsm.At(s.now())}
+		return nil, &backend.NoRoomError{
+			Code:   blob.CodeQuota,
+			Detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, would, o.Quota),
+		}
+	}
+
+	if need := s.reserved + o.Size + headSize; avail-need < s.opt.KeepFree {
+		return nil, &backend.NoRoomError{
+			Code: blob.CodeFull,
+			Detail: fmt.Sprintf("the disk has %d free bytes; %d must stay free and %d are needed",
+				avail, s.opt.KeepFree, need),
+		}
+	}
+
+	sp.reserved += o.Size
+	s.reserved += o.Size
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		sp.reserved -= o.Size
+		s.reserved -= o.Size
+	}, nil
+}
+
+// receive writes an upload to a temporary file, verifies and syncs it.
+func (s *Store) receive(h head, body io.Reader) (path string, err error) {
+	f, err := os.CreateTemp(s.tmpDir(), "put-")
+	if err != nil {
+		return "", fmt.Errorf("storage: %w", err)
+	}
+	defer func() {
+		err = errors.Join(err, f.Close())
+		if err != nil {
+			path = ""
+			err = errors.Join(err, ignoreMissing(os.Remove(f.Name())))
+		}
+	}()
+
+	out := s.disk(f)
+	if _, err := out.Write(h.encode()); err != nil {
+		return "", fmt.Errorf("storage: %w", err)
+	}
+	if err := copyChecked(out, body, h, sha256.New()); err != nil {
+		return "", err
+	}
+	if err := f.Sync(); err != nil {
+		return "", fmt.Errorf("storage: %w", err)
+	}
+
+	return f.Name(), nil
+}
+
+// pieceSize is the number of bytes written at once. A connection returns at most 16 KiB at once,
+// and the kernel needs twice as long for pieces of that size.
+const pieceSize = 512 << 10
+
+// copyChecked copies exactly the number of bytes given in the header and verifies the checksum.
+func copyChecked(out io.Writer, body io.Reader, h head, sum hash.Hash) error {
+	to := bufio.NewWriterSize(io.MultiWriter(out, sum), int(min(h.size, pieceSize)))
+	n, err := io.Copy(to, io.LimitReader(body, h.size))
+	if err == nil {
+		err = to.Flush()
+	}
+	if err == nil && n < h.size {
+		err = io.ErrUnexpectedEOF
+	}
+	if err != nil {
+		return fmt.Errorf("storage: after %d of %d bytes: %w", n, h.size, err)
+	}
+	if [32]byte(sum.Sum(nil)) != h.sum {
+		return backend.ErrChecksum
+	}
+
+	return nil
+}
+
+// publish moves a received blob to its final name, durably, and adds it to the store. If the
+// same name was uploaded twice at once, the second upload is refused here.
+func (s *Store) publish(o backend.Offer, h head, tmp string) (blob.Info, error) {
+	lock := s.commit(o.Namespace, o.Name)
+	lock.Lock()
+	defer lock.Unlock()
+
+	if info, err := s.absent(o); err != nil {
+		return info, err
+	}
+	// Otherwise an early release would let a cluster delete new data without the waiting time.
+	if err := s.dropRelease(o.Namespace); err != nil {
+		return blob.Info{}, err
+	}
+
+	dir := s.shard(o.Namespace, o.Name)
+	if err := makeDir(dir); err != nil {
+		return blob.Info{}, err
+	}
+	if err := s.keepReplaced(o.Namespace, o.Name); err != nil {
+		return blob.Info{}, fmt.Errorf("storage: %w", err)
+	}
+	if err := os.Rename(tmp, s.path(o.Namespace, o.Name)); err != nil {
+		return blob.Info{}, fmt.Errorf("storage: %w", err)
+	}
+	if err := syncDir(dir); err != nil {
+		return blob.Info{}, err
+	}
+
+	s.ledger.note('+', o.Namespace, o.Name)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.spaces[o.Namespace].add(o.Name, h)
+	if !blob.Ephemeral(o.Name) {
+		s.uploads.Add(1)
+	}
+
+	return blob.Info{
+		Name:    o.Name,
+		Size:    h.size,
+		Created: h.created,
+		Sum:     h.sum,
+	}, nil
+}
+
+// Delete deletes a blob. The error wraps [blob.ErrYoung] if the blob hasn't reached the minimum
+// age and anyAge is false, and [blob.ErrMissing] if it doesn't exist. Deleting a lost blob
+// gives it up.
+func (s *Store) Delete(ns, name string, anyAge bool) error {
+	if err := checkNames(ns, name); err != nil {
+		return err
+	}
+
+	lock := s.commit(ns, name)
+	lock.Lock()
+	defer lock.Unlock()
+
+	e, ok := s.lookup(ns, name)
+	if !ok {
+		return s.forget(ns, name)
+	}
+
+	age := s.clock.age(s.now(), e.created)
+	if age < s.opt.MinAge && !anyAge {
+		return fmt.Errorf("%w: %s is %v old and can be deleted when it is %v old",
+			blob.ErrYoung, name, age.Round(time.Second), s.opt.MinAge)
+	}
+
+	s.ledger.note('-', ns, name)
+	if err := s.discard(ns, name, e, anyAge); err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	s.mu.Lock()
+	s.spaces[ns].remove(name)
+	s.mu.Unlock()
+
+	return syncDir(s.shard(ns, name))
+}
+
+// makeDir durably creates a shard and its parents.
+func makeDir(dir string) error {
+	if _, err := os.Stat(dir); err == nil {
+		return nil
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	ns := filepath.Dir(dir)
+	return errors.Join(syncDir(ns), syncDir(filepath.Dir(ns)))
+}
+
+func syncDir(dir string) error {
+	f, err := os.Open(dir)
+	if err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
+
+func ignoreMissing(err error) error {
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+// diskFullError turns the error of a full disk or an exceeded disk quota into [blob.ErrNoRoom].
+func diskFullError(err error) error {
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		return errors.Join(&backend.NoRoomError{Code: blob.CodeFull, Detail: "the storage's disk is full"}, err)
+	}
+	return err
+}

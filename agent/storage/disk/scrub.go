@@ -1,0 +1,336 @@
+package disk
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/blob"
+)
+
+// maxUnreadable is the number of read errors that a scrub treats as damaged files. If there
+// are more, the disk is failing, and the scrub stops.
+const maxUnreadable = 16
+
+// scrubRun is a running scrub. The exported fields are saved to disk so that it can be
+// resumed.
+type scrubRun struct {
+	Run    string              `json:"run"`
+	After  string              `json:"after"` // last name that was checked
+	Report backend.ScrubReport `json:"report"`
+
+	store      *Store
+	ns         string
+	throttle   backend.Throttle
+	unreadable int
+	saved      time.Time
+}
+
+// Scrub implements [backend.Backend]. Damaged files move to the quarantine.
+func (s *Store) Scrub(
+	ctx context.Context,
+	ns, run string,
+	t backend.Throttle,
+	progress func(done, all backend.ScrubReport),
+) (backend.ScrubReport, error) {
+	sc := &scrubRun{store: s, ns: ns, throttle: t}
+	if err := sc.resume(run); err != nil {
+		return backend.ScrubReport{}, err
+	}
+
+	names, all := sc.plan()
+	for _, name := range names {
+		if name <= sc.After {
+			continue
+		}
+		if err := sc.check(ctx, name); err != nil {
+			return sc.Report, errors.Join(err, sc.save())
+		}
+
+		sc.After = name
+		progress(sc.Report, all)
+		if time.Since(sc.saved) > 10*time.Second {
+			if err := sc.save(); err != nil {
+				return sc.Report, err
+			}
+		}
+	}
+
+	err := sc.strays()
+	if err == nil {
+		err = ignoreMissing(os.Remove(sc.path()))
+	}
+
+	return sc.Report, err
+}
+
+// path returns the file with the saved state of the scrub.
+func (sc *scrubRun) path() string { return filepath.Join(sc.store.dir, "scrub-"+sc.ns+".json") }
+
+// resume loads the state of an earlier attempt of the same run.
+func (sc *scrubRun) resume(run string) error {
+	if err := blob.CheckNamespace(sc.ns); err != nil {
+		return err
+	}
+
+	data, err := os.ReadFile(sc.path())
+	if ignoreMissing(err) != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	if err != nil || json.Unmarshal(data, sc) != nil || sc.Run != run {
+		sc.Run = run
+		sc.After = ""
+		sc.Report = backend.ScrubReport{}
+	}
+
+	return nil
+}
+
+func (sc *scrubRun) save() error {
+	sc.saved = time.Now()
+	data, err := json.Marshal(sc)
+	if err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	return os.WriteFile(sc.path(), data, 0o600)
+}
+
+// plan returns the sorted names to check and the totals.
+func (sc *scrubRun) plan() (names []string, all backend.ScrubReport) {
+	s := sc.store
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	sp := s.spaces[sc.ns]
+	if sp == nil {
+		return nil, all
+	}
+
+	for name, e := range sp.blobs {
+		if !blob.Ephemeral(name) {
+			names = append(names, name)
+			all.Bytes += e.size
+		}
+	}
+
+	for name := range sp.lost {
+		names = append(names, name)
+	}
+
+	slices.Sort(names)
+	all.Blobs = int64(len(names))
+	return names, all
+}
+
+// check checks one blob. An error stops the scrub.
+func (sc *scrubRun) check(ctx context.Context, name string) error {
+	why := ""
+	f, err := os.Open(sc.store.path(sc.ns, name))
+	if err == nil {
+		why, err = sc.read(ctx, f)
+		defer func() { _ = f.Close() }() // only read
+	}
+
+	switch {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case errors.Is(err, os.ErrNotExist):
+		why = "missing"
+	case errors.Is(err, errNewer):
+		return fmt.Errorf("storage: blob %s: %w", name, err)
+	case err != nil:
+		if sc.unreadable++; sc.unreadable > maxUnreadable {
+			return fmt.Errorf("storage: too many files are unreadable, the disk may be failing: %w", err)
+		}
+		why = "cannot be read: " + err.Error()
+	}
+
+	if why == "" {
+		sc.Report.Blobs++
+		return sc.markFound(f, name)
+	}
+
+	found, err := sc.markLost(f, name, why)
+	if found {
+		sc.Report.Found++
+		sc.Report.AddProblem(name, why)
+	}
+
+	return err
+}
+
+// read reads a file to its end and returns what is wrong with it, "" if nothing.
+func (sc *scrubRun) read(ctx context.Context, f *os.File) (why string, err error) {
+	h, err := sc.store.headOf(f)
+	if errors.Is(err, backend.ErrCorrupt) {
+		return err.Error(), nil
+	}
+	if err != nil {
+		return "", err
+	}
+
+	sum := sha256.New()
+	n, err := io.Copy(sum, sc.throttle.Reader(ctx, f))
+	sc.Report.Bytes += n
+
+	if err == nil && [32]byte(sum.Sum(nil)) != h.sum {
+		why = "the content does not match the checksum"
+	}
+
+	return why, err
+}
+
+// markLost moves a damaged file to the quarantine and marks the blob as lost. found is false if the
+// blob was deleted or stored again meanwhile.
+func (sc *scrubRun) markLost(f *os.File, name, why string) (found bool, err error) {
+	s := sc.store
+	lock := s.commit(sc.ns, name)
+	lock.Lock()
+	defer lock.Unlock()
+
+	path := s.path(sc.ns, name)
+	now, err := os.Stat(path)
+	switch {
+	case err == nil && why == "missing":
+		return false, nil // stored meanwhile
+	case err == nil:
+		if f != nil {
+			was, err := f.Stat()
+			if err != nil || !os.SameFile(was, now) {
+				return false, err
+			}
+		}
+
+		if err := s.quarantine(sc.ns, path); err != nil {
+			return true, err
+		}
+	case !errors.Is(err, os.ErrNotExist):
+		return true, fmt.Errorf("storage: %w", err)
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	sp := s.spaces[sc.ns]
+	_, listed := sp.blobs[name]
+	if !listed && sp.lost[name] == "" {
+		return false, nil // deleted meanwhile
+	}
+	if listed {
+		sp.remove(name)
+	}
+
+	sp.removeDamagedFile(name)
+	sp.lost[name] = why
+	s.log.Error("blob lost", "namespace", sc.ns, "blob", name, "reason", why)
+
+	return true, nil
+}
+
+// markFound adds an intact blob that was lost: its file has been restored.
+func (sc *scrubRun) markFound(f *os.File, name string) error {
+	s := sc.store
+	if _, listed := s.lookup(sc.ns, name); listed {
+		return nil
+	}
+
+	lock := s.commit(sc.ns, name)
+	lock.Lock()
+	defer lock.Unlock()
+
+	if _, err := f.Seek(0, io.SeekStart); err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	h, err := s.headOf(f)
+	if err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.spaces[sc.ns].lost[name] != "" {
+		s.spaces[sc.ns].add(name, h)
+	}
+
+	return nil
+}
+
+// strays moves files that aren't blobs to the quarantine.
+func (sc *scrubRun) strays() error {
+	s := sc.store
+	shards, err := os.ReadDir(filepath.Join(s.blobsDir(), sc.ns))
+	if ignoreMissing(err) != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	for _, shard := range shards {
+		dir := filepath.Join(s.blobsDir(), sc.ns, shard.Name())
+		files, err := os.ReadDir(dir)
+		if err != nil {
+			return fmt.Errorf("storage: %w", err)
+		}
+
+		for _, file := range files {
+			if err := sc.stray(filepath.Join(dir, file.Name())); err != nil {
+				return err
+			}
+		}
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if sp := s.spaces[sc.ns]; sp != nil {
+		sp.damaged = 0
+	}
+
+	return nil
+}
+
+// stray moves a file to the quarantine unless it is a known blob.
+func (sc *scrubRun) stray(path string) error {
+	s, name := sc.store, filepath.Base(path)
+	lock := s.commit(sc.ns, name)
+	lock.Lock()
+	defer lock.Unlock()
+
+	_, listed := s.lookup(sc.ns, name)
+	if listed && s.path(sc.ns, name) == path {
+		return nil
+	}
+	if _, err := os.Stat(path); err != nil {
+		return ignoreMissing(err)
+	}
+
+	sc.Report.Strays++
+	sc.Report.AddProblem(name, "is not a blob")
+	return s.quarantine(sc.ns, path)
+}
+
+// quarantine moves a file to the quarantine directory, where it can be examined.
+func (s *Store) quarantine(ns, path string) error {
+	dir := filepath.Join(s.dir, "quarantine", ns)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	to := filepath.Join(dir, filepath.Base(path)+"~"+strconv.FormatInt(s.now().UnixNano(), 10))
+	if err := os.Rename(path, to); err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	return errors.Join(syncDir(dir), syncDir(filepath.Dir(path)))
+}

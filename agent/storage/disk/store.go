@@ -1,0 +1,287 @@
+package disk
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"bcm/agent"
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/blob"
+	"bcm/fsm"
+	"bcm/fsm/usage"
+)
+
+// Options configure a [Store].
+type Options struct {
+	// MinAge is the age at which a blob may be deleted; 0 means 1 hour.
+	MinAge time.Duration
+	// KeepFree is the number of bytes of the disk that blobs may not use, so that other
+	// programs on the disk keep working. 0 is allowed.
+	KeepFree int64
+	// KeepDeleted is how long a deleted blob can still be read as of an earlier time. Until
+	// then it counts as used. 0 deletes at once.
+	KeepDeleted time.Duration
+	// Clock replaces the host's clock in tests.
+	Clock func() time.Time
+}
+
+// Store stores blobs in a directory. Its methods are safe for concurrent use.
+type Store struct {
+	dir   string
+	opt   Options
+	log   hclog.Logger
+	lock  *agent.DirLock
+	now   func() time.Time
+	clock *clock // source of now
+	// disk wraps the file of an upload; tests use it to simulate errors.
+	disk func(io.Writer) io.Writer
+	// inodes returns the inode counts of a file system; tests use it to simulate a shortage.
+	inodes func(dir string) (Inodes, error)
+
+	marks   marks
+	uploads atomic.Uint64 // blobs stored since the store was opened
+
+	commits [64]sync.Mutex // by name; held while a blob appears or disappears
+	reaping sync.Mutex     // held by Reap
+
+	mu       sync.RWMutex
+	spaces   map[string]*space
+	reserved int64 // bytes of uploads in progress in all namespaces
+	ledger   *ledger
+	samples  []sample // of the free space, oldest first
+}
+
+var (
+	_ backend.Backend = (*Store)(nil)
+	_ backend.Purger  = (*Store)(nil)
+)
+
+// space is one namespace.
+type space struct {
+	blobs        map[string]entry
+	trash        map[string][]deletedBlob // deleted blobs that are still kept, oldest first
+	lost         map[string]string        // blobs that should exist but can't be served, with the reason
+	used         int64                    // bytes of the blobs without headers
+	deletedBytes int64                    // bytes of the deleted blobs that are still kept
+	reserved     int64                    // bytes of uploads in progress
+	damaged      int                      // files that aren't complete blobs
+	release      *release                 // nil while the cluster needs the namespace
+	tombstone    fsm.Fence
+	refusal      usage.Refusal
+}
+
+// entry is the part of a blob's metadata that is held in memory.
+type entry struct {
+	size    int64
+	created int64 // nanoseconds since 1970
+}
+
+// Open opens the store in dir, creating it if needed. It reads the header of every blob and
+// removes interrupted uploads. A store written by a newer version is refused and left
+// unchanged. Files that aren't complete blobs are logged, counted in [Usage.Damaged] and not
+// listed; they stay in place until a scrub. The error wraps [agent.ErrLocked] if another
+// process uses the directory.
+func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
+	if opt.MinAge == 0 {
+		opt.MinAge = time.Hour
+	}
+
+	s := &Store{
+		dir:    dir,
+		opt:    opt,
+		log:    log,
+		disk:   func(w io.Writer) io.Writer { return w },
+		inodes: inodesOf,
+		spaces: map[string]*space{},
+	}
+
+	hostNow, passed := hostClock(opt.Clock)
+	s.clock = newClock(dir, hostNow, passed, log)
+	s.now = s.clock.now
+	var err error
+	if s.lock, err = agent.LockDir(dir); err != nil {
+		return nil, fmt.Errorf("storage: %w", err)
+	}
+
+	steps := []func() error{
+		s.makeDirs, s.load, s.loadTrash, s.loadTombstones, s.loadReleases,
+		s.loadSamples, s.openClock, s.emptyTmp, s.loadMark,
+	}
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return nil, errors.Join(err, s.lock.Unlock())
+		}
+	}
+
+	return s, nil
+}
+
+// makeDirs creates the store's directories unless a newer version wrote the store.
+func (s *Store) makeDirs() error {
+	if err := checkFormat(s.dir); err != nil {
+		return err
+	}
+
+	for _, d := range []string{s.tmpDir(), s.blobsDir(), s.trashDir()} {
+		if err := os.MkdirAll(d, 0o700); err != nil {
+			return fmt.Errorf("storage: %w", err)
+		}
+	}
+
+	return nil
+}
+
+// Close releases the directory. No other call may be in progress.
+func (s *Store) Close() error {
+	return errors.Join(s.closeMark(), s.clock.note(), s.ledger.close(), s.lock.Unlock())
+}
+
+func (s *Store) tmpDir() string   { return filepath.Join(s.dir, "tmp") }
+func (s *Store) blobsDir() string { return filepath.Join(s.dir, "blobs") }
+
+// shard returns the directory of the blob's file.
+func (s *Store) shard(ns, name string) string {
+	sum := sha256.Sum256([]byte(name))
+	return filepath.Join(s.blobsDir(), ns, fmt.Sprintf("%02x", sum[0]))
+}
+
+func (s *Store) path(ns, name string) string { return filepath.Join(s.shard(ns, name), name) }
+
+// commit returns the lock to hold while a blob appears or disappears.
+func (s *Store) commit(ns, name string) *sync.Mutex {
+	sum := sha256.Sum256([]byte(ns + "/" + name))
+	return &s.commits[int(sum[0])%len(s.commits)]
+}
+
+// emptyTmp removes interrupted uploads, none of which was acknowledged.
+func (s *Store) emptyTmp() error {
+	left, err := os.ReadDir(s.tmpDir())
+	if err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	for _, f := range left {
+		if err := os.Remove(filepath.Join(s.tmpDir(), f.Name())); err != nil {
+			return fmt.Errorf("storage: %w", err)
+		}
+	}
+
+	if len(left) > 0 {
+		s.log.Info("removed interrupted uploads", "files", len(left))
+	}
+
+	return nil
+}
+
+// lookup returns the metadata held in memory.
+func (s *Store) lookup(ns, name string) (entry, bool) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	sp := s.spaces[ns]
+	if sp == nil {
+		return entry{}, false
+	}
+
+	e, ok := sp.blobs[name]
+	return e, ok
+}
+
+// Get opens a blob for reading. The blob stays readable if it is deleted meanwhile. If it
+// doesn't exist, the error wraps [blob.ErrMissing]. The content isn't verified.
+func (s *Store) Get(ns, name string) (*backend.Reader, error) {
+	return s.GetAsOf(ns, name, time.Time{})
+}
+
+// GetAsOf opens a blob as it was at the given time, or as it is now if asOf is zero. Blobs
+// stored later are missing; blobs deleted later are available while deleted blobs are kept.
+func (s *Store) GetAsOf(ns, name string, asOf time.Time) (*backend.Reader, error) {
+	if err := checkNames(ns, name); err != nil {
+		return nil, err
+	}
+
+	path := s.pathAsOf(ns, name, asOf)
+	if path == "" {
+		return nil, fmt.Errorf("%w: %s", blob.ErrMissing, name)
+	}
+
+	f, err := os.Open(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, fmt.Errorf("%w: %s", blob.ErrMissing, name)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("storage: %w", err)
+	}
+
+	h, err := s.headOf(f)
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("storage: blob %s: %w", name, err), f.Close())
+	}
+
+	return &backend.Reader{
+		ReadSeekCloser: blobFile{io.NewSectionReader(f, headSize, h.size), f},
+		Info: blob.Info{
+			Name:    name,
+			Size:    h.size,
+			Created: h.created,
+			Sum:     h.sum,
+		},
+	}, nil
+}
+
+// blobFile is the content of a blob's file.
+type blobFile struct {
+	*io.SectionReader
+	io.Closer
+}
+
+func (s *Store) headOf(f *os.File) (head, error) {
+	st, err := f.Stat()
+	if err != nil {
+		return head{}, err
+	}
+	return readHead(f, st.Size())
+}
+
+// Stat returns a blob's metadata, or an error that wraps [blob.ErrMissing].
+func (s *Store) Stat(ns, name string) (blob.Info, error) {
+	r, err := s.Get(ns, name)
+	if err != nil {
+		return blob.Info{}, err
+	}
+	return r.Info, r.Close()
+}
+
+// space returns a namespace, creating it if needed.
+func (s *Store) space(ns string) *space {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.spaceLocked(ns)
+}
+
+// spaceLocked is space for callers that hold s.mu.
+func (s *Store) spaceLocked(ns string) *space {
+	sp := s.spaces[ns]
+	if sp == nil {
+		sp = &space{blobs: map[string]entry{}, lost: map[string]string{}}
+		s.spaces[ns] = sp
+	}
+
+	return sp
+}
+
+func checkNames(ns, name string) error {
+	if err := blob.CheckNamespace(ns); err != nil {
+		return err
+	}
+	return blob.CheckName(name)
+}

@@ -1,0 +1,232 @@
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"bcm/agent/storage/blob"
+)
+
+// deletedBlob is a deleted blob that can still be read as of an earlier time.
+type deletedBlob struct {
+	entry
+	at int64 // time of deletion in nanoseconds since 1970
+}
+
+// existedAt reports whether the blob existed at the given time.
+func (g deletedBlob) existedAt(asOf int64) bool { return g.created <= asOf && asOf < g.at }
+
+func (s *Store) trashDir() string { return filepath.Join(s.dir, "trash") }
+
+// trashPath returns the file of a deleted blob. Blob names can't contain "~".
+func (s *Store) trashPath(ns, name string, at int64) string {
+	return filepath.Join(s.trashDir(), ns, name+"~"+strconv.FormatInt(at, 10))
+}
+
+// discard moves a blob's file to the trash, or removes it if atOnce is set. The caller holds
+// the blob's commit lock.
+func (s *Store) discard(ns, name string, e entry, atOnce bool) error {
+	if atOnce || s.opt.KeepDeleted <= 0 {
+		return ignoreMissing(os.Remove(s.path(ns, name)))
+	}
+
+	g := deletedBlob{e, s.now().UnixNano()}
+	to := s.trashPath(ns, name, g.at)
+	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+		return err
+	}
+	if err := os.Rename(s.path(ns, name), to); err != nil {
+		return ignoreMissing(err)
+	}
+	if err := syncDir(filepath.Dir(to)); err != nil {
+		return err
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.spaces[ns].addDeleted(name, g)
+	return nil
+}
+
+// keepReplaced links a blob that is about to be replaced into the trash, so that the old
+// content can be read as of an earlier time and the name exists at every moment. The caller
+// holds the blob's commit lock.
+func (s *Store) keepReplaced(ns, name string) error {
+	e, ok := s.lookup(ns, name)
+	if !ok || s.opt.KeepDeleted <= 0 {
+		return nil
+	}
+
+	g := deletedBlob{e, s.now().UnixNano()}
+	to := s.trashPath(ns, name, g.at)
+	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+		return err
+	}
+
+	err := os.Link(s.path(ns, name), to)
+	if errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrExist) {
+		return nil // the blob is lost, or was replaced twice within a nanosecond
+	}
+	if err := errors.Join(err, syncDir(filepath.Dir(to))); err != nil {
+		return err
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.spaces[ns].addDeleted(name, g)
+	return nil
+}
+
+// addDeleted records a deleted blob. The caller holds the store's lock.
+func (sp *space) addDeleted(name string, g deletedBlob) {
+	if sp.trash == nil {
+		sp.trash = make(map[string][]deletedBlob)
+	}
+	sp.trash[name] = append(sp.trash[name], g)
+	sp.deletedBytes += g.size
+}
+
+// loadTrash reads the deleted blobs at start.
+func (s *Store) loadTrash() error {
+	spaces, err := os.ReadDir(s.trashDir())
+	if err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	for _, ns := range spaces {
+		files, err := os.ReadDir(filepath.Join(s.trashDir(), ns.Name()))
+		if err != nil {
+			return fmt.Errorf("storage: %w", err)
+		}
+
+		for _, file := range files {
+			name, stamp, _ := strings.Cut(file.Name(), "~")
+			at, err := strconv.ParseInt(stamp, 10, 64)
+			if err != nil || checkNames(ns.Name(), name) != nil {
+				s.log.Warn("ignoring a file in the trash that is not a deleted blob", "namespace",
+					ns.Name(), "file", file.Name())
+				continue
+			}
+
+			h, err := s.headAt(s.trashPath(ns.Name(), name, at))
+			if err != nil {
+				s.log.Error("ignoring a damaged file in the trash", "namespace", ns.Name(), "file",
+					file.Name(), "error", err)
+				continue
+			}
+
+			s.space(ns.Name()).addDeleted(name, deletedBlob{entry{h.size, h.created.UnixNano()}, at})
+		}
+	}
+
+	return nil
+}
+
+// Reap removes blobs that were deleted longer than KeepDeleted ago and returns their number. It
+// never removes them earlier, even on a full disk: otherwise an attacker could destroy old
+// backups by filling the disk.
+func (s *Store) Reap() (n int, err error) {
+	s.reaping.Lock()
+	defer s.reaping.Unlock()
+
+	now, due := s.now(), make(map[blobKey][]deletedBlob)
+	s.mu.RLock()
+
+	for ns, sp := range s.spaces {
+		for name, all := range sp.trash {
+			for _, g := range all {
+				if s.clock.age(now, g.at) >= s.opt.KeepDeleted {
+					due[blobKey{ns, name}] = append(due[blobKey{ns, name}], g)
+				}
+			}
+		}
+	}
+
+	s.mu.RUnlock()
+	for k, all := range due {
+		for _, g := range all {
+			if e := ignoreMissing(os.Remove(s.trashPath(k.ns, k.name, g.at))); e != nil {
+				err = errors.Join(err, fmt.Errorf("storage: %w", e))
+				continue
+			}
+
+			s.removeDeleted(k, g)
+			n++
+		}
+	}
+
+	return n, err
+}
+
+// removeDeleted removes the record of a deleted blob.
+func (s *Store) removeDeleted(k blobKey, g deletedBlob) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	sp := s.spaces[k.ns]
+	sp.trash[k.name] = slices.DeleteFunc(sp.trash[k.name], func(o deletedBlob) bool { return o.at == g.at })
+	if len(sp.trash[k.name]) == 0 {
+		delete(sp.trash, k.name)
+	}
+
+	sp.deletedBytes -= g.size
+}
+
+// pathAsOf returns the file of a blob as it was at the given time, "" if it didn't exist.
+func (s *Store) pathAsOf(ns, name string, asOf time.Time) string {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	sp := s.spaces[ns]
+	if sp == nil {
+		return ""
+	}
+
+	e, ok := sp.blobs[name]
+	if ok && (asOf.IsZero() || e.created <= asOf.UnixNano()) {
+		return s.path(ns, name)
+	}
+
+	if !asOf.IsZero() {
+		for _, g := range sp.trash[name] {
+			if g.existedAt(asOf.UnixNano()) {
+				return s.trashPath(ns, name, g.at)
+			}
+		}
+	}
+
+	return ""
+}
+
+// listDeleted appends the deleted blobs that existed at the given time. The caller holds the
+// store's lock.
+func (sp *space) listDeleted(all []blob.Info, prefix string, asOf int64) []blob.Info {
+	for name, deleted := range sp.trash {
+		e, ok := sp.blobs[name]
+		if !strings.HasPrefix(name, prefix) || ok && e.created <= asOf {
+			continue
+		}
+
+		for _, g := range deleted {
+			if g.existedAt(asOf) {
+				all = append(all, blob.Info{
+					Name:    name,
+					Size:    g.size,
+					Created: time.Unix(0, g.created),
+				})
+
+				break
+			}
+		}
+	}
+
+	return all
+}

@@ -1,0 +1,164 @@
+package disk
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/blob"
+	"bcm/fsm"
+	"bcm/fsm/usage"
+)
+
+// Usage is the space used and available in a store, in bytes.
+type Usage struct {
+	Capacity   int64 // size of the disk
+	Free       int64 // available for new blobs, without the reserve
+	Used       int64 // by blobs, including deleted ones that are still kept
+	Damaged    int   // files that aren't complete blobs
+	Lost       int   // blobs that should exist but can't be served
+	Grows      int64 // recent decrease of Free per day
+	Namespaces []backend.NamespaceUsage
+}
+
+// Usage returns the store's usage, with the namespaces sorted by name.
+func (s *Store) Usage() (Usage, error) {
+	capacity, avail, err := s.diskSpace()
+	if err != nil {
+		return Usage{}, err
+	}
+
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	u := Usage{
+		Capacity: capacity,
+		Free:     max(0, avail-s.reserved-s.opt.KeepFree),
+		Grows:    shrinkRate(s.samples),
+	}
+
+	for name, sp := range s.spaces {
+		n := sp.usage(name)
+		u.Used += n.Used
+		u.Lost += n.Lost
+		u.Damaged += sp.damaged
+		u.Namespaces = append(u.Namespaces, n)
+	}
+
+	slices.SortFunc(u.Namespaces, func(a, b backend.NamespaceUsage) int {
+		return cmp.Compare(a.Namespace, b.Namespace)
+	})
+
+	return u, nil
+}
+
+// Stored implements [backend.Backend].
+func (s *Store) Stored(ns string) backend.NamespaceUsage {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	sp := s.spaces[ns]
+	if sp == nil {
+		return backend.NamespaceUsage{Namespace: ns}
+	}
+
+	return sp.usage(ns)
+}
+
+func (sp *space) usage(ns string) backend.NamespaceUsage {
+	return backend.NamespaceUsage{
+		Namespace: ns,
+		Blobs:     len(sp.blobs),
+		Used:      sp.used + sp.deletedBytes,
+		Deleted:   sp.deletedBytes,
+		Lost:      len(sp.lost),
+		Reserved:  sp.reserved,
+	}
+}
+
+// Reports returns the figures of the repositories that wanted selects. It must not use the store.
+func (s *Store) Reports(wanted func(usage.Report) bool) (all []usage.Report) {
+	now := s.now()
+
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	for ns, sp := range s.spaces {
+		r := usage.Report{
+			Repository: ns,
+			Blobs:      int64(len(sp.blobs)),
+			Bytes:      sp.used,
+			Deleted:    sp.deletedBytes,
+			Lost:       int64(len(sp.lost)),
+			Refusal:    sp.refusal,
+			Countdown:  s.countdown(sp.release, now),
+			Purged:     sp.purged(),
+		}
+		if ns != fsm.StateNamespace && wanted(r) {
+			all = append(all, r)
+		}
+	}
+
+	return all
+}
+
+// Lost returns the sorted names of a namespace's lost blobs.
+func (s *Store) Lost(ns string) []string {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	var names []string
+	if sp := s.spaces[ns]; sp != nil {
+		for name := range sp.lost {
+			names = append(names, name)
+		}
+	}
+
+	slices.Sort(names)
+	return names
+}
+
+// diskSpace returns the size of the disk and the bytes that can still be written.
+func (s *Store) diskSpace() (capacity, avail int64, err error) {
+	var st unix.Statfs_t
+	if err := unix.Statfs(s.dir, &st); err != nil {
+		return 0, 0, fmt.Errorf("storage: %w", err)
+	}
+	return int64(st.Blocks) * st.Bsize, int64(st.Bavail) * st.Bsize, nil
+}
+
+// List returns the blobs whose names begin with prefix, sorted by name. If asOf isn't zero, it
+// returns those that existed at that time, including blobs deleted since as long as they are
+// kept. An unknown namespace is empty.
+func (s *Store) List(ns, prefix string, asOf time.Time) ([]blob.Info, error) {
+	if err := blob.CheckNamespace(ns); err != nil {
+		return nil, err
+	}
+
+	var all []blob.Info
+	s.mu.RLock()
+	if sp := s.spaces[ns]; sp != nil {
+		for name, e := range sp.blobs {
+			if strings.HasPrefix(name, prefix) && (asOf.IsZero() || e.created <= asOf.UnixNano()) {
+				all = append(all, blob.Info{
+					Name:    name,
+					Size:    e.size,
+					Created: time.Unix(0, e.created),
+				})
+			}
+		}
+
+		if !asOf.IsZero() {
+			all = sp.listDeleted(all, prefix, asOf.UnixNano())
+		}
+	}
+
+	s.mu.RUnlock()
+	slices.SortFunc(all, func(a, b blob.Info) int { return cmp.Compare(a.Name, b.Name) })
+	return all, nil
+}
