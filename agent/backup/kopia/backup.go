@@ -8,11 +8,12 @@ import (
 	"sync"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/agent/panics"
-	wire "bcm/agent/storage/blob"
+	"bcm/agent/storage/blob"
 
 	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/repo"
@@ -53,7 +54,7 @@ func (e *Engine) backup(
 	op, inner, end := provider.Start(ctx, r, e.opt.Grace)
 	defer end()
 
-	inner = logged(wire.WithPacer(inner, o.Throttle.Take), e.opt.Log)
+	inner = logged(blob.WithPacer(inner, o.Throttle.Take), e.opt.Log)
 	h, err := e.acquire(inner, r, written)
 	if err != nil {
 		return backup.Snapshot{}, err
@@ -77,11 +78,11 @@ func (e *Engine) backup(
 		opt:      o,
 		meter:    meter,
 		info:     sourceInfo(o, src),
-		warnings: warnings{tell: o.Warn},
+		warnings: backup.WarningList{OnAdd: o.Warn},
 	}
 
 	for _, w := range src.Missing {
-		b.warnings.note(w)
+		b.warnings.AddWarning(w)
 	}
 
 	return b.make(inner, h)
@@ -113,7 +114,7 @@ type backupRun struct {
 	opt      backup.BackupOptions
 	info     snapshot.SourceInfo
 	meter    *backup.Meter
-	warnings warnings
+	warnings backup.WarningList
 	healer   *healer // nil if the storage has lost no data
 }
 
@@ -143,9 +144,9 @@ func (b *backupRun) make(ctx context.Context, h *handle) (backup.Snapshot, error
 		return backup.Snapshot{Notes: b.src.Notes(false)}, err
 	}
 
-	snap := describe(man)
+	snap := manifests.Describe(man)
 	snap.NewBytes = b.meter.Written()
-	snap.Warnings, snap.WarningCount = b.warnings.all()
+	snap.Warnings, snap.WarningCount = b.warnings.All()
 	snap.Missing = len(b.src.Missing)
 
 	snap.Notes = b.src.Notes(!snap.Incomplete)
@@ -172,7 +173,7 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 	previous := b.previous(stored)
 	defer b.estimate(ctx, previous)()
 
-	tags := tagsOf(b.opt)
+	tags := manifests.Tags(b.opt)
 	man, err := b.read(ctx, w, previous)
 	for pass := 1; err == nil && man.IncompleteReason == ""; pass++ {
 		folder, moved := b.src.Moved(ctx)
@@ -181,14 +182,14 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 		}
 
 		if pass == maxPasses {
-			b.warnings.add(folder, "files kept being moved here during the backup, so some may be missing from it")
-			tags[tagMoved] = "true"
+			b.warnings.Add(folder, "files kept being moved here during the backup, so some may be missing from it")
+			tags[manifests.TagMoved] = "true"
 			break
 		}
 
 		b.engine.opt.Log.Info(
 			"files were moved during the backup: reading the changed directories again", "run", b.opt.Run)
-		b.warnings.reset(b.src.Missing)
+		b.warnings.Reset(b.src.Missing)
 		man, err = b.read(ctx, w, append([]*tree.Entry{tree.Root(man)}, previous...))
 	}
 
@@ -209,7 +210,7 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 
 	man.Tags = tags
 	b.correct(man)
-	if err := tagPaths(man.Tags, b.src.Paths); err != nil {
+	if err := manifests.SetSourcePaths(man.Tags, b.src.Paths); err != nil {
 		return nil, err
 	}
 
@@ -232,10 +233,10 @@ func (b *backupRun) read(
 		Recheck:  b.opt.Recheck,
 		Tick:     b.engine.opt.tick,
 		Meter:    b.meter,
-		Warn:     b.warnings.add,
+		Warn:     b.warnings.Add,
 		Stopping: b.op.Stopping,
 		Step:     b.engine.opt.step,
-		Warnings: b.warnings.all,
+		Warnings: b.warnings.All,
 	}
 	if b.healer != nil {
 		o.Whole = b.healer.whole
@@ -261,7 +262,7 @@ func (b *backupRun) read(
 	}
 
 	u.CheckpointInterval = provider.CheckpointInterval(b.engine.opt.Checkpoint, b.opt.Attempt)
-	u.CheckpointLabels = tagsOf(b.opt)
+	u.CheckpointLabels = manifests.Tags(b.opt)
 	u.EnableActions = false     // never run commands found in a source
 	u.DisableIgnoreRules = true // the source applies the excludes
 	b.op.OnStop(u.Cancel)
@@ -309,7 +310,7 @@ func (b *backupRun) correct(man *snapshot.Manifest) {
 	stored, unchanged := b.src.Files()
 	man.Stats.NonCachedFiles = int32(stored)
 	man.Stats.CachedFiles = int32(unchanged)
-	list, count := b.warnings.all()
+	list, count := b.warnings.All()
 	sum := man.RootEntry.DirSummary
 	sum.FatalErrorCount = 0
 	sum.IgnoredErrorCount = int(count)
@@ -373,14 +374,14 @@ func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, man *snap
 // stored returns the stored manifests of the same data. It returns [backup.ErrFenced] if one of
 // them is from a later attempt of the run.
 func (b *backupRun) stored(ctx context.Context, w repo.RepositoryWriter) ([]*snapshot.Manifest, error) {
-	stored, err := snapshots(ctx, w, b.info)
+	stored, err := manifests.OfSource(ctx, w, b.info)
 	if err != nil {
 		return nil, err
 	}
 
 	for _, m := range stored {
-		if b.mine(m) && b.opt.Fence.Less(fenceOf(m)) {
-			return nil, fmt.Errorf("%w: attempt %s of run %s", backup.ErrFenced, m.Tags[tagAttempt], b.opt.Run)
+		if b.mine(m) && b.opt.Fence.Less(manifests.Fence(m)) {
+			return nil, fmt.Errorf("%w: attempt %s of run %s", backup.ErrFenced, m.Tags[manifests.TagAttempt], b.opt.Run)
 		}
 	}
 
@@ -389,5 +390,5 @@ func (b *backupRun) stored(ctx context.Context, w repo.RepositoryWriter) ([]*sna
 
 // mine reports whether a snapshot was stored by an attempt of this run.
 func (b *backupRun) mine(m *snapshot.Manifest) bool {
-	return b.opt.Run != "" && m.Tags[tagRun] == b.opt.Run
+	return b.opt.Run != "" && m.Tags[manifests.TagRun] == b.opt.Run
 }

@@ -9,6 +9,7 @@ import (
 	"path"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
@@ -22,12 +23,12 @@ import (
 func (e *Engine) Browse(ctx context.Context, r backup.Repo, id backup.SnapshotID, path string) ([]backup.Entry, error) {
 	var found []backup.Entry
 	err := e.inspect(ctx, r, cached, func(ctx context.Context, h *handle) error {
-		m, err := complete(ctx, h.rep, id)
+		m, err := manifests.LoadComplete(ctx, h.rep, id)
 		if err != nil {
 			return err
 		}
 
-		dir, _, err := locate(ctx, h.rep, m, path)
+		dir, _, err := manifests.Locate(ctx, h.rep, m, path)
 		if err != nil {
 			return err
 		}
@@ -60,12 +61,12 @@ func (e *Engine) Origins(ctx context.Context, r backup.Repo, id backup.SnapshotI
 	var found backup.Origins
 
 	err := e.inspect(ctx, r, cached, func(ctx context.Context, h *handle) error {
-		m, err := complete(ctx, h.rep, id)
+		m, err := manifests.LoadComplete(ctx, h.rep, id)
 		if err != nil {
 			return err
 		}
 
-		_, inside, err := locate(ctx, h.rep, m, at)
+		_, inside, err := manifests.Locate(ctx, h.rep, m, at)
 		if err != nil {
 			return err
 		}
@@ -86,7 +87,7 @@ func (e *Engine) Origins(ctx context.Context, r backup.Repo, id backup.SnapshotI
 func sourceOrigins(m *snapshot.Manifest) backup.Origins {
 	var all backup.Origins
 
-	paths := sources(m)
+	paths := manifests.SourcePaths(m)
 	for i, name := range source.Names(paths) {
 		if m.RootEntry.Name != tree.VirtualRoot {
 			name = "" // the source is the root itself
@@ -161,12 +162,12 @@ func openIn(ctx context.Context, h *handle, id backup.SnapshotID, path string) (
 		return nil, provider.ClassifyRead(err)
 	}
 
-	m, err := complete(ctx, h.rep, id)
+	m, err := manifests.LoadComplete(ctx, h.rep, id)
 	if err != nil {
 		return nil, err
 	}
 
-	entry, _, err := locate(ctx, h.rep, m, path)
+	entry, _, err := manifests.Locate(ctx, h.rep, m, path)
 	if err != nil {
 		return nil, err
 	}
@@ -206,12 +207,12 @@ func (f *openFile) Close() error {
 // Walk calls visit for a path and everything below it.
 func (e *Engine) Walk(ctx context.Context, r backup.Repo, id backup.SnapshotID, at string, visit backup.Visit) error {
 	return e.inspect(ctx, r, fresh, func(ctx context.Context, h *handle) error {
-		m, err := complete(ctx, h.rep, id)
+		m, err := manifests.LoadComplete(ctx, h.rep, id)
 		if err != nil {
 			return err
 		}
 
-		entry, _, err := locate(ctx, h.rep, m, at)
+		entry, _, err := manifests.Locate(ctx, h.rep, m, at)
 		if err != nil {
 			return err
 		}

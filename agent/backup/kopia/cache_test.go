@@ -17,13 +17,13 @@ import (
 	"testing"
 	"time"
 
-	kblob "github.com/kopia/kopia/repo/blob"
-	"github.com/kopia/kopia/repo/format"
-
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/storage"
 	"bcm/agent/storage/backend"
+
+	kblob "github.com/kopia/kopia/repo/blob"
+	"github.com/kopia/kopia/repo/format"
 )
 
 // read returns a blob from the storage.

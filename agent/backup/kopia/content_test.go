@@ -10,13 +10,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/repo/compression"
-	"github.com/kopia/kopia/repo/object"
-
+	"bcm/agent/backup/kopia/filedata"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/testenv"
+
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/repo/compression"
+	"github.com/kopia/kopia/repo/object"
 )
 
 // Contents are read as kopia stored them, in all formats that a repository may have.
@@ -60,11 +61,11 @@ func TestReadContents(t *testing.T) {
 // contentSizes returns the sizes to test. The default run has the largest ones only with the cipher
 // and the compression of new repositories.
 func contentSizes(algorithm string, by compression.Name) []int {
-	sizes := []int{1, 100, largeFile - 1, largeFile}
+	sizes := []int{1, 100, filedata.LargeFile - 1, filedata.LargeFile}
 
 	usual := algorithm == encrypting && by == "zstd-fastest"
 	if usual || testenv.All() {
-		return append(sizes, largestPart+1, 3*largestPart)
+		return append(sizes, filedata.LargestPart+1, 3*filedata.LargestPart)
 	}
 
 	return sizes
@@ -91,10 +92,10 @@ func readBack(ctx context.Context, rep repo.DirectRepository, by compression.Nam
 		return err
 	}
 
-	from := newFiles(rep)
+	from := filedata.NewReader(rep)
 	for range 2 { // the second time in used memory
 		for _, copied := range []bool{false, true} {
-			r, err := from.open(ctx, id)
+			r, err := from.Open(ctx, id)
 			if err != nil {
 				return err
 			}

@@ -2,7 +2,7 @@ package kopia
 
 import (
 	"crypto/sha256"
-	_ "unsafe" // for go:linkname
+	_ "unsafe"
 )
 
 // scrypt is the algorithm with which repositories of older versions derive their keys from

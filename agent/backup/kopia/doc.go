@@ -6,9 +6,12 @@
 //   - source reads what a backup contains
 //   - tree reads and writes the directories of snapshots
 //   - attributes contains the attributes of files that kopia doesn't store
-//   - target writes the files of a restore
+//   - manifests loads the manifests of snapshots, and finds paths of the client in them
+//   - filedata reads the data of files from packs
+//   - restore selects and downloads the files of a restore
+//   - target writes them to the disk
 //
-// Only this package and the first three import the kopia library. Its version is pinned because
+// All of them except attributes and target import the kopia library. Its version is pinned because
 // its API isn't stable.
 //
 // # How kopia is used
@@ -28,8 +31,8 @@
 //     by the inode's change time), and reads and stores the others. It gives kopia the finished
 //     directory entry of each file, as kopia expects it from placeholder files.
 //   - Directories are read by package tree, because kopia sets the time of a directory to that
-//     of the newest file in it. Restores are done here for the same reason, to report progress,
-//     and to make sure that nothing is written outside the target.
+//     of the newest file in it. Package restore replaces kopia's restore for the same reason, to
+//     report progress, and to make sure that nothing is written outside the target.
 //   - Verification is replaced because kopia's doesn't report progress. It reads without a
 //     cache.
 //   - Read operations open the repository read-only. Otherwise kopia would run maintenance, for

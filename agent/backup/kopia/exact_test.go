@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/restore"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
 
@@ -95,7 +96,7 @@ func TestExactRestoreOfOnePath(t *testing.T) {
 
 	old := w.rewriteRoot(id, func(root *tree.Directory) { root.Root.Coverage = nil })
 	_, err := w.engine.Restore(t.Context(), w.repo, old, "/", exactly, nil)
-	want(t, "a backup of an older version", err, errNoCoverage)
+	want(t, "a backup of an older version", err, restore.ErrNoCoverage)
 }
 
 func TestExactRestoreSeparatesLaterLinks(t *testing.T) {
@@ -203,5 +204,5 @@ func TestExactRestoreRefusesBackupThatMayLackMovedFiles(t *testing.T) {
 	w := newRepository(t, Options{Parallel: 1, tick: 20 * time.Millisecond, step: moveOne})
 
 	_, err := w.engine.Restore(t.Context(), w.repo, w.backup(dir).ID, "/", exactly, nil)
-	want(t, "exact restore", err, errFilesMoved)
+	want(t, "exact restore", err, restore.ErrFilesMoved)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/tree"
 
 	"github.com/kopia/kopia/repo"
@@ -99,7 +100,7 @@ type matchKey struct {
 // all searches the snapshots in order until the time limit.
 func (s *search) all(ctx context.Context, ids []backup.SnapshotID) error {
 	for _, id := range ids {
-		m, err := complete(ctx, s.rep, id)
+		m, err := manifests.LoadComplete(ctx, s.rep, id)
 		if errors.Is(err, backup.ErrNotFound) {
 			continue
 		}
@@ -265,7 +266,7 @@ type lookup struct {
 
 // follow returns the entry at the path in a snapshot, or nil if there is none.
 func (t *pathSearch) follow(ctx context.Context, id backup.SnapshotID, at string) (*tree.Entry, error) {
-	m, err := complete(ctx, t.rep, id)
+	m, err := manifests.LoadComplete(ctx, t.rep, id)
 	if errors.Is(err, backup.ErrNotFound) {
 		return nil, nil
 	}
@@ -273,7 +274,7 @@ func (t *pathSearch) follow(ctx context.Context, id backup.SnapshotID, at string
 		return nil, err
 	}
 
-	for _, way := range candidates(m, at) {
+	for _, way := range manifests.CandidatePaths(m, at) {
 		entry, err := t.down(ctx, tree.Root(m), strings.Trim(path.Clean("/"+way), "/"))
 		if entry != nil || err != nil {
 			return entry, err

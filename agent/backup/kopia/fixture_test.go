@@ -18,16 +18,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-	"github.com/kopia/kopia/repo/encryption"
-	"github.com/kopia/kopia/repo/format"
-	khashing "github.com/kopia/kopia/repo/hashing"
-
 	"bcm/agent/backup"
 	"bcm/agent/storage"
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/kopia/kopia/repo/encryption"
+	"github.com/kopia/kopia/repo/format"
+	khashing "github.com/kopia/kopia/repo/hashing"
 )
 
 const ns = "ns1"

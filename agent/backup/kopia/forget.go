@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
 
 	"github.com/kopia/kopia/repo"
@@ -25,7 +26,7 @@ func (e *Engine) Forget(
 
 	var gone []backup.SnapshotID
 	err := e.inspect(ctx, r, written, func(ctx context.Context, h *handle) error {
-		all, err := everySnapshot(ctx, h.rep)
+		all, err := manifests.All(ctx, h.rep)
 		if err != nil {
 			return err
 		}

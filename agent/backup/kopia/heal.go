@@ -179,7 +179,7 @@ func (b *backupRun) tellHealed() {
 
 	n := b.healer.healed.Load()
 	b.engine.opt.Log.Warn("stored data again that the storage has lost", "run", b.opt.Run, "contents", n)
-	b.warnings.add("repository", fmt.Sprintf(
+	b.warnings.Add("repository", fmt.Sprintf(
 		"healed: the storage has lost packs (%d); the data that this backup needs from them (%d "+
 			"contents) was stored again",
 		len(b.healer.lost), n))

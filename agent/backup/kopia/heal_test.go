@@ -11,16 +11,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kopia/kopia/repo"
-	kblob "github.com/kopia/kopia/repo/blob"
-	"github.com/kopia/kopia/repo/content"
-	"github.com/kopia/kopia/repo/maintenance"
-
 	"bcm/agent/backup"
 	"bcm/agent/storage"
 	wire "bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
+
+	"github.com/kopia/kopia/repo"
+	kblob "github.com/kopia/kopia/repo/blob"
+	"github.com/kopia/kopia/repo/content"
+	"github.com/kopia/kopia/repo/maintenance"
 )
 
 // blobs returns the storage's files with blobs of a kind.

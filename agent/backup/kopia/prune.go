@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
 
 	"github.com/kopia/kopia/repo"
@@ -52,7 +53,7 @@ func (e *Engine) prune(
 
 		// kopia skips unreadable snapshots and would then delete their data. So make sure that
 		// all can be read.
-		all, err := everySnapshot(ctx, h.rep)
+		all, err := manifests.All(ctx, h.rep)
 		if err != nil {
 			return err
 		}

@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kopia/kopia/repo/maintenance"
-
 	"bcm/agent/backup"
 	"bcm/agent/storage"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
+
+	"github.com/kopia/kopia/repo/maintenance"
 )
 
 // clock is the clock of the storage and the engine.

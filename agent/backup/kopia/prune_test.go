@@ -8,12 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kopia/kopia/repo/maintenance"
-
 	"bcm/agent/backup"
 	"bcm/agent/storage"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
+
+	"github.com/kopia/kopia/repo/maintenance"
 )
 
 // lease is valid until lost is set.

@@ -11,6 +11,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
@@ -25,7 +26,7 @@ import (
 // another host would have made it.
 func (w *fixture) rewriteRoot(id backup.SnapshotID, change func(*tree.Directory)) backup.SnapshotID {
 	w.write(func(ctx context.Context, rw repo.RepositoryWriter) error {
-		m, err := complete(ctx, rw, id)
+		m, err := manifests.LoadComplete(ctx, rw, id)
 		noError(w.t, err)
 		dir, err := tree.ReadDirectory(ctx, rw, tree.Root(m))
 		noError(w.t, err)

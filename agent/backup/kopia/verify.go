@@ -7,12 +7,13 @@ import (
 	"io"
 	"math/rand/v2"
 	"path"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/filedata"
+	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/agent/panics"
@@ -57,13 +58,13 @@ func (e *Engine) Verify(
 			seen:     map[object.ID]bool{},
 			bad:      map[object.ID]bool{},
 			clean:    map[object.ID]bool{},
-			files:    make(chan job, 256),
-			content:  newFiles(h.rep),
-			problems: warnings{tell: o.Warn},
+			files:    make(chan verifyItem, 256),
+			content:  filedata.NewReader(h.rep),
+			problems: backup.WarningList{OnAdd: o.Warn},
 		}
 
 		gone := v.missing(roots, o.Expected)
-		err = v.do(ctx, roots, max(minWriters, e.opt.Parallel, runtime.NumCPU()))
+		err = v.do(ctx, roots, e.workers())
 		report = v.report(len(roots))
 		report.Hit = append(v.hit(ctx, roots), gone...)
 
@@ -81,7 +82,7 @@ func (v *verification) missing(
 	for _, id := range expected {
 		if roots[id] == nil {
 			v.meter.Error()
-			v.problems.add(string(id), "this snapshot is missing in the repository")
+			v.problems.Add(string(id), "this snapshot is missing in the repository")
 			gone = append(gone, id)
 		}
 	}
@@ -93,7 +94,7 @@ func (v *verification) missing(
 func verifiable(ctx context.Context, h *handle, ids []backup.SnapshotID) (map[backup.SnapshotID]*tree.Entry, error) {
 	roots := map[backup.SnapshotID]*tree.Entry{}
 	if len(ids) == 0 {
-		all, err := everySnapshot(ctx, h.rep)
+		all, err := manifests.All(ctx, h.rep)
 		if err != nil {
 			return nil, err
 		}
@@ -106,7 +107,7 @@ func verifiable(ctx context.Context, h *handle, ids []backup.SnapshotID) (map[ba
 	}
 
 	for _, id := range ids {
-		m, err := complete(ctx, h.rep, id)
+		m, err := manifests.LoadComplete(ctx, h.rep, id)
 		if err != nil {
 			return nil, err
 		}
@@ -123,11 +124,11 @@ type verification struct {
 	packs   map[kblob.ID]kblob.Metadata // packs in the storage
 	meter   *backup.Meter
 	seen    map[object.ID]bool // used only by the goroutine that walks the directories
-	files   chan job
-	content *files
+	files   chan verifyItem
+	content *filedata.Reader
 
 	count, readFiles, readBytes atomic.Int64
-	problems                    warnings
+	problems                    backup.WarningList
 
 	mu  sync.Mutex
 	bad map[object.ID]bool // damaged files and directories
@@ -135,6 +136,13 @@ type verification struct {
 	clean map[object.ID]bool // for each checked directory, whether everything in it is intact
 }
 
+// verifyItem is a file or directory to verify.
+type verifyItem struct {
+	entry *tree.Entry
+	path  string // for messages; it begins with the ID of the snapshot
+}
+
+// do checks the snapshots with the given roots. It returns an error if any is damaged.
 func (v *verification) do(ctx context.Context, roots map[backup.SnapshotID]*tree.Entry, readers int) error {
 	for _, root := range roots {
 		files, _, bytes := root.TreeSize()
@@ -144,24 +152,24 @@ func (v *verification) do(ctx context.Context, roots map[backup.SnapshotID]*tree
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 
-	check := func(j job) {
+	check := func(item verifyItem) {
 		defer panics.Recover(abort)
-		v.file(ctx, j)
+		v.file(ctx, item)
 	}
 
 	var all sync.WaitGroup
 	for range readers {
 		all.Go(func() {
-			for j := range v.files {
+			for item := range v.files {
 				if ctx.Err() == nil {
-					check(j)
+					check(item)
 				}
 			}
 		})
 	}
 
 	for id, root := range roots {
-		v.walk(ctx, job{entry: root, rel: string(id) + ":/"})
+		v.walk(ctx, verifyItem{entry: root, path: string(id) + ":/"})
 	}
 
 	close(v.files)
@@ -169,7 +177,7 @@ func (v *verification) do(ctx context.Context, roots map[backup.SnapshotID]*tree
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if list, n := v.problems.all(); n > 0 {
+	if list, n := v.problems.All(); n > 0 {
 		return fmt.Errorf("%w: %d problems, the first: %s", backup.ErrCorrupt, n, list[0])
 	}
 
@@ -178,55 +186,55 @@ func (v *verification) do(ctx context.Context, roots map[backup.SnapshotID]*tree
 
 // walk queues the files in a directory and below. Directories and files shared by several
 // snapshots are checked once.
-func (v *verification) walk(ctx context.Context, j job) {
+func (v *verification) walk(ctx context.Context, item verifyItem) {
 	if ctx.Err() != nil {
 		return
 	}
 
-	if v.seen[j.entry.ObjectID] {
-		files, _, bytes := j.entry.TreeSize()
+	if v.seen[item.entry.ObjectID] {
+		files, _, bytes := item.entry.TreeSize()
 		v.meter.Done(files, bytes)
 		return
 	}
 
-	v.seen[j.entry.ObjectID] = true
-	if j.entry.Type != snapshot.EntryTypeDirectory {
-		v.files <- j
+	v.seen[item.entry.ObjectID] = true
+	if item.entry.Type != snapshot.EntryTypeDirectory {
+		v.files <- item
 		return
 	}
 
-	entries, err := tree.ReadDir(ctx, v.h.rep, j.entry)
+	entries, err := tree.ReadDir(ctx, v.h.rep, item.entry)
 	if err != nil {
-		v.problem(ctx, j, err)
+		v.problem(ctx, item, err)
 		return
 	}
 
 	for _, entry := range entries {
 		if _, err := tree.DiskName(entry.Name); err != nil {
-			v.problem(ctx, j, fmt.Errorf("%w: %q", err, entry.Name))
+			v.problem(ctx, item, fmt.Errorf("%w: %q", err, entry.Name))
 			continue
 		}
-		v.walk(ctx, job{entry: entry, rel: path.Join(j.rel, entry.Name)})
+		v.walk(ctx, verifyItem{entry: entry, path: path.Join(item.path, entry.Name)})
 	}
 }
 
 // file reads a random selection of files completely. For all others, it checks that the storage
 // has all their data.
-func (v *verification) file(ctx context.Context, j job) {
-	v.meter.Item(j.rel)
+func (v *verification) file(ctx context.Context, item verifyItem) {
+	v.meter.Item(item.path)
 	v.count.Add(1)
 	var err error
 	if 100*rand.Float64() < v.percent {
-		err = v.read(ctx, j.entry)
+		err = v.read(ctx, item.entry)
 	} else {
-		err = v.present(ctx, j.entry.ObjectID)
+		err = v.present(ctx, item.entry.ObjectID)
 	}
 
 	if err != nil {
-		v.problem(ctx, j, err)
+		v.problem(ctx, item, err)
 	}
 
-	files, _, bytes := j.entry.TreeSize()
+	files, _, bytes := item.entry.TreeSize()
 	v.meter.Done(files, bytes)
 }
 
@@ -257,9 +265,9 @@ func (v *verification) present(ctx context.Context, id object.ID) error {
 
 // read reads a whole object; kopia verifies the checksums.
 func (v *verification) read(ctx context.Context, e *tree.Entry) error {
-	defer v.content.enter(e.FileSize)()
+	defer v.content.Reserve(e.FileSize)()
 
-	r, err := v.content.open(ctx, e.ObjectID)
+	r, err := v.content.Open(ctx, e.ObjectID)
 	if err != nil {
 		return err
 	}
@@ -276,17 +284,17 @@ func (v *verification) read(ctx context.Context, e *tree.Entry) error {
 }
 
 // problem records damage. It ignores errors caused by the end of the verification.
-func (v *verification) problem(ctx context.Context, j job, err error) {
+func (v *verification) problem(ctx context.Context, item verifyItem, err error) {
 	if ctx.Err() != nil || provider.OperationOf(ctx).Failed() != nil {
 		return
 	}
 
 	v.meter.Error()
-	v.problems.add(j.rel, provider.Reason(err))
+	v.problems.Add(item.path, provider.Reason(err))
 	v.mu.Lock()
 	defer v.mu.Unlock()
 
-	v.bad[j.entry.ObjectID] = true
+	v.bad[item.entry.ObjectID] = true
 }
 
 // hit returns the snapshots that contain damage. Shared directories were only checked in one
@@ -330,6 +338,6 @@ func (v *verification) report(snapshots int) backup.VerifyReport {
 		ReadBytes: v.readBytes.Load(),
 	}
 
-	r.Problems, r.ProblemCount = v.problems.all()
+	r.Problems, r.ProblemCount = v.problems.All()
 	return r
 }

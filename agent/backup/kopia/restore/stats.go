@@ -1,4 +1,4 @@
-package kopia
+package restore
 
 import (
 	"errors"
@@ -13,30 +13,30 @@ import (
 	"github.com/kopia/kopia/snapshot"
 )
 
-// tally counts a file or link by what was done to it.
-func (r *restore) tally(kind fsm.ChangeKind, j job) {
+// recordChange counts a file or link by what was done to it.
+func (r *restorer) recordChange(kind fsm.ChangeKind, j job) {
 	size := j.entry.FileSize
 	switch {
 	case kind == fsm.SameFile:
-		r.same.Add(1)
+		r.unchanged.Add(1)
 	case kind == fsm.SkippedFile:
 		r.skipped.Add(1)
-	case r.dry:
-		r.count(j)
+	case r.dryRun:
+		r.countRestored(j)
 		if j.entry.Type == snapshot.EntryTypeFile {
 			r.bytes.Add(size)
 		}
 	default:
-		r.count(j)
+		r.countRestored(j)
 		size = 0 // the meter has counted each block already
 	}
 
 	r.meter.Done(1, size)
-	r.changes.Add(kind, j.shown(), 1)
+	r.changes.Add(kind, j.displayPath(), 1)
 }
 
-// count counts a restored entry.
-func (r *restore) count(j job) {
+// countRestored counts a restored entry.
+func (r *restorer) countRestored(j job) {
 	if j.entry.Type == snapshot.EntryTypeFile {
 		r.files.Add(1)
 	} else {
@@ -44,9 +44,9 @@ func (r *restore) count(j job) {
 	}
 }
 
-// fault records a problem with an entry; n is the number of entries that weren't restored
+// recordFailure records a problem with an entry; n is the number of entries that weren't restored
 // because of it.
-func (r *restore) fault(j job, err error, n int64) {
+func (r *restorer) recordFailure(j job, err error, n int64) {
 	r.failed.Add(n)
 	if errors.Is(err, backup.ErrCorrupt) {
 		r.corrupt.Add(1)
@@ -55,17 +55,17 @@ func (r *restore) fault(j job, err error, n int64) {
 	r.meter.Error()
 
 	// the result begins with it
-	r.problems.add(j.shown(), strings.TrimPrefix(provider.Reason(err), backup.ErrTarget.Error()+": "))
+	r.problems.Add(j.displayPath(), strings.TrimPrefix(provider.Reason(err), backup.ErrTarget.Error()+": "))
 }
 
-// faultBelow records that none of the selected entries in a directory could be restored.
-func (r *restore) faultBelow(j job, p *tree.Selection, err error) {
+// recordSubtreeFailure records that none of the selected entries in a directory could be restored.
+func (r *restorer) recordSubtreeFailure(j job, p *tree.Selection, err error) {
 	files, others, _ := p.Size()
-	r.fault(j, err, files+others)
+	r.recordFailure(j, err, files+others)
 }
 
-// verdict returns an error if something is missing.
-func (r *restore) verdict(expected int64) error {
+// checkComplete returns an error if something is missing.
+func (r *restorer) checkComplete(expected int64) error {
 	s := r.stats()
 	if s.Failed > 0 {
 		what := backup.ErrTarget
@@ -82,18 +82,18 @@ func (r *restore) verdict(expected int64) error {
 	return nil
 }
 
-func (r *restore) stats() backup.RestoreStats {
+func (r *restorer) stats() backup.RestoreStats {
 	s := backup.RestoreStats{
 		Files:   r.files.Load(),
 		Dirs:    r.dirs.Load(),
 		Links:   r.links.Load(),
 		Bytes:   r.bytes.Load(),
 		Skipped: r.skipped.Load(),
-		Same:    r.same.Load(),
+		Same:    r.unchanged.Load(),
 		Failed:  r.failed.Load(),
 		Changes: r.changes.All(),
 	}
 
-	s.Problems, s.ProblemCount = r.problems.all()
+	s.Problems, s.ProblemCount = r.problems.All()
 	return s
 }

@@ -1,4 +1,4 @@
-package kopia
+package restore
 
 import (
 	"bytes"
@@ -15,15 +15,15 @@ import (
 	"bcm/fsm"
 )
 
-// hardLinks collects the names of files that have several. They are restored last and one at a
+// hardLinkQueue collects the names of files that have several. They are restored last and one at a
 // time, so that the first name exists when the others are linked to it.
-type hardLinks struct {
+type hardLinkQueue struct {
 	mu   sync.Mutex
 	jobs []job
 }
 
 // add saves a job for later if its file has several names, and reports whether it did.
-func (h *hardLinks) add(j job) bool {
+func (h *hardLinkQueue) add(j job) bool {
 	if j.entry.Attributes.Links == "" {
 		return false
 	}
@@ -36,9 +36,9 @@ func (h *hardLinks) add(j job) bool {
 }
 
 // writeHardLinks restores the files with several names.
-func (r *restore) writeHardLinks(ctx context.Context) error {
-	jobs := r.linked.jobs
-	slices.SortFunc(jobs, func(a, b job) int { return cmp.Compare(a.shown(), b.shown()) })
+func (r *restorer) writeHardLinks(ctx context.Context) error {
+	jobs := r.hardLinks.jobs
+	slices.SortFunc(jobs, func(a, b job) int { return cmp.Compare(a.displayPath(), b.displayPath()) })
 	entries := make([]*tree.Entry, len(jobs))
 	for i, j := range jobs {
 		entries[i] = j.entry
@@ -48,13 +48,13 @@ func (r *restore) writeHardLinks(ctx context.Context) error {
 	for _, names := range tree.GroupLinks(entries) {
 		var original target.Name
 		for _, i := range names {
-			jobs[i].first = jobs[names[0]].shown()
+			jobs[i].firstLink = jobs[names[0]].displayPath()
 			err := r.writeHardLink(ctx, jobs[i], &original, w)
 			if ctx.Err() != nil || err != nil && isFatal(err) {
 				return errors.Join(cmp.Or(context.Cause(ctx), err), w.Close())
 			}
 			if err != nil {
-				r.fault(jobs[i], err, 1)
+				r.recordFailure(jobs[i], err, 1)
 			}
 		}
 	}
@@ -64,7 +64,7 @@ func (r *restore) writeHardLinks(ctx context.Context) error {
 
 // writeHardLink restores one name as a link to the original, which has the content from the backup.
 // If there is no original yet, or the link fails, this name becomes the original.
-func (r *restore) writeHardLink(ctx context.Context, j job, original *target.Name, w *target.Worker) error {
+func (r *restorer) writeHardLink(ctx context.Context, j job, original *target.Name, w *target.Worker) error {
 	if original.In != nil {
 		done, err := r.link(ctx, j, *original, w)
 		if done || err != nil {
@@ -73,12 +73,12 @@ func (r *restore) writeHardLink(ctx context.Context, j job, original *target.Nam
 		r.omissions.Add("hard links", j.rel)
 	}
 
-	kind, rel, err := r.writeOne(ctx, j, w)
+	kind, rel, err := r.restoreEntry(ctx, j, w)
 	if err != nil || kind == fsm.SkippedFile {
 		return err
 	}
 
-	name := (target.Name{In: j.out, Path: rel})
+	name := (target.Name{In: j.dest, Path: rel})
 	if kind != fsm.SameFile || r.hasContent(ctx, j, name) {
 		*original = name
 	}
@@ -88,18 +88,18 @@ func (r *restore) writeHardLink(ctx context.Context, j job, original *target.Nam
 
 // link links a name to the original, unless an existing file stays. done is false if the target
 // refuses the link.
-func (r *restore) link(ctx context.Context, j job, original target.Name, w *target.Worker) (done bool, err error) {
+func (r *restorer) link(ctx context.Context, j job, original target.Name, w *target.Worker) (done bool, err error) {
 	to, err := r.linkTarget(ctx, j)
 	if err != nil {
 		return false, err
 	}
 
-	kind, rel, err := j.out.Decide(r.file(j, to))
+	kind, rel, err := j.dest.Decide(r.targetFile(j, to))
 	if err != nil {
 		return false, err
 	}
 
-	name := target.Name{In: j.out, Path: rel}
+	name := target.Name{In: j.dest, Path: rel}
 	switch {
 	case kind == fsm.SkippedFile, original.SameFile(name):
 	case kind == fsm.SameFile && !r.hasContent(ctx, j, name):
@@ -111,17 +111,17 @@ func (r *restore) link(ctx context.Context, j job, original target.Name, w *targ
 	}
 
 	j.rel = rel
-	r.tally(kind, j)
+	r.recordChange(kind, j)
 	return true, nil
 }
 
 // hasContent reports whether a file with the right size and time also has the right content.
-func (r *restore) hasContent(ctx context.Context, j job, name target.Name) bool {
-	if !j.entry.Mode().IsRegular() || name.Check(r.file(j, "").Same) {
+func (r *restorer) hasContent(ctx context.Context, j job, name target.Name) bool {
+	if !j.entry.Mode().IsRegular() || name.Check(r.targetFile(j, "").Same) {
 		return true
 	}
 
-	stored, err := r.content.open(ctx, j.entry.ObjectID) // the ID of a sparse file depends on its holes
+	stored, err := r.content.Open(ctx, j.entry.ObjectID) // the ID of a sparse file depends on its holes
 	if err != nil {
 		return false
 	}

@@ -1,4 +1,4 @@
-package kopia
+package filedata
 
 import (
 	"bytes"
@@ -22,20 +22,23 @@ import (
 	"github.com/kopia/kopia/repo/content"
 )
 
-// packs reads the contents of files directly from packs. kopia's own functions copy each content
+// supportedEncryption is the only algorithm that this package decrypts itself. New repositories use it.
+const supportedEncryption = "AES256-GCM-HMAC-SHA256"
+
+// packReader reads the contents of files directly from packs. kopia's own functions copy each content
 // several times, which takes a third of the CPU time of a verification.
-type packs struct {
+type packReader struct {
 	rep    repo.DirectRepository
 	secret []byte // from which the keys of all contents are derived
 
 	mu           sync.Mutex
-	small, large []*packed // unused ones, whose memory is needed again soon
+	small, large []*contentBuffer // unused ones, whose memory is needed again soon
 }
 
-// newPacks returns nil if the repository is encrypted in another way than ours.
-func newPacks(rep repo.DirectRepository) *packs {
+// newPackReader returns nil if the repository is encrypted in another way than ours.
+func newPackReader(rep repo.DirectRepository) *packReader {
 	format := rep.ContentReader().ContentFormat()
-	if format.GetEncryptionAlgorithm() != encrypting || format.GetECCAlgorithm() != "" {
+	if format.GetEncryptionAlgorithm() != supportedEncryption || format.GetECCAlgorithm() != "" {
 		return nil
 	}
 
@@ -44,17 +47,17 @@ func newPacks(rep repo.DirectRepository) *packs {
 		return nil
 	}
 
-	return &packs{rep: rep, secret: secret}
+	return &packReader{rep: rep, secret: secret}
 }
 
-// packed is a content that was read from a pack.
-type packed struct {
+// contentBuffer is a content that was read from a pack.
+type contentBuffer struct {
 	bytes.Reader // the content
 
-	packs         *packs
-	unused        *[]*packed // the list to which it returns
-	keys          hash.Hash  // derives the key
-	sealed, plain buffer     // plain is used only for compressed contents
+	packs         *packReader
+	freeList      *[]*contentBuffer // the list to which it returns
+	keyHash       hash.Hash         // derives the key
+	sealed, plain buffer            // plain is used only for compressed contents
 }
 
 // buffer is a buffer to which kopia can write.
@@ -67,13 +70,13 @@ func newBuffer(size int) buffer { return buffer{*bytes.NewBuffer(make([]byte, 0,
 func (b *buffer) Length() int { return b.Len() }
 
 // open returns a content, which is valid until it is closed.
-func (p *packs) open(ctx context.Context, id content.ID) (io.ReadCloser, error) {
+func (p *packReader) open(ctx context.Context, id content.ID) (io.ReadCloser, error) {
 	info, err := p.rep.ContentInfo(ctx, id)
 	if err != nil {
 		return nil, err
 	}
 
-	c := p.take(info.OriginalLength >= largeFile)
+	c := p.getBuffer(info.OriginalLength >= LargeFile)
 	c.sealed.Reset()
 	c.sealed.Grow(int(info.PackedLength) + bytes.MinRead)
 	err = p.rep.BlobReader().GetBlob(ctx, info.PackBlobID, int64(info.PackOffset), int64(info.PackedLength), &c.sealed)
@@ -87,14 +90,14 @@ func (p *packs) open(ctx context.Context, id content.ID) (io.ReadCloser, error) 
 	return c, nil
 }
 
-// take returns an unused content or a new one, with memory for most contents of its size.
-func (p *packs) take(large bool) *packed {
+// getBuffer returns an unused content or a new one, with memory for most contents of its size.
+func (p *packReader) getBuffer(large bool) *contentBuffer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	unused, room := &p.small, largeFile+spare
+	unused, room := &p.small, LargeFile+bufferOverhead
 	if large {
-		unused, room = &p.large, largestPart+spare
+		unused, room = &p.large, LargestPart+bufferOverhead
 	}
 
 	if n := len(*unused); n > 0 {
@@ -103,26 +106,26 @@ func (p *packs) take(large bool) *packed {
 		return c
 	}
 
-	return &packed{
-		packs:  p,
-		unused: unused,
-		keys:   hmac.New(sha256.New, p.secret),
-		sealed: newBuffer(room),
-		plain:  newBuffer(room),
+	return &contentBuffer{
+		packs:    p,
+		freeList: unused,
+		keyHash:  hmac.New(sha256.New, p.secret),
+		sealed:   newBuffer(room),
+		plain:    newBuffer(room),
 	}
 }
 
 // Close implements [io.Closer].
-func (c *packed) Close() error {
+func (c *contentBuffer) Close() error {
 	c.Reset(nil)
 	c.packs.mu.Lock()
 	defer c.packs.mu.Unlock()
-	*c.unused = append(*c.unused, c)
+	*c.freeList = append(*c.freeList, c)
 	return nil
 }
 
 // unpack decrypts and decompresses the content. Decrypting also verifies it.
-func (c *packed) unpack(info content.Info) error {
+func (c *contentBuffer) unpack(info content.Info) error {
 	plain, err := c.decrypt(info.ContentID.Hash())
 	if err == nil && info.CompressionHeaderID != 0 {
 		plain, err = c.decompress(info, plain)
@@ -139,11 +142,11 @@ func (c *packed) unpack(info content.Info) error {
 }
 
 // decrypt decrypts a content in place. Its key depends on the end of its hash.
-func (c *packed) decrypt(hash []byte) ([]byte, error) {
+func (c *contentBuffer) decrypt(hash []byte) ([]byte, error) {
 	id := hash[len(hash)-aes.BlockSize:]
-	c.keys.Reset()
-	c.keys.Write(id)
-	block, err := aes.NewCipher(c.keys.Sum(nil))
+	c.keyHash.Reset()
+	c.keyHash.Write(id)
+	block, err := aes.NewCipher(c.keyHash.Sum(nil))
 	if err != nil {
 		return nil, err
 	}
@@ -164,15 +167,15 @@ func (c *packed) decrypt(hash []byte) ([]byte, error) {
 }
 
 const (
-	largestPart = 8 << 20 // size of the largest parts of files
-	spare       = 1 << 10 // what encrypting adds, and [bytes.MinRead]
+	LargestPart    = 8 << 20 // size of the largest parts of files
+	bufferOverhead = 1 << 10 // what encrypting adds, and [bytes.MinRead]
 )
 
 // headerSize is the size of the number that says how a content is compressed.
 const headerSize = 4
 
 // decompress decompresses a content.
-func (c *packed) decompress(info content.Info, from []byte) ([]byte, error) {
+func (c *contentBuffer) decompress(info content.Info, from []byte) ([]byte, error) {
 	c.plain.Reset()
 	c.plain.Grow(int(info.OriginalLength) + bytes.MinRead)
 
@@ -182,7 +185,7 @@ func (c *packed) decompress(info content.Info, from []byte) ([]byte, error) {
 		if len(from) < headerSize {
 			return nil, io.ErrUnexpectedEOF
 		}
-		return unzstd().DecodeAll(from[headerSize:], c.plain.AvailableBuffer())
+		return zstdDecoder().DecodeAll(from[headerSize:], c.plain.AvailableBuffer())
 	}
 
 	by := compression.ByHeaderID[info.CompressionHeaderID]
@@ -194,8 +197,8 @@ func (c *packed) decompress(info content.Info, from []byte) ([]byte, error) {
 	return c.plain.Bytes(), err
 }
 
-// unzstd ignores the checksums of compressed data, because decrypting has verified it.
-var unzstd = sync.OnceValue(func() *zstd.Decoder {
+// zstdDecoder ignores the checksums of compressed data, because decrypting has verified it.
+var zstdDecoder = sync.OnceValue(func() *zstd.Decoder {
 	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.IgnoreChecksum(true))
 	if err != nil {
 		panic(err) // only for invalid options

@@ -1,4 +1,4 @@
-package kopia
+package restore
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/target"
@@ -17,22 +18,24 @@ import (
 	"github.com/kopia/kopia/snapshot"
 )
 
-var errNoCoverage = errors.New("an older version made this backup and didn't record what it left out, " +
+// ErrNoCoverage is returned for an exact restore of a backup that doesn't say what it left out.
+var ErrNoCoverage = errors.New("an older version made this backup and didn't record what it left out, " +
 	"so an exact restore can't tell what to remove; move the folder aside and restore it normally")
 
-var errFilesMoved = errors.New("files were moved during this backup and may be missing from it, " +
+// ErrFilesMoved is returned for an exact restore of a backup that may lack moved files.
+var ErrFilesMoved = errors.New("files were moved during this backup and may be missing from it, " +
 	"so an exact restore could remove them; choose another backup, or restore this one normally")
 
 // prepare reads what the snapshot has recorded about its source.
-func (r *restore) prepare(ctx context.Context, id backup.SnapshotID, at string, t backup.Target) error {
-	m, err := complete(ctx, r.h.rep, id)
+func (r *restorer) prepare(ctx context.Context, id backup.SnapshotID, at string, t backup.Target) error {
+	m, err := manifests.LoadComplete(ctx, r.rep, id)
 	if err != nil {
 		return err
 	}
 
 	dir := &tree.Directory{}
 	if root := tree.Root(m); root.Type == snapshot.EntryTypeDirectory {
-		if dir, err = tree.ReadDirectory(ctx, r.h.rep, root); err != nil {
+		if dir, err = tree.ReadDirectory(ctx, r.rep, root); err != nil {
 			return err
 		}
 	}
@@ -49,9 +52,9 @@ func (r *restore) prepare(ctx context.Context, id backup.SnapshotID, at string, 
 
 	switch {
 	case t.Exact && dir.Root.Coverage == nil:
-		return errNoCoverage
-	case t.Exact && m.Tags[tagMoved] != "":
-		return errFilesMoved
+		return ErrNoCoverage
+	case t.Exact && m.Tags[manifests.TagMoved] != "":
+		return ErrFilesMoved
 	}
 
 	r.scope, err = source.NewScope(cmp.Or(dir.Root.Coverage, &attributes.Coverage{}))
@@ -60,9 +63,9 @@ func (r *restore) prepare(ctx context.Context, id backup.SnapshotID, at string, 
 
 // warnOfAmbiguity adds a warning for each path that means one file within the snapshot and another
 // one on the client, as /data does if the source /data has a directory named data.
-func (r *restore) warnOfAmbiguity(ctx context.Context, m *snapshot.Manifest, at string, only []string) {
+func (r *restorer) warnOfAmbiguity(ctx context.Context, m *snapshot.Manifest, at string, only []string) {
 	exists := func(inside string) bool {
-		_, err := tree.Find(ctx, r.h.rep, tree.Root(m), inside)
+		_, err := tree.Find(ctx, r.rep, tree.Root(m), inside)
 		return err == nil
 	}
 
@@ -72,63 +75,63 @@ func (r *restore) warnOfAmbiguity(ctx context.Context, m *snapshot.Manifest, at 
 
 	for _, sub := range only {
 		given := path.Join("/", at, sub)
-		meanings := candidates(m, given)
+		meanings := manifests.CandidatePaths(m, given)
 		if given == "/" || len(meanings) < 2 || meanings[1] == given {
 			continue
 		}
 
 		if exists(given) && exists(meanings[1]) {
-			r.problems.add(given, "this was taken as a path within the backup; "+
+			r.problems.Add(given, "this was taken as a path within the backup; "+
 				"for the path of the same name on the client, restore "+meanings[1])
 		}
 	}
 }
 
-// behindLink returns a part that goes to the file that the backup has read, if its source path is a
+// followSourceLink returns a part that goes to the file that the backup has read, if its source path is a
 // link to a file. Otherwise the restore would replace the link and leave the file as it is.
-func (r *restore) behindLink(part restorePart) restorePart {
-	if !part.to.Origin || part.name == "" {
+func (r *restorer) followSourceLink(part restorePart) restorePart {
+	if !part.dest.Origin || part.name == "" {
 		return part
 	}
 
-	if file, ok := r.scope.LinkedFile(path.Join(part.to.Dir, part.name)); ok {
-		part.to.Dir, part.name = path.Split(file)
+	if file, ok := r.scope.LinkedFile(path.Join(part.dest.Dir, part.name)); ok {
+		part.dest.Dir, part.name = path.Split(file)
 	}
 
 	return part
 }
 
 // openTarget opens the directory that a part is restored into.
-func (r *restore) openTarget(part restorePart) (*target.Target, error) {
+func (r *restorer) openTarget(part restorePart) (*target.Target, error) {
 	folders := target.FoldersOf(r.parents)
-	top := r.file(job{entry: cmp.Or(part.parent, part.pick.Entry), rel: "."}, "")
+	top := r.targetFile(job{entry: cmp.Or(part.parent, part.selection.Entry), rel: "."}, "")
 	if top.Mode.IsDir() && !top.Virtual {
-		folders[path.Clean(part.to.Dir)] = top
+		folders[path.Clean(part.dest.Dir)] = top
 	}
 
-	if part.to.Exact && part.pick.Entry.Mode().IsDir() {
-		if err := r.scope.CheckLinks(path.Clean(part.to.Dir)); err != nil {
+	if part.dest.Exact && part.selection.Entry.Mode().IsDir() {
+		if err := r.scope.CheckLinks(path.Clean(part.dest.Dir)); err != nil {
 			return nil, fmt.Errorf("%w: %w", backup.ErrTarget, err)
 		}
 	}
 
-	out, err := target.Open(part.to, folders, r.owners, &r.omissions)
+	out, err := target.Open(part.dest, folders, r.owners, &r.omissions)
 	if err != nil {
 		return nil, err
 	}
 
-	out.ReadMount = func(rel string) bool { return r.scope.ReadMount(path.Join(part.inside, rel)) }
-	if !part.to.Exact {
+	out.ReadMount = func(rel string) bool { return r.scope.ReadMount(path.Join(part.snapshotPath, rel)) }
+	if !part.dest.Exact {
 		return out, nil
 	}
 
 	r.cleanup = &target.Cleanup{
 		Target:   out,
 		Changes:  &r.changes,
-		LeftOut:  func(rel string, dir bool) bool { return r.scope.LeftOut(path.Join(part.inside, rel), dir) },
-		WasMount: func(rel string) bool { return r.scope.WasMount(path.Join(part.inside, rel)) },
+		LeftOut:  func(rel string, dir bool) bool { return r.scope.LeftOut(path.Join(part.snapshotPath, rel), dir) },
+		WasMount: func(rel string) bool { return r.scope.WasMount(path.Join(part.snapshotPath, rel)) },
 		Fail: func(rel string, err error) {
-			r.fault(job{out: out, rel: rel}, fmt.Errorf("can't remove it: %s", provider.Reason(err)), 1)
+			r.recordFailure(job{dest: out, rel: rel}, fmt.Errorf("can't remove it: %s", provider.Reason(err)), 1)
 		},
 	}
 
@@ -137,7 +140,7 @@ func (r *restore) openTarget(part restorePart) (*target.Target, error) {
 
 // cleanUp removes what was added to a directory after the backup, if the restore is exact. It
 // returns the selected names that are free now.
-func (r *restore) cleanUp(
+func (r *restorer) cleanUp(
 	ctx context.Context, dir target.Dir, p *tree.Selection, parts []*tree.Selection,
 ) map[string]bool {
 	if r.cleanup == nil || dir.Alone {

@@ -1,0 +1,4 @@
+// Package filedata reads the data of files from a repository, for restores and verifications. It
+// decrypts and decompresses the contents of packs itself, because kopia's own functions copy them
+// several times. For formats that it doesn't know, it calls kopia.
+package filedata

@@ -1,0 +1,149 @@
+package manifests
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/storage/blob"
+
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/repo/manifest"
+	"github.com/kopia/kopia/snapshot"
+)
+
+// Tags of this package in a snapshot's manifest.
+const (
+	TagRun     = "bcm-run"
+	TagAttempt = "bcm-attempt"
+	tagFence   = "bcm-fence"
+	tagTask    = "bcm-task"
+	tagSource  = "bcm-source" // the paths, as JSON
+	TagMoved   = "bcm-moved"  // set if moved files may be missing
+)
+
+func Tags(o backup.BackupOptions) map[string]string {
+	return map[string]string{
+		TagRun:     o.Run,
+		TagAttempt: strconv.Itoa(int(o.Attempt)),
+		tagFence:   blob.Fence(o.Fence).String(),
+		tagTask:    o.Task,
+	}
+}
+
+// Fence returns the fence of the attempt that made a snapshot, or the zero value if it is
+// unknown.
+func Fence(m *snapshot.Manifest) backup.Fence {
+	fence, err := blob.ParseFence(m.Tags[tagFence])
+	if err != nil {
+		return backup.Fence{}
+	}
+	return backup.Fence(fence)
+}
+
+// Describe converts a manifest of kopia. The counts are those of the root directory: kopia's
+// upload statistics don't include unchanged files.
+func Describe(m *snapshot.Manifest) backup.Snapshot {
+	attempt, _ := strconv.ParseInt(m.Tags[TagAttempt], 10, 32) // 0 if the tag is missing
+	s := backup.Snapshot{
+		ID:         backup.SnapshotID(m.ID),
+		Client:     m.Source.Host,
+		Task:       m.Tags[tagTask],
+		Run:        m.Tags[TagRun],
+		Attempt:    int32(attempt),
+		Fence:      Fence(m),
+		Started:    m.StartTime.ToTime(),
+		Ended:      m.EndTime.ToTime(),
+		Incomplete: m.IncompleteReason != "",
+		NewFiles:   int64(m.Stats.NonCachedFiles),
+	}
+	if m.RootEntry == nil || m.RootEntry.DirSummary == nil {
+		return s
+	}
+
+	sum := m.RootEntry.DirSummary
+	s.Files = sum.TotalFileCount
+	s.Dirs = sum.TotalDirCount
+	s.Links = sum.TotalSymlinkCount
+	s.Bytes = sum.TotalFileSize
+
+	s.WarningCount = int64(sum.IgnoredErrorCount + sum.FatalErrorCount)
+	for _, f := range sum.FailedEntries {
+		s.Warnings = append(s.Warnings, backup.Warning{Path: f.EntryPath, Reason: f.Error})
+	}
+
+	return s
+}
+
+// OfSource returns the manifests of one client and task.
+func OfSource(ctx context.Context, rep repo.Repository, info snapshot.SourceInfo) ([]*snapshot.Manifest, error) {
+	ids, err := listIDs(ctx, rep, &info)
+	if err != nil {
+		return nil, err
+	}
+	return loadAll(ctx, rep, ids)
+}
+
+func listIDs(ctx context.Context, rep repo.Repository, of *snapshot.SourceInfo) ([]manifest.ID, error) {
+	return provider.Retry(ctx, func() ([]manifest.ID, error) {
+		ids, err := snapshot.ListSnapshotManifests(ctx, rep, of, nil)
+		return ids, provider.ClassifyRead(err)
+	})
+}
+
+func loadOne(ctx context.Context, rep repo.Repository, id manifest.ID) (*snapshot.Manifest, error) {
+	return provider.Retry(ctx, func() (*snapshot.Manifest, error) {
+		m, err := snapshot.LoadSnapshot(ctx, rep, id)
+		return m, provider.ClassifyRead(err)
+	})
+}
+
+// loadAll reads manifests and fails if it can't read one. kopia's own function would skip it.
+func loadAll(ctx context.Context, rep repo.Repository, ids []manifest.ID) ([]*snapshot.Manifest, error) {
+	all := make([]*snapshot.Manifest, 0, len(ids))
+	for _, id := range ids {
+		m, err := loadOne(ctx, rep, id)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, m)
+	}
+
+	return all, nil
+}
+
+// LoadComplete returns a snapshot that has a root. Incomplete snapshots count as missing.
+func LoadComplete(ctx context.Context, rep repo.Repository, id backup.SnapshotID) (*snapshot.Manifest, error) {
+	m, err := loadOne(ctx, rep, manifest.ID(id))
+	if errors.Is(err, snapshot.ErrSnapshotNotFound) || err == nil && m.IncompleteReason != "" {
+		return nil, fmt.Errorf("%w: snapshot %s", backup.ErrNotFound, id)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if m.RootEntry == nil {
+		return nil, fmt.Errorf("%w: snapshot %s has no root", backup.ErrCorrupt, id)
+	}
+
+	return m, nil
+}
+
+// All returns the manifests of all snapshots, oldest first.
+func All(ctx context.Context, rep repo.Repository) ([]*snapshot.Manifest, error) {
+	ids, err := listIDs(ctx, rep, nil)
+	if err != nil {
+		return nil, err
+	}
+
+	all, err := loadAll(ctx, rep, ids)
+	slices.SortFunc(all, func(a, b *snapshot.Manifest) int {
+		return cmp.Or(cmp.Compare(a.StartTime, b.StartTime), cmp.Compare(a.ID, b.ID))
+	})
+
+	return all, err
+}

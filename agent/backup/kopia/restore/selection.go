@@ -1,0 +1,166 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/manifests"
+	"bcm/agent/backup/kopia/source"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm/options"
+
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/snapshot"
+)
+
+var errNoOrigin = errors.New("the backup doesn't contain the original path; specify a directory to restore to")
+
+// locateAll converts the paths of a restore to paths in the snapshot: a single one, or a
+// directory and some paths below it. On the client, their common directory may have been a
+// different one.
+func locateAll(
+	ctx context.Context,
+	rep repo.Repository,
+	m *snapshot.Manifest,
+	at string,
+	only []string,
+) (folder string, below []string, err error) {
+	if len(only) == 0 {
+		_, folder, err = manifests.Locate(ctx, rep, m, at)
+		return folder, nil, err
+	}
+
+	all := make([]string, len(only))
+	for i, sub := range only {
+		if _, all[i], err = manifests.Locate(ctx, rep, m, strings.TrimRight(at, "/")+"/"+sub); err != nil {
+			return "", nil, err
+		}
+	}
+
+	folder, below = options.Choose(all)
+	return folder, below, nil
+}
+
+// partsByOrigin returns the parts of a snapshot with their original directories, for a restore
+// to the origin. Each source path is one part.
+func partsByOrigin(
+	ctx context.Context, rep repo.Repository, m *snapshot.Manifest, all *tree.Selection, t backup.Target,
+) ([]restorePart, error) {
+	paths := manifests.SourcePaths(m)
+	if len(paths) == 0 {
+		return nil, fmt.Errorf("%w: %w", backup.ErrTarget, errNoOrigin)
+	}
+
+	if m.RootEntry.Name != tree.VirtualRoot {
+		t.Dir = paths[0]
+		return []restorePart{{selection: all, dest: t}}, nil
+	}
+
+	names := source.Names(paths)
+	parts, err := all.Parts(ctx, rep)
+	if err != nil {
+		return nil, err
+	}
+
+	var found []restorePart
+	for _, p := range parts {
+		name, err := tree.DiskName(p.Entry.Name)
+		i := slices.Index(names, name)
+		if err != nil || i < 0 {
+			return nil, fmt.Errorf("%w: %q: %w", backup.ErrTarget, p.Entry.Name, errNoOrigin)
+		}
+
+		to, one := t, restorePart{selection: p, snapshotPath: name}
+		to.Dir = paths[i]
+		if p.Entry.Type != snapshot.EntryTypeDirectory {
+			to.Dir, one.name = filepath.Split(filepath.Clean(paths[i]))
+		}
+
+		one.dest = to
+		found = append(found, one)
+	}
+
+	return found, nil
+}
+
+// selectParts returns what to restore and the target directory of each part.
+func selectParts(
+	ctx context.Context,
+	rep repo.Repository,
+	id backup.SnapshotID,
+	at string,
+	t backup.Target,
+) ([]restorePart, error) {
+	m, err := manifests.LoadComplete(ctx, rep, id)
+	if err != nil {
+		return nil, err
+	}
+
+	root, err := tree.RootWithAttributes(ctx, rep, m)
+	if err != nil {
+		return nil, err
+	}
+
+	p, err := selectEntries(ctx, rep, root, at, t)
+	if errors.Is(err, backup.ErrNotFound) { // some paths are those on the client
+		if at, t.Only, err = locateAll(ctx, rep, m, at, t.Only); err == nil {
+			p, err = selectEntries(ctx, rep, root, at, t)
+		}
+	}
+
+	if err != nil {
+		return nil, err
+	}
+	if t.Origin {
+		return partsByOrigin(ctx, rep, m, p, t)
+	}
+
+	part := restorePart{
+		selection:    p,
+		dest:         t,
+		snapshotPath: tree.DiskPath(at),
+	}
+	if p.Entry.Type != snapshot.EntryTypeDirectory && !t.Scratch {
+		part.parent, err = tree.Find(ctx, rep, root, path.Dir(path.Clean("/"+at)))
+	}
+
+	return []restorePart{part}, err
+}
+
+// selectEntries selects the entries to restore. For a restore to the origin, the selection starts at
+// the root, which has one entry for each source path.
+func selectEntries(ctx context.Context, rep repo.Repository, root *tree.Entry, at string, t backup.Target) (*tree.Selection, error) {
+	if !t.Origin {
+		return tree.Select(ctx, rep, root, at, t.Only)
+	}
+
+	only := []string{at}
+	if len(t.Only) > 0 {
+		only = nil
+		for _, sub := range t.Only {
+			only = append(only, path.Join(at, sub))
+		}
+	}
+
+	if strings.Trim(at, "/") == "" {
+		only = t.Only
+	}
+
+	return tree.Select(ctx, rep, root, "/", only)
+}
+
+// restorePart is the part of a restore that goes to one directory.
+type restorePart struct {
+	selection *tree.Selection
+	dest      backup.Target
+	name      string // new name of a single file or link; empty for its own name
+
+	snapshotPath string      // its path in the snapshot, with the names on disk
+	parent       *tree.Entry // of a single file or link that doesn't return to its origin
+}

@@ -1,0 +1,139 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/target"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
+
+	"github.com/kopia/kopia/snapshot"
+)
+
+// walkAll creates the directories and queues their content. The caller must close the returned
+// targets.
+func (r *restorer) walkAll(ctx context.Context, all []restorePart) (targets []*target.Target, err error) {
+	for _, l := range all {
+		l = r.followSourceLink(l)
+		out, err := r.openTarget(l)
+		if err != nil {
+			return targets, err
+		}
+
+		targets = append(targets, out)
+		if l.selection.Entry.Type == snapshot.EntryTypeDirectory {
+			err = r.walkDir(ctx, l.selection, job{
+				entry: l.selection.Entry,
+				dest:  out,
+				rel:   ".",
+			})
+		} else {
+			err = r.enqueueSingle(ctx, l, out)
+		}
+
+		if err != nil {
+			return targets, err
+		}
+	}
+
+	return targets, nil
+}
+
+// enqueueSingle queues a single file or link.
+func (r *restorer) enqueueSingle(ctx context.Context, l restorePart, out *target.Target) error {
+	name := l.name
+	if name == "" {
+		var err error
+		if name, err = tree.DiskName(l.selection.Entry.Name); err != nil {
+			return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
+		}
+	}
+
+	return r.enqueue(ctx, job{
+		entry: l.selection.Entry,
+		dest:  out,
+		rel:   name,
+	})
+}
+
+// walkDir creates a directory and the selected ones below it, and queues their content. It
+// returns an error only if the whole restore has to stop.
+func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) error {
+	made, err := dir.dest.MakeDir(r.targetFile(dir, ""), p.Whole())
+	files, others, _ := p.Size()
+	if errors.Is(err, target.ErrOwnData) && files+others == 1 {
+		r.dirs.Add(1) // the backup left its content out
+		return nil
+	}
+
+	if err != nil {
+		r.recordSubtreeFailure(dir, p, err)
+		return nil
+	}
+
+	dir.rel = made.Path
+	if made.Replaced {
+		r.changes.Add(fsm.ReplacedFile, dir.displayPath(), 1)
+	}
+
+	parts, err := p.Parts(ctx, r.rep)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+
+	if err != nil {
+		r.recordSubtreeFailure(dir, p, err)
+		return nil
+	}
+
+	r.dirs.Add(1)
+	r.pendingDirs = append(r.pendingDirs, pendingDir{dir, made})
+	vacated := r.cleanUp(ctx, made, p, parts)
+	seen := make(map[string]bool, len(parts))
+	for _, part := range parts {
+		name, err := tree.DiskName(part.Entry.Name)
+		if err == nil && seen[name] {
+			err = fmt.Errorf("%w: the name occurs twice in one directory", tree.ErrName)
+		}
+
+		seen[name] = true
+		child := job{
+			entry:    part.Entry,
+			dest:     dir.dest,
+			rel:      path.Join(dir.rel, name),
+			inNewDir: made.Alone || vacated[name],
+		}
+
+		if err != nil {
+			child.rel = path.Join(dir.rel, fmt.Sprintf("%q", part.Entry.Name))
+			r.recordSubtreeFailure(child, part, fmt.Errorf("%w: %w", backup.ErrCorrupt, err))
+			continue
+		}
+
+		if part.Entry.Type == snapshot.EntryTypeDirectory {
+			err = r.walkDir(ctx, part, child)
+		} else {
+			err = r.enqueue(ctx, child)
+		}
+
+		if err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// enqueue queues a file or link for the writers.
+func (r *restorer) enqueue(ctx context.Context, j job) error {
+	select {
+	case r.queue <- j:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}

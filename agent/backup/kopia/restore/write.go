@@ -1,0 +1,143 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/target"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/panics"
+	"bcm/fsm"
+
+	"github.com/kopia/kopia/snapshot"
+)
+
+// runWriter restores files and links from the queue. It stops the whole restore on an error that
+// would occur for all further files, too.
+func (r *restorer) runWriter(ctx context.Context, abort context.CancelCauseFunc) {
+	defer panics.Recover(abort)
+
+	w := target.NewWorker()
+	defer func() {
+		if err := w.Close(); err != nil {
+			abort(fmt.Errorf("%w: %w", backup.ErrTarget, err))
+		}
+	}()
+	for j := range r.queue {
+		if ctx.Err() != nil || r.hardLinks.add(j) {
+			continue
+		}
+
+		r.meter.Item(j.displayPath())
+		_, _, err := r.restoreEntry(ctx, j, w)
+		switch {
+		case err != nil && (ctx.Err() != nil || isFatal(err)):
+			abort(err)
+		case err != nil:
+			r.recordFailure(j, err, 1)
+		}
+	}
+}
+
+// restoreEntry restores a file or link, unless the existing one is to be kept. It returns what it
+// did and the path.
+func (r *restorer) restoreEntry(ctx context.Context, j job, w *target.Worker) (kind fsm.ChangeKind, rel string, err error) {
+	to, err := r.linkTarget(ctx, j)
+	if err != nil {
+		return "", "", err
+	}
+
+	f := r.targetFile(j, to)
+	if kind, rel, err = j.dest.Decide(f); err != nil {
+		return "", "", err
+	}
+
+	j.rel, f.Path = rel, rel
+	if kind != fsm.SameFile && kind != fsm.SkippedFile && !r.dryRun {
+		err := r.download(ctx, j, f, w)
+		what := j.optionalKind()
+		if what != "" && err != nil && !isFatal(err) && errors.Is(err, backup.ErrTarget) {
+			r.omissions.Add(what, rel)
+			r.omitted.Add(1)
+			r.meter.Done(1, 0)
+			return fsm.SkippedFile, rel, nil
+		}
+
+		if err != nil {
+			return "", "", err
+		}
+	}
+
+	r.recordChange(kind, j)
+	return kind, rel, nil
+}
+
+// linkTarget returns the target of a symbolic link, and "" for a file.
+func (r *restorer) linkTarget(ctx context.Context, j job) (string, error) {
+	switch j.entry.Type {
+	case snapshot.EntryTypeFile:
+		return "", nil
+	case snapshot.EntryTypeSymlink:
+		return tree.ReadLink(ctx, r.rep, j.entry)
+	}
+
+	return "", fmt.Errorf("%w: entry of type %q", backup.ErrCorrupt, j.entry.Type)
+}
+
+// optionalKind returns the type of an entry that some targets don't support, and "" for normal files.
+func (j job) optionalKind() string {
+	switch {
+	case j.entry.Type == snapshot.EntryTypeSymlink:
+		return "symbolic links"
+	case j.entry.Attributes.Special != 0:
+		return "pipes, sockets and devices"
+	}
+
+	return ""
+}
+
+// download downloads and writes a file or link.
+func (r *restorer) download(ctx context.Context, j job, f *target.File, w *target.Worker) error {
+	if j.entry.Type == snapshot.EntryTypeSymlink {
+		return j.dest.WriteLink(w, f)
+	}
+	if j.entry.Attributes.Special != 0 {
+		return j.dest.WriteSpecial(w, f)
+	}
+	defer r.content.Reserve(j.entry.FileSize)()
+
+	content, err := r.content.Open(ctx, j.entry.ObjectID)
+	if err != nil {
+		return provider.ClassifyRead(err)
+	}
+
+	err = j.dest.WriteFile(w, f, classifyingReader{content}, func(n int64) {
+		r.meter.Done(0, n)
+		r.bytes.Add(n)
+	})
+
+	return errors.Join(err, content.Close())
+}
+
+// classifyingReader reads the content of a file. It returns the errors of package backup.
+type classifyingReader struct{ io.ReadCloser }
+
+func (c classifyingReader) Read(p []byte) (int, error) {
+	n, err := c.ReadCloser.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		err = provider.ClassifyRead(err)
+	}
+	return n, err
+}
+
+// isFatal reports whether an error would occur for all other files, too.
+func isFatal(err error) bool {
+	return provider.OfDisk(err) ||
+		errors.Is(err, backup.ErrForbidden) ||
+		errors.Is(err, backup.ErrUnavailable) ||
+		errors.Is(err, backup.ErrCanceled)
+}
